@@ -134,6 +134,7 @@ def keep_base_while_written(make):
     writer = threading.Thread(target=writes)
     writer.start()
     try:
+        eventually(lambda: not sealed(a), what="the first write")
         a.run("resolve", a.path("f.txt"), "--keep", "base", code=None)
         assert a.code and a.path("f.txt") + ": it is being written" in a.error, a.error
     finally:
