@@ -128,6 +128,13 @@ def lists(mutate, text):
         check(mutate.report(verdicts, {one.row(): "why"})[1] == 1, "the list was wrong")
 
 
+def rooms(mutate, top):
+    """What is split off a module does not leave the score unnoticed."""
+    there = sorted(name[:-2] for name in os.listdir(os.path.join(top, "src/core")) if name.endswith(".c"))
+    named = " ".join([files for files, _ in mutate.ROOMS.values()] + [mutate.ELSEWHERE]).split()
+    check(sorted(named) == there, "each file of the core is named once; not so: %s" % (set(named) ^ set(there)))
+
+
 def main():
     top = os.path.dirname(os.path.dirname(HERE))
     mutate = load(top)
@@ -138,6 +145,7 @@ def main():
         finds(mutate, text)
         judges(mutate, text, work)
         lists(mutate, text)
+        rooms(mutate, top)
     finally:
         shutil.rmtree(work)
 
