@@ -3,9 +3,9 @@
  * map.h - an ordered map of byte strings to byte strings, in memory
  *
  * Keys are ordered as memcmp() does, a prefix first.  Keys and values are copied in; what comes
- * out is borrowed until the next put or del.  Reading changes nothing, so several threads may read
- * a map that nobody writes.  A value may be empty; whoever needs "deleted" marks puts a byte of
- * their own into the value.
+ * out is borrowed until the next put or del of its key.  Reading changes nothing, so several
+ * threads may read a map that nobody writes.  A value may be empty; whoever needs "deleted" marks
+ * puts a byte of their own into the value.
  */
 #ifndef MAP_H
 #define MAP_H

@@ -2,17 +2,18 @@
 
 # the store, the index and the configuration
 libsys_a_SOURCES += \
+	src/sys/block.c src/sys/block.h \
 	src/sys/conf.c src/sys/conf.h src/sys/conf_impl.h \
 	src/sys/conf_set.c \
 	src/sys/datalog.c src/sys/datalog.h \
 	src/sys/fdcache.c src/sys/fdcache.h \
 	src/sys/fdio.c src/sys/fdio.h \
 	src/sys/files.c src/sys/files.h \
-	src/sys/gaps.c src/sys/gaps.h \
 	src/sys/index.c src/sys/index.h \
 	src/sys/journal.c src/sys/journal.h \
 	src/sys/packs.c src/sys/packs.h \
-	src/sys/paths.c src/sys/paths.h
+	src/sys/paths.c src/sys/paths.h \
+	src/sys/shelf.c src/sys/shelf.h
 
 # reports, time, chance and the network
 libsys_a_SOURCES += \

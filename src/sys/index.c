@@ -15,10 +15,9 @@
  * I3  the read transaction is reset only under the node's lock and outside kv calls, so what get
  *     and next lent stays until the next call; it is no older than the last dropped frozen map
  * I4  frozen is not NULL until it is committed: rows that LMDB did not take are kept
- * I5  gaps are of the snapshot, as LMDB has its rows
  *
- * LMDB has no sums, so each of its rows ends in one, over key and value: the index is derived, and
- * a rotten row is a reason to make it again, not to show a wrong file.
+ * In LMDB rows stand in blocks with sums (sys/shelf): the index is derived, and rot is a reason to
+ * make it again, not to show a wrong file.
  *
  * The kv calls run under the node's lock; m guards what the index thread and flushers share.
  */
@@ -28,7 +27,7 @@
 #include "base/rd.h"
 #include "base/wr.h"
 #include "sys/fdio.h"
-#include "sys/gaps.h"
+#include "sys/shelf.h"
 #include <fcntl.h>
 #include <lmdb.h>
 #include <pthread.h>
@@ -38,8 +37,6 @@
 
 #define MAP_BYTES (UINT64_C(64) << 30)
 #define MAP_BYTES_MIN (UINT64_C(64) << 20)
-#define ROW_VALUE 1
-#define ROW_GONE 0
 #define POSITION_LEN 32
 #define SUM_LEN 4
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
@@ -59,10 +56,8 @@ struct index {
 	struct position active_at, frozen_at;
 	struct wr scratch;
 	MDB_txn *read;
-	MDB_cursor *cursor;
+	struct shelf_reader shelf;
 	bool reading; /* read is a snapshot, not reset */
-	struct gaps gaps; /* I5 */
-	MDB_val seen; /* the key on which cursor stands; mv_data NULL: unknown */
 	/* under m */
 	pthread_mutex_t m;
 	pthread_cond_t wake, done;
@@ -116,25 +111,20 @@ static enum err damaged(struct index *x, const char *what)
 	return fail(x->running ? ERR_IO : ERR_DAMAGED);
 }
 
-static uint32_t sum_of(const MDB_val *key, const void *value, size_t len)
+/* What the shelf has answered. */
+static enum err shelf_err(struct index *x, int r)
 {
-	uint64_t seed = hash_xxh((struct bytes){key->mv_data, key->mv_size}, 0);
+	const enum err e = lmdb_err(r);
 
-	return (uint32_t)hash_xxh((struct bytes){value, len}, seed);
+	if (e == ERR_DAMAGED)
+		return damaged(x, "a row is not what was written");
+	return !e || e == ERR_NOENT ? e : lmdb_fail("read", r);
 }
 
-/* A row as LMDB has it; *ret: its value. */
-static enum err check_row(struct index *x, const MDB_val *key, const MDB_val *row,
-			  struct bytes *ret)
+static uint32_t position_sum(const uint8_t row[POSITION_LEN])
 {
-	const uint8_t *at = row->mv_data;
-	const size_t len = row->mv_size < SUM_LEN ? 0 : row->mv_size - SUM_LEN;
-	struct rd sum = rd_of((struct bytes){at + len, row->mv_size - len});
-
-	if (rd_u32(&sum) != sum_of(key, at, len) || !rd_done(&sum))
-		return damaged(x, "a row is not what was written");
-	*ret = (struct bytes){at, len};
-	return ERR_OK;
+	return (uint32_t)hash_xxh((struct bytes){row, POSITION_LEN},
+				  hash_xxh(bytes_text("position"), 0));
 }
 
 /* ---- reading ---- */
@@ -152,15 +142,13 @@ static enum err read_begin(struct index *x)
 		r = mdb_txn_renew(x->read);
 	if (r)
 		return lmdb_fail("begin to read", r);
-	r = x->cursor ? mdb_cursor_renew(x->read, x->cursor)
-		      : mdb_cursor_open(x->read, x->rows, &x->cursor);
+	r = x->shelf.cursor ? mdb_cursor_renew(x->read, x->shelf.cursor)
+			    : mdb_cursor_open(x->read, x->rows, &x->shelf.cursor);
 	if (r) {
 		mdb_txn_reset(x->read);
 		return lmdb_fail("open a cursor", r);
 	}
 	x->reading = true;
-	gaps_forget(&x->gaps);
-	x->seen.mv_data = NULL;
 	return ERR_OK;
 }
 
@@ -169,38 +157,26 @@ static void read_end(struct index *x)
 {
 	if (x->reading)
 		mdb_txn_reset(x->read);
+	shelf_forget(&x->shelf);
 	x->reading = false;
 }
 
 static void read_close(struct index *x)
 {
-	if (x->cursor)
-		mdb_cursor_close(x->cursor);
+	read_end(x);
+	if (x->shelf.cursor)
+		mdb_cursor_close(x->shelf.cursor);
 	if (x->read)
 		mdb_txn_abort(x->read);
-	x->cursor = NULL;
+	x->shelf.cursor = NULL;
 	x->read = NULL;
-	x->reading = false;
 }
 
-/* Whether a map's row is a value; then *ret is it without its mark. */
-static bool row_value(struct bytes row, struct bytes *ret)
+static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
 {
-	assert(row.len >= 1);
-	if (row.at[row.len - 1] == ROW_GONE)
-		return false;
-	*ret = (struct bytes){row.at, row.len - 1};
-	return true;
-}
+	enum err e = read_begin(x);
 
-static struct bytes val_bytes(MDB_val v)
-{
-	return (struct bytes){v.mv_data, v.mv_size};
-}
-
-static MDB_val bytes_val(struct bytes b)
-{
-	return (MDB_val){.mv_size = b.len, .mv_data = (void *)(uintptr_t)b.at};
+	return e ? e : shelf_err(x, shelf_get(&x->shelf, key, ret));
 }
 
 static enum err index_get(void *self, struct bytes key, struct bytes *ret)
@@ -209,97 +185,49 @@ static enum err index_get(void *self, struct bytes key, struct bytes *ret)
 	struct bytes row;
 
 	if (map_get(x->active, key, &row) || (x->frozen && map_get(x->frozen, key, &row)))
-		return row_value(row, ret) ? ERR_OK : ERR_NOENT;
-	enum err e = read_begin(x);
-	if (e)
-		return e;
-	const struct gap *g = gaps_find(&x->gaps, key, false);
-	if (g && !bytes_equal(key, g->key))
-		return ERR_NOENT;
-	MDB_val k = {.mv_size = key.len, .mv_data = (void *)(uintptr_t)key.at}, v;
-	int r = g ? MDB_SUCCESS : mdb_get(x->read, x->rows, &k, &v);
-	if (g)
-		v = bytes_val(g->value);
-	if (r == MDB_NOTFOUND)
-		return ERR_NOENT;
-	if (r)
-		return lmdb_fail("read", r);
-	return check_row(x, &k, &v, ret);
+		return shelf_puts(row, ret) ? ERR_OK : ERR_NOENT;
+	return stored_get(x, key, ret);
 }
 
-/* LMDB's first row at or beyond from; ERR_NOENT.  A walk in order costs a step of the cursor. */
-static enum err lmdb_next(struct index *x, struct bytes from, bool beyond, struct bytes *key,
-			  struct bytes *value)
+/* The first row of a map from there on, if it is not behind *best, where that has a key. */
+static bool comes_first(const struct map *m, const struct kv_from *from, struct block_row *best)
 {
-	MDB_val k = {.mv_size = from.len, .mv_data = (void *)(uintptr_t)from.at}, v = {0};
-	const struct gap *g = gaps_find(&x->gaps, from, beyond);
-	int r;
+	struct block_row row;
 
-	if (g) {
-		if (!g->key.at)
-			return ERR_NOENT;
-		*key = g->key;
-		k = bytes_val(g->key);
-		v = bytes_val(g->value);
-		return check_row(x, &k, &v, value);
-	}
-	if (beyond && x->seen.mv_data && bytes_equal(val_bytes(x->seen), from)) {
-		r = mdb_cursor_get(x->cursor, &k, &v, MDB_NEXT);
-	} else {
-		r = mdb_cursor_get(x->cursor, &k, &v, MDB_SET_RANGE);
-		if (!r && beyond && bytes_equal(val_bytes(k), from))
-			r = mdb_cursor_get(x->cursor, &k, &v, MDB_NEXT);
-		if (r == MDB_NOTFOUND)
-			k = v = (MDB_val){0};
-		if (!r || r == MDB_NOTFOUND)
-			gaps_note(&x->gaps, from, beyond, val_bytes(k), val_bytes(v));
-	}
-	x->seen.mv_data = NULL;
-	if (r == MDB_NOTFOUND)
-		return ERR_NOENT;
-	if (r)
-		return lmdb_fail("walk", r);
-	x->seen = k;
-	*key = val_bytes(k);
-	return check_row(x, &k, &v, value);
+	if (!m || !map_next(m, from->key, from->beyond, &row.key, &row.value) ||
+	    !bytes_prefix(row.key, (struct bytes){from->key.at, from->within}) ||
+	    (best->key.at && bytes_compare(row.key, best->key) > 0))
+		return false;
+	*best = row;
+	return true;
 }
 
 static enum err index_next(void *self, const struct kv_from *where, struct bytes *key,
 			   struct bytes *value)
 {
-	struct bytes from = where->key;
-	const struct bytes prefix = {from.at, where->within};
-	bool beyond = where->beyond;
 	struct index *x = self;
-	struct map *const maps[2] = {x->active, x->frozen};
+	struct kv_from from = *where;
 	enum err e = read_begin(x);
 
-	while (!e) {
-		struct bytes best = {0}, row = {0}, k, v;
-		bool in_map = false;
-		e = lmdb_next(x, from, beyond, &best, value);
-		bool found = !e;
+	if (e)
+		return e;
+	for (;;) {
+		struct block_row best = {0};
+		e = shelf_err(x, shelf_next(&x->shelf, &from, &best));
 		if (e && e != ERR_NOENT)
 			return e;
-		for (size_t n = ARRAY_LEN(maps); n-- > 0;) { /* a tie goes to the newer one */
-			if (!maps[n] || !map_next(maps[n], from, beyond, &k, &v))
-				continue;
-			if (found && bytes_compare(k, best) > 0)
-				continue;
-			best = k;
-			row = v;
-			found = in_map = true;
-		}
-		if (!found || !bytes_prefix(best, prefix))
+		bool changed = comes_first(x->frozen, &from, &best);
+		changed |= comes_first(x->active, &from, &best); /* a tie goes to the newer one */
+		if (!best.key.at)
 			return ERR_NOENT;
-		*key = best;
-		if (!in_map || row_value(row, value))
+		if (!changed || shelf_puts(best.value, &best.value)) {
+			*key = best.key;
+			*value = best.value;
 			return ERR_OK;
-		from = best; /* a deletion hides the key: go on behind it */
-		beyond = true;
-		e = ERR_OK;
+		}
+		from.key = best.key; /* a deletion hides the key: go on behind it */
+		from.beyond = true;
 	}
-	return e;
 }
 
 /* ---- writing ---- */
@@ -330,24 +258,18 @@ static enum err put_row(struct index *x, struct bytes key, struct bytes value, u
 
 static enum err index_put(void *self, struct bytes key, struct bytes value)
 {
-	return put_row(self, key, value, ROW_VALUE);
+	return put_row(self, key, value, SHELF_PUT);
 }
 
 /* What nobody below has needs no mark, which would lie in the way of each walk until the drain. */
 static enum err index_del(void *self, struct bytes key)
 {
 	struct index *x = self;
-	struct bytes row, at;
+	struct bytes row;
+	enum err e = x->frozen && map_get(x->frozen, key, &row) ? ERR_OK : stored_get(x, key, &row);
 
-	if (x->frozen && map_get(x->frozen, key, &row))
-		return put_row(x, key, (struct bytes){NULL, 0}, ROW_GONE);
-	enum err e = read_begin(x);
-	if (!e)
-		e = lmdb_next(x, key, false, &at, &row);
-	if (e && e != ERR_NOENT)
-		return e;
-	if (!e && bytes_equal(at, key))
-		return put_row(x, key, (struct bytes){NULL, 0}, ROW_GONE);
+	if (e != ERR_NOENT)
+		return e ? e : put_row(x, key, (struct bytes){NULL, 0}, SHELF_DEL);
 	(void)map_del(x->active, key);
 	return ERR_OK;
 }
@@ -389,51 +311,18 @@ static enum err freeze(struct index *x)
 	return ERR_OK;
 }
 
-static int put_lmdb(MDB_txn *txn, MDB_dbi table, MDB_val *key, struct bytes value)
-{
-	MDB_val v = {.mv_size = value.len + SUM_LEN};
-	int r = mdb_put(txn, table, key, &v, MDB_RESERVE);
-
-	if (r)
-		return r;
-	struct wr w = {.at = v.mv_data, .room = v.mv_size};
-	wr_bytes(&w, value);
-	wr_u32(&w, sum_of(key, value.at, value.len));
-	return 0;
-}
-
-static int put_rows(struct index *x, MDB_txn *txn, const struct map *from)
-{
-	struct bytes key = {(const uint8_t *)"", 0}, row;
-	bool beyond = false;
-
-	while (map_next(from, key, beyond, &key, &row)) {
-		MDB_val k = {.mv_size = key.len, .mv_data = (void *)(uintptr_t)key.at};
-		struct bytes value;
-		int r;
-		if (row_value(row, &value))
-			r = put_lmdb(txn, x->rows, &k, value);
-		else
-			r = mdb_del(txn, x->rows, &k, NULL);
-		if (r && r != MDB_NOTFOUND)
-			return r;
-		beyond = true;
-	}
-	return 0;
-}
-
 static int put_position(struct index *x, MDB_txn *txn, const struct position *at)
 {
-	struct wr w = {0};
+	uint8_t row[POSITION_LEN + SUM_LEN];
+	struct wr w = {.at = row, .room = sizeof(row)};
 	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"};
 
 	wr_u64(&w, at->journal);
 	wr_u64(&w, at->pack);
 	wr_u64(&w, x->layout);
 	wr_u64(&w, x->boot);
-	int r = w.bad ? ENOMEM : put_lmdb(txn, x->meta, &k, wr_view(&w));
-	wr_fini(&w);
-	return r;
+	wr_u32(&w, position_sum(row));
+	return mdb_put(txn, x->meta, &k, &(MDB_val){sizeof(row), row}, 0);
 }
 
 /* The map is full: double it.  No transaction may be open then, so readers wait. */
@@ -462,7 +351,8 @@ static enum err drain_err(struct index *x, int r)
 	if (r == EIO && mdb_env_get_fd(x->env, &fd) == 0 && fstatvfs(fd, &sv) == 0 &&
 	    (uint64_t)sv.f_bavail * sv.f_frsize < map_bytes(x->frozen) + FULL_BELOW)
 		return fail(ERR_NOSPC);
-	return lmdb_err(r);
+	const enum err e = lmdb_err(r);
+	return e == ERR_DAMAGED ? shelf_err(x, r) : e;
 }
 
 /* One transaction with the frozen map's rows and position (I1, I2). */
@@ -474,7 +364,7 @@ static enum err drain_once(struct index *x, bool *map_full)
 	*map_full = false;
 	if (r)
 		return drain_err(x, r);
-	r = put_rows(x, txn, x->frozen);
+	r = shelf_change(txn, x->rows, x->frozen);
 	if (!r)
 		r = put_position(x, txn, &x->frozen_at);
 	enum err e = r ? ERR_OK : x->before_commit(x->before_arg);
@@ -662,16 +552,15 @@ static enum err read_position(struct index *x, MDB_txn *txn)
 	int r = mdb_get(txn, x->meta, &k, &v);
 
 	if (r == MDB_NOTFOUND)
-		return ERR_OK; /* a new index */
+		return lmdb_err(shelf_clear(txn, x->rows)); /* a new index */
 	if (r)
 		return lmdb_fail("read the position", r);
 	if (v.mv_size != POSITION_LEN + SUM_LEN)
 		return fail(ERR_VERSION);
-	struct bytes row;
-	enum err e = check_row(x, &k, &v, &row);
-	if (e)
-		return e;
-	struct rd d = rd_of(row);
+	const uint8_t *row = v.mv_data;
+	if (bytes_get_u32(row + POSITION_LEN) != position_sum(row))
+		return damaged(x, "its position is not what was written");
+	struct rd d = rd_of((struct bytes){row, POSITION_LEN});
 	x->committed.journal = rd_u64(&d);
 	x->committed.pack = rd_u64(&d);
 	if (rd_u64(&d) != x->layout)

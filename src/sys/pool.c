@@ -2,7 +2,7 @@
 /*
  * pool.c - compress and seal, open and inflate; and the threads that do so outside the lock
  *
- * The only home of zstd.  Contexts and buffers live as long as the thread that uses them and are
+ * The contexts and buffers of zstd live as long as the thread that uses them and are
  * found by a pthread key, so that threads which come and go (a mount's) leak nothing.
  *
  * I1  nothing inflates to more than its header said, and the header is checked against the

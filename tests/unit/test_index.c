@@ -4,6 +4,7 @@
 #include "base/wr.h"
 #include "scratch.h"
 #include "sys/index.h"
+#include "sys/shelf.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
@@ -11,6 +12,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -341,13 +343,22 @@ static void test_kill(void **state)
 	free(dir);
 }
 
-static void write_over(const char *dir, off_t at, off_t cut)
+static int open_file(const char *dir, size_t *size)
 {
 	char name[300];
 
 	(void)snprintf(name, sizeof(name), "%s/data.mdb", dir);
 	int fd = open(name, O_RDWR | O_CLOEXEC);
 	assert_true(fd >= 0);
+	*size = (size_t)lseek(fd, 0, SEEK_END);
+	return fd;
+}
+
+static void write_over(const char *dir, off_t at, off_t cut)
+{
+	size_t size;
+	int fd = open_file(dir, &size);
+
 	if (cut)
 		assert_int_equal(ftruncate(fd, cut), 0);
 	else
@@ -394,14 +405,109 @@ static void test_another_layout(void **state)
 
 static void fill(struct kv *kv, uint64_t from, uint64_t to)
 {
-	uint8_t value[1000] = {1};
+	uint8_t value[1000];
+	struct rng rng;
 
+	rng_init_number(&rng, from);
 	for (uint64_t n = from; n < to; n++) {
 		struct wr w = {0};
+		rng_bytes(&rng, value, sizeof(value)); /* they do not compress */
 		wr_be64(&w, n + 1);
 		OK(kv_put(kv, wr_view(&w), BYTES_OF(value)));
 		wr_fini(&w);
 	}
+}
+
+static void put_numbered(struct kv *kv, uint64_t n, bool there)
+{
+	uint8_t key[9] = {'I'}, value[200] = {0};
+
+	bytes_put_be64(key + 1, n);
+	bytes_put_u64(value + 40, n);
+	OK(there ? kv_put(kv, BYTES_OF(key), BYTES_OF(value)) : kv_del(kv, BYTES_OF(key)));
+}
+
+/* More rows than are kept opened come, and go by stretches; those that are alike take little room.
+ */
+static void test_many_rows(void **state)
+{
+	const uint64_t count = 2 * SHELF_OPEN_BYTES / 200;
+	struct kv *plain = kv_new_map();
+	char *dir = fresh("many");
+	struct index *x = open_index(dir, true);
+	size_t size;
+
+	(void)state;
+	for (uint64_t round = 0; round < 3; round++) {
+		lock(&node_lock);
+		for (uint64_t n = 0; n < count; n++) {
+			const bool there = round == 0 || (round == 1 && n % 1000 < n / 2000);
+			put_numbered(index_kv(x), n, there);
+			put_numbered(plain, n, there);
+		}
+		unlock(&node_lock);
+		OK(index_flush(x));
+		same_rows(index_kv(x), plain);
+	}
+	index_close(x);
+	(void)close(open_file(dir, &size));
+	assert_true(size < count * 50);
+	kv_free_map(plain);
+	free(dir);
+}
+
+/* Whether rot was told; else all rows are there. */
+static bool tells_rot(const char *dir, uint64_t count)
+{
+	struct index *x = open_index(dir, false);
+	uint8_t key[9] = {'I'};
+	struct bytes value;
+	enum err e = ERR_OK;
+
+	for (uint64_t n = 0; n < count && !e; n++) {
+		bytes_put_be64(key + 1, n);
+		e = kv_get(index_kv(x), BYTES_OF(key), &value);
+	}
+	index_close(x);
+	assert_true(!e || e == ERR_DAMAGED);
+	return e;
+}
+
+/* A rotten key, of a row or on the way to one, never makes it seem that there is no such row. */
+static void test_rotten_keys(void **state)
+{
+	static const uint8_t start[7] = {'I'};
+	char *dir = fresh("keys"), name[300], spare[300];
+	struct index *x = open_index(dir, false);
+	unsigned told = 0;
+	size_t size;
+
+	(void)state;
+	for (uint64_t n = 0; n < 1000; n++)
+		put_numbered(index_kv(x), n, true);
+	OK(index_start(x));
+	index_close(x);
+	(void)snprintf(name, sizeof(name), "%s/data.mdb", dir);
+	(void)snprintf(spare, sizeof(spare), "%s/spare", dir);
+	assert_int_equal(link(name, spare), 0);
+	int fd = open_file(dir, &size);
+	uint8_t *file = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	assert_true(file != MAP_FAILED);
+	for (size_t at = 2; at + 9 <= size; at++) {
+		/* Before a key LMDB has its length. */
+		if (file[at - 2] != 9 || memcmp(file + at, start, sizeof(start)) != 0)
+			continue;
+		file[at + 8] ^= 0x40;
+		if (tells_rot(dir, 1000)) {
+			assert_int_equal(link(spare, name), 0); /* it was thrown away */
+			told++;
+		}
+		file[at + 8] ^= 0x40;
+	}
+	assert_true(told > 50);
+	(void)munmap(file, size);
+	(void)close(fd);
+	free(dir);
 }
 
 /* On a full disk rows stay in memory and readable, and go to LMDB when there is room again. */
@@ -469,8 +575,11 @@ static void grow_in_child(const char *dir)
 {
 	static uint8_t value[1 << 20];
 	struct rlimit rl = {.rlim_max = RLIM_INFINITY};
+	struct rng rng;
 	uint64_t n;
 
+	rng_init_number(&rng, 1);
+	rng_bytes(&rng, value, sizeof(value));
 	(void)alarm(600);
 	rl.rlim_cur = address_space() + (200 << 20); /* room for a map of 64 MiB, not of 256 */
 	if (setrlimit(RLIMIT_AS, &rl) < 0)
@@ -521,6 +630,8 @@ int main(void)
 		cmocka_unit_test(test_nothing_before_the_journal),
 		cmocka_unit_test(test_kill),
 		cmocka_unit_test(test_damaged),
+		cmocka_unit_test(test_many_rows),
+		cmocka_unit_test(test_rotten_keys),
 		cmocka_unit_test(test_another_layout),
 		cmocka_unit_test(test_grow),
 		cmocka_unit_test(test_full_disk),

@@ -181,13 +181,14 @@ static void test_failing_memory(void **state)
 
 /*
  * Every line that is shown was there before, or says that it cannot be read.  Links are not looked
- * at, and a name may be missing: LMDB does not find a row of which a key on the way is rotten, and
- * only peerfs fsck misses it.
+ * at.  No name is missing without a word.
  */
 static bool is_honest(const char *now, const char *was)
 {
 	char line[512];
 
+	if (!strstr(now, " cannot be "))
+		return strcmp(now, was) == 0;
 	for (const char *end; (end = strchr(now, '\n')); now = end + 1) {
 		(void)snprintf(line, sizeof(line), "%.*s", (int)(end - now + 1), now);
 		char *rest = strstr(line, " cannot be ");

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * shelf.h - the rows of the index in a table of LMDB, block by block
+ *
+ * For sys/index alone, which owns environment and transactions.  So answers are LMDB's: 0,
+ * MDB_NOTFOUND where that is said, MDB_CORRUPTED for whatever is not as it was written, ENOMEM, and
+ * what else lmdb.h lists.
+ */
+#ifndef SHELF_H
+#define SHELF_H
+
+#include "base/map.h"
+#include "core/kv.h"
+#include "sys/block.h"
+#include <lmdb.h>
+
+#define SHELF_BLOCK_BYTES 3800 /* of rows: with its bound it fits a page, however it compresses */
+#define SHELF_OPEN_BYTES (5u << 20) /* of blocks that a reader keeps opened */
+
+struct shelf_reader { /* of one snapshot; zeroed at first; one thread at a time */
+	MDB_cursor *cursor; /* the owner's */
+	struct block_press press;
+	struct map *open; /* high -> opened block */
+	struct map *spent; /* the one before: what was lent last may lie in it */
+	struct block last[256]; /* by the first byte of the key; high is empty: none */
+};
+/* The first row from there on, lent until the next call is over; from->last is not set.
+ * MDB_NOTFOUND. */
+int shelf_next(struct shelf_reader *r, const struct kv_from *from, struct block_row *ret);
+int shelf_get(struct shelf_reader *r, struct bytes key, struct bytes *ret); /* likewise */
+void shelf_forget(struct shelf_reader *r); /* the snapshot has ended; frees all but the cursor */
+
+/* A change is a value that ends in a byte more: SHELF_PUT, or SHELF_DEL. */
+enum { SHELF_DEL, SHELF_PUT };
+bool shelf_puts(struct bytes change, struct bytes *value); /* false: it deletes */
+
+/* After an error of these two the transaction must be aborted. */
+int shelf_clear(MDB_txn *txn, MDB_dbi table); /* before its first use, too */
+int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes);
+
+#endif
