@@ -7,9 +7,10 @@
  * the version gets its dot, clock and vector now, and is emitted when its manifest is known.
  *
  * I1  a file has at most one work being sealed (cut) and one active; the active lies over the cut
- * one I2  a file without opens and works is freed I3  a file that is not stale shows the primary
- * version of its inode, or what is written over it I4  every work in memory has its rows, and the
- * other way round
+ *     one
+ * I2  a file without opens and works is freed
+ * I3  a file that is not stale shows the primary version of its inode, or what is written over it
+ * I4  every work in memory has its rows, and the other way round
  */
 #include "core/content_impl.h"
 
@@ -299,15 +300,14 @@ static bool is_past_copy(struct content *c, struct inode_id i)
 	       (view_stat(c->k.view, i, &a) || a.nlink);
 }
 
-/* Whether others removed the file while it was open to be read.  They may have forgotten it by now,
- * so nothing that is written to it can be published. */
+/*
+ * Whether others removed the file while nobody could write to it.  They may have forgotten it by
+ * now, so nothing that is written to it can be published.  And who comes by a path cannot know: the
+ * kernel may not have been told yet.
+ */
 static bool is_taken(struct content *c, struct inode_id i)
 {
-	bool taken = false;
-
-	for (const struct file *f = *content_bucket(c, i); f; f = f->next_by_inode)
-		taken |= f->taken && inode_equal(f->inode, i);
-	return taken && content_is_gone(c, i);
+	return content_is_gone(c, i) && !view_removed_by(c->k.view, i, outbox_is_own, c->k.outbox);
 }
 
 enum err content_open(struct content *c, struct event *ev)
@@ -499,11 +499,12 @@ enum err content_truncate(struct content *c, struct step *s, struct event *ev)
 	if (ev->truncate.size > (uint64_t)FILE_BYTES_MAX)
 		return fail(ERR_FBIG);
 	if (!f)
-		e = is_taken(c, ev->truncate.inode) ? fail(ERR_STALE)
-						    : file_get(c, ev->truncate.inode, &f);
+		e = file_get(c, ev->truncate.inode, &f);
 	if (e)
 		return e;
-	if (content_size(f) != ev->truncate.size || !f->version.inc)
+	if (!ev->truncate.file && is_taken(c, f->inode))
+		e = fail(ERR_STALE);
+	else if (content_size(f) != ev->truncate.size || !f->version.inc)
 		e = truncate_file(c, s, f, ev->truncate.size);
 	if (!e && !f->writers)
 		e = content_cut(c, s, f);
@@ -545,10 +546,8 @@ enum err content_release(struct content *c, struct step *s, struct event *ev)
 		return content_cut(c, s, f);
 	if (last)
 		content_note_due(c, s->now); /* cut by the first tick that there is room for */
-	if (f->robbed && !f->writers && !f->active && !f->sealing) {
+	if (f->robbed && !f->writers && !f->active && !f->sealing)
 		f->robbed = false; /* others need not remember it any longer: content_unaware() */
-		f->taken = true;
-	}
 	content_settle(c, f);
 	return ERR_OK;
 }
@@ -605,8 +604,8 @@ static bool look_for_name(struct content *c, struct file *f)
 	bool lost = f->named && content_is_unnamed(c, f->inode);
 
 	f->named = false;
-	if (lost && !view_stat(c->k.view, f->inode, &a))
-		*(f->active || f->writers ? &f->robbed : &f->taken) = true;
+	if (lost && (f->active || f->writers) && !view_stat(c->k.view, f->inode, &a))
+		f->robbed = true;
 	return lost;
 }
 

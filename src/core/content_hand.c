@@ -13,15 +13,7 @@
  */
 #include "core/content_impl.h"
 
-enum {
-	IS_STALE = 1,
-	IS_NAMED = 2,
-	IS_ROBBED = 4,
-	IS_OWED = 8,
-	HAS_SEEN = 16,
-	KNOWS_SEEN = 32,
-	IS_TAKEN = 64
-};
+enum { IS_STALE = 1, IS_NAMED = 2, IS_ROBBED = 4, IS_OWED = 8, HAS_SEEN = 16, KNOWS_SEEN = 32 };
 
 void content_hand_over(const struct content *c, struct wr *to)
 {
@@ -34,8 +26,7 @@ void content_hand_over(const struct content *c, struct wr *to)
 		wr_u32(to, f->writers);
 		wr_u8(to, (uint8_t)((f->stale ? IS_STALE : 0) | (f->named ? IS_NAMED : 0) |
 				    (f->robbed ? IS_ROBBED : 0) | (f->owed ? IS_OWED : 0) |
-				    (f->seen ? HAS_SEEN : 0) | (f->seen_known ? KNOWS_SEEN : 0) |
-				    (f->taken ? IS_TAKEN : 0)));
+				    (f->seen ? HAS_SEEN : 0) | (f->seen_known ? KNOWS_SEEN : 0)));
 		wr_u64(to, f->version.inc);
 		wr_u64(to, f->version.op);
 		wr_u64(to, f->active ? f->active->no : 0);
@@ -105,7 +96,6 @@ static enum err take_one(struct content *c, struct rd *r)
 	f->named = flags & IS_NAMED;
 	f->robbed = flags & IS_ROBBED;
 	f->owed = flags & IS_OWED;
-	f->taken = flags & IS_TAKEN;
 	vector_unref(f->seen);
 	f->seen = seen;
 	f->seen_known = flags & KNOWS_SEEN;

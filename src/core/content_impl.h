@@ -28,7 +28,6 @@ struct file {
 	/* Of it then, while somebody could write to it: what is written has not seen the removal.
 	 * Until a version gives the name back, or a program here takes it away itself. */
 	bool robbed;
-	bool taken; /* by others, too, while nobody could write to it */
 	bool owed; /* it lost its last name by that alone, or was closed when it had one */
 	struct work *active, *sealing;
 	uint64_t ahead_next, ahead_done, ahead_window; /* of reads in order */

@@ -298,6 +298,13 @@ enum err outbox_seen(const struct outbox *o, const struct vector **ret)
 	return log_seen_accepted(o->log, ret);
 }
 
+bool outbox_is_own(void *outbox, uint64_t life)
+{
+	const struct outbox *o = outbox;
+
+	return log_home(o->log, life) == log_current(o->log);
+}
+
 enum err outbox_reserve_again(struct outbox *o, struct reserved *at)
 {
 	const struct log_inc *i = log_find(o->log, log_home(o->log, at->dot.inc));

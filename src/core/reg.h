@@ -39,6 +39,10 @@ bool reg_current(struct view *v, const struct inode_row *i, struct name_id n,
 		 struct place_row *ret);
 /* For an inode without live names: the place at which it is kept; false: gone. */
 bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret);
+/* Likewise: whether it was removed, and all removals that no other saw are of lives that is() says
+ * yes to. */
+bool reg_removed_by(struct view *v, const struct inode_row *i, bool (*is)(void *arg, uint64_t life),
+		    void *arg);
 /* Whether a removal of it was seen by another: then it does not say where. */
 bool reg_overtaken(struct view *v, const struct inode_row *i, const struct origin *removal);
 /* As reg_current for each name of i, in order of birth; begun with cells_links(). */

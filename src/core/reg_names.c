@@ -173,6 +173,18 @@ bool reg_overtaken(struct view *v, const struct inode_row *i, const struct origi
 	return seen;
 }
 
+bool reg_removed_by(struct view *v, const struct inode_row *i, bool (*is)(void *arg, uint64_t life),
+		    void *arg)
+{
+	uint32_t count, k = 0;
+	struct removal *all = removals(v, i, &count);
+
+	while (k < count && (is(arg, all[k].o.dot.inc) || seen_by_any(v, all, count, &all[k].o)))
+		k++;
+	free(all);
+	return count && k == count;
+}
+
 bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret)
 {
 	uint32_t count;

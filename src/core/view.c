@@ -353,6 +353,15 @@ enum err view_stat(struct view *v, struct inode_id id, struct view_attr *ret)
 	return facts_stat(v, id, ret);
 }
 
+bool view_removed_by(struct view *v, struct inode_id id, bool (*is)(void *arg, uint64_t life),
+		     void *arg)
+{
+	auto_inode i = {0};
+
+	begin(v);
+	return cells_inode(v, id, &i) && reg_removed_by(v, &i, is, arg);
+}
+
 bool view_is_shown(struct view *v, struct inode_id id)
 {
 	auto_showing s = {0};

@@ -54,6 +54,10 @@ enum err view_path(struct view *v, struct inode_id id, char *buf, size_t size) M
 /* Also for inodes that are shown nowhere any more but are still known; ERR_NOENT if unknown. */
 enum err view_stat(struct view *v, struct inode_id id, struct view_attr *ret) MUST_USE;
 enum err view_born(struct view *v, struct inode_id id, struct stamp *ret) MUST_USE; /* likewise */
+/* Of a file without names: whether it lost them by removals of lives that is() says yes to, and by
+ * no others.  False also if it is not known. */
+bool view_removed_by(struct view *v, struct inode_id id, bool (*is)(void *arg, uint64_t life),
+		     void *arg);
 bool view_is_shown(struct view *v, struct inode_id id);
 /* value borrowed; ERR_NODATA */
 enum err view_xattr(struct view *v, struct inode_id id, struct bytes key,

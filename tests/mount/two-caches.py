@@ -7,6 +7,7 @@ reach it exactly.  The last case compares what a mount shows through hot caches 
 when it is mounted afresh.
 """
 
+import errno
 import mmap
 import os
 import random
@@ -166,6 +167,59 @@ def unlinked_elsewhere(make):
         assert os.fstat(f.fileno()).st_nlink == 0
 
 
+def no_writing_to_what_is_gone(make):
+    """The kernel may open what another device has removed: what was written to that would be lost."""
+    a, b = pair(make)
+    for name in "there", "here":
+        write(a.path(name), b"old")
+    same(a, b)
+    there, here = (os.open(b.path(name), os.O_PATH) for name in ("there", "here"))
+    os.unlink(a.path("there"))
+    os.unlink(b.path("here"))
+    same(a, b)
+    for change in lambda path: write(path, b"work"), lambda path: os.truncate(path, 1):
+        change(f"/proc/self/fd/{here}")  # as on any file system
+        try:
+            change(f"/proc/self/fd/{there}")
+            raise AssertionError("it was written to")
+        except OSError as e:
+            assert e.errno == errno.ESTALE, e
+    os.close(there)
+    os.close(here)
+
+
+def as_a_save_arrives(make, deed, files=40):
+    """deed(path) to each of some files, in the moment in which another device's safe-save of it comes."""
+    a, b = pair(make)
+    for k in range(files):
+        write(a.path(f"f{k}"), b"old")
+        write(a.path(f"t{k}"), b"newer")
+    same(a, b)
+    pid = b.pid()
+    for k in range(files):
+        eventually(lambda: a.settled() and b.settled(), what="quiet")
+        os.stat(b.path(f"f{k}"))
+        doer = threading.Thread(target=deed, args=(b.path(f"f{k}"),))
+        os.kill(pid, signal.SIGSTOP)  # so both wait for it when it goes on
+        try:
+            os.rename(a.path(f"t{k}"), a.path(f"f{k}"))
+            doer.start()
+            a.status()
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        doer.join()
+    return [content for _, content in same(a, b).values()]
+
+
+def appended_as_a_save_arrives(make):
+    """Whichever of the two files is written to: it stays."""
+    def append(path):
+        with open(path, "ab") as f:
+            f.write(b" work")
+
+    assert sum(content.endswith(b" work") for content in as_a_save_arrives(make, append, 40)) == 40
+
+
 def removed_and_back(make):
     """A folder removed here, and kept for what another device made in it, can be worked in."""
     a, b = pair(make)
@@ -316,4 +370,5 @@ def hot_and_cold(make):
 
 if __name__ == "__main__":
     run(names_and_attributes, united_while_open, replaced_under_a_reader, old_handles, unlinked_elsewhere,
+        no_writing_to_what_is_gone, appended_as_a_save_arrives,
         removed_and_back, waiting_reads_hold_up_nobody, hot_and_cold)
