@@ -383,10 +383,11 @@ void entries_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 /*
  * The kernel has moved its names, and has inode there now (NULL: nothing).  Where the tree shows
- * something else by then it must forget, and if its node is an old version.
+ * something else by then it must forget; also if its node is an old version, or if it was about to
+ * forget the name that this came from: then it has not what the tree showed there.
  */
-static void settle_moved(struct mount *m, const struct known *dir, struct bytes name,
-			 const struct inode_id *inode)
+static void settle_moved(struct mount *m, const struct nodes_place *from, const struct known *dir,
+			 struct bytes name, const struct inode_id *inode)
 {
 	struct nodes_state n;
 	struct shown s;
@@ -396,7 +397,7 @@ static void settle_moved(struct mount *m, const struct known *dir, struct bytes 
 	nodes_state(m->nodes, &(struct known){ids_ino(*inode), *inode}, &n);
 	host_lock(m->host);
 	bool right = !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s) &&
-		     inode_equal(*inode, s.id);
+		     inode_equal(*inode, s.id) && !notify_is_forgetting(m->notify, from);
 	host_unlock(m->host);
 	if ((!right || n.detached) && nodes_name_due(m->nodes, dir->inode, name, false))
 		notify_kick(m->notify);
@@ -450,9 +451,9 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 		struct nodes_place a = {parent, from}, b = {new_parent, to};
 		if (nodes_name_moved(m->nodes, &a, &b, flags & LOCAL_EXCHANGE))
 			notify_kick(m->notify);
-		settle_moved(m, &to_dir, to, has ? &moved : NULL);
+		settle_moved(m, &a, &to_dir, to, has ? &moved : NULL);
 		if (flags & LOCAL_EXCHANGE)
-			settle_moved(m, &from_dir, from, has_over ? &over : NULL);
+			settle_moved(m, &b, &from_dir, from, has_over ? &over : NULL);
 		else if (has_over)
 			bury(m, over);
 	}

@@ -6,7 +6,8 @@
  *
  * Names.  The kernel holds the directory's lock from a lookup, create or readdirplus until its
  * answer is in the cache, and forgetting a name takes that lock: so it comes after.  Revalidating
- * lookups hold no lock, but forgetting unhashes the name that they look at.
+ * lookups hold no lock, but forgetting unhashes the name that they look at.  A rename holds the
+ * lock, too, and takes what was to be forgotten along to another name: entries.c sees to that.
  *
  * Attributes.  The kernel counts versions: an answer that was asked for before a forget is not
  * taken.  Answers which escape that count (setattr, link) are given with no lifetime at all.  A
@@ -31,6 +32,10 @@
 #define AGAIN_MAX 256 /* nodes told again in one round; more wait for the next change */
 #define TRIES_MAX 20
 
+struct errand { /* a name that is struck from the table, and not yet forgotten by the kernel */
+	struct errand *next;
+	struct nodes_place at;
+};
 struct notify {
 	struct notify_config c;
 	pthread_t thread;
@@ -39,6 +44,7 @@ struct notify {
 	bool kicked, stop; /* under lock */
 	bool stopped; /* the thread was joined */
 	struct wr before; /* under lock: notify_before(), until the thread takes it */
+	struct errand *errands; /* under the host's lock; on the stacks of their threads */
 	struct again { /* the thread's */
 		uint64_t nodeid;
 		unsigned tries;
@@ -119,6 +125,30 @@ void notify_attr_now(struct notify *n, uint64_t nodeid)
 	(void)n->c.forget(n->c.arg, nodeid, NULL, 0);
 }
 
+bool notify_is_forgetting(const struct notify *n, const struct nodes_place *at)
+{
+	for (const struct errand *e = n->errands; e; e = e->next)
+		if (e->at.parent == at->parent && bytes_equal(e->at.name, at->name))
+			return true;
+	return false;
+}
+
+/* Under the host's lock, which is given up meanwhile.  That the kernel has dropped the name by then
+ * is no failure. */
+static void run_errand(struct notify *n, struct errand *e)
+{
+	struct errand **at = &n->errands;
+
+	e->next = *at;
+	*at = e;
+	host_unlock(n->c.host);
+	(void)n->c.forget(n->c.arg, e->at.parent, (const char *)e->at.name.at, e->at.name.len);
+	host_lock(n->c.host);
+	while (*at != e)
+		at = &(*at)->next;
+	*at = e->next;
+}
+
 /* sure: also if the table does not have the name, as when another thread has struck it and is on
  * its way to the kernel. */
 static void forget_name(struct notify *n, const struct nodes_due *d, bool sure)
@@ -137,10 +167,9 @@ static void forget_name(struct notify *n, const struct nodes_due *d, bool sure)
 		(void)nodes_detach(n->c.nodes, now, file);
 	bool wrong = nodes_name_wrong(n->c.nodes, d->nodeid, name, now) ||
 		     (sure && !nodes_name_inode(n->c.nodes, d->nodeid, name, &has));
-	host_unlock(n->c.host);
-	/* That the kernel has dropped the name meanwhile is no failure. */
 	if (wrong)
-		(void)n->c.forget(n->c.arg, d->nodeid, d->name, d->name_len);
+		run_errand(n, &(struct errand){.at = {d->nodeid, name}});
+	host_unlock(n->c.host);
 }
 
 void notify_name_now(struct notify *n, struct inode_id dir, struct bytes name, bool any_case)
@@ -256,13 +285,13 @@ static void forget_before(struct notify *n)
 	n->before = (struct wr){0};
 	pthread_mutex_unlock(&n->lock);
 	struct rd r = rd_of(wr_view(&w));
-	while (rd_left(&r)) {
+	while (rd_left(&r) && !r.bad) { /* memory may have run out in the midst of it */
 		d.nodeid = rd_u64(&r);
 		d.inode = rd_inode(&r);
 		while ((d.name_len = rd_u8(&r))) {
-			const struct bytes name = rd_bytes(&r, d.name_len);
+			const struct bytes name = {(const uint8_t *)d.name, d.name_len};
+			rd_copy(&r, d.name, name.len);
 			const struct inode_id was = rd_inode(&r);
-			memcpy(d.name, name.at, name.len);
 			d.name[name.len] = 0;
 			host_lock(n->c.host);
 			bool same =

@@ -28,7 +28,7 @@ enum err notify_new(const struct notify_config *c, struct notify **ret) MUST_USE
 void notify_stop(struct notify *n);
 void notify_free(struct notify *n); /* accepts NULL */
 
-/* Any thread, without the host's lock. */
+/* Any thread, with or without the host's lock. */
 void notify_change(struct notify *n, const struct change *c);
 /* Under the host's lock: the tree is about to be made again; CHANGE_ALL comes after it. */
 void notify_before(struct notify *n);
@@ -37,6 +37,8 @@ void notify_kick(struct notify *n); /* something became due in nodes otherwise *
 /* Now, on this thread, which carries out no request: forget the name if it leads the kernel to what
  * is not shown there, or in any case.  On return the kernel has, whoever else was about to. */
 void notify_name_now(struct notify *n, struct inode_id dir, struct bytes name, bool any_case);
+/* Under the host's lock: whether a thread is on its way to make the kernel forget that name. */
+bool notify_is_forgetting(const struct notify *n, const struct nodes_place *at);
 /* A request on that very node changed its attributes behind the kernel's back: at once, from the
  * request's thread.  Attributes alone wait for no lock, and the request holds the inode. */
 void notify_attr_now(struct notify *n, uint64_t nodeid);

@@ -310,17 +310,13 @@ enum err host_submit(struct host *h, void (*job)(void *arg), void *arg)
 static void set_front(struct host *h, const struct host_front *f, bool left)
 {
 	(void)pthread_rwlock_wrlock(&h->front_lock);
+	host_lock(h);
 	h->have_front = f != NULL;
 	h->front_left = left;
-	if (f)
-		h->front = *f;
-	(void)pthread_rwlock_unlock(&h->front_lock);
-	host_lock(h);
-	h->changed = f ? f->changed : NULL;
-	h->remaking = f ? f->remaking : NULL;
-	h->changed_arg = f ? f->arg : NULL;
-	view_tell_before(node_view(h->node), h->changed != NULL);
+	h->front = f ? *f : (struct host_front){0};
+	view_tell_before(node_view(h->node), h->front.changed != NULL);
 	host_unlock(h);
+	(void)pthread_rwlock_unlock(&h->front_lock);
 	hosthands_tell_missed(h);
 }
 

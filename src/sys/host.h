@@ -24,8 +24,10 @@ struct host_front { /* the mounts' side; called without the lock, from any threa
 	void (*changed)(void *arg, const struct change *c);
 	/* Under the lock: the tree is about to be made again, which is told as CHANGE_ALL. */
 	void (*remaking)(void *arg);
-	void (*read_again)(void *arg, uint64_t tag, enum err err);
+	/* What the kernel does not know.  Under the lock, so that no request finds it in the tree
+	 * before; but for what host_set_front() makes up for. */
 	void (*notify)(void *arg, const struct change *c);
+	void (*read_again)(void *arg, uint64_t tag, enum err err);
 	void (*notified)(void *arg); /* all changes of a step were told */
 	void (*stale)(void *arg, struct inode_id inode, uint64_t file);
 };

@@ -60,9 +60,6 @@ struct host {
 	unsigned settling;
 	bool dead; /* the node must not be stepped any more; why has been reported */
 	bool joining;
-	void (*changed)(void *arg, const struct change *c); /* the front's; may be NULL */
-	void (*remaking)(void *arg); /* likewise */
-	void *changed_arg;
 
 	_Atomic int64_t arriving; /* host_arriving() */
 	pthread_mutex_t out_mutex;
@@ -74,7 +71,7 @@ struct host {
 	struct kept *kept;
 	struct read_room *rooms;
 
-	pthread_rwlock_t front_lock;
+	pthread_rwlock_t front_lock; /* the next three change under this and the node's lock */
 	bool have_front;
 	struct host_front front;
 	_Atomic bool front_left; /* host_leave_front() */

@@ -53,13 +53,60 @@ static struct outgoing *outgoing_of(struct action *a)
 	return o;
 }
 
+static bool is_news(const struct action *a)
+{
+	return a->kind == ACT_NOTIFY && !a->notify.by_kernel;
+}
+
+/*
+ * Layout of what was missed: length u32, whether a front was left u8; then each: kind u8, inode,
+ * and of a change the name's length u8 and name, of new data the file u64.  A change of it is a new
+ * HANDOVER_FORMAT (prog/handover.h).
+ */
+static void miss(struct host *h, const struct action *a)
+{
+	const bool change = a->kind == ACT_NOTIFY;
+	const struct inode_id inode = change ? a->notify.inode : a->file.inode;
+
+	(void)pthread_mutex_lock(&h->small);
+	wr_u8(&h->missed, change ? (uint8_t)a->notify.kind : 0);
+	wr_u64(&h->missed, inode.inc);
+	wr_u64(&h->missed, inode.op);
+	if (change) {
+		wr_u8(&h->missed, a->notify.name_len);
+		wr_raw(&h->missed, a->notify.name, a->notify.name_len);
+	} else {
+		wr_u64(&h->missed, a->file.file);
+	}
+	(void)pthread_mutex_unlock(&h->small);
+}
+
+/* Under front_lock, or the node's. */
+static void tell_front(struct host *h, const struct action *a)
+{
+	const struct host_front *f = &h->front;
+
+	if (h->front_left && a->kind != ACT_READ_AGAIN)
+		miss(h, a);
+	if (!h->have_front)
+		return;
+	if (a->kind == ACT_READ_AGAIN)
+		f->read_again(f->arg, a->read.tag, a->read.err);
+	else if (a->kind == ACT_NOTIFY)
+		f->notify(f->arg, &a->notify);
+	else
+		f->stale(f->arg, a->file.inode, a->file.file);
+}
+
 void hosthands_queue(struct host *h, struct actions *a)
 {
 	for (uint32_t i = 0; i < a->count; i++) {
 		struct action *act = &a->at[i];
 
-		if (act->kind == ACT_NOTIFY && h->changed)
-			h->changed(h->changed_arg, &act->notify);
+		if (act->kind == ACT_NOTIFY && h->front.changed)
+			h->front.changed(h->front.arg, &act->notify);
+		if (is_news(act))
+			tell_front(h, act);
 		if ((act->kind != ACT_SEND && act->kind != ACT_SEND_BUNDLE) || !h->c.link)
 			continue;
 		struct outgoing *o = outgoing_of(act);
@@ -326,49 +373,10 @@ static void keep(struct host *h, const struct action *a)
 	(void)pthread_mutex_unlock(&h->small);
 }
 
-static bool is_news(const struct action *a)
-{
-	return a->kind == ACT_NOTIFY && !a->notify.by_kernel;
-}
-
-/*
- * Layout of what was missed: length u32, whether a front was left u8; then each: kind u8, inode,
- * and of a change the name's length u8 and name, of new data the file u64.  A change of it is a new
- * HANDOVER_FORMAT (prog/handover.h).
- */
-static void miss(struct host *h, const struct action *a)
-{
-	const bool change = a->kind == ACT_NOTIFY;
-	const struct inode_id inode = change ? a->notify.inode : a->file.inode;
-
-	(void)pthread_mutex_lock(&h->small);
-	wr_u8(&h->missed, change ? (uint8_t)a->notify.kind : 0);
-	wr_u64(&h->missed, inode.inc);
-	wr_u64(&h->missed, inode.op);
-	if (change) {
-		wr_u8(&h->missed, a->notify.name_len);
-		wr_raw(&h->missed, a->notify.name, a->notify.name_len);
-	} else {
-		wr_u64(&h->missed, a->file.file);
-	}
-	(void)pthread_mutex_unlock(&h->small);
-}
-
 static void to_front(struct host *h, const struct action *a)
 {
 	(void)pthread_rwlock_rdlock(&h->front_lock);
-	if (h->front_left && a->kind != ACT_READ_AGAIN)
-		miss(h, a);
-	if (h->have_front) {
-		const struct host_front *f = &h->front;
-
-		if (a->kind == ACT_READ_AGAIN)
-			f->read_again(f->arg, a->read.tag, a->read.err);
-		else if (a->kind == ACT_NOTIFY)
-			f->notify(f->arg, &a->notify);
-		else
-			f->stale(f->arg, a->file.inode, a->file.file);
-	}
+	tell_front(h, a);
 	(void)pthread_rwlock_unlock(&h->front_lock);
 }
 
@@ -456,10 +464,6 @@ static void carry_one(struct host *h, struct action *a)
 	case ACT_SEND_PIECE:
 		piece_queue(h, a);
 		break;
-	case ACT_NOTIFY:
-		if (is_news(a))
-			to_front(h, a);
-		break;
 	case ACT_READ_AGAIN:
 	case ACT_NEW_DATA:
 		to_front(h, a);
@@ -480,7 +484,8 @@ static void carry_one(struct host *h, struct action *a)
 	case ACT_REPORT:
 		report(a->report.warn ? REPORT_WARN : REPORT_INFO, "%s", a->report.text);
 		break;
-	case ACT_SEND: /* in the queue */
+	case ACT_NOTIFY: /* hosthands_queue() */
+	case ACT_SEND:
 	case ACT_SEND_BUNDLE:
 	case ACT_BUNDLE: /* host_end() */
 		break;

@@ -239,8 +239,8 @@ enum err hoststart_rebuild(struct host *h, struct actions *a)
 	uint64_t cut;
 
 	report(REPORT_INFO, "%s: what is accepted has changed: making the tree again", h->store);
-	if (h->remaking)
-		h->remaking(h->changed_arg);
+	if (h->front.remaking)
+		h->front.remaking(h->front.arg);
 	h->rebuilding = true;
 	enum err e = node_rebuild_begin(h->node);
 

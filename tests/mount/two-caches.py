@@ -220,6 +220,11 @@ def appended_as_a_save_arrives(make):
     assert sum(content.endswith(b" work") for content in as_a_save_arrives(make, append, 40)) == 40
 
 
+def renamed_as_a_save_arrives(make):
+    """Whichever of the two files is renamed: the new name shows the same on both devices."""
+    as_a_save_arrives(make, lambda path: os.rename(path, path + " renamed"))
+
+
 def removed_and_back(make):
     """A folder removed here, and kept for what another device made in it, can be worked in."""
     a, b = pair(make)
@@ -370,5 +375,5 @@ def hot_and_cold(make):
 
 if __name__ == "__main__":
     run(names_and_attributes, united_while_open, replaced_under_a_reader, old_handles, unlinked_elsewhere,
-        no_writing_to_what_is_gone, appended_as_a_save_arrives,
+        no_writing_to_what_is_gone, appended_as_a_save_arrives, renamed_as_a_save_arrives,
         removed_and_back, waiting_reads_hold_up_nobody, hot_and_cold)
