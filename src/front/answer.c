@@ -168,6 +168,14 @@ enum err answer_dir_error(struct mount *m, const struct known *dir, enum err e)
 	return e;
 }
 
+/* Of directories that are united, changes are told of one alone: so the kernel must not keep names
+ * in another, which a program may still be in. */
+static void mind_union(struct inode_id dir, const struct shown *s, struct fuse_entry_param *entry)
+{
+	if (!inode_equal(s->at, dir))
+		entry->entry_timeout = 0;
+}
+
 enum err answer_lookup(struct mount *m, const struct known *dir, struct bytes name,
 		       struct fuse_entry_param *ret)
 {
@@ -176,7 +184,10 @@ enum err answer_lookup(struct mount *m, const struct known *dir, struct bytes na
 	enum err e = view_lookup(node_view(host_node(m->host)), dir->inode, name, &s);
 	if (e)
 		return answer_dir_error(m, dir, e);
-	return answer_tell(m, dir->nodeid, name, s.id, ret);
+	e = answer_tell(m, dir->nodeid, name, s.id, ret);
+	if (!e)
+		mind_union(dir->inode, &s, ret);
+	return e;
 }
 
 void answer_entry(fuse_req_t req, uint64_t dir_nodeid, struct bytes name,
@@ -199,6 +210,8 @@ enum err answer_tell_made(struct mount *m, struct answer_made *made, struct fuse
 	enum err e = answer_tell(m, made->dir_nodeid, made->name, made->inode, ret);
 	made->undone = view_lookup(node_view(host_node(m->host)), made->dir, made->name, &s) ||
 		       !inode_equal(s.id, made->inode);
+	if (!e && !made->undone)
+		mind_union(made->dir, &s, ret);
 	host_unlock(m->host);
 	return e;
 }

@@ -397,7 +397,8 @@ static void settle_moved(struct mount *m, const struct nodes_place *from, const 
 	nodes_state(m->nodes, &(struct known){ids_ino(*inode), *inode}, &n);
 	host_lock(m->host);
 	bool right = !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s) &&
-		     inode_equal(*inode, s.id) && !notify_is_forgetting(m->notify, from);
+		     inode_equal(*inode, s.id) && inode_equal(dir->inode, s.at) &&
+		     !notify_is_forgetting(m->notify, from);
 	host_unlock(m->host);
 	if ((!right || n.detached) && nodes_name_due(m->nodes, dir->inode, name, false))
 		notify_kick(m->notify);

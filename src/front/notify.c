@@ -159,7 +159,8 @@ static void forget_name(struct notify *n, const struct nodes_due *d, bool sure)
 	struct shown s;
 
 	host_lock(n->c.host);
-	if (!view_lookup(node_view(host_node(n->c.host)), d->inode, name, &s))
+	if (!view_lookup(node_view(host_node(n->c.host)), d->inode, name, &s) &&
+	    inode_equal(s.at, d->inode)) /* else it is shown as another: answer.c */
 		now = s.id;
 	/* Another version may have come while nobody served the mount: then none was told. */
 	uint64_t file = nodes_open_file(n->c.nodes, now);

@@ -88,6 +88,16 @@ def united_while_open(make):
         eventually(lambda fd=fd: os.listdir(fd) == ["there"], what="what was in the other")
         write(a.path("d", "new"), b"")
         eventually(lambda fd=fd: sorted(os.listdir(fd)) == ["new", "there"], what="what comes")
+        held = f"/proc/self/fd/{fd}/"
+        write(held + "made", b"")
+        write(b.path("moved"), b"")
+        os.rename(b.path("moved"), held + "moved")
+        same(a, b)
+        for name in "there", "made", "moved":
+            assert read(held + name) == b""
+            write(a.path("t"), b"saved")
+            os.rename(a.path("t"), a.path("d", name))
+            eventually(lambda path=held + name: read(path) == b"saved", what="what replaced " + name)
         os.close(fd)
 
 
