@@ -207,7 +207,7 @@ enum err place_find_kth(struct view *v, struct inode_id id, uint32_t k, struct s
 			return ERR_OK;
 		any = true;
 	}
-	if (!any && !v->bad && reg_kept(v, &i, &p))
+	if (!any && k == 0 && !v->bad && reg_kept(v, &i, &p))
 		return place_of_name(v, &p, ret);
 	return absent(v, ERR_NOENT);
 }

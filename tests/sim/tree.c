@@ -105,6 +105,9 @@ static bool list_dir(struct node *n, struct tree *t, uint32_t dir, char *why, si
 				      err_text(e));
 		if (!inode_equal(s.at, id))
 			return broken(why, size, "%s: shown in another directory", l->path);
+		if (s.kept && s.kind == SHOWN_LINK &&
+		    view_find_kth(v, s.id, 1, &again) != ERR_NOENT)
+			return broken(why, size, "%s is kept, and has a second name", l->path);
 		if (!describe(v, l, why, size))
 			return false;
 	}
