@@ -453,10 +453,13 @@ static struct knode *told_node(struct nodes *t, const struct telling *what, enum
 {
 	const struct known plain = {ids_ino(what->inode), what->inode};
 	struct knode *k = nodes_find(t, what->inode);
+	const bool count = what->dir || !nodes_leads_back(t, what->inode);
 
-	if (k)
+	if (k) {
+		k->counted |= count; /* it may be there only because its attributes are due */
 		return k;
-	if (what->dir || !nodes_leads_back(t, what->inode) || nodes_find_nodeid(t, plain.nodeid))
+	}
+	if (count || nodes_find_nodeid(t, plain.nodeid))
 		k = node_add(t, what->inode);
 	else if (what->made_up)
 		k = nodes_hold(t, &plain);

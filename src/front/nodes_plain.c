@@ -5,14 +5,15 @@
  * Part of nodes.c (nodes_impl.h).  Most files were looked up once and lie there.  What a request
  * must know of them follows from the number, as an inode's number is a function of its id that can
  * be turned round for each device's life; and a name leads where the tree says.  So a million of
- *them costs nothing but three tables of a fixed size:
+ * them costs nothing but three tables of a fixed size:
  *
  *	marks	a bit for each inode that the kernel was told of: changes of others are not told to
  *		it.  Bits are never cleared, and stand for several; one too many costs a call that
  *		finds nothing.
  *	recent	the last that it was told of: answers on their way, after which it must be told
- *again memos	of files closed last, of what version the kernel's pages are, and access times. What
- *		is forgotten for want of room is read again.
+ *		again.
+ *	memos	of files closed last, of what version the kernel's pages are, and access times.
+ *		What is forgotten for want of room is read again.
  */
 #include "front/nodes_impl.h"
 #include <stdlib.h>

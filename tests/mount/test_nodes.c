@@ -575,6 +575,25 @@ static void test_numbers(void **state)
 	numbers_fini(&n);
 }
 
+/* A directory that the kernel had forgotten, and looks up while a change of it is due, is kept. */
+static void test_looked_up_while_due(void **state)
+{
+	struct nodes *t = nodes_new();
+	struct nodes_due due;
+	(void)state;
+
+	const uint64_t id = tell_as(t, NODES_ROOT, "d", 5, true);
+	nodes_forget(t, id, 1);
+	assert_true(nodes_attr_due(t, ino(5)));
+	assert_int_equal(tell_as(t, NODES_ROOT, "d", 5, true), id);
+	assert_true(nodes_take_due(t, &due));
+	assert_int_equal(nodes_nodeid(t, ino(5)), id);
+	nodes_check(t);
+	nodes_forget(t, id, 1);
+	assert_int_equal(kept(t), 0);
+	nodes_free(t);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -583,6 +602,7 @@ int main(void)
 		cmocka_unit_test(test_handle_outlives_forget),
 		cmocka_unit_test(test_a_new_version_is_a_new_node),
 		cmocka_unit_test(test_due_is_exact),
+		cmocka_unit_test(test_looked_up_while_due),
 		cmocka_unit_test(test_names_move),
 		cmocka_unit_test(test_untold_name_is_due),
 		cmocka_unit_test(test_pages),
