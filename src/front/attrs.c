@@ -162,6 +162,17 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 	return e ? e : host_step(m->host, &ev);
 }
 
+/* The kernel knows what was set through k.  If that is an old version, the file has another node.
+ */
+static void tell_newer(struct mount *m, const struct known *k)
+{
+	struct nodes_state n;
+
+	nodes_state(m->nodes, k, &n);
+	if (n.detached && nodes_attr_due(m->nodes, k->inode))
+		notify_kick(m->notify);
+}
+
 void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 	       struct fuse_file_info *fi)
 {
@@ -187,6 +198,7 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 	if (!e)
 		e = set_rest(req, &k, file, attr, to_set);
 	notify_set_own(NULL);
+	tell_newer(m, &k);
 	if (!e) {
 		host_lock(m->host);
 		e = answer_stat(m, &k, &st);
@@ -261,6 +273,7 @@ static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int f
 	else
 		e = host_step(m->host, ev);
 	notify_set_own(NULL);
+	tell_newer(m, &k);
 	answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
 }
 

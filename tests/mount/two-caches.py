@@ -156,6 +156,8 @@ def old_handles(make):
         assert os.fstat(fd).st_size == 100_000 and os.fstat(fd).st_ino == ino
         assert m[99_999:] == b"a" and m[50_000:50_001] == b"a"
     assert os.pread(fd, 10, 99_990) == b"a" * 10
+    os.fchmod(fd, 0o600)
+    eventually(lambda: os.stat(b.path("f")).st_mode & 0o777 == 0o600, what="the mode, by the name")
     os.pwrite(fd, b"w", 0)
     assert os.pread(fd, 2, 0) == b"wa" and read(b.path("f"))[:2] == b"bb"
     os.close(fd)
