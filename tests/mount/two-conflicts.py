@@ -218,6 +218,19 @@ def replace(device, name, data):
     os.rename(device.path(name + "~"), device.path(name))
 
 
+def touched_and_both_removed(make):
+    """A copy that was touched is a file like any other: it can go with its neighbour, and come back."""
+    a, b = edited_twice(make)
+    copy, = copies(a)
+    os.chmod(a.path(copy), 0o600)
+    before = same(a, b)
+    apart(a, b, lambda: os.unlink(a.path("f.txt")), lambda: os.unlink(b.path(copy)))
+    assert not os.listdir(a.dir)
+    for name in "f.txt", copy:
+        a.run("restore", a.path(name))
+    assert same(a, b) == before
+
+
 def saved_by_rename(make):
     """Two editors that save by rename: the base is the file that both replaced."""
     a, b = pair(make)
@@ -411,6 +424,29 @@ def read_to_its_end(make):
         os.close(fd)
 
 
+def ended_before_an_upgrade(make):
+    """A copy that ends while it is open can be written to, also under the next daemon."""
+    a, b = pair(make)
+    write(a.path("f"), b"base")
+    same(a, b)
+    with open(a.path("f"), "r+b", buffering=0) as first:
+        with open(b.path("f"), "r+b", buffering=0) as second:
+            first.write(b"of a")
+            eventually(lambda: read(b.path("f")) == b"of a", what="the first version")
+            second.write(b"of b")
+        eventually(lambda: copies(b), what="its copy")
+        copy, = copies(b)
+        fd = os.open(b.path(copy), os.O_RDWR)
+        was = os.fstat(fd)
+        first.write(b", and more")
+    eventually(lambda: copy not in copies(b), what="the end of the copy")
+    b.run("daemon", "restart")
+    assert (os.fstat(fd).st_mode, os.fstat(fd).st_mtime_ns) == (was.st_mode, was.st_mtime_ns)
+    os.write(fd, b"work")
+    os.close(fd)
+    assert same(a, b)[copy][1] == b"work"
+
+
 def file_renamed_away(make):
     """The copy of a file that was renamed stays, and is ended by itself."""
     a, b = edited_twice(make)
@@ -578,7 +614,7 @@ def one_history_everywhere(make):
 if __name__ == "__main__":
     run(listing, keep_mine, keep_theirs, keep_theirs_there, keep_base, keep_base_while_written,
         keep_both, keep_named, deleted, renamed, chosen_while_written, touched_while_removed,
-        saved_by_rename, saved_and_edited, saving_goes_on, pasted, many_at_once,
+        touched_and_both_removed, saved_by_rename, saved_and_edited, saving_goes_on, pasted, many_at_once,
         edited_while_removed, written_after_it_was_replaced, only_looked_at, read_to_its_end,
-        file_renamed_away, kept_as_backup, renamed_twice, more_than_an_answer_holds, a_reader,
-        removed_loser_comes_back, one_history_everywhere)
+        ended_before_an_upgrade, file_renamed_away, kept_as_backup, renamed_twice,
+        more_than_an_answer_holds, a_reader, removed_loser_comes_back, one_history_everywhere)
