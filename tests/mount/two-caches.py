@@ -200,7 +200,13 @@ def no_writing_to_what_is_gone(make):
     os.close(here)
 
 
-def as_a_save_arrives(make, deed, files=40):
+def unread():
+    """Whether more than an acknowledgement lies in a socket of this network."""
+    rows = read("/proc/self/net/tcp").splitlines()[1:]
+    return any(int(row.split()[4].split(b":")[1], 16) > 300 for row in rows)
+
+
+def as_a_save_arrives(make, deed, files):
     """deed(path) to each of some files, in the moment in which another device's safe-save of it comes."""
     a, b = pair(make)
     for k in range(files):
@@ -216,11 +222,11 @@ def as_a_save_arrives(make, deed, files=40):
         try:
             os.rename(a.path(f"t{k}"), a.path(f"f{k}"))
             doer.start()
-            a.status()
+            eventually(unread, what="the bundle")
         finally:
             os.kill(pid, signal.SIGCONT)
         doer.join()
-    return [content for _, content in same(a, b).values()]
+    return a, b
 
 
 def appended_as_a_save_arrives(make):
@@ -229,12 +235,15 @@ def appended_as_a_save_arrives(make):
         with open(path, "ab") as f:
             f.write(b" work")
 
-    assert sum(content.endswith(b" work") for content in as_a_save_arrives(make, append, 40)) == 40
+    a, b = as_a_save_arrives(make, append, 40)
+    assert sum(content.endswith(b" work") for _, content in same(a, b).values()) == 40
 
 
 def renamed_as_a_save_arrives(make):
     """Whichever of the two files is renamed: the new name shows the same on both devices."""
-    as_a_save_arrives(make, lambda path: os.rename(path, path + " renamed"))
+    a, b = as_a_save_arrives(make, lambda path: os.rename(path, path + " renamed"), 40)
+    for name in (f"f{k} renamed" for k in range(40)):  # a listing would set the kernel right
+        eventually(lambda name=name: read(a.path(name)) == read(b.path(name)), what=name)
 
 
 def removed_and_back(make):
