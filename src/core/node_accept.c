@@ -376,7 +376,9 @@ enum err node_rebuild_end(struct node *n, struct actions *a)
 	spread_owe(n->spread);
 	if (!e)
 		e = spread_renumbered(n->spread);
-	n->waiting_due = log_waiting(n->log) > 0; /* for a branch that was not known */
+	/* Bundles may wait for a branch that was not known; and what was not published meanwhile,
+	 * or is owed now, leaves at the end of a step. */
+	n->waiting_due = true;
 	return e ? e : step_sound(&n->step);
 }
 
