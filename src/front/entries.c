@@ -382,25 +382,32 @@ void entries_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 }
 
 /*
- * The kernel has moved its names, and has inode there now (NULL: nothing).  Where the tree shows
- * something else by then it must forget; also if its node is an old version, or if it was about to
- * forget the name that this came from: then it has not what the tree showed there.
+ * Whether the kernel may keep a name that it has moved there, and that led to inode.  Not if the
+ * tree shows something else by now, or its node is an old version; nor if it was about to forget
+ * the name that this came from, for then it had not what the tree showed there.
  */
-static void settle_moved(struct mount *m, const struct nodes_place *from, const struct known *dir,
-			 struct bytes name, const struct inode_id *inode)
+static bool moved_right(struct mount *m, const struct nodes_place *from, const struct known *dir,
+			struct bytes name, struct inode_id inode)
 {
 	struct nodes_state n;
 	struct shown s;
 
-	if (!inode)
-		return;
-	nodes_state(m->nodes, &(struct known){ids_ino(*inode), *inode}, &n);
+	nodes_state(m->nodes, &(struct known){ids_ino(inode), inode}, &n);
 	host_lock(m->host);
 	bool right = !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s) &&
-		     inode_equal(*inode, s.id) && inode_equal(dir->inode, s.at) &&
+		     inode_equal(inode, s.id) && inode_equal(dir->inode, s.at) &&
 		     !notify_is_forgetting(m->notify, from);
 	host_unlock(m->host);
-	if ((!right || n.detached) && nodes_name_due(m->nodes, dir->inode, name, false))
+	return right && !n.detached;
+}
+
+/* inode NULL: what the kernel had was in doubt. */
+static void settle_moved(struct mount *m, const struct nodes_place *from, const struct known *dir,
+			 struct bytes name, const struct inode_id *inode)
+{
+	if (inode && moved_right(m, from, dir, name, *inode))
+		return;
+	if (nodes_name_due(m->nodes, dir->inode, name, false))
 		notify_kick(m->notify);
 }
 
