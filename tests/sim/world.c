@@ -290,6 +290,8 @@ bool world_converged(struct world *w, char *why, size_t size)
 			snprintf(why, size, "node %u is not idle: %llu works, %llu records held", k,
 				 (unsigned long long)content_works(n->node->content),
 				 (unsigned long long)outbox_count(n->node->outbox));
+		else if (!node_settled(n->node))
+			snprintf(why, size, "node %u has yet to make its tree again", k);
 		else if (log_waiting(n->node->log) && !plan_lies(w->p))
 			snprintf(why, size, "node %u: %llu bundles wait", k,
 				 (unsigned long long)log_waiting(n->node->log));
