@@ -23,6 +23,7 @@ libsys_a_SOURCES += \
 	src/sys/flow.c src/sys/flow.h \
 	src/sys/hello.c src/sys/hello.h \
 	src/sys/link.c src/sys/link.h src/sys/link_impl.h \
+	src/sys/machine.c src/sys/machine.h \
 	src/sys/meet.c \
 	src/sys/rand.c src/sys/rand.h \
 	src/sys/report.c src/sys/report.h
@@ -32,7 +33,7 @@ libsys_a_SOURCES += \
 	src/sys/reader.c src/sys/reader.h \
 	src/sys/sealer.c src/sys/sealer.h \
 	src/sys/host.c src/sys/host.h src/sys/host_impl.h \
-	src/sys/hosthands.c src/sys/hoststart.c \
+	src/sys/hosthands.c src/sys/hoststart.c src/sys/hosttime.c \
 	src/sys/inbox.c src/sys/inbox.h \
 	src/sys/ctl.c src/sys/ctl.h \
 	src/sys/loop.c src/sys/loop.h

@@ -20,6 +20,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #define OPEN_MAX 16 /* segments not yet synced; then a roll waits for a sync of its own */
 
@@ -307,6 +308,16 @@ static void remove_segment(struct datalog *d, uint32_t no)
 	d->bytes -= MIN(size, d->bytes);
 }
 
+/* I2: nothing is left to do about it. */
+static bool is_emptied(struct datalog *d, uint32_t no)
+{
+	char name[FDIO_NUMBER_LEN];
+	struct stat st;
+
+	fdio_number(name, no);
+	return fstatat(d->dirfd, name, &st, 0) == 0 && st.st_size == 0;
+}
+
 void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, uint64_t segment),
 		  void *arg)
 {
@@ -316,7 +327,7 @@ void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, u
 	if (fdio_numbers(d->dirfd, &no, &count))
 		return; /* what cannot be listed stays */
 	for (size_t k = 0; k < count && no[k] < limit; k++) {
-		if (in_use(arg, no[k]))
+		if ((k + 1 == count && is_emptied(d, no[k])) || in_use(arg, no[k]))
 			continue;
 		(void)pthread_mutex_lock(&d->lock);
 		if (!segment_of(d, no[k]))

@@ -11,8 +11,6 @@
  * I2  after a failed append, or when the node ran out of memory or rows, it is never stepped
  *     again; the next start replays
  * I3  while the view is made again (hoststart_rebuild()) nobody else steps or looks
- * I4  a data log segment is removed when no row needed it at two commits of the index that lie
- *     apart, so neither memory nor the disk as of the last commit refers to it
  */
 #include "sys/clock.h"
 #include "sys/fdio.h"
@@ -25,9 +23,6 @@
 #include <unistd.h>
 
 #define READ_TRIES 3
-#define TRIM_USEC 5000000
-#define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
-#define RETRY_USEC 1000000
 
 /* ---- steps ---- */
 
@@ -87,11 +82,12 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	size_t room = e || h->looking ? 0 : node_room(h->node, ev);
 	if (room)
 		e = files_journal_room(h->files, room);
+	ev->now_usec = clock_usec();
 	if (e) {
 		event_drop(ev);
+		hosttime_stepped(h, ev->now_usec, true);
 		return e;
 	}
-	ev->now_usec = clock_usec();
 	ev->wall_ms = clock_wall_ms();
 	ev->journal_at = files_journal_end(h->files) + JOURNAL_HEAD;
 	e = node_step(h->node, ev, a);
@@ -122,6 +118,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		actions_reset(a); /* nothing is sealed or sent */
 	else
 		hosthands_queue(h, a);
+	hosttime_stepped(h, ev->now_usec, room > 0);
 	return e;
 }
 
@@ -484,102 +481,7 @@ enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, ui
 	return e;
 }
 
-/* ---- time ---- */
-
-static void keep_told(struct host *h)
-{
-	(void)pthread_mutex_lock(&h->small);
-	struct kept *list = h->kept;
-
-	h->kept = NULL;
-	(void)pthread_mutex_unlock(&h->small);
-	while (list) {
-		struct kept *next = list->next;
-		enum err e = ERR_OK;
-
-		if (h->c.link && list->addr[0])
-			e = link_keep(h->c.link, h->c.folder_no, &list->device, list->addr, false);
-		else if (h->c.link)
-			link_forget(h->c.link, h->c.folder_no, &list->device);
-		if (e)
-			report(REPORT_WARN, "cannot keep a session with %s: %s", list->addr,
-			       err_text(e));
-		free(list);
-		list = next;
-	}
-}
-
-/* Whether segment must stay (I4). */
-static bool segment_needed(void *arg, uint64_t segment)
-{
-	struct host *h = arg;
-	uint64_t now = clock_usec(), commits = index_commits(h->index);
-	uint32_t i = 0;
-
-	host_lock(h);
-	bool used = h->dead || node_segment_in_use(h->node, segment);
-
-	host_unlock(h);
-	while (i < h->spare_count && h->spare[i].no != segment)
-		i++;
-	if (used) {
-		if (i < h->spare_count)
-			h->spare[i] = h->spare[--h->spare_count];
-		return true;
-	}
-	if (i == h->spare_count) {
-		if (i < TRIM_SEGMENTS_MAX)
-			h->spare[h->spare_count++] = (struct spare_segment){segment, now, commits};
-		return true;
-	}
-	if (commits < h->spare[i].commits + 2 || now < h->spare[i].since_usec + SPARE_USEC)
-		return true;
-	h->spare[i] = h->spare[--h->spare_count];
-	return false;
-}
-
-int host_timeout(struct host *h)
-{
-	(void)pthread_mutex_lock(&h->small);
-	bool pending = h->kept != NULL;
-
-	(void)pthread_mutex_unlock(&h->small);
-	if (pending)
-		return 0;
-	host_lock(h);
-	uint64_t due = h->dead ? UINT64_MAX : node_deadline(h->node);
-
-	host_unlock(h);
-	uint64_t now = clock_usec();
-
-	if (due == UINT64_MAX)
-		return -1;
-	return due <= now ? 0 : (int)MIN((due - now + 999) / 1000, UINT64_C(60000));
-}
-
-void host_tick(struct host *h)
-{
-	uint64_t now = clock_usec();
-	struct event ev = {.kind = EV_TICK};
-
-	keep_told(h);
-	host_lock(h);
-	bool due = !h->dead && node_deadline(h->node) <= now;
-
-	host_unlock(h);
-	if (due && now >= h->next_retry && host_step(h, &ev)) {
-		h->next_retry = now + RETRY_USEC; /* a full disk: not in circles */
-		ev = (struct event){.kind = EV_TICK};
-		ev.tick.full = true; /* but reads that waited long enough end all the same */
-		if (host_step(h, &ev))
-			report(REPORT_DEBUG, "%s: a tick failed", h->store);
-	}
-	if (now >= h->next_trim) {
-		h->next_trim = now + TRIM_USEC;
-		sealer_retry(h->sealer);
-		files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
-	}
-}
+/* ---- the end ---- */
 
 bool host_settle(struct host *h, unsigned timeout_ms)
 {

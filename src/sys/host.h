@@ -50,6 +50,10 @@ struct host_config {
 	void (*on_joined)(void *arg, enum err err,
 			  const char *text); /* once: ERR_OK, or ERR_REFUSED and why; any thread */
 	void *on_joined_arg;
+	/* host_tick() is due earlier than host_timeout() has said.  Any thread, under the lock; may
+	 * be NULL. */
+	void (*sooner)(void *arg);
+	void *sooner_arg;
 };
 /* Make the store of a new folder, founded by this device; name: the folder's, also locally. */
 enum err host_found(const char *store, const struct sign_pair *device, const char *device_name,
@@ -113,7 +117,7 @@ enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group com
 enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
 
 /* The owner's timer, on the loop's thread: milliseconds until host_tick() is due; -1: never.  The
- * loop asks again after each host_tick() and at least every 100 ms. */
+ * loop asks again after each host_tick() and when sooner() tells it to. */
 int host_timeout(struct host *h);
 void host_tick(struct host *h);
 

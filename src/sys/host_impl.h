@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* host_impl.h - struct host, for the modules that share it: host and hosthands */
+/* host_impl.h - struct host, for the modules that share it: those named host* */
 #ifndef HOST_IMPL_H
 #define HOST_IMPL_H
 
@@ -31,7 +31,9 @@ struct read_room { /* the pieces of one read; they go round */
 };
 #define TRIM_SEGMENTS_MAX 256
 struct spare_segment { /* of the data log: seen without use */
-	uint64_t no, since_usec, commits;
+	uint64_t no, since_usec;
+	bool rested; /* for long enough */
+	uint64_t commit; /* of the index, that was due then */
 };
 struct queue {
 	struct outgoing *first, **last;
@@ -60,6 +62,9 @@ struct host {
 	unsigned settling;
 	bool dead; /* the node must not be stepped any more; why has been reported */
 	bool joining;
+	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
+	uint64_t retry_usec; /* the node gets none before */
+	uint64_t chores_usec; /* when they are due; 0: there are none */
 
 	_Atomic int64_t arriving; /* host_arriving() */
 	pthread_mutex_t out_mutex;
@@ -78,7 +83,7 @@ struct host {
 	struct wr missed; /* under small: what the next front is to be told */
 
 	/* the loop's thread alone */
-	uint64_t next_trim, next_retry;
+	uint64_t chores_journal; /* its end at the last ones */
 	struct spare_segment spare[TRIM_SEGMENTS_MAX];
 	uint32_t spare_count;
 };
@@ -100,6 +105,11 @@ void hosthands_bundle(struct host *h, struct action *a, struct event *ret);
 /* hoststart.c: the view once more from the journal (node_rebuild_begin()).  Under the lock, which
  * is given up now and then for the index. */
 enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
+
+/* hosttime.c, under the lock: a step is over, which has written or wanted to; or only a tick is
+ * due. */
+void hosttime_stepped(struct host *h, uint64_t now, bool writes);
+void hosttime_due(struct host *h, uint64_t usec);
 
 /* One step without its actions, for those who must look at results under the lock.  On return
  * the lock is held; host_end() releases it and carries out the actions. */

@@ -371,6 +371,9 @@ static void keep(struct host *h, const struct action *a)
 		last = &(*last)->next;
 	*last = k;
 	(void)pthread_mutex_unlock(&h->small);
+	host_lock(h);
+	hosttime_due(h, 0);
+	host_unlock(h);
 }
 
 static void to_front(struct host *h, const struct action *a)

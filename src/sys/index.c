@@ -54,6 +54,8 @@ struct index {
 	/* under the node's lock */
 	struct map *active, *frozen;
 	struct position active_at, frozen_at;
+	bool changed; /* since the last freeze */
+	uint64_t freezes;
 	struct wr scratch;
 	MDB_txn *read;
 	struct shelf_reader shelf;
@@ -64,7 +66,8 @@ struct index {
 	struct position committed;
 	uint64_t commits, begun, ended; /* rounds of the thread */
 	enum err last; /* of the last round */
-	bool wanted, stop, running, complained;
+	bool pending, wanted; /* a round: in INDEX_DRAIN_MS, now */
+	bool stop, running, complained;
 	pthread_t thread;
 
 	enum err (*before_commit)(void *arg);
@@ -232,6 +235,21 @@ static enum err index_next(void *self, const struct kv_from *where, struct bytes
 
 /* ---- writing ---- */
 
+static void ask_for(struct index *x, bool *round)
+{
+	(void)pthread_mutex_lock(&x->m);
+	*round = true;
+	(void)pthread_cond_signal(&x->wake);
+	(void)pthread_mutex_unlock(&x->m);
+}
+
+static void note_change(struct index *x)
+{
+	if (!x->changed)
+		ask_for(x, &x->pending);
+	x->changed = true;
+}
+
 static enum err put_row(struct index *x, struct bytes key, struct bytes value, uint8_t mark)
 {
 	wr_reset(&x->scratch);
@@ -247,12 +265,9 @@ static enum err put_row(struct index *x, struct bytes key, struct bytes value, u
 		wr_fini(&x->scratch); /* one large row must not hold its memory for ever */
 	if (e)
 		return e;
-	if (before < INDEX_DRAIN_BYTES && map_bytes(x->active) >= INDEX_DRAIN_BYTES) {
-		(void)pthread_mutex_lock(&x->m);
-		x->wanted = true;
-		(void)pthread_cond_signal(&x->wake);
-		(void)pthread_mutex_unlock(&x->m);
-	}
+	note_change(x);
+	if (before < INDEX_DRAIN_BYTES && map_bytes(x->active) >= INDEX_DRAIN_BYTES)
+		ask_for(x, &x->wanted);
 	return ERR_OK;
 }
 
@@ -284,7 +299,14 @@ struct kv *index_kv(struct index *x)
 
 void index_at(struct index *x, uint64_t journal, uint64_t pack)
 {
+	if (journal != x->active_at.journal || pack != x->active_at.pack)
+		note_change(x);
 	x->active_at = (struct position){journal, pack};
+}
+
+uint64_t index_commit_due(const struct index *x)
+{
+	return x->freezes + x->changed;
 }
 
 /* ---- draining: the index thread ---- */
@@ -298,9 +320,9 @@ static enum err freeze(struct index *x)
 		return fail(ERR_NOMEM);
 	x->lock(x->lock_arg);
 	assert(!x->frozen);
-	bool fruitful = map_count(x->active) > 0 ||
-			memcmp(&x->active_at, &x->frozen_at, sizeof(x->active_at)) != 0;
-	if (fruitful) {
+	if (x->changed) {
+		x->changed = false;
+		x->freezes++;
 		x->frozen = x->active;
 		x->frozen_at = x->active_at;
 		x->active = fresh;
@@ -426,6 +448,8 @@ static void wait_for_work(struct index *x)
 {
 	struct timespec until;
 
+	while (!x->pending && !x->wanted && !x->stop)
+		(void)pthread_cond_wait(&x->wake, &x->m);
 	(void)clock_gettime(CLOCK_MONOTONIC, &until);
 	until.tv_sec += INDEX_DRAIN_MS / 1000;
 	until.tv_nsec += INDEX_DRAIN_MS % 1000 * 1000000;
@@ -436,7 +460,7 @@ static void wait_for_work(struct index *x)
 	while (!x->wanted && !x->stop)
 		if (pthread_cond_timedwait(&x->wake, &x->m, &until) == ETIMEDOUT)
 			break;
-	x->wanted = false;
+	x->pending = x->wanted = false;
 }
 
 /* Whether to leave LMDB alone from now on: anything but want of room may have hit the disk. */
@@ -460,6 +484,7 @@ static void *run(void *arg)
 			e = round_of(x);
 		(void)pthread_mutex_lock(&x->m);
 		complain(x, e);
+		x->pending |= e && !hopeless(e);
 		x->last = e;
 		x->ended = this;
 		(void)pthread_cond_broadcast(&x->done);

@@ -9,6 +9,7 @@
 #include "sys/loop.h"
 #include "sys/clock.h"
 #include "sys/inbox.h"
+#include "sys/machine.h"
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -16,10 +17,8 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <unistd.h>
 
-#define BEAT_MS 100 /* hosts are asked for their deadlines at least so often */
-#define HOUSE_USEC 1000000 /* and ticked for their own housekeeping */
-#define ADDRS_USEC 30000000 /* the machine's addresses are looked at again */
 #define WOKEN_USEC 5000000 /* a sleep that peers may have noticed */
 #define SESSIONS_MAX 1024
 
@@ -39,14 +38,15 @@ struct loop {
 	struct loop_config c;
 	uv_loop_t uv;
 	uv_async_t wake;
-	uv_timer_t beat;
+	uv_timer_t beat; /* set for the host that is due first */
+	uv_poll_t news[MACHINE_NEWS]; /* data NULL: there are none to be had */
 	uv_signal_t signals[3];
 	struct link *link;
 	uint16_t port;
 	char listen[WIRE_ADDR_MAX];
 	char addrs[LOOP_ADDRS_MAX];
 	bool running, ending;
-	uint64_t next_house, next_addrs, slept;
+	uint64_t slept;
 	struct session sessions[SESSIONS_MAX];
 	uint32_t session_count;
 	pthread_mutex_t mutex; /* folders, jobs, addrs, sessions */
@@ -245,6 +245,13 @@ static enum err unserve_job(void *arg)
 	return ERR_OK;
 }
 
+static void on_sooner(void *arg)
+{
+	struct loop *l = arg;
+
+	(void)uv_async_send(&l->wake);
+}
+
 enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **ret)
 {
 	struct folder *f = calloc(1, sizeof(*f));
@@ -273,7 +280,9 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 				 .folder_no = f->no,
 				 .files = c->files,
 				 .on_joined = c->on_joined,
-				 .on_joined_arg = c->arg};
+				 .on_joined_arg = c->arg,
+				 .sooner = on_sooner,
+				 .sooner_arg = l};
 
 	if (c->join)
 		hc.join = *c->join;
@@ -524,7 +533,7 @@ enum err loop_listen(struct loop *l, const char *addr)
 
 /* ---- time ---- */
 
-static void look_around(struct loop *l, uint64_t now)
+static void look_around(struct loop *l)
 {
 	char addrs[LOOP_ADDRS_MAX];
 	uint64_t slept = clock_slept_usec();
@@ -532,9 +541,6 @@ static void look_around(struct loop *l, uint64_t now)
 	if (slept > l->slept + WOKEN_USEC)
 		link_dial_now(l->link);
 	l->slept = slept;
-	if (now < l->next_addrs)
-		return;
-	l->next_addrs = now + ADDRS_USEC;
 	find_addrs(l, addrs);
 	if (strcmp(addrs, l->addrs) == 0)
 		return;
@@ -549,36 +555,48 @@ static void look_around(struct loop *l, uint64_t now)
 	}
 }
 
+static void on_news(uv_poll_t *p, int status, int events)
+{
+	int fd;
+
+	(void)events;
+	if (uv_fileno((uv_handle_t *)p, &fd) == 0)
+		machine_heard(fd);
+	if (status < 0) /* there was too much of it, at which libuv stops */
+		(void)uv_poll_start(p, UV_READABLE, on_news);
+	look_around(p->data);
+}
+
 static void on_beat(uv_timer_t *t)
 {
 	struct loop *l = t->data;
-	uint64_t now = clock_usec();
-	bool house = now >= l->next_house;
-	int wait = BEAT_MS;
+	uint64_t wait = UINT64_MAX;
 	struct folder *f;
 
+	if (l->ending)
+		return;
 	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
-		if (house || host_timeout(f->host) == 0)
-			host_tick(f->host);
+		host_tick(f->host);
 		int due = host_timeout(f->host);
 
-		if (due >= 0 && due < wait)
-			wait = due;
+		if (due >= 0)
+			wait = MIN(wait, (uint64_t)MAX(due, 1));
 		loop_put(l, f);
 	}
-	if (house) {
-		l->next_house = now + HOUSE_USEC;
-		look_around(l, now);
-	}
-	if (!l->ending)
-		(void)uv_timer_start(&l->beat, on_beat, (uint64_t)MAX(wait, 1), 0);
+	if (wait == UINT64_MAX)
+		(void)uv_timer_stop(t);
+	else
+		(void)uv_timer_start(t, on_beat, wait, 0);
 }
 
 /* ---- the loop ---- */
 
 static void on_wake(uv_async_t *a)
 {
-	jobs_run(a->data);
+	struct loop *l = a->data;
+
+	jobs_run(l);
+	on_beat(&l->beat);
 }
 
 static void on_signal(uv_signal_t *s, int number)
@@ -603,6 +621,16 @@ static enum err handles(struct loop *l)
 		    uv_signal_start(&l->signals[i], on_signal, numbers[i]))
 			return fail(ERR_IO);
 		l->signals[i].data = l;
+	}
+	for (enum machine_news what = 0; what < MACHINE_NEWS; what++) {
+		int fd;
+
+		if (machine_watch(what, &fd))
+			continue; /* peers are found all the same, only later */
+		if (uv_poll_init(&l->uv, &l->news[what], fd) ||
+		    uv_poll_start(&l->news[what], UV_READABLE, on_news))
+			return fail(ERR_IO);
+		l->news[what].data = l;
 	}
 	return ERR_OK;
 }
@@ -669,6 +697,14 @@ static enum err end_job(void *arg)
 
 	l->ending = true;
 	(void)uv_timer_stop(&l->beat);
+	for (int i = 0; i < MACHINE_NEWS; i++) {
+		int fd;
+
+		if (!l->news[i].data || uv_fileno((uv_handle_t *)&l->news[i], &fd))
+			continue;
+		uv_close((uv_handle_t *)&l->news[i], NULL);
+		(void)close(fd);
+	}
 	link_free(l->link, on_link_freed, l);
 	return ERR_OK;
 }

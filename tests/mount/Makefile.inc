@@ -28,6 +28,8 @@ EXTRA_DIST += tests/mount/two-live.py tests/mount/inotify.py
 # One device, without a network; then whole devices with the real programs.
 MOUNT_TESTS = tests/mount/conform.py tests/mount/preserve.py tests/mount/remount.py tests/mount/upgrade.py tests/mount/crash.py tests/mount/user.py \
 	tests/mount/two-caches.py tests/mount/two-brake.py tests/mount/two-clone.py tests/mount/chaos.py
+# What a daemon does when nothing is asked of it.
+MOUNT_TESTS += tests/mount/rest.py
 # What people run, compared with the machine's own file system.
 MOUNT_TESTS += tests/mount/programs.py
 TESTS += tests/mount/test_nodes $(MOUNT_TESTS)

@@ -53,7 +53,7 @@ def need():
         fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", IFF_UP))
 
 
-def eventually(check, seconds=PATIENCE, what="condition"):
+def eventually(check, seconds=PATIENCE, what="condition", pause=0.005):
     """Wait until check() is true; its OSErrors count as not yet."""
     end = time.monotonic() + seconds
     error = None
@@ -65,7 +65,7 @@ def eventually(check, seconds=PATIENCE, what="condition"):
             error = e
         if time.monotonic() > end:
             raise AssertionError(f"waited in vain for {what}" + (f": {error}" if error else ""))
-        time.sleep(0.005)  # between two looks
+        time.sleep(pause)  # between two looks
 
 
 ports = itertools.count(20000)  # below those that the kernel gives out

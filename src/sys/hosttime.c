@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hosttime.c - what a folder does because time has passed: part of host.h
+ *
+ * The owner's timer is set for what is due next, and not at all if nothing is: a folder that nobody
+ * uses wakes nobody.  Besides the node's deadline there are chores, which follow whatever wrote:
+ * what found no room is tried again, and disk and memory that are not needed any more are given
+ * back.
+ *
+ * I1  a data log segment is removed when no row has needed it for a while, and the index has
+ *     committed that: so neither memory nor a replay refers to it
+ */
+#include "sys/clock.h"
+#include "sys/host_impl.h"
+#include <limits.h>
+#include <malloc.h>
+
+#define CHORES_USEC 5000000
+#define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
+#define RETRY_USEC 1000000
+
+void hosttime_due(struct host *h, uint64_t usec)
+{
+	if (usec >= h->timer_usec)
+		return;
+	h->timer_usec = usec;
+	if (h->c.sooner)
+		h->c.sooner(h->c.sooner_arg);
+}
+
+static void want_chores(struct host *h, uint64_t now)
+{
+	if (!h->chores_usec)
+		h->chores_usec = now + CHORES_USEC;
+}
+
+static uint64_t next_due(const struct host *h)
+{
+	if (h->dead)
+		return UINT64_MAX;
+	const uint64_t deadline = node_deadline(h->node), node = MAX(deadline, h->retry_usec);
+
+	return h->chores_usec ? MIN(node, h->chores_usec) : node;
+}
+
+void hosttime_stepped(struct host *h, uint64_t now, bool writes)
+{
+	if (writes)
+		want_chores(h, now);
+	hosttime_due(h, next_due(h));
+}
+
+static void keep_told(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->small);
+	struct kept *list = h->kept;
+
+	h->kept = NULL;
+	(void)pthread_mutex_unlock(&h->small);
+	while (list) {
+		struct kept *next = list->next;
+		enum err e = ERR_OK;
+
+		if (h->c.link && list->addr[0])
+			e = link_keep(h->c.link, h->c.folder_no, &list->device, list->addr, false);
+		else if (h->c.link)
+			link_forget(h->c.link, h->c.folder_no, &list->device);
+		if (e)
+			report(REPORT_WARN, "cannot keep a session with %s: %s", list->addr,
+			       err_text(e));
+		free(list);
+		list = next;
+	}
+}
+
+/* Whether segment must stay (I1). */
+static bool segment_needed(void *arg, uint64_t segment)
+{
+	struct host *h = arg;
+	const uint64_t now = clock_usec();
+	struct spare_segment *s = h->spare, *const end = s + h->spare_count;
+
+	host_lock(h);
+	const bool used = h->dead || node_segment_in_use(h->node, segment);
+	const uint64_t commit = index_commit_due(h->index);
+
+	if (!used)
+		want_chores(h, now);
+	host_unlock(h);
+	while (s < end && s->no != segment)
+		s++;
+	if (s == end) {
+		if (!used && h->spare_count < TRIM_SEGMENTS_MAX)
+			h->spare[h->spare_count++] =
+				(struct spare_segment){.no = segment, .since_usec = now};
+		return true;
+	}
+	if (!s->rested) {
+		s->rested = now >= s->since_usec + SPARE_USEC;
+		s->commit = commit;
+	}
+	if (!used && (!s->rested || index_commits(h->index) < s->commit))
+		return true;
+	*s = h->spare[--h->spare_count];
+	return used;
+}
+
+static void chores(struct host *h, uint64_t now)
+{
+	const uint64_t end = files_journal_end(h->files);
+	const bool quiet = end == h->chores_journal;
+
+	h->chores_journal = end;
+	sealer_retry(h->sealer);
+	files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
+	if (quiet) {
+		(void)malloc_trim(0);
+		return;
+	}
+	host_lock(h);
+	want_chores(h, now);
+	host_unlock(h);
+}
+
+int host_timeout(struct host *h)
+{
+	host_lock(h);
+	(void)pthread_mutex_lock(&h->small);
+	const uint64_t due = h->timer_usec = h->kept ? 0 : next_due(h);
+
+	(void)pthread_mutex_unlock(&h->small);
+	host_unlock(h);
+	const uint64_t now = clock_usec();
+
+	if (due == UINT64_MAX)
+		return -1;
+	return due <= now ? 0 : (int)MIN((due - now + 999) / 1000, (uint64_t)INT_MAX);
+}
+
+static void tick_node(struct host *h, uint64_t now)
+{
+	struct event ev = {.kind = EV_TICK};
+
+	if (!host_step(h, &ev))
+		return;
+	host_lock(h);
+	h->retry_usec = now + RETRY_USEC; /* a full disk: not in circles */
+	host_unlock(h);
+	ev = (struct event){.kind = EV_TICK};
+	ev.tick.full = true; /* but reads that waited long enough end all the same */
+	if (host_step(h, &ev))
+		report(REPORT_DEBUG, "%s: a tick failed", h->store);
+}
+
+void host_tick(struct host *h)
+{
+	const uint64_t now = clock_usec();
+
+	keep_told(h);
+	host_lock(h);
+	const bool node_due = !h->dead && node_deadline(h->node) <= now && h->retry_usec <= now;
+	const bool chores_due = h->chores_usec && h->chores_usec <= now;
+
+	if (chores_due)
+		h->chores_usec = 0;
+	host_unlock(h);
+	if (node_due)
+		tick_node(h, now);
+	if (chores_due)
+		chores(h, now);
+}

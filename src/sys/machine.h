@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+/* machine.h - news of the machine that peers care for: other addresses, the end of a sleep */
+#ifndef MACHINE_H
+#define MACHINE_H
+
+#include "base/err.h"
+
+enum machine_news {
+	MACHINE_ADDRS, /* an address or an interface came or went: rtnetlink(7) */
+	MACHINE_CLOCK, /* the clock was set, as it is after a sleep: timerfd_create(2) */
+	MACHINE_NEWS
+};
+/* A descriptor, the caller's to close, that can be read when there is such news.  Why there is none
+ * is reported. */
+enum err machine_watch(enum machine_news what, int *ret) MUST_USE;
+void machine_heard(int fd); /* it cannot be read any more until there is more */
+
+#endif

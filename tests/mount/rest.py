@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""rest - a daemon of which nothing is asked gives back what it does not need, and then sleeps"""
+
+import glob
+import os
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from devices import eventually, read, run, write  # noqa: E402
+
+STILL = 12  # seconds: more than twice the time between two rounds of chores
+
+
+def switches(pid):
+    """How often its threads have been put on a processor."""
+    return sum(int(line.split()[1]) for path in glob.glob(f"/proc/{pid}/task/*/status")
+               for line in read(path).splitlines() if b"ctxt_switches" in line)
+
+
+def falls_asleep(pid):
+    last, since = None, 0
+
+    def still():
+        nonlocal last, since
+        if switches(pid) != last:
+            last, since = switches(pid), time.monotonic()
+        return time.monotonic() - since > STILL
+
+    eventually(still, what="a daemon that does not wake up", pause=0.5)
+
+
+def alone(make):
+    """What is sealed leaves the data log though nothing more is done; then no thread wakes, until
+    something is due again."""
+    a = make("alpha")
+    a.create()
+    data = os.urandom(300_000)
+    write(a.path("f"), data)
+    a.run("daemon", "restart")  # which begins another segment
+    assert a.status()["data_bytes"] >= len(data)
+    eventually(lambda: a.status()["data_bytes"] == 0, what="an empty data log", pause=0.5)
+    falls_asleep(a.pid())
+    with open(a.path("f"), "ab", buffering=0) as f:
+        f.write(b"more")
+        eventually(lambda: not a.status()["files_unsealed"], what="the version of a quiet file", pause=0.1)
+    a.kill()
+    a.start()
+    assert read(a.path("f")) == data + b"more"
+
+
+def another_address(make):
+    """Nobody looks for them, and yet an address that the machine gets is one to be invited to."""
+    a = make("alpha")
+    a.run("config", "set", "device.listen", f"0.0.0.0:{a.port}")
+    a.create()
+    before = len(a.invite())
+    for words in "link add one type veth peer name other", "addr add 192.0.2.7/24 dev one", "link set one up":
+        subprocess.check_call(["ip", *words.split()])
+    eventually(lambda: len(a.invite()) > before, what="an invitation with one address more", pause=0.5)
+
+
+if __name__ == "__main__":
+    run(alone, another_address)
