@@ -78,18 +78,6 @@ static enum err set_owner(fuse_req_t req, const struct stat *is, const struct st
 	return ERR_OK;
 }
 
-static enum err set_size(fuse_req_t req, const struct known *k, uint64_t file, uint64_t size)
-{
-	struct mount *m = fuse_req_userdata(req);
-	struct event ev = {.kind = EV_TRUNCATE};
-
-	enum err e = handles_drop_privileges(req, k, file, NULL);
-	ev.truncate.inode = k->inode;
-	ev.truncate.file = file;
-	ev.truncate.size = size;
-	return e ? e : host_step(m->host, &ev);
-}
-
 /* A file's list as it stands, appended; none: nothing is. */
 static enum err get_list(struct mount *m, struct inode_id inode, struct wr *ret)
 {
@@ -194,7 +182,7 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 	struct notify_own own = {.inodes_count = 1, .inodes = {k.inode}};
 	notify_set_own(&own);
 	if (to_set & FUSE_SET_ATTR_SIZE)
-		e = set_size(req, &k, file, (uint64_t)attr->st_size);
+		e = handles_truncate(req, &k, file, (uint64_t)attr->st_size);
 	if (!e)
 		e = set_rest(req, &k, file, attr, to_set);
 	notify_set_own(NULL);

@@ -13,11 +13,14 @@
 #include "front/answer.h"
 #include "front/entries.h"
 #include "front/parked.h"
+#include "sys/clock.h"
 #include "sys/rand.h"
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/falloc.h>
 #include <sys/stat.h>
+
+#define ZEROING (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)
 
 struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi)
 {
@@ -107,16 +110,46 @@ static enum err drop_privileges(fuse_req_t req, struct handle *h)
 	return handles_drop_privileges(req, &h->is, h->file, &h->plain);
 }
 
-static enum err truncate_to(fuse_req_t req, struct handle *h, uint64_t size)
+/* The kernel holds the inode's lock while it asks for a change of it: no write comes between. */
+static enum err size_of(struct mount *m, const struct known *k, uint64_t file, uint64_t *ret)
+{
+	struct node_stat s;
+
+	host_lock(m->host);
+	enum err e = node_stat(host_node(m->host), k->inode, file, &s);
+	host_unlock(m->host);
+	if (!e)
+		*ret = s.size;
+	return e == ERR_NOENT ? fail(ERR_STALE) : e;
+}
+
+/* What changes no byte makes no version, but is a modification all the same: ": > stamp". */
+static enum err touch(struct mount *m, const struct known *k, uint64_t file)
+{
+	struct event ev = {.kind = EV_SETATTR};
+
+	ev.setattr.inode = k->inode;
+	ev.setattr.file = file;
+	ev.setattr.set_mtime = true;
+	ev.setattr.mtime_ns = clock_wall_ms() * 1000000;
+	return host_step(m->host, &ev);
+}
+
+enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, uint64_t size)
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct event ev = {.kind = EV_TRUNCATE};
+	uint64_t was = 0;
 
-	ev.truncate.inode = h->is.inode;
-	ev.truncate.file = h->file;
+	ev.truncate.inode = k->inode;
+	ev.truncate.file = file;
 	ev.truncate.size = size;
-	enum err e = drop_privileges(req, h);
-	return e ? e : host_step(m->host, &ev);
+	enum err e = handles_drop_privileges(req, k, file, NULL);
+	if (!e)
+		e = size_of(m, k, file, &was);
+	if (!e)
+		e = host_step(m->host, &ev);
+	return e || was != size ? e : touch(m, k, file);
 }
 
 void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -134,7 +167,7 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	notify_set_own(&own);
 	e = open_file(m, &k, fi, &h);
 	if (!e && (fi->flags & O_TRUNC)) {
-		e = truncate_to(req, h, 0);
+		e = handles_truncate(req, &h->is, h->file, 0);
 		if (e)
 			handles_close(m, h);
 	}
@@ -295,40 +328,41 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	answer_error(req, host_fsync(m->host));
 }
 
-/* Zeros are a hole, for bytes go to a log, where no room can be kept free for them. */
-static enum err zero_range(fuse_req_t req, struct handle *h, int mode, off_t off, off_t len)
+static enum err check_room(struct mount *m, uint64_t len)
 {
-	struct mount *m = fuse_req_userdata(req);
-	struct event ev = {.kind = EV_ZERO};
+	struct files_space space;
+	enum err e = host_space(m->host, &space);
 
-	ev.zero.file = h->file;
-	ev.zero.off = (uint64_t)off;
-	ev.zero.len = (uint64_t)len;
-	ev.zero.keep_size = mode & FALLOC_FL_KEEP_SIZE;
-	enum err e = drop_privileges(req, h);
-	return e ? e : host_step(m->host, &ev);
+	return !e && len / space.block > space.avail ? fail(ERR_NOSPC) : e;
 }
 
-/* To reserve room means no more than to grow, for the same reason; but what could never be written
- * is refused. */
-static enum err reserve(fuse_req_t req, struct handle *h, int mode, off_t off, off_t len)
+/*
+ * Bytes go to a log, where no room can be kept free for them.  So zeros are a hole, and to reserve
+ * room means no more than to grow; but what could never be written is refused.
+ */
+static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
 {
 	struct mount *m = fuse_req_userdata(req);
-	struct files_space space;
-	struct node_stat s;
+	const bool zeros = mode & ZEROING, grows = !(mode & FALLOC_FL_KEEP_SIZE);
+	struct event ev = {.kind = EV_ZERO};
+	uint64_t size = 0;
 
-	enum err e = host_space(m->host, &space);
-	if (!e && (uint64_t)len / space.block > space.avail)
-		e = fail(ERR_NOSPC);
-	if (e || mode & FALLOC_FL_KEEP_SIZE)
-		return e ? e : drop_privileges(req, h);
-	host_lock(m->host);
-	e = node_stat(host_node(m->host), h->is.inode, h->file, &s);
-	host_unlock(m->host);
-	/* The kernel holds the inode's lock meanwhile: no write comes between. */
-	if (!e && (uint64_t)off + (uint64_t)len > s.size)
-		return truncate_to(req, h, (uint64_t)off + (uint64_t)len);
-	return e ? e : drop_privileges(req, h);
+	enum err e = zeros ? ERR_OK : check_room(m, len);
+	if (!e)
+		e = size_of(m, &h->is, h->file, &size);
+	if (!e)
+		e = drop_privileges(req, h);
+	if (e)
+		return e;
+	if (!zeros && grows && off + len > size)
+		return handles_truncate(req, &h->is, h->file, off + len);
+	if (!zeros || (!grows && off >= size))
+		return touch(m, &h->is, h->file);
+	ev.zero.file = h->file;
+	ev.zero.off = off;
+	ev.zero.len = len;
+	ev.zero.keep_size = !grows;
+	return host_step(m->host, &ev);
 }
 
 void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, off_t len,
@@ -336,17 +370,12 @@ void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, o
 {
 	struct handle *h = handles_of(fuse_req_userdata(req), fi);
 	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
-	const int zeros = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
-	enum err e;
 	(void)nodeid;
 
 	notify_set_own(&own);
-	if (mode & ~(zeros | FALLOC_FL_KEEP_SIZE))
-		e = fail(ERR_NOTSUP);
-	else if (mode & zeros)
-		e = zero_range(req, h, mode, off, len);
-	else
-		e = reserve(req, h, mode, off, len);
+	enum err e = mode & ~(ZEROING | FALLOC_FL_KEEP_SIZE)
+			     ? fail(ERR_NOTSUP)
+			     : allocate(req, h, mode, (uint64_t)off, (uint64_t)len);
 	notify_set_own(NULL);
 	answer_error(req, e);
 }

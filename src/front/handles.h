@@ -28,5 +28,8 @@ enum err handles_drop_privileges(fuse_req_t req, const struct known *k, uint64_t
 /* What open and create have opened; close it. */
 struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi);
 void handles_close(struct mount *m, struct handle *h);
+/* Give k that size, through an open file or (0) by its name; the errors of EV_TRUNCATE. */
+enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file,
+			  uint64_t size) MUST_USE;
 
 #endif
