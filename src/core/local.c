@@ -108,7 +108,10 @@ enum err local_make(struct view *v, const struct emitter *e, struct inode_id dir
 	struct inode_id i = r.inode;
 	pin_emit(&op, &r);
 	emit_attrs(&op, i, what);
-	pin_put(&op, n, i, &at, NULL, false);
+	if (what->unnamed)
+		pin_remove(&op, n, i, &at);
+	else
+		pin_put(&op, n, i, &at, NULL, false);
 	if (what->type == TYPE_FILE && what->content.len) {
 		struct record c = {.kind = REC_CONTENT, .inode = i};
 		c.content.mtime_ns = what->mtime_ns;
@@ -118,7 +121,7 @@ enum err local_make(struct view *v, const struct emitter *e, struct inode_id dir
 	if (done(&op))
 		return op.bad;
 	*ret = i;
-	return what->unnamed ? local_unlink(v, e, dir, name) : ERR_OK;
+	return ERR_OK;
 }
 
 enum err local_link(struct view *v, const struct emitter *e, struct inode_id inode,

@@ -21,7 +21,7 @@ struct make {
 	int64_t mtime_ns; /* of that version */
 	const struct attr_value *attrs; /* further ones */
 	uint32_t attrs_count;
-	bool unnamed; /* its name goes at once: it can be opened, and linked */
+	bool unnamed; /* its name is removed from the start: it can be opened, and linked */
 };
 /* dir is a shown directory everywhere.  Errors are those of POSIX: ERR_EXIST, ERR_NOENT,
  * ERR_NOTDIR, ERR_NAMETOOLONG, ERR_INVAL (bad name); ERR_NOMEM. */
