@@ -184,7 +184,7 @@ static enum err made_meanwhile(enum err e, int flags)
 	return e == ERR_EXIST && !(flags & O_EXCL) ? fail(ERR_STALE) : e;
 }
 
-/* A name for the moment that a file without one needs it; nobody sees it. */
+/* A name that is free, for a file that is to have none; nobody sees it. */
 static void any_name(char ret[48])
 {
 	uint8_t some[32];
@@ -292,6 +292,7 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		(void)fuse_reply_write(req, 0);
 		return;
 	}
+	(void)host_pace(m->host);
 	notify_set_own(&own);
 	enum err e = drop_privileges(req, h);
 	if (!e)

@@ -50,6 +50,16 @@ void hosttime_stepped(struct host *h, uint64_t now, bool writes)
 	hosttime_due(h, next_due(h));
 }
 
+/* Not until they have caught up: behind a large file that may take minutes. */
+bool host_pace(struct host *h)
+{
+	const bool behind = sealer_is_behind(h->sealer) || index_is_behind(h->index);
+
+	if (behind)
+		(void)nanosleep(&(struct timespec){.tv_nsec = HOST_PACE_MS * 1000000L}, NULL);
+	return behind;
+}
+
 static void keep_told(struct host *h)
 {
 	(void)pthread_mutex_lock(&h->small);

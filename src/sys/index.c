@@ -60,6 +60,7 @@ struct index {
 	MDB_txn *read;
 	struct shelf_reader shelf;
 	bool reading; /* read is a snapshot, not reset */
+	_Atomic bool behind; /* active is full; read by any thread */
 	/* under m */
 	pthread_mutex_t m;
 	pthread_cond_t wake, done;
@@ -259,15 +260,16 @@ static enum err put_row(struct index *x, struct bytes key, struct bytes value, u
 		wr_fini(&x->scratch);
 		return fail(ERR_NOMEM);
 	}
-	size_t before = map_bytes(x->active);
 	enum err e = map_put(x->active, key, wr_view(&x->scratch));
 	if (x->scratch.room > (1u << 20))
 		wr_fini(&x->scratch); /* one large row must not hold its memory for ever */
 	if (e)
 		return e;
 	note_change(x);
-	if (before < INDEX_DRAIN_BYTES && map_bytes(x->active) >= INDEX_DRAIN_BYTES)
+	if (!x->behind && map_bytes(x->active) >= INDEX_DRAIN_BYTES) {
+		x->behind = true;
 		ask_for(x, &x->wanted);
+	}
 	return ERR_OK;
 }
 
@@ -304,6 +306,11 @@ void index_at(struct index *x, uint64_t journal, uint64_t pack)
 	x->active_at = (struct position){journal, pack};
 }
 
+bool index_is_behind(const struct index *x)
+{
+	return x->behind;
+}
+
 uint64_t index_commit_due(const struct index *x)
 {
 	return x->freezes + x->changed;
@@ -322,6 +329,7 @@ static enum err freeze(struct index *x)
 	assert(!x->frozen);
 	if (x->changed) {
 		x->changed = false;
+		x->behind = false;
 		x->freezes++;
 		x->frozen = x->active;
 		x->frozen_at = x->active_at;

@@ -69,6 +69,7 @@ struct order { /* what waits for a thread */
 struct sealer {
 	struct sealer_config c;
 	struct pool *pool;
+	atomic_uint jobs; /* submitted, and not yet told */
 	pthread_mutex_t mutex; /* all below */
 	bool have_cutter;
 	struct cutter cutter;
@@ -529,6 +530,7 @@ static bool job_tell(struct seal_job *j)
 	if (j->s->c.step(j->s->c.arg, &ev) == ERR_NOSPC)
 		return false;
 	marks_end(j->s->c.marks, &j->mark);
+	j->s->jobs--;
 	job_free(j);
 	return true;
 }
@@ -623,6 +625,7 @@ static void job_run(void *arg)
 		ev.sealed.work = o.work;
 		ev.sealed.err = fail(ERR_NOMEM);
 		(void)o.s->c.step(o.s->c.arg, &ev);
+		o.s->jobs--;
 		return;
 	}
 	j->s = o.s;
@@ -648,11 +651,19 @@ enum err sealer_submit(struct sealer *s, uint64_t work)
 	if (!o)
 		return fail(ERR_NOMEM);
 	*o = (struct order){s, work};
+	s->jobs++;
 	enum err e = pool_submit(s->pool, job_run, o);
 
-	if (e)
+	if (e) {
+		s->jobs--;
 		free(o);
+	}
 	return e;
+}
+
+bool sealer_is_behind(const struct sealer *s)
+{
+	return s->jobs >= SEALER_BEHIND;
 }
 
 void sealer_retry(struct sealer *s)

@@ -14,6 +14,7 @@
 
 #define SEALER_THREADS 2
 #define SEALER_WINDOW (4u << 20) /* bytes of a file in memory at once, for each thread */
+#define SEALER_BEHIND 1024 /* files; one that waits for its sync takes 40 KiB */
 
 struct sealer;
 struct sealer_config {
@@ -32,6 +33,7 @@ enum err sealer_new(const struct sealer_config *c, struct sealer **ret) MUST_USE
 void sealer_free(struct sealer *s); /* ends what was submitted, long files unsealed; accepts NULL */
 enum err sealer_submit(struct sealer *s,
 		       uint64_t work) MUST_USE; /* any thread; ERR_NOMEM, ERR_CLOSED */
+bool sealer_is_behind(const struct sealer *s); /* so many are not done; any thread */
 void sealer_retry(struct sealer *s);
 
 #endif

@@ -289,6 +289,35 @@ static void test_nothing_is_missed_between_two_daemons(void **state)
 	host_set_front(host, NULL);
 }
 
+static void catches_up(void)
+{
+	for (unsigned ms = 0; host_pace(host); ms += HOST_PACE_MS)
+		assert_true(ms < 120000);
+}
+
+/* Writers are slowed while sealer or index are behind, as they are as long as we hold the lock. */
+static void test_writers_are_slowed(void **state)
+{
+	static const uint8_t value[1 << 20];
+
+	(void)state;
+	host_lock(host);
+	for (uint64_t k = 0; k < SEALER_BEHIND; k++) {
+		assert_false(host_pace(host));
+		assert_int_equal(sealer_submit(host->sealer, UINT32_MAX + k), ERR_OK);
+	}
+	assert_true(host_pace(host));
+	host_unlock(host);
+	catches_up();
+	host_lock(host);
+	for (uint8_t key[] = {'?', 0}; key[1] < INDEX_DRAIN_BYTES / sizeof(value); key[1]++)
+		assert_int_equal(kv_put(index_kv(host->index), BYTES_OF(key), BYTES_OF(value)),
+				 ERR_OK);
+	assert_true(host_pace(host));
+	host_unlock(host);
+	catches_up();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -296,6 +325,7 @@ int main(void)
 		cmocka_unit_test(test_a_listing_lets_others_in),
 		cmocka_unit_test(test_listings_go_on_side_by_side),
 		cmocka_unit_test(test_nothing_is_missed_between_two_daemons),
+		cmocka_unit_test(test_writers_are_slowed),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
