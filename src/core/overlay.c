@@ -413,6 +413,7 @@ void overlay_forget_all(struct view *v)
 	for (size_t k = 0; v->overlays_count && k < BUCKETS; k++)
 		while (v->overlays[k])
 			overlay_forget(v, v->overlays[k]->dir);
+	assert(v->overlays_count == 0);
 }
 
 void overlay_trim(struct view *v)

@@ -60,6 +60,61 @@ static void test_view_names_of_a_file(void **state)
 	fix_free(f);
 }
 
+/* Also where an older one is hidden; and a file that an edit has kept has just one. */
+static void test_view_names_hidden_and_kept(void **state)
+{
+	(void)state;
+	struct fix *f = fix_new();
+	const struct inode_id first = fix_make(f, TYPE_FILE, INODE_ROOT, "first", "text");
+	struct record rival = {.kind = REC_LINK, .inode = first, .link.name = {f->t, 2, 0}};
+	f->inc = 3; /* which has not seen that */
+	const struct inode_id i = fix_make(f, TYPE_FILE, INODE_ROOT, "a", "text");
+	const struct inode_id kept = fix_make(f, TYPE_FILE, INODE_ROOT, "kept", "text");
+	struct record edit = {.kind = REC_CONTENT, .inode = kept};
+	struct wr text = {0};
+	struct shown s;
+
+	assert_int_equal(local_link(f->v, &f->e, i, INODE_ROOT, bytes_text("b")), ERR_OK);
+	rival.link.has_place = true;
+	rival.link.place = (struct place){INODE_ROOT, bytes_text("a")};
+	assert_int_equal(fix_foreign(f, &rival, 2, 1, f->t, NULL), ERR_OK);
+	assert_int_equal(view_find(f->v, i, &s), ERR_OK);
+	assert_int_equal(s.name[0], 'b');
+	assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT, bytes_text("kept")), ERR_OK);
+	manifest_inline(&text, bytes_text("edited"));
+	edit.content.content = wr_view(&text);
+	assert_int_equal(fix_foreign(f, &edit, 2, 2, f->t, NULL), ERR_OK);
+	assert_int_equal(view_find_kth(f->v, kept, 0, &s), ERR_OK);
+	assert_int_equal(view_find_kth(f->v, kept, 1, &s), ERR_NOENT);
+	wr_fini(&text);
+	fix_free(f);
+}
+
+static bool is_life(void *arg, uint64_t life)
+{
+	return life == *(const uint64_t *)arg;
+}
+
+/* A file was removed by those whose removals no other had seen. */
+static void test_view_removed_by_whom(void **state)
+{
+	(void)state;
+	for (int seen = 0; seen < 2; seen++) {
+		struct fix *f = fix_new();
+		const struct inode_id i = fix_make(f, TYPE_FILE, INODE_ROOT, "a", NULL);
+		struct record r = {.kind = REC_LINK, .inode = i, .link.name = {f->t, 2, 0}};
+		uint64_t other = 2;
+
+		assert_false(view_removed_by(f->v, i, is_life, &f->inc));
+		assert_int_equal(fix_foreign(f, &r, other, 1, f->t, NULL), ERR_OK);
+		f->vec = seen ? vector_new(&r.in, 1) : NULL;
+		assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT, bytes_text("a")), ERR_OK);
+		assert_int_equal(view_removed_by(f->v, i, is_life, &f->inc), seen);
+		assert_false(view_removed_by(f->v, i, is_life, &other));
+		fix_free(f);
+	}
+}
+
 /* Two files without a version at one name are not equal: both are shown. */
 static void test_view_rivals_without_versions(void **state)
 {
@@ -584,6 +639,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_view_file_without_version),
 		cmocka_unit_test(test_view_names_of_a_file),
+		cmocka_unit_test(test_view_names_hidden_and_kept),
+		cmocka_unit_test(test_view_removed_by_whom),
 		cmocka_unit_test(test_view_rivals_without_versions),
 		cmocka_unit_test(test_view_counts_names),
 		cmocka_unit_test(test_view_copies_hide_equals),
