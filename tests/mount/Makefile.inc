@@ -30,6 +30,8 @@ MOUNT_TESTS = tests/mount/conform.py tests/mount/preserve.py tests/mount/remount
 	tests/mount/two-caches.py tests/mount/two-brake.py tests/mount/two-clone.py tests/mount/chaos.py
 # What a daemon does when nothing is asked of it.
 MOUNT_TESTS += tests/mount/rest.py
+# On and beside images of the kernel's own file systems.
+MOUNT_TESTS += tests/mount/power.py tests/mount/differ.py
 # What people run, compared with the machine's own file system.
 MOUNT_TESTS += tests/mount/programs.py
 TESTS += tests/mount/test_nodes $(MOUNT_TESTS)

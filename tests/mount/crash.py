@@ -27,7 +27,7 @@ def writer(out, seed, start):
         step += 1
         name, other = f"f{rng.randrange(FILES)}", f"f{rng.randrange(FILES)}"
         what = rng.choice(["append", "append", "append", "overwrite", "replace", "unlink",
-                           "rename", "truncate"])
+                           "rename", "truncate"] * 3 + ["sync"])
         size = rng.choice([1, 100, 5000, 200_000])
         line = f"{what} {name} {other} {step} {size}"
         os.write(out, f"? {line}\n".encode())
@@ -37,7 +37,7 @@ def writer(out, seed, start):
             os.write(out, b"= \n")
             continue
         except OSError as e:
-            if e.errno in (errno.ENOTCONN, errno.ECONNABORTED, errno.ESTALE, errno.EIO):
+            if e.errno in (errno.ENOTCONN, errno.ECONNABORTED, errno.ESTALE, errno.EIO, errno.EROFS):
                 os._exit(0)
             raise
         if done < size:  # the daemon died between two parts of it
@@ -63,6 +63,10 @@ def perform(what, name, other, step, size):
             os.unlink(name)
         elif what == "rename":
             os.rename(name, other)
+        elif what == "sync":
+            fd = os.open(".", os.O_RDONLY)
+            os.fsync(fd)
+            os.close(fd)
         else:
             os.truncate(name, size)
         return size
@@ -96,7 +100,7 @@ def model(tree, line):
     elif what == "rename":
         if name != other:
             tree[other] = tree.pop(name)
-    else:
+    elif what == "truncate":
         tree[name] = tree[name][:size] + bytes(max(0, size - len(tree[name])))
     return tree
 
@@ -150,8 +154,8 @@ def follow(tree, text):
     return tree, pending
 
 
-def one_kill(node, tree, seed, step):
-    """Run the writer, kill the daemon; what was noted."""
+def work_until(node, end, seed, step):
+    """Run the writer, and end() the daemon under it; what was noted."""
     rng = random.Random(seed)
     back, out = os.pipe()
     pid = os.fork()
@@ -175,22 +179,22 @@ def one_kill(node, tree, seed, step):
         text += more
     if rng.random() < 0.3:  # let the quiet-time machinery run into it
         select.select([], [], [], rng.random() * 0.5)
-    node.kill()
+    end()
     while more := os.read(back, 65536):
         text += more
     os.close(back)
     status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
     assert status == 0, f"the writer failed with {status}"
-    return follow(tree, text.decode()) + (text.count(b"?"),)
+    return text.decode()
 
 
 def body(node, kills, seed):
-    tree, step, done = {}, 0, 0
+    tree, step = {}, 0
     for k in range(kills):
         node.start()
-        tree, pending, count = one_kill(node, tree, seed + k, step)
-        step += count
-        done += count
+        text = work_until(node, node.kill, seed + k, step)
+        tree, pending = follow(tree, text)
+        step += text.count("?")
         node.start()
         got = observed(node.dir)
         states = half_done(tree, pending) if pending else [tree]
@@ -203,7 +207,7 @@ def body(node, kills, seed):
             assert node.stop() == 0
         else:
             node.kill()
-    print(f"ok: {kills} kills, {done} operations, nothing lost")
+    print(f"ok: {kills} kills, {step} operations, nothing lost")
     return 0
 
 

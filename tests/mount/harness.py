@@ -106,6 +106,31 @@ class Node:
         shutil.rmtree(self.top, ignore_errors=True)
 
 
+class Image:
+    """A file system of the kernel's in a file below top, mounted."""
+
+    @staticmethod
+    def need(kind):
+        with open("/proc/filesystems", encoding="ascii") as f:
+            known = kind in f.read().split()
+        if not (known and shutil.which("mkfs." + kind) and os.path.exists("/dev/loop-control")):
+            skip(f"no {kind}, no mkfs.{kind}, or no loop devices")
+
+    def __init__(self, top, kind):
+        self.dir, self.file = os.path.join(top, kind), os.path.join(top, kind + ".image")
+        os.mkdir(self.dir)
+        with open(self.file, "wb") as f:
+            f.truncate(2 << 30)
+        subprocess.check_call(["mkfs." + kind, "-q", self.file])
+        self.mount()
+
+    def mount(self):
+        subprocess.check_call(["mount", "-o", "loop", self.file, self.dir])
+
+    def unmount(self):
+        subprocess.check_call(["umount", self.dir])
+
+
 def in_child(body, seconds, on_timeout):
     """Run body() in a child; its exit status.  When it hangs its process group is killed, with
     what it started; on_timeout() must end whatever else it hangs in."""

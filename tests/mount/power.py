@@ -1,0 +1,104 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""power - what fsync(2) acknowledged survives a loss of power, on real file systems
+
+The writer of crash.py works in a mount whose store lies on an image of ext4, or of XFS.  At a random
+moment that is shut down without its log, so all that was not written out is gone.  The folder must
+open again and be as it was at some moment since the last fsync.  Arguments: number of cuts, seed.
+"""
+
+import fcntl
+import os
+import random
+import struct
+import subprocess
+import sys
+import uuid
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import crash  # noqa: E402
+import harness  # noqa: E402
+
+SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # ioctl_xfs_goingdown(2); ext4 has the same
+CUTS = 60 if os.environ.get("PEERFS_FULL") == "1" else 8
+
+
+class Machine(harness.Node):
+    """A node with a disk of its own, and a number that tells one start of the machine from another."""
+
+    def __init__(self, kind):
+        super().__init__()
+        self.disk = harness.Image(self.top, kind)
+        self.store = os.path.join(self.disk.dir, "store")
+        self.boot_id = os.path.join(self.top, "boot_id")
+        self.boot()
+        subprocess.check_call(["mount", "--bind", self.boot_id, "/proc/sys/kernel/random/boot_id"])
+
+    def boot(self):
+        with open(self.boot_id, "w", encoding="ascii") as f:
+            print(uuid.uuid4(), file=f)
+
+    def lose_power(self):
+        fd = os.open(self.disk.dir, os.O_RDONLY)
+        fcntl.ioctl(fd, SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
+        os.close(fd)
+        self.kill()
+        self.disk.unmount()
+        self.disk.mount()
+        self.boot()
+
+    def clean(self):
+        subprocess.call(["umount", "-l", "/proc/sys/kernel/random/boot_id", self.disk.dir])
+        super().clean()
+
+
+def since_last_sync(tree, text):
+    """Each state that the tree has passed through since the last fsync that returned."""
+    durable = text.rfind("? sync", 0, max(text.rfind("!"), 0))
+    tree, _ = crash.follow(tree, text[:max(durable, 0)])
+    yield tree
+    pending = None
+    for line in text[max(durable, 0):].splitlines():
+        if line.startswith("? "):
+            pending = line[2:]
+            yield from crash.half_done(tree, pending)
+        elif line.startswith("!"):
+            tree = crash.model(tree, pending)
+
+
+def body(machine, cuts, seed):
+    tree, step, losses = {}, 0, 0
+    try:
+        machine.start()
+        for k in range(cuts):
+            text = crash.work_until(machine, machine.lose_power, seed + k, step)
+            step += text.count("?")
+            machine.start()
+            got, (last, pending) = crash.observed(machine.dir), crash.follow(tree, text)
+            assert got in since_last_sync(tree, text), (seed + k, crash.differences(last, got))
+            losses += got not in (crash.half_done(last, pending) if pending else [last])
+            tree = got
+        assert machine.stop() == 0
+    finally:
+        machine.kill()
+    print(f"ok: {cuts} cuts, {step} operations; {losses} took what was not synced, none what was")
+
+
+def main():
+    harness.need()
+    cuts = int(sys.argv[1]) if len(sys.argv) > 1 else CUTS
+    seed = int(sys.argv[2]) if len(sys.argv) > 2 else random.randrange(10**6)
+    for kind in "ext4", "xfs":
+        harness.Image.need(kind)
+        print(f"{kind}, seed {seed}")
+        machine = Machine(kind)
+        try:
+            if harness.in_child(lambda m=machine: body(m, cuts, seed), harness.PATIENCE + 30 * cuts,
+                                machine.kill):
+                sys.exit(1)
+        finally:
+            machine.clean()
+
+
+if __name__ == "__main__":
+    main()
