@@ -156,7 +156,7 @@ const struct log_inc *log_inc_at(const struct log *l, uint32_t k);
 /* Whether what is applied is what is accepted; costs little while there are no limits. */
 bool log_settled(struct log *l);
 bool log_stray(const struct log *l); /* it is not, for what a bundle told */
-/* While replaying: the view lacks what it had; after the replay it must be made again. */
+/* The view lacks own records: it must be made again, after the replay if there is one. */
 void log_unsettle(struct log *l);
 /*
  * Begin to apply all again: what is accepted is fixed now, all else is forgotten but for what

@@ -427,7 +427,10 @@ bool log_stray(const struct log *l)
 
 void log_unsettle(struct log *l)
 {
-	l->stray |= !l->rebuilding;
+	if (l->rebuilding)
+		return;
+	l->stray = true;
+	(void)!view_note_stray(l->view); /* rows that cannot be written are not committed either */
 }
 
 /* Whether all that vec counts is accepted. */

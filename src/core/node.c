@@ -280,6 +280,8 @@ enum err node_load(struct node *n)
 	outbox_set_clock(n->outbox, op, t);
 	if (!e)
 		e = outbox_load(n->outbox);
+	if (!e && outbox_count(n->outbox) && log_own_limited(n->log))
+		log_unsettle(n->log); /* they are left out, and the journal may tell of new trust */
 	return e ? e : content_load(n->content);
 }
 

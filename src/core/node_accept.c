@@ -269,8 +269,16 @@ void node_accept_look(struct node *n)
 	tell_forks(n);
 	n->apart = is_apart(n);
 	n->unsettled = !log_settled(n->log);
-	n->own_limited = log_own_limited(n->log) || log_own_forked(n->log);
-	content_ends(n->content, log_own_limited(n->log));
+	const bool ended = log_own_limited(n->log);
+	/* One without a bundle is judged by the roster of the day, so it may be trusted again: then
+	 * what was left out of the tree will be accepted. */
+	if (n->own_ended && !ended && outbox_count(n->outbox)) {
+		log_unsettle(n->log);
+		n->unsettled = true;
+	}
+	n->own_ended = ended || (n->own_ended && n->unsettled);
+	n->own_limited = ended || log_own_forked(n->log);
+	content_ends(n->content, n->own_ended);
 }
 
 bool node_settled(const struct node *n)
@@ -326,7 +334,7 @@ enum err node_rebuild_begin(struct node *n)
 	assert(node_wants_rebuild(n));
 	uint64_t *worth = &n->rebuilt_usec[n->decided];
 	*worth = MAX(*worth, n->now) + NODE_REBUILD_USEC;
-	n->decided = false;
+	n->decided = n->own_ended = false;
 	half_made_key(&k);
 	enum err e = content_before(n->content);
 	if (!e)

@@ -44,6 +44,7 @@ struct node {
 	uint64_t now; /* of the last step */
 	int64_t ahead_ms; /* how far the clock was ahead of that, at the last write */
 	bool own_limited; /* nothing more is accepted of the current incarnation */
+	bool own_ended; /* it was so, forks aside, since the tree was last made or settled */
 	bool apart; /* no record of the roster alone lets it write, all together do */
 	bool no_place; /* for a further own incarnation: this device reads */
 	bool begin_due; /* an incarnation is still to be begun: when the tree is settled */
