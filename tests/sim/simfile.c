@@ -372,6 +372,16 @@ static void zero_once(struct simnode *n, uint64_t file)
 	wr_fini(&zeros);
 }
 
+/* To be cut to the size that its version has is no change: no version of this device comes of it.
+ */
+static bool would_resize(struct simnode *n, uint64_t file, uint64_t size)
+{
+	struct node_stat st;
+
+	return node_stat(n->node, shadow_of(n, file)->inode, file, &st) || !st.a.version.inc ||
+	       st.size != size;
+}
+
 static void truncate_once(struct simnode *n, uint64_t file)
 {
 	struct event ev = {.kind = EV_TRUNCATE};
@@ -382,6 +392,7 @@ static void truncate_once(struct simnode *n, uint64_t file)
 	ev.truncate.inode = s->inode;
 	if (!world_chance(n->w, 3))
 		ev.truncate.size = world_below(n->w, tiny(n) ? 500 : size + 5000);
+	const bool resizes = would_resize(n, file, ev.truncate.size);
 	enum err e = simnode_step(n, &ev);
 	world_say(n->w, "node %u: truncate file %llu to %llu: %s", n->no, (unsigned long long)file,
 		  (unsigned long long)ev.truncate.size, err_text(e));
@@ -391,7 +402,8 @@ static void truncate_once(struct simnode *n, uint64_t file)
 		return;
 	}
 	s = shadow_of(n, file);
-	shadow_changed(n, s);
+	if (resizes)
+		shadow_changed(n, s);
 	if (s->known && ev.truncate.size < s->bytes.len) {
 		s->bytes.len = ev.truncate.size;
 	} else if (s->known && ev.truncate.size > s->bytes.len) {
@@ -495,9 +507,11 @@ void simfile_copy(struct simnode *n, struct inode_id from, struct inode_id to)
 		struct event ev = {.kind = EV_TRUNCATE};
 		oracle_removed(n); /* as in simfile_write() */
 		ev.truncate.file = file;
+		const bool resizes = would_resize(n, file, 0);
 		if (simnode_step(n, &ev) == ERR_OK) {
 			struct shadow *t = shadow_of(n, file);
-			shadow_changed(n, t);
+			if (resizes)
+				shadow_changed(n, t);
 			t->known = true;
 			t->bytes.len = 0;
 			copy_all(n, source, file);
