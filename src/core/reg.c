@@ -442,7 +442,13 @@ static void leave_first(struct view *v, const struct record *r, const struct ori
 	free(before);
 }
 
-/* The version as its author had it; if we have it too, as we have it, which is the same. */
+static bool says_the_same(const struct head *h, uint64_t t, int64_t mtime_ns, struct bytes content)
+{
+	return h->o.t == t && h->mtime_ns == mtime_ns && manifest_equal(h->content, content);
+}
+
+/* The version as its author had it; if we have it too, as we have it, which is the same.  One that
+ * a liar made up is as that says: not all who hear of it have the true one still. */
 static struct origin promoted_origin(struct view *v, const struct record *r)
 {
 	const struct version *ver = &r->ino.origin;
@@ -451,7 +457,8 @@ static struct origin promoted_origin(struct view *v, const struct record *r)
 
 	if (cells_inode(v, r->ino.origin_inode, &i))
 		for (uint32_t k = 0; k < i.heads_count; k++)
-			if (dot_compare(i.heads[k].o.dot, ver->dot) == 0)
+			if (dot_compare(i.heads[k].o.dot, ver->dot) == 0 &&
+			    says_the_same(&i.heads[k], ver->t, ver->mtime_ns, ver->content))
 				return i.heads[k].o;
 	if (o.in.seq == 0)
 		o.in = r->in; /* written down before its author had cut it */
@@ -491,14 +498,12 @@ static void promoted_again(struct view *v, struct inode_row *i, const struct hea
 	while (k < i->heads_count && dot_compare(i->heads[k].o.dot, again->o.dot) != 0)
 		k++;
 	struct head *had = k < i->heads_count ? &i->heads[k] : NULL;
-	if (!had ||
-	    (manifest_equal(had->content, again->content) && had->mtime_ns == again->mtime_ns))
+	if (!had || says_the_same(had, again->o.t, again->mtime_ns, again->content))
 		return;
-	int by_bytes = memcmp(had->content.at, again->content.at,
-			      MIN(had->content.len, again->content.len));
-	if (!by_bytes && had->content.len != again->content.len)
-		by_bytes = had->content.len < again->content.len ? -1 : 1;
-	if (by_bytes < 0 || (by_bytes == 0 && had->mtime_ns <= again->mtime_ns))
+	int order = bytes_compare(had->content, again->content);
+	if (!order)
+		order = u64_compare(had->o.t, again->o.t);
+	if (order < 0 || (order == 0 && had->mtime_ns < again->mtime_ns))
 		return;
 	memmove(had, had + 1, (--i->heads_count - k) * sizeof(*had));
 	add_head(i, again); /* I1: a liar may date it otherwise */

@@ -197,6 +197,8 @@ static enum err apply_link(struct view *v, const struct record *r, bool *done)
 
 static enum err apply_inode(struct view *v, const struct record *r, bool *done)
 {
+	auto_inode was = {0};
+	const bool again = r->ino.has_origin && cells_inode(v, r->inode, &was);
 	enum err e = reg_apply_inode(v, r, done);
 
 	if (e)
@@ -205,6 +207,8 @@ static enum err apply_inode(struct view *v, const struct record *r, bool *done)
 		dirs_add(v, r->inode, r->ino.born, &r->ino.birth);
 	if (r->ino.has_origin)
 		follow_versions(v, r, r->ino.origin_inode);
+	if (again) /* by a liar it may have another version now */
+		follow_versions(v, r, r->inode);
 	return v->bad;
 }
 
