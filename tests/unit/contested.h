@@ -62,6 +62,7 @@ static inline struct fix *contested(void)
 	struct inode_id n = fix_make(f, TYPE_DIR, INODE_ROOT, "n", NULL);
 	const struct attr_value x = {.field = ATTR_XATTR,
 				     .xattr = {bytes_text("user.k"), bytes_text("v")}};
+	const struct attr_value owner = {.field = ATTR_OWNER, .owner = {7, 8}};
 
 	fix_make(f, TYPE_FILE, INODE_ROOT, "lost", "ours");
 	struct inode_id x_id = fix_make(f, TYPE_FILE, d, "x", "x");
@@ -69,6 +70,7 @@ static inline struct fix *contested(void)
 	fix_make(f, TYPE_FILE, united, "ours", "o");
 	assert_int_equal(local_link(f->v, &f->e, copied, d, bytes_text("link")), ERR_OK);
 	assert_int_equal(local_set(f->v, &f->e, copied, &x), ERR_OK);
+	assert_int_equal(local_set(f->v, &f->e, copied, &owner), ERR_OK);
 	assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT, bytes_text("kept")), ERR_OK);
 	assert_int_equal(local_rmdir(f->v, &f->e, INODE_ROOT, bytes_text("dead")), ERR_OK);
 	const struct place from = in(INODE_ROOT, "m"), to = in(n, "m");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_content_replay.c - what was written comes back from the journal, and nothing else does */
-#include "core/step.h"
+#include "core/node_impl.h"
 #include "pair.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -128,6 +128,8 @@ static void test_a_journal_tells_what_was_written(void **state)
 			struct stage got = {0};
 			look(n, s.file, &got);
 			same(&got, &s.at[k]);
+			/* Nobody has it open: it is in use only while something is unsealed. */
+			assert_true(got.works || !content_busy(n->content, s.file));
 			node_free(n);
 			kv_free_map(kv);
 		}

@@ -85,6 +85,12 @@ static void test_times_of_directories(void **state)
 	assert_int_equal(stat_of(f, d).mtime_ns, now);
 	assert_int_equal(stat_of(f, d).ctime_ns, now);
 	now = later(f, 10);
+	fix_make(f, TYPE_DIR, d, "below", NULL);
+	assert_int_equal(stat_of(f, d).mtime_ns, now);
+	now = later(f, 10);
+	assert_int_equal(local_rmdir(f->v, &f->e, d, bytes_text("below")), ERR_OK);
+	assert_int_equal(stat_of(f, d).mtime_ns, now);
+	now = later(f, 10);
 	set_time(f, d, 6);
 	assert_int_equal(stat_of(f, d).mtime_ns, 6);
 	assert_int_equal(stat_of(f, d).ctime_ns, now);

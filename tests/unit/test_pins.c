@@ -15,7 +15,7 @@ struct seen {
 	char path[PATH_LEN];
 	struct inode_id id;
 	bool is_dir;
-	uint64_t text, mode;
+	uint64_t text, mode, uid, gid;
 };
 struct tree {
 	uint32_t count;
@@ -37,8 +37,11 @@ static void look(struct fix *f, struct tree *t)
 			assert_true(t->count < ENTRIES_MAX);
 			struct seen *e = &t->at[t->count++];
 			assert_int_equal(view_stat(f->v, s.id, &a), ERR_OK);
-			*e = (struct seen){
-				.id = s.id, .is_dir = s.type == TYPE_DIR, .mode = a.mode};
+			*e = (struct seen){.id = s.id,
+					   .is_dir = s.type == TYPE_DIR,
+					   .mode = a.mode,
+					   .uid = a.uid,
+					   .gid = a.gid};
 			e->text = hash_xxh(a.content, 0);
 			assert_true(snprintf(e->path, PATH_LEN, "%s/%s", above,
 					     (const char *)s.name) < PATH_LEN);
@@ -79,6 +82,7 @@ static void same_but(const struct tree *a, const struct tree *b, const char *con
 			print_error("%s %s: %s is another\n", what, touched[0], x->path);
 		assert_true(y && inode_equal(x->id, y->id));
 		assert_true(x->text == y->text && x->mode == y->mode);
+		assert_true(x->uid == y->uid && x->gid == y->gid);
 	}
 }
 
