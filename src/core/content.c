@@ -588,7 +588,7 @@ enum err content_before(struct content *c)
 	enum err e = ERR_OK;
 
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
-		f->named = !content_is_unnamed(c, f->inode);
+		content_note_name(c, f);
 		if (!f->named || (!f->active && !f->writers) || f->seen_known)
 			continue;
 		e = outbox_seen(c->k.outbox, &f->seen);

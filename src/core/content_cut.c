@@ -276,6 +276,15 @@ bool content_is_gone(struct content *c, struct inode_id i)
 	return !owed;
 }
 
+void content_note_name(struct content *c, struct file *f)
+{
+	struct shown s;
+
+	f->named = !content_is_unnamed(c, f->inode);
+	if (f->named)
+		f->kept = view_find(c->k.view, f->inode, &s) == ERR_OK && s.kept;
+}
+
 /* The dot, clock and vector that a version was given, for good. */
 static enum err note_cut(struct content *c, struct step *s, struct work *w)
 {
@@ -319,6 +328,10 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 	struct emitter em = outbox_emitter(c->k.outbox);
 	outbox_begin(c->k.outbox, s);
 	enum err e = gone ? ERR_OK : local_edit(c->k.view, &em, f->inode);
+	/* The version has seen an earlier removal, which is all that counts if the last is
+	 * rejected. */
+	if (!e && f->robbed && f->kept && content_is_unnamed(c, f->inode))
+		e = local_put_back(c->k.view, &em, f->inode);
 	enum err e2 = outbox_end(c->k.outbox);
 	e = e ? e : e2;
 	if (!e)
@@ -354,7 +367,8 @@ static enum err note_holders(struct content *c, struct inode_id i)
 		const struct vector *seen;
 		if (!inode_equal(f->inode, i) || content_is_unnamed(c, i))
 			continue;
-		f->named = c->removing = true;
+		content_note_name(c, f);
+		c->removing = true;
 		if (!f->writers)
 			continue;
 		e = outbox_seen(c->k.outbox, &seen);

@@ -21,7 +21,8 @@ enum {
 	IS_OWED = 8,
 	HAS_SEEN = 16,
 	KNOWS_SEEN = 32,
-	IS_COPY = 64
+	IS_COPY = 64,
+	IS_KEPT = 128
 };
 
 /* A conflict copy may have ended: then the tree does not know how it was shown. */
@@ -59,7 +60,7 @@ void content_hand_over(const struct content *c, struct wr *to)
 		wr_u8(to, (uint8_t)((f->stale ? IS_STALE : 0) | (f->named ? IS_NAMED : 0) |
 				    (f->robbed ? IS_ROBBED : 0) | (f->owed ? IS_OWED : 0) |
 				    (f->seen ? HAS_SEEN : 0) | (f->seen_known ? KNOWS_SEEN : 0) |
-				    (f->copy ? IS_COPY : 0)));
+				    (f->copy ? IS_COPY : 0) | (f->kept ? IS_KEPT : 0)));
 		wr_u64(to, f->version.inc);
 		wr_u64(to, f->version.op);
 		wr_u64(to, f->active ? f->active->no : 0);
@@ -156,6 +157,7 @@ static enum err take_one(struct content *c, struct rd *r)
 	f->stale = flags & IS_STALE;
 	f->named = flags & IS_NAMED;
 	f->robbed = flags & IS_ROBBED;
+	f->kept = flags & IS_KEPT;
 	f->owed = flags & IS_OWED;
 	vector_unref(f->seen);
 	f->seen = seen;

@@ -28,6 +28,7 @@ struct file {
 	/* Of it then, while somebody could write to it: what is written has not seen the removal.
 	 * Until a version gives the name back, or a program here takes it away itself. */
 	bool robbed;
+	bool kept; /* it had its name by an edit alone, when it last had one then */
 	bool owed; /* it lost its last name by that alone, or was closed when it had one */
 	struct work *active, *sealing;
 	uint64_t ahead_next, ahead_done, ahead_window; /* of reads in order */
@@ -77,5 +78,6 @@ enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w) 
  * not accepted, as long as that is on its way. */
 bool content_is_unnamed(struct content *c, struct inode_id i);
 bool content_is_gone(struct content *c, struct inode_id i);
+void content_note_name(struct content *c, struct file *f); /* named, kept: it may lose it now */
 
 #endif

@@ -278,6 +278,18 @@ enum err local_edit(struct view *v, const struct emitter *e, struct inode_id ino
 	return done(&op);
 }
 
+enum err local_put_back(struct view *v, const struct emitter *e, struct inode_id inode)
+{
+	struct op op = pin_begin(v, e);
+	auto_inode i = {0};
+	struct place_row was;
+
+	if (cells_inode(v, inode, &i) && reg_last_name(v, &i, &was))
+		pin_put(&op, was.n, inode, &(struct place){was.parent, {was.name, was.name_len}},
+			NULL, false);
+	return done(&op);
+}
+
 /* A conflict copy that has ended becomes a file beside its own, wherever that is by now. */
 static enum err revive(struct op *op, const struct shown *was)
 {

@@ -44,6 +44,8 @@ enum err local_set(struct view *v, const struct emitter *e, struct inode_id inod
 /* Before a version of inode is cut: promotes a copy, gives a kept file its name back, removes
  * names hidden behind it.  Nothing to do for an ordinary file. */
 enum err local_edit(struct view *v, const struct emitter *e, struct inode_id inode) MUST_USE;
+/* A file without names gets back the one that was removed last, if it had any. */
+enum err local_put_back(struct view *v, const struct emitter *e, struct inode_id inode) MUST_USE;
 /* Before inode is written to: promotes a copy, also one that is shown no more since it was opened:
  * was tells how it was shown then.  ERR_STALE: it is not known (NULL), or its file is gone. */
 enum err local_own(struct view *v, const struct emitter *e, struct inode_id inode,

@@ -39,6 +39,8 @@ bool reg_current(struct view *v, const struct inode_row *i, struct name_id n,
 		 struct place_row *ret);
 /* For an inode without live names: the place at which it is kept; false: gone. */
 bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret);
+/* Likewise: where it would be kept by a version that no removal has seen; false: nowhere. */
+bool reg_last_name(struct view *v, const struct inode_row *i, struct place_row *ret);
 /* Likewise: whether it was removed, and all removals that no other saw are of lives that is() says
  * yes to. */
 bool reg_removed_by(struct view *v, const struct inode_row *i, bool (*is)(void *arg, uint64_t life),

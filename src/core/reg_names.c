@@ -185,7 +185,8 @@ bool reg_removed_by(struct view *v, const struct inode_row *i, bool (*is)(void *
 	return count && k == count;
 }
 
-bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret)
+/* anyway: as if it had a version that no removal has seen. */
+static bool kept_at(struct view *v, const struct inode_row *i, bool anyway, struct place_row *ret)
 {
 	uint32_t count;
 	int64_t best = -1;
@@ -194,7 +195,7 @@ bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret)
 		return false;
 	struct removal *all = removals(v, i, &count);
 	for (uint32_t k = 0; k < count; k++)
-		if (all[k].has_prev && (all[k].firm || beside_any(v, i, &all[k].o)) &&
+		if (all[k].has_prev && (anyway || all[k].firm || beside_any(v, i, &all[k].o)) &&
 		    !seen_by_any(v, all, count, &all[k].o) &&
 		    (best < 0 || stamp_compare(reg_stamp(&all[best].o), reg_stamp(&all[k].o)) < 0))
 			best = k;
@@ -205,6 +206,16 @@ bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret)
 	}
 	free(all);
 	return best >= 0 && !v->bad;
+}
+
+bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret)
+{
+	return kept_at(v, i, false, ret);
+}
+
+bool reg_last_name(struct view *v, const struct inode_row *i, struct place_row *ret)
+{
+	return kept_at(v, i, true, ret);
 }
 
 bool reg_current(struct view *v, const struct inode_row *i, struct name_id n, struct place_row *ret)
