@@ -385,6 +385,17 @@ static bool saw(const struct log *l, const struct bundle *b, const struct vector
 	       log_descends(l, b->head.inc, in);
 }
 
+/* Whether a record that is applied here came in a bundle that the author had seen. */
+static bool saw_dot(struct log *l, const struct bundle *b, const struct vector *vec, struct dot dot)
+{
+	struct where in;
+	bool found = log_dots_find(l, dot, &in);
+
+	for (uint32_t k = 0; found && !saw(l, b, vec, in); k++)
+		found = log_also(l, dot, k, &in);
+	return found;
+}
+
 /*
  * Whether an author who had applied vec can have known inode id.  One that is derived can be made
  * by many; of those the view knows which it has.  What nobody applied here is the view's to judge.
@@ -394,18 +405,28 @@ static bool knew(struct log *l, const struct bundle *b, const struct vector *vec
 {
 	const struct log_inc *i = log_inc_of(l, id.inc);
 	const struct dot made = {id.inc, id.op};
-	struct where in;
 
 	if (inode_derived(id) || id.inc == b->head.inc)
 		return true;
 	if (i && !i->borrowed && vector_get(vec, id.inc) >= i->applied)
 		return true; /* as a rule: it had all that is known of that log */
-	bool found = log_dots_find(l, made, &in), seen = !found;
-	for (uint32_t k = 0; found && !seen; k++) {
-		seen = saw(l, b, vec, in);
-		found = log_also(l, made, k, &in);
-	}
-	return seen;
+	return saw_dot(l, b, vec, made) || !log_applied_dot(l, made);
+}
+
+/*
+ * Likewise of the version whose copy it promotes, which would stay a head and be shown with the
+ * liar's bytes.  What it says of its own device's is its own affair; and where lives have split, or
+ * of a copy, an honest one may not know the dot of a record.
+ */
+static bool knew_version(struct log *l, const struct bundle *b, const struct record *r)
+{
+	const struct dot version = r->ino.origin.dot;
+	const struct log_inc *i = log_inc_of(l, version.inc);
+
+	return saw_dot(l, b, r->vec, version) || version.inc == b->head.inc ||
+	       bundle_tells(&b->head, version.inc) || inode_derived(r->ino.origin_inode) ||
+	       log_split_at(l, version.inc) ||
+	       (i && i->trunk.inc && saw(l, b, r->vec, (struct where){i->inc, 1}));
 }
 
 /*
@@ -419,7 +440,8 @@ bool log_dots_known(struct log *l, const struct bundle *b, const struct record *
 
 	if (r->kind == REC_INODE)
 		return (!n->has_birth || knew(l, b, r->vec, n->birth.parent)) &&
-		       (!n->has_origin || knew(l, b, r->vec, n->origin_inode));
+		       (!n->has_origin ||
+			(knew(l, b, r->vec, n->origin_inode) && knew_version(l, b, r)));
 	if (!knew(l, b, r->vec, r->inode))
 		return false;
 	return r->kind != REC_LINK || ((!k->has_place || knew(l, b, r->vec, k->place.parent)) &&
