@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_content_ask.c - questions about files being written: sizes, blocks, where the bytes are */
+#include "core/node_impl.h"
 #include "pair.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -180,6 +181,52 @@ static void test_few_pieces_of_a_range(void **state)
 	pair_fini(&p);
 }
 
+/* Nor does a hole at their end grow by one that comes later, over a version that is being sealed.
+ */
+static void test_few_pieces_of_two_works(void **state)
+{
+	struct event ev = {.kind = EV_READ};
+	struct pair p;
+	struct inode_id i;
+
+	(void)state;
+	pair_init(&p, ROLE_NONE);
+	p.a.hold_seals = true;
+	assert_int_equal(pair_make(&p.a, "f", &i), ERR_OK);
+	uint64_t f = pair_open(&p.a, i, true);
+	for (uint64_t off = 0; off <= NODE_PIECES_MAX; off += 2)
+		assert_int_equal(pair_write(&p.a, f, off, TEXT("x")), ERR_OK);
+	assert_int_equal(pair_close(&p.a, f, true), ERR_OK);
+	ev.read.file = pair_open(&p.a, i, true);
+	ev.read.len = 2 * NODE_PIECES_MAX;
+	ev.read.pieces = calloc(NODE_PIECES_MAX, sizeof(struct piece));
+	assert_int_equal(pair_truncate(&p.a, ev.read.file, ev.read.len), ERR_OK);
+	assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+	assert_true(ev.read.more && ev.read.count == NODE_PIECES_MAX);
+	assert_int_equal(ev.read.pieces[NODE_PIECES_MAX - 1].len, 1);
+	free(ev.read.pieces);
+	pair_fini(&p);
+}
+
+/* The version that a file is open on is no news for the kernel's pages; of a closed one any may be.
+ */
+static void test_what_is_news(void **state)
+{
+	struct pair p;
+	bool news = false;
+
+	(void)state;
+	pair_init(&p, ROLE_NONE);
+	const struct inode_id i = pair_put(&p.a, "f", TEXT("text"));
+	struct node *n = p.a.node;
+	assert_int_equal(content_changed(n->content, &n->step, i, &news), ERR_OK);
+	assert_true(news);
+	(void)pair_open(&p.a, i, false);
+	assert_int_equal(content_changed(n->content, &n->step, i, &news), ERR_OK);
+	assert_false(news);
+	pair_fini(&p);
+}
+
 /* A chunk is taken over although the next byte was written, or the one before. */
 static void test_reuse_beside_a_write(void **state)
 {
@@ -288,6 +335,8 @@ int main(void)
 		cmocka_unit_test(test_few_pieces_of_a_range),
 		cmocka_unit_test(test_reuse_beside_a_write),
 		cmocka_unit_test(test_no_reuse_of_short_versions),
+		cmocka_unit_test(test_few_pieces_of_two_works),
+		cmocka_unit_test(test_what_is_news),
 		cmocka_unit_test(test_only_files_are_opened),
 		cmocka_unit_test(test_opened_when_it_has_gone),
 	};
