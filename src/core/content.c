@@ -301,28 +301,30 @@ static bool is_past_copy(struct content *c, struct inode_id i)
 }
 
 /*
- * Whether others removed the file while nobody could write to it.  They may have forgotten it by
- * now, so nothing that is written to it can be published.  And who comes by a path cannot know: the
- * kernel may not have been told yet.
+ * Whether others removed the file while nobody could write to this version.  They may have
+ * forgotten it by now, so nothing that is written to it can be published.  And who comes by a path
+ * cannot know: the kernel may not have been told yet.
  */
-static bool is_taken(struct content *c, struct inode_id i)
+static bool is_taken(struct content *c, const struct file *f)
 {
-	return content_is_gone(c, i) && !view_removed_by(c->k.view, i, outbox_is_own, c->k.outbox);
+	return !content_is_owed(c, f) && content_is_unnamed(c, f->inode) &&
+	       !view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox);
 }
 
 enum err content_open(struct content *c, struct event *ev)
 {
 	struct file *f;
 
-	if (ev->open.write && (is_past_copy(c, ev->open.inode) || is_taken(c, ev->open.inode)))
+	if (ev->open.write && is_past_copy(c, ev->open.inode))
 		return fail(ERR_STALE);
 	enum err e = file_get(c, ev->open.inode, &f);
 	if (e)
 		return e;
 	/* It lost its name since it was looked up, and nobody holds it: what was not sealed of it
 	 * is gone, and nothing was.  Whoever comes by a path finds what stands there now. */
-	if (!f->active && !f->sealing && f->manifest.len == 0 &&
-	    !view_is_shown(c->k.view, ev->open.inode)) {
+	const bool nothing = !f->active && !f->sealing && f->manifest.len == 0 &&
+			     !view_is_shown(c->k.view, ev->open.inode);
+	if (nothing || (ev->open.write && is_taken(c, f))) {
 		content_settle(c, f);
 		return fail(ERR_STALE);
 	}
@@ -502,7 +504,7 @@ enum err content_truncate(struct content *c, struct step *s, struct event *ev)
 		e = file_get(c, ev->truncate.inode, &f);
 	if (e)
 		return e;
-	if (!ev->truncate.file && is_taken(c, f->inode))
+	if (!f->writers && is_taken(c, f))
 		e = fail(ERR_STALE);
 	else if (content_size(f) != ev->truncate.size || !f->version.inc)
 		e = truncate_file(c, s, f, ev->truncate.size);

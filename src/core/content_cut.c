@@ -265,6 +265,11 @@ bool content_is_unnamed(struct content *c, struct inode_id i)
 	       (view_stat(c->k.view, i, &a) != ERR_OK || a.nlink == 0);
 }
 
+bool content_is_owed(const struct content *c, const struct file *f)
+{
+	return f->robbed || (f->owed && c->ended);
+}
+
 bool content_is_gone(struct content *c, struct inode_id i)
 {
 	bool owed = false;
@@ -272,7 +277,7 @@ bool content_is_gone(struct content *c, struct inode_id i)
 	if (!content_is_unnamed(c, i))
 		return false;
 	for (const struct file *f = *content_bucket(c, i); f; f = f->next_by_inode)
-		owed |= (f->robbed || (f->owed && c->ended)) && inode_equal(f->inode, i);
+		owed |= content_is_owed(c, f) && inode_equal(f->inode, i);
 	return !owed;
 }
 

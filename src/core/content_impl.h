@@ -59,6 +59,8 @@ enum err content_file_base(struct file *f, struct bytes manifest, struct dot ver
 enum err content_remember(struct content *c, struct file *f, const struct view_attr *a) MUST_USE;
 void content_settle(struct content *c, struct file *f); /* I2 */
 uint64_t content_size(const struct file *f);
+/* Whether what is written to f is published even if its inode has no name. */
+bool content_is_owed(const struct content *c, const struct file *f);
 void content_note_due(struct content *c, uint64_t at);
 enum err content_apply_write(struct content *c, struct work *w, struct extent x,
 			     int64_t mtime_ns) MUST_USE;
