@@ -39,6 +39,8 @@ void content_hand_over(const struct content *c, struct wr *to);
 enum err content_take_over(struct content *c, struct bytes files) MUST_USE;
 
 enum err content_made(struct content *c, struct step *s, struct inode_id inode) MUST_USE;
+/* What is written to inode and could not be cut is looked at again, by the next tick. */
+void content_wake(struct content *c, const struct step *s, struct inode_id inode);
 enum err content_open(struct content *c, struct event *ev) MUST_USE;
 /* A version as it is, to be read; released as any file.  ERR_FULL, ERR_NOMEM. */
 enum err content_open_version(struct content *c, const struct past_version *v,

@@ -191,8 +191,7 @@ static bool is_sealing(struct content *c, struct inode_id inode)
 	return false;
 }
 
-/* A version of inode is sealed: others that were written meanwhile may be cut, at the next tick. */
-static void wake_waiting(struct content *c, const struct step *s, struct inode_id inode)
+void content_wake(struct content *c, const struct step *s, struct inode_id inode)
 {
 	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
 		if (f->active)
@@ -213,7 +212,7 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 		e = emit_version(c, s, f, manifest);
 	if (!e)
 		e = finish(c, f);
-	wake_waiting(c, s, f->inode);
+	content_wake(c, s, f->inode); /* what was written over other versions meanwhile */
 	if (!e && !f->writers)
 		return content_cut(c, s, f);
 	content_settle(c, f);
