@@ -332,14 +332,14 @@ static bool has_there(struct mount *m, const struct known *dir, struct bytes nam
 {
 	struct shown s;
 
-	if (nodes_name_inode(m->nodes, dir->nodeid, name, ret))
-		return !inode_none(*ret);
+	*ret = (struct inode_id){0, 0};
 	host_lock(m->host);
-	bool shown = !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s);
-	host_unlock(m->host);
-	if (shown)
+	if (!nodes_name_inode(m->nodes, dir->nodeid, name, ret) &&
+	    !notify_is_forgetting(m->notify, &(struct nodes_place){dir->nodeid, name}, ret) &&
+	    !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s))
 		*ret = s.id;
-	return shown;
+	host_unlock(m->host);
+	return !inode_none(*ret);
 }
 
 static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enum event_kind kind)
@@ -397,7 +397,7 @@ static bool moved_right(struct mount *m, const struct nodes_place *from, const s
 	host_lock(m->host);
 	bool right = !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s) &&
 		     inode_equal(inode, s.id) && inode_equal(dir->inode, s.at) &&
-		     !notify_is_forgetting(m->notify, from);
+		     !notify_is_forgetting(m->notify, from, NULL);
 	host_unlock(m->host);
 	return right && !n.detached;
 }

@@ -35,6 +35,7 @@
 struct errand { /* a name that is struck from the table, and not yet forgotten by the kernel */
 	struct errand *next;
 	struct nodes_place at;
+	struct inode_id had; /* what the table said; none: nothing */
 };
 struct notify {
 	struct notify_config c;
@@ -125,12 +126,18 @@ void notify_attr_now(struct notify *n, uint64_t nodeid)
 	(void)n->c.forget(n->c.arg, nodeid, NULL, 0);
 }
 
-bool notify_is_forgetting(const struct notify *n, const struct nodes_place *at)
+bool notify_is_forgetting(const struct notify *n, const struct nodes_place *at,
+			  struct inode_id *had)
 {
-	for (const struct errand *e = n->errands; e; e = e->next)
+	const struct errand *found = NULL;
+
+	for (const struct errand *e = n->errands; e && (!found || inode_none(found->had));
+	     e = e->next)
 		if (e->at.parent == at->parent && bytes_equal(e->at.name, at->name))
-			return true;
-	return false;
+			found = e;
+	if (found && had)
+		*had = found->had;
+	return found != NULL;
 }
 
 /* Under the host's lock, which is given up meanwhile.  That the kernel has dropped the name by then
@@ -154,7 +161,7 @@ static void run_errand(struct notify *n, struct errand *e)
 static void forget_name(struct notify *n, const struct nodes_due *d, bool sure)
 {
 	struct bytes name = {(const uint8_t *)d->name, d->name_len};
-	struct inode_id now = {0, 0}, has;
+	struct inode_id now = {0, 0}, had = {0, 0};
 	struct node_stat is;
 	struct shown s;
 
@@ -166,10 +173,9 @@ static void forget_name(struct notify *n, const struct nodes_due *d, bool sure)
 	uint64_t file = nodes_open_file(n->c.nodes, now);
 	if (file && !node_stat(host_node(n->c.host), now, file, &is) && is.stale)
 		(void)nodes_detach(n->c.nodes, now, file);
-	bool wrong = nodes_name_wrong(n->c.nodes, d->nodeid, name, now) ||
-		     (sure && !nodes_name_inode(n->c.nodes, d->nodeid, name, &has));
-	if (wrong)
-		run_errand(n, &(struct errand){.at = {d->nodeid, name}});
+	const bool kept = nodes_name_inode(n->c.nodes, d->nodeid, name, &had);
+	if (nodes_name_wrong(n->c.nodes, d->nodeid, name, now) || (sure && !kept))
+		run_errand(n, &(struct errand){.at = {d->nodeid, name}, .had = had});
 	host_unlock(n->c.host);
 }
 

@@ -37,8 +37,10 @@ void notify_kick(struct notify *n); /* something became due in nodes otherwise *
 /* Now, on this thread, which carries out no request: forget the name if it leads the kernel to what
  * is not shown there, or in any case.  On return the kernel has, whoever else was about to. */
 void notify_name_now(struct notify *n, struct inode_id dir, struct bytes name, bool any_case);
-/* Under the host's lock: whether a thread is on its way to make the kernel forget that name. */
-bool notify_is_forgetting(const struct notify *n, const struct nodes_place *at);
+/* Under the host's lock: whether a thread is on its way to make the kernel forget that name.
+ * had (may be NULL) is then what the name leads the kernel to, or none if that is not known. */
+bool notify_is_forgetting(const struct notify *n, const struct nodes_place *at,
+			  struct inode_id *had);
 /* A request on that very node changed its attributes behind the kernel's back: at once, from the
  * request's thread.  Attributes alone wait for no lock, and the request holds the inode. */
 void notify_attr_now(struct notify *n, uint64_t nodeid);
