@@ -127,7 +127,11 @@ static enum err size_of(struct mount *m, const struct known *k, uint64_t file, u
 static enum err touch(struct mount *m, const struct known *k, uint64_t file)
 {
 	struct event ev = {.kind = EV_SETATTR};
+	struct nodes_state n;
 
+	nodes_state(m->nodes, k, &n);
+	if (n.detached)
+		return ERR_OK; /* the time is that of a newer version */
 	ev.setattr.inode = k->inode;
 	ev.setattr.file = file;
 	ev.setattr.set_mtime = true;
