@@ -7,6 +7,8 @@ reach it exactly.  The last case compares what a mount shows through hot caches 
 when it is mounted afresh.
 """
 
+import contextlib
+import ctypes
 import errno
 import mmap
 import os
@@ -156,8 +158,11 @@ def old_handles(make):
         assert os.fstat(fd).st_size == 100_000 and os.fstat(fd).st_ino == ino
         assert m[99_999:] == b"a" and m[50_000:50_001] == b"a"
     assert os.pread(fd, 10, 99_990) == b"a" * 10
+    newer = os.stat(b.path("f")).st_mtime_ns
+    os.posix_fallocate(fd, 0, 1)
     os.fchmod(fd, 0o600)
     eventually(lambda: os.stat(b.path("f")).st_mode & 0o777 == 0o600, what="the mode, by the name")
+    assert os.stat(b.path("f")).st_mtime_ns == newer
     os.pwrite(fd, b"w", 0)
     assert os.pread(fd, 2, 0) == b"wa" and read(b.path("f"))[:2] == b"bb"
     os.close(fd)
@@ -182,22 +187,29 @@ def unlinked_elsewhere(make):
 def no_writing_to_what_is_gone(make):
     """The kernel may open what another device has removed: what was written to that would be lost."""
     a, b = pair(make)
-    for name in "there", "here":
+    names = "there", "held", "here"
+    for name in names:
         write(a.path(name), b"old")
     same(a, b)
-    there, here = (os.open(b.path(name), os.O_PATH) for name in ("there", "here"))
+    writer, reader = os.open(b.path("held"), os.O_RDWR), os.open(b.path("there"), os.O_RDONLY)
+    for name in names:  # so those two are on versions of before
+        write(a.path(name), b"newer")
+        eventually(lambda name=name: read(b.path(name)) == b"newer", what=name)
+    there, held, here = (os.open(b.path(name), os.O_PATH) for name in names)
     os.unlink(a.path("there"))
+    os.unlink(a.path("held"))
     os.unlink(b.path("here"))
     same(a, b)
     for change in lambda path: write(path, b"work"), lambda path: os.truncate(path, 1):
         change(f"/proc/self/fd/{here}")  # as on any file system
-        try:
-            change(f"/proc/self/fd/{there}")
-            raise AssertionError("it was written to")
-        except OSError as e:
-            assert e.errno == errno.ESTALE, e
-    os.close(there)
-    os.close(here)
+        for k, fd in enumerate((there, held, reader)):
+            try:
+                change(f"/proc/self/fd/{fd}")
+                raise AssertionError(f"number {k} was written to")
+            except OSError as e:
+                assert e.errno == errno.ESTALE, e
+    for fd in writer, reader, there, held, here:
+        os.close(fd)
 
 
 def unread():
@@ -206,26 +218,31 @@ def unread():
     return any(int(row.split()[4].split(b":")[1], 16) > 300 for row in rows)
 
 
+def as_it_arrives(a, b, name, there, here):
+    """here(path) on b, in the moment in which the bundle of there(path) on a comes."""
+    pid = b.pid()
+    eventually(lambda: a.settled() and b.settled(), what="quiet")
+    os.stat(b.path(name))
+    doer = threading.Thread(target=here, args=(b.path(name),))
+    os.kill(pid, signal.SIGSTOP)  # so both wait for it when it goes on
+    try:
+        there(a.path(name))
+        doer.start()
+        eventually(unread, what="the bundle")
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    doer.join()
+
+
 def as_a_save_arrives(make, deed, files):
     """deed(path) to each of some files, in the moment in which another device's safe-save of it comes."""
     a, b = pair(make)
     for k in range(files):
         write(a.path(f"f{k}"), b"old")
-        write(a.path(f"t{k}"), b"newer")
+        write(a.path(f"f{k}.new"), b"newer")
     same(a, b)
-    pid = b.pid()
     for k in range(files):
-        eventually(lambda: a.settled() and b.settled(), what="quiet")
-        os.stat(b.path(f"f{k}"))
-        doer = threading.Thread(target=deed, args=(b.path(f"f{k}"),))
-        os.kill(pid, signal.SIGSTOP)  # so both wait for it when it goes on
-        try:
-            os.rename(a.path(f"t{k}"), a.path(f"f{k}"))
-            doer.start()
-            eventually(unread, what="the bundle")
-        finally:
-            os.kill(pid, signal.SIGCONT)
-        doer.join()
+        as_it_arrives(a, b, f"f{k}", lambda path: os.rename(path + ".new", path), deed)
     return a, b
 
 
@@ -244,6 +261,41 @@ def renamed_as_a_save_arrives(make):
     a, b = as_a_save_arrives(make, lambda path: os.rename(path, path + " renamed"), 40)
     for name in (f"f{k} renamed" for k in range(40)):  # a listing would set the kernel right
         eventually(lambda name=name: read(a.path(name)) == read(b.path(name)), what=name)
+
+
+def removed_as_another_arrives(make):
+    """rmdir removes what has just taken the name: the directory that had it lives on elsewhere."""
+    def exchange(path):
+        assert ctypes.CDLL(None).renameat2(-1, path.encode(), -1, path.encode() + b".new", 2) == 0
+
+    def remove(path):
+        with contextlib.suppress(OSError):  # it came first, to the one that is not empty
+            os.rmdir(path)
+
+    a, b = pair(make)
+    names = [f"d{k}" for k in range(80)]
+    for name in names:
+        os.makedirs(a.path(name, "x"))
+        os.mkdir(a.path(name + ".new"))
+    same(a, b)
+    for name in names:
+        held = os.open(b.path(name), os.O_RDONLY)
+        as_it_arrives(a, b, name, exchange, remove)
+        eventually(lambda name=name: os.listdir(b.path(name + ".new")) == ["x"], what=name)
+        os.close(held)
+
+
+def named_while_open(make):
+    """A file that gets its first name long after the last write does not wait for its close."""
+    a, b = pair(make)
+    nameless = os.open(b.dir, os.O_TMPFILE | os.O_RDWR)
+    os.write(nameless, b"early")
+    with open(b.path("clock"), "wb", buffering=0) as f:
+        f.write(b"later")
+        eventually(lambda: read(a.path("clock")) == b"later", what="the time of quiet")
+    os.link(f"/proc/self/fd/{nameless}", b.path("f"), src_dir_fd=nameless)  # so it is linkat(2)
+    eventually(lambda: read(a.path("f")) == b"early", what="f")
+    os.close(nameless)
 
 
 def removed_and_back(make):
@@ -397,4 +449,5 @@ def hot_and_cold(make):
 if __name__ == "__main__":
     run(names_and_attributes, united_while_open, replaced_under_a_reader, old_handles, unlinked_elsewhere,
         no_writing_to_what_is_gone, appended_as_a_save_arrives, renamed_as_a_save_arrives,
+        removed_as_another_arrives, named_while_open,
         removed_and_back, waiting_reads_hold_up_nobody, hot_and_cold)
