@@ -516,13 +516,12 @@ static enum err replay_new(struct content *c, struct bytes body)
 	return e;
 }
 
-/* no is that of one of the file's works. */
-static enum err replay_cut(struct content *c, struct file *f, uint64_t no, struct rd *r)
+/* w is one of the file's works. */
+static enum err replay_cut(struct content *c, struct file *f, struct work *w, struct rd *r)
 {
 	uint64_t op, t;
-	bool again = f->sealing && f->sealing->no == no;
-	struct work *w = again ? f->sealing : f->active;
-	const uint64_t had = again ? f->sealing->at.dot.inc : 0;
+	const bool again = w == f->sealing;
+	const uint64_t had = again ? w->at.dot.inc : 0;
 
 	if (f->sealing && !again)
 		return fail(ERR_DAMAGED);
@@ -565,6 +564,7 @@ static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8
 	struct work *w = active ? f->active : f->sealing;
 	uint64_t a = 0, b = 0, d = 0;
 
+	assert(w);
 	if (!active &&
 	    (kind == J_WRITE || kind == J_TRUNCATE || kind == J_COPY || kind == J_DISCARD))
 		return fail(ERR_DAMAGED); /* what is cut is written no more */
@@ -588,7 +588,7 @@ static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8
 		w->mtime_ns = (int64_t)rd_u64(r);
 		return content_apply_copy(c, f, rd_bytes(r, rd_left(r)), a);
 	case J_CUT:
-		return replay_cut(c, f, no, r);
+		return replay_cut(c, f, w, r);
 	case J_SEALED:
 		return replay_sealed(c, f, r);
 	case J_BESIDE:
