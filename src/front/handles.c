@@ -247,6 +247,7 @@ void handles_read(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off,
 	parked_read(m->parked, req, &r);
 }
 
+/* NOLINTNEXTLINE(readability-non-const-parameter): an atomic store writes to plain */
 enum err handles_drop_privileges(fuse_req_t req, const struct known *k, uint64_t file, bool *plain)
 {
 	struct mount *m = fuse_req_userdata(req);

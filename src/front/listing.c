@@ -362,6 +362,7 @@ static void read_page(struct page *p, fuse_ino_t nodeid, off_t off)
 			notify_attr_now(p->m->notify, nodeid);
 		answer_page(p);
 		lists_unref(p->list);
+		p->dir = NULL;
 	}
 	free(p->buf);
 	free(p->told);

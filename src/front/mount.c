@@ -354,9 +354,11 @@ static void carry(struct mount *m, struct bytes old)
 	_Alignas(8) uint8_t copy[INIT_MAX];
 	struct fuse_buf buf = {.size = old.len, .mem = copy};
 
+	assert(old.at && old.len <= sizeof(copy));
 	memcpy(copy, old.at, old.len);
 	request = copy;
 	fuse_session_process_buf(m->session, &buf);
+	request = NULL;
 }
 
 static enum err take_state(struct mount *m, struct rd *r)
