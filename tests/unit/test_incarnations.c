@@ -175,6 +175,23 @@ static void test_one_after_another(void **state)
 	world_free(w);
 }
 
+/* That a bundle of the device itself waits for one more is no reason to hold it. */
+static void test_own_witness(void **state)
+{
+	struct world *w = world_new();
+	const struct vector *saw = vector_new(&(struct where){of_m(w, 500), 1}, 1);
+	enum aside_why why = ASIDE_CAUSES;
+
+	(void)state;
+	for (uint32_t k = 0; k <= LOG_SHARE; k++)
+		begins_and_says(w, k, (struct where){0, 0});
+	assert_int_equal(say(w, M, &(struct forged){.delta = saw}), ERR_OK);
+	begins_and_says(w, 500, (struct where){0, 0});
+	assert_int_equal(set_aside(w, &why), LOG_SHARE + 1);
+	vector_unref(saw);
+	world_free(w);
+}
+
 /* Rejected, its share is counted anew, and what it had too many of stays out. */
 static void test_rejected(void **state)
 {
@@ -361,6 +378,7 @@ int main(void)
 		cmocka_unit_test(test_side_by_side),
 		cmocka_unit_test(test_whatever_came_first),
 		cmocka_unit_test(test_one_after_another),
+		cmocka_unit_test(test_own_witness),
 		cmocka_unit_test(test_rejected),
 		cmocka_unit_test(test_full_table),
 		cmocka_unit_test(test_full_table_after_a_crash),
