@@ -40,14 +40,15 @@ static bool pass(int fd, bool on)
 
 int handover_new(int lock_fd)
 {
-	int fd = memfd_create("peerfs-handover", 0);
+	int fd = memfd_create("peerfs-handover", MFD_CLOEXEC);
 	struct wr w = {0};
 
 	wr_raw(&w, MAGIC, MAGIC_LEN);
 	wr_u32(&w, HANDOVER_FORMAT);
 	wr_u32(&w, (uint32_t)lock_fd);
 	const struct iovec head = {w.at, w.len};
-	bool ok = fd >= 0 && !w.bad && pass(lock_fd, true) && !fdio_write(fd, &head, 1, 0);
+	bool ok = fd >= 0 && !w.bad && pass(fd, true) && pass(lock_fd, true) &&
+		  !fdio_write(fd, &head, 1, 0);
 	wr_fini(&w);
 	if (ok)
 		return fd;
