@@ -546,8 +546,10 @@ static enum err hold(struct log *l, struct step *s, struct bundle *b, const stru
 		return e;
 	go = go && !held;
 	if (!go && (l->unapplied_count >= LOG_HELD_MAX ||
-		    l->unapplied_bytes + b->raw_len > LOG_HELD_BYTES_MAX))
+		    l->unapplied_bytes + b->raw_len > LOG_HELD_BYTES_MAX)) {
+		l->crowded = true;
 		return fail(ERR_FULL); /* it will be sent again */
+	}
 	struct wr *w = step_entry(s, go ? J_BUNDLE : J_HELD, &mark);
 	if (w) {
 		raw_at = s->journal_at + w->len;
@@ -681,6 +683,7 @@ enum err log_ready(struct log *l, struct step *s, const struct log_judge *j, boo
 			continue;
 		l->waiting[k] = l->waiting[--l->waiting_count];
 		l->waiting_bytes -= len;
+		l->crowded &= l->waiting_count > 0;
 		if (e == ERR_NOMEM || e == ERR_IO)
 			return e;
 		if (e == ERR_OK) {

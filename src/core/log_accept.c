@@ -114,7 +114,11 @@ static uint64_t limit_of(const struct log *l, const struct log_inc *i)
 	return l->rules.limit ? l->rules.limit(l->rules.arg, i) : UINT64_MAX;
 }
 
-/* What a bundle that waits says it has seen of inc; only what is clear about its author counts. */
+/*
+ * What a bundle that waits says it has seen of inc; only what is clear about its author counts.
+ * Others may never get that bundle, so this is the last resort: when there is no room to set its
+ * causes aside, and it would wait for ever.
+ */
 static uint64_t seen_by_waiting(const struct log *l, uint64_t inc)
 {
 	uint64_t most = 0;
@@ -149,7 +153,7 @@ static uint64_t vouched(const struct log *l, uint64_t inc)
 	}
 	if (own && counts(l, own))
 		most = MAX(most, vector_get(l->own_top, inc));
-	return MAX(most, seen_by_waiting(l, inc));
+	return l->crowded ? MAX(most, seen_by_waiting(l, inc)) : most;
 }
 
 /* The brake aside. */

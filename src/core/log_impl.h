@@ -39,6 +39,7 @@ struct log {
 	enum log_came came;
 	bool stray; /* records of a held own bundle are in the view though it is not applied, or
 		       some met what was forgotten: the view is to be made again */
+	bool crowded; /* one could not be set aside for want of room, and others may wait for it */
 	bool limited; /* some incarnation has a limit, when it was last asked */
 	bool settled; /* the view stood where it should, when it was last asked */
 	bool own_shown; /* own records that are in no bundle yet are in the view */

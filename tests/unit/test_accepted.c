@@ -197,13 +197,22 @@ static void test_who_vouches(void **state)
 	end(&w);
 }
 
-/* So does a bundle that waits for another, if it is clear whose it is and what limits that. */
+/* So does a bundle that waits for another, but only once there is no room to set one aside, and if
+ * it is clear whose it is and what limits that. */
 static void test_waiting_vouches(void **state)
 {
 	struct world w;
 
 	(void)state;
 	limited(&w);
+	const uint64_t next = log_find(w.log, w.inc[B])->seq + 1;
+	assert_int_equal(comes(&w, D, false, 1, saw(&w, B, 9)), LOG_WAITS);
+	assert_int_equal(accepted(&w, w.inc[B]), 1);
+	end(&w);
+
+	limited(&w);
+	w.log->unapplied_bytes = LOG_HELD_BYTES_MAX;
+	assert_int_equal(comes(&w, B, false, next, nothing), LOG_WAITS);
 	assert_int_equal(comes(&w, A, false, 2, saw(&w, B, 2)), LOG_WAITS);
 	assert_int_equal(accepted(&w, w.inc[B]), 1); /* nobody knows when that log began */
 	assert_int_equal(comes(&w, A, false, 1, nothing), LOG_APPLIED);
