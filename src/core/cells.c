@@ -317,6 +317,7 @@ struct walk cells_links(struct inode_id id)
 	struct walk w;
 
 	w.begun = false;
+	w.ended = 0;
 	w.at.len = 0;
 	w.prefix = link_key(id);
 	return w;
@@ -477,6 +478,7 @@ struct walk cells_places(struct inode_id parent, struct bytes name)
 	struct walk w;
 
 	w.begun = false;
+	w.ended = 0;
 	w.at.len = 0;
 	w.prefix = rows_key(TABLE_PLACE);
 	rows_key_inode(&w.prefix, parent);

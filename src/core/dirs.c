@@ -60,6 +60,7 @@ struct walk dirs_children(struct inode_id parent, struct bytes name)
 	struct walk w;
 
 	w.begun = false;
+	w.ended = 0;
 	w.at.len = 0;
 	w.prefix = place_prefix(rows_key(TABLE_CHILD), parent, name);
 	return w;

@@ -18,7 +18,7 @@ static enum err lookup_handle(struct mount *m, fuse_ino_t nodeid, bool up,
 {
 	struct node *n = host_node(m->host);
 	struct inode_id inode;
-	struct shown s;
+	struct shown s = {0};
 	bool open = false;
 
 	enum err e = nodes_inode(m->nodes, nodeid, &inode, &open) ? ERR_OK

@@ -169,7 +169,7 @@ static enum err next(struct walk *w)
 {
 	struct level *l = &w->at[w->depth - 1];
 	struct node *n = host_node(w->host);
-	struct node_stat st;
+	struct node_stat st = {0};
 	struct shown s;
 
 	host_lock(w->host);
@@ -472,7 +472,7 @@ static void set_xattrs(const struct export *x, const struct item *e, int fd)
 	size_t len = 0;
 
 	for (;;) {
-		struct bytes key, value, after = {(const uint8_t *)last, len};
+		struct bytes key, value = {0}, after = {(const uint8_t *)last, len};
 		struct wr copy = {0};
 
 		host_lock(x->host);

@@ -233,7 +233,7 @@ enum err journal_walk(struct journal *j, uint64_t from,
 	if (from > w.size)
 		return fail(ERR_DAMAGED); /* what was made from it is newer than the journal */
 	while (!e && at < w.size) {
-		struct bytes payload;
+		struct bytes payload = {0};
 		e = frame_at(&w, at, &payload);
 		if (!e)
 			e = show(arg, at + JOURNAL_HEAD, payload, at + JOURNAL_HEAD + payload.len);
