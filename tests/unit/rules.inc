@@ -29,7 +29,8 @@ tests_unit_test_brake_rules_SOURCES = tests/unit/test_brake_rules.c
 tests_unit_test_brake_rules_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_brake_rules_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_brake_rules_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
-tests_unit_test_accepted_SOURCES = tests/unit/test_accepted.c tests/unit/logfix.h
+tests_unit_test_accepted_SOURCES = tests/unit/test_accepted.c tests/unit/logfix.h \
+	tests/unit/acceptfix.h
 tests_unit_test_accepted_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_accepted_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_accepted_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
