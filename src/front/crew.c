@@ -7,12 +7,15 @@
  * request itself.  So one thread waits, carries the request, and waits again; the others sleep.
  * Another is woken when nobody is left waiting and
  *
- *	- the request in hand is one that may take long, or
- *	- more requests are there already, or
+ *	- several programs are at work, and the request in hand may take long or more are there, or
+ *	- it may take long, and more are there or will come, as the kernel reads ahead, or
  *	- the request in hand has turned out to take long: the watch looks every WATCH_MS.
  *
- * Whoever comes back from a long request waits beside one other, so that a stream of them does not
- * put threads to sleep and wake them all the time.
+ * One program alone waits for each answer but those to RELEASE and FORGET, which are soon given: to
+ * look for more, and wake somebody for them, would make a create take a quarter longer.
+ *
+ * Whoever comes back from such a long request waits beside one other, so that a stream of them does
+ * not put threads to sleep and wake them all the time.
  *
  * The end comes in two ways.  Unmounted: read(2) says ENODEV to everybody; the last one out calls
  * ended().  Stopped: who waits in read(2) is called out of it by a signal.  A thread that is
@@ -31,6 +34,7 @@
 
 #define THREADS 32
 #define WATCH_MS 5
+#define COMPANY 64 /* after so many requests of one thread in a row it is alone */
 #define LONG_READ 16384
 #define LONG_WRITE 65536
 #define CALL SIGUSR1
@@ -50,6 +54,7 @@ struct crew {
 	pthread_t watch;
 	unsigned started, running, waiting;
 	uint64_t taken; /* requests */
+	uint32_t asker, in_a_row; /* the thread that asked last, and how often; up to COMPANY */
 	bool watching, resting; /* the watch runs; it sleeps until a request comes */
 	bool ended, stopping;
 };
@@ -97,8 +102,8 @@ static bool wait_turn(struct hand *h, unsigned most)
 	return go;
 }
 
-/* A request is in hand.  Whether nobody waits any more. */
-static bool took(struct hand *h)
+/* A request of that thread (0: of the kernel) is in hand.  Whether nobody waits any more. */
+static bool took(struct hand *h, uint32_t asker, bool *alone)
 {
 	struct crew *c = h->c;
 
@@ -106,18 +111,15 @@ static bool took(struct hand *h)
 	h->waits = false;
 	bool none = --c->waiting == 0;
 	c->taken++;
+	if (asker) {
+		c->in_a_row = asker == c->asker ? MIN(c->in_a_row + 1, COMPANY) : 0;
+		c->asker = asker;
+	}
+	*alone = c->in_a_row == COMPANY;
 	if (c->resting)
 		pthread_cond_signal(&c->watched);
 	pthread_mutex_unlock(&c->lock);
 	return none;
-}
-
-static void call_another(struct crew *c)
-{
-	pthread_mutex_lock(&c->lock);
-	if (c->waiting == 0)
-		pthread_cond_signal(&c->needed);
-	pthread_mutex_unlock(&c->lock);
 }
 
 static void over(struct crew *c)
@@ -136,16 +138,19 @@ static void serve(struct hand *h, struct fuse_buf *buf)
 
 	while (wait_turn(h, most)) {
 		int n = fuse_session_receive_buf(c->c.session, buf);
-		bool none = took(h);
+		const struct fuse_in_header *in = buf->mem;
+		bool alone;
+		const bool none = took(h, n > 0 ? in->pid : 0, &alone);
 		if (n == -EINTR || n == -EAGAIN)
 			continue;
 		if (n <= 0) {
 			over(c);
 			break;
 		}
-		bool slow = takes_long(buf);
-		if (none && (slow || more_are_there(c)))
-			call_another(c);
+		const bool slow =
+			takes_long(buf) && (!alone || in->opcode == FUSE_READ || more_are_there(c));
+		if (none && (slow || (!alone && more_are_there(c))))
+			pthread_cond_signal(&c->needed); /* not under the lock that it needs */
 		fuse_session_process_buf(c->c.session, buf);
 		most = slow ? 2 : 1;
 	}
