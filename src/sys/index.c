@@ -625,12 +625,14 @@ static enum err open_tables(struct index *x)
 	return r ? lmdb_fail("commit", r) : ERR_OK;
 }
 
-/* A map of MAP_BYTES is only address space; where that is rationed, take less and grow later. */
+/* A map of MAP_BYTES is only address space; where that is rationed, take less and grow later.
+ * Under valgrind(1) the answer is EINVAL. */
 static int open_env(struct index *x, const char *dir)
 {
 	int r = ENOMEM;
 
-	for (uint64_t size = MAP_BYTES; r == ENOMEM && size >= MAP_BYTES_MIN; size /= 4) {
+	for (uint64_t size = MAP_BYTES; (r == ENOMEM || r == EINVAL) && size >= MAP_BYTES_MIN;
+	     size /= 4) {
 		r = mdb_env_create(&x->env);
 		if (r)
 			break;
