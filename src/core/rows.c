@@ -6,11 +6,6 @@
  * it does not, and shows the state before that record.  Nothing reaches the kv before
  * rows_flush().  Values are copied out, as what a kv hands out dies with the next call on it.
  *
- * The rules ask for the same few rows again and again, as does the next record.  What the kv said
- * of a key, absence too, is therefore kept in a small cache, which rows_flush() keeps true; so is
- * whether there are any rows of a kind of 'V', most of which a tree without conflicts has not.
- * Nobody else writes rows of the view while there is one.
- *
  *	'V' 'b' batch			t, state, vector	see core/forget
  *	'V' 'c' parent name 0		(empty)		contested place
  *	'V' 'f'				vector		see core/forget
@@ -163,111 +158,6 @@ static void copy_out(struct view *v, struct wr *to, struct bytes b)
 	rows_wr(v, to);
 }
 
-/* ---- the cache ---- */
-
-bool rows_cache_new(struct view *v)
-{
-	v->rows = calloc(ROWS_CACHED, sizeof(v->rows[0]));
-	memset(v->kinds, -1, sizeof(v->kinds));
-	v->changes = 1;
-	return v->rows != NULL;
-}
-
-void rows_cache_clear(struct view *v)
-{
-	for (size_t k = 0; k < ROWS_CACHED; k++)
-		v->rows[k].key_len = 0;
-	memset(v->kinds, -1, sizeof(v->kinds));
-	v->changes++;
-}
-
-void rows_cache_free(struct view *v)
-{
-	for (size_t k = 0; v->rows && k < ROWS_CACHED; k++)
-		free(v->rows[k].b);
-	free(v->rows);
-}
-
-static struct row_cached *cache_slot(struct view *v, struct bytes key)
-{
-	return &v->rows[hash_xxh(key, 0) % ROWS_CACHED];
-}
-
-static struct bytes cached_value(const struct row_cached *c)
-{
-	return (struct bytes){c->b + c->key_len, c->value_len};
-}
-
-static bool cache_is(const struct row_cached *c, struct bytes key)
-{
-	return c->key_len == key.len && memcmp(c->b, key.at, key.len) == 0;
-}
-
-/* The kv has that value for key, or none if value is NULL.  Without memory nothing is kept. */
-static void cache_note(struct row_cached *c, struct bytes key, const struct bytes *value)
-{
-	const size_t len = key.len + (value ? value->len : 0);
-
-	c->key_len = c->value_len = 0;
-	c->there = value != NULL;
-	if (value && value->len > ROW_CACHED_MAX)
-		return;
-	if (len > c->room) { /* a little more, as the next row of this slot is about as long */
-		const size_t room = (len / 64 + 1) * 64;
-		uint8_t *p = malloc(room);
-		if (!p)
-			return;
-		free(c->b);
-		c->b = p;
-		c->room = (uint32_t)room;
-	}
-	memcpy(c->b, key.at, key.len);
-	c->key_len = (uint32_t)key.len;
-	if (!value || value->len == 0)
-		return;
-	memcpy(c->b + key.len, value->at, value->len);
-	c->value_len = (uint32_t)value->len;
-}
-
-/* Whether the kv is known to have no row of the kind that key is of. */
-static bool kind_absent(struct view *v, struct bytes key)
-{
-	struct bytes at, value;
-
-	if (key.at[0] != TABLE_VIEW)
-		return false;
-	int8_t *any = &v->kinds[key.at[1]];
-	if (*any < 0) {
-		enum err e = kv_next_in(v->kv, (struct bytes){key.at, 2}, 2, false, &at, &value);
-		if (e && e != ERR_NOENT) {
-			rows_fail(v, e);
-			return true;
-		}
-		*any = e ? 0 : 1;
-	}
-	return !*any;
-}
-
-/* What the kv has, borrowed; false: absent, or v->bad. */
-static bool kv_row(struct view *v, struct bytes key, struct bytes *ret)
-{
-	if (kind_absent(v, key))
-		return false;
-	struct row_cached *c = cache_slot(v, key);
-
-	if (cache_is(c, key)) {
-		*ret = cached_value(c);
-		return c->there;
-	}
-	enum err e = kv_get(v->kv, key, ret);
-	if (e && e != ERR_NOENT) {
-		rows_fail(v, e);
-		return false;
-	}
-	cache_note(c, key, e ? NULL : ret);
-	return !e;
-}
-
 bool rows_peek(struct view *v, const struct rkey *k, struct bytes *ret)
 {
 	const struct ws_row *r = v->old ? NULL : ws_find(v, rows_key_bytes(k));
@@ -275,7 +165,7 @@ bool rows_peek(struct view *v, const struct rkey *k, struct bytes *ret)
 	if (v->bad || (r && r->del))
 		return false;
 	if (!r)
-		return kv_row(v, rows_key_bytes(k), ret);
+		return rows_stored(v, rows_key_bytes(k), ret);
 	*ret = ws_value(v, r);
 	return true;
 }
@@ -297,26 +187,6 @@ bool rows_has(struct view *v, const struct rkey *k)
 	return rows_peek(v, k, &b);
 }
 
-void rows_check(struct view *v)
-{
-	struct bytes key, value;
-
-	for (size_t k = 0; k < ROWS_CACHED; k++) {
-		const struct row_cached *c = &v->rows[k];
-		if (c->key_len == 0)
-			continue;
-		enum err e = kv_get(v->kv, (struct bytes){c->b, c->key_len}, &value);
-		assert(c->there ? !e && bytes_equal(cached_value(c), value) : e == ERR_NOENT);
-	}
-	for (size_t k = 0; k < ARRAY_LEN(v->kinds); k++) {
-		const uint8_t kind[2] = {TABLE_VIEW, (uint8_t)k};
-		if (v->kinds[k] < 0)
-			continue;
-		enum err e = kv_next_in(v->kv, BYTES_OF(kind), 2, false, &key, &value);
-		assert(v->kinds[k] == !e);
-	}
-}
-
 /* ---- walks ---- */
 
 static void key_copy(struct rkey *k, struct bytes b)
@@ -330,13 +200,8 @@ static bool kv_untouched(struct view *v, struct kv_from f, struct bytes *key, st
 {
 	struct rkey at;
 
-	if (kind_absent(v, f.key))
-		return false;
 	for (;;) {
-		enum err e = kv_next_from(v->kv, &f, key, value);
-		if (e && e != ERR_NOENT)
-			rows_fail(v, e);
-		if (e || key->len > sizeof(at.b))
+		if (!rows_stored_next(v, &f, key, value) || key->len > sizeof(at.b))
 			return false; /* keys of ours are shorter: another room's table */
 		if (v->old || !ws_find(v, *key))
 			return true;
@@ -494,13 +359,8 @@ void rows_flush(struct view *v)
 	v->changes += v->ws_count;
 	for (uint32_t k = 0; k < v->ws_count && !v->bad; k++) {
 		const struct ws_row *r = &v->ws[k];
-		struct bytes key = ws_key(v, r), value = ws_value(v, r);
-		enum err e = r->del ? kv_del(v->kv, key) : kv_put(v->kv, key, value);
-		cache_note(cache_slot(v, key), key, r->del ? NULL : &value);
-		if (key.at[0] == TABLE_VIEW)
-			v->kinds[key.at[1]] = r->del ? -1 : 1;
-		if (e)
-			rows_fail(v, e);
+		const struct bytes value = ws_value(v, r);
+		rows_store(v, ws_key(v, r), r->del ? NULL : &value);
 	}
 	if (v->bad)
 		rows_cache_clear(v); /* what came of the last row is not known */

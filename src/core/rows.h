@@ -42,15 +42,23 @@ void rows_put(struct view *v, const struct rkey *k, struct bytes value);
 struct wr *rows_begin(struct view *v, const struct rkey *k);
 void rows_end(struct view *v);
 void rows_del(struct view *v, const struct rkey *k);
-bool rows_cache_new(struct view *v); /* false: no memory */
-void rows_cache_clear(struct view *v); /* others have written its rows */
-void rows_cache_free(struct view *v);
-void rows_check(struct view *v); /* asserts that what is cached is what the kv says */
 void rows_flush(struct view *v);
 void rows_drop(struct view *v);
 void rows_fail(struct view *v, enum err e); /* keeps the first */
 void rows_wr(struct view *v, const struct wr *w); /* fails if the buffer ran out of memory */
 void *rows_grow(struct view *v, void *at, uint32_t count, uint32_t *room, size_t size);
+
+/* rows_cache.c: the kv itself, below the write set.  False: absent, or v->bad.  Results are
+ * borrowed until the next call. */
+#define ROW_CACHED_MAX 2048 /* bytes of a value that is kept */
+bool rows_cache_new(struct view *v); /* false: no memory */
+void rows_cache_clear(struct view *v); /* others have written its rows */
+void rows_cache_free(struct view *v);
+void rows_check(struct view *v); /* asserts that what is cached is what the kv says */
+bool rows_stored(struct view *v, struct bytes key, struct bytes *ret);
+bool rows_stored_next(struct view *v, const struct kv_from *from, struct bytes *key,
+		      struct bytes *value);
+void rows_store(struct view *v, struct bytes key, const struct bytes *value); /* NULL: delete */
 
 /* Rows that count something. */
 void rows_count(struct view *v, enum view_row which, int by);

@@ -20,8 +20,6 @@
 #define CANDIDATES_MAX 3
 #define VECTORS_CACHED 64
 #define BUCKETS 256
-#define ROWS_CACHED 512
-#define ROW_CACHED_MAX 2048 /* bytes of a value that is kept */
 
 /* second byte of TABLE_VIEW rows */
 enum view_row {
@@ -163,11 +161,6 @@ struct ws_row {
 	size_t key_at, key_len, value_at, value_len;
 	bool del;
 };
-struct row_cached { /* what the kv says of a key; key_len 0: nothing known */
-	uint8_t *b; /* key, value */
-	uint32_t key_len, value_len, room;
-	bool there;
-};
 struct dir_glance { /* what is asked of directories most of the time, without taking it apart */
 	bool live;
 	uint32_t contested, subdirs;
@@ -195,7 +188,7 @@ struct view {
 	bool plain; /* the register written last holds one head, a place */
 	uint64_t batch; /* what is listed now goes into it; 0: not looked up yet */
 	/* caches; -1: not known */
-	struct row_cached *rows; /* ROWS_CACHED of them, by a hash of the key */
+	struct row_cached *rows; /* rows_cache.c */
 	int8_t kinds[256]; /* by enum view_row: whether the kv has any */
 	int has_unions;
 	struct vector_cached {

@@ -7,7 +7,7 @@
  * times: they are the same on every machine.
  */
 #include "core/past.h"
-#include "core/view_impl.h"
+#include "core/rows.h"
 #include "viewfix.h"
 
 #define SMALL 10u
@@ -368,6 +368,8 @@ static void compare(struct trial *small, struct trial *big, const struct act *ac
 {
 	struct counting *s = &small->counting, *b = &big->counting;
 
+	rows_cache_clear(small->f->v); /* all of the small tree fits in: it would read nothing */
+	rows_cache_clear(big->f->v);
 	s->reads = s->writes = b->reads = b->writes = 0;
 	act->run(small);
 	act->run(big);
