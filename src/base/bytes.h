@@ -23,14 +23,6 @@ static inline struct bytes bytes_text(const char *s) /* without its NUL */
 	return (struct bytes){(const uint8_t *)s, strlen(s)};
 }
 
-static inline int bytes_compare(struct bytes a, struct bytes b) /* memcmp order, shorter first */
-{
-	size_t n = MIN(a.len, b.len);
-	int c = n ? memcmp(a.at, b.at, n) : 0;
-
-	return c ? c : (a.len > b.len) - (a.len < b.len);
-}
-
 static inline bool bytes_equal(struct bytes a, struct bytes b)
 {
 	return a.len == b.len && (a.len == 0 || memcmp(a.at, b.at, a.len) == 0);
@@ -76,6 +68,23 @@ static inline uint64_t bytes_get_u64(const uint8_t p[8])
 static inline uint64_t bytes_get_be64(const uint8_t p[8])
 {
 	return __builtin_bswap64(bytes_get_u64(p));
+}
+
+/* In the order of memcmp(), the shorter first.  Keys differ early, and a call of that costs more.
+ */
+static inline int bytes_compare(struct bytes a, struct bytes b)
+{
+	size_t n = MIN(a.len, b.len), k = 0;
+
+	for (; k + 8 <= n; k += 8) {
+		uint64_t x = bytes_get_be64(a.at + k), y = bytes_get_be64(b.at + k);
+		if (x != y)
+			return x < y ? -1 : 1;
+	}
+	for (; k < n; k++)
+		if (a.at[k] != b.at[k])
+			return a.at[k] < b.at[k] ? -1 : 1;
+	return (a.len > b.len) - (a.len < b.len);
 }
 
 #endif

@@ -156,22 +156,6 @@ struct map *map_new(void)
 	return m;
 }
 
-/* bytes_compare(), eight bytes at a time: keys differ early, and a call of memcmp() costs more. */
-static int key_compare(struct bytes a, struct bytes b)
-{
-	size_t n = MIN(a.len, b.len), k = 0;
-
-	for (; k + 8 <= n; k += 8) {
-		uint64_t x = bytes_get_be64(a.at + k), y = bytes_get_be64(b.at + k);
-		if (x != y)
-			return x < y ? -1 : 1;
-	}
-	for (; k < n; k++)
-		if (a.at[k] != b.at[k])
-			return a.at[k] < b.at[k] ? -1 : 1;
-	return (a.len > b.len) - (a.len < b.len);
-}
-
 /* The first entry at or after key; *there if it has that key. */
 static uint32_t leaf_find(const struct leaf *l, struct bytes key, bool *there)
 {
@@ -180,7 +164,7 @@ static uint32_t leaf_find(const struct leaf *l, struct bytes key, bool *there)
 	*there = false;
 	while (low < high) {
 		uint32_t mid = low + (high - low) / 2;
-		int c = key_compare(item_key(l->at[mid]), key);
+		int c = bytes_compare(item_key(l->at[mid]), key);
 		if (c == 0) {
 			*there = true;
 			return mid;
@@ -201,7 +185,7 @@ static uint32_t inner_find(const struct inner *n, struct bytes key)
 	while (low < high) {
 		uint32_t mid = low + (high - low) / 2;
 		const struct sep *s = n->key[mid];
-		if (key_compare((struct bytes){s->b, s->len}, key) <= 0)
+		if (bytes_compare((struct bytes){s->b, s->len}, key) <= 0)
 			low = mid + 1;
 		else
 			high = mid;
@@ -297,7 +281,7 @@ static void inner_insert(struct inner *parent, uint32_t k, struct sep *s, void *
 static bool split_leaf(struct map *m, struct inner *parent, uint32_t k, struct bytes key)
 {
 	struct leaf *old = parent->at[k], *l = calloc(1, sizeof(*l));
-	bool last = key_compare(item_key(old->at[old->count - 1]), key) < 0;
+	bool last = bytes_compare(item_key(old->at[old->count - 1]), key) < 0;
 	uint32_t stay = last ? old->count - 1 : old->count / 2;
 	struct sep *s = l ? sep_new(m, item_key(old->at[stay])) : NULL;
 
@@ -322,7 +306,7 @@ static bool split_inner(struct map *m, struct inner *parent, uint32_t k, struct 
 {
 	struct inner *old = parent->at[k], *n = calloc(1, sizeof(*n));
 	const struct sep *end = old->key[old->count - 2];
-	bool last = key_compare((struct bytes){end->b, end->len}, key) < 0;
+	bool last = bytes_compare((struct bytes){end->b, end->len}, key) < 0;
 	uint32_t stay = last ? old->count - 2 : old->count / 2;
 
 	if (!n)

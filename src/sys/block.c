@@ -15,6 +15,7 @@
 
 #define LEVEL (-1) /* literals stay as they are: a table for them costs more than all the rest */
 #define SUM_LEN 8
+#define ROW_HEAD 6
 
 void block_press_fini(struct block_press *p)
 {
@@ -143,16 +144,27 @@ struct block_row block_at(const struct block *b, uint32_t k)
 	return block_get_row(&r);
 }
 
-uint32_t block_find(const struct block *b, struct bytes key, bool beyond)
+struct bytes block_key(const struct block *b, uint32_t k)
+{
+	assert(k < b->count);
+	const uint8_t *row = b->rows.at + bytes_get_u32(b->starts + 4 * (size_t)k);
+
+	return (struct bytes){row + ROW_HEAD,
+			      row[0] | (size_t)row[1] << 8}; /* add_starts() has looked */
+}
+
+/* Most searches end where the last one did, or one row on: those are tried before the middle. */
+uint32_t block_find(struct block *b, struct bytes key, bool beyond)
 {
 	uint32_t low = 0, high = b->count;
 
-	while (low < high) {
-		const uint32_t mid = low + (high - low) / 2;
-		if (reaches(key, beyond, block_at(b, mid).key))
+	for (unsigned tries = 0; low < high; tries++) {
+		const uint32_t near = MIN(MAX(b->found, low), high - 1);
+		const uint32_t mid = tries < 2 ? near : low + (high - low) / 2;
+		if (reaches(key, beyond, block_key(b, mid)))
 			high = mid;
 		else
 			low = mid + 1;
 	}
-	return low;
+	return b->found = low;
 }

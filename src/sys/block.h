@@ -19,6 +19,7 @@ struct block { /* opened; all is borrowed */
 	struct bytes rows; /* by key rising, as block_put_row() writes them */
 	const uint8_t *starts; /* of each in rows, u32 */
 	uint32_t count;
+	uint32_t found; /* by block_find(), the last time */
 };
 struct block_press { /* memory for zstd; zeroed at first */
 	struct ZSTD_CCtx_s *closing;
@@ -42,7 +43,8 @@ struct block block_of(struct bytes high, struct bytes opened); /* which may be a
 /* Whether key is in its range; beyond: whether what comes right behind key is. */
 bool block_covers(const struct block *b, struct bytes key, bool beyond);
 /* The number of its first row at key (beyond: behind it) or later; count if there is none. */
-uint32_t block_find(const struct block *b, struct bytes key, bool beyond);
+uint32_t block_find(struct block *b, struct bytes key, bool beyond);
 struct block_row block_at(const struct block *b, uint32_t k); /* k is below count */
+struct bytes block_key(const struct block *b, uint32_t k); /* likewise */
 
 #endif

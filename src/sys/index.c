@@ -193,17 +193,23 @@ static enum err index_get(void *self, struct bytes key, struct bytes *ret)
 	return stored_get(x, key, ret);
 }
 
-/* The first row of a map from there on, if it is not behind *best, where that has a key. */
+/* The first row of a map from there on, if it is not behind *best, where that has a key.  Clears
+ * *from->last if the two together have more than one. */
 static bool comes_first(const struct map *m, const struct kv_from *from, struct block_row *best)
 {
+	const struct bytes prefix = {from->key.at, from->within};
 	struct block_row row;
+	struct bytes behind;
 
-	if (!m || !map_next(m, from->key, from->beyond, &row.key, &row.value) ||
-	    !bytes_prefix(row.key, (struct bytes){from->key.at, from->within}) ||
-	    (best->key.at && bytes_compare(row.key, best->key) > 0))
+	if (!m || !map_next_two(m, from->key, from->beyond, &row.key, &row.value, &behind) ||
+	    !bytes_prefix(row.key, prefix))
 		return false;
-	*best = row;
-	return true;
+	const int order = best->key.at ? bytes_compare(row.key, best->key) : 0;
+	if (from->last && (order || (behind.at && bytes_prefix(behind, prefix))))
+		*from->last = false;
+	if (order <= 0)
+		*best = row;
+	return order <= 0;
 }
 
 static enum err index_next(void *self, const struct kv_from *where, struct bytes *key,
@@ -220,6 +226,8 @@ static enum err index_next(void *self, const struct kv_from *where, struct bytes
 		e = shelf_err(x, shelf_next(&x->shelf, &from, &best));
 		if (e && e != ERR_NOENT)
 			return e;
+		if (e && from.last)
+			*from.last = true;
 		bool changed = comes_first(x->frozen, &from, &best);
 		changed |= comes_first(x->active, &from, &best); /* a tie goes to the newer one */
 		if (!best.key.at)

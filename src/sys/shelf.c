@@ -93,7 +93,7 @@ static bool is_open(const struct shelf_reader *r, const struct kv_from *from, st
 }
 
 /* Most searches in a table end in the block in which the last one did. */
-static int find(struct shelf_reader *r, const struct kv_from *from, const struct block **ret)
+static int find(struct shelf_reader *r, const struct kv_from *from, struct block **ret)
 {
 	struct block *last = &r->last[from->key.at[0]], b;
 	struct wr *opened = &r->press.plain;
@@ -111,7 +111,7 @@ static int find(struct shelf_reader *r, const struct kv_from *from, const struct
 
 int shelf_get(struct shelf_reader *r, struct bytes key, struct bytes *ret)
 {
-	const struct block *b;
+	struct block *b;
 	int e = make_room(r);
 
 	if (!e)
@@ -119,7 +119,7 @@ int shelf_get(struct shelf_reader *r, struct bytes key, struct bytes *ret)
 	if (e)
 		return e;
 	const uint32_t k = block_find(b, key, false);
-	if (k == b->count || !bytes_equal(block_at(b, k).key, key))
+	if (k == b->count || !bytes_equal(block_key(b, k), key))
 		return MDB_NOTFOUND;
 	*ret = block_at(b, k).value;
 	return 0;
@@ -129,13 +129,16 @@ int shelf_next(struct shelf_reader *r, const struct kv_from *from, struct block_
 {
 	const struct bytes prefix = {from->key.at, from->within};
 	struct kv_from at = *from;
-	const struct block *b;
+	struct block *b;
 	int e = make_room(r);
 
 	while (!e && !(e = find(r, &at, &b))) {
 		const uint32_t k = block_find(b, at.key, at.beyond);
-		if (k < b->count && bytes_prefix(block_at(b, k).key, prefix)) {
+		if (k < b->count && bytes_prefix(block_key(b, k), prefix)) {
 			*ret = block_at(b, k);
+			if (from->last)
+				*from->last = k + 1 < b->count &&
+					      !bytes_prefix(block_key(b, k + 1), prefix);
 			return 0;
 		}
 		if (is_last(b) || !bytes_prefix(b->high, prefix))

@@ -24,8 +24,7 @@ struct shelf_reader { /* of one snapshot; zeroed at first; one thread at a time 
 	struct map *spent; /* the one before: what was lent last may lie in it */
 	struct block last[256]; /* by the first byte of the key; high is empty: none */
 };
-/* The first row from there on, lent until the next call is over; from->last is not set.
- * MDB_NOTFOUND. */
+/* The first row from there on, lent until the next call is over.  MDB_NOTFOUND. */
 int shelf_next(struct shelf_reader *r, const struct kv_from *from, struct block_row *ret);
 int shelf_get(struct shelf_reader *r, struct bytes key, struct bytes *ret); /* likewise */
 void shelf_forget(struct shelf_reader *r); /* the snapshot has ended; frees all but the cursor */

@@ -100,10 +100,24 @@ static void same_rows(struct kv *one, struct kv *other)
 	}
 }
 
+/* Also: what is said to be the last row within a prefix is the last. */
+static void same_next(struct kv *kv, struct kv *plain, struct bytes key, bool beyond, size_t within)
+{
+	struct bytes k1, v1, k2, v2;
+	bool last = false;
+	enum err e = kv_next_from(kv, &(struct kv_from){key, beyond, within, &last}, &k1, &v1);
+
+	assert_int_equal(e, kv_next_in(plain, key, within, beyond, &k2, &v2));
+	if (!e)
+		assert_true(bytes_equal(k1, k2) && bytes_equal(v1, v2));
+	if (!e && last)
+		assert_int_equal(kv_next_in(plain, k1, within, true, &k2, &v2), ERR_NOENT);
+}
+
 static void one_operation(struct rng *rng, struct kv *kv, struct kv *plain)
 {
 	uint8_t kb[KV_KEY_MAX], vb[5000];
-	struct bytes key = key_of((uint32_t)rng_below(rng, KEYS), kb), v1, v2, k1, k2;
+	struct bytes key = key_of((uint32_t)rng_below(rng, KEYS), kb), v1, v2;
 	size_t len = rng_below(rng, 20) ? rng_below(rng, 60) : rng_below(rng, sizeof(vb));
 	enum err e;
 
@@ -125,10 +139,7 @@ static void one_operation(struct rng *rng, struct kv *kv, struct kv *plain)
 			assert_true(bytes_equal(v1, v2));
 		break;
 	default:
-		e = kv_next(kv, key, len & 1, &k1, &v1);
-		assert_int_equal(e, kv_next(plain, key, len & 1, &k2, &v2));
-		if (!e)
-			assert_true(bytes_equal(k1, k2) && bytes_equal(v1, v2));
+		same_next(kv, plain, key, len & 1, rng_below(rng, MIN(key.len, (size_t)7) + 1));
 		break;
 	}
 }
