@@ -4,12 +4,14 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#define ROOM_MIN 232 /* most rows and records fit */
+
 uint8_t *wr_grow(struct wr *w, size_t len)
 {
 	if (w->bad)
 		return NULL;
 	if (w->room - w->len < len || !w->at) {
-		size_t room = MAX(MAX(w->room * 2, w->len + len), (size_t)64);
+		size_t room = MAX(MAX(w->room * 2, w->len + len), (size_t)ROOM_MIN);
 		uint8_t *p = realloc(w->at, room);
 		if (!p) {
 			w->bad = true;

@@ -260,8 +260,8 @@ bool content_is_unnamed(struct content *c, struct inode_id i)
 {
 	struct view_attr a;
 
-	return !view_is_shown(c->k.view, i) &&
-	       (view_stat(c->k.view, i, &a) != ERR_OK || a.nlink == 0);
+	return (view_stat(c->k.view, i, &a) != ERR_OK || a.nlink == 0) &&
+	       !view_is_shown(c->k.view, i);
 }
 
 bool content_is_owed(const struct content *c, const struct file *f)

@@ -498,6 +498,7 @@ enum err log_rebuild(struct log *l)
 	l->own_top = own_top;
 	l->last_life = l->life;
 	l->current = l->life = l->recent.inc = 0;
+	memset(l->runs, 0, sizeof(l->runs));
 	l->arrivals = 1;
 	l->stray = l->partial = l->own_shown = false;
 	l->rebuilding = true;

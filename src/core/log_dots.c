@@ -110,27 +110,54 @@ static enum err put_run(struct log *l, enum table t, struct dot first, uint64_t 
 	return kv_put(l->kv, step_key_view(&k), wr_view(&w));
 }
 
-static bool find(struct log *l, enum table t, struct dot dot, struct where *ret)
+/* The ops from that of dot on that travelled as it did; inc 0: the rows cannot be read. */
+static struct log_span find(struct log *l, enum table t, struct dot dot)
 {
+	struct log_span run = {.inc = dot.inc, .from = dot.op, .to = UINT64_MAX};
 	struct step_key k;
 	struct bytes key, value;
 
 	step_key_init(&k, (uint8_t)t);
 	step_key_u64(&k, dot.inc);
 	step_key_u64(&k, dot.op);
-	if (kv_next_in(l->kv, step_key_view(&k), 9, false, &key, &value) != ERR_OK)
-		return false;
+	enum err e = kv_next_in(l->kv, step_key_view(&k), 9, false, &key, &value);
+	if (e || key.len != k.len)
+		return e == ERR_NOENT ? run : (struct log_span){0};
 	struct rd r = rd_of(value);
-	uint64_t first = rd_u64(&r), inc = rd_u64(&r), seq = rd_u64(&r);
-	if (first > dot.op)
-		return false;
-	*ret = (struct where){inc, seq};
-	return true;
+	const uint64_t first = rd_u64(&r);
+	run.in.inc = rd_u64(&r);
+	run.in.seq = rd_u64(&r);
+	run.found = first <= dot.op;
+	run.to = bytes_get_be64(key.at + 9);
+	if (!run.found)
+		run.to = MIN(run.to, first - 1);
+	return run;
 }
 
 bool log_dots_find(struct log *l, struct dot dot, struct where *ret)
 {
-	return find(l, TABLE_DOTS, dot, ret);
+	const struct log_span run = find(l, TABLE_DOTS, dot);
+
+	if (run.found)
+		*ret = run.in;
+	return run.found;
+}
+
+static bool is_in_run(const struct log_span *run, struct dot dot)
+{
+	return run->inc == dot.inc && run->from <= dot.op && dot.op <= run->to;
+}
+
+/* The view asks about the same two records many times over. */
+static const struct log_span *find_own(struct log *l, struct dot dot)
+{
+	const struct log_span newest = l->runs[0];
+
+	if (!is_in_run(&newest, dot)) {
+		l->runs[0] = is_in_run(&l->runs[1], dot) ? l->runs[1] : find(l, TABLE_OWN, dot);
+		l->runs[1] = newest;
+	}
+	return &l->runs[0];
 }
 
 bool log_applied_dot(struct log *l, struct dot dot)
@@ -146,31 +173,16 @@ bool log_applied_dot(struct log *l, struct dot dot)
 struct where log_where(void *arg, struct dot dot)
 {
 	struct log *l = arg;
-	struct where in;
+	const struct log_span *run = find_own(l, dot);
 
-	if (find(l, TABLE_OWN, dot, &in))
-		return in;
-	return (struct where){log_tip(l, l->current), 0};
+	return run->found ? run->in : (struct where){log_tip(l, l->current), 0};
 }
 
 bool log_dots_applied(struct log *l, struct log_span *s, struct dot dot)
 {
-	struct step_key k;
-	struct bytes key, value;
-
-	if (dot.inc == s->inc && dot.op >= s->from && dot.op <= s->to)
-		return s->applied;
-	*s = (struct log_span){dot.inc, dot.op, UINT64_MAX, false};
-	step_key_init(&k, TABLE_DOTS);
-	step_key_u64(&k, dot.inc);
-	step_key_u64(&k, dot.op);
-	if (kv_next_in(l->kv, step_key_view(&k), 9, false, &key, &value) != ERR_OK)
-		return false;
-	struct rd r = rd_of(value), last = {.at = key.at + 9, .end = key.at + key.len};
-	const uint64_t first = rd_u64(&r);
-	s->applied = first <= dot.op;
-	s->to = s->applied ? rd_be64(&last) : first - 1;
-	return s->applied;
+	if (!is_in_run(s, dot))
+		*s = find(l, TABLE_DOTS, dot);
+	return s->found;
 }
 
 /* The dots of one bundle, in its order; those that were applied before are left out. */
@@ -339,6 +351,7 @@ enum err log_dots_own(struct log *l, const struct log_dots *d)
 	struct log_span s = {0};
 	enum err e = log_dots_note(l, TABLE_OWN, d);
 
+	memset(l->runs, 0, sizeof(l->runs));
 	for (uint32_t k = 0; k < d->count && !e; k++)
 		if (log_dots_applied(l, &s, d->at[k]))
 			e = again(l, d->at[k], d->in, NULL); /* of the current log it was before */

@@ -18,6 +18,11 @@ struct life { /* a row of TABLE_LIFE */
 struct split { /* a life that goes on in several branches of trunk */
 	uint64_t life, trunk;
 };
+struct log_span { /* dots of which all travelled in one bundle, or none; zeroed: no dots */
+	uint64_t inc, from, to;
+	bool found;
+	struct where in;
+};
 struct log {
 	struct kv *kv;
 	struct view *view;
@@ -29,6 +34,7 @@ struct log {
 	const struct vector *own_top; /* seen by operations of this device */
 	uint64_t current, life, arrivals;
 	struct life recent; /* the row read last; inc 0: none */
+	struct log_span runs[2]; /* what log_where() has read of TABLE_OWN */
 	struct bundle **waiting;
 	uint32_t waiting_count, waiting_room;
 	size_t waiting_bytes;
@@ -117,10 +123,6 @@ struct log_dots { /* of one bundle's records, in its order */
 };
 /* The bundle that the record was applied from. */
 bool log_dots_find(struct log *l, struct dot dot, struct where *ret);
-struct log_span { /* dots of which all were applied, or none; zeroed: of none */
-	uint64_t inc, from, to;
-	bool applied;
-};
 /* Whether a record with that dot was applied, from a bundle of whichever log; s saves looks until
  * more is noted. */
 bool log_dots_applied(struct log *l, struct log_span *s, struct dot dot);

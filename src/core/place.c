@@ -53,15 +53,18 @@ static enum err next_row_shown(struct view *v, struct inode_id dir, struct bytes
 {
 	struct inode_id child, at;
 	struct walk files, dirs;
+	struct dir_glance g;
 	struct place_row p;
 	struct stamp born;
 	struct bytes name;
 	struct rd r;
 
 	walk_from(&files, TABLE_PLACE, dir, after);
-	walk_from(&dirs, TABLE_CHILD, dir, after);
-	bool file = cells_places_next(v, &files, &p);
-	if (dirs_children_next(v, &dirs, &child, &born) &&
+	const bool file = cells_places_next(v, &files, &p);
+	const bool any_dir = cells_glance(v, dir, &g) && g.subdirs;
+	if (any_dir)
+		walk_from(&dirs, TABLE_CHILD, dir, after);
+	if (any_dir && dirs_children_next(v, &dirs, &child, &born) &&
 	    rows_key_place(&dirs.at, 1, &at, &name, &r) &&
 	    (!file || bytes_compare(name, stands_row_name(&p)) < 0)) {
 		stands_show_dir(ret, dir, name, child);
