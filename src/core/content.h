@@ -109,6 +109,8 @@ enum err content_work_map(struct content *c, uint64_t work, uint64_t off, uint64
 			  struct sink *sink) MUST_USE;
 uint64_t content_work_size(struct content *c, uint64_t work);
 struct inode_id content_work_inode(struct content *c, uint64_t work); /* {0, 0}: no such work */
+/* Of an open file that stands on the version shown; else {0, 0}. */
+struct inode_id content_shown_inode(struct content *c, uint64_t file);
 bool content_work_shown(struct content *c, uint64_t work); /* over the version that is shown */
 enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off,
 			    struct entry *ret) MUST_USE;

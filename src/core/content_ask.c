@@ -262,6 +262,13 @@ struct inode_id content_work_inode(struct content *c, uint64_t work)
 	return f ? f->inode : (struct inode_id){0, 0};
 }
 
+struct inode_id content_shown_inode(struct content *c, uint64_t file)
+{
+	const struct file *f = content_file(c, file);
+
+	return f && !f->stale ? f->inode : (struct inode_id){0, 0};
+}
+
 bool content_work_shown(struct content *c, uint64_t work)
 {
 	struct file *f = content_file_of_work(c, work);

@@ -566,6 +566,7 @@ static bool knows_attr(const struct node *n, const struct event *ev, struct inod
 		return inode_equal(i, ev->link.dir);
 	case EV_RENAME:
 		return inode_equal(i, ev->rename.from_dir) || inode_equal(i, ev->rename.to_dir);
+	case EV_RELEASE: /* an empty file is sealed at once */
 	case EV_SEALED: /* size and time were those of the writes */
 		return inode_equal(i, n->sealing);
 	default:
@@ -578,8 +579,8 @@ static bool knows_data(struct node *n, const struct event *ev, struct inode_id i
 {
 	struct view_attr a;
 
-	return ev->kind == EV_SEALED && n->sealing_shown && inode_equal(i, n->sealing) &&
-	       !view_stat(n->view, i, &a) &&
+	return (ev->kind == EV_RELEASE || (ev->kind == EV_SEALED && n->sealing_shown)) &&
+	       inode_equal(i, n->sealing) && !view_stat(n->view, i, &a) &&
 	       log_is_own(n->log, a.version.inc, &n->config.device.pub);
 }
 
@@ -681,6 +682,8 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a)
 		n->sealing = content_work_inode(n->content, ev->sealed.work);
 		n->sealing_shown = content_work_shown(n->content, ev->sealed.work);
 	}
+	if (ev->kind == EV_RELEASE)
+		n->sealing = content_shown_inode(n->content, ev->file.file);
 	enum err left = node_writes(ev) ? node_start_over(n) : ERR_OK;
 	enum err e = dispatch(n, ev);
 	enum err e2 = finish(n, ev);

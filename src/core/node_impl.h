@@ -51,7 +51,7 @@ struct node {
 	bool fresh; /* the current incarnation was begun since the start: nobody knows more of it */
 	bool cuts_due; /* what a crash left unsealed is still to be cut: likewise */
 	uint64_t clock_op, clock_t; /* while the view is made again */
-	struct inode_id sealing; /* of the EV_SEALED being stepped */
+	struct inode_id sealing; /* of the EV_SEALED or EV_RELEASE being stepped */
 	bool sealing_shown; /* what is sealed was written over the version that is shown */
 	struct step step; /* of the running step */
 	struct change *changes;
