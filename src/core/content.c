@@ -263,26 +263,6 @@ static enum err work_begin(struct content *c, struct step *s, struct file *f, bo
 	return e ? e : work_store(c->k.kv, w);
 }
 
-/* What J_WRITE and a live write have in common. */
-enum err content_apply_write(struct content *c, struct work *w, struct extent x, int64_t mtime_ns)
-{
-	enum err e = extents_put(c->extents, w->no, x);
-
-	w->size = MAX(w->size, x.off + x.len);
-	w->mtime_ns = mtime_ns;
-	return e ? e : work_store(c->k.kv, w);
-}
-
-enum err content_apply_truncate(struct content *c, struct work *w, uint64_t size, int64_t mtime_ns)
-{
-	enum err e = extents_cut(c->extents, w->no, size, UINT64_MAX);
-
-	w->base_limit = MIN(w->base_limit, size);
-	w->size = size;
-	w->mtime_ns = mtime_ns;
-	return e ? e : work_store(c->k.kv, w);
-}
-
 enum err content_made(struct content *c, struct step *s, struct inode_id inode)
 {
 	struct file *f;
@@ -380,7 +360,7 @@ static enum err write_range(struct content *c, struct step *s, struct file *f, s
 		wr_u64(j, sum);
 		step_entry_end(s, mark);
 	}
-	e = content_apply_write(c, w, x, w->mtime_ns);
+	e = work_put(c->k.kv, c->extents, w, x);
 	return e ? e : content_cut_robbed(c, s, f);
 }
 
@@ -487,7 +467,7 @@ static enum err truncate_file(struct content *c, struct step *s, struct file *f,
 		wr_u64(j, (uint64_t)f->active->mtime_ns);
 		step_entry_end(s, mark);
 	}
-	e = content_apply_truncate(c, f->active, size, f->active->mtime_ns);
+	e = work_truncate(c->k.kv, c->extents, f->active, size);
 	return e ? e : content_cut_robbed(c, s, f);
 }
 

@@ -36,18 +36,15 @@ static uint64_t base_allocated(struct bytes manifest)
 
 /* What is allocated once it is sealed: bytes in extents, and what shows of the version below, of
  * which zeros that were put over it are taken away as if none of it had been a hole. */
-static uint64_t allocated(struct content *c, const struct file *f)
+static uint64_t allocated(const struct file *f)
 {
 	uint64_t bytes = base_allocated(wr_view(&f->manifest));
 
 	for (int k = 0; k < 2; k++) {
 		const struct work *w = k == 0 ? f->sealing : f->active;
-		struct extent x = {0};
-		uint64_t off = 0, written = 0, zeros = 0;
 		if (!w)
 			continue;
-		for (; extents_find(c->extents, w->no, off, &x) == ERR_OK; off = x.off + x.len)
-			*(x.addr == EXTENTS_ZERO ? &zeros : &written) += x.len;
+		const uint64_t written = w->sum.written, zeros = w->sum.zeros;
 		bytes = MIN(bytes, w->base_limit);
 		bytes = MIN(bytes - MIN(bytes, zeros) + written, w->size - MIN(w->size, zeros));
 	}
@@ -84,7 +81,7 @@ enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
 	} else {
 		st.size = st.a.target.len; /* a directory has none */
 	}
-	uint64_t bytes = f ? allocated(c, f) : base_allocated(st.a.content);
+	uint64_t bytes = f ? allocated(f) : base_allocated(st.a.content);
 	st.blocks = (bytes + 511) / 512;
 	*ret = st;
 	return ERR_OK;
@@ -369,5 +366,5 @@ void content_ends(struct content *c, bool ended)
 
 uint64_t content_bytes(const struct content *c)
 {
-	return extents_live(c->extents);
+	return extents_sum(c->extents).written;
 }

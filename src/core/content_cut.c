@@ -490,7 +490,7 @@ static enum err replay_work(void *arg, struct work *take)
 	*(take->cut ? &f->sealing : &f->active) = take;
 	c->works++;
 	outbox_begins_again(c->k.outbox);
-	return ERR_OK;
+	return extents_sum_of(c->extents, take->no, &take->sum);
 }
 
 enum err content_load(struct content *c)
@@ -573,13 +573,14 @@ static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8
 		a = rd_u64(r);
 		b = rd_u64(r);
 		d = rd_u64(r);
-		const int64_t mtime_ns = (int64_t)rd_u64(r);
+		w->mtime_ns = (int64_t)rd_u64(r);
 		if (rd_left(r)) /* the sum, for content_written(); stores of before have none */
 			(void)rd_u64(r);
-		return content_apply_write(c, w, (struct extent){a, b, d}, mtime_ns);
+		return work_put(c->k.kv, c->extents, w, (struct extent){a, b, d});
 	case J_TRUNCATE:
 		a = rd_u64(r);
-		return content_apply_truncate(c, w, a, (int64_t)rd_u64(r));
+		w->mtime_ns = (int64_t)rd_u64(r);
+		return work_truncate(c->k.kv, c->extents, w, a);
 	case J_TOUCH:
 		w->mtime_ns = (int64_t)rd_u64(r);
 		return work_store(c->k.kv, w);

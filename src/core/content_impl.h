@@ -62,10 +62,6 @@ uint64_t content_size(const struct file *f);
 /* Whether what is written to f is published even if its inode has no name. */
 bool content_is_owed(const struct content *c, const struct file *f);
 void content_note_due(struct content *c, uint64_t at);
-enum err content_apply_write(struct content *c, struct work *w, struct extent x,
-			     int64_t mtime_ns) MUST_USE;
-enum err content_apply_truncate(struct content *c, struct work *w, uint64_t size,
-				int64_t mtime_ns) MUST_USE;
 /* Contents of a work up to size are those of manifest from where they ended. */
 enum err content_apply_copy(struct content *c, struct file *f, struct bytes manifest,
 			    uint64_t size) MUST_USE;

@@ -16,6 +16,7 @@ struct extents {
 	struct kv *kv;
 	struct live *live;
 	uint32_t count, room;
+	struct extents_sum sum;
 };
 
 struct extents *extents_new(struct kv *kv)
@@ -43,10 +44,16 @@ static struct extent tail(const struct extent *e, uint64_t off)
 			       e->addr == EXTENTS_ZERO ? EXTENTS_ZERO : e->addr + skip};
 }
 
+static uint64_t *part_for(struct extents_sum *sum, const struct extent *e)
+{
+	return e->addr == EXTENTS_ZERO ? &sum->zeros : &sum->written;
+}
+
 static enum err live_add(struct extents *x, const struct extent *e)
 {
 	uint64_t segment = e->addr / EXTENTS_SEGMENT_BYTES;
 
+	*part_for(&x->sum, e) += e->len;
 	if (e->addr == EXTENTS_ZERO)
 		return ERR_OK;
 	for (uint32_t k = 0; k < x->count; k++) {
@@ -67,6 +74,7 @@ static void live_sub(struct extents *x, const struct extent *e)
 {
 	uint64_t segment = e->addr / EXTENTS_SEGMENT_BYTES;
 
+	*part_for(&x->sum, e) -= e->len;
 	if (e->addr == EXTENTS_ZERO)
 		return;
 	for (uint32_t k = 0; k < x->count; k++) {
@@ -89,13 +97,23 @@ bool extents_in_use(const struct extents *x, uint64_t segment)
 	return false;
 }
 
-uint64_t extents_live(const struct extents *x)
+struct extents_sum extents_sum(const struct extents *x)
 {
-	uint64_t sum = 0;
+	return x->sum;
+}
 
-	for (uint32_t k = 0; k < x->count; k++)
-		sum += x->live[k].bytes;
-	return sum;
+enum err extents_sum_of(struct extents *x, uint64_t work, struct extents_sum *ret)
+{
+	struct extents_sum sum = {0, 0};
+	struct extent e = {0};
+	enum err err;
+
+	while (!(err = extents_find(x, work, e.off + e.len, &e)))
+		*part_for(&sum, &e) += e.len;
+	if (err != ERR_NOENT)
+		return err;
+	*ret = sum;
+	return ERR_OK;
 }
 
 static void row_key(struct step_key *k, uint64_t work, uint64_t last)

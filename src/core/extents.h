@@ -29,6 +29,11 @@ enum err extents_cut(struct extents *x, uint64_t work, uint64_t off, uint64_t en
 /* The first extent with a byte at or behind off; ERR_NOENT. */
 enum err extents_find(struct extents *x, uint64_t work, uint64_t off, struct extent *ret) MUST_USE;
 bool extents_in_use(const struct extents *x, uint64_t segment);
-uint64_t extents_live(const struct extents *x); /* bytes */
+struct extents_sum {
+	uint64_t written, zeros; /* bytes; modulo 2^64, which holes of several works may pass */
+};
+struct extents_sum extents_sum(const struct extents *x); /* of all works */
+enum err extents_sum_of(struct extents *x, uint64_t work,
+			struct extents_sum *ret) MUST_USE; /* a walk */
 
 #endif

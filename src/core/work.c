@@ -139,6 +139,34 @@ enum err work_store(struct kv *kv, const struct work *w)
 	return e;
 }
 
+/* All that has changed since before has done so in w. */
+static void follow_sum(struct work *w, const struct extents *x, struct extents_sum before)
+{
+	w->sum.written += extents_sum(x).written - before.written;
+	w->sum.zeros += extents_sum(x).zeros - before.zeros;
+}
+
+enum err work_put(struct kv *kv, struct extents *x, struct work *w, struct extent e)
+{
+	const struct extents_sum before = extents_sum(x);
+	enum err err = extents_put(x, w->no, e);
+
+	follow_sum(w, x, before);
+	w->size = MAX(w->size, e.off + e.len);
+	return err ? err : work_store(kv, w);
+}
+
+enum err work_truncate(struct kv *kv, struct extents *x, struct work *w, uint64_t size)
+{
+	const struct extents_sum before = extents_sum(x);
+	enum err e = extents_cut(x, w->no, size, UINT64_MAX);
+
+	follow_sum(w, x, before);
+	w->base_limit = MIN(w->base_limit, size);
+	w->size = size;
+	return e ? e : work_store(kv, w);
+}
+
 enum err work_drop(struct kv *kv, struct extents *x, const struct work *w)
 {
 	struct step_key k;

@@ -36,6 +36,7 @@ struct work {
 	struct inode_id beside_dir;
 	uint8_t beside_len, beside_name[NAME_BYTES_MAX];
 	/* not in rows */
+	struct extents_sum sum; /* of its extents */
 	uint64_t first_usec, last_usec; /* of its writes, monotonic */
 	uint64_t retry_usec; /* sealing is to be tried again; 0: under way or not begun */
 	uint32_t lacks; /* pieces of the base that are being fetched */
@@ -46,6 +47,9 @@ struct work *work_new(uint64_t no, struct inode_id inode, uint64_t since); /* NU
 void work_free(struct work *w); /* accepts NULL */
 enum err work_store_static(struct kv *kv, const struct work *w) MUST_USE;
 enum err work_store(struct kv *kv, const struct work *w) MUST_USE; /* the changing part */
+/* Bytes are written; the size is set.  Its rows follow. */
+enum err work_put(struct kv *kv, struct extents *x, struct work *w, struct extent e) MUST_USE;
+enum err work_truncate(struct kv *kv, struct extents *x, struct work *w, uint64_t size) MUST_USE;
 /* Where it will stand beside: marked, and its row. */
 enum err work_put_beside(struct kv *kv, struct work *w, const struct place *at) MUST_USE;
 enum err work_drop(struct kv *kv, struct extents *x,

@@ -38,7 +38,7 @@ static void compare(struct extents *x, const struct model *m)
 	}
 	for (; off < SPAN; off++)
 		assert_int_equal(m->addr[off], 0);
-	assert_int_equal(extents_live(x), live);
+	assert_int_equal(extents_sum(x).written, live);
 }
 
 static void put(struct extents *x, struct model *m, uint64_t off, uint64_t len, uint64_t addr)
@@ -128,7 +128,7 @@ static void test_many_segments(void **state)
 				 ERR_OK);
 	for (uint64_t k = 0; k < SEGMENTS; k++) {
 		assert_true(extents_in_use(x, k));
-		assert_int_equal(extents_live(x), SEGMENTS - k);
+		assert_int_equal(extents_sum(x).written, SEGMENTS - k);
 		assert_int_equal(extents_cut(x, WORK + k % 2, k, k + 1), ERR_OK);
 		assert_false(extents_in_use(x, k));
 	}
@@ -183,7 +183,7 @@ static void test_cut_goes_onward(void **state)
 		assert_int_equal(extents_put(x, WORK, (struct extent){k * 10, 3, k * 3}), ERR_OK);
 	o.under.kv.ops = &ops;
 	assert_int_equal(extents_cut(x, WORK, 1, 990), ERR_OK);
-	assert_int_equal(extents_live(x), 1 + 3);
+	assert_int_equal(extents_sum(x).written, 1 + 3);
 	extents_free(x);
 	kv_free_map(kv);
 }
@@ -211,7 +211,7 @@ static void test_extents_that_do_not_join(void **state)
 		assert_memory_equal(&e, &next[k], sizeof(e));
 		assert_int_equal(extents_find(x, WORK - 1, 10, &e), ERR_OK);
 		assert_int_equal(e.len, 10);
-		assert_int_equal(extents_live(x), 30);
+		assert_int_equal(extents_sum(x).written, 30);
 		extents_free(x);
 		kv_free_map(kv);
 	}

@@ -369,7 +369,7 @@ static void test_works(void **state)
 		assert_int_equal(extents_put(x, 10 + k, (struct extent){0, 30, 64}), ERR_OK);
 	}
 	assert_int_equal(work_drop(kv, x, w[0]), ERR_OK);
-	assert_int_equal(extents_live(x), 60);
+	assert_int_equal(extents_sum(x).written, 60);
 	assert_int_equal(work_load(kv, keep_work, &s), ERR_OK);
 	assert_int_equal(s.count, 2);
 	for (uint64_t k = 0; k < 2; k++) {

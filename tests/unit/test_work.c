@@ -176,7 +176,7 @@ static void test_rows(void **state)
 	seen_fini(&s);
 	s.answer = ERR_OK;
 	assert_int_equal(work_drop(kv, x, w[1]), ERR_OK);
-	assert_int_equal(extents_live(x), 0);
+	assert_int_equal(extents_sum(x).written, 0);
 	assert_int_equal(work_load(kv, take, &s), ERR_OK);
 	assert_int_equal(s.count, WORKS - 1);
 	seen_fini(&s);
