@@ -31,7 +31,7 @@ libcore_a_SOURCES += \
 	src/core/admit.c src/core/admit.h \
 	src/core/ahead.c src/core/ahead.h \
 	src/core/content.c src/core/content.h src/core/content_impl.h \
-	src/core/content_ask.c src/core/content_cut.c src/core/content_hand.c \
+	src/core/content_ask.c src/core/content_cut.c src/core/content_replay.c src/core/content_hand.c \
 	src/core/event.h \
 	src/core/extents.c src/core/extents.h \
 	src/core/fetch.c src/core/fetch.h \

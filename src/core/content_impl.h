@@ -72,6 +72,10 @@ enum err content_cut(struct content *c, struct step *s, struct file *f) MUST_USE
 enum err content_cut_robbed(struct content *c, struct step *s, struct file *f) MUST_USE;
 enum err content_cut_again(struct content *c, struct step *s, struct work *w) MUST_USE;
 enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w) MUST_USE;
+/* The cut work has its manifest: it is a version now. */
+enum err content_finish(struct content *c, struct file *f) MUST_USE;
+/* A new piece of a version: what it holds. */
+enum err content_note_piece(struct content *c, const struct entry *e, struct bytes plain) MUST_USE;
 /* Nobody can come to the file by a name.  is_gone(): for good; not because what gave it the name is
  * not accepted, as long as that is on its way. */
 bool content_is_unnamed(struct content *c, struct inode_id i);
