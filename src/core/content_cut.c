@@ -141,19 +141,12 @@ enum err content_note_piece(struct content *c, const struct entry *e, struct byt
 	return err;
 }
 
-/* Body of J_SEALED: work u64, manifest length u32, manifest, count u32, then for each new piece:
- * entry, length u32, a node's plaintext.  ev NULL: no pieces. */
-static enum err journal_sealed(struct content *c, struct step *s, struct work *w,
-			       struct bytes manifest, const struct event *ev)
+/* Count u32, then for each new piece: entry, length u32, a node's plaintext.  ev NULL: none. */
+static enum err put_pieces(struct content *c, struct wr *j, const struct event *ev)
 {
-	size_t mark;
-	struct wr *j = step_entry(s, J_SEALED, &mark);
-	uint32_t count = ev ? ev->sealed.pieces_count : 0;
+	const uint32_t count = ev ? ev->sealed.pieces_count : 0;
 	enum err e = ERR_OK;
 
-	wr_u64(j, w->no);
-	wr_u32(j, (uint32_t)manifest.len);
-	wr_bytes(j, manifest);
 	wr_u32(j, count);
 	for (uint32_t k = 0; k < count && !e; k++) {
 		const struct sealed_piece *p = &ev->sealed.pieces[k];
@@ -165,6 +158,29 @@ static enum err journal_sealed(struct content *c, struct step *s, struct work *w
 		if (!e)
 			e = content_note_piece(c, &p->entry, p->plain);
 	}
+	return e;
+}
+
+static enum err journal_pieces(struct content *c, struct step *s, const struct event *ev)
+{
+	size_t mark;
+	enum err e = put_pieces(c, step_entry(s, J_PIECES, &mark), ev);
+
+	step_entry_end(s, mark);
+	return e;
+}
+
+/* Body of J_SEALED: work u64, manifest length u32, manifest, pieces. */
+static enum err journal_sealed(struct content *c, struct step *s, struct work *w,
+			       struct bytes manifest, const struct event *ev)
+{
+	size_t mark;
+	struct wr *j = step_entry(s, J_SEALED, &mark);
+
+	wr_u64(j, w->no);
+	wr_u32(j, (uint32_t)manifest.len);
+	wr_bytes(j, manifest);
+	enum err e = put_pieces(c, j, ev);
 	step_entry_end(s, mark);
 	return e;
 }
@@ -431,6 +447,8 @@ enum err content_sealed(struct content *c, struct step *s, struct event *ev)
 
 	if (!f || !f->sealing || f->sealing->no != ev->sealed.work)
 		return ERR_OK; /* it was dropped meanwhile */
+	if (ev->sealed.goes_on)
+		return journal_pieces(c, s, ev);
 	if (ev->sealed.err)
 		return seal_later(c, s, f, ev);
 	f->seal_usec = s->now - f->sealing->begun_usec;

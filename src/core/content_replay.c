@@ -77,21 +77,29 @@ static enum err replay_cut(struct content *c, struct file *f, struct work *w, st
 	return work_store(c->k.kv, w);
 }
 
-static enum err replay_sealed(struct content *c, struct file *f, struct rd *r)
+/* To the end of the entry. */
+static enum err replay_pieces(struct content *c, struct rd *r)
 {
-	if (!f->sealing)
-		return fail(ERR_DAMAGED);
-	struct bytes manifest = rd_bytes(r, rd_u32(r));
-	uint32_t count = rd_u32(r);
-	enum err e = content_file_base(f, manifest, f->sealing->at.dot);
-	for (uint32_t k = 0; k < count && !e && !r->bad; k++) {
+	enum err e = ERR_OK;
+
+	for (uint32_t count = rd_u32(r); count && !e && !r->bad; count--) {
 		struct entry x;
 		e = entry_decode(r, &x);
 		if (!e)
 			e = content_note_piece(c, &x, rd_bytes(r, rd_u32(r)));
 	}
+	return e == ERR_MALFORMED || (!e && !rd_done(r)) ? fail(ERR_DAMAGED) : e;
+}
+
+static enum err replay_sealed(struct content *c, struct file *f, struct rd *r)
+{
+	if (!f->sealing)
+		return fail(ERR_DAMAGED);
+	enum err e = content_file_base(f, rd_bytes(r, rd_u32(r)), f->sealing->at.dot);
+	if (!e)
+		e = replay_pieces(c, r);
 	if (e)
-		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+		return e;
 	e = content_finish(c, f);
 	content_settle(c, f);
 	return e;
@@ -164,6 +172,7 @@ static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8
 	case J_DATE:
 	case J_HELD:
 	case J_BRAKE:
+	case J_PIECES:
 	default:
 		return fail(ERR_DAMAGED);
 	}
@@ -201,6 +210,8 @@ enum err content_replay(struct content *c, uint8_t kind, struct bytes body)
 
 	if (kind == J_WORK)
 		return replay_new(c, body);
+	if (kind == J_PIECES)
+		return replay_pieces(c, &r);
 	uint64_t no = rd_u64(&r);
 	struct file *f = content_file_of_work(c, no);
 	if (!f)

@@ -175,6 +175,7 @@ struct event {
 			uint64_t work;
 			enum err err; /* ERR_OK; ERR_AGAIN: missing[] first; else tried again later
 				       */
+			bool goes_on; /* only pieces are told; more EV_SEALED will come */
 			struct bytes manifest; /* encoded root */
 			const struct sealed_piece *pieces; /* new ones */
 			uint32_t pieces_count;

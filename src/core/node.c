@@ -403,6 +403,7 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 	case J_DISCARD:
 	case J_BESIDE:
 	case J_COPY:
+	case J_PIECES:
 		return content_replay(n->content, (uint8_t)j->kind, body);
 	default:
 		return fail(ERR_DAMAGED);

@@ -30,7 +30,8 @@ enum journal_kind {
 	J_BRAKE = 17, /* an incarnation is held by the brake, or no longer */
 	J_BESIDE = 18, /* a work will be a file of its own, beside the place that its file lost */
 	J_LIFE = 19, /* operations are counted anew, in the same incarnation */
-	J_COPY = 20 /* a work goes on with contents that are stored */
+	J_COPY = 20, /* a work goes on with contents that are stored */
+	J_PIECES = 21 /* of a version that is not sealed to its end yet */
 };
 
 struct step {

@@ -10,7 +10,11 @@
  * skipped in multiples of the length at which zeros are cut, so a hole costs nothing and cut
  * points stay a function of content alone.
  *
- * I1  entries cover [0, off) without gaps, and neighbouring holes are one entry
+ * A file may be of any size: its entries become nodes, and new pieces are told, part by part.  So
+ * neither memory nor a step grows with it, and a job that fails has not worked in vain.
+ *
+ * I1  the entries below the nodes, then the others, cover [0, off) without gaps, and neighbouring
+ *     holes are one entry
  * I2  buf[start, end) are the bytes of the file from off on
  * I3  an entry in the batch has its bytes in buf; the batch is empty whenever buf moves
  * I4  EV_SEALED without an error comes after the sync that covers its pieces
@@ -34,6 +38,14 @@
 struct level { /* entries of one depth of the tree */
 	struct entry *at;
 	uint32_t count, room;
+	uint64_t holes; /* bytes, also of those that have left */
+};
+struct desk { /* what a job needs only while it runs */
+	struct {
+		uint32_t entry;
+		size_t at; /* in buf */
+	} batch[BATCH_MAX];
+	struct piece pieces[PIECES_MAX];
 };
 struct seal_job {
 	struct sealer *s;
@@ -48,18 +60,14 @@ struct seal_job {
 	uint64_t map_len;
 	bool base, careful; /* base: there is something to take over; careful: parts are absent */
 	uint64_t zero_from, zero_to; /* a run of zeros met last */
-	struct level level;
-	struct {
-		uint32_t entry;
-		size_t at; /* in buf */
-	} batch[BATCH_MAX];
+	struct level level, nodes; /* nodes: over what has left level */
+	struct desk *desk;
 	uint32_t batch_count;
-	struct map *seen; /* id -> index of an entry sealed in this job */
+	struct map *seen; /* id -> index in fresh */
 	struct sealed_piece *fresh;
 	uint32_t fresh_count, fresh_room;
 	struct missing missing[MISSING_MAX];
 	uint32_t missing_count;
-	struct piece pieces[PIECES_MAX];
 	struct wr scratch, manifest;
 };
 struct order { /* what waits for a thread */
@@ -80,16 +88,22 @@ struct sealer {
 	struct seal_job *held; /* their step found no room */
 };
 
-static void job_free(struct seal_job *j)
+static void forget_fresh(struct seal_job *j)
 {
 	for (uint32_t i = 0; i < j->fresh_count; i++)
 		if (j->fresh[i].plain.len) /* owned: made with malloc() by node_store() */
 			free((void *)(uintptr_t)j->fresh[i].plain.at);
+	j->fresh_count = 0;
+	map_free(j->seen);
+	j->seen = NULL;
+}
+
+static void job_free(struct seal_job *j)
+{
+	forget_fresh(j);
 	free(j->fresh);
 	free(j->level.at);
-	free(j->buf);
-	map_free(j->seen);
-	wr_fini(&j->scratch);
+	free(j->nodes.at);
 	wr_fini(&j->manifest);
 	free(j);
 }
@@ -98,6 +112,7 @@ static void job_free(struct seal_job *j)
 
 static enum err level_add(struct level *l, const struct entry *e)
 {
+	l->holes += e->kind == ENTRY_HOLE ? e->len : 0;
 	if (l->count && e->kind == ENTRY_HOLE && l->at[l->count - 1].kind == ENTRY_HOLE) {
 		l->at[l->count - 1].len += e->len; /* I1 */
 		return ERR_OK;
@@ -163,10 +178,7 @@ static bool seen_before(struct seal_job *j, struct entry *e)
 	if (!j->seen || !map_get(j->seen, (struct bytes){e->id.b, HASH_LEN}, &value))
 		return false;
 	memcpy(&index, value.at, sizeof(index));
-	uint64_t len = e->len;
-
-	*e = j->level.at[index];
-	e->len = len;
+	*e = j->fresh[index].entry;
 	return true;
 }
 
@@ -176,7 +188,7 @@ static enum err see(struct seal_job *j, uint32_t index)
 		j->seen = map_new();
 	if (!j->seen)
 		return fail(ERR_NOMEM);
-	return map_put(j->seen, (struct bytes){j->level.at[index].id.b, HASH_LEN},
+	return map_put(j->seen, (struct bytes){j->fresh[index].entry.id.b, HASH_LEN},
 		       (struct bytes){(const uint8_t *)&index, sizeof(index)});
 }
 
@@ -203,17 +215,18 @@ static enum err batch_flush(struct seal_job *j)
 		return ERR_OK;
 	c->lock(c->arg);
 	for (uint32_t i = 0; i < j->batch_count; i++)
-		(void)known(j, &j->level.at[j->batch[i].entry]);
+		(void)known(j, &j->level.at[j->desk->batch[i].entry]);
 	c->unlock(c->arg);
 	for (uint32_t i = 0; !e && i < j->batch_count; i++) {
-		struct entry *at = &j->level.at[j->batch[i].entry];
+		struct entry *at = &j->level.at[j->desk->batch[i].entry];
 
 		if (at->stored || seen_before(j, at))
 			continue;
-		e = store(j, SEAL_CHUNK, (struct bytes){j->buf + j->batch[i].at, (size_t)at->len},
-			  false, at);
-		if (!e && j->level.count > 1)
-			e = see(j, j->batch[i].entry);
+		e = store(j, SEAL_CHUNK,
+			  (struct bytes){j->buf + j->desk->batch[i].at, (size_t)at->len}, false,
+			  at);
+		if (!e && j->size > at->len)
+			e = see(j, j->fresh_count - 1);
 	}
 	j->batch_count = 0;
 	return e;
@@ -227,7 +240,7 @@ static enum err job_map(struct seal_job *j, uint64_t len, uint32_t *count)
 	const struct sealer_config *c = &j->s->c;
 	uint64_t from = j->off + (j->end - j->start);
 
-	struct node_map map = {j->pieces, j->missing, PIECES_MAX, MISSING_MAX};
+	struct node_map map = {j->desk->pieces, j->missing, PIECES_MAX, MISSING_MAX};
 	c->lock(c->arg);
 	enum err e = node_work_map(c->node, j->work, from, len, &map);
 	*count = map.count;
@@ -235,7 +248,7 @@ static enum err job_map(struct seal_job *j, uint64_t len, uint32_t *count)
 	size_t at = j->end;
 
 	for (uint32_t i = 0; !e && i < *count && at < j->room; i++) {
-		const struct piece *p = &j->pieces[i];
+		const struct piece *p = &j->desk->pieces[i];
 		size_t n = (size_t)MIN(p->len, (uint64_t)(j->room - at));
 
 		if (p->kind == PIECE_INLINE)
@@ -268,7 +281,7 @@ static enum err job_copy(struct seal_job *j, uint32_t count)
 	enum err e = ERR_OK;
 
 	for (uint32_t i = 0; !e && i < count && j->end < j->room; i++) {
-		const struct piece *p = &j->pieces[i];
+		const struct piece *p = &j->desk->pieces[i];
 		size_t n = (size_t)MIN(p->len, (uint64_t)(j->room - j->end));
 
 		if (p->kind == PIECE_ZERO) {
@@ -311,7 +324,7 @@ static enum err job_fill(struct seal_job *j)
 		e = job_copy(j, count);
 	if (e)
 		return e;
-	bool hole = count == 1 && j->pieces[0].kind == PIECE_ZERO;
+	bool hole = count == 1 && j->desk->pieces[0].kind == PIECE_ZERO;
 	uint64_t most = hole ? MAP_ZEROS_MAX : SEALER_WINDOW;
 
 	if (j->careful)
@@ -325,29 +338,23 @@ static enum err job_fill(struct seal_job *j)
 
 /* ---- the walk ---- */
 
-/* Take over base entries from off on, as long as there are any. */
+/* Take over base entries from off on, up to REUSE_MAX of them. */
 static enum err job_reuse(struct seal_job *j)
 {
 	const struct sealer_config *c = &j->s->c;
+	enum err err = ERR_OK;
 	struct entry e;
 
-	for (uint32_t n = REUSE_MAX; n == REUSE_MAX && j->off < j->size;) {
-		enum err err = ERR_OK;
-
-		c->lock(c->arg);
-		for (n = 0; !err && n < REUSE_MAX && j->off < j->size; n++) {
-			if (node_work_reuse(c->node, j->work, j->off, &e) ||
-			    e.len > j->size - j->off)
-				break;
-			err = level_add(&j->level, &e);
-			advance(j, e.len);
-			j->base = true;
-		}
-		c->unlock(c->arg);
-		if (err)
-			return err;
+	c->lock(c->arg);
+	for (uint32_t n = 0; !err && n < REUSE_MAX && j->off < j->size; n++) {
+		if (node_work_reuse(c->node, j->work, j->off, &e) || e.len > j->size - j->off)
+			break;
+		err = level_add(&j->level, &e);
+		advance(j, e.len);
+		j->base = true;
 	}
-	return ERR_OK;
+	c->unlock(c->arg);
+	return err;
 }
 
 /* Skip zeros that start at off; false if there are none to skip. */
@@ -393,31 +400,10 @@ static enum err job_chunk(struct seal_job *j)
 
 	if (err)
 		return err;
-	j->batch[j->batch_count].entry = j->level.count - 1;
-	j->batch[j->batch_count++].at = j->start;
+	j->desk->batch[j->batch_count].entry = j->level.count - 1;
+	j->desk->batch[j->batch_count++].at = j->start;
 	advance(j, n);
 	return j->batch_count == BATCH_MAX ? batch_flush(j) : ERR_OK;
-}
-
-static enum err job_walk(struct seal_job *j)
-{
-	enum err e = ERR_OK;
-	uint64_t asked = UINT64_MAX;
-
-	while (!e && j->off < j->size) {
-		if (atomic_load_explicit(&j->s->ending, memory_order_relaxed))
-			return ERR_AGAIN; /* the writes are in the journal: sealed after a start */
-		/* asked keeps a boundary from being asked for twice, while more bytes come */
-		if (asked != j->off && (j->base || j->start == j->end)) {
-			asked = j->off;
-			e = job_reuse(j);
-			if (e || j->off != asked)
-				continue;
-		}
-		if (!zeros(j, &e))
-			e = job_chunk(j);
-	}
-	return e ? e : batch_flush(j);
 }
 
 /* ---- the tree ---- */
@@ -457,40 +443,44 @@ static enum err node_store(struct seal_job *j, uint8_t depth, const struct entry
 	return ERR_OK;
 }
 
-/* Replace the entries by the nodes over them. */
-static enum err job_level(struct seal_job *j, uint8_t depth)
+/* Entries leave the level for the nodes over them: all, or those that nothing can change. */
+static enum err job_fold(struct seal_job *j, uint8_t depth, bool all)
 {
-	struct level up = {0};
+	struct level *l = &j->level;
+	uint32_t from = 0;
 	enum err e = ERR_OK;
 
-	for (uint32_t from = 0; !e && from < j->level.count;) {
-		const struct entry *at = &j->level.at[from];
+	while (!e && from < l->count) {
+		const struct entry *at = &l->at[from];
 		struct entry node;
 		uint32_t n = 1;
 
-		while (!node_ends(&at[n - 1], n) && from + n < j->level.count)
+		while (!node_ends(&at[n - 1], n) && from + n < l->count)
 			n++;
+		if (!all && from + n == l->count)
+			break;
 		e = node_store(j, depth, at, n, &node);
 		if (!e)
-			e = level_add(&up, &node);
+			e = level_add(&j->nodes, &node);
 		from += n;
 	}
-	free(j->level.at);
-	j->level = up;
+	l->count -= from;
+	memmove(l->at, l->at + from, l->count * sizeof(l->at[0]));
 	return e;
 }
 
 static enum err job_manifest(struct seal_job *j)
 {
-	struct manifest m = {.size = j->size};
+	struct manifest m = {.size = j->size, .holes = j->level.holes};
 	enum err e = ERR_OK;
 
-	for (uint32_t k = 0; k < j->level.count; k++)
-		m.holes += j->level.at[k].kind == ENTRY_HOLE ? j->level.at[k].len : 0;
-	for (; !e && j->level.count > MANIFEST_ROOT_MAX; m.depth++) {
+	for (; !e && (j->nodes.count || j->level.count > MANIFEST_ROOT_MAX); m.depth++) {
 		if (m.depth == MANIFEST_DEPTH_MAX)
 			return fail(ERR_FBIG);
-		e = job_level(j, m.depth);
+		e = job_fold(j, m.depth, true);
+		free(j->level.at);
+		j->level = j->nodes;
+		j->nodes = (struct level){0};
 	}
 	if (e)
 		return e;
@@ -515,11 +505,69 @@ static enum err job_inline(struct seal_job *j)
 
 /* ---- jobs ---- */
 
+/* Tell the core the new pieces so far; the batch is empty, or of no more use. */
+static enum err job_tell_pieces(struct seal_job *j)
+{
+	const struct sealer_config *c = &j->s->c;
+	struct event ev = {.kind = EV_SEALED};
+
+	ev.sealed.work = j->work;
+	ev.sealed.goes_on = true;
+	ev.sealed.pieces = j->fresh;
+	ev.sealed.pieces_count = j->fresh_count;
+	enum err e = files_pack_sync(c->files); /* I4 */
+	if (!e)
+		e = c->step(c->arg, &ev);
+	if (e)
+		return e;
+	forget_fresh(j);
+	marks_end(c->marks, &j->mark);
+	marks_begin(c->marks, &j->mark);
+	return ERR_OK;
+}
+
+static enum err job_part(struct seal_job *j)
+{
+	static_assert(SEALER_PART > MANIFEST_NODE_MAX, "less than a part is left");
+	enum err e = batch_flush(j);
+
+	if (!e && j->level.count >= SEALER_PART)
+		e = job_fold(j, 0, false);
+	return e || j->fresh_count < SEALER_PART ? e : job_tell_pieces(j);
+}
+
+static enum err job_walk(struct seal_job *j)
+{
+	enum err e = ERR_OK;
+	uint64_t asked = UINT64_MAX;
+
+	while (!e && j->off < j->size) {
+		if (atomic_load_explicit(&j->s->ending, memory_order_relaxed))
+			return ERR_AGAIN; /* the writes are in the journal: sealed after a start */
+		if (j->level.count >= SEALER_PART || j->fresh_count >= SEALER_PART) {
+			e = job_part(j);
+			continue;
+		}
+		/* asked keeps a boundary from being asked for twice, while more bytes come */
+		if (asked != j->off && (j->base || j->start == j->end)) {
+			asked = j->off;
+			e = job_reuse(j);
+			if (e || j->off != asked)
+				continue;
+		}
+		if (!zeros(j, &e))
+			e = job_chunk(j);
+	}
+	return e ? e : batch_flush(j);
+}
+
 /* Tell the core; false: there was no room for the step. */
 static bool job_tell(struct seal_job *j)
 {
 	struct event ev = {.kind = EV_SEALED};
 
+	if (j->err && j->fresh_count && job_tell_pieces(j) == ERR_NOSPC)
+		return false; /* the next try would store them again */
 	ev.sealed.work = j->work;
 	ev.sealed.err = j->err;
 	ev.sealed.manifest = wr_view(&j->manifest);
@@ -597,6 +645,7 @@ static enum err job_begin(struct seal_job *j)
 	s->c.unlock(s->c.arg);
 	if (!j->keys.have)
 		return fail(ERR_REFUSED);
+	j->desk = malloc(sizeof(*j->desk));
 	j->map_len = MAP_START;
 	(void)pthread_mutex_lock(&s->mutex);
 	uint8_t *nothing = s->have_cutter ? NULL : calloc(1, CHUNK_BYTES_MAX);
@@ -610,7 +659,7 @@ static enum err job_begin(struct seal_job *j)
 	bool ready = s->have_cutter;
 
 	(void)pthread_mutex_unlock(&s->mutex);
-	return ready ? ERR_OK : fail(ERR_NOMEM);
+	return ready && j->desk ? ERR_OK : fail(ERR_NOMEM);
 }
 
 static void job_run(void *arg)
@@ -640,7 +689,8 @@ static void job_run(void *arg)
 			j->err = job_manifest(j);
 	}
 	free(j->buf);
-	j->buf = NULL;
+	free(j->desk);
+	wr_fini(&j->scratch);
 	job_finish(j);
 }
 

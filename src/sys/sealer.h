@@ -14,7 +14,8 @@
 
 #define SEALER_THREADS 2
 #define SEALER_WINDOW (4u << 20) /* bytes of a file in memory at once, for each thread */
-#define SEALER_BEHIND 1024 /* files; one that waits for its sync takes 40 KiB */
+#define SEALER_BEHIND 1024 /* files */
+#define SEALER_PART 512 /* pieces of a large file that are told at once; up to a batch more */
 
 struct sealer;
 struct sealer_config {
