@@ -621,8 +621,8 @@ static uint64_t due_at(const struct file *f)
 		return f->sealing->retry_usec ? f->sealing->retry_usec : UINT64_MAX;
 	if (!f->active)
 		return UINT64_MAX;
-	if (!f->writers)
-		return 0; /* closed: as soon as it may */
+	if (!f->writers || f->active->sum.written >= CONTENT_BUSY_BYTES)
+		return 0; /* as soon as it may */
 	return MIN(f->active->last_usec + CONTENT_QUIET_USEC,
 		   f->active->first_usec + MAX(CONTENT_BUSY_USEC, 10 * f->seal_usec));
 }

@@ -18,6 +18,7 @@
 
 #define CONTENT_QUIET_USEC (2u * 1000 * 1000) /* without writes: a version is cut */
 #define CONTENT_BUSY_USEC (30u * 1000 * 1000) /* at the latest, or 10 times its sealing time */
+#define CONTENT_BUSY_BYTES (UINT64_C(4) << 30) /* or when so much of it is in the data log */
 #define CONTENT_RETRY_USEC (5u * 1000 * 1000) /* after a failed sealing */
 #define CONTENT_AHEAD_MIN (512u << 10) /* read-ahead of absent bytes, when reads are in order */
 #define CONTENT_AHEAD_MAX (16u << 20)

@@ -128,6 +128,7 @@ enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct ent
 enum err node_known(struct node *n, const struct hash *id, struct entry *ret) MUST_USE;
 /* Whether a piece of that name has been asked of that session and not arrived. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
+uint64_t node_unsealed(const struct node *n); /* bytes in the data log */
 bool node_segment_in_use(struct node *n,
 			 uint64_t segment); /* of the data log: EXTENTS_SEGMENT_BYTES */
 

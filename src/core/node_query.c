@@ -82,6 +82,11 @@ bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_
 	return fetch_expects(n->fetch, peer, name, kind);
 }
 
+uint64_t node_unsealed(const struct node *n)
+{
+	return content_bytes(n->content);
+}
+
 bool node_segment_in_use(struct node *n, uint64_t segment)
 {
 	return content_segment_in_use(n->content, segment);

@@ -170,7 +170,7 @@ static enum err inherit(fuse_req_t req, const struct known *dir, struct make *wh
 static enum err step_in(struct mount *m, const struct known *dir, struct event *ev,
 			const struct notify_own *own)
 {
-	(void)host_pace(m->host);
+	(void)host_pace(m->host, 0);
 	notify_set_own(own);
 	enum err e = host_step(m->host, ev);
 	notify_set_own(NULL);

@@ -297,7 +297,7 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		(void)fuse_reply_write(req, 0);
 		return;
 	}
-	(void)host_pace(m->host);
+	(void)host_pace(m->host, size);
 	notify_set_own(&own);
 	enum err e = drop_privileges(req, h);
 	if (!e)

@@ -104,10 +104,10 @@ void host_set_front(struct host *h, const struct host_front *f); /* NULL: none *
  * be told meanwhile. */
 void host_leave_front(struct host *h);
 
-/* Before a program's next change, without the lock: waits HOST_PACE_MS if the sealer or the index
- * do not keep up, so that what waits for them in memory hardly grows.  Whether it did. */
+/* Before a program's next change, of so many bytes, without the lock: waits HOST_PACE_MS if the
+ * sealer or the index do not keep up, so that what waits for them hardly grows.  Whether it did. */
 #define HOST_PACE_MS 20
-bool host_pace(struct host *h);
+bool host_pace(struct host *h, size_t bytes);
 /* Write bytes to the data log for an EV_WRITE, and fill in address, sum and length; any thread, no
  * lock. */
 enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;

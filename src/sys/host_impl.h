@@ -66,6 +66,7 @@ struct host {
 	uint64_t retry_usec; /* the node gets none before */
 	uint64_t chores_usec; /* when they are due; 0: there are none */
 
+	_Atomic bool backlog; /* much is unsealed: writers may be no faster than the sealer */
 	_Atomic int64_t arriving; /* host_arriving() */
 	pthread_mutex_t out_mutex;
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */

@@ -10,6 +10,7 @@
  * I1  a data log segment is removed when no row has needed it for a while, and the index has
  *     committed that: so neither memory nor a replay refers to it
  */
+#include "core/content.h"
 #include "sys/clock.h"
 #include "sys/host_impl.h"
 #include <limits.h>
@@ -47,13 +48,16 @@ void hosttime_stepped(struct host *h, uint64_t now, bool writes)
 {
 	if (writes)
 		want_chores(h, now);
+	atomic_store_explicit(&h->backlog, node_unsealed(h->node) >= CONTENT_BUSY_BYTES,
+			      memory_order_relaxed);
 	hosttime_due(h, next_due(h));
 }
 
 /* Not until they have caught up: behind a large file that may take minutes. */
-bool host_pace(struct host *h)
+bool host_pace(struct host *h, size_t bytes)
 {
-	const bool behind = sealer_is_behind(h->sealer) || index_is_behind(h->index);
+	const bool behind = sealer_is_behind(h->sealer) || index_is_behind(h->index) ||
+			    (h->backlog && sealer_is_outrun(h->sealer, bytes));
 
 	if (behind)
 		(void)nanosleep(&(struct timespec){.tv_nsec = HOST_PACE_MS * 1000000L}, NULL);

@@ -31,6 +31,7 @@
 #define MISSING_MAX 64 /* asked for at once */
 #define BATCH_MAX 256 /* chunks looked up under one lock */
 #define REUSE_MAX 256 /* base entries taken over under one lock */
+#define CREDIT_MAX (256 << 20) /* more than is sealed while a writer pauses */
 #define MAP_MIN (64u << 10) /* where bytes are absent, no more than this is mapped */
 #define MAP_START (512u << 10)
 #define MAP_ZEROS_MAX (UINT64_C(1) << 62) /* mapping a hole costs nothing for its length */
@@ -78,6 +79,8 @@ struct sealer {
 	struct sealer_config c;
 	struct pool *pool;
 	atomic_uint jobs; /* submitted, and not yet told */
+	_Atomic int64_t lead; /* of writers, in bytes; about CREDIT_MAX at most, either way */
+	_Atomic uint64_t written; /* sealer_is_outrun() */
 	pthread_mutex_t mutex; /* all below */
 	bool have_cutter;
 	struct cutter cutter;
@@ -387,6 +390,8 @@ static enum err job_chunk(struct seal_job *j)
 	if (n == 0)
 		return job_fill(j);
 	have.len = n;
+	if (j->s->lead > -CREDIT_MAX)
+		j->s->lead -= (int64_t)n;
 	if (all_zero(have)) {
 		enum err e = add_hole(j, n);
 
@@ -714,6 +719,16 @@ enum err sealer_submit(struct sealer *s, uint64_t work)
 bool sealer_is_behind(const struct sealer *s)
 {
 	return s->jobs >= SEALER_BEHIND;
+}
+
+bool sealer_is_outrun(struct sealer *s, size_t bytes)
+{
+	if (!s->jobs)
+		return false;
+	if (s->lead < CREDIT_MAX)
+		s->lead += (int64_t)bytes;
+	const uint64_t written = s->written += bytes;
+	return s->lead >= SEALER_LEAD && written % SEALER_LEAD < bytes;
 }
 
 void sealer_retry(struct sealer *s)

@@ -15,6 +15,7 @@
 #define SEALER_THREADS 2
 #define SEALER_WINDOW (4u << 20) /* bytes of a file in memory at once, for each thread */
 #define SEALER_BEHIND 1024 /* files */
+#define SEALER_LEAD (1 << 20)
 #define SEALER_PART 512 /* pieces of a large file that are told at once; up to a batch more */
 
 struct sealer;
@@ -35,6 +36,9 @@ void sealer_free(struct sealer *s); /* ends what was submitted, long files unsea
 enum err sealer_submit(struct sealer *s,
 		       uint64_t work) MUST_USE; /* any thread; ERR_NOMEM, ERR_CLOSED */
 bool sealer_is_behind(const struct sealer *s); /* so many are not done; any thread */
+/* So many bytes more are written.  True once for each SEALER_LEAD of them, as long as it is at work
+ * and the writers who said so are that much ahead of it.  Any thread. */
+bool sealer_is_outrun(struct sealer *s, size_t bytes);
 void sealer_retry(struct sealer *s);
 
 #endif

@@ -291,7 +291,7 @@ static void test_nothing_is_missed_between_two_daemons(void **state)
 
 static void catches_up(void)
 {
-	for (unsigned ms = 0; host_pace(host); ms += HOST_PACE_MS)
+	for (unsigned ms = 0; host_pace(host, 0); ms += HOST_PACE_MS)
 		assert_true(ms < 120000);
 }
 
@@ -303,19 +303,34 @@ static void test_writers_are_slowed(void **state)
 	(void)state;
 	host_lock(host);
 	for (uint64_t k = 0; k < SEALER_BEHIND; k++) {
-		assert_false(host_pace(host));
+		assert_false(host_pace(host, 0));
 		assert_int_equal(sealer_submit(host->sealer, UINT32_MAX + k), ERR_OK);
 	}
-	assert_true(host_pace(host));
+	assert_true(host_pace(host, 0));
 	host_unlock(host);
 	catches_up();
 	host_lock(host);
 	for (uint8_t key[] = {'?', 0}; key[1] < INDEX_DRAIN_BYTES / sizeof(value); key[1]++)
 		assert_int_equal(kv_put(index_kv(host->index), BYTES_OF(key), BYTES_OF(value)),
 				 ERR_OK);
-	assert_true(host_pace(host));
+	assert_true(host_pace(host, 0));
 	host_unlock(host);
 	catches_up();
+}
+
+/* With much in the data log they gain next to nothing on a sealer that is at work. */
+static void test_writers_keep_pace(void **state)
+{
+	(void)state;
+	host_lock(host);
+	assert_int_equal(sealer_submit(host->sealer, UINT32_MAX), ERR_OK);
+	assert_false(host_pace(host, 100 * SEALER_LEAD));
+	host->backlog = true;
+	for (int k = 0; k < 2; k++) {
+		assert_false(host_pace(host, SEALER_LEAD - 1));
+		assert_true(host_pace(host, 1));
+	}
+	host_unlock(host);
 }
 
 int main(void)
@@ -326,6 +341,7 @@ int main(void)
 		cmocka_unit_test(test_listings_go_on_side_by_side),
 		cmocka_unit_test(test_nothing_is_missed_between_two_daemons),
 		cmocka_unit_test(test_writers_are_slowed),
+		cmocka_unit_test(test_writers_keep_pace),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
