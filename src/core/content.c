@@ -253,6 +253,7 @@ static enum err work_begin(struct content *c, struct step *s, struct file *f, bo
 	w->size = w->base_limit =
 		f->sealing ? f->sealing->size : manifest_size(wr_view(&f->manifest));
 	w->first_usec = s->now;
+	w->journal_at = s->journal_at;
 	touched(c, s, w);
 	struct wr *j = step_entry(s, J_WORK, &mark);
 	if (j) {

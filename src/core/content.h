@@ -19,7 +19,7 @@
 #define CONTENT_QUIET_USEC (2u * 1000 * 1000) /* without writes: a version is cut */
 #define CONTENT_BUSY_USEC (30u * 1000 * 1000) /* at the latest, or 10 times its sealing time */
 #define CONTENT_BUSY_BYTES (UINT64_C(4) << 30) /* or when so much of it is in the data log */
-#define CONTENT_RETRY_USEC (5u * 1000 * 1000) /* after a failed sealing */
+#define CONTENT_RETRY_USEC (5u * 1000 * 1000) /* after a failed sealing, at the least */
 #define CONTENT_AHEAD_MIN (512u << 10) /* read-ahead of absent bytes, when reads are in order */
 #define CONTENT_AHEAD_MAX (16u << 20)
 
@@ -85,7 +85,8 @@ enum err content_tick(struct content *c, struct step *s) MUST_USE;
 uint64_t content_deadline(const struct content *c);
 void content_settled(struct content *c, struct step *s, uint64_t work,
 		     enum err err); /* of WAITER_WORK */
-enum err content_replay(struct content *c, uint8_t kind, struct bytes body) MUST_USE;
+enum err content_replay(struct content *c, const struct step *s, uint8_t kind,
+			struct bytes body) MUST_USE;
 /* Show each run of bytes in the data log that a journal payload names; ends at an error of look().
  */
 struct written {
@@ -93,6 +94,7 @@ struct written {
 };
 enum err content_written(struct bytes payload, enum err (*look)(void *arg, const struct written *w),
 			 void *arg) MUST_USE;
+uint64_t content_written_since(const struct content *c); /* node_unsealed_since() */
 
 bool content_unsealed(void *content, struct inode_id inode, uint64_t t); /* hook of the outbox */
 enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,

@@ -9,16 +9,22 @@
 #include "core/content_impl.h"
 #include "core/names.h"
 
-static enum err discard(struct content *c, struct step *s, struct file *f)
+static void journal_work(struct step *s, enum journal_kind kind, const struct work *w)
 {
 	size_t mark;
-	struct work *w = f->active;
-	struct wr *j = step_entry(s, J_DISCARD, &mark);
+	struct wr *j = step_entry(s, kind, &mark);
 
 	if (j) {
 		wr_u64(j, w->no);
 		step_entry_end(s, mark);
 	}
+}
+
+static enum err discard(struct content *c, struct step *s, struct file *f)
+{
+	struct work *w = f->active;
+
+	journal_work(s, J_DISCARD, w);
 	enum err e = work_drop(c->k.kv, c->extents, w);
 	f->active = NULL;
 	c->works--;
@@ -129,6 +135,23 @@ enum err content_finish(struct content *c, struct file *f)
 		if (!e)
 			e = work_store(c->k.kv, f->active);
 	}
+	return e;
+}
+
+enum err content_uncut(struct content *c, struct file *f)
+{
+	struct work *w = f->sealing, *over = f->active;
+
+	vector_unref(w->at.vec);
+	w->at = (struct reserved){0};
+	w->cut = false;
+	f->active = w;
+	f->sealing = NULL;
+	if (!over)
+		return work_store(c->k.kv, w);
+	enum err e = work_absorb(c->k.kv, c->extents, w, over);
+	c->works--;
+	work_free(over);
 	return e;
 }
 
@@ -415,11 +438,52 @@ enum err content_cut_before(struct content *c, struct step *s, const struct bund
 	return e;
 }
 
+/* Whether a program here has written to a damaged version since, or removed it.  Not if others
+ * have taken the name: its cut had not seen that, the next would have. */
+static bool may_be_mended(struct content *c, const struct file *f)
+{
+	if (f->sealing->beside)
+		return false;
+	if (content_is_unnamed(c, f->inode))
+		return view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox);
+	return f->active != NULL;
+}
+
+/* Damaged bytes are never published; nor must they hold up for ever what replaces them. */
+static enum err write_on(struct content *c, struct step *s, struct file *f)
+{
+	journal_work(s, J_UNCUT, f->sealing);
+	enum err e = content_uncut(c, f);
+
+	content_wake(c, s, f->inode);
+	return e || f->writers ? e : content_cut(c, s, f);
+}
+
+static void report_unsealed(struct content *c, struct step *s, struct work *w, enum err why)
+{
+	char path[128];
+	struct shown shown;
+	const char *name = path;
+
+	if (why == ERR_AGAIN || why == w->reported)
+		return;
+	w->reported = why;
+	if (view_path(c->k.view, w->inode, path, sizeof(path)))
+		name = view_find(c->k.view, w->inode, &shown) ? "a removed file"
+							      : (const char *)shown.name;
+	step_report(s, true, "%s: a version could not be sealed: %s; %s", name, err_text(why),
+		    why == ERR_DAMAGED ? "write anew what cannot be read of it, or remove it"
+		    : why == ERR_NOSPC ? "it is tried again: make room on the store's disk"
+				       : "it is tried again");
+}
+
 static enum err seal_later(struct content *c, struct step *s, struct file *f,
 			   const struct event *ev)
 {
 	struct work *w = f->sealing;
 
+	if (ev->sealed.err == ERR_DAMAGED && may_be_mended(c, f))
+		return write_on(c, s, f);
 	w->lacks = 0;
 	for (uint32_t k = 0; k < ev->sealed.missing_count; k++) {
 		struct waiter who = {WAITER_WORK, w->no};
@@ -429,15 +493,11 @@ static enum err seal_later(struct content *c, struct step *s, struct file *f,
 			return e;
 	}
 	if (!w->lacks) {
-		w->retry_usec = s->now + CONTENT_RETRY_USEC;
+		const uint64_t in_vain = ev->sealed.err == ERR_DAMAGED ? s->now - w->begun_usec : 0;
+		w->retry_usec = s->now + MAX(CONTENT_RETRY_USEC, 10 * in_vain);
 		content_note_due(c, w->retry_usec);
 	}
-	if (ev->sealed.err != ERR_AGAIN)
-		step_report(s, true,
-			    "a version could not be sealed: %s; it stays in the data log "
-			    "and is tried again%s",
-			    err_text(ev->sealed.err),
-			    ev->sealed.err == ERR_NOSPC ? ": make room on the store's disk" : "");
+	report_unsealed(c, s, w, ev->sealed.err);
 	return ERR_OK;
 }
 

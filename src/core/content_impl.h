@@ -74,6 +74,8 @@ enum err content_cut_again(struct content *c, struct step *s, struct work *w) MU
 enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w) MUST_USE;
 /* The cut work has its manifest: it is a version now. */
 enum err content_finish(struct content *c, struct file *f) MUST_USE;
+/* It cannot be sealed: it is active again, with what was written over it. */
+enum err content_uncut(struct content *c, struct file *f) MUST_USE;
 /* A new piece of a version: what it holds. */
 enum err content_note_piece(struct content *c, const struct entry *e, struct bytes plain) MUST_USE;
 /* Nobody can come to the file by a name.  is_gone(): for good; not because what gave it the name is

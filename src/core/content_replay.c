@@ -40,13 +40,14 @@ enum err content_load(struct content *c)
 	return e ? e : work_load(c->k.kv, replay_work, c);
 }
 
-static enum err replay_new(struct content *c, struct bytes body)
+static enum err replay_new(struct content *c, const struct step *s, struct bytes body)
 {
 	struct work *w;
 	enum err e = work_read_new(body, &w);
 
 	if (e)
 		return e;
+	w->journal_at = s->journal_at;
 	e = work_store_static(c->k.kv, w);
 	if (!e)
 		e = work_store(c->k.kv, w);
@@ -153,6 +154,8 @@ static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8
 		return replay_sealed(c, f, r);
 	case J_BESIDE:
 		return replay_beside(c, w, r);
+	case J_UNCUT:
+		return active ? fail(ERR_DAMAGED) : content_uncut(c, f);
 	case J_DISCARD:
 		f->active = NULL;
 		c->works--;
@@ -176,6 +179,18 @@ static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8
 	default:
 		return fail(ERR_DAMAGED);
 	}
+}
+
+uint64_t content_written_since(const struct content *c)
+{
+	uint64_t at = UINT64_MAX;
+
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		const struct work *oldest = f->sealing ? f->sealing : f->active;
+		if (oldest)
+			at = MIN(at, oldest->journal_at);
+	}
+	return at;
 }
 
 enum err content_written(struct bytes payload, enum err (*look)(void *arg, const struct written *w),
@@ -204,12 +219,12 @@ enum err content_written(struct bytes payload, enum err (*look)(void *arg, const
 	return e;
 }
 
-enum err content_replay(struct content *c, uint8_t kind, struct bytes body)
+enum err content_replay(struct content *c, const struct step *s, uint8_t kind, struct bytes body)
 {
 	struct rd r = rd_of(body);
 
 	if (kind == J_WORK)
-		return replay_new(c, body);
+		return replay_new(c, s, body);
 	if (kind == J_PIECES)
 		return replay_pieces(c, &r);
 	uint64_t no = rd_u64(&r);

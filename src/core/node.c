@@ -404,7 +404,8 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 	case J_BESIDE:
 	case J_COPY:
 	case J_PIECES:
-		return content_replay(n->content, (uint8_t)j->kind, body);
+	case J_UNCUT:
+		return content_replay(n->content, &n->step, (uint8_t)j->kind, body);
 	default:
 		return fail(ERR_DAMAGED);
 	}

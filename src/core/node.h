@@ -129,6 +129,8 @@ enum err node_known(struct node *n, const struct hash *id, struct entry *ret) MU
 /* Whether a piece of that name has been asked of that session and not arrived. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
 uint64_t node_unsealed(const struct node *n); /* bytes in the data log */
+/* The offset of the first payload of the journal that may tell of them; UINT64_MAX: none does. */
+uint64_t node_unsealed_since(const struct node *n);
 bool node_segment_in_use(struct node *n,
 			 uint64_t segment); /* of the data log: EXTENTS_SEGMENT_BYTES */
 

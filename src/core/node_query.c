@@ -87,6 +87,11 @@ uint64_t node_unsealed(const struct node *n)
 	return content_bytes(n->content);
 }
 
+uint64_t node_unsealed_since(const struct node *n)
+{
+	return content_written_since(n->content);
+}
+
 bool node_segment_in_use(struct node *n, uint64_t segment)
 {
 	return content_segment_in_use(n->content, segment);

@@ -18,7 +18,7 @@ enum journal_kind {
 	J_TOUCH = 5, /* its modification time was set */
 	J_CUT = 6, /* a version is cut: dot, clock and vector are given */
 	J_SEALED = 7, /* its manifest is known; the work is done */
-	J_DISCARD = 8, /* a work without a name is dropped */
+	J_DISCARD = 8, /* a work is dropped: without a name, or cut, damaged and replaced */
 	J_OWN = 9, /* an own bundle, sealed */
 	J_BUNDLE = 10, /* another's bundle, applied */
 	J_NODE = 11, /* plaintext of a manifest node */
@@ -31,7 +31,8 @@ enum journal_kind {
 	J_BESIDE = 18, /* a work will be a file of its own, beside the place that its file lost */
 	J_LIFE = 19, /* operations are counted anew, in the same incarnation */
 	J_COPY = 20, /* a work goes on with contents that are stored */
-	J_PIECES = 21 /* of a version that is not sealed to its end yet */
+	J_PIECES = 21, /* of a version that is not sealed to its end yet */
+	J_UNCUT = 22 /* a version that cannot be sealed is written on */
 };
 
 struct step {

@@ -131,6 +131,7 @@ enum err work_store(struct kv *kv, const struct work *w)
 	wr_u64(&value, w->base_limit);
 	wr_u64(&value, (uint64_t)w->mtime_ns);
 	wr_u64(&value, w->over);
+	wr_u64(&value, w->journal_at);
 	wr_u8(&value, w->cut);
 	if (w->cut)
 		work_write_cut(&value, w);
@@ -165,6 +166,26 @@ enum err work_truncate(struct kv *kv, struct extents *x, struct work *w, uint64_
 	w->base_limit = MIN(w->base_limit, size);
 	w->size = size;
 	return e ? e : work_store(kv, w);
+}
+
+enum err work_absorb(struct kv *kv, struct extents *x, struct work *w, const struct work *over)
+{
+	const struct place beside = {over->beside_dir, {over->beside_name, over->beside_len}};
+	struct extent next = {0};
+	enum err e = work_truncate(kv, x, w, over->base_limit);
+
+	while (!e && !(e = extents_find(x, over->no, next.off + next.len, &next)))
+		e = work_put(kv, x, w, next);
+	if (e != ERR_NOENT)
+		return e;
+	w->size = over->size;
+	w->mtime_ns = over->mtime_ns;
+	w->first_usec = over->first_usec;
+	w->last_usec = over->last_usec;
+	e = work_store(kv, w);
+	if (!e && over->beside)
+		e = work_put_beside(kv, w, &beside);
+	return e ? e : work_drop(kv, x, over);
 }
 
 enum err work_drop(struct kv *kv, struct extents *x, const struct work *w)
@@ -232,6 +253,7 @@ static enum err read_changing(struct kv *kv, struct work *w)
 	w->base_limit = rd_u64(&r);
 	w->mtime_ns = (int64_t)rd_u64(&r);
 	w->over = rd_u64(&r);
+	w->journal_at = rd_u64(&r);
 	if (rd_u8(&r))
 		return work_read_cut(&r, w);
 	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);

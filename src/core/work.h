@@ -7,7 +7,7 @@
  * that is being sealed and, over it, one that is active.
  *
  * Rows: TABLE_WORK number 's' -> inode, since, base manifest (what never changes)
- *       TABLE_WORK number 'd' -> size, mtime, base limit, cut: dot, clock, vector, bases
+ *       TABLE_WORK number 'd' -> size, mtime, base limit, journal, cut: dot, clock, vector, bases
  *       TABLE_WORK number 'p' -> parent, name: where it will stand beside, if it will
  */
 #ifndef WORK_H
@@ -23,6 +23,7 @@ struct work {
 	struct inode_id inode;
 	uint64_t since; /* clock t before its first write: records of the inode after wait */
 	uint64_t over; /* the work it lies over, 0: over the base manifest */
+	uint64_t journal_at; /* of the payload in which it began */
 	uint64_t size;
 	uint64_t base_limit; /* bytes of what it lies over that still show */
 	int64_t mtime_ns;
@@ -39,6 +40,7 @@ struct work {
 	struct extents_sum sum; /* of its extents */
 	uint64_t first_usec, last_usec; /* of its writes, monotonic */
 	uint64_t retry_usec; /* sealing is to be tried again; 0: under way or not begun */
+	enum err reported; /* why it could not be sealed */
 	uint32_t lacks; /* pieces of the base that are being fetched */
 	uint64_t begun_usec; /* sealing began */
 };
@@ -50,6 +52,9 @@ enum err work_store(struct kv *kv, const struct work *w) MUST_USE; /* the changi
 /* Bytes are written; the size is set.  Its rows follow. */
 enum err work_put(struct kv *kv, struct extents *x, struct work *w, struct extent e) MUST_USE;
 enum err work_truncate(struct kv *kv, struct extents *x, struct work *w, uint64_t size) MUST_USE;
+/* w shows from now on what the work over it showed, whose rows are dropped. */
+enum err work_absorb(struct kv *kv, struct extents *x, struct work *w,
+		     const struct work *over) MUST_USE;
 /* Where it will stand beside: marked, and its row. */
 enum err work_put_beside(struct kv *kv, struct work *w, const struct place *at) MUST_USE;
 enum err work_drop(struct kv *kv, struct extents *x,

@@ -14,6 +14,7 @@
  * Any thread; datalog_sync() by one thread at a time.
  */
 #include "sys/datalog.h"
+#include "base/map.h"
 #include "sys/fdcache.h"
 #include "sys/fdio.h"
 #include "sys/report.h"
@@ -43,6 +44,7 @@ struct datalog {
 	uint32_t last; /* highest number whose file exists */
 	bool dir_dirty;
 	uint64_t bytes;
+	struct map *rotten; /* end of a range -> its address; NULL: there are none */
 };
 
 /* Take over the segments that earlier runs left. */
@@ -105,6 +107,7 @@ void datalog_close(struct datalog *d)
 		(void)close(d->open[k].fd);
 	}
 	fdcache_free(d->readers);
+	map_free(d->rotten);
 	(void)close(d->dirfd);
 	(void)pthread_mutex_destroy(&d->sync_lock);
 	(void)pthread_mutex_destroy(&d->lock);
@@ -227,12 +230,35 @@ enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr)
 	return ERR_OK;
 }
 
+enum err datalog_condemn(struct datalog *d, uint64_t addr, uint64_t len)
+{
+	uint8_t begin[8], end[8];
+
+	bytes_put_be64(begin, addr);
+	bytes_put_be64(end, addr + len);
+	if (addr / d->segment_bytes < UINT32_MAX) /* one that is missing must not be made again */
+		d->last = MAX(d->last, (uint32_t)(addr / d->segment_bytes));
+	if (!d->rotten)
+		d->rotten = map_new();
+	return d->rotten ? map_put(d->rotten, BYTES_OF(end), BYTES_OF(begin)) : fail(ERR_NOMEM);
+}
+
+static bool is_rotten(const struct datalog *d, uint64_t addr, size_t len)
+{
+	struct bytes end, begin;
+	uint8_t from[8];
+
+	bytes_put_be64(from, addr);
+	return d->rotten && map_next(d->rotten, BYTES_OF(from), true, &end, &begin) &&
+	       bytes_get_be64(begin.at) < addr + len;
+}
+
 enum err datalog_read(struct datalog *d, uint64_t addr, void *to, size_t len)
 {
 	uint64_t no = addr / d->segment_bytes, off = addr % d->segment_bytes;
 	int fd;
 
-	if (no == 0 || no > UINT32_MAX || len > d->segment_bytes - off)
+	if (no == 0 || no > UINT32_MAX || len > d->segment_bytes - off || is_rotten(d, addr, len))
 		return fail(ERR_DAMAGED);
 	enum err e = fdcache_borrow(d->readers, (uint32_t)no, &fd);
 	if (e)

@@ -20,6 +20,7 @@ enum err datalog_open(int dirfd, uint32_t segment_bytes, bool look, atomic_bool 
 void datalog_close(struct datalog *d); /* accepts NULL */
 enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr) MUST_USE;
 enum err datalog_read(struct datalog *d, uint64_t addr, void *to, size_t len) MUST_USE;
+enum err datalog_condemn(struct datalog *d, uint64_t addr, uint64_t len) MUST_USE;
 enum err datalog_sync(struct datalog *d) MUST_USE; /* one thread at a time */
 void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, uint64_t segment),
 		  void *arg);

@@ -11,6 +11,7 @@
  *     first frame that is not whole, or whose data are not.  The index's position says from where
  *     on to look: it is committed behind a sync.  Nothing that was published or acknowledged is
  *     lost so, as that leaves behind a sync, too
+ * I3  what an earlier run left in the data log is compared with its sums before anybody reads it
  */
 #include "core/content.h"
 #include "core/tables.h"
@@ -155,6 +156,35 @@ static enum err look_at_data(void *arg, const struct written *w)
 		e = ERR_NODATA;
 	free(b);
 	return e;
+}
+
+static enum err review_data(void *arg, const struct written *w)
+{
+	struct host *h = arg;
+
+	if (!node_segment_in_use(h->node, w->addr / DATA_SEGMENT_BYTES))
+		return ERR_OK;
+	enum err e = look_at_data(h, w);
+	return e == ERR_NODATA || e == ERR_IO ? files_data_condemn(h->files, w->addr, w->len) : e;
+}
+
+static enum err review_frame(void *arg, struct bytes payload)
+{
+	return content_written(payload, review_data, arg);
+}
+
+/* I3 */
+static enum err review(struct host *h)
+{
+	const uint64_t from = node_unsealed_since(h->node) - JOURNAL_HEAD;
+	enum err e = files_journal_review(h->files, from, review_frame, h);
+
+	if (e != ERR_DAMAGED)
+		return e;
+	report(REPORT_ERROR,
+	       "%s: the journal is damaged; the tree is whole: copy it while it is mounted",
+	       h->store);
+	return ERR_OK;
 }
 
 /* I2 */
@@ -346,6 +376,8 @@ static enum err rows(struct host *h, bool afresh)
 		e = start_node(h);
 	if (!e)
 		e = replay(h);
+	if (!e)
+		e = review(h);
 	if (!e)
 		return ERR_OK;
 	/* the thread of the index may be at work on the node's lock, never on the node */

@@ -254,6 +254,22 @@ enum err journal_walk(struct journal *j, uint64_t from,
 	return ERR_OK;
 }
 
+enum err journal_review(struct journal *j, uint64_t from,
+			enum err (*show)(void *arg, struct bytes payload), void *arg)
+{
+	struct window w = {.fd = j->fd, .size = atomic_load(&j->end)};
+	struct bytes payload = {0};
+	enum err e = ERR_OK;
+
+	for (uint64_t at = from; !e && at < w.size; at += JOURNAL_HEAD + payload.len) {
+		e = frame_at(&w, at, &payload);
+		if (!e)
+			e = show(arg, payload);
+	}
+	free(w.b);
+	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+}
+
 enum err journal_open(int dirfd, bool look, atomic_bool *broken, struct journal **ret)
 {
 	struct journal *j = calloc(1, sizeof(*j));

@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: MIT
 """offline - a store without its daemon: verified, made anew, and written out as plain files"""
 
+import errno
 import glob
 import os
 import shutil
+import signal
 import stat
 import sys
 
@@ -133,6 +135,68 @@ def damage_is_named(make):
     assert os.listdir(a.home + "/out") == ["whole"] and "/broken: left out" in a.error
 
 
+def rot_before_the_seal(make):
+    """A bit that flips in the data log is read by nobody, here or elsewhere, and holds nothing up."""
+    a, b = pair(make)
+    names = ("rewritten", "removed", "sound")
+    for name in names:
+        write(a.path(name), b"old")
+    same(a, b)
+    first, parts = os.urandom(200_000), {name: os.urandom(50_000) for name in names}
+    pid = a.pid()
+    held = {name: os.open(a.path(name), os.O_WRONLY) for name in names}
+    for name, fd in held.items():
+        os.write(fd, first)
+        os.write(fd, parts[name])
+    os.kill(pid, signal.SIGKILL)
+    eventually(lambda: a.ended(pid), what="the daemon's end")
+    a.unmount()
+    log = max(glob.glob(store(a) + "/data/*"))
+    data = bytearray(read(log))
+    for name in names[:2]:
+        data[data.index(parts[name]) + 30_000] ^= 1
+    write(log, data)
+    a.run("fsck", "docs", code=1)
+    assert "/rewritten" in a.error and "/removed" in a.error and "/sound" not in a.error, a.error
+    for _ in range(2):  # by the journal, then by the index
+        a.start()
+        eventually(lambda: read(b.path("sound")) == first + parts["sound"], what="the sound file")
+        eventually(lambda: b"/rewritten: a version could not be" in read(a.log), what="a word of it")
+        with open(a.path("rewritten"), "rb", buffering=0) as f:
+            assert f.read(100_000) == first[:100_000]
+            try:
+                os.pread(f.fileno(), 1, 230_000)
+                raise AssertionError("rot was read")
+            except OSError as e:
+                assert e.errno == errno.EIO, e
+        assert read(b.path("rewritten")) == read(b.path("removed")) == b"old"
+        a.run("umount", a.dir)
+        a.run("daemon", "restart")
+    a.start()
+    with open(a.path("rewritten"), "r+b", buffering=0) as f:
+        os.pwrite(f.fileno(), parts["rewritten"], len(first))
+    os.unlink(a.path("removed"))
+    assert sorted(same(a, b)) == ["rewritten", "sound"]
+    assert read(b.path("rewritten")) == first + parts["rewritten"]
+    stopped(a)
+    assert "all is well" in a.run("fsck", "docs")
+
+
+def a_lost_segment(make):
+    """What is written after a part of the data log was lost does not take its addresses."""
+    a = alone(make)
+    pid = a.pid()
+    os.write(os.open(a.path("lost"), os.O_WRONLY | os.O_CREAT), os.urandom(200_000))
+    os.kill(pid, signal.SIGKILL)
+    eventually(lambda: a.ended(pid), what="the daemon's end")
+    a.unmount()
+    for segment in glob.glob(store(a) + "/data/*"):
+        os.unlink(segment)
+    a.start()
+    write(a.path("lost"), os.urandom(100_000))
+    sealed(a)
+
+
 def journal_and_index(make):
     """Damage in the journal is found; an index that lies is found, and made anew from the truth."""
     a = alone(make)
@@ -196,4 +260,5 @@ def elsewhere(make):
 
 
 if __name__ == "__main__":
-    run(plain_files, no_powers, damage_is_named, journal_and_index, refused, elsewhere)
+    run(plain_files, no_powers, damage_is_named, rot_before_the_seal, a_lost_segment,
+        journal_and_index, refused, elsewhere)

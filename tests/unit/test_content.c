@@ -284,6 +284,7 @@ static void test_a_sealing_that_fails(void **state)
 	pair_init(&p, ROLE_WRITER);
 	p.a.hold_seals = true;
 	pair_put(&p.a, "f", TEXT("bytes"));
+	const uint32_t reports = p.a.did[ACT_REPORT];
 	for (int k = 0; k < 3; k++) {
 		pair_seal_fails(&p.a, ERR_NOSPC);
 		pair_wait(&p, CONTENT_RETRY_USEC - 1);
@@ -294,7 +295,10 @@ static void test_a_sealing_that_fails(void **state)
 		pair_wait(&p, 2 * CONTENT_RETRY_USEC); /* under way: it is not asked for again */
 		assert_int_equal(p.a.works_count, 1);
 	}
-	assert_true(p.a.did[ACT_REPORT] >= 3);
+	assert_int_equal(p.a.did[ACT_REPORT], reports + 1); /* each reason is told once */
+	pair_seal_fails(&p.a, ERR_DAMAGED);
+	assert_int_equal(p.a.did[ACT_REPORT], reports + 2);
+	pair_wait(&p, 100 * (uint64_t)CONTENT_RETRY_USEC);
 	pair_seal_now(&p.a);
 	pair_run(&p);
 	expect(&p.b, "f", TEXT("bytes"));

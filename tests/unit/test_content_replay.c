@@ -235,6 +235,7 @@ static void test_the_order_of_a_work(void **state)
 	assert_int_equal(replay_entry(a, frames_at(&s, WRITTEN), J_SEALED, sealed), ERR_DAMAGED);
 	assert_int_equal(replay_entry(a, frames_at(&s, WRITTEN), J_DISCARD, drop), ERR_OK);
 	assert_int_equal(replay_entry(a, frames_at(&s, WRITTEN), J_CUT, cut), ERR_OK);
+	assert_int_equal(replay_entry(a, frames_at(&s, WRITTEN), J_UNCUT, drop), ERR_DAMAGED);
 	struct wr other = {0}; /* a work of the same file that there is not */
 	struct rd number = {.at = cut.at, .end = cut.at + 8};
 	wr_u64(&other, rd_u64(&number) + 1024);
@@ -397,6 +398,60 @@ static void test_read_while_others_remove_it(void **state)
 	}
 }
 
+static void expect(struct side *s, struct inode_id i, struct bytes want)
+{
+	auto_wr got = {0};
+
+	assert_int_equal(pair_read(s, pair_open(s, i, false), 0, 100, 0, &got), ERR_OK);
+	assert_true(bytes_equal(wr_view(&got), want));
+}
+
+/* A damaged version and what is written over it become one, also for a start.  It goes when its
+ * file is removed here, and stays when others do that. */
+static void test_a_damaged_version(void **state)
+{
+	enum { MENDED, REMOVED_HERE, BY_OTHERS, HOWS };
+
+	(void)state;
+	for (int k = 0; k < 2 * HOWS; k++) {
+		const int how = k % HOWS;
+		struct pair p;
+		pair_init(&p, ROLE_WRITER);
+		const struct inode_id i = pair_put(&p.a, "f", TEXT("0123456789"));
+		pair_run(&p);
+		p.a.hold_seals = true;
+		pair_edit(&p.a, "f", TEXT("a?c"));
+		const uint64_t f = pair_open(&p.a, i, true);
+		assert_int_equal(pair_write(&p.a, f, 1, TEXT("b")), ERR_OK);
+		assert_int_equal(pair_truncate(&p.a, f, 5), ERR_OK);
+		assert_int_equal(pair_truncate(&p.a, f, 6), ERR_OK);
+		assert_int_equal(pair_close(&p.a, f, true), ERR_OK);
+		if (how != MENDED)
+			assert_int_equal(pair_unlink_name(how == BY_OTHERS ? &p.b : &p.a, "f"),
+					 ERR_OK);
+		pair_run(&p);
+		pair_seal_fails(&p.a, ERR_DAMAGED);
+		if (k >= HOWS) {
+			pair_unlink(&p);
+			pair_stop(&p.a);
+			pair_start(&p.a);
+			pair_link(&p);
+		}
+		struct node_counts c;
+		node_counts(p.a.node, &c);
+		assert_int_equal(c.works, how == BY_OTHERS ? 2 : how == MENDED);
+		p.a.hold_seals = false;
+		pair_seal_now(&p.a);
+		pair_wait(&p, CONTENT_RETRY_USEC);
+		pair_run(&p);
+		assert_int_equal(pair_entries(&p.b), how != REMOVED_HERE);
+		if (how != REMOVED_HERE)
+			expect(&p.b, i, (struct bytes){(const uint8_t *)"abc34", 6});
+		pair_same(&p);
+		pair_fini(&p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -404,6 +459,7 @@ int main(void)
 		cmocka_unit_test(test_entries_that_do_not_fit),
 		cmocka_unit_test(test_the_order_of_a_work),
 		cmocka_unit_test(test_numbers_go_on),
+		cmocka_unit_test(test_a_damaged_version),
 		cmocka_unit_test(test_held_while_others_remove_it),
 		cmocka_unit_test(test_read_while_others_remove_it),
 	};

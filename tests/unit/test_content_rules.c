@@ -666,8 +666,9 @@ static void test_places_in_the_journal(void **state)
 		wr_u64(&w, INODE_ROOT.inc);
 		wr_u64(&w, INODE_ROOT.op);
 		wr_bytes(&w, TEXT(row[k].name));
-		assert_int_equal(content_replay(p.a.node->content, J_BESIDE, wr_view(&w)),
-				 row[k].want);
+		assert_int_equal(
+			content_replay(p.a.node->content, &p.a.node->step, J_BESIDE, wr_view(&w)),
+			row[k].want);
 		wr_fini(&w);
 	}
 	pair_fini(&p);

@@ -303,6 +303,22 @@ static void test_flipped_bits_unsealed(void **state)
 	every_bit("journal", 200);
 }
 
+static int write_only(void)
+{
+	struct program p = {.name = "b"};
+
+	return crashfix_open(&p.h) || crashfix_do(&p, DO_CREATE) || crashfix_do(&p, DO_WRITE);
+}
+
+static void test_flipped_bits_in_the_data_log(void **state)
+{
+	(void)state;
+	witness_again();
+	assert_int_equal(apart(write_only), 0);
+	begin_here();
+	every_bit("data/00000003", 500);
+}
+
 /* ---- the disk is full ---- */
 
 static unsigned free_kib;
@@ -414,9 +430,13 @@ int main(void)
 {
 	/* the last ones begin with stores of their own */
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_failing_writes), cmocka_unit_test(test_failing_syncs),
-		cmocka_unit_test(test_failing_memory), cmocka_unit_test(test_full_disks),
-		cmocka_unit_test(test_flipped_bits),   cmocka_unit_test(test_flipped_bits_unsealed),
+		cmocka_unit_test(test_failing_writes),
+		cmocka_unit_test(test_failing_syncs),
+		cmocka_unit_test(test_failing_memory),
+		cmocka_unit_test(test_full_disks),
+		cmocka_unit_test(test_flipped_bits),
+		cmocka_unit_test(test_flipped_bits_unsealed),
+		cmocka_unit_test(test_flipped_bits_in_the_data_log),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
