@@ -2,10 +2,10 @@
 /*
  * listing.c - directories are read from a list of names taken when reading begins
  *
- * An offset is a place in that list: names that come and go meanwhile move nobody's place, so
+ * An offset stands for a name (lists.c): names that come and go meanwhile change nobody's, so
  * removing while reading misses nothing.  rewinddir() takes a new list, unless the kernel has kept
- * the entries, which it does as long as they are right (lists.c).  What a name leads to is looked
- * up when it is given out, since the kernel keeps that.
+ * the entries, which it does as long as they are right.  What a name leads to is looked up when it
+ * is given out, since the kernel keeps that.
  *
  * The list is taken in runs: a large directory holds nobody else up.
  */
@@ -21,6 +21,7 @@ struct listing { /* an open directory */
 	struct listing *prev, *next; /* of the mount's, under its lock */
 	uint64_t number; /* by which the kernel holds it */
 	struct list *list; /* NULL: not taken yet */
+	uint32_t near; /* where in it the last answer began */
 };
 
 static void listing_free(struct listing *l)
@@ -289,7 +290,7 @@ static bool put_item(struct page *p, uint32_t at)
 	struct stat st = {.st_ino = ids_ino(i->inode), .st_mode = item_mode(i)};
 	struct bytes b = {(const uint8_t *)name, i->len};
 	struct fuse_entry_param e;
-	uint64_t next = (uint64_t)at + 3;
+	const uint64_t next = lists_cookie(p->list, at);
 
 	if (!p->plus)
 		return put_plain(p, name, &st, next);
@@ -313,12 +314,12 @@ static void fill(struct page *p, uint64_t off)
 		return;
 	if (off <= 1 && !put_plain(p, "..", &dots, 2))
 		return;
-	uint64_t at = off <= 2 ? 0 : off - 2;
+	uint32_t at = p->l->near = lists_behind(p->list, off, p->l->near);
 	bool room = at < p->list->count;
 	while (room) {
 		host_lock(p->m->host);
 		for (unsigned k = 0; k < RUN && room; k++) {
-			room = put_item(p, (uint32_t)at);
+			room = put_item(p, at);
 			at += room;
 			room = room && at < p->list->count;
 		}

@@ -6,21 +6,26 @@
  * Of its own changes it knows; when others change the directory, it must drop them at the next
  * opendir(), which always asks.
  *
- * An offset is a place in a list.  The kernel may drop what it keeps while somebody reads it, and
- * ask for the rest: the list that it came from must still be there then.  So lists are kept as long
- * as the kernel may have their entries, up to ITEMS_MAX names in all.
+ * An offset, or cookie, is the first two bytes of a name and a hash of it: the same through any
+ * handle, and after a remount.  It leads to its place exactly in a list that has the name, as that
+ * which it came from has; in another, to the first that begins alike.  The kernel may drop what it
+ * keeps while somebody reads it, and ask for the rest.  So lists are kept as long as the kernel may
+ * have their entries, up to ITEMS_MAX names in all.
  *
  * I1  at most one open handle of a directory uses and fills what the kernel keeps: two would mix
- *     the offsets of two lists
+ *     the entries of two lists
  * I2  a slot's list is what the directory has shown since it was taken, but for what the kernel
  *     itself changed
  */
 #include "front/lists.h"
+#include "base/hash.h"
 #include <pthread.h>
 #include <stdlib.h>
 
 #define SLOTS 4096 /* directories; one that finds its slot in use is not kept */
 #define ITEMS_MAX 200000
+#define COOKIE_MIN (UINT64_C(1) << 62)
+#define HASH_BITS 46
 
 struct slot {
 	uint64_t nodeid; /* 0: free */
@@ -57,6 +62,43 @@ void lists_unref(struct list *l)
 	free(l->items);
 	wr_fini(&l->text);
 	free(l);
+}
+
+/* ---- cookies ---- */
+
+uint64_t lists_cookie(const struct list *l, uint32_t k)
+{
+	const struct bytes name = {l->text.at + l->items[k].name, l->items[k].len};
+	const uint64_t begins = (uint64_t)name.at[0] << 8 | name.at[1]; /* which may be its NUL */
+
+	return COOKIE_MIN | begins << HASH_BITS | hash_xxh(name, 0) >> (64 - HASH_BITS);
+}
+
+/* The first name whose cookie is at least that, but for the hash. */
+static uint32_t first_from(const struct list *l, uint64_t begins)
+{
+	uint32_t low = 0, high = l->count;
+
+	while (low < high) {
+		const uint32_t mid = low + (high - low) / 2;
+		if (lists_cookie(l, mid) >> HASH_BITS < begins)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
+uint32_t lists_behind(const struct list *l, uint64_t cookie, uint32_t near)
+{
+	const uint32_t first = first_from(l, cookie >> HASH_BITS);
+	const uint32_t end = first_from(l, (cookie >> HASH_BITS) + 1);
+	uint32_t k = near > first && near <= end ? near - 1 : first;
+
+	for (uint32_t left = end - first; left; left--, k = k + 1 < end ? k + 1 : first)
+		if (lists_cookie(l, k) == cookie)
+			return k + 1;
+	return first;
 }
 
 /* ---- under the lock ---- */

@@ -23,6 +23,11 @@ struct list { /* changed by nobody once it is taken */
 struct list *lists_list(void); /* an empty one, with one reference; NULL: no memory */
 struct list *lists_ref(struct list *l);
 void lists_unref(struct list *l); /* accepts NULL */
+/* The offset behind the k-th name: from 2^62 to 2^63 - 1, a function of the name alone. */
+uint64_t lists_cookie(const struct list *l, uint32_t k);
+/* Where reading goes on at that offset; below 2^62: at 0.  If the list lacks the name, where it
+ * would be, or earlier.  near: where to begin to look; any number. */
+uint32_t lists_behind(const struct list *l, uint64_t cookie, uint32_t near);
 
 struct lists;
 struct lists *lists_new(void); /* NULL: no memory */

@@ -15,6 +15,7 @@ import shutil
 import signal
 import socket
 import stat
+import struct
 import sys
 import time
 
@@ -628,6 +629,39 @@ def listing_while_removing(_):
         write(f"tree/d{k}/f", b"")
     shutil.rmtree("tree")
     assert not os.path.exists("tree")
+
+
+def some_entries(path, offset, size=512):
+    """Names with their offsets, by a handle that is opened for them alone, as NFS does it."""
+    fd, buffer = os.open(path, os.O_RDONLY), ctypes.create_string_buffer(size)
+    os.lseek(fd, offset, os.SEEK_SET)
+    length, at, found = libc.getdents64(fd, buffer, size), 0, {}
+    os.close(fd)
+    while at < length:
+        behind, step = struct.unpack_from("8xqH", buffer, at)
+        found[buffer[at + 19:at + step].split(b"\0")[0].decode()] = behind
+        at += step
+    return found
+
+
+@case
+def offsets_belong_to_entries(_):
+    names = [f"{k % 7}-{k}" for k in range(200)] + ["x"]
+    for name in names:
+        write(name, b"")
+    before = some_entries(".", 0, 1 << 14)
+    order = list(before)
+    assert len(set(before.values())) == len(before) > 20
+    os.unlink(order[3])
+    write("0", b"")
+    write("0-", b"")
+    now = some_entries(".", before[order[10]])
+    assert list(now.items())[:5] == list(before.items())[11:16]
+    offset = before[".."]
+    while found := some_entries(".", offset):
+        for name, offset in found.items():
+            os.unlink(name)
+    assert os.listdir(".") == []
 
 
 @case
