@@ -38,6 +38,8 @@ enum err content_start(struct content *c, struct step *s) MUST_USE; /* cut what 
 /* node_hand_over(), node_take_over() */
 void content_hand_over(const struct content *c, struct wr *to);
 enum err content_take_over(struct content *c, struct bytes files) MUST_USE;
+/* After a replay: what was written over other versions of inode than that is not for new opens. */
+void content_shown_is(struct content *c, struct inode_id inode, struct dot version);
 
 enum err content_made(struct content *c, struct step *s, struct inode_id inode) MUST_USE;
 /* What is written to inode and could not be cut is looked at again, by the next tick. */

@@ -185,3 +185,9 @@ enum err content_take_over(struct content *c, struct bytes files)
 		e = take_one(c, &r);
 	return !e && r.bad ? fail(ERR_DAMAGED) : e;
 }
+
+void content_shown_is(struct content *c, struct inode_id inode, struct dot version)
+{
+	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		f->stale |= inode_equal(f->inode, inode) && dot_compare(f->version, version) != 0;
+}

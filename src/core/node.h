@@ -66,6 +66,11 @@ enum err node_load(struct node *n) MUST_USE;
  */
 void node_hand_over(const struct node *n, struct wr *to);
 enum err node_take_over(struct node *n, struct bytes files) MUST_USE;
+/* In place of that, after a crash: EV_OPEN once more for a program that has held the file since
+ * that version was shown.  ERR_STALE: another device has changed it since, or nothing is left of
+ * it. */
+enum err node_reopen(struct node *n, struct inode_id inode, struct dot version, bool write,
+		     uint64_t *ret) MUST_USE;
 
 /* So many one after another (forks of branches show one by one), then one in that time: whoever
  * forks its log again and again must not keep the others busy.  What members decide is counted

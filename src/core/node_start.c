@@ -191,3 +191,22 @@ enum err node_take_over(struct node *n, struct bytes files)
 {
 	return content_take_over(n->content, files);
 }
+
+enum err node_reopen(struct node *n, struct inode_id inode, struct dot version, bool write,
+		     uint64_t *ret)
+{
+	struct event ev = {.kind = EV_OPEN, .open = {.inode = inode, .write = write}};
+	struct view_attr a;
+	enum err e = view_stat(n->view, inode, &a);
+
+	if (e)
+		return e == ERR_NOENT ? fail(ERR_STALE) : e;
+	if (dot_compare(a.version, version) != 0 &&
+	    !log_is_own(n->log, a.version.inc, &n->config.device.pub))
+		return fail(ERR_STALE);
+	content_shown_is(n->content, inode, a.version);
+	e = content_open(n->content, &ev);
+	if (!e)
+		*ret = ev.open.file;
+	return e;
+}

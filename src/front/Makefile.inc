@@ -12,6 +12,7 @@ libfront_a_SOURCES = \
 	src/front/crew.c src/front/crew.h \
 	src/front/entries.c src/front/entries.h \
 	src/front/handles.c src/front/handles.h \
+	src/front/ledger.c src/front/ledger.h \
 	src/front/listing.c src/front/listing.h \
 	src/front/lists.c src/front/lists.h \
 	src/front/mount.c src/front/mount.h src/front/mount_impl.h \
@@ -24,4 +25,5 @@ libfront_a_SOURCES = \
 	src/front/poked.c src/front/poked.h \
 	src/front/pokes.c src/front/pokes.h \
 	src/front/pokewire.c src/front/pokewire.h \
-	src/front/remount.c
+	src/front/remount.c \
+	src/front/revive.c src/front/revive.h

@@ -37,6 +37,7 @@
 #define COMPANY 64 /* after so many requests of one thread in a row it is alone */
 #define LONG_READ 16384
 #define LONG_WRITE 65536
+#define BUFFER_READY 65536
 #define CALL SIGUSR1
 #define CALL_NS 200000 /* once more, to whoever was called just before it began to read */
 
@@ -160,9 +161,12 @@ static void *crew_thread(void *arg)
 {
 	struct hand *h = arg;
 	struct crew *c = h->c;
-	struct fuse_buf buf = {.mem = NULL};
+	struct fuse_buf buf = {.mem = malloc(c->c.write_max + BUFFER_READY)}; /* NULL: libfuse's */
 	sigset_t call;
 
+	/* A thread that is killed gets no new pages: the request that it was taking would fail. */
+	if (buf.mem)
+		memset(buf.mem, 0, BUFFER_READY);
 	sigemptyset(&call);
 	sigaddset(&call, CALL);
 	pthread_sigmask(SIG_UNBLOCK, &call, NULL);

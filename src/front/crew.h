@@ -9,6 +9,7 @@
 
 struct crew;
 struct crew_config {
+	size_t write_max; /* bytes, as the kernel is told */
 	struct fuse_session *session;
 	/* Once, from one of the threads, when the session ended by itself: unmounted or aborted. */
 	void (*ended)(void *arg);

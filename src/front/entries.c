@@ -166,10 +166,76 @@ static enum err inherit(fuse_req_t req, const struct known *dir, struct make *wh
 	return ERR_OK;
 }
 
+/* What is shown there; {0, 0}: nothing. */
+static struct inode_id shown_at(struct mount *m, struct inode_id dir, struct bytes name)
+{
+	struct shown s;
+
+	host_lock(m->host);
+	const bool is = !view_lookup(node_view(host_node(m->host)), dir, name, &s);
+	host_unlock(m->host);
+	return is ? s.id : (struct inode_id){0, 0};
+}
+
+static bool was_made(struct mount *m, struct event *ev)
+{
+	char author[MEMBER_NAME_MAX + 1];
+	struct view_attr a;
+
+	ev->make.inode = shown_at(m, ev->make.dir, ev->make.name);
+	host_lock(m->host);
+	struct node *n = host_node(m->host);
+	const bool is = !view_stat(node_view(n), ev->make.inode, &a) &&
+			a.type == ev->make.what.type && node_author(n, ev->make.inode.inc, author);
+	host_unlock(m->host);
+	return is;
+}
+
+static bool was_renamed(struct mount *m, const struct event *ev)
+{
+	const struct inode_id there = shown_at(m, ev->rename.from_dir, ev->rename.from);
+
+	if (!(ev->rename.flags & LOCAL_EXCHANGE))
+		return inode_none(there) &&
+		       !inode_none(shown_at(m, ev->rename.to_dir, ev->rename.to));
+	const struct ledger_entry *before = mount_left(m, LEDGER_SWAP);
+	return before && !inode_equal(before->inode, there);
+}
+
+/* Whether the daemon before has carried out a request that is repeated.  The kernel had found the
+ * names as the operation needs them, and has held their directories since. */
+static bool was_done(struct mount *m, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_MAKE:
+		return was_made(m, ev);
+	case EV_LINK:
+		return inode_equal(shown_at(m, ev->link.dir, ev->link.name), ev->link.inode);
+	case EV_RENAME:
+		return was_renamed(m, ev);
+	default:
+		return inode_none(shown_at(m, ev->name.dir, ev->name.name));
+	}
+}
+
+/* An exchange does not show whether it was made: what was before stands in the ledger. */
+static struct ledger_entry *note_exchange(struct mount *m, const struct event *ev)
+{
+	struct ledger_entry e = {.kind = LEDGER_SWAP, .request = mount_request_number()}, *had;
+
+	if (!m->ledger || !(ev->rename.flags & LOCAL_EXCHANGE))
+		return NULL;
+	had = mount_left(m, LEDGER_SWAP);
+	e.inode = shown_at(m, ev->rename.from_dir, ev->rename.from);
+	return had ? had : ledger_add(m->ledger, &e);
+}
+
 /* One step for an operation in dir; "not there" becomes ERR_STALE if dir itself is gone. */
 static enum err step_in(struct mount *m, const struct known *dir, struct event *ev,
 			const struct notify_own *own)
 {
+	if (mount_is_repeated() && was_done(m, ev))
+		return ERR_OK;
 	(void)host_pace(m->host, 0);
 	notify_set_own(own);
 	enum err e = host_step(m->host, ev);
@@ -450,6 +516,7 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 		own.inodes[own.inodes_count++] = moved;
 	if (has_over)
 		own.inodes[own.inodes_count++] = over;
+	struct ledger_entry *exchange = note_exchange(m, &ev);
 	e = step_in(m, &from_dir, &ev, &own);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		host_lock(m->host);
@@ -467,4 +534,5 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 			bury(m, over);
 	}
 	answer_changed(req, e, parent, new_parent);
+	ledger_strike(m->ledger, exchange);
 }

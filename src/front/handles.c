@@ -33,22 +33,27 @@ static void release_file(struct mount *m, uint64_t file, bool write)
 	(void)!host_release(m->host, file, write);
 }
 
-void handles_close(struct mount *m, struct handle *h)
+static void close_file(struct mount *m, struct handle *h)
 {
 	uint64_t file = h->file;
 	bool write = h->write;
 
-	numbers_end(&m->open, h->number);
 	nodes_close_handle(m->nodes, h); /* first: nobody may look at a released file */
 	release_file(m, file, write);
 }
 
-/* Whether file may join the handles that k has; k is left behind if not. */
-static enum err join_version(struct mount *m, const struct known *k, uint64_t file, bool write,
-			     bool *keep_pages)
+void handles_close(struct mount *m, struct handle *h)
 {
-	struct nodes_opened opened = {.write = write,
-				      .own = __atomic_load_n(&m->own, __ATOMIC_RELAXED)};
+	const uint64_t number = h->number;
+
+	close_file(m, h);
+	numbers_end(&m->open, number);
+}
+
+/* Whether file may join the handles that k has; k is left behind if not. */
+static enum err join_version(struct mount *m, const struct known *k, uint64_t file,
+			     struct nodes_opened *opened, bool *keep_pages)
+{
 	enum err e = ERR_OK;
 	struct node_stat s, now;
 	struct nodes_state n;
@@ -63,15 +68,24 @@ static enum err join_version(struct mount *m, const struct known *k, uint64_t fi
 		e = fail(ERR_STALE);
 	} else {
 		e = node_stat(host_node(m->host), k->inode, file, &now);
-		opened.version = now.a.version;
+		opened->version = now.a.version;
 		if (!e)
-			*keep_pages = nodes_keep_pages(m->nodes, k, &opened);
+			*keep_pages = nodes_keep_pages(m->nodes, k, opened);
 	}
 	host_unlock(m->host);
 	/* The report of another version may be on its way still; its size must not come later. */
-	if (!e && !*keep_pages && !opened.first)
+	if (!e && !*keep_pages && !opened->first)
 		notify_attr_now(m->notify, k->nodeid);
 	return e;
+}
+
+/* What the daemon before had opened for this request, and the kernel never got. */
+static void close_untold(struct mount *m)
+{
+	const struct ledger_entry *e = mount_left(m, LEDGER_FILE);
+
+	if (e)
+		handles_close(m, numbers_get(&m->open, e->number));
 }
 
 static enum err open_file(struct mount *m, const struct known *k, struct fuse_file_info *fi,
@@ -81,13 +95,16 @@ static enum err open_file(struct mount *m, const struct known *k, struct fuse_fi
 	struct event ev = {.kind = EV_OPEN};
 	struct handle *h = NULL;
 	bool keep = false;
+	struct nodes_opened opened = {.write = write,
+				      .own = __atomic_load_n(&m->own, __ATOMIC_RELAXED)};
 
 	ev.open.inode = k->inode;
 	ev.open.write = write;
 	enum err e = host_step(m->host, &ev);
+	close_untold(m); /* only now: the last close would cut a version */
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
-	e = join_version(m, k, ev.open.file, write, &keep);
+	e = join_version(m, k, ev.open.file, &opened, &keep);
 	if (!e)
 		e = nodes_open_handle(m->nodes, k, ev.open.file, write, &h);
 	if (!e) {
@@ -99,6 +116,7 @@ static enum err open_file(struct mount *m, const struct known *k, struct fuse_fi
 		release_file(m, ev.open.file, write);
 		return e;
 	}
+	nodes_note_handle(m->nodes, h, opened.version, mount_request_number());
 	fi->fh = h->number;
 	fi->keep_cache = keep;
 	*ret = h;
@@ -284,6 +302,14 @@ enum err handles_drop_privileges(fuse_req_t req, const struct known *k, uint64_t
 	return e;
 }
 
+/* Whether the daemon before has appended it: the file ends where the kernel expects it to then. */
+static bool was_appended(struct mount *m, const struct handle *h, uint64_t end)
+{
+	uint64_t size = 0;
+
+	return mount_is_repeated() && !size_of(m, &h->is, h->file, &size) && size == end;
+}
+
 void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t size, off_t off,
 		   struct fuse_file_info *fi)
 {
@@ -306,7 +332,8 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		ev.write.file = h->file;
 		ev.write.off = (uint64_t)off;
 		/* A page written back has its place; only write(2) appends. */
-		ev.write.append = (fi->flags & O_APPEND) && !fi->writepage;
+		ev.write.append = (fi->flags & O_APPEND) && !fi->writepage &&
+				  !was_appended(m, h, ev.write.off + size);
 		e = host_step(m->host, &ev);
 	}
 	notify_set_own(NULL);
@@ -319,10 +346,16 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
+	const uint64_t number = fi->fh;
 	(void)nodeid;
 
-	handles_close(m, handles_of(m, fi));
+	if (mount_is_repeated() && !numbers_has(&m->open, number)) {
+		answer_error(req, ERR_OK);
+		return;
+	}
+	close_file(m, handles_of(m, fi));
 	answer_error(req, ERR_OK);
+	numbers_end(&m->open, number); /* nobody else has it as long as this may be repeated */
 }
 
 void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_file_info *fi)

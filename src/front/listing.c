@@ -21,6 +21,7 @@ struct listing { /* an open directory */
 	struct listing *prev, *next; /* of the mount's, under its lock */
 	uint64_t number; /* by which the kernel holds it */
 	struct list *list; /* NULL: not taken yet */
+	struct ledger_entry *entry; /* or NULL */
 	uint32_t near; /* where in it the last answer began */
 };
 
@@ -32,6 +33,7 @@ static void listing_free(struct listing *l)
 
 static void listing_close(struct listing *l)
 {
+	ledger_strike(l->m->ledger, l->entry);
 	lists_close(l->m->lists, l->nodeid, l);
 	(void)pthread_mutex_lock(&l->m->listings_lock);
 	*(l->prev ? &l->prev->next : &l->m->listings) = l->next;
@@ -190,8 +192,22 @@ static struct listing *listing_new(struct mount *m, uint64_t nodeid)
 /* The kernel has it no more. */
 static void end(struct mount *m, struct listing *l)
 {
-	numbers_end(&m->open, l->number);
+	const uint64_t number = l->number;
+
 	listing_close(l);
+	numbers_end(&m->open, number);
+}
+
+/* cached: the kernel keeps what it reads through it. */
+static void note(struct listing *l, bool cached, uint64_t request)
+{
+	const struct ledger_entry e = {.kind = LEDGER_DIR,
+				       .flags = cached,
+				       .nodeid = l->nodeid,
+				       .number = l->number,
+				       .request = request};
+
+	l->entry = ledger_add(l->m->ledger, &e);
 }
 
 void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -200,7 +216,10 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	struct listing *l = NULL;
 	struct inode_id parent;
 	struct known dir;
+	const struct ledger_entry *untold = mount_left(m, LEDGER_DIR);
 
+	if (untold)
+		end(m, numbers_get(&m->open, untold->number));
 	enum err e = answer_node(m, nodeid, &dir);
 	if (!e) {
 		l = listing_new(m, nodeid);
@@ -216,6 +235,7 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		fi->cache_readdir = lists_open(m->lists, nodeid, l, &l->list);
 	fi->keep_cache = l->list != NULL;
 	fi->fh = l->number;
+	note(l, fi->cache_readdir, mount_request_number());
 	if (fuse_reply_open(req, fi))
 		end(m, l);
 }
@@ -223,10 +243,16 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 void listing_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
+	const uint64_t number = fi->fh;
 	(void)nodeid;
 
-	end(m, listing_of(m, fi));
+	if (mount_is_repeated() && !numbers_has(&m->open, number)) {
+		answer_error(req, ERR_OK);
+		return;
+	}
+	listing_close(listing_of(m, fi));
 	answer_error(req, ERR_OK);
+	numbers_end(&m->open, number); /* as in handles_release() */
 }
 
 void listing_sync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_file_info *fi)
@@ -460,6 +486,7 @@ enum err listing_take_over(struct mount *m, struct rd *r)
 			return fail(ERR_NOMEM);
 		const uint8_t flags = rd_u8(r);
 		l->number = number;
+		note(l, flags & IS_KEPT, 0);
 		if (flags &
 		    IS_KEPT) /* of what it has there nothing is known to be right any more */
 			(void)lists_open(m->lists, l->nodeid, l, &l->list);
@@ -471,4 +498,22 @@ enum err listing_take_over(struct mount *m, struct rd *r)
 			e = numbers_put(&m->open, number, l);
 	}
 	return !e && r->bad ? fail(ERR_DAMAGED) : e;
+}
+
+enum err listing_revive(struct mount *m)
+{
+	struct ledger_entry *e = NULL;
+	enum err err = ERR_OK;
+
+	while (!err && (e = ledger_next(m->ledger, LEDGER_DIR, e))) {
+		struct listing *l = listing_new(m, e->nodeid);
+		if (!l)
+			return fail(ERR_NOMEM);
+		l->number = e->number;
+		l->entry = e;
+		if (e->flags)
+			(void)lists_open(m->lists, l->nodeid, l, &l->list);
+		err = numbers_put(&m->open, l->number, l);
+	}
+	return err;
 }

@@ -20,5 +20,6 @@ void listing_read_plus(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off
 		       struct fuse_file_info *fi);
 void listing_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi);
 void listing_sync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_file_info *fi);
+enum err listing_revive(struct mount *m) MUST_USE; /* the same from the ledger */
 
 #endif

@@ -22,6 +22,7 @@
 #include "front/parked.h"
 #include "front/poke.h"
 #include "front/poked.h"
+#include "front/revive.h"
 #include "sys/report.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -38,7 +39,8 @@
  */
 #define OPCODE_TMPFILE 51
 
-#define INIT_MAX 256
+#define INIT_MAX LEDGER_INIT_MAX
+#define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
 
 struct mount_session {
 	_Atomic uint64_t init_unique; /* of the INIT request; 0: answered */
@@ -61,6 +63,46 @@ static _Thread_local const void *request;
 const void *mount_request(void)
 {
 	return request;
+}
+
+uint64_t mount_request_number(void)
+{
+	return ((const struct fuse_in_header *)request)->unique & ~UNIQUE_RESEND;
+}
+
+bool mount_is_repeated(void)
+{
+	return ((const struct fuse_in_header *)request)->unique & UNIQUE_RESEND;
+}
+
+struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind)
+{
+	return mount_is_repeated() ? ledger_find(m->ledger, kind, mount_request_number()) : NULL;
+}
+
+enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4 };
+
+/* Options and INIT request: see put_state(). */
+static void put_begin(const struct mount *m, struct wr *to)
+{
+	wr_u8(to, (uint8_t)((m->preserve_owner ? PRESERVE_OWNER : 0) |
+			    (m->privileged ? PRIVILEGED : 0) | (m->poke ? EVENTS : 0)));
+	wr_u32(to, m->uid);
+	wr_u32(to, m->gid);
+	wr_u32(to, m->link->init_len);
+	wr_raw(to, m->link->init, m->link->init_len);
+}
+
+/* From now on the ledger has all that the next daemon needs. */
+static void note_begun(const struct mount *m)
+{
+	struct ledger_head *h = ledger_head(m->ledger);
+
+	if (!h)
+		return;
+	struct wr to = {.at = h->begin, .room = sizeof(h->begin)};
+	put_begin(m, &to);
+	__atomic_store_n(&h->begin_len, (uint32_t)to.len, __ATOMIC_RELEASE);
 }
 
 static void note_init(struct mount_session *s, const void *buf, size_t len)
@@ -134,6 +176,7 @@ static ssize_t io_writev(int fd, struct iovec *iov, int count, void *arg)
 		if (m->link->again)
 			return (ssize_t)h->len;
 		note_taken(m->link, out, iov[1].iov_len);
+		note_begun(m);
 	}
 	return writev(fd, iov, count);
 }
@@ -306,6 +349,7 @@ static enum err new_parts(struct mount *m, bool events)
 	m->nodes = nodes_new();
 	if (!m->nodes)
 		return fail(ERR_NOMEM);
+	nodes_keep_ledger(m->nodes, m->ledger);
 	const struct notify_config c = {
 		.host = m->host, .nodes = m->nodes, .forget = forget, .arg = m};
 	enum err e = notify_new(&c, &m->notify);
@@ -321,16 +365,9 @@ static enum err new_parts(struct mount *m, bool events)
  * to the end requests of reads that wait, PARKED_REQUEST bytes each.  A change of it is a new
  * HANDOVER_FORMAT (prog/handover.h).
  */
-enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4 };
-
 static void put_state(struct mount *m, struct wr *to)
 {
-	wr_u8(to, (uint8_t)((m->preserve_owner ? PRESERVE_OWNER : 0) |
-			    (m->privileged ? PRIVILEGED : 0) | (m->poke ? EVENTS : 0)));
-	wr_u32(to, m->uid);
-	wr_u32(to, m->gid);
-	wr_u32(to, m->link->init_len);
-	wr_raw(to, m->link->init, m->link->init_len);
+	put_begin(m, to);
 	nodes_hand_over(m->nodes, to);
 	listing_hand_over(m, to);
 	parked_hand_over(m->parked, to);
@@ -373,8 +410,28 @@ static enum err take_state(struct mount *m, struct rd *r)
 	carry(m, begin);
 	if (m->link->init_unique) /* not answered, or with an error */
 		return fail(ERR_VERSION);
+	if (m->ledger && ledger_head(m->ledger)->begin_len)
+		return revive_mount(m);
 	enum err e = nodes_take_over(m->nodes, r, &m->open);
-	return e ? e : listing_take_over(m, r);
+	if (!e)
+		e = listing_take_over(m, r);
+	if (!e)
+		note_begun(m);
+	return e;
+}
+
+enum err mount_reopen(void *ledger, struct node *n)
+{
+	for (struct ledger_entry *e = NULL; (e = ledger_next(ledger, LEDGER_FILE, e));) {
+		e->file = 0;
+		enum err err = e->flags & LEDGER_STALE
+				       ? ERR_STALE
+				       : node_reopen(n, e->inode, e->version,
+						     e->flags & LEDGER_WRITE, &e->file);
+		if (err && err != ERR_STALE)
+			return err;
+	}
+	return ERR_OK;
 }
 
 /* Reads that waited wait again; and what is kept of the kernel's is compared with the tree. */
@@ -398,6 +455,8 @@ static void stop_requests(struct mount *m)
 	poke_stop(m->poke);
 	notify_stop(m->notify);
 	crew_stop(m->crew);
+	if (m->ledger) /* what follows empties it */
+		ledger_head(m->ledger)->begin_len = 0;
 }
 
 enum err mount_hand_over(struct mount *m, struct wr *state, int *fd)
@@ -420,6 +479,7 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 	if (!m)
 		return NULL;
 	m->host = h;
+	m->ledger = o->ledger;
 	enum err e = listing_init(m);
 	numbers_init(&m->open);
 	m->preserve_owner = o->preserve_owner;
@@ -443,7 +503,8 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct rd 
 					 .notified = on_notified,
 					 .stale = on_stale,
 					 .changed = o->events ? on_changed : NULL};
-	const struct crew_config crew = {.session = m->session, .ended = on_ended, .arg = m};
+	const struct crew_config crew = {
+		.write_max = MOUNT_WRITE_MAX, .session = m->session, .ended = on_ended, .arg = m};
 
 	enum err e = new_parts(m, o->events);
 	if (!e && o->state.len)
@@ -460,9 +521,12 @@ enum err mount_serve(struct host *h, int take_fd, const char *dir, const struct 
 		     void (*gone)(void *arg, struct mount *m), void *arg, struct mount **ret)
 {
 	struct mount_options use = *o;
-	struct rd state = rd_of(o->state);
+	const struct ledger_head *left = ledger_head(o->ledger);
 
-	if (o->state.len)
+	if (left && left->begin_len)
+		use.state = (struct bytes){left->begin, left->begin_len};
+	struct rd state = rd_of(use.state);
+	if (use.state.len)
 		take_options(&state, &use);
 	struct mount *m = new_mount(h, dir, &use);
 	enum err e = m ? new_session(m, take_fd) : fail(ERR_NOMEM);

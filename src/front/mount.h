@@ -9,6 +9,7 @@
 #ifndef MOUNT_H
 #define MOUNT_H
 
+#include "front/ledger.h"
 #include "sys/host.h"
 
 struct mount;
@@ -19,6 +20,9 @@ struct mount_options {
 	bool privileged; /* mounted by root: device nodes, trusted xattrs */
 	bool events; /* programs that watch hear of changes from elsewhere (mount_poke()) */
 	struct bytes state; /* of mount_hand_over(), until mount_serve() returns: it has the rest */
+	/* To be kept, or NULL; outlives the mount.  One that a daemon has left has the rest, too.
+	 */
+	struct ledger *ledger;
 };
 
 /*
@@ -57,6 +61,9 @@ bool mount_is_dead(const char *dir); /* "Transport endpoint is not connected" */
 enum err mount_serve(struct host *h, int take_fd, const char *dir, const struct mount_options *o,
 		     void (*gone)(void *arg, struct mount *m), void *arg,
 		     struct mount **ret) MUST_USE;
+/* host_config.reopen for a ledger that was left; mount_serve() with it may then also fail by
+ * ERR_NOTSUP: the kernel is older than Linux 6.16. */
+enum err mount_reopen(void *ledger, struct node *n) MUST_USE;
 const char *mount_dir(const struct mount *m);
 struct mount_counts {
 	uint64_t nodes, names, handles; /* that are kept of what the kernel holds: nodes.h */

@@ -29,6 +29,7 @@ struct mount {
 	uint32_t uid, gid;
 	uint64_t own; /* atomic: this device's incarnation, as seen in ids of its inodes; 0 */
 	char *dir;
+	struct ledger *ledger; /* NULL: it ends with a daemon that crashes */
 	struct mount_session *link; /* mount.c: to the kernel, and who wants to hear of the end */
 	struct crew *crew;
 	struct numbers open; /* struct handle of files, struct listing of directories */
@@ -39,6 +40,10 @@ struct mount {
 
 /* The request that this thread carries, as the kernel sent it; until it is answered. */
 const void *mount_request(void);
+uint64_t mount_request_number(void); /* the same when it is repeated */
+/* Whether a daemon that crashed had it in hand, and may have carried it out. */
+bool mount_is_repeated(void);
+struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind); /* by it then; or NULL */
 
 /* How long the kernel may believe what it is told: for ever, since it is told of each change. */
 #define MOUNT_TIMEOUT (24 * 3600.0)

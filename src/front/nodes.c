@@ -251,6 +251,7 @@ struct knode *nodes_put(struct nodes *t, const struct knode *is)
 	else
 		link_inode(t, k);
 	t->count.nodes++;
+	nodes_note(t, k);
 	grow(t);
 	return k;
 }
@@ -293,6 +294,7 @@ static void node_free(struct nodes *t, struct knode *k)
 	nodes_undue_node(t, k);
 	if (!k->counted && !k->detached)
 		nodes_memo_keep(t, k);
+	ledger_strike(t->ledger, k->entry);
 	free(k);
 	t->count.nodes--;
 }
@@ -306,7 +308,7 @@ void nodes_free_unused(struct nodes *t, struct knode *k)
 }
 
 /* k stands for its inode no more; what it was told is due to be forgotten. */
-static void detach(struct nodes *t, struct knode *k)
+void nodes_leave(struct nodes *t, struct knode *k)
 {
 	if (k->detached || k->nodeid == NODES_ROOT)
 		return;
@@ -315,6 +317,7 @@ static void detach(struct nodes *t, struct knode *k)
 	if (!k->counted)
 		k->lookups = !k->forgotten;
 	t->detached++;
+	nodes_note(t, k);
 	for (struct kname *n = k->names; n; n = n->next)
 		nodes_due_name(t, n);
 	nodes_due_node(t, k);
@@ -437,7 +440,7 @@ void nodes_name_doubt(struct nodes *t, struct knode *parent, struct bytes name)
 	/* Without memory the whole directory is given up: whoever uses it next is sent to look it
 	 * up anew. */
 	if (nodes_name_set(t, parent, name, &t->limbo, false))
-		detach(t, parent);
+		nodes_leave(t, parent);
 	else
 		nodes_due_name(t, nodes_name_find(t, parent->nodeid, name));
 }
@@ -485,8 +488,10 @@ static enum err tell(struct nodes *t, const struct telling *what, struct known *
 			k->forgotten = false;
 		if (p && keep)
 			e = nodes_name_set(t, p, at->name, k, what->made_up);
-		if (!e && k && k->counted)
+		if (!e && k && k->counted) {
 			k->lookups++;
+			nodes_note(t, k);
+		}
 		if (e)
 			nodes_free_unused(t, k);
 	}
@@ -546,7 +551,7 @@ bool nodes_detach(struct nodes *t, struct inode_id inode, uint64_t file)
 	struct knode *k = nodes_find(t, inode);
 	bool is = k && k->open && k->open->file == file;
 	if (is)
-		detach(t, k);
+		nodes_leave(t, k);
 	pthread_mutex_unlock(&t->lock);
 	return is;
 }
@@ -556,8 +561,9 @@ bool nodes_retire(struct nodes *t, struct inode_id inode)
 	pthread_mutex_lock(&t->lock);
 	struct knode *k = nodes_find(t, inode);
 	if (k && k->nodeid != NODES_ROOT) {
-		detach(t, k);
+		nodes_leave(t, k);
 		k->retired = true;
+		nodes_note(t, k);
 	}
 	pthread_mutex_unlock(&t->lock);
 	return k != NULL;
@@ -575,8 +581,10 @@ void nodes_forget(struct nodes *t, uint64_t nodeid, uint64_t lookups)
 		k->forgotten = true;
 		names_free(t, k);
 	}
-	if (k)
+	if (k) {
+		nodes_note(t, k);
 		nodes_free_unused(t, k);
+	}
 	pthread_mutex_unlock(&t->lock);
 }
 
@@ -589,6 +597,7 @@ void nodes_untell(struct nodes *t, uint64_t parent, struct bytes name, uint64_t 
 	if (k && k->counted) {
 		assert(k->lookups > 0);
 		k->lookups--;
+		nodes_note(t, k);
 	}
 	if (p && (!n || n->node == k))
 		nodes_name_doubt(t, p, name);
@@ -642,7 +651,7 @@ static void name_put(struct nodes *t, const struct nodes_place *at, struct knode
 	/* Without memory the name would be missing here, and the kernel keep it after a remote
 	 * change.  So the node is given up: whoever uses it next is sent to look it up anew. */
 	else if (nodes_name_set(t, p, at->name, k, false))
-		detach(t, k);
+		nodes_leave(t, k);
 	else if (k->detached)
 		nodes_due_name(t, nodes_name_find(t, at->parent, at->name));
 }

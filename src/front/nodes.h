@@ -25,6 +25,7 @@
 #include "base/ids.h"
 #include "base/rd.h"
 #include "base/wr.h"
+#include "front/ledger.h"
 #include "front/numbers.h"
 #include <sys/types.h>
 
@@ -41,7 +42,8 @@ struct handle { /* one open file */
 	struct known is;
 	struct knode *node; /* there as long as the handle */
 	uint64_t number; /* by which the kernel holds it */
-	uint64_t file; /* number of EV_OPEN */
+	uint64_t file; /* number of EV_OPEN; 0: lost in a crash */
+	struct ledger_entry *entry; /* or NULL */
 	bool write; /* as given to EV_OPEN */
 	bool plain; /* atomic: known to have no setuid or setgid bit and no capability */
 	struct handle *next, *prev;
@@ -159,6 +161,12 @@ enum err nodes_tell_stub(struct nodes *t, uint64_t parent, struct bytes name,
  * nodes_all_due().  ERR_NOMEM, ERR_DAMAGED: it is to be freed. */
 void nodes_hand_over(struct nodes *t, struct wr *to);
 enum err nodes_take_over(struct nodes *t, struct rd *r, struct numbers *open) MUST_USE;
+/* From the beginning on, what the kernel holds by number is entered in l, which outlives t. note():
+ * a handle, once it has its number; version: shown when it was opened.  revive(): as take_over(),
+ * from what a daemon has left there. */
+void nodes_keep_ledger(struct nodes *t, struct ledger *l);
+void nodes_note_handle(struct nodes *t, struct handle *h, struct dot version, uint64_t request);
+enum err nodes_revive(struct nodes *t, struct numbers *open) MUST_USE;
 
 struct nodes_counts {
 	uint64_t nodes, names, handles, due; /* of which something is kept */

@@ -3,7 +3,8 @@
  * nodes_hand.c - what the kernel knows of a mount, from one daemon to its successor
  *
  * Part of nodes.c (nodes_impl.h).  All that is kept goes along; of the other files, what
- * nodes_plain.c has.
+ * nodes_plain.c has.  After a crash there is the ledger alone: lives, handles, and the nodes that
+ * their ids do not tell all about.
  *
  * Layout: count of lives u32, each u64; marks, 1 MiB; memos, each behind its node id u64, until
  * that is 0; count of nodes u64, last id u64; then for each: id u64 (0: names that lead nobody
@@ -15,6 +16,21 @@
 #include "front/nodes_impl.h"
 
 enum { IS_DETACHED = 1, IS_RETIRED = 2, IS_COUNTED = 4, IS_FORGOTTEN = 8, HAS_PLAIN = 16 };
+
+static uint8_t flags_of(const struct knode *k)
+{
+	return (uint8_t)((k->detached ? IS_DETACHED : 0) | (k->retired ? IS_RETIRED : 0) |
+			 (k->counted ? IS_COUNTED : 0) | (k->forgotten ? IS_FORGOTTEN : 0) |
+			 (k->has_plain ? HAS_PLAIN : 0));
+}
+
+static void set_flags(struct knode *k, uint32_t flags)
+{
+	k->detached = flags & IS_DETACHED;
+	k->retired = flags & IS_RETIRED;
+	k->counted = flags & IS_COUNTED;
+	k->forgotten = flags & IS_FORGOTTEN;
+}
 
 static void put_dot(struct wr *to, uint64_t inc, uint64_t op)
 {
@@ -46,9 +62,7 @@ static void put_node(const struct knode *k, struct wr *to)
 	wr_u64(to, k->nodeid);
 	put_dot(to, k->inode.inc, k->inode.op);
 	wr_u64(to, k->lookups);
-	wr_u8(to, (uint8_t)((k->detached ? IS_DETACHED : 0) | (k->retired ? IS_RETIRED : 0) |
-			    (k->counted ? IS_COUNTED : 0) | (k->forgotten ? IS_FORGOTTEN : 0) |
-			    (k->has_plain ? HAS_PLAIN : 0)));
+	wr_u8(to, flags_of(k));
 	nodes_memo_put(&k->memo, to);
 	put_handles(k, to);
 	for (const struct kname *n = k->names; n; n = n->next)
@@ -98,6 +112,7 @@ static enum err take_handles(struct nodes *t, const struct knode *k, struct rd *
 		if (e)
 			break;
 		h->number = number;
+		nodes_note_handle(t, h, k->memo.version, 0);
 		e = numbers_put(open, number, h);
 		if (e)
 			nodes_close_handle(t, h);
@@ -127,10 +142,7 @@ static enum err take_node(struct nodes *t, struct rd *r, struct numbers *open)
 
 	is.lookups = rd_u64(r);
 	const uint8_t flags = rd_u8(r);
-	is.detached = flags & IS_DETACHED;
-	is.retired = flags & IS_RETIRED;
-	is.counted = flags & IS_COUNTED;
-	is.forgotten = flags & IS_FORGOTTEN;
+	set_flags(&is, flags);
 	is.memo = nodes_memo_read(nodeid, r);
 	if (nodeid)
 		k = nodes_put(t, &is);
@@ -150,4 +162,114 @@ enum err nodes_take_over(struct nodes *t, struct rd *r, struct numbers *open)
 	for (; count && !e && !r->bad; count--)
 		e = take_node(t, r, open);
 	return !e && r->bad ? fail(ERR_DAMAGED) : e;
+}
+
+/* ---- the ledger ---- */
+
+void nodes_keep_ledger(struct nodes *t, struct ledger *l)
+{
+	t->ledger = l;
+}
+
+void nodes_note(struct nodes *t, struct knode *k)
+{
+	if (!t->ledger || !(k->counted || k->detached) || k->nodeid == NODES_ROOT)
+		return;
+	const struct ledger_entry e = {.kind = LEDGER_NODE,
+				       .flags = flags_of(k),
+				       .nodeid = k->nodeid,
+				       .number = k->lookups,
+				       .inode = k->inode};
+
+	ledger_head(t->ledger)->last_node = t->last;
+	for (struct handle *h = k->detached ? k->open : NULL; h; h = h->next)
+		if (h->entry)
+			h->entry->flags |= LEDGER_STALE;
+	if (!k->entry) {
+		k->entry = ledger_add(t->ledger, &e);
+		return;
+	}
+	k->entry->number = e.number;
+	k->entry->flags = e.flags;
+}
+
+void nodes_note_life(struct nodes *t, uint32_t place)
+{
+	const struct ledger_entry e = {
+		.kind = LEDGER_LIFE, .number = place, .inode.inc = t->lives[place]};
+
+	(void)ledger_add(t->ledger, &e);
+}
+
+void nodes_note_handle(struct nodes *t, struct handle *h, struct dot version, uint64_t request)
+{
+	if (!t->ledger)
+		return;
+	struct ledger_entry e = {.kind = LEDGER_FILE,
+				 .nodeid = h->is.nodeid,
+				 .number = h->number,
+				 .inode = h->is.inode,
+				 .version = version,
+				 .request = request};
+
+	pthread_mutex_lock(&t->lock);
+	e.flags = (h->write ? LEDGER_WRITE : 0) | (h->node->detached ? LEDGER_STALE : 0);
+	h->entry = ledger_add(t->ledger, &e);
+	pthread_mutex_unlock(&t->lock);
+}
+
+static enum err revive_life(struct nodes *t, const struct ledger_entry *e)
+{
+	if (e->number >= LIVES_MAX)
+		return fail(ERR_DAMAGED);
+	t->lives[e->number] = e->inode.inc;
+	t->lives_count = MAX(t->lives_count, (uint32_t)e->number + 1);
+	return ERR_OK;
+}
+
+static enum err revive_node(struct nodes *t, struct ledger_entry *e)
+{
+	struct knode is = {
+		.nodeid = e->nodeid, .inode = e->inode, .lookups = e->number, .entry = e};
+
+	set_flags(&is, e->flags);
+	if (nodes_find_nodeid(t, is.nodeid) || (!is.detached && nodes_find(t, is.inode)))
+		return fail(ERR_DAMAGED);
+	return nodes_put(t, &is) ? ERR_OK : fail(ERR_NOMEM);
+}
+
+static enum err revive_handle(struct nodes *t, struct ledger_entry *e, struct numbers *open)
+{
+	const struct known is = {e->nodeid, e->inode};
+	struct handle *h;
+	enum err err = nodes_open_handle(t, &is, e->file, e->flags & LEDGER_WRITE, &h);
+
+	if (err)
+		return err;
+	h->number = e->number;
+	h->entry = e;
+	h->node->memo =
+		(struct memo){.version = e->version, .paged = true, .wrote = true, .changed = true};
+	if (!h->file)
+		nodes_leave(t, h->node);
+	err = numbers_put(open, h->number, h);
+	if (err)
+		nodes_close_handle(t, h);
+	return err;
+}
+
+enum err nodes_revive(struct nodes *t, struct numbers *open)
+{
+	struct ledger_entry *e = NULL;
+	enum err err = ERR_OK;
+
+	nodes_mark_all(t);
+	t->last = MAX(t->last, ledger_head(t->ledger)->last_node);
+	while (!err && (e = ledger_next(t->ledger, LEDGER_LIFE, e)))
+		err = revive_life(t, e);
+	while (!err && (e = ledger_next(t->ledger, LEDGER_NODE, e)))
+		err = revive_node(t, e);
+	while (!err && (e = ledger_next(t->ledger, LEDGER_FILE, e)))
+		err = revive_handle(t, e, open);
+	return err;
 }

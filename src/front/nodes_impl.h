@@ -34,6 +34,7 @@ struct knode {
 	bool detached, retired; /* struct nodes_state */
 	bool has_plain; /* a directory: the kernel was told names in it of which nothing is kept */
 	struct memo memo;
+	struct ledger_entry *entry; /* or NULL */
 };
 struct kname {
 	struct kname *by_name; /* chain */
@@ -58,6 +59,8 @@ struct nodes {
 	struct knode limbo; /* names that lead the kernel nobody knows where */
 	struct nodes_counts count;
 	uint64_t detached; /* nodes: old versions being served */
+
+	struct ledger *ledger;
 
 	/* nodes_plain.c */
 	uint64_t lives[LIVES_MAX]; /* of the devices that made what the kernel was told of */
@@ -91,6 +94,13 @@ void nodes_name_strike(struct nodes *t, struct kname *n);
 /* What the kernel has under that name is not known: it is to be forgotten. */
 void nodes_name_doubt(struct nodes *t, struct knode *parent, struct bytes name);
 
+void nodes_leave(struct nodes *t, struct knode *k); /* it is detached, and all of it due */
+
+/* ---- nodes_hand.c: the ledger follows ---- */
+
+void nodes_note(struct nodes *t, struct knode *k);
+void nodes_note_life(struct nodes *t, uint32_t place);
+
 /* ---- nodes_due.c ---- */
 
 void nodes_due_node(struct nodes *t, struct knode *k);
@@ -108,6 +118,7 @@ bool nodes_inode_of(const struct nodes *t, uint64_t nodeid, struct inode_id *ret
 bool nodes_leads_back(struct nodes *t, struct inode_id inode);
 /* The kernel was told of it, and may have it. */
 void nodes_mark(struct nodes *t, struct inode_id inode);
+void nodes_mark_all(struct nodes *t); /* nobody knows what the kernel was told of */
 bool nodes_is_marked(const struct nodes *t, struct inode_id inode);
 void nodes_note_new(struct nodes *t, uint64_t nodeid); /* for nodes_is_new() */
 /* That of a node: in the struct if there is one, or where it will be looked for when there is. */

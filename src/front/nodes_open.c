@@ -37,6 +37,7 @@ void nodes_close_handle(struct nodes *t, struct handle *h)
 	*(h->prev ? &h->prev->next : &k->open) = h->next;
 	if (h->next)
 		h->next->prev = h->prev;
+	ledger_strike(t->ledger, h->entry);
 	free(h);
 	t->count.handles--;
 	nodes_free_unused(t, k);

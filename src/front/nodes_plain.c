@@ -64,6 +64,7 @@ bool nodes_leads_back(struct nodes *t, struct inode_id inode)
 		if (t->lives_count == LIVES_MAX || !ids_of_ino(nodeid, inode.inc, &back))
 			return false;
 		t->lives[t->lives_count++] = inode.inc;
+		nodes_note_life(t, t->lives_count - 1);
 	}
 	return inode_equal(back, inode);
 }
@@ -81,6 +82,11 @@ void nodes_mark(struct nodes *t, struct inode_id inode)
 	const uint64_t at = place_of(inode, 1, MARKS);
 
 	t->marks[at / 8] |= (uint8_t)(1u << at % 8);
+}
+
+void nodes_mark_all(struct nodes *t)
+{
+	memset(t->marks, 0xff, MARKS_LEN);
 }
 
 bool nodes_is_marked(const struct nodes *t, struct inode_id inode)
@@ -229,8 +235,10 @@ enum err nodes_plain_take_over(struct nodes *t, struct rd *r)
 	t->lives_count = rd_u32(r);
 	if (t->lives_count > LIVES_MAX)
 		return fail(ERR_DAMAGED);
-	for (uint32_t k = 0; k < t->lives_count; k++)
+	for (uint32_t k = 0; k < t->lives_count; k++) {
 		t->lives[k] = rd_u64(r);
+		nodes_note_life(t, k);
+	}
 	const struct bytes marks = rd_bytes(r, MARKS_LEN);
 	if (r->bad)
 		return fail(ERR_DAMAGED);

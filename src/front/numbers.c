@@ -85,6 +85,14 @@ void *numbers_get(struct numbers *n, uint64_t no)
 	return what;
 }
 
+bool numbers_has(struct numbers *n, uint64_t no)
+{
+	(void)pthread_mutex_lock(&n->lock);
+	const bool has = no < n->room && n->at[no].what;
+	(void)pthread_mutex_unlock(&n->lock);
+	return has;
+}
+
 void numbers_end(struct numbers *n, uint64_t no)
 {
 	(void)pthread_mutex_lock(&n->lock);

@@ -10,6 +10,7 @@
 
 #include "base/err.h"
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct numbers {
@@ -23,6 +24,7 @@ enum err numbers_give(struct numbers *n, void *what, uint64_t *ret) MUST_USE; /*
 /* That very number, which nothing has: ERR_NOMEM, ERR_DAMAGED. */
 enum err numbers_put(struct numbers *n, uint64_t no, void *what) MUST_USE;
 void *numbers_get(struct numbers *n, uint64_t no); /* of one that was given and not ended */
+bool numbers_has(struct numbers *n, uint64_t no);
 void numbers_end(struct numbers *n, uint64_t no);
 
 #endif

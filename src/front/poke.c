@@ -43,6 +43,13 @@ struct poke {
 	bool stop, full; /* full: dropping, and it was said */
 	unsigned telling; /* threads in the midst of telling a step's changes */
 	int fd, pidfd; /* -1: no process */
+	pid_t pid;
+	struct ledger_entry *entry; /* of it, once it is met */
+	struct former { /* poke_revive() */
+		uint64_t tid;
+		int pidfd;
+	} former[8];
+	unsigned former_count;
 	uint32_t tid; /* atomic; 0: no process, or not recognised yet */
 	char nonce[POKE_NONCE_TEXT];
 	struct pokes *q;
@@ -261,6 +268,7 @@ enum err poke_connect(struct poke *p, int take_fd, char nonce[POKE_NONCE_TEXT])
 	if (!e) {
 		p->fd = take_fd;
 		p->pidfd = pidfd;
+		p->pid = who.pid;
 		memcpy(p->nonce, nonce, POKE_NONCE_TEXT);
 	}
 	pthread_mutex_unlock(&p->lock);
@@ -282,10 +290,14 @@ void poke_meet(struct poke *p, fuse_req_t req, const char *name)
 	bool met = p->fd >= 0 && p->nonce[0] && strcmp(name, p->nonce) == 0;
 	if (met)
 		p->nonce[0] = 0;
-	if (met && tid > 0)
+	if (met && tid > 0) {
+		const struct ledger_entry e = {
+			.kind = LEDGER_POKE, .nodeid = (uint64_t)p->pid, .number = (uint64_t)tid};
+		p->entry = ledger_add(p->m->ledger, &e);
 		__atomic_store_n(&p->tid, (uint32_t)tid, __ATOMIC_RELAXED);
-	else if (met)
+	} else if (met) {
 		(void)shutdown(p->fd, SHUT_RDWR); /* both sides find out, and part */
+	}
 	pthread_mutex_unlock(&p->lock);
 	if (met && tid <= 0)
 		report(REPORT_WARN,
@@ -301,10 +313,33 @@ static bool alive(int pidfd)
 	return poll(&f, 1, 0) == 0;
 }
 
+enum err poke_revive(struct poke *p)
+{
+	for (struct ledger_entry *e = NULL; (e = ledger_next(p->m->ledger, LEDGER_POKE, e));) {
+		if (p->former_count == ARRAY_LEN(p->former))
+			return fail(ERR_FULL);
+		const int pidfd = (int)syscall(SYS_pidfd_open, (pid_t)e->nodeid, 0);
+		if (pidfd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM))
+			return fail(ERR_FULL);
+		if (pidfd >= 0 && alive(pidfd)) {
+			p->former[p->former_count++] = (struct former){e->number, pidfd};
+			continue;
+		}
+		if (pidfd >= 0)
+			(void)close(pidfd);
+		ledger_strike(p->m->ledger, e);
+	}
+	return ERR_OK;
+}
+
 bool poke_is(struct poke *p, fuse_req_t req)
 {
 	uint32_t tid = p ? __atomic_load_n(&p->tid, __ATOMIC_RELAXED) : 0;
 
+	for (unsigned k = 0; p && k < p->former_count; k++)
+		if ((uint64_t)fuse_req_ctx(req)->pid == p->former[k].tid &&
+		    alive(p->former[k].pidfd))
+			return true;
 	if (!tid || (uint32_t)fuse_req_ctx(req)->pid != tid)
 		return false;
 	pthread_mutex_lock(&p->lock);
@@ -342,6 +377,8 @@ static void disconnect(struct poke *p)
 	if (p->pidfd >= 0)
 		(void)close(p->pidfd);
 	p->fd = p->pidfd = -1;
+	ledger_strike(p->m->ledger, p->entry);
+	p->entry = NULL;
 	p->nonce[0] = 0;
 	p->current.o.kind = 0;
 	p->again_count = 0;
@@ -606,6 +643,8 @@ void poke_free(struct poke *p)
 		return;
 	if (p->wake >= 0)
 		(void)close(p->wake);
+	while (p->former_count)
+		(void)close(p->former[--p->former_count].pidfd);
 	pokes_free(p->q);
 	pthread_mutex_destroy(&p->lock);
 	free(p);

@@ -50,5 +50,8 @@ struct poke_current { /* the order that the process has in hand; kind 0: none */
 	bool stub; /* what goes is a directory that lives on elsewhere: it is played by a stub */
 };
 void poke_current(struct poke *p, struct poke_current *ret);
+/* The processes of daemons that crashed, if they are still at an order, are known as such, too.
+ * ERR_FULL. */
+enum err poke_revive(struct poke *p) MUST_USE;
 
 #endif

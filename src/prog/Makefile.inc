@@ -23,6 +23,7 @@ peerfsd_SOURCES = \
 	src/prog/folders.c src/prog/folders.h src/prog/folders_impl.h \
 	src/prog/folders_mounts.c \
 	src/prog/handover.c src/prog/handover.h \
+	src/prog/manager.c src/prog/manager.h \
 	src/prog/peerfsd.c \
 	src/prog/recall.c src/prog/recall.h \
 	src/prog/regain.c src/prog/regain.h \

@@ -24,6 +24,7 @@
 
 #define LOG_BYTES_MAX (4 << 20)
 #define STOP_MS 60000
+#define SUCCESSOR_USEC 5000000 /* until a service manager has started the next daemon */
 #define SOON_USEC 5000000
 #define LOOK_NS 5000000
 
@@ -227,14 +228,17 @@ enum exits client_let_go(const struct paths *p)
 	return letgo(p, text, sizeof(text)) ? client_fail(EXIT_FAILED, "%s", text) : EXIT_DONE;
 }
 
-/* While a daemon begins, ends or becomes another it does not listen: then wait for it. */
-static enum err connect_soon(const struct paths *p, struct ctl *ret)
+enum err client_connect_soon(const struct paths *p, struct ctl *ret)
 {
 	const struct timespec pause = {.tv_nsec = LOOK_NS};
-	const uint64_t until = clock_usec() + SOON_USEC;
+	const uint64_t begun = clock_usec();
 	enum err e = ctl_connect(p->socket, ret);
 
-	while (e == ERR_CLOSED && letgo_lives(p) && clock_usec() < until) {
+	while (e == ERR_CLOSED) {
+		const uint64_t waited = clock_usec() - begun;
+		if (!(waited < SUCCESSOR_USEC && letgo_is_held(p)) &&
+		    !(waited < SOON_USEC && letgo_lives(p)))
+			break;
 		(void)nanosleep(&pause, NULL);
 		e = ctl_connect(p->socket, ret);
 	}
@@ -247,7 +251,7 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 
 	if (stuck)
 		return stuck;
-	enum err e = connect_soon(p, ret);
+	enum err e = client_connect_soon(p, ret);
 
 	if (e == ERR_CLOSED && start) {
 		enum exits x = client_start(p);
@@ -334,14 +338,13 @@ static enum exits become(struct ctl *c, const struct paths *p, const char *progr
 	return x;
 }
 
-/* What told programs of events ended with the old daemon; it ends at once where none are wanted. */
-static void poke_again(const struct paths *p)
+void client_poke_all(const struct paths *p)
 {
 	json_t *status = NULL, *f;
 	struct ctl c;
 	size_t k;
 
-	if (connect_soon(p, &c))
+	if (client_connect_soon(p, &c))
 		return;
 	(void)client_ask(&c, "status", NULL, -1, &status);
 	ctl_close(&c);
@@ -383,7 +386,7 @@ enum exits client_restart(const struct paths *p)
 		x = become(&c, p, program);
 	ctl_close(&c);
 	if (asked) /* also if the old one has taken its own place */
-		poke_again(p);
+		client_poke_all(p);
 	return x;
 }
 

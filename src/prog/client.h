@@ -24,8 +24,13 @@ enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters
 		      json_t **ret);
 /* Start the daemon and wait until it is ready; why it is not is said. */
 enum exits client_start(const struct paths *p);
+/* ctl_connect(), but waits for a daemon that begins, ends, becomes another, or is about to be
+ * started again. */
+enum err client_connect_soon(const struct paths *p, struct ctl *ret) MUST_USE;
 /* Start peerfs-poke for a folder that is mounted on dir, and leave it to itself. */
 void client_poke(const char *name, const char *dir);
+/* For all mounts, as it ends with a daemon.  One that is not needed ends at once. */
+void client_poke_all(const struct paths *p);
 /* Replace this program by the daemon in the foreground; returns only on error. */
 enum exits client_become(void);
 /* The daemon becomes the peerfsd that belongs to this program; mounts and open files go on. */

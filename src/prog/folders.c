@@ -116,7 +116,7 @@ static void settings(const struct daemon *d, const char *name, struct loop_folde
 static void open_one(struct daemon *d, const char *name, struct handover *from)
 {
 	char marker[PATHS_MAX], store[PATHS_MAX];
-	struct handover_folder had = {.fd = -1};
+	struct folders_had had;
 	struct folder *f;
 
 	if (store_path(d, name, store) || marker_path(d, name, marker))
@@ -128,17 +128,19 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 	}
 	if (access(store, F_OK) < 0)
 		return;
-	const bool goes_on = handover_take(from, name, &had);
-	struct loop_folder lf = {.name = name, .store = store, .files = had.files};
+	const bool goes_on = folders_had(d, from, name, &had);
+	struct loop_folder lf = {.name = name,
+				 .store = store,
+				 .files = had.is.files,
+				 .reopen = mount_reopen,
+				 .reopen_arg = had.ledger};
 
 	settings(d, name, &lf);
 	enum err e = loop_open(d->loop, &lf, &f);
 
 	if (e && goes_on) {
-		report(REPORT_ERROR, "%s: what was open is lost: %s", name, err_text(e));
-		if (had.fd >= 0)
-			(void)close(had.fd);
-		had.fd = -1;
+		folders_lose(name, &had, e);
+		lf.reopen = NULL;
 		lf.files = (struct bytes){NULL, 0};
 		e = loop_open(d->loop, &lf, &f);
 	}
@@ -149,7 +151,7 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 		return;
 	}
 	report(REPORT_INFO, "folder %s is open", name);
-	if (had.fd >= 0)
+	if (had.is.fd >= 0)
 		folders_go_on(d, f, &had);
 	loop_put(d->loop, f);
 }

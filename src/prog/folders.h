@@ -12,6 +12,7 @@
 #include "front/mount.h"
 #include "prog/exits.h"
 #include "prog/handover.h"
+#include "prog/manager.h"
 #include "sys/conf.h"
 #include "sys/loop.h"
 #include "sys/paths.h"
@@ -30,6 +31,7 @@ struct daemon {
 	struct loop *loop;
 	int lock_fd; /* held while the daemon runs: letgo_sign() */
 	pthread_mutex_t mutex; /* creating, joining, mounting: one at a time */
+	struct manager_left left; /* mounts of a daemon that crashed, until folders are open */
 	uint32_t unopened; /* folders that could not be opened at start */
 	bool closed; /* under the mutex: no folder is open any more */
 	void (*stop)(void *arg); /* begin to end the daemon */

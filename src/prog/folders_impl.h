@@ -9,9 +9,17 @@ enum exits folders_failed(struct folders_say *s, enum exits code, const char *fo
 	__attribute__((format(printf, 3, 4)));
 enum exits folders_none(const char *name, struct folders_say *s); /* there is no such folder */
 
-/* folders_mounts.c.  end(): if it is mounted.  go_on(): with the mount that the daemon before had;
- * if that cannot be it is ended, and said. */
-void folders_end_mount(struct daemon *d, struct folder *f);
-void folders_go_on(struct daemon *d, struct folder *f, const struct handover_folder *had);
+/* ---- folders_mounts.c ---- */
+
+void folders_end_mount(struct daemon *d, struct folder *f); /* if it is mounted */
+struct folders_had { /* of a folder, by the daemon before */
+	struct handover_folder is; /* fd -1: no mount */
+	struct ledger *ledger; /* if it crashed */
+};
+/* False: nothing.  Else one of the other two follows.  go_on(): if that cannot be, it is said. */
+bool folders_had(struct daemon *d, struct handover *from, const char *name,
+		 struct folders_had *ret);
+void folders_go_on(struct daemon *d, struct folder *f, const struct folders_had *had);
+void folders_lose(const char *name, struct folders_had *had, enum err why);
 
 #endif

@@ -16,6 +16,7 @@ struct mounted {
 	struct daemon *d;
 	struct folder *f;
 	struct mount *m;
+	struct ledger *ledger; /* the service manager holds it, and the mount; or NULL */
 	unsigned connection; /* its number */
 	bool gone; /* unmounted: to be stopped */
 };
@@ -25,6 +26,7 @@ struct mounting {
 	int take_fd;
 	unsigned connection;
 	struct bytes state; /* mount_hand_over(); {NULL, 0}: it is new */
+	struct ledger *take_ledger; /* or that of a daemon that crashed */
 };
 
 static struct mounted *mounted_take(struct daemon *d, struct folder *f)
@@ -53,14 +55,42 @@ static void sign_mounts(struct daemon *d)
 		loop_unlock(d->loop);
 		loop_put(d->loop, f);
 	}
-	letgo_sign(d->lock_fd, all, count);
+	letgo_sign(d->lock_fd, all, count, manager_is_there());
+}
+
+static void drop_ledger(const char *name, struct ledger *l)
+{
+	if (l)
+		manager_drop(name);
+	ledger_free(l);
+}
+
+/* For a new mount, if somebody is there to hold it. */
+static struct ledger *new_ledger(const char *name, const struct mounting *how)
+{
+	struct ledger *l = NULL;
+
+	if (manager_is_there() && ledger_new(&l))
+		report(REPORT_WARN, "%s: out of memory: the mount would not outlive a crash", name);
+	if (!l)
+		return NULL;
+	(void)snprintf(ledger_head(l)->dir, LEDGER_DIR_MAX, "%s", how->dir);
+	ledger_head(l)->connection = how->connection;
+	manager_hold(name, how->take_fd, ledger_fd(l));
+	return l;
+}
+
+static void mounted_free(struct mounted *m)
+{
+	drop_ledger(m->f->name, m->ledger);
+	loop_put(m->d->loop, m->f);
+	free(m);
 }
 
 static void mounted_end(struct mounted *m)
 {
 	mount_stop(m->m);
-	loop_put(m->d->loop, m->f);
-	free(m);
+	mounted_free(m);
 }
 
 void folders_end_mount(struct daemon *d, struct folder *f)
@@ -142,6 +172,7 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 			    struct folders_say *s)
 {
 	const char *dir = how->dir;
+	const bool goes_on = how->state.len || how->take_ledger;
 	const struct conf_folder *c = conf_folder(&d->conf, f->name);
 	struct mount_options o = {.preserve_owner = c && c->owner == CONF_OWNER_PRESERVE,
 				  .uid = geteuid(),
@@ -153,11 +184,13 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 
 	if (!m || f->mount) {
 		(void)close(how->take_fd);
+		drop_ledger(f->name, how->take_ledger);
 		free(m);
 		return folders_failed(s, EXIT_FAILED,
 				      "\"%s\" is mounted already: peerfs status says where",
 				      f->name);
 	}
+	m->ledger = o.ledger = how->take_ledger ? how->take_ledger : new_ledger(f->name, how);
 	m->d = d;
 	m->f = f;
 	m->connection = how->connection;
@@ -174,13 +207,13 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 	loop_unlock(d->loop);
 	if (e) {
 		(void)mounted_take(d, f);
-		loop_put(d->loop, f);
-		free(m);
-		return folders_failed(s, EXIT_FAILED, "cannot serve %s: %s", dir, err_text(e));
+		mounted_free(m);
+		return folders_failed(s, EXIT_FAILED, "cannot serve %s: %s", dir,
+				      e == ERR_NOTSUP ? "to go on after a crash takes Linux 6.16"
+						      : err_text(e));
 	}
-	report(REPORT_INFO, "%s: %s on %s", f->name, how->state.len ? "still mounted" : "mounted",
-	       dir);
-	if (!how->state.len)
+	report(REPORT_INFO, "%s: %s on %s", f->name, goes_on ? "still mounted" : "mounted", dir);
+	if (!goes_on)
 		remember(d, f->name, dir);
 	return EXIT_DONE;
 }
@@ -188,7 +221,7 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 enum exits folders_mount(struct daemon *d, const char *name, const char *dir, int take_fd,
 			 unsigned connection, struct folders_say *s)
 {
-	const struct mounting how = {dir, take_fd, connection, {NULL, 0}};
+	const struct mounting how = {dir, take_fd, connection, {NULL, 0}, NULL};
 	struct folder *f = loop_get(d->loop, name);
 
 	if (!f) {
@@ -268,18 +301,47 @@ void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret
 
 /* ---- from one daemon to the next ---- */
 
-/* Go on with the mount that the daemon before left us; it is ended if that cannot be. */
-void folders_go_on(struct daemon *d, struct folder *f, const struct handover_folder *had)
+void folders_lose(const char *name, struct folders_had *had, enum err why)
 {
+	report(REPORT_ERROR, "%s: what was open is lost: %s; peerfs mount %s", name, err_text(why),
+	       name);
+	manager_drop(name);
+	ledger_free(had->ledger);
+	if (had->is.fd >= 0)
+		(void)close(had->is.fd);
+	*had = (struct folders_had){.is.fd = -1};
+}
+
+bool folders_had(struct daemon *d, struct handover *from, const char *name, struct folders_had *ret)
+{
+	int left;
+
+	*ret = (struct folders_had){.is.fd = -1};
+	if (!manager_take(&d->left, name, &ret->is.fd, &left))
+		return handover_take(from, name, &ret->is);
+	enum err e = ledger_open(left, &ret->ledger);
+	if (e) {
+		folders_lose(name, ret, e);
+		return false;
+	}
+	ret->is.dir = bytes_text(ledger_head(ret->ledger)->dir);
+	ret->is.connection = ledger_head(ret->ledger)->connection;
+	return true;
+}
+
+void folders_go_on(struct daemon *d, struct folder *f, const struct folders_had *had)
+{
+	const struct handover_folder *is = &had->is;
 	struct folders_say say;
 	char dir[PATHS_MAX];
 
-	(void)snprintf(dir, sizeof(dir), "%.*s", (int)had->dir.len, (const char *)had->dir.at);
-	const struct mounting m = {dir, had->fd, had->connection, had->mount};
+	(void)snprintf(dir, sizeof(dir), "%.*s", (int)is->dir.len, (const char *)is->dir.at);
+	const struct mounting m = {dir, is->fd, is->connection, is->mount, had->ledger};
 
 	(void)pthread_mutex_lock(&d->mutex);
 	if (mount_one(d, f, &m, &say)) {
-		report(REPORT_ERROR, "%s: the mount on %s is lost: %s", f->name, dir, say.text);
+		report(REPORT_ERROR, "%s: the mount on %s is lost: %s; peerfs mount %s", f->name,
+		       dir, say.text, f->name);
 		host_set_front(f->host, NULL); /* nobody is to be told what was missed */
 	}
 	(void)pthread_mutex_unlock(&d->mutex);
@@ -305,8 +367,7 @@ static void hand_over(struct daemon *d, struct folder *f, int to)
 		h.dir = bytes_text(dir);
 		h.connection = m->connection;
 		e = mount_hand_over(m->m, &mount, &h.fd);
-		loop_put(d->loop, f);
-		free(m);
+		mounted_free(m);
 	}
 	loop_hand_over(d->loop, f, &files);
 	h.name = bytes_text(name);

@@ -2,21 +2,24 @@
 /*
  * letgo.c - see letgo.h
  *
- * The lock file names the process that holds it, and the connections of its mounts, each in a line.
+ * The lock file names the process that holds it, and the connections of its mounts, each in a line;
+ * then HELD, if a service manager holds those.
  * Its first thread is a zombie once it was killed, whatever the others wait for.
  */
 #include "prog/letgo.h"
 #include "front/mount.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
+#include <ctype.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 
+#define HELD "held\n"
 #define LOOK_NS 5000000
 
-void letgo_sign(int lock_fd, const unsigned *connections, size_t count)
+void letgo_sign(int lock_fd, const unsigned *connections, size_t count, bool held)
 {
 	char text[(LETGO_MOUNTS_MAX + 1) * 24];
 	int n = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
@@ -24,12 +27,15 @@ void letgo_sign(int lock_fd, const unsigned *connections, size_t count)
 	assert(count <= LETGO_MOUNTS_MAX);
 	for (size_t k = 0; k < count; k++)
 		n += snprintf(text + n, sizeof(text) - (size_t)n, "%u\n", connections[k]);
+	if (count && held)
+		n += snprintf(text + n, sizeof(text) - (size_t)n, HELD);
 	if (pwrite(lock_fd, text, (size_t)n, 0) < 0 || ftruncate(lock_fd, n) < 0)
 		report(REPORT_WARN, "cannot write into the lock file: %s", strerror(errno));
 }
 
 struct holder { /* of the lock */
 	long process; /* 0: nobody, or one that did not sign */
+	bool held; /* also if it has ended */
 	size_t count;
 	unsigned connections[LETGO_MOUNTS_MAX];
 };
@@ -42,11 +48,13 @@ static struct holder holder(const struct paths *p)
 
 	(void)snprintf(path, sizeof(path), "%s/daemon.lock", p->data);
 	auto_fd fd = open(path, O_RDWR | O_CLOEXEC);
-	if (fd < 0 || fcntl(fd, F_OFD_GETLK, &all) < 0 || all.l_type == F_UNLCK ||
-	    pread(fd, text, sizeof(text) - 1, 0) <= 0)
+	if (fd < 0 || fcntl(fd, F_OFD_GETLK, &all) < 0 || pread(fd, text, sizeof(text) - 1, 0) <= 0)
+		return h;
+	h.held = strstr(text, HELD) != NULL;
+	if (all.l_type == F_UNLCK)
 		return h;
 	h.process = strtol(at, &at, 10);
-	while (h.count < LETGO_MOUNTS_MAX && *at == '\n' && at[1])
+	while (h.count < LETGO_MOUNTS_MAX && *at == '\n' && isdigit((unsigned char)at[1]))
 		h.connections[h.count++] = (unsigned)strtoul(at + 1, &at, 10);
 	return h;
 }
@@ -71,6 +79,11 @@ bool letgo_lives(const struct paths *p)
 	return process && !dead(process);
 }
 
+bool letgo_is_held(const struct paths *p)
+{
+	return holder(p).held;
+}
+
 /* Until nobody holds the lock, or somebody who lives does. */
 static bool has_gone(const struct paths *p, unsigned ms)
 {
@@ -91,8 +104,8 @@ enum err letgo(const struct paths *p, char *text, size_t len)
 	const struct holder h = holder(p);
 	enum err e = ERR_OK;
 
-	if (!h.process || !dead(h.process) || has_gone(p, 100)) /* as a rule it ends by itself */
-		return ERR_OK;
+	if (!h.process || !dead(h.process) || has_gone(p, h.held ? LETGO_MS : 100))
+		return ERR_OK; /* as a rule it ends by itself */
 	for (size_t k = 0; k < h.count; k++) {
 		enum err bad = mount_abandon(h.connections[k], text, len);
 

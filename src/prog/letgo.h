@@ -17,7 +17,9 @@
 enum err letgo(const struct paths *p, char *text, size_t len) MUST_USE;
 /* Whether a daemon of this device runs, be it that it does not listen yet, or any more. */
 bool letgo_lives(const struct paths *p);
+/* Whether the last one had mounts that a service manager holds for the one that it starts next. */
+bool letgo_is_held(const struct paths *p);
 /* Write our process and the connections of its mounts into the lock file, for that. */
-void letgo_sign(int lock_fd, const unsigned *connections, size_t count);
+void letgo_sign(int lock_fd, const unsigned *connections, size_t count, bool held);
 
 #endif

@@ -552,8 +552,9 @@ static enum exits run_daemon(const struct command *cmd, char **args, int count)
 		return client_restart(&p);
 	if (strcmp(args[0], "start") != 0)
 		return usage(cmd);
-	if (!ctl_connect(p.socket, &c)) {
+	if (!client_connect_soon(&p, &c)) {
 		ctl_close(&c);
+		client_poke_all(&p);
 		(void)puts("the daemon is running already");
 		return EXIT_DONE;
 	}

@@ -25,9 +25,7 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 
 struct serving {
 	struct daemon d;
@@ -44,24 +42,6 @@ struct serving {
 };
 
 /* ---- telling who started us ---- */
-
-/* sd_notify(3) in a few lines: a datagram to the manager that set NOTIFY_SOCKET. */
-static void notify_manager(const char *state)
-{
-	const char *path = getenv("NOTIFY_SOCKET");
-	struct sockaddr_un a = {.sun_family = AF_UNIX};
-	size_t len = path ? strlen(path) : 0;
-
-	if (len == 0 || len >= sizeof(a.sun_path))
-		return;
-	memcpy(a.sun_path, path, len);
-	if (a.sun_path[0] == '@')
-		a.sun_path[0] = 0;
-	auto_fd fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd >= 0)
-		(void)sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&a,
-			     (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len));
-}
 
 /* One line for the program that started us: "0 ready", or an exit code and what went wrong. */
 static void tell_starter(struct serving *s, enum exits code, const char *text)
@@ -99,7 +79,7 @@ static void *stop_thread(void *arg)
 	struct serving *s = arg;
 
 	if (!s->next[0])
-		notify_manager("STOPPING=1");
+		manager_tell("STOPPING=1");
 	ctl_stop(s->ctl);
 	if (s->next[0])
 		folders_hand_over(&s->d, s->left);
@@ -244,7 +224,7 @@ static enum exits take_lock(struct serving *s)
 	if (e)
 		return give_up(s, EXIT_FAILED, "%s", text);
 	if (fcntl(s->lock_fd, F_OFD_SETLK, &all) == 0) {
-		letgo_sign(s->lock_fd, NULL, 0);
+		letgo_sign(s->lock_fd, NULL, 0, false);
 		s->d.lock_fd = s->lock_fd;
 		return EXIT_DONE;
 	}
@@ -338,7 +318,7 @@ static enum exits start(struct serving *s)
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot start: %s", err_text(e));
 	e = begin_to_listen(&s->d);
-	if (e && s->had) { /* programs have files open here: they matter more */
+	if (e && (s->had || s->d.left.count)) { /* open files of programs matter more */
 		report(REPORT_ERROR, "cannot listen on %s any more: %s", s->d.conf.listen,
 		       err_text(e));
 		e = ERR_OK;
@@ -360,6 +340,7 @@ static enum exits start(struct serving *s)
 	s->d.restart = restart;
 	s->d.stop_arg = s;
 	folders_open_all(&s->d, s->had);
+	manager_left_fini(&s->d.left);
 	handover_free(s->had);
 	s->had = NULL;
 	e = ctl_serve(s->d.paths.socket, &ops, &s->ctl);
@@ -373,7 +354,7 @@ static void run(struct serving *s)
 {
 	report(REPORT_INFO, "peerfsd %s serves %s, device %s, port %u", PEERFS_VERSION,
 	       s->d.paths.data, s->d.name, loop_port(s->d.loop));
-	notify_manager("READY=1");
+	manager_tell("READY=1");
 	tell_starter(s, EXIT_DONE, "ready");
 	loop_run(s->d.loop);
 	(void)pthread_mutex_lock(&s->mutex);
@@ -386,6 +367,7 @@ static void run(struct serving *s)
 	conf_free(&s->d.conf);
 	if (s->next[0] && !s->ends)
 		become_next(s);
+	letgo_sign(s->lock_fd, NULL, 0, false);
 	report(REPORT_INFO, "stopped");
 }
 
@@ -451,6 +433,7 @@ int main(int argc, char **argv)
 	rand_init();
 	if (!options(&s, argc, argv, &x))
 		return (int)x;
+	manager_left_init(&s.d.left);
 	keep_memory();
 	confine();
 	(void)pthread_mutex_init(&s.mutex, NULL);

@@ -69,30 +69,6 @@ void ctl_close(struct ctl *c)
 	ctl_init(c, -1);
 }
 
-/* The first bytes of a message, with the descriptor. */
-static ssize_t send_first(int fd, const char *at, size_t len, int pass)
-{
-	union {
-		struct cmsghdr head;
-		char room[CMSG_SPACE(sizeof(int))];
-	} control;
-	struct iovec part = {.iov_base = (void *)(uintptr_t)at, .iov_len = len};
-	struct msghdr m = {.msg_iov = &part, .msg_iovlen = 1};
-
-	if (pass >= 0) {
-		memset(&control, 0, sizeof(control));
-		m.msg_control = control.room;
-		m.msg_controllen = sizeof(control.room);
-		struct cmsghdr *c = CMSG_FIRSTHDR(&m);
-
-		c->cmsg_level = SOL_SOCKET;
-		c->cmsg_type = SCM_RIGHTS;
-		c->cmsg_len = CMSG_LEN(sizeof(int));
-		memcpy(CMSG_DATA(c), &pass, sizeof(int));
-	}
-	return sendmsg(fd, &m, MSG_NOSIGNAL);
-}
-
 enum err ctl_send(struct ctl *c, const json_t *message, int pass)
 {
 	char *text = json_dumps(message, JSON_COMPACT);
@@ -102,7 +78,7 @@ enum err ctl_send(struct ctl *c, const json_t *message, int pass)
 	size_t len = strlen(text) + 1, at = 0; /* the NUL ends it */
 
 	while (at < len) {
-		ssize_t n = send_first(c->fd, text + at, len - at, pass);
+		ssize_t n = fdio_send(c->fd, text + at, len - at, pass);
 
 		if (n < 0 && errno == EINTR)
 			continue;

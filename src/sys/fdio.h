@@ -31,6 +31,8 @@ enum err fdio_read(int fd, void *to, size_t len, uint64_t at) MUST_USE;
 /* As much as there is, up to len: *got. */
 enum err fdio_read_some(int fd, void *to, size_t len, uint64_t at, size_t *got) MUST_USE;
 enum err fdio_size(int fd, uint64_t *ret) MUST_USE;
+/* One send(2) on a Unix socket, with its answer; pass: a descriptor that goes along, or -1. */
+ssize_t fdio_send(int fd, const char *at, size_t len, int pass);
 /* Reserve blocks behind the end without changing the size; fine where it cannot be done but the
  * file system says that there is room. */
 enum err fdio_ahead(int fd, uint64_t at, uint64_t len) MUST_USE;

@@ -47,6 +47,8 @@ struct host_config {
 	uint32_t folder_no; /* as given to link_folder() */
 	struct host_join join;
 	struct bytes files; /* of host_hand_over(), until host_open() returns; {NULL, 0}: none */
+	enum err (*reopen)(void *arg, struct node *n); /* when node_reopen() is due; may be NULL */
+	void *reopen_arg;
 	void (*on_joined)(void *arg, enum err err,
 			  const char *text); /* once: ERR_OK, or ERR_REFUSED and why; any thread */
 	void *on_joined_arg;

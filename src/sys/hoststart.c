@@ -585,12 +585,19 @@ enum err host_look(const struct host_config *c, const char *scratch, bool from_i
 	return ERR_OK;
 }
 
-static enum err take_over(struct host *h, struct bytes files)
+/* Files that programs have held since the daemon before. */
+static enum err take_over(struct host *h, const struct host_config *c)
 {
-	struct rd r = rd_of(files);
-	enum err e = hosthands_take_missed(h, &r);
+	struct rd r = rd_of(c->files);
+	enum err e = c->files.len ? hosthands_take_missed(h, &r) : ERR_OK;
 
-	return e ? e : node_take_over(h->node, rd_bytes(&r, rd_left(&r)));
+	host_lock(h); /* the thread of the index runs */
+	if (!e && c->files.len)
+		e = node_take_over(h->node, rd_bytes(&r, rd_left(&r)));
+	if (!e && c->reopen)
+		e = c->reopen(c->reopen_arg, h->node);
+	host_unlock(h);
+	return e;
 }
 
 enum err host_open(const struct host_config *c, struct host **ret)
@@ -610,8 +617,8 @@ enum err host_open(const struct host_config *c, struct host **ret)
 	 * all, and must not be lost to a power cut. */
 	if (!e)
 		e = files_sync(h->files);
-	if (!e && c->files.len)
-		e = take_over(h, c->files);
+	if (!e)
+		e = take_over(h, c);
 	h->c.files = (struct bytes){NULL, 0};
 	if (!e)
 		e = start_hands(h);

@@ -279,6 +279,8 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 				 .link = l->link,
 				 .folder_no = f->no,
 				 .files = c->files,
+				 .reopen = c->reopen,
+				 .reopen_arg = c->reopen_arg,
 				 .on_joined = c->on_joined,
 				 .on_joined_arg = c->arg,
 				 .sooner = on_sooner,

@@ -49,7 +49,9 @@ struct loop_folder { /* what to open */
 	uint32_t read_timeout_ms;
 	int64_t keep_ms;
 	bool brake; /* mass changes of other devices wait for a word: core/brake.h */
-	struct bytes files; /* as in struct host_config */
+	struct bytes files; /* as in struct host_config, like the next two */
+	enum err (*reopen)(void *arg, struct node *n);
+	void *reopen_arg;
 	const struct host_join *join; /* NULL: we are a member */
 	const struct invitation *by; /* with join: whom to ask, and where */
 	void (*on_joined)(void *arg, enum err err, const char *text);

@@ -6,7 +6,7 @@ tests_mount_onenode_LDADD = $(FRONT_LIBS)
 tests_mount_test_nodes_SOURCES = tests/mount/test_nodes.c
 tests_mount_test_nodes_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_mount_test_nodes_CFLAGS = $(UNIT_CFLAGS)
-tests_mount_test_nodes_LDADD = libfront.a $(CORE_LIBS) $(CMOCKA_LIBS)
+tests_mount_test_nodes_LDADD = libfront.a $(SYS_LIBS) $(CMOCKA_LIBS)
 tests_mount_test_pokes_SOURCES = tests/mount/test_pokes.c
 tests_mount_test_pokes_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_mount_test_pokes_CFLAGS = $(UNIT_CFLAGS)
@@ -30,12 +30,14 @@ MOUNT_TESTS = tests/mount/conform.py tests/mount/preserve.py tests/mount/remount
 	tests/mount/two-caches.py tests/mount/two-brake.py tests/mount/two-clone.py tests/mount/chaos.py
 # What a daemon does when nothing is asked of it.
 MOUNT_TESTS += tests/mount/rest.py
+# A mount over the crash of a daemon that systemd starts again.
+MOUNT_TESTS += tests/mount/revive.py
 # On and beside images of the kernel's own file systems.
 MOUNT_TESTS += tests/mount/power.py tests/mount/differ.py
 # What people run, compared with the machine's own file system.
 MOUNT_TESTS += tests/mount/programs.py
 TESTS += tests/mount/test_nodes $(MOUNT_TESTS)
-EXTRA_DIST += $(MOUNT_TESTS) tests/mount/harness.py
+EXTRA_DIST += $(MOUNT_TESTS) tests/mount/harness.py tests/mount/manager.py
 
 # The parts of scripts/chaos; what judges its runs is tested by itself.
 TESTS += tests/chaos/test_judge.py

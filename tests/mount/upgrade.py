@@ -56,16 +56,18 @@ def output(*command, **options):
     return p.stdout
 
 
-def works(one):
-    """Programs of all kinds; each checks what it did."""
+def works(one, apart=False):
+    """Programs of all kinds; each checks what it did.  apart: nobody walks through the directory
+    in which git asks where it stands (peerfsd(8), Crash)."""
     tree = one.path("tree")
     os.makedirs(tree + "/a/b/c")
     for k in range(300):
         write(f"{tree}/a/{k}", b"%d" % k)
-    output("git", "init", "-q", tree)
-    output("git", "-C", tree, "add", ".")
+    repo = shutil.copytree(tree, one.path("repo")) if apart else tree
+    output("git", "init", "-q", repo)
+    output("git", "-C", repo, "add", ".")
     listed = output("ls", "-lR", tree + "/a")
-    state = output("git", "-C", tree, "status", "--porcelain")
+    state = output("git", "-C", repo, "status", "--porcelain")
     log = os.open(one.path("log"), os.O_CREAT | os.O_WRONLY | os.O_APPEND)
     held = open(tree + "/a/7", "rb", buffering=0)
     gone = open(one.path("gone"), "w+b", buffering=0)
@@ -94,7 +96,7 @@ def works(one):
         assert output("ls", "-lR", tree + "/a") == listed
 
     def status(_):
-        assert output("git", "-C", tree, "status", "--porcelain") == state
+        assert output("git", "-C", repo, "status", "--porcelain") == state
 
     def come_and_go(k):
         top = one.path(f"new{k}")
@@ -119,16 +121,12 @@ def inside(top):
                             cwd=top, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
 
 
-def nobody_notices(make):
-    """Programs of all kinds go on over many restarts, and all they wrote is there."""
-    one = make("one")
-    one.create()
-    at_work = works(one)
+def go_on_over(one, at_work, trouble, times):
+    """What works() has begun, and a shell, go on after each trouble; all they wrote is there."""
     shell = inside(one.path("tree/a/b"))
-    pid = one.pid()
-    for _ in range(RESTARTS):
+    for _ in range(times):
+        trouble()
         before = [w.rounds for w in at_work]
-        one.run("daemon", "restart")
         eventually(lambda: all(w.rounds > b or w.error for w, b in zip(at_work, before)),
                    what="all to go on")
         shell.stdin.write(b"\n")
@@ -137,10 +135,18 @@ def nobody_notices(make):
         w.end()
     shell.stdin.close()
     assert shell.wait(PATIENCE) == 0
-    assert one.pid() == pid
     rounds = at_work[0].rounds
     assert read(one.path("log")) == b"".join(b"%07d\n" % k for k in range(rounds))
-    print(f"{RESTARTS} restarts;", ", ".join(f"{w.act.__name__} {w.rounds}" for w in at_work))
+    print(f"{times} times;", ", ".join(f"{w.act.__name__} {w.rounds}" for w in at_work))
+
+
+def nobody_notices(make):
+    """Programs of all kinds go on over many restarts."""
+    one = make("one")
+    one.create()
+    pid = one.pid()
+    go_on_over(one, works(one), lambda: one.run("daemon", "restart"), RESTARTS)
+    assert one.pid() == pid
 
 
 def places_and_locks(make):
