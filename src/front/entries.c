@@ -237,6 +237,7 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 	if (mount_is_repeated() && was_done(m, ev))
 		return ERR_OK;
 	(void)host_pace(m->host, 0);
+	lists_touched(m->lists, dir->nodeid);
 	notify_set_own(own);
 	enum err e = host_step(m->host, ev);
 	notify_set_own(NULL);
@@ -517,6 +518,7 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 	if (has_over)
 		own.inodes[own.inodes_count++] = over;
 	struct ledger_entry *exchange = note_exchange(m, &ev);
+	lists_touched(m->lists, new_parent);
 	e = step_in(m, &from_dir, &ev, &own);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		host_lock(m->host);

@@ -22,7 +22,6 @@ struct listing { /* an open directory */
 	uint64_t number; /* by which the kernel holds it */
 	struct list *list; /* NULL: not taken yet */
 	struct ledger_entry *entry; /* or NULL */
-	uint32_t near; /* where in it the last answer began */
 };
 
 static void listing_free(struct listing *l)
@@ -165,6 +164,7 @@ static enum err take(struct mount *m, const struct known *dir, struct listing *l
 		lists_unref(list);
 		return e;
 	}
+	lists_order(list);
 	if (right)
 		lists_taken(m->lists, l->nodeid, l, list);
 	lists_unref(l->list);
@@ -316,7 +316,7 @@ static bool put_item(struct page *p, uint32_t at)
 	struct stat st = {.st_ino = ids_ino(i->inode), .st_mode = item_mode(i)};
 	struct bytes b = {(const uint8_t *)name, i->len};
 	struct fuse_entry_param e;
-	const uint64_t next = lists_cookie(p->list, at);
+	const uint64_t next = i->cookie;
 
 	if (!p->plus)
 		return put_plain(p, name, &st, next);
@@ -340,7 +340,7 @@ static void fill(struct page *p, uint64_t off)
 		return;
 	if (off <= 1 && !put_plain(p, "..", &dots, 2))
 		return;
-	uint32_t at = p->l->near = lists_behind(p->list, off, p->l->near);
+	uint32_t at = lists_behind(p->list, off);
 	bool room = at < p->list->count;
 	while (room) {
 		host_lock(p->m->host);
@@ -472,6 +472,7 @@ static enum err take_list(struct list *l, struct rd *r)
 			memcpy(s.name, name.at, name.len);
 		e = add(l, &s);
 	}
+	lists_order(l);
 	return e;
 }
 

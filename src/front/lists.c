@@ -6,11 +6,11 @@
  * Of its own changes it knows; when others change the directory, it must drop them at the next
  * opendir(), which always asks.
  *
- * An offset, or cookie, is the first two bytes of a name and a hash of it: the same through any
- * handle, and after a remount.  It leads to its place exactly in a list that has the name, as that
- * which it came from has; in another, to the first that begins alike.  The kernel may drop what it
- * keeps while somebody reads it, and ask for the rest.  So lists are kept as long as the kernel may
- * have their entries, up to ITEMS_MAX names in all.
+ * An offset, or cookie, is made of the inode and a hash of the name, and lists are in that order.
+ * So it leads to the same place through any handle, after a remount, and when its entry is gone;
+ * and files come in the order in which a device made them, which is that of their rows and chunks.
+ * The kernel may drop what it keeps while somebody reads it, and ask for the rest.  So lists are
+ * kept as long as the kernel may have their entries, up to ITEMS_MAX names in all.
  *
  * I1  at most one open handle of a directory uses and fills what the kernel keeps: two would mix
  *     the entries of two lists
@@ -25,13 +25,15 @@
 #define SLOTS 4096 /* directories; one that finds its slot in use is not kept */
 #define ITEMS_MAX 200000
 #define COOKIE_MIN (UINT64_C(1) << 62)
-#define HASH_BITS 46
+#define INODE_BITS 33
+#define NAME_BITS 28 /* tell the links of one file apart */
 
 struct slot {
 	uint64_t nodeid; /* 0: free */
 	const void *who; /* I1; NULL: nobody */
 	struct list *list; /* NULL: none that is right */
 	bool right; /* nothing has changed since lists_begin() */
+	bool touched; /* but by the kernel itself */
 };
 struct lists {
 	pthread_mutex_t lock;
@@ -66,22 +68,40 @@ void lists_unref(struct list *l)
 
 /* ---- cookies ---- */
 
-uint64_t lists_cookie(const struct list *l, uint32_t k)
+static int by_cookie(const void *a, const void *b)
 {
-	const struct bytes name = {l->text.at + l->items[k].name, l->items[k].len};
-	const uint64_t begins = (uint64_t)name.at[0] << 8 | name.at[1]; /* which may be its NUL */
+	const struct list_item *x = a, *y = b;
 
-	return COOKIE_MIN | begins << HASH_BITS | hash_xxh(name, 0) >> (64 - HASH_BITS);
+	if (x->cookie != y->cookie)
+		return x->cookie < y->cookie ? -1 : 1;
+	return (x->name > y->name) - (x->name < y->name);
 }
 
-/* The first name whose cookie is at least that, but for the hash. */
-static uint32_t first_from(const struct list *l, uint64_t begins)
+void lists_order(struct list *l)
+{
+	bool rising = true;
+
+	for (uint32_t k = 0; k < l->count; k++) {
+		struct list_item *i = &l->items[k];
+		const uint64_t inode = (i->inode.inc + i->inode.op) % (UINT64_C(1) << INODE_BITS);
+		const uint64_t name = hash_xxh((struct bytes){l->text.at + i->name, i->len}, 0);
+		i->cookie = COOKIE_MIN | inode << NAME_BITS | name >> (64 - NAME_BITS);
+		rising = rising && (k == 0 || i[-1].cookie < i->cookie);
+	}
+	if (rising)
+		return;
+	qsort(l->items, l->count, sizeof(l->items[0]), by_cookie);
+	for (uint32_t k = 1; k < l->count; k++)
+		l->items[k].cookie = MAX(l->items[k].cookie, l->items[k - 1].cookie + 1);
+}
+
+uint32_t lists_behind(const struct list *l, uint64_t cookie)
 {
 	uint32_t low = 0, high = l->count;
 
 	while (low < high) {
 		const uint32_t mid = low + (high - low) / 2;
-		if (lists_cookie(l, mid) >> HASH_BITS < begins)
+		if (l->items[mid].cookie <= cookie)
 			low = mid + 1;
 		else
 			high = mid;
@@ -89,23 +109,11 @@ static uint32_t first_from(const struct list *l, uint64_t begins)
 	return low;
 }
 
-uint32_t lists_behind(const struct list *l, uint64_t cookie, uint32_t near)
-{
-	const uint32_t first = first_from(l, cookie >> HASH_BITS);
-	const uint32_t end = first_from(l, (cookie >> HASH_BITS) + 1);
-	uint32_t k = near > first && near <= end ? near - 1 : first;
-
-	for (uint32_t left = end - first; left; left--, k = k + 1 < end ? k + 1 : first)
-		if (lists_cookie(l, k) == cookie)
-			return k + 1;
-	return first;
-}
-
 /* ---- under the lock ---- */
 
 static void drop(struct lists *t, struct slot *s)
 {
-	s->right = false;
+	s->right = s->touched = false;
 	if (!s->list)
 		return;
 	t->items -= s->list->count;
@@ -155,7 +163,7 @@ bool lists_open(struct lists *t, uint64_t nodeid, const void *who, struct list *
 	struct slot *s = &t->slots[nodeid % SLOTS];
 	bool mine = !s->who;
 
-	if (mine && s->nodeid != nodeid) {
+	if (mine && (s->nodeid != nodeid || s->touched)) {
 		drop(t, s);
 		s->nodeid = nodeid;
 	}
@@ -212,6 +220,16 @@ void lists_changed(struct lists *t, uint64_t nodeid)
 		drop(t, s);
 	for (uint32_t k = 0; !nodeid && k < SLOTS; k++)
 		drop(t, &t->slots[k]);
+	(void)pthread_mutex_unlock(&t->lock);
+}
+
+void lists_touched(struct lists *t, uint64_t nodeid)
+{
+	(void)pthread_mutex_lock(&t->lock);
+	struct slot *s = find(t, nodeid);
+
+	if (s)
+		s->touched = true;
 	(void)pthread_mutex_unlock(&t->lock);
 }
 

@@ -9,6 +9,7 @@
 
 struct list_item {
 	struct inode_id inode;
+	uint64_t cookie; /* the offset behind it: 2^62 to 2^63 - 1 */
 	uint32_t name; /* where in text, with a NUL */
 	uint8_t len;
 	uint8_t type; /* enum inode_type */
@@ -23,11 +24,10 @@ struct list { /* changed by nobody once it is taken */
 struct list *lists_list(void); /* an empty one, with one reference; NULL: no memory */
 struct list *lists_ref(struct list *l);
 void lists_unref(struct list *l); /* accepts NULL */
-/* The offset behind the k-th name: from 2^62 to 2^63 - 1, a function of the name alone. */
-uint64_t lists_cookie(const struct list *l, uint32_t k);
-/* Where reading goes on at that offset; below 2^62: at 0.  If the list lacks the name, where it
- * would be, or earlier.  near: where to begin to look; any number. */
-uint32_t lists_behind(const struct list *l, uint64_t cookie, uint32_t near);
+/* Once all items are there: they get their cookies, and stand in that order.  Of two that would
+ * have the same (links of one file: 1 in 2^28) the later gets the next. */
+void lists_order(struct list *l);
+uint32_t lists_behind(const struct list *l, uint64_t cookie); /* the first with a greater one */
 
 struct lists;
 struct lists *lists_new(void); /* NULL: no memory */
@@ -43,6 +43,8 @@ void lists_begin(struct lists *t, uint64_t nodeid, const void *who);
 void lists_taken(struct lists *t, uint64_t nodeid, const void *who, struct list *l);
 /* Entries changed, and not by the kernel itself; nodeid 0: of all directories. */
 void lists_changed(struct lists *t, uint64_t nodeid);
+/* The kernel changes entries: it need not be told, but the list is not for later opens. */
+void lists_touched(struct lists *t, uint64_t nodeid);
 bool lists_is_held(struct lists *t, uint64_t nodeid, const void *who); /* by lists_open() */
 bool lists_is_known(struct lists *t, uint64_t nodeid); /* the kernel may keep entries of it */
 /* Whether who was allowed to let the kernel keep entries that are not right any more. */

@@ -649,6 +649,7 @@ def offsets_belong_to_entries(_):
     names = [f"{k % 7}-{k}" for k in range(200)] + ["x"]
     for name in names:
         write(name, b"")
+        os.link(names[0], name + "-link")
     before = some_entries(".", 0, 1 << 14)
     order = list(before)
     assert len(set(before.values())) == len(before) > 20
@@ -657,11 +658,12 @@ def offsets_belong_to_entries(_):
     write("0-", b"")
     now = some_entries(".", before[order[10]])
     assert list(now.items())[:5] == list(before.items())[11:16]
-    offset = before[".."]
+    offset, there, seen = before[".."], os.listdir("."), []
     while found := some_entries(".", offset):
-        for name, offset in found.items():
-            os.unlink(name)
-    assert os.listdir(".") == []
+        seen += found
+        offset = found[seen[-1]]
+        os.unlink(seen[-1])
+    assert seen == there, (len(seen), len(there), sorted(set(there) ^ set(seen))[:9])
 
 
 @case
