@@ -264,12 +264,23 @@ static enum err work_begin(struct content *c, struct step *s, struct file *f, bo
 	return e ? e : work_store(c->k.kv, w);
 }
 
-enum err content_made(struct content *c, struct step *s, struct inode_id inode)
+static uint64_t hold(struct file *f, bool write)
+{
+	f->opens++;
+	f->writers += write;
+	return f->no;
+}
+
+enum err content_made(struct content *c, struct step *s, struct event *ev)
 {
 	struct file *f;
-	enum err e = file_get(c, inode, &f);
+	enum err e = file_get(c, ev->make.inode, &f);
 
-	return e ? e : work_begin(c, s, f, true);
+	if (!e)
+		e = work_begin(c, s, f, true);
+	if (!e && ev->make.open)
+		ev->make.file = hold(f, ev->make.write);
+	return e;
 }
 
 /* A conflict copy that is shown no more, and was made no file: one has names, or had. */
@@ -309,9 +320,7 @@ enum err content_open(struct content *c, struct event *ev)
 		content_settle(c, f);
 		return fail(ERR_STALE);
 	}
-	f->opens++;
-	f->writers += ev->open.write;
-	ev->open.file = f->no;
+	ev->open.file = hold(f, ev->open.write);
 	return ERR_OK;
 }
 

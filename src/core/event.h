@@ -96,7 +96,10 @@ struct event {
 			struct inode_id dir;
 			struct bytes name;
 			struct make what;
+			bool open,
+				write; /* a file: with EV_OPEN, so that no tick cuts it between */
 			struct inode_id inode; /* result */
+			uint64_t file; /* result, if open */
 		} make;
 		struct {
 			struct inode_id dir;

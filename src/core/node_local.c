@@ -141,7 +141,7 @@ enum err node_local(struct node *n, struct event *ev)
 	e = e ? e : e2;
 	if (!e && ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE &&
 	    !ev->make.what.content.len)
-		e = content_made(n->content, &n->step, ev->make.inode);
+		e = content_made(n->content, &n->step, ev);
 	if (!e && ev->kind == EV_LINK) /* it may have had no name until now */
 		content_wake(n->content, &n->step, ev->link.inode);
 	return e;

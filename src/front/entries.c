@@ -265,11 +265,10 @@ static enum err make_in(struct mount *m, const struct known *dir, struct event *
 	return e;
 }
 
-enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, const struct make *what,
+enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, struct event *ev,
 		      struct answer_made *ret)
 {
 	struct mount *m = fuse_req_userdata(req);
-	struct event ev = {.kind = EV_MAKE};
 	struct acls lists = {0};
 	struct known dir;
 	struct bytes b;
@@ -277,26 +276,26 @@ enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, const
 	enum err e = answer_name(name, &b);
 	if (!e)
 		e = answer_node(m, parent, &dir);
-	ev.make.what = *what;
 	if (!e)
-		e = inherit(req, &dir, &ev.make.what);
-	if (!e && m->acl && what->type != TYPE_SYMLINK)
-		e = inherit_lists(req, &dir, &ev.make.what, &lists);
+		e = inherit(req, &dir, &ev->make.what);
+	if (!e && m->acl && ev->make.what.type != TYPE_SYMLINK)
+		e = inherit_lists(req, &dir, &ev->make.what, &lists);
 	if (!e)
-		e = make_in(m, &dir, &ev, b);
+		e = make_in(m, &dir, ev, b);
 	wr_fini(&lists.access);
 	wr_fini(&lists.deflt);
 	if (!e)
 		*ret = (struct answer_made){
-			.dir = dir.inode, .inode = ev.make.inode, .dir_nodeid = parent, .name = b};
+			.dir = dir.inode, .inode = ev->make.inode, .dir_nodeid = parent, .name = b};
 	return e;
 }
 
 static void make(fuse_req_t req, fuse_ino_t parent, const char *name, const struct make *what)
 {
+	struct event ev = {.kind = EV_MAKE, .make.what = *what};
 	struct answer_made made;
 
-	enum err e = entries_make(req, parent, name, what, &made);
+	enum err e = entries_make(req, parent, name, &ev, &made);
 	if (e)
 		answer_error(req, e);
 	else

@@ -18,8 +18,8 @@ void entries_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name);
 void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
 		    const char *new_name, unsigned flags);
 
-/* Make an inode; what needs no owner and no inherited bits, they are filled in.  Not answered. */
-enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, const struct make *what,
+/* Step an EV_MAKE, of which place, owner and inherited bits are filled in.  Not answered. */
+enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, struct event *ev,
 		      struct answer_made *ret) MUST_USE;
 
 #endif

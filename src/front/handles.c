@@ -88,10 +88,16 @@ static void close_untold(struct mount *m)
 		handles_close(m, numbers_get(&m->open, e->number));
 }
 
-static enum err open_file(struct mount *m, const struct known *k, struct fuse_file_info *fi,
-			  struct handle **ret)
+static bool writes(const struct fuse_file_info *fi)
 {
-	bool write = (fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC);
+	return (fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC);
+}
+
+/* take_file: it is open already, and released on error; or 0. */
+static enum err open_file(struct mount *m, const struct known *k, uint64_t take_file,
+			  struct fuse_file_info *fi, struct handle **ret)
+{
+	const bool write = writes(fi);
 	struct event ev = {.kind = EV_OPEN};
 	struct handle *h = NULL;
 	bool keep = false;
@@ -100,7 +106,8 @@ static enum err open_file(struct mount *m, const struct known *k, struct fuse_fi
 
 	ev.open.inode = k->inode;
 	ev.open.write = write;
-	enum err e = host_step(m->host, &ev);
+	ev.open.file = take_file;
+	enum err e = take_file ? ERR_OK : host_step(m->host, &ev);
 	close_untold(m); /* only now: the last close would cut a version */
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
@@ -187,7 +194,7 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	}
 	struct notify_own own = {.inodes_count = 1, .inodes = {k.inode}};
 	notify_set_own(&own);
-	e = open_file(m, &k, fi, &h);
+	e = open_file(m, &k, 0, fi, &h);
 	if (!e && (fi->flags & O_TRUNC)) {
 		e = handles_truncate(req, &h->is, h->file, 0);
 		if (e)
@@ -224,6 +231,8 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 	const struct make what = {.type = TYPE_FILE,
 				  .mode = mode & 07777,
 				  .unnamed = strcmp(name, "/") == 0}; /* O_TMPFILE: mount.c */
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {.what = what, .open = true, .write = writes(fi)}};
 	char unseen[48];
 	struct fuse_entry_param entry;
 	struct answer_made made;
@@ -231,15 +240,17 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 
 	if (what.unnamed)
 		any_name(unseen);
-	enum err e = entries_make(req, parent, what.unnamed ? unseen : name, &what, &made);
+	enum err e = entries_make(req, parent, what.unnamed ? unseen : name, &ev, &made);
 	e = made_meanwhile(e, fi->flags);
 	if (!e)
 		e = answer_tell_made(m, &made, &entry);
 	if (e) {
+		if (ev.make.file)
+			release_file(m, ev.make.file, ev.make.write);
 		answer_error(req, e);
 		return;
 	}
-	e = open_file(m, &(struct known){entry.ino, made.inode}, fi, &h);
+	e = open_file(m, &(struct known){entry.ino, made.inode}, ev.make.file, fi, &h);
 	bool taken = !e && fuse_reply_create(req, &entry, fi) == 0;
 	if (!taken) { /* its creator is gone, or is told so now */
 		if (h)

@@ -452,6 +452,28 @@ static void test_a_damaged_version(void **state)
 	}
 }
 
+/* A tick that comes at once neither discards a new file without a name nor seals an empty one. */
+static void test_made_and_opened(void **state)
+{
+	(void)state;
+	for (int unnamed = 0; unnamed < 2; unnamed++) {
+		struct event ev = {.kind = EV_MAKE, .make = {INODE_ROOT, TEXT("f")}};
+		struct pair p;
+		pair_init(&p, ROLE_WRITER);
+		(void)pair_put(&p.a, "earlier", TEXT("has asked for a tick"));
+		pair_wait(&p, CONTENT_QUIET_USEC - 1);
+		ev.make.what = (struct make){.type = TYPE_FILE, .mode = 0600, .unnamed = unnamed};
+		ev.make.open = ev.make.write = true;
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		pair_wait(&p, 1);
+		pair_run(&p);
+		assert_int_equal(pair_entries(&p.b), 1);
+		assert_int_equal(pair_write(&p.a, ev.make.file, 0, TEXT("new")), ERR_OK);
+		expect(&p.a, ev.make.inode, TEXT("new"));
+		pair_fini(&p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -459,6 +481,7 @@ int main(void)
 		cmocka_unit_test(test_entries_that_do_not_fit),
 		cmocka_unit_test(test_the_order_of_a_work),
 		cmocka_unit_test(test_numbers_go_on),
+		cmocka_unit_test(test_made_and_opened),
 		cmocka_unit_test(test_a_damaged_version),
 		cmocka_unit_test(test_held_while_others_remove_it),
 		cmocka_unit_test(test_read_while_others_remove_it),
