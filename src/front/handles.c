@@ -20,6 +20,7 @@
 #include <linux/falloc.h>
 #include <sys/stat.h>
 
+#define HOLE_BLOCK 4096 /* programs expect holes to be made of blocks */
 #define ZEROING (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)
 
 struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi)
@@ -430,26 +431,58 @@ void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, o
 	answer_error(req, e);
 }
 
+/* To the byte. */
+static enum err seek(struct mount *m, uint64_t file, bool hole, uint64_t *at)
+{
+	enum err e;
+
+	do {
+		host_lock(m->host);
+		e = node_seek(host_node(m->host), file, *at, hole, at);
+		host_unlock(m->host);
+	} while (e == ERR_AGAIN);
+	return e;
+}
+
+static uint64_t block_of(uint64_t off)
+{
+	return off - off % HOLE_BLOCK;
+}
+
+/* The first block from *at on without a byte of data; it may lie behind the end. */
+static enum err seek_empty_block(struct mount *m, uint64_t file, uint64_t *at)
+{
+	for (;; *at += HOLE_BLOCK) {
+		enum err e = seek(m, file, true, at);
+		uint64_t data = *at = block_of(*at + HOLE_BLOCK - 1);
+		if (!e)
+			e = seek(m, file, false, &data);
+		if (e || block_of(data) != *at)
+			return e == ERR_NODATA ? ERR_OK : e;
+	}
+}
+
 void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 		  struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
-	uint64_t at = (uint64_t)off;
-	enum err e;
+	const struct handle *h = handles_of(m, fi);
+	uint64_t at = block_of((uint64_t)off), size = 0;
 	(void)nodeid;
 
-	do {
-		host_lock(m->host);
-		e = node_seek(host_node(m->host), handles_of(m, fi)->file, at, whence == SEEK_HOLE,
-			      &at);
-		host_unlock(m->host);
-	} while (e == ERR_AGAIN);
+	enum err e = size_of(m, &h->is, h->file, &size);
+	if (!e && (uint64_t)off >= size)
+		e = ERR_NODATA;
+	if (!e)
+		e = whence == SEEK_HOLE ? seek_empty_block(m, h->file, &at)
+					: seek(m, h->file, false, &at);
+	at = MAX(block_of(at), (uint64_t)off);
 	if (e == ERR_NODATA)
 		(void)fuse_reply_err(req, ENXIO);
 	else if (e)
 		answer_error(req, e);
 	else
-		(void)fuse_reply_lseek(req, (off_t)at);
+		(void)fuse_reply_lseek(req, (off_t)MIN(at, size));
 }
 
 void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_file_info *from_fi,

@@ -745,13 +745,18 @@ def holes(_):
     call.argtypes = [ctypes.c_int, ctypes.c_int, ctypes.c_long, ctypes.c_long]
     assert call(fd, 3, 1000, 1000) == 0  # punched
     assert os.pread(fd, 5000, 0) == b"d" * 1000 + bytes(1000) + b"d" * 1000
-    assert os.lseek(fd, 0, os.SEEK_HOLE) == 1000
-    assert os.lseek(fd, 1000, os.SEEK_DATA) == 2000
-    assert os.lseek(fd, 2000, os.SEEK_HOLE) == 3000
+    assert os.lseek(fd, 0, os.SEEK_HOLE) == 3000  # holes are made of whole blocks
     fails(errno.ENXIO, os.lseek, fd, 3000, os.SEEK_DATA)
     assert call(fd, 3, 2500, 1 << 40) == 0 and os.fstat(fd).st_size == 3000
     assert call(fd, 16, 2900, 200) == 0 and os.fstat(fd).st_size == 3100  # zeros
-    fails(errno.ENXIO, os.lseek, fd, 2500, os.SEEK_DATA)
+    for at in 5000, 20_000:
+        os.pwrite(fd, b"d", at)
+    os.ftruncate(fd, 30_000)
+    for at, data, hole in (2500, 2500, 8192), (8191, 8191, 8192), (9000, 16384, 9000), \
+            (16384, 16384, 20480), (20479, 20479, 20480):
+        assert (os.lseek(fd, at, os.SEEK_DATA), os.lseek(fd, at, os.SEEK_HOLE)) == (data, hole)
+    fails(errno.ENXIO, os.lseek, fd, 20480, os.SEEK_DATA)
+    assert call(fd, 3, 4500, 1000) == 0 and os.lseek(fd, 0, os.SEEK_HOLE) == 4096
     os.close(fd)
 
 
