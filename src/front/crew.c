@@ -27,6 +27,7 @@
  */
 #include "front/crew.h"
 #include "sys/clock.h"
+#include "sys/suspect.h"
 #include <linux/fuse.h>
 #include <poll.h>
 #include <pthread.h>
@@ -267,7 +268,7 @@ enum err crew_start(const struct crew_config *config, struct crew **ret)
 	pthread_cond_init(&c->watched, &mono);
 	pthread_condattr_destroy(&mono);
 	(void)sigaction(CALL, &call, NULL);
-	sigfillset(&all);
+	suspect_others(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
 	c->watching = pthread_create(&c->watch, NULL, watch_thread, c) == 0;
 	while (c->watching && c->started < THREADS && !failed) {

@@ -25,6 +25,7 @@
  */
 #include "front/notify.h"
 #include "sys/clock.h"
+#include "sys/suspect.h"
 #include <pthread.h>
 #include <signal.h>
 
@@ -380,7 +381,7 @@ enum err notify_new(const struct notify_config *c, struct notify **ret)
 	pthread_condattr_setclock(&mono, CLOCK_MONOTONIC);
 	pthread_cond_init(&n->cond, &mono);
 	pthread_condattr_destroy(&mono);
-	sigfillset(&all);
+	suspect_others(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are the program's */
 	int failed = pthread_create(&n->thread, NULL, notify_thread, n);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);

@@ -14,6 +14,7 @@
  */
 #include "front/parked.h"
 #include "front/answer.h"
+#include "sys/suspect.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <pthread.h>
@@ -316,7 +317,7 @@ enum err parked_new(struct mount *m, struct parked **ret)
 	p->m = m;
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
-	sigfillset(&all);
+	suspect_others(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
 	int failed = pthread_create(&p->thread, NULL, parked_thread, p);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);

@@ -22,6 +22,7 @@
 #include "sys/clock.h"
 #include "sys/rand.h"
 #include "sys/report.h"
+#include "sys/suspect.h"
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -595,7 +596,7 @@ enum err poke_new(struct mount *m, struct poke **ret)
 	pthread_mutex_init(&p->lock, NULL);
 	p->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	p->q = pokes_new(POKES_MAX);
-	sigfillset(&all);
+	suspect_others(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are the program's */
 	bool ok = p->wake >= 0 && p->q && pthread_create(&p->thread, NULL, poke_thread, p) == 0;
 	pthread_sigmask(SIG_SETMASK, &old, NULL);

@@ -18,6 +18,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <sys/xattr.h>
 
 #define DEPTH_MAX 2048
@@ -104,29 +105,24 @@ static enum exits cannot_open(const struct store *s, enum err e)
 	}
 }
 
-/* *e: ERR_OK, or why it cannot be opened: nothing is left then. */
-static enum exits look(struct store *s, bool from_index, enum err *e)
+static struct host_config config_of(const struct store *s)
 {
-	const struct host_config c = {
+	return (struct host_config){
 		.store = s->path, .device = &s->device, .device_name = "", .read_timeout_ms = 1000};
-	enum exits x = make_scratch(s);
-
-	if (x)
-		return x;
-	*e = host_look(&c, s->scratch, from_index, &s->host);
-	if (*e)
-		remove_scratch(s);
-	return EXIT_DONE;
 }
 
 static enum exits open_store(const char *name, struct store *s)
 {
+	const struct host_config c = config_of(s);
 	enum exits x = find_store(name, s);
-	enum err e = ERR_OK;
 
 	if (!x)
-		x = look(s, false, &e);
-	return e ? cannot_open(s, e) : x;
+		x = make_scratch(s);
+	const enum err e = x ? ERR_OK : host_look(&c, s->scratch, false, &s->host);
+	if (!e)
+		return x;
+	remove_scratch(s);
+	return cannot_open(s, e);
 }
 
 static void close_store(struct store *s)
@@ -305,39 +301,59 @@ static enum err digest(struct host *h, struct hash *ret)
 	return e;
 }
 
-/* Whether the daemon's index shows the same tree as the journal. */
-static enum exits check_index(const struct store *s)
+/* Of the tree that the daemon's index shows.  Never returns. */
+static void tell_digest(struct store *s, int to)
 {
-	struct store other = *s;
-	struct hash a, b;
-	enum err e;
-	enum exits x = look(&other, true, &e);
+	const struct host_config c = config_of(s);
+	struct hash h;
+
+	if (host_look(&c, s->scratch, true, &s->host))
+		_exit(EXIT_NO_SUCH);
+	_exit(digest(s->host, &h) || write(to, &h, sizeof(h)) < 0 ? EXIT_FAILED : EXIT_DONE);
+}
+
+/* In a process of its own, which a damaged index may end (sys/suspect.h); before there are threads.
+ * *usable: a start would not make it anew.  *ret stays as it is if it cannot be read through. */
+static enum exits read_index(struct store *s, bool *usable, struct hash *ret)
+{
+	enum exits x = make_scratch(s);
+	int ends[2] = {-1, -1}, status = 0;
 
 	if (x)
 		return x;
-	if (e) {
-		(void)printf("index: cannot be used; the next start makes it anew\n");
-		return EXIT_DONE;
-	}
-	e = digest(s->host, &a);
-	if (!e)
-		e = digest(other.host, &b);
-	close_store(&other);
-	if (!e && memcmp(&a, &b, sizeof(a)) != 0)
-		e = fail(ERR_DAMAGED);
-	if (e)
+	(void)fflush(NULL);
+	const pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
+	if (pid == 0)
+		tell_digest(s, ends[1]);
+	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+		x = client_fail(EXIT_FAILED, "cannot look at the index: %s", strerror(errno));
+	else
+		(void)!read(ends[0], ret, sizeof(*ret));
+	*usable = !WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NO_SUCH;
+	fdio_cleanup(&ends[0]);
+	fdio_cleanup(&ends[1]);
+	remove_scratch(s);
+	return x;
+}
+
+/* Whether that is the tree of the journal. */
+static enum exits check_index(const struct store *s, bool usable, const struct hash *shown)
+{
+	struct hash right;
+
+	if (usable && (digest(s->host, &right) || memcmp(&right, shown, sizeof(right)) != 0))
 		return client_fail(
 			EXIT_FAILED,
 			"the index does not show what the journal says: peerfs fsck --rebuild");
-	(void)printf("index: shows the same tree\n");
+	(void)puts(usable ? "index: shows the same tree"
+			  : "index: cannot be used; the next start makes it anew");
 	return EXIT_DONE;
 }
 
 /* The index is thrown away, and made by a start without any network. */
 static enum exits rebuild_index(const struct store *s)
 {
-	const struct host_config c = {
-		.store = s->path, .device = &s->device, .device_name = "", .read_timeout_ms = 1000};
+	const struct host_config c = config_of(s);
 	struct host *h;
 	enum err e = host_forget_index(s->path);
 
@@ -376,16 +392,20 @@ static enum exits check_contents(struct store *s)
 enum exits offline_fsck(const char *name, bool rebuild)
 {
 	struct store s = {0};
+	struct hash shown = {0};
+	bool usable = false;
 	enum exits x = find_store(name, &s);
 
 	if (!x && rebuild)
 		x = rebuild_index(&s);
 	if (!x)
+		x = read_index(&s, &usable, &shown);
+	if (!x)
 		x = open_store(name, &s);
 	if (x)
 		return x;
 	(void)printf("journal: sound, %" PRIu64 " bytes\n", files_journal_end(host_files(s.host)));
-	x = check_index(&s); /* first: to read files is to go on from there */
+	x = check_index(&s, usable, &shown); /* first: to read files is to go on from there */
 	enum exits contents = check_contents(&s);
 	close_store(&s);
 	x = x ? x : contents;

@@ -13,7 +13,8 @@ libsys_a_SOURCES += \
 	src/sys/journal.c src/sys/journal.h \
 	src/sys/packs.c src/sys/packs.h \
 	src/sys/paths.c src/sys/paths.h \
-	src/sys/shelf.c src/sys/shelf.h
+	src/sys/shelf.c src/sys/shelf.h \
+	src/sys/suspect.c src/sys/suspect.h
 
 # reports, time, chance and the network
 libsys_a_SOURCES += \

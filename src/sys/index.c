@@ -28,7 +28,9 @@
 #include "base/wr.h"
 #include "sys/fdio.h"
 #include "sys/shelf.h"
+#include "sys/suspect.h"
 #include <fcntl.h>
+#include <limits.h>
 #include <lmdb.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -39,6 +41,7 @@
 #define MAP_BYTES_MIN (UINT64_C(64) << 20)
 #define POSITION_LEN 32
 #define SUM_LEN 4
+#define DATA_FILE "/data.mdb"
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define FULL_BELOW (1u << 20) /* free bytes at which a short write means a full disk */
 
@@ -47,6 +50,7 @@ struct position {
 };
 struct index {
 	struct kv kv;
+	char path[PATH_MAX]; /* of LMDB's data */
 	MDB_env *env;
 	MDB_dbi rows, meta;
 	uint64_t layout;
@@ -105,13 +109,8 @@ static enum err lmdb_fail(const char *what, int r)
 /* See index_open(). */
 static enum err damaged(struct index *x, const char *what)
 {
-	char path[4096];
-	const char *dir;
-
 	report(REPORT_ERROR, "index: %s; it is made again by the next start", what);
-	if (mdb_env_get_path(x->env, &dir) == 0 &&
-	    snprintf(path, sizeof(path), "%s/data.mdb", dir) < (int)sizeof(path))
-		(void)unlink(path);
+	(void)unlink(x->path);
 	return fail(x->running ? ERR_IO : ERR_DAMAGED);
 }
 
@@ -178,9 +177,22 @@ static void read_close(struct index *x)
 
 static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
 {
+	suspect_file(x->path);
 	enum err e = read_begin(x);
+	if (!e)
+		e = shelf_err(x, shelf_get(&x->shelf, key, ret));
+	suspect_file(NULL);
+	return e;
+}
 
-	return e ? e : shelf_err(x, shelf_get(&x->shelf, key, ret));
+static enum err stored_next(struct index *x, const struct kv_from *from, struct block_row *ret)
+{
+	suspect_file(x->path);
+	enum err e = read_begin(x);
+	if (!e)
+		e = shelf_err(x, shelf_next(&x->shelf, from, ret));
+	suspect_file(NULL);
+	return e;
 }
 
 static enum err index_get(void *self, struct bytes key, struct bytes *ret)
@@ -217,13 +229,10 @@ static enum err index_next(void *self, const struct kv_from *where, struct bytes
 {
 	struct index *x = self;
 	struct kv_from from = *where;
-	enum err e = read_begin(x);
 
-	if (e)
-		return e;
 	for (;;) {
 		struct block_row best = {0};
-		e = shelf_err(x, shelf_next(&x->shelf, &from, &best));
+		const enum err e = stored_next(x, &from, &best);
 		if (e && e != ERR_NOENT)
 			return e;
 		if (e && from.last)
@@ -489,6 +498,7 @@ static void *run(void *arg)
 {
 	struct index *x = arg;
 
+	suspect_file(x->path);
 	(void)pthread_mutex_lock(&x->m);
 	for (;;) {
 		wait_for_work(x);
@@ -674,12 +684,15 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 {
 	pthread_condattr_t attr;
 
+	if (strlen(dir) + sizeof(DATA_FILE) > PATH_MAX)
+		return fail(ERR_NAMETOOLONG);
 	if (mkdir(dir, 0700) < 0 && errno != EEXIST)
 		return report_sys("create folder", dir);
 	struct index *x = calloc(1, sizeof(*x));
 	if (!x)
 		return fail(ERR_NOMEM);
 	x->kv = (struct kv){.ops = &index_ops, .self = x};
+	(void)snprintf(x->path, sizeof(x->path), "%s" DATA_FILE, dir);
 	x->layout = layout;
 	x->boot = boot_now();
 	x->before_commit = before_commit;
@@ -691,6 +704,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	(void)pthread_cond_init(&x->done, NULL);
 	(void)pthread_condattr_destroy(&attr);
 	x->active = map_new();
+	suspect_init();
+	suspect_file(x->path);
 	int r = open_env(x, dir);
 	enum err e = x->active ? ERR_OK : fail(ERR_NOMEM);
 	if (r)
@@ -699,6 +714,7 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 		e = check_size(x);
 	if (!e)
 		e = open_tables(x);
+	suspect_file(NULL);
 	if (e) {
 		index_close(x);
 		return e;

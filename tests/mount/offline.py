@@ -226,6 +226,26 @@ def journal_and_index(make):
     assert "damaged" in a.error
 
 
+def rotten_pages(make):
+    """An index that leads LMDB out of its file is named by fsck, and ends one daemon at most."""
+    a = alone(make)
+    fill(a.dir)
+    shown = tree(a.dir)
+    stopped(a)
+    index = store(a) + "/index/data.mdb"
+    data, page = bytearray(read(index)), os.sysconf("SC_PAGE_SIZE")
+    for at in range(2 * page, len(data), page):
+        data[at + 16:at + 20] = b"\xf0\xff" * 2  # where in the page its first two rows stand
+    write(index, data)
+    said = a.run("fsck", "docs", code=None)
+    assert "fsck --rebuild" in a.error or "cannot be used" in said, (a.code, a.error)
+    assert "journal: sound" in said and read(index) == data
+    a.environ["ASAN_OPTIONS"] = a.environ.get("ASAN_OPTIONS", "") + ":handle_sigbus=0"
+    a.run("daemon", "start", code=None)
+    a.start()
+    assert tree(a.dir) == shown
+
+
 def refused(make):
     """What cannot be done says why, and what to do."""
     a = alone(make)
@@ -261,4 +281,4 @@ def elsewhere(make):
 
 if __name__ == "__main__":
     run(plain_files, no_powers, damage_is_named, rot_before_the_seal, a_lost_segment,
-        journal_and_index, refused, elsewhere)
+        journal_and_index, rotten_pages, refused, elsewhere)

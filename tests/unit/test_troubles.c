@@ -235,8 +235,8 @@ static void remove_index(void)
 	}
 }
 
-/* LMDB trusts its pages: rot in the structure of one may end the process.  The truth stands
- * elsewhere: without the index, all is there. */
+/* LMDB trusts its pages: rot in the structure of one may end the process.  The next start
+ * is without it, and all is there. */
 static void every_bit(const char *file, uint64_t stride)
 {
 	unsigned tried = 0, refused = 0, ended = 0;
@@ -253,7 +253,6 @@ static void every_bit(const char *file, uint64_t stride)
 		flip(path, at, bit);
 		int status = apart(look);
 		if (status && status != 0x100 && strcmp(file, "index/data.mdb") == 0) {
-			remove_index();
 			status = apart(look);
 			ended++;
 		}
