@@ -16,13 +16,17 @@ daemon's together, says more than the time.  Needs /dev/fuse and root.
 
 import argparse
 import contextlib
+import ctypes
 import io
 import os
 import pathlib
+import subprocess
 import sys
 
 from localrows import AIMS, FIGURES
 from report import gather, median
+
+CLONE_NEWNS = 0x20000
 
 
 class Tee(io.StringIO):
@@ -46,6 +50,16 @@ def judge(lines):
                   f"{ratios[-1]:.2f} by processor time, aim {aim}: {word}")
 
 
+def confine(options):
+    """Mounts, and the memory of the stores, end with the run, however that ends."""
+    if ctypes.CDLL(None).unshare(CLONE_NEWNS):
+        sys.exit("needs root for a mount namespace")
+    subprocess.check_call(["mount", "--make-rprivate", "/"])
+    if not options.dir:
+        options.dir = "/dev/shm"
+        subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=50%", "tmpfs", options.dir])
+
+
 def main():
     words = __doc__.split("\n\n", 1)
     parser = argparse.ArgumentParser(description=words[0], epilog=words[1],
@@ -54,13 +68,14 @@ def main():
     for name, function in FIGURES.items():
         figure = figures.add_parser(name, description=function.__doc__, help=function.__doc__)
         figure.add_argument("build", type=pathlib.Path, help="where peerfs and this were built")
-        figure.add_argument("--dir", default="/dev/shm", help="where the stores lie (/dev/shm)")
+        figure.add_argument("--dir", help="where the stores lie (a tmpfs of half the memory)")
         figure.add_argument("--rounds", type=int, default=5)
         figure.add_argument("--count", type=int, help="how many files, or MiB")
         figure.add_argument("--threads", action="store_true",
                             help="daemons with their threads, on all CPUs: what a user sees")
     options = parser.parse_args()
     options.build = options.build.resolve()
+    confine(options)
     if not options.threads:
         os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     text = Tee()

@@ -8,8 +8,9 @@ import signal
 import sqlite3
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor, wait
 
-from pair import show
+from pair import show, wait_for
 from places import places, work
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent
@@ -50,26 +51,65 @@ def programs(options):
                 place.measure(what, lambda job=job, place=place: job(place.dir))
 
 
+def counted(place, name, field):
+    """A number that /proc has about its daemon."""
+    text = pathlib.Path(f"/proc/{place.process.pid}/{name}").read_text()
+    return int(text.split(f"{field}:")[1].split()[0])
+
+
+def until_sealed(peerfs):
+    """Seconds from now until the large file is sealed."""
+    begun = time.monotonic()
+    wait_for("the sealing", lambda: os.getxattr(peerfs.dir / "dir/large", "user.peerfs.state")
+             == b"local", 3600, 0.01)
+    return time.monotonic() - begun
+
+
 def large(options):
-    """a large file: written and synced, read, overwritten here and there, copied; MiB by MiB"""
+    """a large file: written and synced, read, overwritten here and there; MiB by MiB"""
     count = options.count or 2048
-    with places(options, ("native", "passthrough", "splicing", "peerfs")) as made:
+    with places(options, ("passthrough", "splicing", "peerfs")) as made:
         work(options, made, "fill", count)
         peerfs = made[-1]
-        begun = time.monotonic()
-        peerfs.rest()
-        show("peerfs-fill-sealed", time.monotonic() - begun, "s")
-        work(options, made, "scan", count, "scan-warm")
+        show("peerfs-fill-sealed", until_sealed(peerfs), "s")
         for place in made:
             place.again()
         work(options, made, "scan", count, "scan-cold")
-        work(options, made, "copy", 5)
-        work(options, made, "overwrite", 10000)
-        work(options, made, "overwrite-sync", 1000)
-        written = pathlib.Path(f"/proc/{peerfs.process.pid}/io")
-        peerfs.rest()
-        fields = dict(line.split(": ") for line in written.read_text().splitlines())
-        show("peerfs-overwrite-amplified", int(fields["wchar"]) / (11000 * 4096), "times")
+        work(options, made, "scan", count, "scan-warm")
+        for what, number in ("overwrite", 10000), ("overwrite-sync", 1000):
+            before = counted(peerfs, "io", "wchar")
+            work(options, made, what, number)
+            show(f"peerfs-{what}-sealed", until_sealed(peerfs), "s")
+            show(f"peerfs-{what}-amplified",
+                 (counted(peerfs, "io", "wchar") - before) / (number * 4096), "times")
+
+
+def copy(options):
+    """1 GiB that is sealed is copied as by cp; meant for --dir on ext4"""
+    with places(options, ("native", "peerfs")) as made:
+        work(options, made, "fill", options.count or 1024)
+        until_sealed(made[-1])
+        work(options, made, "copy", 1)
+
+
+def stream(options):
+    """16 GiB are written in one go, beside the sealing alone of a sixteenth; takes --dir with
+    room for twice that"""
+    count = options.count or 16384
+    with places(options, ("peerfs",)) as made:
+        work(options, made, "fill", count // 16)
+        show("sealer-stream", until_sealed(made[0]) * 1e6 / (count // 16), "us")
+    with places(options, ("peerfs",)) as made, ThreadPoolExecutor() as pool:
+        begun, most, segments = time.monotonic(), 0, 0
+        writer = pool.submit(work, options, made, "fill", count, "turn")
+        while wait([writer], 0.1).not_done:
+            most = max(most, anonymous(made[0]))
+            segments = max(segments, len(os.listdir(made[0].dir.parent / "store/data")))
+        writer.result()
+        show("peerfs-stream", (time.monotonic() - begun) * 1e6 / count, "us")
+        show("peerfs-stream-sealed", until_sealed(made[0]), "s")
+        show("peerfs-stream-memory", most, "MiB")
+        show("peerfs-stream-log", segments * 64, "MiB")
 
 
 def transactions(path, mode, number):
@@ -109,10 +149,9 @@ def million(options):
     shutil.rmtree(peerfs.dir, ignore_errors=True)
 
 
-def anonymous(place, field="RssAnon"):
+def anonymous(place):
     """Memory of its daemon that no file stands behind, in MiB."""
-    status = pathlib.Path(f"/proc/{place.process.pid}/status").read_text()
-    return int(status.split(f"{field}:")[1].split()[0]) / 1024
+    return counted(place, "status", "RssAnon") / 1024
 
 
 def memory(options):
@@ -143,8 +182,8 @@ def memory(options):
                  sum(f.stat().st_blocks * 512 for f in index.rglob("*")) / count, "B/file")
 
 
-FIGURES = {"files": files, "programs": programs, "large": large, "sqlite": sqlite,
-           "million": million, "memory": memory}
+FIGURES = {"files": files, "programs": programs, "large": large, "copy": copy, "stream": stream,
+           "sqlite": sqlite, "million": million, "memory": memory}
 
 # figure, reference, at least so many times as fast
 AIMS = (
@@ -162,4 +201,4 @@ AIMS = (
     ("scan-warm", "passthrough", 0.95), ("scan-warm", "splicing", 0.95),
     ("overwrite", "passthrough", 1), ("overwrite-sync", "passthrough", 1),
     ("sqlite-wal", "passthrough", 1), ("sqlite-delete", "passthrough", 1),
-    ("copy", "native", 2))
+    ("copy", "native", 2), ("stream", "sealer", 0.8))
