@@ -22,7 +22,6 @@ struct outbox *outbox_new(struct kv *kv, struct view *view, struct log *log,
 	o->hooks = *hooks;
 	o->next_op = 1;
 	o->stirred = true;
-	o->reach = OUTBOX_LOOK;
 	return o;
 }
 
@@ -38,6 +37,7 @@ void outbox_free(struct outbox *o)
 		return;
 	for (uint32_t k = 0; k < o->count; k++)
 		item_fini(&o->items[k]);
+	outbox_end_pass(o);
 	vector_unref(o->bundle_vec);
 	wr_fini(&o->gathered);
 	free(o->items);
@@ -50,6 +50,7 @@ void outbox_reset(struct outbox *o)
 	for (uint32_t k = 0; k < o->count; k++)
 		item_fini(&o->items[k]);
 	o->count = 0;
+	outbox_end_pass(o);
 	outbox_stir(o);
 }
 
@@ -123,6 +124,8 @@ static enum err item_add(struct outbox *o, struct item *take, bool store)
 	uint32_t at = o->count;
 	while (at > 0 && o->items[at - 1].t > take->t)
 		at--;
+	if (at < o->passed)
+		outbox_end_pass(o); /* I4 */
 	memmove(o->items + at + 1, o->items + at, (o->count - at) * sizeof(*o->items));
 	o->items[at] = *take;
 	o->count++;
@@ -383,7 +386,7 @@ enum err outbox_replay(struct outbox *o, struct bytes body)
 
 void outbox_stir(struct outbox *o)
 {
-	o->stirred = true;
+	o->stirred = o->outdated = true;
 	o->news++;
 }
 

@@ -15,13 +15,11 @@
 
 #include "core/log.h"
 
-#define OUTBOX_CUT_BYTES                                                                           \
-	(64u << 10) /* a bundle is closed at this size (applying it is one step)                   \
-		     */
+#define OUTBOX_CUT_BYTES (64u << 10) /* a bundle is closed at this size: to apply it is a step */
 #define OUTBOX_CUT_RECORDS 512
 #define OUTBOX_CLOCK_TOP (UINT64_MAX - (UINT64_C(1) << 40)) /* others' clocks followed below */
 #define OUTBOX_RETRY_USEC (5u * 1000 * 1000)
-#define OUTBOX_LOOK 2048 /* items looked through for the next bundle, at first */
+#define OUTBOX_LOOK 2048 /* items looked through in one step */
 
 struct outbox;
 struct outbox_hooks {

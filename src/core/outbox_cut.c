@@ -4,10 +4,14 @@
  *
  * Part of outbox.c (outbox_impl.h).  A look goes through the items in order and takes the first run
  * of groups that may go and had seen the same; what waits for contents to be sealed holds back all
- * that concerns the same inodes.
+ * that concerns the same inodes.  Where thousands wait, the next look goes on behind them, so that
+ * a pass over all costs what is there once, and no step much.
  */
 #include "base/map.h"
 #include "core/outbox_impl.h"
+
+#define PAUSE_USEC 4 /* between two passes, for each item that waits: what some looks at it take   \
+		      */
 
 /* A set of inodes: a map without values. */
 static struct bytes inode_key(const struct inode_id *i, uint64_t key[2])
@@ -68,22 +72,34 @@ static enum err held_back(struct outbox *o, struct map *set, uint32_t k, uint32_
 	return ERR_OK;
 }
 
-/*
- * Mark the items of the next bundle: groups in order that may go and had seen the same.  A look
- * goes through a bounded number of items; when all of them wait the next one goes twice as far.
- */
-static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes)
+void outbox_end_pass(struct outbox *o)
 {
-	const struct vector *vec = NULL;
-	struct map *set = map_new();
-	enum err e = set ? ERR_OK : fail(ERR_NOMEM);
+	map_free(o->waiting);
+	o->waiting = NULL;
+	o->passed = 0;
+}
 
+/* Mark the items of the next bundle: groups in order that may go and had seen the same.  *more: the
+ * look has ended at its bound. */
+static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *more)
+{
+	const uint32_t bound = o->passed + OUTBOX_LOOK;
+	const struct vector *vec = NULL;
+	uint32_t k = o->passed;
+
+	if (!o->waiting) {
+		o->waiting = map_new();
+		o->outdated = false;
+	}
+	enum err e = o->waiting ? ERR_OK : fail(ERR_NOMEM);
 	*count = 0;
 	*bytes = 0;
-	for (uint32_t k = 0, end; k < o->count && k < o->reach && !e; k = end) {
+	for (uint32_t end; k < o->count && k < bound && !e; k = end) {
 		bool held;
 		end = group_end(o, k);
-		e = held_back(o, set, k, end, &held);
+		e = held_back(o, o->waiting, k, end, &held);
+		if (held && !*count)
+			o->passed = end;
 		if (e || held)
 			continue;
 		if (*count && !vector_equal(vec, o->items[k].vec))
@@ -97,16 +113,16 @@ static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes)
 		if (*bytes >= OUTBOX_CUT_BYTES || *count >= OUTBOX_CUT_RECORDS)
 			break;
 	}
-	o->reach = *count ? OUTBOX_LOOK : MIN(2 * o->reach, UINT32_MAX / 2);
-	map_free(set);
+	*more = k >= bound && k < o->count;
 	return e;
 }
 
 /* The bundle under way comes to nothing. */
 static void release(struct outbox *o)
 {
-	for (uint32_t k = 0; k < o->count; k++)
+	for (uint32_t k = o->passed; k < o->count; k++)
 		o->items[k].taken = false;
+	outbox_end_pass(o);
 }
 
 /* The entries of vec that differ from those of prev; LOG_DELTA_GONE for what prev alone has.  Never
@@ -169,21 +185,29 @@ enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_po
 {
 	uint32_t count;
 	size_t bytes;
+	bool more;
 
 	if (log_own_forked(o->log)) /* they go out in the next incarnation */
 		return ERR_OK;
 	if (o->busy || !o->count || !o->stirred || s->now < o->retry_usec)
 		return ERR_OK;
-	if (!p->all && (!p->listening || p->unacked) && o->news < OUTBOX_CUT_RECORDS / 4)
+	if (!o->passed && !p->all && (!p->listening || p->unacked) &&
+	    o->news < OUTBOX_CUT_RECORDS / 4)
 		return ERR_OK; /* it would have to be a full one */
 	o->news = 0;
-	const uint32_t reach = o->reach;
-	enum err e = choose(o, &count, &bytes);
-	bool full = bytes >= OUTBOX_CUT_BYTES || count >= OUTBOX_CUT_RECORDS;
+	enum err e = choose(o, &count, &bytes, &more);
+	const bool full = more || bytes >= OUTBOX_CUT_BYTES || count >= OUTBOX_CUT_RECORDS;
+	if (o->passed < OUTBOX_LOOK)
+		outbox_end_pass(o);
 	if (!e && count && (p->all || full || (p->listening && !p->unacked)))
 		return start_bundle(o, s, p);
-	/* Else look when something comes or is sealed. */
-	o->stirred = count != 0 || reach < o->count;
+	if (!e && more) {
+		o->retry_usec = s->now; /* by a tick, if no other step comes */
+		return ERR_OK;
+	}
+	if (o->outdated)
+		o->retry_usec = s->now + (uint64_t)o->passed * PAUSE_USEC;
+	o->stirred = count != 0; /* else look when something comes or is sealed */
 	release(o);
 	return e;
 }
@@ -331,7 +355,7 @@ void outbox_tick(struct outbox *o, const struct step *s)
 	if (!o->retry_usec || s->now < o->retry_usec)
 		return;
 	o->retry_usec = 0;
-	outbox_stir(o);
+	o->stirred = true;
 }
 
 uint64_t outbox_deadline(const struct outbox *o)

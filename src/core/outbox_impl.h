@@ -5,6 +5,7 @@
  * I1  items are sorted by (t, op); t rises with every record, over incarnations too
  * I2  every item has its row; a group's items are neighbours
  * I3  items of the bundle under way are marked `taken`, and only those
+ * I4  the inodes of all items before `passed` are in `waiting`; none of those items is taken
  */
 #ifndef OUTBOX_IMPL_H
 #define OUTBOX_IMPL_H
@@ -36,11 +37,14 @@ struct outbox {
 	bool stirred, busy, replaying;
 	uint64_t retry_usec; /* nothing is cut before; 0: at any time */
 	uint32_t news; /* stirs and items since the last look */
-	uint32_t reach; /* items the next look goes through */
+	uint32_t passed; /* I4: the next look begins there */
+	struct map *waiting; /* NULL: no pass is under way */
+	bool outdated; /* stirred since it began */
 	uint64_t bundle_inc; /* of the bundle under way */
 	const struct vector *bundle_vec; /* of the bundle under way; owned */
 };
 
+void outbox_end_pass(struct outbox *o); /* the next look begins with the first item */
 enum err outbox_item_drop(struct outbox *o, struct item *i) MUST_USE; /* with its row */
 
 #endif

@@ -279,8 +279,8 @@ static void test_others_do_not_wait(void **state)
 	held_fini(&h);
 }
 
-/* A look goes through so many that wait, the next through twice as many: what stands behind them
- * all is found. */
+/* A look goes through so many that wait, the next through those behind: what stands behind them
+ * all is found, by ticks that end.  So is what was sealed meanwhile. */
 static void test_behind_thousands(void **state)
 {
 	static const uint32_t waits = 0, goes = 1;
@@ -295,14 +295,35 @@ static void test_behind_thousands(void **state)
 	for (uint32_t k = 0; k < 3 * OUTBOX_LOOK; k++)
 		change(&h, &waits, 1);
 	change(&h, &goes, 1);
-	assert_false(publish(&h, &c));
-	assert_false(publish(&h, &c));
+	h.step.now = 1;
+	for (int k = 0; k < 3; k++) {
+		assert_false(publish(&h, &c));
+		assert_int_equal(outbox_deadline(h.outbox), h.step.now);
+	}
 	assert_true(publish(&h, &c));
 	assert_int_equal(c.count, 1);
 	assert_true(inode_equal(c.at[0].inode, h.inodes[goes]));
 	sealed(&h, &c, ERR_OK);
 	change(&h, &goes, 1);
-	assert_false(publish(&h, &c)); /* from the beginning */
+	assert_true(publish(&h, &c)); /* without a look at them */
+	sealed(&h, &c, ERR_OK);
+	for (int k = 0; outbox_deadline(h.outbox) != UINT64_MAX; k++) {
+		assert_true(k < 5);
+		h.step.now = outbox_deadline(h.outbox);
+		outbox_tick(h.outbox, &h.step);
+		assert_false(publish(&h, &c));
+	}
+	outbox_stir(h.outbox);
+	assert_false(publish(&h, &c));
+	h.unsealed[waits] = 0;
+	outbox_stir(h.outbox);
+	for (int k = 0; !publish(&h, &c); k++) {
+		assert_true(k < 3 && outbox_deadline(h.outbox) != UINT64_MAX);
+		h.step.now = outbox_deadline(h.outbox);
+		outbox_tick(h.outbox, &h.step);
+	}
+	assert_int_equal(c.at[0].dot.op, op); /* none has gone ahead of it */
+	sealed(&h, &c, ERR_OK);
 	held_fini(&h);
 }
 
