@@ -145,7 +145,8 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 		e = loop_open(d->loop, &lf, &f);
 	}
 	if (e) {
-		d->unopened++;
+		const uint8_t why[] = {(uint8_t)e};
+		(void)!map_put(d->unopened, bytes_text(name), BYTES_OF(why)); /* else: the log */
 		report(REPORT_ERROR, "folder %s cannot be opened (%s): %s", name, store,
 		       err_text(e));
 		return;
@@ -450,8 +451,20 @@ enum exits folders_join(struct daemon *d, const char *invitation, const char *lo
 
 /* ---- invite ---- */
 
-enum exits folders_none(const char *name, struct folders_say *s)
+enum exits folders_none(const struct daemon *d, const char *name, struct folders_say *s)
 {
+	struct bytes why;
+
+	if (map_get(d->unopened, bytes_text(name), &why)) {
+		if (why.at[0] == ERR_VERSION)
+			return folders_failed(
+				s, EXIT_VERSION,
+				"the store of \"%s\" is of a newer version of peerfs: upgrade",
+				name);
+		return folders_failed(s, EXIT_FAILED,
+				      "\"%s\" could not be opened: %s; the log says more", name,
+				      err_text((enum err)why.at[0]));
+	}
 	return folders_failed(s, EXIT_NO_SUCH,
 			      "there is no folder \"%s\" on this device: peerfs status lists "
 			      "them",
@@ -466,7 +479,7 @@ enum exits folders_invite(struct daemon *d, const char *name, enum role role, in
 	struct event ev = {.kind = EV_INVITE};
 
 	if (!f)
-		return folders_none(name, s);
+		return folders_none(d, name, s);
 	i.folder = f->id;
 	i.admin = d->device.pub;
 	i.expires_ms = clock_wall_ms() + seconds * 1000;

@@ -8,6 +8,7 @@
 #ifndef FOLDERS_H
 #define FOLDERS_H
 
+#include "base/map.h"
 #include "codec/wire.h"
 #include "front/mount.h"
 #include "prog/exits.h"
@@ -32,7 +33,7 @@ struct daemon {
 	int lock_fd; /* held while the daemon runs: letgo_sign() */
 	pthread_mutex_t mutex; /* creating, joining, mounting: one at a time */
 	struct manager_left left; /* mounts of a daemon that crashed, until folders are open */
-	uint32_t unopened; /* folders that could not be opened at start */
+	struct map *unopened; /* folders that could not be opened at start: name -> enum err, u8 */
 	bool closed; /* under the mutex: no folder is open any more */
 	void (*stop)(void *arg); /* begin to end the daemon */
 	/* The same, but that program takes its place; ready_fd (taken): who hears how that went. */
@@ -66,5 +67,7 @@ struct folders_where {
 	struct mount_counts counts;
 };
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret);
+/* Says why no folder of that name is open. */
+enum exits folders_none(const struct daemon *d, const char *name, struct folders_say *s);
 
 #endif

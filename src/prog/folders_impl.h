@@ -7,7 +7,6 @@
 
 enum exits folders_failed(struct folders_say *s, enum exits code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-enum exits folders_none(const char *name, struct folders_say *s); /* there is no such folder */
 
 /* ---- folders_mounts.c ---- */
 

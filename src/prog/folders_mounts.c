@@ -226,7 +226,7 @@ enum exits folders_mount(struct daemon *d, const char *name, const char *dir, in
 
 	if (!f) {
 		(void)close(take_fd);
-		return folders_none(name, s);
+		return folders_none(d, name, s);
 	}
 	(void)pthread_mutex_lock(&d->mutex);
 	enum exits x = mount_one(d, f, &how, s);
@@ -271,7 +271,7 @@ enum exits folders_poke(struct daemon *d, const char *name, int take_fd,
 
 	if (!f) {
 		(void)close(take_fd);
-		return folders_none(name, s);
+		return folders_none(d, name, s);
 	}
 	(void)pthread_mutex_lock(&d->mutex);
 	enum exits x = poke_one(d, f, take_fd, nonce, s);

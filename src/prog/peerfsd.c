@@ -315,6 +315,8 @@ static enum exits start(struct serving *s)
 	struct ctl_ops ops = {.arg = &s->d, .answer = serve_answer};
 	enum err e = loop_new(&lc, &s->d.loop);
 
+	if (!e && !(s->d.unopened = map_new()))
+		e = fail(ERR_NOMEM);
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot start: %s", err_text(e));
 	e = begin_to_listen(&s->d);
@@ -364,6 +366,7 @@ static void run(struct serving *s)
 	if (stopping)
 		(void)pthread_join(s->stopper, NULL);
 	loop_free(s->d.loop);
+	map_free(s->d.unopened);
 	conf_free(&s->d.conf);
 	if (s->next[0] && !s->ends)
 		become_next(s);

@@ -173,11 +173,7 @@ static enum exits on_folder(struct asked *a)
 	if (!name)
 		return lacking(a, "name");
 	a->result = tell_folder(a->d, name);
-	if (a->result)
-		return EXIT_DONE;
-	(void)snprintf(a->say.text, sizeof(a->say.text),
-		       "there is no folder \"%s\" on this device: peerfs status lists them", name);
-	return EXIT_NO_SUCH;
+	return a->result ? EXIT_DONE : folders_none(a->d, name, &a->say);
 }
 
 static enum exits on_create(struct asked *a)
