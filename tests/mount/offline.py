@@ -197,6 +197,43 @@ def a_lost_segment(make):
     sealed(a)
 
 
+def sealed_in_parts(make):
+    """No frame of the journal grows with a file, and a crash in its sealing costs a part at most."""
+    a = alone(make)
+    pid, size = a.pid(), 300 << 20
+    data = os.urandom(size // 2) + bytes(5 << 20) + os.urandom(size // 2)
+
+    def packed():
+        return sum(map(os.path.getsize, glob.glob(store(a) + "/packs/*")))
+
+    write(a.path("large"), data)
+    eventually(lambda: packed() > size * 2 // 3, what="most of it to be sealed")
+    os.kill(pid, signal.SIGKILL)
+    eventually(lambda: a.ended(pid), what="the daemon's end")
+    a.unmount()
+    a.start()
+    sealed(a)
+    assert read(a.path("large")) == data and packed() < size * 4 // 3
+    stopped(a)
+    assert "all is well" in a.run("fsck", "docs")
+    with open(store(a) + "/journal", "rb") as journal:
+        while head := journal.read(12):
+            assert len(journal.read(int.from_bytes(head[:4], "little"))) < 200_000
+
+
+def of_a_newer_version(make):
+    """Such a store is refused by all, with an exit code of its own, and stays as it is."""
+    a = alone(make)
+    write(a.path("f"), b"x")
+    stopped(a)
+    with open(store(a) + "/local.db", "r+b") as f:
+        os.pwrite(f.fileno(), b"\x63", 4)
+    before = state(store(a))
+    for words in ["fsck"], ["fsck", "--rebuild"], ["export", a.home + "/out"], ["mount"]:
+        a.run(words[0], "docs", *words[1:], code=12)
+        assert "newer" in a.error and state(store(a)) == before, (words, a.error)
+
+
 def journal_and_index(make):
     """Damage in the journal is found; an index that lies is found, and made anew from the truth."""
     a = alone(make)
@@ -281,4 +318,4 @@ def elsewhere(make):
 
 if __name__ == "__main__":
     run(plain_files, no_powers, damage_is_named, rot_before_the_seal, a_lost_segment,
-        journal_and_index, rotten_pages, refused, elsewhere)
+        sealed_in_parts, of_a_newer_version, journal_and_index, rotten_pages, refused, elsewhere)
