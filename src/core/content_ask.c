@@ -71,6 +71,7 @@ enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
 	if (f) {
 		const struct work *w = f->active ? f->active : f->sealing;
 		st.stale = f->stale;
+		st.unsealed = w != NULL;
 		st.size = content_size(f);
 		if (w) {
 			st.mtime_ns = w->mtime_ns;

@@ -338,6 +338,7 @@ struct node_stat {
 	uint64_t size;
 	uint64_t blocks; /* 512-byte units allocated in the version, local or not */
 	int64_t mtime_ns, ctime_ns;
+	bool unsealed; /* it shows writes that are in no version yet */
 	bool stale; /* file is older than what the name shows */
 };
 

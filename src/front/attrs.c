@@ -311,10 +311,8 @@ static const char *state_of(struct node *n, const struct known *k, const struct 
 		return "conflict";
 	if (s->a.type != TYPE_FILE)
 		return "local";
-	if (s->a.content.len == 0 || s->size > 0) {
-		if (s->a.version.op == 0)
-			return "pending";
-	}
+	if (s->unsealed || !s->a.version.op)
+		return "pending";
 	if (node_residency(n, k->inode, &local, &size) || local == size)
 		return "local";
 	return local == 0 ? "remote" : "partial";

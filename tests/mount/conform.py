@@ -567,6 +567,9 @@ def xattrs(_):
     fails(errno.EOPNOTSUPP, os.setxattr, "f", "trusted.x", b"1")
     fails(errno.EOPNOTSUPP, os.setxattr, "f", "unknown.x", b"1")
     assert os.getxattr("f", "user.peerfs.state") in (b"local", b"pending")
+    harness.eventually(lambda: os.getxattr("f", "user.peerfs.state") == b"local")
+    with open("f", "r+b", buffering=0) as f:
+        harness.eventually(lambda: f.write(b"x") and os.getxattr("f", "user.peerfs.state") == b"pending")
     fails(errno.EPERM, os.setxattr, "f", "user.peerfs.state", b"x")
     fails(errno.ENODATA, os.getxattr, "f", "user.peerfs.unheard-of")
     assert sorted(os.listxattr("f")) == ["user.big", "user.two"]
