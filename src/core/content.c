@@ -624,6 +624,8 @@ enum err content_recheck(struct content *c, struct step *s)
 
 /* ---- time ---- */
 
+#define REST_USEC 50000 /* five times what a look at CONTENT_BUCKETS files may take */
+
 /* When it is sealed again, or cut; UINT64_MAX: that is not a matter of time. */
 static uint64_t due_at(const struct file *f)
 {
@@ -650,8 +652,10 @@ enum err content_tick(struct content *c, struct step *s)
 {
 	enum err e = ERR_OK;
 
-	if (c->due > s->now)
+	if (content_deadline(c) > s->now)
 		return ERR_OK;
+	/* Each of thousands is due at a time of its own, and a tick looks at all. */
+	c->rested = s->now + (uint64_t)(c->files / CONTENT_BUCKETS) * REST_USEC;
 	c->due = UINT64_MAX;
 	for (struct file *f = content_after(c, NULL), *next; f && !e; f = next) {
 		next = content_after(c, f);
@@ -665,7 +669,7 @@ enum err content_tick(struct content *c, struct step *s)
 
 uint64_t content_deadline(const struct content *c)
 {
-	return c->due;
+	return MAX(c->due, c->rested);
 }
 
 enum err content_cut_all(struct content *c, struct step *s)

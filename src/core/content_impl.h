@@ -42,6 +42,7 @@ struct content {
 	uint32_t files;
 	uint64_t next_file, next_work, works;
 	uint64_t due; /* no work is due before */
+	uint64_t rested; /* nor is any looked at before */
 	bool ended; /* content_ends() */
 	bool removing; /* some files have lost a name since content_cut_before() */
 };

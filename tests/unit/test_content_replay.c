@@ -474,6 +474,25 @@ static void test_made_and_opened(void **state)
 	}
 }
 
+static void test_thousands_share_their_ticks(void **state)
+{
+	struct event ev = {.kind = EV_MAKE, .make = {INODE_ROOT, TEXT("f")}};
+	unsigned ticks = 0;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_NONE);
+	ev.make.what = (struct make){.type = TYPE_FILE, .mode = 0600, .unnamed = true};
+	ev.make.open = ev.make.write = true;
+	for (int k = 0; k < 2000; k++, p.now += 100)
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+	for (uint64_t due; (due = content_deadline(p.a.node->content)) != UINT64_MAX;) {
+		assert_true(++ticks < 10);
+		pair_wait(&p, due - p.now);
+	}
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -481,6 +500,7 @@ int main(void)
 		cmocka_unit_test(test_entries_that_do_not_fit),
 		cmocka_unit_test(test_the_order_of_a_work),
 		cmocka_unit_test(test_numbers_go_on),
+		cmocka_unit_test(test_thousands_share_their_ticks),
 		cmocka_unit_test(test_made_and_opened),
 		cmocka_unit_test(test_a_damaged_version),
 		cmocka_unit_test(test_held_while_others_remove_it),
