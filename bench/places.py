@@ -54,14 +54,14 @@ class Place:
         return time.clock_gettime((~self.process.pid << 3) | 2) if self.process else 0.0
 
     def rest(self):
-        """Until its daemon has nothing to do any more."""
+        """Until its daemon has nothing to do any more, two rounds of its chores included."""
         last, since = self.cpu(), time.monotonic()
 
         def idle():
             nonlocal last, since
             if self.cpu() - last > 0.002:
                 last, since = self.cpu(), time.monotonic()
-            return time.monotonic() - since > 0.5
+            return time.monotonic() - since > 11
 
         wait_for(f"{self.name} at rest", idle, 600, 0.05)
 

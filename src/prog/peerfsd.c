@@ -19,7 +19,6 @@
 #include "sys/rand.h"
 #include <fcntl.h>
 #include <getopt.h>
-#include <malloc.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -185,14 +184,6 @@ static void on_signal(void *arg, int number)
 }
 
 /* ---- starting ---- */
-
-/* Memory that was freed is used again instead of given back: fresh pages are dear. */
-static void keep_memory(void)
-{
-	(void)mallopt(M_MMAP_THRESHOLD, 64 << 20);
-	(void)mallopt(M_TRIM_THRESHOLD, 256 << 20);
-	(void)mallopt(M_ARENA_MAX, 4);
-}
 
 static void confine(void)
 {
@@ -437,7 +428,7 @@ int main(int argc, char **argv)
 	if (!options(&s, argc, argv, &x))
 		return (int)x;
 	manager_left_init(&s.d.left);
-	keep_memory();
+	host_keep_memory();
 	confine();
 	(void)pthread_mutex_init(&s.mutex, NULL);
 	(void)pthread_mutex_init(&s.d.mutex, NULL);

@@ -207,6 +207,7 @@ static void enter(struct host *h)
 	h->went++;
 	while (h->rebuilding) /* I3 */
 		(void)pthread_cond_wait(&h->rebuilt, &h->lock);
+	hosttime_entered(h);
 }
 
 void host_lock(struct host *h)

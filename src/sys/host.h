@@ -126,6 +126,8 @@ enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
  * loop asks again after each host_tick() and when sooner() tells it to. */
 int host_timeout(struct host *h);
 void host_tick(struct host *h);
+/* Once, before there are threads: what is freed stays the process's until a folder is at rest. */
+void host_keep_memory(void);
 
 /* ---- for sys/inbox ---- */
 const struct folder_id *host_folder(const struct host *h);

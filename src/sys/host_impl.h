@@ -64,6 +64,7 @@ struct host {
 	bool joining;
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
 	uint64_t retry_usec; /* the node gets none before */
+	uint64_t chores_went; /* went, at the last ones */
 	uint64_t chores_usec; /* when they are due; 0: there are none */
 
 	_Atomic bool backlog; /* much is unsealed: writers may be no faster than the sealer */
@@ -111,6 +112,7 @@ enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
  * due. */
 void hosttime_stepped(struct host *h, uint64_t now, bool writes);
 void hosttime_due(struct host *h, uint64_t usec);
+void hosttime_entered(struct host *h); /* somebody has got the lock */
 
 /* One step without its actions, for those who must look at results under the lock.  On return
  * the lock is held; host_end() releases it and carries out the actions. */

@@ -3,9 +3,9 @@
  * hosttime.c - what a folder does because time has passed: part of host.h
  *
  * The owner's timer is set for what is due next, and not at all if nothing is: a folder that nobody
- * uses wakes nobody.  Besides the node's deadline there are chores, which follow whatever wrote:
- * what found no room is tried again, and disk and memory that are not needed any more are given
- * back.
+ * uses wakes nobody.  Besides the node's deadline there are chores, which follow whatever wrote
+ * or read much: what found no room is tried again, and disk and memory that are not needed any more
+ * are given back.
  *
  * I1  a data log segment is removed when no row has needed it for a while, and the index has
  *     committed that: so neither memory nor a replay refers to it
@@ -17,6 +17,7 @@
 #include <malloc.h>
 
 #define CHORES_USEC 5000000
+#define BUSY_LOCKS 100 /* between two rounds of them */
 #define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
 #define RETRY_USEC 1000000
 
@@ -33,6 +34,19 @@ static void want_chores(struct host *h, uint64_t now)
 {
 	if (!h->chores_usec)
 		h->chores_usec = now + CHORES_USEC;
+}
+
+static bool was_busy(const struct host *h)
+{
+	return h->went > h->chores_went && h->went - h->chores_went > BUSY_LOCKS;
+}
+
+void hosttime_entered(struct host *h)
+{
+	if (h->chores_usec || !was_busy(h))
+		return;
+	want_chores(h, clock_usec());
+	hosttime_due(h, h->chores_usec);
 }
 
 static uint64_t next_due(const struct host *h)
@@ -119,21 +133,34 @@ static bool segment_needed(void *arg, uint64_t segment)
 	return used;
 }
 
-static void chores(struct host *h, uint64_t now)
+/* Fresh pages are dear, so only chores give memory back; and malloc_trim(3) leaves the ends of all
+ * arenas but the first. */
+void host_keep_memory(void)
+{
+	(void)mallopt(M_MMAP_THRESHOLD, 32 << 20);
+	(void)mallopt(M_TRIM_THRESHOLD, 256 << 20);
+	(void)mallopt(M_ARENA_MAX, 1);
+}
+
+static void chores(struct host *h, uint64_t now, bool busy)
 {
 	const uint64_t end = files_journal_end(h->files);
-	const bool quiet = end == h->chores_journal;
+	const bool quiet = end == h->chores_journal && !busy;
 
 	h->chores_journal = end;
 	sealer_retry(h->sealer);
 	files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
-	if (quiet) {
-		(void)malloc_trim(0);
-		return;
-	}
 	host_lock(h);
-	want_chores(h, now);
+	h->chores_went = h->went;
+	if (!quiet)
+		want_chores(h, now);
+	else if (!h->dead)
+		index_forget(h->index);
 	host_unlock(h);
+	if (!quiet)
+		return;
+	reader_forget(h->reader);
+	(void)malloc_trim(0);
 }
 
 int host_timeout(struct host *h)
@@ -174,12 +201,15 @@ void host_tick(struct host *h)
 	host_lock(h);
 	const bool node_due = !h->dead && node_deadline(h->node) <= now && h->retry_usec <= now;
 	const bool chores_due = h->chores_usec && h->chores_usec <= now;
+	const bool busy = was_busy(h);
 
-	if (chores_due)
+	if (chores_due) {
 		h->chores_usec = 0;
+		h->chores_went = UINT64_MAX; /* their own looks count for nothing */
+	}
 	host_unlock(h);
 	if (node_due)
 		tick_node(h, now);
 	if (chores_due)
-		chores(h, now);
+		chores(h, now, busy);
 }

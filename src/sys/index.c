@@ -156,7 +156,7 @@ static enum err read_begin(struct index *x)
 }
 
 /* Let the snapshot go, so that LMDB can use its pages again; under the node's lock (I3). */
-static void read_end(struct index *x)
+void index_forget(struct index *x)
 {
 	if (x->reading)
 		mdb_txn_reset(x->read);
@@ -166,7 +166,7 @@ static void read_end(struct index *x)
 
 static void read_close(struct index *x)
 {
-	read_end(x);
+	index_forget(x);
 	if (x->shelf.cursor)
 		mdb_cursor_close(x->shelf.cursor);
 	if (x->read)
@@ -442,7 +442,7 @@ static enum err drain(struct index *x)
 	x->lock(x->lock_arg);
 	struct map *old = x->frozen;
 	x->frozen = NULL;
-	read_end(x); /* I3: the next call reads what was just committed */
+	index_forget(x); /* I3: the next call reads what was just committed */
 	x->unlock(x->lock_arg);
 	map_free(old);
 	return ERR_OK;

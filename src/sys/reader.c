@@ -98,17 +98,25 @@ static void cached_free(struct reader *r, struct cached *c)
 	free(c);
 }
 
-void reader_free(struct reader *r)
+void reader_forget(struct reader *r)
 {
-	if (!r)
-		return;
+	(void)pthread_mutex_lock(&r->mutex);
 	while (r->oldest) {
 		struct cached *c = r->oldest;
 
 		assert(!c->older); /* I2 */
 		list_del(r, c);
+		unchain(r, c);
 		cached_free(r, c);
 	}
+	(void)pthread_mutex_unlock(&r->mutex);
+}
+
+void reader_free(struct reader *r)
+{
+	if (!r)
+		return;
+	reader_forget(r);
 	assert(r->bytes == 0); /* I1: nobody reads any more */
 	(void)pthread_cond_destroy(&r->loaded);
 	(void)pthread_mutex_destroy(&r->mutex);

@@ -21,6 +21,7 @@ struct reader_ops {
 };
 enum err reader_new(struct files *f, const struct folder_id *folder, const struct reader_ops *ops,
 		    struct reader **ret) MUST_USE;
+void reader_forget(struct reader *r); /* the chunks that it keeps at hand; any thread */
 void reader_free(struct reader *r); /* accepts NULL */
 /*
  * Bytes [skip, skip + len) of what a piece covers, to to.  Not for PIECE_INLINE, whose bytes were

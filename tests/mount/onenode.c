@@ -82,6 +82,7 @@ int main(int argc, char **argv)
 	int fd;
 
 	rand_init();
+	host_keep_memory();
 	if (argc < 3)
 		return die("usage: onenode STORE DIR [OPTION]...", ERR_INVAL);
 	for (int k = 3; k < argc; k++) {

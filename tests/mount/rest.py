@@ -51,6 +51,25 @@ def alone(make):
     assert read(a.path("f")) == data + b"more"
 
 
+def after_reading(make):
+    """The chunks that it kept at hand go."""
+    a = make("alpha")
+    a.create()
+    if b"san.so" in read(f"/proc/{a.pid()}/maps"):
+        return  # a sanitizer has a heap of its own
+    write(a.path("f"), os.urandom(40 << 20))
+    eventually(lambda: not a.status()["files_unsealed"], what="its version")
+    status = f"/proc/{a.pid()}/status"
+
+    def mib():
+        return int(read(status).split(b"RssAnon:")[1].split()[0]) >> 10
+
+    with open(a.path("f"), "rb") as f:
+        os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        f.read()
+    eventually(lambda: mib() < 24, what="less than it keeps of chunks", pause=0.5)
+
+
 def another_address(make):
     """Nobody looks for them, and yet an address that the machine gets is one to be invited to."""
     a = make("alpha")
@@ -63,4 +82,4 @@ def another_address(make):
 
 
 if __name__ == "__main__":
-    run(alone, another_address)
+    run(alone, after_reading, another_address)
