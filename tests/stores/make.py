@@ -7,6 +7,7 @@
 writes NAME.tar.xz and NAME.json beside this file; NAME is the commit that was built.
 """
 
+import glob
 import json
 import os
 import random
@@ -92,6 +93,24 @@ def apart(a, b):
     same(a, b)
 
 
+def mended(a):
+    """A version whose sealing got as far as a rotten write, which was then made again."""
+    sound, rotten = b"".join(b"%0999d\n" % n for n in range(3000)), b"this will rot " * 100
+    with open(a.path("mended"), "wb", buffering=0) as f:
+        f.write(sound)
+        f.write(rotten)
+        a.kill()
+    a.unmount()
+    log = max(glob.glob(older.store(a) + "/data/*"))
+    write(log, read(log).replace(b"will rot", b"did rot ", 1))
+    a.start()
+    eventually(lambda: b"/mended: a version could not be" in read(a.log), what="a word of it")
+    with open(a.path("mended"), "r+b", buffering=0) as f:
+        os.pwrite(f.fileno(), rotten, len(sound))
+    sealed(a)
+    assert read(a.path("mended")) == sound + rotten
+
+
 def store(make):
     """Two devices that exchanged; what alpha has is packed."""
     a, b = pair(make)
@@ -103,6 +122,7 @@ def store(make):
     b.unmount()
     b.stop()
     a.run("config", "set", "folder.docs.keep_versions", KEPT_DAYS)
+    mended(a)
     to = os.environ["STORE"]
     with open(a.path("d", "unsealed"), "wb", buffering=0) as f, \
             open(a.path("many"), "r+b", buffering=0) as g:
