@@ -9,17 +9,38 @@
 #include "core/rows.h"
 #include "viewfix.h"
 
-#define KEYS 96 /* as many as key_of() has */
+#define SINGLES 96
+#define KEYS (SINGLES + 18) /* as many as key_of() has */
 #define STEPS 30000
 
 struct plain { /* lengths of values by the number of their key, in the order of keys; -1: no row */
 	int32_t at[KEYS];
 };
 
+/* Families of three: the links of two inodes, and two names in either table of places. */
+static struct rkey member_of(uint32_t n)
+{
+	const uint32_t family = n / 3;
+	struct rkey k = rows_key(family < 2 ? TABLE_LINK : family < 4 ? TABLE_PLACE : TABLE_CHILD);
+
+	memset(k.b + k.len, 'a' + (family == 1), INODE_ID_LEN);
+	k.len += INODE_ID_LEN;
+	if (family >= 2) {
+		for (uint32_t letters = 0; letters <= family % 2; letters++)
+			k.b[k.len++] = 'n';
+		k.b[k.len++] = 0;
+	}
+	if (n % 3)
+		k.b[k.len++] = (uint8_t)(n % 3 - 1);
+	return k;
+}
+
 /* Rows of two tables and of two kinds of 'V', with up to two letters behind; some of which begin
- * others. */
+ * others.  Then the families. */
 static struct rkey key_of(uint32_t n)
 {
+	if (n >= SINGLES)
+		return member_of(n - SINGLES);
 	const uint32_t kind = n / 24, more = n % 24;
 	struct rkey k = kind < 2    ? rows_key(kind ? TABLE_XATTR : TABLE_PLACE)
 			: kind == 2 ? rows_key_view(ROW_CONTESTED)
