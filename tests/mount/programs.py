@@ -192,6 +192,22 @@ def small(node):
     assert os.listdir(node.dir) == []
 
 
+def wide(node):
+    """a directory of 1,000,000 entries: listed after a crash, and emptied while it is read"""
+    count = 1_000_000 if FULL else 5_000
+    there = os.path.join(node.dir, "there")
+    os.mkdir(there)
+    for k in range(count):
+        os.mknod(f"{there}/{k}")
+    node.kill()
+    node.start()
+    assert sorted(map(int, os.listdir(there))) == list(range(count))
+    with os.scandir(there) as entries:
+        for entry in entries:
+            os.unlink(entry)
+    os.rmdir(there)
+
+
 # ---- what people work with ----
 
 
@@ -504,7 +520,7 @@ def postgres(node):
     assert "Bad checksums:  0" in pg.call("pg_checksums", "-c", "-D", pg.data)
 
 
-CASES = (saves, tar, rsync, git, sqlite_rollback, sqlite_wal, small, build, postgres)
+CASES = (saves, tar, rsync, git, sqlite_rollback, sqlite_wal, small, wide, build, postgres)
 
 
 def one(case):
