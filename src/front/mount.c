@@ -188,12 +188,13 @@ static void init(void *arg, struct fuse_conn_info *conn)
 	struct mount *m = arg;
 	const unsigned acl = FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK;
 	unsigned want = FUSE_CAP_ASYNC_READ | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_READDIRPLUS |
-			FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_ASYNC_DIO |
+			FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_PARALLEL_DIROPS |
 			FUSE_CAP_EXPLICIT_INVAL_DATA | FUSE_CAP_CACHE_SYMLINKS |
 			FUSE_CAP_EXPORT_SUPPORT;
 
 	/* No writeback cache: it hides remote sizes and disk-full.  No splicing: one copy is
-	 * cheaper than two pipes for what goes through our buffers anyway. */
+	 * cheaper than two pipes for what goes through our buffers anyway.  No ASYNC_DIO: the
+	 * parts of one write would overtake each other, and those that append have no place. */
 	conn->want = conn->capable & want;
 	/* Lists name users by number: they mean the same elsewhere only if owners do. */
 	m->acl = m->preserve_owner && m->privileged && (conn->capable & acl) == acl;

@@ -848,6 +848,15 @@ def direct_io(_):
 
 
 @case
+def direct_append_keeps_its_order(_):
+    data = mmap.mmap(-1, 8 << 20)
+    data[:] = os.urandom(len(data))
+    for _ in range(4):
+        write("f", data, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND | os.O_DIRECT)
+        assert read("f") == data[:]
+
+
+@case
 def locks(_):
     import fcntl
     fd = os.open("l", os.O_RDWR | os.O_CREAT)
