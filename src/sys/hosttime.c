@@ -19,6 +19,7 @@
 #define CHORES_USEC 5000000
 #define BUSY_LOCKS 100 /* between two rounds of them */
 #define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
+#define SPARE_BYTES_MIN (1u << 20) /* of the last segment: less is not worth the wake-ups */
 #define RETRY_USEC 1000000
 
 void hosttime_due(struct host *h, uint64_t usec)
@@ -142,6 +143,16 @@ void host_keep_memory(void)
 	(void)mallopt(M_ARENA_MAX, 1);
 }
 
+static void trim_data(struct host *h)
+{
+	host_lock(h);
+	const bool used = h->dead || node_segment_in_use(h->node, files_data_segment(h->files));
+	host_unlock(h);
+	if (!used)
+		(void)files_data_end_segment(h->files, SPARE_BYTES_MIN);
+	files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
+}
+
 static void chores(struct host *h, uint64_t now, bool busy)
 {
 	const uint64_t end = files_journal_end(h->files);
@@ -149,7 +160,7 @@ static void chores(struct host *h, uint64_t now, bool busy)
 
 	h->chores_journal = end;
 	sealer_retry(h->sealer);
-	files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
+	trim_data(h);
 	host_lock(h);
 	h->chores_went = h->went;
 	if (!quiet)

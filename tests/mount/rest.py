@@ -41,6 +41,7 @@ def alone(make):
     write(a.path("f"), data)
     a.run("daemon", "restart")  # which begins another segment
     assert a.status()["data_bytes"] >= len(data)
+    write(a.path("in the last segment"), data * 4)
     eventually(lambda: a.status()["data_bytes"] == 0, what="an empty data log", pause=0.5)
     falls_asleep(a.pid())
     with open(a.path("f"), "ab", buffering=0) as f:
