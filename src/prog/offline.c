@@ -156,6 +156,7 @@ struct walk {
 	struct host *host;
 	const struct visitor *v;
 	struct item e;
+	uint64_t skipped;
 	size_t depth;
 	struct level at[DEPTH_MAX];
 };
@@ -199,22 +200,24 @@ static void enter(struct walk *w, struct inode_id inode, const struct view_attr 
 {
 	if (w->depth == DEPTH_MAX) {
 		(void)client_fail(EXIT_FAILED, "%s: too deep, left out", w->e.path);
+		w->skipped++;
 		return;
 	}
 	w->at[w->depth++] = (struct level){.inode = inode, .a = *a, .path_len = strlen(w->e.path)};
 }
 
-static enum err walk_tree(struct host *h, const struct visitor *v)
+/* Entries that no path reaches are named, and added to *skipped. */
+static enum err walk_tree(struct host *h, const struct visitor *v, uint64_t *skipped)
 {
 	struct walk *w = calloc(1, sizeof(*w));
 	const struct view_attr root = {.type = TYPE_DIR, .mode = 0755, .mtime_ns = -1};
-	enum err e = w ? ERR_OK : fail(ERR_NOMEM);
+	enum err e = ERR_OK;
 
-	if (w) {
-		w->host = h;
-		w->v = v;
-		enter(w, INODE_ROOT, &root);
-	}
+	if (!w)
+		return fail(ERR_NOMEM);
+	w->host = h;
+	w->v = v;
+	enter(w, INODE_ROOT, &root);
 	while (!e && w->depth) {
 		const struct level *l = &w->at[w->depth - 1];
 		e = next(w);
@@ -224,7 +227,9 @@ static enum err walk_tree(struct host *h, const struct visitor *v)
 				enter(w, w->e.inode, &w->e.a);
 		} else if (e == ERR_NAMETOOLONG) {
 			e = ERR_OK;
-			(void)client_fail(EXIT_PARTLY, "%s...: the path is too long, left out",
+			w->skipped++;
+			(void)client_fail(EXIT_PARTLY,
+					  "%s...: the path is too long, left out: move it up",
 					  w->e.path);
 		} else if (e == ERR_NOENT) {
 			e = ERR_OK;
@@ -234,6 +239,7 @@ static enum err walk_tree(struct host *h, const struct visitor *v)
 			w->depth--;
 		}
 	}
+	*skipped += w->skipped;
 	free(w);
 	return e;
 }
@@ -370,13 +376,13 @@ static enum exits check_contents(struct store *s)
 {
 	struct checking c = {.host = s->host, .buf = malloc(READ_BYTES)};
 	const struct visitor v = {.arg = &c, .entry = check_entry};
-	uint64_t sound = 0, damaged = 0;
+	uint64_t sound = 0, damaged = 0, skipped = 0;
 	enum err e =
 		c.buf ? files_pack_verify(host_files(s->host), &sound, &damaged) : fail(ERR_NOMEM);
 
 	c.name_absent = damaged > 0;
 	if (!e)
-		e = walk_tree(s->host, &v);
+		e = walk_tree(s->host, &v, &skipped);
 	free(c.buf);
 	if (e)
 		return client_fail(EXIT_FAILED, "%s: %s", s->path, err_text(e));
@@ -386,7 +392,7 @@ static enum exits check_contents(struct store *s)
 		     " are on other devices alone or in part",
 		     c.entries, c.whole, c.absent);
 	(void)printf(c.damaged ? ", %" PRIu64 " are damaged\n" : "\n", c.damaged);
-	return damaged || c.damaged ? EXIT_FAILED : EXIT_DONE;
+	return damaged || c.damaged ? EXIT_FAILED : skipped ? EXIT_PARTLY : EXIT_DONE;
 }
 
 enum exits offline_fsck(const char *name, bool rebuild)
@@ -656,7 +662,7 @@ enum exits offline_export(const char *name, const char *dir)
 	x.links = map_new();
 	done = empty_dir(dir, &x.dir);
 	if (!done) {
-		enum err e = x.buf && x.links ? walk_tree(s.host, &v) : fail(ERR_NOMEM);
+		enum err e = x.buf && x.links ? walk_tree(s.host, &v, &x.failed) : fail(ERR_NOMEM);
 		if (e)
 			done = client_fail(EXIT_FAILED, "%s: %s", s.path, err_text(e));
 	}

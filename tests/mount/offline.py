@@ -112,6 +112,19 @@ def no_powers(make):
     assert stat.S_IMODE(os.stat(out + "/f").st_mode) == 0o755 and not os.listxattr(out + "/f")
 
 
+def beyond_all_paths(make):
+    """What is left out for the length of its path is not passed off as done."""
+    a = alone(make)
+    os.chdir(a.dir)
+    for _ in range(20):
+        os.mkdir("d" * 250)
+        os.chdir("d" * 250)
+    os.chdir("/")
+    stopped(a)
+    assert "all is well" not in a.run("fsck", "docs", code=3)
+    assert "1 were left out" in a.run("export", "docs", a.home + "/out", code=3)
+
+
 def damage_is_named(make):
     """A bit that flipped in a pack: fsck says which file, and export leaves only that out."""
     a = alone(make)
@@ -317,5 +330,6 @@ def elsewhere(make):
 
 
 if __name__ == "__main__":
-    run(plain_files, no_powers, damage_is_named, rot_before_the_seal, a_lost_segment,
-        sealed_in_parts, of_a_newer_version, journal_and_index, rotten_pages, refused, elsewhere)
+    run(plain_files, no_powers, beyond_all_paths, damage_is_named, rot_before_the_seal,
+        a_lost_segment, sealed_in_parts, of_a_newer_version, journal_and_index, rotten_pages,
+        refused, elsewhere)
