@@ -431,19 +431,6 @@ void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, o
 	answer_error(req, e);
 }
 
-/* To the byte. */
-static enum err seek(struct mount *m, uint64_t file, bool hole, uint64_t *at)
-{
-	enum err e;
-
-	do {
-		host_lock(m->host);
-		e = node_seek(host_node(m->host), file, *at, hole, at);
-		host_unlock(m->host);
-	} while (e == ERR_AGAIN);
-	return e;
-}
-
 static uint64_t block_of(uint64_t off)
 {
 	return off - off % HOLE_BLOCK;
@@ -453,10 +440,10 @@ static uint64_t block_of(uint64_t off)
 static enum err seek_empty_block(struct mount *m, uint64_t file, uint64_t *at)
 {
 	for (;; *at += HOLE_BLOCK) {
-		enum err e = seek(m, file, true, at);
+		enum err e = host_seek(m->host, file, true, at);
 		uint64_t data = *at = block_of(*at + HOLE_BLOCK - 1);
 		if (!e)
-			e = seek(m, file, false, &data);
+			e = host_seek(m->host, file, false, &data);
 		if (e || block_of(data) != *at)
 			return e == ERR_NODATA ? ERR_OK : e;
 	}
@@ -475,7 +462,7 @@ void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 		e = ERR_NODATA;
 	if (!e)
 		e = whence == SEEK_HOLE ? seek_empty_block(m, h->file, &at)
-					: seek(m, h->file, false, &at);
+					: host_seek(m->host, h->file, false, &at);
 	at = MAX(block_of(at), (uint64_t)off);
 	if (e == ERR_NODATA)
 		(void)fuse_reply_err(req, ENXIO);

@@ -246,10 +246,11 @@ static enum err walk_tree(struct host *h, const struct visitor *v, uint64_t *ski
 
 /* ---- contents ---- */
 
-/* Each part of a file's bytes to put(), which returns an errno.  ERR_UNREACHABLE: not all of them
- * are here. */
+/* Each part of a file's bytes, but for long holes, to put(), which returns an errno.
+ * ERR_UNREACHABLE: not all of them are here. */
 static enum err read_file(struct host *h, const struct item *f, uint8_t *buf,
-			  int (*put)(void *arg, const uint8_t *at, size_t len), void *arg)
+			  int (*put)(void *arg, off_t off, const uint8_t *at, size_t len),
+			  void *arg)
 {
 	struct event open = {.kind = EV_OPEN};
 	uint32_t done = 1;
@@ -261,14 +262,16 @@ static enum err read_file(struct host *h, const struct item *f, uint8_t *buf,
 	if (e)
 		return e;
 	for (uint64_t off = 0; !e && done; off += done) {
-		e = host_read(h, open.open.file, off, READ_BYTES, 0, true, buf, &done);
+		e = host_seek(h, open.open.file, false, &off);
+		if (!e)
+			e = host_read(h, open.open.file, off, READ_BYTES, 0, true, buf, &done);
 		if (!e && put && done) {
-			int number = put(arg, buf, done);
+			int number = put(arg, (off_t)off, buf, done);
 			e = number ? fail(fdio_errno(number)) : ERR_OK;
 		}
 	}
 	enum err closed = host_release(h, open.open.file, false);
-	return e ? e : closed;
+	return e && e != ERR_NODATA ? e : closed;
 }
 
 /* ---- fsck ---- */
@@ -429,19 +432,15 @@ struct export
 	struct map *links; /* inode -> path of the first name, where there are several */
 	uint64_t done, absent, failed;
 };
-struct sink {
-	int fd;
-	off_t end; /* zeros before it may be missing yet */
-};
 
 static bool all_zero(const uint8_t *p, size_t len)
 {
 	return p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
 }
 
-static int put(void *arg, const uint8_t *at, size_t len)
+static int put(void *arg, off_t off, const uint8_t *at, size_t len)
 {
-	struct sink *s = arg;
+	const int *fd = arg;
 
 	for (size_t k = 0; k < len;) {
 		size_t n = MIN(len - k, (size_t)HOLE_BYTES);
@@ -452,13 +451,12 @@ static int put(void *arg, const uint8_t *at, size_t len)
 			n += more;
 		}
 		if (!all_zero(at + k, n)) {
-			ssize_t w = pwrite(s->fd, at + k, n, s->end);
+			ssize_t w = pwrite(*fd, at + k, n, off + (off_t)k);
 			if (w < 0)
 				return errno;
 			n = (size_t)w;
 		}
 		k += n;
-		s->end += (off_t)n;
 	}
 	return 0;
 }
@@ -525,17 +523,16 @@ static void set_xattrs(const struct export *x, const struct item *e, int fd)
 
 static enum err write_file(struct export *x, const struct item *e)
 {
-	struct sink s = {
-		.fd = openat(x->dir, e->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+	int fd = openat(x->dir, e->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
-	if (s.fd < 0)
+	if (fd < 0)
 		return fail(fdio_errno(errno));
-	enum err r = read_file(x->host, e, x->buf, put, &s);
-	if (!r && ftruncate(s.fd, s.end) < 0)
+	enum err r = read_file(x->host, e, x->buf, put, &fd);
+	if (!r && ftruncate(fd, (off_t)e->size) < 0)
 		r = fail(fdio_errno(errno));
 	if (!r)
-		set_xattrs(x, e, s.fd);
-	if (close(s.fd) < 0 && !r)
+		set_xattrs(x, e, fd);
+	if (close(fd) < 0 && !r)
 		r = fail(fdio_errno(errno));
 	if (r)
 		(void)unlinkat(x->dir, e->path, 0); /* a part of a file is worse than none */

@@ -482,6 +482,18 @@ enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, ui
 	return e;
 }
 
+enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at)
+{
+	enum err e;
+
+	do {
+		host_lock(h);
+		e = node_seek(h->node, file, *at, hole, at);
+		host_unlock(h);
+	} while (e == ERR_AGAIN);
+	return e;
+}
+
 /* ---- the end ---- */
 
 bool host_settle(struct host *h, unsigned timeout_ms)

@@ -119,6 +119,8 @@ enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE
  */
 enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, uint64_t tag,
 		   bool polite, uint8_t *buf, uint32_t *done) MUST_USE;
+/* node_seek() from *at on, until it is done; without the lock. */
+enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at) MUST_USE;
 enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group commit */
 enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
 

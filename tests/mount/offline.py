@@ -125,6 +125,16 @@ def beyond_all_paths(make):
     assert "1 were left out" in a.run("export", "docs", a.home + "/out", code=3)
 
 
+def holes_take_no_time(make):
+    """However long they are."""
+    a = alone(make)
+    with open(a.path("f"), "wb") as f:
+        f.truncate(1 << 62)
+        os.pwrite(f.fileno(), b"middle", 1 << 61)
+    stopped(a)
+    assert "1 files are whole" in a.run("fsck", "docs")
+
+
 def damage_is_named(make):
     """A bit that flipped in a pack: fsck says which file, and export leaves only that out."""
     a = alone(make)
@@ -332,4 +342,4 @@ def elsewhere(make):
 if __name__ == "__main__":
     run(plain_files, no_powers, beyond_all_paths, damage_is_named, rot_before_the_seal,
         a_lost_segment, sealed_in_parts, of_a_newer_version, journal_and_index, rotten_pages,
-        refused, elsewhere)
+        holes_take_no_time, refused, elsewhere)
