@@ -55,6 +55,18 @@ static enum err on_xattr(struct node *n, const struct emitter *em, const struct 
 					   .xattr = {ev->xattr.key, ev->xattr.value}});
 }
 
+static enum err on_link(struct node *n, const struct emitter *em, const struct event *ev)
+{
+	const struct inode_id i = ev->link.inode;
+	struct view_attr a;
+
+	/* It never had a name, and its last close has discarded what was written. */
+	if (!view_stat(n->view, i, &a) && a.type == TYPE_FILE && !a.nlink && !a.content.len &&
+	    !content_is_written(n->content, i))
+		return fail(ERR_NOENT);
+	return local_link(n->view, em, i, ev->link.dir, ev->link.name);
+}
+
 /* What a program does to the tree: one group of records. */
 static enum err local(struct node *n, struct event *ev)
 {
@@ -73,7 +85,7 @@ static enum err local(struct node *n, struct event *ev)
 			n->view, &em, &(struct place){ev->rename.from_dir, ev->rename.from},
 			&(struct place){ev->rename.to_dir, ev->rename.to}, ev->rename.flags);
 	case EV_LINK:
-		return local_link(n->view, &em, ev->link.inode, ev->link.dir, ev->link.name);
+		return on_link(n, &em, ev);
 	case EV_SETATTR:
 		return on_setattr(n, &em, ev);
 	case EV_XATTR:

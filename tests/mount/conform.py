@@ -818,6 +818,22 @@ def unnamed(where):
 
 
 @case
+def unnamed_and_closed(_):
+    """By O_PATH it gets a name with its contents, while the close is on its way, or none."""
+    fd = os.open(".", os.O_TMPFILE | os.O_RDWR)
+    os.write(fd, b"written")
+    path = os.open(f"/proc/self/fd/{fd}", os.O_PATH)
+    os.close(fd)
+    assert os.listdir(".") == []
+    try:
+        link_open(path, "f")
+        assert read("f") == b"written"
+    except FileNotFoundError:
+        assert os.listdir(".") == []
+    os.close(path)
+
+
+@case
 def sync(where):
     fd = os.open("f", os.O_WRONLY | os.O_CREAT)
     os.write(fd, b"x")
