@@ -233,7 +233,7 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	}
 	if (find_dir(m, &dir, &parent))
 		fi->cache_readdir = lists_open(m->lists, nodeid, l, &l->list);
-	fi->keep_cache = l->list != NULL;
+	fi->keep_cache = l->list && inode_equal(l->list->parent, parent);
 	fi->fh = l->number;
 	note(l, fi->cache_readdir, mount_request_number());
 	if (fuse_reply_open(req, fi))

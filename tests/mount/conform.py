@@ -670,6 +670,18 @@ def offsets_belong_to_entries(_):
 
 
 @case
+def listing_after_a_move(_):
+    """The second entry is the parent of now."""
+    os.makedirs("a/d")
+    assert os.listdir("a/d") == []
+    os.rename("a/d", "d")
+    fd, buffer = os.open("d", os.O_RDONLY), ctypes.create_string_buffer(48)
+    assert libc.getdents64(fd, buffer, 48) == 48
+    assert struct.unpack_from("24xQ11x2s", buffer) == (os.stat(".").st_ino, b"..")
+    os.close(fd)
+
+
+@case
 def listing_again(_):
     """rewinddir() shows what is there now; telldir() and seekdir() return to a place."""
     for name in "opendir", "readdir":
