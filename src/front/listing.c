@@ -20,7 +20,7 @@ struct listing { /* an open directory */
 	uint64_t nodeid;
 	struct listing *prev, *next; /* of the mount's, under its lock */
 	uint64_t number; /* by which the kernel holds it */
-	struct list *list; /* NULL: not taken yet */
+	struct list *list; /* NULL: not taken yet; set under that lock */
 	struct ledger_entry *entry; /* or NULL */
 };
 
@@ -149,6 +149,31 @@ static bool find_dir(struct mount *m, const struct known *dir, struct inode_id *
 	       nodes_nodeid(m->nodes, dir->inode) == dir->nodeid;
 }
 
+static void set_list(struct listing *l, struct list *take_new)
+{
+	struct list *old = l->list;
+
+	(void)pthread_mutex_lock(&l->m->listings_lock);
+	l->list = take_new;
+	(void)pthread_mutex_unlock(&l->m->listings_lock);
+	lists_unref(old);
+}
+
+/* That list, or an equal one of the directory's last reader: a million names take 50 MiB. */
+static struct list *share(const struct listing *l, struct list *take_new)
+{
+	struct list *other = NULL;
+
+	(void)pthread_mutex_lock(&l->m->listings_lock);
+	for (const struct listing *o = l->m->listings; o && !other; o = o->next)
+		if (o->nodeid == l->nodeid && o->list)
+			other = lists_ref(o->list);
+	(void)pthread_mutex_unlock(&l->m->listings_lock);
+	const bool equal = other && lists_equal(other, take_new);
+	lists_unref(equal ? take_new : other);
+	return equal ? other : take_new;
+}
+
 static enum err take(struct mount *m, const struct known *dir, struct listing *l)
 {
 	struct list *list = lists_list();
@@ -165,10 +190,11 @@ static enum err take(struct mount *m, const struct known *dir, struct listing *l
 		return e;
 	}
 	lists_order(list);
+	if (list->count > RUN)
+		list = share(l, list);
 	if (right)
 		lists_taken(m->lists, l->nodeid, l, list);
-	lists_unref(l->list);
-	l->list = list;
+	set_list(l, list);
 	return ERR_OK;
 }
 
@@ -214,6 +240,7 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct listing *l = NULL;
+	struct list *kept = NULL;
 	struct inode_id parent;
 	struct known dir;
 	const struct ledger_entry *untold = mount_left(m, LEDGER_DIR);
@@ -232,8 +259,9 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		return;
 	}
 	if (find_dir(m, &dir, &parent))
-		fi->cache_readdir = lists_open(m->lists, nodeid, l, &l->list);
-	fi->keep_cache = l->list && inode_equal(l->list->parent, parent);
+		fi->cache_readdir = lists_open(m->lists, nodeid, l, &kept);
+	set_list(l, kept);
+	fi->keep_cache = kept && inode_equal(kept->parent, parent);
 	fi->fh = l->number;
 	note(l, fi->cache_readdir, mount_request_number());
 	if (fuse_reply_open(req, fi))

@@ -95,6 +95,17 @@ void lists_order(struct list *l)
 		l->items[k].cookie = MAX(l->items[k].cookie, l->items[k - 1].cookie + 1);
 }
 
+bool lists_equal(const struct list *a, const struct list *b)
+{
+	bool equal = a->count == b->count && inode_equal(a->parent, b->parent) &&
+		     bytes_equal(wr_view(&a->text), wr_view(&b->text));
+
+	for (uint32_t k = 0; equal && k < a->count; k++)
+		equal = a->items[k].name == b->items[k].name &&
+			inode_equal(a->items[k].inode, b->items[k].inode);
+	return equal;
+}
+
 uint32_t lists_behind(const struct list *l, uint64_t cookie)
 {
 	uint32_t low = 0, high = l->count;

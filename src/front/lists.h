@@ -27,6 +27,7 @@ void lists_unref(struct list *l); /* accepts NULL */
 /* Once all items are there: they get their cookies, and stand in that order.  Of two that would
  * have the same (links of one file: 1 in 2^28) the later gets the next. */
 void lists_order(struct list *l);
+bool lists_equal(const struct list *a, const struct list *b); /* both in order */
 uint32_t lists_behind(const struct list *l, uint64_t cookie); /* the first with a greater one */
 
 struct lists;

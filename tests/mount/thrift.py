@@ -1,0 +1,101 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""thrift - what work on a mount costs the daemon in requests, descriptors, memory and disk"""
+
+import os
+import signal
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from devices import eventually, read, run, write  # noqa: E402
+from offline import alone, sealed, stopped  # noqa: E402
+
+FILES = 2000
+
+
+def told(pid, file, field):
+    return int(read(f"/proc/{pid}/{file}").split(field.encode() + b":")[1].split()[0])
+
+
+def grows(pid, field, job):
+    """By so much a count of the daemon's: syscr with each request, wchar with each byte it answers."""
+    before = told(pid, "io", field)
+    job()
+    return told(pid, "io", field) - before
+
+
+def many(make):
+    """A device with many long names, of which its kernel knows none."""
+    a = alone(make)
+    for k in range(FILES):
+        os.mknod(a.path(f"{k:0200}"))
+    stopped(a)
+    a.start()
+    return a, a.pid()
+
+
+def contents(make):
+    """Writes come by the MiB, pages stay over a close, and a copy moves no bytes."""
+    a = alone(make)
+    pid, data = a.pid(), os.urandom(32 << 20)
+    unsealed = os.open(a.dir, os.O_TMPFILE | os.O_WRONLY)
+    assert grows(pid, "syscr", lambda: os.write(unsealed, data)) < 64
+    os.close(unsealed)
+    write(a.path("f"), data)
+    sealed(a)
+    assert read(a.path("f")) == data
+    assert grows(pid, "wchar", lambda: read(a.path("f"))) < len(data) // 4
+    with open(a.path("f"), "rb") as f, open(a.path("copy"), "wb") as copy:
+        assert grows(pid, "wchar", lambda: (os.copy_file_range(f.fileno(), copy.fileno(), len(data)),
+                                            copy.close(), sealed(a))) < len(data) // 16
+    assert read(a.path("copy")) == data
+
+
+def names(make):
+    """Attributes come with the names, the kernel keeps both, and open files take no descriptors."""
+    a, pid = many(make)
+    assert grows(pid, "syscr", lambda: [e.stat() for e in os.scandir(a.dir)]) < FILES // 2
+    eventually(lambda: grows(pid, "wchar", lambda: os.listdir(a.dir)) < FILES, what="a kept listing")
+    before = len(os.listdir(f"/proc/{pid}/fd"))
+    held = [os.open(a.path(name), os.O_RDWR) for name in os.listdir(a.dir)[:500]]
+    assert len(os.listdir(f"/proc/{pid}/fd")) < before + 10
+    for fd in held:
+        os.close(fd)
+
+
+def readers(make):
+    """Those who are in the midst of one directory share its list."""
+    a, pid = many(make)
+    before, held = told(pid, "status", "RssAnon"), [os.scandir(a.dir) for _ in range(100)]
+    for entries in held:
+        next(entries)
+    if b"san.so" not in read(f"/proc/{pid}/maps"):  # a sanitizer has a heap of its own
+        assert told(pid, "status", "RssAnon") - before < 20 << 10
+    for entries in held[::10]:
+        assert len(list(entries)) == FILES - 1
+    for entries in held:
+        entries.close()
+
+
+def lookups_side_by_side(make):
+    """The kernel asks for a name while it waits for another in that directory."""
+    a = alone(make)
+    pid, control = a.pid(), "/sys/fs/fuse/connections"
+    if not os.path.ismount(control):
+        subprocess.check_call(["mount", "-t", "fusectl", "fusectl", control])
+    waiting = f"{control}/{os.minor(os.stat(a.dir).st_dev)}/waiting"
+    with ThreadPoolExecutor(8) as pool:
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            eventually(lambda: b"(stopped)" in read(f"/proc/{pid}/status"), what="the stop")
+            for name in "abcdefgh":
+                pool.submit(os.path.exists, a.path(name))
+            eventually(lambda: int(read(waiting)) >= 4, what="several lookups")
+        finally:
+            os.kill(pid, signal.SIGCONT)
+
+
+if __name__ == "__main__":
+    run(contents, names, readers, lookups_side_by_side)
