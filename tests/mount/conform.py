@@ -8,6 +8,7 @@ With the name of cases as arguments only those are run.
 import ctypes
 import ctypes.util
 import errno
+import fcntl
 import mmap
 import multiprocessing
 import os
@@ -126,7 +127,7 @@ def big_file(_):
     assert st.st_size == 24 << 20 and st.st_blocks * 512 >= st.st_size
     fd = os.open("big", os.O_RDWR)
     os.pwrite(fd, b"middle", (7 << 20) - 3)
-    assert os.pread(fd, 8, (7 << 20) - 4) == block[-1 - 3:-3] + b"middle" + block[4 - 1:4] or True
+    assert os.pread(fd, 8, (7 << 20) - 4) == block[-4:-3] + b"middle" + block[3:4]
     assert os.pread(fd, 6, (7 << 20) - 3) == b"middle"
     os.close(fd)
 
@@ -590,8 +591,7 @@ def set_id_bits_go(_):
             os.setuid(65534)
             change()
 
-        if fork_all(1, body) != [0]:
-            return  # others are not let into this mount
+        assert fork_all(1, body) == [0]
         assert os.stat("f").st_mode & 0o7777 == 0o777, oct(os.stat("f").st_mode)
     os.chmod("f", 0o6777)
     os.chown("f", os.getuid(), os.getgid())
@@ -722,6 +722,7 @@ def shared_mapping(_):
         assert os.pread(fd, 5, 0) == b"start"
         os.pwrite(fd, b"written", 50_000)
         assert m[50_000:50_007] == b"written"
+    os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)  # what follows comes from the daemon
     os.close(fd)
     data = read("m")
     assert data[:5] == b"start" and data[99_990:99_995] == b"close"
@@ -886,17 +887,20 @@ def direct_append_keeps_its_order(_):
 
 @case
 def locks(_):
-    import fcntl
     fd = os.open("l", os.O_RDWR | os.O_CREAT)
     fcntl.flock(fd, fcntl.LOCK_EX)
+    fcntl.lockf(fd, fcntl.LOCK_EX, 10, 0)
 
     def body(_):
         other = os.open("l", os.O_RDWR)
         fails(errno.EWOULDBLOCK, fcntl.flock, other, fcntl.LOCK_EX | fcntl.LOCK_NB)
         fcntl.flock(fd, fcntl.LOCK_UN)
+        fcntl.flock(other, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fails(errno.EAGAIN, fcntl.lockf, other, fcntl.LOCK_SH | fcntl.LOCK_NB, 10, 9)
+        fcntl.lockf(other, fcntl.LOCK_EX | fcntl.LOCK_NB, 10, 10)
 
     assert fork_all(1, body) == [0]
-    fcntl.lockf(fd, fcntl.LOCK_EX)
+    fcntl.lockf(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
     os.close(fd)
 
 

@@ -64,7 +64,7 @@ def perform(what, name, other, step, size):
         elif what == "rename":
             os.rename(name, other)
         elif what == "sync":
-            fd = os.open(".", os.O_RDONLY)
+            fd = os.open(name if step % 2 and os.path.exists(name) else ".", os.O_RDONLY)
             os.fsync(fd)
             os.close(fd)
         else:

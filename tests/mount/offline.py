@@ -258,14 +258,12 @@ def of_a_newer_version(make):
 
 
 def journal_and_index(make):
-    """Damage in the journal is found; an index that lies is found, and made anew from the truth."""
+    """Damage in the journal is found; an index that is lost is made anew from the truth."""
     a = alone(make)
     fill(a.dir)
     sealed(a)
     shown = tree(a.dir)
     stopped(a)
-    old = a.home + "/old-index"
-    shutil.copytree(store(a) + "/index", old)
     a.start()
     os.unlink(a.path("link"))
     stopped(a)
@@ -284,6 +282,28 @@ def journal_and_index(make):
         f.write(b"XXXX")
     a.run("fsck", "docs", code=1)
     assert "damaged" in a.error
+
+
+def an_index_that_lies(make):
+    """That of another course of things, with a journal as long, is found out by its digest."""
+    a = alone(make)
+    stopped(a)
+    shutil.copytree(store(a), a.home + "/before")
+    for name in "abcdefghijklmnopqrstuvwxyz":  # bundles are compressed: their lengths vary
+        shutil.copytree(a.home + "/before", store(a), dirs_exist_ok=True)
+        a.start()
+        os.mkdir(a.path(name))
+        stopped(a)
+        other = f"{a.home}/index-{os.path.getsize(store(a) + '/journal')}"
+        if os.path.exists(other):
+            break
+        shutil.copytree(store(a) + "/index", other)
+    shutil.copytree(other, store(a) + "/index", dirs_exist_ok=True)
+    a.run("fsck", "docs", code=1)
+    assert "does not show what the journal says" in a.error
+    assert "shows the same tree" in a.run("fsck", "docs", "--rebuild")
+    a.start()
+    assert os.listdir(a.dir) == [name]
 
 
 def rotten_pages(make):
@@ -342,4 +362,4 @@ def elsewhere(make):
 if __name__ == "__main__":
     run(plain_files, no_powers, beyond_all_paths, damage_is_named, rot_before_the_seal,
         a_lost_segment, sealed_in_parts, of_a_newer_version, journal_and_index, rotten_pages,
-        holes_take_no_time, refused, elsewhere)
+        holes_take_no_time, an_index_that_lies, refused, elsewhere)

@@ -70,6 +70,19 @@ def as_user(uid, gid, body):
 
 
 @case
+def capabilities_go_with_a_write(_):
+    power = struct.pack("<5I", 0x02000000, 1 << 13, 0, 0, 0)
+    with open("f", "wb", buffering=0) as f:
+        f.write(b"x")
+        os.setxattr("f", "security.label", b"stays")
+        for change in lambda: f.write(b"y"), lambda: f.truncate(1), lambda: os.chown("f", 1, 1):
+            os.setxattr("f", "security.capability", power)
+            assert os.getxattr("f", "security.capability") == power
+            change()
+            assert os.listxattr("f") == ["security.label"]
+
+
+@case
 def owners(_):
     os.chmod(".", 0o777)
     assert as_user(1000, 1001, lambda: touch("f"))

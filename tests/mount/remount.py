@@ -28,6 +28,7 @@ def handle_of(path):
     mount = ctypes.c_int()
     if libc.name_to_handle_at(-100, os.fsencode(path), buffer, ctypes.byref(mount), 0) != 0:
         raise failed()
+    assert struct.unpack_from("16xI", buffer) == (0,), "the generation"
     return buffer
 
 

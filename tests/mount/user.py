@@ -82,7 +82,8 @@ def main():
         status = harness.run_cases([ordinary_use], node, user=user.pw_uid)
         fails(errno.EACCES, os.listdir, node.dir)  # root is not let in
         node.kill()
-        assert os.path.ismount(node.dir) or True
+        with open("/proc/self/mounts", encoding="utf-8") as mounts:
+            assert node.dir in mounts.read()
         node.start()  # takes the dead mount away by itself
         assert node.stop() == 0
         assert os.stat(node.dir).st_uid == user.pw_uid

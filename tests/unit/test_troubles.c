@@ -5,7 +5,7 @@
  * A short workload runs in a process of its own and ends as killed, with the n-th write, sync or
  * allocation failing, for every n, and on disks of every size.  Then bits are flipped, one at a
  * time, anywhere in a store: a start says so, or a file does, and nothing else is shown than was
- * there.  With PEERFS_FULL=1 every n, size and byte; else some of them.
+ * there.  With PEERFS_FULL=1 every n and size, and ten times the bits; else some of them.
  */
 #include "base/rng.h"
 #include "crashfix.h"
@@ -235,10 +235,11 @@ static void remove_index(void)
 	}
 }
 
-/* LMDB trusts its pages: rot in the structure of one may end the process.  The next start
- * is without it, and all is there. */
+/* LMDB trusts its pages: rot in the structure of one may end the process, other rot the start.  The
+ * next start is without it, and all is there. */
 static void every_bit(const char *file, uint64_t stride)
 {
+	const bool derived = strcmp(file, "index/data.mdb") == 0;
 	unsigned tried = 0, refused = 0, ended = 0;
 	char path[300];
 	struct stat st;
@@ -252,14 +253,15 @@ static void every_bit(const char *file, uint64_t stride)
 		witness_again();
 		flip(path, at, bit);
 		int status = apart(look);
-		if (status && status != 0x100 && strcmp(file, "index/data.mdb") == 0) {
+		if (status && derived) {
 			status = apart(look);
 			ended++;
 		}
 		tried++;
 		refused += status == 0x100;
-		if (status == 0x100 || (status == 0 && is_honest(notes->now, sound)) ||
-		    (status == 0 && was_before(notes->now)))
+		if ((status == 0x100 && !derived) ||
+		    (status == 0 && is_honest(notes->now, sound)) ||
+		    (status == 0 && strcmp(file, "journal") == 0 && was_before(notes->now)))
 			continue;
 		print_error("%s, byte %u, bit %u: status %x, shows\n%snot\n%s", file, (unsigned)at,
 			    bit, (unsigned)status, notes->now, sound);
