@@ -10,8 +10,8 @@
 #include "base/map.h"
 #include "core/outbox_impl.h"
 
-#define PAUSE_USEC 4 /* between two passes, for each item that waits: what some looks at it take   \
-		      */
+/* Between two passes, for each item that waits: what some looks at it take. */
+#define PAUSE_USEC 4
 
 /* A set of inodes: a map without values. */
 static struct bytes inode_key(const struct inode_id *i, uint64_t key[2])
