@@ -67,7 +67,8 @@ struct host {
 	uint64_t chores_went; /* went, at the last ones */
 	uint64_t chores_usec; /* when they are due; 0: there are none */
 
-	_Atomic bool backlog; /* much is unsealed: writers may be no faster than the sealer */
+	_Atomic uint64_t unsealed; /* node_unsealed(), for writers, who hold no lock */
+	_Atomic int64_t credit; /* bytes that they may write before the disk is looked at again */
 	_Atomic int64_t arriving; /* host_arriving() */
 	pthread_mutex_t out_mutex;
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */

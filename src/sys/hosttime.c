@@ -63,16 +63,16 @@ void hosttime_stepped(struct host *h, uint64_t now, bool writes)
 {
 	if (writes)
 		want_chores(h, now);
-	atomic_store_explicit(&h->backlog, node_unsealed(h->node) >= CONTENT_BUSY_BYTES,
-			      memory_order_relaxed);
+	atomic_store_explicit(&h->unsealed, node_unsealed(h->node), memory_order_relaxed);
 	hosttime_due(h, next_due(h));
 }
 
 /* Not until they have caught up: behind a large file that may take minutes. */
 bool host_pace(struct host *h, size_t bytes)
 {
-	const bool behind = sealer_is_behind(h->sealer) || index_is_behind(h->index) ||
-			    (h->backlog && sealer_is_outrun(h->sealer, bytes));
+	const bool behind =
+		sealer_is_behind(h->sealer) || index_is_behind(h->index) ||
+		(h->unsealed >= CONTENT_BUSY_BYTES && sealer_is_outrun(h->sealer, bytes));
 
 	if (behind)
 		(void)nanosleep(&(struct timespec){.tv_nsec = HOST_PACE_MS * 1000000L}, NULL);

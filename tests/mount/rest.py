@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """rest - a daemon of which nothing is asked gives back what it does not need, and then sleeps"""
 
+import errno
 import glob
 import os
 import subprocess
@@ -9,6 +10,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from conform import fails  # noqa: E402
 from devices import eventually, read, run, write  # noqa: E402
 
 STILL = 12  # seconds: more than twice the time between two rounds of chores
@@ -52,6 +54,24 @@ def alone(make):
     assert read(a.path("f")) == data + b"more"
 
 
+def after_a_full_disk(make):
+    """Writes end while there is room to seal them; then the data log gives its room back."""
+    a = make("alpha")
+    disk = os.path.join(a.home, "data", "folders")
+    os.mkdir(disk)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=48m", "tmpfs", disk])
+    try:
+        a.create()
+        with open(a.path("f"), "wb") as f:
+            fails(errno.ENOSPC, os.posix_fallocate, f.fileno(), 0, 30 << 20)
+        fails(errno.ENOSPC, write, a.path("f"), os.urandom(48 << 20))
+        assert os.path.getsize(a.path("f")) > 16 << 20
+        eventually(lambda: a.status()["data_bytes"] == 0, 180, what="an empty data log", pause=0.5)
+        write(a.path("g"), os.urandom(4 << 20))
+    finally:
+        subprocess.call(["umount", "-l", disk])
+
+
 def after_reading(make):
     """The chunks that it kept at hand go."""
     a = make("alpha")
@@ -83,4 +103,4 @@ def another_address(make):
 
 
 if __name__ == "__main__":
-    run(alone, after_reading, another_address)
+    run(alone, after_a_full_disk, after_reading, another_address)

@@ -264,6 +264,8 @@ def full_disk(make):
         a.create()
         b.join(a.invite())
         write(a.path("kept"), b"kept")
+        late = open(a.path("late"), "wb", buffering=0)
+        late.write(os.urandom(1 << 20))
         written = 0
         try:
             for k in range(100):
@@ -273,6 +275,8 @@ def full_disk(make):
         except OSError as e:
             assert e.errno == errno.ENOSPC, e
         assert written > 3
+        subprocess.call(["cp", "--sparse=never", "/dev/zero", store], stderr=subprocess.DEVNULL)
+        late.close()  # others have taken the room that was left to seal it
         assert read(a.path("kept")) == b"kept"
         assert len(read(a.path("f0"))) == 1 << 20
         os.unlink(a.path("f1"))

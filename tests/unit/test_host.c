@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_host.c - who waits for a folder's lock, and what is told under it */
 #include "codec/manifest.h"
+#include "core/content.h"
 #include "sys/host_impl.h"
 #include "sys/rand.h"
 #include <ftw.h>
@@ -325,7 +326,7 @@ static void test_writers_keep_pace(void **state)
 	host_lock(host);
 	assert_int_equal(sealer_submit(host->sealer, UINT32_MAX), ERR_OK);
 	assert_false(host_pace(host, 100 * SEALER_LEAD));
-	host->backlog = true;
+	host->unsealed = CONTENT_BUSY_BYTES;
 	for (int k = 0; k < 2; k++) {
 		assert_false(host_pace(host, SEALER_LEAD - 1));
 		assert_true(host_pace(host, 1));
