@@ -113,7 +113,8 @@ void nodes_close_all(struct nodes *t, void (*close)(void *arg, struct handle *h)
 /*
  * A file was opened: whether the kernel may keep the pages it has of k.  From now on it has pages
  * of that version.  Also kept when the version is of this device and all that came over the pages
- * was written through k.
+ * was written through k, and while a writer has k open: a page that is dropped in the midst of a
+ * write may be read again before that has arrived.
  */
 struct nodes_opened {
 	struct dot version;

@@ -61,12 +61,12 @@ void nodes_close_all(struct nodes *t, void (*close)(void *arg, struct handle *h)
 
 bool nodes_keep_pages(struct nodes *t, const struct known *is, struct nodes_opened *o)
 {
-	bool writers = o->write;
+	bool writers = false;
 
 	pthread_mutex_lock(&t->lock);
 	const struct knode *k = nodes_find_nodeid(t, is->nodeid);
 	for (struct handle *h = k ? k->open : NULL; h && !writers; h = h->next)
-		writers = h->write;
+		writers = h->write && h->file;
 	struct memo *m = nodes_memo(t, is);
 	/* What was written over it may have been undone: then it is there again. */
 	bool undone = m->wrote && m->changed;
@@ -76,10 +76,10 @@ bool nodes_keep_pages(struct nodes *t, const struct known *is, struct nodes_open
 	o->first = !m->paged;
 	m->paged = true;
 	m->version = o->version;
-	m->wrote = writers || (same && m->wrote);
+	m->wrote = o->write || writers || (same && m->wrote);
 	m->changed = false;
 	pthread_mutex_unlock(&t->lock);
-	return same || ours;
+	return same || ours || writers;
 }
 
 void nodes_data_changed(struct nodes *t, struct inode_id inode)

@@ -300,6 +300,9 @@ static void test_pages(void **state)
 	assert_false(keep(t, k, (struct dot){1, 5}, true));
 	nodes_data_changed(t, ino(4)); /* what was written was undone, and the version is back */
 	assert_false(keep(t, k, (struct dot){1, 5}, false));
+	struct handle *writer = open_as(t, k, 9, true);
+	assert_true(keep(t, k, (struct dot){3, 1}, false)); /* equal contents, or k were detached */
+	nodes_close_handle(t, writer);
 	nodes_free(t);
 }
 
@@ -494,11 +497,11 @@ static void test_hand_over(void **state)
 	numbers_init(&open);
 	numbers_init(&has);
 	old = tell(t, NODES_ROOT, "a", 5);
+	assert_false(keep(t, old, (struct dot){7, 3}, true)); /* asked before there is a handle */
 	for (uint64_t n = 0; n < 3; n++) {
 		h[n] = open_as(t, old, 70, n == 1);
 		assert_int_equal(numbers_give(&open, h[n], &h[n]->number), ERR_OK);
 	}
-	assert_false(keep(t, old, (struct dot){7, 3}, true));
 	assert_true(nodes_detach(t, ino(5), 70));
 	assert_true(tell(t, NODES_ROOT, "a", 5) != old);
 	gone = tell_as(t, NODES_ROOT, "d", 6, true);
