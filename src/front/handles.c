@@ -125,6 +125,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 		return e;
 	}
 	nodes_note_handle(m->nodes, h, opened.version, mount_request_number());
+	__atomic_store_n(&h->write_only, (fi->flags & O_ACCMODE) == O_WRONLY, __ATOMIC_RELAXED);
 	fi->fh = h->number;
 	fi->keep_cache = keep;
 	*ret = h;
@@ -455,7 +456,10 @@ void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 	enum err e = size_of(m, &h->is, h->file, &size);
 	if (!e && (uint64_t)off >= size)
 		e = ERR_NODATA;
-	if (!e)
+	/* Of stores into a mapping we hear late; lseek(2) allows to call a hole data. */
+	if (nodes_others_may_map(m->nodes, h))
+		at = whence == SEEK_HOLE ? UINT64_MAX : at;
+	else if (!e)
 		e = whence == SEEK_HOLE ? seek_empty_block(m, h->file, &at)
 					: host_seek(m->host, h->file, false, &at);
 	at = MAX(block_of(at), (uint64_t)off);

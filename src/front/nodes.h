@@ -45,6 +45,7 @@ struct handle { /* one open file */
 	uint64_t file; /* number of EV_OPEN; 0: lost in a crash */
 	struct ledger_entry *entry; /* or NULL */
 	bool write; /* as given to EV_OPEN */
+	bool write_only; /* atomic: known to be, so it cannot be mapped */
 	bool plain; /* atomic: known to have no setuid or setgid bit and no capability */
 	struct handle *next, *prev;
 };
@@ -108,6 +109,8 @@ bool nodes_name_moved(struct nodes *t, const struct nodes_place *from, const str
 enum err nodes_open_handle(struct nodes *t, const struct known *k, uint64_t file, bool write,
 			   struct handle **ret) MUST_USE;
 void nodes_close_handle(struct nodes *t, struct handle *h); /* frees h */
+/* Whether the file may be written through a mapping of another handle than h. */
+bool nodes_others_may_map(struct nodes *t, const struct handle *h);
 /* At the end: close() for each handle that is left, which it closes. */
 void nodes_close_all(struct nodes *t, void (*close)(void *arg, struct handle *h), void *arg);
 /*

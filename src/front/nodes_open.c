@@ -44,6 +44,17 @@ void nodes_close_handle(struct nodes *t, struct handle *h)
 	pthread_mutex_unlock(&t->lock);
 }
 
+bool nodes_others_may_map(struct nodes *t, const struct handle *h)
+{
+	bool may = false;
+
+	pthread_mutex_lock(&t->lock);
+	for (const struct handle *o = h->node->open; o && !may; o = o->next)
+		may = o != h && o->write && !__atomic_load_n(&o->write_only, __ATOMIC_RELAXED);
+	pthread_mutex_unlock(&t->lock);
+	return may;
+}
+
 void nodes_close_all(struct nodes *t, void (*close)(void *arg, struct handle *h), void *arg)
 {
 	for (size_t i = 0; i < t->buckets; i++) {

@@ -734,6 +734,19 @@ def shared_mapping(_):
 
 
 @case
+def holes_filled_by_a_mapping(_):
+    """Another program, such as cp, does not take those pages for holes."""
+    with open("f", "w+b") as f, open("f", "rb", buffering=0) as g:
+        f.truncate(1 << 20)
+        with mmap.mmap(f.fileno(), 0) as m:
+            m[1 << 19] = 1
+            data = g.seek(0, os.SEEK_DATA)
+            assert data <= 1 << 19 < g.seek(data, os.SEEK_HOLE)
+        f.close()
+        harness.eventually(lambda: g.seek(0, os.SEEK_DATA) > 0, what="holes again")
+
+
+@case
 def allocate(_):
     fd = os.open("f", os.O_RDWR | os.O_CREAT)
     os.write(fd, b"abc")
