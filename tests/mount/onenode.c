@@ -46,13 +46,18 @@ static void serve(struct host *h, const sigset_t *set)
 {
 	for (;;) {
 		int ms = host_timeout(h);
-		ms = ms < 0 || ms > 100 ? 100 : ms;
-		struct timespec t = {.tv_nsec = (long)ms * 1000000};
-		int got = sigtimedwait(set, NULL, &t);
-		if (got > 0)
+		struct timespec t = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
+		int got = sigtimedwait(set, NULL, ms < 0 ? NULL : &t);
+		if (got > 0 && got != SIGUSR2)
 			return;
 		host_tick(h);
 	}
+}
+
+static void sooner(void *arg)
+{
+	(void)arg;
+	kill(getpid(), SIGUSR2);
 }
 
 static void unmount(const char *dir)
@@ -96,6 +101,7 @@ int main(int argc, char **argv)
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGUSR1);
+	sigaddset(&set, SIGUSR2);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	report_level(REPORT_WARN);
 	sign_pair_init(&pair, seed);
@@ -107,7 +113,8 @@ int main(int argc, char **argv)
 	struct host_config c = {.store = argv[1],
 				.device = &pair,
 				.device_name = "tester",
-				.read_timeout_ms = 1000};
+				.read_timeout_ms = 1000,
+				.sooner = sooner};
 	enum err e = host_open(&c, &h);
 	if (e)
 		return die("cannot open the store", e);
