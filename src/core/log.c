@@ -252,7 +252,7 @@ bool log_descends(const struct log *l, uint64_t inc, struct where a)
 	for (; i;
 	     i = log_inc_of(l, i->follows.inc)) /* that was held before: there are no circles */
 		if (i->follows.inc == a.inc)
-			return a.seq <= i->follows.seq;
+			return a.seq && a.seq <= i->follows.seq; /* 0: not published by then */
 	return false;
 }
 
