@@ -46,7 +46,7 @@ def contents(make):
     write(a.path("f"), data)
     sealed(a)
     assert read(a.path("f")) == data
-    assert grows(pid, "wchar", lambda: read(a.path("f"))) < len(data) // 4
+    eventually(lambda: grows(pid, "wchar", lambda: read(a.path("f"))) < 1 << 16, what="kept pages")
     with open(a.path("f"), "rb") as f, open(a.path("copy"), "wb") as copy:
         assert grows(pid, "wchar", lambda: (os.copy_file_range(f.fileno(), copy.fileno(), len(data)),
                                             copy.close(), sealed(a))) < len(data) // 16
