@@ -302,19 +302,24 @@ static void check_entry(void *arg, const struct item *e)
 	(void)client_fail(EXIT_FAILED, "/%s: %s", e->path, err_text(r));
 }
 
-static enum err digest(struct host *h, struct hash *ret)
+struct summary {
+	struct hash tree;
+	struct files_space space; /* without what was taken for torn */
+};
+
+static enum err digest(struct host *h, struct summary *ret)
 {
 	host_lock(h);
-	enum err e = view_digest(node_view(host_node(h)), ret);
+	enum err e = view_digest(node_view(host_node(h)), &ret->tree);
 	host_unlock(h);
-	return e;
+	return e ? e : host_space(h, &ret->space);
 }
 
 /* Of the tree that the daemon's index shows.  Never returns. */
 static void tell_digest(struct store *s, int to)
 {
 	const struct host_config c = config_of(s);
-	struct hash h;
+	struct summary h;
 
 	if (host_look(&c, s->scratch, true, &s->host))
 		_exit(EXIT_NO_SUCH);
@@ -323,7 +328,7 @@ static void tell_digest(struct store *s, int to)
 
 /* In a process of its own, which a damaged index may end (sys/suspect.h); before there are threads.
  * *usable: a start would not make it anew.  *ret stays as it is if it cannot be read through. */
-static enum exits read_index(struct store *s, bool *usable, struct hash *ret)
+static enum exits read_index(struct store *s, bool *usable, struct summary *ret)
 {
 	enum exits x = make_scratch(s);
 	int ends[2] = {-1, -1}, status = 0;
@@ -348,9 +353,9 @@ static enum exits read_index(struct store *s, bool *usable, struct hash *ret)
 /* Whether that is the tree of the journal. */
 static enum exits check_index(const struct store *s, bool usable, const struct hash *shown)
 {
-	struct hash right;
+	struct summary right;
 
-	if (usable && (digest(s->host, &right) || memcmp(&right, shown, sizeof(right)) != 0))
+	if (usable && (digest(s->host, &right) || memcmp(&right.tree, shown, sizeof(*shown)) != 0))
 		return client_fail(
 			EXIT_FAILED,
 			"the index does not show what the journal says: peerfs fsck --rebuild");
@@ -375,14 +380,19 @@ static enum exits rebuild_index(const struct store *s)
 	return EXIT_DONE;
 }
 
-static enum exits check_contents(struct store *s)
+/* durable: bytes of packs, as the index knows.  By itself rot in the last piece looks torn. */
+static enum exits check_contents(struct store *s, uint64_t durable)
 {
 	struct checking c = {.host = s->host, .buf = malloc(READ_BYTES)};
 	const struct visitor v = {.arg = &c, .entry = check_entry};
+	struct files_space space = {0};
 	uint64_t sound = 0, damaged = 0, skipped = 0;
 	enum err e =
 		c.buf ? files_pack_verify(host_files(s->host), &sound, &damaged) : fail(ERR_NOMEM);
 
+	if (!e)
+		e = host_space(s->host, &space);
+	damaged += durable - MIN(durable, space.pack_bytes);
 	c.name_absent = damaged > 0;
 	if (!e)
 		e = walk_tree(s->host, &v, &skipped);
@@ -401,7 +411,7 @@ static enum exits check_contents(struct store *s)
 enum exits offline_fsck(const char *name, bool rebuild)
 {
 	struct store s = {0};
-	struct hash shown = {0};
+	struct summary shown = {0};
 	bool usable = false;
 	enum exits x = find_store(name, &s);
 
@@ -414,8 +424,8 @@ enum exits offline_fsck(const char *name, bool rebuild)
 	if (x)
 		return x;
 	(void)printf("journal: sound, %" PRIu64 " bytes\n", files_journal_end(host_files(s.host)));
-	x = check_index(&s, usable, &shown); /* first: to read files is to go on from there */
-	enum exits contents = check_contents(&s);
+	x = check_index(&s, usable, &shown.tree); /* first: reading files goes on from there */
+	enum exits contents = check_contents(&s, shown.space.pack_bytes);
 	close_store(&s);
 	x = x ? x : contents;
 	(void)puts(x ? "something is wrong: see above" : "all is well");

@@ -146,14 +146,12 @@ def damage_is_named(make):
     sealed(a)
     stopped(a)
     assert "all is well" in a.run("fsck", "docs")
-    with open(glob.glob(packs)[0], "r+b") as f:
-        f.seek(size + 20_000)
-        byte = f.read(1)[0]
-        f.seek(size + 20_000)
-        f.write(bytes([byte ^ 1]))
-    out = a.run("fsck", "docs", code=1)
-    assert "bytes are damaged" in out and "/broken" in a.error, out + a.error
-    assert "/whole" not in a.error, a.error
+    sound = read(glob.glob(packs)[0])
+    for at in len(sound) - 1, size + 20_000:  # in the last piece it is no torn tail
+        write(glob.glob(packs)[0], sound[:at] + bytes([sound[at] ^ 1]) + sound[at + 1:])
+        out = a.run("fsck", "docs", code=1)
+        assert "bytes are damaged" in out and "/broken" in a.error, out + a.error
+        assert "/whole" not in a.error, a.error
     a.run("export", "docs", a.home + "/out", code=3)
     assert os.listdir(a.home + "/out") == ["whole"] and "/broken: left out" in a.error
 
