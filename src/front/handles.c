@@ -383,6 +383,14 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	answer_error(req, host_fsync(m->host));
 }
 
+static enum err check_room(struct mount *m, uint64_t len)
+{
+	struct files_space space;
+	enum err e = host_space(m->host, &space);
+
+	return !e && len / space.block > space.avail ? fail(ERR_NOSPC) : e;
+}
+
 /*
  * Bytes go to a log, where no room can be kept free for them.  So zeros are a hole, and to reserve
  * room means no more than to grow; but what could never be written is refused.
@@ -394,7 +402,7 @@ static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t of
 	struct event ev = {.kind = EV_ZERO};
 	uint64_t size = 0;
 
-	enum err e = zeros ? ERR_OK : host_room(m->host, len);
+	enum err e = zeros ? ERR_OK : check_room(m, len);
 	if (!e)
 		e = size_of(m, &h->is, h->file, &size);
 	if (!e)

@@ -362,17 +362,17 @@ enum err host_keys(struct host *h, uint32_t epoch, struct seal_keys *ret)
 
 /* ---- contents ---- */
 
-enum err host_room(struct host *h, uint64_t len)
+enum err host_room(struct host *h, size_t len)
 {
 	struct files_space s;
 
-	if (len <= CREDIT_MAX && (h->credit -= (int64_t)len) >= 0)
+	if ((h->credit -= (int64_t)len) >= 0)
 		return ERR_OK;
 	enum err e = files_space(h->files, &s);
 	if (e)
 		return e;
-	const uint64_t need = 2 * MIN(len, UINT64_MAX / 4) + h->unsealed +
-			      MIN(s.data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
+	const uint64_t need =
+		2 * len + h->unsealed + MIN(s.data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
 	const uint64_t have = s.blocks ? s.avail * s.block : UINT64_MAX; /* some tell no size */
 	h->credit = have < need ? 0 : (int64_t)MIN((have - need) / 4, (uint64_t)CREDIT_MAX);
 	return have < need ? fail(ERR_NOSPC) : ERR_OK;

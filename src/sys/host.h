@@ -113,7 +113,7 @@ bool host_pace(struct host *h, size_t bytes);
 /* Before a write that can still be refused, without the lock.  The data log gives room back when
  * its bytes are in packs and the index has committed that.  ERR_NOSPC: len more bytes would not
  * leave room for both.  The unchanged rest of chunks that are written into is not counted. */
-enum err host_room(struct host *h, uint64_t len) MUST_USE;
+enum err host_room(struct host *h, size_t len) MUST_USE;
 /* Write bytes to the data log for an EV_WRITE, and fill in address, sum and length; any thread, no
  * lock. */
 enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;
