@@ -366,7 +366,7 @@ enum err host_room(struct host *h, size_t len)
 {
 	struct files_space s;
 
-	if ((h->credit -= (int64_t)len) >= 0)
+	if (atomic_fetch_sub(&h->credit, (int64_t)len) >= (int64_t)len)
 		return ERR_OK;
 	enum err e = files_space(h->files, &s);
 	if (e)

@@ -727,7 +727,7 @@ bool sealer_is_outrun(struct sealer *s, size_t bytes)
 		return false;
 	if (s->lead < CREDIT_MAX)
 		s->lead += (int64_t)bytes;
-	const uint64_t written = s->written += bytes;
+	const uint64_t written = atomic_fetch_add(&s->written, bytes) + bytes;
 	return s->lead >= SEALER_LEAD && written % SEALER_LEAD < bytes;
 }
 
