@@ -406,10 +406,7 @@ static bool forget_batch(struct view *v, struct job *j, uint64_t no)
 {
 	struct walk w = {.prefix = list_key(no)};
 
-	while (j->rows && !v->bad) {
-		w.begun = false; /* the first goes each time */
-		if (!rows_each(v, &w, NULL))
-			break;
+	while (j->rows && !v->bad && rows_each(v, &w, NULL)) {
 		struct rd r = {.at = w.at.b + w.at.len - INODE_ID_LEN, .end = w.at.b + w.at.len};
 		(void)forget_one(v, j, ids_rd_key_inode(&r));
 		forget_settle(v);

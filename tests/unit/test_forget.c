@@ -294,6 +294,36 @@ static void test_batches_are_bounded(void **state)
 	fix_free(f);
 }
 
+static const struct kv_ops *map_ops;
+static unsigned from_the_top;
+
+static enum err counted_next(void *self, const struct kv_from *from, struct bytes *key,
+			     struct bytes *value)
+{
+	const uint8_t list[] = {TABLE_VIEW, ROW_LISTED};
+
+	from_the_top += bytes_prefix(from->key, BYTES_OF(list)) && !from->beyond;
+	return map_ops->next(self, from, key, value);
+}
+
+/* In the index a search from the top of the list passes all that went since its last commit. */
+static void test_the_list_is_walked_once(void **state)
+{
+	struct fix *f = fix_new();
+	struct kv_ops ops = *(map_ops = f->kv->ops);
+
+	(void)state;
+	for (int k = 0; k < 100; k++)
+		removed(f, "x");
+	assert_true(dates(f, 1, UINT64_MAX));
+	ops.next = counted_next;
+	f->kv->ops = &ops;
+	assert_int_equal(goes(f, 1, 1000, NULL).inodes, 100);
+	f->kv->ops = map_ops;
+	assert_in_range(from_the_top, 1, 5);
+	fix_free(f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -306,6 +336,7 @@ int main(void)
 		cmocka_unit_test(test_a_directory_that_comes_back),
 		cmocka_unit_test(test_names_that_went),
 		cmocka_unit_test(test_small_steps),
+		cmocka_unit_test(test_the_list_is_walked_once),
 		cmocka_unit_test(test_batches_are_bounded),
 	};
 
