@@ -53,6 +53,8 @@ struct crew {
 	pthread_cond_t needed; /* somebody must wait for requests */
 	pthread_cond_t watched; /* requests come again */
 	struct hand hand[THREADS];
+	void *spare[THREADS]; /* buffers of those who sleep; the one used last on top */
+	unsigned spare_count;
 	pthread_t watch;
 	unsigned started, running, waiting;
 	uint64_t taken; /* requests */
@@ -89,14 +91,17 @@ static bool more_are_there(const struct crew *c)
 	return poll(&p, 1, 0) > 0;
 }
 
-/* Become one of at most `most` who wait; false: the end. */
-static bool wait_turn(struct hand *h, unsigned most)
+/* Become one of at most `most` who wait; false: the end.  Threads are woken in turn: were
+ * buffers their own, the pages of all would come into use. */
+static bool wait_turn(struct hand *h, unsigned most, struct fuse_buf *buf)
 {
 	struct crew *c = h->c;
 
 	pthread_mutex_lock(&c->lock);
+	c->spare[c->spare_count++] = buf->mem;
 	while (!c->ended && !c->stopping && c->waiting >= most)
 		pthread_cond_wait(&c->needed, &c->lock);
+	buf->mem = c->spare[--c->spare_count];
 	bool go = !c->ended && !c->stopping;
 	c->waiting += go;
 	h->waits = go;
@@ -138,7 +143,7 @@ static void serve(struct hand *h, struct fuse_buf *buf)
 	struct crew *c = h->c;
 	unsigned most = 1;
 
-	while (wait_turn(h, most)) {
+	while (wait_turn(h, most, buf)) {
 		int n = fuse_session_receive_buf(c->c.session, buf);
 		const struct fuse_in_header *in = buf->mem;
 		bool alone;

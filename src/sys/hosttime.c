@@ -171,6 +171,7 @@ static void chores(struct host *h, uint64_t now, bool busy)
 	if (!quiet)
 		return;
 	reader_forget(h->reader);
+	pool_forget();
 	(void)malloc_trim(0);
 }
 

@@ -2,8 +2,8 @@
 /*
  * pool.c - compress and seal, open and inflate; and the threads that do so outside the lock
  *
- * The contexts and buffers of zstd live as long as the thread that uses them and are
- * found by a pthread key, so that threads which come and go (a mount's) leak nothing.
+ * The contexts and buffers of zstd go round: there are as many as were in use at once, not one
+ * for each of the threads of all mounts.
  *
  * I1  nothing inflates to more than its header said, and the header is checked against the
  *     caller's limit before a byte is inflated (or few bytes could fill the memory)
@@ -18,54 +18,64 @@
 #define PROBE_BYTES (4u << 10)
 #define WINDOW_LOG_MAX 24 /* 16 MiB: what SEAL_PLAIN_MAX needs, and no more */
 
-struct squeezer { /* of one thread */
+struct squeezer {
+	struct squeezer *next; /* of the spare ones */
 	ZSTD_CCtx *press;
 	ZSTD_DCtx *inflate;
 	uint8_t *buf;
 	size_t room;
 };
 
-static pthread_key_t squeezer_key;
-static pthread_once_t squeezer_once = PTHREAD_ONCE_INIT;
+static pthread_mutex_t spare_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct squeezer *spare;
 
-static void squeezer_free(void *arg)
+static struct squeezer *spare_take(void)
 {
-	struct squeezer *s = arg;
-
-	(void)ZSTD_freeCCtx(s->press);
-	(void)ZSTD_freeDCtx(s->inflate);
-	free(s->buf);
-	free(s);
+	(void)pthread_mutex_lock(&spare_lock);
+	struct squeezer *s = spare;
+	if (s)
+		spare = s->next;
+	(void)pthread_mutex_unlock(&spare_lock);
+	return s;
 }
 
-static void squeezer_start(void)
+static void spare_give(struct squeezer **s)
 {
-	int r = pthread_key_create(&squeezer_key, squeezer_free);
+	if (!*s)
+		return;
+	(void)pthread_mutex_lock(&spare_lock);
+	(*s)->next = spare;
+	spare = *s;
+	(void)pthread_mutex_unlock(&spare_lock);
+}
+#define auto_squeezer __attribute__((cleanup(spare_give))) struct squeezer
 
-	assert(r == 0);
+void pool_forget(void)
+{
+	for (struct squeezer *s; (s = spare_take());) {
+		(void)ZSTD_freeCCtx(s->press);
+		(void)ZSTD_freeDCtx(s->inflate);
+		free(s->buf);
+		free(s);
+	}
 }
 
-/* This thread's, with room for so many bytes in buf; NULL: no memory. */
+/* One with room for so many bytes in buf; NULL: no memory. */
 static struct squeezer *squeezer(size_t room)
 {
-	(void)pthread_once(&squeezer_once, squeezer_start);
-	struct squeezer *s = pthread_getspecific(squeezer_key);
+	struct squeezer *s = spare_take();
 
-	if (!s) {
+	if (!s)
 		s = calloc(1, sizeof(*s));
-		if (!s || pthread_setspecific(squeezer_key, s)) {
-			free(s);
-			return NULL;
-		}
+	if (!s || s->room >= room)
+		return s;
+	uint8_t *grown = realloc(s->buf, room);
+	if (!grown) {
+		spare_give(&s);
+		return NULL;
 	}
-	if (s->room < room) {
-		uint8_t *grown = realloc(s->buf, room);
-
-		if (!grown)
-			return NULL;
-		s->buf = grown;
-		s->room = room;
-	}
+	s->buf = grown;
+	s->room = room;
 	return s;
 }
 
@@ -104,7 +114,7 @@ enum err pool_seal(struct wr *w, const struct seal_keys *k, const struct folder_
 
 	if (plain.len > SEAL_PLAIN_MAX)
 		return fail(ERR_TOOBIG);
-	struct squeezer *s = squeezer(ZSTD_compressBound(plain.len));
+	auto_squeezer *s = squeezer(ZSTD_compressBound(plain.len));
 
 	if (!s || !squeezer_press(s))
 		return fail(ERR_NOMEM);
@@ -146,7 +156,7 @@ enum err pool_open_into(struct bytes sealed, const struct seal_keys *k,
 			return fail(ERR_MALFORMED);
 		return seal_open(sealed, k, folder, kind, out, &info);
 	}
-	struct squeezer *s = squeezer(sealed.len);
+	auto_squeezer *s = squeezer(sealed.len);
 
 	if (!s)
 		return fail(ERR_NOMEM);

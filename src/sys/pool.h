@@ -21,6 +21,7 @@ enum err pool_open(struct bytes sealed, const struct seal_keys *k, const struct 
 enum err pool_open_into(struct bytes sealed, const struct seal_keys *k,
 			const struct folder_id *folder, enum seal_kind kind, uint8_t *out,
 			size_t plain_len) MUST_USE;
+void pool_forget(void); /* free what those calls keep for the next; any thread */
 
 /* A fixed number of threads that run jobs in order of submission. */
 struct pool;

@@ -8,6 +8,7 @@ import os
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from conform import fails  # noqa: E402
@@ -73,11 +74,13 @@ def after_a_full_disk(make):
 
 
 def after_reading(make):
-    """The chunks that it kept at hand go."""
+    """The chunks that it kept at hand go, and no thread keeps buffers of its own."""
     a = make("alpha")
     a.create()
     if b"san.so" in read(f"/proc/{a.pid()}/maps"):
         return  # a sanitizer has a heap of its own
+    with ThreadPoolExecutor(3) as pool:
+        list(pool.map(lambda k: write(a.path(str(k)), b"%07d\n" % k * (1 << 17)), range(150)))
     write(a.path("f"), os.urandom(40 << 20))
     eventually(lambda: not a.status()["files_unsealed"], what="its version")
     status = f"/proc/{a.pid()}/status"
