@@ -94,6 +94,12 @@ static enum err lmdb_err(int r)
 	case MDB_INVALID:
 	case MDB_VERSION_MISMATCH:
 	case MDB_INCOMPATIBLE:
+	case MDB_BAD_TXN: /* it met such a page on the way, and did not say so then */
+	case MDB_BAD_DBI:
+	case MDB_BAD_VALSIZE:
+	case MDB_CURSOR_FULL:
+	case MDB_PAGE_FULL:
+	case MDB_MAP_RESIZED: /* nobody else has it open */
 		return fail(ERR_DAMAGED);
 	default:
 		return fail(r > 0 ? fdio_errno(r) : ERR_IO);
@@ -710,6 +716,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	enum err e = x->active ? ERR_OK : fail(ERR_NOMEM);
 	if (r)
 		e = lmdb_fail("open", r);
+	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
+		e = fail(ERR_DAMAGED);
 	if (!e)
 		e = check_size(x);
 	if (!e)

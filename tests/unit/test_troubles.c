@@ -64,6 +64,7 @@ static int apart(int (*what)(void))
 	if (pid == 0) {
 		(void)signal(SIGSEGV, SIG_DFL); /* cmocka has handlers */
 		(void)signal(SIGBUS, SIG_DFL);
+		(void)signal(SIGFPE, SIG_DFL);
 		(void)alarm(300);
 		_exit(what());
 	}
