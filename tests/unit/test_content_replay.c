@@ -457,7 +457,7 @@ static void test_made_and_opened(void **state)
 {
 	(void)state;
 	for (int unnamed = 0; unnamed < 2; unnamed++) {
-		struct event ev = {.kind = EV_MAKE, .make = {INODE_ROOT, TEXT("f")}};
+		struct event ev = {.kind = EV_MAKE, .make = {.dir = INODE_ROOT, .name = TEXT("f")}};
 		struct pair p;
 		pair_init(&p, ROLE_WRITER);
 		(void)pair_put(&p.a, "earlier", TEXT("has asked for a tick"));
@@ -476,7 +476,7 @@ static void test_made_and_opened(void **state)
 
 static void test_thousands_share_their_ticks(void **state)
 {
-	struct event ev = {.kind = EV_MAKE, .make = {INODE_ROOT, TEXT("f")}};
+	struct event ev = {.kind = EV_MAKE, .make = {.dir = INODE_ROOT, .name = TEXT("f")}};
 	unsigned ticks = 0;
 	struct pair p;
 
