@@ -122,7 +122,7 @@ static bool kind_absent(struct view *v, struct bytes key)
 {
 	struct bytes at, value;
 
-	/* Those go from the top, by thousands, and each look would pass all that went. */
+	/* Listed rows go from the top, by thousands: each look would pass all that went. */
 	if (key.at[0] != TABLE_VIEW || key.at[1] == ROW_LISTED)
 		return false;
 	int8_t *any = &v->kinds[key.at[1]];

@@ -18,7 +18,7 @@ enum journal_kind {
 	J_TOUCH = 5, /* its modification time was set */
 	J_CUT = 6, /* a version is cut: dot, clock and vector are given */
 	J_SEALED = 7, /* its manifest is known; the work is done */
-	J_DISCARD = 8, /* a work is dropped: without a name, or cut, damaged and replaced */
+	J_DISCARD = 8, /* a work without a name is dropped */
 	J_OWN = 9, /* an own bundle, sealed */
 	J_BUNDLE = 10, /* another's bundle, applied */
 	J_NODE = 11, /* plaintext of a manifest node */
