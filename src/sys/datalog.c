@@ -363,12 +363,12 @@ void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, u
 	free(no);
 }
 
-bool datalog_end_segment(struct datalog *d, uint32_t bytes_min)
+void datalog_end_segment(struct datalog *d, uint32_t bytes_min)
 {
 	(void)pthread_mutex_lock(&d->lock);
-	bool ended = d->open_count && d->open[d->open_count - 1].used >= bytes_min && !roll(d);
+	if (d->open_count && d->open[d->open_count - 1].used >= bytes_min)
+		(void)roll(d); /* else it is written on */
 	(void)pthread_mutex_unlock(&d->lock);
-	return ended;
 }
 
 uint64_t datalog_segment(struct datalog *d)

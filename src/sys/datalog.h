@@ -24,7 +24,7 @@ enum err datalog_condemn(struct datalog *d, uint64_t addr, uint64_t len) MUST_US
 enum err datalog_sync(struct datalog *d) MUST_USE; /* one thread at a time */
 void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, uint64_t segment),
 		  void *arg);
-bool datalog_end_segment(struct datalog *d, uint32_t bytes_min);
+void datalog_end_segment(struct datalog *d, uint32_t bytes_min);
 uint64_t datalog_segment(struct datalog *d);
 uint64_t datalog_bytes(struct datalog *d);
 

@@ -325,9 +325,10 @@ void files_data_trim(struct files *f, uint64_t limit_segment,
 	datalog_trim(f->data, limit_segment, in_use, arg);
 }
 
-bool files_data_end_segment(struct files *f, uint32_t bytes_min)
+void files_data_end_segment(struct files *f, uint32_t bytes_min)
 {
-	return !files_broken(f) && datalog_end_segment(f->data, bytes_min);
+	if (!files_broken(f))
+		datalog_end_segment(f->data, bytes_min);
 }
 
 uint64_t files_data_segment(const struct files *f)

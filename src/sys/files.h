@@ -80,9 +80,8 @@ enum err files_data_condemn(struct files *f, uint64_t addr, uint64_t len) MUST_U
 void files_data_trim(struct files *f, uint64_t limit_segment,
 		     bool (*in_use)(void *arg, uint64_t segment), void *arg);
 uint64_t files_data_segment(const struct files *f); /* the one being written */
-/* Begin the next if that one has so many bytes, so that it can be trimmed; whether that was done.
- */
-bool files_data_end_segment(struct files *f, uint32_t bytes_min);
+/* Begin the next if that one has so many bytes, so that it can be trimmed. */
+void files_data_end_segment(struct files *f, uint32_t bytes_min);
 
 /* ---- packs ---- addresses are (pack number << 32 | offset of the sealed bytes), never 0 */
 /* name must be hash_blake() of the sealed bytes: by it the walk tells whole pieces from torn ones.

@@ -149,7 +149,7 @@ static void trim_data(struct host *h)
 	const bool used = h->dead || node_segment_in_use(h->node, files_data_segment(h->files));
 	host_unlock(h);
 	if (!used)
-		(void)files_data_end_segment(h->files, SPARE_BYTES_MIN);
+		files_data_end_segment(h->files, SPARE_BYTES_MIN);
 	files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
 }
 

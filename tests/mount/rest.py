@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from conform import fails  # noqa: E402
 from devices import eventually, read, run, write  # noqa: E402
+from thrift import told  # noqa: E402
 
 STILL = 12  # seconds: more than twice the time between two rounds of chores
 
@@ -83,15 +84,12 @@ def after_reading(make):
         list(pool.map(lambda k: write(a.path(str(k)), b"%07d\n" % k * (1 << 17)), range(150)))
     write(a.path("f"), os.urandom(40 << 20))
     eventually(lambda: not a.status()["files_unsealed"], what="its version")
-    status = f"/proc/{a.pid()}/status"
-
-    def mib():
-        return int(read(status).split(b"RssAnon:")[1].split()[0]) >> 10
-
+    pid = a.pid()
     with open(a.path("f"), "rb") as f:
         os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         f.read()
-    eventually(lambda: mib() < 24, what="less than it keeps of chunks", pause=0.5)
+    eventually(lambda: told(pid, "status", "RssAnon") < 24 << 10,
+               what="less than it keeps of chunks", pause=0.5)
 
 
 def another_address(make):
