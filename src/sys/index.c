@@ -37,8 +37,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#define MAP_BYTES (UINT64_C(64) << 30)
-#define MAP_BYTES_MIN (UINT64_C(64) << 20)
 #define POSITION_LEN 32
 #define SUM_LEN 4
 #define DATA_FILE "/data.mdb"
@@ -51,8 +49,7 @@ struct position {
 struct index {
 	struct kv kv;
 	char path[PATH_MAX]; /* of LMDB's data */
-	MDB_env *env;
-	MDB_dbi rows, meta;
+	struct shelf db;
 	uint64_t layout;
 	uint64_t boot, committed_boot; /* now, and at the commit that was found; 0: none was */
 	/* under the node's lock */
@@ -146,13 +143,13 @@ static enum err read_begin(struct index *x)
 	if (x->reading)
 		return ERR_OK;
 	if (!x->read)
-		r = mdb_txn_begin(x->env, NULL, MDB_RDONLY, &x->read);
+		r = mdb_txn_begin(x->db.env, NULL, MDB_RDONLY, &x->read);
 	else
 		r = mdb_txn_renew(x->read);
 	if (r)
 		return lmdb_fail("begin to read", r);
 	r = x->shelf.cursor ? mdb_cursor_renew(x->read, x->shelf.cursor)
-			    : mdb_cursor_open(x->read, x->rows, &x->shelf.cursor);
+			    : mdb_cursor_open(x->read, x->db.rows, &x->shelf.cursor);
 	if (r) {
 		mdb_txn_reset(x->read);
 		return lmdb_fail("open a cursor", r);
@@ -375,7 +372,7 @@ static int put_position(struct index *x, MDB_txn *txn, const struct position *at
 	wr_u64(&w, x->layout);
 	wr_u64(&w, x->boot);
 	wr_u32(&w, position_sum(row));
-	return mdb_put(txn, x->meta, &k, &(MDB_val){sizeof(row), row}, 0);
+	return mdb_put(txn, x->db.meta, &k, &(MDB_val){sizeof(row), row}, 0);
 }
 
 /* The map is full: double it.  No transaction may be open then, so readers wait. */
@@ -385,9 +382,9 @@ static enum err grow(struct index *x)
 
 	x->lock(x->lock_arg);
 	read_close(x);
-	int r = mdb_env_info(x->env, &info);
+	int r = mdb_env_info(x->db.env, &info);
 	if (!r)
-		r = mdb_env_set_mapsize(x->env, info.me_mapsize * 2);
+		r = mdb_env_set_mapsize(x->db.env, info.me_mapsize * 2);
 	x->unlock(x->lock_arg);
 	return r ? lmdb_fail("grow", r) : ERR_OK;
 }
@@ -401,7 +398,7 @@ static enum err drain_err(struct index *x, int r)
 	struct statvfs sv;
 	int fd;
 
-	if (r == EIO && mdb_env_get_fd(x->env, &fd) == 0 && fstatvfs(fd, &sv) == 0 &&
+	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0 && fstatvfs(fd, &sv) == 0 &&
 	    (uint64_t)sv.f_bavail * sv.f_frsize < map_bytes(x->frozen) + FULL_BELOW)
 		return fail(ERR_NOSPC);
 	const enum err e = lmdb_err(r);
@@ -412,12 +409,12 @@ static enum err drain_err(struct index *x, int r)
 static enum err drain_once(struct index *x, bool *map_full)
 {
 	MDB_txn *txn;
-	int r = mdb_txn_begin(x->env, NULL, 0, &txn);
+	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
 
 	*map_full = false;
 	if (r)
 		return drain_err(x, r);
-	r = shelf_change(txn, x->rows, x->frozen);
+	r = shelf_change(txn, x->db.rows, x->frozen);
 	if (!r)
 		r = put_position(x, txn, &x->frozen_at);
 	enum err e = r ? ERR_OK : x->before_commit(x->before_arg);
@@ -583,33 +580,13 @@ enum err index_start(struct index *x)
 
 /* ---- opening ---- */
 
-/* LMDB trusts its meta page; a file that was cut short would be met by SIGBUS later. */
-static enum err check_size(struct index *x)
-{
-	MDB_envinfo info;
-	MDB_stat st;
-	uint64_t size;
-	int fd, r = mdb_env_get_fd(x->env, &fd);
-
-	if (!r)
-		r = mdb_env_info(x->env, &info);
-	if (!r)
-		r = mdb_env_stat(x->env, &st);
-	if (r)
-		return lmdb_fail("look at the file", r);
-	enum err e = fdio_size(fd, &size);
-	if (!e && (info.me_last_pgno + 1) * (uint64_t)st.ms_psize > size && info.me_last_txnid > 0)
-		e = fail(ERR_DAMAGED);
-	return e;
-}
-
 static enum err read_position(struct index *x, MDB_txn *txn)
 {
 	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"}, v;
-	int r = mdb_get(txn, x->meta, &k, &v);
+	int r = mdb_get(txn, x->db.meta, &k, &v);
 
 	if (r == MDB_NOTFOUND)
-		return lmdb_err(shelf_clear(txn, x->rows)); /* a new index */
+		return lmdb_err(shelf_clear(txn, x->db.rows)); /* a new index */
 	if (r)
 		return lmdb_fail("read the position", r);
 	if (v.mv_size != POSITION_LEN + SUM_LEN)
@@ -627,50 +604,20 @@ static enum err read_position(struct index *x, MDB_txn *txn)
 	return ERR_OK;
 }
 
-/* Rows and meta are tables of one file. */
-static enum err open_tables(struct index *x)
+static enum err find_position(struct index *x)
 {
 	MDB_txn *txn;
-	int dead, r = mdb_reader_check(x->env, &dead);
+	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
 
-	if (!r)
-		r = mdb_txn_begin(x->env, NULL, 0, &txn);
 	if (r)
 		return lmdb_fail("begin", r);
-	r = mdb_dbi_open(txn, "rows", MDB_CREATE, &x->rows);
-	if (!r)
-		r = mdb_dbi_open(txn, "meta", MDB_CREATE, &x->meta);
-	enum err e = r ? lmdb_fail("open", r) : read_position(x, txn);
+	enum err e = read_position(x, txn);
 	if (e) {
 		mdb_txn_abort(txn);
 		return e;
 	}
 	r = mdb_txn_commit(txn);
 	return r ? lmdb_fail("commit", r) : ERR_OK;
-}
-
-/* A map of MAP_BYTES is only address space; where that is rationed, take less and grow later.
- * Under valgrind(1) the answer is EINVAL. */
-static int open_env(struct index *x, const char *dir)
-{
-	int r = ENOMEM;
-
-	for (uint64_t size = MAP_BYTES; (r == ENOMEM || r == EINVAL) && size >= MAP_BYTES_MIN;
-	     size /= 4) {
-		r = mdb_env_create(&x->env);
-		if (r)
-			break;
-		r = mdb_env_set_maxdbs(x->env, 2);
-		if (!r)
-			r = mdb_env_set_mapsize(x->env, (size_t)size);
-		if (!r)
-			r = mdb_env_open(x->env, dir, MDB_NOTLS | MDB_NORDAHEAD, 0600);
-		if (r) {
-			mdb_env_close(x->env);
-			x->env = NULL;
-		}
-	}
-	return r;
 }
 
 /* A number for the time since the machine was started; never 0. */
@@ -712,16 +659,14 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	x->active = map_new();
 	suspect_init();
 	suspect_file(x->path);
-	int r = open_env(x, dir);
+	int r = shelf_open(dir, &x->db);
 	enum err e = x->active ? ERR_OK : fail(ERR_NOMEM);
 	if (r)
 		e = lmdb_fail("open", r);
 	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
 		e = fail(ERR_DAMAGED);
 	if (!e)
-		e = check_size(x);
-	if (!e)
-		e = open_tables(x);
+		e = find_position(x);
 	suspect_file(NULL);
 	if (e) {
 		index_close(x);
@@ -743,8 +688,7 @@ void index_close(struct index *x)
 		(void)pthread_join(x->thread, NULL);
 	}
 	read_close(x);
-	if (x->env)
-		mdb_env_close(x->env);
+	shelf_close(&x->db);
 	map_free(x->active);
 	map_free(x->frozen);
 	wr_fini(&x->scratch);

@@ -11,7 +11,10 @@
  * I2  a block has SHELF_BLOCK_BYTES of rows at most, or one row
  */
 #include "sys/shelf.h"
+#include <sys/stat.h>
 
+#define MAP_BYTES (UINT64_C(64) << 30)
+#define MAP_BYTES_MIN (UINT64_C(64) << 20)
 #define END_LEN (KV_KEY_MAX + 1)
 #define THIN_BYTES (SHELF_BLOCK_BYTES / 4) /* what is left of a block joins the next */
 
@@ -57,6 +60,90 @@ static int load(MDB_cursor *c, struct block_press *p, const struct kv_from *from
 		return e == ERR_NOMEM ? ENOMEM : MDB_CORRUPTED;
 	*ret = block_of(bytes_of(k), wr_view(to));
 	return block_covers(ret, from->key, from->beyond) ? 0 : MDB_CORRUPTED;
+}
+
+/* ---- the file ---- */
+
+void shelf_close(struct shelf *s)
+{
+	if (s->env)
+		mdb_env_close(s->env);
+	s->env = NULL;
+}
+
+/* A map of MAP_BYTES is only address space; where that is rationed, take less and grow later.
+ * Under valgrind(1) the answer is EINVAL. */
+static int open_env(struct shelf *s, const char *dir)
+{
+	int r = ENOMEM;
+
+	for (uint64_t size = MAP_BYTES; (r == ENOMEM || r == EINVAL) && size >= MAP_BYTES_MIN;
+	     size /= 4) {
+		shelf_close(s);
+		r = mdb_env_create(&s->env);
+		if (r)
+			break;
+		r = mdb_env_set_maxdbs(s->env, 2);
+		if (!r)
+			r = mdb_env_set_mapsize(s->env, (size_t)size);
+		if (!r)
+			r = mdb_env_open(s->env, dir, MDB_NOTLS | MDB_NORDAHEAD, 0600);
+	}
+	return r;
+}
+
+/* LMDB trusts its meta page; a file that was cut short would be met by SIGBUS later. */
+static int check_size(MDB_env *env)
+{
+	MDB_envinfo info;
+	MDB_stat pages;
+	struct stat st;
+	int fd, r = mdb_env_get_fd(env, &fd);
+
+	if (!r)
+		r = mdb_env_info(env, &info);
+	if (!r)
+		r = mdb_env_stat(env, &pages);
+	if (r)
+		return r;
+	if (fstat(fd, &st) < 0)
+		return errno;
+	const uint64_t used = (info.me_last_pgno + 1) * (uint64_t)pages.ms_psize;
+	return used > (uint64_t)st.st_size && info.me_last_txnid > 0 ? MDB_CORRUPTED : 0;
+}
+
+static int open_tables(struct shelf *s)
+{
+	MDB_txn *txn;
+	int dead, r = mdb_reader_check(s->env, &dead);
+
+	if (!r)
+		r = mdb_txn_begin(s->env, NULL, 0, &txn);
+	if (r)
+		return r;
+	r = mdb_dbi_open(txn, "rows", MDB_CREATE, &s->rows);
+	if (!r)
+		r = mdb_dbi_open(txn, "meta", MDB_CREATE, &s->meta);
+	if (!r)
+		return mdb_txn_commit(txn);
+	mdb_txn_abort(txn);
+	return r;
+}
+
+int shelf_open(const char *dir, struct shelf *ret)
+{
+	struct shelf s = {0};
+	int r = open_env(&s, dir);
+
+	if (!r)
+		r = check_size(s.env);
+	if (!r)
+		r = open_tables(&s);
+	if (r)
+		shelf_close(&s);
+	else
+		*ret = s;
+	return r;
 }
 
 /* ---- reading ---- */

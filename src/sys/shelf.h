@@ -2,7 +2,7 @@
 /*
  * shelf.h - the rows of the index in a table of LMDB, block by block
  *
- * For sys/index alone, which owns environment and transactions.  So answers are LMDB's: 0,
+ * For sys/index alone, which owns the transactions.  So answers are LMDB's: 0,
  * MDB_NOTFOUND where that is said, MDB_CORRUPTED for whatever is not as it was written, ENOMEM, and
  * what else lmdb.h lists.
  */
@@ -16,6 +16,14 @@
 
 #define SHELF_BLOCK_BYTES 3800 /* of rows: with its bound it fits a page, however it compresses */
 #define SHELF_OPEN_BYTES (5u << 20) /* of blocks that a reader keeps opened */
+
+struct shelf {
+	MDB_env *env;
+	MDB_dbi rows, meta; /* tables of one file; the second is the owner's */
+};
+/* The one in dir, made if there is none.  ENOMEM, EINVAL: even with the least map. */
+int shelf_open(const char *dir, struct shelf *ret);
+void shelf_close(struct shelf *s); /* accepts a zeroed one; no transaction is left */
 
 struct shelf_reader { /* of one snapshot; zeroed at first; one thread at a time */
 	MDB_cursor *cursor; /* the owner's */
