@@ -166,7 +166,7 @@ static void chores(struct host *h, uint64_t now, bool busy)
 	if (!quiet)
 		want_chores(h, now);
 	else if (!h->dead)
-		index_forget(h->index);
+		index_rest(h->index);
 	host_unlock(h);
 	if (!quiet)
 		return;

@@ -19,6 +19,10 @@
  * In LMDB rows stand in blocks with sums (sys/shelf): the index is derived, and rot is a reason to
  * make it again, not to show a wrong file.
  *
+ * LMDB has each page that a transaction changes in memory, and never frees it.  Rows under hashes
+ * change a page each once their table is large: so the map is frozen at as many rows as changed
+ * INDEX_DRAIN_BLOCKS the last time, and an index at rest begins with a new environment.
+ *
  * The kv calls run under the node's lock; m guards what the index thread and flushers share.
  */
 #include "sys/index.h"
@@ -42,13 +46,15 @@
 #define DATA_FILE "/data.mdb"
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define FULL_BELOW (1u << 20) /* free bytes at which a short write means a full disk */
+#define OVERFULL 8
+#define BLOCKS_KEPT 64 /* by LMDB: so few are not worth a new environment */
 
 struct position {
 	uint64_t journal, pack;
 };
 struct index {
 	struct kv kv;
-	char path[PATH_MAX]; /* of LMDB's data */
+	char dir[PATH_MAX], path[PATH_MAX]; /* the second: of LMDB's data */
 	struct shelf db;
 	uint64_t layout;
 	uint64_t boot, committed_boot; /* now, and at the commit that was found; 0: none was */
@@ -56,6 +62,9 @@ struct index {
 	struct map *active, *frozen;
 	struct position active_at, frozen_at;
 	bool changed; /* since the last freeze */
+	bool asked; /* active is worth a round, and the thread was told */
+	size_t rows_max; /* of active; it may have OVERFULL times as many before writers wait */
+	size_t blocks_most; /* that one transaction of this environment has changed */
 	uint64_t freezes;
 	struct wr scratch;
 	MDB_txn *read;
@@ -159,7 +168,7 @@ static enum err read_begin(struct index *x)
 }
 
 /* Let the snapshot go, so that LMDB can use its pages again; under the node's lock (I3). */
-void index_forget(struct index *x)
+static void read_end(struct index *x)
 {
 	if (x->reading)
 		mdb_txn_reset(x->read);
@@ -169,7 +178,7 @@ void index_forget(struct index *x)
 
 static void read_close(struct index *x)
 {
-	index_forget(x);
+	read_end(x);
 	if (x->shelf.cursor)
 		mdb_cursor_close(x->shelf.cursor);
 	if (x->read)
@@ -286,8 +295,12 @@ static enum err put_row(struct index *x, struct bytes key, struct bytes value, u
 	if (e)
 		return e;
 	note_change(x);
-	if (!x->behind && map_bytes(x->active) >= INDEX_DRAIN_BYTES) {
+	const size_t rows = map_count(x->active);
+	if (!x->behind &&
+	    (map_bytes(x->active) >= INDEX_DRAIN_BYTES || rows / OVERFULL >= x->rows_max))
 		x->behind = true;
+	if (!x->asked && (x->behind || rows >= x->rows_max)) {
+		x->asked = true;
 		ask_for(x, &x->wanted);
 	}
 	return ERR_OK;
@@ -349,7 +362,7 @@ static enum err freeze(struct index *x)
 	assert(!x->frozen);
 	if (x->changed) {
 		x->changed = false;
-		x->behind = false;
+		x->behind = x->asked = false;
 		x->freezes++;
 		x->frozen = x->active;
 		x->frozen_at = x->active_at;
@@ -406,7 +419,7 @@ static enum err drain_err(struct index *x, int r)
 }
 
 /* One transaction with the frozen map's rows and position (I1, I2). */
-static enum err drain_once(struct index *x, bool *map_full)
+static enum err drain_once(struct index *x, size_t *blocks, bool *map_full)
 {
 	MDB_txn *txn;
 	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
@@ -414,7 +427,7 @@ static enum err drain_once(struct index *x, bool *map_full)
 	*map_full = false;
 	if (r)
 		return drain_err(x, r);
-	r = shelf_change(txn, x->db.rows, x->frozen);
+	r = shelf_change(txn, x->db.rows, x->frozen, blocks);
 	if (!r)
 		r = put_position(x, txn, &x->frozen_at);
 	enum err e = r ? ERR_OK : x->before_commit(x->before_arg);
@@ -428,11 +441,12 @@ static enum err drain_once(struct index *x, bool *map_full)
 
 static enum err drain(struct index *x)
 {
+	size_t blocks = 0;
 	bool map_full;
 	enum err e;
 
 	do {
-		e = drain_once(x, &map_full);
+		e = drain_once(x, &blocks, &map_full);
 		if (map_full)
 			e = grow(x);
 	} while (map_full && !e);
@@ -445,7 +459,9 @@ static enum err drain(struct index *x)
 	x->lock(x->lock_arg);
 	struct map *old = x->frozen;
 	x->frozen = NULL;
-	index_forget(x); /* I3: the next call reads what was just committed */
+	x->rows_max = INDEX_DRAIN_BLOCKS * MAX(map_count(old) / MAX(blocks, (size_t)1), (size_t)1);
+	x->blocks_most = MAX(x->blocks_most, blocks);
+	read_end(x); /* I3: the next call reads what was just committed */
 	x->unlock(x->lock_arg);
 	map_free(old);
 	return ERR_OK;
@@ -578,6 +594,40 @@ enum err index_start(struct index *x)
 	return ERR_OK;
 }
 
+/* ---- at rest ---- */
+
+/* An index may be deleted at any time: what is opened by its name then is not this one. */
+static bool is_in_place(const struct index *x)
+{
+	struct stat has, named;
+	int fd;
+
+	return mdb_env_get_fd(x->db.env, &fd) == 0 && fstat(fd, &has) == 0 &&
+	       stat(x->path, &named) == 0 && has.st_dev == named.st_dev &&
+	       has.st_ino == named.st_ino;
+}
+
+/*
+ * The new one is opened first, so that a failure costs nothing.  lmdb.h warns that the lock on the
+ * file is lost that way; other processes are kept out by that of the store.
+ */
+void index_rest(struct index *x)
+{
+	struct shelf fresh;
+
+	read_close(x);
+	if (x->frozen || x->blocks_most <= BLOCKS_KEPT) /* I2: no transaction without one */
+		return;
+	suspect_file(x->path);
+	if (is_in_place(x) && shelf_open(x->dir, &fresh) == 0) {
+		const bool same = is_in_place(x); /* still */
+		shelf_close(same ? &x->db : &fresh);
+		x->db = same ? fresh : x->db;
+		x->blocks_most = 0;
+	}
+	suspect_file(NULL);
+}
+
 /* ---- opening ---- */
 
 static enum err read_position(struct index *x, MDB_txn *txn)
@@ -646,6 +696,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 		return fail(ERR_NOMEM);
 	x->kv = (struct kv){.ops = &index_ops, .self = x};
 	(void)snprintf(x->path, sizeof(x->path), "%s" DATA_FILE, dir);
+	(void)snprintf(x->dir, sizeof(x->dir), "%s", dir);
+	x->rows_max = SIZE_MAX;
 	x->layout = layout;
 	x->boot = boot_now();
 	x->before_commit = before_commit;

@@ -3,11 +3,12 @@
  * index.h - the daemon's kv: a map in memory in front of LMDB
  *
  * A step writes the active map under the node's lock.  One index thread freezes it
- * INDEX_DRAIN_MS after its first change, or at INDEX_DRAIN_BYTES, and drains the frozen map into
- * LMDB in one fully synced transaction that also stores the journal position; readers look in
- * active map, frozen map, LMDB. So no fsync happens under the lock, and after any crash LMDB is
- * whole at a known position.  The write transaction never crosses threads, or the next would hang;
- * reads use a short read transaction of their own inside the call.
+ * INDEX_DRAIN_MS after its first change, or at INDEX_DRAIN_BYTES, or when it has about
+ * INDEX_DRAIN_BLOCKS to write anew, and drains the frozen map into LMDB in one fully synced
+ * transaction that also stores the journal position; readers look in active map, frozen map, LMDB.
+ * So no fsync happens under the lock, and after any crash LMDB is whole at a known position.  The
+ * write transaction never crosses threads, or the next would hang; reads use a short read
+ * transaction of their own inside the call.
  */
 #ifndef INDEX_H
 #define INDEX_H
@@ -17,6 +18,7 @@
 
 #define INDEX_DRAIN_MS 2000
 #define INDEX_DRAIN_BYTES (64u << 20)
+#define INDEX_DRAIN_BLOCKS 2048
 
 struct index;
 /*
@@ -45,10 +47,11 @@ enum err index_start(struct index *x) MUST_USE;
  * ERR_NOSPC: the disk is full; nothing is lost, the index thread tries again every INDEX_DRAIN_MS.
  * ERR_IO: LMDB failed and is left alone until the next start: memory grows, so stop soon. */
 enum err index_flush(struct index *x) MUST_USE;
-/* Any thread: the active map has INDEX_DRAIN_BYTES, and the thread has not come to it yet. */
+/* Any thread: the active map is overfull, and the thread has not come to it yet. */
 bool index_is_behind(const struct index *x);
-/* Under the node's lock, when nothing is borrowed: the blocks that it keeps opened go. */
-void index_forget(struct index *x);
+/* Under the node's lock, when nothing is borrowed: the blocks that it keeps opened go, and the
+ * pages that LMDB keeps for its next transaction. */
+void index_rest(struct index *x);
 uint64_t index_commits(struct index *x); /* so far */
 /* Under the node's lock: with so many the rows are on disk as they are now, or later ones. */
 uint64_t index_commit_due(const struct index *x);

@@ -249,6 +249,7 @@ struct writer {
 	struct block_row change; /* the next one; key.at NULL: there is none */
 	struct bound low, high; /* of the range that is being written anew */
 	struct wr rows; /* from low on */
+	size_t taken; /* blocks, out of LMDB */
 };
 
 static void bound_set(struct bound *b, struct bytes key)
@@ -348,6 +349,7 @@ static int take_out(struct writer *w, const struct block *b)
 	bool met;
 
 	bound_set(&w->high, b->high);
+	w->taken++;
 	int e = mdb_cursor_del(w->cursor, 0);
 	for (uint32_t k = 0; k < b->count && !e; k++) {
 		const struct block_row row = block_at(b, k);
@@ -379,7 +381,7 @@ static int rewrite(struct writer *w)
 	return e ? e : store(w, w->rows.len, bound_view(&w->high));
 }
 
-int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes)
+int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes, size_t *blocks)
 {
 	struct writer w = {.changes = changes, .change.key = bytes_text("")};
 	int e = mdb_cursor_open(txn, table, &w.cursor);
@@ -387,6 +389,7 @@ int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes)
 	next_change(&w);
 	while (!e && w.change.key.at)
 		e = rewrite(&w);
+	*blocks = w.taken;
 	return writer_end(&w, e);
 }
 

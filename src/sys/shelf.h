@@ -43,6 +43,7 @@ bool shelf_puts(struct bytes change, struct bytes *value); /* false: it deletes 
 
 /* After an error of these two the transaction must be aborted. */
 int shelf_clear(MDB_txn *txn, MDB_dbi table); /* before its first use, too */
-int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes);
+/* *blocks: so many that were there are written anew. */
+int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes, size_t *blocks);
 
 #endif

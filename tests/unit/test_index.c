@@ -6,6 +6,7 @@
 #include "sys/index.h"
 #include "sys/shelf.h"
 #include <fcntl.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -467,6 +468,89 @@ static void test_many_rows(void **state)
 	free(dir);
 }
 
+/* Rows under hashes, each of which lies in another block than its neighbours in time. */
+static void scatter(struct index *x, struct rng *rng, size_t count)
+{
+	uint8_t key[33], value[400];
+
+	lock(&node_lock);
+	for (size_t n = 0; n < count; n++) {
+		rng_bytes(rng, key, sizeof(key));
+		rng_bytes(rng, value, sizeof(value));
+		key[0] = 'c';
+		OK(kv_put(index_kv(x), BYTES_OF(key), BYTES_OF(value)));
+	}
+	unlock(&node_lock);
+}
+
+static void rest(struct index *x)
+{
+	lock(&node_lock);
+	index_rest(x);
+	unlock(&node_lock);
+}
+
+static size_t heap(void)
+{
+	return mallinfo2().uordblks; /* 0 under a sanitizer */
+}
+
+/* LMDB's memory follows the blocks of a transaction: those are bounded, and it goes at rest. */
+static void test_scattered_rows(void **state)
+{
+	char *dir = fresh("scattered");
+	struct index *x = open_index(dir, true);
+	const size_t at_first = heap();
+	struct rng rng;
+
+	(void)state;
+	rng_init_number(&rng, 1);
+	scatter(x, &rng, 10 * INDEX_DRAIN_BLOCKS);
+	OK(index_flush(x));
+	scatter(x, &rng, INDEX_DRAIN_BLOCKS / 2);
+	OK(index_flush(x));
+	commit_err = ERR_NOSPC; /* the thread cannot keep up */
+	scatter(x, &rng, 1);
+	assert_int_equal(index_flush(x), ERR_NOSPC);
+	scatter(x, &rng, INDEX_DRAIN_BLOCKS);
+	assert_false(index_is_behind(x));
+	scatter(x, &rng, 8 * INDEX_DRAIN_BLOCKS);
+	assert_true(index_is_behind(x));
+	rest(x); /* not now */
+	commit_err = ERR_OK;
+	OK(index_flush(x));
+	rest(x);
+	assert_true(heap() < at_first + (1 << 20));
+	index_close(x);
+	free(dir);
+}
+
+/* It goes on with its rows after a rest, also if its file was removed before. */
+static void test_rest(void **state)
+{
+	struct kv *plain = kv_new_map();
+	char *dir = fresh("rest"), path[300];
+	struct index *x = open_index(dir, true);
+
+	(void)state;
+	(void)snprintf(path, sizeof(path), "%s/data.mdb", dir);
+	for (uint64_t round = 0; round < 5; round++) {
+		lock(&node_lock);
+		fill(index_kv(x), round, round + 1000);
+		fill(plain, round, round + 1000);
+		unlock(&node_lock);
+		OK(index_flush(x));
+		if (round == 3)
+			assert_int_equal(unlink(path), 0);
+		rest(x);
+		same_rows(index_kv(x), plain);
+	}
+	index_close(x);
+	assert_int_equal(access(path, F_OK), -1);
+	kv_free_map(plain);
+	free(dir);
+}
+
 /* Whether rot was told; else all rows are there. */
 static bool tells_rot(const char *dir, uint64_t count)
 {
@@ -642,11 +726,14 @@ int main(void)
 		cmocka_unit_test(test_kill),
 		cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_many_rows),
+		cmocka_unit_test(test_scattered_rows),
+		cmocka_unit_test(test_rest),
 		cmocka_unit_test(test_rotten_keys),
 		cmocka_unit_test(test_another_layout),
 		cmocka_unit_test(test_grow),
 		cmocka_unit_test(test_full_disk),
 	};
 
+	(void)mallopt(M_ARENA_MAX, 1); /* as in the daemon; heap() tells of all threads */
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
 }
