@@ -174,14 +174,16 @@ static struct list *share(const struct listing *l, struct list *take_new)
 	return equal ? other : take_new;
 }
 
-static enum err take(struct mount *m, const struct known *dir, struct listing *l)
+/* anew: it is read from the beginning. */
+static enum err take(struct mount *m, const struct known *dir, struct listing *l, bool anew)
 {
 	struct list *list = lists_list();
 	enum err e = ERR_OK;
 
 	if (!list)
 		return fail(ERR_NOMEM);
-	lists_begin(m->lists, l->nodeid, l);
+	if (anew)
+		lists_begin(m->lists, l->nodeid, l);
 	bool right = find_dir(m, dir, &list->parent);
 	while (!e)
 		e = take_run(m, dir, list);
@@ -192,8 +194,8 @@ static enum err take(struct mount *m, const struct known *dir, struct listing *l
 	lists_order(list);
 	if (list->count > RUN)
 		list = share(l, list);
-	if (right)
-		lists_taken(m->lists, l->nodeid, l, list);
+	if (right && anew)
+		lists_taken(m->lists, l->nodeid, l, list->parent);
 	set_list(l, list);
 	return ERR_OK;
 }
@@ -240,7 +242,7 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct listing *l = NULL;
-	struct list *kept = NULL;
+	bool keep = false;
 	struct inode_id parent;
 	struct known dir;
 	const struct ledger_entry *untold = mount_left(m, LEDGER_DIR);
@@ -259,9 +261,8 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		return;
 	}
 	if (find_dir(m, &dir, &parent))
-		fi->cache_readdir = lists_open(m->lists, nodeid, l, &kept);
-	set_list(l, kept);
-	fi->keep_cache = kept && inode_equal(kept->parent, parent);
+		fi->cache_readdir = lists_open(m->lists, nodeid, l, parent, &keep);
+	fi->keep_cache = keep;
 	fi->fh = l->number;
 	note(l, fi->cache_readdir, mount_request_number());
 	if (fuse_reply_open(req, fi))
@@ -404,7 +405,7 @@ static void read_page(struct page *p, fuse_ino_t nodeid, off_t off)
 	enum err e =
 		p->buf && (p->told || !p->plus) ? answer_node(p->m, nodeid, &dir) : fail(ERR_NOMEM);
 	if (!e && (off == 0 || !p->l->list))
-		e = take(p->m, &dir, p->l);
+		e = take(p->m, &dir, p->l, off == 0);
 	if (e) {
 		answer_error(p->req, e);
 	} else {
@@ -482,6 +483,15 @@ void listing_hand_over(const struct mount *m, struct wr *to)
 	wr_patch_u32(to, mark, count);
 }
 
+/* The kernel keeps what it reads through l; of what it has, nothing is known to be right any more.
+ */
+static void hold_on(const struct listing *l)
+{
+	bool keep;
+
+	(void)lists_open(l->m->lists, l->nodeid, l, (struct inode_id){0, 0}, &keep);
+}
+
 static enum err take_list(struct list *l, struct rd *r)
 {
 	enum err e = l ? ERR_OK : fail(ERR_NOMEM);
@@ -516,9 +526,8 @@ enum err listing_take_over(struct mount *m, struct rd *r)
 		const uint8_t flags = rd_u8(r);
 		l->number = number;
 		note(l, flags & IS_KEPT, 0);
-		if (flags &
-		    IS_KEPT) /* of what it has there nothing is known to be right any more */
-			(void)lists_open(m->lists, l->nodeid, l, &l->list);
+		if (flags & IS_KEPT)
+			hold_on(l);
 		if (flags & IS_TAKEN) {
 			l->list = lists_list();
 			e = take_list(l->list, r);
@@ -541,7 +550,7 @@ enum err listing_revive(struct mount *m)
 		l->number = e->number;
 		l->entry = e;
 		if (e->flags)
-			(void)lists_open(m->lists, l->nodeid, l, &l->list);
+			hold_on(l);
 		err = numbers_put(&m->open, l->number, l);
 	}
 	return err;

@@ -9,21 +9,20 @@
  * An offset, or cookie, is made of the inode and a hash of the name, and lists are in that order.
  * So it leads to the same place through any handle, after a remount, and when its entry is gone;
  * and files come in the order in which a device made them, which is that of their rows and chunks.
- * The kernel may drop what it keeps while somebody reads it, and ask for the rest.  So lists are
- * kept as long as the kernel may have their entries, up to ITEMS_MAX names in all.
+ * The kernel may drop what it keeps while somebody reads it, and ask for the rest: a new list
+ * serves for that, so none outlives its readers.
  *
  * I1  at most one open handle of a directory uses and fills what the kernel keeps: two would mix
  *     the entries of two lists
- * I2  a slot's list is what the directory has shown since it was taken, but for what the kernel
- *     itself changed
+ * I2  a slot is whole if the directory has shown the same since a list was last taken for its first
+ *     entry, but for what the kernel itself changed
  */
 #include "front/lists.h"
 #include "base/hash.h"
 #include <pthread.h>
 #include <stdlib.h>
 
-#define SLOTS 4096 /* directories; one that finds its slot in use is not kept */
-#define ITEMS_MAX 200000
+#define SLOTS 16384 /* directories; one that finds its slot in use is not kept */
 #define COOKIE_MIN (UINT64_C(1) << 62)
 #define INODE_BITS 33
 #define NAME_BITS 28 /* tell the links of one file apart */
@@ -31,15 +30,14 @@
 struct slot {
 	uint64_t nodeid; /* 0: free */
 	const void *who; /* I1; NULL: nobody */
-	struct list *list; /* NULL: none that is right */
+	struct inode_id parent; /* what ".." was */
 	bool right; /* nothing has changed since lists_begin() */
+	bool whole; /* right, and taken */
 	bool touched; /* but by the kernel itself */
 };
 struct lists {
 	pthread_mutex_t lock;
 	struct slot slots[SLOTS];
-	uint64_t items;
-	uint32_t hand; /* the slot whose list goes next, for want of room */
 };
 
 struct list *lists_list(void)
@@ -122,14 +120,9 @@ uint32_t lists_behind(const struct list *l, uint64_t cookie)
 
 /* ---- under the lock ---- */
 
-static void drop(struct lists *t, struct slot *s)
+static void drop(struct slot *s)
 {
-	s->right = s->touched = false;
-	if (!s->list)
-		return;
-	t->items -= s->list->count;
-	lists_unref(s->list);
-	s->list = NULL;
+	s->right = s->whole = s->touched = false;
 }
 
 /* The directory's slot; NULL: it has none. */
@@ -162,25 +155,24 @@ void lists_free(struct lists *t)
 {
 	if (!t)
 		return;
-	for (uint32_t k = 0; k < SLOTS; k++)
-		drop(t, &t->slots[k]);
 	(void)pthread_mutex_destroy(&t->lock);
 	free(t);
 }
 
-bool lists_open(struct lists *t, uint64_t nodeid, const void *who, struct list **kept)
+bool lists_open(struct lists *t, uint64_t nodeid, const void *who, struct inode_id parent,
+		bool *keep)
 {
 	(void)pthread_mutex_lock(&t->lock);
 	struct slot *s = &t->slots[nodeid % SLOTS];
 	bool mine = !s->who;
 
-	if (mine && (s->nodeid != nodeid || s->touched)) {
-		drop(t, s);
+	if (mine && (s->nodeid != nodeid || s->touched || !inode_equal(s->parent, parent))) {
+		drop(s);
 		s->nodeid = nodeid;
 	}
 	if (mine)
 		s->who = who;
-	*kept = mine && s->list ? lists_ref(s->list) : NULL;
+	*keep = mine && s->whole;
 	(void)pthread_mutex_unlock(&t->lock);
 	return mine;
 }
@@ -201,23 +193,20 @@ void lists_begin(struct lists *t, uint64_t nodeid, const void *who)
 	struct slot *s = find_mine(t, nodeid, who);
 
 	if (s) {
-		drop(t, s);
+		drop(s);
 		s->right = true;
 	}
 	(void)pthread_mutex_unlock(&t->lock);
 }
 
-void lists_taken(struct lists *t, uint64_t nodeid, const void *who, struct list *l)
+void lists_taken(struct lists *t, uint64_t nodeid, const void *who, struct inode_id parent)
 {
 	(void)pthread_mutex_lock(&t->lock);
 	struct slot *s = find_mine(t, nodeid, who);
 
-	if (s && s->right && l->count <= ITEMS_MAX / 2) {
-		while (t->items + l->count > ITEMS_MAX)
-			drop(t, &t->slots[t->hand++ % SLOTS]);
-		s->list = lists_ref(l);
-		s->right = true;
-		t->items += l->count;
+	if (s) {
+		s->whole = s->right;
+		s->parent = parent;
 	}
 	(void)pthread_mutex_unlock(&t->lock);
 }
@@ -228,9 +217,10 @@ void lists_changed(struct lists *t, uint64_t nodeid)
 	struct slot *s = find(t, nodeid);
 
 	if (s)
-		drop(t, s);
+		drop(s);
 	for (uint32_t k = 0; !nodeid && k < SLOTS; k++)
-		drop(t, &t->slots[k]);
+		if (t->slots[k].nodeid) /* the others may have no page yet */
+			drop(&t->slots[k]);
 	(void)pthread_mutex_unlock(&t->lock);
 }
 
@@ -266,7 +256,7 @@ bool lists_is_late(struct lists *t, uint64_t nodeid, const void *who)
 {
 	(void)pthread_mutex_lock(&t->lock);
 	const struct slot *s = find_mine(t, nodeid, who);
-	bool late = s && !s->list;
+	bool late = s && !s->whole;
 
 	(void)pthread_mutex_unlock(&t->lock);
 	return late;

@@ -35,13 +35,14 @@ struct lists *lists_new(void); /* NULL: no memory */
 void lists_free(struct lists *t); /* accepts NULL */
 
 /* A directory is opened; who: its handle, any address.  Whether the kernel may use what it keeps of
- * its entries, and add to it.  *kept: the list that it has those from, with a reference; NULL: it
- * must drop them. */
-bool lists_open(struct lists *t, uint64_t nodeid, const void *who, struct list **kept);
+ * its entries, and add to it.  *keep: false if it must drop them first. */
+bool lists_open(struct lists *t, uint64_t nodeid, const void *who, struct inode_id parent,
+		bool *keep);
 void lists_close(struct lists *t, uint64_t nodeid, const void *who);
-/* Before the first name is looked up, and after the last. */
+/* Of a list that is read from its beginning: before the first name is looked up, and after the
+ * last. */
 void lists_begin(struct lists *t, uint64_t nodeid, const void *who);
-void lists_taken(struct lists *t, uint64_t nodeid, const void *who, struct list *l);
+void lists_taken(struct lists *t, uint64_t nodeid, const void *who, struct inode_id parent);
 /* Entries changed, and not by the kernel itself; nodeid 0: of all directories. */
 void lists_changed(struct lists *t, uint64_t nodeid);
 /* The kernel changes entries: it need not be told, but the list is not for later opens. */
