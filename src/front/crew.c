@@ -32,9 +32,12 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #define THREADS 32
 #define WATCH_MS 5
+#define REST_MS 2000 /* without a request: what large ones took of the buffers is given back */
 #define COMPANY 64 /* after so many requests of one thread in a row it is alone */
 #define LONG_READ 16384
 #define LONG_WRITE 65536
@@ -45,6 +48,7 @@
 struct hand {
 	struct crew *c;
 	pthread_t thread;
+	void *first; /* the buffer that it begins with */
 	bool waits;
 };
 struct crew {
@@ -167,12 +171,9 @@ static void *crew_thread(void *arg)
 {
 	struct hand *h = arg;
 	struct crew *c = h->c;
-	struct fuse_buf buf = {.mem = malloc(c->c.write_max + BUFFER_READY)}; /* NULL: libfuse's */
+	struct fuse_buf buf = {.mem = h->first};
 	sigset_t call;
 
-	/* A thread that is killed gets no new pages: the request that it was taking would fail. */
-	if (buf.mem)
-		memset(buf.mem, 0, BUFFER_READY);
 	sigemptyset(&call);
 	sigaddset(&call, CALL);
 	pthread_sigmask(SIG_UNBLOCK, &call, NULL);
@@ -186,6 +187,40 @@ static void *crew_thread(void *arg)
 	return NULL;
 }
 
+/* Under the lock; false: the time is over. */
+static bool watch_for(struct crew *c, uint64_t ms)
+{
+	const uint64_t at = clock_usec() + ms * 1000;
+	const struct timespec until = {.tv_sec = (time_t)(at / 1000000),
+				       .tv_nsec = (long)(at % 1000000) * 1000};
+
+	return pthread_cond_timedwait(&c->watched, &c->lock, &until) != ETIMEDOUT;
+}
+
+static void give_back(struct crew *c)
+{
+	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+
+	for (unsigned k = 0; k < c->spare_count; k++) {
+		const uintptr_t from = ((uintptr_t)c->spare[k] + BUFFER_READY) / page * page + page;
+		(void)madvise((void *)from, c->c.write_max - page, MADV_DONTNEED);
+	}
+	c->c.rested(c->c.arg);
+}
+
+/* Until a request comes, or the end. */
+static void rest(struct crew *c)
+{
+	const uint64_t seen = c->taken;
+
+	c->resting = true;
+	if (!watch_for(c, REST_MS) && c->taken == seen && !c->ended && !c->stopping) {
+		give_back(c);
+		pthread_cond_wait(&c->watched, &c->lock);
+	}
+	c->resting = false;
+}
+
 static void *watch_thread(void *arg)
 {
 	struct crew *c = arg;
@@ -196,17 +231,12 @@ static void *watch_thread(void *arg)
 		bool idle = c->taken == seen;
 		seen = c->taken;
 		if (idle && c->waiting > 0) {
-			c->resting = true;
-			pthread_cond_wait(&c->watched, &c->lock);
-			c->resting = false;
+			rest(c);
 			continue;
 		}
 		if (idle)
 			pthread_cond_signal(&c->needed);
-		uint64_t at = clock_usec() + WATCH_MS * 1000;
-		struct timespec until = {.tv_sec = (time_t)(at / 1000000),
-					 .tv_nsec = (long)(at % 1000000) * 1000};
-		(void)pthread_cond_timedwait(&c->watched, &c->lock, &until);
+		(void)watch_for(c, WATCH_MS);
 	}
 	pthread_mutex_unlock(&c->lock);
 	return NULL;
@@ -254,6 +284,20 @@ void crew_stop(struct crew *c)
 	free(c);
 }
 
+static bool start_hand(struct crew *c, struct hand *h)
+{
+	h->c = c;
+	h->first = malloc(c->c.write_max + BUFFER_READY);
+	if (!h->first)
+		return false;
+	/* A thread that is killed gets no new pages: the request that it was taking would fail. */
+	memset(h->first, 0, BUFFER_READY);
+	if (pthread_create(&h->thread, NULL, crew_thread, h) == 0)
+		return true;
+	free(h->first);
+	return false;
+}
+
 enum err crew_start(const struct crew_config *config, struct crew **ret)
 {
 	struct crew *c = calloc(1, sizeof(*c));
@@ -277,9 +321,7 @@ enum err crew_start(const struct crew_config *config, struct crew **ret)
 	pthread_sigmask(SIG_SETMASK, &all, &old);
 	c->watching = pthread_create(&c->watch, NULL, watch_thread, c) == 0;
 	while (c->watching && c->started < THREADS && !failed) {
-		struct hand *h = &c->hand[c->started];
-		h->c = c;
-		failed = pthread_create(&h->thread, NULL, crew_thread, h);
+		failed = !start_hand(c, &c->hand[c->started]);
 		c->started += !failed;
 	}
 	pthread_sigmask(SIG_SETMASK, &old, NULL);

@@ -13,6 +13,7 @@ struct crew_config {
 	struct fuse_session *session;
 	/* Once, from one of the threads, when the session ended by itself: unmounted or aborted. */
 	void (*ended)(void *arg);
+	void (*rested)(void *arg); /* no request has come for some seconds; must not wait */
 	void *arg;
 };
 enum err crew_start(const struct crew_config *c, struct crew **ret) MUST_USE;

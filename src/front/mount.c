@@ -312,6 +312,13 @@ static void on_ended(void *arg)
 		m->link->gone(m->link->gone_arg, m);
 }
 
+static void on_rested(void *arg)
+{
+	struct mount *m = arg;
+
+	parked_rest(m->parked);
+}
+
 /* ---- life ---- */
 
 static void mount_free(struct mount *m)
@@ -504,8 +511,11 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct rd 
 					 .notified = on_notified,
 					 .stale = on_stale,
 					 .changed = o->events ? on_changed : NULL};
-	const struct crew_config crew = {
-		.write_max = MOUNT_WRITE_MAX, .session = m->session, .ended = on_ended, .arg = m};
+	const struct crew_config crew = {.write_max = MOUNT_WRITE_MAX,
+					 .session = m->session,
+					 .ended = on_ended,
+					 .rested = on_rested,
+					 .arg = m};
 
 	enum err e = new_parts(m, o->events);
 	if (!e && o->state.len)

@@ -371,12 +371,19 @@ void parked_hand_over(struct parked *p, struct wr *to)
 	stop(p, to);
 }
 
+void parked_rest(struct parked *p)
+{
+	pthread_mutex_lock(&p->lock);
+	while (p->spares)
+		free(p->spare[--p->spares]);
+	pthread_mutex_unlock(&p->lock);
+}
+
 void parked_free(struct parked *p)
 {
 	if (!p)
 		return;
-	while (p->spares)
-		free(p->spare[--p->spares]);
+	parked_rest(p);
 	pthread_cond_destroy(&p->cond);
 	pthread_mutex_destroy(&p->lock);
 	free(p);

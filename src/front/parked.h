@@ -26,6 +26,7 @@ struct parked_read {
 /* Read and answer; now, or when the bytes come. */
 void parked_read(struct parked *p, fuse_req_t req, const struct parked_read *r);
 void parked_again(struct parked *p, uint64_t tag, enum err err); /* the host's read_again() */
+void parked_rest(struct parked *p); /* the buffers that it keeps at hand go */
 uint64_t parked_count(struct parked *p);
 
 #endif

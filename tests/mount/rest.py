@@ -92,6 +92,27 @@ def after_reading(make):
                what="less than it keeps of chunks", pause=0.5)
 
 
+def after_large_requests(make):
+    """Nor do the buffers stay that many programs at once have filled."""
+    a = make("alpha")
+    a.create()
+    pid = a.pid()
+    if b"san.so" in read(f"/proc/{pid}/maps"):
+        return
+    before, data = told(pid, "status", "RssAnon"), bytes(8 << 20)
+
+    def work(k):
+        fd = os.open(a.path(str(k)), os.O_RDWR | os.O_CREAT | os.O_DIRECT | os.O_SYNC)
+        os.write(fd, data)
+        os.pread(fd, len(data), 0)
+        os.close(fd)
+
+    with ThreadPoolExecutor(24) as pool:
+        list(pool.map(work, range(24)))
+    eventually(lambda: told(pid, "status", "RssAnon") - before < 4 << 10,
+               what="the memory of before", pause=0.5)
+
+
 def another_address(make):
     """Nobody looks for them, and yet an address that the machine gets is one to be invited to."""
     a = make("alpha")
@@ -104,4 +125,4 @@ def another_address(make):
 
 
 if __name__ == "__main__":
-    run(alone, after_a_full_disk, after_reading, another_address)
+    run(alone, after_a_full_disk, after_reading, after_large_requests, another_address)
