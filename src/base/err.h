@@ -40,7 +40,7 @@
 	X(FORGED, EIO, "signature or seal does not verify")                                        \
 	X(UNREACHABLE, EHOSTUNREACH, "no reachable device holds these bytes")                      \
 	X(TIMEDOUT, ETIMEDOUT, "the devices that hold these bytes did not answer in time")         \
-	X(FULL, ENOBUFS, "a table is full")                                                        \
+	X(FULL, ENFILE, "a table is full")                                                         \
 	X(AGAIN, EAGAIN, "not now")                                                                \
 	X(REFUSED, EACCES, "refused")                                                              \
 	X(VERSION, EPROTO, "version not supported")                                                \

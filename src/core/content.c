@@ -58,7 +58,7 @@ struct file *content_current(struct content *c, struct inode_id i)
 struct file *content_file_new(struct content *c, struct inode_id i)
 {
 	struct file **at = content_bucket(c, i);
-	struct file *f = c->files < NODE_FILES_MAX ? calloc(1, sizeof(*f)) : NULL;
+	struct file *f = content_has_room(c) ? calloc(1, sizeof(*f)) : NULL;
 
 	if (!f)
 		return NULL;
@@ -115,6 +115,11 @@ enum err content_remember(struct content *c, struct file *f, const struct view_a
 		return fail(ERR_NOMEM);
 	*f->copy = s;
 	return ERR_OK;
+}
+
+bool content_has_room(const struct content *c)
+{
+	return c->files < NODE_FILES_MAX;
 }
 
 static enum err file_get(struct content *c, struct inode_id i, struct file **ret)

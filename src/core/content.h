@@ -41,6 +41,7 @@ enum err content_take_over(struct content *c, struct bytes files) MUST_USE;
 /* After a replay: what was written over other versions of inode than that is not for new opens. */
 void content_shown_is(struct content *c, struct inode_id inode, struct dot version);
 
+bool content_has_room(const struct content *c); /* for a file more: NODE_FILES_MAX */
 enum err content_made(struct content *c, struct step *s, struct event *ev) MUST_USE;
 /* What is written to inode and could not be cut is looked at again, by the next tick. */
 void content_wake(struct content *c, const struct step *s, struct inode_id inode);

@@ -142,6 +142,10 @@ enum err node_local(struct node *n, struct event *ev)
 		return fail(ERR_ROFS);
 	if (is_written(n, ev))
 		return ERR_AGAIN;
+	const bool new_file = ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE &&
+			      !ev->make.what.content.len;
+	if (new_file && !content_has_room(n->content))
+		return fail(ERR_FULL); /* before its name is made */
 	enum err e = node_begin_write(n);
 	if (!e)
 		e = before_loss(n, ev);
@@ -151,8 +155,7 @@ enum err node_local(struct node *n, struct event *ev)
 	e = local(n, ev);
 	enum err e2 = outbox_end(n->outbox);
 	e = e ? e : e2;
-	if (!e && ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE &&
-	    !ev->make.what.content.len)
+	if (!e && new_file)
 		e = content_made(n->content, &n->step, ev);
 	if (!e && ev->kind == EV_LINK) /* it may have had no name until now */
 		content_wake(n->content, &n->step, ev->link.inode);

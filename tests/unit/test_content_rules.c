@@ -418,6 +418,12 @@ static void test_files_max(void **state)
 	struct event now = {.kind = EV_OPEN};
 	now.open.inode = ev.open.inode;
 	assert_int_equal(pair_step(&p.a, &now), ERR_FULL);
+	struct event made = {
+		.kind = EV_MAKE,
+		.make = {.dir = INODE_ROOT, .name = TEXT("g"), .what.type = TYPE_FILE}};
+	struct shown s;
+	assert_int_equal(pair_step(&p.a, &made), ERR_FULL);
+	assert_int_equal(view_lookup(node_view(p.a.node), INODE_ROOT, TEXT("g"), &s), ERR_NOENT);
 	assert_int_equal(pair_close(&p.a, first, false), ERR_OK);
 	assert_int_equal(pair_step(&p.a, &now), ERR_OK);
 	assert_int_equal(pair_step(&p.a, &ev), ERR_FULL);
