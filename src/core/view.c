@@ -374,6 +374,14 @@ bool view_is_shown(struct view *v, struct inode_id id)
 	return place_find(v, id, &s) == ERR_OK;
 }
 
+bool view_is_itself(struct view *v, struct inode_id dir)
+{
+	auto_parts parts = {0};
+
+	begin(v);
+	return dirs_parts(v, dir, &parts) && inode_equal(parts.at[0], dir);
+}
+
 enum err view_xattr(struct view *v, struct inode_id id, struct bytes key, struct bytes *value)
 {
 	begin(v);

@@ -59,6 +59,8 @@ enum err view_born(struct view *v, struct inode_id id, struct stamp *ret) MUST_U
 bool view_removed_by(struct view *v, struct inode_id id, bool (*is)(void *arg, uint64_t life),
 		     void *arg);
 bool view_is_shown(struct view *v, struct inode_id id);
+/* Whether it is a directory that is shown, and not as another that it is united with. */
+bool view_is_itself(struct view *v, struct inode_id dir);
 /* value borrowed; ERR_NODATA */
 enum err view_xattr(struct view *v, struct inode_id id, struct bytes key,
 		    struct bytes *value) MUST_USE;

@@ -213,6 +213,8 @@ enum err answer_tell_made(struct mount *m, struct answer_made *made, struct fuse
 	if (!e && !made->undone)
 		mind_union(made->dir, &s, ret);
 	host_unlock(m->host);
+	if (e && nodes_name_due(m->nodes, made->dir, made->name, false)) /* it may keep "absent" */
+		notify_kick(m->notify);
 	return e;
 }
 

@@ -7,6 +7,7 @@
  */
 #include "front/entries.h"
 #include "front/acl.h"
+#include "front/poke.h"
 #include <sys/stat.h>
 
 /*
@@ -30,6 +31,24 @@ static enum err lookup_handle(struct mount *m, fuse_ino_t nodeid, bool up,
 	return e ? e : answer_tell(m, 0, (struct bytes){NULL, 0}, inode, ret);
 }
 
+/*
+ * Under the host's lock: whether the kernel may keep that dir has no such name.  Compilers, shells
+ * and git ask for more of those than of others.  Not where changes are told of another directory;
+ * nor while a removal may have to be repeated for watchers, which must reach us.
+ */
+static bool keeps_absent(struct mount *m, const struct known *dir, struct bytes name)
+{
+	bool due = false;
+	const bool kept =
+		view_is_itself(node_view(host_node(m->host)), dir->inode) &&
+		!poke_is_busy(m->poke) &&
+		nodes_tell_absent(m->nodes, &(struct nodes_place){dir->nodeid, name}, &due);
+
+	if (due)
+		notify_kick(m->notify);
+	return kept;
+}
+
 void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct mount *m = fuse_req_userdata(req);
@@ -49,14 +68,19 @@ void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		return;
 	}
 	enum err e = answer_name(name, &b);
+	bool absent = false;
 	if (!e)
 		e = answer_node(m, parent, &dir);
 	if (!e) {
 		host_lock(m->host);
 		e = answer_lookup(m, &dir, b, &entry);
+		absent = e == ERR_NOENT && keeps_absent(m, &dir, b);
 		host_unlock(m->host);
 	}
-	if (e)
+	if (absent)
+		(void)fuse_reply_entry(req,
+				       &(struct fuse_entry_param){.entry_timeout = MOUNT_TIMEOUT});
+	else if (e)
 		answer_error(req, e == ERR_INVAL ? ERR_NOENT : e);
 	else
 		answer_entry(req, parent, b, &entry);

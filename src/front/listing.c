@@ -108,12 +108,12 @@ static enum err take_run(struct mount *m, const struct known *dir, struct list *
 /*
  * Directories may have united or parted: one that is shown as another has the entries of that one,
  * and their changes are told of the other alone.  Those that are opened again are looked at then,
- * but whoever has one open may read it once more without asking.
+ * but whoever has one open may read it once more without asking, or ask for a name that it lacked.
  */
 static void united(struct mount *m)
 {
 	struct inode_id inode;
-	bool open, due = false;
+	bool open, due = nodes_absent_due(m->nodes);
 
 	(void)pthread_mutex_lock(&m->listings_lock);
 	for (const struct listing *l = m->listings; l; l = l->next) {

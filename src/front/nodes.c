@@ -8,7 +8,7 @@
  * lookup to the last forget, with every name that leads there.  A file's node is there while it is
  * open or something is due; detached, it stays until the kernel forgets it, which it does at once
  * for all its lookups.  Names of files are kept only if they lead the kernel, or may, to something
- * else than the tree shows.
+ * else than the tree shows; and those that it was told are not there.
  *
  * I1  every node but the root is counted and has lookups, or has open handles, names, or is due,
  *     or is an old version that the kernel has
@@ -130,8 +130,7 @@ static bool make_tables(struct nodes *t, size_t buckets)
 	return true;
 }
 
-/* Twice the buckets when entries crowd; staying as it is costs speed only. */
-static void grow(struct nodes *t)
+void nodes_grow(struct nodes *t)
 {
 	struct nodes old = *t;
 
@@ -154,15 +153,17 @@ static void grow(struct nodes *t)
 
 /* ---- names ---- */
 
-static void name_from_node(struct kname *n)
+static void name_from_node(struct nodes *t, struct kname *n)
 {
+	t->limbo_names -= n->node == &t->limbo;
 	*(n->prev ? &n->prev->next : &n->node->names) = n->next;
 	if (n->next)
 		n->next->prev = n->prev;
 }
 
-static void name_to_node(struct kname *n, struct knode *k)
+static void name_to_node(struct nodes *t, struct kname *n, struct knode *k)
 {
+	t->limbo_names += k == &t->limbo;
 	n->node = k;
 	n->prev = NULL;
 	n->next = k->names;
@@ -175,7 +176,7 @@ static void name_free(struct nodes *t, struct kname *n)
 {
 	nodes_undue_name(t, n);
 	unlink_name(t, n);
-	name_from_node(n);
+	name_from_node(t, n);
 	free(n);
 	t->count.names--;
 }
@@ -202,8 +203,8 @@ enum err nodes_name_set(struct nodes *t, const struct knode *parent, struct byte
 	if (n) {
 		struct knode *was = n->node;
 		n->made_up = made_up;
-		name_from_node(n);
-		name_to_node(n, k);
+		name_from_node(t, n);
+		name_to_node(t, n, k);
 		if (was != k)
 			nodes_free_unused(t, was);
 		return ERR_OK;
@@ -217,7 +218,7 @@ enum err nodes_name_set(struct nodes *t, const struct knode *parent, struct byte
 	n->len = (uint8_t)name.len;
 	memcpy(n->b, name.at, name.len);
 	link_name(t, n);
-	name_to_node(n, k);
+	name_to_node(t, n, k);
 	t->count.names++;
 	return ERR_OK;
 }
@@ -252,7 +253,7 @@ struct knode *nodes_put(struct nodes *t, const struct knode *is)
 		link_inode(t, k);
 	t->count.nodes++;
 	nodes_note(t, k);
-	grow(t);
+	nodes_grow(t);
 	return k;
 }
 
@@ -500,7 +501,7 @@ static enum err tell(struct nodes *t, const struct telling *what, struct known *
 		nodes_note_new(t, ret->nodeid);
 		if (p && !keep)
 			name_is_plain(t, p, at->name); /* k may go with the name */
-		grow(t);
+		nodes_grow(t);
 	}
 	pthread_mutex_unlock(&t->lock);
 	return e;

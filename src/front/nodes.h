@@ -30,6 +30,7 @@
 #include <sys/types.h>
 
 #define NODES_ROOT 1 /* FUSE_ROOT_ID */
+#define NODES_ABSENT_MAX 16384 /* names; those in doubt count */
 
 struct nodes;
 struct knode;
@@ -90,6 +91,9 @@ void nodes_not_plain(struct nodes *t, const struct known *k); /* struct handle s
  */
 enum err nodes_tell(struct nodes *t, const struct nodes_place *at, struct inode_id inode, bool dir,
 		    struct known *ret) MUST_USE;
+/* Likewise that there is no such name: whether the kernel may keep that; it is then due like any
+ * name.  When NODES_ABSENT_MAX are kept all become due, and *due is set. */
+bool nodes_tell_absent(struct nodes *t, const struct nodes_place *at, bool *due);
 void nodes_forget(struct nodes *t, uint64_t nodeid, uint64_t lookups);
 /* The kernel did not take what nodes_tell() had noted: it may still have what it had before. */
 void nodes_untell(struct nodes *t, uint64_t parent, struct bytes name, uint64_t nodeid);
@@ -138,6 +142,7 @@ bool nodes_retire(struct nodes *t, struct inode_id inode);
  * knows them at all.  Return whether anything was queued.  vacant: nothing was there before. */
 bool nodes_attr_due(struct nodes *t, struct inode_id inode);
 bool nodes_name_due(struct nodes *t, struct inode_id dir, struct bytes name, bool vacant);
+bool nodes_absent_due(struct nodes *t); /* all that it was told are not there */
 /* Everything of which something is kept. */
 void nodes_all_due(struct nodes *t);
 /* For the rest of it: the directories in which the kernel may have names of which nothing is kept;

@@ -104,6 +104,39 @@ bool nodes_name_due(struct nodes *t, struct inode_id dir, struct bytes name, boo
 	return any;
 }
 
+/* Under the lock. */
+static bool sweep(struct nodes *t)
+{
+	const bool any = !t->swept && t->limbo.names;
+
+	for (struct kname *n = any ? t->limbo.names : NULL; n; n = n->next)
+		nodes_due_name(t, n);
+	t->swept = true;
+	return any;
+}
+
+bool nodes_absent_due(struct nodes *t)
+{
+	pthread_mutex_lock(&t->lock);
+	const bool any = sweep(t);
+	pthread_mutex_unlock(&t->lock);
+	return any;
+}
+
+bool nodes_tell_absent(struct nodes *t, const struct nodes_place *at, bool *due)
+{
+	pthread_mutex_lock(&t->lock);
+	const struct knode *p = nodes_find_nodeid(t, at->parent);
+	const bool full = t->limbo_names >= NODES_ABSENT_MAX;
+	const bool kept =
+		p && !p->detached && !full && !nodes_name_set(t, p, at->name, &t->limbo, false);
+	t->swept &= !kept;
+	*due = full && sweep(t);
+	nodes_grow(t);
+	pthread_mutex_unlock(&t->lock);
+	return kept;
+}
+
 void nodes_all_due(struct nodes *t)
 {
 	pthread_mutex_lock(&t->lock);

@@ -56,7 +56,9 @@ struct nodes {
 	uint64_t last; /* node id given out in sequence */
 	struct knode *due_nodes, *due_nodes_last;
 	struct kname *due_names, *due_names_last;
-	struct knode limbo; /* names that lead the kernel nobody knows where */
+	struct knode limbo; /* names that lead the kernel nowhere, or nobody knows where */
+	uint64_t limbo_names;
+	bool swept; /* all of those have been made due */
 	struct nodes_counts count;
 	uint64_t detached; /* nodes: old versions being served */
 
@@ -81,6 +83,8 @@ struct knode *nodes_hold(struct nodes *t, const struct known *is);
 /* Name in parent, of which id and inode are looked at, leads to k from now on. */
 enum err nodes_name_set(struct nodes *t, const struct knode *parent, struct bytes name,
 			struct knode *k, bool made_up) MUST_USE;
+/* Twice the buckets when entries crowd; staying as it is costs speed only. */
+void nodes_grow(struct nodes *t);
 void nodes_free_unused(struct nodes *t, struct knode *k); /* if there is no reason to keep it */
 
 static inline struct bytes nodes_name_bytes(const struct kname *n)

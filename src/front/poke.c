@@ -356,6 +356,16 @@ void poke_current(struct poke *p, struct poke_current *ret)
 	pthread_mutex_unlock(&p->lock);
 }
 
+bool poke_is_busy(struct poke *p)
+{
+	if (!p)
+		return false;
+	pthread_mutex_lock(&p->lock);
+	const bool busy = p->current.o.kind || p->again_count || pokes_count(p->q);
+	pthread_mutex_unlock(&p->lock);
+	return busy;
+}
+
 void poke_counts(struct poke *p, struct poke_counts *ret)
 {
 	*ret = (struct poke_counts){0};

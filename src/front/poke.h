@@ -40,6 +40,9 @@ struct poke_counts {
 };
 void poke_counts(struct poke *p, struct poke_counts *ret);
 
+/* Whether events are yet to be given; under the host's lock none come meanwhile.  Accepts NULL. */
+bool poke_is_busy(struct poke *p);
+
 /* For poked.c. */
 /* Whether the request comes from the process.  p may be NULL. */
 bool poke_is(struct poke *p, fuse_req_t req);

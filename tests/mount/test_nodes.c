@@ -64,6 +64,42 @@ static uint64_t kept(struct nodes *t)
 	return c.nodes - 1 + c.names;
 }
 
+static bool absent(struct nodes *t, unsigned k, bool *due)
+{
+	return nodes_tell_absent(t, &(struct nodes_place){NODES_ROOT, {(uint8_t *)&k, sizeof(k)}},
+				 due);
+}
+
+/* A name that is not there is due when it comes; so many are kept, then all are forgotten. */
+static void test_absent_names(void **state)
+{
+	const struct nodes_place at = {NODES_ROOT, bytes_text("a")};
+	struct nodes *t = nodes_new();
+	struct nodes_due d;
+	bool due;
+	(void)state;
+
+	assert_false(nodes_tell_absent(t, &(struct nodes_place){77, at.name}, &due));
+	assert_true(nodes_tell_absent(t, &at, &due) && !due && !nodes_take_due(t, &d));
+	assert_true(nodes_name_due(t, INODE_ROOT, at.name, true) && nodes_take_due(t, &d));
+	assert_true(d.is_name && nodes_name_wrong(t, NODES_ROOT, at.name, ino(5)));
+	assert_true(nodes_take_due(t, &d) && !d.is_name); /* the directory's times */
+	assert_true(nodes_tell_absent(t, &at, &due));
+	(void)tell(t, NODES_ROOT, "a", 5); /* made here */
+	assert_int_equal(kept(t), 0);
+	for (unsigned k = 0; k < NODES_ABSENT_MAX; k++)
+		assert_true(absent(t, k, &due) && !due);
+	assert_true(!absent(t, NODES_ABSENT_MAX, &due) && due);
+	assert_true(!absent(t, NODES_ABSENT_MAX, &due) && !due);
+	nodes_check(t);
+	while (nodes_take_due(t, &d))
+		assert_true(nodes_name_wrong(
+			t, d.nodeid, (struct bytes){(uint8_t *)d.name, d.name_len}, ino(0)));
+	assert_int_equal(kept(t), 0);
+	assert_true(absent(t, 0, &due) && nodes_absent_due(t) && !nodes_absent_due(t));
+	nodes_free(t);
+}
+
 /* A directory's node lives exactly as long as the kernel holds it; its id is its inode's number. */
 static void test_lookups_and_forgets(void **state)
 {
@@ -600,6 +636,7 @@ static void test_looked_up_while_due(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_absent_names),
 		cmocka_unit_test(test_lookups_and_forgets),
 		cmocka_unit_test(test_files_cost_nothing),
 		cmocka_unit_test(test_handle_outlives_forget),

@@ -54,10 +54,12 @@ def contents(make):
 
 
 def names(make):
-    """Attributes come with the names, the kernel keeps both, and open files take no descriptors."""
+    """Attributes come with the names, the kernel keeps both and what is not there; open files take no
+    descriptors."""
     a, pid = many(make)
     assert grows(pid, "syscr", lambda: [e.stat() for e in os.scandir(a.dir)]) < FILES // 2
     eventually(lambda: grows(pid, "wchar", lambda: os.listdir(a.dir)) < FILES, what="a kept listing")
+    assert grows(pid, "syscr", lambda: [os.path.exists(a.path("none")) for _ in range(500)]) < 50
     before = len(os.listdir(f"/proc/{pid}/fd"))
     held = [os.open(a.path(name), os.O_RDWR) for name in os.listdir(a.dir)[:500]]
     assert len(os.listdir(f"/proc/{pid}/fd")) < before + 10

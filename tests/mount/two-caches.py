@@ -70,6 +70,26 @@ def names_and_attributes(make):
     eventually(lambda: os.listxattr(b.path("d", "f")) == ["user.k"], what="the attribute")
 
 
+def absent_names(make):
+    """What was looked for in vain shows when it comes: by any way, over an upgrade, among very many."""
+    a, b = pair(make)
+    write(a.path("x"), b"x")
+    ways = {"made": lambda path: write(path, b""), "dir": os.mkdir,
+            "linked": lambda path: os.link(a.path("x"), path),
+            "moved": lambda path: os.rename(a.path("made"), path)}
+    assert not any(os.path.lexists(b.path(name)) for name in [*ways, "later", "0"])
+    for name, way in ways.items():
+        way(a.path(name))
+        eventually(lambda name=name: os.path.lexists(b.path(name)), what=name)
+    b.run("daemon", "restart")
+    write(a.path("later"), b"")
+    eventually(lambda: os.path.lexists(b.path("later")), what="one after an upgrade")
+    assert not any(os.path.lexists(b.path(str(k))) for k in range(20000))
+    for name in "0", "16383", "16384", "19999":
+        write(a.path(name), b"")
+        eventually(lambda name=name: os.path.lexists(b.path(name)), what=name)
+
+
 def united_while_open(make):
     """Two directories of one name are one: whoever has either open sees what comes into it."""
     for first in (0, 1):
@@ -86,9 +106,13 @@ def united_while_open(make):
         os.mkdir(b.path("d"))
         fd = os.open(b.path("d"), os.O_RDONLY | os.O_DIRECTORY)
         assert not os.listdir(fd) and not os.listdir(fd)
+        assert not any(os.access(name, os.F_OK, dir_fd=fd) for name in ("there", "new"))
         a.start()
+        eventually(lambda fd=fd: os.access("there", os.F_OK, dir_fd=fd), what="a name that it lacked")
+        assert not os.access("new", os.F_OK, dir_fd=fd)
         eventually(lambda fd=fd: os.listdir(fd) == ["there"], what="what was in the other")
         write(a.path("d", "new"), b"")
+        eventually(lambda fd=fd: os.access("new", os.F_OK, dir_fd=fd), what="another")
         eventually(lambda fd=fd: sorted(os.listdir(fd)) == ["new", "there"], what="what comes")
         held = f"/proc/self/fd/{fd}/"
         write(held + "made", b"")
@@ -447,7 +471,8 @@ def hot_and_cold(make):
 
 
 if __name__ == "__main__":
-    run(names_and_attributes, united_while_open, replaced_under_a_reader, old_handles, unlinked_elsewhere,
+    run(names_and_attributes, absent_names, united_while_open,
+        replaced_under_a_reader, old_handles, unlinked_elsewhere,
         no_writing_to_what_is_gone, appended_as_a_save_arrives, renamed_as_a_save_arrives,
         removed_as_another_arrives, named_while_open,
         removed_and_back, waiting_reads_hold_up_nobody, hot_and_cold)
