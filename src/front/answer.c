@@ -162,8 +162,10 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 
 enum err answer_dir_error(struct mount *m, const struct known *dir, enum err e)
 {
-	if ((e == ERR_NOENT || e == ERR_NOTDIR) &&
-	    !view_is_shown(node_view(host_node(m->host)), dir->inode))
+	struct view *v = node_view(host_node(m->host));
+
+	if ((e == ERR_NOENT || e == ERR_NOTDIR) && !view_is_itself(v, dir->inode) &&
+	    !view_is_shown(v, dir->inode))
 		return fail(ERR_STALE);
 	return e;
 }
