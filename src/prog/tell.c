@@ -237,6 +237,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	(void)json_object_set_new(o, "id", hex(f->id.b, HASH_LEN));
 	(void)json_object_set_new(o, "mount", tell_text(where.dir));
 	(void)json_object_set_new(o, "last_mount", tell_text(where.remembered));
+	(void)json_object_set_new(o, "nodes", number(where.counts.nodes));
 	(void)json_object_set_new(o, "inotify", json_boolean(where.counts.events));
 	(void)json_object_set_new(o, "inotify_told", number(where.counts.events_told));
 	(void)json_object_set_new(o, "inotify_missed", number(where.counts.events_missed));

@@ -966,6 +966,54 @@ def stress(_):
     assert fork_all(4, body) == [0] * 4
 
 
+class Ring:
+    """io_uring(7), by its two calls."""
+
+    def __init__(self, entries):
+        params = ctypes.create_string_buffer(120)
+        self.fd = libc.syscall(425, entries, params)
+        if self.fd < 0:
+            return
+        self.sq, self.cq = (struct.unpack_from("7I", params, at) for at in (40, 80))
+        self.rings = mmap.mmap(self.fd, max(self.sq[6] + 4 * entries, self.cq[5] + 32 * entries))
+        self.orders = mmap.mmap(self.fd, 64 * entries, offset=0x10000000)
+        self.entries, self.done = entries, 0
+
+    def run(self, orders):
+        """(opcode, descriptor, offset, buffer), all at once; their results, in order."""
+        for k, (opcode, fd, offset, buffer) in enumerate(orders):
+            at, size = (ctypes.addressof(buffer), len(buffer)) if buffer else (0, 0)
+            struct.pack_into("B3xiQQI4xQ24x", self.orders, 64 * k, opcode, fd, offset, at, size, k)
+            struct.pack_into("I", self.rings, self.sq[6] + 4 * ((self.done + k) % self.entries), k)
+        first, self.done = self.done, self.done + len(orders)
+        struct.pack_into("I", self.rings, self.sq[1], self.done)
+        assert libc.syscall(426, self.fd, len(orders), len(orders), 1, None, 0) == len(orders)
+        results = sorted(struct.unpack_from("Qi", self.rings, self.cq[5] + 16 * (k % (2 * self.entries)))
+                         for k in range(first, self.done))
+        struct.pack_into("I", self.rings, self.cq[0], self.done)
+        return [result for _, result in results]
+
+
+@case
+def io_uring(_):
+    """Writes side by side, a sync, reads side by side and behind the end; direct ones, too."""
+    ring, size = Ring(32), 1 << 16
+    if ring.fd < 0:
+        print("no io_uring here")
+        return
+    for flags in 0, os.O_DIRECT:
+        fd = os.open(f"f{flags}", os.O_RDWR | os.O_CREAT | flags)
+        parts = [ctypes.create_string_buffer(os.urandom(size), size) for _ in range(31)]
+        assert ring.run([(23, fd, k * size, b) for k, b in enumerate(parts)]) == [size] * 31
+        assert ring.run([(3, fd, 0, None)]) == [0]
+        os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
+        back = [ctypes.create_string_buffer(size) for _ in range(32)]
+        assert ring.run([(22, fd, k * size, b) for k, b in enumerate(back)]) == [size] * 31 + [0]
+        assert [b.raw for b in back[:31]] == [b.raw for b in parts]
+        os.close(fd)
+    os.close(ring.fd)
+
+
 if __name__ == "__main__":
     multiprocessing.set_start_method("fork")
     harness.main(CASES, ["allow_other"])

@@ -2,13 +2,16 @@
 # SPDX-License-Identifier: MIT
 """thrift - what work on a mount costs the daemon in requests, descriptors, memory and disk"""
 
+import errno
 import os
+import shutil
 import signal
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from conform import fails  # noqa: E402
 from devices import eventually, read, run, write  # noqa: E402
 from offline import alone, sealed, stopped  # noqa: E402
 
@@ -67,6 +70,25 @@ def names(make):
         os.close(fd)
 
 
+def lookup_counts(make):
+    """However the kernel has heard of a directory, and how often: its node goes with the last forget."""
+    a = alone(make)
+    before = a.status()["nodes"]
+    for k in range(300):
+        os.makedirs(a.path("top", str(k), "below"))
+    stopped(a)
+    a.start()
+    for k in range(300):
+        os.stat(a.path("top", str(k), "below"))
+        os.rename(a.path("top", str(k)), a.path("top", f"moved{k}"))
+        with os.scandir(a.path("top")) as entries:  # most of an answer is not wanted
+            next(entries).stat()
+        fails(errno.EEXIST, os.mkdir, a.path("top", f"moved{k}"))  # which looks again
+    assert a.status()["nodes"] > before
+    shutil.rmtree(a.path("top"))
+    eventually(lambda: a.status()["nodes"] == before, what="no node but the root")
+
+
 def readers(make):
     """Those who are in the midst of one directory share its list."""
     a, pid = many(make)
@@ -100,4 +122,4 @@ def lookups_side_by_side(make):
 
 
 if __name__ == "__main__":
-    run(contents, names, readers, lookups_side_by_side)
+    run(contents, names, lookup_counts, readers, lookups_side_by_side)
