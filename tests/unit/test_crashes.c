@@ -4,8 +4,9 @@
  *
  * A start must come to what was there after some operation, whole: not before the last fsync that
  * returned, and where only the daemon was killed, not before the last operation that returned.
- * With PEERFS_FULL=1 sequences are longer, and more states of each are tried.
+ * With PEERFS_FULL=1 it is every sequence, every moment and every state; else some of them.
  */
+#include "base/map.h"
 #include "base/rng.h"
 #include "crashfix.h"
 #include <setjmp.h>
@@ -102,7 +103,7 @@ static void check_state(const struct run *r, unsigned from, size_t calls, const 
 	witness_restore(calls, fates);
 	tally.states++;
 	int status = apart(recover, r, from);
-	if (!status && fates && rng_below(&rng, 8) == 0) {
+	if (!status && fates && rng_below(&rng, full ? 64 : 8) == 0) {
 		witness_restore(calls, fates);
 		status = apart(recover_twice, r, from);
 	}
@@ -121,26 +122,53 @@ static void check_state(const struct run *r, unsigned from, size_t calls, const 
 
 /* ---- the states of one run ---- */
 
+/* Whether a state is met for the first time with so many fates given. */
+static bool is_new(struct map *seen, size_t calls, const enum fate *fates, size_t given)
+{
+	const uint64_t key[2] = {witness_sum(calls, fates), given};
+	struct bytes value;
+
+	if (map_get(seen, BYTES_OF(key), &value))
+		return false;
+	assert_int_equal(map_put(seen, BYTES_OF(key), BYTES_OF(key)), ERR_OK);
+	return true;
+}
+
+/* Every fate of each with every fate of all others.  They strike one after another: where the first
+ * few come to the same, so do all that follow. */
+static void check_all_fates(const struct run *r, size_t calls, size_t open)
+{
+	enum fate fates[OPEN_MAX] = {0};
+	struct map *seen = map_new();
+	size_t given = 0;
+
+	do {
+		const bool goes_on = is_new(seen, calls, fates, given);
+		if (goes_on && given < open) {
+			given++;
+			continue;
+		}
+		if (goes_on)
+			check_state(r, r->synced, calls, fates, open);
+		while (given && ++fates[given - 1] == FATES)
+			fates[--given] = FATE_KEPT;
+	} while (given);
+	map_free(seen);
+}
+
 static void check_fates(const struct run *r, size_t calls)
 {
 	enum fate fates[OPEN_MAX];
 	size_t open = witness_open(calls);
 
-	const bool every = full && r->length < LENGTH_MAX; /* else it takes hours */
-
 	assert_true(open <= OPEN_MAX);
-	/* each by itself lost in each way, the others kept; then as chance has it */
-	for (size_t k = 0; k < open; k++) {
-		for (int f = FATE_LOST; f < FATES; f++) {
-			memset(fates, 0, sizeof(fates));
-			fates[k] = (enum fate)f;
-			if (every || rng_below(&rng, 8) == 0)
-				check_state(r, r->synced, calls, fates, open);
-		}
+	if (full) {
+		check_all_fates(r, calls, open);
+		return;
 	}
-	for (unsigned n = 0; open > 1 && n < (every ? 8 : 1); n++) {
-		for (size_t k = 0; k < open; k++)
-			fates[k] = (enum fate)rng_below(&rng, FATES);
+	for (size_t n = 0; n < MAX(open, (size_t)1); n++) {
+		for (size_t k = 0; k < open; k++) /* all as chance has it; then each by itself */
+			fates[k] = n == 0 || k == n ? (enum fate)rng_below(&rng, FATES) : FATE_KEPT;
 		check_state(r, r->synced, calls, fates, open);
 	}
 }

@@ -3,9 +3,11 @@
  * test_troubles.c - whatever fails under a store, what was acknowledged is there afterwards
  *
  * A short workload runs in a process of its own and ends as killed, with the n-th write, sync or
- * allocation failing, for every n, and on disks of every size.  Then bits are flipped, one at a
+ * allocation failing, for every n, with room for every number of bytes, and on real disks of every
+ * size.  Then bits are flipped, one at a
  * time, anywhere in a store: a start says so, or a file does, and nothing else is shown than was
- * there.  With PEERFS_FULL=1 every n and size, and ten times the bits; else some of them.
+ * there.  With PEERFS_FULL=1 every n and size, and a bit of every byte (of the index: of
+ * every tenth); else some of them.
  */
 #include "base/rng.h"
 #include "crashfix.h"
@@ -82,6 +84,8 @@ static int work(void)
 	struct program p = {.h = NULL};
 
 	witness_fail(what_fails, fails_at);
+	if (what_fails == FAIL_ROOM)
+		crashfix_patience_ms = 100; /* for a version that finds none */
 	notes->done = 0;
 	notes->err = crashfix_open(&p.h);
 	for (unsigned k = 0; !notes->err && k < STEPS; k++) {
@@ -152,7 +156,7 @@ static void every_failure(enum witness_failure what, const char *name, uint64_t 
 			print_error("%s %llu: status %x\n", name, (unsigned long long)fails_at,
 				    (unsigned)status);
 		assert_int_equal(status, 0);
-		if (!notes->failed)
+		if (!notes->failed && notes->done == STEPS)
 			break;
 		check_trial(name);
 		tried++;
@@ -176,6 +180,12 @@ static void test_failing_memory(void **state)
 {
 	(void)state;
 	every_failure(FAIL_MEMORY, "allocation", 60);
+}
+
+static void test_failing_room(void **state)
+{
+	(void)state;
+	every_failure(FAIL_ROOM, "byte", 600);
 }
 
 /* ---- a bit is flipped ---- */
@@ -248,8 +258,9 @@ static void every_bit(const char *file, uint64_t stride)
 	(void)snprintf(path, sizeof(path), "%s/%s", crashfix_store(), file);
 	witness_again();
 	assert_int_equal(stat(path, &st), 0);
-	for (size_t at = 0; at < (size_t)st.st_size;
-	     at += 1 + rng_below(&rng, full ? stride / 10 : stride)) {
+	for (size_t at = 0; at < (size_t)st.st_size; at += 1 + rng_below(&rng, !full     ? stride
+									       : derived ? 19
+											 : 1)) {
 		unsigned bit = (unsigned)rng_below(&rng, 8);
 		witness_again();
 		flip(path, at, bit);
@@ -435,6 +446,7 @@ int main(void)
 		cmocka_unit_test(test_failing_writes),
 		cmocka_unit_test(test_failing_syncs),
 		cmocka_unit_test(test_failing_memory),
+		cmocka_unit_test(test_failing_room),
 		cmocka_unit_test(test_full_disks),
 		cmocka_unit_test(test_flipped_bits),
 		cmocka_unit_test(test_flipped_bits_unsealed),

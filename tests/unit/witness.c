@@ -11,6 +11,7 @@
  * I2  a file that was cut is cut: the store syncs before it goes on
  */
 #include "witness.h"
+#include "base/hash.h"
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
@@ -320,17 +321,37 @@ size_t witness_open(size_t end)
 	return n;
 }
 
+static void build_fated(struct state *now, size_t end, const enum fate *fates)
+{
+	static struct state old;
+
+	build(now, end, false);
+	if (!fates)
+		return;
+	build(&old, end, true);
+	(void)each_open(now, &old, end, fates);
+	drop(&old);
+}
+
+uint64_t witness_sum(size_t end, const enum fate *fates)
+{
+	static struct state now;
+	uint64_t sum = 0;
+
+	build_fated(&now, end, fates);
+	for (size_t k = 0; k < now.count; k++)
+		if (!now.files[k].nameless)
+			sum = hash_xxh((struct bytes){now.files[k].at, now.files[k].len}, sum + k);
+	drop(&now);
+	return sum;
+}
+
 void witness_restore(size_t end, const enum fate *fates)
 {
-	static struct state now, old;
+	static struct state now;
 
-	build(&now, end, false);
-	if (fates) {
-		boots++;
-		build(&old, end, true);
-		(void)each_open(&now, &old, end, fates);
-		drop(&old);
-	}
+	build_fated(&now, end, fates);
+	boots += fates != NULL;
 	empty(top);
 	for (size_t k = 0; k < now.count; k++)
 		if (!now.files[k].nameless)
@@ -398,6 +419,20 @@ static bool due(enum witness_failure what)
 	return true;
 }
 
+/* So many of len bytes are written. */
+static size_t fitting(size_t len)
+{
+	if (failing != FAIL_ROOM)
+		return len;
+	(void)pthread_mutex_lock(&lock);
+	const size_t fit = (size_t)MIN((uint64_t)len, left - 1);
+	left -= fit;
+	(void)pthread_mutex_unlock(&lock);
+	if (fit < len)
+		failed = true;
+	return fit;
+}
+
 ssize_t __real_pwritev64(int fd, const struct iovec *v, int n, off_t off);
 ssize_t __wrap_pwritev64(int fd, const struct iovec *v, int n, off_t off);
 ssize_t __wrap_pwritev64(int fd, const struct iovec *v, int n, off_t off)
@@ -416,7 +451,9 @@ ssize_t __wrap_pwritev64(int fd, const struct iovec *v, int n, off_t off)
 	for (int k = 0; k < n; at += v[k++].iov_len)
 		if (v[k].iov_len)
 			memcpy(all + at, v[k].iov_base, v[k].iov_len);
-	ssize_t done = __real_pwritev64(fd, v, n, off);
+	const struct iovec part = {all, fitting(len)};
+	errno = ENOSPC;
+	ssize_t done = len && !part.iov_len ? -1 : __real_pwritev64(fd, &part, 1, off);
 	if (done > 0 && below_top(fd, path))
 		note(ASKED_WRITE, path, (uint64_t)off, all, (size_t)done);
 	else

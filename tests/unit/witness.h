@@ -30,9 +30,11 @@ void witness_again(void);
 /* Make it what it was after the first calls; fates, as many as witness_open() told: of
  * those, and the machine was started anew; NULL: nothing is lost. */
 void witness_restore(size_t calls, const enum fate *fates);
+uint64_t witness_sum(size_t calls, const enum fate *fates); /* of that state; nothing is done */
 
-enum witness_failure { FAIL_NOTHING, FAIL_WRITE, FAIL_SYNC, FAIL_MEMORY };
-/* The n-th such call from now on fails, from 1. */
+enum witness_failure { FAIL_NOTHING, FAIL_WRITE, FAIL_SYNC, FAIL_MEMORY, FAIL_ROOM };
+/* The n-th such call from now on fails, from 1.  FAIL_ROOM: the n-th byte that is written
+ * does not fit, nor any later one, whatever was reserved. */
 void witness_fail(enum witness_failure what, uint64_t n);
 bool witness_failed(void); /* it did */
 
