@@ -14,11 +14,10 @@ tests_model_arrivals_LDADD = $(CORE_LIBS)
 TESTS += tests/model/arrivals
 # Whole nodes, whose members come and go.
 check_PROGRAMS += tests/model/members
-tests_model_members_SOURCES = tests/model/members.c tests/model/replay_show.c tests/model/replay.h \
-	tests/unit/pair.c tests/unit/pairhands.c tests/unit/pair.h
+tests_model_members_SOURCES = tests/model/members.c tests/model/replay_show.c tests/model/replay.h
 tests_model_members_CPPFLAGS = $(UNIT_CPPFLAGS) -I$(srcdir)/tests/model
 tests_model_members_CFLAGS = $(UNIT_CFLAGS)
-tests_model_members_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
+tests_model_members_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
 TESTS += tests/model/trial.sh tests/model/matrix.py tests/model/members.py
 EXTRA_DIST += tests/model/trial.sh tests/model/compare.py tests/model/check.py \
 	tests/model/peerfs_model.py tests/model/matrix.py tests/model/cases.py tests/model/rows.py \

@@ -40,8 +40,7 @@ tests_unit_test_residency_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_ranges
 TESTS += tests/unit/test_ranges
-tests_unit_test_ranges_SOURCES = tests/unit/test_ranges.c tests/unit/pair.c \
-	tests/unit/pair.h tests/unit/pairhands.c
+tests_unit_test_ranges_SOURCES = tests/unit/test_ranges.c
 tests_unit_test_ranges_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_ranges_CFLAGS = $(UNIT_CFLAGS)
-tests_unit_test_ranges_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_ranges_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
