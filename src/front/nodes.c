@@ -105,22 +105,33 @@ static void unlink_name(struct nodes *t, struct kname *n)
 	*at = n->by_name;
 }
 
-static void free_tables(struct nodes *t)
+struct tables { /* of struct nodes, which is too large for a stack */
+	struct knode **by_nodeid, **by_inode;
+	struct kname **by_name;
+	size_t buckets;
+};
+
+static struct tables tables_of(const struct nodes *t)
 {
-	free(t->by_nodeid);
-	free(t->by_inode);
-	free(t->by_name);
+	return (struct tables){t->by_nodeid, t->by_inode, t->by_name, t->buckets};
+}
+
+static void free_tables(struct tables take)
+{
+	free(take.by_nodeid);
+	free(take.by_inode);
+	free(take.by_name);
 }
 
 /* Empty tables in the place of those it has; false: it stays as it is. */
 static bool make_tables(struct nodes *t, size_t buckets)
 {
-	struct nodes made = {.by_nodeid = calloc(buckets, sizeof(struct knode *)),
-			     .by_inode = calloc(buckets, sizeof(struct knode *)),
-			     .by_name = calloc(buckets, sizeof(struct kname *))};
+	const struct tables made = {.by_nodeid = calloc(buckets, sizeof(struct knode *)),
+				    .by_inode = calloc(buckets, sizeof(struct knode *)),
+				    .by_name = calloc(buckets, sizeof(struct kname *))};
 
 	if (!made.by_nodeid || !made.by_inode || !made.by_name) {
-		free_tables(&made);
+		free_tables(made);
 		return false;
 	}
 	t->by_nodeid = made.by_nodeid;
@@ -132,7 +143,7 @@ static bool make_tables(struct nodes *t, size_t buckets)
 
 void nodes_grow(struct nodes *t)
 {
-	struct nodes old = *t;
+	const struct tables old = tables_of(t);
 
 	if (MAX(t->count.nodes, t->count.names) < t->buckets || !make_tables(t, t->buckets * 2))
 		return;
@@ -148,7 +159,7 @@ void nodes_grow(struct nodes *t)
 			link_name(t, n);
 		}
 	}
-	free_tables(&old);
+	free_tables(old);
 }
 
 /* ---- names ---- */
@@ -332,7 +343,7 @@ struct nodes *nodes_new(void)
 		return NULL;
 	if (!nodes_plain_init(t) || !make_tables(t, BUCKETS_MIN) || !node_add(t, INODE_ROOT)) {
 		nodes_plain_fini(t);
-		free_tables(t);
+		free_tables(tables_of(t));
 		free(t);
 		return NULL;
 	}
@@ -351,7 +362,7 @@ void nodes_free(struct nodes *t)
 	for (size_t i = 0; i < t->buckets; i++)
 		while (t->by_nodeid[i])
 			node_free(t, t->by_nodeid[i]);
-	free_tables(t);
+	free_tables(tables_of(t));
 	nodes_plain_fini(t);
 	pthread_mutex_destroy(&t->lock);
 	free(t);
