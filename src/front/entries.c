@@ -40,7 +40,7 @@ static bool keeps_absent(struct mount *m, const struct known *dir, struct bytes 
 {
 	bool due = false;
 	const bool kept =
-		view_is_itself(node_view(host_node(m->host)), dir->inode) &&
+		m->expires && view_is_itself(node_view(host_node(m->host)), dir->inode) &&
 		!poke_is_busy(m->poke) &&
 		nodes_tell_absent(m->nodes, &(struct nodes_place){dir->nodeid, name}, &due);
 

@@ -39,6 +39,8 @@
  */
 #define OPCODE_TMPFILE 51
 
+#define EXPIRE_ONLY 1 /* <linux/fuse.h> of Linux 6.2, protocol 7.38 */
+#define EXPIRE_MINOR 38
 #define INIT_MAX LEDGER_INIT_MAX
 #define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
 
@@ -196,6 +198,7 @@ static void init(void *arg, struct fuse_conn_info *conn)
 	 * cheaper than two pipes for what goes through our buffers anyway.  No ASYNC_DIO: the
 	 * parts of one write would overtake each other, and those that append have no place. */
 	conn->want = conn->capable & want;
+	m->expires = conn->proto_minor >= EXPIRE_MINOR;
 	/* Lists name users by number: they mean the same elsewhere only if owners do. */
 	m->acl = m->preserve_owner && m->privileged && (conn->capable & acl) == acl;
 	if (m->acl)
@@ -304,6 +307,26 @@ static int forget(void *arg, uint64_t nodeid, const char *name, size_t len)
 	return fuse_lowlevel_notify_inval_inode(m->session, nodeid, from, 0);
 }
 
+/* Written here: libfuse has changed its call for this from one release to the next. */
+static int expire(void *arg, uint64_t nodeid, const char *name, size_t len)
+{
+	struct mount *m = arg;
+	struct fuse_notify_inval_entry_out out = {.parent = nodeid, .namelen = (uint32_t)len};
+	struct fuse_out_header h = {(uint32_t)(sizeof(h) + sizeof(out) + len + 1),
+				    FUSE_NOTIFY_INVAL_ENTRY, 0};
+	const uint32_t flags = EXPIRE_ONLY; /* its last word, which older headers call padding */
+	struct iovec iov[] = {
+		{&h, sizeof(h)}, {&out, sizeof(out)}, {(void *)(uintptr_t)name, len + 1}};
+
+	memcpy((uint8_t *)(&out + 1) - sizeof(flags), &flags, sizeof(flags));
+	return io_writev(fuse_session_fd(m->session), iov, ARRAY_LEN(iov), m) < 0 ? -errno : 0;
+}
+
+void mount_wait_told(struct mount *m)
+{
+	notify_wait(m->notify);
+}
+
 static void on_ended(void *arg)
 {
 	struct mount *m = arg;
@@ -359,7 +382,7 @@ static enum err new_parts(struct mount *m, bool events)
 		return fail(ERR_NOMEM);
 	nodes_keep_ledger(m->nodes, m->ledger);
 	const struct notify_config c = {
-		.host = m->host, .nodes = m->nodes, .forget = forget, .arg = m};
+		.host = m->host, .nodes = m->nodes, .forget = forget, .expire = expire, .arg = m};
 	enum err e = notify_new(&c, &m->notify);
 	if (!e && events)
 		e = poke_new(m, &m->poke);

@@ -64,6 +64,8 @@ enum err mount_serve(struct host *h, int take_fd, const char *dir, const struct 
 /* host_config.reopen for a ledger that was left; mount_serve() with it may then also fail by
  * ERR_NOTSUP: the kernel is older than Linux 6.16. */
 enum err mount_reopen(void *ledger, struct node *n) MUST_USE;
+/* Wait, for NOTIFY_WAIT_MS at most, until programs see what the daemon has changed by now. */
+void mount_wait_told(struct mount *m);
 const char *mount_dir(const struct mount *m);
 struct mount_counts {
 	uint64_t nodes, names, handles; /* that are kept of what the kernel holds: nodes.h */

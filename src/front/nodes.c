@@ -214,6 +214,7 @@ enum err nodes_name_set(struct nodes *t, const struct knode *parent, struct byte
 	if (n) {
 		struct knode *was = n->node;
 		n->made_up = made_up;
+		n->absent = false;
 		name_from_node(t, n);
 		name_to_node(t, n, k);
 		if (was != k)

@@ -94,6 +94,7 @@ enum err nodes_tell(struct nodes *t, const struct nodes_place *at, struct inode_
 /* Likewise that there is no such name: whether the kernel may keep that; it is then due like any
  * name.  When NODES_ABSENT_MAX are kept all become due, and *due is set. */
 bool nodes_tell_absent(struct nodes *t, const struct nodes_place *at, bool *due);
+bool nodes_is_absent(struct nodes *t, const struct nodes_place *at); /* is what it was told last */
 void nodes_forget(struct nodes *t, uint64_t nodeid, uint64_t lookups);
 /* The kernel did not take what nodes_tell() had noted: it may still have what it had before. */
 void nodes_untell(struct nodes *t, uint64_t parent, struct bytes name, uint64_t nodeid);

@@ -130,11 +130,22 @@ bool nodes_tell_absent(struct nodes *t, const struct nodes_place *at, bool *due)
 	const bool full = t->limbo_names >= NODES_ABSENT_MAX;
 	const bool kept =
 		p && !p->detached && !full && !nodes_name_set(t, p, at->name, &t->limbo, false);
+	if (kept)
+		nodes_name_find(t, p->nodeid, at->name)->absent = true;
 	t->swept &= !kept;
 	*due = full && sweep(t);
 	nodes_grow(t);
 	pthread_mutex_unlock(&t->lock);
 	return kept;
+}
+
+bool nodes_is_absent(struct nodes *t, const struct nodes_place *at)
+{
+	pthread_mutex_lock(&t->lock);
+	const struct kname *n = nodes_name_find(t, at->parent, at->name);
+	const bool absent = n && n->absent;
+	pthread_mutex_unlock(&t->lock);
+	return absent;
 }
 
 void nodes_all_due(struct nodes *t)

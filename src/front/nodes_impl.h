@@ -44,6 +44,7 @@ struct kname {
 	uint64_t parent; /* its node id; the parent may be forgotten already */
 	struct inode_id dir; /* the parent's inode when it was told */
 	bool due;
+	bool absent; /* in limbo: the kernel was told that it is not there */
 	bool made_up; /* told without a lifetime: whoever comes by it asks again */
 	uint8_t len;
 	char b[];

@@ -8,6 +8,8 @@
  * answer is in the cache, and forgetting a name takes that lock: so it comes after.  Revalidating
  * lookups hold no lock, but forgetting unhashes the name that they look at.  A rename holds the
  * lock, too, and takes what was to be forgotten along to another name: entries.c sees to that.
+ * A name that was not there may be, by the time that the lock is had: each create begins with such
+ * a lookup.  Unhashed, the new file would count as deleted; so those names only expire.
  *
  * Attributes.  The kernel counts versions: an answer that was asked for before a forget is not
  * taken.  Answers which escape that count (setattr, link) are given with no lifetime at all.  A
@@ -37,12 +39,14 @@ struct errand { /* a name that is struck from the table, and not yet forgotten b
 	struct errand *next;
 	struct nodes_place at;
 	struct inode_id had; /* what the table said; none: nothing */
+	bool absent; /* it said that the name is not there */
 };
 struct notify {
 	struct notify_config c;
 	pthread_t thread;
 	pthread_mutex_t lock;
-	pthread_cond_t cond;
+	pthread_cond_t cond, round_over;
+	uint64_t begun, over; /* under lock: the thread's rounds */
 	bool kicked, stop; /* under lock */
 	bool stopped; /* the thread was joined */
 	struct wr before; /* under lock: notify_before(), until the thread takes it */
@@ -150,7 +154,8 @@ static void run_errand(struct notify *n, struct errand *e)
 	e->next = *at;
 	*at = e;
 	host_unlock(n->c.host);
-	(void)n->c.forget(n->c.arg, e->at.parent, (const char *)e->at.name.at, e->at.name.len);
+	(void)(e->absent ? n->c.expire : n->c.forget)(n->c.arg, e->at.parent,
+						      (const char *)e->at.name.at, e->at.name.len);
 	host_lock(n->c.host);
 	while (*at != e)
 		at = &(*at)->next;
@@ -175,8 +180,10 @@ static void forget_name(struct notify *n, const struct nodes_due *d, bool sure)
 	if (file && !node_stat(host_node(n->c.host), now, file, &is) && is.stale)
 		(void)nodes_detach(n->c.nodes, now, file);
 	const bool kept = nodes_name_inode(n->c.nodes, d->nodeid, name, &had);
+	const bool absent = nodes_is_absent(n->c.nodes, &(struct nodes_place){d->nodeid, name});
 	if (nodes_name_wrong(n->c.nodes, d->nodeid, name, now) || (sure && !kept))
-		run_errand(n, &(struct errand){.at = {d->nodeid, name}, .had = had});
+		run_errand(n,
+			   &(struct errand){.at = {d->nodeid, name}, .had = had, .absent = absent});
 	host_unlock(n->c.host);
 }
 
@@ -316,14 +323,34 @@ static void forget_before(struct notify *n)
 
 /* ---- the thread ---- */
 
-/* Wait for work; false: stop. */
-static bool wait_kick(struct notify *n, bool soon)
+static struct timespec in_ms(uint64_t ms)
 {
-	uint64_t at = clock_usec() + AGAIN_MS * 1000;
-	struct timespec until = {.tv_sec = (time_t)(at / 1000000),
+	const uint64_t at = clock_usec() + ms * 1000;
+
+	return (struct timespec){.tv_sec = (time_t)(at / 1000000),
 				 .tv_nsec = (long)(at % 1000000) * 1000};
+}
+
+void notify_wait(struct notify *n)
+{
+	const struct timespec until = in_ms(NOTIFY_WAIT_MS);
 
 	pthread_mutex_lock(&n->lock);
+	const uint64_t round = n->begun + n->kicked;
+	while (n->over < round && !n->stop)
+		if (pthread_cond_timedwait(&n->round_over, &n->lock, &until) == ETIMEDOUT)
+			break;
+	pthread_mutex_unlock(&n->lock);
+}
+
+/* A round is over: wait for work; false: stop. */
+static bool wait_kick(struct notify *n, bool soon)
+{
+	const struct timespec until = in_ms(AGAIN_MS);
+
+	pthread_mutex_lock(&n->lock);
+	n->over = n->begun;
+	pthread_cond_broadcast(&n->round_over);
 	while (!n->kicked && !n->stop) {
 		if (!soon)
 			pthread_cond_wait(&n->cond, &n->lock);
@@ -331,6 +358,7 @@ static bool wait_kick(struct notify *n, bool soon)
 			break;
 	}
 	n->kicked = false;
+	n->begun++;
 	bool go = !n->stop;
 	pthread_mutex_unlock(&n->lock);
 	return go;
@@ -380,12 +408,14 @@ enum err notify_new(const struct notify_config *c, struct notify **ret)
 	pthread_condattr_init(&mono);
 	pthread_condattr_setclock(&mono, CLOCK_MONOTONIC);
 	pthread_cond_init(&n->cond, &mono);
+	pthread_cond_init(&n->round_over, &mono);
 	pthread_condattr_destroy(&mono);
 	suspect_others(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are the program's */
 	int failed = pthread_create(&n->thread, NULL, notify_thread, n);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);
 	if (failed) {
+		pthread_cond_destroy(&n->round_over);
 		pthread_cond_destroy(&n->cond);
 		pthread_mutex_destroy(&n->lock);
 		free(n);
@@ -412,6 +442,7 @@ void notify_free(struct notify *n)
 	if (!n)
 		return;
 	notify_stop(n);
+	pthread_cond_destroy(&n->round_over);
 	pthread_cond_destroy(&n->cond);
 	pthread_mutex_destroy(&n->lock);
 	wr_fini(&n->before);

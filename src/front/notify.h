@@ -15,11 +15,12 @@
 struct notify;
 
 /* forget() is how libfuse is told (mount.c): a name under a node, or (name NULL) a node's
- * attributes.  Returns 0 or a negative errno. */
+ * attributes.  expire(): of a name it is only to ask again.  They return 0 or a negative errno. */
 struct notify_config {
 	struct host *host;
 	struct nodes *nodes;
 	int (*forget)(void *arg, uint64_t nodeid, const char *name, size_t len);
+	int (*expire)(void *arg, uint64_t nodeid, const char *name, size_t len);
 	void *arg;
 };
 enum err notify_new(const struct notify_config *c, struct notify **ret) MUST_USE;
@@ -34,6 +35,10 @@ void notify_change(struct notify *n, const struct change *c);
 void notify_before(struct notify *n);
 void notify_stale(struct notify *n, struct inode_id inode, uint64_t file);
 void notify_kick(struct notify *n); /* something became due in nodes otherwise */
+/* Wait until the kernel has forgotten what is due now, for NOTIFY_WAIT_MS at most.  Not from a
+ * request's thread, nor under the host's lock. */
+#define NOTIFY_WAIT_MS 2000
+void notify_wait(struct notify *n);
 /* Now, on this thread, which carries out no request: forget the name if it leads the kernel to what
  * is not shown there, or in any case.  On return the kernel has, whoever else was about to. */
 void notify_name_now(struct notify *n, struct inode_id dir, struct bytes name, bool any_case);

@@ -67,6 +67,8 @@ struct folders_where {
 	struct mount_counts counts;
 };
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret);
+/* Wait until programs on the mounts see what a request has changed: mount_wait_told(). */
+void folders_wait_told(struct daemon *d);
 /* Says why no folder of that name is open. */
 enum exits folders_none(const struct daemon *d, const char *name, struct folders_say *s);
 

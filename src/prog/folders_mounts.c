@@ -236,14 +236,37 @@ enum exits folders_mount(struct daemon *d, const char *name, const char *dir, in
 	return x;
 }
 
-static enum exits poke_one(struct daemon *d, struct folder *f, int take_fd,
-			   char nonce[MOUNT_NONCE_TEXT], struct folders_say *s)
+/* Under the daemon's mutex, which keeps it; NULL: there is none. */
+static struct mount *mount_of(struct daemon *d, const struct folder *f)
 {
 	loop_lock(d->loop);
 	struct mounted *m = f->mount;
-	struct mount *mount = m && !m->gone ? m->m : NULL; /* the mutex keeps it */
+	struct mount *mount = m && !m->gone ? m->m : NULL;
 
 	loop_unlock(d->loop);
+	return mount;
+}
+
+void folders_wait_told(struct daemon *d)
+{
+	struct folder *f;
+
+	(void)pthread_mutex_lock(&d->mutex);
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		struct mount *mount = mount_of(d, f);
+
+		if (mount)
+			mount_wait_told(mount);
+		loop_put(d->loop, f);
+	}
+	(void)pthread_mutex_unlock(&d->mutex);
+}
+
+static enum exits poke_one(struct daemon *d, struct folder *f, int take_fd,
+			   char nonce[MOUNT_NONCE_TEXT], struct folders_say *s)
+{
+	struct mount *mount = mount_of(d, f);
+
 	if (!mount) {
 		(void)close(take_fd);
 		return folders_failed(s, EXIT_NO_SUCH, "\"%s\" is not mounted: peerfs mount %s",

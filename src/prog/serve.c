@@ -115,6 +115,7 @@ static enum exits on_resolve(struct asked *a)
 		free(bytes[k]);
 	free(bytes);
 	free(paths);
+	folders_wait_told(a->d);
 	return x;
 }
 
@@ -151,7 +152,10 @@ static enum exits on_restore(struct asked *a)
 	const struct regain_ask r = {path_in(a, "path", 0), path_in(a, "to", 1),
 				     moment_in(a, "at")};
 
-	return r.path ? regain_restore(a->d, &r, &a->result, &a->say) : lacking(a, "path");
+	enum exits x = r.path ? regain_restore(a->d, &r, &a->result, &a->say) : lacking(a, "path");
+
+	folders_wait_told(a->d);
+	return x;
 }
 
 static enum exits on_peers(struct asked *a)

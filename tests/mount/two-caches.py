@@ -90,6 +90,65 @@ def absent_names(make):
         eventually(lambda name=name: os.path.lexists(b.path(name)), what=name)
 
 
+@contextlib.contextmanager
+def meanwhile(act):
+    """Another thread does that again and again."""
+    over = threading.Event()
+
+    def again():
+        while not over.is_set():
+            act()
+
+    thread = threading.Thread(target=again)
+    thread.start()
+    try:
+        yield
+    finally:
+        over.set()
+        thread.join()
+
+
+def made_while_absent_names_go(make):
+    """Each create begins with a name that is not there.  When those are forgotten, as they are for a
+    directory that moves elsewhere, the new file does not lose its name."""
+    a, b = pair(make)
+    os.mkdir(a.path("x"))
+    os.mkdir(b.path("w"))
+    same(a, b)
+
+    def move():
+        for old, new in "xy", "yx":
+            os.rename(a.path(old), a.path(new))
+            eventually(lambda new=new: os.path.exists(b.path(new)), what="the move", pause=0.001)
+
+    with meanwhile(move):
+        for k in range(60):
+            fds = [os.open(b.path("w", f"{k}-{n}"), os.O_CREAT | os.O_WRONLY) for n in range(50)]
+            names = [os.readlink(f"/proc/self/fd/{fd}") for fd in fds]
+            for fd in fds:
+                os.close(fd)
+            assert not [n for n in names if n.endswith("(deleted)")], names
+
+
+def restored_at_once(make):
+    """What was looked for in vain is there when "restore" has ended, however busy its directory."""
+    a = make("alpha")
+    a.create()
+    for k in range(20):
+        write(a.path(str(k)), b"x")
+    eventually(lambda: not a.status()["files_unsealed"], what="versions")
+    with subprocess.Popen([sys.executable, "-c", "import os\nwhile True: os.mkdir('t'); os.rmdir('t')"],
+                          cwd=a.dir) as busy:
+        try:
+            for path in (a.path(str(k)) for k in range(20)):
+                os.unlink(path)
+                assert not os.path.exists(path)
+                a.run("restore", path)
+                assert os.path.exists(path), path
+        finally:
+            busy.kill()
+
+
 def united_while_open(make):
     """Two directories of one name are one: whoever has either open sees what comes into it."""
     for first in (0, 1):
@@ -471,7 +530,8 @@ def hot_and_cold(make):
 
 
 if __name__ == "__main__":
-    run(names_and_attributes, absent_names, united_while_open,
+    run(names_and_attributes, absent_names, made_while_absent_names_go, restored_at_once,
+        united_while_open,
         replaced_under_a_reader, old_handles, unlinked_elsewhere,
         no_writing_to_what_is_gone, appended_as_a_save_arrives, renamed_as_a_save_arrives,
         removed_as_another_arrives, named_while_open,
