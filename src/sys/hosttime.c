@@ -163,10 +163,8 @@ static void chores(struct host *h, uint64_t now, bool busy)
 	trim_data(h);
 	host_lock(h);
 	h->chores_went = h->went;
-	if (!quiet)
+	if (!quiet || (!h->dead && !index_rest(h->index)))
 		want_chores(h, now);
-	else if (!h->dead)
-		index_rest(h->index);
 	host_unlock(h);
 	if (!quiet)
 		return;

@@ -611,13 +611,13 @@ static bool is_in_place(const struct index *x)
  * The new one is opened first, so that a failure costs nothing.  lmdb.h warns that the lock on the
  * file is lost that way; other processes are kept out by that of the store.
  */
-void index_rest(struct index *x)
+bool index_rest(struct index *x)
 {
 	struct shelf fresh;
 
 	read_close(x);
 	if (x->frozen || x->blocks_most <= BLOCKS_KEPT) /* I2: no transaction without one */
-		return;
+		return !x->frozen;
 	suspect_file(x->path);
 	if (is_in_place(x) && shelf_open(x->dir, &fresh) == 0) {
 		const bool same = is_in_place(x); /* still */
@@ -626,6 +626,7 @@ void index_rest(struct index *x)
 		x->blocks_most = 0;
 	}
 	suspect_file(NULL);
+	return true;
 }
 
 /* ---- opening ---- */
@@ -697,7 +698,7 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	x->kv = (struct kv){.ops = &index_ops, .self = x};
 	(void)snprintf(x->path, sizeof(x->path), "%s" DATA_FILE, dir);
 	(void)snprintf(x->dir, sizeof(x->dir), "%s", dir);
-	x->rows_max = SIZE_MAX;
+	x->rows_max = INDEX_DRAIN_BLOCKS; /* until it is known how they lie */
 	x->layout = layout;
 	x->boot = boot_now();
 	x->before_commit = before_commit;
