@@ -40,13 +40,14 @@
 	X(FORGED, EIO, "signature or seal does not verify")                                        \
 	X(UNREACHABLE, EHOSTUNREACH, "no reachable device holds these bytes")                      \
 	X(TIMEDOUT, ETIMEDOUT, "the devices that hold these bytes did not answer in time")         \
-	X(FULL, ENFILE, "a table is full")                                                         \
+	X(FULL, ENOBUFS, "a table is full")                                                        \
 	X(AGAIN, EAGAIN, "not now")                                                                \
 	X(REFUSED, EACCES, "refused")                                                              \
 	X(VERSION, EPROTO, "version not supported")                                                \
 	X(BUSY, EBUSY, "busy")                                                                     \
 	X(CLOSED, ENOTCONN, "closed")                                                              \
-	X(CANCELED, EINTR, "interrupted")
+	X(CANCELED, EINTR, "interrupted")                                                          \
+	X(NFILE, ENFILE, "too many files are open or unsealed")
 
 enum err {
 #define X(code, number, text) ERR_##code,

@@ -138,7 +138,7 @@ static enum err file_get(struct content *c, struct inode_id i, struct file **ret
 		return fail(a.type == TYPE_DIR ? ERR_ISDIR : ERR_INVAL);
 	f = content_file_new(c, i);
 	if (!f)
-		return fail(ERR_FULL);
+		return fail(ERR_NFILE);
 	e = content_file_base(f, a.content, a.version);
 	if (!e)
 		e = content_remember(c, f, &a);
@@ -334,7 +334,7 @@ enum err content_open_version(struct content *c, const struct past_version *v, u
 	struct file *f = content_file_new(c, v->inode);
 
 	if (!f)
-		return fail(ERR_FULL);
+		return fail(ERR_NFILE);
 	enum err e = content_file_base(f, past_bytes(v), v->dot);
 	if (e) {
 		file_free(c, f);

@@ -46,7 +46,7 @@ enum err content_made(struct content *c, struct step *s, struct event *ev) MUST_
 /* What is written to inode and could not be cut is looked at again, by the next tick. */
 void content_wake(struct content *c, const struct step *s, struct inode_id inode);
 enum err content_open(struct content *c, struct event *ev) MUST_USE;
-/* A version as it is, to be read; released as any file.  ERR_FULL, ERR_NOMEM. */
+/* A version as it is, to be read; released as any file.  ERR_NFILE, ERR_NOMEM. */
 enum err content_open_version(struct content *c, const struct past_version *v,
 			      uint64_t *file) MUST_USE;
 /* Whether something is written into inode that is no version yet. */

@@ -145,7 +145,7 @@ enum err node_local(struct node *n, struct event *ev)
 	const bool new_file = ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE &&
 			      !ev->make.what.content.len;
 	if (new_file && !content_has_room(n->content))
-		return fail(ERR_FULL); /* before its name is made */
+		return fail(ERR_NFILE); /* before its name is made */
 	enum err e = node_begin_write(n);
 	if (!e)
 		e = before_loss(n, ev);

@@ -414,19 +414,19 @@ static void test_files_max(void **state)
 		assert_true(ev.open.file != first);
 		first = k ? first : ev.open.file;
 	}
-	assert_int_equal(pair_step(&p.a, &ev), ERR_FULL);
+	assert_int_equal(pair_step(&p.a, &ev), ERR_NFILE);
 	struct event now = {.kind = EV_OPEN};
 	now.open.inode = ev.open.inode;
-	assert_int_equal(pair_step(&p.a, &now), ERR_FULL);
+	assert_int_equal(pair_step(&p.a, &now), ERR_NFILE);
 	struct event made = {
 		.kind = EV_MAKE,
 		.make = {.dir = INODE_ROOT, .name = TEXT("g"), .what.type = TYPE_FILE}};
 	struct shown s;
-	assert_int_equal(pair_step(&p.a, &made), ERR_FULL);
+	assert_int_equal(pair_step(&p.a, &made), ERR_NFILE);
 	assert_int_equal(view_lookup(node_view(p.a.node), INODE_ROOT, TEXT("g"), &s), ERR_NOENT);
 	assert_int_equal(pair_close(&p.a, first, false), ERR_OK);
 	assert_int_equal(pair_step(&p.a, &now), ERR_OK);
-	assert_int_equal(pair_step(&p.a, &ev), ERR_FULL);
+	assert_int_equal(pair_step(&p.a, &ev), ERR_NFILE);
 	pair_fini(&p);
 }
 

@@ -162,6 +162,7 @@ static void every_failure(enum witness_failure what, const char *name, uint64_t 
 		tried++;
 	}
 	print_message("%s: %u of %llu\n", name, tried, (unsigned long long)fails_at);
+	assert_true(tried > 0);
 }
 
 static void test_failing_writes(void **state)
