@@ -87,6 +87,7 @@ struct host {
 
 	/* the loop's thread alone */
 	uint64_t chores_journal; /* its end at the last ones */
+	uint32_t chores_busy; /* how many found it at work */
 	struct spare_segment spare[TRIM_SEGMENTS_MAX];
 	uint32_t spare_count;
 };

@@ -17,6 +17,7 @@
 #include <malloc.h>
 
 #define CHORES_USEC 5000000
+#define GIVE_BACK_EVERY 12 /* chores of a busy host: or what its worst moment took would stay */
 #define BUSY_LOCKS 100 /* between two rounds of them */
 #define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
 #define SPARE_BYTES_MIN (1u << 20) /* of the last segment: less is not worth the wake-ups */
@@ -157,20 +158,23 @@ static void chores(struct host *h, uint64_t now, bool busy)
 {
 	const uint64_t end = files_journal_end(h->files);
 	const bool quiet = end == h->chores_journal && !busy;
+	const bool give_back = quiet || ++h->chores_busy % GIVE_BACK_EVERY == 0;
 
 	h->chores_journal = end;
 	sealer_retry(h->sealer);
 	trim_data(h);
 	host_lock(h);
 	h->chores_went = h->went;
-	if (!quiet || (!h->dead && !index_rest(h->index)))
+	const bool rested = !give_back || h->dead || index_rest(h->index);
+	if (!quiet || !rested)
 		want_chores(h, now);
 	host_unlock(h);
-	if (!quiet)
-		return;
-	reader_forget(h->reader);
-	pool_forget();
-	(void)malloc_trim(0);
+	if (quiet) {
+		reader_forget(h->reader);
+		pool_forget();
+	}
+	if (give_back)
+		(void)malloc_trim(0);
 }
 
 int host_timeout(struct host *h)
