@@ -9,6 +9,7 @@ peerfs_SOURCES = \
 	src/prog/letgo.c src/prog/letgo.h \
 	src/prog/offline.c src/prog/offline.h \
 	src/prog/peerfs.c \
+	src/prog/point.c src/prog/point.h \
 	src/prog/show.c src/prog/show.h \
 	src/prog/undo.c src/prog/undo.h \
 	src/prog/when.c src/prog/when.h

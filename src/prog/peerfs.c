@@ -11,16 +11,15 @@
 #include "prog/client.h"
 #include "prog/device.h"
 #include "prog/offline.h"
+#include "prog/point.h"
 #include "prog/show.h"
 #include "prog/undo.h"
 #include "sys/conf.h"
 #include "sys/fdio.h"
 #include "sys/rand.h"
-#include <dirent.h>
 #include <getopt.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #define SOURCE "peerfs:" /* and a folder's name: what is mounted, as mount(8) shows it */
 
@@ -40,101 +39,7 @@ static enum exits usage(const struct command *c)
 	return client_fail(EXIT_USAGE, "usage: peerfs %s %s", c->name, c->usage);
 }
 
-/* ---- directories ---- */
-
-/* What was made for a folder that did not come about leaves nothing behind. */
-static void unmake(const char *dir, bool made)
-{
-	if (made)
-		(void)rmdir(dir);
-}
-
-/* An empty directory to mount on, made if it is not there; one with a dead mount on it will do. */
-static enum exits mount_point(const char *dir, bool *made)
-{
-	struct dirent *e;
-	bool empty = true;
-
-	if (mount_is_dead(dir))
-		return EXIT_DONE;
-	*made = mkdir(dir, 0755) == 0;
-	if (!*made && errno != EEXIST)
-		return client_fail(EXIT_FAILED, "cannot make %s: %s", dir, strerror(errno));
-	DIR *d = opendir(dir);
-
-	if (!d)
-		return client_fail(EXIT_FAILED, "cannot mount on %s: %s", dir, strerror(errno));
-	while ((e = readdir(d)))
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-			empty = false;
-	(void)closedir(d);
-	if (!empty)
-		return client_fail(EXIT_FAILED,
-				   "%s is not empty: choose an empty or a new directory, and copy "
-				   "files into the folder once it is mounted",
-				   dir);
-	return EXIT_DONE;
-}
-
-/* Whether dir can be mounted on, before anything is done that would have to be undone. */
-static enum exits prepare(const char *arg, char dir[PATHS_MAX], bool *made)
-{
-	const struct mount_options o = {.allow_other = false};
-	char text[512];
-	enum exits x = client_absolute(arg, dir);
-
-	*made = false;
-	if (!x && !client_is_utf8(dir))
-		x = client_fail(EXIT_USAGE, "%s is not UTF-8: choose another directory", dir);
-	if (!x && mount_check_system(&o, text, sizeof(text)))
-		x = client_fail(EXIT_FAILED, "%s", text);
-	if (!x)
-		x = mount_point(dir, made);
-	if (!x && !mount_is_dead(dir) && mount_check_dir(dir, text, sizeof(text))) {
-		x = client_fail(EXIT_FAILED, "%s", text);
-		unmake(dir, *made);
-	}
-	return x;
-}
-
 /* ---- mounting ---- */
-
-/* Whether a folder's key has that value; a folder without a section has the default. */
-static bool is_set(const struct paths *p, const char *name, const char *key, const char *want)
-{
-	char whole[CONF_TEXT], value[CONF_TEXT], why[CONF_WHY];
-
-	(void)snprintf(whole, sizeof(whole), "folder.%s.%s", name, key);
-	return !conf_get(p->config, whole, value, sizeof(value), why, sizeof(why)) &&
-	       strcmp(value, want) == 0;
-}
-
-static enum exits attach(struct ctl *c, const struct paths *p, const char *name, const char *dir)
-{
-	const struct mount_options o = {.uid = geteuid(),
-					.gid = getegid(),
-					.privileged = geteuid() == 0,
-					.preserve_owner = is_set(p, name, "owner", "preserve"),
-					.allow_other = is_set(p, name, "others", "yes")};
-	char text[512];
-	int fd = -1;
-
-	enum err e = mount_attach(dir, name, &o, &fd, text, sizeof(text));
-
-	if (e)
-		return client_fail(exits_of(e) == EXIT_USAGE ? EXIT_FAILED : exits_of(e), "%s",
-				   text);
-	json_t *what = json_pack("{s:s, s:s, s:i}", "name", name, "dir", dir, "connection",
-				 (int)mount_connection(dir));
-	enum exits x = client_ask(c, "mount", what, fd, NULL);
-
-	(void)close(fd);
-	if (!x && !is_set(p, name, "inotify", "no"))
-		client_poke(name, dir);
-	if (x && mount_detach(dir, true, text, sizeof(text)))
-		(void)client_fail(x, "%s", text);
-	return x;
-}
 
 static enum exits mounted_too(enum exits x, const char *did, const char *name, const char *dir)
 {
@@ -174,10 +79,10 @@ static enum exits run_mount(const struct command *cmd, char **args, int count)
 	else if (!want || !want[0])
 		x = client_fail(EXIT_USAGE, "where to?  peerfs mount %s DIR", args[0]);
 	if (!x)
-		x = prepare(want, dir, &made);
+		x = point_prepare(want, dir, &made);
 	if (!x) {
-		x = attach(&c, &p, args[0], dir);
-		unmake(dir, made && x);
+		x = point_attach(&c, &p, args[0], dir);
+		point_unmake(dir, made && x);
 	}
 	if (!x)
 		(void)printf("mounted \"%s\" on %s\n", args[0], dir);
@@ -237,19 +142,19 @@ static enum exits run_create(const struct command *cmd, char **args, int count)
 
 	(void)cmd, (void)count;
 	if (!x)
-		x = prepare(args[1], dir, &made);
+		x = point_prepare(args[1], dir, &made);
 	if (x)
 		return x;
 	x = client_connect(&p, true, &c);
 	if (x) {
-		unmake(dir, made);
+		point_unmake(dir, made);
 		return x;
 	}
 	x = client_ask(&c, "create", json_pack("{s:s}", "name", args[0]), -1, NULL);
 	if (!x)
-		x = mounted_too(attach(&c, &p, args[0], dir), "created", args[0], dir);
+		x = mounted_too(point_attach(&c, &p, args[0], dir), "created", args[0], dir);
 	else
-		unmake(dir, made);
+		point_unmake(dir, made);
 	ctl_close(&c);
 	return x;
 }
@@ -274,12 +179,12 @@ static enum exits run_join(const struct command *cmd, char **args, int count)
 						      "damaged: copy the whole line that \"peerfs "
 						      "invite\" printed");
 	if (!x)
-		x = prepare(args[1], dir, &made);
+		x = point_prepare(args[1], dir, &made);
 	if (x)
 		return x;
 	x = client_connect(&p, true, &c);
 	if (x) {
-		unmake(dir, made);
+		point_unmake(dir, made);
 		return x;
 	}
 	json_t *ask = json_pack("{s:s}", "invitation", args[0]);
@@ -290,10 +195,10 @@ static enum exits run_join(const struct command *cmd, char **args, int count)
 	if (!x) {
 		const char *name = json_string_value(json_object_get(joined, "name"));
 
-		x = mounted_too(attach(&c, &p, name, dir), "joined", name, dir);
+		x = mounted_too(point_attach(&c, &p, name, dir), "joined", name, dir);
 		json_decref(joined);
 	} else {
-		unmake(dir, made);
+		point_unmake(dir, made);
 	}
 	ctl_close(&c);
 	return x;

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT */
+/* point.h - mount points, for "peerfs": made, looked at, mounted on; what goes wrong is said */
+#ifndef POINT_H
+#define POINT_H
+
+#include "prog/client.h"
+
+/* Whether arg can be mounted on, before anything is done that would have to be undone.  dir: its
+ * absolute path; *made: it was not there. */
+enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made);
+/* What was made for a folder that did not come about leaves nothing behind. */
+void point_unmake(const char *dir, bool made);
+/* Mount the folder of that name on dir, served by the daemon behind c. */
+enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, const char *dir);
+
+#endif
