@@ -16,7 +16,7 @@
 enum role { ROLE_NONE = 0, ROLE_HELPER = 1, ROLE_READER = 2, ROLE_WRITER = 3, ROLE_ADMIN = 4 };
 enum member_kind {
 	MEMBER_FOUND = 1, /* subject: founder; name: the device's; text: the folder's */
-	MEMBER_ADD = 2, /* subject, role, name; box: keys for it; token: hash of the invitation */
+	MEMBER_ADD = 2, /* subject, role, name; box: first key; token: hash of the invitation */
 	MEMBER_ROLE = 3, /* subject, role; vec: if it may write no more, what is accepted of it */
 	MEMBER_REMOVE =
 		4, /* subject; vec: what its author had applied: so much is accepted of it */
@@ -31,7 +31,7 @@ enum member_kind {
 #define MEMBER_TEXT_MAX 255 /* addresses: printable ASCII without blanks, or nothing */
 #define MEMBER_BOX_MAX 4096
 #define MEMBER_BYTES_MAX (64u << 10)
-#define FOLDER_EPOCHS_MAX 64
+#define FOLDER_EPOCHS_MAX 64 /* in one box; this version puts one into each */
 #define MEMBERS_MAX 1024
 
 struct member_record {

@@ -25,7 +25,7 @@ libcore_a_SOURCES += \
 	src/core/view_impl.h
 libcore_a_SOURCES += \
 	src/core/roster.c src/core/roster.h src/core/roster_impl.h \
-	src/core/roster_ask.c \
+	src/core/roster_ask.c src/core/roster_keys.c \
 	src/core/seats.c src/core/seats.h
 libcore_a_SOURCES += \
 	src/core/admit.c src/core/admit.h \

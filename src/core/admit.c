@@ -86,6 +86,20 @@ static enum err look_up(struct step *s, const struct hash *token, uint8_t secret
 	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
 }
 
+/* A box with a key that this device holds. */
+static enum err box_of(struct step *s, struct roster *r, uint32_t epoch, const struct device_id *to,
+		       struct wr *box)
+{
+	uint8_t key[KEY_LEN], seed[32];
+
+	if (!roster_key(r, epoch, key))
+		return fail(ERR_NOENT);
+	rng_bytes(s->rng, seed, sizeof(seed));
+	enum err e = seats_key_box(epoch, key, to, seed, box);
+	explicit_bzero(key, sizeof(key));
+	return e;
+}
+
 static enum err write_add(struct step *s, struct roster *r, const struct event *ev, enum role role,
 			  const struct vector *applied, struct wr *record)
 {
@@ -96,13 +110,10 @@ static enum err write_add(struct step *s, struct roster *r, const struct event *
 				  .token = ev->join.token,
 				  .vec = vector_ref(applied)};
 	struct wr box = {0};
-	uint8_t seed[32];
 	enum err e = ERR_OK;
 
-	if (role != ROLE_HELPER) {
-		rng_bytes(s->rng, seed, sizeof(seed));
-		e = roster_box(r, &ev->join.device, seed, &box);
-	}
+	if (role != ROLE_HELPER)
+		e = box_of(s, r, ROSTER_FIRST_EPOCH, &ev->join.device, &box);
 	m.box = wr_view(&box);
 	if (!e)
 		e = roster_write(r, &m, s->wall_ms, record);
@@ -154,17 +165,62 @@ enum err admit_ask(struct step *s, const struct peer *to, const struct device_id
 	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
 }
 
-/* The first key of the folder, in a box that only its founder opens. */
-static enum err first_key(const struct sign_pair *device, struct rng *rng, struct wr *box)
-{
-	struct folder_keys keys = {.count = 1};
-	uint8_t seed[32];
+/* ---- keys ---- */
 
-	keys.at[0].epoch = 1;
-	rng_bytes(rng, keys.at[0].key, KEY_LEN);
+/* A new key, in a box that only its maker opens. */
+static enum err new_key(const struct device_id *self, uint32_t epoch, struct rng *rng,
+			struct wr *box)
+{
+	uint8_t key[KEY_LEN], seed[32];
+
+	rng_bytes(rng, key, sizeof(key));
 	rng_bytes(rng, seed, sizeof(seed));
-	return seats_keys_box(&keys, &device->pub, seed, box);
+	enum err e = seats_key_box(epoch, key, self, seed, box);
+	explicit_bzero(key, sizeof(key));
+	return e;
 }
+
+/* What this device has to say of keys next; epoch 0: a new key is due. */
+static bool key_due(struct roster *r, const struct device_id *self, struct member_record *ret)
+{
+	uint32_t epoch = roster_role(r, self) == ROLE_ADMIN ? roster_epoch(r) : 0;
+
+	*ret = (struct member_record){.kind = MEMBER_KEYS, .subject = *self};
+	return epoch &&
+	       (roster_exposed(r, epoch) || roster_key_owed(r, &ret->subject, &ret->epoch));
+}
+
+bool admit_keys_due(struct roster *r, const struct device_id *self)
+{
+	struct member_record m;
+
+	return key_due(r, self, &m);
+}
+
+enum err admit_key(struct step *s, struct roster *r, const struct device_id *self,
+		   struct wr *record)
+{
+	struct member_record m;
+	struct wr box = {0};
+	enum err e;
+
+	if (!key_due(r, self, &m))
+		return ERR_NOENT;
+	if (m.epoch) {
+		e = box_of(s, r, m.epoch, &m.subject, &box);
+	} else {
+		while (roster_epoch_used(r, m.epoch))
+			m.epoch = (uint32_t)rng_below(s->rng, UINT32_MAX);
+		e = new_key(self, m.epoch, s->rng, &box);
+	}
+	m.box = wr_view(&box);
+	if (!e)
+		e = roster_write(r, &m, s->wall_ms, record);
+	wr_fini(&box);
+	return e;
+}
+
+/* ---- founding ---- */
 
 enum err admit_found(const struct sign_pair *device, struct bytes device_name,
 		     struct bytes folder_name, const struct admit_seed *seed,
@@ -181,7 +237,7 @@ enum err admit_found(const struct sign_pair *device, struct bytes device_name,
 
 	if (!member_name_ok(device_name) || !member_name_ok(folder_name))
 		return fail(ERR_INVAL);
-	enum err e = first_key(device, seed->rng, &box);
+	enum err e = new_key(&device->pub, ROSTER_FIRST_EPOCH, seed->rng, &box);
 	if (e)
 		return e;
 	member_encode(&ret->record, &m, device);
@@ -194,7 +250,7 @@ enum err admit_found(const struct sign_pair *device, struct bytes device_name,
 				  .parents_count = 1,
 				  .parents = {id},
 				  .wall_ms = seed->wall_ms,
-				  .epoch = 1,
+				  .epoch = ROSTER_FIRST_EPOCH,
 				  .box = wr_view(&box)};
 	member_encode(&ret->keys, &k, device);
 	wr_fini(&box);

@@ -181,7 +181,6 @@ void node_free(struct node *n)
 	roster_free(n->roster);
 	view_free(n->view);
 	free(n->changes);
-	memset(&n->keys, 0, sizeof(n->keys));
 	memset(&n->config, 0, sizeof(n->config));
 	free(n);
 }
@@ -215,12 +214,11 @@ enum err node_found(struct node_config *c, struct bytes folder_name, int64_t wal
 
 void node_refresh_keys(struct node *n)
 {
-	struct folder_keys k;
+	uint8_t first[KEY_LEN];
 
-	if (!roster_keys(n->roster, &k))
-		return;
-	n->keys = k;
-	n->have_keys = k.count > 0;
+	n->have_keys = roster_key(n->roster, ROSTER_FIRST_EPOCH, first);
+	n->epoch = roster_epoch(n->roster);
+	explicit_bzero(first, sizeof(first));
 }
 
 /* The clock and the current incarnation: rows TABLE_STATE 'c'. */
@@ -478,6 +476,8 @@ static enum err on_tick(struct node *n, const struct event *ev)
 	outbox_tick(n->outbox, &n->step);
 	spread_tick(n->spread, &n->step);
 	enum err e = n->waiting_due ? apply_late(n) : ERR_OK;
+	if (!e && n->keys_due)
+		e = node_net_give_keys(n);
 	if (!e)
 		e = history_sweep(n->view, &n->sweep, n->step.now, n->step.wall_ms,
 				  n->config.keep_ms);
@@ -647,7 +647,7 @@ static enum err publish(struct node *n)
 		return ERR_OK; /* a bundle under way would hold up the tree made again */
 	p.all |= n->own_limited;
 	node_accept_head(n, &p.roster);
-	p.epoch = n->keys.at[n->keys.count - 1].epoch;
+	p.epoch = n->epoch;
 	n->cut_all = n->cut_all && !node_idle(n); /* all that was asked for has left */
 	return outbox_publish(n->outbox, &n->step, &p);
 }
@@ -696,7 +696,8 @@ uint64_t node_deadline(const struct node *n)
 {
 	uint64_t due = MIN(content_deadline(n->content), reads_deadline(n->reads));
 
-	if (n->waiting_due || (n->cuts_due && !n->unsettled) || (n->started && node_accept_due(n)))
+	if (n->waiting_due || n->keys_due || (n->cuts_due && !n->unsettled) ||
+	    (n->started && node_accept_due(n)))
 		return 0;
 	due = MIN(due, node_rebuild_due(n));
 	due = MIN(due, MIN(fetch_deadline(n->fetch), outbox_deadline(n->outbox)));

@@ -148,6 +148,9 @@ void node_keys(struct node *n, struct node_keys *ret);
 enum err node_keys_of(struct node *n, uint32_t epoch,
 		      struct seal_keys *ret) MUST_USE; /* ERR_NOENT */
 
+/* Whether a device that is no member holds the key that this one seals under. */
+bool node_key_exposed(struct node *n);
+
 enum role node_role(struct node *n, const struct device_id *d); /* ROLE_NONE: no member */
 bool node_is_member(struct node *n); /* this device is in the roster, with keys */
 bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);

@@ -32,8 +32,9 @@ struct node {
 	struct reads *reads;
 	struct spread *spread;
 	struct stable *stable;
-	struct folder_keys keys;
+	uint32_t epoch; /* to seal under, with have_keys */
 	bool have_keys, started;
+	bool keys_due; /* more are to be given than a step has room for: the next tick goes on */
 	bool moved; /* its store was, before this start */
 	bool waiting_due; /* bundles that waited may be ready: the next tick looks */
 	bool cut_all; /* EV_CUT was given: publish without waiting for acknowledgements */
@@ -71,6 +72,9 @@ struct node {
 /* node.c */
 bool node_may_write(struct node *n);
 void node_device(void *node, uint64_t inc, char name[65]); /* struct view_hooks */
+#define NODE_KEYS_AT_ONCE 16 /* records, in the step that makes them due */
+#define NODE_KEYS_IN_TICK 128
+#define NODE_KEY_BYTES 1024 /* of journal for each, at most */
 void node_refresh_keys(struct node *n);
 void node_saw_clocks(struct node *n, const struct bundle *b);
 struct node_frame { /* of the journal */
@@ -115,6 +119,7 @@ enum err node_local_write(struct node *n, struct event *ev) MUST_USE;
 /* node_net.c: what other devices say, and the roster */
 enum err node_net(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_admin(struct node *n, const struct event *ev) MUST_USE; /* EV_ADMIT, EV_ADDR */
+enum err node_net_give_keys(struct node *n) MUST_USE; /* in a tick, with keys_due */
 void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address, or are out */
 /* A record of this device with all heads as its parents. */
 enum err node_net_join_heads(struct node *n) MUST_USE;

@@ -69,11 +69,35 @@ static enum err part_with_strangers(struct node *n)
 	return e;
 }
 
+/* As many of the records as are due, up to most; whether any was written.  A failure does not undo
+ * what made them due, and is tried again when the roster grows. */
+static bool give_keys(struct node *n, uint32_t most)
+{
+	struct wr record = {0};
+	enum err e = ERR_OK;
+	bool any = false;
+
+	for (uint32_t k = 0; k < most && !e; k++) {
+		wr_reset(&record);
+		e = admit_key(&n->step, n->roster, &n->config.device.pub, &record);
+		if (!e)
+			e = take_record(n, wr_view(&record), &any);
+	}
+	wr_fini(&record);
+	n->keys_due = !e;
+	if (e && e != ERR_NOENT)
+		step_report(&n->step, true,
+			    "the folder's key could not be changed or handed on: %s", err_text(e));
+	return any;
+}
+
 /* The roster has grown: keys, sessions and bundles that waited may follow. */
 static enum err roster_grew(struct node *n, const struct peer *from)
 {
 	bool had = n->have_keys;
 
+	if (give_keys(n, NODE_KEYS_AT_ONCE))
+		from = NULL; /* it lacks these */
 	stable_stir(n->stable, &n->step, false);
 	log_judge_again(n->log);
 	n->waiting_due = log_waiting(n->log) > 0;
@@ -100,6 +124,11 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	node_accept_look(n);
 	n->decided = n->unsettled;
 	return e;
+}
+
+enum err node_net_give_keys(struct node *n)
+{
+	return give_keys(n, NODE_KEYS_IN_TICK - NODE_KEYS_AT_ONCE) ? roster_grew(n, NULL) : ERR_OK;
 }
 
 static enum err on_roster(struct node *n, const struct event *ev)
@@ -344,6 +373,12 @@ enum err node_net_apply_waiting(struct node *n)
 	return e;
 }
 
+/* Or need not be: a helper keeps what it cannot read. */
+static bool readable(const struct node *n, const struct bundle *b)
+{
+	return b->plain || roster_role(n->roster, &n->config.device.pub) == ROLE_HELPER;
+}
+
 static enum err on_bundle(struct node *n, const struct event *ev)
 {
 	const struct log_judge judge = {n, node_judge};
@@ -360,7 +395,7 @@ static enum err on_bundle(struct node *n, const struct event *ev)
 	enum err e = spread_came(n->spread, p, in);
 	if (!e && in.inc == log_current(n->log)) /* also from one whose vector does not say so */
 		e = node_accept_told(n, in.seq);
-	if (e) {
+	if (e || !readable(n, b)) { /* it is sent again; by then an admin may have given the key */
 		bundle_free(b);
 		return e;
 	}

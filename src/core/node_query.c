@@ -99,24 +99,30 @@ bool node_segment_in_use(struct node *n, uint64_t segment)
 
 void node_keys(struct node *n, struct node_keys *ret)
 {
+	uint8_t first[KEY_LEN];
+
 	memset(ret, 0, sizeof(*ret));
-	if (!n->have_keys)
+	if (!roster_key(n->roster, ROSTER_FIRST_EPOCH, first))
 		return;
-	ret->have = true;
-	seal_fixed_keys(n->keys.at[0].key, ret->id_key, ret->cut_key);
-	uint32_t last = n->keys.count - 1;
-	seal_keys_init(&ret->newest, n->keys.at[last].key, n->keys.at[last].epoch);
+	seal_fixed_keys(first, ret->id_key, ret->cut_key);
+	explicit_bzero(first, sizeof(first));
+	ret->have = !node_keys_of(n, n->epoch, &ret->newest);
 }
 
 enum err node_keys_of(struct node *n, uint32_t epoch, struct seal_keys *ret)
 {
-	for (uint32_t k = 0; n->have_keys && k < n->keys.count; k++) {
-		if (n->keys.at[k].epoch != epoch)
-			continue;
-		seal_keys_init(ret, n->keys.at[k].key, epoch);
-		return ERR_OK;
-	}
-	return ERR_NOENT;
+	uint8_t key[KEY_LEN];
+
+	if (!roster_key(n->roster, epoch, key))
+		return ERR_NOENT;
+	seal_keys_init(ret, key, epoch);
+	explicit_bzero(key, sizeof(key));
+	return ERR_OK;
+}
+
+bool node_key_exposed(struct node *n)
+{
+	return n->have_keys && roster_exposed(n->roster, n->epoch);
 }
 
 /* ---- members ---- */
@@ -242,6 +248,7 @@ void node_check(struct node *n)
 /* ---- room ---- */
 
 #define ROOM_STEP (16u << 10) /* journal that an ordinary step may need */
+#define ROOM_KEYS (NODE_KEYS_AT_ONCE * NODE_KEY_BYTES)
 #define ROOM_WRITE (256u << 10) /* left to removals when the disk is full */
 
 bool node_writes(const struct event *ev)
@@ -286,7 +293,11 @@ static size_t room_of(const struct node *n, const struct event *ev)
 	case EV_PIECE:
 		return ROOM_STEP + ev->piece.plain.len;
 	case EV_ROSTER:
-		return ROOM_STEP + 2 * ev->message.bytes.len;
+		return ROOM_STEP + ROOM_KEYS + 2 * ev->message.bytes.len;
+	case EV_ADMIT:
+	case EV_ADDR:
+	case EV_JOIN:
+		return ROOM_STEP + ROOM_KEYS;
 	case EV_MAKE:
 	case EV_LINK:
 	case EV_WRITE:
@@ -302,7 +313,8 @@ static size_t room_of(const struct node *n, const struct event *ev)
 	case EV_CUT:
 		return 2 * ROOM_WRITE;
 	case EV_TICK:
-		return 2 * ROOM_WRITE + room_waiting(n);
+		return 2 * ROOM_WRITE + room_waiting(n) +
+		       (n->keys_due ? NODE_KEYS_IN_TICK * NODE_KEY_BYTES : 0);
 	default:
 		return ROOM_STEP;
 	}

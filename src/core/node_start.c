@@ -175,6 +175,7 @@ enum err node_begin(struct node *n)
 	if (n->started || !n->have_keys)
 		return ERR_OK;
 	n->started = n->cuts_due = true;
+	n->keys_due = admit_keys_due(n->roster, &n->config.device.pub);
 	n->begin_due = !log_current(n->log) || n->moved;
 	log_end_life(n->log); /* a copy of this store may be started, too */
 	node_accept_look(n);

@@ -28,7 +28,7 @@ static void held_fini(struct record_held *h)
 {
 	vector_unref(h->m.vec);
 	free(h->raw);
-	free(h->keys);
+	explicit_bzero(h->key, sizeof(h->key));
 }
 
 void roster_free(struct roster *r)
@@ -304,8 +304,7 @@ static bool follows_all(const struct roster *r, const struct record_held *h)
 	return h->m.parents_count == r->heads;
 }
 
-/* The author's role by the record's own ancestors. */
-static enum role author_role(struct roster *r, const struct record_held *h)
+enum role roster_author_role(struct roster *r, const struct record_held *h)
 {
 	uint32_t author = roster_device(r, &h->m.author);
 
@@ -341,7 +340,7 @@ static enum err fits(struct roster *r, struct record_held *h)
 		return fail(ERR_MALFORMED);
 	if (!find_parents(r, h))
 		return ERR_AGAIN;
-	enum role role = author_role(r, h);
+	enum role role = roster_author_role(r, h);
 	if (role == ROLE_NONE)
 		return fail(ERR_MALFORMED);
 	uint32_t limit = role == ROLE_ADMIN ? ROSTER_RECORDS_MAX : ROSTER_RECORDS_ADMIN;

@@ -14,6 +14,7 @@
 #include "core/kv.h"
 
 #define ROSTER_ADDR_MAX 256
+#define ROSTER_FIRST_EPOCH 1 /* of the key that a folder is founded with */
 
 struct roster;
 struct roster_member {
@@ -68,14 +69,22 @@ bool roster_covered(const struct roster *r, const struct vector *held);
 bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1]); /* the folder's */
 /* Whether an invitation's token (hash of its secret) was used by an ADD record. */
 bool roster_token_used(const struct roster *r, const struct hash *token);
-/* Folder keys this device can open from boxes meant for it; false: none. */
-bool roster_keys(struct roster *r, struct folder_keys *ret);
 /* Append a new record by this device, signed, with the present heads as parents, to w.  It is not
  * taken yet: roster_add() it.  m: kind, subject, role, epoch, name, text, box, token, vec. */
 enum err roster_write(struct roster *r, const struct member_record *m, int64_t wall_ms,
 		      struct wr *w) MUST_USE;
-/* A box with all folder keys for a device. */
-enum err roster_box(struct roster *r, const struct device_id *to, const uint8_t seed[32],
-		    struct wr *w) MUST_USE;
+
+/* ---- keys: roster_keys.c ---- */
+
+/* The key of an epoch; false: this device was not given it.  Once given, it stays the same. */
+bool roster_key(struct roster *r, uint32_t epoch, uint8_t ret[KEY_LEN]);
+/* Whether a device that is no member holds that epoch's key. */
+bool roster_exposed(struct roster *r, uint32_t epoch);
+/* What this device seals under: the epoch given last that is not exposed; if all are, the one given
+ * last.  0: it has no key. */
+uint32_t roster_epoch(struct roster *r);
+bool roster_epoch_used(const struct roster *r, uint32_t epoch); /* or is reserved */
+/* A key that this device holds and a member who may read was not given; false: there is none. */
+bool roster_key_owed(struct roster *r, struct device_id *to, uint32_t *epoch);
 
 #endif

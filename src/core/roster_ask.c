@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 /*
- * roster_ask.c - what may be asked of a roster: roles then and now, heads, members, keys
+ * roster_ask.c - what may be asked of a roster: roles then and now, heads, members
  *
  * Nothing here changes what the roster says; caches are no state.
  */
 #include "core/roster_impl.h"
-#include <stdlib.h>
 
 /* ---- questions ---- */
 
@@ -199,34 +198,4 @@ bool roster_covered(const struct roster *r, const struct vector *held)
 			return false;
 	}
 	return true;
-}
-
-/* ---- keys ---- */
-
-bool roster_keys(struct roster *r, struct folder_keys *ret)
-{
-	struct folder_keys all;
-
-	memset(&all, 0, sizeof(all));
-	for (uint32_t k = 0; k < r->count; k++) {
-		struct record_held *h = &r->at[r->order[k]];
-		if (!h->counts || h->subject != ROSTER_SELF)
-			continue;
-		if (!h->tried)
-			h->keys = seats_keys_open(&r->device, h->m.box, &h->tried);
-		if (h->keys)
-			seats_keys_add(&all, h->keys);
-	}
-	if (all.count == 0)
-		return false;
-	*ret = all;
-	return true;
-}
-
-enum err roster_box(struct roster *r, const struct device_id *to, const uint8_t seed[32],
-		    struct wr *w)
-{
-	struct folder_keys k;
-
-	return roster_keys(r, &k) ? seats_keys_box(&k, to, seed, w) : fail(ERR_NOENT);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* roster_impl.h - the inside of a roster, for roster.c and roster_ask.c alone */
+/* roster_impl.h - the inside of a roster, for the files roster*.c alone */
 #ifndef ROSTER_IMPL_H
 #define ROSTER_IMPL_H
 
@@ -25,8 +25,10 @@ struct record_held {
 	uint32_t child, next[MEMBER_PARENTS_MAX];
 	bool counts; /* its author had the right to say it */
 	bool limits; /* and it limits what is accepted of its subject */
-	struct folder_keys *keys; /* of its box, if it is for us and was opened */
-	bool tried;
+	/* Of one with a box, worked out when it is asked for. */
+	bool judged, by_admin;
+	bool tried, has_key; /* of one for this device */
+	uint8_t key[KEY_LEN];
 };
 
 struct roster {
@@ -57,6 +59,7 @@ uint32_t roster_number(const struct map *m, const uint8_t id[32]); /* SEATS_NONE
 uint32_t roster_device(const struct roster *r, const struct device_id *d);
 void roster_part(struct roster *r, const uint32_t *of, uint32_t count); /* and their ancestors */
 void roster_work_out(struct roster *r, struct seats *s, bool whole); /* of part */
+enum role roster_author_role(struct roster *r, const struct record_held *h); /* by its ancestors */
 void roster_text_copy(char *to, struct bytes from); /* the decoder saw to its length */
 
 #endif

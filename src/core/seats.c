@@ -7,7 +7,6 @@
  * I1  the founding record, the first, makes its subject admin; from then on there is an admin
  */
 #include "core/seats.h"
-#include <stdlib.h>
 
 static bool by_admin(const struct seats *s, const struct seats_act *a)
 {
@@ -110,44 +109,39 @@ bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 	}
 }
 
-void seats_keys_add(struct folder_keys *to, const struct folder_keys *from)
+enum err seats_key_box(uint32_t epoch, const uint8_t key[KEY_LEN], const struct device_id *to,
+		       const uint8_t seed[32], struct wr *w)
 {
-	for (uint32_t k = 0; k < from->count; k++) {
-		uint32_t at = 0;
-		while (at < to->count && to->at[at].epoch < from->at[k].epoch)
-			at++;
-		bool there = at < to->count && to->at[at].epoch == from->at[k].epoch;
-		if (there || to->count == FOLDER_EPOCHS_MAX)
-			continue;
-		memmove(&to->at[at + 1], &to->at[at], (to->count - at) * sizeof(to->at[0]));
-		to->at[at] = from->at[k];
-		to->count++;
-	}
-}
+	struct folder_keys k = {.count = 1, .at[0].epoch = epoch};
+	uint8_t room[64];
+	struct wr plain = {.at = room, .room = sizeof(room)};
 
-enum err seats_keys_box(const struct folder_keys *k, const struct device_id *to,
-			const uint8_t seed[32], struct wr *w)
-{
-	struct wr plain = {0};
-
-	folder_keys_encode(&plain, k);
-	enum err e = plain.bad ? fail(ERR_NOMEM) : seal_box(w, to, wr_view(&plain), seed);
-	wr_fini(&plain);
+	memcpy(k.at[0].key, key, KEY_LEN);
+	folder_keys_encode(&plain, &k);
+	enum err e = seal_box(w, to, wr_view(&plain), seed);
+	explicit_bzero(&k.at[0], sizeof(k.at[0]));
+	explicit_bzero(room, sizeof(room));
 	return e;
 }
 
-struct folder_keys *seats_keys_open(const struct sign_pair *mine, struct bytes box, bool *tried)
+bool seats_key_open(const struct sign_pair *mine, struct bytes box, uint32_t epoch,
+		    uint8_t ret[KEY_LEN])
 {
 	uint8_t plain[MEMBER_BOX_MAX];
-	struct folder_keys *k = malloc(sizeof(*k));
+	struct folder_keys k;
+	bool found = false;
 
 	assert(box.len <= MEMBER_BOX_MAX); /* no record with a longer one is decoded */
-	if (!k)
-		return NULL;
-	*tried = true;
-	if (!seal_box_open(mine, box, plain) &&
-	    !folder_keys_decode((struct bytes){plain, box.len - BOX_OVERHEAD}, k))
-		return k;
-	free(k);
-	return NULL;
+	if (seal_box_open(mine, box, plain))
+		return false;
+	if (folder_keys_decode((struct bytes){plain, box.len - BOX_OVERHEAD}, &k))
+		k.count = 0;
+	for (uint32_t n = 0; n < k.count && !found; n++) {
+		found = k.at[n].epoch == epoch;
+		if (found)
+			memcpy(ret, k.at[n].key, KEY_LEN);
+	}
+	explicit_bzero(plain, sizeof(plain));
+	explicit_bzero(&k, sizeof(k));
+	return found;
 }

@@ -33,12 +33,12 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a);
 /* One record, in its turn; false: it is skipped. */
 bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number);
 
-/* Add keys to others; the first that tells an epoch's key tells it for good. */
-void seats_keys_add(struct folder_keys *to, const struct folder_keys *from);
-/* Append a box with keys for a device. */
-enum err seats_keys_box(const struct folder_keys *k, const struct device_id *to,
-			const uint8_t seed[32], struct wr *w) MUST_USE;
-/* The keys in a box for this device, to be freed; NULL: none, or (*tried stays) no memory. */
-struct folder_keys *seats_keys_open(const struct sign_pair *mine, struct bytes box, bool *tried);
+/* Append a box with the key of an epoch for a device.  seed: fresh random bytes.  ERR_NOMEM, and
+ * those of seal_box(). */
+enum err seats_key_box(uint32_t epoch, const uint8_t key[KEY_LEN], const struct device_id *to,
+		       const uint8_t seed[32], struct wr *w) MUST_USE;
+/* That key from a box for this device; false: it does not open, or holds none of that epoch. */
+bool seats_key_open(const struct sign_pair *mine, struct bytes box, uint32_t epoch,
+		    uint8_t ret[KEY_LEN]);
 
 #endif

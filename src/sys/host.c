@@ -334,7 +334,7 @@ static bool keys_kept(struct host *h, uint32_t epoch, struct seal_keys *ret)
 	bool found = false;
 
 	(void)pthread_mutex_lock(&h->small);
-	for (uint32_t i = 0; i < h->keys_count && !found; i++)
+	for (uint32_t i = 0; i < MIN(h->keys_count, HOST_KEYS_KEPT) && !found; i++)
 		if (h->keys[i].epoch == epoch) {
 			*ret = h->keys[i];
 			found = true;
@@ -354,8 +354,7 @@ enum err host_keys(struct host *h, uint32_t epoch, struct seal_keys *ret)
 	if (e)
 		return e;
 	(void)pthread_mutex_lock(&h->small);
-	if (h->keys_count < FOLDER_EPOCHS_MAX)
-		h->keys[h->keys_count++] = *ret;
+	h->keys[h->keys_count++ % HOST_KEYS_KEPT] = *ret;
 	(void)pthread_mutex_unlock(&h->small);
 	return ERR_OK;
 }

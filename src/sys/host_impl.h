@@ -30,6 +30,7 @@ struct read_room { /* the pieces of one read; they go round */
 	struct piece at[NODE_PIECES_MAX];
 };
 #define TRIM_SEGMENTS_MAX 256
+#define HOST_KEYS_KEPT 64 /* epochs whose keys are had without the lock: those asked for last */
 struct spare_segment { /* of the data log: seen without use */
 	uint64_t no, since_usec;
 	bool rested; /* for long enough */
@@ -74,7 +75,7 @@ struct host {
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */
 
 	pthread_mutex_t small; /* keys, kept, rooms */
-	struct seal_keys keys[FOLDER_EPOCHS_MAX];
+	struct seal_keys keys[HOST_KEYS_KEPT];
 	uint32_t keys_count;
 	struct kept *kept;
 	struct read_room *rooms;

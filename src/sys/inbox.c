@@ -75,7 +75,7 @@ static enum err bundle_open(struct host *h, struct bytes raw, struct bundle *b)
 		return fail(ERR_FORGED);
 	bundle_hash(whole, &b->hash);
 	if (host_keys(h, b->head.epoch, &keys))
-		return ERR_OK; /* kept and passed on, read when the key comes */
+		return ERR_OK; /* the core knows what to do with one that stays shut */
 	e = pool_open(b->head.body, &keys, host_folder(h), SEAL_BUNDLE, BUNDLE_BODY_MAX, &b->plain,
 		      &len);
 	if (!e)

@@ -89,9 +89,11 @@ static enum err bundle_of(struct side *s, struct bytes raw, struct bundle **ret)
 		e = pair_open_piece(s, b->head.body, SEAL_BUNDLE, &plain);
 		b->plain = wr_take(&plain, &len);
 	}
+	*ret = b;
+	if (e == ERR_NOENT)
+		return ERR_OK; /* no key: it stays shut, as in sys/inbox */
 	if (!e)
 		e = bundle_records(b, len);
-	*ret = b;
 	return e;
 }
 

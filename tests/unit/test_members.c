@@ -277,15 +277,14 @@ static void folder_fini(struct folder *f)
 static void test_who_has_no_say(void **state)
 {
 	struct folder f;
-	struct folder_keys keys = {.count = 1}, got;
+	uint8_t key[KEY_LEN] = {0};
 	struct wr box = {0};
 	const uint8_t seed[32] = {5};
 	const struct hash token = {{9}};
 
 	(void)state;
 	folder_init(&f);
-	keys.at[0].epoch = 1;
-	assert_int_equal(seats_keys_box(&keys, &f.a.device.pub, seed, &box), ERR_OK);
+	assert_int_equal(seats_key_box(1, key, &f.a.device.pub, seed, &box), ERR_OK);
 	struct member_record m = {.folder = f.id,
 				  .kind = MEMBER_ADD,
 				  .subject = f.a.device.pub,
@@ -295,10 +294,11 @@ static void test_who_has_no_say(void **state)
 				  .box = wr_view(&box)};
 	struct hash last = force(&f.r, &f.a, m, f.last);
 	m.kind = MEMBER_KEYS;
+	m.epoch = 1;
 	last = force(&f.w, &f.a, m, last);
 	last = force(&f.w, &f.a, (struct member_record){.folder = f.id, .kind = 77}, last);
 	assert_false(roster_token_used(f.a.r, &token));
-	assert_false(roster_keys(f.a.r, &got));
+	assert_false(roster_key(f.a.r, 1, key));
 	assert_int_equal(roster_count(f.a.r), 3);
 	m = (struct member_record){.folder = f.id,
 				   .kind = MEMBER_ADDR,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_roster.c - who is in the folder: one meaning of a set of records, whatever comes when */
 #include "core/roster.h"
+#include "core/seats.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -459,8 +460,9 @@ static void act_by(struct held *h, const struct member_record *m)
 static void test_keys_reach_the_invited(void **state)
 {
 	const struct act acts[] = {{MEMBER_FOUND, 0, 0, 0, 0}};
-	struct folder_keys keys = {.count = 2}, got;
-	struct wr plain = {0}, box = {0}, w = {0};
+	const uint8_t key[KEY_LEN] = {7, [KEY_LEN - 1] = 8};
+	uint8_t got[KEY_LEN];
+	struct wr box = {0}, w = {0};
 	struct set s;
 	uint8_t seed[32] = {9};
 	bool fresh;
@@ -469,19 +471,15 @@ static void test_keys_reach_the_invited(void **state)
 	set_init(&s, acts, 1);
 	struct held a = held_new(&s, 0), b = held_new(&s, 1);
 	add_all(&a, &s);
-	assert_false(roster_keys(a.r, &got));
-	assert_int_equal(roster_box(a.r, &s.device[1].pub, seed, &box), ERR_NOENT);
-	keys.at[0].epoch = 1;
-	keys.at[1].epoch = 2;
-	memset(keys.at[1].key, 7, KEY_LEN);
-	folder_keys_encode(&plain, &keys);
-	assert_int_equal(seal_box(&box, &s.device[0].pub, wr_view(&plain), seed), ERR_OK);
+	assert_false(roster_key(a.r, 1, got));
+	assert_int_equal(roster_epoch(a.r), 0);
+	assert_int_equal(seats_key_box(1, key, &s.device[0].pub, seed, &box), ERR_OK);
 	struct member_record m = {
-		.kind = MEMBER_KEYS, .subject = s.device[0].pub, .epoch = 2, .box = wr_view(&box)};
+		.kind = MEMBER_KEYS, .subject = s.device[0].pub, .epoch = 1, .box = wr_view(&box)};
 	act_by(&a, &m);
-	assert_true(roster_keys(a.r, &got));
+	assert_true(roster_key(a.r, 1, got));
 	wr_reset(&box);
-	assert_int_equal(roster_box(a.r, &s.device[1].pub, seed, &box), ERR_OK);
+	assert_int_equal(seats_key_box(1, got, &s.device[1].pub, seed, &box), ERR_OK);
 	m = (struct member_record){.kind = MEMBER_ADD,
 				   .subject = s.device[1].pub,
 				   .role = ROLE_WRITER,
@@ -495,9 +493,10 @@ static void test_keys_reach_the_invited(void **state)
 	struct bytes record;
 	for (uint32_t k = 0; roster_record(a.r, k, &record); k++)
 		assert_int_equal(roster_add(b.r, record, &fresh), ERR_OK);
-	assert_true(roster_keys(b.r, &got));
-	assert_int_equal(got.count, 2);
-	assert_memory_equal(&got.at[1], &keys.at[1], sizeof(keys.at[1]));
+	memset(got, 0, sizeof(got));
+	assert_true(roster_key(b.r, 1, got));
+	assert_memory_equal(got, key, KEY_LEN);
+	assert_false(roster_key(b.r, 2, got));
 	/* A writer may announce addresses, and nothing else. */
 	assert_int_equal(roster_write(b.r, &m, 5, &w), ERR_REFUSED);
 	m = (struct member_record){
@@ -508,7 +507,6 @@ static void test_keys_reach_the_invited(void **state)
 	m = (struct member_record){.kind = MEMBER_RETIRE, .subject = s.device[0].pub};
 	assert_int_equal(roster_write(a.r, &m, 5, &w), ERR_REFUSED);
 	wr_fini(&w);
-	wr_fini(&plain);
 	wr_fini(&box);
 	held_free(&a);
 	held_free(&b);

@@ -237,70 +237,33 @@ static void key_add(struct folder_keys *k, uint32_t epoch, uint8_t what)
 	k->count++;
 }
 
-/* Keys stand by epoch; who tells an epoch's key first tells it for good; beyond the limit no more
- * are taken. */
-static void test_keys_add(void **state)
-{
-	struct folder_keys all = {0}, more = {0};
-
-	(void)state;
-	key_add(&all, 3, 30);
-	key_add(&all, 7, 70);
-	key_add(&more, 1, 11);
-	key_add(&more, 3, 31);
-	key_add(&more, 5, 51);
-	key_add(&more, 7, 71);
-	key_add(&more, 9, 91);
-	seats_keys_add(&all, &more);
-	static const uint8_t epochs[] = {1, 3, 5, 7, 9}, keys[] = {11, 30, 51, 70, 91};
-	assert_int_equal(all.count, ARRAY_LEN(epochs));
-	for (uint32_t k = 0; k < all.count; k++) {
-		assert_int_equal(all.at[k].epoch, epochs[k]);
-		assert_int_equal(all.at[k].key[0], keys[k]);
-		assert_int_equal(all.at[k].key[KEY_LEN - 1], keys[k]);
-	}
-	more.count = 0;
-	for (uint32_t k = 0; k < FOLDER_EPOCHS_MAX; k++)
-		key_add(&more, 100 + k, 1);
-	seats_keys_add(&all, &more);
-	assert_int_equal(all.count, FOLDER_EPOCHS_MAX);
-	assert_int_equal(all.at[FOLDER_EPOCHS_MAX - 1].epoch, 100 + FOLDER_EPOCHS_MAX - 6);
-	more.count = 0;
-	key_add(&more, 2, 1);
-	seats_keys_add(&all, &more);
-	assert_int_equal(all.at[1].epoch, 3);
-}
-
 /* A box opens for whom it is meant; one that is too short, for another, changed, or with something
- * else in it than keys does not, but was tried. */
+ * else in it than that key does not. */
 static void test_keys_open(void **state)
 {
 	struct sign_pair mine, other;
 	struct folder_keys k = {0};
 	struct wr plain = {0}, box = {0}, wrong = {0};
-	uint8_t seed[32] = {1};
-	bool tried = false;
+	uint8_t seed[32] = {1}, got[KEY_LEN] = {0};
 
 	(void)state;
 	sign_pair_init(&mine, seed);
 	seed[0] = 2;
 	sign_pair_init(&other, seed);
+	key_add(&k, 2, 22);
 	key_add(&k, 4, 44);
 	folder_keys_encode(&plain, &k);
 	assert_int_equal(seal_box(&box, &mine.pub, wr_view(&plain), seed), ERR_OK);
-	struct folder_keys *got = seats_keys_open(&mine, wr_view(&box), &tried);
-	assert_non_null(got);
-	assert_true(tried && got->count == 1 && got->at[0].epoch == 4 && got->at[0].key[9] == 44);
-	free(got);
-	assert_null(seats_keys_open(&other, wr_view(&box), &tried));
+	assert_true(seats_key_open(&mine, wr_view(&box), 4, got));
+	assert_memory_equal(got, k.at[1].key, KEY_LEN);
+	assert_false(seats_key_open(&mine, wr_view(&box), 3, got));
+	assert_false(seats_key_open(&other, wr_view(&box), 4, got));
 	for (size_t len = 0; len < box.len; len++)
-		assert_null(seats_keys_open(&mine, (struct bytes){box.at, len}, &tried));
+		assert_false(seats_key_open(&mine, (struct bytes){box.at, len}, 4, got));
 	box.at[box.len - 1] ^= 1;
-	tried = false;
-	assert_null(seats_keys_open(&mine, wr_view(&box), &tried));
-	assert_true(tried);
+	assert_false(seats_key_open(&mine, wr_view(&box), 4, got));
 	assert_int_equal(seal_box(&wrong, &mine.pub, bytes_text("no keys"), seed), ERR_OK);
-	assert_null(seats_keys_open(&mine, wr_view(&wrong), &tried));
+	assert_false(seats_key_open(&mine, wr_view(&wrong), 4, got));
 	wr_fini(&plain);
 	wr_fini(&box);
 	wr_fini(&wrong);
@@ -311,8 +274,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_who_may_say_what), cmocka_unit_test(test_founding),
 		cmocka_unit_test(test_what_it_changes),  cmocka_unit_test(test_members_max),
-		cmocka_unit_test(test_keys_add),         cmocka_unit_test(test_keys_open),
-		cmocka_unit_test(test_limits),
+		cmocka_unit_test(test_keys_open),        cmocka_unit_test(test_limits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
