@@ -109,25 +109,33 @@ static void decide_in(struct search *s, struct folder *f)
 	free(r);
 }
 
+static enum exits several(struct folders_say *s, const char *device)
+{
+	return say(s, EXIT_USAGE,
+		   "several devices are called \"%s\": give the first digits of the id that "
+		   "peerfs devices shows",
+		   device);
+}
+
+static enum exits nobody(struct folders_say *s, const char *device, const char *folder)
+{
+	return say(s, EXIT_NO_SUCH, "no folder%s%s has a member \"%s\": peerfs devices lists them",
+		   folder ? " " : "", folder ? folder : "", device);
+}
+
 static enum exits outcome(const struct search *s)
 {
 	if (s->exit)
 		return s->exit;
 	if (s->several)
-		return say(s->say, EXIT_USAGE,
-			   "several devices are called \"%s\": give the first digits of the id "
-			   "that peerfs peers --json shows",
-			   s->ask->device);
+		return several(s->say, s->ask->device);
 	if (json_array_size(s->folders))
 		return EXIT_DONE;
 	return s->known ? say(s->say, EXIT_FALSE,
 			      "nothing of \"%s\" is held here: peerfs status shows what is; "
 			      "who may not write, and the device itself, hold nothing to decide on",
 			      s->ask->device)
-			: say(s->say, EXIT_NO_SUCH,
-			      "no folder%s%s has a member \"%s\": peerfs peers lists them",
-			      s->ask->folder ? " " : "", s->ask->folder ? s->ask->folder : "",
-			      s->ask->device);
+			: nobody(s->say, s->ask->device, s->ask->folder);
 }
 
 enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
@@ -147,4 +155,158 @@ enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
 	else
 		*result = json_pack("{s:o}", "folders", s.folders);
 	return x;
+}
+
+/* ---- roles, and the end of a membership ---- */
+
+struct whom { /* a name stands for one device, or for nothing: anybody may take any name */
+	struct node_member member;
+	uint32_t folders;
+	bool several;
+};
+
+static enum err whom_in(struct whom *w, struct folder *f, const char *device)
+{
+	struct found *r = look(f);
+
+	if (!r)
+		return fail(ERR_NOMEM);
+	for (uint32_t k = 0; k < r->members_count; k++) {
+		const struct node_member *m = &r->members[k];
+		if (m->role == ROLE_NONE || !named(m, device))
+			continue;
+		w->several |=
+			w->folders && memcmp(&w->member.device, &m->device, sizeof(m->device)) != 0;
+		w->member = *m;
+		w->folders++;
+	}
+	free(r);
+	return ERR_OK;
+}
+
+static enum exits whom_find(struct daemon *d, const struct decide_seat *a, struct whom *w,
+			    struct folders_say *s)
+{
+	enum err e = ERR_OK;
+	struct folder *f;
+
+	for (uint32_t i = 0; !e && (f = loop_at(d->loop, i)); i++) {
+		if (!a->folder || strcmp(f->name, a->folder) == 0)
+			e = whom_in(w, f, a->device);
+		loop_put(d->loop, f);
+	}
+	if (e)
+		return say(s, exits_of(e), "%s", err_text(e));
+	if (!w->folders)
+		return nobody(s, a->device, a->folder);
+	if (w->several)
+		return several(s, a->device);
+	if (a->what == MEMBER_ROLE && w->folders > 1)
+		return say(s, EXIT_USAGE, "\"%s\" is in several folders: peerfs role %s %s NAME",
+			   a->device, a->device, role_text(a->role));
+	return EXIT_DONE;
+}
+
+/* The members that this device is not connected with. */
+static json_t *unaware(struct folder *f)
+{
+	struct found *r = look(f);
+	json_t *list = json_array();
+
+	for (uint32_t k = 0; r && k < r->members_count; k++) {
+		const struct node_member *m = &r->members[k];
+		if (m->role != ROLE_NONE && !m->self && !m->connected)
+			(void)json_array_append_new(list, tell_text(m->name));
+	}
+	free(r);
+	return list;
+}
+
+static json_t *seated(struct folder *f, const struct event *ev)
+{
+	struct node_counts counts;
+
+	host_lock(f->host);
+	node_counts(host_node(f->host), &counts);
+	bool exposed = node_key_exposed(host_node(f->host));
+	enum role role = node_role(host_node(f->host), &ev->member.subject);
+
+	host_unlock(f->host);
+	return json_pack("{s:o, s:s, s:I, s:b, s:o}", "name", tell_text(f->name), "role",
+			 role_text(role), "files", (json_int_t)counts.files, "new_key",
+			 role == ROLE_NONE && !exposed, "unaware", unaware(f));
+}
+
+/* *ret stays if the device is no member there. */
+static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, json_t **ret,
+			  struct folders_say *s)
+{
+	const bool self = memcmp(&ev->member.subject, &d->device.pub, sizeof(d->device.pub)) == 0;
+
+	host_lock(f->host);
+	bool admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
+	bool member = node_role(host_node(f->host), &ev->member.subject) != ROLE_NONE;
+
+	host_unlock(f->host);
+	if (!member)
+		return EXIT_DONE;
+	if (!admin)
+		return say(s, EXIT_REFUSED,
+			   "only an admin of \"%s\" may do that: peerfs devices shows who is one",
+			   f->name);
+	if (self && ev->member.what != MEMBER_ROLE)
+		return say(s, EXIT_REFUSED,
+			   "that is this device, which could not give \"%s\" a new key then: do it "
+			   "on another admin's; if this is the last, make one with peerfs role",
+			   f->name);
+	enum err e = host_step(f->host, ev);
+
+	if (e == ERR_REFUSED)
+		return say(s, EXIT_REFUSED,
+			   "\"%s\" would be left without an admin: first peerfs role DEVICE admin",
+			   f->name);
+	if (e)
+		return say(s, exits_of(e), "%s: %s", f->name, err_text(e));
+	*ret = seated(f, ev);
+	return EXIT_DONE;
+}
+
+enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
+		       struct folders_say *s)
+{
+	struct whom w = {.folders = 0};
+	char id[2 * sizeof(w.member.device.b) + 1];
+	enum exits failed = whom_find(d, a, &w, s);
+	bool any = false;
+	struct folder *f;
+
+	if (failed)
+		return failed;
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		struct event ev = {.kind = EV_ADMIT, .member = {a->what, w.member.device, a->role}};
+		json_t *o = NULL;
+		enum exits x = !a->folder || strcmp(f->name, a->folder) == 0
+				       ? seat_in(d, f, &ev, &o, s)
+				       : EXIT_DONE;
+
+		any |= o != NULL;
+		if (x) {
+			failed = x;
+			o = json_pack("{s:o, s:o}", "name", tell_text(f->name), "failed",
+				      tell_text(s->text));
+		}
+		if (o)
+			(void)json_array_append_new(list, o);
+		loop_put(d->loop, f);
+	}
+	if (!any) {
+		json_decref(list);
+		return failed ? failed : nobody(s, a->device, a->folder);
+	}
+	hex(&w.member.device, id);
+	*result = json_pack("{s:o, s:s, s:o}", "name", tell_text(w.member.name), "device", id,
+			    "folders", list);
+	return EXIT_DONE;
 }

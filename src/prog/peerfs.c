@@ -376,6 +376,37 @@ static enum exits run_reject(const struct command *cmd, char **args, int count)
 	return ask_decide(args, count, false);
 }
 
+/* ---- members ---- */
+
+static enum exits run_devices(const struct command *cmd, char **args, int count)
+{
+	(void)cmd, (void)args, (void)count;
+	return ask_and_show("peers", NULL, show_devices);
+}
+
+/* role, revoke, retire: the folder's name may follow what each must have. */
+static enum exits run_seat(const struct command *cmd, char **args, int count)
+{
+	json_t *answer, *f;
+	size_t i;
+	enum exits x = ask(cmd->name,
+			   json_pack("{s:s, s:s*, s:s*}", "device", args[0], "role",
+				     cmd->least > 1 ? args[1] : NULL, "folder",
+				     count > cmd->least ? args[count - 1] : NULL),
+			   &answer);
+
+	if (x)
+		return x;
+	(given.json ? show_json : show_seated)(answer);
+	json_array_foreach(json_object_get(answer, "folders"), i, f)
+	{
+		if (json_object_get(f, "failed"))
+			x = EXIT_PARTLY;
+	}
+	json_decref(answer);
+	return x;
+}
+
 /* ---- history ---- */
 
 static enum exits run_versions(const struct command *cmd, char **args, int count)
@@ -557,6 +588,17 @@ static const struct command commands[] = {
 	 "What the daemon does; or of PATH: how much of it is here, and why it last failed.", 0, 1,
 	 run_status},
 	{"peers", "[--json]", "The members of each folder and who is connected.", 0, 0, run_peers},
+	{"devices", "[--json]", "The members of each folder, with their ids and roles.", 0, 0,
+	 run_devices},
+	{"role", "DEVICE reader|writer|admin [NAME] [--json]",
+	 "Change what DEVICE may do in folder NAME.", 2, 3, run_seat},
+	{"revoke", "DEVICE [NAME] [--json]",
+	 "Shut out a device that is lost or not trusted, from folder NAME or from all,\n"
+	 "and change the key.",
+	 1, 2, run_seat},
+	{"retire", "DEVICE [NAME] [--json]",
+	 "Stop waiting for a device that will not come back, in folder NAME or in all.", 1, 2,
+	 run_seat},
 	{"conflicts", "[--json]", "What was changed in two places at once.", 0, 0, run_conflicts},
 	{"accept", "DEVICE [NAME] [--json]",
 	 "Let a mass change of DEVICE go on, in folder NAME or wherever one is held.", 1, 2,

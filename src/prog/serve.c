@@ -222,6 +222,37 @@ static enum exits on_decide(struct asked *a)
 	return ask.device ? decide(a->d, &ask, &a->result, &a->say) : lacking(a, "device");
 }
 
+static enum exits seat(struct asked *a, enum member_kind what)
+{
+	struct decide_seat ask = {text_in(a, "device"), text_in(a, "folder"), what, ROLE_NONE};
+	const char *role = text_in(a, "role");
+
+	if (!ask.device)
+		return lacking(a, "device");
+	if (what == MEMBER_ROLE &&
+	    (!role || !role_parse(role, &ask.role) || ask.role < ROLE_READER)) {
+		(void)snprintf(a->say.text, sizeof(a->say.text),
+			       "a role is one of reader, writer, admin");
+		return EXIT_USAGE;
+	}
+	return decide_seat(a->d, &ask, &a->result, &a->say);
+}
+
+static enum exits on_role(struct asked *a)
+{
+	return seat(a, MEMBER_ROLE);
+}
+
+static enum exits on_revoke(struct asked *a)
+{
+	return seat(a, MEMBER_REMOVE);
+}
+
+static enum exits on_retire(struct asked *a)
+{
+	return seat(a, MEMBER_RETIRE);
+}
+
 static enum exits on_join(struct asked *a)
 {
 	const char *invitation = text_in(a, "invitation");
@@ -294,7 +325,8 @@ static const struct {
 	{"decide", on_decide},       {"join", on_join},         {"mount", on_mount},
 	{"stop", on_stop},           {"versions", on_versions}, {"past", on_past},
 	{"past_read", on_past_read}, {"restore", on_restore},   {"resolve", on_resolve},
-	{"poke", on_poke},           {"restart", on_restart},
+	{"poke", on_poke},           {"restart", on_restart},   {"role", on_role},
+	{"revoke", on_revoke},       {"retire", on_retire},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)

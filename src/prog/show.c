@@ -282,7 +282,7 @@ static void show_peer(const json_t *p)
 	(void)putchar('\n');
 }
 
-void show_peers(const json_t *o)
+static void show_by_folder(const json_t *o, void (*show)(const json_t *member))
 {
 	const char *folder = "";
 	const json_t *p;
@@ -295,10 +295,82 @@ void show_peers(const json_t *o)
 			put(folder);
 			(void)putchar('\n');
 		}
-		show_peer(p);
+		show(p);
 	}
 	if (i == 0)
 		(void)puts("no folders yet");
+}
+
+void show_peers(const json_t *o)
+{
+	show_by_folder(o, show_peer);
+}
+
+static void show_device(const json_t *p)
+{
+	const char *role = text(p, "role");
+
+	(void)printf("  %.16s  %-7s ", text(p, "device"),
+		     strcmp(role, "none") == 0 ? "gone" : role);
+	put(text(p, "name"));
+	(void)puts(yes(p, "self") ? " (this device)" : "");
+}
+
+void show_devices(const json_t *o)
+{
+	show_by_folder(o, show_device);
+}
+
+static void show_seat(const json_t *o, const json_t *f)
+{
+	const bool gone = strcmp(text(f, "role"), "none") == 0;
+	const json_t *unaware = json_object_get(f, "unaware"), *name;
+	size_t i;
+
+	put(text(o, "name"));
+	(void)printf(" (%.16s) is %s of ", text(o, "device"),
+		     gone                        ? "no longer a member"
+		     : text(f, "role")[0] == 'a' ? "now an admin"
+		     : text(f, "role")[0] == 'w' ? "now a writer"
+						 : "now a reader");
+	put(text(f, "name"));
+	(void)putchar('\n');
+	if (gone) {
+		(void)printf("  It could have read all that was there until now: %" PRIu64
+			     " files, and their earlier versions.\n"
+			     "  What it has copied cannot be taken back: change the secrets that "
+			     "were among them.\n",
+			     number(f, "files"));
+		(void)puts(yes(f, "new_key")
+				   ? "  What is written from now on is sealed under a new key."
+				   : "  The folder's key could NOT be changed: the log says why.");
+	}
+	json_array_foreach(unaware, i, name)
+	{
+		(void)fputs(i ? ", "
+			      : "  Not connected, and go on as before until they hear of it: ",
+			    stdout);
+		put(json_is_string(name) ? json_string_value(name) : "");
+	}
+	if (i)
+		(void)putchar('\n');
+}
+
+void show_seated(const json_t *o)
+{
+	const json_t *f;
+	size_t i;
+
+	json_array_foreach(json_object_get(o, "folders"), i, f)
+	{
+		if (!text(f, "failed")[0]) {
+			show_seat(o, f);
+			continue;
+		}
+		(void)fputs("not done: ", stdout);
+		put(text(f, "failed"));
+		(void)putchar('\n');
+	}
 }
 
 static void show_writer(const char *what, const char *mount, const json_t *v)

@@ -9,6 +9,8 @@ void show_json(const json_t *o); /* as it is, to stdout */
 void show_status(const json_t *o);
 void show_path(const json_t *o);
 void show_peers(const json_t *o);
+void show_devices(const json_t *o); /* of the same answer */
+void show_seated(const json_t *o); /* of role, revoke, retire */
 void show_conflicts(const json_t *o);
 void show_resolved(const json_t *o);
 void show_versions(const json_t *o);
