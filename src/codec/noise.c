@@ -65,14 +65,37 @@ static enum err cipher_open(struct noise_cipher *c, struct bytes ad, struct byte
 	return ERR_OK;
 }
 
+/* Section 4.2: who gets at the key cannot open what was sealed under the one before. */
+static void rekey_if_due(struct noise_cipher *c)
+{
+	static const uint8_t zeros[KEY];
+	uint8_t nonce[12], next[KEY + NOISE_TAG];
+
+	if (c->nonce % NOISE_REKEY_EVERY)
+		return;
+	nonce_bytes(UINT64_MAX, nonce);
+	crypto_aead_chacha20poly1305_ietf_encrypt(next, NULL, zeros, sizeof(zeros), NULL, 0, NULL,
+						  nonce, c->key);
+	memcpy(c->key, next, KEY);
+	sodium_memzero(next, sizeof(next)); /* I3 */
+}
+
 enum err noise_seal(struct noise_cipher *c, struct bytes plain, uint8_t *out)
 {
-	return cipher_seal(c, (struct bytes){NULL, 0}, plain, out);
+	enum err e = cipher_seal(c, (struct bytes){NULL, 0}, plain, out);
+
+	if (!e)
+		rekey_if_due(c);
+	return e;
 }
 
 enum err noise_open(struct noise_cipher *c, struct bytes sealed, uint8_t *out)
 {
-	return cipher_open(c, (struct bytes){NULL, 0}, sealed, out);
+	enum err e = cipher_open(c, (struct bytes){NULL, 0}, sealed, out);
+
+	if (!e)
+		rekey_if_due(c);
+	return e;
 }
 
 /* ---- chaining key and transcript ---- */

@@ -14,6 +14,7 @@
 #define NOISE_TAG 16
 #define NOISE_MESSAGE_MAX 65535
 #define NOISE_HASH 64
+#define NOISE_REKEY_EVERY 65536 /* transport messages of one direction: 4 GiB at most */
 
 struct noise_cipher {
 	uint8_t key[32];
@@ -38,7 +39,8 @@ bool noise_done(const struct noise *n);
 void noise_split(struct noise *n, struct noise_cipher *sending, struct noise_cipher *receiving,
 		 uint8_t hash[NOISE_HASH]);
 void noise_fini(struct noise *n);
-/* Transport: out gets plain.len + NOISE_TAG bytes.  ERR_FULL when the nonce is used up. */
+/* Transport: out gets plain.len + NOISE_TAG bytes.  ERR_FULL when the nonce is used up.  Both
+ * sides call Rekey() (section 11.3) behind every NOISE_REKEY_EVERY-th message. */
 enum err noise_seal(struct noise_cipher *c, struct bytes plain, uint8_t *out) MUST_USE;
 /* out gets sealed.len - NOISE_TAG bytes; ERR_FORGED leaves the cipher as it was. */
 enum err noise_open(struct noise_cipher *c, struct bytes sealed, uint8_t *out) MUST_USE;

@@ -18,6 +18,7 @@ libsys_a_SOURCES += \
 
 # reports, time, chance and the network
 libsys_a_SOURCES += \
+	src/sys/budget.c src/sys/budget.h \
 	src/sys/clock.c src/sys/clock.h \
 	src/sys/conn.c \
 	src/sys/dial.c \

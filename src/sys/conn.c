@@ -100,7 +100,6 @@ static void list_remove(struct link *l, struct conn *c)
 struct conn *conn_new(struct link *l, struct keep *k, const char *addr)
 {
 	struct conn *c = l->count < LINK_SESSIONS_MAX ? calloc(1, sizeof(*c)) : NULL;
-	uint8_t e_secret[32];
 
 	if (!c)
 		return NULL;
@@ -108,11 +107,9 @@ struct conn *conn_new(struct link *l, struct keep *k, const char *addr)
 	c->keep = k;
 	c->dialled = k != NULL;
 	c->state = k ? CONN_DIALLING : CONN_HELLO;
-	c->hello = malloc(sizeof(*c->hello));
 	c->read = malloc(CONN_READ_HELLO);
 	c->read_room = CONN_READ_HELLO;
-	if (!c->hello || !c->read || uv_tcp_init(l->loop, &c->tcp)) {
-		free(c->hello);
+	if (!c->read || uv_tcp_init(l->loop, &c->tcp)) {
 		free(c->read);
 		free(c);
 		return NULL;
@@ -127,9 +124,6 @@ struct conn *conn_new(struct link *l, struct keep *k, const char *addr)
 		c->joining = k->joining;
 		k->tries++;
 	}
-	rng_bytes(&l->rng, e_secret, sizeof(e_secret));
-	hello_init(c->hello, &l->self, c->dialled, e_secret);
-	memset(e_secret, 0, sizeof(e_secret));
 	list_add(l, c);
 	l->half_open += conn_half_open(c);
 	slot_take(l, c);
@@ -523,18 +517,6 @@ void conn_dial(struct conn *c, const struct sockaddr *to)
 		conn_end(c, link_err(r));
 }
 
-/* One host may own a whole /64 of IPv6, so that is what counts as one address. */
-static bool same_address(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
-{
-	if (a->ss_family != b->ss_family)
-		return false;
-	if (a->ss_family == AF_INET6)
-		return memcmp(&((const struct sockaddr_in6 *)(const void *)a)->sin6_addr,
-			      &((const struct sockaddr_in6 *)(const void *)b)->sin6_addr, 8) == 0;
-	return memcmp(&((const struct sockaddr_in *)(const void *)a)->sin_addr,
-		      &((const struct sockaddr_in *)(const void *)b)->sin_addr, 4) == 0;
-}
-
 /*
  * Room for one more half-open one: the oldest that has not even knocked makes room, for whoever
  * knows a folder knocks within a round trip and a flood does not.
@@ -547,7 +529,7 @@ static bool admit(struct conn *c)
 
 	for (struct conn *o = l->conns; o; o = o->next)
 		if (o != c && conn_half_open(o)) {
-			same += same_address(&o->from, &c->from);
+			same += memcmp(&o->from, &c->from, sizeof(c->from)) == 0;
 			if (!oldest || (oldest->knocked && !o->knocked))
 				oldest = o;
 		}
@@ -558,25 +540,35 @@ static bool admit(struct conn *c)
 	return true;
 }
 
+void conn_name(const struct sockaddr *of, char ret[LINK_ADDR_TEXT])
+{
+	char host[INET6_ADDRSTRLEN] = "?";
+	struct sockaddr_in four;
+	struct sockaddr_in6 six;
+
+	if (of->sa_family == AF_INET6) {
+		memcpy(&six, of, sizeof(six));
+		const bool mapped = IN6_IS_ADDR_V4MAPPED(&six.sin6_addr);
+		(void)uv_inet_ntop(mapped ? AF_INET : AF_INET6,
+				   six.sin6_addr.s6_addr + (mapped ? 12 : 0), host, sizeof(host));
+		(void)snprintf(ret, LINK_ADDR_TEXT, mapped ? "%s:%u" : "[%s]:%u", host,
+			       ntohs(six.sin6_port));
+	} else {
+		memcpy(&four, of, sizeof(four));
+		(void)uv_ip4_name(&four, host, sizeof(host));
+		(void)snprintf(ret, LINK_ADDR_TEXT, "%s:%u", host, ntohs(four.sin_port));
+	}
+}
+
 static void name_peer(struct conn *c)
 {
-	char host[64] = "?";
-	int len = sizeof(c->from), port = 0;
+	struct sockaddr_storage from;
+	int len = sizeof(from);
 
-	if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&c->from, &len))
+	if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&from, &len))
 		return;
-	if (c->from.ss_family == AF_INET6) {
-		const struct sockaddr_in6 *a = (const struct sockaddr_in6 *)(const void *)&c->from;
-		(void)uv_ip6_name(a, host, sizeof(host));
-		port = ntohs(a->sin6_port);
-	} else {
-		const struct sockaddr_in *a = (const struct sockaddr_in *)(const void *)&c->from;
-		(void)uv_ip4_name(a, host, sizeof(host));
-		port = ntohs(a->sin_port);
-	}
-	bool six = c->from.ss_family == AF_INET6;
-	(void)snprintf(c->addr, sizeof(c->addr), "%s%s%s:%d", six ? "[" : "", host, six ? "]" : "",
-		       port);
+	c->from = budget_source((struct sockaddr *)&from);
+	conn_name((struct sockaddr *)&from, c->addr);
 }
 
 void conn_accept(struct listener *from)

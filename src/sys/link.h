@@ -34,6 +34,8 @@
 #define LINK_RETRY_MIN_MS 500
 #define LINK_RETRY_MAX_MS 60000
 #define LINK_PER_ADDRESS_MAX 64 /* half-open ones from one address */
+#define LINK_HANDSHAKES_BURST 512 /* answered to one address at once: two for each folder */
+#define LINK_HANDSHAKE_EVERY_MS 50 /* and then one in so long */
 #define LINK_SESSIONS_MAX 4096 /* half-open ones included */
 #define LINK_FOLDERS_MAX 256
 #define LINK_KEEPS_MAX 4096

@@ -9,6 +9,7 @@
 #define LINK_IMPL_H
 
 #include "base/rng.h"
+#include "sys/budget.h"
 #include "sys/flow.h"
 #include "sys/hello.h"
 #include "sys/link.h"
@@ -43,12 +44,12 @@ struct conn {
 	struct device_id who;
 	struct keep *keep; /* of a dial; NULL when it was forgotten */
 	char addr[LINK_ADDR_TEXT];
-	struct sockaddr_storage from;
+	struct budget_source from;
 	uv_tcp_t tcp;
 	uv_connect_t connecting;
 	uv_write_t write;
 	uv_shutdown_t shutdown;
-	struct hello *hello; /* until the session is up */
+	struct hello *hello; /* from the first message until the session is up */
 	struct flow_in in;
 	struct flow_out out;
 	uint8_t *read;
@@ -109,6 +110,7 @@ struct link {
 	struct hello_self self;
 	struct rng rng;
 	struct link_times times;
+	struct budget handshakes;
 	uv_async_t wake;
 	uv_timer_t timer;
 	uint64_t timer_ms; /* when the timer is due; UINT64_MAX: it is not */
@@ -162,6 +164,7 @@ void conn_flush(struct conn *c);
 void conn_dirty(struct conn *c);
 /* Time's work on one; returns when to look again. */
 uint64_t conn_tick(struct conn *c, uint64_t now);
+void conn_name(const struct sockaddr *of, char ret[LINK_ADDR_TEXT]); /* HOST:PORT, [V6]:PORT */
 bool conn_half_open(const struct conn *c);
 /* A PING or PONG is seen to and said to be ours; the owner never sees one. */
 enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours) MUST_USE;

@@ -16,6 +16,20 @@
 #include "sys/link_impl.h"
 #include <stdlib.h>
 
+/* The first work on a curve: not before a dial is through, or a caller has knocked. */
+static enum err begin(struct conn *c)
+{
+	uint8_t e_secret[32];
+
+	c->hello = malloc(sizeof(*c->hello));
+	if (!c->hello)
+		return fail(ERR_NOMEM);
+	rng_bytes(&c->link->rng, e_secret, sizeof(e_secret));
+	hello_init(c->hello, &c->link->self, c->dialled, e_secret);
+	explicit_bzero(e_secret, sizeof(e_secret));
+	return ERR_OK;
+}
+
 /* Handshake messages are smaller than any socket buffer: written whole, or the peer is lost. */
 enum err meet_write(struct conn *c)
 {
@@ -24,7 +38,9 @@ enum err meet_write(struct conn *c)
 
 	if (c->dialled && !link_folder_id(c->link, c->folder, &id))
 		return fail(ERR_CANCELED);
-	enum err e = hello_write(c->hello, &id, c->joining, &w);
+	enum err e = c->hello ? ERR_OK : begin(c);
+	if (!e)
+		e = hello_write(c->hello, &id, c->joining, &w);
 	if (!e) {
 		uv_buf_t buf = uv_buf_init((char *)w.at, (unsigned)w.len);
 		int r = uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
@@ -173,11 +189,21 @@ static bool knocks(struct conn *c, struct bytes message)
 	return c->knocked;
 }
 
+/* A knock can be overheard and played again, and a device that was removed can make more. */
+static enum err first_came(struct conn *c, struct bytes message)
+{
+	if (!knocks(c, message))
+		return fail(ERR_REFUSED); /* a stranger: not even an answer */
+	if (!budget_take(&c->link->handshakes, &c->from, uv_now(c->link->loop)))
+		return fail(ERR_FULL);
+	return begin(c);
+}
+
 enum err meet_came(struct conn *c, struct bytes message)
 {
-	if (!c->dialled && !c->knocked && !knocks(c, message))
-		return fail(ERR_REFUSED); /* a stranger: not even an answer */
-	enum err e = hello_read(c->hello, message);
+	enum err e = c->hello ? ERR_OK : first_came(c, message);
+	if (!e)
+		e = hello_read(c->hello, message);
 	if (e)
 		return e;
 	if (c->dialled)

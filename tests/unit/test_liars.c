@@ -296,6 +296,75 @@ static void test_half_open(void **state)
 	world_free(w);
 }
 
+/* On a socket of both families all of IPv4 lies in one /64, and is not one address for that. */
+static void threat_12_one_address_is_not_all(void **state)
+{
+	struct world *w = world_new();
+	int same[LINK_PER_ADDRESS_MAX + 1];
+
+	(void)state;
+	assert_int_equal(link_listen(w->b.link, ":0", &w->b.port), ERR_OK);
+	link_times(w->b.link, &(struct link_times){2 * DEADLINE_MS, 15000, 45000, 20, 200});
+	for (size_t k = 0; k < ARRAY_LEN(same); k++)
+		same[k] = raw_connect(w, w->b.port, "127.0.2.1");
+	assert_true(raw_closed(w, same[LINK_PER_ADDRESS_MAX]));
+	for (const struct conn *c = w->b.link->conns; c; c = c->next)
+		assert_null(c->hello); /* none of them has cost a key */
+	world_pair(w);
+	for (size_t k = 0; k < ARRAY_LEN(same); k++)
+		close(same[k]);
+	world_free(w);
+}
+
+/* A knock that is played again is answered as often as its address may ask; others are served. */
+static void threat_12_a_knock_played_again(void **state)
+{
+	struct world *w = world_new();
+	struct hello h;
+	struct wr knock = {0};
+	uint8_t in[2 + HELLO_SECOND];
+
+	(void)state;
+	w->b.link->handshakes = (struct budget){.burst = 5, .each_ms = 10 * DEADLINE_MS};
+	hello_init(&h, &w->a.link->self, true, (const uint8_t[32]){9});
+	assert_int_equal(hello_write(&h, &w->folder, false, &knock), ERR_OK);
+	for (int k = 0; k < 8; k++) {
+		int fd = raw_connect(w, w->b.port, "127.0.2.1");
+		raw_write(w, fd, knock.at, knock.len);
+		assert_int_equal(raw_read(w, fd, in, sizeof(in)), k < 5);
+		close(fd);
+	}
+	world_pair(w);
+	wr_fini(&knock);
+	world_free(w);
+}
+
+static bool one_source(const char *a, const char *b)
+{
+	struct sockaddr_in6 at[2];
+
+	assert_int_equal(uv_ip6_addr(a, 1, &at[0]) | uv_ip6_addr(b, 2, &at[1]), 0);
+	const struct budget_source x = budget_source((struct sockaddr *)&at[0]);
+	const struct budget_source y = budget_source((struct sockaddr *)&at[1]);
+	return memcmp(&x, &y, sizeof(x)) == 0;
+}
+
+static void test_budget(void **state)
+{
+	uint64_t bucket = 0;
+
+	(void)state;
+	for (int k = 0; k < 4; k++)
+		assert_int_equal(budget_take_one(&bucket, 3, 100, 5000), k < 3);
+	assert_false(budget_take_one(&bucket, 3, 100, 5099));
+	assert_true(budget_take_one(&bucket, 3, 100, 5100));
+	for (int k = 0; k < 4; k++) /* no more is saved up than a burst */
+		assert_int_equal(budget_take_one(&bucket, 3, 100, 99000), k < 3);
+	assert_true(one_source("2001:db8::1", "2001:db8::ffff:0:0:2"));
+	assert_false(one_source("2001:db8::1", "2001:db8:0:1::1"));
+	assert_false(one_source("fe80::1", "fe80::2"));
+}
+
 static void test_dead_peer(void **state)
 {
 	const struct link_times hasty = {2000, 20, 150, 20, 200}, less = {2000, 20, 1500, 20, 200};
@@ -325,6 +394,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_liars),
+		cmocka_unit_test(threat_12_one_address_is_not_all),
+		cmocka_unit_test(threat_12_a_knock_played_again),
+		cmocka_unit_test(test_budget),
 		cmocka_unit_test(test_thinks_better_of_it),
 		cmocka_unit_test(test_peer_closes_mid_message),
 		cmocka_unit_test(test_slow_reader),

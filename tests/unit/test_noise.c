@@ -2,6 +2,7 @@
 /* test_noise.c - the published vectors byte for byte, then every way to disturb a handshake */
 #include "codec/noise.h"
 #include <setjmp.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -165,7 +166,7 @@ static enum err run(const struct script *s, struct noise side[2], int flip_messa
 }
 
 /* Two sides whose prologues differ in any byte never agree (threat 26: no downgrade). */
-static void test_every_prologue_byte_counts(void **state)
+static void threat_26_every_prologue_byte_counts(void **state)
 {
 	struct script s;
 	struct noise side[2];
@@ -256,8 +257,8 @@ static void test_points_of_small_order(void **state)
 	script_fini(&s);
 }
 
-/* Garbage between records leaves the cipher as it was: the next true record opens (threat 11). */
-static void test_garbage_does_not_move_the_nonce(void **state)
+/* Garbage between records leaves the cipher as it was: the next true record opens. */
+static void threat_11_garbage_does_not_move_the_nonce(void **state)
 {
 	struct noise_cipher a = {.nonce = 7}, b = {.nonce = 7};
 	uint8_t sealed[64 + NOISE_TAG], bad[64 + NOISE_TAG], out[64 + NOISE_TAG], plain[64];
@@ -281,6 +282,26 @@ static void test_garbage_does_not_move_the_nonce(void **state)
 		assert_int_equal(noise_open(&b, BYTES_OF(sealed), out), ERR_FORGED); /* replay */
 	}
 	assert_int_equal(b.nonce, 57);
+}
+
+/* With the key 0, REKEY is the second block of ChaCha20 under the last nonce. */
+static void test_rekey(void **state)
+{
+	static const uint8_t zeros[32],
+		last[12] = {0, 0, 0, 0, 255, 255, 255, 255, 255, 255, 255, 255};
+	struct noise_cipher a = {.nonce = NOISE_REKEY_EVERY - 2}, b = a, old = a;
+	uint8_t sealed[1 + NOISE_TAG], next[32], out;
+
+	(void)state;
+	assert_int_equal(crypto_stream_chacha20_ietf_xor_ic(next, zeros, 32, last, 1, zeros), 0);
+	for (int k = 0; k < 3; k++) {
+		assert_memory_equal(a.key, k < 2 ? zeros : next, sizeof(next));
+		assert_int_equal(noise_seal(&a, bytes_text("x"), sealed), ERR_OK);
+		assert_int_equal(noise_open(&b, (struct bytes){zeros, 17}, &out), ERR_FORGED);
+		assert_int_equal(noise_open(&b, BYTES_OF(sealed), &out), ERR_OK);
+	}
+	old.nonce = NOISE_REKEY_EVERY;
+	assert_int_equal(noise_open(&old, BYTES_OF(sealed), &out), ERR_FORGED);
 }
 
 static void test_limits(void **state)
@@ -317,11 +338,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_published_vectors),
-		cmocka_unit_test(test_every_prologue_byte_counts),
+		cmocka_unit_test(threat_26_every_prologue_byte_counts),
 		cmocka_unit_test(test_every_message_byte_counts),
 		cmocka_unit_test(test_every_prefix_is_refused),
 		cmocka_unit_test(test_points_of_small_order),
-		cmocka_unit_test(test_garbage_does_not_move_the_nonce),
+		cmocka_unit_test(threat_11_garbage_does_not_move_the_nonce),
+		cmocka_unit_test(test_rekey),
 		cmocka_unit_test(test_limits),
 	};
 
