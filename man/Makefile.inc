@@ -4,6 +4,7 @@ dist_man_MANS += \
 	man/peerfs-internals.7 \
 	man/peerfs-merge.7 \
 	man/peerfs-poke.8 \
+	man/peerfs-security.7 \
 	man/peerfs-semantics.7 \
 	man/peerfs-store.5 \
 	man/peerfs-wire.5 \

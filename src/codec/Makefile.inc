@@ -9,5 +9,9 @@ libcore_a_SOURCES += \
 	src/codec/seal.c src/codec/seal.h \
 	src/codec/store.c src/codec/store.h
 libcore_a_SOURCES += \
+	src/codec/beacon.c src/codec/beacon.h \
+	src/codec/cpace.c src/codec/cpace.h \
 	src/codec/noise.c src/codec/noise.h \
+	src/codec/pairing.c src/codec/pairing.h \
+	src/codec/words.c src/codec/words.h \
 	src/codec/wire.c src/codec/wire.h

@@ -224,6 +224,20 @@ enum err seal_open(struct bytes sealed, const struct seal_keys *k, const struct 
 	return ERR_OK;
 }
 
+void seal_plain(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE], struct bytes plain,
+		uint8_t *out)
+{
+	crypto_aead_xchacha20poly1305_ietf_encrypt(out, NULL, plain.at, plain.len, NULL, 0, NULL,
+						   nonce, key);
+}
+
+bool seal_plain_open(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE],
+		     struct bytes sealed, uint8_t *out)
+{
+	return crypto_aead_xchacha20poly1305_ietf_decrypt(out, NULL, NULL, sealed.at, sealed.len,
+							  NULL, 0, nonce, key) == 0;
+}
+
 void sign_pair_init(struct sign_pair *p, const uint8_t seed[32])
 {
 	static_assert(sizeof(p->secret) == crypto_sign_SECRETKEYBYTES, "seed and public key");

@@ -54,6 +54,13 @@ enum err seal_peek(struct bytes sealed, struct seal_info *ret) MUST_USE;
 enum err seal_open(struct bytes sealed, const struct seal_keys *k, const struct folder_id *folder,
 		   enum seal_kind kind, uint8_t *out, struct seal_info *ret) MUST_USE;
 
+/* The same cipher without a header, for what has its own; never the fake.  out: plain.len +
+ * SEAL_TAG bytes, or so many less; false: the tag does not fit. */
+void seal_plain(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE], struct bytes plain,
+		uint8_t *out);
+bool seal_plain_open(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE],
+		     struct bytes sealed, uint8_t *out);
+
 struct sign_pair {
 	struct device_id pub;
 	uint8_t secret[64]; /* as Ed25519 in libsodium: seed and public key */

@@ -34,7 +34,14 @@ enum wire_type {
 	WIRE_PONG = 11,
 	WIRE_ACK = 12 /* what some member has applied, signed by it: codec/ack */
 };
-enum refuse_code { REFUSE_UNKNOWN = 1, REFUSE_USED, REFUSE_EXPIRED, REFUSE_ROLE, REFUSE_VERSION };
+enum refuse_code {
+	REFUSE_UNKNOWN = 1,
+	REFUSE_USED,
+	REFUSE_EXPIRED,
+	REFUSE_ROLE,
+	REFUSE_VERSION,
+	REFUSE_REVOKED
+};
 
 struct wire_join {
 	struct device_id device;

@@ -16,7 +16,7 @@ static void token_key(struct step_key *k, const struct hash *token)
 	step_key_raw(k, token->b, HASH_LEN);
 }
 
-/* Body of J_TOKEN: token hash 32, secret 32, role u8, expiry u64. */
+/* Body of J_TOKEN: token hash 32, secret 32, role u8, expiry u64; further uses u16, if any. */
 enum err admit_replay(struct step *s, struct bytes body)
 {
 	struct rd r = rd_of(body);
@@ -24,7 +24,7 @@ enum err admit_replay(struct step *s, struct bytes body)
 	struct hash token;
 
 	rd_copy(&r, token.b, HASH_LEN);
-	if (rd_left(&r) != KEY_LEN + 1 + 8)
+	if (rd_left(&r) != KEY_LEN + 1 + 8 && rd_left(&r) != KEY_LEN + 1 + 8 + 2)
 		return fail(ERR_DAMAGED);
 	token_key(&k, &token);
 	return kv_put(s->kv, step_key_view(&k), (struct bytes){r.at, rd_left(&r)});
@@ -45,6 +45,8 @@ enum err admit_invite(struct step *s, struct roster *r, const struct device_id *
 	wr_raw(w, ev->invite.secret, KEY_LEN);
 	wr_u8(w, (uint8_t)ev->invite.role);
 	wr_u64(w, (uint64_t)ev->invite.expires_ms);
+	if (ev->invite.more)
+		wr_u16(w, ev->invite.more);
 	step_entry_end(s, mark);
 	if (w->bad)
 		return fail(ERR_NOMEM);
@@ -69,8 +71,14 @@ static enum err refuse(struct step *s, const struct peer *to, enum refuse_code c
 	return fail(ERR_REFUSED);
 }
 
-static enum err look_up(struct step *s, const struct hash *token, uint8_t secret[KEY_LEN],
-			enum role *role, int64_t *expires_ms)
+struct token {
+	uint8_t secret[KEY_LEN];
+	enum role role;
+	int64_t expires_ms;
+	uint32_t uses;
+};
+
+static enum err look_up(struct step *s, const struct hash *token, struct token *ret)
 {
 	struct step_key k;
 	struct bytes value;
@@ -80,9 +88,10 @@ static enum err look_up(struct step *s, const struct hash *token, uint8_t secret
 	if (e)
 		return e;
 	struct rd r = rd_of(value);
-	rd_copy(&r, secret, KEY_LEN);
-	*role = (enum role)rd_u8(&r);
-	*expires_ms = (int64_t)rd_u64(&r);
+	rd_copy(&r, ret->secret, KEY_LEN);
+	ret->role = (enum role)rd_u8(&r);
+	ret->expires_ms = (int64_t)rd_u64(&r);
+	ret->uses = 1u + (rd_left(&r) ? rd_u16(&r) : 0u);
 	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
 }
 
@@ -125,25 +134,27 @@ static enum err write_add(struct step *s, struct roster *r, const struct event *
 enum err admit_join(struct step *s, struct roster *r, struct peer *from, const struct event *ev,
 		    const struct vector *applied, struct wr *record)
 {
-	uint8_t secret[KEY_LEN] = {0};
+	struct token t = {.role = ROLE_NONE};
 	struct hash proof;
-	enum role role = ROLE_NONE;
-	int64_t expires_ms = 0;
-	enum err e = look_up(s, &ev->join.token, secret, &role, &expires_ms);
+	bool gone;
+	enum err e = look_up(s, &ev->join.token, &t);
 
 	if (e && e != ERR_NOENT)
 		return e;
-	hash_keyed(secret, BYTES_OF(from->hash), &proof);
+	hash_keyed(t.secret, BYTES_OF(from->hash), &proof);
 	bool proven = !e && memcmp(&proof, &ev->join.proof, sizeof(proof)) == 0;
 	if (!proven || memcmp(&ev->join.device, &from->device, sizeof(from->device)) != 0)
 		return refuse(s, from, REFUSE_UNKNOWN, "this invitation is not known here");
 	if (roster_role(r, &ev->join.device) != ROLE_NONE)
 		return ERR_EXIST;
-	if (roster_token_used(r, &ev->join.token))
+	if (roster_token_uses(r, &ev->join.token, &gone) >= t.uses)
 		return refuse(s, from, REFUSE_USED, "this invitation has been used");
-	if (s->wall_ms > expires_ms)
+	if (gone) /* it may have kept the invitation */
+		return refuse(s, from, REFUSE_REVOKED,
+			      "this invitation was revoked with a device that had used it");
+	if (s->wall_ms > t.expires_ms)
 		return refuse(s, from, REFUSE_EXPIRED, "this invitation has expired");
-	return write_add(s, r, ev, role, applied, record);
+	return write_add(s, r, ev, t.role, applied, record);
 }
 
 enum err admit_ask(struct step *s, const struct peer *to, const struct device_id *self,

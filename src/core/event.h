@@ -229,6 +229,7 @@ struct event {
 			uint8_t secret[32];
 			enum role role;
 			int64_t expires_ms;
+			uint16_t more; /* uses, beside the first */
 		} invite;
 		struct {
 			enum member_kind what; /* MEMBER_ROLE, MEMBER_REMOVE, MEMBER_RETIRE */

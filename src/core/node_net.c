@@ -27,6 +27,22 @@ void node_net_keep_all(struct node *n)
 
 /* ---- roster ---- */
 
+/* No invitation is used in silence. */
+static void tell_admins(struct node *n, struct bytes record)
+{
+	struct member_record m;
+
+	if (!n->started || roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN ||
+	    member_decode(record, &m))
+		return;
+	const struct roster_member *by = roster_find(n->roster, &m.author);
+	const struct roster_member *who = roster_find(n->roster, &m.subject);
+	if (m.kind == MEMBER_ADD && by && who && who->role != ROLE_NONE)
+		step_report(&n->step, false, "%s has joined as %s, invited by %s", who->name,
+			    role_text(who->role), by->name);
+	vector_unref(m.vec);
+}
+
 static enum err take_record(struct node *n, struct bytes record, bool *any)
 {
 	bool fresh = false;
@@ -36,6 +52,7 @@ static enum err take_record(struct node *n, struct bytes record, bool *any)
 	if (e || !fresh)
 		return e;
 	*any = true;
+	tell_admins(n, record);
 	struct wr *w = step_entry(&n->step, J_ROSTER, &mark);
 	wr_bytes(w, record);
 	step_entry_end(&n->step, mark);

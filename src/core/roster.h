@@ -67,8 +67,9 @@ const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welc
  * else that counts is to come. */
 bool roster_covered(const struct roster *r, const struct vector *held);
 bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1]); /* the folder's */
-/* Whether an invitation's token (hash of its secret) was used by an ADD record. */
-bool roster_token_used(const struct roster *r, const struct hash *token);
+/* How many ADD records used an invitation's token (hash of its secret); *gone (may be NULL): one
+ * who came in by it is a member no more. */
+uint32_t roster_token_uses(const struct roster *r, const struct hash *token, bool *gone);
 /* Append a new record by this device, signed, with the present heads as parents, to w.  It is not
  * taken yet: roster_add() it.  m: kind, subject, role, epoch, name, text, box, token, vec. */
 enum err roster_write(struct roster *r, const struct member_record *m, int64_t wall_ms,

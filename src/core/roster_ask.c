@@ -135,12 +135,20 @@ bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1])
 	return true;
 }
 
-bool roster_token_used(const struct roster *r, const struct hash *token)
+uint32_t roster_token_uses(const struct roster *r, const struct hash *token, bool *gone)
 {
-	for (uint32_t k = 0; k < r->count; k++)
-		if (r->at[k].counts && memcmp(r->at[k].m.token.b, token->b, HASH_LEN) == 0)
-			return true;
-	return false;
+	uint32_t uses = 0;
+	bool any = false;
+
+	for (const struct record_held *h = r->at; h < r->at + r->count; h++) {
+		if (!h->counts || memcmp(h->m.token.b, token->b, HASH_LEN) != 0)
+			continue;
+		uses++;
+		any |= r->now.at[h->subject].role == ROLE_NONE;
+	}
+	if (gone)
+		*gone = any;
+	return uses;
 }
 
 /* ---- what is accepted ---- */

@@ -6,10 +6,13 @@ peerfs_SOURCES = \
 	src/prog/client.c src/prog/client.h \
 	src/prog/device.c src/prog/device.h \
 	src/prog/exits.c src/prog/exits.h \
+	src/prog/invite.c src/prog/invite.h \
 	src/prog/letgo.c src/prog/letgo.h \
 	src/prog/offline.c src/prog/offline.h \
+	src/prog/pair.c src/prog/pair.h \
 	src/prog/peerfs.c \
 	src/prog/point.c src/prog/point.h \
+	src/prog/prompt.c src/prog/prompt.h \
 	src/prog/show.c src/prog/show.h \
 	src/prog/undo.c src/prog/undo.h \
 	src/prog/when.c src/prog/when.h

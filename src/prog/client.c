@@ -556,3 +556,20 @@ json_t *client_path(json_t *o, const char *key, const char *path)
 	free(hex);
 	return o;
 }
+
+enum exits client_once(bool start, const char *method, json_t *take_parameters, json_t **ret)
+{
+	struct paths p;
+	struct ctl c;
+	enum exits x = client_paths(&p);
+
+	if (!x)
+		x = client_connect(&p, start, &c);
+	if (x) {
+		json_decref(take_parameters);
+		return x;
+	}
+	x = client_ask(&c, method, take_parameters, -1, ret);
+	ctl_close(&c);
+	return x;
+}

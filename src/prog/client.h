@@ -22,6 +22,8 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret);
 /* Ask and give the answer's parameters; what went wrong is said.  fd: passed along, or -1. */
 enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters, int fd,
 		      json_t **ret);
+/* Connect, ask and hang up. */
+enum exits client_once(bool start, const char *method, json_t *take_parameters, json_t **ret);
 /* Start the daemon and wait until it is ready; why it is not is said. */
 enum exits client_start(const struct paths *p);
 /* ctl_connect(), but waits for a daemon that begins, ends, becomes another, or is about to be

@@ -328,7 +328,8 @@ static enum exits join_failed(const struct invitation *i, const struct joining *
 		return folders_failed(
 			s, EXIT_TIME,
 			"no answer from the device that invited, at %s: is its daemon running "
-			"and the address reachable?  Then join again",
+			"and the address reachable?  Then join again, with --at HOST if it has "
+			"another",
 			i->addr);
 	if (e == ERR_REFUSED)
 		return folders_failed(s, EXIT_REFUSED,
@@ -471,22 +472,23 @@ enum exits folders_none(const struct daemon *d, const char *name, struct folders
 			      name);
 }
 
-enum exits folders_invite(struct daemon *d, const char *name, enum role role, int64_t seconds,
+enum exits folders_invite(struct daemon *d, const char *name, const struct folders_terms *t,
 			  char text[INVITATION_TEXT_MAX], struct folders_say *s)
 {
 	struct folder *f = loop_get(d->loop, name);
-	struct invitation i = {.role = (uint8_t)role};
+	struct invitation i = {.role = (uint8_t)t->role};
 	struct event ev = {.kind = EV_INVITE};
 
 	if (!f)
 		return folders_none(d, name, s);
 	i.folder = f->id;
 	i.admin = d->device.pub;
-	i.expires_ms = clock_wall_ms() + seconds * 1000;
+	i.expires_ms = clock_wall_ms() + t->seconds * 1000;
 	rand_seed(i.secret);
 	loop_addrs(d->loop, i.addr);
 	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
-	ev.invite.role = role;
+	ev.invite.role = t->role;
+	ev.invite.more = (uint16_t)(t->uses - 1);
 	ev.invite.expires_ms = i.expires_ms;
 	host_lock(f->host);
 	bool admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;

@@ -6,10 +6,10 @@
  * needs one, and mounts itself: the /dev/fuse descriptor goes to the daemon with the request.
  * Errors say what happened, to which path or peer, and what to do next; exits.h has the codes.
  */
-#include "codec/wire.h"
 #include "front/mount.h"
 #include "prog/client.h"
 #include "prog/device.h"
+#include "prog/invite.h"
 #include "prog/offline.h"
 #include "prog/point.h"
 #include "prog/show.h"
@@ -29,7 +29,7 @@ struct command {
 	enum exits (*run)(const struct command *c, char **args, int count);
 };
 struct options { /* given to the command at hand */
-	const char *name, *listen, *role, *expires, *at, *to, *keep;
+	const char *name, *listen, *role, *expires, *at, *to, *keep, *uses, *out, *file;
 	bool print, json, lazy, rebuild, all;
 };
 static struct options given;
@@ -40,16 +40,6 @@ static enum exits usage(const struct command *c)
 }
 
 /* ---- mounting ---- */
-
-static enum exits mounted_too(enum exits x, const char *did, const char *name, const char *dir)
-{
-	if (!x) {
-		(void)printf("%s \"%s\" and mounted it on %s\n", did, name, dir);
-		return EXIT_DONE;
-	}
-	return client_fail(EXIT_PARTLY, "%s \"%s\", but it is not mounted: peerfs mount %s %s", did,
-			   name, name, dir);
-}
 
 static enum exits run_mount(const struct command *cmd, char **args, int count)
 {
@@ -152,7 +142,7 @@ static enum exits run_create(const struct command *cmd, char **args, int count)
 	}
 	x = client_ask(&c, "create", json_pack("{s:s}", "name", args[0]), -1, NULL);
 	if (!x)
-		x = mounted_too(point_attach(&c, &p, args[0], dir), "created", args[0], dir);
+		x = point_tell(point_attach(&c, &p, args[0], dir), "created", args[0], dir);
 	else
 		point_unmake(dir, made);
 	ctl_close(&c);
@@ -161,126 +151,33 @@ static enum exits run_create(const struct command *cmd, char **args, int count)
 
 static enum exits run_join(const struct command *cmd, char **args, int count)
 {
-	char dir[PATHS_MAX];
-	struct invitation i;
-	struct paths p;
-	struct ctl c;
-	json_t *joined;
-	bool made;
-	enum exits x = client_paths(&p);
-	enum err e = invitation_parse(args[0], &i);
+	const bool key_given = !given.file && count > 0;
+	const struct invite_join j = {.key = key_given ? args[0] : NULL,
+				      .file = given.file,
+				      .dir = count > key_given ? args[count - 1] : NULL,
+				      .name = given.name,
+				      .at = given.at};
 
-	(void)cmd, (void)count;
-	if (e)
-		return client_fail(e == ERR_VERSION ? EXIT_VERSION : EXIT_REFUSED,
-				   e == ERR_VERSION ? "the invitation is of a newer version of "
-						      "peerfs: upgrade this device"
-						    : "this is not an invitation, or it is "
-						      "damaged: copy the whole line that \"peerfs "
-						      "invite\" printed");
-	if (!x)
-		x = point_prepare(args[1], dir, &made);
-	if (x)
-		return x;
-	x = client_connect(&p, true, &c);
-	if (x) {
-		point_unmake(dir, made);
-		return x;
-	}
-	json_t *ask = json_pack("{s:s}", "invitation", args[0]);
-
-	if (given.name)
-		(void)json_object_set_new(ask, "name", json_string(given.name));
-	x = client_ask(&c, "join", ask, -1, &joined);
-	if (!x) {
-		const char *name = json_string_value(json_object_get(joined, "name"));
-
-		x = mounted_too(point_attach(&c, &p, name, dir), "joined", name, dir);
-		json_decref(joined);
-	} else {
-		point_unmake(dir, made);
-	}
-	ctl_close(&c);
-	return x;
-}
-
-/* "30m", "24h", "7d" in seconds; 0: nonsense. */
-static json_int_t seconds_of(const char *s)
-{
-	char *end;
-	long long n = strtoll(s, &end, 10);
-	static const struct {
-		char unit;
-		long long seconds;
-	} units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
-
-	if (n <= 0 || n > 36500 || strlen(end) != 1)
-		return 0;
-	for (size_t i = 0; i < ARRAY_LEN(units); i++)
-		if (units[i].unit == *end)
-			return n * units[i].seconds;
-	return 0;
+	return given.file && count > 1 ? usage(cmd) : invite_join(&j);
 }
 
 static enum exits run_invite(const struct command *cmd, char **args, int count)
 {
-	const char *role = given.role ? given.role : "writer";
-	json_int_t seconds = seconds_of(given.expires ? given.expires : "24h");
-	enum role parsed;
-	struct paths p;
-	struct ctl c;
-	json_t *answer;
-	enum exits x = client_paths(&p);
+	const struct invite i = {args[0], given.role, given.expires, given.uses, given.out};
 
 	(void)count;
-	if (!given.print)
-		return usage(cmd);
-	if (!role_parse(role, &parsed) || parsed == ROLE_NONE)
-		return client_fail(EXIT_USAGE, "\"%s\" is not a role: reader, writer or admin",
-				   role);
-	if (seconds == 0)
-		return client_fail(EXIT_USAGE, "\"%s\" is not a time: 30m, 24h or 7d, say",
-				   given.expires);
-	if (!x)
-		x = client_connect(&p, true, &c);
-	if (x)
-		return x;
-	x = client_ask(
-		&c, "invite",
-		json_pack("{s:s, s:s, s:I}", "name", args[0], "role", role, "seconds", seconds), -1,
-		&answer);
-	if (!x) {
-		(void)puts(json_string_value(json_object_get(answer, "invitation")));
-		json_decref(answer);
-	}
-	ctl_close(&c);
-	return x;
+	if (given.print || given.out)
+		return given.print && given.out ? usage(cmd) : invite_token(&i);
+	return given.expires || given.uses ? usage(cmd) : invite_pair(&i);
 }
 
 /* ---- what there is ---- */
-
-static enum exits ask(const char *method, json_t *take_parameters, json_t **ret)
-{
-	struct paths p;
-	struct ctl c;
-	enum exits x = client_paths(&p);
-
-	if (!x)
-		x = client_connect(&p, false, &c);
-	if (x) {
-		json_decref(take_parameters);
-		return x;
-	}
-	x = client_ask(&c, method, take_parameters, -1, ret);
-	ctl_close(&c);
-	return x;
-}
 
 static enum exits ask_and_show(const char *method, json_t *take_parameters,
 			       void (*show)(const json_t *o))
 {
 	json_t *answer;
-	enum exits x = ask(method, take_parameters, &answer);
+	enum exits x = client_once(false, method, take_parameters, &answer);
 
 	if (!x) {
 		(given.json ? show_json : show)(answer);
@@ -306,8 +203,9 @@ static enum exits run_status(const struct command *cmd, char **args, int count)
 
 static enum exits run_peers(const struct command *cmd, char **args, int count)
 {
-	(void)cmd, (void)args, (void)count;
-	return ask_and_show("peers", NULL, show_peers);
+	if (count == 0)
+		return ask_and_show("peers", NULL, show_peers);
+	return count == 2 && strcmp(args[0], "add") == 0 ? invite_look_at(args[1]) : usage(cmd);
 }
 
 static enum exits run_conflicts(const struct command *cmd, char **args, int count)
@@ -336,7 +234,7 @@ static enum exits run_resolve(const struct command *cmd, char **args, int count)
 	}
 	json_t *what = json_pack("{s:o, s:b}", "paths", paths, "all", given.all);
 
-	x = ask("resolve", client_path(what, "keep", given.keep), &answer);
+	x = client_once(false, "resolve", client_path(what, "keep", given.keep), &answer);
 	if (x)
 		return x;
 	(given.json ? show_json : show_resolved)(answer);
@@ -389,11 +287,11 @@ static enum exits run_seat(const struct command *cmd, char **args, int count)
 {
 	json_t *answer, *f;
 	size_t i;
-	enum exits x = ask(cmd->name,
-			   json_pack("{s:s, s:s*, s:s*}", "device", args[0], "role",
-				     cmd->least > 1 ? args[1] : NULL, "folder",
-				     count > cmd->least ? args[count - 1] : NULL),
-			   &answer);
+	enum exits x = client_once(false, cmd->name,
+				   json_pack("{s:s, s:s*, s:s*}", "device", args[0], "role",
+					     cmd->least > 1 ? args[1] : NULL, "folder",
+					     count > cmd->least ? args[count - 1] : NULL),
+				   &answer);
 
 	if (x)
 		return x;
@@ -575,19 +473,25 @@ static const struct command commands[] = {
 	{"init", "[--name NAME] [--listen ADDRESS:PORT]",
 	 "Make this device's key, and set how others see and reach it.", 0, 0, run_init},
 	{"create", "NAME DIR", "Create a folder and mount it on DIR.", 2, 2, run_create},
-	{"invite", "NAME --print [--role ROLE] [--expires TIME]",
-	 "Print one line that lets one more device join: keep it secret.\n"
-	 "ROLE: reader, writer (default) or admin.  TIME: 30m, 24h (default), 7d.",
+	{"invite", "NAME [--role ROLE] [--print | --out FILE] [--uses N] [--expires TIME]",
+	 "Show a short code for a device nearby, wait for it, and ask before it is let in.\n"
+	 "ROLE: reader, writer (default) or admin.\n"
+	 "--print, --out: instead one line that lets N devices (1) join without anybody being\n"
+	 "asked, as writers at most, within TIME: 30m, 24h (default), 7d.  Keep it secret.",
 	 1, 1, run_invite},
-	{"join", "INVITATION DIR [--name NAME]", "Join a folder and mount it on DIR.", 2, 2,
-	 run_join},
+	{"join", "[CODE | INVITATION | --file FILE] [DIR] [--name NAME] [--at HOST[:PORT]]",
+	 "Join a folder and mount it on DIR, by default its name in this directory.\n"
+	 "Alone it asks for the code.  HOST: the device that invites, if it is not found.",
+	 0, 2, run_join},
 	{"mount", "NAME [DIR]", "Mount a folder; without DIR where it was last.", 1, 2, run_mount},
 	{"umount", "DIR [--lazy]", "Unmount a folder; it goes on being served to peers.", 1, 1,
 	 run_umount},
 	{"status", "[PATH] [--json]",
 	 "What the daemon does; or of PATH: how much of it is here, and why it last failed.", 0, 1,
 	 run_status},
-	{"peers", "[--json]", "The members of each folder and who is connected.", 0, 0, run_peers},
+	{"peers", "[--json] | add HOST[:PORT]",
+	 "The members of each folder and who is connected; add: look for absent ones there, too.",
+	 0, 2, run_peers},
 	{"devices", "[--json]", "The members of each folder, with their ids and roles.", 0, 0,
 	 run_devices},
 	{"role", "DEVICE reader|writer|admin [NAME] [--json]",
@@ -666,25 +570,35 @@ static enum exits run_help(const struct command *cmd, char **args, int count)
 	(void)puts("peerfs shares a folder among your devices, without a server.\n");
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
 		(void)printf("  peerfs %s %s\n", commands[i].name, commands[i].usage);
-	(void)puts("\nBegin with \"peerfs create NAME DIR\" here, \"peerfs invite NAME --print\",\n"
-		   "and \"peerfs join INVITATION DIR\" on the other device.  See peerfs(1).");
+	(void)puts("\nBegin with \"peerfs create NAME DIR\" here, \"peerfs invite NAME\",\n"
+		   "and \"peerfs join\" on the other device.  See peerfs(1).");
 	return EXIT_DONE;
 }
 
 static bool parse(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{"name", required_argument, NULL, 'n'},    {"listen", required_argument, NULL, 'l'},
-		{"role", required_argument, NULL, 'r'},    {"at", required_argument, NULL, 'a'},
-		{"to", required_argument, NULL, 't'},      {"keep", required_argument, NULL, 'k'},
-		{"expires", required_argument, NULL, 'e'}, {"print", no_argument, NULL, 'p'},
-		{"json", no_argument, NULL, 'j'},          {"lazy", no_argument, NULL, 'z'},
-		{"rebuild", no_argument, NULL, 'b'},       {"all", no_argument, NULL, 'A'},
-		{"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0}};
+	static const struct option options[] = {{"name", required_argument, NULL, 'n'},
+						{"listen", required_argument, NULL, 'l'},
+						{"role", required_argument, NULL, 'r'},
+						{"at", required_argument, NULL, 'a'},
+						{"to", required_argument, NULL, 't'},
+						{"keep", required_argument, NULL, 'k'},
+						{"expires", required_argument, NULL, 'e'},
+						{"print", no_argument, NULL, 'p'},
+						{"json", no_argument, NULL, 'j'},
+						{"lazy", no_argument, NULL, 'z'},
+						{"rebuild", no_argument, NULL, 'b'},
+						{"all", no_argument, NULL, 'A'},
+						{"uses", required_argument, NULL, 'u'},
+						{"out", required_argument, NULL, 'o'},
+						{"file", required_argument, NULL, 'f'},
+						{"help", no_argument, NULL, 'h'},
+						{NULL, 0, NULL, 0}};
 	const char **const texts[128] = {
-		['n'] = &given.name,   ['l'] = &given.listen, ['r'] = &given.role,
-		['a'] = &given.at,     ['t'] = &given.to,     ['k'] = &given.keep,
-		['e'] = &given.expires};
+		['n'] = &given.name,    ['l'] = &given.listen, ['r'] = &given.role,
+		['a'] = &given.at,      ['t'] = &given.to,     ['k'] = &given.keep,
+		['e'] = &given.expires, ['u'] = &given.uses,   ['o'] = &given.out,
+		['f'] = &given.file};
 	bool *const flags[128] = {['p'] = &given.print,
 				  ['j'] = &given.json,
 				  ['z'] = &given.lazy,

@@ -329,6 +329,11 @@ static enum exits start(struct serving *s)
 			       : e == ERR_INVAL     ? "there is no such address"
 						    : err_text(e),
 			       s->d.paths.config);
+	if (s->d.conf.beacons == CONF_YES)
+		loop_discover(s->d.loop, CONF_PORT);
+	e = loop_try_also(s->d.loop, s->d.conf.peers);
+	if (e)
+		return give_up(s, EXIT_FAILED, "cannot start: %s", err_text(e));
 	s->d.stop = stop;
 	s->d.restart = restart;
 	s->d.stop_arg = s;

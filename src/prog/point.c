@@ -102,3 +102,13 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 		(void)client_fail(x, "%s", text);
 	return x;
 }
+
+enum exits point_tell(enum exits x, const char *did, const char *name, const char *dir)
+{
+	if (!x) {
+		(void)printf("%s \"%s\" and mounted it on %s\n", did, name, dir);
+		return EXIT_DONE;
+	}
+	return client_fail(EXIT_PARTLY, "%s \"%s\", but it is not mounted: peerfs mount %s %s", did,
+			   name, name, dir);
+}

@@ -12,5 +12,7 @@ enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made);
 void point_unmake(const char *dir, bool made);
 /* Mount the folder of that name on dir, served by the daemon behind c. */
 enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, const char *dir);
+/* Say what was done ("created"), and by x of point_attach() whether it is mounted, too. */
+enum exits point_tell(enum exits x, const char *did, const char *name, const char *dir);
 
 #endif

@@ -164,6 +164,20 @@ static enum exits on_peers(struct asked *a)
 	return EXIT_DONE;
 }
 
+/* The configuration has other addresses to look for members at. */
+static enum exits on_look(struct asked *a)
+{
+	char addrs[CONF_TEXT];
+	enum err e = conf_get(a->d->paths.config, "device.peers", addrs, sizeof(addrs), a->say.text,
+			      sizeof(a->say.text));
+
+	if (e)
+		return EXIT_USAGE;
+	e = loop_try_also(a->d->loop, addrs);
+	(void)snprintf(a->say.text, sizeof(a->say.text), "%s", err_text(e));
+	return e ? exits_of(e) : EXIT_DONE;
+}
+
 static enum exits on_conflicts(struct asked *a)
 {
 	a->result = contend_list(a->d);
@@ -191,6 +205,7 @@ static enum exits on_invite(struct asked *a)
 {
 	const char *name = text_in(a, "name"), *role_name = text_in(a, "role");
 	json_int_t seconds = json_integer_value(json_object_get(a->parameters, "seconds"));
+	json_int_t uses = json_integer_value(json_object_get(a->parameters, "uses"));
 	char text[INVITATION_TEXT_MAX];
 	enum role role;
 
@@ -207,7 +222,10 @@ static enum exits on_invite(struct asked *a)
 			       "writer");
 		return EXIT_USAGE;
 	}
-	enum exits x = folders_invite(a->d, name, role, seconds, text, &a->say);
+	if (uses < 0 || uses > MEMBERS_MAX || seconds > INT32_MAX * (json_int_t)2)
+		return lacking(a, "uses and seconds that can be");
+	const struct folders_terms terms = {role, seconds, uses ? (uint32_t)uses : 1};
+	enum exits x = folders_invite(a->d, name, &terms, text, &a->say);
 
 	if (!x)
 		a->result = json_pack("{s:s}", "invitation", text);
@@ -326,7 +344,7 @@ static const struct {
 	{"stop", on_stop},           {"versions", on_versions}, {"past", on_past},
 	{"past_read", on_past_read}, {"restore", on_restore},   {"resolve", on_resolve},
 	{"poke", on_poke},           {"restart", on_restart},   {"role", on_role},
-	{"revoke", on_revoke},       {"retire", on_retire},
+	{"revoke", on_revoke},       {"retire", on_retire},     {"look", on_look},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)

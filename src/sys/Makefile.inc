@@ -22,11 +22,13 @@ libsys_a_SOURCES += \
 	src/sys/clock.c src/sys/clock.h \
 	src/sys/conn.c \
 	src/sys/dial.c \
+	src/sys/discover.c \
 	src/sys/flow.c src/sys/flow.h \
 	src/sys/hello.c src/sys/hello.h \
 	src/sys/link.c src/sys/link.h src/sys/link_impl.h \
 	src/sys/machine.c src/sys/machine.h \
 	src/sys/meet.c \
+	src/sys/nets.c src/sys/nets.h \
 	src/sys/rand.c src/sys/rand.h \
 	src/sys/report.c src/sys/report.h
 libsys_a_SOURCES += \

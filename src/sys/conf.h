@@ -18,7 +18,7 @@
 #define CONF_TEXT (CONF_LINE_MAX + 1)
 #define CONF_FOLDERS_MAX 256
 #define CONF_FOLDER_NAME_MAX 64
-#define CONF_PORT 27182 /* where a device listens unless told otherwise */
+#define CONF_PORT 27182 /* where a device listens unless told otherwise; of beacons, always */
 #define CONF_WHY 512 /* room that fits each error text */
 
 enum conf_owner { CONF_OWNER_MOUNTER = 0, CONF_OWNER_PRESERVE };
@@ -40,6 +40,8 @@ struct conf {
 	char name[CONF_TEXT]; /* the host's name unless given */
 	char listen[CONF_TEXT];
 	char announce[CONF_TEXT]; /* comma list, or "" */
+	char peers[CONF_TEXT]; /* likewise */
+	uint32_t beacons; /* enum conf_yes */
 	uint32_t log_level; /* enum report_level */
 	struct conf_folder *folders; /* owned */
 	size_t folder_count;

@@ -540,26 +540,6 @@ static bool admit(struct conn *c)
 	return true;
 }
 
-void conn_name(const struct sockaddr *of, char ret[LINK_ADDR_TEXT])
-{
-	char host[INET6_ADDRSTRLEN] = "?";
-	struct sockaddr_in four;
-	struct sockaddr_in6 six;
-
-	if (of->sa_family == AF_INET6) {
-		memcpy(&six, of, sizeof(six));
-		const bool mapped = IN6_IS_ADDR_V4MAPPED(&six.sin6_addr);
-		(void)uv_inet_ntop(mapped ? AF_INET : AF_INET6,
-				   six.sin6_addr.s6_addr + (mapped ? 12 : 0), host, sizeof(host));
-		(void)snprintf(ret, LINK_ADDR_TEXT, mapped ? "%s:%u" : "[%s]:%u", host,
-			       ntohs(six.sin6_port));
-	} else {
-		memcpy(&four, of, sizeof(four));
-		(void)uv_ip4_name(&four, host, sizeof(host));
-		(void)snprintf(ret, LINK_ADDR_TEXT, "%s:%u", host, ntohs(four.sin_port));
-	}
-}
-
 static void name_peer(struct conn *c)
 {
 	struct sockaddr_storage from;
@@ -568,7 +548,7 @@ static void name_peer(struct conn *c)
 	if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&from, &len))
 		return;
 	c->from = budget_source((struct sockaddr *)&from);
-	conn_name((struct sockaddr *)&from, c->addr);
+	nets_name((struct sockaddr *)&from, c->addr);
 }
 
 void conn_accept(struct listener *from)

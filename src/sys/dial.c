@@ -8,6 +8,9 @@
  * end before they have said who we are.  When all have failed, the next round comes after a wait
  * that doubles, jittered by half, so that a folder's devices do not dial in step.
  *
+ * Each round also asks the machine's links for the folder (discover.c); whoever is heard there is
+ * dialled at once, beside the rounds.
+ *
  * I1  tries counts the dials and look-ups under way; no round begins while there are any
  * I2  no round begins while there is a session
  *
@@ -64,7 +67,12 @@ static void back_off(struct link *l, struct keep *k)
 static void one_over(struct link *l, struct keep *k)
 {
 	assert(k->tries);
-	if (--k->tries == 0 && !conn_busy(l, k->folder, &k->who))
+	if (--k->tries || conn_busy(l, k->folder, &k->who))
+		return;
+	if (k->next_ms > uv_now(l->loop) ||
+	    k->again) /* it was no round, or not the one that is due */
+		link_arm(l, k->next_ms);
+	else
 		back_off(l, k);
 }
 
@@ -86,6 +94,7 @@ void dial_lost(struct link *l, uint32_t folder, const struct device_id *who, uin
 		return;
 	if (lived_ms >= l->times.half_open_ms) /* else it may be refused at once, again and again */
 		k->wait_ms = l->times.retry_min_ms;
+	k->found_ms = k->next_ms = 0;
 	if (k->tries == 0)
 		back_off(l, k);
 }
@@ -170,27 +179,61 @@ static enum err dial_one(struct link *l, struct keep *k, const char *addr)
 	return ERR_OK;
 }
 
-static void round_start(struct link *l, struct keep *k)
+void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
+		const struct sockaddr *at)
 {
-	const char *at = k->addrs;
+	struct keep *k = find(l, folder, who);
+	char addr[LINK_ADDR_TEXT];
+
+	if (!k)
+		return;
+	nets_name(at, addr);
+	for (const struct conn *c = l->conns; c; c = c->next)
+		if (c->keep == k && c->state != CONN_DIALLING && strcmp(c->addr, addr) == 0)
+			return;
+	if (budget_take_one(&k->found_ms, LINK_FOUND_BURST, LINK_FOUND_EVERY_MS, uv_now(l->loop)))
+		dial_address(l, k, addr, at);
+}
+
+/* Whether we have reached another device of that folder there. */
+static bool is_taken(const struct link *l, uint32_t folder, const char *addr)
+{
+	for (const struct conn *c = l->conns; c; c = c->next)
+		if (c->state == CONN_UP && c->folder == folder && strcmp(c->addr, addr) == 0)
+			return true;
+	return false;
+}
+
+static void dial_list(struct link *l, struct keep *k, const char *at, bool its_own)
+{
 	unsigned count = 0;
 
-	k->tries++; /* of this loop, lest a dial that fails at once ends the round */
 	while (*at && count < LINK_ADDRS_MAX) {
 		char addr[LINK_ADDR_TEXT];
+		at += strspn(at, " ");
 		size_t len = strcspn(at, ",");
 		size_t fits = MIN(len, sizeof(addr) - 1);
 
 		memcpy(addr, at, fits);
 		addr[fits] = '\0';
 		at += len + (at[len] == ',');
-		if (len == 0)
+		if (len == 0 || (!its_own && is_taken(l, k->folder, addr)))
 			continue;
 		count++;
 		enum err e = dial_one(l, k, addr);
 		if (e)
 			l->ops.dial_failed(l->ops.arg, k->folder, addr, e);
 	}
+}
+
+static void round_start(struct link *l, struct keep *k)
+{
+	k->again = false;
+	k->tries++; /* of this loop, lest a dial that fails at once ends the round */
+	dial_list(l, k, k->addrs, true);
+	if (l->also)
+		dial_list(l, k, l->also, false);
+	discover_ask(l->discover, k->folder, k->wait_ms / 4); /* once for all who are absent */
 	one_over(l, k);
 }
 
@@ -210,7 +253,17 @@ static void soon(struct link *l, struct keep *k)
 {
 	k->wait_ms = l->times.retry_min_ms;
 	k->next_ms = 0;
+	k->again = true;
 	link_arm(l, 0);
+}
+
+void dial_all_soon(struct link *l)
+{
+	for (struct keep *k = l->keeps; k; k = k->next) {
+		soon(l, k);
+		if (k->tries) /* its next round waits for dials that may lead nowhere */
+			discover_ask(l->discover, k->folder, k->wait_ms / 4);
+	}
 }
 
 static void keep(struct link *l, struct command *m)
@@ -296,8 +349,7 @@ void dial_run(struct link *l, struct command *take)
 			}
 		break;
 	case COMMAND_DIAL:
-		for (struct keep *k = l->keeps; k; k = k->next)
-			soon(l, k);
+		dial_all_soon(l);
 		break;
 	case COMMAND_GONE:
 		folder_gone(l, take->folder);

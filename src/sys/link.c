@@ -223,6 +223,7 @@ void link_handle_closed(struct link *l)
 		void *arg = l->freed_arg;
 
 		free(l->spare);
+		free(l->also);
 		(void)pthread_mutex_destroy(&l->lock);
 		memset(&l->self, 0, sizeof(l->self));
 		free(l);
@@ -256,6 +257,8 @@ void link_free(struct link *l, void (*done)(void *arg), void *arg)
 	while (l->conns)
 		conn_end(l->conns, ERR_CLOSED);
 	dial_free(l);
+	discover_free(l->discover);
+	l->discover = NULL;
 	pthread_mutex_lock(&l->lock);
 	struct command *m = l->commands;
 	l->commands = NULL;
@@ -344,6 +347,24 @@ enum err link_listen(struct link *l, const char *addr, uint16_t *port)
 	    uv_ip4_addr("0.0.0.0", (int)strtoul(number, NULL, 10), &any) == 0)
 		e = listen_on(l, (struct sockaddr *)&any, port);
 	return e;
+}
+
+void link_look_around(struct link *l)
+{
+	if (discover_look(l->discover))
+		dial_all_soon(l);
+}
+
+enum err link_try_also(struct link *l, const char *addrs)
+{
+	char *copy = strdup(addrs);
+
+	if (!copy)
+		return fail(ERR_NOMEM);
+	free(l->also);
+	l->also = copy;
+	dial_all_soon(l);
+	return ERR_OK;
 }
 
 /* ---- calls from any thread ---- */

@@ -39,6 +39,8 @@
 #define LINK_SESSIONS_MAX 4096 /* half-open ones included */
 #define LINK_FOLDERS_MAX 256
 #define LINK_KEEPS_MAX 4096
+#define LINK_FOUND_BURST 4 /* dials of one device because of beacons, at once */
+#define LINK_FOUND_EVERY_MS 10000 /* and then one in so long */
 #define LINK_ADDRS_MAX 8 /* tried at once for one device */
 
 enum link_class { LINK_CONTROL = 0, LINK_BULK = 1 };
@@ -72,6 +74,14 @@ void link_free(struct link *l, void (*done)(void *arg), void *arg); /* closes al
  * ERR_BUSY: port in use; ERR_INVAL: not an address; ERR_PERM, ERR_UNREACHABLE (no such address
  * here). */
 enum err link_listen(struct link *l, const char *addr, uint16_t *port) MUST_USE;
+/* Look for absent devices on this machine's links, by beacons to udp_port, and be found there at
+ * tcp_port; once, on the loop's thread.  ERR_BUSY, ERR_PERM, ERR_NOMEM: it may work in part. */
+enum err link_discover(struct link *l, const struct sign_pair *device, uint16_t udp_port,
+		       uint16_t tcp_port) MUST_USE;
+void link_look_around(struct link *l); /* the loop's thread: those links may have changed */
+/* The loop's thread: addresses (comma list) to try for every absent device, beside its own; they
+ * replace those given before.  ERR_NOMEM. */
+enum err link_try_also(struct link *l, const char *addrs) MUST_USE;
 /* Serve a folder under number no from now on (unserve: link_folder_gone). */
 enum err link_folder(struct link *l, uint32_t no, const struct folder_id *id) MUST_USE;
 void link_folder_gone(struct link *l, uint32_t no); /* ends its sessions and dials too */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * link_impl.h - what link.c, conn.c and dial.c share; nobody else includes it
+ * link_impl.h - what the files of the link share; nobody else includes it
  *
  * Fields under "lock" are read and written with link.lock held; all others belong to the loop's
  * thread.  The lock is never held over a callback or a system call.
@@ -13,6 +13,7 @@
 #include "sys/flow.h"
 #include "sys/hello.h"
 #include "sys/link.h"
+#include "sys/nets.h"
 #include <pthread.h>
 #include <stdatomic.h>
 
@@ -76,8 +77,10 @@ struct keep { /* a device we want a session with */
 	struct device_id who;
 	char *addrs; /* owned */
 	bool joining;
+	bool again; /* things have changed since its last round began */
 	unsigned tries; /* dials and look-ups under way */
 	uint64_t next_ms, wait_ms; /* when to dial next; the back-off */
+	uint64_t found_ms; /* a bucket, for dials because of beacons */
 };
 
 struct resolve { /* a host name being looked up */
@@ -119,6 +122,8 @@ struct link {
 	struct conn *conns, *conns_last;
 	struct keep *keeps;
 	struct resolve *resolving;
+	char *also; /* link_try_also(); owned; NULL: none */
+	struct discover *discover; /* NULL: no beacons */
 	unsigned count, half_open, handles; /* conns in slots; of those; of libuv */
 	unsigned corked; /* > 0: flush at the end of the batch */
 	uint8_t *spare; /* one batch buffer that no conn uses */
@@ -164,7 +169,6 @@ void conn_flush(struct conn *c);
 void conn_dirty(struct conn *c);
 /* Time's work on one; returns when to look again. */
 uint64_t conn_tick(struct conn *c, uint64_t now);
-void conn_name(const struct sockaddr *of, char ret[LINK_ADDR_TEXT]); /* HOST:PORT, [V6]:PORT */
 bool conn_half_open(const struct conn *c);
 /* A PING or PONG is seen to and said to be ours; the owner never sees one. */
 enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours) MUST_USE;
@@ -185,8 +189,18 @@ uint64_t dial_tick(struct keep *k, struct link *l, uint64_t now);
 void dial_over(struct link *l, struct keep *k, const char *addr, enum err why);
 /* A session with that device ended that had lived so long. */
 void dial_lost(struct link *l, uint32_t folder, const struct device_id *who, uint64_t lived_ms);
+/* A beacon says that the device is there: it is dialled, if it is wanted. */
+void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
+		const struct sockaddr *at);
+void dial_all_soon(struct link *l); /* without back-off */
 void dial_free(struct link *l);
 /* HOST:PORT, [V6]:PORT, :PORT.  ERR_INVAL. */
 enum err dial_split(const char *text, size_t len, char host[LINK_ADDR_TEXT], char port[8]) MUST_USE;
+
+/* ---- discover.c: all accept NULL ---- */
+/* Ask the links for a folder, unless that was done within so many ms. */
+void discover_ask(struct discover *d, uint32_t folder, uint64_t unless_ms);
+bool discover_look(struct discover *d); /* at the machine's links; whether they have changed */
+void discover_free(struct discover *d);
 
 #endif

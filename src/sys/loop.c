@@ -489,6 +489,21 @@ static void interface_addrs(char *text, size_t size, uint16_t port, bool v6)
 	add_addr(text, size, "127.0.0.1", false, port);
 }
 
+static bool listens_on(const struct loop *l, const char *host)
+{
+	return strncmp(l->listen, host, strlen(host)) == 0 && l->listen[strlen(host)] == ':';
+}
+
+static bool listens_on_both(const struct loop *l) /* families */
+{
+	return listens_on(l, "*") || listens_on(l, "[::]");
+}
+
+static bool listens_on_all(const struct loop *l) /* addresses */
+{
+	return listens_on_both(l) || listens_on(l, "0.0.0.0");
+}
+
 static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 {
 	const char *colon = strrchr(l->listen, ':');
@@ -501,11 +516,8 @@ static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 	}
 	if (!l->listen[0])
 		return;
-	bool any4 = host == 0 || strncmp(l->listen, "0.0.0.0", host) == 0 || l->listen[0] == '*';
-	bool any6 = strncmp(l->listen, "[::]", 4) == 0;
-
-	if (any4 || any6)
-		interface_addrs(ret, LOOP_ADDRS_MAX, l->port, any6);
+	if (listens_on_all(l))
+		interface_addrs(ret, LOOP_ADDRS_MAX, l->port, listens_on_both(l));
 	else
 		(void)snprintf(ret, LOOP_ADDRS_MAX, "%.*s:%u", (int)host, l->listen, l->port);
 }
@@ -524,13 +536,41 @@ uint16_t loop_port(const struct loop *l)
 
 enum err loop_listen(struct loop *l, const char *addr)
 {
-	enum err e = link_listen(l->link, addr, &l->port);
+	enum err e = link_listen(l->link, addr + (strncmp(addr, "*:", 2) == 0), &l->port);
 
 	if (e)
 		return e;
 	(void)snprintf(l->listen, sizeof(l->listen), "%s", addr);
 	find_addrs(l, l->addrs);
 	return ERR_OK;
+}
+
+void loop_discover(struct loop *l, uint16_t udp_port)
+{
+	enum err e =
+		listens_on_all(l) ? link_discover(l->link, l->c.device, udp_port, l->port) : ERR_OK;
+
+	if (e)
+		report(REPORT_WARN,
+		       "cannot use UDP port %u (%s): devices nearby may not be found by themselves",
+		       udp_port, err_text(e));
+}
+
+struct trying {
+	struct loop *l;
+	const char *addrs;
+};
+
+static enum err try_job(void *arg)
+{
+	const struct trying *t = arg;
+
+	return link_try_also(t->l->link, t->addrs);
+}
+
+enum err loop_try_also(struct loop *l, const char *addrs)
+{
+	return loop_call(l, try_job, &(struct trying){l, addrs});
 }
 
 /* ---- time ---- */
@@ -543,6 +583,7 @@ static void look_around(struct loop *l)
 	if (slept > l->slept + WOKEN_USEC)
 		link_dial_now(l->link);
 	l->slept = slept;
+	link_look_around(l->link);
 	find_addrs(l, addrs);
 	if (strcmp(addrs, l->addrs) == 0)
 		return;

@@ -37,3 +37,9 @@ EXTRA_DIST += \
 	tests/vectors/wire-refuse.hex \
 	tests/vectors/wire-vector.hex \
 	tests/vectors/wire-want.hex
+check_PROGRAMS += tests/unit/test_pairing
+TESTS += tests/unit/test_pairing
+tests_unit_test_pairing_SOURCES = tests/unit/test_pairing.c
+tests_unit_test_pairing_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_pairing_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_pairing_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)

@@ -68,7 +68,7 @@ static void test_defaults(void **state)
 	(void)state;
 	(void)unlink(file);
 	OK(conf_load(file, &c, why, sizeof(why)));
-	assert_string_equal(c.listen, "0.0.0.0:27182");
+	assert_string_equal(c.listen, "*:27182");
 	assert_int_equal(c.log_level, REPORT_INFO);
 	assert_true(c.name[0] != 0);
 	assert_int_equal(c.folder_count, 0);

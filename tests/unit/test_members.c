@@ -297,7 +297,7 @@ static void test_who_has_no_say(void **state)
 	m.epoch = 1;
 	last = force(&f.w, &f.a, m, last);
 	last = force(&f.w, &f.a, (struct member_record){.folder = f.id, .kind = 77}, last);
-	assert_false(roster_token_used(f.a.r, &token));
+	assert_false(roster_token_uses(f.a.r, &token, NULL));
 	assert_false(roster_key(f.a.r, 1, key));
 	assert_int_equal(roster_count(f.a.r), 3);
 	m = (struct member_record){.folder = f.id,

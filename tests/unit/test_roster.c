@@ -487,9 +487,9 @@ static void test_keys_reach_the_invited(void **state)
 				   .box = wr_view(&box),
 				   .token = {{3}}};
 	act_by(&a, &m);
-	assert_true(roster_token_used(a.r, &m.token));
+	assert_true(roster_token_uses(a.r, &m.token, NULL));
 	m.token.b[0]++;
-	assert_false(roster_token_used(a.r, &m.token));
+	assert_false(roster_token_uses(a.r, &m.token, NULL));
 	struct bytes record;
 	for (uint32_t k = 0; roster_record(a.r, k, &record); k++)
 		assert_int_equal(roster_add(b.r, record, &fresh), ERR_OK);

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: MIT
+/*
+ * pairing.c - see pairing.h
+ *
+ *	0	4	magic	"PFSP"
+ *	4	1	version	1
+ *	5	1	type	enum type
+ *	6	1	number	of the code
+ *	7	16	sid	the joiner's choice
+ *	23		ASK, SHARE: CPace's share; WRONG: nothing; all others: sealed
+ *
+ * What is sealed confirms the key.  Its nonce is its head, which is safe because under one key a
+ * type has one content.
+ */
+#include "codec/pairing.h"
+
+enum type { ASK = 1, SHARE, WHO, WRONG, WAIT, YES, NO, THANKS };
+
+static_assert(PAIRING_HEAD <= SEAL_NONCE, "the head is the nonce");
+
+static const uint8_t magic[5] = {'P', 'F', 'S', 'P', PAIRING_VERSION};
+
+static struct cpace_inputs inputs(const struct pairing *p, char password[WORDS_CODE_TEXT])
+{
+	words_code_print(&p->code, password);
+	return (struct cpace_inputs){
+		.prs = bytes_text(password), .ci = BYTES_OF(magic), .sid = BYTES_OF(p->sid)};
+}
+
+static enum err begin(struct pairing *p)
+{
+	char password[WORDS_CODE_TEXT];
+	const struct cpace_inputs in = inputs(p, password);
+
+	return cpace_init(&p->cpace, !p->inviter, &in, p->random);
+}
+
+static enum err meet(struct pairing *p, const uint8_t theirs[CPACE_POINT])
+{
+	char password[WORDS_CODE_TEXT];
+	const struct cpace_inputs in = inputs(p, password);
+	uint8_t isk[CPACE_ISK];
+	enum err e = cpace_finish(&p->cpace, &in, theirs, isk);
+
+	if (e)
+		return e;
+	memcpy(p->key.b, isk, KEY_LEN);
+	memcpy(p->fingerprint, isk + KEY_LEN, PAIRING_WORDS);
+	explicit_bzero(isk, sizeof(isk));
+	p->state = PAIRING_MET;
+	return ERR_OK;
+}
+
+enum err pairing_init(struct pairing *p, const struct words_code *code, const char *name,
+		      const uint8_t random[32])
+{
+	struct hash sid, scalar;
+
+	*p = (struct pairing){.inviter = !name, .code = *code};
+	hash_keyed(random, bytes_text("sid"), &sid);
+	hash_keyed(random, bytes_text("scalar"), &scalar);
+	memcpy(p->random, scalar.b, sizeof(p->random));
+	if (!name)
+		return ERR_OK;
+	assert(member_name_ok(bytes_text(name)));
+	memcpy(p->name, name, strlen(name));
+	memcpy(p->sid, sid.b, sizeof(p->sid));
+	return begin(p);
+}
+
+void pairing_decide(struct pairing *p, const char *invitation)
+{
+	assert(p->inviter && p->state == PAIRING_ASKED);
+	assert(!invitation || strlen(invitation) < sizeof(p->invitation));
+	p->state = invitation ? PAIRING_YES : PAIRING_NO;
+	if (invitation)
+		memcpy(p->invitation, invitation, strlen(invitation));
+}
+
+/* ---- datagrams ---- */
+
+/* WHO is as long as the longest answer to it. */
+static size_t length_of(unsigned type)
+{
+	if (type == ASK || type == SHARE)
+		return PAIRING_HEAD + CPACE_POINT;
+	if (type == WHO || type == YES)
+		return PAIRING_BYTES_MAX;
+	return type == WRONG ? PAIRING_HEAD : PAIRING_HEAD + SEAL_TAG;
+}
+
+static size_t put(const struct pairing *p, enum type type, uint8_t to[PAIRING_BYTES_MAX])
+{
+	uint8_t nonce[SEAL_NONCE] = {0}, text[INVITATION_TEXT_MAX] = {0};
+	const char *says = type == WHO ? p->name : type == YES ? p->invitation : "";
+	const size_t len = length_of(type);
+
+	memcpy(to, magic, sizeof(magic));
+	to[5] = (uint8_t)type;
+	to[6] = p->code.number;
+	memcpy(to + 7, p->sid, PAIRING_SID);
+	memcpy(nonce, to, PAIRING_HEAD);
+	memcpy(text, says, strlen(says));
+	if (type == ASK || type == SHARE)
+		memcpy(to + PAIRING_HEAD, p->cpace.share, CPACE_POINT);
+	else if (type != WRONG)
+		seal_plain(p->key.b, nonce, (struct bytes){text, len - PAIRING_HEAD - SEAL_TAG},
+			   to + PAIRING_HEAD);
+	explicit_bzero(text, sizeof(text));
+	return len;
+}
+
+static bool opens(const struct pairing *p, struct bytes came, char text[INVITATION_TEXT_MAX])
+{
+	uint8_t nonce[SEAL_NONCE] = {0};
+
+	memcpy(nonce, came.at, PAIRING_HEAD);
+	memset(text, 0, INVITATION_TEXT_MAX);
+	return seal_plain_open(p->key.b, nonce,
+			       (struct bytes){came.at + PAIRING_HEAD, came.len - PAIRING_HEAD},
+			       (uint8_t *)text) &&
+	       !text[INVITATION_TEXT_MAX - 1];
+}
+
+size_t pairing_say(const struct pairing *p, uint8_t ret[PAIRING_BYTES_MAX])
+{
+	assert(!p->inviter);
+	if (p->state == PAIRING_WRONG)
+		return 0;
+	return put(p,
+		   p->state == PAIRING_ALONE ? ASK
+		   : p->state >= PAIRING_YES ? THANKS
+					     : WHO,
+		   ret);
+}
+
+static bool joiner_hears(struct pairing *p, enum type type, struct bytes came)
+{
+	char text[INVITATION_TEXT_MAX];
+
+	if (p->state == PAIRING_ALONE)
+		return type == SHARE && !meet(p, came.at + PAIRING_HEAD);
+	if (p->state == PAIRING_MET && type == WRONG) {
+		p->state = PAIRING_WRONG;
+		return true;
+	}
+	if ((p->state != PAIRING_MET && p->state != PAIRING_ASKED) ||
+	    (type != WAIT && type != YES && type != NO) || !opens(p, came, text))
+		return false;
+	p->state = type == WAIT ? PAIRING_ASKED : type == YES ? PAIRING_YES : PAIRING_NO;
+	memcpy(p->invitation, text, sizeof(text));
+	explicit_bzero(text, sizeof(text));
+	return true;
+}
+
+/* The answer; 0: none. */
+static enum type who_came(struct pairing *p, struct bytes came)
+{
+	char text[INVITATION_TEXT_MAX];
+
+	if (p->state == PAIRING_WRONG) /* the one guess is spent */
+		return WRONG;
+	const bool known = opens(p, came, text) && member_name_ok(bytes_text(text));
+	if (p->state == PAIRING_MET) {
+		p->state = known ? PAIRING_ASKED : PAIRING_WRONG;
+		memcpy(p->name, text, known ? strlen(text) : 0);
+		return known ? WAIT : WRONG;
+	}
+	if (!known || p->state == PAIRING_OVER)
+		return 0;
+	return p->state == PAIRING_ASKED ? WAIT : p->state == PAIRING_YES ? YES : NO;
+}
+
+static bool first_came(struct pairing *p, struct bytes came)
+{
+	struct pairing with = *p;
+
+	memcpy(with.sid, came.at + 7, PAIRING_SID);
+	const bool met = !begin(&with) && !meet(&with, came.at + PAIRING_HEAD);
+	if (met)
+		*p = with;
+	explicit_bzero(&with, sizeof(with));
+	return met;
+}
+
+bool pairing_hear(struct pairing *p, struct bytes came, uint8_t ret[PAIRING_BYTES_MAX], size_t *len)
+{
+	char text[INVITATION_TEXT_MAX];
+
+	*len = 0;
+	if (came.len < PAIRING_HEAD || memcmp(came.at, magic, sizeof(magic)) != 0 ||
+	    came.at[6] != p->code.number || came.len != length_of(came.at[5]))
+		return false;
+	const enum type type = came.at[5];
+	if (p->inviter && p->state == PAIRING_ALONE && (type != ASK || !first_came(p, came)))
+		return false;
+	if (memcmp(came.at + 7, p->sid, PAIRING_SID) != 0)
+		return false;
+	if (!p->inviter)
+		return joiner_hears(p, type, came);
+	if (type == THANKS && p->state >= PAIRING_YES && opens(p, came, text)) {
+		p->state = PAIRING_OVER;
+		return true;
+	}
+	const enum type answer = type == ASK ? SHARE : type == WHO ? who_came(p, came) : 0;
+	*len = answer ? put(p, answer, ret) : 0;
+	return answer != 0;
+}

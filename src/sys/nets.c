@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+/* nets.c - see nets.h */
+#include "sys/nets.h"
+#include "base/bytes.h"
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+
+static bool net_of(const struct ifaddrs *i, struct net *ret)
+{
+	const unsigned up = IFF_UP | IFF_RUNNING;
+	struct sockaddr_in mask;
+
+	if (!i->ifa_addr || !i->ifa_netmask || (i->ifa_flags & (up | IFF_LOOPBACK)) != up)
+		return false;
+	(void)snprintf(ret->name, sizeof(ret->name), "%s", i->ifa_name);
+	if (i->ifa_addr->sa_family == AF_INET6 && i->ifa_flags & IFF_MULTICAST) {
+		memcpy(&ret->own.six, i->ifa_addr, sizeof(ret->own.six));
+		return IN6_IS_ADDR_LINKLOCAL(&ret->own.six.sin6_addr);
+	}
+	if (i->ifa_addr->sa_family != AF_INET || !(i->ifa_flags & IFF_BROADCAST))
+		return false;
+	memcpy(&ret->own.four, i->ifa_addr, sizeof(ret->own.four));
+	memcpy(&mask, i->ifa_netmask, sizeof(mask));
+	ret->mask = mask.sin_addr.s_addr;
+	return ~ntohl(ret->mask) >= 3; /* smaller ones have no broadcast: RFC 3021 */
+}
+
+enum err nets_list(struct nets *ret)
+{
+	struct ifaddrs *list;
+
+	if (getifaddrs(&list) < 0)
+		return fail(errno == ENOMEM ? ERR_NOMEM : ERR_IO);
+	memset(ret, 0, sizeof(*ret));
+	for (const struct ifaddrs *i = list; i && ret->count < NETS_MAX; i = i->ifa_next) {
+		if (net_of(i, &ret->at[ret->count]))
+			ret->count++;
+		else
+			memset(&ret->at[ret->count], 0, sizeof(ret->at[0]));
+	}
+	freeifaddrs(list);
+	return ERR_OK;
+}
+
+void nets_set_port(union nets_addr *a, uint16_t port)
+{
+	*(a->any.sa_family == AF_INET6 ? &a->six.sin6_port : &a->four.sin_port) = htons(port);
+}
+
+union nets_addr nets_everybody(const struct net *n, uint16_t port)
+{
+	union nets_addr to = n->own;
+
+	if (to.any.sa_family == AF_INET6)
+		to.six.sin6_addr = (struct in6_addr){.s6_addr = {0xff, 0x02, [15] = 1}};
+	else
+		to.four.sin_addr.s_addr |= ~n->mask;
+	nets_set_port(&to, port);
+	return to;
+}
+
+bool nets_is_neighbour(const struct nets *n, const union nets_addr *a)
+{
+	if (a->any.sa_family == AF_INET6)
+		return IN6_IS_ADDR_LINKLOCAL(&a->six.sin6_addr);
+	const in_addr_t addr = a->four.sin_addr.s_addr;
+	for (const struct net *at = n->at; at < n->at + n->count; at++)
+		if (at->own.any.sa_family == AF_INET &&
+		    !((addr ^ at->own.four.sin_addr.s_addr) & at->mask) &&
+		    addr != (addr | ~at->mask))
+			return true;
+	return false;
+}
+
+void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT])
+{
+	char host[INET6_ADDRSTRLEN] = "?";
+	struct sockaddr_in four;
+	struct sockaddr_in6 six;
+
+	if (of->sa_family == AF_INET6) {
+		memcpy(&six, of, sizeof(six));
+		const bool mapped = IN6_IS_ADDR_V4MAPPED(&six.sin6_addr);
+		(void)inet_ntop(mapped ? AF_INET : AF_INET6,
+				six.sin6_addr.s6_addr + (mapped ? 12 : 0), host, sizeof(host));
+		(void)snprintf(ret, NETS_ADDR_TEXT, mapped ? "%s:%u" : "[%s]:%u", host,
+			       ntohs(six.sin6_port));
+	} else {
+		memcpy(&four, of, sizeof(four));
+		(void)inet_ntop(AF_INET, &four.sin_addr, host, sizeof(host));
+		(void)snprintf(ret, NETS_ADDR_TEXT, "%s:%u", host, ntohs(four.sin_port));
+	}
+}

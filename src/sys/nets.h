@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MIT */
+/* nets.h - the links of this machine, and how to speak to everybody on one */
+#ifndef NETS_H
+#define NETS_H
+
+#include "base/err.h"
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+
+#define NETS_MAX 64 /* further ones are left out */
+#define NETS_ADDR_TEXT (INET6_ADDRSTRLEN + 8)
+
+union nets_addr {
+	struct sockaddr any;
+	struct sockaddr_in four;
+	struct sockaddr_in6 six;
+};
+struct net { /* a link that is up, as one address has it: IPv4 with broadcast, or IPv6 link-local */
+	char name[IF_NAMESIZE];
+	union nets_addr own;
+	in_addr_t mask; /* IPv4 */
+};
+struct nets { /* may be compared as bytes */
+	unsigned count;
+	struct net at[NETS_MAX];
+};
+enum err nets_list(struct nets *ret) MUST_USE; /* ERR_NOMEM, ERR_IO: getifaddrs(3) */
+/* The link's broadcast address, or its group of all nodes (RFC 4291, section 2.7.1). */
+union nets_addr nets_everybody(const struct net *n, uint16_t port);
+bool nets_is_neighbour(const struct nets *n,
+		       const union nets_addr *a); /* one host, on one of them */
+void nets_set_port(union nets_addr *a, uint16_t port);
+/* HOST:PORT or [V6]:PORT; a mapped address as the IPv4 that it is. */
+void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT]);
+
+#endif
