@@ -154,7 +154,10 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 			      "this invitation was revoked with a device that had used it");
 	if (s->wall_ms > t.expires_ms)
 		return refuse(s, from, REFUSE_EXPIRED, "this invitation has expired");
-	return write_add(s, r, ev, t.role, applied, record);
+	e = write_add(s, r, ev, t.role, applied, record);
+	return e == ERR_REFUSED ? refuse(s, from, REFUSE_ROLE,
+					 "who gave this invitation is no longer an admin")
+				: e;
 }
 
 enum err admit_ask(struct step *s, const struct peer *to, const struct device_id *self,
@@ -194,11 +197,12 @@ static enum err new_key(const struct device_id *self, uint32_t epoch, struct rng
 /* What this device has to say of keys next; epoch 0: a new key is due. */
 static bool key_due(struct roster *r, const struct device_id *self, struct member_record *ret)
 {
-	uint32_t epoch = roster_role(r, self) == ROLE_ADMIN ? roster_epoch(r) : 0;
+	const uint32_t epoch = roster_role(r, self) == ROLE_ADMIN ? roster_epoch(r) : 0;
+	const bool exposed = epoch && roster_exposed(r, epoch);
 
 	*ret = (struct member_record){.kind = MEMBER_KEYS, .subject = *self};
-	return epoch &&
-	       (roster_exposed(r, epoch) || roster_key_owed(r, &ret->subject, &ret->epoch));
+	return (exposed && roster_has_room_for_key(r)) ||
+	       roster_key_owed(r, &ret->subject, &ret->epoch) || exposed;
 }
 
 bool admit_keys_due(struct roster *r, const struct device_id *self)
@@ -219,6 +223,8 @@ enum err admit_key(struct step *s, struct roster *r, const struct device_id *sel
 		return ERR_NOENT;
 	if (m.epoch) {
 		e = box_of(s, r, m.epoch, &m.subject, &box);
+	} else if (!roster_has_room_for_key(r)) { /* who were left out could read no more */
+		e = fail(ERR_FULL);
 	} else {
 		while (roster_epoch_used(r, m.epoch))
 			m.epoch = (uint32_t)rng_below(s->rng, UINT32_MAX);

@@ -22,8 +22,9 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 enum err admit_ask(struct step *s, const struct peer *to, const struct device_id *self,
 		   const char *name) MUST_USE;
 /* An admin's standing duty, whoever changed the roster: a key that is not exposed, and every key to
- * every member who may read.  admit_key() appends the next record to that end, to be added by the
- * caller.  ERR_NOENT: nothing is due; ERR_NOMEM, and those of seal_box(). */
+ * every member who may read; and any member's, a key that no admin has to the admins.  admit_key()
+ * appends the next record to that end, to be added by the caller.  ERR_NOENT: nothing is due;
+ * ERR_FULL: no room for a new key; ERR_NOMEM, and those of seal_box(). */
 bool admit_keys_due(struct roster *r, const struct device_id *self);
 enum err admit_key(struct step *s, struct roster *r, const struct device_id *self,
 		   struct wr *record) MUST_USE;

@@ -34,6 +34,7 @@ struct node {
 	struct stable *stable;
 	uint32_t epoch; /* to seal under, with have_keys */
 	bool have_keys, started;
+	bool shut_told; /* of a bundle without a key, since the roster grew */
 	bool keys_due; /* more are to be given than a step has room for: the next tick goes on */
 	bool moved; /* its store was, before this start */
 	bool waiting_due; /* bundles that waited may be ready: the next tick looks */

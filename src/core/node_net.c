@@ -113,6 +113,7 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 {
 	bool had = n->have_keys;
 
+	n->shut_told = false;
 	if (give_keys(n, NODE_KEYS_AT_ONCE))
 		from = NULL; /* it lacks these */
 	stable_stir(n->stable, &n->step, false);
@@ -391,9 +392,16 @@ enum err node_net_apply_waiting(struct node *n)
 }
 
 /* Or need not be: a helper keeps what it cannot read. */
-static bool readable(const struct node *n, const struct bundle *b)
+static bool readable(struct node *n, const struct bundle *b)
 {
-	return b->plain || roster_role(n->roster, &n->config.device.pub) == ROLE_HELPER;
+	if (b->plain || roster_role(n->roster, &n->config.device.pub) == ROLE_HELPER)
+		return true;
+	if (!n->shut_told)
+		step_report(
+			&n->step, true,
+			"changes wait for a key that this device lacks: let it meet an admin's");
+	n->shut_told = true;
+	return false;
 }
 
 static enum err on_bundle(struct node *n, const struct event *ev)

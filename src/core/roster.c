@@ -492,6 +492,8 @@ static enum err may_write(struct roster *r, const struct member_record *m)
 
 	if (e || seats_allowed(&r->now, &act))
 		return e;
+	if (m->kind == MEMBER_KEYS && r->now.at[ROSTER_SELF].role >= ROLE_READER)
+		return ERR_OK; /* it changes no seat, and yet may hand on a key: roster_keys.c */
 	bool full = m->kind == MEMBER_ADD && r->now.at[ROSTER_SELF].role == ROLE_ADMIN;
 	return full ? fail(ERR_FULL) : fail(ERR_REFUSED);
 }

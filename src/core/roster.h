@@ -77,7 +77,7 @@ enum err roster_write(struct roster *r, const struct member_record *m, int64_t w
 
 /* ---- keys: roster_keys.c ---- */
 
-/* The key of an epoch; false: this device was not given it.  Once given, it stays the same. */
+/* The key of an epoch; false: this device was not given it.  An admin's stays the same. */
 bool roster_key(struct roster *r, uint32_t epoch, uint8_t ret[KEY_LEN]);
 /* Whether a device that is no member holds that epoch's key. */
 bool roster_exposed(struct roster *r, uint32_t epoch);
@@ -85,7 +85,8 @@ bool roster_exposed(struct roster *r, uint32_t epoch);
  * last.  0: it has no key. */
 uint32_t roster_epoch(struct roster *r);
 bool roster_epoch_used(const struct roster *r, uint32_t epoch); /* or is reserved */
-/* A key that this device holds and a member who may read was not given; false: there is none. */
+bool roster_has_room_for_key(const struct roster *r); /* a new one, given to every member */
+/* A key that this device holds and ought to give to a member; false: there is none. */
 bool roster_key_owed(struct roster *r, struct device_id *to, uint32_t *epoch);
 
 #endif

@@ -9,6 +9,7 @@
 #include "core/tables.h"
 
 #define ROSTER_RECORDS_MAX 16384
+#define ROSTER_RECORDS_SPARE 1024 /* that a new key leaves, for removals */
 #define ROSTER_RECORDS_ADMIN (ROSTER_RECORDS_MAX - ROSTER_RECORDS_MAX / 4)
 
 static_assert(ROSTER_ADDR_MAX > MEMBER_TEXT_MAX, "an address and its NUL");
@@ -27,6 +28,8 @@ struct record_held {
 	bool limits; /* and it limits what is accepted of its subject */
 	/* Of one with a box, worked out when it is asked for. */
 	bool judged, by_admin;
+	bool traced;
+	uint32_t maker; /* the device that gave its epoch's key first; SEATS_NONE: no admin did */
 	bool tried, has_key; /* of one for this device */
 	uint8_t key[KEY_LEN];
 };

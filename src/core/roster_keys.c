@@ -8,9 +8,13 @@
  * count: two admins who change the key without knowing of each other make two epochs, both exposed
  * to whom the other removed, and whichever admin hears of both makes a third.
  *
- * I1  a key that this device has read with stays: a box counts if its author was an admin by what
- *     it knew, though the one order may put its removal first; and the first to arrive tells an
- *     epoch's key for good
+ * Admins give keys.  But one that was put out may have left a key with members and with no admin:
+ * so when the maker of a key is an admin no more, any member may hand it on.  Nothing is written
+ * under it after that.
+ *
+ * I1  a key that an admin gave stays: a box counts if its author was an admin by what it knew,
+ *     though the one order may put its removal first; and the first to arrive tells an epoch's key
+ *     for good
  */
 #include "core/roster_impl.h"
 #include <stdlib.h>
@@ -20,8 +24,8 @@ static uint32_t epoch_of(const struct record_held *h)
 	return h->m.kind == MEMBER_ADD ? ROSTER_FIRST_EPOCH : h->m.epoch;
 }
 
-/* Whether record n gives a key (I1). */
-static bool gives(struct roster *r, uint32_t n)
+/* Whether record n gives a key, by an admin (I1). */
+static bool admin_gives(struct roster *r, uint32_t n)
 {
 	struct record_held *h = &r->at[n];
 
@@ -34,13 +38,35 @@ static bool gives(struct roster *r, uint32_t n)
 	return h->by_admin;
 }
 
-/* The key that record n gives this device; NULL: none. */
+/* Whether the maker of the key that record n names is an admin no more. */
+static bool is_orphan(struct roster *r, uint32_t n)
+{
+	struct record_held *h = &r->at[n];
+
+	if (!h->traced) {
+		uint32_t k = 0;
+		while (k <= n && (epoch_of(&r->at[k]) != epoch_of(h) || !admin_gives(r, k)))
+			k++;
+		h->maker = k <= n ? r->at[k].author : SEATS_NONE;
+		h->traced = true;
+	}
+	return h->maker != SEATS_NONE && r->now.at[h->maker].role != ROLE_ADMIN;
+}
+
+static bool hands_on(struct roster *r, uint32_t n)
+{
+	return r->at[n].m.kind == MEMBER_KEYS && !admin_gives(r, n) && is_orphan(r, n);
+}
+
+/* The key that record n gives this device; NULL: none.  Of those handed on, one for an epoch. */
 static const uint8_t *key_in(struct roster *r, uint32_t n)
 {
 	struct record_held *h = &r->at[n];
 
-	if (h->subject != ROSTER_SELF || !gives(r, n))
+	if (h->subject != ROSTER_SELF || (!admin_gives(r, n) && !hands_on(r, n)))
 		return NULL;
+	for (uint32_t k = 0; !h->tried && !h->by_admin && k < r->count; k++)
+		h->tried = r->at[k].has_key && epoch_of(&r->at[k]) == epoch_of(h);
 	if (!h->tried)
 		h->has_key = seats_key_open(&r->device, h->m.box, epoch_of(h), h->key);
 	h->tried = true;
@@ -49,23 +75,29 @@ static const uint8_t *key_in(struct roster *r, uint32_t n)
 
 bool roster_key(struct roster *r, uint32_t epoch, uint8_t ret[KEY_LEN])
 {
+	bool found = false;
+
 	for (uint32_t n = 0; n < r->count; n++) {
 		const uint8_t *key = epoch_of(&r->at[n]) == epoch ? key_in(r, n) : NULL;
-		if (key) {
-			memcpy(ret, key, KEY_LEN);
+		if (!key)
+			continue;
+		memcpy(ret, key, KEY_LEN);
+		if (r->at[n].by_admin)
 			return true;
-		}
+		found = true;
 	}
-	return false;
+	return found;
 }
 
 bool roster_exposed(struct roster *r, uint32_t epoch)
 {
 	for (uint32_t n = 0; n < r->count; n++) {
 		const struct record_held *h = &r->at[n];
-		if (epoch_of(h) == epoch && gives(r, n) &&
-		    (r->now.at[h->subject].role == ROLE_NONE ||
-		     r->now.at[h->author].role == ROLE_NONE))
+		if (epoch_of(h) != epoch)
+			continue;
+		const bool gone = r->now.at[h->subject].role == ROLE_NONE ||
+				  r->now.at[h->author].role == ROLE_NONE;
+		if (admin_gives(r, n) ? gone : hands_on(r, n))
 			return true;
 	}
 	return false;
@@ -80,7 +112,8 @@ uint32_t roster_epoch(struct roster *r)
 			continue;
 		if (!roster_exposed(r, epoch_of(&r->at[n])))
 			return epoch_of(&r->at[n]);
-		last = last ? last : epoch_of(&r->at[n]);
+		if (!last && r->at[n].by_admin)
+			last = epoch_of(&r->at[n]);
 	}
 	return last;
 }
@@ -93,26 +126,44 @@ bool roster_epoch_used(const struct roster *r, uint32_t epoch)
 	return epoch <= ROSTER_FIRST_EPOCH;
 }
 
-/* A member that may read and was not given that key; NULL: there is none. */
-static const struct roster_member *lacks(struct roster *r, uint32_t epoch)
+bool roster_has_room_for_key(const struct roster *r)
+{
+	return r->count + r->now.members + ROSTER_RECORDS_SPARE <= ROSTER_RECORDS_MAX;
+}
+
+/* To whom this device owes that key: an admin to all who may read; another, while no admin has it,
+ * to the admins.  NULL: to nobody. */
+static const struct roster_member *lacks(struct roster *r, uint32_t epoch, bool admin)
 {
 	bool holds[MEMBERS_MAX] = {false};
 
 	for (uint32_t n = 0; n < r->count; n++) {
-		uint32_t member = r->member_of[r->at[n].subject];
-		if (member != SEATS_NONE && epoch_of(&r->at[n]) == epoch && gives(r, n))
-			holds[member] = true;
+		const struct record_held *h = &r->at[n];
+		if (epoch_of(h) != epoch)
+			continue;
+		const bool given = admin_gives(r, n);
+		if (!admin && given &&
+		    (r->now.at[h->author].role == ROLE_ADMIN ||
+		     r->now.at[h->subject].role == ROLE_ADMIN))
+			return NULL;
+		if (r->member_of[h->subject] != SEATS_NONE && (given || h->author == ROSTER_SELF))
+			holds[r->member_of[h->subject]] = true;
 	}
+	holds[r->member_of[ROSTER_SELF]] = true;
 	for (uint32_t k = 0; k < r->now.members; k++)
-		if (!holds[k] && r->members[k].role >= ROLE_READER)
+		if (!holds[k] && r->members[k].role >= (admin ? ROLE_READER : ROLE_ADMIN))
 			return &r->members[k];
 	return NULL;
 }
 
 bool roster_key_owed(struct roster *r, struct device_id *to, uint32_t *epoch)
 {
-	for (uint32_t n = r->count; n-- > 0;) { /* the newest is what is written under */
-		const struct roster_member *m = key_in(r, n) ? lacks(r, epoch_of(&r->at[n])) : NULL;
+	const enum role role = r->now.at[ROSTER_SELF].role;
+
+	for (uint32_t n = r->count; role >= ROLE_READER && n-- > 0;) { /* the newest is in use */
+		if (!key_in(r, n) || (role != ROLE_ADMIN && !is_orphan(r, n)))
+			continue;
+		const struct roster_member *m = lacks(r, epoch_of(&r->at[n]), role == ROLE_ADMIN);
 		if (m) {
 			*to = m->device;
 			*epoch = epoch_of(&r->at[n]);

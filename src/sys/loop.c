@@ -494,14 +494,9 @@ static bool listens_on(const struct loop *l, const char *host)
 	return strncmp(l->listen, host, strlen(host)) == 0 && l->listen[strlen(host)] == ':';
 }
 
-static bool listens_on_both(const struct loop *l) /* families */
-{
-	return listens_on(l, "*") || listens_on(l, "[::]");
-}
-
 static bool listens_on_all(const struct loop *l) /* addresses */
 {
-	return listens_on_both(l) || listens_on(l, "0.0.0.0");
+	return listens_on(l, "*") || listens_on(l, "[::]") || listens_on(l, "0.0.0.0");
 }
 
 static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
@@ -516,10 +511,16 @@ static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 	}
 	if (!l->listen[0])
 		return;
-	if (listens_on_all(l))
-		interface_addrs(ret, LOOP_ADDRS_MAX, l->port, listens_on_both(l));
-	else
+	if (!listens_on_all(l)) {
 		(void)snprintf(ret, LOOP_ADDRS_MAX, "%.*s:%u", (int)host, l->listen, l->port);
+		return;
+	}
+	/* Those of IPv6 change daily, and each change is a record of the roster for good. */
+	interface_addrs(ret, LOOP_ADDRS_MAX, l->port, listens_on(l, "[::]"));
+	if (listens_on(l, "*") && !strchr(ret, ',')) { /* nothing but loopback */
+		ret[0] = 0;
+		interface_addrs(ret, LOOP_ADDRS_MAX, l->port, true);
+	}
 }
 
 void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])

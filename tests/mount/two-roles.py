@@ -47,7 +47,10 @@ def roles_change(make):
     eventually(lambda: roles(b)["beta"] == "reader", what="the new role")
     assert not may_write(b)
     a.run("role", "beta", "admin", "docs")
+    old, late = a.invite(), make("late")
     a.run("role", "alpha", "reader")
+    late.run("join", old, late.dir, code=9)
+    assert "no longer an admin" in late.error
     eventually(lambda: may_write(b), what="the right to write")
     assert roles(b) == {"alpha": "reader", "beta": "admin"} and not may_write(a)
     assert "admin   beta (this device)" in b.run("devices")

@@ -206,6 +206,46 @@ static void test_the_giver_is_removed(void **state)
 	}
 }
 
+/* Two admins remove each other.  The one that stays was not given the key of the one that goes,
+ * under which a member has written: it gets it from that member. */
+static void threat_29_two_admins_remove_each_other(void **state)
+{
+	unsigned won[2] = {0, 0};
+
+	(void)state;
+	for (uint64_t k = 0; k < 16; k++) {
+		struct pair p;
+		pair_init(&p, ROLE_ADMIN);
+		struct side *admins[] = {&p.a, &p.b};
+		struct side *w[] = {member(&p.a, "v", ROLE_WRITER), member(&p.a, "w", ROLE_WRITER)};
+		meet(&p.a, &p.b);
+		pair_unlink(&p);
+		pair_wait(&p, k * 1000); /* other hashes */
+		for (int n = 0; n < 2; n++) {
+			end(admins[n], MEMBER_REMOVE, admins[!n]);
+			meet(admins[n], w[n]);
+			put(w[n], n ? "g" : "f");
+			pair_run(&p);
+			pair_unlink(&p);
+		}
+		meet(w[0], w[1]);
+		const bool stays = node_role(w[0]->node, &p.b.config.device.pub) == ROLE_ADMIN;
+		won[stays]++;
+		meet(w[!stays], admins[stays]);
+		pair_wait(&p, SPREAD_AGAIN_USEC);
+		pair_run(&p);
+		reads(admins[stays], stays ? "f" : "g");
+		assert_false(could_open(admins[!stays], admins[stays], epoch_of(admins[stays])));
+		assert_false(could_open(admins[!stays], admins[stays], epoch_of(w[!stays])));
+		pair_unlink(&p);
+		pair_stop(admins[stays]);
+		pair_start(admins[stays]);
+		reads(admins[stays], stays ? "f" : "g");
+		pair_fini(&p);
+	}
+	assert_true(won[0] && won[1]);
+}
+
 /* A device that retires itself cannot make the new key: the next admin to hear of it does. */
 static void test_one_that_leaves(void **state)
 {
@@ -269,6 +309,7 @@ int main(void)
 		cmocka_unit_test(threat_07_two_removals_at_once),
 		cmocka_unit_test(test_let_in_meanwhile),
 		cmocka_unit_test(test_the_giver_is_removed),
+		cmocka_unit_test(threat_29_two_admins_remove_each_other),
 		cmocka_unit_test(test_one_that_leaves),
 		cmocka_unit_test(test_many_epochs),
 	};
