@@ -203,11 +203,13 @@ static void test_every_byte_counts(void **state)
 		i = met;
 		assert_false(pairing_hear(&i, (struct bytes){who, at}, out, &len));
 		assert_false(pairing_hear(&j, (struct bytes){yes, at}, out, &len));
-		who[at] ^= 1, yes[at] ^= 1;
+		who[at] ^= 1;
+		yes[at] ^= 1;
 		(void)pairing_hear(&i, BYTES_OF(who), out, &len);
 		assert_int_not_equal(i.state, PAIRING_ASKED);
 		assert_false(pairing_hear(&j, BYTES_OF(yes), out, &len));
-		who[at] ^= 1, yes[at] ^= 1;
+		who[at] ^= 1;
+		yes[at] ^= 1;
 	}
 	assert_false(pairing_hear(&j, BYTES_OF(who), out, &len)); /* nor its own */
 }
