@@ -3,39 +3,44 @@
  * reader.c - pieces to bytes, with the chunks opened last kept at hand
  *
  * A chunk that several threads want at once is opened by the first; the others wait for it.
- * Buffers go round: an entry that is dropped hands its memory to the next chunk, as fresh pages
- * are dear.
+ * Entries stand one behind the other in a ring, the new ones in place of the oldest.  From the
+ * heap, their odd sizes left gaps as large as the cache itself; and fresh pages for each would be
+ * dear.
  *
- * I1  an entry with users is neither dropped nor reused
- * I2  ready entries without users are in the list, the one used longest ago first
- * I3  bytes counts the room of all entries; above the limit only entries with users remain
+ * I1  an entry with users is not overwritten; a thread that waits for room uses none
+ * I2  from the oldest entry to the end of the newest it is at most once round the ring
  */
 #include "sys/reader.h"
 #include "sys/pool.h"
 #include <pthread.h>
+#include <sys/mman.h>
 
 #define BUCKETS 1024
+#define ALIGN 64
 
 enum state { LOADING, READY, FAILED };
 struct cached {
-	struct cached *chain; /* of its bucket */
-	struct cached *older, *newer; /* in the list */
+	struct cached *chain; /* of its bucket, while it is findable */
+	struct cached *newer;
+	uint64_t place; /* bytes of the ring before it, of all rounds */
 	struct hash name;
+	bool findable;
 	enum state state;
 	enum err err; /* FAILED: why */
 	unsigned users;
-	uint8_t *at;
-	size_t len, room;
+	size_t len;
+	uint8_t at[];
 };
 struct reader {
 	struct files *files;
 	struct folder_id folder;
 	struct reader_ops ops;
 	pthread_mutex_t mutex;
-	pthread_cond_t loaded;
+	pthread_cond_t changed; /* an entry was loaded, or one that is in the way is used no more */
 	struct cached *bucket[BUCKETS];
 	struct cached *oldest, *newest;
-	size_t bytes;
+	void *ring; /* NULL while there are no entries */
+	uint64_t end; /* of the newest entry, as its place is */
 };
 
 enum err reader_new(struct files *f, const struct folder_id *folder, const struct reader_ops *ops,
@@ -49,7 +54,7 @@ enum err reader_new(struct files *f, const struct folder_id *folder, const struc
 	r->folder = *folder;
 	r->ops = *ops;
 	(void)pthread_mutex_init(&r->mutex, NULL);
-	(void)pthread_cond_init(&r->loaded, NULL);
+	(void)pthread_cond_init(&r->changed, NULL);
 	*ret = r;
 	return ERR_OK;
 }
@@ -59,55 +64,36 @@ static struct cached **bucket_of(struct reader *r, const struct hash *name)
 	return &r->bucket[(name->b[0] | (unsigned)name->b[1] << 8) % BUCKETS];
 }
 
-static void list_add(struct reader *r, struct cached *c)
-{
-	c->newer = NULL;
-	c->older = r->newest;
-	if (r->newest)
-		r->newest->newer = c;
-	else
-		r->oldest = c;
-	r->newest = c;
-}
-
-static void list_del(struct reader *r, struct cached *c)
-{
-	if (c->older)
-		c->older->newer = c->newer;
-	else
-		r->oldest = c->newer;
-	if (c->newer)
-		c->newer->older = c->older;
-	else
-		r->newest = c->older;
-}
-
-static void unchain(struct reader *r, const struct cached *c)
+static void hide(struct reader *r, struct cached *c)
 {
 	struct cached **at = bucket_of(r, &c->name);
 
+	if (!c->findable)
+		return;
 	while (*at != c)
 		at = &(*at)->chain;
 	*at = c->chain;
+	c->findable = false;
 }
 
-static void cached_free(struct reader *r, struct cached *c)
+/* False if the oldest entry is in use (I1); it gets no new users then. */
+static bool drop_oldest(struct reader *r)
 {
-	r->bytes -= c->room;
-	free(c->at);
-	free(c);
+	hide(r, r->oldest);
+	if (r->oldest->users)
+		return false;
+	r->oldest = r->oldest->newer;
+	return true;
 }
 
 void reader_forget(struct reader *r)
 {
 	(void)pthread_mutex_lock(&r->mutex);
-	while (r->oldest) {
-		struct cached *c = r->oldest;
-
-		assert(!c->older); /* I2 */
-		list_del(r, c);
-		unchain(r, c);
-		cached_free(r, c);
+	while (r->oldest && drop_oldest(r))
+		continue;
+	if (r->ring && !r->oldest) {
+		(void)munmap(r->ring, READER_CACHE_BYTES);
+		r->ring = NULL;
 	}
 	(void)pthread_mutex_unlock(&r->mutex);
 }
@@ -117,63 +103,53 @@ void reader_free(struct reader *r)
 	if (!r)
 		return;
 	reader_forget(r);
-	assert(r->bytes == 0); /* I1: nobody reads any more */
-	(void)pthread_cond_destroy(&r->loaded);
+	assert(!r->ring); /* I1: nobody reads any more */
+	(void)pthread_cond_destroy(&r->changed);
 	(void)pthread_mutex_destroy(&r->mutex);
 	free(r);
 }
 
-/* A new entry, LOADING, with one user, made of an old one when the cache is full. */
-static struct cached *cached_make(struct reader *r, const struct hash *name, size_t len)
+/* A new entry, LOADING, with one user.  ERR_AGAIN: one that is in use is in its way. */
+static enum err cached_make(struct reader *r, const struct hash *name, size_t len,
+			    struct cached **ret)
 {
-	struct cached *c = NULL;
+	const size_t size = (sizeof(struct cached) + len + ALIGN - 1) / ALIGN * ALIGN;
+	const size_t left = READER_CACHE_BYTES - r->end % READER_CACHE_BYTES;
+	const uint64_t place = size <= left ? r->end : r->end + left;
 
-	while (r->oldest && r->bytes + len > READER_CACHE_BYTES) { /* I3 */
-		struct cached *gone = r->oldest;
+	while (r->oldest && r->oldest->place + READER_CACHE_BYTES < place + size) /* I2 */
+		if (!drop_oldest(r))
+			return ERR_AGAIN;
+	if (!r->ring) {
+		void *ring = mmap(NULL, READER_CACHE_BYTES, PROT_READ | PROT_WRITE,
+				  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
-		assert(!gone->older); /* I2 */
-		list_del(r, gone);
-		unchain(r, gone);
-		if (!c && gone->room >= len && gone->room / 2 <= len) {
-			c = gone;
-			break;
-		}
-		cached_free(r, gone);
+		if (ring == MAP_FAILED)
+			return fail(ERR_NOMEM);
+		r->ring = ring;
 	}
-	if (!c) {
-		c = calloc(1, sizeof(*c));
-		uint8_t *at = c ? malloc(len) : NULL;
+	struct cached *c = (void *)((uint8_t *)r->ring + place % READER_CACHE_BYTES);
 
-		if (!at) {
-			free(c);
-			return NULL;
-		}
-		c->at = at;
-		c->room = len;
-		r->bytes += len;
-	}
-	c->name = *name;
-	c->len = len;
-	c->state = LOADING;
-	c->err = ERR_OK;
-	c->users = 1;
-	c->chain = *bucket_of(r, name);
+	*c = (struct cached){.chain = *bucket_of(r, name),
+			     .place = place,
+			     .name = *name,
+			     .findable = true,
+			     .state = LOADING,
+			     .users = 1,
+			     .len = len};
 	*bucket_of(r, name) = c;
-	return c;
+	*(r->oldest ? &r->newest->newer : &r->oldest) = c;
+	r->newest = c;
+	r->end = place + size;
+	*ret = c;
+	return ERR_OK;
 }
 
-/* One user less; the last one leaves it to the list, or ends it. */
-static void cached_drop(struct reader *r, struct cached *c)
+static void cached_leave(struct reader *r, struct cached *c)
 {
 	assert(c->users > 0);
-	if (--c->users > 0)
-		return;
-	if (c->state == READY) {
-		list_add(r, c);
-		return;
-	}
-	unchain(r, c);
-	cached_free(r, c);
+	if (--c->users == 0 && !c->findable)
+		(void)pthread_cond_broadcast(&r->changed);
 }
 
 static enum err chunk_open(struct reader *r, const struct piece *p, uint8_t *to)
@@ -209,25 +185,28 @@ static struct cached *cached_find(struct reader *r, const struct hash *name)
 /* With the mutex held: the entry of that chunk, READY or FAILED, for one more user. */
 static struct cached *cached_get(struct reader *r, const struct piece *p)
 {
-	struct cached *c = cached_find(r, &p->entry.name);
+	struct cached *c;
+	enum err e = ERR_AGAIN;
 
-	if (c) {
-		if (c->users++ == 0)
-			list_del(r, c);
-		while (c->state == LOADING)
-			(void)pthread_cond_wait(&r->loaded, &r->mutex);
-		return c;
-	}
-	c = cached_make(r, &p->entry.name, p->entry.len);
+	while (!(c = cached_find(r, &p->entry.name)) &&
+	       (e = cached_make(r, &p->entry.name, p->entry.len, &c)) == ERR_AGAIN)
+		(void)pthread_cond_wait(&r->changed, &r->mutex);
 	if (!c)
 		return NULL;
+	if (e) { /* another's */
+		c->users++;
+		while (c->state == LOADING)
+			(void)pthread_cond_wait(&r->changed, &r->mutex);
+		return c;
+	}
 	(void)pthread_mutex_unlock(&r->mutex);
-	enum err e = chunk_open(r, p, c->at);
-
+	e = chunk_open(r, p, c->at);
 	(void)pthread_mutex_lock(&r->mutex);
 	c->state = e ? FAILED : READY;
 	c->err = e;
-	(void)pthread_cond_broadcast(&r->loaded);
+	if (e)
+		hide(r, c); /* the next reader tries again */
+	(void)pthread_cond_broadcast(&r->changed);
 	return c;
 }
 
@@ -249,7 +228,7 @@ static enum err chunk_copy(struct reader *r, const struct piece *p, uint64_t fro
 		memcpy(to, c->at + from, len); /* I1 */
 	(void)pthread_mutex_lock(&r->mutex);
 	if (c)
-		cached_drop(r, c);
+		cached_leave(r, c);
 	(void)pthread_mutex_unlock(&r->mutex);
 	return e;
 }

@@ -11,7 +11,7 @@
 #include "core/event.h"
 #include "sys/files.h"
 
-#define READER_CACHE_BYTES (32u << 20) /* plaintext kept; what is being read comes on top */
+#define READER_CACHE_BYTES (32u << 20) /* for plaintext, what is being read included */
 
 struct reader;
 struct reader_ops {
