@@ -299,6 +299,13 @@ bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name
 	return true;
 }
 
+bool fetch_asks(struct fetch *f, uint64_t peer)
+{
+	const struct source *s = source_of(f, peer);
+
+	return s && s->debt;
+}
+
 uint32_t fetch_count(const struct fetch *f)
 {
 	return f->count;

@@ -39,6 +39,7 @@ void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for anyth
 void fetch_arrived(struct fetch *f, struct step *s, const struct hash *name); /* stored here */
 void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
 bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name, uint8_t *kind);
+bool fetch_asks(struct fetch *f, uint64_t peer); /* something, and has no answer yet */
 /* Ask for what can be asked now (ACT_SEND of WANT messages); gives up on silent peers. */
 enum err fetch_pump(struct fetch *f, struct step *s) MUST_USE;
 uint64_t fetch_deadline(const struct fetch *f); /* when to pump although nothing happened */

@@ -133,6 +133,7 @@ enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct ent
 enum err node_known(struct node *n, const struct hash *id, struct entry *ret) MUST_USE;
 /* Whether a piece of that name has been asked of that session and not arrived. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
+bool node_asks(struct node *n, uint64_t peer); /* whether any piece has */
 uint64_t node_unsealed(const struct node *n); /* bytes in the data log */
 /* The offset of the first payload of the journal that may tell of them; UINT64_MAX: none does. */
 uint64_t node_unsealed_since(const struct node *n);

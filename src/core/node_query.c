@@ -82,6 +82,11 @@ bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_
 	return fetch_expects(n->fetch, peer, name, kind);
 }
 
+bool node_asks(struct node *n, uint64_t peer)
+{
+	return fetch_asks(n->fetch, peer);
+}
+
 uint64_t node_unsealed(const struct node *n)
 {
 	return content_bytes(n->content);

@@ -252,7 +252,7 @@ void show_path(const json_t *o)
 	(void)printf("  the last read failed at %s: %s\n", when, text(o, "last_failure"));
 }
 
-static void show_peer(const json_t *p)
+static void show_session(const json_t *p)
 {
 	(void)fputs("  ", stdout);
 	put(text(p, "name"));
@@ -280,6 +280,24 @@ static void show_peer(const json_t *p)
 	(void)fputs(" from it, served it ", stdout);
 	put_bytes(number(p, "served_bytes"));
 	(void)putchar('\n');
+}
+
+static void show_peer(const json_t *p)
+{
+	show_session(p);
+	if (number(p, "lies"))
+		(void)printf("    dropped %" PRIu64
+			     " times for saying what cannot be; kept out for "
+			     "%" PRIu64 " s more\n",
+			     number(p, "lies"), (number(p, "barred_ms") + 999) / 1000);
+	if (number(p, "slowed_ms"))
+		(void)printf("    slowed for %" PRIu64 " s in all, as it sent much\n",
+			     (number(p, "slowed_ms") + 999) / 1000);
+	if (yes(p, "unreadable"))
+		(void)puts("    it signed changes that cannot be read: none after them is taken");
+	if (number(p, "lies") || yes(p, "unreadable"))
+		(void)puts("    if its program is as new as this one, it is not honest: peerfs "
+			   "revoke");
 }
 
 static void show_by_folder(const json_t *o, void (*show)(const json_t *member))

@@ -6,6 +6,7 @@
  * holds nobody up.  The names of fields are an interface: peerfs(1) lists them.
  */
 #include "prog/tell.h"
+#include "sys/clock.h"
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -291,6 +292,18 @@ json_t *tell_status(struct daemon *d)
 
 /* ---- peers ---- */
 
+static void add_conduct(json_t *o, struct conduct c)
+{
+	const uint64_t now = clock_usec();
+
+	(void)json_object_set_new(o, "lies", number(c.lies));
+	(void)json_object_set_new(
+		o, "barred_ms",
+		number(conduct_is_barred(&c, now) ? (c.barred_usec - now) / 1000 : 0));
+	(void)json_object_set_new(o, "slowed_ms", number(c.slowed_usec / 1000));
+	(void)json_object_set_new(o, "unreadable", json_boolean(c.unreadable));
+}
+
 static json_t *member_json(struct daemon *d, const struct folder *f, const struct node_member *m)
 {
 	struct loop_session s;
@@ -307,6 +320,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	(void)json_object_set_new(o, "set_aside_bundles", number(m->aside));
 	(void)json_object_set_new(o, "fetched_bytes", number(m->fetched));
 	(void)json_object_set_new(o, "served_bytes", number(m->served));
+	add_conduct(o, loop_conduct(d->loop, f, &m->device));
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
 		(void)json_object_set_new(o, "address", tell_text(s.addr));
 		(void)json_object_set_new(o, "sent_bytes", number(s.sent));

@@ -415,7 +415,7 @@ static enum err parse(struct conn *c)
 	size_t at = 0;
 	enum err e = ERR_OK;
 
-	while (!e && !atomic_load(&c->doom) && c->read_len - at >= 2) {
+	while (!e && !atomic_load(&c->doom) && !c->paused_ms && c->read_len - at >= 2) {
 		size_t len = (size_t)c->read[at] << 8 | c->read[at + 1];
 		if (len > length_max(c))
 			return fail(ERR_MALFORMED);
@@ -454,6 +454,23 @@ static enum err end_of_file(const struct conn *c)
 	return c->dialled && meeting ? ERR_REFUSED : ERR_CLOSED;
 }
 
+/* What the owner answers meanwhile waits for link_run(). */
+static void hear(struct conn *c)
+{
+	struct link *l = c->link;
+
+	c->heard_ms = uv_now(l->loop);
+	l->corked++;
+	enum err e = parse(c);
+	l->corked--;
+	if (!e && c->stranger && c->received > LINK_JOINER_BYTES)
+		e = fail(ERR_FULL);
+	if (e)
+		conn_end(c, e);
+	else if (c->out.pong_due)
+		conn_flush(c);
+}
+
 static void on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *buf)
 {
 	struct conn *c = s->data;
@@ -467,18 +484,23 @@ static void on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *buf)
 		return;
 	}
 	c->read_len += (size_t)n;
-	c->heard_ms = uv_now(l->loop);
 	atomic_fetch_add_explicit(&c->received, (uint64_t)n, memory_order_relaxed);
 	if (c->state == CONN_DRAINING)
 		return;
-	l->corked++;
-	enum err e = parse(c);
-	l->corked--;
-	if (e)
-		conn_end(c, e);
-	else if (c->out.pong_due)
-		conn_flush(c);
-	link_run(l); /* what the owner answered to the messages of this batch */
+	hear(c);
+	link_run(l);
+}
+
+/* A pause is over: first what was read before it. */
+static void read_on(struct conn *c)
+{
+	int r = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
+
+	c->paused_ms = 0;
+	if (r)
+		conn_end(c, link_err(r));
+	else if (c->state == CONN_UP)
+		hear(c);
 }
 
 /* ---- TCP ---- */
@@ -587,6 +609,8 @@ void conn_dirty(struct conn *c)
 		link_arm(l, c->pinged_ms + LINK_DRAIN_MS);
 		tell_down(c, why);
 	}
+	if (c->paused_ms && (closing || c->paused_ms <= uv_now(l->loop)))
+		read_on(c);
 	conn_flush(c);
 }
 
@@ -629,5 +653,11 @@ uint64_t conn_tick(struct conn *c, uint64_t now)
 		flow_in_trim(&c->in);
 		conn_flush(c);
 	}
-	return MIN(c->heard_ms + t->dead_ms, c->pinged_ms + t->keepalive_ms);
+	if (c->paused_ms && now >= c->paused_ms) { /* not here: it may end other connections */
+		pthread_mutex_lock(&c->link->lock);
+		(void)link_mark(c->link, c);
+		pthread_mutex_unlock(&c->link->lock);
+	}
+	return MIN(MIN(c->heard_ms + t->dead_ms, c->pinged_ms + t->keepalive_ms),
+		   c->paused_ms > now ? c->paused_ms : UINT64_MAX);
 }

@@ -173,11 +173,13 @@ static void part_reset(struct flow_part *p)
 
 enum err flow_take(struct flow_in *f, uint8_t *sealed, size_t len, struct bytes *message)
 {
-	if (len < FLOW_HEAD + NOISE_TAG)
-		return fail(ERR_MALFORMED);
+	if (len < NOISE_TAG) /* as with a bad tag, the peer is not to blame */
+		return fail(ERR_FORGED);
 	enum err e = noise_open(&f->cipher, (struct bytes){sealed, len}, sealed);
 	if (e)
 		return e;
+	if (len < FLOW_HEAD + NOISE_TAG)
+		return fail(ERR_MALFORMED);
 	uint8_t class = sealed[0], flags = sealed[1];
 	struct bytes part = {sealed + FLOW_HEAD, len - FLOW_HEAD - NOISE_TAG};
 	if (class >= FLOW_CLASSES || (flags & ~FLAG_MORE) || part.len == 0)

@@ -298,8 +298,10 @@ static void piece_send(void *arg)
 {
 	struct piece_job *j = arg;
 	uint8_t *m = NULL;
-	enum err e = framed(j->h, WIRE_DATA, j->addr, j->len, &m);
+	enum err e = link_promise(j->h->c.link, j->peer, -(int64_t)j->len);
 
+	if (!e)
+		e = framed(j->h, WIRE_DATA, j->addr, j->len, &m);
 	if (!e)
 		e = link_send(j->h->c.link, j->peer, LINK_BULK, m, 1 + (size_t)j->len);
 	if (e && e != ERR_CLOSED) {
@@ -313,13 +315,16 @@ static void piece_queue(struct host *h, const struct action *a)
 {
 	struct piece_job *j = malloc(sizeof(*j));
 
-	if (!j || !h->c.link) {
+	/* Or one who asks faster than the disk reads would fill the memory with jobs. */
+	if (!j || !h->c.link || link_promise(h->c.link, a->stored.peer, a->stored.len)) {
 		free(j);
 		return;
 	}
 	*j = (struct piece_job){h, a->stored.peer, a->stored.addr, a->stored.len};
-	if (pool_submit(h->pool, piece_send, j))
+	if (pool_submit(h->pool, piece_send, j)) {
+		(void)!link_promise(h->c.link, j->peer, -(int64_t)j->len);
 		free(j);
+	}
 }
 
 /* ---- bundles ---- */

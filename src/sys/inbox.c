@@ -15,13 +15,14 @@
 #include <stdlib.h>
 
 #define ARRIVING_BYTES_MAX (64u << 20) /* pieces that wait for the pool, of all peers */
+#define VECTOR_ENTRIES 16 /* that cost as much as a request */
 #define PIECE_INLINE_MAX (8u << 10) /* smaller pieces are stored by the loop's thread */
 
 /* A peer lied, or there is no room for what it sent: it comes back after a while. */
 static void drop(struct host *h, uint64_t session, enum err e)
 {
 	report(REPORT_WARN, "a peer is dropped: %s", err_text(e));
-	link_close(host_link(h), session, e);
+	link_close(host_link(h), session, e == ERR_FORGED ? ERR_MALFORMED : e);
 }
 
 static void step(struct host *h, struct event *ev)
@@ -80,27 +81,31 @@ static enum err bundle_open(struct host *h, struct bytes raw, struct bundle *b)
 		      &len);
 	if (!e)
 		e = bundle_records(b, len);
-	if (e == ERR_NOMEM || !e)
-		return e;
-	report(REPORT_WARN,
-	       "a bundle that its author signed cannot be read: %s; that device's "
-	       "log stops here",
-	       err_text(e));
-	return fail(ERR_REFUSED); /* I3 */
+	return e == ERR_NOMEM || !e ? e : fail(ERR_REFUSED); /* I3 */
 }
 
-static void on_bundle(struct host *h, uint64_t session, struct bytes raw)
+static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct inbox_told *t)
 {
 	struct event ev = {.kind = EV_BUNDLE, .peer = session};
 	struct bundle *b = calloc(1, sizeof(*b));
+	struct seal_info info;
 	enum err e = b ? bundle_open(h, raw, b) : fail(ERR_NOMEM);
 
+	if (!e)
+		e = seal_peek(b->head.body, &info);
+	if (e == ERR_REFUSED) {
+		t->unreadable = true;
+		t->author = b->head.device;
+		t->bill.records = BUNDLE_RECORDS_MAX; /* it may have been inflated for nothing */
+	} else if (e) {
+		drop(h, session, e);
+	}
 	if (e) {
 		bundle_free(b);
-		if (e != ERR_REFUSED)
-			drop(h, session, e);
 		return;
 	}
+	t->bill.records = b->count;
+	t->bill.bytes += info.plain_len; /* few bytes may inflate to many */
 	ev.bundle.take = b;
 	step(h, &ev);
 }
@@ -222,23 +227,6 @@ static void on_names(struct host *h, uint64_t session, enum event_kind kind,
 	step(h, &ev);
 }
 
-static void on_ping(struct host *h, uint64_t session, uint64_t number)
-{
-	struct wire_message m = {.type = WIRE_PONG, .number = number};
-	struct wr w = {0};
-	size_t len;
-
-	wire_encode(&w, &m);
-	if (w.bad) {
-		wr_fini(&w);
-		return;
-	}
-	uint8_t *bytes = wr_take(&w, &len);
-
-	if (link_send(host_link(h), session, LINK_CONTROL, bytes, len))
-		report(REPORT_DEBUG, "a ping stays unanswered");
-}
-
 static void on_control(struct host *h, uint64_t session, struct bytes whole,
 		       const struct wire_message *m)
 {
@@ -273,24 +261,53 @@ static void on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_DATA:
 	case WIRE_NO:
 	case WIRE_CANCEL:
-	case WIRE_PING:
+	case WIRE_PING: /* the link's own */
 	case WIRE_PONG:
 		return;
 	}
 	step(h, &ev);
 }
 
-void inbox_message(struct host *h, uint64_t session, struct bytes message)
+static bool is_asked(struct host *h, uint64_t session)
 {
+	host_lock(h);
+	const bool is = node_asks(host_node(h), session);
+
+	host_unlock(h);
+	return is;
+}
+
+static struct conduct_bill bill_of(struct host *h, uint64_t session, const struct wire_message *m,
+				   size_t len)
+{
+	struct conduct_bill b = {.requests = 1, .bytes = (uint32_t)len};
+
+	if (m->type == WIRE_DATA && is_asked(h, session))
+		b.bytes = 0;
+	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK)
+		b.requests += CONDUCT_SIGNATURE;
+	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
+		b.requests += m->roster.count;
+	else if (m->type == WIRE_VECTOR)
+		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
+	else if (m->type == WIRE_WANT || m->type == WIRE_NO || m->type == WIRE_CANCEL)
+		b.requests += m->names.count;
+	return b;
+}
+
+struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message)
+{
+	struct inbox_told t = {.unreadable = false};
 	struct wire_message m;
 	enum err e = wire_decode(message, &m);
 
 	if (e) {
 		drop(h, session, e);
-		return;
+		return t;
 	}
+	t.bill = bill_of(h, session, &m, message.len);
 	if (m.type == WIRE_BUNDLE)
-		on_bundle(h, session, m.bundle);
+		on_bundle(h, session, m.bundle, &t);
 	else if (m.type == WIRE_DATA)
 		on_data(h, session, m.data);
 	else if (m.type == WIRE_WANT)
@@ -299,8 +316,7 @@ void inbox_message(struct host *h, uint64_t session, struct bytes message)
 		on_names(h, session, EV_NO, &m);
 	else if (m.type == WIRE_CANCEL)
 		on_names(h, session, EV_CANCEL, &m);
-	else if (m.type == WIRE_PING)
-		on_ping(h, session, m.number);
 	else
 		on_control(h, session, message, &m);
+	return t;
 }

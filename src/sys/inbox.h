@@ -3,16 +3,23 @@
  * inbox.h - messages from the link become events of a folder's node
  *
  * Called on the loop's thread.  What is checked here, outside the lock: framing, signatures,
- * seals, names of pieces; a session that sends what does not hold is closed.
+ * seals, names of pieces; a session that sends what does not hold is closed, with
+ * ERR_MALFORMED.
  */
 #ifndef INBOX_H
 #define INBOX_H
 
+#include "sys/conduct.h"
 #include "sys/host.h"
 
 void inbox_up(struct host *h, uint64_t session, const struct device_id *who, bool joining,
 	      const uint8_t hash[NOISE_HASH]);
-void inbox_message(struct host *h, uint64_t session, struct bytes message);
+struct inbox_told { /* of a message */
+	struct conduct_bill bill;
+	bool unreadable; /* it was a bundle that author has signed, and that holds no records */
+	struct device_id author;
+};
+struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message);
 void inbox_down(struct host *h, uint64_t session);
 
 #endif

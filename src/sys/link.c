@@ -467,12 +467,53 @@ static struct conn *session_of(struct link *l, uint64_t session)
 	return c && c->id == session ? c : NULL;
 }
 
+/* Under lock: whether so many more bytes may wait for c.  *wake: as link_mark() says. */
+static enum err has_room(struct link *l, struct conn *c, size_t len, bool *wake)
+{
+	if (!c || !c->open)
+		return ERR_CLOSED;
+	if (atomic_load_explicit(&c->queued, memory_order_relaxed) + (size_t)c->promised + len <=
+	    LINK_QUEUE_BYTES_MAX)
+		return ERR_OK;
+	c->open = false;
+	atomic_store(&c->doom, (int)ERR_FULL);
+	*wake = link_mark(l, c);
+	return ERR_FULL;
+}
+
+enum err link_promise(struct link *l, uint64_t session, int64_t bytes)
+{
+	bool wake = false;
+
+	pthread_mutex_lock(&l->lock);
+	struct conn *c = session_of(l, session);
+	enum err e = has_room(l, c, (size_t)MAX(bytes, 0), &wake);
+	if (!e)
+		c->promised += bytes;
+	pthread_mutex_unlock(&l->lock);
+	if (wake)
+		(void)uv_async_send(&l->wake);
+	return e;
+}
+
+void link_pause(struct link *l, uint64_t session, uint64_t ms)
+{
+	struct conn *c = session_of(l, session); /* only this thread changes the slots */
+
+	assert(link_here(l));
+	if (!c || c->state != CONN_UP)
+		return;
+	uv_update_time(l->loop); /* the message may have taken long */
+	c->paused_ms = uv_now(l->loop) + ms;
+	(void)uv_read_stop((uv_stream_t *)&c->tcp);
+	link_arm(l, c->paused_ms);
+}
+
 enum err link_send(struct link *l, uint64_t session, enum link_class class, uint8_t *take_message,
 		   size_t len)
 {
 	struct flow_item *i = malloc(sizeof(*i));
 	bool wake = false, here = link_here(l);
-	enum err e = ERR_OK;
 
 	assert(take_message && len > 0 && len <= WIRE_BYTES_MAX);
 	assert(take_message[0] != WIRE_PING && take_message[0] != WIRE_PONG); /* ours */
@@ -483,15 +524,10 @@ enum err link_send(struct link *l, uint64_t session, enum link_class class, uint
 	*i = (struct flow_item){.bytes = take_message, .len = len};
 	pthread_mutex_lock(&l->lock);
 	struct conn *c = session_of(l, session);
-	if (!c || !c->open) {
-		e = ERR_CLOSED;
-	} else if (atomic_load_explicit(&c->queued, memory_order_relaxed) + len >
-		   LINK_QUEUE_BYTES_MAX) {
-		e = ERR_FULL;
-		c->open = false;
-		atomic_store(&c->doom, (int)ERR_FULL);
-		wake = link_mark(l, c);
-	} else {
+	enum err e = has_room(l, c, len, &wake);
+	if (!e) {
+		if (take_message[0] != WIRE_REFUSE)
+			c->stranger = false;
 		atomic_fetch_add_explicit(&c->queued, len, memory_order_relaxed);
 		flow_push(&c->inbox[class], i);
 		if (!here || l->corked)

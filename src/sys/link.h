@@ -31,6 +31,7 @@
 #define LINK_KEEPALIVE_MS 15000
 #define LINK_DEAD_MS 45000
 #define LINK_QUEUE_BYTES_MAX (64u << 20) /* per session: beyond, the session is dropped */
+#define LINK_JOINER_BYTES 4096 /* that one who asks to join may send until it is let in */
 #define LINK_RETRY_MIN_MS 500
 #define LINK_RETRY_MAX_MS 60000
 #define LINK_PER_ADDRESS_MAX 64 /* half-open ones from one address */
@@ -61,6 +62,7 @@ struct link_ops {
 	bool (*authorise)(void *arg, uint32_t folder, const struct device_id *who, bool joining);
 	void (*up)(void *arg, const struct link_up *up);
 	void (*message)(void *arg, uint64_t session, struct bytes message); /* borrowed */
+	/* ERR_MALFORMED: the peer itself has said what cannot be; ERR_FORGED: anybody may have. */
 	void (*down)(void *arg, uint64_t session, enum err why);
 	/* A dial ended without a session: to show in status; it is retried with back-off.
 	 * ERR_FORGED: another device answered; ERR_REFUSED: it would not speak with us;
@@ -98,6 +100,11 @@ void link_dial_now(struct link *l); /* forget the back-off: try all absent ones 
  * session is being dropped. */
 enum err link_send(struct link *l, uint64_t session, enum link_class c, uint8_t *take_message,
 		   size_t len) MUST_USE;
+/* Bytes that will be queued count against the limit from now on; negative: no longer.  Errors as
+ * link_send(). */
+enum err link_promise(struct link *l, uint64_t session, int64_t bytes) MUST_USE;
+/* From message(): the next of that session comes no sooner than in so many ms. */
+void link_pause(struct link *l, uint64_t session, uint64_t ms);
 /* down(why) follows soon; what was queued before is still delivered, for up to a second. */
 void link_close(struct link *l, uint64_t session, enum err why);
 struct link_stats {

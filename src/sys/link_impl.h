@@ -58,8 +58,10 @@ struct conn {
 	uint8_t *batch; /* FLOW_BATCH bytes, from link's spare ones while there is something to
 			   write */
 	uint64_t born_ms, heard_ms, pinged_ms, wrote_ms;
+	uint64_t paused_ms; /* nothing is read until then; 0: it is */
 	bool ping_open; /* sent and not answered */
 	atomic_size_t queued;
+	atomic_bool stranger; /* it asks to join, and the owner has at most refused */
 	atomic_int doom; /* enum err: of a failure found where no callback may be made */
 	_Atomic uint64_t sent, received, rtt_usec;
 	/* lock */
@@ -67,6 +69,7 @@ struct conn {
 	bool dirty; /* in link.dirty */
 	bool closing; /* link_close() was called */
 	enum err why; /* of link_close() */
+	int64_t promised;
 	struct conn *dirty_next;
 	struct flow_queue inbox[FLOW_CLASSES];
 };

@@ -10,10 +10,7 @@
 #include "sys/clock.h"
 #include "sys/inbox.h"
 #include "sys/machine.h"
-#include <arpa/inet.h>
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netinet/in.h>
+#include "sys/nets.h"
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -32,6 +29,8 @@ struct job {
 struct session {
 	uint64_t id;
 	struct folder *folder;
+	struct device_id who;
+	bool member; /* it was seen to be one */
 	struct loop_session shown;
 };
 struct loop {
@@ -191,6 +190,13 @@ static enum err folder_enter(struct loop *l, struct folder *f)
 	return e;
 }
 
+static void folder_free(struct folder *f)
+{
+	map_free(f->conducts);
+	free(f->store);
+	free(f);
+}
+
 static void folder_forget(struct loop *l, struct folder *f)
 {
 	loop_lock(l);
@@ -198,8 +204,7 @@ static void folder_forget(struct loop *l, struct folder *f)
 		if (l->folders[i] == f)
 			l->folders[i] = NULL;
 	loop_unlock(l);
-	free(f->store);
-	free(f);
+	folder_free(f);
 }
 
 void loop_announce(struct loop *l, struct folder *f)
@@ -263,11 +268,11 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	f->store = strdup(c->store);
 	if (c->by)
 		f->admin = c->by->admin;
-	enum err e = f->store ? folder_enter(l, f) : fail(ERR_NOMEM);
+	f->conducts = map_new();
+	enum err e = f->store && f->conducts ? folder_enter(l, f) : fail(ERR_NOMEM);
 
 	if (e) {
-		free(f->store);
-		free(f);
+		folder_free(f);
 		return e;
 	}
 	struct host_config hc = {.store = c->store,
@@ -341,6 +346,43 @@ void loop_hand_over(struct loop *l, struct folder *take_f, struct wr *files)
 
 /* ---- the link's side ---- */
 
+struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d)
+{
+	struct conduct c = {.lies = 0};
+	struct bytes kept;
+
+	loop_lock(l);
+	if (map_get(f->conducts, BYTES_OF(d->b), &kept))
+		memcpy(&c, kept.at, sizeof(c));
+	loop_unlock(l);
+	return c;
+}
+
+static bool is_member(struct folder *f, const struct device_id *d)
+{
+	host_lock(f->host);
+	const bool is = node_role(host_node(f->host), d) != ROLE_NONE;
+
+	host_unlock(f->host);
+	return is;
+}
+
+/* Of members alone: anybody can make up more devices. */
+static void conduct_keep(struct loop *l, struct folder *f, const struct device_id *d,
+			 const struct conduct *c)
+{
+	loop_lock(l);
+	(void)!map_put(f->conducts, BYTES_OF(d->b), (struct bytes){(const uint8_t *)c, sizeof(*c)});
+	loop_unlock(l);
+}
+
+static bool is_barred(struct loop *l, const struct folder *f, const struct device_id *d)
+{
+	const struct conduct c = loop_conduct(l, f, d);
+
+	return conduct_is_barred(&c, clock_usec());
+}
+
 static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bool joining)
 {
 	struct loop *l = arg;
@@ -349,15 +391,10 @@ static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bo
 
 	if (!f)
 		return false;
-	bool ask = host_joining(f->host, secret), ok;
+	const bool ok = host_joining(f->host, secret)
+				? memcmp(&f->admin, who, sizeof(*who)) == 0
+				: (joining || is_member(f, who)) && !is_barred(l, f, who);
 
-	if (ask) {
-		ok = memcmp(&f->admin, who, sizeof(*who)) == 0;
-	} else {
-		host_lock(f->host);
-		ok = joining || node_role(host_node(f->host), who) != ROLE_NONE;
-		host_unlock(f->host);
-	}
 	loop_put(l, f);
 	return ok;
 }
@@ -375,7 +412,7 @@ static void on_up(void *arg, const struct link_up *up)
 	struct loop *l = arg;
 	struct folder *f = folder_no(l, up->folder);
 
-	if (!f || l->session_count == SESSIONS_MAX) {
+	if (!f || l->session_count == SESSIONS_MAX || is_barred(l, f, &up->who)) {
 		if (f)
 			loop_put(l, f);
 		link_close(l->link, up->session, ERR_FULL);
@@ -384,7 +421,7 @@ static void on_up(void *arg, const struct link_up *up)
 	loop_lock(l);
 	struct session *s = &l->sessions[l->session_count++];
 
-	*s = (struct session){.id = up->session, .folder = f};
+	*s = (struct session){.id = up->session, .folder = f, .who = up->who};
 	s->shown.dialled = up->dialled;
 	(void)snprintf(s->shown.addr, sizeof(s->shown.addr), "%s", up->addr ? up->addr : "");
 	loop_unlock(l);
@@ -393,12 +430,41 @@ static void on_up(void *arg, const struct link_up *up)
 	inbox_up(f->host, up->session, &up->who, up->joining, up->hash);
 }
 
+static void note_unreadable(struct loop *l, struct folder *f, const struct device_id *author)
+{
+	struct conduct c = loop_conduct(l, f, author);
+
+	if (c.unreadable || !is_member(f, author))
+		return;
+	report(REPORT_WARN,
+	       "%s: a device has signed changes that cannot be read, and its later ones are not "
+	       "taken: peerfs peers shows which",
+	       f->name);
+	c.unreadable = true;
+	conduct_keep(l, f, author, &c);
+}
+
+/* Who is no member yet has too few bytes to be a burden: LINK_JOINER_BYTES. */
 static void on_message(void *arg, uint64_t id, struct bytes message)
 {
-	struct session *s = session_of(arg, id);
+	struct loop *l = arg;
+	struct session *s = session_of(l, id);
 
-	if (s)
-		inbox_message(s->folder->host, id, message);
+	if (!s)
+		return;
+	const struct inbox_told t = inbox_message(s->folder->host, id, message);
+
+	if (t.unreadable)
+		note_unreadable(l, s->folder, &t.author);
+	s->member = s->member || is_member(s->folder, &s->who);
+	if (!s->member)
+		return;
+	struct conduct c = loop_conduct(l, s->folder, &s->who);
+	const uint64_t wait = conduct_charge(&c, &t.bill, clock_usec());
+
+	conduct_keep(l, s->folder, &s->who, &c);
+	if (wait)
+		link_pause(l->link, id, (wait + 999) / 1000);
 }
 
 static void on_down(void *arg, uint64_t id, enum err why)
@@ -412,6 +478,12 @@ static void on_down(void *arg, uint64_t id, enum err why)
 
 	report(REPORT_INFO, "%s: connection with %s ended: %s", f->name, s->shown.addr,
 	       err_text(why));
+	if (why == ERR_MALFORMED && is_member(f, &s->who)) {
+		struct conduct c = loop_conduct(l, f, &s->who);
+
+		conduct_lied(&c, clock_usec());
+		conduct_keep(l, f, &s->who, &c);
+	}
 	inbox_down(f->host, id);
 	loop_lock(l);
 	*s = l->sessions[--l->session_count];
@@ -447,48 +519,6 @@ bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
 
 /* ---- addresses ---- */
 
-static void add_addr(char *text, size_t size, const char *host, bool v6, uint16_t port)
-{
-	char one[80];
-	size_t len = strlen(text);
-	int n = snprintf(one, sizeof(one), v6 ? "%s[%s]:%u" : "%s%s:%u", len ? "," : "", host,
-			 port);
-
-	if (n > 0 && len + (size_t)n < size) /* what does not fit is left out */
-		memcpy(text + len, one, (size_t)n + 1);
-}
-
-/* The machine's own addresses, loopback last. */
-static void interface_addrs(char *text, size_t size, uint16_t port, bool v6)
-{
-	struct ifaddrs *list, *i;
-	char host[INET6_ADDRSTRLEN];
-
-	if (getifaddrs(&list) < 0)
-		list = NULL;
-	for (i = list; i; i = i->ifa_next) {
-		if (!i->ifa_addr || !(i->ifa_flags & IFF_UP) || (i->ifa_flags & IFF_LOOPBACK))
-			continue;
-		if (i->ifa_addr->sa_family == AF_INET) {
-			struct sockaddr_in in;
-
-			memcpy(&in, i->ifa_addr, sizeof(in));
-			if (inet_ntop(AF_INET, &in.sin_addr, host, sizeof(host)))
-				add_addr(text, size, host, false, port);
-		} else if (i->ifa_addr->sa_family == AF_INET6 && v6) {
-			struct sockaddr_in6 in6;
-
-			memcpy(&in6, i->ifa_addr, sizeof(in6));
-			if (!IN6_IS_ADDR_LINKLOCAL(&in6.sin6_addr) &&
-			    inet_ntop(AF_INET6, &in6.sin6_addr, host, sizeof(host)))
-				add_addr(text, size, host, true, port);
-		}
-	}
-	if (list)
-		freeifaddrs(list);
-	add_addr(text, size, "127.0.0.1", false, port);
-}
-
 static bool listens_on(const struct loop *l, const char *host)
 {
 	return strncmp(l->listen, host, strlen(host)) == 0 && l->listen[strlen(host)] == ':';
@@ -516,10 +546,10 @@ static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 		return;
 	}
 	/* Those of IPv6 change daily, and each change is a record of the roster for good. */
-	interface_addrs(ret, LOOP_ADDRS_MAX, l->port, listens_on(l, "[::]"));
+	nets_addrs(ret, LOOP_ADDRS_MAX, l->port, listens_on(l, "[::]"));
 	if (listens_on(l, "*") && !strchr(ret, ',')) { /* nothing but loopback */
 		ret[0] = 0;
-		interface_addrs(ret, LOOP_ADDRS_MAX, l->port, true);
+		nets_addrs(ret, LOOP_ADDRS_MAX, l->port, true);
 	}
 }
 

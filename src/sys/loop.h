@@ -8,6 +8,8 @@
 #ifndef LOOP_H
 #define LOOP_H
 
+#include "base/map.h"
+#include "sys/conduct.h"
 #include "sys/host.h"
 
 #define LOOP_FOLDERS_MAX 256
@@ -22,6 +24,7 @@ struct folder {
 	struct host *host;
 	struct device_id admin; /* while we join: who invited */
 	void *mount; /* for the mounts' owner; under loop_lock() */
+	struct map *conducts; /* device -> struct conduct, of members; loop_conduct() */
 	unsigned users;
 	bool leaving;
 };
@@ -84,6 +87,7 @@ struct loop_session {
 	char addr[WIRE_ADDR_MAX];
 	bool dialled;
 };
+struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d);
 /* Of a session that a node names; false: gone. */
 bool loop_session(struct loop *l, uint64_t session, struct loop_session *ret);
 

@@ -136,6 +136,7 @@ static enum err third_came(struct conn *c)
 
 	c->who = c->hello->peer;
 	c->joining = c->hello->joining;
+	c->stranger = c->joining;
 	if (memcmp(c->who.b, l->self.device.b, sizeof(c->who.b)) == 0)
 		return fail(ERR_REFUSED); /* ourselves, by a name or address of ours */
 	pthread_mutex_lock(&l->lock);

@@ -91,3 +91,44 @@ void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT])
 		(void)snprintf(ret, NETS_ADDR_TEXT, "%s:%u", host, ntohs(four.sin_port));
 	}
 }
+
+static void add_addr(char *text, size_t size, const char *host, bool v6, uint16_t port)
+{
+	char one[80];
+	size_t len = strlen(text);
+	int n = snprintf(one, sizeof(one), v6 ? "%s[%s]:%u" : "%s%s:%u", len ? "," : "", host,
+			 port);
+
+	if (n > 0 && len + (size_t)n < size) /* what does not fit is left out */
+		memcpy(text + len, one, (size_t)n + 1);
+}
+
+void nets_addrs(char *text, size_t size, uint16_t port, bool v6)
+{
+	struct ifaddrs *list, *i;
+	char host[INET6_ADDRSTRLEN];
+
+	if (getifaddrs(&list) < 0)
+		list = NULL;
+	for (i = list; i; i = i->ifa_next) {
+		if (!i->ifa_addr || !(i->ifa_flags & IFF_UP) || (i->ifa_flags & IFF_LOOPBACK))
+			continue;
+		if (i->ifa_addr->sa_family == AF_INET) {
+			struct sockaddr_in in;
+
+			memcpy(&in, i->ifa_addr, sizeof(in));
+			if (inet_ntop(AF_INET, &in.sin_addr, host, sizeof(host)))
+				add_addr(text, size, host, false, port);
+		} else if (i->ifa_addr->sa_family == AF_INET6 && v6) {
+			struct sockaddr_in6 in6;
+
+			memcpy(&in6, i->ifa_addr, sizeof(in6));
+			if (!IN6_IS_ADDR_LINKLOCAL(&in6.sin6_addr) &&
+			    inet_ntop(AF_INET6, &in6.sin6_addr, host, sizeof(host)))
+				add_addr(text, size, host, true, port);
+		}
+	}
+	if (list)
+		freeifaddrs(list);
+	add_addr(text, size, "127.0.0.1", false, port);
+}

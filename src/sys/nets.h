@@ -33,5 +33,8 @@ bool nets_is_neighbour(const struct nets *n,
 void nets_set_port(union nets_addr *a, uint16_t port);
 /* HOST:PORT or [V6]:PORT; a mapped address as the IPv4 that it is. */
 void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT]);
+/* Append the machine's own addresses, with that port, to a comma list; loopback last.  What does
+ * not fit into size is left out. */
+void nets_addrs(char *text, size_t size, uint16_t port, bool v6);
 
 #endif
