@@ -114,6 +114,7 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 			 const struct stat *attr, int to_set)
 {
 	struct mount *m = fuse_req_userdata(req);
+	const uid_t who = fuse_req_ctx(req)->uid;
 	struct event ev = {.kind = EV_SETATTR};
 	enum err e = ERR_OK;
 	struct stat is;
@@ -131,6 +132,10 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 		host_unlock(m->host);
 		if (!e)
 			e = set_owner(req, &is, attr, to_set, &ev);
+		/* Nobody else may take them, which the kernel has not seen to.  But it sends the
+		 * same before a write, which then takes them itself. */
+		if (!e && !to_set && ev.setattr.set_mode && who != 0 && who != is.st_uid)
+			return nodes_is_written(m->nodes, k) ? ERR_OK : fail(ERR_PERM);
 	}
 	if (to_set & (FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_MTIME_NOW)) {
 		bool now = to_set & FUSE_SET_ATTR_MTIME_NOW;

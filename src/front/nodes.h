@@ -81,6 +81,7 @@ struct nodes_state {
 	int64_t atime_ns, atime_set_ns; /* the second: when a program set the first */
 };
 void nodes_state(struct nodes *t, const struct known *k, struct nodes_state *ret);
+bool nodes_is_written(struct nodes *t, const struct known *k); /* open for writing */
 void nodes_set_atime(struct nodes *t, const struct known *k, int64_t ns, int64_t now_ns);
 void nodes_not_plain(struct nodes *t, const struct known *k); /* struct handle says so */
 /*

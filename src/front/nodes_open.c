@@ -44,6 +44,18 @@ void nodes_close_handle(struct nodes *t, struct handle *h)
 	pthread_mutex_unlock(&t->lock);
 }
 
+bool nodes_is_written(struct nodes *t, const struct known *is)
+{
+	bool written = false;
+
+	pthread_mutex_lock(&t->lock);
+	const struct knode *k = nodes_find_nodeid(t, is->nodeid);
+	for (const struct handle *h = k ? k->open : NULL; h && !written; h = h->next)
+		written = h->write;
+	pthread_mutex_unlock(&t->lock);
+	return written;
+}
+
 bool nodes_others_may_map(struct nodes *t, const struct handle *h)
 {
 	bool may = false;

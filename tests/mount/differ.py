@@ -70,6 +70,10 @@ class Side:
         self.close(slot)
         self.fds[slot] = fd
 
+    def is_open(self, file):
+        ino = as_user(0, lambda: os.stat(file).st_ino)
+        return any(fd >= 0 and os.fstat(fd).st_ino == ino for fd in self.fds)
+
     def play(self, seed):
         """One call, which the seed chooses: what it was, and all that came of it."""
         rng = random.Random(seed)
@@ -111,6 +115,8 @@ class Side:
         }
         name = rng.choice(list(calls))
         os.chdir(self.top)
+        if name == "chown" and owners == [-1, -1] and self.is_open(either):
+            user = 0  # another's is not refused then, but does nothing: peerfs-semantics(7)
         answer = as_user(user, calls[name])
         after = [as_user(0, lambda p=p: attributes(os.lstat(p)))
                  for p in (path, other, os.path.dirname(path), os.path.dirname(other))]

@@ -113,6 +113,17 @@ def set_id_bits_go_with_an_owner(_):
 
 
 @case
+def a_stranger_takes_no_set_id_bits(_):
+    os.chmod(".", 0o755)
+    touch("f")
+    os.chmod("f", 0o6755)
+    assert not as_user(1000, 1000, lambda: os.chown("f", -1, -1))
+    with open("f", "wb"):
+        as_user(1000, 1000, lambda: os.chown("f", -1, -1))
+    assert mode("f") == 0o6755
+
+
+@case
 def set_group_id_without_execution_stays_for_the_group(_):
     os.chmod(".", 0o777)
     changes = {
