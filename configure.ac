@@ -29,10 +29,17 @@ PEERFS_NEED([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
 PEERFS_NEED([ZSTD], [libzstd >= 1.5], [libzstd-dev])
 PEERFS_NEED([JANSSON], [jansson >= 2.13], [libjansson-dev])
 PEERFS_NEED([UV], [libuv >= 1.44], [libuv1-dev])
+PEERFS_NEED([SECCOMP], [libseccomp >= 2.5], [libseccomp-dev])
 PEERFS_NEED([CMOCKA], [cmocka >= 1.1.5], [libcmocka-dev])
 AS_IF([test -n "$missing"], [AC_MSG_ERROR([
   missing libraries; on Debian 12 this brings them:
     apt-get install$missing])])
+
+AC_ARG_WITH([qrencode], [AS_HELP_STRING([--without-qrencode], [no peerfs invite --qr])], [],
+	[with_qrencode=check])
+AS_IF([test "$with_qrencode" != no], [PKG_CHECK_MODULES([QRENCODE], [libqrencode], [with_qrencode=yes],
+	[AS_IF([test "$with_qrencode" = yes], [AC_MSG_ERROR([apt-get install libqrencode-dev])])])])
+AM_CONDITIONAL([QRENCODE], [test "$with_qrencode" = yes])
 
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefined|thread@:>@],

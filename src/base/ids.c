@@ -62,6 +62,31 @@ bool ids_of_ino(uint64_t ino, uint64_t inc, struct inode_id *ret)
 	return op > 0 && op >> 48 == 0 && ids_ino(*ret) == ino;
 }
 
+static const char digits[] = "0123456789abcdef";
+
+void ids_hex(struct bytes b, char *ret)
+{
+	for (size_t k = 0; k < b.len; k++) {
+		*ret++ = digits[b.at[k] >> 4];
+		*ret++ = digits[b.at[k] & 15];
+	}
+	*ret = 0;
+}
+
+bool ids_unhex(const char *text, uint8_t *ret, size_t len)
+{
+	if (strlen(text) != 2 * len)
+		return false;
+	for (size_t k = 0; k < 2 * len; k++) {
+		const char *digit = memchr(digits, text[k], 16);
+
+		if (!digit)
+			return false;
+		ret[k / 2] = (uint8_t)((k % 2 ? ret[k / 2] << 4 : 0) | (digit - digits));
+	}
+	return true;
+}
+
 bool name_ok(struct bytes name)
 {
 	if (name.len == 0 || name.len > NAME_BYTES_MAX)

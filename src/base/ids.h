@@ -107,6 +107,11 @@ uint64_t ids_ino(struct inode_id i);
  * (but for copies, whose ids are hashes). */
 bool ids_of_ino(uint64_t ino, uint64_t inc, struct inode_id *ret);
 
+/* As small hexadecimal digits and a NUL: ret has room for 2 * b.len + 1.  And back; false: text is
+ * not that of len bytes. */
+void ids_hex(struct bytes b, char *ret);
+bool ids_unhex(const char *text, uint8_t *ret, size_t len);
+
 /* 1 to 255 bytes, no '/' and no NUL, neither "." nor "..": the one rule, at FUSE and at decode. */
 #define NAME_BYTES_MAX 255
 bool name_ok(struct bytes name);

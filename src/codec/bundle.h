@@ -19,7 +19,6 @@
 #define BUNDLE_VERSION 1
 #define BUNDLE_BYTES_MAX (5u << 20) /* whole, encoded */
 #define BUNDLE_BODY_MAX SEAL_PLAIN_MAX /* after inflation */
-#define BUNDLE_CUT_BYTES (256u << 10) /* the author closes one at this size */
 #define BUNDLE_RECORDS_MAX 65536
 
 /*

@@ -77,6 +77,14 @@ static const char *const role_names[] = {
 	[ROLE_WRITER] = "writer", [ROLE_ADMIN] = "admin",
 };
 
+void member_sheet_name(const struct device_id *sheet, char ret[MEMBER_NAME_MAX + 1])
+{
+	static const char begins[] = "sheet-";
+
+	memcpy(ret, begins, sizeof(begins));
+	ids_hex((struct bytes){sheet->b, 2}, ret + strlen(begins));
+}
+
 const char *role_text(enum role r)
 {
 	return (size_t)r < ARRAY_LEN(role_names) ? role_names[r] : "unknown";

@@ -62,6 +62,7 @@ bool member_verify(struct bytes whole, const struct member_record *m);
 struct where member_mark(const struct bundle_tag *t);
 bool member_is_mark(uint64_t inc);
 bool member_name_ok(struct bytes name);
+void member_sheet_name(const struct device_id *sheet, char ret[MEMBER_NAME_MAX + 1]);
 const char *role_text(enum role r);
 bool role_parse(const char *s, enum role *ret);
 

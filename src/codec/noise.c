@@ -203,7 +203,14 @@ static enum err take(struct noise *n, struct bytes from, uint8_t *out)
 
 /* ---- handshake ---- */
 
-void noise_init(struct noise *n, bool initiator, struct bytes prologue, const uint8_t s_secret[32],
+const struct noise_key *noise_key_init(struct noise_key *ret, const uint8_t secret[32])
+{
+	memcpy(ret->secret, secret, KEY);
+	crypto_scalarmult_curve25519_base(ret->pub, secret);
+	return ret;
+}
+
+void noise_init(struct noise *n, bool initiator, struct bytes prologue, const struct noise_key *s,
 		const uint8_t e_secret[32])
 {
 	static const char name[] = "Noise_XX_25519_ChaChaPoly_BLAKE2b";
@@ -212,9 +219,9 @@ void noise_init(struct noise *n, bool initiator, struct bytes prologue, const ui
 	*n = (struct noise){.initiator = initiator};
 	memcpy(n->h, name, sizeof(name) - 1);
 	memcpy(n->ck, n->h, NOISE_HASH);
-	memcpy(n->s_secret, s_secret, KEY);
+	memcpy(n->s_secret, s->secret, KEY);
+	memcpy(n->s_pub, s->pub, KEY);
 	memcpy(n->e_secret, e_secret, KEY);
-	crypto_scalarmult_curve25519_base(n->s_pub, s_secret);
 	crypto_scalarmult_curve25519_base(n->e_pub, e_secret);
 	mix_hash(n, prologue);
 }

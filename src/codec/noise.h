@@ -27,8 +27,12 @@ struct noise { /* one handshake; wipe with noise_fini() */
 	uint8_t ck[NOISE_HASH], h[NOISE_HASH];
 	struct noise_cipher cipher;
 };
-/* e_seed: 32 random bytes, the ephemeral secret. */
-void noise_init(struct noise *n, bool initiator, struct bytes prologue, const uint8_t s_secret[32],
+struct noise_key { /* the static one: made once, for it costs a sixth of a handshake */
+	uint8_t secret[32], pub[32];
+};
+const struct noise_key *noise_key_init(struct noise_key *ret, const uint8_t secret[32]);
+/* e_secret: 32 random bytes. */
+void noise_init(struct noise *n, bool initiator, struct bytes prologue, const struct noise_key *s,
 		const uint8_t e_secret[32]);
 /* Write the next handshake message with its payload, appended to w.  ERR_FULL if too long. */
 enum err noise_write(struct noise *n, struct bytes payload, struct wr *w) MUST_USE;

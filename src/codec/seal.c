@@ -238,6 +238,16 @@ bool seal_plain_open(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE]
 							  NULL, 0, nonce, key) == 0;
 }
 
+enum err seal_stretch(struct bytes passphrase, const uint8_t salt[SEAL_SALT], uint32_t passes,
+		      uint32_t kib, uint8_t ret[KEY_LEN])
+{
+	static_assert(SEAL_SALT == crypto_pwhash_argon2id_SALTBYTES, "libsodium's");
+	return crypto_pwhash_argon2id(ret, KEY_LEN, (const char *)passphrase.at, passphrase.len,
+				      salt, passes, (size_t)kib << 10, crypto_pwhash_ALG_ARGON2ID13)
+		       ? fail(ERR_NOMEM)
+		       : ERR_OK;
+}
+
 void sign_pair_init(struct sign_pair *p, const uint8_t seed[32])
 {
 	static_assert(sizeof(p->secret) == crypto_sign_SECRETKEYBYTES, "seed and public key");

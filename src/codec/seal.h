@@ -61,6 +61,12 @@ void seal_plain(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE], str
 bool seal_plain_open(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE],
 		     struct bytes sealed, uint8_t *out);
 
+/* A key from a passphrase: Argon2id (RFC 9106), one lane, so many passes over so many KiB.
+ * ERR_NOMEM, also when those are out of its range. */
+#define SEAL_SALT 16
+enum err seal_stretch(struct bytes passphrase, const uint8_t salt[SEAL_SALT], uint32_t passes,
+		      uint32_t kib, uint8_t ret[KEY_LEN]) MUST_USE;
+
 struct sign_pair {
 	struct device_id pub;
 	uint8_t secret[64]; /* as Ed25519 in libsodium: seed and public key */

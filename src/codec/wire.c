@@ -11,6 +11,7 @@
  *		bundle's hash 8 (zeros: not told), hash of the roster 32
  *	BUNDLE	the bundle to the end
  *	WANT, NO, CANCEL	count u32 (1..WIRE_NAMES_MAX), count times 32
+ *	OFFER, LACK	number u64, then likewise; the count of a LACK may be 0
  *	DATA	the sealed piece to the end
  *	PING, PONG	number u64
  *	ACK	the acknowledgement to the end
@@ -94,8 +95,11 @@ static enum err vector_message_decode(struct rd *r, struct wire_message *m)
 
 static enum err names_decode(struct rd *r, struct wire_message *m)
 {
+	if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
+		m->names.number = rd_u64(r);
 	m->names.count = rd_u32(r);
-	if (r->bad || m->names.count == 0 || m->names.count > WIRE_NAMES_MAX)
+	if (r->bad || (m->names.count == 0 && m->type != WIRE_LACK) ||
+	    m->names.count > WIRE_NAMES_MAX)
 		return fail(ERR_MALFORMED);
 	m->names.at = rd_span(r, (size_t)m->names.count * HASH_LEN);
 	return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
@@ -123,6 +127,8 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_WANT:
 	case WIRE_NO:
 	case WIRE_CANCEL:
+	case WIRE_OFFER:
+	case WIRE_LACK:
 		return names_decode(r, m);
 	case WIRE_DATA:
 		return rest_decode(r, &m->data);
@@ -189,7 +195,12 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_WANT:
 	case WIRE_NO:
 	case WIRE_CANCEL:
-		assert(m->names.count && m->names.count <= WIRE_NAMES_MAX);
+	case WIRE_OFFER:
+	case WIRE_LACK:
+		assert((m->names.count || m->type == WIRE_LACK) &&
+		       m->names.count <= WIRE_NAMES_MAX);
+		if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
+			wr_u64(w, m->names.number);
 		wr_u32(w, m->names.count);
 		wr_raw(w, m->names.at, (size_t)m->names.count * HASH_LEN);
 		break;

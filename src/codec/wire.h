@@ -32,8 +32,13 @@ enum wire_type {
 	WIRE_CANCEL = 9, /* names no longer wanted */
 	WIRE_PING = 10, /* number u64 */
 	WIRE_PONG = 11,
-	WIRE_ACK = 12 /* what some member has applied, signed by it: codec/ack */
+	WIRE_ACK = 12, /* what some member has applied, signed by it: codec/ack */
+	WIRE_OFFER = 13, /* names of pieces that the sender stores, and a number */
+	WIRE_LACK = 14 /* its answer: those of them that this side does not */
 };
+#define WIRE_OFFER_NEWS 0 /* as that number: no answer is due */
+#define WIRE_OFFER_PAGE 1 /* an answer without names asks for the next */
+#define WIRE_STAYS ((struct hash){{0}}) /* as a name in it: only who is leaving lacks that */
 enum refuse_code {
 	REFUSE_UNKNOWN = 1,
 	REFUSE_USED,
@@ -72,7 +77,8 @@ struct wire_message {
 		struct {
 			uint32_t count;
 			const uint8_t *at; /* count times HASH_LEN */
-		} names; /* WANT, NO, CANCEL */
+			uint64_t number; /* OFFER, LACK; only a LACK may be without names */
+		} names; /* WANT, NO, CANCEL, OFFER, LACK */
 		struct bytes data;
 		struct bytes ack;
 		uint64_t number; /* PING, PONG */

@@ -90,14 +90,14 @@ static struct bytes next_part(const char **text)
 	return (struct bytes){(const uint8_t *)from, (size_t)(*text - from)};
 }
 
-static bool word_of(struct bytes part, uint8_t *ret)
+bool words_find(struct bytes word, uint8_t *ret)
 {
 	char small[WORDS_LEN_MAX + 1] = "";
 
-	for (size_t k = 0; k < part.len && k < WORDS_LEN_MAX; k++)
-		small[k] = (char)(part.at[k] >= 'A' && part.at[k] <= 'Z' ? part.at[k] - 'A' + 'a'
-									 : part.at[k]);
-	for (size_t k = 0; k < ARRAY_LEN(words) && part.len <= WORDS_LEN_MAX; k++)
+	for (size_t k = 0; k < word.len && k < WORDS_LEN_MAX; k++)
+		small[k] = (char)(word.at[k] >= 'A' && word.at[k] <= 'Z' ? word.at[k] - 'A' + 'a'
+									 : word.at[k]);
+	for (size_t k = 0; k < ARRAY_LEN(words) && word.len <= WORDS_LEN_MAX; k++)
 		if (memcmp(small, words[k], sizeof(small)) == 0) {
 			*ret = (uint8_t)k;
 			return true;
@@ -122,10 +122,10 @@ enum err words_code_parse(const char *text, struct words_code *ret, struct bytes
 	if (!c.number)
 		return fail(ERR_MALFORMED);
 	*unknown = first;
-	if (!word_of(first, &c.word[0]))
+	if (!words_find(first, &c.word[0]))
 		return ERR_NOENT;
 	*unknown = second;
-	if (!word_of(second, &c.word[1]))
+	if (!words_find(second, &c.word[1]))
 		return ERR_NOENT;
 	*ret = c;
 	return ERR_OK;

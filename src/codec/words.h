@@ -17,6 +17,7 @@
 #define WORDS_CODE_TEXT (3 + 2 * (1 + WORDS_LEN_MAX) + 1)
 
 const char *words_at(uint8_t k);
+bool words_find(struct bytes word, uint8_t *ret); /* its k; capitals do not matter */
 const char *words_complete(struct bytes begun); /* the word that begins so; NULL: none or several */
 
 struct words_code {

@@ -25,6 +25,7 @@ libcore_a_SOURCES += \
 	src/core/view_impl.h
 libcore_a_SOURCES += \
 	src/core/roster.c src/core/roster.h src/core/roster_impl.h \
+	src/core/mirror.c src/core/mirror.h \
 	src/core/roster_ask.c src/core/roster_keys.c \
 	src/core/seats.c src/core/seats.h
 libcore_a_SOURCES += \

@@ -30,53 +30,96 @@ enum err admit_replay(struct step *s, struct bytes body)
 	return kv_put(s->kv, step_key_view(&k), (struct bytes){r.at, rd_left(&r)});
 }
 
-enum err admit_invite(struct step *s, struct roster *r, const struct device_id *self,
-		      const struct event *ev)
+struct token {
+	uint8_t secret[KEY_LEN];
+	enum role role; /* ROLE_NONE: it was revoked */
+	int64_t expires_ms;
+	uint32_t uses;
+};
+
+static enum err token_decode(struct bytes row, struct token *ret)
+{
+	struct rd r = rd_of(row);
+
+	rd_copy(&r, ret->secret, KEY_LEN);
+	ret->role = (enum role)rd_u8(&r);
+	ret->expires_ms = (int64_t)rd_u64(&r);
+	ret->uses = 1u + (rd_left(&r) ? rd_u16(&r) : 0u);
+	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
+}
+
+static enum err token_keep(struct step *s, const struct token *t)
 {
 	struct hash token;
 	size_t mark;
 
-	if (roster_role(r, self) != ROLE_ADMIN)
-		return fail(ERR_REFUSED);
-	hash_blake(BYTES_OF(ev->invite.secret), &token);
+	hash_blake(BYTES_OF(t->secret), &token);
 	struct wr *w = step_entry(s, J_TOKEN, &mark);
 	size_t start = w->len;
 	wr_raw(w, token.b, HASH_LEN);
-	wr_raw(w, ev->invite.secret, KEY_LEN);
-	wr_u8(w, (uint8_t)ev->invite.role);
-	wr_u64(w, (uint64_t)ev->invite.expires_ms);
-	if (ev->invite.more)
-		wr_u16(w, ev->invite.more);
+	wr_raw(w, t->secret, KEY_LEN);
+	wr_u8(w, (uint8_t)t->role);
+	wr_u64(w, (uint64_t)t->expires_ms);
+	if (t->uses > 1)
+		wr_u16(w, (uint16_t)(t->uses - 1));
 	step_entry_end(s, mark);
 	if (w->bad)
 		return fail(ERR_NOMEM);
 	return admit_replay(s, (struct bytes){w->at + start, w->len - start});
 }
 
+struct revoking {
+	struct step *s;
+	const struct roster *r;
+	uint32_t count;
+};
+
+static enum err revoke_one(void *arg, struct bytes key, struct bytes row)
+{
+	struct revoking *v = arg;
+	struct hash token;
+	struct token t;
+	enum err e = token_decode(row, &t);
+
+	(void)key;
+	hash_blake(BYTES_OF(t.secret), &token);
+	if (e || t.role == ROLE_NONE || v->s->wall_ms > t.expires_ms ||
+	    roster_token_uses(v->r, &token, NULL) >= t.uses)
+		return e;
+	t.role = ROLE_NONE;
+	v->count++;
+	return token_keep(v->s, &t);
+}
+
+enum err admit_invite(struct step *s, struct roster *r, const struct device_id *self,
+		      struct event *ev)
+{
+	static const uint8_t tokens[] = {TABLE_STATE, 't'};
+	struct token t = {.role = ev->invite.role,
+			  .expires_ms = ev->invite.expires_ms,
+			  .uses = 1u + ev->invite.more};
+
+	if (ev->invite.revoke) {
+		struct revoking v = {s, r, 0};
+		enum err e = kv_each(s->kv, BYTES_OF(tokens), revoke_one, &v);
+
+		ev->invite.revoked = v.count;
+		return e;
+	}
+	memcpy(t.secret, ev->invite.secret, KEY_LEN);
+	return roster_role(r, self) == ROLE_ADMIN ? token_keep(s, &t) : fail(ERR_REFUSED);
+}
+
 static enum err refuse(struct step *s, const struct peer *to, enum refuse_code code,
 		       const char *text)
 {
-	struct wire_message m = {.type = WIRE_REFUSE};
-	struct action *a = step_act(s, ACT_SEND);
-	struct wr w = {0};
+	const struct wire_message m = {.type = WIRE_REFUSE,
+				       .refuse = {(uint8_t)code, bytes_text(text)}};
+	enum err e = step_send(s, to->session, &m);
 
-	if (!a)
-		return fail(ERR_NOMEM);
-	m.refuse.code = (uint8_t)code;
-	m.refuse.text = bytes_text(text);
-	wire_encode(&w, &m);
-	a->send.peer = to->session;
-	a->send.message = wr_take(&w, &a->send.len);
 	step_report(s, true, "a device that asked to join was refused: %s", text);
-	return fail(ERR_REFUSED);
+	return e ? e : fail(ERR_REFUSED);
 }
-
-struct token {
-	uint8_t secret[KEY_LEN];
-	enum role role;
-	int64_t expires_ms;
-	uint32_t uses;
-};
 
 static enum err look_up(struct step *s, const struct hash *token, struct token *ret)
 {
@@ -85,14 +128,7 @@ static enum err look_up(struct step *s, const struct hash *token, struct token *
 
 	token_key(&k, token);
 	enum err e = kv_get(s->kv, step_key_view(&k), &value);
-	if (e)
-		return e;
-	struct rd r = rd_of(value);
-	rd_copy(&r, ret->secret, KEY_LEN);
-	ret->role = (enum role)rd_u8(&r);
-	ret->expires_ms = (int64_t)rd_u64(&r);
-	ret->uses = 1u + (rd_left(&r) ? rd_u16(&r) : 0u);
-	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
+	return e ? e : token_decode(value, ret);
 }
 
 /* A box with a key that this device holds. */
@@ -109,26 +145,34 @@ static enum err box_of(struct step *s, struct roster *r, uint32_t epoch, const s
 	return e;
 }
 
-static enum err write_add(struct step *s, struct roster *r, const struct event *ev, enum role role,
-			  const struct vector *applied, struct wr *record)
+/* With the first key, for who may read. */
+static enum err write_add(struct step *s, struct roster *r, struct member_record *m,
+			  struct wr *record)
 {
-	struct member_record m = {.kind = MEMBER_ADD,
-				  .subject = ev->join.device,
-				  .role = (uint8_t)role,
-				  .name = ev->join.name,
-				  .token = ev->join.token,
-				  .vec = vector_ref(applied)};
 	struct wr box = {0};
 	enum err e = ERR_OK;
 
-	if (role != ROLE_HELPER)
-		e = box_of(s, r, ROSTER_FIRST_EPOCH, &ev->join.device, &box);
-	m.box = wr_view(&box);
+	m->kind = MEMBER_ADD;
+	if (m->role != ROLE_HELPER)
+		e = box_of(s, r, ROSTER_FIRST_EPOCH, &m->subject, &box);
+	m->box = wr_view(&box);
 	if (!e)
-		e = roster_write(r, &m, s->wall_ms, record);
+		e = roster_write(r, m, s->wall_ms, record);
 	wr_fini(&box);
-	vector_unref(m.vec);
 	return e;
+}
+
+enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *sheet,
+		     struct wr *record)
+{
+	char name[MEMBER_NAME_MAX + 1];
+	struct member_record m = {.subject = *sheet, .role = ROLE_ADMIN, .token = ROSTER_SHEET};
+
+	if (roster_find(r, sheet))
+		return fail(ERR_EXIST);
+	member_sheet_name(sheet, name);
+	m.name = bytes_text(name);
+	return write_add(s, r, &m, record);
 }
 
 enum err admit_join(struct step *s, struct roster *r, struct peer *from, const struct event *ev,
@@ -149,12 +193,20 @@ enum err admit_join(struct step *s, struct roster *r, struct peer *from, const s
 		return ERR_EXIST;
 	if (roster_token_uses(r, &ev->join.token, &gone) >= t.uses)
 		return refuse(s, from, REFUSE_USED, "this invitation has been used");
+	if (t.role == ROLE_NONE)
+		return refuse(s, from, REFUSE_REVOKED, "this invitation was revoked");
 	if (gone) /* it may have kept the invitation */
 		return refuse(s, from, REFUSE_REVOKED,
 			      "this invitation was revoked with a device that had used it");
 	if (s->wall_ms > t.expires_ms)
 		return refuse(s, from, REFUSE_EXPIRED, "this invitation has expired");
-	e = write_add(s, r, ev, t.role, applied, record);
+	struct member_record m = {.subject = ev->join.device,
+				  .role = (uint8_t)t.role,
+				  .name = ev->join.name,
+				  .token = ev->join.token,
+				  .vec = vector_ref(applied)};
+	e = write_add(s, r, &m, record);
+	vector_unref(m.vec);
 	return e == ERR_REFUSED ? refuse(s, from, REFUSE_ROLE,
 					 "who gave this invitation is no longer an admin")
 				: e;
@@ -164,19 +216,12 @@ enum err admit_ask(struct step *s, const struct peer *to, const struct device_id
 		   const char *name)
 {
 	struct wire_message m = {.type = WIRE_JOIN};
-	struct action *a = step_act(s, ACT_SEND);
-	struct wr w = {0};
 
-	if (!a)
-		return fail(ERR_NOMEM);
 	m.join.device = *self;
 	m.join.name = bytes_text(name);
 	hash_keyed(to->secret, BYTES_OF(to->hash), &m.join.proof);
 	hash_blake(BYTES_OF(to->secret), &m.join.token);
-	wire_encode(&w, &m);
-	a->send.peer = to->session;
-	a->send.message = wr_take(&w, &a->send.len);
-	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
+	return step_send(s, to->session, &m);
 }
 
 /* ---- keys ---- */

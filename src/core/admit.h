@@ -10,9 +10,13 @@
 
 #include "core/spread.h"
 
-/* Remember an invitation (EV_INVITE).  ERR_REFUSED: only admins invite. */
+/* Remember an invitation, or revoke all (EV_INVITE).  ERR_REFUSED: only admins invite. */
 enum err admit_invite(struct step *s, struct roster *r, const struct device_id *self,
-		      const struct event *ev) MUST_USE;
+		      struct event *ev) MUST_USE;
+/* The record that makes the key of a recovery sheet an admin, to be added by the caller.
+ * ERR_REFUSED; ERR_EXIST: that key is or was a member's; ERR_FULL; those of seal_box(). */
+enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *sheet,
+		     struct wr *record) MUST_USE;
 /* Somebody asks to join (EV_JOIN): a roster record in *record (to be added by the caller), or a
  * refusal has been sent and ERR_REFUSED comes back.  ERR_EXIST: it is a member already.  applied:
  * what this device has, which the newcomer then takes without asking (borrowed). */

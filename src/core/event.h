@@ -74,6 +74,8 @@ enum event_kind {
 	EV_WANT, /* names */
 	EV_NO, /* names */
 	EV_CANCEL, /* names */
+	EV_OFFER, /* names; ERR_FULL: the session is to end */
+	EV_LACK, /* names */
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */
@@ -224,15 +226,20 @@ struct event {
 		struct {
 			const uint8_t *at; /* count times HASH_LEN */
 			uint32_t count;
+			uint64_t number; /* of OFFER and LACK */
+			bool leaving; /* OFFER: this device is; nobody may count on what it stores
+				       */
 		} names;
 		struct {
 			uint8_t secret[32];
 			enum role role;
 			int64_t expires_ms;
 			uint16_t more; /* uses, beside the first */
+			bool revoke; /* instead: all that this device gave out end */
+			uint32_t revoked; /* result: so many could still be used */
 		} invite;
 		struct {
-			enum member_kind what; /* MEMBER_ROLE, MEMBER_REMOVE, MEMBER_RETIRE */
+			enum member_kind what; /* MEMBER_ADD: of a recovery sheet */
 			struct device_id subject;
 			enum role role;
 		} member;
@@ -247,6 +254,8 @@ struct event {
 		} start;
 	};
 };
+/* Kind and names of the event for a message of names; false: it is of another type. */
+bool event_of_names(const struct wire_message *m, struct event *ev);
 struct sealed_piece {
 	struct entry entry; /* kind ENTRY_CHUNK or ENTRY_NODE */
 	uint64_t addr; /* pack address */

@@ -34,6 +34,7 @@ struct want_list {
 };
 struct source {
 	uint64_t peer, debt;
+	uint64_t gave_at; /* when a piece last came that was asked of it */
 };
 struct fetch {
 	struct fetch_hooks hooks;
@@ -143,11 +144,12 @@ static void settle(struct fetch *f, struct step *s, struct want *w, enum err err
 {
 	struct waiter *waiters = w->waiters;
 	uint32_t count = w->waiters_count;
+	const struct hash name = w->name;
 
 	w->waiters = NULL;
 	remove_want(f, w);
 	for (uint32_t k = 0; k < count; k++)
-		f->hooks.settled(f->hooks.arg, s, waiters[k], err);
+		f->hooks.settled(f->hooks.arg, s, waiters[k], &name, err);
 	free(waiters);
 }
 
@@ -276,7 +278,10 @@ void fetch_leave(struct fetch *f, struct waiter waiter)
 void fetch_arrived(struct fetch *f, struct step *s, const struct hash *name)
 {
 	struct want *w = find(f, name);
+	struct source *from = w ? source_of(f, w->asked) : NULL;
 
+	if (from)
+		from->gave_at = s->now;
 	if (w)
 		settle(f, s, w, ERR_OK);
 }
@@ -297,13 +302,6 @@ bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name
 		return false;
 	*kind = w->kind;
 	return true;
-}
-
-bool fetch_asks(struct fetch *f, uint64_t peer)
-{
-	const struct source *s = source_of(f, peer);
-
-	return s && s->debt;
 }
 
 uint32_t fetch_count(const struct fetch *f)
@@ -331,18 +329,9 @@ static struct source *choose(struct fetch *f, const struct want *w)
 
 static enum err send_wants(struct step *s, uint64_t peer, const struct hash *names, uint32_t count)
 {
-	struct wire_message m = {.type = WIRE_WANT};
-	struct action *a = step_act(s, ACT_SEND);
-	struct wr w = {0};
+	const struct wire_message m = {.type = WIRE_WANT, .names = {count, names->b, 0}};
 
-	if (!a)
-		return fail(ERR_NOMEM);
-	m.names.count = count;
-	m.names.at = names->b;
-	wire_encode(&w, &m);
-	a->send.peer = peer;
-	a->send.message = wr_take(&w, &a->send.len);
-	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
+	return step_send(s, peer, &m);
 }
 
 /* Ask one peer for as many queued pieces of a list as it may owe, oldest first. */
@@ -385,11 +374,24 @@ static enum err pump_list(struct fetch *f, struct step *s, struct want_list *lis
 	return ERR_OK;
 }
 
+/* A slow line is no silence; but a reader does not wait behind it if there is another. */
+static void overdue(struct fetch *f, struct step *s, struct want *w)
+{
+	const struct source *from = source_of(f, w->asked);
+
+	if (w->demand || !from || !from->gave_at || from->gave_at + FETCH_ASK_USEC <= s->now) {
+		next_source(f, s, w, true);
+		return;
+	}
+	w->asked_at = s->now;
+	list_join(&f->asked, w);
+}
+
 enum err fetch_pump(struct fetch *f, struct step *s)
 {
-	/* next_source() takes it out of asked.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
+	/* overdue() takes it from the front.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 	while (f->asked.first && f->asked.first->asked_at + FETCH_ASK_USEC <= s->now)
-		next_source(f, s, f->asked.first, true);
+		overdue(f, s, f->asked.first);
 	enum err e = pump_list(f, s, &f->demand);
 	return e ? e : pump_list(f, s, &f->ahead);
 }

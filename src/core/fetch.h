@@ -16,15 +16,16 @@
 #define FETCH_TRIED_MAX 64
 
 struct fetch;
-enum waiter_kind { WAITER_NONE = 0, WAITER_READ, WAITER_WORK };
+enum waiter_kind { WAITER_NONE = 0, WAITER_READ, WAITER_WORK, WAITER_PEER };
 struct waiter {
 	enum waiter_kind kind;
-	uint64_t id; /* tag of a parked read, number of a work */
+	uint64_t id; /* tag of a parked read, number of a work, session */
 };
 struct fetch_hooks {
 	void *arg;
 	/* A piece that w waited for is here (ERR_OK) or cannot be had (ERR_UNREACHABLE). */
-	void (*settled)(void *arg, struct step *s, struct waiter w, enum err err);
+	void (*settled)(void *arg, struct step *s, struct waiter w, const struct hash *name,
+			enum err err);
 };
 struct fetch *fetch_new(const struct fetch_hooks *hooks);
 void fetch_free(struct fetch *f); /* accepts NULL */
@@ -39,7 +40,6 @@ void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for anyth
 void fetch_arrived(struct fetch *f, struct step *s, const struct hash *name); /* stored here */
 void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
 bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name, uint8_t *kind);
-bool fetch_asks(struct fetch *f, uint64_t peer); /* something, and has no answer yet */
 /* Ask for what can be asked now (ACT_SEND of WANT messages); gives up on silent peers. */
 enum err fetch_pump(struct fetch *f, struct step *s) MUST_USE;
 uint64_t fetch_deadline(const struct fetch *f); /* when to pump although nothing happened */

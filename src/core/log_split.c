@@ -32,7 +32,8 @@ static uint32_t depth(const struct log *l, uint64_t inc)
 /* Rows of one life after another. */
 struct rows_seen {
 	struct log *l;
-	uint64_t life, trunk, op, branch, sum; /* of the row before */
+	uint64_t life, trunk, op, branch; /* of the row before */
+	struct hash sum;
 	uint64_t parts; /* the outermost trunk of which several branches carry it; 0: none */
 	bool differs; /* some dot names two records */
 };
@@ -71,7 +72,7 @@ static enum err look(void *arg, struct bytes key, struct bytes value)
 	s->trunk = rd_be64(&r);
 	s->op = rd_be64(&r);
 	s->branch = rd_be64(&r);
-	s->sum = rd_u64(&rv);
+	rd_copy(&rv, s->sum.b, HASH_LEN);
 	if (s->life != was.life) {
 		e = add(s->l, &was);
 		s->parts = 0;
@@ -82,7 +83,7 @@ static enum err look(void *arg, struct bytes key, struct bytes value)
 		return ERR_OK;
 	if (!s->parts || depth(s->l, s->trunk) < depth(s->l, s->parts))
 		s->parts = s->trunk;
-	s->differs |= s->op == was.op && s->sum != was.sum;
+	s->differs |= s->op == was.op && memcmp(&s->sum, &was.sum, sizeof(was.sum)) != 0;
 	return ERR_OK;
 }
 
@@ -127,11 +128,10 @@ static enum err differs(void *arg, struct bytes key, struct bytes value)
 	return bytes_equal(*sum, value) ? ERR_OK : ERR_EXIST;
 }
 
-static enum err note(struct log *l, struct dot dot, const struct log_inc *branch, uint64_t sum)
+static enum err note(struct log *l, struct dot dot, const struct log_inc *branch,
+		     const struct hash *sum)
 {
 	struct step_key k;
-	uint8_t value[8];
-	struct wr w = {.at = value, .room = sizeof(value)};
 
 	step_key_init(&k, TABLE_SPLIT);
 	step_key_u64(&k, dot.inc);
@@ -140,8 +140,7 @@ static enum err note(struct log *l, struct dot dot, const struct log_inc *branch
 	step_key_u64(&k, dot.op);
 	const struct bytes others = step_key_view(&k);
 	step_key_u64(&k, branch->inc);
-	wr_u64(&w, sum);
-	struct bytes mine = wr_view(&w);
+	struct bytes mine = BYTES_OF(sum->b);
 	enum err e = kv_put(l->kv, step_key_view(&k), mine);
 	if (!e && !log_split_at(l, dot.inc))
 		e = kv_each(l->kv, others, differs, &mine);
@@ -161,11 +160,12 @@ enum err log_split_note(struct log *l, const struct record *r, struct dot dot, u
 		return ERR_OK;
 	record_encode(&w, r);
 	enum err e = w.bad ? fail(ERR_NOMEM) : ERR_OK;
-	const uint64_t sum = e ? 0 : hash_xxh(wr_view(&w), 0);
+	struct hash sum; /* who forks must not be able to make two with one */
+	hash_blake(wr_view(&w), &sum);
 	wr_fini(&w);
 	/* What is called by a branch lies behind that. */
 	for (; i && i->trunk.inc && i->inc != dot.inc && !e; i = log_inc_of(l, i->trunk.inc))
-		e = note(l, dot, i, sum);
+		e = note(l, dot, i, &sum);
 	return e;
 }
 

@@ -91,6 +91,33 @@ enum err mapping_piece(struct kv *kv, const struct hash *name, uint64_t *addr, u
 	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
 }
 
+enum err mapping_has(struct kv *kv, const struct hash *name)
+{
+	uint64_t addr;
+	uint32_t stored;
+	uint8_t kind;
+
+	return mapping_piece(kv, name, &addr, &kind, &stored);
+}
+
+enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct wr *to)
+{
+	for (uint32_t count = 0; count < most; count++) {
+		struct bytes key, value;
+		struct step_key k;
+
+		name_key(&k, TABLE_PIECE, after);
+		enum err e = kv_next_in(kv, step_key_view(&k), 1, true, &key, &value);
+		if (e == ERR_NOENT)
+			break;
+		if (e || key.len != 1 + HASH_LEN)
+			return e ? e : fail(ERR_DAMAGED);
+		memcpy(after->b, key.at + 1, HASH_LEN);
+		wr_raw(to, after->b, HASH_LEN);
+	}
+	return to->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
 enum err mapping_put_node(struct kv *kv, const struct hash *name, struct bytes plain)
 {
 	struct step_key k;
@@ -115,9 +142,6 @@ enum err mapping_known(struct kv *kv, const struct hash *id, struct entry *ret)
 	struct step_key k;
 	struct bytes value;
 	struct entry e;
-	uint64_t addr;
-	uint32_t stored;
-	uint8_t kind;
 
 	name_key(&k, TABLE_KNOWN, id);
 	enum err err = kv_get(kv, step_key_view(&k), &value);
@@ -127,7 +151,7 @@ enum err mapping_known(struct kv *kv, const struct hash *id, struct entry *ret)
 	err = entry_decode(&r, &e);
 	if (err)
 		return fail(ERR_DAMAGED);
-	err = mapping_piece(kv, &e.name, &addr, &kind, &stored);
+	err = mapping_has(kv, &e.name);
 	if (!err)
 		*ret = e;
 	return err;
@@ -172,19 +196,47 @@ static enum err descend(struct kv *kv, uint64_t off, struct entry *e, uint64_t *
 	return child_over(&r, off, e, start);
 }
 
+/* The entry of the root over byte off. */
+static enum err top_over(const struct manifest *m, uint64_t off, struct entry *ret, uint64_t *start)
+{
+	uint32_t k = 0;
+
+	for (*start = 0; k < m->count && off >= *start + m->at[k].len; k++)
+		*start += m->at[k].len;
+	if (k == m->count)
+		return fail(ERR_INVAL);
+	*ret = m->at[k];
+	return ERR_OK;
+}
+
+enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off, struct wr *to)
+{
+	struct missing lacks;
+	struct entry e = {0};
+	uint64_t at;
+	enum err err = top_over(m, *off, &e, &at);
+
+	for (uint32_t depth = 0; !err; depth++) {
+		err = e.kind == ENTRY_HOLE || at != *off ? ERR_NOENT : mapping_has(kv, &e.name);
+		if (!err)
+			wr_raw(to, e.name.b, HASH_LEN);
+		if (err && err != ERR_NOENT)
+			return err;
+		err = e.kind != ENTRY_NODE         ? ERR_AGAIN
+		      : depth < MANIFEST_DEPTH_MAX ? descend(kv, *off, &e, &at, &lacks)
+						   : fail(ERR_DAMAGED);
+	}
+	*off = at + e.len;
+	return err != ERR_AGAIN ? err : to->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
 enum err mapping_find(struct kv *kv, const struct manifest *m, uint64_t off, struct entry *ret,
 		      uint64_t *start, struct missing *lacks)
 {
 	struct entry e = {0};
-	uint64_t at = 0;
-	uint32_t k = 0;
+	uint64_t at;
+	enum err err = top_over(m, off, &e, &at);
 
-	while (k < m->count && off >= at + m->at[k].len)
-		at += m->at[k++].len;
-	if (k == m->count)
-		return fail(ERR_INVAL);
-	e = m->at[k];
-	enum err err = ERR_OK;
 	for (uint32_t depth = 0; e.kind == ENTRY_NODE && !err; depth++)
 		err = depth < MANIFEST_DEPTH_MAX ? descend(kv, off, &e, &at, lacks)
 						 : fail(ERR_DAMAGED);
@@ -285,14 +337,11 @@ enum err mapping_local(struct kv *kv, const struct manifest *m, uint64_t *ret)
 		}
 		struct entry e;
 		struct missing lacks;
-		uint64_t start, addr;
-		uint32_t stored;
-		uint8_t kind;
+		uint64_t start;
 		enum err err = mapping_find(kv, m, off, &e, &start, &lacks);
 		if (err && err != ERR_AGAIN)
 			return err;
-		bool here = !err && (e.kind == ENTRY_HOLE ||
-				     mapping_piece(kv, &e.name, &addr, &kind, &stored) == ERR_OK);
+		bool here = !err && (e.kind == ENTRY_HOLE || !mapping_has(kv, &e.name));
 		sum += here ? e.len : 0;
 		off = start + e.len;
 	}

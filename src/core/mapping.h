@@ -41,6 +41,14 @@ enum err mapping_put_piece(struct kv *kv, const struct hash *name, uint8_t kind,
 /* ERR_NOENT: not here. */
 enum err mapping_piece(struct kv *kv, const struct hash *name, uint64_t *addr, uint8_t *kind,
 		       uint32_t *stored) MUST_USE;
+enum err mapping_has(struct kv *kv, const struct hash *name) MUST_USE; /* likewise */
+/* Append the names of up to most pieces that are here, those behind *after, which becomes the last
+ * of them; zeros: from the first on.  ERR_NOMEM, ERR_IO. */
+enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct wr *to) MUST_USE;
+/* Append the names of the chunk over byte *off of a version and of the nodes that begin with it, as
+ * far as they are here; *off moves behind it, or behind a node that is missing. */
+enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off,
+		       struct wr *to) MUST_USE;
 enum err mapping_put_node(struct kv *kv, const struct hash *name, struct bytes plain) MUST_USE;
 /* Known contents: plaintext id -> entry. */
 enum err mapping_put_known(struct kv *kv, const struct entry *e) MUST_USE;

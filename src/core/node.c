@@ -87,12 +87,15 @@ static bool on_unsealed(void *arg, struct inode_id inode, uint64_t t)
 	return content_unsealed(n->content, inode, t);
 }
 
-static void on_settled(void *arg, struct step *s, struct waiter w, enum err err)
+static void on_settled(void *arg, struct step *s, struct waiter w, const struct hash *name,
+		       enum err err)
 {
 	struct node *n = arg;
 
 	if (w.kind == WAITER_READ)
 		reads_settled(n->reads, s, w.id, err);
+	else if (w.kind == WAITER_PEER)
+		node_net_relay(n, w.id, name, err);
 	else
 		content_settled(n->content, s, w.id, err);
 }
@@ -143,6 +146,7 @@ static bool build(struct node *n)
 	const struct stable_config stable = {n->kv,     n->log,           n->roster,
 					     n->spread, n->config.folder, &n->config.device};
 	n->stable = n->spread ? stable_new(&stable) : NULL;
+	n->mirror = (struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub};
 	if (n->log)
 		node_accept_rules(n);
 	return n->roster && n->reads && n->stable && n->brake;
@@ -181,7 +185,7 @@ void node_free(struct node *n)
 	roster_free(n->roster);
 	view_free(n->view);
 	free(n->changes);
-	memset(&n->config, 0, sizeof(n->config));
+	explicit_bzero(n, sizeof(*n));
 	free(n);
 }
 
@@ -217,6 +221,7 @@ void node_refresh_keys(struct node *n)
 	uint8_t first[KEY_LEN];
 
 	n->have_keys = roster_key(n->roster, ROSTER_FIRST_EPOCH, first);
+	n->admitted = n->have_keys || mirror_is_helper(&n->mirror);
 	n->epoch = roster_epoch(n->roster);
 	explicit_bzero(first, sizeof(first));
 }
@@ -448,6 +453,13 @@ enum err node_replay_piece(struct node *n, const struct hash *name, uint8_t kind
 	return mapping_put_piece(n->kv, name, kind, addr, stored);
 }
 
+static enum err on_sealed(struct node *n, struct event *ev)
+{
+	enum err e = content_sealed(n->content, &n->step, ev);
+
+	return e ? e : node_net_sealed(n, ev);
+}
+
 static enum err on_bundle_sealed(struct node *n, struct event *ev)
 {
 	struct bytes raw = {ev->bundle_sealed.take_raw, ev->bundle_sealed.len};
@@ -516,7 +528,7 @@ static enum err dispatch(struct node *n, struct event *ev)
 		reads_cancel(n->reads, ev->read.tag);
 		return ERR_OK;
 	case EV_SEALED:
-		return content_sealed(n->content, &n->step, ev);
+		return on_sealed(n, ev);
 	case EV_BUNDLE_SEALED:
 		return on_bundle_sealed(n, ev);
 	case EV_UP:
@@ -531,6 +543,8 @@ static enum err dispatch(struct node *n, struct event *ev)
 	case EV_WANT:
 	case EV_NO:
 	case EV_CANCEL:
+	case EV_OFFER:
+	case EV_LACK:
 		return node_net(n, ev);
 	case EV_INVITE:
 		return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
@@ -665,6 +679,8 @@ static enum err finish(struct node *n, const struct event *ev)
 		e = publish(n);
 	if (!e)
 		e = fetch_pump(n->fetch, &n->step);
+	if (!e)
+		e = mirror_pump(&n->mirror, &n->step);
 	node_tidy_note(n, ev);
 	if (!e && n->step.acts->journal.len)
 		e = store_clock(n);

@@ -131,9 +131,11 @@ uint64_t node_work_size(struct node *n, uint64_t work);
 enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct entry *ret) MUST_USE;
 /* A chunk or node with that plaintext id that is stored here; ERR_NOENT. */
 enum err node_known(struct node *n, const struct hash *id, struct entry *ret) MUST_USE;
-/* Whether a piece of that name has been asked of that session and not arrived. */
+/* Whether a piece of that name has been asked of that session and not arrived; *kind 0: a helper
+ * has, and does not know it. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
-bool node_asks(struct node *n, uint64_t peer); /* whether any piece has */
+/* So many more bytes of pieces have come from it unasked; those noted before, and now forgotten. */
+uint64_t node_unasked(struct node *n, uint64_t peer, uint64_t bytes);
 uint64_t node_unsealed(const struct node *n); /* bytes in the data log */
 /* The offset of the first payload of the journal that may tell of them; UINT64_MAX: none does. */
 uint64_t node_unsealed_since(const struct node *n);
@@ -149,11 +151,13 @@ void node_keys(struct node *n, struct node_keys *ret);
 enum err node_keys_of(struct node *n, uint32_t epoch,
 		      struct seal_keys *ret) MUST_USE; /* ERR_NOENT */
 
+/* The memory in which keys stay for as long as the node lives. */
+void node_secrets(struct node *n, void (*show)(const void *at, size_t len));
 /* Whether a device that is no member holds the key that this one seals under. */
 bool node_key_exposed(struct node *n);
 
 enum role node_role(struct node *n, const struct device_id *d); /* ROLE_NONE: no member */
-bool node_is_member(struct node *n); /* this device is in the roster, with keys */
+bool node_is_member(struct node *n); /* this device is in the roster, with keys or as a helper */
 bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);
 
 struct node_member {
@@ -162,6 +166,8 @@ struct node_member {
 	char name[MEMBER_NAME_MAX + 1];
 	char addr[WIRE_ADDR_MAX];
 	bool self, connected;
+	bool heard; /* connected, and all that it has is here */
+	bool sheet, rejected; /* struct roster_member, roster_rejected() */
 	uint64_t lacks; /* bundles it is not known to hold */
 	uint64_t aside; /* bundles of this device that it holds and has set aside */
 	uint64_t peer; /* session, if connected */
@@ -175,6 +181,9 @@ bool node_is_written(struct node *n, struct inode_id inode);
 bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1]);
 /* How many bytes of contents that are known by their manifest are here; ERR_DAMAGED. */
 enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret) MUST_USE;
+/* mapping_names() and mapping_pieces().  The first: ERR_NOENT at the end; ERR_DAMAGED. */
+enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to) MUST_USE;
+enum err node_pieces(struct node *n, struct hash *after, uint32_t most, struct wr *to) MUST_USE;
 struct node_counts {
 	uint64_t inodes; /* also those that are only remembered */
 	uint64_t files; /* names in the tree, but for directories */

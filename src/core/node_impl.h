@@ -8,6 +8,7 @@
 #include "core/admit.h"
 #include "core/content.h"
 #include "core/history.h"
+#include "core/mirror.h"
 #include "core/node.h"
 #include "core/reads.h"
 #include "core/spread.h"
@@ -32,8 +33,10 @@ struct node {
 	struct reads *reads;
 	struct spread *spread;
 	struct stable *stable;
+	struct mirror mirror;
 	uint32_t epoch; /* to seal under, with have_keys */
 	bool have_keys, started;
+	bool admitted; /* it has keys, or is a helper, which needs none */
 	bool shut_told; /* of a bundle without a key, since the roster grew */
 	bool keys_due; /* more are to be given than a step has room for: the next tick goes on */
 	bool moved; /* its store was, before this start */
@@ -124,6 +127,9 @@ enum err node_net_give_keys(struct node *n) MUST_USE; /* in a tick, with keys_du
 void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address, or are out */
 /* A record of this device with all heads as its parents. */
 enum err node_net_join_heads(struct node *n) MUST_USE;
+/* What a session waited for is here, or (err) not to be had. */
+void node_net_relay(struct node *n, uint64_t session, const struct hash *name, enum err err);
+enum err node_net_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
 enum err node_net_apply_waiting(struct node *n) MUST_USE;
 
 /* node_tidy.c: what may be forgotten, and who must have heard of it */

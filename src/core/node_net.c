@@ -111,7 +111,7 @@ static bool give_keys(struct node *n, uint32_t most)
 /* The roster has grown: keys, sessions and bundles that waited may follow. */
 static enum err roster_grew(struct node *n, const struct peer *from)
 {
-	bool had = n->have_keys;
+	const bool had = n->admitted, blind = had && !n->have_keys;
 
 	n->shut_told = false;
 	if (give_keys(n, NODE_KEYS_AT_ONCE))
@@ -120,13 +120,15 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	log_judge_again(n->log);
 	n->waiting_due = log_waiting(n->log) > 0;
 	node_refresh_keys(n);
+	if (blind && n->have_keys) /* as a helper it has taken all bundles for empty */
+		log_unsettle(n->log);
 	enum err e = node_begin(n);
-	if (!e && !had && n->have_keys && !step_act(&n->step, ACT_JOINED))
+	if (!e && !had && n->admitted && !step_act(&n->step, ACT_JOINED))
 		e = fail(ERR_NOMEM);
 	node_net_keep_all(n);
 	for (uint32_t k = 0; k < spread_count(n->spread) && !e; k++) {
 		struct peer *p = spread_at(n->spread, k);
-		if (p->we_join && n->have_keys) {
+		if (p->we_join && n->admitted) {
 			p->we_join = false;
 			fetch_up(n->fetch, p->session);
 			e = spread_greet(n->spread, &n->step, p);
@@ -196,6 +198,17 @@ static enum err on_join(struct node *n, const struct event *ev)
 	return e == ERR_REFUSED ? ERR_OK : e; /* the refusal is on its way; the joiner hangs up */
 }
 
+static enum err on_sheet(struct node *n, const struct device_id *sheet)
+{
+	struct wr record = {0};
+	enum err e = admit_sheet(&n->step, n->roster, sheet, &record);
+
+	if (!e)
+		e = add_own(n, &record);
+	wr_fini(&record);
+	return e;
+}
+
 static enum err on_admit(struct node *n, const struct event *ev)
 {
 	struct member_record m = {.kind = (uint8_t)ev->member.what,
@@ -203,6 +216,8 @@ static enum err on_admit(struct node *n, const struct event *ev)
 				  .role = (uint8_t)ev->member.role};
 	struct wr record = {0};
 
+	if (m.kind == MEMBER_ADD)
+		return on_sheet(n, &m.subject);
 	if (!roster_find(n->roster, &m.subject))
 		return fail(ERR_NOENT);
 	m.vec = vector_ref(log_applied(n->log));
@@ -394,7 +409,7 @@ enum err node_net_apply_waiting(struct node *n)
 /* Or need not be: a helper keeps what it cannot read. */
 static bool readable(struct node *n, const struct bundle *b)
 {
-	if (b->plain || roster_role(n->roster, &n->config.device.pub) == ROLE_HELPER)
+	if (b->plain || mirror_is_helper(&n->mirror))
 		return true;
 	if (!n->shut_told)
 		step_report(
@@ -452,50 +467,56 @@ static enum err on_bundle(struct node *n, const struct event *ev)
 	return e;
 }
 
-static enum err send_no(struct node *n, uint64_t peer, const struct wr *names)
+static enum err send_no(struct node *n, const struct peer *to, struct bytes names)
 {
-	struct wire_message m = {.type = WIRE_NO};
-	struct action *a = step_act(&n->step, ACT_SEND);
-	struct wr w = {0};
+	const struct wire_message m = {.type = WIRE_NO,
+				       .names = {(uint32_t)(names.len / HASH_LEN), names.at, 0}};
 
-	if (!a || names->bad)
-		return fail(ERR_NOMEM);
-	m.names.count = (uint32_t)(names->len / HASH_LEN);
-	m.names.at = names->at;
-	wire_encode(&w, &m);
-	a->send.peer = peer;
-	a->send.message = wr_take(&w, &a->send.len);
-	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
+	return step_send(&n->step, to->session, &m);
 }
 
-static enum err on_want(struct node *n, const struct event *ev)
+/* ERR_NOENT: it is not here. */
+static enum err send_piece(struct node *n, struct peer *to, const struct hash *name)
 {
-	struct peer *p = member_of(n, ev);
+	uint64_t addr;
+	uint32_t stored;
+	uint8_t kind;
+	enum err e = mapping_piece(n->kv, name, &addr, &kind, &stored);
+	struct action *a = e ? NULL : step_act(&n->step, ACT_SEND_PIECE);
+
+	if (!a)
+		return e ? e : fail(ERR_NOMEM);
+	a->stored.peer = to->session;
+	a->stored.addr = addr;
+	a->stored.len = stored;
+	to->served += stored;
+	return ERR_OK;
+}
+
+void node_net_relay(struct node *n, uint64_t session, const struct hash *name, enum err err)
+{
+	struct peer *to = spread_find(n->spread, session);
+
+	if (to && !to->joining && (err || send_piece(n, to, name)))
+		(void)!send_no(n, to, BYTES_OF(name->b)); /* or it asks another in its time */
+}
+
+static enum err on_want(struct node *n, struct peer *from, const struct event *ev)
+{
 	struct wr lacking = {0};
-	enum err e = p ? ERR_OK : fail(ERR_MALFORMED);
+	enum err e = ERR_OK;
 
 	for (uint32_t k = 0; k < ev->names.count && !e; k++) {
 		struct hash name;
-		uint64_t addr;
-		uint32_t stored;
-		uint8_t kind;
 		memcpy(name.b, ev->names.at + (size_t)k * HASH_LEN, HASH_LEN);
-		e = mapping_piece(n->kv, &name, &addr, &kind, &stored);
-		if (e == ERR_NOENT) {
+		e = send_piece(n, from, &name);
+		if (e == ERR_NOENT && !mirror_relays(&n->mirror, from, &name))
 			wr_raw(&lacking, name.b, HASH_LEN);
-			e = ERR_OK;
-			continue;
-		}
-		struct action *a = e ? NULL : step_act(&n->step, ACT_SEND_PIECE);
-		if (!a)
-			continue;
-		a->stored.peer = ev->peer;
-		a->stored.addr = addr;
-		a->stored.len = stored;
-		p->served += stored;
+		if (e == ERR_NOENT)
+			e = lacking.bad ? fail(ERR_NOMEM) : ERR_OK;
 	}
 	if (!e && lacking.len)
-		e = send_no(n, ev->peer, &lacking);
+		e = send_no(n, from, wr_view(&lacking));
 	wr_fini(&lacking);
 	return e;
 }
@@ -534,7 +555,8 @@ static enum err take_node(struct node *n, const struct event *ev)
 static enum err on_piece(struct node *n, const struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
-	enum err e = ev->piece.kind == SEAL_NODE ? take_node(n, ev) : ERR_OK;
+	const bool shut = !ev->piece.plain.len && mirror_is_helper(&n->mirror);
+	enum err e = ev->piece.kind == SEAL_NODE && !shut ? take_node(n, ev) : ERR_OK;
 
 	if (!e)
 		e = mapping_put_piece(n->kv, &ev->piece.name, ev->piece.kind, ev->piece.addr,
@@ -546,7 +568,19 @@ static enum err on_piece(struct node *n, const struct event *ev)
 	n->pieces++;
 	n->piece_bytes += ev->piece.stored;
 	fetch_arrived(n->fetch, &n->step, &ev->piece.name);
-	return ERR_OK;
+	return mirror_stored(&n->mirror, &n->step, p, BYTES_OF(ev->piece.name.b));
+}
+
+enum err node_net_sealed(struct node *n, const struct event *ev)
+{
+	struct wr names = {0};
+
+	for (uint32_t k = 0; k < ev->sealed.pieces_count && spread_count(n->spread); k++)
+		wr_raw(&names, ev->sealed.pieces[k].entry.name.b, HASH_LEN);
+	enum err e = names.bad ? fail(ERR_NOMEM)
+			       : mirror_stored(&n->mirror, &n->step, NULL, wr_view(&names));
+	wr_fini(&names);
+	return e;
 }
 
 static enum err on_refuse(struct node *n, const struct event *ev)
@@ -566,8 +600,16 @@ static enum err on_refuse(struct node *n, const struct event *ev)
 
 static enum err on_names(struct node *n, const struct event *ev)
 {
+	struct peer *p = member_of(n, ev);
+
+	if (!p && ev->kind != EV_NO && ev->kind != EV_CANCEL)
+		return fail(ERR_MALFORMED);
 	if (ev->kind == EV_WANT)
-		return on_want(n, ev);
+		return on_want(n, p, ev);
+	if (ev->kind == EV_OFFER)
+		return mirror_offered(&n->mirror, &n->step, p, ev);
+	if (ev->kind == EV_LACK)
+		mirror_answered(p, ev);
 	if (ev->kind == EV_NO)
 		return on_no(n, ev);
 	return ERR_OK; /* EV_CANCEL: what was asked for is on its way already */

@@ -82,9 +82,14 @@ bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_
 	return fetch_expects(n->fetch, peer, name, kind);
 }
 
-bool node_asks(struct node *n, uint64_t peer)
+uint64_t node_unasked(struct node *n, uint64_t peer, uint64_t bytes)
 {
-	return fetch_asks(n->fetch, peer);
+	struct peer *p = spread_find(n->spread, peer);
+	const uint64_t before = p ? p->unasked : 0;
+
+	if (p)
+		p->unasked = bytes;
+	return before;
 }
 
 uint64_t node_unsealed(const struct node *n)
@@ -125,6 +130,12 @@ enum err node_keys_of(struct node *n, uint32_t epoch, struct seal_keys *ret)
 	return ERR_OK;
 }
 
+void node_secrets(struct node *n, void (*show)(const void *at, size_t len))
+{
+	show(n, sizeof(*n));
+	roster_secrets(n->roster, show);
+}
+
 bool node_key_exposed(struct node *n)
 {
 	return n->have_keys && roster_exposed(n->roster, n->epoch);
@@ -139,7 +150,7 @@ enum role node_role(struct node *n, const struct device_id *d)
 
 bool node_is_member(struct node *n)
 {
-	return n->have_keys && roster_role(n->roster, &n->config.device.pub) != ROLE_NONE;
+	return n->admitted && roster_role(n->roster, &n->config.device.pub) != ROLE_NONE;
 }
 
 bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1])
@@ -149,10 +160,11 @@ bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1])
 
 static void describe(struct node *n, const struct roster_member *m, struct node_member *ret)
 {
-	*ret = (struct node_member){.device = m->device, .role = m->role};
+	*ret = (struct node_member){.device = m->device, .role = m->role, .sheet = m->sheet};
 	memcpy(ret->name, m->name, sizeof(ret->name));
 	memcpy(ret->addr, m->addr, MIN(sizeof(ret->addr), sizeof(m->addr)));
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
+	ret->rejected = roster_rejected(n->roster, &m->device);
 	ret->self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
@@ -161,6 +173,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->connected = true;
 		ret->peer = p->session;
 		ret->lacks = log_lacks(n->log, p->theirs);
+		ret->heard = p->greeted && vector_covers(log_held(n->log), p->theirs);
 		ret->fetched = p->fetched;
 		ret->served = p->served;
 	}
@@ -230,6 +243,20 @@ enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret)
 	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED) : mapping_local(n->kv, &m, ret);
 }
 
+enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to)
+{
+	struct manifest m;
+
+	if (manifest_decode(manifest, &m))
+		return fail(ERR_DAMAGED);
+	return m.is_inline || *off >= m.size ? ERR_NOENT : mapping_names(n->kv, &m, off, to);
+}
+
+enum err node_pieces(struct node *n, struct hash *after, uint32_t most, struct wr *to)
+{
+	return mapping_pieces(n->kv, after, most, to);
+}
+
 bool node_last_failure(struct node *n, struct inode_id inode, enum err *e, int64_t *wall_ms)
 {
 	return reads_last_failure(n->reads, inode, e, wall_ms);
@@ -268,7 +295,7 @@ bool node_writes(const struct event *ev)
 		return ev->bundle_sealed.err == ERR_OK;
 	return kind != EV_READ && kind != EV_READ_CANCEL && kind != EV_DOWN && kind != EV_WANT &&
 	       kind != EV_NO && kind != EV_CANCEL && kind != EV_UP && kind != EV_VECTOR &&
-	       kind != EV_ACK;
+	       kind != EV_ACK && kind != EV_OFFER && kind != EV_LACK;
 }
 
 /* What applying bundles that wait may write besides. */

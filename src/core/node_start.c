@@ -172,7 +172,7 @@ bool node_begun(const struct node *n)
 
 enum err node_begin(struct node *n)
 {
-	if (n->started || !n->have_keys)
+	if (n->started || !n->admitted)
 		return ERR_OK;
 	n->started = n->cuts_due = true;
 	n->keys_due = admit_keys_due(n->roster, &n->config.device.pub);

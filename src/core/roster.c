@@ -28,7 +28,6 @@ static void held_fini(struct record_held *h)
 {
 	vector_unref(h->m.vec);
 	free(h->raw);
-	explicit_bzero(h->key, sizeof(h->key));
 }
 
 void roster_free(struct roster *r)
@@ -49,6 +48,7 @@ void roster_free(struct roster *r)
 	free(r->part);
 	free(r->members);
 	free(r->member_of);
+	explicit_bzero(r, sizeof(*r));
 	free(r);
 }
 
@@ -265,6 +265,7 @@ static void member_fill(struct roster *r, uint32_t device, const struct device_i
 	memset(m, 0, sizeof(*m));
 	m->device = *id;
 	m->role = s->role;
+	m->sheet = memcmp(r->at[s->named].m.token.b, ROSTER_SHEET.b, HASH_LEN) == 0;
 	roster_text_copy(m->name, r->at[s->named].m.name);
 	if (s->addr != SEATS_NONE)
 		roster_text_copy(m->addr, r->at[s->addr].m.text);

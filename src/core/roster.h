@@ -15,11 +15,14 @@
 
 #define ROSTER_ADDR_MAX 256
 #define ROSTER_FIRST_EPOCH 1 /* of the key that a folder is founded with */
+/* As the token of an admission, where a hash belongs: the key is on paper, and no device. */
+#define ROSTER_SHEET ((struct hash){"recovery sheet"})
 
 struct roster;
 struct roster_member {
 	struct device_id device;
 	enum role role; /* ROLE_NONE: removed or retired */
+	bool sheet; /* nobody waits for it */
 	char name[MEMBER_NAME_MAX + 1];
 	char addr[ROSTER_ADDR_MAX];
 };
@@ -66,6 +69,8 @@ const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welc
 /* Whether held has all that the records which limit somebody vouch for: of such devices nothing
  * else that counts is to come. */
 bool roster_covered(const struct roster *r, const struct vector *held);
+/* Whether the last record that limits a device is a rejection: somebody has decided. */
+bool roster_rejected(const struct roster *r, const struct device_id *d);
 bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1]); /* the folder's */
 /* How many ADD records used an invitation's token (hash of its secret); *gone (may be NULL): one
  * who came in by it is a member no more. */
@@ -79,6 +84,7 @@ enum err roster_write(struct roster *r, const struct member_record *m, int64_t w
 
 /* The key of an epoch; false: this device was not given it.  An admin's stays the same. */
 bool roster_key(struct roster *r, uint32_t epoch, uint8_t ret[KEY_LEN]);
+void roster_secrets(const struct roster *r, void (*show)(const void *at, size_t len));
 /* Whether a device that is no member holds that epoch's key. */
 bool roster_exposed(struct roster *r, uint32_t epoch);
 /* What this device seals under: the epoch given last that is not exposed; if all are, the one given

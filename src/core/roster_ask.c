@@ -127,6 +127,19 @@ const struct roster_member *roster_at(const struct roster *r, uint32_t i)
 	return &r->members[i];
 }
 
+bool roster_rejected(const struct roster *r, const struct device_id *d)
+{
+	const uint32_t device = roster_device(r, d);
+
+	for (uint32_t k = r->count; k-- > 0;) {
+		const struct record_held *h = &r->at[r->order[k]];
+
+		if (h->subject == device && h->counts && (h->limits || h->m.kind == MEMBER_REJECT))
+			return h->m.kind == MEMBER_REJECT;
+	}
+	return false;
+}
+
 bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1])
 {
 	if (r->count == 0)

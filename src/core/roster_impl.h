@@ -10,6 +10,7 @@
 
 #define ROSTER_RECORDS_MAX 16384
 #define ROSTER_RECORDS_SPARE 1024 /* that a new key leaves, for removals */
+#define ROSTER_OPENED 32 /* boxes whose keys are kept at hand */
 #define ROSTER_RECORDS_ADMIN (ROSTER_RECORDS_MAX - ROSTER_RECORDS_MAX / 4)
 
 static_assert(ROSTER_ADDR_MAX > MEMBER_TEXT_MAX, "an address and its NUL");
@@ -31,7 +32,6 @@ struct record_held {
 	bool traced;
 	uint32_t maker; /* the device that gave its epoch's key first; SEATS_NONE: no admin did */
 	bool tried, has_key; /* of one for this device */
-	uint8_t key[KEY_LEN];
 };
 
 struct roster {
@@ -54,6 +54,12 @@ struct roster {
 	uint32_t head, head_writing; /* SEATS_NONE: not known */
 	bool digest_known;
 	struct hash digest;
+	/* Keys stand nowhere else: this memory does not move, and can be kept from the disk. */
+	struct opened {
+		uint32_t record; /* 0: none, as the founding one has no box */
+		uint8_t key[KEY_LEN];
+	} opened[ROSTER_OPENED];
+	uint32_t opened_count;
 };
 #define ROSTER_SELF 0 /* this device's number: the first that was given */
 

@@ -58,35 +58,52 @@ static bool hands_on(struct roster *r, uint32_t n)
 	return r->at[n].m.kind == MEMBER_KEYS && !admin_gives(r, n) && is_orphan(r, n);
 }
 
-/* The key that record n gives this device; NULL: none.  Of those handed on, one for an epoch. */
-static const uint8_t *key_in(struct roster *r, uint32_t n)
+/* Borrowed until the next call; NULL: the box of record n does not open. */
+static const uint8_t *open_box(struct roster *r, uint32_t n)
+{
+	struct opened *o = &r->opened[r->opened_count % ROSTER_OPENED];
+
+	for (uint32_t k = 0; k < ROSTER_OPENED; k++)
+		if (r->opened[k].record == n)
+			return r->opened[k].key;
+	if (!seats_key_open(&r->device, r->at[n].m.box, epoch_of(&r->at[n]), o->key))
+		return NULL;
+	o->record = n;
+	r->opened_count++;
+	return o->key;
+}
+
+/* Whether record n gives this device a key.  Of those handed on, one for an epoch does. */
+static bool key_in(struct roster *r, uint32_t n)
 {
 	struct record_held *h = &r->at[n];
 
 	if (h->subject != ROSTER_SELF || (!admin_gives(r, n) && !hands_on(r, n)))
-		return NULL;
+		return false;
 	for (uint32_t k = 0; !h->tried && !h->by_admin && k < r->count; k++)
 		h->tried = r->at[k].has_key && epoch_of(&r->at[k]) == epoch_of(h);
 	if (!h->tried)
-		h->has_key = seats_key_open(&r->device, h->m.box, epoch_of(h), h->key);
+		h->has_key = open_box(r, n) != NULL;
 	h->tried = true;
-	return h->has_key ? h->key : NULL;
+	return h->has_key;
 }
 
 bool roster_key(struct roster *r, uint32_t epoch, uint8_t ret[KEY_LEN])
 {
-	bool found = false;
+	uint32_t found = 0;
 
-	for (uint32_t n = 0; n < r->count; n++) {
-		const uint8_t *key = epoch_of(&r->at[n]) == epoch ? key_in(r, n) : NULL;
-		if (!key)
-			continue;
+	for (uint32_t n = 0; n < r->count && !r->at[found].by_admin; n++)
+		if (epoch_of(&r->at[n]) == epoch && key_in(r, n))
+			found = n;
+	const uint8_t *key = found ? open_box(r, found) : NULL;
+	if (key)
 		memcpy(ret, key, KEY_LEN);
-		if (r->at[n].by_admin)
-			return true;
-		found = true;
-	}
-	return found;
+	return key != NULL;
+}
+
+void roster_secrets(const struct roster *r, void (*show)(const void *at, size_t len))
+{
+	show(r, sizeof(*r));
 }
 
 bool roster_exposed(struct roster *r, uint32_t epoch)
@@ -95,8 +112,8 @@ bool roster_exposed(struct roster *r, uint32_t epoch)
 		const struct record_held *h = &r->at[n];
 		if (epoch_of(h) != epoch)
 			continue;
-		const bool gone = r->now.at[h->subject].role == ROLE_NONE ||
-				  r->now.at[h->author].role == ROLE_NONE;
+		const bool gone = r->now.at[h->subject].role < ROLE_READER || /* or a helper now */
+				  r->now.at[h->author].role < ROLE_READER;
 		if (admin_gives(r, n) ? gone : hands_on(r, n))
 			return true;
 	}
@@ -139,7 +156,7 @@ static const struct roster_member *lacks(struct roster *r, uint32_t epoch, bool 
 
 	for (uint32_t n = 0; n < r->count; n++) {
 		const struct record_held *h = &r->at[n];
-		if (epoch_of(h) != epoch)
+		if (epoch_of(h) != epoch || !h->m.box.len) /* a helper is let in without */
 			continue;
 		const bool given = admin_gives(r, n);
 		if (!admin && given &&

@@ -43,7 +43,8 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 	case MEMBER_ACCEPT: /* also what one had written who is no member any more */
 	case MEMBER_REJECT: /* whoever made a mass change must not be the one to wave it through */
 		return s->at[a->author].role >= ROLE_WRITER && a->author != a->subject &&
-		       (a->m->kind == MEMBER_ACCEPT ? s->at[a->subject].ever : role != ROLE_NONE);
+		       (a->m->kind == MEMBER_ACCEPT || by_admin(s, a) ? s->at[a->subject].ever
+								      : role != ROLE_NONE);
 	default:
 		return false;
 	}
@@ -54,8 +55,9 @@ bool seats_limits(const struct seats *s, const struct seats_act *a)
 	switch (a->m->kind) {
 	case MEMBER_REMOVE:
 	case MEMBER_RETIRE:
-	case MEMBER_REJECT:
 		return true;
+	case MEMBER_REJECT: /* of one that is gone it only says that an admin has looked */
+		return s->at[a->subject].role != ROLE_NONE;
 	case MEMBER_ROLE:
 		return a->m->role < ROLE_WRITER && s->at[a->subject].role >= ROLE_WRITER;
 	default:

@@ -3,7 +3,8 @@
  * spread.c - see spread.h
  *
  * I1  flight holds, in order, the arrivals sent to the peer and not covered by its vector
- * I2  every arrival below cursor is in flight, or covered by theirs, or was when the cursor passed
+ * I2  every arrival below cursor is in flight, or covered by theirs, or was when the cursor passed;
+ *     or its log rests
  */
 #include "core/spread.h"
 #include "base/room.h"
@@ -23,6 +24,11 @@ struct line { /* a peer and what is in flight to it */
 	uint64_t again_usec; /* what it was sent again is worth until then */
 	uint64_t moved_usec; /* when its vector last covered something in flight, or the first was
 				sent */
+	uint32_t stalls; /* in a row */
+	const struct vector
+		*resting; /* logs, and the first bundle that it lacks; owned; NULL: none */
+	uint64_t rest_usec; /* until when */
+	struct hash roster; /* its digest, as it told last */
 };
 struct spread {
 	struct log *log;
@@ -48,6 +54,7 @@ static void line_free(struct line *l)
 	vector_unref(l->peer.asked);
 	vector_unref(l->told);
 	vector_unref(l->less);
+	vector_unref(l->resting);
 	free(l->flight);
 	free(l);
 }
@@ -110,19 +117,6 @@ struct peer *spread_at(struct spread *p, uint32_t i)
 
 /* ---- telling ---- */
 
-static enum err send(struct step *s, const struct peer *to, const struct wire_message *m)
-{
-	struct action *a = step_act(s, ACT_SEND);
-	struct wr w = {0};
-
-	if (!a)
-		return fail(ERR_NOMEM);
-	wire_encode(&w, m);
-	a->send.peer = to->session;
-	a->send.message = wr_take(&w, &a->send.len);
-	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
-}
-
 static enum err send_vector(struct spread *p, struct step *s, const struct peer *to,
 			    struct vector *v)
 {
@@ -135,7 +129,7 @@ static enum err send_vector(struct spread *p, struct step *s, const struct peer 
 	}
 	m.vector.heads = wr_view(&heads);
 	roster_digest(p->roster, &m.vector.roster);
-	enum err e = heads.bad ? fail(ERR_NOMEM) : send(s, to, &m);
+	enum err e = heads.bad ? fail(ERR_NOMEM) : step_send(s, to->session, &m);
 	wr_fini(&heads);
 	return e;
 }
@@ -182,7 +176,7 @@ static enum err send_roster(struct spread *p, struct step *s, const struct peer 
 	for (uint32_t i = 0; roster_record(p->roster, i, &record); i++) {
 		if (m.roster.count == WIRE_ROSTER_MAX || w.len + record.len > WIRE_BYTES_MAX / 2) {
 			m.roster.rest = wr_view(&w);
-			enum err e = w.bad ? fail(ERR_NOMEM) : send(s, to, &m);
+			enum err e = w.bad ? fail(ERR_NOMEM) : step_send(s, to->session, &m);
 			if (e) {
 				wr_fini(&w);
 				return e;
@@ -195,7 +189,7 @@ static enum err send_roster(struct spread *p, struct step *s, const struct peer 
 		wr_bytes(&w, record);
 	}
 	m.roster.rest = wr_view(&w);
-	enum err e = w.bad ? fail(ERR_NOMEM) : send(s, to, &m);
+	enum err e = w.bad ? fail(ERR_NOMEM) : step_send(s, to->session, &m);
 	wr_fini(&w);
 	return e;
 }
@@ -258,6 +252,15 @@ static enum err note_less(struct line *l, const struct vector *now)
 	return ERR_OK;
 }
 
+/* It was only slow, or may have the key by now. */
+static bool has_stirred(const struct line *l, const struct hash *roster)
+{
+	for (uint32_t k = 0; l->resting && k < l->resting->count; k++)
+		if (vector_get(l->peer.theirs, l->resting->at[k].inc) >= l->resting->at[k].seq)
+			return true;
+	return memcmp(&l->roster, roster, sizeof(*roster)) != 0;
+}
+
 enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 		       struct vector *take_applied, const struct hash *roster)
 {
@@ -271,15 +274,22 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 	l->told = vector_ref(take_applied);
 	vector_unref(from->theirs);
 	from->theirs = take_applied;
-	if (!from->greeted) {
+	const bool first =
+		!from->greeted; /* an empty roster's digest is zeros, as told_roster is */
+	if (first) {
 		from->greeted = true;
 		e = log_first_lacking(p->log, from->theirs, &from->cursor);
 	}
-	if (land(l))
+	if (land(l)) {
 		l->moved_usec = s->now;
+		l->stalls = 0;
+	}
+	if (has_stirred(l, roster))
+		l->rest_usec = s->now;
+	l->roster = *roster;
 	roster_digest(p->roster, &mine);
 	if (!e && memcmp(&mine, roster, sizeof(mine)) != 0 &&
-	    memcmp(&from->told_roster, roster, sizeof(mine)) != 0) {
+	    (first || memcmp(&from->told_roster, roster, sizeof(mine)) != 0)) {
 		from->told_roster = *roster;
 		e = send_roster(p, s, from);
 	}
@@ -368,7 +378,8 @@ static enum err pump_line(struct spread *p, struct step *s, struct line *l)
 	       l->count < SPREAD_WINDOW_COUNT) {
 		struct arrival a;
 		e = log_arrival(p->log, l->peer.cursor, &a);
-		if (!e && vector_get(l->peer.theirs, a.in.inc) < a.in.seq)
+		if (!e && vector_get(l->peer.theirs, a.in.inc) < a.in.seq &&
+		    !vector_get(l->resting, a.in.inc))
 			e = launch(l, s, &a);
 		l->peer.cursor++;
 	}
@@ -415,11 +426,37 @@ enum err spread_renumbered(struct spread *p)
 	return e;
 }
 
+/* A helper cannot tell a bundle that nobody can read, and would send nothing else for ever. */
+static void rest(struct line *l, uint64_t now)
+{
+	for (uint32_t k = 0; k < l->count; k++) {
+		const uint64_t inc = l->flight[k].in.inc;
+		const struct vector *v =
+			vector_with(l->resting, inc, vector_get(l->peer.theirs, inc) + 1);
+
+		if (v) {
+			vector_unref(l->resting);
+			l->resting = v;
+		}
+	}
+	l->rest_usec = now + SPREAD_REST_USEC;
+	l->stalls = 0;
+}
+
 void spread_tick(struct spread *p, struct step *s)
 {
 	for (uint32_t k = 0; k < p->count; k++) {
 		struct line *l = p->lines[k];
-		if (stuck(l, s->now) && afresh(p, l) == ERR_OK)
+
+		if (l->resting && l->rest_usec <= s->now) {
+			vector_unref(l->resting);
+			l->resting = NULL;
+		} else if (!stuck(l, s->now)) {
+			continue;
+		} else if (++l->stalls == SPREAD_STALLS) {
+			rest(l, s->now);
+		}
+		if (afresh(p, l) == ERR_OK)
 			l->moved_usec = s->now;
 	}
 }
@@ -433,6 +470,8 @@ uint64_t spread_deadline(const struct spread *p)
 			due = MIN(due, p->lines[k]->moved_usec + SPREAD_AGAIN_USEC);
 		if (p->lines[k]->less)
 			due = MIN(due, again_due(p->lines[k]));
+		if (p->lines[k]->resting)
+			due = MIN(due, p->lines[k]->rest_usec);
 	}
 	return due;
 }

@@ -16,6 +16,9 @@
 #define SPREAD_WINDOW_BYTES (4u << 20)
 #define SPREAD_WINDOW_COUNT 1024
 #define SPREAD_AGAIN_USEC (5u * 1000 * 1000)
+/* Logs of which a peer has taken nothing so many times rest so long: the others must get by. */
+#define SPREAD_STALLS 3
+#define SPREAD_REST_USEC (60u * 1000 * 1000)
 /* So often somebody is sent again what it asks for, before it waits. */
 #define SPREAD_AGAIN_AHEAD 8
 
@@ -33,6 +36,11 @@ struct peer {
 	const struct vector *theirs; /* owned */
 	struct hash told_roster; /* their digest when our roster was last sent */
 	uint64_t cursor; /* the next arrival to look at for it */
+	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: core/mirror */
+	struct hash paged; /* the last name that it was offered so */
+	bool page_came; /* from it, and is not answered yet */
+	bool overflowed; /* it has offered what could not be noted */
+	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */
 	uint64_t fetched, served; /* bytes of pieces */
 };
 

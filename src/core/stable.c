@@ -300,7 +300,7 @@ struct vector *stable_vector(const struct stable *st, const struct vector *acked
 	for (uint32_t k = 0; v && k < roster_count(st->c.roster); k++) {
 		const struct roster_member *m = roster_at(st->c.roster, k);
 		const struct said *s = find(st, &m->device);
-		if (is_self(st, &m->device) || m->role == ROLE_NONE)
+		if (is_self(st, &m->device) || m->role == ROLE_NONE || m->sheet)
 			continue;
 		struct vector *less = vector_meet(v, s ? s->known : NULL);
 		vector_unref(v);

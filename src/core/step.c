@@ -23,6 +23,36 @@ struct action *step_act(struct step *s, enum action_kind kind)
 	return act;
 }
 
+enum err step_send(struct step *s, uint64_t peer, const struct wire_message *m)
+{
+	struct action *a = step_act(s, ACT_SEND);
+	struct wr w = {0};
+
+	if (!a)
+		return fail(ERR_NOMEM);
+	wire_encode(&w, m);
+	a->send.peer = peer;
+	a->send.message = wr_take(&w, &a->send.len);
+	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
+}
+
+bool event_of_names(const struct wire_message *m, struct event *ev)
+{
+	static const enum event_kind kinds[] = {[WIRE_WANT] = EV_WANT,
+						[WIRE_NO] = EV_NO,
+						[WIRE_CANCEL] = EV_CANCEL,
+						[WIRE_OFFER] = EV_OFFER,
+						[WIRE_LACK] = EV_LACK};
+
+	if (m->type >= ARRAY_LEN(kinds) || !kinds[m->type])
+		return false;
+	ev->kind = kinds[m->type];
+	ev->names.at = m->names.at;
+	ev->names.count = m->names.count;
+	ev->names.number = m->names.number;
+	return true;
+}
+
 void step_report(struct step *s, bool warn, const char *format, ...)
 {
 	struct action *act = step_act(s, ACT_REPORT);

@@ -47,6 +47,8 @@ struct step {
 
 /* A new zeroed action of that kind to fill in; NULL without memory (acts->bad). */
 struct action *step_act(struct step *s, enum action_kind kind);
+/* ACT_SEND of that message.  ERR_NOMEM. */
+enum err step_send(struct step *s, uint64_t peer, const struct wire_message *m) MUST_USE;
 /* ACT_REPORT, printf-like. */
 void step_report(struct step *s, bool warn, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

@@ -6,8 +6,9 @@
 /* To be raised whenever what stands in any row changes, or rows are added: an index of another
  * layout is made again from the journal.  3: history tells which versions one follows.  4: a pinned
  * name gives way to a removal, so it stands nowhere; a dot that comes again in its own log is the
- * record that came first.  5: rows stand in blocks.  6: a work knows where it began. */
-#define TABLES_LAYOUT 6
+ * record that came first.  5: rows stand in blocks.  6: a work knows where it began.  7: records
+ * of branches are told apart by BLAKE2b. */
+#define TABLES_LAYOUT 7
 
 /* The tables that are derived from records and bundles alone: they are deleted and made again when
  * what is accepted changes (core/node_accept). */

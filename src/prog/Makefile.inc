@@ -3,6 +3,7 @@ bin_PROGRAMS += peerfs
 sbin_PROGRAMS += peerfsd peerfs-poke
 
 peerfs_SOURCES = \
+	src/prog/adopt.c src/prog/adopt.h \
 	src/prog/client.c src/prog/client.h \
 	src/prog/device.c src/prog/device.h \
 	src/prog/exits.c src/prog/exits.h \
@@ -13,14 +14,26 @@ peerfs_SOURCES = \
 	src/prog/peerfs.c \
 	src/prog/point.c src/prog/point.h \
 	src/prog/prompt.c src/prog/prompt.h \
+	src/prog/qr.h \
+	src/prog/sheet.c src/prog/sheet.h \
 	src/prog/show.c src/prog/show.h \
+	src/prog/tour.c src/prog/tour.h \
 	src/prog/undo.c src/prog/undo.h \
+	src/prog/unlock.c src/prog/unlock.h \
 	src/prog/when.c src/prog/when.h
-peerfs_LDADD = $(FRONT_LIBS)
+if QRENCODE
+peerfs_SOURCES += src/prog/qr.c
+else
+peerfs_SOURCES += src/prog/qr_none.c
+endif
+peerfs_LDADD = $(FRONT_LIBS) $(QRENCODE_LIBS)
 
-peerfsd_SOURCES = \
+# But for its main(): tests/fuzz has one of its own.
+noinst_LIBRARIES += libdaemon.a
+libdaemon_a_SOURCES = \
 	src/prog/contend.c src/prog/contend.h \
 	src/prog/decide.c src/prog/decide.h \
+	src/prog/depart.c src/prog/depart.h \
 	src/prog/device.c src/prog/device.h \
 	src/prog/exits.c src/prog/exits.h \
 	src/prog/letgo.c src/prog/letgo.h \
@@ -28,12 +41,13 @@ peerfsd_SOURCES = \
 	src/prog/folders_mounts.c \
 	src/prog/handover.c src/prog/handover.h \
 	src/prog/manager.c src/prog/manager.h \
-	src/prog/peerfsd.c \
 	src/prog/recall.c src/prog/recall.h \
 	src/prog/regain.c src/prog/regain.h \
 	src/prog/serve.c src/prog/serve.h \
-	src/prog/tell.c src/prog/tell.h
-peerfsd_LDADD = $(FRONT_LIBS)
+	src/prog/tell.c src/prog/tell.h \
+	src/prog/tour.c src/prog/tour.h
+peerfsd_SOURCES = src/prog/peerfsd.c
+peerfsd_LDADD = libdaemon.a $(FRONT_LIBS) $(SECCOMP_LIBS)
 
 peerfs_poke_SOURCES = src/prog/peerfs-poke.c src/prog/exits.h
 peerfs_poke_LDADD = libfront.a $(SYS_LIBS)

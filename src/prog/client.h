@@ -3,14 +3,18 @@
 #ifndef CLIENT_H
 #define CLIENT_H
 
+#include "base/bytes.h"
 #include "prog/exits.h"
 #include "sys/ctl.h"
 #include "sys/paths.h"
-#include <stdbool.h>
+#include <stdio.h>
 
 #define CLIENT_START_MS 30000
 
-/* "peerfs: ..." to stderr; returns code. */
+/* Text that may come from other devices.  What steers a terminal, turns the direction of writing or
+ * cannot be seen is shown as its number, \u202e, and what is not UTF-8 as \xff. */
+void client_put(FILE *to, struct bytes text);
+/* "peerfs: ..." to stderr, likewise; returns code. */
 enum exits client_fail(enum exits code, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Paths of this device; says what is wrong. */

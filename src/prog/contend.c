@@ -144,13 +144,14 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 json_t *contend_list(struct daemon *d)
 {
 	struct listing l = {.list = json_array(), .path = malloc(PATH_BYTES)};
-	json_t *mounts = json_object();
+	json_t *mounts = json_object(), *quarantine = json_object();
 	struct folders_where where;
 	struct folder *f;
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
 		folders_where(d, f, &where);
 		(void)json_object_set_new(mounts, f->name, tell_text(where.dir));
+		(void)json_object_set_new(quarantine, f->name, tell_quarantine(d, f));
 		l.folder = f->name;
 		l.bad = ERR_OK;
 		if (!l.path || host_conflicts(f->host, list_conflict, &l) || l.bad)
@@ -158,8 +159,8 @@ json_t *contend_list(struct daemon *d)
 		loop_put(d->loop, f);
 	}
 	free(l.path);
-	return json_pack("{s:o, s:o, s:I}", "mounts", mounts, "conflicts", l.list, "left_out",
-			 (json_int_t)l.left_out);
+	return json_pack("{s:o, s:o, s:o, s:I}", "mounts", mounts, "quarantine", quarantine,
+			 "conflicts", l.list, "left_out", (json_int_t)l.left_out);
 }
 
 /* ---- which are meant ---- */

@@ -43,31 +43,33 @@ static struct found *look(struct folder *f)
 	return r;
 }
 
-static void hex(const struct device_id *d, char ret[2 * sizeof(d->b) + 1])
-{
-	for (size_t k = 0; k < sizeof(d->b); k++)
-		(void)snprintf(ret + 2 * k, 3, "%02x", d->b[k]);
-}
-
 static bool named(const struct node_member *m, const char *device)
 {
 	char id[2 * sizeof(m->device.b) + 1];
 	size_t len = strlen(device);
 
-	hex(&m->device, id);
+	ids_hex(BYTES_OF(m->device.b), id);
 	return strcmp(m->name, device) == 0 ||
 	       (len >= ID_DIGITS_MIN && len < sizeof(id) && strncmp(id, device, len) == 0);
 }
 
-/* Whether there is something to decide: what was set aside for good may still be accepted. */
-static bool held(const struct found *r, const struct device_id *d, bool accept)
+/* Whether there is something to decide: what was rejected may still be accepted. */
+static bool held(const struct found *r, const struct node_member *m, bool accept)
 {
 	for (uint32_t k = 0; k < r->aside_count; k++)
 		if ((r->aside[k].why == ASIDE_BRAKE || r->aside[k].why == ASIDE_INCS ||
-		     (accept && r->aside[k].why == ASIDE_LIMIT)) &&
-		    memcmp(&r->aside[k].device, d, sizeof(*d)) == 0)
+		     ((accept || !m->rejected) && r->aside[k].why == ASIDE_LIMIT)) &&
+		    memcmp(&r->aside[k].device, &m->device, sizeof(m->device)) == 0)
 			return true;
 	return false;
+}
+
+static enum role own_role(const struct found *r)
+{
+	for (uint32_t k = 0; k < r->members_count; k++)
+		if (r->members[k].self)
+			return r->members[k].role;
+	return ROLE_NONE;
 }
 
 struct search { /* over all folders */
@@ -88,12 +90,17 @@ static void decide_in(struct search *s, struct folder *f)
 		if (!named(&r->members[k], s->ask->device))
 			continue;
 		s->known = true;
-		if (!held(r, &r->members[k].device, s->ask->accept))
+		if (!held(r, &r->members[k], s->ask->accept))
 			continue;
 		s->several |= which != NULL;
 		which = &r->members[k];
 	}
-	if (which && !s->several) {
+	if (which && !s->several && which->role < ROLE_WRITER && own_role(r) != ROLE_ADMIN) {
+		s->exit =
+			say(s->say, EXIT_REFUSED,
+			    "%s: only an admin may decide on a device that may not write: ask one",
+			    f->name);
+	} else if (which && !s->several) {
 		ev.member.what = s->ask->accept ? MEMBER_ACCEPT : MEMBER_REJECT;
 		ev.member.subject = which->device;
 		enum err e = host_step(f->host, &ev);
@@ -215,7 +222,7 @@ static json_t *unaware(struct folder *f)
 
 	for (uint32_t k = 0; r && k < r->members_count; k++) {
 		const struct node_member *m = &r->members[k];
-		if (m->role != ROLE_NONE && !m->self && !m->connected)
+		if (m->role != ROLE_NONE && !m->self && !m->sheet && !m->connected)
 			(void)json_array_append_new(list, tell_text(m->name));
 	}
 	free(r);
@@ -237,6 +244,19 @@ static json_t *seated(struct folder *f, const struct event *ev)
 			 role == ROLE_NONE && !exposed, "unaware", unaware(f));
 }
 
+/* One that is a device: a sheet can do nothing by itself. */
+static bool has_other_admin(struct folder *f)
+{
+	struct found *r = look(f);
+	bool has = false;
+
+	for (uint32_t k = 0; r && k < r->members_count; k++)
+		has |= r->members[k].role == ROLE_ADMIN && !r->members[k].self &&
+		       !r->members[k].sheet;
+	free(r);
+	return has;
+}
+
 /* *ret stays if the device is no member there. */
 static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, json_t **ret,
 			  struct folders_say *s)
@@ -245,10 +265,10 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 
 	host_lock(f->host);
 	bool admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
-	bool member = node_role(host_node(f->host), &ev->member.subject) != ROLE_NONE;
+	const enum role was = node_role(host_node(f->host), &ev->member.subject);
 
 	host_unlock(f->host);
-	if (!member)
+	if (was == ROLE_NONE)
 		return EXIT_DONE;
 	if (!admin)
 		return say(s, EXIT_REFUSED,
@@ -259,7 +279,12 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 			   "that is this device, which could not give \"%s\" a new key then: do it "
 			   "on another admin's; if this is the last, make one with peerfs role",
 			   f->name);
-	enum err e = host_step(f->host, ev);
+	if (was == ROLE_HELPER && ev->member.what == MEMBER_ROLE)
+		return say(s, EXIT_REFUSED,
+			   "a helper has no tree of \"%s\": let it leave, and invite it anew",
+			   f->name);
+	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
+	enum err e = last ? fail(ERR_REFUSED) : host_step(f->host, ev);
 
 	if (e == ERR_REFUSED)
 		return say(s, EXIT_REFUSED,
@@ -305,7 +330,7 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
 		json_decref(list);
 		return failed ? failed : nobody(s, a->device, a->folder);
 	}
-	hex(&w.member.device, id);
+	ids_hex(BYTES_OF(w.member.device.b), id);
 	*result = json_pack("{s:o, s:s, s:o}", "name", tell_text(w.member.name), "device", id,
 			    "folders", list);
 	return EXIT_DONE;

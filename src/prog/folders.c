@@ -6,14 +6,12 @@
  * removes a store that still has one, so that what did not come to an end leaves nothing behind.
  *
  * I1  a store with a ".new-" file is nobody's: no other device has accepted anything of it, or
- *     (a join that was cut short) what it accepted was only our key
+ *     (a join that was cut short) what it accepted was only our key, or this device has left
  */
 #include "prog/folders_impl.h"
 #include "sys/clock.h"
-#include "sys/rand.h"
 #include <dirent.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -35,18 +33,6 @@ enum exits folders_failed(struct folders_say *s, enum exits code, const char *fo
 }
 
 /* ---- stores ---- */
-
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-	(void)st, (void)type, (void)at;
-	return remove(path);
-}
-
-static void store_remove(const char *store)
-{
-	if (nftw(store, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) < 0 && errno != ENOENT)
-		report(REPORT_WARN, "cannot remove %s: %s", store, strerror(errno));
-}
 
 static enum err store_path(const struct daemon *d, const char *name, char ret[PATHS_MAX])
 {
@@ -97,7 +83,7 @@ static void marker_remove(struct daemon *d, const char *name)
 
 static void undo(struct daemon *d, const char *name, const char *store)
 {
-	store_remove(store);
+	files_remove(store);
 	marker_remove(d, name);
 }
 
@@ -126,7 +112,7 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 		undo(d, name, store);
 		return;
 	}
-	if (access(store, F_OK) < 0)
+	if (!files_are_in(store))
 		return;
 	const bool goes_on = folders_had(d, from, name, &had);
 	struct loop_folder lf = {.name = name,
@@ -209,12 +195,16 @@ static enum exits name_free(struct daemon *d, const char *name, struct folders_s
 			name, CONF_FOLDER_NAME_MAX);
 	if (store_path(d, name, store))
 		return folders_failed(s, EXIT_FAILED, "%s: path too long", name);
-	if (access(store, F_OK) == 0)
+	if (files_are_in(store))
 		return folders_failed(
 			s, EXIT_FAILED,
 			"there is a folder \"%s\" on this device already: choose another name, "
 			"or mount it with: peerfs mount %s",
 			name, name);
+	if (!paths_is_vacant(store))
+		return folders_failed(s, EXIT_FAILED,
+				      "%s is to be the store of \"%s\", and is not empty", store,
+				      name);
 	return EXIT_DONE;
 }
 
@@ -252,6 +242,23 @@ enum exits folders_create(struct daemon *d, const char *name, struct folders_say
 
 	(void)pthread_mutex_unlock(&d->mutex);
 	return x;
+}
+
+enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folders_say *s)
+{
+	char name[LOCAL_TEXT_MAX + 1], store[PATHS_MAX];
+
+	(void)snprintf(name, sizeof(name), "%s", take_f->name);
+	(void)snprintf(store, sizeof(store), "%s", take_f->store);
+	enum exits x = marker_make(d, name, s); /* I1 */
+
+	if (x) {
+		loop_put(d->loop, take_f);
+		return x;
+	}
+	loop_leave(d->loop, take_f);
+	undo(d, name, store);
+	return EXIT_DONE;
 }
 
 /* ---- join ---- */
@@ -472,44 +479,39 @@ enum exits folders_none(const struct daemon *d, const char *name, struct folders
 			      name);
 }
 
-enum exits folders_invite(struct daemon *d, const char *name, const struct folders_terms *t,
+enum exits folders_invite(struct daemon *d, const char *name, const struct loop_terms *t,
 			  char text[INVITATION_TEXT_MAX], struct folders_say *s)
 {
 	struct folder *f = loop_get(d->loop, name);
-	struct invitation i = {.role = (uint8_t)t->role};
-	struct event ev = {.kind = EV_INVITE};
 
 	if (!f)
 		return folders_none(d, name, s);
-	i.folder = f->id;
-	i.admin = d->device.pub;
-	i.expires_ms = clock_wall_ms() + t->seconds * 1000;
-	rand_seed(i.secret);
-	loop_addrs(d->loop, i.addr);
-	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
-	ev.invite.role = t->role;
-	ev.invite.more = (uint16_t)(t->uses - 1);
-	ev.invite.expires_ms = i.expires_ms;
-	host_lock(f->host);
-	bool admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
-	bool named = node_folder_name(host_node(f->host), i.folder_name);
+	enum err e = loop_invite(d->loop, f, t, text);
 
-	host_unlock(f->host);
-	enum err e = ERR_OK;
-
-	if (admin && named && i.addr[0])
-		e = host_step(f->host, &ev);
-	if (admin && named && i.addr[0] && !e)
-		e = invitation_print(&i, text);
 	loop_put(d->loop, f);
-	if (!admin)
+	if (e == ERR_REFUSED)
 		return folders_failed(s, EXIT_REFUSED,
 				      "only an admin of \"%s\" may invite: ask one", name);
-	if (!i.addr[0])
+	if (e == ERR_UNREACHABLE)
 		return folders_failed(s, EXIT_FAILED,
 				      "this device does not listen, so nobody could join: "
 				      "peerfs config set device.listen ADDRESS:PORT");
-	if (e || !named)
-		return folders_failed(s, exits_of(e), "cannot invite: %s", err_text(e));
-	return EXIT_DONE;
+	return e ? folders_failed(s, exits_of(e), "cannot invite: %s", err_text(e)) : EXIT_DONE;
+}
+
+enum exits folders_step(struct daemon *d, const char *name, struct event *ev, struct folder_id *id,
+			struct folders_say *s)
+{
+	struct folder *f = loop_get(d->loop, name);
+
+	if (!f)
+		return folders_none(d, name, s);
+	enum err e = host_step(f->host, ev);
+
+	*id = f->id;
+	loop_put(d->loop, f);
+	if (e == ERR_REFUSED)
+		return folders_failed(s, EXIT_REFUSED,
+				      "only an admin of \"%s\" may do that: ask one", name);
+	return e ? folders_failed(s, exits_of(e), "%s: %s", name, err_text(e)) : EXIT_DONE;
 }

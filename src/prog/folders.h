@@ -53,13 +53,11 @@ enum exits folders_create(struct daemon *d, const char *name, struct folders_say
 /* local: the name on this device, or NULL for the folder's own, which is put into name. */
 enum exits folders_join(struct daemon *d, const char *invitation, const char *local,
 			char name[MEMBER_NAME_MAX + 1], struct folders_say *say);
-struct folders_terms {
-	enum role role;
-	int64_t seconds; /* from now */
-	uint32_t uses; /* 1..MEMBERS_MAX */
-};
-enum exits folders_invite(struct daemon *d, const char *name, const struct folders_terms *t,
+enum exits folders_invite(struct daemon *d, const char *name, const struct loop_terms *t,
 			  char text[INVITATION_TEXT_MAX], struct folders_say *say);
+/* host_step() of an admin's event; *id: the folder's. */
+enum exits folders_step(struct daemon *d, const char *name, struct event *ev, struct folder_id *id,
+			struct folders_say *say);
 /* fd: /dev/fuse, mounted on dir; taken.  connection: mount_connection(), or 0. */
 enum exits folders_mount(struct daemon *d, const char *name, const char *dir, int take_fd,
 			 unsigned connection, struct folders_say *say);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* folders_impl.h - what folders.c and folders_mounts.c share */
+/* folders_impl.h - what folders.c, folders_mounts.c and depart.c share */
 #ifndef FOLDERS_IMPL_H
 #define FOLDERS_IMPL_H
 
@@ -7,6 +7,9 @@
 
 enum exits folders_failed(struct folders_say *s, enum exits code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+
+/* Under the mutex: close it, and remove its store. */
+enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folders_say *s);
 
 /* ---- folders_mounts.c ---- */
 

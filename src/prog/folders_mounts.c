@@ -159,15 +159,6 @@ static void on_gone(void *arg, struct mount *mount)
 		free(r);
 }
 
-static void remember(struct daemon *d, const char *name, const char *dir)
-{
-	char key[CONF_TEXT], why[CONF_WHY];
-
-	(void)snprintf(key, sizeof(key), "folder.%s.mount", name);
-	if (conf_set(d->paths.config, key, dir, why, sizeof(why)))
-		report(REPORT_WARN, "the mount point of %s is not remembered: %s", name, why);
-}
-
 static enum exits mount_one(struct daemon *d, struct folder *f, const struct mounting *how,
 			    struct folders_say *s)
 {
@@ -213,8 +204,6 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 						      : err_text(e));
 	}
 	report(REPORT_INFO, "%s: %s on %s", f->name, goes_on ? "still mounted" : "mounted", dir);
-	if (!goes_on)
-		remember(d, f->name, dir);
 	return EXIT_DONE;
 }
 

@@ -5,14 +5,20 @@
  * There is one way into a folder, the invitation.  A pairing is a way for it to travel.
  */
 #include "prog/invite.h"
+#include "front/mount.h"
+#include "prog/adopt.h"
 #include "prog/pair.h"
 #include "prog/point.h"
 #include "prog/prompt.h"
+#include "prog/qr.h"
+#include "sys/clock.h"
 #include "sys/conf.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
 
 #define PAIRED_SECONDS 86400 /* it is used at once; but the joiner's clock may be off */
+#define CATCH_UP_USEC UINT64_C(300000000)
+#define LOOK_NS 50000000
 
 /* ---- inviting ---- */
 
@@ -47,8 +53,9 @@ static enum exits terms_of(const struct invite *i, enum role most, struct terms 
 	*ret = (struct terms){i->folder, i->role ? i->role : "writer",
 			      seconds_of(i->expires ? i->expires : "24h"),
 			      i->uses ? strtoll(i->uses, &end, 10) : 1};
-	if (!role_parse(ret->role, &role) || role < ROLE_READER)
-		return client_fail(EXIT_USAGE, "\"%s\" is not a role: reader, writer or admin",
+	if (!role_parse(ret->role, &role) || role == ROLE_NONE)
+		return client_fail(EXIT_USAGE,
+				   "\"%s\" is not a role: helper, reader, writer or admin",
 				   ret->role);
 	if (role > most)
 		return client_fail(EXIT_USAGE,
@@ -86,6 +93,8 @@ enum exits invite_token(const struct invite *i)
 	struct terms t;
 	enum exits x = terms_of(i, ROLE_WRITER, &t);
 
+	if (!x && i->qr)
+		x = qr_check();
 	if (x)
 		return x;
 	/* A file that is there may be open to others. */
@@ -98,12 +107,27 @@ enum exits invite_token(const struct invite *i)
 	x = make(&t, text);
 	if (!x && dprintf(fd, "%s\n", text) < 0)
 		x = client_fail(EXIT_FAILED, "cannot write the invitation: %s", strerror(errno));
+	if (!x && i->qr)
+		x = qr_draw(text);
 	if (i->out && close(fd) < 0 && !x)
 		x = client_fail(EXIT_FAILED, "cannot write %s: %s", i->out, strerror(errno));
 	if (i->out && x)
 		(void)unlink(i->out);
 	explicit_bzero(text, sizeof(text));
 	return x;
+}
+
+enum exits invite_revoke(const char *folder)
+{
+	json_t *answer;
+	enum exits x = client_once(true, "uninvite", json_pack("{s:s}", "name", folder), &answer);
+
+	if (x)
+		return x;
+	(void)printf("revoked %lld invitations: all of this device that could still be used\n",
+		     (long long)json_integer_value(json_object_get(answer, "revoked")));
+	json_decref(answer);
+	return EXIT_DONE;
 }
 
 enum exits invite_pair(const struct invite *i)
@@ -180,16 +204,23 @@ static enum exits look_at(const char *addr)
 	return client_once(true, "look", NULL, NULL);
 }
 
-enum exits invite_look_at(const char *where)
+enum exits invite_address(const char *where, char ret[WIRE_ADDR_MAX])
 {
-	char addr[WIRE_ADDR_MAX];
 	struct spot p;
 	enum exits x = spot_of(where, &p);
 
-	if (x)
-		return x;
-	spot_print(&p, CONF_PORT, addr);
-	x = look_at(addr);
+	if (!x)
+		spot_print(&p, CONF_PORT, ret);
+	return x;
+}
+
+enum exits invite_look_at(const char *where)
+{
+	char addr[WIRE_ADDR_MAX];
+	enum exits x = invite_address(where, addr);
+
+	if (!x)
+		x = look_at(addr);
 	if (!x)
 		(void)printf("absent members are looked for at %s, too: peerfs peers shows who is "
 			     "found\n",
@@ -208,6 +239,7 @@ struct joining {
 	struct invitation i;
 	char dir[PATHS_MAX];
 	bool made;
+	struct adopt adopt;
 };
 
 static enum exits parse(struct joining *j, const char *text)
@@ -280,6 +312,57 @@ static enum exits default_dir(struct joining *j)
 	return point_prepare(name, j->dir, &j->made);
 }
 
+/* What comes later is merged all the same, but as conflicts. */
+static void catch_up(struct ctl *c, const char *name)
+{
+	const uint64_t until = clock_usec() + CATCH_UP_USEC;
+	json_int_t behind = 1;
+	json_t *f;
+
+	while (behind && clock_usec() < until &&
+	       !client_ask(c, "folder", json_pack("{s:s}", "name", name), -1, &f)) {
+		behind = json_integer_value(json_object_get(f, "behind"));
+		json_decref(f);
+		(void)nanosleep(&(struct timespec){.tv_nsec = behind ? LOOK_NS : 0}, NULL);
+	}
+}
+
+static enum exits take_in(struct ctl *c, const char *name, const struct adopt *a)
+{
+	const char *device = "";
+	json_t *status = NULL;
+
+	catch_up(c, name);
+	(void)client_ask(c, "status", NULL, -1, &status);
+	(void)json_unpack(status, "{s:s}", "name", &device);
+	const enum exits x = adopt_copy(a, device);
+
+	json_decref(status);
+	return x;
+}
+
+/* Only now is the directory moved: until here it may take long, and the user give up. */
+static enum exits adopt_into(struct joining *j, struct ctl *c, const struct paths *p,
+			     const char *name)
+{
+	bool made = false;
+
+	if (adopt_move(&j->adopt))
+		return point_tell(EXIT_FAILED, "joined", name, "DIR");
+	(void)printf("your files are in %s, and are copied from there\n", j->adopt.aside);
+	(void)fflush(stdout);
+	enum exits x = point_prepare(j->adopt.dir, j->dir, &made);
+
+	if (!x)
+		x = point_attach(c, p, name, j->dir);
+	if (x) {
+		point_unmake(j->dir, made);
+		adopt_undo(&j->adopt);
+	}
+	x = point_tell(x, "joined", name, x ? "DIR" : j->dir);
+	return x ? x : take_in(c, name, &j->adopt);
+}
+
 static enum exits enter(struct joining *j, enum exits no_place)
 {
 	const char *name = "";
@@ -304,10 +387,17 @@ static enum exits enter(struct joining *j, enum exits no_place)
 		       &joined);
 	if (!x) {
 		(void)json_unpack(joined, "{s:s}", "name", &name);
-		j->made = false; /* it is named in what is said */
-		x = no_place ? point_tell(no_place, "joined", name, "DIR")
-			     : point_tell(point_attach(&c, &p, name, j->dir), "joined", name,
-					  j->dir);
+		if (j->i.role == ROLE_HELPER) {
+			(void)printf("joined \"%s\" as a helper, which has nothing to mount\n",
+				     name);
+		} else if (j->adopt.aside[0]) {
+			x = adopt_into(j, &c, &p, name);
+		} else {
+			j->made = false; /* it is named in what is said */
+			x = no_place ? point_tell(no_place, "joined", name, "DIR")
+				     : point_tell(point_attach(&c, &p, name, j->dir), "joined",
+						  name, j->dir);
+		}
 		json_decref(joined);
 		if (j->given->at && look_at(j->i.addr)) /* its own addresses were of no use */
 			x = EXIT_PARTLY;
@@ -318,18 +408,77 @@ static enum exits enter(struct joining *j, enum exits no_place)
 
 enum exits invite_join(const struct invite_join *given)
 {
-	struct joining j = {.given = given};
+	static struct joining j;
+
+	j.given = given;
 	enum exits x = understand(&j), no_place = EXIT_DONE;
 
-	if (!x && given->dir)
+	if (!x && given->adopt)
+		x = adopt_begin(given->dir, &j.adopt);
+	if (!x && given->dir && !j.adopt.aside[0])
 		x = point_prepare(given->dir, j.dir, &j.made);
 	if (!x && j.by_code)
 		x = pair(&j);
-	if (!x && !given->dir)
+	if (!x && j.adopt.aside[0] && j.i.role < ROLE_WRITER)
+		x = client_fail(
+			EXIT_REFUSED,
+			"the invitation is for a %s, which cannot add files: ask for a writer's",
+			role_text((enum role)j.i.role));
+	if (!x && !given->dir && j.i.role != ROLE_HELPER)
 		no_place = default_dir(&j);
 	if (!x) /* a code cannot be used again */
 		x = no_place && !j.by_code ? no_place : enter(&j, no_place);
 	point_unmake(j.dir, j.made && !no_place);
 	explicit_bzero(&j, sizeof(j));
 	return x;
+}
+
+/* ---- leaving ---- */
+
+static enum exits unmount(const char *folder, bool force)
+{
+	char text[512];
+	const char *dir = "";
+	json_t *f;
+	enum exits x = client_once(false, "folder", json_pack("{s:s}", "name", folder), &f);
+
+	if (x)
+		return x;
+	(void)json_unpack(f, "{s:s}", "mount", &dir);
+	if (dir[0] && mount_detach(dir, force, text, sizeof(text)))
+		x = client_fail(EXIT_FAILED, "%s", text);
+	json_decref(f);
+	return x;
+}
+
+/* It is asked twice: a refusal leaves the mount alone, and until that is gone more may be written.
+ */
+enum exits invite_leave(const char *folder, bool force)
+{
+	char key[CONF_TEXT], why[CONF_WHY];
+	struct paths p;
+	json_t *left;
+	enum exits x = client_paths(&p);
+
+	if (!x)
+		x = client_once(
+			true, "leave",
+			json_pack("{s:s, s:b, s:b}", "name", folder, "check", true, "force", force),
+			NULL);
+	if (!x)
+		x = unmount(folder, force);
+	if (!x)
+		x = client_once(false, "leave",
+				json_pack("{s:s, s:b}", "name", folder, "force", force), &left);
+	if (x)
+		return x;
+	(void)printf(
+		"left \"%s\": its files and their earlier versions are gone from this device\n",
+		folder);
+	if (!json_is_true(json_object_get(left, "heard")))
+		(void)puts("no member has heard of it: on an admin's device, peerfs retire DEVICE");
+	json_decref(left);
+	(void)snprintf(key, sizeof(key), "folder.%s.mount", folder);
+	return conf_set(p.config, key, NULL, why, sizeof(why)) ? client_fail(EXIT_PARTLY, "%s", why)
+							       : EXIT_DONE;
 }

@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "prog/client.h"
 #include "prog/device.h"
+#include "prog/tour.h"
 #include "sys/conf.h"
 #include "sys/fdio.h"
 #include "sys/host.h"
@@ -21,7 +22,6 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 
-#define DEPTH_MAX 2048
 #define READ_BYTES (1u << 20)
 #define HOLE_BYTES 4096 /* zeros of that length are not written */
 
@@ -76,16 +76,6 @@ static enum exits make_scratch(struct store *s)
 	return EXIT_DONE;
 }
 
-static void remove_scratch(const struct store *s)
-{
-	auto_fd dir = open(s->scratch, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (dir >= 0) {
-		(void)unlinkat(dir, "data.mdb", 0);
-		(void)unlinkat(dir, "lock.mdb", 0);
-	}
-	(void)rmdir(s->scratch);
-}
-
 static enum exits cannot_open(const struct store *s, enum err e)
 {
 	switch ((int)e) {
@@ -121,134 +111,29 @@ static enum exits open_store(const char *name, struct store *s)
 	const enum err e = x ? ERR_OK : host_look(&c, s->scratch, false, &s->host);
 	if (!e)
 		return x;
-	remove_scratch(s);
+	paths_remove(s->scratch);
 	return cannot_open(s, e);
 }
 
 static void close_store(struct store *s)
 {
 	host_close(s->host);
-	remove_scratch(s);
+	paths_remove(s->scratch);
 }
 
 /* ---- the tree ---- */
 
-struct item {
-	char path[PATHS_ENTRY_MAX]; /* below the root, which is "" */
-	struct inode_id inode;
-	struct view_attr a; /* but for what is borrowed */
-	char target[SYMLINK_BYTES_MAX + 1];
-	uint64_t size;
-};
-struct level { /* a directory that is being walked */
-	struct inode_id inode;
-	struct view_attr a;
-	size_t path_len;
-	char after[NAME_BYTES_MAX + 1];
-	size_t after_len;
-};
-struct visitor {
-	void *arg;
-	void (*entry)(void *arg, const struct item *e); /* a directory before what is in it */
-	void (*left)(void *arg, const char *path, const struct view_attr *a); /* it is done */
-};
-struct walk {
-	struct host *host;
-	const struct visitor *v;
-	struct item e;
-	uint64_t skipped;
-	size_t depth;
-	struct level at[DEPTH_MAX];
-};
-
-/* The next entry of the deepest directory. */
-static enum err next(struct walk *w)
+static void tell_skipped(void *arg, const char *path)
 {
-	struct level *l = &w->at[w->depth - 1];
-	struct node *n = host_node(w->host);
-	struct node_stat st = {0};
-	struct shown s;
-
-	host_lock(w->host);
-	const struct bytes after = {(const uint8_t *)l->after, l->after_len};
-	enum err e = view_next(node_view(n), l->inode, after, &s);
-	if (!e)
-		e = node_stat(n, s.id, 0, &st);
-	if (!e) {
-		w->e.inode = s.id;
-		w->e.a = st.a;
-		w->e.a.mtime_ns = st.mtime_ns; /* of what is no version yet, too */
-		w->e.size = st.size;
-		w->e.target[0] = 0;
-		if (st.a.type == TYPE_SYMLINK)
-			(void)snprintf(w->e.target, sizeof(w->e.target), "%.*s",
-				       (int)st.a.target.len, (const char *)st.a.target.at);
-	}
-	host_unlock(w->host);
-	if (e)
-		return e;
-	memcpy(l->after, s.name, s.name_len);
-	l->after_len = s.name_len;
-	l->after[l->after_len] = 0;
-	const size_t room = sizeof(w->e.path) - l->path_len;
-	const int len =
-		snprintf(w->e.path + l->path_len, room, "%s%s", l->path_len ? "/" : "", l->after);
-	return len < (int)room ? ERR_OK : fail(ERR_NAMETOOLONG);
-}
-
-static void enter(struct walk *w, struct inode_id inode, const struct view_attr *a)
-{
-	if (w->depth == DEPTH_MAX) {
-		(void)client_fail(EXIT_FAILED, "%s: too deep, left out", w->e.path);
-		w->skipped++;
-		return;
-	}
-	w->at[w->depth++] = (struct level){.inode = inode, .a = *a, .path_len = strlen(w->e.path)};
-}
-
-/* Entries that no path reaches are named, and added to *skipped. */
-static enum err walk_tree(struct host *h, const struct visitor *v, uint64_t *skipped)
-{
-	struct walk *w = calloc(1, sizeof(*w));
-	const struct view_attr root = {.type = TYPE_DIR, .mode = 0755, .mtime_ns = -1};
-	enum err e = ERR_OK;
-
-	if (!w)
-		return fail(ERR_NOMEM);
-	w->host = h;
-	w->v = v;
-	enter(w, INODE_ROOT, &root);
-	while (!e && w->depth) {
-		const struct level *l = &w->at[w->depth - 1];
-		e = next(w);
-		if (!e) {
-			v->entry(v->arg, &w->e);
-			if (w->e.a.type == TYPE_DIR)
-				enter(w, w->e.inode, &w->e.a);
-		} else if (e == ERR_NAMETOOLONG) {
-			e = ERR_OK;
-			w->skipped++;
-			(void)client_fail(EXIT_PARTLY,
-					  "%s...: the path is too long, left out: move it up",
-					  w->e.path);
-		} else if (e == ERR_NOENT) {
-			e = ERR_OK;
-			w->e.path[l->path_len] = 0;
-			if (v->left)
-				v->left(v->arg, w->e.path, &l->a);
-			w->depth--;
-		}
-	}
-	*skipped += w->skipped;
-	free(w);
-	return e;
+	(void)arg;
+	(void)client_fail(EXIT_PARTLY, "%s...: the path is too long, left out: move it up", path);
 }
 
 /* ---- contents ---- */
 
 /* Each part of a file's bytes, but for long holes, to put(), which returns an errno.
  * ERR_UNREACHABLE: not all of them are here. */
-static enum err read_file(struct host *h, const struct item *f, uint8_t *buf,
+static enum err read_file(struct host *h, const struct tour_item *f, uint8_t *buf,
 			  int (*put)(void *arg, off_t off, const uint8_t *at, size_t len),
 			  void *arg)
 {
@@ -283,7 +168,7 @@ struct checking {
 	bool name_absent; /* pieces are damaged: what lacks some may lack those */
 };
 
-static void check_entry(void *arg, const struct item *e)
+static void check_entry(void *arg, const struct tour_item *e)
 {
 	struct checking *c = arg;
 
@@ -346,7 +231,7 @@ static enum exits read_index(struct store *s, bool *usable, struct summary *ret)
 	*usable = !WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NO_SUCH;
 	fdio_cleanup(&ends[0]);
 	fdio_cleanup(&ends[1]);
-	remove_scratch(s);
+	paths_remove(s->scratch);
 	return x;
 }
 
@@ -384,7 +269,7 @@ static enum exits rebuild_index(const struct store *s)
 static enum exits check_contents(struct store *s, uint64_t durable)
 {
 	struct checking c = {.host = s->host, .buf = malloc(READ_BYTES)};
-	const struct visitor v = {.arg = &c, .entry = check_entry};
+	const struct tour_visitor v = {.skipped = tell_skipped, .arg = &c, .entry = check_entry};
 	struct files_space space = {0};
 	uint64_t sound = 0, damaged = 0, skipped = 0;
 	enum err e =
@@ -395,7 +280,7 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 	damaged += durable - MIN(durable, space.pack_bytes);
 	c.name_absent = damaged > 0;
 	if (!e)
-		e = walk_tree(s->host, &v, &skipped);
+		e = tour(s->host, &v, &skipped);
 	free(c.buf);
 	if (e)
 		return client_fail(EXIT_FAILED, "%s: %s", s->path, err_text(e));
@@ -500,7 +385,7 @@ static int set_attrs(const struct export *x, const char *path, const struct view
 
 /* Only user.*: the others give powers.  Where the files go there may be none: then they are left
  * out without a word. */
-static void set_xattrs(const struct export *x, const struct item *e, int fd)
+static void set_xattrs(const struct export *x, const struct tour_item *e, int fd)
 {
 	char last[XATTR_NAME_MAX_BYTES + 1];
 	size_t len = 0;
@@ -531,7 +416,7 @@ static void set_xattrs(const struct export *x, const struct item *e, int fd)
 	}
 }
 
-static enum err write_file(struct export *x, const struct item *e)
+static enum err write_file(struct export *x, const struct tour_item *e)
 {
 	int fd = openat(x->dir, e->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
@@ -550,7 +435,7 @@ static enum err write_file(struct export *x, const struct item *e)
 }
 
 /* Mode, owner and times come when it is full. */
-static enum err write_dir(const struct export *x, const struct item *e)
+static enum err write_dir(const struct export *x, const struct tour_item *e)
 {
 	if (mkdirat(x->dir, e->path, 0700) < 0)
 		return fail(fdio_errno(errno));
@@ -562,7 +447,7 @@ static enum err write_dir(const struct export *x, const struct item *e)
 }
 
 /* Whether another name of it is there already, and is linked now. */
-static bool link_known(struct export *x, const struct item *e, enum err *r)
+static bool link_known(struct export *x, const struct tour_item *e, enum err *r)
 {
 	uint8_t id[16];
 	struct bytes first;
@@ -582,7 +467,7 @@ static bool link_known(struct export *x, const struct item *e, enum err *r)
 	return true;
 }
 
-static enum err write_entry(struct export *x, const struct item *e)
+static enum err write_entry(struct export *x, const struct tour_item *e)
 {
 	int made = 0;
 	enum err r;
@@ -613,7 +498,7 @@ static enum err write_entry(struct export *x, const struct item *e)
 	return number ? fail(fdio_errno(number)) : ERR_OK;
 }
 
-static void export_entry(void *arg, const struct item *e)
+static void export_entry(void *arg, const struct tour_item *e)
 {
 	struct export *x = arg;
 	enum err r = write_entry(x, e);
@@ -658,7 +543,8 @@ static enum exits empty_dir(const char *path, int *ret)
 enum exits offline_export(const char *name, const char *dir)
 {
 	struct export x = {.dir = -1};
-	const struct visitor v = {.arg = &x, .entry = export_entry, .left = export_left};
+	const struct tour_visitor v = {
+		.skipped = tell_skipped, .arg = &x, .entry = export_entry, .left = export_left};
 	struct store s = {0};
 	enum exits done = open_store(name, &s);
 
@@ -669,7 +555,7 @@ enum exits offline_export(const char *name, const char *dir)
 	x.links = map_new();
 	done = empty_dir(dir, &x.dir);
 	if (!done) {
-		enum err e = x.buf && x.links ? walk_tree(s.host, &v, &x.failed) : fail(ERR_NOMEM);
+		enum err e = x.buf && x.links ? tour(s.host, &v, &x.failed) : fail(ERR_NOMEM);
 		if (e)
 			done = client_fail(EXIT_FAILED, "%s: %s", s.path, err_text(e));
 	}

@@ -12,14 +12,17 @@
 #include "prog/invite.h"
 #include "prog/offline.h"
 #include "prog/point.h"
+#include "prog/sheet.h"
 #include "prog/show.h"
 #include "prog/undo.h"
+#include "prog/unlock.h"
 #include "sys/conf.h"
 #include "sys/fdio.h"
 #include "sys/rand.h"
 #include <getopt.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #define SOURCE "peerfs:" /* and a folder's name: what is mounted, as mount(8) shows it */
 
@@ -30,7 +33,7 @@ struct command {
 };
 struct options { /* given to the command at hand */
 	const char *name, *listen, *role, *expires, *at, *to, *keep, *uses, *out, *file;
-	bool print, json, lazy, rebuild, all;
+	bool print, json, lazy, rebuild, all, qr, revoke, adopt, force, restore;
 };
 static struct options given;
 
@@ -63,8 +66,12 @@ static enum exits run_mount(const struct command *cmd, char **args, int count)
 	const char *now = json_string_value(json_object_get(f, "mount"));
 	const char *last = json_string_value(json_object_get(f, "last_mount"));
 	const char *want = count > 1 ? args[1] : last;
+	const char *role = json_string_value(json_object_get(f, "role"));
 
-	if (now && now[0])
+	if (role && strcmp(role, role_text(ROLE_HELPER)) == 0)
+		x = client_fail(EXIT_REFUSED,
+				"this device is a helper of \"%s\": it can read nothing", args[0]);
+	else if (now && now[0])
 		x = client_fail(EXIT_FAILED, "\"%s\" is mounted on %s already", args[0], now);
 	else if (!want || !want[0])
 		x = client_fail(EXIT_USAGE, "where to?  peerfs mount %s DIR", args[0]);
@@ -156,17 +163,39 @@ static enum exits run_join(const struct command *cmd, char **args, int count)
 				      .file = given.file,
 				      .dir = count > key_given ? args[count - 1] : NULL,
 				      .name = given.name,
+				      .at = given.at,
+				      .adopt = given.adopt};
+
+	return (given.file && count > 1) || (j.adopt && !j.dir) ? usage(cmd) : invite_join(&j);
+}
+
+static enum exits run_leave(const struct command *cmd, char **args, int count)
+{
+	(void)cmd, (void)count;
+	return invite_leave(args[0], given.force);
+}
+
+static enum exits run_recovery(const struct command *cmd, char **args, int count)
+{
+	const struct invite_join j = {.file = given.file,
+				      .dir = count ? args[0] : NULL,
+				      .name = given.name,
 				      .at = given.at};
 
-	return given.file && count > 1 ? usage(cmd) : invite_join(&j);
+	if (given.print && !given.restore && count)
+		return sheet_print(args[0]);
+	return given.restore && !given.print && given.at ? sheet_restore(&j) : usage(cmd);
 }
 
 static enum exits run_invite(const struct command *cmd, char **args, int count)
 {
-	const struct invite i = {args[0], given.role, given.expires, given.uses, given.out};
+	const struct invite i = {args[0],    given.role, given.expires,
+				 given.uses, given.out,  given.qr};
 
 	(void)count;
-	if (given.print || given.out)
+	if (given.revoke)
+		return invite_revoke(args[0]);
+	if (given.print || given.out || given.qr)
 		return given.print && given.out ? usage(cmd) : invite_token(&i);
 	return given.expires || given.uses ? usage(cmd) : invite_pair(&i);
 }
@@ -369,6 +398,24 @@ static enum exits run_init(const struct command *cmd, char **args, int count)
 	return EXIT_DONE;
 }
 
+static enum exits run_passphrase(const struct command *cmd, char **args, int count)
+{
+	(void)cmd, (void)args, (void)count;
+	return unlock_change();
+}
+
+static enum exits run_unlock(const struct command *cmd, char **args, int count)
+{
+	(void)cmd, (void)args, (void)count;
+	return unlock();
+}
+
+static enum exits run_lock(const struct command *cmd, char **args, int count)
+{
+	(void)cmd, (void)args, (void)count;
+	return unlock_end();
+}
+
 static enum exits run_daemon(const struct command *cmd, char **args, int count)
 {
 	struct paths p;
@@ -473,16 +520,29 @@ static const struct command commands[] = {
 	{"init", "[--name NAME] [--listen ADDRESS:PORT]",
 	 "Make this device's key, and set how others see and reach it.", 0, 0, run_init},
 	{"create", "NAME DIR", "Create a folder and mount it on DIR.", 2, 2, run_create},
-	{"invite", "NAME [--role ROLE] [--print | --out FILE] [--uses N] [--expires TIME]",
+	{"invite",
+	 "NAME [--role ROLE] [--print | --out FILE | --qr] [--uses N] [--expires TIME] [--revoke]",
 	 "Show a short code for a device nearby, wait for it, and ask before it is let in.\n"
-	 "ROLE: reader, writer (default) or admin.\n"
-	 "--print, --out: instead one line that lets N devices (1) join without anybody being\n"
-	 "asked, as writers at most, within TIME: 30m, 24h (default), 7d.  Keep it secret.",
+	 "ROLE: reader, writer (default), admin, or helper, which stores all and can read "
+	 "nothing.\n"
+	 "--print, --out, --qr: instead one line that lets N devices (1) join without anybody "
+	 "being\n"
+	 "asked, as writers at most, within TIME: 30m, 24h (default), 7d.  Keep it secret.\n"
+	 "--revoke: end all such lines that this device gave out.",
 	 1, 1, run_invite},
-	{"join", "[CODE | INVITATION | --file FILE] [DIR] [--name NAME] [--at HOST[:PORT]]",
+	{"join",
+	 "[CODE | INVITATION | --file FILE] [DIR] [--name NAME] [--at HOST[:PORT]] [--adopt]",
 	 "Join a folder and mount it on DIR, by default its name in this directory.\n"
-	 "Alone it asks for the code.  HOST: the device that invites, if it is not found.",
+	 "Alone it asks for the code.  HOST: the device that invites, if it is not found.\n"
+	 "--adopt: the files that are in DIR become part of the folder.",
 	 0, 2, run_join},
+	{"leave", "NAME [--force]",
+	 "Leave a folder, and remove it from this device; not while something is only here.", 1, 1,
+	 run_leave},
+	{"recovery", "--print NAME | --restore [DIR] --at HOST[:PORT] [--file FILE] [--name NAME]",
+	 "Print words that make their holder an admin when all admins' devices are lost;\n"
+	 "or use them, with the member or helper at HOST.",
+	 0, 1, run_recovery},
 	{"mount", "NAME [DIR]", "Mount a folder; without DIR where it was last.", 1, 2, run_mount},
 	{"umount", "DIR [--lazy]", "Unmount a folder; it goes on being served to peers.", 1, 1,
 	 run_umount},
@@ -534,6 +594,11 @@ static const struct command commands[] = {
 	 "Start or end the daemon; restart: mounts and open files go on; run: stay in the "
 	 "foreground.",
 	 1, 1, run_daemon},
+	{"passphrase", "", "Set, change or remove the passphrase of this device's key.", 0, 0,
+	 run_passphrase},
+	{"unlock", "", "Give the passphrase: it holds until peerfs lock, or the machine is off.", 0,
+	 0, run_unlock},
+	{"lock", "", "Stop the daemon, and forget the passphrase.", 0, 0, run_lock},
 	{"config", "get KEY | set KEY VALUE | check", "Read, change or check peerfs.conf(5).", 1, 3,
 	 run_config},
 	{"version", "", "Print the version.", 0, 0, run_version},
@@ -577,33 +642,28 @@ static enum exits run_help(const struct command *cmd, char **args, int count)
 
 static bool parse(int argc, char **argv)
 {
-	static const struct option options[] = {{"name", required_argument, NULL, 'n'},
-						{"listen", required_argument, NULL, 'l'},
-						{"role", required_argument, NULL, 'r'},
-						{"at", required_argument, NULL, 'a'},
-						{"to", required_argument, NULL, 't'},
-						{"keep", required_argument, NULL, 'k'},
-						{"expires", required_argument, NULL, 'e'},
-						{"print", no_argument, NULL, 'p'},
-						{"json", no_argument, NULL, 'j'},
-						{"lazy", no_argument, NULL, 'z'},
-						{"rebuild", no_argument, NULL, 'b'},
-						{"all", no_argument, NULL, 'A'},
-						{"uses", required_argument, NULL, 'u'},
-						{"out", required_argument, NULL, 'o'},
-						{"file", required_argument, NULL, 'f'},
-						{"help", no_argument, NULL, 'h'},
-						{NULL, 0, NULL, 0}};
+	static const struct option options[] = {
+		{"name", required_argument, NULL, 'n'},    {"listen", required_argument, NULL, 'l'},
+		{"role", required_argument, NULL, 'r'},    {"at", required_argument, NULL, 'a'},
+		{"to", required_argument, NULL, 't'},      {"keep", required_argument, NULL, 'k'},
+		{"expires", required_argument, NULL, 'e'}, {"print", no_argument, NULL, 'p'},
+		{"json", no_argument, NULL, 'j'},          {"lazy", no_argument, NULL, 'z'},
+		{"rebuild", no_argument, NULL, 'b'},       {"all", no_argument, NULL, 'A'},
+		{"uses", required_argument, NULL, 'u'},    {"out", required_argument, NULL, 'o'},
+		{"file", required_argument, NULL, 'f'},    {"qr", no_argument, NULL, 'q'},
+		{"revoke", no_argument, NULL, 'v'},        {"adopt", no_argument, NULL, 'd'},
+		{"force", no_argument, NULL, 'F'},         {"restore", no_argument, NULL, 'R'},
+		{"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0}};
 	const char **const texts[128] = {
 		['n'] = &given.name,    ['l'] = &given.listen, ['r'] = &given.role,
 		['a'] = &given.at,      ['t'] = &given.to,     ['k'] = &given.keep,
 		['e'] = &given.expires, ['u'] = &given.uses,   ['o'] = &given.out,
 		['f'] = &given.file};
-	bool *const flags[128] = {['p'] = &given.print,
-				  ['j'] = &given.json,
-				  ['z'] = &given.lazy,
-				  ['b'] = &given.rebuild,
-				  ['A'] = &given.all};
+	bool *const flags[128] = {
+		['p'] = &given.print,   ['j'] = &given.json,  ['z'] = &given.lazy,
+		['b'] = &given.rebuild, ['A'] = &given.all,   ['q'] = &given.qr,
+		['v'] = &given.revoke,  ['d'] = &given.adopt, ['F'] = &given.force,
+		['R'] = &given.restore};
 	int o;
 
 	while ((o = getopt_long(argc, argv, "h", options, NULL)) != -1) {
@@ -620,6 +680,7 @@ static bool parse(int argc, char **argv)
 int main(int argc, char **argv)
 {
 	rand_init();
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}); /* keys pass through here */
 	if (argc < 2 || strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
 		(void)run_help(NULL, NULL, 0);
 		return argc < 2 ? EXIT_USAGE : EXIT_DONE;

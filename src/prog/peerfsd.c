@@ -14,11 +14,14 @@
 #include "prog/folders.h"
 #include "prog/letgo.h"
 #include "prog/serve.h"
+#include "sys/confine.h"
 #include "sys/ctl.h"
 #include "sys/fdio.h"
 #include "sys/rand.h"
+#include <dirent.h>
 #include <fcntl.h>
 #include <getopt.h>
+#include <libgen.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -102,6 +105,25 @@ static void stop(void *arg)
 	(void)pthread_mutex_unlock(&s->mutex);
 }
 
+/* That, or the nearest above it that there is. */
+static void nearest(const char *path, char ret[PATHS_MAX])
+{
+	char *slash;
+
+	(void)snprintf(ret, PATHS_MAX, "%s", path);
+	while (access(ret, F_OK) < 0 && (slash = strrchr(ret, '/')) && ret[1])
+		slash[slash == ret] = 0;
+}
+
+static bool is_shut(const char *path, int flags)
+{
+	char there[PATHS_MAX];
+
+	nearest(path, there);
+	auto_fd fd = open(there, flags | O_CLOEXEC, 0600);
+	return fd < 0 && errno == EACCES && confine_is_done();
+}
+
 /* What would keep the next daemon from starting is found while this one can go on. */
 static enum exits check_next(const struct serving *s, const char *program, struct folders_say *say)
 {
@@ -117,8 +139,24 @@ static enum exits check_next(const struct serving *s, const char *program, struc
 		(void)snprintf(say->text, sizeof(say->text), "%s; correct that first", why);
 		return EXIT_USAGE;
 	}
+	const char *shut = is_shut(program, O_RDONLY) ? program : NULL;
+
+	for (size_t k = 0; k < conf.folder_count && !shut; k++) {
+		const struct conf_folder *was = conf_folder(&s->d.conf, conf.folders[k].name);
+
+		if (conf.folders[k].store[0] &&
+		    (!was || strcmp(was->store, conf.folders[k].store) != 0) &&
+		    is_shut(conf.folders[k].store, O_WRONLY | O_TMPFILE))
+			shut = conf.folders[k].store;
+	}
+	if (shut)
+		(void)snprintf(
+			say->text, sizeof(say->text),
+			"the daemon has given up all but its own places, and cannot reach %s: "
+			"peerfs daemon stop, then start",
+			shut);
 	conf_free(&conf);
-	return EXIT_DONE;
+	return shut ? EXIT_REFUSED : EXIT_DONE;
 }
 
 static enum exits restart(void *arg, const char *program, int take_ready_fd,
@@ -185,7 +223,7 @@ static void on_signal(void *arg, int number)
 
 /* ---- starting ---- */
 
-static void confine(void)
+static void prepare(void)
 {
 	struct rlimit files;
 
@@ -250,7 +288,51 @@ static enum exits configure(struct serving *s)
 	if (x)
 		return x;
 	e = device_load(&s->d.paths, &s->d.device, &made, why, sizeof(why));
-	return e ? give_up(s, EXIT_FAILED, "%s", why) : EXIT_DONE;
+	return e ? give_up(s, e == ERR_AGAIN ? EXIT_REFUSED : EXIT_FAILED, "%s", why) : EXIT_DONE;
+}
+
+/* Each by itself: it may be a link to another disk. */
+static void allow_stores(struct confine *c, const struct daemon *d)
+{
+	char path[PATHS_MAX];
+	DIR *dir = paths_store(&d->paths, "", path, sizeof(path)) ? NULL : opendir(path);
+
+	if (dir)
+		confine_allow(c, path, true);
+	for (const struct dirent *e; dir && (e = readdir(dir));)
+		if (e->d_name[0] != '.' && !paths_store(&d->paths, e->d_name, path, sizeof(path)))
+			confine_allow(c, path, true);
+	if (dir)
+		(void)closedir(dir);
+	for (size_t k = 0; k < d->conf.folder_count; k++) {
+		nearest(d->conf.folders[k].store, path); /* it may be yet to be made */
+		confine_allow(c, path, true);
+	}
+}
+
+/* Before the first byte of a peer or of a store is read. */
+static void confine(const struct daemon *d)
+{
+	struct confine *c = confine_begin();
+	char path[PATHS_MAX];
+
+	confine_allow(c, d->paths.data, true);
+	confine_allow(c, d->paths.run, true);
+	allow_stores(c, d);
+	/* Its directory, for the file is replaced when it is changed; and it may be a link. */
+	(void)snprintf(path, sizeof(path), "%s", d->paths.config);
+	if (!paths_make(dirname(path)))
+		confine_allow(c, path, false);
+	char *real = realpath(d->paths.config, NULL);
+
+	if (real)
+		confine_allow(c, dirname(real), false);
+	free(real);
+	const bool files = !confine_end(c), calls = !confine_calls();
+
+	report(files && calls ? REPORT_DEBUG : REPORT_INFO,
+	       "confined by Landlock: %s; by seccomp: %s", files ? "yes" : "no",
+	       calls ? "yes" : "no");
 }
 
 static uint16_t port_before(int data)
@@ -434,16 +516,20 @@ int main(int argc, char **argv)
 		return (int)x;
 	manager_left_init(&s.d.left);
 	host_keep_memory();
-	confine();
+	prepare();
+	rand_keep_secret(&s.d.device, sizeof(s.d.device));
 	(void)pthread_mutex_init(&s.mutex, NULL);
 	(void)pthread_mutex_init(&s.d.mutex, NULL);
 	if (s.left >= 0)
 		x = take_over(&s);
 	if (!x)
 		x = configure(&s);
+	if (!x && s.d.conf.confine == CONF_YES && !(s.had && confine_is_done()))
+		confine(&s.d);
 	if (!x)
 		x = start(&s);
 	if (!x)
 		run(&s);
+	explicit_bzero(&s.d.device, sizeof(s.d.device));
 	return (int)x;
 }

@@ -39,10 +39,11 @@ static enum exits mount_point(const char *dir, bool *made)
 			empty = false;
 	(void)closedir(d);
 	if (!empty)
-		return client_fail(EXIT_FAILED,
-				   "%s is not empty: choose an empty or a new directory, and copy "
-				   "files into the folder once it is mounted",
-				   dir);
+		return client_fail(
+			EXIT_FAILED,
+			"%s is not empty: choose an empty or a new directory, and copy "
+			"files into the folder once it is mounted; peerfs join --adopt does both",
+			dir);
 	return EXIT_DONE;
 }
 
@@ -76,6 +77,17 @@ static bool is_set(const struct paths *p, const char *name, const char *key, con
 	       strcmp(value, want) == 0;
 }
 
+/* Not the daemon's work: it may not write what says where it may write. */
+static void remember(const struct paths *p, const char *name, const char *dir)
+{
+	char key[CONF_TEXT], why[CONF_WHY];
+
+	(void)snprintf(key, sizeof(key), "folder.%s.mount", name);
+	if (conf_set(p->config, key, dir, why, sizeof(why)))
+		(void)client_fail(EXIT_DONE, "the mount point of %s is not remembered: %s", name,
+				  why);
+}
+
 enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, const char *dir)
 {
 	const struct mount_options o = {.uid = geteuid(),
@@ -96,6 +108,8 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 	enum exits x = client_ask(c, "mount", what, fd, NULL);
 
 	(void)close(fd);
+	if (!x)
+		remember(p, name, dir);
 	if (!x && !is_set(p, name, "inotify", "no"))
 		client_poke(name, dir);
 	if (x && mount_detach(dir, true, text, sizeof(text)))

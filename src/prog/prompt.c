@@ -103,3 +103,32 @@ enum exits prompt_code(struct words_code *ret)
 		     : client_fail(EXIT_USAGE, "no code: \"peerfs invite NAME\" on a device of the "
 					       "folder shows one");
 }
+
+enum exits prompt_secret(const char *question, char ret[PROMPT_SECRET_MAX])
+{
+	struct termios was;
+	const bool terminal = tcgetattr(STDIN_FILENO, &was) == 0;
+	size_t len = 0;
+	char c = 0;
+
+	if (terminal) {
+		struct termios blind = was;
+
+		blind.c_lflag &= ~(tcflag_t)(ECHO | ISIG);
+		blind.c_cc[VEOL] = CONTROL('C');
+		(void)tcsetattr(STDIN_FILENO, TCSANOW, &blind);
+		(void)fputs(question, stderr);
+	}
+	while (len < PROMPT_SECRET_MAX && read(STDIN_FILENO, &c, 1) == 1 && c != '\n' &&
+	       c != CONTROL('C'))
+		ret[len++] = c;
+	if (terminal) {
+		(void)tcsetattr(STDIN_FILENO, TCSANOW, &was);
+		(void)fputc('\n', stderr);
+	}
+	if (len == PROMPT_SECRET_MAX || c == CONTROL('C') || (c != '\n' && !len))
+		return client_fail(EXIT_USAGE, "no passphrase: it is a line of less than %d bytes",
+				   PROMPT_SECRET_MAX);
+	ret[len] = 0;
+	return EXIT_DONE;
+}

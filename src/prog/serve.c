@@ -8,6 +8,7 @@
 #include "prog/serve.h"
 #include "prog/contend.h"
 #include "prog/decide.h"
+#include "prog/depart.h"
 #include "prog/regain.h"
 #include "prog/tell.h"
 #include <stdlib.h>
@@ -36,16 +37,13 @@ static enum exits lacking(struct asked *a, const char *key)
 /* A path of bytes that are not UTF-8, to be freed; NULL: it is none. */
 static char *bytes_of_hex(const char *hex)
 {
-	size_t len = strlen(hex);
-	bool good = len % 2 == 0 && strspn(hex, "0123456789abcdef") == len;
-	char *ret = good ? calloc(1, len / 2 + 1) : NULL;
+	const size_t len = strlen(hex) / 2;
+	char *ret = calloc(1, len + 1);
 
-	for (size_t i = 0; ret && i < len / 2; i++) {
-		const char digits[3] = {hex[2 * i], hex[2 * i + 1], 0};
-
-		ret[i] = (char)strtoul(digits, NULL, 16);
-	}
-	return ret;
+	if (ret && ids_unhex(hex, (uint8_t *)ret, len))
+		return ret;
+	free(ret);
+	return NULL;
 }
 
 /* A path by the name key, or key_hex, which *bytes is for, to be freed; NULL: it is not given, or
@@ -213,22 +211,60 @@ static enum exits on_invite(struct asked *a)
 		return lacking(a, "name");
 	if (!role_name || !role_parse(role_name, &role) || role == ROLE_NONE || seconds <= 0) {
 		(void)snprintf(a->say.text, sizeof(a->say.text),
-			       "a role is one of reader, writer, admin");
-		return EXIT_USAGE;
-	}
-	if (role == ROLE_HELPER) {
-		(void)snprintf(a->say.text, sizeof(a->say.text),
-			       "this version cannot serve as a helper yet: invite a reader or a "
-			       "writer");
+			       "a role is one of helper, reader, writer, admin");
 		return EXIT_USAGE;
 	}
 	if (uses < 0 || uses > MEMBERS_MAX || seconds > INT32_MAX * (json_int_t)2)
 		return lacking(a, "uses and seconds that can be");
-	const struct folders_terms terms = {role, seconds, uses ? (uint32_t)uses : 1};
+	const struct loop_terms terms = {role, seconds, uses ? (uint32_t)uses : 1};
 	enum exits x = folders_invite(a->d, name, &terms, text, &a->say);
 
 	if (!x)
 		a->result = json_pack("{s:s}", "invitation", text);
+	return x;
+}
+
+static enum exits on_uninvite(struct asked *a)
+{
+	struct event ev = {.kind = EV_INVITE, .invite.revoke = true};
+	const char *name = text_in(a, "name");
+	struct folder_id id;
+	enum exits x = name ? folders_step(a->d, name, &ev, &id, &a->say) : lacking(a, "name");
+
+	if (!x)
+		a->result = json_pack("{s:I}", "revoked", (json_int_t)ev.invite.revoked);
+	return x;
+}
+
+static enum exits on_sheet(struct asked *a)
+{
+	struct event ev = {.kind = EV_ADMIT, .member.what = MEMBER_ADD};
+	const char *name = text_in(a, "name"), *key = text_in(a, "key");
+	char digits[2 * HASH_LEN + 1], sheet[MEMBER_NAME_MAX + 1];
+	struct folder_id id;
+
+	if (!name || !key || !ids_unhex(key, ev.member.subject.b, sizeof(ev.member.subject.b)))
+		return lacking(a, name ? "key" : "name");
+	enum exits x = folders_step(a->d, name, &ev, &id, &a->say);
+
+	if (x)
+		return x;
+	ids_hex(BYTES_OF(id.b), digits);
+	member_sheet_name(&ev.member.subject, sheet);
+	a->result = json_pack("{s:s, s:s}", "id", digits, "name", sheet);
+	return EXIT_DONE;
+}
+
+static enum exits on_leave(struct asked *a)
+{
+	const struct depart_ask ask = {text_in(a, "name"),
+				       json_is_true(json_object_get(a->parameters, "check")),
+				       json_is_true(json_object_get(a->parameters, "force"))};
+	bool heard = false;
+	enum exits x = ask.folder ? depart(a->d, &ask, &heard, &a->say) : lacking(a, "name");
+
+	if (!x)
+		a->result = json_pack("{s:b}", "heard", heard);
 	return x;
 }
 
@@ -345,6 +381,7 @@ static const struct {
 	{"past_read", on_past_read}, {"restore", on_restore},   {"resolve", on_resolve},
 	{"poke", on_poke},           {"restart", on_restart},   {"role", on_role},
 	{"revoke", on_revoke},       {"retire", on_retire},     {"look", on_look},
+	{"uninvite", on_uninvite},   {"sheet", on_sheet},       {"leave", on_leave},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)

@@ -2,10 +2,10 @@
 /*
  * show.c - print what the daemon told
  *
- * Text comes from other devices, too: control characters never reach the terminal.
+ * Text comes from other devices, too: it goes through client_put().
  */
 #include "prog/show.h"
-#include "base/bytes.h"
+#include "prog/client.h"
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,8 +34,7 @@ static bool yes(const json_t *o, const char *key)
 
 static void put(const char *s)
 {
-	for (; *s; s++)
-		(void)putchar(iscntrl((unsigned char)*s) ? '?' : *s);
+	client_put(stdout, bytes_text(s));
 }
 
 /* A path in a folder as a shell takes it, in whatever directory that is; mount empty: the folder is
@@ -57,11 +56,13 @@ static void put_path(const char *mount, const char *path)
 	}
 	(void)putchar('\'');
 	for (size_t k = 0; k < ARRAY_LEN(parts); k++)
-		for (const char *s = parts[k]; *s; s++)
-			if (*s == '\'')
-				(void)fputs("'\\''", stdout);
-			else
-				(void)putchar(iscntrl((unsigned char)*s) ? '?' : *s);
+		for (const char *s = parts[k]; *s;) {
+			const size_t len = strcspn(s, "'");
+
+			client_put(stdout, (struct bytes){(const uint8_t *)s, len});
+			(void)fputs(s[len] ? "'\\''" : "", stdout);
+			s += len + (s[len] != 0);
+		}
 	(void)putchar('\'');
 }
 
@@ -133,6 +134,9 @@ static void show_aside(const json_t *list)
 				    "same by: peerfs accept ",
 				    stdout);
 			put(name);
+			(void)fputs(yes(a, "decided") ? "" : ", or dropped by: peerfs reject ",
+				    stdout);
+			put(yes(a, "decided") ? "" : name);
 		} else {
 			(void)fputs(", which had seen others that are set aside", stdout);
 		}
@@ -180,14 +184,18 @@ static void show_folder(const json_t *f)
 	if (text(f, "mount")[0]) {
 		(void)fputs(", mounted on ", stdout);
 		put(text(f, "mount"));
-	} else {
+	} else if (strcmp(text(f, "role"), "helper") != 0) {
 		(void)fputs(", not mounted: peerfs mount ", stdout);
 		put(text(f, "name"));
 	}
 	(void)printf("\n  role %s, %" PRIu64 " members, %" PRIu64 " connected\n", text(f, "role"),
 		     number(f, "members"), number(f, "connected"));
-	(void)printf("  %" PRIu64 " files: small ones are here, of the others ",
-		     number(f, "files"));
+	if (strcmp(text(f, "role"), "helper") == 0)
+		(void)printf("  it can read nothing: %" PRIu64 " bundles, and of contents ",
+			     number(f, "bundles"));
+	else
+		(void)printf("  %" PRIu64 " files: small ones are here, of the others ",
+			     number(f, "files"));
 	put_bytes(number(f, "pack_bytes") + number(f, "bytes_unsealed"));
 	(void)fputs("; ", stdout);
 	put_bytes(number(f, "fetched_bytes"));
@@ -261,6 +269,10 @@ static void show_session(const json_t *p)
 		(void)puts(", this device");
 		return;
 	}
+	if (yes(p, "sheet")) {
+		(void)puts(", a recovery sheet");
+		return;
+	}
 	if (!yes(p, "connected")) {
 		(void)fputs(", not connected", stdout);
 		if (text(p, "addresses")[0]) {
@@ -331,7 +343,9 @@ static void show_device(const json_t *p)
 	(void)printf("  %.16s  %-7s ", text(p, "device"),
 		     strcmp(role, "none") == 0 ? "gone" : role);
 	put(text(p, "name"));
-	(void)puts(yes(p, "self") ? " (this device)" : "");
+	(void)puts(yes(p, "self")    ? " (this device)"
+		   : yes(p, "sheet") ? " (a recovery sheet)"
+				     : "");
 }
 
 void show_devices(const json_t *o)
@@ -417,6 +431,25 @@ static void show_writer(const char *what, const char *mount, const json_t *v)
 	(void)putchar('\n');
 }
 
+/* Whether there is any. */
+static bool show_quarantine(json_t *folders)
+{
+	const char *name;
+	json_t *list;
+	bool any = false;
+
+	json_object_foreach(folders, name, list)
+	{
+		if (!json_array_size(list))
+			continue;
+		put(name);
+		(void)puts(": changes in quarantine, which are not in the tree");
+		show_aside(list);
+		any = true;
+	}
+	return any;
+}
+
 void show_conflicts(const json_t *o)
 {
 	const json_t *c, *with, *base, *mounts = json_object_get(o, "mounts");
@@ -445,11 +478,11 @@ void show_conflicts(const json_t *o)
 		(void)printf("%" PRIu64 " more do not fit here: they are listed when these have "
 			     "ended\n",
 			     number(o, "left_out"));
-	if (i == 0)
-		(void)puts("no conflicts");
-	else
+	if (i > 0)
 		(void)puts("peerfs resolve PATH --keep mine|theirs|both|base|NAME ends one, with "
 			   "--all also those below PATH");
+	if (!show_quarantine(json_object_get(o, "quarantine")) && i == 0)
+		(void)puts("no conflicts");
 }
 
 void show_resolved(const json_t *o)

@@ -17,8 +17,7 @@ static json_t *hex(const uint8_t *at, size_t len)
 {
 	char text[2 * HASH_LEN + 1];
 
-	for (size_t i = 0; i < len && i < HASH_LEN; i++)
-		(void)snprintf(text + 2 * i, 3, "%02x", at[i]);
+	ids_hex((struct bytes){at, MIN(len, (size_t)HASH_LEN)}, text);
 	return json_string(text);
 }
 
@@ -56,8 +55,7 @@ void tell_put(json_t *o, const char *key, const char *s)
 	(void)json_object_set_new(o, key, plain ? plain : tell_text(s));
 	if (!digits)
 		return;
-	for (size_t i = 0; s[i]; i++)
-		(void)snprintf(digits + 2 * i, 3, "%02x", (unsigned char)s[i]);
+	ids_hex(bytes_text(s), digits);
 	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
 	(void)json_object_set_new(o, key_hex, json_string(digits));
 	free(digits);
@@ -181,14 +179,25 @@ static json_t *forks_json(const struct picture *p)
 	return list;
 }
 
-/* The bundles of each device that are held and not applied. */
-static json_t *aside_json(const struct picture *p)
+static bool is_decided(const struct picture *p, const struct node_aside *a)
+{
+	for (uint32_t k = 0; a->why == ASIDE_LIMIT && k < p->members_count; k++)
+		if (memcmp(&p->members[k].device, &a->device, sizeof(a->device)) == 0)
+			return p->members[k].rejected;
+	return a->why == ASIDE_CAUSES; /* it goes with those */
+}
+
+/* The bundles of each device that are held and not applied; open: those that wait for a word. */
+static json_t *aside_json(const struct picture *p, bool open)
 {
 	json_t *list = json_array();
 
 	for (uint32_t k = 0; k < p->aside_count; k++) {
 		const struct node_aside *a = &p->aside[k];
+		if (open && is_decided(p, a))
+			continue;
 		json_t *o = json_object();
+		(void)json_object_set_new(o, "decided", json_boolean(is_decided(p, a)));
 		add_device(o, p, &a->device);
 		(void)json_object_set_new(o, "why", json_string(why_text(a->why)));
 		(void)json_object_set_new(o, "bundles", number(a->bundles));
@@ -197,6 +206,15 @@ static json_t *aside_json(const struct picture *p)
 			(void)json_object_set_new(o, "since_ms", json_integer(a->since_ms));
 		(void)json_array_append_new(list, o);
 	}
+	return list;
+}
+
+json_t *tell_quarantine(struct daemon *d, struct folder *f)
+{
+	struct picture *p = picture_take(d, f);
+	json_t *list = p ? aside_json(p, true) : NULL;
+
+	free(p);
 	return list;
 }
 
@@ -226,10 +244,11 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	struct folders_where where;
 	struct picture *p = picture_take(d, f);
 	json_t *o = json_object();
-	uint64_t connected = 0, members = 0, traffic = 0, conflicts = 0;
+	uint64_t connected = 0, members = 0, behind = 0, traffic = 0, conflicts = 0;
 
 	for (uint32_t i = 0; p && i < p->members_count; i++) {
-		members += p->members[i].role != ROLE_NONE;
+		members += p->members[i].role != ROLE_NONE && !p->members[i].sheet;
+		behind += p->members[i].connected && !p->members[i].heard;
 		connected += p->members[i].connected;
 		traffic += p->members[i].fetched;
 	}
@@ -247,11 +266,12 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 		(void)json_object_set_new(o, "role", json_string(role_text(p->role)));
 		(void)json_object_set_new(o, "members", number(members));
 		(void)json_object_set_new(o, "connected", number(connected));
+		(void)json_object_set_new(o, "behind", number(behind));
 		(void)json_object_set_new(o, "fetched_bytes", number(traffic));
 		add_counts(o, &p->counts);
 		if (!host_conflicts(f->host, count_conflict, &conflicts))
 			(void)json_object_set_new(o, "conflicts", number(conflicts));
-		(void)json_object_set_new(o, "set_aside", aside_json(p));
+		(void)json_object_set_new(o, "set_aside", aside_json(p, false));
 		(void)json_object_set_new(o, "set_aside_by", aside_by_json(p));
 		(void)json_object_set_new(o, "forks", forks_json(p));
 	}
@@ -313,6 +333,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	(void)json_object_set_new(o, "name", tell_text(m->name));
 	(void)json_object_set_new(o, "device", hex(m->device.b, sizeof(m->device.b)));
 	(void)json_object_set_new(o, "role", json_string(role_text(m->role)));
+	(void)json_object_set_new(o, "sheet", json_boolean(m->sheet));
 	(void)json_object_set_new(o, "self", json_boolean(m->self));
 	(void)json_object_set_new(o, "connected", json_boolean(m->connected));
 	(void)json_object_set_new(o, "addresses", tell_text(m->addr));

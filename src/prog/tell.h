@@ -13,6 +13,8 @@ void tell_put(json_t *o, const char *key, const char *s);
 /* NULL: no memory. */
 json_t *tell_status(struct daemon *d);
 json_t *tell_peers(struct daemon *d);
+json_t *tell_quarantine(struct daemon *d,
+			struct folder *f); /* what is to be accepted or rejected */
 /* Of a path, absolute, below a mount.  EXIT_NO_SUCH and say. */
 enum exits tell_path(struct daemon *d, const char *path, json_t **ret, struct folders_say *say);
 /* The folder whose mount holds path, an absolute one, and one user more; *rest: what follows the

@@ -5,6 +5,7 @@ libsys_a_SOURCES += \
 	src/sys/block.c src/sys/block.h \
 	src/sys/conf.c src/sys/conf.h src/sys/conf_impl.h \
 	src/sys/conf_set.c \
+	src/sys/confine.c src/sys/confine.h \
 	src/sys/datalog.c src/sys/datalog.h \
 	src/sys/fdcache.c src/sys/fdcache.h \
 	src/sys/fdio.c src/sys/fdio.h \
@@ -41,4 +42,5 @@ libsys_a_SOURCES += \
 	src/sys/hosthands.c src/sys/hoststart.c src/sys/hosttime.c \
 	src/sys/inbox.c src/sys/inbox.h \
 	src/sys/ctl.c src/sys/ctl.h \
-	src/sys/loop.c src/sys/loop.h
+	src/sys/loop.c src/sys/loop.h src/sys/loop_impl.h \
+	src/sys/loop_link.c

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* conduct.c - see conduct.h.  A bill is charged when the work is done, so a bucket may be in debt. */
+/* conduct.c - see conduct.h.  A bill comes when the work is done: a bucket may be in debt. */
 #include "sys/conduct.h"
 #include "base/bytes.h"
 

@@ -3,8 +3,8 @@
  * conduct.h - what one device may cost us, and what follows when it lies
  *
  * Whoever is over a budget is not read from until it is within it again: an honest one is only
- * slowed, by TCP.  Whoever lies is dropped and kept out for a time that doubles with each lie.  Both
- * go by device, so that it does not help to come again.  Times are monotonic, in usec.  One thread.
+ * slowed, by TCP.  Whoever lies is dropped and kept out for a time that doubles with each lie.
+ * Both go by device: it does not help to come again.  Times are monotonic, in usec.  One thread.
  */
 #ifndef CONDUCT_H
 #define CONDUCT_H

@@ -68,6 +68,13 @@ static const struct key keys[] = {
 	 .fallback = "yes",
 	 .choices = no_yes,
 	 .doc = "find members on the local network, and be found: yes or no"},
+	{.section = "device",
+	 .name = "confine",
+	 .kind = CHOICE,
+	 .offset = offsetof(struct conf, confine),
+	 .fallback = "yes",
+	 .choices = no_yes,
+	 .doc = "the daemon gives up all files and calls that it does not need: yes or no"},
 	{.section = "log",
 	 .name = "level",
 	 .kind = CHOICE,
@@ -528,7 +535,8 @@ enum err conf_parse(const char *text, size_t len, struct conf *ret,
 		    unsigned *problems)
 {
 	struct conf c = {.given = 0};
-	struct parse p = {.conf = &c, .at = text, .end = text + len, .show = show, .arg = arg};
+	struct parse p = {
+		.conf = &c, .at = text, .end = len ? text + len : text, .show = show, .arg = arg};
 
 	fill_defaults(&p, "device", &c);
 	fill_defaults(&p, "log", &c);

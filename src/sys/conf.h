@@ -42,6 +42,7 @@ struct conf {
 	char announce[CONF_TEXT]; /* comma list, or "" */
 	char peers[CONF_TEXT]; /* likewise */
 	uint32_t beacons; /* enum conf_yes */
+	uint32_t confine; /* enum conf_yes */
 	uint32_t log_level; /* enum report_level */
 	struct conf_folder *folders; /* owned */
 	size_t folder_count;

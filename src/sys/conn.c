@@ -144,7 +144,7 @@ static void on_closed(uv_handle_t *h)
 		flow_clear(&c->out.queue[k]);
 	flow_in_fini(&c->in);
 	free(c->read);
-	memset(&c->in.cipher, 0, sizeof(c->in.cipher));
+	explicit_bzero(&c->out.cipher, sizeof(c->out.cipher));
 	free(c);
 	link_handle_closed(l);
 }
@@ -505,7 +505,7 @@ static void read_on(struct conn *c)
 
 /* ---- TCP ---- */
 
-static enum err start(struct conn *c)
+void conn_tune(struct conn *c)
 {
 	const int unsent = UNSENT_MAX;
 	uv_os_fd_t fd;
@@ -513,7 +513,12 @@ static enum err start(struct conn *c)
 	(void)uv_tcp_nodelay(&c->tcp, 1); /* both are only for speed */
 	if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0)
 		(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+}
+
+static enum err start(struct conn *c)
+{
 	int r = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
+
 	return r ? fail(link_err(r)) : ERR_OK;
 }
 

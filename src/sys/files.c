@@ -15,6 +15,7 @@
 #include "sys/fdio.h"
 #include "sys/journal.h"
 #include "sys/packs.h"
+#include "sys/paths.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -86,18 +87,14 @@ static enum err make_dir(int dirfd, const char *name)
 								 : ERR_OK;
 }
 
-/* The folder that holds path, to make the new name in it durable. */
-static enum err sync_parent(const char *path)
+/* The folder that holds the store, to make the new name in it durable.  A confined daemon may not
+ * open that. */
+static enum err sync_parent(int dirfd, const char *store)
 {
-	size_t room = strlen(path) + sizeof("/..");
-	char *parent = malloc(room);
+	auto_fd fd = openat(dirfd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (!parent)
-		return fail(ERR_NOMEM);
-	(void)snprintf(parent, room, "%s/..", path);
-	auto_fd fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	free(parent);
-	return fd < 0 || fsync(fd) < 0 ? report_sys("sync the folder of", path) : ERR_OK;
+	return (fd < 0 ? syncfs(dirfd) : fsync(fd)) < 0 ? report_sys("sync the folder of", store)
+							: ERR_OK;
 }
 
 /* local.db comes last: a store without one was never finished, and is finished by the next try. */
@@ -121,7 +118,34 @@ enum err files_create(const char *store, const struct local_db *l)
 		reserve_fill(dirfd);
 		e = write_local(dirfd, l);
 	}
-	return e ? e : sync_parent(store);
+	return e ? e : sync_parent(dirfd, store);
+}
+
+static const char *const entries[] = {"local.db", "local.db.new", "journal", "data",
+				      "packs",    "index",        "reserve", "lock"};
+
+bool files_are_in(const char *store)
+{
+	char path[PATHS_MAX + 16];
+
+	for (size_t k = 0; k < ARRAY_LEN(entries); k++) {
+		(void)snprintf(path, sizeof(path), "%s/%s", store, entries[k]);
+		if (access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR))
+			return true;
+	}
+	return false;
+}
+
+/* It may be a link, a disk's root, or a place that a confined daemon cannot make again. */
+void files_remove(const char *store)
+{
+	char path[PATHS_MAX + 16];
+
+	for (size_t k = 0; k < ARRAY_LEN(entries); k++) {
+		(void)snprintf(path, sizeof(path), "%s/%s", store, entries[k]);
+		paths_remove(path);
+	}
+	(void)rmdir(store);
 }
 
 static enum err take_lock(struct files *f)

@@ -26,6 +26,9 @@ struct files;
 
 /* Create STORE (0700) with its folders and local.db; ERR_EXIST if there is one. */
 enum err files_create(const char *store, const struct local_db *l) MUST_USE;
+bool files_are_in(const char *store); /* anything of a store, whole or not */
+/* All of that, and nothing else; STORE itself if it can be.  What cannot be is reported. */
+void files_remove(const char *store);
 /* ERR_BUSY: another daemon has it; ERR_VERSION: from a newer version (untouched); ERR_DAMAGED. */
 enum err files_open(const char *store, struct files **ret) MUST_USE;
 /* The same, but nothing is ever written: what a crash left at an end is passed over, not cut off.

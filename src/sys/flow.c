@@ -216,5 +216,5 @@ void flow_in_fini(struct flow_in *f)
 {
 	for (size_t k = 0; k < FLOW_CLASSES; k++)
 		free(f->part[k].at);
-	*f = (struct flow_in){0};
+	explicit_bzero(f, sizeof(*f));
 }

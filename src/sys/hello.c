@@ -37,13 +37,13 @@ static void cert_bytes(const uint8_t noise_pub[32], uint8_t to[CERT_LEN])
 
 enum err hello_self_init(struct hello_self *s, const struct sign_pair *device)
 {
-	uint8_t pub[32], text[CERT_LEN];
-	enum err e = seal_x25519(device, pub, s->noise_secret);
+	uint8_t text[CERT_LEN];
+	enum err e = seal_x25519(device, s->noise.pub, s->noise.secret);
 
 	if (e)
 		return e;
 	s->device = device->pub;
-	cert_bytes(pub, text);
+	cert_bytes(s->noise.pub, text);
 	sign_make(device, BYTES_OF(text), s->cert);
 	return ERR_OK;
 }
@@ -54,7 +54,7 @@ void hello_init(struct hello *h, const struct hello_self *self, bool initiator,
 	static const uint8_t prologue[] = {'p', 'e', 'e', 'r', 'f', 's', WIRE_VERSION, SUITE};
 
 	*h = (struct hello){.self = self};
-	noise_init(&h->noise, initiator, BYTES_OF(prologue), self->noise_secret, e_secret);
+	noise_init(&h->noise, initiator, BYTES_OF(prologue), &self->noise, e_secret);
 }
 
 static void knock_of(const struct folder_id *folder, const uint8_t e_pub[32],

@@ -20,7 +20,8 @@
 
 struct hello_self { /* made once for a device */
 	struct device_id device;
-	uint8_t noise_secret[32], cert[SIG_LEN];
+	struct noise_key noise;
+	uint8_t cert[SIG_LEN];
 };
 enum err hello_self_init(struct hello_self *s, const struct sign_pair *device) MUST_USE;
 

@@ -512,21 +512,70 @@ enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at)
 
 /* ---- the end ---- */
 
+static struct timespec in_ms(unsigned ms)
+{
+	const uint64_t usec = clock_usec() + (uint64_t)ms * 1000;
+
+	return (struct timespec){(time_t)(usec / 1000000), (long)(usec % 1000000) * 1000};
+}
+
+void host_set_leaving(struct host *h, bool is)
+{
+	h->leaving = is;
+}
+
+bool host_is_leaving(struct host *h)
+{
+	return h->leaving;
+}
+
+enum err host_offer(struct host *h, uint64_t session, struct wr *names)
+{
+	const struct timespec until = in_ms(HOST_OFFER_MS);
+	struct wire_message m = {.type = WIRE_OFFER,
+				 .names = {(uint32_t)(names->len / HASH_LEN), names->at, 0}};
+	struct wr w = {0};
+	size_t len;
+
+	host_lock(h);
+	m.names.number = h->offer.number = MAX(h->offer.number, WIRE_OFFER_PAGE) + 1;
+	wire_encode(&w, &m);
+	uint8_t *message = wr_take(&w, &len);
+	enum err e = message ? link_send(h->c.link, session, LINK_CONTROL, message, len)
+			     : fail(ERR_NOMEM);
+
+	h->offer.session = session;
+	h->offer.answer = names;
+	h->settling++;
+	while (!e && h->offer.answer)
+		if (pthread_cond_timedwait(&h->stepped, &h->lock, &until) && h->offer.answer)
+			e = fail(ERR_TIMEDOUT);
+	h->settling--;
+	h->offer.answer = NULL;
+	host_unlock(h);
+	return !e && names->bad ? fail(ERR_NOMEM) : e;
+}
+
+void host_lacks(struct host *h, const struct event *ev)
+{
+	host_lock(h);
+	if (h->offer.answer && h->offer.session == ev->peer &&
+	    h->offer.number == ev->names.number) {
+		wr_reset(h->offer.answer);
+		wr_raw(h->offer.answer, ev->names.at, (size_t)ev->names.count * HASH_LEN);
+		h->offer.answer = NULL;
+	}
+	host_unlock(h);
+}
+
 bool host_settle(struct host *h, unsigned timeout_ms)
 {
 	struct event ev = {.kind = EV_CUT};
-	struct timespec until;
+	const struct timespec until = in_ms(timeout_ms);
 	int r = 0;
 
 	if (host_step(h, &ev))
 		return false;
-	(void)clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += timeout_ms / 1000;
-	until.tv_nsec += (long)(timeout_ms % 1000) * 1000000;
-	if (until.tv_nsec >= 1000000000) {
-		until.tv_sec++;
-		until.tv_nsec -= 1000000000;
-	}
 	host_lock(h);
 	h->settling++;
 	bool idle = node_idle(h->node);

@@ -135,7 +135,18 @@ void host_tick(struct host *h);
 /* Once, before there are threads: what is freed stays the process's until a folder is at rest. */
 void host_keep_memory(void);
 
+/* While it is, other members are told that this device stores nothing: of two that leave at once
+ * neither counts on the other. */
+void host_set_leaving(struct host *h, bool is);
+/* Keep of names (1..WIRE_NAMES_MAX, HASH_LEN bytes each) those that the member of that session does
+ * not store.  Not on the loop's thread; one call at a time.  ERR_TIMEDOUT, ERR_CLOSED, ERR_NOMEM.
+ */
+#define HOST_OFFER_MS 20000
+enum err host_offer(struct host *h, uint64_t session, struct wr *names) MUST_USE;
+
 /* ---- for sys/inbox ---- */
+bool host_is_leaving(struct host *h);
+void host_lacks(struct host *h, const struct event *ev); /* the answer to host_offer() */
 const struct folder_id *host_folder(const struct host *h);
 struct link *host_link(struct host *h);
 bool host_joining(struct host *h, uint8_t secret[32]);

@@ -63,6 +63,11 @@ struct host {
 	unsigned settling;
 	bool dead; /* the node must not be stepped any more; why has been reported */
 	bool joining;
+	_Atomic bool leaving;
+	struct {
+		uint64_t session, number;
+		struct wr *answer; /* NULL: none is waited for, or it has come */
+	} offer; /* host_offer() */
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
 	uint64_t retry_usec; /* the node gets none before */
 	uint64_t chores_went; /* went, at the last ones */

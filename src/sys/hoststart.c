@@ -100,6 +100,7 @@ enum err host_found(const char *store, const struct sign_pair *device, const cha
 		e = files_sync(f);
 	files_close(f);
 	wr_fini(&w);
+	explicit_bzero(&c, sizeof(c));
 	return e;
 }
 
@@ -334,7 +335,12 @@ static enum err start_node(struct host *h)
 	(void)snprintf(c.device_name, sizeof(c.device_name), "%s", h->c.device_name);
 	rand_seed(c.seed);
 	h->node = node_new(index_kv(h->index), &c);
-	return h->node ? ERR_OK : fail(ERR_NOMEM);
+	explicit_bzero(&c, sizeof(c));
+	if (!h->node)
+		return fail(ERR_NOMEM);
+	node_secrets(h->node, rand_keep_secret);
+	rand_keep_secret(h->keys, sizeof(h->keys));
+	return ERR_OK;
 }
 
 /* Rows up to the index's position, then packs and journal from there. */
@@ -513,6 +519,7 @@ static void host_free(struct host *h)
 	(void)pthread_mutex_destroy(&h->lock);
 	free(h->store);
 	free(h->index_dir);
+	explicit_bzero(h->keys, sizeof(h->keys));
 	free(h);
 }
 

@@ -8,7 +8,8 @@
  *
  * I1  a piece is stored only if it was asked of that session, under the name that is its hash
  * I2  a node (of a manifest) is opened and decoded before the core hears of it
- * I3  what is inside a signed bundle is its author's doing: who passed it on is not blamed
+ * I3  what is inside a signed bundle is its author's doing: who passed it on is not blamed.
+ *     Nor for a piece that is what its name says
  */
 #include "sys/inbox.h"
 #include "sys/pool.h"
@@ -96,7 +97,8 @@ static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct
 	if (e == ERR_REFUSED) {
 		t->unreadable = true;
 		t->author = b->head.device;
-		t->bill.records = BUNDLE_RECORDS_MAX; /* it may have been inflated for nothing */
+		if (!seal_peek(b->head.body, &info)) /* it may have been inflated for nothing */
+			t->bill.bytes += info.plain_len;
 	} else if (e) {
 		drop(h, session, e);
 	}
@@ -141,6 +143,16 @@ static enum err node_plain(struct host *h, struct bytes sealed, uint8_t **plain,
 	return e;
 }
 
+static enum err kind_of(struct bytes sealed, uint8_t *ret)
+{
+	struct seal_info info;
+	enum err e = seal_peek(sealed, &info);
+
+	if (!e)
+		*ret = info.kind;
+	return e || info.kind != SEAL_BUNDLE ? e : fail(ERR_MALFORMED);
+}
+
 static enum err piece_store(struct host *h, uint64_t session, struct bytes sealed)
 {
 	struct event ev = {.kind = EV_PIECE, .peer = session};
@@ -152,13 +164,21 @@ static enum err piece_store(struct host *h, uint64_t session, struct bytes seale
 	host_lock(h);
 	bool wanted = node_expects(host_node(h), session, &ev.piece.name, &ev.piece.kind); /* I1 */
 
+	if (!wanted)
+		(void)node_unasked(host_node(h), session,
+				   node_unasked(host_node(h), session, 0) + sealed.len);
 	host_unlock(h);
 	if (!wanted)
 		return ERR_OK; /* asked for and cancelled, or come from another meanwhile */
-	enum err e = ev.piece.kind == SEAL_NODE ? node_plain(h, sealed, &plain, &plain_len)
-						: ERR_OK; /* I2 */
+	enum err e = ev.piece.kind ? ERR_OK : kind_of(sealed, &ev.piece.kind);
 
-	if (!e) {
+	if (!e && ev.piece.kind == SEAL_NODE) /* I2 */
+		e = node_plain(h, sealed, &plain, &plain_len);
+	if (e && e != ERR_NOMEM) { /* I3 */
+		e = host_step(h, &(struct event){.kind = EV_NO,
+						 .peer = session,
+						 .names = {.at = ev.piece.name.b, .count = 1}});
+	} else if (!e) {
 		marks_begin(host_marks(h), &mark);
 		e = files_pack_write(host_files(h), ev.piece.kind, &ev.piece.name, sealed,
 				     &ev.piece.addr);
@@ -187,16 +207,14 @@ static void piece_job(void *arg)
 
 static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 {
-	/* no piece is larger, and no honest peers send more than was asked of all of them */
-	if (sealed.len > ENTRY_STORED_MAX) {
+	if (sealed.len > ENTRY_STORED_MAX) { /* no piece is larger */
 		drop(h, session, fail(ERR_MALFORMED));
 		return;
 	}
-	if (host_arriving(h, 0) > ARRIVING_BYTES_MAX) {
-		drop(h, session, fail(ERR_FULL));
-		return;
-	}
-	struct arrived *a = sealed.len > PIECE_INLINE_MAX ? malloc(sizeof(*a) + sealed.len) : NULL;
+	/* When the pool is behind, this thread helps it, and reads nothing meanwhile. */
+	const bool later =
+		sealed.len > PIECE_INLINE_MAX && host_arriving(h, 0) <= ARRIVING_BYTES_MAX;
+	struct arrived *a = later ? malloc(sizeof(*a) + sealed.len) : NULL;
 
 	if (a) {
 		a->h = h;
@@ -217,14 +235,15 @@ static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 
 /* ---- all messages ---- */
 
-static void on_names(struct host *h, uint64_t session, enum event_kind kind,
-		     const struct wire_message *m)
+static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
 {
-	struct event ev = {.kind = kind, .peer = session};
-
-	ev.names.at = m->names.at;
-	ev.names.count = m->names.count;
-	step(h, &ev);
+	t->bill.requests += ev->names.count;
+	if (ev->kind == EV_OFFER)
+		ev->names.leaving = host_is_leaving(h);
+	if (ev->kind == EV_LACK && ev->names.number > WIRE_OFFER_PAGE)
+		host_lacks(h, ev);
+	else
+		step(h, ev);
 }
 
 static void on_control(struct host *h, uint64_t session, struct bytes whole,
@@ -261,6 +280,8 @@ static void on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_DATA:
 	case WIRE_NO:
 	case WIRE_CANCEL:
+	case WIRE_OFFER:
+	case WIRE_LACK:
 	case WIRE_PING: /* the link's own */
 	case WIRE_PONG:
 		return;
@@ -268,13 +289,14 @@ static void on_control(struct host *h, uint64_t session, struct bytes whole,
 	step(h, &ev);
 }
 
-static bool is_asked(struct host *h, uint64_t session)
+/* Whether a piece was asked for is known when it is hashed: it is charged for with the next. */
+static uint32_t unasked(struct host *h, uint64_t session)
 {
 	host_lock(h);
-	const bool is = node_asks(host_node(h), session);
+	const uint64_t bytes = node_unasked(host_node(h), session, 0);
 
 	host_unlock(h);
-	return is;
+	return (uint32_t)MIN(bytes, UINT32_MAX);
 }
 
 static struct conduct_bill bill_of(struct host *h, uint64_t session, const struct wire_message *m,
@@ -282,22 +304,21 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 {
 	struct conduct_bill b = {.requests = 1, .bytes = (uint32_t)len};
 
-	if (m->type == WIRE_DATA && is_asked(h, session))
-		b.bytes = 0;
+	if (m->type == WIRE_DATA)
+		b.bytes = unasked(h, session);
 	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK)
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
 		b.requests += m->roster.count;
 	else if (m->type == WIRE_VECTOR)
 		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
-	else if (m->type == WIRE_WANT || m->type == WIRE_NO || m->type == WIRE_CANCEL)
-		b.requests += m->names.count;
 	return b;
 }
 
 struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message)
 {
 	struct inbox_told t = {.unreadable = false};
+	struct event ev = {.peer = session};
 	struct wire_message m;
 	enum err e = wire_decode(message, &m);
 
@@ -310,12 +331,8 @@ struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes m
 		on_bundle(h, session, m.bundle, &t);
 	else if (m.type == WIRE_DATA)
 		on_data(h, session, m.data);
-	else if (m.type == WIRE_WANT)
-		on_names(h, session, EV_WANT, &m);
-	else if (m.type == WIRE_NO)
-		on_names(h, session, EV_NO, &m);
-	else if (m.type == WIRE_CANCEL)
-		on_names(h, session, EV_CANCEL, &m);
+	else if (event_of_names(&m, &ev))
+		on_names(h, &ev, &t);
 	else
 		on_control(h, session, message, &m);
 	return t;

@@ -190,7 +190,9 @@ enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct 
 				       LINK_RETRY_MIN_MS, LINK_RETRY_MAX_MS};
 	rand_seed(seed);
 	rng_init(&l->rng, seed);
-	memset(seed, 0, sizeof(seed));
+	explicit_bzero(seed, sizeof(seed));
+	rand_keep_secret(&l->self, sizeof(l->self));
+	rand_keep_secret(&l->rng, sizeof(l->rng));
 	l->handshakes.burst = LINK_HANDSHAKES_BURST;
 	l->handshakes.each_ms = LINK_HANDSHAKE_EVERY_MS;
 	rng_bytes(&l->rng, l->handshakes.secret, KEY_LEN);
@@ -225,7 +227,7 @@ void link_handle_closed(struct link *l)
 		free(l->spare);
 		free(l->also);
 		(void)pthread_mutex_destroy(&l->lock);
-		memset(&l->self, 0, sizeof(l->self));
+		explicit_bzero(&l->self, sizeof(l->self));
 		free(l);
 		if (freed)
 			freed(arg);

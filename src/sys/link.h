@@ -89,7 +89,9 @@ enum err link_folder(struct link *l, uint32_t no, const struct folder_id *id) MU
 void link_folder_gone(struct link *l, uint32_t no); /* ends its sessions and dials too */
 /* Keep a session with that device of that folder: dial its addresses (comma list), retrying with
  * jittered back-off from LINK_RETRY_MIN_MS to LINK_RETRY_MAX_MS until link_forget().  Called again:
- * the addresses and the flag are replaced, and dialled at once if they differ. */
+ * the addresses and the flag are replaced, and dialled at once if they differ.  who may
+ * be LINK_ANYBODY: whoever answers there and knows the folder. */
+#define LINK_ANYBODY ((struct device_id){{0}})
 enum err link_keep(struct link *l, uint32_t folder, const struct device_id *who, const char *addrs,
 		   bool joining) MUST_USE;
 void link_forget(struct link *l, uint32_t folder, const struct device_id *who); /* session stays */

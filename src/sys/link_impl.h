@@ -167,6 +167,7 @@ void conn_dial(struct conn *c, const struct sockaddr *to);
 /* Loop's thread, not inside a call of the owner's: end it, telling the owner what it must know. */
 void conn_end(struct conn *c, enum err why);
 /* Write what is queued, as far as the socket takes it. */
+void conn_tune(struct conn *c); /* for a session; a stranger is not worth the calls */
 void conn_flush(struct conn *c);
 /* What link_send() and link_close() left to do; may end it. */
 void conn_dirty(struct conn *c);

@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: MIT
 /*
- * loop.c - one libuv loop: the link's callbacks, the hosts' timers, jobs from other threads
+ * loop.c - one libuv loop: the folders, the hosts' timers, jobs from other threads
  *
  * I1  a folder is freed by loop_leave() alone, when nobody else uses it
  * I2  jobs run in order; whoever gave one waits for it
- * I3  sessions[] is touched by the loop's thread and, to read, under the lock
  */
 #include "sys/loop.h"
 #include "sys/clock.h"
-#include "sys/inbox.h"
-#include "sys/machine.h"
+#include "sys/loop_impl.h"
 #include "sys/nets.h"
-#include <pthread.h>
+#include "sys/rand.h"
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #define WOKEN_USEC 5000000 /* a sleep that peers may have noticed */
-#define SESSIONS_MAX 1024
 
 struct job {
 	struct job *next;
@@ -25,34 +22,6 @@ struct job {
 	void *arg;
 	enum err err;
 	bool done;
-};
-struct session {
-	uint64_t id;
-	struct folder *folder;
-	struct device_id who;
-	bool member; /* it was seen to be one */
-	struct loop_session shown;
-};
-struct loop {
-	struct loop_config c;
-	uv_loop_t uv;
-	uv_async_t wake;
-	uv_timer_t beat; /* set for the host that is due first */
-	uv_poll_t news[MACHINE_NEWS]; /* data NULL: there are none to be had */
-	uv_signal_t signals[3];
-	struct link *link;
-	uint16_t port;
-	char listen[WIRE_ADDR_MAX];
-	char addrs[LOOP_ADDRS_MAX];
-	bool running, ending;
-	uint64_t slept;
-	struct session sessions[SESSIONS_MAX];
-	uint32_t session_count;
-	pthread_mutex_t mutex; /* folders, jobs, addrs, sessions */
-	pthread_cond_t changed;
-	struct job *jobs, **jobs_last;
-	struct folder *folders[LOOP_FOLDERS_MAX];
-	uint32_t next_no;
 };
 
 void loop_lock(struct loop *l)
@@ -109,7 +78,7 @@ enum err loop_call(struct loop *l, enum err (*job)(void *arg), void *arg)
 
 /* ---- folders ---- */
 
-static struct folder *folder_no(struct loop *l, uint32_t no)
+struct folder *loop_folder_no(struct loop *l, uint32_t no)
 {
 	struct folder *f = NULL;
 
@@ -224,6 +193,32 @@ void loop_announce(struct loop *l, struct folder *f)
 
 	if (e)
 		report(REPORT_WARN, "%s: addresses are not announced: %s", f->name, err_text(e));
+}
+
+enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
+		     char text[INVITATION_TEXT_MAX])
+{
+	struct invitation i = {.folder = f->id,
+			       .admin = l->c.device->pub,
+			       .expires_ms = clock_wall_ms() + t->seconds * 1000,
+			       .role = (uint8_t)t->role};
+	struct event ev = {.kind = EV_INVITE,
+			   .invite = {.role = t->role,
+				      .expires_ms = i.expires_ms,
+				      .more = (uint16_t)(t->uses - 1)}};
+
+	rand_seed(i.secret);
+	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
+	loop_addrs(l, i.addr);
+	host_lock(f->host);
+	const bool named = node_folder_name(host_node(f->host), i.folder_name);
+
+	host_unlock(f->host);
+	enum err e = !named      ? fail(ERR_REFUSED)
+		     : i.addr[0] ? host_step(f->host, &ev)
+				 : fail(ERR_UNREACHABLE);
+
+	return e ? e : invitation_print(&i, text);
 }
 
 struct serving {
@@ -342,179 +337,6 @@ void loop_leave(struct loop *l, struct folder *take_f)
 void loop_hand_over(struct loop *l, struct folder *take_f, struct wr *files)
 {
 	leave(l, take_f, files);
-}
-
-/* ---- the link's side ---- */
-
-struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d)
-{
-	struct conduct c = {.lies = 0};
-	struct bytes kept;
-
-	loop_lock(l);
-	if (map_get(f->conducts, BYTES_OF(d->b), &kept))
-		memcpy(&c, kept.at, sizeof(c));
-	loop_unlock(l);
-	return c;
-}
-
-static bool is_member(struct folder *f, const struct device_id *d)
-{
-	host_lock(f->host);
-	const bool is = node_role(host_node(f->host), d) != ROLE_NONE;
-
-	host_unlock(f->host);
-	return is;
-}
-
-/* Of members alone: anybody can make up more devices. */
-static void conduct_keep(struct loop *l, struct folder *f, const struct device_id *d,
-			 const struct conduct *c)
-{
-	loop_lock(l);
-	(void)!map_put(f->conducts, BYTES_OF(d->b), (struct bytes){(const uint8_t *)c, sizeof(*c)});
-	loop_unlock(l);
-}
-
-static bool is_barred(struct loop *l, const struct folder *f, const struct device_id *d)
-{
-	const struct conduct c = loop_conduct(l, f, d);
-
-	return conduct_is_barred(&c, clock_usec());
-}
-
-static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bool joining)
-{
-	struct loop *l = arg;
-	struct folder *f = folder_no(l, no);
-	uint8_t secret[32];
-
-	if (!f)
-		return false;
-	const bool ok = host_joining(f->host, secret)
-				? memcmp(&f->admin, who, sizeof(*who)) == 0
-				: (joining || is_member(f, who)) && !is_barred(l, f, who);
-
-	loop_put(l, f);
-	return ok;
-}
-
-static struct session *session_of(struct loop *l, uint64_t id)
-{
-	for (uint32_t i = 0; i < l->session_count; i++)
-		if (l->sessions[i].id == id)
-			return &l->sessions[i];
-	return NULL;
-}
-
-static void on_up(void *arg, const struct link_up *up)
-{
-	struct loop *l = arg;
-	struct folder *f = folder_no(l, up->folder);
-
-	if (!f || l->session_count == SESSIONS_MAX || is_barred(l, f, &up->who)) {
-		if (f)
-			loop_put(l, f);
-		link_close(l->link, up->session, ERR_FULL);
-		return;
-	}
-	loop_lock(l);
-	struct session *s = &l->sessions[l->session_count++];
-
-	*s = (struct session){.id = up->session, .folder = f, .who = up->who};
-	s->shown.dialled = up->dialled;
-	(void)snprintf(s->shown.addr, sizeof(s->shown.addr), "%s", up->addr ? up->addr : "");
-	loop_unlock(l);
-	report(REPORT_INFO, "%s: connected %s %s", f->name, up->dialled ? "to" : "from",
-	       s->shown.addr);
-	inbox_up(f->host, up->session, &up->who, up->joining, up->hash);
-}
-
-static void note_unreadable(struct loop *l, struct folder *f, const struct device_id *author)
-{
-	struct conduct c = loop_conduct(l, f, author);
-
-	if (c.unreadable || !is_member(f, author))
-		return;
-	report(REPORT_WARN,
-	       "%s: a device has signed changes that cannot be read, and its later ones are not "
-	       "taken: peerfs peers shows which",
-	       f->name);
-	c.unreadable = true;
-	conduct_keep(l, f, author, &c);
-}
-
-/* Who is no member yet has too few bytes to be a burden: LINK_JOINER_BYTES. */
-static void on_message(void *arg, uint64_t id, struct bytes message)
-{
-	struct loop *l = arg;
-	struct session *s = session_of(l, id);
-
-	if (!s)
-		return;
-	const struct inbox_told t = inbox_message(s->folder->host, id, message);
-
-	if (t.unreadable)
-		note_unreadable(l, s->folder, &t.author);
-	s->member = s->member || is_member(s->folder, &s->who);
-	if (!s->member)
-		return;
-	struct conduct c = loop_conduct(l, s->folder, &s->who);
-	const uint64_t wait = conduct_charge(&c, &t.bill, clock_usec());
-
-	conduct_keep(l, s->folder, &s->who, &c);
-	if (wait)
-		link_pause(l->link, id, (wait + 999) / 1000);
-}
-
-static void on_down(void *arg, uint64_t id, enum err why)
-{
-	struct loop *l = arg;
-	struct session *s = session_of(l, id);
-
-	if (!s)
-		return;
-	struct folder *f = s->folder;
-
-	report(REPORT_INFO, "%s: connection with %s ended: %s", f->name, s->shown.addr,
-	       err_text(why));
-	if (why == ERR_MALFORMED && is_member(f, &s->who)) {
-		struct conduct c = loop_conduct(l, f, &s->who);
-
-		conduct_lied(&c, clock_usec());
-		conduct_keep(l, f, &s->who, &c);
-	}
-	inbox_down(f->host, id);
-	loop_lock(l);
-	*s = l->sessions[--l->session_count];
-	loop_unlock(l);
-	loop_put(l, f);
-}
-
-static void on_dial_failed(void *arg, uint32_t no, const char *addr, enum err why)
-{
-	(void)arg, (void)no;
-	report(REPORT_DEBUG, "no connection to %s: %s", addr, err_text(why));
-}
-
-bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
-{
-	struct link_stats stats;
-
-	loop_lock(l);
-	struct session *s = session_of(l, id);
-
-	if (s)
-		*ret = s->shown;
-	loop_unlock(l);
-	if (!s)
-		return false;
-	if (link_stats(l->link, id, &stats)) {
-		ret->sent = stats.sent;
-		ret->received = stats.received;
-		ret->rtt_usec = stats.rtt_usec;
-	}
-	return true;
 }
 
 /* ---- addresses ---- */
@@ -715,12 +537,7 @@ enum err loop_new(const struct loop_config *c, struct loop **ret)
 
 	if (!l)
 		return fail(ERR_NOMEM);
-	struct link_ops ops = {.arg = l,
-			       .authorise = on_authorise,
-			       .up = on_up,
-			       .message = on_message,
-			       .down = on_down,
-			       .dial_failed = on_dial_failed};
+	const struct link_ops ops = loop_link_ops(l);
 
 	l->c = *c;
 	l->jobs_last = &l->jobs;
@@ -752,6 +569,17 @@ void loop_run(struct loop *l)
 	l->running = false;
 	loop_unlock(l);
 	jobs_run(l);
+}
+
+enum err loop_run_beside(struct loop *l, void *(*work)(void *arg), void *arg, pthread_t *ret)
+{
+	l->running = true;
+	if (pthread_create(ret, NULL, work, arg)) {
+		l->running = false;
+		return fail(ERR_NOMEM);
+	}
+	loop_run(l);
+	return ERR_OK;
 }
 
 /* The link is down: nothing but our own handles keeps the loop alive. */

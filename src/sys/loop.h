@@ -11,6 +11,7 @@
 #include "base/map.h"
 #include "sys/conduct.h"
 #include "sys/host.h"
+#include <pthread.h>
 
 #define LOOP_FOLDERS_MAX 256
 #define LOOP_ADDRS_MAX 256
@@ -45,6 +46,10 @@ enum err loop_try_also(struct loop *l,
 		       const char *addrs) MUST_USE; /* link_try_also(); any thread */
 uint16_t loop_port(const struct loop *l);
 void loop_run(struct loop *l); /* until loop_end() */
+/* The same, with a thread that may call the loop from its beginning on; the caller joins it.
+ * ERR_NOMEM: neither has run. */
+enum err loop_run_beside(struct loop *l, void *(*work)(void *arg), void *arg,
+			 pthread_t *ret) MUST_USE;
 /* From another thread: close the network, then let loop_run() return. */
 void loop_end(struct loop *l);
 void loop_free(struct loop *l); /* accepts NULL; all folders are gone */
@@ -77,6 +82,16 @@ struct folder *loop_at(struct loop *l, uint32_t i); /* the i-th; NULL: no more *
 void loop_put(struct loop *l, struct folder *f);
 void loop_lock(struct loop *l);
 void loop_unlock(struct loop *l);
+
+struct loop_terms {
+	enum role role;
+	int64_t seconds; /* from now */
+	uint32_t uses; /* 1..MEMBERS_MAX */
+};
+/* Give out an invitation.  ERR_REFUSED: this device is no admin; ERR_UNREACHABLE: it does not
+ * listen; and those of host_step(). */
+enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
+		     char text[INVITATION_TEXT_MAX]) MUST_USE;
 
 /* Tell the members of a folder our addresses; also done at opening and when they change. */
 void loop_announce(struct loop *l, struct folder *f);

@@ -76,6 +76,7 @@ static enum err come_up(struct conn *c)
 		return fail(ERR_NOMEM);
 	c->read = room;
 	c->read_room = CONN_READ_UP;
+	conn_tune(c);
 	memcpy(hash, c->hello->noise.h, NOISE_HASH);
 	c->hello = hello_free(c->hello);
 	l->half_open -= conn_half_open(c);
@@ -164,6 +165,8 @@ static enum err second_came(struct conn *c)
 	struct link *l = c->link;
 	uint8_t hash[NOISE_HASH];
 
+	if (memcmp(c->who.b, LINK_ANYBODY.b, sizeof(c->who.b)) == 0)
+		c->who = c->hello->peer;
 	if (memcmp(c->hello->peer.b, c->who.b, sizeof(c->who.b)) != 0)
 		return fail(ERR_FORGED); /* not the device we want */
 	for (struct conn *o = l->conns; o; o = o->next)

@@ -5,6 +5,9 @@
  * The CLI and the daemon must agree on these to the letter, or they do not find each other.
  */
 #include "sys/paths.h"
+#include "sys/report.h"
+#include <dirent.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -119,4 +122,29 @@ enum err paths_make(const char *path)
 		part[k] = was;
 	}
 	return ERR_OK;
+}
+
+static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+	(void)st, (void)type, (void)at;
+	return remove(path);
+}
+
+bool paths_is_vacant(const char *path)
+{
+	DIR *dir = opendir(path);
+	unsigned count = 0;
+
+	if (!dir)
+		return errno == ENOENT;
+	while (count <= 2 && readdir(dir)) /* "." and ".." */
+		count++;
+	(void)closedir(dir);
+	return count <= 2;
+}
+
+void paths_remove(const char *path)
+{
+	if (nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) < 0 && errno != ENOENT)
+		report(REPORT_WARN, "cannot remove %s: %s", path, strerror(errno));
 }

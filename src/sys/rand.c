@@ -5,9 +5,12 @@
  * There is no fallback: a daemon with guessable keys is worse than one that stops.
  */
 #include "sys/rand.h"
+#include "sys/report.h"
 #include <assert.h>
 #include <errno.h>
 #include <sodium.h>
+#include <stdatomic.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -26,4 +29,13 @@ void rand_seed(uint8_t seed[32])
 		n = getrandom(seed, 32, 0); /* up to 256 bytes come whole or not at all */
 	while (n < 0 && errno == EINTR);
 	assert(n == 32);
+}
+
+void rand_keep_secret(const void *at, size_t len)
+{
+	static atomic_bool told;
+
+	if (mlock(at, len) < 0 && !atomic_exchange(&told, true))
+		report(REPORT_WARN,
+		       "keys may be swapped out, as memory cannot be locked: ulimit -l");
 }

@@ -3,6 +3,7 @@
 #ifndef RAND_H
 #define RAND_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 /* Once, first of all: makes ready the cryptographic library too, which without it uses its slow
@@ -10,5 +11,8 @@
 void rand_init(void);
 /* 32 bytes nobody else knows.  Waits for the kernel's pool at early boot; never fails. */
 void rand_seed(uint8_t seed[32]);
+/* Keep memory that holds keys from being swapped out, for as long as it is mapped.  That the kernel
+ * refuses is reported once. */
+void rand_keep_secret(const void *at, size_t len);
 
 #endif

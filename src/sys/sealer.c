@@ -108,6 +108,7 @@ static void job_free(struct seal_job *j)
 	free(j->level.at);
 	free(j->nodes.at);
 	wr_fini(&j->manifest);
+	explicit_bzero(&j->keys, sizeof(j->keys));
 	free(j);
 }
 
@@ -384,8 +385,11 @@ static bool all_zero(struct bytes b)
 static enum err job_chunk(struct seal_job *j)
 {
 	bool last = j->off + (j->end - j->start) == j->size;
+
+	if (j->end == j->start)
+		return job_fill(j);
 	struct bytes have = {j->buf + j->start, j->end - j->start};
-	size_t n = have.len ? cut_next(&j->s->cutter, have, last) : 0;
+	size_t n = cut_next(&j->s->cutter, have, last);
 
 	if (n == 0)
 		return job_fill(j);

@@ -320,14 +320,8 @@ static void as_event(const struct wire_message *m, struct bytes whole, struct ev
 		ev->vector.heads = m->vector.heads;
 		ev->vector.roster = m->vector.roster;
 		break;
-	case WIRE_WANT:
-	case WIRE_NO:
-	case WIRE_CANCEL:
-		ev->kind = m->type == WIRE_WANT ? EV_WANT : m->type == WIRE_NO ? EV_NO : EV_CANCEL;
-		ev->names.at = m->names.at;
-		ev->names.count = m->names.count;
-		break;
 	default:
+		(void)event_of_names(m, ev);
 		break;
 	}
 }

@@ -44,7 +44,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	secret(s, initiator ? 1 : 2);
 	secret(e, initiator ? 3 : 4);
-	noise_init(&n, initiator, bytes_text("fuzz"), s, e);
+	noise_init(&n, initiator, bytes_text("fuzz"),
+		   noise_key_init(&(struct noise_key){{0}, {0}}, s), e);
 	if (handshake(&n, &r)) {
 		noise_split(&n, &sending, &receiving, hash);
 		while (rd_left(&r) && !r.bad) {

@@ -29,7 +29,13 @@ EXTRA_DIST += tests/mount/two-live.py tests/mount/inotify.py
 MOUNT_TESTS = tests/mount/conform.py tests/mount/preserve.py tests/mount/remount.py tests/mount/upgrade.py tests/mount/crash.py tests/mount/user.py \
 	tests/mount/two-caches.py tests/mount/two-brake.py tests/mount/two-clone.py tests/mount/chaos.py
 # Who is in a folder, and how they find each other.
-MOUNT_TESTS += tests/mount/two-roles.py tests/mount/two-nearby.py
+MOUNT_TESTS += tests/mount/two-roles.py tests/mount/two-nearby.py tests/mount/two-trust.py
+# Peers that attack.
+check_PROGRAMS += tests/mount/rogue
+tests_mount_rogue_SOURCES = tests/mount/rogue.c
+tests_mount_rogue_LDADD = $(SYS_LIBS)
+MOUNT_TESTS += tests/mount/two-rogue.py
+EXTRA_DIST += tests/mount/rogues.py
 # What a daemon does when nothing is asked of it.
 MOUNT_TESTS += tests/mount/rest.py tests/mount/thrift.py
 # A mount over the crash of a daemon that systemd starts again.

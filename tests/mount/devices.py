@@ -22,7 +22,7 @@ import time
 import traceback
 
 SKIP = 77
-PATIENCE = 120  # seconds: ends what hangs; a machine that is only busy may take its time
+PATIENCE = int(os.environ.get("PEERFS_PATIENCE", "120"))  # seconds: ends what hangs; a machine that is only busy may take its time
 SIOCSIFFLAGS, IFF_UP = 0x8914, 1
 PEERFS = os.path.abspath(os.environ.get("PEERFS", "peerfs"))
 
@@ -126,11 +126,11 @@ class Device:
                             LSAN_OPTIONS="print_suppressions=0:suppressions=" + leaks)
         self.run("init", "--name", name, "--listen", f"127.0.0.1:{self.port}")
 
-    def run(self, *args, code=0, timeout=PATIENCE):
+    def run(self, *args, code=0, timeout=PATIENCE, typed=""):
         """A peerfs command; its output.  code: what it must exit with (None: whatever)."""
         p = subprocess.run(self.command(PEERFS, *args), env=self.environ,
                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-                           stdin=subprocess.DEVNULL, timeout=timeout, check=False)
+                           input=typed, timeout=timeout, check=False)
         self.error = p.stderr
         self.code = p.returncode
         if code is not None and p.returncode != code:

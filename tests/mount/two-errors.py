@@ -117,7 +117,6 @@ def mount_points(make):
     a.run("create", "x", code=2)
     a.run("frobnicate", code=2)
     a.run("invite", "docs", "--print", "--role", "king", code=2)
-    a.run("invite", "docs", "--print", "--role", "helper", code=2)
 
 
 def no_device(make):

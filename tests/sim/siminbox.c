@@ -51,10 +51,15 @@ static void on_data(struct simnode *n, uint64_t peer, struct blob *message)
 	struct bytes sealed = {message->at + 1, message->len - 1};
 	struct event ev = {.kind = EV_PIECE, .peer = peer};
 	struct wr plain = {0};
+	struct seal_info info;
 
 	oracle_name(n->w, message, &ev.piece.name);
 	if (!node_expects(n->node, peer, &ev.piece.name, &ev.piece.kind))
 		return; /* also what is rotten */
+	if (!ev.piece.kind && seal_peek(sealed, &info)) /* a helper's */
+		return;
+	if (!ev.piece.kind)
+		ev.piece.kind = info.kind;
 	if (ev.piece.kind == SEAL_NODE) {
 		enum err e = simpool_node(n, sealed, &plain);
 		if (e && e != ERR_NOENT)
@@ -99,15 +104,8 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 		ev->vector.heads = m->vector.heads;
 		ev->vector.roster = m->vector.roster;
 		return true;
-	case WIRE_WANT:
-	case WIRE_NO:
-	case WIRE_CANCEL:
-		ev->kind = m->type == WIRE_WANT ? EV_WANT : m->type == WIRE_NO ? EV_NO : EV_CANCEL;
-		ev->names.at = m->names.at;
-		ev->names.count = m->names.count;
-		return true;
 	default:
-		return false; /* a ping, or not for the core */
+		return event_of_names(m, ev); /* else a ping, or not for the core */
 	}
 }
 

@@ -69,6 +69,8 @@ static void on_message(void *arg, uint64_t session, struct bytes m)
 	s->bytes += m.len;
 	s->last_len = m.len;
 	s->bad += m.len < 100000 && !is_pattern(m);
+	if (s->pause_ms)
+		link_pause(s->link, session, s->pause_ms);
 	if (s->echo) {
 		uint8_t *copy = malloc(m.len);
 		memcpy(copy, m.at, m.len);

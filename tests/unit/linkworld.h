@@ -28,7 +28,7 @@ struct side { /* one device: what its owner has been told */
 	bool refuse, echo, close_on_up, send_on_up;
 	int ups, downs, failures, asked, freed;
 	bool last_dialled, last_joining, asked_joining;
-	uint64_t session;
+	uint64_t session, pause_ms; /* after each message */
 	enum err down_why, failure_why;
 	uint8_t hash[NOISE_HASH];
 	struct device_id up_who;

@@ -44,3 +44,17 @@ tests_unit_test_ranges_SOURCES = tests/unit/test_ranges.c
 tests_unit_test_ranges_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_ranges_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_ranges_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_mirror
+TESTS += tests/unit/test_mirror
+tests_unit_test_mirror_SOURCES = tests/unit/test_mirror.c
+tests_unit_test_mirror_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_mirror_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_mirror_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_forgers
+TESTS += tests/unit/test_forgers
+tests_unit_test_forgers_SOURCES = tests/unit/test_forgers.c tests/unit/hearfix.h
+tests_unit_test_forgers_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_forgers_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_forgers_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)

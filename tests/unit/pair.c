@@ -513,13 +513,18 @@ void pair_unlink(struct pair *p)
 static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 {
 	struct wr plain = {0};
+	struct seal_info info;
 
 	ev->kind = EV_PIECE;
 	hash_blake(sealed, &ev->piece.name);
 	if (!node_expects(s->node, ev->peer, &ev->piece.name, &ev->piece.kind))
 		return ERR_OK;
-	if (ev->piece.kind == SEAL_NODE)
+	if (!ev->piece.kind) { /* a helper's */
+		assert_int_equal(seal_peek(sealed, &info), ERR_OK);
+		ev->piece.kind = info.kind;
+	} else if (ev->piece.kind == SEAL_NODE) {
 		assert_int_equal(pair_open_piece(s, sealed, SEAL_NODE, &plain), ERR_OK);
+	}
 	ev->piece.stored = (uint32_t)sealed.len;
 	ev->piece.addr = pair_pack(s, ev->piece.kind, &ev->piece.name, sealed);
 	ev->piece.plain = wr_view(&plain);
@@ -565,9 +570,7 @@ static enum err deliver(struct side *s, struct bytes message)
 		ev.vector.roster = m.vector.roster;
 		break;
 	default:
-		ev.kind = m.type == WIRE_WANT ? EV_WANT : m.type == WIRE_NO ? EV_NO : EV_CANCEL;
-		ev.names.at = m.names.at;
-		ev.names.count = m.names.count;
+		assert_true(event_of_names(&m, &ev));
 		break;
 	}
 	return pair_step(s, &ev);

@@ -24,3 +24,17 @@ tests_unit_test_when_SOURCES = tests/unit/test_when.c src/prog/when.c src/prog/w
 tests_unit_test_when_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_when_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_when_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_confine
+TESTS += tests/unit/test_confine
+tests_unit_test_confine_SOURCES = tests/unit/test_confine.c tests/unit/scratch.h
+tests_unit_test_confine_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_confine_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_confine_LDADD = $(SYS_LIBS) $(SECCOMP_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_reader
+TESTS += tests/unit/test_reader
+tests_unit_test_reader_SOURCES = tests/unit/test_reader.c tests/unit/scratch.h
+tests_unit_test_reader_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_reader_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_reader_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)

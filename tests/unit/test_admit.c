@@ -89,7 +89,9 @@ static void test_a_helper_has_no_keys(void **state)
 	ask(&p, 9);
 	assert_int_equal(role_of_b(&p.a), ROLE_HELPER);
 	assert_int_equal(role_of_b(&p.b), ROLE_HELPER);
-	assert_false(node_is_member(p.b.node));
+	assert_int_equal(p.b.did[ACT_JOINED], 1);
+	assert_int_equal(node_keys_of(p.b.node, ROSTER_FIRST_EPOCH, &(struct seal_keys){0}),
+			 ERR_NOENT);
 	pair_fini(&p);
 }
 

@@ -25,11 +25,13 @@ struct world {
 	uint32_t told_count;
 };
 
-static void on_settled(void *arg, struct step *s, struct waiter w, enum err err)
+static void on_settled(void *arg, struct step *s, struct waiter w, const struct hash *name,
+		       enum err err)
 {
 	struct world *o = arg;
 
 	(void)s;
+	(void)name;
 	assert_true(o->told_count < TOLD_MAX);
 	o->told[o->told_count].w = w;
 	o->told[o->told_count++].err = err;
@@ -139,6 +141,31 @@ static void test_fetch_goes_round(void **state)
 }
 
 /* A silent peer is given up after FETCH_ASK_USEC, a lost one at once. */
+/* A line so slow that its queue takes longer than silence may: what is fetched ahead stays asked.
+ */
+static void test_fetch_waits_for_the_slow(void **state)
+{
+	const struct missing first = piece(1, 1), second = piece(2, 1);
+	struct world o;
+	uint8_t kind;
+
+	(void)state;
+	world_init(&o);
+	fetch_up(o.f, 5);
+	want(&o, 1, false, 0);
+	want(&o, 2, false, 0);
+	assert_int_equal(pump(&o, 5, NULL), 2);
+	o.s.now += FETCH_ASK_USEC - 1;
+	fetch_arrived(o.f, &o.s, &first.name);
+	o.s.now++;
+	assert_int_equal(pump(&o, 0, NULL), 0);
+	assert_true(fetch_expects(o.f, 5, &second.name, &kind));
+	o.s.now += FETCH_ASK_USEC;
+	assert_int_equal(pump(&o, 0, NULL), 0);
+	assert_int_equal(fetch_count(o.f), 0);
+	world_fini(&o);
+}
+
 static void test_fetch_leaves_the_silent(void **state)
 {
 	struct world o;
@@ -206,6 +233,7 @@ int main(void)
 		cmocka_unit_test(test_fetch_asks_once),
 		cmocka_unit_test(test_fetch_goes_round),
 		cmocka_unit_test(test_fetch_leaves_the_silent),
+		cmocka_unit_test(test_fetch_waits_for_the_slow),
 		cmocka_unit_test(test_fetch_demand_first_and_bounded),
 		cmocka_unit_test(test_fetch_leave),
 	};

@@ -125,7 +125,7 @@ static bool shows(struct side *s, const char *name)
 }
 
 /* Who hears both has both; who hears of it from an index that was lost, too. */
-static void test_both_branches_are_kept(void **state)
+static void threat_03_both_branches_are_kept(void **state)
 {
 	struct node_fork f[4];
 	struct branch one, two;
@@ -716,7 +716,7 @@ static void test_decided_about_another_branch(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_both_branches_are_kept),
+		cmocka_unit_test(threat_03_both_branches_are_kept),
 		cmocka_unit_test(test_what_was_built_on_a_branch_stays_there),
 		cmocka_unit_test(test_forks_of_forks),
 		cmocka_unit_test(test_forks_without_end),

@@ -125,6 +125,35 @@ static void threat_07_new_content_is_shut(void **state)
 	}
 }
 
+/* Who had a key and is a helper now, by either way, must not open what it is sent. */
+static void test_a_member_becomes_a_helper(void **state)
+{
+	(void)state;
+	for (int removed = 0; removed < 2; removed++) {
+		struct pair p;
+		pair_init(&p, ROLE_WRITER);
+		struct event ev = {.kind = EV_ADMIT,
+				   .member = {MEMBER_ROLE, p.b.config.device.pub, ROLE_HELPER}};
+		pair_unlink(&p);
+		if (removed) {
+			end(&p.a, MEMBER_REMOVE, member(&p.a, "x", ROLE_WRITER));
+			end(&p.a, MEMBER_REMOVE, &p.b);
+			struct side *again = pair_add(&p, "again");
+			pair_stop(again);
+			again->config.device = p.b.config.device;
+			pair_start(again);
+			pair_let_in(&p.a, again, ROLE_HELPER);
+			pair_unlink(&p);
+		} else {
+			assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		}
+		struct side *late = member(&p.a, "late", ROLE_WRITER);
+		assert_false(could_open(&p.b, &p.a, epoch_of(&p.a)));
+		assert_false(could_open(&p.b, &p.a, epoch_of(late)));
+		pair_fini(&p);
+	}
+}
+
 /* Each of two admins removes another device, and gives its new key to the one that the other has
  * removed.  Once they have met, neither key is written under; both are still read with. */
 static void threat_07_two_removals_at_once(void **state)
@@ -306,6 +335,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(threat_07_new_content_is_shut),
+		cmocka_unit_test(test_a_member_becomes_a_helper),
 		cmocka_unit_test(threat_07_two_removals_at_once),
 		cmocka_unit_test(test_let_in_meanwhile),
 		cmocka_unit_test(test_the_giver_is_removed),

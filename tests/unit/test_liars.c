@@ -2,6 +2,7 @@
 /* test_liars.c - a device on loopback, and everybody who means it no good or has gone away */
 #include "base/rng.h"
 #include "linkworld.h"
+#include "sys/conduct.h"
 #include "sys/flow.h"
 #include "sys/hello.h"
 #include "sys/link_impl.h"
@@ -72,7 +73,7 @@ struct liar { /* a member that goes through the handshake with A and then says w
 	struct noise_cipher out, in;
 };
 
-static struct liar liar_meet(struct world *w, uint8_t seed_byte)
+static struct liar liar_comes(struct world *w, uint8_t seed_byte, bool joining)
 {
 	struct liar liar;
 	struct sign_pair pair;
@@ -92,7 +93,7 @@ static struct liar liar_meet(struct world *w, uint8_t seed_byte)
 	assert_true(raw_read(w, liar.fd, in, 2 + HELLO_SECOND));
 	assert_int_equal(hello_read(h, (struct bytes){in + 2, HELLO_SECOND}), ERR_OK);
 	wr_reset(&out);
-	assert_int_equal(hello_write(h, &w->folder, false, &out), ERR_OK);
+	assert_int_equal(hello_write(h, &w->folder, joining, &out), ERR_OK);
 	raw_write(w, liar.fd, out.at, out.len);
 	UNTIL(w, w->a.ups == ups + 1);
 	noise_split(&h->noise, &liar.out, &liar.in, hash);
@@ -100,6 +101,11 @@ static struct liar liar_meet(struct world *w, uint8_t seed_byte)
 	hello_free(h);
 	wr_fini(&out);
 	return liar;
+}
+
+static struct liar liar_meet(struct world *w, uint8_t seed_byte)
+{
+	return liar_comes(w, seed_byte, false);
 }
 
 /* A member that we have reached ourselves meanwhile hangs up in the middle of its handshake: the
@@ -170,12 +176,14 @@ static void test_liars(void **state)
 		assert_int_equal(w->a.down_why, lies[k].why);
 		close(l.fd);
 	}
-	struct liar l = liar_meet(w, 20); /* bytes of the network, not of the peer */
-	uint8_t noise[50] = {0, 48};
-	raw_write(w, l.fd, noise, sizeof(noise));
-	UNTIL(w, w->a.downs == w->a.ups);
-	assert_int_equal(w->a.down_why, ERR_FORGED);
-	close(l.fd);
+	for (uint8_t len = 0; len <= 48; len += 12) { /* bytes of the network, not of the peer */
+		struct liar l = liar_meet(w, 20);
+		uint8_t noise[50] = {0, len};
+		raw_write(w, l.fd, noise, sizeof(noise));
+		UNTIL(w, w->a.downs == w->a.ups);
+		assert_int_equal(w->a.down_why, ERR_FORGED);
+		close(l.fd);
+	}
 	world_free(w);
 }
 
@@ -365,6 +373,98 @@ static void test_budget(void **state)
 	assert_false(one_source("fe80::1", "fe80::2"));
 }
 
+/* At a budget it goes on; one past it, it waits as long as that one takes. */
+static void test_conduct(void **state)
+{
+	static const struct {
+		struct conduct_bill all, second;
+	} budgets[] = {{{.requests = CONDUCT_REQUESTS_BURST}, {.requests = CONDUCT_REQUESTS_RATE}},
+		       {{.records = CONDUCT_RECORDS_BURST}, {.records = CONDUCT_RECORDS_RATE}},
+		       {{.bytes = CONDUCT_BYTES_BURST}, {.bytes = CONDUCT_BYTES_RATE}}};
+	struct conduct c;
+	uint64_t now = 5;
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(budgets); k++) {
+		c = (struct conduct){.lies = 0};
+		assert_int_equal(conduct_charge(&c, &budgets[k].all, now), 0);
+		assert_true(conduct_charge(&(struct conduct){{c.full_usec[0], c.full_usec[1],
+							      c.full_usec[2]},
+							     .lies = 0},
+					   &(struct conduct_bill){1, 1, 64}, now) > 0);
+		assert_int_equal(conduct_charge(&c, &budgets[k].second, now), 1000000);
+		assert_int_equal(conduct_charge(&c, &budgets[k].second, now + 2000000), 0);
+	}
+	for (uint64_t k = 0, bar = CONDUCT_BAR_MIN_USEC; k < 70;
+	     k++, bar = MIN(2 * bar, CONDUCT_BAR_MAX_USEC)) {
+		conduct_lied(&c, now);
+		now += bar;
+		assert_true(conduct_is_barred(&c, now - 1) && !conduct_is_barred(&c, now));
+	}
+	conduct_lied(&c, now += CONDUCT_FORGIVE_USEC + 1);
+	assert_false(conduct_is_barred(&c, now + CONDUCT_BAR_MIN_USEC));
+}
+
+/* Messages that came together are handed over one by one, a pause between; none is lost. */
+static void test_pauses(void **state)
+{
+	struct world *w = world_new();
+
+	(void)state;
+	world_pair(w);
+	w->b.pause_ms = 30;
+	const uint64_t began = clock_usec();
+	for (uint8_t k = 0; k < 8; k++)
+		world_send(&w->a, LINK_CONTROL, 100 + k, k % 2 ? 10 : 90000);
+	UNTIL(w, w->b.messages == 8);
+	assert_true(clock_usec() - began >= 7 * (w->b.pause_ms - 1) * 1000);
+	assert_true(!w->b.bad && w->b.first[7] == 107);
+	w->b.pause_ms = 10 * DEADLINE_MS;
+	world_send(&w->a, LINK_CONTROL, 100, 10);
+	UNTIL(w, w->b.messages == 9);
+	link_close(w->b.link, w->b.session, ERR_REFUSED);
+	UNTIL(w, w->a.downs == 1 && w->b.downs == 1);
+	world_free(w);
+}
+
+/* One who asks to join has few bytes, until it is answered otherwise than no. */
+static void test_joiners_say_little(void **state)
+{
+	static uint8_t part[LINK_JOINER_BYTES] = {LINK_BULK, 0, 77};
+	const size_t left = LINK_JOINER_BYTES - 2 - HELLO_FIRST - 2 - HELLO_THIRD - 2 - NOISE_TAG;
+	struct world *w = world_new();
+
+	(void)state;
+	for (int k = 0; k < 4; k++) {
+		struct liar l = liar_comes(w, 25, true);
+		const uint64_t had = w->a.messages;
+
+		if (k > 1)
+			world_send(&w->a, LINK_CONTROL, k == 2 ? WIRE_REFUSE : WIRE_ROSTER, 10);
+		liar_frame(w, &l, (struct bytes){part, left + (k > 0)});
+		UNTIL(w, w->a.messages > had);
+		assert_int_equal(w->a.downs == w->a.ups, k == 1 || k == 2);
+		close(l.fd);
+		UNTIL(w, w->a.downs == w->a.ups);
+	}
+	world_free(w);
+}
+
+static void test_promises_count(void **state)
+{
+	struct world *w = world_new();
+
+	(void)state;
+	world_pair(w);
+	assert_int_equal(link_promise(w->a.link, w->a.session, LINK_QUEUE_BYTES_MAX), ERR_OK);
+	assert_int_equal(link_promise(w->a.link, w->a.session, -10), ERR_OK);
+	assert_int_equal(link_promise(w->a.link, w->a.session, 10), ERR_OK);
+	assert_int_equal(link_promise(w->a.link, w->a.session, 1), ERR_FULL);
+	UNTIL(w, w->a.downs == 1);
+	assert_int_equal(w->a.down_why, ERR_FULL);
+	world_free(w);
+}
+
 static void test_dead_peer(void **state)
 {
 	const struct link_times hasty = {2000, 20, 150, 20, 200}, less = {2000, 20, 1500, 20, 200};
@@ -397,6 +497,10 @@ int main(void)
 		cmocka_unit_test(threat_12_one_address_is_not_all),
 		cmocka_unit_test(threat_12_a_knock_played_again),
 		cmocka_unit_test(test_budget),
+		cmocka_unit_test(test_conduct),
+		cmocka_unit_test(test_pauses),
+		cmocka_unit_test(test_joiners_say_little),
+		cmocka_unit_test(test_promises_count),
 		cmocka_unit_test(test_thinks_better_of_it),
 		cmocka_unit_test(test_peer_closes_mid_message),
 		cmocka_unit_test(test_slow_reader),

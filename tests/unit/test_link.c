@@ -182,6 +182,7 @@ static void test_close_delivers_first(void **state)
 	assert_int_equal(w->a.down_why, ERR_CLOSED);
 	w->b.send_on_up = w->b.close_on_up = false;
 	UNTIL(w, w->a.ups == w->a.downs + 1 && w->b.ups == w->b.downs + 1);
+	world_send(&w->b, LINK_CONTROL, 1, 5); /* until it is answered, a joiner may say little */
 	uint64_t got = w->b.messages;
 	world_send(&w->a, LINK_BULK, 9, WIRE_BYTES_MAX);
 	link_close(w->a.link, w->a.session, ERR_OK);

@@ -194,7 +194,7 @@ static void test_claimed_incarnation(void **state)
 }
 
 /* Neither who may not write nor a clock at its end moves ours where it cannot go on. */
-static void test_clocks(void **state)
+static void threat_23_clocks(void **state)
 {
 	struct world *w = world_new();
 	struct record r = attr_record(w->who[READER].inc, 1, (uint64_t)1 << 62);
@@ -514,7 +514,7 @@ int main(void)
 		cmocka_unit_test(test_replay_over_a_tree_made_again),
 		cmocka_unit_test(test_replay_beside_what_is_set_aside),
 		cmocka_unit_test(test_claimed_incarnation),
-		cmocka_unit_test(test_clocks),
+		cmocka_unit_test(threat_23_clocks),
 		cmocka_unit_test(test_flood_of_strangers),
 		cmocka_unit_test(test_broken_chain),
 		cmocka_unit_test(test_large_vectors),

@@ -72,8 +72,10 @@ static void script_fini(struct script *s)
 
 static void pair_init(const struct script *s, struct noise side[2])
 {
-	noise_init(&side[0], true, wr_view(&s->prologue), s->init_s.at, s->init_e.at);
-	noise_init(&side[1], false, wr_view(&s->prologue), s->resp_s.at, s->resp_e.at);
+	noise_init(&side[0], true, wr_view(&s->prologue),
+		   noise_key_init(&(struct noise_key){{0}, {0}}, s->init_s.at), s->init_e.at);
+	noise_init(&side[1], false, wr_view(&s->prologue),
+		   noise_key_init(&(struct noise_key){{0}, {0}}, s->resp_s.at), s->resp_e.at);
 }
 
 static void assert_same(struct bytes a, struct bytes b)
@@ -176,7 +178,8 @@ static void threat_26_every_prologue_byte_counts(void **state)
 	for (size_t at = 0; at < s.prologue.len; at++) {
 		pair_init(&s, side);
 		s.prologue.at[at] ^= 1;
-		noise_init(&side[1], false, wr_view(&s.prologue), s.resp_s.at, s.resp_e.at);
+		noise_init(&side[1], false, wr_view(&s.prologue),
+			   noise_key_init(&(struct noise_key){{0}, {0}}, s.resp_s.at), s.resp_e.at);
 		s.prologue.at[at] ^= 1;
 		assert_int_equal(run(&s, side, -1, 0), ERR_FORGED);
 	}

@@ -64,6 +64,40 @@ static void test_round_trip(void **state)
 
 /* A header that says more than the caller allows is refused before a byte is inflated; so are the
  * wrong kind, a changed byte, and every prefix. */
+/* A member seals what inflates to more than it says, or says more than a bundle may be. */
+static void threat_20_bombs(void **state)
+{
+	uint8_t *zeros = calloc(1, BUNDLE_BODY_MAX), squeezed[2048], *back;
+	struct wr most = sealed((struct bytes){zeros, BUNDLE_BODY_MAX}, SEAL_BUNDLE);
+	struct seal_info info;
+	struct seal_keys k;
+	size_t len;
+
+	(void)state;
+	keys_make(&k);
+	assert_true(most.len < sizeof(squeezed));
+	assert_int_equal(
+		pool_open(wr_view(&most), &k, &folder, SEAL_BUNDLE, BUNDLE_BODY_MAX, &back, &len),
+		ERR_OK);
+	free(back);
+	assert_int_equal(seal_open(wr_view(&most), &k, &folder, SEAL_BUNDLE, squeezed, &info),
+			 ERR_OK);
+	for (uint32_t said = 1; said < BUNDLE_BODY_MAX; said = said * 8 + 7) {
+		struct wr w = {0};
+
+		seal_piece(&w, &k, &folder, SEAL_BUNDLE, SEAL_ZSTD, said,
+			   (struct bytes){squeezed, most.len - SEAL_OVERHEAD}, nonce);
+		assert_int_equal(pool_open(wr_view(&w), &k, &folder, SEAL_BUNDLE, BUNDLE_BODY_MAX,
+					   &back, &len),
+				 ERR_MALFORMED);
+		wr_fini(&w);
+	}
+	bytes_put_u32(most.at + SEAL_HEAD - SEAL_NONCE - 4, BUNDLE_BODY_MAX + 1);
+	assert_int_equal(seal_peek(wr_view(&most), &info), ERR_MALFORMED);
+	wr_fini(&most);
+	free(zeros);
+}
+
 static void test_refusals(void **state)
 {
 	uint8_t plain[5000] = {0}, *back;
@@ -158,9 +192,8 @@ static void test_marks(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_round_trip),
-		cmocka_unit_test(test_refusals),
-		cmocka_unit_test(test_jobs),
+		cmocka_unit_test(test_round_trip), cmocka_unit_test(test_refusals),
+		cmocka_unit_test(threat_20_bombs), cmocka_unit_test(test_jobs),
 		cmocka_unit_test(test_marks),
 	};
 

@@ -334,6 +334,8 @@ static void test_worked_messages(void **state)
 	memset(two + HASH_LEN, 0xbb, HASH_LEN);
 	m = (struct wire_message){.type = WIRE_WANT, .names = {2, two}};
 	hex_same("wire-want", &m);
+	m = (struct wire_message){.type = WIRE_OFFER, .names = {1, two, WIRE_OFFER_PAGE}};
+	hex_same("wire-offer", &m);
 	m = (struct wire_message){.type = WIRE_REFUSE, .refuse = {REFUSE_USED, bytes_text("used")}};
 	hex_same("wire-refuse", &m);
 }

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: MIT
+/*
+ * depart.c - see depart.h
+ *
+ * The names of all pieces that are here, and that the tree needs, are offered to the members that
+ * are connected, a message at a time: what each of them lacks is a last copy.  Earlier versions do
+ * not count, for as a rule nobody fetches them.  A helper cannot tell, and offers all.
+ */
+#include "prog/depart.h"
+#include "prog/folders_impl.h"
+#include "prog/tour.h"
+#include "sys/clock.h"
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define WAIT_MS 10000 /* for members to take the last changes; and again, to hear of the end */
+#define LOOK_NS 5000000
+#define LOOKS_MAX (1u << 26) /* at one file: a member can make one of more chunks than exist */
+
+struct departing {
+	struct folder *f;
+	struct node_member members[MEMBERS_MAX];
+	uint32_t count;
+	enum role role;
+	struct wr names; /* of pieces, not yet offered */
+	uint32_t file_of[WIRE_NAMES_MAX]; /* for each of them, which of paths */
+	char paths[WIRE_NAMES_MAX][PATHS_ENTRY_MAX];
+	uint32_t paths_count;
+	uint64_t alone; /* files of which something is only here */
+	char first[PATHS_ENTRY_MAX], last[PATHS_ENTRY_MAX]; /* of those */
+	enum err err;
+};
+
+static void look(struct departing *p)
+{
+	host_lock(p->f->host);
+	p->count = node_members(host_node(p->f->host), p->members, MEMBERS_MAX);
+	host_unlock(p->f->host);
+	for (uint32_t k = 0; k < p->count; k++)
+		if (p->members[k].self)
+			p->role = p->members[k].role;
+}
+
+static uint32_t others(const struct departing *p, bool (*is)(const struct node_member *m))
+{
+	uint32_t count = 0;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		count += !m->self && !m->sheet && m->role != ROLE_NONE && is(m);
+	return count;
+}
+
+static bool is_any(const struct node_member *m)
+{
+	(void)m;
+	return true;
+}
+
+static bool is_admin(const struct node_member *m)
+{
+	return m->role == ROLE_ADMIN;
+}
+
+static bool is_connected(const struct node_member *m)
+{
+	return m->connected;
+}
+
+static bool has_all(const struct node_member *m)
+{
+	return m->connected && !m->lacks;
+}
+
+/* Whether it came true in time. */
+static bool await(struct departing *p, bool (*is_so)(const struct departing *p))
+{
+	const uint64_t until = clock_usec() + WAIT_MS * UINT64_C(1000);
+
+	for (look(p); !is_so(p) && clock_usec() < until; look(p))
+		(void)nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+	return is_so(p);
+}
+
+static bool is_alone(const struct departing *p)
+{
+	return !others(p, is_connected);
+}
+
+static bool is_decided(const struct departing *p)
+{
+	return is_alone(p) || others(p, has_all);
+}
+
+/* ---- contents ---- */
+
+static void note_alone(struct departing *p, const char *path)
+{
+	if (p->alone && strcmp(path, p->last) == 0)
+		return;
+	if (!p->alone++)
+		(void)snprintf(p->first, sizeof(p->first), "%s", path);
+	(void)snprintf(p->last, sizeof(p->last), "%s", path);
+}
+
+static void offer(struct departing *p)
+{
+	struct wr lacking = {0};
+
+	wr_bytes(&lacking, wr_view(&p->names));
+	if (lacking.bad || p->names.bad)
+		p->err = fail(ERR_NOMEM);
+	for (uint32_t k = 0; k < p->count && lacking.len && !p->err; k++)
+		if (p->members[k].connected && p->members[k].role != ROLE_NONE)
+			p->err = host_offer(p->f->host, p->members[k].peer, &lacking);
+	for (size_t at = 0; at < p->names.len && lacking.len && !p->err; at += HASH_LEN)
+		if (memmem(lacking.at, lacking.len, p->names.at + at, HASH_LEN))
+			note_alone(p, p->paths[p->file_of[at / HASH_LEN]]);
+	wr_fini(&lacking);
+	wr_reset(&p->names);
+	p->paths_count = 0;
+}
+
+/* The next names of a file.  ERR_NOENT: there are no more. */
+static enum err take_names(struct departing *p, const struct tour_item *e, uint64_t *off)
+{
+	struct node *n = host_node(p->f->host);
+	const size_t had = p->names.len / HASH_LEN;
+	struct node_stat st;
+
+	host_lock(p->f->host);
+	enum err err = node_stat(n, e->inode, 0, &st);
+	if (!err)
+		err = st.a.content.len ? node_names(n, st.a.content, off, &p->names) : ERR_NOENT;
+	host_unlock(p->f->host);
+	if (p->names.len / HASH_LEN == had)
+		return err;
+	if (!p->paths_count || strcmp(p->paths[p->paths_count - 1], e->path) != 0)
+		memcpy(p->paths[p->paths_count++], e->path, strlen(e->path) + 1);
+	for (size_t k = had; k < p->names.len / HASH_LEN; k++)
+		p->file_of[k] = p->paths_count - 1;
+	return err;
+}
+
+static void offer_file(void *arg, const struct tour_item *e)
+{
+	struct departing *p = arg;
+	enum err err = e->a.type == TYPE_FILE ? ERR_OK : ERR_NOENT;
+	uint64_t off = 0;
+
+	for (uint32_t looks = 0; !err && !p->err && looks < LOOKS_MAX; looks++) {
+		if (p->names.len / HASH_LEN + MANIFEST_DEPTH_MAX + 1 > WIRE_NAMES_MAX)
+			offer(p);
+		err = take_names(p, e, &off);
+	}
+	if (err != ERR_NOENT) /* what cannot be looked at may be nowhere else */
+		note_alone(p, e->path);
+}
+
+static void skipped(void *arg, const char *path)
+{
+	note_alone(arg, path);
+}
+
+static enum err offer_all(struct departing *p)
+{
+	const struct tour_visitor v = {.arg = p, .entry = offer_file, .skipped = skipped};
+	struct hash after = {{0}};
+	uint64_t count = 0;
+	enum err e = p->role == ROLE_HELPER ? ERR_OK : tour(p->f->host, &v, &count);
+
+	do {
+		offer(p);
+		host_lock(p->f->host);
+		if (!e && p->role == ROLE_HELPER)
+			e = node_pieces(host_node(p->f->host), &after, WIRE_NAMES_MAX, &p->names);
+		host_unlock(p->f->host);
+	} while (!e && !p->err && p->names.len);
+	return e ? e : p->err;
+}
+
+/* ---- whether it may ---- */
+
+/* Who is leaving, too, counts for nothing: of two at once, at least one hears so of the other. */
+static enum err find_who_stays(struct departing *p)
+{
+	struct wr lacking = {0};
+	enum err e = ERR_OK;
+
+	for (struct node_member *m = p->members; m < p->members + p->count && !e; m++) {
+		if (!m->connected || m->role == ROLE_NONE)
+			continue;
+		wr_reset(&lacking);
+		wr_raw(&lacking, WIRE_STAYS.b, HASH_LEN);
+		e = lacking.bad ? fail(ERR_NOMEM) : host_offer(p->f->host, m->peer, &lacking);
+		if (lacking.len)
+			m->role = ROLE_NONE;
+	}
+	wr_fini(&lacking);
+	return e;
+}
+
+static enum exits unknown(const char *name, enum err e, struct folders_say *s)
+{
+	return folders_failed(s, e == ERR_TIMEDOUT ? EXIT_TIME : EXIT_FAILED,
+			      "cannot find out what the members of \"%s\" have (%s): try again; "
+			      "are their programs as new as this one?",
+			      name, e == ERR_TIMEDOUT ? "no answer" : err_text(e));
+}
+
+static enum exits check(struct departing *p, struct folders_say *s)
+{
+	const char *name = p->f->name;
+	struct node_counts counts;
+
+	if (!host_settle(p->f->host, WAIT_MS))
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "not all that was written to \"%s\" is sealed yet: try again",
+				      name);
+	(void)await(p, is_decided);
+	enum err e = find_who_stays(p);
+	if (e)
+		return unknown(name, e, s);
+	if (p->role == ROLE_ADMIN && others(p, is_any) && !others(p, is_admin))
+		return folders_failed(
+			s, EXIT_REFUSED,
+			"\"%s\" would be left without an admin's device: first peerfs "
+			"role DEVICE admin, or peerfs invite %s --role admin",
+			name, name);
+	host_lock(p->f->host);
+	node_counts(host_node(p->f->host), &counts);
+	host_unlock(p->f->host);
+	if (counts.bundles && !others(p, has_all))
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"no member that is connected, and stays, has all changes of \"%s\": peerfs "
+			"peers shows them; --force gives up what only this device has",
+			name);
+	e = offer_all(p);
+	if (e)
+		return unknown(name, e, s);
+	if (p->alone && p->role == ROLE_HELPER)
+		return folders_failed(
+			s, EXIT_LAST_COPY,
+			"this helper has pieces of \"%s\" that no member has which is "
+			"connected: connect the others, or another helper; --force gives "
+			"them up",
+			name);
+	if (!p->alone)
+		return EXIT_DONE;
+	return folders_failed(s, EXIT_LAST_COPY,
+			      "%" PRIu64
+			      " files of \"%s\" are on no other member that is connected, "
+			      "such as %s: read them on one (tar c DIR | wc -c) or let a helper "
+			      "take them; --force gives them up",
+			      p->alone, name, p->first);
+}
+
+/* Members hang up on one that has left. */
+static bool say_so(struct daemon *d, struct departing *p)
+{
+	struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, d->device.pub, ROLE_NONE}};
+
+	look(p);
+	if (p->role == ROLE_NONE || !others(p, is_any))
+		return true;
+	return !is_alone(p) && !host_step(p->f->host, &ev) && await(p, is_alone);
+}
+
+enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, struct folders_say *s)
+{
+	struct departing *p = calloc(1, sizeof(*p));
+
+	if (!p)
+		return folders_failed(s, EXIT_FAILED, "out of memory");
+	(void)pthread_mutex_lock(&d->mutex);
+	p->f = loop_get(d->loop, a->folder);
+	enum exits x = p->f ? EXIT_DONE : folders_none(d, a->folder, s);
+
+	if (p->f) {
+		if (!a->check)
+			folders_end_mount(d, p->f);
+		host_set_leaving(p->f->host, !a->check);
+		look(p);
+		x = a->force ? EXIT_DONE : check(p, s);
+	}
+	if (p->f && !x && !a->check) {
+		*heard = say_so(d, p);
+		x = folders_remove(d, p->f, s);
+	} else if (p->f) {
+		host_set_leaving(p->f->host, false);
+		loop_put(d->loop, p->f);
+	}
+	(void)pthread_mutex_unlock(&d->mutex);
+	wr_fini(&p->names);
+	free(p);
+	return x;
+}

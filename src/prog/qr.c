@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+/* qr.c - see qr.h.  A character is two modules, one above the other; qr_none.c is the stand-in. */
+#include "prog/qr.h"
+#include "prog/client.h"
+#include <qrencode.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MARGIN 4 /* modules: the standard's quiet zone */
+
+enum exits qr_check(void)
+{
+	return EXIT_DONE;
+}
+
+static unsigned is_dark(const QRcode *q, int x, int y)
+{
+	return x >= 0 && y >= 0 && x < q->width && y < q->width && q->data[y * q->width + x] & 1;
+}
+
+enum exits qr_draw(const char *text)
+{
+	static const char *const blocks[] = {" ", "\u2580", "\u2584", "\u2588"};
+	QRcode *q = QRcode_encodeString8bit(text, 0, QR_ECLEVEL_L);
+	const bool colours = isatty(STDOUT_FILENO); /* dark on light, whatever the terminal's are */
+
+	if (!q)
+		return client_fail(EXIT_FAILED, "cannot draw it: %s", strerror(errno));
+	for (int y = -MARGIN; y < q->width + MARGIN; y += 2) {
+		(void)fputs(colours ? "\033[30;107m" : "", stdout);
+		for (int x = -MARGIN; x < q->width + MARGIN; x++)
+			(void)fputs(blocks[is_dark(q, x, y) + 2 * is_dark(q, x, y + 1)], stdout);
+		(void)puts(colours ? "\033[0m" : "");
+	}
+	QRcode_free(q);
+	return EXIT_DONE;
+}

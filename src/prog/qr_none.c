@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: MIT
+/* qr_none.c - qr.h in a build without libqrencode */
+#include "prog/client.h"
+#include "prog/qr.h"
+
+enum exits qr_check(void)
+{
+	return client_fail(EXIT_USAGE,
+			   "this peerfs was built without libqrencode: use --print, and "
+			   "pipe it into qrencode -t UTF8");
+}
+
+enum exits qr_draw(const char *text)
+{
+	(void)text;
+	return qr_check();
+}

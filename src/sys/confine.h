@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * confine.h - what a process gives up for good, so that a flaw in it does less harm
+ *
+ * landlock(7) and seccomp(2), each where the kernel has it.  Both hold for the programs that the
+ * process becomes, too.  Before there are threads.
+ */
+#ifndef CONFINE_H
+#define CONFINE_H
+
+#include "base/err.h"
+#include <stdbool.h>
+
+/*
+ * From confine_end() on the process reads the system's own files, runs only programs that stand
+ * beside its own, and has what confine_allow() gave it.  NULL: this kernel has
+ * no Landlock, or there is no memory; the other two accept that.
+ */
+struct confine;
+struct confine *confine_begin(void);
+/* A file, or a directory with all below it; one that is not there is passed over. */
+void confine_allow(struct confine *c, const char *path, bool write);
+enum err confine_end(struct confine *take) MUST_USE; /* ERR_NOTSUP: NULL; ERR_IO */
+
+/* No mounting, tracing, namespaces, modules, eBPF, io_uring, giving files away, nor sockets
+ * but those of the internet, Unix and netlink: EPERM.  ERR_NOTSUP: the kernel cannot. */
+enum err confine_calls(void) MUST_USE;
+bool confine_is_done(void); /* that, by the program that this process was before */
+
+#endif

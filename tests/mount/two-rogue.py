@@ -1,0 +1,104 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""two-rogue - real daemons among peers that attack: the honest ones go on, and are told who it was"""
+
+import os
+import resource
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from devices import eventually, pair, read, run, same, write  # noqa: E402
+from rogues import Rogue, mebibytes  # noqa: E402
+
+
+def seen(device, rogue):
+    return next(p for p in device.json("peers")["peers"] if p["name"] == rogue.name)
+
+
+def goes_on(a, b):
+    name = os.urandom(4).hex()
+    write(a.path(name), os.urandom(300_000))
+    eventually(lambda: read(b.path(name)) == read(a.path(name)), what="an honest file")
+
+
+def is_plain(device):
+    """A sanitizer keeps what is freed."""
+    return b"san.so" not in read(f"/proc/{device.pid()}/maps")
+
+
+def threat_14_a_liar_is_kept_out(make):
+    """It is dropped, counted and shown, and waits longer each time."""
+    a, b = pair(make)
+    rogue = Rogue(make, a)
+    for lies in range(1, 4):
+        eventually(lambda: rogue.does("lie"), what="the end of the bar", pause=0.2)
+        eventually(lambda n=lies: seen(a, rogue)["lies"] == n, what="the count")
+    let_in = rogue.does("unreadable")
+    assert not let_in or not seen(a, rogue)["barred_ms"]
+    assert "dropped 3 times" in a.run("peers")
+    goes_on(a, b)
+
+
+def one_bad_bundle(make):
+    """Its author's log ends there, and nobody else's."""
+    a, b = pair(make)
+    rogue = Rogue(make, a)
+    assert rogue.does("unreadable")
+    eventually(lambda: seen(a, rogue)["unreadable"], what="the note")
+    assert "cannot be read" in a.run("peers") and not seen(a, rogue)["lies"]
+    goes_on(a, b)
+    goes_on(b, a)
+
+
+def threat_13_slow_and_greedy(make):
+    """A thousand that dribble keep nobody out; one that asks and does not read is dropped."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    a, b = pair(make)
+    greedy = Rogue(make, a, "reader")
+    with Rogue(make, a, None).meanwhile("slow", 1000):
+        b.run("daemon", "restart")
+        goes_on(a, b)
+        assert not is_plain(a) or mebibytes(a.pid()) < 64
+    packs = os.path.join(a.status()["store"], "packs")
+    name = read(os.path.join(packs, min(os.listdir(packs))))[8:40]  # peerfs-store(5)
+    assert greedy.does("greedy", given=name)
+    assert not is_plain(a) or mebibytes(a.pid(), "VmHWM") < 128
+    goes_on(a, b)
+
+
+def threat_21_a_flood_of_names(make):
+    """In bundles as large as can be: all are there, on each member, and the folder goes on."""
+    a, b = pair(make)
+    rogue = Rogue(make, a)
+    assert rogue.does("log", 140_000, 65_536)
+    eventually(lambda: b.status()["files"] == a.status()["files"] == 69_930, what="the names")
+    goes_on(b, a)
+
+
+def threat_22_a_member_fills_the_disk(make):
+    """What does not fit is not taken; nothing is damaged, and with room it all goes on."""
+    a, b = make("alpha"), make("beta")
+    small = a.home + "-small"
+    os.mkdir(small)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", small])
+    try:
+        a.run("config", "set", "folder.docs.store", small + "/store")
+        a.create()
+        b.join(a.invite())
+        write(a.path("mine"), b"x" * 5000)
+        same(a, b)
+        assert not Rogue(make, a).does("log", 10_000_000, 3000)
+        assert read(a.path("mine")) == b"x" * 5000
+        subprocess.check_call(["mount", "-o", "remount,size=1g", small])
+        goes_on(b, a)
+        a.unmount()
+        a.stop()
+        a.run("fsck", "docs")
+    finally:
+        subprocess.call(["umount", "-l", small])
+
+
+if __name__ == "__main__":
+    run(threat_14_a_liar_is_kept_out, one_bad_bundle, threat_13_slow_and_greedy,
+        threat_21_a_flood_of_names, threat_22_a_member_fills_the_disk)

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MIT
+/* test_confine.c - what a confined process is refused could be done a moment before */
+#include "base/bytes.h"
+#include "scratch.h"
+#include "sys/confine.h"
+#include <fcntl.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+
+#define SKIPPED 77
+
+static bool opens(const char *path, int flags)
+{
+	const int fd = open(path, flags | O_CLOEXEC, 0600);
+
+	return fd >= 0 && close(fd) == 0;
+}
+
+static bool runs(void)
+{
+	int status;
+	const pid_t child = fork();
+
+	if (child == 0)
+		_exit(execl("/bin/true", "true", (char *)NULL) < 0);
+	return waitpid(child, &status, 0) == child && status == 0;
+}
+
+/* Like the next: the number of the first thing that is not as it should be. */
+static int files(void)
+{
+	if (chdir(top) < 0 || mkdir("own", 0700) < 0 || mkdir("shown", 0700) < 0 ||
+	    !opens("secret", O_CREAT) || !opens("shown/file", O_CREAT) ||
+	    symlink("../secret", "own/link") < 0 || !runs())
+		return 1;
+	struct confine *c = confine_begin();
+
+	confine_allow(c, "own", true);
+	confine_allow(c, "shown", false);
+	confine_allow(c, "absent", true);
+	if (confine_end(c))
+		return c ? 2 : SKIPPED;
+	const bool is_so[] = {opens("own/file", O_CREAT | O_WRONLY),
+			      opens("shown/file", O_RDONLY),
+			      opens("/etc/passwd", O_RDONLY),
+			      !opens("secret", O_RDONLY) && errno == EACCES,
+			      !opens("own/link", O_RDONLY),
+			      !opens("shown/file", O_WRONLY),
+			      !opens("new", O_CREAT | O_WRONLY),
+			      unlink("secret") < 0,
+			      link("secret", "own/secret") < 0,
+			      symlink("/", "own/root") < 0,
+			      !runs()};
+
+	for (size_t k = 0; k < ARRAY_LEN(is_so); k++)
+		if (!is_so[k])
+			return 10 + (int)k;
+	return 0;
+}
+
+static int calls(void)
+{
+	if (confine_is_done() || chdir(top) < 0 || chown(".", getuid(), getgid()) < 0)
+		return SKIPPED; /* by whoever runs us */
+	if (confine_calls())
+		return SKIPPED;
+	const bool is_so[] = {confine_is_done(),
+			      socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0) >= 0,
+			      socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0) < 0 && errno == EPERM,
+			      socket(AF_APPLETALK, SOCK_DGRAM | SOCK_CLOEXEC, 0) < 0 &&
+				      errno == EPERM,
+			      unshare(0) < 0 && errno == EPERM,
+			      chown(".", getuid(), getgid()) < 0 && errno == EPERM,
+			      runs()};
+
+	for (size_t k = 0; k < ARRAY_LEN(is_so); k++)
+		if (!is_so[k])
+			return 10 + (int)k;
+	return 0;
+}
+
+static void apart(int (*what)(void))
+{
+	int status;
+
+	(void)fflush(NULL);
+	const pid_t child = fork();
+
+	if (child == 0)
+		_exit(what());
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_true(WIFEXITED(status));
+	if (WEXITSTATUS(status) == SKIPPED)
+		skip();
+	assert_int_equal(WEXITSTATUS(status), 0);
+}
+
+static void test_files(void **state)
+{
+	(void)state;
+	apart(files);
+}
+
+static void test_calls(void **state)
+{
+	(void)state;
+	apart(calls);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_files),
+					   cmocka_unit_test(test_calls)};
+
+	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
+}
