@@ -2,7 +2,7 @@
 LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-style scripts/check-man \
 	scripts/check-vectors
 TESTS += $(LINT)
-EXTRA_DIST += $(LINT) scripts/check scripts/check-deep scripts/chaos scripts/external scripts/external.expected scripts/mutate scripts/mutate.equivalent scripts/spelling
+EXTRA_DIST += $(LINT) scripts/check scripts/check-deep scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling
 
 # What reads the sources alone (and, for check-pure and check-man, what was built from them).
 lint: libcore.a
@@ -16,6 +16,7 @@ tidy:
 		-pthread $(FUSE_CFLAGS) $(SODIUM_CFLAGS) $(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(UV_CFLAGS)
 cppcheck:
 	cppcheck -q -j 2 --std=c11 --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
-		'-Djson_array_foreach(a,i,x)=while((x=json_array_get(a,i=0)))' --force \
+		'-Djson_array_foreach(a,i,x)=while((x=json_array_get(a,i=0)))' \
+		'-Djson_object_foreach(o,k,x)=while((x=json_object_get(o,k="")))' --force \
 		--enable=warning,portability,performance -I$(srcdir)/src $(srcdir)/src
 .PHONY: lint tidy cppcheck

@@ -7,8 +7,10 @@
  * every file of the directories given: the file itself, each of its prefixes, and the file with
  * each single bit flipped.  Each input is a heap block of exactly its length, so that a sanitizer
  * sees a read past the end.  For long files the prefixes and flips are spread over the file
- * instead of taken all.
+ * instead of taken all.  A file "found" is many inputs, as scripts/fuzz has kept them: each is its
+ * length u32 and its bytes, and is run as it is.
  */
+#include "base/rd.h"
 #include <dirent.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -16,7 +18,9 @@
 #include <string.h>
 
 #define FILE_BYTES_MAX (1u << 20)
+#ifndef VARIANTS_MAX
 #define VARIANTS_MAX 4096 /* of each kind, for one file */
+#endif
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -47,6 +51,18 @@ static void run_variants(uint8_t *data, size_t size)
 	}
 }
 
+static int run_each(const uint8_t *data, size_t size)
+{
+	struct rd r = rd_of((struct bytes){data, size});
+
+	while (rd_left(&r) && !r.bad) {
+		const struct bytes one = rd_bytes(&r, rd_u32(&r));
+
+		run(one.at, one.len);
+	}
+	return r.bad;
+}
+
 static int run_file(const char *path)
 {
 	static uint8_t data[FILE_BYTES_MAX];
@@ -58,6 +74,8 @@ static int run_file(const char *path)
 	}
 	size_t size = fread(data, 1, sizeof(data), f);
 	fclose(f);
+	if (strcmp(strrchr(path, '/'), "/found") == 0)
+		return run_each(data, size);
 	run_variants(data, size);
 	return 0;
 }

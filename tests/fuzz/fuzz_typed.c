@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MIT
+/* fuzz_typed.c - the small decoders: a code, a time, digits, and an order to peerfs-poke */
+#include "codec/words.h"
+#include "front/pokewire.h"
+#include "prog/when.h"
+#include <stdlib.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void try_code(const char *text)
+{
+	char printed[WORDS_CODE_TEXT];
+	struct words_code code, again;
+	struct bytes unknown;
+
+	if (words_code_parse(text, &code, &unknown))
+		return;
+	words_code_print(&code, printed);
+	const enum err e = words_code_parse(printed, &again, &unknown);
+	assert(!e && memcmp(&code, &again, sizeof(code)) == 0);
+}
+
+static void try_order(struct bytes b)
+{
+	struct pokewire_order order;
+	struct wr again = {0};
+
+	if (pokewire_decode(b, &order))
+		return;
+	assert(name_ok(bytes_text(order.at.name)) && order.at.path[0] != '/');
+	pokewire_encode(&again, &order);
+	assert(bytes_equal(wr_view(&again), b));
+	wr_fini(&again);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	char *text = strndup((const char *)data, size), digits[9];
+	uint8_t four[4];
+	int64_t ms;
+
+	assert(text);
+	try_code(text);
+	(void)words_complete((struct bytes){data, size});
+	if (when_parse(text, INT64_C(1793000000000), &ms))
+		assert(ms >= 0);
+	if (ids_unhex(text, four, sizeof(four))) {
+		ids_hex(BYTES_OF(four), digits);
+		assert(strcmp(digits, text) == 0);
+	}
+	try_order((struct bytes){data, size});
+	free(text);
+	return 0;
+}
