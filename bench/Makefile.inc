@@ -32,3 +32,4 @@ bench_nullfs_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
 bench_nullfs_LDADD = $(FUSE_LIBS)
 bench_fileops_SOURCES = bench/fileops.c bench/figure.c bench/figure.h
 EXTRA_DIST += bench/local.py bench/localrows.py bench/places.py
+EXTRA_DIST += bench/trust.py
