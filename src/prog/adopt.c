@@ -8,7 +8,8 @@
 #include "prog/adopt.h"
 #include "base/ids.h"
 #include "prog/client.h"
-#include "sys/conf.h"
+#include "prog/device.h"
+#include "prog/point.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
 #include <fts.h>
@@ -22,14 +23,30 @@
 #define TRIES 100 /* names for one entry */
 #define ENDING_MAX 16 /* bytes of ".txt" that stay at the end of a name */
 
+/* Or will be, when it is made. */
 static bool is_below(const char *path, const char *top)
 {
-	char *real = realpath(path, NULL);
+	char there[PATHS_MAX];
+
+	paths_nearest(path, there);
+	char *real = realpath(there, NULL);
 	const size_t len = strlen(top);
 	const bool is = real && strncmp(real, top, len) == 0 && (!real[len] || real[len] == '/');
 
 	free(real);
 	return is;
+}
+
+struct sought {
+	const char *top;
+	bool found;
+};
+
+static void look_at(void *arg, const char *place)
+{
+	struct sought *s = arg;
+
+	s->found |= is_below(place, s->top);
 }
 
 /* Moved away, the device would be another; copied, all members would have its key. */
@@ -47,16 +64,15 @@ static enum exits check_not_ours(const char *dir)
 		return client_fail(EXIT_FAILED, "%s: %s", dir, strerror(errno));
 	if (conf_load(p.config, &conf, why, sizeof(why)))
 		return client_fail(EXIT_USAGE, "%s", why);
-	bool ours = is_below(p.data, top) || is_below(p.run, top) || is_below(p.config, top);
+	struct sought s = {top, is_below(p.config, top) || is_below(p.key, top)};
 
-	for (size_t k = 0; k < conf.folder_count; k++)
-		ours |= is_below(conf.folders[k].store, top);
+	device_places(&p, &conf, look_at, &s);
 	conf_free(&conf);
-	return ours ? client_fail(
-			      EXIT_USAGE,
-			      "%s has files of peerfs itself in it: adopt a directory beside them",
-			      dir)
-		    : EXIT_DONE;
+	return s.found ? client_fail(EXIT_USAGE,
+				     "%s has files of peerfs itself in it: adopt a directory "
+				     "beside them",
+				     dir)
+		       : EXIT_DONE;
 }
 
 enum exits adopt_begin(const char *arg, struct adopt *ret)
@@ -71,8 +87,14 @@ enum exits adopt_begin(const char *arg, struct adopt *ret)
 	x = check_not_ours(ret->dir);
 	if (!x) /* on trial, before an invitation is spent */
 		x = adopt_move(ret);
-	if (!x)
-		adopt_undo(ret);
+	if (x)
+		return x;
+	char dir[PATHS_MAX];
+	bool made;
+
+	x = point_prepare(ret->dir, dir, &made);
+	point_unmake(dir, made && !x);
+	adopt_undo(ret);
 	return x;
 }
 

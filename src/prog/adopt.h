@@ -13,8 +13,8 @@
 struct adopt {
 	char dir[PATHS_MAX], aside[PATHS_MAX + 32]; /* aside "": there is nothing to adopt */
 };
-/* Whether there is a directory at arg with something in it, and it can be moved; it stays where it
- * is.  What goes wrong is said, here and below. */
+/* Whether there is a directory at arg with something in it, that can be moved and mounted on; it
+ * stays where it is.  What goes wrong is said, here and below. */
 enum exits adopt_begin(const char *arg, struct adopt *ret);
 enum exits adopt_move(const struct adopt *a); /* aside */
 void adopt_undo(const struct adopt *a); /* nothing is mounted there: put it back */

@@ -192,8 +192,10 @@ static enum err find_who_stays(struct departing *p)
 		wr_reset(&lacking);
 		wr_raw(&lacking, WIRE_STAYS.b, HASH_LEN);
 		e = lacking.bad ? fail(ERR_NOMEM) : host_offer(p->f->host, m->peer, &lacking);
-		if (lacking.len)
+		if (lacking.len) /* also if it has not answered: another may do */
 			m->role = ROLE_NONE;
+		if (e == ERR_TIMEDOUT && others(p, is_connected))
+			e = ERR_OK;
 	}
 	wr_fini(&lacking);
 	return e;

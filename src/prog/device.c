@@ -18,6 +18,7 @@
 #include "prog/device.h"
 #include "sys/fdio.h"
 #include "sys/rand.h"
+#include <dirent.h>
 #include <fcntl.h>
 #include <linux/keyctl.h>
 #include <stdlib.h>
@@ -266,4 +267,24 @@ enum err device_load(const struct paths *p, struct sign_pair *ret, bool *made, c
 	}
 	e = key_make(p->key, why, why_len);
 	return e ? e : key_read(p->key, ret, why, why_len);
+}
+
+void device_places(const struct paths *p, const struct conf *c,
+		   void (*show)(void *arg, const char *place), void *arg)
+{
+	char path[PATHS_MAX];
+	DIR *dir = paths_store(p, "", path, sizeof(path)) ? NULL : opendir(path);
+
+	show(arg, p->data);
+	show(arg, p->run);
+	if (dir)
+		show(arg, path);
+	for (const struct dirent *e; dir && (e = readdir(dir));)
+		if (e->d_name[0] != '.' && !paths_store(p, e->d_name, path, sizeof(path)))
+			show(arg, path);
+	if (dir)
+		(void)closedir(dir);
+	for (size_t k = 0; k < c->folder_count; k++)
+		if (c->folders[k].store[0])
+			show(arg, c->folders[k].store);
 }

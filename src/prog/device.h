@@ -10,6 +10,7 @@
 #define DEVICE_H
 
 #include "codec/seal.h"
+#include "sys/conf.h"
 #include "sys/paths.h"
 
 #define DEVICE_SEED 32
@@ -27,5 +28,9 @@ enum err device_store(const struct paths *p, const uint8_t seed[DEVICE_SEED],
 		      const char *passphrase, char *why, size_t why_len) MUST_USE;
 enum err device_unlock(const uint8_t seed[DEVICE_SEED], char *why, size_t why_len) MUST_USE;
 void device_lock(const struct paths *p);
+/* Shows where the daemon writes; some may not be there yet.  Each store that is, by itself: it may
+ * be a link to another disk. */
+void device_places(const struct paths *p, const struct conf *c,
+		   void (*show)(void *arg, const char *place), void *arg);
 
 #endif

@@ -112,8 +112,12 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 		undo(d, name, store);
 		return;
 	}
-	if (!files_are_in(store))
+	if (!files_are_in(store)) {
+		if (access(store, F_OK) == 0)
+			report(REPORT_WARN, "%s: there is no store in %s: is its disk mounted?",
+			       name, store);
 		return;
+	}
 	const bool goes_on = folders_had(d, from, name, &had);
 	struct loop_folder lf = {.name = name,
 				 .store = store,

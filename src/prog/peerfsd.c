@@ -18,7 +18,6 @@
 #include "sys/ctl.h"
 #include "sys/fdio.h"
 #include "sys/rand.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <getopt.h>
 #include <libgen.h>
@@ -105,21 +104,11 @@ static void stop(void *arg)
 	(void)pthread_mutex_unlock(&s->mutex);
 }
 
-/* That, or the nearest above it that there is. */
-static void nearest(const char *path, char ret[PATHS_MAX])
-{
-	char *slash;
-
-	(void)snprintf(ret, PATHS_MAX, "%s", path);
-	while (access(ret, F_OK) < 0 && (slash = strrchr(ret, '/')) && ret[1])
-		slash[slash == ret] = 0;
-}
-
 static bool is_shut(const char *path, int flags)
 {
 	char there[PATHS_MAX];
 
-	nearest(path, there);
+	paths_nearest(path, there);
 	auto_fd fd = open(there, flags | O_CLOEXEC, 0600);
 	return fd < 0 && errno == EACCES && confine_is_done();
 }
@@ -291,23 +280,12 @@ static enum exits configure(struct serving *s)
 	return e ? give_up(s, e == ERR_AGAIN ? EXIT_REFUSED : EXIT_FAILED, "%s", why) : EXIT_DONE;
 }
 
-/* Each by itself: it may be a link to another disk. */
-static void allow_stores(struct confine *c, const struct daemon *d)
+static void allow_place(void *c, const char *place)
 {
-	char path[PATHS_MAX];
-	DIR *dir = paths_store(&d->paths, "", path, sizeof(path)) ? NULL : opendir(path);
+	char there[PATHS_MAX];
 
-	if (dir)
-		confine_allow(c, path, true);
-	for (const struct dirent *e; dir && (e = readdir(dir));)
-		if (e->d_name[0] != '.' && !paths_store(&d->paths, e->d_name, path, sizeof(path)))
-			confine_allow(c, path, true);
-	if (dir)
-		(void)closedir(dir);
-	for (size_t k = 0; k < d->conf.folder_count; k++) {
-		nearest(d->conf.folders[k].store, path); /* it may be yet to be made */
-		confine_allow(c, path, true);
-	}
+	paths_nearest(place, there); /* it may be yet to be made */
+	confine_allow(c, there, true);
 }
 
 /* Before the first byte of a peer or of a store is read. */
@@ -316,9 +294,7 @@ static void confine(const struct daemon *d)
 	struct confine *c = confine_begin();
 	char path[PATHS_MAX];
 
-	confine_allow(c, d->paths.data, true);
-	confine_allow(c, d->paths.run, true);
-	allow_stores(c, d);
+	device_places(&d->paths, &d->conf, allow_place, c);
 	/* Its directory, for the file is replaced when it is changed; and it may be a link. */
 	(void)snprintf(path, sizeof(path), "%s", d->paths.config);
 	if (!paths_make(dirname(path)))

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 static const char *absolute(const char *variable)
 {
@@ -130,17 +131,27 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
 	return remove(path);
 }
 
+void paths_nearest(const char *path, char ret[PATHS_MAX])
+{
+	char *slash;
+
+	(void)snprintf(ret, PATHS_MAX, "%s", path);
+	while (access(ret, F_OK) < 0 && (slash = strrchr(ret, '/')) && ret[1])
+		slash[slash == ret] = 0;
+}
+
 bool paths_is_vacant(const char *path)
 {
 	DIR *dir = opendir(path);
-	unsigned count = 0;
+	bool is = true;
 
 	if (!dir)
 		return errno == ENOENT;
-	while (count <= 2 && readdir(dir)) /* "." and ".." */
-		count++;
+	for (const struct dirent *e; is && (e = readdir(dir));)
+		is = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
+		     strcmp(e->d_name, "lost+found") == 0;
 	(void)closedir(dir);
-	return count <= 2;
+	return is;
 }
 
 void paths_remove(const char *path)

@@ -34,7 +34,8 @@ enum err paths_find(struct paths *ret, char *why, size_t why_len) MUST_USE;
 enum err paths_store(const struct paths *p, const char *name, char *ret, size_t len) MUST_USE;
 /* Make path and its missing parents, 0700 each. */
 enum err paths_make(const char *path) MUST_USE;
-bool paths_is_vacant(const char *path); /* not there, or an empty directory */
+void paths_nearest(const char *path, char ret[PATHS_MAX]); /* it, or the next above that there is */
+bool paths_is_vacant(const char *path); /* not there, or a directory with lost+found at most */
 /* With all below it; what cannot be is reported. */
 void paths_remove(const char *path);
 

@@ -120,6 +120,8 @@ def adopted(make):
     assert tree(b.dir) == before
     b.run("join", a.invite(), b.home, "--adopt", code=2)
     assert "of peerfs itself" in b.error
+    unborn = dict(b.environ, PEERFS_HOME=b.path("both", "not yet"))
+    assert subprocess.call([PEERFS, "join", a.invite(), b.dir, "--adopt"], env=unborn, timeout=PATIENCE) == 2
     with socket.create_server(("127.0.0.1", 0)) as mute, subprocess.Popen(
             [PEERFS, "join", a.invite(), b.dir, "--adopt", "--at", "127.0.0.1:%d" % mute.getsockname()[1]],
             env=b.environ) as given_up:
