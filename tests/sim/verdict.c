@@ -593,7 +593,8 @@ void oracle_audit(struct simnode *n)
 	struct tree *t = tree_of(n, why, sizeof(why));
 	if (!t)
 		world_fail(n->w, "node %u: %s", n->no, why);
-	else if (node_idle(n->node)) /* all it did is in its bundles */
+	/* When idle, all it did is in its bundles.  A helper holds some that it has no key to. */
+	else if (node_idle(n->node) && node_role(n->node, &n->config.device.pub) != ROLE_HELPER)
 		check_versions(n, t);
 	tree_drop(t);
 }
