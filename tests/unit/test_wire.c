@@ -332,7 +332,7 @@ static void test_worked_messages(void **state)
 	drop(&m);
 	memset(two, 0xaa, HASH_LEN);
 	memset(two + HASH_LEN, 0xbb, HASH_LEN);
-	m = (struct wire_message){.type = WIRE_WANT, .names = {2, two}};
+	m = (struct wire_message){.type = WIRE_WANT, .names = {2, two, 0}};
 	hex_same("wire-want", &m);
 	m = (struct wire_message){.type = WIRE_OFFER, .names = {1, two, WIRE_OFFER_PAGE}};
 	hex_same("wire-offer", &m);
