@@ -213,6 +213,8 @@ static void send_bundle(struct bytes body, uint8_t how)
 	struct bundle_head *h = &p.last;
 	struct wr sealed = {0}, raw = {0};
 
+	if (!h->seq) /* it may begin with its second, which names one before it */
+		h->prev.b[0] = 1;
 	h->seq += how & 1 && h->seq ? 0 : how & 2 ? 2 : 1;
 	*h = (struct bundle_head){.folder = *host_folder(w.host),
 				  .device = w.pair.pub,
