@@ -194,6 +194,24 @@ class Device:
         except FileNotFoundError:
             return True
 
+    def pokes(self):
+        """The process ids of peerfs-poke for this device's mount."""
+        found = []
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            try:
+                args = read(f"/proc/{pid}/cmdline").split(b"\0")
+            except OSError:
+                continue
+            if os.path.basename(args[0]) == b"peerfs-poke" and os.fsencode(self.dir) in args:
+                found.append(int(pid))
+        return found
+
+    def poke(self):
+        """That of the one, once it serves: the command that mounts does not wait for it."""
+        eventually(lambda: self.status()["inotify"], what="peerfs-poke")
+        eventually(lambda: len(self.pokes()) == 1, what="the end of the one before")
+        return self.pokes()[0]
+
     def unmount(self):
         subprocess.call(["umount", "-l", self.dir], stderr=subprocess.DEVNULL)
 

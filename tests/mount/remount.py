@@ -39,6 +39,15 @@ def open_handle(top, handle, flags=os.O_RDONLY):
     return fd
 
 
+def is_stale(top, handle):
+    try:
+        os.close(open_handle(top, handle))
+    except OSError as e:
+        assert e.errno == errno.ESTALE
+        return True
+    return False
+
+
 def body(node, names, handles):
     """Each handle opens its file; that of a removed one none."""
     top = os.open(node.dir, os.O_RDONLY | os.O_DIRECTORY)
@@ -50,11 +59,8 @@ def body(node, names, handles):
         os.close(fd)
     for name in ("d/e-gone", "later-gone"):
         os.unlink(os.path.join(node.dir, name))
-        try:
-            os.close(open_handle(top, handles[name]))
-            raise AssertionError("a removed file was opened")
-        except OSError as e:
-            assert e.errno == errno.ESTALE
+        # close(2) does not wait for the daemon: until that has heard of it, the file is open.
+        harness.eventually(lambda h=handles[name]: is_stale(top, h), what="the end of " + name)
     return 0
 
 

@@ -69,19 +69,6 @@ def live(d):
     eventually(lambda: d.status()["inotify"], what="peerfs-poke")
 
 
-def pokes(d):
-    """The process ids of peerfs-poke for this device's mount."""
-    found = []
-    for pid in filter(str.isdigit, os.listdir("/proc")):
-        try:
-            args = read(f"/proc/{pid}/cmdline").split(b"\0")
-        except OSError:
-            continue
-        if os.path.basename(args[0]) == b"peerfs-poke" and os.fsencode(d.dir) in args:
-            found.append(int(pid))
-    return found
-
-
 class Watched:
     """A folder of both devices, watched on b."""
 
@@ -264,7 +251,7 @@ def switched_off(make):
     b.stop()
     b.run("config", "set", "folder.docs.inotify", "no")
     b.start()
-    assert not b.status()["inotify"] and not pokes(b)
+    assert not b.status()["inotify"] and not b.pokes()
     w = Watch(b.dir)
     write(a.path("f"), b"1")
     eventually(lambda: read(b.path("f")) == b"1", what="f")
@@ -462,7 +449,7 @@ def flood(make):
     os.mkdir(a.path("d"))
     eventually(lambda: os.path.isdir(b.path("d")), what="d")
     w = Watch(b.path("d"))
-    (pid,) = pokes(b)
+    (pid,) = b.pokes()
     os.kill(pid, signal.SIGSTOP)
     names = [f"{k}" for k in range(5000)]
     try:
@@ -503,7 +490,7 @@ def changed_here_between(make):
         eventually(lambda: not os.path.exists(here), what=f"no {here}")
 
     names = ["on its way", "waits"]  # the order about it, when the process stands still
-    (pid,) = pokes(b)
+    (pid,) = b.pokes()
     os.kill(pid, signal.SIGSTOP)
     try:
         for name in names:
@@ -525,7 +512,7 @@ def process_dies(make):
     eventually(lambda: os.path.isdir(b.path("d")), what="d")
     with Busy(a.path("d")):
         for _ in range(5):
-            (pid,) = pokes(b)
+            (pid,) = b.pokes()
             w = Watch(b.path("d"))
             hear(w, 20)
             os.kill(pid, signal.SIGKILL)
@@ -549,7 +536,7 @@ def daemon_dies(make):
     eventually(lambda: os.path.isdir(b.path("d")), what="d")
     with Busy(a.path("d")):
         for _ in range(4):
-            (pid,) = pokes(b)
+            (pid,) = b.pokes()
             w = Watch(b.path("d"))
             hear(w, 20)
             b.kill()
@@ -567,7 +554,7 @@ def unmounting(make):
     with Busy(a.dir):
         for _ in range(8):
             live(b)
-            (pid,) = pokes(b)
+            (pid,) = b.pokes()
             w = Watch(b.dir)
             hear(w, 5)
             w.close()
@@ -616,7 +603,7 @@ def process_namespaces(make):
     w = Watched(a, b)
 
     def replaced(*args):
-        (pid,) = pokes(b)
+        (pid,) = b.pokes()
         os.kill(pid, signal.SIGKILL)
         eventually(lambda: not b.status()["inotify"], what="the daemon to notice")
         return subprocess.Popen(args, env=b.environ, stdin=subprocess.PIPE)
@@ -702,7 +689,7 @@ def ordinary_user(make):
     out, _ = watcher.communicate(timeout=PATIENCE)
     assert out.strip() == str([("CREATE", "new"), ("MODIFY", "f"), ("ATTRIB", "f"),
                                ("MOVED_FROM", "new"), ("MOVED_TO", "newer"), ("DELETE", "f")]), out
-    (pid,) = pokes(b)
+    (pid,) = b.pokes()
     assert os.stat(f"/proc/{pid}").st_uid == b.user.pw_uid
     b.run("umount", b.dir)
     eventually(lambda: Device.ended(pid), what="peerfs-poke to go with the mount")

@@ -438,11 +438,7 @@ def a_poke_that_lags(make):
     """Confined, too, a daemon ends it when it goes: else it would remove what has that name by then."""
     a = make("alpha")
     a.create()
-    for pid in filter(str.isdigit, os.listdir("/proc")):
-        with contextlib.suppress(OSError):
-            words = read(f"/proc/{pid}/cmdline").split(b"\0")
-            if words[0].endswith(b"peerfs-poke") and a.dir.encode() in words:
-                poke = int(pid)
+    poke = a.poke()
     handle = os.pidfd_open(poke)
     try:
         signal.pidfd_send_signal(handle, signal.SIGSTOP)
