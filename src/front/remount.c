@@ -2,8 +2,8 @@
 /*
  * remount.c - the options of a mount that stands: read-only or not, what may be run, access times
  *
- * These are the kernel's own, and the daemon has no part in them.  Set-id bits and devices never
- * come to count (attach.c).
+ * These are the kernel's own; the daemon only looks at them (atime.c).  Set-id bits and devices
+ * never come to count (attach.c).
  */
 #include "front/mount.h"
 #include <sys/mount.h>
@@ -46,7 +46,7 @@ bool mount_has_option(const char *options, const char *word)
 	return *options;
 }
 
-enum err mount_change(const char *dir, const char *options, char *text, size_t text_len)
+static unsigned long flags_of(const char *options)
 {
 	unsigned long flags = ALWAYS;
 
@@ -54,6 +54,27 @@ enum err mount_change(const char *dir, const char *options, char *text, size_t t
 		for (size_t i = 0; i < ARRAY_LEN(words); i++)
 			if (is_word(p, words[i].word))
 				flags = (flags & ~words[i].drop) | words[i].set;
+	return flags;
+}
+
+enum err mount_again(const char *from, const char *dir, const char *options, char *text,
+		     size_t text_len)
+{
+	const bool bound = mount(from, dir, NULL, MS_BIND, NULL) == 0;
+
+	if (bound && mount(NULL, dir, NULL, MS_REMOUNT | MS_BIND | flags_of(options), NULL) == 0)
+		return ERR_OK;
+	(void)snprintf(text, text_len, "cannot show %s on %s, too: %s", from, dir,
+		       errno == EPERM ? "only root can" : strerror(errno));
+	if (bound)
+		(void)umount2(dir, MNT_DETACH);
+	return fail(ERR_REFUSED);
+}
+
+enum err mount_change(const char *dir, const char *options, char *text, size_t text_len)
+{
+	const unsigned long flags = flags_of(options);
+
 	if (flags == ALWAYS && !mount_has_option(options, "remount"))
 		return ERR_OK; /* it was mounted so */
 	if (mount(NULL, dir, NULL, MS_REMOUNT | flags, NULL) == 0)

@@ -44,16 +44,49 @@ static enum exits usage(const struct command *c)
 
 /* ---- mounting ---- */
 
-static enum exits run_mount(const struct command *cmd, char **args, int count)
+static enum exits mount_first(struct ctl *c, const struct paths *p, const char *name,
+			      const char *want)
 {
 	char dir[PATHS_MAX];
+	bool made;
+	enum exits x = point_prepare(want, dir, &made);
+
+	if (x)
+		return x;
+	x = point_attach(c, p, name, dir);
+	point_unmake(dir, made && x);
+	if (!x)
+		(void)printf("mounted \"%s\" on %s\n", name, dir);
+	return x;
+}
+
+static enum exits change(const char *dir, const char *options)
+{
+	char text[512];
+
+	return mount_change(dir, options, text, sizeof(text)) ? client_fail(EXIT_FAILED, "%s", text)
+							      : EXIT_DONE;
+}
+
+/* As the kernel does for a disk that is mounted twice: one file system, in two places. */
+static enum exits mount_twice(const char *now, const char *dir, const char *options)
+{
+	char text[512];
+
+	if (mount_check_dir(dir, text, sizeof(text)) ||
+	    mount_again(now, dir, options, text, sizeof(text)))
+		return client_fail(EXIT_FAILED, "%s", text);
+	return EXIT_DONE;
+}
+
+/* options: those of mount(8), if it is that which asks; else NULL. */
+static enum exits mount_folder(char **args, int count, const char *options)
+{
 	struct paths p;
 	struct ctl c;
 	json_t *f;
-	bool made;
 	enum exits x = client_paths(&p);
 
-	(void)cmd;
 	if (!x)
 		x = client_connect(&p, true, &c);
 	if (x)
@@ -67,25 +100,30 @@ static enum exits run_mount(const struct command *cmd, char **args, int count)
 	const char *last = json_string_value(json_object_get(f, "last_mount"));
 	const char *want = count > 1 ? args[1] : last;
 	const char *role = json_string_value(json_object_get(f, "role"));
+	const bool twice = options && now && mount_connection(now);
 
 	if (role && strcmp(role, role_text(ROLE_HELPER)) == 0)
 		x = client_fail(EXIT_REFUSED,
 				"this device is a helper of \"%s\": it can read nothing", args[0]);
+	else if (twice)
+		x = mount_twice(now, want, options);
 	else if (now && now[0])
 		x = client_fail(EXIT_FAILED, "\"%s\" is mounted on %s already", args[0], now);
 	else if (!want || !want[0])
 		x = client_fail(EXIT_USAGE, "where to?  peerfs mount %s DIR", args[0]);
-	if (!x)
-		x = point_prepare(want, dir, &made);
-	if (!x) {
-		x = point_attach(&c, &p, args[0], dir);
-		point_unmake(dir, made && x);
-	}
-	if (!x)
-		(void)printf("mounted \"%s\" on %s\n", args[0], dir);
+	if (!x && !twice)
+		x = mount_first(&c, &p, args[0], want);
+	if (!x && !twice && options)
+		x = change(want, options);
 	json_decref(f);
 	ctl_close(&c);
 	return x;
+}
+
+static enum exits run_mount(const struct command *cmd, char **args, int count)
+{
+	(void)cmd;
+	return mount_folder(args, count, NULL);
 }
 
 /*
@@ -94,17 +132,13 @@ static enum exits run_mount(const struct command *cmd, char **args, int count)
  */
 static enum exits for_mount(int argc, char **argv)
 {
-	char text[512], *args[] = {argv[1] + strlen(SOURCE), argc > 2 ? argv[2] : NULL};
+	char *args[] = {argv[1] + strlen(SOURCE), argc > 2 ? argv[2] : NULL};
 	const char *options = argc > 4 ? argv[4] : "";
-	enum exits x = EXIT_DONE;
 
 	if (argc != 3 && (argc != 5 || strcmp(argv[3], "-o") != 0))
 		return client_fail(EXIT_USAGE, "usage: peerfs " SOURCE "NAME DIR [-o OPTIONS]");
-	if (!mount_has_option(options, "remount"))
-		x = run_mount(NULL, args, 2);
-	if (!x && mount_change(args[1], options, text, sizeof(text)))
-		x = client_fail(EXIT_FAILED, "%s", text);
-	return x;
+	return mount_has_option(options, "remount") ? change(args[1], options)
+						    : mount_folder(args, 2, options);
 }
 
 static enum exits run_umount(const struct command *cmd, char **args, int count)

@@ -311,6 +311,16 @@ def mounted_by_mount(make):
     assert read(a.path("f")) == b"x"
     assert mount("-o", "remount,rw", a.dir) == os.ST_NOEXEC | os.ST_NOSUID
     write(a.path("f"), b"y")
+    second = a.dir + "-second"  # as a disk can be mounted twice
+    os.mkdir(second)
+    mount("-t", "fuse.peerfs", "-o", "ro", "peerfs:docs", second)
+    try:
+        write(a.path("f"), b"z")
+        assert read(second + "/f") == b"z"
+        assert os.statvfs(second).f_flag & (os.ST_RDONLY | os.ST_NOSUID) == os.ST_RDONLY | os.ST_NOSUID
+    finally:
+        subprocess.check_call(["umount", second])
+    assert read(a.path("f")) == b"z"
 
 
 if __name__ == "__main__":
