@@ -11,6 +11,7 @@ libcore_a_SOURCES += \
 	src/core/local.c src/core/local.h \
 	src/core/move.c src/core/move.h \
 	src/core/names.c src/core/names.h \
+	src/core/notes.c src/core/notes.h \
 	src/core/notice.c src/core/notice.h \
 	src/core/overlay.c src/core/overlay.h \
 	src/core/past.c src/core/past.h \
@@ -43,7 +44,7 @@ libcore_a_SOURCES += \
 	src/core/mapping.c src/core/mapping.h \
 	src/core/node.c src/core/node.h src/core/node_impl.h \
 	src/core/node_accept.c src/core/node_local.c src/core/node_net.c src/core/node_query.c \
-	src/core/node_start.c src/core/node_tidy.c \
+	src/core/node_notes.c src/core/node_start.c src/core/node_tidy.c \
 	src/core/outbox.c src/core/outbox.h src/core/outbox_impl.h src/core/outbox_cut.c \
 	src/core/reads.c src/core/reads.h \
 	src/core/spread.c src/core/spread.h \

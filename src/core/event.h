@@ -56,6 +56,8 @@ enum event_kind {
 	EV_ZERO, /* zero: a range becomes a hole */
 	EV_COPY, /* copy -> copy.len: contents that are stored are named once more; ERR_NOTSUP: the
 		    bytes must be copied */
+	EV_RESERVE, /* reserve -> reserve.unused; ERR_NOSPC, ERR_FBIG.  As the next: notes.h */
+	EV_ACCESS, /* access */
 	EV_READ, /* read -> pieces, or ERR_AGAIN: parked, ACT_READ_AGAIN comes */
 	EV_READ_CANCEL, /* read.tag */
 	/* completions */
@@ -160,7 +162,18 @@ struct event {
 		struct {
 			uint64_t file, off, len; /* len > 0 */
 			bool keep_size; /* what lies behind the end is left out */
+			bool keep_room; /* what is reserved there stays so */
 		} zero;
+		struct {
+			uint64_t file, off, len; /* len 0: only the result is wanted */
+			uint64_t most; /* bytes that the result may grow to */
+			uint64_t unused; /* result: bytes reserved and not written, of all files */
+		} reserve;
+		struct {
+			struct inode_id inode;
+			bool is_set; /* by a program, to atime_ns; else it is read now */
+			int64_t atime_ns;
+		} access;
 		struct {
 			uint64_t from, file; /* files; the second is written */
 			uint64_t from_off, off,
@@ -347,7 +360,8 @@ struct node_stat {
 	struct view_attr a;
 	uint64_t size;
 	uint64_t blocks; /* 512-byte units allocated in the version, local or not */
-	int64_t mtime_ns, ctime_ns;
+	uint64_t reserved; /* bytes among them that are only reserved, on this device */
+	int64_t atime_ns, mtime_ns, ctime_ns;
 	bool unsealed; /* it shows writes that are in no version yet */
 	bool stale; /* file is older than what the name shows */
 };

@@ -107,7 +107,7 @@ enum err facts_stat(struct view *v, struct inode_id id, struct view_attr *ret)
 	a.uid = i->uid;
 	a.gid = i->gid;
 	a.ctime_ns = ns_of(i->wall_ms);
-	a.mtime_ns = ns_of(i->made_ms);
+	a.mtime_ns = a.made_ns = ns_of(i->made_ms);
 	struct stamp at = {0, 0};
 	if (head < i->heads_count) {
 		const struct head *h = &i->heads[head];

@@ -28,6 +28,7 @@
  */
 #include "core/forget.h"
 #include "core/history.h"
+#include "core/notes.h"
 #include <stdlib.h>
 
 #define BATCHES_MAX 64 /* dated and waiting: beyond that the open one collects what comes */
@@ -313,6 +314,9 @@ static bool forget_inode(struct view *v, struct job *j, struct inode_row *i)
 	rows_key_inode(&listed, i->id);
 	rows_del(v, &row);
 	rows_del(v, &listed);
+	const enum err e = notes_forget_times(v->kv, i->id);
+	if (e)
+		rows_fail(v, e);
 	batch_count(v, i->listed, -1);
 	rows_count(v, ROW_COUNT, -1);
 	j->done->inodes++;

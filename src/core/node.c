@@ -133,6 +133,7 @@ static bool build(struct node *n)
 	n->brake = brake_new(n->kv, &n->config.brake);
 	n->outbox = n->log ? outbox_new(n->kv, n->view, n->log, &outbox) : NULL;
 	n->fetch = fetch_new(&fetch);
+	n->notes.kv = n->kv;
 	const struct content_config content = {n->kv, n->view, n->outbox, n->fetch,
 					       n->config.device_name};
 	n->content = n->outbox && n->fetch ? content_new(&content) : NULL;
@@ -285,6 +286,8 @@ enum err node_load(struct node *n)
 		e = outbox_load(n->outbox);
 	if (!e && outbox_count(n->outbox) && log_own_limited(n->log))
 		log_unsettle(n->log); /* they are left out, and the journal may tell of new trust */
+	if (!e)
+		e = notes_load(&n->notes);
 	return e ? e : content_load(n->content);
 }
 
@@ -518,6 +521,10 @@ static enum err dispatch(struct node *n, struct event *ev)
 	case EV_ZERO:
 	case EV_COPY:
 		return node_local_write(n, ev);
+	case EV_RESERVE:
+		return node_notes_reserve(n, ev);
+	case EV_ACCESS:
+		return node_notes_access(n, ev);
 	case EV_OPEN:
 		return node_open(n, ev);
 	case EV_RELEASE:

@@ -10,6 +10,7 @@
 #include "core/history.h"
 #include "core/mirror.h"
 #include "core/node.h"
+#include "core/notes.h"
 #include "core/reads.h"
 #include "core/spread.h"
 #include "core/stable.h"
@@ -34,6 +35,7 @@ struct node {
 	struct spread *spread;
 	struct stable *stable;
 	struct mirror mirror;
+	struct notes notes;
 	uint32_t epoch; /* to seal under, with have_keys */
 	bool have_keys, started;
 	bool admitted; /* it has keys, or is a helper, which needs none */
@@ -120,6 +122,11 @@ enum err node_accept_go_on(struct node *n, bool may_write) MUST_USE; /* at the e
 enum err node_local(struct node *n, struct event *ev) MUST_USE;
 enum err node_open(struct node *n, struct event *ev) MUST_USE;
 enum err node_local_write(struct node *n, struct event *ev) MUST_USE;
+/* node_notes.c */
+enum err node_notes_access(struct node *n, const struct event *ev) MUST_USE;
+enum err node_notes_reserve(struct node *n, struct event *ev) MUST_USE;
+enum err node_notes_release(struct node *n,
+			    const struct event *ev) MUST_USE; /* EV_ZERO, TRUNCATE */
 /* node_net.c: what other devices say, and the roster */
 enum err node_net(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_admin(struct node *n, const struct event *ev) MUST_USE; /* EV_ADMIT, EV_ADDR */

@@ -197,10 +197,12 @@ enum err node_local_write(struct node *n, struct event *ev)
 	case EV_WRITE:
 		return content_write(n->content, &n->step, ev);
 	case EV_ZERO:
-		return content_zero(n->content, &n->step, ev);
+		e = content_zero(n->content, &n->step, ev);
+		return e || ev->zero.keep_room ? e : node_notes_release(n, ev);
 	case EV_COPY:
 		return content_copy(n->content, &n->step, ev);
 	default:
-		return content_truncate(n->content, &n->step, ev);
+		e = node_notes_release(n, ev); /* first: it asks how long the file was */
+		return e ? e : content_truncate(n->content, &n->step, ev);
 	}
 }

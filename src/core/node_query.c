@@ -7,11 +7,6 @@ struct view *node_view(struct node *n)
 	return n->view;
 }
 
-enum err node_stat(struct node *n, struct inode_id inode, uint64_t file, struct node_stat *ret)
-{
-	return content_stat(n->content, inode, file, ret);
-}
-
 enum err node_seek(struct node *n, uint64_t file, uint64_t off, bool hole, uint64_t *ret)
 {
 	return content_seek(n->content, file, off, hole, ret);
@@ -295,7 +290,8 @@ bool node_writes(const struct event *ev)
 		return ev->bundle_sealed.err == ERR_OK;
 	return kind != EV_READ && kind != EV_READ_CANCEL && kind != EV_DOWN && kind != EV_WANT &&
 	       kind != EV_NO && kind != EV_CANCEL && kind != EV_UP && kind != EV_VECTOR &&
-	       kind != EV_ACK && kind != EV_OFFER && kind != EV_LACK;
+	       kind != EV_ACK && kind != EV_OFFER && kind != EV_LACK && kind != EV_ACCESS &&
+	       kind != EV_RESERVE;
 }
 
 /* What applying bundles that wait may write besides. */

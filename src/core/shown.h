@@ -65,6 +65,7 @@ struct view_attr {
 	uint32_t uid, gid;
 	uint32_t rdev;
 	int64_t mtime_ns; /* of the primary version, or of a later times record */
+	int64_t made_ns; /* wall time of its first record */
 	int64_t ctime_ns; /* wall time of the latest record about it */
 	uint32_t nlink; /* live names; directories: 2 + subdirectories (1 if costly) */
 	struct bytes content; /* files: encoded manifest of the primary version; len 0: none yet */

@@ -29,6 +29,7 @@ enum table {
 	TABLE_WORK = 'W', /* inode, work number -> file being written */
 	TABLE_EXTENT = 'E', /* work number, offset -> length, place in the data log */
 	TABLE_NODE = 'N', /* manifest node's name -> its plaintext */
+	TABLE_NOTE = 't', /* kind, inode -> access time, reserved room: in no journal */
 	/* log */
 	TABLE_OUT = 'O', /* clock -> own record not yet in a bundle */
 	TABLE_ARRIVAL = 'A', /* arrival number -> incarnation, sequence, journal offset, length */

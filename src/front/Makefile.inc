@@ -7,6 +7,7 @@ libfront_a_SOURCES = \
 	src/front/abandon.c \
 	src/front/acl.c src/front/acl.h \
 	src/front/answer.c src/front/answer.h \
+	src/front/atime.c src/front/atime.h \
 	src/front/attach.c \
 	src/front/attrs.c src/front/attrs.h \
 	src/front/crew.c src/front/crew.h \
@@ -16,6 +17,7 @@ libfront_a_SOURCES = \
 	src/front/listing.c src/front/listing.h \
 	src/front/lists.c src/front/lists.h \
 	src/front/mount.c src/front/mount.h src/front/mount_impl.h \
+	src/front/mountinfo.c src/front/mountinfo.h \
 	src/front/nodes.c src/front/nodes.h src/front/nodes_impl.h src/front/nodes_open.c \
 	src/front/nodes_due.c src/front/nodes_hand.c src/front/nodes_plain.c \
 	src/front/numbers.c src/front/numbers.h \

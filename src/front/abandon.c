@@ -11,6 +11,7 @@
  * once the mount was taken away (umount -l) nothing tells it any more.
  */
 #include "front/mount.h"
+#include "front/mountinfo.h"
 #include <fcntl.h>
 #include <sched.h>
 #include <stdarg.h>
@@ -33,74 +34,29 @@ static enum err say(char *text, size_t len, enum err e, const char *format, ...)
 	return fail(e);
 }
 
-/* In /proc/self/mountinfo blanks and the like are written as \ooo. */
-static void unescape(char *s)
-{
-	char *to = s;
-
-	while (*s) {
-		if (s[0] == '\\' && s[1] >= '0' && s[1] <= '3' && s[2] && s[3]) {
-			*to++ = (char)((s[1] - '0') << 6 | (s[2] - '0') << 3 | (s[3] - '0'));
-			s += 4;
-		} else {
-			*to++ = *s++;
-		}
-	}
-	*to = 0;
-}
-
-struct line { /* of mountinfo */
-	unsigned number; /* the device's minor one */
-	char *on;
-	bool ours; /* of our kind */
+struct search {
+	const char *dir;
+	unsigned found;
 };
 
-static bool parse(char *line, struct line *ret)
+static void look_at(void *search, const struct mountinfo *l)
 {
-	char *save, *word = strtok_r(line, " ", &save), *numbers = NULL;
-	bool last = false;
+	struct search *s = search;
 
-	*ret = (struct line){.on = NULL};
-	for (int k = 0; word; k++, word = strtok_r(NULL, " ", &save)) {
-		if (k == 2)
-			numbers = word;
-		else if (k == 4)
-			ret->on = word;
-		else if (k > 4 && last)
-			break;
-		last = k > 4 && strcmp(word, "-") == 0;
-	}
-	char *minor = numbers ? strchr(numbers, ':') : NULL;
-	if (!word || !minor || !ret->on)
-		return false;
-	ret->ours = strcmp(word, "fuse.peerfs") == 0;
-	ret->number = strncmp(numbers, "0:", 2) == 0 ? (unsigned)strtoul(minor + 1, NULL, 10) : 0;
-	unescape(ret->on);
-	return true;
+	if (s->dir && l->ours && strcmp(l->on, s->dir) == 0)
+		s->found = l->number;
+	else if (!s->dir && !l->ours && l->number == s->found)
+		s->found = 0;
 }
 
 /* dir: the number of our mount there, the last one, which covers the others; 0: none.  NULL: number
  * itself, unless something else has it. */
 static unsigned look(const char *dir, unsigned number)
 {
-	FILE *f = fopen("/proc/self/mountinfo", "re");
-	unsigned found = dir ? 0 : number;
-	char *line = NULL;
-	size_t room = 0;
-	struct line l;
+	struct search s = {dir, dir ? 0 : number};
 
-	while (f && getline(&line, &room, f) > 0) {
-		if (!parse(line, &l))
-			continue;
-		if (dir && l.ours && strcmp(l.on, dir) == 0)
-			found = l.number;
-		else if (!dir && !l.ours && l.number == number)
-			found = 0;
-	}
-	free(line);
-	if (f)
-		(void)fclose(f);
-	return found;
+	mountinfo_each(look_at, &s);
+	return s.found;
 }
 
 unsigned mount_connection(const char *dir)

@@ -89,8 +89,8 @@ static struct timespec from_ns(int64_t ns)
 	return (struct timespec){.tv_sec = sec, .tv_nsec = rest};
 }
 
-static void fill(const struct mount *m, const struct known *k, const struct nodes_state *n,
-		 const struct node_stat *s, struct stat *ret)
+static void fill(const struct mount *m, const struct known *k, const struct node_stat *s,
+		 struct stat *ret)
 {
 	const struct view_attr *a = &s->a;
 	bool own = !m->preserve_owner || !a->has_owner;
@@ -107,11 +107,7 @@ static void fill(const struct mount *m, const struct known *k, const struct node
 	ret->st_blksize = MOUNT_BLOCK;
 	ret->st_mtim = from_ns(s->mtime_ns);
 	ret->st_ctim = from_ns(s->ctime_ns);
-	ret->st_atim = ret->st_mtim;
-	if (n->has_atime) {
-		ret->st_atim = from_ns(n->atime_ns);
-		ret->st_ctim = from_ns(MAX(s->ctime_ns, n->atime_set_ns));
-	}
+	ret->st_atim = from_ns(s->atime_ns);
 }
 
 enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
@@ -126,7 +122,7 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 	enum err e = node_stat(host_node(m->host), k->inode, n.file, &s);
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
-	fill(m, k, &n, &s, ret);
+	fill(m, k, &s, ret);
 	if (n.retired)
 		ret->st_nlink = 0;
 	return ERR_OK;
@@ -138,7 +134,6 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 	struct node *n = host_node(m->host);
 	uint64_t file = nodes_open_file(m->nodes, inode);
 	const struct nodes_place at = {dir_nodeid, name};
-	struct nodes_state state;
 	struct node_stat s;
 	struct known k;
 
@@ -151,12 +146,11 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 		e = nodes_tell(m->nodes, &at, inode, s.a.type == TYPE_DIR, &k);
 	if (e)
 		return e;
-	nodes_state(m->nodes, &k, &state);
 	memset(ret, 0, sizeof(*ret));
 	ret->ino = k.nodeid;
 	ret->attr_timeout = MOUNT_TIMEOUT;
 	ret->entry_timeout = MOUNT_TIMEOUT;
-	fill(m, &k, &state, &s, &ret->attr);
+	fill(m, &k, &s, &ret->attr);
 	return ERR_OK;
 }
 

@@ -3,8 +3,7 @@
  * attrs.c - attributes, extended attributes, and the size of the whole
  *
  * Permissions have been checked by the kernel (default_permissions); what is left is what the
- * folder's options say about owners and namespaces.  Access times stay here, in memory: they are
- * nobody else's business.
+ * folder's options say about owners and namespaces.
  *
  * user.peerfs.* tells about a file's state; such names can be read but not listed, so that a copy
  * of the file does not carry them along.
@@ -110,6 +109,13 @@ static enum err chmod_list(struct mount *m, struct inode_id inode, uint32_t mode
 	return e;
 }
 
+static enum err set_atime(struct mount *m, const struct known *k, int64_t ns)
+{
+	struct event ev = {.kind = EV_ACCESS, .access = {k->inode, true, ns}};
+
+	return host_step(m->host, &ev);
+}
+
 static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 			 const struct stat *attr, int to_set)
 {
@@ -142,11 +148,9 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 		ev.setattr.set_mtime = true;
 		ev.setattr.mtime_ns = now ? now_ns() : to_ns(attr->st_mtim);
 	}
-	if (to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_ATIME_NOW)) {
-		bool now = to_set & FUSE_SET_ATTR_ATIME_NOW;
-		int64_t ns = now ? now_ns() : to_ns(attr->st_atim);
-		nodes_set_atime(m->nodes, k, ns, now_ns());
-	}
+	if (!e && to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_ATIME_NOW))
+		e = set_atime(m, k,
+			      to_set & FUSE_SET_ATTR_ATIME_NOW ? now_ns() : to_ns(attr->st_atim));
 	if (e || (!ev.setattr.set_mode && !ev.setattr.set_owner && !ev.setattr.set_mtime))
 		return e;
 	nodes_not_plain(m->nodes, k);
@@ -444,8 +448,9 @@ void attrs_statfs(fuse_req_t req, fuse_ino_t nodeid)
 	host_unlock(m->host);
 	st.f_bsize = st.f_frsize = space.block;
 	st.f_blocks = space.blocks;
-	st.f_bfree = space.free;
-	st.f_bavail = space.avail;
+	const uint64_t kept = host_kept(m->host) / MAX(space.block, 1u);
+	st.f_bfree = space.free - MIN(space.free, kept);
+	st.f_bavail = space.avail - MIN(space.avail, kept);
 	st.f_ffree = st.f_favail = UINT32_MAX; /* no inode is allocated beforehand */
 	st.f_files += st.f_ffree;
 	st.f_namemax = NAME_BYTES_MAX;

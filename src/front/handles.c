@@ -11,6 +11,7 @@
  */
 #include "front/handles.h"
 #include "front/answer.h"
+#include "front/atime.h"
 #include "front/entries.h"
 #include "front/parked.h"
 #include "sys/clock.h"
@@ -183,6 +184,14 @@ enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, 
 	return e || was != size ? e : touch(m, k, file);
 }
 
+/* Once for each handle; whether the time has changed. */
+static bool note_access(struct mount *m, struct handle *h, const struct fuse_file_info *fi)
+{
+	return !(fi->flags & O_NOATIME) &&
+	       !__atomic_exchange_n(&h->accessed, true, __ATOMIC_RELAXED) &&
+	       atime_read(m, h->is.inode);
+}
+
 void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
@@ -203,6 +212,9 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 			handles_close(m, h);
 	}
 	notify_set_own(NULL);
+	/* Of reads from pages that the kernel has kept nothing is heard here. */
+	if (!e && fi->keep_cache && !h->write && note_access(m, h, fi))
+		notify_attr_now(m->notify, nodeid);
 	if (e)
 		answer_error(req, e);
 	else if (fuse_reply_open(req, fi))
@@ -270,11 +282,12 @@ void handles_read(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off,
 		  struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, fi);
 	(void)nodeid;
 
-	struct parked_read r = {.file = handles_of(m, fi)->file,
-				.off = (uint64_t)off,
-				.len = (uint32_t)MIN(size, MOUNT_WRITE_MAX)};
+	(void)note_access(m, h, fi); /* the kernel asks for the time after any read */
+	struct parked_read r = {
+		.file = h->file, .off = (uint64_t)off, .len = (uint32_t)MIN(size, MOUNT_WRITE_MAX)};
 	parked_read(m->parked, req, &r);
 }
 
@@ -339,7 +352,7 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 	(void)host_pace(m->host, size);
 	notify_set_own(&own);
 	/* A page that is refused is lost: it may take the last of the disk. */
-	enum err e = fi->writepage ? ERR_OK : host_room(m->host, size);
+	enum err e = fi->writepage ? ERR_OK : host_room(m->host, h->is.inode, size);
 	if (!e)
 		e = drop_privileges(req, h);
 	if (!e)
@@ -383,18 +396,7 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	answer_error(req, host_fsync(m->host));
 }
 
-static enum err check_room(struct mount *m, uint64_t len)
-{
-	struct files_space space;
-	enum err e = host_space(m->host, &space);
-
-	return !e && len / space.block > space.avail ? fail(ERR_NOSPC) : e;
-}
-
-/*
- * Bytes go to a log, where no room can be kept free for them.  So zeros are a hole, and to reserve
- * room means no more than to grow; but what could never be written is refused.
- */
+/* Zeros are a hole in any case; the room for what will be written there is kept apart from it. */
 static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
 {
 	struct mount *m = fuse_req_userdata(req);
@@ -402,7 +404,8 @@ static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t of
 	struct event ev = {.kind = EV_ZERO};
 	uint64_t size = 0;
 
-	enum err e = zeros ? ERR_OK : check_room(m, len);
+	enum err e =
+		mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : host_reserve(m->host, h->file, off, len);
 	if (!e)
 		e = size_of(m, &h->is, h->file, &size);
 	if (!e)
@@ -411,13 +414,15 @@ static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t of
 		return e;
 	if (!zeros && grows && off + len > size)
 		return handles_truncate(req, &h->is, h->file, off + len);
-	if (!zeros || (!grows && off >= size))
+	if (!zeros)
 		return touch(m, &h->is, h->file);
 	ev.zero.file = h->file;
 	ev.zero.off = off;
 	ev.zero.len = len;
 	ev.zero.keep_size = !grows;
-	return host_step(m->host, &ev);
+	ev.zero.keep_room = !(mode & FALLOC_FL_PUNCH_HOLE);
+	e = host_step(m->host, &ev);
+	return e || grows || off < size ? e : touch(m, &h->is, h->file);
 }
 
 void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, off_t len,

@@ -12,6 +12,7 @@
 #include "front/listing.h"
 #include "base/room.h"
 #include "front/answer.h"
+#include "front/atime.h"
 
 #define RUN 128 /* names under one hold of the lock */
 
@@ -404,6 +405,8 @@ static void read_page(struct page *p, fuse_ino_t nodeid, off_t off)
 	p->told = p->plus ? calloc(p->size / ENTRY_MIN + 1, sizeof(struct told)) : NULL;
 	enum err e =
 		p->buf && (p->told || !p->plus) ? answer_node(p->m, nodeid, &dir) : fail(ERR_NOMEM);
+	if (!e && off == 0)
+		(void)atime_read(p->m, dir.inode);
 	if (!e && (off == 0 || !p->l->list))
 		e = take(p->m, &dir, p->l, off == 0);
 	if (e) {

@@ -14,6 +14,7 @@
  * was agreed, and no more.
  */
 #include "front/mount.h"
+#include "front/atime.h"
 #include "front/attrs.h"
 #include "front/crew.h"
 #include "front/entries.h"
@@ -355,6 +356,7 @@ static void mount_free(struct mount *m)
 	nodes_free(m->nodes);
 	listing_fini(m);
 	numbers_fini(&m->open);
+	atime_fini(m);
 	free(m->link);
 	free(m->dir);
 	free(m);
@@ -519,10 +521,13 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 	m->gid = o->gid;
 	m->dir = strdup(dir);
 	m->link = calloc(1, sizeof(*m->link));
-	if (!e && m->dir && m->link)
-		return m;
-	mount_free(m);
-	return NULL;
+	m->atime.table = -1;
+	if (e || !m->dir || !m->link) {
+		mount_free(m);
+		return NULL;
+	}
+	atime_init(m);
+	return m;
 }
 
 static enum err serve(struct mount *m, const struct mount_options *o, struct rd *state)

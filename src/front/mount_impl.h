@@ -30,6 +30,10 @@ struct mount {
 	uint32_t uid, gid;
 	uint64_t own; /* atomic: this device's incarnation, as seen in ids of its inodes; 0 */
 	char *dir;
+	struct { /* under the host's lock */
+		int table; /* of mounts, to hear of its changes; or -1 */
+		bool never, always, no_dirs;
+	} atime;
 	struct ledger *ledger; /* NULL: it ends with a daemon that crashes */
 	struct mount_session *link; /* mount.c: to the kernel, and who wants to hear of the end */
 	struct crew *crew;

@@ -414,27 +414,11 @@ void nodes_state(struct nodes *t, const struct known *is, struct nodes_state *re
 	*ret = (struct nodes_state){.file = 0};
 	pthread_mutex_lock(&t->lock);
 	const struct knode *k = nodes_find_nodeid(t, is->nodeid);
-	const struct memo *m = nodes_memo_seen(t, is);
 	if (k) {
 		ret->file = k->open ? k->open->file : 0;
 		ret->detached = k->detached;
 		ret->retired = k->retired;
 	}
-	if (m) {
-		ret->has_atime = m->has_atime;
-		ret->atime_ns = m->atime_ns;
-		ret->atime_set_ns = m->atime_set_ns;
-	}
-	pthread_mutex_unlock(&t->lock);
-}
-
-void nodes_set_atime(struct nodes *t, const struct known *k, int64_t ns, int64_t now_ns)
-{
-	pthread_mutex_lock(&t->lock);
-	struct memo *m = nodes_memo(t, k);
-	m->has_atime = true;
-	m->atime_ns = ns;
-	m->atime_set_ns = now_ns;
 	pthread_mutex_unlock(&t->lock);
 }
 

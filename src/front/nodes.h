@@ -47,6 +47,7 @@ struct handle { /* one open file */
 	struct ledger_entry *entry; /* or NULL */
 	bool write; /* as given to EV_OPEN */
 	bool write_only; /* atomic: known to be, so it cannot be mapped */
+	bool accessed; /* atomic: a read through it has seen to the access time */
 	bool plain; /* atomic: known to have no setuid or setgid bit and no capability */
 	struct handle *next, *prev;
 };
@@ -77,12 +78,9 @@ struct nodes_state {
 	uint64_t file; /* number of the newest handle; 0: none is open */
 	bool detached; /* an old version: no lookup finds it */
 	bool retired; /* detached, as a directory that was removed here */
-	bool has_atime;
-	int64_t atime_ns, atime_set_ns; /* the second: when a program set the first */
 };
 void nodes_state(struct nodes *t, const struct known *k, struct nodes_state *ret);
 bool nodes_is_written(struct nodes *t, const struct known *k); /* open for writing */
-void nodes_set_atime(struct nodes *t, const struct known *k, int64_t ns, int64_t now_ns);
 void nodes_not_plain(struct nodes *t, const struct known *k); /* struct handle says so */
 /*
  * The kernel is about to be told that name in parent is inode, of which dir says whether it is a

@@ -14,11 +14,9 @@ struct memo { /* what outlives the last handle of a file, for a while */
 	uint64_t nodeid; /* 0: nothing */
 	/* The kernel's pages are of version, and of what was written over it through this node. */
 	struct dot version;
-	int64_t atime_ns, atime_set_ns;
 	bool paged; /* version is valid */
 	bool wrote; /* there were writers since */
 	bool changed; /* another version came since */
-	bool has_atime;
 };
 struct knode {
 	uint64_t nodeid;

@@ -12,7 +12,7 @@
  *		finds nothing.
  *	recent	the last that it was told of: answers on their way, after which it must be told
  *		again.
- *	memos	of files closed last, of what version the kernel's pages are, and access times.
+ *	memos	of files closed last, of what version the kernel's pages are.
  *		What is forgotten for want of room is read again.
  */
 #include "front/nodes_impl.h"
@@ -158,7 +158,7 @@ void nodes_memo_keep(struct nodes *t, const struct knode *k)
 	struct memo m = k->memo;
 
 	m.nodeid = k->nodeid;
-	if (m.paged || m.has_atime)
+	if (m.paged)
 		(void)add(t, k->inode, &m);
 }
 
@@ -184,34 +184,24 @@ void nodes_memos_changed(struct nodes *t)
 /* That it may have changed is not said: for the next daemon all may have. */
 void nodes_memo_put(const struct memo *m, struct wr *to)
 {
-	wr_u8(to, (uint8_t)((m->paged ? IS_PAGED : 0) | (m->wrote ? HAS_WRITERS : 0) |
-			    (m->has_atime ? HAS_ATIME : 0)));
+	wr_u8(to, (uint8_t)((m->paged ? IS_PAGED : 0) | (m->wrote ? HAS_WRITERS : 0)));
 	if (m->paged) {
 		wr_u64(to, m->version.inc);
 		wr_u64(to, m->version.op);
-	}
-	if (m->has_atime) {
-		wr_u64(to, (uint64_t)m->atime_ns);
-		wr_u64(to, (uint64_t)m->atime_set_ns);
 	}
 }
 
 struct memo nodes_memo_read(uint64_t nodeid, struct rd *r)
 {
 	const uint8_t flags = rd_u8(r);
-	struct memo m = {.nodeid = nodeid,
-			 .paged = flags & IS_PAGED,
-			 .wrote = flags & HAS_WRITERS,
-			 .has_atime = flags & HAS_ATIME};
+	struct memo m = {.nodeid = nodeid, .paged = flags & IS_PAGED, .wrote = flags & HAS_WRITERS};
 
 	if (m.paged) {
 		m.version.inc = rd_u64(r);
 		m.version.op = rd_u64(r);
 	}
-	if (m.has_atime) {
-		m.atime_ns = (int64_t)rd_u64(r);
-		m.atime_set_ns = (int64_t)rd_u64(r);
-	}
+	if (flags & HAS_ATIME) /* from a daemon that had them nowhere else */
+		(void)rd_span(r, 16);
 	return m;
 }
 

@@ -361,7 +361,58 @@ enum err host_keys(struct host *h, uint32_t epoch, struct seal_keys *ret)
 
 /* ---- contents ---- */
 
-enum err host_room(struct host *h, size_t len)
+static uint64_t disk_free(const struct files_space *s)
+{
+	return s->blocks ? s->avail * s->block : UINT64_MAX; /* some tell no size */
+}
+
+static enum err reserve(struct host *h, struct event *ev)
+{
+	struct actions a;
+
+	enum err e = host_begin(h, ev, &a);
+	if (!e) {
+		h->kept_bytes = ev->reserve.unused + MIN(ev->reserve.unused, HOST_TWICE_BYTES);
+		h->kept_known = true;
+	}
+	host_end(h, &a);
+	return e;
+}
+
+enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
+{
+	struct event ev = {.kind = EV_RESERVE, .reserve = {file, off, len}};
+	struct files_space s;
+
+	enum err e = files_space(h->files, &s);
+	if (e)
+		return e;
+	const uint64_t have = disk_free(&s), unsealed = h->unsealed;
+	h->credit = 0;
+	ev.reserve.most = have - MIN(have, unsealed);
+	return reserve(h, &ev);
+}
+
+uint64_t host_kept(struct host *h)
+{
+	struct event ev = {.kind = EV_RESERVE};
+
+	if (h->kept_known && !h->kept_bytes)
+		return 0;
+	return reserve(h, &ev) ? 0 : h->kept_bytes;
+}
+
+static bool has_reserved(struct host *h, struct inode_id inode)
+{
+	struct node_stat s;
+
+	host_lock(h);
+	const bool has = !node_stat(h->node, inode, 0, &s) && s.reserved;
+	host_unlock(h);
+	return has;
+}
+
+enum err host_room(struct host *h, struct inode_id inode, size_t len)
 {
 	struct files_space s;
 
@@ -370,11 +421,13 @@ enum err host_room(struct host *h, size_t len)
 	enum err e = files_space(h->files, &s);
 	if (e)
 		return e;
+	const uint64_t have = disk_free(&s);
 	const uint64_t need =
 		2 * len + h->unsealed + MIN(s.data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
-	const uint64_t have = s.blocks ? s.avail * s.block : UINT64_MAX; /* some tell no size */
-	h->credit = have < need ? 0 : (int64_t)MIN((have - need) / 4, (uint64_t)CREDIT_MAX);
-	return have < need ? fail(ERR_NOSPC) : ERR_OK;
+	const uint64_t left = have - MIN(have, need);
+	const uint64_t kept = h->kept_known && h->kept_bytes <= left ? h->kept_bytes : host_kept(h);
+	h->credit = (int64_t)MIN((left - MIN(left, kept)) / 4, (uint64_t)CREDIT_MAX);
+	return have < need || (left < kept && !has_reserved(h, inode)) ? fail(ERR_NOSPC) : ERR_OK;
 }
 
 enum err host_data(struct host *h, struct bytes data, struct event *ev)

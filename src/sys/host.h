@@ -113,7 +113,12 @@ bool host_pace(struct host *h, size_t bytes);
 /* Before a write that can still be refused, without the lock.  The data log gives room back when
  * its bytes are in packs and the index has committed that.  ERR_NOSPC: len more bytes would not
  * leave room for both.  The unchanged rest of chunks that are written into is not counted. */
-enum err host_room(struct host *h, size_t len) MUST_USE;
+enum err host_room(struct host *h, struct inode_id inode, size_t len) MUST_USE;
+#define HOST_TWICE_BYTES (UINT64_C(256) << 20) /* of reserved ones: for the data log, too */
+/* Keep room for a range of an open file, which host_room() then gives to no other file; likewise
+ * without the lock.  ERR_NOSPC, ERR_FBIG. */
+enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len) MUST_USE;
+uint64_t host_kept(struct host *h); /* bytes of the disk, for all such files */
 /* Write bytes to the data log for an EV_WRITE, and fill in address, sum and length; any thread, no
  * lock. */
 enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;

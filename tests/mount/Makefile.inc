@@ -38,6 +38,8 @@ MOUNT_TESTS += tests/mount/two-rogue.py
 EXTRA_DIST += tests/mount/rogues.py
 # What a daemon does when nothing is asked of it.
 MOUNT_TESTS += tests/mount/rest.py tests/mount/thrift.py
+# What one device alone knows of a file.
+MOUNT_TESTS += tests/mount/notes.py
 # A mount over the crash of a daemon that systemd starts again.
 MOUNT_TESTS += tests/mount/revive.py
 # On and beside images of the kernel's own file systems.

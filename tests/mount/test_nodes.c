@@ -342,23 +342,6 @@ static void test_pages(void **state)
 	nodes_free(t);
 }
 
-/* The access time that a program set outlives the handles, too. */
-static void test_atime(void **state)
-{
-	struct nodes *t = nodes_new();
-	(void)state;
-
-	const struct known k = known(t, tell(t, NODES_ROOT, "a", 4));
-	nodes_set_atime(t, &k, 70, 80);
-	struct handle *h = open_as(t, k.nodeid, 9, false);
-	assert_int_equal(state_of(t, k.nodeid).atime_ns, 70);
-	nodes_set_atime(t, &k, 71, 81);
-	nodes_close_handle(t, h);
-	struct nodes_state s = state_of(t, k.nodeid);
-	assert_true(s.has_atime && s.atime_ns == 71 && s.atime_set_ns == 81 && !s.file);
-	nodes_free(t);
-}
-
 /* Random traffic keeps all invariants, and in the end nothing is left. */
 static void test_random(void **state)
 {
@@ -545,7 +528,6 @@ static void test_hand_over(void **state)
 	assert_int_equal(nodes_tell_stub(t, NODES_ROOT, bytes_text("s"), &stub), ERR_OK);
 	nodes_untell(t, NODES_ROOT, bytes_text("b"), tell(t, NODES_ROOT, "b", 8));
 	assert_false(keep(t, tell(t, NODES_ROOT, "closed", 9), (struct dot){7, 9}, false));
-	nodes_set_atime(t, &(struct known){ids_ino(ino(9)), ino(9)}, 70, 80);
 	tell_many(t, old); /* more than a first table has room for */
 	nodes_hand_over(t, &w);
 	struct rd r = rd_of(wr_view(&w));
@@ -564,7 +546,6 @@ static void test_hand_over(void **state)
 	assert_true(state_of(next, old).detached);
 	assert_true(keep(next, old, (struct dot){7, 3}, false));
 	assert_true(keep(next, ids_ino(ino(9)), (struct dot){7, 9}, false));
-	assert_int_equal(state_of(next, ids_ino(ino(9))).atime_ns, 70);
 	assert_true(state_of(next, gone).retired);
 	assert_true(state_of(next, stub).detached);
 	assert_int_equal(nodes_nodeid(next, ino(5)), nodes_nodeid(t, ino(5)));
@@ -646,7 +627,6 @@ int main(void)
 		cmocka_unit_test(test_names_move),
 		cmocka_unit_test(test_untold_name_is_due),
 		cmocka_unit_test(test_pages),
-		cmocka_unit_test(test_atime),
 		cmocka_unit_test(test_random),
 		cmocka_unit_test(test_stub),
 		cmocka_unit_test(test_made_up),

@@ -6,6 +6,13 @@ tests_unit_test_roster_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_roster_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_roster_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_notes
+TESTS += tests/unit/test_notes
+tests_unit_test_notes_SOURCES = tests/unit/test_notes.c
+tests_unit_test_notes_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_notes_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_notes_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_extents tests/unit/test_fetch
 TESTS += tests/unit/test_extents tests/unit/test_fetch
 tests_unit_test_extents_SOURCES = tests/unit/test_extents.c tests/unit/failing.h

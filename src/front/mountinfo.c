@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+/* mountinfo.c - see mountinfo.h */
+#include "front/mountinfo.h"
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Blanks and the like are written as \ooo. */
+static void unescape(char *s)
+{
+	char *to = s;
+
+	while (*s) {
+		if (s[0] == '\\' && s[1] >= '0' && s[1] <= '3' && s[2] && s[3]) {
+			*to++ = (char)((s[1] - '0') << 6 | (s[2] - '0') << 3 | (s[3] - '0'));
+			s += 4;
+		} else {
+			*to++ = *s++;
+		}
+	}
+	*to = 0;
+}
+
+static bool parse(char *line, struct mountinfo *ret)
+{
+	char *save, *word = strtok_r(line, " ", &save), *numbers = NULL;
+	bool last = false;
+
+	*ret = (struct mountinfo){.on = NULL};
+	for (int k = 0; word; k++, word = strtok_r(NULL, " ", &save)) {
+		if (k == 2)
+			numbers = word;
+		else if (k == 4)
+			ret->on = word;
+		else if (k == 5)
+			ret->options = word;
+		else if (last)
+			break;
+		last = k > 5 && strcmp(word, "-") == 0;
+	}
+	char *minor = numbers ? strchr(numbers, ':') : NULL;
+	if (!word || !minor || !ret->on)
+		return false;
+	ret->ours = strcmp(word, "fuse.peerfs") == 0;
+	ret->number = strncmp(numbers, "0:", 2) == 0 ? (unsigned)strtoul(minor + 1, NULL, 10) : 0;
+	unescape(ret->on);
+	return true;
+}
+
+void mountinfo_each(void (*show)(void *arg, const struct mountinfo *l), void *arg)
+{
+	FILE *f = fopen(MOUNTINFO_PATH, "re");
+	char *line = NULL;
+	size_t room = 0;
+	struct mountinfo l;
+
+	while (f && getline(&line, &room, f) > 0)
+		if (parse(line, &l))
+			show(arg, &l);
+	free(line);
+	if (f)
+		(void)fclose(f);
+}

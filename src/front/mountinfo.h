@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+/* mountinfo.h - the mounts that this process sees, as /proc/self/mountinfo has them: proc(5) */
+#ifndef MOUNTINFO_H
+#define MOUNTINFO_H
+
+#include <stdbool.h>
+
+#define MOUNTINFO_PATH "/proc/self/mountinfo"
+
+struct mountinfo {
+	unsigned number; /* the device's minor one; 0 for a real device */
+	char *on, *options; /* of this mount, not of its file system; borrowed */
+	bool ours; /* of our kind */
+};
+/* Show each; of those on one directory the last covers the others.  Without the file: none. */
+void mountinfo_each(void (*show)(void *arg, const struct mountinfo *l), void *arg);
+
+#endif
