@@ -43,10 +43,11 @@ static uint64_t on_limit(void *arg, const struct log_inc *i)
 /* How many bundles of an incarnation the roster vouches for. */
 static uint64_t granted(struct node *n, uint64_t inc, bool welcome)
 {
+	const struct log_inc *i = log_find(n->log, inc);
 	const struct vector *vec;
 	uint64_t most = 0;
 
-	for (uint32_t k = 0; (vec = roster_grant(n->roster, &k, welcome));) {
+	for (uint32_t k = 0; (vec = roster_grant(n->roster, &k, welcome, i ? &i->device : NULL));) {
 		const uint64_t seq = log_meant(n->log, vec, inc);
 		most = MAX(most, seq);
 	}
@@ -204,7 +205,7 @@ enum err node_accept_decided(struct node *n)
 		const struct braked *h = brake_at(n->brake, k);
 		const struct where in = stands(n, h);
 		const struct log_inc *i = log_find(n->log, in.inc);
-		if (!may_decide(n) || let_go(n, in) || (i && on_limit(n, i) != UINT64_MAX))
+		if (!may_decide(n) || let_go(n, in) || (i && on_limit(n, i) < in.seq))
 			e = brake_release(n->brake, &n->step, h->inc);
 	}
 	return e;

@@ -64,8 +64,10 @@ uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct 
 		      uint64_t inc);
 /* What is vouched for: the vectors of such records, and of those that accept what a brake held;
  * with welcome also those of admissions: a new member begins with what the members had.  One after
- * another, *k from 0; NULL: no more. */
-const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome);
+ * another, *k from 0; NULL: no more.  of: whose bundles are asked about, or NULL; a device that
+ * limits itself does not vouch for its own by that. */
+const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
+				  const struct device_id *of);
 /* Whether held has all that the records which limit somebody vouch for: of such devices nothing
  * else that counts is to come. */
 bool roster_covered(const struct roster *r, const struct vector *held);

@@ -191,10 +191,15 @@ uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct 
 	return limit;
 }
 
-const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome)
+const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
+				  const struct device_id *of)
 {
+	const uint32_t device = of ? roster_device(r, of) : SEATS_NONE;
+
 	while (*k < r->vecs_count) {
 		const struct record_held *h = &r->at[r->vecs[(*k)++]];
+		if (h->limits && h->author == device && h->subject == device)
+			continue;
 		if (h->limits || (h->counts && h->m.kind == MEMBER_ACCEPT) ||
 		    (welcome && h->counts && h->m.kind == MEMBER_ADD))
 			return h->m.vec;

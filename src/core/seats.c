@@ -19,6 +19,18 @@ static bool last_admin(const struct seats *s, uint32_t subject)
 	return s->at[subject].role == ROLE_ADMIN && s->admins == 1;
 }
 
+/* Whether nobody else has said yet how much of its log is accepted. */
+static bool is_open(const struct seat *seat)
+{
+	return seat->role != ROLE_NONE || seat->left;
+}
+
+/* Whether a writer speaks of itself.  The vector of one who may not write is nobody's word. */
+static bool leaves(const struct seats *s, const struct seats_act *a)
+{
+	return a->author == a->subject && s->at[a->subject].role >= ROLE_WRITER;
+}
+
 bool seats_allowed(const struct seats *s, const struct seats_act *a)
 {
 	enum role role = s->at[a->subject].role;
@@ -31,8 +43,8 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 	case MEMBER_ROLE:
 		return by_admin(s, a) && role != ROLE_NONE &&
 		       (a->m->role == ROLE_ADMIN || !last_admin(s, a->subject)); /* I1 */
-	case MEMBER_REMOVE:
-		return by_admin(s, a) && role != ROLE_NONE && !last_admin(s, a->subject);
+	case MEMBER_REMOVE: /* also if it has just left: a thief must not get there first */
+		return by_admin(s, a) && is_open(&s->at[a->subject]) && !last_admin(s, a->subject);
 	case MEMBER_RETIRE:
 		return (by_admin(s, a) || a->author == a->subject) && role != ROLE_NONE &&
 		       !last_admin(s, a->subject);
@@ -43,8 +55,9 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 	case MEMBER_ACCEPT: /* also what one had written who is no member any more */
 	case MEMBER_REJECT: /* whoever made a mass change must not be the one to wave it through */
 		return s->at[a->author].role >= ROLE_WRITER && a->author != a->subject &&
-		       (a->m->kind == MEMBER_ACCEPT || by_admin(s, a) ? s->at[a->subject].ever
-								      : role != ROLE_NONE);
+		       (a->m->kind == MEMBER_ACCEPT || by_admin(s, a)
+				? s->at[a->subject].ever
+				: is_open(&s->at[a->subject]));
 	default:
 		return false;
 	}
@@ -54,10 +67,11 @@ bool seats_limits(const struct seats *s, const struct seats_act *a)
 {
 	switch (a->m->kind) {
 	case MEMBER_REMOVE:
-	case MEMBER_RETIRE:
 		return true;
-	case MEMBER_REJECT: /* of one that is gone it only says that an admin has looked */
-		return s->at[a->subject].role != ROLE_NONE;
+	case MEMBER_RETIRE:
+		return a->author != a->subject || leaves(s, a);
+	case MEMBER_REJECT: /* of one that was put out it only says that an admin has looked */
+		return is_open(&s->at[a->subject]);
 	case MEMBER_ROLE:
 		return a->m->role < ROLE_WRITER && s->at[a->subject].role >= ROLE_WRITER;
 	default:
@@ -83,6 +97,7 @@ static void join(struct seats *s, const struct seats_act *a, uint32_t number)
 		return;
 	s->members += !seat->ever;
 	seat->ever = true;
+	seat->left = false;
 	seat->named = number;
 	set_role(s, a->subject, a->m->kind == MEMBER_FOUND ? ROLE_ADMIN : (enum role)a->m->role);
 }
@@ -101,6 +116,7 @@ bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 		return true;
 	case MEMBER_REMOVE:
 	case MEMBER_RETIRE:
+		s->at[a->subject].left = leaves(s, a);
 		set_role(s, a->subject, ROLE_NONE);
 		return true;
 	case MEMBER_ADDR:

@@ -14,9 +14,10 @@
 struct seat { /* what is known of one device */
 	enum role role;
 	bool ever; /* it was a member once */
+	bool left; /* it was a writer until it retired by its own word */
 	uint32_t named, addr; /* records that say so, or SEATS_NONE */
 };
-#define SEAT_EMPTY ((struct seat){ROLE_NONE, false, SEATS_NONE, SEATS_NONE})
+#define SEAT_EMPTY ((struct seat){ROLE_NONE, false, false, SEATS_NONE, SEATS_NONE})
 struct seats {
 	struct seat *at; /* by device number; the owner's */
 	uint32_t admins, members; /* members: ever */

@@ -213,6 +213,72 @@ static void test_rejected_everywhere(void **state)
 	pair_fini(&p);
 }
 
+static void retires(struct side *s)
+{
+	struct event ev = {.kind = EV_ADMIT,
+			   .member = {MEMBER_RETIRE, s->config.device.pub, ROLE_NONE}};
+
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+/* To leave is no way round the brake: the word is still that of those who stay. */
+static void test_its_author_leaves(void **state)
+{
+	struct node_aside held[4];
+	struct pair p;
+
+	(void)state;
+	for (int reject = 0; reject < 2; reject++) {
+		begin(&p);
+		b_removes(&p, 0, 30);
+		retires(&p.b);
+		pair_run(&p);
+		assert_int_equal(pair_entries(&p.a), FILES - 12);
+		assert_int_equal(aside(&p.a, held), 1);
+		assert_int_equal(held[0].why, ASIDE_BRAKE);
+		assert_int_equal(decide(&p.a, reject ? MEMBER_REJECT : MEMBER_ACCEPT), ERR_OK);
+		pair_run(&p);
+		assert_int_equal(pair_entries(&p.a), FILES - (reject ? 12 : 30));
+		assert_int_equal(aside(&p.a, held), reject);
+		assert_true(!reject || held[0].why == ASIDE_LIMIT);
+		pair_fini(&p);
+	}
+}
+
+/* Nor round a rejection or a removal that it has not heard of, whichever record counts first; nor
+ * does a reader that leaves speak for it. */
+static void test_it_leaves_meanwhile(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	for (unsigned k = 0; k < 24; k++) {
+		begin(&p);
+		struct side *c = pair_add(&p, "c");
+		pair_let_in(&p.a, c, k % 3 ? ROLE_WRITER : ROLE_READER);
+		pair_meet(&p.a, &p.b);
+		pair_run(&p);
+		b_removes(&p, 0, 30);
+		pair_meet(&p.b, c);
+		pair_run(&p);
+		assert_int_equal(pair_entries(c), FILES - 30); /* it has no brake */
+		pair_wait(&p, 1000 * k); /* other hashes, another order */
+		retires(k % 3 ? &p.b : c);
+		pair_run(&p);
+		if (k % 3) {
+			struct event ev = {.kind = EV_ADMIT};
+			ev.member.what = k % 3 == 1 ? MEMBER_REJECT : MEMBER_REMOVE;
+			ev.member.subject = p.b.config.device.pub;
+			assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		}
+		pair_meet(&p.a, c);
+		pair_run(&p);
+		assert_int_equal(pair_entries(&p.a), FILES - 12);
+		assert_true(k % 3 == 0 || pair_entries(c) == FILES - 12);
+		pair_fini(&p);
+	}
+}
+
 /* Who lets a mass change go on does not take in with it what was rejected before: that is asked for
  * by itself. */
 static void test_accepted_after_a_rejection(void **state)
@@ -702,6 +768,8 @@ int main(void)
 		cmocka_unit_test(test_accepted_for_all),
 		cmocka_unit_test(test_accepted_alone),
 		cmocka_unit_test(test_rejected_everywhere),
+		cmocka_unit_test(test_its_author_leaves),
+		cmocka_unit_test(test_it_leaves_meanwhile),
 		cmocka_unit_test(test_accepted_after_a_rejection),
 		cmocka_unit_test(test_set_aside_and_taken_in),
 		cmocka_unit_test(test_held_over_a_restart),

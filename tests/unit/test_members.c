@@ -16,7 +16,7 @@ static uint64_t granted(const struct roster *r, uint64_t inc, bool welcome)
 	const struct vector *vec;
 	uint64_t most = 0;
 
-	for (uint32_t k = 0; (vec = roster_grant(r, &k, welcome));)
+	for (uint32_t k = 0; (vec = roster_grant(r, &k, welcome, NULL));)
 		most = MAX(most, vector_get(vec, inc));
 	return most;
 }
