@@ -6,10 +6,16 @@
  * its priority and adds the time itself; on a terminal we print both.  A line is one write(2), so
  * that lines of several threads never mix.  The level is the process's: there is one stderr.
  * Control characters, which names from peers may hold, are shown as '?': nobody repaints the
- * owner's terminal.
+ * owner's terminal.  And nobody fills the disk by having the same said again and again: lines that
+ * differ in their numbers alone share a budget, unless all is asked for (REPORT_DEBUG).
  */
 #include "sys/report.h"
 #include "base/bytes.h"
+#include "base/hash.h"
+#include "sys/budget.h"
+#include "sys/clock.h"
+#include <ctype.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,6 +24,9 @@
 #include <unistd.h>
 
 #define LINE_MAX_BYTES 1024
+#define NOTE_BYTES 64 /* of them, for what is said of lines that are left out */
+#define KINDS 256
+#define KIND_LETTERS 64
 
 static atomic_int most = REPORT_INFO;
 
@@ -55,6 +64,29 @@ static size_t line_start(enum report_level level, char *line, size_t room)
 	return (size_t)n;
 }
 
+/* Whether a line is left out; *missed: how many like it were, since the last that was not. */
+static bool is_too_many(const char *text, size_t len, uint64_t *missed)
+{
+	static struct {
+		uint64_t full_ms, missed;
+	} kinds[KINDS];
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	uint8_t words[KIND_LETTERS];
+	size_t count = 0;
+
+	for (size_t k = 0; k < len && count < sizeof(words); k++)
+		if (isalpha((unsigned char)text[k]) && !isxdigit((unsigned char)text[k]))
+			words[count++] = (uint8_t)text[k];
+	const size_t kind = hash_xxh((struct bytes){words, count}, 0) % KINDS;
+	(void)pthread_mutex_lock(&lock);
+	const bool may = budget_take_one(&kinds[kind].full_ms, REPORT_BURST, REPORT_EACH_MS,
+					 clock_usec() / 1000);
+	*missed = kinds[kind].missed;
+	kinds[kind].missed = may ? 0 : *missed + 1;
+	(void)pthread_mutex_unlock(&lock);
+	return !may;
+}
+
 void report(enum report_level level, const char *format, ...)
 {
 	char line[LINE_MAX_BYTES];
@@ -65,9 +97,21 @@ void report(enum report_level level, const char *format, ...)
 		return;
 	size_t start = line_start(level, line, sizeof(line));
 	va_start(ap, format);
-	int n = vsnprintf(line + start, sizeof(line) - start - 1, format, ap);
+	int n = vsnprintf(line + start, sizeof(line) - start - NOTE_BYTES, format, ap);
 	va_end(ap);
-	size_t len = start + (n < 0 ? 0 : MIN((size_t)n, sizeof(line) - start - 2));
+	size_t len = start + (n < 0 ? 0 : MIN((size_t)n, sizeof(line) - start - NOTE_BYTES - 1));
+	uint64_t missed = 0;
+	const bool out = atomic_load_explicit(&most, memory_order_relaxed) < REPORT_DEBUG &&
+			 is_too_many(line + start, len - start, &missed);
+	errno = saved;
+	if (out && missed)
+		return;
+	if (out)
+		len += (size_t)snprintf(line + len, NOTE_BYTES,
+					" (most such lines are left out now)");
+	else if (missed)
+		len += (size_t)snprintf(line + len, NOTE_BYTES, " (%llu such were left out)",
+					(unsigned long long)missed);
 	for (size_t k = start; k < len; k++)
 		if ((unsigned char)line[k] < ' ' || line[k] == 0x7f)
 			line[k] = '?';

@@ -6,6 +6,9 @@
 #include "base/err.h"
 #include <stdbool.h>
 
+#define REPORT_BURST 1000 /* lines of one kind at once */
+#define REPORT_EACH_MS 60000 /* and then one in so long */
+
 enum report_level { REPORT_ERROR = 0, REPORT_WARN, REPORT_INFO, REPORT_DEBUG };
 void report_level(enum report_level most);
 /* One line, prefixed "<3>".. for journald when JOURNAL_STREAM is set, else with time and level. */
