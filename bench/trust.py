@@ -151,7 +151,8 @@ def main():
         figure.add_argument("--dir", help="where the scratch directory is made")
         if measure is log:
             figure.add_argument("--records", type=int, default=10_000_000)
-            figure.add_argument("--each", type=int, default=65_536, help="records in a bundle")
+            figure.add_argument("--each", type=int, default=2048,
+                                help="records in a bundle; more than this are set aside")
             figure.add_argument("--deep", action="store_true",
                                 help="so many directories, each in the last; then a bundle of moves")
         else:

@@ -20,6 +20,7 @@
 #define BUNDLE_BYTES_MAX (5u << 20) /* whole, encoded */
 #define BUNDLE_BODY_MAX SEAL_PLAIN_MAX /* after inflation */
 #define BUNDLE_RECORDS_MAX 65536
+#define BUNDLE_RECORDS_STEP 2048 /* no more are put in one, or applied unasked: core/brake.h */
 
 /*
  * The first bytes of a bundle's hash, wherever another bundle names it by number: a device that

@@ -84,12 +84,28 @@ static enum err held_add(struct brake *b, const struct braked *h)
 	return ERR_OK;
 }
 
+static void held_write(struct wr *w, const struct braked *h)
+{
+	wr_u64(w, h->from);
+	wr_u64(w, (uint64_t)h->wall_ms);
+	if (h->why > BRAKE_MASS)
+		wr_u8(w, (uint8_t)h->why);
+}
+
+static enum err held_read(struct rd *r, struct braked *h)
+{
+	h->from = rd_u64(r);
+	h->wall_ms = (int64_t)rd_u64(r);
+	h->why = rd_left(r) ? (enum brake_why)rd_u8(r) : BRAKE_MASS;
+	return rd_done(r) && h->why && h->why <= BRAKE_FULL ? ERR_OK : fail(ERR_DAMAGED);
+}
+
 /* One that was not held; from 0: one that was, no longer. */
 static enum err set(struct brake *b, const struct braked *h)
 {
 	struct braked *old = held_of(b, h->inc);
 	struct step_key k;
-	uint8_t value[16];
+	uint8_t value[17];
 	struct wr w = {.at = value, .room = sizeof(value)};
 
 	row_key(&k, h->inc);
@@ -98,8 +114,7 @@ static enum err set(struct brake *b, const struct braked *h)
 			*old = b->held[--b->held_count];
 		return kv_del(b->kv, step_key_view(&k));
 	}
-	wr_u64(&w, h->from);
-	wr_u64(&w, (uint64_t)h->wall_ms);
+	held_write(&w, h);
 	enum err e = kv_put(b->kv, step_key_view(&k), wr_view(&w));
 	return e ? e : held_add(b, h);
 }
@@ -111,8 +126,7 @@ static enum err decide(struct brake *b, struct step *s, const struct braked *h)
 
 	if (w) {
 		wr_u64(w, h->inc);
-		wr_u64(w, h->from);
-		wr_u64(w, (uint64_t)h->wall_ms);
+		held_write(w, h);
 		step_entry_end(s, mark);
 	}
 	return set(b, h);
@@ -122,19 +136,18 @@ enum err brake_replay(struct brake *b, struct bytes body)
 {
 	struct rd r = rd_of(body);
 	struct braked h = {.inc = rd_u64(&r)};
+	enum err e = held_read(&r, &h);
 
-	h.from = rd_u64(&r);
-	h.wall_ms = (int64_t)rd_u64(&r);
-	return rd_done(&r) ? set(b, &h) : fail(ERR_DAMAGED);
+	return e ? e : set(b, &h);
 }
 
 static enum err load(void *arg, struct bytes key, struct bytes value)
 {
 	struct rd rk = {.at = key.at + 2, .end = key.at + key.len}, r = rd_of(value);
-	struct braked h = {.inc = rd_be64(&rk), .from = rd_u64(&r)};
+	struct braked h = {.inc = rd_be64(&rk)};
+	enum err e = held_read(&r, &h);
 
-	h.wall_ms = (int64_t)rd_u64(&r);
-	return rd_done(&r) ? held_add(arg, &h) : fail(ERR_DAMAGED);
+	return e ? e : held_add(arg, &h);
 }
 
 enum err brake_load(struct brake *b)
@@ -236,12 +249,11 @@ static bool too_much(const struct brake *b, const struct counted *c)
 	return c->sum > b->limits.files && c->sum * 100 > c->base * b->limits.percent;
 }
 
-enum err brake_look(struct brake *b, struct step *s, const struct bundle *of,
-		    const struct brake_tree *tree, bool *held)
+static enum err look_at_mass(struct brake *b, const struct bundle *of,
+			     const struct brake_tree *tree, enum brake_why *why)
 {
 	enum err e = ERR_OK;
 
-	*held = false;
 	if (b->limits.percent == 0 || of->count == 0)
 		return ERR_OK;
 	struct counted *c = counted_of(b, &of->head.device);
@@ -256,8 +268,132 @@ enum err brake_look(struct brake *b, struct step *s, const struct bundle *of,
 	}
 	if (e || !c->now || !too_much(b, c))
 		return e;
-	*held = true;
+	*why = BRAKE_MASS;
 	counted_fini(c); /* when it is accepted it begins anew */
 	c->device = of->head.device;
-	return decide(b, s, &(struct braked){of->head.inc, of->head.seq, s->wall_ms});
+	return ERR_OK;
+}
+
+/* ---- nesting ---- */
+
+/*
+ * The directories as if each record of the bundle took effect.  One that loses against another's
+ * does not, so a liar can make them look flatter than they are: once, for the next bundle is
+ * measured against the tree.
+ */
+struct nesting {
+	const struct brake_tree *tree;
+	struct map *dirs; /* directory -> struct nested, of those that the bundle concerns */
+	uint32_t moves, steps; /* so far */
+};
+struct nested {
+	struct inode_id parent;
+	uint32_t depth, moves; /* depth: 0, or what it was after so many moves */
+};
+
+static struct bytes id_bytes(const struct inode_id *i)
+{
+	return (struct bytes){(const uint8_t *)i, sizeof(*i)};
+}
+
+/* false: it is the root, or no directory. */
+static bool nested_get(const struct nesting *n, struct inode_id dir, struct nested *ret)
+{
+	struct bytes value;
+
+	*ret = (struct nested){.depth = 0};
+	if (!map_get(n->dirs, id_bytes(&dir), &value))
+		return n->tree->parent(n->tree->arg, dir, &ret->parent);
+	memcpy(ret, value.at, sizeof(*ret));
+	return true;
+}
+
+static enum err nested_put(struct nesting *n, struct inode_id dir, struct inode_id parent,
+			   uint32_t depth)
+{
+	const struct nested d = {parent, depth, n->moves};
+
+	return map_put(n->dirs, id_bytes(&dir), (struct bytes){(const uint8_t *)&d, sizeof(d)});
+}
+
+/* dir comes to stand in parent.  ERR_TOOBIG: BRAKE_DEEP.  The view walks all the way up for a move,
+ * and not at all for a new directory: so only the latter may end where the depth is known. */
+static enum err nest(struct nesting *n, struct inode_id dir, struct inode_id parent, bool is_move)
+{
+	struct inode_id at = parent;
+	uint32_t depth = 1;
+	struct nested d;
+
+	n->moves += is_move;
+	for (; !inode_equal(at, dir) && nested_get(n, at, &d); at = d.parent) {
+		const bool known = d.depth && d.moves == n->moves;
+		depth += known ? d.depth : 1;
+		if (depth > BRAKE_DEPTH || ++n->steps > BRAKE_STEPS)
+			return ERR_TOOBIG;
+		if (known)
+			break;
+	}
+	if (inode_equal(at, dir))
+		return ERR_OK; /* a cycle: some move is skipped */
+	enum err e =
+		nested_get(n, parent, &d) ? nested_put(n, parent, d.parent, depth - 1) : ERR_OK;
+	return e ? e : nested_put(n, dir, parent, depth);
+}
+
+static enum err look_at_nesting(const struct bundle *of, const struct brake_tree *tree)
+{
+	struct nesting n = {.tree = tree, .dirs = map_new()};
+	enum err e = n.dirs ? ERR_OK : fail(ERR_NOMEM);
+
+	for (uint32_t k = 0; k < of->count && !e; k++) {
+		const struct record *r = &of->records[k];
+		struct nested was;
+		if (r->kind == REC_INODE && r->ino.has_birth && !nested_get(&n, r->inode, &was))
+			e = nest(&n, r->inode, r->ino.birth.parent, false);
+		if (r->kind != REC_LINK || !(r->link.has_place || r->link.has_prev))
+			continue;
+		const struct inode_id to =
+			(r->link.has_place ? r->link.place : r->link.prev).parent;
+		if (nested_get(&n, r->inode, &was) && !inode_equal(was.parent, to))
+			e = nest(&n, r->inode, to, true);
+	}
+	map_free(n.dirs);
+	return e;
+}
+
+static bool makes_inodes(const struct bundle *of)
+{
+	for (uint32_t k = 0; k < of->count; k++)
+		if (of->records[k].kind == REC_INODE)
+			return true;
+	return false;
+}
+
+enum err brake_look(struct brake *b, struct step *s, const struct bundle *of,
+		    const struct brake_tree *tree, enum brake_why *why)
+{
+	*why = of->count > BUNDLE_RECORDS_STEP  ? BRAKE_LARGE
+	       : tree->full && makes_inodes(of) ? BRAKE_FULL
+						: BRAKE_NONE;
+	enum err e = *why ? ERR_OK : look_at_nesting(of, tree);
+
+	if (e == ERR_TOOBIG)
+		*why = BRAKE_DEEP;
+	if (!*why && !e)
+		e = look_at_mass(b, of, tree, why);
+	return *why ? decide(b, s, &(struct braked){of->head.inc, of->head.seq, s->wall_ms, *why})
+		    : e;
+}
+
+const char *brake_text(enum brake_why why)
+{
+	static const char *const texts[] = {
+		[BRAKE_NONE] = "",
+		[BRAKE_MASS] = "removed or rewrote much at once",
+		[BRAKE_LARGE] = "sent more changes in one piece than peerfs does",
+		[BRAKE_DEEP] = "nested directories too deeply",
+		[BRAKE_FULL] = "made more files than a folder may have",
+	};
+
+	return texts[why];
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * brake.h - one device removes or rewrites much of the tree at once: the others wait for a word
+ * brake.h - one device does much harm to the tree at once: the others wait for a word
  *
  * Counted are the files that a device's bundles remove or give other contents within
  * BRAKE_WINDOW_MS of its clock, but for those that it had made itself within BRAKE_WINDOW_MS
@@ -9,10 +9,14 @@
  * behind it, until a member accepts or rejects them in the roster.  The old tree is served
  * meanwhile.  If the log forks they stay held in the branch where they stand (node_accept.c).
  *
+ * So is a bundle that no honest device makes, and whose one step would keep programs here waiting:
+ * enum brake_why.  These limits are counted before it is applied, and always hold.
+ *
  * Each device that may write decides for itself, and its decision stands in its journal.  What is
  * counted is not kept over a restart: then a device may go on for as much again.
  *
- * Rows: TABLE_STATE 'k', incarnation -> first bundle held, when (ms since 1970)
+ * Rows: TABLE_STATE 'k', incarnation -> first bundle held, when (ms since 1970), why unless
+ * BRAKE_MASS
  */
 #ifndef BRAKE_H
 #define BRAKE_H
@@ -24,6 +28,18 @@
 #define BRAKE_FILES 1000
 #define BRAKE_DEVICES_MAX 64 /* counted at once; the one that was counted least goes */
 
+/* Twice what a program may make, for devices that work apart can nest more than each of them. */
+#define BRAKE_DEPTH (2 * VIEW_DEPTH_MAX)
+#define BRAKE_STEPS 65536 /* from directories to their parents, for all that a bundle places */
+
+enum brake_why {
+	BRAKE_NONE,
+	BRAKE_MASS, /* much is removed or rewritten */
+	BRAKE_LARGE, /* more than BUNDLE_RECORDS_STEP records */
+	BRAKE_DEEP, /* a directory is put deeper than BRAKE_DEPTH; or more than BRAKE_STEPS */
+	BRAKE_FULL /* it makes inodes, and the tree has an eighth more than it may */
+};
+
 struct brake;
 struct brake_limits {
 	uint32_t percent; /* of the tree; 0: no brake */
@@ -32,6 +48,7 @@ struct brake_limits {
 struct braked { /* one incarnation that is held */
 	uint64_t inc, from; /* from: the first bundle held */
 	int64_t wall_ms;
+	enum brake_why why;
 };
 
 struct brake *brake_new(struct kv *kv, const struct brake_limits *limits); /* NULL: no memory */
@@ -39,7 +56,7 @@ void brake_free(struct brake *b); /* accepts NULL */
 enum err brake_load(struct brake *b) MUST_USE;
 /*
  * A bundle of another device is about to be applied: count, and hold its incarnation if that is too
- * much (*held).
+ * much (*why, else BRAKE_NONE).
  */
 struct brake_tree { /* before it is applied */
 	void *arg;
@@ -47,9 +64,13 @@ struct brake_tree { /* before it is applied */
 	/* Whether it knows an inode, and that was not made by the device at or after since_ms. */
 	bool (*stood)(void *arg, struct inode_id inode, const struct device_id *device,
 		      uint64_t since_ms);
+	bool (*parent)(void *arg, struct inode_id dir, struct inode_id *ret); /* view_parent() */
+	bool full; /* BRAKE_FULL */
 };
 enum err brake_look(struct brake *b, struct step *s, const struct bundle *of,
-		    const struct brake_tree *tree, bool *held) MUST_USE;
+		    const struct brake_tree *tree, enum brake_why *why) MUST_USE;
+/* What follows the name of a device that is held for that: "removed ...". */
+const char *brake_text(enum brake_why why);
 /* Somebody has decided: hold it no more. */
 enum err brake_release(struct brake *b, struct step *s, uint64_t inc) MUST_USE;
 enum err brake_replay(struct brake *b, struct bytes body) MUST_USE; /* J_BRAKE */

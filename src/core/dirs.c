@@ -223,6 +223,16 @@ bool dirs_live(struct view *v, struct inode_id id)
 	return cells_glance(v, id, &g) && g.live;
 }
 
+bool dirs_parent(struct view *v, struct inode_id id, struct inode_id *ret)
+{
+	auto_dir d = {0};
+
+	if (inode_equal(id, INODE_ROOT) || !cells_dir(v, id, &d))
+		return false;
+	*ret = dirs_effective(&d)->parent;
+	return true;
+}
+
 /* ---- rule 1 ---- */
 
 struct step { /* a directory whose level is worked out anew */
@@ -335,9 +345,8 @@ static void rule_one(struct view *v, struct inode_id id, struct steps *s)
 static bool leads_to_itself(struct view *v, struct inode_id id)
 {
 	struct inode_id at = id;
-	struct steps none = {0};
 
-	while (step_up(v, &none, &at))
+	while (dirs_parent(v, at, &at))
 		if (inode_equal(at, id))
 			return true;
 	return false;
@@ -447,7 +456,8 @@ static void update(struct view *v, struct inode_id id)
 	struct moves m = {0};
 	struct steps s = {0};
 	moves_add(v, &m, &old);
-	if (hard || (!stays && leads_to_itself(v, id)))
+	const bool beside = inode_equal(dirs_effective(&old)->parent, dirs_effective(&d)->parent);
+	if (hard || (!beside && leads_to_itself(v, id)))
 		rule_one(v, id, &s);
 	else
 		step_add(v, &s, id, 0);

@@ -18,6 +18,7 @@ static inline const struct place *dirs_effective(const struct dir_row *d) /* not
 {
 	return &d->cands[d->level];
 }
+bool dirs_parent(struct view *v, struct inode_id id, struct inode_id *ret); /* view_parent() */
 bool dirs_live(struct view *v, struct inode_id id);
 /* Whether any directories are united at all. */
 bool dirs_any_union(struct view *v);

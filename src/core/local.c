@@ -52,6 +52,15 @@ static enum err free_check(struct op *op, struct inode_id dir, struct bytes name
 	return dir_check(op, dir, &ret->parent);
 }
 
+/* Whether a directory may be put into dir. */
+static enum err depth_check(struct op *op, struct inode_id dir)
+{
+	for (uint32_t depth = 1; dirs_parent(op->v, dir, &dir); depth++)
+		if (depth == VIEW_DEPTH_MAX)
+			return fail(ERR_NAMETOOLONG);
+	return op->v->bad;
+}
+
 static enum err done(struct op *op)
 {
 	(void)pin_ok(op);
@@ -92,6 +101,8 @@ enum err local_make(struct view *v, const struct emitter *e, struct inode_id dir
 	if (what->target.len > SYMLINK_BYTES_MAX)
 		return fail(ERR_NAMETOOLONG);
 	enum err bad = free_check(&op, dir, name, &at);
+	if (!bad && what->type == TYPE_DIR)
+		bad = depth_check(&op, at.parent);
 	if (bad)
 		return bad;
 	e->next(e->arg, &dot, &t);
@@ -210,8 +221,12 @@ static enum err rename_check(struct op *op, const struct showing *s, const struc
 		return fail(ERR_LOOP);
 	if (t_dir && (flags & LOCAL_EXCHANGE) && move_within(op, t, s->s.at))
 		return fail(ERR_LOOP);
-	if (flags & LOCAL_EXCHANGE)
-		return ERR_OK;
+	const bool away = !inode_equal(s->s.at, to_dir);
+	enum err e = s_dir && away ? depth_check(op, to_dir) : ERR_OK;
+	if (!e && t_dir && away && (flags & LOCAL_EXCHANGE))
+		e = depth_check(op, s->s.at);
+	if (e || (flags & LOCAL_EXCHANGE))
+		return e;
 	if (t && s_dir && !t_dir)
 		return fail(ERR_NOTDIR);
 	if (t_dir && !s_dir)

@@ -24,7 +24,7 @@ struct make {
 	bool unnamed; /* its name is removed from the start: it can be opened, and linked */
 };
 /* dir is a shown directory everywhere.  Errors are those of POSIX: ERR_EXIST, ERR_NOENT,
- * ERR_NOTDIR, ERR_NAMETOOLONG, ERR_INVAL (bad name); ERR_NOMEM. */
+ * ERR_NOTDIR, ERR_NAMETOOLONG (also: VIEW_DEPTH_MAX), ERR_INVAL (bad name); ERR_NOMEM. */
 enum err local_make(struct view *v, const struct emitter *e, struct inode_id dir, struct bytes name,
 		    const struct make *what, struct inode_id *ret) MUST_USE;
 enum err local_unlink(struct view *v, const struct emitter *e, struct inode_id dir,

@@ -453,6 +453,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 	enum err e = at ? ERR_OK : fail(ERR_NOMEM);
 
 	(void)view_doubtful(l->view);
+	l->records += b->count;
 	for (uint32_t k = 0; k < b->count && !e; k++) {
 		struct record *r = &b->records[k];
 		r->in = dots.in;

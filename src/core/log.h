@@ -119,6 +119,7 @@ uint64_t log_home(struct log *l, uint64_t life); /* the log that it belongs to *
 /* Each incarnation and life that operations may be counted under, until show() returns false. */
 enum err log_lives(struct log *l, bool (*show)(void *arg, uint64_t life), void *arg) MUST_USE;
 bool log_is_own(struct log *l, uint64_t inc, const struct device_id *self);
+uint64_t log_records(const struct log *l); /* of bundles applied since the start */
 uint64_t log_waiting(const struct log *l); /* bundles that wait for their causes */
 /* How many bundles of an incarnation may be applied, if their causes are; UINT64_MAX: all. */
 uint64_t log_allowed(struct log *l, const struct log_inc *i);

@@ -314,6 +314,11 @@ const struct log_unapplied *log_unapplied_at(const struct log *l, uint32_t k)
 	return &l->unapplied[k];
 }
 
+uint64_t log_records(const struct log *l)
+{
+	return l->records;
+}
+
 uint32_t log_incs(const struct log *l)
 {
 	return l->incs_count;

@@ -26,6 +26,7 @@ struct log_span { /* dots of which all travelled in one bundle, or none; zeroed:
 struct log {
 	struct kv *kv;
 	struct view *view;
+	uint64_t records; /* log_records() */
 	struct folder_id folder;
 	struct log_rules rules;
 	struct log_inc *incs;

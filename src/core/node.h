@@ -34,6 +34,7 @@ struct node_config {
 	uint8_t seed[32]; /* secret, fresh at each start */
 	uint32_t read_timeout_ms; /* deadline of a read while a holder is connected */
 	struct brake_limits brake; /* percent 0: none */
+	uint64_t inodes; /* the most, if that is not to be VIEW_INODES_MAX; or 0 */
 	int64_t keep_ms; /* superseded versions and removed names are remembered; 0: for ever */
 };
 
@@ -204,6 +205,7 @@ struct node_aside { /* what is held of one incarnation and not applied */
 	uint64_t inc, bundles, bytes;
 	enum aside_why why;
 	int64_t since_ms; /* BRAKE: when it was held */
+	enum brake_why brake; /* and why */
 };
 struct node_fork { /* a log whose device gave one number to two bundles */
 	struct device_id device;

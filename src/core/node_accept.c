@@ -110,6 +110,11 @@ static bool on_stood(void *arg, struct inode_id inode, const struct device_id *d
 	return !log_is_own(n->log, born.inc, device) || born.t >> 16 < since_ms;
 }
 
+static bool on_parent(void *node, struct inode_id dir, struct inode_id *ret)
+{
+	return view_parent(node_view(node), dir, ret);
+}
+
 /* A reader's brake might hold what no writer holds, and nobody could decide: so it holds nothing.
  */
 static bool may_decide(const struct node *n)
@@ -126,14 +131,18 @@ static enum err brakes(struct node *n, struct step *s, const struct bundle *b, b
 		return ERR_OK; /* of its own is what a restored store meets */
 	if (granted(n, b->head.inc, true) >= b->head.seq)
 		return ERR_OK;
-	const struct brake_tree tree = {n, view_names(n->view), on_stood};
-	enum err e = brake_look(n->brake, s, b, &tree, hold);
+	const uint64_t most = node_inodes_max(n);
+	const struct brake_tree tree = {n, view_names(n->view), on_stood, on_parent,
+					view_inodes(n->view) >= most + most / 8};
+	enum brake_why why;
+	enum err e = brake_look(n->brake, s, b, &tree, &why);
+	*hold = why != BRAKE_NONE;
 	const struct roster_member *m = *hold ? roster_find(n->roster, &b->head.device) : NULL;
 	if (m)
 		step_report(s, true,
-			    "%s removed or rewrote more than %u %% of the files at once: that is "
-			    "held until a member says 'peerfs accept' or 'peerfs reject'",
-			    m->name, n->config.brake.percent);
+			    "%s %s: that is held until a member says 'peerfs accept' or 'peerfs "
+			    "reject'",
+			    m->name, brake_text(why));
 	return e;
 }
 
@@ -418,6 +427,7 @@ uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
 			uint64_t from;
 			const struct braked *h = held_of(n, i->inc, &from);
 			ret[at].since_ms = h ? h->wall_ms : 0;
+			ret[at].brake = h ? h->why : BRAKE_NONE;
 		}
 		ret[at].bundles++;
 		ret[at].bytes += u->len;

@@ -92,6 +92,10 @@ enum err node_replay_only(struct node *n, const struct node_frame *f,
 			  enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
 			  void *arg) MUST_USE;
 void node_note_date(struct node *n); /* before what others did comes into the tree */
+static inline uint64_t node_inodes_max(const struct node *n)
+{
+	return n->config.inodes ? n->config.inodes : VIEW_INODES_MAX;
+}
 /* node_start.c */
 enum err node_begin(struct node *n) MUST_USE; /* once there are keys: an incarnation, and works */
 enum err node_start_over(struct node *n) MUST_USE; /* what could not begin then */

@@ -146,6 +146,9 @@ enum err node_local(struct node *n, struct event *ev)
 			      !ev->make.what.content.len;
 	if (new_file && !content_has_room(n->content))
 		return fail(ERR_NFILE); /* before its name is made */
+	if ((ev->kind == EV_MAKE || ev->kind == EV_RESTORE) &&
+	    view_inodes(n->view) >= node_inodes_max(n))
+		return fail(ERR_NOSPC);
 	enum err e = node_begin_write(n);
 	if (!e)
 		e = before_loss(n, ev);

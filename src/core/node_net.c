@@ -386,7 +386,7 @@ static enum err on_vector(struct node *n, const struct event *ev)
 	return spread_vector(n->spread, &n->step, p, ev->vector.take_applied, &ev->vector.roster);
 }
 
-/* What is ready, but no more in one step than its journal entry may hold. */
+/* What is ready, but no more in one step than its journal entry may hold, or programs wait for. */
 enum err node_net_apply_waiting(struct node *n)
 {
 	const struct log_judge judge = {n, node_judge};
@@ -394,10 +394,12 @@ enum err node_net_apply_waiting(struct node *n)
 	bool more = true;
 	enum err e = ERR_OK;
 
+	const uint64_t until = log_records(n->log) + BUNDLE_RECORDS_STEP / 2;
 	n->waiting_due = false;
 	while (more && !e && !n->waiting_due) {
 		e = log_ready(n->log, &n->step, &judge, &more);
-		n->waiting_due = more && n->step.acts->journal.len > NODE_APPLY_BYTES_MAX;
+		n->waiting_due = more && (n->step.acts->journal.len > NODE_APPLY_BYTES_MAX ||
+					  log_records(n->log) >= until);
 		if (more)
 			spread_owe(n->spread);
 	}

@@ -36,12 +36,14 @@ static enum err add_to_set(struct map *set, const struct inode_id *i)
 	return map_put(set, inode_key(i, key), (struct bytes){(const uint8_t *)"", 0});
 }
 
-/* The end of the group that begins at item k. */
+/* The end of the group that begins at item k.  One that is too long for a bundle goes in parts:
+ * they are pins, which change nothing that is shown, or as many directories that were one. */
 static uint32_t group_end(const struct outbox *o, uint32_t k)
 {
 	uint32_t end = k + 1;
 
-	while (end < o->count && o->items[end].group == o->items[k].group)
+	while (end < o->count && end - k < BUNDLE_RECORDS_STEP - OUTBOX_CUT_RECORDS &&
+	       o->items[end].group == o->items[k].group)
 		end++;
 	return end;
 }

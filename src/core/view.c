@@ -382,6 +382,12 @@ bool view_is_itself(struct view *v, struct inode_id dir)
 	return dirs_parts(v, dir, &parts) && inode_equal(parts.at[0], dir);
 }
 
+bool view_parent(struct view *v, struct inode_id dir, struct inode_id *ret)
+{
+	begin(v);
+	return dirs_parent(v, dir, ret);
+}
+
 enum err view_xattr(struct view *v, struct inode_id id, struct bytes key, struct bytes *value)
 {
 	begin(v);

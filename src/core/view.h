@@ -17,6 +17,10 @@
 #include "core/kv.h"
 #include "core/shown.h"
 
+/* Of what programs make; moves, and devices that work apart, can bring about more. */
+#define VIEW_DEPTH_MAX 1024 /* directories in one another, the root not counted */
+#define VIEW_INODES_MAX UINT64_C(50000000) /* view_inodes() */
+
 struct view;
 
 /* kv outlives the view.  NULL: no memory. */
@@ -61,6 +65,8 @@ bool view_removed_by(struct view *v, struct inode_id id, bool (*is)(void *arg, u
 bool view_is_shown(struct view *v, struct inode_id id);
 /* Whether it is a directory that is shown, and not as another that it is united with. */
 bool view_is_itself(struct view *v, struct inode_id dir);
+/* Where a directory stands, or stood; false: it is the root, or no directory. */
+bool view_parent(struct view *v, struct inode_id dir, struct inode_id *ret);
 /* value borrowed; ERR_NODATA */
 enum err view_xattr(struct view *v, struct inode_id id, struct bytes key,
 		    struct bytes *value) MUST_USE;

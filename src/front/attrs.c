@@ -451,7 +451,7 @@ void attrs_statfs(fuse_req_t req, fuse_ino_t nodeid)
 	const uint64_t kept = host_kept(m->host) / MAX(space.block, 1u);
 	st.f_bfree = space.free - MIN(space.free, kept);
 	st.f_bavail = space.avail - MIN(space.avail, kept);
-	st.f_ffree = st.f_favail = UINT32_MAX; /* no inode is allocated beforehand */
+	st.f_ffree = st.f_favail = VIEW_INODES_MAX - MIN(st.f_files, VIEW_INODES_MAX);
 	st.f_files += st.f_ffree;
 	st.f_namemax = NAME_BYTES_MAX;
 	(void)fuse_reply_statfs(req, &st);

@@ -117,8 +117,7 @@ static void show_aside(const json_t *list)
 		(void)printf("%" PRIu64 " bundles of ", number(a, "bundles"));
 		put(name);
 		if (strcmp(why, "mass change") == 0) {
-			(void)fputs(", which removed or rewrote much at once: peerfs accept ",
-				    stdout);
+			(void)printf(", which %s: peerfs accept ", text(a, "what"));
 			put(name);
 			(void)fputs(", or peerfs reject ", stdout);
 			put(name);

@@ -202,6 +202,8 @@ static json_t *aside_json(const struct picture *p, bool open)
 		(void)json_object_set_new(o, "why", json_string(why_text(a->why)));
 		(void)json_object_set_new(o, "bundles", number(a->bundles));
 		(void)json_object_set_new(o, "bytes", number(a->bytes));
+		if (a->why == ASIDE_BRAKE)
+			(void)json_object_set_new(o, "what", json_string(brake_text(a->brake)));
 		if (a->since_ms)
 			(void)json_object_set_new(o, "since_ms", json_integer(a->since_ms));
 		(void)json_array_append_new(list, o);

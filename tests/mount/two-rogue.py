@@ -68,12 +68,34 @@ def threat_13_slow_and_greedy(make):
 
 
 def threat_21_a_flood_of_names(make):
-    """In bundles as large as can be: all are there, on each member, and the folder goes on."""
+    """In bundles as large as are taken unasked: all are there, on each member, and the folder goes on."""
     a, b = pair(make)
     rogue = Rogue(make, a)
-    assert rogue.does("log", 140_000, 65_536)
+    assert rogue.does("log", 140_000, 2048)
     eventually(lambda: b.status()["files"] == a.status()["files"] == 69_930, what="the names")
     goes_on(b, a)
+
+
+def threat_21_too_large_or_too_deep(make):
+    """It is held on each member, and named; the folder goes on, and a member's word takes it in."""
+    a, b = pair(make)
+    rogue = Rogue(make, a)
+    for does, said in (("log", 70_000, 65_536), "in one piece"), (("deep", 20_000, 2000), "too deeply"):
+        assert rogue.does(*does)
+        eventually(lambda s=said: s in a.run("status") and s in b.run("status"), what="the note")
+        goes_on(b, a)
+        if does[0] == "log":
+            b.run("accept", rogue.name)
+            eventually(lambda: a.status()["files"] > 34_000, what="the names")
+
+
+def threat_12_the_log_stays_small(make):
+    """Who knows the folder's id can come again and again; not each time is worth a line."""
+    a = make("alpha")
+    a.create()
+    assert Rogue(make, a, None).does("shake", 3000)
+    eventually(lambda: b"left out" in read(a.log), what="the note")
+    assert read(a.log).count(b"connected from") <= 1010
 
 
 def threat_22_a_member_fills_the_disk(make):
@@ -101,4 +123,5 @@ def threat_22_a_member_fills_the_disk(make):
 
 if __name__ == "__main__":
     run(threat_14_a_liar_is_kept_out, one_bad_bundle, threat_13_slow_and_greedy,
-        threat_21_a_flood_of_names, threat_22_a_member_fills_the_disk)
+        threat_21_a_flood_of_names, threat_21_too_large_or_too_deep, threat_12_the_log_stays_small,
+        threat_22_a_member_fills_the_disk)

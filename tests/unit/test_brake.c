@@ -213,6 +213,119 @@ static void test_rejected_everywhere(void **state)
 	pair_fini(&p);
 }
 
+static enum err mkdir_in(struct side *s, struct inode_id dir, const char *name,
+			 struct inode_id *ret)
+{
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {dir, bytes_text(name), {.type = TYPE_DIR, .mode = 0755}}};
+	enum err e = pair_step(s, &ev);
+
+	*ret = e ? dir : ev.make.inode;
+	return e;
+}
+
+static enum err move(struct side *s, struct inode_id from, struct inode_id to, unsigned flags)
+{
+	struct event ev = {.kind = EV_RENAME,
+			   .rename = {from, to, bytes_text("e"), bytes_text("e"), flags}};
+
+	return pair_step(s, &ev);
+}
+
+/* Programs nest directories up to the limit and no deeper, and others take all of that unasked. */
+static void test_as_deep_as_may_be(void **state)
+{
+	struct inode_id at = INODE_ROOT, above = at, other;
+	struct node_aside held[4];
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	p.b.hold_bundles = true; /* so that they are full ones */
+	for (uint32_t k = 0; k < VIEW_DEPTH_MAX; k++) {
+		above = at;
+		assert_int_equal(mkdir_in(&p.b, at, "d", &at), ERR_OK);
+	}
+	assert_int_equal(mkdir_in(&p.b, at, "d", &other), ERR_NAMETOOLONG);
+	assert_int_equal(mkdir_in(&p.b, INODE_ROOT, "e", &other), ERR_OK);
+	assert_int_equal(move(&p.b, INODE_ROOT, at, 0), ERR_NAMETOOLONG);
+	struct event file = {.kind = EV_MAKE, .make = {at, bytes_text("e"), {.type = TYPE_FIFO}}};
+	assert_int_equal(pair_step(&p.b, &file), ERR_OK);
+	assert_int_equal(move(&p.b, at, INODE_ROOT, LOCAL_EXCHANGE), ERR_NAMETOOLONG);
+	assert_int_equal(move(&p.b, INODE_ROOT, above, 0), ERR_OK);
+	p.b.hold_bundles = false;
+	pair_bundle_now(&p.b, ERR_OK);
+	pair_run(&p);
+	assert_int_equal(aside(&p.a, held), 0);
+	pair_same(&p);
+	pair_fini(&p);
+}
+
+/* Programs make inodes up to the limit; of another device an eighth more is taken unasked. */
+static void test_as_many_as_may_be(void **state)
+{
+	enum { MOST = 48 };
+	struct node_aside held[4];
+	struct inode_id d;
+	struct pair p;
+	char name[16];
+
+	(void)state;
+	begin(&p);
+	p.a.config.inodes = MOST;
+	pair_unlink(&p);
+	pair_stop(&p.a);
+	pair_start(&p.a);
+	pair_link(&p);
+	for (unsigned k = FILES + 1; k < MOST; k++) { /* one is the root */
+		name_of(k, name);
+		assert_int_equal(pair_mkdir(&p.a, name, &d), ERR_OK);
+	}
+	assert_int_equal(pair_mkdir(&p.a, "more", &d), ERR_NOSPC);
+	for (unsigned k = MOST; k <= MOST + MOST / 8; k++) {
+		assert_int_equal(aside(&p.a, held), 0);
+		name_of(k, name);
+		assert_int_equal(pair_mkdir(&p.b, name, &d), ERR_OK);
+		pair_run(&p);
+	}
+	pair_unlink(&p);
+	pair_stop(&p.a);
+	pair_start(&p.a);
+	assert_int_equal(aside(&p.a, held), 1);
+	assert_int_equal(held[0].brake, BRAKE_FULL);
+	assert_int_equal(decide(&p.a, MEMBER_ACCEPT), ERR_OK);
+	pair_link(&p);
+	pair_run(&p);
+	pair_same(&p);
+	pair_fini(&p);
+}
+
+/* One operation of more records than a bundle may have is not held either. */
+static void test_a_long_operation(void **state)
+{
+	static struct attr_value attrs[BUNDLE_RECORDS_STEP];
+	static char keys[ARRAY_LEN(attrs)][16];
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {INODE_ROOT, bytes_text("d"), {.type = TYPE_DIR}}};
+	struct node_aside held[4];
+	struct pair p;
+
+	(void)state;
+	for (unsigned k = 0; k < ARRAY_LEN(attrs); k++) {
+		snprintf(keys[k], sizeof(keys[k]), "user.%u", k);
+		attrs[k] = (struct attr_value){.field = ATTR_XATTR,
+					       .xattr = {bytes_text(keys[k]), bytes_text("v")}};
+	}
+	ev.make.what.attrs = attrs;
+	ev.make.what.attrs_count = ARRAY_LEN(attrs);
+	begin(&p);
+	assert_int_equal(pair_step(&p.b, &ev), ERR_OK);
+	pair_run(&p);
+	assert_int_equal(aside(&p.a, held), 0);
+	pair_same(&p);
+	pair_fini(&p);
+}
+
 static void retires(struct side *s)
 {
 	struct event ev = {.kind = EV_ADMIT,
@@ -768,6 +881,9 @@ int main(void)
 		cmocka_unit_test(test_accepted_for_all),
 		cmocka_unit_test(test_accepted_alone),
 		cmocka_unit_test(test_rejected_everywhere),
+		cmocka_unit_test(test_as_deep_as_may_be),
+		cmocka_unit_test(test_as_many_as_may_be),
+		cmocka_unit_test(test_a_long_operation),
 		cmocka_unit_test(test_its_author_leaves),
 		cmocka_unit_test(test_it_leaves_meanwhile),
 		cmocka_unit_test(test_accepted_after_a_rejection),

@@ -33,6 +33,15 @@ static bool stood(void *arg, struct inode_id inode, const struct device_id *devi
 	return !t->young;
 }
 
+/* The tree's directories are one chain: {1, k} stands in {1, k - 1}, and {1, 1} in the root. */
+static bool parent(void *arg, struct inode_id dir, struct inode_id *ret)
+{
+	(void)arg;
+	if (dir.inc == 1)
+		*ret = dir.op > 1 ? (struct inode_id){1, dir.op - 1} : INODE_ROOT;
+	return dir.inc == 1;
+}
+
 /* Held is whoever destroys more than three files, and more than a tenth of the tree. */
 static void begin(struct trial *t, uint64_t files)
 {
@@ -41,7 +50,7 @@ static void begin(struct trial *t, uint64_t files)
 	t->b = brake_new(t->kv, &(struct brake_limits){.percent = 10, .files = 3});
 	assert_non_null(t->b);
 	t->s = (struct step){.kv = t->kv, .acts = &t->acts, .wall_ms = 77};
-	t->tree = (struct brake_tree){t, files, stood};
+	t->tree = (struct brake_tree){t, files, stood, parent, false};
 }
 
 static void end(struct trial *t)
@@ -54,14 +63,15 @@ static void end(struct trial *t)
 static bool look(struct trial *t, uint8_t device, struct record *r, uint64_t ms)
 {
 	struct bundle b = {.records = r, .count = 1};
-	bool held = true;
+	enum brake_why why = BRAKE_FULL;
 
 	r->t = ms << 16;
 	b.head.device.b[0] = device;
 	b.head.inc = device;
 	b.head.seq = ms;
-	assert_int_equal(brake_look(t->b, &t->s, &b, &t->tree, &held), ERR_OK);
-	return held;
+	assert_int_equal(brake_look(t->b, &t->s, &b, &t->tree, &why), ERR_OK);
+	assert_true(why <= BRAKE_MASS);
+	return why;
 }
 
 /* A device removes the files [from, to); whether the last of them was too much. */
@@ -213,12 +223,91 @@ static void test_devices(void **state)
 	end(&t);
 }
 
+/* ---- limits ---- */
+
+static struct record many[BUNDLE_RECORDS_STEP + 1];
+
+/* Why a bundle of the first so many is held; that stays known. */
+static enum brake_why held_for(uint32_t count, bool full)
+{
+	const struct bundle b = {.head = {.inc = 7, .seq = 1}, .records = many, .count = count};
+	enum brake_why why;
+	struct trial t;
+
+	begin(&t, 0);
+	t.tree.full = full;
+	assert_int_equal(brake_look(t.b, &t.s, &b, &t.tree, &why), ERR_OK);
+	struct brake *again = brake_new(t.kv, &(struct brake_limits){0});
+	assert_int_equal(brake_load(again), ERR_OK);
+	assert_int_equal(brake_count(again) ? brake_at(again, 0)->why : BRAKE_NONE, why);
+	brake_free(again);
+	end(&t);
+	return why;
+}
+
+static struct record made(struct inode_id dir, struct inode_id in)
+{
+	return (struct record){.kind = REC_INODE,
+			       .inode = dir,
+			       .ino = {.type = TYPE_DIR, .has_birth = true, .birth = {in}}};
+}
+
+static struct record moved(struct inode_id dir, struct inode_id to)
+{
+	return (struct record){
+		.kind = REC_LINK, .inode = dir, .link = {.has_place = true, .place = {to}}};
+}
+
+#define OLD(depth) ((struct inode_id){1, depth})
+#define NEW(k) ((struct inode_id){2, (k) + 1})
+
+/* Directories side by side cost one walk, however deep; a full tree takes all but new inodes. */
+static void test_large_and_full(void **state)
+{
+	(void)state;
+	for (uint32_t k = 0; k < ARRAY_LEN(many); k++)
+		many[k] = made(NEW(k), OLD(1000));
+	assert_int_equal(held_for(BUNDLE_RECORDS_STEP, false), BRAKE_NONE);
+	assert_int_equal(held_for(BUNDLE_RECORDS_STEP + 1, false), BRAKE_LARGE);
+	assert_int_equal(held_for(1, true), BRAKE_FULL);
+	many[0] = moved(OLD(9), OLD(1));
+	assert_int_equal(held_for(1, true), BRAKE_NONE);
+}
+
+/* What the same bundle has made or moved counts; a cycle is the merge's affair. */
+static void test_depth(void **state)
+{
+	(void)state;
+	many[0] = made(NEW(0), OLD(BRAKE_DEPTH - 1));
+	many[1] = made(NEW(1), NEW(0));
+	assert_int_equal(held_for(1, false), BRAKE_NONE);
+	assert_int_equal(held_for(2, false), BRAKE_DEEP);
+	many[0] = made(NEW(0), INODE_ROOT);
+	many[1] = moved(OLD(1), NEW(0));
+	many[2] = made(NEW(1), OLD(BRAKE_DEPTH - 1));
+	assert_int_equal(held_for(2, false), BRAKE_NONE);
+	assert_int_equal(held_for(3, false), BRAKE_DEEP);
+	many[0] = moved(OLD(1), OLD(5));
+	many[1] = made(NEW(0), OLD(5));
+	assert_int_equal(held_for(2, false), BRAKE_NONE);
+}
+
+static void test_steps(void **state)
+{
+	(void)state;
+	for (uint32_t k = 0; k < BRAKE_STEPS / 1024; k++)
+		many[k] = moved(OLD(2000 + k), OLD(1024));
+	many[BRAKE_STEPS / 1024] = made(NEW(0), OLD(1));
+	assert_int_equal(held_for(BRAKE_STEPS / 1024, false), BRAKE_NONE);
+	assert_int_equal(held_for(BRAKE_STEPS / 1024 + 1, false), BRAKE_DEEP);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_both_limits),
-		cmocka_unit_test(test_what_counts),
-		cmocka_unit_test(test_windows),
+		cmocka_unit_test(test_large_and_full), cmocka_unit_test(test_depth),
+		cmocka_unit_test(test_steps),          cmocka_unit_test(test_both_limits),
+		cmocka_unit_test(test_what_counts),    cmocka_unit_test(test_windows),
 		cmocka_unit_test(test_devices),
 	};
 
