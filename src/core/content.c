@@ -204,6 +204,7 @@ void content_note_due(struct content *c, uint64_t at)
 static void touched(struct content *c, struct step *s, struct work *w)
 {
 	w->mtime_ns = s->wall_ms * 1000000;
+	w->changed_ms = s->wall_ms;
 	w->last_usec = s->now;
 	content_note_due(c, s->now + CONTENT_QUIET_USEC);
 }
@@ -527,6 +528,7 @@ enum err content_touch(struct content *c, struct step *s, struct inode_id inode,
 		step_entry_end(s, mark);
 	}
 	w->mtime_ns = mtime_ns;
+	w->changed_ms = s->wall_ms;
 	return work_store(c->k.kv, w);
 }
 

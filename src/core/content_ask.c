@@ -75,7 +75,8 @@ enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
 		st.size = content_size(f);
 		if (w) {
 			st.mtime_ns = w->mtime_ns;
-			st.ctime_ns = MAX(st.ctime_ns, w->mtime_ns);
+			st.ctime_ns = MAX(st.ctime_ns,
+					  w->changed_ms ? w->changed_ms * 1000000 : w->mtime_ns);
 		}
 	} else if (st.a.type == TYPE_FILE) {
 		st.size = manifest_size(st.a.content);

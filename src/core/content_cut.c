@@ -337,15 +337,6 @@ enum err content_cut_again(struct content *c, struct step *s, struct work *w)
 	return e || dot_compare(had, w->at.dot) == 0 ? e : note_cut(c, s, w);
 }
 
-/* A version is dated by its last write, if that is known: closing changes no file's ctime. */
-static int64_t changed_ms(const struct step *s, const struct work *w)
-{
-	const int64_t ms = w->mtime_ns / 1000000,
-		      ago_ms = (int64_t)((s->now - w->last_usec) / 1000);
-
-	return w->last_usec && ms <= s->wall_ms && ms >= s->wall_ms - ago_ms - 2 ? ms : s->wall_ms;
-}
-
 /* Turn what was written since the last version into one; nothing to do without. */
 enum err content_cut(struct content *c, struct step *s, struct file *f)
 {
@@ -378,7 +369,8 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 	if (e)
 		return e;
 	outbox_reserve(c->k.outbox, s, &w->at);
-	w->at.wall_ms = changed_ms(s, w);
+	if (w->changed_ms) /* closing changes no file's ctime */
+		w->at.wall_ms = w->changed_ms;
 	/* It has no name here for want of the version before, which a removal had not seen, or
 	 * because one came when the view was made again: nor has this version seen that. */
 	if (!gone && f->seen_known && content_is_unnamed(c, f->inode)) {

@@ -162,7 +162,6 @@ struct event {
 		struct {
 			uint64_t file, off, len; /* len > 0 */
 			bool keep_size; /* what lies behind the end is left out */
-			bool keep_room; /* what is reserved there stays so */
 		} zero;
 		struct {
 			uint64_t file, off, len; /* len 0: only the result is wanted */

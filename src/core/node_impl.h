@@ -129,8 +129,7 @@ enum err node_local_write(struct node *n, struct event *ev) MUST_USE;
 /* node_notes.c */
 enum err node_notes_access(struct node *n, const struct event *ev) MUST_USE;
 enum err node_notes_reserve(struct node *n, struct event *ev) MUST_USE;
-enum err node_notes_release(struct node *n,
-			    const struct event *ev) MUST_USE; /* EV_ZERO, TRUNCATE */
+enum err node_notes_changed(struct node *n, const struct event *ev) MUST_USE; /* contents, by ev */
 /* node_net.c: what other devices say, and the roster */
 enum err node_net(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_admin(struct node *n, const struct event *ev) MUST_USE; /* EV_ADMIT, EV_ADDR */

@@ -189,23 +189,26 @@ enum err node_open(struct node *n, struct event *ev)
 	return content_open(n->content, ev);
 }
 
+static enum err change(struct node *n, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_WRITE:
+		return content_write(n->content, &n->step, ev);
+	case EV_ZERO:
+		return content_zero(n->content, &n->step, ev);
+	case EV_COPY:
+		return content_copy(n->content, &n->step, ev);
+	default:
+		return content_truncate(n->content, &n->step, ev);
+	}
+}
+
 enum err node_local_write(struct node *n, struct event *ev)
 {
 	if (!node_may_write(n))
 		return fail(ERR_ROFS);
 	enum err e = node_begin_write(n);
-	if (e)
-		return e;
-	switch ((int)ev->kind) {
-	case EV_WRITE:
-		return content_write(n->content, &n->step, ev);
-	case EV_ZERO:
-		e = content_zero(n->content, &n->step, ev);
-		return e || ev->zero.keep_room ? e : node_notes_release(n, ev);
-	case EV_COPY:
-		return content_copy(n->content, &n->step, ev);
-	default:
-		e = node_notes_release(n, ev); /* first: it asks how long the file was */
-		return e ? e : content_truncate(n->content, &n->step, ev);
-	}
+	if (!e)
+		e = change(n, ev);
+	return e ? e : node_notes_changed(n, ev);
 }

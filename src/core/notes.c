@@ -3,11 +3,10 @@
  * notes.c - see notes.h
  *
  * Reserved room cannot be part of a version: zeros are holes there, so that equal contents have
- * equal manifests.  It is a floor under the file's count of blocks instead, and writes need not
- * look at it: what is left of it is the floor less what the file has.
+ * equal manifests.
  *
  * Rows TABLE_NOTE, 'a', inode -> access time i64, change time i64
- *      TABLE_NOTE, 'r', inode -> floor u64, from u64, to u64
+ *      TABLE_NOTE, 'r', inode -> the file's size then u64; for each range from u64, to u64
  */
 #include "core/notes.h"
 #include "base/rd.h"
@@ -16,11 +15,6 @@
 
 #define NOTE_KEY 18
 enum { TIMES = 'a', ROOM = 'r' };
-
-struct room {
-	uint64_t least; /* the floor */
-	uint64_t from, to; /* all ranges lie between */
-};
 
 static struct bytes key_of(uint8_t key[NOTE_KEY], uint8_t kind, struct inode_id i)
 {
@@ -82,45 +76,105 @@ static uint64_t block_up(uint64_t bytes)
 	return block_down(bytes + NOTES_BLOCK - 1);
 }
 
-static struct room room_of(struct bytes value)
+/* Make those from k to end, which may be none, one range. */
+static void replace(struct notes_room *r, uint32_t k, uint32_t end, struct notes_range by)
 {
-	struct rd r = rd_of(value);
-	struct room room;
-
-	room.least = rd_u64(&r);
-	room.from = rd_u64(&r);
-	room.to = rd_u64(&r);
-	return room;
+	memmove(&r->at[k + 1], &r->at[end], (r->count - end) * sizeof(r->at[0]));
+	r->at[k] = by;
+	r->count = r->count + 1 + k - end;
 }
 
-static enum err room_get(const struct notes *n, struct inode_id i, struct room *ret)
+static void make_few(struct notes_room *r)
+{
+	uint32_t best = 1;
+
+	if (r->count <= NOTES_RANGES_MAX)
+		return;
+	for (uint32_t k = 2; k < r->count; k++)
+		if (r->at[k].from - r->at[k - 1].to < r->at[best].from - r->at[best - 1].to)
+			best = k;
+	replace(r, best - 1, best + 1, (struct notes_range){r->at[best - 1].from, r->at[best].to});
+}
+
+void notes_add(struct notes_room *r, struct notes_range bytes)
+{
+	struct notes_range all = {block_down(bytes.from), block_up(bytes.to)};
+	uint32_t k = 0, end;
+
+	while (k < r->count && r->at[k].to < all.from)
+		k++;
+	for (end = k; end < r->count && r->at[end].from <= all.to; end++)
+		all = (struct notes_range){MIN(all.from, r->at[end].from),
+					   MAX(all.to, r->at[end].to)};
+	replace(r, k, end, all);
+	make_few(r);
+}
+
+void notes_take(struct notes_room *r, struct notes_range bytes)
+{
+	const uint64_t from = block_up(bytes.from), to = block_down(bytes.to);
+	const struct notes_room was = *r;
+
+	if (from >= to)
+		return;
+	r->count = 0;
+	for (const struct notes_range *x = was.at; x < was.at + was.count; x++) {
+		if (x->from < from)
+			r->at[r->count++] = (struct notes_range){x->from, MIN(x->to, from)};
+		if (x->to > to)
+			r->at[r->count++] = (struct notes_range){MAX(x->from, to), x->to};
+	}
+	make_few(r);
+}
+
+/* A chunk takes in zeros beside what was written: the whole is never more than the file is long. */
+uint64_t notes_unused(const struct notes_room *r, const struct notes_file *f)
+{
+	const uint64_t all = MAX(block_up(f->size), r->count ? r->at[r->count - 1].to : 0);
+	uint64_t sum = 0;
+
+	for (uint32_t k = 0; k < r->count; k++)
+		sum += r->at[k].to - r->at[k].from;
+	return MIN(sum, all - MIN(all, block_up(f->allocated)));
+}
+
+enum err notes_room(const struct notes *n, const struct notes_file *f, struct notes_room *ret)
 {
 	uint8_t key[NOTE_KEY];
 	struct bytes value;
 
-	enum err e = n->reserved ? kv_get(n->kv, key_of(key, ROOM, i), &value) : ERR_NOENT;
-	if (!e)
-		*ret = room_of(value);
-	return e;
+	ret->count = 0;
+	enum err e = n->reserved ? kv_get(n->kv, key_of(key, ROOM, f->inode), &value) : ERR_NOENT;
+	ret->stored = !e;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	struct rd r = rd_of(value);
+	const uint64_t size = rd_u64(&r);
+	while (rd_left(&r) >= 16 && ret->count < NOTES_RANGES_MAX) {
+		const uint64_t from = rd_u64(&r);
+		ret->at[ret->count++] = (struct notes_range){from, rd_u64(&r)};
+	}
+	if (f->size < size) /* by another device, or by what a start found in the journal */
+		notes_take(ret, (struct notes_range){f->size, UINT64_MAX});
+	return ERR_OK;
 }
 
-static enum err room_put(struct notes *n, struct inode_id i, const struct room *room)
+enum err notes_set_room(struct notes *n, const struct notes_file *f, const struct notes_room *r)
 {
-	uint8_t key[NOTE_KEY], value[24];
+	uint8_t key[NOTE_KEY], value[8 + 16 * NOTES_RANGES_MAX];
 	struct wr w = {.at = value, .room = sizeof(value)};
+	const struct bytes k = key_of(key, ROOM, f->inode);
 
-	wr_u64(&w, room->least);
-	wr_u64(&w, room->from);
-	wr_u64(&w, room->to);
-	return kv_put(n->kv, key_of(key, ROOM, i), wr_view(&w));
-}
-
-static enum err room_drop(struct notes *n, struct inode_id i)
-{
-	uint8_t key[NOTE_KEY];
-	enum err e = kv_del(n->kv, key_of(key, ROOM, i));
-
-	n->reserved -= !e;
+	if (!r->stored && (!r->count || n->reserved >= NOTES_RESERVED_MAX))
+		return ERR_OK;
+	wr_u64(&w, f->size);
+	for (const struct notes_range *x = r->at; x < r->at + r->count; x++) {
+		wr_u64(&w, x->from);
+		wr_u64(&w, x->to);
+	}
+	enum err e = r->count ? kv_put(n->kv, k, wr_view(&w)) : kv_del(n->kv, k);
+	if (!e)
+		n->reserved = n->reserved + !r->stored - !r->count;
 	return e;
 }
 
@@ -144,95 +198,35 @@ enum err notes_load(struct notes *n)
 	return room_each(n, count, n);
 }
 
-enum err notes_reserve(struct notes *n, const struct notes_file *f, uint64_t off, uint64_t len,
-		       uint64_t *spare)
-{
-	const uint64_t from = block_down(off), to = block_up(off + len),
-		       has = block_up(f->allocated);
-	struct room r = {0, from, to};
-
-	enum err e = room_get(n, f->inode, &r);
-	const bool is_new = e == ERR_NOENT;
-	if (e && !is_new)
-		return e;
-	r.from = MIN(r.from, from);
-	r.to = MAX(r.to, to);
-	const uint64_t all = MAX(block_up(f->size), r.to);
-	const uint64_t most = has + MIN(r.to - r.from, all - MIN(all, has));
-	const uint64_t had = MAX(r.least, has);
-	const uint64_t more = MIN(to - from, most - MIN(most, had));
-	if (more > *spare)
-		return fail(ERR_NOSPC);
-	if (is_new && (!more || n->reserved >= NOTES_RESERVED_MAX))
-		return ERR_OK;
-	r.least = had + more;
-	e = room_put(n, f->inode, &r);
-	if (e)
-		return e;
-	n->reserved += is_new;
-	*spare -= more;
-	return ERR_OK;
-}
-
-enum err notes_release(struct notes *n, struct inode_id i, uint64_t off, uint64_t end)
-{
-	struct room r;
-
-	enum err e = room_get(n, i, &r);
-	if (e)
-		return e == ERR_NOENT ? ERR_OK : e;
-	const uint64_t from = MAX(block_up(off), r.from), to = MIN(block_down(end), r.to);
-	if (from >= to)
-		return ERR_OK;
-	if (to - from == r.to - r.from || to - from >= r.least)
-		return room_drop(n, i);
-	r.least -= to - from;
-	r.to = to == r.to ? from : r.to;
-	r.from = from == r.from ? to : r.from;
-	return room_put(n, i, &r);
-}
-
-enum err notes_least(const struct notes *n, struct inode_id i, uint64_t *ret)
-{
-	struct room r = {0};
-
-	enum err e = room_get(n, i, &r);
-	if (e && e != ERR_NOENT)
-		return e;
-	*ret = r.least;
-	return ERR_OK;
-}
-
 struct tally {
 	struct notes *n;
-	uint64_t (*allocated)(void *arg, struct inode_id i);
+	bool (*look)(void *arg, struct notes_file *f);
 	void *arg;
 	uint64_t sum;
 };
 
 static enum err add_unused(void *arg, struct bytes key, struct bytes value)
 {
-	const uint64_t least = room_of(value).least;
+	struct notes_room room = {.stored = true};
+	struct notes_file f = {.size = 0};
 	struct tally *t = arg;
 	struct rd r = rd_of(key);
-	struct inode_id i;
 
-	(void)rd_u16(&r);
-	i.inc = rd_be64(&r);
-	i.op = rd_be64(&r);
+	(void)value, (void)rd_u16(&r);
+	f.inode = ids_rd_key_inode(&r);
 	if (!rd_done(&r))
 		return fail(ERR_DAMAGED);
-	const uint64_t has = block_up(MIN(t->allocated(t->arg, i), least));
-	if (has >= least)
-		return room_drop(t->n, i);
-	t->sum += MIN(least - has, INT64_MAX - t->sum);
-	return ERR_OK;
+	enum err e = t->look(t->arg, &f) ? notes_room(t->n, &f, &room) : ERR_OK;
+	const uint64_t unused = e ? 0 : notes_unused(&room, &f);
+	t->sum += MIN(unused, INT64_MAX - t->sum);
+	room.count = 0;
+	return e || unused ? e : notes_set_room(t->n, &f, &room);
 }
 
-enum err notes_unused(struct notes *n, uint64_t (*allocated)(void *arg, struct inode_id i),
-		      void *arg, uint64_t *ret)
+enum err notes_unused_all(struct notes *n, bool (*look)(void *arg, struct notes_file *f), void *arg,
+			  uint64_t *ret)
 {
-	struct tally t = {n, allocated, arg, 0};
+	struct tally t = {n, look, arg, 0};
 
 	enum err e = n->reserved ? room_each(n, add_unused, &t) : ERR_OK;
 	if (!e)

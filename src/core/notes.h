@@ -13,6 +13,7 @@
 #include "core/kv.h"
 
 #define NOTES_BLOCK 4096 /* room is reserved in whole blocks */
+#define NOTES_RANGES_MAX 32 /* of one file */
 #define NOTES_RESERVED_MAX 1024 /* files; for a further one nothing is kept */
 
 struct notes {
@@ -34,20 +35,30 @@ struct notes_file { /* as it is now, in bytes */
 	struct inode_id inode;
 	uint64_t size, allocated;
 };
-/* fallocate(2): the file counts as having the blocks of [off, off + len), which ends below 2^63.
- * Of several ranges only the sum and the outer ends are kept: in doubt it is more.  *spare: bytes,
- * less those that this takes; ERR_NOSPC: they are too few. */
-enum err notes_reserve(struct notes *n, const struct notes_file *f, uint64_t off, uint64_t len,
-		       uint64_t *spare) MUST_USE;
-/* That range has become a hole; up to UINT64_MAX: the file was cut off there. */
-enum err notes_release(struct notes *n, struct inode_id i, uint64_t off, uint64_t end) MUST_USE;
-/* The bytes that the file has at least, written or not; 0: none are reserved. */
-enum err notes_least(const struct notes *n, struct inode_id i, uint64_t *ret) MUST_USE;
-/*
- * The bytes that are reserved and not written, of all files.  allocated() tells a file's written
- * ones, or UINT64_MAX if it is gone; what is used up or gone is forgotten.
+struct notes_range { /* of bytes */
+	uint64_t from, to;
+};
+/* A file's room: blocks that were holes when they were reserved, and have not been written since.
  */
-enum err notes_unused(struct notes *n, uint64_t (*allocated)(void *arg, struct inode_id i),
-		      void *arg, uint64_t *ret) MUST_USE;
+struct notes_room {
+	struct notes_range at[NOTES_RANGES_MAX + 1]; /* whole blocks, in order, apart */
+	uint32_t count;
+	bool stored;
+};
+/* What lies behind the end of a file that has become shorter is not there any more. */
+enum err notes_room(const struct notes *n, const struct notes_file *f,
+		    struct notes_room *ret) MUST_USE;
+/* All blocks that the range touches; it ends below 2^63.  Of too many ranges the nearest two become
+ * one, here and in notes_take(): in doubt it is more. */
+void notes_add(struct notes_room *r, struct notes_range bytes);
+void notes_take(struct notes_room *r, struct notes_range bytes); /* the blocks that lie within */
+/* The bytes that the file has on top of the allocated ones. */
+uint64_t notes_unused(const struct notes_room *r, const struct notes_file *f);
+enum err notes_set_room(struct notes *n, const struct notes_file *f,
+			const struct notes_room *r) MUST_USE;
+/* notes_unused() of all files, up to 2^63 - 1.  look() fills in the rest of *f; false: it is gone.
+ * What is gone or used up is forgotten. */
+enum err notes_unused_all(struct notes *n, bool (*look)(void *arg, struct notes_file *f), void *arg,
+			  uint64_t *ret) MUST_USE;
 
 #endif

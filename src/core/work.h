@@ -38,6 +38,7 @@ struct work {
 	uint8_t beside_len, beside_name[NAME_BYTES_MAX];
 	/* not in rows */
 	struct extents_sum sum; /* of its extents */
+	int64_t changed_ms; /* wall time of its last change, since the start; or 0 */
 	uint64_t first_usec, last_usec; /* of its writes, monotonic */
 	uint64_t retry_usec; /* sealing is to be tried again; 0: under way or not begun */
 	enum err reported; /* why it could not be sealed */

@@ -148,9 +148,6 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 		ev.setattr.set_mtime = true;
 		ev.setattr.mtime_ns = now ? now_ns() : to_ns(attr->st_mtim);
 	}
-	if (!e && to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_ATIME_NOW))
-		e = set_atime(m, k,
-			      to_set & FUSE_SET_ATTR_ATIME_NOW ? now_ns() : to_ns(attr->st_atim));
 	if (e || (!ev.setattr.set_mode && !ev.setattr.set_owner && !ev.setattr.set_mtime))
 		return e;
 	nodes_not_plain(m->nodes, k);
@@ -194,6 +191,9 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 		e = handles_truncate(req, &k, file, (uint64_t)attr->st_size);
 	if (!e)
 		e = set_rest(req, &k, file, attr, to_set);
+	if (!e && to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_ATIME_NOW))
+		e = set_atime(m, &k,
+			      to_set & FUSE_SET_ATTR_ATIME_NOW ? now_ns() : to_ns(attr->st_atim));
 	notify_set_own(NULL);
 	tell_newer(m, &k);
 	if (!e) {

@@ -396,33 +396,36 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	answer_error(req, host_fsync(m->host));
 }
 
-/* Zeros are a hole in any case; the room for what will be written there is kept apart from it. */
-static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
+/* What fallocate(2) does to size and contents. */
+static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
 {
 	struct mount *m = fuse_req_userdata(req);
 	const bool zeros = mode & ZEROING, grows = !(mode & FALLOC_FL_KEEP_SIZE);
-	struct event ev = {.kind = EV_ZERO};
+	struct event ev = {.kind = EV_ZERO, .zero = {h->file, off, len, !grows}};
 	uint64_t size = 0;
 
-	enum err e =
-		mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : host_reserve(m->host, h->file, off, len);
-	if (!e)
-		e = size_of(m, &h->is, h->file, &size);
+	enum err e = size_of(m, &h->is, h->file, &size);
 	if (!e)
 		e = drop_privileges(req, h);
 	if (e)
 		return e;
 	if (!zeros && grows && off + len > size)
 		return handles_truncate(req, &h->is, h->file, off + len);
-	if (!zeros)
-		return touch(m, &h->is, h->file);
-	ev.zero.file = h->file;
-	ev.zero.off = off;
-	ev.zero.len = len;
-	ev.zero.keep_size = !grows;
-	ev.zero.keep_room = !(mode & FALLOC_FL_PUNCH_HOLE);
-	e = host_step(m->host, &ev);
-	return e || grows || off < size ? e : touch(m, &h->is, h->file);
+	e = zeros ? host_step(m->host, &ev) : ERR_OK;
+	return e || (zeros && (grows || off < size)) ? e : touch(m, &h->is, h->file);
+}
+
+/* Zeros are a hole in any case.  Room is asked for before, so that a refusal changes nothing, and
+ * again for what has become a hole. */
+static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
+{
+	struct mount *m = fuse_req_userdata(req);
+
+	enum err e =
+		mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : host_reserve(m->host, h->file, off, len);
+	if (!e)
+		e = reshape(req, h, mode, off, len);
+	return e || !(mode & FALLOC_FL_ZERO_RANGE) ? e : host_reserve(m->host, h->file, off, len);
 }
 
 void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, off_t len,

@@ -39,7 +39,8 @@ enum err mount_detach(const char *dir, bool lazy, char *text, size_t text_len) M
 /* Give a mount that stands these options and no others, as mount(8) has them ("remount,ro,noexec");
  * those that are not the kernel's are passed over. */
 enum err mount_change(const char *dir, const char *options, char *text, size_t text_len) MUST_USE;
-/* Show the mount on from on dir as well, with options of its own, likewise.  ERR_REFUSED. */
+/* Show the mount on from on dir as well, with options of its own, likewise.  ERR_REFUSED; those of
+ * mount_attach(). */
 enum err mount_again(const char *from, const char *dir, const char *options, char *text,
 		     size_t text_len) MUST_USE;
 bool mount_has_option(const char *options, const char *word);

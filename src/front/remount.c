@@ -7,6 +7,8 @@
  */
 #include "front/mount.h"
 #include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #define ALWAYS (MS_NOSUID | MS_NODEV)
 #define ATIME (MS_NOATIME | MS_RELATIME | MS_STRICTATIME)
@@ -60,6 +62,18 @@ static unsigned long flags_of(const char *options)
 enum err mount_again(const char *from, const char *dir, const char *options, char *text,
 		     size_t text_len)
 {
+	struct stat st;
+
+	if (stat(from, &st) < 0 || st.st_dev != makedev(0, mount_connection(from))) {
+		(void)snprintf(text, text_len,
+			       "the mount on %s cannot be reached; is another over it?", from);
+		return fail(ERR_REFUSED);
+	}
+	enum err e = mount_is_dead(dir) ? mount_detach(dir, true, text, text_len) : ERR_OK;
+	if (!e)
+		e = mount_check_dir(dir, text, text_len);
+	if (e)
+		return e;
 	const bool bound = mount(from, dir, NULL, MS_BIND, NULL) == 0;
 
 	if (bound && mount(NULL, dir, NULL, MS_REMOUNT | MS_BIND | flags_of(options), NULL) == 0)

@@ -73,8 +73,7 @@ static enum exits mount_twice(const char *now, const char *dir, const char *opti
 {
 	char text[512];
 
-	if (mount_check_dir(dir, text, sizeof(text)) ||
-	    mount_again(now, dir, options, text, sizeof(text)))
+	if (mount_again(now, dir, options, text, sizeof(text)))
 		return client_fail(EXIT_FAILED, "%s", text);
 	return EXIT_DONE;
 }

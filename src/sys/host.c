@@ -387,9 +387,9 @@ enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 	enum err e = files_space(h->files, &s);
 	if (e)
 		return e;
-	const uint64_t have = disk_free(&s), unsealed = h->unsealed;
+	const uint64_t unsealed = h->unsealed, have = disk_free(&s) - MIN(disk_free(&s), unsealed);
 	h->credit = 0;
-	ev.reserve.most = have - MIN(have, unsealed);
+	ev.reserve.most = have - MIN(have / 2, HOST_TWICE_BYTES);
 	return reserve(h, &ev);
 }
 

@@ -49,6 +49,7 @@ def relatime(make):
     f = a.path("f")
     with open(f, "wb", buffering=0) as still_open:
         still_open.write(b"x" * 8192)
+        os.utime(still_open.fileno(), ns=(1, 2))  # as cp -p does
         written = times(f)
         later()
     same(a, b)
@@ -132,6 +133,37 @@ def blocks(make):
         assert has() == 0
 
 
+def blocks_as_elsewhere(make):
+    """Only holes are reserved, and only what was reserved is given back."""
+    a = make("alpha")
+    a.create()
+    punch, data = PUNCH_HOLE | KEEP_SIZE, None
+    for want, steps in ((1, [(data, 0, 8), (0, 8, 1), (punch, 0, 8)]),
+                        (7, [(0, 0, 8)] + [(punch, 3, 1)] * 8),
+                        (4, [(data, 0, 4), (ZERO_RANGE, 0, 4)]),
+                        (8, [(0, 0, 4), (data, 4, 4)]),
+                        (4, [(data, 0, 4), (0, 0, 4)])):
+        with open(a.path("f"), "wb", buffering=0) as f:
+            for mode, at, size in steps:
+                if mode is data:
+                    os.pwrite(f.fileno(), os.urandom(size * MIB), at * MIB)
+                else:
+                    allocate(f.fileno(), mode, at * MIB, size * MIB)
+            assert round(os.fstat(f.fileno()).st_blocks * 512 / MIB) == want, steps
+        os.unlink(a.path("f"))
+
+
+def shortened_elsewhere(make):
+    a, b = pair(make)
+    with open(a.path("f"), "wb") as f:
+        allocate(f.fileno(), 0, 0, 8 * MIB)
+    eventually(lambda: os.path.getsize(b.path("f")) == 8 * MIB, what="the file")
+    assert os.stat(b.path("f")).st_blocks == 0
+    write(b.path("f"), b"x")
+    eventually(lambda: os.path.getsize(a.path("f")) == 1, what="the version")
+    assert os.stat(a.path("f")).st_blocks * 512 <= 4096
+
+
 def room(make):
     """Other files do not get it, until its file is gone."""
     a = make("alpha")
@@ -154,7 +186,7 @@ def room(make):
         reserve("gone", 10 * MIB)
         anew(a)
         assert free() <= before - 18 * MIB
-        fails(errno.ENOSPC, reserve, "too much", 31 * MIB)
+        fails(errno.ENOSPC, reserve, "too much", 7 * MIB)
         os.unlink(a.path("gone"))
         eventually(lambda: free() > before - 18 * MIB, what="the room of a removed file")
         with open(a.path("filler"), "wb", buffering=0) as f:
@@ -167,4 +199,4 @@ def room(make):
 
 
 if __name__ == "__main__":
-    run(relatime, they_last, options, blocks, room)
+    run(relatime, they_last, options, blocks, blocks_as_elsewhere, shortened_elsewhere, room)

@@ -65,7 +65,8 @@ def after_a_full_disk(make):
     try:
         a.create()
         with open(a.path("f"), "wb") as f:
-            os.posix_fallocate(f.fileno(), 0, 30 << 20)  # it could be filled bit by bit
+            fails(errno.ENOSPC, os.posix_fallocate, f.fileno(), 0, 30 << 20)  # no write could fill it
+            os.posix_fallocate(f.fileno(), 0, 20 << 20)
         fails(errno.ENOSPC, write, a.path("f"), os.urandom(48 << 20))
         assert os.path.getsize(a.path("f")) > 16 << 20
         eventually(lambda: a.status()["data_bytes"] == 0, 180, what="an empty data log", pause=0.5)

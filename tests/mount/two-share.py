@@ -318,8 +318,15 @@ def mounted_by_mount(make):
         write(a.path("f"), b"z")
         assert read(second + "/f") == b"z"
         assert os.statvfs(second).f_flag & (os.ST_RDONLY | os.ST_NOSUID) == os.ST_RDONLY | os.ST_NOSUID
+        a.stop()
+        a.start()
+        mount("-t", "fuse.peerfs", "peerfs:docs", second)  # over the dead one
+        assert read(second + "/f") == b"z"
     finally:
         subprocess.check_call(["umount", second])
+    mount("-t", "tmpfs", "tmpfs", a.dir)
+    assert subprocess.call([PEERFS, "peerfs:docs", second], env=a.environ) == 1
+    subprocess.check_call(["umount", a.dir])
     assert read(a.path("f")) == b"z"
 
 

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #undef fail
 
+#include "base/rng.h"
 #include "core/notes.h"
 
 #define BLOCK ((uint64_t)NOTES_BLOCK)
@@ -27,73 +28,75 @@ static int end(void **state)
 	return 0;
 }
 
-/* Of the empty file op; the bytes that it takes. */
-static uint64_t reserve(struct notes *n, uint64_t op, uint64_t off, uint64_t len)
+/* Against a flag for each block: exact while the ranges are few, and never less. */
+static void test_ranges(void **state)
 {
-	uint64_t spare = UINT64_MAX;
+	enum { BLOCKS = 400 };
+	struct rng rng;
 
-	assert_int_equal(notes_reserve(n, &(struct notes_file){.inode = {1, op}}, off, len, &spare),
-			 ERR_OK);
-	return UINT64_MAX - spare;
+	(void)state;
+	rng_init_number(&rng, 1);
+	for (int round = 0; round < 200; round++) {
+		struct notes_room r = {.count = 0};
+		bool is[BLOCKS + 9] = {false}, few = true;
+		for (int step = 0; step < round; step++) {
+			const uint64_t from = rng_below(&rng, BLOCKS * BLOCK),
+				       to = from + 1 + rng_below(&rng, 8 * BLOCK);
+			const bool add = rng_below(&rng, 2);
+			few &= r.count < NOTES_RANGES_MAX;
+			(add ? notes_add : notes_take)(&r, (struct notes_range){from, to});
+			for (uint64_t k = from / BLOCK; k * BLOCK < to; k++)
+				is[k] = add ||
+					(is[k] && (k * BLOCK < from || (k + 1) * BLOCK > to));
+		}
+		assert_true(r.count <= NOTES_RANGES_MAX);
+		for (uint64_t k = 0, at = 0; k < ARRAY_LEN(is); k++) {
+			at += at < r.count && r.at[at].to == k * BLOCK;
+			const bool has = at < r.count && r.at[at].from <= k * BLOCK;
+			assert_true(few ? has == is[k] : has || !is[k]);
+		}
+	}
 }
 
-static uint64_t written(void *bytes, struct inode_id i)
+static void reserve(struct notes *n, struct notes_file f, uint64_t len)
 {
-	(void)i;
-	return *(uint64_t *)bytes;
+	struct notes_room r;
+
+	assert_int_equal(notes_room(n, &f, &r), ERR_OK);
+	notes_add(&r, (struct notes_range){0, len});
+	assert_int_equal(notes_set_room(n, &f, &r), ERR_OK);
 }
 
-static uint64_t unused(struct notes *n, uint64_t each_has)
+static bool look(void *like, struct notes_file *f)
+{
+	const struct notes_file *all = like;
+
+	if (all)
+		*f = (struct notes_file){f->inode, all->size, all->allocated};
+	return all;
+}
+
+static uint64_t unused(struct notes *n, struct notes_file *all_are)
 {
 	uint64_t sum = 0;
 
-	assert_int_equal(notes_unused(n, written, &each_has, &sum), ERR_OK);
+	assert_int_equal(notes_unused_all(n, look, all_are, &sum), ERR_OK);
 	return sum;
 }
 
-/* Whole blocks, each once; what is written is not kept free as well, and then the note goes. */
+/* A file never has more than its length; the note goes when that is all allocated, or cut off. */
 static void test_sum(void **state)
 {
 	struct notes *n = *state;
 
-	assert_int_equal(reserve(n, 1, BLOCK - 1, 2), 2 * BLOCK);
-	assert_int_equal(reserve(n, 1, 0, 2 * BLOCK), 0);
-	assert_int_equal(reserve(n, 1, 100 * BLOCK, BLOCK), BLOCK);
-	assert_int_equal(reserve(n, 2, 0, 1), BLOCK);
-	assert_int_equal(unused(n, 0), 4 * BLOCK);
-	assert_int_equal(unused(n, 1), 2 * BLOCK);
+	reserve(n, (struct notes_file){{1, 1}, 2 * BLOCK, 0}, 4 * BLOCK);
+	reserve(n, (struct notes_file){{1, 2}, 2 * BLOCK, 0}, 2 * BLOCK);
+	assert_int_equal(unused(n, &(struct notes_file){.size = 2 * BLOCK}), 6 * BLOCK);
+	assert_int_equal(unused(n, &(struct notes_file){.size = 1}), 2 * BLOCK);
+	assert_int_equal(unused(n, &(struct notes_file){.size = 2 * BLOCK, .allocated = BLOCK + 1}),
+			 2 * BLOCK);
 	assert_int_equal(n->reserved, 1);
-	assert_int_equal(unused(n, UINT64_MAX), 0);
-	assert_int_equal(n->reserved, 0);
-}
-
-/* What a file has already costs nothing; a byte too much is refused, and nothing kept of it. */
-static void test_spare(void **state)
-{
-	const struct notes_file f = {{1, 1}, 2 * BLOCK, 2 * BLOCK};
-	struct notes *n = *state;
-	uint64_t spare = BLOCK;
-
-	assert_int_equal(notes_reserve(n, &f, 0, 2 * BLOCK, &spare), ERR_OK);
-	assert_int_equal(notes_reserve(n, &f, 0, 3 * BLOCK + 1, &spare), ERR_NOSPC);
-	assert_int_equal(n->reserved, 0);
-	assert_int_equal(notes_reserve(n, &f, 0, 3 * BLOCK, &spare), ERR_OK);
-	assert_int_equal(spare, 0);
-}
-
-/* A hole in the middle gives its blocks back, and no others; so does the end. */
-static void test_release(void **state)
-{
-	const struct inode_id i = {1, 1};
-	struct notes *n = *state;
-
-	(void)reserve(n, 1, 0, 10 * BLOCK);
-	assert_int_equal(notes_release(n, i, 1, 3 * BLOCK - 1), ERR_OK);
-	assert_int_equal(unused(n, 0), 9 * BLOCK);
-	assert_int_equal(notes_release(n, i, 8 * BLOCK, UINT64_MAX), ERR_OK);
-	assert_int_equal(notes_release(n, i, 8 * BLOCK, UINT64_MAX), ERR_OK);
-	assert_int_equal(unused(n, 0), 7 * BLOCK);
-	assert_int_equal(notes_release(n, i, 0, UINT64_MAX), ERR_OK);
+	assert_int_equal(unused(n, NULL), 0);
 	assert_int_equal(n->reserved, 0);
 }
 
@@ -101,20 +104,18 @@ static void test_limits(void **state)
 {
 	struct notes *n = *state;
 
-	for (uint64_t op = 1; op <= NOTES_RESERVED_MAX; op++)
-		assert_int_equal(reserve(n, op, 0, INT64_MAX), (uint64_t)INT64_MAX + 1);
+	for (uint64_t op = 0; op <= NOTES_RESERVED_MAX; op++)
+		reserve(n, (struct notes_file){.inode = {1, op}}, INT64_MAX);
 	assert_int_equal(notes_load(n), ERR_OK);
-	assert_int_equal(reserve(n, NOTES_RESERVED_MAX + 1, 0, 1), 0);
 	assert_int_equal(n->reserved, NOTES_RESERVED_MAX);
-	assert_int_equal(unused(n, 0), INT64_MAX);
+	assert_int_equal(unused(n, &(struct notes_file){.size = 0}), INT64_MAX);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_sum, begin, end),
-		cmocka_unit_test_setup_teardown(test_spare, begin, end),
-		cmocka_unit_test_setup_teardown(test_release, begin, end),
+		cmocka_unit_test(test_ranges),
 		cmocka_unit_test_setup_teardown(test_limits, begin, end),
 	};
 
