@@ -47,6 +47,10 @@ def programs(options):
                 ("status-first", lambda d: run("git", "-C", d / "clone", "status")),
                 ("status", lambda d: run("git", "-C", d / "clone", "status")),
                 ("rm", lambda d: run("rm", "-rf", d / "dir"))):
+            # git reads again every file that is of the same second as its index: of the last to
+            # clone, unless the first status writes that in another.
+            if what == "status-first":
+                time.sleep(1.1)
             for place in made:
                 place.measure(what, lambda job=job, place=place: job(place.dir))
 
