@@ -77,13 +77,21 @@ bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_
 	return fetch_expects(n->fetch, peer, name, kind);
 }
 
-uint64_t node_unasked(struct node *n, uint64_t peer, uint64_t bytes)
+void node_note_unasked(struct node *n, uint64_t peer, uint64_t bytes)
+{
+	struct peer *p = spread_find(n->spread, peer);
+
+	if (p)
+		p->unasked += bytes;
+}
+
+uint64_t node_take_unasked(struct node *n, uint64_t peer)
 {
 	struct peer *p = spread_find(n->spread, peer);
 	const uint64_t before = p ? p->unasked : 0;
 
 	if (p)
-		p->unasked = bytes;
+		p->unasked = 0;
 	return before;
 }
 

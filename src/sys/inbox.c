@@ -165,8 +165,7 @@ static enum err piece_store(struct host *h, uint64_t session, struct bytes seale
 	bool wanted = node_expects(host_node(h), session, &ev.piece.name, &ev.piece.kind); /* I1 */
 
 	if (!wanted)
-		(void)node_unasked(host_node(h), session,
-				   node_unasked(host_node(h), session, 0) + sealed.len);
+		node_note_unasked(host_node(h), session, sealed.len);
 	host_unlock(h);
 	if (!wanted)
 		return ERR_OK; /* asked for and cancelled, or come from another meanwhile */
@@ -293,7 +292,7 @@ static void on_control(struct host *h, uint64_t session, struct bytes whole,
 static uint32_t unasked(struct host *h, uint64_t session)
 {
 	host_lock(h);
-	const uint64_t bytes = node_unasked(host_node(h), session, 0);
+	const uint64_t bytes = node_take_unasked(host_node(h), session);
 
 	host_unlock(h);
 	return (uint32_t)MIN(bytes, UINT32_MAX);
