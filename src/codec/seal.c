@@ -18,6 +18,7 @@
 
 enum suite { SUITE_XCHACHA = 1, SUITE_FAKE = 255 };
 
+#define FLAGS (SEAL_ZSTD | SEAL_PADDED)
 #define SEAL_BOUND 16 /* header bytes before the nonce */
 #define AD_LEN (SEAL_BOUND + HASH_LEN)
 
@@ -121,7 +122,7 @@ static void fake_tag(const uint8_t *key, const uint8_t ad[AD_LEN], const uint8_t
  *	4	1	version	1
  *	5	1	suite	1 XChaCha20-Poly1305; 255 in the simulator
  *	6	1	kind	enum seal_kind
- *	7	1	flags	1: the plaintext is a zstd frame
+ *	7	1	flags	1: the plaintext is a zstd frame; 2: padded
  *	8	4	epoch	of the folder key
  *	12	4	plain	length after inflation
  *	16	24	nonce
@@ -133,7 +134,7 @@ void seal_piece(struct wr *w, const struct seal_keys *k, const struct folder_id 
 		const uint8_t nonce[SEAL_NONCE])
 {
 	assert(plain_max(kind) && plain_len <= plain_max(kind));
-	assert((flags & ~SEAL_ZSTD) == 0 && (flags || body.len == plain_len));
+	assert((flags & ~FLAGS) == 0 && (flags || body.len == plain_len));
 	assert(body.len <= SEAL_BYTES_MAX - SEAL_OVERHEAD);
 	uint8_t ad[AD_LEN], *p = wr_span(w, body.len + SEAL_OVERHEAD);
 
@@ -177,7 +178,7 @@ enum err seal_peek(struct bytes sealed, struct seal_info *ret)
 	i.flags = rd_u8(&r);
 	i.epoch = rd_u32(&r);
 	i.plain_len = rd_u32(&r);
-	if (!plain_max(i.kind) || i.plain_len > plain_max(i.kind) || (i.flags & ~SEAL_ZSTD) != 0)
+	if (!plain_max(i.kind) || i.plain_len > plain_max(i.kind) || (i.flags & ~FLAGS) != 0)
 		return fail(ERR_MALFORMED);
 	if (!i.flags && i.plain_len != sealed.len - SEAL_OVERHEAD)
 		return fail(ERR_MALFORMED);

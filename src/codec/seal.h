@@ -7,8 +7,8 @@
  * seal_use_fake(), and the daemon never does.  All calls are pure but for that choice.
  *
  * A sealed piece: magic "PFSC" 4, version u8, suite u8, kind u8, flags u8 (1: plaintext is
- * zstd), epoch u32, plain length u32 (after inflation), nonce 24, ciphertext, tag 16.
- * Associated data: those header bytes before the nonce, and the folder id.
+ * zstd, 2: padded), epoch u32, plain length u32 (after inflation; if padded, rounded up), nonce 24,
+ * ciphertext, tag 16. Associated data: those header bytes before the nonce, and the folder id.
  */
 #ifndef SEAL_H
 #define SEAL_H
@@ -22,7 +22,8 @@ enum seal_kind { SEAL_CHUNK = 1, SEAL_NODE = 2, SEAL_BUNDLE = 3 };
 #define SEAL_OVERHEAD (SEAL_HEAD + SEAL_TAG)
 #define SEAL_NONCE 24
 #define SIG_LEN 64
-#define SEAL_ZSTD 1 /* flag */
+#define SEAL_ZSTD 1 /* flags */
+#define SEAL_PADDED 2 /* the body goes on with zeros, and ends in its lengths: sys/pool.c */
 #define SEAL_VERSION 1
 #define SEAL_PLAIN_MAX                                                                             \
 	(16u << 20) /* after inflation; chunks and nodes have limits of their own                  \
@@ -47,7 +48,7 @@ struct seal_info {
 	uint32_t epoch, plain_len;
 };
 /* The clear header alone: plain_len is within the limits of its kind, and is the body's length
- * unless that is zstd.  ERR_MALFORMED, ERR_VERSION (also the other suite). */
+ * unless there are flags.  ERR_MALFORMED, ERR_VERSION (also the other suite). */
 enum err seal_peek(struct bytes sealed, struct seal_info *ret) MUST_USE;
 /* Open into out (sealed.len - SEAL_OVERHEAD bytes); the body is still zstd if info.flags say so.
  * ERR_FORGED when the tag, kind or epoch do not fit, ERR_MALFORMED. */

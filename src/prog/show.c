@@ -189,6 +189,9 @@ static void show_folder(const json_t *f)
 	}
 	(void)printf("\n  role %s, %" PRIu64 " members, %" PRIu64 " connected\n", text(f, "role"),
 		     number(f, "members"), number(f, "connected"));
+	if (yes(f, "freshness_unknown"))
+		(void)puts("  freshness unknown: only helpers are connected, which could withhold "
+			   "changes");
 	if (strcmp(text(f, "role"), "helper") == 0)
 		(void)printf("  it can read nothing: %" PRIu64 " bundles, and of contents ",
 			     number(f, "bundles"));

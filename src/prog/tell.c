@@ -211,6 +211,19 @@ static json_t *aside_json(const struct picture *p, bool open)
 	return list;
 }
 
+/* They cannot lie about what they pass on, but they can withhold. */
+static bool meets_only_helpers(const struct picture *p)
+{
+	bool any = false;
+
+	for (uint32_t k = 0; k < p->members_count; k++) {
+		if (p->members[k].connected && p->members[k].role != ROLE_HELPER)
+			return false;
+		any |= p->members[k].connected;
+	}
+	return any && p->role != ROLE_HELPER;
+}
+
 json_t *tell_quarantine(struct daemon *d, struct folder *f)
 {
 	struct picture *p = picture_take(d, f);
@@ -268,6 +281,8 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 		(void)json_object_set_new(o, "role", json_string(role_text(p->role)));
 		(void)json_object_set_new(o, "members", number(members));
 		(void)json_object_set_new(o, "connected", number(connected));
+		(void)json_object_set_new(o, "freshness_unknown",
+					  json_boolean(meets_only_helpers(p)));
 		(void)json_object_set_new(o, "behind", number(behind));
 		(void)json_object_set_new(o, "fetched_bytes", number(traffic));
 		add_counts(o, &p->counts);

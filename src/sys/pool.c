@@ -5,6 +5,9 @@
  * The contexts and buffers of zstd go round: there are as many as were in use at once, not one
  * for each of the threads of all mounts.
  *
+ * Whoever holds a sealed piece sees two lengths, as it is and inflated.  Together they would tell a
+ * small file that is known from all others; so both are rounded up, and the true ones sealed.
+ *
  * I1  nothing inflates to more than its header said, and the header is checked against the
  *     caller's limit before a byte is inflated (or few bytes could fill the memory)
  * I2  jobs start in the order of their submission; pool_free() runs all of them
@@ -107,6 +110,51 @@ static struct bytes press(struct squeezer *s, struct bytes plain, uint8_t *flags
 	return (struct bytes){s->buf, got};
 }
 
+static unsigned log2_down(size_t n)
+{
+	return 63 - (unsigned)__builtin_clzll(n);
+}
+
+size_t pool_padded(size_t len)
+{
+	if (len <= POOL_PAD_MIN)
+		return POOL_PAD_MIN;
+	const unsigned exponent = log2_down(len);
+	const size_t mask = ((size_t)1 << (exponent - log2_down(exponent) - 1)) - 1;
+
+	return (len + mask) & ~mask;
+}
+
+/* In s->buf, where body may stand already. */
+static struct bytes pad(struct squeezer *s, struct bytes body, size_t plain_len)
+{
+	const size_t len = pool_padded(body.len);
+	struct wr tail = {.at = s->buf + len, .room = POOL_PAD_TAIL};
+
+	if (body.len && body.at != s->buf)
+		memcpy(s->buf, body.at, body.len);
+	memset(s->buf + body.len, 0, len - body.len);
+	wr_u32(&tail, (uint32_t)body.len);
+	wr_u32(&tail, (uint32_t)plain_len);
+	return (struct bytes){s->buf, len + POOL_PAD_TAIL};
+}
+
+/* Both become what they were before pad(). */
+static enum err unpad(struct bytes *body, size_t *plain_len)
+{
+	if (body->len < POOL_PAD_TAIL)
+		return fail(ERR_MALFORMED);
+	const size_t padded = body->len - POOL_PAD_TAIL;
+	struct rd tail = rd_of((struct bytes){body->at + padded, POOL_PAD_TAIL});
+	const uint32_t len = rd_u32(&tail), plain = rd_u32(&tail);
+
+	if (len > padded || plain > *plain_len) /* I1 */
+		return fail(ERR_MALFORMED);
+	body->len = len;
+	*plain_len = plain;
+	return ERR_OK;
+}
+
 enum err pool_seal(struct wr *w, const struct seal_keys *k, const struct folder_id *folder,
 		   enum seal_kind kind, struct bytes plain, const uint8_t nonce[SEAL_NONCE])
 {
@@ -114,13 +162,18 @@ enum err pool_seal(struct wr *w, const struct seal_keys *k, const struct folder_
 
 	if (plain.len > SEAL_PLAIN_MAX)
 		return fail(ERR_TOOBIG);
-	auto_squeezer *s = squeezer(ZSTD_compressBound(plain.len));
+	auto_squeezer *s = squeezer(
+		MAX(ZSTD_compressBound(plain.len), pool_padded(plain.len) + POOL_PAD_TAIL));
 
 	if (!s || !squeezer_press(s))
 		return fail(ERR_NOMEM);
 	struct bytes body = press(s, plain, &flags);
 
-	seal_piece(w, k, folder, kind, flags, (uint32_t)plain.len, body, nonce);
+	if (kind == SEAL_NODE) /* its length tells no more than the number of chunks does */
+		seal_piece(w, k, folder, kind, flags, (uint32_t)plain.len, body, nonce);
+	else
+		seal_piece(w, k, folder, kind, flags | SEAL_PADDED,
+			   (uint32_t)pool_padded(plain.len), pad(s, body, plain.len), nonce);
 	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
@@ -140,30 +193,54 @@ static enum err inflate(struct squeezer *s, struct bytes body, uint8_t *out, siz
 	return ERR_OK;
 }
 
-enum err pool_open_into(struct bytes sealed, const struct seal_keys *k,
-			const struct folder_id *folder, enum seal_kind kind, uint8_t *out,
-			size_t plain_len)
+struct opened {
+	uint8_t *at;
+	size_t len; /* at first: the room there */
+};
+
+static enum err open_into(struct bytes sealed, const struct seal_keys *k,
+			  const struct folder_id *folder, enum seal_kind kind, struct opened *out)
 {
 	struct seal_info info;
 	enum err e = seal_peek(sealed, &info);
 
 	if (e)
 		return e;
-	if (info.plain_len != plain_len)
-		return fail(ERR_MALFORMED);
-	if (!(info.flags & SEAL_ZSTD)) {
-		if (sealed.len - SEAL_OVERHEAD != plain_len)
-			return fail(ERR_MALFORMED);
-		return seal_open(sealed, k, folder, kind, out, &info);
+	size_t len = info.plain_len;
+	if (!info.flags) {
+		e = len > out->len ? fail(ERR_MALFORMED)
+				   : seal_open(sealed, k, folder, kind, out->at, &info);
+		out->len = len;
+		return e;
 	}
 	auto_squeezer *s = squeezer(sealed.len);
 
 	if (!s)
 		return fail(ERR_NOMEM);
+	struct bytes body = {s->buf, sealed.len - SEAL_OVERHEAD};
 	e = seal_open(sealed, k, folder, kind, s->buf, &info);
+	if (!e && info.flags & SEAL_PADDED)
+		e = unpad(&body, &len);
 	if (e)
 		return e;
-	return inflate(s, (struct bytes){s->buf, sealed.len - SEAL_OVERHEAD}, out, plain_len);
+	if (len > out->len || (!(info.flags & SEAL_ZSTD) && body.len != len))
+		return fail(ERR_MALFORMED);
+	out->len = len;
+	if (info.flags & SEAL_ZSTD)
+		return inflate(s, body, out->at, len);
+	memcpy(out->at, body.at, len);
+	return ERR_OK;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): open_into() writes there */
+enum err pool_open_into(struct bytes sealed, const struct seal_keys *k,
+			const struct folder_id *folder, enum seal_kind kind, uint8_t *out,
+			size_t plain_len)
+{
+	struct opened o = {out, plain_len};
+	enum err e = open_into(sealed, k, folder, kind, &o);
+
+	return e || o.len == plain_len ? e : fail(ERR_MALFORMED);
 }
 
 enum err pool_open(struct bytes sealed, const struct seal_keys *k, const struct folder_id *folder,
@@ -174,19 +251,19 @@ enum err pool_open(struct bytes sealed, const struct seal_keys *k, const struct 
 
 	if (e)
 		return e;
-	if (info.plain_len > limit) /* I1 */
-		return fail(ERR_MALFORMED);
-	uint8_t *out = malloc(MAX(info.plain_len, 1u));
+	const size_t room = MIN(info.plain_len, limit); /* I1 */
+	uint8_t *out = malloc(MAX(room, 1u));
 
 	if (!out)
 		return fail(ERR_NOMEM);
-	e = pool_open_into(sealed, k, folder, kind, out, info.plain_len);
+	struct opened o = {out, room};
+	e = open_into(sealed, k, folder, kind, &o);
 	if (e) {
 		free(out);
 		return e;
 	}
 	*ret = out;
-	*len = info.plain_len;
+	*len = o.len;
 	return ERR_OK;
 }
 

@@ -10,7 +10,14 @@
 #include "core/node.h"
 #include "sys/files.h"
 
-/* Compress (if it pays) and seal a plaintext; appends to w.  Thread-safe. */
+#define POOL_PAD_MIN 256
+#define POOL_PAD_TAIL 8 /* lengths of the body and of the plaintext, u32 each */
+/* The size class of len bytes: at most 12 % more, from POOL_PAD_MIN on; 3 % from 64 KiB on.  Padme,
+ * of Nikitin et al., "Reducing metadata leakage from encrypted files and communication with PURBs",
+ * 2019. */
+size_t pool_padded(size_t len);
+/* Compress (if it pays), pad (unless it is a node) and seal a plaintext; appends to w. Thread-safe.
+ */
 enum err pool_seal(struct wr *w, const struct seal_keys *k, const struct folder_id *folder,
 		   enum seal_kind kind, struct bytes plain,
 		   const uint8_t nonce[SEAL_NONCE]) MUST_USE;

@@ -297,6 +297,7 @@ def threat_06_a_helper_reads_nothing(make):
     b.start()
     eventually(lambda: tree(b.dir) == want, what="the tree, by way of the helper")
     assert helper.status()["files"] == 0
+    assert "freshness unknown" in b.run("status")
     wire = tap.end()
     assert len(wire) > 80 << 20
     assert any(mark.encode() in read(path) for path in files_below(b.home)), "the search finds nothing"
@@ -305,6 +306,7 @@ def threat_06_a_helper_reads_nothing(make):
     a.start()
     a.run("role", "helper", "reader", code=9)
     eventually(lambda: helper.connected() == 2, what="both")
+    eventually(lambda: not b.status()["freshness_unknown"], what="a member that can read")
     helper.run("leave", "docs")
 
 

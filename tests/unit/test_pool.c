@@ -48,9 +48,11 @@ static void test_round_trip(void **state)
 			rng_bytes(&rng, plain, p.len);
 		struct wr w = sealed(p, SEAL_CHUNK);
 
-		assert_true(w.len <= p.len + SEAL_OVERHEAD); /* never larger than stored raw */
-		if (i % 2 == 0 && p.len >= 100)
-			assert_true(w.len < p.len / 2 + SEAL_OVERHEAD);
+		/* never larger than stored raw */
+		assert_true(w.len <= pool_padded(p.len) + POOL_PAD_TAIL + SEAL_OVERHEAD);
+		assert_true(w.len <= ENTRY_STORED_MAX);
+		if (i % 2 == 0)
+			assert_int_equal(w.len, POOL_PAD_MIN + POOL_PAD_TAIL + SEAL_OVERHEAD);
 		assert_int_equal(
 			pool_open(wr_view(&w), &k, &folder, SEAL_CHUNK, p.len, &back, &len),
 			ERR_OK);
@@ -85,17 +87,80 @@ static void threat_20_bombs(void **state)
 	for (uint32_t said = 1; said < BUNDLE_BODY_MAX; said = said * 8 + 7) {
 		struct wr w = {0};
 
-		seal_piece(&w, &k, &folder, SEAL_BUNDLE, SEAL_ZSTD, said,
-			   (struct bytes){squeezed, most.len - SEAL_OVERHEAD}, nonce);
-		assert_int_equal(pool_open(wr_view(&w), &k, &folder, SEAL_BUNDLE, BUNDLE_BODY_MAX,
-					   &back, &len),
-				 ERR_MALFORMED);
+		for (int how = 0; how < 3; how++) { /* not padded; the header lies; both do */
+			uint8_t *tail = squeezed + most.len - SEAL_OVERHEAD - POOL_PAD_TAIL;
+			bytes_put_u32(tail + 4, how == 2 ? said : BUNDLE_BODY_MAX);
+			seal_piece(&w, &k, &folder, SEAL_BUNDLE,
+				   how ? SEAL_ZSTD | SEAL_PADDED : SEAL_ZSTD, said,
+				   (struct bytes){squeezed, how ? most.len - SEAL_OVERHEAD
+								: bytes_get_u32(tail)},
+				   nonce);
+			assert_int_equal(pool_open(wr_view(&w), &k, &folder, SEAL_BUNDLE,
+						   BUNDLE_BODY_MAX, &back, &len),
+					 ERR_MALFORMED);
+			wr_reset(&w);
+		}
 		wr_fini(&w);
 	}
 	bytes_put_u32(most.at + SEAL_HEAD - SEAL_NONCE - 4, BUNDLE_BODY_MAX + 1);
 	assert_int_equal(seal_peek(wr_view(&most), &info), ERR_MALFORMED);
 	wr_fini(&most);
 	free(zeros);
+}
+
+/* Files of 15,000 lengths show a helper 64, in the header and as they are. */
+static void threat_06_sizes_are_classes(void **state)
+{
+	static uint8_t plain[16384];
+	struct seal_info info;
+	size_t last = 0, classes = 0;
+	struct rng rng;
+
+	(void)state;
+	rng_init_number(&rng, 6);
+	rng_bytes(&rng, plain, sizeof(plain));
+	for (size_t len = INLINE_BYTES_MAX + 1; len <= sizeof(plain); len++) {
+		struct wr w =
+			sealed((struct bytes){plain, len}, len % 2 ? SEAL_CHUNK : SEAL_BUNDLE);
+		assert_int_equal(seal_peek(wr_view(&w), &info), ERR_OK);
+		assert_int_equal(info.plain_len + POOL_PAD_TAIL + SEAL_OVERHEAD, w.len);
+		assert_in_range(info.plain_len, len, len + len / 16);
+		classes += w.len != last;
+		last = w.len;
+		wr_fini(&w);
+	}
+	assert_int_equal(classes, 64);
+}
+
+/* A member seals lengths that are not those of the body, or none. */
+static void test_false_padding(void **state)
+{
+	static const struct {
+		uint32_t sealed, body, plain;
+		enum err e;
+	} rows[] = {{16, 8, 8, ERR_OK},         {8, 0, 0, ERR_OK},
+		    {7, 0, 0, ERR_MALFORMED},   {16, 9, 9, ERR_MALFORMED},
+		    {16, 7, 8, ERR_MALFORMED},  {16, 8, 7, ERR_MALFORMED},
+		    {24, 10, 10, ERR_MALFORMED}};
+	struct seal_keys k;
+
+	(void)state;
+	keys_make(&k);
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		uint8_t body[24] = {0}, *back = NULL;
+		struct wr w = {0};
+		size_t len;
+		if (rows[i].sealed >= POOL_PAD_TAIL) {
+			bytes_put_u32(body + rows[i].sealed - 8, rows[i].body);
+			bytes_put_u32(body + rows[i].sealed - 4, rows[i].plain);
+		}
+		seal_piece(&w, &k, &folder, SEAL_CHUNK, SEAL_PADDED, 9,
+			   (struct bytes){body, rows[i].sealed}, nonce);
+		assert_int_equal(pool_open(wr_view(&w), &k, &folder, SEAL_CHUNK, 99, &back, &len),
+				 rows[i].e);
+		free(back);
+		wr_fini(&w);
+	}
 }
 
 static void test_refusals(void **state)
@@ -192,9 +257,10 @@ static void test_marks(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_round_trip), cmocka_unit_test(test_refusals),
-		cmocka_unit_test(threat_20_bombs), cmocka_unit_test(test_jobs),
-		cmocka_unit_test(test_marks),
+		cmocka_unit_test(test_round_trip),    cmocka_unit_test(test_refusals),
+		cmocka_unit_test(threat_20_bombs),    cmocka_unit_test(test_jobs),
+		cmocka_unit_test(test_marks),         cmocka_unit_test(threat_06_sizes_are_classes),
+		cmocka_unit_test(test_false_padding),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

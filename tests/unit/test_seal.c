@@ -138,7 +138,7 @@ static void test_peek_at_limits(void **state)
 	w.at[5] = 1;
 	assert_int_equal(seal_peek(wr_view(&w), &i), ERR_VERSION);
 	seal_use_fake(false);
-	w.at[7] = 2; /* no such flag */
+	w.at[7] = 4; /* no such flag */
 	assert_int_equal(seal_peek(wr_view(&w), &i), ERR_MALFORMED);
 	w.at[7] = SEAL_ZSTD;
 	for (size_t n = 0; n < ARRAY_LEN(kinds); n++) {
