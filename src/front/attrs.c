@@ -438,7 +438,7 @@ void attrs_statfs(fuse_req_t req, fuse_ino_t nodeid)
 	struct statvfs st = {0};
 	(void)nodeid;
 
-	enum err e = host_space(m->host, &space);
+	enum err e = host_space_left(m->host, &space);
 	if (e) {
 		answer_error(req, e);
 		return;
@@ -448,9 +448,8 @@ void attrs_statfs(fuse_req_t req, fuse_ino_t nodeid)
 	host_unlock(m->host);
 	st.f_bsize = st.f_frsize = space.block;
 	st.f_blocks = space.blocks;
-	const uint64_t kept = host_kept(m->host) / MAX(space.block, 1u);
-	st.f_bfree = space.free - MIN(space.free, kept);
-	st.f_bavail = space.avail - MIN(space.avail, kept);
+	st.f_bfree = space.free;
+	st.f_bavail = space.avail;
 	st.f_ffree = st.f_favail = VIEW_INODES_MAX - MIN(st.f_files, VIEW_INODES_MAX);
 	st.f_files += st.f_ffree;
 	st.f_namemax = NAME_BYTES_MAX;

@@ -366,14 +366,28 @@ static uint64_t disk_free(const struct files_space *s)
 	return s->blocks ? s->avail * s->block : UINT64_MAX; /* some tell no size */
 }
 
+/* Of the disk, for so many reserved bytes. */
+static uint64_t room_for(uint64_t reserved)
+{
+	return reserved + MIN(reserved, HOST_TWICE_BYTES);
+}
+
+/* The other way round: how many can be reserved in all. */
+static uint64_t reservable(struct host *h, const struct files_space *s)
+{
+	const uint64_t unsealed = h->unsealed, have = disk_free(s) - MIN(disk_free(s), unsealed);
+
+	return have - MIN(have / 2, HOST_TWICE_BYTES);
+}
+
 static enum err reserve(struct host *h, struct event *ev)
 {
 	struct actions a;
 
 	enum err e = host_begin(h, ev, &a);
 	if (!e) {
-		h->kept_bytes = ev->reserve.unused + MIN(ev->reserve.unused, HOST_TWICE_BYTES);
-		h->kept_known = true;
+		h->reserved = ev->reserve.unused;
+		h->reserved_known = true;
 	}
 	host_end(h, &a);
 	return e;
@@ -387,19 +401,30 @@ enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 	enum err e = files_space(h->files, &s);
 	if (e)
 		return e;
-	const uint64_t unsealed = h->unsealed, have = disk_free(&s) - MIN(disk_free(&s), unsealed);
 	h->credit = 0;
-	ev.reserve.most = have - MIN(have / 2, HOST_TWICE_BYTES);
+	ev.reserve.most = reservable(h, &s);
 	return reserve(h, &ev);
 }
 
-uint64_t host_kept(struct host *h)
+static uint64_t reserved_now(struct host *h)
 {
 	struct event ev = {.kind = EV_RESERVE};
 
-	if (h->kept_known && !h->kept_bytes)
+	if (h->reserved_known && !h->reserved)
 		return 0;
-	return reserve(h, &ev) ? 0 : h->kept_bytes;
+	return reserve(h, &ev) ? 0 : ev.reserve.unused;
+}
+
+enum err host_space_left(struct host *h, struct files_space *ret)
+{
+	enum err e = files_space(h->files, ret);
+
+	if (e || !ret->blocks)
+		return e;
+	const uint64_t reserved = reserved_now(h), most = reservable(h, ret);
+	ret->free -= MIN(ret->free, reserved / ret->block);
+	ret->avail = (most - MIN(most, reserved)) / ret->block;
+	return ERR_OK;
 }
 
 static bool has_reserved(struct host *h, struct inode_id inode)
@@ -425,7 +450,9 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 	const uint64_t need =
 		2 * len + h->unsealed + MIN(s.data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
 	const uint64_t left = have - MIN(have, need);
-	const uint64_t kept = h->kept_known && h->kept_bytes <= left ? h->kept_bytes : host_kept(h);
+	const uint64_t before = room_for(h->reserved);
+	const uint64_t kept =
+		h->reserved_known && before <= left ? before : room_for(reserved_now(h));
 	h->credit = (int64_t)MIN((left - MIN(left, kept)) / 4, (uint64_t)CREDIT_MAX);
 	return have < need || (left < kept && !has_reserved(h, inode)) ? fail(ERR_NOSPC) : ERR_OK;
 }

@@ -118,7 +118,8 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len) MUST_USE;
 /* Keep room for a range of an open file, which host_room() then gives to no other file; likewise
  * without the lock.  ERR_NOSPC, ERR_FBIG. */
 enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len) MUST_USE;
-uint64_t host_kept(struct host *h); /* bytes of the disk, for all such files */
+/* host_space() as programs see it: available is what could be reserved now. */
+enum err host_space_left(struct host *h, struct files_space *ret) MUST_USE;
 /* Write bytes to the data log for an EV_WRITE, and fill in address, sum and length; any thread, no
  * lock. */
 enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;

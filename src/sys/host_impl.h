@@ -74,8 +74,8 @@ struct host {
 	uint64_t chores_usec; /* when they are due; 0: there are none */
 
 	_Atomic uint64_t unsealed; /* node_unsealed(), for writers, who hold no lock */
-	_Atomic uint64_t kept_bytes; /* host_kept() as it was last, which is no less */
-	atomic_bool kept_known;
+	_Atomic uint64_t reserved; /* bytes, when EV_RESERVE was stepped last: no more are now */
+	atomic_bool reserved_known;
 	_Atomic int64_t credit; /* bytes that they may write before the disk is looked at again */
 	_Atomic int64_t arriving; /* host_arriving() */
 	pthread_mutex_t out_mutex;

@@ -182,6 +182,8 @@ def room(make):
     try:
         a.create()
         before = free()
+        reserve("all", before - MIB // 2)
+        os.truncate(a.path("all"), 0)
         reserve("kept", 8 * MIB)
         reserve("gone", 10 * MIB)
         anew(a)
