@@ -30,7 +30,9 @@
 
 /* Twice what a program may make, for devices that work apart can nest more than each of them. */
 #define BRAKE_DEPTH (2 * VIEW_DEPTH_MAX)
-#define BRAKE_STEPS 65536 /* from directories to their parents, for all that a bundle places */
+/* From directories to their parents, for all that a bundle places: what a full one of moves takes.
+ */
+#define BRAKE_STEPS (512 * VIEW_DEPTH_MAX)
 
 enum brake_why {
 	BRAKE_NONE,

@@ -163,7 +163,7 @@ bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);
 
 struct node_member {
 	struct device_id device;
-	enum role role;
+	enum role role, left; /* struct roster_member */
 	char name[MEMBER_NAME_MAX + 1];
 	char addr[WIRE_ADDR_MAX];
 	bool self, connected;

@@ -40,23 +40,39 @@ static uint64_t on_limit(void *arg, const struct log_inc *i)
 	return roster_limit(n->roster, &i->device, &i->born, i->inc);
 }
 
-/* How many bundles of an incarnation the roster vouches for. */
-static uint64_t granted(struct node *n, uint64_t inc, bool welcome)
+static uint64_t most_meant(struct node *n, uint64_t inc, bool welcome, const struct device_id *of)
 {
-	const struct log_inc *i = log_find(n->log, inc);
 	const struct vector *vec;
 	uint64_t most = 0;
 
-	for (uint32_t k = 0; (vec = roster_grant(n->roster, &k, welcome, i ? &i->device : NULL));) {
+	for (uint32_t k = 0; (vec = roster_grant(n->roster, &k, welcome, of));) {
 		const uint64_t seq = log_meant(n->log, vec, inc);
 		most = MAX(most, seq);
 	}
 	return most;
 }
 
+/* How many bundles of an incarnation others vouch for in the roster. */
+static uint64_t granted(struct node *n, uint64_t inc, bool welcome)
+{
+	const struct log_inc *i = log_find(n->log, inc);
+
+	return most_meant(n, inc, welcome, i ? &i->device : NULL);
+}
+
+static uint64_t limit_by_others(struct node *n, const struct log_inc *i)
+{
+	return i ? roster_limit_by_others(n->roster, &i->device, &i->born, i->inc) : UINT64_MAX;
+}
+
+/* A device's own word tells which branch it meant, should its log fork; it lifts nobody's limit. */
 static uint64_t on_granted(void *arg, uint64_t inc)
 {
-	return granted(arg, inc, false);
+	struct node *n = arg;
+	const uint64_t others = granted(n, inc, false), all = most_meant(n, inc, false, NULL);
+	const uint64_t most = all > others ? limit_by_others(n, log_find(n->log, inc)) : 0;
+
+	return MAX(others, MIN(all, most));
 }
 
 /* Where the first bundle stands by now that the brake holds. */
@@ -214,7 +230,7 @@ enum err node_accept_decided(struct node *n)
 		const struct braked *h = brake_at(n->brake, k);
 		const struct where in = stands(n, h);
 		const struct log_inc *i = log_find(n->log, in.inc);
-		if (!may_decide(n) || let_go(n, in) || (i && on_limit(n, i) < in.seq))
+		if (!may_decide(n) || let_go(n, in) || limit_by_others(n, i) < in.seq)
 			e = brake_release(n->brake, &n->step, h->inc);
 	}
 	return e;

@@ -163,7 +163,8 @@ bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1])
 
 static void describe(struct node *n, const struct roster_member *m, struct node_member *ret)
 {
-	*ret = (struct node_member){.device = m->device, .role = m->role, .sheet = m->sheet};
+	*ret = (struct node_member){
+		.device = m->device, .role = m->role, .left = m->left, .sheet = m->sheet};
 	memcpy(ret->name, m->name, sizeof(ret->name));
 	memcpy(ret->addr, m->addr, MIN(sizeof(ret->addr), sizeof(m->addr)));
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);

@@ -36,16 +36,21 @@ static enum err add_to_set(struct map *set, const struct inode_id *i)
 	return map_put(set, inode_key(i, key), (struct bytes){(const uint8_t *)"", 0});
 }
 
-/* The end of the group that begins at item k.  One that is too long for a bundle goes in parts:
- * they are pins, which change nothing that is shown, or as many directories that were one. */
+/* The end of the group that begins at item k. */
 static uint32_t group_end(const struct outbox *o, uint32_t k)
 {
 	uint32_t end = k + 1;
 
-	while (end < o->count && end - k < BUNDLE_RECORDS_STEP - OUTBOX_CUT_RECORDS &&
-	       o->items[end].group == o->items[k].group)
+	while (end < o->count && o->items[end].group == o->items[k].group)
 		end++;
 	return end;
+}
+
+/* How many of a group's records go into one bundle.  Of too many the first go ahead: they are pins,
+ * which change nothing that is shown, or as many directories that were one. */
+static uint32_t first_part(uint32_t records)
+{
+	return (records - 1) % (BUNDLE_RECORDS_STEP - OUTBOX_CUT_RECORDS) + 1;
 }
 
 static bool waits(struct outbox *o, const struct map *set, const struct inode_id *i, uint64_t t)
@@ -82,7 +87,7 @@ void outbox_end_pass(struct outbox *o)
 }
 
 /* Mark the items of the next bundle: groups in order that may go and had seen the same.  *more: the
- * look has ended at its bound. */
+ * look has ended at its bound, or in a group. */
 static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *more)
 {
 	const uint32_t bound = o->passed + OUTBOX_LOOK;
@@ -107,11 +112,15 @@ static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *m
 		if (*count && !vector_equal(vec, o->items[k].vec))
 			break;
 		vec = o->items[k].vec;
-		for (uint32_t i = k; i < end; i++) {
+		const uint32_t part = first_part(end - k);
+		for (uint32_t i = k; i < k + part; i++) {
 			o->items[i].taken = true;
 			*bytes += o->items[i].len;
 		}
-		*count += end - k;
+		*count += part;
+		*more = part < end - k;
+		if (*more)
+			return ERR_OK;
 		if (*bytes >= OUTBOX_CUT_BYTES || *count >= OUTBOX_CUT_RECORDS)
 			break;
 	}

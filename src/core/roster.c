@@ -190,13 +190,19 @@ static uint32_t heap_take(struct roster *r, uint32_t *count)
 	return least;
 }
 
-static bool take(const struct roster *r, struct seats *s, uint32_t n, bool *limits)
+/* for_good: s is the state of all records, and what this one does in it is noted. */
+static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 {
-	const struct record_held *h = &r->at[n];
+	struct record_held *h = &r->at[n];
 	const struct seats_act act = {.m = &h->m, .author = h->author, .subject = h->subject};
+	const bool limits = seats_limits(s, &act), vouches = seats_vouches(s, &act);
+	const bool counts = seats_apply(s, &act, n);
 
-	*limits = seats_limits(s, &act);
-	return seats_apply(s, &act, n);
+	if (!for_good)
+		return;
+	h->counts = counts;
+	h->limits = counts && limits;
+	h->vouches = h->limits && vouches;
 }
 
 /* Work out a state from the records in r->part (closed under ancestors); whole: of all, and note
@@ -213,12 +219,9 @@ void roster_work_out(struct roster *r, struct seats *s, bool whole)
 	heap_put(r, &ready, 0); /* I1 */
 	while (ready) {
 		uint32_t n = heap_take(r, &ready);
-		bool limits, counts = take(r, s, n, &limits);
-		if (whole) {
-			r->at[n].counts = counts;
-			r->at[n].limits = counts && limits;
+		take(r, s, n, whole);
+		if (whole)
 			r->order[done] = n;
-		}
 		done++;
 		for (uint32_t at = r->at[n].child; at != SEATS_NONE;) {
 			uint32_t child = at / MEMBER_PARENTS_MAX;
@@ -265,6 +268,7 @@ static void member_fill(struct roster *r, uint32_t device, const struct device_i
 	memset(m, 0, sizeof(*m));
 	m->device = *id;
 	m->role = s->role;
+	m->left = s->left;
 	m->sheet = memcmp(r->at[s->named].m.token.b, ROSTER_SHEET.b, HASH_LEN) == 0;
 	roster_text_copy(m->name, r->at[s->named].m.name);
 	if (s->addr != SEATS_NONE)
@@ -396,9 +400,7 @@ static void take_last(struct roster *r)
 	uint32_t n = r->count - 1, members = r->now.members;
 
 	r->order[n] = n;
-	bool limits;
-	r->at[n].counts = take(r, &r->now, n, &limits);
-	r->at[n].limits = r->at[n].counts && limits;
+	take(r, &r->now, n, true);
 	if (r->at[n].counts)
 		member_renew(r, n, &members);
 }

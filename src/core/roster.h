@@ -22,6 +22,8 @@ struct roster;
 struct roster_member {
 	struct device_id device;
 	enum role role; /* ROLE_NONE: removed or retired */
+	enum role left; /* that it had, if it retired by its own word and nobody has put it out
+			   since */
 	bool sheet; /* nobody waits for it */
 	char name[MEMBER_NAME_MAX + 1];
 	char addr[ROSTER_ADDR_MAX];
@@ -62,10 +64,13 @@ const struct roster_member *roster_at(const struct roster *r, uint32_t i);
  */
 uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct hash *born,
 		      uint64_t inc);
+/* The same, but for what the device has said itself: it may say another thing elsewhere. */
+uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
+				const struct hash *born, uint64_t inc);
 /* What is vouched for: the vectors of such records, and of those that accept what a brake held;
  * with welcome also those of admissions: a new member begins with what the members had.  One after
  * another, *k from 0; NULL: no more.  of: whose bundles are asked about, or NULL; a device that
- * limits itself does not vouch for its own by that. */
+ * limits itself is then passed over. */
 const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
 				  const struct device_id *of);
 /* Whether held has all that the records which limit somebody vouch for: of such devices nothing

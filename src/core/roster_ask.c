@@ -175,8 +175,8 @@ static bool knew(struct roster *r, uint32_t born, uint32_t n)
 	return r->part[n];
 }
 
-uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct hash *born,
-		      uint64_t inc)
+static uint64_t limit_of(struct roster *r, const struct device_id *d, const struct hash *born,
+			 uint64_t inc, bool own_too)
 {
 	uint32_t device = roster_device(r, d);
 	uint64_t limit = UINT64_MAX;
@@ -184,11 +184,23 @@ uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct 
 	for (uint32_t k = 0; k < r->vecs_count; k++) {
 		const struct record_held *h = &r->at[r->vecs[k]];
 		uint64_t seq = vector_get(h->m.vec, inc);
-		if (h->limits && h->subject == device &&
+		if (h->limits && h->subject == device && (own_too || h->author != device) &&
 		    !knew(r, roster_number(r->by_hash, born->b), r->vecs[k]))
 			limit = MIN(limit, seq);
 	}
 	return limit;
+}
+
+uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct hash *born,
+		      uint64_t inc)
+{
+	return limit_of(r, d, born, inc, true);
+}
+
+uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
+				const struct hash *born, uint64_t inc)
+{
+	return limit_of(r, d, born, inc, false);
 }
 
 const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
@@ -200,7 +212,7 @@ const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welc
 		const struct record_held *h = &r->at[r->vecs[(*k)++]];
 		if (h->limits && h->author == device && h->subject == device)
 			continue;
-		if (h->limits || (h->counts && h->m.kind == MEMBER_ACCEPT) ||
+		if (h->vouches || (h->counts && h->m.kind == MEMBER_ACCEPT) ||
 		    (welcome && h->counts && h->m.kind == MEMBER_ADD))
 			return h->m.vec;
 	}

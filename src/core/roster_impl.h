@@ -27,6 +27,7 @@ struct record_held {
 	uint32_t child, next[MEMBER_PARENTS_MAX];
 	bool counts; /* its author had the right to say it */
 	bool limits; /* and it limits what is accepted of its subject */
+	bool vouches; /* and its vector counts for the bundles of others */
 	/* Of one with a box, worked out when it is asked for. */
 	bool judged, by_admin;
 	bool traced;

@@ -19,45 +19,39 @@ static bool last_admin(const struct seats *s, uint32_t subject)
 	return s->at[subject].role == ROLE_ADMIN && s->admins == 1;
 }
 
-/* Whether nobody else has said yet how much of its log is accepted. */
-static bool is_open(const struct seat *seat)
+/* A device can choose where its own record sorts: so its leaving undoes nothing that others say. */
+static enum role role_for_others(const struct seat *seat)
 {
-	return seat->role != ROLE_NONE || seat->left;
-}
-
-/* Whether a writer speaks of itself.  The vector of one who may not write is nobody's word. */
-static bool leaves(const struct seats *s, const struct seats_act *a)
-{
-	return a->author == a->subject && s->at[a->subject].role >= ROLE_WRITER;
+	return seat->role != ROLE_NONE ? seat->role : seat->left;
 }
 
 bool seats_allowed(const struct seats *s, const struct seats_act *a)
 {
-	enum role role = s->at[a->subject].role;
+	const struct seat *seat = &s->at[a->subject];
+	const enum role role = a->author == a->subject ? seat->role : role_for_others(seat);
 
 	switch (a->m->kind) {
 	case MEMBER_FOUND:
 		return s->members == 0;
 	case MEMBER_ADD:
-		return by_admin(s, a) && (s->at[a->subject].ever || s->members < MEMBERS_MAX);
+		return by_admin(s, a) && (seat->ever || s->members < MEMBERS_MAX);
 	case MEMBER_ROLE:
 		return by_admin(s, a) && role != ROLE_NONE &&
 		       (a->m->role == ROLE_ADMIN || !last_admin(s, a->subject)); /* I1 */
-	case MEMBER_REMOVE: /* also if it has just left: a thief must not get there first */
-		return by_admin(s, a) && is_open(&s->at[a->subject]) && !last_admin(s, a->subject);
+	case MEMBER_REMOVE:
+		return by_admin(s, a) && role != ROLE_NONE && !last_admin(s, a->subject);
 	case MEMBER_RETIRE:
 		return (by_admin(s, a) || a->author == a->subject) && role != ROLE_NONE &&
 		       !last_admin(s, a->subject);
 	case MEMBER_KEYS:
 		return by_admin(s, a);
 	case MEMBER_ADDR:
-		return role != ROLE_NONE;
+		return seat->role != ROLE_NONE;
 	case MEMBER_ACCEPT: /* also what one had written who is no member any more */
 	case MEMBER_REJECT: /* whoever made a mass change must not be the one to wave it through */
 		return s->at[a->author].role >= ROLE_WRITER && a->author != a->subject &&
-		       (a->m->kind == MEMBER_ACCEPT || by_admin(s, a)
-				? s->at[a->subject].ever
-				: is_open(&s->at[a->subject]));
+		       (a->m->kind == MEMBER_ACCEPT || by_admin(s, a) ? seat->ever
+								      : role != ROLE_NONE);
 	default:
 		return false;
 	}
@@ -65,18 +59,24 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 
 bool seats_limits(const struct seats *s, const struct seats_act *a)
 {
+	const enum role role = role_for_others(&s->at[a->subject]);
+
 	switch (a->m->kind) {
 	case MEMBER_REMOVE:
-		return true;
 	case MEMBER_RETIRE:
-		return a->author != a->subject || leaves(s, a);
+		return true;
 	case MEMBER_REJECT: /* of one that was put out it only says that an admin has looked */
-		return is_open(&s->at[a->subject]);
+		return role != ROLE_NONE;
 	case MEMBER_ROLE:
-		return a->m->role < ROLE_WRITER && s->at[a->subject].role >= ROLE_WRITER;
+		return a->m->role < ROLE_WRITER && role >= ROLE_WRITER;
 	default:
 		return false;
 	}
+}
+
+bool seats_vouches(const struct seats *s, const struct seats_act *a)
+{
+	return s->at[a->author].role >= ROLE_WRITER;
 }
 
 static void set_role(struct seats *s, uint32_t device, enum role role)
@@ -97,7 +97,7 @@ static void join(struct seats *s, const struct seats_act *a, uint32_t number)
 		return;
 	s->members += !seat->ever;
 	seat->ever = true;
-	seat->left = false;
+	seat->left = ROLE_NONE;
 	seat->named = number;
 	set_role(s, a->subject, a->m->kind == MEMBER_FOUND ? ROLE_ADMIN : (enum role)a->m->role);
 }
@@ -112,11 +112,15 @@ bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 		join(s, a, number);
 		return true;
 	case MEMBER_ROLE:
-		set_role(s, a->subject, (enum role)a->m->role);
+		if (s->at[a->subject].left != ROLE_NONE)
+			s->at[a->subject].left = (enum role)a->m->role;
+		else
+			set_role(s, a->subject, (enum role)a->m->role);
 		return true;
 	case MEMBER_REMOVE:
 	case MEMBER_RETIRE:
-		s->at[a->subject].left = leaves(s, a);
+		s->at[a->subject].left =
+			a->author == a->subject ? s->at[a->subject].role : ROLE_NONE;
 		set_role(s, a->subject, ROLE_NONE);
 		return true;
 	case MEMBER_ADDR:

@@ -14,10 +14,10 @@
 struct seat { /* what is known of one device */
 	enum role role;
 	bool ever; /* it was a member once */
-	bool left; /* it was a writer until it retired by its own word */
+	enum role left; /* it has retired by its own word: the role that it would have had else */
 	uint32_t named, addr; /* records that say so, or SEATS_NONE */
 };
-#define SEAT_EMPTY ((struct seat){ROLE_NONE, false, false, SEATS_NONE, SEATS_NONE})
+#define SEAT_EMPTY ((struct seat){ROLE_NONE, false, ROLE_NONE, SEATS_NONE, SEATS_NONE})
 struct seats {
 	struct seat *at; /* by device number; the owner's */
 	uint32_t admins, members; /* members: ever */
@@ -29,6 +29,8 @@ struct seats_act { /* a record, and the numbers of whom it concerns */
 /* Whether the act, if it counts, limits what is accepted of its subject to its vector; as of now.
  */
 bool seats_limits(const struct seats *s, const struct seats_act *a);
+/* Whether its vector also tells what is accepted of others: not if a reader leaves. */
+bool seats_vouches(const struct seats *s, const struct seats_act *a);
 /* Whether the act's author may do it now. */
 bool seats_allowed(const struct seats *s, const struct seats_act *a);
 /* One record, in its turn; false: it is skipped. */

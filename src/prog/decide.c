@@ -95,7 +95,8 @@ static void decide_in(struct search *s, struct folder *f)
 		s->several |= which != NULL;
 		which = &r->members[k];
 	}
-	if (which && !s->several && which->role < ROLE_WRITER && own_role(r) != ROLE_ADMIN) {
+	if (which && !s->several && MAX(which->role, which->left) < ROLE_WRITER &&
+	    own_role(r) != ROLE_ADMIN) {
 		s->exit =
 			say(s->say, EXIT_REFUSED,
 			    "%s: only an admin may decide on a device that may not write: ask one",
@@ -170,6 +171,7 @@ struct whom { /* a name stands for one device, or for nothing: anybody may take 
 	struct node_member member;
 	uint32_t folders;
 	bool several;
+	bool left; /* it is looked for among those who have */
 };
 
 static enum err whom_in(struct whom *w, struct folder *f, const char *device)
@@ -180,7 +182,7 @@ static enum err whom_in(struct whom *w, struct folder *f, const char *device)
 		return fail(ERR_NOMEM);
 	for (uint32_t k = 0; k < r->members_count; k++) {
 		const struct node_member *m = &r->members[k];
-		if (m->role == ROLE_NONE || !named(m, device))
+		if ((w->left ? m->left : m->role) == ROLE_NONE || !named(m, device))
 			continue;
 		w->several |=
 			w->folders && memcmp(&w->member.device, &m->device, sizeof(m->device)) != 0;
@@ -191,8 +193,7 @@ static enum err whom_in(struct whom *w, struct folder *f, const char *device)
 	return ERR_OK;
 }
 
-static enum exits whom_find(struct daemon *d, const struct decide_seat *a, struct whom *w,
-			    struct folders_say *s)
+static enum err whom_in_all(struct daemon *d, const struct decide_seat *a, struct whom *w)
 {
 	enum err e = ERR_OK;
 	struct folder *f;
@@ -202,6 +203,17 @@ static enum exits whom_find(struct daemon *d, const struct decide_seat *a, struc
 			e = whom_in(w, f, a->device);
 		loop_put(d->loop, f);
 	}
+	return e;
+}
+
+static enum exits whom_find(struct daemon *d, const struct decide_seat *a, struct whom *w,
+			    struct folders_say *s)
+{
+	enum err e = whom_in_all(d, a, w);
+
+	w->left = !w->folders && a->what == MEMBER_REMOVE; /* a thief may have said peerfs leave */
+	if (!e && w->left)
+		e = whom_in_all(d, a, w);
 	if (e)
 		return say(s, exits_of(e), "%s", err_text(e));
 	if (!w->folders)
@@ -257,6 +269,18 @@ static bool has_other_admin(struct folder *f)
 	return has;
 }
 
+static bool has_left(struct folder *f, const struct device_id *device)
+{
+	struct found *r = look(f);
+	bool has = false;
+
+	for (uint32_t k = 0; r && k < r->members_count; k++)
+		has |= r->members[k].left != ROLE_NONE &&
+		       memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
+	free(r);
+	return has;
+}
+
 /* *ret stays if the device is no member there. */
 static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, json_t **ret,
 			  struct folders_say *s)
@@ -268,7 +292,8 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 	const enum role was = node_role(host_node(f->host), &ev->member.subject);
 
 	host_unlock(f->host);
-	if (was == ROLE_NONE)
+	if (was == ROLE_NONE &&
+	    !(ev->member.what == MEMBER_REMOVE && has_left(f, &ev->member.subject)))
 		return EXIT_DONE;
 	if (!admin)
 		return say(s, EXIT_REFUSED,

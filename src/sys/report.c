@@ -65,11 +65,11 @@ static size_t line_start(enum report_level level, char *line, size_t room)
 }
 
 /* Whether a line is left out; *missed: how many like it were, since the last that was not. */
-static bool is_too_many(const char *text, size_t len, uint64_t *missed)
+static bool is_too_many(enum report_level level, const char *text, size_t len, uint64_t *missed)
 {
 	static struct {
 		uint64_t full_ms, missed;
-	} kinds[KINDS];
+	} kinds[REPORT_DEBUG * KINDS];
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	uint8_t words[KIND_LETTERS];
 	size_t count = 0;
@@ -77,7 +77,8 @@ static bool is_too_many(const char *text, size_t len, uint64_t *missed)
 	for (size_t k = 0; k < len && count < sizeof(words); k++)
 		if (isalpha((unsigned char)text[k]) && !isxdigit((unsigned char)text[k]))
 			words[count++] = (uint8_t)text[k];
-	const size_t kind = hash_xxh((struct bytes){words, count}, 0) % KINDS;
+	const size_t kind =
+		(size_t)level * KINDS + hash_xxh((struct bytes){words, count}, 0) % KINDS;
 	(void)pthread_mutex_lock(&lock);
 	const bool may = budget_take_one(&kinds[kind].full_ms, REPORT_BURST, REPORT_EACH_MS,
 					 clock_usec() / 1000);
@@ -101,8 +102,9 @@ void report(enum report_level level, const char *format, ...)
 	va_end(ap);
 	size_t len = start + (n < 0 ? 0 : MIN((size_t)n, sizeof(line) - start - NOTE_BYTES - 1));
 	uint64_t missed = 0;
-	const bool out = atomic_load_explicit(&most, memory_order_relaxed) < REPORT_DEBUG &&
-			 is_too_many(line + start, len - start, &missed);
+	const bool out = level < REPORT_DEBUG &&
+			 atomic_load_explicit(&most, memory_order_relaxed) < REPORT_DEBUG &&
+			 is_too_many(level, line + start, len - start, &missed);
 	errno = saved;
 	if (out && missed)
 		return;

@@ -163,6 +163,9 @@ def leaving(make):
     assert "no member has heard" not in b.run("leave", "docs")
     assert roles(a)["beta"] == "none" and not os.path.exists(store) and not os.listdir(b.dir)
     assert not b.json("status")["folders"]
+    a.run("retire", "beta", code=10)
+    assert a.json("revoke", "beta")["folders"][0]["new_key"]  # a thief may have made it leave
+    a.run("revoke", "beta", code=10)
     b.join(a.invite())
     write(b.path("again"), b"x")
     assert set(same(a, b)) == {"mine", "again"}

@@ -7,10 +7,12 @@ libpair_a_CFLAGS = $(UNIT_CFLAGS)
 
 check_PROGRAMS += tests/unit/test_log tests/unit/test_outbox tests/unit/test_mapping \
 	tests/unit/test_spread tests/unit/test_content tests/unit/test_reads tests/unit/test_admit \
-	tests/unit/test_node tests/unit/test_brake tests/unit/test_fork tests/unit/test_tidy
+	tests/unit/test_node tests/unit/test_brake tests/unit/test_leavers tests/unit/test_fork \
+	tests/unit/test_tidy
 TESTS += tests/unit/test_log tests/unit/test_outbox tests/unit/test_mapping \
 	tests/unit/test_spread tests/unit/test_content tests/unit/test_reads tests/unit/test_admit \
-	tests/unit/test_node tests/unit/test_brake tests/unit/test_fork tests/unit/test_tidy
+	tests/unit/test_node tests/unit/test_brake tests/unit/test_leavers tests/unit/test_fork \
+	tests/unit/test_tidy
 tests_unit_test_log_SOURCES = tests/unit/test_log.c tests/unit/logfix.h
 tests_unit_test_log_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_log_CFLAGS = $(UNIT_CFLAGS)
@@ -43,10 +45,14 @@ tests_unit_test_node_SOURCES = tests/unit/test_node.c
 tests_unit_test_node_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_node_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_node_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
-tests_unit_test_brake_SOURCES = tests/unit/test_brake.c
+tests_unit_test_brake_SOURCES = tests/unit/test_brake.c tests/unit/brakefix.h
 tests_unit_test_brake_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_brake_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_brake_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_leavers_SOURCES = tests/unit/test_leavers.c tests/unit/brakefix.h
+tests_unit_test_leavers_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_leavers_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_leavers_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_fork_SOURCES = tests/unit/test_fork.c
 tests_unit_test_fork_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_fork_CFLAGS = $(UNIT_CFLAGS)

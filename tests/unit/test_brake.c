@@ -1,54 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_brake.c - a device that removes or rewrites too much at once is held until a member decides
  */
+#include "brakefix.h"
 #include "core/tables.h"
-#include "pair.h"
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdlib.h>
-/* cmocka wants the above first */
-#include <cmocka.h>
-#undef fail
-
-#define FILES 40 /* in the folder */
-#define LIMIT 10 /* that may be destroyed without the brake */
-#define MINUTE (60u * 1000 * 1000)
-
-static void name_of(unsigned k, char name[16])
-{
-	snprintf(name, 16, "file%02u", k);
-}
-
-/* A folder that A keeps with a brake, and that both have; linked. */
-static void begin(struct pair *p)
-{
-	char name[16];
-
-	pair_init(p, ROLE_WRITER);
-	p->a.config.brake = (struct brake_limits){.percent = 30, .files = LIMIT};
-	pair_unlink(p);
-	pair_stop(&p->a);
-	pair_start(&p->a);
-	for (unsigned k = 0; k < FILES; k++) {
-		name_of(k, name);
-		(void)pair_put(&p->a, name, bytes_text(name));
-	}
-	pair_link(p);
-	pair_run(p);
-	pair_same(p);
-}
-
-/* B removes files [from, to), each in a bundle of its own. */
-static void b_removes(struct pair *p, unsigned from, unsigned to)
-{
-	char name[16];
-
-	for (unsigned k = from; k < to; k++) {
-		name_of(k, name);
-		assert_int_equal(pair_unlink_name(&p->b, name), ERR_OK);
-		pair_run(p);
-	}
-}
 
 static void b_rewrites(struct pair *p, unsigned from, unsigned to)
 {
@@ -64,20 +18,6 @@ static void b_rewrites(struct pair *p, unsigned from, unsigned to)
 		assert_int_equal(pair_close(&p->b, f, true), ERR_OK);
 		pair_run(p);
 	}
-}
-
-static uint32_t aside(struct side *s, struct node_aside ret[4])
-{
-	return node_aside(s->node, ret, 4);
-}
-
-static enum err decide(struct side *s, enum member_kind what)
-{
-	struct event ev = {.kind = EV_ADMIT};
-
-	ev.member.what = what;
-	ev.member.subject = pair_other(s)->config.device.pub;
-	return pair_step(s, &ev);
 }
 
 /* Up to both limits everything goes through; what would pass them is held, and what is behind it;
@@ -324,72 +264,6 @@ static void test_a_long_operation(void **state)
 	assert_int_equal(aside(&p.a, held), 0);
 	pair_same(&p);
 	pair_fini(&p);
-}
-
-static void retires(struct side *s)
-{
-	struct event ev = {.kind = EV_ADMIT,
-			   .member = {MEMBER_RETIRE, s->config.device.pub, ROLE_NONE}};
-
-	assert_int_equal(pair_step(s, &ev), ERR_OK);
-}
-
-/* To leave is no way round the brake: the word is still that of those who stay. */
-static void test_its_author_leaves(void **state)
-{
-	struct node_aside held[4];
-	struct pair p;
-
-	(void)state;
-	for (int reject = 0; reject < 2; reject++) {
-		begin(&p);
-		b_removes(&p, 0, 30);
-		retires(&p.b);
-		pair_run(&p);
-		assert_int_equal(pair_entries(&p.a), FILES - 12);
-		assert_int_equal(aside(&p.a, held), 1);
-		assert_int_equal(held[0].why, ASIDE_BRAKE);
-		assert_int_equal(decide(&p.a, reject ? MEMBER_REJECT : MEMBER_ACCEPT), ERR_OK);
-		pair_run(&p);
-		assert_int_equal(pair_entries(&p.a), FILES - (reject ? 12 : 30));
-		assert_int_equal(aside(&p.a, held), reject);
-		assert_true(!reject || held[0].why == ASIDE_LIMIT);
-		pair_fini(&p);
-	}
-}
-
-/* Nor round a rejection or a removal that it has not heard of, whichever record counts first; nor
- * does a reader that leaves speak for it. */
-static void test_it_leaves_meanwhile(void **state)
-{
-	struct pair p;
-
-	(void)state;
-	for (unsigned k = 0; k < 24; k++) {
-		begin(&p);
-		struct side *c = pair_add(&p, "c");
-		pair_let_in(&p.a, c, k % 3 ? ROLE_WRITER : ROLE_READER);
-		pair_meet(&p.a, &p.b);
-		pair_run(&p);
-		b_removes(&p, 0, 30);
-		pair_meet(&p.b, c);
-		pair_run(&p);
-		assert_int_equal(pair_entries(c), FILES - 30); /* it has no brake */
-		pair_wait(&p, 1000 * k); /* other hashes, another order */
-		retires(k % 3 ? &p.b : c);
-		pair_run(&p);
-		if (k % 3) {
-			struct event ev = {.kind = EV_ADMIT};
-			ev.member.what = k % 3 == 1 ? MEMBER_REJECT : MEMBER_REMOVE;
-			ev.member.subject = p.b.config.device.pub;
-			assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
-		}
-		pair_meet(&p.a, c);
-		pair_run(&p);
-		assert_int_equal(pair_entries(&p.a), FILES - 12);
-		assert_true(k % 3 == 0 || pair_entries(c) == FILES - 12);
-		pair_fini(&p);
-	}
 }
 
 /* Who lets a mass change go on does not take in with it what was rejected before: that is asked for
@@ -884,8 +758,6 @@ int main(void)
 		cmocka_unit_test(test_as_deep_as_may_be),
 		cmocka_unit_test(test_as_many_as_may_be),
 		cmocka_unit_test(test_a_long_operation),
-		cmocka_unit_test(test_its_author_leaves),
-		cmocka_unit_test(test_it_leaves_meanwhile),
 		cmocka_unit_test(test_accepted_after_a_rejection),
 		cmocka_unit_test(test_set_aside_and_taken_in),
 		cmocka_unit_test(test_held_over_a_restart),
