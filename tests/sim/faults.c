@@ -58,13 +58,18 @@ static void admit(struct world *w, struct simnode *by, enum item_kind kind)
 	struct simnode *of = &w->nodes[world_below(w, w->count)];
 	struct event ev = {.kind = EV_ADMIT};
 
-	if (!by->node || of->no == 0 || by == of || of->liar)
+	if (!by->node || of->no == 0 || of->liar)
 		return; /* the first one stays what it is, and nobody trusts a liar more */
 	ev.member.what = what[kind - ITEM_ROLE];
+	if (ev.member.what == MEMBER_RETIRE && of->node && !of->dying && of->no % 2)
+		by = of; /* it leaves */
+	else if (by == of)
+		return;
 	ev.member.subject = of->config.device.pub;
 	ev.member.role = ROLE_READER + (enum role)world_below(w, 3);
 	enum err e = simnode_step(by, &ev);
 	of->limited |= e == ERR_OK;
+	of->left |= e == ERR_OK && by == of;
 	world_say(w, "node %u makes node %u %s: %s", by->no, of->no,
 		  kind == ITEM_ROLE ? role_text(ev.member.role) : plan_kind_text(kind),
 		  err_text(e));

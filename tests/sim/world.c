@@ -259,7 +259,7 @@ bool world_counts(const struct world *w, uint32_t k)
 {
 	struct node *first = w->nodes[0].node;
 
-	return !w->nodes[k].liar &&
+	return !w->nodes[k].liar && !w->nodes[k].left &&
 	       (!first || node_role(first, &w->nodes[k].config.device.pub) != ROLE_NONE);
 }
 
@@ -530,9 +530,22 @@ static void silence(struct world *w)
 		still_converged(w);
 }
 
+/* Members rightly wait for one that has left unheard, until an admin retires it. */
+static void retire_the_unheard(struct world *w)
+{
+	for (uint32_t k = 1; k < w->count && w->nodes[0].node; k++) {
+		const struct device_id *who = &w->nodes[k].config.device.pub;
+		struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, *who, ROLE_NONE}};
+		if (w->nodes[k].left && node_role(w->nodes[0].node, who) != ROLE_NONE &&
+		    simnode_step(&w->nodes[0], &ev))
+			world_fail(w, "node %u cannot be retired", k);
+	}
+}
+
 /* All that was removed is forgotten, everywhere, and all show the same as before. */
 static void forgetting(struct world *w)
 {
+	retire_the_unheard(w);
 	if (!run(w, FORGET_LIMIT, oracle_forgotten) && !w->failed)
 		world_fail(w, "removals are still remembered");
 	still_converged(w);
