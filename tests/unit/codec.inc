@@ -74,6 +74,7 @@ tests_unit_test_vectors_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
 
 EXTRA_DIST += \
 	tests/vectors/ack.hex \
+	tests/vectors/beacon.hex \
 	tests/vectors/bundle.hex \
 	tests/vectors/journal-frame.hex \
 	tests/vectors/local-db.hex \

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* sample.c - the worked examples of the format pages: see sample.h */
 #include "sample.h"
+#include "codec/beacon.h"
 #include "recode.h"
 #include <stdlib.h>
 
@@ -379,6 +380,37 @@ static void make_ack(struct wr *w)
 	ack_fini(&a);
 }
 
+static void put_beacon(struct wr *w, const struct beacon *b)
+{
+	uint8_t nonce[SEAL_NONCE], bytes[BEACON_LEN];
+	struct folder_id folder;
+	struct sign_pair p;
+
+	sample_device(&p, 1);
+	sample_folder(&folder);
+	memset(nonce, 0x33, sizeof(nonce));
+	beacon_encode(bytes, &(struct beacon){b->answer, b->port, p.pub}, &folder, &p, nonce);
+	wr_bytes(w, BYTES_OF(bytes));
+}
+
+static void make_beacon(struct wr *w)
+{
+	put_beacon(w, &(struct beacon){.port = 27182});
+}
+
+/* What is changed in it makes it one of another folder, or of another version. */
+static enum err recode_beacon(struct bytes from, struct wr *w)
+{
+	struct folder_id folder;
+	struct beacon b;
+
+	sample_folder(&folder);
+	if (beacon_decode(from, &folder, &b))
+		return ERR_MALFORMED;
+	put_beacon(w, &b);
+	return ERR_OK;
+}
+
 const struct sample samples[] = {
 	{"manifest-inline", make_manifest_inline, recode_manifest},
 	{"manifest-tree", make_manifest_tree, recode_manifest},
@@ -397,6 +429,7 @@ const struct sample samples[] = {
 	{"member-addr", make_member_addr, recode_member},
 	{"member-keys", make_keys, recode_keys},
 	{"ack", make_ack, recode_ack},
+	{"beacon", make_beacon, recode_beacon},
 	{"journal-frame", make_journal, recode_journal},
 	{"pack-piece", make_pack, recode_pack},
 	{"local-db", make_local, recode_local},
