@@ -78,7 +78,7 @@ bool ids_unhex(const char *text, uint8_t *ret, size_t len)
 	if (strlen(text) != 2 * len)
 		return false;
 	for (size_t k = 0; k < 2 * len; k++) {
-		const char *digit = memchr(digits, text[k], 16);
+		const char *digit = strchr(digits, text[k]); /* text[k] is no NUL */
 
 		if (!digit)
 			return false;

@@ -100,7 +100,7 @@ static size_t put(const struct pairing *p, enum type type, uint8_t to[PAIRING_BY
 	to[6] = p->code.number;
 	memcpy(to + 7, p->sid, PAIRING_SID);
 	memcpy(nonce, to, PAIRING_HEAD);
-	memcpy(text, says, strlen(says));
+	memcpy(text, says, strlen(says) + 1);
 	if (type == ASK || type == SHARE)
 		memcpy(to + PAIRING_HEAD, p->cpace.share, CPACE_POINT);
 	else if (type != WRONG)

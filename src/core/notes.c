@@ -16,6 +16,7 @@
 #define NOTE_KEY 18
 enum { TIMES = 'a', ROOM = 'r' };
 
+/* NOLINTNEXTLINE(readability-non-const-parameter): it is written through w */
 static struct bytes key_of(uint8_t key[NOTE_KEY], uint8_t kind, struct inode_id i)
 {
 	struct wr w = {.at = key, .room = NOTE_KEY};
