@@ -206,7 +206,7 @@ static enum exits look_at(const char *addr)
 
 enum exits invite_address(const char *where, char ret[WIRE_ADDR_MAX])
 {
-	struct spot p;
+	struct spot p = {.host = ""};
 	enum exits x = spot_of(where, &p);
 
 	if (!x)

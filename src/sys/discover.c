@@ -163,6 +163,7 @@ bool discover_look(struct discover *d)
 {
 	struct nets now;
 
+	/* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): nets_list() zeroes it first */
 	if (!d || nets_list(&now) || (!d->unsent && memcmp(&now, &d->nets, sizeof(now)) == 0))
 		return false;
 	for (unsigned k = 0; k < d->nets.count; k++) {
