@@ -578,19 +578,6 @@ static void name_peer(struct conn *c)
 	nets_name((struct sockaddr *)&from, c->addr);
 }
 
-/* The knock is there as a rule (TCP_DEFER_ACCEPT): a false one ends before the loop has watched it.
- */
-static void read_at_once(struct conn *c)
-{
-	uv_os_fd_t fd;
-	const ssize_t n = uv_fileno((uv_handle_t *)&c->tcp, &fd)
-				  ? 0
-				  : recv(fd, c->read, c->read_room, MSG_DONTWAIT);
-
-	if (n > 0) /* the rest, and what is wrong, the loop finds */
-		on_read((uv_stream_t *)&c->tcp, n, NULL);
-}
-
 void conn_accept(struct listener *from)
 {
 	struct link *l = from->link;
@@ -605,8 +592,6 @@ void conn_accept(struct listener *from)
 	enum err e = r ? link_err(r) : admit(c) ? start(c) : ERR_FULL;
 	if (e)
 		conn_end(c, e);
-	else
-		read_at_once(c);
 }
 
 /* ---- what others left to do, and time ---- */

@@ -17,7 +17,6 @@
 #include "sys/link_impl.h"
 #include "sys/rand.h"
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
 
 bool link_here(const struct link *l)
@@ -301,10 +300,6 @@ static enum err bind_and_listen(struct listener *s, const struct sockaddr *to, u
 		r = uv_tcp_getsockname(&s->tcp, (struct sockaddr *)&bound, &len);
 	if (r)
 		return fail(link_err(r));
-	const int seconds = 1; /* only for speed: nobody is woken for who has not knocked yet */
-	uv_os_fd_t fd;
-	if (uv_fileno((uv_handle_t *)&s->tcp, &fd) == 0)
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof(seconds));
 	const struct sockaddr_in *four = (const struct sockaddr_in *)(const void *)&bound;
 	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)(const void *)&bound;
 	*port = ntohs(bound.ss_family == AF_INET6 ? six->sin6_port : four->sin_port);
