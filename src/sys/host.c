@@ -395,7 +395,7 @@ static enum err reserve(struct host *h, struct event *ev)
 
 enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 {
-	struct event ev = {.kind = EV_RESERVE, .reserve = {file, off, len}};
+	struct event ev = {.kind = EV_RESERVE, .reserve = {.file = file, .off = off, .len = len}};
 	struct files_space s;
 
 	enum err e = files_space(h->files, &s);

@@ -157,7 +157,9 @@ static enum err mkdir_in(struct side *s, struct inode_id dir, const char *name,
 			 struct inode_id *ret)
 {
 	struct event ev = {.kind = EV_MAKE,
-			   .make = {dir, bytes_text(name), {.type = TYPE_DIR, .mode = 0755}}};
+			   .make = {.dir = dir,
+				    .name = bytes_text(name),
+				    .what = {.type = TYPE_DIR, .mode = 0755}}};
 	enum err e = pair_step(s, &ev);
 
 	*ret = e ? dir : ev.make.inode;
@@ -189,7 +191,9 @@ static void test_as_deep_as_may_be(void **state)
 	assert_int_equal(mkdir_in(&p.b, at, "d", &other), ERR_NAMETOOLONG);
 	assert_int_equal(mkdir_in(&p.b, INODE_ROOT, "e", &other), ERR_OK);
 	assert_int_equal(move(&p.b, INODE_ROOT, at, 0), ERR_NAMETOOLONG);
-	struct event file = {.kind = EV_MAKE, .make = {at, bytes_text("e"), {.type = TYPE_FIFO}}};
+	struct event file = {
+		.kind = EV_MAKE,
+		.make = {.dir = at, .name = bytes_text("e"), .what = {.type = TYPE_FIFO}}};
 	assert_int_equal(pair_step(&p.b, &file), ERR_OK);
 	assert_int_equal(move(&p.b, at, INODE_ROOT, LOCAL_EXCHANGE), ERR_NAMETOOLONG);
 	assert_int_equal(move(&p.b, INODE_ROOT, above, 0), ERR_OK);
@@ -245,8 +249,9 @@ static void test_a_long_operation(void **state)
 {
 	static struct attr_value attrs[BUNDLE_RECORDS_STEP];
 	static char keys[ARRAY_LEN(attrs)][16];
-	struct event ev = {.kind = EV_MAKE,
-			   .make = {INODE_ROOT, bytes_text("d"), {.type = TYPE_DIR}}};
+	struct event ev = {
+		.kind = EV_MAKE,
+		.make = {.dir = INODE_ROOT, .name = bytes_text("d"), .what = {.type = TYPE_DIR}}};
 	struct node_aside held[4];
 	struct pair p;
 

@@ -247,15 +247,17 @@ static enum brake_why held_for(uint32_t count, bool full)
 
 static struct record made(struct inode_id dir, struct inode_id in)
 {
-	return (struct record){.kind = REC_INODE,
-			       .inode = dir,
-			       .ino = {.type = TYPE_DIR, .has_birth = true, .birth = {in}}};
+	return (struct record){
+		.kind = REC_INODE,
+		.inode = dir,
+		.ino = {.type = TYPE_DIR, .has_birth = true, .birth = {.parent = in}}};
 }
 
 static struct record moved(struct inode_id dir, struct inode_id to)
 {
-	return (struct record){
-		.kind = REC_LINK, .inode = dir, .link = {.has_place = true, .place = {to}}};
+	return (struct record){.kind = REC_LINK,
+			       .inode = dir,
+			       .link = {.has_place = true, .place = {.parent = to}}};
 }
 
 #define OLD(depth) ((struct inode_id){1, depth})
