@@ -8,6 +8,7 @@
  * move without any row of theirs changing, exactly what differs.
  */
 #include "core/notice.h"
+#include "base/map.h"
 #include <stdlib.h>
 
 struct seen { /* an entry as it was shown */
@@ -107,36 +108,62 @@ static void add_children_ever(struct view *v, struct ids *s, struct inode_id par
 	v->old = old;
 }
 
-/* Names of directories that several of a group have: those may unite or part with them. */
-static void add_shared(struct view *v, struct ids *wide, const struct ids *group)
-{
-	for (uint32_t k = 0; k < group->count; k++) {
-		struct walk w = {.prefix = rows_key(TABLE_CHILD)};
-		auto_wr value = {0};
-		struct inode_id parent;
-		struct bytes name;
-		struct rd r;
+struct widening {
+	struct ids *wide;
+	struct map *in; /* its members */
+	struct map *names; /* of directories in them -> the first that was met */
+};
 
-		rows_key_inode(&w.prefix, group->at[k]);
-		while (rows_each(v, &w, &value)) {
-			struct ids all = {0};
-			if (!rows_key_place(&w.at, 1, &parent, &name, &r))
-				break;
-			for (uint32_t n = 0; n < group->count; n++)
-				add_children_ever(v, &all, group->at[n], name);
-			for (uint32_t n = 0; n < all.count && all.count > 1; n++)
-				(void)rows_ids_add(v, wide, all.at[n]);
-			free(all.at);
+static void widen(struct view *v, struct widening *w, struct inode_id id)
+{
+	const struct bytes key = {(const uint8_t *)&id, sizeof(id)};
+	struct bytes none = {(const uint8_t *)"", 0};
+
+	if (map_get(w->in, key, &none))
+		return;
+	rows_fail(v, map_put(w->in, key, none));
+	rows_ids_push(v, w->wide, id);
+}
+
+/* Directories in dir whose name another of the wide ones has, too: those may unite or part. */
+static void add_shared(struct view *v, struct widening *w, struct inode_id dir)
+{
+	struct walk all = {.prefix = rows_key(TABLE_CHILD)};
+	struct inode_id parent, first;
+	struct bytes name, value;
+	struct rd r;
+
+	rows_key_inode(&all.prefix, dir);
+	while (rows_each(v, &all, NULL) && rows_key_place(&all.at, 1, &parent, &name, &r)) {
+		const struct inode_id id = ids_rd_key_inode(&r);
+		if (!map_get(w->names, name, &value)) {
+			rows_fail(v, map_put(w->names, name,
+					     (struct bytes){(const uint8_t *)&id, sizeof(id)}));
+			continue;
 		}
+		memcpy(&first, value.at, sizeof(first));
+		if (inode_equal(first, id))
+			continue;
+		widen(v, w, first);
+		widen(v, w, id);
 	}
+}
+
+static int id_compare(const void *a, const void *b)
+{
+	return inode_compare(*(const struct inode_id *)a, *(const struct inode_id *)b);
 }
 
 /*
  * The directories whose entries may move to or from another shown directory as the touched places
- * gain or lose directories, and so on below, wherever two share a name.
+ * gain or lose directories, and so on below, wherever two share a name; ascending.
  */
 static void find_wide(struct view *v, struct notice *n)
 {
+	struct widening w = {&n->wide, map_new(), map_new()};
+
+	if (!w.in || !w.names)
+		rows_fail(v, fail(ERR_NOMEM));
 	for (uint32_t k = 0; k < v->touched.count && !v->bad; k++) {
 		const struct spot *s = &v->touched.at[k];
 		auto_parts parts = {0};
@@ -147,21 +174,24 @@ static void find_wide(struct view *v, struct notice *n)
 			add_children_ever(v, &group, parts.at[p], spot_name(s));
 		add_children_ever(v, &group, s->parent, spot_name(s));
 		for (uint32_t p = 0; p < group.count && group.count > 1; p++)
-			(void)rows_ids_add(v, &n->wide, group.at[p]);
+			widen(v, &w, group.at[p]);
 		free(group.at);
 	}
-	for (uint32_t count = 0; count < n->wide.count && !v->bad;) {
-		struct ids group = n->wide;
-		count = n->wide.count;
-		group.at = malloc(count * sizeof(group.at[0]));
-		if (!group.at) {
-			rows_fail(v, fail(ERR_NOMEM));
-			return;
-		}
-		memcpy(group.at, n->wide.at, count * sizeof(group.at[0]));
-		add_shared(v, &n->wide, &group);
-		free(group.at);
+	for (uint32_t k = 0; k < n->wide.count && !v->bad; k++) {
+		v->old = false;
+		add_shared(v, &w, n->wide.at[k]);
+		v->old = true;
+		add_shared(v, &w, n->wide.at[k]);
 	}
+	if (n->wide.count)
+		qsort(n->wide.at, n->wide.count, sizeof(n->wide.at[0]), id_compare);
+	map_free(w.in);
+	map_free(w.names);
+}
+
+static bool is_wide(const struct notice *n, struct inode_id dir)
+{
+	return n->wide.count && bsearch(&dir, n->wide.at, n->wide.count, sizeof(dir), id_compare);
 }
 
 /* Everything that directories of the list show now under their own id. */
@@ -260,7 +290,7 @@ static void look_after(struct view *v, struct notice *n)
 	}
 	for (uint32_t k = 0; k < n->dirs.count; k++) {
 		auto_parts parts = {0};
-		if (rows_ids_in(&n->wide, n->dirs.at[k]))
+		if (is_wide(n, n->dirs.at[k]))
 			continue;
 		if (!dirs_parts(v, n->dirs.at[k], &parts)) /* shown no more, with all it had */
 			parts = (struct parts){.count = 1, .one = n->dirs.at[k], .at = &parts.one};
@@ -275,7 +305,7 @@ static void look_after(struct view *v, struct notice *n)
 static struct was was_listed(const struct notice *n, const struct spot *s)
 {
 	struct seen key = {.dir = s->parent, .name_len = s->name_len};
-	struct was w = {.known = rows_ids_in(&n->wide, s->parent)};
+	struct was w = {.known = is_wide(n, s->parent)};
 
 	memcpy(key.name, s->name, s->name_len);
 	const struct seen *p = w.known && n->before.count
