@@ -18,7 +18,7 @@ libcore_a_SOURCES += \
 	src/core/pin.c src/core/pin.h \
 	src/core/place.c src/core/place.h \
 	src/core/reg.c src/core/reg.h src/core/reg_names.c \
-	src/core/rows.c src/core/rows.h src/core/rows_cache.c \
+	src/core/rows.c src/core/rows.h src/core/rows_cache.c src/core/rows_trial.c \
 	src/core/stands.c src/core/stands.h \
 	src/core/view.c src/core/view.h \
 	src/core/walk.c src/core/walk.h \

@@ -20,11 +20,17 @@ struct counted { /* what one device did lately */
 	uint64_t base; /* names in the tree then, at most */
 	uint64_t sum; /* files in both */
 };
+struct resting {
+	struct device_id device;
+	uint64_t until_usec;
+};
 struct brake {
 	struct kv *kv;
 	struct brake_limits limits;
 	struct counted counted[BRAKE_DEVICES_MAX];
 	uint32_t counted_count;
+	struct resting resting[BRAKE_DEVICES_MAX];
+	uint32_t resting_count;
 	struct braked *held;
 	uint32_t held_count, held_room;
 };
@@ -97,7 +103,7 @@ static enum err held_read(struct rd *r, struct braked *h)
 	h->from = rd_u64(r);
 	h->wall_ms = (int64_t)rd_u64(r);
 	h->why = rd_left(r) ? (enum brake_why)rd_u8(r) : BRAKE_MASS;
-	return rd_done(r) && h->why && h->why <= BRAKE_FULL ? ERR_OK : fail(ERR_DAMAGED);
+	return rd_done(r) && h->why && h->why <= BRAKE_SLOW ? ERR_OK : fail(ERR_DAMAGED);
 }
 
 /* One that was not held; from 0: one that was, no longer. */
@@ -379,10 +385,56 @@ enum err brake_look(struct brake *b, struct step *s, const struct bundle *of,
 
 	if (e == ERR_TOOBIG)
 		*why = BRAKE_DEEP;
-	if (!*why && !e)
+	if (!*why && !e && !tree->any_mass)
 		e = look_at_mass(b, of, tree, why);
 	return *why ? decide(b, s, &(struct braked){of->head.inc, of->head.seq, s->wall_ms, *why})
 		    : e;
+}
+
+/* ---- work ---- */
+
+uint64_t brake_allowance(const struct brake *b, uint64_t inodes)
+{
+	return b->limits.work ? b->limits.work : BRAKE_WORK + inodes * BRAKE_WORK_INODE;
+}
+
+enum err brake_tried(struct brake *b, struct step *s, const struct bundle *of, uint64_t work,
+		     bool undone)
+{
+	if (work > BRAKE_WORK_FREE && !s->replaying && b->resting_count < BRAKE_DEVICES_MAX) {
+		const uint64_t usec = (work - BRAKE_WORK_FREE) / (VIEW_WORK_MS / 1000);
+		b->resting[b->resting_count++] =
+			(struct resting){of->head.device, s->now + 4 * usec};
+	}
+	const struct braked h = {of->head.inc, of->head.seq, s->wall_ms, BRAKE_SLOW};
+	return undone ? decide(b, s, &h) : ERR_OK;
+}
+
+bool brake_rests(const struct brake *b, const struct device_id *d)
+{
+	for (uint32_t k = 0; k < b->resting_count; k++)
+		if (memcmp(&b->resting[k].device, d, sizeof(*d)) == 0)
+			return true;
+	return false;
+}
+
+uint64_t brake_deadline(const struct brake *b)
+{
+	uint64_t due = UINT64_MAX;
+
+	for (uint32_t k = 0; k < b->resting_count; k++)
+		due = MIN(due, b->resting[k].until_usec);
+	return due;
+}
+
+bool brake_tick(struct brake *b, uint64_t now_usec)
+{
+	const uint32_t before = b->resting_count;
+
+	for (uint32_t k = before; k-- > 0;)
+		if (b->resting[k].until_usec <= now_usec)
+			b->resting[k] = b->resting[--b->resting_count];
+	return b->resting_count < before;
 }
 
 const char *brake_text(enum brake_why why)
@@ -393,6 +445,7 @@ const char *brake_text(enum brake_why why)
 		[BRAKE_LARGE] = "sent more changes in one piece than peerfs does",
 		[BRAKE_DEEP] = "nested directories too deeply",
 		[BRAKE_FULL] = "made more files than a folder may have",
+		[BRAKE_SLOW] = "sent changes that take too long to merge",
 	};
 
 	return texts[why];

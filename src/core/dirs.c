@@ -245,8 +245,9 @@ struct steps {
 	struct step *at;
 };
 
-static struct step *step_find(struct steps *s, struct inode_id id)
+static struct step *step_find(struct view *v, struct steps *s, struct inode_id id)
 {
+	rows_spend(v, s->count);
 	for (uint32_t k = 0; k < s->count; k++)
 		if (inode_equal(s->at[k].id, id))
 			return &s->at[k];
@@ -270,7 +271,7 @@ static bool step_up(struct view *v, struct steps *s, struct inode_id *id)
 
 	if (inode_equal(*id, INODE_ROOT) || !cells_dir(v, *id, &d))
 		return false;
-	const struct step *at = step_find(s, *id);
+	const struct step *at = step_find(v, s, *id);
 	*id = d.cands[at ? at->level : d.level].parent;
 	return true;
 }
@@ -286,7 +287,7 @@ static void break_cycle(struct view *v, struct steps *s, struct inode_id start)
 		auto_dir d = {0};
 		if (!cells_dir(v, id, &d))
 			return;
-		const struct step *at = step_find(s, id);
+		const struct step *at = step_find(v, s, id);
 		uint8_t level = at ? at->level : d.level;
 		int c = stamp_compare(d.at, best_at);
 		if (level + 1 < d.count && (c > 0 || (c == 0 && inode_compare(id, best) > 0))) {
@@ -297,9 +298,9 @@ static void break_cycle(struct view *v, struct steps *s, struct inode_id start)
 		id = d.cands[level].parent;
 	} while (!inode_equal(id, start));
 	assert(!inode_none(best)); /* birth edges have no cycle */
-	if (!step_find(s, best))
+	if (!step_find(v, s, best))
 		step_add(v, s, best, best_level);
-	struct step *at = step_find(s, best);
+	struct step *at = step_find(v, s, best);
 	if (at) /* else v->bad */
 		at->level++;
 }
@@ -310,7 +311,7 @@ static bool step_walk(struct view *v, struct steps *s, uint32_t k, uint32_t mark
 	struct inode_id id = s->at[k].id;
 
 	do {
-		struct step *at = step_find(s, id);
+		struct step *at = step_find(v, s, id);
 		if (at && at->mark == mark) {
 			break_cycle(v, s, id);
 			return true;

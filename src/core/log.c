@@ -441,9 +441,19 @@ static enum err apply_record(struct log *l, struct bundle *b, struct record *r, 
 	return e ? e : view_apply(l->view, r);
 }
 
-static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
-			      const struct vector *vec)
+static enum err end_trial(struct log *l, struct step *s, const struct bundle *b, uint64_t began,
+			  bool *undone)
 {
+	enum err e = view_tried(l->view, undone);
+
+	return e ? e : l->rules.tried(l->rules.arg, s, b, view_work(l->view) - began, *undone);
+}
+
+/* *undone: it took too much.  What the log has learnt of its dots stays, and is true. */
+static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
+			      const struct vector *vec, bool *undone)
+{
+	const uint64_t allowance = log_allowance(l, b), began = view_work(l->view);
 	struct dot *at = malloc(MAX(b->count, 1u) * sizeof(*at));
 	struct log_dots dots = {at, 0, {b->head.inc, b->head.seq}};
 	const uint64_t inc = hash_incarnation(&l->folder, &b->head.device, b->head.nonce);
@@ -454,6 +464,8 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 
 	(void)view_doubtful(l->view);
 	l->records += b->count;
+	if (allowance != UINT64_MAX)
+		view_try(l->view, allowance);
 	for (uint32_t k = 0; k < b->count && !e; k++) {
 		struct record *r = &b->records[k];
 		r->in = dots.in;
@@ -467,14 +479,18 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 		lost |= e == ERR_MALFORMED && (r->kind == REC_INODE || r->kind == REC_LINK);
 		e = e == ERR_MALFORMED ? ERR_OK : e;
 	}
+	if (allowance != UINT64_MAX) {
+		enum err e2 = end_trial(l, s, b, began, undone);
+		e = e2 || *undone ? e2 : e;
+	}
 	if (!e && l->replaying && l->came == LOG_CAME_OWN)
 		e = log_dots_own(l, &dots);
-	if (!e)
+	if (!e && !*undone)
 		e = note_dots(l, &dots);
 	free(at);
 	if (!e && view_doubtful(l->view))
 		e = log_look_back(l, s, b, lost, &stray);
-	if (!e && bad && !stray && !s->replaying)
+	if (!e && bad && !stray && !*undone && !s->replaying)
 		step_report(
 			s, true,
 			"%u records of bundle %016llx.%llu refer to what does not exist: skipped",
@@ -563,11 +579,14 @@ static enum err hold(struct log *l, struct step *s, struct bundle *b, const stru
 		e = log_dots_lives(l, b);
 	if (!e)
 		e = log_arrive(l, p.in, &b->hash, raw_at, (uint32_t)b->raw_len);
-	if (!e && !go)
+	bool undone = false;
+	if (!e && go)
+		e = apply_records(l, s, b, p.vec, &undone);
+	if (undone && w)
+		step_entry_is(s, mark, J_HELD);
+	if (!e && (!go || undone))
 		return log_set_aside(
 			l, &(struct log_unapplied){p.in, number, (uint32_t)b->raw_len, p.vec});
-	if (!e)
-		e = apply_records(l, s, b, p.vec);
 	return e ? e : inc_applied(l, log_inc_of(l, p.in.inc));
 }
 

@@ -71,6 +71,12 @@ struct log_rules {
 	/* A bundle is about to be applied, or (*hold) will be when the view is made again: shall it
 	 * be held after all?  braked() says so from now on. */
 	enum err (*look)(void *arg, struct step *s, const struct bundle *b, bool *hold);
+	/* How much work (view_work()) it may take now; UINT64_MAX: any.  Else tried() follows, with
+	 * what it took.  If that was too much it is undone and held: braked() says so from now on.
+	 */
+	uint64_t (*allowance)(void *arg, const struct bundle *b);
+	enum err (*tried)(void *arg, struct step *s, const struct bundle *b, uint64_t work,
+			  bool undone);
 };
 struct arrival {
 	struct where in;

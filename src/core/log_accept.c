@@ -245,6 +245,15 @@ uint64_t log_allowed(struct log *l, const struct log_inc *i)
 	return t ? MIN(t->seq, braked(l, i)) : work_out(l, i);
 }
 
+uint64_t log_allowance(struct log *l, const struct bundle *b)
+{
+	const struct target *t = target_at(l, b->head.inc);
+	const bool first =
+		!l->replaying || (l->came == LOG_CAME_HELD && (!t || t->applied < b->head.seq));
+
+	return first && l->rules.allowance ? l->rules.allowance(l->rules.arg, b) : UINT64_MAX;
+}
+
 bool log_own_limited(struct log *l)
 {
 	const struct log_inc *i = log_inc_of(l, l->current);
@@ -482,8 +491,8 @@ enum err log_rebuild(struct log *l)
 	if (!t)
 		return fail(ERR_NOMEM);
 	for (uint32_t k = 0; k < l->incs_count; k++)
-		t[k] = (struct target){l->incs[k].inc, work_out(l, &l->incs[k]),
-				       l->incs[k].follows};
+		t[k] = (struct target){l->incs[k].inc, work_out(l, &l->incs[k]), l->incs[k].follows,
+				       l->incs[k].applied};
 	uint32_t count = l->incs_count;
 	l->targets = t;
 	l->targets_count = count;

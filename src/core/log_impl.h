@@ -9,6 +9,7 @@
 struct target { /* while rebuilding: how much of an incarnation is accepted */
 	uint64_t inc, seq;
 	struct where follows;
+	uint64_t applied; /* before */
 };
 struct life { /* a row of TABLE_LIFE */
 	uint64_t inc, nonce;
@@ -165,6 +166,8 @@ bool log_causes_applied(const struct log *l, const struct log_inc *i, uint64_t s
 			const struct vector *vec);
 /* Note that a bundle is held and not applied: takes no reference it does not make.  ERR_FULL. */
 enum err log_set_aside(struct log *l, const struct log_unapplied *u) MUST_USE;
+/* log_rules.allowance of a bundle that is to be applied; none for one that has been before. */
+uint64_t log_allowance(struct log *l, const struct bundle *b);
 enum err log_load_unapplied(struct log *l) MUST_USE;
 /* Records of b, which the view doubts, were applied: *stray if the view is to be made again. */
 enum err log_look_back(struct log *l, struct step *s, const struct bundle *b, bool lost,

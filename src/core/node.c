@@ -175,6 +175,7 @@ void node_free(struct node *n)
 		return;
 	stable_free(n->stable);
 	vector_unref(n->tidy_seen);
+	vector_unref(n->let_go);
 	spread_free(n->spread);
 	reads_free(n->reads);
 	ahead_free(n->ahead);
@@ -486,6 +487,7 @@ static enum err apply_late(struct node *n)
 static enum err on_tick(struct node *n, const struct event *ev)
 {
 	reads_tick(n->reads, &n->step);
+	n->waiting_due |= brake_tick(n->brake, n->now);
 	if (ev->tick.full)
 		return ERR_OK;
 	outbox_tick(n->outbox, &n->step);
@@ -722,7 +724,7 @@ uint64_t node_deadline(const struct node *n)
 	if (n->waiting_due || n->keys_due || (n->cuts_due && !n->unsettled) ||
 	    (n->started && node_accept_due(n)))
 		return 0;
-	due = MIN(due, node_rebuild_due(n));
+	due = MIN(due, MIN(node_rebuild_due(n), brake_deadline(n->brake)));
 	due = MIN(due, MIN(fetch_deadline(n->fetch), outbox_deadline(n->outbox)));
 	if (n->started && n->config.keep_ms)
 		due = MIN(due, n->sweep.due_usec);

@@ -131,35 +131,73 @@ static bool on_parent(void *node, struct inode_id dir, struct inode_id *ret)
 	return view_parent(node_view(node), dir, ret);
 }
 
-/* A reader's brake might hold what no writer holds, and nobody could decide: so it holds nothing.
- */
+/* A reader's brake might hold a mass change that no writer holds, and nobody could decide: so it
+ * holds only what would stall it, and its user can let that go on here. */
 static bool may_decide(const struct node *n)
 {
 	return roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
 }
 
-/* What a member admitted here found when it came, or somebody accepted, is not held again. */
-static enum err brakes(struct node *n, struct step *s, const struct bundle *b, bool *hold)
+/* What a member admitted here found when it came, or somebody accepted, is not held again; and of
+ * its own is what a restored store meets. */
+static bool is_trusted(struct node *n, const struct bundle *b)
 {
-	*hold = false;
-	if (!may_decide(n) ||
-	    memcmp(&b->head.device, &n->config.device.pub, sizeof(b->head.device)) == 0)
-		return ERR_OK; /* of its own is what a restored store meets */
-	if (granted(n, b->head.inc, true) >= b->head.seq)
-		return ERR_OK;
-	const uint64_t most = node_inodes_max(n);
-	const struct brake_tree tree = {n, view_names(n->view), on_stood, on_parent,
-					view_inodes(n->view) >= most + most / 8};
-	enum brake_why why;
-	enum err e = brake_look(n->brake, s, b, &tree, &why);
-	*hold = why != BRAKE_NONE;
-	const struct roster_member *m = *hold ? roster_find(n->roster, &b->head.device) : NULL;
+	return memcmp(&b->head.device, &n->config.device.pub, sizeof(b->head.device)) == 0 ||
+	       granted(n, b->head.inc, true) >= b->head.seq ||
+	       vector_get(n->let_go, b->head.inc) >= b->head.seq;
+}
+
+static void tell_held(struct node *n, struct step *s, const struct bundle *b, enum brake_why why)
+{
+	const struct roster_member *m = roster_find(n->roster, &b->head.device);
+
 	if (m)
 		step_report(s, true,
 			    "%s %s: that is held until a member says 'peerfs accept' or 'peerfs "
 			    "reject'",
 			    m->name, brake_text(why));
+}
+
+static enum err brakes(struct node *n, struct step *s, const struct bundle *b, bool *hold)
+{
+	*hold = false;
+	if (is_trusted(n, b))
+		return ERR_OK;
+	const uint64_t most = node_inodes_max(n);
+	const struct brake_tree tree = {n,
+					view_names(n->view),
+					on_stood,
+					on_parent,
+					view_inodes(n->view) >= most + most / 8,
+					!may_decide(n)};
+	enum brake_why why;
+	enum err e = brake_look(n->brake, s, b, &tree, &why);
+	*hold = why != BRAKE_NONE;
+	if (*hold)
+		tell_held(n, s, b, why);
 	return e;
+}
+
+static uint64_t on_allowance(void *arg, const struct bundle *b)
+{
+	struct node *n = arg;
+
+	n->changes_tried = n->changes_count;
+	return is_trusted(n, b) ? UINT64_MAX : brake_allowance(n->brake, view_inodes(n->view));
+}
+
+static enum err on_tried(void *arg, struct step *s, const struct bundle *b, uint64_t work,
+			 bool undone)
+{
+	struct node *n = arg;
+
+	if (undone) {
+		n->changes_count = n->changes_tried;
+		tell_held(n, s, b, BRAKE_SLOW);
+	}
+	if (s->replaying)
+		s->wall_ms = n->dated_ms;
+	return brake_tried(n->brake, s, b, work, undone);
 }
 
 static enum err on_look(void *arg, struct step *s, const struct bundle *b, bool *hold)
@@ -183,8 +221,8 @@ static bool on_pending(void *arg, struct dot dot)
 
 void node_accept_rules(struct node *n)
 {
-	log_set_rules(n->log,
-		      &(struct log_rules){n, on_limit, on_granted, on_braked, on_pending, on_look});
+	log_set_rules(n->log, &(struct log_rules){n, on_limit, on_granted, on_braked, on_pending,
+						  on_look, on_allowance, on_tried});
 }
 
 static bool is_braked(struct node *n, const struct log_inc *i)
@@ -230,9 +268,35 @@ enum err node_accept_decided(struct node *n)
 		const struct braked *h = brake_at(n->brake, k);
 		const struct where in = stands(n, h);
 		const struct log_inc *i = log_find(n->log, in.inc);
-		if (!may_decide(n) || let_go(n, in) || limit_by_others(n, i) < in.seq)
+		if ((h->why == BRAKE_MASS && !may_decide(n)) || let_go(n, in) ||
+		    limit_by_others(n, i) < in.seq)
 			e = brake_release(n->brake, &n->step, h->inc);
 	}
+	return e;
+}
+
+enum err node_accept_here(struct node *n, const struct device_id *d)
+{
+	enum err e = ERR_OK;
+	bool any = false;
+
+	for (uint32_t k = may_decide(n) ? 0 : brake_count(n->brake); k-- > 0 && !e;) {
+		const struct braked *h = brake_at(n->brake, k);
+		const struct log_inc *i = log_find(n->log, stands(n, h).inc);
+		if (!i || memcmp(&i->device, d, sizeof(*d)) != 0)
+			continue;
+		const struct vector *more = vector_with(n->let_go, i->inc, i->seq);
+		if (!more)
+			return fail(ERR_NOMEM);
+		vector_unref(n->let_go);
+		n->let_go = more;
+		e = brake_release(n->brake, &n->step, h->inc);
+		any = true;
+	}
+	if (!any)
+		return ERR_NODATA;
+	node_accept_look(n);
+	n->decided = n->unsettled;
 	return e;
 }
 
@@ -247,6 +311,8 @@ enum err node_judge(void *arg, const struct bundle *b)
 	enum role role = roster_role_at(n->roster, &b->head.roster, &b->head.device);
 	if (role < ROLE_WRITER)
 		return fail(ERR_REFUSED);
+	if (brake_rests(n->brake, &b->head.device))
+		return ERR_AGAIN;
 	node_saw_clocks(n, b);
 	node_note_date(n);
 	return ERR_OK;

@@ -63,6 +63,8 @@ struct node {
 	struct step step; /* of the running step */
 	struct change *changes;
 	uint32_t changes_count, changes_room;
+	uint32_t changes_tried; /* so many there were before the bundle that is tried */
+	const struct vector *let_go; /* by node_accept_here() since the start; owned */
 	bool changes_lost; /* memory ran out */
 	uint64_t pieces, piece_bytes;
 	struct history_sweep sweep;
@@ -110,6 +112,8 @@ void node_accept_head(struct node *n, struct hash *ret); /* that bundles name no
 /* Raise *vec (replaced; NULL on error) to all that is held of d; ERR_NODATA: nothing is set aside.
  */
 enum err node_accept_all(struct node *n, const struct device_id *d, struct vector **vec) MUST_USE;
+/* Where this device may not decide for all: what its brake holds of d goes on.  Else ERR_NODATA. */
+enum err node_accept_here(struct node *n, const struct device_id *d) MUST_USE;
 enum err node_accept_decided(struct node *n) MUST_USE; /* the roster has grown */
 /* A member has so many bundles of the current incarnation: if that is more than this device, a new
  * one is due; node_accept_told() begins it. */

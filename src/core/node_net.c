@@ -220,13 +220,14 @@ static enum err on_admit(struct node *n, const struct event *ev)
 		return on_sheet(n, &m.subject);
 	if (!roster_find(n->roster, &m.subject))
 		return fail(ERR_NOENT);
+	enum err e = m.kind == MEMBER_ACCEPT ? node_accept_here(n, &m.subject) : ERR_NODATA;
+	if (e != ERR_NODATA)
+		return e;
 	m.vec = vector_ref(log_applied(n->log));
-	if (m.kind == MEMBER_ACCEPT) {
-		enum err e = node_accept_all(n, &m.subject, &m.vec);
-		if (e)
-			return e;
-	}
-	enum err e = log_meant_tell(n->log, &m.vec);
+	e = m.kind == MEMBER_ACCEPT ? node_accept_all(n, &m.subject, &m.vec) : ERR_OK;
+	if (e)
+		return e;
+	e = log_meant_tell(n->log, &m.vec);
 	if (!e)
 		e = roster_write(n->roster, &m, n->step.wall_ms, &record);
 	if (!e)
@@ -395,11 +396,13 @@ enum err node_net_apply_waiting(struct node *n)
 	enum err e = ERR_OK;
 
 	const uint64_t until = log_records(n->log) + BUNDLE_RECORDS_STEP / 2;
+	const uint64_t work = view_work(n->view) + BRAKE_WORK_FREE / 2;
 	n->waiting_due = false;
 	while (more && !e && !n->waiting_due) {
 		e = log_ready(n->log, &n->step, &judge, &more);
-		n->waiting_due = more && (n->step.acts->journal.len > NODE_APPLY_BYTES_MAX ||
-					  log_records(n->log) >= until);
+		n->waiting_due =
+			more && (n->step.acts->journal.len > NODE_APPLY_BYTES_MAX ||
+				 log_records(n->log) >= until || view_work(n->view) >= work);
 		if (more)
 			spread_owe(n->spread);
 	}

@@ -49,6 +49,7 @@ static bool also(struct view *v, const struct origin *o, uint32_t k, struct wher
 bool reg_saw(struct view *v, const struct origin *r, const struct origin *s)
 {
 	struct where at[2] = {where_of(v, r), where_of(v, s)};
+	rows_spend(v, WORK_ROW / 4);
 	if (r->dot.inc == s->dot.inc && at[0].inc == at[1].inc)
 		return r->dot.op > s->dot.op;
 	uint32_t i = 0;
@@ -81,7 +82,8 @@ static struct origin origin_of(struct view *v, const struct record *r)
 /* The first shown of the heads before the k-th that is equal to it, or -1. */
 static int32_t hides(struct view *v, const struct inode_row *i, const int32_t *behind, uint32_t k)
 {
-	for (uint32_t n = 0; n < k; n++)
+	rows_spend(v, k * (WORK_ROW + i->heads[k].content.len / 8));
+	for (uint32_t n = 0; n < k && !v->bad; n++)
 		if (behind[n] < 0 && manifest_equal(i->heads[n].content, i->heads[k].content) &&
 		    reg_concurrent(v, &i->heads[n].o, &i->heads[k].o))
 			return (int32_t)n;

@@ -140,6 +140,7 @@ static struct bytes ws_key(const struct view *v, const struct ws_row *r)
 
 static struct ws_row *ws_find(struct view *v, struct bytes key)
 {
+	rows_spend(v, v->ws_count);
 	for (uint32_t k = 0; k < v->ws_count; k++)
 		if (bytes_equal(ws_key(v, &v->ws[k]), key))
 			return &v->ws[k];
@@ -153,6 +154,7 @@ static struct bytes ws_value(const struct view *v, const struct ws_row *r)
 
 static void copy_out(struct view *v, struct wr *to, struct bytes b)
 {
+	rows_spend(v, b.len / 8); /* it is taken apart, too */
 	wr_reset(to);
 	wr_bytes(to, b);
 	rows_wr(v, to);
@@ -162,6 +164,7 @@ bool rows_peek(struct view *v, const struct rkey *k, struct bytes *ret)
 {
 	const struct ws_row *r = v->old ? NULL : ws_find(v, rows_key_bytes(k));
 
+	rows_spend(v, WORK_ROW);
 	if (v->bad || (r && r->del))
 		return false;
 	if (!r)
@@ -220,6 +223,7 @@ static bool next_row(struct view *v, struct kv_from from, struct rkey *key, stru
 	struct bytes at;
 	bool last = false;
 
+	rows_spend(v, 2 * WORK_ROW + v->ws_count);
 	if (v->bad)
 		return false;
 	from.last = &last;
@@ -360,7 +364,11 @@ void rows_flush(struct view *v)
 	for (uint32_t k = 0; k < v->ws_count && !v->bad; k++) {
 		const struct ws_row *r = &v->ws[k];
 		const struct bytes value = ws_value(v, r);
-		rows_store(v, ws_key(v, r), r->del ? NULL : &value);
+		rows_spend(v, 4 * WORK_ROW + value.len / 8);
+		if (v->trying)
+			rows_trial_note(v, ws_key(v, r));
+		if (!v->bad)
+			rows_store(v, ws_key(v, r), r->del ? NULL : &value);
 	}
 	if (v->bad)
 		rows_cache_clear(v); /* what came of the last row is not known */
@@ -479,7 +487,8 @@ void rows_spot_push(struct view *v, struct spots *s, struct inode_id parent, str
 
 void rows_spot_add(struct view *v, struct spots *s, struct inode_id parent, struct bytes name)
 {
-	if (!rows_spot_in(s, parent, name))
+	rows_spend(v, s->count);
+	if (!v->bad && !rows_spot_in(s, parent, name))
 		rows_spot_push(v, s, parent, name);
 }
 
@@ -490,7 +499,8 @@ void rows_touch(struct view *v, struct inode_id parent, struct bytes name)
 
 void rows_news(struct view *v, enum change_kind kind, struct inode_id i)
 {
-	for (uint32_t k = 0; k < v->news_count; k++)
+	rows_spend(v, v->news_count);
+	for (uint32_t k = 0; k < v->news_count && !v->bad; k++)
 		if (v->news[k].kind == kind && inode_equal(v->news[k].inode, i))
 			return;
 	struct news *p = rows_grow(v, v->news, v->news_count, &v->news_room, sizeof(v->news[0]));
@@ -530,7 +540,8 @@ bool rows_ids_add(struct view *v, struct ids *s, struct inode_id id)
 {
 	uint32_t before = s->count;
 
-	if (!rows_ids_in(s, id))
+	rows_spend(v, s->count);
+	if (!v->bad && !rows_ids_in(s, id))
 		rows_ids_push(v, s, id);
 	return s->count > before;
 }

@@ -60,6 +60,19 @@ bool rows_stored_next(struct view *v, const struct kv_from *from, struct bytes *
 		      struct bytes *value);
 void rows_store(struct view *v, struct bytes key, const struct bytes *value); /* NULL: delete */
 
+/* Work, as view_work() counts it.  Beyond the limit of a trial v->bad is ERR_TOOBIG. */
+#define WORK_ROW 32 /* to look for a row; to compare two ids is 1 */
+static inline void rows_spend(struct view *v, uint64_t work)
+{
+	v->work += work;
+	if (v->work > v->work_max)
+		rows_fail(v, fail(ERR_TOOBIG));
+}
+/* rows_trial.c.  Unless its rows are kept, the caches are wrong at the end of a trial. */
+void rows_trial_begin(struct view *v, uint64_t work);
+void rows_trial_note(struct view *v, struct bytes key); /* that row is about to be stored */
+enum err rows_trial_end(struct view *v, bool keep) MUST_USE; /* ERR_NOMEM, ERR_IO */
+
 /* Rows that count something. */
 void rows_count(struct view *v, enum view_row which, int by);
 uint64_t rows_counted(struct view *v, enum view_row which);

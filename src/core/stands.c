@@ -144,6 +144,7 @@ static int rival_compare(const void *a, const void *b)
 /* Two non-directories at one place that need not both be shown. */
 static bool same(struct view *v, const struct inode_row *a, const struct inode_row *b)
 {
+	rows_spend(v, WORK_ROW + a->raw.len / 8);
 	if (inode_equal(a->id, b->id))
 		return true;
 	if (a->type != b->type)

@@ -85,6 +85,14 @@ void step_entry_end(struct step *s, size_t mark)
 		wr_patch_u32(w, mark, (uint32_t)(w->len - mark - 4));
 }
 
+void step_entry_is(struct step *s, size_t mark, enum journal_kind kind)
+{
+	struct wr *w = &s->acts->journal;
+
+	if (!s->replaying && !w->bad)
+		w->at[mark - 1] = (uint8_t)kind;
+}
+
 enum err step_sound(const struct step *s)
 {
 	return s->acts->bad || s->acts->journal.bad ? fail(ERR_NOMEM) : ERR_OK;

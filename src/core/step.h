@@ -55,6 +55,7 @@ void step_report(struct step *s, bool warn, const char *format, ...)
 /* Open an entry, write its body to acts->journal, close it.  While replaying, NULL. */
 struct wr *step_entry(struct step *s, enum journal_kind kind, size_t *mark);
 void step_entry_end(struct step *s, size_t mark);
+void step_entry_is(struct step *s, size_t mark, enum journal_kind kind); /* after all */
 /* ERR_NOMEM if the journal or the actions ran out of memory. */
 enum err step_sound(const struct step *s) MUST_USE;
 

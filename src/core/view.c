@@ -26,6 +26,7 @@ struct view *view_new(struct kv *kv, const struct view_hooks *hooks)
 	v->kv = kv;
 	v->hooks = *hooks;
 	v->has_unions = -1;
+	v->work_max = UINT64_MAX;
 	auto_dir root = {0};
 	if (!cells_dir(v, INODE_ROOT, &root)) {
 		dirs_add_root(v);
@@ -70,6 +71,7 @@ void view_free(struct view *v)
 	free(v->named);
 	free(v->ws);
 	wr_fini(&v->ws_bytes);
+	wr_fini(&v->undo);
 	cells_inode_fini(&v->result);
 	wr_fini(&v->result_bytes);
 	free(v);
@@ -278,6 +280,29 @@ enum err view_apply(struct view *v, const struct record *r)
 	notice_flush(v);
 	v->applied += v->bad ? 0 : 1;
 	return v->bad;
+}
+
+uint64_t view_work(const struct view *v)
+{
+	return v->work;
+}
+
+void view_try(struct view *v, uint64_t work)
+{
+	rows_trial_begin(v, work);
+}
+
+enum err view_tried(struct view *v, bool *undone)
+{
+	*undone = v->work > v->work_max;
+	enum err e = rows_trial_end(v, !*undone);
+
+	if (*undone) {
+		forget_caches(v);
+		v->batch = 0;
+		v->doubtful = false;
+	}
+	return e;
 }
 
 /* ---- what is shown ---- */

@@ -39,6 +39,18 @@ enum err view_reset(struct view *v) MUST_USE; /* its rows have been deleted: beg
  */
 enum err view_apply(struct view *v, const struct record *r) MUST_USE;
 
+/* The work of all calls so far: rows looked for, ids compared, bytes copied, weighed so that
+ * VIEW_WORK_MS take about a millisecond.  It follows from the calls alone, not from the machine. */
+#define VIEW_WORK_MS 250000
+uint64_t view_work(const struct view *v);
+/*
+ * A trial: until view_tried(), calls fail with ERR_TOOBIG once they have taken more than so much
+ * work.  If they did (*undone), all rows are as they were before, and what changed() was told in
+ * the meantime is void.  ERR_NOMEM, ERR_IO: they could not be put back.
+ */
+void view_try(struct view *v, uint64_t work);
+enum err view_tried(struct view *v, bool *undone) MUST_USE;
+
 /* ---- what is shown ---- */
 
 /* dir: shown (canonical) directory.  ERR_NOENT, ERR_NOTDIR (no such directory is shown). */

@@ -171,6 +171,9 @@ struct view {
 	bool tell_before;
 	enum err bad;
 	uint64_t applied; /* records, since it was made */
+	uint64_t work, work_max; /* view_work(); beyond work_max all fails */
+	bool trying;
+	struct wr undo; /* rows_trial.c */
 	uint64_t changes; /* grows whenever rows change; never 0 */
 	/* write set */
 	bool old;

@@ -28,6 +28,7 @@
 #define MEET (10 * SIM_SECOND) /* in this time all that may be connected are */
 #define DECIDE (5 * SIM_SECOND) /* members look so often what their brakes hold */
 #define BRAKE_SHARE 10 /* percent */
+#define BRAKE_SLOW_WORK 12000 /* of some brakes: what a dozen records take */
 #define SILENCE (90 * SIM_SECOND)
 #define SEASON_ACTS 12
 #define FORGET_LIMIT (10 * 60 * SIM_SECOND)
@@ -349,7 +350,8 @@ static void node_setup(struct world *w, uint32_t k)
 	snprintf(n->config.device_name, sizeof(n->config.device_name), "device%u", k);
 	n->config.read_timeout_ms = 20000;
 	if (p->brake)
-		n->config.brake = (struct brake_limits){BRAKE_SHARE, p->brake};
+		n->config.brake = (struct brake_limits){BRAKE_SHARE, p->brake,
+							p->brake == 3 ? BRAKE_SLOW_WORK : 0};
 	n->role = p->role;
 	n->skew_ms = p->skew_ms;
 	n->drift_ppm = p->drift_ppm;

@@ -7,11 +7,13 @@ libpair_a_CFLAGS = $(UNIT_CFLAGS)
 
 check_PROGRAMS += tests/unit/test_log tests/unit/test_outbox tests/unit/test_mapping \
 	tests/unit/test_spread tests/unit/test_content tests/unit/test_reads tests/unit/test_admit \
-	tests/unit/test_node tests/unit/test_brake tests/unit/test_leavers tests/unit/test_fork \
+	tests/unit/test_node tests/unit/test_brake tests/unit/test_brake_work \
+	tests/unit/test_leavers tests/unit/test_fork \
 	tests/unit/test_tidy
 TESTS += tests/unit/test_log tests/unit/test_outbox tests/unit/test_mapping \
 	tests/unit/test_spread tests/unit/test_content tests/unit/test_reads tests/unit/test_admit \
-	tests/unit/test_node tests/unit/test_brake tests/unit/test_leavers tests/unit/test_fork \
+	tests/unit/test_node tests/unit/test_brake tests/unit/test_brake_work \
+	tests/unit/test_leavers tests/unit/test_fork \
 	tests/unit/test_tidy
 tests_unit_test_log_SOURCES = tests/unit/test_log.c tests/unit/logfix.h
 tests_unit_test_log_CPPFLAGS = $(UNIT_CPPFLAGS)
@@ -82,3 +84,7 @@ tests_unit_test_keys_SOURCES = tests/unit/test_keys.c
 tests_unit_test_keys_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_keys_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_keys_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_brake_work_SOURCES = tests/unit/test_brake_work.c tests/unit/brakefix.h
+tests_unit_test_brake_work_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_brake_work_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_brake_work_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)

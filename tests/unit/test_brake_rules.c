@@ -50,7 +50,7 @@ static void begin(struct trial *t, uint64_t files)
 	t->b = brake_new(t->kv, &(struct brake_limits){.percent = 10, .files = 3});
 	assert_non_null(t->b);
 	t->s = (struct step){.kv = t->kv, .acts = &t->acts, .wall_ms = 77};
-	t->tree = (struct brake_tree){t, files, stood, parent, false};
+	t->tree = (struct brake_tree){t, files, stood, parent, false, false};
 }
 
 static void end(struct trial *t)
