@@ -441,14 +441,6 @@ static enum err apply_record(struct log *l, struct bundle *b, struct record *r, 
 	return e ? e : view_apply(l->view, r);
 }
 
-static enum err end_trial(struct log *l, struct step *s, const struct bundle *b, uint64_t began,
-			  bool *undone)
-{
-	enum err e = view_tried(l->view, undone);
-
-	return e ? e : l->rules.tried(l->rules.arg, s, b, view_work(l->view) - began, *undone);
-}
-
 /* *undone: it took too much.  What the log has learnt of its dots stays, and is true. */
 static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 			      const struct vector *vec, bool *undone)
@@ -480,7 +472,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 		e = e == ERR_MALFORMED ? ERR_OK : e;
 	}
 	if (allowance != UINT64_MAX) {
-		enum err e2 = end_trial(l, s, b, began, undone);
+		enum err e2 = log_tried(l, s, b, began, undone);
 		e = e2 || *undone ? e2 : e;
 	}
 	if (!e && l->replaying && l->came == LOG_CAME_OWN)

@@ -254,6 +254,14 @@ uint64_t log_allowance(struct log *l, const struct bundle *b)
 	return first && l->rules.allowance ? l->rules.allowance(l->rules.arg, b) : UINT64_MAX;
 }
 
+enum err log_tried(struct log *l, struct step *s, const struct bundle *b, uint64_t began,
+		   bool *undone)
+{
+	enum err e = view_tried(l->view, undone);
+
+	return e ? e : l->rules.tried(l->rules.arg, s, b, view_work(l->view) - began, *undone);
+}
+
 bool log_own_limited(struct log *l)
 {
 	const struct log_inc *i = log_inc_of(l, l->current);
