@@ -4,7 +4,7 @@
 libsys_a_SOURCES += \
 	src/sys/block.c src/sys/block.h \
 	src/sys/conf.c src/sys/conf.h src/sys/conf_impl.h \
-	src/sys/conf_set.c \
+	src/sys/conf_keys.c src/sys/conf_set.c \
 	src/sys/confine.c src/sys/confine.h \
 	src/sys/datalog.c src/sys/datalog.h \
 	src/sys/fdcache.c src/sys/fdcache.h \

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: MIT
 /*
- * conf.c - the table of keys, reading and checking peerfs.conf
+ * conf.c - reading and checking peerfs.conf
  *
  * The parser (inih) gives section, name and value; what it passes over in silence - long lines,
  * indented lines that continue a value, sections without keys - is looked at here line by line, as
  * the lines go by on their way to it.  Everything that is wrong becomes a problem with its
  * line; conf_load() takes the first, conf_check() shows them all.
- *
- * A new key is a line in the table and a field in conf.h.
  */
 #include "sys/conf.h"
 #include "codec/member.h"
@@ -20,125 +18,6 @@
 
 #define FILE_BYTES_MAX (1u << 20)
 #define SAY_MAX 400
-
-enum kind { NAME, LISTEN, ADDRESSES, PATH, NUMBER, CHOICE };
-static const char *const levels[] = {"error", "warn", "info", "debug", NULL};
-static const char *const no_yes[] = {"no", "yes", NULL};
-static const char *const owners[] = {"mounter", "preserve", NULL};
-static const char *const yes_no[] = {"no", "yes", NULL};
-
-struct key {
-	const char *section, *name;
-	enum kind kind;
-	size_t offset; /* of a char[CONF_TEXT], or of an uint32_t */
-	const char *fallback;
-	uint32_t min, max; /* NUMBER */
-	const char *const *choices; /* CHOICE */
-	const char *doc;
-};
-static const struct key keys[] = {
-	{.section = "device",
-	 .name = "name",
-	 .kind = NAME,
-	 .offset = offsetof(struct conf, name),
-	 .fallback = "",
-	 .doc = "how other members see this device; default: the host's name"},
-	{.section = "device",
-	 .name = "listen",
-	 .kind = LISTEN,
-	 .offset = offsetof(struct conf, listen),
-	 .fallback = "*:27182",
-	 .doc = "address and port for other devices; port 0 takes any free one"},
-	{.section = "device",
-	 .name = "announce",
-	 .kind = ADDRESSES,
-	 .offset = offsetof(struct conf, announce),
-	 .fallback = "",
-	 .doc = "addresses told to other devices, separated by commas; default: those found"},
-	{.section = "device",
-	 .name = "peers",
-	 .kind = ADDRESSES,
-	 .offset = offsetof(struct conf, peers),
-	 .fallback = "",
-	 .doc = "addresses at which absent members are looked for as well, separated by commas"},
-	{.section = "device",
-	 .name = "beacons",
-	 .kind = CHOICE,
-	 .offset = offsetof(struct conf, beacons),
-	 .fallback = "yes",
-	 .choices = no_yes,
-	 .doc = "find members on the local network, and be found: yes or no"},
-	{.section = "device",
-	 .name = "confine",
-	 .kind = CHOICE,
-	 .offset = offsetof(struct conf, confine),
-	 .fallback = "yes",
-	 .choices = no_yes,
-	 .doc = "the daemon gives up all files and calls that it does not need: yes or no"},
-	{.section = "log",
-	 .name = "level",
-	 .kind = CHOICE,
-	 .offset = offsetof(struct conf, log_level),
-	 .fallback = "info",
-	 .choices = levels,
-	 .doc = "least urgent messages that are logged: error, warn, info or debug"},
-	{.section = "folder",
-	 .name = "store",
-	 .kind = PATH,
-	 .offset = offsetof(struct conf_folder, store),
-	 .fallback = "",
-	 .doc = "where the folder's store is; default: below the data folder"},
-	{.section = "folder",
-	 .name = "mount",
-	 .kind = PATH,
-	 .offset = offsetof(struct conf_folder, mount),
-	 .fallback = "",
-	 .doc = "where the folder is mounted"},
-	{.section = "folder",
-	 .name = "read_timeout",
-	 .kind = NUMBER,
-	 .offset = offsetof(struct conf_folder, read_timeout_s),
-	 .fallback = "20",
-	 .min = 1,
-	 .max = 3600,
-	 .doc = "seconds a read waits for bytes that are on no reachable device"},
-	{.section = "folder",
-	 .name = "keep_versions",
-	 .kind = NUMBER,
-	 .offset = offsetof(struct conf_folder, keep_versions_days),
-	 .fallback = "30",
-	 .min = 1,
-	 .max = 36500,
-	 .doc = "days that replaced and removed contents can be had back"},
-	{.section = "folder",
-	 .name = "brake",
-	 .kind = CHOICE,
-	 .offset = offsetof(struct conf_folder, brake),
-	 .fallback = "yes",
-	 .choices = no_yes,
-	 .doc = "whether another device that removes or rewrites much at once is held: yes or no"},
-	{.section = "folder",
-	 .name = "owner",
-	 .kind = CHOICE,
-	 .offset = offsetof(struct conf_folder, owner),
-	 .fallback = "mounter",
-	 .choices = owners,
-	 .doc = "who owns files: mounter (who mounts), or preserve (as their authors said)"},
-	{.section = "folder",
-	 .name = "others",
-	 .kind = CHOICE,
-	 .offset = offsetof(struct conf_folder, others),
-	 .fallback = "no",
-	 .choices = no_yes,
-	 .doc = "whether other users of this host may come into the mount: yes or no"},
-	{.section = "folder",
-	 .name = "inotify",
-	 .kind = CHOICE,
-	 .offset = offsetof(struct conf_folder, inotify),
-	 .fallback = "yes",
-	 .choices = yes_no,
-	 .doc = "whether programs that watch the folder hear of other devices' changes: yes or no"},
-};
 
 struct parse {
 	struct conf *conf;
@@ -263,7 +142,7 @@ static bool addresses_ok(const char *s)
 	return true;
 }
 
-static void bad_choice(struct parse *p, const struct key *k, const char *value)
+static void bad_choice(struct parse *p, const struct conf_key *k, const char *value)
 {
 	char known[100];
 	size_t len = 0;
@@ -280,7 +159,7 @@ static void bad_choice(struct parse *p, const struct key *k, const char *value)
 }
 
 /* Put a checked value into its field; what is wrong with it is said. */
-static void store(struct parse *p, const struct key *k, void *base, const char *value)
+static void store(struct parse *p, const struct conf_key *k, void *base, const char *value)
 {
 	char *text = (char *)base + k->offset;
 	uint32_t number = 0;
@@ -334,9 +213,9 @@ static void store(struct parse *p, const struct key *k, void *base, const char *
 
 static void fill_defaults(struct parse *p, const char *section, void *base)
 {
-	for (size_t n = 0; n < ARRAY_LEN(keys); n++)
-		if (strcmp(keys[n].section, section) == 0)
-			store(p, &keys[n], base, keys[n].fallback);
+	for (size_t n = 0; n < conf_keys_count; n++)
+		if (strcmp(conf_keys[n].section, section) == 0)
+			store(p, &conf_keys[n], base, conf_keys[n].fallback);
 }
 
 /* ---- sections ---- */
@@ -492,12 +371,12 @@ static void say_unknown_key(struct parse *p, const char *section, const char *na
 	char known[200] = "";
 	size_t len = 0;
 
-	for (size_t n = 0; n < ARRAY_LEN(keys); n++) {
-		if (strcmp(keys[n].section, section) != 0)
+	for (size_t n = 0; n < conf_keys_count; n++) {
+		if (strcmp(conf_keys[n].section, section) != 0)
 			continue;
-		guess(&g, keys[n].name);
+		guess(&g, conf_keys[n].name);
 		int w = snprintf(known + len, sizeof(known) - len, "%s%s", len ? ", " : "",
-				 keys[n].name);
+				 conf_keys[n].name);
 		len += w > 0 ? (size_t)w : 0;
 		assert(len < sizeof(known));
 	}
@@ -517,13 +396,13 @@ static int on_key(void *arg, const char *section, const char *name, const char *
 	void *base = p->folder ? (void *)p->folder : (void *)p->conf;
 	uint32_t *given = p->folder ? &p->folder->given : &p->conf->given;
 	const char *kind = p->folder ? "folder" : section;
-	for (size_t n = 0; n < ARRAY_LEN(keys); n++) {
-		if (strcmp(keys[n].section, kind) != 0 || strcmp(keys[n].name, name) != 0)
+	for (size_t n = 0; n < conf_keys_count; n++) {
+		if (strcmp(conf_keys[n].section, kind) != 0 || strcmp(conf_keys[n].name, name) != 0)
 			continue;
 		if (*given & 1u << n)
 			say(p, "the key \"%s\" stands twice in this section", name);
 		*given |= 1u << n;
-		store(p, &keys[n], base, value);
+		store(p, &conf_keys[n], base, value);
 		return 1;
 	}
 	say_unknown_key(p, kind, name);
@@ -667,10 +546,10 @@ enum err conf_address(const char *key, struct conf_address *ret)
 			return fail(ERR_NOENT);
 	}
 	const char *name = folder ? last + 1 : first + 1;
-	for (size_t n = 0; n < ARRAY_LEN(keys); n++) {
-		if (strcmp(keys[n].section, folder ? "folder" : ret->section) == 0 &&
-		    strcmp(keys[n].name, name) == 0) {
-			ret->name = keys[n].name;
+	for (size_t n = 0; n < conf_keys_count; n++) {
+		if (strcmp(conf_keys[n].section, folder ? "folder" : ret->section) == 0 &&
+		    strcmp(conf_keys[n].name, name) == 0) {
+			ret->name = conf_keys[n].name;
 			ret->no = n;
 			ret->found = true;
 			return ERR_OK;
@@ -681,7 +560,7 @@ enum err conf_address(const char *key, struct conf_address *ret)
 
 void conf_value(const struct conf *c, const struct conf_address *a, char *value, size_t len)
 {
-	const struct key *k = &keys[a->no];
+	const struct conf_key *k = &conf_keys[a->no];
 	const void *base = strcmp(k->section, "folder") == 0
 				   ? (const void *)conf_folder(c, a->section + 7)
 				   : (const void *)c;
@@ -706,18 +585,18 @@ void conf_no_key(const char *key, char *why, size_t why_len)
 	bool folder = strncmp(key, "folder.", 7) == 0;
 	struct guess g = {.wrong = last ? last + 1 : key};
 
-	for (size_t n = 0; n < ARRAY_LEN(keys); n++) {
-		const char *section = keys[n].section;
+	for (size_t n = 0; n < conf_keys_count; n++) {
+		const char *section = conf_keys[n].section;
 
-		if (strcmp(keys[n].name, g.wrong) != 0)
+		if (strcmp(conf_keys[n].name, g.wrong) != 0)
 			continue;
 		(void)snprintf(why, why_len, "no key \"%s\": say %s.%s", key,
 			       strcmp(section, "folder") == 0 ? "folder.NAME" : section, g.wrong);
 		return;
 	}
-	for (size_t n = 0; n < ARRAY_LEN(keys); n++)
-		if (folder == (strcmp(keys[n].section, "folder") == 0))
-			guess(&g, keys[n].name);
+	for (size_t n = 0; n < conf_keys_count; n++)
+		if (folder == (strcmp(conf_keys[n].section, "folder") == 0))
+			guess(&g, conf_keys[n].name);
 	int w = snprintf(why, why_len, "no key \"%s\"", key);
 	if (g.best && w > 0 && (size_t)w < why_len)
 		(void)snprintf(why + w, why_len - (size_t)w, ": did you mean \"%s\"?", g.best);

@@ -2,8 +2,8 @@
 /*
  * conf.h - the device's configuration: a small INI file, peerfs.conf(5)
  *
- * One table of keys (conf.c) says what exists; a file with anything else in it is refused, with
- * file, line, and what was probably meant.  A missing file is an empty one.  A key is written
+ * One table of keys (conf_keys.c) says what exists; a file with anything else in it is refused,
+ * with file, line, and what was probably meant.  A missing file is an empty one.  A key is written
  * "device.name", "log.level" or "folder.NAME.owner" outside the file.
  */
 #ifndef CONF_H

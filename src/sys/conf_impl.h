@@ -5,6 +5,19 @@
 
 #include "sys/conf.h"
 
+enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, NUMBER, CHOICE };
+struct conf_key {
+	const char *section, *name;
+	enum conf_kind kind;
+	size_t offset; /* of a char[CONF_TEXT], or of an uint32_t */
+	const char *fallback;
+	uint32_t min, max; /* NUMBER */
+	const char *const *choices; /* CHOICE */
+	const char *doc;
+};
+extern const struct conf_key conf_keys[];
+extern const size_t conf_keys_count;
+
 struct conf_address { /* where a key stands in the file */
 	char section[CONF_TEXT]; /* as between the brackets */
 	const char *name;
