@@ -395,7 +395,8 @@ enum err brake_look(struct brake *b, struct step *s, const struct bundle *of,
 
 uint64_t brake_allowance(const struct brake *b, uint64_t inodes)
 {
-	return b->limits.work ? b->limits.work : BRAKE_WORK + inodes * BRAKE_WORK_INODE;
+	return b->limits.work ? b->limits.work
+			      : MIN(BRAKE_WORK + inodes * BRAKE_WORK_INODE, BRAKE_WORK_MAX);
 }
 
 enum err brake_tried(struct brake *b, struct step *s, const struct bundle *of, uint64_t work,

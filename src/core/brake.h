@@ -37,8 +37,12 @@
 
 /* What one bundle may take to merge, in view_work(): so much, and for each inode of the folder what
  * some walks through all of them take, as when two large trees unite. */
-#define BRAKE_WORK (1000 * (uint64_t)VIEW_WORK_MS)
+#define BRAKE_WORK (3000 * (uint64_t)VIEW_WORK_MS)
 #define BRAKE_WORK_INODE 4096
+#define BRAKE_WORK_MAX (8000 * (uint64_t)VIEW_WORK_MS) /* for a writer can make inodes */
+/* When the view is made again, all bundles that are new to it share that, beyond this for each
+ * record. */
+#define BRAKE_WORK_RECORD 4096
 /* After a bundle that took more than this, its device's next waits for four times the rest. */
 #define BRAKE_WORK_FREE (50 * (uint64_t)VIEW_WORK_MS)
 

@@ -267,12 +267,15 @@ static bool drop_links(struct view *v, struct job *j, struct inode_id id)
 	return j->rows > 0;
 }
 
-static bool drop_xattrs(struct view *v, struct job *j, struct inode_id id)
+static bool drop_xattrs(struct view *v, struct job *j, const struct inode_row *i)
 {
-	struct walk w = {.prefix = reg_xattr_key(id, (struct bytes){NULL, 0})};
+	struct walk w = {.prefix = reg_xattr_key(i->id, (struct bytes){NULL, 0})};
+	auto_wr value = {0};
 
-	while (j->rows && rows_each(v, &w, NULL))
+	while (j->rows && rows_each(v, &w, &value)) {
+		history_forget_xattr(v, i, &w.at, wr_view(&value));
 		drop_row(v, j, &w.at);
+	}
 	return j->rows > 0;
 }
 
@@ -303,7 +306,7 @@ static bool forget_inode(struct view *v, struct job *j, struct inode_row *i)
 		i->heads_count = i->gone_count = 0;
 		cells_put_inode(v, i);
 	}
-	if (!drop_links(v, j, i->id) || !drop_xattrs(v, j, i->id))
+	if (!drop_links(v, j, i->id) || !drop_xattrs(v, j, i))
 		return false;
 	if (i->has_birth)
 		cells_name(v, &i->birth, -1);

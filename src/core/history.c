@@ -200,14 +200,14 @@ void history_removed(struct view *v, const struct record *r)
 
 void history_forget(struct view *v, const struct inode_row *i)
 {
-	struct rkey prefix = rows_key(TABLE_XATTR), k = key_inode(ROW_INODE, i->id);
+	struct rkey k = key_inode(ROW_INODE, i->id);
 	const int64_t now_ms = MAX(news_ms(v), i->wall_ms);
 	struct history_version last = {.inode = i->id,
 				       .since_ms = now_ms,
 				       .until_t = (uint64_t)now_ms << 16,
 				       .end = HISTORY_GONE};
 	struct inode_row bare = *i;
-	auto_wr w = {0}, value = {0};
+	auto_wr w = {0};
 
 	for (uint32_t n = 0; n < i->heads_count; n++) {
 		last.h = i->heads[n];
@@ -217,16 +217,19 @@ void history_forget(struct view *v, const struct inode_row *i)
 	wr_u64(&w, (uint64_t)last.since_ms);
 	cells_write_inode(&w, &bare);
 	put(v, &k, &w);
-	rows_key_inode(&prefix, i->id);
-	struct walk x = {.prefix = prefix};
-	while (rows_each(v, &x, &value)) {
-		k = key_inode(ROW_XATTR, i->id);
-		rows_key_part(&k, (struct bytes){x.at.b + prefix.len, x.at.len - prefix.len});
-		wr_reset(&w);
-		wr_u64(&w, (uint64_t)last.since_ms);
-		wr_bytes(&w, wr_view(&value));
-		put(v, &k, &w);
-	}
+}
+
+void history_forget_xattr(struct view *v, const struct inode_row *i, const struct rkey *row,
+			  struct bytes value)
+{
+	const size_t owner = 1 + INODE_ID_LEN;
+	struct rkey k = key_inode(ROW_XATTR, i->id);
+	auto_wr w = {0};
+
+	rows_key_part(&k, (struct bytes){row->b + owner, row->len - owner});
+	wr_u64(&w, (uint64_t)MAX(news_ms(v), i->wall_ms));
+	wr_bytes(&w, value);
+	put(v, &k, &w);
 }
 
 /* ---- asked ---- */

@@ -63,7 +63,10 @@ void history_name_ended(struct view *v, struct history_name *h, const struct rec
 void history_removed(struct view *v, const struct record *r);
 /* What the write set of record r is about to take out of places. */
 void history_left(struct view *v, const struct record *r);
-/* Before the registers of an inode are forgotten: its heads, attributes and xattrs. */
+/* Before the registers of an inode are forgotten: its heads and attributes; and each row of its
+ * xattrs. */
+void history_forget_xattr(struct view *v, const struct inode_row *i, const struct rkey *row,
+			  struct bytes value);
 void history_forget(struct view *v, const struct inode_row *i);
 
 /* ---- asked ---- */

@@ -260,6 +260,10 @@ bool log_line(void *arg, struct where a, struct where b)
 {
 	const struct log *l = arg;
 
+	for (int k = 0; k < 2 && a.inc != b.inc; k++) {
+		const struct log_inc *i = log_inc_of(l, k ? a.inc : b.inc);
+		view_spend(l->view, i ? 8 * i->depth : 0);
+	}
 	return a.inc == b.inc || log_descends(l, a.inc, b) || log_descends(l, b.inc, a);
 }
 
@@ -441,7 +445,7 @@ static enum err apply_record(struct log *l, struct bundle *b, struct record *r, 
 	return e ? e : view_apply(l->view, r);
 }
 
-/* *undone: it took too much.  What the log has learnt of its dots stays, and is true. */
+/* *undone: it took too much.  Whose its lives are stays known. */
 static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 			      const struct vector *vec, bool *undone)
 {

@@ -29,6 +29,8 @@
 
 #include "core/step.h"
 
+#define LOG_AGAIN_MAX                                                                              \
+	16 /* further bundles with one record that count: those of the least numbers */
 #define LOG_WAITING_MAX 4096
 #define LOG_WAITING_BYTES_MAX (64u << 20) /* of memory */
 #define LOG_INCARNATIONS_MAX VECTOR_MAX

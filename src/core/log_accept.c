@@ -259,6 +259,8 @@ enum err log_tried(struct log *l, struct step *s, const struct bundle *b, uint64
 {
 	enum err e = view_tried(l->view, undone);
 
+	if (!e && *undone)
+		e = log_dots_undone(l, b);
 	return e ? e : l->rules.tried(l->rules.arg, s, b, view_work(l->view) - began, *undone);
 }
 

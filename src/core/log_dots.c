@@ -297,17 +297,22 @@ enum err log_tell_life(struct log *l, struct bundle_head *h, uint64_t inc)
 	return ERR_OK;
 }
 
+static void again_key(struct step_key *k, struct dot dot, struct where in)
+{
+	step_key_init(k, TABLE_AGAIN);
+	step_key_u64(k, dot.inc);
+	step_key_u64(k, dot.op);
+	step_key_u64(k, in.inc);
+	step_key_u64(k, in.seq);
+}
+
 /* r: whom it concerns; NULL: nobody. */
 static enum err again(struct log *l, struct dot dot, struct where in, const struct record *r)
 {
 	struct step_key k;
 	struct bytes value;
 
-	step_key_init(&k, TABLE_AGAIN);
-	step_key_u64(&k, dot.inc);
-	step_key_u64(&k, dot.op);
-	step_key_u64(&k, in.inc);
-	step_key_u64(&k, in.seq);
+	again_key(&k, dot, in);
 	enum err e = kv_get(l->kv, step_key_view(&k), &value);
 	if (e != ERR_NOENT)
 		return e;
@@ -321,6 +326,18 @@ static enum err again(struct log *l, struct dot dot, struct where in, const stru
 enum err log_dots_again(struct log *l, const struct record *r)
 {
 	return again(l, r->dot, r->in, r);
+}
+
+enum err log_dots_undone(struct log *l, const struct bundle *b)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; l->again && k < b->count && !e; k++) {
+		struct step_key key;
+		again_key(&key, b->records[k].dot, (struct where){b->head.inc, b->head.seq});
+		e = kv_del(l->kv, step_key_view(&key));
+	}
+	return e;
 }
 
 static enum err drop_if_set_aside(void *arg, struct bytes key, struct bytes value)
@@ -366,8 +383,9 @@ bool log_also(void *arg, struct dot dot, uint32_t k, struct where *ret)
 	struct bytes key, value;
 	bool beyond = false;
 
-	if (!l->again)
+	if (!l->again || k >= LOG_AGAIN_MAX)
 		return false;
+	view_spend(l->view, (k + 1) * (uint64_t)VIEW_WORK_SEARCH);
 	step_key_init(&at, TABLE_AGAIN);
 	step_key_u64(&at, dot.inc);
 	step_key_u64(&at, dot.op);

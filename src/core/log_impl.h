@@ -168,6 +168,7 @@ bool log_causes_applied(const struct log *l, const struct log_inc *i, uint64_t s
 enum err log_set_aside(struct log *l, const struct log_unapplied *u) MUST_USE;
 /* log_rules.allowance of a bundle that is to be applied; none for one that has been before. */
 uint64_t log_allowance(struct log *l, const struct bundle *b);
+enum err log_dots_undone(struct log *l, const struct bundle *b) MUST_USE; /* log_dots_again() */
 /* The end of its trial, which began at that view_work(). */
 enum err log_tried(struct log *l, struct step *s, const struct bundle *b, uint64_t began,
 		   bool *undone) MUST_USE;

@@ -183,7 +183,12 @@ static uint64_t on_allowance(void *arg, const struct bundle *b)
 	struct node *n = arg;
 
 	n->changes_tried = n->changes_count;
-	return is_trusted(n, b) ? UINT64_MAX : brake_allowance(n->brake, view_inodes(n->view));
+	if (is_trusted(n, b))
+		return UINT64_MAX;
+	const uint64_t most = brake_allowance(n->brake, view_inodes(n->view));
+	const uint64_t left =
+		most - MIN(most, n->work_spent) + b->count * (uint64_t)BRAKE_WORK_RECORD;
+	return log_rebuilding(n->log) ? MIN(most, left) : most;
 }
 
 static enum err on_tried(void *arg, struct step *s, const struct bundle *b, uint64_t work,
@@ -195,8 +200,10 @@ static enum err on_tried(void *arg, struct step *s, const struct bundle *b, uint
 		n->changes_count = n->changes_tried;
 		tell_held(n, s, b, BRAKE_SLOW);
 	}
-	if (s->replaying)
-		s->wall_ms = n->dated_ms;
+	if (!s->replaying)
+		return brake_tried(n->brake, s, b, n->work_spent + work, undone);
+	n->work_spent += work - MIN(work, b->count * (uint64_t)BRAKE_WORK_RECORD);
+	s->wall_ms = n->dated_ms;
 	return brake_tried(n->brake, s, b, work, undone);
 }
 
@@ -204,8 +211,10 @@ static enum err on_look(void *arg, struct step *s, const struct bundle *b, bool 
 {
 	struct node *n = arg;
 	const bool later = *hold;
+	const uint64_t began = view_work(n->view);
 	enum err e = brakes(n, s, b, hold);
 
+	n->work_spent = view_work(n->view) - began;
 	if (e || *hold || later || n->cuts_due) /* a crash left versions that are cut first */
 		return e;
 	return content_cut_before(n->content, s, b);
@@ -438,6 +447,7 @@ enum err node_rebuild_begin(struct node *n)
 			    n->kv);
 	outbox_clock(n->outbox, &n->clock_op, &n->clock_t);
 	n->dated_ms = 0;
+	n->work_spent = 0;
 	outbox_reset(n->outbox);
 	return e ? e : view_reset(n->view);
 }

@@ -63,6 +63,8 @@ struct node {
 	struct step step; /* of the running step */
 	struct change *changes;
 	uint32_t changes_count, changes_room;
+	uint64_t
+		work_spent; /* on the look at that bundle; in a rebuild: on all, beyond the usual */
 	uint32_t changes_tried; /* so many there were before the bundle that is tried */
 	const struct vector *let_go; /* by node_accept_here() since the start; owned */
 	bool changes_lost; /* memory ran out */

@@ -42,7 +42,7 @@ static bool saw_as(struct view *v, const struct origin *r, const struct origin *
 
 static bool also(struct view *v, const struct origin *o, uint32_t k, struct where *ret)
 {
-	return v->hooks.also && v->hooks.also(v->hooks.arg, o->dot, k, ret);
+	return !v->bad && v->hooks.also && v->hooks.also(v->hooks.arg, o->dot, k, ret);
 }
 
 /* Each may have travelled in several bundles: whoever had seen one of them has seen the record. */

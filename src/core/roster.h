@@ -69,8 +69,8 @@ uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
 				const struct hash *born, uint64_t inc);
 /* What is vouched for: the vectors of such records, and of those that accept what a brake held;
  * with welcome also those of admissions: a new member begins with what the members had.  One after
- * another, *k from 0; NULL: no more.  of: whose bundles are asked about, or NULL; a device that
- * limits itself is then passed over. */
+ * another, *k from 0; NULL: no more.  of: whose bundles are asked about, or NULL; what that device
+ * says itself is then passed over, but for admissions. */
 const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
 				  const struct device_id *of);
 /* Whether held has all that the records which limit somebody vouch for: of such devices nothing

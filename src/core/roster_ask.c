@@ -210,7 +210,7 @@ const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welc
 
 	while (*k < r->vecs_count) {
 		const struct record_held *h = &r->at[r->vecs[(*k)++]];
-		if (h->limits && h->author == device && h->subject == device)
+		if (h->author == device && h->m.kind != MEMBER_ADD)
 			continue;
 		if (h->vouches || (h->counts && h->m.kind == MEMBER_ACCEPT) ||
 		    (welcome && h->counts && h->m.kind == MEMBER_ADD))

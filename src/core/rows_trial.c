@@ -14,7 +14,6 @@
 #define ABSENT UINT32_MAX
 #define UNDO_TAIL 6
 #define UNDO_KEPT_MAX (1u << 20) /* bytes of room that wait for the next trial */
-#define BYTES_IN_WORK 2 /* of undo: so a limit on work is one on memory */
 
 void rows_trial_begin(struct view *v, uint64_t work)
 {
@@ -39,7 +38,9 @@ void rows_trial_note(struct view *v, struct bytes key)
 	rows_wr(v, &v->undo);
 	if (v->bad)
 		v->undo.len = whole;
-	rows_spend(v, (v->undo.len - whole) / BYTES_IN_WORK);
+	rows_spend(v, is ? old.len / 8 : 0);
+	if (v->undo.len > VIEW_UNDO_BYTES_MAX && v->work <= v->work_max)
+		rows_spend(v, v->work_max - v->work + 1);
 }
 
 static enum err put_back(struct view *v)

@@ -118,4 +118,6 @@ struct emitter {
 	enum err (*emit)(void *arg, struct record *r);
 };
 
+#define VIEW_UNDO_BYTES_MAX (48u << 20) /* of rows that a trial replaces: more is too much work */
+
 #endif

@@ -287,6 +287,11 @@ uint64_t view_work(const struct view *v)
 	return v->work;
 }
 
+void view_spend(struct view *v, uint64_t work)
+{
+	rows_spend(v, work);
+}
+
 void view_try(struct view *v, uint64_t work)
 {
 	rows_trial_begin(v, work);

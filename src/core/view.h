@@ -42,7 +42,9 @@ enum err view_apply(struct view *v, const struct record *r) MUST_USE;
 /* The work of all calls so far: rows looked for, ids compared, bytes copied, weighed so that
  * VIEW_WORK_MS take about a millisecond.  It follows from the calls alone, not from the machine. */
 #define VIEW_WORK_MS 250000
+#define VIEW_WORK_SEARCH 64 /* for the next row */
 uint64_t view_work(const struct view *v);
+void view_spend(struct view *v, uint64_t work); /* what a hook does counts, too */
 /*
  * A trial: until view_tried(), calls fail with ERR_TOOBIG once they have taken more than so much
  * work.  If they did (*undone), all rows are as they were before, and what changed() was told in

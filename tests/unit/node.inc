@@ -65,3 +65,10 @@ tests_unit_test_forgers_SOURCES = tests/unit/test_forgers.c tests/unit/hearfix.h
 tests_unit_test_forgers_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_forgers_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_forgers_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_stallers
+TESTS += tests/unit/test_stallers
+tests_unit_test_stallers_SOURCES = tests/unit/test_stallers.c tests/unit/hearfix.h
+tests_unit_test_stallers_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_stallers_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_stallers_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)

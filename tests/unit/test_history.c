@@ -360,6 +360,8 @@ static void test_history_outlives_registers(void **state)
 	f->now_ms = 77000;
 	assert_true(cells_inode(f->v, i, &row));
 	history_forget(f->v, &row);
+	for (struct walk w = {.prefix = rows_key(TABLE_XATTR)}; rows_each(f->v, &w, &value);)
+		history_forget_xattr(f->v, &row, &w.at, wr_view(&value));
 	rows_flush(f->v);
 	assert_int_equal(f->v->bad, ERR_OK);
 	struct rkey k = rows_key(TABLE_INODE);
