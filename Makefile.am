@@ -36,6 +36,7 @@ include tests/unit/base.inc
 include tests/unit/codec.inc
 include tests/unit/core.inc
 include tests/unit/view.inc
+include tests/unit/nearby.inc
 include tests/unit/node.inc
 include tests/unit/store.inc
 include tests/unit/link.inc

@@ -12,6 +12,7 @@
  *	BUNDLE	the bundle to the end
  *	WANT, NO, CANCEL	count u32 (1..WIRE_NAMES_MAX), count times 32
  *	OFFER, LACK	number u64, then likewise; the count of a LACK may be 0
+ *	NEED	offset u64, length u32 (0, and so is the offset; or of one name), then as WANT
  *	DATA	the sealed piece to the end
  *	PING, PONG	number u64
  *	ACK	the acknowledgement to the end
@@ -97,7 +98,14 @@ static enum err names_decode(struct rd *r, struct wire_message *m)
 {
 	if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
 		m->names.number = rd_u64(r);
+	if (m->type == WIRE_NEED) {
+		m->names.below.off = rd_u64(r);
+		m->names.below.len = rd_u32(r);
+	}
 	m->names.count = rd_u32(r);
+	const struct span b = m->names.below;
+	if (b.len ? m->names.count != 1 || b.len > WIRE_BELOW_MAX || b.off > INT64_MAX : b.off != 0)
+		return fail(ERR_MALFORMED);
 	if (r->bad || (m->names.count == 0 && m->type != WIRE_LACK) ||
 	    m->names.count > WIRE_NAMES_MAX)
 		return fail(ERR_MALFORMED);
@@ -129,6 +137,7 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_CANCEL:
 	case WIRE_OFFER:
 	case WIRE_LACK:
+	case WIRE_NEED:
 		return names_decode(r, m);
 	case WIRE_DATA:
 		return rest_decode(r, &m->data);
@@ -197,10 +206,15 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_CANCEL:
 	case WIRE_OFFER:
 	case WIRE_LACK:
+	case WIRE_NEED:
 		assert((m->names.count || m->type == WIRE_LACK) &&
 		       m->names.count <= WIRE_NAMES_MAX);
 		if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
 			wr_u64(w, m->names.number);
+		if (m->type == WIRE_NEED) {
+			wr_u64(w, m->names.below.off);
+			wr_u32(w, (uint32_t)m->names.below.len);
+		}
 		wr_u32(w, m->names.count);
 		wr_raw(w, m->names.at, (size_t)m->names.count * HASH_LEN);
 		break;

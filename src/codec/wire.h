@@ -11,9 +11,10 @@
 #include "base/vector.h"
 #include "codec/member.h"
 
-#define WIRE_VERSION 1
+#define WIRE_VERSION 2
 #define WIRE_BYTES_MAX (6u << 20)
 #define WIRE_NAMES_MAX 256 /* pieces asked for in one WANT */
+#define WIRE_BELOW_MAX (2u << 20) /* bytes of a file that one NEED may ask for */
 #define WIRE_ROSTER_MAX 1024
 #define WIRE_ADDR_MAX 256
 #define WIRE_HEAD 8
@@ -34,7 +35,8 @@ enum wire_type {
 	WIRE_PONG = 11,
 	WIRE_ACK = 12, /* what some member has applied, signed by it: codec/ack */
 	WIRE_OFFER = 13, /* names of pieces that the sender stores, and a number */
-	WIRE_LACK = 14 /* its answer: those of them that this side does not */
+	WIRE_LACK = 14, /* its answer: those of them that this side does not */
+	WIRE_NEED = 15 /* as WANT, but somebody waits; of one node also a range below it */
 };
 #define WIRE_OFFER_NEWS 0 /* as that number: no answer is due */
 #define WIRE_OFFER_PAGE 1 /* an answer without names asks for the next */
@@ -78,7 +80,8 @@ struct wire_message {
 			uint32_t count;
 			const uint8_t *at; /* count times HASH_LEN */
 			uint64_t number; /* OFFER, LACK; only a LACK may be without names */
-		} names; /* WANT, NO, CANCEL, OFFER, LACK */
+			struct span below; /* NEED; from the node's first byte; len 0: none */
+		} names; /* WANT, NO, CANCEL, OFFER, LACK, NEED */
 		struct bytes data;
 		struct bytes ack;
 		uint64_t number; /* PING, PONG */

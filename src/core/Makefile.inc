@@ -36,7 +36,9 @@ libcore_a_SOURCES += \
 	src/core/content_ask.c src/core/content_cut.c src/core/content_replay.c src/core/content_hand.c \
 	src/core/event.h \
 	src/core/extents.c src/core/extents.h \
-	src/core/fetch.c src/core/fetch.h \
+	src/core/pace.h src/core/source.c src/core/source.h \
+	src/core/pattern.c src/core/pattern.h src/core/supply.c src/core/supply.h \
+	src/core/node_pieces.c src/core/fetch.c src/core/fetch.h \
 	src/core/log.c src/core/log.h src/core/log_impl.h \
 	src/core/log_accept.c src/core/log_arrivals.c src/core/log_dots.c src/core/log_fork.c \
 	src/core/log_incs.c src/core/log_meant.c src/core/log_split.c \

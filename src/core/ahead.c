@@ -60,7 +60,8 @@ static enum err want_file(struct ahead *a, struct inode_id inode)
 	if (!e && !m.is_inline)
 		e = mapping_range(a->kv, &m, 0, MIN(m.size, (uint64_t)AHEAD_FILE_BYTES), &sink);
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
-		e = fetch_want(a->fetch, &a->missing[k], false, (struct waiter){WAITER_NONE, 0});
+		e = fetch_want(a->fetch, &a->missing[k], FETCH_AHEAD,
+			       (struct waiter){WAITER_NONE, 0});
 	return e;
 }
 

@@ -14,14 +14,13 @@
 #include "core/fetch.h"
 #include "core/mapping.h"
 #include "core/past.h"
+#include "core/pattern.h"
 #include "core/work.h"
 
 #define CONTENT_QUIET_USEC (2u * 1000 * 1000) /* without writes: a version is cut */
 #define CONTENT_BUSY_USEC (30u * 1000 * 1000) /* at the latest, or 10 times its sealing time */
 #define CONTENT_BUSY_BYTES (UINT64_C(4) << 30) /* or when so much of it is in the data log */
 #define CONTENT_RETRY_USEC (5u * 1000 * 1000) /* after a failed sealing, at the least */
-#define CONTENT_AHEAD_MIN (512u << 10) /* read-ahead of absent bytes, when reads are in order */
-#define CONTENT_AHEAD_MAX (16u << 20)
 
 struct content;
 struct content_config {
@@ -120,11 +119,8 @@ struct inode_id content_shown_inode(struct content *c, uint64_t file);
 bool content_work_shown(struct content *c, uint64_t work); /* over the version that is shown */
 enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off,
 			    struct entry *ret) MUST_USE;
-/* What to fetch ahead after a read of [off, off + len) of file; 0: nothing. */
-uint64_t content_ahead(struct content *c, uint64_t file, uint64_t off, uint64_t len,
-		       uint64_t *from);
-/* Only up to there could be looked ahead, as a manifest node is missing: go on from there. */
-void content_ahead_until(struct content *c, uint64_t file, uint64_t off);
+/* How an open file is being read, and its size; NULL: it is not open. */
+struct pattern *content_pattern(struct content *c, uint64_t file, uint64_t *size);
 bool content_segment_in_use(struct content *c, uint64_t segment);
 /* The oldest version that has its clock and is not emitted yet, if it is older than *ret. */
 void content_held(struct content *c, struct oldest *ret);

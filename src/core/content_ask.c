@@ -315,40 +315,14 @@ enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off, stru
 	return ERR_OK;
 }
 
-uint64_t content_ahead(struct content *c, uint64_t file, uint64_t off, uint64_t len, uint64_t *from)
+struct pattern *content_pattern(struct content *c, uint64_t file, uint64_t *size)
 {
 	struct file *f = content_file(c, file);
 
 	if (!f)
-		return 0;
-	/* The kernel's read-ahead sends several requests at once: a little out of order is in
-	 * order. */
-	bool in_order = off <= f->ahead_next + CONTENT_AHEAD_MIN &&
-			off + CONTENT_AHEAD_MIN >= f->ahead_next;
-	if (in_order && off + len <= f->ahead_next)
-		return 0; /* the same read again, once its bytes are here */
-	f->ahead_next = MAX(in_order ? f->ahead_next : 0, off + len);
-	if (!in_order || f->ahead_window == 0) { /* the first read, or the first after a leap */
-		f->ahead_window = in_order ? CONTENT_AHEAD_MIN : 0;
-		f->ahead_done = f->ahead_next;
-		return 0;
-	}
-	uint64_t size = content_size(f);
-	uint64_t target = MIN(size, f->ahead_next + f->ahead_window);
-	*from = MAX(f->ahead_done, f->ahead_next);
-	if (*from >= target || (target < size && target - *from < f->ahead_window / 2))
-		return 0;
-	f->ahead_window = MIN(CONTENT_AHEAD_MAX, MAX(CONTENT_AHEAD_MIN, f->ahead_window * 2));
-	f->ahead_done = target;
-	return target - *from;
-}
-
-void content_ahead_until(struct content *c, uint64_t file, uint64_t off)
-{
-	struct file *f = content_file(c, file);
-
-	if (f)
-		f->ahead_done = MIN(f->ahead_done, off);
+		return NULL;
+	*size = content_size(f);
+	return &f->pattern;
 }
 
 bool content_segment_in_use(struct content *c, uint64_t segment)

@@ -489,7 +489,7 @@ static enum err seal_later(struct content *c, struct step *s, struct file *f,
 	w->lacks = 0;
 	for (uint32_t k = 0; k < ev->sealed.missing_count; k++) {
 		struct waiter who = {WAITER_WORK, w->no};
-		enum err e = fetch_want(c->k.fetch, &ev->sealed.missing[k], true, who);
+		enum err e = fetch_want(c->k.fetch, &ev->sealed.missing[k], FETCH_DEMAND, who);
 		w->lacks += e == ERR_OK;
 		if (e && e != ERR_FULL)
 			return e;

@@ -31,7 +31,7 @@ struct file {
 	bool kept; /* it had its name by an edit alone, when it last had one then */
 	bool owed; /* it lost its last name by that alone, or was closed when it had one */
 	struct work *active, *sealing;
-	uint64_t ahead_next, ahead_done, ahead_window; /* of reads in order */
+	struct pattern pattern;
 	uint64_t seal_usec; /* how long the last sealing took */
 	struct file *next_by_inode;
 };

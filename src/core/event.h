@@ -15,7 +15,6 @@
 
 #define NODE_PEERS_MAX 256 /* sessions of one folder */
 #define NODE_PIECES_MAX 1024 /* pieces one read or seal step may touch */
-#define NODE_FETCH_BYTES (8u << 20) /* pieces asked of one peer and not yet here */
 #define NODE_FILES_MAX 65536 /* files open or with unsealed writes */
 
 /* ---- contents: where the bytes of a file are ---- */
@@ -33,6 +32,7 @@ struct missing { /* a sealed piece that is not here */
 	struct hash name;
 	uint8_t kind; /* enum seal_kind */
 	uint32_t stored;
+	struct span below; /* of a node: those of its bytes that are wanted; or len 0 */
 };
 
 /* ---- events ---- */
@@ -64,6 +64,7 @@ enum event_kind {
 	EV_SEALED, /* sealed: of ACT_SEAL */
 	EV_BUNDLE_SEALED, /* bundle_sealed: of ACT_BUNDLE */
 	EV_PIECE, /* piece: a wanted piece has been stored (of ACT_SEND_WANT) */
+	EV_WRONG_PIECE, /* piece.{name, stored}: a peer sent what node_expects() not */
 	/* network */
 	EV_UP, /* up: a session with a device */
 	EV_DOWN, /* peer */
@@ -74,6 +75,7 @@ enum event_kind {
 	EV_JOIN, /* join: somebody asks to join */
 	EV_REFUSE, /* refuse: our wish to join was refused */
 	EV_WANT, /* names */
+	EV_NEED, /* names */
 	EV_NO, /* names */
 	EV_CANCEL, /* names */
 	EV_OFFER, /* names; ERR_FULL: the session is to end */
@@ -214,6 +216,7 @@ struct event {
 		} piece;
 		struct {
 			struct device_id device;
+			bool far; /* not on the local network */
 			bool joining; /* it is not in the roster and asks to join */
 			bool we_join; /* we are not in the roster yet and ask */
 			uint8_t hash[64]; /* the session's */
@@ -241,6 +244,7 @@ struct event {
 			uint64_t number; /* of OFFER and LACK */
 			bool leaving; /* OFFER: this device is; nobody may count on what it stores
 				       */
+			struct span below; /* of NEED */
 		} names;
 		struct {
 			uint8_t secret[32];
@@ -283,7 +287,7 @@ enum action_kind {
 	ACT_SEND, /* send: a whole control message */
 	ACT_SEND_BUNDLE, /* stored: a WIRE_BUNDLE of journal bytes [addr, addr + len), once they are
 			    durable: what was published must not be made again in another bundle */
-	ACT_SEND_PIECE, /* stored: a WIRE_DATA of pack bytes [addr, addr + len); class bulk */
+	ACT_SEND_PIECE, /* stored: a WIRE_DATA of pack bytes [addr, addr + len) */
 	ACT_READ_AGAIN, /* read: give EV_READ again (ERR_OK), or fail it */
 	ACT_NOTIFY, /* notify: the kernel must forget */
 	ACT_NEW_DATA, /* file: file no. is stale: a newer version is shown; its node must be left to
@@ -309,7 +313,7 @@ struct action {
 		} bundle;
 		struct {
 			uint64_t peer;
-			bool bulk;
+			bool urgent; /* in order with the pieces that are */
 			bool durable; /* once the journal is, up to this step */
 			uint8_t *message; /* owned by the action */
 			size_t len;
@@ -317,6 +321,8 @@ struct action {
 		struct {
 			uint64_t peer, addr;
 			uint32_t len;
+			bool urgent; /* a piece: in order with the others that are, before all bulk
+				      */
 		} stored;
 		struct {
 			uint64_t tag;

@@ -8,6 +8,7 @@
 #include "core/mapping.h"
 #include "core/tables.h"
 
+#define NODE_HEAD_BYTES 3 /* depth and count: checked when the node was stored */
 #define RANGE_LOOKS_MAX 4096
 #define LOOKS_MAX (1u << 16) /* half a second */
 
@@ -45,13 +46,20 @@ void sink_data(struct sink *k, uint64_t addr, uint64_t len)
 	}
 }
 
-void sink_missing(struct sink *k, const struct hash *name, uint8_t kind, uint32_t stored)
+void sink_missing(struct sink *k, const struct missing *m)
 {
 	for (uint32_t i = k->missing_count; i > 0; i--)
-		if (memcmp(&k->missing[i - 1].name, name, sizeof(*name)) == 0)
+		if (memcmp(&k->missing[i - 1].name, &m->name, sizeof(m->name)) == 0)
 			return;
 	if (k->missing_count < k->missing_max)
-		k->missing[k->missing_count++] = (struct missing){*name, kind, stored};
+		k->missing[k->missing_count++] = *m;
+}
+
+static struct missing piece_of(const struct entry *e)
+{
+	return (struct missing){.name = e->name,
+				.kind = e->kind == ENTRY_NODE ? SEAL_NODE : SEAL_CHUNK,
+				.stored = e->stored};
 }
 
 static void name_key(struct step_key *k, uint8_t table, const struct hash *name)
@@ -185,14 +193,13 @@ static enum err descend(struct kv *kv, uint64_t off, struct entry *e, uint64_t *
 	name_key(&k, TABLE_NODE, &e->name);
 	enum err err = kv_get(kv, step_key_view(&k), &plain);
 	if (err == ERR_NOENT) {
-		*lacks = (struct missing){e->name, SEAL_NODE, e->stored};
+		*lacks = piece_of(e);
 		return ERR_AGAIN;
 	}
 	if (err)
 		return err;
 	struct rd r = rd_of(plain);
-	(void)rd_u8(&r); /* depth and count: checked when the node was stored */
-	(void)rd_u16(&r);
+	(void)rd_span(&r, NODE_HEAD_BYTES);
 	return child_over(&r, off, e, start);
 }
 
@@ -257,7 +264,8 @@ static enum err map_chunk(struct kv *kv, const struct entry *e, uint64_t from, u
 	enum err err = mapping_piece(kv, &e->name, &addr, &kind, &stored);
 
 	if (err == ERR_NOENT) {
-		sink_missing(sink, &e->name, SEAL_CHUNK, e->stored);
+		const struct missing lacks = piece_of(e);
+		sink_missing(sink, &lacks);
 		sink->len += len;
 		return ERR_OK;
 	}
@@ -308,7 +316,8 @@ enum err mapping_range(struct kv *kv, const struct manifest *m, uint64_t off, ui
 		if (err == ERR_AGAIN) {
 			sink->seen = sink->blind ? sink->seen : sink->len;
 			sink->blind = true;
-			sink_missing(sink, &lacks.name, SEAL_NODE, lacks.stored);
+			lacks.below = (struct span){off - start, MIN(n, (uint64_t)WIRE_BELOW_MAX)};
+			sink_missing(sink, &lacks);
 			sink->len += n;
 			err = ERR_OK;
 		} else if (e.kind == ENTRY_HOLE) {
@@ -347,4 +356,107 @@ enum err mapping_local(struct kv *kv, const struct manifest *m, uint64_t *ret)
 	}
 	*ret = MIN(sum, m->size); /* a node may hold more than its parent says */
 	return ERR_OK;
+}
+
+/* ---- every piece ---- */
+
+struct level { /* a node that is being walked */
+	struct hash name;
+	uint64_t at, end; /* where its next entry begins in the file; and where it ends itself */
+	size_t read; /* bytes of its plaintext before that entry */
+};
+
+/* The next entry of a node that ends behind off.  ERR_AGAIN: the node is not known; ERR_NOENT. */
+static enum err next_entry(struct kv *kv, struct level *l, uint64_t off, struct entry *ret)
+{
+	struct step_key k;
+	struct bytes plain;
+
+	name_key(&k, TABLE_NODE, &l->name);
+	enum err err = kv_get(kv, step_key_view(&k), &plain);
+	if (err)
+		return err == ERR_NOENT ? ERR_AGAIN : err;
+	struct rd r = rd_of(plain);
+	(void)rd_span(&r, l->read ? l->read : NODE_HEAD_BYTES);
+	while (rd_left(&r) && l->at < l->end) {
+		if (entry_decode(&r, ret))
+			return fail(ERR_DAMAGED);
+		ret->len = MIN(ret->len,
+			       l->end - l->at); /* a node may hold more than its parent says */
+		l->at += ret->len;
+		l->read = (size_t)(r.at - plain.at);
+		if (l->at > off)
+			return ERR_OK;
+	}
+	return ERR_NOENT;
+}
+
+/* What lies below a node, up to the file's byte end. */
+static enum err walk_below(struct kv *kv, const struct level *top, uint64_t end,
+			   struct mapping_walk *w)
+{
+	struct level path[MANIFEST_DEPTH_MAX + 1] = {*top};
+	const uint64_t from = w->off;
+	enum err err = ERR_OK;
+
+	for (uint32_t depth = 1; depth && w->looks && w->off < end && !err;) {
+		struct level *l = &path[depth - 1];
+		struct entry e;
+		err = next_entry(kv, l, w->off, &e);
+		if (err == ERR_AGAIN || err == ERR_NOENT) {
+			w->blind |= err == ERR_AGAIN;
+			w->off = l->end;
+			depth--;
+			err = ERR_OK;
+			continue;
+		}
+		if (err || (e.kind == ENTRY_NODE && depth == ARRAY_LEN(path)))
+			return err ? err : fail(ERR_DAMAGED);
+		struct missing piece = piece_of(&e);
+		const uint64_t start = l->at - e.len, first = MAX(from, start);
+		w->looks--;
+		if (e.kind == ENTRY_NODE) {
+			piece.below = (struct span){first - start, MIN(MIN(end, l->at) - first,
+								       (uint64_t)WIRE_BELOW_MAX)};
+			path[depth++] = (struct level){.name = e.name, .at = start, .end = l->at};
+		}
+		err = e.kind == ENTRY_HOLE ? ERR_OK : w->show(w->arg, &piece);
+		if (!err && e.kind != ENTRY_NODE)
+			w->off = l->at;
+	}
+	return err;
+}
+
+enum err mapping_below(struct kv *kv, const struct hash *node, struct span range,
+		       mapping_show *show, void *arg)
+{
+	struct mapping_walk w = {show, arg, range.off, MAPPING_BELOW_MAX, false};
+	const struct level top = {.name = *node, .end = range.off + range.len};
+
+	return walk_below(kv, &top, top.end, &w);
+}
+
+enum err mapping_walk(struct kv *kv, const struct manifest *m, struct mapping_walk *w)
+{
+	uint64_t end = 0;
+	enum err err = ERR_OK;
+
+	if (m->is_inline)
+		w->off = m->size;
+	for (uint32_t k = 0; !m->is_inline && k < m->count && w->looks && !err; k++) {
+		const struct entry *e = &m->at[k];
+		const struct level top = {.name = e->name, .at = end, .end = end + e->len};
+		const struct missing piece = piece_of(e);
+		end = top.end;
+		if (end <= w->off)
+			continue;
+		err = e->kind == ENTRY_HOLE ? ERR_OK : w->show(w->arg, &piece);
+		if (!err && e->kind == ENTRY_NODE) {
+			err = walk_below(kv, &top, end, w);
+		} else if (!err) {
+			w->off = end;
+			w->looks--;
+		}
+	}
+	return err;
 }

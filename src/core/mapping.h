@@ -23,7 +23,7 @@ struct sink {
 };
 void sink_zero(struct sink *k, uint64_t len);
 void sink_data(struct sink *k, uint64_t addr, uint64_t len);
-void sink_missing(struct sink *k, const struct hash *name, uint8_t kind, uint32_t stored);
+void sink_missing(struct sink *k, const struct missing *m);
 
 /* The leaf entry (chunk or hole) over byte off of a manifest, and where it starts.  ERR_AGAIN: a
  * node is missing, told in *m, and *start and ret->len say what range it covers. */
@@ -32,6 +32,23 @@ enum err mapping_find(struct kv *kv, const struct manifest *m, uint64_t off, str
 /* Map [off, off + len) of a manifest; beyond its size are zeros.  Stops when the sink is full. */
 enum err mapping_range(struct kv *kv, const struct manifest *m, uint64_t off, uint64_t len,
 		       struct sink *sink) MUST_USE;
+
+/* Each piece below a node that lies over a range of its bytes, a node before what is below it, as
+ * far as nodes are known; MAPPING_BELOW_MAX at most.  Until show fails; ERR_DAMAGED. */
+#define MAPPING_BELOW_MAX 512
+typedef enum err mapping_show(void *arg, const struct missing *piece);
+enum err mapping_below(struct kv *kv, const struct hash *node, struct span range,
+		       mapping_show *show, void *arg) MUST_USE;
+/* Likewise each piece of a version from byte off on, which moves on, while looks, which counts
+ * down, allows.  blind is set if a node is not known.  It is done when off is the size. */
+struct mapping_walk {
+	mapping_show *show;
+	void *arg;
+	uint64_t off;
+	uint32_t looks;
+	bool blind;
+};
+enum err mapping_walk(struct kv *kv, const struct manifest *m, struct mapping_walk *w) MUST_USE;
 
 /* How many bytes of a version are here; holes and inline bytes count as here. */
 enum err mapping_local(struct kv *kv, const struct manifest *m, uint64_t *ret) MUST_USE;

@@ -34,7 +34,7 @@ static enum err want(const struct mirror *m, const struct hash *name, struct wai
 {
 	const struct missing piece = {.name = *name, .stored = ENTRY_STORED_MAX / 2};
 
-	return fetch_want(m->fetch, &piece, w.kind != WAITER_NONE, w);
+	return fetch_want(m->fetch, &piece, w.kind == WAITER_NONE ? FETCH_AHEAD : FETCH_DEMAND, w);
 }
 
 static enum err has(const struct mirror *m, const struct hash *name)
@@ -53,6 +53,11 @@ enum err mirror_offered(const struct mirror *m, struct step *s, struct peer *fro
 		struct hash name;
 
 		memcpy(name.b, ev->names.at + (size_t)k * HASH_LEN, HASH_LEN);
+		if (ev->names.number == WIRE_OFFER_NEWS && !helper) {
+			from->lacked_usec = s->now;
+			fetch_offered(m->fetch, s, from->session, &name);
+			continue;
+		}
 		e = ev->names.leaving ? ERR_NOENT : has(m, &name);
 		if (e != ERR_NOENT)
 			continue;
@@ -85,7 +90,7 @@ void mirror_answered(struct peer *from, const struct event *ev)
 }
 
 enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer *from,
-		       struct bytes names)
+		       struct bytes names, bool shared)
 {
 	const size_t most = (size_t)WIRE_NAMES_MAX * HASH_LEN;
 	enum err e = ERR_OK;
@@ -93,7 +98,10 @@ enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer
 	for (uint32_t k = 0; k < spread_count(m->spread); k++) {
 		const struct peer *to = spread_at(m->spread, k);
 
-		if (to == from || !to->greeted || to->joining || !helps(m, &to->device))
+		const bool waits =
+			shared && to->lacked_usec && s->now < to->lacked_usec + MIRROR_SHARE_USEC;
+
+		if (to == from || !to->greeted || to->joining || !(waits || helps(m, &to->device)))
 			continue;
 		for (size_t at = 0; at < names.len && !e; at += most)
 			e = tell(s, to, WIRE_OFFER, WIRE_OFFER_NEWS,

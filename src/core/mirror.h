@@ -29,9 +29,11 @@ bool mirror_is_helper(const struct mirror *m); /* this device */
 enum err mirror_offered(const struct mirror *m, struct step *s, struct peer *from,
 			const struct event *ev) MUST_USE;
 void mirror_answered(struct peer *from, const struct event *ev);
-/* Pieces are stored now (count times HASH_LEN bytes), of the peer from or (NULL) of this device. */
+/* Pieces are stored now (count times HASH_LEN bytes), of the peer from or (NULL) of this device.
+ * shared: those are told, too, who seem to be fetching the same (fetch_offered()). */
+#define MIRROR_SHARE_USEC (10u * 1000 * 1000)
 enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer *from,
-		       struct bytes names) MUST_USE;
+		       struct bytes names, bool shared) MUST_USE;
 /* A member wants what is not here.  Whether it is fetched for it: then WAITER_PEER will settle. */
 bool mirror_relays(const struct mirror *m, const struct peer *to, const struct hash *name);
 enum err mirror_pump(const struct mirror *m, struct step *s) MUST_USE; /* at the end of a step */

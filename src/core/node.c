@@ -95,7 +95,7 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 	if (w.kind == WAITER_READ)
 		reads_settled(n->reads, s, w.id, err);
 	else if (w.kind == WAITER_PEER)
-		node_net_relay(n, w.id, name, err);
+		node_pieces_relay(n, w.id, name);
 	else
 		content_settled(n->content, s, w.id, err);
 }
@@ -147,10 +147,11 @@ static bool build(struct node *n)
 	const struct stable_config stable = {n->kv,     n->log,           n->roster,
 					     n->spread, n->config.folder, &n->config.device};
 	n->stable = n->spread ? stable_new(&stable) : NULL;
+	n->supply = supply_new(n->kv, n->spread);
 	n->mirror = (struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub};
 	if (n->log)
 		node_accept_rules(n);
-	return n->roster && n->reads && n->stable && n->brake;
+	return n->roster && n->reads && n->stable && n->brake && n->supply;
 }
 
 struct node *node_new(struct kv *kv, const struct node_config *c)
@@ -173,6 +174,7 @@ void node_free(struct node *n)
 {
 	if (!n)
 		return;
+	supply_free(n->supply);
 	stable_free(n->stable);
 	vector_unref(n->tidy_seen);
 	vector_unref(n->let_go);
@@ -461,7 +463,7 @@ static enum err on_sealed(struct node *n, struct event *ev)
 {
 	enum err e = content_sealed(n->content, &n->step, ev);
 
-	return e ? e : node_net_sealed(n, ev);
+	return e ? e : node_pieces_sealed(n, ev);
 }
 
 static enum err on_bundle_sealed(struct node *n, struct event *ev)
@@ -540,6 +542,10 @@ static enum err dispatch(struct node *n, struct event *ev)
 		return on_sealed(n, ev);
 	case EV_BUNDLE_SEALED:
 		return on_bundle_sealed(n, ev);
+	case EV_PIECE:
+		return node_pieces_came(n, ev);
+	case EV_WRONG_PIECE:
+		return node_pieces_wrong(n, ev);
 	case EV_UP:
 	case EV_DOWN:
 	case EV_ROSTER:
@@ -548,8 +554,8 @@ static enum err dispatch(struct node *n, struct event *ev)
 	case EV_BUNDLE:
 	case EV_JOIN:
 	case EV_REFUSE:
-	case EV_PIECE:
 	case EV_WANT:
+	case EV_NEED:
 	case EV_NO:
 	case EV_CANCEL:
 	case EV_OFFER:
@@ -689,6 +695,8 @@ static enum err finish(struct node *n, const struct event *ev)
 	if (!e)
 		e = fetch_pump(n->fetch, &n->step);
 	if (!e)
+		e = supply_pump(n->supply, &n->step);
+	if (!e)
 		e = mirror_pump(&n->mirror, &n->step);
 	node_tidy_note(n, ev);
 	if (!e && n->step.acts->journal.len)
@@ -728,6 +736,6 @@ uint64_t node_deadline(const struct node *n)
 	due = MIN(due, MIN(fetch_deadline(n->fetch), outbox_deadline(n->outbox)));
 	if (n->started && n->config.keep_ms)
 		due = MIN(due, n->sweep.due_usec);
-	due = MIN(due, node_tidy_deadline(n));
+	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
 	return MIN(due, spread_deadline(n->spread));
 }

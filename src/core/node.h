@@ -135,8 +135,7 @@ enum err node_known(struct node *n, const struct hash *id, struct entry *ret) MU
 /* Whether a piece of that name has been asked of that session and not arrived; *kind 0: a helper
  * has, and does not know it. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
-void node_note_unasked(struct node *n, uint64_t peer, uint64_t bytes); /* of a piece from it */
-uint64_t node_take_unasked(struct node *n, uint64_t peer); /* their sum since the last call */
+uint64_t node_take_unasked(struct node *n, uint64_t peer); /* bytes of EV_WRONG_PIECE, once */
 uint64_t node_unsealed(const struct node *n); /* bytes in the data log */
 /* The offset of the first payload of the journal that may tell of them; UINT64_MAX: none does. */
 uint64_t node_unsealed_since(const struct node *n);

@@ -14,6 +14,7 @@
 #include "core/reads.h"
 #include "core/spread.h"
 #include "core/stable.h"
+#include "core/supply.h"
 #include "core/tables.h"
 
 /* Of bundles that waited, in one step; and then one more. */
@@ -34,6 +35,7 @@ struct node {
 	struct reads *reads;
 	struct spread *spread;
 	struct stable *stable;
+	struct supply *supply;
 	struct mirror mirror;
 	struct notes notes;
 	uint32_t epoch; /* to seal under, with have_keys */
@@ -143,10 +145,15 @@ enum err node_net_give_keys(struct node *n) MUST_USE; /* in a tick, with keys_du
 void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address, or are out */
 /* A record of this device with all heads as its parents. */
 enum err node_net_join_heads(struct node *n) MUST_USE;
-/* What a session waited for is here, or (err) not to be had. */
-void node_net_relay(struct node *n, uint64_t session, const struct hash *name, enum err err);
-enum err node_net_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
 enum err node_net_apply_waiting(struct node *n) MUST_USE;
+/* node_pieces.c */
+void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
+enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;
+enum err node_pieces_came(struct node *n, const struct event *ev) MUST_USE; /* EV_PIECE */
+enum err node_pieces_wrong(struct node *n, const struct event *ev) MUST_USE;
+enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
+/* What a session waited for is here, or not to be had. */
+void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name);
 
 /* node_tidy.c: what may be forgotten, and who must have heard of it */
 void node_tidy_note(struct node *n, const struct event *ev); /* at the end of each step */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * node_net.c - the node's dealings with other devices: sessions, roster, bundles, pieces
+ * node_net.c - the node's dealings with other devices: sessions, roster, bundles
  *
  * Part of node.c (node_impl.h).  Only a member's session may say anything but "let me in"; what a
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
@@ -130,7 +130,7 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 		struct peer *p = spread_at(n->spread, k);
 		if (p->we_join && n->admitted) {
 			p->we_join = false;
-			fetch_up(n->fetch, p->session);
+			node_pieces_up(n, p);
 			e = spread_greet(n->spread, &n->step, p);
 		}
 	}
@@ -189,7 +189,7 @@ static enum err on_join(struct node *n, const struct event *ev)
 	bool known = e == ERR_EXIST;
 	if (!e || known) {
 		from->joining = false;
-		fetch_up(n->fetch, from->session);
+		node_pieces_up(n, from);
 		e = known ? spread_roster(n->spread, &n->step, NULL) : add_own(n, &record);
 		if (!e)
 			e = spread_greet(n->spread, &n->step, from);
@@ -298,6 +298,7 @@ static enum err on_up(struct node *n, const struct event *ev)
 {
 	struct peer new = {.session = ev->peer,
 			   .device = ev->up.device,
+			   .class = ev->up.far ? PACE_OTHER : PACE_LAN,
 			   .joining = ev->up.joining,
 			   .we_join = ev->up.we_join};
 	struct peer *p;
@@ -313,7 +314,7 @@ static enum err on_up(struct node *n, const struct event *ev)
 		return admit_ask(&n->step, p, &n->config.device.pub, n->config.device_name);
 	if (p->joining)
 		return ERR_OK;
-	fetch_up(n->fetch, p->session);
+	node_pieces_up(n, p);
 	return spread_greet(n->spread, &n->step, p);
 }
 
@@ -472,122 +473,6 @@ static enum err on_bundle(struct node *n, const struct event *ev)
 	return e;
 }
 
-static enum err send_no(struct node *n, const struct peer *to, struct bytes names)
-{
-	const struct wire_message m = {.type = WIRE_NO,
-				       .names = {(uint32_t)(names.len / HASH_LEN), names.at, 0}};
-
-	return step_send(&n->step, to->session, &m);
-}
-
-/* ERR_NOENT: it is not here. */
-static enum err send_piece(struct node *n, struct peer *to, const struct hash *name)
-{
-	uint64_t addr;
-	uint32_t stored;
-	uint8_t kind;
-	enum err e = mapping_piece(n->kv, name, &addr, &kind, &stored);
-	struct action *a = e ? NULL : step_act(&n->step, ACT_SEND_PIECE);
-
-	if (!a)
-		return e ? e : fail(ERR_NOMEM);
-	a->stored.peer = to->session;
-	a->stored.addr = addr;
-	a->stored.len = stored;
-	to->served += stored;
-	return ERR_OK;
-}
-
-void node_net_relay(struct node *n, uint64_t session, const struct hash *name, enum err err)
-{
-	struct peer *to = spread_find(n->spread, session);
-
-	if (to && !to->joining && (err || send_piece(n, to, name)))
-		(void)!send_no(n, to, BYTES_OF(name->b)); /* or it asks another in its time */
-}
-
-static enum err on_want(struct node *n, struct peer *from, const struct event *ev)
-{
-	struct wr lacking = {0};
-	enum err e = ERR_OK;
-
-	for (uint32_t k = 0; k < ev->names.count && !e; k++) {
-		struct hash name;
-		memcpy(name.b, ev->names.at + (size_t)k * HASH_LEN, HASH_LEN);
-		e = send_piece(n, from, &name);
-		if (e == ERR_NOENT && !mirror_relays(&n->mirror, from, &name))
-			wr_raw(&lacking, name.b, HASH_LEN);
-		if (e == ERR_NOENT)
-			e = lacking.bad ? fail(ERR_NOMEM) : ERR_OK;
-	}
-	if (!e && lacking.len)
-		e = send_no(n, from, wr_view(&lacking));
-	wr_fini(&lacking);
-	return e;
-}
-
-static enum err on_no(struct node *n, const struct event *ev)
-{
-	for (uint32_t k = 0; k < ev->names.count; k++) {
-		struct hash name;
-		memcpy(name.b, ev->names.at + (size_t)k * HASH_LEN, HASH_LEN);
-		fetch_no(n->fetch, &n->step, ev->peer, &name);
-	}
-	return ERR_OK;
-}
-
-/* The plaintext of a node is checked here, once: whoever reads it later trusts it. */
-static enum err take_node(struct node *n, const struct event *ev)
-{
-	struct entry *scratch = calloc(MANIFEST_NODE_MAX, sizeof(*scratch));
-	uint8_t depth;
-	uint32_t count;
-	size_t mark;
-
-	if (!scratch)
-		return fail(ERR_NOMEM);
-	enum err e = node_decode(ev->piece.plain, &depth, scratch, &count);
-	free(scratch);
-	if (e)
-		return e;
-	struct wr *w = step_entry(&n->step, J_NODE, &mark);
-	wr_raw(w, ev->piece.name.b, HASH_LEN);
-	wr_bytes(w, ev->piece.plain);
-	step_entry_end(&n->step, mark);
-	return mapping_put_node(n->kv, &ev->piece.name, ev->piece.plain);
-}
-
-static enum err on_piece(struct node *n, const struct event *ev)
-{
-	struct peer *p = spread_find(n->spread, ev->peer);
-	const bool shut = !ev->piece.plain.len && mirror_is_helper(&n->mirror);
-	enum err e = ev->piece.kind == SEAL_NODE && !shut ? take_node(n, ev) : ERR_OK;
-
-	if (!e)
-		e = mapping_put_piece(n->kv, &ev->piece.name, ev->piece.kind, ev->piece.addr,
-				      ev->piece.stored);
-	if (e)
-		return e;
-	if (p)
-		p->fetched += ev->piece.stored;
-	n->pieces++;
-	n->piece_bytes += ev->piece.stored;
-	fetch_arrived(n->fetch, &n->step, &ev->piece.name);
-	return mirror_stored(&n->mirror, &n->step, p, BYTES_OF(ev->piece.name.b));
-}
-
-enum err node_net_sealed(struct node *n, const struct event *ev)
-{
-	struct wr names = {0};
-
-	for (uint32_t k = 0; k < ev->sealed.pieces_count && spread_count(n->spread); k++)
-		wr_raw(&names, ev->sealed.pieces[k].entry.name.b, HASH_LEN);
-	enum err e = names.bad ? fail(ERR_NOMEM)
-			       : mirror_stored(&n->mirror, &n->step, NULL, wr_view(&names));
-	wr_fini(&names);
-	return e;
-}
-
 static enum err on_refuse(struct node *n, const struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
@@ -607,17 +492,9 @@ static enum err on_names(struct node *n, const struct event *ev)
 {
 	struct peer *p = member_of(n, ev);
 
-	if (!p && ev->kind != EV_NO && ev->kind != EV_CANCEL)
-		return fail(ERR_MALFORMED);
-	if (ev->kind == EV_WANT)
-		return on_want(n, p, ev);
-	if (ev->kind == EV_OFFER)
-		return mirror_offered(&n->mirror, &n->step, p, ev);
-	if (ev->kind == EV_LACK)
-		mirror_answered(p, ev);
-	if (ev->kind == EV_NO)
-		return on_no(n, ev);
-	return ERR_OK; /* EV_CANCEL: what was asked for is on its way already */
+	if (p)
+		return node_pieces_named(n, p, ev);
+	return ev->kind == EV_NO || ev->kind == EV_CANCEL ? ERR_OK : fail(ERR_MALFORMED);
 }
 
 enum err node_net(struct node *n, struct event *ev)
@@ -639,8 +516,6 @@ enum err node_net(struct node *n, struct event *ev)
 		return on_join(n, ev);
 	case EV_REFUSE:
 		return on_refuse(n, ev);
-	case EV_PIECE:
-		return on_piece(n, ev);
 	default:
 		return on_names(n, ev);
 	}

@@ -77,14 +77,6 @@ bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_
 	return fetch_expects(n->fetch, peer, name, kind);
 }
 
-void node_note_unasked(struct node *n, uint64_t peer, uint64_t bytes)
-{
-	struct peer *p = spread_find(n->spread, peer);
-
-	if (p)
-		p->unasked += bytes;
-}
-
 uint64_t node_take_unasked(struct node *n, uint64_t peer)
 {
 	struct peer *p = spread_find(n->spread, peer);
@@ -300,7 +292,7 @@ bool node_writes(const struct event *ev)
 	return kind != EV_READ && kind != EV_READ_CANCEL && kind != EV_DOWN && kind != EV_WANT &&
 	       kind != EV_NO && kind != EV_CANCEL && kind != EV_UP && kind != EV_VECTOR &&
 	       kind != EV_ACK && kind != EV_OFFER && kind != EV_LACK && kind != EV_ACCESS &&
-	       kind != EV_RESERVE;
+	       kind != EV_RESERVE && kind != EV_NEED && kind != EV_WRONG_PIECE;
 }
 
 /* What applying bundles that wait may write besides. */

@@ -167,7 +167,7 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev, st
 	r->due = MIN(r->due, p->deadline);
 	for (uint32_t k = 0; k < sink->missing_count; k++) {
 		struct waiter who = {WAITER_READ, p->tag};
-		enum err e = fetch_want(r->fetch, &sink->missing[k], true, who);
+		enum err e = fetch_want(r->fetch, &sink->missing[k], FETCH_DEMAND, who);
 		if (e && !p->lacks) {
 			unpark(r, p);
 			return e;
@@ -179,30 +179,42 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev, st
 	return ERR_AGAIN;
 }
 
-/* Want what a reader in order will read next, of this file and of those beside it; nobody waits. */
-static enum err fetch_ahead(struct reads *r, const struct event *ev, struct inode_id inode,
-			    bool absent)
+/* Nobody waits for it.  *known: up to there nodes are here. */
+static enum err want_span(struct reads *r, uint64_t file, struct span span, uint64_t *known)
 {
-	uint64_t from = 0;
-	uint64_t len = content_ahead(r->content, ev->read.file, ev->read.off, ev->read.len, &from);
-
-	enum err e = ERR_OK;
-	if (!fetch_peers(r->fetch))
-		return ERR_OK;
-	if (ev->read.off == 0)
-		e = ahead_read(r->siblings, inode, absent);
-	if (!len || e)
-		return e;
 	struct sink sink = {.pieces = r->ahead,
 			    .max = NODE_PIECES_MAX,
 			    .missing = r->missing,
 			    .missing_max = NODE_PIECES_MAX};
-	struct content_range range = {.file = ev->read.file, .off = from, .len = len};
-	e = content_map(r->content, &range, &sink);
-	if (!e && sink.blind)
-		content_ahead_until(r->content, ev->read.file, from + sink.seen);
+	struct content_range range = {.file = file, .off = span.off, .len = span.len};
+	enum err e = content_map(r->content, &range, &sink);
+
+	*known = sink.blind ? span.off + sink.seen : UINT64_MAX;
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
-		e = fetch_want(r->fetch, &sink.missing[k], false, (struct waiter){WAITER_NONE, 0});
+		e = fetch_want(r->fetch, &sink.missing[k], FETCH_AHEAD,
+			       (struct waiter){WAITER_NONE, 0});
+	return e;
+}
+
+/* Want what a reader will read next, of this file and of those beside it. */
+static enum err fetch_ahead(struct reads *r, const struct event *ev, struct inode_id inode,
+			    bool absent)
+{
+	struct span spans[PATTERN_STRIDES_MAX];
+	uint64_t size = 0, known;
+	struct pattern *p = content_pattern(r->content, ev->read.file, &size);
+	const uint32_t count =
+		p ? pattern_read(p, (struct span){ev->read.off, ev->read.len}, size, spans) : 0;
+	enum err e = ERR_OK;
+
+	if (!fetch_peers(r->fetch))
+		return ERR_OK;
+	if (ev->read.off == 0)
+		e = ahead_read(r->siblings, inode, absent);
+	for (uint32_t k = 0; k < count && !e; k++) {
+		e = want_span(r, ev->read.file, spans[k], &known);
+		pattern_again_from(p, known);
+	}
 	return e == ERR_FULL ? ERR_OK : e;
 }
 

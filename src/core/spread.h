@@ -11,6 +11,7 @@
 #define SPREAD_H
 
 #include "core/log.h"
+#include "core/pace.h"
 #include "core/roster.h"
 
 #define SPREAD_WINDOW_BYTES (4u << 20)
@@ -41,6 +42,11 @@ struct peer {
 	bool page_came; /* from it, and is not answered yet */
 	bool overflowed; /* it has offered what could not be noted */
 	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */
+	enum pace_class class;
+	uint32_t queued; /* pieces for it: core/supply */
+	uint64_t lacked_usec; /* when it last wanted what is not here, or told of what it got; or 0
+			       */
+	uint32_t wrong; /* pieces that were not what was asked for */
 	uint64_t fetched, served; /* bytes of pieces */
 };
 

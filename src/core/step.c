@@ -38,16 +38,15 @@ enum err step_send(struct step *s, uint64_t peer, const struct wire_message *m)
 
 bool event_of_names(const struct wire_message *m, struct event *ev)
 {
-	static const enum event_kind kinds[] = {[WIRE_WANT] = EV_WANT,
-						[WIRE_NO] = EV_NO,
-						[WIRE_CANCEL] = EV_CANCEL,
-						[WIRE_OFFER] = EV_OFFER,
-						[WIRE_LACK] = EV_LACK};
+	static const enum event_kind kinds[] = {
+		[WIRE_WANT] = EV_WANT,   [WIRE_NO] = EV_NO,     [WIRE_CANCEL] = EV_CANCEL,
+		[WIRE_OFFER] = EV_OFFER, [WIRE_LACK] = EV_LACK, [WIRE_NEED] = EV_NEED};
 
 	if (m->type >= ARRAY_LEN(kinds) || !kinds[m->type])
 		return false;
 	ev->kind = kinds[m->type];
 	ev->names.at = m->names.at;
+	ev->names.below = m->names.below;
 	ev->names.count = m->names.count;
 	ev->names.number = m->names.number;
 	return true;

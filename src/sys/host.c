@@ -612,8 +612,9 @@ bool host_is_leaving(struct host *h)
 enum err host_offer(struct host *h, uint64_t session, struct wr *names)
 {
 	const struct timespec until = in_ms(HOST_OFFER_MS);
-	struct wire_message m = {.type = WIRE_OFFER,
-				 .names = {(uint32_t)(names->len / HASH_LEN), names->at, 0}};
+	struct wire_message m = {
+		.type = WIRE_OFFER,
+		.names = {.count = (uint32_t)(names->len / HASH_LEN), .at = names->at}};
 	struct wr w = {0};
 	size_t len;
 

@@ -16,7 +16,6 @@ struct outgoing { /* a message that waits to be handed to the link */
 	enum action_kind kind;
 	uint64_t peer, addr;
 	uint64_t end; /* it leaves when the journal is durable up to there */
-	enum link_class class;
 	uint8_t *message;
 	size_t len;
 };
@@ -80,6 +79,7 @@ struct host {
 	_Atomic int64_t arriving; /* host_arriving() */
 	pthread_mutex_t out_mutex;
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */
+	struct queue urgent; /* likewise: pieces that readers wait for, which the pool reads */
 
 	pthread_mutex_t small; /* keys, kept, rooms */
 	struct seal_keys keys[HOST_KEYS_KEPT];

@@ -5,7 +5,8 @@
  * Messages to one session must leave in the order of the steps that made them, whichever threads
  * those ran on.  So they are queued under the node's lock, and whoever comes first hands the
  * queue to the link, one at a time; bytes of bundles are read from the journal at that moment.
- * Pieces have no order; they are read by the pool and travel as bulk.
+ * Pieces are read by the pool.  Those that a reader waits for keep their order, in a queue of their
+ * own; the others have none, and travel as bulk.
  *
  * A bundle leaves only when the journal is durable up to its end: a power cut must not take it
  * from its author, who would put the same records into another bundle, and what saw what would
@@ -37,10 +38,8 @@ static struct outgoing *outgoing_of(struct action *a)
 		return NULL;
 	}
 	o->kind = a->kind;
-	o->class = LINK_CONTROL;
 	if (a->kind == ACT_SEND) {
 		o->peer = a->send.peer;
-		o->class = a->send.bulk ? LINK_BULK : LINK_CONTROL;
 		o->message = a->send.message;
 		o->len = a->send.len;
 		a->send.message = NULL; /* ours now */
@@ -98,6 +97,20 @@ static void tell_front(struct host *h, const struct action *a)
 		f->stale(f->arg, a->file.inode, a->file.file);
 }
 
+/* NULL: it is in none.  One who asks faster than the disk reads must not fill the memory. */
+static struct queue *queue_of(struct host *h, const struct action *a)
+{
+	if (!h->c.link)
+		return NULL;
+	if (a->kind == ACT_SEND_PIECE)
+		return a->stored.urgent && !link_promise(h->c.link, a->stored.peer, a->stored.len)
+			       ? &h->urgent
+			       : NULL;
+	if (a->kind != ACT_SEND)
+		return a->kind == ACT_SEND_BUNDLE ? &h->bundles : NULL;
+	return a->send.durable ? &h->bundles : a->send.urgent ? &h->urgent : &h->messages;
+}
+
 void hosthands_queue(struct host *h, struct actions *a)
 {
 	for (uint32_t i = 0; i < a->count; i++) {
@@ -107,16 +120,12 @@ void hosthands_queue(struct host *h, struct actions *a)
 			h->front.changed(h->front.arg, &act->notify);
 		if (is_news(act))
 			tell_front(h, act);
-		if ((act->kind != ACT_SEND && act->kind != ACT_SEND_BUNDLE) || !h->c.link)
-			continue;
-		struct outgoing *o = outgoing_of(act);
+		struct queue *q = queue_of(h, act);
+		struct outgoing *o = q ? outgoing_of(act) : NULL;
 
 		if (!o)
 			continue;
-		bool waits = act->kind == ACT_SEND_BUNDLE || act->send.durable;
-		struct queue *q = waits ? &h->bundles : &h->messages;
-
-		if (act->kind == ACT_SEND && waits)
+		if (act->kind == ACT_SEND && q == &h->bundles)
 			o->end = files_journal_end(h->files);
 		(void)pthread_mutex_lock(&h->out_mutex);
 		*q->last = o;
@@ -149,12 +158,15 @@ static void outgoing_send(struct host *h, struct outgoing *o)
 {
 	enum err e = ERR_OK;
 
-	if (o->kind == ACT_SEND_BUNDLE) {
-		e = framed(h, WIRE_BUNDLE, o->addr, o->len, &o->message);
+	if (o->kind == ACT_SEND_PIECE)
+		e = link_promise(h->c.link, o->peer, -(int64_t)o->len);
+	if (!e && o->kind != ACT_SEND) {
+		e = framed(h, o->kind == ACT_SEND_PIECE ? WIRE_DATA : WIRE_BUNDLE, o->addr, o->len,
+			   &o->message);
 		o->len++;
 	}
 	if (!e) {
-		e = link_send(h->c.link, o->peer, o->class, o->message, o->len);
+		e = link_send(h->c.link, o->peer, LINK_CONTROL, o->message, o->len);
 		o->message = NULL; /* taken, also on error */
 	}
 	if (e && e != ERR_CLOSED) {
@@ -252,6 +264,27 @@ static void bundles_flush(struct host *h)
 	}
 }
 
+static void urgent_job(void *arg)
+{
+	struct host *h = arg;
+	struct outgoing *list;
+
+	while ((list = take(h, &h->urgent))) {
+		send_list(h, list);
+		done(h, &h->urgent);
+	}
+}
+
+static void urgent_flush(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->out_mutex);
+	const bool due = h->urgent.first && !h->urgent.sending;
+
+	(void)pthread_mutex_unlock(&h->out_mutex);
+	if (due && (!h->pool || pool_submit_first(h->pool, urgent_job, h)))
+		urgent_job(h);
+}
+
 void hosthands_flush(struct host *h)
 {
 	struct outgoing *list;
@@ -260,6 +293,7 @@ void hosthands_flush(struct host *h)
 		send_list(h, list);
 		done(h, &h->messages);
 	}
+	urgent_flush(h);
 	bundles_flush(h);
 }
 
@@ -277,6 +311,7 @@ void hosthands_fini(struct host *h)
 {
 	queue_fini(&h->messages);
 	queue_fini(&h->bundles);
+	queue_fini(&h->urgent);
 	while (h->kept) {
 		struct kept *k = h->kept;
 
@@ -470,7 +505,8 @@ static void carry_one(struct host *h, struct action *a)
 		break;
 	}
 	case ACT_SEND_PIECE:
-		piece_queue(h, a);
+		if (!a->stored.urgent)
+			piece_queue(h, a);
 		break;
 	case ACT_READ_AGAIN:
 	case ACT_NEW_DATA:

@@ -479,6 +479,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	h->joining = c->join.joining;
 	h->messages.last = &h->messages.first;
 	h->bundles.last = &h->bundles.first;
+	h->urgent.last = &h->urgent.first;
 	(void)pthread_mutex_init(&h->lock, NULL);
 	(void)pthread_mutex_init(&h->out_mutex, NULL);
 	(void)pthread_mutex_init(&h->small, NULL);

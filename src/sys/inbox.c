@@ -12,6 +12,8 @@
  *     Nor for a piece that is what its name says
  */
 #include "sys/inbox.h"
+#include "core/mapping.h"
+#include "sys/nets.h"
 #include "sys/pool.h"
 #include <stdlib.h>
 
@@ -35,15 +37,15 @@ static void step(struct host *h, struct event *ev)
 		drop(h, ev->peer, e);
 }
 
-void inbox_up(struct host *h, uint64_t session, const struct device_id *who, bool joining,
-	      const uint8_t hash[NOISE_HASH])
+void inbox_up(struct host *h, const struct link_up *up)
 {
-	struct event ev = {.kind = EV_UP, .peer = session};
+	struct event ev = {.kind = EV_UP, .peer = up->session};
 
-	ev.up.device = *who;
-	ev.up.we_join = joining && host_joining(h, ev.up.secret);
-	ev.up.joining = joining && !ev.up.we_join;
-	memcpy(ev.up.hash, hash, sizeof(ev.up.hash));
+	ev.up.device = up->who;
+	ev.up.far = up->addr && !nets_is_private(up->addr);
+	ev.up.we_join = up->joining && host_joining(h, ev.up.secret);
+	ev.up.joining = up->joining && !ev.up.we_join;
+	memcpy(ev.up.hash, up->hash, sizeof(ev.up.hash));
 	step(h, &ev);
 }
 
@@ -164,11 +166,12 @@ static enum err piece_store(struct host *h, uint64_t session, struct bytes seale
 	host_lock(h);
 	bool wanted = node_expects(host_node(h), session, &ev.piece.name, &ev.piece.kind); /* I1 */
 
-	if (!wanted)
-		node_note_unasked(host_node(h), session, sealed.len);
 	host_unlock(h);
-	if (!wanted)
-		return ERR_OK; /* asked for and cancelled, or come from another meanwhile */
+	ev.piece.stored = (uint32_t)sealed.len;
+	if (!wanted) {
+		ev.kind = EV_WRONG_PIECE;
+		return host_step(h, &ev);
+	}
 	enum err e = ev.piece.kind ? ERR_OK : kind_of(sealed, &ev.piece.kind);
 
 	if (!e && ev.piece.kind == SEAL_NODE) /* I2 */
@@ -183,7 +186,6 @@ static enum err piece_store(struct host *h, uint64_t session, struct bytes seale
 				     &ev.piece.addr);
 		if (!e) {
 			marks_wrote(host_marks(h), ev.piece.addr + sealed.len);
-			ev.piece.stored = (uint32_t)sealed.len;
 			ev.piece.plain = (struct bytes){plain, plain_len};
 			e = host_step(h, &ev);
 		}
@@ -210,9 +212,11 @@ static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 		drop(h, session, fail(ERR_MALFORMED));
 		return;
 	}
-	/* When the pool is behind, this thread helps it, and reads nothing meanwhile. */
-	const bool later =
-		sealed.len > PIECE_INLINE_MAX && host_arriving(h, 0) <= ARRIVING_BYTES_MAX;
+	/* When the pool is behind, this thread helps it, and reads nothing meanwhile.  A node must
+	 * be known before what follows it. */
+	uint8_t kind = 0;
+	const bool later = sealed.len > PIECE_INLINE_MAX && !kind_of(sealed, &kind) &&
+			   kind != SEAL_NODE && host_arriving(h, 0) <= ARRIVING_BYTES_MAX;
 	struct arrived *a = later ? malloc(sizeof(*a) + sealed.len) : NULL;
 
 	if (a) {
@@ -236,7 +240,7 @@ static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 
 static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
 {
-	t->bill.requests += ev->names.count;
+	t->bill.requests += ev->names.count + (ev->names.below.len ? MAPPING_BELOW_MAX / 32 : 0);
 	if (ev->kind == EV_OFFER)
 		ev->names.leaving = host_is_leaving(h);
 	if (ev->kind == EV_LACK && ev->names.number > WIRE_OFFER_PAGE)
@@ -281,6 +285,7 @@ static void on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_CANCEL:
 	case WIRE_OFFER:
 	case WIRE_LACK:
+	case WIRE_NEED:
 	case WIRE_PING: /* the link's own */
 	case WIRE_PONG:
 		return;

@@ -12,8 +12,7 @@
 #include "sys/conduct.h"
 #include "sys/host.h"
 
-void inbox_up(struct host *h, uint64_t session, const struct device_id *who, bool joining,
-	      const uint8_t hash[NOISE_HASH]);
+void inbox_up(struct host *h, const struct link_up *up);
 struct inbox_told { /* of a message */
 	struct conduct_bill bill;
 	bool unreadable; /* it was a bundle that author has signed, and that holds no records */

@@ -89,7 +89,7 @@ static void on_up(void *arg, const struct link_up *up)
 	loop_unlock(l);
 	report(REPORT_INFO, "%s: connected %s %s", f->name, up->dialled ? "to" : "from",
 	       s->shown.addr);
-	inbox_up(f->host, up->session, &up->who, up->joining, up->hash);
+	inbox_up(f->host, up);
 }
 
 static void note_unreadable(struct loop *l, struct folder *f, const struct device_id *author)

@@ -72,6 +72,24 @@ bool nets_is_neighbour(const struct nets *n, const union nets_addr *a)
 	return false;
 }
 
+bool nets_is_private(const char *name)
+{
+	const bool six = name[0] == '[';
+	char host[INET6_ADDRSTRLEN];
+	struct in6_addr a;
+	const uint8_t *b = a.s6_addr;
+
+	(void)snprintf(host, sizeof(host), "%.*s", (int)strcspn(name + six, six ? "]%" : ":"),
+		       name + six);
+	if (inet_pton(six ? AF_INET6 : AF_INET, host, &a) != 1)
+		return false;
+	if (six)
+		return (b[0] & 0xfe) == 0xfc || IN6_IS_ADDR_LINKLOCAL(&a) ||
+		       IN6_IS_ADDR_LOOPBACK(&a);
+	return b[0] == 10 || b[0] == 127 || (b[0] == 172 && (b[1] & 0xf0) == 16) ||
+	       (b[0] == 192 && b[1] == 168) || (b[0] == 169 && b[1] == 254);
+}
+
 void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT])
 {
 	char host[INET6_ADDRSTRLEN] = "?";

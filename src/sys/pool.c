@@ -334,7 +334,7 @@ enum err pool_new(unsigned threads, struct pool **ret)
 	return ERR_OK;
 }
 
-enum err pool_submit(struct pool *p, void (*job)(void *arg), void *arg)
+static enum err submit(struct pool *p, void (*job)(void *arg), void *arg, bool first)
 {
 	struct job *j = malloc(sizeof(*j));
 
@@ -345,14 +345,28 @@ enum err pool_submit(struct pool *p, void (*job)(void *arg), void *arg)
 	bool closed = p->ending;
 
 	if (!closed) {
-		*p->last = j;
-		p->last = &j->next;
+		struct job **at = first ? &p->first : p->last;
+
+		j->next = *at;
+		*at = j;
+		if (!j->next)
+			p->last = &j->next;
 		(void)pthread_cond_signal(&p->more);
 	}
 	(void)pthread_mutex_unlock(&p->mutex);
 	if (closed)
 		free(j);
 	return closed ? fail(ERR_CLOSED) : ERR_OK;
+}
+
+enum err pool_submit(struct pool *p, void (*job)(void *arg), void *arg)
+{
+	return submit(p, job, arg, false);
+}
+
+enum err pool_submit_first(struct pool *p, void (*job)(void *arg), void *arg)
+{
+	return submit(p, job, arg, true);
 }
 
 void pool_free(struct pool *p)

@@ -35,6 +35,8 @@ struct pool;
 enum err pool_new(unsigned threads, struct pool **ret) MUST_USE;
 /* ERR_NOMEM; ERR_CLOSED while pool_free() runs. */
 enum err pool_submit(struct pool *p, void (*job)(void *arg), void *arg) MUST_USE;
+/* The same, but before all that wait. */
+enum err pool_submit_first(struct pool *p, void (*job)(void *arg), void *arg) MUST_USE;
 void pool_free(struct pool *p); /* finishes what was submitted, joins; accepts NULL */
 
 #endif

@@ -121,7 +121,10 @@ static void meet(bool joining, uint8_t hash[NOISE_HASH])
 	noise_split(&sides[0].noise, &p.out.cipher, &unused, hash);
 	noise_split(&sides[1].noise, &unused, &p.at_device.cipher, hash);
 	w.closed = false;
-	inbox_up(w.host, ++w.session, &sides[1].peer, joining, hash);
+	struct link_up up = {.session = ++w.session, .who = sides[1].peer, .joining = joining};
+
+	memcpy(up.hash, hash, sizeof(up.hash));
+	inbox_up(w.host, &up);
 }
 
 static void part(void)
@@ -322,9 +325,11 @@ static void do_roster(uint8_t how)
 
 static void instruction(void)
 {
-	static const uint8_t of_names[] = {WIRE_WANT, WIRE_NO, WIRE_OFFER, WIRE_LACK};
+	static const uint8_t of_names[] = {WIRE_WANT, WIRE_NO, WIRE_OFFER, WIRE_LACK, WIRE_NEED};
 	const uint8_t op = rd_u8(&p.in), how = op >> 3;
-	struct wire_message m = {.type = of_names[how % 4], .names = {1, w.piece.b, how >> 2}};
+	struct wire_message m = {
+		.type = of_names[how % 5],
+		.names = {.count = 1, .at = w.piece.b, .number = how / 5, .below = {0, how / 5}}};
 
 	if (op % 8 < 2)
 		do_frame();

@@ -267,8 +267,8 @@ static void be_greedy(void)
 	must(read(STDIN_FILENO, names[0], HASH_LEN) == HASH_LEN, "no name");
 	for (size_t k = 1; k < WIRE_NAMES_MAX; k++)
 		memcpy(names[k], names[0], HASH_LEN);
-	while (say(
-		&(struct wire_message){.type = WIRE_WANT, .names = {WIRE_NAMES_MAX, names[0], 0}}))
+	while (say(&(struct wire_message){.type = WIRE_WANT,
+					  .names = {.count = WIRE_NAMES_MAX, .at = names[0]}}))
 		continue;
 }
 

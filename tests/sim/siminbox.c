@@ -53,9 +53,13 @@ static void on_data(struct simnode *n, uint64_t peer, struct blob *message)
 	struct wr plain = {0};
 	struct seal_info info;
 
+	ev.piece.stored = (uint32_t)sealed.len;
 	oracle_name(n->w, message, &ev.piece.name);
-	if (!node_expects(n->node, peer, &ev.piece.name, &ev.piece.kind))
-		return; /* also what is rotten */
+	if (!node_expects(n->node, peer, &ev.piece.name, &ev.piece.kind)) {
+		ev.kind = EV_WRONG_PIECE; /* also what is rotten */
+		step(n, &ev);
+		return;
+	}
 	if (!ev.piece.kind && seal_peek(sealed, &info)) /* a helper's */
 		return;
 	if (!ev.piece.kind)
@@ -66,7 +70,6 @@ static void on_data(struct simnode *n, uint64_t peer, struct blob *message)
 			world_fail(n->w, "node %u: a manifest node does not open: %s", n->no,
 				   err_text(e));
 	}
-	ev.piece.stored = (uint32_t)sealed.len;
 	ev.piece.addr = simdisk_pack(&n->disk, ev.piece.kind, &ev.piece.name, blob_ref(message));
 	ev.piece.plain = wr_view(&plain);
 	step(n, &ev);

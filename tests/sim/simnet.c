@@ -20,7 +20,7 @@
 
 /* What one side may have on its way: bundles without an answer and roster; pieces asked for. */
 #define CONTROL_BYTES_MAX (SPREAD_WINDOW_BYTES + BUNDLE_BYTES_MAX + (1u << 20))
-#define BULK_BYTES_MAX (2 * NODE_FETCH_BYTES)
+#define BULK_BYTES_MAX (16u << 20)
 #define CLOG (15 * SIM_SECOND) /* what stands still for so long is given up */
 #define LINGER (40 * SIM_SECOND) /* a side that hears nothing gives up, at the latest */
 

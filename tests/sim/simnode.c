@@ -82,7 +82,7 @@ static void trace_action(struct world *w, const struct action *a)
 /* What was stored, unless the disk gives other bytes. */
 static void send_rotting(struct simnode *n, const struct action *a, struct blob *take)
 {
-	struct simmsg out = {take, a->kind == ACT_SEND_PIECE, false};
+	struct simmsg out = {take, a->kind == ACT_SEND_PIECE && !a->stored.urgent, false};
 
 	if (n->rot_sends) {
 		n->rot_sends--;
@@ -170,9 +170,9 @@ static void carry(struct simnode *n, struct action *a)
 	case ACT_SEND:
 		if (a->send.durable)
 			simdisk_sync_journal(&n->disk);
-		simnet_send(n, a->send.peer,
-			    &(struct simmsg){blob_take(a->send.message, a->send.len), a->send.bulk,
-					     false});
+		simnet_send(
+			n, a->send.peer,
+			&(struct simmsg){blob_take(a->send.message, a->send.len), false, false});
 		a->send.message = NULL;
 		break;
 	case ACT_SEND_BUNDLE:

@@ -36,7 +36,7 @@ EXTRA_DIST += \
 	tests/vectors/wire-join.hex \
 	tests/vectors/wire-refuse.hex \
 	tests/vectors/wire-vector.hex \
-	tests/vectors/wire-offer.hex tests/vectors/wire-want.hex
+	tests/vectors/wire-need.hex tests/vectors/wire-offer.hex tests/vectors/wire-want.hex
 check_PROGRAMS += tests/unit/test_pairing
 TESTS += tests/unit/test_pairing
 tests_unit_test_pairing_SOURCES = tests/unit/test_pairing.c

@@ -516,16 +516,18 @@ static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 	struct seal_info info;
 
 	ev->kind = EV_PIECE;
+	ev->piece.stored = (uint32_t)sealed.len;
 	hash_blake(sealed, &ev->piece.name);
-	if (!node_expects(s->node, ev->peer, &ev->piece.name, &ev->piece.kind))
-		return ERR_OK;
+	if (!node_expects(s->node, ev->peer, &ev->piece.name, &ev->piece.kind)) {
+		ev->kind = EV_WRONG_PIECE;
+		return pair_step(s, ev);
+	}
 	if (!ev->piece.kind) { /* a helper's */
 		assert_int_equal(seal_peek(sealed, &info), ERR_OK);
 		ev->piece.kind = info.kind;
 	} else if (ev->piece.kind == SEAL_NODE) {
 		assert_int_equal(pair_open_piece(s, sealed, SEAL_NODE, &plain), ERR_OK);
 	}
-	ev->piece.stored = (uint32_t)sealed.len;
 	ev->piece.addr = pair_pack(s, ev->piece.kind, &ev->piece.name, sealed);
 	ev->piece.plain = wr_view(&plain);
 	enum err e = pair_step(s, ev);

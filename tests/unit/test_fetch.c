@@ -53,6 +53,13 @@ static void world_fini(struct world *o)
 	actions_fini(&o->acts);
 }
 
+static void up(struct world *o, uint64_t peer)
+{
+	const struct source s = source_of(peer, PACE_LAN, false, o->s.now);
+
+	fetch_up(o->f, &s);
+}
+
 static struct missing piece(uint8_t number, uint32_t stored)
 {
 	struct missing m = {.kind = SEAL_CHUNK, .stored = stored};
@@ -66,7 +73,7 @@ static void want(struct world *o, uint8_t number, bool demand, uint64_t tag)
 	struct missing m = piece(number, 100000);
 	struct waiter w = {tag ? WAITER_READ : WAITER_NONE, tag};
 
-	assert_int_equal(fetch_want(o->f, &m, demand, w), ERR_OK);
+	assert_int_equal(fetch_want(o->f, &m, demand ? FETCH_DEMAND : FETCH_AHEAD, w), ERR_OK);
 }
 
 /* Pump, and count the names asked of a peer (0: of anybody), in the order they were asked. */
@@ -81,7 +88,7 @@ static uint32_t pump(struct world *o, uint64_t peer, uint8_t *first)
 		const struct action *a = &o->acts.at[k];
 		assert_int_equal(a->kind, ACT_SEND);
 		assert_int_equal(wire_decode((struct bytes){a->send.message, a->send.len}, &m), 0);
-		assert_int_equal(m.type, WIRE_WANT);
+		assert_true(m.type == WIRE_WANT || m.type == WIRE_NEED);
 		if (peer && a->send.peer != peer)
 			continue;
 		if (!count && first)
@@ -100,7 +107,7 @@ static void test_fetch_asks_once(void **state)
 
 	(void)state;
 	world_init(&o);
-	fetch_up(o.f, 5);
+	up(&o, 5);
 	for (uint64_t tag = 1; tag <= 3; tag++)
 		want(&o, 1, true, tag);
 	want(&o, 1, true, 3);
@@ -108,7 +115,7 @@ static void test_fetch_asks_once(void **state)
 	assert_int_equal(pump(&o, 0, NULL), 0);
 	assert_true(fetch_expects(o.f, 5, &m.name, &kind));
 	assert_false(fetch_expects(o.f, 6, &m.name, &kind));
-	fetch_arrived(o.f, &o.s, &m.name);
+	(void)fetch_arrived(o.f, &o.s, 5, &m.name);
 	assert_int_equal(o.told_count, 3);
 	assert_int_equal(o.told[2].err, ERR_OK);
 	assert_int_equal(fetch_count(o.f), 0);
@@ -124,8 +131,8 @@ static void test_fetch_goes_round(void **state)
 
 	(void)state;
 	world_init(&o);
-	fetch_up(o.f, 5);
-	fetch_up(o.f, 6);
+	up(&o, 5);
+	up(&o, 6);
 	want(&o, 1, true, 9);
 	uint64_t first = pump(&o, 5, NULL) ? 5 : 6, second = 11 - first;
 	fetch_no(o.f, &o.s, first, &m.name);
@@ -140,7 +147,6 @@ static void test_fetch_goes_round(void **state)
 	world_fini(&o);
 }
 
-/* A silent peer is given up after FETCH_ASK_USEC, a lost one at once. */
 /* A line so slow that its queue takes longer than silence may: what is fetched ahead stays asked.
  */
 static void test_fetch_waits_for_the_slow(void **state)
@@ -151,12 +157,12 @@ static void test_fetch_waits_for_the_slow(void **state)
 
 	(void)state;
 	world_init(&o);
-	fetch_up(o.f, 5);
+	up(&o, 5);
 	want(&o, 1, false, 0);
 	want(&o, 2, false, 0);
 	assert_int_equal(pump(&o, 5, NULL), 2);
 	o.s.now += FETCH_ASK_USEC - 1;
-	fetch_arrived(o.f, &o.s, &first.name);
+	(void)fetch_arrived(o.f, &o.s, 5, &first.name);
 	o.s.now++;
 	assert_int_equal(pump(&o, 0, NULL), 0);
 	assert_true(fetch_expects(o.f, 5, &second.name, &kind));
@@ -166,21 +172,22 @@ static void test_fetch_waits_for_the_slow(void **state)
 	world_fini(&o);
 }
 
+/* A silent peer is followed by another within a second, a lost one at once. */
 static void test_fetch_leaves_the_silent(void **state)
 {
 	struct world o;
 
 	(void)state;
 	world_init(&o);
-	fetch_up(o.f, 5);
+	up(&o, 5);
 	want(&o, 1, true, 9);
 	assert_int_equal(pump(&o, 5, NULL), 1);
-	assert_int_equal(fetch_deadline(o.f), 1 + FETCH_ASK_USEC);
-	fetch_up(o.f, 6);
-	o.s.now += FETCH_ASK_USEC;
+	assert_in_range(fetch_deadline(o.f), FETCH_LATE_USEC, 1000000);
+	up(&o, 6);
+	o.s.now = fetch_deadline(o.f);
 	assert_int_equal(pump(&o, 6, NULL), 1);
 	fetch_down(o.f, 6);
-	fetch_up(o.f, 7);
+	up(&o, 7);
 	assert_int_equal(pump(&o, 7, NULL), 1);
 	assert_int_equal(o.told_count, 0);
 	world_fini(&o);
@@ -194,17 +201,17 @@ static void test_fetch_demand_first_and_bounded(void **state)
 
 	(void)state;
 	world_init(&o);
-	fetch_up(o.f, 5);
+	up(&o, 5);
 	for (uint8_t k = 1; k <= 200; k++)
 		want(&o, k, false, 0);
 	want(&o, 250, true, 1);
 	uint32_t asked = pump(&o, 5, &first);
 	assert_int_equal(first, 250);
-	assert_in_range(asked, NODE_FETCH_BYTES / 100000, NODE_FETCH_BYTES / 100000 + 2);
+	assert_in_range(asked, SOURCE_WINDOW_MIN / 100000, SOURCE_WINDOW_MIN / 100000 + 2);
 	assert_int_equal(pump(&o, 5, NULL), 0);
 	struct missing m = piece(1, 0);
-	fetch_arrived(o.f, &o.s, &m.name); /* frees its debt */
-	assert_int_equal(pump(&o, 5, NULL), 1);
+	(void)fetch_arrived(o.f, &o.s, 5, &m.name); /* frees its debt */
+	assert_true(pump(&o, 5, NULL) >= 1);
 	world_fini(&o);
 }
 
@@ -216,14 +223,73 @@ static void test_fetch_leave(void **state)
 
 	(void)state;
 	world_init(&o);
-	fetch_up(o.f, 5);
+	up(&o, 5);
 	want(&o, 1, true, 1);
 	want(&o, 1, true, 2);
 	assert_int_equal(pump(&o, 5, NULL), 1);
 	fetch_leave(o.f, (struct waiter){WAITER_READ, 1});
-	fetch_arrived(o.f, &o.s, &m.name);
+	(void)fetch_arrived(o.f, &o.s, 5, &m.name);
 	assert_int_equal(o.told_count, 1);
 	assert_int_equal(o.told[0].w.id, 2);
+	world_fini(&o);
+}
+
+/* Who sends other bytes is not asked for that piece again, and still is for others. */
+static void test_fetch_wrong_bytes(void **state)
+{
+	struct world o;
+
+	(void)state;
+	world_init(&o);
+	up(&o, 5);
+	want(&o, 1, true, 9);
+	assert_int_equal(pump(&o, 5, NULL), 1);
+	up(&o, 6);
+	assert_false(fetch_wrong(o.f, &o.s, 5, 77));
+	assert_false(fetch_wrong(o.f, &o.s, 6, 100000));
+	assert_true(fetch_wrong(o.f, &o.s, 5, 100000));
+	assert_int_equal(pump(&o, 6, NULL), 1);
+	want(&o, 2, true, 10);
+	assert_int_equal(pump(&o, 5, NULL), 1);
+	assert_true(fetch_wrong(o.f, &o.s, 6, 100000));
+	assert_int_equal(o.told_count, 1);
+	assert_int_equal(o.told[0].err, ERR_UNREACHABLE);
+	world_fini(&o);
+}
+
+static void test_fetch_classes_in_order(void **state)
+{
+	struct world o;
+	uint8_t first = 0;
+
+	(void)state;
+	world_init(&o);
+	up(&o, 5);
+	for (uint8_t c = FETCH_CLASSES; c-- > FETCH_AHEAD;) {
+		const struct missing m = piece(c, SOURCE_WINDOW_MAX);
+		assert_int_equal(fetch_want(o.f, &m, c, (struct waiter){WAITER_NONE, 0}), ERR_OK);
+	}
+	for (uint8_t c = FETCH_AHEAD; c < FETCH_CLASSES; c++) {
+		const struct missing m = piece(c, 0);
+		assert_int_equal(pump(&o, 5, &first), 1);
+		assert_int_equal(first, c);
+		o.s.now += 1000000;
+		assert_int_equal(fetch_arrived(o.f, &o.s, 5, &m.name), c);
+	}
+	world_fini(&o);
+}
+
+static void test_fetch_nearby_first(void **state)
+{
+	const struct source far = source_of(5, PACE_OTHER, false, 1);
+	struct world o;
+
+	(void)state;
+	world_init(&o);
+	fetch_up(o.f, &far);
+	up(&o, 6);
+	want(&o, 1, true, 9);
+	assert_int_equal(pump(&o, 6, NULL), 1);
 	world_fini(&o);
 }
 
@@ -236,6 +302,9 @@ int main(void)
 		cmocka_unit_test(test_fetch_waits_for_the_slow),
 		cmocka_unit_test(test_fetch_demand_first_and_bounded),
 		cmocka_unit_test(test_fetch_leave),
+		cmocka_unit_test(test_fetch_wrong_bytes),
+		cmocka_unit_test(test_fetch_classes_in_order),
+		cmocka_unit_test(test_fetch_nearby_first),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -64,7 +64,9 @@ static enum err tell(struct side *s, enum event_kind kind, uint64_t number, stru
 {
 	struct event ev = {.kind = kind,
 			   .peer = s->pair->session,
-			   .names = {names.at, (uint32_t)(names.len / HASH_LEN), number, false}};
+			   .names = {.at = names.at,
+				     .count = (uint32_t)(names.len / HASH_LEN),
+				     .number = number}};
 
 	return pair_step(s, &ev);
 }
@@ -111,7 +113,7 @@ static void test_it_relays(void **state)
 	const uint32_t sent = helper->did[ACT_SEND];
 	assert_int_equal(tell(helper, EV_WANT, 0, BYTES_OF(p.a.pieces[0].name.b)), ERR_OK);
 	assert_int_equal(helper->did[ACT_SEND], sent + 1);
-	assert_int_equal(p.queue[0].at[0], WIRE_WANT);
+	assert_int_equal(p.queue[0].at[0], WIRE_NEED);
 	pair_run(&p);
 	assert_int_equal(helper->did[ACT_SEND_PIECE], 1);
 	assert_int_equal(tell(helper, EV_WANT, 0, BYTES_OF(nowhere.b)), ERR_OK);
@@ -181,7 +183,10 @@ static void test_who_leaves_has_nothing(void **state)
 	for (uint32_t leaving = 0; leaving < 2; leaving++) {
 		struct event ev = {.kind = EV_OFFER,
 				   .peer = p.session,
-				   .names = {p.a.pieces[0].name.b, 1, 7, leaving}};
+				   .names = {.at = p.a.pieces[0].name.b,
+					     .count = 1,
+					     .number = 7,
+					     .leaving = leaving}};
 		struct wire_message m;
 
 		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
@@ -266,7 +271,8 @@ static void threat_05_pieces_are_what_was_asked(void **state)
 	pair_send(&p.b, wr_view(&false_one));
 	pair_run(&p);
 	assert_int_equal(mapping_has(p.b.kv, &p.a.pieces[1].name), ERR_NOENT);
-	assert_int_equal(p.b.woken_count, 0);
+	assert_int_equal(p.b.woken_count, 1); /* the only holder has not got it */
+	assert_int_equal(p.b.woken[0].err, ERR_UNREACHABLE);
 	p.a.deaf = false;
 	meet(&p.a, &p.b);
 	reads(&p.b, "f", content);

@@ -191,9 +191,9 @@ static void test_nobody_holds_it(void **state)
 	uint64_t f = begin(&p, &i);
 	p.a.deaf = true;
 	assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
-	for (uint32_t k = 0; k < p.queue_count; k++) { /* the WANT comes back as a NO */
+	for (uint32_t k = 0; k < p.queue_count; k++) { /* the NEED comes back as a NO */
 		struct pair_message *q = &p.queue[k];
-		if (q->to != &p.a || q->at[0] != WIRE_WANT)
+		if (q->to != &p.a || q->at[0] != WIRE_NEED)
 			continue;
 		assert_int_equal(wire_decode((struct bytes){q->at, q->len}, &m), ERR_OK);
 		struct wr w = {0};
@@ -285,7 +285,7 @@ static void test_read_ahead(void **state)
 /* After a leap nothing comes ahead until reads are in order again. */
 static void test_read_ahead_after_a_leap(void **state)
 {
-	const uint64_t far = CONTENT_AHEAD_MIN / PAIR_CHUNK + 16; /* under one node */
+	const uint64_t far = PATTERN_NEAR / PAIR_CHUNK + 16; /* under one node */
 	struct bytes all = {NULL, (far + 16) * PAIR_CHUNK};
 	uint8_t *data = calloc(1, all.len);
 	struct pair p;
@@ -319,8 +319,8 @@ static void test_read_ahead_after_a_leap(void **state)
 /* Of a large file a part comes ahead, and more of it the longer reads are in order. */
 static void test_read_ahead_grows(void **state)
 {
-	const uint64_t least = CONTENT_AHEAD_MIN / PAIR_CHUNK;
-	struct bytes all = {NULL, 8 * CONTENT_AHEAD_MIN};
+	const uint64_t least = PATTERN_NEAR / PAIR_CHUNK;
+	struct bytes all = {NULL, 8 * PATTERN_NEAR};
 	uint8_t *data = calloc(1, all.len);
 	struct pair p;
 	struct wr got = {0};
@@ -342,15 +342,39 @@ static void test_read_ahead_grows(void **state)
 		if (k == 2) {
 			assert_int_equal(pair_read(&p.b, f, (least / 2) * PAIR_CHUNK, 10, 0, &got),
 					 ERR_OK);
-			assert_int_equal(pair_read(&p.b, f, 3 * CONTENT_AHEAD_MIN, 10, 0, &got),
+			assert_int_equal(pair_read(&p.b, f, 3 * PATTERN_NEAR, 10, 0, &got),
 					 ERR_AGAIN);
 			(void)!pair_read(&p.b, f, k * PAIR_CHUNK, PAIR_CHUNK, 0, &got);
 		}
 	}
-	assert_int_equal(pair_read(&p.b, f, 2 * CONTENT_AHEAD_MIN, 10, 0, &got), ERR_OK);
+	assert_int_equal(pair_read(&p.b, f, 2 * PATTERN_NEAR, 10, 0, &got), ERR_OK);
 	wr_fini(&got);
 	pair_fini(&p);
 	free(data);
+}
+
+/* Nodes and chunk come for one question, wherever in a large file the reader begins. */
+static void test_one_round_trip(void **state)
+{
+	static uint8_t data[60 * PAIR_CHUNK];
+	struct pair p;
+	uint32_t questions = 0;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	for (size_t k = 0; k < sizeof(data); k++)
+		data[k] = (uint8_t)(k / PAIR_CHUNK + 1);
+	const struct inode_id i = pair_put(&p.a, "f", BYTES_OF(data));
+	pair_run(&p);
+	const uint64_t f = pair_open(&p.b, i, false);
+	assert_int_equal(read_chunk(&p, f, 50, 1), ERR_AGAIN);
+	do
+		questions += p.queue[0].to == &p.a;
+	while (pair_run_one(&p) && p.queue_count);
+	assert_int_equal(read_chunk(&p, f, 50, 2), ERR_OK);
+	assert_int_equal(questions, 1);
+	assert_int_equal(p.a.did[ACT_SEND_PIECE], 2);
+	pair_fini(&p);
 }
 
 int main(void)
@@ -363,6 +387,7 @@ int main(void)
 		cmocka_unit_test(test_silent_peer),
 		cmocka_unit_test(test_the_peer_goes),
 		cmocka_unit_test(test_nobody_holds_it),
+		cmocka_unit_test(test_one_round_trip),
 		cmocka_unit_test(test_who_does_not_wait),
 		cmocka_unit_test(test_no_read_delays_another),
 		cmocka_unit_test(test_read_ahead),

@@ -332,12 +332,39 @@ static void test_worked_messages(void **state)
 	drop(&m);
 	memset(two, 0xaa, HASH_LEN);
 	memset(two + HASH_LEN, 0xbb, HASH_LEN);
-	m = (struct wire_message){.type = WIRE_WANT, .names = {2, two, 0}};
+	m = (struct wire_message){.type = WIRE_WANT, .names = {.count = 2, .at = two}};
 	hex_same("wire-want", &m);
-	m = (struct wire_message){.type = WIRE_OFFER, .names = {1, two, WIRE_OFFER_PAGE}};
+	m = (struct wire_message){.type = WIRE_OFFER,
+				  .names = {.count = 1, .at = two, .number = WIRE_OFFER_PAGE}};
 	hex_same("wire-offer", &m);
+	m = (struct wire_message){.type = WIRE_NEED,
+				  .names = {.count = 1, .at = two, .below = {65536, 4096}}};
+	hex_same("wire-need", &m);
 	m = (struct wire_message){.type = WIRE_REFUSE, .refuse = {REFUSE_USED, bytes_text("used")}};
 	hex_same("wire-refuse", &m);
+}
+
+/* A range is of one name, and has its limits. */
+static void test_need(void **state)
+{
+	static const struct {
+		struct span below;
+		uint32_t count;
+		bool ok;
+	} all[] = {{{0, 0}, 2, true},  {{INT64_MAX, WIRE_BELOW_MAX}, 1, true},
+		   {{1, 0}, 1, false}, {{0, WIRE_BELOW_MAX + 1}, 1, false},
+		   {{0, 1}, 2, false}, {{(uint64_t)INT64_MAX + 1, 1}, 1, false}};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(all); k++) {
+		struct wire_message m = {
+			.type = WIRE_NEED,
+			.names = {.count = all[k].count, .at = names, .below = all[k].below}};
+		struct wr w = {0};
+		wire_encode(&w, &m);
+		assert_int_equal(wire_decode(wr_view(&w), &m), all[k].ok ? ERR_OK : ERR_MALFORMED);
+		wr_fini(&w);
+	}
 }
 
 /* ---- invitations ---- */
@@ -473,6 +500,7 @@ static void test_invitation_mistyped(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_need),
 		cmocka_unit_test(test_join),
 		cmocka_unit_test(test_refuse),
 		cmocka_unit_test(test_roster),
