@@ -159,14 +159,14 @@ class Peerfs:
 class Shared:
     """The same of a folder that the Syncthing devices share."""
 
-    def __init__(self, devices, top, name, case_sensitive):
+    def __init__(self, devices, top, name, case_sensitive, watched=True):
         self.devices, self.name = devices, name
         self.here, self.there = (top / f"{name}-{d.name}" for d in devices)
         for device, path in zip(devices, (self.here, self.there)):
             path.mkdir()
             device.ask("PUT", f"config/folders/{name}", {
                 "id": name, "label": name, "path": str(path), "type": "sendreceive",
-                "fsWatcherEnabled": True, "fsWatcherDelayS": 1, "rescanIntervalS": 3600,
+                "fsWatcherEnabled": watched, "fsWatcherDelayS": 1, "rescanIntervalS": 3600,
                 "caseSensitiveFS": case_sensitive, "minDiskFree": {"value": 0, "unit": "%"},
                 "devices": [{"deviceID": d.id} for d in devices]})
 

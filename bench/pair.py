@@ -15,11 +15,11 @@ import time
 class Device:
     """One peerfs device: its home and its mount point, below one scratch directory."""
 
-    def __init__(self, build, scratch, name):
+    def __init__(self, build, scratch, name, listen="127.0.0.1:0"):
         self.build, self.name = build, name
         self.home, self.mount = scratch / f"{name}.home", scratch / name
         self.env = {**os.environ, "PEERFS_HOME": str(self.home)}
-        self.cli("init", "--name", name, "--listen", "127.0.0.1:0")
+        self.cli("init", "--name", name, "--listen", listen)
 
     def cli(self, *words):
         done = subprocess.run([self.build / "peerfs", *words], env=self.env, text=True,
