@@ -22,6 +22,7 @@ libsys_a_SOURCES += \
 	src/sys/budget.c src/sys/budget.h \
 	src/sys/clock.c src/sys/clock.h \
 	src/sys/conduct.c src/sys/conduct.h \
+	src/sys/bulk.c \
 	src/sys/conn.c \
 	src/sys/dial.c \
 	src/sys/discover.c \

@@ -6,7 +6,8 @@
  *	accept:	HELLO --third message, authorised, no better session--> UP
  *	UP --link_close()--> DRAINING --> DEAD;  any state --conn_end()--> DEAD --> freed
  *
- * The steps from HELLO to UP are meet.c's.
+ * The steps from HELLO to UP are meet.c's.  A bulk connection (bulk.c) goes the same way, but is
+ * never announced and never DRAINING; what it carries is counted and paused as its session's.
  *
  * I1  up() and down() alternate for an id, and come from the top of the loop, never inside a call
  *     of the owner's
@@ -25,6 +26,8 @@
 #define SAY_EVERY_MS 60000
 #define BATCHES_MAX 8 /* written in one go before others have their turn */
 #define UNSENT_MAX (128 << 10) /* left to the kernel: what lies there cannot be overtaken */
+/* The kernel calls us when a third of its buffer (4 MiB) is free: with less, that stays empty. */
+#define UNSENT_BULK_MAX (1536 << 10)
 
 static_assert(CONN_READ_HELLO >= HELLO_MAX + 2 && CONN_READ_UP >= 2 * FLOW_FRAME_MAX,
 	      "a message fits");
@@ -97,7 +100,7 @@ static void list_remove(struct link *l, struct conn *c)
 		l->conns_last = c->prev;
 }
 
-struct conn *conn_new(struct link *l, struct keep *k, const char *addr)
+struct conn *conn_new(struct link *l, struct keep *k, struct conn *session, const char *addr)
 {
 	struct conn *c = l->count < LINK_SESSIONS_MAX ? calloc(1, sizeof(*c)) : NULL;
 
@@ -105,8 +108,9 @@ struct conn *conn_new(struct link *l, struct keep *k, const char *addr)
 		return NULL;
 	c->link = l;
 	c->keep = k;
-	c->dialled = k != NULL;
-	c->state = k ? CONN_DIALLING : CONN_HELLO;
+	c->session = session;
+	c->dialled = k || session;
+	c->state = c->dialled ? CONN_DIALLING : CONN_HELLO;
 	c->read = malloc(CONN_READ_HELLO);
 	c->read_room = CONN_READ_HELLO;
 	if (!c->read || uv_tcp_init(l->loop, &c->tcp)) {
@@ -123,6 +127,9 @@ struct conn *conn_new(struct link *l, struct keep *k, const char *addr)
 		c->who = k->who;
 		c->joining = k->joining;
 		k->tries++;
+	} else if (session) {
+		c->folder = session->folder;
+		c->who = session->who;
 	}
 	list_add(l, c);
 	l->half_open += conn_half_open(c);
@@ -179,6 +186,19 @@ static void say_nonsense(struct conn *c, enum err why)
 	       c->addr, err_text(why));
 }
 
+static void drop(struct conn *c)
+{
+	struct link *l = c->link;
+
+	l->half_open -= conn_half_open(c);
+	c->state = CONN_DEAD;
+	c->keep = NULL;
+	slot_give(c);
+	list_remove(l, c);
+	c->hello = hello_free(c->hello);
+	uv_close((uv_handle_t *)&c->tcp, on_closed);
+}
+
 void conn_end(struct conn *c, enum err why)
 {
 	struct link *l = c->link;
@@ -186,17 +206,20 @@ void conn_end(struct conn *c, enum err why)
 
 	if (c->state == CONN_DEAD)
 		return;
+	if (c->session) {
+		drop(c);
+		bulk_ended(c, why);
+		return;
+	}
 	say_nonsense(c, why);
-	l->half_open -= conn_half_open(c);
 	bool was_dial = k && (c->state == CONN_DIALLING || c->state == CONN_HELLO ||
 			      c->state == CONN_WAITING);
 	bool was_session = c->state == CONN_UP || c->state == CONN_DRAINING;
-	c->state = CONN_DEAD;
-	c->keep = NULL;
-	slot_give(c);
-	list_remove(l, c);
-	c->hello = hello_free(c->hello);
-	uv_close((uv_handle_t *)&c->tcp, on_closed);
+	for (size_t n = 0; n < LINK_BULK_MAX; n++)
+		if (c->bulks.at[n])
+			drop(c->bulks.at[n]);
+	c->bulks = (struct bulks){.turn = 0};
+	drop(c);
 	tell_down(c, why);
 	if (was_session && !l->freeing)
 		dial_lost(l, c->folder, &c->who, uv_now(l->loop) - c->born_ms);
@@ -204,24 +227,34 @@ void conn_end(struct conn *c, enum err why)
 		dial_over(l, k, c->addr, why);
 }
 
-/* Where no callback may be made: the loop ends it as soon as it is back at its top. */
-static void doom(struct conn *c, enum err why)
+void conn_wake(struct conn *c)
 {
 	struct link *l = c->link;
 
-	atomic_store(&c->doom, (int)why);
 	pthread_mutex_lock(&l->lock);
-	c->open = false;
 	(void)link_mark(l, c);
 	pthread_mutex_unlock(&l->lock);
 	(void)uv_async_send(&l->wake);
 }
 
+void conn_doom(struct conn *c, enum err why)
+{
+	atomic_store(&c->doom, (int)why);
+	pthread_mutex_lock(&c->link->lock);
+	c->open = false;
+	pthread_mutex_unlock(&c->link->lock);
+	conn_wake(c);
+}
+
+bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who)
+{
+	return !c->session && c->folder == folder && memcmp(c->who.b, who->b, sizeof(who->b)) == 0;
+}
+
 struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who)
 {
 	for (struct conn *c = l->conns; c; c = c->next)
-		if (c->state == CONN_UP && c->folder == folder &&
-		    memcmp(c->who.b, who->b, sizeof(who->b)) == 0)
+		if (c->state == CONN_UP && conn_is_with(c, folder, who))
 			return c;
 	return NULL;
 }
@@ -229,8 +262,8 @@ struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who)
 {
 	for (struct conn *c = l->conns; c; c = c->next)
-		if ((c->state == CONN_UP || c->state == CONN_DRAINING) && c->folder == folder &&
-		    memcmp(c->who.b, who->b, sizeof(who->b)) == 0)
+		if ((c->state == CONN_UP || c->state == CONN_DRAINING) &&
+		    conn_is_with(c, folder, who))
 			return true;
 	return false;
 }
@@ -259,11 +292,11 @@ static void on_shut(uv_shutdown_t *req, int status)
 /* All is written: say so to the peer, and wait for its end of file, lest a reset overtake data. */
 static void drained(struct conn *c)
 {
-	if (c->state != CONN_DRAINING || c->shut)
+	if (c->state != CONN_DRAINING || c->shut || bulk_any_up(c))
 		return;
 	c->shut = true;
 	if (uv_shutdown(&c->shutdown, (uv_stream_t *)&c->tcp, on_shut))
-		doom(c, ERR_CLOSED);
+		conn_doom(c, ERR_CLOSED);
 }
 
 static bool batch_take(struct conn *c)
@@ -291,12 +324,14 @@ static void batch_give(struct conn *c)
 	c->batch = NULL;
 }
 
-static void inbox_take(struct conn *c)
+/* Whether there is something to write. */
+static bool inbox_take(struct conn *c)
 {
 	pthread_mutex_lock(&c->link->lock);
-	for (size_t k = 0; k < FLOW_CLASSES; k++)
-		flow_splice(&c->out.queue[k], &c->inbox[k]);
+	flow_splice(&c->out.queue[LINK_CONTROL], &c->inbox[LINK_CONTROL]);
 	pthread_mutex_unlock(&c->link->lock);
+	bulk_feed(c);
+	return flow_waiting(&c->out);
 }
 
 /* Hand bytes of the batch to libuv, which calls on_written() later. */
@@ -310,7 +345,7 @@ static bool write_later(struct conn *c, size_t from, size_t to)
 	int r = uv_write(&c->write, (uv_stream_t *)&c->tcp, &buf, 1, on_written);
 	if (r < 0) {
 		c->writing = false;
-		doom(c, link_err(r));
+		conn_doom(c, link_err(r));
 	}
 	return r >= 0;
 }
@@ -318,10 +353,11 @@ static bool write_later(struct conn *c, size_t from, size_t to)
 /* One batch; false when there is nothing more to do now. */
 static bool write_batch(struct conn *c, bool last)
 {
+	struct conn *s = conn_session(c);
 	size_t freed;
 
 	if (!batch_take(c)) {
-		doom(c, ERR_NOMEM);
+		conn_doom(c, ERR_NOMEM);
 		return false;
 	}
 	if (c->out.ping_due) {
@@ -329,8 +365,8 @@ static bool write_batch(struct conn *c, bool last)
 		c->ping_open = true;
 	}
 	size_t len = flow_fill(&c->out, c->batch, FLOW_BATCH, &freed);
-	atomic_fetch_sub_explicit(&c->queued, freed, memory_order_relaxed);
-	atomic_fetch_add_explicit(&c->sent, len, memory_order_relaxed);
+	atomic_fetch_sub_explicit(&s->queued, freed, memory_order_relaxed);
+	atomic_fetch_add_explicit(&s->sent, len, memory_order_relaxed);
 	if (last) { /* others have their turn before on_written() goes on */
 		(void)write_later(c, 0, len);
 		return false;
@@ -338,7 +374,7 @@ static bool write_batch(struct conn *c, bool last)
 	uv_buf_t buf = uv_buf_init((char *)c->batch, (unsigned)len);
 	int r = uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
 	if (r < 0 && r != UV_EAGAIN) {
-		doom(c, link_err(r));
+		conn_doom(c, link_err(r));
 		return false;
 	}
 	size_t done = r < 0 ? 0 : (size_t)r;
@@ -348,18 +384,30 @@ static bool write_batch(struct conn *c, bool last)
 	return false;
 }
 
-void conn_flush(struct conn *c)
+static bool is_doomed(struct conn *c)
 {
-	if (c->writing || c->shut || atomic_load(&c->doom) ||
+	return atomic_load(&c->doom) || atomic_load(&conn_session(c)->doom);
+}
+
+static void flush_one(struct conn *c)
+{
+	if (c->writing || c->shut || is_doomed(c) ||
 	    (c->state != CONN_UP && c->state != CONN_DRAINING))
 		return;
-	inbox_take(c);
-	for (int k = 1; flow_waiting(&c->out); k++)
+	for (int k = 1; inbox_take(c); k++)
 		if (!write_batch(c, k == BATCHES_MAX))
 			return;
 	if (c->batch)
 		batch_give(c);
 	drained(c);
+}
+
+void conn_flush(struct conn *c)
+{
+	flush_one(c);
+	for (size_t k = 0; k < LINK_BULK_MAX; k++)
+		if (c->bulks.at[k])
+			flush_one(c->bulks.at[k]);
 }
 
 /* ---- reading ---- */
@@ -378,6 +426,7 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 	if (m.type == WIRE_PING) {
 		c->out.pong = m.number;
 		c->out.pong_due = true;
+		c->pings++;
 	} else if (c->ping_open && m.number == c->out.ping) {
 		uint64_t took = clock_usec() - m.number;
 		c->ping_open = false;
@@ -389,17 +438,27 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 {
 	struct link *l = c->link;
+	const struct conn *s = conn_session(c);
 	struct bytes message;
-	bool ours;
+	bool ours = false;
 
 	enum err e = flow_take(&c->in, sealed, len, &message);
-	if (e || message.len == 0)
-		return e;
-	e = conn_ping_came(c, message, &ours);
+	if (!e && message.len)
+		e = conn_ping_came(c, message, &ours);
 	if (e || ours)
 		return e;
-	l->ops.message(l->ops.arg, c->id, message);
+	if (c->in.class == LINK_BULK)
+		bulk_flows(c, len);
+	else if (c->session)
+		return fail(ERR_MALFORMED); /* control has an order, so it has one way */
+	if (message.len && s->state == CONN_UP)
+		l->ops.message(l->ops.arg, s->id, message);
 	return ERR_OK;
+}
+
+static bool is_paused(struct conn *c)
+{
+	return c->state == CONN_UP && conn_session(c)->paused_ms;
 }
 
 static size_t length_max(const struct conn *c)
@@ -415,7 +474,7 @@ static enum err parse(struct conn *c)
 	size_t at = 0;
 	enum err e = ERR_OK;
 
-	while (!e && !atomic_load(&c->doom) && !c->paused_ms && c->read_len - at >= 2) {
+	while (!e && !is_doomed(c) && !is_paused(c) && c->read_len - at >= 2) {
 		size_t len = (size_t)c->read[at] << 8 | c->read[at + 1];
 		if (len > length_max(c))
 			return fail(ERR_MALFORMED);
@@ -454,20 +513,29 @@ static enum err end_of_file(const struct conn *c)
 	return c->dialled && meeting ? ERR_REFUSED : ERR_CLOSED;
 }
 
-/* What the owner answers meanwhile waits for link_run(). */
+/*
+ * What the owner answers meanwhile waits for link_run().  In a pause each connection reads once
+ * more, so that all have something to say when it is their turn.
+ */
 static void hear(struct conn *c)
 {
 	struct link *l = c->link;
 
 	c->heard_ms = uv_now(l->loop);
+	if (c->state == CONN_UP)
+		conn_session(c)->heard_ms = c->heard_ms;
 	l->corked++;
 	enum err e = parse(c);
 	l->corked--;
 	if (!e && c->stranger && c->received > LINK_JOINER_BYTES)
 		e = fail(ERR_FULL);
+	if (!e && is_paused(c)) {
+		(void)uv_read_stop((uv_stream_t *)&c->tcp);
+		c->held = true;
+	}
 	if (e)
 		conn_end(c, e);
-	else if (c->out.pong_due)
+	else if (c->out.pong_due || c->session) /* a PONG moves a bulk connection on */
 		conn_flush(c);
 }
 
@@ -484,35 +552,50 @@ static void on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *buf)
 		return;
 	}
 	c->read_len += (size_t)n;
-	atomic_fetch_add_explicit(&c->received, (uint64_t)n, memory_order_relaxed);
+	struct conn *counts = c->state == CONN_UP ? conn_session(c) : c;
+	atomic_fetch_add_explicit(&counts->received, (uint64_t)n, memory_order_relaxed);
 	if (c->state == CONN_DRAINING)
 		return;
 	hear(c);
 	link_run(l);
 }
 
-/* A pause is over: first what was read before it. */
-static void read_on(struct conn *c)
+/* A pause is over: first what was read before it.  They take turns, since one may pause anew. */
+static void read_on(struct conn *s)
 {
-	int r = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
+	const unsigned first = s->bulks.turn;
 
-	c->paused_ms = 0;
-	if (r)
-		conn_end(c, link_err(r));
-	else if (c->state == CONN_UP)
-		hear(c);
+	s->paused_ms = 0;
+	for (unsigned k = 0; k <= LINK_BULK_MAX && !s->paused_ms && s->state != CONN_DEAD; k++) {
+		const unsigned turn = (first + k) % (LINK_BULK_MAX + 1);
+		struct conn *c = turn ? s->bulks.at[turn - 1] : s;
+
+		if (!c || !c->held)
+			continue;
+		s->bulks.turn = turn + 1;
+		c->held = false;
+		int r = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
+		if (r)
+			conn_end(c, link_err(r));
+		else if (c->state == CONN_UP)
+			hear(c);
+	}
 }
 
 /* ---- TCP ---- */
 
 void conn_tune(struct conn *c)
 {
-	const int unsent = UNSENT_MAX;
+	const int unsent = c->session ? UNSENT_BULK_MAX : UNSENT_MAX;
+	const unsigned dead_ms = c->link->times.dead_ms;
 	uv_os_fd_t fd;
 
 	(void)uv_tcp_nodelay(&c->tcp, 1); /* both are only for speed */
-	if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0)
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+	if (uv_fileno((uv_handle_t *)&c->tcp, &fd))
+		return;
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+	if (c->session) /* without keepalives, a trickle could go nowhere for many minutes */
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof(dead_ms));
 }
 
 static enum err start(struct conn *c)
@@ -581,7 +664,7 @@ static void name_peer(struct conn *c)
 void conn_accept(struct listener *from)
 {
 	struct link *l = from->link;
-	struct conn *c = conn_new(l, NULL, "");
+	struct conn *c = conn_new(l, NULL, NULL, "");
 
 	/* Not taking it up stops libuv from accepting more: link_handle_closed() tries again. */
 	from->waiting = c == NULL;
@@ -622,8 +705,12 @@ void conn_dirty(struct conn *c)
 /* While a slow peer reads, it gets the rest; but nobody holds us for ever, a byte at a time. */
 static uint64_t drain_end(const struct conn *c)
 {
-	return MIN(MAX(c->pinged_ms, c->wrote_ms) + LINK_DRAIN_MS,
-		   c->pinged_ms + c->link->times.dead_ms);
+	uint64_t last = MAX(c->pinged_ms, c->wrote_ms);
+
+	for (size_t k = 0; k < LINK_BULK_MAX; k++)
+		if (c->bulks.at[k])
+			last = MAX(last, c->bulks.at[k]->wrote_ms);
+	return MIN(last + LINK_DRAIN_MS, c->pinged_ms + c->link->times.dead_ms);
 }
 
 uint64_t conn_tick(struct conn *c, uint64_t now)
@@ -648,6 +735,8 @@ uint64_t conn_tick(struct conn *c, uint64_t now)
 	case CONN_UP:
 		break;
 	}
+	if (c->session)
+		return bulk_tick(c, now);
 	if (now >= c->heard_ms + t->dead_ms || (c->writing && now >= c->wrote_ms + t->dead_ms)) {
 		conn_end(c, ERR_TIMEDOUT);
 		return UINT64_MAX;

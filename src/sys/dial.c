@@ -102,7 +102,7 @@ void dial_lost(struct link *l, uint32_t folder, const struct device_id *who, uin
 static void dial_address(struct link *l, struct keep *k, const char *addr,
 			 const struct sockaddr *to)
 {
-	struct conn *c = conn_new(l, k, addr);
+	struct conn *c = conn_new(l, k, NULL, addr);
 
 	if (c)
 		conn_dial(c, to);

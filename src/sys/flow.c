@@ -44,6 +44,22 @@ void flow_splice(struct flow_queue *to, struct flow_queue *from)
 	*from = (struct flow_queue){0};
 }
 
+size_t flow_move(struct flow_queue *to, struct flow_queue *from, size_t bytes_max)
+{
+	size_t bytes = 0;
+
+	while (from->first && (!bytes || bytes + from->first->len <= bytes_max)) {
+		struct flow_item *i = from->first;
+
+		from->first = i->next;
+		bytes += i->len;
+		flow_push(to, i);
+	}
+	if (!from->first)
+		from->last = NULL;
+	return bytes;
+}
+
 static void pop(struct flow_queue *q)
 {
 	struct flow_item *i = q->first;
@@ -185,6 +201,7 @@ enum err flow_take(struct flow_in *f, uint8_t *sealed, size_t len, struct bytes 
 	if (class >= FLOW_CLASSES || (flags & ~FLAG_MORE) || part.len == 0)
 		return fail(ERR_MALFORMED); /* I3 */
 	struct flow_part *p = &f->part[class];
+	f->class = class;
 	if (!p->open)
 		part_reset(p); /* the message handed out last is done with */
 	*message = (struct bytes){NULL, 0};

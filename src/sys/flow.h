@@ -29,6 +29,8 @@ struct flow_queue {
 };
 void flow_push(struct flow_queue *q, struct flow_item *take);
 void flow_splice(struct flow_queue *to, struct flow_queue *from); /* from becomes empty */
+/* Move the first message, and further ones while all stay within so many bytes; returns those. */
+size_t flow_move(struct flow_queue *to, struct flow_queue *from, size_t bytes_max);
 void flow_clear(struct flow_queue *q); /* frees all */
 
 struct flow_out {
@@ -51,6 +53,7 @@ struct flow_in {
 		size_t len, room;
 		bool open; /* a message of that class has begun */
 	} part[FLOW_CLASSES];
+	uint8_t class; /* of the frame that was opened last */
 };
 /*
  * Open one frame, in place.  A message that it completes is handed out in *message, borrowed until

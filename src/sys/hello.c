@@ -8,10 +8,11 @@
  *
  *	1  initiator	knock 16: MAC under the folder id over context and ephemeral key
  *	2  responder	device 32, certificate 64
- *	3  initiator	device 32, certificate 64, tag 32, flags u8 (bit 0: joining)
+ *	3  initiator	device 32, certificate 64, tag 32, flags u8 (1: joining, 2: bulk)
  *
  * The tag is a MAC under the folder id over context and the transcript so far, so it is bound to
- * this session and tells a stranger nothing.
+ * this session and tells a stranger nothing.  That of a bulk connection is also over the hash of
+ * the session that it belongs to.
  *
  * Loop thread only; called by sys/conn.c.
  */
@@ -20,6 +21,7 @@
 #include <stdlib.h>
 
 #define FLAG_JOINING 1
+#define FLAG_BULK 2
 #define SUITE 1
 
 static const char knock_context[] = "peerfs knock";
@@ -57,6 +59,12 @@ void hello_init(struct hello *h, const struct hello_self *self, bool initiator,
 	noise_init(&h->noise, initiator, BYTES_OF(prologue), &self->noise, e_secret);
 }
 
+void hello_attach(struct hello *h, const uint8_t session[NOISE_HASH])
+{
+	h->bulk = true;
+	memcpy(h->session, session, NOISE_HASH);
+}
+
 static void knock_of(const struct folder_id *folder, const uint8_t e_pub[32],
 		     uint8_t to[HELLO_KNOCK])
 {
@@ -69,13 +77,18 @@ static void knock_of(const struct folder_id *folder, const uint8_t e_pub[32],
 	memcpy(to, h.b, HELLO_KNOCK);
 }
 
-static void tag_of(const struct hello *h, const struct folder_id *folder, struct hash *ret)
+/* session: its hash, for a bulk connection; else NULL. */
+static void tag_of(const struct hello *h, const struct folder_id *folder, const uint8_t *session,
+		   struct hash *ret)
 {
-	uint8_t text[sizeof(tag_context) + NOISE_HASH];
+	uint8_t text[sizeof(tag_context) + NOISE_HASH + NOISE_HASH];
+	const size_t len = sizeof(tag_context) + NOISE_HASH;
 
 	memcpy(text, tag_context, sizeof(tag_context));
 	memcpy(text + sizeof(tag_context), h->bound, NOISE_HASH);
-	hash_keyed(folder->b, BYTES_OF(text), ret);
+	if (session)
+		memcpy(text + len, session, NOISE_HASH);
+	hash_keyed(folder->b, (struct bytes){text, session ? sizeof(text) : len}, ret);
 }
 
 /* In time that does not depend on where they differ. */
@@ -102,8 +115,17 @@ bool hello_names(const struct hello *h, const struct folder_id *folder)
 {
 	struct hash mine;
 
-	tag_of(h, folder, &mine);
-	return same(mine.b, h->tag.b, HASH_LEN);
+	tag_of(h, folder, NULL, &mine);
+	return !h->bulk && same(mine.b, h->tag.b, HASH_LEN);
+}
+
+bool hello_attaches(const struct hello *h, const struct folder_id *folder,
+		    const uint8_t session[NOISE_HASH])
+{
+	struct hash mine;
+
+	tag_of(h, folder, session, &mine);
+	return h->bulk && same(mine.b, h->tag.b, HASH_LEN);
 }
 
 static size_t length_of(int step)
@@ -127,9 +149,9 @@ enum err hello_write(struct hello *h, const struct folder_id *folder, bool joini
 	}
 	if (step == 2) {
 		struct hash tag;
-		tag_of(h, folder, &tag);
+		tag_of(h, folder, h->bulk ? h->session : NULL, &tag);
 		memcpy(payload + len, tag.b, HASH_LEN);
-		payload[len + HASH_LEN] = joining ? FLAG_JOINING : 0;
+		payload[len + HASH_LEN] = (joining ? FLAG_JOINING : 0) | (h->bulk ? FLAG_BULK : 0);
 		len += HASH_LEN + 1;
 	}
 	size_t sealed = length_of(step);
@@ -163,9 +185,10 @@ static enum err payload_read(struct hello *h, int step, struct bytes payload)
 	if (step == 2) {
 		rd_copy(&r, h->tag.b, HASH_LEN);
 		uint8_t flags = rd_u8(&r);
-		if (flags & ~FLAG_JOINING)
+		if (flags && flags != FLAG_JOINING && flags != FLAG_BULK)
 			return fail(ERR_MALFORMED);
 		h->joining = flags & FLAG_JOINING;
+		h->bulk = flags & FLAG_BULK;
 	}
 	if (!rd_done(&r))
 		return fail(ERR_MALFORMED);

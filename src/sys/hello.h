@@ -5,6 +5,7 @@
  * Noise XX with three payloads.  1: a knock, a MAC under the folder's id over the ephemeral key,
  * so that who does not know a folder of ours costs us one hash and gets no answer.  2 and 3: the
  * device and its signature over the Noise key.  3 also: the folder, as a keyed tag, and flags.
+ * The tag of a bulk connection names its session, too.
  */
 #ifndef HELLO_H
 #define HELLO_H
@@ -31,11 +32,15 @@ struct hello {
 	uint8_t bound[NOISE_HASH]; /* transcript after the second message: what the tag is over */
 	struct device_id peer; /* set by reading the second or third message */
 	struct hash tag; /* the folder the initiator names */
-	bool joining;
+	bool joining, bulk; /* the flags of the third message; never both */
+	uint8_t session[NOISE_HASH]; /* of hello_attach() */
 };
 /* e_secret: 32 fresh random bytes. */
 void hello_init(struct hello *h, const struct hello_self *self, bool initiator,
 		const uint8_t e_secret[32]);
+/* The initiator, before the third message: this is a bulk connection of the session of that hash.
+ */
+void hello_attach(struct hello *h, const uint8_t session[NOISE_HASH]);
 /* Append the next message, with its length before it.  The initiator names folder and flag; both
  * are ignored for the responder. */
 enum err hello_write(struct hello *h, const struct folder_id *folder, bool joining,
@@ -46,6 +51,9 @@ bool hello_knocks(struct bytes first, const struct folder_id *folder);
 enum err hello_read(struct hello *h, struct bytes message) MUST_USE;
 /* Whether the initiator named this folder; after the third message. */
 bool hello_names(const struct hello *h, const struct folder_id *folder);
+/* Whether it asked for a bulk connection of that folder's session of that hash; likewise. */
+bool hello_attaches(const struct hello *h, const struct folder_id *folder,
+		    const uint8_t session[NOISE_HASH]);
 static inline bool hello_done(const struct hello *h)
 {
 	return noise_done(&h->noise);

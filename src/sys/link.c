@@ -5,7 +5,8 @@
  * Life of a message: link_send() queues it under the lock; on the loop's thread it is sealed and
  * written at once (conn_flush()), from other threads the loop is woken.  While received messages
  * are being handed to the owner, what it answers waits for the end of that batch, so that many
- * small answers are one write.  A peer's bytes come the other way through conn.c.
+ * small answers are one write.  A peer's bytes come the other way through conn.c.  Which
+ * connection of the session a bulk message takes is decided when one has room for it (bulk.c).
  *
  * Calls that change what is dialled are commands, queued from any thread and carried out by the
  * loop, so that dial.c needs no lock and no callback comes from inside a call (conn.c, I1).
@@ -188,6 +189,8 @@ enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct 
 	l->slept_usec = clock_slept_usec();
 	l->times = (struct link_times){LINK_HALF_OPEN_MS, LINK_KEEPALIVE_MS, LINK_DEAD_MS,
 				       LINK_RETRY_MIN_MS, LINK_RETRY_MAX_MS};
+	l->bulk_max = LINK_BULK_MAX;
+	l->bulk_idle_ms = LINK_BULK_IDLE_MS;
 	rand_seed(seed);
 	rng_init(&l->rng, seed);
 	explicit_bzero(seed, sizeof(seed));
@@ -507,7 +510,6 @@ void link_pause(struct link *l, uint64_t session, uint64_t ms)
 		return;
 	uv_update_time(l->loop); /* the message may have taken long */
 	c->paused_ms = uv_now(l->loop) + ms;
-	(void)uv_read_stop((uv_stream_t *)&c->tcp);
 	link_arm(l, c->paused_ms);
 }
 

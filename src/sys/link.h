@@ -10,7 +10,10 @@
  *
  * A frame: length u16 (big-endian, of the sealed rest), sealed: class u8, flags u8 (1: more of this
  * message follows), part of a message.  Messages of class CONTROL go before those of BULK at every
- * write; frames of both may interleave, those of one class do not.
+ * write; frames of both may interleave, those of one class do not.  While bulk flows, a session
+ * has up to LINK_BULK_MAX further connections for it, which the owner never sees.  CONTROL messages
+ * arrive in their order; BULK ones in any, also before CONTROL ones that were sent earlier.  None
+ * is lost unless the session ends.
  *
  * Threads: link_new(), link_free(), link_listen() are for the loop's thread; all else any thread
  * may call.  Callbacks come on the loop's thread, never from inside a call of ours, so a caller may
@@ -32,6 +35,8 @@
 #define LINK_DEAD_MS 45000
 #define LINK_QUEUE_BYTES_MAX (64u << 20) /* per session: beyond, the session is dropped */
 #define LINK_JOINER_BYTES 4096 /* that one who asks to join may send until it is let in */
+#define LINK_BULK_MAX 4 /* bulk connections of a session */
+#define LINK_BULK_IDLE_MS 10000 /* one that has carried nothing for so long is closed */
 #define LINK_RETRY_MIN_MS 500
 #define LINK_RETRY_MAX_MS 60000
 #define LINK_PER_ADDRESS_MAX 64 /* half-open ones from one address */
@@ -110,7 +115,7 @@ void link_pause(struct link *l, uint64_t session, uint64_t ms);
 /* down(why) follows soon; what was queued before is still delivered, for up to a second. */
 void link_close(struct link *l, uint64_t session, enum err why);
 struct link_stats {
-	uint64_t sent, received; /* bytes on the wire */
+	uint64_t sent, received; /* bytes on the wire, of all its connections */
 	uint64_t rtt_usec; /* of the last keepalive or 0 */
 };
 /* Other times than the constants above: for tests, right after link_new(). */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * link_impl.h - what the files of the link share; nobody else includes it
+ * link_impl.h - what the files of the link share; else only its tests include it
  *
  * Fields under "lock" are read and written with link.lock held; all others belong to the loop's
  * thread.  The lock is never held over a callback or a system call.
@@ -33,17 +33,33 @@ enum conn_state {
 	CONN_DEAD /* waits for libuv to let go */
 };
 
+struct bulk { /* of a bulk connection; the stages are explained in bulk.c */
+	enum { BULK_NONE, BULK_NEW, BULK_READY, BULK_LEAVING, BULK_ASKED, BULK_LEFT } stage;
+	bool owes; /* it has taken messages, and the peer has not said that they came */
+	uint64_t used_ms;
+};
+struct bulks { /* of a session */
+	struct conn *at[LINK_BULK_MAX]; /* also those being dialled; NULL: none */
+	uint64_t since_ms, bytes; /* of bulk, both ways */
+	uint64_t next_ms, wait_ms; /* none is dialled before; the back-off */
+	unsigned turn; /* which connection is heard first after a pause */
+};
+
 struct keep;
-struct conn {
+struct conn { /* a session's control connection, which stands for it, or one for its bulk */
 	struct conn *next, *prev; /* link.conns, oldest first */
 	struct link *link;
 	uint64_t id; /* serial * LINK_SESSIONS_MAX + slot */
 	enum conn_state state;
 	bool dialled, joining, knocked, announced; /* announced: up() was called, down() is due */
-	bool writing, shut;
+	bool writing, shut, held; /* held: not read, because of a pause */
 	uint32_t folder;
 	struct device_id who;
 	struct keep *keep; /* of a dial; NULL when it was forgotten */
+	struct conn *session; /* of a bulk connection; NULL: this is none */
+	struct bulk bulk;
+	struct bulks bulks;
+	uint8_t hash[NOISE_HASH]; /* of its handshake, once it is up */
 	char addr[LINK_ADDR_TEXT];
 	struct budget_source from;
 	uv_tcp_t tcp;
@@ -58,9 +74,10 @@ struct conn {
 	uint8_t *batch; /* FLOW_BATCH bytes, from link's spare ones while there is something to
 			   write */
 	uint64_t born_ms, heard_ms, pinged_ms, wrote_ms;
-	uint64_t paused_ms; /* nothing is read until then; 0: it is */
+	uint64_t paused_ms; /* nothing of the session is heard until then; 0: it is */
 	bool ping_open; /* sent and not answered */
-	atomic_size_t queued;
+	uint64_t pings; /* that came */
+	atomic_size_t queued; /* on all connections of the session */
 	atomic_bool stranger; /* it asks to join, and the owner has at most refused */
 	atomic_int doom; /* enum err: of a failure found where no callback may be made */
 	_Atomic uint64_t sent, received, rtt_usec;
@@ -116,6 +133,7 @@ struct link {
 	struct hello_self self;
 	struct rng rng;
 	struct link_times times;
+	unsigned bulk_max, bulk_idle_ms; /* LINK_BULK_MAX, LINK_BULK_IDLE_MS; less in tests */
 	struct budget handshakes;
 	uv_async_t wake;
 	uv_timer_t timer;
@@ -160,14 +178,22 @@ void link_run(struct link *l); /* see to the dirty ones */
 bool link_here(const struct link *l); /* on the loop's thread */
 
 /* ---- conn.c ---- */
-/* A connection over a new socket; NULL: no slot or memory.  Dials give a keep. */
-struct conn *conn_new(struct link *l, struct keep *k, const char *addr);
+/* A connection over a new socket; NULL: no slot or memory.  Dials give a keep, or the session
+ * whose bulk connection it is to be. */
+struct conn *conn_new(struct link *l, struct keep *k, struct conn *session, const char *addr);
+static inline struct conn *conn_session(struct conn *c)
+{
+	return c->session ? c->session : c;
+}
 void conn_accept(struct listener *from);
 void conn_dial(struct conn *c, const struct sockaddr *to);
 /* Loop's thread, not inside a call of the owner's: end it, telling the owner what it must know. */
 void conn_end(struct conn *c, enum err why);
-/* Write what is queued, as far as the socket takes it. */
+/* Where no callback may be made: the loop ends it as soon as it is back at its top. */
+void conn_doom(struct conn *c, enum err why);
+void conn_wake(struct conn *c); /* conn_dirty() follows, from the top of the loop */
 void conn_tune(struct conn *c); /* for a session; a stranger is not worth the calls */
+/* Write what is queued, as far as the socket takes it, and those of its bulk connections. */
 void conn_flush(struct conn *c);
 /* What link_send() and link_close() left to do; may end it. */
 void conn_dirty(struct conn *c);
@@ -176,9 +202,22 @@ uint64_t conn_tick(struct conn *c, uint64_t now);
 bool conn_half_open(const struct conn *c);
 /* A PING or PONG is seen to and said to be ours; the owner never sees one. */
 enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours) MUST_USE;
+/* Whether it is, or is to be, the control connection with that device about that folder. */
+bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who);
 struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who); /* up */
 /* Up, or still delivering: a dial now would make the other side give that session up. */
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who);
+
+/* ---- bulk.c: but for bulk_tick(), none makes a callback ---- */
+/* So much bulk goes or came over c, of either kind: its session may dial one more. */
+void bulk_flows(struct conn *c, size_t bytes);
+/* A third message asks for a bulk connection.  ERR_CLOSED: no such session; ERR_FULL. */
+enum err bulk_attach(struct conn *c) MUST_USE;
+void bulk_ended(struct conn *c, enum err why); /* a bulk connection, whose session is there */
+/* c, of either kind, is not writing: it gets what is next for it, of bulk or of its leave. */
+void bulk_feed(struct conn *c);
+bool bulk_any_up(const struct conn *s); /* whether the session has one beyond its handshake */
+uint64_t bulk_tick(struct conn *c, uint64_t now); /* conn_tick() of one that is up */
 
 /* ---- meet.c: errors end the connection ---- */
 enum err meet_write(struct conn *c) MUST_USE; /* our next handshake message */

@@ -10,6 +10,7 @@
  *  - the lower one refuses while a session it dialled itself is younger than a handshake may last,
  *    since the third message may then be of a dial that its sender has given up;
  *  - any other session that was there is replaced: its other end would not dial if it still had it.
+ * A bulk connection has the same handshake and none of these rules: bulk.c says if it may stay.
  *
  * Loop thread; called by conn.c.
  */
@@ -26,6 +27,8 @@ static enum err begin(struct conn *c)
 		return fail(ERR_NOMEM);
 	rng_bytes(&c->link->rng, e_secret, sizeof(e_secret));
 	hello_init(c->hello, &c->link->self, c->dialled, e_secret);
+	if (c->session)
+		hello_attach(c->hello, c->session->hash);
 	explicit_bzero(e_secret, sizeof(e_secret));
 	return ERR_OK;
 }
@@ -59,17 +62,31 @@ static void give_up_dials(struct conn *c)
 
 	for (struct conn *o = l->conns; o; o = next) {
 		next = o->next;
-		bool dial = o->dialled && o->state < CONN_UP && o->folder == c->folder &&
-			    memcmp(o->who.b, c->who.b, sizeof(c->who.b)) == 0;
+		bool dial = o->dialled && o->state < CONN_UP && conn_is_with(o, c->folder, &c->who);
 		if (dial && o != c)
 			conn_end(o, ERR_OK);
 	}
 }
 
+/* Its session may have been closed while it was dialled. */
+static enum err come_up_bulk(struct conn *c)
+{
+	struct link *l = c->link;
+	struct conn *s = c->session;
+
+	if (s->state != CONN_UP)
+		return fail(ERR_CLOSED);
+	c->bulk = (struct bulk){.stage = BULK_NEW, .used_ms = c->born_ms};
+	atomic_fetch_add_explicit(&s->sent, c->sent, memory_order_relaxed);
+	atomic_fetch_add_explicit(&s->received, c->received, memory_order_relaxed);
+	link_arm(l, c->born_ms + MIN(l->bulk_idle_ms, l->times.dead_ms));
+	conn_flush(c);
+	return ERR_OK;
+}
+
 static enum err come_up(struct conn *c)
 {
 	struct link *l = c->link;
-	uint8_t hash[NOISE_HASH];
 	uint8_t *room = realloc(c->read, CONN_READ_UP);
 
 	if (!room)
@@ -77,13 +94,15 @@ static enum err come_up(struct conn *c)
 	c->read = room;
 	c->read_room = CONN_READ_UP;
 	conn_tune(c);
-	memcpy(hash, c->hello->noise.h, NOISE_HASH);
+	memcpy(c->hash, c->hello->noise.h, NOISE_HASH);
 	c->hello = hello_free(c->hello);
 	l->half_open -= conn_half_open(c);
 	c->state = CONN_UP;
-	c->announced = true;
 	c->born_ms = c->heard_ms = c->pinged_ms = uv_now(l->loop);
 	c->out.ping_due = true; /* the answer the dialler waits for, and a first round trip */
+	if (c->session)
+		return come_up_bulk(c);
+	c->announced = true;
 	pthread_mutex_lock(&l->lock);
 	c->open = true;
 	pthread_mutex_unlock(&l->lock);
@@ -100,7 +119,7 @@ static enum err come_up(struct conn *c)
 			     .dialled = c->dialled,
 			     .joining = c->joining,
 			     .addr = c->addr};
-	memcpy(up.hash, hash, sizeof(up.hash));
+	memcpy(up.hash, c->hash, sizeof(up.hash));
 	l->ops.up(l->ops.arg, &up);
 	return ERR_OK;
 }
@@ -120,8 +139,7 @@ static bool settle(struct conn *c)
 	if (old && old->dialled && lower(l, &c->who) && now - old->born_ms < l->times.half_open_ms)
 		return false;
 	for (struct conn *o = l->conns; o; o = o->next) {
-		bool crossing = o->state == CONN_WAITING && o->folder == c->folder &&
-				memcmp(o->who.b, c->who.b, sizeof(c->who.b)) == 0;
+		bool crossing = o->state == CONN_WAITING && conn_is_with(o, c->folder, &c->who);
 		if (crossing && lower(l, &c->who))
 			return false;
 	}
@@ -130,12 +148,12 @@ static bool settle(struct conn *c)
 	return true;
 }
 
-static enum err third_came(struct conn *c)
+/* Whether the device that has dialled gets a session. */
+static enum err let_in(struct conn *c)
 {
 	struct link *l = c->link;
 	bool found = false;
 
-	c->who = c->hello->peer;
 	c->joining = c->hello->joining;
 	c->stranger = c->joining;
 	if (memcmp(c->who.b, l->self.device.b, sizeof(c->who.b)) == 0)
@@ -152,11 +170,18 @@ static enum err third_came(struct conn *c)
 	uint32_t folder = c->folder;
 	if (!l->ops.authorise(l->ops.arg, folder, &c->who, c->joining))
 		return fail(ERR_REFUSED);
-	if (!settle(c))
-		return fail(ERR_EXIST);
-	struct noise_cipher *in = &c->in.cipher, *out = &c->out.cipher;
+	return settle(c) ? ERR_OK : fail(ERR_EXIST);
+}
+
+static enum err third_came(struct conn *c)
+{
 	uint8_t hash[NOISE_HASH];
-	noise_split(&c->hello->noise, out, in, hash);
+
+	c->who = c->hello->peer;
+	enum err e = c->hello->bulk ? bulk_attach(c) : let_in(c);
+	if (e)
+		return e;
+	noise_split(&c->hello->noise, &c->out.cipher, &c->in.cipher, hash);
 	return come_up(c);
 }
 
@@ -169,10 +194,9 @@ static enum err second_came(struct conn *c)
 		c->who = c->hello->peer;
 	if (memcmp(c->hello->peer.b, c->who.b, sizeof(c->who.b)) != 0)
 		return fail(ERR_FORGED); /* not the device we want */
-	for (struct conn *o = l->conns; o; o = o->next)
-		if (o != c && o->folder == c->folder &&
-		    (o->state == CONN_UP || o->state == CONN_WAITING) &&
-		    memcmp(o->who.b, c->who.b, sizeof(c->who.b)) == 0)
+	for (struct conn *o = l->conns; o && !c->session; o = o->next)
+		if (o != c && (o->state == CONN_UP || o->state == CONN_WAITING) &&
+		    conn_is_with(o, c->folder, &c->who))
 			return fail(ERR_EXIST); /* another way to it was faster */
 	enum err e = meet_write(c);
 	if (e)

@@ -37,6 +37,13 @@ EXTRA_DIST += \
 	tests/vectors/wire-refuse.hex \
 	tests/vectors/wire-vector.hex \
 	tests/vectors/wire-need.hex tests/vectors/wire-offer.hex tests/vectors/wire-want.hex
+check_PROGRAMS += tests/unit/test_bulk
+TESTS += tests/unit/test_bulk
+tests_unit_test_bulk_SOURCES = tests/unit/test_bulk.c tests/unit/linkworld.c \
+	tests/unit/linkworld.h
+tests_unit_test_bulk_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_bulk_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_bulk_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_pairing
 TESTS += tests/unit/test_pairing
 tests_unit_test_pairing_SOURCES = tests/unit/test_pairing.c

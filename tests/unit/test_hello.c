@@ -199,6 +199,30 @@ static void test_certificate_of_another(void **state)
 	two_fini(&t);
 }
 
+/* A bulk connection names one session of one folder, is none itself, and cannot ask to join. */
+static void test_bulk_names_its_session(void **state)
+{
+	const uint8_t session[NOISE_HASH] = {1}, older[NOISE_HASH] = {1, [NOISE_HASH - 1] = 1};
+
+	(void)state;
+	for (int joining = 0; joining < 2; joining++) {
+		struct two t;
+		two_init(&t);
+		hello_attach(&t.side[0], session);
+		assert_int_equal(step(&t, 0, -1), ERR_OK);
+		assert_int_equal(step(&t, 1, -1), ERR_OK);
+		wr_reset(&t.out);
+		assert_int_equal(hello_write(&t.side[0], &folder, joining, &t.out), ERR_OK);
+		enum err e = hello_read(&t.side[1], (struct bytes){t.out.at + 2, HELLO_THIRD});
+		assert_int_equal(e, joining ? ERR_MALFORMED : ERR_OK);
+		assert_int_equal(hello_attaches(&t.side[1], &folder, session), !joining);
+		assert_false(hello_attaches(&t.side[1], &folder, older));
+		assert_false(hello_attaches(&t.side[1], &other, session));
+		assert_false(hello_names(&t.side[1], &folder));
+		two_fini(&t);
+	}
+}
+
 static void test_lengths(void **state)
 {
 	static uint8_t zeros[HELLO_MAX];
@@ -223,6 +247,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(test_both_learn_who),
 		cmocka_unit_test(test_every_byte_counts),
 		cmocka_unit_test(test_certificate_of_another),
+		cmocka_unit_test(test_bulk_names_its_session),
 		cmocka_unit_test(test_lengths),
 	};
 

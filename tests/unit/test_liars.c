@@ -71,22 +71,26 @@ static void raw_write(struct world *w, int fd, const void *from, size_t len)
 struct liar { /* a member that goes through the handshake with A and then says what it likes */
 	int fd;
 	struct noise_cipher out, in;
+	uint8_t hash[NOISE_HASH];
 };
 
-static struct liar liar_comes(struct world *w, uint8_t seed_byte, bool joining)
+/* session: the hash of the one whose bulk connection this is to be, or NULL. */
+static struct liar liar_greets(struct world *w, uint8_t seed_byte, bool joining,
+			       const uint8_t *session)
 {
 	struct liar liar;
 	struct sign_pair pair;
 	struct hello_self self;
 	struct hello *h = calloc(1, sizeof(*h));
 	struct wr out = {0};
-	uint8_t seed[32], in[HELLO_MAX + 2], hash[NOISE_HASH];
-	int ups = w->a.ups;
+	uint8_t seed[32], in[HELLO_MAX + 2];
 
 	memset(seed, seed_byte, sizeof(seed));
 	sign_pair_init(&pair, seed);
 	assert_int_equal(hello_self_init(&self, &pair), ERR_OK);
 	hello_init(h, &self, true, seed);
+	if (session)
+		hello_attach(h, session);
 	liar.fd = raw_connect(w, w->a.port, "127.0.0.1");
 	assert_int_equal(hello_write(h, &w->folder, false, &out), ERR_OK);
 	raw_write(w, liar.fd, out.at, out.len);
@@ -95,11 +99,19 @@ static struct liar liar_comes(struct world *w, uint8_t seed_byte, bool joining)
 	wr_reset(&out);
 	assert_int_equal(hello_write(h, &w->folder, joining, &out), ERR_OK);
 	raw_write(w, liar.fd, out.at, out.len);
-	UNTIL(w, w->a.ups == ups + 1);
-	noise_split(&h->noise, &liar.out, &liar.in, hash);
-	assert_memory_equal(hash, w->a.hash, NOISE_HASH);
+	noise_split(&h->noise, &liar.out, &liar.in, liar.hash);
 	hello_free(h);
 	wr_fini(&out);
+	return liar;
+}
+
+static struct liar liar_comes(struct world *w, uint8_t seed_byte, bool joining)
+{
+	int ups = w->a.ups;
+	struct liar liar = liar_greets(w, seed_byte, joining, NULL);
+
+	UNTIL(w, w->a.ups == ups + 1);
+	assert_memory_equal(liar.hash, w->a.hash, NOISE_HASH);
 	return liar;
 }
 
@@ -450,6 +462,113 @@ static void test_joiners_say_little(void **state)
 	world_free(w);
 }
 
+/* Whether A takes it as a bulk connection of that session; if not, it is closed. */
+static bool liar_attaches(struct world *w, uint8_t seed_byte, const uint8_t *session,
+			  struct liar *ret)
+{
+	uint8_t ping;
+
+	*ret = liar_greets(w, seed_byte, false, session);
+	if (raw_read(w, ret->fd, &ping, 1))
+		return true;
+	close(ret->fd);
+	return false;
+}
+
+/* Bulk connections are for the device that has dialled the session, while it lasts, and few. */
+static void test_who_may_attach(void **state)
+{
+	struct world *w = world_new();
+	struct liar old = liar_meet(w, 26), bulk[LINK_BULK_MAX], no;
+
+	(void)state;
+	assert_false(liar_attaches(w, 27, old.hash, &no)); /* the hash is no secret */
+	for (size_t k = 0; k < LINK_BULK_MAX; k++) {
+		assert_true(liar_attaches(w, 26, old.hash, &bulk[k]));
+		assert_false(liar_attaches(w, 26, bulk[k].hash, &no));
+	}
+	assert_false(liar_attaches(w, 26, old.hash, &no));
+	assert_true(w->a.ups == 1 && w->a.downs == 0 && w->a.asked == 1);
+	struct liar newer = liar_meet(w, 26);
+	for (size_t k = 0; k < LINK_BULK_MAX; k++) {
+		assert_true(raw_closed(w, bulk[k].fd));
+		close(bulk[k].fd);
+	}
+	assert_false(liar_attaches(w, 26, old.hash, &no));
+	close(old.fd);
+	close(newer.fd);
+	UNTIL(w, w->a.downs == 2);
+	assert_false(liar_attaches(w, 26, newer.hash, &no));
+	world_free(w);
+
+	w = world_new();
+	world_pair(w);
+	assert_false(liar_attaches(w, 2, w->a.hash, &no)); /* B, which was dialled */
+	world_free(w);
+}
+
+static void test_joiners_get_no_bulk(void **state)
+{
+	struct world *w = world_new();
+	struct liar l = liar_comes(w, 28, true), bulk;
+
+	(void)state;
+	assert_false(liar_attaches(w, 28, l.hash, &bulk));
+	world_send(&w->a, LINK_CONTROL, WIRE_REFUSE, 10);
+	assert_false(liar_attaches(w, 28, l.hash, &bulk));
+	world_send(&w->a, LINK_CONTROL, WIRE_ROSTER, 10); /* it is let in, and has all to fetch */
+	assert_true(liar_attaches(w, 28, l.hash, &bulk));
+	close(bulk.fd);
+	close(l.fd);
+	world_free(w);
+}
+
+/* A lie on a bulk connection is a lie of the session; so is half a message its end. */
+static void test_lies_in_bulk(void **state)
+{
+	static const uint8_t good[] = {LINK_BULK, 0, 77}, control[] = {LINK_CONTROL, 0, 77},
+			     control_more[] = {LINK_CONTROL, 1, 77}, bad_class[] = {2, 0, 77},
+			     half[] = {LINK_BULK, 1, 77};
+	const struct bytes lies[] = {BYTES_OF(half), BYTES_OF(control), BYTES_OF(control_more),
+				     BYTES_OF(bad_class)};
+	struct world *w = world_new();
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(lies); k++) {
+		struct liar l = liar_meet(w, 29), bulk;
+		assert_true(liar_attaches(w, 29, l.hash, &bulk));
+		liar_frame(w, &bulk, BYTES_OF(good));
+		liar_frame(w, &bulk, lies[k]);
+		shutdown(bulk.fd, SHUT_WR);
+		UNTIL(w, w->a.downs == (int)k + 1);
+		assert_int_equal(w->a.down_why, k ? ERR_MALFORMED : ERR_CLOSED);
+		assert_int_equal(w->a.messages, k + 1);
+		close(bulk.fd);
+		close(l.fd);
+	}
+	world_free(w);
+}
+
+/* One on which the other side is never heard gets no message, so its end loses none. */
+static void test_silent_bulk_gets_nothing(void **state)
+{
+	struct world *w = world_new();
+	struct liar l = liar_meet(w, 30), bulk;
+	uint8_t in[1000];
+
+	(void)state;
+	assert_true(liar_attaches(w, 30, l.hash, &bulk));
+	world_send(&w->a, LINK_BULK, 100, sizeof(in));
+	assert_true(raw_read(w, l.fd, in, sizeof(in)));
+	close(bulk.fd);
+	UNTIL(w, w->a.link->count == 1);
+	world_send(&w->a, LINK_BULK, 100, sizeof(in));
+	assert_true(raw_read(w, l.fd, in, sizeof(in)));
+	assert_int_equal(w->a.downs, 0);
+	close(l.fd);
+	world_free(w);
+}
+
 static void test_promises_count(void **state)
 {
 	struct world *w = world_new();
@@ -500,6 +619,10 @@ int main(void)
 		cmocka_unit_test(test_conduct),
 		cmocka_unit_test(test_pauses),
 		cmocka_unit_test(test_joiners_say_little),
+		cmocka_unit_test(test_who_may_attach),
+		cmocka_unit_test(test_joiners_get_no_bulk),
+		cmocka_unit_test(test_lies_in_bulk),
+		cmocka_unit_test(test_silent_bulk_gets_nothing),
 		cmocka_unit_test(test_promises_count),
 		cmocka_unit_test(test_thinks_better_of_it),
 		cmocka_unit_test(test_peer_closes_mid_message),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_link.c - two honest devices on loopback: sessions, messages, threads, time, addresses */
 #include "linkworld.h"
+#include "sys/link_impl.h"
 #include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
@@ -122,6 +123,7 @@ static void test_classes_interleave(void **state)
 	uint64_t before = 0;
 
 	(void)state;
+	w->b.link->bulk_max = 0; /* both classes on one connection */
 	world_pair(w);
 	for (uint8_t k = 0; k < 4; k++)
 		world_send(&w->a, LINK_BULK, (uint8_t)(100 + k), WIRE_BYTES_MAX);
