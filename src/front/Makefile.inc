@@ -10,6 +10,7 @@ libfront_a_SOURCES = \
 	src/front/atime.c src/front/atime.h \
 	src/front/attach.c \
 	src/front/attrs.c src/front/attrs.h \
+	src/front/callers.c src/front/callers.h \
 	src/front/crew.c src/front/crew.h \
 	src/front/entries.c src/front/entries.h \
 	src/front/handles.c src/front/handles.h \
@@ -22,6 +23,7 @@ libfront_a_SOURCES = \
 	src/front/nodes_due.c src/front/nodes_hand.c src/front/nodes_plain.c \
 	src/front/numbers.c src/front/numbers.h \
 	src/front/notify.c src/front/notify.h \
+	src/front/paced.c src/front/paced.h \
 	src/front/parked.c src/front/parked.h \
 	src/front/poke.c src/front/poke.h \
 	src/front/poked.c src/front/poked.h \

@@ -183,8 +183,8 @@ static enum err open_mount(const char *dir, const char *folder, const struct mou
 	plain_name(folder, name, sizeof(name));
 	/* nosuid and nodev, also for root: who else may write here decides what stands in it */
 	(void)snprintf(options, sizeof(options),
-		       "fsname=peerfs:%s,subtype=peerfs,default_permissions,nosuid,nodev%s", name,
-		       o->allow_other ? ",allow_other" : "");
+		       "fsname=peerfs:%s,subtype=%s,default_permissions,nosuid,nodev%s", name,
+		       o->as_sshfs ? "sshfs" : "peerfs", o->allow_other ? ",allow_other" : "");
 	lib_text[0] = 0;
 	fuse_set_log_func(lib_log);
 	struct fuse_session *se = fuse_session_new(&args, &none, sizeof(none), NULL);

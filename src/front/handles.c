@@ -12,7 +12,9 @@
 #include "front/handles.h"
 #include "front/answer.h"
 #include "front/atime.h"
+#include "front/callers.h"
 #include "front/entries.h"
+#include "front/paced.h"
 #include "front/parked.h"
 #include "sys/clock.h"
 #include "sys/rand.h"
@@ -127,6 +129,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	}
 	nodes_note_handle(m->nodes, h, opened.version, mount_request_number());
 	__atomic_store_n(&h->write_only, (fi->flags & O_ACCMODE) == O_WRONLY, __ATOMIC_RELAXED);
+	__atomic_store_n(&h->opened_usec, clock_usec(), __ATOMIC_RELAXED);
 	fi->fh = h->number;
 	fi->keep_cache = keep;
 	*ret = h;
@@ -192,6 +195,15 @@ static bool note_access(struct mount *m, struct handle *h, const struct fuse_fil
 	       atime_read(m, h->is.inode);
 }
 
+void handles_opened(fuse_req_t req, const struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, fi);
+
+	if (fuse_reply_open(req, fi))
+		handles_close(m, h); /* the opener is gone; no release will come */
+}
+
 void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
@@ -215,10 +227,15 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	/* Of reads from pages that the kernel has kept nothing is heard here. */
 	if (!e && fi->keep_cache && !h->write && note_access(m, h, fi))
 		notify_attr_now(m->notify, nodeid);
+	const uint64_t now = clock_usec();
+	const uint64_t turn =
+		e || h->write ? now : callers_turn(m->callers, fuse_req_ctx(req)->pid, now);
 	if (e)
 		answer_error(req, e);
-	else if (fuse_reply_open(req, fi))
-		handles_close(m, h); /* the opener is gone; no release will come */
+	else if (turn > now)
+		paced_open(m->paced, req, fi, turn);
+	else
+		handles_opened(req, fi);
 }
 
 /* The name is there although the kernel thought it was not: it must look, and check permissions. */
@@ -288,7 +305,7 @@ void handles_read(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off,
 	(void)note_access(m, h, fi); /* the kernel asks for the time after any read */
 	struct parked_read r = {
 		.file = h->file, .off = (uint64_t)off, .len = (uint32_t)MIN(size, MOUNT_WRITE_MAX)};
-	parked_read(m->parked, req, &r);
+	parked_read(m->parked, req, h, &r);
 }
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): an atomic store writes to plain */

@@ -6,6 +6,8 @@
 #include "front/mount_impl.h"
 
 void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi);
+/* The answer to an open that has succeeded; any thread. */
+void handles_opened(fuse_req_t req, const struct fuse_file_info *fi);
 void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 		    struct fuse_file_info *fi);
 void handles_read(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off,

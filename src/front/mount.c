@@ -20,10 +20,12 @@
 #include "front/entries.h"
 #include "front/handles.h"
 #include "front/listing.h"
+#include "front/paced.h"
 #include "front/parked.h"
 #include "front/poke.h"
 #include "front/poked.h"
 #include "front/revive.h"
+#include "sys/clock.h"
 #include "sys/report.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -31,7 +33,6 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define BACKGROUND 4096 /* read-ahead in flight; the library's 12 would let absent files block */
 #define READAHEAD (1u << 20)
 
 /*
@@ -206,8 +207,8 @@ static void init(void *arg, struct fuse_conn_info *conn)
 		conn->want |= acl;
 	conn->max_write = MOUNT_WRITE_MAX;
 	conn->max_readahead = READAHEAD;
-	conn->max_background = BACKGROUND;
-	conn->congestion_threshold = BACKGROUND;
+	conn->max_background = MOUNT_BACKGROUND;
+	conn->congestion_threshold = MOUNT_BACKGROUND;
 	conn->time_gran = 1;
 }
 
@@ -353,6 +354,8 @@ static void mount_free(struct mount *m)
 	if (m->session)
 		fuse_session_destroy(m->session);
 	parked_free(m->parked);
+	paced_free(m->paced);
+	callers_free(m->callers);
 	nodes_free(m->nodes);
 	listing_fini(m);
 	numbers_fini(&m->open);
@@ -377,16 +380,18 @@ static enum err new_session(struct mount *m, int fd)
 	return n ? fail(n == -ENOMEM ? ERR_NOMEM : ERR_INVAL) : ERR_OK;
 }
 
-static enum err new_parts(struct mount *m, bool events)
+static enum err new_parts(struct mount *m, const struct mount_options *o)
 {
 	m->nodes = nodes_new();
-	if (!m->nodes)
+	m->callers = callers_new(o->polite, o->mass_read);
+	m->paced = paced_new(handles_opened);
+	if (!m->nodes || !m->callers || !m->paced)
 		return fail(ERR_NOMEM);
 	nodes_keep_ledger(m->nodes, m->ledger);
 	const struct notify_config c = {
 		.host = m->host, .nodes = m->nodes, .forget = forget, .expire = expire, .arg = m};
 	enum err e = notify_new(&c, &m->notify);
-	if (!e && events)
+	if (!e && o->events)
 		e = poke_new(m, &m->poke);
 	return e ? e : parked_new(m, &m->parked);
 }
@@ -488,6 +493,7 @@ static void stop_requests(struct mount *m)
 	poke_stop(m->poke);
 	notify_stop(m->notify);
 	crew_stop(m->crew);
+	paced_stop(m->paced);
 	if (m->ledger) /* what follows empties it */
 		ledger_head(m->ledger)->begin_len = 0;
 }
@@ -545,7 +551,7 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct rd 
 					 .rested = on_rested,
 					 .arg = m};
 
-	enum err e = new_parts(m, o->events);
+	enum err e = new_parts(m, o);
 	if (!e && o->state.len)
 		e = take_state(m, state);
 	if (e)
@@ -604,7 +610,9 @@ void mount_counts(struct mount *m, struct mount_counts *ret)
 		.names = c.names,
 		.handles = c.handles,
 		.parked = parked_count(m->parked),
+		.paced = paced_count(m->paced),
 	};
+	ret->slowed_count = callers_slowed(m->callers, clock_usec(), ret->slowed, MOUNT_SLOWED_MAX);
 	struct poke_counts p;
 	poke_counts(m->poke, &p);
 	ret->events = p.connected;

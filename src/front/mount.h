@@ -9,6 +9,7 @@
 #ifndef MOUNT_H
 #define MOUNT_H
 
+#include "front/callers.h"
 #include "front/ledger.h"
 #include "sys/host.h"
 
@@ -19,6 +20,9 @@ struct mount_options {
 	uint32_t uid, gid; /* owner = mounter: whose everything is */
 	bool privileged; /* mounted by root: device nodes, trusted xattrs */
 	bool events; /* programs that watch hear of changes from elsewhere (mount_poke()) */
+	bool as_sshfs; /* of that type, which desktops know to be remote */
+	const char *polite; /* callers_new() */
+	uint32_t mass_read; /* likewise: files_max */
 	struct bytes state; /* of mount_hand_over(), until mount_serve() returns: it has the rest */
 	/* To be kept, or NULL; outlives the mount.  One that a daemon has left has the rest, too.
 	 */
@@ -71,9 +75,13 @@ enum err mount_reopen(void *ledger, struct node *n) MUST_USE;
 /* Wait, for NOTIFY_WAIT_MS at most, until programs see what the daemon has changed by now. */
 void mount_wait_told(struct mount *m);
 const char *mount_dir(const struct mount *m);
+#define MOUNT_SLOWED_MAX 8
 struct mount_counts {
 	uint64_t nodes, names, handles; /* that are kept of what the kernel holds: nodes.h */
 	uint64_t parked; /* reads that wait for bytes */
+	uint64_t paced; /* opens that wait for their turn */
+	unsigned slowed_count;
+	struct caller slowed[MOUNT_SLOWED_MAX];
 	bool events; /* there is a peerfs-poke, and it is recognised */
 	uint64_t events_told, events_missed;
 };

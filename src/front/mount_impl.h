@@ -13,8 +13,10 @@
 #include <fuse_lowlevel.h>
 #include <pthread.h>
 
+struct callers;
 struct crew;
 struct listing;
+struct paced;
 struct parked;
 struct poke;
 struct mount {
@@ -22,6 +24,8 @@ struct mount {
 	struct nodes *nodes;
 	struct notify *notify;
 	struct parked *parked;
+	struct callers *callers;
+	struct paced *paced;
 	struct poke *poke; /* NULL: nobody is told of changes */
 	struct fuse_session *session;
 	bool preserve_owner, privileged;
@@ -53,6 +57,7 @@ struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind); /* by i
 /* How long the kernel may believe what it is told: for ever, since it is told of each change. */
 #define MOUNT_TIMEOUT (24 * 3600.0)
 #define MOUNT_WRITE_MAX (1u << 20) /* never less than before: mounts outlive the daemon */
+#define MOUNT_BACKGROUND 4096 /* read-ahead in flight; with the library's 12 absent files block */
 #define MOUNT_BLOCK 131072 /* st_blksize */
 
 #endif

@@ -41,7 +41,9 @@ static bool parse(char *line, struct mountinfo *ret)
 	char *minor = numbers ? strchr(numbers, ':') : NULL;
 	if (!word || !minor || !ret->on)
 		return false;
-	ret->ours = strcmp(word, "fuse.peerfs") == 0;
+	const char *source = strtok_r(NULL, " ", &save);
+	const bool named = source && strncmp(source, "peerfs:", strlen("peerfs:")) == 0;
+	ret->ours = strcmp(word, "fuse.peerfs") == 0 || (named && strcmp(word, "fuse.sshfs") == 0);
 	ret->number = strncmp(numbers, "0:", 2) == 0 ? (unsigned)strtoul(minor + 1, NULL, 10) : 0;
 	unescape(ret->on);
 	return true;

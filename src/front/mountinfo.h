@@ -10,7 +10,7 @@
 struct mountinfo {
 	unsigned number; /* the device's minor one; 0 for a real device */
 	char *on, *options; /* of this mount, not of its file system; borrowed */
-	bool ours; /* of our kind */
+	bool ours; /* of our kind, also when it goes by the type of sshfs */
 };
 /* Show each; of those on one directory the last covers the others.  Without the file: none. */
 void mountinfo_each(void (*show)(void *arg, const struct mountinfo *l), void *arg);

@@ -14,6 +14,8 @@
  */
 #include "front/parked.h"
 #include "front/answer.h"
+#include "front/callers.h"
+#include "sys/clock.h"
 #include "sys/suspect.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -72,34 +74,6 @@ static void buffer_give(struct parked *p, void *b, uint32_t len)
 	}
 	pthread_mutex_unlock(&p->lock);
 	free(b);
-}
-
-/*
- * Programs that read whole trees of contents that nobody asked for: their reads of absent bytes
- * fail at once instead of pulling the folder over the network.
- */
-static bool is_polite(pid_t pid)
-{
-	static const char *const names[] = {
-		"updatedb", "plocate",  "mlocate",    "baloo_file",      "baloo_file_extr",
-		"tumblerd", "localsea", "tracker-ex", "tracker-miner-f", "gnome-thumbnail",
-		"clamscan", "clamd",    "clamonacc"};
-	char path[32], comm[32];
-
-	(void)snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	ssize_t len = read(fd, comm, sizeof(comm) - 1);
-	close(fd);
-	if (len <= 0)
-		return false;
-	comm[len] = 0;
-	comm[strcspn(comm, "\n")] = 0;
-	for (size_t k = 0; k < ARRAY_LEN(names); k++)
-		if (strncmp(comm, names[k], strlen(names[k])) == 0)
-			return true;
-	return false;
 }
 
 static struct row **row_at(struct parked *p, uint64_t tag)
@@ -235,7 +209,18 @@ static void interrupted(fuse_req_t req, void *data)
 	free(w);
 }
 
-static void park(struct parked *p, fuse_req_t req, const struct parked_read *r)
+/* Whether the caller is polite; if not, the file counts against it, once. */
+static bool note_caller(struct parked *p, fuse_req_t req, struct handle *h)
+{
+	struct caller who;
+
+	callers_find(p->m->callers, fuse_req_ctx(req)->pid, &who);
+	if (!who.polite && !__atomic_exchange_n(&h->absent, true, __ATOMIC_RELAXED))
+		callers_count(p->m->callers, &who, clock_usec());
+	return who.polite;
+}
+
+static void park(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
 {
 	struct row *w = calloc(1, sizeof(*w));
 
@@ -247,7 +232,7 @@ static void park(struct parked *p, fuse_req_t req, const struct parked_read *r)
 	w->r = *r;
 	memcpy(w->request, mount_request(), sizeof(w->request));
 	w->state = BUSY;
-	bool polite = is_polite(fuse_req_ctx(req)->pid);
+	bool polite = note_caller(p, req, h);
 	pthread_mutex_lock(&p->lock);
 	w->tag = ++p->tag;
 	struct row **at = &p->bucket[w->tag % BUCKETS];
@@ -259,7 +244,7 @@ static void park(struct parked *p, fuse_req_t req, const struct parked_read *r)
 	row_run(p, w, polite);
 }
 
-void parked_read(struct parked *p, fuse_req_t req, const struct parked_read *r)
+void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
 {
 	uint32_t done = 0;
 	void *buf = buffer_take(p, r->len);
@@ -272,7 +257,7 @@ void parked_read(struct parked *p, fuse_req_t req, const struct parked_read *r)
 	if (buf)
 		buffer_give(p, buf, r->len);
 	if (e == ERR_AGAIN)
-		park(p, req, r);
+		park(p, req, h, r);
 	else if (e)
 		answer_error(req, e);
 }

@@ -23,8 +23,8 @@ struct parked_read {
 	uint64_t file, off;
 	uint32_t len;
 };
-/* Read and answer; now, or when the bytes come. */
-void parked_read(struct parked *p, fuse_req_t req, const struct parked_read *r);
+/* Read through h and answer; now, or when the bytes come. */
+void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r);
 void parked_again(struct parked *p, uint64_t tag, enum err err); /* the host's read_again() */
 void parked_rest(struct parked *p); /* the buffers that it keeps at hand go */
 uint64_t parked_count(struct parked *p);

@@ -170,6 +170,8 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 				  .gid = getegid(),
 				  .privileged = geteuid() == 0,
 				  .events = !c || c->inotify == CONF_YES,
+				  .polite = c ? c->polite : NULL,
+				  .mass_read = c ? c->mass_read : CONF_MASS_READ,
 				  .state = how->state};
 	struct mounted *m = calloc(1, sizeof(*m));
 

@@ -94,6 +94,7 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 					.gid = getegid(),
 					.privileged = geteuid() == 0,
 					.preserve_owner = is_set(p, name, "owner", "preserve"),
+					.as_sshfs = is_set(p, name, "desktop_remote", "yes"),
 					.allow_other = is_set(p, name, "others", "yes")};
 	char text[512];
 	int fd = -1;

@@ -176,6 +176,21 @@ static void show_forks(const json_t *list)
 	}
 }
 
+static void show_slowed(const json_t *list)
+{
+	const json_t *a;
+	size_t i;
+
+	json_array_foreach(list, i, a)
+	{
+		(void)fputs("  slowed: ", stdout);
+		put(text(a, "name"));
+		(void)printf(", process %" PRIu64 ", has read %" PRIu64
+			     " files that were not here: mass_read in peerfs.conf(5)\n",
+			     number(a, "pid"), number(a, "files"));
+	}
+}
+
 static void show_folder(const json_t *f)
 {
 	(void)putchar('\n');
@@ -207,6 +222,7 @@ static void show_folder(const json_t *f)
 	if (number(f, "reads_waiting"))
 		(void)printf("  %" PRIu64 " reads wait for other devices\n",
 			     number(f, "reads_waiting"));
+	show_slowed(json_object_get(f, "slowed"));
 	show_aside(json_object_get(f, "set_aside"));
 	show_aside_by(json_object_get(f, "set_aside_by"));
 	show_forks(json_object_get(f, "forks"));

@@ -254,6 +254,18 @@ static json_t *aside_by_json(const struct picture *p)
 	return list;
 }
 
+/* The processes that read too many absent files. */
+static json_t *slowed_json(const struct mount_counts *c)
+{
+	json_t *list = json_array();
+
+	for (const struct caller *who = c->slowed; who < c->slowed + c->slowed_count; who++)
+		(void)json_array_append_new(
+			list, json_pack("{s:o, s:i, s:o}", "name", tell_text(who->name), "pid",
+					(int)who->pid, "files", number(who->files)));
+	return list;
+}
+
 static json_t *folder_json(struct daemon *d, struct folder *f)
 {
 	struct folders_where where;
@@ -273,6 +285,8 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	(void)json_object_set_new(o, "mount", tell_text(where.dir));
 	(void)json_object_set_new(o, "last_mount", tell_text(where.remembered));
 	(void)json_object_set_new(o, "nodes", number(where.counts.nodes));
+	(void)json_object_set_new(o, "slowed", slowed_json(&where.counts));
+	(void)json_object_set_new(o, "opens_waiting", number(where.counts.paced));
 	(void)json_object_set_new(o, "inotify", json_boolean(where.counts.events));
 	(void)json_object_set_new(o, "inotify_told", number(where.counts.events_told));
 	(void)json_object_set_new(o, "inotify_missed", number(where.counts.events_missed));

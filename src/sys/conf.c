@@ -189,6 +189,11 @@ static void store(struct parse *p, const struct conf_key *k, void *base, const c
 		if (!ok)
 			say(p, "%s = %s: give an absolute path", k->name, value);
 		break;
+	case PROGRAMS:
+		ok = !strchr(value, '/');
+		if (!ok)
+			say(p, "%s = %s: give names of programs, not paths", k->name, value);
+		break;
 	case NUMBER:
 		ok = len >= 1 && len <= 9 && strspn(value, "0123456789") == len;
 		number = ok ? (uint32_t)strtoul(value, NULL, 10) : 0;

@@ -19,6 +19,7 @@
 #define CONF_FOLDERS_MAX 256
 #define CONF_FOLDER_NAME_MAX 64
 #define CONF_PORT 27182 /* where a device listens unless told otherwise; of beacons, always */
+#define CONF_MASS_READ 20000 /* for folders without a section; as in the table of keys */
 #define CONF_WHY 512 /* room that fits each error text */
 
 enum conf_owner { CONF_OWNER_MOUNTER = 0, CONF_OWNER_PRESERVE };
@@ -34,6 +35,9 @@ struct conf_folder {
 	uint32_t owner; /* enum conf_owner */
 	uint32_t others; /* enum conf_yes: other users may come into the mount */
 	uint32_t inotify; /* enum conf_yes: programs hear of changes from elsewhere */
+	char polite[CONF_TEXT]; /* comma list of programs, or "" */
+	uint32_t mass_read; /* absent files a minute, of one process; 0: any number */
+	uint32_t desktop_remote; /* enum conf_yes */
 };
 struct conf {
 	uint32_t given;

@@ -5,7 +5,7 @@
 
 #include "sys/conf.h"
 
-enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, NUMBER, CHOICE };
+enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, NUMBER, CHOICE };
 struct conf_key {
 	const char *section, *name;
 	enum conf_kind kind;

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * callers.h - the processes that read absent bytes: which are polite, which read too many files
+ *
+ * A request names the thread that made it; /proc tells the rest.  One that cannot be seen there is
+ * neither polite nor counted.  Any thread; times are those of clock_usec().
+ */
+#ifndef CALLERS_H
+#define CALLERS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#define CALLERS_NAME 16 /* the kernel keeps 15 bytes of a program's name */
+#define CALLERS_MAX 64 /* processes that are counted at a time; the one with fewest makes room */
+#define CALLERS_MINUTE_USEC UINT64_C(60000000)
+
+struct caller {
+	pid_t pid; /* of the process; 0: unknown */
+	char name[CALLERS_NAME];
+	bool polite; /* its reads of absent bytes fail at once instead of fetching */
+	uint64_t files; /* callers_slowed(): since the minute began in which it read too many */
+};
+
+struct callers;
+/* polite: names beside the built-in ones, separated by commas, or NULL; copied.  files_max: absent
+ * files a minute that one process may read; 0: any number.  NULL: no memory. */
+struct callers *callers_new(const char *polite, uint32_t files_max);
+void callers_free(struct callers *c); /* accepts NULL */
+
+/* Whose thread that is.  It is polite by its own name or by that of its process. */
+void callers_find(const struct callers *c, pid_t thread, struct caller *ret);
+/* It has met one more absent file.  With too many it is slowed, until it has met none for a minute.
+ */
+void callers_count(struct callers *c, const struct caller *who, uint64_t now);
+/* When that thread may have the file that it opens: now, unless its process is slowed, whose opens
+ * take turns, files_max a minute.  Costs nothing while nobody is. */
+uint64_t callers_turn(struct callers *c, pid_t thread, uint64_t now);
+/* Those that are slowed and still there, room at most; how many. */
+unsigned callers_slowed(struct callers *c, uint64_t now, struct caller *ret, unsigned room);
+
+#endif
