@@ -61,6 +61,9 @@ src/prog/peerfs.service: src/prog/peerfs.service.in Makefile
 		sed 's|[@]sbindir@|$(sbindir)|g; s|[@]bindir@|$(bindir)|g' $(srcdir)/src/prog/peerfs.service.in >$@.tmp && \
 		mv $@.tmp $@
 
+# updatedb has no directory for additions: this is for root to link, as peerfs(1) says.
+dist_pkgdata_DATA = src/prog/plocate-updatedb.conf
+
 # For scripts/check, which chooses among the tests.
 print-tests:
 	@echo $(TESTS)
