@@ -303,8 +303,10 @@ void handles_read(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off,
 	(void)nodeid;
 
 	(void)note_access(m, h, fi); /* the kernel asks for the time after any read */
-	struct parked_read r = {
-		.file = h->file, .off = (uint64_t)off, .len = (uint32_t)MIN(size, MOUNT_WRITE_MAX)};
+	struct parked_read r = {.file = h->file,
+				.off = (uint64_t)off,
+				.len = (uint32_t)MIN(size, MOUNT_WRITE_MAX),
+				.direct = fi->flags & O_DIRECT};
 	parked_read(m->parked, req, h, &r);
 }
 

@@ -6,6 +6,17 @@
  *	BUSY    a thread is asking the host, or has been told to ask again
  *	PARKED  the host has its tag and will call parked_again()
  *	READY   called: in the queue for our thread, which makes it BUSY again
+ *	FAILED  its time is over and it is answered; remembered for ECHO_USEC, outside the table
+ *
+ * Programs do not wait for a request but for a page, which the kernel reads ahead.  When that
+ * fails it tells nobody: each who waited asks for the page again, one after the other, and has the
+ * error of that request.  Two things follow.
+ *
+ *	- Such an echo fails at once, or a read would take read_timeout twice, and ten readers of
+ *	  one file eleven times.  Who has opened the file since the failure is no echo.
+ *	- A read-ahead can be refused without harm.  The kernel has only so many under way, and with
+ *	  all of them parked no read of a local file would get through; the second request is not
+ *	  counted among them.  It is for one page, or direct: by that the two are told apart.
  *
  * I1  a row leaves the table under the lock, by the one who then answers its request
  * I2  only a PARKED or READY row is taken by an interrupt; a BUSY one is marked, its thread answers
@@ -16,6 +27,7 @@
 #include "front/answer.h"
 #include "front/callers.h"
 #include "sys/clock.h"
+#include "sys/fdio.h"
 #include "sys/suspect.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -25,12 +37,15 @@
 
 #define BUCKETS 1024
 #define BUFFERS_KEPT 16
+#define ECHO_USEC 1000000
+#define USER_BACKGROUND "/sys/module/fuse/parameters/max_user_bgreq"
 
 enum state { BUSY, PARKED, READY };
 struct row {
 	struct row *chain; /* of its bucket */
-	struct row *next; /* READY: queue */
-	uint64_t tag;
+	struct row *next; /* READY, FAILED: queue */
+	uint64_t tag, nodeid;
+	uint64_t failed_at;
 	fuse_req_t req;
 	struct parked_read r;
 	uint8_t request[PARKED_REQUEST];
@@ -46,7 +61,10 @@ struct parked {
 	pthread_cond_t cond;
 	struct row *bucket[BUCKETS];
 	struct row *first, *last; /* READY */
+	struct row *failed, *failed_last; /* the oldest first */
 	uint64_t tag, count;
+	uint64_t crowd; /* with so many rows, read-ahead is refused */
+	size_t page;
 	bool stop;
 	void *spare[BUFFERS_KEPT]; /* MOUNT_WRITE_MAX bytes each: fresh memory is slow */
 	unsigned spares;
@@ -100,6 +118,55 @@ static void cancel(struct parked *p, uint64_t tag)
 	(void)!host_step(p->m->host, &ev);
 }
 
+/* Under the lock. */
+static void forget_failed(struct parked *p, uint64_t now)
+{
+	while (p->failed && p->failed->failed_at + ECHO_USEC <= now) {
+		struct row *w = p->failed;
+		p->failed = w->next;
+		free(w);
+	}
+}
+
+/* Answer a row that has left the table with an error; it is taken. */
+static void row_fail(struct parked *p, struct row *w, enum err e, bool waited)
+{
+	fuse_req_t req = w->req;
+
+	if (waited && !w->r.direct && (e == ERR_TIMEDOUT || e == ERR_UNREACHABLE)) {
+		pthread_mutex_lock(&p->lock); /* before the answer, which brings the echo */
+		w->err = e;
+		w->failed_at = clock_usec();
+		w->next = NULL;
+		*(p->failed ? &p->failed_last->next : &p->failed) = w;
+		p->failed_last = w;
+		pthread_mutex_unlock(&p->lock);
+	} else {
+		free(w);
+	}
+	answer_error(req, e);
+}
+
+/* Why a read of absent bytes is not to wait, if it is not. */
+static enum err refusal(struct parked *p, const struct handle *h, const struct parked_read *r)
+{
+	const uint64_t opened = __atomic_load_n(&h->opened_usec, __ATOMIC_RELAXED);
+	enum err e = ERR_OK;
+
+	if (r->direct)
+		return ERR_OK;
+	pthread_mutex_lock(&p->lock);
+	forget_failed(p, clock_usec());
+	for (const struct row *w = p->failed; w && !e; w = w->next)
+		if (w->nodeid == h->is.nodeid && opened < w->failed_at && r->off >= w->r.off &&
+		    r->off < w->r.off + w->r.len)
+			e = fail(w->err);
+	if (!e && r->len > p->page && p->count >= p->crowd)
+		e = fail(ERR_FULL);
+	pthread_mutex_unlock(&p->lock);
+	return e;
+}
+
 /* What became of a BUSY row after the host was asked, decided under the lock. */
 enum verdict { ANSWER, CANCEL, WAIT, ASK };
 static enum verdict row_decide(struct parked *p, struct row *w, enum err *e)
@@ -137,12 +204,12 @@ static void row_run(struct parked *p, struct row *w, bool polite)
 		v = row_decide(p, w, &e);
 		if (v == CANCEL)
 			cancel(p, w->tag);
-		if (v == CANCEL || (v == ANSWER && e))
-			answer_error(w->req, v == CANCEL ? ERR_CANCELED : e);
-		else if (v == ANSWER)
+		if (v == CANCEL || (v == ANSWER && e)) {
+			row_fail(p, w, v == CANCEL ? ERR_CANCELED : e, !polite);
+		} else if (v == ANSWER) {
 			(void)fuse_reply_buf(w->req, buf, done);
-		if (v == CANCEL || v == ANSWER)
 			free(w);
+		}
 		if (buf)
 			buffer_give(p, buf, r.len);
 	}
@@ -230,6 +297,7 @@ static void park(struct parked *p, fuse_req_t req, struct handle *h, const struc
 	}
 	w->req = req;
 	w->r = *r;
+	w->nodeid = h->is.nodeid;
 	memcpy(w->request, mount_request(), sizeof(w->request));
 	w->state = BUSY;
 	bool polite = note_caller(p, req, h);
@@ -256,10 +324,11 @@ void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struc
 		(void)fuse_reply_buf(req, buf, done);
 	if (buf)
 		buffer_give(p, buf, r->len);
-	if (e == ERR_AGAIN)
-		park(p, req, h, r);
+	const enum err refused = e == ERR_AGAIN ? refusal(p, h, r) : e;
+	if (refused)
+		answer_error(req, refused);
 	else if (e)
-		answer_error(req, e);
+		park(p, req, h, r);
 }
 
 static void *parked_thread(void *arg)
@@ -280,16 +349,25 @@ static void *parked_thread(void *arg)
 		if (e)
 			row_remove(p, w);
 		pthread_mutex_unlock(&p->lock);
-		if (e) {
-			answer_error(w->req, e);
-			free(w);
-		} else {
+		if (e)
+			row_fail(p, w, e, true);
+		else
 			row_run(p, w, false);
-		}
 		pthread_mutex_lock(&p->lock);
 	}
 	pthread_mutex_unlock(&p->lock);
 	return NULL;
+}
+
+/* The kernel grants no more than this to who is not root: about 330 for each GiB of memory. */
+static uint64_t background_granted(void)
+{
+	char text[16] = "";
+	auto_fd fd = open(USER_BACKGROUND, O_RDONLY | O_CLOEXEC);
+	const bool known = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0;
+
+	return known ? MIN(strtoul(text, NULL, 10), (unsigned long)MOUNT_BACKGROUND)
+		     : MOUNT_BACKGROUND;
 }
 
 enum err parked_new(struct mount *m, struct parked **ret)
@@ -300,6 +378,8 @@ enum err parked_new(struct mount *m, struct parked **ret)
 	if (!p)
 		return fail(ERR_NOMEM);
 	p->m = m;
+	p->crowd = background_granted() / 2;
+	p->page = (size_t)sysconf(_SC_PAGESIZE);
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
 	suspect_others(&all);
@@ -361,6 +441,7 @@ void parked_rest(struct parked *p)
 	pthread_mutex_lock(&p->lock);
 	while (p->spares)
 		free(p->spare[--p->spares]);
+	forget_failed(p, clock_usec());
 	pthread_mutex_unlock(&p->lock);
 }
 
@@ -369,6 +450,7 @@ void parked_free(struct parked *p)
 	if (!p)
 		return;
 	parked_rest(p);
+	forget_failed(p, UINT64_MAX);
 	pthread_cond_destroy(&p->cond);
 	pthread_mutex_destroy(&p->lock);
 	free(p);

@@ -22,6 +22,7 @@ void parked_free(struct parked *p); /* accepts NULL */
 struct parked_read {
 	uint64_t file, off;
 	uint32_t len;
+	bool direct; /* O_DIRECT: not for the kernel's pages */
 };
 /* Read through h and answer; now, or when the bytes come. */
 void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r);

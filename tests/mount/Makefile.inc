@@ -30,6 +30,8 @@ MOUNT_TESTS = tests/mount/conform.py tests/mount/preserve.py tests/mount/remount
 	tests/mount/two-caches.py tests/mount/two-brake.py tests/mount/two-clone.py tests/mount/chaos.py
 # Who is in a folder, and how they find each other.
 MOUNT_TESTS += tests/mount/two-roles.py tests/mount/two-nearby.py tests/mount/two-trust.py
+# Reads that wait, and programs that read all they find.
+MOUNT_TESTS += tests/mount/two-hang.py tests/mount/two-polite.py
 # Peers that attack.
 check_PROGRAMS += tests/mount/rogue
 tests_mount_rogue_SOURCES = tests/mount/rogue.c

@@ -1,0 +1,226 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""two-hang - whatever becomes of the devices that hold a file, nothing hangs
+
+No case looks at a clock.  Where reads may wait for an hour, what ends meanwhile has not waited for
+them; and a read has ended in its time if the daemon has let it wait once.
+"""
+
+import contextlib
+import errno
+import importlib
+import os
+import signal
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from devices import PATIENCE, eventually, pair, read, run, write  # noqa: E402
+
+nearby = importlib.import_module("two-nearby")
+HOUR = "3600"
+NEAR = os.urandom(300_000)
+
+# Each reader prints the errno that it got, or 0; a mapping gets a signal instead.
+READER = """
+import mmap, os, resource, sys, threading
+resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+how, *paths = sys.argv[1:]
+def one(fd):
+    try:
+        if how == "mapped":
+            mmap.mmap(fd, 0, prot=mmap.PROT_READ)[0]
+        os.readv(fd, [mmap.mmap(-1, 4096)])
+        os.write(1, b"0\\n")
+    except OSError as e:
+        os.write(1, b"%d\\n" % e.errno)
+threading.stack_size(1 << 18)
+for fd in [os.open(path, os.O_DIRECT * (how == "direct")) for path in paths]:
+    threading.Thread(target=one, args=[fd]).start()
+"""
+
+
+@contextlib.contextmanager
+def program(*args):
+    p = subprocess.Popen(args, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    try:
+        yield p
+    finally:
+        p.kill()
+        p.communicate(timeout=PATIENCE)
+
+
+def readers(how, *paths):
+    return program(sys.executable, "-c", READER, how, *paths)
+
+
+def errors(p):
+    return [int(word) for word in p.communicate(timeout=PATIENCE)[0].split()]
+
+
+@contextlib.contextmanager
+def stopped(device):
+    """Connected still, and silent."""
+    pid = device.pid()
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        eventually(lambda: b"(stopped)" in read(f"/proc/{pid}/status"), what="the stop")
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def cabled(make, read_timeout):
+    a, b, net = make("alpha", nearby.Machine), make("beta", nearby.Machine), nearby.switch()
+    a.plug(net, "192.0.2.1")
+    b.plug(net, "192.0.2.2")
+    b.run("config", "set", "folder.docs.read_timeout", read_timeout)
+    a.create()
+    b.join(a.invite())
+    return a, b
+
+
+def far(a, b, count, size=3000):
+    """Files that b sees and only a holds, beside one that b holds; their paths at b."""
+    write(b.path("near"), NEAR)
+    for k in range(count):
+        write(a.path(f"far{k}"), os.urandom(size))
+    paths = [b.path(f"far{k}") for k in range(count)]
+    eventually(lambda: all(os.path.getsize(p) == size for p in paths), what="the files", pause=0.05)
+    eventually(lambda: a.settled() and b.settled(), what="quiet")
+    return paths
+
+
+def waiting(device):
+    return device.status()["reads_waiting"]
+
+
+def life_goes_on(b, parked):
+    """While at least so many reads wait, before and after."""
+    eventually(lambda: waiting(b) >= parked, what=f"{parked} parked reads", pause=0.05)
+    for command in (["ls", "-lR", b.dir], ["df", b.dir], ["stat", "--cached=never", b.path("far0")],
+                    ["dd", "status=none", "iflag=nocache", "count=0", "if=" + b.path("near")],
+                    ["cp", b.path("near"), b.path("written")]):
+        subprocess.run(command, stdout=subprocess.DEVNULL, check=True, timeout=PATIENCE)
+    assert subprocess.check_output(["cat", b.path("near")], timeout=PATIENCE) == NEAR
+    assert waiting(b) >= parked
+    assert not parked or b"a read of" not in read(b.log), "those that wait now are others"
+
+
+def killed(p):
+    assert p.poll() is None
+    p.terminate()
+    assert p.wait(PATIENCE) == -signal.SIGTERM
+
+
+def a_thousand_parked(make):
+    """A peer is stopped: a thousand reads wait, hold up nobody, and end with their process."""
+    a, b = pair(make, read_timeout=HOUR)
+    paths = far(a, b, 1002)
+    with contextlib.ExitStack() as ends:
+        with stopped(a):
+            crowd = ends.enter_context(readers("plain", *paths[2:]))
+            others = [ends.enter_context(readers(how, path))
+                      for how, path in zip(("direct", "mapped"), paths)]
+            life_goes_on(b, 1002)
+            for p in crowd, *others:
+                killed(p)
+            before = waiting(b)
+            patient = ends.enter_context(readers("direct", paths[0]))
+            eventually(lambda: waiting(b) > before, what="one more")
+        assert errors(patient) == [0]
+    eventually(lambda: waiting(b) == 0, what="the end of all")
+
+
+def more_than_the_kernel_sends(make):
+    """The kernel has only so many read-aheads under way: absent bytes do not get them all."""
+    a, b = pair(make, read_timeout=HOUR)
+    steps, step = 4200, 8192
+    path, = far(a, b, 1, steps * step)
+    advise = f"""import os, sys
+fd = os.open(sys.argv[1], os.O_RDONLY)
+for k in range({steps}):
+    os.posix_fadvise(fd, k * {step}, {step}, os.POSIX_FADV_WILLNEED)
+print(flush=True)
+os.write(1, os.pread(fd, {step}, {(steps - 1) * step}))"""
+    with contextlib.ExitStack() as ends:
+        with stopped(a):
+            p = ends.enter_context(program(sys.executable, "-c", advise, path))
+            nearby.expect(p.stdout, "\n")
+            life_goes_on(b, 1)
+            assert p.poll() is None  # whose read-ahead was refused waits like any other
+        assert p.communicate(timeout=PATIENCE)[0] == read(a.path("far0"))[-step:]
+
+
+def cable_pulled(make):
+    """In the middle of a file; the read waits alone, and goes on when the cable is back."""
+    a, b = cabled(make, HOUR)
+    path, = far(a, b, 1, 12 << 20)
+    with program("cat", path) as cat:  # which gets no further than its pipe lets it
+        first = os.read(cat.stdout.fileno(), 1)
+        a.unplug()
+        with subprocess.Popen(["cmp", "-i", "0:1", "-", a.path("far0")], stdin=cat.stdout) as rest:
+            try:
+                life_goes_on(b, 1)
+                assert cat.poll() is None
+                a.ip("link set eth0 up")
+                assert rest.wait(PATIENCE) == 0 and first == read(a.path("far0"))[:1]
+            finally:
+                rest.kill()
+
+
+def waits_once(b, paths, error):
+    """The kernel asks again for a page whose read-ahead has failed, for each who waits for it."""
+    with readers("plain", *[paths[0]] * 3) as plain, readers("direct", paths[1]) as direct, \
+            readers("mapped", paths[2]) as mapped:
+        assert errors(plain) == [error] * 3 and errors(direct) == [error]
+        assert mapped.wait(PATIENCE) == -signal.SIGBUS
+    lines = [os.path.basename(path).encode() + b" failed" for path in paths]
+    eventually(lambda: all(line in read(b.log) for line in lines), what="the reasons in the log")
+    assert [read(b.log).count(line) for line in lines] == [1, 1, 1], read(b.log)
+
+
+def ends_by_itself(make):
+    """After one read_timeout, with the reason; whoever opens the file then has a try of his own."""
+    a, b = cabled(make, "2")
+    paths = far(a, b, 3, 20_000)
+    with stopped(a):
+        waits_once(b, paths, errno.ETIMEDOUT)
+    assert read(paths[2]) == read(a.path("far2"))
+    paths = [path + "-again" for path in paths]  # nothing of these is wanted yet
+    for path in paths:
+        write(a.path(os.path.basename(path)), os.urandom(20_000))
+    eventually(lambda: all(os.path.getsize(path) for path in paths), what="more files")
+    a.unplug()
+    waits_once(b, paths, errno.ETIMEDOUT)
+
+
+def holder_killed(make):
+    """With nobody connected, read_timeout is not waited for."""
+    a, b = pair(make, read_timeout=HOUR)
+    paths = far(a, b, 3, 20_000)
+    a.kill()
+    eventually(lambda: b.connected() == 0, what="solitude")
+    waits_once(b, paths, errno.EHOSTUNREACH)
+    life_goes_on(b, 0)
+
+
+def daemon_killed(make):
+    """Under reads that wait: they end, nothing hangs in the dead mount, the next one works."""
+    a, b = pair(make, read_timeout=HOUR)
+    paths = far(a, b, 50)
+    with stopped(a), readers("plain", *paths) as p:
+        life_goes_on(b, 50)
+        b.kill()
+        got = errors(p)
+        assert len(got) == 50 and set(got) <= {errno.ENOTCONN, errno.ECONNABORTED}, got
+        for command in ["ls", "-lR"], ["df"], ["stat"]:
+            subprocess.run([*command, b.dir], capture_output=True, check=False, timeout=PATIENCE)
+    b.start()
+    eventually(lambda: b.connected() == 1, what="a connection")
+    assert read(b.path("near")) == NEAR and read(paths[0]) == read(a.path("far0"))
+
+
+if __name__ == "__main__":
+    run(a_thousand_parked, more_than_the_kernel_sends, cable_pulled, ends_by_itself, holder_killed,
+        daemon_killed)
