@@ -241,7 +241,11 @@ static void write_log(uint64_t count, uint64_t each, bool deep)
 	struct inode_id dir = INODE_ROOT;
 
 	while (r.op < (deep ? 2 * count : count))
-		if (deep || r.op % 2000 == 0)
+		if (deep &&
+		    r.head.seq >
+			    r.taken + 8) /* who must rest has room for few; none is sent again */
+			(void)hear();
+		else if (deep || r.op % 2000 == 0)
 			dir = make(TYPE_DIR, deep ? dir : INODE_ROOT, each);
 		else
 			(void)make(TYPE_FILE, dir, each);
