@@ -15,6 +15,13 @@ void ids_key_name(struct wr *w, struct name_id n)
 	wr_be64(w, n.h);
 }
 
+struct bytes ids_key(uint8_t key[INODE_ID_LEN], struct inode_id id)
+{
+	bytes_put_be64(key, id.inc);
+	bytes_put_be64(key + 8, id.op);
+	return (struct bytes){key, INODE_ID_LEN};
+}
+
 struct inode_id ids_rd_key_inode(struct rd *r)
 {
 	uint64_t inc = rd_be64(r);

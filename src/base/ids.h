@@ -98,6 +98,8 @@ static inline int name_id_compare(struct name_id a, struct name_id b)
 /* In keys: big-endian, so that bytes order as the ids do. */
 void ids_key_inode(struct wr *w, struct inode_id i);
 void ids_key_name(struct wr *w, struct name_id n);
+/* An inode as a key: they order as ids do.  The result is borrowed from key. */
+struct bytes ids_key(uint8_t key[INODE_ID_LEN], struct inode_id id);
 struct inode_id ids_rd_key_inode(struct rd *r);
 struct name_id ids_rd_key_name(struct rd *r);
 

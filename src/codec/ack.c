@@ -4,12 +4,13 @@
  *
  * Little-endian.
  *	0	4	magic	"PFSA"
- *	4	1	version	1
+ *	4	1	version	1; 2 with a promise
  *	5	32	folder
  *	37	32	device
  *	69	8	t	its clock
  *	77	32	roster	digest of the roster it holds
- *	109		held	vector: count u32, then inc u64, seq u64 each
+ *	109		promise	if so: terms 32, bundles 32, vector
+ *			held	vector: count u32, then inc u64, seq u64 each
  *			less	count u32, then inc u64, seq u64 each, ascending: entries of held
  *				that it does not acknowledge so far; seq is less, 0 for not at all
  *		64	signature over all before it
@@ -19,6 +20,7 @@
 #include "codec/ack.h"
 
 #define ACK_VERSION 1
+#define ACK_PROMISE 2 /* as that: it has one */
 
 static const uint8_t magic[4] = {'P', 'F', 'S', 'A'};
 
@@ -26,7 +28,8 @@ void ack_fini(struct ack *a)
 {
 	vector_unref(a->held);
 	vector_unref(a->acked);
-	a->held = a->acked = NULL;
+	vector_unref(a->promise.through);
+	a->promise.through = a->held = a->acked = NULL;
 }
 
 /* The entries of held that acked does not reach. */
@@ -55,11 +58,16 @@ void ack_encode(struct wr *w, const struct ack *a, const struct sign_pair *by)
 	assert(memcmp(&a->device, &by->pub, sizeof(a->device)) == 0);
 	assert(vector_covers(a->held, a->acked));
 	wr_raw(w, magic, sizeof(magic));
-	wr_u8(w, ACK_VERSION);
+	wr_u8(w, a->promise.through ? ACK_PROMISE : ACK_VERSION);
 	wr_raw(w, a->folder.b, sizeof(a->folder.b));
 	wr_raw(w, a->device.b, sizeof(a->device.b));
 	wr_u64(w, a->t);
 	wr_raw(w, a->roster.b, HASH_LEN);
+	if (a->promise.through) {
+		wr_raw(w, a->promise.terms.b, HASH_LEN);
+		wr_raw(w, a->promise.bundles.b, HASH_LEN);
+		vector_encode(w, a->promise.through);
+	}
 	vector_encode(w, a->held);
 	less_encode(w, a);
 	if (w->bad)
@@ -104,13 +112,20 @@ static enum err head_decode(struct rd *r, struct ack *a)
 
 	if (!mark || memcmp(mark, magic, sizeof(magic)) != 0)
 		return fail(ERR_MALFORMED);
-	if (!r->bad && version != ACK_VERSION)
+	if (!r->bad && version != ACK_VERSION && version != ACK_PROMISE)
 		return fail(ERR_VERSION);
 	rd_copy(r, a->folder.b, sizeof(a->folder.b));
 	rd_copy(r, a->device.b, sizeof(a->device.b));
 	a->t = rd_u64(r);
 	rd_copy(r, a->roster.b, HASH_LEN);
-	return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	if (r->bad || version != ACK_PROMISE)
+		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	struct vector *through;
+	rd_copy(r, a->promise.terms.b, HASH_LEN);
+	rd_copy(r, a->promise.bundles.b, HASH_LEN);
+	enum err e = vector_decode(r, &through);
+	a->promise.through = e ? NULL : through;
+	return e;
 }
 
 enum err ack_decode(struct bytes from, struct ack *ret)

@@ -13,8 +13,14 @@
 #include "codec/seal.h"
 
 #define ACK_HEAD_BYTES (4 + 1 + 32 + 32 + 8 + HASH_LEN)
-#define ACK_BYTES_MAX (ACK_HEAD_BYTES + 2 * (4 + VECTOR_MAX * 16) + SIG_LEN)
+#define ACK_BYTES_MAX (ACK_HEAD_BYTES + 2 * HASH_LEN + 3 * (4 + VECTOR_MAX * 16) + SIG_LEN)
 
+struct ack_promise { /* of a keeper: all contents that it is to keep are on its disk; core/keepers.h
+		      */
+	struct hash terms; /* of what has been said in the roster about keeping */
+	struct hash bundles; /* of the tags of the last bundles of through */
+	const struct vector *through; /* in the tree of this vector; NULL: there is no promise */
+};
 struct ack {
 	struct folder_id folder;
 	struct device_id device; /* whose it is */
@@ -22,6 +28,7 @@ struct ack {
 	struct hash roster; /* digest of the roster it holds */
 	struct vector *held; /* what it holds; owned by whoever decoded; NULL: empty */
 	struct vector *acked; /* likewise; held covers it */
+	struct ack_promise promise; /* its vector likewise */
 };
 /* Appends and signs; by is a->device. */
 void ack_encode(struct wr *w, const struct ack *a, const struct sign_pair *by);

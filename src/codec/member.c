@@ -136,6 +136,10 @@ static bool body_sound(const struct member_record *m)
 		return m->box.len >= BOX_OVERHEAD && m->box.len <= MEMBER_BOX_MAX;
 	case MEMBER_ADDR:
 		return subject_is_author(m) && addr_ok(m->text);
+	case MEMBER_KEEP:
+		return subject_is_author(m) && !inode_none(m->inode) && m->keeps <= 1;
+	case MEMBER_COPIES:
+		return subject_is_author(m) && m->copies > 0;
 	default:
 		return m->kind != 0;
 	}
@@ -169,7 +173,7 @@ static void box_encode(struct wr *w, struct bytes box)
 
 static void body_encode(struct wr *w, const struct member_record *m)
 {
-	if (m->kind < MEMBER_FOUND || m->kind > MEMBER_REJECT) {
+	if (m->kind < MEMBER_FOUND || m->kind > MEMBER_COPIES) {
 		wr_bytes(w, m->unknown);
 		return;
 	}
@@ -199,6 +203,14 @@ static void body_encode(struct wr *w, const struct member_record *m)
 	case MEMBER_KEYS:
 		wr_u32(w, m->epoch);
 		box_encode(w, m->box);
+		break;
+	case MEMBER_KEEP:
+		wr_u64(w, m->inode.inc);
+		wr_u64(w, m->inode.op);
+		wr_u8(w, m->keeps);
+		break;
+	case MEMBER_COPIES:
+		wr_u8(w, m->copies);
 		break;
 	default:
 		text_encode(w, m->text);
@@ -244,10 +256,12 @@ static struct bytes text_read(struct rd *r)
  *	ACCEPT, REJECT	vector: count 4, then incarnation 8 and sequence 8 each
  *	KEYS		epoch 4, box's length 2, box
  *	ADDR		length 1, addresses
+ *	KEEP		inode 16, all or none 1
+ *	COPIES		number 1
  */
 static enum err body_read(struct rd *r, struct member_record *m)
 {
-	if (m->kind < MEMBER_FOUND || m->kind > MEMBER_REJECT) {
+	if (m->kind < MEMBER_FOUND || m->kind > MEMBER_COPIES) {
 		m->unknown = rd_bytes(r, rd_left(r));
 		return ERR_OK;
 	}
@@ -274,6 +288,14 @@ static enum err body_read(struct rd *r, struct member_record *m)
 	case MEMBER_KEYS:
 		m->epoch = rd_u32(r);
 		m->box = rd_bytes(r, rd_u16(r));
+		return ERR_OK;
+	case MEMBER_KEEP:
+		m->inode.inc = rd_u64(r);
+		m->inode.op = rd_u64(r);
+		m->keeps = rd_u8(r);
+		return ERR_OK;
+	case MEMBER_COPIES:
+		m->copies = rd_u8(r);
 		return ERR_OK;
 	default:
 		m->text = text_read(r);

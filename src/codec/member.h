@@ -24,7 +24,9 @@ enum member_kind {
 	MEMBER_KEYS = 6, /* subject: for whom; epoch; box */
 	MEMBER_ADDR = 7, /* subject: itself; text: "host:port" list, by commas */
 	MEMBER_ACCEPT = 8, /* subject; vec: its bundles that a brake held go on up to there */
-	MEMBER_REJECT = 9 /* subject; vec: what is accepted of it; it begins a new incarnation */
+	MEMBER_REJECT = 9, /* subject; vec: what is accepted of it; it begins a new incarnation */
+	MEMBER_KEEP = 10, /* subject: itself; inode; keeps: all contents below it, or none */
+	MEMBER_COPIES = 11 /* subject: itself; copies: keepers that must have what a cache evicts */
 };
 #define MEMBER_PARENTS_MAX 16
 #define MEMBER_NAME_MAX 64 /* a device's or folder's name: 1..64 bytes UTF-8, no control, '/' */
@@ -43,6 +45,9 @@ struct member_record {
 	int64_t wall_ms;
 	uint8_t role; /* enum role */
 	uint32_t epoch;
+	struct inode_id inode;
+	uint8_t keeps; /* 0 or 1 */
+	uint8_t copies; /* 1 or more */
 	struct bytes name, text, box; /* borrowed */
 	struct bytes unknown; /* body of an unknown kind; borrowed */
 	struct hash token;

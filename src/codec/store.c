@@ -58,10 +58,16 @@ enum err journal_next(struct bytes rest, uint64_t at, struct bytes *payload)
  *	4	4	length	of the sealed bytes that follow
  *	8	32	name	BLAKE2b-256 of them
  */
+static bool pack_head_sound(const struct pack_head *h)
+{
+	return h->len > 0 &&
+	       (h->kind == PACK_VOID ||
+		(h->kind >= SEAL_CHUNK && h->kind <= SEAL_BUNDLE && h->len <= SEAL_BYTES_MAX));
+}
+
 void pack_head_encode(uint8_t to[PACK_HEAD], const struct pack_head *h)
 {
-	assert(h->kind >= SEAL_CHUNK && h->kind <= SEAL_BUNDLE);
-	assert(h->len > 0 && h->len <= SEAL_BYTES_MAX);
+	assert(pack_head_sound(h));
 	memcpy(to, pack_magic, sizeof(pack_magic));
 	to[2] = h->kind;
 	to[3] = 0;
@@ -80,9 +86,7 @@ enum err pack_head_decode(const uint8_t from[PACK_HEAD], struct pack_head *ret)
 	rd_copy(&r, h.name.b, HASH_LEN);
 	if (!mark || memcmp(mark, pack_magic, sizeof(pack_magic)) != 0 || pad != 0)
 		return fail(ERR_MALFORMED);
-	if (h.kind < SEAL_CHUNK || h.kind > SEAL_BUNDLE)
-		return fail(ERR_MALFORMED);
-	if (h.len == 0 || h.len > SEAL_BYTES_MAX)
+	if (!pack_head_sound(&h))
 		return fail(ERR_MALFORMED);
 	*ret = h;
 	return ERR_OK;

@@ -29,6 +29,7 @@ void journal_head(uint8_t head[JOURNAL_HEAD], uint64_t at, struct bytes payload)
 /* ERR_MALFORMED when the frame at offset at (rest of the file given) is not whole and sound. */
 enum err journal_next(struct bytes rest, uint64_t at, struct bytes *payload) MUST_USE;
 
+#define PACK_VOID 0x7f /* as a kind: bytes that were given up, of any length */
 struct pack_head {
 	uint8_t kind;
 	uint32_t len;

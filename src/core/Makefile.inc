@@ -38,7 +38,9 @@ libcore_a_SOURCES += \
 	src/core/extents.c src/core/extents.h \
 	src/core/pace.h src/core/source.c src/core/source.h \
 	src/core/pattern.c src/core/pattern.h src/core/supply.c src/core/supply.h \
-	src/core/node_pieces.c src/core/fetch.c src/core/fetch.h \
+	src/core/holding.c src/core/holding.h src/core/keepers.c src/core/keepers.h \
+	src/core/duty.c src/core/duty.h src/core/evict.c src/core/evict.h \
+	src/core/node_keep.c src/core/node_pieces.c src/core/fetch.c src/core/fetch.h \
 	src/core/log.c src/core/log.h src/core/log_impl.h \
 	src/core/log_accept.c src/core/log_arrivals.c src/core/log_dots.c src/core/log_fork.c \
 	src/core/log_incs.c src/core/log_meant.c src/core/log_split.c \

@@ -175,6 +175,7 @@ static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8
 	case J_DATE:
 	case J_HELD:
 	case J_BRAKE:
+	case J_PIN:
 	case J_PIECES:
 	default:
 		return fail(ERR_DAMAGED);

@@ -369,6 +369,9 @@ static void moves_add(struct view *v, struct moves *m, const struct dir_row *d)
 /* Carry out moves: all leave where they stood, then those that live come to stand anew. */
 static void settle(struct view *v, struct moves *m)
 {
+	/* Also under another name in the same parent: who walks through that may have passed it. */
+	for (uint32_t k = 0; k < m->count && v->hooks.touched; k++)
+		v->hooks.touched(v->hooks.arg, m->at[k].id);
 	for (uint32_t k = 0; k < m->count; k++)
 		if (m->at[k].live)
 			del_child(v, m->at[k].id, &m->at[k].from);

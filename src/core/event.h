@@ -12,6 +12,7 @@
 #include "codec/manifest.h"
 #include "codec/wire.h"
 #include "core/local.h"
+#include "core/pace.h"
 
 #define NODE_PEERS_MAX 256 /* sessions of one folder */
 #define NODE_PIECES_MAX 1024 /* pieces one read or seal step may touch */
@@ -86,6 +87,17 @@ enum event_kind {
 	EV_INVITE, /* invite: remember a token */
 	EV_ADMIT, /* member: change a role, remove, retire (roster records by this device) */
 	EV_ADDR, /* addr: announce this device's addresses if they changed */
+	EV_FETCH, /* hold.inode: all contents of that file or below that directory, once */
+	EV_PIN, /* hold.{inode, yes}: and from now on, and they stay; or no longer */
+	EV_KEEP, /* hold.{inode, yes}: likewise, and others may count on it; ERR_REFUSED, ERR_FULL
+		  */
+	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
+	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); ERR_NODATA: no other device keeps anything
+		   */
+	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
+		     */
+	EV_HEAL, /* ask once more for what is damaged */
+	EV_POLICY, /* policy */
 	EV_TICK
 };
 
@@ -263,6 +275,18 @@ struct event {
 			struct bytes text; /* "host:port,..." */
 		} addr;
 		struct {
+			struct inode_id inode; /* of a conflict copy: that of its file */
+			bool yes;
+			uint8_t copies; /* 1 or more */
+			uint64_t bytes;
+		} hold;
+		struct {
+			uint64_t up[PACE_CLASSES],
+				down[PACE_CLASSES]; /* of contents, bytes a second; 0: any */
+			bool no_room; /* on the disk, for what is pinned or kept */
+			bool dial; /* ACT_KEEP once more, for all */
+		} policy;
+		struct {
 			bool full; /* the disk: only what writes nothing is done */
 		} tick;
 		struct {
@@ -297,6 +321,8 @@ enum action_kind {
 		     none: it is no member any more, let it be */
 	ACT_JOINED, /* we are a member now, and hold the keys */
 	ACT_REFUSED, /* refused: our wish to join was refused */
+	ACT_FREE, /* stored: that piece of a pack is given up, once the rows no longer know it on
+		     disk */
 	ACT_REPORT /* report: something an operator should read */
 };
 struct action {
@@ -315,12 +341,14 @@ struct action {
 			uint64_t peer;
 			bool urgent; /* in order with the pieces that are */
 			bool durable; /* once the journal is, up to this step */
+			bool promise; /* and the packs */
 			uint8_t *message; /* owned by the action */
 			size_t len;
 		} send;
 		struct {
 			uint64_t peer, addr;
 			uint32_t len;
+			struct hash name; /* of ACT_FREE */
 			bool urgent; /* a piece: in order with the others that are, before all bulk
 				      */
 		} stored;

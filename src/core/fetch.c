@@ -383,6 +383,11 @@ static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct s
 	list_join(&f->asked, w, false);
 }
 
+bool fetch_is_wanted(const struct fetch *f, const struct hash *name)
+{
+	return find(f, name);
+}
+
 bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name, uint8_t *kind)
 {
 	const struct want *w = find(f, name);

@@ -52,6 +52,7 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for what it demanded */
 void fetch_drop_duties(struct fetch *f,
 		       struct step *s); /* what is not asked yet: WAITER_DUTY hears ERR_CANCELED */
+bool fetch_is_wanted(const struct fetch *f, const struct hash *name);
 bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name, uint8_t *kind);
 /* Before fetch_arrived() of a node: what that peer sends behind it unasked; len 0: nothing. */
 struct span fetch_below(const struct fetch *f, uint64_t peer, const struct hash *name);

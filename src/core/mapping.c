@@ -108,6 +108,20 @@ enum err mapping_has(struct kv *kv, const struct hash *name)
 	return mapping_piece(kv, name, &addr, &kind, &stored);
 }
 
+enum err mapping_drop_piece(struct kv *kv, struct step *s, const struct hash *name,
+			    uint32_t *stored)
+{
+	struct step_key k;
+	uint64_t addr;
+	uint8_t kind;
+	enum err e = mapping_piece(kv, name, &addr, &kind, stored);
+
+	name_key(&k, TABLE_PIECE, name);
+	if (!e && s)
+		e = step_free(s, name, addr, *stored);
+	return e ? e : kv_del(kv, step_key_view(&k));
+}
+
 enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct wr *to)
 {
 	for (uint32_t count = 0; count < most; count++) {
@@ -332,29 +346,36 @@ enum err mapping_range(struct kv *kv, const struct manifest *m, uint64_t off, ui
 	return err;
 }
 
+enum err mapping_count(struct kv *kv, const struct manifest *m, uint32_t looks,
+		       struct mapping_count *c)
+{
+	if (m->is_inline)
+		c->off = c->here = m->size;
+	for (; c->off < m->size && looks; looks--) {
+		struct entry e;
+		struct missing lacks;
+		uint64_t start;
+		enum err err = mapping_find(kv, m, c->off, &e, &start, &lacks);
+		if (err && err != ERR_AGAIN)
+			return err;
+		bool here = !err && (e.kind == ENTRY_HOLE || !mapping_has(kv, &e.name));
+		c->here += here ? e.len : 0;
+		c->off = start + e.len;
+	}
+	c->here = MIN(c->here, m->size); /* a node may hold more than its parent says */
+	return c->off < m->size ? ERR_AGAIN : ERR_OK;
+}
+
 /* A node may be named many times, so a few nodes can stand for more chunks than could ever be
  * looked at: what lies behind the first LOOKS_MAX is taken to be like them. */
 enum err mapping_local(struct kv *kv, const struct manifest *m, uint64_t *ret)
 {
-	uint64_t sum = m->is_inline ? m->size : 0;
-	uint64_t off = m->is_inline ? m->size : 0;
+	struct mapping_count c = {0, 0};
+	const enum err e = mapping_count(kv, m, LOOKS_MAX, &c);
 
-	for (uint32_t looks = 0; off < m->size; looks++) {
-		if (looks == LOOKS_MAX) {
-			*ret = sum >= off ? m->size : m->size / off * sum;
-			return ERR_OK;
-		}
-		struct entry e;
-		struct missing lacks;
-		uint64_t start;
-		enum err err = mapping_find(kv, m, off, &e, &start, &lacks);
-		if (err && err != ERR_AGAIN)
-			return err;
-		bool here = !err && (e.kind == ENTRY_HOLE || !mapping_has(kv, &e.name));
-		sum += here ? e.len : 0;
-		off = start + e.len;
-	}
-	*ret = MIN(sum, m->size); /* a node may hold more than its parent says */
+	if (e && e != ERR_AGAIN)
+		return e;
+	*ret = !e ? c.here : c.here >= c.off ? m->size : m->size / c.off * c.here;
 	return ERR_OK;
 }
 

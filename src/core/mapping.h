@@ -53,12 +53,22 @@ enum err mapping_walk(struct kv *kv, const struct manifest *m, struct mapping_wa
 /* How many bytes of a version are here; holes and inline bytes count as here. */
 enum err mapping_local(struct kv *kv, const struct manifest *m, uint64_t *ret) MUST_USE;
 
+struct mapping_count { /* zeroed at first */
+	uint64_t off, here;
+};
+/* The same without an estimate, so many chunks at a time.  ERR_AGAIN: there are more. */
+enum err mapping_count(struct kv *kv, const struct manifest *m, uint32_t looks,
+		       struct mapping_count *c) MUST_USE;
+
 enum err mapping_put_piece(struct kv *kv, const struct hash *name, uint8_t kind, uint64_t addr,
 			   uint32_t stored) MUST_USE;
 /* ERR_NOENT: not here. */
 enum err mapping_piece(struct kv *kv, const struct hash *name, uint64_t *addr, uint8_t *kind,
 		       uint32_t *stored) MUST_USE;
 enum err mapping_has(struct kv *kv, const struct hash *name) MUST_USE; /* likewise */
+/* It is here no more; with a step, ACT_FREE of its bytes.  ERR_NOENT. */
+enum err mapping_drop_piece(struct kv *kv, struct step *s, const struct hash *name,
+			    uint32_t *stored) MUST_USE;
 /* Append the names of up to most pieces that are here, those behind *after, which becomes the last
  * of them; zeros: from the first on.  ERR_NOMEM, ERR_IO. */
 enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct wr *to) MUST_USE;

@@ -96,6 +96,8 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 		reads_settled(n->reads, s, w.id, err);
 	else if (w.kind == WAITER_PEER)
 		node_pieces_relay(n, w.id, name);
+	else if (w.kind == WAITER_DUTY)
+		node_keep_settled(n, s, w.id, err);
 	else
 		content_settled(n->content, s, w.id, err);
 }
@@ -123,7 +125,7 @@ void node_note_date(struct node *n)
 static bool build(struct node *n)
 {
 	const struct view_hooks view = {n,          on_where, on_line, node_device,
-					on_changed, on_now,   on_also};
+					on_changed, on_now,   on_also, node_keep_touched};
 	const struct outbox_hooks outbox = {n, on_unsealed};
 	const struct fetch_hooks fetch = {n, on_settled};
 
@@ -142,7 +144,7 @@ static bool build(struct node *n)
 			   ? reads_new(n->content, n->fetch, n->ahead, n->config.read_timeout_ms)
 			   : NULL;
 	if (n->reads)
-		reads_names(n->reads, n->view);
+		reads_names(n->reads, n->view, node_keep_is_damaged, n);
 	n->spread = n->log && n->roster ? spread_new(n->log, n->roster) : NULL;
 	const struct stable_config stable = {n->kv,     n->log,           n->roster,
 					     n->spread, n->config.folder, &n->config.device};
@@ -151,7 +153,7 @@ static bool build(struct node *n)
 	n->mirror = (struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub};
 	if (n->log)
 		node_accept_rules(n);
-	return n->roster && n->reads && n->stable && n->brake && n->supply;
+	return n->roster && n->reads && n->stable && n->brake && n->supply && node_keep_build(n);
 }
 
 struct node *node_new(struct kv *kv, const struct node_config *c)
@@ -174,6 +176,7 @@ void node_free(struct node *n)
 {
 	if (!n)
 		return;
+	node_keep_fini(n);
 	supply_free(n->supply);
 	stable_free(n->stable);
 	vector_unref(n->tidy_seen);
@@ -403,6 +406,8 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 		return admit_replay(&n->step, body);
 	case J_BRAKE:
 		return brake_replay(n->brake, body);
+	case J_PIN:
+		return node_keep_replay_pin(n, body);
 	case J_WORK:
 	case J_WRITE:
 	case J_TRUNCATE:
@@ -486,12 +491,21 @@ static enum err apply_late(struct node *n)
 	return e;
 }
 
+static enum err on_start(struct node *n, const struct event *ev)
+{
+	enum err e = node_keep_begin(n);
+
+	n->moved = ev->start.moved;
+	node_net_keep_all(n);
+	return e ? e : node_begin(n);
+}
+
 static enum err on_tick(struct node *n, const struct event *ev)
 {
 	reads_tick(n->reads, &n->step);
 	n->waiting_due |= brake_tick(n->brake, n->now);
 	if (ev->tick.full)
-		return ERR_OK;
+		return evict_work(n->keep.evict, &n->step);
 	outbox_tick(n->outbox, &n->step);
 	spread_tick(n->spread, &n->step);
 	enum err e = n->waiting_due ? apply_late(n) : ERR_OK;
@@ -501,15 +515,46 @@ static enum err on_tick(struct node *n, const struct event *ev)
 		e = history_sweep(n->view, &n->sweep, n->step.now, n->step.wall_ms,
 				  n->config.keep_ms);
 	if (!e)
+		e = node_keep_tick(n);
+	if (!e)
 		e = node_tidy_tick(n);
 	return e ? e : content_tick(n->content, &n->step);
 }
 
 /* ---- the step ---- */
 
+static enum err dispatch_owner(struct node *n, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_INVITE:
+		return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
+	case EV_ADMIT:
+	case EV_ADDR:
+		return node_net_admin(n, ev);
+	case EV_START:
+		return on_start(n, ev);
+	case EV_CUT:
+		n->cut_all = true;
+		return content_cut_all(n->content, &n->step);
+	case EV_TICK:
+		return on_tick(n, ev);
+	case EV_FETCH:
+	case EV_PIN:
+	case EV_KEEP:
+	case EV_COPIES:
+	case EV_EVICT:
+	case EV_DAMAGED:
+	case EV_HEAL:
+	case EV_POLICY:
+		return node_keep(n, ev);
+	default:
+		return fail(ERR_INVAL);
+	}
+}
+
 static enum err dispatch(struct node *n, struct event *ev)
 {
-	switch (ev->kind) {
+	switch ((int)ev->kind) {
 	case EV_MAKE:
 	case EV_UNLINK:
 	case EV_RMDIR:
@@ -561,22 +606,8 @@ static enum err dispatch(struct node *n, struct event *ev)
 	case EV_OFFER:
 	case EV_LACK:
 		return node_net(n, ev);
-	case EV_INVITE:
-		return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
-	case EV_ADMIT:
-	case EV_ADDR:
-		return node_net_admin(n, ev);
-	case EV_START:
-		n->moved = ev->start.moved;
-		node_net_keep_all(n);
-		return node_begin(n);
-	case EV_CUT:
-		n->cut_all = true;
-		return content_cut_all(n->content, &n->step);
-	case EV_TICK:
-		return on_tick(n, ev);
 	default:
-		return fail(ERR_INVAL);
+		return dispatch_owner(n, ev);
 	}
 }
 
@@ -737,5 +768,5 @@ uint64_t node_deadline(const struct node *n)
 	if (n->started && n->config.keep_ms)
 		due = MIN(due, n->sweep.due_usec);
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
-	return MIN(due, spread_deadline(n->spread));
+	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));
 }

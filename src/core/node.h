@@ -172,6 +172,8 @@ struct node_member {
 	uint64_t aside; /* bundles of this device that it holds and has set aside */
 	uint64_t peer; /* session, if connected */
 	uint64_t fetched, served; /* bytes of pieces since start */
+	uint32_t wrong; /* of them, not what was asked for */
+	bool far; /* connected, and not on the local network */
 };
 uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max);
 /* Whether something is written into inode that is no version yet. */
@@ -179,6 +181,8 @@ bool node_is_written(struct node *n, struct inode_id inode);
 /* The name of the device behind an incarnation, as conflict copies have it, and whether it is this
  * one. */
 bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1]);
+struct device_id node_author_device(struct node *n, uint64_t inc); /* zeros: unknown */
+bool node_lacks_key(const struct node *n); /* for bundles that have come */
 /* How many bytes of contents that are known by their manifest are here; ERR_DAMAGED. */
 enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret) MUST_USE;
 /* mapping_names() and mapping_pieces().  The first: ERR_NOENT at the end; ERR_DAMAGED. */
@@ -216,9 +220,44 @@ uint64_t node_branch(struct node *n, uint64_t inc, uint32_t k);
 /* Which bundle is held under a number; zeros: none. */
 struct bundle_tag node_tag(struct node *n, struct where in);
 uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max);
-/* How much of a file's bytes is here; ERR_NOENT. */
+#define NODE_PARTS_MAX                                                                             \
+	64 /* of directories that are shown as one, so many are pinned or kept with it */
+struct node_holding { /* of a file; or, but for copies, of a directory */
+	uint32_t copies,
+		keepers; /* other devices that have promised it as it is; that are to keep it */
+	bool pinned, pinned_itself, kept; /* here */
+	bool busy; /* open, or being written */
+};
+void node_holding(struct node *n, struct inode_id id, struct node_holding *ret);
+enum node_holds { HOLDS_NOT, HOLDS_SHALL, HOLDS_COMPLETE };
+enum node_holds node_holds(struct node *n, struct inode_id id, const struct device_id *other);
+/* The names of those with HOLDS_COMPLETE, a line each, as many as fit into size > 0 with a NUL. */
+void node_holders(struct node *n, struct inode_id id, char *buf, size_t size);
+/* Whether a member that is connected knows of a file as it is here. */
+bool node_is_pushed(struct node *n, struct inode_id file);
+/* ERR_DAMAGED: a piece of a version was found so.  ERR_AGAIN: ask again; *off is 0 at first. */
+#define NODE_DAMAGE_LOOKS 4096
+enum err node_damaged(struct node *n, struct bytes manifest, uint64_t *off) MUST_USE;
+struct mapping_count;
+bool node_is_healing(struct node *n); /* a damaged piece is still being asked for */
+struct node_keeping { /* of the folder */
+	uint32_t wanted; /* copies */
+	uint32_t keepers, complete; /* other devices that keep something; that have everything */
+	uint32_t current; /* keepers that know the tree as it is here, and have their part of it */
+	bool keeps, no_room; /* this device */
+	bool fetching, errands, evicting; /* for pins and keeping; for EV_FETCH */
+	uint64_t pins;
+	uint64_t wants, damaged; /* pieces */
+	uint64_t lacking; /* files, pinned or kept, that nobody who is connected has */
+	uint64_t evicted; /* bytes, since the start */
+};
+void node_keeping(struct node *n, struct node_keeping *ret);
+/* How much of a file's bytes is here; of many gigabytes an estimate.  ERR_NOENT. */
+
 enum err node_residency(struct node *n, struct inode_id inode, uint64_t *local,
 			uint64_t *size) MUST_USE;
+/* The same of a version, exactly, a little in each call.  ERR_AGAIN: ask again; ERR_DAMAGED. */
+enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c) MUST_USE;
 /* Why a read of inode last failed; false if none did since start. */
 bool node_last_failure(struct node *n, struct inode_id inode, enum err *e, int64_t *wall_ms);
 const struct vector *node_vector(struct node *n); /* what is applied; borrowed */

@@ -479,6 +479,8 @@ enum err node_rebuild_end(struct node *n, struct actions *a)
 		all->notify = (struct change){.kind = CHANGE_ALL};
 	if (!e)
 		e = content_recheck(n->content, &n->step);
+	if (!e)
+		e = node_keep_begin(n);
 	step_report(&n->step, false,
 		    "what is accepted of other devices has changed: the tree was made again, %u "
 		    "bundles are set aside",

@@ -7,7 +7,10 @@
 
 #include "core/admit.h"
 #include "core/content.h"
+#include "core/duty.h"
+#include "core/evict.h"
 #include "core/history.h"
+#include "core/keepers.h"
 #include "core/mirror.h"
 #include "core/node.h"
 #include "core/notes.h"
@@ -20,6 +23,16 @@
 /* Of bundles that waited, in one step; and then one more. */
 #define NODE_APPLY_BYTES_MAX (4u << 20)
 
+enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTIES };
+struct node_keep { /* node_keep.c */
+	struct keepers *keepers;
+	struct duty *duties[DUTIES];
+	struct evict *evict;
+	uint64_t pins, damaged; /* rows */
+	bool keeps; /* this device does */
+	bool no_room;
+	const struct vector *promised; /* what was applied then; owned */
+};
 struct node {
 	struct kv *kv;
 	struct node_config config;
@@ -38,6 +51,7 @@ struct node {
 	struct supply *supply;
 	struct mirror mirror;
 	struct notes notes;
+	struct node_keep keep;
 	uint32_t epoch; /* to seal under, with have_keys */
 	bool have_keys, started;
 	bool admitted; /* it has keys, or is a helper, which needs none */
@@ -146,6 +160,25 @@ void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address,
 /* A record of this device with all heads as its parents. */
 enum err node_net_join_heads(struct node *n) MUST_USE;
 enum err node_net_apply_waiting(struct node *n) MUST_USE;
+/* A record of this device about itself.  ERR_REFUSED, ERR_FULL. */
+enum err node_net_say(struct node *n, struct member_record *m) MUST_USE;
+/* node_keep.c */
+bool node_keep_build(struct node *n); /* false: no memory */
+void node_keep_fini(struct node *n);
+enum err node_keep_replay_pin(struct node *n, struct bytes body) MUST_USE; /* J_PIN */
+enum err
+node_keep_begin(struct node *n) MUST_USE; /* at the start, and when the view was made again */
+enum err node_keep_roster(struct node *n) MUST_USE; /* it has grown */
+enum err node_keep(struct node *n, const struct event *ev) MUST_USE; /* EV_FETCH to EV_POLICY */
+void node_keep_touched(void *node, struct inode_id id); /* struct view_hooks */
+void node_keep_met(struct node *n); /* somebody new may be asked */
+void node_keep_settled(struct node *n, struct step *s, uint64_t waiter, enum err err);
+enum err node_keep_stored(struct node *n, const struct hash *name,
+			  uint64_t at) MUST_USE; /* a piece is */
+enum err node_keep_used(struct node *n, struct inode_id file) MUST_USE; /* it is opened */
+bool node_keep_is_damaged(void *node, const struct hash *name);
+enum err node_keep_tick(struct node *n) MUST_USE;
+uint64_t node_keep_deadline(const struct node *n);
 /* node_pieces.c */
 void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;

@@ -186,7 +186,8 @@ enum err node_open(struct node *n, struct event *ev)
 		return fail(ERR_ROFS);
 	if (ev->open.version.inc)
 		return open_version(n, ev);
-	return content_open(n->content, ev);
+	enum err e = node_keep_used(n, ev->open.inode);
+	return e ? e : content_open(n->content, ev);
 }
 
 static enum err change(struct node *n, struct event *ev)

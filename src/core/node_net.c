@@ -141,6 +141,8 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	spread_owe(n->spread);
 	if (!e)
 		e = node_accept_decided(n);
+	if (!e)
+		e = node_keep_roster(n);
 	node_accept_look(n);
 	n->decided = n->unsettled;
 	return e;
@@ -237,17 +239,21 @@ static enum err on_admit(struct node *n, const struct event *ev)
 	return e;
 }
 
-static enum err write_addr(struct node *n, struct bytes text)
+enum err node_net_say(struct node *n, struct member_record *m)
 {
-	struct member_record m = {
-		.kind = MEMBER_ADDR, .subject = n->config.device.pub, .text = text};
 	struct wr record = {0};
-	enum err e = roster_write(n->roster, &m, n->step.wall_ms, &record);
 
+	m->subject = n->config.device.pub;
+	enum err e = roster_write(n->roster, m, n->step.wall_ms, &record);
 	if (!e)
 		e = add_own(n, &record);
 	wr_fini(&record);
 	return e;
+}
+
+static enum err write_addr(struct node *n, struct bytes text)
+{
+	return node_net_say(n, &(struct member_record){.kind = MEMBER_ADDR, .text = text});
 }
 
 enum err node_net_join_heads(struct node *n)
@@ -321,6 +327,7 @@ static enum err on_up(struct node *n, const struct event *ev)
 static enum err on_down(struct node *n, uint64_t session)
 {
 	fetch_down(n->fetch, session);
+	reads_peer_gone(n->reads, &n->step);
 	spread_down(n->spread, session);
 	return ERR_OK;
 }

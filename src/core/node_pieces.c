@@ -8,6 +8,7 @@ void node_pieces_up(struct node *n, const struct peer *p)
 	const struct source s = source_of(p->session, p->class, blind, n->now);
 
 	fetch_up(n->fetch, &s);
+	node_keep_met(n);
 }
 
 /* ---- asked for ---- */
@@ -109,6 +110,8 @@ enum err node_pieces_came(struct node *n, const struct event *ev)
 	if (!e)
 		e = mapping_put_piece(n->kv, &ev->piece.name, ev->piece.kind, ev->piece.addr,
 				      ev->piece.stored);
+	if (!e)
+		e = node_keep_stored(n, &ev->piece.name, ev->piece.addr);
 	if (!e && is_node)
 		e = expect_below(n, ev);
 	if (e)

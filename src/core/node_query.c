@@ -2,6 +2,8 @@
 /* node_query.c - questions about a node; none changes anything.  Part of node.c (node_impl.h). */
 #include "core/node_impl.h"
 
+#define COUNT_LOOKS 512 /* at chunks, in one call: some milliseconds */
+
 struct view *node_view(struct node *n)
 {
 	return n->view;
@@ -172,6 +174,8 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->heard = p->greeted && vector_covers(log_held(n->log), p->theirs);
 		ret->fetched = p->fetched;
 		ret->served = p->served;
+		ret->wrong = p->wrong;
+		ret->far = p->class == PACE_OTHER;
 	}
 }
 
@@ -195,6 +199,19 @@ bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1])
 	return log_is_own(n->log, inc, &n->config.device.pub);
 }
 
+struct device_id node_author_device(struct node *n, uint64_t inc)
+{
+	struct device_id d = {{0}};
+
+	(void)log_device(n->log, inc, &d);
+	return d;
+}
+
+bool node_lacks_key(const struct node *n)
+{
+	return n->shut_told;
+}
+
 /* ---- figures ---- */
 
 void node_counts(struct node *n, struct node_counts *ret)
@@ -214,6 +231,14 @@ void node_counts(struct node *n, struct node_counts *ret)
 
 	if (view_forgetting(n->view, &f) == ERR_OK)
 		ret->removed = f.inodes;
+}
+
+enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c)
+{
+	struct manifest m;
+
+	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED)
+					     : mapping_count(n->kv, &m, COUNT_LOOKS, c);
 }
 
 enum err node_residency(struct node *n, struct inode_id inode, uint64_t *local, uint64_t *size)
@@ -292,7 +317,9 @@ bool node_writes(const struct event *ev)
 	return kind != EV_READ && kind != EV_READ_CANCEL && kind != EV_DOWN && kind != EV_WANT &&
 	       kind != EV_NO && kind != EV_CANCEL && kind != EV_UP && kind != EV_VECTOR &&
 	       kind != EV_ACK && kind != EV_OFFER && kind != EV_LACK && kind != EV_ACCESS &&
-	       kind != EV_RESERVE && kind != EV_NEED && kind != EV_WRONG_PIECE;
+	       kind != EV_RESERVE && kind != EV_NEED && kind != EV_WRONG_PIECE &&
+	       kind != EV_FETCH && kind != EV_EVICT && kind != EV_DAMAGED && kind != EV_HEAL &&
+	       kind != EV_POLICY;
 }
 
 /* What applying bundles that wait may write besides. */
@@ -323,6 +350,9 @@ static size_t room_of(const struct node *n, const struct event *ev)
 		return ROOM_STEP + ev->piece.plain.len;
 	case EV_ROSTER:
 		return ROOM_STEP + ROOM_KEYS + 2 * ev->message.bytes.len;
+	case EV_KEEP:
+		return NODE_PARTS_MAX * NODE_KEY_BYTES + ROOM_STEP + ROOM_KEYS;
+	case EV_COPIES:
 	case EV_ADMIT:
 	case EV_ADDR:
 	case EV_JOIN:

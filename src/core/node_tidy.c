@@ -109,7 +109,13 @@ enum err node_tidy_ack(struct node *n, const struct event *ev)
 
 	if (!e && (!p || p->joining || p->we_join || m.type != WIRE_ACK))
 		e = fail(ERR_MALFORMED);
-	return e ? e : stable_take(n->stable, &n->step, p, m.ack);
+	const uint64_t before = stable_withdrawals(n->stable);
+
+	if (!e)
+		e = stable_take(n->stable, &n->step, p, m.ack);
+	if (stable_withdrawals(n->stable) != before)
+		evict_doubt(n->keep.evict);
+	return e;
 }
 
 void node_tidy_note(struct node *n, const struct event *ev)

@@ -7,6 +7,8 @@
  *
  * Rows TABLE_NOTE, 'a', inode -> access time i64, change time i64
  *      TABLE_NOTE, 'r', inode -> the file's size then u64; for each range from u64, to u64
+ *      TABLE_NOTE, 'u', inode -> last opened i64
+ *      TABLE_NOTE, 's', the root -> last scrubbed i64, name up to which the next scrub has come
  */
 #include "core/notes.h"
 #include "base/rd.h"
@@ -14,7 +16,7 @@
 #include "core/tables.h"
 
 #define NOTE_KEY 18
-enum { TIMES = 'a', ROOM = 'r' };
+enum { TIMES = 'a', ROOM = 'r', USED = 'u', SCRUB = 's' };
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): it is written through w */
 static struct bytes key_of(uint8_t key[NOTE_KEY], uint8_t kind, struct inode_id i)
@@ -54,15 +56,69 @@ enum err notes_set_times(struct kv *kv, struct inode_id i, const struct notes_ti
 	return kv_put(kv, key_of(key, TIMES, i), wr_view(&w));
 }
 
-enum err notes_forget_times(struct kv *kv, struct inode_id i)
+enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret)
 {
 	uint8_t key[NOTE_KEY];
-	struct notes_times t;
+	struct bytes value;
 
-	enum err e = notes_times(kv, i, &t); /* most have none, and a deletion is a row, too */
+	enum err e = kv_get(kv, key_of(key, USED, i), &value);
+	if (e)
+		return e;
+	struct rd r = rd_of(value);
+	*ret = (int64_t)rd_u64(&r);
+	return ERR_OK;
+}
+
+enum err notes_set_used(struct kv *kv, struct inode_id i, int64_t ms)
+{
+	uint8_t key[NOTE_KEY], value[8];
+	struct wr w = {.at = value, .room = sizeof(value)};
+
+	wr_u64(&w, (uint64_t)ms);
+	return kv_put(kv, key_of(key, USED, i), wr_view(&w));
+}
+
+static enum err forget(struct kv *kv, uint8_t kind, struct inode_id i)
+{
+	uint8_t key[NOTE_KEY];
+	struct bytes value;
+
+	/* Most have none, and a deletion is a row, too. */
+	enum err e = kv_get(kv, key_of(key, kind, i), &value);
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
-	return kv_del(kv, key_of(key, TIMES, i));
+	return kv_del(kv, key_of(key, kind, i));
+}
+
+enum err notes_forget_times(struct kv *kv, struct inode_id i)
+{
+	enum err e = forget(kv, TIMES, i);
+
+	return e ? e : forget(kv, USED, i);
+}
+
+enum err notes_scrub(struct kv *kv, struct notes_scrub *ret)
+{
+	uint8_t key[NOTE_KEY];
+	struct bytes value;
+
+	enum err e = kv_get(kv, key_of(key, SCRUB, INODE_ROOT), &value);
+	if (e)
+		return e;
+	struct rd r = rd_of(value);
+	ret->ended_ms = (int64_t)rd_u64(&r);
+	rd_copy(&r, ret->after.b, HASH_LEN);
+	return ERR_OK;
+}
+
+enum err notes_set_scrub(struct kv *kv, const struct notes_scrub *s)
+{
+	uint8_t key[NOTE_KEY], value[8 + HASH_LEN];
+	struct wr w = {.at = value, .room = sizeof(value)};
+
+	wr_u64(&w, (uint64_t)s->ended_ms);
+	wr_raw(&w, s->after.b, HASH_LEN);
+	return kv_put(kv, key_of(key, SCRUB, INODE_ROOT), wr_view(&w));
 }
 
 /* ---- room ---- */

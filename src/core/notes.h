@@ -9,6 +9,7 @@
 #ifndef NOTES_H
 #define NOTES_H
 
+#include "base/hash.h"
 #include "base/ids.h"
 #include "core/kv.h"
 
@@ -29,7 +30,17 @@ struct notes_times { /* nanoseconds since 1970 */
 enum err notes_times(struct kv *kv, struct inode_id i,
 		     struct notes_times *ret) MUST_USE; /* NOENT */
 enum err notes_set_times(struct kv *kv, struct inode_id i, const struct notes_times *t) MUST_USE;
-enum err notes_forget_times(struct kv *kv, struct inode_id i) MUST_USE; /* none is fine */
+/* When it was last opened, in ms since 1970.  ERR_NOENT: *ret stays. */
+enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret) MUST_USE;
+enum err notes_set_used(struct kv *kv, struct inode_id i, int64_t ms) MUST_USE;
+enum err notes_forget_times(struct kv *kv, struct inode_id i) MUST_USE; /* both; none is fine */
+
+struct notes_scrub { /* of the folder */
+	int64_t ended_ms; /* when all had last been verified, since 1970 */
+	struct hash after; /* the next round has come so far; zeros: it has not begun */
+};
+enum err notes_scrub(struct kv *kv, struct notes_scrub *ret) MUST_USE; /* ERR_NOENT */
+enum err notes_set_scrub(struct kv *kv, const struct notes_scrub *s) MUST_USE;
 
 struct notes_file { /* as it is now, in bytes */
 	struct inode_id inode;

@@ -40,15 +40,18 @@ static uint32_t leap(struct pattern *p, struct span read, uint64_t size, struct 
 uint32_t pattern_read(struct pattern *p, struct span read, uint64_t size,
 		      struct span ret[PATTERN_STRIDES_MAX])
 {
-	if (read.off >= size)
+	/* The kernel sends several requests at once, and one that was parked comes again behind
+	 * later ones: a little out of order is in order. */
+	const uint64_t near = PATTERN_NEAR + (p->window > PATTERN_NEAR ? 2 * read.len : 0);
+
+	if (read.off >= size || (read.off >= p->low && read.off + read.len <= p->high))
 		return 0;
-	/* The kernel's read-ahead sends several requests at once: a little out of order is in
-	 * order. */
-	if (read.off > p->high + PATTERN_NEAR || read.off + PATTERN_NEAR < p->high)
+	if (read.off > p->high + near || read.off + read.len + PATTERN_NEAR < p->high ||
+	    read.off + PATTERN_NEAR < p->low)
 		return leap(p, read, size, ret);
 	p->low = MIN(p->low, read.off);
 	if (read.off + read.len <= p->high)
-		return 0; /* the same read again, once its bytes are here */
+		return 0;
 	p->high = read.off + read.len;
 	if (!p->window) {
 		p->window = PATTERN_NEAR;

@@ -12,6 +12,7 @@ struct parked {
 	uint64_t tag, deadline;
 	struct inode_id inode;
 	uint32_t lacks;
+	bool damaged; /* some of it was here */
 	struct parked *prev, *next;
 };
 struct failure {
@@ -29,6 +30,8 @@ struct reads {
 	struct failure failures[READS_FAILURES];
 	uint32_t failures_next;
 	struct view *names; /* NULL: none are told */
+	bool (*damaged)(void *arg, const struct hash *name); /* or NULL */
+	void *arg;
 	uint64_t said_since; /* lines to the log since then */
 	uint32_t said;
 	/* room for one call, which finds nothing in it */
@@ -51,9 +54,12 @@ struct reads *reads_new(struct content *c, struct fetch *f, struct ahead *a, uin
 	return r;
 }
 
-void reads_names(struct reads *r, struct view *names)
+void reads_names(struct reads *r, struct view *names,
+		 bool (*damaged)(void *arg, const struct hash *name), void *arg)
 {
 	r->names = names;
+	r->damaged = damaged;
+	r->arg = arg;
 }
 
 void reads_free(struct reads *r)
@@ -134,6 +140,7 @@ static void wake(struct reads *r, struct step *s, struct parked *p, enum err err
 {
 	struct action *a = step_act(s, ACT_READ_AGAIN);
 
+	err = err && p->damaged ? ERR_DAMAGED : err;
 	if (a) {
 		a->read.tag = p->tag;
 		a->read.err = err;
@@ -175,6 +182,7 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev, st
 		if (e)
 			break; /* asked again for the rest when these are here */
 		p->lacks++;
+		p->damaged |= r->damaged && r->damaged(r->arg, &sink->missing[k].name);
 	}
 	return ERR_AGAIN;
 }
@@ -209,8 +217,7 @@ static enum err fetch_ahead(struct reads *r, const struct event *ev, struct inod
 
 	if (!fetch_peers(r->fetch))
 		return ERR_OK;
-	if (ev->read.off == 0)
-		e = ahead_read(r->siblings, inode, absent);
+	e = ahead_read(r->siblings, inode, (struct span){ev->read.off, ev->read.len}, size, absent);
 	for (uint32_t k = 0; k < count && !e; k++) {
 		e = want_span(r, ev->read.file, spans[k], &known);
 		pattern_again_from(p, known);
@@ -265,6 +272,14 @@ void reads_settled(struct reads *r, struct step *s, uint64_t tag, enum err err)
 		return;
 	if (err || --p->lacks == 0)
 		wake(r, s, p, err);
+}
+
+void reads_peer_gone(struct reads *r, const struct step *s)
+{
+	for (struct parked *p = r->first; p && !fetch_peers(r->fetch); p = p->next) {
+		p->deadline = MIN(p->deadline, s->now + READS_ALONE_USEC);
+		r->due = MIN(r->due, p->deadline);
+	}
 }
 
 void reads_tick(struct reads *r, struct step *s)

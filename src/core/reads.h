@@ -21,13 +21,17 @@
 
 struct reads;
 struct reads *reads_new(struct content *c, struct fetch *f, struct ahead *a, uint32_t timeout_ms);
-void reads_names(struct reads *r, struct view *names); /* so that the log can name files */
+/* So that the log can name files; and a read of what was damaged here fails with ERR_DAMAGED. */
+void reads_names(struct reads *r, struct view *names,
+		 bool (*damaged)(void *arg, const struct hash *name), void *arg);
 void reads_free(struct reads *r); /* accepts NULL */
 /* EV_READ: fill in the pieces, or park (ERR_AGAIN). */
 enum err reads_read(struct reads *r, struct step *s, struct event *ev) MUST_USE;
 void reads_cancel(struct reads *r, uint64_t tag);
 void reads_settled(struct reads *r, struct step *s, uint64_t tag,
 		   enum err err); /* of WAITER_READ */
+void reads_peer_gone(struct reads *r,
+		     const struct step *s); /* if it was the last, none waits long */
 void reads_tick(struct reads *r, struct step *s);
 uint64_t reads_deadline(const struct reads *r);
 uint32_t reads_count(const struct reads *r);

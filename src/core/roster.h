@@ -39,6 +39,9 @@ enum err roster_load(struct roster *r) MUST_USE; /* from rows, after a start */
 enum err roster_add(struct roster *r, struct bytes record, bool *fresh) MUST_USE;
 /* All records, parents first: i from 0; false at the end.  Borrowed until the next add. */
 bool roster_record(struct roster *r, uint32_t i, struct bytes *ret);
+/* The records that count, in the one order, with their hashes; *k from 0.  NULL: no more. */
+const struct member_record *roster_next_said(const struct roster *r, uint32_t *k,
+					     struct hash *hash);
 void roster_digest(struct roster *r, struct hash *ret); /* of the set of heads */
 /* What this device's bundles name: the last record about it, in the one order, by which it has its
  * present role and which knows of all that limits it; if there is none, the last of all.  By the

@@ -18,6 +18,17 @@ bool roster_record(struct roster *r, uint32_t i, struct bytes *ret)
 
 /* Of the heads, one after another: who floods the roster must not find two sets with one digest, or
  * a removal could be kept from who holds the other. */
+const struct member_record *roster_next_said(const struct roster *r, uint32_t *k, struct hash *hash)
+{
+	while (*k < r->count) {
+		const struct record_held *h = &r->at[r->order[(*k)++]];
+		*hash = h->hash;
+		if (h->counts)
+			return &h->m;
+	}
+	return NULL;
+}
+
 void roster_digest(struct roster *r, struct hash *ret)
 {
 	if (!r->digest_known) { /* each greeting tells it */

@@ -62,11 +62,12 @@ void rows_store(struct view *v, struct bytes key, const struct bytes *value); /*
 
 /* Work, as view_work() counts it.  Beyond the limit of a trial v->bad is ERR_TOOBIG. */
 #define WORK_ROW 32 /* to look for a row; to compare two ids is 1 */
+void rows_overspent(struct view *v);
 static inline void rows_spend(struct view *v, uint64_t work)
 {
 	v->work += work;
 	if (v->work > v->work_max)
-		rows_fail(v, fail(ERR_TOOBIG));
+		rows_overspent(v);
 }
 /* rows_trial.c.  Unless its rows are kept, the caches are wrong at the end of a trial. */
 void rows_trial_begin(struct view *v, uint64_t work);

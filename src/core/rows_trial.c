@@ -15,6 +15,11 @@
 #define UNDO_TAIL 6
 #define UNDO_KEPT_MAX (1u << 20) /* bytes of room that wait for the next trial */
 
+void rows_overspent(struct view *v)
+{
+	rows_fail(v, fail(ERR_TOOBIG));
+}
+
 void rows_trial_begin(struct view *v, uint64_t work)
 {
 	assert(!v->trying && v->undo.len == 0);

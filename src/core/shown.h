@@ -41,6 +41,9 @@ struct view_hooks {
 	/* Further bundles in which the record of that dot travelled, too (a restored device makes
 	 * some again): the k-th, from 0.  May be NULL. */
 	bool (*also)(void *arg, struct dot dot, uint32_t k, struct where *ret);
+	/* A file may have other versions or names now, or a directory is in another.  May be NULL.
+	 */
+	void (*touched)(void *arg, struct inode_id id);
 };
 
 enum shown_kind { SHOWN_ROOT = 1, SHOWN_DIR, SHOWN_LINK, SHOWN_COPY };

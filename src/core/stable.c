@@ -31,6 +31,7 @@ struct said { /* by one device */
 	uint8_t *raw; /* the latest; owned */
 	size_t len;
 	uint64_t t, came_usec; /* of the latest; came: when it may be passed on at the earliest */
+	struct ack_promise promise; /* of the latest; owned */
 	struct ack oldest, latest; /* that do not count yet; held NULL: none */
 };
 struct talk { /* what a session has been told: the t of each entry's */
@@ -48,6 +49,8 @@ struct stable {
 	bool spoke; /* it did since the start */
 	uint64_t past_t; /* of one of its own that others have and it has not: rows were lost */
 	struct hash roster; /* digest, of the tick */
+	struct ack_promise promise; /* of this device, from now on; owned */
+	uint64_t withdrawals;
 };
 
 struct stable *stable_new(const struct stable_config *c)
@@ -67,12 +70,14 @@ void stable_free(struct stable *st)
 		return;
 	for (uint32_t k = 0; k < st->count; k++) {
 		vector_unref(st->said[k].known);
+		vector_unref(st->said[k].promise.through);
 		ack_fini(&st->said[k].oldest);
 		ack_fini(&st->said[k].latest);
 		free(st->said[k].raw);
 	}
 	for (uint32_t k = 0; k < st->talks_count; k++)
 		free(st->talks[k].told);
+	vector_unref(st->promise.through);
 	free(st->said);
 	free(st);
 }
@@ -103,6 +108,41 @@ static struct said *entry(struct stable *st, const struct device_id *d)
 	s = &st->said[st->count++];
 	*s = (struct said){.device = *d};
 	return s;
+}
+
+static void promise_set(struct ack_promise *to, const struct ack_promise *p)
+{
+	const struct vector *old = to->through;
+
+	*to = p ? *p : (struct ack_promise){.through = NULL};
+	vector_ref(to->through);
+	vector_unref(old);
+}
+
+static bool promise_equal(const struct ack_promise *a, const struct ack_promise *b)
+{
+	return memcmp(&a->terms, &b->terms, sizeof(a->terms)) == 0 &&
+	       memcmp(&a->bundles, &b->bundles, sizeof(a->bundles)) == 0;
+}
+
+void stable_promise(struct stable *st, const struct step *s, const struct ack_promise *p)
+{
+	if (!p && !st->promise.through)
+		return;
+	promise_set(&st->promise, p);
+	st->due = MIN(st->due, s->now);
+}
+
+uint64_t stable_withdrawals(const struct stable *st)
+{
+	return st->withdrawals;
+}
+
+const struct ack_promise *stable_promise_of(const struct stable *st, const struct device_id *by)
+{
+	const struct said *s = find(st, by);
+
+	return s && s->promise.through ? &s->promise : NULL;
 }
 
 /* ---- rows ---- */
@@ -136,6 +176,8 @@ static enum err keep(struct stable *st, struct said *s, struct bytes raw, struct
 	s->raw = copy;
 	s->len = raw.len;
 	s->t = take->t;
+	st->withdrawals += s->promise.through && !take->promise.through;
+	promise_set(&s->promise, &take->promise);
 	if (is_self(st, &s->device)) {
 		ack_fini(&s->latest); /* what this device says is compared with it, no more */
 		s->latest = *take;
@@ -167,6 +209,8 @@ static enum err load(void *arg, struct bytes key, struct bytes value)
 		return e == ERR_NOMEM || !e ? fail(ERR_NOMEM) : fail(ERR_DAMAGED);
 	}
 	s->known = known;
+	if (is_self(st, &d))
+		promise_set(&st->promise, &a.promise);
 	return keep(st, s, raw, &a);
 }
 
@@ -369,12 +413,15 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	const struct vector *held = log_held(st->c.log);
 	struct wr w = {0};
 
-	if (mine && mine->t > st->past_t && vector_equal(mine->latest.acked, acked) &&
+	const bool same = mine ? promise_equal(&mine->promise, &st->promise) : !st->promise.through;
+	const uint64_t soonest = st->said_usec + (same ? STABLE_SAY_USEC : STABLE_PROMISE_USEC);
+
+	if (mine && same && mine->t > st->past_t && vector_equal(mine->latest.acked, acked) &&
 	    short_logs(mine->latest.held, acked) == short_logs(held, acked) &&
 	    memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) == 0)
 		return ERR_OK;
-	if (st->spoke && s->now < st->said_usec + STABLE_SAY_USEC) {
-		st->due = MIN(st->due, st->said_usec + STABLE_SAY_USEC);
+	if (st->spoke && s->now < soonest) {
+		st->due = MIN(st->due, soonest);
 		return ERR_OK;
 	}
 	if (!mine)
@@ -384,6 +431,7 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	a.t = MAX(MAX(wall, st->past_t + 1), mine ? mine->t + 1 : 1);
 	a.held = held ? vector_ref(held) : vector_new(NULL, 0);
 	a.acked = acked ? vector_ref(acked) : vector_new(NULL, 0);
+	promise_set(&a.promise, &st->promise);
 	if (!mine || !a.held || !a.acked) {
 		ack_fini(&a);
 		return fail(ERR_NOMEM);
@@ -409,6 +457,7 @@ static enum err send(struct step *s, uint64_t session, const struct said *what, 
 	wire_encode(&w, &m);
 	a->send.peer = session;
 	a->send.durable = own;
+	a->send.promise = own && what->promise.through;
 	a->send.message = wr_take(&w, &a->send.len);
 	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
 }

@@ -18,6 +18,7 @@
 #define STABLE_RELAY_USEC                                                                          \
 	(20u * 1000 * 1000) /* after which one is passed on: as a rule its author                  \
 			       has told by then itself */
+#define STABLE_PROMISE_USEC (500u * 1000) /* between two with other promises */
 #define STABLE_SENDS_MAX 16 /* to one peer in one tick */
 
 struct stable;
@@ -44,6 +45,11 @@ void stable_stir(struct stable *st, const struct step *s, bool now);
  * *news: more may be stable than before. */
 enum err stable_tick(struct stable *st, struct step *s, const struct vector *acked,
 		     bool *news) MUST_USE;
+/* What this device promises from now on, as a keeper; NULL: nothing.  It is told soon. */
+void stable_promise(struct stable *st, const struct step *s, const struct ack_promise *p);
+/* The last that a member has made; NULL: none.  Borrowed until the next step. */
+const struct ack_promise *stable_promise_of(const struct stable *st, const struct device_id *by);
+uint64_t stable_withdrawals(const struct stable *st); /* of promises, since the start */
 uint64_t stable_deadline(const struct stable *st);
 /* How many bundles of this device a member has set aside, by what it said last. */
 uint64_t stable_aside(const struct stable *st, const struct device_id *by);

@@ -36,6 +36,18 @@ enum err step_send(struct step *s, uint64_t peer, const struct wire_message *m)
 	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
 }
 
+enum err step_free(struct step *s, const struct hash *name, uint64_t addr, uint32_t len)
+{
+	struct action *a = step_act(s, ACT_FREE);
+
+	if (!a)
+		return fail(ERR_NOMEM);
+	a->stored.name = *name;
+	a->stored.addr = addr;
+	a->stored.len = len;
+	return ERR_OK;
+}
+
 bool event_of_names(const struct wire_message *m, struct event *ev)
 {
 	static const enum event_kind kinds[] = {

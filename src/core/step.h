@@ -32,7 +32,8 @@ enum journal_kind {
 	J_LIFE = 19, /* operations are counted anew, in the same incarnation */
 	J_COPY = 20, /* a work goes on with contents that are stored */
 	J_PIECES = 21, /* of a version that is not sealed to its end yet */
-	J_UNCUT = 22 /* a version that cannot be sealed is written on */
+	J_UNCUT = 22, /* a version that cannot be sealed is written on */
+	J_PIN = 23 /* a file or directory is pinned, or no longer */
 };
 
 struct step {
@@ -49,6 +50,8 @@ struct step {
 struct action *step_act(struct step *s, enum action_kind kind);
 /* ACT_SEND of that message.  ERR_NOMEM. */
 enum err step_send(struct step *s, uint64_t peer, const struct wire_message *m) MUST_USE;
+enum err step_free(struct step *s, const struct hash *name, uint64_t addr,
+		   uint32_t len) MUST_USE; /* ACT_FREE; ERR_NOMEM */
 /* ACT_REPORT, printf-like. */
 void step_report(struct step *s, bool warn, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

@@ -143,6 +143,8 @@ static void follow_versions(struct view *v, const struct record *r, struct inode
 	v->old = false;
 	if (!cells_inode(v, id, &after))
 		return;
+	if (v->hooks.touched)
+		v->hooks.touched(v->hooks.arg, id);
 	stands_touch_names(v, &after);
 	bool flags = (before.heads_count > 1) != (after.heads_count > 1);
 	bool live = reg_live_name(v, id, NULL);
@@ -181,6 +183,8 @@ static enum err apply_link(struct view *v, const struct record *r, bool *done)
 			forget_follow(v, r->inode);
 		return v->bad;
 	}
+	if (i.type == TYPE_FILE && v->hooks.touched)
+		v->hooks.touched(v->hooks.arg, i.id);
 	if (i.type == TYPE_FILE && !r->link.has_place)
 		history_removed(v, r);
 	bool has = reg_current(v, &i, r->link.name, &after);

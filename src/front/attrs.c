@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
+#define OWN_TEXT 1024 /* bytes of a value of ours, its NUL included */
 #define OWN_PREFIX "user.peerfs."
 
 void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -274,6 +275,38 @@ static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int f
 	answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
 }
 
+/* Under the host's lock: what holds the contents that are shown under that id. */
+static struct inode_id file_of(struct node *n, struct inode_id id)
+{
+	struct shown s;
+
+	return !view_find(node_view(n), id, &s) && s.kind == SHOWN_COPY ? s.file : id;
+}
+
+/* Neither a pin nor an eviction is waited for. */
+static enum err set_pin(struct mount *m, fuse_ino_t nodeid, struct bytes value)
+{
+	const bool evicts = bytes_equal(value, bytes_text("evict"));
+	struct event ev = {
+		.kind = EV_PIN,
+		.hold = {.yes = bytes_equal(value, bytes_text("keep")), .bytes = UINT64_MAX}};
+	struct known k;
+
+	if (!evicts && !ev.hold.yes && !bytes_equal(value, bytes_text("auto")))
+		return fail(ERR_INVAL);
+	enum err e = answer_node(m, nodeid, &k);
+	if (e)
+		return e;
+	host_lock(m->host);
+	ev.hold.inode = file_of(host_node(m->host), k.inode);
+	host_unlock(m->host);
+	e = host_step(m->host, &ev);
+	ev.kind = EV_EVICT;
+	if (!e && evicts)
+		e = host_step(m->host, &ev);
+	return e == ERR_NODATA ? fail(ERR_PERM) : e;
+}
+
 void attrs_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const char *value,
 		    size_t size, int flags)
 {
@@ -283,6 +316,10 @@ void attrs_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const c
 	ev.xattr.value = (struct bytes){(const uint8_t *)value, size};
 	ev.xattr.create = flags & XATTR_CREATE;
 	ev.xattr.replace = flags & XATTR_REPLACE;
+	if (strcmp(name, OWN_PREFIX "pin") == 0) {
+		answer_error(req, set_pin(fuse_req_userdata(req), nodeid, ev.xattr.value));
+		return;
+	}
 	enum err e = namespace_ok(fuse_req_userdata(req), name);
 	if (!e && has_prefix(name, OWN_PREFIX))
 		e = fail(ERR_PERM);
@@ -322,6 +359,10 @@ static const char *state_of(struct node *n, const struct known *k, const struct 
 		return "local";
 	if (s->unsealed || !s->a.version.op)
 		return "pending";
+	uint64_t off = 0;
+	struct node_stat now; /* what s borrows has gone */
+	if (!node_stat(n, k->inode, 0, &now) && node_damaged(n, now.a.content, &off) == ERR_DAMAGED)
+		return "damaged";
 	if (node_residency(n, k->inode, &local, &size) || local == size)
 		return "local";
 	return local == 0 ? "remote" : "partial";
@@ -329,7 +370,7 @@ static const char *state_of(struct node *n, const struct known *k, const struct 
 
 /* The text of a name of ours; under the host's lock. */
 static enum err own_xattr(struct mount *m, const struct known *k, const char *name,
-			  struct bytes *ret, char buf[64])
+			  struct bytes *ret, char buf[OWN_TEXT])
 {
 	struct node *n = host_node(m->host);
 	uint64_t local = 0, size = 0;
@@ -339,13 +380,29 @@ static enum err own_xattr(struct mount *m, const struct known *k, const char *na
 	if (e)
 		return e;
 	if (strcmp(name, OWN_PREFIX "state") == 0) {
-		(void)snprintf(buf, 64, "%s", state_of(n, k, &s));
+		(void)snprintf(buf, OWN_TEXT, "%s", state_of(n, k, &s));
 	} else if (strcmp(name, OWN_PREFIX "local_bytes") == 0) {
 		if (s.a.type == TYPE_FILE && node_residency(n, k->inode, &local, &size))
 			local = 0;
-		(void)snprintf(buf, 64, "%" PRIu64, local);
+		(void)snprintf(buf, OWN_TEXT, "%" PRIu64, local);
 	} else if (strcmp(name, OWN_PREFIX "version") == 0) {
-		(void)snprintf(buf, 64, "%016" PRIx64 "-%" PRIu64, s.a.version.inc, s.a.version.op);
+		(void)snprintf(buf, OWN_TEXT, "%016" PRIx64 "-%" PRIu64, s.a.version.inc,
+			       s.a.version.op);
+	} else if (strcmp(name, OWN_PREFIX "progress") == 0) {
+		if (s.a.type == TYPE_FILE && node_residency(n, k->inode, &local, &size))
+			local = size = 0;
+		(void)snprintf(buf, OWN_TEXT, "%" PRIu64 "/%" PRIu64, local, size);
+	} else if (strcmp(name, OWN_PREFIX "author") == 0 && s.a.version.inc) {
+		(void)node_author(n, s.a.version.inc, buf);
+	} else if (strcmp(name, OWN_PREFIX "holders") == 0) {
+		node_holders(n, file_of(n, k->inode), buf, OWN_TEXT);
+	} else if (strcmp(name, OWN_PREFIX "pin") == 0) {
+		struct node_holding h;
+		node_holding(n, file_of(n, k->inode), &h);
+		(void)snprintf(buf, OWN_TEXT, "%s",
+			       h.pinned_itself ? "keep"
+			       : h.pinned      ? "inherited"
+					       : "auto");
 	} else {
 		return fail(ERR_NODATA);
 	}
@@ -358,7 +415,7 @@ void attrs_getxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, size_t 
 	struct mount *m = fuse_req_userdata(req);
 	struct bytes value = {NULL, 0};
 	uint8_t *copy = NULL;
-	char text[64];
+	char text[OWN_TEXT];
 	struct known k = {0};
 
 	enum err e = namespace_ok(m, name);

@@ -86,7 +86,9 @@ static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
 	(void)snprintf(path, sizeof(path), "/proc/%d/status", (int)thread);
 	auto_fd fd = open(path, O_RDONLY | O_CLOEXEC);
 	const ssize_t len = fd < 0 ? 0 : read(fd, text, sizeof(text) - 1);
-	text[MAX(len, 0)] = 0;
+	if (len <= 0)
+		return false;
+	text[len] = 0;
 	const char *number = strstr(text, group);
 	if (!number || strncmp(text, name, strlen(name)) != 0)
 		return false;

@@ -9,14 +9,16 @@ peerfs_SOURCES = \
 	src/prog/exits.c src/prog/exits.h \
 	src/prog/invite.c src/prog/invite.h \
 	src/prog/letgo.c src/prog/letgo.h \
+	src/prog/nearby.c src/prog/nearby.h \
 	src/prog/offline.c src/prog/offline.h \
 	src/prog/pair.c src/prog/pair.h \
 	src/prog/peerfs.c \
 	src/prog/point.c src/prog/point.h \
 	src/prog/prompt.c src/prog/prompt.h \
 	src/prog/qr.h \
+	src/prog/settings.c src/prog/settings.h \
 	src/prog/sheet.c src/prog/sheet.h \
-	src/prog/show.c src/prog/show.h \
+	src/prog/show.c src/prog/show.h src/prog/show_impl.h src/prog/show_nearby.c \
 	src/prog/tour.c src/prog/tour.h \
 	src/prog/undo.c src/prog/undo.h \
 	src/prog/unlock.c src/prog/unlock.h \
@@ -43,7 +45,9 @@ libdaemon_a_SOURCES = \
 	src/prog/manager.c src/prog/manager.h \
 	src/prog/recall.c src/prog/recall.h \
 	src/prog/regain.c src/prog/regain.h \
+	src/prog/resident.c src/prog/resident.h \
 	src/prog/serve.c src/prog/serve.h \
+	src/prog/survey.c src/prog/survey.h \
 	src/prog/tell.c src/prog/tell.h \
 	src/prog/tour.c src/prog/tour.h
 peerfsd_SOURCES = src/prog/peerfsd.c

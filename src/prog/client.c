@@ -628,3 +628,22 @@ enum exits client_once(bool start, const char *method, json_t *take_parameters, 
 	ctl_close(&c);
 	return x;
 }
+
+enum exits client_folders(const char *name, json_t **ret)
+{
+	json_t *answer, *f;
+	size_t k;
+	const enum exits x =
+		name ? client_once(false, "folder", json_pack("{s:s}", "name", name), &answer)
+		     : client_once(false, "status", NULL, &answer);
+
+	*ret = x ? NULL : name ? json_pack("[s]", name) : json_array();
+	if (x)
+		return x;
+	json_array_foreach(json_object_get(answer, "folders"), k, f)
+	{
+		(void)json_array_append(*ret, json_object_get(f, "name"));
+	}
+	json_decref(answer);
+	return EXIT_DONE;
+}

@@ -28,6 +28,9 @@ enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters
 		      json_t **ret);
 /* Connect, ask and hang up. */
 enum exits client_once(bool start, const char *method, json_t *take_parameters, json_t **ret);
+/* A list of the names of all folders that are open, or (name not NULL) of that one; NULL on error.
+ */
+enum exits client_folders(const char *name, json_t **ret);
 /* Start the daemon and wait until it is ready; why it is not is said. */
 enum exits client_start(const struct paths *p);
 /* ctl_connect(), but waits for a daemon that begins, ends, becomes another, or is about to be

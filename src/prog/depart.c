@@ -212,8 +212,18 @@ static enum exits unknown(const char *name, enum err e, struct folders_say *s)
 static enum exits check(struct departing *p, struct folders_say *s)
 {
 	const char *name = p->f->name;
+	struct node_keeping keeping;
 	struct node_counts counts;
 
+	host_lock(p->f->host);
+	node_keeping(host_node(p->f->host), &keeping);
+	host_unlock(p->f->host);
+	if (keeping.keeps &&
+	    others(p, is_any)) /* others may be evicting on its promise right now */
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "this device is a keeper of \"%s\": first peerfs keep DIR "
+				      "none, and peerfs wait DIR --copies 1",
+				      name);
 	if (!host_settle(p->f->host, WAIT_MS))
 		return folders_failed(s, EXIT_LAST_COPY,
 				      "not all that was written to \"%s\" is sealed yet: try again",

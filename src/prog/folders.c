@@ -87,14 +87,61 @@ static void undo(struct daemon *d, const char *name, const char *store)
 	marker_remove(d, name);
 }
 
+static struct host_policy policy_of(const struct conf_folder *c)
+{
+	struct host_policy p = {.keep_free = HOST_KEEP_FREE_AUTO, .scrub_days = CONF_SCRUB_DAYS};
+	uint32_t hours = UINT32_MAX;
+
+	if (!c)
+		return p;
+	(void)conf_size(c->cache_size, &p.cache_size);
+	(void)conf_size(c->keep_free, &p.keep_free);
+	(void)conf_size(c->up, &p.up[PACE_OTHER]);
+	(void)conf_size(c->down, &p.down[PACE_OTHER]);
+	(void)conf_size(c->lan_up, &p.up[PACE_LAN]);
+	(void)conf_size(c->lan_down, &p.down[PACE_LAN]);
+	(void)conf_hours(c->limit_hours, &hours);
+	p.free_hours = ~hours;
+	p.scrub_days = c->scrub_days;
+	p.paused = c->paused;
+	return p;
+}
+
+enum exits folders_reload(struct daemon *d, struct folders_say *s)
+{
+	struct conf now = {0};
+	struct folder *f;
+	enum err e = conf_load(d->paths.config, &now, s->text, sizeof(s->text));
+
+	if (e)
+		return EXIT_USAGE;
+	(void)pthread_mutex_lock(&d->mutex);
+	for (uint32_t k = 0; !e && (f = loop_at(d->loop, k)); k++) {
+		const struct host_policy p = policy_of(conf_folder(&now, f->name));
+
+		e = loop_set_policy(d->loop, f, &p);
+		loop_put(d->loop, f);
+	}
+	(void)pthread_mutex_unlock(&d->mutex);
+	conf_free(&now);
+	return e ? folders_failed(s, exits_of(e), "cannot take it over: %s", err_text(e))
+		 : EXIT_DONE;
+}
+
 /* What the configuration says of a folder, or the defaults. */
 static void settings(const struct daemon *d, const char *name, struct loop_folder *ret)
 {
 	const struct conf_folder *c = conf_folder(&d->conf, name);
+	struct conf now = {0};
+	char why[CONF_WHY];
 
 	ret->read_timeout_ms = (c ? c->read_timeout_s : READ_TIMEOUT_S) * 1000;
 	ret->keep_ms = (c ? c->keep_versions_days : KEEP_VERSIONS_DAYS) * INT64_C(86400000);
 	ret->brake = !c || c->brake;
+	ret->policy = policy_of(
+		conf_load(d->paths.config, &now, why, sizeof(why)) ? c : conf_folder(&now, name));
+	ret->policy.paused &= !ret->join;
+	conf_free(&now);
 }
 
 /* ---- start and end ---- */

@@ -10,13 +10,14 @@
 #include "prog/client.h"
 #include "prog/device.h"
 #include "prog/invite.h"
+#include "prog/nearby.h"
 #include "prog/offline.h"
 #include "prog/point.h"
+#include "prog/settings.h"
 #include "prog/sheet.h"
 #include "prog/show.h"
 #include "prog/undo.h"
 #include "prog/unlock.h"
-#include "sys/conf.h"
 #include "sys/fdio.h"
 #include "sys/rand.h"
 #include <getopt.h>
@@ -34,6 +35,8 @@ struct command {
 struct options { /* given to the command at hand */
 	const char *name, *listen, *role, *expires, *at, *to, *keep, *uses, *out, *file;
 	bool print, json, lazy, rebuild, all, qr, revoke, adopt, force, restore;
+	const char *limits[LIMITS];
+	struct nearby nearby;
 };
 static struct options given;
 
@@ -336,6 +339,22 @@ static enum exits run_reject(const struct command *cmd, char **args, int count)
 	return ask_decide(args, count, false);
 }
 
+/* ---- contents ---- */
+
+static enum exits run_nearby(const struct command *cmd, char **args, int count)
+{
+	struct nearby *a = &given.nearby;
+
+	a->paths = args;
+	a->count = count;
+	a->json = given.json;
+	return strcmp(cmd->name, "keep") == 0     ? nearby_keep(a)
+	       : strcmp(cmd->name, "copies") == 0 ? nearby_copies(a)
+	       : strcmp(cmd->name, "wait") == 0   ? nearby_wait(a)
+	       : strcmp(cmd->name, "scrub") == 0  ? nearby_scrub(a)
+						  : nearby_each(cmd->name, a);
+}
+
 /* ---- members ---- */
 
 static enum exits run_devices(const struct command *cmd, char **args, int count)
@@ -397,16 +416,6 @@ static enum exits run_export(const struct command *cmd, char **args, int count)
 
 /* ---- the device ---- */
 
-static enum exits set_key(const struct paths *p, const char *key, const char *value)
-{
-	char why[CONF_WHY];
-	enum err e = conf_set(p->config, key, value, why, sizeof(why));
-
-	if (!e)
-		return EXIT_DONE;
-	return client_fail(e == ERR_NOENT || e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
-}
-
 static enum exits run_init(const struct command *cmd, char **args, int count)
 {
 	struct sign_pair device;
@@ -417,9 +426,9 @@ static enum exits run_init(const struct command *cmd, char **args, int count)
 
 	(void)cmd, (void)args, (void)count;
 	if (!x && given.name)
-		x = set_key(&p, "device.name", given.name);
+		x = settings_set(&p, "device.name", given.name);
 	if (!x && given.listen)
-		x = set_key(&p, "device.listen", given.listen);
+		x = settings_set(&p, "device.listen", given.listen);
 	if (x)
 		return x;
 	if (device_load(&p, &device, &made, why, sizeof(why)))
@@ -475,67 +484,27 @@ static enum exits run_daemon(const struct command *cmd, char **args, int count)
 	return client_start(&p);
 }
 
-static void show_problem(void *arg, unsigned line, const char *text)
-{
-	const char *file = arg;
-
-	if (line)
-		(void)fprintf(stderr, "%s:%u: %s\n", file, line, text);
-	else
-		(void)fprintf(stderr, "%s\n", text); /* of the file as a whole, which it names */
-}
-
-/* A folder may be set up before it is there; if its name was mistyped it never will be. */
-static void tell_absent(const struct paths *p, const char *key)
-{
-	const char *name = key + strlen("folder."), *end = strrchr(key, '.');
-	char folder[CONF_TEXT], store_key[CONF_TEXT + 16], store[PATHS_MAX], why[CONF_WHY];
-
-	if (strncmp(key, "folder.", strlen("folder.")) != 0 || end < name)
-		return;
-	(void)snprintf(folder, sizeof(folder), "%.*s", (int)(end - name), name);
-	(void)snprintf(store_key, sizeof(store_key), "folder.%s.store", folder);
-	if (conf_get(p->config, store_key, store, sizeof(store), why, sizeof(why)) ||
-	    (!store[0] && paths_store(p, folder, store, sizeof(store))))
-		return;
-	if (access(store, F_OK) < 0)
-		(void)fprintf(
-			stderr,
-			"there is no folder \"%s\" on this device yet: this is for when it is "
-			"created or joined by that name\n",
-			folder);
-}
-
 static enum exits run_config(const struct command *cmd, char **args, int count)
 {
-	char value[PATHS_MAX], why[CONF_WHY];
-	struct paths p;
-	struct ctl c;
-	enum exits x = client_paths(&p);
+	const int wanted = strcmp(args[0], "check") == 0 ? 1
+			   : strcmp(args[0], "get") == 0 ? 2
+			   : strcmp(args[0], "set") == 0 ? 3
+							 : 0;
 
-	if (x)
-		return x;
-	if (strcmp(args[0], "check") == 0 && count == 1)
-		return conf_check(p.config, show_problem, p.config) ? EXIT_USAGE : EXIT_DONE;
-	if (strcmp(args[0], "get") == 0 && count == 2) {
-		enum err e = conf_get(p.config, args[1], value, sizeof(value), why, sizeof(why));
+	return count == wanted
+		       ? settings_config(count > 1 ? args[1] : NULL, count > 2 ? args[2] : NULL)
+		       : usage(cmd);
+}
 
-		if (e)
-			return client_fail(EXIT_USAGE, "%s", why);
-		(void)puts(value);
-		return EXIT_DONE;
-	}
-	if (strcmp(args[0], "set") != 0 || count != 3)
-		return usage(cmd);
-	x = set_key(&p, args[1], args[2]);
-	if (!x)
-		tell_absent(&p, args[1]);
-	if (!x && !ctl_connect(p.socket, &c)) {
-		ctl_close(&c);
-		(void)fputs("the running daemon takes it over with: peerfs daemon restart\n",
-			    stderr);
-	}
-	return x;
+static enum exits run_limit(const struct command *cmd, char **args, int count)
+{
+	(void)cmd;
+	return settings_limit(count ? args[0] : NULL, given.limits, given.json);
+}
+
+static enum exits run_pause(const struct command *cmd, char **args, int count)
+{
+	return settings_pause(count ? args[0] : NULL, cmd->name[0] == 'p', given.json);
 }
 
 /* ---- help ---- */
@@ -582,6 +551,42 @@ static const struct command commands[] = {
 	{"status", "[PATH] [--json]",
 	 "What the daemon does; or of PATH: how much of it is here, and why it last failed.", 0, 1,
 	 run_status},
+	{"why", "PATH... [--json]",
+	 "Who wrote the newest version of PATH, who has it, and what stands in its way.", 1,
+	 INT_MAX, run_nearby},
+	{"holders", "PATH... [--json]", "The devices that have the contents of PATH.", 1, INT_MAX,
+	 run_nearby},
+	{"du", "[PATH...] [--local] [--json]",
+	 "The size of all files below PATH; --local: how much of that is here.", 0, INT_MAX,
+	 run_nearby},
+	{"fetch", "PATH... [--json]", "Get all contents below PATH now, and wait for them.", 1,
+	 INT_MAX, run_nearby},
+	{"pin", "PATH... [--json]",
+	 "Have all contents below PATH here, also what arrives there later.", 1, INT_MAX,
+	 run_nearby},
+	{"unpin", "PATH... [--json]", "Let them be evicted again.", 1, INT_MAX, run_nearby},
+	{"evict", "PATH... [--json]",
+	 "Give up the contents below PATH here, as far as enough keepers have them.", 1, INT_MAX,
+	 run_nearby},
+	{"keep", "PATH all|none [--json]",
+	 "Make this device a keeper of all below PATH, on which others may count; or end that.", 2,
+	 2, run_nearby},
+	{"copies", "PATH N [--json]",
+	 "How many keepers must have what a device evicts, in the folder of PATH.", 2, 2,
+	 run_nearby},
+	{"wait", "[PATH] [--pushed] [--pulled] [--copies N] [--timeout SECONDS] [--json]",
+	 "Wait until a member knows of what was written here (the default); until this device "
+	 "has\nwhat the others did, and what it pins and keeps; until N other keepers have it on "
+	 "disk.",
+	 0, 1, run_nearby},
+	{"scrub", "[NAME] [--json]",
+	 "Verify all contents that are stored, and heal from other devices.", 0, 1, run_nearby},
+	{"limit", "[NAME] [--up|--down|--lan-up|--lan-down RATE] [--hours FROM-TO,...] [--json]",
+	 "Show or set how many bytes of contents go a second, such as 500K; 0: any.", 0, 1,
+	 run_limit},
+	{"pause", "[NAME] [--json]", "Speak with no other device; all that is here can be used.", 0,
+	 1, run_pause},
+	{"resume", "[NAME] [--json]", "End that.", 0, 1, run_pause},
 	{"peers", "[--json] | add HOST[:PORT]",
 	 "The members of each folder and who is connected; add: look for absent ones there, too.",
 	 0, 2, run_peers},
@@ -651,7 +656,7 @@ static bool takes_bytes(const struct command *c)
 {
 	return c->run == run_status || c->run == run_umount || c->run == run_versions ||
 	       c->run == run_restore || c->run == run_resolve || c->run == run_fsck ||
-	       c->run == run_export;
+	       c->run == run_export || (c->run == run_nearby && strcmp(c->name, "scrub") != 0);
 }
 
 static enum exits run_help(const struct command *cmd, char **args, int count)
@@ -675,28 +680,62 @@ static enum exits run_help(const struct command *cmd, char **args, int count)
 
 static bool parse(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{"name", required_argument, NULL, 'n'},    {"listen", required_argument, NULL, 'l'},
-		{"role", required_argument, NULL, 'r'},    {"at", required_argument, NULL, 'a'},
-		{"to", required_argument, NULL, 't'},      {"keep", required_argument, NULL, 'k'},
-		{"expires", required_argument, NULL, 'e'}, {"print", no_argument, NULL, 'p'},
-		{"json", no_argument, NULL, 'j'},          {"lazy", no_argument, NULL, 'z'},
-		{"rebuild", no_argument, NULL, 'b'},       {"all", no_argument, NULL, 'A'},
-		{"uses", required_argument, NULL, 'u'},    {"out", required_argument, NULL, 'o'},
-		{"file", required_argument, NULL, 'f'},    {"qr", no_argument, NULL, 'q'},
-		{"revoke", no_argument, NULL, 'v'},        {"adopt", no_argument, NULL, 'd'},
-		{"force", no_argument, NULL, 'F'},         {"restore", no_argument, NULL, 'R'},
-		{"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0}};
-	const char **const texts[128] = {
-		['n'] = &given.name,    ['l'] = &given.listen, ['r'] = &given.role,
-		['a'] = &given.at,      ['t'] = &given.to,     ['k'] = &given.keep,
-		['e'] = &given.expires, ['u'] = &given.uses,   ['o'] = &given.out,
-		['f'] = &given.file};
-	bool *const flags[128] = {
-		['p'] = &given.print,   ['j'] = &given.json,  ['z'] = &given.lazy,
-		['b'] = &given.rebuild, ['A'] = &given.all,   ['q'] = &given.qr,
-		['v'] = &given.revoke,  ['d'] = &given.adopt, ['F'] = &given.force,
-		['R'] = &given.restore};
+	static const struct option options[] = {{"name", required_argument, NULL, 'n'},
+						{"listen", required_argument, NULL, 'l'},
+						{"role", required_argument, NULL, 'r'},
+						{"at", required_argument, NULL, 'a'},
+						{"to", required_argument, NULL, 't'},
+						{"keep", required_argument, NULL, 'k'},
+						{"expires", required_argument, NULL, 'e'},
+						{"print", no_argument, NULL, 'p'},
+						{"json", no_argument, NULL, 'j'},
+						{"lazy", no_argument, NULL, 'z'},
+						{"rebuild", no_argument, NULL, 'b'},
+						{"all", no_argument, NULL, 'A'},
+						{"uses", required_argument, NULL, 'u'},
+						{"out", required_argument, NULL, 'o'},
+						{"file", required_argument, NULL, 'f'},
+						{"qr", no_argument, NULL, 'q'},
+						{"revoke", no_argument, NULL, 'v'},
+						{"adopt", no_argument, NULL, 'd'},
+						{"force", no_argument, NULL, 'F'},
+						{"restore", no_argument, NULL, 'R'},
+						{"local", no_argument, NULL, 'L'},
+						{"pushed", no_argument, NULL, 'P'},
+						{"pulled", no_argument, NULL, 'Q'},
+						{"copies", required_argument, NULL, 'c'},
+						{"timeout", required_argument, NULL, 'T'},
+						{"up", required_argument, NULL, 'U'},
+						{"down", required_argument, NULL, 'D'},
+						{"lan-up", required_argument, NULL, 'V'},
+						{"lan-down", required_argument, NULL, 'E'},
+						{"hours", required_argument, NULL, 'H'},
+						{"help", no_argument, NULL, 'h'},
+						{NULL, 0, NULL, 0}};
+	const char **const texts[128] = {['n'] = &given.name,
+					 ['l'] = &given.listen,
+					 ['r'] = &given.role,
+					 ['a'] = &given.at,
+					 ['t'] = &given.to,
+					 ['k'] = &given.keep,
+					 ['e'] = &given.expires,
+					 ['u'] = &given.uses,
+					 ['o'] = &given.out,
+					 ['f'] = &given.file,
+					 ['c'] = &given.nearby.copies,
+					 ['T'] = &given.nearby.timeout,
+					 ['U'] = &given.limits[LIMIT_UP],
+					 ['D'] = &given.limits[LIMIT_DOWN],
+					 ['V'] = &given.limits[LIMIT_LAN_UP],
+					 ['E'] = &given.limits[LIMIT_LAN_DOWN],
+					 ['H'] = &given.limits[LIMIT_HOURS]};
+	bool *const flags[128] = {['p'] = &given.print,        ['j'] = &given.json,
+				  ['z'] = &given.lazy,         ['b'] = &given.rebuild,
+				  ['A'] = &given.all,          ['q'] = &given.qr,
+				  ['v'] = &given.revoke,       ['d'] = &given.adopt,
+				  ['F'] = &given.force,        ['R'] = &given.restore,
+				  ['L'] = &given.nearby.local, ['P'] = &given.nearby.pushed,
+				  ['Q'] = &given.nearby.pulled};
 	int o;
 
 	while ((o = getopt_long(argc, argv, "h", options, NULL)) != -1) {

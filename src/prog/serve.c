@@ -10,6 +10,7 @@
 #include "prog/decide.h"
 #include "prog/depart.h"
 #include "prog/regain.h"
+#include "prog/resident.h"
 #include "prog/tell.h"
 #include <stdlib.h>
 #include <unistd.h>
@@ -84,6 +85,7 @@ static enum exits on_status(struct asked *a)
 	if (json_object_get(a->parameters, "path") || json_object_get(a->parameters, "path_hex"))
 		return lacking(a, "path");
 	a->result = tell_status(a->d);
+	resident_add_safety(a->d, a->result);
 	return EXIT_DONE;
 }
 
@@ -155,6 +157,66 @@ static enum exits on_restore(struct asked *a)
 	folders_wait_told(a->d);
 	return x;
 }
+
+/* ---- contents ---- */
+
+static enum exits on_hold(struct asked *a)
+{
+	static const struct {
+		const char *what;
+		enum event_kind kind;
+	} all[] = {{"fetch", EV_FETCH},
+		   {"pin", EV_PIN},
+		   {"keep", EV_KEEP},
+		   {"copies", EV_COPIES},
+		   {"evict", EV_EVICT}};
+	const char *path = path_in(a, "path", 0), *what = text_in(a, "what");
+	const json_int_t value = json_integer_value(json_object_get(a->parameters, "value"));
+	struct event ev = {.hold = {.yes = value, .copies = (uint8_t)value, .bytes = UINT64_MAX}};
+
+	for (size_t k = 0; what && k < ARRAY_LEN(all); k++)
+		ev.kind = strcmp(what, all[k].what) == 0 ? all[k].kind : ev.kind;
+	if (!path || !ev.kind || value < (ev.kind == EV_COPIES) || value > UINT8_MAX)
+		return lacking(a, !path ? "path" : !ev.kind ? "what" : "value");
+	return resident_hold(a->d, path, &ev, &a->say);
+}
+
+static enum exits on_survey(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0);
+
+	return path ? resident_survey(a->d, path, &a->result, &a->say) : lacking(a, "path");
+}
+
+static enum exits on_why(struct asked *a)
+{
+	const char *path = path_in(a, "path", 0);
+
+	return path ? resident_why(a->d, path, &a->result, &a->say) : lacking(a, "path");
+}
+
+static enum exits on_wait(struct asked *a)
+{
+	const json_int_t copies = json_integer_value(json_object_get(a->parameters, "copies"));
+	const struct resident_wait w = {path_in(a, "path", 0), text_in(a, "what"), (uint8_t)copies};
+
+	return w.what ? resident_wait(a->d, &w, &a->result, &a->say) : lacking(a, "what");
+}
+
+static enum exits on_scrub(struct asked *a)
+{
+	const char *name = text_in(a, "name");
+
+	return name ? resident_scrub(a->d, name, text_in(a, "after"), &a->result, &a->say)
+		    : lacking(a, "name");
+}
+
+static enum exits on_reload(struct asked *a)
+{
+	return folders_reload(a->d, &a->say);
+}
+
+/* ---- folders and members ---- */
 
 static enum exits on_peers(struct asked *a)
 {
@@ -382,6 +444,8 @@ static const struct {
 	{"poke", on_poke},           {"restart", on_restart},   {"role", on_role},
 	{"revoke", on_revoke},       {"retire", on_retire},     {"look", on_look},
 	{"uninvite", on_uninvite},   {"sheet", on_sheet},       {"leave", on_leave},
+	{"hold", on_hold},           {"survey", on_survey},     {"why", on_why},
+	{"wait", on_wait},           {"scrub", on_scrub},       {"reload", on_reload},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)

@@ -4,38 +4,9 @@
  *
  * Text comes from other devices, too: it goes through client_put().
  */
-#include "prog/show.h"
-#include "prog/client.h"
+#include "prog/show_impl.h"
 #include <ctype.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <time.h>
-
-#define TIME_TEXT 32
-
-static uint64_t number(const json_t *o, const char *key)
-{
-	json_int_t n = json_integer_value(json_object_get(o, key));
-
-	return n > 0 ? (uint64_t)n : 0;
-}
-
-static const char *text(const json_t *o, const char *key)
-{
-	const char *s = json_string_value(json_object_get(o, key));
-
-	return s ? s : "";
-}
-
-static bool yes(const json_t *o, const char *key)
-{
-	return json_is_true(json_object_get(o, key));
-}
-
-static void put(const char *s)
-{
-	client_put(stdout, bytes_text(s));
-}
 
 /* A path in a folder as a shell takes it, in whatever directory that is; mount empty: the folder is
  * not mounted. */
@@ -66,7 +37,7 @@ static void put_path(const char *mount, const char *path)
 	(void)putchar('\'');
 }
 
-static void put_bytes(uint64_t n)
+void show_put_bytes(uint64_t n)
 {
 	static const char *const units[] = {"KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
 	unsigned unit = 0;
@@ -85,15 +56,15 @@ static void put_bytes(uint64_t n)
 }
 
 /* Local time, as "peerfs restore --at" takes it. */
-static void time_text(uint64_t ms, char ret[TIME_TEXT])
+void show_time_text(uint64_t ms, char ret[SHOW_TIME_TEXT])
 {
 	time_t t = (time_t)(ms / 1000);
-	char text[TIME_TEXT] = "";
+	char text[SHOW_TIME_TEXT] = "";
 	struct tm tm;
 
 	if (localtime_r(&t, &tm))
 		(void)strftime(text, sizeof(text), "%F %T", &tm);
-	(void)snprintf(ret, TIME_TEXT, "%.27s.%03u", text, (unsigned)(ms % 1000));
+	(void)snprintf(ret, SHOW_TIME_TEXT, "%.27s.%03u", text, (unsigned)(ms % 1000));
 }
 
 void show_json(const json_t *o)
@@ -213,9 +184,9 @@ static void show_folder(const json_t *f)
 	else
 		(void)printf("  %" PRIu64 " files: small ones are here, of the others ",
 			     number(f, "files"));
-	put_bytes(number(f, "pack_bytes") + number(f, "bytes_unsealed"));
+	show_put_bytes(number(f, "pack_bytes") + number(f, "bytes_unsealed"));
 	(void)fputs("; ", stdout);
-	put_bytes(number(f, "fetched_bytes"));
+	show_put_bytes(number(f, "fetched_bytes"));
 	(void)fputs(" fetched since the daemon started\n", stdout);
 	if (number(f, "files_unsealed"))
 		(void)printf("  %" PRIu64 " files are being sealed\n", number(f, "files_unsealed"));
@@ -223,6 +194,7 @@ static void show_folder(const json_t *f)
 		(void)printf("  %" PRIu64 " reads wait for other devices\n",
 			     number(f, "reads_waiting"));
 	show_slowed(json_object_get(f, "slowed"));
+	show_safety(f);
 	show_aside(json_object_get(f, "set_aside"));
 	show_aside_by(json_object_get(f, "set_aside_by"));
 	show_forks(json_object_get(f, "forks"));
@@ -256,15 +228,15 @@ void show_status(const json_t *o)
 
 void show_path(const json_t *o)
 {
-	char when[TIME_TEXT];
+	char when[SHOW_TIME_TEXT];
 
 	put(text(o, "path"));
 	(void)printf(": %s, %s", text(o, "type"), text(o, "state"));
 	if (strcmp(text(o, "type"), "file") == 0) {
 		(void)fputs(", ", stdout);
-		put_bytes(number(o, "local"));
+		show_put_bytes(number(o, "local"));
 		(void)fputs(" of ", stdout);
-		put_bytes(number(o, "size"));
+		show_put_bytes(number(o, "size"));
 		(void)fputs(" here", stdout);
 	}
 	(void)putchar('\n');
@@ -274,7 +246,7 @@ void show_path(const json_t *o)
 		(void)puts("  in conflict: peerfs conflicts lists the copies");
 	if (!text(o, "last_failure")[0])
 		return;
-	time_text(number(o, "last_failure_ms"), when);
+	show_time_text(number(o, "last_failure_ms"), when);
 	(void)printf("  the last read failed at %s: %s\n", when, text(o, "last_failure"));
 }
 
@@ -306,9 +278,9 @@ static void show_session(const json_t *p)
 	if (number(p, "set_aside_bundles"))
 		(void)printf(", has set %" PRIu64 " aside", number(p, "set_aside_bundles"));
 	(void)fputs("; fetched ", stdout);
-	put_bytes(number(p, "fetched_bytes"));
+	show_put_bytes(number(p, "fetched_bytes"));
 	(void)fputs(" from it, served it ", stdout);
-	put_bytes(number(p, "served_bytes"));
+	show_put_bytes(number(p, "served_bytes"));
 	(void)putchar('\n');
 }
 
@@ -425,7 +397,7 @@ void show_seated(const json_t *o)
 
 static void show_writer(const char *what, const char *mount, const json_t *v)
 {
-	char when[TIME_TEXT];
+	char when[SHOW_TIME_TEXT];
 
 	if (!text(v, "device")[0]) { /* it has no versions */
 		(void)printf("    %s%s, ", what, text(v, "type"));
@@ -433,7 +405,7 @@ static void show_writer(const char *what, const char *mount, const json_t *v)
 		(void)putchar('\n');
 		return;
 	}
-	time_text(number(v, "time_ms"), when);
+	show_time_text(number(v, "time_ms"), when);
 	(void)printf("    %s%s  ", what, when);
 	put(text(v, "device"));
 	if (text(v, "state")[0]) {
@@ -441,7 +413,7 @@ static void show_writer(const char *what, const char *mount, const json_t *v)
 		return;
 	}
 	(void)fputs(", ", stdout);
-	put_bytes(number(v, "size"));
+	show_put_bytes(number(v, "size"));
 	if (text(v, "path")[0]) {
 		(void)fputs(", ", stdout);
 		put_path(mount, text(v, "path"));
@@ -529,19 +501,19 @@ void show_resolved(const json_t *o)
 
 static void show_version(const json_t *v)
 {
-	char when[TIME_TEXT];
+	char when[SHOW_TIME_TEXT];
 	const char *state = text(v, "state");
 
-	time_text(number(v, "time_ms"), when);
+	show_time_text(number(v, "time_ms"), when);
 	(void)printf("%s  ", when);
 	put(text(v, "device"));
 	(void)fputs(", ", stdout);
-	put_bytes(number(v, "size"));
+	show_put_bytes(number(v, "size"));
 	if (number(v, "local") < number(v, "size"))
 		(void)fputs(", contents elsewhere", stdout);
 	(void)printf(", %s", strcmp(state, "copy") == 0 ? "conflict copy" : state);
 	if (number(v, "until_ms")) {
-		time_text(number(v, "until_ms"), when);
+		show_time_text(number(v, "until_ms"), when);
 		(void)printf(" %s", when);
 	}
 	if (text(v, "by")[0]) {
@@ -553,9 +525,9 @@ static void show_version(const json_t *v)
 
 static void show_ended(const json_t *x, const char *mount, const char *name)
 {
-	char when[TIME_TEXT];
+	char when[SHOW_TIME_TEXT];
 
-	time_text(number(x, "until_ms"), when);
+	show_time_text(number(x, "until_ms"), when);
 	(void)printf("%s  %s by ", when, text(x, "state"));
 	put(text(x, "by"));
 	(void)printf(", %s: ", text(x, "type"));
@@ -591,9 +563,9 @@ void show_versions(const json_t *o)
 
 void show_restored(const char *path, const json_t *o)
 {
-	char when[TIME_TEXT];
+	char when[SHOW_TIME_TEXT];
 
-	time_text(number(o, "time_ms"), when);
+	show_time_text(number(o, "time_ms"), when);
 	if (!number(o, "restored")) {
 		put(path);
 		(void)printf(" is as it was at %s: nothing to restore\n", when);

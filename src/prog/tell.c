@@ -372,6 +372,8 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	(void)json_object_set_new(o, "set_aside_bundles", number(m->aside));
 	(void)json_object_set_new(o, "fetched_bytes", number(m->fetched));
 	(void)json_object_set_new(o, "served_bytes", number(m->served));
+	(void)json_object_set_new(o, "wrong_pieces", number(m->wrong));
+	(void)json_object_set_new(o, "lan", json_boolean(m->connected && !m->far));
 	add_conduct(o, loop_conduct(d->loop, f, &m->device));
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
 		(void)json_object_set_new(o, "address", tell_text(s.addr));

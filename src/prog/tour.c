@@ -36,6 +36,7 @@ static enum err next(struct walk *w)
 		e = node_stat(n, s.id, 0, &st);
 	if (!e) {
 		w->e.inode = s.id;
+		w->e.file = s.file;
 		w->e.a = st.a;
 		w->e.a.mtime_ns = st.mtime_ns; /* of what is no version yet, too */
 		w->e.size = st.size;
@@ -72,8 +73,8 @@ enum err tour(struct host *h, const struct tour_visitor *v, uint64_t *skipped)
 		return fail(ERR_NOMEM);
 	w->host = h;
 	w->v = v;
-	enter(w, INODE_ROOT, &root);
-	while (!e && w->depth) {
+	enter(w, inode_none(v->below) ? INODE_ROOT : v->below, &root);
+	while (!e && w->depth && !(v->stop && *v->stop)) {
 		const struct level *l = &w->at[w->depth - 1];
 		e = next(w);
 		if (!e) {

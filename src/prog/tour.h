@@ -8,7 +8,7 @@
 
 struct tour_item {
 	char path[PATHS_ENTRY_MAX]; /* below the root, which is "" */
-	struct inode_id inode;
+	struct inode_id inode, file; /* as in struct shown */
 	struct view_attr a; /* but for what is borrowed */
 	char target[SYMLINK_BYTES_MAX + 1];
 	uint64_t size;
@@ -19,6 +19,8 @@ struct tour_visitor { /* called without the lock */
 	void (*left)(void *arg, const char *path,
 		     const struct view_attr *a); /* it is done; or NULL */
 	void (*skipped)(void *arg, const char *path); /* the beginning of one that is too long */
+	struct inode_id below; /* the directory that is taken for the root; {0, 0}: the root */
+	const bool *stop; /* it ends when this is set; or NULL */
 };
 /* Those that are skipped are added to *skipped.  ERR_NOMEM, and those of view_next(). */
 enum err tour(struct host *h, const struct tour_visitor *v, uint64_t *skipped) MUST_USE;

@@ -158,6 +158,71 @@ static void bad_choice(struct parse *p, const struct conf_key *k, const char *va
 	say_guess(p, k->name, &g, known);
 }
 
+bool conf_size(const char *text, uint64_t *ret)
+{
+	static const char units[] = "KMGT";
+	const size_t digits = strspn(text, "0123456789");
+	const char *unit = text[digits] ? strchr(units, text[digits] & ~0x20) : NULL;
+	const unsigned shift = unit && *unit ? 10 * (unsigned)(unit - units + 1) : 0;
+
+	if (digits < 1 || digits > 12 || text[digits + (shift > 0)])
+		return false;
+	const uint64_t n = strtoull(text, NULL, 10);
+	if (n > (uint64_t)INT64_MAX >> shift)
+		return false;
+	*ret = n << shift;
+	return true;
+}
+
+static bool hour_of(const char **text, unsigned *ret)
+{
+	const size_t digits = strspn(*text, "0123456789");
+
+	*ret = digits == 1 || digits == 2 ? (unsigned)strtoul(*text, NULL, 10) : 99;
+	*text += digits;
+	return *ret <= 24;
+}
+
+bool conf_hours(const char *text, uint32_t *ret)
+{
+	uint32_t hours = 0;
+	unsigned from, to;
+
+	do {
+		if (!hour_of(&text, &from) || *text++ != '-' || !hour_of(&text, &to) || from == to)
+			return false;
+		do
+			hours |= 1u << from++ % 24;
+		while (from % 24 != to % 24);
+	} while (*text++ == ',');
+	if (text[-1])
+		return false;
+	*ret = hours;
+	return true;
+}
+
+static bool limit_ok(struct parse *p, const struct conf_key *k, const char *value)
+{
+	uint32_t hours;
+	uint64_t size;
+
+	if (k->kind == HOURS ? conf_hours(value, &hours)
+			     : conf_size(value, &size) && (!size || size >= k->min))
+		return true;
+	say(p, "%s = %s: give %s", k->name, value,
+	    k->kind == HOURS ? "hours such as 8-12,22-6"
+	    : k->min         ? "bytes a second, 64K or more, such as 2M; or 0"
+			     : "bytes, such as 500M or 20G");
+	return false;
+}
+
+bool conf_is_live(const char *key)
+{
+	struct conf_address a;
+
+	return !conf_address(key, &a) && conf_keys[a.no].live;
+}
+
 /* Put a checked value into its field; what is wrong with it is said. */
 static void store(struct parse *p, const struct conf_key *k, void *base, const char *value)
 {
@@ -193,6 +258,10 @@ static void store(struct parse *p, const struct conf_key *k, void *base, const c
 		ok = !strchr(value, '/');
 		if (!ok)
 			say(p, "%s = %s: give names of programs, not paths", k->name, value);
+		break;
+	case SIZE:
+	case HOURS:
+		ok = !len || limit_ok(p, k, value);
 		break;
 	case NUMBER:
 		ok = len >= 1 && len <= 9 && strspn(value, "0123456789") == len;

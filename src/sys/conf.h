@@ -19,6 +19,8 @@
 #define CONF_FOLDERS_MAX 256
 #define CONF_FOLDER_NAME_MAX 64
 #define CONF_PORT 27182 /* where a device listens unless told otherwise; of beacons, always */
+#define CONF_RATE_MIN (64u << 10) /* of a limit: with less, one chunk would look like silence */
+#define CONF_SCRUB_DAYS 30 /* as the next */
 #define CONF_MASS_READ 20000 /* for folders without a section; as in the table of keys */
 #define CONF_WHY 512 /* room that fits each error text */
 
@@ -36,6 +38,11 @@ struct conf_folder {
 	uint32_t others; /* enum conf_yes: other users may come into the mount */
 	uint32_t inotify; /* enum conf_yes: programs hear of changes from elsewhere */
 	char polite[CONF_TEXT]; /* comma list of programs, or "" */
+	char cache_size[CONF_TEXT], keep_free[CONF_TEXT]; /* conf_size(), or "" */
+	char up[CONF_TEXT], down[CONF_TEXT], lan_up[CONF_TEXT], lan_down[CONF_TEXT]; /* likewise */
+	char limit_hours[CONF_TEXT]; /* conf_hours(), or "" */
+	uint32_t paused; /* enum conf_yes */
+	uint32_t scrub_days;
 	uint32_t mass_read; /* absent files a minute, of one process; 0: any number */
 	uint32_t desktop_remote; /* enum conf_yes */
 };
@@ -59,6 +66,12 @@ void conf_free(struct conf *c); /* accepts a zeroed struct */
 const struct conf_folder *conf_folder(const struct conf *c, const char *name);
 /* 1 to CONF_FOLDER_NAME_MAX letters, digits, '.', '_', '-' or bytes of UTF-8; no '.' first. */
 bool conf_folder_name_ok(const char *name);
+
+/* Bytes: up to 12 digits, and K, M, G or T for powers of 1,024; below 2^63.  False: *ret stays. */
+bool conf_size(const char *text, uint64_t *ret);
+/* A bit for each hour of FROM-TO,...: 0 to 24, over midnight if TO is less.  Likewise. */
+bool conf_hours(const char *text, uint32_t *ret);
+bool conf_is_live(const char *key); /* a running daemon can take it over */
 
 /* Shows every problem of the file and returns how many there are; a missing file has none. */
 unsigned conf_check(const char *file, void (*show)(void *arg, unsigned line, const char *text),

@@ -5,13 +5,14 @@
 
 #include "sys/conf.h"
 
-enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, NUMBER, CHOICE };
+enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, SIZE, HOURS, NUMBER, CHOICE };
 struct conf_key {
 	const char *section, *name;
 	enum conf_kind kind;
 	size_t offset; /* of a char[CONF_TEXT], or of an uint32_t */
 	const char *fallback;
-	uint32_t min, max; /* NUMBER */
+	uint32_t min, max; /* NUMBER; SIZE: min, but for 0 */
+	bool live; /* conf_is_live() */
 	const char *const *choices; /* CHOICE */
 	const char *doc;
 };

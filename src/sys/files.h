@@ -18,6 +18,7 @@
 #define FILES_H
 
 #include "codec/store.h"
+#include "sys/packs.h"
 #include "sys/report.h"
 
 struct files;
@@ -102,6 +103,11 @@ enum err files_pack_walk(struct files *f, uint64_t from,
 			 enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
 			 void *arg, uint64_t *end) MUST_USE;
 
+/* Give up pieces, which are sorted and changed here; one that does not stand there with that name
+ * is left alone.  walked: no later walk begins before that, but at 0.  One thread at a time.
+ * ERR_IO, also where holes cannot be punched; ERR_NOSPC. */
+enum err files_pack_free(struct files *f, struct pack_piece *at, size_t count,
+			 uint64_t walked) MUST_USE;
 /* Read all pieces and see whether each has the bytes that its name stands for: so many have, and so
  * many bytes are none of them. */
 enum err files_pack_verify(struct files *f, uint64_t *sound, uint64_t *damaged) MUST_USE;

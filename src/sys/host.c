@@ -69,7 +69,8 @@ static bool must_last(const struct event *ev, const struct actions *a)
 	for (uint32_t i = 0; i < a->count; i++)
 		joined = joined || a->at[i].kind == ACT_JOINED;
 	return joined || (ev->kind == EV_START && ev->start.moved) || ev->kind == EV_JOIN ||
-	       ev->kind == EV_ADMIT || ev->kind == EV_INVITE;
+	       ev->kind == EV_ADMIT || ev->kind == EV_INVITE || ev->kind == EV_KEEP ||
+	       ev->kind == EV_COPIES || ev->kind == EV_PIN;
 }
 
 enum err host_begin(struct host *h, struct event *ev, struct actions *a)
@@ -119,6 +120,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		actions_reset(a); /* nothing is sealed or sent */
 	else
 		hosthands_queue(h, a);
+	hostcare_stepped(h, ev, a);
 	hosttime_stepped(h, ev->now_usec, room > 0);
 	return e;
 }
@@ -536,7 +538,7 @@ static enum err read_part(struct host *h, struct event *ev, uint8_t *buf, uint32
 	const struct event asked = *ev;
 	enum err e = ERR_NOENT;
 
-	/* between map and copy the data log may have moved on: what was there is sealed now */
+	/* between map and copy what was there may have been sealed or evicted, or is damaged */
 	for (int i = 0; e == ERR_NOENT && i < READ_TRIES; i++) {
 		*ev = asked;
 		e = read_map(h, ev, buf);

@@ -36,6 +36,15 @@ struct host_join {
 	uint8_t secret[32];
 };
 
+#define HOST_KEEP_FREE_AUTO UINT64_MAX /* a twentieth of the disk, 2 GiB at most */
+#define HOST_SCRUB_RATE (8u << 20) /* bytes a second, in the background */
+struct host_policy { /* what may change while it runs; zeroed: no limit, and no scrub */
+	uint64_t cache_size, keep_free; /* bytes */
+	uint64_t up[PACE_CLASSES], down[PACE_CLASSES]; /* of contents, bytes a second */
+	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
+	uint32_t scrub_days;
+	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */
+};
 struct host_config {
 	const char *store;
 	const struct sign_pair *device;
@@ -43,6 +52,7 @@ struct host_config {
 	uint32_t read_timeout_ms;
 	int64_t keep_ms; /* as in struct node_config */
 	bool brake;
+	struct host_policy policy;
 	struct link *link;
 	uint32_t folder_no; /* as given to link_folder() */
 	struct host_join join;
@@ -133,6 +143,19 @@ enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, ui
 enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at) MUST_USE;
 enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group commit */
 enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
+
+void host_set_policy(struct host *h, const struct host_policy *p);
+struct host_policy host_policy(struct host *h);
+bool host_is_evicting(struct host *h); /* after EV_EVICT: until the disk has its room back */
+struct host_scrub { /* zeroed at first */
+	struct hash after;
+	uint64_t pieces, bytes, damaged; /* so far */
+	bool done;
+};
+/* Verify about so many bytes more; what is damaged is asked of peers.  Not on the loop's thread.
+ * ERR_NOMEM, ERR_IO. */
+enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes) MUST_USE;
+int64_t host_scrubbed_ms(struct host *h); /* when that was last done with all, since 1970 */
 
 /* The owner's timer, on the loop's thread: milliseconds until host_tick() is due; -1: never.  The
  * loop asks again after each host_tick() and when sooner() tells it to. */

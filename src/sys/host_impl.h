@@ -16,6 +16,7 @@ struct outgoing { /* a message that waits to be handed to the link */
 	enum action_kind kind;
 	uint64_t peer, addr;
 	uint64_t end; /* it leaves when the journal is durable up to there */
+	bool promise; /* and all packs are */
 	uint8_t *message;
 	size_t len;
 };
@@ -38,6 +39,16 @@ struct spare_segment { /* of the data log: seen without use */
 struct queue {
 	struct outgoing *first, **last;
 	bool sending; /* somebody hands it to the link */
+};
+struct host_care { /* hostcare.c; under the lock; times are monotonic */
+	struct host_policy policy;
+	uint64_t usec; /* when it is to look */
+	uint64_t began_usec, evict_usec, free_usec,
+		scrub_usec; /* the last eviction; none of these before */
+	struct wr frees; /* struct pack_piece */
+	bool evicting, freeing, scrubbing;
+	bool over; /* more is stored than should be */
+	bool dial; /* it was paused */
 };
 struct host {
 	char *store;
@@ -67,6 +78,7 @@ struct host {
 		uint64_t session, number;
 		struct wr *answer; /* NULL: none is waited for, or it has come */
 	} offer; /* host_offer() */
+	struct host_care care;
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
 	uint64_t retry_usec; /* the node gets none before */
 	uint64_t chores_went; /* went, at the last ones */
@@ -123,6 +135,13 @@ enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
 void hosttime_stepped(struct host *h, uint64_t now, bool writes);
 void hosttime_due(struct host *h, uint64_t usec);
 void hosttime_entered(struct host *h); /* somebody has got the lock */
+
+/* hostcare.c */
+void hostcare_stepped(struct host *h, const struct event *ev,
+		      const struct actions *a); /* under the lock */
+void hostcare_look(struct host *h, uint64_t now); /* the loop's thread */
+enum err hostcare_free(struct host *h) MUST_USE; /* what ACT_FREE has said; waits for the index */
+bool hostcare_unreadable(void *host, const struct piece *p); /* struct reader_ops */
 
 /* One step without its actions, for those who must look at results under the lock.  On return
  * the lock is held; host_end() releases it and carries out the actions. */

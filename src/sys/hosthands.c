@@ -40,6 +40,7 @@ static struct outgoing *outgoing_of(struct action *a)
 	o->kind = a->kind;
 	if (a->kind == ACT_SEND) {
 		o->peer = a->send.peer;
+		o->promise = a->send.promise;
 		o->message = a->send.message;
 		o->len = a->send.len;
 		a->send.message = NULL; /* ours now */
@@ -218,6 +219,20 @@ static uint64_t end_of(const struct outgoing *list)
 	return end;
 }
 
+static bool has_promise(const struct outgoing *list)
+{
+	while (list && !list->promise)
+		list = list->next;
+	return list;
+}
+
+static enum err sync_for(struct host *h, const struct outgoing *list)
+{
+	enum err e = has_promise(list) ? files_pack_sync(h->files) : ERR_OK;
+
+	return e ? e : files_sync(h->files);
+}
+
 struct due { /* bundles taken from their queue that wait for a sync */
 	struct host *h;
 	struct outgoing *list;
@@ -228,7 +243,7 @@ static void bundles_job(void *arg)
 	struct due *d = arg;
 	struct host *h = d->h;
 
-	if (files_sync(h->files) == ERR_OK) {
+	if (sync_for(h, d->list) == ERR_OK) {
 		send_list(h, d->list);
 	} else { /* the store is broken and has said so: nothing is published any more */
 		while (d->list) {
@@ -250,7 +265,7 @@ static void bundles_flush(struct host *h)
 	while ((list = take(h, &h->bundles))) {
 		struct due *d = NULL;
 
-		if (!files_is_synced(h->files, end_of(list)))
+		if (has_promise(list) || !files_is_synced(h->files, end_of(list)))
 			d = malloc(sizeof(*d));
 		if (d) {
 			*d = (struct due){h, list};
@@ -258,7 +273,7 @@ static void bundles_flush(struct host *h)
 				return;
 			free(d);
 		}
-		if (files_sync(h->files) == ERR_OK)
+		if (sync_for(h, list) == ERR_OK)
 			send_list(h, list); /* without memory for a job: here and now */
 		done(h, &h->bundles);
 	}
@@ -319,6 +334,7 @@ void hosthands_fini(struct host *h)
 		free(k);
 	}
 	wr_fini(&h->missed);
+	wr_fini(&h->care.frees);
 }
 
 /* ---- pieces ---- */
@@ -529,6 +545,7 @@ static void carry_one(struct host *h, struct action *a)
 		report(a->report.warn ? REPORT_WARN : REPORT_INFO, "%s", a->report.text);
 		break;
 	case ACT_NOTIFY: /* hosthands_queue() */
+	case ACT_FREE: /* hostcare_stepped() */
 	case ACT_SEND:
 	case ACT_SEND_BUNDLE:
 	case ACT_BUNDLE: /* host_end() */

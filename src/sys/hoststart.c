@@ -434,7 +434,7 @@ static enum err settle_here(struct host *h)
 
 static enum err start_reader(struct host *h)
 {
-	struct reader_ops ops = {.arg = h, .keys = keys_cb};
+	struct reader_ops ops = {.arg = h, .keys = keys_cb, .gone = hostcare_unreadable};
 
 	return reader_new(h->files, &h->folder, &ops, &h->reader);
 }
@@ -476,6 +476,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	}
 	h->c = *c;
 	h->c.store = h->store;
+	h->care.policy = c->policy;
 	h->joining = c->join.joining;
 	h->messages.last = &h->messages.first;
 	h->bundles.last = &h->bundles.first;
@@ -655,6 +656,8 @@ static void close_all(struct host *h, struct wr *files)
 	enum err e = h->dead ? ERR_OK : index_flush(h->index);
 	if (!e)
 		e = files_sync(h->files);
+	if (!e && !h->dead)
+		e = hostcare_free(h);
 	if (e)
 		report(REPORT_WARN, "%s: not all of it reached the disk: %s", h->store,
 		       err_text(e));

@@ -55,7 +55,8 @@ static uint64_t next_due(const struct host *h)
 {
 	if (h->dead)
 		return UINT64_MAX;
-	const uint64_t deadline = node_deadline(h->node), node = MAX(deadline, h->retry_usec);
+	const uint64_t deadline = node_deadline(h->node),
+		       node = MIN(MAX(deadline, h->retry_usec), h->care.usec);
 
 	return h->chores_usec ? MIN(node, h->chores_usec) : node;
 }
@@ -87,11 +88,13 @@ static void keep_told(struct host *h)
 
 	h->kept = NULL;
 	(void)pthread_mutex_unlock(&h->small);
+	const bool paused = list && host_policy(h).paused;
+
 	while (list) {
 		struct kept *next = list->next;
 		enum err e = ERR_OK;
 
-		if (h->c.link && list->addr[0])
+		if (h->c.link && list->addr[0] && !paused)
 			e = link_keep(h->c.link, h->c.folder_no, &list->device, list->addr, false);
 		else if (h->c.link)
 			link_forget(h->c.link, h->c.folder_no, &list->device);
@@ -215,6 +218,7 @@ void host_tick(struct host *h)
 	host_lock(h);
 	const bool node_due = !h->dead && node_deadline(h->node) <= now && h->retry_usec <= now;
 	const bool chores_due = h->chores_usec && h->chores_usec <= now;
+	const bool care_due = !h->dead && h->care.usec <= now;
 	const bool busy = was_busy(h);
 
 	if (chores_due) {
@@ -224,6 +228,8 @@ void host_tick(struct host *h)
 	host_unlock(h);
 	if (node_due)
 		tick_node(h, now);
+	if (care_due || chores_due)
+		hostcare_look(h, now);
 	if (chores_due)
 		chores(h, now, busy);
 }

@@ -276,6 +276,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 				 .read_timeout_ms = c->read_timeout_ms,
 				 .keep_ms = c->keep_ms,
 				 .brake = c->brake,
+				 .policy = c->policy,
 				 .link = l->link,
 				 .folder_no = f->no,
 				 .files = c->files,
@@ -299,7 +300,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	loop_unlock(l);
 	struct serving s = {l, f, c->by};
 
-	e = loop_call(l, serve_job, &s);
+	e = loop_call(l, c->policy.paused ? unserve_job : serve_job, &s);
 	if (e) {
 		loop_leave(l, f);
 		return e;
@@ -307,6 +308,18 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	loop_announce(l, f);
 	*ret = f;
 	return ERR_OK;
+}
+
+enum err loop_set_policy(struct loop *l, struct folder *f, const struct host_policy *p)
+{
+	struct serving s = {.l = l, .f = f};
+	const bool was = host_policy(f->host).paused;
+	enum err e = was && !p->paused ? loop_call(l, serve_job, &s) : ERR_OK;
+
+	if (e)
+		return e;
+	host_set_policy(f->host, p);
+	return p->paused && !was ? loop_call(l, unserve_job, &s) : ERR_OK;
 }
 
 static void leave(struct loop *l, struct folder *take_f, struct wr *files)

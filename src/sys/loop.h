@@ -62,6 +62,7 @@ struct loop_folder { /* what to open */
 	uint32_t read_timeout_ms;
 	int64_t keep_ms;
 	bool brake; /* mass changes of other devices wait for a word: core/brake.h */
+	struct host_policy policy;
 	struct bytes files; /* as in struct host_config, like the next two */
 	enum err (*reopen)(void *arg, struct node *n);
 	void *reopen_arg;
@@ -77,6 +78,8 @@ enum err loop_open(struct loop *l, const struct loop_folder *f, struct folder **
  * that the caller is. */
 void loop_leave(struct loop *l, struct folder *take_f);
 void loop_hand_over(struct loop *l, struct folder *take_f, struct wr *files); /* host_hand_over() */
+/* host_set_policy(); a folder that is paused has no sessions.  Errors of loop_call(). */
+enum err loop_set_policy(struct loop *l, struct folder *f, const struct host_policy *p) MUST_USE;
 struct folder *loop_get(struct loop *l, const char *name); /* NULL: no such folder */
 struct folder *loop_at(struct loop *l, uint32_t i); /* the i-th; NULL: no more */
 void loop_put(struct loop *l, struct folder *f);

@@ -12,6 +12,9 @@
  * itself, and goes on there: rot costs the pieces it touched.  What nothing sound follows in the
  * last pack is a torn tail, and cut off.
  *
+ * A piece is given up in place: its header becomes that of a void, which proves itself by a hash of
+ * its place and length; when that is durable, the blocks behind it go back to the file system.
+ *
  * I1  all packs but the last are durable
  * I2  the last pack is used bytes long
  */
@@ -22,7 +25,9 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
+#define BLOCK 4096 /* of the file system, as a rule */
 #define SEARCH_BYTES (256u << 10)
 
 struct packs {
@@ -50,13 +55,13 @@ static enum err adopt(struct packs *p)
 	if (e)
 		return e;
 	for (size_t k = 0; !e && k < count; k++) {
-		uint64_t size = 0;
+		struct stat st = {0};
 		auto_fd fd = -1;
 		fdio_number(name, no[k]);
 		fd = openat(p->dirfd, name, O_RDONLY | O_CLOEXEC);
-		e = fd < 0 ? report_sys("open pack", name) : fdio_size(fd, &size);
-		p->bytes += size;
-		p->used = size;
+		e = fd < 0 || fstat(fd, &st) < 0 ? report_sys("open pack", name) : ERR_OK;
+		p->used = (uint64_t)st.st_size;
+		p->bytes += MIN(p->used, (uint64_t)st.st_blocks * 512);
 		p->no = no[k];
 	}
 	free(no);
@@ -141,7 +146,7 @@ static enum err cut_at(struct packs *p, uint64_t end)
 		atomic_store(p->broken, true);
 		return report_sys("cut the last pack", "packs");
 	}
-	p->bytes -= p->used - MIN(p->used, end);
+	p->bytes -= MIN(p->bytes, p->used - MIN(p->used, end));
 	p->used = end;
 	p->dirty = true;
 	return ERR_OK;
@@ -230,6 +235,106 @@ enum err packs_sync(struct packs *p)
 	return e;
 }
 
+/* ---- giving up ---- */
+
+static struct hash void_name(uint64_t at, uint32_t len)
+{
+	uint8_t place[16];
+	struct hash name;
+
+	bytes_put_be64(place, at);
+	bytes_put_be64(place + 8, len);
+	hash_blake(BYTES_OF(place), &name);
+	return name;
+}
+
+int packs_compare(const void *a, const void *b)
+{
+	const struct pack_piece *x = a, *y = b;
+
+	return (x->addr > y->addr) - (x->addr < y->addr);
+}
+
+static bool stands(int fd, const struct pack_piece *piece)
+{
+	uint8_t head[PACK_HEAD];
+	struct pack_head h;
+
+	return !fdio_read(fd, head, PACK_HEAD, (piece->addr & UINT32_MAX) - PACK_HEAD) &&
+	       !pack_head_decode(head, &h) && h.len == piece->len &&
+	       memcmp(&h.name, &piece->name, sizeof(h.name)) == 0;
+}
+
+/* Neighbours become one void, but none across the place where a walk may begin; len 0: it is none.
+ */
+static enum err mark_voids(int fd, struct pack_piece *at, size_t count, uint64_t walked)
+{
+	struct pack_piece *run = NULL;
+	enum err e = ERR_OK;
+
+	for (struct pack_piece *p = at; p < at + count; p++) {
+		const bool is = stands(fd, p);
+		const bool joins = is && run && run->addr + run->len + PACK_HEAD == p->addr &&
+				   p->addr + p->len <= walked;
+		if (joins)
+			run->len += PACK_HEAD + p->len;
+		if (is && !joins)
+			run = p;
+		else
+			p->len = 0;
+	}
+	for (const struct pack_piece *p = at; p < at + count && !e; p++) {
+		const uint64_t off = (p->addr & UINT32_MAX) - PACK_HEAD;
+		uint8_t head[PACK_HEAD];
+		if (!p->len)
+			continue;
+		pack_head_encode(head,
+				 &(struct pack_head){PACK_VOID, p->len, void_name(off, p->len)});
+		e = fdio_write(fd, &(struct iovec){head, PACK_HEAD}, 1, off);
+	}
+	return e;
+}
+
+static enum err free_in(struct packs *p, struct pack_piece *at, size_t count, uint64_t walked)
+{
+	char name[FDIO_NUMBER_LEN];
+
+	fdio_number(name, (uint32_t)(at->addr >> 32));
+	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
+	if (fd < 0)
+		return errno == ENOENT ? ERR_OK : report_sys("open pack", name);
+	enum err e = mark_voids(fd, at, count, walked);
+	if (!e)
+		e = fdio_sync(fd, "pack", p->broken);
+	for (size_t k = 0; k < count && !e; k++) {
+		const uint64_t off = at[k].addr & UINT32_MAX;
+		const uint64_t from = (off + BLOCK - 1) / BLOCK * BLOCK,
+			       to = (off + at[k].len) / BLOCK * BLOCK;
+		if (from >= to)
+			continue;
+		if (fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
+			      (off_t)(to - from)) < 0)
+			return report_sys("punch a hole into pack", name);
+		(void)pthread_mutex_lock(&p->lock);
+		p->bytes -= MIN(p->bytes, to - from);
+		(void)pthread_mutex_unlock(&p->lock);
+	}
+	return e;
+}
+
+enum err packs_free(struct packs *p, struct pack_piece *at, size_t count, uint64_t walked)
+{
+	enum err e = p->look ? fail(ERR_ROFS) : ERR_OK;
+
+	qsort(at, count, sizeof(*at), packs_compare);
+	for (size_t from = 0, to = 0; from < count && !e; from = to) {
+		while (to < count && at[to].addr >> 32 == at[from].addr >> 32)
+			to++;
+		e = free_in(p, at + from, to - from, walked);
+	}
+	return e;
+}
+
 /* ---- walking ---- */
 
 struct walk {
@@ -258,7 +363,11 @@ static enum err piece_at(struct walk *w, uint64_t at, bool verify, struct pack_h
 		return e;
 	if (w->size - at - PACK_HEAD < h.len)
 		return ERR_MALFORMED;
-	if (verify) {
+	if (h.kind == PACK_VOID) {
+		name = void_name(at, h.len);
+		if (memcmp(name.b, h.name.b, HASH_LEN) != 0)
+			return ERR_MALFORMED;
+	} else if (verify) {
 		if (h.len > w->room) {
 			free(w->b);
 			w->b = malloc(h.len);
@@ -365,7 +474,8 @@ static enum err walk_pack(struct packs *p, uint32_t no, uint64_t from, struct vi
 		}
 		if (e)
 			break; /* nothing is known of its length */
-		e = v->show(v->arg, (uint64_t)no << 32 | (from + PACK_HEAD), &h);
+		if (h.kind != PACK_VOID)
+			e = v->show(v->arg, (uint64_t)no << 32 | (from + PACK_HEAD), &h);
 		from += PACK_HEAD + (uint64_t)h.len;
 	}
 	*end = (uint64_t)no << 32 | from;
@@ -400,7 +510,9 @@ enum err packs_walk(struct packs *p, uint64_t from,
 		    enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
 		    void *arg, uint64_t *end)
 {
-	struct visit v = {.show = show, .arg = arg};
+	/* Who begins at 0 has forgotten which pieces were found damaged, and may promise the rest.
+	 */
+	struct visit v = {.show = show, .arg = arg, .verify = from == 0};
 
 	return walk_all(p, from, &v, end);
 }

@@ -24,6 +24,13 @@ enum err packs_walk(struct packs *p, uint64_t from,
 		    enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
 		    void *arg, uint64_t *end) MUST_USE;
 enum err packs_verify(struct packs *p, uint64_t *sound, uint64_t *damaged) MUST_USE;
+struct pack_piece {
+	uint64_t addr;
+	uint32_t len;
+	struct hash name;
+};
+int packs_compare(const void *a, const void *b); /* by address, for qsort() */
+enum err packs_free(struct packs *p, struct pack_piece *at, size_t count, uint64_t walked) MUST_USE;
 uint64_t packs_bytes(struct packs *p);
 
 #endif

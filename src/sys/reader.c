@@ -170,6 +170,8 @@ static enum err chunk_open(struct reader *r, const struct piece *p, uint8_t *to)
 	free(sealed);
 	if (e == ERR_MALFORMED || e == ERR_FORGED || e == ERR_VERSION)
 		e = fail(ERR_DAMAGED); /* it was sound when it was stored */
+	if ((e == ERR_DAMAGED || e == ERR_IO) && r->ops.gone && r->ops.gone(r->ops.arg, p))
+		e = ERR_NOENT;
 	return e;
 }
 

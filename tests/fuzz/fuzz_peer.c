@@ -299,17 +299,21 @@ static void do_roster(uint8_t how)
 {
 	const struct sign_pair other = site_device(1 + rd_u8(&p.in) % 3);
 	struct member_record m = {.folder = *host_folder(w.host),
-				  .kind = (uint8_t)(MEMBER_ROLE + how % 8),
+				  .kind = (uint8_t)(MEMBER_ROLE + how % 10),
 				  .author = w.pair.pub,
 				  .subject = other.pub,
 				  .parents_count = 1,
 				  .parents = {w.head},
 				  .role = 1 + rd_u8(&p.in) % ROLE_ADMIN,
 				  .epoch = 2,
+				  .inode = INODE_ROOT,
+				  .keeps = how >= 10,
+				  .copies = 1 + how / 10,
 				  .vec = vector_new(NULL, 0)};
 	struct wr record = {0}, all = {0};
 
-	m.subject = m.kind == MEMBER_ADDR ? m.author : m.subject;
+	if (m.kind == MEMBER_ADDR || m.kind == MEMBER_KEEP || m.kind == MEMBER_COPIES)
+		m.subject = m.author;
 	if (m.kind == MEMBER_KEYS)
 		OK(seal_box(&all, &m.subject, some(), w.head.b));
 	m.box = wr_view(&all);

@@ -5,7 +5,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/blob.h \
 	tests/sim/dice.h \
 	tests/sim/faults.c tests/sim/faults.h \
-	tests/sim/liar.c tests/sim/liar.h \
+	tests/sim/keeping.c tests/sim/keeping.h tests/sim/liar.c tests/sim/liar.h \
 	tests/sim/long.c tests/sim/long.h \
 	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_impl.h \
 	tests/sim/plan.c tests/sim/plan.h \

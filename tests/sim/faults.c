@@ -6,6 +6,7 @@
  * healed at once, the ends of those that were are void.
  */
 #include "faults.h"
+#include "keeping.h"
 #include "liar.h"
 #include "oracle.h"
 #include "simfile.h"
@@ -201,6 +202,11 @@ void faults_item(struct world *w, uint32_t k)
 	case ITEM_ACCEPT:
 	case ITEM_REJECT:
 		decide(n, i->kind == ITEM_ACCEPT ? MEMBER_ACCEPT : MEMBER_REJECT);
+		break;
+	case ITEM_KEEP:
+	case ITEM_PIN:
+	case ITEM_EVICT:
+		keeping_item(n, i->kind);
 		break;
 	case ITEM_CUT:
 		cut(w, k);

@@ -19,7 +19,8 @@ static const char *const kinds[ITEM_KINDS] = {
 	[ITEM_CRASH] = "crash",     [ITEM_STOP] = "stop",     [ITEM_COMMIT] = "commit",
 	[ITEM_CLOCK] = "clock",     [ITEM_FULL] = "full",     [ITEM_IMAGE] = "image",
 	[ITEM_RESTORE] = "restore", [ITEM_ROT] = "rot",       [ITEM_LIE] = "lie",
-	[ITEM_AUDIT] = "audit",     [ITEM_ACCEPT] = "accept", [ITEM_REJECT] = "reject"};
+	[ITEM_AUDIT] = "audit",     [ITEM_ACCEPT] = "accept", [ITEM_REJECT] = "reject",
+	[ITEM_KEEP] = "keep",       [ITEM_PIN] = "pin",       [ITEM_EVICT] = "evict"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -341,6 +342,24 @@ static void draw_brakes(struct draw *d)
 					.arg = dice_u64(&d->d)};
 }
 
+/* A liar, a disk that rots and one that is put back all break promises: nothing can help that. */
+static void draw_keepers(struct draw *d)
+{
+	static const enum item_kind all[] = {ITEM_KEEP,  ITEM_KEEP,  ITEM_PIN,   ITEM_EVICT,
+					     ITEM_EVICT, ITEM_EVICT, ITEM_EVICT, ITEM_EVICT};
+	struct plan *p = d->p;
+
+	if (p->tiny || plan_lies(p) || plan_has(p, ITEM_RESTORE, ITEM_ROT))
+		return;
+	for (uint32_t k = (uint32_t)dice_below(&d->d, 80); k > 0; k--) {
+		struct item *i = add(p);
+		i->at = dice_below(&d->d, d->end + 1);
+		i->kind = all[dice_below(&d->d, ARRAY_LEN(all))];
+		i->node = (uint32_t)dice_below(&d->d, p->count);
+		i->arg = dice_u64(&d->d);
+	}
+}
+
 static int by_time(const void *a, const void *b)
 {
 	const struct item *x = a, *y = b;
@@ -388,6 +407,7 @@ void plan_draw(struct plan *p, const struct options *order)
 	for (uint64_t at = 0; at < early; at += about(&d, d.pause_usec) / 4)
 		draw_fault(&d, at, true);
 	draw_brakes(&d);
+	draw_keepers(&d);
 	qsort(p->items, p->items_count, sizeof(*p->items), by_time);
 }
 

@@ -66,6 +66,10 @@ enum item_kind {
 	/* a member decides about what its brake holds */
 	ITEM_ACCEPT,
 	ITEM_REJECT,
+	/* what is to be where */
+	ITEM_KEEP,
+	ITEM_PIN,
+	ITEM_EVICT,
 	ITEM_KINDS
 };
 struct item {

@@ -17,6 +17,7 @@ struct simpiece { /* a piece in the packs */
 	uint64_t addr; /* of the sealed bytes */
 	uint32_t len;
 	uint8_t kind;
+	bool evicted; /* keeping.c */
 	bool opened; /* and was sound */
 	struct blob *message; /* the sealed bytes behind the byte that says so; owned */
 };

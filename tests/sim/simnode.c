@@ -11,6 +11,7 @@
  */
 #include "simnode.h"
 #include "core/view_impl.h"
+#include "keeping.h"
 #include "liar.h"
 #include "oracle.h"
 #include "simfile.h"
@@ -58,6 +59,7 @@ static void trace_action(struct world *w, const struct action *a)
 		break;
 	case ACT_SEND_BUNDLE:
 	case ACT_SEND_PIECE:
+	case ACT_FREE:
 		world_trace_u64(w, a->stored.addr);
 		break;
 	case ACT_READ_AGAIN:
@@ -168,6 +170,8 @@ static void carry(struct simnode *n, struct action *a)
 		seal_bundle(n, a);
 		break;
 	case ACT_SEND:
+		if (a->send.promise)
+			simdisk_sync_packs(&n->disk);
 		if (a->send.durable)
 			simdisk_sync_journal(&n->disk);
 		simnet_send(
@@ -201,6 +205,9 @@ static void carry(struct simnode *n, struct action *a)
 		break;
 	case ACT_NOTIFY:
 		oracle_changed(n, &a->notify);
+		break;
+	case ACT_FREE:
+		keeping_freed(n, a);
 		break;
 	case ACT_JOINED:
 	case ACT_NEW_DATA:

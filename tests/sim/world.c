@@ -236,10 +236,13 @@ static bool run(struct world *w, uint64_t usec, bool (*done)(struct world *w))
 	uint64_t end = w->now + usec, look = w->now;
 
 	while (!w->failed && w->heap_count && w->heap[0].at <= end) {
-		if (done && w->now >= look) {
+		/* When all should be calm, also before a long silence: else only bursts are seen.
+		 */
+		const uint64_t t = w->quiet ? w->heap[0].at : w->now;
+		if (done && t >= look) {
 			if (done(w))
 				return true;
-			look = w->now + SIM_SECOND / 4;
+			look = t + SIM_SECOND / 4;
 		}
 		next(w);
 	}

@@ -56,6 +56,27 @@ static void test_what_is_acked_comes_back(void **state)
 	}
 }
 
+static void test_promise_comes_back(void **state)
+{
+	struct wr w = {0};
+	struct ack a, b;
+
+	(void)state;
+	make(&a, vector_new(&(struct where){1, 5}, 1), NULL);
+	a.promise = (struct ack_promise){
+		.terms = {{1}}, .bundles = {{2}}, .through = vector_new(&(struct where){1, 3}, 1)};
+	ack_encode(&w, &a, &author);
+	assert_int_equal(ack_decode(wr_view(&w), &b), ERR_OK);
+	assert_true(vector_equal(b.promise.through, a.promise.through));
+	assert_memory_equal(&b.promise.terms, &a.promise.terms, HASH_LEN);
+	assert_memory_equal(&b.promise.bundles, &a.promise.bundles, HASH_LEN);
+	ack_fini(&b);
+	for (size_t len = 0; len < w.len; len++)
+		assert_int_equal(ack_decode((struct bytes){w.at, len}, &b), ERR_MALFORMED);
+	ack_fini(&a);
+	wr_fini(&w);
+}
+
 static void sample_bytes(struct wr *w)
 {
 	for (size_t k = 0; k < samples_count; k++)
@@ -158,6 +179,7 @@ static void test_vectors_at_their_limit(void **state)
 	for (uint64_t k = 0; k < VECTOR_MAX; k++)
 		at[k] = (struct where){k + 1, 2};
 	make(&a, vector_new(at, VECTOR_MAX), NULL);
+	a.promise.through = vector_new(at, VECTOR_MAX);
 	ack_encode(&w, &a, &author);
 	assert_int_equal(w.len, ACK_BYTES_MAX);
 	assert_int_equal(ack_decode(wr_view(&w), &b), ERR_OK);
@@ -174,6 +196,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_what_is_acked_comes_back),
+		cmocka_unit_test(test_promise_comes_back),
 		cmocka_unit_test(test_every_byte_is_signed),
 		cmocka_unit_test(test_what_is_less_is_judged),
 		cmocka_unit_test(test_order_is_strict),

@@ -332,6 +332,37 @@ static int setup(void **state)
 	return 0;
 }
 
+static void test_sizes(void **state)
+{
+	static const char *const bad[] = {"",   "K",    "-1",   " 1",       "1 ",           "1KB",
+					  "1P", "1.5G", "0x10", "8388608T", "1000000000000"};
+	uint64_t n = 7;
+
+	(void)state;
+	for (size_t k = 0; k < sizeof(bad) / sizeof(*bad); k++)
+		assert_false(conf_size(bad[k], &n));
+	assert_int_equal(n, 7);
+	assert_true(conf_size("0", &n) && n == 0);
+	assert_true(conf_size("64k", &n) && n == 65536);
+	assert_true(conf_size("20G", &n) && n == 20ull << 30);
+	assert_true(conf_size("8388607T", &n) && n == 8388607ull << 40);
+}
+
+static void test_hours(void **state)
+{
+	static const char *const bad[] = {"",     "8",    "8-",   "-8",   "8-8",
+					  "8-25", "8-9,", "8-9 ", "008-9"};
+	uint32_t hours = 7;
+
+	(void)state;
+	for (size_t k = 0; k < sizeof(bad) / sizeof(*bad); k++)
+		assert_false(conf_hours(bad[k], &hours));
+	assert_int_equal(hours, 7);
+	assert_true(conf_hours("8-12", &hours) && hours == 0x000f00);
+	assert_true(conf_hours("22-2,8-9", &hours) && hours == 0xc00103);
+	assert_true(conf_hours("0-24", &hours) && hours == 0xffffff);
+}
+
 static int teardown(void **state)
 {
 	(void)state;
@@ -345,7 +376,8 @@ int main(void)
 		cmocka_unit_test(test_defaults), cmocka_unit_test(test_sound),
 		cmocka_unit_test(test_refused),  cmocka_unit_test(test_get),
 		cmocka_unit_test(test_set),      cmocka_unit_test(test_set_refused),
-		cmocka_unit_test(test_paths),
+		cmocka_unit_test(test_paths),    cmocka_unit_test(test_sizes),
+		cmocka_unit_test(test_hours),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -560,66 +560,6 @@ static void test_opened_before_its_bytes_go(void **state)
 	pair_fini(&p);
 }
 
-/* What is looked ahead for, read by read: nothing for the first two, nor after a leap, nor for the
- * same again; then a window that doubles, whenever half of it is to be had. */
-static void test_ahead(void **state)
-{
-	enum { K = 1024 };
-	static const struct {
-		uint64_t off, len, from, count; /* in KiB; count 0: nothing */
-	} row[] = {
-		{0, 128, 0, 0},
-		{0, 128, 0, 0},
-		{128, 128, 256, 512},
-		{256, 128, 768, 640},
-		{384, 128, 1408, 1152},
-		{640, 128, 2560, 2304}, /* a little out of order is in order */
-		{512, 128, 0, 0},
-		{768, 128, 4864, 4224},
-		{896, 128, 9088, 8320},
-		{1024, 128, 0, 0}, /* the window is as large as may be */
-		{1152, 8064, 17408, 8192},
-		{9216, 8191, 0, 0},
-		{90000, 128, 0, 0}, /* a leap */
-		{90128, 128, 0, 0},
-		{90256, 128, 90384, 512},
-		{90896, 64, 90960, 1024}, /* as far out of order as may be */
-		{91473, 1, 0, 0}, /* a leap by one too many */
-		{91474, 1, 0, 0},
-		{90963, 600, 91563, 512}, /* likewise, back */
-		{91050, 1, 0, 0},
-		{99000, 100, 0, 0},
-		{99100, 100, 0, 0},
-		{99200, 100, 99300, 512},
-		{99300, 100, 99812, 188}, /* up to the end */
-		{99400, 100, 0, 0},
-	};
-	struct pair p;
-	struct inode_id i;
-	uint64_t from = 0;
-
-	(void)state;
-	pair_init(&p, ROLE_NONE);
-	assert_int_equal(pair_make(&p.a, "f", &i), ERR_OK);
-	uint64_t f = pair_open(&p.a, i, true);
-	assert_int_equal(pair_truncate(&p.a, f, UINT64_C(100000) * K), ERR_OK);
-	struct content *c = p.a.node->content;
-	for (size_t k = 0; k < ARRAY_LEN(row); k++) {
-		uint64_t n = content_ahead(c, f, row[k].off * K, row[k].len * K, &from);
-		if (n != row[k].count * K || (n && from != row[k].from * K))
-			print_error("row %zu: %llu from %llu\n", k, (unsigned long long)n / K,
-				    (unsigned long long)from / K);
-		assert_int_equal(n, row[k].count * K);
-		assert_true(!n || from == row[k].from * K);
-	}
-	/* It could not be looked so far: what was left out is looked for again. */
-	content_ahead_until(c, f, UINT64_C(99900) * K);
-	content_ahead_until(c, f, UINT64_C(99950) * K);
-	assert_int_equal(content_ahead(c, f, UINT64_C(99500) * K, 100 * K, &from), 100 * K);
-	assert_int_equal(from, UINT64_C(99900) * K);
-	pair_fini(&p);
-}
-
 /* What was written over a version that was sealed since goes on from that, also after a crash. */
 static void test_over_a_sealed_version(void **state)
 {
@@ -751,7 +691,6 @@ int main(void)
 		cmocka_unit_test(test_places_in_the_journal),
 		cmocka_unit_test(test_beside_or_gone),
 		cmocka_unit_test(test_opened_before_its_bytes_go),
-		cmocka_unit_test(test_ahead),
 	};
 
 	seal_use_fake(true);

@@ -22,7 +22,13 @@ static void base(struct member_record *m, enum member_kind kind)
 	other = p.pub;
 	m->kind = (uint8_t)kind;
 	m->author = author.pub;
-	m->subject = kind == MEMBER_FOUND || kind == MEMBER_ADDR ? author.pub : other;
+	m->subject = kind == MEMBER_FOUND || kind == MEMBER_ADDR || kind == MEMBER_KEEP ||
+				     kind == MEMBER_COPIES
+			     ? author.pub
+			     : other;
+	m->inode = (struct inode_id){5, 6};
+	m->keeps = 1;
+	m->copies = 3;
 	m->role = ROLE_WRITER;
 	m->name = bytes_text("desktop");
 	m->text = bytes_text("papers");
@@ -63,7 +69,7 @@ static void test_kinds_are_read_back(void **state)
 	struct wr w = {0};
 
 	(void)state;
-	for (enum member_kind kind = MEMBER_FOUND; kind <= MEMBER_REJECT; kind++) {
+	for (enum member_kind kind = MEMBER_FOUND; kind <= MEMBER_COPIES; kind++) {
 		base(&m, kind);
 		m.box = (struct bytes){box, sizeof(box)};
 		m.epoch = 7;
@@ -83,6 +89,10 @@ static void test_kinds_are_read_back(void **state)
 			assert_int_equal(got.box.len, MEMBER_BOX_MAX);
 			assert_memory_equal(got.token.b, some_hash.b, HASH_LEN);
 		}
+		if (kind == MEMBER_KEEP)
+			assert_true(inode_equal(got.inode, m.inode) && got.keeps);
+		if (kind == MEMBER_COPIES)
+			assert_int_equal(got.copies, 3);
 		if (kind == MEMBER_KEYS)
 			assert_int_equal(got.epoch, 7);
 		if (kind == MEMBER_ADDR || kind == MEMBER_FOUND)

@@ -325,6 +325,8 @@ static void test_past_of_forgotten(void **state)
 			rows_key_inode(&k, i);
 			rows_del(f->v, &k);
 			xk = reg_xattr_key(i, bytes_text("user.a"));
+			assert_true(rows_get(f->v, &xk, &value));
+			history_forget_xattr(f->v, &row, &xk, wr_view(&value));
 			rows_del(f->v, &xk);
 			rows_flush(f->v);
 		}

@@ -73,6 +73,22 @@ static void test_at_random(void **state)
 	assert_in_range(reading(77, 0, 1000).fetched, 0, 10);
 }
 
+/* What could not be looked at is told again. */
+static void test_told_again(void **state)
+{
+	struct span spans[PATTERN_STRIDES_MAX];
+	struct pattern p = {0};
+
+	(void)state;
+	assert_int_equal(pattern_read(&p, (struct span){0, BLOCK}, 1u << 30, spans), 0);
+	assert_int_equal(pattern_read(&p, (struct span){BLOCK, BLOCK}, 1u << 30, spans), 1);
+	assert_int_equal(spans[0].len, PATTERN_NEAR);
+	pattern_again_from(&p, 4 * BLOCK);
+	pattern_again_from(&p, 5 * BLOCK);
+	assert_int_equal(pattern_read(&p, (struct span){2 * BLOCK, BLOCK}, 1u << 30, spans), 1);
+	assert_int_equal(spans[0].off, 4 * BLOCK);
+}
+
 /* The largest file, and leaps from end to end of it. */
 static void test_far_out(void **state)
 {
@@ -88,12 +104,34 @@ static void test_far_out(void **state)
 	}
 }
 
+/* As the kernel does it: a megabyte each, two at a time; each is parked and comes again. */
+static void test_large_reads_come_twice(void **state)
+{
+	const uint64_t mib = 1 << 20;
+	struct span spans[PATTERN_STRIDES_MAX];
+	struct pattern p = {.begin = 0};
+
+	(void)state;
+	for (uint64_t k = 0; k < 40; k += 2)
+		for (uint64_t n = 0; n < 4; n++) {
+			const uint64_t at =
+				k + (n & 1 ? k != 20 : k == 20); /* once the second is first */
+			(void)pattern_read(&p, (struct span){at * mib, mib}, 1000 * mib, spans);
+		}
+	assert_int_equal(p.window, PATTERN_WINDOW_MAX);
+	assert_true(p.done > 80 * mib);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_in_order), cmocka_unit_test(test_in_strides),
-		cmocka_unit_test(test_backward), cmocka_unit_test(test_at_random),
+		cmocka_unit_test(test_large_reads_come_twice),
+		cmocka_unit_test(test_in_order),
+		cmocka_unit_test(test_in_strides),
+		cmocka_unit_test(test_backward),
+		cmocka_unit_test(test_at_random),
 		cmocka_unit_test(test_far_out),
+		cmocka_unit_test(test_told_again),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -106,7 +106,8 @@ static void test_missing_once(void **state)
 	(void)state;
 	for (uint32_t turn = 0; turn < 2; turn++) {
 		for (uint8_t n = 1; n <= 3; n++)
-			sink_missing(&k, &(struct hash){{n}}, SEAL_CHUNK, n);
+			sink_missing(&k, &(struct missing){
+						 .name = {{n}}, .kind = SEAL_CHUNK, .stored = n});
 		assert_int_equal(k.missing_count, 2);
 		assert_int_equal(at[0].stored, 1);
 		assert_int_equal(at[1].stored, 2);

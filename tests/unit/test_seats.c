@@ -110,9 +110,16 @@ static const struct {
 	{MEMBER_REJECT, WRITER, WRITER, ROLE_NONE, false, false},
 	{MEMBER_REJECT, HELPER, WRITER, ROLE_NONE, false, false},
 	{MEMBER_REJECT, FORMER, WRITER, ROLE_NONE, false, false},
+	/* Who can write says what it keeps; admins, how many copies there must be. */
+	{MEMBER_KEEP, WRITER, WRITER, ROLE_NONE, false, true},
+	{MEMBER_KEEP, READER, READER, ROLE_NONE, false, false},
+	{MEMBER_KEEP, HELPER, HELPER, ROLE_NONE, false, false},
+	{MEMBER_KEEP, FORMER, FORMER, ROLE_NONE, false, false},
+	{MEMBER_COPIES, ADMIN, ADMIN, ROLE_NONE, false, true},
+	{MEMBER_COPIES, WRITER, WRITER, ROLE_NONE, false, false},
 	/* What this version does not know has no effect. */
-	{MEMBER_REJECT + 1, ADMIN, STRANGER, ROLE_NONE, false, false},
-	{MEMBER_REJECT + 1, ADMIN, WRITER, ROLE_NONE, false, false},
+	{MEMBER_COPIES + 1, ADMIN, STRANGER, ROLE_NONE, false, false},
+	{MEMBER_COPIES + 1, ADMIN, WRITER, ROLE_NONE, false, false},
 };
 
 /* Each rule holds. */
@@ -133,7 +140,7 @@ static void test_who_may_say_what(void **state)
 static void test_founding(void **state)
 {
 	(void)state;
-	for (int kind = MEMBER_FOUND; kind <= MEMBER_REJECT; kind++) {
+	for (int kind = MEMBER_FOUND; kind <= MEMBER_COPIES; kind++) {
 		struct folder f = {.s = {.at = f.at}};
 		for (uint32_t k = 0; k < DEVICES; k++)
 			f.at[k] = SEAT_EMPTY;

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+/* survey.c - see survey.h */
+#include "prog/survey.h"
+#include "core/mapping.h"
+#include "prog/tell.h"
+#include "sys/clock.h"
+
+#define FILE_STEPS_MAX 16384 /* at one file: a member can make one of more chunks than exist */
+
+struct surveying {
+	struct host *h;
+	struct survey *s;
+	struct node_keeping folder;
+	bool stop;
+};
+
+static void add(struct survey_sum *sum, uint64_t bytes)
+{
+	sum->files++;
+	sum->bytes += MIN(bytes, INT64_MAX - sum->bytes);
+}
+
+static bool is_damaged(struct host *h, struct inode_id inode)
+{
+	struct node_stat st;
+	enum err e = ERR_AGAIN;
+	uint64_t off = 0;
+
+	for (uint32_t k = 0; e == ERR_AGAIN && k < FILE_STEPS_MAX; k++) {
+		host_lock(h);
+		e = node_stat(host_node(h), inode, 0, &st);
+		e = e ? e : node_damaged(host_node(h), st.a.content, &off);
+		host_unlock(h);
+	}
+	return e == ERR_DAMAGED;
+}
+
+static bool is_late(const struct survey *s)
+{
+	return s->until_usec && clock_usec() > s->until_usec;
+}
+
+/* What there was no time to look at counts as absent. */
+static enum err count_local(struct surveying *v, struct inode_id inode, uint64_t *local,
+			    uint64_t *size)
+{
+	struct mapping_count c = {0, 0};
+	struct node_stat st = {.size = 0};
+	enum err e = ERR_AGAIN;
+
+	for (uint32_t k = 0; e == ERR_AGAIN && k < FILE_STEPS_MAX && !(k && is_late(v->s)); k++) {
+		host_lock(v->h);
+		e = node_stat(host_node(v->h), inode, 0, &st);
+		if (!e && st.a.content.len)
+			e = node_count_local(host_node(v->h), st.a.content, &c);
+		else
+			c.here = st.size;
+		host_unlock(v->h);
+	}
+	*size = st.size;
+	*local = MIN(c.here, st.size);
+	return e == ERR_AGAIN ? ERR_OK : e;
+}
+
+static void note_damaged(struct survey *s, const char *path)
+{
+	if (s->damaged++ >= SURVEY_PATHS_MAX)
+		return;
+	json_t *o = json_object();
+
+	s->damaged_paths = s->damaged_paths ? s->damaged_paths : json_array();
+	tell_put(o, "path", path);
+	(void)json_array_append_new(s->damaged_paths, o);
+}
+
+static void look(struct surveying *v, struct inode_id shown, struct inode_id file, const char *path)
+{
+	struct survey *s = v->s;
+	struct node_holding h;
+	uint64_t local = 0, size = 0;
+
+	if (count_local(v, shown, &local, &size)) /* it has gone meanwhile */
+		return;
+	host_lock(v->h);
+	node_holding(host_node(v->h), file, &h);
+	host_unlock(v->h);
+	add(&s->all, size);
+	s->copies = MIN(s->copies, h.copies);
+	s->keepers = MIN(s->keepers, h.keepers);
+	if (local < size)
+		add(&s->absent, size - local);
+	if ((local || !size) && !h.copies)
+		add(&s->only_here, local);
+	struct survey_sum *stays = h.kept                        ? &s->kept
+				   : h.pinned                    ? &s->pinned
+				   : h.copies < v->folder.wanted ? &s->held
+				   : h.busy                      ? &s->open
+								 : NULL;
+	if (stays && local && size > INLINE_BYTES_MAX)
+		add(stays, local);
+	if (v->folder.damaged && is_damaged(v->h, shown))
+		note_damaged(s, path);
+	v->stop = (s->stops_below && h.copies < s->enough) || is_late(s);
+}
+
+static void on_entry(void *arg, const struct tour_item *e)
+{
+	if (e->a.type == TYPE_FILE)
+		look(arg, e->inode, e->file, e->path);
+}
+
+static void on_skipped(void *arg, const char *path)
+{
+	(void)arg, (void)path;
+}
+
+enum err survey(struct host *h, const struct shown *from, struct survey *s)
+{
+	struct surveying v = {.h = h, .s = s};
+	const struct tour_visitor visitor = {.arg = &v,
+					     .entry = on_entry,
+					     .skipped = on_skipped,
+					     .below = from->id,
+					     .stop = &v.stop};
+	uint64_t skipped = 0;
+	enum err e = ERR_OK;
+
+	host_lock(h);
+	node_keeping(host_node(h), &v.folder);
+	host_unlock(h);
+	s->copies = s->keepers = UINT32_MAX;
+	if (from->type == TYPE_FILE)
+		look(&v, from->id, from->file, "");
+	else if (from->type == TYPE_DIR)
+		e = tour(h, &visitor, &skipped);
+	s->whole = !e && !skipped && !v.stop;
+	s->copies = MIN(s->copies, v.folder.keepers);
+	s->keepers = MIN(s->keepers, v.folder.keepers);
+	return e;
+}
+
+static json_t *sum_json(struct survey_sum s)
+{
+	return json_pack("{s:I, s:I}", "files", (json_int_t)s.files, "bytes", (json_int_t)s.bytes);
+}
+
+json_t *survey_json(struct survey *s)
+{
+	return json_pack("{s:b, s:I, s:I, s:I, s:i, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o}",
+			 "whole", s->whole, "files", (json_int_t)s->all.files, "size",
+			 (json_int_t)s->all.bytes, "local",
+			 (json_int_t)(s->all.bytes - MIN(s->all.bytes, s->absent.bytes)), "copies",
+			 (int)s->copies, "keepers", (int)s->keepers, "absent", sum_json(s->absent),
+			 "only_here", sum_json(s->only_here), "held", sum_json(s->held), "pinned",
+			 sum_json(s->pinned), "kept", sum_json(s->kept), "open", sum_json(s->open),
+			 "damaged", (json_int_t)s->damaged, "damaged_paths",
+			 s->damaged_paths ? s->damaged_paths : json_array());
+}

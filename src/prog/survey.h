@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/* survey.h - the files below a path, added up: how much is here, and how many keepers have them */
+#ifndef SURVEY_H
+#define SURVEY_H
+
+#include "prog/tour.h"
+#include <jansson.h>
+
+#define SURVEY_PATHS_MAX 100 /* of damaged files */
+
+struct survey_sum {
+	uint64_t files, bytes;
+};
+struct survey { /* zeroed, but for what is asked */
+	uint64_t until_usec; /* asked: monotonic; 0: however long it takes */
+	bool stops_below; /* asked: at the first file with fewer copies than the next */
+	uint32_t enough;
+	bool whole; /* all files were looked at */
+	uint32_t copies, keepers; /* the fewest of any file, as in struct node_holding */
+	struct survey_sum all;
+	struct survey_sum absent; /* not all here; the bytes that are not */
+	struct survey_sum
+		only_here; /* some is here, and no keeper has promised it; the bytes here */
+	struct survey_sum held; /* some is here and may not go, for too few have; likewise */
+	struct survey_sum pinned, kept,
+		open; /* likewise, for these reasons; each file counts once */
+	uint64_t damaged; /* files */
+	json_t *damaged_paths; /* owned; NULL: none */
+};
+/* from: an entry that is shown.  Errors of tour(). */
+enum err survey(struct host *h, const struct shown *from, struct survey *s) MUST_USE;
+json_t *survey_json(struct survey *take_s);
+
+#endif

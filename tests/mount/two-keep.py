@@ -1,0 +1,250 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""two-keep - what is fetched, pinned, kept, evicted and healed, with real daemons and mounts"""
+
+import errno
+import glob
+import os
+import random
+import sys
+import time
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from devices import PATIENCE, eventually, pair, read, run, write  # noqa: E402
+
+MIB = 1 << 20
+WAIT = ("--timeout", str(int(PATIENCE)))
+
+
+def put(a, b, sizes):
+    """Files by a, that b knows of."""
+    files = {name: random.randbytes(size) for name, size in sizes.items()}
+    for name, data in files.items():
+        os.makedirs(os.path.dirname(a.path(name)), exist_ok=True)
+        write(a.path(name), data)
+    a.run("wait", "--pushed", *WAIT)
+    eventually(lambda: all(os.path.getsize(b.path(n)) == len(d) for n, d in files.items()), what="the files")
+    return files
+
+
+def local(device, name=""):
+    return device.json("du", device.path(name))["local"]
+
+
+def attr(device, name, key):
+    return os.getxattr(device.path(name), "user.peerfs." + key).decode()
+
+
+def packs(device):
+    return sorted(glob.glob(device.status()["store"] + "/packs/*"))
+
+
+def on_disk(device):
+    return sum(os.stat(p).st_blocks * 512 for p in packs(device))
+
+
+def uncached(path, off=0, size=-1):
+    with open(path, "rb", buffering=0) as f:
+        os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_RANDOM)
+        f.seek(off)
+        return f.read(size)
+
+
+def fetch_and_pin(make):
+    """A pinned directory pins what arrives in it, also after a restart."""
+    a, b = pair(make)
+    files = put(a, b, {"once/big": 40 * MIB, "once/sub/small": 5000, "pinned/x": MIB, "other/y": MIB})
+    assert local(b) == 0 and attr(b, "once/big", "state") == "remote"
+    b.run("fetch", b.path("once"))
+    assert local(b) == 40 * MIB + 5000 and attr(b, "once/big", "progress") == f"{40 * MIB}/{40 * MIB}"
+    b.run("pin", b.path("pinned"))
+    b.run("wait", "--pulled", *WAIT)
+    assert local(b, "pinned") == MIB and local(b, "other") == 0
+    b.stop()
+    b.start()
+    files |= put(a, b, {"pinned/new/z": MIB})
+    eventually(lambda: local(b, "pinned") == 2 * MIB, what="what arrives")
+    os.rename(a.path("other"), a.path("pinned/other"))
+    eventually(lambda: local(b, "pinned") == 3 * MIB, what="what is moved in")
+    assert [attr(b, n, "pin") for n in ("pinned", "pinned/x", "once")] == ["keep", "inherited", "auto"]
+    assert attr(b, "pinned/x", "author") == "alpha"
+    assert not [n for n in os.listxattr(b.path("pinned/x")) if "peerfs" in n]
+    b.run("unpin", b.path("pinned/x"), code=4)
+    os.setxattr(b.path("pinned"), "user.peerfs.pin", b"auto")
+    put(a, b, {"pinned/late": MIB})
+    a.stop()
+    assert local(b, "pinned") == 3 * MIB
+    for name in "once/big", "once/sub/small", "pinned/new/z":
+        assert read(b.path(name)) == files[name]
+    b.run("fetch", b.path("pinned"), code=6)
+    assert "no device that is known to have it" in b.run("why", b.path("pinned/late"))
+
+
+def the_last_copy_stays(make):
+    """Only what a keeper has promised is evicted, and the disk has its room back."""
+    a, b = pair(make)
+    files = put(a, b, {"one": 8 * MIB, "two": 8 * MIB})
+    assert "NOT SAFE: 2 files (16.0 MiB) only here" in a.run("status")
+    a.run("evict", a.dir, code=13)
+    a.run("wait", "--copies", "1", code=4)
+    b.run("fetch", b.dir)  # a cache counts for nothing
+    a.run("evict", a.dir, code=13)
+    b.run("keep", b.dir, "all")
+    eventually(lambda: a.status()["safety"]["keepers"] == 1, what="the news")
+    a.run("wait", "--copies", "1", *WAIT)
+    assert "safe: 1 other device holds everything" in a.run("status")
+    assert attr(a, "one", "holders") == "beta" and "beta: keeper" in a.run("holders", a.path("one"))
+    b.stop()
+    write(a.path("three"), random.randbytes(MIB))
+    a.run("wait", "--copies", "1", "--timeout", "0", code=7)
+    eventually(a.settled, what="sealing")
+    a.run("pin", a.path("two"))
+    out = a.run("evict", a.dir, code=13)
+    assert "1 files (1.0 MiB) stay" in out and "are pinned" in out, out
+    assert local(a) == 9 * MIB and on_disk(a) < 10 * MIB
+    a.stop()
+    a.run("fsck", "docs", "--rebuild")
+    a.start()
+    assert local(a) == 9 * MIB and attr(a, "two", "pin") == "keep"
+    b.start()
+    eventually(lambda: a.connected() == 1, what="a connection")
+    assert uncached(a.path("one")) == files["one"]
+    b.run("evict", b.dir, code=13)
+    b.run("leave", "docs", code=13)
+    assert "keeper" in b.error
+
+
+def a_keeper_hands_over(make):
+    """It goes on serving until another has it all; and an admin can ask for more copies."""
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    files = put(a, b, {"f": 4 * MIB})
+    eventually(lambda: a.status()["safety"]["copies"] == 1, what="a promise")
+    b.run("copies", b.dir, "2", code=9)
+    a.run("copies", a.dir, "2")
+    a.run("evict", a.dir, code=13)
+    a.run("copies", a.dir, "1")
+    a.run("evict", a.dir)
+    assert "stay until" in b.run("keep", b.dir, "none")
+    b.run("evict", b.dir, code=13)
+    a.run("keep", a.dir, "all")
+    eventually(lambda: b.status()["safety"]["copies"] == 1, what="the other's promise")
+    b.run("evict", b.dir)
+    assert local(b) == 0 and uncached(b.path("f")) == files["f"]
+
+
+def a_cache_has_a_size(make):
+    """What was used longest ago goes first."""
+    a, b = pair(make)
+    a.run("keep", a.dir, "all")
+    files = put(a, b, {name: 4 * MIB for name in "abcd"})
+    eventually(lambda: b.status()["safety"]["copies"] == 1, what="a promise")
+    for name in "cadba":
+        last = time.time_ns() // 1000000
+        eventually(lambda: time.time_ns() // 1000000 > last + 5)  # it is told in milliseconds
+        assert read(b.path(name)) == files[name]
+    b.run("config", "set", "folder.docs.cache_size", "10M")
+    eventually(lambda: on_disk(b) < 10 * MIB, what="eviction")
+    assert [name for name in "abcd" if local(b, name)] == ["a", "b"]
+
+
+def spoil(device):
+    with open(packs(device)[0], "r+b") as f:
+        f.seek(MIB)
+        byte = f.read(1)
+        f.seek(MIB)
+        f.write(bytes([byte[0] ^ 1]))
+
+
+def scrub_and_heal(make):
+    """Without a peer only those bytes fail; with one all is as it was, and no edit is made of it."""
+    a, b = pair(make)
+    files = put(a, b, {"d/f": 4 * MIB})
+    files |= put(a, b, {"g": MIB})
+    b.run("fetch", b.dir)
+    version = attr(a, "d/f", "version")
+    assert a.json("scrub")["folders"][0]["found"] == 0
+    b.stop()
+    spoil(a)
+    out = a.run("scrub", code=3)
+    assert "1 found damaged" in out and "damaged: d/f" in out, out
+    assert attr(a, "d/f", "state") == "damaged"
+    try:
+        uncached(a.path("d/f"), MIB - 300000, 600000)
+        uncached(a.path("d/f"))
+        raise AssertionError("it could be read")
+    except OSError as e:
+        assert e.errno == errno.EIO, e
+    assert uncached(a.path("d/f"), 3 * MIB) == files["d/f"][3 * MIB:]
+    b.start()
+    eventually(lambda: a.status()["pieces_damaged"] == 0, what="healing")
+    eventually(lambda: uncached(a.path("d/f")) == files["d/f"], what="its bytes")
+    spoil(b)  # and a read finds out by itself
+    assert {name: uncached(b.path(name)) for name in files} == files
+    assert attr(b, "d/f", "version") == version
+    for d in a, b:
+        assert d.json("scrub")["folders"][0]["found"] == 0
+        d.stop()
+        d.run("fsck", "docs")
+
+
+def no_promise_of_what_is_lost(make):
+    """Not after a restart; and a scrub ends although the peer has nothing to heal with."""
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    put(a, b, {"f": 4 * MIB})
+    eventually(lambda: a.status()["safety"]["copies"] == 1, what="a promise")
+    a.run("evict", a.dir)
+    a.stop()
+    eventually(lambda: b.connected() == 0, what="the end of the session")
+    spoil(b)
+    b.run("scrub", code=3)
+    b.stop()
+    b.start()
+    a.start()
+    eventually(lambda: a.status()["safety"]["copies"] == 0, what="the withdrawal")
+    b.run("scrub", code=3)
+
+
+def names_are_work_too(make):
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    eventually(lambda: a.status()["safety"]["copies"] == 1, what="a promise")
+    b.stop()
+    os.symlink("x", a.path("link"))
+    a.run("wait", "--copies", "1", "--timeout", "0", code=7)
+    assert "NOT SAFE" in a.run("status")
+    b.start()
+    a.run("wait", "--copies", "1", *WAIT)
+    assert "not promised" not in a.run("why", a.path("link"))
+
+
+def limits_and_pause(make):
+    """All of it while the daemon runs.  A limit is shown by what cannot have come yet."""
+    a, b = pair(make)
+    hour = time.localtime().tm_hour
+    for k, (device, option) in enumerate(((a, "--lan-up"), (b, "--lan-down"))):
+        put(a, b, {f"slow{k}": 3 * MIB, f"fast{k}": 32 * MIB})
+        device.run("limit", option, "1K", code=2)
+        assert "2M" in device.run("limit", option, "2M")
+        began = time.monotonic()
+        b.run("fetch", b.path(f"slow{k}"))
+        assert time.monotonic() - began > 1
+        device.run("limit", option, "64K", "--hours", f"{(hour + 3) % 24}-{(hour + 5) % 24}")
+        b.run("fetch", b.path(f"fast{k}"))  # else in eight minutes
+    b.run("pause")
+    eventually(lambda: a.connected() == 0, what="the end of the session")
+    b.stop()
+    b.start()
+    write(b.path("meanwhile"), b"x")
+    b.run("wait", code=4)
+    assert "paused" in b.run("status") and not os.path.exists(a.path("meanwhile"))
+    b.run("resume")
+    b.run("wait", b.path("meanwhile"), *WAIT)
+    eventually(lambda: read(a.path("meanwhile")) == b"x", what="the file")
+
+
+if __name__ == "__main__":
+    run(fetch_and_pin, the_last_copy_stays, a_keeper_hands_over, a_cache_has_a_size, scrub_and_heal,
+        no_promise_of_what_is_lost, names_are_work_too, limits_and_pause)
