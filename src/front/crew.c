@@ -190,9 +190,7 @@ static void *crew_thread(void *arg)
 /* Under the lock; false: the time is over. */
 static bool watch_for(struct crew *c, uint64_t ms)
 {
-	const uint64_t at = clock_usec() + ms * 1000;
-	const struct timespec until = {.tv_sec = (time_t)(at / 1000000),
-				       .tv_nsec = (long)(at % 1000000) * 1000};
+	const struct timespec until = clock_in_ms(ms);
 
 	return pthread_cond_timedwait(&c->watched, &c->lock, &until) != ETIMEDOUT;
 }
@@ -301,7 +299,6 @@ static bool start_hand(struct crew *c, struct hand *h)
 enum err crew_start(const struct crew_config *config, struct crew **ret)
 {
 	struct crew *c = calloc(1, sizeof(*c));
-	pthread_condattr_t mono;
 	const struct sigaction call = {.sa_handler = called};
 	sigset_t all, old;
 	int failed = 0;
@@ -312,10 +309,7 @@ enum err crew_start(const struct crew_config *config, struct crew **ret)
 	c->running = THREADS; /* from the start: none may be the last while others are made */
 	pthread_mutex_init(&c->lock, NULL);
 	pthread_cond_init(&c->needed, NULL);
-	pthread_condattr_init(&mono);
-	pthread_condattr_setclock(&mono, CLOCK_MONOTONIC);
-	pthread_cond_init(&c->watched, &mono);
-	pthread_condattr_destroy(&mono);
+	clock_cond_init(&c->watched);
 	(void)sigaction(CALL, &call, NULL);
 	suspect_others(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);

@@ -29,7 +29,6 @@
 #include "sys/clock.h"
 #include "sys/suspect.h"
 #include <pthread.h>
-#include <signal.h>
 
 #define AGAIN_MS 5
 #define AGAIN_MAX 256 /* nodes told again in one round; more wait for the next change */
@@ -323,17 +322,9 @@ static void forget_before(struct notify *n)
 
 /* ---- the thread ---- */
 
-static struct timespec in_ms(uint64_t ms)
-{
-	const uint64_t at = clock_usec() + ms * 1000;
-
-	return (struct timespec){.tv_sec = (time_t)(at / 1000000),
-				 .tv_nsec = (long)(at % 1000000) * 1000};
-}
-
 void notify_wait(struct notify *n)
 {
-	const struct timespec until = in_ms(NOTIFY_WAIT_MS);
+	const struct timespec until = clock_in_ms(NOTIFY_WAIT_MS);
 
 	pthread_mutex_lock(&n->lock);
 	const uint64_t round = n->begun + n->kicked;
@@ -346,7 +337,7 @@ void notify_wait(struct notify *n)
 /* A round is over: wait for work; false: stop. */
 static bool wait_kick(struct notify *n, bool soon)
 {
-	const struct timespec until = in_ms(AGAIN_MS);
+	const struct timespec until = clock_in_ms(AGAIN_MS);
 
 	pthread_mutex_lock(&n->lock);
 	n->over = n->begun;
@@ -398,23 +389,14 @@ static void *notify_thread(void *arg)
 enum err notify_new(const struct notify_config *c, struct notify **ret)
 {
 	struct notify *n = calloc(1, sizeof(*n));
-	pthread_condattr_t mono;
-	sigset_t all, old;
 
 	if (!n)
 		return fail(ERR_NOMEM);
 	n->c = *c;
 	pthread_mutex_init(&n->lock, NULL);
-	pthread_condattr_init(&mono);
-	pthread_condattr_setclock(&mono, CLOCK_MONOTONIC);
-	pthread_cond_init(&n->cond, &mono);
-	pthread_cond_init(&n->round_over, &mono);
-	pthread_condattr_destroy(&mono);
-	suspect_others(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are the program's */
-	int failed = pthread_create(&n->thread, NULL, notify_thread, n);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	if (failed) {
+	clock_cond_init(&n->cond);
+	clock_cond_init(&n->round_over);
+	if (!suspect_thread(&n->thread, notify_thread, n)) {
 		pthread_cond_destroy(&n->round_over);
 		pthread_cond_destroy(&n->cond);
 		pthread_mutex_destroy(&n->lock);

@@ -8,7 +8,6 @@
 #include "front/paced.h"
 #include "sys/clock.h"
 #include "sys/suspect.h"
-#include <signal.h>
 
 struct held {
 	struct held *next;
@@ -30,16 +29,12 @@ struct paced {
 struct paced *paced_new(void (*answer)(fuse_req_t req, const struct fuse_file_info *fi))
 {
 	struct paced *p = calloc(1, sizeof(*p));
-	pthread_condattr_t mono;
 
 	if (!p)
 		return NULL;
 	p->answer = answer;
 	pthread_mutex_init(&p->lock, NULL);
-	pthread_condattr_init(&mono);
-	pthread_condattr_setclock(&mono, CLOCK_MONOTONIC);
-	pthread_cond_init(&p->cond, &mono);
-	pthread_condattr_destroy(&mono);
+	clock_cond_init(&p->cond);
 	return p;
 }
 
@@ -63,8 +58,7 @@ static void *paced_thread(void *arg)
 		if (!h) {
 			pthread_cond_wait(&p->cond, &p->lock);
 		} else if (!p->stop && h->due > clock_usec()) {
-			const struct timespec until = {.tv_sec = (time_t)(h->due / 1000000),
-						       .tv_nsec = (long)(h->due % 1000000) * 1000};
+			const struct timespec until = clock_at(h->due);
 			(void)pthread_cond_timedwait(&p->cond, &p->lock, &until);
 		} else {
 			*at = h->next;
@@ -82,14 +76,8 @@ static void *paced_thread(void *arg)
 /* Under the lock; whether it runs. */
 static bool start(struct paced *p)
 {
-	sigset_t all, old;
-
-	if (p->started)
-		return true;
-	suspect_others(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	p->started = pthread_create(&p->thread, NULL, paced_thread, p) == 0;
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	if (!p->started)
+		p->started = suspect_thread(&p->thread, paced_thread, p);
 	return p->started;
 }
 

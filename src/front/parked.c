@@ -32,7 +32,6 @@
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <pthread.h>
-#include <signal.h>
 #include <unistd.h>
 
 #define BUCKETS 1024
@@ -373,7 +372,6 @@ static uint64_t background_granted(void)
 enum err parked_new(struct mount *m, struct parked **ret)
 {
 	struct parked *p = calloc(1, sizeof(*p));
-	sigset_t all, old;
 
 	if (!p)
 		return fail(ERR_NOMEM);
@@ -382,11 +380,7 @@ enum err parked_new(struct mount *m, struct parked **ret)
 	p->page = (size_t)sysconf(_SC_PAGESIZE);
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
-	suspect_others(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	int failed = pthread_create(&p->thread, NULL, parked_thread, p);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	if (failed) {
+	if (!suspect_thread(&p->thread, parked_thread, p)) {
 		pthread_cond_destroy(&p->cond);
 		pthread_mutex_destroy(&p->lock);
 		free(p);

@@ -596,7 +596,6 @@ static void *poke_thread(void *arg)
 enum err poke_new(struct mount *m, struct poke **ret)
 {
 	struct poke *p = calloc(1, sizeof(*p));
-	sigset_t all, old;
 
 	if (!p)
 		return fail(ERR_NOMEM);
@@ -606,10 +605,7 @@ enum err poke_new(struct mount *m, struct poke **ret)
 	pthread_mutex_init(&p->lock, NULL);
 	p->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	p->q = pokes_new(POKES_MAX);
-	suspect_others(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are the program's */
-	bool ok = p->wake >= 0 && p->q && pthread_create(&p->thread, NULL, poke_thread, p) == 0;
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	bool ok = p->wake >= 0 && p->q && suspect_thread(&p->thread, poke_thread, p);
 	if (!ok) {
 		p->stop = true; /* there is no thread */
 		poke_free(p);

@@ -338,14 +338,9 @@ static void on_joined(void *arg, enum err err, const char *text)
 
 static void joining_init(struct joining *j)
 {
-	pthread_condattr_t attr;
-
 	memset(j, 0, sizeof(*j));
 	(void)pthread_mutex_init(&j->mutex, NULL);
-	(void)pthread_condattr_init(&attr);
-	(void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	(void)pthread_cond_init(&j->changed, &attr);
-	(void)pthread_condattr_destroy(&attr);
+	clock_cond_init(&j->changed);
 }
 
 /* ERR_TIMEDOUT, or what came of it. */

@@ -37,3 +37,24 @@ uint64_t clock_slept_usec(void)
 
 	return usec_of(CLOCK_BOOTTIME) - awake;
 }
+
+void clock_cond_init(pthread_cond_t *c)
+{
+	pthread_condattr_t monotonic;
+
+	(void)pthread_condattr_init(&monotonic);
+	(void)pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	(void)pthread_cond_init(c, &monotonic);
+	(void)pthread_condattr_destroy(&monotonic);
+}
+
+struct timespec clock_at(uint64_t usec)
+{
+	return (struct timespec){.tv_sec = (time_t)(usec / 1000000),
+				 .tv_nsec = (long)(usec % 1000000) * 1000};
+}
+
+struct timespec clock_in_ms(uint64_t ms)
+{
+	return clock_at(clock_usec() + ms * 1000);
+}

@@ -3,6 +3,7 @@
 #ifndef CLOCK_H
 #define CLOCK_H
 
+#include <pthread.h>
 #include <stdint.h>
 
 /* For deadlines and durations: never goes back, and stands still while the machine sleeps. */
@@ -11,5 +12,11 @@ uint64_t clock_usec(void);
 int64_t clock_wall_ms(void);
 /* Time slept since boot: when it has grown, the machine was suspended in between. */
 uint64_t clock_slept_usec(void);
+
+/* A condition whose waits go by the clock of clock_usec(); a time of that, as they take it; and
+ * that of so many milliseconds from now. */
+void clock_cond_init(pthread_cond_t *c);
+struct timespec clock_at(uint64_t usec);
+struct timespec clock_in_ms(uint64_t ms);
 
 #endif

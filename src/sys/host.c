@@ -594,13 +594,6 @@ enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at)
 
 /* ---- the end ---- */
 
-static struct timespec in_ms(unsigned ms)
-{
-	const uint64_t usec = clock_usec() + (uint64_t)ms * 1000;
-
-	return (struct timespec){(time_t)(usec / 1000000), (long)(usec % 1000000) * 1000};
-}
-
 void host_set_leaving(struct host *h, bool is)
 {
 	h->leaving = is;
@@ -613,7 +606,7 @@ bool host_is_leaving(struct host *h)
 
 enum err host_offer(struct host *h, uint64_t session, struct wr *names)
 {
-	const struct timespec until = in_ms(HOST_OFFER_MS);
+	const struct timespec until = clock_in_ms(HOST_OFFER_MS);
 	struct wire_message m = {
 		.type = WIRE_OFFER,
 		.names = {.count = (uint32_t)(names->len / HASH_LEN), .at = names->at}};
@@ -654,7 +647,7 @@ void host_lacks(struct host *h, const struct event *ev)
 bool host_settle(struct host *h, unsigned timeout_ms)
 {
 	struct event ev = {.kind = EV_CUT};
-	const struct timespec until = in_ms(timeout_ms);
+	const struct timespec until = clock_in_ms(timeout_ms);
 	int r = 0;
 
 	if (host_step(h, &ev))

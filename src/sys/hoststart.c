@@ -460,7 +460,6 @@ static enum err start_hands(struct host *h)
 static struct host *host_make(const struct host_config *c, const char *index_dir)
 {
 	struct host *h = calloc(1, sizeof(*h));
-	pthread_condattr_t attr;
 
 	if (!h)
 		return NULL;
@@ -485,11 +484,8 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	(void)pthread_mutex_init(&h->out_mutex, NULL);
 	(void)pthread_mutex_init(&h->small, NULL);
 	(void)pthread_rwlock_init(&h->front_lock, NULL);
-	(void)pthread_condattr_init(&attr);
-	(void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	(void)pthread_cond_init(&h->stepped, &attr);
+	clock_cond_init(&h->stepped);
 	(void)pthread_cond_init(&h->rebuilt, NULL);
-	(void)pthread_condattr_destroy(&attr);
 	return h;
 }
 

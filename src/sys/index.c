@@ -30,6 +30,7 @@
 #include "base/map.h"
 #include "base/rd.h"
 #include "base/wr.h"
+#include "sys/clock.h"
 #include "sys/fdio.h"
 #include "sys/shelf.h"
 #include "sys/suspect.h"
@@ -686,8 +687,6 @@ static uint64_t boot_now(void)
 enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(void *arg),
 		    void *arg, struct index **ret)
 {
-	pthread_condattr_t attr;
-
 	if (strlen(dir) + sizeof(DATA_FILE) > PATH_MAX)
 		return fail(ERR_NAMETOOLONG);
 	if (mkdir(dir, 0700) < 0 && errno != EEXIST)
@@ -704,11 +703,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	x->before_commit = before_commit;
 	x->before_arg = arg;
 	(void)pthread_mutex_init(&x->m, NULL);
-	(void)pthread_condattr_init(&attr);
-	(void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	(void)pthread_cond_init(&x->wake, &attr);
+	clock_cond_init(&x->wake);
 	(void)pthread_cond_init(&x->done, NULL);
-	(void)pthread_condattr_destroy(&attr);
 	x->active = map_new();
 	suspect_init();
 	suspect_file(x->path);

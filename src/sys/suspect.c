@@ -47,6 +47,18 @@ void suspect_others(sigset_t *ret)
 		(void)sigdelset(ret, numbers[k]);
 }
 
+bool suspect_thread(pthread_t *ret, void *(*run)(void *arg), void *arg)
+{
+	sigset_t all, old;
+
+	suspect_others(&all);
+	(void)pthread_sigmask(SIG_SETMASK, &all, &old);
+	const bool started = pthread_create(ret, NULL, run, arg) == 0;
+
+	(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
+	return started;
+}
+
 void suspect_file(const char *path)
 {
 	suspect = path;
