@@ -148,6 +148,16 @@ enum err mapping_put_node(struct kv *kv, const struct hash *name, struct bytes p
 	return kv_put(kv, step_key_view(&k), plain);
 }
 
+enum err mapping_node_is(struct kv *kv, const struct hash *name, struct bytes plain)
+{
+	struct step_key k;
+	struct bytes has;
+
+	name_key(&k, TABLE_NODE, name);
+	const enum err e = kv_get(kv, step_key_view(&k), &has);
+	return e || bytes_equal(has, plain) ? e : ERR_NOENT;
+}
+
 enum err mapping_put_known(struct kv *kv, const struct entry *e)
 {
 	struct step_key k;

@@ -77,6 +77,8 @@ enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct
 enum err mapping_names(struct kv *kv, const struct manifest *m, uint64_t *off,
 		       struct wr *to) MUST_USE;
 enum err mapping_put_node(struct kv *kv, const struct hash *name, struct bytes plain) MUST_USE;
+/* ERR_NOENT: it is not known, or has another plaintext. */
+enum err mapping_node_is(struct kv *kv, const struct hash *name, struct bytes plain) MUST_USE;
 /* Known contents: plaintext id -> entry. */
 enum err mapping_put_known(struct kv *kv, const struct entry *e) MUST_USE;
 enum err mapping_known(struct kv *kv, const struct hash *id, struct entry *ret) MUST_USE;

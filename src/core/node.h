@@ -130,8 +130,10 @@ enum err node_work_map(struct node *n, uint64_t work, uint64_t off, uint64_t len
 uint64_t node_work_size(struct node *n, uint64_t work);
 /* The base chunk (or hole) that starts at off and may be taken over as it is; ERR_NOENT. */
 enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct entry *ret) MUST_USE;
-/* A chunk or node with that plaintext id that is stored here; ERR_NOENT. */
-enum err node_known(struct node *n, const struct hash *id, struct entry *ret) MUST_USE;
+/* A chunk or node with the kind and plaintext id of e that is stored here; ERR_NOENT.  A node must
+ * also have that plaintext: its id does not tell the names of its chunks, and those may be gone. */
+enum err node_known(struct node *n, const struct entry *e, struct bytes plain,
+		    struct entry *ret) MUST_USE;
 /* Whether a piece of that name has been asked of that session and not arrived; *kind 0: a helper
  * has, and does not know it. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);

@@ -69,9 +69,16 @@ enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct ent
 	return content_work_reuse(n->content, work, off, ret);
 }
 
-enum err node_known(struct node *n, const struct hash *id, struct entry *ret)
+enum err node_known(struct node *n, const struct entry *e, struct bytes plain, struct entry *ret)
 {
-	return mapping_known(n->kv, id, ret);
+	struct entry had;
+	enum err err = mapping_known(n->kv, &e->id, &had);
+
+	if (!err && e->kind == ENTRY_NODE)
+		err = mapping_node_is(n->kv, &had.name, plain);
+	if (!err)
+		*ret = had;
+	return err;
 }
 
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind)

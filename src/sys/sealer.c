@@ -196,12 +196,12 @@ static enum err see(struct seal_job *j, uint32_t index)
 		       (struct bytes){(const uint8_t *)&index, sizeof(index)});
 }
 
-/* Take what the core says it has under e's id; false if it has nothing. */
-static bool known(struct seal_job *j, struct entry *e)
+/* Take what the core says it has under e's id; false if it has nothing.  plain: of a node. */
+static bool known(struct seal_job *j, struct entry *e, struct bytes plain)
 {
 	struct entry had;
 
-	if (node_known(j->s->c.node, &e->id, &had))
+	if (node_known(j->s->c.node, e, plain, &had))
 		return false;
 	e->name = had.name;
 	e->epoch = had.epoch;
@@ -219,7 +219,7 @@ static enum err batch_flush(struct seal_job *j)
 		return ERR_OK;
 	c->lock(c->arg);
 	for (uint32_t i = 0; i < j->batch_count; i++)
-		(void)known(j, &j->level.at[j->desk->batch[i].entry]);
+		(void)known(j, &j->level.at[j->desk->batch[i].entry], (struct bytes){NULL, 0});
 	c->unlock(c->arg);
 	for (uint32_t i = 0; !e && i < j->batch_count; i++) {
 		struct entry *at = &j->level.at[j->desk->batch[i].entry];
@@ -423,33 +423,31 @@ static enum err node_store(struct seal_job *j, uint8_t depth, const struct entry
 {
 	const struct sealer_config *c = &j->s->c;
 	struct entry e = {.kind = ENTRY_NODE};
+	struct wr w = {0};
+	size_t len;
 
 	for (uint32_t i = 0; i < count; i++)
 		e.len += at[i].len;
 	node_id(j->keys.id_key, at, count, &e.id);
+	node_encode(&w, depth, at, count);
+	if (w.bad) {
+		wr_fini(&w);
+		return fail(ERR_NOMEM);
+	}
+	uint8_t *plain = wr_take(&w, &len);
+
 	c->lock(c->arg);
-	bool have = known(j, &e);
+	const bool have = known(j, &e, (struct bytes){plain, len});
 
 	c->unlock(c->arg);
-	if (!have) {
-		struct wr w = {0};
-		size_t len;
+	const enum err err =
+		have ? ERR_OK : store(j, SEAL_NODE, (struct bytes){plain, len}, true, &e);
 
-		node_encode(&w, depth, at, count);
-		if (w.bad) {
-			wr_fini(&w);
-			return fail(ERR_NOMEM);
-		}
-		uint8_t *plain = wr_take(&w, &len);
-		enum err err = store(j, SEAL_NODE, (struct bytes){plain, len}, true, &e);
-
-		if (err) {
-			free(plain);
-			return err;
-		}
-	}
-	*ret = e;
-	return ERR_OK;
+	if (have || err)
+		free(plain);
+	if (!err)
+		*ret = e;
+	return err;
 }
 
 /* Entries leave the level for the nodes over them: all, or those that nothing can change. */

@@ -157,6 +157,19 @@ def spoil(device):
         f.write(bytes([byte[0] ^ 1]))
 
 
+def written_again(make):
+    """What was evicted and is written again is here, and needs no keeper: as from a backup."""
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    data = put(a, b, {"f": 4 * MIB})["f"]
+    a.run("wait", "--copies", "1", *WAIT)
+    a.run("evict", a.path("f"))
+    b.stop()
+    write(a.path("again"), data)
+    eventually(lambda: not a.status()["files_unsealed"], what="the seal")
+    assert uncached(a.path("again")) == data
+
+
 def scrub_and_heal(make):
     """Without a peer only those bytes fail; with one all is as it was, and no edit is made of it."""
     a, b = pair(make)
@@ -246,5 +259,5 @@ def limits_and_pause(make):
 
 
 if __name__ == "__main__":
-    run(fetch_and_pin, the_last_copy_stays, a_keeper_hands_over, a_cache_has_a_size, scrub_and_heal,
-        no_promise_of_what_is_lost, names_are_work_too, limits_and_pause)
+    run(fetch_and_pin, the_last_copy_stays, a_keeper_hands_over, a_cache_has_a_size, written_again,
+        scrub_and_heal, no_promise_of_what_is_lost, names_are_work_too, limits_and_pause)

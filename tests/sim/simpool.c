@@ -59,7 +59,7 @@ static void store(struct job *j, enum seal_kind kind, struct bytes plain, struct
 	struct entry had;
 	uint8_t nonce[SEAL_NONCE];
 
-	bool known = node_known(j->n->node, &e->id, &had) == ERR_OK;
+	bool known = node_known(j->n->node, e, plain, &had) == ERR_OK;
 	if (!known && map_get(j->seen, id, &value)) {
 		memcpy(&had, value.at, sizeof(had));
 		known = true;

@@ -103,7 +103,7 @@ static void store(struct job *j, enum seal_kind kind, struct bytes plain, struct
 	uint8_t nonce[SEAL_NONCE] = {0};
 	uint32_t number = ++j->s->pair->seeds;
 
-	if (node_known(j->s->node, &e->id, &had) == ERR_OK) {
+	if (node_known(j->s->node, e, plain, &had) == ERR_OK) {
 		*e = had;
 		return;
 	}
