@@ -47,7 +47,8 @@
 	X(BUSY, EBUSY, "busy")                                                                     \
 	X(CLOSED, ENOTCONN, "closed")                                                              \
 	X(CANCELED, EINTR, "interrupted")                                                          \
-	X(NFILE, ENFILE, "too many files are open or unsealed")
+	X(NFILE, ENFILE, "too many files are open or unsealed")                                    \
+	X(XDEV, EXDEV, "one of the two is ignored, the other is not")
 
 enum err {
 #define X(code, number, text) ERR_##code,

@@ -130,6 +130,11 @@ void content_held(struct content *c, struct oldest *ret);
 enum err content_unaware(struct content *c, uint64_t own, struct vector **acked,
 			 bool *any) MUST_USE;
 bool content_busy(struct content *c, struct inode_id inode); /* open, or being written */
+/* Appends the manifests that its open files and their writes stand on, each behind a length u32. */
+void content_bases(struct content *c, struct inode_id inode, struct wr *to);
+/* Grows whenever a file may come to rely on pieces that it did not have. */
+uint64_t content_relied(const struct content *c);
+bool content_is_sealing(const struct content *c); /* just now; costs a look at each open file */
 uint64_t content_works(const struct content *c);
 /* What this device writes is not accepted any more, from some point on, or that is over.  Files may
  * have lost their names by that alone: until it is over versions of them go out, too. */

@@ -41,6 +41,7 @@ struct content {
 	struct file *by_inode[CONTENT_BUCKETS];
 	uint32_t files;
 	uint64_t next_file, next_work, works;
+	uint64_t relied; /* content_relied() */
 	uint64_t due; /* no work is due before */
 	uint64_t rested; /* nor is any looked at before */
 	bool ended; /* content_ends() */

@@ -17,7 +17,7 @@
 #define LOOKS_WORK (2 * VIEW_WORK_MS) /* of the view, in one step */
 #define FILE_LOOKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
 
-enum part { IDLE, CHOOSE, GATHER, SPARE, DROP };
+enum part { IDLE, CHOOSE, GATHER, LIST, SPARE, DROP };
 struct victim {
 	int64_t used_ms;
 	struct inode_id id;
@@ -36,6 +36,9 @@ struct evict {
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version;
 	uint64_t off, file_looks;
+	bool sweeps; /* then LIST stands for the first two parts */
+	struct hash listed; /* the last piece */
+	uint64_t relied; /* content_relied() when it began */
 	struct map *doomed; /* names; NULL while idle */
 };
 
@@ -72,6 +75,8 @@ static void begin_part(struct evict *x, enum part part)
 
 void evict_doubt(struct evict *x)
 {
+	if (x->sweeps)
+		end(x);
 	if (!x->part)
 		return;
 	map_free(x->doomed);
@@ -92,6 +97,19 @@ enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
 	x->done.used_ms = INT64_MIN;
 	x->part = CHOOSE;
 	evict_doubt(x);
+	return ERR_OK;
+}
+
+enum err evict_sweep(struct evict *x)
+{
+	if (x->part || content_is_sealing(x->c.content))
+		return ERR_BUSY;
+	x->doomed = map_new();
+	if (!x->doomed)
+		return fail(ERR_NOMEM);
+	x->sweeps = true;
+	x->relied = content_relied(x->c.content);
+	begin_part(x, LIST);
 	return ERR_OK;
 }
 
@@ -190,7 +208,11 @@ static enum err go_on_in_file(struct evict *x, uint32_t *looks)
 	x->off = e || w.off >= m.size ? 0 : w.off;
 	if (e || w.off >= m.size)
 		x->version += 4 + version.len;
-	if (e == ERR_EXIST || x->file_looks > FILE_LOOKS_MAX)
+	if (x->sweeps && (e || w.blind)) { /* nobody knows what it has */
+		end(x);
+		return e == ERR_DAMAGED ? ERR_OK : e;
+	}
+	if (e == ERR_EXIST || (x->file_looks > FILE_LOOKS_MAX && !x->sweeps))
 		x->version = x->file.versions.len;
 	return e == ERR_EXIST || e == ERR_DAMAGED ? ERR_OK : e;
 }
@@ -210,7 +232,38 @@ static enum err take(struct evict *x, struct inode_id id, bool goes)
 	return ERR_OK;
 }
 
+/* In hand, with all that those stand on who have it open; it may have no name. */
+static enum err take_whole(struct evict *x, struct inode_id id)
+{
+	wr_reset(&x->file.versions);
+	const enum err e = holding_file(x->c.view, id, &x->file);
+
+	content_bases(x->c.content, id, &x->file.versions);
+	x->version = x->off = x->file_looks = 0;
+	if (x->file.versions.bad)
+		return fail(ERR_NOMEM);
+	return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
+}
+
 /* ---- the parts of a round ---- */
+
+static enum err list(struct evict *x)
+{
+	uint8_t name[HASH_LEN], kind = 0;
+	struct wr w = {.at = name, .room = sizeof(name)};
+	uint64_t addr;
+	uint32_t stored;
+
+	x->more = map_count(x->doomed) == EVICT_PIECES_MAX;
+	enum err e = x->more ? ERR_OK : mapping_pieces(x->c.kv, &x->listed, 1, &w);
+	if (!e && w.len)
+		e = mapping_piece(x->c.kv, &x->listed, &addr, &kind, &stored);
+	if (!w.len)
+		begin_part(x, map_count(x->doomed) ? SPARE : DROP);
+	return e || kind != SEAL_CHUNK
+		       ? e
+		       : map_put(x->doomed, BYTES_OF(name), (struct bytes){name, 0});
+}
 
 static enum err choose(struct evict *x)
 {
@@ -243,7 +296,7 @@ static enum err spare(struct evict *x)
 	enum err e = holding_next(x->c.view, &x->at);
 
 	if (e != ERR_NOENT)
-		return e ? e : take(x, x->at, false);
+		return e ? e : x->sweeps ? take_whole(x, x->at) : take(x, x->at, false);
 	begin_part(x, DROP);
 	return ERR_OK;
 }
@@ -251,7 +304,9 @@ static enum err spare(struct evict *x)
 static void end_round(struct evict *x)
 {
 	x->done = x->dropped || !x->next ? x->last : x->victims[x->next - 1];
-	if (x->bytes && x->more)
+	if (x->sweeps && x->more)
+		begin_part(x, LIST);
+	else if (x->bytes && x->more)
 		evict_doubt(x);
 	else
 		end(x);
@@ -281,11 +336,14 @@ enum err evict_work(struct evict *x, struct step *s)
 	const uint64_t until = view_work(x->c.view) + LOOKS_WORK;
 	enum err e = ERR_OK;
 
+	if (x->sweeps && x->relied != content_relied(x->c.content))
+		end(x);
 	for (uint32_t looks = EVICT_LOOKS; x->part && !e && looks && view_work(x->c.view) < until;
 	     looks -= looks > 0)
 		e = x->version < x->file.versions.len ? go_on_in_file(x, &looks)
 		    : x->part == CHOOSE               ? choose(x)
 		    : x->part == GATHER               ? gather(x)
+		    : x->part == LIST                 ? list(x)
 		    : x->part == SPARE                ? spare(x)
 						      : drop(x, s);
 	return e;

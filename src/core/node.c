@@ -543,6 +543,7 @@ static enum err dispatch_owner(struct node *n, struct event *ev)
 	case EV_KEEP:
 	case EV_COPIES:
 	case EV_EVICT:
+	case EV_SWEEP:
 	case EV_DAMAGED:
 	case EV_HEAL:
 	case EV_POLICY:

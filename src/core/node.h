@@ -160,6 +160,7 @@ bool node_key_exposed(struct node *n);
 
 enum role node_role(struct node *n, const struct device_id *d); /* ROLE_NONE: no member */
 bool node_is_member(struct node *n); /* this device is in the roster, with keys or as a helper */
+bool node_may_write(struct node *n); /* else operations get ERR_ROFS */
 bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);
 
 struct node_member {

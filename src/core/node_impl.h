@@ -96,7 +96,6 @@ struct node {
 };
 
 /* node.c */
-bool node_may_write(struct node *n);
 void node_device(void *node, uint64_t inc, char name[65]); /* struct view_hooks */
 #define NODE_KEYS_AT_ONCE 16 /* records, in the step that makes them due */
 #define NODE_KEYS_IN_TICK 128

@@ -203,7 +203,7 @@ bool node_keep_build(struct node *n)
 
 	k->keepers = keepers_new(&(struct keepers_config){n->view, n->log, n->roster, n->stable,
 							  &n->config.device.pub});
-	k->evict = evict_new(&(struct evict_config){n->kv, n->view, n, may_go});
+	k->evict = evict_new(&(struct evict_config){n->kv, n->view, n->content, n, may_go});
 	for (; c.number < DUTIES; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
 		c.once = c.number == DUTY_ERRANDS;
@@ -546,6 +546,8 @@ enum err node_keep(struct node *n, const struct event *ev)
 		return keepers_others(n->keep.keepers)
 			       ? evict_begin(n->keep.evict, ev->hold.inode, ev->hold.bytes)
 			       : ERR_NODATA;
+	case EV_SWEEP:
+		return roster_count(n->roster) > 1 ? fail(ERR_REFUSED) : evict_sweep(n->keep.evict);
 	case EV_COPIES:
 		return node_net_say(n, &(struct member_record){.kind = MEMBER_COPIES,
 							       .copies = ev->hold.copies});

@@ -326,7 +326,7 @@ bool node_writes(const struct event *ev)
 	       kind != EV_ACK && kind != EV_OFFER && kind != EV_LACK && kind != EV_ACCESS &&
 	       kind != EV_RESERVE && kind != EV_NEED && kind != EV_WRONG_PIECE &&
 	       kind != EV_FETCH && kind != EV_EVICT && kind != EV_DAMAGED && kind != EV_HEAL &&
-	       kind != EV_POLICY;
+	       kind != EV_POLICY && kind != EV_SWEEP;
 }
 
 /* What applying bundles that wait may write besides. */

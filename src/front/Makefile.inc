@@ -12,8 +12,10 @@ libfront_a_SOURCES = \
 	src/front/attrs.c src/front/attrs.h \
 	src/front/callers.c src/front/callers.h \
 	src/front/crew.c src/front/crew.h \
+	src/front/cross.c src/front/cross.h \
 	src/front/entries.c src/front/entries.h \
 	src/front/handles.c src/front/handles.h \
+	src/front/ignore.c src/front/ignore.h \
 	src/front/ledger.c src/front/ledger.h \
 	src/front/listing.c src/front/listing.h \
 	src/front/lists.c src/front/lists.h \
@@ -30,4 +32,7 @@ libfront_a_SOURCES = \
 	src/front/pokes.c src/front/pokes.h \
 	src/front/pokewire.c src/front/pokewire.h \
 	src/front/remount.c \
-	src/front/revive.c src/front/revive.h
+	src/front/revive.c src/front/revive.h \
+	src/front/route.c src/front/route.h \
+	src/front/rules.c src/front/rules.h \
+	src/front/trees.c src/front/trees.h

@@ -119,7 +119,7 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 	/* Nobody has the old version open any more: what remains of the node leads nowhere. */
 	if (!n.file && n.detached && !n.retired)
 		return fail(ERR_STALE);
-	enum err e = node_stat(host_node(m->host), k->inode, n.file, &s);
+	enum err e = trees_stat(m->trees, k->inode, n.file, &s);
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
 	fill(m, k, &s, ret);
@@ -131,16 +131,15 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, struct inode_id inode,
 		     struct fuse_entry_param *ret)
 {
-	struct node *n = host_node(m->host);
 	uint64_t file = nodes_open_file(m->nodes, inode);
 	const struct nodes_place at = {dir_nodeid, name};
 	struct node_stat s;
 	struct known k;
 
-	enum err e = node_stat(n, inode, file, &s);
+	enum err e = trees_stat(m->trees, inode, file, &s);
 	if (!e && file && s.stale) {
 		notify_stale(m->notify, inode, file);
-		e = node_stat(n, inode, 0, &s);
+		e = trees_stat(m->trees, inode, 0, &s);
 	}
 	if (!e)
 		e = nodes_tell(m->nodes, &at, inode, s.a.type == TYPE_DIR, &k);
@@ -156,7 +155,7 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 
 enum err answer_dir_error(struct mount *m, const struct known *dir, enum err e)
 {
-	struct view *v = node_view(host_node(m->host));
+	struct view *v = trees_view(m->trees, dir->inode);
 
 	if ((e == ERR_NOENT || e == ERR_NOTDIR) && !view_is_itself(v, dir->inode) &&
 	    !view_is_shown(v, dir->inode))
@@ -177,7 +176,7 @@ enum err answer_lookup(struct mount *m, const struct known *dir, struct bytes na
 {
 	struct shown s;
 
-	enum err e = view_lookup(node_view(host_node(m->host)), dir->inode, name, &s);
+	enum err e = trees_lookup(m->trees, dir->inode, name, &s);
 	if (e)
 		return answer_dir_error(m, dir, e);
 	e = answer_tell(m, dir->nodeid, name, s.id, ret);
@@ -202,13 +201,13 @@ enum err answer_tell_made(struct mount *m, struct answer_made *made, struct fuse
 {
 	struct shown s;
 
-	host_lock(m->host);
+	trees_lock(m->trees);
 	enum err e = answer_tell(m, made->dir_nodeid, made->name, made->inode, ret);
-	made->undone = view_lookup(node_view(host_node(m->host)), made->dir, made->name, &s) ||
+	made->undone = trees_lookup(m->trees, made->dir, made->name, &s) ||
 		       !inode_equal(s.id, made->inode);
 	if (!e && !made->undone)
 		mind_union(made->dir, &s, ret);
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	if (e && nodes_name_due(m->nodes, made->dir, made->name, false)) /* it may keep "absent" */
 		notify_kick(m->notify);
 	return e;

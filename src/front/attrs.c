@@ -29,9 +29,9 @@ void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		e = answer_stat(m, &k, &st);
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	}
 	if (e)
 		answer_error(req, e);
@@ -83,12 +83,11 @@ static enum err get_list(struct mount *m, struct inode_id inode, struct wr *ret)
 {
 	struct bytes list;
 
-	host_lock(m->host);
-	enum err e =
-		view_xattr(node_view(host_node(m->host)), inode, bytes_text(ACL_ACCESS), &list);
+	trees_lock(m->trees);
+	enum err e = view_xattr(trees_view(m->trees, inode), inode, bytes_text(ACL_ACCESS), &list);
 	if (!e && acl_sound(list))
 		wr_bytes(ret, list);
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	return e == ERR_NODATA || e == ERR_NOENT ? ERR_OK : e ? e : ret->bad ? fail(ERR_NOMEM) : e;
 }
 
@@ -104,7 +103,7 @@ static enum err chmod_list(struct mount *m, struct inode_id inode, uint32_t mode
 		ev.xattr.inode = inode;
 		ev.xattr.key = bytes_text(ACL_ACCESS);
 		ev.xattr.value = wr_view(&list);
-		e = host_step(m->host, &ev);
+		e = host_step(trees_host(m->trees, inode), &ev);
 	}
 	wr_fini(&list);
 	return e;
@@ -114,7 +113,7 @@ static enum err set_atime(struct mount *m, const struct known *k, int64_t ns)
 {
 	struct event ev = {.kind = EV_ACCESS, .access = {k->inode, true, ns}};
 
-	return host_step(m->host, &ev);
+	return host_step(trees_host(m->trees, k->inode), &ev);
 }
 
 static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
@@ -134,9 +133,9 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 	}
 	/* Nothing at all is what the kernel sends for chown(path, -1, -1): set-id bits go. */
 	if (!to_set || to_set & (FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID)) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		e = answer_stat(m, k, &is);
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 		if (!e)
 			e = set_owner(req, &is, attr, to_set, &ev);
 		/* Nobody else may take them, which the kernel has not seen to.  But it sends the
@@ -154,7 +153,7 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 	nodes_not_plain(m->nodes, k);
 	if (to_set & FUSE_SET_ATTR_MODE)
 		e = chmod_list(m, k->inode, ev.setattr.mode);
-	return e ? e : host_step(m->host, &ev);
+	return e ? e : host_step(trees_host(m->trees, k->inode), &ev);
 }
 
 /* The kernel knows what was set through k.  If that is an old version, the file has another node.
@@ -198,9 +197,9 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 	notify_set_own(NULL);
 	tell_newer(m, &k);
 	if (!e) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		e = answer_stat(m, &k, &st);
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	}
 	/* The kernel takes these over whatever came meanwhile: it must ask again. */
 	if (e)
@@ -236,9 +235,9 @@ static enum err set_list(struct mount *m, const struct known *k, struct event *e
 
 	if (!acl_sound(ev->xattr.value))
 		return fail(ERR_INVAL);
-	host_lock(m->host);
-	enum err e = node_stat(host_node(m->host), k->inode, 0, &s);
-	host_unlock(m->host);
+	trees_lock(m->trees);
+	enum err e = trees_stat(m->trees, k->inode, 0, &s);
+	trees_unlock(m->trees);
 	if (e)
 		return e;
 	mode.setattr.inode = k->inode;
@@ -246,10 +245,11 @@ static enum err set_list(struct mount *m, const struct known *k, struct event *e
 	mode.setattr.mode = s.a.mode & ~(kill_sgid ? S_ISGID : 0u);
 	if (acl_to_mode(ev->xattr.value, &mode.setattr.mode))
 		ev->xattr.value = (struct bytes){NULL, 0};
-	e = host_step(m->host, ev);
+	struct host *host = trees_host(m->trees, k->inode);
+	e = host_step(host, ev);
 	if (e && !(e == ERR_NODATA && !ev->xattr.value.at))
 		return e;
-	return mode.setattr.mode == s.a.mode ? ERR_OK : host_step(m->host, &mode);
+	return mode.setattr.mode == s.a.mode ? ERR_OK : host_step(host, &mode);
 }
 
 static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int flags)
@@ -269,7 +269,7 @@ static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int f
 	if (ev->xattr.value.at && bytes_equal(ev->xattr.key, bytes_text(ACL_ACCESS)))
 		e = set_list(m, &k, ev, flags & ATTRS_KILL_SGID);
 	else
-		e = host_step(m->host, ev);
+		e = host_step(trees_host(m->trees, k.inode), ev);
 	notify_set_own(NULL);
 	tell_newer(m, &k);
 	answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
@@ -295,11 +295,11 @@ static enum err set_pin(struct mount *m, fuse_ino_t nodeid, struct bytes value)
 	if (!evicts && !ev.hold.yes && !bytes_equal(value, bytes_text("auto")))
 		return fail(ERR_INVAL);
 	enum err e = answer_node(m, nodeid, &k);
-	if (e)
-		return e;
-	host_lock(m->host);
+	if (e || trees_host(m->trees, k.inode) != m->host) /* what is ignored stays anyway */
+		return e || !evicts ? e : fail(ERR_PERM);
+	trees_lock(m->trees);
 	ev.hold.inode = file_of(host_node(m->host), k.inode);
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	e = host_step(m->host, &ev);
 	ev.kind = EV_EVICT;
 	if (!e && evicts)
@@ -372,7 +372,7 @@ static const char *state_of(struct node *n, const struct known *k, const struct 
 static enum err own_xattr(struct mount *m, const struct known *k, const char *name,
 			  struct bytes *ret, char buf[OWN_TEXT])
 {
-	struct node *n = host_node(m->host);
+	struct node *n = trees_node(m->trees, k->inode);
 	uint64_t local = 0, size = 0;
 	struct node_stat s;
 
@@ -380,7 +380,9 @@ static enum err own_xattr(struct mount *m, const struct known *k, const char *na
 	if (e)
 		return e;
 	if (strcmp(name, OWN_PREFIX "state") == 0) {
-		(void)snprintf(buf, OWN_TEXT, "%s", state_of(n, k, &s));
+		(void)snprintf(buf, OWN_TEXT, "%s",
+			       trees_is_private(m->trees, k->inode) ? "ignored"
+								    : state_of(n, k, &s));
 	} else if (strcmp(name, OWN_PREFIX "local_bytes") == 0) {
 		if (s.a.type == TYPE_FILE && node_residency(n, k->inode, &local, &size))
 			local = 0;
@@ -422,11 +424,11 @@ void attrs_getxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, size_t 
 	if (!e)
 		e = answer_node(m, nodeid, &k);
 	if (!e) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		if (has_prefix(name, OWN_PREFIX))
 			e = own_xattr(m, &k, name, &value, text);
 		else
-			e = view_xattr(node_view(host_node(m->host)), k.inode, bytes_text(name),
+			e = view_xattr(trees_view(m->trees, k.inode), k.inode, bytes_text(name),
 				       &value);
 		if (!e && size && value.len > size)
 			e = fail(ERR_RANGE);
@@ -437,7 +439,7 @@ void attrs_getxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, size_t 
 			else
 				e = fail(ERR_NOMEM);
 		}
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	}
 	if (e)
 		answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
@@ -458,11 +460,11 @@ void attrs_listxattr(fuse_req_t req, fuse_ino_t nodeid, size_t size)
 
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e)
-		host_lock(m->host);
+		trees_lock(m->trees);
 	bool locked = !e;
 	while (!e) {
 		struct bytes after = {(const uint8_t *)last, key.len};
-		e = view_xattr_next(node_view(host_node(m->host)), k.inode, after, &key);
+		e = view_xattr_next(trees_view(m->trees, k.inode), k.inode, after, &key);
 		if (e)
 			break;
 		assert(key.len < sizeof(last)); /* checked when it was set, or decoded */
@@ -474,7 +476,7 @@ void attrs_listxattr(fuse_req_t req, fuse_ino_t nodeid, size_t size)
 		}
 	}
 	if (locked)
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	if (e == ERR_NODATA)
 		e = names.bad ? fail(ERR_NOMEM) : ERR_OK;
 	if (!e && size && names.len > size)
@@ -500,9 +502,9 @@ void attrs_statfs(fuse_req_t req, fuse_ino_t nodeid)
 		answer_error(req, e);
 		return;
 	}
-	host_lock(m->host);
+	trees_lock(m->trees);
 	st.f_files = view_inodes(node_view(host_node(m->host)));
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	st.f_bsize = st.f_frsize = space.block;
 	st.f_blocks = space.blocks;
 	st.f_bfree = space.free;

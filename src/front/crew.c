@@ -162,7 +162,7 @@ static void serve(struct hand *h, struct fuse_buf *buf)
 			takes_long(buf) && (!alone || in->opcode == FUSE_READ || more_are_there(c));
 		if (none && (slow || (!alone && more_are_there(c))))
 			pthread_cond_signal(&c->needed); /* not under the lock that it needs */
-		fuse_session_process_buf(c->c.session, buf);
+		c->c.carry(c->c.arg, buf);
 		most = slow ? 2 : 1;
 	}
 }

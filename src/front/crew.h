@@ -11,6 +11,7 @@ struct crew;
 struct crew_config {
 	size_t write_max; /* bytes, as the kernel is told */
 	struct fuse_session *session;
+	void (*carry)(void *arg, const struct fuse_buf *request);
 	/* Once, from one of the threads, when the session ended by itself: unmounted or aborted. */
 	void (*ended)(void *arg);
 	void (*rested)(void *arg); /* no request has come for some seconds; must not wait */

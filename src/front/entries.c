@@ -7,7 +7,9 @@
  */
 #include "front/entries.h"
 #include "front/acl.h"
+#include "front/cross.h"
 #include "front/poke.h"
+#include "front/route.h"
 #include <sys/stat.h>
 
 /*
@@ -17,15 +19,15 @@
 static enum err lookup_handle(struct mount *m, fuse_ino_t nodeid, bool up,
 			      struct fuse_entry_param *ret)
 {
-	struct node *n = host_node(m->host);
 	struct inode_id inode;
 	struct shown s = {0};
 	bool open = false;
 
-	enum err e = nodes_inode(m->nodes, nodeid, &inode, &open) ? ERR_OK
-								  : node_by_ino(n, nodeid, &inode);
+	enum err e = nodes_inode(m->nodes, nodeid, &inode, &open)
+			     ? ERR_OK
+			     : trees_by_ino(m->trees, nodeid, &inode);
 	if (!e && (up || !open)) /* what is open may have no name */
-		e = view_find(node_view(n), inode, &s);
+		e = trees_find(m->trees, inode, 0, &s);
 	if (!e && up && s.kind != SHOWN_ROOT)
 		inode = s.at;
 	return e ? e : answer_tell(m, 0, (struct bytes){NULL, 0}, inode, ret);
@@ -40,8 +42,7 @@ static bool keeps_absent(struct mount *m, const struct known *dir, struct bytes 
 {
 	bool due = false;
 	const bool kept =
-		m->expires && view_is_itself(node_view(host_node(m->host)), dir->inode) &&
-		!poke_is_busy(m->poke) &&
+		m->expires && trees_is_itself(m->trees, dir->inode) && !poke_is_busy(m->poke) &&
 		nodes_tell_absent(m->nodes, &(struct nodes_place){dir->nodeid, name}, &due);
 
 	if (due)
@@ -58,9 +59,9 @@ void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	struct bytes b;
 
 	if (up || strcmp(name, ".") == 0) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		enum err found = lookup_handle(m, parent, up, &entry);
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 		if (found)
 			answer_error(req, found == ERR_NOENT ? ERR_STALE : found);
 		else
@@ -72,10 +73,10 @@ void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (!e)
 		e = answer_node(m, parent, &dir);
 	if (!e) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		e = answer_lookup(m, &dir, b, &entry);
 		absent = e == ERR_NOENT && keeps_absent(m, &dir, b);
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	}
 	if (absent)
 		(void)fuse_reply_entry(req,
@@ -112,8 +113,8 @@ void entries_readlink(fuse_req_t req, fuse_ino_t nodeid)
 
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e) {
-		host_lock(m->host);
-		e = node_stat(host_node(m->host), k.inode, 0, &s);
+		trees_lock(m->trees);
+		e = trees_stat(m->trees, k.inode, 0, &s);
 		if (!e && s.a.type != TYPE_SYMLINK)
 			e = fail(ERR_INVAL);
 		if (!e) {
@@ -121,7 +122,7 @@ void entries_readlink(fuse_req_t req, fuse_ino_t nodeid)
 			memcpy(target, s.a.target.at, s.a.target.len);
 			target[s.a.target.len] = 0;
 		}
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	}
 	if (e)
 		answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
@@ -141,14 +142,14 @@ static enum err inherit_lists(fuse_req_t req, const struct known *dir, struct ma
 	struct mount *m = fuse_req_userdata(req);
 	struct bytes key = bytes_text(ACL_DEFAULT), list = {NULL, 0};
 
-	host_lock(m->host);
-	enum err e = view_xattr(node_view(host_node(m->host)), dir->inode, key, &list);
+	trees_lock(m->trees);
+	enum err e = view_xattr(trees_view(m->trees, dir->inode), dir->inode, key, &list);
 	bool has = !e && acl_sound(list);
 	if (has) {
 		wr_bytes(&ret->access, list);
 		wr_bytes(&ret->deflt, list);
 	}
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	if (ret->access.bad || ret->deflt.bad)
 		return fail(ERR_NOMEM);
 	if (!has) {
@@ -173,10 +174,10 @@ static enum err inherit(fuse_req_t req, const struct known *dir, struct make *wh
 	const struct fuse_ctx *c = fuse_req_ctx(req);
 	struct node_stat s;
 
-	host_lock(m->host);
-	enum err e = node_stat(host_node(m->host), dir->inode, 0, &s);
+	trees_lock(m->trees);
+	enum err e = trees_stat(m->trees, dir->inode, 0, &s);
 	e = e ? answer_dir_error(m, dir, e) : e;
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	if (e)
 		return e;
 	bool setgid = s.a.mode & S_ISGID;
@@ -195,9 +196,9 @@ static struct inode_id shown_at(struct mount *m, struct inode_id dir, struct byt
 {
 	struct shown s;
 
-	host_lock(m->host);
-	const bool is = !view_lookup(node_view(host_node(m->host)), dir, name, &s);
-	host_unlock(m->host);
+	trees_lock(m->trees);
+	const bool is = !trees_lookup(m->trees, dir, name, &s);
+	trees_unlock(m->trees);
 	return is ? s.id : (struct inode_id){0, 0};
 }
 
@@ -207,11 +208,11 @@ static bool was_made(struct mount *m, struct event *ev)
 	struct view_attr a;
 
 	ev->make.inode = shown_at(m, ev->make.dir, ev->make.name);
-	host_lock(m->host);
-	struct node *n = host_node(m->host);
+	trees_lock(m->trees);
+	struct node *n = trees_node(m->trees, ev->make.inode);
 	const bool is = !view_stat(node_view(n), ev->make.inode, &a) &&
 			a.type == ev->make.what.type && node_author(n, ev->make.inode.inc, author);
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	return is;
 }
 
@@ -263,12 +264,14 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 	(void)host_pace(m->host, 0);
 	lists_touched(m->lists, dir->nodeid);
 	notify_set_own(own);
-	enum err e = host_step(m->host, ev);
+	enum err e = route_step(m, ev);
+	if (e == ERR_XDEV)
+		e = cross_step(m, ev);
 	notify_set_own(NULL);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		e = answer_dir_error(m, dir, e);
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	}
 	return e;
 }
@@ -284,7 +287,7 @@ static enum err make_in(struct mount *m, const struct known *dir, struct event *
 	ev->make.dir = dir->inode;
 	ev->make.name = name;
 	enum err e = step_in(m, dir, ev, &own);
-	if (!e)
+	if (!e && trees_host(m->trees, ev->make.inode) == m->host)
 		__atomic_store_n(&m->own, ev->make.inode.inc, __ATOMIC_RELAXED);
 	return e;
 }
@@ -398,7 +401,7 @@ void entries_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const ch
 		return;
 	}
 	struct answer_made made = {
-		.dir = dir.inode, .inode = k.inode, .dir_nodeid = parent, .name = b};
+		.dir = dir.inode, .inode = ev.link.inode, .dir_nodeid = parent, .name = b};
 	/* The kernel would take these attributes over newer ones: they get no lifetime. */
 	answer_made(req, &made, false);
 }
@@ -408,10 +411,10 @@ static void bury(struct mount *m, struct inode_id inode)
 {
 	struct view_attr a;
 
-	host_lock(m->host);
-	bool file = !view_stat(node_view(host_node(m->host)), inode, &a) && a.type != TYPE_DIR;
+	trees_lock(m->trees);
+	bool file = !view_stat(trees_view(m->trees, inode), inode, &a) && a.type != TYPE_DIR;
 	bool due = !file && nodes_retire(m->nodes, inode);
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	if (due)
 		notify_kick(m->notify);
 }
@@ -423,12 +426,12 @@ static bool has_there(struct mount *m, const struct known *dir, struct bytes nam
 	struct shown s;
 
 	*ret = (struct inode_id){0, 0};
-	host_lock(m->host);
+	trees_lock(m->trees);
 	if (!nodes_name_inode(m->nodes, dir->nodeid, name, ret) &&
 	    !notify_is_forgetting(m->notify, &(struct nodes_place){dir->nodeid, name}, ret) &&
-	    !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s))
+	    !trees_lookup(m->trees, dir->inode, name, &s))
 		*ret = s.id;
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	return !inode_none(*ret);
 }
 
@@ -484,11 +487,10 @@ static bool moved_right(struct mount *m, const struct nodes_place *from, const s
 	struct shown s;
 
 	nodes_state(m->nodes, &(struct known){ids_ino(inode), inode}, &n);
-	host_lock(m->host);
-	bool right = !view_lookup(node_view(host_node(m->host)), dir->inode, name, &s) &&
-		     inode_equal(inode, s.id) && inode_equal(dir->inode, s.at) &&
-		     !notify_is_forgetting(m->notify, from, NULL);
-	host_unlock(m->host);
+	trees_lock(m->trees);
+	bool right = !trees_lookup(m->trees, dir->inode, name, &s) && inode_equal(inode, s.id) &&
+		     inode_equal(dir->inode, s.at) && !notify_is_forgetting(m->notify, from, NULL);
+	trees_unlock(m->trees);
 	return right && !n.detached;
 }
 
@@ -544,9 +546,9 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 	lists_touched(m->lists, new_parent);
 	e = step_in(m, &from_dir, &ev, &own);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
-		host_lock(m->host);
+		trees_lock(m->trees);
 		e = answer_dir_error(m, &to_dir, e);
-		host_unlock(m->host);
+		trees_unlock(m->trees);
 	}
 	if (!e) {
 		struct nodes_place a = {parent, from}, b = {new_parent, to};

@@ -13,13 +13,12 @@
 #include "front/answer.h"
 #include "front/atime.h"
 #include "front/callers.h"
+#include "front/cross.h"
 #include "front/entries.h"
 #include "front/paced.h"
 #include "front/parked.h"
 #include "sys/clock.h"
-#include "sys/rand.h"
 #include <fcntl.h>
-#include <inttypes.h>
 #include <linux/falloc.h>
 #include <sys/stat.h>
 
@@ -31,19 +30,25 @@ struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi)
 	return numbers_get(&m->open, fi->fh);
 }
 
-static void release_file(struct mount *m, uint64_t file, bool write)
+static struct host *host_of(struct mount *m, const struct known *k)
+{
+	return trees_host(m->trees, k->inode);
+}
+
+static void release_file(struct host *host, uint64_t file, bool write)
 {
 	/* The answer to a failed step would go to nobody; the host has reported it. */
-	(void)!host_release(m->host, file, write);
+	(void)!host_release(host, file, write);
 }
 
 static void close_file(struct mount *m, struct handle *h)
 {
+	struct host *host = host_of(m, &h->is);
 	uint64_t file = h->file;
 	bool write = h->write;
 
 	nodes_close_handle(m->nodes, h); /* first: nobody may look at a released file */
-	release_file(m, file, write);
+	release_file(host, file, write);
 }
 
 void handles_close(struct mount *m, struct handle *h)
@@ -62,21 +67,23 @@ static enum err join_version(struct mount *m, const struct known *k, uint64_t fi
 	struct node_stat s, now;
 	struct nodes_state n;
 
-	host_lock(m->host);
+	trees_lock(m->trees);
 	nodes_state(m->nodes, k, &n);
 	if (n.detached) {
 		e = fail(ERR_STALE);
-	} else if (n.file && n.file != file &&
-		   !node_stat(host_node(m->host), k->inode, n.file, &s) && s.stale) {
+	} else if (n.file && n.file != file && !trees_stat(m->trees, k->inode, n.file, &s) &&
+		   s.stale) {
 		notify_stale(m->notify, k->inode, n.file);
 		e = fail(ERR_STALE);
 	} else {
-		e = node_stat(host_node(m->host), k->inode, file, &now);
+		e = trees_stat(m->trees, k->inode, file, &now);
 		opened->version = now.a.version;
+		if (trees_is_private(m->trees, k->inode))
+			opened->own = opened->version.inc;
 		if (!e)
 			*keep_pages = nodes_keep_pages(m->nodes, k, opened);
 	}
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	/* The report of another version may be on its way still; its size must not come later. */
 	if (!e && !*keep_pages && !opened->first)
 		notify_attr_now(m->notify, k->nodeid);
@@ -102,6 +109,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 			  struct fuse_file_info *fi, struct handle **ret)
 {
 	const bool write = writes(fi);
+	struct host *host = host_of(m, k);
 	struct event ev = {.kind = EV_OPEN};
 	struct handle *h = NULL;
 	bool keep = false;
@@ -111,7 +119,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 	ev.open.inode = k->inode;
 	ev.open.write = write;
 	ev.open.file = take_file;
-	enum err e = take_file ? ERR_OK : host_step(m->host, &ev);
+	enum err e = take_file ? ERR_OK : host_step(host, &ev);
 	close_untold(m); /* only now: the last close would cut a version */
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
@@ -124,7 +132,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 			nodes_close_handle(m->nodes, h);
 	}
 	if (e) {
-		release_file(m, ev.open.file, write);
+		release_file(host, ev.open.file, write);
 		return e;
 	}
 	nodes_note_handle(m->nodes, h, opened.version, mount_request_number());
@@ -146,9 +154,9 @@ static enum err size_of(struct mount *m, const struct known *k, uint64_t file, u
 {
 	struct node_stat s;
 
-	host_lock(m->host);
-	enum err e = node_stat(host_node(m->host), k->inode, file, &s);
-	host_unlock(m->host);
+	trees_lock(m->trees);
+	enum err e = trees_stat(m->trees, k->inode, file, &s);
+	trees_unlock(m->trees);
 	if (!e)
 		*ret = s.size;
 	return e == ERR_NOENT ? fail(ERR_STALE) : e;
@@ -167,7 +175,7 @@ static enum err touch(struct mount *m, const struct known *k, uint64_t file)
 	ev.setattr.file = file;
 	ev.setattr.set_mtime = true;
 	ev.setattr.mtime_ns = clock_wall_ms() * 1000000;
-	return host_step(m->host, &ev);
+	return host_step(host_of(m, k), &ev);
 }
 
 enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, uint64_t size)
@@ -183,7 +191,8 @@ enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, 
 	if (!e)
 		e = size_of(m, k, file, &was);
 	if (!e)
-		e = host_step(m->host, &ev);
+		e = host_step(host_of(m, k), &ev);
+	cross_wrote(m, k, false);
 	return e || was != size ? e : touch(m, k, file);
 }
 
@@ -200,8 +209,11 @@ void handles_opened(fuse_req_t req, const struct fuse_file_info *fi)
 	struct mount *m = fuse_req_userdata(req);
 	struct handle *h = handles_of(m, fi);
 
-	if (fuse_reply_open(req, fi))
-		handles_close(m, h); /* the opener is gone; no release will come */
+	if (!fuse_reply_open(req, fi))
+		return;
+	const enum turn had = mount_turn(m, TURN_SHARED);
+	handles_close(m, h); /* the opener is gone; no release will come */
+	(void)mount_turn(m, had);
 }
 
 void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -244,17 +256,6 @@ static enum err made_meanwhile(enum err e, int flags)
 	return e == ERR_EXIST && !(flags & O_EXCL) ? fail(ERR_STALE) : e;
 }
 
-/* A name that is free, for a file that is to have none; nobody sees it. */
-static void any_name(char ret[48])
-{
-	uint8_t some[32];
-	uint64_t number;
-
-	rand_seed(some);
-	memcpy(&number, some, sizeof(number));
-	(void)snprintf(ret, 48, ".unnamed-%016" PRIx64, number);
-}
-
 void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 		    struct fuse_file_info *fi)
 {
@@ -264,20 +265,21 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 				  .unnamed = strcmp(name, "/") == 0}; /* O_TMPFILE: mount.c */
 	struct event ev = {.kind = EV_MAKE,
 			   .make = {.what = what, .open = true, .write = writes(fi)}};
-	char unseen[48];
+	char unseen[CROSS_NAME_TEXT];
 	struct fuse_entry_param entry;
 	struct answer_made made;
 	struct handle *h = NULL;
 
 	if (what.unnamed)
-		any_name(unseen);
+		cross_any_name(unseen);
 	enum err e = entries_make(req, parent, what.unnamed ? unseen : name, &ev, &made);
 	e = made_meanwhile(e, fi->flags);
 	if (!e)
 		e = answer_tell_made(m, &made, &entry);
 	if (e) {
 		if (ev.make.file)
-			release_file(m, ev.make.file, ev.make.write);
+			release_file(trees_host(m->trees, ev.make.inode), ev.make.file,
+				     ev.make.write);
 		answer_error(req, e);
 		return;
 	}
@@ -321,28 +323,29 @@ enum err handles_drop_privileges(fuse_req_t req, const struct known *k, uint64_t
 
 	if (plain && __atomic_load_n(plain, __ATOMIC_RELAXED))
 		return ERR_OK;
-	host_lock(m->host);
+	trees_lock(m->trees);
 	enum err e = answer_stat(m, k, &is);
 	bool has_bits = !e && S_ISREG(is.st_mode) && is.st_mode & (S_ISUID | S_ISGID);
 	if (!e)
-		has_caps = !view_xattr(node_view(host_node(m->host)), k->inode, capability, &value);
+		has_caps =
+			!view_xattr(trees_view(m->trees, k->inode), k->inode, capability, &value);
 	if (!e && !has_bits && !has_caps && plain)
 		__atomic_store_n(plain, true, __ATOMIC_RELAXED);
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	mode_t drop = has_bits && fuse_req_ctx(req)->uid != 0 ? answer_set_ids(req, &is) : 0;
 	if (drop) {
 		mode.setattr.inode = k->inode;
 		mode.setattr.file = file;
 		mode.setattr.set_mode = true;
 		mode.setattr.mode = is.st_mode & 07777 & ~drop;
-		e = host_step(m->host, &mode);
+		e = host_step(host_of(m, k), &mode);
 		if (!e)
 			notify_attr_now(m->notify, k->nodeid);
 	}
 	if (!e && has_caps) {
 		caps.xattr.inode = k->inode;
 		caps.xattr.key = capability;
-		e = host_step(m->host, &caps);
+		e = host_step(host_of(m, k), &caps);
 	}
 	return e;
 }
@@ -360,6 +363,7 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct handle *h = handles_of(m, fi);
+	struct host *host = host_of(m, &h->is);
 	struct event ev = {.kind = EV_WRITE};
 	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
 	(void)nodeid;
@@ -368,23 +372,24 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		(void)fuse_reply_write(req, 0);
 		return;
 	}
-	(void)host_pace(m->host, size);
+	(void)host_pace(host, size);
 	notify_set_own(&own);
 	/* A page that is refused is lost: it may take the last of the disk. */
-	enum err e = fi->writepage ? ERR_OK : host_room(m->host, h->is.inode, size);
+	enum err e = fi->writepage ? ERR_OK : host_room(host, h->is.inode, size);
 	if (!e)
 		e = drop_privileges(req, h);
 	if (!e)
-		e = host_data(m->host, (struct bytes){(const uint8_t *)buf, size}, &ev);
+		e = host_data(host, (struct bytes){(const uint8_t *)buf, size}, &ev);
 	if (!e) {
 		ev.write.file = h->file;
 		ev.write.off = (uint64_t)off;
 		/* A page written back has its place; only write(2) appends. */
 		ev.write.append = (fi->flags & O_APPEND) && !fi->writepage &&
 				  !was_appended(m, h, ev.write.off + size);
-		e = host_step(m->host, &ev);
+		e = host_step(host, &ev);
 	}
 	notify_set_own(NULL);
+	cross_wrote(m, &h->is, fi->writepage);
 	if (e)
 		answer_error(req, e);
 	else
@@ -411,8 +416,7 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	struct mount *m = fuse_req_userdata(req);
 	(void)nodeid;
 	(void)datasync;
-	(void)fi;
-	answer_error(req, host_fsync(m->host));
+	answer_error(req, host_fsync(host_of(m, &handles_of(m, fi)->is)));
 }
 
 /* What fallocate(2) does to size and contents. */
@@ -430,7 +434,8 @@ static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off
 		return e;
 	if (!zeros && grows && off + len > size)
 		return handles_truncate(req, &h->is, h->file, off + len);
-	e = zeros ? host_step(m->host, &ev) : ERR_OK;
+	e = zeros ? host_step(host_of(m, &h->is), &ev) : ERR_OK;
+	cross_wrote(m, &h->is, false);
 	return e || (zeros && (grows || off < size)) ? e : touch(m, &h->is, h->file);
 }
 
@@ -439,12 +444,12 @@ static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off
 static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
 {
 	struct mount *m = fuse_req_userdata(req);
+	struct host *host = host_of(m, &h->is);
 
-	enum err e =
-		mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : host_reserve(m->host, h->file, off, len);
+	enum err e = mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : host_reserve(host, h->file, off, len);
 	if (!e)
 		e = reshape(req, h, mode, off, len);
-	return e || !(mode & FALLOC_FL_ZERO_RANGE) ? e : host_reserve(m->host, h->file, off, len);
+	return e || !(mode & FALLOC_FL_ZERO_RANGE) ? e : host_reserve(host, h->file, off, len);
 }
 
 void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, off_t len,
@@ -468,13 +473,13 @@ static uint64_t block_of(uint64_t off)
 }
 
 /* The first block from *at on without a byte of data; it may lie behind the end. */
-static enum err seek_empty_block(struct mount *m, uint64_t file, uint64_t *at)
+static enum err seek_empty_block(struct host *host, uint64_t file, uint64_t *at)
 {
 	for (;; *at += HOLE_BLOCK) {
-		enum err e = host_seek(m->host, file, true, at);
+		enum err e = host_seek(host, file, true, at);
 		uint64_t data = *at = block_of(*at + HOLE_BLOCK - 1);
 		if (!e)
-			e = host_seek(m->host, file, false, &data);
+			e = host_seek(host, file, false, &data);
 		if (e || block_of(data) != *at)
 			return e == ERR_NODATA ? ERR_OK : e;
 	}
@@ -495,8 +500,8 @@ void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 	if (nodes_others_may_map(m->nodes, h))
 		at = whence == SEEK_HOLE ? UINT64_MAX : at;
 	else if (!e)
-		e = whence == SEEK_HOLE ? seek_empty_block(m, h->file, &at)
-					: host_seek(m->host, h->file, false, &at);
+		e = whence == SEEK_HOLE ? seek_empty_block(host_of(m, &h->is), h->file, &at)
+					: host_seek(host_of(m, &h->is), h->file, false, &at);
 	at = MAX(block_of(at), (uint64_t)off);
 	if (e == ERR_NODATA)
 		(void)fuse_reply_err(req, ENXIO);
@@ -523,9 +528,12 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 	ev.copy.len = len;
 	notify_set_own(&own);
 	enum err e = flags ? fail(ERR_INVAL) : drop_privileges(req, h);
+	if (!e && host_of(m, &h->is) != host_of(m, &handles_of(m, from_fi)->is))
+		e = fail(ERR_NOTSUP);
 	if (!e)
-		e = host_step(m->host, &ev);
+		e = host_step(host_of(m, &h->is), &ev);
 	notify_set_own(NULL);
+	cross_wrote(m, &h->is, false);
 	if (e)
 		answer_error(req, e); /* ERR_NOTSUP: the kernel copies the bytes */
 	else

@@ -91,18 +91,18 @@ static enum err take_run(struct mount *m, const struct known *dir, struct list *
 	enum err e = ERR_OK;
 	struct shown s;
 
-	host_lock(m->host);
+	trees_lock(m->trees);
 	for (unsigned k = 0; k < RUN && !e; k++) {
 		struct bytes after = {NULL, 0};
 		if (l->count) {
 			const struct list_item *last = &l->items[l->count - 1];
 			after = (struct bytes){l->text.at + last->name, last->len};
 		}
-		e = view_next(node_view(host_node(m->host)), dir->inode, after, &s);
+		e = trees_next(m->trees, dir->inode, after, &s);
 		if (!e)
 			e = add(l, &s);
 	}
-	host_unlock(m->host);
+	trees_unlock(m->trees);
 	return e;
 }
 
@@ -142,9 +142,9 @@ static bool find_dir(struct mount *m, const struct known *dir, struct inode_id *
 {
 	struct shown s;
 
-	host_lock(m->host);
-	bool found = !view_find(node_view(host_node(m->host)), dir->inode, &s);
-	host_unlock(m->host);
+	trees_lock(m->trees);
+	bool found = !trees_find(m->trees, dir->inode, 0, &s);
+	trees_unlock(m->trees);
 	*parent = !found || s.kind == SHOWN_ROOT ? dir->inode : s.at;
 	return found && inode_equal(s.id, dir->inode) &&
 	       nodes_nodeid(m->nodes, dir->inode) == dir->nodeid;
@@ -291,7 +291,9 @@ void listing_sync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_f
 	(void)nodeid;
 	(void)datasync;
 	(void)fi;
-	answer_error(req, host_fsync(m->host));
+	struct host *private = trees_private(m->trees);
+	const enum err e = private ? host_fsync(private) : ERR_OK;
+	answer_error(req, e ? e : host_fsync(m->host));
 }
 
 /* One answer in the making. */
@@ -373,13 +375,13 @@ static void fill(struct page *p, uint64_t off)
 	uint32_t at = lists_behind(p->list, off);
 	bool room = at < p->list->count;
 	while (room) {
-		host_lock(p->m->host);
+		trees_lock(p->m->trees);
 		for (unsigned k = 0; k < RUN && room; k++) {
 			room = put_item(p, at);
 			at += room;
 			room = room && at < p->list->count;
 		}
-		host_unlock(p->m->host);
+		trees_unlock(p->m->trees);
 	}
 }
 

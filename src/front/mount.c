@@ -84,13 +84,40 @@ struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind)
 	return mount_is_repeated() ? ledger_find(m->ledger, kind, mount_request_number()) : NULL;
 }
 
-enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4 };
+enum turn mount_turn(struct mount *m, enum turn turn)
+{
+	static _Thread_local enum turn has;
+	const enum turn had = has;
+
+	if (turn == had)
+		return had;
+	if (had)
+		pthread_rwlock_unlock(&m->turns);
+	if (turn == TURN_SHARED)
+		pthread_rwlock_rdlock(&m->turns);
+	if (turn == TURN_ALONE)
+		pthread_rwlock_wrlock(&m->turns);
+	has = turn;
+	return had;
+}
+
+static void on_request(void *arg, const struct fuse_buf *buf)
+{
+	struct mount *m = arg;
+
+	mount_turn(m, TURN_SHARED);
+	fuse_session_process_buf(m->session, buf);
+	mount_turn(m, TURN_NONE);
+}
+
+enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8 };
 
 /* Options and INIT request: see put_state(). */
-static void put_begin(const struct mount *m, struct wr *to)
+static void put_begin(const struct mount *m, bool has_private, struct wr *to)
 {
 	wr_u8(to, (uint8_t)((m->preserve_owner ? PRESERVE_OWNER : 0) |
-			    (m->privileged ? PRIVILEGED : 0) | (m->poke ? EVENTS : 0)));
+			    (m->privileged ? PRIVILEGED : 0) | (m->poke ? EVENTS : 0) |
+			    (has_private ? HAS_PRIVATE : 0)));
 	wr_u32(to, m->uid);
 	wr_u32(to, m->gid);
 	wr_u32(to, m->link->init_len);
@@ -105,7 +132,7 @@ static void note_begun(const struct mount *m)
 	if (!h)
 		return;
 	struct wr to = {.at = h->begin, .room = sizeof(h->begin)};
-	put_begin(m, &to);
+	put_begin(m, false, &to);
 	__atomic_store_n(&h->begin_len, (uint32_t)to.len, __ATOMIC_RELEASE);
 }
 
@@ -272,6 +299,7 @@ static void on_notify(void *arg, const struct change *c)
 {
 	struct mount *m = arg;
 
+	rules_changed(m->rules, c);
 	listing_changed(m, c);
 	notify_change(m->notify, c);
 }
@@ -351,6 +379,8 @@ static void mount_free(struct mount *m)
 	poke_free(m->poke);
 	if (m->notify)
 		notify_free(m->notify);
+	rules_free(m->rules);
+	trees_free(m->trees);
 	if (m->session)
 		fuse_session_destroy(m->session);
 	parked_free(m->parked);
@@ -360,6 +390,8 @@ static void mount_free(struct mount *m)
 	listing_fini(m);
 	numbers_fini(&m->open);
 	atime_fini(m);
+	pthread_mutex_destroy(&m->twins_lock);
+	pthread_rwlock_destroy(&m->turns);
 	free(m->link);
 	free(m->dir);
 	free(m);
@@ -380,8 +412,38 @@ static enum err new_session(struct mount *m, int fd)
 	return n ? fail(n == -ENOMEM ? ERR_NOMEM : ERR_INVAL) : ERR_OK;
 }
 
-static enum err new_parts(struct mount *m, const struct mount_options *o)
+/* Those that no other replica has opened again. */
+static enum err reopen_rest(void *ledger, struct node *n)
 {
+	for (struct ledger_entry *e = NULL; (e = ledger_next(ledger, LEDGER_FILE, e));) {
+		if (e->file || e->flags & LEDGER_STALE)
+			continue;
+		enum err err =
+			node_reopen(n, e->inode, e->version, e->flags & LEDGER_WRITE, &e->file);
+		if (err && err != ERR_STALE)
+			return err;
+	}
+	return ERR_OK;
+}
+
+enum err mount_reopen(void *ledger, struct node *n)
+{
+	for (struct ledger_entry *e = NULL; (e = ledger_next(ledger, LEDGER_FILE, e));)
+		e->file = 0;
+	return reopen_rest(ledger, n);
+}
+
+/* private: its files, of a daemon before. */
+static enum err new_parts(struct mount *m, const struct mount_options *o, struct bytes private)
+{
+	const struct host_config before = {
+		.files = private, .reopen = reopen_rest, .reopen_arg = m->ledger};
+	enum err e = trees_new(m->host, &before, &m->trees);
+
+	if (!e)
+		e = rules_new(m->trees, m->host, &m->rules);
+	if (e)
+		return e;
 	m->nodes = nodes_new();
 	m->callers = callers_new(o->polite, o->mass_read);
 	m->paced = paced_new(handles_opened);
@@ -389,8 +451,8 @@ static enum err new_parts(struct mount *m, const struct mount_options *o)
 		return fail(ERR_NOMEM);
 	nodes_keep_ledger(m->nodes, m->ledger);
 	const struct notify_config c = {
-		.host = m->host, .nodes = m->nodes, .forget = forget, .expire = expire, .arg = m};
-	enum err e = notify_new(&c, &m->notify);
+		.trees = m->trees, .nodes = m->nodes, .forget = forget, .expire = expire, .arg = m};
+	e = notify_new(&c, &m->notify);
 	if (!e && o->events)
 		e = poke_new(m, &m->poke);
 	return e ? e : parked_new(m, &m->parked);
@@ -399,21 +461,35 @@ static enum err new_parts(struct mount *m, const struct mount_options *o)
 /* ---- from one daemon to the next ---- */
 
 /*
- * Layout: flags u8, uid u32, gid u32, length of the INIT request u32, request, nodes, listings, and
+ * Layout: flags u8, uid u32, gid u32, length of the INIT request u32, request, with HAS_PRIVATE
+ * length u32 and the files of that replica, nodes, listings, and
  * to the end requests of reads that wait, PARKED_REQUEST bytes each.  A change of it is a new
  * HANDOVER_FORMAT (prog/handover.h).
  */
 static void put_state(struct mount *m, struct wr *to)
 {
-	put_begin(m, to);
+	struct wr files = {0};
+
+	trees_hand_over(m->trees, &files);
+	put_begin(m, files.len > 0, to);
+	if (files.len)
+		wr_u32(to, (uint32_t)files.len);
+	wr_bytes(to, wr_view(&files));
+	to->bad |= files.bad;
+	wr_fini(&files);
 	nodes_hand_over(m->nodes, to);
 	listing_hand_over(m, to);
 	parked_hand_over(m->parked, to);
 }
 
 /* The options are those it was mounted with: the kernel goes by them. */
-static void take_options(struct rd *r, struct mount_options *ret)
+struct begun { /* of a mount that goes on */
+	struct bytes init, private;
+	struct rd rest;
+};
+static void take_options(struct begun *b, struct mount_options *ret)
 {
+	struct rd *r = &b->rest;
 	const uint8_t flags = rd_u8(r);
 
 	ret->preserve_owner = flags & PRESERVE_OWNER;
@@ -421,6 +497,9 @@ static void take_options(struct rd *r, struct mount_options *ret)
 	ret->events = flags & EVENTS;
 	ret->uid = rd_u32(r);
 	ret->gid = rd_u32(r);
+	b->init = rd_bytes(r, rd_u32(r));
+	if (flags & HAS_PRIVATE)
+		b->private = rd_bytes(r, rd_u32(r));
 }
 
 /* Carry a request that the kernel has sent before. */
@@ -436,10 +515,8 @@ static void carry(struct mount *m, struct bytes old)
 	request = NULL;
 }
 
-static enum err take_state(struct mount *m, struct rd *r)
+static enum err take_state(struct mount *m, struct bytes begin, struct rd *r)
 {
-	const struct bytes begin = rd_bytes(r, rd_u32(r));
-
 	if (r->bad || begin.len > INIT_MAX ||
 	    begin.len < sizeof(struct fuse_in_header) + sizeof(struct fuse_init_in))
 		return fail(ERR_DAMAGED);
@@ -456,20 +533,6 @@ static enum err take_state(struct mount *m, struct rd *r)
 	if (!e)
 		note_begun(m);
 	return e;
-}
-
-enum err mount_reopen(void *ledger, struct node *n)
-{
-	for (struct ledger_entry *e = NULL; (e = ledger_next(ledger, LEDGER_FILE, e));) {
-		e->file = 0;
-		enum err err = e->flags & LEDGER_STALE
-				       ? ERR_STALE
-				       : node_reopen(n, e->inode, e->version,
-						     e->flags & LEDGER_WRITE, &e->file);
-		if (err && err != ERR_STALE)
-			return err;
-	}
-	return ERR_OK;
 }
 
 /* Reads that waited wait again; and what is kept of the kernel's is compared with the tree. */
@@ -502,6 +565,8 @@ enum err mount_hand_over(struct mount *m, struct wr *state, int *fd)
 {
 	stop_requests(m);
 	host_leave_front(m->host); /* before reads are taken from under its calls */
+	rules_free(m->rules); /* it may have a file open */
+	m->rules = NULL;
 	put_state(m, state);
 	*fd = fcntl(fuse_session_fd(m->session), F_DUPFD_CLOEXEC, 3);
 	nodes_close_all(m->nodes, drop_handle, m); /* in the host they stay open */
@@ -517,6 +582,12 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 
 	if (!m)
 		return NULL;
+	pthread_rwlockattr_t fair; /* or one that must be alone would wait for ever */
+	pthread_rwlockattr_init(&fair);
+	pthread_rwlockattr_setkind_np(&fair, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
+	pthread_rwlock_init(&m->turns, &fair);
+	pthread_rwlockattr_destroy(&fair);
+	pthread_mutex_init(&m->twins_lock, NULL);
 	m->host = h;
 	m->ledger = o->ledger;
 	enum err e = listing_init(m);
@@ -536,7 +607,7 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 	return m;
 }
 
-static enum err serve(struct mount *m, const struct mount_options *o, struct rd *state)
+static enum err serve(struct mount *m, const struct mount_options *o, struct begun *b)
 {
 	const struct host_front front = {.arg = m,
 					 .read_again = on_read_again,
@@ -547,18 +618,19 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct rd 
 					 .changed = o->events ? on_changed : NULL};
 	const struct crew_config crew = {.write_max = MOUNT_WRITE_MAX,
 					 .session = m->session,
+					 .carry = on_request,
 					 .ended = on_ended,
 					 .rested = on_rested,
 					 .arg = m};
 
-	enum err e = new_parts(m, o);
+	enum err e = new_parts(m, o, b->private);
 	if (!e && o->state.len)
-		e = take_state(m, state);
+		e = take_state(m, b->init, &b->rest);
 	if (e)
 		return e;
 	host_set_front(m->host, &front);
 	if (o->state.len)
-		take_requests(m, state);
+		take_requests(m, &b->rest);
 	return crew_start(&crew, &m->crew);
 }
 
@@ -570,7 +642,7 @@ enum err mount_serve(struct host *h, int take_fd, const char *dir, const struct 
 
 	if (left && left->begin_len)
 		use.state = (struct bytes){left->begin, left->begin_len};
-	struct rd state = rd_of(use.state);
+	struct begun state = {.rest = rd_of(use.state)};
 	if (use.state.len)
 		take_options(&state, &use);
 	struct mount *m = new_mount(h, dir, &use);
@@ -600,6 +672,15 @@ const char *mount_dir(const struct mount *m)
 	return m->dir;
 }
 
+void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
+{
+	trees_lock(m->trees);
+	const enum err e = trees_walk(m->trees, path, &ret->entry);
+	trees_unlock(m->trees);
+	ret->exists = !e;
+	rules_judge_path(m->rules, path, ret->entry.is_dir, &ret->ruling);
+}
+
 void mount_counts(struct mount *m, struct mount_counts *ret)
 {
 	struct nodes_counts c;
@@ -613,6 +694,7 @@ void mount_counts(struct mount *m, struct mount_counts *ret)
 		.paced = paced_count(m->paced),
 	};
 	ret->slowed_count = callers_slowed(m->callers, clock_usec(), ret->slowed, MOUNT_SLOWED_MAX);
+	trees_count(m->trees, &ret->ignored_files, &ret->ignored_bytes);
 	struct poke_counts p;
 	poke_counts(m->poke, &p);
 	ret->events = p.connected;

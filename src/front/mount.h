@@ -11,7 +11,7 @@
 
 #include "front/callers.h"
 #include "front/ledger.h"
-#include "sys/host.h"
+#include "front/rules.h"
 
 struct mount;
 struct mount_options {
@@ -75,10 +75,18 @@ enum err mount_reopen(void *ledger, struct node *n) MUST_USE;
 /* Wait, for NOTIFY_WAIT_MS at most, until programs see what the daemon has changed by now. */
 void mount_wait_told(struct mount *m);
 const char *mount_dir(const struct mount *m);
+struct mount_why {
+	bool exists;
+	struct trees_entry entry; /* zeroed if not */
+	struct ruling ruling;
+};
+/* Whether a path is ignored, and by what.  path: as trees_path() gives one. */
+void mount_why(struct mount *m, struct bytes path, struct mount_why *ret);
 #define MOUNT_SLOWED_MAX 8
 struct mount_counts {
 	uint64_t nodes, names, handles; /* that are kept of what the kernel holds: nodes.h */
 	uint64_t parked; /* reads that wait for bytes */
+	uint64_t ignored_files, ignored_bytes; /* trees_count() */
 	uint64_t paced; /* opens that wait for their turn */
 	unsigned slowed_count;
 	struct caller slowed[MOUNT_SLOWED_MAX];

@@ -10,6 +10,7 @@
 #define FUSE_USE_VERSION 314
 #include "front/lists.h"
 #include "front/notify.h"
+#include "front/rules.h"
 #include <fuse_lowlevel.h>
 #include <pthread.h>
 
@@ -20,7 +21,12 @@ struct paced;
 struct parked;
 struct poke;
 struct mount {
-	struct host *host;
+	struct host *host; /* the shared tree's */
+	struct trees *trees;
+	struct rules *rules;
+	pthread_rwlock_t turns; /* mount_turn() */
+	pthread_mutex_t twins_lock; /* route.c; taken after that, and before the trees' */
+	_Atomic uint32_t paged[64]; /* cross.c: pages written back, by inode */
 	struct nodes *nodes;
 	struct notify *notify;
 	struct parked *parked;
@@ -46,6 +52,12 @@ struct mount {
 	struct listing *listings; /* directories that are open */
 	struct lists *lists; /* what the kernel keeps of them */
 };
+
+/* Requests are carried side by side, which is TURN_SHARED.  One that must be alone for a moment, or
+ * takes long and needs nothing of handles, gives that up for another, holding no lock.  Returns the
+ * one that the thread had. */
+enum turn { TURN_NONE, TURN_SHARED, TURN_ALONE };
+enum turn mount_turn(struct mount *m, enum turn turn);
 
 /* The request that this thread carries, as the kernel sent it; until it is answered. */
 const void *mount_request(void);

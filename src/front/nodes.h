@@ -136,6 +136,20 @@ void nodes_data_changed(struct nodes *t, struct inode_id inode); /* not by write
 /* If inode's node has file open: it no longer stands for the inode, and all its names are due. */
 bool nodes_detach(struct nodes *t, struct inode_id inode, uint64_t file);
 
+struct nodes_file { /* an inode, and the number by which it is open; 0: it has no contents */
+	struct inode_id inode;
+	uint64_t file;
+};
+/* Its handles, which are there while no other request is carried; free() the array.  -1: no memory.
+ */
+ssize_t nodes_handles(struct nodes *t, const struct nodes_file *f, struct handle ***ret);
+/* Likewise: a copy takes its place.  Its node, whose id is returned, is detached, and with its
+ * handles leads to the copy from now on. */
+uint64_t nodes_replace(struct nodes *t, const struct nodes_file *f, const struct nodes_file *by);
+/* If k is detached: the pages of the inode's attached node are out of date, and that is the id it
+ * has or would have.  Else 0. */
+uint64_t nodes_outdate(struct nodes *t, const struct known *k);
+
 /* A directory was removed through this mount: the kernel takes it for dead for good, so its node
  * stands for it no more, should it come back.  Whether anything is due then. */
 bool nodes_retire(struct nodes *t, struct inode_id inode);

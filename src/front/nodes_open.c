@@ -116,3 +116,82 @@ void nodes_data_changed(struct nodes *t, struct inode_id inode)
 		m->changed = true;
 	pthread_mutex_unlock(&t->lock);
 }
+
+/* ---- a copy in the place of a file ---- */
+
+/* The next node that serves f, or has nothing open; the first for NULL. */
+static struct knode *next_of(struct nodes *t, const struct nodes_file *f, struct knode *k,
+			     size_t *bucket)
+{
+	if (!t->detached)
+		return k ? NULL : nodes_find(t, f->inode);
+	for (k = k ? k->by_nodeid : NULL;; k = k->by_nodeid) {
+		while (!k && *bucket < t->buckets)
+			k = t->by_nodeid[(*bucket)++];
+		if (!k ||
+		    (inode_equal(k->inode, f->inode) && (!k->open || k->open->file == f->file)))
+			return k;
+	}
+}
+
+ssize_t nodes_handles(struct nodes *t, const struct nodes_file *f, struct handle ***ret)
+{
+	ssize_t count = 0;
+	size_t bucket = 0;
+
+	pthread_mutex_lock(&t->lock);
+	struct handle **all = calloc(t->count.handles + 1, sizeof(struct handle *));
+	for (struct knode *k = NULL; all && (k = next_of(t, f, k, &bucket));)
+		for (struct handle *h = k->open; h; h = h->next)
+			all[count++] = h;
+	pthread_mutex_unlock(&t->lock);
+	*ret = all;
+	return all ? count : -1;
+}
+
+static void lead_to(struct knode *k, const struct nodes_file *by)
+{
+	k->inode = by->inode;
+	if (k->entry)
+		k->entry->inode = by->inode;
+	for (struct handle *h = k->open; h; h = h->next) {
+		h->is.inode = by->inode;
+		h->file = by->file;
+	}
+}
+
+uint64_t nodes_replace(struct nodes *t, const struct nodes_file *f, const struct nodes_file *by)
+{
+	size_t bucket = 0;
+
+	pthread_mutex_lock(&t->lock);
+	const bool older = t->detached > 0;
+	struct knode *k = nodes_find(t, f->inode);
+	if (!k && nodes_is_marked(t, f->inode))
+		k = nodes_hold(t, &(struct known){ids_ino(f->inode), f->inode});
+	const uint64_t nodeid = k ? k->nodeid : ids_ino(f->inode);
+	if (k)
+		nodes_leave(t, k);
+	if (k && !older)
+		lead_to(k, by);
+	for (k = NULL; older && (k = next_of(t, f, k, &bucket));)
+		lead_to(k, by);
+	pthread_mutex_unlock(&t->lock);
+	return nodeid;
+}
+
+uint64_t nodes_outdate(struct nodes *t, const struct known *is)
+{
+	const struct known plain = {ids_ino(is->inode), is->inode};
+
+	pthread_mutex_lock(&t->lock);
+	const struct knode *old = nodes_find_nodeid(t, is->nodeid);
+	const bool detached = old && old->detached;
+	struct knode *k = nodes_find(t, is->inode);
+	struct memo *m = k ? &k->memo : nodes_memo_seen(t, &plain);
+	if (detached && m)
+		m->wrote = m->changed = true;
+	const uint64_t nodeid = !detached ? 0 : k ? k->nodeid : plain.nodeid;
+	pthread_mutex_unlock(&t->lock);
+	return nodeid;
+}

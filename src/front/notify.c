@@ -152,10 +152,10 @@ static void run_errand(struct notify *n, struct errand *e)
 
 	e->next = *at;
 	*at = e;
-	host_unlock(n->c.host);
+	trees_unlock(n->c.trees);
 	(void)(e->absent ? n->c.expire : n->c.forget)(n->c.arg, e->at.parent,
 						      (const char *)e->at.name.at, e->at.name.len);
-	host_lock(n->c.host);
+	trees_lock(n->c.trees);
 	while (*at != e)
 		at = &(*at)->next;
 	*at = e->next;
@@ -170,20 +170,20 @@ static void forget_name(struct notify *n, const struct nodes_due *d, bool sure)
 	struct node_stat is;
 	struct shown s;
 
-	host_lock(n->c.host);
-	if (!view_lookup(node_view(host_node(n->c.host)), d->inode, name, &s) &&
+	trees_lock(n->c.trees);
+	if (!trees_lookup(n->c.trees, d->inode, name, &s) &&
 	    inode_equal(s.at, d->inode)) /* else it is shown as another: answer.c */
 		now = s.id;
 	/* Another version may have come while nobody served the mount: then none was told. */
 	uint64_t file = nodes_open_file(n->c.nodes, now);
-	if (file && !node_stat(host_node(n->c.host), now, file, &is) && is.stale)
+	if (file && !trees_stat(n->c.trees, now, file, &is) && is.stale)
 		(void)nodes_detach(n->c.nodes, now, file);
 	const bool kept = nodes_name_inode(n->c.nodes, d->nodeid, name, &had);
 	const bool absent = nodes_is_absent(n->c.nodes, &(struct nodes_place){d->nodeid, name});
 	if (nodes_name_wrong(n->c.nodes, d->nodeid, name, now) || (sure && !kept))
 		run_errand(n,
 			   &(struct errand){.at = {d->nodeid, name}, .had = had, .absent = absent});
-	host_unlock(n->c.host);
+	trees_unlock(n->c.trees);
 }
 
 void notify_name_now(struct notify *n, struct inode_id dir, struct bytes name, bool any_case)
@@ -224,9 +224,9 @@ static void forget_names(struct notify *n, struct inode_id inode)
 	struct shown s;
 
 	for (uint32_t k = 0;; k++) {
-		host_lock(n->c.host);
-		enum err e = view_find_kth(node_view(host_node(n->c.host)), inode, k, &s);
-		host_unlock(n->c.host);
+		trees_lock(n->c.trees);
+		enum err e = trees_find(n->c.trees, inode, k, &s);
+		trees_unlock(n->c.trees);
 		if (e)
 			return;
 		d.nodeid = nodes_nodeid(n->c.nodes, s.at);
@@ -246,7 +246,7 @@ static void forget_names(struct notify *n, struct inode_id inode)
  */
 static void write_dir(struct notify *n, const struct known *dir, struct wr *to)
 {
-	struct view *v = node_view(host_node(n->c.host));
+	struct view *v = node_view(trees_node(n->c.trees, INODE_ROOT));
 	struct shown s = {.name_len = 0};
 
 	wr_u64(to, dir->nodeid);
@@ -307,11 +307,10 @@ static void forget_before(struct notify *n)
 			rd_copy(&r, d.name, name.len);
 			const struct inode_id was = rd_inode(&r);
 			d.name[name.len] = 0;
-			host_lock(n->c.host);
-			bool same =
-				!view_lookup(node_view(host_node(n->c.host)), d.inode, name, &s) &&
-				inode_equal(s.id, was);
-			host_unlock(n->c.host);
+			trees_lock(n->c.trees);
+			bool same = !trees_lookup(n->c.trees, d.inode, name, &s) &&
+				    inode_equal(s.id, was);
+			trees_unlock(n->c.trees);
 			if (!same)
 				forget_name(n, &d, true);
 			(void)n->c.forget(n->c.arg, ids_ino(was), NULL, 0);

@@ -10,14 +10,14 @@
 #define NOTIFY_H
 
 #include "front/nodes.h"
-#include "sys/host.h"
+#include "front/trees.h"
 
 struct notify;
 
 /* forget() is how libfuse is told (mount.c): a name under a node, or (name NULL) a node's
  * attributes.  expire(): of a name it is only to ask again.  They return 0 or a negative errno. */
 struct notify_config {
-	struct host *host;
+	struct trees *trees;
 	struct nodes *nodes;
 	int (*forget)(void *arg, uint64_t nodeid, const char *name, size_t len);
 	int (*expire)(void *arg, uint64_t nodeid, const char *name, size_t len);

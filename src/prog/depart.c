@@ -209,6 +209,21 @@ static enum exits unknown(const char *name, enum err e, struct folders_say *s)
 			      name, e == ERR_TIMEDOUT ? "no answer" : err_text(e));
 }
 
+/* A mount that ends removes a private store without entries; one that goes on is asked. */
+static enum exits check_ignored(struct daemon *d, struct folder *f, struct folders_say *s)
+{
+	struct folders_where where;
+
+	folders_where(d, f, &where);
+	if (where.dir[0] ? !where.counts.ignored_files : !host_has_private(f->host))
+		return EXIT_DONE;
+	return folders_failed(
+		s, EXIT_LAST_COPY,
+		"\"%s\" has ignored files, which are on this device alone: move them out "
+		"or remove them; --force gives them up",
+		f->name);
+}
+
 static enum exits check(struct departing *p, struct folders_say *s)
 {
 	const char *name = p->f->name;
@@ -293,7 +308,8 @@ enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, str
 			folders_end_mount(d, p->f);
 		host_set_leaving(p->f->host, !a->check);
 		look(p);
-		x = a->force ? EXIT_DONE : check(p, s);
+		x = a->force ? EXIT_DONE : check_ignored(d, p->f, s);
+		x = a->force || x ? x : check(p, s);
 	}
 	if (p->f && !x && !a->check) {
 		*heard = say_so(d, p);

@@ -72,6 +72,9 @@ struct folders_where {
 	struct mount_counts counts;
 };
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret);
+/* mount_why() of a path behind the mount point.  ERR_NOENT: f is not mounted; ERR_NOMEM. */
+enum err folders_why(struct daemon *d, struct folder *f, const char *rest,
+		     struct mount_why *ret) MUST_USE;
 /* Wait until programs on the mounts see what a request has changed: mount_wait_told(). */
 void folders_wait_told(struct daemon *d);
 /* Says why no folder of that name is open. */

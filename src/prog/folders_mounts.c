@@ -253,6 +253,26 @@ void folders_wait_told(struct daemon *d)
 	(void)pthread_mutex_unlock(&d->mutex);
 }
 
+enum err folders_why(struct daemon *d, struct folder *f, const char *rest, struct mount_why *ret)
+{
+	struct wr path = {0};
+
+	while (*(rest += strspn(rest, "/"))) {
+		wr_raw(&path, rest, strcspn(rest, "/"));
+		wr_u8(&path, 0);
+		rest += strcspn(rest, "/");
+	}
+	(void)pthread_mutex_lock(&d->mutex);
+	struct mount *mount = mount_of(d, f);
+	const enum err e = !mount ? ERR_NOENT : path.bad ? fail(ERR_NOMEM) : ERR_OK;
+
+	if (!e)
+		mount_why(mount, wr_view(&path), ret);
+	(void)pthread_mutex_unlock(&d->mutex);
+	wr_fini(&path);
+	return e;
+}
+
 static enum exits poke_one(struct daemon *d, struct folder *f, int take_fd,
 			   char nonce[MOUNT_NONCE_TEXT], struct folders_say *s)
 {

@@ -29,7 +29,7 @@ struct handover {
 
 bool handover_takes(unsigned long format)
 {
-	return format == HANDOVER_FORMAT;
+	return format == HANDOVER_FORMAT || format == 5; /* which has no private replicas */
 }
 
 /* Through exec(), or not. */

@@ -14,7 +14,7 @@
 
 /* Of all that is in it, down to core/content_hand.c.  A daemon takes what it can read: see
  * handover_takes(). */
-#define HANDOVER_FORMAT 5
+#define HANDOVER_FORMAT 6
 bool handover_takes(unsigned long format);
 
 struct handover_folder {

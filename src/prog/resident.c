@@ -66,6 +66,13 @@ static enum exits spot_in(struct daemon *d, struct folder *f, const char *rest,
 	const enum err e = tell_walk(node_view(host_node(f->host)), rest, &p->s);
 
 	host_unlock(f->host);
+	struct mount_why why;
+	if (e && !folders_why(d, f, rest, &why) && why.entry.private) {
+		spot_free(d, p);
+		return folders_failed(say, EXIT_FALSE,
+				      "%s is ignored, and on this device alone: see peerfs why",
+				      rest);
+	}
 	if (e) {
 		(void)folders_failed(say, EXIT_FAILED, "%s in \"%s\": %s", rest, f->name,
 				     err_text(e));
@@ -320,15 +327,44 @@ static void add_why(struct spot_of *p, json_t *o)
 	(void)json_object_set_new(o, "blocks", blocks);
 }
 
+static json_t *ignored_json(const struct mount_why *w)
+{
+	const struct ruling *r = &w->ruling;
+	json_t *o = json_pack("{s:b, s:b, s:b, s:b, s:b}", "exists", w->exists, "stays_here",
+			      w->entry.private, "hides", w->entry.hides, "matches", r->ignored,
+			      "rules_behind", r->behind);
+
+	if (r->file) {
+		tell_put(o, "file", r->file);
+		put(o, "line", r->line);
+		tell_put(o, "pattern", r->pattern);
+	}
+	return o;
+}
+
 enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct folders_say *say)
 {
+	const char *rest = "";
+	struct folder *f = tell_folder_at(d, path, &rest, say);
+	struct mount_why why = {.exists = false};
 	struct spot_of *p = NULL;
-	enum exits x = spot_at(d, path, &p, say);
+	enum exits x = EXIT_DONE;
 
+	if (f && !folders_why(d, f, rest, &why) &&
+	    (why.exists ? why.entry.private : why.ruling.ignored)) {
+		*ret = json_object();
+		tell_put(*ret, "path", path);
+		tell_put(*ret, "folder", f->name);
+		loop_put(d->loop, f);
+	} else {
+		x = spot_in(d, f, rest, &p, say);
+	}
 	if (p)
 		x = survey_of(p, path, ret, say);
 	if (p && !x)
 		add_why(p, *ret);
+	if (!x)
+		(void)json_object_set_new(*ret, "ignored", ignored_json(&why));
 	spot_free(d, p);
 	return x;
 }

@@ -58,6 +58,13 @@ void show_safety(const json_t *f)
 			     : number(f, "files_lacking")
 				     ? "some files are on no device that is connected"
 				     : "all is here");
+	if (number(f, "ignored_files")) {
+		(void)printf("  ignored, and on this device alone: %" PRIu64 " %s (",
+			     number(f, "ignored_files"),
+			     number(f, "ignored_files") == 1 ? "file" : "files");
+		show_put_bytes(number(f, "ignored_bytes"));
+		(void)puts(" of the disk)");
+	}
 	if (number(f, "pieces_damaged"))
 		(void)printf(
 			"  %" PRIu64
@@ -128,6 +135,40 @@ static void show_blocks(const json_t *o)
 		(void)puts("  nothing stands in its way");
 }
 
+static void put_rule(const json_t *i)
+{
+	if (!text(i, "file")[0]) {
+		(void)fputs("its name, which is that of the local rules", stdout);
+		return;
+	}
+	(void)printf("line %" PRIu64 " of %s: ", number(i, "line"), text(i, "file"));
+	put(text(i, "pattern"));
+}
+
+static void show_ignored(const json_t *i)
+{
+	const bool here = yes(i, "stays_here");
+
+	if (yes(i, "matches") || (!here && text(i, "file")[0])) {
+		(void)fputs(!yes(i, "matches") ? "  not ignored, by "
+			    : here             ? "  ignored by "
+			    : yes(i, "exists") ? "  shared, as it was made before the rule or "
+						 "elsewhere, in spite of "
+					       : "  it would be ignored by ",
+			    stdout);
+		put_rule(i);
+		(void)putchar('\n');
+	} else if (here) {
+		(void)puts("  no rule matches it now: to share it, mv it to another name and back");
+	}
+	if (yes(i, "hides"))
+		(void)puts("  it hides what other devices have under that name: mv it away to see "
+			   "that");
+	if (yes(i, "rules_behind"))
+		(void)puts("  the newest .peerfsignore is on no device that is connected: an "
+			   "earlier one counts");
+}
+
 static void show_why(const json_t *o)
 {
 	char when[SHOW_TIME_TEXT];
@@ -141,6 +182,7 @@ static void show_why(const json_t *o)
 	if (strcmp(text(o, "pin"), "auto") != 0)
 		(void)puts(text(o, "pin")[0] == 'k' ? "  pinned"
 						    : "  pinned by a directory above it");
+	show_ignored(json_object_get(o, "ignored"));
 	show_holders(o);
 	show_blocks(o);
 	if (!text(o, "last_failure")[0] || number(o, "local") == number(o, "size"))
@@ -162,6 +204,12 @@ void show_nearby(const json_t *o, const char *command, bool local)
 	}
 	put(text(o, "path"));
 	(void)fputs(": ", stdout);
+	if (!json_object_get(o, "size")) {
+		const json_t *i = json_object_get(o, "ignored");
+		(void)puts(yes(i, "exists") ? "on this device alone" : "there is none");
+		show_ignored(i);
+		return;
+	}
 	show_put_bytes(number(o, "local"));
 	(void)fputs(" of ", stdout);
 	show_put_bytes(number(o, "size"));

@@ -40,7 +40,7 @@ libsys_a_SOURCES += \
 	src/sys/reader.c src/sys/reader.h \
 	src/sys/sealer.c src/sys/sealer.h \
 	src/sys/host.c src/sys/host.h src/sys/host_impl.h \
-	src/sys/hostcare.c src/sys/hosthands.c src/sys/hoststart.c src/sys/hosttime.c \
+	src/sys/hostcare.c src/sys/hosthands.c src/sys/hostprivate.c src/sys/hoststart.c src/sys/hosttime.c \
 	src/sys/inbox.c src/sys/inbox.h \
 	src/sys/ctl.c src/sys/ctl.h \
 	src/sys/loop.c src/sys/loop.h src/sys/loop_impl.h \

@@ -9,6 +9,8 @@
  *	STORE/packs/NNNNNNNN	sealed pieces, each behind a header
  *	STORE/reserve		room given up so that local.db can be replaced on a full disk
  *	STORE/index/		LMDB: derived (sys/index)
+ *	STORE/rules		the folder's ignore rules as they were read last (front/rules)
+ *	STORE/private/		a store of its own, of what is ignored (sys/hostprivate)
  *
  * Journal appends come under the node's lock; data log writes and all reads from any thread.
  * A failed write or fsync of ours is never retried as if nothing had happened: the store turns
@@ -22,6 +24,9 @@
 #include "sys/report.h"
 
 struct files;
+#define FILES_RULES "rules"
+#define FILES_PRIVATE "private"
+#define FILES_PRIVATE_NEW "private.new" /* being made, or removed */
 #define DATA_SEGMENT_BYTES (64u << 20)
 #define PACK_SEGMENT_BYTES (256u << 20)
 

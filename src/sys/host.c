@@ -267,6 +267,11 @@ struct node *host_node(struct host *h)
 	return h->node;
 }
 
+const char *host_store(const struct host *h)
+{
+	return h->store;
+}
+
 const struct folder_id *host_folder(const struct host *h)
 {
 	return &h->folder;

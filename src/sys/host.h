@@ -43,6 +43,7 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 	uint64_t up[PACE_CLASSES], down[PACE_CLASSES]; /* of contents, bytes a second */
 	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
 	uint32_t scrub_days;
+	bool sweeps; /* EV_SWEEP after changes */
 	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */
 };
 struct host_config {
@@ -84,6 +85,15 @@ enum err host_open(const struct host_config *c, struct host **ret) MUST_USE;
  */
 enum err host_look(const struct host_config *c, const char *scratch, bool from_index,
 		   struct host **ret) MUST_USE;
+/*
+ * The replica in which a folder has what is ignored on this device: in its store, without other
+ * members or history, so contents that no file has any more are given up.  Of c only files, reopen
+ * and sooner count.  make: found it first.  close(): host_close(); an empty one is removed.
+ */
+bool host_has_private(const struct host *of);
+enum err host_open_private(struct host *of, const struct host_config *c, bool make,
+			   struct host **ret) MUST_USE;
+void host_close_private(const struct host *of, struct host *take);
 /* Remove the index of a store that no daemon has open: the next host_open() makes it anew. */
 enum err host_forget_index(const char *store) MUST_USE;
 /* Cut and publish what is open, wait for seals, flush, mark clean, close.  Accepts NULL.  Nobody
@@ -111,6 +121,7 @@ enum err host_conflicts(struct host *h,
 			bool (*show)(void *arg, struct node *n, const struct conflict *c),
 			void *arg) MUST_USE;
 struct node *host_node(struct host *h);
+const char *host_store(const struct host *h); /* its path */
 void host_set_front(struct host *h, const struct host_front *f); /* NULL: none */
 /* There is none until the next daemon has one for the same mount, which is told of all that was to
  * be told meanwhile. */

@@ -47,6 +47,7 @@ struct host_care { /* hostcare.c; under the lock; times are monotonic */
 		scrub_usec; /* the last eviction; none of these before */
 	struct wr frees; /* struct pack_piece */
 	bool evicting, freeing, scrubbing;
+	uint64_t swept; /* the journal's end when the last sweep began */
 	bool over; /* more is stored than should be */
 	bool dial; /* it was paused */
 };

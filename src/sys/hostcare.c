@@ -61,7 +61,7 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 		const struct pack_piece p = {act->stored.addr, act->stored.len, act->stored.name};
 		wr_raw(&c->frees, &p, sizeof(p)); /* without memory they stay in their packs */
 	}
-	if (c->evicting || c->frees.len || ev->kind == EV_EVICT) {
+	if (c->evicting || c->frees.len || ev->kind == EV_EVICT || ev->kind == EV_SWEEP) {
 		struct node_keeping k;
 		node_keeping(h->node, &k);
 		if (k.evicting && !c->evicting)
@@ -302,6 +302,21 @@ static void start_jobs(struct host *h, uint64_t now)
 		due_at(h, c->scrub_usec);
 }
 
+/* One that ends early does so for a change, after which another is due. */
+static void sweep(struct host *h, uint64_t now)
+{
+	const uint64_t end = files_journal_end(h->files);
+
+	host_lock(h);
+	const bool due = h->care.swept != end, may = !h->care.evicting && h->care.evict_usec <= now;
+
+	if (due && !may)
+		due_at(h, MAX(h->care.evict_usec, now + SECOND));
+	host_unlock(h);
+	if (due && may && !host_step(h, &(struct event){.kind = EV_SWEEP}))
+		h->care.swept = end;
+}
+
 void hostcare_look(struct host *h, uint64_t now)
 {
 	struct host_care *c = &h->care;
@@ -334,4 +349,6 @@ void hostcare_look(struct host *h, uint64_t now)
 	host_unlock(h);
 	if (evicts) /* without keepers nothing can go, and status says so */
 		(void)!host_step(h, &evict);
+	if (p.sweeps)
+		sweep(h, now);
 }

@@ -31,7 +31,7 @@ MOUNT_TESTS = tests/mount/conform.py tests/mount/preserve.py tests/mount/remount
 # Who is in a folder, and how they find each other.
 MOUNT_TESTS += tests/mount/two-roles.py tests/mount/two-nearby.py tests/mount/two-trust.py
 # Reads that wait, and programs that read all they find.
-MOUNT_TESTS += tests/mount/two-keep.py
+MOUNT_TESTS += tests/mount/two-keep.py tests/mount/two-ignore.py
 MOUNT_TESTS += tests/mount/two-hang.py tests/mount/two-polite.py
 # Peers that attack.
 check_PROGRAMS += tests/mount/rogue

@@ -80,6 +80,14 @@ def nobody_notices(make):
     go_on_over(one, works(one, apart=True) + once_each(one), crash, CRASHES)
 
 
+def ignored_too(make):
+    """So do they in what is ignored."""
+    one = alone(make)
+    write(one.path(".peerfsignore"), b"*\n")
+    go_on_over(one, works(one, apart=True) + once_each(one), one.crash, CRASHES // 5)
+    assert one.status()["files"] == 1
+
+
 def what_is_held(make):
     """Files without a name keep their bytes, a half read directory its place, a lock its holder."""
     one = alone(make)
@@ -212,5 +220,5 @@ if __name__ == "__main__":
     if [int(n) for n in re.findall(r"\d+", os.uname().release)[:2]] < [6, 16]:
         print("SKIP: needs Linux 6.16")
         sys.exit(SKIP)
-    run(nobody_notices, what_is_held, others_go_on, held_without_a_handle, a_command_in_the_gap,
+    run(nobody_notices, ignored_too, what_is_held, others_go_on, held_without_a_handle, a_command_in_the_gap,
         an_order_is_not_carried_out, nobody_waits_for_ever)

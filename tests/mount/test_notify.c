@@ -14,6 +14,7 @@
 
 static char top[] = "/tmp/peerfs-notify-XXXXXX";
 static struct host *host;
+static struct trees *trees;
 
 static int setup(void **state)
 {
@@ -28,7 +29,10 @@ static int setup(void **state)
 	if (!mkdtemp(top))
 		return -1;
 	(void)snprintf(store, sizeof(store), "%s/store", top);
-	return host_found(store, &pair, "tester", "test") || host_open(&c, &host) ? -1 : 0;
+	return host_found(store, &pair, "tester", "test") || host_open(&c, &host) ||
+			       trees_new(host, NULL, &trees)
+		       ? -1
+		       : 0;
 }
 
 static int drop(const char *path, const struct stat *st, int flag, struct FTW *at)
@@ -42,6 +46,7 @@ static int drop(const char *path, const struct stat *st, int flag, struct FTW *a
 static int teardown(void **state)
 {
 	(void)state;
+	trees_free(trees);
 	host_close(host);
 	return nftw(top, drop, 16, FTW_DEPTH | FTW_PHYS);
 }
@@ -79,7 +84,8 @@ static int forget(void *arg, uint64_t nodeid, const char *name, size_t len)
 static void test_now_is_now(void **state)
 {
 	struct kernel k = {.quick = pthread_self()};
-	struct notify_config c = {.host = host, .nodes = nodes_new(), .forget = forget, .arg = &k};
+	struct notify_config c = {
+		.trees = trees, .nodes = nodes_new(), .forget = forget, .arg = &k};
 	const struct bytes name = bytes_text("gone");
 	const struct nodes_place at = {NODES_ROOT, name};
 	struct known told;
@@ -141,7 +147,7 @@ static struct inode_id make(const char *name)
 static void test_tree_made_again(void **state)
 {
 	struct told t = {.gone = make("file"), .stays = make("stays")};
-	struct notify_config c = {.host = host, .nodes = nodes_new(), .forget = note, .arg = &t};
+	struct notify_config c = {.trees = trees, .nodes = nodes_new(), .forget = note, .arg = &t};
 	const struct nodes_place file = {NODES_ROOT, bytes_text("file")},
 				 stays = {NODES_ROOT, bytes_text("stays")};
 	struct event ev = {.kind = EV_UNLINK};

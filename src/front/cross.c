@@ -1,0 +1,341 @@
+// SPDX-License-Identifier: MIT
+/*
+ * cross.c - see cross.h
+ *
+ * Programs save by renaming "notes.tmp" to "notes", often while it is open, and few expect EXDEV.
+ * So the file is copied into one without a name, while other requests go on; the kernel holds its
+ * lock, and only pages of a mapping can change it.  Then, with no other request in hand, the copy
+ * gets the name and the handles.  The kernel's node is left behind like that of an old version.
+ *
+ * I1  the old name goes only when the copy is durable: a crash leaves one of them, or both
+ */
+#include "front/cross.h"
+#include "front/route.h"
+#include "sys/rand.h"
+#include <inttypes.h>
+
+#define PART MOUNT_WRITE_MAX
+
+struct end { /* the file, or its copy */
+	struct host *host;
+	struct inode_id inode;
+	uint64_t file; /* opened here; 0: it has no contents */
+};
+struct crossing {
+	struct mount *m;
+	struct end from, to;
+	struct node_stat is; /* of the file; target is borrowed from the next */
+	uint8_t target[SYMLINK_BYTES_MAX];
+	struct place at, old; /* the new name; the old one, of which name.len may be 0 */
+	unsigned flags;
+	char interim[CROSS_NAME_TEXT];
+	uint64_t nodeid; /* the kernel's, of the file, once it is left behind */
+	uint32_t paged; /* before the copy */
+	struct wr left; /* of handles that went over: file u64, write u8, to be released */
+};
+
+void cross_any_name(char ret[CROSS_NAME_TEXT])
+{
+	uint8_t some[32];
+	uint64_t number;
+
+	rand_seed(some);
+	memcpy(&number, some, sizeof(number));
+	(void)snprintf(ret, CROSS_NAME_TEXT, ".unnamed-%016" PRIx64, number);
+}
+
+static _Atomic uint32_t *pages_of(struct mount *m, struct inode_id inode)
+{
+	return &m->paged[inode.op % ARRAY_LEN(m->paged)];
+}
+
+void cross_wrote(struct mount *m, const struct known *k, bool paged)
+{
+	if (paged)
+		++*pages_of(m, k->inode);
+	const uint64_t newer = k->nodeid == ids_ino(k->inode) ? 0 : nodes_outdate(m->nodes, k);
+	if (newer)
+		notify_attr_now(m->notify, newer);
+}
+
+/* ---- the copy ---- */
+
+static enum err look(struct crossing *c)
+{
+	struct mount *m = c->m;
+	struct shown s = {.id = c->from.inode};
+
+	trees_lock(m->trees);
+	enum err e =
+		c->old.name.len ? trees_lookup(m->trees, c->old.parent, c->old.name, &s) : ERR_OK;
+	if (!e)
+		e = trees_stat(m->trees, s.id, 0, &c->is);
+	if (!e && c->is.a.target.len)
+		memcpy(c->target, c->is.a.target.at, c->is.a.target.len);
+	const bool private = !e && trees_is_private(m->trees, s.id);
+	if (!e && !node_may_write(host_node(m->host)))
+		e = fail(ERR_ROFS);
+	trees_unlock(m->trees);
+	if (e || c->is.a.type == TYPE_DIR || c->is.a.nlink > (c->old.name.len > 0))
+		return e ? e : fail(ERR_XDEV);
+	c->is.a.target.at = c->target;
+	c->from = (struct end){private ? trees_private(m->trees) : m->host, s.id, 0};
+	c->paged = *pages_of(m, s.id);
+	return ERR_OK;
+}
+
+static bool to_private(const struct crossing *c)
+{
+	return c->from.host == c->m->host;
+}
+
+/* It has no name afterwards; but for what is no file, which has the interim one. */
+static enum err begin_copy(struct crossing *c)
+{
+	const struct view_attr *a = &c->is.a;
+	const bool file = a->type == TYPE_FILE;
+	struct event open = {.kind = EV_OPEN, .open.inode = c->from.inode};
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {.name = bytes_text(c->interim), .open = file, .write = file}};
+	enum err e = file ? host_step(c->from.host, &open) : ERR_OK;
+
+	if (e)
+		return e;
+	c->from.file = open.open.file;
+	ev.make.what = (struct make){.type = a->type,
+				     .mode = a->mode,
+				     .rdev = a->rdev,
+				     .has_owner = a->has_owner,
+				     .uid = a->uid,
+				     .gid = a->gid,
+				     .target = a->target,
+				     .unnamed = file};
+	route_begin(c->m);
+	e = route_dir(c->m, c->at.parent, to_private(c), &ev.make.dir);
+	c->to.host = to_private(c) ? trees_private(c->m->trees) : c->m->host;
+	if (!e)
+		e = host_step(c->to.host, &ev);
+	route_end(c->m, c->at.parent, c->at.name);
+	if (!e)
+		c->to = (struct end){c->to.host, ev.make.inode, ev.make.file};
+	return e;
+}
+
+/* The next part from *off on that is no hole; ERR_NODATA: there is none. */
+static enum err copy_part(const struct crossing *c, uint8_t *buf, uint64_t *off)
+{
+	struct event ev = {.kind = EV_WRITE};
+	uint32_t len = 0;
+	enum err e = host_seek(c->from.host, c->from.file, false, off);
+	uint64_t end = *off;
+
+	if (!e)
+		e = host_seek(c->from.host, c->from.file, true, &end);
+	for (; !e && *off < end; *off += len) {
+		e = host_read(c->from.host, c->from.file, *off, (uint32_t)MIN(end - *off, PART), 0,
+			      false, buf, &len);
+		if (e == ERR_AGAIN || (!e && !len))
+			return fail(ERR_XDEV);
+		(void)host_pace(c->to.host, len);
+		if (!e)
+			e = host_room(c->to.host, c->to.inode, len);
+		if (!e)
+			e = host_data(c->to.host, (struct bytes){buf, len}, &ev);
+		ev.write.file = c->to.file;
+		ev.write.off = *off;
+		if (!e)
+			e = host_step(c->to.host, &ev);
+	}
+	return e;
+}
+
+static enum err copy_contents(const struct crossing *c)
+{
+	struct event ev = {.kind = EV_TRUNCATE, .truncate = {c->to.inode, c->to.file, c->is.size}};
+	uint8_t *buf = malloc(PART);
+	enum err e = buf ? ERR_OK : fail(ERR_NOMEM);
+
+	for (uint64_t off = 0; !e;)
+		e = copy_part(c, buf, &off);
+	free(buf);
+	return e == ERR_NODATA ? host_step(c->to.host, &ev) : e;
+}
+
+/* The one behind that in both, which then has its key and value; ERR_NODATA: there is none. */
+static enum err copy_xattr(const struct crossing *c, struct wr *key)
+{
+	struct event ev = {.kind = EV_XATTR, .xattr.inode = c->to.inode};
+	struct view *v = node_view(host_node(c->from.host));
+	struct wr value = {0};
+	struct bytes b;
+
+	host_lock(c->from.host);
+	enum err e = view_xattr_next(v, c->from.inode, wr_view(key), &b);
+	wr_reset(key);
+	if (!e) {
+		wr_bytes(key, b);
+		e = view_xattr(v, c->from.inode, wr_view(key), &b);
+	}
+	if (!e)
+		wr_bytes(&value, b);
+	host_unlock(c->from.host);
+	ev.xattr.key = wr_view(key);
+	ev.xattr.value = value.len ? wr_view(&value) : bytes_text("");
+	if (key->bad || value.bad)
+		e = fail(ERR_NOMEM);
+	if (!e)
+		e = host_step(c->to.host, &ev);
+	wr_fini(&value);
+	return e;
+}
+
+static enum err copy_attrs(const struct crossing *c)
+{
+	struct event ev = {.kind = EV_SETATTR,
+			   .setattr = {.inode = c->to.inode,
+				       .file = c->to.file,
+				       .set_mtime = true,
+				       .mtime_ns = c->is.mtime_ns}};
+	struct wr key = {0};
+	enum err e = ERR_OK;
+
+	while (!e)
+		e = copy_xattr(c, &key);
+	wr_fini(&key);
+	return e == ERR_NODATA ? host_step(c->to.host, &ev) : e;
+}
+
+/* ---- in its place ---- */
+
+/* Whether the old name still leads to what was copied. */
+static bool is_as_it_was(const struct crossing *c)
+{
+	struct trees *t = c->m->trees;
+	struct shown s = {.id = c->from.inode};
+	struct node_stat now;
+
+	trees_lock(t);
+	const bool is = (!c->old.name.len || !trees_lookup(t, c->old.parent, c->old.name, &s)) &&
+			inode_equal(s.id, c->from.inode) &&
+			!trees_stat(t, s.id, c->from.file, &now) && !now.stale;
+	trees_unlock(t);
+	return is;
+}
+
+static enum err give_name(struct crossing *c)
+{
+	const struct bytes interim = bytes_text(c->interim);
+	struct inode_id dir = {0, 0};
+
+	route_begin(c->m);
+	enum err e = route_dir(c->m, c->at.parent, to_private(c), &dir);
+	struct event link = {.kind = EV_LINK, .link = {c->to.inode, dir, c->at.name}};
+	struct event over = {.kind = EV_RENAME,
+			     .rename = {dir, dir, interim, c->at.name, c->flags}};
+
+	if (!e)
+		e = c->to.file ? host_step(c->to.host, &link) : ERR_EXIST;
+	if (e == ERR_EXIST) {
+		link.link.name = interim;
+		e = c->to.file ? host_step(c->to.host, &link) : ERR_OK;
+		e = e ? e : host_step(c->to.host, &over);
+	}
+	route_end(c->m, c->at.parent, c->at.name);
+	return e;
+}
+
+/* While no other request is in hand.  Each handle is opened anew first, as that can fail. */
+static enum err take_place(struct crossing *c)
+{
+	struct handle **all = NULL;
+	const ssize_t count =
+		nodes_handles(c->m->nodes, &(struct nodes_file){c->from.inode, c->from.file}, &all);
+	enum err e = count < 0 ? fail(ERR_NOMEM) : ERR_OK;
+	ssize_t opened = 0;
+
+	if (!e && (c->paged != *pages_of(c->m, c->from.inode) || !is_as_it_was(c)))
+		e = fail(ERR_XDEV);
+	for (; !e && opened < count; opened += !e) {
+		struct event ev = {.kind = EV_OPEN,
+				   .open = {.inode = c->to.inode, .write = all[opened]->write}};
+		wr_u8(&c->left, ev.open.write);
+		e = c->left.bad ? fail(ERR_NOMEM) : host_step(c->to.host, &ev);
+		assert(e || ev.open.file == c->to.file); /* nobody else knows of it */
+	}
+	if (!e)
+		e = give_name(c);
+	while (e && opened-- > 0)
+		(void)!host_release(c->to.host, c->to.file, all[opened]->write);
+	if (e)
+		wr_reset(&c->left);
+	else
+		c->nodeid = nodes_replace(c->m->nodes,
+					  &(struct nodes_file){c->from.inode, c->from.file},
+					  &(struct nodes_file){c->to.inode, c->to.file});
+	free(all);
+	return e;
+}
+
+static void remove_name(struct crossing *c, struct inode_id dir, struct bytes name)
+{
+	if (route_step(c->m, &(struct event){.kind = EV_UNLINK, .name = {dir, name}}))
+		(void)nodes_name_due(c->m->nodes, dir, name, false);
+}
+
+/* The file is closed after its name has gone: what was written to it is not published then. */
+static void end_crossing(struct crossing *c, bool done)
+{
+	if (done && c->old.name.len && !host_fsync(c->to.host) && is_as_it_was(c)) /* I1 */
+		remove_name(c, c->old.parent, c->old.name);
+	if (!done && !inode_none(c->to.inode))
+		remove_name(c, c->at.parent, bytes_text(c->interim));
+	for (size_t k = 0; k < c->left.len; k++)
+		(void)!host_release(c->from.host, c->from.file, c->left.at[k]);
+	if (c->from.file)
+		(void)!host_release(c->from.host, c->from.file, false);
+	if (c->to.file)
+		(void)!host_release(c->to.host, c->to.file, true);
+	wr_fini(&c->left);
+	notify_kick(c->m->notify);
+}
+
+static enum err cross(struct crossing *c)
+{
+	enum err e = look(c);
+
+	if (e)
+		return e;
+	cross_any_name(c->interim);
+	e = begin_copy(c);
+	mount_turn(c->m, TURN_NONE);
+	if (!e && c->to.file)
+		e = copy_contents(c);
+	if (!e)
+		e = copy_attrs(c);
+	mount_turn(c->m, TURN_ALONE);
+	if (!e)
+		e = take_place(c);
+	mount_turn(c->m, TURN_SHARED);
+	if (!e)
+		notify_attr_now(c->m->notify, c->nodeid);
+	end_crossing(c, !e);
+	return e;
+}
+
+enum err cross_step(struct mount *m, struct event *ev)
+{
+	struct crossing c = {.m = m, .flags = LOCAL_NOREPLACE};
+
+	if (ev->kind == EV_LINK) {
+		c.from.inode = ev->link.inode;
+		c.at = (struct place){ev->link.dir, ev->link.name};
+	} else {
+		c.old = (struct place){ev->rename.from_dir, ev->rename.from};
+		c.at = (struct place){ev->rename.to_dir, ev->rename.to};
+		c.flags = ev->rename.flags;
+	}
+	const enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : cross(&c);
+	if (!e && ev->kind == EV_LINK)
+		ev->link.inode = c.to.inode;
+	return e;
+}

@@ -1,0 +1,297 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""two-ignore - what the ignore rules match stays on its device, and is a file like any other there"""
+
+import ctypes
+import errno
+import glob
+import mmap
+import os
+import random
+import shutil
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from devices import PATIENCE, eventually, pair, read, run, tree, write  # noqa: E402
+from upgrade import Work  # noqa: E402
+
+MIB = 1 << 20
+FULL = os.environ.get("PEERFS_FULL") == "1"
+WAIT = ("--timeout", str(int(PATIENCE)))
+RULES, LOCAL = ".peerfsignore", ".peerfsignore.local"
+LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def error_of(act, *args):
+    try:
+        act(*args)
+    except OSError as e:
+        return e.errno
+    return 0
+
+
+def put(device, *names):
+    for name in names:
+        os.makedirs(os.path.dirname(device.path(name)), exist_ok=True)
+        write(device.path(name), name.encode())
+
+
+def ignored(device, name):
+    return os.getxattr(device.path(name), "user.peerfs.state") == b"ignored"
+
+
+def arrive(a, b):
+    """All that a has shared is at b; and the names that b shows then."""
+    mark = f"mark{random.random()}"
+    write(a.path(mark), b"")
+    a.run("wait", "--pushed", *WAIT)
+    eventually(lambda: os.path.exists(b.path(mark)), what="the mark")
+    os.unlink(a.path(mark))
+    eventually(lambda: not os.path.exists(b.path(mark)), what="the mark's end")
+    return set(tree(b.dir)) - {RULES}
+
+
+def alone(make, rules):
+    one = make("one")
+    one.create()
+    write(one.path(RULES), rules)
+    return one
+
+
+def stays_here(make):
+    """The rules travel, the local ones do not; nothing of what they match is in the shared store."""
+    a, b = pair(make)
+    put(a, "old.o")
+    write(a.path(RULES), b"# objects\n*.o\n!kept.o\nbuild/\n")
+    put(a, "src/x.c", "src/kept.o")
+    arrive(a, b)
+    journal = os.path.getsize(a.status()["store"] + "/journal")
+    put(a, "src/x.o", "build/deep/er", LOCAL)
+    assert os.path.getsize(a.status()["store"] + "/journal") < journal + 200, "ignored files were written down"
+    write(b.path(LOCAL), b"notes\n!y.o\n")
+    put(b, "src/z.o", "notes", "y.o")
+    shared = {"old.o", "src", "src/x.c", "src/kept.o", "y.o", LOCAL}
+    assert arrive(b, a) == shared | {"src/x.o", "build", "build/deep", "build/deep/er"}
+    assert arrive(a, b) == shared | {"src/z.o", "notes"}
+    assert read(a.path(LOCAL)) != read(b.path(LOCAL))
+
+    assert "ignored by line 2 of .peerfsignore: *.o" in a.run("why", a.path("src/x.o"))
+    assert "ignored by line 4 of .peerfsignore: build/" in a.run("why", a.path("build/deep/er"))
+    assert "ignored by line 1 of .peerfsignore.local: notes" in b.run("why", b.path("notes"))
+    assert "not ignored, by line 3" in a.run("why", a.path("src/kept.o"))
+    assert "shared, as it was made before" in a.run("why", a.path("old.o"))
+    assert "would be ignored" in a.run("why", a.path("new.o"))
+    assert a.json("why", a.path("src/x.o"))["ignored"]["stays_here"]
+    assert "ignored, and on this device alone: 3 files" in a.run("status")
+    a.run("evict", a.path("src/x.o"), code=4)
+
+    write(a.path(RULES), b"")  # whoever may write the rules must not get at others' files by them
+    assert arrive(a, b) == shared | {"src/z.o", "notes"} and "src/z.o" not in arrive(b, a)
+    assert "no rule matches it now" in b.run("why", b.path("src/z.o"))
+    subprocess.check_call("mv z.o t && mv t z.o", shell=True, cwd=b.path("src"))
+    assert "src/z.o" in arrive(b, a)
+
+    before, store = tree(b.dir), b.status()["store"]
+    b.stop()
+    b.run("fsck", store + "/private")
+    b.run("export", store + "/private", b.home + "/out")
+    assert set(tree(b.home + "/out")) == {LOCAL, "notes"}
+    b.start()
+    assert tree(b.dir) == before
+    b.run("leave", "docs", code=None)
+    assert b.code and "ignored files" in b.error and tree(b.dir) == before
+    os.unlink(b.path("notes"))
+    os.unlink(b.path(LOCAL))
+    b.stop()
+    assert not os.path.exists(store + "/private")
+
+
+def as_git_has_it(make):
+    """Random rules say of random paths what git check-ignore says."""
+    one = alone(make, b"")
+    repo = os.path.join(one.home, "repo")
+    names = ["a", "b", "ab", "a.o", "#a", "!b", "a ", "*"]
+    parts = ["a", "b", "*", "**", "a*", "*.o", "?", "[ab]", "[!a]*", "*b", r"\#a", r"\!b", r"a\ ", r"\*", "[[:alpha:]]b"]
+    for k in range(400 if FULL else 40):
+        lines = [random.choice(["", "", "", "!", "#"]) + random.choice(["", "", "/"])
+                 + "/".join(random.choices(parts, k=random.choice([1, 1, 2, 3, 4])))
+                 + random.choice(["", "", "/", "  ", "\r"]) for _ in range(random.randint(1, 6))]
+        shutil.rmtree(repo, ignore_errors=True)
+        subprocess.check_call(["git", "init", "-q", "--template=", repo])
+        write(repo + "/.gitignore", "\n".join(lines).encode())
+        write(one.path(RULES), "\n".join(lines).encode())
+        for path in ["/".join(random.choices(names, k=random.randint(1, 4))) for _ in range(25)]:
+            for top in repo, one.dir:
+                error_of(os.makedirs, os.path.dirname(os.path.join(top, path)), 0o777, True)
+                error_of(write, os.path.join(top, path), b"")
+        paths = sorted(set(tree(one.dir)) - {RULES})
+        out = subprocess.run(["git", "-C", repo, "-c", "core.excludesFile=", "check-ignore", "-z", "--stdin"],
+                             input="\0".join(paths), stdout=subprocess.PIPE, text=True, check=False).stdout
+        assert [p for p in paths if ignored(one, p)] == out.split("\0")[:-1], (k, lines)
+        for name in set(os.listdir(one.dir)) - {RULES}:
+            (shutil.rmtree if os.path.isdir(one.path(name)) else os.unlink)(one.path(name))
+
+
+def saved_by_renaming(make):
+    """A file crosses with all that it has, also while it is open; what cannot says EXDEV."""
+    a, b = pair(make)
+    write(a.path(RULES), b"*.tmp\n")
+    data = random.randbytes(3 * MIB)
+    for old, new, over in (("1.tmp", "1", False), ("2.tmp", "2", True), ("3", "3.tmp", False), ("4", "4.tmp", True)):
+        if over:
+            put(a, new)
+        fd = os.open(a.path(old), os.O_RDWR | os.O_CREAT, 0o640)
+        os.pwrite(fd, data, 8 * MIB)
+        os.setxattr(fd, "user.x", b"y")
+        os.utime(fd, ns=(5, 7))
+        with mmap.mmap(fd, MIB) as pages:
+            os.rename(a.path(old), a.path(new))
+            os.setxattr(a.path(new), "user.later", b"")
+            st = os.stat(a.path(new))
+            assert (st.st_mode & 0o777, st.st_mtime_ns, st.st_nlink) == (0o640, 7, 1) and st.st_blocks < 8 * MIB / 512
+            assert read(a.path(new)) == bytes(8 * MIB) + data and not os.path.exists(a.path(old))
+            assert os.fstat(fd).st_ino == st.st_ino
+            pages[:4] = b"page"
+        os.rename(a.path(new), a.path(old))
+        os.rename(a.path(old), a.path(new))
+        assert os.path.getsize(a.path(new)) == 11 * MIB
+        os.pwrite(fd, b"more", 11 * MIB)
+        os.close(fd)
+        assert read(a.path(new)) == b"page" + bytes(8 * MIB - 4) + data + b"more"
+        assert sorted(os.listxattr(a.path(new))) == ["user.later", "user.x"]
+        assert ignored(a, new) == new.endswith("tmp")
+    os.symlink("target", a.path("5.tmp"))
+    os.rename(a.path("5.tmp"), a.path("5"))
+    fd = os.open(a.dir, os.O_TMPFILE | os.O_WRONLY)
+    os.write(fd, b"un")
+    assert LIBC.linkat(-100, b"/proc/self/fd/%d" % fd, -100, os.fsencode(a.path("6.tmp")), 0x400) == 0
+    os.write(fd, b"named")
+    os.close(fd)
+    assert read(a.path("6.tmp")) == b"unnamed"
+    assert arrive(a, b) == {"1", "2", "5"} and os.readlink(b.path("5")) == "target"
+    eventually(lambda: read(b.path("1")) == read(b.path("2")) == read(a.path("1")), what="the contents")
+
+    put(a, "d.tmp/f", "linked")
+    os.link(a.path("linked"), a.path("too"))
+    write(b.path("absent"), random.randbytes(MIB))
+    b.run("wait", "--pushed", *WAIT)
+    eventually(lambda: os.path.getsize(a.path("absent")) == MIB, what="the file")
+    b.stop()
+    before = sorted(os.listdir(a.dir))
+    for act, old, new in ((os.rename, "d.tmp", "d"), (os.rename, "linked", "l.tmp"), (os.link, "1", "l.tmp"),
+                          (os.rename, "absent", "a.tmp")):
+        assert error_of(act, a.path(old), a.path(new)) == errno.EXDEV, old
+    assert sorted(os.listdir(a.dir)) == before
+    subprocess.check_call(["mv", a.path("d.tmp"), a.path("d")])
+    assert not ignored(a, "d/f")
+
+
+def others_go_on(make):
+    """Whatever others do to a directory, what is ignored in it stays, and in sight."""
+    a, b = pair(make)
+    write(b.path(LOCAL), b"*.o\n")
+    put(a, "moved/c", "gone/deep/c", "mine/sub/c", "emptied/c")
+    arrive(a, b)
+    put(b, "moved/x.o", "gone/deep/x.o", "mine/sub/x.o", "emptied/x.o", "both.o")
+    os.unlink(b.path("emptied/x.o"))
+    os.unlink(b.path("mine/sub/c"))
+    assert error_of(os.rmdir, b.path("mine/sub")) == errno.ENOTEMPTY
+    os.rename(b.path("mine"), b.path("ours"))
+    os.rename(a.path("moved"), a.path("there"))
+    shutil.rmtree(a.path("gone"))
+    shutil.rmtree(a.path("emptied"))
+    write(a.path("both.o"), b"theirs")
+    assert arrive(a, b) == {LOCAL, "both.o", "there", "there/c", "moved", "moved/x.o", "gone", "gone/deep",
+                            "gone/deep/x.o", "ours", "ours/sub", "ours/sub/x.o"}
+    assert read(b.path("both.o")) == b"both.o" and "hides" in b.run("why", b.path("both.o"))
+    os.unlink(b.path("both.o"))
+    assert read(b.path("both.o")) == b"theirs"
+    subprocess.check_call("echo 1 > again && echo 2 > more && test -e x.o -a -e again", shell=True, cwd=b.path("gone/deep"))
+    assert sorted(os.listdir(b.path("gone/deep"))) == ["again", "more", "x.o"]
+    assert {"gone/deep/again", "gone/deep/more", "ours/sub"} <= arrive(b, a)
+    assert not glob.glob(a.path("*/**/*.o"), recursive=True)
+
+
+def rules_are_contents(make):
+    """Long rules are fetched unasked; while the newest cannot be, the last that were read count."""
+    a, b = pair(make)
+    filler = b"".join(b"%d\n" % random.getrandbits(60) for _ in range(500))
+    write(a.path(RULES), filler + b"first*\n")
+    a.run("keep", a.dir, "all")
+    eventually(lambda: read(b.status()["store"] + "/rules").endswith(b"first*\n"), what="the rules")
+    b.run("umount", b.dir)
+    write(a.path(RULES), b"second*\n" + filler[::-1])
+    a.run("wait", "--pushed", *WAIT)
+    a.stop()
+    b.stop()
+    b.start()
+    put(b, "first", "second")
+    assert ignored(b, "first") and "an earlier one counts" in b.run("why", b.path("second"))
+    a.start()
+    eventually(lambda: b.json("why", b.path("second"))["ignored"]["matches"], what="the new rules")
+
+
+def room_comes_back(make):
+    """Ignored files have no history: what none of them has any more goes, and nothing else."""
+    one = alone(make, b"*\n")
+    data = {name: random.randbytes(4 * MIB) for name in ("stays", "open", "copied", "replaced", "removed")}
+    for name, contents in data.items():
+        write(one.path(name), contents)
+    eventually(lambda: sum(map(os.path.getsize, glob.glob(one.status()["store"] + "/private/packs/*"))) > 20 * MIB,
+               what="the seals")
+    with open(one.path("open"), "rb") as held:
+        shutil.copyfile(one.path("copied"), one.path("copy"))
+        write(one.path("replaced"), b"short")
+        for name in "open", "copied", "removed":
+            os.unlink(one.path(name))
+        packs = glob.glob(one.status()["store"] + "/private/packs/*")
+        eventually(lambda: sum(os.stat(p).st_blocks for p in packs) * 512 < 13 * MIB, what="the room")
+        os.posix_fadvise(held.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        assert held.read() == data["open"]
+    write(one.path("again"), data["removed"])
+    one.kill()
+    one.unmount()
+    one.start()
+    assert [read(one.path(n)) for n in ("stays", "copy", "again")] == [data[n] for n in ("stays", "copied", "removed")]
+
+
+def like_any_directory(make):
+    """Random calls side by side, over upgrades, do what they do elsewhere, or nothing but say EXDEV."""
+    one = alone(make, b"i*\n/*/a/b\n")
+
+    def append(path, _):
+        with open(path, "ab") as f:
+            f.write(b"x" * 700)
+
+    acts = (lambda p, _: os.mkdir(p), lambda p, _: os.mkdir(p), lambda p, _: os.rmdir(p), lambda p, _: os.unlink(p),
+            append, append, os.rename, os.rename, os.rename, os.link, lambda p, _: os.chmod(p, 0o750))
+
+    def program(name):
+        rng, tops = random.Random(random.random()), (one.path(name), os.path.join(one.home, name))
+        for top in tops:
+            os.mkdir(top)
+
+        def call(k):
+            act = rng.choice(acts)
+            paths = ["/".join(rng.choices(("a", "b", "i", "i2"), k=rng.randint(1, 3))) for _ in range(2)]
+            got = error_of(act, *(os.path.join(tops[0], p) for p in paths))
+            if got != errno.EXDEV:
+                assert got == error_of(act, *(os.path.join(tops[1], p) for p in paths)), (act, paths, got)
+            assert k % 50 or tree(tops[0]) == tree(tops[1])
+        return Work(call)
+
+    with open(one.path("i-held"), "wb", buffering=0) as held:
+        works = [program(name) for name in "pqr"]
+        for k in range(1, 100 if FULL else 4):
+            eventually(lambda k=k: all(w.rounds > 1500 * k or w.error for w in works), what="the calls")
+            one.run("daemon", "restart")
+            held.write(b"%d" % (k % 10))
+        for w in works:
+            w.end()
+    assert read(one.path("i-held")).startswith(b"123")
+
+
+if __name__ == "__main__":
+    run(stays_here, as_git_has_it, saved_by_renaming, others_go_on, rules_are_contents, room_comes_back,
+        like_any_directory)
