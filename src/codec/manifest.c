@@ -72,6 +72,19 @@ enum err entry_decode(struct rd *r, struct entry *ret)
 	return ERR_OK;
 }
 
+void entry_skip(struct rd *r, uint64_t off, uint64_t *start)
+{
+	while (rd_left(r) >= ENTRY_BYTES) {
+		struct rd len = {.at = r->at + 1, .end = r->end};
+		const uint64_t end = *start + rd_u64(&len);
+
+		if (off < end)
+			return;
+		*start = end;
+		r->at += ENTRY_BYTES;
+	}
+}
+
 /* Read count entries that stand at that depth, and the sum of their lengths. */
 static enum err entries_decode(struct rd *r, uint8_t depth, uint32_t count, struct entry *at,
 			       uint64_t *sum)

@@ -72,6 +72,9 @@ enum err node_decode(struct bytes from, uint8_t *depth, struct entry *at, uint32
 #define MANIFEST_BYTES_MAX (MANIFEST_TREE_HEAD + MANIFEST_ROOT_MAX * ENTRY_BYTES) /* of a root */
 void entry_encode(struct wr *w, const struct entry *e);
 enum err entry_decode(struct rd *r, struct entry *ret) MUST_USE;
+/* Of entries that were checked before: pass those that end at or before byte off.  *start: where
+ * the next one begins, before and after. */
+void entry_skip(struct rd *r, uint64_t off, uint64_t *start);
 /* The id of a node over its children. */
 void node_id(const uint8_t id_key[KEY_LEN], const struct entry *at, uint32_t count,
 	     struct hash *ret);

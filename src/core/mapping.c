@@ -192,19 +192,8 @@ enum err mapping_known(struct kv *kv, const struct hash *id, struct entry *ret)
 /* Among the entries read from r, the one over byte off, when the first starts at *start. */
 static enum err child_over(struct rd *r, uint64_t off, struct entry *ret, uint64_t *start)
 {
-	struct entry e;
-
-	while (rd_left(r)) {
-		enum err err = entry_decode(r, &e);
-		if (err)
-			return fail(ERR_DAMAGED);
-		if (off < *start + e.len) {
-			*ret = e;
-			return ERR_OK;
-		}
-		*start += e.len;
-	}
-	return fail(ERR_DAMAGED);
+	entry_skip(r, off, start);
+	return entry_decode(r, ret) ? fail(ERR_DAMAGED) : ERR_OK;
 }
 
 /* One level down: replace the node entry by its child over off. */

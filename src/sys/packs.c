@@ -28,6 +28,7 @@
 #include <sys/stat.h>
 
 #define BLOCK 4096 /* of the file system, as a rule */
+#define WRITE_BACK_BYTES (4u << 20) /* the disk is set going after so many */
 #define SEARCH_BYTES (256u << 10)
 
 struct packs {
@@ -195,7 +196,13 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 		e = roll(p);
 	if (!e)
 		e = append(p, head, sealed, addr);
+	/* Or all would wait in roll() for a whole pack to be written. */
+	const uint64_t end = p->used / WRITE_BACK_BYTES * WRITE_BACK_BYTES;
+	auto_fd fd = !e && p->used - PACK_HEAD - sealed.len < end ? fcntl(p->fd, F_DUPFD_CLOEXEC, 0)
+								  : -1;
 	(void)pthread_mutex_unlock(&p->lock);
+	if (fd >= 0) /* without waiting it takes no error away from the next sync */
+		(void)sync_file_range(fd, 0, (off_t)end, SYNC_FILE_RANGE_WRITE);
 	return e;
 }
 
