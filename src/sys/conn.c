@@ -18,16 +18,11 @@
  */
 #include "sys/clock.h"
 #include "sys/link_impl.h"
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 
 #define SAY_EVERY_MS 60000
 #define BATCHES_MAX 8 /* written in one go before others have their turn */
-#define UNSENT_MAX (128 << 10) /* left to the kernel: what lies there cannot be overtaken */
-/* The kernel calls us when a third of its buffer (4 MiB) is free: with less, that stays empty. */
-#define UNSENT_BULK_MAX (1536 << 10)
 
 static_assert(CONN_READ_HELLO >= HELLO_MAX + 2 && CONN_READ_UP >= 2 * FLOW_FRAME_MAX,
 	      "a message fits");
@@ -350,6 +345,13 @@ static bool write_later(struct conn *c, size_t from, size_t to)
 	return r >= 0;
 }
 
+/* A message goes or comes. */
+static void in_use(struct conn *s)
+{
+	s->used_ms = uv_now(s->link->loop);
+	link_arm(s->link, s->used_ms + s->link->times.keepalive_ms);
+}
+
 /* One batch; false when there is nothing more to do now. */
 static bool write_batch(struct conn *c, bool last)
 {
@@ -360,6 +362,11 @@ static bool write_batch(struct conn *c, bool last)
 		conn_doom(c, ERR_NOMEM);
 		return false;
 	}
+	const bool message = c->out.queue[LINK_CONTROL].first || c->out.queue[LINK_BULK].first;
+	if (message)
+		in_use(s);
+	if (message && !s->asked_ms)
+		s->asked_ms = uv_now(c->link->loop);
 	if (c->out.ping_due) {
 		c->out.ping = clock_usec();
 		c->ping_open = true;
@@ -438,7 +445,7 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 {
 	struct link *l = c->link;
-	const struct conn *s = conn_session(c);
+	struct conn *s = conn_session(c);
 	struct bytes message;
 	bool ours = false;
 
@@ -447,6 +454,7 @@ static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 		e = conn_ping_came(c, message, &ours);
 	if (e || ours)
 		return e;
+	in_use(s);
 	if (c->in.class == LINK_BULK)
 		bulk_flows(c, len);
 	else if (c->session)
@@ -522,8 +530,10 @@ static void hear(struct conn *c)
 	struct link *l = c->link;
 
 	c->heard_ms = uv_now(l->loop);
-	if (c->state == CONN_UP)
+	if (c->state == CONN_UP) {
 		conn_session(c)->heard_ms = c->heard_ms;
+		conn_session(c)->asked_ms = 0;
+	}
 	l->corked++;
 	enum err e = parse(c);
 	l->corked--;
@@ -583,20 +593,6 @@ static void read_on(struct conn *s)
 }
 
 /* ---- TCP ---- */
-
-void conn_tune(struct conn *c)
-{
-	const int unsent = c->session ? UNSENT_BULK_MAX : UNSENT_MAX;
-	const unsigned dead_ms = c->link->times.dead_ms;
-	uv_os_fd_t fd;
-
-	(void)uv_tcp_nodelay(&c->tcp, 1); /* both are only for speed */
-	if (uv_fileno((uv_handle_t *)&c->tcp, &fd))
-		return;
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
-	if (c->session) /* without keepalives, a trickle could go nowhere for many minutes */
-		(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof(dead_ms));
-}
 
 static enum err start(struct conn *c)
 {
@@ -713,6 +709,23 @@ static uint64_t drain_end(const struct conn *c)
 	return MIN(last + LINK_DRAIN_MS, c->pinged_ms + c->link->times.dead_ms);
 }
 
+static uint64_t ping_at(const struct conn *c, uint64_t now)
+{
+	const struct link_times *t = &c->link->times;
+
+	if (c->asked_ms || now < c->used_ms + t->dead_ms)
+		return c->pinged_ms + t->keepalive_ms;
+	return c->heard_ms + (uint64_t)LINK_QUIET_KEEPALIVES * t->keepalive_ms;
+}
+
+static uint64_t dead_at(const struct conn *c)
+{
+	const uint64_t since =
+		MIN(c->asked_ms ? c->asked_ms : UINT64_MAX, c->writing ? c->wrote_ms : UINT64_MAX);
+
+	return since == UINT64_MAX ? since : since + c->link->times.dead_ms;
+}
+
 uint64_t conn_tick(struct conn *c, uint64_t now)
 {
 	const struct link_times *t = &c->link->times;
@@ -737,12 +750,13 @@ uint64_t conn_tick(struct conn *c, uint64_t now)
 	}
 	if (c->session)
 		return bulk_tick(c, now);
-	if (now >= c->heard_ms + t->dead_ms || (c->writing && now >= c->wrote_ms + t->dead_ms)) {
+	if (now >= dead_at(c)) {
 		conn_end(c, ERR_TIMEDOUT);
 		return UINT64_MAX;
 	}
-	if (now >= c->pinged_ms + t->keepalive_ms) {
+	if (now >= ping_at(c, now)) {
 		c->pinged_ms = now;
+		c->asked_ms = c->asked_ms ? c->asked_ms : now;
 		c->out.ping_due = true;
 		flow_in_trim(&c->in);
 		conn_flush(c);
@@ -752,6 +766,6 @@ uint64_t conn_tick(struct conn *c, uint64_t now)
 		(void)link_mark(c->link, c);
 		pthread_mutex_unlock(&c->link->lock);
 	}
-	return MIN(MIN(c->heard_ms + t->dead_ms, c->pinged_ms + t->keepalive_ms),
+	return MIN(MIN(dead_at(c), ping_at(c, now)),
 		   c->paused_ms > now ? c->paused_ms : UINT64_MAX);
 }

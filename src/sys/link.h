@@ -32,7 +32,8 @@
 #define LINK_HALF_OPEN_MAX 256
 #define LINK_HALF_OPEN_MS 5000
 #define LINK_KEEPALIVE_MS 15000
-#define LINK_DEAD_MS 45000
+#define LINK_DEAD_MS 45000 /* without an answer */
+#define LINK_QUIET_KEEPALIVES 8 /* of silence before a PING, in a session without messages */
 #define LINK_QUEUE_BYTES_MAX (64u << 20) /* per session: beyond, the session is dropped */
 #define LINK_JOINER_BYTES 4096 /* that one who asks to join may send until it is let in */
 #define LINK_BULK_MAX 4 /* bulk connections of a session */

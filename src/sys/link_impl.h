@@ -74,6 +74,9 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	uint8_t *batch; /* FLOW_BATCH bytes, from link's spare ones while there is something to
 			   write */
 	uint64_t born_ms, heard_ms, pinged_ms, wrote_ms;
+	uint64_t used_ms; /* of a session: when a message last went or came */
+	uint64_t asked_ms; /* and when the first one or PING went that nothing has come after; 0:
+			      none */
 	uint64_t paused_ms; /* nothing of the session is heard until then; 0: it is */
 	bool ping_open; /* sent and not answered */
 	uint64_t pings; /* that came */
@@ -192,7 +195,6 @@ void conn_end(struct conn *c, enum err why);
 /* Where no callback may be made: the loop ends it as soon as it is back at its top. */
 void conn_doom(struct conn *c, enum err why);
 void conn_wake(struct conn *c); /* conn_dirty() follows, from the top of the loop */
-void conn_tune(struct conn *c); /* for a session; a stranger is not worth the calls */
 /* Write what is queued, as far as the socket takes it, and those of its bulk connections. */
 void conn_flush(struct conn *c);
 /* What link_send() and link_close() left to do; may end it. */

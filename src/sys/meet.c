@@ -15,7 +15,13 @@
  * Loop thread; called by conn.c.
  */
 #include "sys/link_impl.h"
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
+
+#define UNSENT_MAX (128 << 10) /* left to the kernel: what lies there cannot be overtaken */
+/* The kernel calls us when a third of its buffer (4 MiB) is free: with less, that stays empty. */
+#define UNSENT_BULK_MAX (1536 << 10)
 
 /* The first work on a curve: not before a dial is through, or a caller has knocked. */
 static enum err begin(struct conn *c)
@@ -84,6 +90,33 @@ static enum err come_up_bulk(struct conn *c)
 	return ERR_OK;
 }
 
+/* It notices a cable that is pulled, and keeps a NAT's mapping, without waking either daemon. */
+static void let_kernel_probe(struct conn *c, int fd)
+{
+	const int every = LINK_KEEPALIVE_MS / 1000, count = LINK_DEAD_MS / LINK_KEEPALIVE_MS - 1;
+
+	(void)uv_tcp_keepalive(&c->tcp, 1, (unsigned)every);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every, sizeof(every));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
+}
+
+/* For a session; a stranger is not worth the calls. */
+static void tune(struct conn *c)
+{
+	const int unsent = c->session ? UNSENT_BULK_MAX : UNSENT_MAX;
+	const unsigned dead_ms = c->link->times.dead_ms;
+	uv_os_fd_t fd;
+
+	(void)uv_tcp_nodelay(&c->tcp, 1); /* both are only for speed */
+	if (uv_fileno((uv_handle_t *)&c->tcp, &fd))
+		return;
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+	if (c->session) /* without keepalives, a trickle could go nowhere for many minutes */
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof(dead_ms));
+	else
+		let_kernel_probe(c, fd);
+}
+
 static enum err come_up(struct conn *c)
 {
 	struct link *l = c->link;
@@ -93,12 +126,12 @@ static enum err come_up(struct conn *c)
 		return fail(ERR_NOMEM);
 	c->read = room;
 	c->read_room = CONN_READ_UP;
-	conn_tune(c);
+	tune(c);
 	memcpy(c->hash, c->hello->noise.h, NOISE_HASH);
 	c->hello = hello_free(c->hello);
 	l->half_open -= conn_half_open(c);
 	c->state = CONN_UP;
-	c->born_ms = c->heard_ms = c->pinged_ms = uv_now(l->loop);
+	c->born_ms = c->heard_ms = c->pinged_ms = c->asked_ms = uv_now(l->loop);
 	c->out.ping_due = true; /* the answer the dialler waits for, and a first round trip */
 	if (c->session)
 		return come_up_bulk(c);

@@ -609,6 +609,28 @@ static void test_dead_peer(void **state)
 	world_free(w);
 }
 
+/* Nobody is woken often for nothing; but who has asked does not wait for that. */
+static void test_quiet_session(void **state)
+{
+	const struct link_times slow = {2000, 50, 1500, 20, 200};
+	struct world *w = world_new();
+
+	(void)state;
+	link_times(w->a.link, &slow);
+	link_times(w->b.link, &slow);
+	world_dial(&w->a, &w->b, false);
+	UNTIL(w, w->a.ups == 1 && w->b.ups == 1);
+	const uint64_t began = clock_usec();
+	UNTIL(w, w->a.link->conns->pings + w->b.link->conns->pings >= 8);
+	assert_true(clock_usec() - began >= 2 * LINK_QUIET_KEEPALIVES * 50000);
+	assert_int_equal(uv_read_stop((uv_stream_t *)&w->b.link->conns->tcp), 0);
+	link_times(w->b.link, &world_quick);
+	world_send(&w->a, LINK_CONTROL, 100, 10);
+	UNTIL(w, w->a.downs == 1);
+	assert_int_equal(w->a.down_why, ERR_TIMEDOUT);
+	world_free(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -631,6 +653,7 @@ int main(void)
 		cmocka_unit_test(test_garbage_clients),
 		cmocka_unit_test(test_half_open),
 		cmocka_unit_test(test_dead_peer),
+		cmocka_unit_test(test_quiet_session),
 	};
 
 	(void)signal(SIGPIPE, SIG_IGN);
