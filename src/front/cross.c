@@ -5,7 +5,10 @@
  * Programs save by renaming "notes.tmp" to "notes", often while it is open, and few expect EXDEV.
  * So the file is copied into one without a name, while other requests go on; the kernel holds its
  * lock, and only pages of a mapping can change it.  Then, with no other request in hand, the copy
- * gets the name and the handles.  The kernel's node is left behind like that of an old version.
+ * gets the name and the handles.  The kernel's node stands for the copy from then on.
+ *
+ * Build tools make their directories that way, too.  Nothing keeps those still, so they are moved
+ * entry by entry as mv(1) would, with no other request in hand, if they are small.
  *
  * I1  the old name goes only when the copy is durable: a crash leaves one of them, or both
  */
@@ -25,13 +28,16 @@ struct crossing {
 	struct mount *m;
 	struct end from, to;
 	struct node_stat is; /* of the file; target is borrowed from the next */
+	struct crossing *next, *before; /* of those that end together */
+	const struct crossing *up; /* its directory, if that is one of them */
+	bool alone, done; /* alone: it is in a directory that goes over */
+	uint8_t name[NAME_BYTES_MAX]; /* then */
 	uint8_t target[SYMLINK_BYTES_MAX];
 	struct place at, old; /* the new name; the old one, of which name.len may be 0 */
 	unsigned flags;
 	char interim[CROSS_NAME_TEXT];
-	uint64_t nodeid; /* the kernel's, of the file, once it is left behind */
 	uint32_t paged; /* before the copy */
-	struct wr left; /* of handles that went over: file u64, write u8, to be released */
+	struct wr left; /* of handles that went over: nodes_handles() */
 };
 
 void cross_any_name(char ret[CROSS_NAME_TEXT])
@@ -49,13 +55,9 @@ static _Atomic uint32_t *pages_of(struct mount *m, struct inode_id inode)
 	return &m->paged[inode.op % ARRAY_LEN(m->paged)];
 }
 
-void cross_wrote(struct mount *m, const struct known *k, bool paged)
+void cross_paged(struct mount *m, struct inode_id inode)
 {
-	if (paged)
-		++*pages_of(m, k->inode);
-	const uint64_t newer = k->nodeid == ids_ino(k->inode) ? 0 : nodes_outdate(m->nodes, k);
-	if (newer)
-		notify_attr_now(m->notify, newer);
+	++*pages_of(m, inode);
 }
 
 /* ---- the copy ---- */
@@ -76,11 +78,14 @@ static enum err look(struct crossing *c)
 	if (!e && !node_may_write(host_node(m->host)))
 		e = fail(ERR_ROFS);
 	trees_unlock(m->trees);
-	if (e || c->is.a.type == TYPE_DIR || c->is.a.nlink > (c->old.name.len > 0))
+	/* The kernel finds who listens at a socket by its number. */
+	if (e || c->is.a.type == TYPE_SOCKET ||
+	    (c->is.a.type != TYPE_DIR && c->is.a.nlink > (c->old.name.len > 0)))
 		return e ? e : fail(ERR_XDEV);
 	c->is.a.target.at = c->target;
 	c->from = (struct end){private ? trees_private(m->trees) : m->host, s.id, 0};
 	c->paged = *pages_of(m, s.id);
+	cross_any_name(c->interim);
 	return ERR_OK;
 }
 
@@ -136,7 +141,8 @@ static enum err copy_part(const struct crossing *c, uint8_t *buf, uint64_t *off)
 			      false, buf, &len);
 		if (e == ERR_AGAIN || (!e && !len))
 			return fail(ERR_XDEV);
-		(void)host_pace(c->to.host, len);
+		if (!c->alone)
+			(void)host_pace(c->to.host, len);
 		if (!e)
 			e = host_room(c->to.host, c->to.inode, len);
 		if (!e)
@@ -161,7 +167,7 @@ static enum err copy_contents(const struct crossing *c)
 	return e == ERR_NODATA ? host_step(c->to.host, &ev) : e;
 }
 
-/* The one behind that in both, which then has its key and value; ERR_NODATA: there is none. */
+/* The first behind key, which becomes its name; ERR_NODATA: there is none. */
 static enum err copy_xattr(const struct crossing *c, struct wr *key)
 {
 	struct event ev = {.kind = EV_XATTR, .xattr.inode = c->to.inode};
@@ -247,48 +253,190 @@ static enum err give_name(struct crossing *c)
 /* While no other request is in hand.  Each handle is opened anew first, as that can fail. */
 static enum err take_place(struct crossing *c)
 {
-	struct handle **all = NULL;
-	const ssize_t count =
-		nodes_handles(c->m->nodes, &(struct nodes_file){c->from.inode, c->from.file}, &all);
-	enum err e = count < 0 ? fail(ERR_NOMEM) : ERR_OK;
-	ssize_t opened = 0;
+	enum err e = nodes_hold_for_copy(c->m->nodes, c->from.inode);
+	size_t opened = 0;
 
-	if (!e && (c->paged != *pages_of(c->m, c->from.inode) || !is_as_it_was(c)))
+	if (!e && (!nodes_handles(c->m->nodes, &(struct nodes_file){c->from.inode, c->from.file},
+				  &c->left) ||
+		   c->paged != *pages_of(c->m, c->from.inode) || !is_as_it_was(c)))
 		e = fail(ERR_XDEV);
-	for (; !e && opened < count; opened += !e) {
+	e = c->left.bad ? fail(ERR_NOMEM) : e;
+	for (; !e && opened < c->left.len; opened += !e) {
 		struct event ev = {.kind = EV_OPEN,
-				   .open = {.inode = c->to.inode, .write = all[opened]->write}};
-		wr_u8(&c->left, ev.open.write);
-		e = c->left.bad ? fail(ERR_NOMEM) : host_step(c->to.host, &ev);
+				   .open = {.inode = c->to.inode, .write = c->left.at[opened]}};
+		e = host_step(c->to.host, &ev);
 		assert(e || ev.open.file == c->to.file); /* nobody else knows of it */
 	}
 	if (!e)
 		e = give_name(c);
 	while (e && opened-- > 0)
-		(void)!host_release(c->to.host, c->to.file, all[opened]->write);
+		(void)!host_release(c->to.host, c->to.file, c->left.at[opened]);
 	if (e)
 		wr_reset(&c->left);
 	else
-		c->nodeid = nodes_replace(c->m->nodes,
-					  &(struct nodes_file){c->from.inode, c->from.file},
-					  &(struct nodes_file){c->to.inode, c->to.file});
-	free(all);
+		nodes_replace(c->m->nodes, c->from.inode,
+			      &(struct nodes_file){c->to.inode, c->to.file});
+	c->done = !e;
 	return e;
 }
 
-static void remove_name(struct crossing *c, struct inode_id dir, struct bytes name)
+static enum err cross_file(struct crossing *c)
 {
-	if (route_step(c->m, &(struct event){.kind = EV_UNLINK, .name = {dir, name}}))
-		(void)nodes_name_due(c->m->nodes, dir, name, false);
+	enum err e = begin_copy(c);
+
+	if (!c->alone)
+		mount_turn(c->m, TURN_NONE);
+	if (!e && c->to.file)
+		e = copy_contents(c);
+	if (!e)
+		e = copy_attrs(c);
+	mount_turn(c->m, TURN_ALONE);
+	return e ? e : take_place(c);
+}
+
+/* ---- directories ---- */
+
+static enum err next_entry(struct mount *m, struct inode_id dir, struct shown *s)
+{
+	const struct shown after = *s;
+
+	trees_lock(m->trees);
+	const enum err e = trees_next(m->trees, dir, (struct bytes){after.name, after.name_len}, s);
+	trees_unlock(m->trees);
+	return e;
+}
+
+/* Those in c's directory join the list, behind *last. */
+static enum err list_entries(const struct crossing *c, struct crossing **last, uint32_t *count)
+{
+	struct shown s = {.name_len = 0};
+	enum err e;
+
+	while (!(e = next_entry(c->m, c->from.inode, &s))) {
+		struct crossing *in = ++*count > CROSS_ENTRIES_MAX ? NULL : malloc(sizeof(*in));
+		if (!in)
+			return fail(*count > CROSS_ENTRIES_MAX ? ERR_XDEV : ERR_NOMEM);
+		*in = (struct crossing){.m = c->m,
+					.up = c,
+					.before = *last,
+					.alone = true,
+					.flags = LOCAL_NOREPLACE};
+		memcpy(in->name, s.name, s.name_len);
+		in->old = in->at = (struct place){c->from.inode, {in->name, s.name_len}};
+		*last = (*last)->next = in;
+		e = look(in);
+		if (e)
+			return e;
+	}
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static bool is_all_here(const struct crossing *c)
+{
+	uint64_t local = 0, size = 0;
+
+	host_lock(c->from.host);
+	const bool is = !node_residency(host_node(c->from.host), c->from.inode, &local, &size) &&
+			local == size;
+	host_unlock(c->from.host);
+	return is;
+}
+
+/* All below top, each behind its directory.  ERR_XDEV: they cannot go over. */
+static enum err list_all(struct crossing *top)
+{
+	struct crossing *last = top;
+	uint64_t bytes = 0;
+	uint32_t count = 0;
+	enum err e = ERR_OK;
+
+	for (const struct crossing *c = top; c && !e; c = c->next) {
+		bytes += MIN(c->is.size, CROSS_BYTES_MAX + UINT64_C(1));
+		if (c->is.a.type == TYPE_DIR)
+			e = list_entries(c, &last, &count);
+		else if (bytes > CROSS_BYTES_MAX || (c->is.a.type == TYPE_FILE && !is_all_here(c)))
+			e = fail(ERR_XDEV);
+	}
+	return e;
+}
+
+/* Where the rules put it. */
+static enum err make_dir(struct crossing *c)
+{
+	const struct view_attr *a = &c->is.a;
+	struct event over = {.kind = EV_RMDIR, .name = {c->at.parent, c->at.name}};
+	struct event ev = {.kind = EV_MAKE, .make = {.dir = c->at.parent, .name = c->at.name}};
+	enum err e = c->flags & LOCAL_NOREPLACE ? ERR_OK : route_step(c->m, &over);
+
+	ev.make.what = (struct make){.type = TYPE_DIR,
+				     .mode = a->mode,
+				     .has_owner = a->has_owner,
+				     .uid = a->uid,
+				     .gid = a->gid};
+	if (!e || e == ERR_NOENT)
+		e = route_step(c->m, &ev);
+	if (!e)
+		c->to = (struct end){trees_host(c->m->trees, ev.make.inode), ev.make.inode, 0};
+	return e;
+}
+
+static enum err move_entry(struct crossing *c)
+{
+	if (c->up)
+		c->at.parent = c->up->to.inode;
+	if (c->is.a.type == TYPE_DIR)
+		return make_dir(c);
+	struct event ev = {
+		.kind = EV_RENAME,
+		.rename = {c->old.parent, c->at.parent, c->old.name, c->at.name, c->flags}};
+	const enum err e = route_step(c->m, &ev);
+	return e == ERR_XDEV ? cross_file(c) : e;
+}
+
+static enum err cross_dir(struct crossing *top)
+{
+	struct crossing *c;
+
+	mount_turn(top->m, TURN_ALONE);
+	enum err e = list_all(top);
+	for (c = top; c && !e; c = c->next)
+		e = move_entry(c);
+	for (c = top; c && !e; c = c->next)
+		e = c->is.a.type == TYPE_DIR ? copy_attrs(c) : ERR_OK;
+	for (c = top; c && !e; c = c->next) {
+		if (c->is.a.type != TYPE_DIR)
+			continue;
+		nodes_replace(c->m->nodes, c->from.inode, &(struct nodes_file){c->to.inode, 0});
+		c->done = true;
+	}
+	return e;
+}
+
+/* ---- the end ---- */
+
+static bool remove_name(const struct crossing *c, struct inode_id dir, struct bytes name)
+{
+	return !route_step(c->m,
+			   &(struct event){.kind = c->is.a.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
+					   .name = {dir, name}});
 }
 
 /* The file is closed after its name has gone: what was written to it is not published then. */
-static void end_crossing(struct crossing *c, bool done)
+static void end_crossing(struct crossing *c, bool durable, bool failed)
 {
-	if (done && c->old.name.len && !host_fsync(c->to.host) && is_as_it_was(c)) /* I1 */
-		remove_name(c, c->old.parent, c->old.name);
-	if (!done && !inode_none(c->to.inode))
-		remove_name(c, c->at.parent, bytes_text(c->interim));
+	struct mount *m = c->m;
+	const bool gone = c->done && durable && c->old.name.len && is_as_it_was(c) &&
+			  remove_name(c, c->old.parent, c->old.name);
+
+	if (!c->done && !inode_none(c->to.inode) && c->is.a.type != TYPE_DIR)
+		(void)remove_name(c, c->at.parent, bytes_text(c->interim));
+	if ((failed || !gone) && c->old.name.len) { /* the kernel thinks otherwise */
+		(void)nodes_name_due(m->nodes, c->old.parent, c->old.name, false);
+		(void)nodes_name_due(m->nodes, c->at.parent, c->at.name, false);
+	}
+	const uint64_t nodeid = nodes_nodeid(m->nodes, c->done ? c->to.inode : c->from.inode);
+	if (nodeid && c->is.a.type == TYPE_DIR)
+		lists_changed(m->lists, nodeid);
 	for (size_t k = 0; k < c->left.len; k++)
 		(void)!host_release(c->from.host, c->from.file, c->left.at[k]);
 	if (c->from.file)
@@ -296,33 +444,27 @@ static void end_crossing(struct crossing *c, bool done)
 	if (c->to.file)
 		(void)!host_release(c->to.host, c->to.file, true);
 	wr_fini(&c->left);
-	notify_kick(c->m->notify);
 }
 
-static enum err cross(struct crossing *c)
+static void end_all(struct crossing *top, bool failed)
 {
-	enum err e = look(c);
+	struct crossing *c = top;
+	struct host *private = trees_private(top->m->trees);
+	const bool durable = !inode_none(top->to.inode) && !host_fsync(top->m->host) &&
+			     (!private || !host_fsync(private)); /* I1 */
 
-	if (e)
-		return e;
-	cross_any_name(c->interim);
-	e = begin_copy(c);
-	mount_turn(c->m, TURN_NONE);
-	if (!e && c->to.file)
-		e = copy_contents(c);
-	if (!e)
-		e = copy_attrs(c);
-	mount_turn(c->m, TURN_ALONE);
-	if (!e)
-		e = take_place(c);
-	mount_turn(c->m, TURN_SHARED);
-	if (!e)
-		notify_attr_now(c->m->notify, c->nodeid);
-	end_crossing(c, !e);
-	return e;
+	while (c->next)
+		c = c->next;
+	for (struct crossing *before; c != top; c = before) {
+		before = c->before;
+		end_crossing(c, durable, failed);
+		free(c);
+	}
+	end_crossing(top, durable, failed);
+	notify_kick(top->m->notify);
 }
 
-enum err cross_step(struct mount *m, struct event *ev)
+enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *copy)
 {
 	struct crossing c = {.m = m, .flags = LOCAL_NOREPLACE};
 
@@ -334,8 +476,15 @@ enum err cross_step(struct mount *m, struct event *ev)
 		c.at = (struct place){ev->rename.to_dir, ev->rename.to};
 		c.flags = ev->rename.flags;
 	}
-	const enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : cross(&c);
-	if (!e && ev->kind == EV_LINK)
-		ev->link.inode = c.to.inode;
+	enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : look(&c);
+	if (e)
+		return e;
+	e = c.is.a.type == TYPE_DIR ? cross_dir(&c) : cross_file(&c);
+	mount_turn(m, TURN_SHARED);
+	if (!e) {
+		*copy = c.to.inode;
+		notify_attr_now(m->notify, nodes_nodeid(m->nodes, *copy));
+	}
+	end_all(&c, e);
 	return e;
 }

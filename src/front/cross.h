@@ -5,15 +5,17 @@
 
 #include "front/mount_impl.h"
 
+#define CROSS_ENTRIES_MAX 1000 /* in and below a directory, for which all requests wait; and */
+#define CROSS_BYTES_MAX (32u << 20)
 /*
  * An EV_RENAME, or the EV_LINK of a file without a name, of which route_step() has said ERR_XDEV:
- * a copy takes the file's place, also for those who have it open; link.inode is that copy then.
- * ERR_XDEV: it is a directory, has more names, is not all here, or changes meanwhile; nothing is
- * done on any error.  From a request's thread, without the lock.
+ * *copy takes its place, also for those who have it open.  ERR_XDEV: it is or has a socket, or a
+ * file that has more names, is not all here, or changes meanwhile; or it is too large a directory.
+ * On error nothing is done; but that of a directory some entries may have gone over.  From a
+ * request's thread, without the lock.
  */
-enum err cross_step(struct mount *m, struct event *ev) MUST_USE;
-/* Contents were changed through k.  If it is a node from before that, the one after it is told. */
-void cross_wrote(struct mount *m, const struct known *k, bool paged);
+enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *copy) MUST_USE;
+void cross_paged(struct mount *m, struct inode_id inode); /* a page of it was written back */
 
 #define CROSS_NAME_TEXT 32
 void cross_any_name(char ret[CROSS_NAME_TEXT]); /* that is free, for what is to have none */

@@ -42,7 +42,8 @@ static bool keeps_absent(struct mount *m, const struct known *dir, struct bytes 
 {
 	bool due = false;
 	const bool kept =
-		m->expires && trees_is_itself(m->trees, dir->inode) && !poke_is_busy(m->poke) &&
+		m->expires && trees_is_itself(m->trees, dir->inode) &&
+		!trees_has_whiteouts(m->trees) && !poke_is_busy(m->poke) &&
 		nodes_tell_absent(m->nodes, &(struct nodes_place){dir->nodeid, name}, &due);
 
 	if (due)
@@ -87,11 +88,24 @@ void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		answer_entry(req, parent, b, &entry);
 }
 
+static void forget(struct mount *m, uint64_t nodeid, uint64_t lookups)
+{
+	struct inode_id inode;
+
+	nodes_forget(m->nodes, nodeid, lookups);
+	if (!nodes_is_uncounted(m->nodes, nodeid, &inode))
+		return;
+	trees_lock(m->trees);
+	if (inode_none(inode) || !view_is_shown(trees_view(m->trees, inode), inode))
+		nodes_let_go(m->nodes, nodeid);
+	trees_unlock(m->trees);
+}
+
 void entries_forget(fuse_req_t req, fuse_ino_t nodeid, uint64_t lookups)
 {
 	struct mount *m = fuse_req_userdata(req);
 
-	nodes_forget(m->nodes, nodeid, lookups);
+	forget(m, nodeid, lookups);
 	fuse_reply_none(req);
 }
 
@@ -100,7 +114,7 @@ void entries_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data 
 	struct mount *m = fuse_req_userdata(req);
 
 	for (size_t k = 0; k < count; k++)
-		nodes_forget(m->nodes, forgets[k].ino, forgets[k].nlookup);
+		forget(m, forgets[k].ino, forgets[k].nlookup);
 	fuse_reply_none(req);
 }
 
@@ -216,15 +230,19 @@ static bool was_made(struct mount *m, struct event *ev)
 	return is;
 }
 
+/* Whether what was under that name has left it. */
+static bool has_left(struct mount *m, struct inode_id dir, struct bytes name)
+{
+	const struct ledger_entry *before = mount_left(m, LEDGER_SWAP);
+	const struct inode_id there = shown_at(m, dir, name);
+
+	return inode_none(there) || (before && !inode_equal(before->inode, there));
+}
+
 static bool was_renamed(struct mount *m, const struct event *ev)
 {
-	const struct inode_id there = shown_at(m, ev->rename.from_dir, ev->rename.from);
-
-	if (!(ev->rename.flags & LOCAL_EXCHANGE))
-		return inode_none(there) &&
-		       !inode_none(shown_at(m, ev->rename.to_dir, ev->rename.to));
-	const struct ledger_entry *before = mount_left(m, LEDGER_SWAP);
-	return before && !inode_equal(before->inode, there);
+	return has_left(m, ev->rename.from_dir, ev->rename.from) &&
+	       !inode_none(shown_at(m, ev->rename.to_dir, ev->rename.to));
 }
 
 /* Whether the daemon before has carried out a request that is repeated.  The kernel had found the
@@ -239,25 +257,28 @@ static bool was_done(struct mount *m, struct event *ev)
 	case EV_RENAME:
 		return was_renamed(m, ev);
 	default:
-		return inode_none(shown_at(m, ev->name.dir, ev->name.name));
+		return has_left(m, ev->name.dir, ev->name.name);
 	}
 }
 
-/* An exchange does not show whether it was made: what was before stands in the ledger. */
-static struct ledger_entry *note_exchange(struct mount *m, const struct event *ev)
+/* An exchange does not show whether it was made, nor does the going of what hid another: what was
+ * before stands in the ledger. */
+static struct ledger_entry *note_before(struct mount *m, struct inode_id dir, struct bytes name,
+					bool exchange)
 {
 	struct ledger_entry e = {.kind = LEDGER_SWAP, .request = mount_request_number()}, *had;
 
-	if (!m->ledger || !(ev->rename.flags & LOCAL_EXCHANGE))
+	if (!m->ledger || (!exchange && !trees_private(m->trees)))
 		return NULL;
 	had = mount_left(m, LEDGER_SWAP);
-	e.inode = shown_at(m, ev->rename.from_dir, ev->rename.from);
+	e.inode = shown_at(m, dir, name);
 	return had ? had : ledger_add(m->ledger, &e);
 }
 
-/* One step for an operation in dir; "not there" becomes ERR_STALE if dir itself is gone. */
+/* One step for an operation in dir; "not there" becomes ERR_STALE if dir itself is gone.  copy: as
+ * for cross_step(), or NULL if there can be none. */
 static enum err step_in(struct mount *m, const struct known *dir, struct event *ev,
-			const struct notify_own *own)
+			const struct notify_own *own, struct inode_id *copy)
 {
 	if (mount_is_repeated() && was_done(m, ev))
 		return ERR_OK;
@@ -265,8 +286,8 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 	lists_touched(m->lists, dir->nodeid);
 	notify_set_own(own);
 	enum err e = route_step(m, ev);
-	if (e == ERR_XDEV)
-		e = cross_step(m, ev);
+	if (e == ERR_XDEV && copy)
+		e = cross_step(m, ev, copy);
 	notify_set_own(NULL);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		trees_lock(m->trees);
@@ -286,7 +307,7 @@ static enum err make_in(struct mount *m, const struct known *dir, struct event *
 
 	ev->make.dir = dir->inode;
 	ev->make.name = name;
-	enum err e = step_in(m, dir, ev, &own);
+	enum err e = step_in(m, dir, ev, &own, NULL);
 	if (!e && trees_host(m->trees, ev->make.inode) == m->host)
 		__atomic_store_n(&m->own, ev->make.inode.inc, __ATOMIC_RELAXED);
 	return e;
@@ -395,13 +416,13 @@ void entries_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const ch
 				 .names = {{dir.inode, b}},
 				 .inodes_count = 2,
 				 .inodes = {dir.inode, k.inode}};
-	e = step_in(m, &dir, &ev, &own);
+	e = step_in(m, &dir, &ev, &own, &k.inode);
 	if (e) {
 		answer_error(req, e);
 		return;
 	}
 	struct answer_made made = {
-		.dir = dir.inode, .inode = ev.link.inode, .dir_nodeid = parent, .name = b};
+		.dir = dir.inode, .inode = k.inode, .dir_nodeid = parent, .name = b};
 	/* The kernel would take these attributes over newer ones: they get no lifetime. */
 	answer_made(req, &made, false);
 }
@@ -457,12 +478,14 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 				 .inodes = {dir.inode}};
 	if (has_there(m, &dir, b, &own.inodes[1]))
 		own.inodes_count = 2;
-	e = step_in(m, &dir, &ev, &own);
+	struct ledger_entry *before = note_before(m, dir.inode, b, false);
+	e = step_in(m, &dir, &ev, &own, NULL);
 	if (!e)
 		nodes_name_gone(m->nodes, parent, b);
 	if (!e && kind == EV_RMDIR && own.inodes_count == 2)
 		bury(m, own.inodes[1]);
 	answer_changed(req, e, parent, parent);
+	ledger_strike(m->ledger, before);
 }
 
 void entries_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
@@ -542,9 +565,9 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 		own.inodes[own.inodes_count++] = moved;
 	if (has_over)
 		own.inodes[own.inodes_count++] = over;
-	struct ledger_entry *exchange = note_exchange(m, &ev);
+	struct ledger_entry *before = note_before(m, from_dir.inode, from, flags & LOCAL_EXCHANGE);
 	lists_touched(m->lists, new_parent);
-	e = step_in(m, &from_dir, &ev, &own);
+	e = step_in(m, &from_dir, &ev, &own, &moved);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		trees_lock(m->trees);
 		e = answer_dir_error(m, &to_dir, e);
@@ -561,5 +584,5 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 			bury(m, over);
 	}
 	answer_changed(req, e, parent, new_parent);
-	ledger_strike(m->ledger, exchange);
+	ledger_strike(m->ledger, before);
 }

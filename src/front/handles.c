@@ -192,7 +192,6 @@ enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, 
 		e = size_of(m, k, file, &was);
 	if (!e)
 		e = host_step(host_of(m, k), &ev);
-	cross_wrote(m, k, false);
 	return e || was != size ? e : touch(m, k, file);
 }
 
@@ -389,7 +388,8 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		e = host_step(host, &ev);
 	}
 	notify_set_own(NULL);
-	cross_wrote(m, &h->is, fi->writepage);
+	if (fi->writepage)
+		cross_paged(m, h->is.inode);
 	if (e)
 		answer_error(req, e);
 	else
@@ -435,7 +435,6 @@ static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off
 	if (!zeros && grows && off + len > size)
 		return handles_truncate(req, &h->is, h->file, off + len);
 	e = zeros ? host_step(host_of(m, &h->is), &ev) : ERR_OK;
-	cross_wrote(m, &h->is, false);
 	return e || (zeros && (grows || off < size)) ? e : touch(m, &h->is, h->file);
 }
 
@@ -533,7 +532,6 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 	if (!e)
 		e = host_step(host_of(m, &h->is), &ev);
 	notify_set_own(NULL);
-	cross_wrote(m, &h->is, false);
 	if (e)
 		answer_error(req, e); /* ERR_NOTSUP: the kernel copies the bytes */
 	else

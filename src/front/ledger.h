@@ -31,7 +31,7 @@ enum ledger_kind {
 	LEDGER_NODE, /* nodeid, inode, flags; number: lookups, never too few */
 	LEDGER_FILE, /* open: number, nodeid, inode, flags, version, request */
 	LEDGER_DIR, /* open: number, nodeid, request; flags: whether the kernel caches it */
-	LEDGER_SWAP, /* request: an exchange of names under way; inode: at the first one before */
+	LEDGER_SWAP, /* request: a change of names under way; inode: at the first one before */
 	LEDGER_POKE /* number: its thread, as requests name it; nodeid: its process */
 };
 enum { LEDGER_WRITE = 1, LEDGER_STALE = 2 }; /* flags of a file */

@@ -144,9 +144,10 @@ static bool find_dir(struct mount *m, const struct known *dir, struct inode_id *
 
 	trees_lock(m->trees);
 	bool found = !trees_find(m->trees, dir->inode, 0, &s);
+	const bool lasts = !trees_has_whiteouts(m->trees);
 	trees_unlock(m->trees);
 	*parent = !found || s.kind == SHOWN_ROOT ? dir->inode : s.at;
-	return found && inode_equal(s.id, dir->inode) &&
+	return found && lasts && inode_equal(s.id, dir->inode) &&
 	       nodes_nodeid(m->nodes, dir->inode) == dir->nodeid;
 }
 

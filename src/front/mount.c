@@ -74,6 +74,11 @@ uint64_t mount_request_number(void)
 	return ((const struct fuse_in_header *)request)->unique & ~UNIQUE_RESEND;
 }
 
+uint32_t mount_request_thread(void)
+{
+	return ((const struct fuse_in_header *)request)->pid;
+}
+
 bool mount_is_repeated(void)
 {
 	return ((const struct fuse_in_header *)request)->unique & UNIQUE_RESEND;

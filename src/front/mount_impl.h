@@ -27,6 +27,10 @@ struct mount {
 	pthread_rwlock_t turns; /* mount_turn() */
 	pthread_mutex_t twins_lock; /* route.c; taken after that, and before the trees' */
 	_Atomic uint32_t paged[64]; /* cross.c: pages written back, by inode */
+	struct vacated { /* route.c, under twins_lock: the name that a thread gave up last */
+		uint64_t place, until_usec;
+		bool private;
+	} vacated[64];
 	struct nodes *nodes;
 	struct notify *notify;
 	struct parked *parked;
@@ -61,6 +65,7 @@ enum turn mount_turn(struct mount *m, enum turn turn);
 
 /* The request that this thread carries, as the kernel sent it; until it is answered. */
 const void *mount_request(void);
+uint32_t mount_request_thread(void); /* that asks */
 uint64_t mount_request_number(void); /* the same when it is repeated */
 /* Whether a daemon that crashed had it in hand, and may have carried it out. */
 bool mount_is_repeated(void);

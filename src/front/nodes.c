@@ -320,6 +320,13 @@ void nodes_free_unused(struct nodes *t, struct knode *k)
 		node_free(t, k);
 }
 
+void nodes_move(struct nodes *t, struct knode *k, struct inode_id inode)
+{
+	unlink_inode(t, k);
+	k->inode = inode;
+	link_inode(t, k);
+}
+
 /* k stands for its inode no more; what it was told is due to be forgotten. */
 void nodes_leave(struct nodes *t, struct knode *k)
 {

@@ -140,15 +140,20 @@ struct nodes_file { /* an inode, and the number by which it is open; 0: it has n
 	struct inode_id inode;
 	uint64_t file;
 };
-/* Its handles, which are there while no other request is carried; free() the array.  -1: no memory.
+/* Appends a byte for each of its handles: whether it writes.  False: they are of another version.
  */
-ssize_t nodes_handles(struct nodes *t, const struct nodes_file *f, struct handle ***ret);
-/* Likewise: a copy takes its place.  Its node, whose id is returned, is detached, and with its
- * handles leads to the copy from now on. */
-uint64_t nodes_replace(struct nodes *t, const struct nodes_file *f, const struct nodes_file *by);
-/* If k is detached: the pages of the inode's attached node are out of date, and that is the id it
- * has or would have.  Else 0. */
-uint64_t nodes_outdate(struct nodes *t, const struct known *k);
+bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to);
+/*
+ * While no other request is carried: a copy takes its place, in its node and its handles, so that
+ * for the kernel it is the same file.  How often the kernel has looked a file up is not known; so
+ * such a node is kept until the kernel forgets it when it has no name: then call nodes_let_go().
+ * hold(): before, so that it cannot fail; ERR_NOMEM.
+ */
+enum err nodes_hold_for_copy(struct nodes *t, struct inode_id inode) MUST_USE;
+void nodes_replace(struct nodes *t, struct inode_id inode, const struct nodes_file *by);
+/* Whether it is such a node; *ret: {0, 0} if it is detached. */
+bool nodes_is_uncounted(struct nodes *t, uint64_t nodeid, struct inode_id *ret);
+void nodes_let_go(struct nodes *t, uint64_t nodeid);
 
 /* A directory was removed through this mount: the kernel takes it for dead for good, so its node
  * stands for it no more, should it come back.  Whether anything is due then. */

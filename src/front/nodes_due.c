@@ -200,7 +200,7 @@ bool nodes_take_due(struct nodes *t, struct nodes_due *ret)
 		ret->is_name = false;
 		ret->nodeid = k->nodeid;
 		ret->inode = k->inode;
-		ret->names = k->detached && !k->counted;
+		ret->names = k->detached && (!k->counted || nodes_lookups_unknown(k));
 		nodes_free_unused(t, k);
 	} else {
 		any = false;

@@ -9,6 +9,9 @@
 
 #define LIVES_MAX 256
 #define RECENT 8192
+#define LOOKUPS_UNKNOWN                                                                            \
+	(UINT64_C(1) << 62) /* nodes_replace(): more than the kernel ever forgets                  \
+			     */
 
 struct memo { /* what outlives the last handle of a file, for a while */
 	uint64_t nodeid; /* 0: nothing */
@@ -72,6 +75,11 @@ struct nodes {
 	uint32_t recent_at;
 };
 
+static inline bool nodes_lookups_unknown(const struct knode *k)
+{
+	return k->lookups > LOOKUPS_UNKNOWN / 2;
+}
+
 /* Under the lock. */
 struct knode *nodes_find(struct nodes *t, struct inode_id inode); /* not detached; NULL */
 struct knode *nodes_find_nodeid(struct nodes *t, uint64_t nodeid); /* NULL */
@@ -97,6 +105,8 @@ void nodes_name_strike(struct nodes *t, struct kname *n);
 /* What the kernel has under that name is not known: it is to be forgotten. */
 void nodes_name_doubt(struct nodes *t, struct knode *parent, struct bytes name);
 
+/* k, which is not detached, is found by another inode from now on. */
+void nodes_move(struct nodes *t, struct knode *k, struct inode_id inode);
 void nodes_leave(struct nodes *t, struct knode *k); /* it is detached, and all of it due */
 
 /* ---- nodes_hand.c: the ledger follows ---- */

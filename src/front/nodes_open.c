@@ -117,81 +117,82 @@ void nodes_data_changed(struct nodes *t, struct inode_id inode)
 	pthread_mutex_unlock(&t->lock);
 }
 
-/* ---- a copy in the place of a file ---- */
-
-/* The next node that serves f, or has nothing open; the first for NULL. */
-static struct knode *next_of(struct nodes *t, const struct nodes_file *f, struct knode *k,
-			     size_t *bucket)
+bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to)
 {
-	if (!t->detached)
-		return k ? NULL : nodes_find(t, f->inode);
-	for (k = k ? k->by_nodeid : NULL;; k = k->by_nodeid) {
-		while (!k && *bucket < t->buckets)
-			k = t->by_nodeid[(*bucket)++];
-		if (!k ||
-		    (inode_equal(k->inode, f->inode) && (!k->open || k->open->file == f->file)))
-			return k;
-	}
-}
-
-ssize_t nodes_handles(struct nodes *t, const struct nodes_file *f, struct handle ***ret)
-{
-	ssize_t count = 0;
-	size_t bucket = 0;
+	bool same = true;
 
 	pthread_mutex_lock(&t->lock);
-	struct handle **all = calloc(t->count.handles + 1, sizeof(struct handle *));
-	for (struct knode *k = NULL; all && (k = next_of(t, f, k, &bucket));)
-		for (struct handle *h = k->open; h; h = h->next)
-			all[count++] = h;
+	const struct knode *k = nodes_find(t, f->inode);
+	for (const struct handle *h = k ? k->open : NULL; h; h = h->next) {
+		wr_u8(to, h->write);
+		same &= h->file == f->file;
+	}
 	pthread_mutex_unlock(&t->lock);
-	*ret = all;
-	return all ? count : -1;
+	return same;
 }
 
-static void lead_to(struct knode *k, const struct nodes_file *by)
+enum err nodes_hold_for_copy(struct nodes *t, struct inode_id inode)
 {
-	k->inode = by->inode;
-	if (k->entry)
+	const struct known plain = {ids_ino(inode), inode};
+	enum err e = ERR_OK;
+
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_find(t, inode);
+	if (!k && nodes_is_marked(t, inode) && !nodes_find_nodeid(t, plain.nodeid)) {
+		k = nodes_hold(t, &plain);
+		e = k ? ERR_OK : fail(ERR_NOMEM);
+	}
+	if (k && !k->counted) {
+		k->counted = true;
+		k->lookups = LOOKUPS_UNKNOWN;
+		nodes_note(t, k);
+	}
+	pthread_mutex_unlock(&t->lock);
+	return e;
+}
+
+void nodes_replace(struct nodes *t, struct inode_id inode, const struct nodes_file *by)
+{
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_find(t, inode);
+	if (k) {
+		nodes_move(t, k, by->inode);
+		nodes_due_node(t, k);
+	}
+	if (k && k->entry)
 		k->entry->inode = by->inode;
-	for (struct handle *h = k->open; h; h = h->next) {
+	for (struct handle *h = k ? k->open : NULL; h; h = h->next) {
 		h->is.inode = by->inode;
 		h->file = by->file;
+		if (h->entry) {
+			h->entry->inode = by->inode;
+			h->entry->version = (struct dot){0, 0};
+		}
 	}
+	for (size_t b = 0; k && !by->file && b < t->buckets; b++) /* it may be a directory */
+		for (struct kname *n = t->by_name[b]; n; n = n->by_name)
+			n->dir = n->parent == k->nodeid ? by->inode : n->dir;
+	pthread_mutex_unlock(&t->lock);
 }
 
-uint64_t nodes_replace(struct nodes *t, const struct nodes_file *f, const struct nodes_file *by)
+bool nodes_is_uncounted(struct nodes *t, uint64_t nodeid, struct inode_id *ret)
 {
-	size_t bucket = 0;
-
 	pthread_mutex_lock(&t->lock);
-	const bool older = t->detached > 0;
-	struct knode *k = nodes_find(t, f->inode);
-	if (!k && nodes_is_marked(t, f->inode))
-		k = nodes_hold(t, &(struct known){ids_ino(f->inode), f->inode});
-	const uint64_t nodeid = k ? k->nodeid : ids_ino(f->inode);
-	if (k)
-		nodes_leave(t, k);
-	if (k && !older)
-		lead_to(k, by);
-	for (k = NULL; older && (k = next_of(t, f, k, &bucket));)
-		lead_to(k, by);
+	const struct knode *k = nodes_find_nodeid(t, nodeid);
+	const bool is = k && nodes_lookups_unknown(k);
+	if (is)
+		*ret = k->detached ? (struct inode_id){0, 0} : k->inode;
 	pthread_mutex_unlock(&t->lock);
-	return nodeid;
+	return is;
 }
 
-uint64_t nodes_outdate(struct nodes *t, const struct known *is)
+void nodes_let_go(struct nodes *t, uint64_t nodeid)
 {
-	const struct known plain = {ids_ino(is->inode), is->inode};
-
 	pthread_mutex_lock(&t->lock);
-	const struct knode *old = nodes_find_nodeid(t, is->nodeid);
-	const bool detached = old && old->detached;
-	struct knode *k = nodes_find(t, is->inode);
-	struct memo *m = k ? &k->memo : nodes_memo_seen(t, &plain);
-	if (detached && m)
-		m->wrote = m->changed = true;
-	const uint64_t nodeid = !detached ? 0 : k ? k->nodeid : plain.nodeid;
+	struct knode *k = nodes_find_nodeid(t, nodeid);
+	if (k && nodes_lookups_unknown(k) && !k->open) {
+		k->lookups = 0;
+		nodes_free_unused(t, k);
+	}
 	pthread_mutex_unlock(&t->lock);
-	return nodeid;
 }

@@ -4,16 +4,19 @@
  *
  * The rules say in which tree a new name is made, and nothing else: to change them moves no file.
  * Else whoever may write the shared list could have every device hand out its secrets, or throw
- * away what others need.  A name that is replaced stays in its tree, too, as editors save that way.
+ * away what others need.  A file that is saved stays in its tree, too, whether that is done by
+ * renaming another over it, or by giving up the name and making it again at once.
  *
  * I1  a directory and its twin are renamed while no other request is carried
  * I2  a private directory with a shared twin has entries, but for a moment, or after a crash
  */
 #include "front/route.h"
+#include "sys/clock.h"
 
 struct entry_at { /* what a name shows */
 	bool is, private, dir;
 	struct twins in; /* its directory */
+	bool white; /* nothing, for a moment: trees_white_out() */
 	bool twinned; /* it is a shared directory, and has a twin */
 };
 
@@ -33,6 +36,7 @@ static enum err look(struct mount *m, struct inode_id dir, struct bytes name, st
 	if (!e)
 		e = trees_lookup(m->trees, dir, name, &s);
 	ret->is = !e;
+	ret->white = e == ERR_NOENT && trees_is_white(m->trees, dir, name);
 	ret->private = ret->is && trees_is_private(m->trees, s.id);
 	ret->dir = ret->is && s.type == TYPE_DIR;
 	if (ret->dir && !ret->private)
@@ -149,6 +153,44 @@ void route_end(struct mount *m, struct inode_id dir, struct bytes name)
 	pthread_mutex_unlock(&m->twins_lock);
 }
 
+/* ---- names that are made again ---- */
+
+static struct vacated *vacated_by_asker(struct mount *m, struct inode_id dir, struct bytes name,
+					uint64_t *place)
+{
+	*place = hash_xxh(name, ids_ino(dir) ^ mount_request_thread());
+	return &m->vacated[mount_request_thread() % ARRAY_LEN(m->vacated)];
+}
+
+/* Between route_begin() and its end: what is there is about to leave. */
+static void vacate(struct mount *m, struct inode_id dir, struct bytes name,
+		   const struct entry_at *at)
+{
+	uint64_t place;
+	struct vacated *v = vacated_by_asker(m, dir, name, &place);
+
+	if (!at->dir)
+		*v = (struct vacated){place, clock_usec() + TREES_WHITEOUT_MS * UINT64_C(1000),
+				      at->private};
+	if (!at->private)
+		return;
+	trees_lock(m->trees);
+	trees_white_out(m->trees, dir, name);
+	trees_unlock(m->trees);
+}
+
+/* *private stays if the name was not given up a moment ago. */
+static void as_it_was(struct mount *m, struct inode_id dir, struct bytes name, bool *private)
+{
+	uint64_t place;
+	const struct vacated *v = vacated_by_asker(m, dir, name, &place);
+
+	pthread_mutex_lock(&m->twins_lock);
+	if (v->place == place && clock_usec() < v->until_usec)
+		*private = v->private;
+	pthread_mutex_unlock(&m->twins_lock);
+}
+
 /* ---- operations ---- */
 
 /* One that puts name into *dir, which is a field of ev. */
@@ -163,6 +205,9 @@ static enum err put(struct mount *m, struct event *ev, struct inode_id *dir, str
 	enum err e = look(m, asked, name, &at);
 	if (e || at.is)
 		return e ? e : fail(ERR_EXIST);
+	if (at.white && !private && ev->kind == EV_LINK)
+		return fail(ERR_XDEV);
+	private |= at.white;
 	if (!private && inode_equal(at.in.shared, asked))
 		return host_step(m->host, ev);
 	route_begin(m);
@@ -181,6 +226,8 @@ static enum err make(struct mount *m, struct event *ev)
 	const enum err e =
 		rules_judge(m->rules, ev->make.dir, name, ev->make.what.type == TYPE_DIR, &v);
 
+	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed)
+		as_it_was(m, ev->make.dir, name, &v.ignored);
 	return e ? e : put(m, ev, &ev->make.dir, ev->make.name, v.ignored);
 }
 
@@ -206,7 +253,7 @@ static enum err remove_name(struct mount *m, const struct event *asked)
 	struct event ev = *asked;
 	struct entry_at at;
 
-	if (!trees_private(m->trees))
+	if (!trees_private(m->trees) && !rules_are_there(m->rules))
 		return host_step(m->host, &ev);
 	route_begin(m);
 	enum err e = look(m, ev.name.dir, ev.name.name, &at);
@@ -214,6 +261,8 @@ static enum err remove_name(struct mount *m, const struct event *asked)
 		e = fail(ERR_NOENT);
 	if (!e && ev.kind == EV_RMDIR)
 		e = remove_twin(m, &at, ev.name.name);
+	if (!e)
+		vacate(m, ev.name.dir, ev.name.name, &at);
 	ev.name.dir = at.private ? at.in.private : at.in.shared;
 	if (!e)
 		e = host_step(host_of(m, at.private), &ev);
@@ -235,11 +284,22 @@ static enum err look_at_both(struct mount *m, const struct event *ev, struct ren
 	return look(m, ev->rename.to_dir, ev->rename.to, &r->to);
 }
 
-/* What is shared although a rule matches it stays so, as with git mv. */
-static enum err check_rename(unsigned flags, const struct renaming *r)
+/* What editors call the version before. */
+static bool is_backup(struct bytes name, struct bytes of)
 {
-	const bool stays = !r->from.private && r->here.ignored && !inode_none(r->to.in.shared);
-	const bool private = r->to.is ? r->to.private : r->there.ignored && !stays;
+	return name.len == of.len + 1 && name.at[of.len] == '~' && !memcmp(name.at, of.at, of.len);
+}
+
+/* What is shared although a rule matches it stays so, as with git mv. */
+static enum err check_rename(const struct event *ev, const struct renaming *r)
+{
+	const unsigned flags = ev->rename.flags;
+	const bool follows =
+		r->from.private && !r->from.dir && is_backup(ev->rename.to, ev->rename.from);
+	const bool stays = !r->from.private && r->here.ignored && !r->there.fixed &&
+			   !inode_none(r->to.in.shared);
+	const bool private =
+		r->to.is ? r->to.private : follows || r->to.white || (r->there.ignored && !stays);
 
 	if (flags & (r->to.is ? LOCAL_NOREPLACE : LOCAL_EXCHANGE))
 		return fail(r->to.is ? ERR_EXIST : ERR_NOENT);
@@ -289,18 +349,19 @@ static enum err rename_name(struct mount *m, struct event *ev)
 	if (e)
 		return e;
 	const bool alone = r.from.dir || r.to.dir; /* I1 */
-	if (alone)
-		mount_turn(m, TURN_ALONE);
+	const enum turn had = alone ? mount_turn(m, TURN_ALONE) : TURN_NONE;
 	route_begin(m);
 	e = look_at_both(m, ev, &r);
 	if (!e)
-		e = check_rename(ev->rename.flags, &r);
+		e = check_rename(ev, &r);
+	if (!e && !(ev->rename.flags & LOCAL_EXCHANGE))
+		vacate(m, ev->rename.from_dir, ev->rename.from, &r.from);
 	if (!e)
 		e = move(m, ev, &r);
 	leave(m, ev->rename.to_dir, ev->rename.to);
 	route_end(m, ev->rename.from_dir, ev->rename.from);
 	if (alone)
-		mount_turn(m, TURN_SHARED);
+		mount_turn(m, had);
 	return e;
 }
 

@@ -139,6 +139,19 @@ static bool refresh(struct rules *r)
 	return false;
 }
 
+static bool has_any(const struct rules *r)
+{
+	return !ignore_is_empty(r->lists[SHARED]) || !ignore_is_empty(r->lists[LOCAL]);
+}
+
+bool rules_are_there(struct rules *r)
+{
+	pthread_mutex_lock(&r->lock);
+	const bool any = has_any(r);
+	pthread_mutex_unlock(&r->lock);
+	return any;
+}
+
 /* Takes the lock. */
 static void begin_ruling(struct rules *r, struct ruling *ret)
 {
@@ -150,7 +163,7 @@ static void begin_ruling(struct rules *r, struct ruling *ret)
 		pthread_mutex_lock(&r->lock);
 		ret->behind = !refresh(r);
 	}
-	ret->any = !ignore_is_empty(r->lists[SHARED]) || !ignore_is_empty(r->lists[LOCAL]);
+	ret->any = has_any(r);
 }
 
 static bool is_list(struct bytes path, int k)
@@ -163,7 +176,8 @@ static void match(struct rules *r, struct bytes path, bool is_dir, struct ruling
 	struct ignore_match m;
 
 	ret->ignored = is_list(path, LOCAL);
-	if (ret->ignored || is_list(path, SHARED))
+	ret->fixed = ret->ignored || is_list(path, SHARED);
+	if (ret->fixed)
 		return;
 	ret->ignored = ignore_match(r->lists, LISTS, path, is_dir, &m);
 	if (!m.line)

@@ -10,7 +10,7 @@
 #include "front/trees.h"
 
 #define RULES_SHARED ".peerfsignore" /* in the root; never ignored */
-#define RULES_LOCAL ".peerfsignore.local" /* likewise; always ignored, and it has the last word */
+#define RULES_LOCAL TREES_OWN_NAME /* likewise; always ignored, and it has the last word */
 #define RULES_BYTES_MAX 65536 /* of each: the lines behind do not count */
 #define RULES_WAIT_MS                                                                              \
 	2000 /* for contents of the first that are elsewhere, once for each version                \
@@ -22,8 +22,11 @@ void rules_free(struct rules *r); /* accepts NULL */
 /* Under the lock of the shared host: its tree has changed. */
 void rules_changed(struct rules *r, const struct change *c);
 
+bool rules_are_there(struct rules *r); /* any at all, at the last ruling or change by others */
+
 struct ruling {
 	bool ignored;
+	bool fixed; /* it is one of the two files, whatever the rules say */
 	bool any; /* there are rules at all */
 	bool behind; /* the contents of RULES_SHARED cannot be read: an earlier version counts */
 	const char *file; /* static: with the line that decides; NULL: none does */

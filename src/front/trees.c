@@ -13,11 +13,19 @@
 #include <pthread.h>
 #include <signal.h>
 
+#define WHITEOUTS 64
+
+struct whiteout {
+	uint64_t place; /* a hash of directory and name */
+	uint64_t until_usec;
+};
 struct trees {
 	struct host *shared;
 	struct host *_Atomic private; /* I1 */
 	struct inode_id asked; /* last, since the lock was taken; and its */
 	struct twins twins;
+	struct whiteout whiteouts[WHITEOUTS]; /* a ring */
+	uint32_t whiteouts_count; /* ever */
 
 	pthread_t timer; /* of the private host, which the daemon's loop does not know */
 	pthread_mutex_t lock;
@@ -291,6 +299,52 @@ enum err trees_twins(struct trees *t, struct inode_id dir, struct twins *ret)
 	return ERR_OK;
 }
 
+/* ---- whiteouts ---- */
+
+bool trees_has_whiteouts(const struct trees *t)
+{
+	return t->whiteouts_count &&
+	       clock_usec() < t->whiteouts[(t->whiteouts_count - 1) % WHITEOUTS].until_usec;
+}
+
+static bool is_white(const struct trees *t, const struct shown *s)
+{
+	const struct bytes name = {s->name, s->name_len};
+	bool is = inode_equal(s->at, INODE_ROOT) && bytes_equal(name, bytes_text(TREES_OWN_NAME));
+
+	if (!trees_has_whiteouts(t))
+		return is;
+	const uint64_t place = hash_xxh(name, ids_ino(s->at)), now = clock_usec();
+	for (const struct whiteout *w = t->whiteouts; w < t->whiteouts + WHITEOUTS; w++)
+		is |= w->place == place && now < w->until_usec;
+	return is;
+}
+
+static bool shared_at(struct trees *t, struct inode_id dir, struct bytes name, struct shown *ret)
+{
+	struct twins in;
+
+	return !trees_twins(t, dir, &in) && !inode_none(in.shared) &&
+	       !view_lookup(view_of(t->shared), in.shared, name, ret);
+}
+
+void trees_white_out(struct trees *t, struct inode_id dir, struct bytes name)
+{
+	struct shown s;
+
+	if (shared_at(t, dir, name, &s))
+		t->whiteouts[t->whiteouts_count++ % WHITEOUTS] =
+			(struct whiteout){hash_xxh(name, ids_ino(s.at)),
+					  clock_usec() + TREES_WHITEOUT_MS * UINT64_C(1000)};
+}
+
+bool trees_is_white(struct trees *t, struct inode_id dir, struct bytes name)
+{
+	struct shown s;
+
+	return trees_has_whiteouts(t) && shared_at(t, dir, name, &s) && is_white(t, &s);
+}
+
 /* ---- what both show ---- */
 
 typedef enum err look_fn(struct view *v, struct inode_id dir, struct bytes name, struct shown *ret);
@@ -300,6 +354,20 @@ static int by_name(const struct shown *a, const struct shown *b)
 	const int c = memcmp(a->name, b->name, MIN(a->name_len, b->name_len));
 
 	return c ? c : a->name_len - b->name_len;
+}
+
+static enum err look_in_shared(struct trees *t, look_fn *look, struct inode_id dir,
+			       struct bytes name, struct shown *ret)
+{
+	enum err e = look(view_of(t->shared), dir, name, ret);
+
+	while (!e && is_white(t, ret)) {
+		const struct shown white = *ret;
+		e = look == view_lookup ? ERR_NOENT
+					: look(view_of(t->shared), dir,
+					       (struct bytes){white.name, white.name_len}, ret);
+	}
+	return e;
 }
 
 /* Of what look() finds in each of the twins, the first by name. */
@@ -312,11 +380,12 @@ static enum err look_in_both(struct trees *t, look_fn *look, struct inode_id dir
 
 	if (e)
 		return e;
-	if (inode_none(in.private) || inode_none(in.shared))
-		return look(view_of(inode_none(in.private) ? t->shared : t->private), dir, name,
-			    ret);
+	if (inode_none(in.private))
+		return look_in_shared(t, look, dir, name, ret);
+	if (inode_none(in.shared))
+		return look(view_of(t->private), dir, name, ret);
 	const enum err p = look(view_of(t->private), in.private, name, &private);
-	e = look(view_of(t->shared), in.shared, name, &shared);
+	e = look_in_shared(t, look, in.shared, name, &shared);
 	if ((p && p != ERR_NOENT) || (e && e != ERR_NOENT) || (e && p))
 		return p && p != ERR_NOENT ? p : e;
 	const int order = p ? -1 : e ? 1 : by_name(&shared, &private);
@@ -389,20 +458,18 @@ enum err trees_stat(struct trees *t, struct inode_id inode, uint64_t file, struc
 enum err trees_walk(struct trees *t, struct bytes path, struct trees_entry *ret)
 {
 	struct shown s = {.id = INODE_ROOT, .type = TYPE_DIR};
-	struct twins in = {.shared = {0, 0}};
+	struct inode_id dir = INODE_ROOT;
 	struct bytes name = {NULL, 0};
 	enum err e = ERR_OK;
 
 	for (size_t at = 0; !e && at < path.len; at += name.len + 1) {
 		name = bytes_text((const char *)path.at + at);
-		e = trees_twins(t, s.id, &in);
-		if (!e)
-			e = trees_lookup(t, s.id, name, &s);
+		dir = s.id;
+		e = trees_lookup(t, dir, name, &s);
 	}
 	*ret = (struct trees_entry){.is_dir = !e && s.type == TYPE_DIR,
 				    .private = !e && trees_is_private(t, s.id)};
-	ret->hides = ret->private && !inode_none(in.shared) &&
-		     !view_lookup(view_of(t->shared), in.shared, name, &s);
+	ret->hides = ret->private && shared_at(t, dir, name, &s);
 	return e;
 }
 

@@ -15,6 +15,9 @@
 
 #include "sys/host.h"
 
+#define TREES_OWN_NAME ".peerfsignore.local" /* in the root: never shown of the shared tree */
+#define TREES_WHITEOUT_MS 3000
+
 struct trees;
 /* before: files, reopen and reopen_arg of the private tree, if a mount goes on; may be NULL.  The
  * errors of host_open(). */
@@ -64,6 +67,12 @@ bool trees_is_itself(struct trees *t, struct inode_id dir);
  * link: that is how file systems say that they do not count directories. */
 enum err trees_stat(struct trees *t, struct inode_id inode, uint64_t file,
 		    struct node_stat *ret) MUST_USE;
+/* Before a private entry leaves its name: if it hides a shared one, that stays hidden for
+ * TREES_WHITEOUT_MS.  Else a program that saves by making the name again would write into it. */
+void trees_white_out(struct trees *t, struct inode_id dir, struct bytes name);
+bool trees_is_white(struct trees *t, struct inode_id dir, struct bytes name);
+bool trees_has_whiteouts(const struct trees *t); /* nobody is told when they end */
+
 struct trees_entry {
 	bool is_dir, private;
 	bool hides; /* the shared tree has something else there */

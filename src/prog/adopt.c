@@ -7,6 +7,7 @@
  */
 #include "prog/adopt.h"
 #include "base/ids.h"
+#include "front/rules.h"
 #include "prog/client.h"
 #include "prog/device.h"
 #include "prog/point.h"
@@ -114,6 +115,7 @@ void adopt_undo(const struct adopt *a)
 }
 
 struct copying {
+	bool other_rules; /* those that are brought along could not get their name */
 	const char *device;
 	uint64_t copied, equal, beside, failed;
 	uint8_t ours[BLOCK], theirs[BLOCK];
@@ -223,6 +225,18 @@ static int make(struct copying *c, const FTSENT *e, int dir, const char *name)
 	return symlinkat((const char *)c->ours, dir, name);
 }
 
+static bool is_rules(const FTSENT *e)
+{
+	return e->fts_level == FTS_ROOTLEVEL + 1 &&
+	       (strcmp(e->fts_name, RULES_SHARED) == 0 || strcmp(e->fts_name, RULES_LOCAL) == 0);
+}
+
+/* Or what they match would be shared by then. */
+static int rules_first(const FTSENT **a, const FTSENT **b)
+{
+	return is_rules(*b) - is_rules(*a);
+}
+
 /* A directory gets a descriptor of its like in fts_number; in fts_pointer, whether it was made. */
 static bool place(struct copying *c, FTSENT *e)
 {
@@ -241,6 +255,7 @@ static bool place(struct copying *c, FTSENT *e)
 			return false;
 		}
 		c->beside += k && !there;
+		c->other_rules |= k && is_rules(e);
 		if (e->fts_info != FTS_D) {
 			++*(there ? &c->equal : &c->copied);
 			return true;
@@ -285,7 +300,7 @@ enum exits adopt_copy(const struct adopt *a, const char *device)
 		return EXIT_DONE;
 	auto_fd root = open(a->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct copying *c = root < 0 ? NULL : calloc(1, sizeof(*c));
-	FTS *walk = c ? fts_open(top, FTS_PHYSICAL | FTS_NOCHDIR, NULL) : NULL;
+	FTS *walk = c ? fts_open(top, FTS_PHYSICAL | FTS_NOCHDIR, rules_first) : NULL;
 
 	if (!walk) {
 		free(c);
@@ -293,11 +308,18 @@ enum exits adopt_copy(const struct adopt *a, const char *device)
 				   strerror(errno));
 	}
 	c->device = device;
-	for (FTSENT *e; (e = fts_read(walk));)
+	for (FTSENT *e; !c->other_rules && (e = fts_read(walk));)
 		if (!visit(c, walk, e, root))
 			c->failed += client_fail(EXIT_PARTLY, "%s is left out: %s", e->fts_path,
 						 strerror(errno)) != EXIT_DONE;
-	if (errno || fsync(root) < 0)
+	if (c->other_rules)
+		c->failed +=
+			client_fail(EXIT_PARTLY,
+				    "the folder has other ignore rules than %s, so nothing else is "
+				    "copied: "
+				    "put yours into " RULES_LOCAL " there, then copy with cp -an",
+				    a->aside) != EXIT_DONE;
+	else if (errno || fsync(root) < 0)
 		c->failed += client_fail(EXIT_PARTLY, "%s is not copied to its end: %s", a->aside,
 					 strerror(errno)) != EXIT_DONE;
 	(void)fts_close(walk);

@@ -74,6 +74,8 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 	if (c->frees.len && !c->freeing &&
 	    (!c->evicting || c->frees.len > FREES_MAX * sizeof(struct pack_piece)))
 		due_at(h, c->free_usec);
+	if (ev->kind == EV_RELEASE) /* it may have had no name */
+		c->swept = 0;
 	if (c->over && (ev->kind == EV_ACK || ev->kind == EV_RELEASE || ev->kind == EV_PIN))
 		due_at(h, c->evict_usec); /* more may go now */
 }
@@ -302,7 +304,7 @@ static void start_jobs(struct host *h, uint64_t now)
 		due_at(h, c->scrub_usec);
 }
 
-/* One that ends early does so for a change, after which another is due. */
+/* One that is refused or ends early is so for a change, after which another is due. */
 static void sweep(struct host *h, uint64_t now)
 {
 	const uint64_t end = files_journal_end(h->files);
@@ -312,9 +314,10 @@ static void sweep(struct host *h, uint64_t now)
 
 	if (due && !may)
 		due_at(h, MAX(h->care.evict_usec, now + SECOND));
+	h->care.swept = may ? end : h->care.swept;
 	host_unlock(h);
-	if (due && may && !host_step(h, &(struct event){.kind = EV_SWEEP}))
-		h->care.swept = end;
+	if (due && may)
+		(void)!host_step(h, &(struct event){.kind = EV_SWEEP});
 }
 
 void hostcare_look(struct host *h, uint64_t now)

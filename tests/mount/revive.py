@@ -86,6 +86,12 @@ def ignored_too(make):
     write(one.path(".peerfsignore"), b"*\n")
     go_on_over(one, works(one, apart=True) + once_each(one), one.crash, CRASHES // 5)
     assert one.status()["files"] == 1
+    with open(one.path("f"), "wb", buffering=0) as f:
+        os.rename(one.path("f"), one.path(".peerfsignore"))
+        f.write(b"a")
+        one.crash()
+        f.write(b"b")
+    assert read(one.path(".peerfsignore")) == b"ab"
 
 
 def what_is_held(make):

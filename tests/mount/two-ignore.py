@@ -4,11 +4,13 @@
 
 import ctypes
 import errno
+import fcntl
 import glob
 import mmap
 import os
 import random
 import shutil
+import socket
 import subprocess
 import sys
 
@@ -129,8 +131,7 @@ def as_git_has_it(make):
         out = subprocess.run(["git", "-C", repo, "-c", "core.excludesFile=", "check-ignore", "-z", "--stdin"],
                              input="\0".join(paths), stdout=subprocess.PIPE, text=True, check=False).stdout
         assert [p for p in paths if ignored(one, p)] == out.split("\0")[:-1], (k, lines)
-        for name in set(os.listdir(one.dir)) - {RULES}:
-            (shutil.rmtree if os.path.isdir(one.path(name)) else os.unlink)(one.path(name))
+        subprocess.check_call(["rm", "-rf", "--", *(set(os.listdir(one.dir)) - {RULES})], cwd=one.dir)
 
 
 def saved_by_renaming(make):
@@ -173,6 +174,7 @@ def saved_by_renaming(make):
     eventually(lambda: read(b.path("1")) == read(b.path("2")) == read(a.path("1")), what="the contents")
 
     put(a, "d.tmp/f", "linked")
+    write(a.path("d.tmp/large"), bytes(33 * MIB))
     os.link(a.path("linked"), a.path("too"))
     write(b.path("absent"), random.randbytes(MIB))
     b.run("wait", "--pushed", *WAIT)
@@ -185,6 +187,64 @@ def saved_by_renaming(make):
     assert sorted(os.listdir(a.dir)) == before
     subprocess.check_call(["mv", a.path("d.tmp"), a.path("d")])
     assert not ignored(a, "d/f")
+
+
+def still_the_same_file(make):
+    """Appends and locks go on over any number of crossings; and so does a directory."""
+    one = alone(make, b"*.tmp\ntarget/\n*.o\n")
+    names = [one.path("log"), one.path("log.tmp")]
+    with open(names[0], "ab", buffering=0) as log, socket.socket(socket.AF_UNIX) as server:
+        log.write(bytes(4 * MIB))
+        fcntl.flock(log, fcntl.LOCK_EX)
+        work = Work(lambda _: log.write(b"x"))
+        for k in range(7):
+            os.rename(names[k % 2], names[1 - k % 2])
+        work.end()
+        with open(names[1], "rb") as other:
+            assert other.read() == bytes(4 * MIB) + b"x" * work.rounds
+            assert error_of(fcntl.flock, other, fcntl.LOCK_EX | fcntl.LOCK_NB) == errno.EAGAIN
+        server.bind(one.path("s.tmp"))
+        assert error_of(os.rename, one.path("s.tmp"), one.path("s")) == errno.EXDEV
+    os.unlink(names[1])
+    eventually(lambda: one.status()["nodes"] <= 2, what="the end of its node")
+
+    put(one, "made/tag", "made/sub/x.o", "made/sub/open")
+    before = tree(one.path("made"))
+    with open(one.path("made/sub/open"), "ab", buffering=0) as held:
+        sub = os.open(one.path("made/sub"), os.O_RDONLY)
+        for old, new in ("made", "target"), ("target", "back"):
+            os.rename(one.path(old), one.path(new))
+            assert tree(one.path(new)) == before and not os.path.exists(one.path(old))
+            assert sorted(os.listdir(sub)) == ["open", "x.o"] and os.readlink(f"/proc/self/fd/{sub}") == one.path(new, "sub")
+            assert [ignored(one, new + n) for n in ("", "/tag", "/sub/x.o")] == [new == "target"] * 2 + [True]
+        os.close(sub)
+        held.write(b"!")
+    assert read(one.path("back/sub/open")) == b"made/sub/open!"
+
+
+def saved_as_vim_does(make):
+    """A file whose name is given up and made again stays in its tree, and a secret's backup with it."""
+    a, b = pair(make)
+    put(a, "old.cfg", "x.cfg")
+    write(a.path(RULES), b".env\n*.cfg\n")
+    put(a, ".env")
+    for name in ".env", "old.cfg":
+        os.rename(a.path(name), a.path(name + "~"))
+        write(a.path(name), b"saved")
+        assert ignored(a, name) == ignored(a, name + "~") == (name == ".env")
+        os.unlink(a.path(name + "~"))
+    os.rename(a.path("x.cfg"), a.path(LOCAL))
+    assert arrive(a, b) == {"old.cfg"}
+
+
+def adopted(make):
+    """The rules of a directory that is adopted count for all of it."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    put(b, "shared", *(f"{k}.key" for k in range(30)))
+    write(b.path(RULES), b"*.key\n")
+    b.run("join", a.invite(), b.dir, "--adopt")
+    assert arrive(b, a) == {"shared"} and read(b.path("7.key")) == b"7.key"
 
 
 def others_go_on(make):
@@ -206,7 +266,10 @@ def others_go_on(make):
                             "gone/deep/x.o", "ours", "ours/sub", "ours/sub/x.o"}
     assert read(b.path("both.o")) == b"both.o" and "hides" in b.run("why", b.path("both.o"))
     os.unlink(b.path("both.o"))
-    assert read(b.path("both.o")) == b"theirs"
+    write(b.path("both.o"), b"saved")
+    assert ignored(b, "both.o")
+    os.unlink(b.path("both.o"))
+    eventually(lambda: "both.o" in os.listdir(b.dir) and read(b.path("both.o")) == b"theirs", what="theirs")
     subprocess.check_call("echo 1 > again && echo 2 > more && test -e x.o -a -e again", shell=True, cwd=b.path("gone/deep"))
     assert sorted(os.listdir(b.path("gone/deep"))) == ["again", "more", "x.o"]
     assert {"gone/deep/again", "gone/deep/more", "ours/sub"} <= arrive(b, a)
@@ -293,5 +356,5 @@ def like_any_directory(make):
 
 
 if __name__ == "__main__":
-    run(stays_here, as_git_has_it, saved_by_renaming, others_go_on, rules_are_contents, room_comes_back,
-        like_any_directory)
+    run(stays_here, as_git_has_it, saved_by_renaming, still_the_same_file, saved_as_vim_does, adopted,
+        others_go_on, rules_are_contents, room_comes_back, like_any_directory)
