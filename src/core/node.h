@@ -186,7 +186,8 @@ bool node_is_written(struct node *n, struct inode_id inode);
 bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1]);
 struct device_id node_author_device(struct node *n, uint64_t inc); /* zeros: unknown */
 bool node_lacks_key(const struct node *n); /* for bundles that have come */
-/* How many bytes of contents that are known by their manifest are here; ERR_DAMAGED. */
+/* How many bytes of contents that are known by their manifest are here, of many gigabytes an
+ * estimate; ERR_DAMAGED. */
 enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret) MUST_USE;
 /* mapping_names() and mapping_pieces().  The first: ERR_NOENT at the end; ERR_DAMAGED. */
 enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to) MUST_USE;
@@ -255,11 +256,8 @@ struct node_keeping { /* of the folder */
 	uint64_t evicted; /* bytes, since the start */
 };
 void node_keeping(struct node *n, struct node_keeping *ret);
-/* How much of a file's bytes is here; of many gigabytes an estimate.  ERR_NOENT. */
-
-enum err node_residency(struct node *n, struct inode_id inode, uint64_t *local,
-			uint64_t *size) MUST_USE;
-/* The same of a version, exactly, a little in each call.  ERR_AGAIN: ask again; ERR_DAMAGED. */
+/* How many bytes of a version are here, a little in each call.  ERR_AGAIN: ask again; ERR_DAMAGED.
+ */
 enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c) MUST_USE;
 /* Why a read of inode last failed; false if none did since start. */
 bool node_last_failure(struct node *n, struct inode_id inode, enum err *e, int64_t *wall_ms);

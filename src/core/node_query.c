@@ -248,22 +248,6 @@ enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_
 					     : mapping_count(n->kv, &m, COUNT_LOOKS, c);
 }
 
-enum err node_residency(struct node *n, struct inode_id inode, uint64_t *local, uint64_t *size)
-{
-	struct node_stat st;
-	enum err e = content_stat(n->content, inode, 0, &st);
-
-	if (e)
-		return e;
-	*size = st.size;
-	*local = 0;
-	if (!st.a.content.len) {
-		*local = st.size;
-		return ERR_OK;
-	}
-	return node_local_bytes(n, st.a.content, local);
-}
-
 enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret)
 {
 	struct manifest m;

@@ -347,9 +347,9 @@ void attrs_removexattr(fuse_req_t req, fuse_ino_t nodeid, const char *name)
 		set_xattr(req, nodeid, &ev, 0);
 }
 
-static const char *state_of(struct node *n, const struct known *k, const struct node_stat *s)
+static const char *state_of(struct node *n, const struct known *k, const struct node_stat *s,
+			    const struct host_residency *here)
 {
-	uint64_t local, size;
 	struct shown shown;
 
 	if (!view_find(node_view(n), k->inode, &shown) &&
@@ -363,17 +363,31 @@ static const char *state_of(struct node *n, const struct known *k, const struct 
 	struct node_stat now; /* what s borrows has gone */
 	if (!node_stat(n, k->inode, 0, &now) && node_damaged(n, now.a.content, &off) == ERR_DAMAGED)
 		return "damaged";
-	if (node_residency(n, k->inode, &local, &size) || local == size)
-		return "local";
-	return local == 0 ? "remote" : "partial";
+	return here->local == here->size ? "local" : here->local == 0 ? "remote" : "partial";
+}
+
+struct own_value {
+	struct host_residency here; /* for the names that need it */
+	char text[OWN_TEXT];
+};
+
+static void count_here(struct mount *m, const struct known *k, const char *name,
+		       struct host_residency *ret)
+{
+	const bool needed = strcmp(name, OWN_PREFIX "state") == 0 ||
+			    strcmp(name, OWN_PREFIX "progress") == 0 ||
+			    strcmp(name, OWN_PREFIX "local_bytes") == 0;
+
+	if (!needed || host_residency(trees_host(m->trees, k->inode), k->inode, 0, ret))
+		*ret = (struct host_residency){0, 0};
 }
 
 /* The text of a name of ours; under the host's lock. */
 static enum err own_xattr(struct mount *m, const struct known *k, const char *name,
-			  struct bytes *ret, char buf[OWN_TEXT])
+			  struct bytes *ret, struct own_value *v)
 {
 	struct node *n = trees_node(m->trees, k->inode);
-	uint64_t local = 0, size = 0;
+	char *buf = v->text;
 	struct node_stat s;
 
 	enum err e = node_stat(n, k->inode, 0, &s);
@@ -382,18 +396,14 @@ static enum err own_xattr(struct mount *m, const struct known *k, const char *na
 	if (strcmp(name, OWN_PREFIX "state") == 0) {
 		(void)snprintf(buf, OWN_TEXT, "%s",
 			       trees_is_private(m->trees, k->inode) ? "ignored"
-								    : state_of(n, k, &s));
+								    : state_of(n, k, &s, &v->here));
 	} else if (strcmp(name, OWN_PREFIX "local_bytes") == 0) {
-		if (s.a.type == TYPE_FILE && node_residency(n, k->inode, &local, &size))
-			local = 0;
-		(void)snprintf(buf, OWN_TEXT, "%" PRIu64, local);
+		(void)snprintf(buf, OWN_TEXT, "%" PRIu64, v->here.local);
 	} else if (strcmp(name, OWN_PREFIX "version") == 0) {
 		(void)snprintf(buf, OWN_TEXT, "%016" PRIx64 "-%" PRIu64, s.a.version.inc,
 			       s.a.version.op);
 	} else if (strcmp(name, OWN_PREFIX "progress") == 0) {
-		if (s.a.type == TYPE_FILE && node_residency(n, k->inode, &local, &size))
-			local = size = 0;
-		(void)snprintf(buf, OWN_TEXT, "%" PRIu64 "/%" PRIu64, local, size);
+		(void)snprintf(buf, OWN_TEXT, "%" PRIu64 "/%" PRIu64, v->here.local, v->here.size);
 	} else if (strcmp(name, OWN_PREFIX "author") == 0 && s.a.version.inc) {
 		(void)node_author(n, s.a.version.inc, buf);
 	} else if (strcmp(name, OWN_PREFIX "holders") == 0) {
@@ -417,16 +427,17 @@ void attrs_getxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, size_t 
 	struct mount *m = fuse_req_userdata(req);
 	struct bytes value = {NULL, 0};
 	uint8_t *copy = NULL;
-	char text[OWN_TEXT];
+	struct own_value own;
 	struct known k = {0};
 
 	enum err e = namespace_ok(m, name);
 	if (!e)
 		e = answer_node(m, nodeid, &k);
 	if (!e) {
+		count_here(m, &k, name, &own.here);
 		trees_lock(m->trees);
 		if (has_prefix(name, OWN_PREFIX))
-			e = own_xattr(m, &k, name, &value, text);
+			e = own_xattr(m, &k, name, &value, &own);
 		else
 			e = view_xattr(trees_view(m->trees, k.inode), k.inode, bytes_text(name),
 				       &value);

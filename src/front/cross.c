@@ -333,13 +333,9 @@ static enum err list_entries(const struct crossing *c, struct crossing **last, u
 
 static bool is_all_here(const struct crossing *c)
 {
-	uint64_t local = 0, size = 0;
+	struct host_residency r;
 
-	host_lock(c->from.host);
-	const bool is = !node_residency(host_node(c->from.host), c->from.inode, &local, &size) &&
-			local == size;
-	host_unlock(c->from.host);
-	return is;
+	return !host_residency(c->from.host, c->from.inode, 0, &r) && r.local == r.size;
 }
 
 /* All below top, each behind its directory.  ERR_XDEV: they cannot go over. */

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* survey.c - see survey.h */
 #include "prog/survey.h"
-#include "core/mapping.h"
 #include "prog/tell.h"
 #include "sys/clock.h"
-
-#define FILE_STEPS_MAX 16384 /* at one file: a member can make one of more chunks than exist */
 
 struct surveying {
 	struct host *h;
@@ -26,7 +23,7 @@ static bool is_damaged(struct host *h, struct inode_id inode)
 	enum err e = ERR_AGAIN;
 	uint64_t off = 0;
 
-	for (uint32_t k = 0; e == ERR_AGAIN && k < FILE_STEPS_MAX; k++) {
+	for (uint32_t k = 0; e == ERR_AGAIN && k < HOST_FILE_STEPS_MAX; k++) {
 		host_lock(h);
 		e = node_stat(host_node(h), inode, 0, &st);
 		e = e ? e : node_damaged(host_node(h), st.a.content, &off);
@@ -38,28 +35,6 @@ static bool is_damaged(struct host *h, struct inode_id inode)
 static bool is_late(const struct survey *s)
 {
 	return s->until_usec && clock_usec() > s->until_usec;
-}
-
-/* What there was no time to look at counts as absent. */
-static enum err count_local(struct surveying *v, struct inode_id inode, uint64_t *local,
-			    uint64_t *size)
-{
-	struct mapping_count c = {0, 0};
-	struct node_stat st = {.size = 0};
-	enum err e = ERR_AGAIN;
-
-	for (uint32_t k = 0; e == ERR_AGAIN && k < FILE_STEPS_MAX && !(k && is_late(v->s)); k++) {
-		host_lock(v->h);
-		e = node_stat(host_node(v->h), inode, 0, &st);
-		if (!e && st.a.content.len)
-			e = node_count_local(host_node(v->h), st.a.content, &c);
-		else
-			c.here = st.size;
-		host_unlock(v->h);
-	}
-	*size = st.size;
-	*local = MIN(c.here, st.size);
-	return e == ERR_AGAIN ? ERR_OK : e;
 }
 
 static void note_damaged(struct survey *s, const char *path)
@@ -77,10 +52,12 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 {
 	struct survey *s = v->s;
 	struct node_holding h;
-	uint64_t local = 0, size = 0;
+	struct host_residency r;
 
-	if (count_local(v, shown, &local, &size)) /* it has gone meanwhile */
+	if (host_residency(v->h, shown, s->until_usec, &r)) /* it has gone meanwhile */
 		return;
+	const uint64_t local = r.local, size = r.size;
+
 	host_lock(v->h);
 	node_holding(host_node(v->h), file, &h);
 	host_unlock(v->h);

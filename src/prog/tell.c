@@ -476,7 +476,7 @@ static bool look(void *arg, struct node *n, const struct conflict *c)
 struct about {
 	struct shown s;
 	struct node_stat st;
-	uint64_t local, size;
+	struct host_residency here;
 	bool failed;
 	enum err failure;
 	int64_t failed_ms;
@@ -493,20 +493,20 @@ static enum err about(struct folder *f, const char *rest, struct about *a)
 
 	if (!e)
 		e = node_stat(n, a->s.id, 0, &a->st);
-	if (!e && a->s.type == TYPE_FILE) {
-		e = node_residency(n, a->s.id, &a->local, &a->size);
+	if (!e)
 		a->failed = node_last_failure(n, a->s.id, &a->failure, &a->failed_ms);
-	}
 	host_unlock(f->host);
+	if (!e && a->s.type == TYPE_FILE)
+		e = host_residency(f->host, a->s.id, 0, &a->here);
 	a->conflict.only = &a->s;
 	return e ? e : host_conflicts(f->host, look, &a->conflict);
 }
 
 static const char *state_of(const struct about *a)
 {
-	if (a->s.type != TYPE_FILE || a->local >= a->size)
+	if (a->s.type != TYPE_FILE || a->here.local >= a->here.size)
 		return "local";
-	return a->local == 0 ? "remote" : "partial";
+	return a->here.local == 0 ? "remote" : "partial";
 }
 
 const char *tell_type(enum inode_type t)
@@ -533,12 +533,12 @@ enum exits tell_path(struct daemon *d, const char *path, json_t **ret, struct fo
 		(void)json_object_set_new(o, "folder", tell_text(f->name));
 		(void)json_object_set_new(o, "type", json_string(tell_type(a.s.type)));
 		(void)json_object_set_new(o, "state", json_string(state_of(&a)));
-		(void)json_object_set_new(o, "size", number(a.size));
-		(void)json_object_set_new(o, "local", number(a.local));
+		(void)json_object_set_new(o, "size", number(a.here.size));
+		(void)json_object_set_new(o, "local", number(a.here.local));
 		(void)json_object_set_new(o, "conflict", json_boolean(a.conflict.seen));
 		(void)json_object_set_new(o, "conflict_copy", json_boolean(a.s.kind == SHOWN_COPY));
 	}
-	if (!e && a.failed && a.local < a.size) { /* a later read found the rest */
+	if (!e && a.failed && a.here.local < a.here.size) { /* a later read found the rest */
 		(void)json_object_set_new(o, "last_failure", json_string(err_text(a.failure)));
 		(void)json_object_set_new(o, "last_failure_ms", json_integer(a.failed_ms));
 	}

@@ -12,6 +12,7 @@
  *     again; the next start replays
  * I3  while the view is made again (hoststart_rebuild()) nobody else steps or looks
  */
+#include "core/mapping.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
 #include "sys/host_impl.h"
@@ -595,6 +596,30 @@ enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at)
 		host_unlock(h);
 	} while (e == ERR_AGAIN);
 	return e;
+}
+
+enum err host_residency(struct host *h, struct inode_id inode, uint64_t until_usec,
+			struct host_residency *ret)
+{
+	struct mapping_count c = {0, 0};
+	struct node_stat st = {.size = 0};
+	enum err e = ERR_AGAIN;
+
+	host_lock(h);
+	for (uint32_t k = 0; e == ERR_AGAIN && k < HOST_FILE_STEPS_MAX; k++) {
+		if (k && until_usec && clock_usec() > until_usec)
+			break;
+		if (k)
+			host_yield(h);
+		e = node_stat(h->node, inode, 0, &st);
+		if (!e && st.a.content.len)
+			e = node_count_local(h->node, st.a.content, &c);
+		else
+			c.here = st.size;
+	}
+	host_unlock(h);
+	*ret = (struct host_residency){MIN(c.here, st.size), st.size};
+	return e == ERR_AGAIN ? ERR_OK : e;
 }
 
 /* ---- the end ---- */

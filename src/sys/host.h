@@ -152,6 +152,16 @@ enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, ui
 		   bool polite, uint8_t *buf, uint32_t *done) MUST_USE;
 /* node_seek() from *at on, until it is done; without the lock. */
 enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at) MUST_USE;
+/* How many bytes of a file are here, and its size; without the lock, which is taken for a little at
+ * a time.  What is not looked at by until_usec (monotonic; 0: never) counts as absent.  ERR_NOENT,
+ * ERR_DAMAGED. */
+#define HOST_FILE_STEPS_MAX 16384 /* at one file: a member can make one of more chunks than exist  \
+				   */
+struct host_residency {
+	uint64_t local, size;
+};
+enum err host_residency(struct host *h, struct inode_id inode, uint64_t until_usec,
+			struct host_residency *ret) MUST_USE;
 enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group commit */
 enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
 

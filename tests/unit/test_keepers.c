@@ -34,9 +34,11 @@ static struct inode_id put(struct side *s, const char *name, uint8_t first, uint
 
 static uint64_t chunks_here(struct side *s, struct inode_id file)
 {
-	uint64_t local, size;
+	struct node_stat st;
+	uint64_t local;
 
-	assert_int_equal(node_residency(s->node, file, &local, &size), ERR_OK);
+	assert_int_equal(node_stat(s->node, file, 0, &st), ERR_OK);
+	assert_int_equal(node_local_bytes(s->node, st.a.content, &local), ERR_OK);
 	return local / PAIR_CHUNK;
 }
 
