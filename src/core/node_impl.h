@@ -31,6 +31,7 @@ struct node_keep { /* node_keep.c */
 	uint64_t pins, damaged; /* rows */
 	bool keeps; /* this device does */
 	bool no_room;
+	bool united; /* directories were met that are shown as one: pins may have to follow */
 	const struct vector *promised; /* what was applied then; owned */
 };
 struct node {

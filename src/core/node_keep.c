@@ -164,6 +164,46 @@ static enum err add_pinned(void *node, struct bytes key, struct bytes value)
 			   : duty_add(n->keep.duties[DUTY_PINS], id);
 }
 
+/* For the duty, which hears of each directory that is made or moved. */
+static bool covers_pinned(void *node, struct inode_id id)
+{
+	struct node *n = node;
+	struct inode_id other;
+
+	n->keep.united |= holding_part(n->view, id, 1, &other);
+	return is_pinned(n, id);
+}
+
+struct uniting {
+	struct node *n;
+	struct inode_id bare; /* is shown as one with a pinned directory, and has no pin */
+};
+
+static enum err find_bare(void *arg, struct bytes key, struct bytes value)
+{
+	struct uniting *u = arg;
+	struct rd r = {.at = key.at + 2, .end = key.at + key.len};
+	const struct inode_id id = ids_rd_key_inode(&r);
+
+	(void)value;
+	for (uint32_t k = 0;
+	     !rd_left(&r) && k < NODE_PARTS_MAX && holding_part(u->n->view, id, k, &u->bare); k++)
+		if (pin_of(u->n, u->bare) == HOLDING_SILENT)
+			return ERR_EXIST;
+	return ERR_OK;
+}
+
+/* One in a step. */
+static enum err pin_united(struct node *n)
+{
+	static const uint8_t rows[] = {TABLE_STATE, 'p'};
+	struct uniting u = {.n = n};
+	const enum err e = n->keep.united ? kv_each(n->kv, BYTES_OF(rows), find_bare, &u) : ERR_OK;
+
+	n->keep.united = e == ERR_EXIST;
+	return e == ERR_EXIST ? pin(n, u.bare) : e;
+}
+
 /* ---- duties ---- */
 
 static bool is_kept(void *node, struct inode_id id)
@@ -207,7 +247,7 @@ bool node_keep_build(struct node *n)
 	for (; c.number < DUTIES; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
 		c.once = c.number == DUTY_ERRANDS;
-		c.covers = c.once ? NULL : c.number == DUTY_PINS ? is_pinned : is_kept;
+		c.covers = c.once ? NULL : c.number == DUTY_PINS ? covers_pinned : is_kept;
 		k->duties[c.number] = duty_new(&c);
 		all = all && k->duties[c.number];
 	}
@@ -325,6 +365,8 @@ enum err node_keep_tick(struct node *n)
 	for (size_t d = 0; d < DUTIES && !e; d++)
 		if (!k->no_room || d == DUTY_ERRANDS)
 			e = duty_work(k->duties[d], &n->step);
+	if (!e)
+		e = pin_united(n);
 	if (e || !promise_is_due(n))
 		return e;
 	keepers_promise(k->keepers, &p);
@@ -337,7 +379,7 @@ enum err node_keep_tick(struct node *n)
 uint64_t node_keep_deadline(const struct node *n)
 {
 	const struct node_keep *k = &n->keep;
-	uint64_t due = evict_is_busy(k->evict) || promise_is_due(n) ? 0 : UINT64_MAX;
+	uint64_t due = evict_is_busy(k->evict) || k->united || promise_is_due(n) ? 0 : UINT64_MAX;
 
 	for (size_t d = 0; d < DUTIES; d++)
 		if (!k->no_room || d == DUTY_ERRANDS)

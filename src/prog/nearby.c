@@ -89,7 +89,8 @@ static enum exits outcome(const char *command, const char *path, const json_t *o
 	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
 		return client_fail(EXIT_NOT_HERE,
 				   "%s: %" JSON_INTEGER_FORMAT
-				   " files are not all here: peerfs why tells who has them",
+				   " files are not all here: peerfs why tells who has them; if "
+				   "they are more than cache_size, pin them",
 				   path, files(o, "absent"));
 	if (strcmp(command, "evict") != 0)
 		return EXIT_DONE;

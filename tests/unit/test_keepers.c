@@ -122,6 +122,27 @@ static void test_a_subtree_and_its_past(void **state)
 	pair_fini(&p);
 }
 
+static void test_a_pin_follows_a_union(void **state)
+{
+	struct inode_id ours, theirs;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	pair_unlink(&p);
+	assert_int_equal(pair_mkdir(&p.a, "d", &theirs), ERR_OK);
+	assert_int_equal(pair_mkdir(&p.b, "d", &ours), ERR_OK);
+	const struct inode_id f = put(&p.a, "f", 1, 2), beside = put(&p.a, "beside", 3, 4);
+	move(&p.a, "f", INODE_ROOT, theirs);
+	hold(&p.b, EV_PIN, ours, true);
+	calm(&p);
+	pair_link(&p);
+	calm(&p);
+	assert_int_equal(chunks_here(&p.b, f), 2);
+	assert_int_equal(chunks_here(&p.b, beside), 0);
+	pair_fini(&p);
+}
+
 /* A chunk stays if any file that has it must. */
 static void test_shared_chunks_are_spared(void **state)
 {
@@ -421,6 +442,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_two_keepers_stop_at_once),
 		cmocka_unit_test(test_a_subtree_and_its_past),
+		cmocka_unit_test(test_a_pin_follows_a_union),
 		cmocka_unit_test(test_shared_chunks_are_spared),
 		cmocka_unit_test(test_what_is_hidden_is_kept),
 		cmocka_unit_test(test_no_promise_without_all),
