@@ -8,7 +8,7 @@
  *
  * A want waits for the source that would give it soonest, also if that has no room now and a slower
  * one has; that gets what stands further back.  So large transfers are striped by speed, and a slow
- *source holds nothing up.
+ * source holds nothing up.
  *
  * Rarest first.  Devices that fetch for pins and keepers tell one another what they have got.  What
  * one of them offers is asked of it, and of a device that has everything only what nobody offers,
@@ -174,13 +174,14 @@ static void unask(struct fetch *f, struct want *w)
 	f->stirred = true;
 }
 
-/* One that had its turn does not wait for it again. */
+/* One that had its turn does not wait for it again; nor a node that is read ahead, or the line
+ * would be empty by the time that its chunks are known. */
 static void enqueue(struct fetch *f, struct want *w)
 {
-	const bool again = w->from;
+	const bool first = w->from || (w->class == FETCH_AHEAD && w->m.kind == SEAL_NODE);
 
 	unask(f, w);
-	list_join(&f->queue[w->class][is_empty(&w->offers)], w, again);
+	list_join(&f->queue[w->class][is_empty(&w->offers)], w, first);
 }
 
 static void remove_want(struct fetch *f, struct want *w)
@@ -319,6 +320,17 @@ static enum err add_want(struct fetch *f, const struct missing *m, enum fetch_cl
 	return ERR_OK;
 }
 
+/* A reader waits: it is late as soon as another would long have given it, behind all that it owes.
+ */
+static void hurry(struct fetch *f, struct want *w)
+{
+	for (const struct source *s = f->sources; s < f->sources + f->places; s++)
+		if (s->peer && s != w->from && !is_in(f, &w->refused, s) && !is_in(f, &w->late, s))
+			w->due = MIN(w->due, w->ask.at + FETCH_HURRY_USEC +
+						     3 * source_busy(s, w->m.stored));
+	f->late_at = MIN(f->late_at, w->due);
+}
+
 enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c,
 		    struct waiter waiter)
 {
@@ -332,6 +344,8 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 		if (!w->from) {
 			w->m.below = m->below;
 			enqueue(f, w);
+		} else if (c == FETCH_DEMAND) {
+			hurry(f, w);
 		}
 	}
 	return add_waiter(w, waiter);
@@ -379,6 +393,8 @@ static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct s
 	w->ranged = w->class == FETCH_DEMAND && w->m.below.len && !of->blind;
 	w->due = s->now + MIN(FETCH_LATE_USEC + 3 * delay, (uint64_t)FETCH_ASK_USEC);
 	f->late_at = MIN(f->late_at, w->due);
+	if (w->class == FETCH_DEMAND)
+		hurry(f, w);
 	pace_spend(&f->pace[of->class], w->m.stored, s->now);
 	list_join(&f->asked, w, false);
 }
@@ -517,10 +533,10 @@ static struct source *choose(struct fetch *f, const struct want *w, uint64_t now
 			continue;
 		const unsigned d = doubt(f, w, s, now);
 		const uint64_t free_at = f->pace[s->class].free_usec;
-		const uint64_t t =
-			source_delay(s, w->m.stored, urgent) + free_at - MIN(free_at, now);
+		uint64_t t = source_delay(s, w->m.stored, urgent) + free_at - MIN(free_at, now);
 		if (d == 1 && !s->debt && now >= s->asked_at + SOURCE_STALLS_USEC && free_at <= now)
 			idle = s;
+		t += urgent && !s->measured ? FETCH_HURRY_USEC : 0; /* no reader is to find out */
 		if (d > least || (d == least && t >= *delay))
 			continue;
 		best = s;

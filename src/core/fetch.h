@@ -13,6 +13,8 @@
 #include "core/step.h"
 
 #define FETCH_LATE_USEC (250u * 1000) /* and thrice what it should take: another is asked, too */
+#define FETCH_HURRY_USEC                                                                           \
+	(30u * 1000) /* likewise, and thrice what that other takes, once a reader waits */
 #define FETCH_ASK_USEC (10u * 1000 * 1000) /* silence that is a NO, unless a read waits */
 #define FETCH_WANTS_MAX 65536
 

@@ -15,11 +15,19 @@ struct source source_of(uint64_t peer, enum pace_class c, bool blind, uint64_t n
 			       .asked_at = now};
 }
 
+static uint64_t behind(const struct source *s, uint64_t before, uint32_t bytes)
+{
+	return MAX(s->rtt, before * SECOND / s->rate) + bytes * SECOND / s->rate;
+}
+
 uint64_t source_delay(const struct source *s, uint32_t bytes, bool urgent)
 {
-	const uint64_t before = urgent ? s->urgent : s->debt + s->planned;
+	return behind(s, urgent ? s->urgent : s->debt + s->planned, bytes);
+}
 
-	return MAX(s->rtt, before * SECOND / s->rate) + bytes * SECOND / s->rate;
+uint64_t source_busy(const struct source *s, uint32_t bytes)
+{
+	return behind(s, s->debt, bytes);
 }
 
 bool source_has_room(const struct source *s, bool urgent)

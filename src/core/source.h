@@ -41,6 +41,7 @@ struct source_ask { /* one piece that it owes */
 struct source source_of(uint64_t peer, enum pace_class c, bool blind, uint64_t now);
 /* How long it would take for a piece of so many bytes, behind what it owes and is planned. */
 uint64_t source_delay(const struct source *s, uint32_t bytes, bool urgent);
+uint64_t source_busy(const struct source *s, uint32_t bytes); /* likewise, behind what it owes */
 bool source_has_room(const struct source *s, bool urgent);
 /* 0, unless it lately lacked something (1) or was late (2): whoever has less is asked first. */
 unsigned source_doubt(const struct source *s, uint64_t now);

@@ -230,6 +230,58 @@ static void test_a_slow_source_costs_nothing(void **state)
 	}
 }
 
+static void want(struct device *d, uint32_t piece, uint8_t kind, enum fetch_class c)
+{
+	const struct missing m = {.name = name_of(piece), .kind = kind, .stored = PIECE};
+
+	assert_int_equal(fetch_want(d->f, &m, c, (struct waiter){WAITER_NONE, 0}), ERR_OK);
+}
+
+static bool is_expected(const struct device *d, uint64_t peer, uint32_t piece)
+{
+	const struct hash name = name_of(piece);
+	uint8_t kind;
+
+	return fetch_expects(d->f, peer, &name, &kind);
+}
+
+/* Whether it was asked for the reader, or ahead of it. */
+static void test_a_reader_waits_less(void **state)
+{
+	(void)state;
+	for (enum fetch_class c = FETCH_DEMAND; c <= FETCH_AHEAD; c++) {
+		struct swarm *w = swarm_new(0);
+		add(w, 1, 100, true)->dead = true;
+		(void)add(w, 200, 100, true);
+		struct device *d = add(w, 1000, 0, false);
+		begin(w, 2);
+		want(d, 0, SEAL_CHUNK, c);
+		pump(w, 2);
+		assert_true(is_expected(d, 1, 0) && !is_expected(d, 2, 0));
+		want(d, 0, SEAL_CHUNK, FETCH_DEMAND);
+		w->s.now = fetch_deadline(d->f);
+		assert_in_range(w->s.now, FETCH_HURRY_USEC, FETCH_LATE_USEC / 2);
+		pump(w, 2);
+		assert_true(is_expected(d, 2, 0));
+		swarm_free(w);
+	}
+}
+
+static void test_nodes_go_before_chunks(void **state)
+{
+	struct swarm *w = swarm_new(0);
+
+	(void)state;
+	(void)add(w, 200, 100, true);
+	struct device *d = add(w, 1000, 0, false);
+	begin(w, 1);
+	for (uint32_t k = 0; k <= 100; k++)
+		want(d, k, k < 100 ? SEAL_CHUNK : SEAL_NODE, FETCH_AHEAD);
+	pump(w, 1);
+	assert_true(is_expected(d, 1, 100) && !is_expected(d, 1, 99));
+	swarm_free(w);
+}
+
 static void test_receivers_feed_each_other(void **state)
 {
 	struct swarm *w = swarm_new(2048);
@@ -261,6 +313,8 @@ int main(void)
 		cmocka_unit_test(test_one_line_is_filled),
 		cmocka_unit_test(test_sources_add_up),
 		cmocka_unit_test(test_a_slow_source_costs_nothing),
+		cmocka_unit_test(test_a_reader_waits_less),
+		cmocka_unit_test(test_nodes_go_before_chunks),
 		cmocka_unit_test(test_receivers_feed_each_other),
 		cmocka_unit_test(test_a_limit_is_kept),
 	};
