@@ -33,6 +33,7 @@ struct want {
 	struct missing m;
 	enum fetch_class class;
 	struct source *from; /* NULL: queued */
+	const struct source *passed; /* over for being late: it has the question still */
 	struct source_ask ask;
 	bool ranged; /* it was asked with what is below it */
 	uint64_t due; /* then it is late */
@@ -324,10 +325,12 @@ static enum err add_want(struct fetch *f, const struct missing *m, enum fetch_cl
  */
 static void hurry(struct fetch *f, struct want *w)
 {
+	const uint64_t least = w->ask.at + w->from->rtt + FETCH_HURRY_USEC;
+
 	for (const struct source *s = f->sources; s < f->sources + f->places; s++)
-		if (s->peer && s != w->from && !is_in(f, &w->refused, s) && !is_in(f, &w->late, s))
-			w->due = MIN(w->due, w->ask.at + FETCH_HURRY_USEC +
-						     3 * source_busy(s, w->m.stored));
+		if (s->peer && s != w->from && !source_doubt(s, w->ask.at) &&
+		    !is_in(f, &w->refused, s) && !is_in(f, &w->late, s))
+			w->due = MIN(w->due, least + 3 * source_busy(s, w->m.stored));
 	f->late_at = MIN(f->late_at, w->due);
 }
 
@@ -601,7 +604,7 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 			continue;
 		}
 		mark_asked(f, s, w, to, delay);
-		e = add_name(s, a, w);
+		e = to == w->passed && is_in(f, &w->late, to) ? ERR_OK : add_name(s, a, w);
 		if (w->class >= FETCH_PIN && s->now < f->crowd_until && is_empty(&w->offers) &&
 		    l->count && ++f->run % RUN == 0) {
 			list_turn(l, (uint32_t)rng_below(s->rng, l->count));
@@ -628,6 +631,7 @@ static void late(struct fetch *f, struct step *s, struct want *w)
 
 	if (anybody(f, w, from, true) || (silent <= s->now && is_read(w))) {
 		source_late(from, &w->ask, s->now);
+		w->passed = silent <= s->now ? NULL : from;
 		set_in(f, &w->late, from, true);
 		enqueue(f, w);
 	} else if (silent <= s->now) {

@@ -267,6 +267,27 @@ static void test_a_reader_waits_less(void **state)
 	}
 }
 
+static void test_a_late_one_is_not_asked_twice(void **state)
+{
+	struct swarm *w = swarm_new(0);
+	const struct hash name = name_of(0);
+
+	(void)state;
+	struct device *holder = add(w, 1, 100, true);
+	add(w, 200, 100, true)->has[0] = false;
+	struct device *d = add(w, 1000, 0, false);
+	begin(w, 2);
+	want(d, 0, SEAL_CHUNK, FETCH_DEMAND);
+	pump(w, 2);
+	w->s.now = fetch_deadline(d->f);
+	pump(w, 2);
+	fetch_no(d->f, &w->s, 2, &name);
+	pump(w, 2);
+	assert_true(is_expected(d, 1, 0));
+	assert_int_equal(holder->sent, 1);
+	swarm_free(w);
+}
+
 static void test_nodes_go_before_chunks(void **state)
 {
 	struct swarm *w = swarm_new(0);
@@ -314,6 +335,7 @@ int main(void)
 		cmocka_unit_test(test_sources_add_up),
 		cmocka_unit_test(test_a_slow_source_costs_nothing),
 		cmocka_unit_test(test_a_reader_waits_less),
+		cmocka_unit_test(test_a_late_one_is_not_asked_twice),
 		cmocka_unit_test(test_nodes_go_before_chunks),
 		cmocka_unit_test(test_receivers_feed_each_other),
 		cmocka_unit_test(test_a_limit_is_kept),
