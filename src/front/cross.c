@@ -29,6 +29,9 @@ struct crossing {
 	struct end from, to;
 	struct node_stat is; /* of the file; target is borrowed from the next */
 	struct crossing *next, *before; /* of those that end together */
+	struct crossing *top; /* the first of them */
+	struct ledger_entry *noted; /* of that: note_switch() */
+	bool stays, moved; /* it is to stay in its tree; it was renamed there */
 	const struct crossing *up; /* its directory, if that is one of them */
 	bool alone, done; /* alone: it is in a directory that goes over */
 	uint8_t name[NAME_BYTES_MAX]; /* then */
@@ -250,6 +253,14 @@ static enum err give_name(struct crossing *c)
 	return e;
 }
 
+/* From now on the request is not carried out again after a crash; both names stay then (I1). */
+static void note_switch(struct crossing *top)
+{
+	const struct ledger_entry e = {.kind = LEDGER_CROSS, .request = mount_request_number()};
+
+	top->noted = ledger_add(top->m->ledger, &e);
+}
+
 /* While no other request is in hand.  Each handle is opened anew first, as that can fail. */
 static enum err take_place(struct crossing *c)
 {
@@ -273,11 +284,18 @@ static enum err take_place(struct crossing *c)
 		(void)!host_release(c->to.host, c->to.file, c->left.at[opened]);
 	if (e)
 		wr_reset(&c->left);
-	else
-		nodes_replace(c->m->nodes, c->from.inode,
-			      &(struct nodes_file){c->to.inode, c->to.file});
 	c->done = !e;
 	return e;
+}
+
+/* All have their places: nothing can fail any more. */
+static void switch_nodes(struct crossing *top)
+{
+	note_switch(top);
+	for (const struct crossing *c = top; c; c = c->next)
+		if (c->done)
+			nodes_replace(c->m->nodes, c->from.inode,
+				      &(struct nodes_file){c->to.inode, c->to.file});
 }
 
 static enum err cross_file(struct crossing *c)
@@ -306,6 +324,20 @@ static enum err next_entry(struct mount *m, struct inode_id dir, struct shown *s
 	return e;
 }
 
+/* What is ignored for its own sake stays so, as it would in a shared directory. */
+static enum err look_below(struct crossing *c, struct inode_id inode, bool is_dir)
+{
+	const struct crossing *top = c->top;
+	struct ruling above, own = {.ignored = false};
+	const bool private = trees_host(c->m->trees, inode) != c->m->host;
+	enum err e = rules_judge(c->m->rules, top->old.parent, top->old.name, true, &above);
+
+	if (!e && !above.ignored)
+		e = rules_judge(c->m->rules, c->old.parent, c->old.name, is_dir, &own);
+	c->stays = private && (to_private(top) || own.ignored);
+	return e || c->stays ? e : look(c);
+}
+
 /* Those in c's directory join the list, behind *last. */
 static enum err list_entries(const struct crossing *c, struct crossing **last, uint32_t *count)
 {
@@ -317,6 +349,7 @@ static enum err list_entries(const struct crossing *c, struct crossing **last, u
 		if (!in)
 			return fail(*count > CROSS_ENTRIES_MAX ? ERR_XDEV : ERR_NOMEM);
 		*in = (struct crossing){.m = c->m,
+					.top = c->top,
 					.up = c,
 					.before = *last,
 					.alone = true,
@@ -324,7 +357,7 @@ static enum err list_entries(const struct crossing *c, struct crossing **last, u
 		memcpy(in->name, s.name, s.name_len);
 		in->old = in->at = (struct place){c->from.inode, {in->name, s.name_len}};
 		*last = (*last)->next = in;
-		e = look(in);
+		e = look_below(in, s.id, s.type == TYPE_DIR);
 		if (e)
 			return e;
 	}
@@ -373,20 +406,40 @@ static enum err make_dir(struct crossing *c)
 		e = route_step(c->m, &ev);
 	if (!e)
 		c->to = (struct end){trees_host(c->m->trees, ev.make.inode), ev.make.inode, 0};
+	c->done = !e;
+	return e;
+}
+
+static enum err rename_privately(struct mount *m, struct place from, struct place to)
+{
+	struct event ev = {.kind = EV_RENAME,
+			   .rename = {.from = from.name, .to = to.name, .flags = LOCAL_NOREPLACE}};
+
+	route_begin(m);
+	enum err e = route_dir(m, from.parent, true, &ev.rename.from_dir);
+	if (!e)
+		e = route_dir(m, to.parent, true, &ev.rename.to_dir);
+	if (!e)
+		e = host_step(trees_private(m->trees), &ev);
+	route_end(m, from.parent, from.name);
 	return e;
 }
 
 static enum err move_entry(struct crossing *c)
 {
+	struct ruling r = {.ignored = true};
+
 	if (c->up)
 		c->at.parent = c->up->to.inode;
 	if (c->is.a.type == TYPE_DIR)
 		return make_dir(c);
-	struct event ev = {
-		.kind = EV_RENAME,
-		.rename = {c->old.parent, c->at.parent, c->old.name, c->at.name, c->flags}};
-	const enum err e = route_step(c->m, &ev);
-	return e == ERR_XDEV ? cross_file(c) : e;
+	enum err e =
+		c->stays ? ERR_OK : rules_judge(c->m->rules, c->at.parent, c->at.name, false, &r);
+	if (e || (!c->stays && r.ignored == to_private(c)))
+		return e ? e : cross_file(c);
+	e = c->stays || r.ignored ? rename_privately(c->m, c->old, c->at) : fail(ERR_XDEV);
+	c->moved = !e;
+	return e;
 }
 
 static enum err cross_dir(struct crossing *top)
@@ -399,12 +452,6 @@ static enum err cross_dir(struct crossing *top)
 		e = move_entry(c);
 	for (c = top; c && !e; c = c->next)
 		e = c->is.a.type == TYPE_DIR ? copy_attrs(c) : ERR_OK;
-	for (c = top; c && !e; c = c->next) {
-		if (c->is.a.type != TYPE_DIR)
-			continue;
-		nodes_replace(c->m->nodes, c->from.inode, &(struct nodes_file){c->to.inode, 0});
-		c->done = true;
-	}
 	return e;
 }
 
@@ -417,21 +464,32 @@ static bool remove_name(const struct crossing *c, struct inode_id dir, struct by
 					   .name = {dir, name}});
 }
 
+/* While no other request has been in hand, and before switch_nodes(): the originals are as they
+ * were. */
+static void take_back(struct crossing *c)
+{
+	if (c->moved && rename_privately(c->m, c->at, c->old))
+		(void)nodes_name_due(c->m->nodes, c->old.parent, c->old.name, false);
+	if (!inode_none(c->to.inode))
+		(void)remove_name(c, c->at.parent, c->done ? c->at.name : bytes_text(c->interim));
+	for (size_t k = 0; k < c->left.len; k++)
+		(void)!host_release(c->to.host, c->to.file, c->left.at[k]);
+	wr_reset(&c->left);
+	c->done = false;
+}
+
 /* The file is closed after its name has gone: what was written to it is not published then. */
-static void end_crossing(struct crossing *c, bool durable, bool failed)
+static void end_crossing(struct crossing *c, bool durable)
 {
 	struct mount *m = c->m;
 	const bool gone = c->done && durable && c->old.name.len && is_as_it_was(c) &&
 			  remove_name(c, c->old.parent, c->old.name);
 
-	if (!c->done && !inode_none(c->to.inode) && c->is.a.type != TYPE_DIR)
-		(void)remove_name(c, c->at.parent, bytes_text(c->interim));
-	if ((failed || !gone) && c->old.name.len) { /* the kernel thinks otherwise */
+	if (c->done && !gone && c->old.name.len) /* the kernel thinks that it has */
 		(void)nodes_name_due(m->nodes, c->old.parent, c->old.name, false);
-		(void)nodes_name_due(m->nodes, c->at.parent, c->at.name, false);
-	}
-	const uint64_t nodeid = nodes_nodeid(m->nodes, c->done ? c->to.inode : c->from.inode);
-	if (nodeid && c->is.a.type == TYPE_DIR)
+	const uint64_t nodeid =
+		c->done && c->is.a.type == TYPE_DIR ? nodes_nodeid(m->nodes, c->to.inode) : 0;
+	if (nodeid)
 		lists_changed(m->lists, nodeid);
 	for (size_t k = 0; k < c->left.len; k++)
 		(void)!host_release(c->from.host, c->from.file, c->left.at[k]);
@@ -442,27 +500,32 @@ static void end_crossing(struct crossing *c, bool durable, bool failed)
 	wr_fini(&c->left);
 }
 
-static void end_all(struct crossing *top, bool failed)
+static struct crossing *last_of(struct crossing *c)
 {
-	struct crossing *c = top;
-	struct host *private = trees_private(top->m->trees);
-	const bool durable = !inode_none(top->to.inode) && !host_fsync(top->m->host) &&
-			     (!private || !host_fsync(private)); /* I1 */
-
 	while (c->next)
 		c = c->next;
-	for (struct crossing *before; c != top; c = before) {
+	return c;
+}
+
+static void end_all(struct crossing *top)
+{
+	struct host *private = trees_private(top->m->trees);
+	const bool durable = top->done && !host_fsync(top->m->host) &&
+			     (!private || !host_fsync(private)); /* I1 */
+
+	for (struct crossing *c = last_of(top), *before; c != top; c = before) {
 		before = c->before;
-		end_crossing(c, durable, failed);
+		end_crossing(c, durable);
 		free(c);
 	}
-	end_crossing(top, durable, failed);
+	end_crossing(top, durable);
 	notify_kick(top->m->notify);
 }
 
 enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *copy)
 {
-	struct crossing c = {.m = m, .flags = LOCAL_NOREPLACE};
+	struct crossing c = {.m = m, .top = &c, .flags = LOCAL_NOREPLACE};
+	struct ledger_entry *left = mount_left(m, LEDGER_CROSS);
 
 	if (ev->kind == EV_LINK) {
 		c.from.inode = ev->link.inode;
@@ -472,15 +535,28 @@ enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *co
 		c.at = (struct place){ev->rename.to_dir, ev->rename.to};
 		c.flags = ev->rename.flags;
 	}
+	if (left) { /* another copy would take the name from those who have this one open */
+		ledger_strike(m->ledger, left);
+		nodes_all_due(m->nodes);
+		notify_kick(m->notify);
+		return ERR_OK;
+	}
 	enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : look(&c);
 	if (e)
 		return e;
 	e = c.is.a.type == TYPE_DIR ? cross_dir(&c) : cross_file(&c);
+	if (!e)
+		switch_nodes(&c);
+	for (struct crossing *one = e ? last_of(&c) : NULL; one; one = one->before)
+		take_back(one);
+	if (e && c.old.name.len) /* an empty directory may have gone */
+		(void)nodes_name_due(m->nodes, c.at.parent, c.at.name, false);
 	mount_turn(m, TURN_SHARED);
 	if (!e) {
 		*copy = c.to.inode;
 		notify_attr_now(m->notify, nodes_nodeid(m->nodes, *copy));
 	}
-	end_all(&c, e);
+	end_all(&c);
+	ledger_strike(m->ledger, c.noted);
 	return e;
 }

@@ -32,7 +32,8 @@ enum ledger_kind {
 	LEDGER_FILE, /* open: number, nodeid, inode, flags, version, request */
 	LEDGER_DIR, /* open: number, nodeid, request; flags: whether the kernel caches it */
 	LEDGER_SWAP, /* request: a change of names under way; inode: at the first one before */
-	LEDGER_POKE /* number: its thread, as requests name it; nodeid: its process */
+	LEDGER_POKE, /* number: its thread, as requests name it; nodeid: its process */
+	LEDGER_CROSS /* request: nodes stand for its copies already (cross.c) */
 };
 enum { LEDGER_WRITE = 1, LEDGER_STALE = 2 }; /* flags of a file */
 struct ledger_entry {

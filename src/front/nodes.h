@@ -140,7 +140,8 @@ struct nodes_file { /* an inode, and the number by which it is open; 0: it has n
 	struct inode_id inode;
 	uint64_t file;
 };
-/* Appends a byte for each of its handles: whether it writes.  False: they are of another version.
+/* Appends a byte for each of its handles: whether it writes.  False: some handle, maybe of a
+ * detached node, is of another version.
  */
 bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to);
 /*

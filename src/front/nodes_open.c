@@ -127,6 +127,9 @@ bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to)
 		wr_u8(to, h->write);
 		same &= h->file == f->file;
 	}
+	for (size_t b = 0; t->detached && b < t->buckets; b++)
+		for (k = t->by_nodeid[b]; k; k = k->by_nodeid)
+			same &= !k->detached || !k->open || !inode_equal(k->inode, f->inode);
 	pthread_mutex_unlock(&t->lock);
 	return same;
 }

@@ -598,27 +598,41 @@ enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at)
 	return e;
 }
 
+/* *size: of the version, which what is written here may exceed. */
+static enum err count_on(struct host *h, struct inode_id inode, struct mapping_count *c,
+			 uint64_t *size, struct host_residency *ret)
+{
+	struct node_stat st;
+	struct manifest m = {.size = 0};
+	enum err e = node_stat(h->node, inode, 0, &st);
+
+	if (!e && st.a.content.len && manifest_decode(st.a.content, &m))
+		e = fail(ERR_DAMAGED);
+	if (e)
+		return e;
+	*size = m.size;
+	ret->size = st.size;
+	return m.size ? node_count_local(h->node, st.a.content, c) : ERR_OK;
+}
+
 enum err host_residency(struct host *h, struct inode_id inode, uint64_t until_usec,
 			struct host_residency *ret)
 {
 	struct mapping_count c = {0, 0};
-	struct node_stat st = {.size = 0};
-	enum err e = ERR_AGAIN;
+	uint64_t size = 0;
 
+	*ret = (struct host_residency){0, 0};
 	host_lock(h);
-	for (uint32_t k = 0; e == ERR_AGAIN && k < HOST_FILE_STEPS_MAX; k++) {
-		if (k && until_usec && clock_usec() > until_usec)
+	enum err e = count_on(h, inode, &c, &size, ret);
+
+	for (uint32_t k = 1; e == ERR_AGAIN && k < HOST_FILE_STEPS_MAX; k++) {
+		if (until_usec && clock_usec() > until_usec)
 			break;
-		if (k)
-			host_yield(h);
-		e = node_stat(h->node, inode, 0, &st);
-		if (!e && st.a.content.len)
-			e = node_count_local(h->node, st.a.content, &c);
-		else
-			c.here = st.size;
+		host_yield(h);
+		e = count_on(h, inode, &c, &size, ret);
 	}
 	host_unlock(h);
-	*ret = (struct host_residency){MIN(c.here, st.size), st.size};
+	ret->local = ret->size - MIN(size - MIN(c.here, size), ret->size);
 	return e == ERR_AGAIN ? ERR_OK : e;
 }
 

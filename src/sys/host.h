@@ -155,8 +155,7 @@ enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at) MUST_
 /* How many bytes of a file are here, and its size; without the lock, which is taken for a little at
  * a time.  What is not looked at by until_usec (monotonic; 0: never) counts as absent.  ERR_NOENT,
  * ERR_DAMAGED. */
-#define HOST_FILE_STEPS_MAX 16384 /* at one file: a member can make one of more chunks than exist  \
-				   */
+#define HOST_FILE_STEPS_MAX 16384 /* a member can make a file of more chunks than exist */
 struct host_residency {
 	uint64_t local, size;
 };

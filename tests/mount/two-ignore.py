@@ -174,7 +174,7 @@ def saved_by_renaming(make):
     eventually(lambda: read(b.path("1")) == read(b.path("2")) == read(a.path("1")), what="the contents")
 
     put(a, "d.tmp/f", "linked")
-    write(a.path("d.tmp/large"), bytes(33 * MIB))
+    write(a.path("d.tmp/large"), bytes(5 * MIB))
     os.link(a.path("linked"), a.path("too"))
     write(b.path("absent"), random.randbytes(MIB))
     b.run("wait", "--pushed", *WAIT)
@@ -220,6 +220,32 @@ def still_the_same_file(make):
         os.close(sub)
         held.write(b"!")
     assert read(one.path("back/sub/open")) == b"made/sub/open!"
+
+
+def all_or_nothing(make):
+    """Who writes into an older version keeps its directory from crossing, and nothing is half done."""
+    a, b = pair(make)
+    write(a.path(RULES), b"build/\n/app/secret\n*.o\n")
+    put(a, "d/a", "d/b.o", "d/c/c", "d/c/m", "app/secret", "app/x")
+    arrive(a, b)
+    with open(a.path("d/c/m"), "ab", buffering=0) as old, open(a.path("d/a"), "ab", buffering=0) as held:
+        old.write(b"mine")
+        write(b.path("d/c/m"), b"theirs")
+        os.rename(b.path("app"), b.path("app2"))
+        arrive(b, a)
+        assert error_of(os.rename, a.path("d"), a.path("build")) == errno.EXDEV
+        old.write(b"more")
+        held.write(b"!")
+    assert not os.path.exists(a.path("build")) and read(a.path("d/a")) == b"d/a!" and ignored(a, "d/b.o")
+    eventually(lambda: {b"theirs", b"d/c/mminemore"} <= {what for _, what in tree(a.path("d")).values()}, what="both")
+    os.rename(a.path("app"), a.path("app.old"))
+    assert ignored(a, "app.old/secret")
+    write(a.path("d/grown"), random.randbytes(MIB))
+    eventually(lambda: not a.status()["files_unsealed"], what="the seal")
+    with open(a.path("d/grown"), "ab", buffering=0) as grown:
+        grown.write(bytes(MIB))
+        assert a.about("d/grown")["local"] == 2 * MIB
+        os.rename(a.path("d"), a.path("build"))
 
 
 def saved_as_vim_does(make):
@@ -356,5 +382,5 @@ def like_any_directory(make):
 
 
 if __name__ == "__main__":
-    run(stays_here, as_git_has_it, saved_by_renaming, still_the_same_file, saved_as_vim_does, adopted,
-        others_go_on, rules_are_contents, room_comes_back, like_any_directory)
+    run(stays_here, as_git_has_it, saved_by_renaming, still_the_same_file, all_or_nothing,
+        saved_as_vim_does, adopted, others_go_on, rules_are_contents, room_comes_back, like_any_directory)
