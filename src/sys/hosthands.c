@@ -473,8 +473,12 @@ void hosthands_tell_missed(struct host *h)
 	if (!h->front_left)
 		h->missed = (struct wr){0};
 	(void)pthread_mutex_unlock(&h->small);
-	if (h->front_left || !w.len)
+	if (h->front_left)
 		return;
+	if (!w.len) {
+		wr_fini(&w);
+		return;
+	}
 	struct rd r = rd_of(wr_view(&w));
 
 	while (rd_left(&r)) {
