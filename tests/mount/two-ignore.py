@@ -310,10 +310,13 @@ def rules_are_contents(make):
     a.run("keep", a.dir, "all")
     eventually(lambda: read(b.status()["store"] + "/rules").endswith(b"first*\n"), what="the rules")
     b.run("umount", b.dir)
+    b.stop()
+    b.run("daemon", "start")  # it hears of changes, and nobody asks for contents
+    assert not b.status()["mount"]
     write(a.path(RULES), b"second*\n" + filler[::-1])
+    eventually(lambda: a.connected() == 1, what="the session")
     a.run("wait", "--pushed", *WAIT)
     a.stop()
-    b.stop()
     b.start()
     put(b, "first", "second")
     assert ignored(b, "first") and "an earlier one counts" in b.run("why", b.path("second"))
@@ -347,7 +350,10 @@ def room_comes_back(make):
 
 def like_any_directory(make):
     """Random calls side by side, over upgrades, do what they do elsewhere, or nothing but say EXDEV."""
-    one = alone(make, b"i*\n/*/a/b\n")
+    one = make("one")
+    one.run("config", "set", "device.confine", "no")  # a sanitizer reads its files anew at each upgrade
+    one.create()
+    write(one.path(RULES), b"i*\n/*/a/b\n")
 
     def append(path, _):
         with open(path, "ab") as f:
