@@ -588,6 +588,7 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 
 	for (struct want *w = l->first, *next; w && blocked < BLOCKED_MAX && !e; w = next) {
 		uint64_t delay = 0;
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): settle() takes it from the list. */
 		struct source *to = choose(f, w, s->now, &delay);
 		next = w->next;
 		if (!to) { /* the last who had not said NO has gone */
@@ -627,6 +628,8 @@ static bool is_read(const struct want *w)
 static void late(struct fetch *f, struct step *s, struct want *w)
 {
 	struct source *from = w->from;
+
+	assert(from); /* I3 */
 	const uint64_t silent = MAX(from->gave_at, w->ask.at) + FETCH_ASK_USEC;
 
 	if (anybody(f, w, from, true) || (silent <= s->now && is_read(w))) {

@@ -122,9 +122,8 @@ enum err files_create(const char *store, const struct local_db *l)
 }
 
 static const char *const entries[] = {
-	"local.db",    "local.db.new",   "journal", "data",      "packs",
-	"index",       "reserve",        "lock",    FILES_RULES, FILES_RULES ".new",
-	FILES_PRIVATE, FILES_PRIVATE_NEW};
+	"local.db", "local.db.new", "journal",   "data",      "packs",       "index",
+	"reserve",  "lock",         FILES_RULES, "rules.new", FILES_PRIVATE, FILES_PRIVATE_NEW};
 
 bool files_are_in(const char *store)
 {
