@@ -17,6 +17,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_beacon \
 	tests/fuzz/fuzz_pairing \
 	tests/fuzz/fuzz_typed \
+	tests/fuzz/fuzz_ignore \
 	tests/fuzz/fuzz_conf \
 	tests/fuzz/fuzz_scan \
 	tests/fuzz/fuzz_ctl \
@@ -103,6 +104,11 @@ tests_fuzz_fuzz_typed_SOURCES = tests/fuzz/fuzz_typed.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_typed_CPPFLAGS = $(FUZZ_CPPFLAGS)
 tests_fuzz_fuzz_typed_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_typed_LDADD = src/prog/when.$(OBJEXT) libfront.a $(CORE_LIBS)
+
+tests_fuzz_fuzz_ignore_SOURCES = tests/fuzz/fuzz_ignore.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_ignore_CPPFLAGS = $(FUZZ_CPPFLAGS)
+tests_fuzz_fuzz_ignore_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_ignore_LDADD = libfront.a $(CORE_LIBS)
 
 tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c $(FUZZ_SITE)
 tests_fuzz_fuzz_conf_CPPFLAGS = $(FUZZ_SLOW)

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MIT
+/* fuzz_ignore.c - ignore rules, which any writer can send: a path on the first line, then the rules
+ */
+#include "front/ignore.h"
+#include <assert.h>
+#include <stdlib.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	uint8_t path[256 + 2];
+	size_t len = 0;
+	struct ignore_match m, below;
+
+	for (; len < size && len < sizeof(path) - 3 && data[len] != '\n'; len++)
+		path[len] = data[len] == '/' ? 0 : data[len];
+	struct ignore *list = ignore_parse((struct bytes){data + len, size - len});
+
+	memcpy(path + len++, "\0x", 3);
+	assert(list);
+	const bool is = ignore_match(&list, 1, (struct bytes){path, len}, true, &m);
+	assert(is == (m.line && m.pattern.at[0] != '!'));
+	assert(!m.line || memmem(data, size, m.pattern.at, m.pattern.len));
+	if (is) /* nothing takes back what is below it */
+		assert(ignore_match(&list, 1, (struct bytes){path, len + 2}, false, &below) &&
+		       below.line == m.line);
+	ignore_free(list);
+	return 0;
+}
