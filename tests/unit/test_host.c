@@ -2,7 +2,10 @@
 /* test_host.c - who waits for a folder's lock, and what is told under it */
 #include "codec/manifest.h"
 #include "core/content.h"
+#include "core/notes.h"
+#include "sys/clock.h"
 #include "sys/host_impl.h"
+#include "sys/nets.h"
 #include "sys/rand.h"
 #include <ftw.h>
 #include <sched.h>
@@ -334,6 +337,79 @@ static void test_writers_keep_pace(void **state)
 	host_unlock(host);
 }
 
+static void put_noise(struct host *h)
+{
+	static uint8_t data[4 * CHUNK_BYTES_MIN];
+	struct event make = {.kind = EV_MAKE,
+			     .make = {.dir = INODE_ROOT,
+				      .name = bytes_text("noise"),
+				      .what.type = TYPE_FILE,
+				      .open = true,
+				      .write = true}};
+	struct event write = {.kind = EV_WRITE};
+
+	for (size_t k = 0; k < sizeof(data); k += 32)
+		rand_seed(data + k);
+	assert_int_equal(host_step(h, &make), ERR_OK);
+	assert_int_equal(host_data(h, BYTES_OF(data), &write), ERR_OK);
+	write.write.file = make.make.file;
+	assert_int_equal(host_step(h, &write), ERR_OK);
+	assert_int_equal(host_release(h, make.make.file, true), ERR_OK);
+	assert_true(host_settle(h, 60000));
+}
+
+/* Nobody asks for it, and nobody reads the file. */
+static void test_a_scrub_begins_when_it_is_due(void **state)
+{
+	const uint64_t until = clock_usec() + 60 * UINT64_C(1000000);
+	char store[sizeof(top) + 8], pack[sizeof(store) + 16];
+	struct host_config c = {.store = store, .device = host->c.device, .device_name = "tester"};
+	struct node_keeping k;
+	struct host *h;
+
+	(void)state;
+	(void)snprintf(store, sizeof(store), "%s/rot", top);
+	(void)snprintf(pack, sizeof(pack), "%s/packs/00000001", store);
+	assert_int_equal(host_found(store, c.device, "tester", "test"), ERR_OK);
+	assert_int_equal(host_open(&c, &h), ERR_OK);
+	put_noise(h);
+	FILE *f = fopen(pack, "r+e");
+	assert_true(f && fseek(f, 1000, SEEK_SET) == 0 && fputs("sixteen of rot..", f) >= 0 &&
+		    fclose(f) == 0);
+	host_set_policy(h, &(struct host_policy){.scrub_days = 1});
+	host_tick(h);
+	host_lock(h);
+	assert_true(!h->care.scrubbing && !h->care.scrub_usec);
+	assert_int_equal(notes_set_scrub(index_kv(h->index), &(struct notes_scrub){.ended_ms = 1}),
+			 ERR_OK);
+	host_unlock(h);
+	host_set_policy(h, &(struct host_policy){.scrub_days = 1});
+	for (; host_scrubbed_ms(h) == 1; (void)sched_yield()) {
+		assert_true(clock_usec() < until);
+		host_tick(h);
+	}
+	host_lock(h);
+	node_keeping(h->node, &k);
+	host_unlock(h);
+	assert_int_equal(k.damaged, 1);
+	host_close(h);
+}
+
+/* By that a peer is limited as one of the local network, or as another. */
+static void test_which_addresses_are_local(void **state)
+{
+	static const char *const near[] = {"10.0.0.1:1",    "172.16.0.1:1",  "172.31.255.255:1",
+					   "192.168.1.1:1", "169.254.0.1:1", "127.0.0.1:1",
+					   "[fd00::1]:1",   "[fe80::1%2]:1", "[::1]:1"};
+	static const char *const far[] = {"11.0.0.1:1",    "172.15.0.1:1", "172.32.0.1:1",
+					  "192.169.1.1:1", "192.0.2.1:1",  "[2001:db8::1]:1",
+					  "[fe00::1]:1",   "?:1",          ""};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(near); k++)
+		assert_true(nets_is_private(near[k]) && !nets_is_private(far[k]));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -343,6 +419,8 @@ int main(void)
 		cmocka_unit_test(test_nothing_is_missed_between_two_daemons),
 		cmocka_unit_test(test_writers_are_slowed),
 		cmocka_unit_test(test_writers_keep_pace),
+		cmocka_unit_test(test_a_scrub_begins_when_it_is_due),
+		cmocka_unit_test(test_which_addresses_are_local),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
