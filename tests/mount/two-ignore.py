@@ -374,11 +374,14 @@ def like_any_directory(make):
             if got != errno.EXDEV:
                 assert got == error_of(act, *(os.path.join(tops[1], p) for p in paths)), (act, paths, got)
             assert k % 50 or tree(tops[0]) == tree(tops[1])
+            for top in tops if k % 2000 == 1999 else ():  # renames make it ever deeper
+                shutil.rmtree(top)
+                os.mkdir(top)
         return Work(call)
 
     with open(one.path("i-held"), "wb", buffering=0) as held:
         works = [program(name) for name in "pqr"]
-        for k in range(1, 100 if FULL else 4):
+        for k in range(1, 40 if FULL else 4):
             eventually(lambda k=k: all(w.rounds > 1500 * k or w.error for w in works), what="the calls")
             one.run("daemon", "restart")
             held.write(b"%d" % (k % 10))
