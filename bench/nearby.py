@@ -17,6 +17,7 @@ import os
 import pathlib
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -440,6 +441,36 @@ def build(o, lab):
     ratio("warm", "native")
 
 
+def hang(o, lab):
+    """ls -lR, df, stat and a local read, while reads wait for a peer that is stopped and while none do"""
+    names = [lab.file(f"d/f{k:06d}", SMALL) for k in range(o.files)]
+    folder = lab.folder(lab.host())
+
+    def sample(case, mount):
+        for name, *command in (("ls", "ls", "-lR", mount), ("df", "df", mount),
+                               ("stat", "stat", "--cached=never", mount / names[0]),
+                               ("read", "dd", "status=none", "iflag=direct", f"if={mount}/near", "bs=1M")):
+            for _ in range(o.samples):
+                note(f"{name}-{case}", timed(lambda: subprocess.run(
+                    command, stdout=subprocess.DEVNULL, check=True)) * 1000, "ms")
+
+    with folder.readers(lab.host()) as (reader,), contextlib.ExitStack() as ends:
+        (reader.mount / "near").write_bytes(os.urandom(SMALL))
+        sample("calm", reader.mount)
+        pid = folder.source.status()["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        ends.callback(os.kill, pid, signal.SIGCONT)
+        for name in names:
+            threading.Thread(target=peek, args=(reader.mount / name, SMALL), daemon=True).start()
+        wait_for("the parked reads", lambda: reader.folder()["reads_waiting"] >= o.files)
+        sample("parked", reader.mount)
+        ends.close()
+        wait_for("their end", lambda: threading.active_count() == 1)
+    for name in "ls", "df", "stat", "read":
+        tell(f"{name}, the slowest, ms", max(VALUES[f"{name}-parked"]), "under 50")
+        ratio(f"{name}-parked", f"{name}-calm")
+
+
 def sleeps(pid):
     """How often each thread has gone to sleep, and so was woken."""
     found = collections.Counter()
@@ -515,6 +546,7 @@ FIGURES = {
     small: dict(rounds=3, files=10_000, sshfs_files=200, readers=16, delay=20, without=()),
     edit: dict(rounds=3, mib=2048, rate=1000, queue=20, without=()),
     build: dict(rounds=5, files=40, project=None, rate=1000, queue=20, delay=0.2),
+    hang: dict(files=1000, samples=20),
     idle: dict(files=1_000_000, peers=3, settle=60, seconds=300),
 }
 
