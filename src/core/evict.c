@@ -36,7 +36,7 @@ struct evict {
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version;
 	uint64_t off, file_looks;
-	bool sweeps; /* then LIST stands for the first two parts */
+	bool sweeps; /* evict_sweep(): LIST takes the place of CHOOSE and GATHER */
 	struct hash listed; /* the last piece */
 	uint64_t relied; /* content_relied() when it began */
 	struct map *doomed; /* names; NULL while idle */

@@ -27,20 +27,21 @@ struct end { /* the file, or its copy */
 struct crossing {
 	struct mount *m;
 	struct end from, to;
-	struct node_stat is; /* of the file; target is borrowed from the next */
-	struct crossing *next, *before; /* of those that end together */
-	struct crossing *top; /* the first of them */
-	struct ledger_entry *noted; /* of that: note_switch() */
-	bool stays, moved; /* it is to stay in its tree; it was renamed there */
-	const struct crossing *up; /* its directory, if that is one of them */
-	bool alone, done; /* alone: it is in a directory that goes over */
-	uint8_t name[NAME_BYTES_MAX]; /* then */
-	uint8_t target[SYMLINK_BYTES_MAX];
 	struct place at, old; /* the new name; the old one, of which name.len may be 0 */
-	unsigned flags;
+	unsigned flags; /* of the rename */
+	struct node_stat is; /* the original; what it borrows stands in target */
+	uint8_t target[SYMLINK_BYTES_MAX];
 	char interim[CROSS_NAME_TEXT];
 	uint32_t paged; /* before the copy */
-	struct wr left; /* of handles that went over: nodes_handles() */
+	struct wr left; /* its handles, which go over: nodes_handles() */
+	bool done; /* the copy has the new name */
+
+	/* A directory heads a list of all that is below it. */
+	struct crossing *top, *next, *before;
+	struct ledger_entry *noted; /* of top: note_switch() */
+	const struct crossing *up; /* the directory that it is in; NULL: it is top */
+	uint8_t name[NAME_BYTES_MAX]; /* there */
+	bool stays, moved; /* it is to stay in the private tree; it has been renamed in that */
 };
 
 void cross_any_name(char ret[CROSS_NAME_TEXT])
@@ -144,7 +145,7 @@ static enum err copy_part(const struct crossing *c, uint8_t *buf, uint64_t *off)
 			      false, buf, &len);
 		if (e == ERR_AGAIN || (!e && !len))
 			return fail(ERR_XDEV);
-		if (!c->alone)
+		if (!c->up)
 			(void)host_pace(c->to.host, len);
 		if (!e)
 			e = host_room(c->to.host, c->to.inode, len);
@@ -302,7 +303,7 @@ static enum err cross_file(struct crossing *c)
 {
 	enum err e = begin_copy(c);
 
-	if (!c->alone)
+	if (!c->up)
 		mount_turn(c->m, TURN_NONE);
 	if (!e && c->to.file)
 		e = copy_contents(c);
@@ -352,7 +353,7 @@ static enum err list_entries(const struct crossing *c, struct crossing **last, u
 					.top = c->top,
 					.up = c,
 					.before = *last,
-					.alone = true,
+
 					.flags = LOCAL_NOREPLACE};
 		memcpy(in->name, s.name, s.name_len);
 		in->old = in->at = (struct place){c->from.inode, {in->name, s.name_len}};
