@@ -547,7 +547,7 @@ FIGURES = {
     edit: dict(rounds=3, mib=2048, rate=1000, queue=20, without=()),
     build: dict(rounds=5, files=40, project=None, rate=1000, queue=20, delay=0.2),
     hang: dict(files=1000, samples=20),
-    idle: dict(files=1_000_000, peers=3, settle=60, seconds=300),
+    idle: dict(files=1_000_000, peers=3, settle=300, seconds=300),
 }
 
 
