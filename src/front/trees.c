@@ -234,6 +234,11 @@ static struct view *view_of(struct host *h)
 	return node_view(host_node(h));
 }
 
+static struct bytes name_of(const struct shown *s)
+{
+	return (struct bytes){s->name, s->name_len};
+}
+
 /* ---- twins ---- */
 
 enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to)
@@ -309,7 +314,7 @@ bool trees_has_whiteouts(const struct trees *t)
 
 static bool is_white(const struct trees *t, const struct shown *s)
 {
-	const struct bytes name = {s->name, s->name_len};
+	const struct bytes name = name_of(s);
 	bool is = inode_equal(s->at, INODE_ROOT) && bytes_equal(name, bytes_text(TREES_OWN_NAME));
 
 	if (!trees_has_whiteouts(t))
@@ -349,13 +354,6 @@ bool trees_is_white(struct trees *t, struct inode_id dir, struct bytes name)
 
 typedef enum err look_fn(struct view *v, struct inode_id dir, struct bytes name, struct shown *ret);
 
-static int by_name(const struct shown *a, const struct shown *b)
-{
-	const int c = memcmp(a->name, b->name, MIN(a->name_len, b->name_len));
-
-	return c ? c : a->name_len - b->name_len;
-}
-
 static enum err look_in_shared(struct trees *t, look_fn *look, struct inode_id dir,
 			       struct bytes name, struct shown *ret)
 {
@@ -364,8 +362,7 @@ static enum err look_in_shared(struct trees *t, look_fn *look, struct inode_id d
 	while (!e && is_white(t, ret)) {
 		const struct shown white = *ret;
 		e = look == view_lookup ? ERR_NOENT
-					: look(view_of(t->shared), dir,
-					       (struct bytes){white.name, white.name_len}, ret);
+					: look(view_of(t->shared), dir, name_of(&white), ret);
 	}
 	return e;
 }
@@ -388,7 +385,7 @@ static enum err look_in_both(struct trees *t, look_fn *look, struct inode_id dir
 	e = look_in_shared(t, look, in.shared, name, &shared);
 	if ((p && p != ERR_NOENT) || (e && e != ERR_NOENT) || (e && p))
 		return p && p != ERR_NOENT ? p : e;
-	const int order = p ? -1 : e ? 1 : by_name(&shared, &private);
+	const int order = p ? -1 : e ? 1 : bytes_compare(name_of(&shared), name_of(&private));
 	if (order < 0 || (order == 0 && shared.type == TYPE_DIR && private.type == TYPE_DIR)) {
 		*ret = shared;
 		return ERR_OK;
@@ -422,7 +419,7 @@ enum err trees_find(struct trees *t, struct inode_id id, uint32_t k, struct show
 	if (e || inode_none(in.shared))
 		return e;
 	const struct shown private = *ret;
-	return trees_lookup(t, private.at, (struct bytes){private.name, private.name_len}, ret);
+	return trees_lookup(t, private.at, name_of(&private), ret);
 }
 
 bool trees_is_itself(struct trees *t, struct inode_id dir)
