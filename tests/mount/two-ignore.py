@@ -273,6 +273,31 @@ def adopted(make):
     assert arrive(b, a) == {"shared"} and read(b.path("7.key")) == b"7.key"
 
 
+def when_it_cannot(make):
+    """Other rules stop an adoption; too long a list counts in part; a broken store is not passed over."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    write(a.path(RULES), b"first\n" + b"#\n" * 32768 + b"last\n")
+    put(a, "first", "last")
+    assert ignored(a, "first") and not ignored(a, "last") and b"only the first 65536" in read(a.log)
+    a.stop()  # which publishes all, so who joins has the rules
+    a.start()
+    put(b, "my.key")
+    write(b.path(RULES), b"*.key\n")
+    b.run("join", a.invite(), b.dir, "--adopt", code=None)
+    assert b.code and "other ignore rules" in b.error and "my.key" not in arrive(b, a)
+    local = a.status()["store"] + "/private/local.db"
+    a.run("umount", a.dir)
+    a.stop()
+    sound = read(local)
+    write(local, bytes(len(sound)))
+    a.run("mount", "docs", code=None)
+    assert a.code and b"which has what is ignored, cannot be opened" in read(a.log)
+    write(local, sound)
+    a.start()
+    assert read(a.path("first")) == b"first"
+
+
 def others_go_on(make):
     """Whatever others do to a directory, what is ignored in it stays, and in sight."""
     a, b = pair(make)
@@ -392,4 +417,5 @@ def like_any_directory(make):
 
 if __name__ == "__main__":
     run(stays_here, as_git_has_it, saved_by_renaming, still_the_same_file, all_or_nothing,
-        saved_as_vim_does, adopted, others_go_on, rules_are_contents, room_comes_back, like_any_directory)
+        saved_as_vim_does, adopted, when_it_cannot, others_go_on,
+        rules_are_contents, room_comes_back, like_any_directory)
