@@ -8,7 +8,8 @@
  * lookup to the last forget, with every name that leads there.  A file's node is there while it is
  * open or something is due; detached, it stays until the kernel forgets it, which it does at once
  * for all its lookups.  Names of files are kept only if they lead the kernel, or may, to something
- * else than the tree shows; and those that it was told are not there.
+ * else than the tree shows; and those that it was told are not there.  A file that a copy has taken
+ * the place of is counted from then on, from LOOKUPS_UNKNOWN (nodes_replace()).
  *
  * I1  every node but the root is counted and has lookups, or has open handles, names, or is due,
  *     or is an old version that the kernel has
