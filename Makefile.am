@@ -32,6 +32,7 @@ include src/core/Makefile.inc
 include src/sys/Makefile.inc
 include src/front/Makefile.inc
 include src/prog/Makefile.inc
+include src/cli/Makefile.inc
 include tests/unit/base.inc
 include tests/unit/codec.inc
 include tests/unit/core.inc
@@ -49,6 +50,13 @@ include tests/model/Makefile.inc
 include tests/mount/Makefile.inc
 include tests/stores/Makefile.inc
 include tests/mutate/Makefile.inc
+include mk/platform.inc
+include mk/values.inc
+include mk/mounts.inc
+include mk/adopt.inc
+include mk/members.inc
+include mk/status.inc
+include mk/progress.inc
 include scripts/Makefile.inc
 include man/Makefile.inc
 include bench/Makefile.inc

@@ -3,6 +3,8 @@ libcore_a_SOURCES += \
 	src/base/banned.h \
 	src/base/bytes.h \
 	src/base/err.c src/base/err.h \
+	src/base/escape.c src/base/escape.h \
+	src/base/format.c src/base/format.h \
 	src/base/hash.c src/base/hash.h \
 	src/base/ids.c src/base/ids.h \
 	src/base/map.c src/base/map.h \

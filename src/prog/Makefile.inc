@@ -12,7 +12,6 @@ peerfs_SOURCES = \
 	src/prog/nearby.c src/prog/nearby.h \
 	src/prog/offline.c src/prog/offline.h \
 	src/prog/pair.c src/prog/pair.h \
-	src/prog/peerfs.c \
 	src/prog/point.c src/prog/point.h \
 	src/prog/prompt.c src/prog/prompt.h \
 	src/prog/qr.h \

@@ -8,6 +8,7 @@
 #include "prog/client.h"
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "cli/output.h"
 #include "prog/letgo.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
@@ -28,71 +29,18 @@
 #define SOON_USEC 5000000
 #define LOOK_NS 5000000
 
-/* The length of the character that text begins with; 0: it is not UTF-8 (RFC 3629). */
-static size_t next_char(struct bytes text, uint32_t *ret)
-{
-	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-	const uint8_t first = text.at[0];
-	const size_t len = first < 0x80   ? 1
-			   : first < 0xc0 ? 0
-			   : first < 0xe0 ? 2
-			   : first < 0xf0 ? 3
-					  : 4;
-
-	if (len > text.len || first > 0xf4)
-		return 0;
-	*ret = len > 1 ? first & (0x7fu >> len) : first;
-	for (size_t k = 1; k < len; k++) {
-		if ((text.at[k] & 0xc0) != 0x80)
-			return 0;
-		*ret = *ret << 6 | (text.at[k] & 0x3fu);
-	}
-	return *ret < least[len] || *ret > 0x10ffff || (*ret & ~0x7ffu) == 0xd800 ? 0 : len;
-}
-
-static bool deceives(uint32_t c)
-{
-	static const uint32_t ranges[][2] = {
-		{0, 0x1f},        {0x7f, 0x9f},     {0xad, 0xad},
-		{0x61c, 0x61c},   {0x200b, 0x200f}, {0x2028, 0x202e},
-		{0x2060, 0x206f}, {0xfeff, 0xfeff}, {0xe0000, 0xe007f}};
-
-	for (size_t k = 0; k < ARRAY_LEN(ranges); k++)
-		if (c >= ranges[k][0] && c <= ranges[k][1])
-			return true;
-	return false;
-}
-
 void client_put(FILE *to, struct bytes text)
 {
-	while (text.len) {
-		uint32_t c = 0;
-		const size_t len = next_char(text, &c), taken = MAX(len, (size_t)1);
-
-		if (!len)
-			(void)fprintf(to, "\\x%02x", text.at[0]);
-		else if (deceives(c))
-			(void)fprintf(to, c > 0xffff ? "\\U%08x" : "\\u%04x", (unsigned)c);
-		else
-			(void)fwrite(text.at, 1, len, to);
-		text = (struct bytes){text.at + taken, text.len - taken};
-	}
+	output_escaped(to, text);
 }
 
 enum exits client_fail(enum exits code, const char *format, ...)
 {
-	char *text;
 	va_list args;
 
 	va_start(args, format);
-	if (vasprintf(&text, format, args) < 0)
-		text = NULL;
+	output_verror(code, format, args);
 	va_end(args);
-	(void)fflush(stdout);
-	(void)fputs("peerfs: ", stderr);
-	client_put(stderr, bytes_text(text ? text : "out of memory"));
-	(void)fputc('\n', stderr);
-	free(text);
 	return code;
 }
 

@@ -4,6 +4,7 @@
  *
  * Text comes from other devices, too: it goes through client_put().
  */
+#include "cli/output.h"
 #include "prog/show_impl.h"
 #include <ctype.h>
 #include <time.h>
@@ -69,8 +70,7 @@ void show_time_text(uint64_t ms, char ret[SHOW_TIME_TEXT])
 
 void show_json(const json_t *o)
 {
-	(void)json_dumpf(o, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-	(void)putchar('\n');
+	output_document(o);
 }
 
 /* What other devices changed and is not in the tree. */

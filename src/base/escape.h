@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* escape.h - make untrusted text safe to show in a terminal or a log */
+#ifndef ESCAPE_H
+#define ESCAPE_H
+
+#include "base/bytes.h"
+
+#define ESCAPE_CHAR_MAX 11 /* "\U000e0001" and a NUL */
+
+/*
+ * Remove the first character from *text, which must not be empty, and write its safe form to ret.
+ * Control, invisible and bidirectional characters become \u202e.  A byte that is not UTF-8 becomes
+ * \xff.  Returns the length of the string in ret.
+ */
+size_t escape_next(struct bytes *text, char ret[ESCAPE_CHAR_MAX]);
+
+/* Write the safe form of text to ret as a string.  Whatever does not fit in size bytes is dropped,
+ * at a character boundary.  Returns the length of the string. */
+size_t escape_text(struct bytes text, char *ret, size_t size);
+
+#endif

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: MIT
+peerfs_SOURCES += \
+	src/cli/cmd_config.c \
+	src/cli/cmd_contents.c \
+	src/cli/cmd_daemon.c \
+	src/cli/cmd_device.c \
+	src/cli/cmd_help.c \
+	src/cli/cmd_history.c \
+	src/cli/cmd_members.c \
+	src/cli/cmd_mount.c \
+	src/cli/cmd_share.c \
+	src/cli/cmd_status.c \
+	src/cli/cmd_store.c \
+	src/cli/command.c src/cli/command.h \
+	src/cli/commands.c src/cli/commands.h \
+	src/cli/confirm.c src/cli/confirm.h \
+	src/cli/dispatch.c src/cli/dispatch.h \
+	src/cli/families.h \
+	src/cli/fstab.c src/cli/fstab.h \
+	src/cli/help.c src/cli/help.h \
+	src/cli/locate.c src/cli/locate.h \
+	src/cli/main.c \
+	src/cli/mounting.c src/cli/mounting.h \
+	src/cli/output.c src/cli/output.h \
+	src/cli/progress.c src/cli/progress.h \
+	src/cli/request.c src/cli/request.h \
+	src/cli/suggest.c src/cli/suggest.h \
+	src/cli/terminal.c src/cli/terminal.h

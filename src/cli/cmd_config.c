@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: MIT
+/* cmd_config.c - the commands that read and change settings */
+#include "cli/families.h"
+#include "cli/output.h"
+#include "prog/settings.h"
+
+static enum exits run_config(const struct call *call)
+{
+	return settings_config(command_arg(call, 0), command_arg(call, 1));
+}
+
+static enum exits run_limit(const struct call *call)
+{
+	const char *const values[LIMITS] = {
+		[LIMIT_UP] = command_value(call, "up"),
+		[LIMIT_DOWN] = command_value(call, "down"),
+		[LIMIT_LAN_UP] = command_value(call, "lan-up"),
+		[LIMIT_LAN_DOWN] = command_value(call, "lan-down"),
+		[LIMIT_HOURS] = command_value(call, "hours"),
+	};
+
+	return settings_limit(command_arg(call, 0), values, output_is_json());
+}
+
+static enum exits run_pause(const struct call *call)
+{
+	return settings_pause(command_arg(call, 0), true, output_is_json());
+}
+
+static enum exits run_resume(const struct call *call)
+{
+	return settings_pause(command_arg(call, 0), false, output_is_json());
+}
+
+static const struct command_option limit_options[] = {
+	{"up", "RATE", "Limit uploads to devices outside the local network"},
+	{"down", "RATE", "Limit downloads from devices outside the local network"},
+	{"lan-up", "RATE", "Limit uploads in the local network"},
+	{"lan-down", "RATE", "Limit downloads in the local network"},
+	{"hours", "FROM-TO,...", "Apply the limits only during these hours"},
+	{0},
+};
+
+const struct command cmd_config_commands[] = {
+	{
+		.name = "config get",
+		.arguments = "KEY",
+		.summary = "Print a setting",
+		.example = "peerfs config get device.name",
+		.run = run_config,
+	},
+	{
+		.name = "config set",
+		.arguments = "KEY VALUE",
+		.summary = "Change a setting",
+		.details = "The keys are described in peerfs.conf(5).",
+		.example = "peerfs config set folder.docs.cache_size 20G",
+		.run = run_config,
+	},
+	{
+		.name = "config check",
+		.summary = "Check the configuration file",
+		.example = "peerfs config check",
+		.run = run_config,
+	},
+	{
+		.name = "limit",
+		.arguments = "[FOLDER]",
+		.summary = "Show or set bandwidth limits",
+		.example = "peerfs limit docs --up 500K --hours 8-18",
+		.options = limit_options,
+		.run = run_limit,
+	},
+	{
+		.name = "pause",
+		.arguments = "[FOLDER]",
+		.summary = "Stop talking to other devices",
+		.details = "Everything that is on this device stays usable.",
+		.example = "peerfs pause docs",
+		.run = run_pause,
+	},
+	{
+		.name = "resume",
+		.arguments = "[FOLDER]",
+		.summary = "Talk to other devices again",
+		.example = "peerfs resume docs",
+		.run = run_resume,
+	},
+	{0},
+};

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: MIT
+/* cmd_contents.c - the commands that decide which contents are on this device */
+#include "cli/families.h"
+#include "cli/output.h"
+#include "prog/nearby.h"
+
+static struct nearby request_of(const struct call *call)
+{
+	return (struct nearby){.paths = call->args, .count = call->count, .json = output_is_json()};
+}
+
+static enum exits run_each(const struct call *call)
+{
+	const struct nearby request = request_of(call);
+
+	return nearby_each(call->command->name, &request);
+}
+
+static enum exits run_du(const struct call *call)
+{
+	struct nearby request = request_of(call);
+
+	request.local = command_flag(call, "local");
+	return nearby_each("du", &request);
+}
+
+static enum exits run_keep(const struct call *call)
+{
+	const struct nearby request = request_of(call);
+
+	return nearby_keep(&request);
+}
+
+static enum exits run_copies(const struct call *call)
+{
+	const struct nearby request = request_of(call);
+
+	return nearby_copies(&request);
+}
+
+static enum exits run_wait(const struct call *call)
+{
+	struct nearby request = request_of(call);
+
+	request.pushed = command_flag(call, "pushed");
+	request.pulled = command_flag(call, "pulled");
+	request.copies = command_value(call, "copies");
+	request.timeout = command_value(call, "timeout");
+	return nearby_wait(&request);
+}
+
+static const struct command_option du_options[] = {
+	{"local", NULL, "Show how much is on this device"},
+	{0},
+};
+
+static const struct command_option wait_options[] = {
+	{"pushed", NULL, "Wait until another member has this device's changes (the default)"},
+	{"pulled", NULL,
+	 "Wait until this device has the others' changes, and all that it pins or "
+	 "keeps"},
+	{"copies", "N", "Wait until N other keepers have the contents on disk"},
+	{"timeout", "DURATION", "Give up after this time, with exit code 7"},
+	{0},
+};
+
+const struct command cmd_contents_commands[] = {
+	{
+		.name = "du",
+		.arguments = "[PATH...]",
+		.summary = "Show the size of the files below a path",
+		.example = "peerfs du --local ~/Documents",
+		.options = du_options,
+		.accepts_bytes = true,
+		.run = run_du,
+	},
+	{
+		.name = "fetch",
+		.arguments = "PATH...",
+		.summary = "Download contents now and wait for them",
+		.example = "peerfs fetch ~/Documents/trip",
+		.accepts_bytes = true,
+		.run = run_each,
+	},
+	{
+		.name = "pin",
+		.arguments = "PATH...",
+		.summary = "Always have contents on this device",
+		.details = "A pinned directory also covers files that arrive later.",
+		.example = "peerfs pin ~/Documents/thesis",
+		.accepts_bytes = true,
+		.run = run_each,
+	},
+	{
+		.name = "unpin",
+		.arguments = "PATH...",
+		.summary = "Allow pinned contents to be evicted again",
+		.example = "peerfs unpin ~/Documents/thesis",
+		.accepts_bytes = true,
+		.run = run_each,
+	},
+	{
+		.name = "evict",
+		.arguments = "PATH...",
+		.summary = "Free the space of contents that keepers have",
+		.details = "The files stay visible, and are downloaded again when they are read.",
+		.example = "peerfs evict ~/Documents/videos",
+		.accepts_bytes = true,
+		.run = run_each,
+	},
+	{
+		.name = "keep",
+		.arguments = "PATH all|none",
+		.summary = "Make this device a keeper, or stop being one",
+		.details =
+			"A keeper downloads everything below PATH. Other devices rely on its copy "
+			"when they evict their own.",
+		.example = "peerfs keep docs all",
+		.accepts_bytes = true,
+		.run = run_keep,
+	},
+	{
+		.name = "copies",
+		.arguments = "PATH N",
+		.summary = "Set how many keepers must have evicted contents",
+		.details = "The number applies to the whole folder.",
+		.example = "peerfs copies docs 2",
+		.accepts_bytes = true,
+		.run = run_copies,
+	},
+	{
+		.name = "wait",
+		.arguments = "[PATH]",
+		.summary = "Wait until changes have reached other devices",
+		.example = "peerfs wait docs --copies 1 --timeout 10m",
+		.options = wait_options,
+		.accepts_bytes = true,
+		.run = run_wait,
+	},
+	{0},
+};

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+/* cmd_history.c - the commands for conflicts and earlier versions */
+#include "cli/families.h"
+#include "cli/output.h"
+#include "cli/request.h"
+#include "prog/client.h"
+#include "prog/show.h"
+#include "prog/undo.h"
+
+static enum exits run_conflicts(const struct call *call)
+{
+	(void)call;
+	return request_and_print("conflicts", NULL, show_conflicts);
+}
+
+static enum exits run_resolve(const struct call *call)
+{
+	const char *keep = command_value(call, "keep");
+	enum exits x;
+
+	if (!keep)
+		return command_misuse(call->command, "missing option --keep");
+	json_t *paths = json_array(), *answer;
+
+	for (int i = 0; i < call->count; i++) {
+		char *path = client_entry(call->args[i], &x);
+
+		if (!path) {
+			json_decref(paths);
+			return x;
+		}
+		(void)json_array_append_new(paths, client_path(json_object(), "path", path));
+		free(path);
+	}
+	json_t *parameters =
+		json_pack("{s:o, s:b}", "paths", paths, "all", command_flag(call, "all"));
+
+	x = client_once(false, "resolve", client_path(parameters, "keep", keep), &answer);
+	if (x)
+		return x;
+	request_print(answer, show_resolved);
+	if (json_integer_value(json_object_get(answer, "unresolved")))
+		x = EXIT_PARTLY;
+	json_decref(answer);
+	return x;
+}
+
+static enum exits run_versions(const struct call *call)
+{
+	return undo_versions(call->args[0], output_is_json());
+}
+
+static enum exits run_restore(const struct call *call)
+{
+	return undo_restore(call->args[0], command_value(call, "at"), command_value(call, "to"),
+			    output_is_json());
+}
+
+static const struct command_option resolve_options[] = {
+	{"keep", "mine|theirs|both|base|NAME",
+	 "What to keep: one side, both under their present names, the version that "
+	 "both sides started from, or the conflict copy NAME"},
+	{"all", NULL, "Also resolve all conflicts below PATH"},
+	{0},
+};
+
+static const struct command_option restore_options[] = {
+	{"at", "TIME",
+	 "Restore the state at this time, such as 2h, yesterday or \"2026-11-25 "
+	 "14:03\""},
+	{"to", "DIR", "Put the result into DIR and leave PATH unchanged"},
+	{0},
+};
+
+const struct command cmd_history_commands[] = {
+	{
+		.name = "conflicts",
+		.summary = "List what was changed on two devices at once",
+		.example = "peerfs conflicts",
+		.run = run_conflicts,
+	},
+	{
+		.name = "resolve",
+		.arguments = "PATH...",
+		.summary = "Resolve a conflict on every device",
+		.example = "peerfs resolve notes.txt --keep mine",
+		.options = resolve_options,
+		.accepts_bytes = true,
+		.paths_may_be_gone = true,
+		.run = run_resolve,
+	},
+	{
+		.name = "versions",
+		.arguments = "PATH",
+		.summary = "List the earlier versions of a file",
+		.details = "For a directory, list what was removed from it or moved away.",
+		.example = "peerfs versions notes.txt",
+		.accepts_bytes = true,
+		.paths_may_be_gone = true,
+		.run = run_versions,
+	},
+	{
+		.name = "restore",
+		.arguments = "PATH",
+		.summary = "Bring back an earlier version or a removed file",
+		.details =
+			"Without --at, the previous version is restored. A directory is restored "
+			"with everything below it.",
+		.example = "peerfs restore notes.txt\n"
+			   "peerfs restore thesis --at yesterday --to /tmp",
+		.options = restore_options,
+		.accepts_bytes = true,
+		.paths_may_be_gone = true,
+		.run = run_restore,
+	},
+	{0},
+};

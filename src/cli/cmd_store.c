@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MIT
+/* cmd_store.c - the commands that verify, export and move a folder's store */
+#include "cli/families.h"
+#include "cli/locate.h"
+#include "cli/output.h"
+#include "prog/nearby.h"
+#include "prog/offline.h"
+
+/* Return the name of the folder that arg means, or arg itself, which may be the path of a store. */
+static const char *folder_or_store(const char *arg, struct located *folder)
+{
+	return locate_folder(arg, folder) ? folder->name : arg;
+}
+
+static enum exits run_scrub(const struct call *call)
+{
+	const struct nearby request = {
+		.paths = call->args, .count = call->count, .json = output_is_json()};
+
+	return nearby_scrub(&request);
+}
+
+static enum exits run_fsck(const struct call *call)
+{
+	struct located folder;
+
+	return offline_fsck(folder_or_store(call->args[0], &folder), command_flag(call, "rebuild"));
+}
+
+static enum exits run_export(const struct call *call)
+{
+	struct located folder;
+
+	return offline_export(folder_or_store(call->args[0], &folder), call->args[1]);
+}
+
+static const struct command_option fsck_options[] = {
+	{"rebuild", NULL, "Rebuild the index first"},
+	{0},
+};
+
+const struct command cmd_store_commands[] = {
+	{
+		.name = "scrub",
+		.arguments = "[FOLDER]",
+		.summary = "Verify stored contents and repair them from peers",
+		.example = "peerfs scrub docs",
+		.run = run_scrub,
+	},
+	{
+		.name = "fsck",
+		.arguments = "FOLDER|DIR",
+		.summary = "Verify a store while the daemon is stopped",
+		.details = "DIR is the path of a store.",
+		.example = "peerfs fsck docs",
+		.options = fsck_options,
+		.accepts_bytes = true,
+		.run = run_fsck,
+	},
+	{
+		.name = "export",
+		.arguments = "FOLDER|DIR DIR",
+		.summary = "Write a folder as plain files, without the daemon",
+		.details =
+			"The first argument is a folder or the path of a store. Export needs only "
+			"the store and this device's key. The daemon must be stopped.",
+		.example = "peerfs export docs /mnt/backup/docs",
+		.accepts_bytes = true,
+		.run = run_export,
+	},
+	{0},
+};

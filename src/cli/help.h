@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+/* help.h - help texts, generated from the table of commands */
+#ifndef HELP_H
+#define HELP_H
+
+#include "cli/command.h"
+
+/* List all commands by family. */
+void help_overview(void);
+
+/* Explain the command "word subword", the command "word", or all commands that begin with word.
+ * subword may be NULL.  Fails as help_unknown() does if there is no such command. */
+enum exits help_topic(const char *word, const char *subword);
+
+/* Report that there is no such command, with a suggestion.  Returns EXIT_USAGE. */
+enum exits help_unknown(const char *word, const char *subword);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * locate.h - find a folder of this device by its name or by a path inside it
+ *
+ * These functions read the configuration and the data directory, so they work without the daemon.
+ * They print nothing.
+ */
+#ifndef LOCATE_H
+#define LOCATE_H
+
+#include "sys/conf.h"
+#include "sys/paths.h"
+
+struct located {
+	char name[CONF_FOLDER_NAME_MAX + 1];
+	char dir[PATHS_MAX]; /* where it is or was last mounted, or "" */
+};
+
+/* Call visit for each folder of this device, until it returns true.  Returns true if it did. */
+bool locate_each(bool (*visit)(void *arg, const struct located *folder), void *arg);
+
+/* Find the folder with this name. */
+bool locate_by_name(const char *name, struct located *ret);
+
+/* Find the innermost folder whose mount point is path or contains it.  The path need not exist. */
+bool locate_by_path(const char *path, struct located *ret);
+
+/*
+ * Find the folder that a FOLDER argument means.  A name takes precedence.  Otherwise the argument
+ * must be an existing path or a mount point, so that a mistyped name is never taken for a path in
+ * the current directory.
+ */
+bool locate_folder(const char *arg, struct located *ret);
+
+#endif
