@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 peerfs_SOURCES += \
+	src/cli/address.c src/cli/address.h \
 	src/cli/cmd_config.c \
 	src/cli/cmd_contents.c \
 	src/cli/cmd_daemon.c \
@@ -18,6 +19,8 @@ peerfs_SOURCES += \
 	src/cli/families.h \
 	src/cli/fstab.c src/cli/fstab.h \
 	src/cli/help.c src/cli/help.h \
+	src/cli/inviting.c src/cli/inviting.h \
+	src/cli/leaving.c src/cli/leaving.h \
 	src/cli/locate.c src/cli/locate.h \
 	src/cli/main.c \
 	src/cli/mounting.c src/cli/mounting.h \

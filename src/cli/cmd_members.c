@@ -1,13 +1,73 @@
 // SPDX-License-Identifier: MIT
 /* cmd_members.c - the commands that manage the members of a folder */
+#include "cli/address.h"
+#include "cli/confirm.h"
 #include "cli/families.h"
+#include "cli/leaving.h"
 #include "cli/locate.h"
 #include "cli/output.h"
 #include "cli/request.h"
 #include "prog/client.h"
-#include "prog/invite.h"
 #include "prog/sheet.h"
 #include "prog/show.h"
+
+static bool must_ask(const struct call *call)
+{
+	return confirm_is_possible() && !command_flag(call, "yes");
+}
+
+static enum exits cancelled(void)
+{
+	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
+}
+
+/* Describe the folders that a command applies to: the one given, or all that have the device. */
+static enum exits describe_scope(const char *device, const char *folder, char *ret, size_t size)
+{
+	json_t *answer, *member;
+	size_t i;
+
+	(void)snprintf(ret, size, folder ? "\"%s\"" : "every folder%s", folder ? folder : "");
+	if (folder)
+		return EXIT_DONE;
+	const enum exits x = client_once(false, "peers", NULL, &answer);
+	bool first = true;
+
+	if (x)
+		return x;
+	json_array_foreach(json_object_get(answer, "peers"), i, member)
+	{
+		const char *in, *name, *id;
+		const size_t len = strlen(ret);
+
+		if (json_unpack(member, "{s:s, s:s, s:s}", "folder", &in, "name", &name, "device",
+				&id) ||
+		    (strcmp(name, device) != 0 &&
+		     !bytes_prefix(bytes_text(id), bytes_text(device))))
+			continue;
+		(void)snprintf(ret + len, size - len, "%s\"%s\"", first ? " that has it: " : ", ",
+			       in);
+		first = false;
+	}
+	json_decref(answer);
+	return EXIT_DONE;
+}
+
+/* On a terminal, ask "VERB DEVICE in SCOPE?" after saying what follows from it. */
+static enum exits ask_about_device(const struct call *call, const char *verb, const char *effect)
+{
+	char scope[512];
+
+	if (!must_ask(call))
+		return EXIT_DONE;
+	const enum exits x =
+		describe_scope(call->args[0], command_arg(call, 1), scope, sizeof(scope));
+
+	if (x)
+		return x;
+	(void)fprintf(stderr, "%s\n", effect);
+	return confirm("%s \"%s\" in %s?", verb, call->args[0], scope) ? EXIT_DONE : cancelled();
+}
 
 /* Call the method that has the command's name.  role and folder may be NULL. */
 static enum exits change_member(const struct call *call, const char *role, const char *folder)
@@ -38,7 +98,12 @@ static enum exits run_role(const struct call *call)
 
 static enum exits run_revoke(const struct call *call)
 {
-	return change_member(call, NULL, command_arg(call, 1));
+	const enum exits x = ask_about_device(
+		call, "Revoke",
+		"A revoked device keeps the files that it has, but can neither read nor make\n"
+		"later changes. It needs a new invitation to come back.");
+
+	return x ? x : change_member(call, NULL, command_arg(call, 1));
 }
 
 static enum exits run_retire(const struct call *call)
@@ -53,7 +118,7 @@ static void print_decision(const json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "folders"), i, name)
 	{
-		output_say("decided in %s, for all its members", json_string_value(name));
+		output_say("decided in \"%s\", for all its members", json_string_value(name));
 	}
 }
 
@@ -72,17 +137,61 @@ static enum exits run_accept(const struct call *call)
 
 static enum exits run_reject(const struct call *call)
 {
-	return decide_changes(call, false);
+	const enum exits x = ask_about_device(
+		call, "Reject the changes of",
+		"Rejecting undoes all changes of the device that are held back, on every\n"
+		"member, including that device.");
+
+	return x ? x : decide_changes(call, false);
 }
 
 static enum exits run_leave(const struct call *call)
 {
-	return invite_leave(call->args[0], command_flag(call, "force"));
+	const char *folder = call->args[0];
+	const bool force = command_flag(call, "force");
+
+	if (force && must_ask(call)) {
+		const enum exits x =
+			client_once(true, "folder", json_pack("{s:s}", "name", folder), NULL);
+
+		if (x)
+			return x;
+		(void)fputs(
+			"Leaving deletes the folder from this device. Files and changes that no\n"
+			"other device has, and ignored files, are lost for good.\n",
+			stderr);
+		if (!confirm("Leave \"%s\"?", folder))
+			return cancelled();
+	}
+	return leaving_leave(folder, force);
 }
 
 static enum exits run_peers_add(const struct call *call)
 {
-	return invite_look_at(call->args[0]);
+	char address[WIRE_ADDR_MAX];
+	enum exits x = address_normalize(call->args[0], address);
+
+	if (!x)
+		x = address_add_peer(address);
+	if (x)
+		return x;
+	output_say("added %s. To see which members are found, run: peerfs peers", address);
+	output_set_text("address", address);
+	return EXIT_DONE;
+}
+
+static enum exits run_peers_remove(const struct call *call)
+{
+	struct address address;
+	enum exits x = address_parse(call->args[0], &address);
+
+	if (!x)
+		x = address_remove_peer(&address);
+	if (x)
+		return x;
+	output_say("removed %s from the addresses at which members are looked for", call->args[0]);
+	output_set_text("address", call->args[0]);
+	return EXIT_DONE;
 }
 
 static enum exits run_recovery(const struct call *call)
@@ -103,8 +212,14 @@ static enum exits run_recovery(const struct call *call)
 	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0]);
 }
 
+static const struct command_option confirm_options[] = {
+	{"yes", NULL, "Do not ask for confirmation on a terminal"},
+	{0},
+};
+
 static const struct command_option leave_options[] = {
 	{"force", NULL, "Leave even if that loses files or changes"},
+	{"yes", NULL, "With --force: do not ask for confirmation on a terminal"},
 	{0},
 };
 
@@ -132,6 +247,7 @@ const struct command cmd_members_commands[] = {
 		.details = "The folder gets a new key, so the device cannot read later changes. "
 			   "Without FOLDER, the device is revoked from all folders.",
 		.example = "peerfs revoke old-laptop",
+		.options = confirm_options,
 		.run = run_revoke,
 	},
 	{
@@ -155,6 +271,7 @@ const struct command cmd_members_commands[] = {
 		.summary = "Undo a device's mass change that is held back",
 		.details = "The change is undone on every device, including its author.",
 		.example = "peerfs reject laptop",
+		.options = confirm_options,
 		.run = run_reject,
 	},
 	{
@@ -173,6 +290,16 @@ const struct command cmd_members_commands[] = {
 		.summary = "Also look for members at an address",
 		.example = "peerfs peers add nas.example.org",
 		.run = run_peers_add,
+	},
+	{
+		.name = "peers remove",
+		.arguments = "HOST[:PORT]",
+		.summary = "Stop looking for members at an added address",
+		.details = "Without a port, all added addresses of the host are removed. A member "
+			   "that announces the address itself is still reached there. To remove a "
+			   "member, use revoke or retire.",
+		.example = "peerfs peers remove nas.example.org",
+		.run = run_peers_remove,
 	},
 	{
 		.name = "recovery",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_share.c - the commands that create a folder, invite to one and join one */
 #include "cli/families.h"
+#include "cli/inviting.h"
 #include "prog/invite.h"
 #include "prog/point.h"
 
@@ -33,24 +34,24 @@ static enum exits run_create(const struct call *call)
 
 static enum exits run_invite(const struct call *call)
 {
-	const struct invite i = {.folder = call->args[0],
-				 .role = command_value(call, "role"),
-				 .expires = command_value(call, "expires"),
-				 .uses = command_value(call, "uses"),
-				 .out = command_value(call, "out"),
-				 .qr = command_flag(call, "qr")};
+	const struct inviting i = {.folder = call->args[0],
+				   .role = command_value(call, "role"),
+				   .expires = command_value(call, "expires"),
+				   .uses = command_value(call, "uses"),
+				   .out = command_value(call, "out"),
+				   .qr = command_flag(call, "qr")};
 	const bool print = command_flag(call, "print");
 
 	if (command_flag(call, "revoke"))
-		return invite_revoke(i.folder);
+		return inviting_cancel(i.folder);
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
 	if (print || i.out || i.qr)
-		return invite_token(&i);
+		return inviting_issue(&i);
 	if (i.expires || i.uses)
 		return command_misuse(call->command,
 				      "--expires and --uses need --print, --out or --qr");
-	return invite_pair(&i);
+	return inviting_pair(&i);
 }
 
 static enum exits run_join(const struct call *call)

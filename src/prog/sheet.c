@@ -8,6 +8,7 @@
  * removed.  The daemon never sees the sheet's key.
  */
 #include "prog/sheet.h"
+#include "cli/address.h"
 #include "codec/words.h"
 #include "prog/client.h"
 #include "sys/clock.h"
@@ -266,7 +267,7 @@ static enum exits let_in(struct restoring *r)
 	explicit_bzero(text, sizeof(text));
 	if (x && x != EXIT_PARTLY)
 		return x;
-	if (invite_look_at(r->at) || !await(r, is_known))
+	if (address_add_peer(r->at) || !await(r, is_known))
 		return client_fail(
 			EXIT_PARTLY,
 			"this device is an admin, but has not met the one at %s: if peerfs "
@@ -322,7 +323,7 @@ enum exits sheet_restore(const struct invite_join *j)
 	static struct restoring r;
 	uint8_t sheet[SHEET_BYTES];
 	struct paths p;
-	enum exits x = invite_address(j->at, r.at);
+	enum exits x = address_normalize(j->at, r.at);
 
 	if (!x)
 		x = read_sheet(j->file, sheet);

@@ -50,7 +50,7 @@ MOUNT_TESTS += tests/mount/power.py tests/mount/differ.py
 # What people run, compared with the machine's own file system.
 MOUNT_TESTS += tests/mount/programs.py
 TESTS += tests/mount/test_nodes $(MOUNT_TESTS)
-EXTRA_DIST += $(MOUNT_TESTS) tests/mount/harness.py tests/mount/manager.py
+EXTRA_DIST += $(MOUNT_TESTS) tests/mount/harness.py tests/mount/terminal.py tests/mount/manager.py
 
 # The parts of scripts/chaos; what judges its runs is tested by itself.
 TESTS += tests/chaos/test_judge.py
