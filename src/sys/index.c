@@ -15,6 +15,8 @@
  * I3  the read transaction is reset only under the node's lock and outside kv calls, so what get
  *     and next lent stays until the next call; it is no older than the last dropped frozen map
  * I4  frozen is not NULL until it is committed: rows that LMDB did not take are kept
+ * I5  the environment is never open twice, which lmdb.h forbids: closing one of two destroys the
+ *     mutexes of the other.  It is open whenever there is a frozen map or a read transaction.
  *
  * In LMDB rows stand in blocks with sums (sys/shelf): the index is derived, and rot is a reason to
  * make it again, not to show a wrong file.
@@ -56,7 +58,8 @@ struct position {
 struct index {
 	struct kv kv;
 	char dir[PATH_MAX], path[PATH_MAX]; /* the second: of LMDB's data */
-	struct shelf db;
+	struct shelf db; /* db.env is NULL if index_rest() could not open it again */
+	size_t closed_txn; /* the last transaction before index_rest() closed it */
 	uint64_t layout;
 	uint64_t boot, committed_boot; /* now, and at the commit that was found; 0: none was */
 	/* under the node's lock */
@@ -115,14 +118,17 @@ static enum err lmdb_err(int r)
 
 static enum err lmdb_fail(const char *what, int r)
 {
-	report(REPORT_ERROR, "index: %s: %s", what, mdb_strerror(r));
+	report(REPORT_ERROR, "cannot %s the index: %s", what, mdb_strerror(r));
 	return lmdb_err(r);
 }
 
 /* See index_open(). */
 static enum err damaged(struct index *x, const char *what)
 {
-	report(REPORT_ERROR, "index: %s; it is made again by the next start", what);
+	report(REPORT_ERROR,
+	       "the index %s is damaged: %s. No data is lost. To rebuild it, run: peerfs daemon "
+	       "restart",
+	       x->path, what);
 	(void)unlink(x->path);
 	return fail(x->running ? ERR_IO : ERR_DAMAGED);
 }
@@ -133,7 +139,7 @@ static enum err shelf_err(struct index *x, int r)
 	const enum err e = lmdb_err(r);
 
 	if (e == ERR_DAMAGED)
-		return damaged(x, "a row is not what was written");
+		return damaged(x, "an entry fails its checksum");
 	return !e || e == ERR_NOENT ? e : lmdb_fail("read", r);
 }
 
@@ -141,6 +147,27 @@ static uint32_t position_sum(const uint8_t row[POSITION_LEN])
 {
 	return (uint32_t)hash_xxh((struct bytes){row, POSITION_LEN},
 				  hash_xxh(bytes_text("position"), 0));
+}
+
+static size_t last_txn(const struct shelf *db)
+{
+	MDB_envinfo info;
+
+	return mdb_env_info(db->env, &info) == 0 ? info.me_last_txnid : 0;
+}
+
+/* Open the environment if index_rest() has closed it.  Call with the node's lock held. */
+static enum err ensure_open(struct index *x)
+{
+	if (x->db.env)
+		return ERR_OK;
+	const int r = shelf_open(x->dir, &x->db);
+	if (r) /* never ERR_NOENT, which callers take for an absent row */
+		return lmdb_fail("reopen", r) == ERR_NOMEM ? ERR_NOMEM : ERR_IO;
+	if (last_txn(&x->db) == x->closed_txn)
+		return ERR_OK;
+	shelf_close(&x->db);
+	return damaged(x, "it was removed or replaced while in use");
 }
 
 /* ---- reading ---- */
@@ -152,17 +179,20 @@ static enum err read_begin(struct index *x)
 
 	if (x->reading)
 		return ERR_OK;
+	const enum err e = ensure_open(x);
+	if (e)
+		return e;
 	if (!x->read)
 		r = mdb_txn_begin(x->db.env, NULL, MDB_RDONLY, &x->read);
 	else
 		r = mdb_txn_renew(x->read);
 	if (r)
-		return lmdb_fail("begin to read", r);
+		return lmdb_fail("read", r);
 	r = x->shelf.cursor ? mdb_cursor_renew(x->read, x->shelf.cursor)
 			    : mdb_cursor_open(x->read, x->db.rows, &x->shelf.cursor);
 	if (r) {
 		mdb_txn_reset(x->read);
-		return lmdb_fail("open a cursor", r);
+		return lmdb_fail("read", r);
 	}
 	x->reading = true;
 	return ERR_OK;
@@ -361,7 +391,8 @@ static enum err freeze(struct index *x)
 		return fail(ERR_NOMEM);
 	x->lock(x->lock_arg);
 	assert(!x->frozen);
-	if (x->changed) {
+	const enum err e = x->changed ? ensure_open(x) : ERR_OK; /* I5 */
+	if (x->changed && !e) {
 		x->changed = false;
 		x->behind = x->asked = false;
 		x->freezes++;
@@ -372,7 +403,7 @@ static enum err freeze(struct index *x)
 	}
 	x->unlock(x->lock_arg);
 	map_free(fresh);
-	return ERR_OK;
+	return e;
 }
 
 static int put_position(struct index *x, MDB_txn *txn, const struct position *at)
@@ -483,9 +514,10 @@ static enum err round_of(struct index *x)
 static void complain(struct index *x, enum err e)
 {
 	if (e && !x->complained)
-		report(REPORT_ERROR, "index: cannot be written: %s; kept in memory", err_text(e));
+		report(REPORT_ERROR, "cannot write the index %s: %s. Its changes stay in memory.",
+		       x->path, err_text(e));
 	if (!e && x->complained)
-		report(REPORT_INFO, "index: written again");
+		report(REPORT_INFO, "the index %s can be written again", x->path);
 	x->complained = e != ERR_OK;
 }
 
@@ -608,24 +640,19 @@ static bool is_in_place(const struct index *x)
 	       has.st_ino == named.st_ino;
 }
 
-/*
- * The new one is opened first, so that a failure costs nothing.  lmdb.h warns that the lock on the
- * file is lost that way; other processes are kept out by that of the store.
- */
+/* LMDB frees its spare pages only when the environment is closed. */
 bool index_rest(struct index *x)
 {
-	struct shelf fresh;
-
 	read_close(x);
 	if (x->frozen || x->blocks_most <= BLOCKS_KEPT) /* I2: no transaction without one */
 		return !x->frozen;
+	if (!is_in_place(x))
+		return true;
 	suspect_file(x->path);
-	if (is_in_place(x) && shelf_open(x->dir, &fresh) == 0) {
-		const bool same = is_in_place(x); /* still */
-		shelf_close(same ? &x->db : &fresh);
-		x->db = same ? fresh : x->db;
-		x->blocks_most = 0;
-	}
+	x->closed_txn = last_txn(&x->db);
+	x->blocks_most = 0;
+	shelf_close(&x->db); /* I5 */
+	(void)ensure_open(x); /* after a failure the next read or drain tries again */
 	suspect_file(NULL);
 	return true;
 }
@@ -640,12 +667,12 @@ static enum err read_position(struct index *x, MDB_txn *txn)
 	if (r == MDB_NOTFOUND)
 		return lmdb_err(shelf_clear(txn, x->db.rows)); /* a new index */
 	if (r)
-		return lmdb_fail("read the position", r);
+		return lmdb_fail("read", r);
 	if (v.mv_size != POSITION_LEN + SUM_LEN)
 		return fail(ERR_VERSION);
 	const uint8_t *row = v.mv_data;
 	if (bytes_get_u32(row + POSITION_LEN) != position_sum(row))
-		return damaged(x, "its position is not what was written");
+		return damaged(x, "its journal position fails its checksum");
 	struct rd d = rd_of((struct bytes){row, POSITION_LEN});
 	x->committed.journal = rd_u64(&d);
 	x->committed.pack = rd_u64(&d);
@@ -662,14 +689,14 @@ static enum err find_position(struct index *x)
 	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
 
 	if (r)
-		return lmdb_fail("begin", r);
+		return lmdb_fail("write", r);
 	enum err e = read_position(x, txn);
 	if (e) {
 		mdb_txn_abort(txn);
 		return e;
 	}
 	r = mdb_txn_commit(txn);
-	return r ? lmdb_fail("commit", r) : ERR_OK;
+	return r ? lmdb_fail("write", r) : ERR_OK;
 }
 
 /* A number for the time since the machine was started; never 0. */
@@ -690,7 +717,7 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	if (strlen(dir) + sizeof(DATA_FILE) > PATH_MAX)
 		return fail(ERR_NAMETOOLONG);
 	if (mkdir(dir, 0700) < 0 && errno != EEXIST)
-		return report_sys("create folder", dir);
+		return report_sys("create directory", dir);
 	struct index *x = calloc(1, sizeof(*x));
 	if (!x)
 		return fail(ERR_NOMEM);
