@@ -7,3 +7,5 @@ tests_unit_test_index_reopen_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_index_reopen_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_index_reopen_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=mdb_env_open,--wrap=mdb_env_close
 tests_unit_test_index_reopen_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
+
+libsys_a_SOURCES += src/sys/storefs.c src/sys/storefs.h

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MIT
+/*
+ * storefs.c - decide whether a file system can hold a store safely
+ *
+ * A store needs file locks that exclude a second daemon, memory maps that agree with write() for
+ * LMDB, an fsync() that reaches the disk, and files larger than 4 GiB.  No quick experiment proves
+ * these, so the file systems that are known to lack one are listed by their type in statfs(2).
+ */
+#include "sys/storefs.h"
+#include "base/bytes.h"
+#include "sys/paths.h"
+#include <stdint.h>
+#include <stdio.h>
+#include <sys/vfs.h>
+
+#define REMOTE "a network file system, where locks and memory-mapped files are not reliable"
+#define SHARED                                                                                     \
+	"a directory shared by the host, where locks and memory-mapped files are not reliable"
+#define IN_MEMORY "which is erased when the machine restarts"
+
+/* The numbers are spelled out because <linux/magic.h> lacks many of them. */
+static const struct known_fs {
+	uint32_t type;
+	enum storefs_verdict verdict;
+	const char *name, *flaw;
+} known[] = {
+	{0x00006969, STOREFS_UNSAFE, "NFS", REMOTE},
+	{0x0000517b, STOREFS_UNSAFE, "SMB", REMOTE},
+	{0xff534d42, STOREFS_UNSAFE, "SMB", REMOTE},
+	{0xfe534d42, STOREFS_UNSAFE, "SMB", REMOTE},
+	{0x01021997, STOREFS_UNSAFE, "9p", REMOTE},
+	{0x00c36400, STOREFS_UNSAFE, "CephFS", REMOTE},
+	{0x5346414f, STOREFS_UNSAFE, "AFS", REMOTE},
+	{0x6b414653, STOREFS_UNSAFE, "AFS", REMOTE},
+	{0x73757245, STOREFS_UNSAFE, "Coda", REMOTE},
+	{0x0bd00bd0, STOREFS_UNSAFE, "Lustre", REMOTE},
+	{0x47504653, STOREFS_UNSAFE, "GPFS", REMOTE},
+	{0x19830326, STOREFS_UNSAFE, "BeeGFS", REMOTE},
+	{0x01161970, STOREFS_UNSAFE, "GFS2", REMOTE},
+	{0x7461636f, STOREFS_UNSAFE, "OCFS2", REMOTE},
+	{0x786f4256, STOREFS_UNSAFE, "vboxsf", SHARED},
+	{0x7c7c6673, STOREFS_UNSAFE, "prl_fs", SHARED},
+	{0xbacbacbc, STOREFS_UNSAFE, "vmhgfs", SHARED},
+	{0x65735546, STOREFS_UNSAFE, "a FUSE file system (such as peerfs, sshfs or ntfs-3g)",
+	 "where locks, memory-mapped files and fsync are not reliable"},
+	{0x00004d44, STOREFS_UNSAFE, "FAT",
+	 "which limits files to 4 GiB and is easily damaged by a power cut"},
+	{0x000072b6, STOREFS_UNSAFE, "JFFS2", "which has no writable memory-mapped files"},
+	{0x01021994, STOREFS_VOLATILE, "tmpfs", IN_MEMORY},
+	{0x858458f6, STOREFS_VOLATILE, "ramfs", IN_MEMORY},
+};
+
+enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX])
+{
+	char existing[PATHS_MAX];
+	struct statfs fs;
+
+	paths_nearest(dir, existing);
+	if (statfs(existing, &fs) < 0)
+		return STOREFS_SAFE;
+	for (size_t k = 0; k < ARRAY_LEN(known); k++) {
+		if (known[k].type != (uint32_t)fs.f_type)
+			continue;
+		(void)snprintf(cause, STOREFS_CAUSE_MAX, "it is on %s, %s", known[k].name,
+			       known[k].flaw);
+		return known[k].verdict;
+	}
+	return STOREFS_SAFE;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * storefs.h - decide whether a file system can hold a store safely
+ *
+ * Ask only when choosing the place of a new store.  A store that exists is opened wherever it is.
+ */
+#ifndef STOREFS_H
+#define STOREFS_H
+
+#define STOREFS_CAUSE_MAX 200
+
+enum storefs_verdict {
+	STOREFS_SAFE,
+	STOREFS_VOLATILE, /* works, but is erased by a reboot: warn */
+	STOREFS_UNSAFE, /* refuse */
+};
+
+/*
+ * Judge the file system of dir, or of its nearest existing parent.  A file system that is unknown
+ * or cannot be examined counts as safe.
+ *
+ * Unless the verdict is STOREFS_SAFE, cause receives a clause without a full stop, such as "it is
+ * on NFS, a network file system, where ...".  The caller adds the directory and the fix.
+ */
+enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX]);
+
+#endif
