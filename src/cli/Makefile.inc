@@ -14,6 +14,7 @@ peerfs_SOURCES += \
 	src/cli/cmd_store.c \
 	src/cli/command.c src/cli/command.h \
 	src/cli/commands.c src/cli/commands.h \
+	src/cli/complete.c src/cli/complete.h \
 	src/cli/confirm.c src/cli/confirm.h \
 	src/cli/dispatch.c src/cli/dispatch.h \
 	src/cli/families.h \
@@ -29,3 +30,10 @@ peerfs_SOURCES += \
 	src/cli/request.c src/cli/request.h \
 	src/cli/suggest.c src/cli/suggest.h \
 	src/cli/terminal.c src/cli/terminal.h
+
+bashcompletiondir = $(datadir)/bash-completion/completions
+zshcompletiondir = $(datadir)/zsh/site-functions
+fishcompletiondir = $(datadir)/fish/vendor_completions.d
+dist_bashcompletion_DATA = completions/bash/peerfs
+dist_zshcompletion_DATA = completions/zsh/_peerfs
+dist_fishcompletion_DATA = completions/fish/peerfs.fish

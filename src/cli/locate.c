@@ -68,25 +68,34 @@ bool locate_each(visitor *visit, void *arg)
 	return found;
 }
 
+json_t *locate_ask_daemon(const char *method)
+{
+	char why[CONF_WHY];
+	json_t *answer;
+	struct paths p;
+	struct ctl c;
+
+	if (paths_find(&p, why, sizeof(why)) || ctl_connect(p.socket, &c))
+		return NULL;
+	const enum err e = ctl_ask(&c, method, NULL, -1, &answer);
+
+	ctl_close(&c);
+	if (e)
+		return NULL;
+	json_t *parameters = json_incref(json_object_get(answer, "parameters"));
+
+	json_decref(answer);
+	return parameters;
+}
+
 /* Visit the folders that a running daemon has mounted.  The configuration lacks a mount point if it
  * could not be written at the time. */
 static void each_mounted(visitor *visit, void *arg)
 {
-	char why[CONF_WHY];
-	json_t *answer = NULL, *folder;
-	struct paths p;
-	struct ctl c;
+	json_t *answer = locate_ask_daemon("status"), *folder;
 	size_t i;
 
-	if (paths_find(&p, why, sizeof(why)) || ctl_connect(p.socket, &c))
-		return;
-	const enum err e = ctl_ask(&c, "status", NULL, -1, &answer);
-
-	ctl_close(&c);
-	if (e)
-		return;
-	json_array_foreach(json_object_get(json_object_get(answer, "parameters"), "folders"), i,
-			   folder)
+	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{
 		const char *name, *dir;
 

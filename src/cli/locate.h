@@ -10,11 +10,16 @@
 
 #include "sys/conf.h"
 #include "sys/paths.h"
+#include <jansson.h>
 
 struct located {
 	char name[CONF_FOLDER_NAME_MAX + 1];
 	char dir[PATHS_MAX]; /* where it is or was last mounted, or "" */
 };
+
+/* Call a control method without parameters, if the daemon is running.  Returns the answer, to be
+ * released, or NULL. */
+json_t *locate_ask_daemon(const char *method);
 
 /* Call visit for each folder of this device, until it returns true.  Returns true if it did. */
 bool locate_each(bool (*visit)(void *arg, const struct located *folder), void *arg);

@@ -5,6 +5,7 @@
  * Most commands send a request to the daemon.  The command also does the work that the confined
  * daemon must not do: mounting, writing the configuration, and reading the user's files.
  */
+#include "cli/complete.h"
 #include "cli/dispatch.h"
 #include "cli/fstab.h"
 #include "cli/output.h"
@@ -16,6 +17,10 @@ static enum exits run(int count, char **words)
 {
 	struct call call;
 
+	if (count > 0 && strcmp(words[0], COMPLETE_OPTION) == 0) {
+		complete_words(count - 1, words + 1);
+		return EXIT_DONE;
+	}
 	if (count > 0 && fstab_is_source(words[0]))
 		return fstab_mount(count, words);
 	const enum exits x = dispatch_parse(count, words, &call);
