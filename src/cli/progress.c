@@ -92,9 +92,11 @@ void progress_draw(struct progress *p)
 	if (!p->visible)
 		return;
 	const uint64_t now = clock_usec();
+	const bool complete = fraction(p) >= 1 && p->files >= p->total_files;
 
-	if (p->drawn_usec && now - p->drawn_usec < REDRAW_USEC)
+	if (p->drawn_usec && now - p->drawn_usec < REDRAW_USEC && (!complete || p->drawn_complete))
 		return;
+	p->drawn_complete = complete;
 	if (!p->drawn_usec) {
 		p->first_usec = now;
 		p->first_bytes = p->bytes;

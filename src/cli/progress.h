@@ -3,7 +3,8 @@
  * progress.h - a progress bar with bytes, files, rate and time left
  *
  * The bar is drawn on standard error, and only if that is a terminal.  Fill in the counters at any
- * time and call progress_draw() as often as is convenient: it limits its own rate.
+ * time and call progress_draw() as often as is convenient: it limits its own rate, but never
+ * skips the step to completion.
  */
 #ifndef PROGRESS_H
 #define PROGRESS_H
@@ -20,6 +21,7 @@ struct progress {
 	bool visible; /* if false, there is no need to work out the counters */
 	uint64_t drawn_usec; /* the remaining fields are private */
 	uint64_t first_usec, first_bytes, first_files;
+	bool drawn_complete;
 };
 
 /* Start a bar with all counters at 0.  Work that is done at the first progress_draw() does not

@@ -277,9 +277,14 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters, int fd,
 		      json_t **ret)
 {
-	json_t *answer;
-	enum err e = ctl_ask(c, method, take_parameters, fd, &answer);
+	json_t *answer = NULL;
+	const enum err e = ctl_ask(c, method, take_parameters, fd, &answer);
 
+	return client_result(e, answer, ret);
+}
+
+enum exits client_result(enum err e, json_t *answer, json_t **ret)
+{
 	if (e)
 		return client_fail(EXIT_NO_DAEMON,
 				   "the daemon went away (%s); its log says why: daemon.log",

@@ -26,6 +26,8 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret);
 /* Ask and give the answer's parameters; what went wrong is said.  fd: passed along, or -1. */
 enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters, int fd,
 		      json_t **ret);
+/* Finish as client_ask() does, given the result of ctl_receive().  It takes the answer. */
+enum exits client_result(enum err e, json_t *answer, json_t **ret);
 /* Connect, ask and hang up. */
 enum exits client_once(bool start, const char *method, json_t *take_parameters, json_t **ret);
 /* A list of the names of all folders that are open, or (name not NULL) of that one; NULL on error.

@@ -67,6 +67,9 @@ struct host_config {
 	 * be NULL. */
 	void (*sooner)(void *arg);
 	void *sooner_arg;
+	/* Called with the bytes of packs and journal that opening has read so far; may be NULL. */
+	void (*on_replay)(void *arg, uint64_t bytes, uint64_t total);
+	void *on_replay_arg;
 };
 /* Make the store of a new folder, founded by this device; name: the folder's, also locally. */
 enum err host_found(const char *store, const struct sign_pair *device, const char *device_name,

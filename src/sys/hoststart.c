@@ -144,7 +144,15 @@ struct walking {
 	struct host *h;
 	uint64_t journal; /* where the replay begins */
 	bool doubted; /* a power cut may have taken what is behind */
+	uint64_t bytes, total; /* for on_replay() */
 };
+
+static void count_replayed(struct walking *w, uint64_t bytes)
+{
+	w->bytes += bytes;
+	if (w->h->c.on_replay)
+		w->h->c.on_replay(w->h->c.on_replay_arg, MIN(w->bytes, w->total), w->total);
+}
 
 /* ERR_NODATA: the bytes are not those that were written. */
 static enum err look_at_data(void *arg, const struct written *w)
@@ -191,7 +199,7 @@ static enum err review(struct host *h)
 /* I2 */
 static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
 {
-	const struct walking *w = arg;
+	struct walking *w = arg;
 	struct host *h = w->h;
 	enum err e = w->doubted ? content_written(payload, look_at_data, h) : ERR_OK;
 
@@ -202,6 +210,7 @@ static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint6
 	if (!e)
 		index_at(h->index, next, marks_low(&h->marks));
 	host_unlock(h);
+	count_replayed(w, JOURNAL_HEAD + payload.len);
 	return e == ERR_NODATA ? fail(ERR_DAMAGED) : e;
 }
 
@@ -216,6 +225,7 @@ static enum err replay_piece(void *arg, uint64_t addr, const struct pack_head *p
 	if (!e)
 		index_at(h->index, w->journal, addr + p->len);
 	host_unlock(h);
+	count_replayed(w, PACK_HEAD + p->len);
 	return e;
 }
 
@@ -348,7 +358,10 @@ static enum err replay(struct host *h)
 {
 	struct walking w = {.h = h};
 	uint64_t pack, end = 0, cut = 0;
+	struct files_space space;
 
+	if (h->c.on_replay && !files_space(h->files, &space))
+		w.total = space.pack_bytes + space.journal_bytes;
 	index_position(h->index, &w.journal, &pack);
 	if (w.journal > files_journal_end(h->files))
 		return fail(ERR_DAMAGED); /* the index knows more than the journal */
