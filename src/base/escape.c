@@ -1,29 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* escape.c - make untrusted text safe to show in a terminal or a log */
 #include "base/escape.h"
+#include "base/text.h"
 #include <stdio.h>
-
-/* Decode the first character of text.  Returns its length, or 0 if it is not UTF-8 (RFC 3629). */
-static size_t next_char(struct bytes text, uint32_t *ret)
-{
-	static const uint32_t minimum[] = {0, 0, 0x80, 0x800, 0x10000};
-	const uint8_t first = text.at[0];
-	const size_t len = first < 0x80   ? 1
-			   : first < 0xc0 ? 0
-			   : first < 0xe0 ? 2
-			   : first < 0xf0 ? 3
-					  : 4;
-
-	if (len > text.len || first > 0xf4)
-		return 0;
-	*ret = len > 1 ? first & (0x7fu >> len) : first;
-	for (size_t k = 1; k < len; k++) {
-		if ((text.at[k] & 0xc0) != 0x80)
-			return 0;
-		*ret = *ret << 6 | (text.at[k] & 0x3fu);
-	}
-	return *ret < minimum[len] || *ret > 0x10ffff || (*ret & ~0x7ffu) == 0xd800 ? 0 : len;
-}
 
 static bool is_deceptive(uint32_t c)
 {
@@ -41,7 +20,7 @@ static bool is_deceptive(uint32_t c)
 size_t escape_next(struct bytes *text, char ret[ESCAPE_CHAR_MAX])
 {
 	uint32_t c = 0;
-	const size_t len = next_char(*text, &c), taken = MAX(len, (size_t)1);
+	const size_t len = text_next_char(*text, &c), taken = MAX(len, (size_t)1);
 
 	if (!len)
 		(void)snprintf(ret, ESCAPE_CHAR_MAX, "\\x%02x", text->at[0]);
