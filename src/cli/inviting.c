@@ -2,6 +2,7 @@
 /* inviting.c - issue and cancel invitations */
 #include "cli/inviting.h"
 #include "base/format.h"
+#include "base/values.h"
 #include "cli/output.h"
 #include "prog/client.h"
 #include "prog/pair.h"
@@ -18,36 +19,30 @@ struct terms {
 	uint64_t seconds, uses;
 };
 
-static uint64_t seconds_of(const char *s)
+static enum exits parse_expiry(const char *text, uint64_t *ret_seconds)
 {
-	char *end;
-	const long long n = strtoll(s, &end, 10);
+	const char *why = "it must be from 1 second to 100 years";
+	uint64_t ms = 0;
 
-	if (n <= 0 || n > 36500 || strlen(end) != 1)
-		return 0;
-	return (uint64_t)n * (*end == 's'   ? 1
-			      : *end == 'm' ? 60
-			      : *end == 'h' ? 3600
-			      : *end == 'd' ? 86400
-					    : 0);
+	if (!values_duration(text, VALUES_NO_UNIT, &ms, &why) || ms < VALUES_SECOND ||
+	    ms > 36500 * VALUES_DAY)
+		return client_fail(EXIT_USAGE, "invalid --expires \"%s\": %s", text, why);
+	*ret_seconds = ms / VALUES_SECOND;
+	return EXIT_DONE;
 }
 
 static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 {
-	char *end = NULL;
-
 	*ret = (struct terms){options->folder, ROLE_WRITER, DEFAULT_SECONDS, 1};
 	if (options->role && (!role_parse(options->role, &ret->role) || ret->role == ROLE_NONE))
 		return client_fail(EXIT_USAGE,
 				   "invalid role \"%s\": use reader, writer, admin or helper",
 				   options->role);
-	if (options->expires && !(ret->seconds = seconds_of(options->expires)))
-		return client_fail(EXIT_USAGE, "invalid --expires \"%s\"", options->expires);
-	if (options->uses)
-		ret->uses = strtoull(options->uses, &end, 10);
-	if ((end && *end) || ret->uses < 1 || ret->uses > MEMBERS_MAX)
-		return client_fail(EXIT_USAGE, "--uses takes a number from 1 to %d", MEMBERS_MAX);
-	return EXIT_DONE;
+	if (options->uses &&
+	    (!values_count(options->uses, &ret->uses, NULL) || !ret->uses || ret->uses > MEMBERS_MAX))
+		return client_fail(EXIT_USAGE, "invalid --uses \"%s\": use a number from 1 to %d",
+				   options->uses, MEMBERS_MAX);
+	return options->expires ? parse_expiry(options->expires, &ret->seconds) : EXIT_DONE;
 }
 
 static enum exits request_invitation(const void *terms, char ret[INVITATION_TEXT_MAX])
