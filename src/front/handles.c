@@ -510,6 +510,9 @@ void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 		(void)fuse_reply_lseek(req, (off_t)MIN(at, size));
 }
 
+/* The count in the reply has 32 bits, and older kernels ask for more.  The caller continues. */
+#define COPY_MAX ((size_t)1 << 31)
+
 void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_file_info *from_fi,
 		  fuse_ino_t to, off_t to_off, struct fuse_file_info *to_fi, size_t len, int flags)
 {
@@ -524,7 +527,7 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 	ev.copy.from_off = (uint64_t)from_off;
 	ev.copy.file = h->file;
 	ev.copy.off = (uint64_t)to_off;
-	ev.copy.len = len;
+	ev.copy.len = MIN(len, COPY_MAX);
 	notify_set_own(&own);
 	enum err e = flags ? fail(ERR_INVAL) : drop_privileges(req, h);
 	if (!e && host_of(m, &h->is) != host_of(m, &handles_of(m, from_fi)->is))

@@ -19,6 +19,7 @@
 #include "front/crew.h"
 #include "front/entries.h"
 #include "front/handles.h"
+#include "front/kernel.h"
 #include "front/listing.h"
 #include "front/paced.h"
 #include "front/parked.h"
@@ -40,6 +41,16 @@
  * passed on as one, with the name that the kernel gives it, a slash.
  */
 #define OPCODE_TMPFILE 51
+
+/*
+ * libfuse 3.18.0 to 3.18.2 never answer STATX if they were built without it.  Every version answers
+ * an unknown request with ENOSYS, after which the kernel uses GETATTR.
+ */
+#define OPCODE_STATX 52
+#define OPCODE_UNKNOWN 0
+
+/* The INIT request ends after its flags before protocol 7.36 (Linux 5.17). */
+#define INIT_MIN (sizeof(struct fuse_in_header) + offsetof(struct fuse_init_in, flags2))
 
 #define EXPIRE_ONLY 1 /* <linux/fuse.h> of Linux 6.2, protocol 7.38 */
 #define EXPIRE_MINOR 38
@@ -187,10 +198,12 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *arg)
 
 	(void)atomic_load_explicit(&m->link->answers, memory_order_acquire);
 	request = buf;
-	if (n >= (ssize_t)(sizeof(*h) + sizeof(struct fuse_init_in)) && h->opcode == FUSE_INIT)
+	if (n >= (ssize_t)INIT_MIN && h->opcode == FUSE_INIT)
 		note_init(m->link, buf, (size_t)n); /* the first request, and alone */
 	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_TMPFILE)
 		h->opcode = FUSE_CREATE;
+	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_STATX)
+		h->opcode = OPCODE_UNKNOWN;
 	if (n >= (ssize_t)sizeof(*h) && h->opcode == FUSE_SETXATTR)
 		n = shorten_setxattr(m, h, n);
 	return n;
@@ -232,7 +245,7 @@ static void init(void *arg, struct fuse_conn_info *conn)
 	 * cheaper than two pipes for what goes through our buffers anyway.  No ASYNC_DIO: the
 	 * parts of one write would overtake each other, and those that append have no place. */
 	conn->want = conn->capable & want;
-	m->expires = conn->proto_minor >= EXPIRE_MINOR;
+	m->expires = conn->proto_minor >= EXPIRE_MINOR && kernel_invalidates_negative_dentries();
 	/* Lists name users by number: they mean the same elsewhere only if owners do. */
 	m->acl = m->preserve_owner && m->privileged && (conn->capable & acl) == acl;
 	if (m->acl)
@@ -510,7 +523,7 @@ static void take_options(struct begun *b, struct mount_options *ret)
 /* Carry a request that the kernel has sent before. */
 static void carry(struct mount *m, struct bytes old)
 {
-	_Alignas(8) uint8_t copy[INIT_MAX];
+	_Alignas(8) uint8_t copy[INIT_MAX] = {0};
 	struct fuse_buf buf = {.size = old.len, .mem = copy};
 
 	assert(old.at && old.len <= sizeof(copy));
@@ -520,10 +533,25 @@ static void carry(struct mount *m, struct bytes old)
 	request = NULL;
 }
 
+/* Version 0.1.0 did not record a short INIT request.  This one has the flags that it accepted. */
+static const struct {
+	struct fuse_in_header header;
+	struct fuse_init_in in;
+} unrecorded_init = {
+	{.len = sizeof(unrecorded_init), .opcode = FUSE_INIT, .unique = 2},
+	{.major = 7,
+	 .minor = 31,
+	 .max_readahead = READAHEAD,
+	 .flags = FUSE_ASYNC_READ | FUSE_ATOMIC_O_TRUNC | FUSE_DO_READDIRPLUS |
+		  FUSE_READDIRPLUS_AUTO | FUSE_EXPLICIT_INVAL_DATA | FUSE_CACHE_SYMLINKS |
+		  FUSE_EXPORT_SUPPORT | FUSE_POSIX_ACL | FUSE_DONT_MASK | FUSE_MAX_PAGES},
+};
+
 static enum err take_state(struct mount *m, struct bytes begin, struct rd *r)
 {
-	if (r->bad || begin.len > INIT_MAX ||
-	    begin.len < sizeof(struct fuse_in_header) + sizeof(struct fuse_init_in))
+	if (!begin.len)
+		begin = (struct bytes){(const uint8_t *)&unrecorded_init, sizeof(unrecorded_init)};
+	if (r->bad || begin.len > INIT_MAX || begin.len < INIT_MIN)
 		return fail(ERR_DAMAGED);
 	note_init(m->link, begin.at, begin.len);
 	m->link->again = true;

@@ -40,7 +40,7 @@ struct mount {
 	struct fuse_session *session;
 	bool preserve_owner, privileged;
 	bool acl; /* access control lists are kept, and the kernel checks by them */
-	bool expires; /* the kernel can be told to ask for a name again, without dropping it */
+	bool expires; /* the kernel can be told to look up an absent name again */
 	uint32_t uid, gid;
 	uint64_t own; /* atomic: this device's incarnation, as seen in ids of its inodes; 0 */
 	char *dir;

@@ -128,9 +128,8 @@ static void count_dropped(struct poke *p, enum err e)
 	p->counts.dropped++;
 	if (!p->full)
 		report(REPORT_WARN,
-		       "%s: changes come faster than they can be told as events (inotify): some "
-		       "programs that watch the folder will not hear of all of them; the folder "
-		       "itself is right",
+		       "%s: some inotify events were dropped because changes arrive too fast. The "
+		       "files are correct, but programs that watch them may need to reload.",
 		       p->m->dir);
 	p->full = true;
 }
@@ -302,8 +301,8 @@ void poke_meet(struct poke *p, fuse_req_t req, const char *name)
 	pthread_mutex_unlock(&p->lock);
 	if (met && tid <= 0)
 		report(REPORT_WARN,
-		       "%s: peerfs-poke runs in another process namespace than the mount: "
-		       "programs will not hear of changes from elsewhere",
+		       "%s: cannot send inotify events for changes from other devices: peerfs-poke "
+		       "runs in another process namespace than the mount",
 		       p->m->dir);
 }
 
@@ -404,8 +403,8 @@ static void lose(struct poke *p)
 	pthread_mutex_unlock(&p->lock);
 	if (was && !stop)
 		report(REPORT_INFO,
-		       "%s: peerfs-poke has ended: programs hear of changes from elsewhere again "
-		       "after the next mount",
+		       "%s: peerfs-poke has exited, so changes from other devices cause no inotify "
+		       "events until the folder is mounted again",
 		       p->m->dir);
 }
 
@@ -498,7 +497,7 @@ static void answered(struct poke *p, uint32_t error)
 	pthread_mutex_unlock(&p->lock);
 	if (!error)
 		return;
-	report(REPORT_DEBUG, "%s: an event (%u of %.*s) could not be told: %s", p->m->dir,
+	report(REPORT_DEBUG, "%s: cannot send inotify event %u for %.*s: %s", p->m->dir,
 	       (unsigned)o.kind, (int)o.at.len, (const char *)o.at.name, strerror((int)error));
 	take_back(p, &o.at);
 	if (o.kind == POKE_RENAME || o.kind == POKE_EXCHANGE)

@@ -215,7 +215,7 @@ static enum exits serve(const struct poking *p)
 			return EXIT_DONE; /* the mount or the daemon has ended */
 		errno = 0;
 		if (pokewire_decode((struct bytes){in, (size_t)n}, &o))
-			return give_up(EXIT_FAILED, "an order that is none");
+			return give_up(EXIT_FAILED, "invalid request from the daemon");
 		wr_reset(&out);
 		wr_u32(&out, obey(p, &o));
 		if (out.bad || send(p->orders, out.at, out.len, MSG_NOSIGNAL) < 0)
@@ -241,7 +241,7 @@ static enum exits offer(struct poking *p, const char *name)
 	if (ctl_connect(paths.socket, &c))
 		return give_up(EXIT_NO_DAEMON, "cannot reach the daemon");
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
-		return give_up(EXIT_FAILED, "cannot make a socket");
+		return give_up(EXIT_FAILED, "cannot create a socket");
 	p->orders = ends[0];
 	enum err e = ctl_ask(&c, "poke", json_pack("{s:s}", "name", name), ends[1], &answer);
 
@@ -255,7 +255,7 @@ static enum exits offer(struct poking *p, const char *name)
 	enum exits x = EXIT_DONE;
 	if (!nonce)
 		x = give_up(code > 0 ? (enum exits)code : EXIT_FAILED,
-			    text ? text : "the daemon gave no answer");
+			    text ? text : "the daemon did not answer");
 	else
 		(void)snprintf(p->nonce, sizeof(p->nonce), "%s", nonce);
 	json_decref(answer);
@@ -271,7 +271,7 @@ static enum exits meet(struct poking *p)
 	if (root < 0 || !identify(root, &p->root))
 		return give_up(EXIT_NO_SUCH, p->dir);
 	if (!bind_to(root) && errno != ENOSYS && errno != EOPNOTSUPP)
-		return give_up(EXIT_FAILED, "cannot give up the rest of the file system");
+		return give_up(EXIT_FAILED, "cannot restrict itself to the mount with Landlock");
 	if (fstatat(root, p->nonce, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT)
 		return give_up(EXIT_FAILED, p->dir); /* another file system by now */
 	return EXIT_DONE;
@@ -291,10 +291,9 @@ static void confine(void)
 
 static void usage(void)
 {
-	(void)puts(
-		"usage: peerfs-poke FOLDER DIR\n"
-		"Tells programs that watch the folder mounted on DIR of changes from elsewhere.\n"
-		"\"peerfs mount\" starts it by itself.  See peerfs-poke(8).");
+	(void)puts("usage: peerfs-poke FOLDER DIR\n"
+		   "Sends inotify events for other devices' changes to the folder mounted on DIR.\n"
+		   "\"peerfs mount\" starts it by itself.  See peerfs-poke(8).");
 }
 
 int main(int argc, char **argv)
