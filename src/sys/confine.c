@@ -9,10 +9,12 @@
 #include "sys/confine.h"
 #include "base/bytes.h"
 #include "sys/fdio.h"
+#include "sys/resolver.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <link.h>
 #include <linux/landlock.h>
+#include <linux/magic.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <stdlib.h>
@@ -21,6 +23,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 
 /* ---- files ---- */
 
@@ -40,20 +43,28 @@ struct confine {
 	int ruleset;
 	uint64_t known; /* the rights that this kernel can take away */
 	bool failed;
+	bool ecryptfs; /* an allowed path is on it */
 };
 
 static void allow(struct confine *c, const char *path, uint64_t rights)
 {
 	auto_fd fd = open(path, O_PATH | O_CLOEXEC);
 	struct stat st;
+	struct statfs fs;
 
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return;
+	c->ecryptfs |= fstatfs(fd, &fs) == 0 && fs.f_type == ECRYPTFS_SUPER_MAGIC;
 	const struct landlock_path_beneath_attr rule = {
 		rights & c->known & (S_ISDIR(st.st_mode) ? UINT64_MAX : OF_A_FILE), fd};
 
 	c->failed |= syscall(SYS_landlock_add_rule, c->ruleset, LANDLOCK_RULE_PATH_BENEATH, &rule,
 			     0) < 0;
+}
+
+static void allow_resolver(void *arg, const char *path)
+{
+	allow(arg, path, LANDLOCK_ACCESS_FS_READ_FILE);
 }
 
 /* An upgrade puts other files in the place of the program and its libraries. */
@@ -73,19 +84,9 @@ static int allow_beside(struct dl_phdr_info *loaded, size_t size, void *arg)
 
 struct confine *confine_begin(void)
 {
-	/* For names of hosts, the time zone, who asks the mount, and what the C library reads; the
-	 * resolver's file is often a link into /run. */
-	static const char *const system[] = {"/etc",
-					     "/usr",
-					     "/lib",
-					     "/lib64",
-					     "/proc",
-					     "/sys",
-					     "/dev/urandom",
-					     "/run/systemd/resolve",
-					     "/run/NetworkManager",
-					     "/run/resolvconf",
-					     "/etc/resolv.conf"};
+	/* For the time zone, who asks the mount, and what the C library reads. */
+	static const char *const system[] = {"/etc",  "/usr", "/lib",        "/lib64",
+					     "/proc", "/sys", "/dev/urandom"};
 	const long abi =
 		syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
 	struct confine *c = abi > 0 ? calloc(1, sizeof(*c)) : NULL;
@@ -100,6 +101,7 @@ struct confine *confine_begin(void)
 	c->ruleset = (int)syscall(SYS_landlock_create_ruleset, &attr, sizeof(attr), 0);
 	for (size_t k = 0; k < ARRAY_LEN(system); k++)
 		allow(c, system[k], READ);
+	resolver_paths(allow_resolver, c);
 	allow(c, "/dev/null", WRITE);
 	(void)dl_iterate_phdr(allow_beside, c);
 	return c;
@@ -115,6 +117,10 @@ enum err confine_end(struct confine *take)
 {
 	if (!take)
 		return ERR_NOTSUP;
+	/* eCryptfs opens the encrypted directory below each directory with the caller's rights, and
+	 * that one may have no path of its own.  For files it falls back on a kernel thread. */
+	if (take->ecryptfs)
+		allow(take, "/", LANDLOCK_ACCESS_FS_READ_DIR);
 	auto_fd ruleset = take->ruleset;
 	const bool done = !take->failed && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
 			  syscall(SYS_landlock_restrict_self, ruleset, 0) == 0;

@@ -14,7 +14,8 @@
 /*
  * From confine_end() on the process reads the system's own files, runs only programs that stand
  * beside its own, and has what confine_allow() gave it.  NULL: this kernel has
- * no Landlock, or there is no memory; the other two accept that.
+ * no Landlock, or there is no memory; the other two accept that.  If an allowed path is on
+ * eCryptfs, every directory can still be listed.
  */
 struct confine;
 struct confine *confine_begin(void);

@@ -4,15 +4,27 @@
 #include "scratch.h"
 #include "sys/confine.h"
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 /* cmocka wants the above first */
 #include <cmocka.h>
 
 #define SKIPPED 77
+
+static bool on_ecryptfs;
+
+/* Replaces the C library's function in this program. */
+int fstatfs(int fd, struct statfs *ret)
+{
+	(void)fd;
+	*ret = (struct statfs){.f_type = on_ecryptfs ? ECRYPTFS_SUPER_MAGIC : EXT4_SUPER_MAGIC};
+	return 0;
+}
 
 static bool opens(const char *path, int flags)
 {
@@ -34,9 +46,11 @@ static bool runs(void)
 /* Like the next: the number of the first thing that is not as it should be. */
 static int files(void)
 {
-	if (chdir(top) < 0 || mkdir("own", 0700) < 0 || mkdir("shown", 0700) < 0 ||
-	    !opens("secret", O_CREAT) || !opens("shown/file", O_CREAT) ||
-	    symlink("../secret", "own/link") < 0 || !runs())
+	char dir[] = "files-XXXXXX";
+
+	if (chdir(top) < 0 || !mkdtemp(dir) || chdir(dir) < 0 || mkdir("own", 0700) < 0 ||
+	    mkdir("shown", 0700) < 0 || !opens("secret", O_CREAT) ||
+	    !opens("shown/file", O_CREAT) || symlink("../secret", "own/link") < 0 || !runs())
 		return 1;
 	struct confine *c = confine_begin();
 
@@ -50,6 +64,7 @@ static int files(void)
 			      opens("/etc/passwd", O_RDONLY),
 			      !opens("secret", O_RDONLY) && errno == EACCES,
 			      !opens("own/link", O_RDONLY),
+			      opens(".", O_RDONLY | O_DIRECTORY) == on_ecryptfs,
 			      !opens("shown/file", O_WRONLY),
 			      !opens("new", O_CREAT | O_WRONLY),
 			      unlink("secret") < 0,
@@ -106,6 +121,15 @@ static void test_files(void **state)
 	apart(files);
 }
 
+/* The directory below an eCryptfs directory can be anywhere.  Files stay protected. */
+static void test_files_on_ecryptfs(void **state)
+{
+	(void)state;
+	on_ecryptfs = true;
+	apart(files);
+	on_ecryptfs = false;
+}
+
 static void test_calls(void **state)
 {
 	(void)state;
@@ -115,6 +139,7 @@ static void test_calls(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(test_files),
+					   cmocka_unit_test(test_files_on_ecryptfs),
 					   cmocka_unit_test(test_calls)};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MIT
+/*
+ * shim.c - a preloaded library that imitates other kernels, libraries and file systems
+ *
+ * Each imitation is switched on by an environment variable:
+ *
+ * SHIM_SHORT_INIT    the INIT request is that of Linux 5.15
+ * SHIM_LONG_COPY     COPY_FILE_RANGE requests are not limited to 32 bits, as on older kernels
+ * SHIM_RELEASE       uname() returns this release
+ * SHIM_KEEP_NEGATIVE a dentry cannot be expired, as on Linux 6.19 to 7.1
+ * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
+ * SHIM_FS_TYPE       statfs() returns this hexadecimal type for paths that contain "/foreign"
+ */
+#define FUSE_USE_VERSION 314
+#include <dlfcn.h>
+#include <errno.h>
+#include <fuse_lowlevel.h>
+#include <linux/fuse.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <sys/utsname.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#define OPCODE_STATX 52
+#define FUSE_BUFFER_MIN (1u << 20) /* only requests are read into a buffer as large as this */
+
+static ssize_t shorten_init(struct fuse_in_header *header)
+{
+	struct fuse_init_in *in = (void *)(header + 1);
+
+	in->minor = 34;
+	in->flags &= FUSE_INIT_EXT - 1;
+	header->len = sizeof(*header) + offsetof(struct fuse_init_in, flags2);
+	return header->len;
+}
+
+static void lengthen_copy(struct fuse_in_header *header)
+{
+	struct fuse_copy_file_range_in *in = (void *)(header + 1);
+
+	if (in->len > INT32_MAX)
+		in->len = INT64_MAX;
+}
+
+ssize_t read(int fd, void *buf, size_t size)
+{
+	const ssize_t len = syscall(SYS_read, fd, buf, size);
+	struct fuse_in_header *header = buf;
+
+	if (size <= FUSE_BUFFER_MIN || len < (ssize_t)sizeof(*header) || header->len != len)
+		return len;
+	if (header->opcode == FUSE_INIT && getenv("SHIM_SHORT_INIT"))
+		return shorten_init(header);
+	if (header->opcode == FUSE_COPY_FILE_RANGE && getenv("SHIM_LONG_COPY"))
+		lengthen_copy(header);
+	return len;
+}
+
+static bool is_expiry(const struct iovec *parts, int count)
+{
+	if (count != 3 || parts[0].iov_len != sizeof(struct fuse_out_header))
+		return false;
+	const struct fuse_out_header *header = parts[0].iov_base;
+	const uint32_t *words = parts[1].iov_base;
+
+	return !header->unique && header->error == FUSE_NOTIFY_INVAL_ENTRY && words[3];
+}
+
+ssize_t writev(int fd, const struct iovec *parts, int count)
+{
+	if (getenv("SHIM_KEEP_NEGATIVE") && is_expiry(parts, count)) {
+		errno = ENOENT;
+		return -1;
+	}
+	return syscall(SYS_writev, fd, parts, count);
+}
+
+int uname(struct utsname *system)
+{
+	const int result = (int)syscall(SYS_uname, system);
+	const char *release = getenv("SHIM_RELEASE");
+
+	if (release)
+		(void)snprintf(system->release, sizeof(system->release), "%s", release);
+	return result;
+}
+
+void fuse_session_process_buf(struct fuse_session *session, const struct fuse_buf *buf)
+{
+	void (*real)(struct fuse_session *, const struct fuse_buf *) = dlsym(RTLD_NEXT, __func__);
+	const struct fuse_in_header *header = buf->mem;
+
+	if (header->opcode != OPCODE_STATX || !getenv("SHIM_DROP_STATX"))
+		real(session, buf);
+}
+
+int statfs64(const char *path, struct statfs64 *ret)
+{
+	int (*real)(const char *, struct statfs64 *) = dlsym(RTLD_NEXT, __func__);
+	const char *type = getenv("SHIM_FS_TYPE");
+	const int result = real(path, ret);
+
+	if (type && strstr(path, "/foreign"))
+		ret->f_type = (__fsword_t)strtoul(type, NULL, 16);
+	return result;
+}
