@@ -353,6 +353,13 @@ struct vector *stable_vector(const struct stable *st, const struct vector *acked
 	return v;
 }
 
+const struct vector *stable_known(const struct stable *st, const struct device_id *by)
+{
+	const struct said *s = find(st, by);
+
+	return s ? s->known : NULL;
+}
+
 /* Bundles of a device that are applied here, and held but not acknowledged by who said that. */
 static uint64_t unacked(const struct log *l, const struct device_id *d, const struct ack *a)
 {

@@ -18,7 +18,6 @@ peerfs_SOURCES = \
 	src/prog/settings.c src/prog/settings.h \
 	src/prog/sheet.c src/prog/sheet.h \
 	src/prog/show.c src/prog/show.h src/prog/show_impl.h src/prog/show_nearby.c \
-	src/prog/tour.c src/prog/tour.h \
 	src/prog/undo.c src/prog/undo.h \
 	src/prog/unlock.c src/prog/unlock.h \
 	src/prog/when.c src/prog/when.h
@@ -47,8 +46,7 @@ libdaemon_a_SOURCES = \
 	src/prog/resident.c src/prog/resident.h \
 	src/prog/serve.c src/prog/serve.h \
 	src/prog/survey.c src/prog/survey.h \
-	src/prog/tell.c src/prog/tell.h \
-	src/prog/tour.c src/prog/tour.h
+	src/prog/tell.c src/prog/tell.h
 peerfsd_SOURCES = src/prog/peerfsd.c
 peerfsd_LDADD = libdaemon.a $(FRONT_LIBS) $(SECCOMP_LIBS)
 

@@ -8,8 +8,8 @@
  */
 #include "prog/depart.h"
 #include "prog/folders_impl.h"
-#include "prog/tour.h"
 #include "sys/clock.h"
+#include "sys/tour.h"
 #include <inttypes.h>
 #include <stdlib.h>
 

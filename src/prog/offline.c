@@ -10,10 +10,10 @@
 #include "base/map.h"
 #include "prog/client.h"
 #include "prog/device.h"
-#include "prog/tour.h"
 #include "sys/conf.h"
 #include "sys/fdio.h"
 #include "sys/host.h"
+#include "sys/tour.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>

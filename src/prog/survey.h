@@ -3,7 +3,7 @@
 #ifndef SURVEY_H
 #define SURVEY_H
 
-#include "prog/tour.h"
+#include "sys/tour.h"
 #include <jansson.h>
 
 #define SURVEY_PATHS_MAX 100 /* of damaged files */

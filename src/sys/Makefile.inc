@@ -45,3 +45,4 @@ libsys_a_SOURCES += \
 	src/sys/ctl.c src/sys/ctl.h \
 	src/sys/loop.c src/sys/loop.h src/sys/loop_impl.h \
 	src/sys/loop_link.c
+libsys_a_SOURCES += src/sys/tour.c src/sys/tour.h

@@ -587,6 +587,15 @@ enum err index_flush(struct index *x)
 	return e;
 }
 
+enum err index_error(struct index *x)
+{
+	(void)pthread_mutex_lock(&x->m);
+	const enum err e = x->last;
+
+	(void)pthread_mutex_unlock(&x->m);
+	return e;
+}
+
 void index_position(struct index *x, uint64_t *journal, uint64_t *pack)
 {
 	(void)pthread_mutex_lock(&x->m);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* tour.c - see tour.h */
-#include "prog/tour.h"
+#include "sys/tour.h"
 #include <stdlib.h>
 
 #define DEPTH_MAX (PATHS_ENTRY_MAX / 2 + 1) /* no path has more */
