@@ -10,6 +10,7 @@
  */
 #include "prog/folders_impl.h"
 #include "sys/clock.h"
+#include "sys/storefs.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -234,6 +235,27 @@ void folders_close_all(struct daemon *d)
 
 /* ---- create ---- */
 
+static enum exits check_file_system(struct daemon *d, const char *name, struct folders_say *s)
+{
+	char store[PATHS_MAX], cause[STOREFS_CAUSE_MAX];
+
+	if (store_path(d, name, store))
+		return folders_failed(s, EXIT_FAILED, "%s: path too long", name);
+	const enum storefs_verdict verdict = storefs_check(store, cause);
+
+	if (verdict == STOREFS_UNSAFE)
+		return folders_failed(
+			s, EXIT_FAILED,
+			"cannot store \"%s\" in %s: %s. Choose a directory on a local "
+			"disk and run: peerfs config set folder.%s.store DIR && peerfs daemon stop "
+			"&& peerfs daemon start",
+			name, store, cause, name);
+	if (verdict == STOREFS_VOLATILE)
+		report(REPORT_WARN, "the store of \"%s\" in %s is temporary: %s", name, store,
+		       cause);
+	return EXIT_DONE;
+}
+
 static enum exits name_free(struct daemon *d, const char *name, struct folders_say *s)
 {
 	char store[PATHS_MAX];
@@ -267,7 +289,9 @@ static enum exits create(struct daemon *d, const char *name, struct folders_say 
 
 	if (x || store_path(d, name, store))
 		return x;
-	x = marker_make(d, name, s);
+	x = check_file_system(d, name, s);
+	if (!x)
+		x = marker_make(d, name, s);
 	if (x)
 		return x;
 	enum err e = host_found(store, &d->device, d->name, name);
@@ -489,7 +513,9 @@ static enum exits join_checked(struct daemon *d, const char *text, const char *l
 			       "; or join under another name with --name");
 		return x;
 	}
-	x = marker_make(d, name, s);
+	x = check_file_system(d, name, s);
+	if (!x)
+		x = marker_make(d, name, s);
 	return x ? x : join(d, &i, name, s);
 }
 

@@ -17,6 +17,7 @@
  * Loop thread only; called by link.c and conn.c.
  */
 #include "sys/link_impl.h"
+#include "sys/resolver.h"
 #include <stdlib.h>
 
 enum err dial_split(const char *text, size_t len, char host[LINK_ADDR_TEXT], char port[8])
@@ -122,6 +123,8 @@ static void on_resolved(uv_getaddrinfo_t *req, int status, struct addrinfo *res)
 			*at = r->next;
 			break;
 		}
+	if (k)
+		resolver_report(r->addr, status ? uv_strerror(status) : NULL);
 	if (k && !status && !conn_busy(l, k->folder, &k->who))
 		for (struct addrinfo *a = res; a && count < LINK_ADDRS_MAX; a = a->ai_next, count++)
 			dial_address(l, k, r->addr, a->ai_addr);
