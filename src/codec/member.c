@@ -62,7 +62,7 @@ bool member_name_ok(struct bytes name)
 	return true;
 }
 
-static bool addr_ok(struct bytes text)
+bool member_addresses_ok(struct bytes text)
 {
 	if (text.len > MEMBER_TEXT_MAX)
 		return false;
@@ -135,7 +135,7 @@ static bool body_sound(const struct member_record *m)
 	case MEMBER_KEYS:
 		return m->box.len >= BOX_OVERHEAD && m->box.len <= MEMBER_BOX_MAX;
 	case MEMBER_ADDR:
-		return subject_is_author(m) && addr_ok(m->text);
+		return subject_is_author(m) && member_addresses_ok(m->text);
 	case MEMBER_KEEP:
 		return subject_is_author(m) && !inode_none(m->inode) && m->keeps <= 1;
 	case MEMBER_COPIES:
@@ -174,7 +174,7 @@ static void box_encode(struct wr *w, struct bytes box)
 static void body_encode(struct wr *w, const struct member_record *m)
 {
 	if (m->kind < MEMBER_FOUND || m->kind > MEMBER_COPIES) {
-		wr_bytes(w, m->unknown);
+		wr_bytes(w, m->kind == MEMBER_RENAME && m->name.len ? m->name : m->unknown);
 		return;
 	}
 	wr_bytes(w, BYTES_OF(m->subject.b));
@@ -258,11 +258,16 @@ static struct bytes text_read(struct rd *r)
  *	ADDR		length 1, addresses
  *	KEEP		inode 16, all or none 1
  *	COPIES		number 1
+ *	RENAME		name, without a subject or a length
  */
 static enum err body_read(struct rd *r, struct member_record *m)
 {
 	if (m->kind < MEMBER_FOUND || m->kind > MEMBER_COPIES) {
 		m->unknown = rd_bytes(r, rd_left(r));
+		if (m->kind == MEMBER_RENAME && member_name_ok(m->unknown)) {
+			m->subject = m->author;
+			m->name = m->unknown;
+		}
 		return ERR_OK;
 	}
 	rd_copy(r, m->subject.b, sizeof(m->subject.b));

@@ -26,7 +26,12 @@ enum member_kind {
 	MEMBER_ACCEPT = 8, /* subject; vec: its bundles that a brake held go on up to there */
 	MEMBER_REJECT = 9, /* subject; vec: what is accepted of it; it begins a new incarnation */
 	MEMBER_KEEP = 10, /* subject: itself; inode; keeps: all contents below it, or none */
-	MEMBER_COPIES = 11 /* subject: itself; copies: keepers that must have what a cache evicts */
+	MEMBER_COPIES =
+		11, /* subject: itself; copies: keepers that must have what a cache evicts */
+	/* Older versions store the following kinds without reading them, so no body is malformed.
+	 */
+	MEMBER_RENAME = 12, /* subject: itself; name: its display name, empty if that is invalid */
+	MEMBER_NOTICE = 13 /* starts a removal notice; it is never part of a roster */
 };
 #define MEMBER_PARENTS_MAX 16
 #define MEMBER_NAME_MAX 64 /* a device's or folder's name: 1..64 bytes UTF-8, no control, '/' */
@@ -67,6 +72,7 @@ bool member_verify(struct bytes whole, const struct member_record *m);
 struct where member_mark(const struct bundle_tag *t);
 bool member_is_mark(uint64_t inc);
 bool member_name_ok(struct bytes name);
+bool member_addresses_ok(struct bytes text);
 void member_sheet_name(const struct device_id *sheet, char ret[MEMBER_NAME_MAX + 1]);
 const char *role_text(enum role r);
 bool role_parse(const char *s, enum role *ret);

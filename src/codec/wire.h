@@ -47,7 +47,9 @@ enum refuse_code {
 	REFUSE_EXPIRED,
 	REFUSE_ROLE,
 	REFUSE_VERSION,
-	REFUSE_REVOKED
+	REFUSE_REVOKED,
+	REFUSE_DUPLICATE /* a warning to a member that its key runs elsewhere; the session goes on
+			  */
 };
 
 struct wire_join {

@@ -99,6 +99,7 @@ enum event_kind {
 		     */
 	EV_HEAL, /* ask once more for what is damaged */
 	EV_POLICY, /* policy */
+	EV_DISPLAY_NAME, /* display_name: announce it if it changed; ERR_INVAL, ERR_FULL */
 	EV_TICK
 };
 
@@ -275,6 +276,7 @@ struct event {
 		struct {
 			struct bytes text; /* "host:port,..." */
 		} addr;
+		struct bytes display_name;
 		struct {
 			struct inode_id inode; /* of a conflict copy: that of its file */
 			bool yes;

@@ -54,24 +54,6 @@ static bool on_line(void *arg, struct where a, struct where b)
 	return log_line(n->log, a, b);
 }
 
-/* The roster's name of the device behind an incarnation; a number when there is none. */
-void node_device(void *arg, uint64_t inc, char name[65])
-{
-	struct node *n = arg;
-	struct device_id d;
-	const struct roster_member *m =
-		log_device(n->log, inc, &d) ? roster_find(n->roster, &d) : NULL;
-	static const char digits[] = "0123456789abcdef";
-
-	if (m) {
-		memcpy(name, m->name, sizeof(m->name));
-		return;
-	}
-	for (size_t k = 0; k < 8; k++)
-		name[k] = digits[(inc >> (60 - 4 * k)) & 15];
-	name[8] = 0;
-}
-
 /* What is learnt now counts from there: the journal's date, so that a replay says the same. */
 static int64_t on_now(void *arg)
 {
@@ -293,6 +275,8 @@ enum err node_load(struct node *n)
 	if (!e && outbox_count(n->outbox) && log_own_limited(n->log))
 		log_unsettle(n->log); /* they are left out, and the journal may tell of new trust */
 	if (!e)
+		e = node_identity_load(n);
+	if (!e)
 		e = notes_load(&n->notes);
 	return e ? e : content_load(n->content);
 }
@@ -399,7 +383,7 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 	case J_NODE:
 		return replay_node(n, body);
 	case J_ROSTER:
-		e = roster_add(n->roster, body, &fresh);
+		e = node_identity_add_record(n, body, &fresh);
 		node_refresh_keys(n);
 		return e;
 	case J_TOKEN:
@@ -531,6 +515,8 @@ static enum err dispatch_owner(struct node *n, struct event *ev)
 	case EV_ADMIT:
 	case EV_ADDR:
 		return node_net_admin(n, ev);
+	case EV_DISPLAY_NAME:
+		return node_identity_rename(n, ev->display_name);
 	case EV_START:
 		return on_start(n, ev);
 	case EV_CUT:

@@ -24,6 +24,7 @@
 #include "base/rng.h"
 #include "core/brake.h"
 #include "core/event.h"
+#include "core/roster.h"
 
 struct node;
 
@@ -159,6 +160,7 @@ void node_secrets(struct node *n, void (*show)(const void *at, size_t len));
 bool node_key_exposed(struct node *n);
 
 enum role node_role(struct node *n, const struct device_id *d); /* ROLE_NONE: no member */
+bool node_knows(struct node *n, const struct device_id *d); /* it is or was a member */
 bool node_is_member(struct node *n); /* this device is in the roster, with keys or as a helper */
 bool node_may_write(struct node *n); /* else operations get ERR_ROFS */
 bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);
@@ -166,7 +168,7 @@ bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);
 struct node_member {
 	struct device_id device;
 	enum role role, left; /* struct roster_member */
-	char name[MEMBER_NAME_MAX + 1];
+	char name[MEMBER_NAME_MAX + 1], joined_as[MEMBER_NAME_MAX + 1];
 	char addr[WIRE_ADDR_MAX];
 	bool self, connected;
 	bool heard; /* connected, and all that it has is here */
@@ -179,10 +181,13 @@ struct node_member {
 	bool far; /* connected, and not on the local network */
 };
 uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max);
+/* These call roster_was_named(), roster_removal_notice() and roster_own_removal(). */
+bool node_was_named(struct node *n, const struct device_id *d, const char *name);
+enum err node_removal_notice(struct node *n, const struct device_id *d, struct wr *w) MUST_USE;
+enum removal node_own_removal(struct node *n, struct bytes notice);
 /* Whether something is written into inode that is no version yet. */
 bool node_is_written(struct node *n, struct inode_id inode);
-/* The name of the device behind an incarnation, as conflict copies have it, and whether it is this
- * one. */
+/* The display name of the device behind an incarnation, and whether it is this one. */
 bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1]);
 struct device_id node_author_device(struct node *n, uint64_t inc); /* zeros: unknown */
 bool node_lacks_key(const struct node *n); /* for bundles that have come */

@@ -167,6 +167,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	*ret = (struct node_member){
 		.device = m->device, .role = m->role, .left = m->left, .sheet = m->sheet};
 	memcpy(ret->name, m->name, sizeof(ret->name));
+	memcpy(ret->joined_as, m->joined_as, sizeof(ret->joined_as));
 	memcpy(ret->addr, m->addr, MIN(sizeof(ret->addr), sizeof(m->addr)));
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
 	ret->rejected = roster_rejected(n->roster, &m->device);
@@ -198,12 +199,6 @@ uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max)
 bool node_is_written(struct node *n, struct inode_id inode)
 {
 	return content_is_written(n->content, inode);
-}
-
-bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1])
-{
-	node_device(n, inc, name);
-	return log_is_own(n->log, inc, &n->config.device.pub);
 }
 
 struct device_id node_author_device(struct node *n, uint64_t inc)
@@ -346,6 +341,7 @@ static size_t room_of(const struct node *n, const struct event *ev)
 	case EV_COPIES:
 	case EV_ADMIT:
 	case EV_ADDR:
+	case EV_DISPLAY_NAME:
 	case EV_JOIN:
 		return ROOM_STEP + ROOM_KEYS;
 	case EV_MAKE:

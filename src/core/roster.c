@@ -270,7 +270,8 @@ static void member_fill(struct roster *r, uint32_t device, const struct device_i
 	m->role = s->role;
 	m->left = s->left;
 	m->sheet = memcmp(r->at[s->named].m.token.b, ROSTER_SHEET.b, HASH_LEN) == 0;
-	roster_text_copy(m->name, r->at[s->named].m.name);
+	roster_text_copy(m->joined_as, r->at[s->named].m.name);
+	roster_text_copy(m->name, r->at[s->renamed == SEATS_NONE ? s->named : s->renamed].m.name);
 	if (s->addr != SEATS_NONE)
 		roster_text_copy(m->addr, r->at[s->addr].m.text);
 }
@@ -497,7 +498,9 @@ static enum err may_write(struct roster *r, const struct member_record *m)
 		return e;
 	if (m->kind == MEMBER_KEYS && r->now.at[ROSTER_SELF].role >= ROLE_READER)
 		return ERR_OK; /* it changes no seat, and yet may hand on a key: roster_keys.c */
-	bool full = m->kind == MEMBER_ADD && r->now.at[ROSTER_SELF].role == ROLE_ADMIN;
+	const enum role role = r->now.at[ROSTER_SELF].role;
+	bool full = (m->kind == MEMBER_ADD && role == ROLE_ADMIN) ||
+		    (m->kind == MEMBER_RENAME && role != ROLE_NONE);
 	return full ? fail(ERR_FULL) : fail(ERR_REFUSED);
 }
 

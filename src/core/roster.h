@@ -25,7 +25,8 @@ struct roster_member {
 	enum role left; /* that it had, if it retired by its own word and nobody has put it out
 			   since */
 	bool sheet; /* nobody waits for it */
-	char name[MEMBER_NAME_MAX + 1];
+	char name[MEMBER_NAME_MAX + 1]; /* the display name */
+	char joined_as[MEMBER_NAME_MAX + 1]; /* the name in its latest admission */
 	char addr[ROSTER_ADDR_MAX];
 };
 
@@ -89,6 +90,41 @@ uint32_t roster_token_uses(const struct roster *r, const struct hash *token, boo
  * taken yet: roster_add() it.  m: kind, subject, role, epoch, name, text, box, token, vec. */
 enum err roster_write(struct roster *r, const struct member_record *m, int64_t wall_ms,
 		      struct wr *w) MUST_USE;
+
+/* ---- names: roster_names.c ---- */
+
+/*
+ * Copy the name that conflict copies of a device carry: the one under which it was admitted,
+ * according to the record head and its ancestors.  If head is not held, use the device's first
+ * admission.  Returns false if the device never was a member.
+ */
+bool roster_admitted_name(struct roster *r, const struct hash *head, const struct device_id *d,
+			  char name[MEMBER_NAME_MAX + 1]);
+
+/* Return true if some device was admitted under more than one name. */
+bool roster_has_readmission_with_new_name(const struct roster *r);
+
+/* Return true if a device has had this name at any time since its latest admission. */
+bool roster_was_named(const struct roster *r, const struct device_id *d, const char *name);
+
+/* ---- removal notices: roster_removal.c ---- */
+
+enum removal { REMOVAL_NONE, REMOVAL_REVOKED, REMOVAL_RETIRED };
+
+/*
+ * Append a whole message that proves to a former member that it was removed.  Returns ERR_NOENT if
+ * the device is a member or never was one, or ERR_NOMEM.
+ */
+enum err roster_removal_notice(struct roster *r, const struct device_id *d, struct wr *w) MUST_USE;
+
+/* Return true if a message has the form of a removal notice.  It verifies nothing. */
+bool roster_is_removal_notice(struct bytes message);
+
+/*
+ * Tell whether this device was removed, according to the roster or else to a notice, which may be
+ * empty.  The notice is untrusted: one that proves nothing gives REMOVAL_NONE.
+ */
+enum removal roster_own_removal(const struct roster *r, struct bytes notice);
 
 /* ---- keys: roster_keys.c ---- */
 

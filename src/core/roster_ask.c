@@ -49,14 +49,19 @@ bool roster_has(const struct roster *r, const struct hash *record)
 	return roster_number(r->by_hash, record->b) != SEATS_NONE;
 }
 
-static enum role role_at(struct roster *r, uint32_t record, uint32_t device)
+const struct seat *roster_seat_at(struct roster *r, uint32_t record, uint32_t device)
 {
 	if (r->other_of != record) {
 		roster_part(r, &record, 1);
 		roster_work_out(r, &r->other, false);
 		r->other_of = record;
 	}
-	return r->other.at[device].role;
+	return &r->other.at[device];
+}
+
+static enum role role_at(struct roster *r, uint32_t record, uint32_t device)
+{
+	return roster_seat_at(r, record, device)->role;
 }
 
 enum role roster_role_at(struct roster *r, const struct hash *head, const struct device_id *d)

@@ -71,5 +71,7 @@ void roster_part(struct roster *r, const uint32_t *of, uint32_t count); /* and t
 void roster_work_out(struct roster *r, struct seats *s, bool whole); /* of part */
 enum role roster_author_role(struct roster *r, const struct record_held *h); /* by its ancestors */
 void roster_text_copy(char *to, struct bytes from); /* the decoder saw to its length */
+/* roster_ask.c */
+const struct seat *roster_seat_at(struct roster *r, uint32_t record, uint32_t device);
 
 #endif

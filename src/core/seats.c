@@ -47,6 +47,9 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 		return by_admin(s, a);
 	case MEMBER_ADDR:
 		return seat->role != ROLE_NONE;
+	case MEMBER_RENAME:
+		return seat->role != ROLE_NONE && a->m->name.len &&
+		       seat->renames < SEATS_RENAMES_MAX;
 	case MEMBER_KEEP: /* on its word others give up contents, so it could destroy them */
 		return seat->role >= ROLE_WRITER;
 	case MEMBER_COPIES:
@@ -103,11 +106,15 @@ static void join(struct seats *s, const struct seats_act *a, uint32_t number)
 	seat->ever = true;
 	seat->left = ROLE_NONE;
 	seat->named = number;
+	seat->renamed = SEATS_NONE;
+	seat->renames = 0;
 	set_role(s, a->subject, a->m->kind == MEMBER_FOUND ? ROLE_ADMIN : (enum role)a->m->role);
 }
 
 bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 {
+	if (a->m->kind == MEMBER_FOUND || a->m->kind == MEMBER_ADD)
+		s->at[a->subject].admissions++;
 	if (!seats_allowed(s, a))
 		return false;
 	switch (a->m->kind) {
@@ -129,6 +136,10 @@ bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 		return true;
 	case MEMBER_ADDR:
 		s->at[a->subject].addr = number;
+		return true;
+	case MEMBER_RENAME:
+		s->at[a->subject].renamed = number;
+		s->at[a->subject].renames++;
 		return true;
 	default:
 		return true;

@@ -10,14 +10,17 @@
 #include "codec/member.h"
 
 #define SEATS_NONE UINT32_MAX
+#define SEATS_RENAMES_MAX 100 /* per admission: each one stays in the roster */
 
 struct seat { /* what is known of one device */
 	enum role role;
 	bool ever; /* it was a member once */
 	enum role left; /* it has retired by its own word: the role that it would have had else */
 	uint32_t named, addr; /* records that say so, or SEATS_NONE */
+	uint32_t renamed, renames; /* since its admission: the last rename record, and the count */
+	uint32_t admissions; /* records that admit it, including those that do not count */
 };
-#define SEAT_EMPTY ((struct seat){ROLE_NONE, false, ROLE_NONE, SEATS_NONE, SEATS_NONE})
+#define SEAT_EMPTY ((struct seat){.named = SEATS_NONE, .addr = SEATS_NONE, .renamed = SEATS_NONE})
 struct seats {
 	struct seat *at; /* by device number; the owner's */
 	uint32_t admins, members; /* members: ever */

@@ -266,6 +266,24 @@ static json_t *slowed_json(const struct mount_counts *c)
 	return list;
 }
 
+/* List the members whose key runs on two machines. */
+static json_t *duplicates_json(struct daemon *d, const struct folder *f, const struct picture *p)
+{
+	char addresses[DUPLICATES_TEXT];
+	json_t *list = json_array();
+
+	for (const struct node_member *m = p->members; m < p->members + p->members_count; m++) {
+		if (m->role == ROLE_NONE || !loop_is_duplicate(d->loop, f, &m->device, addresses))
+			continue;
+		json_t *o =
+			json_pack("{s:b, s:o}", "self", m->self, "addresses", tell_text(addresses));
+
+		add_device(o, p, &m->device);
+		(void)json_array_append_new(list, o);
+	}
+	return list;
+}
+
 static json_t *folder_json(struct daemon *d, struct folder *f)
 {
 	struct folders_where where;
@@ -307,7 +325,12 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 		(void)json_object_set_new(o, "set_aside", aside_json(p, false));
 		(void)json_object_set_new(o, "set_aside_by", aside_by_json(p));
 		(void)json_object_set_new(o, "forks", forks_json(p));
+		(void)json_object_set_new(o, "duplicate_keys", duplicates_json(d, f, p));
 	}
+	const enum removal removal = loop_own_removal(d->loop, f);
+
+	(void)json_object_set_new(o, "revoked", json_boolean(removal == REMOVAL_REVOKED));
+	(void)json_object_set_new(o, "retired", json_boolean(removal == REMOVAL_RETIRED));
 	add_space(o, f->host);
 	free(p);
 	return o;
@@ -325,17 +348,18 @@ json_t *tell_folder(struct daemon *d, const char *name)
 
 json_t *tell_status(struct daemon *d)
 {
-	char addrs[LOOP_ADDRS_MAX];
+	char addrs[LOOP_ADDRS_MAX], name[MEMBER_NAME_MAX + 1];
 	json_t *list = json_array(), *o;
 	struct folder *f;
 
 	loop_addrs(d->loop, addrs);
+	loop_device_name(d->loop, name);
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
 		(void)json_array_append_new(list, folder_json(d, f));
 		loop_put(d->loop, f);
 	}
 	o = json_pack("{s:i, s:s, s:s, s:s, s:i}", "pid", (int)getpid(), "version", PEERFS_VERSION,
-		      "name", d->name, "addresses", addrs, "port", (int)loop_port(d->loop));
+		      "name", name, "addresses", addrs, "port", (int)loop_port(d->loop));
 	(void)json_object_set_new(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
 	(void)json_object_set_new(o, "folders", list);
 	(void)json_object_set_new(o, "folders_unopened", number(map_count(d->unopened)));
@@ -364,6 +388,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 
 	(void)json_object_set_new(o, "folder", tell_text(f->name));
 	(void)json_object_set_new(o, "name", tell_text(m->name));
+	(void)json_object_set_new(o, "joined_as", tell_text(m->joined_as));
 	(void)json_object_set_new(o, "device", hex(m->device.b, sizeof(m->device.b)));
 	(void)json_object_set_new(o, "role", json_string(role_text(m->role)));
 	(void)json_object_set_new(o, "sheet", json_boolean(m->sheet));
@@ -376,6 +401,10 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	(void)json_object_set_new(o, "served_bytes", number(m->served));
 	(void)json_object_set_new(o, "wrong_pieces", number(m->wrong));
 	(void)json_object_set_new(o, "lan", json_boolean(m->connected && !m->far));
+	(void)json_object_set_new(o, "last_seen_ms",
+				  json_integer(m->connected || m->self
+						       ? clock_wall_ms()
+						       : loop_last_seen(d->loop, f, &m->device)));
 	add_conduct(o, loop_conduct(d->loop, f, &m->device));
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
 		(void)json_object_set_new(o, "address", tell_text(s.addr));
@@ -431,8 +460,10 @@ struct folder *tell_folder_at(struct daemon *d, const char *path, const char **r
 		}
 		loop_put(d->loop, f);
 	}
-	(void)snprintf(say->text, sizeof(say->text),
-		       "%s is in no folder that is mounted here: peerfs status lists them", path);
+	(void)snprintf(
+		say->text, sizeof(say->text),
+		"%s is not in a mounted peerfs folder. To list the folders, run: peerfs status",
+		path);
 	return NULL;
 }
 
@@ -545,7 +576,8 @@ enum exits tell_path(struct daemon *d, const char *path, json_t **ret, struct fo
 	loop_put(d->loop, f);
 	if (e) {
 		json_decref(o);
-		(void)snprintf(say->text, sizeof(say->text), "%s: %s", path, err_text(e));
+		(void)snprintf(say->text, sizeof(say->text), "cannot look up %s: %s", path,
+			       err_text(e));
 		return e == ERR_NOENT || e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e);
 	}
 	*ret = o;

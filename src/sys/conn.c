@@ -176,8 +176,8 @@ static void say_nonsense(struct conn *c, enum err why)
 		return;
 	l->said_ms = now;
 	report(REPORT_WARN,
-	       "%s is no member and was hung up on (%s); if it should be one, look that its "
-	       "version is ours and that it has joined",
+	       "refused a connection from %s: it is not a member (%s). If it should be one, check "
+	       "that it has joined and runs a compatible version",
 	       c->addr, err_text(why));
 }
 
@@ -368,7 +368,8 @@ static bool write_batch(struct conn *c, bool last)
 	if (message && !s->asked_ms)
 		s->asked_ms = uv_now(c->link->loop);
 	if (c->out.ping_due) {
-		c->out.ping = clock_usec();
+		c->ping_usec = clock_usec();
+		c->out.ping = (uint64_t)c->link->instance << 32 | (uint32_t)c->ping_usec;
 		c->ping_open = true;
 	}
 	size_t len = flow_fill(&c->out, c->batch, FLOW_BATCH, &freed);
@@ -435,11 +436,21 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 		c->out.pong_due = true;
 		c->pings++;
 	} else if (c->ping_open && m.number == c->out.ping) {
-		uint64_t took = clock_usec() - m.number;
+		uint64_t took = clock_usec() - c->ping_usec;
 		c->ping_open = false;
 		atomic_store_explicit(&c->rtt_usec, MAX(took, (uint64_t)1), memory_order_relaxed);
 	}
 	return ERR_OK;
+}
+
+void conn_report_instance(struct conn *c)
+{
+	const struct link_ops *ops = &c->link->ops;
+	const uint32_t upper = (uint32_t)(c->out.pong >> 32);
+
+	if (c->announced && ops->instance)
+		ops->instance(ops->arg, c->id,
+			      (upper & LINK_INSTANCE_MASK) == LINK_INSTANCE_TAG ? upper : 0);
 }
 
 static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
@@ -447,11 +458,14 @@ static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 	struct link *l = c->link;
 	struct conn *s = conn_session(c);
 	struct bytes message;
+	const bool first = !c->pings;
 	bool ours = false;
 
 	enum err e = flow_take(&c->in, sealed, len, &message);
 	if (!e && message.len)
 		e = conn_ping_came(c, message, &ours);
+	if (first && c->pings)
+		conn_report_instance(c);
 	if (e || ours)
 		return e;
 	in_use(s);

@@ -74,6 +74,9 @@ struct link_ops {
 	 * ERR_FORGED: another device answered; ERR_REFUSED: it would not speak with us;
 	 * ERR_TIMEDOUT, ERR_UNREACHABLE, ERR_INVAL (address). */
 	void (*dial_failed)(void *arg, uint32_t folder, const char *addr, enum err why);
+	/* Report once for a session, after up(), which run of its daemon the peer is: a random
+	 * number that changes at each start, or 0 from an older version.  May be NULL. */
+	void (*instance)(void *arg, uint64_t session, uint32_t instance);
 };
 enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct link_ops *ops,
 		  struct link **ret) MUST_USE;

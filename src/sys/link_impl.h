@@ -22,6 +22,9 @@
 #define CONN_READ_UP (256u << 10)
 #define LINK_DRAIN_MS                                                                              \
 	1000 /* a closed session delivers what was queued, but waits no longer for a reader */
+/* The top two bits of an instance number.  Older versions send a clock, in which they are 0. */
+#define LINK_INSTANCE_MASK UINT32_C(0xc0000000)
+#define LINK_INSTANCE_TAG UINT32_C(0x40000000)
 #define LINK_ADDR_TEXT 280 /* HOST:PORT with the longest host name */
 
 enum conn_state {
@@ -79,6 +82,7 @@ struct conn { /* a session's control connection, which stands for it, or one for
 			      none */
 	uint64_t paused_ms; /* nothing of the session is heard until then; 0: it is */
 	bool ping_open; /* sent and not answered */
+	uint64_t ping_usec; /* when that one was sent */
 	uint64_t pings; /* that came */
 	atomic_size_t queued; /* on all connections of the session */
 	atomic_bool stranger; /* it asks to join, and the owner has at most refused */
@@ -152,6 +156,7 @@ struct link {
 	unsigned corked; /* > 0: flush at the end of the batch */
 	uint8_t *spare; /* one batch buffer that no conn uses */
 	uint64_t serial;
+	uint32_t instance; /* the upper half of every PING's number */
 	uint64_t said_ms; /* when the log last told of a stranger; 0: never */
 	bool freeing;
 	void (*freed)(void *arg);
@@ -204,6 +209,8 @@ uint64_t conn_tick(struct conn *c, uint64_t now);
 bool conn_half_open(const struct conn *c);
 /* A PING or PONG is seen to and said to be ours; the owner never sees one. */
 enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours) MUST_USE;
+/* Call the owner's instance() for a session whose first PING has just arrived. */
+void conn_report_instance(struct conn *c);
 /* Whether it is, or is to be, the control connection with that device about that folder. */
 bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who);
 struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who); /* up */

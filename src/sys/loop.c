@@ -9,6 +9,7 @@
 #include "sys/clock.h"
 #include "sys/loop_impl.h"
 #include "sys/nets.h"
+#include "sys/presence.h"
 #include "sys/rand.h"
 #include <signal.h>
 #include <stdlib.h>
@@ -162,6 +163,7 @@ static enum err folder_enter(struct loop *l, struct folder *f)
 static void folder_free(struct folder *f)
 {
 	map_free(f->conducts);
+	presence_free(f->presence);
 	free(f->store);
 	free(f);
 }
@@ -187,12 +189,15 @@ void loop_announce(struct loop *l, struct folder *f)
 	bool member = node_is_member(host_node(f->host));
 
 	host_unlock(f->host);
+	if (member)
+		loop_announce_name(l, f);
 	if (!member || !text[0])
 		return;
 	enum err e = host_step(f->host, &ev);
 
 	if (e)
-		report(REPORT_WARN, "%s: addresses are not announced: %s", f->name, err_text(e));
+		report(REPORT_WARN, "%s: cannot tell the members this device's addresses: %s",
+		       f->name, err_text(e));
 }
 
 enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
@@ -264,7 +269,9 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	if (c->by)
 		f->admin = c->by->admin;
 	f->conducts = map_new();
-	enum err e = f->store && f->conducts ? folder_enter(l, f) : fail(ERR_NOMEM);
+	f->presence = presence_load(c->store);
+	loop_device_name(l, f->device_name);
+	enum err e = f->store && f->conducts && f->presence ? folder_enter(l, f) : fail(ERR_NOMEM);
 
 	if (e) {
 		folder_free(f);
@@ -272,7 +279,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	}
 	struct host_config hc = {.store = c->store,
 				 .device = l->c.device,
-				 .device_name = l->c.device_name,
+				 .device_name = f->device_name,
 				 .read_timeout_ms = c->read_timeout_ms,
 				 .keep_ms = c->keep_ms,
 				 .brake = c->brake,
@@ -330,7 +337,7 @@ static void leave(struct loop *l, struct folder *take_f, struct wr *files)
 	take_f->leaving = true;
 	loop_unlock(l);
 	if (loop_call(l, unserve_job, &s))
-		report(REPORT_WARN, "%s: is still served", take_f->name);
+		report(REPORT_WARN, "%s: cannot close its connections", take_f->name);
 	loop_lock(l);
 	while (take_f->users > 1) /* I1; sessions are users, too */
 		(void)pthread_cond_wait(&l->changed, &l->mutex);
@@ -418,7 +425,8 @@ void loop_discover(struct loop *l, uint16_t udp_port)
 
 	if (e)
 		report(REPORT_WARN,
-		       "cannot use UDP port %u (%s): devices nearby may not be found by themselves",
+		       "cannot use UDP port %u: %s. Devices on the local network may not be found "
+		       "automatically. To add one, run: peerfs peers add HOST",
 		       udp_port, err_text(e));
 }
 
@@ -484,6 +492,7 @@ static void on_beat(uv_timer_t *t)
 
 	if (l->ending)
 		return;
+	loop_refresh_seen(l);
 	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
 		host_tick(f->host);
 		int due = host_timeout(f->host);
@@ -553,6 +562,7 @@ enum err loop_new(const struct loop_config *c, struct loop **ret)
 	const struct link_ops ops = loop_link_ops(l);
 
 	l->c = *c;
+	(void)snprintf(l->device_name, sizeof(l->device_name), "%s", c->device_name);
 	l->jobs_last = &l->jobs;
 	l->next_no = 1;
 	l->slept = clock_slept_usec();
@@ -627,7 +637,7 @@ static enum err end_job(void *arg)
 void loop_end(struct loop *l)
 {
 	if (loop_call(l, end_job, l))
-		report(REPORT_WARN, "the loop does not end");
+		report(REPORT_WARN, "cannot stop the network thread");
 }
 
 void loop_free(struct loop *l)

@@ -10,6 +10,7 @@
 
 #include "base/map.h"
 #include "sys/conduct.h"
+#include "sys/duplicates.h"
 #include "sys/host.h"
 #include <pthread.h>
 
@@ -26,12 +27,14 @@ struct folder {
 	struct device_id admin; /* while we join: who invited */
 	void *mount; /* for the mounts' owner; under loop_lock() */
 	struct map *conducts; /* device -> struct conduct, of members; loop_conduct() */
+	struct presence *presence; /* loop_members.c */
+	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
 	unsigned users;
 	bool leaving;
 };
 struct loop_config {
 	const struct sign_pair *device; /* outlives the loop */
-	const char *device_name; /* outlives the loop */
+	const char *device_name; /* until loop_rename() */
 	const char *announce; /* comma list of addresses, or "": the listener's own */
 	void (*signalled)(void *arg, int signal); /* SIGTERM, SIGINT, SIGHUP; the loop's thread */
 	void *arg;
@@ -96,7 +99,8 @@ struct loop_terms {
 enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
 		     char text[INVITATION_TEXT_MAX]) MUST_USE;
 
-/* Tell the members of a folder our addresses; also done at opening and when they change. */
+/* Tell the members of a folder our name and addresses; also done at opening and when they change.
+ */
 void loop_announce(struct loop *l, struct folder *f);
 /* Addresses at which others reach this device, by commas; "" if it does not listen. */
 void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX]);
@@ -108,5 +112,22 @@ struct loop_session {
 struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d);
 /* Of a session that a node names; false: gone. */
 bool loop_session(struct loop *l, uint64_t session, struct loop_session *ret);
+
+/* ---- loop_members.c; any thread ---- */
+
+/* Set this device's display name and announce it in every folder.  Failures are logged. */
+void loop_rename(struct loop *l, const char *name);
+void loop_device_name(struct loop *l, char ret[MEMBER_NAME_MAX + 1]);
+
+/* Tell whether this device was revoked or retired from a folder. */
+enum removal loop_own_removal(struct loop *l, struct folder *f);
+
+/* Return when a member was last connected, in ms since 1970, or 0 if it never was. */
+int64_t loop_last_seen(struct loop *l, const struct folder *f, const struct device_id *d);
+
+/* Return true if a member's key, or this device's, runs on two machines, and copy their addresses.
+ */
+bool loop_is_duplicate(struct loop *l, const struct folder *f, const struct device_id *d,
+		       char addresses[DUPLICATES_TEXT]);
 
 #endif

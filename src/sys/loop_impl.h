@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* loop_impl.h - what loop.c and loop_link.c share */
+/* loop_impl.h - what the files loop*.c share */
 #ifndef LOOP_IMPL_H
 #define LOOP_IMPL_H
 
@@ -13,6 +13,8 @@ struct session {
 	struct folder *folder;
 	struct device_id who;
 	bool member; /* it was seen to be one */
+	bool joining;
+	uint64_t slept; /* clock_slept_usec() at its last message */
 	struct loop_session shown;
 };
 struct loop {
@@ -26,11 +28,13 @@ struct loop {
 	uint16_t port;
 	char listen[WIRE_ADDR_MAX];
 	char addrs[LOOP_ADDRS_MAX];
+	char device_name[MEMBER_NAME_MAX + 1];
+	uint64_t seen_due_usec; /* when the last-seen times of connected members are next saved */
 	bool running, ending;
 	uint64_t slept;
 	struct session sessions[SESSIONS_MAX];
 	uint32_t session_count;
-	pthread_mutex_t mutex; /* folders, jobs, addrs, sessions */
+	pthread_mutex_t mutex; /* folders, jobs, addrs, device_name, sessions, presence */
 	pthread_cond_t changed;
 	struct job *jobs, **jobs_last;
 	struct folder *folders[LOOP_FOLDERS_MAX];
@@ -39,5 +43,21 @@ struct loop {
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
 struct link_ops loop_link_ops(struct loop *l);
+
+/* ---- loop_members.c ---- */
+void loop_announce_name(struct loop *l, struct folder *f);
+
+/* The rest is for the loop's thread. */
+
+/* If a new session is with a former member, send it a removal notice, close it and return true. */
+bool loop_dismiss(struct loop *l, struct folder *f, const struct link_up *up);
+/* Act on a member's message if it is a removal notice or a duplicate-key warning. */
+void loop_take_notice(struct loop *l, const struct session *s, struct bytes message);
+/* Record which run of its daemon a member's session is with. */
+void loop_note_instance(struct loop *l, const struct session *s, uint32_t instance);
+/* Record that a member was connected until so many ms ago. */
+void loop_note_seen(struct loop *l, const struct session *s, int64_t ago_ms);
+/* Save the last-seen times of connected members, if that is due.  It sets no timer. */
+void loop_refresh_seen(struct loop *l);
 
 #endif

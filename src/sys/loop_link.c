@@ -29,6 +29,16 @@ static bool is_member(struct folder *f, const struct device_id *d)
 	return is;
 }
 
+/* A former member gets a session only to be told of its removal. */
+static bool is_or_was_member(struct folder *f, const struct device_id *d)
+{
+	host_lock(f->host);
+	const bool known = node_knows(host_node(f->host), d);
+
+	host_unlock(f->host);
+	return known;
+}
+
 /* Of members alone: anybody can make up more devices. */
 static void conduct_keep(struct loop *l, struct folder *f, const struct device_id *d,
 			 const struct conduct *c)
@@ -55,7 +65,7 @@ static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bo
 		return false;
 	const bool ok = host_joining(f->host, secret)
 				? memcmp(&f->admin, who, sizeof(*who)) == 0
-				: (joining || is_member(f, who)) && !is_barred(l, f, who);
+				: (joining || is_or_was_member(f, who)) && !is_barred(l, f, who);
 
 	loop_put(l, f);
 	return ok;
@@ -80,10 +90,15 @@ static void on_up(void *arg, const struct link_up *up)
 		link_close(l->link, up->session, ERR_FULL);
 		return;
 	}
+	if (loop_dismiss(l, f, up)) {
+		loop_put(l, f);
+		return;
+	}
 	loop_lock(l);
 	struct session *s = &l->sessions[l->session_count++];
 
-	*s = (struct session){.id = up->session, .folder = f, .who = up->who};
+	*s = (struct session){
+		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
 	s->shown.dialled = up->dialled;
 	(void)snprintf(s->shown.addr, sizeof(s->shown.addr), "%s", up->addr ? up->addr : "");
 	loop_unlock(l);
@@ -99,8 +114,8 @@ static void note_unreadable(struct loop *l, struct folder *f, const struct devic
 	if (c.unreadable || !is_member(f, author))
 		return;
 	report(REPORT_WARN,
-	       "%s: a device has signed changes that cannot be read, and its later ones are not "
-	       "taken: peerfs peers shows which",
+	       "%s: a device has sent changes that cannot be read, so its later changes are "
+	       "ignored. To see which device, run: peerfs peers",
 	       f->name);
 	c.unreadable = true;
 	conduct_keep(l, f, author, &c);
@@ -118,9 +133,14 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 
 	if (t.unreadable)
 		note_unreadable(l, s->folder, &t.author);
-	s->member = s->member || is_member(s->folder, &s->who);
+	s->slept = clock_slept_usec();
+	if (!s->member && is_member(s->folder, &s->who)) {
+		s->member = true;
+		loop_note_seen(l, s, 0);
+	}
 	if (!s->member)
 		return;
+	loop_take_notice(l, s, message);
 	struct conduct c = loop_conduct(l, s->folder, &s->who);
 	const uint64_t wait = conduct_charge(&c, &t.bill, clock_usec());
 
@@ -146,11 +166,22 @@ static void on_down(void *arg, uint64_t id, enum err why)
 		conduct_lied(&c, clock_usec());
 		conduct_keep(l, f, &s->who, &c);
 	}
+	if (s->member)
+		loop_note_seen(l, s, why == ERR_TIMEDOUT ? LINK_DEAD_MS : 0);
 	inbox_down(f->host, id);
 	loop_lock(l);
 	*s = l->sessions[--l->session_count];
 	loop_unlock(l);
 	loop_put(l, f);
+}
+
+static void on_instance(void *arg, uint64_t id, uint32_t instance)
+{
+	struct loop *l = arg;
+	const struct session *s = session_of(l, id);
+
+	if (s && !s->joining && is_member(s->folder, &s->who))
+		loop_note_instance(l, s, instance);
 }
 
 static void on_dial_failed(void *arg, uint32_t no, const char *addr, enum err why)
@@ -186,5 +217,6 @@ struct link_ops loop_link_ops(struct loop *l)
 				 .up = on_up,
 				 .message = on_message,
 				 .down = on_down,
-				 .dial_failed = on_dial_failed};
+				 .dial_failed = on_dial_failed,
+				 .instance = on_instance};
 }

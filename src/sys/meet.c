@@ -289,7 +289,9 @@ enum err meet_first_frame(struct conn *c, size_t at, size_t len)
 	e = conn_ping_came(c, message, &ours);
 	if (!e && !ours)
 		e = fail(ERR_MALFORMED);
-	if (e)
-		return e;
-	return come_up(c);
+	if (!e)
+		e = come_up(c);
+	if (!e && c->pings)
+		conn_report_instance(c);
+	return e;
 }

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_identity.c - the names of devices, and whether this device is still a member
+ *
+ * Part of node.c (node_impl.h).  A conflict copy carries the name under which its author was
+ * admitted when the incarnation that wrote it began.  The incarnation's first bundle fixes that
+ * point in the roster, so neither a rename nor a later admission changes the copy's name.
+ *
+ * Older versions used the latest admission, and the view's rows cache such names.  An index in
+ * which the two rules may differ is rebuilt once.
+ *
+ * Rows: TABLE_STATE 'n' -> nothing: the view was rebuilt under the present rule
+ */
+#include "core/node_impl.h"
+
+#define UNKNOWN_DIGITS 8
+
+/* Name an author that the roster does not know by the first digits of its incarnation. */
+static void name_by_number(uint64_t inc, char name[MEMBER_NAME_MAX + 1])
+{
+	static const char digits[] = "0123456789abcdef";
+
+	for (size_t k = 0; k < UNKNOWN_DIGITS; k++)
+		name[k] = digits[(inc >> (60 - 4 * k)) & 15];
+	name[UNKNOWN_DIGITS] = 0;
+}
+
+/* Return the roster head under which a life's incarnation began, or zeros if that is unknown. */
+static struct hash starting_head(struct node *n, uint64_t life, const struct device_id *author)
+{
+	const struct log_inc *i = log_find(n->log, log_home(n->log, life));
+	struct hash head = {{0}};
+
+	if (i && roster_has(n->roster, &i->born))
+		return i->born;
+	if (memcmp(author, &n->config.device.pub, sizeof(*author)) == 0 && node_knows(n, author))
+		node_accept_head(n, &head); /* its first bundle will name this one */
+	return head;
+}
+
+void node_device(void *node, uint64_t inc, char name[65])
+{
+	struct node *n = node;
+	struct device_id author;
+
+	if (log_device(n->log, inc, &author)) {
+		const struct hash head = starting_head(n, inc, &author);
+
+		if (roster_admitted_name(n->roster, &head, &author, name))
+			return;
+	}
+	name_by_number(inc, name);
+}
+
+bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1])
+{
+	struct device_id author;
+	const struct roster_member *m =
+		log_device(n->log, inc, &author) ? roster_find(n->roster, &author) : NULL;
+
+	if (m)
+		memcpy(name, m->name, sizeof(m->name));
+	else
+		name_by_number(inc, name);
+	return log_is_own(n->log, inc, &n->config.device.pub);
+}
+
+static void rebuilt_key(struct step_key *k)
+{
+	step_key_init(k, TABLE_STATE);
+	step_key_u8(k, 'n');
+}
+
+enum err node_identity_load(struct node *n)
+{
+	struct step_key k;
+	struct bytes value;
+
+	if (!roster_has_readmission_with_new_name(n->roster))
+		return ERR_OK;
+	rebuilt_key(&k);
+	const enum err e = kv_get(n->kv, step_key_view(&k), &value);
+
+	if (e != ERR_NOENT)
+		return e;
+	log_unsettle(n->log);
+	return ERR_OK;
+}
+
+enum err node_identity_rebuilding(struct node *n)
+{
+	struct step_key k;
+
+	if (!roster_has_readmission_with_new_name(n->roster))
+		return ERR_OK;
+	rebuilt_key(&k);
+	return kv_put(n->kv, step_key_view(&k), bytes_text(""));
+}
+
+enum err node_identity_add_record(struct node *n, struct bytes record, bool *fresh)
+{
+	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
+
+	if (!self)
+		return roster_add(n->roster, record, fresh);
+	const struct roster_member before = *self;
+	const enum err e = roster_add(n->roster, record, fresh);
+
+	self = roster_find(n->roster, &n->config.device.pub);
+	if (e || !self)
+		return e;
+	/* A copy of this store has rejoined.  Unpublished versions may now get the new name. */
+	if (strcmp(before.joined_as, self->joined_as) != 0 && outbox_count(n->outbox))
+		log_unsettle(n->log);
+	return ERR_OK;
+}
+
+enum err node_identity_rename(struct node *n, struct bytes name)
+{
+	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
+
+	if (!member_name_ok(name))
+		return fail(ERR_INVAL);
+	if (!self || self->sheet || bytes_equal(bytes_text(self->name), name))
+		return ERR_OK;
+	return node_net_say(n, &(struct member_record){.kind = MEMBER_RENAME, .name = name});
+}
+
+bool node_knows(struct node *n, const struct device_id *d)
+{
+	return roster_find(n->roster, d) != NULL;
+}
+
+bool node_was_named(struct node *n, const struct device_id *d, const char *name)
+{
+	return roster_was_named(n->roster, d, name);
+}
+
+enum err node_removal_notice(struct node *n, const struct device_id *d, struct wr *w)
+{
+	return roster_removal_notice(n->roster, d, w);
+}
+
+enum removal node_own_removal(struct node *n, struct bytes notice)
+{
+	return roster_own_removal(n->roster, notice);
+}
