@@ -117,6 +117,8 @@ enum exits folders_reload(struct daemon *d, struct folders_say *s)
 	if (e)
 		return EXIT_USAGE;
 	(void)pthread_mutex_lock(&d->mutex);
+	(void)snprintf(d->name, sizeof(d->name), "%.*s", MEMBER_NAME_MAX, now.name);
+	loop_rename(d->loop, d->name);
 	for (uint32_t k = 0; !e && (f = loop_at(d->loop, k)); k++) {
 		const struct host_policy p = policy_of(conf_folder(&now, f->name));
 

@@ -12,6 +12,7 @@ const struct conf_key conf_keys[] = {
 	 .name = "name",
 	 .kind = NAME,
 	 .offset = offsetof(struct conf, name),
+	 .live = true,
 	 .fallback = "",
 	 .doc = "how other members see this device; default: the host's name"},
 	{.section = "device",

@@ -121,9 +121,10 @@ enum err files_create(const char *store, const struct local_db *l)
 	return e ? e : sync_parent(dirfd, store);
 }
 
-static const char *const entries[] = {
-	"local.db", "local.db.new", "journal",   "data",      "packs",       "index",
-	"reserve",  "lock",         FILES_RULES, "rules.new", FILES_PRIVATE, FILES_PRIVATE_NEW};
+static const char *const entries[] = {"local.db",  "local.db.new", "journal",     "data",
+				      "packs",     "index",        "reserve",     "lock",
+				      FILES_RULES, "rules.new",    FILES_PRIVATE, FILES_PRIVATE_NEW,
+				      "seen",      "removal",      "removal.new"};
 
 bool files_are_in(const char *store)
 {

@@ -10,6 +10,8 @@
  *	STORE/reserve		room given up so that local.db can be replaced on a full disk
  *	STORE/index/		LMDB: derived (sys/index)
  *	STORE/rules		the folder's ignore rules as they were read last (front/rules)
+ *	STORE/seen		when each member was last connected (sys/presence)
+ *	STORE/removal		the proof that this device was revoked or retired (sys/presence)
  *	STORE/private/		a store of its own, of what is ignored (sys/hostprivate)
  *
  * Journal appends come under the node's lock; data log writes and all reads from any thread.
