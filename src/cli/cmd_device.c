@@ -1,16 +1,28 @@
 // SPDX-License-Identifier: MIT
 /* cmd_device.c - the commands for this device's identity and key */
 #include "cli/families.h"
+#include "cli/output.h"
+#include "cli/rename.h"
 #include "prog/client.h"
 #include "prog/device.h"
 #include "prog/settings.h"
 #include "prog/unlock.h"
 
+static void warn_if_running(const struct paths *p)
+{
+	struct ctl c;
+
+	if (ctl_connect(p->socket, &c))
+		return;
+	ctl_close(&c);
+	output_warn("the daemon still uses the previous settings. Run: peerfs daemon restart");
+}
+
 static enum exits run_init(const struct call *call)
 {
 	const char *name = command_value(call, "name"), *listen = command_value(call, "listen");
 	struct sign_pair device;
-	char why[512];
+	char why[512], id[2 * sizeof(device.pub.b) + 1];
 	bool made;
 	struct paths p;
 	enum exits x = client_paths(&p);
@@ -23,11 +35,21 @@ static enum exits run_init(const struct call *call)
 		return x;
 	if (device_load(&p, &device, &made, why, sizeof(why)))
 		return client_fail(EXIT_FAILED, "%s", why);
-	(void)printf("%s device %02x%02x%02x%02x, configuration %s\n",
-		     made ? "made" : "this is still", device.pub.b[0], device.pub.b[1],
-		     device.pub.b[2], device.pub.b[3], p.config);
+	ids_hex(BYTES_OF(device.pub.b), id);
 	explicit_bzero(&device, sizeof(device));
+	output_set_text("device", id);
+	output_set_text("config", p.config);
+	output_set("created", json_boolean(made));
+	output_say("%s %.8s; its configuration file is %s",
+		   made ? "created device" : "this is still device", id, p.config);
+	if (name || listen)
+		warn_if_running(&p);
 	return EXIT_DONE;
+}
+
+static enum exits run_rename(const struct call *call)
+{
+	return rename_device(call->args[0]);
 }
 
 static enum exits run_passphrase(const struct call *call)
@@ -50,6 +72,15 @@ const struct command cmd_device_commands[] = {
 		.example = "peerfs init --name laptop",
 		.options = init_options,
 		.run = run_init,
+	},
+	{
+		.name = "rename",
+		.arguments = "NAME",
+		.summary = "Change the name that other members see for this device",
+		.details = "The name applies to all folders. Conflict copies, and members that run "
+			   "an older version, keep the name under which this device joined.",
+		.example = "peerfs rename work-laptop",
+		.run = run_rename,
 	},
 	{
 		.name = "passphrase",

@@ -117,7 +117,7 @@ static enum err refuse(struct step *s, const struct peer *to, enum refuse_code c
 				       .refuse = {(uint8_t)code, bytes_text(text)}};
 	enum err e = step_send(s, to->session, &m);
 
-	step_report(s, true, "a device that asked to join was refused: %s", text);
+	step_report(s, true, "refused a device that asked to join: %s", text);
 	return e ? e : fail(ERR_REFUSED);
 }
 

@@ -475,10 +475,11 @@ static void report_unsealed(struct content *c, struct step *s, struct work *w, e
 	if (view_path(c->k.view, w->inode, path, sizeof(path)))
 		name = view_find(c->k.view, w->inode, &shown) ? "a removed file"
 							      : (const char *)shown.name;
-	step_report(s, true, "%s: a version could not be sealed: %s; %s", name, err_text(why),
-		    why == ERR_DAMAGED ? "write anew what cannot be read of it, or remove it"
-		    : why == ERR_NOSPC ? "it is tried again: make room on the store's disk"
-				       : "it is tried again");
+	step_report(s, true, "%s: a version could not be stored: %s. %s", name, err_text(why),
+		    why == ERR_DAMAGED
+			    ? "Overwrite the unreadable part of the file, or delete the file"
+		    : why == ERR_NOSPC ? "It will be retried. Free some space on the store's disk"
+				       : "It will be retried");
 }
 
 static enum err seal_later(struct content *c, struct step *s, struct file *f,

@@ -487,10 +487,10 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 	if (!e && view_doubtful(l->view))
 		e = log_look_back(l, s, b, lost, &stray);
 	if (!e && bad && !stray && !*undone && !s->replaying)
-		step_report(
-			s, true,
-			"%u records of bundle %016llx.%llu refer to what does not exist: skipped",
-			bad, (unsigned long long)b->head.inc, (unsigned long long)b->head.seq);
+		step_report(s, true,
+			    "skipped changes that refer to files that do not exist (batch "
+			    "%016llx.%llu, count %u)",
+			    (unsigned long long)b->head.inc, (unsigned long long)b->head.seq, bad);
 	return e;
 }
 

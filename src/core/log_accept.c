@@ -407,7 +407,8 @@ enum err log_look_back(struct log *l, struct step *s, const struct bundle *b, bo
 	l->stray = true;
 	if (!s->replaying)
 		step_report(s, false,
-			    "a bundle is about what is forgotten here: the tree is made again");
+			    "a change refers to a file that was deleted long ago; rebuilding the "
+			    "file tree");
 	return view_note_stray(l->view);
 }
 

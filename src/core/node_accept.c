@@ -153,8 +153,8 @@ static void tell_held(struct node *n, struct step *s, const struct bundle *b, en
 
 	if (m)
 		step_report(s, true,
-			    "%s %s: that is held until a member says 'peerfs accept' or 'peerfs "
-			    "reject'",
+			    "%s %s, so its changes are held back. To decide, run: peerfs accept "
+			    "DEVICE, or peerfs reject DEVICE",
 			    m->name, brake_text(why));
 }
 
@@ -343,12 +343,11 @@ static void tell_forks(struct node *n)
 		const struct log_inc *i = forked(n, f);
 		const struct roster_member *m = i ? roster_find(n->roster, &i->device) : NULL;
 		if (n->started)
-			step_report(
-				&n->step, true,
-				"%s gave one number to two different bundles: its store was "
-				"copied, or its program is not honest.  Both are kept, and merged "
-				"as if two devices had written them",
-				m ? m->name : "a device");
+			step_report(&n->step, true,
+				    "%s has sent two different histories: its store was copied, or "
+				    "its software is faulty. Both are kept and merged as if two "
+				    "devices had written them",
+				    m ? m->name : "a device");
 	}
 }
 
@@ -484,8 +483,8 @@ enum err node_rebuild_end(struct node *n, struct actions *a)
 	if (!e)
 		e = node_keep_begin(n);
 	step_report(&n->step, false,
-		    "what is accepted of other devices has changed: the tree was made again, %u "
-		    "bundles are set aside",
+		    "rebuilt the file tree from the accepted changes; batches of changes that are "
+		    "held back: %u",
 		    log_unapplied(n->log));
 	spread_owe(n->spread);
 	if (!e)
@@ -574,11 +573,9 @@ enum err node_accept_told(struct node *n, uint64_t seq)
 {
 	if (!node_accept_outlived(n, seq))
 		return ERR_OK;
-	step_report(
-		&n->step, true,
-		"this store is older than what other devices have of it: was it put back from a "
-		"backup?  It goes on from here as a new incarnation; what was changed since "
-		"comes back from the others");
+	step_report(&n->step, true,
+		    "this store is older than what other members have received from it, as after "
+		    "restoring a backup. The newer changes are being fetched from them");
 	return node_begin_incarnation(n);
 }
 

@@ -486,8 +486,8 @@ static enum err on_damaged(struct node *n, const struct event *ev)
 		return e;
 	n->keep.damaged++;
 	step_report(&n->step, true,
-		    "contents in pack %08x are damaged, and are asked of other devices: peerfs "
-		    "scrub tells which files",
+		    "stored data is damaged (pack %08x) and is being fetched again from other "
+		    "devices. To list the affected files, run: peerfs scrub",
 		    (unsigned)(addr >> 32));
 	stable_promise(n->stable, &n->step, NULL);
 	return look_at_kept(n);

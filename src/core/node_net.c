@@ -103,8 +103,8 @@ static bool give_keys(struct node *n, uint32_t most)
 	wr_fini(&record);
 	n->keys_due = !e;
 	if (e && e != ERR_NOENT)
-		step_report(&n->step, true,
-			    "the folder's key could not be changed or handed on: %s", err_text(e));
+		step_report(&n->step, true, "cannot change or distribute the folder's key: %s",
+			    err_text(e));
 	return any;
 }
 
@@ -425,9 +425,9 @@ static bool readable(struct node *n, const struct bundle *b)
 	if (b->plain || mirror_is_helper(&n->mirror))
 		return true;
 	if (!n->shut_told)
-		step_report(
-			&n->step, true,
-			"changes wait for a key that this device lacks: let it meet an admin's");
+		step_report(&n->step, true,
+			    "cannot read new changes: this device lacks their key. It receives the "
+			    "key when it connects to an admin's device");
 	n->shut_told = true;
 	return false;
 }
@@ -459,19 +459,21 @@ static enum err on_bundle(struct node *n, const struct event *ev)
 		e = e2 ? e2 : e;
 	}
 	if (e == ERR_REFUSED) {
-		step_report(&n->step, true, "a bundle of a device that may not write was refused");
+		step_report(&n->step, true, "ignored changes from a device that may not write");
 		return ERR_OK; /* who passes it on need not know */
 	}
 	if ((e == ERR_FORGED || e == ERR_MALFORMED) &&
 	    (doubted || memcmp(&author, &p->device, sizeof(author)) != 0)) {
-		step_report(&n->step, true, "a bundle that does not fit its log was dropped");
+		step_report(&n->step, true,
+			    "ignored changes that do not fit their author's history");
 		return ERR_OK; /* its author signed it; who passes it on may not know better, nor
 				  may an author who was put back, and whose log has forked */
 	}
 	if (log_refuses(n->log))
-		step_report(&n->step, true,
-			    "a device has begun too many incarnations: further ones wait until a "
-			    "member says 'peerfs accept' or 'peerfs reject'");
+		step_report(
+			&n->step, true,
+			"a device's store was copied or restored too often, so its changes are "
+			"held back. To decide, run: peerfs accept DEVICE, or peerfs reject DEVICE");
 	if (!e && verdict != LOG_KNOWN)
 		e = node_net_apply_waiting(n);
 	if (verdict != LOG_APPLIED || log_unapplied(n->log) || log_stray(n->log))

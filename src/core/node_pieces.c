@@ -139,8 +139,8 @@ enum err node_pieces_wrong(struct node *n, const struct event *ev)
 	const struct roster_member *m = roster_find(n->roster, &p->device);
 	if (fetch_wrong(n->fetch, &n->step, ev->peer, ev->piece.stored) && !p->wrong++ && m)
 		step_report(&n->step, true,
-			    "%s sent damaged contents, which are asked of others: run peerfs scrub "
-			    "there",
+			    "%s sent damaged data, which is being fetched from other devices. On "
+			    "that device, run: peerfs scrub",
 			    m->name);
 	return ERR_OK;
 }

@@ -85,7 +85,9 @@ enum err node_begin_incarnation(struct node *n)
 	n->begin_due = false;
 	n->no_place = !ends && !log_own_room(n->log);
 	if (n->no_place) {
-		step_report(s, true, "too many incarnations: nothing can be written here");
+		step_report(s, true,
+			    "this device can no longer write to the folder: too many stores were "
+			    "copied or restored. To go on, copy the files into a new folder");
 		return ERR_OK;
 	}
 	struct wr *w = step_entry(s, J_INC, &mark);

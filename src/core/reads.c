@@ -117,7 +117,7 @@ bool reads_last_failure(const struct reads *r, struct inode_id inode, enum err *
 static void say_failure(struct reads *r, struct step *s, struct inode_id inode, enum err e)
 {
 	char path[READS_PATH_SHOWN];
-	const char *shown = "a file that has no path, or a long one,";
+	const char *shown = "a file whose path is unknown or too long";
 
 	if (s->now - r->said_since >= READS_SAY_USEC) {
 		r->said_since = s->now;
@@ -131,8 +131,8 @@ static void say_failure(struct reads *r, struct step *s, struct inode_id inode, 
 				*c = '?';
 		shown = path;
 	}
-	step_report(s, true, "a read of %s failed: %s; peerfs peers tells who is connected", shown,
-		    err_text(e));
+	step_report(s, true, "a read of %s failed: %s. To see who is connected, run: peerfs peers",
+		    shown, err_text(e));
 }
 
 /* The read is over as parked: let the front ask again, or fail it. */

@@ -5,12 +5,12 @@
  * The decision is a record of the roster, so it holds on every device.
  */
 #include "prog/decide.h"
+#include "prog/candidates.h"
 #include "prog/tell.h"
 #include <stdarg.h>
 #include <stdlib.h>
 
 #define ASIDE_MAX 256 /* incarnations told */
-#define ID_DIGITS_MIN 8
 
 struct found { /* in one folder */
 	struct node_member members[MEMBERS_MAX];
@@ -43,16 +43,6 @@ static struct found *look(struct folder *f)
 	return r;
 }
 
-static bool named(const struct node_member *m, const char *device)
-{
-	char id[2 * sizeof(m->device.b) + 1];
-	size_t len = strlen(device);
-
-	ids_hex(BYTES_OF(m->device.b), id);
-	return strcmp(m->name, device) == 0 ||
-	       (len >= ID_DIGITS_MIN && len < sizeof(id) && strncmp(id, device, len) == 0);
-}
-
 /* Whether there is something to decide: what was rejected may still be accepted. */
 static bool held(const struct found *r, const struct node_member *m, bool accept)
 {
@@ -72,157 +62,156 @@ static enum role own_role(const struct found *r)
 	return ROLE_NONE;
 }
 
-struct search { /* over all folders */
-	const struct decide_ask *ask;
-	struct folders_say *say;
-	json_t *folders;
-	bool known, several;
-	enum exits exit;
-};
+/* Which members a command can act on. */
+enum target { TARGET_ACCEPTABLE, TARGET_REJECTABLE, TARGET_MEMBER, TARGET_LEFT };
 
-static void decide_in(struct search *s, struct folder *f)
+static bool is_target(const struct found *r, const struct node_member *m, enum target target)
 {
-	struct found *r = look(f);
-	const struct node_member *which = NULL;
-	struct event ev = {.kind = EV_ADMIT};
-
-	for (uint32_t k = 0; r && k < r->members_count; k++) {
-		if (!named(&r->members[k], s->ask->device))
-			continue;
-		s->known = true;
-		if (!held(r, &r->members[k], s->ask->accept))
-			continue;
-		s->several |= which != NULL;
-		which = &r->members[k];
-	}
-	if (which && !s->several && MAX(which->role, which->left) < ROLE_WRITER &&
-	    own_role(r) != ROLE_ADMIN) {
-		s->exit =
-			say(s->say, EXIT_REFUSED,
-			    "%s: only an admin may decide on a device that may not write: ask one",
-			    f->name);
-	} else if (which && !s->several) {
-		ev.member.what = s->ask->accept ? MEMBER_ACCEPT : MEMBER_REJECT;
-		ev.member.subject = which->device;
-		enum err e = host_step(f->host, &ev);
-		if (!e)
-			(void)json_array_append_new(s->folders, tell_text(f->name));
-		else
-			s->exit =
-				say(s->say, exits_of(e), "%s: %s", f->name,
-				    e == ERR_REFUSED ? "only a writer or an admin may decide, and "
-						       "not the device itself: ask one"
-						     : err_text(e));
-	}
-	free(r);
+	if (target == TARGET_ACCEPTABLE || target == TARGET_REJECTABLE)
+		return held(r, m, target == TARGET_ACCEPTABLE);
+	return (target == TARGET_LEFT ? m->left : m->role) != ROLE_NONE;
 }
 
-static enum exits several(struct folders_say *s, const char *device)
+/* Look for the device that c names in one folder, or in all if folder is NULL. */
+static enum exits find_device(struct daemon *d, const char *folder, enum target target,
+			      struct candidates *c, const struct candidate **ret,
+			      struct folders_say *s)
 {
-	return say(s, EXIT_USAGE,
-		   "several devices are called \"%s\": give the first digits of the id that "
-		   "peerfs devices shows",
-		   device);
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		const bool wanted = !folder || strcmp(f->name, folder) == 0;
+		struct found *r = wanted ? look(f) : NULL;
+
+		for (uint32_t k = 0; r && k < r->members_count; k++)
+			candidates_add(c, f, &r->members[k], is_target(r, &r->members[k], target));
+		loop_put(d->loop, f);
+		if (wanted && !r)
+			return say(s, EXIT_FAILED, "out of memory");
+		free(r);
+	}
+	return candidates_choose(c, ret, s);
 }
 
 static enum exits nobody(struct folders_say *s, const char *device, const char *folder)
 {
-	return say(s, EXIT_NO_SUCH, "no folder%s%s has a member \"%s\": peerfs devices lists them",
-		   folder ? " " : "", folder ? folder : "", device);
+	if (folder)
+		return say(s, EXIT_NO_SUCH,
+			   "\"%s\" is not a member of \"%s\". To list the members, run: peerfs "
+			   "devices",
+			   device, folder);
+	return say(s, EXIT_NO_SUCH,
+		   "\"%s\" is not a member of any folder. To list the members, run: peerfs devices",
+		   device);
 }
 
-static enum exits outcome(const struct search *s)
+/* Decide on the changes of m that a folder holds back. */
+static enum exits decide_on(struct folder *f, const struct found *r, const struct node_member *m,
+			    bool accept, struct folders_say *s)
 {
-	if (s->exit)
-		return s->exit;
-	if (s->several)
-		return several(s->say, s->ask->device);
-	if (json_array_size(s->folders))
+	struct event ev = {
+		.kind = EV_ADMIT,
+		.member = {accept ? MEMBER_ACCEPT : MEMBER_REJECT, m->device, ROLE_NONE}};
+	const char *verb = accept ? "accept" : "reject";
+
+	if (MAX(m->role, m->left) < ROLE_WRITER && own_role(r) != ROLE_ADMIN)
+		return say(
+			s, EXIT_REFUSED,
+			"cannot %s the changes in \"%s\": \"%s\" may no longer write, so only an "
+			"admin can decide. Run the command on an admin's device",
+			verb, f->name, m->name);
+	const enum err e = host_step(f->host, &ev);
+
+	if (!e)
 		return EXIT_DONE;
-	return s->known ? say(s->say, EXIT_FALSE,
-			      "nothing of \"%s\" is held here: peerfs status shows what is; "
-			      "who may not write, and the device itself, hold nothing to decide on",
-			      s->ask->device)
-			: nobody(s->say, s->ask->device, s->ask->folder);
+	return say(s, exits_of(e), "cannot %s the changes in \"%s\": %s", verb, f->name,
+		   e == ERR_REFUSED
+			   ? "only a writer or an admin other than their author can decide. "
+			     "Run the command on such a device"
+			   : err_text(e));
+}
+
+/* Add the folder's name to done if there was something to decide. */
+static enum exits decide_in(struct folder *f, const struct device_id *device, bool accept,
+			    json_t *done, struct folders_say *s)
+{
+	struct found *r = look(f);
+	enum exits x = r ? EXIT_DONE : say(s, EXIT_FAILED, "out of memory");
+
+	for (uint32_t k = 0; r && k < r->members_count; k++) {
+		const struct node_member *m = &r->members[k];
+
+		if (memcmp(&m->device, device, sizeof(*device)) != 0 || !held(r, m, accept))
+			continue;
+		x = decide_on(f, r, m, accept, s);
+		if (!x)
+			(void)json_array_append_new(done, tell_text(f->name));
+	}
+	free(r);
+	return x;
+}
+
+static enum exits nothing_held(struct folders_say *s, const char *device)
+{
+	return say(
+		s, EXIT_FALSE,
+		"nothing of \"%s\" is held back on this device. To see what is, run: peerfs status",
+		device);
 }
 
 enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
 		  struct folders_say *text)
 {
-	struct search s = {.ask = a, .say = text, .folders = json_array()};
+	struct candidates c = {.argument = a->device};
+	const struct candidate *chosen = NULL;
 	struct folder *f;
+	enum exits failed = find_device(
+		d, a->folder, a->accept ? TARGET_ACCEPTABLE : TARGET_REJECTABLE, &c, &chosen, text);
+
+	if (failed)
+		return failed;
+	if (!chosen)
+		return c.known ? nothing_held(text, a->device) : nobody(text, a->device, a->folder);
+	json_t *done = json_array();
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
-		if (!a->folder || strcmp(f->name, a->folder) == 0)
-			decide_in(&s, f);
+		const enum exits x =
+			!a->folder || strcmp(f->name, a->folder) == 0
+				? decide_in(f, &chosen->member.device, a->accept, done, text)
+				: EXIT_DONE;
+
+		failed = x ? x : failed;
 		loop_put(d->loop, f);
 	}
-	enum exits x = outcome(&s);
-	if (x)
-		json_decref(s.folders);
-	else
-		*result = json_pack("{s:o}", "folders", s.folders);
-	return x;
+	if (failed || !json_array_size(done)) {
+		json_decref(done);
+		return failed ? failed : nothing_held(text, a->device);
+	}
+	*result = json_pack("{s:o}", "folders", done);
+	return EXIT_DONE;
 }
 
 /* ---- roles, and the end of a membership ---- */
 
-struct whom { /* a name stands for one device, or for nothing: anybody may take any name */
-	struct node_member member;
-	uint32_t folders;
-	bool several;
-	bool left; /* it is looked for among those who have */
-};
-
-static enum err whom_in(struct whom *w, struct folder *f, const char *device)
+static enum exits find_member(struct daemon *d, const struct decide_seat *a,
+			      struct node_member *ret, struct folders_say *s)
 {
-	struct found *r = look(f);
+	struct candidates c = {.argument = a->device};
+	const struct candidate *chosen = NULL;
+	enum exits x = find_device(d, a->folder, TARGET_MEMBER, &c, &chosen, s);
 
-	if (!r)
-		return fail(ERR_NOMEM);
-	for (uint32_t k = 0; k < r->members_count; k++) {
-		const struct node_member *m = &r->members[k];
-		if ((w->left ? m->left : m->role) == ROLE_NONE || !named(m, device))
-			continue;
-		w->several |=
-			w->folders && memcmp(&w->member.device, &m->device, sizeof(m->device)) != 0;
-		w->member = *m;
-		w->folders++;
-	}
-	free(r);
-	return ERR_OK;
-}
-
-static enum err whom_in_all(struct daemon *d, const struct decide_seat *a, struct whom *w)
-{
-	enum err e = ERR_OK;
-	struct folder *f;
-
-	for (uint32_t i = 0; !e && (f = loop_at(d->loop, i)); i++) {
-		if (!a->folder || strcmp(f->name, a->folder) == 0)
-			e = whom_in(w, f, a->device);
-		loop_put(d->loop, f);
-	}
-	return e;
-}
-
-static enum exits whom_find(struct daemon *d, const struct decide_seat *a, struct whom *w,
-			    struct folders_say *s)
-{
-	enum err e = whom_in_all(d, a, w);
-
-	w->left = !w->folders && a->what == MEMBER_REMOVE; /* a thief may have said peerfs leave */
-	if (!e && w->left)
-		e = whom_in_all(d, a, w);
-	if (e)
-		return say(s, exits_of(e), "%s", err_text(e));
-	if (!w->folders)
+	if (!x && !chosen && a->what == MEMBER_REMOVE) /* a thief may have run peerfs leave */
+		x = find_device(d, a->folder, TARGET_LEFT, &c, &chosen, s);
+	if (x)
+		return x;
+	if (!chosen)
 		return nobody(s, a->device, a->folder);
-	if (w->several)
-		return several(s, a->device);
-	if (a->what == MEMBER_ROLE && w->folders > 1)
-		return say(s, EXIT_USAGE, "\"%s\" is in several folders: peerfs role %s %s NAME",
-			   a->device, a->device, role_text(a->role));
+	if (a->what == MEMBER_ROLE && chosen->folders > 1)
+		return say(s, EXIT_USAGE,
+			   "\"%s\" is a member of several folders. Name one: peerfs role DEVICE %s "
+			   "FOLDER",
+			   a->device, role_text(a->role));
+	*ret = chosen->member;
 	return EXIT_DONE;
 }
 
@@ -297,26 +286,31 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 		return EXIT_DONE;
 	if (!admin)
 		return say(s, EXIT_REFUSED,
-			   "only an admin of \"%s\" may do that: peerfs devices shows who is one",
+			   "only an admin of \"%s\" can change its members. To see who is one, "
+			   "run: peerfs devices",
 			   f->name);
 	if (self && ev->member.what != MEMBER_ROLE)
 		return say(s, EXIT_REFUSED,
-			   "that is this device, which could not give \"%s\" a new key then: do it "
-			   "on another admin's; if this is the last, make one with peerfs role",
+			   "cannot remove this device from \"%s\" here: another admin must create "
+			   "the new key. Run the command on another admin's device. To appoint "
+			   "one, run: peerfs role DEVICE admin",
 			   f->name);
 	if (was == ROLE_HELPER && ev->member.what == MEMBER_ROLE)
 		return say(s, EXIT_REFUSED,
-			   "a helper has no tree of \"%s\": let it leave, and invite it anew",
+			   "cannot change the role of a helper in \"%s\": it has only encrypted "
+			   "data. Run peerfs leave on it, then invite it with the new role",
 			   f->name);
 	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
 	enum err e = last ? fail(ERR_REFUSED) : host_step(f->host, ev);
 
 	if (e == ERR_REFUSED)
 		return say(s, EXIT_REFUSED,
-			   "\"%s\" would be left without an admin: first peerfs role DEVICE admin",
+			   "\"%s\" would be left without an admin. To appoint another one first, "
+			   "run: peerfs role DEVICE admin",
 			   f->name);
 	if (e)
-		return say(s, exits_of(e), "%s: %s", f->name, err_text(e));
+		return say(s, exits_of(e), "cannot change the members of \"%s\": %s", f->name,
+			   err_text(e));
 	*ret = seated(f, ev);
 	return EXIT_DONE;
 }
@@ -324,9 +318,9 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
 		       struct folders_say *s)
 {
-	struct whom w = {.folders = 0};
-	char id[2 * sizeof(w.member.device.b) + 1];
-	enum exits failed = whom_find(d, a, &w, s);
+	struct node_member member = {.role = ROLE_NONE};
+	char id[2 * sizeof(member.device.b) + 1];
+	enum exits failed = find_member(d, a, &member, s);
 	bool any = false;
 	struct folder *f;
 
@@ -335,7 +329,7 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
 	json_t *list = json_array();
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
-		struct event ev = {.kind = EV_ADMIT, .member = {a->what, w.member.device, a->role}};
+		struct event ev = {.kind = EV_ADMIT, .member = {a->what, member.device, a->role}};
 		json_t *o = NULL;
 		enum exits x = !a->folder || strcmp(f->name, a->folder) == 0
 				       ? seat_in(d, f, &ev, &o, s)
@@ -355,8 +349,8 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
 		json_decref(list);
 		return failed ? failed : nobody(s, a->device, a->folder);
 	}
-	ids_hex(BYTES_OF(w.member.device.b), id);
-	*result = json_pack("{s:o, s:s, s:o}", "name", tell_text(w.member.name), "device", id,
+	ids_hex(BYTES_OF(member.device.b), id);
+	*result = json_pack("{s:o, s:s, s:o}", "name", tell_text(member.name), "device", id,
 			    "folders", list);
 	return EXIT_DONE;
 }

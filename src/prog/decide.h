@@ -7,9 +7,8 @@
 #include <jansson.h>
 
 /*
- * Accept, or reject, what the brake holds of a device, named by its name or the first 8 or more
- * digits of its id; in all folders (folder NULL) where it holds some, or in one.
- * *result: {"folders": [NAME...]}.
+ * Accept, or reject, what the brake holds of a device, named as candidates.h describes; in all
+ * folders (folder NULL) where it holds some, or in one. *result: {"folders": [NAME...]}.
  */
 struct decide_ask {
 	const char *device, *folder;

@@ -266,6 +266,16 @@ static json_t *slowed_json(const struct mount_counts *c)
 	return list;
 }
 
+static json_t *split_addresses(char *text)
+{
+	json_t *list = json_array();
+	char *rest;
+
+	for (const char *at = strtok_r(text, ",", &rest); at; at = strtok_r(NULL, ",", &rest))
+		(void)json_array_append_new(list, tell_text(at));
+	return list;
+}
+
 /* List the members whose key runs on two machines. */
 static json_t *duplicates_json(struct daemon *d, const struct folder *f, const struct picture *p)
 {
@@ -275,8 +285,8 @@ static json_t *duplicates_json(struct daemon *d, const struct folder *f, const s
 	for (const struct node_member *m = p->members; m < p->members + p->members_count; m++) {
 		if (m->role == ROLE_NONE || !loop_is_duplicate(d->loop, f, &m->device, addresses))
 			continue;
-		json_t *o =
-			json_pack("{s:b, s:o}", "self", m->self, "addresses", tell_text(addresses));
+		json_t *o = json_pack("{s:b, s:o}", "self", m->self, "addresses",
+				      split_addresses(addresses));
 
 		add_device(o, p, &m->device);
 		(void)json_array_append_new(list, o);

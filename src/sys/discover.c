@@ -170,7 +170,8 @@ bool discover_look(struct discover *d)
 		const char *name = d->nets.at[k].name;
 
 		if (!has_name(now.at, now.count, name) && !has_name(d->nets.at, k, name))
-			report(REPORT_INFO, "the network of %s is gone: nobody is looked for there",
+			report(REPORT_INFO,
+			       "the network of %s is gone; no longer looking for devices there",
 			       name);
 	}
 	memcpy(&d->nets, &now, sizeof(now));

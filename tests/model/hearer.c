@@ -369,8 +369,8 @@ static void note(struct hearer *h, const struct actions *acts)
 		must(a->kind != ACT_DROP, "the session goes on");
 		if (a->kind != ACT_REPORT || !a->report.warn)
 			continue;
-		if (strstr(a->report.text, "gave one number") ||
-		    strstr(a->report.text, "does not fit its log"))
+		if (strstr(a->report.text, "two different histories") ||
+		    strstr(a->report.text, "do not fit their author's history"))
 			h->forked++;
 		else if (!strstr(a->report.text, "peerfs accept"))
 			h->warned++;

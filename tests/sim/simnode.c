@@ -146,13 +146,13 @@ static void reports(struct simnode *n, const char *text)
 	world_say(n->w, "node %u reports: %s", n->no, text);
 	if (n->liar)
 		return;
-	bool skipped = strstr(text, "refer to what does not exist") != NULL;
-	if (skipped && sscanf(text, "%*u records of bundle %llx", &inc) != 1)
+	bool skipped = strstr(text, "refer to files that do not exist") != NULL;
+	if (skipped && sscanf(text, "%*[^(](batch %llx", &inc) != 1)
 		world_fail(n->w, "node %u: does not say of which bundle it skips records", n->no);
 	else if (skipped && !plan_lies(n->w->p) && oracle_honest(n->w, inc))
 		world_fail(n->w, "node %u: skips records of an honest device", n->no);
 	/* Only who was put back to an old image writes below what it acknowledged. */
-	if (strstr(text, "is about what is forgotten here") && !plan_lies(n->w->p) &&
+	if (strstr(text, "deleted long ago") && !plan_lies(n->w->p) &&
 	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE))
 		world_fail(n->w, "node %u: forgot too early", n->no);
 }
