@@ -1,23 +1,86 @@
 // SPDX-License-Identifier: MIT
 /* cmd_status.c - the commands that show the state of folders, files and devices */
 #include "cli/families.h"
+#include "cli/field.h"
+#include "cli/locate.h"
 #include "cli/output.h"
+#include "cli/overview.h"
 #include "cli/request.h"
 #include "prog/client.h"
 #include "prog/nearby.h"
 #include "prog/show.h"
+#include <sys/stat.h>
+
+/* Return true if an argument means a folder by its name.  An existing path in a folder takes
+ * precedence, so "status docs" next to the mount point "docs" is about that path. */
+static bool is_folder_name(const char *arg)
+{
+	struct located folder;
+	struct stat st;
+
+	return locate_by_name(arg, &folder) &&
+	       (lstat(arg, &st) < 0 || !locate_by_path(arg, &folder));
+}
+
+/* An older daemon calls every directory local.  Correct its answer with a survey. */
+static enum exits correct_directory(json_t *answer, const char *path)
+{
+	static const char *const keys[] = {"files", "size", "local"};
+	json_t *survey;
+
+	if (!field_is(answer, "type", "dir") || json_object_get(answer, "files"))
+		return EXIT_DONE;
+	const enum exits x =
+		client_once(false, "survey", client_path(json_object(), "path", path), &survey);
+
+	if (x)
+		return x;
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+		(void)json_object_set(answer, keys[i], json_object_get(survey, keys[i]));
+	if (field_number(survey, "local") < field_number(survey, "size"))
+		(void)json_object_set_new(
+			answer, "state",
+			json_string(field_number(survey, "local") ? "partial" : "remote"));
+	json_decref(survey);
+	return EXIT_DONE;
+}
+
+static enum exits show_one_path(const char *path)
+{
+	struct located folder;
+	json_t *answer = NULL;
+	const bool adds_folder =
+		!output_is_json() && locate_by_path(path, &folder) && strcmp(folder.dir, path) == 0;
+	enum exits x =
+		client_once(false, "status", client_path(json_object(), "path", path), &answer);
+
+	if (x == EXIT_NO_SUCH && adds_folder) /* say why it is not mounted */
+		(void)overview_show(folder.name);
+	if (x)
+		return x;
+	x = correct_directory(answer, path);
+	if (!x && adds_folder) {
+		x = overview_show(folder.name);
+		(void)putchar('\n');
+		(void)json_object_del(answer, "health"); /* the overview has shown it */
+	}
+	if (!x)
+		request_print(answer, show_path);
+	json_decref(answer);
+	return x;
+}
 
 static enum exits run_status(const struct call *call)
 {
+	const char *arg = command_arg(call, 0);
 	enum exits x;
 
-	if (call->count == 0)
-		return request_and_print("status", NULL, show_status);
-	char *path = client_entry(call->args[0], &x);
+	if (!arg || is_folder_name(arg))
+		return overview_show(arg);
+	char *path = client_entry(arg, &x);
 
 	if (path)
-		x = request_and_print("status", client_path(json_object(), "path", path),
-				      show_path);
+		x = show_one_path(path);
 	free(path);
 	return x;
 }
@@ -45,9 +108,15 @@ static enum exits run_why(const struct call *call)
 const struct command cmd_status_commands[] = {
 	{
 		.name = "status",
-		.arguments = "[PATH]",
-		.summary = "Show the state of all folders, or of one path",
+		.arguments = "[FOLDER|PATH]",
+		.summary = "Show the state of all folders, one folder or one path",
+		.details =
+			"Each folder starts with a verdict. Its problems follow, worst first, each "
+			"with the command that fixes it. A folder is safe when a keeper on another "
+			"device has all of it.\n"
+			"For a file or directory, status shows how much of it is on this device.",
 		.example = "peerfs status\n"
+			   "peerfs status docs\n"
 			   "peerfs status ~/Documents/thesis",
 		.accepts_bytes = true,
 		.run = run_status,

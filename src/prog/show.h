@@ -1,22 +1,33 @@
 /* SPDX-License-Identifier: MIT */
-/* show.h - answers of the daemon as text for people */
+/* show.h - print the daemon's answers as text */
 #ifndef SHOW_H
 #define SHOW_H
 
-#include <jansson.h>
+#include "cli/output.h"
 
-void show_json(const json_t *o); /* as it is, to stdout */
-void show_status(const json_t *o);
-void show_path(const json_t *o);
-/* The answer of "survey" or "why", as that command tells it; local: of du. */
-void show_nearby(const json_t *o, const char *command, bool local);
-void show_scrubbed(const json_t *o);
-void show_peers(const json_t *o);
-void show_devices(const json_t *o); /* of the same answer */
-void show_seated(const json_t *o); /* of role, revoke, retire */
-void show_conflicts(const json_t *o);
-void show_resolved(const json_t *o);
-void show_versions(const json_t *o);
-void show_restored(const char *path, const json_t *o);
+static inline void show_json(const json_t *answer)
+{
+	output_document(answer);
+}
+
+/* Print the answer of "status" for a path. */
+void show_path(const json_t *answer);
+
+/* Print the answer of "survey" or "why" as the result of a command.  local is du's option. */
+void show_nearby(const json_t *answer, const char *command, bool local);
+
+void show_scrubbed(const json_t *answer);
+
+/* Print the answer of "peers". */
+void show_peers(const json_t *answer);
+void show_devices(const json_t *answer);
+
+/* Print the answer of "role", "revoke" or "retire". */
+void show_seated(const json_t *answer);
+
+void show_conflicts(const json_t *answer);
+void show_resolved(const json_t *answer);
+void show_versions(const json_t *answer);
+void show_restored(const char *path, const json_t *answer);
 
 #endif

@@ -85,7 +85,7 @@ def the_last_copy_stays(make):
     """Only what a keeper has promised is evicted, and the disk has its room back."""
     a, b = pair(make)
     files = put(a, b, {"one": 8 * MIB, "two": 8 * MIB})
-    assert "NOT SAFE: 2 files (16.0 MiB) only here" in a.run("status")
+    assert "not safe" in a.run("status") and "2 files (16.0 MiB)" in a.run("status")
     a.run("evict", a.dir, code=13)
     a.run("wait", "--copies", "1", code=4)
     b.run("fetch", b.dir)  # a cache counts for nothing
@@ -93,7 +93,7 @@ def the_last_copy_stays(make):
     b.run("keep", b.dir, "all")
     eventually(lambda: a.status()["safety"]["keepers"] == 1, what="the news")
     a.run("wait", "--copies", "1", *WAIT)
-    assert "safe: 1 other device holds everything" in a.run("status")
+    assert "and safe" in a.run("status") and "1 other device keeps everything" in a.run("status")
     assert attr(a, "one", "holders") == "beta" and "beta: keeper" in a.run("holders", a.path("one"))
     b.stop()
     write(a.path("three"), random.randbytes(MIB))
@@ -101,7 +101,7 @@ def the_last_copy_stays(make):
     eventually(a.settled, what="sealing")
     a.run("pin", a.path("two"))
     out = a.run("evict", a.dir, code=13)
-    assert "1 files (1.0 MiB) stay" in out and "are pinned" in out, out
+    assert "1 file (1.0 MiB) is not evicted" in out and "1 file (8.0 MiB) is pinned" in out, out
     assert local(a) == 9 * MIB and on_disk(a) < 10 * MIB
     a.stop()
     a.run("fsck", "docs", "--rebuild")
@@ -126,7 +126,7 @@ def a_keeper_hands_over(make):
     a.run("evict", a.dir, code=13)
     a.run("copies", a.dir, "1")
     a.run("evict", a.dir)
-    assert "stay until" in b.run("keep", b.dir, "none")
+    assert "not evicted until" in b.run("keep", b.dir, "none")
     b.run("evict", b.dir, code=13)
     a.run("keep", a.dir, "all")
     eventually(lambda: b.status()["safety"]["copies"] == 1, what="the other's promise")
@@ -181,7 +181,7 @@ def scrub_and_heal(make):
     b.stop()
     spoil(a)
     out = a.run("scrub", code=3)
-    assert "1 found damaged" in out and "damaged: d/f" in out, out
+    assert "1 damaged block" in out and "damaged: d/f" in out, out
     assert attr(a, "d/f", "state") == "damaged"
     try:
         uncached(a.path("d/f"), MIB - 300000, 600000)
@@ -227,10 +227,10 @@ def names_are_work_too(make):
     b.stop()
     os.symlink("x", a.path("link"))
     a.run("wait", "--copies", "1", "--timeout", "0", code=7)
-    assert "NOT SAFE" in a.run("status")
+    assert "not safe" in a.run("status")
     b.start()
     a.run("wait", "--copies", "1", *WAIT)
-    assert "not promised" not in a.run("why", a.path("link"))
+    assert "not confirmed" not in a.run("why", a.path("link"))
 
 
 def limits_and_pause(make):

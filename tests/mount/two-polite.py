@@ -95,7 +95,7 @@ def mass_read(make):
     with hang.program(sys.executable, "-c", GREEDY, *paths[:3]) as p:
         eventually(lambda: b.status()["opens_waiting"] == 1, what="an open that waits")
         assert b.status()["slowed"] == [{"name": "greedy", "pid": p.pid, "files": 2}]
-        assert f"slowed: greedy, process {p.pid}, has read 2 files" in b.run("status")
+        assert f"greedy (process {p.pid}) is slowed down: it read 2 files" in b.run("status")
         assert cat_as(b, "cat", paths[2]).stdout == read(a.path("far4"))  # the very file
         hang.life_goes_on(b, 0)
         assert b.status()["opens_waiting"] == 1

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/* diagnose.h - work out the problems and the verdict of a folder from the daemon's facts */
+#ifndef DIAGNOSE_H
+#define DIAGNOSE_H
+
+#include <jansson.h>
+
+/*
+ * Add "problems", "verdict" and "verdict_text" to a folder from the answer of "status".  members
+ * lists the folder's other current members, from the answer of "peers".
+ */
+void diagnose_folder(json_t *folder, const json_t *members);
+
+/* Add the same keys to an entry of "unopened". */
+void diagnose_unopened(json_t *folder);
+
+/* Add the problems that stop a whole folder.  facts is a folder from the answer of "status", or the
+ * "health" in an answer about a path. */
+void diagnose_health(json_t *problems, const json_t *facts, const char *folder);
+
+/* Add a problem for each entry of a "set_aside" list.  members may be NULL. */
+void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
+			 const json_t *members);
+
+#endif

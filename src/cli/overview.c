@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: MIT
+/* overview.c - the state of whole folders: a verdict, the problems and a few facts for each */
+#include "cli/overview.h"
+#include "cli/diagnose.h"
+#include "cli/field.h"
+#include "cli/problem.h"
+#include "cli/request.h"
+#include "cli/wording.h"
+#include "prog/client.h"
+
+/* ---- text ---- */
+
+static void print_label(const char *label)
+{
+	(void)printf("  %s%-8s%s ", terminal_colour(stdout, COLOUR_DIM), label,
+		     terminal_colour(stdout, COLOUR_NONE));
+}
+
+static void print_verdict(const json_t *folder)
+{
+	const json_t *worst = json_array_get(json_object_get(folder, "problems"), 0);
+	const bool is_fine = !worst || field_is(worst, "severity", "note");
+
+	(void)fputs(terminal_colour(stdout, COLOUR_BOLD), stdout);
+	output_escaped(stdout, bytes_text(field_text(folder, "name")));
+	(void)printf(": %s%s%s\n",
+		     terminal_colour(stdout, is_fine ? COLOUR_GREEN : problem_colour(worst)),
+		     field_text(folder, "verdict_text"), terminal_colour(stdout, COLOUR_NONE));
+	problem_print_all(json_object_get(folder, "problems"));
+}
+
+static void print_files(const json_t *folder)
+{
+	const struct phrase files = format_count(field_number(folder, "files"), "file", "files");
+	const uint64_t ignored = field_number(folder, "ignored_files");
+	const uint64_t unsealed = field_number(folder, "files_unsealed");
+
+	print_label("Files");
+	if (field_is(folder, "role", "helper"))
+		output_say("stored encrypted; this device cannot read them");
+	else if (field_number(folder, "size"))
+		output_say("%s, %s; %s on this device", files.text,
+			   format_bytes(field_number(folder, "size")).text,
+			   format_bytes(field_number(folder, "local")).text);
+	else
+		output_say("%s", files.text);
+	if (unsealed) {
+		print_label("");
+		output_say("%s changes that are not sent yet",
+			   format_count(unsealed, "file has", "files have").text);
+	}
+	if (ignored) {
+		print_label("Ignored");
+		output_say("%s (%s), never shared", format_count(ignored, "file", "files").text,
+			   format_bytes(field_number(folder, "ignored_bytes")).text);
+	}
+}
+
+static void print_copies(const json_t *folder)
+{
+	const uint64_t copies = field_number(json_object_get(folder, "safety"), "copies");
+	const char *progress = "all are here";
+
+	if (copies && !field_is(folder, "role", "helper")) {
+		print_label("Copies");
+		output_say("%s everything",
+			   format_count(copies, "other device keeps", "other devices keep").text);
+	}
+	if (!field_flag(folder, "keeps") && !field_flag(folder, "pins"))
+		return;
+	if (field_number(folder, "files_lacking"))
+		progress = "some are missing";
+	else if (field_flag(folder, "fetching"))
+		progress = field_flag(folder, "no_room") ? "some are missing" : "fetching";
+	print_label(field_flag(folder, "keeps") ? "Keeper" : "Pinned");
+	output_say("this device %s files: %s", field_flag(folder, "keeps") ? "keeps" : "pins",
+		   progress);
+}
+
+static void print_store(const json_t *folder)
+{
+	const uint64_t used = field_number(folder, "journal_bytes") +
+			      field_number(folder, "data_bytes") +
+			      field_number(folder, "pack_bytes");
+
+	if (!json_object_get(folder, "store_free"))
+		return;
+	print_label("Store");
+	output_say("%s in %s; %s free", format_bytes(used).text, field_text(folder, "store"),
+		   format_bytes(field_number(folder, "store_free")).text);
+}
+
+static void print_facts(const json_t *folder)
+{
+	const json_t *member;
+	size_t i;
+
+	if (field_text(folder, "mount")[0]) {
+		print_label("Mount");
+		output_say("%s", field_text(folder, "mount"));
+	}
+	print_files(folder);
+	print_copies(folder);
+	print_store(folder);
+	print_label("Members");
+	output_say(
+		"this device, %s",
+		wording_role(field_flag(folder, "revoked") ? "none" : field_text(folder, "role")));
+	json_array_foreach(json_object_get(folder, "other_members"), i, member)
+	{
+		print_label("");
+		output_say("%s, %s: %s", wording_member(member),
+			   wording_role(field_text(member, "role")), wording_presence(member).text);
+	}
+}
+
+static void print_folders(const json_t *status)
+{
+	const json_t *folder;
+	size_t i, printed = 0;
+
+	json_array_foreach(json_object_get(status, "unopened"), i, folder)
+	{
+		(void)fputs(printed++ ? "\n" : "", stdout);
+		print_verdict(folder);
+	}
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		(void)fputs(printed++ ? "\n" : "", stdout);
+		print_verdict(folder);
+		if (json_array_size(json_object_get(folder, "problems")))
+			(void)putchar('\n');
+		print_facts(folder);
+	}
+}
+
+static void print_everything(const json_t *status)
+{
+	const bool any = json_array_size(json_object_get(status, "folders")) ||
+			 json_array_size(json_object_get(status, "unopened"));
+	const uint64_t unopened = field_number(status, "folders_unopened");
+	const char *addresses = field_text(status, "addresses");
+
+	print_folders(status);
+	if (unopened && !json_object_get(status, "unopened")) { /* an older daemon */
+		output_say("%s cannot be opened; the daemon's log says why",
+			   format_count(unopened, "folder", "folders").text);
+	} else if (!any) {
+		output_say("no folders yet");
+		output_say("  To share a directory: peerfs create NAME DIR");
+		output_say("  To join a folder: peerfs join INVITATION DIR");
+	}
+	(void)putchar('\n');
+	print_label("Device");
+	output_say("%s (%.16s), %s%s", field_text(status, "name"), field_text(status, "device"),
+		   addresses[0] ? "listening on " : "not listening for connections", addresses);
+	print_label("Daemon");
+	output_say("version %s, process %llu", field_text(status, "version"),
+		   (unsigned long long)field_number(status, "pid"));
+}
+
+/* ---- facts ---- */
+
+/* Remove the folders with other names from a list.  Returns the number that remain. */
+static size_t keep_only(json_t *folders, const char *name)
+{
+	for (size_t i = json_array_size(folders); i-- > 0;)
+		if (!field_is(json_array_get(folders, i), "name", name))
+			(void)json_array_remove(folders, i);
+	return json_array_size(folders);
+}
+
+static void complete_folder(json_t *folder, const json_t *peers)
+{
+	const char *name = field_text(folder, "name");
+	json_t *members = json_array(), *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(peers, "peers"), i, member)
+	{
+		if (field_is(member, "folder", name) && !field_flag(member, "self") &&
+		    !field_flag(member, "sheet") && !field_is(member, "role", "none"))
+			(void)json_array_append(members, member);
+	}
+	diagnose_folder(folder, members);
+	(void)json_object_set_new(folder, "other_members", members);
+}
+
+static enum exits complete_and_print(json_t *status, const char *name)
+{
+	json_t *folders = json_object_get(status, "folders");
+	json_t *unopened = json_object_get(status, "unopened");
+	json_t *peers, *folder;
+	size_t i;
+
+	if (name && keep_only(folders, name) + keep_only(unopened, name) == 0)
+		return client_fail(EXIT_NO_SUCH,
+				   "the daemon has not opened a folder \"%s\". Run: peerfs status",
+				   name);
+	const enum exits x = client_once(false, "peers", NULL, &peers);
+
+	if (x)
+		return x;
+	json_array_foreach(folders, i, folder) complete_folder(folder, peers);
+	json_array_foreach(unopened, i, folder) diagnose_unopened(folder);
+	json_decref(peers);
+	request_print(status, name ? print_folders : print_everything);
+	return EXIT_DONE;
+}
+
+enum exits overview_show(const char *name)
+{
+	json_t *status;
+	enum exits x = client_once(false, "status", NULL, &status);
+
+	if (x)
+		return x;
+	x = complete_and_print(status, name);
+	json_decref(status);
+	return x;
+}

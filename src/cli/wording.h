@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+/* wording.h - phrases that several results share */
+#ifndef WORDING_H
+#define WORDING_H
+
+#include "base/format.h"
+#include <jansson.h>
+
+/* Format a time in the local zone, as "peerfs restore --at" accepts it. */
+struct phrase wording_time(uint64_t wall_ms);
+
+/* Format the time since a moment: "3 days ago". */
+struct phrase wording_age(uint64_t wall_ms);
+
+/* Format the "files" and "bytes" of sum with a verb that agrees: "2 files (16.0 MiB) are". */
+struct phrase wording_files(const json_t *sum, const char *singular, const char *plural);
+
+/* Return a role with its article: "an admin". */
+const char *wording_role(const char *role);
+
+/* Return the name of a member, or its ID if the name is unknown. */
+const char *wording_member(const json_t *member);
+
+/* Describe whether a member from the answer of "peers" is connected, or when it was last seen. */
+struct phrase wording_presence(const json_t *member);
+
+#endif
