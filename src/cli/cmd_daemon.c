@@ -1,34 +1,51 @@
 // SPDX-License-Identifier: MIT
 /* cmd_daemon.c - the commands that start and stop the daemon */
+#include "cli/account.h"
+#include "cli/autostart.h"
 #include "cli/families.h"
+#include "cli/hooks.h"
 #include "cli/output.h"
+#include "cli/service.h"
+#include "cli/unmounting.h"
 #include "prog/client.h"
+#include "prog/letgo.h"
 #include "prog/unlock.h"
+
+/* A folder that cannot be mounted does not fail the start: scripts go on to mount it elsewhere. */
+static enum exits start_and_mount(const struct paths *p)
+{
+	const enum exits x = service_start_with(p, &(struct mount_selection){0});
+
+	return x == EXIT_PARTLY ? EXIT_DONE : x;
+}
 
 static enum exits run_start(const struct call *call)
 {
 	struct paths p;
-	struct ctl c;
 	const enum exits x = client_paths(&p);
 
 	(void)call;
 	if (x)
 		return x;
-	if (client_connect_soon(&p, &c))
-		return client_start(&p);
-	ctl_close(&c);
-	client_poke_all(&p);
-	output_say("the daemon is running already");
-	return EXIT_DONE;
+	if (letgo_process(&p))
+		output_say("the daemon is already running");
+	return start_and_mount(&p);
 }
 
 static enum exits run_stop(const struct call *call)
 {
 	struct paths p;
-	const enum exits x = client_paths(&p);
+	enum exits x = client_paths(&p);
 
 	(void)call;
-	return x ? x : client_stop(&p);
+	if (!x)
+		x = client_let_go(&p);
+	if (x)
+		return x;
+	if (service_is_running(&p))
+		return service_stop(&p, SERVICE_DETACH);
+	unmounting_dead();
+	return client_fail(EXIT_NO_DAEMON, "the daemon is not running");
 }
 
 static enum exits run_restart(const struct call *call)
@@ -40,34 +57,149 @@ static enum exits run_restart(const struct call *call)
 	return x ? x : client_restart(&p);
 }
 
+static void show_daemon(const json_t *status)
+{
+	static const char *const keys[] = {"pid", "version", "port", "systemd", "unopened"};
+	json_t *folders = json_array(), *folder;
+	size_t i;
+
+	for (i = 0; i < ARRAY_LEN(keys); i++)
+		output_set(keys[i], json_incref(json_object_get(status, keys[i])));
+	output_say("the daemon is running%s: process %lld, version %s, port %lld",
+		   json_is_true(json_object_get(status, "systemd")) ? " under systemd" : "",
+		   (long long)json_integer_value(json_object_get(status, "pid")),
+		   client_text(status, "version"),
+		   (long long)json_integer_value(json_object_get(status, "port")));
+	if (!json_object_get(status, "unopened") ||
+	    strcmp(client_text(status, "version"), PEERFS_VERSION) != 0)
+		output_say("it is another version than this command. Run: peerfs daemon restart");
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		const char *name = client_text(folder, "name"), *dir = client_text(folder, "mount");
+
+		output_say("\"%s\" is %s%s", name, dir[0] ? "mounted on " : "not mounted", dir);
+		(void)json_array_append_new(folders,
+					    json_pack("{s:s, s:s}", "name", name, "mount", dir));
+	}
+	output_set("folders", folders);
+	json_array_foreach(json_object_get(status, "unopened"), i, folder)
+	{
+		output_say("%s", client_text(folder, "text"));
+	}
+}
+
+static enum exits run_status(const struct call *call)
+{
+	struct paths p;
+	const enum exits x = client_paths(&p);
+
+	(void)call;
+	if (x)
+		return x;
+	json_t *status = client_status(&p);
+	const bool running = status != NULL;
+	const bool systemd = json_is_true(json_object_get(status, "systemd"));
+
+	output_set("running", json_boolean(running));
+	output_set_text("socket", p.socket);
+	if (running)
+		show_daemon(status);
+	json_decref(status);
+	autostart_show(&p);
+	if (!systemd)
+		output_say("log: %s/daemon.log", p.data);
+	return running ? EXIT_DONE : client_not_running(&p);
+}
+
 static enum exits run_foreground(const struct call *call)
 {
 	(void)call;
 	return client_become();
 }
 
+static enum exits run_hook(const struct call *call)
+{
+	const char *user = command_value(call, "user");
+	hook *run = hooks_find(call->args[0]);
+	struct paths p;
+
+	if (!run)
+		return command_misuse(call->command, "unknown event \"%s\"", call->args[0]);
+	enum exits x = user ? account_become_named(user) : EXIT_DONE;
+
+	if (!x)
+		x = client_paths(&p);
+	return x ? x : run(&p);
+}
+
+static enum exits run_autostart(const struct call *call)
+{
+	const char *choice = command_arg(call, 0);
+	struct paths p;
+
+	if (choice && strcmp(choice, "on") != 0 && strcmp(choice, "off") != 0)
+		return command_misuse(call->command, "expected on or off, not \"%s\"", choice);
+	const enum exits x = client_paths(&p);
+
+	if (x)
+		return x;
+	if (choice)
+		return strcmp(choice, "on") == 0 ? autostart_enable(&p) : autostart_disable(&p);
+	autostart_show(&p);
+	return EXIT_DONE;
+}
+
 static enum exits run_unlock(const struct call *call)
 {
+	struct paths p;
+	enum exits x = unlock();
+
 	(void)call;
-	return unlock();
+	if (!x)
+		x = client_paths(&p);
+	return x ? x : start_and_mount(&p);
 }
 
 static enum exits run_lock(const struct call *call)
 {
+	struct paths p;
+	enum exits x = unlock_end();
+
 	(void)call;
-	return unlock_end();
+	if (!x)
+		x = client_paths(&p);
+	return x ? x : service_stop(&p, SERVICE_DETACH);
 }
+
+static const struct command_option hook_options[] = {
+	{"user", "NAME", "Act as this user (for the system unit)"},
+	{0},
+};
 
 const struct command cmd_daemon_commands[] = {
 	{
+		.name = "autostart",
+		.arguments = "[on|off]",
+		.summary = "Start peerfs and mount the folders at every login",
+		.details = "Sets up the systemd user unit peerfs.service. A daemon that is already "
+			   "running is taken over without unmounting. Without an argument, shows "
+			   "whether autostart is on.",
+		.example = "peerfs autostart on",
+		.run = run_autostart,
+	},
+	{
 		.name = "daemon start",
-		.summary = "Start the daemon",
+		.summary = "Start the daemon and mount the folders",
+		.details = "Mounts every folder that was mounted before, except those that were "
+			   "unmounted with \"peerfs umount\".",
 		.example = "peerfs daemon start",
 		.run = run_start,
 	},
 	{
 		.name = "daemon stop",
-		.summary = "Stop the daemon",
+		.summary = "Unmount the folders and stop the daemon",
+		.details = "A busy mount is named and detached lazily. The folders are mounted "
+			   "again at the next start.",
 		.example = "peerfs daemon stop",
 		.run = run_stop,
 	},
@@ -78,20 +210,39 @@ const struct command cmd_daemon_commands[] = {
 		.run = run_restart,
 	},
 	{
+		.name = "daemon status",
+		.summary = "Show whether the daemon is running",
+		.details = "Exits with 5 if it is not.",
+		.example = "peerfs daemon status",
+		.run = run_status,
+	},
+	{
 		.name = "daemon run",
 		.summary = "Run the daemon in the foreground",
+		.details =
+			"This mounts nothing. Run \"peerfs mount --all\" when the daemon is ready.",
 		.example = "peerfs daemon run",
 		.run = run_foreground,
 	},
 	{
+		.name = "daemon hook",
+		.arguments = "started|stopping|stopped|disks",
+		.summary = "Mount or unmount on behalf of the systemd units",
+		.details = "The confined daemon cannot mount, so its units run this command. See "
+			   "peerfsd(8).",
+		.example = "peerfs daemon hook started",
+		.options = hook_options,
+		.run = run_hook,
+	},
+	{
 		.name = "unlock",
-		.summary = "Enter the passphrase",
+		.summary = "Enter the passphrase, start the daemon and mount",
 		.example = "peerfs unlock",
 		.run = run_unlock,
 	},
 	{
 		.name = "lock",
-		.summary = "Stop the daemon and forget the passphrase",
+		.summary = "Unmount, stop the daemon and forget the passphrase",
 		.example = "peerfs lock",
 		.run = run_lock,
 	},

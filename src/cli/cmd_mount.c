@@ -1,33 +1,44 @@
 // SPDX-License-Identifier: MIT
 /* cmd_mount.c - the commands that mount and unmount folders */
 #include "cli/families.h"
-#include "cli/mounting.h"
-#include "front/mount.h"
+#include "cli/service.h"
+#include "cli/unmounting.h"
 #include "prog/client.h"
 
 static enum exits run_mount(const struct call *call)
 {
-	return mounting_mount(call->args, call->count, NULL);
+	const bool all = command_flag(call, "all"), adopt = command_flag(call, "adopt");
+	struct paths p;
+
+	if (all && call->count)
+		return command_misuse(call->command, "give either a folder or --all, not both");
+	if (!all && !call->count)
+		return command_misuse(call->command, "missing argument FOLDER");
+	const enum exits x = client_paths(&p);
+
+	if (x)
+		return x;
+	if (all)
+		return service_start_with(
+			&p, &(struct mount_selection){.unmounted_too = true, .adopt = adopt});
+	return service_mount(&p, &(struct mount_request){.name = call->args[0],
+							 .dir = command_arg(call, 1),
+							 .adopt = adopt});
 }
 
 static enum exits run_umount(const struct call *call)
 {
-	char dir[PATHS_MAX], text[512];
 	struct paths p;
-	enum exits x = client_absolute(call->args[0], dir);
+	const enum exits x = client_paths(&p);
 
-	if (!x)
-		x = client_paths(&p);
-	if (!x)
-		x = client_let_go(&p);
-	if (x)
-		return x;
-	enum err e = mount_detach(dir, command_flag(call, "lazy"), text, sizeof(text));
-
-	if (e == ERR_INVAL || e == ERR_NOENT)
-		return client_fail(EXIT_NO_SUCH, "%s", text);
-	return e ? client_fail(EXIT_FAILED, "%s", text) : EXIT_DONE;
+	return x ? x : unmounting_by_user(&p, call->args[0], command_flag(call, "lazy"));
 }
+
+static const struct command_option mount_options[] = {
+	{"all", NULL, "Mount every folder where it was last mounted"},
+	{"adopt", NULL, "Add the files that were saved in the mount point to the folder"},
+	{0},
+};
 
 static const struct command_option umount_options[] = {
 	{"lazy", NULL, "Detach the mount even if programs still use it"},
@@ -37,17 +48,23 @@ static const struct command_option umount_options[] = {
 const struct command cmd_mount_commands[] = {
 	{
 		.name = "mount",
-		.arguments = "FOLDER [DIR]",
+		.arguments = "[FOLDER] [DIR]",
 		.summary = "Mount a folder",
-		.details = "Without DIR, the folder is mounted where it was last.",
-		.example = "peerfs mount docs ~/Documents",
+		.details = "Without DIR, the folder is mounted where it was last. Files that were "
+			   "saved there while it was unmounted are moved to a directory beside it. "
+			   "The folder is mounted again whenever the daemon starts.",
+		.example = "peerfs mount docs ~/Documents\n"
+			   "peerfs mount docs --adopt\n"
+			   "peerfs mount --all",
+		.options = mount_options,
 		.run = run_mount,
 	},
 	{
 		.name = "umount",
 		.arguments = "FOLDER|DIR",
 		.summary = "Unmount a folder",
-		.details = "The daemon goes on serving the folder to other devices.",
+		.details = "The folder stays unmounted when the daemon restarts. It is still kept "
+			   "in sync with other devices.",
 		.example = "peerfs umount ~/Documents",
 		.options = umount_options,
 		.accepts_bytes = true,

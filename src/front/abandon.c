@@ -106,8 +106,8 @@ enum err mount_abandon(unsigned connection, char *text, size_t text_len)
 	if (geteuid() == 0 && end_connection_apart(connection))
 		return ERR_OK;
 	return say(text, text_len, ERR_PERM,
-		   "the daemon was killed and cannot end, as programs wait for it in the kernel "
-		   "(" CONTROL ": %s); as root: mount -t fusectl fusectl " CONTROL
+		   "the daemon was killed but cannot exit, because programs are waiting for it "
+		   "(" CONTROL ": %s). Run as root: mount -t fusectl fusectl " CONTROL
 		   "; echo 1 > " CONTROL "/%u/abort",
 		   strerror(why), connection);
 }

@@ -7,6 +7,8 @@
  * refusal says what was found and what to do about it.
  */
 #include "front/mount.h"
+#include "front/mountinfo.h"
+#include "front/refusal.h"
 #define FUSE_USE_VERSION 314
 #include <dirent.h>
 #include <fcntl.h>
@@ -48,6 +50,17 @@ bool mount_is_dead(const char *dir)
 	return statfs(dir, &st) < 0 && errno == ENOTCONN;
 }
 
+/* A btrfs subvolume also has a device number of its own, so the mount table decides. */
+static bool is_in_mount_table(const char *dir)
+{
+	struct mountinfo top;
+	char *real = realpath(dir, NULL);
+	const bool found = real && mountinfo_find(real, &top);
+
+	free(real);
+	return found;
+}
+
 /* The directory is fit to be a mount point. */
 static enum err check_dir(const char *dir, const struct text *t)
 {
@@ -57,16 +70,15 @@ static enum err check_dir(const char *dir, const struct text *t)
 
 	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0 && errno == ENOENT)
-		return say(t, ERR_NOENT, "%s does not exist; make it: mkdir -p '%s'", dir, dir);
-	if (fd < 0 && errno == ELOOP)
-		return say(t, ERR_NOTDIR, "%s is a symbolic link; name the directory itself", dir);
-	if (fd < 0 && errno == ENOTDIR)
+		return say(t, ERR_NOENT,
+			   "cannot mount on %s: it does not exist. Run: mkdir -p '%s'", dir, dir);
+	if (fd < 0 && (errno == ELOOP || errno == ENOTDIR))
 		return say(t, ERR_NOTDIR,
-			   "%s is not a directory, or a symbolic link to one; name an empty "
-			   "directory",
+			   "cannot mount on %s: it is a file or a symbolic link. Choose an empty "
+			   "directory.",
 			   dir);
 	if (fd < 0)
-		return say(t, ERR_REFUSED, "cannot open %s: %s", dir, strerror(errno));
+		return say(t, ERR_REFUSED, "cannot mount on %s: %s", dir, strerror(errno));
 	(void)snprintf(parent, sizeof(parent), "%s/..", dir);
 	bool known = fstat(fd, &st) == 0 && stat(parent, &up) == 0;
 	DIR *list = fdopendir(fd);
@@ -78,18 +90,20 @@ static enum err check_dir(const char *dir, const struct text *t)
 	while (empty && (d = readdir(list)))
 		empty = strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0;
 	closedir(list);
-	if (known && st.st_dev != up.st_dev)
+	if (known && st.st_dev != up.st_dev && is_in_mount_table(dir))
 		return say(t, ERR_BUSY,
-			   "something is mounted on %s already; unmount it first: peerfs umount "
-			   "'%s'",
-			   dir, dir);
+			   "cannot mount on %s: something is already mounted there. Choose another "
+			   "directory, or run: %sumount '%s'",
+			   dir, mount_connection(dir) ? "peerfs " : "", dir);
 	if (known && st.st_uid != geteuid() && geteuid() != 0)
 		return say(t, ERR_PERM,
-			   "%s belongs to somebody else; mount on a directory of your own", dir);
+			   "cannot mount on %s: it belongs to somebody else. Choose a directory "
+			   "that you own.",
+			   dir);
 	if (!empty)
 		return say(t, ERR_NOTEMPTY,
-			   "%s is not empty; mount on an empty directory (files in it would be "
-			   "hidden)",
+			   "cannot mount on %s: it is not empty. Choose an empty directory, or add "
+			   "--adopt to share the files in it.",
 			   dir);
 	return ERR_OK;
 }
@@ -129,23 +143,22 @@ static enum err check_system(const struct mount_options *o, const struct text *t
 {
 	if (access("/dev/fuse", F_OK) < 0)
 		return say(t, ERR_NOENT,
-			   "/dev/fuse is missing; load the module (modprobe fuse), or in a "
-			   "container pass the device in");
+			   "cannot mount: /dev/fuse is missing. In a container, pass the device "
+			   "in. Otherwise run as root: modprobe fuse");
 	if (geteuid() == 0)
 		return ERR_OK;
 	if (access("/dev/fuse", R_OK | W_OK) < 0)
 		return say(t, ERR_REFUSED,
-			   "/dev/fuse may not be opened by this user: %s; as root: chmod 666 "
-			   "/dev/fuse",
+			   "cannot open /dev/fuse: %s. Run as root: chmod 666 /dev/fuse",
 			   strerror(errno));
 	if (!in_path("fusermount3"))
 		return say(t, ERR_NOENT,
-			   "fusermount3 is not installed; as root: apt-get install fuse3");
+			   "cannot mount: fusermount3 is not installed. Run as root: apt-get "
+			   "install fuse3");
 	if (o->allow_other && !conf_allows_others())
 		return say(t, ERR_PERM,
-			   "other users may be let in only if /etc/fuse.conf says "
-			   "user_allow_other; add that line as root, or mount without "
-			   "allow_other");
+			   "cannot give other users access: /etc/fuse.conf does not allow it. Run "
+			   "as root: echo user_allow_other >>/etc/fuse.conf");
 	return ERR_OK;
 }
 
@@ -172,6 +185,19 @@ static void lib_log(enum fuse_log_level level, const char *format, va_list ap)
 	lib_text[strcspn(lib_text, "\n")] = 0;
 }
 
+/* Append the options that every version of fusermount3 accepts from an ordinary user. */
+static void add_flags(const char *flags, char *options, size_t size)
+{
+	static const char *const accepted[] = {"ro", "noexec", "sync", "noatime"};
+
+	for (size_t i = 0; flags && i < ARRAY_LEN(accepted); i++) {
+		const size_t len = strlen(options);
+
+		if (mount_has_option(flags, accepted[i]))
+			(void)snprintf(options + len, size - len, ",%s", accepted[i]);
+	}
+}
+
 static enum err open_mount(const char *dir, const char *folder, const struct mount_options *o,
 			   int *fd, const struct text *t)
 {
@@ -185,6 +211,7 @@ static enum err open_mount(const char *dir, const char *folder, const struct mou
 	(void)snprintf(options, sizeof(options),
 		       "fsname=peerfs:%s,subtype=%s,default_permissions,nosuid,nodev%s", name,
 		       o->as_sshfs ? "sshfs" : "peerfs", o->allow_other ? ",allow_other" : "");
+	add_flags(o->flags, options, sizeof(options));
 	lib_text[0] = 0;
 	fuse_set_log_func(lib_log);
 	struct fuse_session *se = fuse_session_new(&args, &none, sizeof(none), NULL);
@@ -196,12 +223,12 @@ static enum err open_mount(const char *dir, const char *folder, const struct mou
 		fuse_session_destroy(se); /* closes its descriptor; the mount stays */
 	fuse_set_log_func(NULL);
 	fuse_opt_free_args(&args);
-	if (copy < 0)
-		return say(t, ERR_REFUSED, "cannot mount on %s: %s%s", dir,
-			   lib_text[0] ? lib_text : strerror(errno),
-			   geteuid() ? "; in a container or sandbox, unprivileged mounts may be "
-				       "forbidden"
-				     : "");
+	if (copy < 0) {
+		const char *cause = lib_text[0] ? lib_text : strerror(errno);
+
+		return say(t, ERR_REFUSED, "cannot mount on %s: %s%s", dir, cause,
+			   refusal_advice(dir));
+	}
 	*fd = copy;
 	return ERR_OK;
 }
@@ -234,6 +261,14 @@ enum err mount_attach(const char *dir, const char *folder, const struct mount_op
 	}
 	free(whole);
 	return e;
+}
+
+static enum err busy(const char *dir, const struct text *t)
+{
+	return say(t, ERR_BUSY,
+		   "cannot unmount %s: it is in use. Close the programs that use it, or run: "
+		   "peerfs umount --lazy '%s'",
+		   dir, dir);
 }
 
 /* Run fusermount3 and keep what it says. */
@@ -272,15 +307,14 @@ static enum err run_fusermount(const char *dir, bool lazy, const struct text *t)
 	free(whole);
 	if (failed)
 		return say(t, ERR_NOENT,
-			   "cannot run fusermount3: %s; as root: apt-get install fuse3",
+			   "cannot run fusermount3: %s. Run as root: apt-get install fuse3",
 			   strerror(failed));
 	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		;
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return ERR_OK;
 	if (strstr(said, "busy"))
-		return say(t, ERR_BUSY, "%s is in use; close what is open there, or add --lazy",
-			   dir);
+		return busy(dir, t);
 	return say(t, strstr(said, "not found in") ? ERR_INVAL : ERR_PERM, "cannot unmount %s: %s",
 		   dir, said);
 }
@@ -297,8 +331,7 @@ static enum err detach(const char *dir, bool lazy, const struct text *t)
 	if (umount2(dir, UMOUNT_NOFOLLOW | (lazy ? MNT_DETACH : 0)) == 0)
 		return ERR_OK;
 	if (errno == EBUSY)
-		return say(t, ERR_BUSY, "%s is in use; close what is open there, or add --lazy",
-			   dir);
+		return busy(dir, t);
 	if (errno == EINVAL)
 		return say(t, ERR_INVAL, "nothing is mounted on %s", dir);
 	return say(t, errno == ENOENT ? ERR_NOENT : ERR_PERM, "cannot unmount %s: %s", dir,

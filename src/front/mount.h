@@ -21,6 +21,7 @@ struct mount_options {
 	bool privileged; /* mounted by root: device nodes, trusted xattrs */
 	bool events; /* programs that watch hear of changes from elsewhere (mount_poke()) */
 	bool as_sshfs; /* of that type, which desktops know to be remote */
+	const char *flags; /* mount_attach(): options as mount(8) gives them, or NULL */
 	const char *polite; /* callers_new() */
 	uint32_t mass_read; /* likewise: files_max */
 	struct bytes state; /* of mount_hand_over(), until mount_serve() returns: it has the rest */

@@ -43,6 +43,9 @@ static bool parse(char *line, struct mountinfo *ret)
 		return false;
 	const char *source = strtok_r(NULL, " ", &save);
 	const bool named = source && strncmp(source, "peerfs:", strlen("peerfs:")) == 0;
+	const char *options = strtok_r(NULL, " ", &save);
+	const char *owner = options ? strstr(options, "user_id=") : NULL;
+	ret->owner = owner ? (unsigned)strtoul(owner + strlen("user_id="), NULL, 10) : 0;
 	ret->ours = strcmp(word, "fuse.peerfs") == 0 || (named && strcmp(word, "fuse.sshfs") == 0);
 	ret->number = strncmp(numbers, "0:", 2) == 0 ? (unsigned)strtoul(minor + 1, NULL, 10) : 0;
 	unescape(ret->on);
@@ -62,4 +65,29 @@ void mountinfo_each(void (*show)(void *arg, const struct mountinfo *l), void *ar
 	free(line);
 	if (f)
 		(void)fclose(f);
+}
+
+struct search {
+	const char *dir;
+	bool found;
+	struct mountinfo top;
+};
+
+static void match(void *arg, const struct mountinfo *l)
+{
+	struct search *s = arg;
+
+	if (strcmp(l->on, s->dir) != 0)
+		return;
+	s->found = true;
+	s->top = (struct mountinfo){.number = l->number, .ours = l->ours, .owner = l->owner};
+}
+
+bool mountinfo_find(const char *dir, struct mountinfo *ret)
+{
+	struct search s = {.dir = dir};
+
+	mountinfo_each(match, &s);
+	*ret = s.top;
+	return s.found;
 }

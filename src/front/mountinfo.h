@@ -11,8 +11,12 @@ struct mountinfo {
 	unsigned number; /* the device's minor one; 0 for a real device */
 	char *on, *options; /* of this mount, not of its file system; borrowed */
 	bool ours; /* of our kind, also when it goes by the type of sshfs */
+	unsigned owner; /* the user who made a FUSE mount */
 };
 /* Show each; of those on one directory the last covers the others.  Without the file: none. */
 void mountinfo_each(void (*show)(void *arg, const struct mountinfo *l), void *arg);
+
+/* Find the uppermost mount on exactly this directory.  The strings in *ret are NULL. */
+bool mountinfo_find(const char *dir, struct mountinfo *ret);
 
 #endif

@@ -66,7 +66,7 @@ enum err mount_again(const char *from, const char *dir, const char *options, cha
 
 	if (stat(from, &st) < 0 || st.st_dev != makedev(0, mount_connection(from))) {
 		(void)snprintf(text, text_len,
-			       "the mount on %s cannot be reached; is another over it?", from);
+			       "cannot reach the mount on %s: another mount covers it", from);
 		return fail(ERR_REFUSED);
 	}
 	enum err e = mount_is_dead(dir) ? mount_detach(dir, true, text, text_len) : ERR_OK;
@@ -78,8 +78,8 @@ enum err mount_again(const char *from, const char *dir, const char *options, cha
 
 	if (bound && mount(NULL, dir, NULL, MS_REMOUNT | MS_BIND | flags_of(options), NULL) == 0)
 		return ERR_OK;
-	(void)snprintf(text, text_len, "cannot show %s on %s, too: %s", from, dir,
-		       errno == EPERM ? "only root can" : strerror(errno));
+	(void)snprintf(text, text_len, "cannot mount %s a second time on %s: %s", from, dir,
+		       errno == EPERM ? "only root can do that" : strerror(errno));
 	if (bound)
 		(void)umount2(dir, MNT_DETACH);
 	return fail(ERR_REFUSED);
@@ -95,7 +95,7 @@ enum err mount_change(const char *dir, const char *options, char *text, size_t t
 		return ERR_OK;
 	(void)snprintf(text, text_len, "cannot change the mount on %s: %s", dir,
 		       errno == EBUSY   ? "files are open for writing there"
-		       : errno == EPERM ? "only root can"
+		       : errno == EPERM ? "only root can do that"
 					: strerror(errno));
 	return fail(errno == EPERM ? ERR_PERM : ERR_BUSY);
 }

@@ -19,7 +19,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 
@@ -54,7 +53,7 @@ enum exits client_paths(struct paths *ret)
 /* ---- starting ---- */
 
 /* A program that belongs to this one: beside it (a build), in ../sbin, or in the PATH. */
-static bool find_ours(const char *name, char ret[PATHS_MAX])
+bool client_find_program(const char *name, char ret[PATHS_MAX])
 {
 	static const char *const places[] = {"", "../sbin/"};
 	const char *path = getenv("PATH");
@@ -88,7 +87,7 @@ static void exec_ours(char *const argv[])
 {
 	char path[PATHS_MAX];
 
-	if (find_ours(argv[0], path))
+	if (client_find_program(argv[0], path))
 		(void)execv(path, argv);
 }
 
@@ -98,7 +97,7 @@ enum exits client_become(void)
 	char *argv[] = {name, NULL};
 
 	exec_ours(argv);
-	return client_fail(EXIT_FAILED, "cannot run peerfsd: %s; is it installed?",
+	return client_fail(EXIT_FAILED, "cannot run peerfsd: %s. Check that it is installed.",
 			   strerror(errno));
 }
 
@@ -117,23 +116,38 @@ static int open_log(const struct paths *p)
 	return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 }
 
-/* In the grandchild. */
-static void daemon_child(int log, int ready)
+/* Run one of our programs in a session of its own, with standard error going to log.  Only ready,
+ * if it is not -1, is passed on to it. */
+static void detach(char *const argv[], int log, int ready)
 {
-	char name[] = "peerfsd", option[] = "--ready-fd", number[16];
-	char *argv[] = {name, option, number, NULL};
-	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	const pid_t child = fork();
 
-	(void)snprintf(number, sizeof(number), "%d", ready);
-	(void)fcntl(ready, F_SETFD, 0);
+	if (child > 0)
+		(void)waitpid(child, NULL, 0);
+	if (child != 0)
+		return;
+	(void)setsid();
+	if (fork() != 0)
+		_exit(0);
+	const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
 	(void)dup2(null, 0);
 	(void)dup2(null, 1);
 	(void)dup2(log >= 0 ? log : null, 2);
+	(void)fcntl(ready, F_SETFD, 0);
+	(void)unsetenv("NOTIFY_SOCKET"); /* it belongs to the service that ran this command */
 	if (chdir("/") == 0)
 		exec_ours(argv);
-	(void)dprintf(ready, "%d cannot run peerfsd: %s; is it installed?\n", EXIT_FAILED,
-		      strerror(errno));
+	(void)dprintf(ready, "%d cannot run %s: %s. Check that it is installed.\n", EXIT_FAILED,
+		      argv[0], strerror(errno));
 	_exit(EXIT_FAILED);
+}
+
+void client_detach(const struct paths *p, char *const argv[])
+{
+	auto_fd log = open_log(p);
+
+	detach(argv, log, -1);
 }
 
 /* The daemon's one line; false: it ended or said nothing in time. */
@@ -165,63 +179,40 @@ static enum exits hear(const struct paths *p, int ready, const char *which)
 	char line[1024] = "", *text;
 
 	if (!read_line(ready, line, sizeof(line)))
-		return client_fail(EXIT_NO_DAEMON, "%s did not start; its log is %s/daemon.log",
+		return client_fail(EXIT_NO_DAEMON, "%s did not start. See its log: %s/daemon.log",
 				   which, p->data);
 	long code = strtol(line, &text, 10);
 
 	return code ? client_fail((enum exits)code, "%s did not start:%s", which, text) : EXIT_DONE;
 }
 
-enum exits client_start(const struct paths *p)
+enum exits client_start(const struct paths *p, bool replace)
 {
-	int ready[2], log = open_log(p);
+	char name[] = "peerfsd", option[] = "--ready-fd", number[16], take_over[] = "--replace";
+	char *argv[] = {name, option, number, replace ? take_over : NULL, NULL};
+	auto_fd log = open_log(p);
+	int ready[2];
 
 	if (pipe2(ready, O_CLOEXEC) < 0)
-		return client_fail(EXIT_FAILED, "cannot make a pipe: %s", strerror(errno));
-	pid_t child = fork();
-
-	if (child == 0) {
-		(void)setsid();
-		if (fork() == 0)
-			daemon_child(log, ready[1]);
-		_exit(0);
-	}
+		return client_fail(EXIT_FAILED, "cannot create a pipe: %s", strerror(errno));
+	(void)snprintf(number, sizeof(number), "%d", ready[1]);
+	detach(argv, log, ready[1]);
 	(void)close(ready[1]);
-	if (log >= 0)
-		(void)close(log);
-	if (child > 0)
-		(void)waitpid(child, NULL, 0);
-	enum exits x = hear(p, ready[0], "the daemon");
+	enum exits x = hear(p, ready[0], replace ? "the new daemon" : "the daemon");
 
 	(void)close(ready[0]);
 	return x;
 }
 
-/* In the grandchild: that there are no events is no reason to fail, nor to talk. */
-static void poke_child(const char *name, const char *dir)
-{
-	char program[] = "peerfs-poke", *argv[] = {program, strdup(name), strdup(dir), NULL};
-	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-	for (int fd = 0; fd <= 2; fd++)
-		(void)dup2(null, fd);
-	if (argv[1] && argv[2] && chdir("/") == 0)
-		exec_ours(argv);
-	_exit(EXIT_FAILED);
-}
-
+/* That there are no events is no reason to fail, nor to talk. */
 void client_poke(const char *name, const char *dir)
 {
-	pid_t child = fork();
+	char program[] = "peerfs-poke", *argv[] = {program, strdup(name), strdup(dir), NULL};
 
-	if (child == 0) {
-		(void)setsid();
-		if (fork() == 0)
-			poke_child(name, dir);
-		_exit(0);
-	}
-	if (child > 0)
-		(void)waitpid(child, NULL, 0);
+	if (argv[1] && argv[2])
+		detach(argv, -1, -1);
+	free(argv[1]);
+	free(argv[2]);
 }
 
 enum exits client_let_go(const struct paths *p)
@@ -231,21 +222,41 @@ enum exits client_let_go(const struct paths *p)
 	return letgo(p, text, sizeof(text)) ? client_fail(EXIT_FAILED, "%s", text) : EXIT_DONE;
 }
 
+/* The socket moves when a daemon of an earlier version is stopped or upgraded. */
+static enum err connect_now(const struct paths *p, struct ctl *ret)
+{
+	static struct paths now;
+	char why[512];
+	const enum err e = ctl_connect(p->socket, ret);
+
+	if (e != ERR_CLOSED || paths_find(&now, why, sizeof(why)) ||
+	    strcmp(now.socket, p->socket) == 0)
+		return e;
+	return ctl_connect(now.socket, ret);
+}
+
 enum err client_connect_soon(const struct paths *p, struct ctl *ret)
 {
 	const struct timespec pause = {.tv_nsec = LOOK_NS};
 	const uint64_t begun = clock_usec();
-	enum err e = ctl_connect(p->socket, ret);
+	enum err e = connect_now(p, ret);
 
 	while (e == ERR_CLOSED) {
 		const uint64_t waited = clock_usec() - begun;
 		if (!(waited < SUCCESSOR_USEC && letgo_is_held(p)) &&
-		    !(waited < SOON_USEC && letgo_lives(p)))
+		    !(waited < SOON_USEC && letgo_process(p)))
 			break;
 		(void)nanosleep(&pause, NULL);
-		e = ctl_connect(p->socket, ret);
+		e = connect_now(p, ret);
 	}
 	return e;
+}
+
+static enum exits (*starter)(const struct paths *p);
+
+void client_set_starter(enum exits (*start)(const struct paths *p))
+{
+	starter = start;
 }
 
 enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
@@ -257,21 +268,64 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 	enum err e = client_connect_soon(p, ret);
 
 	if (e == ERR_CLOSED && start) {
-		enum exits x = client_start(p);
+		enum exits x = starter ? starter(p) : client_start(p, false);
 
 		/* of two that start it at once one fails, and finds the other's */
-		e = ctl_connect(p->socket, ret);
+		e = connect_now(p, ret);
 		if (e && x)
 			return x;
 	}
 	if (e == ERR_CLOSED)
-		return client_fail(EXIT_NO_DAEMON,
-				   "the daemon is not running: start it with \"peerfs daemon "
-				   "start\"");
+		return client_not_running(p);
 	if (e)
 		return client_fail(EXIT_FAILED, "cannot reach the daemon at %s: %s", p->socket,
 				   strerror(errno));
 	return EXIT_DONE;
+}
+
+enum exits client_not_running(const struct paths *p)
+{
+	const long process = letgo_process(p);
+
+	if (!process)
+		return client_fail(EXIT_NO_DAEMON,
+				   "the daemon is not running. Run: peerfs daemon start");
+	return client_fail(
+		EXIT_NO_DAEMON,
+		"the daemon (process %ld) is not answering. It may still be starting: see "
+		"%s/daemon.log. Otherwise run: peerfs daemon stop; peerfs daemon start",
+		process, p->data);
+}
+
+json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters)
+{
+	json_t *answer, *result = NULL;
+
+	if (ctl_ask(c, method, take_parameters, -1, &answer))
+		return NULL;
+	if (!json_object_get(answer, "error"))
+		result = json_incref(json_object_get(answer, "parameters"));
+	json_decref(answer);
+	return result;
+}
+
+json_t *client_status(const struct paths *p)
+{
+	struct ctl c;
+
+	if (client_connect_soon(p, &c))
+		return NULL;
+	json_t *status = client_peek(&c, "status", NULL);
+
+	ctl_close(&c);
+	return status;
+}
+
+const char *client_text(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text ? text : "";
 }
 
 enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters, int fd,
@@ -286,9 +340,10 @@ enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters
 enum exits client_result(enum err e, json_t *answer, json_t **ret)
 {
 	if (e)
-		return client_fail(EXIT_NO_DAEMON,
-				   "the daemon went away (%s); its log says why: daemon.log",
-				   err_text(e));
+		return client_fail(
+			EXIT_NO_DAEMON,
+			"lost the connection to the daemon (%s). Run: peerfs daemon status",
+			err_text(e));
 	json_t *parameters = json_object_get(answer, "parameters");
 
 	if (json_object_get(answer, "error")) {
@@ -335,7 +390,7 @@ static enum exits become(struct ctl *c, const struct paths *p, const char *progr
 	int ready[2];
 
 	if (pipe2(ready, O_CLOEXEC) < 0)
-		return client_fail(EXIT_FAILED, "cannot make a pipe: %s", strerror(errno));
+		return client_fail(EXIT_FAILED, "cannot create a pipe: %s", strerror(errno));
 	enum exits x =
 		client_ask(c, "restart", json_pack("{s:s}", "program", program), ready[1], NULL);
 
@@ -348,14 +403,9 @@ static enum exits become(struct ctl *c, const struct paths *p, const char *progr
 
 void client_poke_all(const struct paths *p)
 {
-	json_t *status = NULL, *f;
-	struct ctl c;
+	json_t *status = client_status(p), *f;
 	size_t k;
 
-	if (client_connect_soon(p, &c))
-		return;
-	(void)client_ask(&c, "status", NULL, -1, &status);
-	ctl_close(&c);
 	json_array_foreach(json_object_get(status, "folders"), k, f)
 	{
 		const char *name = json_string_value(json_object_get(f, "name"));
@@ -380,14 +430,15 @@ enum exits client_restart(const struct paths *p)
 	json_int_t format = json_integer_value(json_object_get(status, "handover"));
 	json_decref(status);
 	if (!x && !format)
-		x = client_fail(EXIT_VERSION, "the daemon is of a version that cannot leave its "
-					      "mounts to another: peerfs daemon stop, then start");
-	if (!x && !find_ours("peerfsd", program))
-		x = client_fail(EXIT_FAILED, "cannot find peerfsd: is it installed?");
+		x = client_fail(EXIT_VERSION,
+				"the running daemon is too old to hand over its mounts. Run: "
+				"peerfs daemon stop; peerfs daemon start");
+	if (!x && !client_find_program("peerfsd", program))
+		x = client_fail(EXIT_FAILED, "cannot find peerfsd. Check that it is installed.");
 	if (!x && !takes(program, format))
 		x = client_fail(EXIT_VERSION,
-				"%s does not start, or cannot go on with what the daemon has; it "
-				"goes on as it is",
+				"%s does not start, or cannot take over from the running daemon, "
+				"which keeps running",
 				program);
 	const bool asked = !x;
 	if (asked)
@@ -398,35 +449,15 @@ enum exits client_restart(const struct paths *p)
 	return x;
 }
 
-static bool gone(int pidfd, int timeout_ms)
+enum exits client_wait_exit(int pidfd, long process)
 {
 	struct pollfd p = {.fd = pidfd, .events = POLLIN};
 
-	return poll(&p, 1, timeout_ms) == 1;
-}
-
-enum exits client_stop(const struct paths *p)
-{
-	json_t *status = NULL;
-	struct ctl c;
-	enum exits x = client_connect(p, false, &c);
-
-	if (x)
-		return x;
-	x = client_ask(&c, "status", NULL, -1, &status);
-	if (!x) {
-		pid_t pid = (pid_t)json_integer_value(json_object_get(status, "pid"));
-		auto_fd fd = (int)syscall(SYS_pidfd_open, pid, 0);
-		json_decref(status);
-		x = client_ask(&c, "stop", NULL, -1, NULL);
-		if (!x && fd >= 0 && !gone(fd, STOP_MS))
-			x = client_fail(EXIT_TIME,
-					"the daemon (process %ld) has not ended yet; it goes on "
-					"to",
-					(long)pid);
-	}
-	ctl_close(&c);
-	return x;
+	if (pidfd < 0 || poll(&p, 1, STOP_MS) == 1)
+		return EXIT_DONE;
+	return client_fail(EXIT_TIME,
+			   "the daemon (process %ld) is still stopping. Run: peerfs daemon status",
+			   process);
 }
 
 /* ---- paths ---- */
@@ -460,7 +491,7 @@ enum exits client_absolute(const char *dir, char ret[PATHS_MAX])
 		return client_fail(EXIT_NO_SUCH, "%s: %s", slash ? parent : ".", strerror(errno));
 	int n = snprintf(ret, PATHS_MAX, "%s/%s", strcmp(real, "/") == 0 ? "" : real, name);
 
-	return n < PATHS_MAX ? EXIT_DONE : client_fail(EXIT_USAGE, "%s: too long", dir);
+	return n < PATHS_MAX ? EXIT_DONE : client_fail(EXIT_USAGE, "%s: the path is too long", dir);
 }
 
 /* Whether a path may be one; if not, it is said.  A long one is not repeated. */
@@ -472,15 +503,16 @@ static bool is_path(const char *path)
 		(void)client_fail(EXIT_USAGE, "\"\" is not a path");
 	else if (len >= PATHS_ENTRY_MAX)
 		(void)client_fail(EXIT_USAGE,
-				  "%.60s...: a path of %zu bytes is too long: %d at most", path,
-				  len, PATHS_ENTRY_MAX - 1);
+				  "%.60s...: the path is too long (%zu bytes; the limit is %d)",
+				  path, len, PATHS_ENTRY_MAX - 1);
 	for (const char *at = path; len && len < PATHS_ENTRY_MAX; at++) {
 		const size_t part = strcspn(at, "/");
 
 		if (part > NAME_BYTES_MAX) {
-			(void)client_fail(EXIT_USAGE,
-					  "%.60s...: a name of %zu bytes is too long: %d at most",
-					  at, part, NAME_BYTES_MAX);
+			(void)client_fail(
+				EXIT_USAGE,
+				"%.60s...: the name is too long (%zu bytes; the limit is %d)", at,
+				part, NAME_BYTES_MAX);
 			return false;
 		}
 		at += part;

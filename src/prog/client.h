@@ -33,8 +33,23 @@ enum exits client_once(bool start, const char *method, json_t *take_parameters, 
 /* A list of the names of all folders that are open, or (name not NULL) of that one; NULL on error.
  */
 enum exits client_folders(const char *name, json_t **ret);
-/* Start the daemon and wait until it is ready; why it is not is said. */
-enum exits client_start(const struct paths *p);
+/* Run peerfsd and wait until it is ready; why it is not is said.  With replace, it takes over the
+ * folders and mounts of a running daemon. */
+enum exits client_start(const struct paths *p, bool replace);
+/* Set the function with which client_connect() starts the daemon. */
+void client_set_starter(enum exits (*start)(const struct paths *p));
+/* Report that no daemon answers.  Returns EXIT_NO_DAEMON. */
+enum exits client_not_running(const struct paths *p);
+/* Ask like client_ask(), but print nothing.  Returns NULL on any error. */
+json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters);
+/* Return the daemon's answer to "status", or NULL if there is none.  Prints nothing. */
+json_t *client_status(const struct paths *p);
+/* Return a string member of a JSON object, or "" if there is none. */
+const char *client_text(const json_t *object, const char *key);
+/* Find one of our programs: beside this one, in ../sbin, or in the PATH. */
+bool client_find_program(const char *name, char ret[PATHS_MAX]);
+/* Run one of our programs in the background, with its messages going to the daemon's log. */
+void client_detach(const struct paths *p, char *const argv[]);
 /* ctl_connect(), but waits for a daemon that begins, ends, becomes another, or is about to be
  * started again. */
 enum err client_connect_soon(const struct paths *p, struct ctl *ret) MUST_USE;
@@ -46,8 +61,8 @@ void client_poke_all(const struct paths *p);
 enum exits client_become(void);
 /* The daemon becomes the peerfsd that belongs to this program; mounts and open files go on. */
 enum exits client_restart(const struct paths *p);
-/* End the daemon and wait until it is gone. */
-enum exits client_stop(const struct paths *p);
+/* Wait for a daemon that was asked to stop.  pidfd refers to its process, or is -1. */
+enum exits client_wait_exit(int pidfd, long process);
 
 /* dir as an absolute path without following its last part, which may not exist. */
 enum exits client_absolute(const char *dir, char ret[PATHS_MAX]);

@@ -42,8 +42,8 @@ struct key_file {
 static enum err damaged(const char *path, char *why, size_t why_len)
 {
 	(void)snprintf(why, why_len,
-		       "the device key %s is damaged: put it back from a backup, or move it "
-		       "away and join the folders again as a new device",
+		       "the device key %s is damaged. Restore it from a backup, or move it "
+		       "away and join the folders again as a new device.",
 		       path);
 	return fail(ERR_DAMAGED);
 }
@@ -61,7 +61,8 @@ static enum err file_read(const char *path, struct key_file *ret, char *why, siz
 	}
 	if (fstat(fd, &st) < 0 || (st.st_mode & 077)) {
 		(void)snprintf(why, why_len,
-			       "the device key %s can be read by others: chmod 600 it", path);
+			       "the device key %s is readable by other users. Run: chmod 600 '%s'",
+			       path, path);
 		return fail(ERR_REFUSED);
 	}
 	if (fdio_read_some(fd, ret->at, sizeof(ret->at), 0, &ret->len) ||
@@ -104,8 +105,7 @@ enum err device_unlock(const uint8_t seed[DEVICE_SEED], char *why, size_t why_le
 	if (key >= 0 && syscall(SYS_keyctl, KEYCTL_SETPERM, key, USER_ALL) == 0 &&
 	    syscall(SYS_keyctl, KEYCTL_LINK, key, KEY_SPEC_USER_KEYRING) == 0)
 		return ERR_OK;
-	(void)snprintf(why, why_len,
-		       "a passphrase needs the kernel's keyring, which fails here: %s",
+	(void)snprintf(why, why_len, "cannot use the kernel keyring, which a passphrase needs: %s",
 		       strerror(errno));
 	return fail(ERR_IO);
 }
@@ -130,7 +130,7 @@ static enum err key_read(const char *path, struct sign_pair *ret, char *why, siz
 
 	if (!e && f.len == SEALED_LEN &&
 	    syscall(SYS_keyctl, KEYCTL_READ, keyring_find(&f), f.at, DEVICE_SEED) != DEVICE_SEED) {
-		(void)snprintf(why, why_len, "this device's key has a passphrase: peerfs unlock");
+		(void)snprintf(why, why_len, "this device's key is locked. Run: peerfs unlock");
 		e = ERR_AGAIN;
 	}
 	if (!e)
@@ -178,8 +178,8 @@ enum err device_open(const struct paths *p, const char *passphrase, uint8_t ret[
 		e = unseal(&f, passphrase, ret);
 	explicit_bzero(&f, sizeof(f));
 	if (e)
-		(void)snprintf(why, why_len, "%s does not open: %s", p->key,
-			       e == ERR_FORGED ? "that is not its passphrase" : err_text(e));
+		(void)snprintf(why, why_len, "cannot unlock %s: %s", p->key,
+			       e == ERR_FORGED ? "wrong passphrase" : err_text(e));
 	return e;
 }
 
@@ -227,7 +227,7 @@ enum err device_store(const struct paths *p, const uint8_t seed[DEVICE_SEED],
 		e = fdio_replace(dir, strrchr(p->key, '/') + 1, (struct bytes){f.at, f.len}, 0600);
 	explicit_bzero(&f, sizeof(f));
 	if (e)
-		(void)snprintf(why, why_len, "cannot write %s: %s; it is as it was", p->key,
+		(void)snprintf(why, why_len, "cannot write %s: %s. The key is unchanged.", p->key,
 			       err_text(e));
 	return e;
 }
@@ -246,7 +246,7 @@ static enum err key_make(const char *path, char *why, size_t why_len)
 	if (ok && link(temp, path) < 0 && errno != EEXIST)
 		ok = false;
 	if (!ok)
-		(void)snprintf(why, why_len, "cannot make the device key %s: %s", path,
+		(void)snprintf(why, why_len, "cannot create the device key %s: %s", path,
 			       strerror(errno));
 	(void)unlink(temp);
 	return ok ? ERR_OK : fail(ERR_IO);
@@ -262,7 +262,7 @@ enum err device_load(const struct paths *p, struct sign_pair *ret, bool *made, c
 		return e;
 	e = paths_make(p->data);
 	if (e) {
-		(void)snprintf(why, why_len, "cannot make %s: %s", p->data, strerror(errno));
+		(void)snprintf(why, why_len, "cannot create %s: %s", p->data, strerror(errno));
 		return e;
 	}
 	e = key_make(p->key, why, why_len);

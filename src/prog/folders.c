@@ -9,7 +9,9 @@
  *     (a join that was cut short) what it accepted was only our key, or this device has left
  */
 #include "prog/folders_impl.h"
+#include "prog/unopened.h"
 #include "sys/clock.h"
+#include "sys/fdio.h"
 #include "sys/storefs.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -64,12 +66,12 @@ static enum exits marker_make(struct daemon *d, const char *name, struct folders
 	if (!e)
 		e = marker_path(d, name, path);
 	if (e)
-		return folders_failed(s, EXIT_FAILED, "cannot make %s: %s", path, err_text(e));
+		return folders_failed(s, EXIT_FAILED, "cannot create %s: %s", path, err_text(e));
 	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return folders_failed(s, errno == ENOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
-				      "cannot make %s: %s", path, strerror(errno));
+				      "cannot create %s: %s", path, strerror(errno));
 	(void)close(fd);
 	return EXIT_DONE;
 }
@@ -84,6 +86,7 @@ static void marker_remove(struct daemon *d, const char *name)
 
 static void undo(struct daemon *d, const char *name, const char *store)
 {
+	unopened_forget(&d->paths, name);
 	files_remove(store);
 	marker_remove(d, name);
 }
@@ -127,7 +130,7 @@ enum exits folders_reload(struct daemon *d, struct folders_say *s)
 	}
 	(void)pthread_mutex_unlock(&d->mutex);
 	conf_free(&now);
-	return e ? folders_failed(s, exits_of(e), "cannot take it over: %s", err_text(e))
+	return e ? folders_failed(s, exits_of(e), "cannot apply the configuration: %s", err_text(e))
 		 : EXIT_DONE;
 }
 
@@ -149,23 +152,33 @@ static void settings(const struct daemon *d, const char *name, struct loop_folde
 
 /* ---- start and end ---- */
 
+/* Return true if the confinement that this daemon inherited keeps it out of the store. */
+static bool is_unreachable(const char *store)
+{
+	auto_fd fd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return fd < 0 && errno == EACCES && access(store, R_OK | X_OK) == 0;
+}
+
 static void open_one(struct daemon *d, const char *name, struct handover *from)
 {
 	char marker[PATHS_MAX], store[PATHS_MAX];
 	struct folders_had had;
 	struct folder *f;
 
-	if (store_path(d, name, store) || marker_path(d, name, marker))
+	if (store_path(d, name, store) || marker_path(d, name, marker) ||
+	    map_get(d->unopened, bytes_text(name), &(struct bytes){0}))
 		return;
 	if (access(marker, F_OK) == 0) { /* I1 */
-		report(REPORT_WARN, "%s: was never finished, and is removed", name);
+		report(REPORT_WARN, "%s: removing the store of an unfinished create, join or leave",
+		       name);
 		undo(d, name, store);
 		return;
 	}
-	if (!files_are_in(store)) {
-		if (access(store, F_OK) == 0)
-			report(REPORT_WARN, "%s: there is no store in %s: is its disk mounted?",
-			       name, store);
+	if (!files_are_in(store))
+		return;
+	if (d->inherits_confinement && is_unreachable(store)) {
+		unopened_add_unreachable(d->unopened, name, store);
 		return;
 	}
 	const bool goes_on = folders_had(d, from, name, &had);
@@ -185,12 +198,10 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 		e = loop_open(d->loop, &lf, &f);
 	}
 	if (e) {
-		const uint8_t why[] = {(uint8_t)e};
-		(void)!map_put(d->unopened, bytes_text(name), BYTES_OF(why)); /* else: the log */
-		report(REPORT_ERROR, "folder %s cannot be opened (%s): %s", name, store,
-		       err_text(e));
+		unopened_add_error(d->unopened, name, store, e);
 		return;
 	}
+	unopened_remember(&d->paths, name, store);
 	report(REPORT_INFO, "folder %s is open", name);
 	if (had.is.fd >= 0)
 		folders_go_on(d, f, &had);
@@ -205,9 +216,12 @@ void folders_open_all(struct daemon *d, struct handover *from)
 	(void)snprintf(path, sizeof(path), "%s/folders", d->paths.data);
 	DIR *dir = opendir(path);
 
-	while (dir && (e = readdir(dir)))
-		if (e->d_name[0] != '.' && conf_folder_name_ok(e->d_name))
+	while (dir && (e = readdir(dir))) {
+		const struct conf_folder *c = conf_folder(&d->conf, e->d_name);
+
+		if (conf_folder_name_ok(e->d_name) && !(c && c->store[0]))
 			open_one(d, e->d_name, from);
+	}
 	if (dir)
 		(void)closedir(dir);
 	for (size_t i = 0; i < d->conf.folder_count; i++)
@@ -224,8 +238,8 @@ void folders_close_all(struct daemon *d)
 		folders_end_mount(d, f);
 		if (!host_settle(f->host, CLOSE_MS))
 			report(REPORT_INFO,
-			       "%s: not everything could be sealed and sent; the rest "
-			       "follows after the next start",
+			       "%s: some changes have not been sent yet; they will be after the "
+			       "next start",
 			       f->name);
 		loop_put(d->loop, f);
 	}
@@ -242,7 +256,8 @@ static enum exits check_file_system(struct daemon *d, const char *name, struct f
 	char store[PATHS_MAX], cause[STOREFS_CAUSE_MAX];
 
 	if (store_path(d, name, store))
-		return folders_failed(s, EXIT_FAILED, "%s: path too long", name);
+		return folders_failed(s, EXIT_FAILED, "the path of the store of \"%s\" is too long",
+				      name);
 	const enum storefs_verdict verdict = storefs_check(store, cause);
 
 	if (verdict == STOREFS_UNSAFE)
@@ -261,25 +276,35 @@ static enum exits check_file_system(struct daemon *d, const char *name, struct f
 static enum exits name_free(struct daemon *d, const char *name, struct folders_say *s)
 {
 	char store[PATHS_MAX];
+	struct unopened missing;
 
 	if (!conf_folder_name_ok(name))
 		return folders_failed(
 			s, EXIT_USAGE,
-			"\"%s\" cannot be the name of a folder: use 1 to %d letters, digits, "
-			"'.', '_' or '-', the first not '.'",
+			"\"%s\" is not a valid folder name. Use 1 to %d letters, digits, "
+			"'.', '_' or '-', and do not start with '.'",
 			name, CONF_FOLDER_NAME_MAX);
 	if (store_path(d, name, store))
 		return folders_failed(s, EXIT_FAILED, "%s: path too long", name);
-	if (files_are_in(store))
+	if (unopened_at(d->unopened, store, &missing))
 		return folders_failed(
 			s, EXIT_FAILED,
-			"there is a folder \"%s\" on this device already: choose another name, "
-			"or mount it with: peerfs mount %s",
-			name, name);
+			"cannot create a store for \"%s\" in %s, where a missing store or disk "
+			"belongs: %s If it is gone for good, see peerfsd(8).",
+			name, store, missing.text);
+	struct folder *open = loop_get(d->loop, name);
+
+	if (open)
+		loop_put(d->loop, open);
+	if (open || files_are_in(store))
+		return folders_failed(s, EXIT_FAILED,
+				      "this device already has a folder \"%s\". Choose another "
+				      "name, or run: peerfs mount %s",
+				      name, name);
 	if (!paths_is_vacant(store))
 		return folders_failed(s, EXIT_FAILED,
-				      "%s is to be the store of \"%s\", and is not empty", store,
-				      name);
+				      "cannot create the store of \"%s\": %s is not empty", name,
+				      store);
 	return EXIT_DONE;
 }
 
@@ -308,6 +333,7 @@ static enum exits create(struct daemon *d, const char *name, struct folders_say 
 				      "cannot create \"%s\" in %s: %s", name, store, err_text(e));
 	}
 	marker_remove(d, name);
+	unopened_remember(&d->paths, name, store);
 	loop_put(d->loop, f);
 	return EXIT_DONE;
 }
@@ -404,15 +430,15 @@ static enum exits join_failed(const struct invitation *i, const struct joining *
 			      struct folders_say *s)
 {
 	if (e == ERR_TIMEDOUT)
-		return folders_failed(
-			s, EXIT_TIME,
-			"no answer from the device that invited, at %s: is its daemon running "
-			"and the address reachable?  Then join again, with --at HOST if it has "
-			"another",
-			i->addr);
+		return folders_failed(s, EXIT_TIME,
+				      "cannot join: no answer from the inviting device at %s. "
+				      "Check that its daemon is running and reachable, and join "
+				      "again. If it has another address, add --at HOST.",
+				      i->addr);
 	if (e == ERR_REFUSED)
 		return folders_failed(s, EXIT_REFUSED,
-				      "the invitation was refused: %s; ask for a new one", j->text);
+				      "the invitation was refused: %s. Ask for a new one.",
+				      j->text);
 	return folders_failed(s, exits_of(e), "cannot join \"%s\": %s", i->folder_name,
 			      err_text(e));
 }
@@ -460,6 +486,7 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 		x = join_failed(i, j, e, s);
 	} else {
 		marker_remove(d, name);
+		unopened_remember(&d->paths, name, store);
 		loop_put(d->loop, f);
 	}
 	free(j); /* on_joined() comes once, or not at all after loop_leave() */
@@ -491,20 +518,20 @@ static enum exits join_checked(struct daemon *d, const char *text, const char *l
 
 	if (e == ERR_VERSION)
 		return folders_failed(s, EXIT_VERSION,
-				      "the invitation is of a newer version of peerfs: "
-				      "upgrade this device");
+				      "the invitation comes from a newer version of peerfs. "
+				      "Upgrade peerfs on this device.");
 	if (e)
 		return folders_failed(s, EXIT_REFUSED,
-				      "this is not an invitation, or it is damaged: copy the "
-				      "whole line that \"peerfs invite\" printed");
+				      "this is not an invitation, or it is damaged. Copy the "
+				      "whole line that \"peerfs invite\" printed.");
 	if (i.expires_ms && i.expires_ms < clock_wall_ms())
 		return folders_failed(s, EXIT_REFUSED,
-				      "the invitation has expired: ask for a new one");
+				      "the invitation has expired. Ask for a new one.");
 	if (folder_of(d, &i.folder, had))
-		return folders_failed(
-			s, EXIT_FAILED,
-			"this device is in that folder already, as \"%s\": peerfs mount %s", had,
-			had);
+		return folders_failed(s, EXIT_FAILED,
+				      "this device is already a member of that folder, as \"%s\". "
+				      "Run: peerfs mount %s",
+				      had, had);
 	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", local ? local : i.folder_name);
 	enum exits x = name_free(d, name, s);
 
@@ -512,7 +539,7 @@ static enum exits join_checked(struct daemon *d, const char *text, const char *l
 		size_t len = strlen(s->text);
 
 		(void)snprintf(s->text + len, sizeof(s->text) - len,
-			       "; or join under another name with --name");
+			       " (to join under another name, add --name NAME)");
 		return x;
 	}
 	x = check_file_system(d, name, s);
@@ -535,22 +562,14 @@ enum exits folders_join(struct daemon *d, const char *invitation, const char *lo
 
 enum exits folders_none(const struct daemon *d, const char *name, struct folders_say *s)
 {
-	struct bytes why;
+	struct unopened folder;
 
-	if (map_get(d->unopened, bytes_text(name), &why)) {
-		if (why.at[0] == ERR_VERSION)
-			return folders_failed(
-				s, EXIT_VERSION,
-				"the store of \"%s\" is of a newer version of peerfs: upgrade",
-				name);
-		return folders_failed(s, EXIT_FAILED,
-				      "\"%s\" could not be opened: %s; the log says more", name,
-				      err_text((enum err)why.at[0]));
-	}
-	return folders_failed(s, EXIT_NO_SUCH,
-			      "there is no folder \"%s\" on this device: peerfs status lists "
-			      "them",
-			      name);
+	if (unopened_get(d->unopened, name, &folder))
+		return folders_failed(s, unopened_exit(&folder), "%s", folder.text);
+	return folders_failed(
+		s, EXIT_NO_SUCH,
+		"there is no folder \"%s\" on this device. To list the folders, run: peerfs status",
+		name);
 }
 
 enum exits folders_invite(struct daemon *d, const char *name, const struct loop_terms *t,
@@ -565,11 +584,12 @@ enum exits folders_invite(struct daemon *d, const char *name, const struct loop_
 	loop_put(d->loop, f);
 	if (e == ERR_REFUSED)
 		return folders_failed(s, EXIT_REFUSED,
-				      "only an admin of \"%s\" may invite: ask one", name);
+				      "only an admin of \"%s\" can invite. Ask an admin.", name);
 	if (e == ERR_UNREACHABLE)
-		return folders_failed(s, EXIT_FAILED,
-				      "this device does not listen, so nobody could join: "
-				      "peerfs config set device.listen ADDRESS:PORT");
+		return folders_failed(
+			s, EXIT_FAILED,
+			"cannot invite: this device does not accept connections. Run: "
+			"peerfs config set device.listen ADDRESS:PORT");
 	return e ? folders_failed(s, exits_of(e), "cannot invite: %s", err_text(e)) : EXIT_DONE;
 }
 
@@ -586,6 +606,6 @@ enum exits folders_step(struct daemon *d, const char *name, struct event *ev, st
 	loop_put(d->loop, f);
 	if (e == ERR_REFUSED)
 		return folders_failed(s, EXIT_REFUSED,
-				      "only an admin of \"%s\" may do that: ask one", name);
+				      "only an admin of \"%s\" can do that. Ask an admin.", name);
 	return e ? folders_failed(s, exits_of(e), "%s: %s", name, err_text(e)) : EXIT_DONE;
 }

@@ -33,12 +33,16 @@ struct daemon {
 	int lock_fd; /* held while the daemon runs: letgo_sign() */
 	pthread_mutex_t mutex; /* creating, joining, mounting: one at a time */
 	struct manager_left left; /* mounts of a daemon that crashed, until folders are open */
-	struct map *unopened; /* folders that could not be opened at start: name -> enum err, u8 */
+	struct map *unopened; /* folders that could not be opened at start: unopened.h */
+	bool inherits_confinement; /* from the daemon that this process was before */
 	bool closed; /* under the mutex: no folder is open any more */
 	void (*stop)(void *arg); /* begin to end the daemon */
 	/* The same, but that program takes its place; ready_fd (taken): who hears how that went. */
 	enum exits (*restart)(void *arg, const char *program, int take_ready_fd,
 			      struct folders_say *say);
+	/* The same, but another process takes its place.  take_end: the sending end of a transfer
+	 * (transfer.h), or -1 if the service manager is to start that process. */
+	enum exits (*yield)(void *arg, int take_end, struct folders_say *say);
 	void *stop_arg;
 };
 

@@ -71,7 +71,7 @@ static struct ledger *new_ledger(const char *name, const struct mounting *how)
 	struct ledger *l = NULL;
 
 	if (manager_is_there() && ledger_new(&l))
-		report(REPORT_WARN, "%s: out of memory: the mount would not outlive a crash", name);
+		report(REPORT_WARN, "%s: out of memory: the mount will not survive a crash", name);
 	if (!l)
 		return NULL;
 	(void)snprintf(ledger_head(l)->dir, LEDGER_DIR_MAX, "%s", how->dir);
@@ -180,7 +180,7 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 		drop_ledger(f->name, how->take_ledger);
 		free(m);
 		return folders_failed(s, EXIT_FAILED,
-				      "\"%s\" is mounted already: peerfs status says where",
+				      "\"%s\" is already mounted. To see where, run: peerfs status",
 				      f->name);
 	}
 	m->ledger = o.ledger = how->take_ledger ? how->take_ledger : new_ledger(f->name, how);
@@ -202,8 +202,9 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 		(void)mounted_take(d, f);
 		mounted_free(m);
 		return folders_failed(s, EXIT_FAILED, "cannot serve %s: %s", dir,
-				      e == ERR_NOTSUP ? "to go on after a crash takes Linux 6.16"
-						      : err_text(e));
+				      e == ERR_NOTSUP
+					      ? "resuming a mount after a crash needs Linux 6.16"
+					      : err_text(e));
 	}
 	report(REPORT_INFO, "%s: %s on %s", f->name, goes_on ? "still mounted" : "mounted", dir);
 	return EXIT_DONE;
@@ -280,19 +281,20 @@ static enum exits poke_one(struct daemon *d, struct folder *f, int take_fd,
 
 	if (!mount) {
 		(void)close(take_fd);
-		return folders_failed(s, EXIT_NO_SUCH, "\"%s\" is not mounted: peerfs mount %s",
-				      f->name, f->name);
+		return folders_failed(s, EXIT_NO_SUCH,
+				      "\"%s\" is not mounted. Run: peerfs mount %s", f->name,
+				      f->name);
 	}
 	enum err e = mount_poke(mount, take_fd, nonce);
 
 	if (e == ERR_NOTSUP)
 		return folders_failed(
 			s, EXIT_REFUSED,
-			"events are switched off: peerfs config set folder.%s.inotify yes, "
-			"restart the daemon and mount again",
+			"inotify events are switched off. Run: peerfs config set folder.%s.inotify "
+			"yes; peerfs daemon stop; peerfs daemon start",
 			f->name);
 	if (e == ERR_BUSY)
-		return folders_failed(s, EXIT_FAILED, "\"%s\" has a peerfs-poke already", f->name);
+		return folders_failed(s, EXIT_FAILED, "\"%s\" already has a peerfs-poke", f->name);
 	return e ? folders_failed(s, exits_of(e), "peerfs-poke cannot serve \"%s\": %s", f->name,
 				  err_text(e))
 		 : EXIT_DONE;
@@ -337,8 +339,9 @@ void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret
 
 void folders_lose(const char *name, struct folders_had *had, enum err why)
 {
-	report(REPORT_ERROR, "%s: what was open is lost: %s; peerfs mount %s", name, err_text(why),
-	       name);
+	report(REPORT_ERROR,
+	       "%s: cannot resume the mount and its open files: %s. Run: peerfs mount %s", name,
+	       err_text(why), name);
 	manager_drop(name);
 	ledger_free(had->ledger);
 	if (had->is.fd >= 0)
@@ -374,8 +377,8 @@ void folders_go_on(struct daemon *d, struct folder *f, const struct folders_had 
 
 	(void)pthread_mutex_lock(&d->mutex);
 	if (mount_one(d, f, &m, &say)) {
-		report(REPORT_ERROR, "%s: the mount on %s is lost: %s; peerfs mount %s", f->name,
-		       dir, say.text, f->name);
+		report(REPORT_ERROR, "%s: the mount on %s is lost: %s. Run: peerfs mount %s",
+		       f->name, dir, say.text, f->name);
 		host_set_front(f->host, NULL); /* nobody is to be told what was missed */
 	}
 	(void)pthread_mutex_unlock(&d->mutex);

@@ -30,7 +30,7 @@ void letgo_sign(int lock_fd, const unsigned *connections, size_t count, bool hel
 	if (count && held)
 		n += snprintf(text + n, sizeof(text) - (size_t)n, HELD);
 	if (pwrite(lock_fd, text, (size_t)n, 0) < 0 || ftruncate(lock_fd, n) < 0)
-		report(REPORT_WARN, "cannot write into the lock file: %s", strerror(errno));
+		report(REPORT_WARN, "cannot write to the lock file: %s", strerror(errno));
 }
 
 struct holder { /* of the lock */
@@ -72,11 +72,11 @@ static bool dead(long process)
 	return state && state[1] == ' ' && (state[2] == 'Z' || state[2] == 'X');
 }
 
-bool letgo_lives(const struct paths *p)
+long letgo_process(const struct paths *p)
 {
 	const long process = holder(p).process;
 
-	return process && !dead(process);
+	return process && !dead(process) ? process : 0;
 }
 
 bool letgo_is_held(const struct paths *p)
@@ -111,8 +111,8 @@ enum err letgo(const struct paths *p, char *text, size_t len)
 
 		if (!bad)
 			report(REPORT_WARN,
-			       "the killed daemon (process %ld) could not end: programs in its "
-			       "folders waited for it; they get errors now",
+			       "the killed daemon (process %ld) could not exit because programs "
+			       "were waiting for it. Those programs now get errors.",
 			       h.process);
 		e = bad && bad != ERR_NOENT ? bad : e;
 	}
@@ -120,8 +120,8 @@ enum err letgo(const struct paths *p, char *text, size_t len)
 		return ERR_OK;
 	if (!e)
 		(void)snprintf(text, len,
-			       "the daemon (process %ld) was killed and has not ended: is one of "
-			       "its folders mounted elsewhere?  umount -f there",
+			       "the daemon (process %ld) was killed but has not exited. If one of "
+			       "its folders is mounted elsewhere, run there: umount -f DIR",
 			       h.process);
 	return e ? e : fail(ERR_BUSY);
 }

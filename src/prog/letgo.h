@@ -15,8 +15,8 @@
  * none, it lives, or it has gone; ERR_PERM, ERR_BUSY: why not, and what to do, in text.
  */
 enum err letgo(const struct paths *p, char *text, size_t len) MUST_USE;
-/* Whether a daemon of this device runs, be it that it does not listen yet, or any more. */
-bool letgo_lives(const struct paths *p);
+/* Return the process id of this device's daemon, even if it is not listening, or 0. */
+long letgo_process(const struct paths *p);
 /* Whether the last one had mounts that a service manager holds for the one that it starts next. */
 bool letgo_is_held(const struct paths *p);
 /* Write our process and the connections of its mounts into the lock file, for that. */

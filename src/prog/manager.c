@@ -16,6 +16,7 @@
 
 #define FIRST_FD 3
 #define NAME_LEN 32
+#define TRANSFER "transfer"
 
 bool manager_is_there(void)
 {
@@ -38,7 +39,7 @@ static void send_state(const char *state, int pass)
 	    connect(fd, (struct sockaddr *)&a,
 		    (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len)) < 0 ||
 	    fdio_send(fd, state, strlen(state), pass) < 0)
-		report(REPORT_WARN, "cannot tell the service manager at %s: %s", path,
+		report(REPORT_WARN, "cannot notify the service manager at %s: %s", path,
 		       strerror(errno));
 }
 
@@ -77,6 +78,12 @@ void manager_drop(const char *folder)
 	manager_hold(folder, -1, -1);
 }
 
+void manager_hold_transfer(int end)
+{
+	/* Without FDPOLL=0 it would be dropped as soon as the other end is closed. */
+	send_state("FDSTORE=1\nFDNAME=" TRANSFER "\nFDPOLL=0", end);
+}
+
 void manager_left_init(struct manager_left *l)
 {
 	const char *pid = getenv("LISTEN_PID"), *names = getenv("LISTEN_FDNAMES");
@@ -112,6 +119,18 @@ bool manager_take(struct manager_left *l, const char *folder, int *mount_fd, int
 	*mount_fd = fds[0];
 	*ledger_fd = fds[1];
 	return true;
+}
+
+int manager_take_transfer(struct manager_left *l)
+{
+	int fd;
+	char *name = find(l, TRANSFER, &fd);
+
+	if (!name)
+		return -1;
+	memset(name, ' ', strlen(name));
+	store(TRANSFER, -1);
+	return fd;
 }
 
 void manager_left_fini(struct manager_left *l) /* I1 */

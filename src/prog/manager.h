@@ -13,6 +13,8 @@ void manager_tell(const char *state); /* "READY=1", say */
 /* It holds copies of both from now on, until drop(), or until it gives the daemon up. */
 void manager_hold(const char *folder, int mount_fd, int ledger_fd);
 void manager_drop(const char *folder);
+/* Have it hold the receiving end of a transfer (transfer.h) for the daemon that it starts next. */
+void manager_hold_transfer(int end);
 
 struct manager_left { /* what it held of the daemon before */
 	char *names; /* of descriptors 3, 4, ..., each with a NUL; of those taken, blanks */
@@ -21,6 +23,8 @@ struct manager_left { /* what it held of the daemon before */
 void manager_left_init(struct manager_left *l); /* once, before there are threads */
 /* Both descriptors, the caller's from then on; false: there are none for that folder. */
 bool manager_take(struct manager_left *l, const char *folder, int *mount_fd, int *ledger_fd);
+/* Return the end that manager_hold_transfer() was given, or -1. */
+int manager_take_transfer(struct manager_left *l);
 void manager_left_fini(struct manager_left *l); /* mounts that nobody took are ended */
 
 #endif

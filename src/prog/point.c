@@ -5,9 +5,9 @@
  * The command mounts, and hands the /dev/fuse descriptor to the daemon, which needs no right to.
  */
 #include "prog/point.h"
+#include "cli/output.h"
 #include "front/mount.h"
 #include "sys/conf.h"
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -19,52 +19,31 @@ void point_unmake(const char *dir, bool made)
 		(void)rmdir(dir);
 }
 
-/* An empty directory to mount on, made if it is not there; one with a dead mount on it will do. */
-static enum exits mount_point(const char *dir, bool *made)
-{
-	struct dirent *e;
-	bool empty = true;
-
-	if (mount_is_dead(dir))
-		return EXIT_DONE;
-	*made = mkdir(dir, 0755) == 0;
-	if (!*made && errno != EEXIST)
-		return client_fail(EXIT_FAILED, "cannot make %s: %s", dir, strerror(errno));
-	DIR *d = opendir(dir);
-
-	if (!d)
-		return client_fail(EXIT_FAILED, "cannot mount on %s: %s", dir, strerror(errno));
-	while ((e = readdir(d)))
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-			empty = false;
-	(void)closedir(d);
-	if (!empty)
-		return client_fail(
-			EXIT_FAILED,
-			"%s is not empty: choose an empty or a new directory, and copy "
-			"files into the folder once it is mounted; peerfs join --adopt does both",
-			dir);
-	return EXIT_DONE;
-}
-
 enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made)
 {
 	const struct mount_options o = {.allow_other = false};
-	char text[512];
+	char text[POINT_TEXT];
 	enum exits x = client_absolute(arg, dir);
 
 	*made = false;
-	if (!x && !client_is_utf8(dir))
-		x = client_fail(EXIT_USAGE, "%s is not UTF-8: choose another directory", dir);
-	if (!x && mount_check_system(&o, text, sizeof(text)))
-		x = client_fail(EXIT_FAILED, "%s", text);
-	if (!x)
-		x = mount_point(dir, made);
-	if (!x && !mount_is_dead(dir) && mount_check_dir(dir, text, sizeof(text))) {
-		x = client_fail(EXIT_FAILED, "%s", text);
-		point_unmake(dir, *made);
-	}
-	return x;
+	if (x)
+		return x;
+	if (!client_is_utf8(dir))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot mount on %s: the path is not UTF-8. Choose another directory.",
+			dir);
+	if (mount_check_system(&o, text, sizeof(text)))
+		return client_fail(EXIT_FAILED, "%s", text);
+	if (mount_is_dead(dir))
+		return EXIT_DONE; /* mount_attach() replaces it */
+	*made = mkdir(dir, 0755) == 0;
+	if (!*made && errno != EEXIST)
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", dir, strerror(errno));
+	if (!mount_check_dir(dir, text, sizeof(text)))
+		return EXIT_DONE;
+	point_unmake(dir, *made);
+	return client_fail(EXIT_FAILED, "%s", text);
 }
 
 /* Whether a folder's key has that value; a folder without a section has the default. */
@@ -84,19 +63,27 @@ static void remember(const struct paths *p, const char *name, const char *dir)
 
 	(void)snprintf(key, sizeof(key), "folder.%s.mount", name);
 	if (conf_set(p->config, key, dir, why, sizeof(why)))
-		(void)client_fail(EXIT_DONE, "the mount point of %s is not remembered: %s", name,
-				  why);
+		output_warn("cannot save the mount point of \"%s\", so it will not be mounted "
+			    "there at the next start: %s",
+			    name, why);
 }
 
 enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, const char *dir)
 {
-	const struct mount_options o = {.uid = geteuid(),
+	return point_attach_as(c, p, name, dir, &(struct mount_state){.origin = MOUNT_REQUESTED});
+}
+
+enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *name, const char *dir,
+			   const struct mount_state *state)
+{
+	const struct mount_options o = {.flags = state->options,
+					.uid = geteuid(),
 					.gid = getegid(),
 					.privileged = geteuid() == 0,
 					.preserve_owner = is_set(p, name, "owner", "preserve"),
 					.as_sshfs = is_set(p, name, "desktop_remote", "yes"),
 					.allow_other = is_set(p, name, "others", "yes")};
-	char text[512];
+	char text[POINT_TEXT];
 	int fd = -1;
 
 	enum err e = mount_attach(dir, name, &o, &fd, text, sizeof(text));
@@ -109,8 +96,10 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 	enum exits x = client_ask(c, "mount", what, fd, NULL);
 
 	(void)close(fd);
-	if (!x)
+	if (!x && !is_set(p, name, "mount", dir))
 		remember(p, name, dir);
+	if (!x)
+		(void)mount_state_save(p, name, state);
 	if (!x && !is_set(p, name, "inotify", "no"))
 		client_poke(name, dir);
 	if (x && mount_detach(dir, true, text, sizeof(text)))
@@ -120,10 +109,12 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 
 enum exits point_tell(enum exits x, const char *did, const char *name, const char *dir)
 {
-	if (!x) {
-		(void)printf("%s \"%s\" and mounted it on %s\n", did, name, dir);
-		return EXIT_DONE;
-	}
-	return client_fail(EXIT_PARTLY, "%s \"%s\", but it is not mounted: peerfs mount %s %s", did,
-			   name, name, dir);
+	output_set_text("folder", name);
+	if (x)
+		return client_fail(EXIT_PARTLY,
+				   "%s \"%s\", but could not mount it. Run: peerfs mount %s %s",
+				   did, name, name, output_quote(dir));
+	output_set_text("mount", dir);
+	output_say("%s \"%s\" and mounted it on %s", did, name, dir);
+	return EXIT_DONE;
 }

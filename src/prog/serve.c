@@ -12,6 +12,7 @@
 #include "prog/regain.h"
 #include "prog/resident.h"
 #include "prog/tell.h"
+#include "prog/unopened.h"
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -31,7 +32,7 @@ static const char *text_in(const struct asked *a, const char *key)
 
 static enum exits lacking(struct asked *a, const char *key)
 {
-	(void)snprintf(a->say.text, sizeof(a->say.text), "the request lacks \"%s\"", key);
+	(void)snprintf(a->say.text, sizeof(a->say.text), "the request has no valid \"%s\"", key);
 	return EXIT_USAGE;
 }
 
@@ -86,6 +87,8 @@ static enum exits on_status(struct asked *a)
 		return lacking(a, "path");
 	a->result = tell_status(a->d);
 	resident_add_safety(a->d, a->result);
+	(void)json_object_set_new(a->result, "unopened", unopened_json(a->d->unopened));
+	(void)json_object_set_new(a->result, "systemd", json_boolean(manager_is_there()));
 	return EXIT_DONE;
 }
 
@@ -273,11 +276,11 @@ static enum exits on_invite(struct asked *a)
 		return lacking(a, "name");
 	if (!role_name || !role_parse(role_name, &role) || role == ROLE_NONE || seconds <= 0) {
 		(void)snprintf(a->say.text, sizeof(a->say.text),
-			       "a role is one of helper, reader, writer, admin");
+			       "the role must be helper, reader, writer or admin");
 		return EXIT_USAGE;
 	}
 	if (uses < 0 || uses > MEMBERS_MAX || seconds > INT32_MAX * (json_int_t)2)
-		return lacking(a, "uses and seconds that can be");
+		return lacking(a, "uses or seconds");
 	const struct loop_terms terms = {role, seconds, uses ? (uint32_t)uses : 1};
 	enum exits x = folders_invite(a->d, name, &terms, text, &a->say);
 
@@ -348,7 +351,7 @@ static enum exits seat(struct asked *a, enum member_kind what)
 	if (what == MEMBER_ROLE &&
 	    (!role || !role_parse(role, &ask.role) || ask.role < ROLE_READER)) {
 		(void)snprintf(a->say.text, sizeof(a->say.text),
-			       "a role is one of reader, writer, admin");
+			       "the role must be reader, writer or admin");
 		return EXIT_USAGE;
 	}
 	return decide_seat(a->d, &ask, &a->result, &a->say);
@@ -432,6 +435,52 @@ static enum exits on_restart(struct asked *a)
 	return a->d->restart(a->d->stop_arg, program, fd, &a->say);
 }
 
+/* A new daemon asks for the folders and mounts of this one. */
+static enum exits on_yield(struct asked *a)
+{
+	const int fd = a->fd;
+
+	if (fd < 0)
+		return lacking(a, "descriptor");
+	if (manager_is_there() && json_is_true(json_object_get(a->parameters, "systemd"))) {
+		(void)snprintf(a->say.text, sizeof(a->say.text),
+			       "another systemd unit already runs this device's daemon");
+		return EXIT_REFUSED;
+	}
+	a->fd = -1;
+	return a->d->yield(a->d->stop_arg, fd, &a->say);
+}
+
+/* The service manager is to start a new daemon, which gets the folders and mounts. */
+static enum exits on_renew(struct asked *a)
+{
+	if (manager_is_there())
+		return a->d->yield(a->d->stop_arg, -1, &a->say);
+	(void)snprintf(a->say.text, sizeof(a->say.text), "systemd does not run this daemon");
+	return EXIT_REFUSED;
+}
+
+/* If a request found nothing because its folder is not open, give that as the reason. */
+static enum exits explain_unopened(struct asked *a)
+{
+	char *bytes = NULL;
+	const char *path = path_of(a->parameters, "path", &bytes), *name = text_in(a, "folder");
+	struct unopened folder;
+
+	for (size_t i = 0; path && !name && i < a->d->conf.folder_count; i++) {
+		const struct conf_folder *f = &a->d->conf.folders[i];
+		const size_t len = strlen(f->mount);
+
+		if (len && strncmp(path, f->mount, len) == 0 && (path[len] == '/' || !path[len]) &&
+		    unopened_get(a->d->unopened, f->name, &folder))
+			name = f->name;
+	}
+	free(bytes);
+	return name && unopened_get(a->d->unopened, name, &folder)
+		       ? folders_none(a->d, name, &a->say)
+		       : EXIT_NO_SUCH;
+}
+
 static const struct {
 	const char *method;
 	enum exits (*run)(struct asked *a);
@@ -446,6 +495,7 @@ static const struct {
 	{"uninvite", on_uninvite},   {"sheet", on_sheet},       {"leave", on_leave},
 	{"hold", on_hold},           {"survey", on_survey},     {"why", on_why},
 	{"wait", on_wait},           {"scrub", on_scrub},       {"reload", on_reload},
+	{"yield", on_yield},         {"renew", on_renew},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)
@@ -453,15 +503,17 @@ json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take
 	struct asked a = {.d = arg, .parameters = parameters, .fd = take_fd};
 	enum exits x = EXIT_VERSION;
 
-	(void)snprintf(a.say.text, sizeof(a.say.text),
-		       "the daemon (%s) does not know \"%s\": put the new one in its place: "
-		       "peerfs daemon restart",
-		       PEERFS_VERSION, method);
+	(void)snprintf(
+		a.say.text, sizeof(a.say.text),
+		"the daemon (%s) is too old for the request \"%s\". Run: peerfs daemon restart",
+		PEERFS_VERSION, method);
 	for (size_t i = 0; i < ARRAY_LEN(methods); i++)
 		if (strcmp(methods[i].method, method) == 0) {
 			a.say.text[0] = 0;
 			x = methods[i].run(&a);
 		}
+	if (x == EXIT_NO_SUCH)
+		x = explain_unopened(&a);
 	if (a.fd >= 0)
 		(void)close(a.fd);
 	free(a.bytes[0]);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* unlock.c - see unlock.h */
 #include "prog/unlock.h"
+#include "cli/output.h"
 #include "prog/client.h"
 #include "prog/device.h"
 #include "prog/prompt.h"
@@ -30,30 +31,39 @@ static enum exits change(struct secrets *s)
 	enum exits x = ask_old(s);
 
 	if (!x)
-		x = prompt_secret("New passphrase (none to remove it): ", s->typed);
+		x = prompt_secret("New passphrase (empty to remove it): ", s->typed);
 	if (!x)
-		x = prompt_secret("Once more: ", s->again);
+		x = prompt_secret("Repeat it: ", s->again);
 	if (!x && strcmp(s->typed, s->again) != 0)
-		x = client_fail(EXIT_USAGE, "the two differ: nothing was changed");
+		x = client_fail(EXIT_USAGE, "the passphrases differ, so nothing was changed");
 	if (x)
 		return x;
 	/* First: a machine on which it could never be unlocked gets none. */
 	if ((s->typed[0] && device_unlock(s->seed, s->why, sizeof(s->why))) ||
 	    device_store(&s->paths, s->seed, s->typed, s->why, sizeof(s->why)))
 		return client_fail(EXIT_FAILED, "%s", s->why);
-	(void)puts(s->typed[0]
-			   ? "after each start of the machine: peerfs unlock.  The passphrase "
-			     "keeps a thief from being this device,\nnot from reading its disk: "
-			     "peerfs-security(7)"
-			   : "this device's key has no passphrase");
+	output_set("passphrase", json_boolean(s->typed[0]));
+	if (!s->typed[0]) {
+		output_say("this device's key now has no passphrase");
+		return EXIT_DONE;
+	}
+	output_say("the passphrase is set. After each boot, run: peerfs unlock");
+	output_say("It stops a thief from acting as this device, but not from reading its disk. "
+		   "See peerfs-security(7).");
 	return EXIT_DONE;
+}
+
+static enum exits no_passphrase(void)
+{
+	return client_fail(
+		EXIT_FALSE,
+		"this device's key has no passphrase. To set one, run: peerfs passphrase");
 }
 
 static enum exits give(struct secrets *s)
 {
 	if (!device_has_passphrase(&s->paths))
-		return client_fail(EXIT_FALSE,
-				   "this device's key has no passphrase: peerfs passphrase");
+		return no_passphrase();
 	enum exits x = ask_old(s);
 
 	if (!x && device_unlock(s->seed, s->why, sizeof(s->why)))
@@ -86,17 +96,12 @@ enum exits unlock(void)
 enum exits unlock_end(void)
 {
 	struct paths p;
-	struct ctl c;
 	enum exits x = client_paths(&p);
 
 	if (x)
 		return x;
 	if (!device_has_passphrase(&p))
-		return client_fail(EXIT_FALSE,
-				   "this device's key has no passphrase: peerfs passphrase");
+		return no_passphrase();
 	device_lock(&p);
-	if (client_connect_soon(&p, &c))
-		return EXIT_DONE;
-	ctl_close(&c);
-	return client_stop(&p);
+	return EXIT_DONE;
 }

@@ -5,6 +5,7 @@
  * The CLI and the daemon must agree on these to the letter, or they do not find each other.
  */
 #include "sys/paths.h"
+#include "sys/old_socket.h"
 #include "sys/report.h"
 #include <dirent.h>
 #include <ftw.h>
@@ -13,6 +14,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define SOCKET_NAME "/ctl.sock"
 
 static const char *absolute(const char *variable)
 {
@@ -54,11 +57,11 @@ static enum err of_xdg(struct paths *p, const char *home)
 		e = join(p->data, data, "/peerfs", "");
 	else if (!e)
 		e = join(p->data, home, "/.local/share", "/peerfs");
-	if (!e && run)
-		e = join(p->run, run, "/peerfs", "");
-	else if (!e)
-		e = join(p->run, p->data, "", "");
-	return e;
+	if (e)
+		return e;
+	if (run && strlen(p->data) + strlen(SOCKET_NAME) > PATHS_SOCKET_MAX)
+		return join(p->run, run, "/peerfs", "");
+	return join(p->run, p->data, "", "");
 }
 
 enum err paths_find(struct paths *ret, char *why, size_t why_len)
@@ -68,7 +71,8 @@ enum err paths_find(struct paths *ret, char *why, size_t why_len)
 	enum err e;
 
 	if (own && own[0] && own[0] != '/') {
-		(void)snprintf(why, why_len, "PEERFS_HOME is %s: it must be an absolute path", own);
+		(void)snprintf(why, why_len, "PEERFS_HOME must be an absolute path, but is %s",
+			       own);
 		return fail(ERR_INVAL);
 	}
 	if (own && own[0])
@@ -78,24 +82,42 @@ enum err paths_find(struct paths *ret, char *why, size_t why_len)
 	if (!(own && own[0]) && !home &&
 	    (!absolute("XDG_CONFIG_HOME") || !absolute("XDG_DATA_HOME"))) {
 		(void)snprintf(why, why_len,
-			       "neither PEERFS_HOME nor HOME is set: set one of them");
+			       "neither PEERFS_HOME nor HOME is set. Set one of them.");
 		return fail(ERR_INVAL);
 	}
 	if (!e)
-		e = join(p.socket, p.run, "/ctl.sock", "");
+		e = join(p.socket, p.run, SOCKET_NAME, "");
 	if (!e)
 		e = join(p.key, p.data, "/device.key", "");
 	if (!e && strlen(p.socket) > PATHS_SOCKET_MAX)
 		e = fail(ERR_NAMETOOLONG);
 	if (e) {
 		(void)snprintf(why, why_len,
-			       "the path of the control socket would be longer than %d bytes: set "
-			       "PEERFS_HOME or XDG_RUNTIME_DIR to a shorter one",
+			       "the path of the control socket would be longer than %d bytes. Set "
+			       "PEERFS_HOME or XDG_RUNTIME_DIR to a shorter path.",
 			       PATHS_SOCKET_MAX);
 		return e;
 	}
+	if (!own || !own[0])
+		old_socket_find(p.data, p.socket, sizeof(p.socket));
 	*ret = p;
 	return ERR_OK;
+}
+
+void paths_link_socket(const struct paths *p)
+{
+	const char *run = absolute("XDG_RUNTIME_DIR");
+	char dir[PATHS_MAX], link[PATHS_MAX];
+	struct stat st;
+
+	if (!run || strcmp(p->run, p->data) != 0 || stat(run, &st) < 0 || st.st_uid != geteuid() ||
+	    join(dir, run, "/peerfs", "") || join(link, dir, SOCKET_NAME, ""))
+		return;
+	(void)mkdir(dir, 0700);
+	if (access(link, F_OK) < 0)
+		(void)unlink(link); /* it leads nowhere */
+	if (symlink(p->socket, link) < 0)
+		report(REPORT_DEBUG, "cannot create %s: %s", link, strerror(errno));
 }
 
 enum err paths_store(const struct paths *p, const char *name, char *ret, size_t len)

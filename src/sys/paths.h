@@ -4,10 +4,14 @@
  *
  *	with PEERFS_HOME=DIR	DIR/peerfs.conf, DIR/data, DIR/data/device.key, DIR/run/ctl.sock
  *	without			$XDG_CONFIG_HOME/peerfs/peerfs.conf, $XDG_DATA_HOME/peerfs,
- *				device.key in it, $XDG_RUNTIME_DIR/peerfs/ctl.sock
+ *				device.key and ctl.sock in it
  *
- * An XDG variable that is unset or not absolute counts as ~/.config, ~/.local/share, and the data
- * folder itself for the socket.  Never a cache folder: those may be emptied at any time.
+ * An XDG variable that is unset or not absolute counts as ~/.config or ~/.local/share.  Never a
+ * cache folder: those may be emptied at any time.
+ *
+ * The socket is in $XDG_RUNTIME_DIR/peerfs only if its path would otherwise be too long, or if a
+ * daemon of an earlier version is listening there.  That variable differs between cron, su and a
+ * login, and its directory is removed at logout.
  */
 #ifndef PATHS_H
 #define PATHS_H
@@ -27,6 +31,8 @@ struct paths {
 	char socket[PATHS_MAX];
 	char key[PATHS_MAX];
 };
+/* Create $XDG_RUNTIME_DIR/peerfs/ctl.sock as a link to the socket, for programs that look there. */
+void paths_link_socket(const struct paths *p);
 /* From the environment; nothing is created.  ERR_INVAL, ERR_NAMETOOLONG; why: what and what to do.
  */
 enum err paths_find(struct paths *ret, char *why, size_t why_len) MUST_USE;

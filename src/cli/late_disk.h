@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* late_disk.h - folders whose store or mount point is on a disk that is not mounted yet */
+#ifndef LATE_DISK_H
+#define LATE_DISK_H
+
+#include "prog/exits.h"
+#include "sys/paths.h"
+#include <jansson.h>
+
+/* Make the daemon open the stores that were missing at its start and have appeared since.  Other
+ * folders stay mounted.  Call it with mount_state_lock() held. */
+enum exits late_disk_open_stores(const struct paths *p);
+
+/* If a folder is waiting for a disk, start a background process that waits for that disk. */
+void late_disk_watch(const struct paths *p);
+
+/* Be that process: call mount() with an object whose keys are the folders whose disks have
+ * appeared.  Returns when no folder is waiting or the daemon has stopped. */
+enum exits late_disk_wait(const struct paths *p,
+			  void (*mount)(const struct paths *p, const json_t *folders));
+
+#endif

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * unopened.h - the folders that the daemon could not open at its start, and why
+ *
+ * The list is a map that is filled before the daemon answers requests and does not change later.
+ */
+#ifndef UNOPENED_H
+#define UNOPENED_H
+
+#include "base/map.h"
+#include "prog/exits.h"
+#include "sys/conf.h"
+#include "sys/paths.h"
+#include <jansson.h>
+
+enum unopened_why { UNOPENED_MISSING, UNOPENED_NEWER, UNOPENED_ERROR };
+
+struct unopened { /* the strings belong to the list */
+	enum unopened_why why;
+	const char *store;
+	const char *disk; /* the mount point of its disk if that is not mounted, otherwise "" */
+	const char *text; /* the cause and the fix */
+};
+
+/* Record where the store of an open folder is, so that its absence can be recognised later. */
+void unopened_remember(const struct paths *p, const char *name, const char *store);
+
+/* Remove that record, because the folder has been removed from this device. */
+void unopened_forget(const struct paths *p, const char *name);
+
+/* Add the folders whose stores are missing.  Call it before confining the daemon. */
+void unopened_find_missing(struct map *list, const struct paths *p, const struct conf *conf);
+
+/* Add a folder whose store is there, but outside the confinement that this daemon inherited. */
+void unopened_add_unreachable(struct map *list, const char *name, const char *store);
+
+/* Add a folder whose store failed to open. */
+void unopened_add_error(struct map *list, const char *name, const char *store, enum err e);
+
+bool unopened_get(const struct map *list, const char *name, struct unopened *ret);
+
+/* Find a folder that has this missing store, or whose missing disk would cover this path. */
+bool unopened_at(const struct map *list, const char *path, struct unopened *ret);
+
+/* Return the exit code of a request for the folder. */
+enum exits unopened_exit(const struct unopened *folder);
+
+/* Return the list as the key "unopened" of the method "status" has it. */
+json_t *unopened_json(const struct map *list);
+
+#endif
