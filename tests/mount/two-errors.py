@@ -215,7 +215,7 @@ def garbage(make):
     eventually(lambda: read(a.path("f")) == b"still here", what="f")
     for s in held:
         s.close()
-    assert b"is no member and was hung up on" in read(a.log)
+    assert b"it is not a member" in read(a.log)
     with socket.socket(socket.AF_UNIX) as s:
         s.connect(os.path.join(a.home, "run", "ctl.sock"))
         s.sendall(b"{]\0")
