@@ -17,7 +17,7 @@ peerfs_SOURCES = \
 	src/prog/qr.h \
 	src/prog/settings.c src/prog/settings.h \
 	src/prog/sheet.c src/prog/sheet.h \
-	src/prog/show.c src/prog/show.h src/prog/show_impl.h src/prog/show_nearby.c \
+	src/prog/show.h \
 	src/prog/undo.c src/prog/undo.h \
 	src/prog/unlock.c src/prog/unlock.h \
 	src/prog/when.c src/prog/when.h

@@ -536,7 +536,7 @@ def more_than_an_answer_holds(make):
     answer = a.json("conflicts")
     told = {c["path"] for c in answer["conflicts"]}
     assert answer["left_out"] > 0 and len(told) + answer["left_out"] == 1300, len(told)
-    assert "%d more" % answer["left_out"] in a.run("conflicts")
+    assert f"{answer['left_out']:,} more" in a.run("conflicts")
     rest_of = [n for n in os.listdir(a.path(deep))
                if "(conflict" in n and "/%s/%s" % (deep, n) not in told]
     a.run("resolve", a.path(deep, rest_of[0]), "--keep", "both")

@@ -81,11 +81,11 @@ def stays_here(make):
     assert "ignored by line 2 of .peerfsignore: *.o" in a.run("why", a.path("src/x.o"))
     assert "ignored by line 4 of .peerfsignore: build/" in a.run("why", a.path("build/deep/er"))
     assert "ignored by line 1 of .peerfsignore.local: notes" in b.run("why", b.path("notes"))
-    assert "not ignored, by line 3" in a.run("why", a.path("src/kept.o"))
-    assert "shared, as it was made before" in a.run("why", a.path("old.o"))
+    assert "not ignored, because of line 3" in a.run("why", a.path("src/kept.o"))
+    assert "shared despite line" in a.run("why", a.path("old.o"))
     assert "would be ignored" in a.run("why", a.path("new.o"))
     assert a.json("why", a.path("src/x.o"))["ignored"]["stays_here"]
-    assert "ignored, and on this device alone: 3 files" in a.run("status")
+    assert "Ignored  3 files" in a.run("status")
     a.run("evict", a.path("src/x.o"), code=4)
 
     write(a.path(RULES), b"")  # whoever may write the rules must not get at others' files by them
@@ -344,7 +344,7 @@ def rules_are_contents(make):
     a.stop()
     b.start()
     put(b, "first", "second")
-    assert ignored(b, "first") and "an earlier one counts" in b.run("why", b.path("second"))
+    assert ignored(b, "first") and "an earlier one applies" in b.run("why", b.path("second"))
     a.start()
     eventually(lambda: b.json("why", b.path("second"))["ignored"]["matches"], what="the new rules")
 

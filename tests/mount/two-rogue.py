@@ -36,7 +36,7 @@ def threat_14_a_liar_is_kept_out(make):
         eventually(lambda n=lies: seen(a, rogue)["lies"] == n, what="the count")
     let_in = rogue.does("unreadable")
     assert not let_in or not seen(a, rogue)["barred_ms"]
-    assert "dropped 3 times" in a.run("peers")
+    assert "disconnected 3 times" in a.run("peers")
     goes_on(a, b)
 
 

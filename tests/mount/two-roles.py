@@ -71,7 +71,7 @@ def threat_07_a_stolen_laptop(make):
         d.stop()
     eventually(lambda: a.connected() == 0, what="solitude")
     said = a.run("revoke", "stolen")
-    assert all(words in said for words in ("1 files", "a new key", "hear of it: beta")), said
+    assert all(words in said for words in ("1 file,", "a new key", "beta is not connected")), said
     b.start()
     eventually(lambda: roles(b)["stolen"] == "none", what="the news")
     stolen.start()

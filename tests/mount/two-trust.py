@@ -300,7 +300,7 @@ def threat_06_a_helper_reads_nothing(make):
     b.start()
     eventually(lambda: tree(b.dir) == want, what="the tree, by way of the helper")
     assert helper.status()["files"] == 0
-    assert "freshness unknown" in b.run("status")
+    assert "only helpers are connected" in b.run("status")
     wire = tap.end()
     assert len(wire) > 80 << 20
     assert any(mark.encode() in read(path) for path in files_below(b.home)), "the search finds nothing"
