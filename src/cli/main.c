@@ -9,6 +9,8 @@
 #include "cli/dispatch.h"
 #include "cli/fstab.h"
 #include "cli/output.h"
+#include "cli/service.h"
+#include "prog/client.h"
 #include "sys/rand.h"
 #include "sys/report.h"
 #include <sys/resource.h>
@@ -33,5 +35,6 @@ int main(int argc, char **argv)
 	rand_init();
 	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}); /* a core dump could contain keys */
 	report_level(REPORT_WARN);
+	client_set_starter(service_start);
 	return (int)output_finish(run(argc - 1, argv + 1));
 }

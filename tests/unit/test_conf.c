@@ -305,7 +305,11 @@ static void test_paths(void **state)
 	OK(paths_find(&p, why, sizeof(why)));
 	assert_string_equal(p.config, "/h/.config/peerfs/peerfs.conf");
 	assert_string_equal(p.data, "/h/.local/share/peerfs");
+	assert_string_equal(p.socket, "/h/.local/share/peerfs/ctl.sock");
+	assert_int_equal(setenv("HOME", text, 1), 0); /* too long for a socket */
+	OK(paths_find(&p, why, sizeof(why)));
 	assert_string_equal(p.socket, "/run/user/7/peerfs/ctl.sock");
+	assert_int_equal(setenv("HOME", "/h", 1), 0);
 	assert_int_equal(unsetenv("XDG_RUNTIME_DIR"), 0);
 	assert_int_equal(setenv("XDG_CONFIG_HOME", "/c", 1), 0);
 	OK(paths_find(&p, why, sizeof(why)));
