@@ -9,9 +9,13 @@
 #include "sys/storefs.h"
 #include "base/bytes.h"
 #include "sys/paths.h"
+#include <mntent.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/vfs.h>
+
+#define TYPE_9P 0x01021997
 
 #define REMOTE "a network file system, where locks and memory-mapped files are not reliable"
 #define SHARED                                                                                     \
@@ -28,7 +32,7 @@ static const struct known_fs {
 	{0x0000517b, STOREFS_UNSAFE, "SMB", REMOTE},
 	{0xff534d42, STOREFS_UNSAFE, "SMB", REMOTE},
 	{0xfe534d42, STOREFS_UNSAFE, "SMB", REMOTE},
-	{0x01021997, STOREFS_UNSAFE, "9p", REMOTE},
+	{TYPE_9P, STOREFS_UNSAFE, "9p", REMOTE},
 	{0x00c36400, STOREFS_UNSAFE, "CephFS", REMOTE},
 	{0x5346414f, STOREFS_UNSAFE, "AFS", REMOTE},
 	{0x6b414653, STOREFS_UNSAFE, "AFS", REMOTE},
@@ -50,6 +54,30 @@ static const struct known_fs {
 	{0x858458f6, STOREFS_VOLATILE, "ramfs", IN_MEMORY},
 };
 
+/* Ask the mount table, because 9p passes on the type of the server's file system to statfs(). */
+static bool is_on_9p(const char *path)
+{
+	char *real = realpath(path, NULL), line[1024];
+	FILE *table = real ? setmntent("/proc/self/mounts", "re") : NULL;
+	struct mntent mount;
+	size_t longest = 0;
+	bool found = false;
+
+	while (table && getmntent_r(table, &mount, line, sizeof(line))) {
+		const size_t len = strcmp(mount.mnt_dir, "/") == 0 ? 0 : strlen(mount.mnt_dir);
+
+		if (len < longest || strncmp(real, mount.mnt_dir, len) != 0 ||
+		    (real[len] && real[len] != '/'))
+			continue;
+		longest = len;
+		found = strcmp(mount.mnt_type, "9p") == 0;
+	}
+	if (table)
+		(void)endmntent(table);
+	free(real);
+	return found;
+}
+
 enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX])
 {
 	char existing[PATHS_MAX];
@@ -58,8 +86,10 @@ enum storefs_verdict storefs_check(const char *dir, char cause[STOREFS_CAUSE_MAX
 	paths_nearest(dir, existing);
 	if (statfs(existing, &fs) < 0)
 		return STOREFS_SAFE;
+	const uint32_t type = is_on_9p(existing) ? TYPE_9P : (uint32_t)fs.f_type;
+
 	for (size_t k = 0; k < ARRAY_LEN(known); k++) {
-		if (known[k].type != (uint32_t)fs.f_type)
+		if (known[k].type != type)
 			continue;
 		(void)snprintf(cause, STOREFS_CAUSE_MAX, "it is on %s, %s", known[k].name,
 			       known[k].flaw);

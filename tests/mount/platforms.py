@@ -189,6 +189,20 @@ def unsafe_store_is_refused(make):
     b.join(invitation)
 
 
+def store_on_9p_is_refused(make):
+    """9p is recognized although statfs reports the server's file system."""
+    a = make("alpha")
+    share = os.path.realpath(beside(a, "share"))
+    table = os.path.join(a.home, "data", "mount-table")
+    os.makedirs(os.path.dirname(table), exist_ok=True)
+    write(table, f"host {share} 9p rw 0 0\n/dev/sda / ext4 rw 0 0\n".encode())
+    a.run("config", "set", "folder.inside.store", share + "/store")
+    a.run("config", "set", "folder.docs.store", share + "-local")
+    imitate(a, mounts=table).run("create", "inside", a.dir, code=1)
+    assert "it is on 9p, " in a.error, a.error
+    a.create()
+
+
 def store_inside_a_folder_is_refused(make):
     """A store cannot be inside a peerfs mount."""
     a, b = make("alpha"), make("beta")
@@ -224,5 +238,5 @@ def store_in_memory_is_accepted(make):
 if __name__ == "__main__":
     run(short_init, negative_dentries, statx_is_answered, copy_of_more_than_4_gib,
         linked_resolver_files, unresolved_name_is_logged, unsafe_store_is_refused,
-        store_inside_a_folder_is_refused, existing_store_opens_anywhere,
+        store_on_9p_is_refused, store_inside_a_folder_is_refused, existing_store_opens_anywhere,
         store_in_memory_is_accepted)

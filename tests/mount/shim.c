@@ -10,12 +10,14 @@
  * SHIM_KEEP_NEGATIVE a dentry cannot be expired, as on Linux 6.19 to 7.1
  * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
  * SHIM_FS_TYPE       statfs() returns this hexadecimal type for paths that contain "/foreign"
+ * SHIM_MOUNTS        setmntent() reads this file
  */
 #define FUSE_USE_VERSION 314
 #include <dlfcn.h>
 #include <errno.h>
 #include <fuse_lowlevel.h>
 #include <linux/fuse.h>
+#include <mntent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -97,6 +99,14 @@ void fuse_session_process_buf(struct fuse_session *session, const struct fuse_bu
 
 	if (header->opcode != OPCODE_STATX || !getenv("SHIM_DROP_STATX"))
 		real(session, buf);
+}
+
+FILE *setmntent(const char *path, const char *mode)
+{
+	FILE *(*real)(const char *, const char *) = dlsym(RTLD_NEXT, __func__);
+	const char *other = getenv("SHIM_MOUNTS");
+
+	return real(other ? other : path, mode);
 }
 
 int statfs64(const char *path, struct statfs64 *ret)
