@@ -438,7 +438,7 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 {
 	const char *id = "up_to_date", *text = "up to date", *safety = "";
 	const json_t *problem, *worst = NULL;
-	bool unsafe = false;
+	bool unsafe = false, few_keepers = false;
 	size_t i;
 
 	json_array_foreach(take_problems, i, problem)
@@ -448,6 +448,7 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 		if (!worst && problem_verdict(problem))
 			worst = problem;
 		unsafe |= kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_NO_KEEPER;
+		few_keepers |= kind == PROBLEM_FEW_KEEPERS;
 	}
 	if (worst) {
 		id = field_text(worst, "id");
@@ -461,7 +462,7 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 	if (unsafe && !field_is(worst, "severity", "error"))
 		safety = strcmp(id, "up_to_date") == 0 ? ", but not safe" : ", and not safe";
 	else if (!worst && field_number(json_object_get(folder, "safety"), "copies"))
-		safety = " and safe";
+		safety = few_keepers ? ", with too few keepers" : " and safe";
 	(void)json_object_set_new(folder, "verdict", json_string(id));
 	(void)json_object_set_new(folder, "verdict_text", json_sprintf("%s%s", text, safety));
 	(void)json_object_set_new(folder, "problems", take_problems);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* overview.c - the state of whole folders: a verdict, the problems and a few facts for each */
 #include "cli/overview.h"
+#include "cli/adoption.h"
 #include "cli/diagnose.h"
 #include "cli/field.h"
 #include "cli/problem.h"
@@ -182,6 +183,7 @@ static void complete_folder(json_t *folder, const json_t *peers)
 		    !field_flag(member, "sheet") && !field_is(member, "role", "none"))
 			(void)json_array_append(members, member);
 	}
+	(void)json_object_set_new(folder, "adoptions", adoption_status(name));
 	diagnose_folder(folder, members);
 	(void)json_object_set_new(folder, "other_members", members);
 }

@@ -142,11 +142,11 @@ static void print_wrapped(const char *text)
 	output_say("%s", text);
 }
 
-static void print_problem(const json_t *problem)
+static void print_problem(const json_t *problem, const json_t *next)
 {
 	const char *plain = terminal_colour(stdout, COLOUR_NONE);
 	const char *severity = field_text(problem, "severity");
-	const json_t *fix;
+	const json_t *fixes = json_object_get(problem, "fixes"), *fix;
 	size_t i;
 
 	(void)printf("  %s%s:%s%*s", terminal_colour(stdout, problem_colour(problem)), severity,
@@ -156,7 +156,9 @@ static void print_problem(const json_t *problem)
 		(void)printf("%*s", INDENT, "");
 		print_wrapped(field_text(problem, "detail"));
 	}
-	json_array_foreach(json_object_get(problem, "fixes"), i, fix)
+	if (json_equal(fixes, json_object_get(next, "fixes")))
+		return; /* they are printed once, after the last problem that they fix */
+	json_array_foreach(fixes, i, fix)
 	{
 		(void)printf("%*s%s: %s", INDENT, "", field_text(fix, "text"),
 			     terminal_colour(stdout, COLOUR_BOLD));
@@ -170,5 +172,5 @@ void problem_print_all(const json_t *list)
 	const json_t *problem;
 	size_t i;
 
-	json_array_foreach(list, i, problem) print_problem(problem);
+	json_array_foreach(list, i, problem) print_problem(problem, json_array_get(list, i + 1));
 }

@@ -9,6 +9,7 @@
 #include "cli/field.h"
 #include "cli/problem.h"
 #include "cli/wording.h"
+#include "codec/manifest.h"
 
 static const struct {
 	const char *key;
@@ -38,11 +39,43 @@ static const char *class_text(size_t index, const json_t *sum)
 	return field_number(sum, "files") == 1 ? classes[index].singular : classes[index].plural;
 }
 
-/* Add one problem for each class that has files.  Returns the last, or NULL. */
-static json_t *check_classes(json_t *problems, const json_t *folder)
+static void offer_keeper(json_t *problem, const json_t *folder)
+{
+	const char *name = output_quote(field_text(folder, "name"));
+
+	if (field_number(folder, "members") < 2) {
+		problem_fix(problem, "To add a second device", "peerfs invite %s", name);
+		problem_fix(problem, "Then run on that device", "peerfs keep %s all", name);
+		return;
+	}
+	problem_fix(problem, "On another device with enough space, run", "peerfs keep %s all",
+		    name);
+}
+
+static void offer_fixes(json_t *problem, const json_t *folder)
 {
 	const json_t *safety = json_object_get(folder, "safety");
-	json_t *p = NULL;
+	const char *name = field_text(folder, "name");
+
+	if (problem_kind_of(problem) == PROBLEM_NO_HOLDER) {
+		problem_fix(problem, "To ask the connected members", "peerfs fetch %s",
+			    output_quote(name));
+		return;
+	}
+	if (!field_flag(safety, "whole"))
+		problem_fix(problem, "To check every file", "peerfs du %s", output_quote(name));
+	if (field_number(safety, "keepers"))
+		problem_fix(problem, "To wait for a keeper", "peerfs wait %s --copies 1",
+			    output_quote(name));
+	if (!field_number(safety, "keepers") || field_flag(safety, "needs_keeper"))
+		offer_keeper(problem, folder);
+}
+
+/* Add one problem for each class that has files.  Returns true if there is any. */
+static bool check_classes(json_t *problems, const json_t *folder)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	bool any = false;
 
 	for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
 		const json_t *sum =
@@ -50,13 +83,18 @@ static json_t *check_classes(json_t *problems, const json_t *folder)
 
 		if (!field_number(sum, "files"))
 			continue;
-		p = problem_add(problems, classes[i].kind, "%s%s %s",
-				field_flag(safety, "whole") ? "" : "at least ",
-				wording_files(sum, "is", "are").text, class_text(i, sum));
-		if (classes[i].detail && field_number(folder, "members") > 1)
+		json_t *p = problem_add(problems, classes[i].kind, "%s%s %s",
+					field_flag(safety, "whole") ? "" : "at least ",
+					wording_files(sum, "is", "are").text, class_text(i, sum));
+
+		/* The details are about large files that other members may have. */
+		if (classes[i].detail && field_number(folder, "members") > 1 &&
+		    field_number(sum, "bytes") > INLINE_BYTES_MAX)
 			problem_explain(p, "%s", classes[i].detail);
+		offer_fixes(p, folder);
+		any = true;
 	}
-	return p;
+	return any;
 }
 
 /* Add a problem for a folder that is not safe although no class has files.  Returns it, or NULL. */
@@ -81,23 +119,9 @@ static json_t *check_rest(json_t *problems, const json_t *folder)
 	return NULL;
 }
 
-static void offer_keeper(json_t *problem, const json_t *folder)
-{
-	const char *name = output_quote(field_text(folder, "name"));
-
-	if (field_number(folder, "members") < 2) {
-		problem_fix(problem, "To add a second device", "peerfs invite %s", name);
-		problem_fix(problem, "Then run on that device", "peerfs keep %s all", name);
-		return;
-	}
-	problem_fix(problem, "On another device with enough space, run", "peerfs keep %s all",
-		    name);
-}
-
 void safety_check_folder(json_t *problems, const json_t *folder)
 {
 	const json_t *safety = json_object_get(folder, "safety");
-	const char *name = field_text(folder, "name");
 	const uint64_t copies = field_number(safety, "copies");
 	const uint64_t wanted = field_number(safety, "copies_wanted");
 	json_t *p;
@@ -115,18 +139,11 @@ void safety_check_folder(json_t *problems, const json_t *folder)
 		offer_keeper(p, folder);
 		return;
 	}
-	p = check_classes(problems, folder);
-	if (!p)
-		p = check_rest(problems, folder);
-	if (!p)
+	if (check_classes(problems, folder))
 		return;
-	if (!field_flag(safety, "whole"))
-		problem_fix(p, "To check every file", "peerfs du %s", output_quote(name));
-	if (field_number(safety, "keepers"))
-		problem_fix(p, "To wait for a keeper", "peerfs wait %s --copies 1",
-			    output_quote(name));
-	if (!field_number(safety, "keepers") || field_flag(safety, "keeperless"))
-		offer_keeper(p, folder);
+	p = check_rest(problems, folder);
+	if (p)
+		offer_fixes(p, folder);
 }
 
 void safety_print(const json_t *answer, const char *indent)

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: MIT
 /* resident.c - see resident.h */
 #include "prog/resident.h"
+#include "base/format.h"
 #include "prog/folders_impl.h"
+#include "prog/health.h"
 #include "prog/survey.h"
 #include "prog/tell.h"
 #include "sys/clock.h"
+#include "sys/residency.h"
 #include <stdlib.h>
 
 #define LOOK_USEC 5000 /* between two looks of one who waits; or four times what the last took */
 #define SCRUB_BYTES (64u << 20) /* in one request */
 #define ASIDE_MAX 16
+#define SMALL_FOLDER_FILES                                                                         \
+	10000 /* status adds up so many files even if they are known to be safe */
 
 struct spot_of { /* a path, and its folder as it was a moment ago */
 	struct folder *f;
@@ -70,12 +75,15 @@ static enum exits spot_in(struct daemon *d, struct folder *f, const char *rest,
 	if (e && !folders_why(d, f, rest, &why) && why.entry.private) {
 		spot_free(d, p);
 		return folders_failed(say, EXIT_FALSE,
-				      "%s is ignored, and on this device alone: see peerfs why",
-				      rest);
+				      "%s is ignored, so it stays on this device only. To see the "
+				      "rule, run peerfs why on it.",
+				      rest + (rest[0] == '/'));
 	}
 	if (e) {
-		(void)folders_failed(say, EXIT_FAILED, "%s in \"%s\": %s", rest, f->name,
-				     err_text(e));
+		if (e == ERR_NOENT || e == ERR_NOTDIR || !health_require(f, say))
+			(void)folders_failed(say, EXIT_FAILED,
+					     "cannot find %s in folder \"%s\": %s",
+					     rest + (rest[0] == '/'), f->name, err_text(e));
 		spot_free(d, p);
 		return e == ERR_NOENT || e == ERR_NOTDIR ? EXIT_NO_SUCH : EXIT_FAILED;
 	}
@@ -103,24 +111,31 @@ static struct inode_id file_of(const struct spot_of *p)
 static enum exits refusal(const struct spot_of *p, const struct event *ev, enum err e,
 			  struct folders_say *say)
 {
+	if (health_require(p->f, say))
+		return exits_of(e);
 	if (e == ERR_REFUSED)
 		return folders_failed(
 			say, EXIT_REFUSED,
 			ev->kind == EV_COPIES
-				? "only an admin of \"%s\" can say that"
-				: "a keeper of \"%s\" must be a writer, as others give up contents "
-				  "on its word: use peerfs pin, or have an admin change the role",
+				? "cannot set the number of copies: only an admin of \"%s\" can do "
+				  "that"
+				: "cannot keep files of \"%s\": other devices evict data because a "
+				  "keeper has it, so a keeper must be a writer or an admin. On a "
+				  "reader, use peerfs pin.",
 			p->f->name);
 	if (e == ERR_NODATA && ev->kind == EV_EVICT)
 		return folders_failed(say, EXIT_LAST_COPY,
-				      "no other device keeps anything of \"%s\", so nothing can "
-				      "go: run peerfs keep DIR all on one that has room",
-				      p->f->name);
+				      "cannot evict: no other device is a keeper of \"%s\". On "
+				      "another device with enough space, run: peerfs keep %s all",
+				      p->f->name, p->f->name);
 	if (e == ERR_FULL)
-		return folders_failed(say, EXIT_FAILED,
-				      "the roster of \"%s\" has no room for more records",
-				      p->f->name);
-	return folders_failed(say, exits_of(e), "%s: %s", p->f->name, err_text(e));
+		return folders_failed(
+			say, EXIT_FAILED,
+			"cannot record the change: the membership list of \"%s\" is full",
+			p->f->name);
+	return folders_failed(say, exits_of(e),
+			      "cannot change what \"%s\" stores on this device: %s", p->f->name,
+			      err_text(e));
 }
 
 enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
@@ -145,8 +160,10 @@ enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
 	if (e)
 		x = refusal(p, ev, e, say);
 	else if (ev->kind == EV_PIN && !ev->hold.yes && h.pinned)
-		x = folders_failed(say, EXIT_FALSE,
-				   "%s stays pinned by a directory above it: unpin that", path);
+		x = folders_failed(
+			say, EXIT_FALSE,
+			"%s is still pinned through a parent directory. Unpin that directory.",
+			path);
 	spot_free(d, p);
 	return x;
 }
@@ -172,7 +189,9 @@ static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 
 	if (e || !o) {
 		json_decref(o);
-		return folders_failed(say, EXIT_FAILED, "%s: %s", path,
+		if (health_require(p->f, say))
+			return EXIT_FAILED;
+		return folders_failed(say, EXIT_FAILED, "cannot examine %s: %s", path,
 				      err_text(e ? e : ERR_NOMEM));
 	}
 	tell_put(o, "path", path);
@@ -355,14 +374,17 @@ enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct
 		*ret = json_object();
 		tell_put(*ret, "path", path);
 		tell_put(*ret, "folder", f->name);
+		(void)json_object_set_new(*ret, "health", health_json(d, f));
 		loop_put(d->loop, f);
 	} else {
 		x = spot_in(d, f, rest, &p, say);
 	}
 	if (p)
 		x = survey_of(p, path, ret, say);
-	if (p && !x)
+	if (p && !x) {
 		add_why(p, *ret);
+		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
+	}
 	if (!x)
 		(void)json_object_set_new(*ret, "ignored", ignored_json(&why));
 	spot_free(d, p);
@@ -393,12 +415,14 @@ static enum exits has_copies(struct spot_of *p, uint32_t copies, struct folders_
 
 	json_decref(s.damaged_paths);
 	if (e)
-		return folders_failed(say, EXIT_FAILED, "%s: %s", p->f->name, err_text(e));
+		return folders_failed(say, EXIT_FAILED, "cannot count the copies of \"%s\": %s",
+				      p->f->name, err_text(e));
 	if (s.keepers < copies)
 		return folders_failed(say, EXIT_FALSE,
-				      "fewer than %u other devices keep that in \"%s\": run peerfs "
-				      "keep DIR all on more of them",
-				      copies, p->f->name);
+				      "cannot wait for %s: \"%s\" has too few other keepers. On "
+				      "another device, run: peerfs keep %s all",
+				      format_count(copies, "copy", "copies").text, p->f->name,
+				      p->f->name);
 	return s.copies >= copies && (p->s.type == TYPE_FILE || p->keeping.current >= copies)
 		       ? EXIT_DONE
 		       : EXIT_TIME;
@@ -414,9 +438,10 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 	if (strcmp(w->what, "fetched") == 0)
 		return k->errands && (p->connected || !k->wants) ? EXIT_TIME : EXIT_DONE;
 	if (!p->others)
-		return folders_failed(say, EXIT_FALSE,
-				      "\"%s\" has no other member: peerfs invite %s", p->f->name,
-				      p->f->name);
+		return folders_failed(
+			say, EXIT_FALSE,
+			"nothing to wait for: \"%s\" has no other member. Run: peerfs invite %s",
+			p->f->name, p->f->name);
 	if (strcmp(w->what, "copies") == 0) {
 		const enum exits x = has_copies(p, w->copies, say);
 		if (x != EXIT_TIME)
@@ -429,12 +454,14 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 		     !k->fetching && !k->lacking;
 		if (!is && k->no_room && (k->fetching || k->lacking))
 			return folders_failed(say, EXIT_FALSE,
-					      "the disk of \"%s\" has no room for what is pinned "
-					      "or kept: see keep_free in peerfs.conf(5)",
-					      p->f->name);
+					      "cannot fetch pinned or kept files: the disk of "
+					      "\"%s\" has too little free space. Free some, or "
+					      "run: peerfs config set folder.%s.keep_free SIZE",
+					      p->f->name, p->f->name);
 	}
 	if (!is && p->paused)
-		return folders_failed(say, EXIT_FALSE, "\"%s\" is paused: peerfs resume %s",
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot wait: \"%s\" is paused. Run: peerfs resume %s",
 				      p->f->name, p->f->name);
 	return is ? EXIT_DONE : EXIT_TIME;
 }
@@ -452,8 +479,10 @@ static enum exits wait_in(struct spot_of *p, const struct resident_wait *w, stru
 			       rest = MIN(MAX(4 * (now - began), (uint64_t)LOOK_USEC),
 					  UINT64_C(999999));
 
-		if (x != EXIT_TIME || now >= until)
+		if (x != EXIT_TIME)
 			return x;
+		if (now >= until) /* a folder that has stopped makes no progress */
+			return health_require(p->f, say) ? EXIT_FALSE : EXIT_TIME;
 		(void)nanosleep(&(struct timespec){.tv_nsec = (long)rest * 1000}, NULL);
 	}
 }
@@ -493,13 +522,15 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 	enum exits x = f ? spot_in(d, f, "", &p, say) : folders_none(d, folder, say);
 
 	if (p && after && !ids_unhex(after, s.after.b, HASH_LEN))
-		x = folders_failed(say, EXIT_USAGE, "\"after\" is no name of a piece");
+		x = folders_failed(say, EXIT_USAGE, "\"after\" is not the hash of a block");
 	enum err e = p && !after ? host_step(f->host, &(struct event){.kind = EV_HEAL}) : ERR_OK;
 
 	if (p && !x && !e)
 		e = host_scrub(f->host, &s, SCRUB_BYTES);
-	if (e)
-		x = folders_failed(say, exits_of(e), "%s: cannot be verified: %s", folder,
+	if (e && health_require(f, say))
+		x = exits_of(e);
+	else if (e)
+		x = folders_failed(say, exits_of(e), "cannot verify \"%s\": %s", folder,
 				   err_text(e));
 	if (!p || x) {
 		spot_free(d, p);
@@ -527,22 +558,30 @@ static void add_safety(struct spot_of *p, json_t *o)
 	const struct node_keeping *k = &p->keeping;
 	struct survey s = {.until_usec = clock_usec() + RESIDENT_STATUS_MS * UINT64_C(1000)};
 
-	if (k->complete && k->complete == k->keepers) {
-		s.whole = true;
-		s.copies = s.keepers = k->complete;
-	} else {
+	const bool all_kept = k->complete && k->complete == k->keepers;
+
+	if (!all_kept || p->counts.files <= SMALL_FOLDER_FILES)
 		(void)!survey(p->f->host, &p->s, &s);
+	if (s.whole) {
+		put(o, "size", s.all.bytes);
+		put(o, "local", s.all.bytes - MIN(s.all.bytes, s.absent.bytes));
 	}
+	if (all_kept) {
+		json_decref(s.damaged_paths);
+		s = (struct survey){.whole = true, .copies = k->complete, .keepers = k->complete};
+	}
+	const bool unassigned = s.all.files && !s.keepers;
+
 	s.copies = s.whole ? MAX(MIN(s.copies, k->current), k->complete) : k->complete;
 	json_decref(s.damaged_paths);
-	(void)json_object_set_new(o, "safety",
-				  json_pack("{s:i, s:i, s:i, s:b, s:I, s:I}", "copies",
-					    (int)s.copies, "copies_wanted", (int)k->wanted,
-					    "keepers", (int)k->keepers, "whole", s.whole,
-					    "only_here_files", (json_int_t)s.only_here.files,
-					    "only_here_bytes", (json_int_t)s.only_here.bytes));
+	(void)json_object_set_new(
+		o, "safety",
+		json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b}", "copies", (int)s.copies,
+			  "copies_wanted", (int)k->wanted, "keepers", (int)k->keepers, "whole",
+			  s.whole, "only_here_files", (json_int_t)s.only_here.files,
+			  "only_here_bytes", (json_int_t)s.only_here.bytes, "unkept",
+			  survey_unkept_json(&s), "needs_keeper", unassigned));
 	put_flag(o, "keeps", k->keeps);
-	put_flag(o, "paused", p->paused);
 	put_flag(o, "no_room", k->no_room);
 	put_flag(o, "fetching", k->fetching || k->errands);
 	put_flag(o, "pins", k->pins);
@@ -551,6 +590,33 @@ static void add_safety(struct spot_of *p, json_t *o)
 	put(o, "pieces_damaged", k->damaged);
 	put(o, "evicted_bytes", k->evicted);
 	put(o, "scrubbed_ms", (uint64_t)host_scrubbed_ms(p->f->host));
+}
+
+enum exits resident_add_path(struct daemon *d, const char *path, json_t *answer,
+			     struct folders_say *say)
+{
+	struct spot_of *p = NULL;
+	json_t *sums = NULL;
+	enum exits x = spot_at(d, path, &p, say);
+
+	if (!p)
+		return x;
+	x = survey_of(p, path, &sums, say);
+	if (!x && p->s.type == TYPE_DIR) {
+		const struct host_residency r = {
+			.local = (uint64_t)json_integer_value(json_object_get(sums, "local")),
+			.size = (uint64_t)json_integer_value(json_object_get(sums, "size"))};
+
+		tell_put(answer, "state", residency_state(r));
+		put(answer, "size", r.size);
+		put(answer, "local", r.local);
+		(void)json_object_set(answer, "files", json_object_get(sums, "files"));
+	}
+	(void)json_object_set(answer, "unkept", json_object_get(sums, "unkept"));
+	(void)json_object_set_new(answer, "health", health_json(d, p->f));
+	json_decref(sums);
+	spot_free(d, p);
+	return x;
 }
 
 void resident_add_safety(struct daemon *d, json_t *status)
@@ -564,8 +630,10 @@ void resident_add_safety(struct daemon *d, json_t *status)
 		const char *name = json_string_value(json_object_get(o, "name"));
 		struct spot_of *p = NULL;
 
-		if (say && name && !spot_in(d, loop_get(d->loop, name), "", &p, say) && p)
+		if (say && name && !spot_in(d, loop_get(d->loop, name), "", &p, say) && p) {
 			add_safety(p, o);
+			health_add(d, p->f, o);
+		}
 		spot_free(d, p);
 	}
 	free(say);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* survey.c - see survey.h */
 #include "prog/survey.h"
+#include "core/node_copies.h"
 #include "prog/tell.h"
 #include "sys/clock.h"
 
@@ -8,7 +9,7 @@ struct surveying {
 	struct host *h;
 	struct survey *s;
 	struct node_keeping folder;
-	bool stop;
+	bool keeper_has_stopped, stop;
 };
 
 static void add(struct survey_sum *sum, uint64_t bytes)
@@ -48,6 +49,17 @@ static void note_damaged(struct survey *s, const char *path)
 	(void)json_array_append_new(s->damaged_paths, o);
 }
 
+static enum survey_unkept classify(enum node_copies copies, bool is_local, bool is_kept)
+{
+	if (!is_local)
+		return copies == NODE_COPIES_AUTHOR_LEFT ? UNKEPT_NO_HOLDER : UNKEPT_NOT_HERE;
+	if (copies == NODE_COPIES_NONE)
+		return UNKEPT_THIS_DEVICE_ONLY;
+	if (is_kept)
+		return UNKEPT_KEPT_HERE;
+	return copies == NODE_COPIES_ELSEWHERE ? UNKEPT_ALSO_ELSEWHERE : UNKEPT_UNKNOWN;
+}
+
 static void look(struct surveying *v, struct inode_id shown, struct inode_id file, const char *path)
 {
 	struct survey *s = v->s;
@@ -60,7 +72,12 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 
 	host_lock(v->h);
 	node_holding(host_node(v->h), file, &h);
+	const enum node_copies others = h.copies ? NODE_COPIES_ELSEWHERE
+						 : node_copies_of(host_node(v->h), shown, file,
+								  h.kept || v->keeper_has_stopped);
 	host_unlock(v->h);
+	if (!h.copies && !is_late(s)) /* a late count of its local bytes may be incomplete */
+		add(&s->unkept[classify(others, local >= size, h.kept)], size);
 	add(&s->all, size);
 	s->copies = MIN(s->copies, h.copies);
 	s->keepers = MIN(s->keepers, h.keepers);
@@ -104,6 +121,7 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 
 	host_lock(h);
 	node_keeping(host_node(h), &v.folder);
+	v.keeper_has_stopped = node_copies_keeper_has_stopped(host_node(h));
 	host_unlock(h);
 	s->copies = s->keepers = UINT32_MAX;
 	if (from->type == TYPE_FILE)
@@ -121,15 +139,34 @@ static json_t *sum_json(struct survey_sum s)
 	return json_pack("{s:I, s:I}", "files", (json_int_t)s.files, "bytes", (json_int_t)s.bytes);
 }
 
+json_t *survey_unkept_json(const struct survey *s)
+{
+	static const char *const keys[UNKEPT_CLASSES] = {
+		[UNKEPT_THIS_DEVICE_ONLY] = "this_device_only",
+		[UNKEPT_ALSO_ELSEWHERE] = "also_elsewhere",
+		[UNKEPT_UNKNOWN] = "unknown",
+		[UNKEPT_KEPT_HERE] = "kept_here",
+		[UNKEPT_NOT_HERE] = "not_here",
+		[UNKEPT_NO_HOLDER] = "no_holder",
+	};
+	json_t *o = json_object();
+
+	for (size_t i = 0; i < UNKEPT_CLASSES; i++)
+		(void)json_object_set_new(o, keys[i], sum_json(s->unkept[i]));
+	return o;
+}
+
 json_t *survey_json(struct survey *s)
 {
-	return json_pack("{s:b, s:I, s:I, s:I, s:i, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o}",
-			 "whole", s->whole, "files", (json_int_t)s->all.files, "size",
-			 (json_int_t)s->all.bytes, "local",
-			 (json_int_t)(s->all.bytes - MIN(s->all.bytes, s->absent.bytes)), "copies",
-			 (int)s->copies, "keepers", (int)s->keepers, "absent", sum_json(s->absent),
-			 "only_here", sum_json(s->only_here), "held", sum_json(s->held), "pinned",
-			 sum_json(s->pinned), "kept", sum_json(s->kept), "open", sum_json(s->open),
-			 "damaged", (json_int_t)s->damaged, "damaged_paths",
-			 s->damaged_paths ? s->damaged_paths : json_array());
+	return json_pack(
+		"{s:b, s:I, s:I, s:I, s:i, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:o}",
+		"whole", s->whole, "files", (json_int_t)s->all.files, "size",
+		(json_int_t)s->all.bytes, "local",
+		(json_int_t)(s->all.bytes - MIN(s->all.bytes, s->absent.bytes)), "copies",
+		(int)s->copies, "keepers", (int)s->keepers, "absent", sum_json(s->absent),
+		"only_here", sum_json(s->only_here), "held", sum_json(s->held), "pinned",
+		sum_json(s->pinned), "kept", sum_json(s->kept), "open", sum_json(s->open),
+		"damaged", (json_int_t)s->damaged, "damaged_paths",
+		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
+		survey_unkept_json(s));
 }

@@ -11,6 +11,16 @@
 struct survey_sum {
 	uint64_t files, bytes;
 };
+/* Where the files are that no other keeper has confirmed; see core/node_copies.h. */
+enum survey_unkept {
+	UNKEPT_THIS_DEVICE_ONLY, /* here, and no other copy is known */
+	UNKEPT_ALSO_ELSEWHERE, /* here and on another member */
+	UNKEPT_UNKNOWN, /* here, and perhaps elsewhere */
+	UNKEPT_KEPT_HERE, /* one of the last two, and this device is its keeper */
+	UNKEPT_NOT_HERE, /* not all of it is here */
+	UNKEPT_NO_HOLDER, /* the same, and its author is no longer a member */
+	UNKEPT_CLASSES
+};
 struct survey { /* zeroed, but for what is asked */
 	uint64_t until_usec; /* asked: monotonic; 0: however long it takes */
 	bool stops_below; /* asked: at the first file with fewer copies than the next */
@@ -24,11 +34,15 @@ struct survey { /* zeroed, but for what is asked */
 	struct survey_sum held; /* some is here and may not go, for too few have; likewise */
 	struct survey_sum pinned, kept,
 		open; /* likewise, for these reasons; each file counts once */
+	struct survey_sum unkept[UNKEPT_CLASSES]; /* with their full sizes */
 	uint64_t damaged; /* files */
 	json_t *damaged_paths; /* owned; NULL: none */
 };
 /* from: an entry that is shown.  Errors of tour(). */
 enum err survey(struct host *h, const struct shown *from, struct survey *s) MUST_USE;
 json_t *survey_json(struct survey *take_s);
+
+/* Return the classes of files that no other keeper has. */
+json_t *survey_unkept_json(const struct survey *s);
 
 #endif

@@ -50,14 +50,6 @@ static enum err journal(struct host *h, struct actions *a)
 	return files_journal_append(h->files, wr_view(&a->journal), &at);
 }
 
-/* I2 */
-static void die(struct host *h, enum err e)
-{
-	h->dead = true;
-	report(REPORT_ERROR, "%s: stopped: %s; restart the daemon, it goes on from the journal",
-	       h->store, err_text(e));
-}
-
 /*
  * Who is let in, invited or changed must not be forgotten by a power cut that the others outlive:
  * they would go on with a member that this device refuses.  Nor must a store that was moved forget
@@ -87,6 +79,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		e = files_journal_room(h->files, room);
 	ev->now_usec = clock_usec();
 	if (e) {
+		hosthealth_wrote(h, e);
 		event_drop(ev);
 		hosttime_stepped(h, ev->now_usec, true);
 		return e;
@@ -95,7 +88,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	ev->journal_at = files_journal_end(h->files) + JOURNAL_HEAD;
 	e = node_step(h->node, ev, a);
 	if (e == ERR_NOMEM || e == ERR_IO || a->bad) {
-		die(h, e ? e : ERR_NOMEM);
+		hosthealth_stop(h, HOST_STOP_INDEX, e == ERR_IO ? e : ERR_NOMEM); /* I2 */
 		actions_reset(a);
 		return e ? e : fail(ERR_NOMEM);
 	}
@@ -104,7 +97,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	if (!j && a->journal.len && !h->looking && must_last(ev, a))
 		j = files_sync(h->files);
 	if (j) {
-		die(h, j);
+		hosthealth_stop(h, HOST_STOP_DISK, j); /* I2 */
 		actions_reset(a); /* I1 */
 		return j;
 	}
@@ -115,13 +108,14 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		enum err r = hoststart_rebuild(h, a);
 
 		if (r)
-			die(h, r);
+			hosthealth_stop(h, HOST_STOP_INDEX, r);
 	}
 	if (h->looking)
 		actions_reset(a); /* nothing is sealed or sent */
 	else
 		hosthands_queue(h, a);
 	hostcare_stepped(h, ev, a);
+	hosthealth_stepped(h, ev);
 	hosttime_stepped(h, ev->now_usec, room > 0);
 	return e;
 }
@@ -146,14 +140,16 @@ static struct batch *batch_carry(struct host *h, struct batch *b, struct batch *
 		if (!more) {
 			event_drop(&ev);
 			host_lock(h);
-			die(h, ERR_NOMEM);
+			hosthealth_stop(h, HOST_STOP_MEMORY, ERR_NOMEM);
 			host_unlock(h);
 			break;
 		}
 		enum err e = host_begin(h, &ev, &more->a);
 		if (e == ERR_NOSPC) { /* it is told that it has to be made again */
 			host_unlock(h);
-			report(REPORT_WARN, "%s: a bundle waits: the disk is full", h->store);
+			report(REPORT_WARN,
+			       "%s: cannot send changes because the disk is full. Free some space.",
+			       h->store);
 			ev = (struct event){.kind = EV_BUNDLE_SEALED};
 			ev.bundle_sealed.err = e;
 			e = host_begin(h, &ev, &more->a);
@@ -445,6 +441,11 @@ static bool has_reserved(struct host *h, struct inode_id inode)
 	return has;
 }
 
+uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len)
+{
+	return 2 * len + h->unsealed + MIN(s->data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
+}
+
 enum err host_room(struct host *h, struct inode_id inode, size_t len)
 {
 	struct files_space s;
@@ -455,8 +456,7 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 	if (e)
 		return e;
 	const uint64_t have = disk_free(&s);
-	const uint64_t need =
-		2 * len + h->unsealed + MIN(s.data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
+	const uint64_t need = host_space_needed(h, &s, len);
 	const uint64_t left = have - MIN(have, need);
 	const uint64_t before = room_for(h->reserved);
 	const uint64_t kept =
@@ -469,7 +469,10 @@ enum err host_data(struct host *h, struct bytes data, struct event *ev)
 {
 	ev->write.len = (uint32_t)data.len;
 	ev->write.sum = hash_xxh(data, 0);
-	return files_data_write(h->files, data, &ev->write.addr);
+	const enum err e = files_data_write(h->files, data, &ev->write.addr);
+
+	hosthealth_wrote(h, e);
+	return e;
 }
 
 enum err host_fsync(struct host *h)

@@ -4,6 +4,7 @@
 #define HOST_IMPL_H
 
 #include "sys/host.h"
+#include "sys/hosthealth.h"
 #include "sys/index.h"
 #include "sys/pool.h"
 #include "sys/reader.h"
@@ -51,7 +52,16 @@ struct host_care { /* hostcare.c; under the lock; times are monotonic */
 	bool over; /* more is stored than should be */
 	bool dial; /* it was paused */
 };
+struct host_faults { /* hosthealth.c; under the lock, except for the atomic fields */
+	enum host_stop stop;
+	enum err stop_error;
+	uint64_t seal_work; /* the last one that failed */
+	enum err seal_error;
+	_Atomic enum err private_error;
+	_Atomic uint64_t refused_usec; /* see hosthealth_wrote(); 0: never */
+};
 struct host {
+	struct host *_Atomic parent; /* set in the store of ignored files */
 	char *store;
 	char *index_dir; /* its own but for one that only looks */
 	bool looking; /* host_look() */
@@ -80,6 +90,7 @@ struct host {
 		struct wr *answer; /* NULL: none is waited for, or it has come */
 	} offer; /* host_offer() */
 	struct host_care care;
+	struct host_faults health;
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
 	uint64_t retry_usec; /* the node gets none before */
 	uint64_t chores_went; /* went, at the last ones */
@@ -136,6 +147,15 @@ enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
 void hosttime_stepped(struct host *h, uint64_t now, bool writes);
 void hosttime_due(struct host *h, uint64_t usec);
 void hosttime_entered(struct host *h); /* somebody has got the lock */
+
+/* hosthealth.c.  Stop the host for good, or note the result of a step; both under the lock. */
+void hosthealth_stop(struct host *h, enum host_stop stop, enum err e);
+void hosthealth_stepped(struct host *h, const struct event *ev);
+/* Note the result of a write to the store.  Any thread. */
+void hosthealth_wrote(struct host *h, enum err e);
+
+/* Return the free space that a write of len bytes needs, apart from reservations. */
+uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len);
 
 /* hostcare.c */
 void hostcare_stepped(struct host *h, const struct event *ev,

@@ -109,8 +109,8 @@ static void free_job(void *arg)
 	const enum err e = hostcare_free(h);
 
 	if (e)
-		report(REPORT_WARN, "%s: what is evicted still takes its room: %s", h->store,
-		       err_text(e));
+		report(REPORT_WARN, "%s: cannot free the disk space of evicted contents: %s",
+		       h->store, err_text(e));
 	host_lock(h);
 	h->care.freeing = false;
 	h->care.free_usec = e ? clock_usec() + NO_ROOM_USEC : 0;

@@ -34,7 +34,7 @@ static struct outgoing *outgoing_of(struct action *a)
 	struct outgoing *o = calloc(1, sizeof(*o));
 
 	if (!o) {
-		report(REPORT_ERROR, "out of memory: a message to a peer is lost");
+		report(REPORT_ERROR, "cannot send a message to another device: out of memory");
 		return NULL;
 	}
 	o->kind = a->kind;
@@ -171,7 +171,7 @@ static void outgoing_send(struct host *h, struct outgoing *o)
 		o->message = NULL; /* taken, also on error */
 	}
 	if (e && e != ERR_CLOSED) {
-		report(REPORT_WARN, "cannot send to a peer: %s", err_text(e));
+		report(REPORT_WARN, "cannot send to another device: %s; reconnecting", err_text(e));
 		link_close(h->c.link, o->peer, e); /* it comes again and asks for what it lacks */
 	}
 }
@@ -356,7 +356,8 @@ static void piece_send(void *arg)
 	if (!e)
 		e = link_send(j->h->c.link, j->peer, LINK_BULK, m, 1 + (size_t)j->len);
 	if (e && e != ERR_CLOSED) {
-		report(REPORT_WARN, "cannot serve a piece: %s", err_text(e));
+		report(REPORT_WARN, "cannot send contents to another device: %s; reconnecting",
+		       err_text(e));
 		link_close(j->h->c.link, j->peer, e);
 	}
 	free(j);
@@ -521,7 +522,8 @@ static void carry_one(struct host *h, struct action *a)
 		enum err e = sealer_submit(h->sealer, a->seal.work);
 
 		if (e && e != ERR_CLOSED)
-			report(REPORT_ERROR, "cannot seal a file: %s", err_text(e));
+			report(REPORT_ERROR, "cannot store a new version of a file: %s",
+			       err_text(e));
 		break;
 	}
 	case ACT_SEND_PIECE:

@@ -60,11 +60,17 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 	use.policy = (struct host_policy){.sweeps = true};
 	if (!e)
 		e = host_open(&use, ret);
-	if (e)
+	/* A first attempt on a full disk leaves nothing behind, and is repeated by the next write.
+	 */
+	of->health.private_error = host_has_private(of) ? e : ERR_OK;
+	if (e) {
 		report(REPORT_ERROR,
-		       "%s, which has what is ignored, cannot be opened: %s; see peerfs fsck", path,
-		       err_text(e));
-	return e;
+		       "cannot open the store of ignored files %s: %s. Check it with peerfs fsck.",
+		       path, err_text(e));
+		return e;
+	}
+	(*ret)->parent = of;
+	return ERR_OK;
 }
 
 void host_close_private(const struct host *of, struct host *take)

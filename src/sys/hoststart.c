@@ -13,6 +13,7 @@
  *     lost so, as that leaves behind a sync, too
  * I3  what an earlier run left in the data log is compared with its sums before anybody reads it
  */
+#include "base/format.h"
 #include "core/content.h"
 #include "core/tables.h"
 #include "sys/clock.h"
@@ -191,7 +192,8 @@ static enum err review(struct host *h)
 	if (e != ERR_DAMAGED)
 		return e;
 	report(REPORT_ERROR,
-	       "%s: the journal is damaged; the tree is whole: copy it while it is mounted",
+	       "%s: the journal is damaged, but the files are intact. Copy them out of the mounted "
+	       "folder now.",
 	       h->store);
 	return ERR_OK;
 }
@@ -279,7 +281,8 @@ enum err hoststart_rebuild(struct host *h, struct actions *a)
 {
 	uint64_t cut;
 
-	report(REPORT_INFO, "%s: what is accepted has changed: making the tree again", h->store);
+	report(REPORT_INFO, "%s: rebuilding the tree because other changes are accepted now",
+	       h->store);
 	if (h->front.remaking)
 		h->front.remaking(h->front.arg);
 	h->rebuilding = true;
@@ -311,10 +314,11 @@ static enum err index_remove(const char *dir)
 	struct dirent *e;
 
 	if (!d)
-		return errno == ENOENT ? ERR_OK : report_sys("open folder", dir);
+		return errno == ENOENT ? ERR_OK : report_sys("open directory", dir);
 	while ((e = readdir(d)))
 		if (e->d_name[0] != '.' && unlinkat(dirfd(d), e->d_name, 0) < 0)
-			report(REPORT_WARN, "cannot remove %s/%s", dir, e->d_name);
+			report(REPORT_WARN, "cannot remove %s/%s: %s", dir, e->d_name,
+			       strerror(errno));
 	(void)closedir(d);
 	return ERR_OK;
 }
@@ -380,10 +384,10 @@ static enum err replay(struct host *h)
 	marks_wrote(&h->marks, end);
 	e = files_journal_walk(h->files, w.journal, replay_frame, &w, &cut);
 	if (!e && cut)
-		report(REPORT_WARN, "%s: cut off %llu bytes that a crash left unfinished", h->store,
-		       (unsigned long long)cut);
+		report(REPORT_WARN, "%s: cut off %s of the journal that a crash left unfinished",
+		       h->store, format_bytes(cut).text);
 	if (!e && !w.journal && index_flush(h->index)) /* I2 needs a position; the index has told */
-		report(REPORT_DEBUG, "%s: its index is in memory alone", h->store);
+		report(REPORT_DEBUG, "%s: the index is in memory only", h->store);
 	return e;
 }
 
@@ -413,7 +417,7 @@ static enum err start_rows(struct host *h)
 
 	if (e != ERR_DAMAGED && e != ERR_VERSION)
 		return e;
-	report(REPORT_WARN, "%s: the index cannot be used; it is made again from the journal",
+	report(REPORT_WARN, "%s: the index cannot be used; rebuilding it from the journal",
 	       h->store);
 	return rows(h, true);
 }
@@ -427,7 +431,10 @@ static enum err look_where(struct host *h, bool *moved)
 	h->folder = l->folder;
 	if (memcmp(&l->device, &h->c.device->pub, sizeof(l->device)) == 0)
 		return ERR_OK;
-	report(REPORT_ERROR, "%s: belongs to another device key", h->store);
+	report(REPORT_ERROR,
+	       "%s: the store belongs to another device key. Restore the device.key that it was "
+	       "created with.",
+	       h->store);
 	return fail(ERR_REFUSED);
 }
 
@@ -541,13 +548,13 @@ static enum err copy_index(const struct host *h)
 	auto_fd store = open(h->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	auto_fd scratch = open(h->index_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (store < 0 || scratch < 0)
-		return report_sys("open folder", store < 0 ? h->store : h->index_dir);
+		return report_sys("open directory", store < 0 ? h->store : h->index_dir);
 	auto_fd from = openat(store, "index/data.mdb", O_RDONLY | O_CLOEXEC);
 	if (from < 0)
 		return errno == ENOENT ? fail(ERR_DAMAGED) : report_sys("open", "index");
 	auto_fd to = openat(scratch, "data.mdb", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (to < 0)
-		return report_sys("make", "data.mdb");
+		return report_sys("create", "data.mdb");
 	for (;;) {
 		ssize_t n = read(from, buf, sizeof(buf));
 		if (n <= 0)
@@ -668,7 +675,7 @@ static void close_all(struct host *h, struct wr *files)
 	if (!e && !h->dead)
 		e = hostcare_free(h);
 	if (e)
-		report(REPORT_WARN, "%s: not all of it reached the disk: %s", h->store,
+		report(REPORT_WARN, "%s: cannot flush the store to disk: %s", h->store,
 		       err_text(e));
 	host_free(h);
 }

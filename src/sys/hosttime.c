@@ -99,8 +99,7 @@ static void keep_told(struct host *h)
 		else if (h->c.link)
 			link_forget(h->c.link, h->c.folder_no, &list->device);
 		if (e)
-			report(REPORT_WARN, "cannot keep a session with %s: %s", list->addr,
-			       err_text(e));
+			report(REPORT_WARN, "cannot connect to %s: %s", list->addr, err_text(e));
 		free(list);
 		list = next;
 	}

@@ -1,0 +1,229 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""two-status - status names every condition of a folder, with a command that fixes it"""
+
+import errno
+import json
+import os
+import random
+import resource
+import shlex
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from devices import PATIENCE, eventually, pair, read, run, write  # noqa: E402
+
+MIB = 1 << 20
+WAIT = ("--timeout", str(PATIENCE))
+
+
+def problems(device):
+    return {p["id"]: p for p in device.status()["problems"]}
+
+
+def expect(device, verdict, *phrases):
+    """Wait for a verdict on the first line and for phrases after it.  Returns the text."""
+    text = ""
+
+    def check():
+        nonlocal text
+        text = device.run("status", "docs")
+        return text.startswith(f"docs: {verdict}\n") and all(p in text for p in phrases)
+
+    try:
+        eventually(check, what=verdict, pause=0.05)
+    except AssertionError:
+        print(text)
+        raise
+    if os.environ.get("PEERFS_VERBOSE"):
+        print(text)
+    return text
+
+
+def fix(device, problem, on=None):
+    """Run the first command that status offers for a problem, as a shell would."""
+    words = shlex.split(problems(device)[problem]["fixes"][0]["command"])
+    assert words[0] == "peerfs", words
+    (on or device).run(*words[1:])
+
+
+def unkept(device):
+    classes = device.status()["safety"]["unkept"]
+    return {key: (c["files"], c["bytes"]) for key, c in classes.items() if c["files"]}
+
+
+def share(author, other, name, size):
+    os.makedirs(os.path.dirname(author.path(name)), exist_ok=True)
+    write(author.path(name), random.randbytes(size))
+    author.run("wait", "--pushed", *WAIT)
+    eventually(lambda: os.path.getsize(other.path(name)) == size, what=name)
+
+
+def fails(code, action, *args):
+    try:
+        action(*args)
+    except OSError as e:
+        assert e.errno == code, e
+        return
+    raise AssertionError("it succeeded")
+
+
+def a_folder_alone(make):
+    """A new folder is not shared; its files are here only; it is found by name when unmounted."""
+    a = make("alpha")
+    a.run("daemon", "start")
+    assert "no folders yet" in a.run("status")
+    a.create()
+    a.run("create", "other", a.dir + "2")
+    a.run("umount", a.dir + "2")
+    expect(a, "not shared yet", "0 files", "this device, an admin")
+    write(a.path("f"), b"x")
+    text = expect(a, "not shared yet, and not safe", "1 file (1 byte) is on this device only",
+                  "peerfs invite docs", "peerfs keep docs all")
+    assert "other:" not in text and "\033" not in text
+    assert [f["name"] for f in a.json("status", "docs")["folders"]] == ["docs"]
+    assert a.json("status", a.dir)["type"] == "dir"
+    assert a.run("status", a.dir).startswith("docs: not shared yet")
+    a.run("umount", a.dir)
+    expect(a, "not mounted, and not safe", "Run: peerfs mount docs\n")
+    assert list(problems(a)) == ["not_mounted", "this_device_only"]
+    assert a.run("status", a.dir, code=10).startswith("docs: not mounted")
+    a.run("status", "nothing", code=10)
+    fix(a, "not_mounted")
+    assert a.status()["verdict"] == "not_shared"
+
+
+def where_the_copies_are(make):
+    """Each device says what it knows about files that no keeper has, and no more."""
+    a, b = pair(make)
+    share(a, b, "large", MIB)
+    share(a, b, "small", 10)
+    expect(a, "up to date, but not safe", "1 file (1.0 MiB) is on this device only",
+           "1 file (10 bytes) is also on other devices, but no keeper has it")
+    assert unkept(a) == {"this_device_only": (1, MIB), "also_elsewhere": (1, 10)}
+    assert a.status()["safety"]["only_here_files"] == 2
+    assert "it is on this device only" in a.run("status", a.path("large"))
+    expect(b, "up to date, but not safe", "is not on this device, and no keeper has it")
+    b.run("fetch", b.dir)
+    text = expect(b, "up to date, but not safe",
+                  "2 files (1.0 MiB) are also on other devices, but no keeper has them")
+    assert "device only" not in text and "device only" not in b.run("du", b.dir)
+    fix(a, "no_keeper", on=b)
+    expect(a, "up to date and safe", "1 other device keeps everything")
+    assert a.status()["verdict"] == "up_to_date" and not problems(a) and not unkept(a)
+    expect(b, "up to date", "2 files (1.0 MiB) are kept by this device and no other keeper")
+    a.run("copies", a.dir, "2")
+    expect(a, "up to date, with too few keepers", "should have 2 keepers, but only 1 has everything")
+    a.run("copies", a.dir, "1")
+    a.run("evict", a.dir)
+    b.run("keep", b.dir, "none")
+    assert unkept(b) == {"unknown": (1, MIB), "also_elsewhere": (1, 10)}
+
+
+def an_author_may_lack_the_contents(make):
+    """Appending to a file does not fetch it, and a former member's copy does not count."""
+    a, b = pair(make)
+    share(a, b, "log", 4 * MIB)
+    with open(b.path("log"), "ab") as f:
+        f.write(b"x")
+    eventually(lambda: len(read(a.path("log"))) == 4 * MIB + 1, what="the appended byte")
+    assert unkept(a) == {"unknown": (1, 4 * MIB + 1)}
+    share(b, a, "his", MIB)
+    a.run("revoke", "beta")
+    expect(a, "needs attention", "1 file (1.0 MiB) is not on this device, and its author has left")
+
+
+def a_directory_has_a_residency(make):
+    """status and the extended attributes add up the files below a directory."""
+    a, b = pair(make)
+    share(a, b, "d/e/one", MIB)
+    share(a, b, "d/two", MIB)
+
+    def check(state, local):
+        about = b.about("d")
+        assert [about[k] for k in ("state", "local", "size", "files")] == [state, local, 2 * MIB, 2]
+        assert f": {state} (2 files, 2.0 MiB, " in b.run("status", b.path("d"))
+        assert os.getxattr(b.path("d"), "user.peerfs.state").decode() == state
+        assert os.getxattr(b.dir, "user.peerfs.progress").decode() == f"{local}/{2 * MIB}"
+
+    check("remote", 0)
+    b.run("fetch", b.path("d/e"))
+    check("partial", MIB)
+    b.run("fetch", b.dir)
+    check("local", 2 * MIB)
+    os.mkdir(b.path("empty"))
+    assert b.about("empty")["state"] == "local"
+
+
+def paused_and_limited(make):
+    a, b = pair(make)
+    expect(a, "up to date", "beta, a writer: connected")
+    b.run("limit", "docs", "--down", "1M")
+    b.run("pause", "docs")
+    expect(b, "paused", "Run: peerfs resume docs", "transfers have a rate limit")
+    assert list(problems(b)) == ["paused", "rate_limit"]
+    assert b.run("why", b.dir).count("peerfs resume docs") == 1
+    expect(a, "offline", "no other member is connected")
+    fix(b, "paused")
+    expect(b, "up to date")
+
+
+def a_failed_write_stops_the_folder(make):
+    """status, why and wait name the stop, and the restart that they suggest ends it."""
+    a, b = pair(make)
+    share(a, b, "f", 10)
+    pid = a.pid()
+    limits = resource.prlimit(pid, resource.RLIMIT_FSIZE)
+    resource.prlimit(pid, resource.RLIMIT_FSIZE, (a.status()["journal_bytes"], limits[1]))
+    try:
+        os.mkdir(a.path("d"))
+    except OSError:
+        pass
+    resource.prlimit(pid, resource.RLIMIT_FSIZE, limits)
+    expect(a, "stopped on an error", "a write to the store's disk failed", "peerfs daemon restart")
+    fails(errno.EIO, os.mkdir, a.path("e"))
+    assert a.status()["verdict"] == "stopped" and a.status()["stopped"]["why"] == "disk"
+    for command in "why", "status":
+        assert "the folder has stopped" in a.run(command, a.path("f"))
+    a.run("pin", a.path("f"), code=1)
+    assert "has stopped because a write" in a.error, a.error
+    a.run("daemon", "restart")
+    eventually(lambda: "stopped" not in a.status(), what="the restart")
+    share(a, b, "g", 10)
+
+
+def a_full_disk(make):
+    a = make("alpha")
+    stores = os.path.join(a.home, "data", "folders")
+    os.mkdir(stores)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=48m", "tmpfs", stores])
+    try:
+        a.create()
+        fails(errno.ENOSPC, write, os.path.join(stores, "filler"), bytes(48 * MIB))
+        fails(errno.ENOSPC, write, a.path("f"), random.randbytes(MIB))
+        expect(a, "the disk is full", "Writes fail", f"df -h {stores}/docs")
+        assert "store is full" in a.run("why", a.dir) and a.json("why", a.dir)["health"]["disk_full"]
+        os.unlink(os.path.join(stores, "filler"))
+        eventually(lambda: "disk_full" not in problems(a), what="free space")
+        a.run("config", "set", "folder.docs.keep_free", "1G")
+        a.run("daemon", "restart")
+        eventually(lambda: a.status()["verdict"] == "low_space", what="low space")
+    finally:
+        a.unmount()
+        a.stop()
+        subprocess.call(["umount", "-l", stores])
+
+
+def a_helper_has_no_mount(make):
+    a, h = make("alpha"), make("server")
+    a.create()
+    h.run("join", a.invite("--role", "helper"))
+    expect(h, "up to date", "this device cannot read them", "this device, a helper")
+    expect(a, "possibly out of date", "only helpers are connected")
+    assert json.loads(h.run("status", "docs", "--json"))["folders"][0]["problems"] == []
+
+
+run(a_folder_alone, where_the_copies_are, an_author_may_lack_the_contents,
+    a_directory_has_a_residency, paused_and_limited, a_failed_write_stops_the_folder, a_full_disk,
+    a_helper_has_no_mount)
