@@ -28,6 +28,8 @@ peerfs_SOURCES += \
 	src/cli/output.c src/cli/output.h \
 	src/cli/progress.c src/cli/progress.h \
 	src/cli/request.c src/cli/request.h \
+	src/cli/store_copy.c src/cli/store_copy.h \
+	src/cli/store_move.c src/cli/store_move.h \
 	src/cli/suggest.c src/cli/suggest.h \
 	src/cli/terminal.c src/cli/terminal.h
 

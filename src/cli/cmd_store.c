@@ -3,6 +3,7 @@
 #include "cli/families.h"
 #include "cli/locate.h"
 #include "cli/output.h"
+#include "cli/store_move.h"
 #include "prog/nearby.h"
 #include "prog/offline.h"
 
@@ -32,6 +33,11 @@ static enum exits run_export(const struct call *call)
 	struct located folder;
 
 	return offline_export(folder_or_store(call->args[0], &folder), call->args[1]);
+}
+
+static enum exits run_move(const struct call *call)
+{
+	return store_move(call->args[0], call->args[1]);
 }
 
 static const struct command_option fsck_options[] = {
@@ -67,6 +73,17 @@ const struct command cmd_store_commands[] = {
 		.example = "peerfs export docs /mnt/backup/docs",
 		.accepts_bytes = true,
 		.run = run_export,
+	},
+	{
+		.name = "store move",
+		.arguments = "FOLDER DIR",
+		.summary = "Move a folder's store to another disk",
+		.details =
+			"DIR becomes the store, and must be new or empty. The old store is deleted "
+			"once the copy is verified. The daemon is stopped meanwhile, so no program "
+			"may be using any of its folders.",
+		.example = "peerfs store move docs /mnt/big/peerfs-docs",
+		.run = run_move,
 	},
 	{0},
 };

@@ -38,8 +38,8 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 		return client_fail(EXIT_USAGE,
 				   "invalid role \"%s\": use reader, writer, admin or helper",
 				   options->role);
-	if (options->uses &&
-	    (!values_count(options->uses, &ret->uses, NULL) || !ret->uses || ret->uses > MEMBERS_MAX))
+	if (options->uses && (!values_count(options->uses, &ret->uses, NULL) || !ret->uses ||
+			      ret->uses > MEMBERS_MAX))
 		return client_fail(EXIT_USAGE, "invalid --uses \"%s\": use a number from 1 to %d",
 				   options->uses, MEMBERS_MAX);
 	return options->expires ? parse_expiry(options->expires, &ret->seconds) : EXIT_DONE;

@@ -126,6 +126,14 @@ static const char *const entries[] = {"local.db",  "local.db.new", "journal",   
 				      FILES_RULES, "rules.new",    FILES_PRIVATE, FILES_PRIVATE_NEW,
 				      "seen",      "removal",      "removal.new"};
 
+bool files_is_entry(const char *name)
+{
+	for (size_t k = 0; k < ARRAY_LEN(entries); k++)
+		if (strcmp(name, entries[k]) == 0)
+			return true;
+	return false;
+}
+
 bool files_are_in(const char *store)
 {
 	char path[PATHS_MAX + 16];

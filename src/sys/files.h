@@ -34,6 +34,8 @@ struct files;
 
 /* Create STORE (0700) with its folders and local.db; ERR_EXIST if there is one. */
 enum err files_create(const char *store, const struct local_db *l) MUST_USE;
+/* Return true if a file of this name in the top directory of a store belongs to the store. */
+bool files_is_entry(const char *name);
 bool files_are_in(const char *store); /* anything of a store, whole or not */
 /* All of that, and nothing else; STORE itself if it can be.  What cannot be is reported. */
 void files_remove(const char *store);

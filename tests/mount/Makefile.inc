@@ -49,6 +49,8 @@ MOUNT_TESTS += tests/mount/revive.py
 MOUNT_TESTS += tests/mount/power.py tests/mount/differ.py
 # What people run, compared with the machine's own file system.
 MOUNT_TESTS += tests/mount/programs.py
+# The command line, and moving a store.
+MOUNT_TESTS += tests/mount/command_line.py tests/mount/store_move.py
 TESTS += tests/mount/test_nodes $(MOUNT_TESTS)
 EXTRA_DIST += $(MOUNT_TESTS) tests/mount/harness.py tests/mount/terminal.py tests/mount/manager.py
 

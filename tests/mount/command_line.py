@@ -1,0 +1,337 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""The command line: options, help, JSON, folder arguments, confirmations and completion."""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+
+from devices import PATIENCE, PEERFS, eventually, pair, read, run, write
+from terminal import Terminal
+
+TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+# The options of the first release, by the commands that used them.
+RELEASED_OPTIONS = {
+    "init": "name listen", "invite": "role print out qr uses expires revoke",
+    "join": "file name at adopt", "leave": "force", "recovery": "print restore at file name",
+    "umount": "lazy", "du": "local", "wait": "pushed pulled copies timeout",
+    "limit": "up down lan-up lan-down hours", "resolve": "keep all", "restore": "at to",
+    "fsck": "rebuild",
+}
+
+
+def commands(device):
+    return device.json("help")["commands"]
+
+
+def objects(text):
+    """The JSON objects in a command's output, which must contain nothing else."""
+    found, decoder = [], json.JSONDecoder()
+    while text.strip():
+        value, end = decoder.raw_decode(text.lstrip())
+        assert isinstance(value, dict), value
+        found.append(value)
+        text = text.lstrip()[end:]
+    return found
+
+
+def roles(device, name):
+    return {p["folder"]: p["role"] for p in device.json("devices")["peers"] if p["name"] == name}
+
+
+def two_folders(make):
+    a, b = pair(make)
+    a.run("create", "other", a.dir + "-other")
+    b.run("join", a.run("invite", "other", "--print").strip(), b.dir + "-other")
+    return a, b
+
+
+def unmount_other(*devices):
+    for device in devices:
+        device.run("umount", device.dir + "-other")
+
+
+def options_of_other_commands(make):
+    """Each command refuses the options of all others, and still has its released ones."""
+    a = make("alpha")
+    table = commands(a)
+    everything = sorted({o["name"] for c in table for o in c["options"]})
+    for index, command in enumerate(table):
+        own = [o["name"] for o in command["options"]]
+        assert set(RELEASED_OPTIONS.get(command["name"], "").split()) <= set(own), command
+        foreign = [name for name in everything if not any(o.startswith(name) for o in own)]
+        for name in foreign[index % 8::8]:
+            answer = json.loads(a.run(*command["name"].split(), f"--{name}=x", "--json", code=2))
+            expected = f'"{command["name"]}" has no option --{name}'
+            assert answer["error"].startswith(expected) and answer["exit"] == 2, answer
+            assert expected in a.error
+    assert set(RELEASED_OPTIONS) <= {c["name"] for c in table}
+
+
+def refused_options_change_nothing(make):
+    """A misplaced option neither widens a revocation nor overwrites a file."""
+    a, b = two_folders(make)
+    a.run("revoke", "beta", "--name", "docs", code=2)
+    assert roles(a, "beta") == {"docs": "writer", "other": "writer"}
+    write(a.path("f"), b"one")
+    a.run("wait", a.path("f"))
+    write(a.path("f"), b"two")
+    a.run("wait", a.path("f"))
+    a.run("restore", a.path("f"), "--out", a.home, code=2)
+    assert read(a.path("f")) == b"two"
+    unmount_other(a, b)
+
+
+def mistakes_are_explained(make):
+    a = make("alpha")
+    for words, message in [
+            ("stauts", 'Did you mean "peerfs status"?'),
+            ("unmount docs", 'Did you mean "peerfs umount"?'),
+            ("stop", 'Did you mean "peerfs daemon stop"?'),
+            ("daemon strat", 'Did you mean "peerfs daemon start"?'),
+            ("frobnicate", 'Run "peerfs help"'),
+            ("config", "needs a subcommand: "),
+            ("wait --timeuot 5", "Did you mean --timeout?"),
+            ("wait --timeout", "option --timeout needs a value"),
+            ("wait --pulled=1", "option --pulled takes no value"),
+            ("status -x", "has no option -x"),
+            ("create docs", "missing argument DIR"),
+            ("version 2", 'unexpected argument "2"'),
+            ("peers docs extra", "peers"),
+            ("invite docs --print --expires 0", "invalid --expires"),
+            ("peers add nas:70000", "port from 1 to 65535")]:
+        assert a.run(*words.split(), code=2) == ""
+        assert message in a.error, (words, a.error)
+
+
+def help_covers_every_command(make):
+    """One line each in the overview; options and an example that parses in each command's help."""
+    a = make("alpha")
+    overview = a.run("help")
+    assert overview == a.run("--help") == a.run(code=2)
+    assert max(map(len, overview.splitlines())) < 80
+    for command in commands(a):
+        name = command["name"]
+        assert re.search(rf"^  {name} +{re.escape(command['summary'])}$", overview, re.M), name
+        text = a.run(*name.split(), "--help")
+        assert text == a.run("help", *name.split())
+        own = {"--" + o["name"] for o in command["options"]}
+        assert all(f"\n  {option}" in text for option in own), text
+        assert f"peerfs {name}" in command["example"], command
+        for line in command["example"].splitlines():
+            assert f"\n  {line}\n" in text
+            if line.startswith(f"peerfs {name}"):
+                assert {w for w in shlex.split(line) if w.startswith("--")} <= own | {"--json"}
+
+
+def json_everywhere(make):
+    """With --json, standard output is JSON for every command, on success and on failure."""
+    a, b = make("alpha"), make("beta")
+    used = set()
+
+    def ask(device, *words, code=0, typed=""):
+        answers = objects(device.run(*words, "--json", code=code, typed=typed))
+        used.update({words[0], " ".join(words[:2])})
+        assert len(answers) == 1, (words, answers)
+        assert answers[0].get("exit", 0) == code, (words, answers)
+        assert not code or answers[0]["error"], (words, answers)
+        return answers[0]
+
+    assert ask(a, "version")["version"] == a.run("--version").split()[1]
+    ask(a, "status", code=5)
+    for words in ["init", "help", "daemon start", "daemon status", "config check", "config list",
+                  "config set log.level info", "config get log.level", "config unset log.level",
+                  "peers add 127.0.0.1:9", "peers remove 127.0.0.1:9", "rename alpha"]:
+        ask(a, *words.split())
+    assert ask(a, "create", "docs", a.dir)["ok"]
+    invitation = ask(a, "invite", "docs", "--print", "--uses", "2", "--expires", "1w")
+    assert (invitation["uses"], invitation["valid_seconds"]) == (2, 7 * 86400)
+    assert ask(b, "join", invitation["invitation"], b.dir)["ok"]
+    assert ask(a, "invite", "docs", "--revoke")["revoked"] == 1
+    for contents in (b"one", b"two"):
+        write(a.path("f"), contents)
+        assert ask(a, "wait", "docs")["done"]
+    for command in "status why holders du fetch pin unpin versions restore".split():
+        ask(a, command, a.path("f"))
+    for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub",
+                  "copies docs 1", "keep docs none", "role beta reader", "recovery --print docs",
+                  "daemon restart", "umount docs", "mount docs"]:
+        ask(a, *words.split())
+    ask(a, "evict", "docs", code=13)
+    ask(a, "resolve", a.path("missing"), "--keep", "mine", code=10)
+    for words, code in [("accept beta", 4), ("reject beta", 4), ("retire nobody", 10),
+                        ("revoke beta", 0), ("unlock", 4), ("lock", 4), ("daemon stop", 0),
+                        ("fsck docs", 0), (f"export docs {a.home}/out", 0),
+                        (f"store move docs {a.home}/moved", 0)]:
+        ask(a, *words.split(), code=code)
+    ask(a, "passphrase", typed="\n\n")
+    assert ask(b, "leave", "docs", "--force")["name"] == "docs"
+    left = {c["name"] for c in commands(a)} - used
+    assert all(name == "daemon run" or name.startswith("autostart") for name in left), left
+
+
+def json_for_several_paths(make):
+    """Each path has its object, as released; an error is added to the last."""
+    a = make("alpha")
+    a.create()
+    write(a.path("f"), b"12345")
+    first, last = objects(a.run("du", a.path("f"), a.path("missing"), a.dir, "--json", code=10))
+    assert first["size"] == last["size"] == 5 and "error" not in first
+    assert last["exit"] == 10 and "missing" in last["error"]
+
+
+def folder_by_name_or_path(make):
+    a, b = two_folders(make)
+    os.makedirs(a.path("sub", "other"))
+    write(a.path("sub", "f"), b"12345")
+    link = os.path.join(a.home, "link")
+    os.symlink(a.path("sub"), link)
+    for spelling in ("docs", a.dir, a.dir + "/", a.path("sub", "f"), a.path("gone", "x"), link):
+        assert [f["name"] for f in a.json("limit", spelling)["folders"]] == ["docs"], spelling
+    assert a.json("limit", a.dir + "-other")["folders"][0]["name"] == "other"
+    assert a.json("du", "docs")["size"] == 5
+    a.run("limit", b.dir, code=10)  # the mount of another device
+    os.chdir(a.path("sub"))
+    try:
+        assert a.json("limit", ".")["folders"][0]["name"] == "docs"
+        assert a.json("limit", "other")["folders"][0]["name"] == "other"  # a FOLDER: the name wins
+        assert a.json("du", "other")["folder"] == "docs"  # a PATH: the entry wins
+        a.run("leave", "dcos", "--force", code=10)  # a typo does not mean this directory's folder
+        a.run("restore", "docs", code=10)  # may be a deleted file, so it is not the whole folder
+    finally:
+        os.chdir("/")
+    a.run("revoke", "beta", a.dir + "-other")
+    assert roles(a, "beta") == {"docs": "writer", "other": "none"}
+    unmount_other(a, b)
+    a.run("mount", a.dir + "-other")
+    assert a.status("other")["mount"] == a.dir + "-other"
+    unmount_other(a)
+
+
+def confirmations(make):
+    """On a terminal, destructive commands ask first; --yes and a pipe do not."""
+    a, b = two_folders(make)
+    for answer in ("n\n", "\n", "\x04"):
+        text = Terminal(a, "revoke", "beta").expect("[y/N]").type(answer).finish(code=1)
+        assert '"docs"' in text and '"other"' in text and "nothing was changed" in text, text
+    assert roles(a, "beta") == {"docs": "writer", "other": "writer"}
+    Terminal(a, "reject", "beta").expect("[y/N]").type("no\n").finish(code=1)
+    Terminal(a, "reject", "beta").expect("[y/N]").type("y\n").finish(code=4)
+    Terminal(a, "revoke", "beta", "docs").expect('"docs"? [y/N]').type("Yes\n").finish()
+    assert roles(a, "beta") == {"docs": "none", "other": "writer"}
+    assert "[y/N]" not in Terminal(a, "revoke", "beta", "other", "--yes").finish()
+    assert roles(a, "beta")["other"] == "none"
+    Terminal(b, "leave", "docs", "--force").expect("[y/N]").type("n\n").finish(code=1)
+    assert os.path.ismount(b.dir)
+    Terminal(b, "leave", "docs", "--force").expect("[y/N]").type("y\n").finish()
+    assert "[y/N]" not in Terminal(b, "leave", "other", "--force", "--yes").finish()
+    assert b.json("status")["folders"] == []
+    unmount_other(a)
+
+
+def colour(make):
+    a = make("alpha")
+    assert "\033[31mpeerfs:\033[0m unknown" in Terminal(a, "nonsense").finish(code=2)
+    assert "\033[1m" in Terminal(a, "help").finish()
+    for environ in ({"NO_COLOR": "1"}, {"TERM": "dumb"}):
+        assert "\033" not in Terminal(a, "help", environ=environ).finish()
+        assert "\033" not in Terminal(a, "nonsense", environ=environ).finish(code=2)
+    assert "\033" not in a.run("help") + a.run("nonsense", code=2) + a.error
+
+
+def output_that_cannot_be_written(make):
+    """An invitation that was lost on a full disk is a failure."""
+    a = make("alpha")
+    a.create()
+    with open("/dev/full", "wb") as full:
+        result = subprocess.run([PEERFS, "invite", "docs", "--print"], env=a.environ, stdout=full,
+                                stderr=subprocess.PIPE, text=True, timeout=PATIENCE, check=False)
+    assert result.returncode == 1 and "standard output" in result.stderr
+
+
+def added_addresses(make):
+    a = make("alpha")
+    for address in ("127.0.0.2", "127.0.0.2:9", "[::1]:9", "127.0.0.3:9"):
+        a.run("peers", "add", address)
+
+    def added():
+        return a.run("config", "get", "device.peers").strip()
+
+    assert added() == "127.0.0.3:9,[::1]:9,127.0.0.2:9,127.0.0.2:27182"
+    a.run("peers", "remove", "127.0.0.3:10", code=10)
+    assert "127.0.0.3:9" in a.error
+    a.run("peers", "remove", "127.0.0.2")
+    assert added() == "127.0.0.3:9,[::1]:9"
+    a.stop()
+    a.run("peers", "remove", "::1")
+    a.run("peers", "remove", "127.0.0.3:9")
+    assert added() == ""
+    a.run("status", code=5)
+
+
+class Shell:
+    """Stands in for a device, so that Terminal runs an interactive shell."""
+
+    def __init__(self, device, words):
+        self.words = words
+        self.environ = dict(device.environ, HOME=device.home, PS1="READY>",
+                            PATH=os.path.dirname(PEERFS) + ":" + os.environ["PATH"])
+
+    def command(self, *_):
+        return self.words
+
+
+COMPLETIONS = {
+    "confl": "conflicts", "daemon res": "daemon restart", "wait --tim": "wait --timeout",
+    "invite do": "invite docs", "invite docs --role he": "invite docs --role helper",
+    "role --json beta ad": "role --json beta admin", "pin uni": "pin unique-file",
+    "config get device.lis": "config get device.listen", "help daemon sto": "help daemon stop",
+    "config set folder.docs.cache": "config set folder.docs.cache_size",
+    "revoke $": "revoke $(touch owned); x",
+}
+
+
+def completion(make):
+    """Real shells complete with the Tab key, and a member's name stays text."""
+    a, b = make("alpha"), make("beta")
+    b.run("init", "--name", "$(touch owned); x")
+    a.create()
+    b.join(a.invite())
+    write(os.path.join(a.home, "unique-file"), b"")
+    scripts = os.path.join(TOP, "completions")
+    record = 'peerfs() { echo "$*" >>lines; }'
+    shells = {
+        "bash": (["bash", "--norc", "-i"], f". {scripts}/bash/peerfs; {record}"),
+        "zsh": (["zsh", "-f", "-i"],
+                f"fpath=({scripts}/zsh $fpath); autoload compinit; compinit -u -D; {record}"),
+    }
+    for name, (words, setup) in shells.items():
+        if not shutil.which(name):
+            print(f"{name} is not installed")
+            continue
+        shell = Terminal(Shell(a, words), cwd=a.home).expect("READY>").type(setup + "\n")
+        for count, typed in enumerate(COMPLETIONS, 2):
+            shell.expect(lambda text, n=count: len(re.findall(r"\n[^\n]*READY>", text)) >= n - 1)
+            shell.type("peerfs " + typed.replace("$", "\\$") + "\t\n")
+        lines = os.path.join(a.home, "lines")
+        eventually(lambda: read(lines).count(b"\n") == len(COMPLETIONS), what=name)
+        shell.type("exit\n").finish(code=None)
+        assert read(lines).decode().splitlines() == list(COMPLETIONS.values()), read(lines)
+        os.unlink(lines)
+    for typed, completed in COMPLETIONS.items() if shutil.which("fish") else ():
+        if "$" in typed:
+            typed = "revoke "
+        offered = subprocess.check_output(
+            ["fish", "-N", "-c", f"source {scripts}/fish/peerfs.fish; complete -C $argv[1]",
+             "peerfs " + typed], env=Shell(a, []).environ, cwd=a.home, text=True)
+        wanted = completed[typed.rfind(" ") + 1:]
+        assert wanted in [line.split("\t")[0] for line in offered.splitlines()], (typed, offered)
+    assert not os.path.exists(os.path.join(a.home, "owned"))
+
+
+run(options_of_other_commands, refused_options_change_nothing, mistakes_are_explained,
+    help_covers_every_command, json_everywhere, json_for_several_paths, folder_by_name_or_path,
+    confirmations, colour, output_that_cannot_be_written, added_addresses, completion)
