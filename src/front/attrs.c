@@ -13,6 +13,7 @@
 #include "front/answer.h"
 #include "front/handles.h"
 #include "sys/clock.h"
+#include "sys/residency.h"
 #include <inttypes.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -356,14 +357,14 @@ static const char *state_of(struct node *n, const struct known *k, const struct 
 	    (shown.kind == SHOWN_COPY || shown.kept || shown.suffixed))
 		return "conflict";
 	if (s->a.type != TYPE_FILE)
-		return "local";
+		return s->a.type == TYPE_DIR ? residency_state(*here) : "local";
 	if (s->unsealed || !s->a.version.op)
 		return "pending";
 	uint64_t off = 0;
 	struct node_stat now; /* what s borrows has gone */
 	if (!node_stat(n, k->inode, 0, &now) && node_damaged(n, now.a.content, &off) == ERR_DAMAGED)
 		return "damaged";
-	return here->local == here->size ? "local" : here->local == 0 ? "remote" : "partial";
+	return residency_state(*here);
 }
 
 struct own_value {
@@ -374,11 +375,11 @@ struct own_value {
 static void count_here(struct mount *m, const struct known *k, const char *name,
 		       struct host_residency *ret)
 {
-	const bool needed = strcmp(name, OWN_PREFIX "state") == 0 ||
-			    strcmp(name, OWN_PREFIX "progress") == 0 ||
+	const bool state = strcmp(name, OWN_PREFIX "state") == 0;
+	const bool needed = state || strcmp(name, OWN_PREFIX "progress") == 0 ||
 			    strcmp(name, OWN_PREFIX "local_bytes") == 0;
 
-	if (!needed || host_residency(trees_host(m->trees, k->inode), k->inode, 0, ret))
+	if (!needed || residency_of(trees_host(m->trees, k->inode), k->inode, state, ret))
 		*ret = (struct host_residency){0, 0};
 }
 

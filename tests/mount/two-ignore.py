@@ -292,7 +292,7 @@ def when_it_cannot(make):
     sound = read(local)
     write(local, bytes(len(sound)))
     a.run("mount", "docs", code=None)
-    assert a.code and b"which has what is ignored, cannot be opened" in read(a.log)
+    assert a.code and b"cannot open the store of ignored files" in read(a.log)
     write(local, sound)
     a.start()
     assert read(a.path("first")) == b"first"
