@@ -40,7 +40,7 @@ static enum err decode_entries(struct rd *r, struct map *times)
 		const int64_t ms = (int64_t)rd_u64(r);
 
 		if (r->bad || ms <= 0 || (previous && memcmp(previous, device.at, device.len) >= 0))
-			return fail(ERR_DAMAGED);
+			return fail(ERR_MALFORMED);
 		const enum err e =
 			map_put(times, device, (struct bytes){(const uint8_t *)&ms, sizeof(ms)});
 
@@ -55,14 +55,14 @@ enum err seen_decode(struct bytes from, struct map **times)
 {
 	if (from.len < sizeof(header) + SUM_BYTES || from.len > SEEN_BYTES_MAX ||
 	    !bytes_prefix(from, BYTES_OF(header)))
-		return fail(ERR_DAMAGED);
+		return fail(ERR_MALFORMED);
 	const struct bytes summed = {from.at, from.len - SUM_BYTES};
 	struct rd sum = rd_of((struct bytes){from.at + summed.len, SUM_BYTES});
 	struct rd entries =
 		rd_of((struct bytes){from.at + sizeof(header), summed.len - sizeof(header)});
 
 	if (rd_u64(&sum) != hash_xxh(summed, 0))
-		return fail(ERR_DAMAGED);
+		return fail(ERR_MALFORMED);
 	struct map *decoded = map_new();
 	const enum err e = decoded ? decode_entries(&entries, decoded) : fail(ERR_NOMEM);
 

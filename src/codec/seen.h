@@ -12,7 +12,7 @@
 /* In both functions, times maps a device ID to a positive int64_t: ms since 1970. */
 void seen_encode(struct wr *w, const struct map *times);
 
-/* Decode a file into a new map, which the caller frees.  Returns ERR_DAMAGED or ERR_NOMEM. */
+/* Decode a file into a new map, which the caller frees.  Returns ERR_MALFORMED or ERR_NOMEM. */
 enum err seen_decode(struct bytes from, struct map **times) MUST_USE;
 
 #endif

@@ -117,6 +117,7 @@ def store(make):
     fill(a)
     same(a, b)
     past(a, b)
+    b.run("rename", "second")
     apart(a, b)
     assert len(read(b.path("large"))) == 3_000_000
     b.unmount()

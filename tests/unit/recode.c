@@ -5,6 +5,7 @@
  * Signatures and seals are carried over: these formats are decoded before they are verified.
  */
 #include "recode.h"
+#include "codec/seen.h"
 #include <stdlib.h>
 
 enum err recode_manifest(struct bytes from, struct wr *w)
@@ -166,6 +167,18 @@ enum err recode_local(struct bytes from, struct wr *w)
 	if (!e)
 		local_db_encode(w, &l);
 	return e;
+}
+
+enum err recode_seen(struct bytes from, struct wr *w)
+{
+	struct map *times;
+	const enum err e = seen_decode(from, &times);
+
+	if (e)
+		return e;
+	seen_encode(w, times);
+	map_free(times);
+	return ERR_OK;
 }
 
 enum err recode_sealed(struct bytes from, struct wr *w)

@@ -2,6 +2,7 @@
 /* sample.c - the worked examples of the format pages: see sample.h */
 #include "sample.h"
 #include "codec/beacon.h"
+#include "codec/seen.h"
 #include "recode.h"
 #include <stdlib.h>
 
@@ -322,7 +323,41 @@ static void make_member_addr(struct wr *w)
 	member_encode(w, &m, &p);
 }
 
+static void make_member_rename(struct wr *w)
+{
+	struct member_record m;
+	struct sign_pair p;
+
+	member_base(&m, &p, MEMBER_RENAME);
+	m.name = bytes_text("old laptop");
+	member_encode(w, &m, &p);
+}
+
+/* Any body of a rename decodes, so only the signature shows that one was cut short. */
+static enum err recode_rename(struct bytes from, struct wr *w)
+{
+	struct member_record m;
+
+	if (member_decode(from, &m))
+		return ERR_MALFORMED;
+	vector_unref(m.vec);
+	return member_verify(from, &m) ? recode_member(from, w) : ERR_MALFORMED;
+}
+
 /* ---- disk ---- */
+
+static void make_seen(struct wr *w)
+{
+	const struct hash device = filled(1);
+	const int64_t ms = SAMPLE_WALL_MS;
+	struct map *times = map_new();
+
+	if (!times ||
+	    map_put(times, BYTES_OF(device.b), (struct bytes){(const uint8_t *)&ms, sizeof(ms)}))
+		abort();
+	seen_encode(w, times);
+	map_free(times);
+}
 
 static void make_journal(struct wr *w)
 {
@@ -427,11 +462,13 @@ const struct sample samples[] = {
 	{"member-role", make_member_role, recode_member},
 	{"member-remove", make_member_remove, recode_member},
 	{"member-addr", make_member_addr, recode_member},
+	{"member-rename", make_member_rename, recode_rename},
 	{"member-keys", make_keys, recode_keys},
 	{"ack", make_ack, recode_ack},
 	{"beacon", make_beacon, recode_beacon},
 	{"journal-frame", make_journal, recode_journal},
 	{"pack-piece", make_pack, recode_pack},
 	{"local-db", make_local, recode_local},
+	{"seen", make_seen, recode_seen},
 };
 const size_t samples_count = ARRAY_LEN(samples);
