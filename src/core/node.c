@@ -275,8 +275,6 @@ enum err node_load(struct node *n)
 	if (!e && outbox_count(n->outbox) && log_own_limited(n->log))
 		log_unsettle(n->log); /* they are left out, and the journal may tell of new trust */
 	if (!e)
-		e = node_identity_load(n);
-	if (!e)
 		e = notes_load(&n->notes);
 	return e ? e : content_load(n->content);
 }
@@ -383,7 +381,7 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 	case J_NODE:
 		return replay_node(n, body);
 	case J_ROSTER:
-		e = node_identity_add_record(n, body, &fresh);
+		e = roster_add(n->roster, body, &fresh);
 		node_refresh_keys(n);
 		return e;
 	case J_TOKEN:

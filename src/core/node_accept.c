@@ -440,8 +440,6 @@ enum err node_rebuild_begin(struct node *n)
 	if (!e)
 		e = kv_put(n->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
 	if (!e)
-		e = node_identity_rebuilding(n);
-	if (!e)
 		e = log_rebuild(n->log);
 	for (size_t t = 0; t + 1 < sizeof(tables) && !e; t++)
 		e = kv_each(n->kv, (struct bytes){(const uint8_t *)&tables[t], 1}, clear_row,

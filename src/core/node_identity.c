@@ -5,11 +5,6 @@
  * Part of node.c (node_impl.h).  A conflict copy carries the name under which its author was
  * admitted when the incarnation that wrote it began.  The incarnation's first bundle fixes that
  * point in the roster, so neither a rename nor a later admission changes the copy's name.
- *
- * Older versions used the latest admission, and the view's rows cache such names.  An index in
- * which the two rules may differ is rebuilt once.
- *
- * Rows: TABLE_STATE 'n' -> nothing: the view was rebuilt under the present rule
  */
 #include "core/node_impl.h"
 
@@ -63,56 +58,6 @@ bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1])
 	else
 		name_by_number(inc, name);
 	return log_is_own(n->log, inc, &n->config.device.pub);
-}
-
-static void rebuilt_key(struct step_key *k)
-{
-	step_key_init(k, TABLE_STATE);
-	step_key_u8(k, 'n');
-}
-
-enum err node_identity_load(struct node *n)
-{
-	struct step_key k;
-	struct bytes value;
-
-	if (!roster_has_readmission_with_new_name(n->roster))
-		return ERR_OK;
-	rebuilt_key(&k);
-	const enum err e = kv_get(n->kv, step_key_view(&k), &value);
-
-	if (e != ERR_NOENT)
-		return e;
-	log_unsettle(n->log);
-	return ERR_OK;
-}
-
-enum err node_identity_rebuilding(struct node *n)
-{
-	struct step_key k;
-
-	if (!roster_has_readmission_with_new_name(n->roster))
-		return ERR_OK;
-	rebuilt_key(&k);
-	return kv_put(n->kv, step_key_view(&k), bytes_text(""));
-}
-
-enum err node_identity_add_record(struct node *n, struct bytes record, bool *fresh)
-{
-	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
-
-	if (!self)
-		return roster_add(n->roster, record, fresh);
-	const struct roster_member before = *self;
-	const enum err e = roster_add(n->roster, record, fresh);
-
-	self = roster_find(n->roster, &n->config.device.pub);
-	if (e || !self)
-		return e;
-	/* A copy of this store has rejoined.  Unpublished versions may now get the new name. */
-	if (strcmp(before.joined_as, self->joined_as) != 0 && outbox_count(n->outbox))
-		log_unsettle(n->log);
-	return ERR_OK;
 }
 
 enum err node_identity_rename(struct node *n, struct bytes name)

@@ -99,10 +99,6 @@ struct node {
 /* node_identity.c */
 void node_device(void *node, uint64_t inc, char name[65]); /* struct view_hooks */
 enum err node_identity_rename(struct node *n, struct bytes name) MUST_USE; /* EV_DISPLAY_NAME */
-enum err node_identity_load(struct node *n) MUST_USE; /* after the roster and the log are loaded */
-enum err node_identity_rebuilding(struct node *n) MUST_USE; /* when a rebuild of the view begins */
-/* Add a record as roster_add() does, and act on what it changes about this device. */
-enum err node_identity_add_record(struct node *n, struct bytes record, bool *fresh) MUST_USE;
 /* node.c */
 #define NODE_KEYS_AT_ONCE 16 /* records, in the step that makes them due */
 #define NODE_KEYS_IN_TICK 128

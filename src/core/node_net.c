@@ -47,7 +47,7 @@ static enum err take_record(struct node *n, struct bytes record, bool *any)
 {
 	bool fresh = false;
 	size_t mark;
-	enum err e = node_identity_add_record(n, record, &fresh);
+	enum err e = roster_add(n->roster, record, &fresh);
 
 	if (e || !fresh)
 		return e;

@@ -49,18 +49,6 @@ bool roster_admitted_name(struct roster *r, const struct hash *head, const struc
 	return true;
 }
 
-bool roster_has_readmission_with_new_name(const struct roster *r)
-{
-	for (const struct record_held *h = r->at; h < r->at + r->count; h++) {
-		const uint32_t named = r->now.at[h->subject].named;
-
-		if (admits(h) && named != SEATS_NONE &&
-		    !bytes_equal(h->m.name, r->at[named].m.name))
-			return true;
-	}
-	return false;
-}
-
 bool roster_was_named(const struct roster *r, const struct device_id *d, const char *name)
 {
 	const uint32_t device = roster_device(r, d);

@@ -14,6 +14,7 @@ struct session {
 	struct device_id who;
 	bool member; /* it was seen to be one */
 	bool joining;
+	enum report_level log_level; /* for its start and end */
 	uint64_t slept; /* clock_slept_usec() at its last message */
 	struct loop_session shown;
 };

@@ -94,15 +94,19 @@ static void on_up(void *arg, const struct link_up *up)
 		loop_put(l, f);
 		return;
 	}
+	/* A removed device is dismissed at every dial, which would fill its log. */
+	const bool removed = loop_own_removal(l, f) != REMOVAL_NONE;
+
 	loop_lock(l);
 	struct session *s = &l->sessions[l->session_count++];
 
 	*s = (struct session){
 		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
+	s->log_level = removed ? REPORT_DEBUG : REPORT_INFO;
 	s->shown.dialled = up->dialled;
 	(void)snprintf(s->shown.addr, sizeof(s->shown.addr), "%s", up->addr ? up->addr : "");
 	loop_unlock(l);
-	report(REPORT_INFO, "%s: connected %s %s", f->name, up->dialled ? "to" : "from",
+	report(s->log_level, "%s: connected %s %s", f->name, up->dialled ? "to" : "from",
 	       s->shown.addr);
 	inbox_up(f->host, up);
 }
@@ -158,7 +162,7 @@ static void on_down(void *arg, uint64_t id, enum err why)
 		return;
 	struct folder *f = s->folder;
 
-	report(REPORT_INFO, "%s: connection with %s ended: %s", f->name, s->shown.addr,
+	report(s->log_level, "%s: connection with %s ended: %s", f->name, s->shown.addr,
 	       err_text(why));
 	if (why == ERR_MALFORMED && is_member(f, &s->who)) {
 		struct conduct c = loop_conduct(l, f, &s->who);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_identity.c - display names, the names of conflict copies, and removal notices */
 #include "core/seats.h"
-#include "core/tables.h"
 #include "pair.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -265,36 +264,6 @@ static void test_a_conflict_copy_keeps_its_name_after_a_rejoin(void **state)
 	pair_fini(&p);
 }
 
-/* Start from the side's rows instead of its journal, and return how often the view was rebuilt. */
-static uint32_t reload_rows(struct side *s)
-{
-	const uint32_t before = s->rebuilt;
-
-	node_free(s->node);
-	s->node = node_new(s->kv, &s->config);
-	assert_non_null(s->node);
-	assert_int_equal(node_load(s->node), ERR_OK);
-	assert_int_equal(pair_step(s, &(struct event){.kind = EV_START}), ERR_OK);
-	return s->rebuilt - before;
-}
-
-/* Rows that an older version wrote may have the name of the later admission. */
-static void test_an_index_is_rebuilt_once_after_a_rejoin(void **state)
-{
-	struct pair p;
-
-	(void)state;
-	pair_init(&p, ROLE_WRITER);
-	make_conflict(&p.b, &p.a, "file");
-	decide(&p.a, MEMBER_RETIRE, &p.b, ROLE_NONE);
-	assert_int_equal(reload_rows(&p.a), 0);
-	(void)readmit(&p.a, &p.b, "renamed");
-	assert_int_equal(reload_rows(&p.a), 1);
-	assert_int_equal(reload_rows(&p.a), 0);
-	assert_true(has_copy(&p.a, "file", "second"));
-	pair_fini(&p);
-}
-
 /* ---- removal notices ---- */
 
 static struct wr notice_for(const struct side *from, const struct side *to)
@@ -461,7 +430,6 @@ int main(void)
 		cmocka_unit_test(test_an_invalid_rename_is_stored_and_skipped),
 		cmocka_unit_test(test_a_rename_does_not_affect_conflict_copies),
 		cmocka_unit_test(test_a_conflict_copy_keeps_its_name_after_a_rejoin),
-		cmocka_unit_test(test_an_index_is_rebuilt_once_after_a_rejoin),
 		cmocka_unit_test(test_a_notice_proves_the_removal_and_changes_nothing),
 		cmocka_unit_test(test_a_connected_device_learns_from_the_roster),
 		cmocka_unit_test(test_a_notice_proves_an_unknown_admin),
