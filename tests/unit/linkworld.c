@@ -110,7 +110,7 @@ static void on_beat(uv_timer_t *t)
 void world_start(struct world *w, struct side *s, uint8_t seed_byte, uint32_t folder)
 {
 	uint8_t seed[32];
-	const struct link_ops ops = {s, on_authorise, on_up, on_message, on_down, on_failed};
+	const struct link_ops ops = {s, on_authorise, on_up, on_message, on_down, on_failed, NULL};
 
 	memset(seed, seed_byte, sizeof(seed));
 	sign_pair_init(&s->pair, seed);
