@@ -115,6 +115,16 @@ bool text_is_one_of(struct bytes text, const char *words)
 	return false;
 }
 
+bool text_take_one_of(struct bytes *text, const char *words)
+{
+	struct bytes after = text_skip_blanks(*text);
+
+	if (!text_is_one_of(text_take_word(&after), words))
+		return false;
+	*text = text_skip_blanks(after);
+	return true;
+}
+
 bool text_next_line(struct bytes *rest, struct bytes *ret)
 {
 	size_t len = 0;

@@ -59,6 +59,9 @@ struct bytes text_take_word(struct bytes *text);
  * case of ASCII letters in text is ignored. */
 bool text_is_one_of(struct bytes text, const char *words);
 
+/* If *text starts with one of the words, remove it and the blanks around it, and return true. */
+bool text_take_one_of(struct bytes *text, const char *words);
+
 /* Remove the first count bytes of text. */
 static inline struct bytes text_after(struct bytes text, size_t count)
 {

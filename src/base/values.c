@@ -255,17 +255,6 @@ static const char *parse_time_unit(struct bytes word, uint64_t *ret)
 	return "unknown unit. Use s, m, h, d or w";
 }
 
-/* Remove one of the words, and the blanks after it, from *rest. */
-static bool take_one_of(struct bytes *rest, const char *words)
-{
-	struct bytes after = *rest;
-
-	if (!text_is_one_of(text_take_word(&after), words))
-		return false;
-	*rest = text_skip_blanks(after);
-	return true;
-}
-
 /* Remove one number with its unit from *rest.  The unit must be smaller than *unit, which is the
  * previous one. */
 static const char *take_term(struct bytes *rest, uint64_t *unit, uint64_t *ret)
@@ -273,7 +262,7 @@ static const char *take_term(struct bytes *rest, uint64_t *unit, uint64_t *ret)
 	const uint64_t previous = *unit;
 	struct number n = {.whole = 1};
 	const char *reason =
-		take_one_of(rest, "a an") ? NULL : take_number(rest, expected_duration, &n);
+		text_take_one_of(rest, "a an") ? NULL : take_number(rest, expected_duration, &n);
 
 	if (reason)
 		return reason;
@@ -309,7 +298,7 @@ static const char *parse_duration(struct bytes rest, uint64_t default_unit, uint
 			return NULL;
 		(void)text_take(&rest, ',');
 		rest = text_skip_blanks(rest);
-		(void)take_one_of(&rest, "and");
+		(void)text_take_one_of(&rest, "and");
 	}
 }
 
@@ -362,9 +351,9 @@ static const char *take_hour(struct bytes *rest, struct hour *ret)
 	if (minutes)
 		return "a range must start and end on a full hour, as in 08:00-18:00";
 	*rest = text_skip_blanks(*rest);
-	const bool pm = take_one_of(rest, "pm");
+	const bool pm = text_take_one_of(rest, "pm");
 
-	ret->has_am_pm = pm || take_one_of(rest, "am");
+	ret->has_am_pm = pm || text_take_one_of(rest, "am");
 	if (!ret->has_am_pm)
 		return ret->number > 24 ? "hours run from 0 to 24" : NULL;
 	if (ret->number < 1 || ret->number > 12)
@@ -383,7 +372,7 @@ static const char *take_range(struct bytes *rest, uint32_t *hours)
 		return reason;
 	if (text_dash(*rest))
 		*rest = text_after(*rest, text_dash(*rest));
-	else if (!take_one_of(rest, "to"))
+	else if (!text_take_one_of(rest, "to"))
 		return expected_hours;
 	reason = take_hour(rest, &to);
 	if (reason)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* when.h - a TIME that a user typed */
+/* when.h - the parser for a point in time that a user types */
 #ifndef WHEN_H
 #define WHEN_H
 
@@ -7,11 +7,20 @@
 #include <stdint.h>
 
 /*
- * A TIME: "90s", "30m", "2h", "3d" ago; or local "2026-11-25", "2026-11-25 14:03",
- * "2026-11-25T14:03:55", "... 14:03:55.120", in UTC with a "Z" behind it.  What is left out means
- * the end of it: of that day, minute, second.  now_ms: since 1970.  False: it is none, or lies
- * before 1970.
+ * Parse a time.  now_ms and the result are in milliseconds since 1970.  The forms are:
+ *
+ *	now, 2h, 1h30m, 2 hours ago
+ *	today, yesterday, yesterday 14:03
+ *	14:03, 2pm				the last time that the clock showed it
+ *	2026-11-25, 2026-11-25 14:03, 2026-11-25T14:03:55.120
+ *	@1795615200				seconds since 1970
+ *
+ * A time of day is local, unless Z, UTC or an offset such as +01:00 follows it.  An incomplete time
+ * means the end of that day, minute or second.  Returns false if the text is invalid or ambiguous.
  */
 bool when_parse(const char *text, int64_t now_ms, int64_t *ret_ms);
+
+/* Return the reason why when_parse() refuses text, in the style of base/values.h, or NULL. */
+const char *when_refusal(const char *text, int64_t now_ms);
 
 #endif

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_when.c - what users type for a time */
 #include "base/bytes.h"
+#include "base/rng.h"
 #include "prog/when.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -46,7 +47,10 @@ static void test_when_ago(void **state)
 	is_none("2");
 	is_none("2y");
 	is_none("-2h");
-	is_none("2h3m");
+	is("2h3m", NOW - 7380000);
+	is("2 hours ago", NOW - 7200000);
+	is("an hour ago", NOW - 3600000);
+	is("Now", NOW);
 	is_none("1000000d"); /* before there were any */
 	is_none("99999999999999999999s");
 }
@@ -69,15 +73,17 @@ static void test_when_dates(void **state)
 	is_none("2026-11");
 	is_none("2026-11-25 14");
 	is_none("2026-11-25 14:00:0");
-	is_none("2026-11-25 14:00:00.12");
+	is("2026-11-25 14:00:00.12", NOW + 120);
 	is_none("2026-11-25 24:00");
 	is_none("2026-11-25 14:60");
 	is_none("2026-02-29");
 	is_none("2026-13-01");
 	is_none("2026-00-01");
 	is_none("1969-12-31");
-	is_none("2026-11-25 14:00 ");
-	is_none("yesterday");
+	is("2026-11-25 14:00 ", NOW + 60000 - 1);
+	is("2026/11/25, 2:00 pm", NOW + 60000 - 1);
+	is("@1795615200", NOW + 999);
+	is_none("2026-11-25T");
 }
 
 /* Local unless it says that it is not, also where clocks go back and forth. */
@@ -89,15 +95,77 @@ static void test_when_zones(void **state)
 	is("2026-11-25 14:00:00.000Z", NOW);
 	is("2026-11-25T14:00Z", NOW + 60000 - 1);
 	is("2026-07-01 10:00:00.000", INT64_C(1782914400000));
+	is("2026-11-25T15:00:00+01:00", NOW + 999);
+	is("2026-11-25T08:30:00,120999999-05:30", NOW + 120);
+	is("2026-11-25 15:00:00 +0100", NOW + 999);
+	is("2026-11-25 14:00 UTC", NOW + 60000 - 1);
+	zone("UTC");
+}
+
+/* It is 09:00 in this zone.  A time of day alone is never in the future. */
+static void test_when_recent_days(void **state)
+{
+	const int64_t hour = 3600000;
+
+	(void)state;
+	zone("EST5EDT,M3.2.0,M11.1.0");
+	is("today", NOW + 15 * hour - 1);
+	is("yesterday", NOW - 9 * hour - 1);
+	is("yesterday at 8am", NOW - 25 * hour + 59999);
+	is("8:00", NOW - hour + 59999);
+	is("09:00", NOW + 59999);
+	is("14:00", NOW - 19 * hour + 59999);
+	is("13:00:00.000Z", NOW - hour);
+	zone("UTC");
+}
+
+static void test_when_ambiguous(void **state)
+{
+	(void)state;
+	zone("EST5EDT,M3.2.0,M11.1.0");
+	assert_non_null(strstr(when_refusal("01/02/2026", NOW), "order of day and month"));
+	assert_non_null(strstr(when_refusal("2026-11-01 01:30", NOW), "occurred twice"));
+	assert_non_null(strstr(when_refusal("2026-11-25 14:00 CST", NOW), "time zone"));
+	assert_non_null(strstr(when_refusal("3 months ago", NOW), "vary in length"));
+	assert_null(when_refusal("2026-11-01 01:30-05:00", NOW));
+	zone("UTC");
+}
+
+/* The times that "peerfs versions" prints are read back exactly, unless they are ambiguous. */
+static void test_when_round_trip(void **state)
+{
+	static const char *const zones[] = {"UTC", "EST5EDT,M3.2.0,M11.1.0", "IST-5:30"};
+	struct rng rng;
+
+	(void)state;
+	rng_init_number(&rng, 1);
+	for (unsigned run = 0; run < 3000; run++) {
+		const time_t t = (time_t)(86400 + rng_below(&rng, NOW / 1000));
+		const int ms = (int)rng_below(&rng, 1000);
+		char clock[32], text[64];
+		struct tm tm;
+
+		zone(zones[run / 1000]);
+		assert_true(strftime(clock, sizeof(clock), "%F %T", localtime_r(&t, &tm)) > 0);
+		(void)snprintf(text, sizeof(text), "%s.%03d", clock, ms);
+		const char *refusal = when_refusal(text, NOW);
+
+		if (refusal)
+			assert_non_null(strstr(refusal, "occurred twice"));
+		else
+			is(text, (int64_t)t * 1000 + ms);
+		assert_true(strftime(text, sizeof(text), "%FT%T%z", &tm) > 0);
+		is(text, (int64_t)t * 1000 + 999);
+	}
 	zone("UTC");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_when_ago),
-		cmocka_unit_test(test_when_dates),
-		cmocka_unit_test(test_when_zones),
+		cmocka_unit_test(test_when_ago),       cmocka_unit_test(test_when_dates),
+		cmocka_unit_test(test_when_zones),     cmocka_unit_test(test_when_recent_days),
+		cmocka_unit_test(test_when_ambiguous), cmocka_unit_test(test_when_round_trip),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
