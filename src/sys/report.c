@@ -5,12 +5,14 @@
  * Under systemd (JOURNAL_STREAM is set) a line starts with "<level>", which journald takes for
  * its priority and adds the time itself; on a terminal we print both.  A line is one write(2), so
  * that lines of several threads never mix.  The level is the process's: there is one stderr.
- * Control characters, which names from peers may hold, are shown as '?': nobody repaints the
- * owner's terminal.  And nobody fills the disk by having the same said again and again: lines that
+ * Control and invisible characters, which names from peers may hold, are escaped as the commands
+ * escape them.  And nobody fills the disk by having the same said again and again: lines that
  * differ in their numbers alone share a budget, unless all is asked for (REPORT_DEBUG).
  */
 #include "sys/report.h"
 #include "base/bytes.h"
+#include "base/escape.h"
+#include "base/format.h"
 #include "base/hash.h"
 #include "sys/budget.h"
 #include "sys/clock.h"
@@ -90,7 +92,7 @@ static bool is_too_many(enum report_level level, const char *text, size_t len, u
 
 void report(enum report_level level, const char *format, ...)
 {
-	char line[LINE_MAX_BYTES];
+	char text[LINE_MAX_BYTES], line[LINE_MAX_BYTES];
 	int saved = errno;
 	va_list ap;
 
@@ -98,9 +100,11 @@ void report(enum report_level level, const char *format, ...)
 		return;
 	size_t start = line_start(level, line, sizeof(line));
 	va_start(ap, format);
-	int n = vsnprintf(line + start, sizeof(line) - start - NOTE_BYTES, format, ap);
+	int n = vsnprintf(text, sizeof(text), format, ap);
 	va_end(ap);
-	size_t len = start + (n < 0 ? 0 : MIN((size_t)n, sizeof(line) - start - NOTE_BYTES - 1));
+	const struct bytes raw = {(const uint8_t *)text,
+				  n < 0 ? 0 : MIN((size_t)n, sizeof(text) - 1)};
+	size_t len = start + escape_text(raw, line + start, sizeof(line) - start - NOTE_BYTES);
 	uint64_t missed = 0;
 	const bool out = level < REPORT_DEBUG &&
 			 atomic_load_explicit(&most, memory_order_relaxed) < REPORT_DEBUG &&
@@ -110,13 +114,11 @@ void report(enum report_level level, const char *format, ...)
 		return;
 	if (out)
 		len += (size_t)snprintf(line + len, NOTE_BYTES,
-					" (most such lines are left out now)");
+					" (most similar lines are omitted from now on)");
 	else if (missed)
-		len += (size_t)snprintf(line + len, NOTE_BYTES, " (%llu such were left out)",
-					(unsigned long long)missed);
-	for (size_t k = start; k < len; k++)
-		if ((unsigned char)line[k] < ' ' || line[k] == 0x7f)
-			line[k] = '?';
+		len += (size_t)snprintf(
+			line + len, NOTE_BYTES, " (%.50s omitted)",
+			format_count(missed, "similar line was", "similar lines were").text);
 	line[len++] = '\n';
 	ssize_t ignored = write(STDERR_FILENO, line, len); /* there is nobody left to tell */
 	(void)ignored;
