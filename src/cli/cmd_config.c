@@ -1,12 +1,36 @@
 // SPDX-License-Identifier: MIT
 /* cmd_config.c - the commands that read and change settings */
+#include "cli/config_edit.h"
+#include "cli/config_show.h"
 #include "cli/families.h"
 #include "cli/output.h"
 #include "prog/settings.h"
 
-static enum exits run_config(const struct call *call)
+static enum exits run_list(const struct call *call)
 {
-	return settings_config(command_arg(call, 0), command_arg(call, 1));
+	(void)call;
+	return config_show_all();
+}
+
+static enum exits run_get(const struct call *call)
+{
+	return config_show_value(call->args[0]);
+}
+
+static enum exits run_set(const struct call *call)
+{
+	return config_edit_set(call->args[0], call->args[1]);
+}
+
+static enum exits run_unset(const struct call *call)
+{
+	return config_edit_unset(call->args[0]);
+}
+
+static enum exits run_check(const struct call *call)
+{
+	(void)call;
+	return config_show_problems();
 }
 
 static enum exits run_limit(const struct call *call)
@@ -43,11 +67,17 @@ static const struct command_option limit_options[] = {
 
 const struct command cmd_config_commands[] = {
 	{
+		.name = "config list",
+		.summary = "Print all settings, including the defaults",
+		.example = "peerfs config list",
+		.run = run_list,
+	},
+	{
 		.name = "config get",
 		.arguments = "KEY",
 		.summary = "Print a setting",
 		.example = "peerfs config get device.name",
-		.run = run_config,
+		.run = run_get,
 	},
 	{
 		.name = "config set",
@@ -55,19 +85,31 @@ const struct command cmd_config_commands[] = {
 		.summary = "Change a setting",
 		.details = "The keys are described in peerfs.conf(5).",
 		.example = "peerfs config set folder.docs.cache_size 20G",
-		.run = run_config,
+		.run = run_set,
+	},
+	{
+		.name = "config unset",
+		.arguments = "KEY",
+		.summary = "Restore the default of a setting",
+		.details = "The key folder.NAME removes all settings of that folder.",
+		.example = "peerfs config unset folder.docs.cache_size",
+		.run = run_unset,
 	},
 	{
 		.name = "config check",
 		.summary = "Check the configuration file",
 		.example = "peerfs config check",
-		.run = run_config,
+		.run = run_check,
 	},
 	{
 		.name = "limit",
 		.arguments = "[FOLDER]",
 		.summary = "Show or set bandwidth limits",
-		.example = "peerfs limit docs --up 500K --hours 8-18",
+		.details = "A RATE is in bytes per second, as in 500K or 2MB/s, or in bits, as in "
+			   "10Mbit/s. "
+			   "The word \"any\" removes a limit.",
+		.example = "peerfs limit docs --up 500K --hours 08:00-18:00\n"
+			   "peerfs limit docs --up any",
 		.options = limit_options,
 		.run = run_limit,
 	},

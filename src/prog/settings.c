@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* settings.c - see settings.h */
 #include "prog/settings.h"
+#include "cli/output.h"
 #include "prog/client.h"
-#include "prog/show.h"
 #include "sys/conf.h"
-#include <unistd.h>
 
 enum exits settings_set(const struct paths *p, const char *key, const char *value)
 {
@@ -16,68 +15,6 @@ enum exits settings_set(const struct paths *p, const char *key, const char *valu
 	return client_fail(e == ERR_NOENT || e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
 }
 
-static void show_problem(void *arg, unsigned line, const char *text)
-{
-	const char *file = arg;
-
-	if (line)
-		(void)fprintf(stderr, "%s:%u: %s\n", file, line, text);
-	else
-		(void)fprintf(stderr, "%s\n", text); /* of the file as a whole, which it names */
-}
-
-/* A folder may be set up before it is there; if its name was mistyped it never will be. */
-static void tell_absent(const struct paths *p, const char *key)
-{
-	const char *name = key + strlen("folder."), *end = strrchr(key, '.');
-	char folder[CONF_TEXT], store_key[CONF_TEXT + 16], store[PATHS_MAX], why[CONF_WHY];
-
-	if (strncmp(key, "folder.", strlen("folder.")) != 0 || end < name)
-		return;
-	(void)snprintf(folder, sizeof(folder), "%.*s", (int)(end - name), name);
-	(void)snprintf(store_key, sizeof(store_key), "folder.%s.store", folder);
-	if (conf_get(p->config, store_key, store, sizeof(store), why, sizeof(why)) ||
-	    (!store[0] && paths_store(p, folder, store, sizeof(store))))
-		return;
-	if (access(store, F_OK) < 0)
-		(void)fprintf(
-			stderr,
-			"there is no folder \"%s\" on this device yet: this is for when it is "
-			"created or joined by that name\n",
-			folder);
-}
-
-enum exits settings_config(const char *key, const char *value)
-{
-	char text[PATHS_MAX], why[CONF_WHY];
-	struct paths p;
-	struct ctl c;
-	enum exits x = client_paths(&p);
-
-	if (x)
-		return x;
-	if (!key)
-		return conf_check(p.config, show_problem, p.config) ? EXIT_USAGE : EXIT_DONE;
-	if (!value) {
-		if (conf_get(p.config, key, text, sizeof(text), why, sizeof(why)))
-			return client_fail(EXIT_USAGE, "%s", why);
-		(void)puts(text);
-		return EXIT_DONE;
-	}
-	x = settings_set(&p, key, value);
-	if (!x)
-		tell_absent(&p, key);
-	if (x || ctl_connect(p.socket, &c))
-		return x;
-	if (conf_is_live(key))
-		x = client_ask(&c, "reload", NULL, -1, NULL);
-	else
-		(void)fputs("the running daemon takes it over with: peerfs daemon restart\n",
-			    stderr);
-	ctl_close(&c);
-	return x;
-}
-
 /* ---- of folders that are open ---- */
 
 struct keys {
@@ -85,11 +22,24 @@ struct keys {
 	size_t count;
 };
 
+/* Check all values first, so that a mistake in one changes nothing. */
+static enum exits validate(const char *folder, const struct keys *k)
+{
+	char key[2 * CONF_TEXT], normal[PATHS_MAX], why[CONF_WHY];
+
+	for (size_t n = 0; n < k->count; n++) {
+		(void)snprintf(key, sizeof(key), "folder.%s.%s", folder, k->names[n]);
+		if (k->values[n] && conf_validate(key, k->values[n], normal, why, sizeof(why)))
+			return client_fail(EXIT_USAGE, "%s", why);
+	}
+	return EXIT_DONE;
+}
+
 /* What they are afterwards goes into o. */
 static enum exits set_in(const struct paths *p, const char *folder, const struct keys *k, json_t *o)
 {
 	char key[2 * CONF_TEXT], value[CONF_TEXT], why[CONF_WHY];
-	enum exits x = EXIT_DONE;
+	enum exits x = validate(folder, k);
 
 	for (size_t n = 0; n < k->count && !x; n++) {
 		(void)snprintf(key, sizeof(key), "folder.%s.%s", folder, k->names[n]);
@@ -134,7 +84,7 @@ static enum exits set_live(const char *folder, const struct keys *k, bool json)
 	const enum exits taken = names ? client_once(false, "reload", NULL, NULL) : x;
 
 	if (!x && json)
-		show_json(all);
+		output_document(all);
 	json_decref(all);
 	json_decref(names);
 	return x ? x : taken;

@@ -8,8 +8,6 @@
 #include <stdbool.h>
 
 enum exits settings_set(const struct paths *p, const char *key, const char *value);
-/* peerfs config: check; with a key, get; with a value, set. */
-enum exits settings_config(const char *key, const char *value);
 enum { LIMIT_UP, LIMIT_DOWN, LIMIT_LAN_UP, LIMIT_LAN_DOWN, LIMIT_HOURS, LIMITS };
 /* Of that folder, or (NULL) of all: set those that are not NULL, and show all. */
 enum exits settings_limit(const char *folder, const char *const values[LIMITS], bool json);

@@ -3,15 +3,17 @@
 #ifndef CONF_IMPL_H
 #define CONF_IMPL_H
 
+#include "base/text.h"
 #include "sys/conf.h"
 
-enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, SIZE, HOURS, NUMBER, CHOICE };
+enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, SIZE, RATE, HOURS, NUMBER, CHOICE };
 struct conf_key {
 	const char *section, *name;
 	enum conf_kind kind;
-	size_t offset; /* of a char[CONF_TEXT], or of an uint32_t */
+	size_t offset; /* of a char[CONF_TEXT], a char[PATHS_MAX] (PATH), or an uint32_t */
 	const char *fallback;
-	uint32_t min, max; /* NUMBER; SIZE: min, but for 0 */
+	uint32_t min, max; /* NUMBER; RATE: min, but for 0 */
+	uint64_t unit_ms; /* of a NUMBER that is a duration */
 	bool live; /* conf_is_live() */
 	const char *const *choices; /* CHOICE */
 	const char *doc;
@@ -29,12 +31,13 @@ struct conf_address { /* where a key stands in the file */
 enum err conf_address(const char *key, struct conf_address *ret) MUST_USE;
 void conf_no_key(const char *key, char *why, size_t why_len); /* say so, and what was meant */
 /* Checks text and shows each problem; *ret is filled in all the same. */
-enum err conf_parse(const char *text, size_t len, struct conf *ret,
-		    void (*show)(void *arg, unsigned line, const char *text), void *arg,
+enum err conf_parse(struct bytes text, struct conf *ret, const struct conf_listener *listener,
 		    unsigned *problems) MUST_USE;
 void conf_value(const struct conf *c, const struct conf_address *a, char *value, size_t len);
-/* The whole file, malloc'd; one that is missing is empty. */
-enum err conf_slurp(const char *file, char **ret, size_t *len, char *why, size_t why_len) MUST_USE;
+/* Read and decode a file into text, which must be empty.  A missing file is an empty one.  encoding
+ * may be NULL. */
+enum err conf_read(const char *file, struct wr *text, struct text_encoding *encoding, char *why,
+		   size_t why_len) MUST_USE;
 
 /* A show() that keeps the first problem as "FILE:LINE: text". */
 struct conf_first {

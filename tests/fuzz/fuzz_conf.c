@@ -20,7 +20,8 @@ static bool loads(const char *file)
 	struct conf c;
 	const bool does = !conf_load(file, &c, why, sizeof(why));
 
-	assert(does == !conf_check(file, ignore, NULL) && (does || why[0]));
+	assert(does == !conf_check(file, &(struct conf_listener){ignore, ignore, NULL}) &&
+	       (does || why[0]));
 	if (does)
 		conf_free(&c);
 	return does;
@@ -43,6 +44,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		assert(loads(file));
 		if (value[0]) {
 			OK(conf_get(file, key, first, sizeof(first), why, sizeof(why)));
+			OK(conf_validate(key, value, second, why, sizeof(why)));
+			assert(strcmp(first, second) == 0);
+			OK(conf_validate(key, first, second, why, sizeof(why)));
+			assert(strcmp(first, second) == 0);
 			site_write(file, bytes_text(""));
 			OK(conf_set(file, key, value, why, sizeof(why)));
 			OK(conf_get(file, key, second, sizeof(second), why, sizeof(why)));

@@ -51,7 +51,7 @@ static void refuses(const char *text, const char *problems)
 	struct conf c = {.log_level = 77};
 
 	put(text);
-	assert_true(conf_check(file, show, all) > 0);
+	assert_true(conf_check(file, &(struct conf_listener){.problem = show, .arg = all}) > 0);
 	assert_string_equal(all, problems);
 	assert_int_equal(conf_load(file, &c, why, sizeof(why)), ERR_INVAL);
 	assert_int_equal(c.log_level, 77);
@@ -113,73 +113,77 @@ static void test_sound(void **state)
 
 static void test_refused(void **state)
 {
-	char line[400], want[100];
-
 	(void)state;
 	refuses("[devise]\nname = x\n",
 		"1: unknown section \"devise\": did you mean \"device\"?\n");
 	refuses("[network]\n",
-		"1: unknown section \"network\": known are device, log and folder NAME\n");
+		"1: unknown section \"network\": expected one of device, log, folder NAME\n");
 	refuses("[folder]\n", "1: unknown section \"folder\": did you mean \"folder NAME\"?\n");
-	refuses("[folder a/b]\n",
-		"1: folder name \"a/b\": 1 to 64 letters, digits, '.', '_' or '-', "
-		"no '.' first\n");
-	refuses("[folder a]\n[folder a]\n", "2: section [folder a] stands twice\n");
+	refuses("[folder a/b]\n", "1: invalid folder name \"a/b\": use 1 to 64 letters, digits, "
+				  "'.', '_' or '-', and do not start with '.'\n");
+	refuses("[folder a]\n[folder a]\n", "2: section [folder a] appears twice\n");
 	refuses("[log]\n[device]\nname = a\n[device]\nlisten = 1.2.3.4:5\n",
-		"4: section [device] stands twice\n");
-	refuses("[device]\nname = a/b\n",
-		"2: name = a/b: give 1 to 64 bytes of UTF-8 without '/' and control bytes\n");
-	refuses("[device]\nname = \xff\n",
-		"2: name = \xff: give 1 to 64 bytes of UTF-8 without '/' and control bytes\n");
-	refuses("[device\nname = x\n", "1: a section without ']'\n");
-	refuses("[device] name = x\n", "1: something stands behind the ']'\n");
+		"4: section [device] appears twice\n");
+	refuses("[device\nname = x\n", "1: the section header has no closing ]\n");
+	refuses("[device] name = x\n", "1: unexpected text after the section header\n");
 	refuses("[device]\n\nnaem = x\n", "3: unknown key \"naem\": did you mean \"name\"?\n");
-	refuses("[log]\ncolour = x\n", "2: unknown key \"colour\": known are level\n");
+	refuses("[log]\ncolour = x\n", "2: unknown key \"colour\": expected one of level\n");
 	refuses("[device]\nname = x\nname = y\n",
-		"3: the key \"name\" stands twice in this section\n");
-	refuses("name = x\n", "1: the key \"name\" stands before the first section\n");
-	refuses("[device]\nname\n", "2: not a section, a comment or KEY = VALUE\n");
-	refuses("[device]\nname: x\n", "2: not a section, a comment or KEY = VALUE\n");
-	refuses("[device]\nname = x\n  y\n",
-		"3: the line begins with a blank, which would continue the line before\n");
-	refuses("[device]\nlisten = 27182\n",
-		"2: listen = 27182: give ADDRESS:PORT or [V6ADDRESS]:PORT\n");
-	refuses("[device]\nlisten = a:65536\n",
-		"2: listen = a:65536: give ADDRESS:PORT or [V6ADDRESS]:PORT\n");
-	refuses("[device]\nlisten = ::1:80\n",
-		"2: listen = ::1:80: give ADDRESS:PORT or [V6ADDRESS]:PORT\n");
-	refuses("[device]\nannounce = a:1,b\n",
-		"2: announce = a:1,b: give HOST:PORT, several separated by commas\n");
-	refuses("[device]\nannounce = a:1,\n",
-		"2: announce = a:1,: give HOST:PORT, several separated by commas\n");
-	refuses("[log]\nlevel = wran\n", "2: unknown level \"wran\": did you mean \"warn\"?\n");
-	refuses("[log]\nlevel = 7\n",
-		"2: unknown level \"7\": known are error, warn, info, debug\n");
-	refuses("[folder a]\nkeep_versions = 0\n",
-		"2: keep_versions = 0: give a whole number from 1 to 36500\n");
-	refuses("[folder a]\nread_timeout = 0\n",
-		"2: read_timeout = 0: give a whole number from 1 to 3600\n");
-	refuses("[folder a]\nread_timeout = 20s\n",
-		"2: read_timeout = 20s: give a whole number from 1 to 3600\n");
-	refuses("[folder a]\nread_timeout = -1\n",
-		"2: read_timeout = -1: give a whole number from 1 to 3600\n");
-	refuses("[folder a]\nmount = here\n", "2: mount = here: give an absolute path\n");
+		"3: the key \"name\" appears twice in this section\n");
+	refuses("name = x\n", "1: the key \"name\" comes before the first [section]\n");
+	refuses("[device]\nname\n", "2: expected KEY = VALUE, a [section] or a comment\n");
+	refuses("[device]\nname: x\n", "2: expected KEY = VALUE, a [section] or a comment\n");
+	refuses("[device]\nname = x\n  y\n", "3: expected KEY = VALUE, a [section] or a comment\n");
 	/* all problems in one go */
 	refuses("[log]\nlevle = info\n[devcie]\n",
 		"2: unknown key \"levle\": did you mean \"level\"?\n"
 		"3: unknown section \"devcie\": did you mean \"device\"?\n");
-	memset(line, 'x', sizeof(line));
-	memcpy(line, "[device]\n; long: ", 17);
-	line[9 + CONF_LINE_MAX] = '\n';
-	line[10 + CONF_LINE_MAX] = 0;
-	put(line);
-	assert_int_equal(conf_check(file, show, want), 0);
-	line[9 + CONF_LINE_MAX] = 'x';
-	line[10 + CONF_LINE_MAX] = '\n';
-	line[11 + CONF_LINE_MAX] = 0;
-	(void)snprintf(want, sizeof(want), "2: the line has %d bytes, %d are allowed\n",
-		       CONF_LINE_MAX + 1, CONF_LINE_MAX);
-	refuses(line, want);
+}
+
+static void refuses_value(const char *section, const char *key, const char *value,
+			  const char *reason)
+{
+	char text[2000], problem[500];
+
+	(void)snprintf(text, sizeof(text), "[%s]\n%s = %s\n", section, key, value);
+	(void)snprintf(problem, sizeof(problem), "2: invalid %s \"%.200s\": %s\n", key, value,
+		       reason);
+	refuses(text, problem);
+}
+
+static void test_refused_values(void **state)
+{
+	static const char name[] =
+		"expected 1 to 64 bytes of UTF-8 without / or control characters";
+	static const char listen[] = "expected ADDRESS:PORT or [IPV6]:PORT";
+	static const char list[] = "expected HOST:PORT, or several separated by commas";
+	static const char days[] = "expected a whole number of days from 1 to 36,500";
+	static const char path[] = "expected a path that starts with / or ~/";
+	char programs[CONF_TEXT + 1] = "";
+
+	(void)state;
+	refuses_value("device", "name", "a/b", name);
+	refuses_value("device", "name", "\xff", name);
+	refuses_value("device", "listen", "27182", listen);
+	refuses_value("device", "listen", "a:65536", listen);
+	refuses_value("device", "listen", "::1:80", listen);
+	refuses_value("device", "announce", "a:1,b", list);
+	refuses_value("device", "announce", "a:1,", list);
+	refuses_value("device", "beacons", "maybe", "expected yes or no");
+	refuses_value("log", "level", "wran", "expected error, warn, info or debug");
+	refuses_value("log", "level", "7", "expected error, warn, info or debug");
+	refuses_value("folder a", "keep_versions", "0", days);
+	refuses_value("folder a", "keep_versions", "36h", days);
+	refuses_value("folder a", "read_timeout", "0",
+		      "expected a whole number of seconds from 1 to 3,600");
+	refuses_value("folder a", "read_timeout", "-1", "it cannot be negative");
+	refuses_value("folder a", "mount", "here", path);
+	refuses_value("folder a", "mount", "~bob/docs", path);
+	refuses_value("folder a", "cache_size", "8388608T", "the number is too large");
+	refuses_value("folder a", "up", "63K",
+		      "the lowest limit is 64.0 KiB/s (64K). Write \"any\" for no limit");
+	memset(programs, 'x', CONF_TEXT);
+	refuses_value("folder a", "polite", programs, "it is longer than 180 bytes");
 }
 
 static void test_get(void **state)
@@ -196,15 +200,16 @@ static void test_get(void **state)
 	assert_string_equal(value, "info");
 	assert_int_equal(conf_get(file, "log.levle", value, sizeof(value), why, sizeof(why)),
 			 ERR_NOENT);
-	assert_string_equal(why, "no key \"log.levle\": did you mean \"level\"?");
+	assert_string_equal(why, "unknown key \"log.levle\": did you mean \"level\"?");
 	assert_int_equal(conf_get(file, "folder.c.owner", value, sizeof(value), why, sizeof(why)),
 			 ERR_NOENT);
 	assert_int_equal(conf_get(file, "level", value, sizeof(value), why, sizeof(why)),
 			 ERR_NOENT);
-	assert_string_equal(why, "no key \"level\": say log.level");
+	assert_string_equal(why, "unknown key \"level\": did you mean \"log.level\"?");
 	assert_int_equal(conf_get(file, "folder.owner", value, sizeof(value), why, sizeof(why)),
 			 ERR_NOENT);
-	assert_string_equal(why, "no key \"folder.owner\": say folder.NAME.owner");
+	assert_string_equal(why,
+			    "unknown key \"folder.owner\": did you mean \"folder.NAME.owner\"?");
 }
 
 static void sets(const char *key, const char *value, const char *outcome)
@@ -262,8 +267,8 @@ static void test_set_refused(void **state)
 	memset(line, 'x', sizeof(line) - 1);
 	line[sizeof(line) - 1] = 0;
 	set_refuses("device.name", line, ERR_INVAL);
-	set_refuses("device.name", " x", ERR_INVAL);
-	set_refuses("device.name", "x ; y", ERR_INVAL);
+	set_refuses("folder.a.cache_size", "20", ERR_INVAL);
+	set_refuses("folder.a.mount", "/x\r", ERR_INVAL);
 	set_refuses("device.name", "x\n[log]", ERR_INVAL);
 	set_refuses("log.level", "loud", ERR_INVAL);
 	set_refuses("log.color", "red", ERR_NOENT);
@@ -336,37 +341,6 @@ static int setup(void **state)
 	return 0;
 }
 
-static void test_sizes(void **state)
-{
-	static const char *const bad[] = {"",   "K",    "-1",   " 1",       "1 ",           "1KB",
-					  "1P", "1.5G", "0x10", "8388608T", "1000000000000"};
-	uint64_t n = 7;
-
-	(void)state;
-	for (size_t k = 0; k < sizeof(bad) / sizeof(*bad); k++)
-		assert_false(conf_size(bad[k], &n));
-	assert_int_equal(n, 7);
-	assert_true(conf_size("0", &n) && n == 0);
-	assert_true(conf_size("64k", &n) && n == 65536);
-	assert_true(conf_size("20G", &n) && n == 20ull << 30);
-	assert_true(conf_size("8388607T", &n) && n == 8388607ull << 40);
-}
-
-static void test_hours(void **state)
-{
-	static const char *const bad[] = {"",     "8",    "8-",   "-8",   "8-8",
-					  "8-25", "8-9,", "8-9 ", "008-9"};
-	uint32_t hours = 7;
-
-	(void)state;
-	for (size_t k = 0; k < sizeof(bad) / sizeof(*bad); k++)
-		assert_false(conf_hours(bad[k], &hours));
-	assert_int_equal(hours, 7);
-	assert_true(conf_hours("8-12", &hours) && hours == 0x000f00);
-	assert_true(conf_hours("22-2,8-9", &hours) && hours == 0xc00103);
-	assert_true(conf_hours("0-24", &hours) && hours == 0xffffff);
-}
-
 static int teardown(void **state)
 {
 	(void)state;
@@ -380,8 +354,8 @@ int main(void)
 		cmocka_unit_test(test_defaults), cmocka_unit_test(test_sound),
 		cmocka_unit_test(test_refused),  cmocka_unit_test(test_get),
 		cmocka_unit_test(test_set),      cmocka_unit_test(test_set_refused),
-		cmocka_unit_test(test_paths),    cmocka_unit_test(test_sizes),
-		cmocka_unit_test(test_hours),
+		cmocka_unit_test(test_paths),    cmocka_unit_test(test_refused_values),
+
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+/*
+ * conf_literal.c - decide between the two readings of an unquoted name or path
+ *
+ * Only stat() and access() are used.  Landlock restricts neither, so the confined daemon and the
+ * command find the same store.
+ */
+#include "sys/conf_literal.h"
+#include "base/text.h"
+#include "sys/files.h"
+#include <sys/stat.h>
+
+static bool avoids_mount_points;
+
+void conf_avoid_mount_points(void)
+{
+	avoids_mount_points = true;
+}
+
+static bool to_path(struct bytes text, char ret[PATHS_MAX])
+{
+	if (!text.len || text.at[0] != '/' || text.len >= PATHS_MAX)
+		return false;
+	memcpy(ret, text.at, text.len);
+	ret[text.len] = 0;
+	return true;
+}
+
+static bool is_directory(const char *path)
+{
+	struct stat st;
+
+	/* ENOTCONN comes from a mount whose daemon has died. */
+	return stat(path, &st) == 0 ? S_ISDIR(st.st_mode) : errno == ENOTCONN;
+}
+
+static bool holds_store(const char *path)
+{
+	return is_directory(path) && files_are_in(path);
+}
+
+static bool literal_is_in_use(const struct conf_key *key, const struct conf_line *line)
+{
+	char literal[PATHS_MAX], plain[PATHS_MAX];
+
+	if (key->kind != PATH || !to_path(line->literal, literal))
+		return false;
+	if (strcmp(key->name, "store") != 0)
+		return !avoids_mount_points && is_directory(literal);
+	if (holds_store(literal))
+		return true;
+	/* An empty directory may be the mount point of the store's disk. */
+	return is_directory(literal) && !(to_path(line->value, plain) && holds_store(plain));
+}
+
+/* Return the text after the # that starts the line's comment.  It is empty if there is none. */
+static struct bytes hash_comment(const struct conf_line *line)
+{
+	const uint8_t *start = line->value.at + line->value.len;
+	const uint8_t *end = line->literal.at + line->literal.len;
+	struct bytes rest =
+		text_skip_blanks((struct bytes){start, end > start ? (size_t)(end - start) : 0});
+
+	return text_take(&rest, '#') ? rest : (struct bytes){start, 0};
+}
+
+enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line)
+{
+	if ((key->kind != NAME && key->kind != PATH) || line->is_quoted ||
+	    bytes_equal(line->value, line->literal))
+		return CONF_READ_PLAIN;
+	if (literal_is_in_use(key, line))
+		return CONF_READ_LITERAL;
+	const struct bytes comment = hash_comment(line);
+
+	if (!comment.len || text_blank(comment) || comment.at[0] == '#')
+		return CONF_READ_PLAIN;
+	/* "laptop #2" and "/media/Disk #b/store" keep their meaning even if the disk is absent. */
+	if (text_starts_with_digit(comment) ||
+	    (key->kind == PATH && line->value.len && memchr(comment.at, '/', comment.len)))
+		return CONF_READ_LITERAL;
+	return CONF_READ_DOUBTFUL;
+}
