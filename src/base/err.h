@@ -13,7 +13,8 @@
 
 #define MUST_USE __attribute__((warn_unused_result))
 
-/* code, errno that a program on the mount sees, text */
+/* code, errno that a program on the mount sees, text.  The texts of DAMAGED, UNREACHABLE, TIMEDOUT
+ * and CANCELED are values of "last_failure" in JSON, and must not change. */
 #define ERR_TABLE(X)                                                                               \
 	X(OK, 0, "done")                                                                           \
 	X(NOENT, ENOENT, "no such file or directory")                                              \
@@ -25,30 +26,30 @@
 	X(NAMETOOLONG, ENAMETOOLONG, "name too long")                                              \
 	X(PERM, EPERM, "operation not permitted")                                                  \
 	X(ROFS, EROFS, "this device may only read this folder")                                    \
-	X(LOOP, EINVAL, "a directory cannot move below itself")                                    \
-	X(STALE, ESTALE, "stale handle")                                                           \
+	X(LOOP, EINVAL, "a directory cannot be moved into itself")                                 \
+	X(STALE, ESTALE, "stale file handle")                                                      \
 	X(NODATA, ENODATA, "no such attribute")                                                    \
 	X(RANGE, ERANGE, "buffer too small")                                                       \
-	X(TOOBIG, E2BIG, "too big")                                                                \
-	X(FBIG, EFBIG, "file too big")                                                             \
-	X(NOTSUP, EOPNOTSUPP, "not supported")                                                     \
-	X(NOSPC, ENOSPC, "no space left")                                                          \
+	X(TOOBIG, E2BIG, "value too large")                                                        \
+	X(FBIG, EFBIG, "file too large")                                                           \
+	X(NOTSUP, EOPNOTSUPP, "operation not supported")                                           \
+	X(NOSPC, ENOSPC, "no space left on the disk")                                              \
 	X(NOMEM, ENOMEM, "out of memory")                                                          \
 	X(IO, EIO, "input/output error")                                                           \
 	X(DAMAGED, EIO, "stored data is damaged")                                                  \
 	X(MALFORMED, EIO, "malformed data from a peer or a file")                                  \
-	X(FORGED, EIO, "signature or seal does not verify")                                        \
+	X(FORGED, EIO, "invalid signature or authentication tag")                                  \
 	X(UNREACHABLE, EHOSTUNREACH, "no reachable device holds these bytes")                      \
 	X(TIMEDOUT, ETIMEDOUT, "the devices that hold these bytes did not answer in time")         \
-	X(FULL, ENOBUFS, "a table is full")                                                        \
-	X(AGAIN, EAGAIN, "not now")                                                                \
-	X(REFUSED, EACCES, "refused")                                                              \
-	X(VERSION, EPROTO, "version not supported")                                                \
-	X(BUSY, EBUSY, "busy")                                                                     \
-	X(CLOSED, ENOTCONN, "closed")                                                              \
+	X(FULL, ENOBUFS, "an internal limit was reached")                                          \
+	X(AGAIN, EAGAIN, "temporarily unavailable")                                                \
+	X(REFUSED, EACCES, "permission denied")                                                    \
+	X(VERSION, EPROTO, "unsupported format or protocol version")                               \
+	X(BUSY, EBUSY, "resource busy")                                                            \
+	X(CLOSED, ENOTCONN, "connection closed")                                                   \
 	X(CANCELED, EINTR, "interrupted")                                                          \
-	X(NFILE, ENFILE, "too many files are open or unsealed")                                    \
-	X(XDEV, EXDEV, "one of the two is ignored, the other is not")
+	X(NFILE, ENFILE, "too many files are open or waiting to be stored")                        \
+	X(XDEV, EXDEV, "one path is ignored and the other is shared")
 
 enum err {
 #define X(code, number, text) ERR_##code,

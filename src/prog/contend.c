@@ -10,10 +10,12 @@
 #include "base/room.h"
 #include "core/names.h"
 #include "core/past.h"
+#include "prog/folders_impl.h"
 #include "prog/recall.h"
 #include "prog/tell.h"
 #include "sys/clock.h"
 #include "sys/ctl.h"
+#include <stdarg.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -155,7 +157,10 @@ json_t *contend_list(struct daemon *d)
 		l.folder = f->name;
 		l.bad = ERR_OK;
 		if (!l.path || host_conflicts(f->host, list_conflict, &l) || l.bad)
-			report(REPORT_WARN, "%s: conflicts cannot be listed", f->name);
+			report(REPORT_WARN,
+			       "cannot list the conflicts of \"%s\". To check its store, run: "
+			       "peerfs daemon stop && peerfs fsck %s",
+			       f->name, f->name);
 		loop_put(d->loop, f);
 	}
 	free(l.path);
@@ -382,8 +387,24 @@ static void find_group(struct host *h, const struct listed *l, uint32_t count, s
 
 /* ---- ending it ---- */
 
-static enum exits say_which(const struct group *g, const char *why, struct folders_say *say)
+struct reason { /* why a conflict was not resolved */
+	struct folders_say released; /* the value of "why" in JSON, whose wording is fixed */
+	char message[FOLDERS_TEXT]; /* for people; if it is empty, released is used */
+};
+
+__attribute__((format(printf, 2, 3))) static void explain(struct reason *r, const char *format, ...)
 {
+	const size_t used = strlen(r->message);
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(r->message + used, sizeof(r->message) - used, format, args);
+	va_end(args);
+}
+
+static enum exits say_which(const struct group *g, const char *why, struct reason *r)
+{
+	struct folders_say *say = &r->released;
 	size_t at = (size_t)snprintf(say->text, sizeof(say->text),
 				     "%s: name the one that is to stay: --keep NAME, of", why);
 
@@ -391,12 +412,23 @@ static enum exits say_which(const struct group *g, const char *why, struct folde
 		at += (size_t)snprintf(say->text + at, sizeof(say->text) - at, "%s \"%.*s\"",
 				       i ? "," : "", (int)g->at[i].name_len,
 				       (const char *)g->at[i].name);
+	explain(r, ". Choose a version with --keep NAME, where NAME is one of");
+	for (uint32_t i = 0; i < g->count; i++)
+		explain(r, "%s \"%.*s\"", i ? "," : "", (int)g->at[i].name_len,
+			(const char *)g->at[i].name);
 	return EXIT_CONFLICT;
 }
 
 /* Of one entry there is nothing to choose: it may be there or not. */
-static enum exits say_alone(const struct group *g, struct folders_say *say)
+static enum exits say_alone(const struct group *g, struct reason *r)
 {
+	struct folders_say *say = &r->released;
+
+	explain(r,
+		"there is no side to choose, because %s. Use --keep both to leave it where it is, "
+		"or move or remove it.",
+		g->placed ? "only its location is in conflict"
+			  : "a directory of the same name exists and cannot be replaced");
 	(void)snprintf(say->text, sizeof(say->text),
 		       "\"%.*s\" %s: --keep both leaves it there and ends the conflict; if that is "
 		       "wrong, move it or remove it",
@@ -407,8 +439,7 @@ static enum exits say_alone(const struct group *g, struct folders_say *say)
 }
 
 /* Which entry is meant. */
-static enum exits find_keep(const struct group *g, const char *keep, int32_t *ret,
-			    struct folders_say *say)
+static enum exits find_keep(const struct group *g, const char *keep, int32_t *ret, struct reason *r)
 {
 	const char *last = strrchr(keep, '/');
 	const struct bytes name = bytes_text(last ? last + 1 : keep);
@@ -425,16 +456,21 @@ static enum exits find_keep(const struct group *g, const char *keep, int32_t *re
 		found++;
 	}
 	if (g->count == 1 && (g->placed || g->beside) && (mine || theirs || !found))
-		return say_alone(g, say);
+		return say_alone(g, r);
 	if (found == 1)
 		return EXIT_DONE;
+	if (mine || theirs)
+		explain(r, "%s from %s", found ? "several versions are" : "no version is",
+			mine ? "this device" : "another device");
+	else
+		explain(r, "no version is named \"%s\"", keep);
 	if (mine)
 		return say_which(g, found ? "several are this device's" : "none is this device's",
-				 say);
+				 r);
 	if (theirs)
 		return say_which(
-			g, found ? "several are other devices'" : "none is another device's", say);
-	return say_which(g, "there is no such entry in the conflict", say);
+			g, found ? "several are other devices'" : "none is another device's", r);
+	return say_which(g, "there is no such entry in the conflict", r);
 }
 
 /* The entry that gets the base, and the base.  Under the lock. */
@@ -490,8 +526,12 @@ static enum err settle(struct host *h, const struct group *g, int32_t keep,
 	}
 }
 
-static enum exits say_failed(const char *path, enum err e, struct folders_say *say)
+static enum exits say_failed(const char *path, enum err e, struct reason *r)
 {
+	struct folders_say *say = &r->released;
+
+	explain(r, "%s",
+		e == ERR_BUSY ? "it is being written. Close the file and try again." : err_text(e));
 	(void)snprintf(say->text, sizeof(say->text), "%s: %s", path,
 		       e == ERR_BUSY ? "it is being written: close it and try again" : err_text(e));
 	return e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e);
@@ -548,7 +588,7 @@ struct ending { /* of conflicts, as asked */
 	json_t *failed;
 	enum exits exit; /* of the first that failed */
 	struct folders_say *say; /* why */
-	struct folders_say why; /* the one at hand did */
+	struct reason *why; /* the one at hand did */
 };
 
 /* Where an entry stands on this device. */
@@ -572,7 +612,9 @@ static enum exits to_base(struct ending *x)
 
 	host_unlock(h);
 	if (!any) {
-		(void)snprintf(x->why.text, sizeof(x->why.text),
+		explain(x->why, "the version that both sides started from is not in the history. "
+				"Use --keep mine, theirs, both or NAME.");
+		(void)snprintf(x->why->released.text, sizeof(x->why->released.text),
 			       "%s: no version is remembered that both sides had seen: "
 			       "--keep mine, theirs, both, or a name",
 			       x->path);
@@ -583,7 +625,7 @@ static enum exits to_base(struct ending *x)
 	past_version_fini(&base);
 	if (e == ERR_BUSY) /* it is that one, and no other of the group */
 		set_path(x, &g->at[which]);
-	return e ? say_failed(x->path, e, &x->why) : EXIT_DONE;
+	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
 }
 
 static enum exits end_group(struct ending *x)
@@ -595,32 +637,34 @@ static enum exits end_group(struct ending *x)
 
 	if (keeps_removal(x->g, keep)) {
 		e = remove_one(h, x->g);
-		return e ? say_failed(x->path, e, &x->why) : EXIT_DONE;
+		return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
 	}
 	if (strcmp(keep, "base") == 0)
 		return to_base(x);
 	enum exits bad =
-		strcmp(keep, "both") == 0 ? EXIT_DONE : find_keep(x->g, keep, &which, &x->why);
+		strcmp(keep, "both") == 0 ? EXIT_DONE : find_keep(x->g, keep, &which, x->why);
 	if (bad)
 		return bad;
 	e = settle(h, x->g, which, NULL);
 	if (!e && x->g->at[0].type == TYPE_DIR && !x->ask->all) /* else those are asked for, too */
 		e = settle_below(h, &x->all, x->g);
-	return e ? say_failed(x->path, e, &x->why) : EXIT_DONE;
+	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
 }
 
 static void note_failure(struct ending *x, const char *path, enum exits bad)
 {
-	if (!x->failures++) {
-		x->exit = bad;
-		*x->say = x->why;
-	}
-	if (x->failures > FAILED_MAX)
-		return;
-	json_t *o = json_pack("{s:o}", "why", tell_text(x->why.text));
+	const char *message = x->why->message[0] ? x->why->message : x->why->released.text;
 
-	tell_put(o, "path", path);
-	(void)json_array_append_new(x->failed, o);
+	if (!x->failures++)
+		x->exit = folders_failed(x->say, bad, "cannot resolve %s: %s", path, message);
+	if (x->failures <= FAILED_MAX) {
+		json_t *o = json_pack("{s:o, s:o}", "why", tell_text(x->why->released.text),
+				      "message", tell_text(message));
+
+		tell_put(o, "path", path);
+		(void)json_array_append_new(x->failed, o);
+	}
+	x->why->message[0] = 0;
 }
 
 static void end_asked(struct ending *x, struct bytes mount)
@@ -659,9 +703,10 @@ static void ask_for(struct ending *x, const char *path, const char *rest)
 	enum err e = ask_path(x->folder->host, &x->all, rest, x->ask->all, &any);
 
 	if (e) {
-		note_failure(x, path, say_failed(path, e, &x->why));
+		note_failure(x, path, say_failed(path, e, x->why));
 	} else if (!any) {
-		(void)snprintf(x->why.text, sizeof(x->why.text),
+		explain(x->why, "it has no conflict. To list the conflicts, run: peerfs conflicts");
+		(void)snprintf(x->why->released.text, sizeof(x->why->released.text),
 			       "%s is in no conflict: peerfs conflicts lists those there are",
 			       path);
 		note_failure(x, path, EXIT_NO_SUCH);
@@ -674,7 +719,7 @@ static void end_in_folder(struct ending *x, uint32_t k, bool *done)
 	const char *const *paths = x->ask->paths, *rest;
 
 	done[k] = true;
-	x->folder = tell_folder_at(x->daemon, paths[k], &rest, &x->why);
+	x->folder = tell_folder_at(x->daemon, paths[k], &rest, &x->why->released);
 	if (!x->folder) {
 		note_failure(x, paths[k], EXIT_NO_SUCH);
 		return;
@@ -683,7 +728,7 @@ static void end_in_folder(struct ending *x, uint32_t k, bool *done)
 	enum err e = list_all(x->folder->host, &x->all);
 
 	if (e)
-		note_failure(x, paths[k], say_failed(paths[k], e, &x->why));
+		note_failure(x, paths[k], say_failed(paths[k], e, x->why));
 	else
 		ask_for(x, paths[k], rest);
 	for (uint32_t i = k + 1; i < x->ask->count && !e; i++) {
@@ -710,10 +755,11 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 
 	x.g = calloc(1, sizeof(*x.g));
 	x.path = malloc(PATH_BYTES);
+	x.why = calloc(1, sizeof(*x.why));
 	x.failed = json_array();
-	if (!done || !x.g || !x.path)
-		x.exit = say_failed(a->paths[0], fail(ERR_NOMEM), say);
-	for (uint32_t k = 0; k < a->count && x.path && x.g && done; k++)
+	if (!done || !x.g || !x.path || !x.why)
+		x.exit = folders_failed(say, EXIT_FAILED, "out of memory");
+	for (uint32_t k = 0; k < a->count && x.path && x.g && x.why && done; k++)
 		if (!done[k])
 			end_in_folder(&x, k, done);
 	if (x.ended || !x.exit) {
@@ -723,6 +769,7 @@ enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t
 		tell_put(*ret, "file", x.file);
 	}
 	json_decref(x.failed);
+	free(x.why);
 	free(x.path);
 	free(x.g);
 	free(done);

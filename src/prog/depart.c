@@ -7,10 +7,10 @@
  * not count, for as a rule nobody fetches them.  A helper cannot tell, and offers all.
  */
 #include "prog/depart.h"
+#include "base/format.h"
 #include "prog/folders_impl.h"
 #include "sys/clock.h"
 #include "sys/tour.h"
-#include <inttypes.h>
 #include <stdlib.h>
 
 #define WAIT_MS 10000 /* for members to take the last changes; and again, to hear of the end */
@@ -204,8 +204,8 @@ static enum err find_who_stays(struct departing *p)
 static enum exits unknown(const char *name, enum err e, struct folders_say *s)
 {
 	return folders_failed(s, e == ERR_TIMEDOUT ? EXIT_TIME : EXIT_FAILED,
-			      "cannot find out what the members of \"%s\" have (%s): try again; "
-			      "are their programs as new as this one?",
+			      "cannot leave \"%s\": the other members did not say which files they "
+			      "have (%s). Check that their peerfs is up to date, and try again.",
 			      name, e == ERR_TIMEDOUT ? "no answer" : err_text(e));
 }
 
@@ -217,11 +217,10 @@ static enum exits check_ignored(struct daemon *d, struct folder *f, struct folde
 	folders_where(d, f, &where);
 	if (where.dir[0] ? !where.counts.ignored_files : !host_has_private(f->host))
 		return EXIT_DONE;
-	return folders_failed(
-		s, EXIT_LAST_COPY,
-		"\"%s\" has ignored files, which are on this device alone: move them out "
-		"or remove them; --force gives them up",
-		f->name);
+	return folders_failed(s, EXIT_LAST_COPY,
+			      "cannot leave \"%s\": it has ignored files, which exist only on this "
+			      "device. Move them out of the folder, or add --force to delete them.",
+			      f->name);
 }
 
 static enum exits check(struct departing *p, struct folders_say *s)
@@ -236,12 +235,13 @@ static enum exits check(struct departing *p, struct folders_say *s)
 	if (keeping.keeps &&
 	    others(p, is_any)) /* others may be evicting on its promise right now */
 		return folders_failed(s, EXIT_LAST_COPY,
-				      "this device is a keeper of \"%s\": first peerfs keep DIR "
-				      "none, and peerfs wait DIR --copies 1",
-				      name);
+				      "cannot leave \"%s\": this device is a keeper. Run: peerfs "
+				      "keep %s none && peerfs wait %s --copies 1",
+				      name, name, name);
 	if (!host_settle(p->f->host, WAIT_MS))
 		return folders_failed(s, EXIT_LAST_COPY,
-				      "not all that was written to \"%s\" is sealed yet: try again",
+				      "cannot leave \"%s\": recent writes are still being stored. "
+				      "Try again in a moment.",
 				      name);
 	(void)await(p, is_decided);
 	enum err e = find_who_stays(p);
@@ -250,36 +250,35 @@ static enum exits check(struct departing *p, struct folders_say *s)
 	if (p->role == ROLE_ADMIN && others(p, is_any) && !others(p, is_admin))
 		return folders_failed(
 			s, EXIT_REFUSED,
-			"\"%s\" would be left without an admin's device: first peerfs "
-			"role DEVICE admin, or peerfs invite %s --role admin",
+			"cannot leave \"%s\": the folder would be without an admin. Run: peerfs "
+			"role DEVICE admin, or: peerfs invite %s --role admin",
 			name, name);
 	host_lock(p->f->host);
 	node_counts(host_node(p->f->host), &counts);
 	host_unlock(p->f->host);
 	if (counts.bundles && !others(p, has_all))
-		return folders_failed(
-			s, EXIT_LAST_COPY,
-			"no member that is connected, and stays, has all changes of \"%s\": peerfs "
-			"peers shows them; --force gives up what only this device has",
-			name);
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": no connected member that stays has all "
+				      "changes. Adding --force deletes the changes that only this "
+				      "device has. To see who is connected, run: peerfs peers",
+				      name);
 	e = offer_all(p);
 	if (e)
 		return unknown(name, e, s);
 	if (p->alone && p->role == ROLE_HELPER)
-		return folders_failed(
-			s, EXIT_LAST_COPY,
-			"this helper has pieces of \"%s\" that no member has which is "
-			"connected: connect the others, or another helper; --force gives "
-			"them up",
-			name);
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": this helper stores contents that no "
+				      "connected member has. Connect the other members or another "
+				      "helper, or add --force to delete the contents.",
+				      name);
 	if (!p->alone)
 		return EXIT_DONE;
 	return folders_failed(s, EXIT_LAST_COPY,
-			      "%" PRIu64
-			      " files of \"%s\" are on no other member that is connected, "
-			      "such as %s: read them on one (tar c DIR | wc -c) or let a helper "
-			      "take them; --force gives them up",
-			      p->alone, name, p->first);
+			      "cannot leave \"%s\": %s on no other connected member, for example "
+			      "%s. Adding --force deletes the only copy. To save it, run this on "
+			      "another member: peerfs pin %s && peerfs wait %s --pulled",
+			      name, format_count(p->alone, "file is", "files are").text, p->first,
+			      name, name);
 }
 
 /* Members hang up on one that has left. */

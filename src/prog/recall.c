@@ -262,21 +262,22 @@ static enum err before_removal(struct folder *f, struct recall_choice *c)
 static enum exits say_absent(const char *path, uint64_t at, const struct recall_choice *c,
 			     enum err e, struct folders_say *say)
 {
-	const char *what = "nothing is remembered of it";
+	const char *what = "no such file or directory, now or in the history";
 
 	if (e != ERR_NOENT && e != ERR_NOTDIR) {
-		(void)snprintf(say->text, sizeof(say->text), "%s: %s", path,
-			       e == ERR_BUSY ? "it is being written: close it and try again"
+		(void)snprintf(say->text, sizeof(say->text), "cannot read the history of %s: %s",
+			       path,
+			       e == ERR_BUSY ? "it is being written. Close the file and try again."
 					     : err_text(e));
 		return exits_of(e);
 	}
 	if (!at && c->entry.type && !c->entry.ended)
-		what = "there is no earlier version of it";
+		what = "it has no earlier version";
 	else if (at)
-		what = "nothing is remembered of that time";
+		what = "the history has no version from that time";
 	(void)snprintf(say->text, sizeof(say->text),
-		       "%s: %s: \"peerfs versions\" of it, or of the folder that it was in, lists "
-		       "what is; keep_versions in peerfs.conf(5) says for how long",
+		       "%s: %s. Versions expire after the time set by keep_versions. To list those "
+		       "of a file, or what was removed from a directory, run: peerfs versions PATH",
 		       path, what);
 	return EXIT_NO_SUCH;
 }
@@ -295,7 +296,9 @@ enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct
 
 	if (dir && !c.at && !c.entry.ended) {
 		(void)snprintf(say->text, sizeof(say->text),
-			       "%s is there: say as of when with --at TIME", path);
+			       "cannot restore the directory %s: it still exists, so a time is "
+			       "needed. Add --at TIME.",
+			       path);
 		x = EXIT_USAGE;
 	} else if (dir && !c.at) {
 		e = before_removal(c.folder, &c);

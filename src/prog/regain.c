@@ -7,12 +7,12 @@
  * entry a step; what has come since stays.  The bytes of a version for elsewhere go to a pipe.
  */
 #include "prog/regain.h"
+#include "base/format.h"
 #include "codec/manifest.h"
 #include "prog/tell.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <time.h>
@@ -333,12 +333,15 @@ static enum exits find_to(struct folder *f, const char *rest, struct bytes name,
 
 	host_unlock(f->host);
 	if (e) {
-		(void)snprintf(say->text, sizeof(say->text), "--to: %s", err_text(e));
+		(void)snprintf(say->text, sizeof(say->text),
+			       "cannot restore into the directory given with --to: %s",
+			       err_text(e));
 		return exits_of(e) == EXIT_FAILED ? EXIT_NO_SUCH : exits_of(e);
 	}
 	if (taken) {
 		(void)snprintf(say->text, sizeof(say->text),
-			       "--to: there is a \"%.*s\" already: give another directory",
+			       "cannot restore \"%.*s\": that name already exists in the target "
+			       "directory. Choose another directory with --to DIR.",
 			       (int)name.len, (const char *)name.at);
 		return EXIT_FAILED;
 	}
@@ -352,18 +355,21 @@ static enum exits say_failed(const char *path, const struct job *j, enum err e,
 	const char *next = "";
 
 	if (e == ERR_ROFS)
-		next = ": restore it to a directory outside the folder: --to DIR";
+		next = ". Restore it to a directory outside the folder with --to DIR.";
 	else if (e == ERR_BUSY)
-		next = ": it is being written; close it and try again";
+		next = ". A program is writing to it: close the file and try again.";
 	else if (e == ERR_EXIST || e == ERR_NOTDIR)
-		next = ": something else stands there; give another place: --to DIR";
+		next = ". Another file or directory is in the way: restore it elsewhere with --to "
+		       "DIR.";
 	if (!j->restored && !j->unchanged)
-		(void)snprintf(say->text, sizeof(say->text), "%s cannot be restored: %s%s", path,
+		(void)snprintf(say->text, sizeof(say->text), "cannot restore %s: %s%s", path,
 			       err_text(e), next);
 	else
 		(void)snprintf(say->text, sizeof(say->text),
-			       "%s: %" PRIu64 " restored, %" PRIu64 " not, first \"%s\": %s%s",
-			       path, j->restored, MAX(j->failed, 1u), j->first, err_text(e), next);
+			       "cannot restore all of %s: %s restored, %s failed. The first "
+			       "failure was \"%s\": %s%s",
+			       path, format_count(j->restored, "entry", "entries").text,
+			       format_number(MAX(j->failed, 1u)).text, j->first, err_text(e), next);
 	return j->restored || j->unchanged ? EXIT_PARTLY : exits_of(e);
 }
 
@@ -556,8 +562,8 @@ enum exits regain_read(struct daemon *d, const struct regain_version *rv, int fd
 	loop_put(d->loop, f);
 	if (e)
 		(void)snprintf(say->text, sizeof(say->text),
-			       "%s: its contents cannot be read: %s; peerfs peers tells who is "
-			       "connected",
+			       "cannot read the contents of %s: %s. To see which devices are "
+			       "connected, run: peerfs peers",
 			       rv->path, err_text(e));
 	return e ? exits_of(e) : EXIT_DONE;
 }

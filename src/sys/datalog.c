@@ -221,7 +221,8 @@ enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr)
 	if (e && e != ERR_NOSPC) {
 		atomic_store(d->broken, true);
 		report(REPORT_ERROR,
-		       "data log: cannot write: %s; the store is read-only from now on",
+		       "cannot write to the data log: %s. The store is now read-only. Check the "
+		       "disk, then run: peerfs daemon restart",
 		       err_text(e));
 	}
 	if (e)

@@ -142,7 +142,9 @@ enum err fdio_sync(int fd, const char *what, atomic_bool *broken)
 	if (fdatasync(fd) == 0)
 		return ERR_OK;
 	atomic_store(broken, true);
-	report(REPORT_ERROR, "%s: cannot make durable: %s; the store is read-only from now on",
+	report(REPORT_ERROR,
+	       "cannot flush the %s to disk: %s. The store is now read-only. Check the disk, then "
+	       "run: peerfs daemon restart",
 	       what, strerror(errno));
 	return fail(ERR_IO);
 }
@@ -154,8 +156,10 @@ enum err fdio_sync_dir(int dirfd, const char *what, atomic_bool *broken)
 	if (fsync(dirfd) == 0)
 		return ERR_OK;
 	atomic_store(broken, true);
-	report(REPORT_ERROR, "%s: cannot make folder durable: %s; read-only from now on", what,
-	       strerror(errno));
+	report(REPORT_ERROR,
+	       "cannot flush a directory (%s) to disk: %s. The store is now read-only. Check the "
+	       "disk, then run: peerfs daemon restart",
+	       what, strerror(errno));
 	return fail(ERR_IO);
 }
 

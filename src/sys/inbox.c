@@ -24,7 +24,7 @@
 /* A peer lied, or there is no room for what it sent: it comes back after a while. */
 static void drop(struct host *h, uint64_t session, enum err e)
 {
-	report(REPORT_WARN, "a peer is dropped: %s", err_text(e));
+	report(REPORT_WARN, "the connection to a peer was dropped: %s", err_text(e));
 	link_close(host_link(h), session, e == ERR_FORGED ? ERR_MALFORMED : e);
 }
 

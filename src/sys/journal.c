@@ -26,6 +26,7 @@
  * Appends under the node's lock; reads and end from any thread; sync from one at a time.
  */
 #include "sys/journal.h"
+#include "base/format.h"
 #include "sys/fdio.h"
 #include "sys/report.h"
 #include <fcntl.h>
@@ -187,7 +188,7 @@ static enum err cut_at(struct journal *j, uint64_t end)
 {
 	if (!j->look && ftruncate(j->fd, (off_t)end) < 0) {
 		atomic_store(j->broken, true);
-		return report_sys("cut the journal", "journal");
+		return report_sys("truncate the journal", NULL);
 	}
 	atomic_store(&j->end, end);
 	j->ahead = end;
@@ -207,16 +208,20 @@ static enum err is_tail(struct window *w, uint64_t bad)
 		return e;
 	if (!e && (sound == w->size || unwritten))
 		return ERR_NODATA;
-	report(REPORT_ERROR, "journal: damaged at offset %llu, with sound frames behind it",
+	report(REPORT_ERROR,
+	       "the journal is damaged at offset %llu: valid records follow, so this is not an "
+	       "interrupted write. Check the disk, and restore the store from a backup or join the "
+	       "folder again.",
 	       (unsigned long long)bad);
 	return fail(ERR_DAMAGED);
 }
 
 static enum err cut_tail(struct journal *j, const struct window *w, uint64_t bad)
 {
-	report(REPORT_WARN, "journal: torn at offset %llu, the last %llu bytes are %s",
-	       (unsigned long long)bad, (unsigned long long)(w->size - bad),
-	       j->look ? "left out" : "cut off");
+	report(REPORT_WARN,
+	       "the journal ends with an interrupted write at offset %llu: %s the last %s",
+	       (unsigned long long)bad, j->look ? "ignored" : "discarded",
+	       format_bytes(w->size - bad).text);
 	enum err e = cut_at(j, bad);
 	/* The cut must not come undone: later frames will stand where the tail stood. */
 	return e || j->look ? e : journal_sync(j, bad);
@@ -280,7 +285,7 @@ enum err journal_open(int dirfd, bool look, atomic_bool *broken, struct journal 
 	j->broken = broken;
 	j->look = look;
 	j->fd = openat(dirfd, "journal", (look ? O_RDONLY : O_RDWR) | O_CLOEXEC);
-	enum err e = j->fd < 0 ? report_sys("open", "journal") : fdio_size(j->fd, &end);
+	enum err e = j->fd < 0 ? report_sys("open the journal", NULL) : fdio_size(j->fd, &end);
 	if (e) {
 		journal_close(j);
 		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
@@ -351,7 +356,8 @@ enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at)
 	if (e) {
 		atomic_store(j->broken, true);
 		report(REPORT_ERROR,
-		       "journal: cannot write: %s; the store is read-only from now on",
+		       "cannot write to the journal: %s. The store is now read-only. Check the "
+		       "disk, then run: peerfs daemon restart",
 		       err_text(e));
 		return fail(ERR_IO);
 	}

@@ -34,7 +34,8 @@ enum err machine_watch(enum machine_news what, int *ret)
 		*ret = fd;
 		return ERR_OK;
 	}
-	enum err e = report_sys("watch", what == MACHINE_ADDRS ? "the addresses" : "the clock");
+	enum err e =
+		report_sys("watch", what == MACHINE_ADDRS ? "the network addresses" : "the clock");
 	if (fd >= 0)
 		(void)close(fd);
 	return e;

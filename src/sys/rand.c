@@ -36,6 +36,6 @@ void rand_keep_secret(const void *at, size_t len)
 	static atomic_bool told;
 
 	if (mlock(at, len) < 0 && !atomic_exchange(&told, true))
-		report(REPORT_WARN,
-		       "keys may be swapped out, as memory cannot be locked: ulimit -l");
+		report(REPORT_WARN, "cannot lock the keys in memory, so they may be written to "
+				    "swap. Raise the limit on locked memory (ulimit -l).");
 }

@@ -97,7 +97,7 @@ def resolved(make, who, keep, want):
     assert os.listdir(a.dir) == ["f.txt"]
     assert read(a.path("f.txt")) == read(b.path("f.txt")) == want
     d.run("resolve", d.path("f.txt"), "--keep", keep, code=10)
-    assert "is in no conflict" in d.error
+    assert "it has no conflict" in d.error
 
 
 def keep_mine(make):
@@ -508,7 +508,7 @@ def renamed_twice(make):
     apart(a, b, lambda: os.mkdir(a.path("n")), lambda: write(b.path("n"), b"n"))
     c, = agree(a, b)
     a.run("resolve", a.path(c["path"][1:]), "--keep", "theirs", code=8)
-    assert "a directory of its name" in a.error, a.error
+    assert "a directory of the same name" in a.error, a.error
     os.unlink(a.path(c["path"][1:]))
     ended(a, b)
     # Moves that would make a loop.
@@ -551,7 +551,7 @@ def a_reader(make):
     assert listed(third) == listed(a)
     third.run("resolve", third.path("f.txt"), "--keep", "both", code=9)
     third.run("resolve", third.path("f.txt"), "--keep", "mine", code=8)
-    assert "none is this device's" in third.error
+    assert "no version is from this device" in third.error
     a.run("resolve", a.path("f.txt"), "--keep", "mine")
     eventually(lambda: not listed(third), what="the end of it")
     same(a, b, third)

@@ -69,7 +69,7 @@ def replaced(make):
     shows(b, "f", b"three")
     a.run("restore", a.path("f"), "--at", iso(versions(a, "f")[0]["time_ms"]))  # itself
     a.run("restore", a.path("f"), "--at", "2001-01-01", code=10)
-    assert "nothing is remembered of that time" in a.error
+    assert "no version from that time" in a.error
     a.run("restore", a.path("f"), "--at", "yesterday", code=2)
     a.run("restore", a.path("never"), code=10)
     a.run("versions", a.path("never"), code=10)
@@ -307,7 +307,7 @@ def long_paths(make):
     assert read(top + "/f") == b"one"
     assert b.json("status", top + "/f")["type"] == "file"
     b.run("resolve", top + "/f", "--keep", "mine", code=10)
-    assert "is in no conflict" in b.error
+    assert "it has no conflict" in b.error
     same(a, b)
     for path in ("x" * 256, "y/" * 2100):
         for command in (["versions"], ["restore"], ["status"], ["resolve", "--keep", "mine"]):
