@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* cmd_contents.c - the commands that decide which contents are on this device */
 #include "cli/families.h"
-#include "cli/output.h"
 #include "prog/nearby.h"
 
 static struct nearby request_of(const struct call *call)
 {
-	return (struct nearby){.paths = call->args, .count = call->count, .json = output_is_json()};
+	return (struct nearby){.paths = call->args, .count = call->count};
 }
 
 static enum exits run_each(const struct call *call)
@@ -60,7 +59,7 @@ static const struct command_option wait_options[] = {
 	 "Wait until this device has the others' changes, and all that it pins or "
 	 "keeps"},
 	{"copies", "N", "Wait until N other keepers have the contents on disk"},
-	{"timeout", "DURATION", "Give up after this time, with exit code 7"},
+	{"timeout", "DURATION", "Give up after this time, such as 90s or 1h30m, with exit code 7"},
 	{0},
 };
 

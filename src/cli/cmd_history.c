@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_history.c - the commands for conflicts and earlier versions */
+#include "base/format.h"
 #include "cli/families.h"
-#include "cli/output.h"
 #include "cli/request.h"
 #include "prog/client.h"
 #include "prog/show.h"
@@ -39,21 +39,24 @@ static enum exits run_resolve(const struct call *call)
 	if (x)
 		return x;
 	request_print(answer, show_resolved);
-	if (json_integer_value(json_object_get(answer, "unresolved")))
-		x = EXIT_PARTLY;
+	const json_int_t unresolved = json_integer_value(json_object_get(answer, "unresolved"));
+
+	if (unresolved)
+		x = client_fail(
+			EXIT_PARTLY, "%s not resolved. Run: peerfs conflicts",
+			format_count((uint64_t)unresolved, "conflict was", "conflicts were").text);
 	json_decref(answer);
 	return x;
 }
 
 static enum exits run_versions(const struct call *call)
 {
-	return undo_versions(call->args[0], output_is_json());
+	return undo_versions(call->args[0]);
 }
 
 static enum exits run_restore(const struct call *call)
 {
-	return undo_restore(call->args[0], command_value(call, "at"), command_value(call, "to"),
-			    output_is_json());
+	return undo_restore(call->args[0], command_value(call, "at"), command_value(call, "to"));
 }
 
 static const struct command_option resolve_options[] = {

@@ -7,7 +7,13 @@
  * and that one can be compared with it.
  */
 #include "prog/offline.h"
+#include "base/format.h"
 #include "base/map.h"
+#include "cli/file_bar.h"
+#include "cli/locate.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/terminal.h"
 #include "prog/client.h"
 #include "prog/device.h"
 #include "sys/conf.h"
@@ -16,7 +22,6 @@
 #include "sys/tour.h"
 #include <dirent.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -31,12 +36,23 @@ struct store {
 	struct host *host;
 	char path[PATHS_MAX], scratch[PATHS_MAX];
 	struct sign_pair device;
+	struct progress bar; /* of the step that is running */
 };
+
+/* A store takes precedence over the mount point that it may be in. */
+static bool is_store(const char *path)
+{
+	auto_fd dir = strchr(path, '/') ? open(path, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+
+	return dir >= 0 && faccessat(dir, "local.db", F_OK, 0) == 0 &&
+	       faccessat(dir, "journal", F_OK, 0) == 0;
+}
 
 static enum exits find_store(const char *name, struct store *s)
 {
 	struct paths p;
 	struct conf conf;
+	struct located folder;
 	char why[CONF_WHY];
 	bool made;
 	enum exits x = client_paths(&p);
@@ -45,10 +61,13 @@ static enum exits find_store(const char *name, struct store *s)
 		return x;
 	if (access(p.key, F_OK) < 0)
 		return client_fail(EXIT_FAILED,
-				   "%s is missing: without the device's key nothing can be read",
+				   "cannot read the store: this device's key %s is missing. "
+				   "Restore the key from a backup.",
 				   p.key);
 	if (device_load(&p, &s->device, &made, why, sizeof(why)))
 		return client_fail(EXIT_FAILED, "%s", why);
+	if (!is_store(name) && locate_folder(name, &folder))
+		name = folder.name;
 	if (strchr(name, '/'))
 		return client_absolute(name, s->path);
 	if (conf_load(p.config, &conf, why, sizeof(why)))
@@ -61,7 +80,7 @@ static enum exits find_store(const char *name, struct store *s)
 	else
 		e = paths_store(&p, name, s->path, sizeof(s->path));
 	conf_free(&conf);
-	return e ? client_fail(EXIT_USAGE, "\"%s\" is too long", name) : EXIT_DONE;
+	return e ? client_fail(EXIT_USAGE, "the folder name \"%s\" is too long", name) : EXIT_DONE;
 }
 
 static enum exits make_scratch(struct store *s)
@@ -71,7 +90,9 @@ static enum exits make_scratch(struct store *s)
 	if (snprintf(s->scratch, sizeof(s->scratch), "%s/peerfs-XXXXXX",
 		     top && top[0] == '/' ? top : "/var/tmp") >= (int)sizeof(s->scratch) ||
 	    !mkdtemp(s->scratch))
-		return client_fail(EXIT_FAILED, "cannot make a directory in %s: %s",
+		return client_fail(EXIT_FAILED,
+				   "cannot create a temporary directory in %s: %s. Set TMPDIR to "
+				   "another directory.",
 				   top ? top : "/var/tmp", strerror(errno));
 	return EXIT_DONE;
 }
@@ -80,18 +101,28 @@ static enum exits cannot_open(const struct store *s, enum err e)
 {
 	switch ((int)e) {
 	case ERR_BUSY:
-		return client_fail(EXIT_FAILED, "%s is in use: peerfs daemon stop", s->path);
+		return client_fail(
+			EXIT_FAILED,
+			"cannot open the store %s: the daemon is using it. Run: peerfs daemon stop",
+			s->path);
 	case ERR_NOENT:
-		return client_fail(EXIT_NO_SUCH, "there is no store in %s", s->path);
+		return client_fail(EXIT_NO_SUCH,
+				   "there is no store in %s. Give the name of a folder or the path "
+				   "of a store, and check that its disk is mounted.",
+				   s->path);
 	case ERR_REFUSED:
 		return client_fail(EXIT_REFUSED,
-				   "%s belongs to another device: its key is needed, device.key",
+				   "cannot open the store %s: it belongs to another device, and "
+				   "needs the device.key file of that device",
 				   s->path);
 	case ERR_VERSION:
-		return client_fail(EXIT_VERSION, "%s is of a newer version of peerfs: upgrade",
+		return client_fail(EXIT_VERSION,
+				   "cannot open the store %s: a newer version of peerfs wrote it. "
+				   "Upgrade peerfs.",
 				   s->path);
 	default:
-		return client_fail(EXIT_FAILED, "%s cannot be read: %s", s->path, err_text(e));
+		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
+				   err_text(e));
 	}
 }
 
@@ -101,14 +132,35 @@ static struct host_config config_of(const struct store *s)
 		.store = s->path, .device = &s->device, .device_name = "", .read_timeout_ms = 1000};
 }
 
+static void on_replay(void *arg, uint64_t bytes, uint64_t total)
+{
+	struct progress *bar = arg;
+
+	bar->bytes = bytes;
+	bar->total_bytes = total;
+	progress_draw(bar);
+}
+
+/* Return config_of(), with a new bar that follows the opening of the store. */
+static struct host_config config_with_bar(struct store *s, const char *label)
+{
+	struct host_config c = config_of(s);
+
+	s->bar = progress_start(label);
+	c.on_replay = s->bar.visible ? on_replay : NULL;
+	c.on_replay_arg = &s->bar;
+	return c;
+}
+
 static enum exits open_store(const char *name, struct store *s)
 {
-	const struct host_config c = config_of(s);
+	const struct host_config c = config_with_bar(s, "Opening");
 	enum exits x = find_store(name, s);
 
 	if (!x)
 		x = make_scratch(s);
 	const enum err e = x ? ERR_OK : host_look(&c, s->scratch, false, &s->host);
+	progress_end(&s->bar);
 	if (!e)
 		return x;
 	paths_remove(s->scratch);
@@ -126,18 +178,45 @@ static void close_store(struct store *s)
 static void tell_skipped(void *arg, const char *path)
 {
 	(void)arg;
-	(void)client_fail(EXIT_PARTLY, "%s...: the path is too long, left out: move it up", path);
+	(void)client_fail(
+		EXIT_PARTLY,
+		"skipped /%s...: the path is too long. Move it to a shorter path in the folder.",
+		path);
+}
+
+/* ---- results ---- */
+
+static void set_number(const char *key, uint64_t n)
+{
+	output_set(key, json_integer((json_int_t)n));
+}
+
+/* Add a list to the JSON result, and return it for add_path(). */
+static json_t *start_paths(const char *key)
+{
+	json_t *list = output_is_json() ? json_array() : NULL;
+
+	output_set(key, list); /* the result keeps it alive until the command ends */
+	return list;
+}
+
+static void add_path(json_t *list, const char *path)
+{
+	if (list)
+		(void)json_array_append_new(list, client_path(json_object(), "path", path));
 }
 
 /* ---- contents ---- */
 
 /* Each part of a file's bytes, but for long holes, to put(), which returns an errno.
  * ERR_UNREACHABLE: not all of them are here. */
-static enum err read_file(struct host *h, const struct tour_item *f, uint8_t *buf,
+static enum err read_file(struct store *s, const struct tour_item *f, uint8_t *buf,
 			  int (*put)(void *arg, off_t off, const uint8_t *at, size_t len),
 			  void *arg)
 {
+	struct host *h = s->host;
 	struct event open = {.kind = EV_OPEN};
+	const uint64_t bytes_before = s->bar.bytes;
 	uint32_t done = 1;
 
 	if (f->size == 0)
@@ -154,6 +233,10 @@ static enum err read_file(struct host *h, const struct tour_item *f, uint8_t *bu
 			int number = put(arg, (off_t)off, buf, done);
 			e = number ? fail(fdio_errno(number)) : ERR_OK;
 		}
+		if (e)
+			break;
+		s->bar.bytes = file_bar_add(bytes_before, off + done);
+		progress_draw(&s->bar);
 	}
 	enum err closed = host_release(h, open.open.file, false);
 	return e && e != ERR_NODATA ? e : closed;
@@ -162,7 +245,8 @@ static enum err read_file(struct host *h, const struct tour_item *f, uint8_t *bu
 /* ---- fsck ---- */
 
 struct checking {
-	struct host *host;
+	struct store *store;
+	json_t *damaged_paths;
 	uint8_t *buf;
 	uint64_t entries, whole, absent, damaged;
 	bool name_absent; /* pieces are damaged: what lacks some may lack those */
@@ -175,16 +259,22 @@ static void check_entry(void *arg, const struct tour_item *e)
 	c->entries++;
 	if (e->a.type != TYPE_FILE)
 		return;
-	enum err r = read_file(c->host, e, c->buf, NULL, NULL);
+	const uint64_t bytes_before = c->store->bar.bytes;
+	enum err r = read_file(c->store, e, c->buf, NULL, NULL);
 
+	file_bar_advance(&c->store->bar, e, bytes_before);
 	c->whole += !r;
 	c->absent += r == ERR_UNREACHABLE;
 	if (r == ERR_UNREACHABLE && c->name_absent)
-		(void)client_fail(EXIT_FAILED, "/%s: not all of its contents are here", e->path);
+		(void)client_fail(
+			EXIT_FAILED,
+			"/%s may be damaged: some of its contents are missing on this device",
+			e->path);
 	if (!r || r == ERR_UNREACHABLE)
 		return;
 	c->damaged++;
-	(void)client_fail(EXIT_FAILED, "/%s: %s", e->path, err_text(r));
+	add_path(c->damaged_paths, e->path);
+	(void)client_fail(EXIT_FAILED, "cannot read /%s: %s", e->path, err_text(r));
 }
 
 struct summary {
@@ -220,12 +310,15 @@ static enum exits read_index(struct store *s, bool *usable, struct summary *ret)
 
 	if (x)
 		return x;
+	if (terminal_is_smart(stderr))
+		terminal_show_line("Reading the index");
 	(void)fflush(NULL);
 	const pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
 	if (pid == 0)
 		tell_digest(s, ends[1]);
 	if (pid < 0 || waitpid(pid, &status, 0) < 0)
-		x = client_fail(EXIT_FAILED, "cannot look at the index: %s", strerror(errno));
+		x = client_fail(EXIT_FAILED, "cannot start a process to check the index: %s",
+				strerror(errno));
 	else
 		(void)!read(ends[0], ret, sizeof(*ret));
 	*usable = !WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NO_SUCH;
@@ -240,19 +333,25 @@ static enum exits check_index(const struct store *s, bool usable, const struct h
 {
 	struct summary right;
 
-	if (usable && (digest(s->host, &right) || memcmp(&right.tree, shown, sizeof(*shown)) != 0))
+	if (usable &&
+	    (digest(s->host, &right) || memcmp(&right.tree, shown, sizeof(*shown)) != 0)) {
+		output_set_text("index", "mismatch");
 		return client_fail(
 			EXIT_FAILED,
-			"the index does not show what the journal says: peerfs fsck --rebuild");
-	(void)puts(usable ? "index: shows the same tree"
-			  : "index: cannot be used; the next start makes it anew");
+			"the index does not match the journal. Run: peerfs fsck --rebuild %s",
+			output_quote(s->path));
+	}
+	output_set_text("index", usable ? "ok" : "unusable");
+	output_say("index: %s",
+		   usable ? "matches the journal"
+			  : "missing or unusable; the daemon rebuilds it when it starts");
 	return EXIT_DONE;
 }
 
 /* The index is thrown away, and made by a start without any network. */
-static enum exits rebuild_index(const struct store *s)
+static enum exits rebuild_index(struct store *s)
 {
-	const struct host_config c = config_of(s);
+	const struct host_config c = config_with_bar(s, "Rebuilding");
 	struct host *h;
 	enum err e = host_forget_index(s->path);
 
@@ -261,36 +360,83 @@ static enum exits rebuild_index(const struct store *s)
 	if (e)
 		return cannot_open(s, e);
 	host_close(h);
-	(void)printf("index: made anew\n");
+	output_say("index: rebuilt");
 	return EXIT_DONE;
 }
 
-/* durable: bytes of packs, as the index knows.  By itself rot in the last piece looks torn. */
-static enum exits check_contents(struct store *s, uint64_t durable)
+static void on_piece(void *arg, uint64_t bytes)
 {
-	struct checking c = {.host = s->host, .buf = malloc(READ_BYTES)};
-	const struct tour_visitor v = {.skipped = tell_skipped, .arg = &c, .entry = check_entry};
-	struct files_space space = {0};
-	uint64_t sound = 0, damaged = 0, skipped = 0;
-	enum err e =
-		c.buf ? files_pack_verify(host_files(s->host), &sound, &damaged) : fail(ERR_NOMEM);
+	struct progress *bar = arg;
 
+	bar->bytes = MIN(bar->bytes + bytes, bar->total_bytes);
+	progress_draw(bar);
+}
+
+/* durable: bytes of packs, as the index knows.  By itself rot in the last piece looks torn. */
+static enum err check_packs(struct store *s, uint64_t durable, uint64_t *ret_damaged)
+{
+	const struct pack_watch watch = {on_piece, &s->bar};
+	struct files_space space;
+	uint64_t sound, damaged;
+	enum err e = host_space(s->host, &space);
+
+	if (e)
+		return e;
+	s->bar = progress_start("Checking blocks");
+	s->bar.total_bytes = space.pack_bytes;
+	progress_draw(&s->bar);
+	e = files_pack_verify(host_files(s->host), &watch, &sound, &damaged);
 	if (!e)
 		e = host_space(s->host, &space);
+	if (e)
+		return e;
 	damaged += durable - MIN(durable, space.pack_bytes);
+	set_number("pieces", sound);
+	set_number("damaged_bytes", damaged);
+	output_say("contents: %s intact%s%s", format_count(sound, "block", "blocks").text,
+		   damaged ? "; damaged: " : "", damaged ? format_bytes(damaged).text : "");
+	*ret_damaged = damaged;
+	return ERR_OK;
+}
+
+static void report_files(const struct checking *c, uint64_t skipped)
+{
+	set_number("entries", c->entries);
+	set_number("files_complete", c->whole);
+	set_number("files_absent", c->absent);
+	set_number("files_damaged", c->damaged);
+	set_number("skipped", skipped);
+	output_say(
+		"files: %s complete on this device, %s partly or only on other devices, %s damaged",
+		format_number(c->whole).text, format_number(c->absent).text,
+		format_number(c->damaged).text);
+}
+
+static enum exits check_contents(struct store *s, uint64_t durable)
+{
+	struct checking c = {.store = s,
+			     .buf = malloc(READ_BYTES),
+			     .damaged_paths = start_paths("damaged_paths")};
+	const struct tour_visitor v = {.skipped = tell_skipped, .arg = &c, .entry = check_entry};
+	uint64_t damaged = 0, skipped = 0;
+	enum err e = c.buf ? check_packs(s, durable, &damaged) : fail(ERR_NOMEM);
+
 	c.name_absent = damaged > 0;
+	if (!e)
+		e = file_bar_start(s->host, "Checking files", &s->bar);
 	if (!e)
 		e = tour(s->host, &v, &skipped);
 	free(c.buf);
 	if (e)
-		return client_fail(EXIT_FAILED, "%s: %s", s->path, err_text(e));
-	(void)printf("packs: %" PRIu64 " pieces are sound", sound);
-	(void)printf(damaged ? ", %" PRIu64 " bytes are damaged\n" : "\n", damaged);
-	(void)printf("tree: %" PRIu64 " entries; %" PRIu64 " files are whole here, %" PRIu64
-		     " are on other devices alone or in part",
-		     c.entries, c.whole, c.absent);
-	(void)printf(c.damaged ? ", %" PRIu64 " are damaged\n" : "\n", c.damaged);
-	return damaged || c.damaged ? EXIT_FAILED : skipped ? EXIT_PARTLY : EXIT_DONE;
+		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
+				   err_text(e));
+	report_files(&c, skipped);
+	if (damaged || c.damaged)
+		return client_fail(EXIT_FAILED,
+				   "the store %s is damaged. To repair it from other devices, run: "
+				   "peerfs daemon start && peerfs scrub",
+				   s->path);
+	return skipped ? EXIT_PARTLY : EXIT_DONE;
 }
 
 enum exits offline_fsck(const char *name, bool rebuild)
@@ -308,12 +454,18 @@ enum exits offline_fsck(const char *name, bool rebuild)
 		x = open_store(name, &s);
 	if (x)
 		return x;
-	(void)printf("journal: sound, %" PRIu64 " bytes\n", files_journal_end(host_files(s.host)));
+	const uint64_t journal_bytes = files_journal_end(host_files(s.host));
+
+	output_set_text("store", s.path);
+	output_set("rebuilt", json_boolean(rebuild));
+	set_number("journal_bytes", journal_bytes);
+	output_say("journal: intact, %s", format_bytes(journal_bytes).text);
 	x = check_index(&s, usable, &shown.tree); /* first: reading files goes on from there */
 	enum exits contents = check_contents(&s, shown.space.pack_bytes);
 	close_store(&s);
 	x = x ? x : contents;
-	(void)puts(x ? "something is wrong: see above" : "all is well");
+	if (!x)
+		output_say("no problems found");
 	return x;
 }
 
@@ -321,11 +473,14 @@ enum exits offline_fsck(const char *name, bool rebuild)
 
 struct export
 {
+	struct store *store;
 	struct host *host;
 	int dir;
 	uint8_t *buf;
 	struct map *links; /* inode -> path of the first name, where there are several */
 	uint64_t done, absent, failed;
+	uint64_t files, bytes; /* regular files among the entries that are done */
+	json_t *skipped_paths;
 };
 
 static bool all_zero(const uint8_t *p, size_t len)
@@ -422,7 +577,7 @@ static enum err write_file(struct export *x, const struct tour_item *e)
 
 	if (fd < 0)
 		return fail(fdio_errno(errno));
-	enum err r = read_file(x->host, e, x->buf, put, &fd);
+	enum err r = read_file(x->store, e, x->buf, put, &fd);
 	if (!r && ftruncate(fd, (off_t)e->size) < 0)
 		r = fail(fdio_errno(errno));
 	if (!r)
@@ -501,15 +656,23 @@ static enum err write_entry(struct export *x, const struct tour_item *e)
 static void export_entry(void *arg, const struct tour_item *e)
 {
 	struct export *x = arg;
+	const uint64_t bytes_before = x->store->bar.bytes;
 	enum err r = write_entry(x, e);
 
+	file_bar_advance(&x->store->bar, e, bytes_before);
 	x->done += !r;
 	x->absent += r == ERR_UNREACHABLE;
 	x->failed += r && r != ERR_UNREACHABLE;
-	if (r)
-		(void)client_fail(EXIT_PARTLY, "/%s: left out: %s", e->path,
-				  r == ERR_UNREACHABLE ? "its contents are not on this device"
-						       : err_text(r));
+	if (!r && e->a.type == TYPE_FILE) {
+		x->files++;
+		x->bytes = file_bar_add(x->bytes, e->size);
+	}
+	if (!r)
+		return;
+	add_path(x->skipped_paths, e->path);
+	(void)client_fail(EXIT_PARTLY, "skipped /%s: %s", e->path,
+			  r == ERR_UNREACHABLE ? "its contents are not on this device"
+					       : err_text(r));
 }
 
 static void export_left(void *arg, const char *path, const struct view_attr *a)
@@ -520,13 +683,14 @@ static void export_left(void *arg, const char *path, const struct view_attr *a)
 	if (!number)
 		return;
 	x->failed++;
-	(void)client_fail(EXIT_PARTLY, "/%s: %s", path, strerror(number));
+	(void)client_fail(EXIT_PARTLY, "cannot set the owner, mode or time of /%s: %s", path,
+			  strerror(number));
 }
 
 static enum exits empty_dir(const char *path, int *ret)
 {
 	if (mkdir(path, 0755) < 0 && errno != EEXIST)
-		return client_fail(EXIT_FAILED, "cannot make %s: %s", path, strerror(errno));
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", path, strerror(errno));
 	*ret = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *d = *ret < 0 ? NULL : opendir(path);
 	if (!d)
@@ -536,16 +700,48 @@ static enum exits empty_dir(const char *path, int *ret)
 		count++;
 	(void)closedir(d);
 	if (count > 2)
-		return client_fail(EXIT_FAILED, "%s is not empty: choose another directory", path);
+		return client_fail(
+			EXIT_FAILED,
+			"cannot export into %s: it is not empty. Choose an empty or new directory.",
+			path);
 	return EXIT_DONE;
+}
+
+static enum exits export_tree(struct export *x, const char *dir)
+{
+	const struct tour_visitor v = {
+		.skipped = tell_skipped, .arg = x, .entry = export_entry, .left = export_left};
+	enum err e = x->buf && x->links ? file_bar_start(x->host, "Exporting", &x->store->bar)
+					: fail(ERR_NOMEM);
+
+	x->skipped_paths = start_paths("skipped_paths");
+	if (!e)
+		e = tour(x->host, &v, &x->failed);
+	if (e)
+		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", x->store->path,
+				   err_text(e));
+	output_set_text("store", x->store->path);
+	output_set_text("to", dir);
+	set_number("entries", x->done);
+	set_number("files", x->files);
+	set_number("bytes", x->bytes);
+	set_number("absent", x->absent);
+	set_number("failed", x->failed);
+	output_say("exported %s to %s: %s, %s", format_count(x->done, "entry", "entries").text, dir,
+		   format_count(x->files, "file", "files").text, format_bytes(x->bytes).text);
+	if (!x->absent && !x->failed)
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY, "the export is incomplete: %s skipped%s",
+			   format_count(x->absent + x->failed, "entry was", "entries were").text,
+			   x->absent ? ". To download the missing contents first, run: peerfs "
+				       "daemon start && peerfs fetch FOLDER"
+				     : "");
 }
 
 enum exits offline_export(const char *name, const char *dir)
 {
-	struct export x = {.dir = -1};
-	const struct tour_visitor v = {
-		.skipped = tell_skipped, .arg = &x, .entry = export_entry, .left = export_left};
 	struct store s = {0};
+	struct export x = {.store = &s, .dir = -1};
 	enum exits done = open_store(name, &s);
 
 	if (done)
@@ -554,17 +750,8 @@ enum exits offline_export(const char *name, const char *dir)
 	x.buf = malloc(READ_BYTES);
 	x.links = map_new();
 	done = empty_dir(dir, &x.dir);
-	if (!done) {
-		enum err e = x.buf && x.links ? tour(s.host, &v, &x.failed) : fail(ERR_NOMEM);
-		if (e)
-			done = client_fail(EXIT_FAILED, "%s: %s", s.path, err_text(e));
-	}
-	if (!done) {
-		(void)printf("wrote %" PRIu64 " entries to %s", x.done, dir);
-		(void)printf(x.absent + x.failed ? "; %" PRIu64 " were left out\n" : "\n",
-			     x.absent + x.failed);
-		done = x.absent + x.failed ? EXIT_PARTLY : EXIT_DONE;
-	}
+	if (!done)
+		done = export_tree(&x, dir);
 	if (x.dir >= 0)
 		(void)close(x.dir);
 	map_free(x.links);

@@ -3,7 +3,7 @@
  * offline.h - a folder's store without its daemon: verified, and written out as plain files
  *
  * Both read the store alone, never an address of another device, and change nothing in it.  name:
- * of a folder of this device, or the path of a store, with a slash in it.
+ * a folder of this device, a path in its mount point, or the path of a store, with a slash in it.
  */
 #ifndef OFFLINE_H
 #define OFFLINE_H

@@ -5,6 +5,7 @@
  * One socket serves both families, where the kernel has both.
  */
 #include "prog/pair.h"
+#include "cli/output.h"
 #include "prog/client.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
@@ -50,19 +51,21 @@ static enum exits end_open(struct end *e, const struct words_code *code, const c
 	if (e->fd < 0 || setsockopt(e->fd, SOL_SOCKET, SO_BROADCAST, &on, sizeof(on)) < 0 ||
 	    bind(e->fd, &any.any, sizeof(any)) < 0)
 		return errno == EADDRINUSE
-			       ? client_fail(
-					 EXIT_FAILED,
-					 "UDP port %d is in use, by another \"peerfs invite\" as a "
-					 "rule: end that, or use --print",
-					 PAIR_PORT)
-			       : client_fail(EXIT_FAILED, "cannot use the network: %s",
+			       ? client_fail(EXIT_FAILED,
+					     "cannot wait for a device: UDP port %d is in use, "
+					     "probably by another \"peerfs invite\". End that "
+					     "command, or use --print.",
+					     PAIR_PORT)
+			       : client_fail(EXIT_FAILED,
+					     "cannot open a UDP socket for pairing: %s",
 					     strerror(errno));
 	rand_seed(random);
 	enum err err = pairing_init(&e->p, code, name, random);
 
 	explicit_bzero(random, sizeof(random));
 	e->heard_ms = now_ms();
-	return err ? client_fail(EXIT_FAILED, "cannot begin: %s", err_text(err)) : EXIT_DONE;
+	return err ? client_fail(EXIT_FAILED, "cannot start pairing: %s", err_text(err))
+		   : EXIT_DONE;
 }
 
 static void end_close(struct end *e)
@@ -118,12 +121,23 @@ static bool hear_until(struct end *e, uint64_t until_ms, bool typed)
 	return false;
 }
 
+/* Return the stream for the dialogue with the person.  --json reserves standard output. */
+static FILE *screen(void)
+{
+	return output_is_json() ? stderr : stdout;
+}
+
 static void put_fingerprint(const struct pairing *p)
 {
-	(void)fputs("\n\n   ", stdout);
-	for (size_t k = 0; k < PAIRING_WORDS; k++)
-		(void)printf(" %s", words_at(p->fingerprint[k]));
-	(void)fputs("\n\n", stdout);
+	json_t *words = json_array();
+
+	(void)fputs("\n\n   ", screen());
+	for (size_t k = 0; k < PAIRING_WORDS; k++) {
+		(void)fprintf(screen(), " %s", words_at(p->fingerprint[k]));
+		(void)json_array_append_new(words, json_string(words_at(p->fingerprint[k])));
+	}
+	(void)fputs("\n\n", screen());
+	output_set("fingerprint", words);
 }
 
 /* ---- the inviter ---- */
@@ -135,25 +149,39 @@ static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t
 	nets_name(&e->other.any, where);
 	*strrchr(where, ':') = 0;
 	(void)tcflush(STDIN_FILENO, TCIFLUSH); /* what was typed before is no answer to this */
-	(void)printf("\"%s\" at %s has the code.  Its screen must show:", e->p.name, where);
+	(void)fputc('"', screen());
+	output_escaped(screen(), bytes_text(e->p.name));
+	(void)fprintf(screen(),
+		      "\" at %s has entered the code. Check that its screen shows:", where);
 	put_fingerprint(&e->p);
-	(void)printf("Let it into \"%s\" as %s? [y/N] ", o->folder, o->role);
-	(void)fflush(stdout);
+	output_set_text("device", e->p.name);
+	output_set_text("address", where);
+	output_flush();
+	(void)fprintf(screen(), "Let it join \"%s\" as %s? [y/N] ", o->folder, o->role);
+	(void)fflush(screen());
+	output_set_text("device", e->p.name);
 	if (!hear_until(e, until_ms, true))
-		return client_fail(EXIT_TIME, "\"%s\" waits no longer: invite again", e->p.name);
+		return client_fail(EXIT_TIME,
+				   "pairing failed: \"%s\" stopped waiting for an answer. Run: "
+				   "peerfs invite %s",
+				   e->p.name, o->folder);
 	const bool yes =
 		read(STDIN_FILENO, line, sizeof(line) - 1) > 0 && strchr("yY", line[0]) && line[0];
-	enum exits x = yes ? o->make(o->arg, invitation)
-			   : client_fail(EXIT_REFUSED, "\"%s\" was not let in", e->p.name);
+	enum exits x =
+		yes ? o->make(o->arg, invitation)
+		    : client_fail(EXIT_REFUSED, "pairing cancelled: you did not let \"%s\" join",
+				  e->p.name);
 
 	pairing_decide(&e->p, x ? NULL : invitation);
 	explicit_bzero(invitation, sizeof(invitation));
 	e->heard_ms = now_ms();
 	(void)hear_until(e, now_ms() + (x ? LINGER_MS : SILENCE_MS), false);
 	if (!x && e->p.state == PAIRING_OVER)
-		(void)printf("\"%s\" is joining: peerfs devices will show it\n", e->p.name);
+		output_say("\"%s\" is joining. To see the members, run: peerfs devices", e->p.name);
 	else if (!x)
-		x = client_fail(EXIT_TIME, "\"%s\" did not say that it heard: see peerfs devices",
+		x = client_fail(EXIT_TIME,
+				"\"%s\" did not confirm the invitation. To see whether it has "
+				"joined, run: peerfs devices",
 				e->p.name);
 	return x;
 }
@@ -164,20 +192,31 @@ static enum exits invite(struct end *e, const struct pair_offer *o)
 	char code[WORDS_CODE_TEXT], where[NETS_ADDR_TEXT];
 
 	words_code_print(&e->p.code, code);
-	(void)printf("On the other device, within ten minutes:\n\n    peerfs join %s\n\n", code);
-	(void)fflush(stdout);
+	(void)fprintf(screen(),
+		      "On the other device, run this within ten minutes:\n\n    peerfs join %s\n\n",
+		      code);
+	output_set_text("code", code);
+	output_set_text("folder", o->folder);
+	output_set_text("role", o->role);
+	output_set("expires_ms", json_integer(clock_wall_ms() + (int64_t)PAIR_MS));
+	output_flush();
 	(void)hear_until(e, until_ms, false);
 	if (e->p.state == PAIRING_ALONE)
 		return client_fail(EXIT_TIME,
-				   "nobody came, and the code has expired: invite again");
+				   "pairing failed: the code expired before a device used it. Run: "
+				   "peerfs invite %s",
+				   o->folder);
 	(void)hear_until(e, until_ms, false);
 	if (e->p.state == PAIRING_ASKED)
 		return ask_person(e, o, until_ms);
 	nets_name(&e->other.any, where);
 	(void)hear_until(e, now_ms() + LINGER_MS, false);
-	return client_fail(EXIT_REFUSED, "%s %s; this code is spent: invite again", where,
-			   e->p.state == PAIRING_WRONG ? "tried a wrong code"
-						       : "began, and did not go on");
+	return client_fail(
+		EXIT_REFUSED,
+		"pairing failed: %s %s, so this code is no longer valid. Run: peerfs invite %s",
+		where,
+		e->p.state == PAIRING_WRONG ? "tried a wrong code" : "started and did not finish",
+		o->folder);
 }
 
 enum exits pair_invite(const struct pair_offer *o)
@@ -209,7 +248,8 @@ static enum exits places_of(const char *host, struct places *ret)
 	const int r = getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_DGRAM}, &list);
 
 	if (r)
-		return client_fail(EXIT_FAILED, "cannot find %s: %s", host, gai_strerror(r));
+		return client_fail(EXIT_FAILED, "cannot resolve the host name %s: %s", host,
+				   gai_strerror(r));
 	ret->count = 0;
 	for (const struct addrinfo *a = list; a && ret->count < HOSTS_MAX; a = a->ai_next) {
 		memcpy(&ret->at[ret->count], a->ai_addr, MIN(a->ai_addrlen, sizeof(ret->at[0])));
@@ -264,30 +304,33 @@ static enum exits join(struct end *e, const char *host)
 		(void)hear_until(e, now_ms() + AGAIN_MS, false);
 		if (shown || e->p.state < PAIRING_ASKED)
 			continue;
-		(void)fputs("Say yes on the other device if it shows:", stdout);
+		(void)fputs("Answer yes on the other device if it shows:", screen());
 		put_fingerprint(&e->p);
-		(void)fflush(stdout);
+		output_flush();
 		shown = true;
 	}
 	for (int k = 0; k < 3 && e->p.state >= PAIRING_YES; k++) /* thanks; nobody answers that */
 		say(e, &to, false);
 	if (e->p.state == PAIRING_WRONG)
 		return client_fail(EXIT_REFUSED,
-				   "that was not the code, and the right one is spent "
-				   "with it: ask for a new one");
+				   "pairing failed: the code is wrong, and the right one is no "
+				   "longer valid. On the other device, run: peerfs invite FOLDER");
 	if (e->p.state == PAIRING_NO)
-		return client_fail(EXIT_REFUSED, "the other device said no");
+		return client_fail(EXIT_REFUSED,
+				   "pairing failed: the request was declined on the other device");
 	if (e->p.state == PAIRING_ALONE)
 		return client_fail(
 			EXIT_TIME,
-			"no device %s%s shows a code with the number %u, or it is used or "
-			"expired: is \"peerfs invite\" waiting, and UDP port %d open "
-			"there?  On another network say --at HOST",
-			host ? "at " : "nearby", host ? host : "", e->p.code.number, PAIR_PORT);
+			"pairing failed: no device %s%s offers a code that starts with %u. Check "
+			"that \"peerfs invite\" is still waiting there and that UDP port %d is "
+			"open. If the device is on another network, add --at HOST.",
+			host ? "at " : "on this network", host ? host : "", e->p.code.number,
+			PAIR_PORT);
 	return e->p.state == PAIRING_YES
 		       ? EXIT_DONE
 		       : client_fail(EXIT_TIME,
-				     "the other device waits no longer: ask for a new code");
+				     "pairing failed: the other device stopped answering. On that "
+				     "device, run: peerfs invite FOLDER");
 }
 
 enum exits pair_join(const struct words_code *code, const char *name, const char *host,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* qr.c - see qr.h.  A character is two modules, one above the other; qr_none.c is the stand-in. */
 #include "prog/qr.h"
+#include "cli/output.h"
 #include "prog/client.h"
 #include <qrencode.h>
 #include <string.h>
@@ -22,15 +23,16 @@ enum exits qr_draw(const char *text)
 {
 	static const char *const blocks[] = {" ", "\u2580", "\u2584", "\u2588"};
 	QRcode *q = QRcode_encodeString8bit(text, 0, QR_ECLEVEL_L);
-	const bool colours = isatty(STDOUT_FILENO); /* dark on light, whatever the terminal's are */
+	FILE *to = output_is_json() ? stderr : stdout;
+	const bool colours = isatty(fileno(to)); /* dark on light, whatever the terminal's are */
 
 	if (!q)
-		return client_fail(EXIT_FAILED, "cannot draw it: %s", strerror(errno));
+		return client_fail(EXIT_FAILED, "cannot create the QR code: %s", strerror(errno));
 	for (int y = -MARGIN; y < q->width + MARGIN; y += 2) {
-		(void)fputs(colours ? "\033[30;107m" : "", stdout);
+		(void)fputs(colours ? "\033[30;107m" : "", to);
 		for (int x = -MARGIN; x < q->width + MARGIN; x++)
-			(void)fputs(blocks[is_dark(q, x, y) + 2 * is_dark(q, x, y + 1)], stdout);
-		(void)puts(colours ? "\033[0m" : "");
+			(void)fputs(blocks[is_dark(q, x, y) + 2 * is_dark(q, x, y + 1)], to);
+		(void)fputs(colours ? "\033[0m\n" : "\n", to);
 	}
 	QRcode_free(q);
 	return EXIT_DONE;

@@ -6,6 +6,7 @@
 #include "prog/exits.h"
 
 enum exits qr_check(void); /* EXIT_USAGE, which is said: this was built without libqrencode */
-enum exits qr_draw(const char *text); /* on standard output, in UTF-8 */
+enum exits
+qr_draw(const char *text); /* in UTF-8, on standard output; with --json, standard error */
 
 #endif

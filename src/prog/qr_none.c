@@ -6,8 +6,8 @@
 enum exits qr_check(void)
 {
 	return client_fail(EXIT_USAGE,
-			   "this peerfs was built without libqrencode: use --print, and "
-			   "pipe it into qrencode -t UTF8");
+			   "cannot show a QR code: peerfs was built without libqrencode. Run: "
+			   "peerfs invite FOLDER --print | qrencode -t UTF8");
 }
 
 enum exits qr_draw(const char *text)

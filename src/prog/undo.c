@@ -3,10 +3,15 @@
  * undo.c - what was, listed and brought back: the command's side
  *
  * Within the folder the daemon restores.  For a directory outside it, this program asks entry by
- * entry and writes what it is told itself, the contents through a pipe: the daemon touches no path
- * of the user's.
+ * entry and writes what it is told itself, the contents through a socket: the daemon touches no
+ * path of the user's.
  */
 #include "prog/undo.h"
+#include "base/format.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/request.h"
+#include "cli/stream.h"
 #include "prog/client.h"
 #include "prog/show.h"
 #include "prog/when.h"
@@ -17,7 +22,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 
 #define DEPTH_MAX 2048
@@ -45,7 +49,7 @@ static char *connect_at(const char *path, struct ctl *c, enum exits *x)
 	return NULL;
 }
 
-enum exits undo_versions(const char *path, bool json)
+enum exits undo_versions(const char *path)
 {
 	struct ctl c;
 	json_t *answer;
@@ -56,7 +60,7 @@ enum exits undo_versions(const char *path, bool json)
 		return x;
 	x = ask(&c, "versions", client_path(json_object(), "path", at), &answer);
 	if (!x) {
-		(json ? show_json : show_versions)(answer);
+		request_print(answer, show_versions);
 		json_decref(answer);
 	}
 	ctl_close(&c);
@@ -78,7 +82,9 @@ struct out {
 	char from[PATHS_ENTRY_MAX],
 		to[PATHS_ENTRY_MAX]; /* the entry in hand: in the folder, and here */
 	json_int_t at;
-	uint64_t restored;
+	uint64_t restored, skipped, failed;
+	uint64_t files, bytes; /* regular files that were written completely */
+	struct progress bar;
 	struct level *levels;
 	size_t depth;
 };
@@ -113,8 +119,8 @@ static bool bytes_in(const json_t *o, const char *key, char *ret, size_t room)
 	return true;
 }
 
-/* The child's part: from the pipe into the file; what goes wrong is said. */
-static int drain(int from, int to, const char *name)
+/* Copy the daemon's stream into a file.  Returns 0 or an errno. */
+static int drain(int from, int to, struct progress *bar)
 {
 	static char buf[1 << 16];
 
@@ -124,47 +130,53 @@ static int drain(int from, int to, const char *name)
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0)
-			return n < 0 || close(to) < 0 ? 1 : 0;
+			return n < 0 ? errno : 0;
 		for (ssize_t done = 0; done < n;) {
 			ssize_t w = write(to, buf + done, (size_t)(n - done));
 
-			if (w < 0 && errno != EINTR) {
-				(void)client_fail(EXIT_FAILED, "cannot write %s: %s", name,
-						  strerror(errno));
-				return 1;
-			}
+			if (w < 0 && errno != EINTR)
+				return errno;
 			done += w > 0 ? w : 0;
 		}
+		bar->bytes += (uint64_t)n;
+		progress_draw(bar);
 	}
 }
 
-/* Ask for the bytes of a version, which a child writes into file fd. */
+/* Ask for the bytes of a version, and write them into file fd. */
 static enum exits fetch_bytes(struct out *o, const json_t *entry, int fd)
 {
 	const char *inode = json_string_value(json_object_get(entry, "inode"));
 	const char *version = json_string_value(json_object_get(entry, "version"));
-	int ends[2], status = 1;
-
-	if (pipe2(ends, O_CLOEXEC) < 0)
-		return client_fail(EXIT_FAILED, "no pipe: %s", strerror(errno));
-	pid_t child = fork();
-
-	if (child == 0) {
-		(void)close(ends[1]);
-		_exit(drain(ends[0], fd, o->to));
-	}
-	(void)close(ends[0]);
 	json_t *what = json_pack("{s:s, s:s}", "inode", inode, "version", version);
-	enum exits x = child < 0 ? client_fail(EXIT_FAILED, "no process: %s", strerror(errno))
-				 : client_ask(o->ctl, "past_read",
-					      client_path(what, "path", o->from), ends[1], NULL);
+	int stream;
+	const enum exits x =
+		stream_start(o->ctl, "past_read", client_path(what, "path", o->from), &stream);
 
-	if (child < 0)
-		json_decref(what);
-	(void)close(ends[1]);
-	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-		;
-	return x ? x : WIFEXITED(status) && WEXITSTATUS(status) == 0 ? EXIT_DONE : EXIT_FAILED;
+	if (x)
+		return x;
+	int error = drain(stream, fd, &o->bar);
+
+	(void)close(stream);
+	/* NFS reports a failed write when a descriptor of the file is closed. */
+	if (!error && close(dup(fd)) < 0)
+		error = errno;
+	if (!error)
+		return stream_finish(o->ctl, NULL);
+	stream_abandon(o->ctl);
+	return client_fail(EXIT_FAILED, "cannot write %s: %s", o->to, strerror(error));
+}
+
+static enum exits cannot_create(const char *path)
+{
+	return client_fail(EXIT_FAILED, "cannot create %s: %s%s", path, strerror(errno),
+			   errno == EEXIST ? ". Choose another directory with --to DIR." : "");
+}
+
+static enum exits cannot_set_attributes(const char *path)
+{
+	return client_fail(EXIT_FAILED, "cannot set the mode and time of %s: %s", path,
+			   strerror(errno));
 }
 
 /* An entry's time of change, as futimens() takes it. */
@@ -184,18 +196,23 @@ static enum exits write_file(struct out *o, const json_t *entry)
 	auto_fd fd = open(o->to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
 	if (fd < 0)
-		return client_fail(EXIT_FAILED, "cannot make %s: %s", o->to, strerror(errno));
+		return cannot_create(o->to);
+	const uint64_t bytes_before = o->bar.bytes;
 	enum exits x = EXIT_DONE;
 
 	times_of(entry, times);
 	if (strcmp(json_string_value(json_object_get(entry, "version")), "0.0") != 0)
 		x = fetch_bytes(o, entry, fd);
+	o->bar.files++;
+	progress_draw(&o->bar);
 	if (x) {
 		(void)unlink(o->to); /* a part of a file is worse than none */
 		return x;
 	}
 	if (fchmod(fd, (mode_t)number(entry, "mode") & 0777) < 0 || futimens(fd, times) < 0)
-		return client_fail(EXIT_FAILED, "%s: %s", o->to, strerror(errno));
+		return cannot_set_attributes(o->to);
+	o->files++;
+	o->bytes += o->bar.bytes - bytes_before;
 	return EXIT_DONE;
 }
 
@@ -208,7 +225,7 @@ static enum exits write_entry(struct out *o, json_t *entry, bool *dir)
 
 	*dir = type && strcmp(type, "dir") == 0;
 	if (*dir && mkdir(o->to, 0700) < 0)
-		return client_fail(EXIT_FAILED, "cannot make %s: %s", o->to, strerror(errno));
+		return cannot_create(o->to);
 	if (*dir)
 		return EXIT_DONE;
 	if (type && strcmp(type, "symlink") == 0) {
@@ -216,12 +233,14 @@ static enum exits write_entry(struct out *o, json_t *entry, bool *dir)
 		if (!bytes_in(entry, "target", target, sizeof(target)) ||
 		    symlink(target, o->to) < 0 ||
 		    utimensat(AT_FDCWD, o->to, times, AT_SYMLINK_NOFOLLOW) < 0)
-			return client_fail(EXIT_FAILED, "cannot make %s: %s", o->to,
-					   strerror(errno));
+			return cannot_create(o->to);
 	} else if (type && strcmp(type, "file") == 0) {
 		return write_file(o, entry);
 	} else {
-		(void)client_fail(EXIT_DONE, "%s: left out, it is a %s", o->from, type);
+		o->skipped++;
+		output_warn(
+			"skipped %s: a special file (%s) can be restored only inside the folder",
+			o->from, type);
 	}
 	return EXIT_DONE;
 }
@@ -265,7 +284,9 @@ static enum exits take_entry(struct out *o)
 	}
 	if (o->depth == DEPTH_MAX) {
 		json_decref(entry);
-		return client_fail(EXIT_FAILED, "%s: too deep", o->from);
+		return client_fail(EXIT_FAILED,
+				   "cannot restore %s: it is more than %d directories deep",
+				   o->from, DEPTH_MAX);
 	}
 	o->levels[o->depth++] = (struct level){.from_len = strlen(o->from),
 					       .to_len = strlen(o->to),
@@ -301,16 +322,34 @@ static enum exits walk_step(struct out *o)
 		json_decref(l->page);
 		if (chmod(o->to, (mode_t)l->mode & 0777) < 0 ||
 		    utimensat(AT_FDCWD, o->to, times, 0) < 0)
-			return client_fail(EXIT_FAILED, "%s: %s", o->to, strerror(errno));
+			return cannot_set_attributes(o->to);
 		return EXIT_DONE;
 	}
 	if (!bytes_in(one, "name", l->after, sizeof(l->after)) ||
 	    !add_part(o->from, l->from_len, l->after) || !add_part(o->to, l->to_len, l->after))
-		return client_fail(EXIT_FAILED, "%s: a name in it is too long", o->from);
+		return client_fail(EXIT_FAILED,
+				   "cannot restore an entry of %s: its path is too long", o->from);
 	return take_entry(o);
 }
 
-static enum exits restore_outside(struct ctl *ctl, const char *path, const char *to, json_int_t at)
+static void report_outside(const struct out *o, const char *path, const char *to)
+{
+	output_set_text("path", path);
+	output_set_text("to", to);
+	output_set("restored", json_integer((json_int_t)(o->restored - o->skipped)));
+	output_set("skipped", json_integer((json_int_t)o->skipped));
+	output_set("failed", json_integer((json_int_t)o->failed));
+	output_set("files", json_integer((json_int_t)o->files));
+	output_set("bytes", json_integer((json_int_t)o->bytes));
+	if (o->restored > o->skipped)
+		output_say("restored %s%s into %s: %s, %s", o->failed ? "part of " : "", path, to,
+			   format_count(o->files, "file", "files").text,
+			   format_bytes(o->bytes).text);
+}
+
+/* The bar has the totals, if the daemon has sent them. */
+static enum exits restore_outside(struct ctl *ctl, const char *path, const char *to, json_int_t at,
+				  const struct progress *bar)
 {
 	struct out *o = calloc(1, sizeof(*o));
 	const char *name = strrchr(path, '/') + 1;
@@ -324,18 +363,21 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 	}
 	o->ctl = ctl;
 	o->at = at;
+	o->bar = *bar;
 	if (snprintf(o->from, PATHS_ENTRY_MAX, "%s", path) >= PATHS_ENTRY_MAX ||
 	    snprintf(o->to, PATHS_ENTRY_MAX, "%s/%s", to, name) >= PATHS_ENTRY_MAX)
-		x = client_fail(EXIT_USAGE, "%s: too long", to);
+		x = client_fail(EXIT_USAGE, "cannot restore into %s: the path is too long", to);
 	else
 		x = take_entry(o);
 	while (o->depth) {
 		enum exits e = walk_step(o);
 
 		first = first ? first : e;
+		o->failed += e != EXIT_DONE;
 	}
-	if (!x && !first)
-		(void)printf("restored %s into %s\n", path, to);
+	o->failed += x != EXIT_DONE;
+	progress_end(&o->bar);
+	report_outside(o, path, to);
 	x = x ? x : first && o->restored > 1 ? EXIT_PARTLY : first;
 	free(o->levels);
 	free(o);
@@ -344,25 +386,51 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 
 /* ---- restore ---- */
 
-static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at,
-			      bool json)
+/* Send the request, and draw the figures that the daemon reports meanwhile (prog/meter.h). */
+static enum exits ask_restore(struct ctl *c, json_t *take_parameters, struct progress *bar,
+			      json_t **ret)
 {
+	struct ctl stream = {.fd = -1, .passed = -1};
+	json_t *figures;
+
+	if (!bar->visible)
+		return ask(c, "restore", take_parameters, ret);
+	const enum exits x = stream_start(c, "restore", take_parameters, &stream.fd);
+
+	if (x)
+		return x;
+	while (!ctl_receive(&stream, -1, &figures)) {
+		bar->files = (uint64_t)number(figures, "files");
+		bar->total_files = (uint64_t)number(figures, "total_files");
+		bar->bytes = (uint64_t)number(figures, "bytes");
+		bar->total_bytes = (uint64_t)number(figures, "total_bytes");
+		json_decref(figures);
+		progress_draw(bar);
+	}
+	ctl_close(&stream);
+	progress_end(bar);
+	return stream_finish(c, ret);
+}
+
+static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at)
+{
+	struct progress bar = progress_start("Restoring");
 	json_t *p = client_path(json_object(), "path", path), *answer;
 
 	if (at)
 		(void)json_object_set_new(p, "at", json_integer(at));
 	if (to)
 		(void)client_path(p, "to", to);
-	enum exits x = ask(c, "restore", p, &answer);
+	enum exits x = ask_restore(c, p, &bar, &answer);
 
 	if (x)
 		return x;
 	bool outside = json_is_true(json_object_get(answer, "outside"));
 
 	if (outside)
-		x = restore_outside(c, path, to, at);
-	else if (json)
-		show_json(answer);
+		x = restore_outside(c, path, to, at, &bar);
+	else if (output_is_json())
+		output_document(answer);
 	else
 		show_restored(path, answer);
 	json_decref(answer);
@@ -377,17 +445,17 @@ static char *directory(const char *to, enum exits *x)
 
 	*x = EXIT_NO_SUCH;
 	if (!dir) {
-		(void)client_fail(*x, "%s: %s", to, strerror(errno));
+		(void)client_fail(*x, "cannot restore into %s: %s", to, strerror(errno));
 		return NULL;
 	}
 	if (stat(dir, &st) == 0 && S_ISDIR(st.st_mode) && strlen(dir) < PATHS_ENTRY_MAX)
 		return dir;
-	*x = client_fail(EXIT_USAGE, "%s is no directory", to);
+	*x = client_fail(EXIT_USAGE, "cannot restore into %s: it is not a directory", to);
 	free(dir);
 	return NULL;
 }
 
-enum exits undo_restore(const char *path, const char *at, const char *to, bool json)
+enum exits undo_restore(const char *path, const char *at, const char *to)
 {
 	char *dir = NULL;
 	int64_t ms = 0;
@@ -396,15 +464,15 @@ enum exits undo_restore(const char *path, const char *at, const char *to, bool j
 
 	if (at && !when_parse(at, clock_wall_ms(), &ms))
 		return client_fail(EXIT_USAGE,
-				   "\"%s\" is not a time: 2h, 3d, \"2026-11-25 14:03\" or "
-				   "2026-11-25T14:03:55.120, say",
+				   "\"%s\" is not a time. Examples: 2h, yesterday, 14:03, "
+				   "\"2026-11-25 14:03\"",
 				   at);
 	if (to && !(dir = directory(to, &x)))
 		return x;
 	char *from = connect_at(path, &c, &x);
 
 	if (from) {
-		x = run_restore(&c, from, dir, ms ? CLOCK_OF(ms) : 0, json);
+		x = run_restore(&c, from, dir, ms ? CLOCK_OF(ms) : 0);
 		ctl_close(&c);
 	}
 	free(from);

@@ -4,10 +4,9 @@
 #define UNDO_H
 
 #include "prog/exits.h"
-#include <stdbool.h>
 
-enum exits undo_versions(const char *path, bool json);
+enum exits undo_versions(const char *path);
 /* at, to: NULL if not given. */
-enum exits undo_restore(const char *path, const char *at, const char *to, bool json);
+enum exits undo_restore(const char *path, const char *at, const char *to);
 
 #endif

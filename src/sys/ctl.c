@@ -170,7 +170,7 @@ enum err ctl_receive(struct ctl *c, int timeout_ms, json_t **ret)
 	return ERR_OK;
 }
 
-enum err ctl_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass, json_t **ret)
+enum err ctl_request(struct ctl *c, const char *method, json_t *take_parameters, int pass)
 {
 	json_t *m = json_pack("{s:s, s:o}", "method", method, "parameters",
 			      take_parameters ? take_parameters : json_object());
@@ -180,6 +180,13 @@ enum err ctl_ask(struct ctl *c, const char *method, json_t *take_parameters, int
 	enum err e = ctl_send(c, m, pass);
 
 	json_decref(m);
+	return e;
+}
+
+enum err ctl_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass, json_t **ret)
+{
+	const enum err e = ctl_request(c, method, take_parameters, pass);
+
 	return e ? e : ctl_receive(c, -1, ret);
 }
 
@@ -246,7 +253,7 @@ static void *client_thread(void *arg)
 		}
 	}
 	if (e != ERR_CLOSED)
-		report(REPORT_WARN, "a control client is cut off: %s", err_text(e));
+		report(REPORT_WARN, "closed a connection to the control socket: %s", err_text(e));
 	(void)pthread_mutex_lock(&s->mutex);
 	s->clients[k->slot] = -1;
 	ctl_close(&k->c); /* under the mutex: ctl_stop() must not shut down a number used again */
@@ -322,7 +329,7 @@ static enum err server_bind(struct ctl_server *s)
 	if (s->fd < 0 || bind(s->fd, (struct sockaddr *)&a, sizeof(a)) < 0 ||
 	    chmod(s->path, 0600) < 0 || listen(s->fd, CTL_CLIENTS_MAX) < 0)
 		return report_sys("listen on", s->path);
-	return pipe2(s->stop, O_CLOEXEC) < 0 ? report_sys("make a pipe for", s->path) : ERR_OK;
+	return pipe2(s->stop, O_CLOEXEC) < 0 ? report_sys("create a pipe for", s->path) : ERR_OK;
 }
 
 static void server_free(struct ctl_server *s)

@@ -31,6 +31,8 @@ enum err ctl_send(struct ctl *c, const json_t *message, int pass) MUST_USE;
 /* The next message; the caller owns *ret.  ERR_CLOSED at the end, ERR_TIMEDOUT (timeout_ms; -1:
  * none), ERR_MALFORMED. */
 enum err ctl_receive(struct ctl *c, int timeout_ms, json_t **ret) MUST_USE;
+/* Send a request.  ctl_receive() returns its answer. */
+enum err ctl_request(struct ctl *c, const char *method, json_t *take_parameters, int pass) MUST_USE;
 /* Send a request and wait for its answer. */
 enum err ctl_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass,
 		 json_t **ret) MUST_USE;

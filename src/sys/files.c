@@ -83,8 +83,9 @@ static enum err make_file(int dirfd, const char *name)
 
 static enum err make_dir(int dirfd, const char *name)
 {
-	return mkdirat(dirfd, name, 0700) < 0 && errno != EEXIST ? report_sys("create folder", name)
-								 : ERR_OK;
+	return mkdirat(dirfd, name, 0700) < 0 && errno != EEXIST
+		       ? report_sys("create the directory", name)
+		       : ERR_OK;
 }
 
 /* The folder that holds the store, to make the new name in it durable.  A confined daemon may not
@@ -93,18 +94,19 @@ static enum err sync_parent(int dirfd, const char *store)
 {
 	auto_fd fd = openat(dirfd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	return (fd < 0 ? syncfs(dirfd) : fsync(fd)) < 0 ? report_sys("sync the folder of", store)
-							: ERR_OK;
+	return (fd < 0 ? syncfs(dirfd) : fsync(fd)) < 0
+		       ? report_sys("flush the parent directory of", store)
+		       : ERR_OK;
 }
 
 /* local.db comes last: a store without one was never finished, and is finished by the next try. */
 enum err files_create(const char *store, const struct local_db *l)
 {
 	if (mkdir(store, 0700) < 0 && errno != EEXIST)
-		return report_sys("create folder", store);
+		return report_sys("create the directory", store);
 	auto_fd dirfd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (dirfd < 0)
-		return report_sys("open folder", store);
+		return report_sys("open the directory", store);
 	if (faccessat(dirfd, "local.db", F_OK, 0) == 0)
 		return fail(ERR_EXIST);
 	enum err e = make_dir(dirfd, "data");
@@ -165,12 +167,12 @@ static enum err take_lock(struct files *f)
 
 	f->lock_fd = openat(f->dirfd, "lock", flags | O_CLOEXEC, 0600);
 	if (f->lock_fd < 0)
-		return report_sys("open", "lock");
+		return report_sys("open the lock file of the store", NULL);
 	if (fcntl(f->lock_fd, F_OFD_SETLK, &all) == 0)
 		return ERR_OK;
 	if (errno == EAGAIN || errno == EACCES)
 		return fail(ERR_BUSY);
-	return report_sys("lock", "lock");
+	return report_sys("lock the store", NULL);
 }
 
 /* A folder of the store, opened; one that is missing was lost. */
@@ -179,7 +181,7 @@ static enum err open_dir(int dirfd, const char *name, int *ret)
 	*ret = openat(dirfd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (*ret >= 0)
 		return ERR_OK;
-	enum err e = report_sys("open folder", name);
+	enum err e = report_sys("open the directory", name);
 	return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
 }
 
@@ -268,7 +270,7 @@ enum err files_set_local(struct files *f, const struct local_db *l)
 		f->local = *l;
 	(void)pthread_mutex_unlock(&f->local_lock);
 	if (e)
-		report(REPORT_ERROR, "local.db: cannot replace: %s", err_text(e));
+		report(REPORT_ERROR, "cannot replace local.db in the store: %s", err_text(e));
 	return e;
 }
 
@@ -398,9 +400,10 @@ enum err files_pack_walk(struct files *f, uint64_t from,
 	return packs_walk(f->packs, from, show, arg, end);
 }
 
-enum err files_pack_verify(struct files *f, uint64_t *sound, uint64_t *damaged)
+enum err files_pack_verify(struct files *f, const struct pack_watch *watch, uint64_t *sound,
+			   uint64_t *damaged)
 {
-	return packs_verify(f->packs, sound, damaged);
+	return packs_verify(f->packs, watch, sound, damaged);
 }
 
 enum err files_space(struct files *f, struct files_space *ret)
@@ -408,7 +411,7 @@ enum err files_space(struct files *f, struct files_space *ret)
 	struct statvfs sv;
 
 	if (fstatvfs(f->dirfd, &sv) < 0)
-		return report_sys("statvfs", "store");
+		return report_sys("read the free space of the store", NULL);
 	*ret = (struct files_space){
 		.block = sv.f_frsize,
 		.blocks = sv.f_blocks,

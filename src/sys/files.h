@@ -119,7 +119,8 @@ enum err files_pack_free(struct files *f, struct pack_piece *at, size_t count,
 			 uint64_t walked) MUST_USE;
 /* Read all pieces and see whether each has the bytes that its name stands for: so many have, and so
  * many bytes are none of them. */
-enum err files_pack_verify(struct files *f, uint64_t *sound, uint64_t *damaged) MUST_USE;
+enum err files_pack_verify(struct files *f, const struct pack_watch *watch, uint64_t *sound,
+			   uint64_t *damaged) MUST_USE;
 
 struct files_space {
 	uint64_t block, blocks, free, avail; /* statvfs of the store */

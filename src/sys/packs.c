@@ -19,6 +19,7 @@
  * I2  the last pack is used bytes long
  */
 #include "sys/packs.h"
+#include "base/format.h"
 #include "sys/fdcache.h"
 #include "sys/fdio.h"
 #include "sys/report.h"
@@ -60,7 +61,7 @@ static enum err adopt(struct packs *p)
 		auto_fd fd = -1;
 		fdio_number(name, no[k]);
 		fd = openat(p->dirfd, name, O_RDONLY | O_CLOEXEC);
-		e = fd < 0 || fstat(fd, &st) < 0 ? report_sys("open pack", name) : ERR_OK;
+		e = fd < 0 || fstat(fd, &st) < 0 ? report_sys("open pack file", name) : ERR_OK;
 		p->used = (uint64_t)st.st_size;
 		p->bytes += MIN(p->used, (uint64_t)st.st_blocks * 512);
 		p->no = no[k];
@@ -70,7 +71,7 @@ static enum err adopt(struct packs *p)
 		return e;
 	fdio_number(name, p->no);
 	p->fd = openat(p->dirfd, name, (p->look ? O_RDONLY : O_RDWR) | O_CLOEXEC);
-	return p->fd < 0 ? report_sys("open pack", name) : ERR_OK;
+	return p->fd < 0 ? report_sys("open pack file", name) : ERR_OK;
 }
 
 enum err packs_open(int dirfd, uint32_t pack_bytes, bool look, atomic_bool *broken,
@@ -122,7 +123,7 @@ static enum err roll(struct packs *p)
 	if (p->no == UINT32_MAX)
 		return fail(ERR_FULL);
 	if (p->fd >= 0 && p->dirty) {
-		enum err e = fdio_sync(p->fd, "pack", p->broken);
+		enum err e = fdio_sync(p->fd, "pack file", p->broken);
 		if (e)
 			return e;
 		p->dirty = false;
@@ -145,7 +146,7 @@ static enum err cut_at(struct packs *p, uint64_t end)
 {
 	if (!p->look && ftruncate(p->fd, (off_t)end) < 0) {
 		atomic_store(p->broken, true);
-		return report_sys("cut the last pack", "packs");
+		return report_sys("truncate the last pack file", NULL);
 	}
 	p->bytes -= MIN(p->bytes, p->used - MIN(p->used, end));
 	p->used = end;
@@ -168,7 +169,9 @@ static enum err append(struct packs *p, const uint8_t *head, struct bytes sealed
 	}
 	if (e) {
 		atomic_store(p->broken, true);
-		report(REPORT_ERROR, "pack: cannot write: %s; the store is read-only from now on",
+		report(REPORT_ERROR,
+		       "cannot write to a pack file: %s. The store is now read-only. Check the "
+		       "disk, then run: peerfs daemon restart",
 		       err_text(e));
 		return fail(ERR_IO);
 	}
@@ -228,7 +231,7 @@ enum err packs_sync(struct packs *p)
 	/* A descriptor of our own: the pack may be left and closed while we sync it. */
 	auto_fd fd = file ? fcntl(p->fd, F_DUPFD_CLOEXEC, 0) : -1;
 	if (file && fd < 0)
-		e = report_sys("sync", "pack");
+		e = report_sys("flush a pack file", NULL);
 	else
 		p->dir_dirty = p->dirty = false;
 	(void)pthread_mutex_unlock(&p->lock);
@@ -237,7 +240,7 @@ enum err packs_sync(struct packs *p)
 	if (!e && dir)
 		e = fdio_sync_dir(p->dirfd, "packs", p->broken);
 	if (!e && file)
-		e = fdio_sync(fd, "pack", p->broken);
+		e = fdio_sync(fd, "pack file", p->broken);
 	(void)pthread_mutex_unlock(&p->sync_lock);
 	return e;
 }
@@ -309,10 +312,10 @@ static enum err free_in(struct packs *p, struct pack_piece *at, size_t count, ui
 	fdio_number(name, (uint32_t)(at->addr >> 32));
 	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
 	if (fd < 0)
-		return errno == ENOENT ? ERR_OK : report_sys("open pack", name);
+		return errno == ENOENT ? ERR_OK : report_sys("open pack file", name);
 	enum err e = mark_voids(fd, at, count, walked);
 	if (!e)
-		e = fdio_sync(fd, "pack", p->broken);
+		e = fdio_sync(fd, "pack file", p->broken);
 	for (size_t k = 0; k < count && !e; k++) {
 		const uint64_t off = at[k].addr & UINT32_MAX;
 		const uint64_t from = (off + BLOCK - 1) / BLOCK * BLOCK,
@@ -321,7 +324,7 @@ static enum err free_in(struct packs *p, struct pack_piece *at, size_t count, ui
 			continue;
 		if (fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
 			      (off_t)(to - from)) < 0)
-			return report_sys("punch a hole into pack", name);
+			return report_sys("free space in pack file", name);
 		(void)pthread_mutex_lock(&p->lock);
 		p->bytes -= MIN(p->bytes, to - from);
 		(void)pthread_mutex_unlock(&p->lock);
@@ -433,14 +436,16 @@ static enum err skip_bad(struct packs *p, struct walk *w, uint32_t no, uint64_t 
 		return e;
 	if (*next < w->size || !w->last) {
 		w->damaged += *next - bad;
-		report(REPORT_ERROR, "pack %08x: damaged from offset %llu to %llu", no,
-		       (unsigned long long)bad, (unsigned long long)*next);
+		report(REPORT_ERROR,
+		       "pack file %08x is damaged from offset %llu to %llu. To repair it from "
+		       "other devices, run: peerfs scrub",
+		       no, (unsigned long long)bad, (unsigned long long)*next);
 		return ERR_OK;
 	}
 	(void)pthread_mutex_lock(&p->lock);
 	if (p->no == no && p->used == w->size) {
-		report(REPORT_WARN, "pack %08x: torn, the last %llu bytes are %s", no,
-		       (unsigned long long)(w->size - bad), p->look ? "left out" : "cut off");
+		report(REPORT_WARN, "pack file %08x ends with an interrupted write: %s the last %s",
+		       no, p->look ? "ignored" : "discarded", format_bytes(w->size - bad).text);
 		e = cut_at(p, bad);
 	}
 	(void)pthread_mutex_unlock(&p->lock);
@@ -524,18 +529,27 @@ enum err packs_walk(struct packs *p, uint64_t from,
 	return walk_all(p, from, &v, end);
 }
 
+struct counting {
+	uint64_t *count;
+	const struct pack_watch *watch;
+};
+
 static enum err count_piece(void *arg, uint64_t addr, const struct pack_head *h)
 {
-	uint64_t *count = arg;
+	const struct counting *c = arg;
 
-	(void)addr, (void)h;
-	++*count;
+	(void)addr;
+	++*c->count;
+	if (c->watch)
+		c->watch->on_piece(c->watch->arg, PACK_HEAD + (uint64_t)h->len);
 	return ERR_OK;
 }
 
-enum err packs_verify(struct packs *p, uint64_t *sound, uint64_t *damaged)
+enum err packs_verify(struct packs *p, const struct pack_watch *watch, uint64_t *sound,
+		      uint64_t *damaged)
 {
-	struct visit v = {.show = count_piece, .arg = sound, .verify = true};
+	struct counting counting = {sound, watch};
+	struct visit v = {.show = count_piece, .arg = &counting, .verify = true};
 	uint64_t end;
 
 	*sound = 0;

@@ -23,7 +23,13 @@ enum err packs_sync(struct packs *p) MUST_USE;
 enum err packs_walk(struct packs *p, uint64_t from,
 		    enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
 		    void *arg, uint64_t *end) MUST_USE;
-enum err packs_verify(struct packs *p, uint64_t *sound, uint64_t *damaged) MUST_USE;
+struct pack_watch { /* on_piece() receives the stored size of each good piece */
+	void (*on_piece)(void *arg, uint64_t bytes);
+	void *arg;
+};
+/* watch may be NULL. */
+enum err packs_verify(struct packs *p, const struct pack_watch *watch, uint64_t *sound,
+		      uint64_t *damaged) MUST_USE;
 struct pack_piece {
 	uint64_t addr;
 	uint32_t len;

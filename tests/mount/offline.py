@@ -80,7 +80,7 @@ def plain_files(make):
     a.unmount()
     out = os.path.join(a.home, "out")
     before = state(store(a))
-    assert f"wrote {len(shown)} entries" in a.run("export", "docs", out)
+    assert f"exported {len(shown)} entries" in a.run("export", "docs", out)
     a.run("fsck", "docs")
     assert state(store(a)) == before
     assert tree(out) == shown
@@ -108,7 +108,7 @@ def no_powers(make):
     stopped(a)
     out = a.home + "/out"
     a.run("export", "docs", out, code=3)
-    assert "/null: left out" in a.error and os.listdir(out) == ["f"]
+    assert "skipped /null: " in a.error and os.listdir(out) == ["f"]
     assert stat.S_IMODE(os.stat(out + "/f").st_mode) == 0o755 and not os.listxattr(out + "/f")
 
 
@@ -121,8 +121,9 @@ def beyond_all_paths(make):
         os.chdir("d" * 250)
     os.chdir("/")
     stopped(a)
-    assert "all is well" not in a.run("fsck", "docs", code=3)
-    assert "1 were left out" in a.run("export", "docs", a.home + "/out", code=3)
+    assert "no problems found" not in a.run("fsck", "docs", code=3)
+    a.run("export", "docs", a.home + "/out", code=3)
+    assert "incomplete: 1 entry was skipped" in a.error
 
 
 def holes_take_no_time(make):
@@ -132,7 +133,7 @@ def holes_take_no_time(make):
         f.truncate(1 << 62)
         os.pwrite(f.fileno(), b"middle", 1 << 61)
     stopped(a)
-    assert "1 files are whole" in a.run("fsck", "docs")
+    assert "files: 1 complete" in a.run("fsck", "docs")
 
 
 def damage_is_named(make):
@@ -145,15 +146,15 @@ def damage_is_named(make):
     write(a.path("broken"), os.urandom(200_000))
     sealed(a)
     stopped(a)
-    assert "all is well" in a.run("fsck", "docs")
+    assert "no problems found" in a.run("fsck", "docs")
     sound = read(glob.glob(packs)[0])
     for at in len(sound) - 1, size + 20_000:  # in the last piece it is no torn tail
         write(glob.glob(packs)[0], sound[:at] + bytes([sound[at] ^ 1]) + sound[at + 1:])
         out = a.run("fsck", "docs", code=1)
-        assert "bytes are damaged" in out and "/broken" in a.error, out + a.error
+        assert "intact; damaged: " in out and "/broken" in a.error, out + a.error
         assert "/whole" not in a.error, a.error
     a.run("export", "docs", a.home + "/out", code=3)
-    assert os.listdir(a.home + "/out") == ["whole"] and "/broken: left out" in a.error
+    assert os.listdir(a.home + "/out") == ["whole"] and "skipped /broken: " in a.error
 
 
 def rot_before_the_seal(make):
@@ -200,7 +201,7 @@ def rot_before_the_seal(make):
     assert sorted(same(a, b)) == ["rewritten", "sound"]
     assert read(b.path("rewritten")) == first + parts["rewritten"]
     stopped(a)
-    assert "all is well" in a.run("fsck", "docs")
+    assert "no problems found" in a.run("fsck", "docs")
 
 
 def a_lost_segment(make):
@@ -236,7 +237,7 @@ def sealed_in_parts(make):
     sealed(a)
     assert read(a.path("large")) == data and packed() < size * 4 // 3
     stopped(a)
-    assert "all is well" in a.run("fsck", "docs")
+    assert "no problems found" in a.run("fsck", "docs")
     with open(store(a) + "/journal", "rb") as journal:
         while head := journal.read(12):
             assert len(journal.read(int.from_bytes(head[:4], "little"))) < 200_000
@@ -265,12 +266,12 @@ def journal_and_index(make):
     a.start()
     os.unlink(a.path("link"))
     stopped(a)
-    assert "shows the same tree" in a.run("fsck", "docs")
+    assert "index: matches the journal" in a.run("fsck", "docs")
     index = store(a) + "/index"
     shutil.rmtree(index)
     a.run("fsck", "docs")  # there is none: the next start makes it
-    assert "made anew" in a.run("fsck", "docs", "--rebuild")
-    assert "shows the same tree" in a.run("fsck", "docs") and os.path.exists(index + "/data.mdb")
+    assert "index: rebuilt" in a.run("fsck", "docs", "--rebuild")
+    assert "index: matches the journal" in a.run("fsck", "docs") and os.path.exists(index + "/data.mdb")
     a.start()
     del shown["link"]
     assert tree(a.dir) == shown
@@ -298,8 +299,8 @@ def an_index_that_lies(make):
         shutil.copytree(store(a) + "/index", other)
     shutil.copytree(other, store(a) + "/index", dirs_exist_ok=True)
     a.run("fsck", "docs", code=1)
-    assert "does not show what the journal says" in a.error
-    assert "shows the same tree" in a.run("fsck", "docs", "--rebuild")
+    assert "does not match the journal" in a.error
+    assert "index: matches the journal" in a.run("fsck", "docs", "--rebuild")
     a.start()
     assert os.listdir(a.dir) == [name]
 
@@ -316,8 +317,8 @@ def rotten_pages(make):
         data[at + 16:at + 20] = b"\xf0\xff" * 2  # where in the page its first two rows stand
     write(index, data)
     said = a.run("fsck", "docs", code=None)
-    assert "fsck --rebuild" in a.error or "cannot be used" in said, (a.code, a.error)
-    assert "journal: sound" in said and read(index) == data
+    assert "fsck --rebuild" in a.error or "missing or unusable" in said, (a.code, a.error)
+    assert "journal: intact" in said and read(index) == data
     a.environ["ASAN_OPTIONS"] = a.environ.get("ASAN_OPTIONS", "") + ":handle_sigbus=0"
     a.run("daemon", "start", code=None)
     a.start()
@@ -350,7 +351,7 @@ def elsewhere(make):
     eventually(lambda: same_names() and b.settled() and a.settled(), what="the names")
     stopped(b)
     out = b.run("fsck", "docs")
-    assert "1 are on other devices" in out, out
+    assert ", 1 partly or only on other devices" in out, out
     b.run("export", "docs", b.home + "/out", code=3)
     assert os.listdir(b.home + "/out") == ["here"] and "not on this device" in b.error
     b.start()

@@ -196,7 +196,7 @@ def threat_09_codes(make):
         expect(terminal, r"no word[\s\S]*Code: ")
         os.write(terminal, f"{number}-{first[:3]}\t{second[:3]}\t\n".encode())
         assert agree(inviter, joiner, b"\n") == (9, 9)
-        expect(terminal, "said no")
+        expect(terminal, "was declined")
     assert a.status()["members"] == 1 and not os.path.exists(b.dir) and not b.json("status")["folders"]
 
 
