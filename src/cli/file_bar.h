@@ -4,7 +4,7 @@
 #define FILE_BAR_H
 
 #include "cli/progress.h"
-#include "prog/tour.h"
+#include "sys/tour.h"
 
 /* Start the bar.  The files are counted only if it is visible.  Errors are those of tour(). */
 enum err file_bar_start(struct host *h, const char *label, struct progress *ret) MUST_USE;

@@ -3,8 +3,8 @@
 #include "prog/backlog.h"
 #include "prog/folders_impl.h"
 #include "prog/tell.h"
-#include "prog/tour.h"
 #include "sys/clock.h"
+#include "sys/tour.h"
 #include <stdlib.h>
 
 enum goal { GOAL_FETCHED, GOAL_PULLED, GOAL_PUSHED, GOAL_COPIES, GOAL_COUNT };
