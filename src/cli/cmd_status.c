@@ -99,8 +99,7 @@ static enum exits run_devices(const struct call *call)
 
 static enum exits run_why(const struct call *call)
 {
-	const struct nearby request = {
-		.paths = call->args, .count = call->count, .json = output_is_json()};
+	const struct nearby request = {.paths = call->args, .count = call->count};
 
 	return nearby_each(call->command->name, &request);
 }

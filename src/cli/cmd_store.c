@@ -1,38 +1,25 @@
 // SPDX-License-Identifier: MIT
 /* cmd_store.c - the commands that verify, export and move a folder's store */
 #include "cli/families.h"
-#include "cli/locate.h"
-#include "cli/output.h"
 #include "cli/store_move.h"
 #include "prog/nearby.h"
 #include "prog/offline.h"
 
-/* Return the name of the folder that arg means, or arg itself, which may be the path of a store. */
-static const char *folder_or_store(const char *arg, struct located *folder)
-{
-	return locate_folder(arg, folder) ? folder->name : arg;
-}
-
 static enum exits run_scrub(const struct call *call)
 {
-	const struct nearby request = {
-		.paths = call->args, .count = call->count, .json = output_is_json()};
+	const struct nearby request = {.paths = call->args, .count = call->count};
 
 	return nearby_scrub(&request);
 }
 
 static enum exits run_fsck(const struct call *call)
 {
-	struct located folder;
-
-	return offline_fsck(folder_or_store(call->args[0], &folder), command_flag(call, "rebuild"));
+	return offline_fsck(call->args[0], command_flag(call, "rebuild"));
 }
 
 static enum exits run_export(const struct call *call)
 {
-	struct located folder;
-
-	return offline_export(folder_or_store(call->args[0], &folder), call->args[1]);
+	return offline_export(call->args[0], call->args[1]);
 }
 
 static enum exits run_move(const struct call *call)

@@ -127,7 +127,8 @@ void show_resolved(const json_t *answer)
 	json_array_foreach(json_object_get(answer, "failed"), listed, failure)
 	{
 		output_say("not resolved: %s: %s", output_quote(field_text(failure, "path")),
-			   field_text(failure, "why"));
+			   field_text(failure,
+				      json_object_get(failure, "message") ? "message" : "why"));
 	}
 	if (unresolved > listed)
 		output_say("%s not resolved. Run: peerfs conflicts",

@@ -9,6 +9,7 @@
 #include "prog/regain.h"
 #include "base/format.h"
 #include "codec/manifest.h"
+#include "prog/meter.h"
 #include "prog/tell.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
@@ -39,6 +40,7 @@ struct job {
 	enum err why;
 	struct level *levels;
 	uint32_t depth;
+	struct meter meter;
 };
 struct thing { /* one entry on its way back */
 	struct inode_id from; /* whose attributes it has */
@@ -186,8 +188,10 @@ static enum err put(struct host *h, const struct place *at, const struct thing *
 	return e == ERR_AGAIN ? fail(ERR_BUSY) : e;
 }
 
-static void count(struct job *j, struct bytes name, enum err e, bool same)
+static void count(struct job *j, const struct thing *t, struct bytes name, enum err e, bool same)
 {
+	if (t->what.type == TYPE_FILE)
+		meter_add_file(&j->meter, t->what.content);
 	j->restored += !e && !same;
 	j->unchanged += !e && same;
 	j->failed += e != ERR_OK;
@@ -240,7 +244,7 @@ static enum err walk_step(struct job *j)
 	const struct place at = {l->dir, {l->after, l->after_len}};
 
 	e = put(h, &at, &t, &made, &same);
-	count(j, at.name, e, same);
+	count(j, &t, at.name, e, same);
 	thing_fini(&t);
 	if (!e && x.type == TYPE_DIR && j->depth < DEPTH_MAX) {
 		struct level *down = &j->levels[j->depth++];
@@ -415,7 +419,7 @@ static enum err restore(struct job *j, const struct recall_choice *c, const stru
 	} else if (!e) {
 		e = put(h, at, &t, &made, &same);
 	}
-	count(j, at->name, e, same);
+	count(j, &t, at->name, e, same);
 	thing_fini(&t);
 	return e || c->entry.type != TYPE_DIR ? e : restore_tree(j, &c->entry, made, !same);
 }
@@ -444,6 +448,7 @@ enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t *
 	struct folder *there = a->to ? tell_folder_at(d, a->to, &to_rest, say) : NULL;
 	bool outside = a->to && there != c.folder;
 
+	j.meter = meter_start(a->progress_fd, &c, j.at);
 	at.name = last_part(c.rest);
 	if (outside)
 		*ret = json_pack("{s:b}", "outside", 1);

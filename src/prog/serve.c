@@ -6,6 +6,7 @@
  * checked here; what is behind trusts it.
  */
 #include "prog/serve.h"
+#include "prog/backlog.h"
 #include "prog/contend.h"
 #include "prog/decide.h"
 #include "prog/depart.h"
@@ -157,8 +158,8 @@ static enum exits on_past_read(struct asked *a)
 
 static enum exits on_restore(struct asked *a)
 {
-	const struct regain_ask r = {path_in(a, "path", 0), path_in(a, "to", 1),
-				     moment_in(a, "at")};
+	const struct regain_ask r = {path_in(a, "path", 0), path_in(a, "to", 1), moment_in(a, "at"),
+				     a->fd};
 
 	enum exits x = r.path ? regain_restore(a->d, &r, &a->result, &a->say) : lacking(a, "path");
 
@@ -209,6 +210,15 @@ static enum exits on_wait(struct asked *a)
 	const struct resident_wait w = {path_in(a, "path", 0), text_in(a, "what"), (uint8_t)copies};
 
 	return w.what ? resident_wait(a->d, &w, &a->result, &a->say) : lacking(a, "what");
+}
+
+static enum exits on_progress(struct asked *a)
+{
+	const json_int_t copies = json_integer_value(json_object_get(a->parameters, "copies"));
+	const struct resident_wait w = {path_in(a, "path", 0), text_in(a, "what"), (uint8_t)copies};
+	const bool count = json_is_true(json_object_get(a->parameters, "count"));
+
+	return backlog_measure(a->d, &w, count, &a->result, &a->say);
 }
 
 static enum exits on_scrub(struct asked *a)
@@ -500,7 +510,7 @@ static const struct {
 	{"uninvite", on_uninvite},   {"sheet", on_sheet},       {"leave", on_leave},
 	{"hold", on_hold},           {"survey", on_survey},     {"why", on_why},
 	{"wait", on_wait},           {"scrub", on_scrub},       {"reload", on_reload},
-	{"yield", on_yield},         {"renew", on_renew},
+	{"yield", on_yield},         {"renew", on_renew},       {"progress", on_progress},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)

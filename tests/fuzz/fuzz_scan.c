@@ -73,7 +73,7 @@ static void walk(const char *store, bool doubt, bool more, struct seen ret[2])
 	ret[0].err = files_journal_walk(f, 0, frame, &ret[0], &cut);
 	assert(!ret[0].err || (ret[0].err == ERR_DAMAGED && !doubt));
 	OK(files_pack_walk(f, 0, piece, &ret[1], &end));
-	OK(files_pack_verify(f, &sound, &damaged));
+	OK(files_pack_verify(f, NULL, &sound, &damaged));
 	assert(sound <= ret[1].count + damaged);
 	hash_blake(BYTES_OF(bytes), &name);
 	if (more && !ret[0].err)

@@ -95,7 +95,7 @@ def rejected(make):
     for d in (a, b):  # without a daemon the store says the same: the rejected is not in the tree
         d.run("umount", d.dir)
         d.stop()
-        assert "all is well" in d.run("fsck", "docs")
+        assert "no problems found" in d.run("fsck", "docs")
         d.run("export", "docs", d.home + "/out", code=None)
         out = tree(d.home + "/out")
         assert {p: w for p, w in shown.items() if p in out} == out and len(out) > FILES

@@ -305,7 +305,7 @@ def damaged_tail(make):
     assert read(a.path("f")) == b"f" * 5000
     write(a.path("g"), b"g")
     with open(a.log, encoding="utf-8") as f:
-        assert "cut off" in f.read()
+        assert "the journal ends with an interrupted write" in f.read()
     eventually(lambda: read(b.path("g")) == b"g", what="g")
     same(a, b)
 

@@ -151,7 +151,7 @@ def leaving(make):
     eventually(lambda: os.stat(a.path("mine")).st_size == len(data), what="the name")
     a.run("leave", "docs", code=9)
     b.run("leave", "docs", code=13)
-    assert "1 files" in b.error and "mine" in b.error and read(b.path("mine")) == data
+    assert "1 file is on no other" in b.error and "mine" in b.error and read(b.path("mine")) == data
     with open(a.path("mine"), "rb") as f:
         f.read(1 << 20)
     b.run("leave", "docs", code=13)

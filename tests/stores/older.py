@@ -112,7 +112,7 @@ def lived_in(make):
             equal(told(device, want["versions"]), want, path)
             device.run("umount", device.dir)
             device.stop()
-        assert "all is well" in device.run("fsck", "docs")
+        assert "no problems found" in device.run("fsck", "docs")
 
 
 if __name__ == "__main__":

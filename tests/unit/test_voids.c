@@ -94,7 +94,7 @@ static void test_every_choice(void **state)
 		assert_true(packs_bytes(p) <= before - gone * (LEN - 8192));
 		p = reopen(p);
 		assert_int_equal(found(p, 0), ALL & ~which);
-		OK(packs_verify(p, &sound, &damaged));
+		OK(packs_verify(p, NULL, &sound, &damaged));
 		assert_int_equal(sound, PIECES - gone);
 		assert_int_equal(damaged, 0);
 		packs_close(p);
