@@ -200,6 +200,7 @@ static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 
 	if (!for_good)
 		return;
+	s->at[h->subject].admissions += h->m.kind == MEMBER_FOUND || h->m.kind == MEMBER_ADD;
 	h->counts = counts;
 	h->limits = counts && limits;
 	h->vouches = h->limits && vouches;

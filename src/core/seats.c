@@ -113,8 +113,6 @@ static void join(struct seats *s, const struct seats_act *a, uint32_t number)
 
 bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 {
-	if (a->m->kind == MEMBER_FOUND || a->m->kind == MEMBER_ADD)
-		s->at[a->subject].admissions++;
 	if (!seats_allowed(s, a))
 		return false;
 	switch (a->m->kind) {

@@ -18,7 +18,7 @@ struct seat { /* what is known of one device */
 	enum role left; /* it has retired by its own word: the role that it would have had else */
 	uint32_t named, addr; /* records that say so, or SEATS_NONE */
 	uint32_t renamed, renames; /* since its admission: the last rename record, and the count */
-	uint32_t admissions; /* records that admit it, including those that do not count */
+	uint32_t admissions; /* records that admit it, valid or not; core/roster counts them */
 };
 #define SEAT_EMPTY ((struct seat){.named = SEATS_NONE, .addr = SEATS_NONE, .renamed = SEATS_NONE})
 struct seats {
