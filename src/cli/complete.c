@@ -51,6 +51,7 @@ static void offer_subcommands(const char *typed, const char *word)
 
 struct typing {
 	const char *typed;
+	const struct conf_key_info *key; /* while the keys of folders are offered */
 };
 
 static bool offer_folder(void *arg, const struct located *folder)
@@ -59,6 +60,30 @@ static bool offer_folder(void *arg, const struct located *folder)
 
 	offer(t->typed, bytes_text(folder->name), "folder");
 	return false;
+}
+
+static bool offer_folder_key(void *arg, const struct located *folder)
+{
+	const struct typing *t = arg;
+	char key[CONF_TEXT];
+
+	(void)snprintf(key, sizeof(key), "folder.%s.%s", folder->name, t->key->name);
+	offer(t->typed, bytes_text(key), t->key->doc);
+	return false;
+}
+
+static void offer_key(void *arg, const struct conf_key_info *info)
+{
+	struct typing *t = arg;
+	char key[CONF_TEXT];
+
+	t->key = info;
+	if (strcmp(info->section, "folder") == 0) {
+		(void)locate_each(offer_folder_key, t);
+		return;
+	}
+	(void)snprintf(key, sizeof(key), "%s.%s", info->section, info->name);
+	offer(t->typed, bytes_text(key), info->doc);
 }
 
 static void offer_devices(const char *typed)
@@ -85,13 +110,15 @@ static bool is(struct bytes kind, const char *word)
 static void offer_alternative(const char *typed, struct bytes kind, const char *first_arg)
 {
 	if (is(kind, "FOLDER") || is(kind, "PATH"))
-		(void)locate_each(offer_folder, &(struct typing){typed});
+		(void)locate_each(offer_folder, &(struct typing){.typed = typed});
 	if (is(kind, "PATH") || is(kind, "FILE"))
 		(void)puts(":files");
 	else if (is(kind, "DIR") || (is(kind, "FOLDER") && strpbrk(typed, "/.~")))
 		(void)puts(":dirs");
 	else if (is(kind, "DEVICE"))
 		offer_devices(typed);
+	else if (is(kind, "KEY"))
+		conf_each_key(offer_key, &(struct typing){.typed = typed});
 	else if (is(kind, "COMMAND"))
 		offer_commands(typed);
 	else if (is(kind, "SUBCOMMAND") && first_arg)

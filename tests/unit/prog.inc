@@ -38,3 +38,10 @@ tests_unit_test_reader_SOURCES = tests/unit/test_reader.c tests/unit/scratch.h
 tests_unit_test_reader_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_reader_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_reader_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_output
+TESTS += tests/unit/test_output
+tests_unit_test_output_SOURCES = tests/unit/test_output.c src/cli/output.c src/cli/progress.c src/cli/suggest.c src/cli/terminal.c
+tests_unit_test_output_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_output_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_output_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
