@@ -42,7 +42,7 @@ static enum exits run_stop(const struct call *call)
 		x = client_let_go(&p);
 	if (x)
 		return x;
-	if (service_is_running(&p))
+	if (letgo_process(&p) || service_is_running(&p))
 		return service_stop(&p, SERVICE_DETACH);
 	unmounting_dead();
 	return client_fail(EXIT_NO_DAEMON, "the daemon is not running");

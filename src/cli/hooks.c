@@ -48,7 +48,8 @@ static void mount_ready(const struct paths *p, const json_t *folders)
 
 static enum exits on_disks(const struct paths *p)
 {
-	return late_disk_wait(p, mount_ready);
+	late_disk_wait(p, mount_ready);
+	return EXIT_DONE;
 }
 
 hook *hooks_find(const char *event)

@@ -14,7 +14,6 @@
 #include "sys/fdio.h"
 #include "sys/files.h"
 #include <fcntl.h>
-#include <libgen.h>
 #include <poll.h>
 #include <sys/file.h>
 #include <sys/syscall.h>
@@ -78,15 +77,14 @@ enum exits late_disk_open_stores(const struct paths *p)
 
 /* ---- waiting ---- */
 
-static bool has_parent(const char *dir)
+bool late_disk_is_absent(const char *disk)
 {
-	char copy[PATHS_MAX];
+	struct mountinfo mount;
 
-	(void)snprintf(copy, sizeof(copy), "%s", dir);
-	return access(dirname(copy), F_OK) == 0 || errno != ENOENT;
+	return disk[0] && strcmp(disk, "/") != 0 && !mountinfo_find(disk, &mount);
 }
 
-/* Add the folders that wait for a disk to the object waiting: name -> {"store"} or {"mount"}. */
+/* Add the folders that wait for a disk to the object waiting: name -> {"store"} or {"disk"}. */
 static void add_waiting(const struct paths *p, const json_t *status, json_t *waiting)
 {
 	json_t *folder;
@@ -102,11 +100,12 @@ static void add_waiting(const struct paths *p, const json_t *status, json_t *wai
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
 		const char *name = client_text(folder, "name");
-		const char *dir = client_text(folder, "last_mount");
+		const struct mount_state state = mount_state_load(p, name);
 
-		if (dir[0] && !client_text(folder, "mount")[0] &&
-		    mount_state_load(p, name).origin != MOUNT_UNWANTED && !has_parent(dir))
-			(void)json_object_set_new(waiting, name, json_pack("{s:s}", "mount", dir));
+		if (state.origin == MOUNT_WAITING && client_text(folder, "last_mount")[0] &&
+		    !client_text(folder, "mount")[0])
+			(void)json_object_set_new(waiting, name,
+						  json_pack("{s:s}", "disk", state.disk));
 	}
 }
 
@@ -132,7 +131,8 @@ static bool find_ready(json_t *waiting, json_t *ready)
 	{
 		const char *store = client_text(needs, "store");
 
-		if (store[0] ? files_are_in(store) : has_parent(client_text(needs, "mount")))
+		if (store[0] ? files_are_in(store)
+			     : !late_disk_is_absent(client_text(needs, "disk")))
 			(void)json_object_set(ready, name, needs);
 	}
 	return json_object_size(ready) > 0;
@@ -167,33 +167,37 @@ static int take_over(const struct paths *p)
 	return fd;
 }
 
-enum exits late_disk_wait(const struct paths *p,
-			  void (*mount)(const struct paths *p, const json_t *folders))
+/* Wait for one change and act on it.  Returns false if there is nothing left to wait for.  tried
+ * holds the folders of the previous attempt. */
+static bool wait_once(const struct paths *p, late_disk_mounter *mount, json_t *tried)
+{
+	json_t *status = client_status(p), *waiting = json_object(), *ready = json_object();
+
+	add_waiting(p, status, waiting);
+	/* If the last attempt changed nothing, its cause is in the log and another would not help.
+	 */
+	const bool goes_on = json_object_size(waiting) &&
+			     !(find_ready(waiting, ready) && json_equal(ready, tried));
+
+	if (goes_on) {
+		wait_for_change(status, waiting, ready);
+		(void)json_object_clear(tried);
+		(void)json_object_update(tried, ready);
+	}
+	if (goes_on && json_object_size(ready))
+		mount(p, ready);
+	json_decref(ready);
+	json_decref(waiting);
+	json_decref(status);
+	return goes_on;
+}
+
+void late_disk_wait(const struct paths *p, late_disk_mounter *mount)
 {
 	auto_fd lock = take_over(p);
-	json_t *waiting = json_object(), *ready = json_object();
-	bool failed = false;
+	json_t *tried = json_object();
 
-	for (json_t *status; !failed && (status = client_status(p)); json_decref(status)) {
-		(void)json_object_clear(waiting);
-		(void)json_object_clear(ready);
-		add_waiting(p, status, waiting);
-		if (!json_object_size(waiting)) {
-			json_decref(status);
-			break;
-		}
-		wait_for_change(status, waiting, ready);
-		if (!json_object_size(ready))
-			continue;
-		mount(p, ready);
-		json_t *after = client_status(p);
-
-		/* The cause is in the log, and trying again at once would not help. */
-		failed = has_store_appeared(status) &&
-			 json_equal(json_object_get(status, "pid"), json_object_get(after, "pid"));
-		json_decref(after);
-	}
-	json_decref(waiting);
-	json_decref(ready);
-	return failed ? EXIT_FAILED : EXIT_DONE;
+	while (wait_once(p, mount, tried))
+		continue;
+	json_decref(tried);
 }

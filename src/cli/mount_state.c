@@ -13,22 +13,25 @@
 
 static const char *const origins[] = {[MOUNT_REQUESTED] = "requested",
 				      [MOUNT_RESTORED] = "restored",
+				      [MOUNT_WAITING] = "waiting",
 				      [MOUNT_UNWANTED] = "unmounted"};
 
 struct mount_state mount_state_load(const struct paths *p, const char *name)
 {
 	struct mount_state state = {.origin = MOUNT_REQUESTED};
-	const char *origin, *options;
+	const char *origin, *options, *disk = "";
 	char path[2 * PATHS_MAX];
 
 	(void)snprintf(path, sizeof(path), "%s/mounts/%s", p->data, name);
 	json_t *record = json_load_file(path, 0, NULL);
 
-	if (json_unpack(record, "{s:s, s:s}", "state", &origin, "options", &options) == 0) {
+	if (json_unpack(record, "{s:s, s:s, s?s}", "state", &origin, "options", &options, "disk",
+			&disk) == 0) {
 		for (size_t i = 0; i < ARRAY_LEN(origins); i++)
 			if (strcmp(origin, origins[i]) == 0)
 				state.origin = (enum mount_origin)i;
 		(void)snprintf(state.options, sizeof(state.options), "%s", options);
+		(void)snprintf(state.disk, sizeof(state.disk), "%s", disk);
 	}
 	json_decref(record);
 	return state;
@@ -46,11 +49,12 @@ bool mount_state_save(const struct paths *p, const char *name, const struct moun
 {
 	const struct mount_state old = mount_state_load(p, name);
 
-	if (old.origin == state->origin && strcmp(old.options, state->options) == 0)
+	if (old.origin == state->origin && strcmp(old.options, state->options) == 0 &&
+	    strcmp(old.disk, state->disk) == 0)
 		return true;
 	auto_fd dir = open_directory(p);
-	json_t *record =
-		json_pack("{s:s, s:s}", "state", origins[state->origin], "options", state->options);
+	json_t *record = json_pack("{s:s, s:s, s:s}", "state", origins[state->origin], "options",
+				   state->options, "disk", state->disk);
 	char *text = json_dumps(record, 0);
 	const enum err e =
 		dir < 0 || !text ? ERR_IO : fdio_replace(dir, name, bytes_text(text), 0600);

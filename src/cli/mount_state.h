@@ -14,12 +14,14 @@
 enum mount_origin {
 	MOUNT_REQUESTED, /* mounted by name; also the state of a folder without a record */
 	MOUNT_RESTORED, /* mounted by a start of the daemon, so "mount NAME DIR" may move it */
+	MOUNT_WAITING, /* to be restored when the disk of its mount point appears */
 	MOUNT_UNWANTED, /* unmounted by the user */
 };
 
 struct mount_state {
 	enum mount_origin origin;
 	char options[512]; /* from mount(8), or "" */
+	char disk[PATHS_MAX]; /* where the file system of the mount point is mounted, or "" */
 };
 
 struct mount_state mount_state_load(const struct paths *p, const char *name);

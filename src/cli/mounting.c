@@ -148,12 +148,10 @@ static enum exits mount_folder(struct job *job, const json_t *folder, const stru
 	const bool same_options = !r->options || strcmp(r->options, old.options) == 0;
 	char text[POINT_TEXT];
 
-	if (mounted && same_place && (same_options || old.origin != MOUNT_RESTORED)) {
-		memcpy(job->state.options, old.options, sizeof(old.options));
+	if (mounted && same_place && same_options) {
+		job->state = old;
+		job->state.origin = MOUNT_REQUESTED;
 		(void)mount_state_save(job->paths, job->name, &job->state);
-		if (!same_options)
-			output_warn("\"%s\" is already mounted on %s and keeps its options",
-				    job->name, now);
 		if (!r->options)
 			output_say("\"%s\" is already mounted on %s", job->name, now);
 		return EXIT_DONE;
@@ -165,11 +163,12 @@ static enum exits mount_folder(struct job *job, const json_t *folder, const stru
 			output_say("mounted \"%s\" on %s", job->name, job->dir);
 		return x;
 	}
-	if (!r->options)
+	if (!r->options || same_place)
 		return client_fail(EXIT_FAILED,
-				   "cannot mount \"%s\": it is already mounted on %s. To move it, "
-				   "first run: peerfs umount %s",
-				   job->name, now, job->name);
+				   "cannot mount \"%s\": it is already mounted on %s%s. First run: "
+				   "peerfs umount %s",
+				   job->name, now, same_place ? " with other options" : "",
+				   job->name);
 	/* mount(8) expects a file system that is mounted twice to appear in both places. */
 	if (mount_again(now, job->dir, r->options, text, sizeof(text)))
 		return client_fail(EXIT_FAILED, "%s", text);
@@ -248,9 +247,19 @@ static enum exits restore_folder(struct job *job, const json_t *folder, bool qui
 		(void)snprintf(job->dir, sizeof(job->dir), "%s", client_text(folder, "mount"));
 		return EXIT_DONE;
 	}
-	enum exits x = client_absolute(client_text(folder, "last_mount"), job->dir);
+	const char *last = client_text(folder, "last_mount");
+	const bool waits = late_disk_is_absent(job->state.disk) && access(last, F_OK) < 0;
 
-	job->state.origin = MOUNT_RESTORED;
+	job->state.origin = waits ? MOUNT_WAITING : MOUNT_RESTORED;
+	(void)mount_state_save(job->paths, job->name, &job->state);
+	if (waits) {
+		output_warn("cannot mount \"%s\" yet: %s is on a disk that is not mounted. The "
+			    "folder comes up when the disk is mounted on %s.",
+			    job->name, last, job->state.disk);
+		return EXIT_FAILED;
+	}
+	enum exits x = client_absolute(last, job->dir);
+
 	if (!x)
 		x = attach(job, client_text(folder, "mount"));
 	if (x)

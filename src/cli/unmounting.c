@@ -8,7 +8,6 @@
 #include "front/mountinfo.h"
 #include "prog/point.h"
 #include "sys/fdio.h"
-#include <limits.h>
 
 static bool has_our_mount(const char *dir)
 {
@@ -30,20 +29,37 @@ static enum exits detach(const char *dir, bool lazy)
 
 /* ---- at the user's request ---- */
 
+/* Find the folder's mount, or else its mount point.  The daemon may be unable to answer, so it is
+ * asked only if the mount is not where the configuration says. */
+static bool find_mount(const struct paths *p, const struct located *folder, char ret[PATHS_MAX])
+{
+	struct ctl ctl;
+
+	(void)snprintf(ret, PATHS_MAX, "%s", folder->dir);
+	if (has_our_mount(ret))
+		return true;
+	if (ctl_connect(p->socket, &ctl))
+		return false;
+	json_t *answer = client_peek(&ctl, "folder", json_pack("{s:s}", "name", folder->name));
+	const bool found = has_our_mount(client_text(answer, "mount"));
+
+	if (found)
+		(void)snprintf(ret, PATHS_MAX, "%s", client_text(answer, "mount"));
+	json_decref(answer);
+	ctl_close(&ctl);
+	return found;
+}
+
 static enum exits unmount_folder(const struct paths *p, const struct located *folder, bool lazy)
 {
 	auto_fd lock = mount_state_lock(p);
 	struct mount_state state = mount_state_load(p, folder->name);
 	char dir[PATHS_MAX];
-
-	/* A configuration that was written by hand may reach the mount point through a link. */
-	if (!folder->dir[0] || has_our_mount(folder->dir) || access(folder->dir, F_OK) < 0 ||
-	    client_absolute(folder->dir, dir))
-		(void)snprintf(dir, sizeof(dir), "%s", folder->dir);
-	const bool mounted = has_our_mount(dir);
+	const bool mounted = find_mount(p, folder, dir);
 
 	if (!mounted && (!dir[0] || state.origin == MOUNT_UNWANTED))
 		return client_fail(EXIT_NO_SUCH, "\"%s\" is not mounted", folder->name);
+	(void)!chdir("/"); /* this process must not be what keeps the mount busy */
 	const enum exits x = mounted ? detach(dir, lazy) : EXIT_DONE;
 
 	if (x)

@@ -91,3 +91,28 @@ bool mountinfo_find(const char *dir, struct mountinfo *ret)
 	*ret = s.top;
 	return s.found;
 }
+
+struct container {
+	char *path;
+	size_t len; /* of the longest mount point that is a prefix of path */
+};
+
+static void match_prefix(void *arg, const struct mountinfo *l)
+{
+	struct container *c = arg;
+	const size_t len = strlen(l->on);
+
+	if (len > c->len && strncmp(c->path, l->on, len) == 0 &&
+	    (c->path[len] == '/' || !c->path[len]))
+		c->len = len;
+}
+
+void mountinfo_containing(const char *path, char *ret, size_t size)
+{
+	struct container c = {realpath(path, NULL), strlen("/")};
+
+	if (c.path)
+		mountinfo_each(match_prefix, &c);
+	(void)snprintf(ret, size, "%.*s", (int)c.len, c.path ? c.path : "");
+	free(c.path);
+}

@@ -4,6 +4,7 @@
 #define MOUNTINFO_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #define MOUNTINFO_PATH "/proc/self/mountinfo"
 
@@ -18,5 +19,8 @@ void mountinfo_each(void (*show)(void *arg, const struct mountinfo *l), void *ar
 
 /* Find the uppermost mount on exactly this directory.  The strings in *ret are NULL. */
 bool mountinfo_find(const char *dir, struct mountinfo *ret);
+
+/* Write the mount point of the file system that path is on, or "" if path does not exist. */
+void mountinfo_containing(const char *path, char *ret, size_t size);
 
 #endif

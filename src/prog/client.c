@@ -23,6 +23,8 @@
 #include <time.h>
 
 #define LOG_BYTES_MAX (4 << 20)
+#define SLOW_START_MS 30000
+#define START_MS (30 * 60000) /* as TimeoutStartSec= in the unit */
 #define STOP_MS 60000
 #define SUCCESSOR_USEC 5000000 /* until a service manager has started the next daemon */
 #define SOON_USEC 5000000
@@ -153,22 +155,15 @@ void client_detach(const struct paths *p, char *const argv[])
 /* The daemon's one line; false: it ended or said nothing in time. */
 static bool read_line(int fd, char *line, size_t size)
 {
-	uint64_t until = clock_usec() + CLIENT_START_MS * UINT64_C(1000);
-	size_t len = 0;
+	struct pollfd p = {.fd = fd, .events = POLLIN};
 
-	while (len + 1 < size && !memchr(line, '\n', len)) {
-		struct pollfd p = {.fd = fd, .events = POLLIN};
-		uint64_t now = clock_usec();
+	if (poll(&p, 1, SLOW_START_MS) == 0)
+		output_warn("the daemon is still starting. Rebuilding an index can take minutes.");
+	const ssize_t len = poll(&p, 1, START_MS) == 1 ? read(fd, line, size - 1) : -1;
 
-		if (now >= until || poll(&p, 1, (int)((until - now) / 1000) + 1) < 0)
-			return false;
-		ssize_t n = p.revents ? read(fd, line + len, size - 1 - len) : 0;
-
-		if (p.revents && n <= 0)
-			return false;
-		len += (size_t)n;
-	}
-	line[len] = 0;
+	if (len <= 0)
+		return false;
+	line[len] = 0; /* it is written at once, and shorter than PIPE_BUF */
 	line[strcspn(line, "\n")] = 0;
 	return true;
 }

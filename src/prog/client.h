@@ -9,8 +9,6 @@
 #include "sys/paths.h"
 #include <stdio.h>
 
-#define CLIENT_START_MS 30000
-
 /* Text that may come from other devices.  What steers a terminal, turns the direction of writing or
  * cannot be seen is shown as its number, \u202e, and what is not UTF-8 as \xff. */
 void client_put(FILE *to, struct bytes text);

@@ -7,8 +7,10 @@
 #include "prog/point.h"
 #include "cli/output.h"
 #include "front/mount.h"
+#include "front/mountinfo.h"
 #include "sys/conf.h"
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -68,6 +70,16 @@ static void remember(const struct paths *p, const char *name, const char *dir)
 			    name, why);
 }
 
+static void save_state(const struct paths *p, const char *name, const char *dir,
+		       struct mount_state state)
+{
+	char parent[PATHS_MAX];
+
+	(void)snprintf(parent, sizeof(parent), "%s", dir);
+	mountinfo_containing(dirname(parent), state.disk, sizeof(state.disk));
+	(void)mount_state_save(p, name, &state);
+}
+
 enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, const char *dir)
 {
 	return point_attach_as(c, p, name, dir, &(struct mount_state){.origin = MOUNT_REQUESTED});
@@ -99,7 +111,7 @@ enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *nam
 	if (!x && !is_set(p, name, "mount", dir))
 		remember(p, name, dir);
 	if (!x)
-		(void)mount_state_save(p, name, state);
+		save_state(p, name, dir, *state);
 	if (!x && !is_set(p, name, "inotify", "no"))
 		client_poke(name, dir);
 	if (x && mount_detach(dir, true, text, sizeof(text)))

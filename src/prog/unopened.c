@@ -56,32 +56,17 @@ static void save_record(const struct paths *p, const char *name, const char *sto
 
 static bool is_below(const char *path, const char *dir)
 {
-	const size_t len = strcmp(dir, "/") == 0 ? 0 : strlen(dir);
+	const size_t len = strlen(dir);
 
 	return strncmp(path, dir, len) == 0 && (path[len] == '/' || !path[len]);
 }
 
-struct disk_search {
-	char *path;
-	char found[PATHS_MAX];
-};
-
-static void match_disk(void *arg, const struct mountinfo *mount)
-{
-	struct disk_search *s = arg;
-
-	if (is_below(s->path, mount->on) && strlen(mount->on) > strlen(s->found))
-		(void)snprintf(s->found, sizeof(s->found), "%s", mount->on);
-}
-
 void unopened_remember(const struct paths *p, const char *name, const char *store)
 {
-	struct disk_search s = {.path = realpath(store, NULL)};
+	char disk[PATHS_MAX];
 
-	if (s.path)
-		mountinfo_each(match_disk, &s);
-	free(s.path);
-	save_record(p, name, store, s.found);
+	mountinfo_containing(store, disk, sizeof(disk));
+	save_record(p, name, store, disk);
 }
 
 void unopened_forget(const struct paths *p, const char *name)
