@@ -97,6 +97,17 @@ def write(path, data):
         f.write(data)
 
 
+def mount_options(path):
+    """The options of each mount on a directory."""
+    with open("/proc/self/mountinfo", encoding="utf-8", errors="replace") as f:
+        return [line.split()[5].split(",") for line in f if line.split()[4] == path]
+
+
+def mounted(path):
+    """Whether exactly one mount is on a directory.  It does not look into the mount."""
+    return len(mount_options(path)) == 1
+
+
 def tree(top):
     """What a tree shows: path -> type, mode, and content, target or nothing."""
     shown = {}

@@ -103,8 +103,9 @@ def mount_points(make):
     a.run("create", "docs", os.path.join(os.path.dirname(a.dir), "other"), code=1)
     said(a, "already")
     a.run("create", "a/b", os.path.join(os.path.dirname(a.dir), "other"), code=2)
-    a.run("mount", "docs", code=1)
-    said(a, a.dir)
+    assert a.dir in a.run("mount", "docs")
+    a.run("mount", "docs", os.path.join(os.path.dirname(a.dir), "other"), code=1)
+    said(a, "already", a.dir)
     a.run("create", "second", a.dir, code=1)
     said(a, "already", "umount")
     assert len(a.json("status")["folders"]) == 1, "no folder that could not be mounted"

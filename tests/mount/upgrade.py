@@ -284,13 +284,13 @@ def programs_that_cannot(make):
         os.chmod(place + "/peerfsd", 0o755)
         p = subprocess.run([place + "/peerfs", "daemon", "restart"], env=one.environ,
                            stderr=subprocess.PIPE, text=True, check=False)
-        assert p.returncode == 12 and "goes on as it is" in p.stderr, p
+        assert p.returncode == 12 and "keeps running" in p.stderr, p
         assert os.pread(held.fileno(), 8, 0) == begin
     # One that passes the test and cannot be run when it counts.
     write(place + "/peerfsd", b"#!/bin/sh\nprintf damaged > \"$0\"\n")
     p = subprocess.run([place + "/peerfs", "daemon", "restart"], env=one.environ,
                        stderr=subprocess.PIPE, text=True, check=False)
-    assert p.returncode == 1 and "the old one goes on" in p.stderr, p
+    assert p.returncode == 1 and "The old daemon keeps running" in p.stderr, p
     one.run("status")
     assert os.pread(held.fileno(), 8, 0) == begin
     config = read(one.home + "/peerfs.conf")

@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""accounts - ordinary users of one machine: cron and logins, fstab, and a second user"""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import machine  # noqa: E402
+from devices import PATIENCE, PEERFS, eventually, mount_options, mounted, run, write  # noqa: E402
+from machine import User, sh  # noqa: E402
+
+
+def with_folder(make):
+    user = make("user", User)
+    user.create()
+    user.shell("echo text >docs/f")
+    return user
+
+
+def log_in(user):
+    runtime = user.home + "/runtime"
+    user.shell("mkdir -m 700 runtime")
+    user.environ["XDG_RUNTIME_DIR"] = runtime
+    return runtime
+
+
+def one_daemon(make):
+    """A login, cron and su reach one daemon, also after the runtime directory is removed."""
+    user = make("user", User)
+    runtime = log_in(user)
+    user.create()
+    pid = user.pid()
+    assert os.path.samefile(runtime + "/peerfs/ctl.sock", user.data + "/ctl.sock")
+    shutil.rmtree(runtime)
+    assert user.pid() == pid
+    user.environ["XDG_RUNTIME_DIR"] = "/run/user/0"
+    assert user.pid() == pid
+    del user.environ["XDG_RUNTIME_DIR"]
+    assert user.pid() == pid
+
+
+def earlier_daemon(make):
+    """A daemon that listens in the runtime directory is found, and stopped if that is gone."""
+    user = with_folder(make)
+    pid = user.pid()
+    runtime = log_in(user)
+    user.shell(f"mkdir {runtime}/peerfs; mv {user.data}/ctl.sock {runtime}/peerfs")
+    assert user.pid() == pid
+    user.run("daemon", "restart")
+    os.unlink(user.data + "/ctl.sock")
+    user.run("daemon", "stop")
+    assert user.ended(pid) and not mounted(user.dir)
+
+
+def fstab_entry(user, options):
+    user.run("daemon", "stop")
+    write("/etc/fstab", f"peerfs:docs {user.dir} fuse.peerfs {options} 0 0\n".encode())
+
+
+def mount_all_as_root(make):
+    """Root's "mount -a" runs the user's daemon, with or without setuid=, whatever HOME is."""
+    user = with_folder(make)
+    for options in ("defaults", "setuid=" + user.name):
+        for home in ([], ["HOME=/root"], ["HOME=" + user.home]):
+            fstab_entry(user, options)
+            sh("env", "-u", "HOME", *home, "mount", "-a")
+            sh("mount", "-a")
+            assert mounted(user.dir) and user.shell("cat docs/f") == "text"
+            assert os.stat(f"/proc/{user.pid()}").st_uid == user.uid
+    user.kill()
+    sh("mount", user.dir)
+    assert mounted(user.dir) and user.shell("cat docs/f") == "text"
+    assert user.shell("find . -name docs -prune -o -user root -print") == ""
+    write("/etc/fstab", b"peerfs:docs /mnt fuse.peerfs defaults 0 0\n")
+    root = subprocess.run(["mount", "-a"], stderr=subprocess.PIPE, text=True, check=False)
+    assert root.returncode and "must belong to the user" in root.stderr, root
+
+
+def mount_as_user(make):
+    """An entry with "user,noauto" works, and its options apply and survive a restart."""
+    user = with_folder(make)
+    fstab_entry(user, "user,noauto,ro")
+    user.run("daemon", "start")
+    user.shell("mount docs")
+    assert user.shell("cat docs/f") == "text"
+    user.run("daemon", "stop")
+    user.run("daemon", "start")
+    assert {"ro", "noexec"} <= set(mount_options(user.dir)[0])
+    user.shell("umount docs")
+    user.run("daemon", "stop")
+    user.shell("mount docs")
+    assert {"ro", "noexec"} <= set(mount_options(user.dir)[0])
+
+
+def pair_by_code(inviter, joiner):
+    with subprocess.Popen(inviter.command(PEERFS, "invite", "docs"), env=inviter.environ, text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT) as invite:
+        code = next(filter(None, (re.search(r"\d+-[a-z]+-[a-z]+", line)
+                                  for line in invite.stdout))).group()
+        invite.stdin.write("y\n")
+        invite.stdin.flush()
+        joiner.run("join", code, joiner.dir, typed="y\n")
+        invite.communicate(timeout=PATIENCE)
+
+
+def second_user(make):
+    """A second user gets a free port and keeps it.  Pairing and beacons work for both."""
+    sh("ip", "link", "add", "lan", "type", "veth", "peer", "name", "wire")
+    sh("ip", "address", "add", "192.168.77.1/24", "broadcast", "+", "dev", "lan")
+    sh("ip", "link", "set", "lan", "up")
+    sh("ip", "link", "set", "wire", "up")
+    first, second = with_folder(make), make("second", User)
+    second.run("init", "--name", "second")
+    pair_by_code(first, second)
+    port = second.json("status")["port"]
+    assert first.json("status")["port"] == 27182 != port
+    for user in (first, second):
+        user.run("daemon", "stop")
+    sh("ip", "address", "flush", "dev", "lan")  # only beacons tell the new address
+    sh("ip", "address", "add", "192.168.78.1/24", "broadcast", "+", "dev", "lan")
+    for user in (second, first):
+        user.run("daemon", "start")
+    assert (first.json("status")["port"], second.json("status")["port"]) == (27182, port)
+    eventually(lambda: second.connected() == 1, what="a connection")
+    assert second.shell("cat docs/f") == "text"
+    second.run("daemon", "stop")
+    second.run("config", "set", "device.listen", "*:27182")
+    second.run("daemon", "start", code=1)
+    assert "in use" in second.error, second.error
+
+
+def refused_mount(make):
+    """A refused mount is blamed on AppArmor only where its profile forbids the directory."""
+    user = with_folder(make)
+    user.run("umount", "docs")
+    write("/usr/local/bin/fusermount3", b"#!/bin/sh\nexit 1\n")
+    os.chmod("/usr/local/bin/fusermount3", 0o755)
+    real = shutil.which("fusermount3", path="/usr/bin:/bin")
+    os.makedirs("/etc/apparmor.d", exist_ok=True)
+    write("/etc/apparmor.d/fusermount3", b"")
+    os.mkdir("/run/srv")
+    os.chown("/run/srv", user.uid, user.uid)
+    sh("mount", "--bind", "/usr/local/bin/fusermount3", real)
+    machine.tmpfs("/sys/module")
+    try:
+        os.makedirs("/sys/module/apparmor/parameters")
+        for enabled, where, blamed in ((b"Y\n", "/run/srv", True), (b"Y\n", user.dir, False),
+                                       (b"N\n", "/run/srv", False)):
+            write("/sys/module/apparmor/parameters/enabled", enabled)
+            user.run("mount", "docs", where, code=9)
+            assert ("AppArmor" in user.error) == blamed, user.error
+    finally:
+        sh("umount", real, "/sys/module")
+        os.unlink("/usr/local/bin/fusermount3")
+
+
+if __name__ == "__main__":
+    machine.enter()
+    run(one_daemon, earlier_daemon, mount_all_as_root, mount_as_user, second_user, refused_mount)
