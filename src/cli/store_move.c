@@ -106,9 +106,6 @@ static enum exits check_place(const struct move *m)
 	char cause[STOREFS_CAUSE_MAX];
 	struct located folder;
 
-	if (strlen(m->to) + sizeof("store = \"\"") > CONF_LINE_MAX)
-		return client_fail(EXIT_USAGE, "cannot move the store to %s: the path is too long",
-				   m->to);
 	if (strncmp(m->to, m->from, from_len) == 0 && m->to[from_len] == '/')
 		return client_fail(EXIT_USAGE, "cannot move the store into itself");
 	if (locate_by_path(m->to, &folder))

@@ -8,6 +8,7 @@
  * I1  a store with a ".new-" file is nobody's: no other device has accepted anything of it, or
  *     (a join that was cut short) what it accepted was only our key, or this device has left
  */
+#include "base/values.h"
 #include "prog/folders_impl.h"
 #include "prog/unopened.h"
 #include "sys/clock.h"
@@ -98,13 +99,13 @@ static struct host_policy policy_of(const struct conf_folder *c)
 
 	if (!c)
 		return p;
-	(void)conf_size(c->cache_size, &p.cache_size);
-	(void)conf_size(c->keep_free, &p.keep_free);
-	(void)conf_size(c->up, &p.up[PACE_OTHER]);
-	(void)conf_size(c->down, &p.down[PACE_OTHER]);
-	(void)conf_size(c->lan_up, &p.up[PACE_LAN]);
-	(void)conf_size(c->lan_down, &p.down[PACE_LAN]);
-	(void)conf_hours(c->limit_hours, &hours);
+	(void)values_size(c->cache_size, &p.cache_size, NULL);
+	(void)values_size(c->keep_free, &p.keep_free, NULL);
+	(void)values_rate(c->up, &p.up[PACE_OTHER], NULL);
+	(void)values_rate(c->down, &p.down[PACE_OTHER], NULL);
+	(void)values_rate(c->lan_up, &p.up[PACE_LAN], NULL);
+	(void)values_rate(c->lan_down, &p.down[PACE_LAN], NULL);
+	(void)values_hours(c->limit_hours, &hours, NULL);
 	p.free_hours = ~hours;
 	p.scrub_days = c->scrub_days;
 	p.paused = c->paused;

@@ -396,10 +396,12 @@ static enum exits configure(struct serving *s)
 
 	if (e)
 		return give_up(s, EXIT_USAGE, "%s", why);
+	conf_avoid_mount_points();
 	e = conf_load(s->d.paths.config, &s->d.conf, why, sizeof(why));
 	if (e)
 		return give_up(s, EXIT_USAGE, "%s", why);
 	report_level((enum report_level)s->d.conf.log_level);
+	conf_log_warnings(s->d.paths.config);
 	(void)snprintf(s->d.name, sizeof(s->d.name), "%.*s", MEMBER_NAME_MAX, s->d.conf.name);
 	errno = 0;
 	e = paths_make(s->d.paths.data);

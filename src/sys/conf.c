@@ -8,7 +8,6 @@
 #include "sys/conf.h"
 #include "base/format.h"
 #include "base/text.h"
-#include "base/values.h"
 #include "sys/conf_impl.h"
 #include "sys/conf_line.h"
 #include "sys/conf_literal.h"
@@ -110,16 +109,6 @@ static void say_guess(struct parse *p, const char *what, const struct guess *g, 
 }
 
 /* ---- values ---- */
-
-bool conf_size(const char *text, uint64_t *ret)
-{
-	return values_size(text, ret, NULL);
-}
-
-bool conf_hours(const char *text, uint32_t *ret)
-{
-	return values_hours(text, ret, NULL);
-}
 
 void conf_each_key(void (*visit)(void *arg, const struct conf_key_info *key), void *arg)
 {

@@ -15,7 +15,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CONF_LINE_MAX PATHS_MAX
 #define CONF_TEXT 181 /* bytes of a value that is not a path, with its NUL */
 #define CONF_FOLDERS_MAX 256
 #define CONF_FOLDER_NAME_MAX 64
@@ -68,10 +67,6 @@ const struct conf_folder *conf_folder(const struct conf *c, const char *name);
 /* 1 to CONF_FOLDER_NAME_MAX letters, digits, '.', '_', '-' or bytes of UTF-8; no '.' first. */
 bool conf_folder_name_ok(const char *name);
 
-/* Bytes: up to 12 digits, and K, M, G or T for powers of 1,024; below 2^63.  False: *ret stays. */
-bool conf_size(const char *text, uint64_t *ret);
-/* A bit for each hour of FROM-TO,...: 0 to 24, over midnight if TO is less.  Likewise. */
-bool conf_hours(const char *text, uint32_t *ret);
 bool conf_is_live(const char *key); /* a running daemon can take it over */
 
 struct conf_key_info {
