@@ -90,7 +90,7 @@ def refusals_change_nothing(make):
                                   (a.path("store"), 2, 'inside the folder "docs"'),
                                   (old + "/packs/x", 2, "into itself"),
                                   (a.home + "/missing/x", 10, "No such file"),
-                                  (a.home + "/" + "x" * 200, 2, "too long")]:
+                                  (a.home + "/" + "x" * 2000, 2, "too long")]:
         a.run("store", "move", "docs", target, code=code)
         assert message in a.error, a.error
     a.run("store", "move", "docs", "/dev/shm/peerfs-store", code=1)
