@@ -81,10 +81,11 @@ static void check_store(json_t *problems, const json_t *facts)
 		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
 	}
 	if (field_text(facts, "index_error")[0]) {
-		p = problem_add(problems, PROBLEM_INDEX, "the index cannot be written: %s",
+		p = problem_add(problems, PROBLEM_INDEX, "the store's index cannot be used: %s",
 				field_text(facts, "index_error"));
-		problem_explain(p, "No data is lost, but the daemon needs more and more memory.");
-		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
+		problem_explain(p, "Reads and writes can fail. No data is lost, because the index "
+				   "can be rebuilt.");
+		problem_fix(p, "Run", "peerfs daemon restart");
 	}
 	if (field_text(facts, "seal_error")[0]) {
 		p = problem_add(problems, PROBLEM_CANNOT_SEAL,
@@ -131,8 +132,8 @@ static void check_duplicate_key(json_t *problems, const json_t *duplicate, const
 	else
 		problem_explain(p, "%s", effect);
 	problem_fix(p, "On one of the two, run", "peerfs daemon stop");
-	problem_fix(p, "To add that machine with a new key, run on an admin", "peerfs invite %s",
-		    output_quote(folder));
+	problem_fix(p, "To add it again, move its data directory aside and get a new invitation",
+		    "peerfs invite %s", output_quote(folder));
 }
 
 static void check_keys(json_t *problems, const json_t *facts, const char *folder)
@@ -497,20 +498,11 @@ void diagnose_folder(json_t *folder, const json_t *members)
 
 void diagnose_unopened(json_t *folder)
 {
-	const char *store = field_text(folder, "store");
-	json_t *problems = json_array(), *p;
+	json_t *problems = json_array();
+	/* The daemon's text includes the fix for a store that is missing or too new. */
+	json_t *p = problem_add(problems, PROBLEM_CANNOT_OPEN, "%s", field_text(folder, "text"));
 
-	if (field_is(folder, "why", "store_missing")) {
-		p = problem_add(problems, PROBLEM_CANNOT_OPEN, "the store %s is missing", store);
-		problem_explain(p, "Its disk is probably not mounted.");
-		problem_fix(p, "Mount the disk, then run", "peerfs mount %s",
-			    output_quote(field_text(folder, "name")));
-	} else if (field_is(folder, "why", "newer_version")) {
-		p = problem_add(problems, PROBLEM_CANNOT_OPEN,
-				"the store %s was written by a newer version of peerfs", store);
-		problem_fix(p, "Upgrade peerfs, then run", "peerfs daemon restart");
-	} else {
-		p = problem_add(problems, PROBLEM_CANNOT_OPEN, "%s", field_text(folder, "text"));
+	if (field_is(folder, "why", "error")) {
 		refer_to_log(p, folder);
 		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
 	}

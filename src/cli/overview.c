@@ -204,7 +204,12 @@ static enum exits complete_and_print(json_t *status, const char *name)
 	if (x)
 		return x;
 	json_array_foreach(folders, i, folder) complete_folder(folder, peers);
-	json_array_foreach(unopened, i, folder) diagnose_unopened(folder);
+	json_array_foreach(unopened, i, folder)
+	{
+		(void)json_object_set(folder, "logs_to_journal",
+				      json_object_get(status, "systemd"));
+		diagnose_unopened(folder);
+	}
 	json_decref(peers);
 	request_print(status, name ? print_folders : print_everything);
 	return EXIT_DONE;

@@ -33,7 +33,7 @@ static const struct {
 	[PROBLEM_DISK_FULL] = {"disk_full", ERROR, "the disk is full"},
 	[PROBLEM_DUPLICATE_KEY] = {"duplicate_key", ERROR, "two machines use the same key"},
 	[PROBLEM_IGNORED_STOPPED] = {"ignored_stopped", ERROR, attention},
-	[PROBLEM_INDEX] = {"index", ERROR, attention},
+	[PROBLEM_INDEX] = {"index", ERROR, "the index is broken"},
 	[PROBLEM_DAMAGED] = {"damaged", ERROR, "some data is damaged"},
 	[PROBLEM_CANNOT_SEAL] = {"cannot_seal", ERROR, attention},
 	[PROBLEM_READ_ONLY] = {"read_only", ERROR, "read-only"},

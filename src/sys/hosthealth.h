@@ -16,7 +16,7 @@ struct host_health {
 	enum host_stop stop; /* only a restart of the daemon ends it */
 	enum err stop_error;
 	enum err private_error; /* the store of ignored files has stopped or cannot be opened */
-	enum err index_error; /* the index cannot be written, and grows in memory */
+	enum err index_error; /* the index cannot be read or written */
 	enum err seal_error; /* a version cannot be sealed; ERR_AGAIN: it waits for contents */
 	bool disk_full;
 };

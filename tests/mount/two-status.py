@@ -8,11 +8,14 @@ import os
 import random
 import resource
 import shlex
+import shutil
+import signal
 import subprocess
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, run, write  # noqa: E402
+from devices import PATIENCE, PEERFS, eventually, pair, read, run, write  # noqa: E402
+from terminal import Terminal  # noqa: E402
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(PATIENCE))
@@ -224,6 +227,134 @@ def a_helper_has_no_mount(make):
     assert json.loads(h.run("status", "docs", "--json"))["folders"][0]["problems"] == []
 
 
+def a_broken_index(make):
+    """Damage that a read finds is reported, although no write has failed."""
+    a = make("alpha")
+    a.create()
+    for k in range(300):
+        write(a.path(f"f{k}"), random.randbytes(1000))
+    eventually(lambda: not a.status()["files_unsealed"], what="the versions")
+    a.run("daemon", "restart")
+    with open(a.status()["store"] + "/index/data.mdb", "r+b") as f:
+        a.run("daemon", "restart")  # it forgets the rows that status has read
+        pages = bytearray(f.read())
+        for at in range(3 * 4096 - 100, len(pages), 4096):  # all except LMDB's two meta pages
+            pages[at] ^= 0xFF
+        f.seek(2 * 4096)
+        f.write(pages[2 * 4096:])
+    eventually(lambda: "error:" in a.run("status"), what="the error")
+    assert a.status()["verdict"] in ("index", "stopped"), a.status()
+    expect(a, a.status()["verdict_text"], "index cannot be used", "peerfs daemon restart")
+    a.run("daemon", "restart")
+    expect(a, "not shared yet, and not safe", "300 files")
+
+
+def removed_devices_are_told(make):
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    eventually(lambda: a.connected() == 2, what="the connections")
+    a.run("revoke", "beta")
+    a.run("retire", "gamma")
+    text = expect(b, "this device was revoked", "peerfs leave --force docs",
+                  "this device, no longer a member")
+    assert list(problems(b)) == ["revoked"] and "writer: connected" not in text
+    assert "has revoked this device" in b.run("why", b.dir)
+    expect(c, "this device was retired")
+    assert c.status()["verdict"] == "retired" and "beta" not in a.run("status")
+
+
+def one_key_on_two_machines(make):
+    a, b = pair(make)
+    b.unmount()
+    b.stop()
+    expect(a, "offline", "beta, a writer: not connected, last seen ")
+    assert a.status()["other_members"][0]["last_seen_ms"] and "last seen" in a.run("peers")
+    c = make("gamma")
+    shutil.rmtree(c.home)
+    shutil.copytree(b.home, c.home, symlinks=True)
+    c.run("config", "set", "device.listen", f"127.0.0.1:{c.port}")
+    c.run("config", "set", "folder.docs.mount", c.dir)
+    os.mkdir(c.dir)
+    b.start()
+    c.start()
+    expect(a, "two machines use the same key", "the key of beta", "They are at 127.0.0.1:")
+    expect(b, "two machines use the same key", "the key of this device")
+    expect(c, "two machines use the same key", "the key of this device")
+    assert a.status()["verdict"] == "duplicate_key" and "two machines" in a.run("why", a.dir)
+
+
+def a_missing_store(make):
+    a = make("alpha")
+    disk = a.home + "-disk"
+    os.makedirs(disk + "/docs")
+    a.run("config", "set", "folder.docs.store", disk + "/docs")
+    a.create()
+    a.unmount()
+    a.stop()
+    os.rename(disk, disk + "-away")
+    a.run("daemon", "start", code=None)
+    expect(a, "cannot be opened", f"{disk}/docs is missing")
+    assert "docs: cannot be opened" in a.run("status") and "no folders" not in a.run("status")
+    assert a.json("status")["unopened"][0]["verdict"] == "cannot_open"
+
+
+def stray_files(make):
+    """The command that status offers merges them, also if the path needs quotes."""
+    a = make("alpha")
+    a.dir += " it's"
+    a.create()
+    a.run("umount", a.dir)
+    write(a.path("saved"), b"while unmounted")
+    a.start()
+    expect(a, "needs attention", "saved while the folder was not mounted", ".unmounted-files")
+    fix(a, "stray_files")
+    assert read(a.path("saved")) == b"while unmounted" and "stray_files" not in problems(a)
+
+
+def an_interrupted_adoption(make):
+    a = make("alpha")
+    os.mkdir(a.dir)
+    for k in range(3000):
+        write(a.path(f"f{k}"), b"x")
+    with subprocess.Popen([PEERFS, "create", "docs", a.dir, "--adopt"], env=a.environ,
+                          stdout=subprocess.DEVNULL) as adoption:
+        eventually(lambda: os.path.ismount(a.dir) and os.listdir(a.dir), what="the first file")
+        adoption.send_signal(signal.SIGSTOP)
+        try:
+            expect(a, "adopting files, and not safe", "are being adopted")
+        finally:
+            adoption.kill()
+    expect(a, "adoption is unfinished, and not safe", ".before-peerfs")
+    fix(a, "adoption_unfinished")
+    assert len(os.listdir(a.dir)) == 3000 and a.status()["verdict"] == "not_shared"
+
+
+def an_unusable_ignore_file(make):
+    a = make("alpha")
+    a.create()
+    write(a.path(".peerfsignore"), b"secret\0\1\2\xff\0\0\0\n")
+    expect(a, "needs attention", "the ignore rules cannot be used", ".peerfsignore")
+    assert "the ignore rules cannot be used" in a.run("why", a.dir)
+    write(a.path(".peerfsignore"), b"secret\n")
+    eventually(lambda: "ignore_file" not in problems(a), what="the corrected rules")
+
+
+def on_a_terminal(make):
+    """The verdict has a colour unless NO_COLOR is set.  Text is wrapped, but no command is."""
+    a, b = pair(make)
+    expect(a, "up to date")
+    assert "\033[32mup to date\033[0m" in Terminal(a, "status").finish()
+    b.stop()
+    expect(a, "offline")
+    assert "\033[33moffline\033[0m" in Terminal(a, "status").finish()
+    text = Terminal(a, "status", columns=50, environ={"NO_COLOR": "1"}).finish()
+    *prose, command = text.split("\n\n")[0].splitlines()
+    assert "\033" not in text and max(map(len, prose)) <= 50, text
+    assert command.endswith(": peerfs peers add HOST"), text
+
+
 run(a_folder_alone, where_the_copies_are, an_author_may_lack_the_contents,
     a_directory_has_a_residency, paused_and_limited, a_failed_write_stops_the_folder, a_full_disk,
-    a_helper_has_no_mount)
+    a_helper_has_no_mount, a_broken_index, removed_devices_are_told, one_key_on_two_machines,
+    a_missing_store, stray_files, an_interrupted_adoption, an_unusable_ignore_file, on_a_terminal)
