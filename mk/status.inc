@@ -11,7 +11,7 @@ peerfs_SOURCES += \
 	src/cli/wording.c src/cli/wording.h
 libcore_a_SOURCES += src/core/node_copies.c src/core/node_copies.h
 libsys_a_SOURCES += \
-	src/sys/hosthealth.c src/sys/hosthealth.h \
+	src/sys/hosthealth.c \
 	src/sys/residency.c src/sys/residency.h
 libdaemon_a_SOURCES += src/prog/health.c src/prog/health.h
 MOUNT_TESTS += tests/mount/two-status.py

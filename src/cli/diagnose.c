@@ -168,6 +168,32 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 	}
 }
 
+static void check_hindrances(json_t *problems, const json_t *facts)
+{
+	const json_t *process;
+	json_t *p;
+	size_t i;
+
+	if (field_flag(facts, "seal_waiting"))
+		(void)problem_add(
+			problems, PROBLEM_WAITING,
+			"changes to a file are sent when the rest of it has been fetched");
+	json_array_foreach(json_object_get(facts, "slowed"), i, process)
+	{
+		p = problem_add(problems, PROBLEM_SLOWED,
+				"%s (process %llu) is slowed down: it read %s from other devices",
+				field_text(process, "name"),
+				(unsigned long long)field_number(process, "pid"),
+				format_count(field_number(process, "files"), "file", "files").text);
+		problem_fix(p, "See mass_read in", "man peerfs.conf");
+	}
+	if (field_flag(facts, "freshness_unknown")) {
+		p = problem_add(problems, PROBLEM_ONLY_HELPERS,
+				"only helpers are connected, and they could withhold changes");
+		problem_explain(p, "This device cannot tell whether it is up to date.");
+	}
+}
+
 void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 {
 	json_t *p;
@@ -175,6 +201,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	check_store(problems, facts);
 	check_membership(problems, facts, folder);
 	check_keys(problems, facts, folder);
+	check_hindrances(problems, facts);
 	if (field_text(facts, "ignore_error")[0]) {
 		p = problem_add(problems, PROBLEM_IGNORE_FILE,
 				"the ignore rules cannot be used: %s",
@@ -267,9 +294,7 @@ static void check_contents(json_t *problems, const json_t *folder)
 static void check_delays(json_t *problems, const json_t *folder)
 {
 	const uint64_t reads = field_number(folder, "reads_waiting");
-	const json_t *process;
 	json_t *p;
-	size_t i;
 
 	if (reads)
 		(void)problem_add(problems, PROBLEM_WAITING, "%s waiting for other devices",
@@ -277,19 +302,6 @@ static void check_delays(json_t *problems, const json_t *folder)
 	if (field_number(folder, "bundles_waiting"))
 		(void)problem_add(problems, PROBLEM_WAITING,
 				  "some received changes are waiting for earlier ones");
-	if (field_flag(folder, "seal_waiting"))
-		(void)problem_add(
-			problems, PROBLEM_WAITING,
-			"changes to a file are sent when the rest of it has been fetched");
-	json_array_foreach(json_object_get(folder, "slowed"), i, process)
-	{
-		p = problem_add(problems, PROBLEM_SLOWED,
-				"%s (process %llu) is slowed down: it read %s from other devices",
-				field_text(process, "name"),
-				(unsigned long long)field_number(process, "pid"),
-				format_count(field_number(process, "files"), "file", "files").text);
-		problem_fix(p, "See mass_read in", "man peerfs.conf");
-	}
 	if (field_flag(folder, "rate_limited")) {
 		p = problem_add(problems, PROBLEM_RATE_LIMIT, "transfers have a rate limit");
 		problem_fix(p, "To see it", "peerfs limit %s",
@@ -399,11 +411,6 @@ static void check_connections(json_t *problems, const json_t *folder, const json
 	size_t i;
 
 	json_array_foreach(members, i, member) check_conduct(problems, member, members);
-	if (field_flag(folder, "freshness_unknown")) {
-		p = problem_add(problems, PROBLEM_ONLY_HELPERS,
-				"only helpers are connected, and they could withhold changes");
-		problem_explain(p, "This device cannot tell whether it is up to date.");
-	}
 	if (field_number(folder, "connected") || field_number(folder, "members") < 2 ||
 	    field_flag(folder, "paused"))
 		return;

@@ -14,8 +14,8 @@ void diagnose_folder(json_t *folder, const json_t *members);
 /* Add the same keys to an entry of "unopened". */
 void diagnose_unopened(json_t *folder);
 
-/* Add the problems that stop a whole folder.  facts is a folder from the answer of "status", or the
- * "health" in an answer about a path. */
+/* Add the problems that affect a whole folder.  facts is a folder from the answer of "status", or
+ * the "health" in an answer about a path. */
 void diagnose_health(json_t *problems, const json_t *facts, const char *folder);
 
 /* Add a problem for each entry of a "set_aside" list.  members may be NULL. */

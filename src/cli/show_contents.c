@@ -63,6 +63,8 @@ static const struct {
 	 "status", FOLDER},
 	{"quarantine", PROBLEM_QUARANTINE, "changes from ", " are quarantined and may be newer",
 	 "status", FOLDER},
+	{"faulty", PROBLEM_FAULTY_MEMBER, "nothing is accepted from ",
+	 " because it sent invalid data", "peers", NOTHING},
 	{"held there", PROBLEM_QUARANTINED_THERE, "", " has quarantined changes from this device",
 	 "status", FOLDER},
 };

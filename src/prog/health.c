@@ -3,7 +3,6 @@
 #include "prog/health.h"
 #include "prog/folders_impl.h"
 #include "prog/tell.h"
-#include "sys/hosthealth.h"
 #include <stdlib.h>
 
 static void put_flag(json_t *object, const char *key, bool value)
@@ -24,13 +23,13 @@ static json_t *stop_json(const struct host_health *health)
 					     [HOST_STOP_MEMORY] = "memory"};
 
 	return json_pack("{s:s, s:o}", "why", causes[health->stop], "text",
-			 json_sprintf("%s (%s)", hosthealth_stop_text(health->stop),
+			 json_sprintf("%s (%s)", host_stop_text(health->stop),
 				      err_text(health->stop_error)));
 }
 
 static void add_store(struct host *host, json_t *object)
 {
-	const struct host_health health = hosthealth_get(host);
+	const struct host_health health = host_health(host);
 
 	if (health.stop)
 		(void)json_object_set_new(object, "stopped", stop_json(&health));
@@ -77,8 +76,9 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 
 json_t *health_json(struct daemon *d, struct folder *f)
 {
-	static const char *const keys[] = {"store",   "role",           "revoked",
-					   "retired", "duplicate_keys", "ignore_error"};
+	static const char *const keys[] = {
+		"store",          "role",         "revoked", "retired",
+		"duplicate_keys", "ignore_error", "slowed",  "freshness_unknown"};
 	json_t *folder = tell_folder(d, f->name), *object = json_object();
 
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
@@ -90,12 +90,12 @@ json_t *health_json(struct daemon *d, struct folder *f)
 
 enum exits health_require(struct folder *f, struct folders_say *say)
 {
-	const struct host_health health = hosthealth_get(f->host);
+	const struct host_health health = host_health(f->host);
 
 	if (!health.stop)
 		return EXIT_DONE;
 	return folders_failed(
 		say, EXIT_FAILED,
 		"folder \"%s\" has stopped because %s (%s). Run: peerfs daemon restart", f->name,
-		hosthealth_stop_text(health.stop), err_text(health.stop_error));
+		host_stop_text(health.stop), err_text(health.stop_error));
 }

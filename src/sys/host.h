@@ -180,6 +180,28 @@ struct host_scrub { /* zeroed at first */
 enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes) MUST_USE;
 int64_t host_scrubbed_ms(struct host *h); /* when that was last done with all, since 1970 */
 
+enum host_stop {
+	HOST_RUNNING,
+	HOST_STOP_DISK, /* a write to the store or a flush failed */
+	HOST_STOP_INDEX, /* the index could not be read or rebuilt */
+	HOST_STOP_MEMORY,
+};
+
+struct host_health {
+	enum host_stop stop; /* only a restart of the daemon ends it */
+	enum err stop_error;
+	enum err private_error; /* the store of ignored files has stopped or cannot be opened */
+	enum err index_error; /* the index cannot be read or written */
+	enum err seal_error; /* a version cannot be sealed; ERR_AGAIN: it waits for contents */
+	bool disk_full;
+};
+
+/* Find out why the folder has stopped, or refuses or delays writes.  Call it without the lock. */
+struct host_health host_health(struct host *h);
+
+/* Describe why a folder has stopped, for the log and for status. */
+const char *host_stop_text(enum host_stop stop);
+
 /* The owner's timer, on the loop's thread: milliseconds until host_tick() is due; -1: never.  The
  * loop asks again after each host_tick() and when sooner() tells it to. */
 int host_timeout(struct host *h);

@@ -4,7 +4,6 @@
 #define HOST_IMPL_H
 
 #include "sys/host.h"
-#include "sys/hosthealth.h"
 #include "sys/index.h"
 #include "sys/pool.h"
 #include "sys/reader.h"

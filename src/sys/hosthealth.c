@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* hosthealth.c - why a folder has stopped, or refuses or delays writes */
-#include "sys/hosthealth.h"
 #include "sys/clock.h"
 #include "sys/host_impl.h"
 
 #define LARGE_WRITE (1U << 20) /* the disk is full when a write of this size would be refused */
 #define REFUSAL_USEC (60 * UINT64_C(1000000)) /* a refusal for lack of space counts this long */
 
-const char *hosthealth_stop_text(enum host_stop stop)
+const char *host_stop_text(enum host_stop stop)
 {
 	static const char *const texts[] = {
 		[HOST_RUNNING] = "it is running",
@@ -27,7 +26,7 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 	if (h->parent)
 		h->parent->health.private_error = e;
 	report(REPORT_ERROR, "%s: stopped because %s (%s). Run: peerfs daemon restart", h->store,
-	       hosthealth_stop_text(h->health.stop), err_text(e));
+	       host_stop_text(h->health.stop), err_text(e));
 }
 
 void hosthealth_stepped(struct host *h, const struct event *ev)
@@ -58,7 +57,7 @@ void hosthealth_wrote(struct host *h, enum err e)
 		h->parent->health.private_error = e;
 }
 
-struct host_health hosthealth_get(struct host *h)
+struct host_health host_health(struct host *h)
 {
 	const uint64_t refused_usec = h->health.refused_usec;
 	struct host_health ret = {.private_error = h->health.private_error,

@@ -117,7 +117,8 @@ def where_the_copies_are(make):
     assert a.status()["verdict"] == "up_to_date" and not problems(a) and not unkept(a)
     expect(b, "up to date", "2 files (1.0 MiB) are kept by this device and no other keeper")
     a.run("copies", a.dir, "2")
-    expect(a, "up to date, with too few keepers", "should have 2 keepers, but only 1 has everything")
+    expect(a, "up to date, with too few keepers",
+           "should have 2 keepers, but only 1 has everything")
     a.run("copies", a.dir, "1")
     a.run("evict", a.dir)
     b.run("keep", b.dir, "none")
@@ -189,11 +190,45 @@ def a_failed_write_stops_the_folder(make):
     assert a.status()["verdict"] == "stopped" and a.status()["stopped"]["why"] == "disk"
     for command in "why", "status":
         assert "the folder has stopped" in a.run(command, a.path("f"))
+    a.run("wait", *WAIT, code=4)
+    assert "has stopped because a write" in a.error, a.error
     a.run("pin", a.path("f"), code=1)
     assert "has stopped because a write" in a.error, a.error
     a.run("daemon", "restart")
     eventually(lambda: "stopped" not in a.status(), what="the restart")
     share(a, b, "g", 10)
+
+
+def the_store_of_ignored_files_stops(make):
+    a = make("alpha")
+    a.create()
+    write(a.path(".peerfsignore"), b"*.o\n")
+    for k in range(50):  # its journal must be longer than the folder's
+        os.mkdir(a.path(f"{k}.o"))
+    pid = a.pid()
+    limits = resource.prlimit(pid, resource.RLIMIT_FSIZE)
+    length = os.path.getsize(a.status()["store"] + "/private/journal")
+    resource.prlimit(pid, resource.RLIMIT_FSIZE, (length, limits[1]))
+    fails(errno.ENOSPC, os.mkdir, a.path("last.o"))
+    resource.prlimit(pid, resource.RLIMIT_FSIZE, limits)
+    expect(a, "needs attention", "the store for ignored files has stopped")
+    assert "stopped" not in a.status() and "has stopped" in a.run("why", a.path("1.o"))
+    fix_command = problems(a)["ignored_stopped"]["fixes"][-1]["command"]
+    a.run(*fix_command.split()[1:])
+    eventually(lambda: "ignored_stopped" not in problems(a), what="the restart")
+    a.run("status", a.path("1.o"), code=10)
+    assert "1.o is ignored" in a.error, a.error
+
+
+def a_change_waits_for_the_rest_of_its_file(make):
+    a, b = pair(make)
+    share(a, b, "f", 4 * MIB)
+    a.stop()
+    with open(b.path("f"), "r+b", buffering=0) as f:
+        f.write(b"x")
+    expect(b, "offline, and not safe", "sent when the rest of it has been fetched")
+    a.start()
+    eventually(lambda: not b.status()["seal_waiting"] and b.settled(), what="the new version")
 
 
 def a_full_disk(make):
@@ -206,7 +241,8 @@ def a_full_disk(make):
         fails(errno.ENOSPC, write, os.path.join(stores, "filler"), bytes(48 * MIB))
         fails(errno.ENOSPC, write, a.path("f"), random.randbytes(MIB))
         expect(a, "the disk is full", "Writes fail", f"df -h {stores}/docs")
-        assert "store is full" in a.run("why", a.dir) and a.json("why", a.dir)["health"]["disk_full"]
+        assert "store is full" in a.run("why", a.dir)
+        assert a.json("why", a.dir)["health"]["disk_full"]
         os.unlink(os.path.join(stores, "filler"))
         eventually(lambda: "disk_full" not in problems(a), what="free space")
         a.run("config", "set", "folder.docs.keep_free", "1G")
@@ -234,17 +270,14 @@ def a_broken_index(make):
     for k in range(300):
         write(a.path(f"f{k}"), random.randbytes(1000))
     eventually(lambda: not a.status()["files_unsealed"], what="the versions")
-    a.run("daemon", "restart")
-    with open(a.status()["store"] + "/index/data.mdb", "r+b") as f:
-        a.run("daemon", "restart")  # it forgets the rows that status has read
-        pages = bytearray(f.read())
-        for at in range(3 * 4096 - 100, len(pages), 4096):  # all except LMDB's two meta pages
-            pages[at] ^= 0xFF
-        f.seek(2 * 4096)
-        f.write(pages[2 * 4096:])
-    eventually(lambda: "error:" in a.run("status"), what="the error")
-    assert a.status()["verdict"] in ("index", "stopped"), a.status()
-    expect(a, a.status()["verdict_text"], "index cannot be used", "peerfs daemon restart")
+    index = a.status()["store"] + "/index/data.mdb"
+    contents = read(a.path("f150"))[500:516]  # the contents of a small file are in the index
+    a.stop()
+    assert contents in read(index)
+    write(index, read(index).replace(contents, bytes(16)))
+    a.start()
+    expect(a, "the index is broken", "index cannot be used", "Run: peerfs daemon restart")
+    assert a.status()["verdict"] == "index"
     a.run("daemon", "restart")
     expect(a, "not shared yet, and not safe", "300 files")
 
@@ -356,5 +389,6 @@ def on_a_terminal(make):
 
 run(a_folder_alone, where_the_copies_are, an_author_may_lack_the_contents,
     a_directory_has_a_residency, paused_and_limited, a_failed_write_stops_the_folder, a_full_disk,
+    the_store_of_ignored_files_stops, a_change_waits_for_the_rest_of_its_file,
     a_helper_has_no_mount, a_broken_index, removed_devices_are_told, one_key_on_two_machines,
     a_missing_store, stray_files, an_interrupted_adoption, an_unusable_ignore_file, on_a_terminal)
