@@ -346,6 +346,16 @@ static void add_why(struct spot_of *p, json_t *o)
 	(void)json_object_set_new(o, "blocks", blocks);
 }
 
+static void add_faulty(struct daemon *d, const struct spot_of *p, json_t *blocks)
+{
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		const struct conduct c = loop_conduct(d->loop, p->f, &m->device);
+
+		if (m->role != ROLE_NONE && (c.unreadable || conduct_is_barred(&c, clock_usec())))
+			add_block(blocks, "faulty", m->name);
+	}
+}
+
 static json_t *ignored_json(const struct mount_why *w)
 {
 	const struct ruling *r = &w->ruling;
@@ -383,6 +393,7 @@ enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct
 		x = survey_of(p, path, ret, say);
 	if (p && !x) {
 		add_why(p, *ret);
+		add_faulty(d, p, json_object_get(*ret, "blocks"));
 		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
 	}
 	if (!x)
@@ -592,28 +603,38 @@ static void add_safety(struct spot_of *p, json_t *o)
 	put(o, "scrubbed_ms", (uint64_t)host_scrubbed_ms(p->f->host));
 }
 
-enum exits resident_add_path(struct daemon *d, const char *path, json_t *answer,
-			     struct folders_say *say)
+static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer)
+{
+	const struct host_residency r = {
+		.local = (uint64_t)json_integer_value(json_object_get(sums, "local")),
+		.size = (uint64_t)json_integer_value(json_object_get(sums, "size"))};
+
+	(void)json_object_set(answer, "unkept", json_object_get(sums, "unkept"));
+	if (p->s.type != TYPE_DIR)
+		return;
+	tell_put(answer, "state", residency_state(r));
+	put(answer, "size", r.size);
+	put(answer, "local", r.local);
+	(void)json_object_set(answer, "files", json_object_get(sums, "files"));
+}
+
+enum exits resident_status(struct daemon *d, const char *path, json_t **ret,
+			   struct folders_say *say)
 {
 	struct spot_of *p = NULL;
 	json_t *sums = NULL;
 	enum exits x = spot_at(d, path, &p, say);
 
 	if (!p)
-		return x;
+		return x == EXIT_FALSE ? EXIT_NO_SUCH
+				       : x; /* an ignored path is not in the folder */
 	x = survey_of(p, path, &sums, say);
-	if (!x && p->s.type == TYPE_DIR) {
-		const struct host_residency r = {
-			.local = (uint64_t)json_integer_value(json_object_get(sums, "local")),
-			.size = (uint64_t)json_integer_value(json_object_get(sums, "size"))};
-
-		tell_put(answer, "state", residency_state(r));
-		put(answer, "size", r.size);
-		put(answer, "local", r.local);
-		(void)json_object_set(answer, "files", json_object_get(sums, "files"));
+	if (!x)
+		x = tell_path(d, path, ret, say);
+	if (!x) {
+		add_sums(p, sums, *ret);
+		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
 	}
-	(void)json_object_set(answer, "unkept", json_object_get(sums, "unkept"));
-	(void)json_object_set_new(answer, "health", health_json(d, p->f));
 	json_decref(sums);
 	spot_free(d, p);
 	return x;

@@ -34,9 +34,9 @@ enum exits resident_wait(struct daemon *d, const struct resident_wait *w, json_t
 /* Verify some more of a folder, behind the piece of that name (hex; NULL: from the first on). */
 enum exits resident_scrub(struct daemon *d, const char *folder, const char *after, json_t **ret,
 			  struct folders_say *say);
-/* Complete the answer of "status" for a path: a directory's residency, copies, and health. */
-enum exits resident_add_path(struct daemon *d, const char *path, json_t *answer,
-			     struct folders_say *say);
+/* Answer "status" for a path: tell_path() with a directory's residency, copies and health. */
+enum exits resident_status(struct daemon *d, const char *path, json_t **ret,
+			   struct folders_say *say);
 /* To the answer of "status": how safe each folder is. */
 void resident_add_safety(struct daemon *d, json_t *status);
 

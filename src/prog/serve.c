@@ -82,13 +82,8 @@ static enum exits on_status(struct asked *a)
 {
 	const char *path = path_in(a, "path", 0);
 
-	if (path) {
-		enum exits x = tell_path(a->d, path, &a->result, &a->say);
-
-		if (!x && (x = resident_add_path(a->d, path, a->result, &a->say)))
-			json_decref(a->result);
-		return x;
-	}
+	if (path)
+		return resident_status(a->d, path, &a->result, &a->say);
 	if (json_object_get(a->parameters, "path") || json_object_get(a->parameters, "path_hex"))
 		return lacking(a, "path");
 	a->result = tell_status(a->d);

@@ -75,6 +75,7 @@ struct index {
 	struct shelf_reader shelf;
 	bool reading; /* read is a snapshot, not reset */
 	_Atomic bool behind; /* active is full; read by any thread */
+	atomic_bool unreadable; /* a read has failed since index_start() */
 	/* under m */
 	pthread_mutex_t m;
 	pthread_cond_t wake, done;
@@ -130,6 +131,7 @@ static enum err damaged(struct index *x, const char *what)
 	       "restart",
 	       x->path, what);
 	(void)unlink(x->path);
+	x->unreadable = x->running;
 	return fail(x->running ? ERR_IO : ERR_DAMAGED);
 }
 
@@ -140,6 +142,8 @@ static enum err shelf_err(struct index *x, int r)
 
 	if (e == ERR_DAMAGED)
 		return damaged(x, "an entry fails its checksum");
+	if (e == ERR_IO)
+		x->unreadable = x->running;
 	return !e || e == ERR_NOENT ? e : lmdb_fail("read", r);
 }
 
@@ -593,7 +597,7 @@ enum err index_error(struct index *x)
 	const enum err e = x->last;
 
 	(void)pthread_mutex_unlock(&x->m);
-	return e;
+	return x->unreadable ? ERR_DAMAGED : e;
 }
 
 void index_position(struct index *x, uint64_t *journal, uint64_t *pack)

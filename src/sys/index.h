@@ -47,7 +47,7 @@ enum err index_start(struct index *x) MUST_USE;
  * ERR_NOSPC: the disk is full; nothing is lost, the index thread tries again every INDEX_DRAIN_MS.
  * ERR_IO: LMDB failed and is left alone until the next start: memory grows, so stop soon. */
 enum err index_flush(struct index *x) MUST_USE;
-/* Return the result of the last drain, as index_flush() does.  Any thread. */
+/* Return ERR_DAMAGED if a read has failed, or else the result of the last drain.  Any thread. */
 enum err index_error(struct index *x) MUST_USE;
 /* Any thread: the active map is overfull, and the thread has not come to it yet. */
 bool index_is_behind(const struct index *x);
