@@ -5,19 +5,10 @@
 
 #include "base/text.h"
 #include "sys/conf.h"
+#include "sys/conf_schema.h"
 
-enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, SIZE, RATE, HOURS, NUMBER, CHOICE };
-struct conf_key {
-	const char *section, *name;
-	enum conf_kind kind;
-	size_t offset; /* of a char[CONF_TEXT], a char[PATHS_MAX] (PATH), or an uint32_t */
-	const char *fallback;
-	uint32_t min, max; /* NUMBER; RATE: min, but for 0 */
-	uint64_t unit_ms; /* of a NUMBER that is a duration */
-	bool live; /* conf_is_live() */
-	const char *const *choices; /* CHOICE */
-	const char *doc;
-};
+static_assert(CONF_TEXT == CONF_SCHEMA_TEXT, "a checked value fits its field");
+
 extern const struct conf_key conf_keys[];
 extern const size_t conf_keys_count;
 

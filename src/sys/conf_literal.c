@@ -8,14 +8,8 @@
 #include "sys/conf_literal.h"
 #include "base/text.h"
 #include "sys/files.h"
+#include "sys/paths.h"
 #include <sys/stat.h>
-
-static bool avoids_mount_points;
-
-void conf_avoid_mount_points(void)
-{
-	avoids_mount_points = true;
-}
 
 static bool to_path(struct bytes text, char ret[PATHS_MAX])
 {
@@ -39,14 +33,15 @@ static bool holds_store(const char *path)
 	return is_directory(path) && files_are_in(path);
 }
 
-static bool literal_is_in_use(const struct conf_key *key, const struct conf_line *line)
+static bool literal_is_in_use(const struct conf_key *key, const struct conf_line *line,
+			      bool avoid_mounts)
 {
 	char literal[PATHS_MAX], plain[PATHS_MAX];
 
 	if (key->kind != PATH || !to_path(line->literal, literal))
 		return false;
 	if (strcmp(key->name, "store") != 0)
-		return !avoids_mount_points && is_directory(literal);
+		return !avoid_mounts && is_directory(literal);
 	if (holds_store(literal))
 		return true;
 	/* An empty directory may be the mount point of the store's disk. */
@@ -64,12 +59,13 @@ static struct bytes hash_comment(const struct conf_line *line)
 	return text_take(&rest, '#') ? rest : (struct bytes){start, 0};
 }
 
-enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line)
+enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line,
+				      bool avoid_mounts)
 {
 	if ((key->kind != NAME && key->kind != PATH) || line->is_quoted ||
 	    bytes_equal(line->value, line->literal))
 		return CONF_READ_PLAIN;
-	if (literal_is_in_use(key, line))
+	if (literal_is_in_use(key, line, avoid_mounts))
 		return CONF_READ_LITERAL;
 	const struct bytes comment = hash_comment(line);
 

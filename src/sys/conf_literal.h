@@ -8,8 +8,8 @@
 #ifndef CONF_LITERAL_H
 #define CONF_LITERAL_H
 
-#include "sys/conf_impl.h"
 #include "sys/conf_line.h"
+#include "sys/conf_schema.h"
 
 enum conf_reading {
 	CONF_READ_PLAIN, /* the value of the line; there is no doubt */
@@ -17,6 +17,8 @@ enum conf_reading {
 	CONF_READ_LITERAL, /* the literal value */
 };
 
-enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line);
+/* With avoid_mounts, a mount point is never looked at. */
+enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line,
+				      bool avoid_mounts);
 
 #endif

@@ -90,7 +90,7 @@ static bool set_list(struct conf_normal *n, const char *value)
 {
 	size_t len = 0;
 
-	if (!set_text(n, value, "", CONF_TEXT))
+	if (!set_text(n, value, "", CONF_SCHEMA_TEXT))
 		return false;
 	for (const char *at = value;; at++) {
 		const struct bytes raw = {(const uint8_t *)at, strcspn(at, ",")},
@@ -156,7 +156,7 @@ static bool set_size(struct conf_normal *n, const struct conf_key *key, const ch
 	n->lacks_unit = size && size < BARE_SIZE_MIN && values_count(value, &count, NULL);
 	if (digits && digits <= 12 &&
 	    (!value[digits] || text_is_one_of(bytes_text(value + digits), "k m g t")))
-		return set_text(n, value, "", CONF_TEXT);
+		return set_text(n, value, "", CONF_SCHEMA_TEXT);
 	/* 20 GB is a multiple of 1,024, but 20000000000 is easier to recognize than 19531250K. */
 	const bool is_round =
 		size % 1000000 == 0 && size % (1 << 20) && size < UINT64_C(1000000000000);
@@ -179,7 +179,7 @@ static bool set_hours(struct conf_normal *n, const char *value)
 	if (!values_hours(value, &hours, &why))
 		return refuse(n, "%s", why);
 	if (!value[strspn(value, "0123456789-,")])
-		return set_text(n, value, "", CONF_TEXT);
+		return set_text(n, value, "", CONF_SCHEMA_TEXT);
 	if (hours == VALUES_ALL_HOURS)
 		return true;
 	for (unsigned from = 0; from < 24; from++) {
@@ -223,14 +223,14 @@ static bool set_choice(struct conf_normal *n, const struct conf_key *key, const 
 	const char *why = NULL;
 	bool yes = false;
 
-	if (strcmp(key->choices[CONF_YES], "yes") == 0) {
+	if (strcmp(key->choices[1], "yes") == 0) {
 		if (!values_boolean(value, &yes, &why))
 			return refuse(n, "%s", why);
 		value = yes ? "yes" : "no";
 	}
 	for (n->number = 0; key->choices[n->number]; n->number++)
 		if (text_is_one_of(text_trim(bytes_text(value)), key->choices[n->number]))
-			return set_text(n, key->choices[n->number], "", CONF_TEXT);
+			return set_text(n, key->choices[n->number], "", CONF_SCHEMA_TEXT);
 	for (size_t k = 0, len = 0; key->choices[k]; k++) {
 		const char *before = !k ? "expected " : key->choices[k + 1] ? ", " : " or ";
 
@@ -250,11 +250,11 @@ bool conf_normal_form(const struct conf_key *key, const char *value, struct conf
 				ret,
 				"expected 1 to %d bytes of UTF-8 without / or control characters",
 				MEMBER_NAME_MAX);
-		return set_text(ret, value, "", CONF_TEXT);
+		return set_text(ret, value, "", CONF_SCHEMA_TEXT);
 	case LISTEN:
 		if (!address_ok(value, strlen(value), 0))
 			return refuse(ret, "expected ADDRESS:PORT or [IPV6]:PORT");
-		return set_text(ret, value, "", CONF_TEXT);
+		return set_text(ret, value, "", CONF_SCHEMA_TEXT);
 	case ADDRESSES:
 		return set_list(ret, value) &&
 		       (addresses_ok(ret->text) ||

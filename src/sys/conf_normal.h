@@ -9,7 +9,8 @@
 #ifndef CONF_NORMAL_H
 #define CONF_NORMAL_H
 
-#include "sys/conf_impl.h"
+#include "sys/conf_schema.h"
+#include "sys/paths.h"
 
 struct conf_normal {
 	char text[PATHS_MAX];

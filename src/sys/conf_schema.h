@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/* conf_schema.h - the description of one key of peerfs.conf; conf_keys.c has the table */
+#ifndef CONF_SCHEMA_H
+#define CONF_SCHEMA_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define CONF_SCHEMA_TEXT 181 /* the size of a text field, except for a path */
+
+enum conf_kind { NAME, LISTEN, ADDRESSES, PATH, PROGRAMS, SIZE, RATE, HOURS, NUMBER, CHOICE };
+struct conf_key {
+	const char *section, *name;
+	enum conf_kind kind;
+	size_t offset; /* of a char[CONF_TEXT], a char[PATHS_MAX] (PATH), or an uint32_t */
+	const char *fallback;
+	uint32_t min, max; /* NUMBER; RATE: min, but for 0 */
+	uint64_t unit_ms; /* of a NUMBER that is a duration */
+	bool live; /* conf_is_live() */
+	const char *const *choices; /* CHOICE */
+	const char *doc;
+};
+
+#endif
