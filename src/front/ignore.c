@@ -2,10 +2,10 @@
 /* ignore.c - a pattern is cut at its slashes, and each part is left to fnmatch(3) */
 #include "front/ignore.h"
 #include "base/room.h"
+#include "base/text.h"
 #include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
-
-#define BOM "\xef\xbb\xbf"
 
 struct pattern_line {
 	struct bytes written;
@@ -17,20 +17,50 @@ struct ignore {
 	char *written, *cut; /* the text, twice */
 	struct pattern_line *at;
 	uint32_t count, room;
+	char problem[128];
 };
 
-/* Without a carriage return, and the spaces at its end that have no backslash. */
+/* Without the spaces at its end that have no backslash. */
 static size_t trimmed(const char *line, size_t len)
 {
 	size_t kept = 0;
 
-	len -= len && line[len - 1] == '\r';
 	for (size_t k = 0; k < len; k++) {
 		const bool escapes = line[k] == '\\' && k + 1 < len;
 		k += escapes;
 		kept = escapes || line[k] != ' ' ? k + 1 : kept;
 	}
 	return kept;
+}
+
+static bool is_utf8(struct bytes text)
+{
+	uint32_t c = 0;
+
+	for (size_t len = 0; text.len; text = text_after(text, len)) {
+		len = text_next_char(text, &c);
+		if (!len)
+			return false;
+	}
+	return true;
+}
+
+/* Note a pattern that is unlikely to match what its author sees.  It still applies as in git. */
+static void check_pattern(struct ignore *l, struct bytes pattern, uint32_t line)
+{
+	const struct bytes visible = text_trim(pattern);
+	const size_t end = (size_t)(visible.at - pattern.at) + visible.len;
+	const char *problem = NULL;
+
+	if (!is_utf8(pattern))
+		problem = "is not UTF-8";
+	else if (visible.len && end < pattern.len && pattern.at[end - 1] != '\\')
+		problem = "ends with a tab or an invisible character";
+	else if (visible.len && visible.at > pattern.at && visible.at[0] != '#')
+		problem = "starts with a blank, which is part of the pattern";
+	if (problem && !l->problem[0])
+		(void)snprintf(l->problem, sizeof(l->problem), "line %u %s", (unsigned)line,
+			       problem);
 }
 
 /* False: no memory. */
@@ -42,6 +72,7 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 
 	if (at == end || *at == '#' || memchr(at, 0, p.written.len))
 		return true;
+	check_pattern(l, p.written, line);
 	p.negated = *at == '!';
 	at += p.negated;
 	p.dirs_only = at < end && end[-1] == '/';
@@ -60,31 +91,69 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 	return true;
 }
 
-struct ignore *ignore_parse(struct bytes text)
+/* Like text_next_line(), but keep the carriage return of "Icon[\r]", which ignore files for macOS
+ * have. */
+static bool next_line(struct bytes *rest, struct bytes *ret)
+{
+	struct bytes more;
+
+	if (!text_next_line(rest, ret))
+		return false;
+	while (rest->len && ret->len &&
+	       bytes_prefix((struct bytes){ret->at + ret->len - 1, rest->len + 2},
+			    bytes_text("[\r]"))) {
+		(void)text_next_line(rest, &more);
+		ret->len += 1 + more.len;
+	}
+	return true;
+}
+
+/* Decode the file into l->written and l->cut, and set *len.  False: no memory. */
+static bool decode(struct ignore *l, struct bytes file, size_t *len)
+{
+	struct wr text = {0};
+	const char *problem = text_decode(
+		(struct bytes){file.at, MIN(file.len, (size_t)IGNORE_BYTES_MAX)}, &text);
+	const bool sound = !text.bad;
+
+	l->written = (char *)wr_take(&text, len);
+	l->cut = sound ? malloc(*len + 1) : NULL;
+	if (!l->cut)
+		return false;
+	memcpy(l->cut, l->written, *len);
+	if (problem)
+		(void)snprintf(l->problem, sizeof(l->problem), "%s", problem);
+	if (file.len <= IGNORE_BYTES_MAX)
+		return true;
+	(void)snprintf(l->problem, sizeof(l->problem),
+		       "it is too large, so only the first %d bytes count", IGNORE_BYTES_MAX);
+	while (*len && l->written[*len - 1] != '\n' && l->written[*len - 1] != '\r')
+		--*len;
+	return true;
+}
+
+struct ignore *ignore_parse(struct bytes file)
 {
 	struct ignore *l = calloc(1, sizeof(*l));
-	size_t from =
-		text.len >= strlen(BOM) && !memcmp(text.at, BOM, strlen(BOM)) ? strlen(BOM) : 0;
+	size_t len = 0;
 
 	if (!l)
 		return NULL;
-	l->written = malloc(text.len + 1);
-	l->cut = malloc(text.len + 1);
-	bool sound = l->written && l->cut;
-	if (sound && text.len) {
-		memcpy(l->written, text.at, text.len);
-		memcpy(l->cut, text.at, text.len);
-	}
-	for (uint32_t line = 1; sound && from < text.len; line++) {
-		const uint8_t *end = memchr(text.at + from, '\n', text.len - from);
-		const size_t len = end ? (size_t)(end - text.at) - from : text.len - from;
-		sound = add_line(l, from, len, line);
-		from += len + 1;
-	}
+	bool sound = decode(l, file, &len);
+	const uint8_t *start = (const uint8_t *)l->written;
+	struct bytes rest = {start, len}, text;
+
+	for (uint32_t line = 1; sound && next_line(&rest, &text); line++)
+		sound = add_line(l, (size_t)(text.at - start), text.len, line);
 	if (sound)
 		return l;
 	ignore_free(l);
 	return NULL;
+}
+
+const char *ignore_problem(const struct ignore *l)
+{
+	return l ? l->problem : "";
 }
 
 void ignore_free(struct ignore *l)

@@ -6,10 +6,14 @@
 #include "base/bytes.h"
 #include <stdbool.h>
 
+#define IGNORE_BYTES_MAX 65536 /* of a file: the lines after that do not count */
+
 struct ignore;
-/* Any bytes will do, and are copied; a line that means nothing matches nothing.  NULL: no memory.
- */
-struct ignore *ignore_parse(struct bytes text);
+/* Parse a file in any encoding that base/text.h knows.  The rules that can be understood apply even
+ * if others cannot.  Returns NULL if there is no memory. */
+struct ignore *ignore_parse(struct bytes file);
+/* Return why some or all of the file was not understood, or "".  It accepts NULL. */
+const char *ignore_problem(const struct ignore *l);
 void ignore_free(struct ignore *l); /* accepts NULL */
 bool ignore_is_empty(const struct ignore *l); /* accepts NULL */
 

@@ -17,6 +17,7 @@
 
 #define LOOK_MS 10 /* between two tries to read what is being fetched; the thread's grow, up to */
 #define LOOK_MAX_MS 60000
+#define READ_BYTES (IGNORE_BYTES_MAX + 1) /* one more, to notice a file that is too large */
 
 enum { SHARED, LOCAL, LISTS };
 static const char *const names[LISTS] = {RULES_SHARED, RULES_LOCAL};
@@ -25,6 +26,7 @@ struct edition { /* of a file; zeroed: there is none */
 	struct inode_id inode, file;
 	struct dot version;
 	bool unsealed;
+	bool is_no_file; /* a directory or a symbolic link has its name */
 };
 struct rules {
 	struct trees *trees;
@@ -38,6 +40,7 @@ struct rules {
 	uint64_t kept; /* hash of what the store has */
 	struct edition absent; /* a version that cannot be read, and until when it is waited for */
 	uint64_t absent_until;
+	char errors[LISTS][RULES_ERROR_MAX]; /* the last ones that were logged, or "" */
 
 	pthread_t thread;
 	pthread_mutex_t wake_lock; /* taken after them */
@@ -57,10 +60,11 @@ static struct edition edition_of(struct host *h, const char *name)
 	struct node_stat st;
 	struct shown s;
 
-	if (!h || view_lookup(node_view(host_node(h)), INODE_ROOT, bytes_text(name), &s) ||
-	    s.type != TYPE_FILE || node_stat(host_node(h), s.id, 0, &st))
+	if (!h || view_lookup(node_view(host_node(h)), INODE_ROOT, bytes_text(name), &s))
 		return (struct edition){.unsealed = false};
-	return (struct edition){s.id, s.file, st.a.version, st.unsealed};
+	if (s.type != TYPE_FILE || node_stat(host_node(h), s.id, 0, &st))
+		return (struct edition){.is_no_file = s.type != TYPE_FILE};
+	return (struct edition){s.id, s.file, st.a.version, st.unsealed, false};
 }
 
 static enum err read_text(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t *len)
@@ -70,15 +74,9 @@ static enum err read_text(struct host *h, struct inode_id inode, uint8_t *buf, u
 
 	if (e)
 		return e;
-	e = host_read(h, ev.open.file, 0, RULES_BYTES_MAX + 1, 0, false, buf, len);
+	e = host_read(h, ev.open.file, 0, READ_BYTES, 0, false, buf, len);
 	(void)!host_release(h, ev.open.file, false);
-	if (e || *len <= RULES_BYTES_MAX)
-		return e;
-	report(REPORT_WARN, "%s: only the first %d bytes of a list of ignore rules count",
-	       host_store(h), RULES_BYTES_MAX);
-	for (*len = RULES_BYTES_MAX; *len && buf[*len - 1] != '\n';)
-		--*len;
-	return ERR_OK;
+	return e;
 }
 
 static void keep(struct rules *r, struct bytes text)
@@ -93,7 +91,7 @@ static void keep(struct rules *r, struct bytes text)
 static enum err load(struct rules *r, int k, const struct edition *is)
 {
 	struct host *h = k == SHARED ? r->shared : trees_private(r->trees);
-	uint8_t *buf = malloc(RULES_BYTES_MAX + 1);
+	uint8_t *buf = malloc(READ_BYTES);
 	uint32_t len = 0;
 	enum err e = !buf                    ? fail(ERR_NOMEM)
 		     : inode_none(is->inode) ? ERR_OK
@@ -116,6 +114,33 @@ static void fetch(struct rules *r, const struct edition *is)
 	(void)!host_step(r->shared, &(struct event){.kind = EV_FETCH, .hold.inode = is->file});
 }
 
+/* Note the state of a list after an attempt to load it that ended with e.  A new error is logged.
+ */
+static void note_error(struct rules *r, int k, const struct edition *is, enum err e)
+{
+	const char *problem =
+		is->is_no_file ? "it is not a regular file" : ignore_problem(r->lists[k]);
+	char error[RULES_ERROR_MAX] = "";
+
+	if (e)
+		(void)snprintf(error, sizeof(error),
+			       "%s: its newest version cannot be read (%s), so %s", names[k],
+			       e == ERR_AGAIN ? "it has not been fetched yet" : err_text(e),
+			       ignore_is_empty(r->lists[k]) ? "none of its rules apply"
+							    : "an earlier one applies");
+	else if (problem[0])
+		(void)snprintf(error, sizeof(error), "%s: %s", names[k], problem);
+	if (error[0] && strcmp(error, r->errors[k]) != 0)
+		report(REPORT_WARN, "files that should be ignored may be shared: %s (store %s)",
+		       error, host_store(r->shared));
+	memcpy(r->errors[k], error, sizeof(error));
+}
+
+static enum err update(struct rules *r, int k, const struct edition *is)
+{
+	return same_edition(is, &r->read[k]) ? ERR_OK : load(r, k, is);
+}
+
 /* Under the lock.  False: the shared list is behind. */
 static bool refresh(struct rules *r)
 {
@@ -126,16 +151,22 @@ static bool refresh(struct rules *r)
 	is[LOCAL] = edition_of(trees_private(r->trees), names[LOCAL]);
 	r->watched = is[SHARED].file;
 	trees_unlock(r->trees);
-	if (!same_edition(&is[LOCAL], &r->read[LOCAL]))
-		(void)load(r, LOCAL, &is[LOCAL]);
-	if (same_edition(&is[SHARED], &r->read[SHARED]) || !load(r, SHARED, &is[SHARED]))
+	note_error(r, LOCAL, &is[LOCAL], update(r, LOCAL, &is[LOCAL]));
+	const enum err e = update(r, SHARED, &is[SHARED]);
+
+	if (!e) {
+		note_error(r, SHARED, &is[SHARED], ERR_OK);
 		return true;
+	}
 	is[SHARED].unsealed = false; /* or each look would wait anew */
 	if (!same_edition(&is[SHARED], &r->absent)) {
 		r->absent = is[SHARED];
 		r->absent_until = clock_usec() + RULES_WAIT_MS * UINT64_C(1000);
 		fetch(r, &r->absent);
 	}
+	/* Until then, rulings wait for the contents, and nothing is shared by mistake. */
+	if (clock_usec() >= r->absent_until)
+		note_error(r, SHARED, &is[SHARED], e);
 	return false;
 }
 
@@ -150,6 +181,14 @@ bool rules_are_there(struct rules *r)
 	const bool any = has_any(r);
 	pthread_mutex_unlock(&r->lock);
 	return any;
+}
+
+void rules_error(struct rules *r, char ret[RULES_ERROR_MAX])
+{
+	pthread_mutex_lock(&r->lock);
+	(void)refresh(r);
+	memcpy(ret, r->errors[r->errors[SHARED][0] ? SHARED : LOCAL], RULES_ERROR_MAX);
+	pthread_mutex_unlock(&r->lock);
 }
 
 /* Takes the lock. */
@@ -287,7 +326,7 @@ static enum err take_kept(struct rules *r)
 	r->store = open(host_store(r->shared), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (r->store < 0)
 		return report_sys("open folder", host_store(r->shared));
-	(void)!fdio_slurp(r->store, FILES_RULES, RULES_BYTES_MAX, &text, &len); /* mostly: none */
+	(void)!fdio_slurp(r->store, FILES_RULES, READ_BYTES, &text, &len); /* mostly: none */
 	const struct bytes kept = {(const uint8_t *)(text ? text : ""), text ? len : 0};
 	r->kept = hash_xxh(kept, 0);
 	r->lists[SHARED] = ignore_parse(kept);

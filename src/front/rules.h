@@ -11,7 +11,7 @@
 
 #define RULES_SHARED ".peerfsignore" /* in the root; never ignored */
 #define RULES_LOCAL TREES_OWN_NAME /* likewise; always ignored, and it has the last word */
-#define RULES_BYTES_MAX 65536 /* of each: the lines behind do not count */
+#define RULES_ERROR_MAX 200
 #define RULES_WAIT_MS                                                                              \
 	2000 /* for contents of the first that are elsewhere, once for each version                \
 	      */
@@ -23,6 +23,10 @@ void rules_free(struct rules *r); /* accepts NULL */
 void rules_changed(struct rules *r, const struct change *c);
 
 bool rules_are_there(struct rules *r); /* any at all, at the last ruling or change by others */
+
+/* Write why one of the two files does not apply in full to ret, or "" if both do.  It does not wait
+ * for contents that are on another device. */
+void rules_error(struct rules *r, char ret[RULES_ERROR_MAX]);
 
 struct ruling {
 	bool ignored;
