@@ -6,6 +6,7 @@
  * I2  no two are fewer than three slips of the finger apart, so a mistyped one is none
  */
 #include "codec/words.h"
+#include "base/text.h"
 
 static const char words[256][WORDS_LEN_MAX + 1] = {
 	"admiral", "airport",  "album",   "almond",  "anchor",   "antler",   "apple",   "apron",
@@ -74,20 +75,23 @@ void words_code_print(const struct words_code *c, char ret[WORDS_CODE_TEXT])
 		       words[c->word[1]]);
 }
 
-static bool between(char c)
+/* Return the length of the blank, dash or punctuation that text starts with, or 0. */
+static size_t separator(struct bytes text)
 {
-	return c == '-' || c == ' ' || c == '\t' || c == '\r' || c == '\n';
+	if (text.len && text.at[0] && strchr(".,:()<>`", text.at[0]))
+		return 1;
+	return text_blank(text) + text_dash(text) + text_quote(text);
 }
 
-/* The next part of *text, which moves on; empty at its end. */
-static struct bytes next_part(const char **text)
+struct bytes words_next(struct bytes *text)
 {
-	while (between(**text))
-		++*text;
-	const char *from = *text;
-	while (**text && !between(**text))
-		++*text;
-	return (struct bytes){(const uint8_t *)from, (size_t)(*text - from)};
+	while (separator(*text))
+		*text = text_after(*text, separator(*text));
+	struct bytes part = {text->at, 0};
+
+	for (; text->len && !separator(*text); part.len++)
+		*text = text_after(*text, 1);
+	return part;
 }
 
 bool words_find(struct bytes word, uint8_t *ret)
@@ -107,12 +111,13 @@ bool words_find(struct bytes word, uint8_t *ret)
 
 enum err words_code_parse(const char *text, struct words_code *ret, struct bytes *unknown)
 {
-	const struct bytes number = next_part(&text), first = next_part(&text);
-	const struct bytes second = next_part(&text);
+	struct bytes rest = bytes_text(text);
+	const struct bytes number = words_next(&rest), first = words_next(&rest);
+	const struct bytes second = words_next(&rest);
 	struct words_code c = {0};
 
 	static_assert(WORDS_NUMBER_MAX == 99, "two digits");
-	if (number.len > 2 || !second.len || next_part(&text).len)
+	if (number.len > 2 || !second.len || words_next(&rest).len)
 		return fail(ERR_MALFORMED);
 	for (size_t k = 0; k < number.len; k++) {
 		if (number.at[k] < '0' || number.at[k] > '9')

@@ -20,13 +20,17 @@ const char *words_at(uint8_t k);
 bool words_find(struct bytes word, uint8_t *ret); /* its k; capitals do not matter */
 const char *words_complete(struct bytes begun); /* the word that begins so; NULL: none or several */
 
+/* Remove the next word from *text, skipping blanks, dashes, quotation marks and punctuation.  The
+ * result is empty at the end of the text. */
+struct bytes words_next(struct bytes *text);
+
 struct words_code {
 	uint8_t number, word[2]; /* number: 1..WORDS_NUMBER_MAX */
 };
 void words_code_init(struct words_code *c, const uint8_t random[WORDS_RANDOM]);
 void words_code_print(const struct words_code *c, char ret[WORDS_CODE_TEXT]); /* 7-apple-river */
-/* Blanks may stand for hyphens; capitals do not matter.  ERR_MALFORMED: not a number and two words;
- * ERR_NOENT: *unknown, a part of text, is no word of the list. */
+/* The parts are split by words_next(); capitals do not matter.  ERR_MALFORMED: not a number and two
+ * words; ERR_NOENT: *unknown, a part of text, is no word of the list. */
 enum err words_code_parse(const char *text, struct words_code *ret, struct bytes *unknown) MUST_USE;
 
 #endif

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: MIT
+/* test_text.c - text as editors and mail programs leave it: encodings, ignore files, invitations
+ * and codes */
+#include "base/text.h"
+#include "codec/pasted.h"
+#include "codec/words.h"
+#include "front/ignore.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka needs the headers above. */
+#include <cmocka.h>
+
+#define LITERAL(text) ((struct bytes){(const uint8_t *)(text), sizeof(text) - 1})
+
+static void decodes(struct bytes file, struct bytes expected, const char *cause)
+{
+	struct wr text = {0};
+	const char *problem = text_decode(file, &text);
+
+	assert_true(cause ? problem && strstr(problem, cause) : !problem);
+	assert_true(bytes_equal(wr_view(&text), expected));
+	wr_fini(&text);
+}
+
+static void test_decoding(void **state)
+{
+	(void)state;
+	decodes(LITERAL(""), LITERAL(""), NULL);
+	decodes(LITERAL("\xef\xbb\xbfx\xe4\r"), LITERAL("x\xe4\r"), NULL);
+	decodes(LITERAL("\xff\xfex\0\xe4\0\x3d\xd8\xbb\xdc"), LITERAL("x\xc3\xa4\xf0\x9f\x92\xbb"),
+		NULL);
+	decodes(LITERAL("\xfe\xff\0x\x20\xac"), LITERAL("x\xe2\x82\xac"), NULL);
+	decodes(LITERAL("\xff\xfe\0\0x\0\0\0"), LITERAL("x"), NULL);
+	decodes(LITERAL("x\0y\0\n\0"), LITERAL("xy\n"), NULL);
+	decodes(LITERAL("\0x\0y\0\n"), LITERAL("xy\n"), NULL);
+	decodes(LITERAL("\xff\xfex\0y"), LITERAL("x"), "middle of a character");
+	decodes(LITERAL("\xff\xfe\x3d\xd8x\0"), LITERAL("\xef\xbf\xbdx"), "invalid");
+	decodes(LITERAL("\xff\xfex\0\n\0key\n"), LITERAL("x\nkey\n"), "continues in ASCII");
+	decodes(LITERAL("secret\nx\0\n\0"), LITERAL("secret\nx\0\n\0"), "NUL");
+}
+
+/* ---- ignore files ---- */
+
+/* Check which line of a file ignores a name, and what is reported about the file. */
+static void ignores(struct bytes file, const char *name, uint32_t line, const char *problem)
+{
+	struct ignore *list = ignore_parse(file);
+	struct ignore_match m;
+
+	assert_non_null(list);
+	assert_int_equal(ignore_match(&list, 1,
+				      (struct bytes){(const uint8_t *)name, strlen(name) + 1},
+				      false, &m),
+			 line > 0);
+	assert_int_equal(m.line, line);
+	assert_string_equal(ignore_problem(list), problem);
+	ignore_free(list);
+}
+
+static void test_ignore_files(void **state)
+{
+	(void)state;
+	ignores(LITERAL("x\ry\r\nz\nw"), "y", 2, "");
+	ignores(LITERAL("x\ry\r\nz\nw"), "w", 4, "");
+	ignores(LITERAL("\xef\xbb\xbfx"), "x", 1, "");
+	ignores(LITERAL("\xff\xfex\0\r\0\n\0*\0.\0k\0"), "my.k", 2, "");
+	ignores(LITERAL("Icon[\r]\nx\n"), "Icon\r", 1, "");
+	ignores(LITERAL("Icon[\r]\nx\n"), "x", 2, "");
+	ignores(LITERAL("# caf\xe9\n  # y\n\t\nx  \n"), "x", 4, "");
+	ignores(LITERAL("x\n\xe9\n"), "\xe9", 2, "line 2 is not UTF-8");
+	ignores(LITERAL("x\xc2\xa0\n"), "x", 0, "line 1 ends with a tab or an invisible character");
+	ignores(LITERAL("  x\n"), "x", 0,
+		"line 1 starts with a blank, which is part of the pattern");
+	ignores(LITERAL("key\n\x01\0\x02"), "key", 1,
+		"it contains NUL bytes, so it is binary or mixes encodings");
+}
+
+/* The line that the limit cuts must not count as the shorter pattern "*". */
+static void test_large_ignore_file(void **state)
+{
+	static const char problem[] = "it is too large, so only the first 65536 bytes count";
+	const struct text_encoding utf16 = {.unit_size = 2};
+	struct wr file = {0};
+
+	(void)state;
+	assert_true(text_encode(bytes_text("x\r"), utf16, &file));
+	while (file.len < IGNORE_BYTES_MAX - 2)
+		assert_true(text_encode(bytes_text("\r"), utf16, &file));
+	assert_true(text_encode(bytes_text("*.key\r"), utf16, &file));
+	ignores(wr_view(&file), "x", 1, problem);
+	ignores(wr_view(&file), "y", 0, problem);
+	wr_fini(&file);
+}
+
+/* ---- invitations and codes ---- */
+
+static void make_invitation(uint8_t secret, char ret[INVITATION_TEXT_MAX])
+{
+	struct invitation i = {
+		.role = ROLE_WRITER, .addr = "192.0.2.1:27182", .folder_name = "docs"};
+
+	memset(i.secret, secret, sizeof(i.secret));
+	assert_int_equal(invitation_print(&i, ret), ERR_OK);
+}
+
+static void test_wrapped_invitations(void **state)
+{
+	static const char *const frames[][3] = {
+		{"", "\n", ""},
+		{"> ", "\r\n> ", "\r\n> Bye"},
+		{"\"", " ", "\"."},
+		{"<", "\n", ">"},
+		{"Join peerfs: ", "=\n", " and tell me"},
+		{"_", "\xc2\xa0", "_"},
+		{"peerfs1:AAAA... ", "\\\n", "."},
+	};
+	char invitation[INVITATION_TEXT_MAX];
+	struct pasted_invitation found;
+
+	(void)state;
+	for (size_t width = 8; width < 200; width++) {
+		const char *const *frame = frames[width % ARRAY_LEN(frames)];
+		struct wr text = {0};
+
+		make_invitation((uint8_t)width, invitation);
+		wr_bytes(&text, bytes_text(frame[0]));
+		for (size_t k = 0; invitation[k]; k++) {
+			if (k && k % width == 0)
+				wr_bytes(&text, bytes_text(frame[1]));
+			wr_u8(&text, (uint8_t)invitation[k]);
+		}
+		const size_t end = text.len;
+
+		wr_bytes(&text, bytes_text(frame[2]));
+		assert_int_equal(pasted_find_invitation(wr_view(&text), &found), PASTED_FOUND);
+		assert_string_equal(found.text, invitation);
+		assert_int_equal(found.end, end);
+		text.len = end - 1;
+		assert_int_equal(pasted_find_invitation(wr_view(&text), &found), PASTED_DAMAGED);
+		wr_fini(&text);
+	}
+}
+
+static void test_other_invitations(void **state)
+{
+	static char one[INVITATION_TEXT_MAX], other[INVITATION_TEXT_MAX],
+		text[3 * INVITATION_TEXT_MAX];
+	struct pasted_invitation found;
+
+	(void)state;
+	make_invitation(1, one);
+	make_invitation(2, other);
+	assert_int_equal(pasted_find_invitation(LITERAL("peerfs: hello"), &found), PASTED_NONE);
+	assert_int_equal(pasted_find_invitation(LITERAL("see peerfs2:AAAA"), &found), PASTED_NEWER);
+	(void)snprintf(text, sizeof(text), "%s\n> %s", one, one);
+	assert_int_equal(pasted_find_invitation(bytes_text(text), &found), PASTED_FOUND);
+	(void)snprintf(text, sizeof(text), "%s\n> %s", one, other);
+	assert_int_equal(pasted_find_invitation(bytes_text(text), &found), PASTED_SEVERAL);
+}
+
+static void test_codes(void **state)
+{
+	static const char *const frames[][3] = {
+		{"", " ", ""}, {"\"", "\xe2\x80\x93", "\"."}, {"<", ",\xc2\xa0", ">"}};
+	char text[100];
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(frames); k++) {
+		struct words_code code;
+		struct bytes unknown;
+
+		(void)snprintf(text, sizeof(text), "%s7%s%s%s%s%s", frames[k][0], frames[k][1],
+			       words_at(10), frames[k][1], words_at(200), frames[k][2]);
+		assert_int_equal(words_code_parse(text, &code, &unknown), ERR_OK);
+		assert_true(code.number == 7 && code.word[0] == 10 && code.word[1] == 200);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_decoding),
+		cmocka_unit_test(test_ignore_files),
+		cmocka_unit_test(test_large_ignore_file),
+		cmocka_unit_test(test_wrapped_invitations),
+		cmocka_unit_test(test_other_invitations),
+		cmocka_unit_test(test_codes),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
