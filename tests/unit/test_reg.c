@@ -251,7 +251,7 @@ static void test_kept(void **state)
 		assert_int_equal(fix_foreign(f, &r, 3, 5, f->t, NULL), ERR_OK);
 		assert_int_equal(view_next(f->v, INODE_ROOT, name[last], &s), ERR_OK);
 		assert_true(inode_equal(s.id, i));
-		assert_string_equal(s.name + 1, " (conflict D 1970-01-01 000007)");
+		assert_string_equal((const char *)s.name + 1, " (conflict D 1970-01-01 000007)");
 		fix_free(f);
 	}
 	wr_fini(&w);
