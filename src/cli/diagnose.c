@@ -204,7 +204,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	check_hindrances(problems, facts);
 	if (field_text(facts, "ignore_error")[0]) {
 		p = problem_add(problems, PROBLEM_IGNORE_FILE,
-				"the ignore rules cannot be used: %s",
+				"files that should be ignored may be shared: %s",
 				field_text(facts, "ignore_error"));
 		problem_fix(p, "Correct the file, then check with", "peerfs status %s",
 			    output_quote(folder));

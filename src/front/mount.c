@@ -728,6 +728,7 @@ void mount_counts(struct mount *m, struct mount_counts *ret)
 	};
 	ret->slowed_count = callers_slowed(m->callers, clock_usec(), ret->slowed, MOUNT_SLOWED_MAX);
 	trees_count(m->trees, &ret->ignored_files, &ret->ignored_bytes);
+	rules_error(m->rules, ret->ignore_error);
 	struct poke_counts p;
 	poke_counts(m->poke, &p);
 	ret->events = p.connected;

@@ -88,6 +88,7 @@ struct mount_counts {
 	uint64_t nodes, names, handles; /* that are kept of what the kernel holds: nodes.h */
 	uint64_t parked; /* reads that wait for bytes */
 	uint64_t ignored_files, ignored_bytes; /* trees_count() */
+	char ignore_error[RULES_ERROR_MAX]; /* rules_error() */
 	uint64_t paced; /* opens that wait for their turn */
 	unsigned slowed_count;
 	struct caller slowed[MOUNT_SLOWED_MAX];

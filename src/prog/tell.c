@@ -315,6 +315,8 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	(void)json_object_set_new(o, "nodes", number(where.counts.nodes));
 	(void)json_object_set_new(o, "ignored_files", number(where.counts.ignored_files));
 	(void)json_object_set_new(o, "ignored_bytes", number(where.counts.ignored_bytes));
+	if (where.counts.ignore_error[0])
+		tell_put(o, "ignore_error", where.counts.ignore_error);
 	(void)json_object_set_new(o, "slowed", slowed_json(&where.counts));
 	(void)json_object_set_new(o, "opens_waiting", number(where.counts.paced));
 	(void)json_object_set_new(o, "inotify", json_boolean(where.counts.events));
