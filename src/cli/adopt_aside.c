@@ -21,7 +21,7 @@ static const char *below(const char *path, const char *top)
 
 struct inspection {
 	const char *dir;
-	enum adopt_dir kind;
+	enum adopt_occupant kind;
 };
 
 static void inspect_mount(void *arg, const struct mountinfo *mount)
@@ -32,7 +32,7 @@ static void inspect_mount(void *arg, const struct mountinfo *mount)
 		i->kind = mount->ours ? ADOPT_DIR_FOLDER : ADOPT_DIR_MOUNT_POINT;
 }
 
-enum adopt_dir adopt_aside_inspect(const char *dir)
+enum adopt_occupant adopt_aside_inspect(const char *dir)
 {
 	struct inspection i = {dir, ADOPT_DIR_VACANT};
 	struct stat st;

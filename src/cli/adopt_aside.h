@@ -6,7 +6,7 @@
 #include "cli/adopt_record.h"
 #include "prog/exits.h"
 
-enum adopt_dir {
+enum adopt_occupant {
 	ADOPT_DIR_VACANT, /* empty, missing, unreadable or not a directory */
 	ADOPT_DIR_HAS_FILES,
 	ADOPT_DIR_FOLDER, /* a peerfs folder is mounted on it */
@@ -14,7 +14,7 @@ enum adopt_dir {
 };
 
 /* Classify an absolute path.  A mount on it is not touched, so a dead one does no harm. */
-enum adopt_dir adopt_aside_inspect(const char *dir);
+enum adopt_occupant adopt_aside_inspect(const char *dir);
 
 /* Refuse a directory that contains this device's configuration, key or stores, or the mount point
  * of another folder.  The reason is printed. */

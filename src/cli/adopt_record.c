@@ -172,6 +172,13 @@ bool adopt_record_has_source(const struct adopt_record *r)
 	return lstat(r->source, &st) == 0 ? S_ISDIR(st.st_mode) : errno != ENOENT;
 }
 
+bool adopt_record_is_stray(const struct adopt_record *r)
+{
+	const char *suffix = strrchr(r->source, '.');
+
+	return suffix && bytes_prefix(bytes_text(suffix), bytes_text(ADOPT_STRAY_SUFFIX));
+}
+
 int adopt_record_open_log(const struct adopt_record *r)
 {
 	char name[NAME_SIZE];

@@ -45,6 +45,9 @@ void adopt_record_delete(const struct adopt_record *r);
 /* Return true if the source directory exists. */
 bool adopt_record_has_source(const struct adopt_record *r);
 
+/* Return true if the source has stray files, whatever the state. */
+bool adopt_record_is_stray(const struct adopt_record *r);
+
 /* Open the record's log, and lock it for as long as it is open.  Returns -1 and sets errno on
  * failure; EAGAIN means that another command has the lock. */
 int adopt_record_open_log(const struct adopt_record *r);

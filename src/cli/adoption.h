@@ -3,17 +3,18 @@
 #ifndef ADOPTION_H
 #define ADOPTION_H
 
-#include "cli/adopt_record.h"
+#include "cli/adopt_space.h"
 #include "prog/exits.h"
 #include <jansson.h>
 
-/* Import r->source into its folder, which is mounted on dir, and print the result. */
-enum exits adoption_run(struct adopt_record *r, const char *dir);
+/* Import r->source into its folder, which is mounted on dir, and print the result.  size is that of
+ * the source if the free space has been checked, otherwise NULL. */
+enum exits adoption_run(struct adopt_record *r, const char *dir, const struct adopt_size *size);
 
 /*
  * List the directories whose files are not all in the folder yet, or return NULL if there are none.
  * Each item is {"state": "unfinished"|"running"|"stray", "source": path, "command": the fix}.
- * It does not need the daemon.
+ * It does not need the daemon.  Records that are no longer needed are deleted.
  */
 json_t *adoption_status(const char *folder);
 

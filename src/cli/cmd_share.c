@@ -1,34 +1,91 @@
 // SPDX-License-Identifier: MIT
 /* cmd_share.c - the commands that create a folder, invite to one and join one */
+#include "base/format.h"
+#include "cli/adopt_aside.h"
+#include "cli/adopt_start.h"
+#include "cli/confirm.h"
 #include "cli/families.h"
 #include "cli/inviting.h"
+#include "cli/output.h"
 #include "prog/invite.h"
 #include "prog/point.h"
 
-static enum exits run_create(const struct call *call)
+#define MOVE_HELP                                                                                  \
+	"With --adopt, remove each original once its copy is verified and safely stored. This "    \
+	"needs little free space."
+
+/* Create the folder, and mount it on dir or adopt that. */
+static enum exits create_folder(const char *name, const char *dir, struct adopt_start *adoption,
+				bool *created)
 {
-	char dir[PATHS_MAX];
-	struct paths p;
+	static struct paths p; /* too large for the stack */
 	struct ctl c;
-	bool made;
 	enum exits x = client_paths(&p);
 
 	if (!x)
-		x = point_prepare(call->args[1], dir, &made);
+		x = client_connect(&p, true, &c);
 	if (x)
 		return x;
-	x = client_connect(&p, true, &c);
-	if (x) {
-		point_unmake(dir, made);
-		return x;
-	}
-	x = client_ask(&c, "create", json_pack("{s:s}", "name", call->args[0]), -1, NULL);
+	if (adoption->has_files)
+		x = adopt_start_plan(adoption, &c, name);
 	if (!x)
-		x = point_tell(point_attach(&c, &p, call->args[0], dir), "created", call->args[0],
-			       dir);
-	else
-		point_unmake(dir, made);
+		x = client_ask(&c, "create", json_pack("{s:s}", "name", name), -1, NULL);
+	*created = !x;
+	if (*created) {
+		adopt_start_forget_others(adoption, name);
+		x = adoption->has_files
+			    ? adopt_start_run(adoption, &c, &p, "created")
+			    : point_tell(point_attach(&c, &p, name, dir), "created", name, dir);
+	} else if (x != EXIT_NO_DAEMON) { /* it may have created the folder before it ended */
+		adopt_start_cancel(adoption);
+	}
 	ctl_close(&c);
+	return x;
+}
+
+/* Ask whether a directory that has files is to be adopted. */
+static enum exits offer_adoption(const char *arg, struct adopt_start *ret)
+{
+	char dir[PATHS_MAX];
+	enum exits x = client_absolute(arg, dir);
+
+	if (x || adopt_aside_inspect(dir) != ADOPT_DIR_HAS_FILES)
+		return x;
+	x = adopt_start_check(dir, false, ret);
+	if (x || !ret->has_files)
+		return x;
+	ret->has_files =
+		confirm("%s has %s, %s. Adopt them into the folder? The originals are kept in %s.",
+			dir, format_count(ret->size.files, "file", "files").text,
+			format_bytes(ret->size.bytes).text, ret->record.source);
+	return EXIT_DONE;
+}
+
+static enum exits run_create(const struct call *call)
+{
+	const char *name = call->args[0], *arg = call->args[1];
+	const bool adopt = command_flag(call, "adopt"), move = command_flag(call, "move");
+	struct adopt_start adoption = {0};
+	char dir[PATHS_MAX] = "";
+	bool made = false, created = false;
+	enum exits x = EXIT_DONE;
+
+	if (move && !adopt)
+		return command_misuse(call->command, "--move needs --adopt");
+	if (adopt && adopt_start_resume(
+			     &(struct adopt_resume){.dir = arg, .folder = name, .move = move}, &x))
+		return x;
+	if (adopt)
+		x = adopt_start_check(arg, move, &adoption);
+	else if (confirm_is_possible() && !output_is_json())
+		x = offer_adoption(arg, &adoption);
+	if (!x && !adoption.has_files)
+		x = point_prepare(arg, dir, &made);
+	if (x)
+		return x;
+	adoption.record.new_folder = true;
+	x = create_folder(name, dir, &adoption, &created);
+	point_unmake(dir, made && !created);
 	return x;
 }
 
@@ -62,15 +119,25 @@ static enum exits run_join(const struct call *call)
 				      .dir = command_arg(call, file ? 0 : 1),
 				      .name = command_value(call, "name"),
 				      .at = command_value(call, "at"),
-				      .adopt = command_flag(call, "adopt")};
+				      .adopt = command_flag(call, "adopt"),
+				      .move = command_flag(call, "move")};
 
 	if (file && call->count > 1)
 		return command_misuse(call->command,
 				      "give either an invitation or --file, not both");
 	if (j.adopt && !j.dir)
 		return command_misuse(call->command, "--adopt needs a directory");
+	if (j.move && !j.adopt)
+		return command_misuse(call->command, "--move needs --adopt");
 	return invite_join(&j);
 }
+
+static const struct command_option create_options[] = {
+	{"adopt", NULL,
+	 "Share the files that are already in DIR. The originals are kept in DIR.before-peerfs."},
+	{"move", NULL, MOVE_HELP},
+	{0},
+};
 
 static const struct command_option invite_options[] = {
 	{"role", "reader|writer|admin|helper",
@@ -91,7 +158,10 @@ static const struct command_option join_options[] = {
 	{"file", "FILE", "Read the invitation from FILE, or from standard input for -"},
 	{"name", "NAME", "Give the folder another name on this device"},
 	{"at", "HOST[:PORT]", "The address of the inviting device, if it is not found"},
-	{"adopt", NULL, "Add the files that are already in DIR to the folder"},
+	{"adopt", NULL,
+	 "Add the files that are already in DIR to the folder. The originals are kept in "
+	 "DIR.before-peerfs."},
+	{"move", NULL, MOVE_HELP},
 	{0},
 };
 
@@ -100,7 +170,11 @@ const struct command cmd_share_commands[] = {
 		.name = "create",
 		.arguments = "NAME DIR",
 		.summary = "Create a folder and mount it",
-		.example = "peerfs create notes ~/notes",
+		.details = "If DIR has files, create offers on a terminal to adopt them. To "
+			   "continue an adoption that was interrupted, run the same command again.",
+		.example = "peerfs create notes ~/notes\n"
+			   "peerfs create docs ~/Documents --adopt",
+		.options = create_options,
 		.run = run_create,
 	},
 	{

@@ -8,6 +8,7 @@
  */
 #include "cli/stray.h"
 #include "cli/adopt_aside.h"
+#include "cli/adopt_tree.h"
 #include "cli/adoption.h"
 #include "cli/locate.h"
 #include "cli/output.h"
@@ -54,19 +55,39 @@ static bool prune_records(const char *folder, const char *dir, struct adopt_reco
 	return planned;
 }
 
-static bool rename_entries(const char *from, int to)
+/* Returns 0, or the errno value of an entry that is left. */
+static int rename_entries(const char *from, int to)
 {
 	DIR *list = opendir(from);
-	bool all = true;
+	int error = 0;
 
 	if (!list)
-		return false;
+		return errno;
 	for (const struct dirent *e; (e = readdir(list));)
 		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
 		    renameat(dirfd(list), e->d_name, to, e->d_name) < 0)
-			all = false;
+			error = errno;
 	(void)closedir(list);
-	return fsync(to) == 0 && all;
+	return fsync(to) < 0 ? errno : error;
+}
+
+/* Move the entries to another file system, as carefully as "--adopt --move" does. */
+static void copy_and_remove_entries(const struct adopt_record *r, int to)
+{
+	struct adopt_job *job = adopt_job_new(r->dir);
+
+	if (!job)
+		return;
+	job->move = job->keep_source = true;
+	job->root = ADOPT_ROOT_MOUNT_POINT;
+	job->target.dir = r->source;
+	job->target.root = to;
+	job->target.device = "mount point";
+	if (adopt_log_open(-1, "", "", &job->log) == 0)
+		adopt_tree(job);
+	if (job->stopped)
+		output_warn("cannot copy %s to %s: %s", r->dir, r->source, strerror(job->stopped));
+	adopt_job_free(job);
 }
 
 /* Move the entries of a mount point that cannot be renamed. */
@@ -86,7 +107,9 @@ static enum exits move_entries(struct adopt_record *r, const char *suffix)
 				   r->folder, r->dir, p.data, r->folder);
 	auto_fd to = open(r->source, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
-	if (to >= 0 && rename_entries(r->dir, to))
+	if (to >= 0 && rename_entries(r->dir, to) == EXDEV)
+		copy_and_remove_entries(r, to);
+	if (adopt_aside_inspect(r->dir) == ADOPT_DIR_VACANT)
 		return EXIT_DONE;
 	if (rmdir(r->source) == 0)
 		adopt_record_delete(r);
@@ -119,7 +142,7 @@ enum exits stray_move_aside(const char *folder, const char *dir)
 
 	if (x)
 		return x;
-	const enum adopt_dir kind = adopt_aside_inspect(r.dir);
+	const enum adopt_occupant kind = adopt_aside_inspect(r.dir);
 
 	if (kind == ADOPT_DIR_MOUNT_POINT)
 		return client_fail(EXIT_FAILED,
@@ -139,9 +162,9 @@ enum exits stray_move_aside(const char *folder, const char *dir)
 	x = move_aside(&r, r.state == ADOPT_STRAY ? ADOPT_STRAY_SUFFIX : ADOPT_SUFFIX);
 	if (x)
 		return x;
-	output_warn("%s had files that are not in \"%s\"; they are now in %s. To add them to the "
-		    "folder, run: peerfs mount %s --adopt",
-		    r.dir, folder, r.source, folder);
+	output_warn("%s had files that are not in the folder. They are in %s until \"peerfs mount "
+		    "%s --adopt\" has added them.",
+		    r.dir, r.source, folder);
 	output_set_text("moved_to", r.source);
 	adopt_aside_warn_cwd(&r);
 	return EXIT_DONE;
@@ -155,7 +178,7 @@ enum exits stray_adopt(const char *folder, const char *dir)
 	while (adopt_record_next(folder, r.number, &r)) {
 		if (r.state == ADOPT_DONE || !adopt_record_has_source(&r))
 			continue;
-		const enum exits x = adoption_run(&r, dir);
+		const enum exits x = adoption_run(&r, dir, NULL);
 
 		if (x && x != EXIT_PARTLY)
 			return x;

@@ -6,19 +6,16 @@
  */
 #include "prog/invite.h"
 #include "cli/address.h"
-#include "prog/adopt.h"
+#include "cli/adopt_start.h"
+#include "cli/catch_up.h"
+#include "cli/output.h"
+#include "cli/terminal.h"
 #include "prog/pair.h"
 #include "prog/point.h"
 #include "prog/prompt.h"
-#include "sys/clock.h"
 #include "sys/conf.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
-
-#define CATCH_UP_USEC UINT64_C(300000000)
-#define LOOK_NS 50000000
-
-/* ---- joining ---- */
 
 struct joining {
 	const struct invite_join *given;
@@ -29,7 +26,7 @@ struct joining {
 	struct invitation i;
 	char dir[PATHS_MAX];
 	bool made;
-	struct adopt adopt;
+	struct adopt_start adoption;
 };
 
 static enum exits parse(struct joining *j, const char *text)
@@ -37,12 +34,11 @@ static enum exits parse(struct joining *j, const char *text)
 	enum err e = invitation_parse(text, &j->i);
 
 	if (e == ERR_VERSION)
-		return client_fail(
-			EXIT_VERSION,
-			"the invitation is of a newer version of peerfs: upgrade this device");
+		return client_fail(EXIT_VERSION, "the invitation comes from a newer version of "
+						 "peerfs. Upgrade peerfs on this device.");
 	return e ? client_fail(EXIT_REFUSED,
-			       "this is not an invitation, or it is damaged: copy the "
-			       "whole line that \"peerfs invite\" printed")
+			       "this is not an invitation, or it is damaged. Copy the "
+			       "whole line that \"peerfs invite\" printed.")
 		 : EXIT_DONE;
 }
 
@@ -86,79 +82,56 @@ static enum exits pair(struct joining *j)
 	(void)json_unpack(status, "{s:s}", "name", &name);
 	x = member_name_ok(bytes_text(name))
 		    ? pair_join(&j->code, name, j->given->at ? j->at.host : NULL, j->text)
-		    : client_fail(EXIT_USAGE, "this device has no name: peerfs init --name NAME");
+		    : client_fail(
+			      EXIT_USAGE,
+			      "cannot join: this device has no name. Run: peerfs init --name NAME");
 	json_decref(status);
 	return x ? x : parse(j, j->text);
+}
+
+static const char *local_name(const struct joining *j)
+{
+	return j->given->name ? j->given->name : j->i.folder_name;
 }
 
 /* Where nothing was said: the name is the inviter's choice, and must make nothing hidden. */
 static enum exits default_dir(struct joining *j)
 {
-	const char *name = j->given->name ? j->given->name : j->i.folder_name;
+	const char *name = local_name(j);
 
 	if (!conf_folder_name_ok(name))
-		return client_fail(EXIT_USAGE,
-				   "the folder's name will not do here: give --name NAME");
+		return client_fail(EXIT_USAGE, "cannot join: the folder's name is not valid on "
+					       "this device. Add --name NAME.");
 	return point_prepare(name, j->dir, &j->made);
 }
 
-/* What comes later is merged all the same, but as conflicts. */
-static void catch_up(struct ctl *c, const char *name)
+/* Mount the folder that has been joined. */
+static enum exits mount_joined(struct joining *j, struct ctl *c, const struct paths *p,
+			       const char *name, enum exits no_place)
 {
-	const uint64_t until = clock_usec() + CATCH_UP_USEC;
-	json_int_t behind = 1;
-	json_t *f;
-
-	while (behind && clock_usec() < until &&
-	       !client_ask(c, "folder", json_pack("{s:s}", "name", name), -1, &f)) {
-		behind = json_integer_value(json_object_get(f, "behind"));
-		json_decref(f);
-		(void)nanosleep(&(struct timespec){.tv_nsec = behind ? LOOK_NS : 0}, NULL);
+	adopt_start_forget_others(&j->adoption, name);
+	if (j->i.role == ROLE_HELPER) {
+		output_set_text("folder", name);
+		output_say("joined \"%s\" as a helper, which has nothing to mount", name);
+		return EXIT_DONE;
 	}
-}
+	if (j->adoption.has_files)
+		return adopt_start_run(&j->adoption, c, p, "joined");
+	j->made = false; /* it is named in what is said */
+	if (no_place)
+		return point_tell(no_place, "joined", name, "DIR");
+	const enum exits x = point_tell(point_attach(c, p, name, j->dir), "joined", name, j->dir);
 
-static enum exits take_in(struct ctl *c, const char *name, const struct adopt *a)
-{
-	const char *device = "";
-	json_t *status = NULL;
-
-	catch_up(c, name);
-	(void)client_ask(c, "status", NULL, -1, &status);
-	(void)json_unpack(status, "{s:s}", "name", &device);
-	const enum exits x = adopt_copy(a, device);
-
-	json_decref(status);
+	if (!x && terminal_is_smart(stderr)) /* a script is not made to wait */
+		catch_up(c, name);
 	return x;
-}
-
-/* Only now is the directory moved: until here it may take long, and the user give up. */
-static enum exits adopt_into(struct joining *j, struct ctl *c, const struct paths *p,
-			     const char *name)
-{
-	bool made = false;
-
-	if (adopt_move(&j->adopt))
-		return point_tell(EXIT_FAILED, "joined", name, "DIR");
-	(void)printf("your files are in %s, and are copied from there\n", j->adopt.aside);
-	(void)fflush(stdout);
-	enum exits x = point_prepare(j->adopt.dir, j->dir, &made);
-
-	if (!x)
-		x = point_attach(c, p, name, j->dir);
-	if (x) {
-		point_unmake(j->dir, made);
-		adopt_undo(&j->adopt);
-	}
-	x = point_tell(x, "joined", name, x ? "DIR" : j->dir);
-	return x ? x : take_in(c, name, &j->adopt);
 }
 
 static enum exits enter(struct joining *j, enum exits no_place)
 {
-	const char *name = "";
 	struct paths p;
 	struct ctl c;
-	json_t *joined;
+	json_t *joined = NULL;
 	enum exits x = client_paths(&p);
 
 	if (j->given->at) {
@@ -168,33 +141,70 @@ static enum exits enter(struct joining *j, enum exits no_place)
 			       j->i.addr);
 	}
 	if (!x && invitation_print(&j->i, j->text))
-		x = client_fail(EXIT_USAGE, "%s is no address", j->i.addr);
+		x = client_fail(EXIT_USAGE, "\"%s\" is not a valid address", j->i.addr);
 	if (!x)
 		x = client_connect(&p, true, &c);
 	if (x)
 		return x;
-	x = client_ask(&c, "join",
-		       json_pack("{s:s, s:s*}", "invitation", j->text, "name", j->given->name), -1,
-		       &joined);
+	if (j->adoption.has_files)
+		x = adopt_start_plan(&j->adoption, &c, local_name(j));
+	if (!x)
+		x = client_ask(
+			&c, "join",
+			json_pack("{s:s, s:s*}", "invitation", j->text, "name", j->given->name), -1,
+			&joined);
 	if (!x) {
-		(void)json_unpack(joined, "{s:s}", "name", &name);
-		if (j->i.role == ROLE_HELPER) {
-			(void)printf("joined \"%s\" as a helper, which has nothing to mount\n",
-				     name);
-		} else if (j->adopt.aside[0]) {
-			x = adopt_into(j, &c, &p, name);
-		} else {
-			j->made = false; /* it is named in what is said */
-			x = no_place ? point_tell(no_place, "joined", name, "DIR")
-				     : point_tell(point_attach(&c, &p, name, j->dir), "joined",
-						  name, j->dir);
-		}
+		/* The invitation's addresses were of no use.  An adoption may be interrupted. */
+		const bool forgotten = j->given->at && address_add_peer(j->i.addr);
+
+		x = mount_joined(j, &c, &p, client_text(joined, "name"), no_place);
 		json_decref(joined);
-		if (j->given->at &&
-		    address_add_peer(j->i.addr)) /* its own addresses were of no use */
+		if (forgotten)
 			x = EXIT_PARTLY;
+	} else if (x != EXIT_NO_DAEMON) { /* it may have joined before it ended */
+		adopt_start_cancel(&j->adoption);
 	}
 	ctl_close(&c);
+	return x;
+}
+
+/* The invitation or code of an interrupted "join --adopt" is used up, and is not needed. */
+static bool resume(const struct joining *j, enum exits *ret)
+{
+	char id[2 * sizeof(j->i.folder.b) + 1];
+	const struct adopt_resume wanted = {.dir = j->given->dir,
+					    .folder = j->given->name,
+					    .folder_id = j->by_code ? NULL : id,
+					    .move = j->given->move};
+
+	ids_hex(BYTES_OF(j->i.folder.b), id);
+	return adopt_start_resume(&wanted, ret);
+}
+
+static enum exits join(struct joining *j)
+{
+	const struct invite_join *given = j->given;
+	enum exits x = understand(j), no_place = EXIT_DONE;
+
+	if (x || (given->adopt && resume(j, &x)))
+		return x;
+	if (given->adopt)
+		x = adopt_start_check(given->dir, given->move, &j->adoption);
+	if (!x && given->dir && !j->adoption.has_files)
+		x = point_prepare(given->dir, j->dir, &j->made);
+	if (!x && j->by_code)
+		x = pair(j);
+	if (!x && j->adoption.has_files && j->i.role < ROLE_WRITER)
+		x = client_fail(
+			EXIT_REFUSED,
+			"cannot adopt %s: the invitation is for a %s, which cannot add files. "
+			"Ask for a writer's invitation.",
+			given->dir, role_text((enum role)j->i.role));
+	if (!x && !given->dir && j->i.role != ROLE_HELPER)
+		no_place = default_dir(j);
+	if (!x) /* a code cannot be used again */
+		x = no_place && !j->by_code ? no_place : enter(j, no_place);
+	point_unmake(j->dir, j->made && !no_place);
 	return x;
 }
 
@@ -203,24 +213,8 @@ enum exits invite_join(const struct invite_join *given)
 	static struct joining j;
 
 	j.given = given;
-	enum exits x = understand(&j), no_place = EXIT_DONE;
+	const enum exits x = join(&j);
 
-	if (!x && given->adopt)
-		x = adopt_begin(given->dir, &j.adopt);
-	if (!x && given->dir && !j.adopt.aside[0])
-		x = point_prepare(given->dir, j.dir, &j.made);
-	if (!x && j.by_code)
-		x = pair(&j);
-	if (!x && j.adopt.aside[0] && j.i.role < ROLE_WRITER)
-		x = client_fail(
-			EXIT_REFUSED,
-			"the invitation is for a %s, which cannot add files: ask for a writer's",
-			role_text((enum role)j.i.role));
-	if (!x && !given->dir && j.i.role != ROLE_HELPER)
-		no_place = default_dir(&j);
-	if (!x) /* a code cannot be used again */
-		x = no_place && !j.by_code ? no_place : enter(&j, no_place);
-	point_unmake(j.dir, j.made && !no_place);
 	explicit_bzero(&j, sizeof(j));
 	return x;
 }

@@ -1,0 +1,173 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""adopt_resume - an adoption continues wherever it was interrupted
+
+SEED chooses the points of interruption, and PEERFS_FULL=1 tries more of them.
+"""
+
+import os
+import random
+import signal
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from adopting import (FULL, HOLDING, aside, assert_tree, describe, mounted, put,  # noqa: E402
+                      varied_tree)
+from devices import eventually, read, run, write  # noqa: E402
+from stepped import Stepped  # noqa: E402
+
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
+STEPS = 2500  # about as many as a whole adoption of varied_tree() takes
+
+
+def pretend_reboot(device):
+    """Kill the daemon, take away its mount, and change the boot ID in this mount namespace."""
+    device.kill()
+    device.unmount()
+    if os.stat(BOOT_ID).st_dev == os.stat("/proc").st_dev:
+        write(device.home + "/boot_id", b"")
+        subprocess.check_call(["mount", "--bind", device.home + "/boot_id", BOOT_ID])
+    write(BOOT_ID, b"%d\n" % random.getrandbits(64))
+
+
+def interrupt(device, command, how):
+    if how == "kill":
+        command.kill()
+    elif how == "ctrl-c":
+        command.send(signal.SIGINT).finish(None)
+    elif how == "reboot":
+        command.kill()
+        pretend_reboot(device)
+    else:
+        device.kill()
+        command.finish(None)
+
+
+def interrupted_at_random(make):
+    """After any series of interruptions, the folder has the tree exactly."""
+    for n in range(60 if FULL else 8):
+        a = make(f"device{n}")
+        varied_tree(a.dir)
+        before = describe(a.dir)
+        args = ["create", "docs", a.dir, "--adopt"] + ["--move"] * (n % 2)
+        for _ in range(4):
+            a.run("daemon", "start")
+            command = Stepped(a, *args).step(random.randrange(STEPS * (1 + n % 2)))
+            interrupt(a, command, random.choice(["kill", "kill", "ctrl-c", "reboot", "daemon"]))
+        a.run(*args)
+        assert_tree(a.dir, before)
+        if n % 2:
+            assert not os.path.exists(aside(a))
+        else:
+            assert_tree(aside(a), before)
+        a.stop()
+
+
+def at_each_step(make):
+    """status shows an unfinished adoption at each step, and the command that it gives works."""
+    steps = {
+        "created": lambda a: a.json("status")["folders"],
+        "renamed": lambda a: os.path.exists(aside(a)),
+        "mounted": lambda a: os.path.exists(aside(a)) and a.status()["mount"],
+        "held": lambda a: os.path.exists(f"{aside(a)}/{HOLDING}/file"),
+    }
+    for name, reached in steps.items():
+        a = make(name)
+        put(a.dir, {"file": b"data"})
+        before = describe(a.dir)
+        a.run("daemon", "start")
+        command = Stepped(a, "create", "docs", a.dir, "--adopt", "--move")
+        command.until(lambda: os.path.exists(a.home + "/data/adoptions/docs/1.json"))
+        command.until(lambda: reached(a)).kill()
+        fix = ["mount", "docs"] + [a.dir] * (name == "created") + ["--adopt"]
+        assert "peerfs " + " ".join(fix) in a.run("status", code=None), name
+        a.run(*fix)
+        assert_tree(a.dir, before)
+        assert not os.path.exists(aside(a)) and "adopt" not in a.run("status", code=None)
+
+
+def users_changes_stay(make):
+    """Files that the user has edited, renamed or deleted since are not copied again."""
+    for how in "kill", "ctrl-c", "reboot", "daemon":
+        a = make(how)
+        put(a.dir, dict.fromkeys(["a/gone/file", "b deleted", "c edited", "d saved", "e renamed",
+                                  "f just now", "g later"], b"original"))
+        os.link(a.path("c edited"), a.path("h link"))
+        a.run("daemon", "start")
+        command = Stepped(a, "create", "docs", a.dir, "--adopt")
+        command.until(lambda: os.path.exists(aside(a) + "/h link") and a.status()["mount"])
+        interrupt(a, command.until(lambda: "f just now" in os.listdir(a.dir)), how)
+        a.start()
+        eventually(lambda: not a.status()["files_unsealed"], what="sealing")
+        for name in "a/gone/file", "b deleted", "f just now":
+            os.unlink(a.path(name))
+        os.rmdir(a.path("a/gone"))
+        put(a.dir, {"c edited": b"edited", "new": b"saved"})
+        os.rename(a.path("new"), a.path("d saved"))
+        os.rename(a.path("e renamed"), a.path("e moved"))
+        a.run("mount", "docs", "--adopt")
+        assert not os.listdir(a.path("a")), how
+        found = {name: read(a.path(name)) for name in os.listdir(a.dir) if name != "a"}
+        assert found == {"c edited": b"edited", "d saved": b"saved", "e moved": b"original",
+                         "g later": b"original", "h link": b"edited"}, (how, found)
+
+
+def the_folder_lost_its_end(make):
+    """After a power cut, files that the log has and the folder lacks are copied again."""
+    a = make("alpha")
+    put(a.dir, {"dir/one": b"1", "dir/two": b"2", "last": b"3"})
+    before = describe(a.dir)
+    a.run("daemon", "start")
+    command = Stepped(a, "create", "docs", a.dir, "--adopt")
+    command.until(lambda: os.path.exists(aside(a)))
+    store = a.status()["store"]
+    subprocess.check_call(["cp", "-a", store, store + "-synced"])
+    command.until(lambda: a.status()["mount"]).until(lambda: "last" in os.listdir(a.dir))
+    interrupt(a, command, "reboot")
+    os.rename(store, a.home + "/lost")
+    os.rename(store + "-synced", store)
+    a.run("mount", "docs", "--adopt")
+    assert_tree(a.dir, before)
+
+
+def join_again(make):
+    """The same join continues although its invitation is used up, but not twice at once."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    put(b.dir, {"one": b"1", "two": b"2"})
+    b.run("daemon", "start")
+    args = ["join", a.invite(), b.dir, "--adopt"]
+    command = Stepped(b, *args).until(lambda: os.path.exists(aside(b)))
+    command.until(lambda: b.status()["mount"]).until(lambda: os.listdir(b.dir))
+    b.run(*args, code=1)
+    assert "another command" in b.error
+    assert "peerfs mount docs --adopt" in command.send(signal.SIGINT).finish(3)
+    b.run(*args)
+    eventually(lambda: sorted(os.listdir(a.dir)) == ["one", "two"], what="both files")
+
+
+def disk_fills_up(make):
+    """If another program fills the disk, the adoption stops and can be continued."""
+    a = make("alpha")
+    disk = a.home + "-disk"
+    with mounted(disk, "-t", "tmpfs", "-o", "size=64m", "tmpfs"):
+        a.run("config", "set", "folder.docs.store", disk + "/store")
+        put(a.dir, {f"{n}": random.randbytes(1 << 20) for n in range(8)})
+        before = describe(a.dir)
+        a.run("daemon", "start")
+        command = Stepped(a, "create", "docs", a.dir, "--adopt", "--move")
+        command.until(lambda: os.path.exists(aside(a)))
+        command.until(lambda: a.status()["data_bytes"] > 2 << 20)
+        free = os.statvfs(disk)
+        write(disk + "/filler", bytes(free.f_bavail * free.f_frsize))
+        assert "the disk is full" in command.finish(3)
+        os.unlink(disk + "/filler")
+        a.run("mount", "docs", "--adopt")
+        assert_tree(a.dir, before)
+        assert not os.path.exists(aside(a))
+
+
+if __name__ == "__main__":
+    run(interrupted_at_random, at_each_step, users_changes_stay, the_folder_lost_its_end,
+        join_again, disk_fills_up)
