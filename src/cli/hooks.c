@@ -6,7 +6,6 @@
 #include "cli/mounting.h"
 #include "cli/unmounting.h"
 #include "prog/client.h"
-#include "sys/fdio.h"
 
 /* ExecStartPost=.  Mounts that outlived the previous daemon need a new peerfs-poke. */
 static enum exits on_started(const struct paths *p)
@@ -21,7 +20,7 @@ static enum exits on_stopping(const struct paths *p)
 {
 	if (!getenv("MAINPID"))
 		return EXIT_DONE;
-	auto_fd lock = mount_state_lock(p);
+	auto_lock lock = mount_state_lock(p);
 	json_t *status = client_status(p);
 	const enum exits x = unmounting_all(status, true);
 

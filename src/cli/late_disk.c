@@ -194,7 +194,7 @@ static bool wait_once(const struct paths *p, late_disk_mounter *mount, json_t *t
 
 void late_disk_wait(const struct paths *p, late_disk_mounter *mount)
 {
-	auto_fd lock = take_over(p);
+	auto_lock lock = take_over(p);
 	json_t *tried = json_object();
 
 	while (wait_once(p, mount, tried))

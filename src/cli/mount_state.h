@@ -9,7 +9,11 @@
 #define MOUNT_STATE_H
 
 #include "prog/exits.h"
+#include "sys/fdio.h"
 #include "sys/paths.h"
+
+/* Declare a descriptor that only holds a lock until the end of its scope. */
+#define auto_lock __attribute__((unused)) auto_fd
 
 enum mount_origin {
 	MOUNT_REQUESTED, /* mounted by name; also the state of a folder without a record */

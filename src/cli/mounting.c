@@ -7,7 +7,6 @@
 #include "front/mount.h"
 #include "prog/point.h"
 #include "sys/clock.h"
-#include "sys/fdio.h"
 #include <poll.h>
 
 #define RELEASE_USEC 3000000 /* for the daemon to notice an unmount */
@@ -198,7 +197,7 @@ static enum exits mount_requested(struct job *job, const struct mount_request *r
 
 static enum exits mount_locked(struct job *job, const struct mount_request *r)
 {
-	auto_fd lock = mount_state_lock(job->paths);
+	auto_lock lock = mount_state_lock(job->paths);
 	enum exits x = late_disk_open_stores(job->paths);
 
 	if (!x)
@@ -324,7 +323,7 @@ static void report_unopened(const json_t *status, const struct mount_selection *
 static enum exits restore_locked(const struct paths *p, const struct mount_selection *s,
 				 const struct outcome *outcome)
 {
-	auto_fd lock = mount_state_lock(p);
+	auto_lock lock = mount_state_lock(p);
 	json_t *status;
 	struct ctl ctl;
 

@@ -113,7 +113,7 @@ static enum exits ask_to_stop(const struct paths *p, const json_t *status)
 /* On a refusal, add the folders that were mounted to the object remount. */
 static enum exits stop_locked(const struct paths *p, enum service_busy busy, json_t *remount)
 {
-	auto_fd lock = mount_state_lock(p);
+	auto_lock lock = mount_state_lock(p);
 	json_t *status = client_status(p), *folder;
 	size_t i;
 

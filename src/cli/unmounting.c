@@ -7,7 +7,6 @@
 #include "front/mount.h"
 #include "front/mountinfo.h"
 #include "prog/point.h"
-#include "sys/fdio.h"
 
 static bool has_our_mount(const char *dir)
 {
@@ -52,7 +51,7 @@ static bool find_mount(const struct paths *p, const struct located *folder, char
 
 static enum exits unmount_folder(const struct paths *p, const struct located *folder, bool lazy)
 {
-	auto_fd lock = mount_state_lock(p);
+	auto_lock lock = mount_state_lock(p);
 	struct mount_state state = mount_state_load(p, folder->name);
 	char dir[PATHS_MAX];
 	const bool mounted = find_mount(p, folder, dir);

@@ -323,6 +323,18 @@ const char *client_text(const json_t *object, const char *key)
 	return text ? text : "";
 }
 
+/* Warn about the folders that an answer leaves out, once even if the command asks repeatedly. */
+static void warn_skipped(const json_t *answer)
+{
+	static bool warned;
+	const json_t *skipped = json_object_get(answer, "skipped_folders");
+
+	for (size_t i = 0; !warned && i < json_array_size(skipped); i++)
+		output_warn("skipped a folder: %s",
+			    client_text(json_array_get(skipped, i), "text"));
+	warned |= skipped != NULL;
+}
+
 enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters, int fd,
 		      json_t **ret)
 {
@@ -350,6 +362,7 @@ enum exits client_result(enum err e, json_t *answer, json_t **ret)
 		json_decref(answer);
 		return x;
 	}
+	warn_skipped(parameters);
 	if (ret)
 		*ret = json_incref(parameters);
 	json_decref(answer);

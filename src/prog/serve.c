@@ -491,6 +491,21 @@ static enum exits explain_unopened(struct asked *a)
 		       : EXIT_NO_SUCH;
 }
 
+/* Name the unopened folders in the answer to a request that was meant for all folders. */
+static void add_skipped(struct asked *a, const char *method)
+{
+	static const char *const for_all[] = {"peers", "conflicts", "wait",  "decide",
+					      "role",  "revoke",    "retire"};
+
+	if (!map_count(a->d->unopened) || text_in(a, "folder") || text_in(a, "path") ||
+	    text_in(a, "path_hex"))
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(for_all); i++)
+		if (strcmp(for_all[i], method) == 0)
+			(void)json_object_set_new(a->result, "skipped_folders",
+						  unopened_json(a->d->unopened));
+}
+
 static const struct {
 	const char *method;
 	enum exits (*run)(struct asked *a);
@@ -522,6 +537,8 @@ json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take
 			a.say.text[0] = 0;
 			x = methods[i].run(&a);
 		}
+	if (!x)
+		add_skipped(&a, method);
 	if (x == EXIT_NO_SUCH)
 		x = explain_unopened(&a);
 	if (a.fd >= 0)

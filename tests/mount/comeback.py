@@ -219,6 +219,8 @@ def late_disk(make):
     for words in (["mount", "docs"], ["invite", "docs", "--print"], ["fetch", a.dir]):
         a.run(*words, code=10)
         assert at in a.error, (words, a.error)
+    a.run("conflicts")
+    assert "skipped" in a.error and at in a.error, a.error
     a.run("create", "docs", a.dir, code=1)
     assert os.listdir(at) == []
     a.run("daemon", "restart")

@@ -139,11 +139,13 @@ def run_inside(cgroup):
         with open(f"/proc/{host.pid}/task/{host.pid}/children", encoding="ascii") as f:
             return f.read().strip()
 
+    def has_booted():
+        return init() and os.path.exists(os.path.join("/proc", init(), "root", "run/booted"))
+
     words = ["unshare", "-mnpuiC", "--kill-child", "--mount-proc", sys.executable, "-B", __file__]
     with subprocess.Popen(words + ["systemd"] * bool(cgroup), preexec_fn=enter_cgroup) as host:
         try:
-            eventually(lambda: host.poll() is not None or
-                       init() and os.path.exists(f"/proc/{init()}/root/run/booted"), what="a boot")
+            eventually(lambda: host.poll() is not None or has_booted(), what="the boot")
             if host.poll() is not None:
                 skip("cannot set up the machine's namespaces")
             return subprocess.call(
