@@ -34,7 +34,6 @@ src/prog/peerfs@.service: src/prog/peerfs.service
 		-e '/^Type=/a User=%i' -e 's/daemon hook .*/& --user %i/' \
 		-e 's/^WantedBy=.*/WantedBy=multi-user.target/' src/prog/peerfs.service >$@.tmp && \
 		mv $@.tmp $@
-systemdsystemunitdir = $(prefix)/lib/systemd/system
 
 # Mounts that come back; ordinary users; a real systemd.
 MOUNT_TESTS += tests/mount/comeback.py tests/mount/accounts.py tests/mount/units.py

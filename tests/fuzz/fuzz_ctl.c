@@ -20,6 +20,14 @@ static void stop(void *arg)
 	(void)arg;
 }
 
+static enum exits yield(void *arg, int take_end, struct folders_say *say)
+{
+	(void)arg;
+	(void)say;
+	(void)close(take_end);
+	return EXIT_DONE;
+}
+
 static enum exits restart(void *arg, const char *program, int take_fd, struct folders_say *say)
 {
 	(void)arg, (void)program, (void)say;
@@ -86,6 +94,7 @@ static void start(void)
 	d.unopened = map_new();
 	d.stop = stop;
 	d.restart = restart;
+	d.yield = yield;
 	(void)pthread_barrier_init(&barrier, NULL, 2);
 	if (pthread_create(&thread, NULL, run, &barrier))
 		abort();
