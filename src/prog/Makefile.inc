@@ -3,7 +3,6 @@ bin_PROGRAMS += peerfs
 sbin_PROGRAMS += peerfsd peerfs-poke
 
 peerfs_SOURCES = \
-	src/prog/adopt.c src/prog/adopt.h \
 	src/prog/client.c src/prog/client.h \
 	src/prog/device.c src/prog/device.h \
 	src/prog/exits.c src/prog/exits.h \
