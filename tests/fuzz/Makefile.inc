@@ -17,6 +17,8 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_beacon \
 	tests/fuzz/fuzz_pairing \
 	tests/fuzz/fuzz_typed \
+	tests/fuzz/fuzz_values \
+	tests/fuzz/fuzz_text \
 	tests/fuzz/fuzz_ignore \
 	tests/fuzz/fuzz_conf \
 	tests/fuzz/fuzz_scan \
@@ -103,7 +105,17 @@ tests_fuzz_fuzz_pairing_LDADD = $(CORE_LIBS)
 tests_fuzz_fuzz_typed_SOURCES = tests/fuzz/fuzz_typed.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_typed_CPPFLAGS = $(FUZZ_CPPFLAGS)
 tests_fuzz_fuzz_typed_LDFLAGS = $(FUZZ_LINK)
-tests_fuzz_fuzz_typed_LDADD = src/prog/when.$(OBJEXT) libfront.a $(CORE_LIBS)
+tests_fuzz_fuzz_typed_LDADD = libfront.a $(CORE_LIBS)
+
+tests_fuzz_fuzz_values_SOURCES = tests/fuzz/fuzz_values.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_values_CPPFLAGS = $(FUZZ_CPPFLAGS)
+tests_fuzz_fuzz_values_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_values_LDADD = src/prog/when.$(OBJEXT) $(CORE_LIBS)
+
+tests_fuzz_fuzz_text_SOURCES = tests/fuzz/fuzz_text.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_text_CPPFLAGS = $(FUZZ_CPPFLAGS)
+tests_fuzz_fuzz_text_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_text_LDADD = $(CORE_LIBS)
 
 tests_fuzz_fuzz_ignore_SOURCES = tests/fuzz/fuzz_ignore.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_ignore_CPPFLAGS = $(FUZZ_CPPFLAGS)

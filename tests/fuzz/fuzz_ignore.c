@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_ignore.c - ignore rules, which any writer can send: a path on the first line, then the rules
  */
+#include "base/text.h"
 #include "front/ignore.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -14,13 +15,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	for (; len < size && len < sizeof(path) - 3 && data[len] != '\n'; len++)
 		path[len] = data[len] == '/' ? 0 : data[len];
-	struct ignore *list = ignore_parse((struct bytes){data + len, size - len});
+	const size_t rules = MIN(len + 1, size);
+	struct ignore *list = ignore_parse((struct bytes){data + rules, size - rules});
 
 	memcpy(path + len++, "\0x", 3);
 	assert(list);
 	const bool is = ignore_match(&list, 1, (struct bytes){path, len}, true, &m);
 	assert(is == (m.line && m.pattern.at[0] != '!'));
-	assert(!m.line || memmem(data, size, m.pattern.at, m.pattern.len));
+	if (text_detect((struct bytes){data + rules, size - rules}).unit_size == 1)
+		assert(!m.line || memmem(data, size, m.pattern.at, m.pattern.len));
 	if (is) /* nothing takes back what is below it */
 		assert(ignore_match(&list, 1, (struct bytes){path, len + 2}, false, &below) &&
 		       below.line == m.line);

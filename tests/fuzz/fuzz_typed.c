@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
-/* fuzz_typed.c - the small decoders: a code, a time, digits, and an order to peerfs-poke */
+/* fuzz_typed.c - the small decoders: a code, digits, and an order to peerfs-poke */
 #include "codec/words.h"
 #include "front/pokewire.h"
-#include "prog/when.h"
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -37,13 +36,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char *text = strndup((const char *)data, size), digits[9];
 	uint8_t four[4];
-	int64_t ms;
 
 	assert(text);
 	try_code(text);
 	(void)words_complete((struct bytes){data, size});
-	if (when_parse(text, INT64_C(1793000000000), &ms))
-		assert(ms >= 0);
 	if (ids_unhex(text, four, sizeof(four))) {
 		ids_hex(BYTES_OF(four), digits);
 		assert(strcmp(digits, text) == 0);

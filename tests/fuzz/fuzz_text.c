@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: MIT
+/* fuzz_text.c - decoding a file loses nothing, and an invitation found in it is valid */
+#include "base/text.h"
+#include "codec/pasted.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void try_invitation(struct bytes text)
+{
+	struct pasted_invitation found;
+	struct invitation parsed;
+
+	if (pasted_find_invitation(text, &found) != PASTED_FOUND)
+		return;
+	assert(found.end <= text.len && !invitation_parse(found.text, &parsed));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct bytes file = {data, size};
+	struct wr text = {0}, again = {0};
+	const char *problem = text_decode(file, &text);
+	struct bytes rest = wr_view(&text), line;
+
+	assert(!text.bad && text.len <= size + size / 2);
+	if (!problem) {
+		assert(text_encode(wr_view(&text), text_detect(file), &again));
+		assert(bytes_equal(wr_view(&again), file));
+	}
+	while (text_next_line(&rest, &line))
+		assert(!text_blank(text_trim(line)) && !memchr(line.at, '\n', line.len));
+	try_invitation(wr_view(&text));
+	wr_fini(&text);
+	wr_fini(&again);
+	return 0;
+}
