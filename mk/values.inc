@@ -11,7 +11,8 @@ libsys_a_SOURCES += \
 peerfs_SOURCES += \
 	src/cli/config_edit.c src/cli/config_edit.h \
 	src/cli/config_show.c src/cli/config_show.h \
-	src/cli/join_input.c src/cli/join_input.h
+	src/cli/join_input.c src/cli/join_input.h \
+	src/prog/sheet_words.c src/prog/sheet_words.h
 
 check_PROGRAMS += tests/unit/test_values
 TESTS += tests/unit/test_values
@@ -33,3 +34,6 @@ tests_unit_test_text_SOURCES = tests/unit/test_text.c
 tests_unit_test_text_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_text_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_text_LDADD = libfront.a $(CORE_LIBS) $(CMOCKA_LIBS)
+
+TESTS += tests/mount/typed.py
+EXTRA_DIST += tests/mount/typed.py
