@@ -6,6 +6,7 @@
 #include "cli/confirm.h"
 #include "cli/families.h"
 #include "cli/inviting.h"
+#include "cli/join_input.h"
 #include "cli/output.h"
 #include "prog/invite.h"
 #include "prog/point.h"
@@ -111,25 +112,34 @@ static enum exits run_invite(const struct call *call)
 	return inviting_pair(&i);
 }
 
-static enum exits run_join(const struct call *call)
+static enum exits join(const struct call *call, const struct join_input *input)
 {
-	const char *file = command_value(call, "file");
-	const struct invite_join j = {.key = file ? NULL : command_arg(call, 0),
-				      .file = file,
-				      .dir = command_arg(call, file ? 0 : 1),
+	const struct invite_join j = {.key = input->key,
+				      .dir = input->dir,
 				      .name = command_value(call, "name"),
 				      .at = command_value(call, "at"),
 				      .adopt = command_flag(call, "adopt"),
 				      .move = command_flag(call, "move")};
 
-	if (file && call->count > 1)
-		return command_misuse(call->command,
-				      "give either an invitation or --file, not both");
 	if (j.adopt && !j.dir)
 		return command_misuse(call->command, "--adopt needs a directory");
 	if (j.move && !j.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
 	return invite_join(&j);
+}
+
+static enum exits run_join(const struct call *call)
+{
+	struct join_input input;
+
+	if (command_flag(call, "adopt") && !call->count)
+		return command_misuse(call->command, "--adopt needs a directory");
+	enum exits x = join_input_read(call, &input);
+
+	if (!x)
+		x = join(call, &input);
+	explicit_bzero(&input, sizeof(input));
+	return x;
 }
 
 static const struct command_option create_options[] = {
@@ -199,6 +209,7 @@ const struct command cmd_share_commands[] = {
 		.example = "peerfs join 7-apple-zebra ~/Documents\n"
 			   "peerfs join --file invitation.txt ~/Documents",
 		.options = join_options,
+		.checks_count = true,
 		.run = run_join,
 	},
 	{0},

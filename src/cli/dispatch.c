@@ -120,7 +120,7 @@ static enum exits check_count(const struct call *call)
 		return command_misuse(command, "missing argument %.*s", (int)kind.len,
 				      (const char *)kind.at);
 	}
-	for (int i = 0; i < call->count; i++)
+	for (int i = 0; i < call->count && !command->checks_count; i++)
 		if (!command_arg_kind(command, i).len)
 			return command_misuse(command, "unexpected argument \"%s\"", call->args[i]);
 	return EXIT_DONE;

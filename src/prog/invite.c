@@ -42,33 +42,16 @@ static enum exits parse(struct joining *j, const char *text)
 		 : EXIT_DONE;
 }
 
-static enum exits from_file(struct joining *j, const char *path)
-{
-	FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-
-	if (!f)
-		return client_fail(EXIT_FAILED, "cannot read %s: %s", path, strerror(errno));
-	j->text[fread(j->text, 1, sizeof(j->text) - 1, f)] = 0;
-	const int failed = ferror(f) ? errno : 0;
-
-	if (f != stdin)
-		(void)fclose(f);
-	return failed ? client_fail(EXIT_FAILED, "cannot read %s: %s", path, strerror(failed))
-		      : parse(j, j->text);
-}
-
 /* All that can be wrong with what was typed is found before anybody is asked. */
 static enum exits understand(struct joining *j)
 {
 	const struct invite_join *g = j->given;
 	enum exits x = g->at ? address_parse(g->at, &j->at) : EXIT_DONE;
 
-	j->by_code = !g->file && (!g->key || (g->key[0] >= '0' && g->key[0] <= '9'));
+	j->by_code = g->key[0] >= '0' && g->key[0] <= '9';
 	if (x)
 		return x;
-	if (j->by_code)
-		return g->key ? prompt_parse(g->key, &j->code) : prompt_code(&j->code);
-	return g->file ? from_file(j, g->file) : parse(j, g->key);
+	return j->by_code ? prompt_parse(g->key, &j->code) : parse(j, g->key);
 }
 
 static enum exits pair(struct joining *j)

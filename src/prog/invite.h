@@ -7,8 +7,8 @@
 #include "prog/exits.h"
 
 struct invite_join {
-	const char *key; /* a code or an invitation; without it and file, a code is asked for */
-	const char *file; /* with an invitation; "-": standard input */
+	const char *key; /* a code or an invitation, from join_input_read() */
+	const char *file; /* with a recovery key; "-": standard input */
 	const char *dir, *name;
 	const char *at; /* HOST or HOST:PORT of the device that invites */
 	bool adopt; /* the files in dir, which is given then */

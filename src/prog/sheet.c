@@ -11,6 +11,7 @@
 #include "cli/address.h"
 #include "codec/words.h"
 #include "prog/client.h"
+#include "prog/sheet_words.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
 #include "sys/loop.h"
@@ -21,7 +22,7 @@
 
 #define SHEET_BYTES (HASH_LEN + 32 + 4) /* the folder's id, the key's seed, a sum: a word each */
 #define SUMMED (HASH_LEN + 32)
-#define IN_A_LINE 4
+#define IN_A_LINE SHEET_WORDS_PER_LINE
 #define WAIT_MS 20000
 #define LOOK_NS 10000000
 
@@ -81,50 +82,13 @@ enum exits sheet_print(const char *folder)
 
 /* ---- reading ---- */
 
-/* Numbers, and what follows a '#', are passed over.  False: a word is none, and nothing is taken.
- */
-static bool read_line(char *line, uint8_t sheet[SHEET_BYTES], size_t *count)
-{
-	static const char between[] = " \t\r\n0123456789.,-";
-	size_t at = *count;
-	char *rest;
-
-	line[strcspn(line, "#")] = 0;
-	for (char *w = strtok_r(line, between, &rest); w && at < SHEET_BYTES;
-	     w = strtok_r(NULL, between, &rest))
-		if (!words_find(bytes_text(w), &sheet[at++]))
-			return !client_fail(EXIT_USAGE, "word %zu, \"%s\", is none of a sheet", at,
-					    w);
-	*count = at;
-	return true;
-}
-
 static enum exits read_sheet(const char *path, uint8_t sheet[SHEET_BYTES])
 {
-	FILE *f = !path || strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 	uint8_t sum[SHEET_BYTES - SUMMED];
-	char line[1024];
-	size_t count = 0;
-	bool good = true;
+	const enum exits x = sheet_words_read(path, sheet, SHEET_BYTES);
 
-	if (!f)
-		return client_fail(EXIT_FAILED, "cannot read %s: %s", path, strerror(errno));
-	const bool typed = isatty(fileno(f));
-
-	while (count < SHEET_BYTES && (good || typed)) {
-		if (typed)
-			(void)fprintf(stderr, "line %zu of the sheet: ", count / IN_A_LINE + 1);
-		if (!fgets(line, sizeof(line), f))
-			break;
-		good = read_line(line, sheet, &count);
-	}
-	explicit_bzero(line, sizeof(line));
-	if (f != stdin)
-		(void)fclose(f);
-	if (count < SHEET_BYTES)
-		return good ? client_fail(EXIT_USAGE, "a sheet has %d words, not %zu", SHEET_BYTES,
-					  count)
-			    : EXIT_USAGE;
+	if (x)
+		return x;
 	sum_of(sheet, sum);
 	return memcmp(sum, sheet + SUMMED, sizeof(sum)) == 0
 		       ? EXIT_DONE
