@@ -15,6 +15,8 @@ static struct wr make_sample(const char *name)
 	for (size_t k = 0; k < samples_count; k++)
 		if (strcmp(samples[k].name, name) == 0)
 			samples[k].make(&w);
+	if (!w.at)
+		abort();
 	return w;
 }
 
