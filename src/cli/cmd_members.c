@@ -3,6 +3,7 @@
 #include "cli/address.h"
 #include "cli/confirm.h"
 #include "cli/families.h"
+#include "cli/field.h"
 #include "cli/leaving.h"
 #include "cli/locate.h"
 #include "cli/output.h"
@@ -21,9 +22,17 @@ static enum exits cancelled(void)
 	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 }
 
-/* Describe the folders that a command applies to: the one given, or all that have the device. */
+static bool has_name_or_id(const json_t *member, const char *device)
+{
+	return strcmp(field_text(member, "name"), device) == 0 ||
+	       bytes_prefix(bytes_text(field_text(member, "device")), bytes_text(device));
+}
+
+/* Describe the folders that a command applies to: the one given, or all that have the device, under
+ * whatever name. */
 static enum exits describe_scope(const char *device, const char *folder, char *ret, size_t size)
 {
+	const char *id = NULL, *separator = " that has it: ";
 	json_t *answer, *member;
 	size_t i;
 
@@ -31,23 +40,25 @@ static enum exits describe_scope(const char *device, const char *folder, char *r
 	if (folder)
 		return EXIT_DONE;
 	const enum exits x = client_once(false, "peers", NULL, &answer);
-	bool first = true;
 
 	if (x)
 		return x;
-	json_array_foreach(json_object_get(answer, "peers"), i, member)
+	const json_t *members = json_object_get(answer, "peers");
+
+	json_array_foreach(members, i, member)
 	{
-		const char *in, *name, *id;
+		if (has_name_or_id(member, device))
+			id = field_text(member, "device");
+	}
+	json_array_foreach(members, i, member)
+	{
 		const size_t len = strlen(ret);
 
-		if (json_unpack(member, "{s:s, s:s, s:s}", "folder", &in, "name", &name, "device",
-				&id) ||
-		    (strcmp(name, device) != 0 &&
-		     !bytes_prefix(bytes_text(id), bytes_text(device))))
+		if (!id || strcmp(field_text(member, "device"), id) != 0)
 			continue;
-		(void)snprintf(ret + len, size - len, "%s\"%s\"", first ? " that has it: " : ", ",
-			       in);
-		first = false;
+		(void)snprintf(ret + len, size - len, "%s\"%s\"", separator,
+			       field_text(member, "folder"));
+		separator = ", ";
 	}
 	json_decref(answer);
 	return EXIT_DONE;
