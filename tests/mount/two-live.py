@@ -464,7 +464,7 @@ def flood(make):
         os.kill(pid, signal.SIGCONT)
     w.until([("CREATE", b.path("d"), names[4000])])
     log = read(b.log).decode()
-    assert log.count("faster than they can be told") == 1, log
+    assert log.count("inotify events were dropped") == 1, log
     w.take()
     os.mkdir(a.path("d", "last"))
     w.until([("CREATE", b.path("d"), "last/")])
