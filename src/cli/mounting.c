@@ -248,9 +248,11 @@ static enum exits restore_folder(struct job *job, const json_t *folder, bool qui
 	}
 	const char *last = client_text(folder, "last_mount");
 	const bool waits = late_disk_is_absent(job->state.disk) && access(last, F_OK) < 0;
+	const bool was_waiting = job->state.origin == MOUNT_WAITING;
 
 	job->state.origin = waits ? MOUNT_WAITING : MOUNT_RESTORED;
-	(void)mount_state_save(job->paths, job->name, &job->state);
+	if (waits != was_waiting)
+		(void)mount_state_save(job->paths, job->name, &job->state);
 	if (waits) {
 		output_warn("cannot mount \"%s\" yet: %s is on a disk that is not mounted. The "
 			    "folder comes up when the disk is mounted on %s.",
@@ -269,26 +271,47 @@ static enum exits restore_folder(struct job *job, const json_t *folder, bool qui
 	return x;
 }
 
-/* Remove and return the folder with the shortest mount point, so that a folder that is mounted
- * inside another comes after it. */
-static json_t *take_outermost(json_t *folders)
+/* A folder that is mounted inside another comes after it.  Of two with the same mount point, the
+ * one that was last mounted there comes first. */
+static size_t rank(const struct paths *p, const json_t *folder)
 {
-	size_t best = 0;
+	return 2 * strlen(client_text(folder, "last_mount")) +
+	       (mount_state_load(p, client_text(folder, "name")).origin == MOUNT_UNWANTED);
+}
 
-	for (size_t i = 1; i < json_array_size(folders); i++)
-		if (strlen(client_text(json_array_get(folders, i), "last_mount")) <
-		    strlen(client_text(json_array_get(folders, best), "last_mount")))
+/* Remove and return the folder to mount next. */
+static json_t *take_next(const struct paths *p, json_t *folders)
+{
+	size_t best = 0, best_rank = SIZE_MAX;
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const size_t own = rank(p, json_array_get(folders, i));
+
+		if (own < best_rank) {
 			best = i;
+			best_rank = own;
+		}
+	}
 	json_t *folder = json_incref(json_array_get(folders, best));
 
 	(void)json_array_remove(folders, best);
 	return folder;
 }
 
+/* Leave out the folder whose mount point this command needs for another. */
+static void drop_reserved(json_t *folders)
+{
+	for (size_t i = json_array_size(folders); i-- > 0;)
+		if (point_is_reserved(client_text(json_array_get(folders, i), "last_mount")))
+			(void)json_array_remove(folders, i);
+}
+
 static void restore_open_folders(const struct paths *p, struct ctl *ctl, json_t *folders,
 				 const struct mount_selection *s, const struct outcome *outcome)
 {
-	for (json_t *folder; (folder = take_outermost(folders)); json_decref(folder)) {
+	if (s->spare_reserved)
+		drop_reserved(folders);
+	for (json_t *folder; (folder = take_next(p, folders)); json_decref(folder)) {
 		const char *name = client_text(folder, "name");
 		struct job job = {p, ctl, name, .clear_dir = true, mount_state_load(p, name)};
 

@@ -6,6 +6,7 @@
 #include "cli/unmounting.h"
 #include "prog/client.h"
 #include "prog/letgo.h"
+#include "prog/point.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
 #include <signal.h>
@@ -46,20 +47,26 @@ enum exits service_start_with(const struct paths *p, const struct mount_selectio
 
 enum exits service_start(const struct paths *p)
 {
-	const enum exits x = service_start_with(p, &(struct mount_selection){.quiet = true});
+	const enum exits x = service_start_with(
+		p, &(struct mount_selection){.quiet = true, .spare_reserved = true});
 
 	return x == EXIT_PARTLY ? EXIT_DONE : x;
 }
 
 enum exits service_mount(const struct paths *p, const struct mount_request *request)
 {
+	const struct mount_selection others = {
+		.quiet = true, .spare_reserved = true, .except = request->name};
+	char dir[PATHS_MAX] = "";
 	enum exits x = client_let_go(p);
 
+	if (!x && request->dir)
+		x = client_absolute(request->dir, dir);
 	if (x)
 		return x;
+	point_reserve(dir);
 	if (!service_is_running(p))
-		x = service_start_with(
-			p, &(struct mount_selection){.quiet = true, .except = request->name});
+		x = service_start_with(p, &others);
 	return x && x != EXIT_PARTLY ? x : mounting_mount(p, request);
 }
 

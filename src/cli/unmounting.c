@@ -7,6 +7,7 @@
 #include "front/mount.h"
 #include "front/mountinfo.h"
 #include "prog/point.h"
+#include <sys/stat.h>
 
 static bool has_our_mount(const char *dir)
 {
@@ -69,6 +70,15 @@ static enum exits unmount_folder(const struct paths *p, const struct located *fo
 	return mount_state_save(p, folder->name, &state) ? EXIT_DONE : EXIT_PARTLY;
 }
 
+/* Return true if the argument is a path inside the mounted folder that does not exist. */
+static bool is_mistyped(const char *what, const char *path, const struct located *folder)
+{
+	struct stat st;
+
+	return strcmp(what, folder->name) != 0 && has_our_mount(folder->dir) &&
+	       lstat(path, &st) < 0 && errno == ENOENT;
+}
+
 enum exits unmounting_by_user(const struct paths *p, const char *what, bool lazy)
 {
 	struct located folder;
@@ -83,7 +93,7 @@ enum exits unmounting_by_user(const struct paths *p, const char *what, bool lazy
 	if (x)
 		return x;
 	if (!has_our_mount(dir)) {
-		if (locate_folder(what, &folder))
+		if (locate_folder(what, &folder) && !is_mistyped(what, dir, &folder))
 			return unmount_folder(p, &folder, lazy);
 		return client_fail(EXIT_NO_SUCH,
 				   "cannot unmount %s: it is not a folder of this device, or a "

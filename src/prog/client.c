@@ -477,8 +477,10 @@ enum exits client_absolute(const char *dir, char ret[PATHS_MAX])
 
 	while (len > 1 && dir[len - 1] == '/')
 		len--;
-	if (len == 0 || len >= sizeof(parent))
-		return client_fail(EXIT_USAGE, "\"%s\" is not a path", dir);
+	if (len == 0)
+		return client_fail(EXIT_USAGE, "\"\" is not a path");
+	if (len >= sizeof(parent))
+		return client_fail(EXIT_USAGE, "%.60s...: the path is too long", dir);
 	memcpy(parent, dir, len);
 	parent[len] = 0;
 	char *slash = strrchr(parent, '/');

@@ -5,6 +5,7 @@
  * The command mounts, and hands the /dev/fuse descriptor to the daemon, which needs no right to.
  */
 #include "prog/point.h"
+#include "cli/locate.h"
 #include "cli/output.h"
 #include "front/mount.h"
 #include "front/mountinfo.h"
@@ -14,6 +15,18 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+static char reserved[PATHS_MAX];
+
+void point_reserve(const char *dir)
+{
+	(void)snprintf(reserved, sizeof(reserved), "%s", dir);
+}
+
+bool point_is_reserved(const char *dir)
+{
+	return strcmp(dir, reserved) == 0;
+}
 
 void point_unmake(const char *dir, bool made)
 {
@@ -37,6 +50,7 @@ enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made)
 			dir);
 	if (mount_check_system(&o, text, sizeof(text)))
 		return client_fail(EXIT_FAILED, "%s", text);
+	point_reserve(dir);
 	if (mount_is_dead(dir))
 		return EXIT_DONE; /* mount_attach() replaces it */
 	*made = mkdir(dir, 0755) == 0;
@@ -70,6 +84,29 @@ static void remember(const struct paths *p, const char *name, const char *dir)
 			    name, why);
 }
 
+struct claim {
+	const struct paths *paths;
+	const char *name, *dir;
+};
+
+/* Keep a folder unmounted at later starts if another one has taken its mount point. */
+static bool displace(void *arg, const struct located *folder)
+{
+	const struct claim *claim = arg;
+
+	if (strcmp(folder->dir, claim->dir) != 0 || strcmp(folder->name, claim->name) == 0)
+		return false;
+	struct mount_state state = mount_state_load(claim->paths, folder->name);
+
+	if (state.origin != MOUNT_UNWANTED)
+		output_warn("\"%s\" was last mounted on %s and now stays unmounted. To mount it "
+			    "elsewhere, run: peerfs mount %s DIR",
+			    folder->name, folder->dir, folder->name);
+	state.origin = MOUNT_UNWANTED;
+	(void)mount_state_save(claim->paths, folder->name, &state);
+	return false;
+}
+
 static void save_state(const struct paths *p, const char *name, const char *dir,
 		       struct mount_state state)
 {
@@ -78,6 +115,8 @@ static void save_state(const struct paths *p, const char *name, const char *dir,
 	(void)snprintf(parent, sizeof(parent), "%s", dir);
 	mountinfo_containing(dirname(parent), state.disk, sizeof(state.disk));
 	(void)mount_state_save(p, name, &state);
+	if (state.origin == MOUNT_REQUESTED)
+		(void)locate_each(displace, &(struct claim){p, name, dir});
 }
 
 enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, const char *dir)

@@ -11,6 +11,10 @@
 /* Whether arg can be mounted on, before anything is done that would have to be undone.  dir: its
  * absolute path; *made: it was not there. */
 enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made);
+/* Note that this command is about to mount on dir, so that starting the daemon does not bring
+ * another folder back there.  point_prepare() does this. */
+void point_reserve(const char *dir);
+bool point_is_reserved(const char *dir);
 /* What was made for a folder that did not come about leaves nothing behind. */
 void point_unmake(const char *dir, bool made);
 /* Mount the folder of that name on dir, served by the daemon behind c. */

@@ -30,6 +30,7 @@ def start_and_stop(make):
     a.run("daemon", "stop")
     assert os.listdir(a.dir) == os.listdir(notes) == []
     assert {f["name"] for f in a.json("daemon", "start")["mounted"]} == {"docs", "notes"}
+    a.run("umount", notes + "/typo", code=10)
     a.run("umount", notes + "/f")
     a.run("umount", "notes", code=10)
     a.unmount()  # as the system does at shutdown
@@ -71,6 +72,19 @@ def changed_mount_point(make):
     a.run("config", "set", "folder.docs.mount", a.dir + "-new")
     a.run("umount", "docs")
     assert not mounted(a.dir)
+
+
+def shared_mount_point(make):
+    """A start does not take the directory that the command needs, and its last folder returns."""
+    a = make("alpha")
+    a.create()
+    write(a.path("f"), b"docs")
+    for words, names in ((["create", "notes"], []), (["mount", "docs"], ["f"])):
+        a.run("daemon", "stop")
+        a.run(*words, a.dir)
+        a.run("daemon", "stop")
+        a.run("mount", "--all", code=3)
+        assert os.listdir(a.dir) == names
 
 
 def busy_at_stop(make):
@@ -286,6 +300,6 @@ def subvolume(make):
 
 
 if __name__ == "__main__":
-    run(start_and_stop, released_scripts, changed_mount_point, busy_at_stop, detached_but_in_use,
-        dead_mounts, one_folder_fails, nested, stray_files, passphrase, late_disk,
-        late_disk_after_upgrade, late_mount_point, store_in_default_place, subvolume)
+    run(start_and_stop, released_scripts, changed_mount_point, shared_mount_point, busy_at_stop,
+        detached_but_in_use, dead_mounts, one_folder_fails, nested, stray_files, passphrase,
+        late_disk, late_disk_after_upgrade, late_mount_point, store_in_default_place, subvolume)

@@ -213,13 +213,17 @@ def nobody_waits_for_ever(make):
 
     def stopped():
         one.stop()
-        one.order("launch")
+        assert one.order("launch") == 0
 
     for trouble in other_format, stopped, folder_is_gone:
+        held = os.open(one.dir, os.O_PATH)
         trouble()
-        eventually(lambda: not one.order(), what="the manager to let go")
-        assert fails(errno.ENOTCONN, lambda: os.listdir(one.dir))
-        one.run("mount", "docs", code=None if trouble is folder_is_gone else 0)
+        assert fails(errno.ENOTCONN, lambda fd=held: os.listdir(f"/proc/self/fd/{fd}"))
+        os.close(held)
+        if trouble is folder_is_gone:
+            eventually(lambda: not one.order(), what="the manager to let go")
+        else:
+            assert os.listdir(one.dir) == [] and one.order() == 2, "it is mounted anew"
 
 
 if __name__ == "__main__":

@@ -40,7 +40,7 @@ def invitations(make):
     assert not os.path.exists(b.log), "no daemon is started for a wrong invitation"
     b.run("join", good, b.dir)
     c.run("join", good, c.dir, code=9)
-    said(c, "used", "ask for a new one")
+    said(c, "used", "Ask for a new one")
     nothing_left(c)
     assert not os.path.exists(c.dir), "nor the directory that was made for it"
     short = a.invite("--expires", "1s")
