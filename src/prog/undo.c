@@ -457,16 +457,15 @@ static char *directory(const char *to, enum exits *x)
 
 enum exits undo_restore(const char *path, const char *at, const char *to)
 {
+	const int64_t now_ms = clock_wall_ms();
 	char *dir = NULL;
 	int64_t ms = 0;
 	struct ctl c;
 	enum exits x = EXIT_DONE;
 
-	if (at && !when_parse(at, clock_wall_ms(), &ms))
-		return client_fail(EXIT_USAGE,
-				   "\"%s\" is not a time. Examples: 2h, yesterday, 14:03, "
-				   "\"2026-11-25 14:03\"",
-				   at);
+	if (at && !when_parse(at, now_ms, &ms))
+		return client_fail(EXIT_USAGE, "--at \"%s\" is not a time: %s", at,
+				   when_refusal(at, now_ms));
 	if (to && !(dir = directory(to, &x)))
 		return x;
 	char *from = connect_at(path, &c, &x);

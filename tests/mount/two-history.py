@@ -70,7 +70,9 @@ def replaced(make):
     a.run("restore", a.path("f"), "--at", iso(versions(a, "f")[0]["time_ms"]))  # itself
     a.run("restore", a.path("f"), "--at", "2001-01-01", code=10)
     assert "no version from that time" in a.error
-    a.run("restore", a.path("f"), "--at", "yesterday", code=2)
+    a.run("restore", a.path("f"), "--at", "yesterday", code=10)
+    a.run("restore", a.path("f"), "--at", "some day", code=2)
+    assert '"some day" is not a time: ' in a.error
     a.run("restore", a.path("never"), code=10)
     a.run("versions", a.path("never"), code=10)
     a.run("versions", "/nowhere/at/all", code=10)

@@ -193,7 +193,7 @@ def threat_09_codes(make):
         number, first, second = expect(inviter.stdout, CODE).split("-")
         expect(terminal, "Code: ")
         os.write(terminal, f"{number} {first} {second}x\n".encode())
-        expect(terminal, r"no word[\s\S]*Code: ")
+        expect(terminal, r"unknown word[\s\S]*Code: ")
         os.write(terminal, f"{number}-{first[:3]}\t{second[:3]}\t\n".encode())
         assert agree(inviter, joiner, b"\n") == (9, 9)
         expect(terminal, "was declined")
