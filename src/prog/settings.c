@@ -20,6 +20,7 @@ enum exits settings_set(const struct paths *p, const char *key, const char *valu
 struct keys {
 	const char *const *names, *const *values; /* a value that is NULL stays */
 	size_t count;
+	void (*show)(const json_t *o, const struct keys *k);
 };
 
 /* Check all values first, so that a mistake in one changes nothing. */
@@ -63,6 +64,17 @@ static void show_keys(const json_t *o, const struct keys *k)
 	(void)putchar('\n');
 }
 
+static void show_paused(const json_t *o, const struct keys *k)
+{
+	const char *folder = json_string_value(json_object_get(o, "name"));
+
+	if (strcmp(k->values[0], "yes") == 0)
+		output_say("paused \"%s\". To reconnect, run: peerfs resume %s", folder,
+			   output_quote(folder));
+	else
+		output_say("resumed \"%s\"", folder);
+}
+
 static enum exits set_live(const char *folder, const struct keys *k, bool json)
 {
 	json_t *names = NULL, *name, *all = json_pack("{s:[]}", "folders");
@@ -78,8 +90,10 @@ static enum exits set_live(const char *folder, const struct keys *k, bool json)
 
 		x = set_in(&p, json_string_value(name), k, o);
 		if (!x && !json)
-			show_keys(o, k);
+			k->show(o, k);
 		(void)json_array_append_new(json_object_get(all, "folders"), o);
+		if (x)
+			break;
 	}
 	const enum exits taken = names ? client_once(false, "reload", NULL, NULL) : x;
 
@@ -95,12 +109,12 @@ enum exits settings_limit(const char *folder, const char *const values[LIMITS], 
 	static const char *const names[LIMITS] = {"up", "down", "lan_up", "lan_down",
 						  "limit_hours"};
 
-	return set_live(folder, &(struct keys){names, values, LIMITS}, json);
+	return set_live(folder, &(struct keys){names, values, LIMITS, show_keys}, json);
 }
 
 enum exits settings_pause(const char *folder, bool paused, bool json)
 {
 	const char *const name = "paused", *const value = paused ? "yes" : "no";
 
-	return set_live(folder, &(struct keys){&name, &value, 1}, json);
+	return set_live(folder, &(struct keys){&name, &value, 1, show_paused}, json);
 }
