@@ -15,6 +15,7 @@
 #include "sys/fdio.h"
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define FILE_BYTES_MAX (1u << 20)
@@ -171,6 +172,11 @@ static void read_value(struct parse *p, const struct conf_key *k, void *base, st
 		     "%s is read as \"%s\", because # starts a comment. Put the value that you "
 		     "mean in double quotes",
 		     k->name, value);
+	if (reading == CONF_READ_ODD_BLANK)
+		warn(p,
+		     "%s \"%s\" contains a no-break or other special space. Replace it, or put the "
+		     "value in double quotes",
+		     k->name, value);
 	store(p, k, base, value);
 }
 
@@ -299,7 +305,7 @@ static void read_key(struct parse *p, const struct conf_line *line)
 
 	for (size_t n = 0; n < conf_keys_count; n++) {
 		if (strcmp(conf_keys[n].section, p->section) != 0 ||
-		    strcmp(conf_keys[n].name, name) != 0)
+		    !text_is_one_of(line->name, conf_keys[n].name))
 			continue;
 		if (*given & 1u << n)
 			say(p, "the key \"%s\" appears twice in this section", name);

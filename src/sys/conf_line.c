@@ -162,6 +162,8 @@ void conf_line_section(const struct conf_line *line, char *ret, size_t size)
 	const int len = snprintf(ret, size, "%.*s%s", (int)line->name.len,
 				 (const char *)line->name.at, line->value.len ? " " : "");
 
+	for (size_t k = 0; k < line->name.len && k < size; k++)
+		ret[k] = (char)text_lower((uint8_t)ret[k]);
 	if (len > 0 && (size_t)len < size)
 		(void)conf_line_value(line, ret + len, size - (size_t)len);
 }

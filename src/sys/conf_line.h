@@ -26,8 +26,8 @@ struct conf_line conf_line_parse(struct bytes line);
 /* Write the value without its quotes to ret.  Returns false if it does not fit in size bytes. */
 bool conf_line_value(const struct conf_line *line, char *ret, size_t size);
 
-/* Write the name of the section that a header starts to ret: "device", "folder docs".  A name that
- * does not fit in size bytes is truncated. */
+/* Write the name of the section that a header starts to ret: "device", "folder docs".  The first
+ * word is in lower case.  A name that does not fit in size bytes is truncated. */
 void conf_line_section(const struct conf_line *line, char *ret, size_t size);
 
 /* Append value in double quotes. */

@@ -59,18 +59,27 @@ static struct bytes hash_comment(const struct conf_line *line)
 	return text_take(&rest, '#') ? rest : (struct bytes){start, 0};
 }
 
+static enum conf_reading plain_reading(struct bytes value)
+{
+	for (size_t k = 0; k < value.len; k++)
+		if (text_blank(text_after(value, k)) > 1)
+			return CONF_READ_ODD_BLANK;
+	return CONF_READ_PLAIN;
+}
+
 enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line,
 				      bool avoid_mounts)
 {
-	if ((key->kind != NAME && key->kind != PATH) || line->is_quoted ||
-	    bytes_equal(line->value, line->literal))
+	if ((key->kind != NAME && key->kind != PATH) || line->is_quoted)
 		return CONF_READ_PLAIN;
+	if (bytes_equal(line->value, line->literal))
+		return plain_reading(line->value);
 	if (literal_is_in_use(key, line, avoid_mounts))
 		return CONF_READ_LITERAL;
 	const struct bytes comment = hash_comment(line);
 
 	if (!comment.len || text_blank(comment) || comment.at[0] == '#')
-		return CONF_READ_PLAIN;
+		return plain_reading(line->value);
 	/* "laptop #2" and "/media/Disk #b/store" keep their meaning even if the disk is absent. */
 	if (text_starts_with_digit(comment) ||
 	    (key->kind == PATH && line->value.len && memchr(comment.at, '/', comment.len)))

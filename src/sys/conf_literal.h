@@ -14,6 +14,8 @@
 enum conf_reading {
 	CONF_READ_PLAIN, /* the value of the line; there is no doubt */
 	CONF_READ_DOUBTFUL, /* the value of the line, but its comment may be meant as part of it */
+	CONF_READ_ODD_BLANK, /* the value of the line, in which a Unicode blank looks like a space
+			      */
 	CONF_READ_LITERAL, /* the literal value */
 };
 

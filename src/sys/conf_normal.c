@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <pwd.h>
 #include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #define BARE_SIZE_MIN (64u << 10) /* a smaller number without a unit is hardly meant as bytes */

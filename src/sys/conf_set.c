@@ -16,6 +16,7 @@
 #include "sys/paths.h"
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 
@@ -109,8 +110,7 @@ static size_t find_section_end(struct bytes text, const struct conf_address *a, 
 			inside = starts_section(&line, a->section);
 		if (inside && text_trim(raw).len)
 			end = text.len - rest.len;
-		if (inside && line.kind == CONF_LINE_KEY &&
-		    bytes_equal(line.name, bytes_text(a->name)))
+		if (inside && line.kind == CONF_LINE_KEY && text_is_one_of(line.name, a->name))
 			*has_key = true;
 	}
 	return end;
@@ -149,8 +149,7 @@ static void change_lines(struct edit *edit, struct bytes rest)
 			inside = starts_section(&line, a->section);
 		if (inside && !a->name)
 			continue;
-		if (!inside || line.kind != CONF_LINE_KEY ||
-		    !bytes_equal(line.name, bytes_text(a->name)))
+		if (!inside || line.kind != CONF_LINE_KEY || !text_is_one_of(line.name, a->name))
 			wr_raw(&edit->out, raw.at, (size_t)(rest.at - raw.at));
 		else if (edit->value)
 			replace_key(edit, raw.at, &line, rest.at);
@@ -183,7 +182,7 @@ static bool needs_quotes(const struct edit *edit)
 		if (line.starts_section)
 			inside = starts_section(&line, edit->address.section);
 		if (inside && line.kind == CONF_LINE_KEY &&
-		    bytes_equal(line.name, bytes_text(edit->address.name)))
+		    text_is_one_of(line.name, edit->address.name))
 			return line.is_quoted ||
 			       !bytes_equal(line.value, bytes_text(edit->value)) ||
 			       conf_literal_choose(&conf_keys[edit->address.no], &line, false) !=

@@ -5,6 +5,7 @@
 #include "prog/when.h"
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define NOW INT64_C(1793000000000)
 

@@ -345,8 +345,11 @@ def rules_are_contents(make):
     b.start()
     put(b, "first", "second")
     assert ignored(b, "first") and "an earlier one applies" in b.run("why", b.path("second"))
+    assert "newest version cannot be read" in b.status()["ignore_error"]
+    assert b"newest version cannot be read" in read(b.log)
     a.start()
     eventually(lambda: b.json("why", b.path("second"))["ignored"]["matches"], what="the new rules")
+    assert "ignore_error" not in b.status()
 
 
 def room_comes_back(make):

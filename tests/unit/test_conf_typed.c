@@ -107,6 +107,11 @@ static void test_comments_and_quotes(void **state)
 	reads("scrub", " 7 #7 days", "7", 0);
 	save("  [ folder \"a\" ] # x\n\towner" NO_BREAK_SPACE "= Preserve\n", utf8);
 	value_is("folder.a.owner", "preserve", 0);
+	reads("store", " /my" NO_BREAK_SPACE "docs", "/my" NO_BREAK_SPACE "docs", 1);
+	save("[Folder A]\nScrub = 1\n", utf8);
+	value_is("folder.A.scrub", "1", 0);
+	set("folder.A.scrub", "2");
+	file_is("[Folder A]\nscrub = 2\n", utf8);
 }
 
 static void test_normal_forms(void **state)
