@@ -83,7 +83,11 @@ def check_transfer(text, label, total=TOTAL, files=FILES):
     assert [f.bytes for f in shown] == sorted(f.bytes for f in shown), shown
     last = shown[-1]
     assert shown[0].bytes < last.bytes and 0 < last.rate < 3 * RATE, shown
-    assert abs(last.left - (total - last.bytes) / last.rate) <= 1 + last.left / 5, shown
+    for frame in (f for f in shown if f.rate):
+        # Sizes are rounded down by up to 0.1 MiB, rates by up to a tenth, and times to seconds.
+        longest = (total - frame.bytes) / frame.rate
+        shortest = (total - frame.bytes - MIB / 10) / (frame.rate * 1.1)
+        assert shortest - 1 <= frame.left <= longest, shown
 
 
 def check_pass(text, label):
