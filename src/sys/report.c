@@ -131,7 +131,7 @@ enum err report_sys(const char *what, const char *path)
 	char text[128];
 
 	/* the GNU strerror_r, which is safe from any thread */
-	report(REPORT_ERROR, "%s%s%s: %s", what, path ? " " : "", path ? path : "",
+	report(REPORT_ERROR, "cannot %s%s%s: %s", what, path ? " " : "", path ? path : "",
 	       strerror_r(number, text, sizeof(text)));
 	switch (number) {
 	case ENOSPC:
