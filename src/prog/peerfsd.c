@@ -396,7 +396,6 @@ static enum exits configure(struct serving *s)
 
 	if (e)
 		return give_up(s, EXIT_USAGE, "%s", why);
-	conf_avoid_mount_points();
 	e = conf_load(s->d.paths.config, &s->d.conf, why, sizeof(why));
 	if (e)
 		return give_up(s, EXIT_USAGE, "%s", why);

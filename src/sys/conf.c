@@ -21,8 +21,6 @@
 #define FILE_BYTES_MAX (1u << 20)
 #define SAY_MAX (2 * PATHS_MAX + 200)
 
-static bool avoids_mount_points;
-
 struct parse {
 	struct conf *conf;
 	unsigned line;
@@ -150,7 +148,7 @@ static void store(struct parse *p, const struct conf_key *k, void *base, const c
 
 static void read_value(struct parse *p, const struct conf_key *k, void *base, struct conf_line line)
 {
-	const enum conf_reading reading = conf_literal_choose(k, &line, avoids_mount_points);
+	const enum conf_reading reading = conf_literal_choose(k, &line);
 	char value[PATHS_MAX];
 
 	if (reading == CONF_READ_LITERAL)
@@ -457,11 +455,6 @@ unsigned conf_check(const char *file, const struct conf_listener *listener)
 	}
 	conf_free(&c);
 	return problems;
-}
-
-void conf_avoid_mount_points(void)
-{
-	avoids_mount_points = true;
 }
 
 static void log_warning(void *arg, unsigned line, const char *text)

@@ -90,9 +90,6 @@ struct conf_listener {
 unsigned conf_check(const char *file, const struct conf_listener *listener);
 /* Write the warnings to the log. */
 void conf_log_warnings(const char *file);
-/* Never look at a mount point to decide how its line is read.  The daemon calls this before it
- * starts a thread, because it must not touch its own mounts. */
-void conf_avoid_mount_points(void);
 
 struct conf_setting {
 	char folder[CONF_FOLDER_NAME_MAX + 1]; /* "" if the key is not a folder's */

@@ -2,13 +2,14 @@
 /*
  * conf_literal.c - decide between the two readings of an unquoted name or path
  *
- * Only stat() and access() are used.  Landlock restricts neither, so the confined daemon and the
- * command find the same store.
+ * The daemon and the command must reach the same decision.  So this uses only what Landlock leaves
+ * to the daemon: stat(), access() and /proc.
  */
 #include "sys/conf_literal.h"
 #include "base/text.h"
 #include "sys/files.h"
 #include "sys/paths.h"
+#include <mntent.h>
 #include <sys/stat.h>
 
 static bool to_path(struct bytes text, char ret[PATHS_MAX])
@@ -24,8 +25,30 @@ static bool is_directory(const char *path)
 {
 	struct stat st;
 
-	/* ENOTCONN comes from a mount whose daemon has died. */
-	return stat(path, &st) == 0 ? S_ISDIR(st.st_mode) : errno == ENOTCONN;
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+/* The daemon must not touch a path on one of its mounts, so the table of mounts is asked first.  A
+ * directory inside such a mount counts as missing. */
+static bool is_mount_point_in_use(const char *path)
+{
+	FILE *table = setmntent("/proc/self/mounts", "re");
+	char buffer[4 * PATHS_MAX];
+	struct mntent entry;
+	bool is_mounted = false, is_inside = false;
+
+	while (table && getmntent_r(table, &entry, buffer, sizeof(buffer))) {
+		const size_t len = strlen(entry.mnt_dir);
+
+		if (!text_is_one_of(bytes_text(entry.mnt_type), "fuse.peerfs fuse.sshfs") ||
+		    strncmp(path, entry.mnt_dir, len) != 0)
+			continue;
+		is_mounted |= !path[len];
+		is_inside |= path[len] == '/';
+	}
+	if (table)
+		(void)endmntent(table);
+	return is_mounted || (!is_inside && is_directory(path));
 }
 
 static bool holds_store(const char *path)
@@ -33,15 +56,14 @@ static bool holds_store(const char *path)
 	return is_directory(path) && files_are_in(path);
 }
 
-static bool literal_is_in_use(const struct conf_key *key, const struct conf_line *line,
-			      bool avoid_mounts)
+static bool literal_is_in_use(const struct conf_key *key, const struct conf_line *line)
 {
 	char literal[PATHS_MAX], plain[PATHS_MAX];
 
 	if (key->kind != PATH || !to_path(line->literal, literal))
 		return false;
 	if (strcmp(key->name, "store") != 0)
-		return !avoid_mounts && is_directory(literal);
+		return is_mount_point_in_use(literal);
 	if (holds_store(literal))
 		return true;
 	/* An empty directory may be the mount point of the store's disk. */
@@ -67,14 +89,13 @@ static enum conf_reading plain_reading(struct bytes value)
 	return CONF_READ_PLAIN;
 }
 
-enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line,
-				      bool avoid_mounts)
+enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line)
 {
 	if ((key->kind != NAME && key->kind != PATH) || line->is_quoted)
 		return CONF_READ_PLAIN;
 	if (bytes_equal(line->value, line->literal))
 		return plain_reading(line->value);
-	if (literal_is_in_use(key, line, avoid_mounts))
+	if (literal_is_in_use(key, line))
 		return CONF_READ_LITERAL;
 	const struct bytes comment = hash_comment(line);
 

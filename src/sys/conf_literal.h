@@ -19,8 +19,6 @@ enum conf_reading {
 	CONF_READ_LITERAL, /* the literal value */
 };
 
-/* With avoid_mounts, a mount point is never looked at. */
-enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line,
-				      bool avoid_mounts);
+enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line);
 
 #endif

@@ -72,9 +72,8 @@ static void replace_key(struct edit *edit, const uint8_t *start, const struct co
 			const uint8_t *end)
 {
 	const struct conf_key *key = &conf_keys[edit->address.no];
-	const struct bytes old = conf_literal_choose(key, line, false) == CONF_READ_LITERAL
-					 ? line->literal
-					 : line->value;
+	const struct bytes old =
+		conf_literal_choose(key, line) == CONF_READ_LITERAL ? line->literal : line->value;
 	const uint8_t *rest = old.at + old.len;
 
 	wr_raw(&edit->out, start, (size_t)(line->name.at - start));
@@ -185,7 +184,7 @@ static bool needs_quotes(const struct edit *edit)
 		    text_is_one_of(line.name, edit->address.name))
 			return line.is_quoted ||
 			       !bytes_equal(line.value, bytes_text(edit->value)) ||
-			       conf_literal_choose(&conf_keys[edit->address.no], &line, false) !=
+			       conf_literal_choose(&conf_keys[edit->address.no], &line) !=
 				       CONF_READ_PLAIN;
 	}
 	return false;

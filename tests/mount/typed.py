@@ -82,17 +82,19 @@ def a_store_is_never_hidden(make):
 
 
 def a_released_configuration(make):
-    """A store with a comment in its name is still found, with a warning."""
+    """A store and a mount point with a comment in their names are still found, with warnings."""
     a = make("alpha")
+    a.dir += " # mine"
     store = a.home + "-store  # big disk"
     a.run("config", "set", "folder.docs.store", store)
     a.create()
     write(a.path("file"), b"kept")
     a.stop()
     write(conf_of(a), read(conf_of(a)).replace(b'"', b"") + b"cache_size = 20\n")
-    assert [p["severity"] for p in a.json("config", "check")["problems"]] == ["warning"] * 2
+    assert [p["severity"] for p in a.json("config", "check")["problems"]] == ["warning"] * 3
     a.start()
     assert read(a.path("file")) == b"kept" and a.status()["store"] == store
+    assert a.status()["mount"] == a.dir
     assert b"including the # and the text after it" in read(a.log)
     assert b"cache_size = 20 has no unit" in read(a.log)
 
