@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* port.c - choose the port on which the daemon listens for other devices */
 #include "prog/port.h"
-#include "sys/conf_impl.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
 
@@ -10,10 +9,10 @@
 
 static bool is_configured(const struct conf *conf)
 {
-	for (size_t i = 0; i < conf_keys_count; i++)
-		if (strcmp(conf_keys[i].name, "listen") == 0)
-			return conf->given & 1u << i;
-	return false;
+	struct conf_setting setting;
+	char why[CONF_WHY];
+
+	return conf_lookup(conf, "device.listen", &setting, why, sizeof(why)) && setting.is_given;
 }
 
 static uint16_t load_port(int data, const char *file)

@@ -94,7 +94,7 @@ def threat_12_the_log_stays_small(make):
     a = make("alpha")
     a.create()
     assert Rogue(make, a, None).does("shake", 3000)
-    eventually(lambda: b"left out" in read(a.log), what="the note")
+    eventually(lambda: b"similar lines are omitted" in read(a.log), what="the note")
     assert read(a.log).count(b"connected from") <= 1010
 
 
