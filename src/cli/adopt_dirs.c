@@ -2,6 +2,7 @@
 /* adopt_dirs.c - a source directory and its copy, while entries are adopted into it */
 #include "cli/adopt_dirs.h"
 #include "cli/adopt_remove.h"
+#include "sys/clock.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
 
@@ -67,6 +68,7 @@ static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int pare
 	if (!dir->parent->fresh && adopt_dirs_find_copy(job, dir) >= 0)
 		return save(job, dir, ADOPT_PLACED);
 	dir->item.created = true;
+	dir->item.created_ms = clock_wall_ms();
 	const int error = save(job, dir, ADOPT_INTENDED);
 
 	if (error)
@@ -129,6 +131,22 @@ static void restore_copy(struct adopt_job *job, struct adopt_dir *dir)
 		(void)chmod(path.text, dir->copy_mode);
 }
 
+/* If the log is not sure that the copy was created, the history tells whether the user has taken it
+ * away. */
+static bool was_taken_away(struct adopt_job *job, struct adopt_dir *dir)
+{
+	char name[NAME_MAX + 1];
+
+	if (dir->item.stage != ADOPT_INTENDED || !dir->item.created_ms)
+		return false;
+	copy_name(job, dir, name);
+	char *path = adopt_dirs_copy_path(job, dir->parent, name);
+	const bool gone = path && adopt_target_left_since(&job->target, path, dir->item.created_ms);
+
+	free(path);
+	return gone;
+}
+
 /* Removing originals changes a directory's times, so they are logged when it is first seen. */
 static int start(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e)
 {
@@ -139,7 +157,8 @@ static int start(struct adopt_job *job, struct adopt_dir *dir, const struct adop
 	if (dir->item.stage >= ADOPT_PLACED)
 		return 0;
 	if (dir->parent)
-		return create_copy(job, dir);
+		return was_taken_away(job, dir) ? save(job, dir, ADOPT_PLACED)
+						: create_copy(job, dir);
 	dir->item.created = job->root == ADOPT_ROOT_NEW;
 	return save(job, dir, ADOPT_PLACED);
 }

@@ -57,6 +57,7 @@ static void encode_item(struct wr *w, const struct adopt_item *item, const char 
 	encode_time(w, item->mtime);
 	encode_time(w, item->ctime);
 	wr_u64(w, item->copy_inode);
+	wr_u64(w, (uint64_t)item->created_ms);
 	wr_raw(w, text, strlen(text) + 1);
 }
 
@@ -75,6 +76,7 @@ static bool decode_item(struct bytes value, struct adopt_item *item, const char 
 	item->mtime = decode_time(&r);
 	item->ctime = decode_time(&r);
 	item->copy_inode = rd_u64(&r);
+	item->created_ms = (int64_t)rd_u64(&r);
 	*text = (const char *)r.at;
 	return !r.bad && item->stage <= ADOPT_FINISHED && rd_left(&r) && r.end[-1] == 0;
 }

@@ -30,6 +30,7 @@ struct adopt_item {
 	uint64_t inode, size, checksum;
 	struct timespec atime, mtime, ctime;
 	uint64_t copy_inode; /* 0 if unknown */
+	int64_t created_ms; /* of the copy of a directory, by the wall clock */
 };
 
 struct adopt_log;

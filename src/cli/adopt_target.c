@@ -177,8 +177,6 @@ static uint64_t inode_number(const char *id)
 	struct inode_id inode;
 	char *end;
 
-	if (!id)
-		return 0;
 	inode.inc = strtoull(id, &end, 16);
 	if (*end != '.')
 		return 0;
@@ -186,23 +184,37 @@ static uint64_t inode_number(const char *id)
 	return ids_ino(inode);
 }
 
-bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint64_t inode)
+/* Return the daemon's answer about the versions of a path, or NULL. */
+static json_t *history_of(const struct adopt_target *t, const char *path)
 {
 	char *absolute = t->folder ? adopt_walk_join(t->dir, path) : NULL;
-	bool found = false;
 
 	if (!absolute)
-		return false;
+		return NULL;
 	json_t *answer =
 		client_peek(t->daemon, "versions", client_path(json_object(), "path", absolute));
-	const json_t *versions = json_object_get(answer, "versions");
 
-	for (size_t i = 0; i < json_array_size(versions); i++) {
-		const json_t *id = json_object_get(json_array_get(versions, i), "inode");
-
-		found |= inode_number(json_string_value(id)) == inode;
-	}
-	json_decref(answer);
 	free(absolute);
+	return answer;
+}
+
+bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint64_t inode)
+{
+	json_t *history = history_of(t, path);
+	const json_t *versions = json_object_get(history, "versions");
+	bool found = false;
+
+	for (size_t i = 0; i < json_array_size(versions); i++)
+		found |= inode_number(client_text(json_array_get(versions, i), "inode")) == inode;
+	json_decref(history);
 	return found;
+}
+
+bool adopt_target_left_since(const struct adopt_target *t, const char *path, int64_t ms)
+{
+	json_t *history = history_of(t, path);
+	const bool left = json_integer_value(json_object_get(history, "until_ms")) >= ms;
+
+	json_decref(history);
+	return left;
 }

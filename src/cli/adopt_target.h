@@ -47,4 +47,8 @@ int adopt_target_wait_for_space(struct adopt_target *t, uint64_t bytes);
 /* Return true if the history has a version of this inode at a path relative to the root. */
 bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint64_t inode);
 
+/* Return true if the history says that the entry at such a path was moved or removed at or after a
+ * time of the wall clock. */
+bool adopt_target_left_since(const struct adopt_target *t, const char *path, int64_t ms);
+
 #endif

@@ -91,7 +91,7 @@ def users_changes_stay(make):
     """Files that the user has edited, renamed or deleted since are not copied again."""
     for how in "kill", "ctrl-c", "reboot", "daemon":
         a = make(how)
-        put(a.dir, dict.fromkeys(["a/gone/file", "b deleted", "c edited", "d saved", "e renamed",
+        put(a.dir, dict.fromkeys(["a/gone/file", "a/old/file", "b deleted", "c edited", "d saved", "e renamed",
                                   "f just now", "g later"], b"original"))
         os.link(a.path("c edited"), a.path("h link"))
         a.run("daemon", "start")
@@ -103,11 +103,12 @@ def users_changes_stay(make):
         for name in "a/gone/file", "b deleted", "f just now":
             os.unlink(a.path(name))
         os.rmdir(a.path("a/gone"))
+        os.rename(a.path("a/old"), a.path("a/new"))
         put(a.dir, {"c edited": b"edited", "new": b"saved"})
         os.rename(a.path("new"), a.path("d saved"))
         os.rename(a.path("e renamed"), a.path("e moved"))
         a.run("mount", "docs", "--adopt")
-        assert not os.listdir(a.path("a")), how
+        assert sorted(describe(a.path("a"))) == [".", "new", "new/file"], how
         found = {name: read(a.path(name)) for name in os.listdir(a.dir) if name != "a"}
         assert found == {"c edited": b"edited", "d saved": b"saved", "e moved": b"original",
                          "g later": b"original", "h link": b"edited"}, (how, found)
