@@ -190,7 +190,7 @@ static int compare_existing(struct adopt_job *job, struct adopt_placement *p, in
 			    const struct stat *is)
 {
 	const struct adopt_entry *e = &p->original;
-	uint64_t checksum;
+	uint64_t checksum = 0;
 
 	if ((is->st_mode & S_IFMT) != (e->st.st_mode & S_IFMT))
 		return ADOPT_DIFFERENT;

@@ -5,9 +5,14 @@
 SEED chooses the points of interruption, and PEERFS_FULL=1 tries more of them.
 """
 
+import ctypes
+import errno
+import fcntl
 import os
 import random
+import shutil
 import signal
+import struct
 import subprocess
 import sys
 
@@ -18,16 +23,15 @@ from devices import eventually, read, run, write  # noqa: E402
 from stepped import Stepped  # noqa: E402
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
+SHUTDOWN, NO_FLUSH = 0x8004587D, struct.pack("I", 2)  # an ioctl of ext4
 STEPS = 2500  # about as many as a whole adoption of varied_tree() takes
 
 
-def pretend_reboot(device):
-    """Kill the daemon, take away its mount, and change the boot ID in this mount namespace."""
-    device.kill()
-    device.unmount()
+def change_boot_id(scratch):
+    """Pretend that there was a reboot, in this mount namespace only."""
     if os.stat(BOOT_ID).st_dev == os.stat("/proc").st_dev:
-        write(device.home + "/boot_id", b"")
-        subprocess.check_call(["mount", "--bind", device.home + "/boot_id", BOOT_ID])
+        write(scratch + "/boot_id", b"")
+        subprocess.check_call(["mount", "--bind", scratch + "/boot_id", BOOT_ID])
     write(BOOT_ID, b"%d\n" % random.getrandbits(64))
 
 
@@ -38,7 +42,9 @@ def interrupt(device, command, how):
         command.send(signal.SIGINT).finish(None)
     elif how == "reboot":
         command.kill()
-        pretend_reboot(device)
+        device.kill()
+        device.unmount()
+        change_boot_id(device.home)
     else:
         device.kill()
         command.finish(None)
@@ -91,8 +97,8 @@ def users_changes_stay(make):
     """Files that the user has edited, renamed or deleted since are not copied again."""
     for how in "kill", "ctrl-c", "reboot", "daemon":
         a = make(how)
-        put(a.dir, dict.fromkeys(["a/gone/file", "a/old/file", "b deleted", "c edited", "d saved", "e renamed",
-                                  "f just now", "g later"], b"original"))
+        put(a.dir, dict.fromkeys(["a/gone/file", "a/old/file", "b deleted", "c edited", "d saved",
+                                  "e renamed", "f just now", "g later"], b"original"))
         os.link(a.path("c edited"), a.path("h link"))
         a.run("daemon", "start")
         command = Stepped(a, "create", "docs", a.dir, "--adopt")
@@ -129,6 +135,68 @@ def the_folder_lost_its_end(make):
     os.rename(store, a.home + "/lost")
     os.rename(store + "-synced", store)
     a.run("mount", "docs", "--adopt")
+    assert_tree(a.dir, before)
+
+
+def power_cuts(make):
+    """The disk with the originals, the store and the log loses all that was not synced."""
+    if not shutil.which("mkfs.ext4") or not os.path.exists("/dev/loop-control"):
+        print("left out: no mkfs.ext4 or no loop devices")
+        return
+    for n in range(30 if FULL else 3):
+        a = make(f"device{n}")
+        image, a.dir = a.home + ".img", a.home + "/docs"
+        subprocess.check_call(["mkfs.ext4", "-q", "-d", a.home, image, "256M"],
+                              stdout=subprocess.DEVNULL)
+        args = ["create", "docs", a.dir, "--adopt", "--move"]
+        with mounted(a.home, "-o", "loop", image):
+            varied_tree(a.dir)
+            before = describe(a.dir)
+            subprocess.check_call(["sync", "-f", a.home])
+            a.run("daemon", "start")
+            pid = a.pid()
+            command = Stepped(a, *args).step(random.randrange(STEPS, 2 * STEPS))
+            with open(a.home + "/other program", "wb") as f:
+                os.fsync(f.fileno())  # this makes the removals so far durable
+                fcntl.ioctl(f, SHUTDOWN, NO_FLUSH)
+            command.kill()
+            os.kill(pid, signal.SIGKILL)
+            eventually(lambda: a.ended(pid), what="the daemon's end")
+        change_boot_id(os.path.dirname(a.home))
+        shutil.copy(image, image + ".after")
+        with mounted(a.home, "-o", "loop", image + ".after"):
+            a.run(*args)
+            assert_tree(a.dir, before)
+            assert not os.path.exists(aside(a))
+            a.stop()
+        os.unlink(image + ".after")
+
+
+def refuse_unnamed_files():
+    """Make O_TMPFILE fail in this process, as it does on FUSE before Linux 6.1."""
+    allow, fail, masked_equal = 0x7FFF0000, 0x50000 | errno.EOPNOTSUPP, 7
+    seccomp = ctypes.CDLL("libseccomp.so.2")
+    seccomp.seccomp_init.restype = ctypes.c_void_p
+    rules = ctypes.c_void_p(seccomp.seccomp_init(allow))
+    assert seccomp.seccomp_rule_add_array(
+        rules, fail, seccomp.seccomp_syscall_resolve_name(b"openat"), 1,
+        struct.pack("IIQQ", 2, masked_equal, os.O_TMPFILE, os.O_TMPFILE)) == 0
+    assert seccomp.seccomp_load(rules) == 0
+
+
+def without_unnamed_files(make):
+    """On an older kernel, a file that was left incomplete is copied again."""
+    a = make("alpha")
+    varied_tree(a.dir)
+    before = describe(a.dir)
+    a.run("daemon", "start")
+    args = ["create", "docs", a.dir, "--adopt", "--move"]
+    command = Stepped(a, *args, before_exec=refuse_unnamed_files)
+    command.until(lambda: os.path.exists(aside(a))).until(lambda: a.status()["mount"])
+    command.until(lambda: os.path.exists(a.path("a/large")) and os.stat(a.path("a/large")).st_size)
+    command.kill()
+    assert os.stat(a.path("a/large")).st_mode & 0o777 == 0
+    Stepped(a, *args, before_exec=refuse_unnamed_files).finish()
     assert_tree(a.dir, before)
 
 
@@ -171,4 +239,4 @@ def disk_fills_up(make):
 
 if __name__ == "__main__":
     run(interrupted_at_random, at_each_step, users_changes_stay, the_folder_lost_its_end,
-        join_again, disk_fills_up)
+        power_cuts, without_unnamed_files, join_again, disk_fills_up)

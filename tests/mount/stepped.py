@@ -21,11 +21,15 @@ def ptrace(request, pid=0, data=0):
 class Stepped:
     """A command that is stopped before or after a system call, or has ended."""
 
-    def __init__(self, device, *args):
+    def __init__(self, device, *args, before_exec=lambda: None):
+        def prepare():
+            before_exec()
+            ptrace(TRACEME)
+
         self.output = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
             device.command(PEERFS, *args), env=device.environ, stdin=subprocess.DEVNULL,
-            stdout=self.output, stderr=self.output, preexec_fn=lambda: ptrace(TRACEME))
+            stdout=self.output, stderr=self.output, preexec_fn=prepare)
         self.pending_signal = 0
         self._wait()
 
