@@ -10,6 +10,7 @@ peerfs_SOURCES += \
 	src/cli/autostart.c src/cli/autostart.h \
 	src/cli/hooks.c src/cli/hooks.h \
 	src/cli/late_disk.c src/cli/late_disk.h \
+	src/cli/idle_mount.c src/cli/idle_mount.h \
 	src/cli/mount_state.c src/cli/mount_state.h \
 	src/cli/service.c src/cli/service.h \
 	src/cli/systemctl.c src/cli/systemctl.h \

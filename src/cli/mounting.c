@@ -3,6 +3,7 @@
 #include "cli/mounting.h"
 #include "cli/late_disk.h"
 #include "cli/output.h"
+#include "cli/idle_mount.h"
 #include "cli/stray.h"
 #include "front/mount.h"
 #include "prog/point.h"
@@ -20,6 +21,7 @@ struct job {
 	char dir[PATHS_MAX]; /* where to mount it */
 	bool clear_dir; /* files in dir are moved aside */
 	struct mount_state state; /* to save */
+	bool by_mount; /* mount(8) is running this command */
 };
 
 enum exits mounting_change(const char *dir, const char *options)
@@ -76,7 +78,11 @@ static enum exits release(const struct job *job, const char *old_dir)
 
 	if (!old_dir[0])
 		return EXIT_DONE;
-	if (mount_connection(old_dir) && mount_detach(old_dir, false, text, sizeof(text)))
+	const enum err e = mount_connection(old_dir)
+				   ? mount_detach(old_dir, false, text, sizeof(text))
+				   : ERR_OK;
+
+	if (e && !(e == ERR_BUSY && job->by_mount && idle_mount_release(job->ctl, job->name, old_dir)))
 		return client_fail(EXIT_FAILED, "%s", text);
 	return wait_released(job, old_dir);
 }
@@ -212,7 +218,10 @@ static enum exits mount_locked(struct job *job, const struct mount_request *r)
 enum exits mounting_mount(const struct paths *p, const struct mount_request *request)
 {
 	struct ctl ctl;
-	struct job job = {.paths = p, .ctl = &ctl, .name = request->name};
+	struct job job = {.paths = p,
+			  .ctl = &ctl,
+			  .name = request->name,
+			  .by_mount = request->options != NULL};
 
 	if (request->options && strlen(request->options) >= sizeof(job.state.options))
 		return client_fail(EXIT_USAGE, "the list of mount options is too long");

@@ -67,6 +67,8 @@ enum exits folders_step(struct daemon *d, const char *name, struct event *ev, st
 /* fd: /dev/fuse, mounted on dir; taken.  connection: mount_connection(), or 0. */
 enum exits folders_mount(struct daemon *d, const char *name, const char *dir, int take_fd,
 			 unsigned connection, struct folders_say *say);
+/* Stop serving the folder's mount, unless a file is open in it.  The caller detaches it. */
+enum exits folders_end_idle_mount(struct daemon *d, const char *name, struct folders_say *say);
 /* peerfs-poke offers itself: mount_poke().  fd: taken. */
 enum exits folders_poke(struct daemon *d, const char *name, int take_fd,
 			char nonce[MOUNT_NONCE_TEXT], struct folders_say *say);

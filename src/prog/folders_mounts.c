@@ -239,6 +239,31 @@ static struct mount *mount_of(struct daemon *d, const struct folder *f)
 	return mount;
 }
 
+enum exits folders_end_idle_mount(struct daemon *d, const char *name, struct folders_say *s)
+{
+	struct folder *f = loop_get(d->loop, name);
+	struct mount_counts counts = {0};
+
+	if (!f)
+		return folders_none(d, name, s);
+	(void)pthread_mutex_lock(&d->mutex);
+	struct mount *mount = mount_of(d, f);
+
+	if (mount)
+		mount_counts(mount, &counts);
+	if (mount && !counts.handles) {
+		report(REPORT_INFO, "%s: unmounted from %s", name, mount_dir(mount));
+		folders_end_mount(d, f);
+		sign_mounts(d);
+	}
+	(void)pthread_mutex_unlock(&d->mutex);
+	loop_put(d->loop, f);
+	if (counts.handles)
+		return folders_failed(s, EXIT_FAILED, "cannot unmount \"%s\": files are open in it",
+				      name);
+	return EXIT_DONE;
+}
+
 void folders_wait_told(struct daemon *d)
 {
 	struct folder *f;

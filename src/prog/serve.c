@@ -410,6 +410,13 @@ static enum exits on_mount(struct asked *a)
 			     &a->say);
 }
 
+static enum exits on_end_mount(struct asked *a)
+{
+	const char *name = text_in(a, "name");
+
+	return name ? folders_end_idle_mount(a->d, name, &a->say) : lacking(a, "name");
+}
+
 static enum exits on_poke(struct asked *a)
 {
 	const char *name = text_in(a, "name");
@@ -521,6 +528,7 @@ static const struct {
 	{"hold", on_hold},           {"survey", on_survey},     {"why", on_why},
 	{"wait", on_wait},           {"scrub", on_scrub},       {"reload", on_reload},
 	{"yield", on_yield},         {"renew", on_renew},       {"progress", on_progress},
+	{"end_mount", on_end_mount},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)

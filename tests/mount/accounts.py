@@ -85,6 +85,10 @@ def mount_as_user(make):
     user = with_folder(make)
     fstab_entry(user, "user,noauto,ro")
     user.run("daemon", "start")
+    for use in ("cd docs", "exec 3<docs/f", "exec 3<docs"):
+        # A mount that a program uses is not replaced.
+        assert user.shell(f"{use}; mount {user.dir} 2>/dev/null || cat {user.dir}/f") == "text"
+        assert "rw" in mount_options(user.dir)[0]
     user.shell("mount docs")
     assert user.shell("cat docs/f") == "text"
     user.run("daemon", "stop")

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+/* idle_mount.c - take down a mount that only mount(8) keeps busy */
+#include "cli/idle_mount.h"
+#include "front/mount.h"
+#include "prog/point.h"
+#include <glob.h>
+#include <unistd.h>
+
+static bool points_into(const char *link, const char *dir)
+{
+	char target[PATHS_MAX];
+	const size_t dir_len = strlen(dir);
+	const ssize_t len = readlink(link, target, sizeof(target));
+
+	return len >= (ssize_t)dir_len && memcmp(target, dir, dir_len) == 0 &&
+	       ((size_t)len == dir_len || target[dir_len] == '/');
+}
+
+/* Return whether a link that matches pattern leads into dir.  mount(8) is set-user-ID, so its links
+ * in /proc cannot be read. */
+static bool any_points_into(const char *pattern, const char *dir)
+{
+	glob_t links;
+	bool found = glob(pattern, GLOB_NOSORT, NULL, &links) != 0;
+
+	for (size_t k = 0; !found && k < links.gl_pathc; k++)
+		found = points_into(links.gl_pathv[k], dir);
+	globfree(&links);
+	return found;
+}
+
+bool idle_mount_release(struct ctl *ctl, const char *folder, const char *dir)
+{
+	char text[POINT_TEXT];
+
+	if (any_points_into("/proc/[0-9]*/cwd", dir) || any_points_into("/proc/[0-9]*/fd/*", dir))
+		return false;
+	json_t *ended = client_peek(ctl, "end_mount", json_pack("{s:s}", "name", folder));
+
+	if (!ended)
+		return false;
+	json_decref(ended);
+	return !mount_detach(dir, true, text, sizeof(text));
+}
