@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* mounting.c - mount one folder or all of them */
 #include "cli/mounting.h"
+#include "cli/idle_mount.h"
 #include "cli/late_disk.h"
 #include "cli/output.h"
-#include "cli/idle_mount.h"
 #include "cli/stray.h"
 #include "front/mount.h"
 #include "prog/point.h"
@@ -82,7 +82,8 @@ static enum exits release(const struct job *job, const char *old_dir)
 				   ? mount_detach(old_dir, false, text, sizeof(text))
 				   : ERR_OK;
 
-	if (e && !(e == ERR_BUSY && job->by_mount && idle_mount_release(job->ctl, job->name, old_dir)))
+	if (e &&
+	    !(e == ERR_BUSY && job->by_mount && idle_mount_release(job->ctl, job->name, old_dir)))
 		return client_fail(EXIT_FAILED, "%s", text);
 	return wait_released(job, old_dir);
 }
