@@ -50,13 +50,6 @@ include tests/model/Makefile.inc
 include tests/mount/Makefile.inc
 include tests/stores/Makefile.inc
 include tests/mutate/Makefile.inc
-include mk/platform.inc
-include mk/values.inc
-include mk/mounts.inc
-include mk/adopt.inc
-include mk/members.inc
-include mk/status.inc
-include mk/progress.inc
 include scripts/Makefile.inc
 include man/Makefile.inc
 include bench/Makefile.inc

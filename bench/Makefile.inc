@@ -36,3 +36,4 @@ EXTRA_DIST += bench/trust.py
 noinst_PROGRAMS += bench/delay
 bench_delay_SOURCES = bench/delay.c bench/figure.c bench/figure.h
 EXTRA_DIST += bench/nearby.py bench/hosts.py
+EXTRA_DIST += bench/adopt.py

@@ -11,5 +11,7 @@ libcore_a_SOURCES += \
 	src/base/rd.c src/base/rd.h \
 	src/base/rng.c src/base/rng.h \
 	src/base/room.c src/base/room.h \
+	src/base/text.c src/base/text.h \
+	src/base/values.c src/base/values.h \
 	src/base/vector.c src/base/vector.h \
 	src/base/wr.c src/base/wr.h

@@ -3,8 +3,8 @@
 #include "base/format.h"
 #include "cli/families.h"
 #include "cli/request.h"
+#include "cli/show.h"
 #include "prog/client.h"
-#include "prog/show.h"
 #include "prog/undo.h"
 
 static enum exits run_conflicts(const struct call *call)

@@ -8,9 +8,9 @@
 #include "cli/locate.h"
 #include "cli/output.h"
 #include "cli/request.h"
+#include "cli/show.h"
 #include "prog/client.h"
 #include "prog/sheet.h"
-#include "prog/show.h"
 
 static bool must_ask(const struct call *call)
 {
@@ -92,7 +92,7 @@ static enum exits change_member(const struct call *call, const char *role, const
 
 	if (x)
 		return x;
-	request_print(answer, show_seated);
+	request_print(answer, show_membership_change);
 	json_array_foreach(json_object_get(answer, "folders"), i, result)
 	{
 		if (json_object_get(result, "failed"))

@@ -6,9 +6,9 @@
 #include "cli/output.h"
 #include "cli/overview.h"
 #include "cli/request.h"
+#include "cli/show.h"
 #include "prog/client.h"
 #include "prog/nearby.h"
-#include "prog/show.h"
 #include <sys/stat.h>
 
 /* Return true if an argument means a folder by its name.  An existing path in a folder takes

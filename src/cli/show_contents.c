@@ -4,8 +4,8 @@
 #include "cli/field.h"
 #include "cli/problem.h"
 #include "cli/safety.h"
+#include "cli/show.h"
 #include "cli/wording.h"
-#include "prog/show.h"
 
 /* ---- who has it ---- */
 

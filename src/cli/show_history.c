@@ -3,8 +3,8 @@
 #include "cli/diagnose.h"
 #include "cli/field.h"
 #include "cli/problem.h"
+#include "cli/show.h"
 #include "cli/wording.h"
-#include "prog/show.h"
 
 /* Return a path below a mount point as one shell word, valid as long as output_quote()'s result. */
 static const char *quote_path(const char *mount, const char *path)

@@ -2,9 +2,9 @@
 /* show_members.c - the text of peers, devices, role, revoke and retire */
 #include "cli/field.h"
 #include "cli/output.h"
+#include "cli/show.h"
 #include "cli/terminal.h"
 #include "cli/wording.h"
-#include "prog/show.h"
 
 static struct phrase whole_seconds(uint64_t ms)
 {
@@ -143,7 +143,7 @@ static void print_new_role(const json_t *answer, const json_t *folder)
 	}
 }
 
-void show_seated(const json_t *answer)
+void show_membership_change(const json_t *answer)
 {
 	const json_t *folder;
 	size_t i;

@@ -5,8 +5,10 @@ libcore_a_SOURCES += \
 	src/codec/cut.c src/codec/cut.h \
 	src/codec/manifest.c src/codec/manifest.h \
 	src/codec/member.c src/codec/member.h \
+	src/codec/pasted.c src/codec/pasted.h \
 	src/codec/record.c src/codec/record.h \
 	src/codec/seal.c src/codec/seal.h \
+	src/codec/seen.c src/codec/seen.h \
 	src/codec/store.c src/codec/store.h
 libcore_a_SOURCES += \
 	src/codec/beacon.c src/codec/beacon.h \

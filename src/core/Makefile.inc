@@ -11,6 +11,8 @@ libcore_a_SOURCES += \
 	src/core/local.c src/core/local.h \
 	src/core/move.c src/core/move.h \
 	src/core/names.c src/core/names.h \
+	src/core/node_copies.c src/core/node_copies.h \
+	src/core/node_identity.c \
 	src/core/notes.c src/core/notes.h \
 	src/core/notice.c src/core/notice.h \
 	src/core/overlay.c src/core/overlay.h \
@@ -18,6 +20,8 @@ libcore_a_SOURCES += \
 	src/core/pin.c src/core/pin.h \
 	src/core/place.c src/core/place.h \
 	src/core/reg.c src/core/reg.h src/core/reg_names.c \
+	src/core/roster_names.c \
+	src/core/roster_removal.c \
 	src/core/rows.c src/core/rows.h src/core/rows_cache.c src/core/rows_trial.c \
 	src/core/stands.c src/core/stands.h \
 	src/core/view.c src/core/view.h \

@@ -16,6 +16,7 @@ libfront_a_SOURCES = \
 	src/front/entries.c src/front/entries.h \
 	src/front/handles.c src/front/handles.h \
 	src/front/ignore.c src/front/ignore.h \
+	src/front/kernel.c src/front/kernel.h \
 	src/front/ledger.c src/front/ledger.h \
 	src/front/listing.c src/front/listing.h \
 	src/front/lists.c src/front/lists.h \
@@ -31,6 +32,7 @@ libfront_a_SOURCES = \
 	src/front/poked.c src/front/poked.h \
 	src/front/pokes.c src/front/pokes.h \
 	src/front/pokewire.c src/front/pokewire.h \
+	src/front/refusal.c src/front/refusal.h \
 	src/front/remount.c \
 	src/front/revive.c src/front/revive.h \
 	src/front/route.c src/front/route.h \

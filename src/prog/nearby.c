@@ -11,9 +11,9 @@
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/request.h"
+#include "cli/show.h"
 #include "cli/waiting.h"
 #include "prog/client.h"
-#include "prog/show.h"
 #include "sys/clock.h"
 #include <stdlib.h>
 

@@ -5,16 +5,28 @@ libsys_a_SOURCES += \
 	src/sys/block.c src/sys/block.h \
 	src/sys/conf.c src/sys/conf.h src/sys/conf_impl.h \
 	src/sys/conf_keys.c src/sys/conf_set.c \
+	src/sys/conf_line.c src/sys/conf_line.h \
+	src/sys/conf_literal.c src/sys/conf_literal.h \
+	src/sys/conf_normal.c src/sys/conf_normal.h \
+	src/sys/conf_schema.h \
 	src/sys/confine.c src/sys/confine.h \
 	src/sys/datalog.c src/sys/datalog.h \
+	src/sys/duplicates.c src/sys/duplicates.h \
 	src/sys/fdcache.c src/sys/fdcache.h \
 	src/sys/fdio.c src/sys/fdio.h \
 	src/sys/files.c src/sys/files.h \
+	src/sys/hosthealth.c \
 	src/sys/index.c src/sys/index.h \
 	src/sys/journal.c src/sys/journal.h \
+	src/sys/loop_members.c \
+	src/sys/old_socket.c src/sys/old_socket.h \
 	src/sys/packs.c src/sys/packs.h \
 	src/sys/paths.c src/sys/paths.h \
+	src/sys/presence.c src/sys/presence.h \
+	src/sys/residency.c src/sys/residency.h \
+	src/sys/resolver.c src/sys/resolver.h \
 	src/sys/shelf.c src/sys/shelf.h \
+	src/sys/storefs.c src/sys/storefs.h \
 	src/sys/suspect.c src/sys/suspect.h
 
 # reports, time, chance and the network

@@ -19,6 +19,9 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_typed \
 	tests/fuzz/fuzz_values \
 	tests/fuzz/fuzz_text \
+	tests/fuzz/fuzz_adopt_log \
+	tests/fuzz/fuzz_presence \
+	tests/fuzz/fuzz_command \
 	tests/fuzz/fuzz_ignore \
 	tests/fuzz/fuzz_conf \
 	tests/fuzz/fuzz_scan \
@@ -147,3 +150,18 @@ tests_fuzz_fuzz_fuse_SOURCES = tests/fuzz/fuzz_fuse.c $(FUZZ_SITE)
 tests_fuzz_fuzz_fuse_CPPFLAGS = $(FUZZ_SLOWER) $(FUSE_CFLAGS)
 tests_fuzz_fuzz_fuse_LDFLAGS = $(FUZZ_LINK) -Wl,--wrap=crew_start
 tests_fuzz_fuzz_fuse_LDADD = $(FRONT_LIBS)
+
+tests_fuzz_fuzz_adopt_log_SOURCES = tests/fuzz/fuzz_adopt_log.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_adopt_log_CPPFLAGS = $(FUZZ_CPPFLAGS)
+tests_fuzz_fuzz_adopt_log_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_adopt_log_LDADD = $(CLI_LIBS)
+
+tests_fuzz_fuzz_presence_SOURCES = tests/fuzz/fuzz_presence.c $(SAMPLE) $(FUZZ_MAIN)
+tests_fuzz_fuzz_presence_CPPFLAGS = $(FUZZ_CPPFLAGS) -I$(srcdir)/tests/unit
+tests_fuzz_fuzz_presence_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_presence_LDADD = $(CORE_LIBS)
+
+tests_fuzz_fuzz_command_SOURCES = tests/fuzz/fuzz_command.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_command_CPPFLAGS = $(FUZZ_CPPFLAGS)
+tests_fuzz_fuzz_command_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_command_LDADD = $(CLI_LIBS)

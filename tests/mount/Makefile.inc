@@ -51,6 +51,23 @@ MOUNT_TESTS += tests/mount/power.py tests/mount/differ.py
 MOUNT_TESTS += tests/mount/programs.py
 # The command line, and moving a store.
 MOUNT_TESTS += tests/mount/command_line.py tests/mount/store_move.py
+MOUNT_TESTS += tests/mount/adopt.py tests/mount/adopt_resume.py
+EXTRA_DIST += tests/mount/adopting.py tests/mount/stepped.py
+MOUNT_TESTS += tests/mount/two-identity.py
+# Mounts that come back; ordinary users; a real systemd.
+MOUNT_TESTS += tests/mount/comeback.py tests/mount/accounts.py tests/mount/units.py
+EXTRA_DIST += tests/mount/machine.py
+# The shim is preloaded into other programs too, so it is built without sanitizers.
+check_PROGRAMS += tests/mount/shim.so
+tests_mount_shim_so_SOURCES = tests/mount/shim.c
+tests_mount_shim_so_CPPFLAGS = -D_FILE_OFFSET_BITS=64 -U_FORTIFY_SOURCE
+tests_mount_shim_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS) $(FUSE_CFLAGS)
+tests_mount_shim_so_LDFLAGS = -shared
+tests_mount_shim_so_LDADD = -ldl
+MOUNT_TESTS += tests/mount/platforms.py
+MOUNT_TESTS += tests/mount/progress.py tests/mount/results.py
+MOUNT_TESTS += tests/mount/two-status.py
+MOUNT_TESTS += tests/mount/typed.py
 TESTS += tests/mount/test_nodes $(MOUNT_TESTS)
 EXTRA_DIST += $(MOUNT_TESTS) tests/mount/harness.py tests/mount/terminal.py tests/mount/manager.py
 

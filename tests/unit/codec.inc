@@ -94,3 +94,4 @@ EXTRA_DIST += \
 	tests/vectors/record-inode.hex \
 	tests/vectors/record-link.hex \
 	tests/vectors/sealed-chunk.hex
+EXTRA_DIST += tests/vectors/member-rename.hex tests/vectors/seen.hex

@@ -41,7 +41,47 @@ tests_unit_test_reader_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_output
 TESTS += tests/unit/test_output
-tests_unit_test_output_SOURCES = tests/unit/test_output.c src/cli/output.c src/cli/progress.c src/cli/suggest.c src/cli/terminal.c
+tests_unit_test_output_SOURCES = tests/unit/test_output.c
 tests_unit_test_output_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_output_CFLAGS = $(UNIT_CFLAGS)
-tests_unit_test_output_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_identity tests/unit/test_presence
+TESTS += tests/unit/test_identity tests/unit/test_presence
+tests_unit_test_identity_SOURCES = tests/unit/test_identity.c
+tests_unit_test_identity_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_identity_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_identity_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_presence_SOURCES = tests/unit/test_presence.c tests/unit/scratch.h
+tests_unit_test_presence_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_presence_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_presence_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_index_reopen
+TESTS += tests/unit/test_index_reopen
+tests_unit_test_index_reopen_SOURCES = tests/unit/test_index_reopen.c tests/unit/scratch.h
+tests_unit_test_index_reopen_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_index_reopen_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_index_reopen_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=mdb_env_open,--wrap=mdb_env_close
+tests_unit_test_index_reopen_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_values
+TESTS += tests/unit/test_values
+tests_unit_test_values_SOURCES = tests/unit/test_values.c
+tests_unit_test_values_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_values_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_values_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_conf_typed
+TESTS += tests/unit/test_conf_typed
+tests_unit_test_conf_typed_SOURCES = tests/unit/test_conf_typed.c tests/unit/scratch.h
+tests_unit_test_conf_typed_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_conf_typed_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_conf_typed_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_text
+TESTS += tests/unit/test_text
+tests_unit_test_text_SOURCES = tests/unit/test_text.c
+tests_unit_test_text_CPPFLAGS = $(UNIT_CPPFLAGS)
+tests_unit_test_text_CFLAGS = $(UNIT_CFLAGS)
+tests_unit_test_text_LDADD = libfront.a $(CORE_LIBS) $(CMOCKA_LIBS)

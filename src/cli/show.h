@@ -5,11 +5,6 @@
 
 #include "cli/output.h"
 
-static inline void show_json(const json_t *answer)
-{
-	output_document(answer);
-}
-
 /* Print the answer of "status" for a path. */
 void show_path(const json_t *answer);
 
@@ -23,7 +18,7 @@ void show_peers(const json_t *answer);
 void show_devices(const json_t *answer);
 
 /* Print the answer of "role", "revoke" or "retire". */
-void show_seated(const json_t *answer);
+void show_membership_change(const json_t *answer);
 
 void show_conflicts(const json_t *answer);
 void show_resolved(const json_t *answer);

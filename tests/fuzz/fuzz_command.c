@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: MIT
+/* fuzz_command.c - parse a command line, one word on each line, without running the command */
+#include "cli/address.h"
+#include "cli/dispatch.h"
+#include "cli/output.h"
+#include <assert.h>
+#include <stdlib.h>
+
+#define WORDS_MAX 32
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* A normalized address is its own normal form. */
+static void try_address(const char *word)
+{
+	char first[WIRE_ADDR_MAX], second[WIRE_ADDR_MAX];
+
+	if (address_normalize(word, first) || strpbrk(word, "[]"))
+		return;
+	const enum exits x = address_normalize(first, second);
+
+	assert(!x && strcmp(first, second) == 0);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	static FILE *discard;
+	FILE *const real_stdout = stdout, *const real_stderr = stderr;
+	char *text = strndup((const char *)data, size), *rest = text, *words[WORDS_MAX + 1] = {0};
+	struct call call;
+	int count = 0;
+
+	if (!discard)
+		discard = fopen("/dev/null", "we");
+	assert(text && discard);
+	while (rest && count < WORDS_MAX)
+		words[count++] = strsep(&rest, "\n");
+	stdout = stderr = discard;
+	const enum exits x = dispatch_parse(count, words, &call);
+
+	try_address(words[count - 1]);
+	(void)output_finish(x);
+	stdout = real_stdout;
+	stderr = real_stderr;
+	assert(x == EXIT_DONE || (x == EXIT_USAGE && !call.command));
+	if (call.command)
+		assert(call.count >= command_required_args(call.command) && call.count < count);
+	free(text);
+	return 0;
+}
