@@ -170,7 +170,7 @@ def json_everywhere(make):
     ask(a, "passphrase", typed="\n\n")
     assert ask(b, "leave", "docs", "--force")["name"] == "docs"
     left = {c["name"] for c in commands(a)} - used
-    assert all(name == "daemon run" or name.startswith("autostart") for name in left), left
+    assert left == {"daemon run", "daemon hook", "autostart"}, left  # units.py has these
 
 
 def json_for_several_paths(make):
