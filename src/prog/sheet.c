@@ -9,6 +9,7 @@
  */
 #include "prog/sheet.h"
 #include "cli/address.h"
+#include "cli/output.h"
 #include "codec/words.h"
 #include "prog/client.h"
 #include "prog/sheet_words.h"
@@ -36,14 +37,26 @@ static void sum_of(const uint8_t sheet[SHEET_BYTES], uint8_t ret[SHEET_BYTES - S
 
 /* ---- printing ---- */
 
+static void print_json(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
+{
+	json_t *words = json_array();
+
+	for (size_t k = 0; k < SHEET_BYTES; k++)
+		(void)json_array_append_new(words, json_string(words_at(sheet[k])));
+	output_set_text("folder", folder);
+	output_set_text("name", name);
+	output_set("words", words);
+}
+
 static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
 {
-	(void)printf("# Recovery sheet %s of the peerfs folder \"%s\"\n"
-		     "# Whoever has these words is an admin of it: keep them on paper, and safe.\n"
-		     "# They hold no files: a member or a helper must still be there, at HOST.\n"
-		     "#     peerfs recovery --restore DIR --at HOST\n"
-		     "# If they are lost or seen: peerfs revoke %s\n",
-		     name, folder, name);
+	(void)printf(
+		"# Recovery key %s of the peerfs folder \"%s\"\n"
+		"# Anybody who has these words can become an admin. Keep them on paper, in a\n"
+		"# safe place. They hold no files, so a member or helper must still be at HOST:\n"
+		"#     peerfs recovery --restore DIR --at HOST\n"
+		"# If they are lost or seen by others, run: peerfs revoke %s\n",
+		name, folder, name);
 	for (size_t k = 0; k < SHEET_BYTES; k++) {
 		if (k % IN_A_LINE == 0)
 			(void)printf("%2zu ", k / IN_A_LINE + 1);
@@ -71,10 +84,11 @@ enum exits sheet_print(const char *folder)
 	(void)json_unpack(answer, "{s:s, s:s}", "id", &id, "name", &name);
 	if (ids_unhex(id, sheet, HASH_LEN)) {
 		sum_of(sheet, sheet + SUMMED);
-		print(sheet, folder, name);
+		(output_is_json() ? print_json : print)(sheet, folder, name);
 	}
 	if (!id[0] || fflush(stdout) != 0)
-		x = client_fail(EXIT_FAILED, "the sheet was not printed: peerfs revoke %s", name);
+		x = client_fail(EXIT_FAILED, "cannot print the recovery key. Run: peerfs revoke %s",
+				name);
 	explicit_bzero(sheet, sizeof(sheet));
 	json_decref(answer);
 	return x;
@@ -92,8 +106,8 @@ static enum exits read_sheet(const char *path, uint8_t sheet[SHEET_BYTES])
 	sum_of(sheet, sum);
 	return memcmp(sum, sheet + SUMMED, sizeof(sum)) == 0
 		       ? EXIT_DONE
-		       : client_fail(EXIT_USAGE, "the words do not add up: one is another than on "
-						 "the sheet, or out of its place");
+		       : client_fail(EXIT_USAGE, "invalid recovery key: checksum mismatch. Check "
+						 "the spelling and order of the words.");
 }
 
 /* ---- restoring ---- */
@@ -177,8 +191,8 @@ static bool await(struct restoring *r, bool (*is_so)(struct restoring *r))
 
 static enum exits succeeded(void)
 {
-	(void)puts("this device is an admin now: peerfs devices, and peerfs revoke those that are "
-		   "lost");
+	output_say("this device is now an admin. List the members with \"peerfs devices\", and "
+		   "remove the lost ones with \"peerfs revoke\".");
 	return EXIT_DONE;
 }
 
@@ -190,16 +204,18 @@ static enum exits promote(struct restoring *r, const struct device_id *device, e
 	if (role == ROLE_HELPER)
 		return client_fail(
 			EXIT_REFUSED,
-			"this device is a helper, and stays one: keep it running, and use "
-			"the sheet on another, or with another PEERFS_HOME");
+			"cannot make this device an admin: it is a helper. Keep it running, and "
+			"use the recovery key on another device or with another PEERFS_HOME.");
 	enum err e = role == ROLE_ADMIN ? ERR_OK : host_step(r->f->host, &ev);
 
 	if (e)
-		return client_fail(exits_of(e), "the sheet cannot make an admin: %s", err_text(e));
-	return await(r, is_promoted)
-		       ? succeeded()
-		       : client_fail(EXIT_TIME,
-				     "this device has not heard of it from the one at %s", r->at);
+		return client_fail(exits_of(e), "cannot make this device an admin: %s",
+				   err_text(e));
+	return await(r, is_promoted) ? succeeded()
+				     : client_fail(EXIT_TIME,
+						   "this device has not received its new role from "
+						   "%s yet. To check later, run: peerfs devices",
+						   r->at);
 }
 
 static enum exits let_in(struct restoring *r)
@@ -210,10 +226,11 @@ static enum exits let_in(struct restoring *r)
 	enum err e = link_keep(host_link(r->f->host), r->f->no, &LINK_ANYBODY, r->at, false);
 
 	if (!e && !await(r, is_admin))
-		return client_fail(EXIT_TIME,
-				   "no device at %s takes this sheet: is the daemon of a member or "
-				   "helper of its folder running there?  Or the sheet was revoked",
-				   r->at);
+		return client_fail(
+			EXIT_TIME,
+			"no device at %s accepted the recovery key. Check that a member or helper "
+			"of the folder is running there, and that the key was not revoked.",
+			r->at);
 	const struct device_id device = standing(r).device;
 
 	host_lock(r->f->host);
@@ -225,18 +242,20 @@ static enum exits let_in(struct restoring *r)
 	if (!e)
 		e = loop_invite(r->loop, r->f, &terms, text);
 	if (e)
-		return client_fail(exits_of(e), "the sheet cannot invite: %s", err_text(e));
+		return client_fail(exits_of(e),
+				   "cannot admit this device with the recovery key: %s",
+				   err_text(e));
 	const enum exits x = invite_join(&j);
 
 	explicit_bzero(text, sizeof(text));
 	if (x && x != EXIT_PARTLY)
 		return x;
 	if (address_add_peer(r->at) || !await(r, is_known))
-		return client_fail(
-			EXIT_PARTLY,
-			"this device is an admin, but has not met the one at %s: if peerfs "
-			"peers does not show it soon, peerfs leave --force and try again",
-			r->at);
+		return client_fail(EXIT_PARTLY,
+				   "this device is an admin, but has not connected to %s. If "
+				   "\"peerfs peers\" does not show a connection soon, run \"peerfs "
+				   "leave FOLDER --force\" and try again.",
+				   r->at);
 	(void)succeeded();
 	return x;
 }
@@ -303,12 +322,13 @@ enum exits sheet_restore(const struct invite_join *j)
 	explicit_bzero(sheet, sizeof(sheet));
 	(void)snprintf(r.scratch, sizeof(r.scratch), "%s/sheet-XXXXXX", p.data);
 	if (!mkdtemp(r.scratch))
-		return client_fail(EXIT_FAILED, "cannot make %s: %s", r.scratch, strerror(errno));
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", r.scratch, strerror(errno));
 	(void)snprintf(r.store, sizeof(r.store), "%s/store", r.scratch);
 	(void)signal(SIGPIPE, SIG_IGN);
 	enum err e = be_the_sheet(&r);
 
 	paths_remove(r.scratch);
 	explicit_bzero(&r.pair, sizeof(r.pair));
-	return e ? client_fail(exits_of(e), "cannot use the sheet: %s", err_text(e)) : r.exit;
+	return e ? client_fail(exits_of(e), "cannot use the recovery key: %s", err_text(e))
+		 : r.exit;
 }

@@ -157,9 +157,10 @@ def json_everywhere(make):
     for command in "status why holders du fetch pin unpin versions restore".split():
         ask(a, command, a.path("f"))
     for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub",
-                  "copies docs 1", "keep docs none", "role beta reader", "recovery --print docs",
+                  "copies docs 1", "keep docs none", "role beta reader",
                   "daemon restart", "umount docs", "mount docs"]:
         ask(a, *words.split())
+    assert len(ask(a, "recovery", "--print", "docs")["words"]) == 68
     ask(a, "evict", "docs", code=13)
     ask(a, "resolve", a.path("missing"), "--keep", "mine", code=10)
     for words, code in [("accept beta", 4), ("reject beta", 4), ("retire nobody", 10),

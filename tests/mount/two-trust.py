@@ -330,7 +330,7 @@ def all_devices_are_lost(make):
     restore = ("recovery", "--restore", new.dir, "--at", f"127.0.0.1:{helper.port}")
     lines = sheet.splitlines()
     new.run(*restore, typed="\n".join(lines[:-2] + lines[:-3:-1]), code=2)
-    assert "do not add up" in new.error
+    assert "checksum mismatch" in new.error
     new.run(*restore, typed=sheet.replace("\n 3 ", "\n 3 xyzzy "), code=2)
     assert "word 9" in new.error
     new.run(*restore, typed=sheet.upper())
