@@ -11,14 +11,6 @@
 #include <limits.h>
 #include <sys/stat.h>
 
-/* Return the rest of path if it is top or lies below it, otherwise NULL. */
-static const char *below(const char *path, const char *top)
-{
-	const size_t len = strcmp(top, "/") == 0 ? 0 : strlen(top);
-
-	return strncmp(path, top, len) == 0 && (!path[len] || path[len] == '/') ? path + len : NULL;
-}
-
 struct inspection {
 	const char *dir;
 	enum adopt_occupant kind;
@@ -65,7 +57,8 @@ static void find_place(void *arg, const char *place)
 	paths_nearest(place, nearest);
 	char *real = realpath(nearest, NULL);
 
-	if (!s->found[0] && (below(place, s->top) || (real && below(real, s->top))))
+	if (!s->found[0] &&
+	    (paths_is_within(place, s->top) || (real && paths_is_within(real, s->top))))
 		(void)snprintf(s->found, sizeof(s->found), "%s", place);
 	free(real);
 }
@@ -74,7 +67,7 @@ static void find_folder(void *arg, const struct mountinfo *mount)
 {
 	struct search *s = arg;
 
-	if (mount->ours && below(mount->on, s->top))
+	if (mount->ours && paths_is_within(mount->on, s->top))
 		(void)snprintf(s->found, sizeof(s->found), "%s", mount->on);
 }
 
@@ -136,7 +129,7 @@ void adopt_aside_warn_cwd(const struct adopt_record *r)
 {
 	char *cwd = getcwd(NULL, 0);
 
-	if (cwd && below(cwd, r->source))
+	if (cwd && paths_is_within(cwd, r->source))
 		output_warn("your working directory has moved to %s. To work in the folder, run: "
 			    "cd %s",
 			    cwd, output_quote(r->dir));

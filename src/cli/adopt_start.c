@@ -3,6 +3,7 @@
 #include "cli/adopt_start.h"
 #include "cli/adopt_aside.h"
 #include "cli/adoption.h"
+#include "cli/field.h"
 #include "cli/locate.h"
 #include "cli/mounting.h"
 #include "cli/output.h"
@@ -84,7 +85,7 @@ bool adopt_start_resume(const struct adopt_resume *wanted, enum exits *ret)
 		return true;
 	json_t *folder = client_peek(&c, "folder", json_pack("{s:s}", "name", s.found.folder));
 	const bool matches = folder && (!wanted->folder_id ||
-					strcmp(client_text(folder, "id"), wanted->folder_id) == 0);
+					strcmp(field_text(folder, "id"), wanted->folder_id) == 0);
 
 	json_decref(folder);
 	ctl_close(&c);

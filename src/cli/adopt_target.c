@@ -4,6 +4,7 @@
 #include "base/ids.h"
 #include "cli/adopt_space.h"
 #include "cli/adopt_walk.h"
+#include "cli/field.h"
 #include "prog/client.h"
 #include "sys/clock.h"
 #include <fcntl.h>
@@ -115,11 +116,6 @@ struct space {
 	uint64_t reachable; /* once the data log has been freed */
 };
 
-static uint64_t number_in(const json_t *object, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
 static int measure_space(const struct adopt_target *t, struct space *ret)
 {
 	struct statvfs disk;
@@ -130,15 +126,16 @@ static int measure_space(const struct adopt_target *t, struct space *ret)
 
 	if (!folder)
 		return ENOTCONN;
-	const uint64_t available = disk.f_blocks ? number_in(folder, "store_free") : UINT64_MAX / 2;
-	const uint64_t data_log = number_in(folder, "data_bytes");
+	const uint64_t available =
+		disk.f_blocks ? field_number(folder, "store_free") : UINT64_MAX / 2;
+	const uint64_t data_log = field_number(folder, "data_bytes");
 	const uint64_t size = (uint64_t)disk.f_blocks * disk.f_frsize;
 	const uint64_t reserve =
-		adopt_space_reserve(size, data_log) + number_in(folder, "bytes_unsealed");
+		adopt_space_reserve(size, data_log) + field_number(folder, "bytes_unsealed");
 
 	ret->usable = available - MIN(available, reserve);
 	/* Ignored files have a data log of their own, whose size is not reported. */
-	ret->reachable = available + data_log + number_in(folder, "ignored_bytes");
+	ret->reachable = available + data_log + field_number(folder, "ignored_bytes");
 	ret->reachable -= MIN(ret->reachable, adopt_space_reserve(size, 0));
 	json_decref(folder);
 	return 0;
@@ -205,7 +202,7 @@ bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint
 	bool found = false;
 
 	for (size_t i = 0; i < json_array_size(versions); i++)
-		found |= inode_number(client_text(json_array_get(versions, i), "inode")) == inode;
+		found |= inode_number(field_text(json_array_get(versions, i), "inode")) == inode;
 	json_decref(history);
 	return found;
 }

@@ -15,6 +15,7 @@
 #include "cli/adopt_aside.h"
 #include "cli/adopt_tree.h"
 #include "cli/catch_up.h"
+#include "cli/field.h"
 #include "cli/locate.h"
 #include "front/rules.h"
 #include "prog/client.h"
@@ -115,7 +116,7 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	char boot_id[BOOT_ID_SIZE];
 
 	read_boot_id(boot_id);
-	const int error = adopt_log_open(s->log, client_text(s->folder, "id"), boot_id, &job->log);
+	const int error = adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log);
 
 	if (error)
 		return explain_stop(r, error);
@@ -147,7 +148,7 @@ static enum exits run_in_mount(const struct setting *s)
 
 	if (root < 0 || fstatfs(root, &type) < 0)
 		return explain_stop(r, errno);
-	if (type.f_type != FUSE_SUPER_MAGIC || strcmp(client_text(s->folder, "mount"), s->dir) != 0)
+	if (type.f_type != FUSE_SUPER_MAGIC || strcmp(field_text(s->folder, "mount"), s->dir) != 0)
 		return explain_stop(r, ENOTCONN);
 	struct adopt_job *job = adopt_job_new(r->source);
 
@@ -181,10 +182,10 @@ static enum exits run_connected(struct setting *s)
 	enum exits x;
 
 	s->folder = folder;
-	s->device = client_text(status, "name");
+	s->device = field_text(status, "name");
 	if (!status || !folder)
 		x = explain_stop(r, ENOTCONN);
-	else if (!role_parse(client_text(folder, "role"), &role) || role < ROLE_WRITER)
+	else if (!role_parse(field_text(folder, "role"), &role) || role < ROLE_WRITER)
 		x = client_fail(
 			EXIT_REFUSED,
 			"cannot add the files in %s to \"%s\": this device may not write to it. "

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* catch_up.c - wait until a folder has the changes of the members that are connected */
 #include "cli/catch_up.h"
+#include "cli/field.h"
 #include "cli/progress.h"
 #include "prog/client.h"
 #include "sys/clock.h"
 
 #define PATIENCE_USEC UINT64_C(300000000)
 #define POLL_NS 50000000
-
-static uint64_t number_in(const json_t *object, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(object, key));
-}
 
 void catch_up(struct ctl *c, const char *folder)
 {
@@ -20,11 +16,11 @@ void catch_up(struct ctl *c, const char *folder)
 
 	while (clock_usec() < deadline) {
 		json_t *answer = client_peek(c, "folder", json_pack("{s:s}", "name", folder));
-		const bool behind = number_in(answer, "behind") > 0;
+		const bool behind = field_number(answer, "behind") > 0;
 
 		/* Members do not say how large their changes are, so there are no totals. */
-		bar.bytes = number_in(answer, "journal_bytes");
-		bar.files = number_in(answer, "files");
+		bar.bytes = field_number(answer, "journal_bytes");
+		bar.files = field_number(answer, "files");
 		json_decref(answer);
 		progress_draw(&bar);
 		if (!behind)

@@ -3,6 +3,7 @@
 #include "cli/account.h"
 #include "cli/autostart.h"
 #include "cli/families.h"
+#include "cli/field.h"
 #include "cli/hooks.h"
 #include "cli/output.h"
 #include "cli/service.h"
@@ -68,14 +69,14 @@ static void show_daemon(const json_t *status)
 	output_say("the daemon is running%s: process %lld, version %s, port %lld",
 		   json_is_true(json_object_get(status, "systemd")) ? " under systemd" : "",
 		   (long long)json_integer_value(json_object_get(status, "pid")),
-		   client_text(status, "version"),
+		   field_text(status, "version"),
 		   (long long)json_integer_value(json_object_get(status, "port")));
 	if (!json_object_get(status, "unopened") ||
-	    strcmp(client_text(status, "version"), PEERFS_VERSION) != 0)
+	    strcmp(field_text(status, "version"), PEERFS_VERSION) != 0)
 		output_say("it is another version than this command. Run: peerfs daemon restart");
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
-		const char *name = client_text(folder, "name"), *dir = client_text(folder, "mount");
+		const char *name = field_text(folder, "name"), *dir = field_text(folder, "mount");
 
 		output_say("\"%s\" is %s%s", name, dir[0] ? "mounted on " : "not mounted", dir);
 		(void)json_array_append_new(folders,
@@ -84,7 +85,7 @@ static void show_daemon(const json_t *status)
 	output_set("folders", folders);
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
-		output_say("%s", client_text(folder, "text"));
+		output_say("%s", field_text(folder, "text"));
 	}
 }
 

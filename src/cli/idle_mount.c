@@ -8,12 +8,9 @@
 
 static bool points_into(const char *link, const char *dir)
 {
-	char target[PATHS_MAX];
-	const size_t dir_len = strlen(dir);
-	const ssize_t len = readlink(link, target, sizeof(target));
+	char target[PATHS_MAX + 1] = "";
 
-	return len >= (ssize_t)dir_len && memcmp(target, dir, dir_len) == 0 &&
-	       ((size_t)len == dir_len || target[dir_len] == '/');
+	return readlink(link, target, PATHS_MAX) > 0 && paths_is_within(target, dir);
 }
 
 /* Return whether a link that matches pattern leads into dir.  mount(8) is set-user-ID, so its links

@@ -8,6 +8,7 @@
  * one (prog/transfer.h).
  */
 #include "cli/late_disk.h"
+#include "cli/field.h"
 #include "cli/mount_state.h"
 #include "front/mountinfo.h"
 #include "prog/client.h"
@@ -29,7 +30,7 @@ static int open_daemon(const json_t *status)
 
 static bool is_store_missing(const json_t *unopened)
 {
-	return strcmp(client_text(unopened, "why"), "store_missing") == 0;
+	return strcmp(field_text(unopened, "why"), "store_missing") == 0;
 }
 
 static bool has_store_appeared(const json_t *status)
@@ -39,7 +40,7 @@ static bool has_store_appeared(const json_t *status)
 
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
-		if (is_store_missing(folder) && files_are_in(client_text(folder, "store")))
+		if (is_store_missing(folder) && files_are_in(field_text(folder, "store")))
 			return true;
 	}
 	return false;
@@ -94,16 +95,16 @@ static void add_waiting(const struct paths *p, const json_t *status, json_t *wai
 	{
 		if (is_store_missing(folder))
 			(void)json_object_set_new(
-				waiting, client_text(folder, "name"),
-				json_pack("{s:s}", "store", client_text(folder, "store")));
+				waiting, field_text(folder, "name"),
+				json_pack("{s:s}", "store", field_text(folder, "store")));
 	}
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
-		const char *name = client_text(folder, "name");
+		const char *name = field_text(folder, "name");
 		const struct mount_state state = mount_state_load(p, name);
 
-		if (state.origin == MOUNT_WAITING && client_text(folder, "last_mount")[0] &&
-		    !client_text(folder, "mount")[0])
+		if (state.origin == MOUNT_WAITING && field_text(folder, "last_mount")[0] &&
+		    !field_text(folder, "mount")[0])
 			(void)json_object_set_new(waiting, name,
 						  json_pack("{s:s}", "disk", state.disk));
 	}
@@ -129,10 +130,10 @@ static bool find_ready(json_t *waiting, json_t *ready)
 
 	json_object_foreach(waiting, name, needs)
 	{
-		const char *store = client_text(needs, "store");
+		const char *store = field_text(needs, "store");
 
 		if (store[0] ? files_are_in(store)
-			     : !late_disk_is_absent(client_text(needs, "disk")))
+			     : !late_disk_is_absent(field_text(needs, "disk")))
 			(void)json_object_set(ready, name, needs);
 	}
 	return json_object_size(ready) > 0;

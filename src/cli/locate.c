@@ -88,8 +88,7 @@ json_t *locate_ask_daemon(const char *method)
 	return parameters;
 }
 
-/* Visit the folders that a running daemon has mounted.  The configuration lacks a mount point if it
- * could not be written at the time. */
+/* Visit the folders of a running daemon, with their present mount points. */
 static void each_mounted(visitor *visit, void *arg)
 {
 	json_t *answer = locate_ask_daemon("status"), *folder;
@@ -108,6 +107,7 @@ static void each_mounted(visitor *visit, void *arg)
 struct search {
 	const char *wanted;
 	struct located found; /* the name is "" until there is a match */
+	bool is_ambiguous; /* another folder was last mounted there too */
 };
 
 static bool match_name(void *arg, const struct located *folder)
@@ -135,11 +135,12 @@ bool locate_by_name(const char *name, struct located *ret)
 static bool match_path(void *arg, const struct located *folder)
 {
 	struct search *s = arg;
-	const size_t len = strlen(folder->dir);
 
-	if (len > strlen(s->found.dir) && strncmp(s->wanted, folder->dir, len) == 0 &&
-	    (s->wanted[len] == '/' || !s->wanted[len]))
-		s->found = *folder;
+	if (!folder->dir[0] || !paths_is_within(s->wanted, folder->dir) ||
+	    strlen(folder->dir) < strlen(s->found.dir))
+		return false;
+	s->is_ambiguous = strcmp(folder->dir, s->found.dir) == 0;
+	s->found = *folder;
 	return false;
 }
 
@@ -173,11 +174,11 @@ bool locate_by_path(const char *path, struct located *ret)
 
 	if (!resolve(path, absolute))
 		return false;
-	(void)locate_each(match_path, &s);
+	each_mounted(match_path, &s);
 	if (!s.found.name[0])
-		each_mounted(match_path, &s);
+		(void)locate_each(match_path, &s);
 	*ret = s.found;
-	return s.found.name[0] != 0;
+	return s.found.name[0] && !s.is_ambiguous;
 }
 
 bool locate_folder(const char *arg, struct located *ret)

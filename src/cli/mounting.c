@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* mounting.c - mount one folder or all of them */
 #include "cli/mounting.h"
+#include "cli/field.h"
 #include "cli/idle_mount.h"
 #include "cli/late_disk.h"
 #include "cli/output.h"
@@ -42,7 +43,7 @@ static enum exits wait_released(const struct job *job, const char *old_dir)
 	do {
 		json_t *folder =
 			client_peek(job->ctl, "folder", json_pack("{s:s}", "name", job->name));
-		const bool released = !client_text(folder, "mount")[0];
+		const bool released = !field_text(folder, "mount")[0];
 
 		json_decref(folder);
 		if (released)
@@ -116,12 +117,12 @@ static enum exits attach(const struct job *job, const char *old_dir)
 
 static bool is_helper(const json_t *folder)
 {
-	return strcmp(client_text(folder, "role"), role_text(ROLE_HELPER)) == 0;
+	return strcmp(field_text(folder, "role"), role_text(ROLE_HELPER)) == 0;
 }
 
 static bool is_mounted(const json_t *folder)
 {
-	const char *dir = client_text(folder, "mount");
+	const char *dir = field_text(folder, "mount");
 
 	return dir[0] && mount_connection(dir);
 }
@@ -130,10 +131,8 @@ static bool is_mounted(const json_t *folder)
 
 static enum exits choose_dir(struct job *job, const json_t *folder, const struct mount_request *r)
 {
-	const char *last = client_text(folder, "last_mount");
-	const char *dir = r->dir               ? r->dir
-			  : is_mounted(folder) ? client_text(folder, "mount")
-					       : last;
+	const char *last = field_text(folder, "last_mount");
+	const char *dir = r->dir ? r->dir : is_mounted(folder) ? field_text(folder, "mount") : last;
 
 	if (!dir[0] && !r->dir)
 		return client_fail(EXIT_USAGE,
@@ -149,7 +148,7 @@ static enum exits choose_dir(struct job *job, const json_t *folder, const struct
 static enum exits mount_folder(struct job *job, const json_t *folder, const struct mount_request *r)
 {
 	const struct mount_state old = mount_state_load(job->paths, job->name);
-	const char *now = client_text(folder, "mount");
+	const char *now = field_text(folder, "mount");
 	const bool mounted = is_mounted(folder), same_place = strcmp(now, job->dir) == 0;
 	const bool same_options = !r->options || strcmp(r->options, old.options) == 0;
 	char text[POINT_TEXT];
@@ -253,10 +252,10 @@ static bool is_selected(const struct mount_selection *s, const char *name)
 static enum exits restore_folder(struct job *job, const json_t *folder, bool quiet)
 {
 	if (is_mounted(folder)) {
-		(void)snprintf(job->dir, sizeof(job->dir), "%s", client_text(folder, "mount"));
+		(void)snprintf(job->dir, sizeof(job->dir), "%s", field_text(folder, "mount"));
 		return EXIT_DONE;
 	}
-	const char *last = client_text(folder, "last_mount");
+	const char *last = field_text(folder, "last_mount");
 	const bool waits = late_disk_is_absent(job->state.disk) && access(last, F_OK) < 0;
 	const bool was_waiting = job->state.origin == MOUNT_WAITING;
 
@@ -272,7 +271,7 @@ static enum exits restore_folder(struct job *job, const json_t *folder, bool qui
 	enum exits x = client_absolute(last, job->dir);
 
 	if (!x)
-		x = attach(job, client_text(folder, "mount"));
+		x = attach(job, field_text(folder, "mount"));
 	if (x)
 		output_warn("\"%s\" is not mounted. When the cause is fixed, run: peerfs mount %s",
 			    job->name, job->name);
@@ -285,8 +284,8 @@ static enum exits restore_folder(struct job *job, const json_t *folder, bool qui
  * one that was last mounted there comes first. */
 static size_t rank(const struct paths *p, const json_t *folder)
 {
-	return 2 * strlen(client_text(folder, "last_mount")) +
-	       (mount_state_load(p, client_text(folder, "name")).origin == MOUNT_UNWANTED);
+	return 2 * strlen(field_text(folder, "last_mount")) +
+	       (mount_state_load(p, field_text(folder, "name")).origin == MOUNT_UNWANTED);
 }
 
 /* Remove and return the folder to mount next. */
@@ -312,7 +311,7 @@ static json_t *take_next(const struct paths *p, json_t *folders)
 static void drop_reserved(json_t *folders)
 {
 	for (size_t i = json_array_size(folders); i-- > 0;)
-		if (point_is_reserved(client_text(json_array_get(folders, i), "last_mount")))
+		if (point_is_reserved(field_text(json_array_get(folders, i), "last_mount")))
 			(void)json_array_remove(folders, i);
 }
 
@@ -322,11 +321,11 @@ static void restore_open_folders(const struct paths *p, struct ctl *ctl, json_t 
 	if (s->spare_reserved)
 		drop_reserved(folders);
 	for (json_t *folder; (folder = take_next(p, folders)); json_decref(folder)) {
-		const char *name = client_text(folder, "name");
+		const char *name = field_text(folder, "name");
 		struct job job = {p, ctl, name, .clear_dir = true, mount_state_load(p, name)};
 
 		if (!is_selected(s, name) || is_helper(folder) ||
-		    !client_text(folder, "last_mount")[0] ||
+		    !field_text(folder, "last_mount")[0] ||
 		    (job.state.origin == MOUNT_UNWANTED && !s->unmounted_too))
 			continue;
 		if (restore_folder(&job, folder, s->quiet))
@@ -346,9 +345,9 @@ static void report_unopened(const json_t *status, const struct mount_selection *
 
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
-		if (!is_selected(s, client_text(folder, "name")))
+		if (!is_selected(s, field_text(folder, "name")))
 			continue;
-		output_warn("%s", client_text(folder, "text"));
+		output_warn("%s", field_text(folder, "text"));
 		(void)json_array_append(outcome->failed, json_object_get(folder, "name"));
 	}
 }
@@ -383,7 +382,7 @@ static enum exits adopt_all(const json_t *mounted)
 
 	json_array_foreach(mounted, i, folder)
 	{
-		if (stray_adopt(client_text(folder, "name"), client_text(folder, "mount")))
+		if (stray_adopt(field_text(folder, "name"), field_text(folder, "mount")))
 			x = EXIT_PARTLY;
 	}
 	return x;

@@ -2,6 +2,7 @@
 /* service.c - start and stop the daemon together with its mounts */
 #include "cli/service.h"
 #include "cli/autostart.h"
+#include "cli/field.h"
 #include "cli/mount_state.h"
 #include "cli/unmounting.h"
 #include "prog/client.h"
@@ -131,8 +132,8 @@ static enum exits stop_locked(const struct paths *p, enum service_busy busy, jso
 	if (x && busy == SERVICE_REFUSE) {
 		json_array_foreach(json_object_get(status, "folders"), i, folder)
 		{
-			if (client_text(folder, "mount")[0])
-				(void)json_object_set(remount, client_text(folder, "name"), folder);
+			if (field_text(folder, "mount")[0])
+				(void)json_object_set(remount, field_text(folder, "name"), folder);
 		}
 	} else {
 		const enum exits stopped = ask_to_stop(p, status);

@@ -102,11 +102,10 @@ static void discard_copy(const struct move *m)
 
 static enum exits check_place(const struct move *m)
 {
-	const size_t from_len = strlen(m->from);
 	char cause[STOREFS_CAUSE_MAX];
 	struct located folder;
 
-	if (strncmp(m->to, m->from, from_len) == 0 && m->to[from_len] == '/')
+	if (paths_is_within(m->to, m->from))
 		return client_fail(EXIT_USAGE, "cannot move the store into itself");
 	if (locate_by_path(m->to, &folder))
 		return client_fail(EXIT_USAGE,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* unmounting.c - unmount one folder or all of them */
 #include "cli/unmounting.h"
+#include "cli/field.h"
 #include "cli/locate.h"
 #include "cli/output.h"
 #include "cli/writeback.h"
@@ -41,10 +42,10 @@ static bool find_mount(const struct paths *p, const struct located *folder, char
 	if (ctl_connect(p->socket, &ctl))
 		return false;
 	json_t *answer = client_peek(&ctl, "folder", json_pack("{s:s}", "name", folder->name));
-	const bool found = has_our_mount(client_text(answer, "mount"));
+	const bool found = has_our_mount(field_text(answer, "mount"));
 
 	if (found)
-		(void)snprintf(ret, PATHS_MAX, "%s", client_text(answer, "mount"));
+		(void)snprintf(ret, PATHS_MAX, "%s", field_text(answer, "mount"));
 	json_decref(answer);
 	ctl_close(&ctl);
 	return found;
@@ -125,7 +126,7 @@ static void collect(void *arg, const struct mountinfo *mount)
 		    mount->number == json_integer_value(json_object_get(folder, "connection")))
 			(void)json_array_insert_new(
 				c->mounts, 0,
-				json_pack("{s:s, s:o, s:I}", "name", client_text(folder, "name"),
+				json_pack("{s:s, s:o, s:I}", "name", field_text(folder, "name"),
 					  "mount", json_string_nocheck(mount->on), "connection",
 					  (json_int_t)mount->number));
 	}
@@ -140,11 +141,11 @@ static json_t *list_mounts(const json_t *status)
 
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
-		const json_int_t connection = mount_connection(client_text(folder, "mount"));
+		const json_int_t connection = mount_connection(field_text(folder, "mount"));
 
 		if (connection)
 			(void)json_array_append_new(folders, json_pack("{s:s, s:I}", "name",
-								       client_text(folder, "name"),
+								       field_text(folder, "name"),
 								       "connection", connection));
 	}
 	mountinfo_each(collect, &c);
@@ -154,7 +155,7 @@ static json_t *list_mounts(const json_t *status)
 
 static enum exits unmount_for_stop(const json_t *mount, bool lazy)
 {
-	const char *name = client_text(mount, "name"), *dir = client_text(mount, "mount");
+	const char *name = field_text(mount, "name"), *dir = field_text(mount, "mount");
 	char text[POINT_TEXT];
 	struct mountinfo top;
 

@@ -11,6 +11,7 @@
  * 3. Progress has its own connection, so the command never waits for a long count to end.
  */
 #include "cli/waiting.h"
+#include "cli/field.h"
 #include "cli/progress.h"
 #include "cli/terminal.h"
 #include "prog/client.h"
@@ -40,11 +41,6 @@ struct waiting {
 	uint64_t transferred; /* in the previous answer */
 };
 
-static uint64_t number(const json_t *object, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
 static json_t *parameters_of(const struct waiting *w)
 {
 	json_t *parameters =
@@ -71,7 +67,7 @@ static bool ask_progress(struct waiting *w)
 static void update_bar(struct waiting *w, const json_t *figures)
 {
 	struct progress *bar = &w->bar;
-	const uint64_t transferred = number(figures, "transferred");
+	const uint64_t transferred = field_number(figures, "transferred");
 
 	if (w->next_count_usec && transferred > w->transferred)
 		bar->bytes += transferred - w->transferred;
@@ -80,11 +76,12 @@ static void update_bar(struct waiting *w, const json_t *figures)
 		/* A keeper confirms only whole files, so a count misses the parts that it has. */
 		const uint64_t sent = w->goal == WAITING_COPIES ? bar->bytes : 0;
 
-		bar->bytes = MAX(number(figures, "bytes"), sent);
-		bar->files = number(figures, "files");
-		bar->total_bytes = number(figures, "total_bytes");
-		bar->total_files = number(figures, "total_files");
-		w->next_count_usec = clock_usec() + (COUNT_SHARE - 1) * number(figures, "usec");
+		bar->bytes = MAX(field_number(figures, "bytes"), sent);
+		bar->files = field_number(figures, "files");
+		bar->total_bytes = field_number(figures, "total_bytes");
+		bar->total_files = field_number(figures, "total_files");
+		w->next_count_usec =
+			clock_usec() + (COUNT_SHARE - 1) * field_number(figures, "usec");
 	}
 	if (bar->total_files)
 		bar->bytes = MIN(bar->bytes, bar->total_bytes);

@@ -8,6 +8,7 @@
 #include "prog/client.h"
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "cli/field.h"
 #include "cli/output.h"
 #include "prog/letgo.h"
 #include "sys/clock.h"
@@ -316,13 +317,6 @@ json_t *client_status(const struct paths *p)
 	return status;
 }
 
-const char *client_text(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return text ? text : "";
-}
-
 /* Warn about the folders that an answer leaves out, once even if the command asks repeatedly. */
 static void warn_skipped(const json_t *answer)
 {
@@ -330,8 +324,7 @@ static void warn_skipped(const json_t *answer)
 	const json_t *skipped = json_object_get(answer, "skipped_folders");
 
 	for (size_t i = 0; !warned && i < json_array_size(skipped); i++)
-		output_warn("skipped a folder: %s",
-			    client_text(json_array_get(skipped, i), "text"));
+		output_warn("skipped a folder: %s", field_text(json_array_get(skipped, i), "text"));
 	warned |= skipped != NULL;
 }
 

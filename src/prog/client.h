@@ -42,8 +42,6 @@ enum exits client_not_running(const struct paths *p);
 json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters);
 /* Return the daemon's answer to "status", or NULL if there is none.  Prints nothing. */
 json_t *client_status(const struct paths *p);
-/* Return a string member of a JSON object, or "" if there is none. */
-const char *client_text(const json_t *object, const char *key);
 /* Find one of our programs: beside this one, in ../sbin, or in the PATH. */
 bool client_find_program(const char *name, char ret[PATHS_MAX]);
 /* Run one of our programs in the background, with its messages going to the daemon's log. */

@@ -8,6 +8,7 @@
 #include "cli/address.h"
 #include "cli/adopt_start.h"
 #include "cli/catch_up.h"
+#include "cli/field.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
 #include "prog/pair.h"
@@ -140,7 +141,7 @@ static enum exits enter(struct joining *j, enum exits no_place)
 		/* The invitation's addresses were of no use.  An adoption may be interrupted. */
 		const bool forgotten = j->given->at && address_add_peer(j->i.addr);
 
-		x = mount_joined(j, &c, &p, client_text(joined, "name"), no_place);
+		x = mount_joined(j, &c, &p, field_text(joined, "name"), no_place);
 		json_decref(joined);
 		if (forgotten)
 			x = EXIT_PARTLY;

@@ -486,9 +486,8 @@ static enum exits explain_unopened(struct asked *a)
 
 	for (size_t i = 0; path && !name && i < a->d->conf.folder_count; i++) {
 		const struct conf_folder *f = &a->d->conf.folders[i];
-		const size_t len = strlen(f->mount);
 
-		if (len && strncmp(path, f->mount, len) == 0 && (path[len] == '/' || !path[len]) &&
+		if (f->mount[0] && paths_is_within(path, f->mount) &&
 		    unopened_get(a->d->unopened, f->name, &folder))
 			name = f->name;
 	}

@@ -54,13 +54,6 @@ static void save_record(const struct paths *p, const char *name, const char *sto
 	json_decref(old);
 }
 
-static bool is_below(const char *path, const char *dir)
-{
-	const size_t len = strlen(dir);
-
-	return strncmp(path, dir, len) == 0 && (path[len] == '/' || !path[len]);
-}
-
 void unopened_remember(const struct paths *p, const char *name, const char *store)
 {
 	char disk[PATHS_MAX];
@@ -264,7 +257,8 @@ bool unopened_at(const struct map *list, const char *path, struct unopened *ret)
 {
 	for (struct bytes name = bytes_text(""); next(list, &name, ret);)
 		if (ret->why == UNOPENED_MISSING &&
-		    (strcmp(path, ret->store) == 0 || (ret->disk[0] && is_below(path, ret->disk))))
+		    (strcmp(path, ret->store) == 0 ||
+		     (ret->disk[0] && paths_is_within(path, ret->disk))))
 			return true;
 	return false;
 }

@@ -162,6 +162,13 @@ void paths_nearest(const char *path, char ret[PATHS_MAX])
 		slash[slash == ret] = 0;
 }
 
+bool paths_is_within(const char *path, const char *dir)
+{
+	const size_t len = strcmp(dir, "/") == 0 ? 0 : strlen(dir);
+
+	return strncmp(path, dir, len) == 0 && (path[len] == '/' || !path[len]);
+}
+
 bool paths_is_vacant(const char *path)
 {
 	DIR *dir = opendir(path);

@@ -41,6 +41,8 @@ enum err paths_store(const struct paths *p, const char *name, char *ret, size_t 
 /* Make path and its missing parents, 0700 each. */
 enum err paths_make(const char *path) MUST_USE;
 void paths_nearest(const char *path, char ret[PATHS_MAX]); /* it, or the next above that there is */
+/* Return true if path is dir or lies below it.  Both are absolute; only their text is compared. */
+bool paths_is_within(const char *path, const char *dir);
 bool paths_is_vacant(const char *path); /* not there, or a directory with lost+found at most */
 /* With all below it; what cannot be is reported. */
 void paths_remove(const char *path);

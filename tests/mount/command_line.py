@@ -212,6 +212,17 @@ def folder_by_name_or_path(make):
     unmount_other(a)
 
 
+def reused_mount_point(make):
+    """A path means the folder that is there now, never one that was there before."""
+    a = make("alpha")
+    for name in ("old", "docs", "older"):
+        a.run("create", name, a.dir)
+        a.run("umount", name)
+    a.run("leave", a.dir, "--force", code=10)
+    a.run("mount", "docs")
+    assert a.json("leave", a.dir, "--force")["name"] == "docs"
+
+
 def confirmations(make):
     """On a terminal, destructive commands ask first; --yes and a pipe do not."""
     a, b = two_folders(make)
@@ -335,4 +346,5 @@ def completion(make):
 
 run(options_of_other_commands, refused_options_change_nothing, mistakes_are_explained,
     help_covers_every_command, json_everywhere, json_for_several_paths, folder_by_name_or_path,
-    confirmations, colour, output_that_cannot_be_written, added_addresses, completion)
+    reused_mount_point, confirmations, colour, output_that_cannot_be_written, added_addresses,
+    completion)
