@@ -204,7 +204,7 @@ static enum exits replace_by_mount(const struct adopt_record *r, struct ctl *c,
 				   const struct paths *p)
 {
 	char key[CONF_TEXT], why[CONF_WHY], dir[PATHS_MAX];
-	auto_fd lock = mount_state_lock(p);
+	auto_lock lock = mount_state_lock(p);
 	bool made;
 
 	/* After a crash, "mount --adopt" must know the place.  Mounting reports a failure. */
