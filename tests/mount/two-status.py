@@ -367,8 +367,8 @@ def an_unusable_ignore_file(make):
     a = make("alpha")
     a.create()
     write(a.path(".peerfsignore"), b"secret\0\1\2\xff\0\0\0\n")
-    expect(a, "needs attention", "the ignore rules cannot be used", ".peerfsignore")
-    assert "the ignore rules cannot be used" in a.run("why", a.dir)
+    expect(a, "needs attention", "should be ignored may be shared", ".peerfsignore: it contains")
+    assert "should be ignored may be shared" in a.run("why", a.dir)
     write(a.path(".peerfsignore"), b"secret\n")
     eventually(lambda: "ignore_file" not in problems(a), what="the corrected rules")
 
