@@ -162,8 +162,10 @@ static enum exits run_leave(const struct call *call)
 	const bool force = command_flag(call, "force");
 
 	if (force && must_ask(call)) {
-		const enum exits x =
-			client_once(true, "folder", json_pack("{s:s}", "name", folder), NULL);
+		const enum exits x = client_once(
+			true, "leave",
+			json_pack("{s:s, s:b, s:b}", "name", folder, "check", true, "force", true),
+			NULL);
 
 		if (x)
 			return x;

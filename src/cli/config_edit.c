@@ -2,6 +2,7 @@
 /* config_edit.c - "peerfs config set" and "unset" */
 #include "cli/config_edit.h"
 #include "cli/output.h"
+#include "cli/rename.h"
 #include "prog/client.h"
 #include "prog/settings.h"
 #include "sys/conf.h"
@@ -112,8 +113,11 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 	bool applied = conf_is_live(c->key);
 	const enum exits x = applied ? client_ask(&daemon, "reload", NULL, -1, NULL) : EXIT_DONE;
 
-	if (!x && strcmp(c->key, "device.name") == 0)
+	if (!x && strcmp(c->key, "device.name") == 0) {
 		applied = daemon_has_name(&daemon, after->name);
+		if (applied)
+			(void)rename_check(&daemon, after->name, EXIT_DONE);
+	}
 	ctl_close(&daemon);
 	output_set("restart_needed", json_boolean(x || !applied));
 	if (!applied)

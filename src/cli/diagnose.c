@@ -124,15 +124,20 @@ static void check_duplicate_key(json_t *problems, const json_t *duplicate, const
 	json_t *p = problem_add(problems, PROBLEM_DUPLICATE_KEY, "two machines use the key of %s",
 				field_flag(duplicate, "self") ? "this device"
 							      : wording_member(duplicate));
+	const char *source = field_flag(duplicate, "self")
+				     ? "Another member reports this; check it before you act. "
+				     : "";
 	static const char effect[] = "One is a clone or a restored backup of the other. They keep "
 				     "disconnecting each other, so reads can fail.";
 
 	if (first && second)
-		problem_explain(p, "They are at %s and %s. %s", first, second, effect);
+		problem_explain(p, "%sThey are at %s and %s. %s", source, first, second, effect);
 	else
-		problem_explain(p, "%s", effect);
+		problem_explain(p, "%s%s", source, effect);
 	problem_fix(p, "On one of the two, run", "peerfs daemon stop");
-	problem_fix(p, "To add it again, move its data directory aside and get a new invitation",
+	problem_fix(p,
+		    "To add it again, copy out its unsent files, move its data directory aside and "
+		    "get a new invitation",
 		    "peerfs invite %s", output_quote(folder));
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* leaving.c - leave a folder and remove it from this device */
 #include "cli/leaving.h"
+#include "cli/field.h"
 #include "cli/output.h"
 #include "front/mount.h"
 #include "prog/client.h"
@@ -22,7 +23,6 @@ static enum exits unmount(const char *folder, bool lazy)
 	return x;
 }
 
-/* Remove the settings that would make the folder look as if its disk were missing. */
 static enum exits forget_mount_point(const char *folder)
 {
 	char key[CONF_TEXT], why[CONF_WHY];
@@ -43,20 +43,32 @@ enum exits leaving_leave(const char *folder, bool force)
 	json_t *answer;
 	enum exits x = client_once(
 		true, "leave",
-		json_pack("{s:s, s:b, s:b}", "name", folder, "check", true, "force", force), NULL);
+		json_pack("{s:s, s:b, s:b}", "name", folder, "check", true, "force", force),
+		&answer);
 
-	if (!x)
+	if (x)
+		return x;
+	const bool store_missing = field_flag(answer, "store_missing");
+
+	json_decref(answer);
+	if (!store_missing)
 		x = unmount(folder, force);
 	if (!x)
 		x = client_once(false, "leave",
 				json_pack("{s:s, s:b}", "name", folder, "force", force), &answer);
 	if (x)
 		return x;
-	const bool heard = json_is_true(json_object_get(answer, "heard"));
+	const bool heard = field_flag(answer, "heard");
 
 	json_decref(answer);
-	output_say("left \"%s\": its files and their earlier versions are gone from this device",
-		   folder);
+	if (store_missing)
+		output_say("stopped waiting for the store of \"%s\". Before you create or join it "
+			   "again, run: peerfs daemon stop; peerfs daemon start",
+			   folder);
+	else
+		output_say("left \"%s\": its files and their earlier versions are gone from this "
+			   "device",
+			   folder);
 	if (!heard)
 		output_say("no member has heard of it. On an admin's device, run: peerfs retire "
 			   "DEVICE");

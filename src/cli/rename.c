@@ -7,7 +7,7 @@
 #include "prog/settings.h"
 
 /* Check one entry of the answer to "peers". */
-static enum exits check_member(json_t *member, const char *name)
+static enum exits check_member(json_t *member, const char *name, enum exits code)
 {
 	const char *folder, *shown, *role;
 	int self;
@@ -27,30 +27,28 @@ static enum exits check_member(json_t *member, const char *name)
 		return EXIT_DONE;
 	if (!json_object_get(member, "joined_as"))
 		return client_fail(
-			EXIT_FAILED,
+			code,
 			"cannot rename this device in \"%s\" yet: the running daemon is an "
 			"older version. Run: peerfs daemon restart",
 			folder);
 	return client_fail(
-		EXIT_FAILED,
+		code,
 		"cannot rename this device in \"%s\": it was renamed too often, or the "
 		"store or the member list is full. To keep the old name, run: peerfs rename %s",
 		folder, output_quote(shown));
 }
 
-static enum exits announce(struct ctl *c, const char *name)
+enum exits rename_check(struct ctl *c, const char *name, enum exits code)
 {
 	json_t *answer, *member;
 	size_t i;
-	enum exits failed = client_ask(c, "reload", NULL, -1, NULL);
+	enum exits failed = client_ask(c, "peers", NULL, -1, &answer);
 
-	if (!failed)
-		failed = client_ask(c, "peers", NULL, -1, &answer);
 	if (failed)
 		return failed;
 	json_array_foreach(json_object_get(answer, "peers"), i, member)
 	{
-		const enum exits x = check_member(member, name);
+		const enum exits x = check_member(member, name, code);
 
 		failed = x ? x : failed;
 	}
@@ -78,7 +76,9 @@ enum exits rename_device(const char *name)
 	const bool running = client_connect_soon(&p, &c) == ERR_OK;
 
 	if (running) {
-		x = announce(&c, name);
+		x = client_ask(&c, "reload", NULL, -1, NULL);
+		if (!x)
+			x = rename_check(&c, name, EXIT_FAILED);
 		ctl_close(&c);
 	}
 	if (x)

@@ -4,8 +4,13 @@
 #define RENAME_H
 
 #include "prog/exits.h"
+#include "sys/ctl.h"
 
 /* Set device.name.  If the daemon runs, have it announce the name, and check that it did. */
 enum exits rename_device(const char *name);
+
+/* Report, with the given code, each folder in which the daemon has not announced this name.
+ * EXIT_DONE makes those reports warnings. */
+enum exits rename_check(struct ctl *c, const char *name, enum exits code);
 
 #endif

@@ -78,6 +78,8 @@ enum node_copies node_copies_of(struct node *n, struct inode_id shown, struct in
 								   : NODE_COPIES_AUTHOR_LEFT;
 	if (manifest.is_inline)
 		return NODE_COPIES_ELSEWHERE;
+	if (roster_has_rejoined(n->roster, &author))
+		return NODE_COPIES_UNKNOWN;
 	/* A device can change part of another device's file without fetching the rest. */
 	return same_device(&author, &creator) && !may_be_evicted ? NODE_COPIES_ELSEWHERE
 								 : NODE_COPIES_UNKNOWN;

@@ -101,6 +101,9 @@ enum err roster_write(struct roster *r, const struct member_record *m, int64_t w
 bool roster_admitted_name(struct roster *r, const struct hash *head, const struct device_id *d,
 			  char name[MEMBER_NAME_MAX + 1]);
 
+/* Return true if a device has joined more than once, and so may have started with a new store. */
+bool roster_has_rejoined(const struct roster *r, const struct device_id *d);
+
 /* Return true if a device has had this name at any time since its latest admission. */
 bool roster_was_named(const struct roster *r, const struct device_id *d, const char *name);
 

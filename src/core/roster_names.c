@@ -49,6 +49,13 @@ bool roster_admitted_name(struct roster *r, const struct hash *head, const struc
 	return true;
 }
 
+bool roster_has_rejoined(const struct roster *r, const struct device_id *d)
+{
+	const uint32_t device = roster_device(r, d);
+
+	return device != SEATS_NONE && r->now.at[device].admissions > 1;
+}
+
 bool roster_was_named(const struct roster *r, const struct device_id *d, const char *name)
 {
 	const uint32_t device = roster_device(r, d);

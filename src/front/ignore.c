@@ -45,6 +45,14 @@ static bool is_utf8(struct bytes text)
 	return true;
 }
 
+static bool is_macos_icon(struct bytes pattern)
+{
+	const struct bytes icon = bytes_text("Icon\r");
+
+	return pattern.len >= icon.len &&
+	       bytes_equal(text_after(pattern, pattern.len - icon.len), icon);
+}
+
 /* Note a pattern that is unlikely to match what its author sees.  It still applies as in git. */
 static void check_pattern(struct ignore *l, struct bytes pattern, uint32_t line)
 {
@@ -54,7 +62,8 @@ static void check_pattern(struct ignore *l, struct bytes pattern, uint32_t line)
 
 	if (!is_utf8(pattern))
 		problem = "is not UTF-8";
-	else if (visible.len && end < pattern.len && pattern.at[end - 1] != '\\')
+	else if (visible.len && end < pattern.len && pattern.at[end - 1] != '\\' &&
+		 !is_macos_icon(pattern))
 		problem = "ends with a tab or an invisible character";
 	else if (visible.len && visible.at > pattern.at && visible.at[0] != '#')
 		problem = "starts with a blank, which is part of the pattern";
@@ -91,8 +100,8 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 	return true;
 }
 
-/* Like text_next_line(), but keep the carriage return of "Icon[\r]", which ignore files for macOS
- * have. */
+/* Like text_next_line(), but keep the carriage return with which macOS ends the name "Icon".
+ * Ignore files have it as "Icon[\r]", or as "Icon\r" before the line end "\r\n". */
 static bool next_line(struct bytes *rest, struct bytes *ret)
 {
 	struct bytes more;
@@ -104,6 +113,11 @@ static bool next_line(struct bytes *rest, struct bytes *ret)
 			    bytes_text("[\r]"))) {
 		(void)text_next_line(rest, &more);
 		ret->len += 1 + more.len;
+	}
+	if (rest->len && rest->at[0] == '\r' &&
+	    is_macos_icon((struct bytes){ret->at, ret->len + 1})) {
+		(void)text_next_line(rest, &more);
+		ret->len++;
 	}
 	return true;
 }

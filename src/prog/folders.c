@@ -291,7 +291,7 @@ static enum exits name_free(struct daemon *d, const char *name, struct folders_s
 		return folders_failed(
 			s, EXIT_FAILED,
 			"cannot create a store for \"%s\" in %s, where a missing store or disk "
-			"belongs: %s If it is gone for good, see peerfsd(8).",
+			"belongs: %s",
 			name, store, missing.text);
 	struct folder *open = loop_get(d->loop, name);
 
@@ -335,6 +335,7 @@ static enum exits create(struct daemon *d, const char *name, struct folders_say 
 	}
 	marker_remove(d, name);
 	unopened_remember(&d->paths, name, store);
+	unopened_drop(d->unopened, name);
 	loop_put(d->loop, f);
 	return EXIT_DONE;
 }
@@ -488,6 +489,7 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 	} else {
 		marker_remove(d, name);
 		unopened_remember(&d->paths, name, store);
+		unopened_drop(d->unopened, name);
 		loop_put(d->loop, f);
 	}
 	free(j); /* on_joined() comes once, or not at all after loop_leave() */

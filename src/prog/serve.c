@@ -330,12 +330,31 @@ static enum exits on_sheet(struct asked *a)
 	return EXIT_DONE;
 }
 
+/* Give up a folder whose store is missing.  Returns false if the request is not about one. */
+static bool leave_lost(struct asked *a, const struct depart_ask *ask)
+{
+	struct unopened folder;
+
+	if (!ask->force || !unopened_get(a->d->unopened, ask->folder, &folder) ||
+	    folder.loss == UNOPENED_NOT_LOST)
+		return false;
+	if (!ask->check) {
+		unopened_forget(&a->d->paths, ask->folder);
+		unopened_drop(a->d->unopened, ask->folder);
+	}
+	a->result = json_pack("{s:b, s:b}", "heard", false, "store_missing", true);
+	return true;
+}
+
 static enum exits on_leave(struct asked *a)
 {
 	const struct depart_ask ask = {text_in(a, "name"),
 				       json_is_true(json_object_get(a->parameters, "check")),
 				       json_is_true(json_object_get(a->parameters, "force"))};
 	bool heard = false;
+
+	if (ask.folder && leave_lost(a, &ask))
+		return EXIT_DONE;
 	enum exits x = ask.folder ? depart(a->d, &ask, &heard, &a->say) : lacking(a, "name");
 
 	if (!x)
@@ -503,7 +522,7 @@ static void add_skipped(struct asked *a, const char *method)
 	static const char *const for_all[] = {"peers", "conflicts", "wait",  "decide",
 					      "role",  "revoke",    "retire"};
 
-	if (!map_count(a->d->unopened) || text_in(a, "folder") || text_in(a, "path") ||
+	if (!unopened_count(a->d->unopened) || text_in(a, "folder") || text_in(a, "path") ||
 	    text_in(a, "path_hex"))
 		return;
 	for (size_t i = 0; i < ARRAY_LEN(for_all); i++)

@@ -6,6 +6,7 @@
  * holds nobody up.  The names of fields are an interface: peerfs(1) lists them.
  */
 #include "prog/tell.h"
+#include "prog/unopened.h"
 #include "sys/clock.h"
 #include <stdlib.h>
 #include <unistd.h>
@@ -374,7 +375,7 @@ json_t *tell_status(struct daemon *d)
 		      "name", name, "addresses", addrs, "port", (int)loop_port(d->loop));
 	(void)json_object_set_new(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
 	(void)json_object_set_new(o, "folders", list);
-	(void)json_object_set_new(o, "folders_unopened", number(map_count(d->unopened)));
+	(void)json_object_set_new(o, "folders_unopened", number(unopened_count(d->unopened)));
 	(void)json_object_set_new(o, "handover", number(HANDOVER_FORMAT));
 	return o;
 }

@@ -72,8 +72,10 @@ void unopened_forget(const struct paths *p, const char *name)
 
 /* ---- the list ---- */
 
-/* Add a folder, whose text is given by format.  An entry is the cause as one byte, followed by the
- * three strings. */
+enum entry_byte { ENTRY_DROPPED, ENTRY_WHY, ENTRY_LOSS, ENTRY_STRINGS };
+
+/* Add a folder, whose text is given by format.  An entry has the bytes of enum entry_byte, followed
+ * by the three strings. */
 __attribute__((format(printf, 4, 5))) static void
 add(struct map *list, const char *name, struct unopened folder, const char *format, ...)
 {
@@ -85,7 +87,9 @@ add(struct map *list, const char *name, struct unopened folder, const char *form
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	report(REPORT_ERROR, "%s", text);
+	wr_u8(&entry, false);
 	wr_u8(&entry, (uint8_t)folder.why);
+	wr_u8(&entry, (uint8_t)folder.loss);
 	wr_raw(&entry, folder.store, strlen(folder.store) + 1);
 	wr_raw(&entry, folder.disk, strlen(folder.disk) + 1);
 	wr_raw(&entry, text, strlen(text) + 1);
@@ -96,17 +100,34 @@ add(struct map *list, const char *name, struct unopened folder, const char *form
 
 static struct unopened read_entry(struct bytes entry)
 {
-	struct unopened folder = {.why = (enum unopened_why)entry.at[0],
-				  .store = (const char *)entry.at + 1};
+	struct unopened folder = {.why = (enum unopened_why)entry.at[ENTRY_WHY],
+				  .loss = (enum unopened_loss)entry.at[ENTRY_LOSS],
+				  .store = (const char *)entry.at + ENTRY_STRINGS};
 
 	folder.disk = folder.store + strlen(folder.store) + 1;
 	folder.text = folder.disk + strlen(folder.disk) + 1;
 	return folder;
 }
 
-static struct unopened missing(const char *store, const char *disk)
+static bool is_dropped(struct bytes entry)
 {
-	return (struct unopened){.why = UNOPENED_MISSING, .store = store, .disk = disk};
+	return __atomic_load_n(&entry.at[ENTRY_DROPPED], __ATOMIC_RELAXED);
+}
+
+void unopened_drop(struct map *list, const char *name)
+{
+	struct bytes entry;
+
+	/* The entry stays in the map, because another thread may be using its strings. */
+	if (map_get(list, bytes_text(name), &entry))
+		__atomic_store_n((uint8_t *)(uintptr_t)&entry.at[ENTRY_DROPPED], true,
+				 __ATOMIC_RELAXED);
+}
+
+static struct unopened missing(const char *store, const char *disk, enum unopened_loss loss)
+{
+	return (struct unopened){
+		.why = UNOPENED_MISSING, .loss = loss, .store = store, .disk = disk};
 }
 
 void unopened_add_error(struct map *list, const char *name, const char *store, enum err e)
@@ -126,32 +147,34 @@ void unopened_add_error(struct map *list, const char *name, const char *store, e
 
 void unopened_add_unreachable(struct map *list, const char *name, const char *store)
 {
-	add(list, name, missing(store, ""),
+	add(list, name, missing(store, "", UNOPENED_NOT_LOST),
 	    "cannot open \"%s\": its store %s was missing when the daemon started. Run: peerfs "
 	    "daemon start",
 	    name, store);
 }
 
 /* Add a folder whose store is missing from the place where it was last opened. */
-static void add_missing(struct map *list, const char *name, const char *store, const char *disk)
+static void add_missing(struct map *list, const char *name, const char *store, const char *disk,
+			bool unmounted)
 {
-	if (disk[0])
-		add(list, name, missing(store, disk),
+	if (unmounted)
+		add(list, name, missing(store, disk, UNOPENED_MAYBE_LOST),
 		    "cannot open \"%s\": its store %s is on a disk that is not mounted. The folder "
 		    "comes up when the disk is mounted on %s.",
 		    name, store, disk);
 	else
-		add(list, name, missing(store, ""),
+		add(list, name, missing(store, "", disk[0] ? UNOPENED_LOST : UNOPENED_MAYBE_LOST),
 		    "cannot open \"%s\": its store %s is missing. If its disk is not mounted yet, "
-		    "the folder comes up when it is.",
-		    name, store);
+		    "the folder comes up when it is. If it is gone for good, run: peerfs leave %s "
+		    "--force",
+		    name, store, name);
 }
 
 /* Add a folder whose store is missing, although there is one in another place. */
 static void add_misplaced(struct map *list, const char *name, const char *store, const char *actual,
 			  bool is_default)
 {
-	add(list, name, missing(store, ""),
+	add(list, name, missing(store, "", UNOPENED_NOT_LOST),
 	    "cannot open \"%s\": its store %s is missing, but there is one in %s. If that is the "
 	    "right one, run: peerfs daemon stop; peerfs config %s folder.%s.store%s%s; peerfs "
 	    "daemon start",
@@ -190,7 +213,7 @@ static void check_folder(struct map *list, const struct paths *p, const char *na
 	else if (last[0] && !same_place && files_are_in(last))
 		add_misplaced(list, name, store, last, false);
 	else if (unmounted || (same_place && (configured[0] || is_link(store))))
-		add_missing(list, name, store, unmounted ? disk : "");
+		add_missing(list, name, store, disk, unmounted);
 	else
 		unopened_forget(p, name); /* it was deleted, or is yet to be created */
 	json_decref(record);
@@ -236,7 +259,7 @@ bool unopened_get(const struct map *list, const char *name, struct unopened *ret
 {
 	struct bytes value;
 
-	if (!map_get(list, bytes_text(name), &value))
+	if (!map_get(list, bytes_text(name), &value) || is_dropped(value))
 		return false;
 	*ret = read_entry(value);
 	return true;
@@ -247,16 +270,28 @@ static bool next(const struct map *list, struct bytes *name, struct unopened *re
 {
 	struct bytes value;
 
-	if (!map_next(list, *name, true, name, &value))
-		return false;
+	do {
+		if (!map_next(list, *name, true, name, &value))
+			return false;
+	} while (is_dropped(value));
 	*ret = read_entry(value);
 	return true;
+}
+
+size_t unopened_count(const struct map *list)
+{
+	struct unopened folder;
+	size_t count = 0;
+
+	for (struct bytes name = bytes_text(""); next(list, &name, &folder);)
+		count++;
+	return count;
 }
 
 bool unopened_at(const struct map *list, const char *path, struct unopened *ret)
 {
 	for (struct bytes name = bytes_text(""); next(list, &name, ret);)
-		if (ret->why == UNOPENED_MISSING &&
+		if (ret->why == UNOPENED_MISSING && ret->loss != UNOPENED_LOST &&
 		    (strcmp(path, ret->store) == 0 ||
 		     (ret->disk[0] && paths_is_within(path, ret->disk))))
 			return true;

@@ -347,8 +347,17 @@ enum err conf_parse(struct bytes text, struct conf *ret, const struct conf_liste
 	fill_defaults(&p, "device", &c);
 	fill_defaults(&p, "log", &c);
 	assert(p.problems == 0); /* the table's own defaults are sound */
-	while (!p.e && text_next_line(&text, &line))
-		read_line(&p, line);
+	/* Where lines end with LF, prose after a lone CR in a comment is part of the comment. */
+	const bool has_lf = text.len && memchr(text.at, '\n', text.len);
+
+	for (bool in_comment = false; !p.e && text_next_line(&text, &line);) {
+		const enum conf_line_kind kind = conf_line_parse(line).kind;
+
+		if (!in_comment || kind != CONF_LINE_INVALID)
+			read_line(&p, line);
+		in_comment =
+			has_lf && text.at[-1] == '\r' && (in_comment || kind == CONF_LINE_COMMENT);
+	}
 	if (p.e) {
 		conf_free(&c);
 		return p.e;

@@ -89,6 +89,20 @@ static enum conf_reading plain_reading(struct bytes value)
 	return CONF_READ_PLAIN;
 }
 
+/* "/media/a # b/store" could be the whole path, unless "/media/a" holds the store. */
+static bool may_be_on_absent_disk(const struct conf_key *key, const struct conf_line *line,
+				  struct bytes comment)
+{
+	const struct bytes words = text_skip_blanks(comment);
+	char plain[PATHS_MAX];
+	size_t len = 0;
+
+	while (len < words.len && words.at[len] != '/' && words.at[len] != ' ')
+		len++;
+	return strcmp(key->name, "store") == 0 && len > 0 && len < words.len &&
+	       words.at[len] == '/' && to_path(line->value, plain) && !holds_store(plain);
+}
+
 enum conf_reading conf_literal_choose(const struct conf_key *key, const struct conf_line *line)
 {
 	if ((key->kind != NAME && key->kind != PATH) || line->is_quoted)
@@ -100,7 +114,8 @@ enum conf_reading conf_literal_choose(const struct conf_key *key, const struct c
 	const struct bytes comment = hash_comment(line);
 
 	if (!comment.len || text_blank(comment) || comment.at[0] == '#')
-		return plain_reading(line->value);
+		return may_be_on_absent_disk(key, line, comment) ? CONF_READ_DOUBTFUL
+								 : plain_reading(line->value);
 	/* "laptop #2" and "/media/Disk #b/store" keep their meaning even if the disk is absent. */
 	if (text_starts_with_digit(comment) ||
 	    (key->kind == PATH && line->value.len && memchr(comment.at, '/', comment.len)))

@@ -2,6 +2,7 @@
 /* old_socket.c - find a daemon of an earlier version, which listens in its XDG_RUNTIME_DIR */
 #include "sys/old_socket.h"
 #include "sys/fdio.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/socket.h>
@@ -78,4 +79,16 @@ void old_socket_find(const char *data, char *socket, size_t size)
 	    listens_in(usual, process, &address) ||
 	    (access(socket, F_OK) < 0 && listens_anywhere(process, &address)))
 		(void)snprintf(socket, size, "%s", address.sun_path);
+}
+
+bool old_socket_is_stale(const char *path)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	auto_fd fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (fd < 0 || strlen(path) >= sizeof(address.sun_path))
+		return false;
+	memcpy(address.sun_path, path, strlen(path));
+	return connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0 &&
+	       (errno == ENOENT || errno == ECONNREFUSED);
 }

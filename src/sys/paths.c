@@ -114,8 +114,8 @@ void paths_link_socket(const struct paths *p)
 	    join(dir, run, "/peerfs", "") || join(link, dir, SOCKET_NAME, ""))
 		return;
 	(void)mkdir(dir, 0700);
-	if (access(link, F_OK) < 0)
-		(void)unlink(link); /* it leads nowhere */
+	if (old_socket_is_stale(link))
+		(void)unlink(link);
 	if (symlink(p->socket, link) < 0)
 		report(REPORT_DEBUG, "cannot create %s: %s", link, strerror(errno));
 }

@@ -6,6 +6,7 @@ import contextlib
 import glob
 import os
 import shutil
+import socket
 import subprocess
 import sys
 
@@ -251,6 +252,33 @@ def late_disk_after_upgrade(make):
     comes_up(a, plug_in)
 
 
+def lost_disk_is_given_up(make):
+    """leave --force ends the wait for a disk that will not return."""
+    a = make("alpha")
+    at, _ = store_on_disk(a)
+    a.run("leave", "docs", code=10)
+    assert "stopped waiting" in a.run("leave", "docs", "--force")
+    assert a.json("status")["unopened"] == []
+    a.run("daemon", "stop")
+    a.create()
+    assert a.status()["store"] == at + "/docs"
+
+
+def deleted_store_is_replaced(make):
+    """A store that is gone from a disk that is there is reported, and does not block a new one."""
+    a = make("alpha")
+    os.mkdir(a.home + "-disk")
+    a.run("config", "set", "folder.docs.store", a.home + "-disk/store")
+    a.create()
+    a.run("daemon", "stop")
+    shutil.rmtree(a.home + "-disk/store")
+    a.run("daemon", "start")
+    assert "peerfs leave docs --force" in a.json("status")["unopened"][0]["text"]
+    a.create()
+    status = a.json("status")
+    assert (status["unopened"], status["folders_unopened"]) == ([], 0) and mounted(a.dir)
+
+
 def late_mount_point(make):
     """A mount point on a missing disk is not created in that disk's bare mount point."""
     a = make("alpha")
@@ -279,6 +307,20 @@ def store_in_default_place(make):
     assert a.home + "/data/folders/docs" in a.error and "config unset" in a.error, a.error
 
 
+def stale_socket(make):
+    """The socket that a killed daemon of version 0.1 left is replaced by a link to the new one."""
+    a = make("alpha")
+    del a.environ["PEERFS_HOME"]
+    a.environ.update(XDG_CONFIG_HOME=a.home, XDG_DATA_HOME=a.home, XDG_RUNTIME_DIR=a.home + "/rt")
+    old = a.home + "/rt/peerfs/ctl.sock"
+    os.makedirs(os.path.dirname(old))
+    with socket.socket(socket.AF_UNIX) as dead:
+        dead.bind(old)
+    a.run("daemon", "start")
+    with socket.socket(socket.AF_UNIX) as client:
+        client.connect(old)
+
+
 def subvolume(make):
     """An empty btrfs subvolume is not taken for a mount."""
     a = make("alpha")
@@ -302,4 +344,5 @@ def subvolume(make):
 if __name__ == "__main__":
     run(start_and_stop, released_scripts, changed_mount_point, shared_mount_point, busy_at_stop,
         detached_but_in_use, dead_mounts, one_folder_fails, nested, stray_files, passphrase,
-        late_disk, late_disk_after_upgrade, late_mount_point, store_in_default_place, subvolume)
+        late_disk, late_disk_after_upgrade, lost_disk_is_given_up, deleted_store_is_replaced,
+        late_mount_point, store_in_default_place, stale_socket, subvolume)

@@ -91,7 +91,7 @@ def mistakes_are_explained(make):
             ("stauts", 'Did you mean "peerfs status"?'),
             ("unmount docs", 'Did you mean "peerfs umount"?'),
             ("stop", 'Did you mean "peerfs daemon stop"?'),
-            ("daemon strat", 'Did you mean "peerfs daemon start"?'),
+            ("daemon starrt", 'Did you mean "peerfs daemon start"?'),
             ("frobnicate", 'Run "peerfs help"'),
             ("config", "needs a subcommand: "),
             ("wait --timeuot 5", "Did you mean --timeout?"),

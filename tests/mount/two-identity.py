@@ -56,6 +56,17 @@ def renamed(make):
     assert members(a)["beta"]["role"] == "reader"
 
 
+def renamed_too_often(make):
+    """A name that cannot be announced is not accepted in silence."""
+    a = make("alpha")
+    a.create()
+    for count in range(100):
+        a.run("rename", f"name-{count}")
+    a.run("rename", "last", code=1)
+    a.run("config", "set", "device.name", "very last")
+    assert "renamed too often" in a.error and "peerfs rename name-99" in a.error, a.error
+
+
 def taken_name(make):
     """A name or ID that another member has taken is refused, and the offered ID works."""
     a, b, c = trio(make)
@@ -169,4 +180,4 @@ def last_seen(make):
 
 
 if __name__ == "__main__":
-    run(renamed, taken_name, rejoined, removed, cloned, last_seen)
+    run(renamed, renamed_too_often, taken_name, rejoined, removed, cloned, last_seen)

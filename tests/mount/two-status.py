@@ -138,6 +138,16 @@ def an_author_may_lack_the_contents(make):
     expect(a, "needs attention", "1 file (1.0 MiB) is not on this device, and its author has left")
 
 
+def a_rejoined_author_has_a_new_store(make):
+    a, b = pair(make)
+    share(b, a, "large", MIB)
+    a.run("fetch", a.dir)
+    assert unkept(a) == {"also_elsewhere": (1, MIB)}
+    b.run("leave", "docs", "--force")
+    b.join(a.invite())
+    assert unkept(a) == {"unknown": (1, MIB)}
+
+
 def a_directory_has_a_residency(make):
     """status and the extended attributes add up the files below a directory."""
     a, b = pair(make)
@@ -388,6 +398,7 @@ def on_a_terminal(make):
 
 
 run(a_folder_alone, where_the_copies_are, an_author_may_lack_the_contents,
+    a_rejoined_author_has_a_new_store,
     a_directory_has_a_residency, paused_and_limited, a_failed_write_stops_the_folder, a_full_disk,
     the_store_of_ignored_files_stops, a_change_waits_for_the_rest_of_its_file,
     a_helper_has_no_mount, a_broken_index, removed_devices_are_told, one_key_on_two_machines,

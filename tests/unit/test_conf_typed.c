@@ -233,9 +233,19 @@ static int setup(void **state)
 	return scratch_make(state) || chdir(top);
 }
 
+static void test_doubtful_comments(void **state)
+{
+	(void)state;
+	save("[folder t]\nstore = /absent/a # b/store\n", utf8);
+	value_is("folder.t.store", "/absent/a", 1);
+	save("# pasted\rprose\rand more\n[device]\nname = x\n", utf8);
+	value_is("device.name", "x", 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_doubtful_comments),   cmocka_unit_test(test_normal_forms),
 		cmocka_unit_test(test_comments_and_quotes), cmocka_unit_test(test_normal_forms),
 		cmocka_unit_test(test_released_files),      cmocka_unit_test(test_encodings),
 		cmocka_unit_test(test_set_reads_back),

@@ -66,6 +66,9 @@ static void test_ignore_files(void **state)
 	ignores(LITERAL("\xff\xfex\0\r\0\n\0*\0.\0k\0"), "my.k", 2, "");
 	ignores(LITERAL("Icon[\r]\nx\n"), "Icon\r", 1, "");
 	ignores(LITERAL("Icon[\r]\nx\n"), "x", 2, "");
+	ignores(LITERAL("Icon\r\r\nx\n"), "Icon\r", 1, "");
+	ignores(LITERAL("Icon\r\r\nx\n"), "Icon", 0, "");
+	ignores(LITERAL("Icon\r\r\nx\n"), "x", 2, "");
 	ignores(LITERAL("# caf\xe9\n  # y\n\t\nx  \n"), "x", 4, "");
 	ignores(LITERAL("x\n\xe9\n"), "\xe9", 2, "line 2 is not UTF-8");
 	ignores(LITERAL("x\xc2\xa0\n"), "x", 0, "line 1 ends with a tab or an invisible character");
