@@ -116,6 +116,7 @@ bool ids_unhex(const char *text, uint8_t *ret, size_t len);
 
 /* 1 to 255 bytes, no '/' and no NUL, neither "." nor "..": the one rule, at FUSE and at decode. */
 #define NAME_BYTES_MAX 255
+#define NAME_UNNAMED_PREFIX ".unnamed-" /* of the internal name of a file that has none */
 bool name_ok(struct bytes name);
 
 #endif

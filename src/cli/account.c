@@ -64,3 +64,32 @@ void account_correct_home(void)
 	else
 		(void)setenv("HOME", user->pw_dir, 1);
 }
+
+void account_trim_environment(void)
+{
+	static const char *const used[] = {"HOME",
+					   "USER",
+					   "LOGNAME",
+					   "PATH",
+					   "TERM",
+					   "NO_COLOR",
+					   "LANG",
+					   "TZ",
+					   "XDG_CONFIG_HOME",
+					   "XDG_DATA_HOME",
+					   "XDG_RUNTIME_DIR",
+					   "DBUS_SESSION_BUS_ADDRESS"};
+	char *values[ARRAY_LEN(used)];
+
+	for (size_t i = 0; i < ARRAY_LEN(used); i++) {
+		const char *value = getenv(used[i]);
+
+		values[i] = value ? strdup(value) : NULL;
+	}
+	(void)clearenv();
+	for (size_t i = 0; i < ARRAY_LEN(used); i++) {
+		if (values[i])
+			(void)setenv(used[i], values[i], 1);
+		free(values[i]);
+	}
+}

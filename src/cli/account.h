@@ -13,4 +13,8 @@ enum exits account_become_named(const char *name);
 /* Set HOME to the current user's home directory, unless it names a directory of that user. */
 void account_correct_home(void);
 
+/* Remove the variables that peerfs does not use.  They may be root's, and the user could read them
+ * from the processes that this one starts. */
+void account_trim_environment(void);
+
 #endif

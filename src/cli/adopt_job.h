@@ -10,6 +10,7 @@
 
 /* Reasons to stop, besides the errno values of a failed target. */
 #define ADOPT_OTHER_RULES EPROTO /* the ignore rules could not be put in place */
+#define ADOPT_BAD_RULES EBADMSG /* the folder cannot apply them */
 #define ADOPT_CHANGED ETXTBSY /* an original changed while it was read; it stops nothing */
 
 enum adopt_root {

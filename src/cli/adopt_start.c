@@ -56,6 +56,8 @@ static enum exits resume(const struct paths *p, struct adopt_record *r, bool mov
 	r->move = move;
 	if (has_source)
 		r->state = ADOPT_STARTED;
+	else if (adopt_aside_inspect(r->dir) == ADOPT_DIR_HAS_FILES)
+		r->state = ADOPT_PLANNED; /* as stray files they would be removed without --move */
 	enum exits x = save(r);
 
 	if (!x)

@@ -5,6 +5,7 @@
 #include "cli/adopt_space.h"
 #include "cli/adopt_walk.h"
 #include "cli/field.h"
+#include "cli/output.h"
 #include "prog/client.h"
 #include "sys/clock.h"
 #include <fcntl.h>
@@ -35,6 +36,20 @@ int adopt_target_check(const struct adopt_target *t)
 	struct statvfs disk; /* the kernel never answers this from its cache */
 
 	return fstatvfs(t->root, &disk) < 0 ? errno : 0;
+}
+
+bool adopt_target_has_sound_rules(const struct adopt_target *t)
+{
+	if (!t->folder)
+		return true;
+	json_t *folder = client_peek(t->daemon, "folder", json_pack("{s:s}", "name", t->folder));
+	const char *error = field_text(folder, "ignore_error");
+	const bool is_sound = !error[0];
+
+	if (!is_sound)
+		output_warn("files that should be ignored would be shared: %s", error);
+	json_decref(folder);
+	return is_sound;
 }
 
 int adopt_target_sync(const struct adopt_target *t)

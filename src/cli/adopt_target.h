@@ -30,6 +30,9 @@ int adopt_target_uncached(const struct adopt_target *t);
 /* Check that the target still answers. */
 int adopt_target_check(const struct adopt_target *t);
 
+/* Return true if the folder can apply its ignore rules.  Otherwise print why not. */
+bool adopt_target_has_sound_rules(const struct adopt_target *t);
+
 /* Make everything that has been written durable, including ignored files. */
 int adopt_target_sync(const struct adopt_target *t);
 

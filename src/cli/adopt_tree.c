@@ -21,6 +21,7 @@
 struct pass {
 	struct adopt_job *job;
 	struct adopt_dir *dir; /* being listed */
+	bool rules_checked;
 	uint64_t committed_usec;
 	size_t count, capacity;
 	uint64_t bytes;
@@ -146,12 +147,25 @@ static int prepare(struct pass *s, struct adopt_placement *p, uint64_t bytes)
 	return error ? error : adopt_place_prepare(s->job, p);
 }
 
+/* Check the ignore rules once, between the rules files and all other entries. */
+static bool may_copy(struct pass *s, const struct adopt_entry *e)
+{
+	if (s->rules_checked || !e->path[0] || adopt_walk_is_rules(e->path))
+		return true;
+	s->rules_checked = true;
+	return adopt_target_has_sound_rules(&s->job->target) ||
+	       adopt_job_require(s->job, ADOPT_BAD_RULES);
+}
+
 static void adopt_file(void *arg, const struct adopt_entry *e)
 {
 	struct pass *s = arg;
 	struct adopt_job *job = s->job;
 	const uint64_t shown = job->bar.bytes;
 	struct adopt_placement p;
+
+	if (!may_copy(s, e))
+		return;
 	int error = adopt_place_start(job, s->dir, e, &p);
 	const bool is_new = p.item.stage != ADOPT_PLACED;
 	const uint64_t bytes = is_new ? adopt_place_bytes(job, &p)
@@ -175,7 +189,7 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 static bool enter_dir(void *arg, const struct adopt_entry *e)
 {
 	struct pass *s = arg;
-	struct adopt_dir *dir = adopt_dirs_enter(s->job, s->dir, e);
+	struct adopt_dir *dir = may_copy(s, e) ? adopt_dirs_enter(s->job, s->dir, e) : NULL;
 
 	if (dir)
 		s->dir = dir;

@@ -59,6 +59,11 @@ static enum exits explain_stop(const struct adopt_record *r, int error)
 			" in the folder, remove them from there, then run: peerfs mount %s "
 			"--adopt",
 			r->source, r->folder);
+	if (error == ADOPT_BAD_RULES)
+		return client_fail(EXIT_PARTLY,
+				   "nothing else is copied from %s. Correct the ignore file in the "
+				   "folder, then run: peerfs mount %s --adopt",
+				   r->source, r->folder);
 	const bool full = error == ENOSPC || error == EDQUOT;
 	const char *reason = error == EINTR                               ? "it was interrupted"
 			     : full                                       ? "the disk is full"
@@ -103,9 +108,10 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   "their copies are good enough.",
 				   r->source);
 	if (!r->move)
-		output_say(
-			"the originals are untouched in %s. Remove it when you no longer need it.",
-			r->source);
+		output_say("the originals are untouched in %s. A program that was working in the "
+			   "directory may still save files there, so before you remove it, run: "
+			   "peerfs mount %s --adopt",
+			   r->source, r->folder);
 	return EXIT_DONE;
 }
 

@@ -114,7 +114,13 @@ static enum exits run_status(const struct call *call)
 
 static enum exits run_foreground(const struct call *call)
 {
+	struct paths p;
+	const enum exits x = client_paths(&p);
+
 	(void)call;
+	if (x)
+		return x;
+	(void)service_stop_marked(&p);
 	return client_become();
 }
 
@@ -158,7 +164,14 @@ static enum exits run_unlock(const struct call *call)
 	(void)call;
 	if (!x)
 		x = client_paths(&p);
-	return x ? x : start_and_mount(&p);
+	if (x)
+		return x;
+	const bool was_running = service_is_running(&p);
+
+	x = start_and_mount(&p);
+	if (!x && !was_running)
+		service_mark(&p);
+	return x;
 }
 
 static enum exits run_lock(const struct call *call)

@@ -70,11 +70,27 @@ static enum exits show_one_path(const char *path)
 	return x;
 }
 
+/* A running daemon goes on with its old settings, but the next one would not start. */
+static void check_configuration(void)
+{
+	char why[CONF_WHY];
+	struct conf conf;
+	struct paths p;
+
+	if (paths_find(&p, why, sizeof(why)))
+		return;
+	if (conf_load(p.config, &conf, why, sizeof(why)))
+		output_warn("the daemon cannot start until this is corrected: %s", why);
+	else
+		conf_free(&conf);
+}
+
 static enum exits run_status(const struct call *call)
 {
 	const char *arg = command_arg(call, 0);
 	enum exits x;
 
+	check_configuration();
 	if (!arg || is_folder_name(arg))
 		return overview_show(arg);
 	char *path = client_entry(arg, &x);

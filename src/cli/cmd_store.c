@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* cmd_store.c - the commands that verify, export and move a folder's store */
 #include "cli/families.h"
+#include "cli/service.h"
 #include "cli/store_move.h"
+#include "prog/client.h"
 #include "prog/nearby.h"
 #include "prog/offline.h"
 
@@ -12,14 +14,40 @@ static enum exits run_scrub(const struct call *call)
 	return nearby_scrub(&request);
 }
 
-static enum exits run_fsck(const struct call *call)
+/* Run a command that needs the stores to itself, while a daemon that unlock started is stopped. */
+static enum exits run_offline(const struct call *call, enum exits (*run)(const struct call *call))
+{
+	struct paths p;
+	enum exits x = client_paths(&p);
+
+	if (x)
+		return x;
+	const bool stopped = service_stop_marked(&p);
+
+	x = run(call);
+	if (stopped && !service_start(&p))
+		service_mark(&p);
+	return x;
+}
+
+static enum exits check_store(const struct call *call)
 {
 	return offline_fsck(call->args[0], command_flag(call, "rebuild"));
 }
 
-static enum exits run_export(const struct call *call)
+static enum exits run_fsck(const struct call *call)
+{
+	return run_offline(call, check_store);
+}
+
+static enum exits export_store(const struct call *call)
 {
 	return offline_export(call->args[0], call->args[1]);
+}
+
+static enum exits run_export(const struct call *call)
+{
+	return run_offline(call, export_store);
 }
 
 static enum exits run_move(const struct call *call)

@@ -68,8 +68,10 @@ static void check_store(json_t *problems, const json_t *facts)
 	if (field_flag(facts, "disk_full")) {
 		p = problem_add(problems, PROBLEM_DISK_FULL,
 				"the disk that holds the folder's store is full");
-		problem_explain(p, "Writes fail and changes from other devices wait. The folder "
-				   "continues by itself when there is free space.");
+		problem_explain(
+			p, "Writes fail and changes from other devices wait. The folder "
+			   "continues by itself when there is free space. New data takes twice its "
+			   "size for about a minute, and removed files keep their space.");
 		problem_fix(p, "Free some space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
 	}
@@ -111,7 +113,8 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 	else
 		return;
 	problem_explain(p, "It no longer sends or receives changes. Only the contents that are "
-			   "already on this device can be read.");
+			   "already on this device can be read. Changes that it had not sent, and "
+			   "those made since, exist only here.");
 	problem_fix(p, "Copy out the files that you need, then run", "peerfs leave --force %s",
 		    output_quote(folder));
 }

@@ -42,6 +42,7 @@ static enum exits choose_user(const char *name, const char *dir)
 
 	if (device && device[0])
 		return EXIT_DONE;
+	account_trim_environment();
 	account_correct_home();
 	if (geteuid() == 0 && !locate_by_name(name, &folder)) {
 		const enum exits x = account_become(owner_of(dir));
@@ -68,6 +69,7 @@ enum exits fstab_mount(int count, char **words)
 					      .options = count == 4 ? words[3] : ""};
 	struct paths p;
 
+	closefrom(STDERR_FILENO + 1); /* the user's daemon must not inherit root's files */
 	if (mount_has_option(request.options, "remount"))
 		return mounting_change(words[1], request.options);
 	enum exits x = client_absolute(words[1], dir);

@@ -167,27 +167,43 @@ static bool resolve(const char *path, char ret[PATH_MAX])
 	       (size_t)snprintf(ret + used, PATH_MAX - used, "/%s", path + len) < PATH_MAX - used;
 }
 
+/* Find the folder that an absolute path is in.  *is_mounted tells whether it is mounted now. */
+static bool find_container(const char *absolute, struct located *ret, bool *is_mounted)
+{
+	struct search now = {.wanted = absolute}, before = {.wanted = absolute};
+
+	each_mounted(match_path, &now);
+	(void)locate_each(match_path, &before);
+	/* The mount point of an unmounted folder means that folder, even inside another one. */
+	*is_mounted = now.found.name[0] && (strcmp(now.found.dir, absolute) == 0 ||
+					    strcmp(before.found.dir, absolute) != 0);
+	const struct search *best = *is_mounted ? &now : &before;
+
+	*ret = best->found;
+	return best->found.name[0] && !best->is_ambiguous;
+}
+
 bool locate_by_path(const char *path, struct located *ret)
 {
 	static char absolute[PATH_MAX];
-	struct search s = {.wanted = absolute};
+	bool is_mounted;
 
-	if (!resolve(path, absolute))
-		return false;
-	each_mounted(match_path, &s);
-	if (!s.found.name[0])
-		(void)locate_each(match_path, &s);
-	*ret = s.found;
-	return s.found.name[0] && !s.is_ambiguous;
+	return resolve(path, absolute) && find_container(absolute, ret, &is_mounted);
 }
 
 bool locate_folder(const char *arg, struct located *ret)
 {
+	static char absolute[PATH_MAX];
 	struct stat st;
+	bool is_mounted;
 
 	if (locate_by_name(arg, ret))
 		return true;
-	if (!strchr(arg, '/') && lstat(arg, &st) < 0 && errno == ENOENT)
+	if (!resolve(arg, absolute) || !find_container(absolute, ret, &is_mounted))
 		return false;
-	return locate_by_path(arg, ret);
+	if (strcmp(absolute, ret->dir) == 0)
+		return true;
+	if (!strchr(arg, '/') && strcmp(arg, ".") != 0 && strcmp(arg, "..") != 0)
+		return false;
+	return !is_mounted || lstat(arg, &st) == 0 || errno != ENOENT;
 }

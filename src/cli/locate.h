@@ -32,9 +32,10 @@ bool locate_by_name(const char *name, struct located *ret);
 bool locate_by_path(const char *path, struct located *ret);
 
 /*
- * Find the folder that a FOLDER argument means.  A name takes precedence.  Otherwise the argument
- * must be an existing path or a mount point, so that a mistyped name is never taken for a path in
- * the current directory.
+ * Find the folder that a FOLDER argument means.  A name takes precedence.  Commands such as leave
+ * act on the whole folder, so a mistake must not select one: any other word without a slash must be
+ * ".",
+ * ".." or a mount point, and a path in a mounted folder must exist.
  */
 bool locate_folder(const char *arg, struct located *ret);
 

@@ -30,6 +30,7 @@ struct mount_state mount_state_load(const struct paths *p, const char *name)
 		for (size_t i = 0; i < ARRAY_LEN(origins); i++)
 			if (strcmp(origin, origins[i]) == 0)
 				state.origin = (enum mount_origin)i;
+		state.is_recorded = true;
 		(void)snprintf(state.options, sizeof(state.options), "%s", options);
 		(void)snprintf(state.disk, sizeof(state.disk), "%s", disk);
 	}
@@ -49,8 +50,8 @@ bool mount_state_save(const struct paths *p, const char *name, const struct moun
 {
 	const struct mount_state old = mount_state_load(p, name);
 
-	if (old.origin == state->origin && strcmp(old.options, state->options) == 0 &&
-	    strcmp(old.disk, state->disk) == 0)
+	if (old.is_recorded && old.origin == state->origin &&
+	    strcmp(old.options, state->options) == 0 && strcmp(old.disk, state->disk) == 0)
 		return true;
 	auto_fd dir = open_directory(p);
 	json_t *record = json_pack("{s:s, s:s, s:s}", "state", origins[state->origin], "options",

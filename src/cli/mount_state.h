@@ -26,6 +26,7 @@ struct mount_state {
 	enum mount_origin origin;
 	char options[512]; /* from mount(8), or "" */
 	char disk[PATHS_MAX]; /* where the file system of the mount point is mounted, or "" */
+	bool is_recorded; /* false if only version 0.1 has mounted the folder */
 };
 
 struct mount_state mount_state_load(const struct paths *p, const char *name);

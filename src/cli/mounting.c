@@ -153,7 +153,8 @@ static enum exits mount_folder(struct job *job, const json_t *folder, const stru
 	const bool same_options = !r->options || strcmp(r->options, old.options) == 0;
 	char text[POINT_TEXT];
 
-	if (mounted && same_place && same_options) {
+	if (mounted && same_place && same_options &&
+	    (old.origin == MOUNT_RESTORED || r->adopt || r->options)) {
 		job->state = old;
 		job->state.origin = MOUNT_REQUESTED;
 		(void)mount_state_save(job->paths, job->name, &job->state);
@@ -172,7 +173,8 @@ static enum exits mount_folder(struct job *job, const json_t *folder, const stru
 		return client_fail(EXIT_FAILED,
 				   "cannot mount \"%s\": it is already mounted on %s%s. First run: "
 				   "peerfs umount %s",
-				   job->name, now, same_place ? " with other options" : "",
+				   job->name, now,
+				   same_place && r->options ? " with other options" : "",
 				   job->name);
 	/* mount(8) expects a file system that is mounted twice to appear in both places. */
 	if (mount_again(now, job->dir, r->options, text, sizeof(text)))
@@ -193,6 +195,11 @@ static enum exits mount_requested(struct job *job, const struct mount_request *r
 			EXIT_REFUSED,
 			"cannot mount \"%s\": this device is a helper, which cannot read the files",
 			r->name);
+	else if (r->adopt && strcmp(field_text(folder, "role"), role_text(ROLE_READER)) == 0)
+		x = client_fail(EXIT_REFUSED,
+				"cannot add files to \"%s\": this device is a reader. On an "
+				"admin's device, run: peerfs role DEVICE writer",
+				r->name);
 	if (!x)
 		x = choose_dir(job, folder, r);
 	if (!x)
@@ -322,8 +329,10 @@ static void restore_open_folders(const struct paths *p, struct ctl *ctl, json_t 
 		drop_reserved(folders);
 	for (json_t *folder; (folder = take_next(p, folders)); json_decref(folder)) {
 		const char *name = field_text(folder, "name");
-		struct job job = {p, ctl, name, .clear_dir = true, mount_state_load(p, name)};
+		struct job job = {p, ctl, name, .state = mount_state_load(p, name)};
 
+		/* Without a record, the user may have unmounted it and reused the directory. */
+		job.clear_dir = job.state.is_recorded || s->unmounted_too;
 		if (!is_selected(s, name) || is_helper(folder) ||
 		    !field_text(folder, "last_mount")[0] ||
 		    (job.state.origin == MOUNT_UNWANTED && !s->unmounted_too))

@@ -194,12 +194,42 @@ static bool needs_quotes(const char *word)
 	return !word[0];
 }
 
+/* Write the first character of *rest.  Within $'...', what cannot be shown is written as bytes. */
+static void quote_next(FILE *to, struct bytes *rest, bool with_escapes)
+{
+	const uint8_t *start = rest->at;
+	char safe[ESCAPE_CHAR_MAX];
+
+	(void)escape_next(rest, safe);
+	if (safe[0] == '\'') {
+		(void)fputs(with_escapes ? "\\'" : "'\\''", to);
+	} else if (safe[0] == '\\' && with_escapes) {
+		for (const uint8_t *at = start; at < rest->at; at++)
+			(void)fprintf(to, "\\x%02x", *at);
+	} else {
+		(void)fputs(safe, to);
+	}
+}
+
+static bool needs_escapes(struct bytes word)
+{
+	while (word.len) {
+		char safe[ESCAPE_CHAR_MAX];
+
+		if (escape_next(&word, safe) > 1 && safe[0] == '\\')
+			return true;
+	}
+	return false;
+}
+
 const char *output_quote(const char *word)
 {
 	static char *results[4];
 	static size_t next;
 	char **result = &results[next++ % ARRAY_LEN(results)];
-	const char *quote = needs_quotes(word) ? "'" : "";
+	struct bytes rest = bytes_text(word);
+	const bool with_escapes = needs_escapes(rest);
+	const char *quote = with_escapes || needs_quotes(word) ? "'" : "";
 	size_t len;
 
 	free(*result);
@@ -208,9 +238,9 @@ const char *output_quote(const char *word)
 
 	if (!text)
 		return "...";
-	(void)fputs(quote, text);
-	for (const char *at = word; *at; at++)
-		(void)(*at == '\'' ? fputs("'\\''", text) : fputc(*at, text));
+	(void)fprintf(text, "%s%s", with_escapes ? "$" : "", quote);
+	while (rest.len)
+		quote_next(text, &rest, with_escapes);
 	(void)fputs(quote, text);
 	return fclose(text) == 0 ? *result : "...";
 }

@@ -65,7 +65,7 @@ static void print_conflict(const json_t *conflict, const json_t *mounts)
 	output_say("%s%s%s: %s", mount[0] ? "" : folder, mount[0] ? "" : ", not mounted: ",
 		   quote_path(mount, field_text(conflict, "path")), conflict_text(conflict));
 	if (field_text(conflict, "device")[0])
-		print_side("this", mount, conflict);
+		print_side("one", mount, conflict);
 	print_side("other", mount, json_object_get(conflict, "with"));
 	print_side("base", mount, json_object_get(conflict, "base"));
 }

@@ -17,6 +17,7 @@
 #include "cli/service.h"
 #include "cli/store_copy.h"
 #include "prog/client.h"
+#include "prog/unopened.h"
 #include "sys/fdio.h"
 #include "sys/files.h"
 #include "sys/storefs.h"
@@ -202,6 +203,7 @@ static enum exits transfer(struct move *m)
 	x = switch_to_copy(m, from);
 	if (x)
 		return x;
+	unopened_remember(&m->paths, m->folder, m->to);
 	files_remove(m->from);
 	(void)unlink(m->configured); /* succeeds only if it was a symbolic link to the store */
 	if (files_are_in(m->from))

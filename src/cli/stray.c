@@ -12,6 +12,7 @@
 #include "cli/adoption.h"
 #include "cli/locate.h"
 #include "cli/output.h"
+#include "front/mountinfo.h"
 #include "prog/client.h"
 #include "sys/fdio.h"
 #include <dirent.h>
@@ -134,6 +135,15 @@ static enum exits move_aside(struct adopt_record *r, const char *suffix)
 	return EXIT_DONE;
 }
 
+static bool is_inside_folder(const char *dir)
+{
+	char outer[PATHS_MAX];
+	struct mountinfo mount;
+
+	mountinfo_containing(dir, outer, sizeof(outer));
+	return mountinfo_find(outer, &mount) && mount.ours;
+}
+
 enum exits stray_move_aside(const char *folder, const char *dir)
 {
 	struct adopt_record r = {0};
@@ -159,6 +169,12 @@ enum exits stray_move_aside(const char *folder, const char *dir)
 		r.move = locate_by_name(folder, &last) && strcmp(last.dir, r.dir) == 0;
 		r.state = r.move ? ADOPT_STRAY : ADOPT_PLANNED;
 	}
+	if (r.state == ADOPT_STRAY && is_inside_folder(r.dir))
+		return client_fail(
+			EXIT_FAILED,
+			"cannot mount \"%s\": %s has files that belong to the folder around it. "
+			"Move them away, or run: peerfs mount %s OTHER-DIRECTORY",
+			folder, r.dir, folder);
 	x = move_aside(&r, r.state == ADOPT_STRAY ? ADOPT_STRAY_SUFFIX : ADOPT_SUFFIX);
 	if (x)
 		return x;
@@ -176,7 +192,8 @@ enum exits stray_adopt(const char *folder, const char *dir)
 	enum exits result = EXIT_DONE;
 
 	while (adopt_record_next(folder, r.number, &r)) {
-		if (r.state == ADOPT_DONE || !adopt_record_has_source(&r))
+		/* A finished copy is repeated, to add what has been saved among the originals. */
+		if ((r.state == ADOPT_DONE && r.move) || !adopt_record_has_source(&r))
 			continue;
 		const enum exits x = adoption_run(&r, dir, NULL);
 

@@ -71,15 +71,6 @@ static enum exits unmount_folder(const struct paths *p, const struct located *fo
 	return mount_state_save(p, folder->name, &state) ? EXIT_DONE : EXIT_PARTLY;
 }
 
-/* Return true if the argument is a path inside the mounted folder that does not exist. */
-static bool is_mistyped(const char *what, const char *path, const struct located *folder)
-{
-	struct stat st;
-
-	return strcmp(what, folder->name) != 0 && has_our_mount(folder->dir) &&
-	       lstat(path, &st) < 0 && errno == ENOENT;
-}
-
 enum exits unmounting_by_user(const struct paths *p, const char *what, bool lazy)
 {
 	struct located folder;
@@ -94,7 +85,7 @@ enum exits unmounting_by_user(const struct paths *p, const char *what, bool lazy
 	if (x)
 		return x;
 	if (!has_our_mount(dir)) {
-		if (locate_folder(what, &folder) && !is_mistyped(what, dir, &folder))
+		if (locate_folder(what, &folder))
 			return unmount_folder(p, &folder, lazy);
 		return client_fail(EXIT_NO_SUCH,
 				   "cannot unmount %s: it is not a folder of this device, or a "

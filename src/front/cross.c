@@ -51,7 +51,7 @@ void cross_any_name(char ret[CROSS_NAME_TEXT])
 
 	rand_seed(some);
 	memcpy(&number, some, sizeof(number));
-	(void)snprintf(ret, CROSS_NAME_TEXT, ".unnamed-%016" PRIx64, number);
+	(void)snprintf(ret, CROSS_NAME_TEXT, NAME_UNNAMED_PREFIX "%016" PRIx64, number);
 }
 
 static _Atomic uint32_t *pages_of(struct mount *m, struct inode_id inode)

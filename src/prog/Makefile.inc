@@ -19,6 +19,7 @@ libcli_a_SOURCES = \
 	src/prog/sheet_words.c src/prog/sheet_words.h \
 	src/prog/undo.c src/prog/undo.h \
 	src/prog/unlock.c src/prog/unlock.h \
+	src/prog/unopened.c src/prog/unopened.h \
 	src/prog/when.c src/prog/when.h
 if QRENCODE
 libcli_a_SOURCES += src/prog/qr.c

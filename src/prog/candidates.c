@@ -46,6 +46,8 @@ void candidates_add(struct candidates *c, struct folder *f, const struct node_me
 
 	if (!fixed && !was_named(f, &m->device, c->argument))
 		return;
+	if (m->self && strcmp(m->name, c->argument) != 0 && !fits_id(&m->device, c->argument))
+		return; /* the user knows what this device is called now */
 	c->known = true;
 	if (!applies && m->role == ROLE_NONE && m->left == ROLE_NONE)
 		return; /* an admin has removed it, so its name is free */

@@ -287,7 +287,7 @@ static bool say_so(struct daemon *d, struct departing *p)
 	struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, d->device.pub, ROLE_NONE}};
 
 	look(p);
-	if (p->role == ROLE_NONE || !others(p, is_any))
+	if (p->role == ROLE_NONE || !others(p, is_any) || loop_own_removal(d->loop, p->f))
 		return true;
 	return !is_alone(p) && !host_step(p->f->host, &ev) && await(p, is_alone);
 }
@@ -308,6 +308,13 @@ enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, str
 		host_set_leaving(p->f->host, !a->check);
 		look(p);
 		x = a->force ? EXIT_DONE : check_ignored(d, p->f, s);
+		if (!a->force && !x && loop_own_removal(d->loop, p->f) == REMOVAL_REVOKED &&
+		    check(p, s))
+			x = folders_failed(s, EXIT_LAST_COPY,
+					   "cannot leave \"%s\": this device was revoked, so it "
+					   "cannot pass on its files and changes. Copy out those "
+					   "that you need, then run: peerfs leave %s --force",
+					   a->folder, a->folder);
 		x = a->force || x ? x : check(p, s);
 	}
 	if (p->f && !x && !a->check) {

@@ -428,7 +428,9 @@ static enum err list_ended(struct folder *f, const struct past_dir *dir, json_t 
 
 		memcpy(name, x.name, x.name_len);
 		e = past_ended(node_view(n), dir, after, &x);
-		if (!e)
+		/* A file made with O_TMPFILE has had a name that no user ever saw. */
+		if (!e && !bytes_prefix((struct bytes){x.name, x.name_len},
+					bytes_text(NAME_UNNAMED_PREFIX)))
 			(void)json_array_append_new(list, ended_json(n, &x));
 		host_yield(f->host);
 	}

@@ -498,6 +498,11 @@ static enum exits wait_in(struct spot_of *p, const struct resident_wait *w, stru
 	}
 }
 
+static bool needs_members(const struct resident_wait *w)
+{
+	return strcmp(w->what, "evicted") != 0 && strcmp(w->what, "fetched") != 0;
+}
+
 enum exits resident_wait(struct daemon *d, const struct resident_wait *w, json_t **ret,
 			 struct folders_say *say)
 {
@@ -511,6 +516,12 @@ enum exits resident_wait(struct daemon *d, const struct resident_wait *w, json_t
 		x = w->path ? spot_at(d, w->path, &p, say) : spot_in(d, f, "", &p, say);
 		if (p) {
 			x = wait_in(p, w, say);
+			if (x == EXIT_TIME && needs_members(w) &&
+			    loop_own_removal(d->loop, p->f) == REMOVAL_REVOKED)
+				x = folders_failed(say, EXIT_FALSE,
+						   "cannot wait: this device was revoked from "
+						   "\"%s\". Run: peerfs status %s",
+						   p->f->name, p->f->name);
 			awaited = p->keeping.wants;
 		}
 		spot_free(d, p);

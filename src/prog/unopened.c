@@ -45,7 +45,9 @@ static void save_record(const struct paths *p, const char *name, const char *sto
 
 	record_path(p, "", path);
 	auto_fd dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const enum err e = text ? fdio_replace(dir, name, bytes_text(text), 0600) : ERR_OK;
+	/* Without the directory, start_records() will write the record. */
+	const enum err e =
+		text && dir >= 0 ? fdio_replace(dir, name, bytes_text(text), 0600) : ERR_OK;
 
 	if (e)
 		report(REPORT_WARN, "cannot write %s%s: %s", path, name, err_text(e));

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """accounts - ordinary users of one machine: cron and logins, fstab, and a second user"""
 
+import glob
 import os
 import re
 import shutil
@@ -10,7 +11,8 @@ import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import machine  # noqa: E402
-from devices import PATIENCE, PEERFS, eventually, mount_options, mounted, run, write  # noqa: E402
+from devices import (PATIENCE, PEERFS, eventually, mount_options, mounted, read, run,  # noqa: E402
+                     write)
 from machine import User, sh  # noqa: E402
 
 
@@ -72,7 +74,9 @@ def mount_all_as_root(make):
             assert mounted(user.dir) and user.shell("cat docs/f") == "text"
             assert os.stat(f"/proc/{user.pid()}").st_uid == user.uid
     user.kill()
-    sh("mount", user.dir)
+    sh("sh", "-c", f"ROOTS_SECRET=1 mount {user.dir} 7</etc/fstab")
+    assert b"ROOTS_SECRET" not in read(f"/proc/{user.pid()}/environ")
+    assert "/etc/fstab" not in map(os.path.realpath, glob.glob(f"/proc/{user.pid()}/fd/*"))
     assert mounted(user.dir) and user.shell("cat docs/f") == "text"
     assert user.shell("find . -name docs -prune -o -user root -print") == ""
     write("/etc/fstab", b"peerfs:docs /mnt fuse.peerfs defaults 0 0\n")

@@ -323,7 +323,51 @@ def stray_files_without_a_sibling(make):
         round_trip("other disk")
 
 
+def unusable_ignore_file(make):
+    """Nothing that the rules may name is shared until they work."""
+    a = make("alpha")
+    os.makedirs(a.path("keys"))
+    write(a.path(".gitignore"), b"*.key\n")
+    write(a.path("secret.key"), b"secret")
+    os.symlink(".gitignore", a.path(".peerfsignore"))
+    a.run("create", "docs", a.dir, "--adopt", code=3)
+    assert os.listdir(a.dir) == [".peerfsignore"] and "would be shared" in a.error, a.error
+    a.run("mount", "docs", "--adopt", code=3)
+    assert os.listdir(a.dir) == [".peerfsignore"]
+    os.unlink(a.path(".peerfsignore"))
+    write(a.path(".peerfsignore"), b"*.key\n")
+    a.run("mount", "docs", "--adopt")
+    assert os.getxattr(a.path("secret.key"), "user.peerfs.state") == b"ignored"
+
+
+def undone_and_repeated(make):
+    """Without --move the originals stay, and the history shows no removals."""
+    a = make("alpha")
+    os.mkdir(a.dir)
+    write(a.path("f"), b"text")
+    adopt(a)
+    assert a.json("versions", a.dir)["ended"] == []
+    write(a.dir + ".before-peerfs/late", b"saved from an old working directory")
+    a.run("mount", "docs", "--adopt")
+    assert sorted(os.listdir(a.dir)) == ["f", "late"]
+    a.run("umount", "docs")
+    os.rename(a.dir + ".before-peerfs", a.dir)
+    adopt(a)
+    assert read(a.dir + ".before-peerfs/f") == read(a.path("f")) == b"text"
+
+
+def a_reader_cannot_adopt(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    b.join(a.invite("--role", "reader"))
+    b.run("umount", "docs")
+    write(b.path("mine"), b"text")
+    b.run("mount", "docs", "--adopt", code=9)
+    assert read(b.path("mine")) == b"text"
+
+
 if __name__ == "__main__":
     run(everything_is_kept, join_and_move, on_a_terminal, refusals, mount_points, deep_trees,
         originals_that_stay, open_for_writing, changes_during_a_move, nearly_full_disk,
-        ordinary_user, stray_files, stray_files_without_a_sibling)
+        ordinary_user, stray_files, stray_files_without_a_sibling, unusable_ignore_file,
+        undone_and_repeated, a_reader_cannot_adopt)

@@ -156,7 +156,24 @@ def nested(make):
     assert not a.error and os.listdir(a.dir) == []
     a.run("daemon", "start")
     assert mounted(a.path("inner")) and read(a.path("inner/f")) == b"text"
+    a.run("umount", "inner")
+    write(a.path("inner/shared"), b"a file of the outer folder")
+    a.run("mount", "inner", code=1)
+    assert os.listdir(a.dir) == ["inner"] and os.listdir(a.path("inner")) == ["shared"]
     a.run("daemon", "stop")
+
+
+def unmounted_before_upgrade(make):
+    """Version 0.1 kept no record of unmounting, so a directory that has files is left alone."""
+    a = make("alpha")
+    a.create()
+    a.run("daemon", "stop")
+    shutil.rmtree(a.home + "/data/mounts")
+    write(a.path("private"), b"text")
+    a.run("daemon", "start")
+    assert read(a.path("private")) == b"text" and "peerfs mount docs" in a.error, a.error
+    a.run("mount", "docs")
+    assert mounted(a.dir)
 
 
 def stray_files(make):
@@ -186,6 +203,10 @@ def passphrase(make):
     assert not mounted(a.dir)
     a.run("unlock", typed="secret\n")
     assert mounted(a.dir)
+    write(a.path("f"), b"text")
+    a.run("fsck", "docs")  # scripts for version 0.1 expect no daemon after unlock
+    a.run("export", "docs", a.home + "/out")
+    assert read(a.home + "/out/f") == read(a.path("f")) == b"text"
     a.run("lock")
 
 
@@ -345,4 +366,5 @@ if __name__ == "__main__":
     run(start_and_stop, released_scripts, changed_mount_point, shared_mount_point, busy_at_stop,
         detached_but_in_use, dead_mounts, one_folder_fails, nested, stray_files, passphrase,
         late_disk, late_disk_after_upgrade, lost_disk_is_given_up, deleted_store_is_replaced,
-        late_mount_point, store_in_default_place, stale_socket, subvolume)
+        late_mount_point, store_in_default_place, stale_socket, subvolume,
+        unmounted_before_upgrade)

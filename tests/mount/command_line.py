@@ -190,7 +190,7 @@ def folder_by_name_or_path(make):
     write(a.path("sub", "f"), b"12345")
     link = os.path.join(a.home, "link")
     os.symlink(a.path("sub"), link)
-    for spelling in ("docs", a.dir, a.dir + "/", a.path("sub", "f"), a.path("gone", "x"), link):
+    for spelling in ("docs", a.dir, a.dir + "/", a.path("sub", "f"), link):
         assert [f["name"] for f in a.json("limit", spelling)["folders"]] == ["docs"], spelling
     assert a.json("limit", a.dir + "-other")["folders"][0]["name"] == "other"
     assert a.json("du", "docs")["size"] == 5
@@ -201,6 +201,9 @@ def folder_by_name_or_path(make):
         assert a.json("limit", "other")["folders"][0]["name"] == "other"  # a FOLDER: the name wins
         assert a.json("du", "other")["folder"] == "docs"  # a PATH: the entry wins
         a.run("leave", "dcos", "--force", code=10)  # a typo does not mean this directory's folder
+        a.run("leave", "f", "--force", code=10)  # nor does an entry that looks like a name
+        a.run("leave", "./gone", "--force", code=10)
+        assert a.json("limit", "./f")["folders"][0]["name"] == "docs"
         a.run("restore", "docs", code=10)  # may be a deleted file, so it is not the whole folder
     finally:
         os.chdir("/")
@@ -221,6 +224,12 @@ def reused_mount_point(make):
     a.run("leave", a.dir, "--force", code=10)
     a.run("mount", "docs")
     assert a.json("leave", a.dir, "--force")["name"] == "docs"
+    a.run("mount", "old")
+    a.run("create", "inner", a.path("inner"))
+    a.run("umount", a.path("inner"))
+    a.run("umount", a.path("inner"), code=10)
+    assert a.json("leave", a.path("inner"), "--force")["name"] == "inner"
+    assert os.path.ismount(a.dir)
 
 
 def confirmations(make):

@@ -129,6 +129,17 @@ def killed_while_copying(make):
         assert a.status()["store"] == other and tree(a.dir) == before
 
 
+def new_disk_is_late(make):
+    """The folder is reported as waiting even if no daemon has seen the store in its new place."""
+    a = make("alpha")
+    a.create()
+    a.stop()
+    with disk(a, 64) as other:
+        a.run("store", "move", "docs", other + "/docs")
+    a.run("daemon", "start")
+    assert [f["why"] for f in a.json("status")["unopened"]] == ["store_missing"]
+
+
 def away_from_a_full_disk(make):
     """The configuration is on the full disk too, and can still be switched."""
     a = make("alpha")
@@ -149,4 +160,4 @@ def away_from_a_full_disk(make):
 
 Image.need("ext4")
 run(to_another_disk_and_back, holes_stay_holes, refusals_change_nothing, killed_while_copying,
-    away_from_a_full_disk)
+    new_disk_is_late, away_from_a_full_disk)

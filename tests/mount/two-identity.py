@@ -67,6 +67,18 @@ def renamed_too_often(make):
     assert "renamed too often" in a.error and "peerfs rename name-99" in a.error, a.error
 
 
+def equal_host_names(make):
+    """Renaming this device frees the name for the other one."""
+    a, b = make("alpha"), make("beta")
+    b.run("init", "--name", "alpha")
+    a.create()
+    b.join(a.invite())
+    a.run("role", "alpha", "reader", code=2)
+    a.run("rename", "desktop")
+    a.run("role", "alpha", "reader")
+    assert a.status()["role"] == "admin"
+
+
 def taken_name(make):
     """A name or ID that another member has taken is refused, and the offered ID works."""
     a, b, c = trio(make)
@@ -180,4 +192,5 @@ def last_seen(make):
 
 
 if __name__ == "__main__":
-    run(renamed, renamed_too_often, taken_name, rejoined, removed, cloned, last_seen)
+    run(renamed, renamed_too_often, equal_host_names, taken_name,
+        rejoined, removed, cloned, last_seen)

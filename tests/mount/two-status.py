@@ -307,6 +307,29 @@ def removed_devices_are_told(make):
     assert c.status()["verdict"] == "retired" and "beta" not in a.run("status")
 
 
+def revoked_while_offline(make):
+    """Its last changes cannot be passed on, and the commands say so."""
+    a, b = pair(make)
+    b.run("pause")
+    write(b.path("late"), b"only here")
+    a.run("revoke", "beta")
+    b.run("resume")
+    expect(b, "this device was revoked", "exist only here")
+    b.run("wait", "docs", "--timeout", "60", code=4)
+    b.run("leave", "docs", code=13)
+    assert "was revoked" in b.error and "peerfs leave docs --force" in b.error, b.error
+    assert "retire" not in b.run("leave", "docs", "--force")
+
+
+def an_invalid_configuration(make):
+    a = make("alpha")
+    a.create()
+    with open(a.home + "/peerfs.conf", "a", encoding="utf-8") as f:
+        f.write("nonsense\n")
+    a.run("status")
+    assert "cannot start until this is corrected" in a.error and "peerfs.conf:" in a.error
+
+
 def one_key_on_two_machines(make):
     a, b = pair(make)
     b.unmount()
@@ -402,4 +425,5 @@ run(a_folder_alone, where_the_copies_are, an_author_may_lack_the_contents,
     a_directory_has_a_residency, paused_and_limited, a_failed_write_stops_the_folder, a_full_disk,
     the_store_of_ignored_files_stops, a_change_waits_for_the_rest_of_its_file,
     a_helper_has_no_mount, a_broken_index, removed_devices_are_told, one_key_on_two_machines,
+    revoked_while_offline, an_invalid_configuration,
     a_missing_store, stray_files, an_interrupted_adoption, an_unusable_ignore_file, on_a_terminal)

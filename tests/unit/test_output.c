@@ -48,6 +48,8 @@ static void test_shell_words(void **state)
 	(void)state;
 	assert_string_equal(output_quote("/home/a-b/c.txt"), "/home/a-b/c.txt");
 	assert_string_equal(output_quote(""), "''");
+	assert_string_equal(output_quote("a\\b"), "'a\\b'");
+	assert_string_equal(output_quote("a\n'\\\xff"), "$'a\\x0a\\'\\x5c\\xff'");
 	assert_string_equal(output_quote("it's $(x)"), "'it'\\''s $(x)'");
 }
 
