@@ -22,7 +22,7 @@ static enum exits walk_store(const char *store, entry_visitor *visit, void *arg)
 	enum exits x = EXIT_DONE;
 	FTSENT *e;
 
-	while (walk && !x && (errno = 0, e = fts_read(walk))) {
+	while (walk && !x && (e = fts_read(walk))) {
 		if (e->fts_level == 1 && !files_is_entry(e->fts_name))
 			(void)fts_set(walk, e, FTS_SKIP);
 		else if (e->fts_info != FTS_D && e->fts_info != FTS_DP && e->fts_info != FTS_F)
@@ -32,7 +32,7 @@ static enum exits walk_store(const char *store, entry_visitor *visit, void *arg)
 		else if (e->fts_level > 0 && e->fts_info != FTS_DP)
 			x = visit(arg, e, e->fts_path + strlen(store) + 1);
 	}
-	if (!x && (!walk || errno))
+	if (!x && (!walk || errno)) /* at the end, fts_read() clears errno */
 		x = client_fail(EXIT_FAILED, "cannot read %s: %s", store, strerror(errno));
 	if (walk)
 		(void)fts_close(walk);
