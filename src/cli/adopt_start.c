@@ -176,7 +176,7 @@ enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *fo
 		return EXIT_DONE;
 	json_t *existing = client_peek(c, "folder", json_pack("{s:s}", "name", folder));
 
-	if (existing) { /* likewise; a record would direct the files into the wrong folder */
+	if (existing) { /* the daemon will refuse; a record would send the files into this one */
 		json_decref(existing);
 		return EXIT_DONE;
 	}

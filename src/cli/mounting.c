@@ -34,7 +34,7 @@ enum exits mounting_change(const char *dir, const char *options)
 	return EXIT_DONE;
 }
 
-/* Wait until the daemon has let go of a mount that is no longer in the mount table.  The kernel
+/* Wait until the daemon has released a mount that is no longer in the mount table.  The kernel
  * tells the daemon only after umount(2) has returned, and never while a file is open. */
 static enum exits wait_released(const struct job *job, const char *old_dir)
 {
