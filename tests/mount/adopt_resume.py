@@ -104,7 +104,7 @@ def users_changes_stay(make):
         command = Stepped(a, "create", "docs", a.dir, "--adopt")
         command.until(lambda: os.path.exists(aside(a) + "/h link") and a.status()["mount"])
         interrupt(a, command.until(lambda: "f just now" in os.listdir(a.dir)), how)
-        a.start()
+        a.run("daemon", "start")
         eventually(lambda: not a.status()["files_unsealed"], what="sealing")
         for name in "a/gone/file", "b deleted", "f just now":
             os.unlink(a.path(name))

@@ -108,6 +108,12 @@ def mounted(path):
     return len(mount_options(path)) == 1
 
 
+def remount_directly(path, options):
+    """Remount by mount(2), without our helper.  FUSE refuses what newer mount(8) sends instead."""
+    subprocess.check_call(["mount", "-i", "-o", "remount," + options, path],
+                          env=dict(os.environ, LIBMOUNT_FORCE_MOUNT2="always"))
+
+
 def tree(top):
     """What a tree shows: path -> type, mode, and content, target or nothing."""
     shown = {}

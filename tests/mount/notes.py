@@ -10,7 +10,7 @@ import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from conform import fails  # noqa: E402
-from devices import eventually, pair, read, run, same, write  # noqa: E402
+from devices import eventually, pair, read, remount_directly, run, same, write  # noqa: E402
 from differ import allocate  # noqa: E402
 
 KEEP_SIZE, PUNCH_HOLE, ZERO_RANGE = 1, 2, 16
@@ -90,7 +90,7 @@ def options(make):
     f = a.path("f")
 
     def remount(words):
-        subprocess.check_call(["mount", "-i", "-o", "remount," + words, a.dir])
+        remount_directly(a.dir, words)
 
     write(f, b"x")
     for words in "noatime", "ro,strictatime":

@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, run, write  # noqa: E402
+from devices import PATIENCE, eventually, pair, read, remount_directly, run, write  # noqa: E402
 
 hang = importlib.import_module("two-hang")
 
@@ -148,7 +148,7 @@ def desktop_remote(make):
     os.mkdir(second)
     a.run("peerfs:docs", second)  # which looks for the first among the mounts
     subprocess.check_call(["umount", second])
-    subprocess.check_call(["mount", "-i", "-o", "remount,noatime", a.dir])
+    remount_directly(a.dir, "noatime")
     os.utime(a.path("f"), (1, 2))
     assert read(a.path("f")) == b"x"
     assert subprocess.check_output(["stat", "--cached=never", "-c%X", a.path("f")]) == b"1\n"
