@@ -44,7 +44,8 @@ def listed(device):
 def agree(a, b):
     """The list, which is the same on both, whoever looks."""
     same(a, b)
-    assert listed(a) == listed(b), (listed(a), listed(b))
+    # The trees are equal before a change that loses, such as a removal, has arrived.
+    eventually(lambda: listed(a) == listed(b), what="equal lists of conflicts")
     return listed(a)
 
 
