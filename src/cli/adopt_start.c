@@ -7,7 +7,7 @@
 #include "cli/locate.h"
 #include "cli/mounting.h"
 #include "cli/output.h"
-#include "front/mount.h"
+#include "front/attach.h"
 #include "prog/point.h"
 #include "sys/fdio.h"
 #include <fcntl.h>
@@ -128,7 +128,7 @@ static enum exits check_mount(const char *dir)
 	if (!client_is_utf8(dir))
 		return client_fail(EXIT_USAGE, "cannot adopt %s: the path is not UTF-8. Rename it.",
 				   dir);
-	if (mount_check_system(&(struct mount_options){0}, text, sizeof(text)))
+	if (mount_check_system(&(struct attach_options){0}, text, sizeof(text)))
 		return client_fail(EXIT_FAILED, "%s", text);
 	const enum err e = mount_check_dir(dir, text, sizeof(text));
 

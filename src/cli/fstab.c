@@ -10,7 +10,7 @@
 #include "cli/account.h"
 #include "cli/locate.h"
 #include "cli/service.h"
-#include "front/mount.h"
+#include "front/attach.h"
 #include "front/mountinfo.h"
 #include "prog/client.h"
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* idle_mount.c - take down a mount that only mount(8) keeps busy */
 #include "cli/idle_mount.h"
-#include "front/mount.h"
+#include "front/attach.h"
 #include "prog/point.h"
 #include <glob.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
 #include "cli/leaving.h"
 #include "cli/field.h"
 #include "cli/output.h"
-#include "front/mount.h"
+#include "front/attach.h"
 #include "prog/client.h"
 #include "sys/conf.h"
 

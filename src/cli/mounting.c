@@ -6,7 +6,8 @@
 #include "cli/late_disk.h"
 #include "cli/output.h"
 #include "cli/stray.h"
-#include "front/mount.h"
+#include "codec/member.h"
+#include "front/attach.h"
 #include "prog/point.h"
 #include "sys/clock.h"
 #include <poll.h>
@@ -60,7 +61,7 @@ static enum exits wait_released(const struct job *job, const char *old_dir)
 /* Move the files out of the bare mount point, which a dead mount may be covering. */
 static enum exits clear_mount_point(const struct job *job)
 {
-	const struct mount_options options = {0};
+	const struct attach_options options = {0};
 	char text[POINT_TEXT];
 
 	if (mount_check_system(&options, text, sizeof(text)))

@@ -5,7 +5,7 @@
 #include "cli/locate.h"
 #include "cli/output.h"
 #include "cli/writeback.h"
-#include "front/mount.h"
+#include "front/attach.h"
 #include "front/mountinfo.h"
 #include "prog/point.h"
 #include <sys/stat.h>

@@ -8,7 +8,7 @@ libfront_a_SOURCES = \
 	src/front/acl.c src/front/acl.h \
 	src/front/answer.c src/front/answer.h \
 	src/front/atime.c src/front/atime.h \
-	src/front/attach.c \
+	src/front/attach.c src/front/attach.h \
 	src/front/attrs.c src/front/attrs.h \
 	src/front/callers.c src/front/callers.h \
 	src/front/crew.c src/front/crew.h \

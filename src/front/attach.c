@@ -6,7 +6,7 @@
  * the user's program opens the mount, with the user's rights, and passes the descriptor on.  Every
  * refusal says what was found and what to do about it.
  */
-#include "front/mount.h"
+#include "front/attach.h"
 #include "front/mountinfo.h"
 #include "front/refusal.h"
 #define FUSE_USE_VERSION 314
@@ -139,7 +139,7 @@ static bool conf_allows_others(void)
 }
 
 /* What must be so before anybody can mount. */
-static enum err check_system(const struct mount_options *o, const struct text *t)
+static enum err check_system(const struct attach_options *o, const struct text *t)
 {
 	if (access("/dev/fuse", F_OK) < 0)
 		return say(t, ERR_NOENT,
@@ -198,7 +198,7 @@ static void add_flags(const char *flags, char *options, size_t size)
 	}
 }
 
-static enum err open_mount(const char *dir, const char *folder, const struct mount_options *o,
+static enum err open_mount(const char *dir, const char *folder, const struct attach_options *o,
 			   int *fd, const struct text *t)
 {
 	char name[128], options[512], program[] = "peerfs", flag[] = "-o";
@@ -233,7 +233,7 @@ static enum err open_mount(const char *dir, const char *folder, const struct mou
 	return ERR_OK;
 }
 
-enum err mount_check_system(const struct mount_options *o, char *text, size_t text_len)
+enum err mount_check_system(const struct attach_options *o, char *text, size_t text_len)
 {
 	return check_system(o, &(const struct text){text, text_len});
 }
@@ -243,7 +243,7 @@ enum err mount_check_dir(const char *dir, char *text, size_t text_len)
 	return check_dir(dir, &(const struct text){text, text_len});
 }
 
-enum err mount_attach(const char *dir, const char *folder, const struct mount_options *o, int *fd,
+enum err mount_attach(const char *dir, const char *folder, const struct attach_options *o, int *fd,
 		      char *text, size_t text_len)
 {
 	const struct text t = {text, text_len};

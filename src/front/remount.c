@@ -5,7 +5,7 @@
  * These are the kernel's own; the daemon only looks at them (atime.c).  Set-id bits and devices
  * never come to count (attach.c).
  */
-#include "front/mount.h"
+#include "front/attach.h"
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>

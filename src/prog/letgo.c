@@ -7,9 +7,10 @@
  * Its first thread is a zombie once it was killed, whatever the others wait for.
  */
 #include "prog/letgo.h"
-#include "front/mount.h"
+#include "front/attach.h"
 #include "sys/clock.h"
 #include "sys/fdio.h"
+#include "sys/report.h"
 #include <ctype.h>
 #include <fcntl.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "prog/point.h"
 #include "cli/locate.h"
 #include "cli/output.h"
-#include "front/mount.h"
+#include "front/attach.h"
 #include "front/mountinfo.h"
 #include "sys/conf.h"
 #include <errno.h>
@@ -36,7 +36,7 @@ void point_unmake(const char *dir, bool made)
 
 enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made)
 {
-	const struct mount_options o = {.allow_other = false};
+	const struct attach_options o = {.allow_other = false};
 	char text[POINT_TEXT];
 	enum exits x = client_absolute(arg, dir);
 
@@ -127,13 +127,9 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *name, const char *dir,
 			   const struct mount_state *state)
 {
-	const struct mount_options o = {.flags = state->options,
-					.uid = geteuid(),
-					.gid = getegid(),
-					.privileged = geteuid() == 0,
-					.preserve_owner = is_set(p, name, "owner", "preserve"),
-					.as_sshfs = is_set(p, name, "desktop_remote", "yes"),
-					.allow_other = is_set(p, name, "others", "yes")};
+	const struct attach_options o = {.flags = state->options,
+					 .as_sshfs = is_set(p, name, "desktop_remote", "yes"),
+					 .allow_other = is_set(p, name, "others", "yes")};
 	char text[POINT_TEXT];
 	int fd = -1;
 

@@ -10,6 +10,7 @@
  *
  * Unlike the daemon it unmounts by itself: from a child process, never from one of its threads.
  */
+#include "front/attach.h"
 #include "front/mount.h"
 #include "sys/rand.h"
 #include "sys/report.h"
@@ -77,6 +78,7 @@ static void unmount(const char *dir)
 
 int main(int argc, char **argv)
 {
+	struct attach_options attach = {0};
 	struct mount_options o = {.uid = getuid(), .gid = getgid()};
 	const char *folder = "test";
 	struct sign_pair pair;
@@ -93,7 +95,7 @@ int main(int argc, char **argv)
 	for (int k = 3; k < argc; k++) {
 		o.preserve_owner |= strcmp(argv[k], "preserve") == 0;
 		o.privileged |= strcmp(argv[k], "privileged") == 0;
-		o.allow_other |= strcmp(argv[k], "allow_other") == 0;
+		attach.allow_other |= strcmp(argv[k], "allow_other") == 0;
 		if (strncmp(argv[k], "name=", 5) == 0)
 			folder = argv[k] + 5;
 	}
@@ -118,7 +120,7 @@ int main(int argc, char **argv)
 	enum err e = host_open(&c, &h);
 	if (e)
 		return die("cannot open the store", e);
-	if (mount_attach(argv[2], folder, &o, &fd, text, sizeof(text))) {
+	if (mount_attach(argv[2], folder, &attach, &fd, text, sizeof(text))) {
 		fprintf(stderr, "onenode: %s\n", text);
 		host_close(h);
 		return 1;
