@@ -31,4 +31,15 @@ static inline void pace_spend(struct pace *p, uint32_t bytes, uint64_t now)
 			       bytes * UINT64_C(1000000) / p->rate;
 }
 
+/* Take one token from a bucket, if it has one.  *full_ms starts at 0. */
+static inline bool pace_take(uint64_t *full_ms, uint32_t burst, uint32_t each_ms, uint64_t now_ms)
+{
+	const uint64_t then = MAX(*full_ms, now_ms) + each_ms;
+
+	if (then - now_ms > (uint64_t)burst * each_ms)
+		return false;
+	*full_ms = then;
+	return true;
+}
+
 #endif

@@ -2,6 +2,7 @@
 /* budget.c - see budget.h */
 #include "sys/budget.h"
 #include "base/hash.h"
+#include "core/pace.h"
 #include <netinet/in.h>
 
 struct budget_source budget_source(const struct sockaddr *from)
@@ -22,21 +23,11 @@ struct budget_source budget_source(const struct sockaddr *from)
 	return s;
 }
 
-bool budget_take_one(uint64_t *full_ms, uint32_t burst, uint32_t each_ms, uint64_t now_ms)
-{
-	const uint64_t then = MAX(*full_ms, now_ms) + each_ms;
-
-	if (then - now_ms > (uint64_t)burst * each_ms)
-		return false;
-	*full_ms = then;
-	return true;
-}
-
 bool budget_take(struct budget *b, const struct budget_source *from, uint64_t now_ms)
 {
 	struct hash h;
 
 	hash_keyed(b->secret, BYTES_OF(from->b), &h);
-	return budget_take_one(&b->full_ms[bytes_get_u32(h.b) % BUDGET_BUCKETS], b->burst,
-			       b->each_ms, now_ms);
+	return pace_take(&b->full_ms[bytes_get_u32(h.b) % BUDGET_BUCKETS], b->burst, b->each_ms,
+			 now_ms);
 }

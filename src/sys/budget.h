@@ -28,7 +28,5 @@ struct budget {
 };
 /* Take one if there is one.  now_ms: monotonic. */
 bool budget_take(struct budget *b, const struct budget_source *from, uint64_t now_ms);
-/* The same of a bucket that stands by itself; 0 at first. */
-bool budget_take_one(uint64_t *full_ms, uint32_t burst, uint32_t each_ms, uint64_t now_ms);
 
 #endif

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_liars.c - a device on loopback, and everybody who means it no good or has gone away */
 #include "base/rng.h"
+#include "core/pace.h"
 #include "linkworld.h"
 #include "sys/conduct.h"
 #include "sys/flow.h"
@@ -375,11 +376,11 @@ static void test_budget(void **state)
 
 	(void)state;
 	for (int k = 0; k < 4; k++)
-		assert_int_equal(budget_take_one(&bucket, 3, 100, 5000), k < 3);
-	assert_false(budget_take_one(&bucket, 3, 100, 5099));
-	assert_true(budget_take_one(&bucket, 3, 100, 5100));
+		assert_int_equal(pace_take(&bucket, 3, 100, 5000), k < 3);
+	assert_false(pace_take(&bucket, 3, 100, 5099));
+	assert_true(pace_take(&bucket, 3, 100, 5100));
 	for (int k = 0; k < 4; k++) /* no more is saved up than a burst */
-		assert_int_equal(budget_take_one(&bucket, 3, 100, 99000), k < 3);
+		assert_int_equal(pace_take(&bucket, 3, 100, 99000), k < 3);
 	assert_true(one_source("2001:db8::1", "2001:db8::ffff:0:0:2"));
 	assert_false(one_source("2001:db8::1", "2001:db8:0:1::1"));
 	assert_false(one_source("fe80::1", "fe80::2"));
