@@ -14,7 +14,7 @@
  * thread that applies, "-stored" includes the wait until LMDB holds everything.
  */
 #include "figure.h"
-#include "sys/rand.h"
+#include "os/rand.h"
 #include "twins.h"
 #include <getopt.h>
 #include <stdio.h>

@@ -12,8 +12,8 @@
  * are equal is checked after.
  */
 #include "figure.h"
-#include "sys/loop.h"
-#include "sys/rand.h"
+#include "folder/loop.h"
+#include "os/rand.h"
 #include "twins.h"
 #include <getopt.h>
 #include <pthread.h>

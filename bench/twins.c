@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* twins.c - see twins.h */
 #include "twins.h"
-#include "core/node_impl.h"
 #include "figure.h"
-#include "sys/host_impl.h"
-#include "sys/inbox.h"
+#include "folder/host_impl.h"
+#include "folder/inbox.h"
+#include "replica/node_impl.h"
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #ifndef TWINS_H
 #define TWINS_H
 
-#include "sys/host.h"
+#include "folder/host.h"
 
 #define TWINS_SESSION 1 /* at each, of the other one */
 

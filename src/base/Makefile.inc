@@ -8,6 +8,7 @@ libcore_a_SOURCES += \
 	src/base/hash.c src/base/hash.h \
 	src/base/ids.c src/base/ids.h \
 	src/base/map.c src/base/map.h \
+	src/base/pace.h \
 	src/base/rd.c src/base/rd.h \
 	src/base/rng.c src/base/rng.h \
 	src/base/room.c src/base/room.h \

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* cmd_config.c - the commands that read and change settings */
+#include "cli/client/settings.h"
 #include "cli/config_edit.h"
 #include "cli/config_show.h"
 #include "cli/families.h"
-#include "cli/output.h"
-#include "prog/settings.h"
+#include "cli/term/output.h"
 
 static enum exits run_list(const struct call *call)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_contents.c - the commands that decide which contents are on this device */
 #include "cli/families.h"
-#include "prog/nearby.h"
+#include "cli/files/nearby.h"
 
 static struct nearby request_of(const struct call *call)
 {

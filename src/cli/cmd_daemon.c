@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 /* cmd_daemon.c - the commands that start and stop the daemon */
-#include "cli/account.h"
-#include "cli/autostart.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/unlock.h"
 #include "cli/families.h"
-#include "cli/field.h"
-#include "cli/hooks.h"
-#include "cli/output.h"
-#include "cli/service.h"
-#include "cli/unmounting.h"
-#include "prog/client.h"
-#include "prog/letgo.h"
-#include "prog/unlock.h"
+#include "cli/mounts/account.h"
+#include "cli/mounts/autostart.h"
+#include "cli/mounts/hooks.h"
+#include "cli/mounts/service.h"
+#include "cli/mounts/unmounting.h"
+#include "cli/term/output.h"
+#include "mount/letgo.h"
 
 /* A folder that cannot be mounted does not fail the start: scripts go on to mount it elsewhere. */
 static enum exits start_and_mount(const struct paths *p)

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* cmd_device.c - the commands for this device's identity and key */
+#include "cli/client/client.h"
+#include "cli/client/settings.h"
+#include "cli/client/unlock.h"
 #include "cli/families.h"
-#include "cli/output.h"
-#include "cli/rename.h"
-#include "prog/client.h"
-#include "prog/device.h"
-#include "prog/settings.h"
-#include "prog/unlock.h"
+#include "cli/members/rename.h"
+#include "cli/term/output.h"
+#include "config/device.h"
 
 static void warn_if_running(const struct paths *p)
 {

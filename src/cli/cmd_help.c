@@ -2,7 +2,7 @@
 /* cmd_help.c - the commands that describe peerfs itself */
 #include "cli/families.h"
 #include "cli/help.h"
-#include "cli/output.h"
+#include "cli/term/output.h"
 
 static enum exits run_help(const struct call *call)
 {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* cmd_history.c - the commands for conflicts and earlier versions */
 #include "base/format.h"
+#include "cli/client/client.h"
+#include "cli/client/request.h"
 #include "cli/families.h"
-#include "cli/request.h"
-#include "cli/show.h"
-#include "prog/client.h"
-#include "prog/undo.h"
+#include "cli/files/undo.h"
+#include "cli/status/show.h"
 
 static enum exits run_conflicts(const struct call *call)
 {

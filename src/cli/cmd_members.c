@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 /* cmd_members.c - the commands that manage the members of a folder */
-#include "cli/address.h"
-#include "cli/confirm.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/locate.h"
+#include "cli/client/request.h"
 #include "cli/families.h"
-#include "cli/field.h"
-#include "cli/leaving.h"
-#include "cli/locate.h"
-#include "cli/output.h"
-#include "cli/request.h"
-#include "cli/show.h"
-#include "prog/client.h"
-#include "prog/sheet.h"
+#include "cli/members/address.h"
+#include "cli/members/leaving.h"
+#include "cli/members/sheet.h"
+#include "cli/status/show.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
 
 static bool must_ask(const struct call *call)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* cmd_mount.c - the commands that mount and unmount folders */
+#include "cli/client/client.h"
 #include "cli/families.h"
-#include "cli/service.h"
-#include "cli/unmounting.h"
-#include "prog/client.h"
+#include "cli/mounts/service.h"
+#include "cli/mounts/unmounting.h"
 
 static enum exits run_mount(const struct call *call)
 {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 /* cmd_share.c - the commands that create a folder, invite to one and join one */
 #include "base/format.h"
-#include "cli/adopt_aside.h"
-#include "cli/adopt_start.h"
-#include "cli/confirm.h"
+#include "cli/adopt/adopt_aside.h"
+#include "cli/client/point.h"
 #include "cli/families.h"
-#include "cli/inviting.h"
-#include "cli/join_input.h"
-#include "cli/output.h"
-#include "prog/invite.h"
-#include "prog/point.h"
+#include "cli/members/adopt_start.h"
+#include "cli/members/invite.h"
+#include "cli/members/inviting.h"
+#include "cli/members/join_input.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
 
 #define MOVE_HELP                                                                                  \
 	"With --adopt, remove each original once its copy is verified and safely stored. This "    \

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 /* cmd_status.c - the commands that show the state of folders, files and devices */
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/locate.h"
+#include "cli/client/request.h"
 #include "cli/families.h"
-#include "cli/field.h"
-#include "cli/locate.h"
-#include "cli/output.h"
+#include "cli/files/nearby.h"
 #include "cli/overview.h"
-#include "cli/request.h"
-#include "cli/show.h"
-#include "prog/client.h"
-#include "prog/nearby.h"
+#include "cli/status/show.h"
+#include "cli/term/output.h"
 #include <sys/stat.h>
 
 /* Return true if an argument means a folder by its name.  An existing path in a folder takes

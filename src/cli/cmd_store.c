@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* cmd_store.c - the commands that verify, export and move a folder's store */
+#include "cli/client/client.h"
 #include "cli/families.h"
-#include "cli/service.h"
-#include "cli/store_move.h"
-#include "prog/client.h"
-#include "prog/nearby.h"
-#include "prog/offline.h"
+#include "cli/files/nearby.h"
+#include "cli/files/offline.h"
+#include "cli/files/store_move.h"
+#include "cli/mounts/service.h"
 
 static enum exits run_scrub(const struct call *call)
 {

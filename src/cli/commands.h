@@ -3,7 +3,7 @@
 #ifndef COMMANDS_H
 #define COMMANDS_H
 
-#include "cli/command.h"
+#include "cli/client/command.h"
 
 /* The families in the order of "peerfs help".  A NULL title ends the table. */
 extern const struct command_family commands_families[];

@@ -2,8 +2,8 @@
 /* complete.c - shell completion, generated from the table of commands */
 #include "cli/complete.h"
 #include "base/escape.h"
+#include "cli/client/locate.h"
 #include "cli/commands.h"
-#include "cli/locate.h"
 
 /* Print a candidate if it starts with what has been typed.  Names come from other devices, so one
  * that could not be shown as it is, or that looks like a directive, is left out. */

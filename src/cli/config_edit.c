@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* config_edit.c - "peerfs config set" and "unset" */
 #include "cli/config_edit.h"
-#include "cli/output.h"
-#include "cli/rename.h"
-#include "prog/client.h"
-#include "prog/settings.h"
-#include "sys/conf.h"
-#include "sys/files.h"
+#include "cli/client/client.h"
+#include "cli/client/settings.h"
+#include "cli/members/rename.h"
+#include "cli/term/output.h"
+#include "config/conf.h"
+#include "store/files.h"
 #include <sys/stat.h>
 
 #define FOLDER_PREFIX "folder."

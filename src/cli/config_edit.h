@@ -8,7 +8,7 @@
 #ifndef CONFIG_EDIT_H
 #define CONFIG_EDIT_H
 
-#include "prog/exits.h"
+#include "config/exits.h"
 
 enum exits config_edit_set(const char *key, const char *value);
 

@@ -2,10 +2,10 @@
 /* config_show.c - "peerfs config list", "get" and "check" */
 #include "cli/config_show.h"
 #include "base/escape.h"
-#include "cli/locate.h"
-#include "cli/output.h"
-#include "prog/client.h"
-#include "sys/conf.h"
+#include "cli/client/client.h"
+#include "cli/client/locate.h"
+#include "cli/term/output.h"
+#include "config/conf.h"
 #include <unistd.h>
 
 static enum exits load(struct paths *p, struct conf *ret)

@@ -3,7 +3,7 @@
 #ifndef CONFIG_SHOW_H
 #define CONFIG_SHOW_H
 
-#include "prog/exits.h"
+#include "config/exits.h"
 
 /* Print every setting of the device, and of each folder that exists or has a section. */
 enum exits config_show_all(void);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* dispatch.c - parse a command line by the table of commands, and run the command */
 #include "cli/dispatch.h"
+#include "cli/client/client.h"
+#include "cli/client/locate.h"
 #include "cli/commands.h"
 #include "cli/help.h"
-#include "cli/locate.h"
-#include "cli/output.h"
-#include "cli/suggest.h"
-#include "prog/client.h"
+#include "cli/term/output.h"
+#include "cli/term/suggest.h"
 #include <assert.h>
 #include <getopt.h>
 #include <sys/stat.h>

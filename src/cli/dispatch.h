@@ -3,7 +3,7 @@
 #ifndef DISPATCH_H
 #define DISPATCH_H
 
-#include "cli/command.h"
+#include "cli/client/command.h"
 
 /*
  * Parse the words after the program's name.  The words are reordered, and ret points into them.

@@ -3,7 +3,7 @@
 #ifndef FAMILIES_H
 #define FAMILIES_H
 
-#include "cli/command.h"
+#include "cli/client/command.h"
 
 extern const struct command cmd_config_commands[];
 extern const struct command cmd_contents_commands[];

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* help.c - help texts, generated from the table of commands */
 #include "cli/help.h"
+#include "cli/client/client.h"
 #include "cli/commands.h"
-#include "cli/output.h"
-#include "cli/suggest.h"
-#include "cli/terminal.h"
-#include "prog/client.h"
+#include "cli/term/output.h"
+#include "cli/term/suggest.h"
+#include "cli/term/terminal.h"
 
 #define TEXT_WIDTH 79
 #define NAME_COLUMN 18

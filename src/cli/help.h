@@ -3,7 +3,7 @@
 #ifndef HELP_H
 #define HELP_H
 
-#include "cli/command.h"
+#include "cli/client/command.h"
 
 /* List all commands by family. */
 void help_overview(void);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* overview.c - the state of whole folders: a verdict, the problems and a few facts for each */
 #include "cli/overview.h"
-#include "cli/adoption.h"
-#include "cli/diagnose.h"
-#include "cli/field.h"
-#include "cli/problem.h"
-#include "cli/request.h"
-#include "cli/wording.h"
-#include "prog/client.h"
+#include "cli/adopt/adoption.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/request.h"
+#include "cli/status/diagnose.h"
+#include "cli/status/problem.h"
+#include "cli/status/wording.h"
 
 /* ---- text ---- */
 

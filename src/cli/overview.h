@@ -3,7 +3,7 @@
 #ifndef OVERVIEW_H
 #define OVERVIEW_H
 
-#include "prog/exits.h"
+#include "config/exits.h"
 
 /* Ask the daemon and print the state of the named folder, or of all if name is NULL. */
 enum exits overview_show(const char *name);

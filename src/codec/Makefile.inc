@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/codec/ack.c src/codec/ack.h \
+	src/codec/beacon.c src/codec/beacon.h \
 	src/codec/bundle.c src/codec/bundle.h \
+	src/codec/cpace.c src/codec/cpace.h \
 	src/codec/cut.c src/codec/cut.h \
 	src/codec/manifest.c src/codec/manifest.h \
 	src/codec/member.c src/codec/member.h \
+	src/codec/noise.c src/codec/noise.h \
+	src/codec/pairing.c src/codec/pairing.h \
 	src/codec/pasted.c src/codec/pasted.h \
 	src/codec/record.c src/codec/record.h \
 	src/codec/seal.c src/codec/seal.h \
 	src/codec/seen.c src/codec/seen.h \
-	src/codec/store.c src/codec/store.h
-libcore_a_SOURCES += \
-	src/codec/beacon.c src/codec/beacon.h \
-	src/codec/cpace.c src/codec/cpace.h \
-	src/codec/noise.c src/codec/noise.h \
-	src/codec/pairing.c src/codec/pairing.h \
-	src/codec/words.c src/codec/words.h \
-	src/codec/wire.c src/codec/wire.h
+	src/codec/store.c src/codec/store.h \
+	src/codec/wire.c src/codec/wire.h \
+	src/codec/words.c src/codec/words.h

@@ -113,7 +113,7 @@ tests_fuzz_fuzz_typed_LDADD = libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_values_SOURCES = tests/fuzz/fuzz_values.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_values_CPPFLAGS = $(FUZZ_CPPFLAGS)
 tests_fuzz_fuzz_values_LDFLAGS = $(FUZZ_LINK)
-tests_fuzz_fuzz_values_LDADD = src/prog/when.$(OBJEXT) $(CORE_LIBS)
+tests_fuzz_fuzz_values_LDADD = src/cli/term/when.$(OBJEXT) $(CORE_LIBS)
 
 tests_fuzz_fuzz_text_SOURCES = tests/fuzz/fuzz_text.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_text_CPPFLAGS = $(FUZZ_CPPFLAGS)

@@ -2,8 +2,8 @@
 /* fuzz_adopt_log.c - any file opens as an adoption's log, and keeps what is then appended to it */
 #include "base/hash.h"
 #include "base/rd.h"
-#include "cli/adopt_log.h"
-#include "sys/fdio.h"
+#include "cli/adopt/adopt_log.h"
+#include "os/fdio.h"
 #include <sys/mman.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_command.c - parse a command line, one word on each line, without running the command */
-#include "cli/address.h"
 #include "cli/dispatch.h"
-#include "cli/output.h"
+#include "cli/members/address.h"
+#include "cli/term/output.h"
 #include <assert.h>
 #include <stdlib.h>
 

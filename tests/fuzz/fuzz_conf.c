@@ -4,8 +4,8 @@
  *
  * The input is the file; behind a NUL, a key; behind another, its value.
  */
+#include "config/conf.h"
 #include "site.h"
-#include "sys/conf.h"
 #include <stdlib.h>
 
 static void ignore(void *arg, unsigned line, const char *text)

@@ -5,9 +5,9 @@
  * Each request gets one answer, of the form that sys/ctl.h gives.  The daemon stays from one input
  * to the next, for it takes long to start; its mount is a socket on which no kernel ever speaks.
  */
-#include "prog/serve.h"
+#include "daemon/rpc/serve.h"
+#include "os/ctl.h"
 #include "site.h"
-#include "sys/ctl.h"
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/socket.h>

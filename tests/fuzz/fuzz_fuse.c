@@ -7,8 +7,8 @@
  * out, so that each request is carried here.  Each is answered, once; what is written is read; and
  * when all is released the tree is sound and the mount holds no handle.
  */
-#include "front/crew.h"
-#include "front/mount.h"
+#include "fuse/crew.h"
+#include "fuse/mount.h"
 #include "site.h"
 #include <fcntl.h>
 #include <linux/fuse.h>

@@ -2,7 +2,7 @@
 /* fuzz_ignore.c - ignore rules, which any writer can send: a path on the first line, then the rules
  */
 #include "base/text.h"
-#include "front/ignore.h"
+#include "fuse/ignore/ignore.h"
 #include <assert.h>
 #include <stdlib.h>
 

@@ -10,12 +10,12 @@
  * 24), and only a writer changes the tree (threat 1).
  */
 #include "codec/manifest.h"
-#include "core/step.h"
+#include "folder/inbox.h"
+#include "net/flow.h"
+#include "net/hello.h"
+#include "replica/step/step.h"
 #include "site.h"
-#include "sys/flow.h"
-#include "sys/hello.h"
-#include "sys/inbox.h"
-#include "sys/pool.h"
+#include "store/pool.h"
 #include <stdatomic.h>
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_presence.c - removal notices and the file of last-seen times */
 #include "codec/seen.h"
-#include "core/roster.h"
 #include "recode.h"
+#include "replica/members/roster.h"
 #include "sample.h"
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_typed.c - the small decoders: a code, digits, and an order to peerfs-poke */
 #include "codec/words.h"
-#include "front/pokewire.h"
+#include "fuse/pokewire.h"
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -8,8 +8,8 @@
 #ifndef HOSTILE_H
 #define HOSTILE_H
 
-#include "core/node.h"
-#include "core/step.h"
+#include "replica/node.h"
+#include "replica/step/step.h"
 
 #define MEMBERS 3
 #define BUNDLES_MAX 64 /* of one member */

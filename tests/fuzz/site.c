@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* site.c - see site.h */
 #include "site.h"
-#include "sys/fdio.h"
-#include "sys/rand.h"
+#include "os/fdio.h"
+#include "os/rand.h"
 #include <fcntl.h>
 #include <stdlib.h>
 

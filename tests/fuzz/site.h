@@ -5,8 +5,8 @@
 #ifndef SITE_H
 #define SITE_H
 
-#include "sys/host.h"
-#include "sys/paths.h"
+#include "folder/host.h"
+#include "os/paths.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,7 +9,7 @@
 #ifndef HEARER_H
 #define HEARER_H
 
-#include "core/node.h"
+#include "replica/node.h"
 
 #define AUTHORS 6 /* members A to F; their incarnations rise as their names do */
 /* Further lives of them come behind the one who passes on; from NEXT on the next incarnation of

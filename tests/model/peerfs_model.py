@@ -4,7 +4,7 @@
 Ids, hashes and derived names are computed as the C does, so that both come to the same text.
 
 One Replica is one device. It holds bundles of records; view() is a pure function of the records held.
-The model recomputes everything; src/core recomputes what a record touches; peerfs-merge(7) has the rules in words.
+The model recomputes everything; src/replica recomputes what a record touches; peerfs-merge(7) has the rules in words.
 """
 import hashlib
 import pickle

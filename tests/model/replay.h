@@ -3,8 +3,8 @@
 #ifndef REPLAY_H
 #define REPLAY_H
 
-#include "core/local.h"
-#include "core/view.h"
+#include "replica/tree/local.h"
+#include "replica/tree/view.h"
 
 #define DEVICES 26
 #define PATH_BYTES 2048

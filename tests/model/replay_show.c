@@ -2,8 +2,8 @@
 /* replay_show.c - a replica's whole view as text, and whether each change in it was told */
 #include "base/hash.h"
 #include "codec/manifest.h"
-#include "core/conflicts.h"
 #include "replay.h"
+#include "replica/tree/conflicts.h"
 #include <stdlib.h>
 
 void must(bool ok, const char *what)

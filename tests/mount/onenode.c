@@ -10,10 +10,10 @@
  *
  * Unlike the daemon it unmounts by itself: from a child process, never from one of its threads.
  */
-#include "front/attach.h"
-#include "front/mount.h"
-#include "sys/rand.h"
-#include "sys/report.h"
+#include "fuse/mount.h"
+#include "mount/attach.h"
+#include "os/rand.h"
+#include "os/report.h"
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>

@@ -19,12 +19,12 @@
  *	bare		listen on PORT, say "bare", accept and close
  *	curve N		seconds that the work on curves of so many accepted handshakes takes
  */
-#include "core/roster.h"
-#include "sys/clock.h"
-#include "sys/flow.h"
-#include "sys/hello.h"
-#include "sys/pool.h"
-#include "sys/rand.h"
+#include "net/flow.h"
+#include "net/hello.h"
+#include "os/clock.h"
+#include "os/rand.h"
+#include "replica/members/roster.h"
+#include "store/pool.h"
 #include <arpa/inet.h>
 #include <poll.h>
 #include <signal.h>

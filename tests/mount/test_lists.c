@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_lists.c - when the kernel may keep the entries of a directory */
-#include "front/lists.h"
+#include "fuse/cache/lists.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_nodes.c - the mirror of what the kernel holds: counts, versions, what is due */
 #include "base/rng.h"
-#include "front/nodes.h"
+#include "fuse/cache/nodes.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

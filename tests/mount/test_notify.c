@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_notify.c - the kernel forgets a name in time, although two threads tell it to */
-#include "front/notify.h"
-#include "sys/rand.h"
+#include "fuse/cache/notify.h"
+#include "os/rand.h"
 #include <ftw.h>
 #include <pthread.h>
 #include <setjmp.h>

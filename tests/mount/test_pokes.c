@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_pokes.c - what watchers are told of changes, and the bytes in which peerfs-poke is told */
 #include "base/rng.h"
-#include "front/pokes.h"
+#include "fuse/pokes.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -130,7 +130,7 @@ def lists(mutate, text):
 
 def rooms(mutate, top):
     """What is split off a module does not leave the score unnoticed."""
-    there = sorted(name[:-2] for name in os.listdir(os.path.join(top, "src/core")) if name.endswith(".c"))
+    there = sorted(name[:-2] for _, _, names in os.walk(os.path.join(top, "src/replica")) for name in names if name.endswith(".c"))
     named = " ".join([files for files, _ in mutate.ROOMS.values()] + [mutate.ELSEWHERE]).split()
     check(sorted(named) == there, "each file of the core is named once; not so: %s" % (set(named) ^ set(there)))
 

@@ -7,8 +7,8 @@
  * again, or a node that was started since has it.
  */
 #include "keeping.h"
-#include "core/mapping.h"
-#include "core/node_impl.h"
+#include "replica/node_impl.h"
+#include "replica/transfer/mapping.h"
 #include "world.h"
 
 /* The root as a rule; else something below it. */

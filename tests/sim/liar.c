@@ -6,8 +6,8 @@
  * count, and what they take away having seen it is gone by right.
  */
 #include "liar.h"
-#include "core/log.h"
 #include "oracle.h"
+#include "replica/oplog/log.h"
 #include "simnode.h"
 #include "simpool.h"
 #include <stdlib.h>

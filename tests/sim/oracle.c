@@ -5,10 +5,10 @@
  * What happens is written down here: bytes that were sealed, contents that programs were promised,
  * bundles that were made, how nodes ended.  What follows from it stands in verdict.c.
  */
-#include "core/node_impl.h"
-#include "core/view_impl.h"
 #include "liar.h"
 #include "oracle_impl.h"
+#include "replica/node_impl.h"
+#include "replica/tree/view_impl.h"
 #include "simpool.h"
 #include "tree.h"
 #include <stdlib.h>

@@ -9,8 +9,8 @@
  * Contents come from a small pool now and then, so that equal contents meet.
  */
 #include "simfile.h"
-#include "core/node_impl.h"
 #include "oracle.h"
+#include "replica/node_impl.h"
 #include "simnode.h"
 #include "simpool.h"
 #include <stdlib.h>

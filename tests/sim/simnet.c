@@ -13,8 +13,8 @@
  * I2  a pair has a session that is up or one timer to connect it
  */
 #include "simnet.h"
-#include "core/spread.h"
 #include "liar.h"
+#include "replica/oplog/spread.h"
 #include "siminbox.h"
 #include <stdlib.h>
 

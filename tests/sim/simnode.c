@@ -10,10 +10,10 @@
  * nobody hears any more: no journal, no actions, nothing acknowledged (dying).
  */
 #include "simnode.h"
-#include "core/view_impl.h"
 #include "keeping.h"
 #include "liar.h"
 #include "oracle.h"
+#include "replica/tree/view_impl.h"
 #include "simfile.h"
 #include "simnet.h"
 #include "simpool.h"

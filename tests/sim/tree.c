@@ -6,8 +6,8 @@
  * directory is reached once.
  */
 #include "tree.h"
-#include "core/view_impl.h"
 #include "oracle.h"
+#include "replica/tree/view_impl.h"
 #include <stdarg.h>
 #include <stdlib.h>
 

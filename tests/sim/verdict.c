@@ -7,10 +7,10 @@
  * a version is shown somewhere, or a later one or a removal had seen it.
  */
 #include "codec/manifest.h"
-#include "core/conflicts.h"
-#include "core/node_impl.h"
-#include "core/past.h"
 #include "oracle_impl.h"
+#include "replica/node_impl.h"
+#include "replica/tree/conflicts.h"
+#include "replica/tree/past.h"
 #include "tree.h"
 #include <stdlib.h>
 

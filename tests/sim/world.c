@@ -10,10 +10,10 @@
  *     the environment
  */
 #include "world.h"
-#include "core/node_impl.h"
 #include "faults.h"
 #include "liar.h"
 #include "oracle.h"
+#include "replica/node_impl.h"
 #include "simfile.h"
 #include "simnet.h"
 #include "simnode.h"

@@ -13,8 +13,8 @@
 
 #include "base/map.h"
 #include "codec/cut.h"
-#include "core/node.h"
 #include "plan.h"
+#include "replica/node.h"
 #include "simdisk.h"
 
 enum timer_kind {

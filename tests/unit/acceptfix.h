@@ -3,8 +3,8 @@
 #ifndef ACCEPTFIX_H
 #define ACCEPTFIX_H
 
-#include "core/log_impl.h"
 #include "logfix.h"
+#include "replica/oplog/log_impl.h"
 #undef fail
 
 enum { A, B, C, D, OWN, DEVICES };

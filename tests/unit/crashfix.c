@@ -2,9 +2,9 @@
 /* crashfix.c - see crashfix.h */
 #include "crashfix.h"
 #include "base/hash.h"
-#include "sys/clock.h"
-#include "sys/rand.h"
-#include "sys/report.h"
+#include "os/clock.h"
+#include "os/rand.h"
+#include "os/report.h"
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>

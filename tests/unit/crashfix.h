@@ -4,7 +4,7 @@
 #define CRASHFIX_H
 
 #include "codec/record.h"
-#include "sys/host.h"
+#include "folder/host.h"
 #include "witness.h"
 
 /* A folder in a place of its own, stopped, with the files a and b, and the folder d; removed at the

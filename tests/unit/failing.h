@@ -3,7 +3,7 @@
 #ifndef FAILING_H
 #define FAILING_H
 
-#include "core/kv.h"
+#include "replica/db/kv.h"
 
 struct failing { /* fails_at 0: none does */
 	struct kv kv;

@@ -7,9 +7,9 @@
 #ifndef HEARFIX_H
 #define HEARFIX_H
 
-#include "core/log.h"
-#include "core/node.h"
-#include "core/step.h"
+#include "replica/node.h"
+#include "replica/oplog/log.h"
+#include "replica/step/step.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

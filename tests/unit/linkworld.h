@@ -8,8 +8,8 @@
 #ifndef LINKWORLD_H
 #define LINKWORLD_H
 
-#include "sys/clock.h"
-#include "sys/link.h"
+#include "net/link.h"
+#include "os/clock.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 #ifndef LOGFIX_H
 #define LOGFIX_H
 
-#include "core/log.h"
-#include "core/view.h"
+#include "replica/oplog/log.h"
+#include "replica/tree/view.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -10,8 +10,8 @@
 #ifndef PAIR_H
 #define PAIR_H
 
-#include "core/conflicts.h"
-#include "core/node.h"
+#include "replica/node.h"
+#include "replica/tree/conflicts.h"
 
 #define PAIR_CHUNK (16u << 10) /* its sealer cuts at multiples of this */
 #define PAIR_HELD_MAX 16

@@ -20,7 +20,7 @@ tests_unit_test_host_LDADD = $(SYS_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_when
 TESTS += tests/unit/test_when
-tests_unit_test_when_SOURCES = tests/unit/test_when.c src/prog/when.c src/prog/when.h
+tests_unit_test_when_SOURCES = tests/unit/test_when.c src/cli/term/when.c src/cli/term/when.h
 tests_unit_test_when_CPPFLAGS = $(UNIT_CPPFLAGS)
 tests_unit_test_when_CFLAGS = $(UNIT_CFLAGS)
 tests_unit_test_when_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)

@@ -4,7 +4,7 @@
 #ifndef SCRATCH_H
 #define SCRATCH_H
 
-#include "sys/report.h"
+#include "os/report.h"
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>

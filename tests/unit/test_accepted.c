@@ -2,7 +2,7 @@
 /* test_accepted.c - how much of a log is accepted that the roster or a brake limits: what those
  * have built on whose word counts */
 #include "acceptfix.h"
-#include "core/rows.h"
+#include "replica/tree/rows.h"
 
 /* B's log is limited to its first bundle, and has five. */
 static void limited(struct world *w)

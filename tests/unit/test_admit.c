@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_admit.c - who is let in, who is not, and what those may do who only read */
-#include "core/admit.h"
-#include "core/tables.h"
 #include "pair.h"
+#include "replica/admit.h"
+#include "replica/db/tables.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

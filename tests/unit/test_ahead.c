@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_ahead.c - who reads the files of a directory in order finds the next ones here */
 #include "brakefix.h"
-#include "core/ahead.h"
+#include "replica/content/ahead.h"
 
 #define COUNT (AHEAD_AFTER + 4 * AHEAD_FILES)
 

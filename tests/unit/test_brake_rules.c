@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_brake_rules.c - what the brake counts, of whom, for how long, and when that is too much */
-#include "core/brake.h"
+#include "replica/oplog/brake.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

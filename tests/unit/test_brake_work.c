@@ -2,7 +2,7 @@
 /* test_brake_work.c - no step of merging keeps programs waiting for long */
 #include "brakefix.h"
 #include "codec/wire.h"
-#include "core/outbox.h"
+#include "replica/oplog/outbox.h"
 
 #define SOME_WORK 30000 /* more than a few records take, and less than DIRS */
 #define DIRS 100

@@ -13,8 +13,8 @@
 #include "base/hash.h"
 #include "base/rng.h"
 #include "codec/wire.h"
-#include "core/log.h"
 #include "pair.h"
+#include "replica/oplog/log.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

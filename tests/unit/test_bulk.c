@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_bulk.c - bulk connections between two honest devices; the dishonest are in test_liars.c */
 #include "linkworld.h"
-#include "sys/link_impl.h"
+#include "net/link_impl.h"
 #include <signal.h>
 #include <sys/socket.h>
 

@@ -5,7 +5,7 @@
  * Every field with a value of its own, and every length of list; and whatever a broken disk makes
  * of a row is damage, or a row, but no crash and nothing that was never there.
  */
-#include "core/cells.h"
+#include "replica/tree/cells.h"
 #include "viewfix.h"
 
 static const struct inode_id file = {3, 30}, dir = {4, 40};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_conf.c - what peerfs.conf may say, how it is refused, and how one key is changed */
-#include "sys/conf.h"
-#include "sys/paths.h"
+#include "config/conf.h"
+#include "os/paths.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

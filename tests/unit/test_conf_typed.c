@@ -2,9 +2,9 @@
 /* test_conf_typed.c - peerfs.conf as people type and save it, and as version 0.1 wrote it */
 #include "base/rng.h"
 #include "base/text.h"
+#include "config/conf.h"
+#include "os/fdio.h"
 #include "scratch.h"
-#include "sys/conf.h"
-#include "sys/fdio.h"
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_confine.c - what a confined process is refused could be done a moment before */
 #include "base/bytes.h"
+#include "os/confine.h"
 #include "scratch.h"
-#include "sys/confine.h"
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sched.h>

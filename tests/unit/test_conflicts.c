@@ -7,8 +7,8 @@
  */
 #include "base/hash.h"
 #include "base/rng.h"
-#include "core/past.h"
-#include "core/view_impl.h"
+#include "replica/tree/past.h"
+#include "replica/tree/view_impl.h"
 #include "viewfix.h"
 
 #define FILES 40u

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_content.c - what is written into open files, and when it becomes a version that others see
  */
-#include "core/content.h"
 #include "pair.h"
+#include "replica/content/content.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_content_ask.c - questions about files being written: sizes, blocks, where the bytes are */
-#include "core/node_impl.h"
 #include "pair.h"
+#include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_content_replay.c - what was written comes back from the journal, and nothing else does */
-#include "core/node_impl.h"
 #include "pair.h"
+#include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

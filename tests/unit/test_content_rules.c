@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_content_rules.c - files that share a place in a table, limits, and what waits for whom */
-#include "core/content_impl.h"
-#include "core/log_impl.h"
-#include "core/node_impl.h"
 #include "pair.h"
+#include "replica/content/content_impl.h"
+#include "replica/node_impl.h"
+#include "replica/oplog/log_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
  * in a large one; what its records read, write and walk over must be about the same.  Counts, not
  * times: they are the same on every machine.
  */
-#include "core/past.h"
-#include "core/rows.h"
+#include "replica/tree/past.h"
+#include "replica/tree/rows.h"
 #include "viewfix.h"
 
 #define SMALL 10u

@@ -9,9 +9,9 @@
 #undef fail
 
 #include "base/rng.h"
-#include "core/extents.h"
-#include "core/tables.h"
 #include "failing.h"
+#include "replica/content/extents.h"
+#include "replica/db/tables.h"
 
 #define SPAN 4096u
 #define WORK 7u

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #undef fail
 
-#include "core/fetch.h"
+#include "replica/transfer/fetch.h"
 
 #define TOLD_MAX 64
 

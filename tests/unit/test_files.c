@@ -3,7 +3,7 @@
 #include "base/rng.h"
 #include "codec/seal.h"
 #include "scratch.h"
-#include "sys/files.h"
+#include "store/files.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>

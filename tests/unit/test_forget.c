@@ -4,7 +4,7 @@
  *
  * Device 9 stands for all that others write: how much of it was applied dates a batch.
  */
-#include "core/cells.h"
+#include "replica/tree/cells.h"
 #include "viewfix.h"
 
 static struct vector *others(uint64_t seq)

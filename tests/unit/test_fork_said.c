@@ -6,8 +6,8 @@
  * as after the rebuild: a trunk of one bundle, and the branches X and Y.
  */
 #include "base/hash.h"
-#include "core/log_impl.h"
 #include "logfix.h"
+#include "replica/oplog/log_impl.h"
 #undef fail
 
 #define LAST 100 /* clock of the trunk's record; those of the branches are later */

@@ -5,8 +5,8 @@
  * "test_hello --write DIR" writes the examples: what one does when the format changes, before the
  * page is changed too.
  */
-#include "sys/flow.h"
-#include "sys/hello.h"
+#include "net/flow.h"
+#include "net/hello.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

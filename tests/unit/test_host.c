@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* test_host.c - who waits for a folder's lock, and what is told under it */
 #include "codec/manifest.h"
-#include "core/content.h"
-#include "core/notes.h"
-#include "sys/clock.h"
-#include "sys/host_impl.h"
-#include "sys/nets.h"
-#include "sys/rand.h"
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "os/nets.h"
+#include "os/rand.h"
+#include "replica/content/content.h"
+#include "replica/tree/notes.h"
 #include <ftw.h>
 #include <sched.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_identity.c - display names, the names of conflict copies, and removal notices */
-#include "core/seats.h"
 #include "pair.h"
+#include "replica/members/seats.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

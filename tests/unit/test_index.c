@@ -3,8 +3,8 @@
 #include "base/rng.h"
 #include "base/wr.h"
 #include "scratch.h"
-#include "sys/index.h"
-#include "sys/shelf.h"
+#include "store/index.h"
+#include "store/shelf.h"
 #include <fcntl.h>
 #include <malloc.h>
 #include <pthread.h>

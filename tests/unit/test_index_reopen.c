@@ -6,7 +6,7 @@
  * environments itself.  The linker routes mdb_env_open() and mdb_env_close() through this file.
  */
 #include "scratch.h"
-#include "sys/index.h"
+#include "store/index.h"
 #include <lmdb.h>
 #include <pthread.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_keep.c - a node's history: how long it is kept, read, and brought back */
-#include "core/past.h"
 #include "pair.h"
+#include "replica/tree/past.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

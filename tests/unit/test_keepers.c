@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_keepers.c - whose promise counts, for what, and what may go because of it */
 #include "brakefix.h"
-#include "core/node_impl.h"
+#include "replica/node_impl.h"
 
 #define SECOND (1000u * 1000)
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_keys.c - the folder's key changes when a device leaves, and reaches all who stay */
-#include "core/node_impl.h"
 #include "pair.h"
+#include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

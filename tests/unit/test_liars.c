@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* test_liars.c - a device on loopback, and everybody who means it no good or has gone away */
+#include "base/pace.h"
 #include "base/rng.h"
-#include "core/pace.h"
 #include "linkworld.h"
-#include "sys/conduct.h"
-#include "sys/flow.h"
-#include "sys/hello.h"
-#include "sys/link_impl.h"
+#include "net/conduct.h"
+#include "net/flow.h"
+#include "net/hello.h"
+#include "net/link_impl.h"
 #include <arpa/inet.h>
 #include <signal.h>
 #include <sys/socket.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_link.c - two honest devices on loopback: sessions, messages, threads, time, addresses */
 #include "linkworld.h"
-#include "sys/link_impl.h"
+#include "net/link_impl.h"
 #include <netdb.h>
 #include <pthread.h>
 #include <signal.h>

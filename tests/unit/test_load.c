@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_load.c - a start from the rows of the index: with all of them, or not at all */
-#include "core/node_impl.h"
-#include "core/tables.h"
 #include "failing.h"
 #include "pair.h"
+#include "replica/db/tables.h"
+#include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

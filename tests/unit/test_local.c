@@ -6,7 +6,7 @@
  * one that meets no conflict writes its own alone.
  */
 #include "base/hash.h"
-#include "core/view_impl.h"
+#include "replica/tree/view_impl.h"
 #include "viewfix.h"
 
 static struct place in(struct inode_id dir, const char *name)

@@ -6,8 +6,8 @@
  * no log of another comes to a halt by it, no session of one who passes it on ends, and nothing
  * that this device writes later is worth less.
  */
-#include "core/rows.h"
 #include "hearfix.h"
+#include "replica/tree/rows.h"
 
 static const struct forged nothing;
 

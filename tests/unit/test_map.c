@@ -2,7 +2,7 @@
 /* test_map.c - the ordered map against a sorted array, and the kv in front of it */
 #include "base/map.h"
 #include "base/rng.h"
-#include "core/kv.h"
+#include "replica/db/kv.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

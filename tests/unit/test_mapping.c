@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_mapping.c - from ranges of a version to pieces; works and entries of a step, as bytes */
 #include "base/rng.h"
-#include "core/mapping.h"
-#include "core/tables.h"
-#include "core/work.h"
+#include "replica/content/work.h"
+#include "replica/db/tables.h"
+#include "replica/transfer/mapping.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

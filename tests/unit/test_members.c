@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_members.c - rosters that are written to by several devices, by the largest folder, and by
  * those who have no say */
-#include "core/roster.h"
-#include "core/seats.h"
+#include "replica/members/roster.h"
+#include "replica/members/seats.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_mirror.c - a helper: what it comes to hold, what it passes on, and what it cannot do */
-#include "core/mapping.h"
-#include "core/node_impl.h"
 #include "pair.h"
+#include "replica/node_impl.h"
+#include "replica/transfer/mapping.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

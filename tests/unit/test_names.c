@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_names.c - names of conflict copies: where they are split, dated and shortened */
-#include "core/names.h"
+#include "replica/tree/names.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* test_node.c - whole nodes: what is published when, and what a start makes of a journal */
-#include "core/content.h"
-#include "core/node_impl.h"
-#include "core/outbox.h"
-#include "core/spread.h"
-#include "core/tables.h"
 #include "pair.h"
+#include "replica/content/content.h"
+#include "replica/db/tables.h"
+#include "replica/node_impl.h"
+#include "replica/oplog/outbox.h"
+#include "replica/oplog/spread.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

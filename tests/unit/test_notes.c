@@ -9,7 +9,7 @@
 #undef fail
 
 #include "base/rng.h"
-#include "core/notes.h"
+#include "replica/tree/notes.h"
 
 #define BLOCK ((uint64_t)NOTES_BLOCK)
 

@@ -6,7 +6,7 @@
  * In the texts: an entry is its directory and name, with + if nothing was there before, - if
  * something was, ? if that is not known; then the inodes whose attributes, data or links changed.
  */
-#include "core/view_impl.h"
+#include "replica/tree/view_impl.h"
 #include "viewfix.h"
 #include <stdio.h>
 

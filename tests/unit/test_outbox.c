@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* test_outbox.c - own records: what goes into a bundle, in which order, and what waits */
 #include "codec/manifest.h"
-#include "core/local.h"
-#include "core/outbox.h"
 #include "logfix.h"
 #include "pair.h"
+#include "replica/oplog/outbox.h"
+#include "replica/tree/local.h"
 #undef fail
 
 #define INODES 6

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_past.c - what stood where and when, which versions a name had, and what two had both seen */
-#include "core/history.h"
-#include "core/past.h"
-#include "core/reg.h"
+#include "replica/tree/history.h"
+#include "replica/tree/past.h"
+#include "replica/tree/reg.h"
 #include "viewfix.h"
 
 #define MS(ms) ((uint64_t)(ms) << 16)

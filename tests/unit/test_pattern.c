@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_pattern.c - readers in order, in strides and backward are foreseen, others are not */
 #include "base/rng.h"
-#include "core/pattern.h"
+#include "replica/content/pattern.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_pool.c - sealing and opening, their limits, jobs; and how far the packs are accounted for */
-#include "sys/marks.h"
-#include "sys/pool.h"
+#include "store/marks.h"
+#include "store/pool.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_presence.c - duplicate keys, and the files of last-seen times and removal notices */
 #include "codec/seen.h"
+#include "folder/presence.h"
 #include "scratch.h"
-#include "sys/presence.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
 /* test_reader.c - the cache of chunks gives each thread its bytes, however often it goes round */
 #include "base/rng.h"
 #include "scratch.h"
-#include "sys/pool.h"
-#include "sys/reader.h"
+#include "store/pool.h"
+#include "store/reader.h"
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>

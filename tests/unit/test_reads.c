@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_reads.c - reads of bytes that are not here: parked, woken, failed in time, given up */
-#include "core/reads.h"
 #include "pair.h"
+#include "replica/content/reads.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

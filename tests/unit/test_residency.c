@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_residency.c - how much of a file is here, when a few nodes stand for a million terabytes */
-#include "core/mapping.h"
-#include "core/step.h"
+#include "replica/step/step.h"
+#include "replica/transfer/mapping.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_roster.c - who is in the folder: one meaning of a set of records, whatever comes when */
-#include "core/roster.h"
-#include "core/seats.h"
+#include "replica/members/roster.h"
+#include "replica/members/seats.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  * changes of the record in hand, or, while `old` is set, without them.
  */
 #include "base/rng.h"
-#include "core/rows.h"
+#include "replica/tree/rows.h"
 #include "viewfix.h"
 
 #define SINGLES 96

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_seats.c - who may say what in the roster, and what it changes */
-#include "core/seats.h"
+#include "replica/members/seats.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_spread.c - what is told to whom, how much may be on its way, and what is sent again */
-#include "core/spread.h"
 #include "logfix.h"
+#include "replica/oplog/spread.h"
 #undef fail
 
 struct bench {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_stable.c - which acknowledgements count, what is passed on to whom, and how often */
-#include "core/node_impl.h"
 #include "pair.h"
+#include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

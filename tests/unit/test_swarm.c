@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_swarm.c - devices fetch from one another over lines of given speeds, in simulated time */
-#include "core/fetch.h"
+#include "replica/transfer/fetch.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "codec/pasted.h"
 #include "codec/words.h"
-#include "front/ignore.h"
+#include "fuse/ignore/ignore.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_tidy.c - removals are forgotten once every member has heard of them, and no sooner */
 #include "codec/ack.h"
-#include "core/view.h"
 #include "pair.h"
+#include "replica/tree/view.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -9,8 +9,8 @@
  * half of the rows.
  */
 #include "contested.h"
-#include "core/view_impl.h"
 #include "failing.h"
+#include "replica/tree/view_impl.h"
 
 /* ---- what is tried ---- */
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_view_trial.c - records that are made to take long are stopped in time, and leave no trace */
 #include "base/hash.h"
-#include "core/brake.h"
+#include "replica/oplog/brake.h"
 #include "viewfix.h"
 
 #define LIAR 2

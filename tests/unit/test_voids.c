@@ -3,7 +3,7 @@
 #include "base/hash.h"
 #include "codec/seal.h"
 #include "scratch.h"
-#include "sys/packs.h"
+#include "store/packs.h"
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

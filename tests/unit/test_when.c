@@ -2,7 +2,7 @@
 /* test_when.c - what users type for a time */
 #include "base/bytes.h"
 #include "base/rng.h"
-#include "prog/when.h"
+#include "cli/term/when.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

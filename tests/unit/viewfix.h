@@ -4,8 +4,8 @@
 #define VIEWFIX_H
 
 #include "codec/manifest.h"
-#include "core/conflicts.h"
-#include "core/local.h"
+#include "replica/tree/conflicts.h"
+#include "replica/tree/local.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

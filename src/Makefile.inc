@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: MIT
+# One static library for each group of layers, so that tests can link everything except main().
+# libcore.a is pure (scripts/check-pure), and only libfront.a needs libfuse.
+noinst_LIBRARIES = libcore.a libsys.a libfront.a libdaemon.a libcli.a
+CORE_LIBS = libcore.a $(SODIUM_LIBS) $(XXHASH_LIBS)
+SYS_LIBS = libsys.a $(CORE_LIBS) $(LMDB_LIBS) $(ZSTD_LIBS) $(JANSSON_LIBS) $(UV_LIBS)
+FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
+DAEMON_LIBS = libdaemon.a $(FRONT_LIBS)
+CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS)
+libcore_a_SOURCES =
+libsys_a_SOURCES =
+libfront_a_SOURCES =
+libdaemon_a_SOURCES =
+libcli_a_SOURCES =
+EXTRA_DIST += src/LAYERS
+
+include src/base/Makefile.inc
+include src/codec/Makefile.inc
+include src/replica/db/Makefile.inc
+include src/replica/tree/Makefile.inc
+include src/replica/step/Makefile.inc
+include src/replica/members/Makefile.inc
+include src/replica/oplog/Makefile.inc
+include src/replica/transfer/Makefile.inc
+include src/replica/content/Makefile.inc
+include src/replica/retention/Makefile.inc
+include src/replica/Makefile.inc
+include src/os/Makefile.inc
+include src/store/Makefile.inc
+include src/config/Makefile.inc
+include src/net/Makefile.inc
+include src/folder/Makefile.inc
+include src/mount/Makefile.inc
+include src/fuse/ignore/Makefile.inc
+include src/fuse/cache/Makefile.inc
+include src/fuse/Makefile.inc
+include src/daemon/Makefile.inc
+include src/daemon/rpc/Makefile.inc
+include src/cli/term/Makefile.inc
+include src/cli/client/Makefile.inc
+include src/cli/status/Makefile.inc
+include src/cli/adopt/Makefile.inc
+include src/cli/mounts/Makefile.inc
+include src/cli/members/Makefile.inc
+include src/cli/files/Makefile.inc
+include src/cli/Makefile.inc
+include src/bin/Makefile.inc
+
+dist-hook:
+	for dir in $$(grep -v '^#' $(srcdir)/src/LAYERS); do \
+		cp $(srcdir)/src/$$dir/README.md $(distdir)/src/$$dir/ || exit; \
+	done

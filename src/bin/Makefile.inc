@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: MIT
+bin_PROGRAMS = peerfs
+peerfs_SOURCES = src/bin/main.c
+peerfs_LDADD = $(CLI_LIBS)
+
+sbin_PROGRAMS = peerfsd peerfs-poke
+peerfsd_SOURCES = src/bin/peerfsd.c
+peerfsd_LDADD = $(DAEMON_LIBS) $(SECCOMP_LIBS)
+peerfs_poke_SOURCES = src/bin/peerfs-poke.c
+peerfs_poke_LDADD = libfront.a $(SYS_LIBS)

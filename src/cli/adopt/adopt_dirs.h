@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * adopt_dirs.h - a source directory and its copy, while entries are adopted into it
+ *
+ * The folder is other members' work, so no symbolic link in it is followed and nothing in it is
+ * replaced.  A copy is created writable, and gets its mode and times when the last reference to it
+ * is released.
+ */
+#ifndef ADOPT_DIRS_H
+#define ADOPT_DIRS_H
+
+#include "cli/adopt/adopt_job.h"
+#include "cli/adopt/adopt_walk.h"
+#include <limits.h>
+
+#define ADOPT_VARIANTS 100 /* names that are tried for one entry */
+
+struct adopt_dir {
+	struct adopt_dir *parent;
+	char *path; /* relative to the source */
+	int source;
+	bool fresh; /* this run has created the copy, so it is almost certainly empty */
+
+	unsigned references; /* the remaining fields are private */
+	struct adopt_item item;
+	int copy; /* -1 until it is needed */
+	bool reopened; /* entries are being added to a copy that an earlier run made */
+	mode_t copy_mode; /* if so, the copy gets this mode and time back */
+	struct timespec copy_mtime;
+};
+
+/* Write a variant of a name: "a.txt", "a (from laptop).txt", "a (from laptop 2).txt". */
+void adopt_dirs_name(const struct adopt_job *job, const char *name, unsigned variant,
+		     char ret[NAME_MAX + 1]);
+
+/* Start on a directory, and create its copy unless an earlier run has.  parent is NULL for the
+ * root.  Returns one reference, or NULL after reporting the error. */
+struct adopt_dir *adopt_dirs_enter(struct adopt_job *job, struct adopt_dir *parent,
+				   const struct adopt_entry *e);
+
+struct adopt_dir *adopt_dirs_hold(struct adopt_dir *dir);
+void adopt_dirs_release(struct adopt_job *job, struct adopt_dir *dir);
+
+/* Return a borrowed descriptor of the copy, or -1 and errno.  ENOENT means that it is gone. */
+int adopt_dirs_find_copy(struct adopt_job *job, struct adopt_dir *dir);
+
+/* As adopt_dirs_find_copy(), but for adding an entry: a copy that is gone is created again. */
+int adopt_dirs_need_copy(struct adopt_job *job, struct adopt_dir *dir);
+
+/* Return the path of an entry of the copy, relative to the target.  The caller frees it. */
+char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *dir,
+			   const char *name);
+
+/* Open such a path with O_PATH.  Returns -1 and errno on failure. */
+int adopt_dirs_open_path(const struct adopt_job *job, const char *path);
+
+#endif

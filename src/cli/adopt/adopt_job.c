@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: MIT
+/* adopt_job.c - one run of an adoption: its settings, its progress and the reason why it stops */
+#include "cli/adopt/adopt_job.h"
+#include "cli/adopt/adopt_walk.h"
+#include <signal.h>
+#include <sys/resource.h>
+
+#define IO_ERRORS_MAX 20 /* a folder that has stopped on an error fails every call */
+#define LABEL "Adopting"
+
+/* SIGIO announces that a lease is being broken.  Leases are polled instead. */
+static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGIO};
+static volatile sig_atomic_t interrupted;
+
+static struct {
+	struct sigaction actions[ARRAY_LEN(signals)];
+	struct rlimit files;
+	mode_t umask;
+} saved;
+
+static void interrupt(int number)
+{
+	(void)number;
+	interrupted = 1;
+}
+
+static void set_up_process(void)
+{
+	for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
+		struct sigaction action = {.sa_handler = signals[i] == SIGIO ? SIG_IGN : interrupt,
+					   .sa_flags = SA_RESTART};
+
+		if (signals[i] == SIGINT) /* a second Ctrl-C ends the program at once */
+			action.sa_flags |= (int)SA_RESETHAND;
+		(void)sigaction(signals[i], NULL, &saved.actions[i]);
+		if (saved.actions[i].sa_handler != SIG_IGN)
+			(void)sigaction(signals[i], &action, NULL);
+	}
+	saved.umask = umask(0);
+	(void)getrlimit(RLIMIT_NOFILE, &saved.files);
+	(void)setrlimit(RLIMIT_NOFILE,
+			&(struct rlimit){saved.files.rlim_max, saved.files.rlim_max});
+}
+
+static void restore_process(void)
+{
+	for (size_t i = 0; i < ARRAY_LEN(signals); i++)
+		(void)sigaction(signals[i], &saved.actions[i], NULL);
+	(void)umask(saved.umask);
+	(void)setrlimit(RLIMIT_NOFILE, &saved.files);
+}
+
+static bool show_wait(void *arg, const char *label)
+{
+	struct adopt_job *job = arg;
+
+	job->bar.label = label ? label : LABEL;
+	progress_draw(&job->bar);
+	job->bar.label = LABEL;
+	return !interrupted;
+}
+
+static bool show_bytes(void *arg, uint64_t bytes)
+{
+	struct adopt_job *job = arg;
+
+	job->bar.bytes += bytes;
+	progress_draw(&job->bar);
+	return !interrupted;
+}
+
+struct adopt_job *adopt_job_new(const char *source)
+{
+	struct adopt_job *job = calloc(1, sizeof(*job));
+
+	if (!job)
+		return NULL;
+	job->source = job->report.source = source;
+	job->bar = progress_start(LABEL);
+	job->target.waiting = show_wait;
+	job->io.advance = show_bytes;
+	job->target.arg = job->io.arg = job;
+	set_up_process();
+	return job;
+}
+
+void adopt_job_free(struct adopt_job *job)
+{
+	restore_process();
+	adopt_log_close(job->log);
+	adopt_report_free(&job->report);
+	free(job);
+}
+
+bool adopt_job_is_stopped(struct adopt_job *job)
+{
+	if (interrupted && !job->stopped)
+		job->stopped = EINTR;
+	return job->stopped != 0;
+}
+
+bool adopt_job_require(struct adopt_job *job, int error)
+{
+	if (!adopt_job_is_stopped(job))
+		job->stopped = error;
+	return error == 0;
+}
+
+bool adopt_job_stop_if_fatal(struct adopt_job *job, int error)
+{
+	job->io_errors = error == EIO ? job->io_errors + 1 : 0;
+	if (error != ENOTCONN && error != ECONNABORTED && error != ENOSPC && error != EDQUOT &&
+	    error != EROFS && error != ENOMEM && error != EINTR && job->io_errors < IO_ERRORS_MAX)
+		return false;
+	(void)adopt_job_require(job, error);
+	return true;
+}
+
+void adopt_job_fail(struct adopt_job *job, const char *path, int error)
+{
+	if (adopt_job_stop_if_fatal(job, error))
+		return;
+	const char *reason = error == ADOPT_CHANGED     ? "it changed while it was being copied"
+			     : error == ADOPT_DIFFERENT ? "its copy failed verification"
+							: strerror(error);
+
+	adopt_report_problem(&job->report, ADOPT_LEFT_OUT, path, "%s", reason);
+	if (adopt_walk_is_rules(path)) /* or the files that they match would be shared */
+		(void)adopt_job_require(job, ADOPT_OTHER_RULES);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * adopt_place.h - put one entry that is not a directory into the folder
+ *
+ * It takes two steps, so that one sync of the log can serve a whole batch of entries.  Functions
+ * that return an int return 0 or an errno value.
+ */
+#ifndef ADOPT_PLACE_H
+#define ADOPT_PLACE_H
+
+#include "cli/adopt/adopt_dirs.h"
+
+struct adopt_placement {
+	struct adopt_dir *dir;
+	struct adopt_entry original;
+	struct adopt_key key;
+	struct adopt_item item;
+	char name[NAME_MAX + 1]; /* of the copy */
+	int unnamed; /* the copy until it has its name, or -1 */
+	const char *lost; /* an attribute that the copy lacks, or NULL */
+};
+
+/* Start a placement.  It borrows dir and the strings in e.  Its stage is ADOPT_PLACED if an earlier
+ * run has placed this version of the entry, whatever has become of the copy since. */
+int adopt_place_start(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e,
+		      struct adopt_placement *ret);
+
+/* Return the number of bytes that placing the entry will write. */
+uint64_t adopt_place_bytes(const struct adopt_job *job, const struct adopt_placement *p);
+
+/* Choose a name, copy the contents into a file without a name, and log the intention.  The stage
+ * becomes ADOPT_PLACED instead if the folder has an equal entry. */
+int adopt_place_prepare(struct adopt_job *job, struct adopt_placement *p);
+
+/* Give the copy its name.  The log must have been synced since adopt_place_prepare(). */
+int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p);
+
+/* Close the copy, if it is still open. */
+void adopt_place_end(struct adopt_placement *p);
+
+#endif

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * adopt_target.h - the place that an adoption copies into, and what it guarantees
+ *
+ * The target is a mounted folder.  It can also be a plain directory, to move stray files to another
+ * file system.  Functions that return an int return 0 or an errno value.
+ */
+#ifndef ADOPT_TARGET_H
+#define ADOPT_TARGET_H
+
+#include "os/ctl.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+struct adopt_target {
+	const char *dir;
+	int root; /* dir, open for reading */
+	const char *folder; /* NULL for a plain directory */
+	struct ctl *daemon; /* NULL for a plain directory */
+	const char *device; /* this device's name */
+	/* Called during waits, with the reason.  False ends the wait with EINTR.  May be NULL. */
+	bool (*waiting)(void *arg, const char *label);
+	void *arg;
+	uint64_t credit; /* private: bytes that may be written before the free space is checked */
+};
+
+/* Return the open flag that makes reads come from the store and not from the page cache. */
+int adopt_target_uncached(const struct adopt_target *t);
+
+/* Check that the target still answers. */
+int adopt_target_check(const struct adopt_target *t);
+
+/* Return true if the folder can apply its ignore rules.  Otherwise print why not. */
+bool adopt_target_has_sound_rules(const struct adopt_target *t);
+
+/* Make everything that has been written durable, including ignored files. */
+int adopt_target_sync(const struct adopt_target *t);
+
+/* Wait until a file's contents are sealed.  Returns ETIMEDOUT if they are not at the deadline,
+ * which is a time of clock_usec(), or if the folder does not tell; ENOSPC if the disk is full. */
+int adopt_target_wait_sealed(const struct adopt_target *t, int fd, uint64_t deadline);
+
+/* Account for a file with this many bytes, if it is known to fit. */
+bool adopt_target_take_space(struct adopt_target *t, uint64_t bytes);
+
+/* Wait until a file with this many bytes fits, and account for it.  All earlier files must be
+ * closed.  Returns ENOSPC if waiting does not help. */
+int adopt_target_wait_for_space(struct adopt_target *t, uint64_t bytes);
+
+/* Return true if the history has a version of this inode at a path relative to the root. */
+bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint64_t inode);
+
+/* Return true if the history says that the entry at such a path was moved or removed at or after a
+ * time of the wall clock. */
+bool adopt_target_left_since(const struct adopt_target *t, const char *path, int64_t ms);
+
+#endif

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: MIT
+/*
+ * adopt_tree.c - copy or move a whole tree into the target of a job
+ *
+ * The first pass works in batches: it prepares the copies, syncs the log, gives the copies their
+ * names and, with --move, removes the originals.  The second pass lists the originals that have
+ * changed or appeared meanwhile and, with --move, removes the empty directories.
+ */
+#include "cli/adopt/adopt_tree.h"
+#include "cli/adopt/adopt_place.h"
+#include "cli/adopt/adopt_remove.h"
+#include "os/clock.h"
+#include <fcntl.h>
+#include <sys/resource.h>
+
+#define BATCH_FILES 512
+#define BATCH_BYTES (64u << 20)
+#define FDS_PER_FILE 8 /* three are needed at most; the rest is for the depth of the tree */
+#define COMMIT_USEC 10000000
+
+struct pass {
+	struct adopt_job *job;
+	struct adopt_dir *dir; /* being listed */
+	bool rules_checked;
+	uint64_t committed_usec;
+	size_t count, capacity;
+	uint64_t bytes;
+	struct adopt_placement batch[BATCH_FILES];
+	char *paths[BATCH_FILES]; /* own the strings of the originals */
+	struct adopt_removal removals[BATCH_FILES];
+};
+
+static void commit(struct adopt_job *job)
+{
+	if (adopt_job_require(job, adopt_target_sync(&job->target)))
+		(void)adopt_job_require(job, adopt_log_commit(job->log));
+}
+
+static void fail_entry(struct adopt_job *job, const struct adopt_placement *p, int error)
+{
+	if (error == ADOPT_OTHER_RULES)
+		(void)adopt_job_require(job, error);
+	else
+		adopt_job_fail(job, p->original.path, error);
+}
+
+static void remove_originals(struct pass *s)
+{
+	size_t count = 0;
+
+	for (const struct adopt_placement *p = s->batch; p < s->batch + s->count; p++) {
+		if (p->item.stage != ADOPT_PLACED)
+			continue;
+		const int copy_dir = adopt_dirs_find_copy(s->job, p->dir);
+
+		if (copy_dir < 0 && adopt_job_stop_if_fatal(s->job, errno))
+			return;
+		s->removals[count++] = (struct adopt_removal){.original = p->original,
+							      .copy_dir = copy_dir,
+							      .copy_name = p->name,
+							      .created = p->item.created};
+	}
+	adopt_remove_batch(s->job, s->removals, count);
+}
+
+static void flush(struct pass *s)
+{
+	struct adopt_job *job = s->job;
+
+	if (s->count == 0)
+		return;
+	(void)adopt_job_require(job, adopt_log_sync(job->log));
+	for (struct adopt_placement *p = s->batch; p < s->batch + s->count; p++) {
+		if (p->item.stage == ADOPT_INTENDED && !adopt_job_is_stopped(job)) {
+			const int error = adopt_place_publish(job, p);
+
+			if (error)
+				fail_entry(job, p, error);
+		}
+		adopt_place_end(p);
+	}
+	if (job->move && !adopt_job_is_stopped(job))
+		remove_originals(s);
+	for (size_t i = 0; i < s->count; i++) {
+		adopt_dirs_release(job, s->batch[i].dir);
+		free(s->paths[i]);
+	}
+	s->count = 0;
+	s->bytes = 0;
+	if (!job->move && clock_usec() - s->committed_usec > COMMIT_USEC) {
+		commit(job);
+		s->committed_usec = clock_usec();
+	}
+}
+
+static int add_to_batch(struct pass *s, const struct adopt_placement *p, uint64_t bytes)
+{
+	char *path = strdup(p->original.path);
+	struct adopt_placement *added = &s->batch[s->count];
+
+	if (!path)
+		return ENOMEM;
+	*added = *p;
+	added->original.path = path;
+	added->original.name = path + strlen(path) - strlen(p->original.name);
+	(void)adopt_dirs_hold(p->dir);
+	s->paths[s->count++] = path;
+	s->bytes += bytes;
+	/* The ignore rules must be in effect before any other entry is created. */
+	if (s->count == s->capacity || s->bytes >= BATCH_BYTES || adopt_walk_is_rules(path))
+		flush(s);
+	return 0;
+}
+
+/* Flush the batch, which lets the daemon seal it, and wait until the entry fits. */
+static int make_room(struct pass *s, struct adopt_placement *p, uint64_t bytes)
+{
+	struct adopt_entry *e = &p->original;
+
+	flush(s);
+	if (adopt_job_is_stopped(s->job))
+		return EINTR;
+	const int error = adopt_target_wait_for_space(&s->job->target, bytes);
+
+	if (error)
+		return error;
+	const mode_t type = e->st.st_mode & S_IFMT;
+
+	/* Time has passed, and removing another hard link changes the ctime. */
+	if (fstatat(e->dir, e->name, &e->st, AT_SYMLINK_NOFOLLOW) < 0)
+		return errno;
+	p->item = adopt_log_describe(&e->st);
+	return (e->st.st_mode & S_IFMT) == type ? 0 : ADOPT_CHANGED;
+}
+
+static int prepare(struct pass *s, struct adopt_placement *p, uint64_t bytes)
+{
+	int error = adopt_target_take_space(&s->job->target, bytes) ? 0 : make_room(s, p, bytes);
+
+	if (error)
+		return error;
+	error = adopt_place_prepare(s->job, p);
+	if (error != ENOSPC && error != ADOPT_CHANGED)
+		return error;
+	adopt_place_end(p);
+	error = make_room(s, p, bytes);
+	return error ? error : adopt_place_prepare(s->job, p);
+}
+
+/* Check the ignore rules once, between the rules files and all other entries. */
+static bool may_copy(struct pass *s, const struct adopt_entry *e)
+{
+	if (s->rules_checked || !e->path[0] || adopt_walk_is_rules(e->path))
+		return true;
+	s->rules_checked = true;
+	return adopt_target_has_sound_rules(&s->job->target) ||
+	       adopt_job_require(s->job, ADOPT_BAD_RULES);
+}
+
+static void adopt_file(void *arg, const struct adopt_entry *e)
+{
+	struct pass *s = arg;
+	struct adopt_job *job = s->job;
+	const uint64_t shown = job->bar.bytes;
+	struct adopt_placement p;
+
+	if (!may_copy(s, e))
+		return;
+	int error = adopt_place_start(job, s->dir, e, &p);
+	const bool is_new = p.item.stage != ADOPT_PLACED;
+	const uint64_t bytes = is_new ? adopt_place_bytes(job, &p)
+				      : adopt_file_data_bytes(&e->st) / MAX(e->st.st_nlink, 1);
+
+	if (!error && is_new)
+		error = prepare(s, &p, bytes);
+	if (!error && (job->move || p.item.stage == ADOPT_INTENDED))
+		error = add_to_batch(s, &p, bytes);
+	if (error) {
+		adopt_place_end(&p);
+		fail_entry(job, &p, error);
+	} else {
+		job->io_errors = 0;
+	}
+	job->bar.bytes = shown + bytes;
+	job->bar.files++;
+	progress_draw(&job->bar);
+}
+
+static bool enter_dir(void *arg, const struct adopt_entry *e)
+{
+	struct pass *s = arg;
+	struct adopt_dir *dir = may_copy(s, e) ? adopt_dirs_enter(s->job, s->dir, e) : NULL;
+
+	if (dir)
+		s->dir = dir;
+	return dir != NULL;
+}
+
+static void leave_dir(void *arg, const struct adopt_entry *e)
+{
+	struct pass *s = arg;
+	struct adopt_dir *dir = s->dir;
+
+	(void)e;
+	s->dir = dir->parent;
+	adopt_dirs_release(s->job, dir);
+}
+
+static void skip(void *arg, const char *path, int error)
+{
+	struct pass *s = arg;
+
+	if (error == EXDEV)
+		adopt_report_problem(&s->job->report, ADOPT_MOUNT_POINT, path,
+				     "another file system is mounted on it");
+	else /* an error of the source says nothing about the target */
+		adopt_report_problem(&s->job->report, ADOPT_LEFT_OUT, path, "%s", strerror(error));
+	if (adopt_walk_is_rules(path))
+		(void)adopt_job_require(s->job, ADOPT_OTHER_RULES);
+}
+
+static bool should_stop(void *arg)
+{
+	const struct pass *s = arg;
+
+	return adopt_job_is_stopped(s->job);
+}
+
+/* ---- the second pass ---- */
+
+static void check_file(void *arg, const struct adopt_entry *e)
+{
+	struct adopt_job *job = ((struct pass *)arg)->job;
+	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(e->path), NULL);
+
+	if (adopt_report_has_problem(&job->report, e->path))
+		return;
+	if (job->move || item.stage != ADOPT_PLACED ||
+	    !adopt_file_is_unchanged(&job->io, e->dir, e->name, &e->st, &item))
+		adopt_report_problem(&job->report, ADOPT_LEFT_OUT, e->path,
+				     "it was created or changed during the adoption");
+}
+
+static bool check_dir(void *arg, const struct adopt_entry *e)
+{
+	struct adopt_job *job = ((struct pass *)arg)->job;
+	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(e->path), NULL);
+
+	if (item.stage >= ADOPT_PLACED && S_ISDIR(item.mode))
+		return true;
+	adopt_report_problem(&job->report, ADOPT_LEFT_OUT, e->path,
+			     "it was created during the adoption");
+	return false;
+}
+
+static void remove_dir(void *arg, const struct adopt_entry *e)
+{
+	struct adopt_job *job = ((struct pass *)arg)->job;
+	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(e->path), NULL);
+
+	if (!job->move)
+		return;
+	adopt_remove_restore_dir(e->fd, item.mode);
+	if (job->keep_source && !e->path[0])
+		return;
+	if (!adopt_job_is_stopped(job) && !adopt_report_has_problem(&job->report, e->path))
+		adopt_remove_dir(job, e);
+}
+
+static size_t batch_capacity(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) < 0)
+		return 1;
+	return (size_t)MAX(MIN(files.rlim_cur / FDS_PER_FILE, BATCH_FILES), 1);
+}
+
+void adopt_tree(struct adopt_job *job)
+{
+	struct pass *s = calloc(1, sizeof(*s));
+	const struct adopt_visitor first = {s, enter_dir, leave_dir, adopt_file, skip, should_stop};
+	const struct adopt_visitor second = {s,          check_dir, remove_dir,
+					     check_file, skip,      should_stop};
+
+	if (!s) {
+		job->stopped = ENOMEM;
+		return;
+	}
+	s->job = job;
+	s->capacity = batch_capacity();
+	s->committed_usec = clock_usec();
+	adopt_walk(job->source, &first);
+	flush(s);
+	commit(job);
+	if (!adopt_job_is_stopped(job))
+		adopt_walk(job->source, &second);
+	progress_end(&job->bar);
+	free(s);
+}

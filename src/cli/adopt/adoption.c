@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: MIT
+/*
+ * adoption.c - make the files of an existing directory part of a folder
+ *
+ * The directory is renamed, the folder is mounted in its place, and the files are copied in through
+ * the mount.  The record (adopt_record.h) and the log (adopt_log.h) let a later command continue:
+ *
+ *	ADOPT_PLANNED	saved before the folder is created or joined, and the directory renamed
+ *	ADOPT_STARTED	saved before the first entry is copied
+ *	ADOPT_DONE	saved when the folder is synced and another run could do no more
+ *
+ * The source is not changed unless --move is given.  adopt_remove.c has the rules for that.
+ */
+#include "cli/adopt/adoption.h"
+#include "cli/adopt/adopt_aside.h"
+#include "cli/adopt/adopt_tree.h"
+#include "cli/client/catch_up.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/locate.h"
+#include "fuse/ignore/rules.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
+
+#define BOOT_ID_SIZE 64
+
+/* What a run borrows from its callers. */
+struct setting {
+	struct adopt_record *record;
+	const char *dir;
+	const struct adopt_size *size;
+	struct ctl *daemon;
+	const json_t *folder; /* the daemon's description of it */
+	const char *device;
+	int log;
+};
+
+/* Without a boot ID, every run must assume that there was a reboot. */
+static void read_boot_id(char ret[BOOT_ID_SIZE])
+{
+	auto_fd fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+	const ssize_t len = fd < 0 ? -1 : read(fd, ret, BOOT_ID_SIZE - 1);
+
+	if (len > 0)
+		ret[len] = 0;
+	else
+		(void)snprintf(ret, BOOT_ID_SIZE, "%ld %ld", (long)getpid(), (long)time(NULL));
+}
+
+static enum exits explain_stop(const struct adopt_record *r, int error)
+{
+	if (error == ADOPT_OTHER_RULES)
+		return client_fail(
+			EXIT_PARTLY,
+			"nothing else is copied, because the folder has other ignore rules "
+			"than %s or those cannot be read. Add yours to " RULES_LOCAL
+			" in the folder, remove them from there, then run: peerfs mount %s "
+			"--adopt",
+			r->source, r->folder);
+	if (error == ADOPT_BAD_RULES)
+		return client_fail(EXIT_PARTLY,
+				   "nothing else is copied from %s. Correct the ignore file in the "
+				   "folder, then run: peerfs mount %s --adopt",
+				   r->source, r->folder);
+	const bool full = error == ENOSPC || error == EDQUOT;
+	const char *reason = error == EINTR                               ? "it was interrupted"
+			     : full                                       ? "the disk is full"
+			     : error == ENOTCONN || error == ECONNABORTED ? "the daemon has ended"
+									  : strerror(error);
+
+	return client_fail(EXIT_PARTLY,
+			   "the adoption is not finished: %s. The remaining files are in %s. %s: "
+			   "peerfs mount %s --adopt",
+			   reason, r->source,
+			   full ? "Free some space, then run" : "To continue, run", r->folder);
+}
+
+static enum exits conclude(const struct setting *s, const struct adopt_job *job)
+{
+	struct adopt_record *r = s->record;
+	const bool finished = !job->stopped && !adopt_report_is_unfinished(&job->report);
+
+	adopt_report_print(&job->report, s->device, finished);
+	if (job->stopped)
+		return explain_stop(r, job->stopped);
+	if (!finished)
+		return client_fail(EXIT_PARTLY,
+				   "the adoption is not finished, so keep %s. Resolve the problems "
+				   "listed above, then run: peerfs mount %s --adopt",
+				   r->source, r->folder);
+	r->state = ADOPT_DONE;
+	const enum err e = adopt_record_save(r);
+
+	if (e)
+		return explain_stop(r, err_errno(e));
+	if (!adopt_record_has_source(r))
+		(void)!ftruncate(s->log, 0);
+	if (job->report.problems[ADOPT_MOUNT_POINT])
+		return client_fail(EXIT_PARTLY,
+				   "other file systems are not adopted. Unmount those listed above "
+				   "before you remove %s.",
+				   r->source);
+	if (!adopt_report_is_complete(&job->report))
+		return client_fail(EXIT_PARTLY,
+				   "the originals listed above stay in %s. Remove them yourself if "
+				   "their copies are good enough.",
+				   r->source);
+	if (!r->move)
+		output_say("the originals are untouched in %s. A program that was working in the "
+			   "directory may still save files there, so before you remove it, run: "
+			   "peerfs mount %s --adopt",
+			   r->source, r->folder);
+	return EXIT_DONE;
+}
+
+static enum exits run_job(const struct setting *s, struct adopt_job *job)
+{
+	struct adopt_record *r = s->record;
+	struct adopt_size measured = {0};
+	char boot_id[BOOT_ID_SIZE];
+
+	read_boot_id(boot_id);
+	const int error = adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log);
+
+	if (error)
+		return explain_stop(r, error);
+	/* A later run has less to copy, and it stops in time if the disk gets full. */
+	const bool check_space = !s->size && adopt_log_is_empty(job->log);
+
+	if (check_space || (!s->size && job->bar.visible))
+		adopt_space_measure(r->source, &measured);
+	const enum exits x = check_space ? adopt_space_check(r, r->source, &measured) : EXIT_DONE;
+
+	if (x)
+		return x;
+	r->state = ADOPT_STARTED;
+	const enum err e = adopt_record_save(r);
+
+	if (e)
+		return explain_stop(r, err_errno(e));
+	job->bar.total_files = (s->size ? s->size : &measured)->files;
+	job->bar.total_bytes = (s->size ? s->size : &measured)->bytes;
+	adopt_tree(job);
+	return conclude(s, job);
+}
+
+static enum exits run_in_mount(const struct setting *s)
+{
+	const struct adopt_record *r = s->record;
+	auto_fd root = open(s->dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct statfs type;
+
+	if (root < 0 || fstatfs(root, &type) < 0)
+		return explain_stop(r, errno);
+	if (type.f_type != FUSE_SUPER_MAGIC || strcmp(field_text(s->folder, "mount"), s->dir) != 0)
+		return explain_stop(r, ENOTCONN);
+	struct adopt_job *job = adopt_job_new(r->source);
+
+	if (!job)
+		return explain_stop(r, ENOMEM);
+	job->move = r->move;
+	job->root = r->new_folder              ? ADOPT_ROOT_NEW
+		    : adopt_record_is_stray(r) ? ADOPT_ROOT_MOUNT_POINT
+					       : ADOPT_ROOT_EXISTING;
+	job->target.dir = s->dir;
+	job->target.root = root;
+	job->target.folder = r->folder;
+	job->target.daemon = s->daemon;
+	job->target.device = s->device;
+	const enum exits x = run_job(s, job);
+
+	adopt_job_free(job);
+	return x;
+}
+
+static enum exits run_connected(struct setting *s)
+{
+	const struct adopt_record *r = s->record;
+	enum role role = ROLE_NONE;
+
+	/* An entry that arrives after its like has been copied would become a conflict. */
+	if (!r->new_folder)
+		catch_up(s->daemon, r->folder);
+	json_t *status = client_peek(s->daemon, "status", NULL);
+	json_t *folder = client_peek(s->daemon, "folder", json_pack("{s:s}", "name", r->folder));
+	enum exits x;
+
+	s->folder = folder;
+	s->device = field_text(status, "name");
+	if (!status || !folder)
+		x = explain_stop(r, ENOTCONN);
+	else if (!role_parse(field_text(folder, "role"), &role) || role < ROLE_WRITER)
+		x = client_fail(
+			EXIT_REFUSED,
+			"cannot add the files in %s to \"%s\": this device may not write to it. "
+			"On an admin's device, run: peerfs role %s writer",
+			r->source, r->folder, output_quote(s->device));
+	else
+		x = run_in_mount(s);
+	json_decref(folder);
+	json_decref(status);
+	return x;
+}
+
+enum exits adoption_run(struct adopt_record *r, const char *dir, const struct adopt_size *size)
+{
+	auto_fd log = adopt_record_open_log(r);
+	struct paths p;
+	struct ctl c;
+
+	if (log < 0 && errno == EAGAIN)
+		return client_fail(EXIT_FAILED,
+				   "another command is adopting %s. Wait for it to end.",
+				   r->source);
+	if (log < 0)
+		return explain_stop(r, errno);
+	enum exits x = client_paths(&p);
+
+	if (!x)
+		x = client_connect(&p, false, &c);
+	if (x)
+		return x;
+	x = run_connected(
+		&(struct setting){.record = r, .dir = dir, .size = size, .daemon = &c, .log = log});
+	ctl_close(&c);
+	return x;
+}
+
+/* Return the command that continues an adoption.  The caller frees it. */
+static json_t *resume_command(const struct adopt_record *r)
+{
+	struct located folder;
+
+	if (locate_by_name(r->folder, &folder) && folder.dir[0])
+		return json_sprintf("peerfs mount %s --adopt", r->folder);
+	return json_sprintf("peerfs mount %s %s --adopt", r->folder, output_quote(r->dir));
+}
+
+json_t *adoption_status(const char *folder)
+{
+	struct adopt_record r = {0};
+	json_t *list = NULL;
+
+	while (adopt_record_next(folder, r.number, &r)) {
+		const bool moved = adopt_record_has_source(&r);
+		const bool waiting = !moved && r.state == ADOPT_PLANNED &&
+				     adopt_aside_inspect(r.dir) == ADOPT_DIR_HAS_FILES;
+
+		if (r.state == ADOPT_DONE && !moved && !r.move &&
+		    adopt_aside_inspect(r.dir) == ADOPT_DIR_FOLDER)
+			adopt_record_delete(&r); /* the user has removed the originals */
+		if (r.state == ADOPT_DONE || (!moved && !waiting))
+			continue;
+		const char *state = adopt_record_is_running(&r) ? "running"
+				    : r.state == ADOPT_STRAY    ? "stray"
+								: "unfinished";
+
+		if (!list)
+			list = json_array();
+		(void)json_array_append_new(list, json_pack("{s:s, s:s, s:o}", "state", state,
+							    "source", moved ? r.source : r.dir,
+							    "command", resume_command(&r)));
+	}
+	return list;
+}

@@ -1,0 +1,637 @@
+// SPDX-License-Identifier: MIT
+/*
+ * client.c - the control socket from the user's side, and the daemon's start
+ *
+ * The daemon is started as a grandchild in a session of its own, with its log in DATA/daemon.log;
+ * it says over a pipe when it is ready or why not, so that the user reads the reason at once.
+ */
+#include "cli/client/client.h"
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "cli/client/field.h"
+#include "cli/term/output.h"
+#include "mount/letgo.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+
+#define LOG_BYTES_MAX (4 << 20)
+#define SLOW_START_MS 30000
+#define START_MS (30 * 60000) /* as TimeoutStartSec= in the unit */
+#define STOP_MS 60000
+#define SUCCESSOR_USEC 5000000 /* until a service manager has started the next daemon */
+#define SOON_USEC 5000000
+#define LOOK_NS 5000000
+
+void client_put(FILE *to, struct bytes text)
+{
+	output_escaped(to, text);
+}
+
+enum exits client_fail(enum exits code, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	output_verror(code, format, args);
+	va_end(args);
+	return code;
+}
+
+enum exits client_paths(struct paths *ret)
+{
+	char why[512];
+
+	return paths_find(ret, why, sizeof(why)) ? client_fail(EXIT_USAGE, "%s", why) : EXIT_DONE;
+}
+
+/* ---- starting ---- */
+
+/* A program that belongs to this one: beside it (a build), in ../sbin, or in the PATH. */
+bool client_find_program(const char *name, char ret[PATHS_MAX])
+{
+	static const char *const places[] = {"", "../sbin/"};
+	const char *path = getenv("PATH");
+	char self[PATHS_MAX];
+	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
+	int len = PATHS_MAX;
+
+	self[n > 0 ? n : 0] = 0;
+	char *slash = strrchr(self, '/');
+
+	if (slash)
+		slash[1] = 0;
+	for (size_t i = 0; slash && i < ARRAY_LEN(places); i++) {
+		len = snprintf(ret, PATHS_MAX, "%s%s%s", self, places[i], name);
+		if (len < PATHS_MAX && access(ret, X_OK) == 0)
+			return true;
+	}
+	for (const char *at = path ? path : "/usr/sbin:/usr/bin"; *at;) {
+		size_t part = strcspn(at, ":");
+
+		len = snprintf(ret, PATHS_MAX, "%.*s/%s", (int)part, at, name);
+		if (part && len < PATHS_MAX && access(ret, X_OK) == 0)
+			return true;
+		at += part + (at[part] == ':');
+	}
+	errno = ENOENT;
+	return false;
+}
+
+static void exec_ours(char *const argv[])
+{
+	char path[PATHS_MAX];
+
+	if (client_find_program(argv[0], path))
+		(void)execv(path, argv);
+}
+
+enum exits client_become(void)
+{
+	char name[] = "peerfsd";
+	char *argv[] = {name, NULL};
+
+	exec_ours(argv);
+	return client_fail(EXIT_FAILED, "cannot run peerfsd: %s. Check that it is installed.",
+			   strerror(errno));
+}
+
+/* The log, begun anew when it has grown long. */
+static int open_log(const struct paths *p)
+{
+	char path[PATHS_MAX + 16], old[PATHS_MAX + 32];
+	struct stat st;
+
+	if (paths_make(p->data))
+		return -1;
+	(void)snprintf(path, sizeof(path), "%s/daemon.log", p->data);
+	(void)snprintf(old, sizeof(old), "%s.old", path);
+	if (stat(path, &st) == 0 && st.st_size > LOG_BYTES_MAX)
+		(void)rename(path, old);
+	return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+}
+
+/* Run one of our programs in a session of its own, with standard error going to log.  Only ready,
+ * if it is not -1, is passed on to it. */
+static void detach(char *const argv[], int log, int ready)
+{
+	const pid_t child = fork();
+
+	if (child > 0)
+		(void)waitpid(child, NULL, 0);
+	if (child != 0)
+		return;
+	(void)setsid();
+	if (fork() != 0)
+		_exit(0);
+	const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
+	(void)dup2(null, 0);
+	(void)dup2(null, 1);
+	(void)dup2(log >= 0 ? log : null, 2);
+	(void)fcntl(ready, F_SETFD, 0);
+	(void)unsetenv("NOTIFY_SOCKET"); /* it belongs to the service that ran this command */
+	if (chdir("/") == 0)
+		exec_ours(argv);
+	(void)dprintf(ready, "%d cannot run %s: %s. Check that it is installed.\n", EXIT_FAILED,
+		      argv[0], strerror(errno));
+	_exit(EXIT_FAILED);
+}
+
+void client_detach(const struct paths *p, char *const argv[])
+{
+	auto_fd log = open_log(p);
+
+	detach(argv, log, -1);
+}
+
+/* The daemon's one line; false: it ended or said nothing in time. */
+static bool read_line(int fd, char *line, size_t size)
+{
+	struct pollfd p = {.fd = fd, .events = POLLIN};
+
+	if (poll(&p, 1, SLOW_START_MS) == 0)
+		output_warn("the daemon is still starting. Rebuilding an index can take minutes.");
+	const ssize_t len = poll(&p, 1, START_MS) == 1 ? read(fd, line, size - 1) : -1;
+
+	if (len <= 0)
+		return false;
+	line[len] = 0; /* it is written at once, and shorter than PIPE_BUF */
+	line[strcspn(line, "\n")] = 0;
+	return true;
+}
+
+/* What the daemon, or a new one, says of its start. */
+static enum exits hear(const struct paths *p, int ready, const char *which)
+{
+	char line[1024] = "", *text;
+
+	if (!read_line(ready, line, sizeof(line)))
+		return client_fail(EXIT_NO_DAEMON, "%s did not start. See its log: %s/daemon.log",
+				   which, p->data);
+	long code = strtol(line, &text, 10);
+
+	return code ? client_fail((enum exits)code, "%s did not start:%s", which, text) : EXIT_DONE;
+}
+
+enum exits client_start(const struct paths *p, bool replace)
+{
+	char name[] = "peerfsd", option[] = "--ready-fd", number[16], take_over[] = "--replace";
+	char *argv[] = {name, option, number, replace ? take_over : NULL, NULL};
+	auto_fd log = open_log(p);
+	int ready[2];
+
+	if (pipe2(ready, O_CLOEXEC) < 0)
+		return client_fail(EXIT_FAILED, "cannot create a pipe: %s", strerror(errno));
+	(void)snprintf(number, sizeof(number), "%d", ready[1]);
+	detach(argv, log, ready[1]);
+	(void)close(ready[1]);
+	enum exits x = hear(p, ready[0], replace ? "the new daemon" : "the daemon");
+
+	(void)close(ready[0]);
+	return x;
+}
+
+/* That there are no events is no reason to fail, nor to talk. */
+void client_poke(const char *name, const char *dir)
+{
+	char program[] = "peerfs-poke", *argv[] = {program, strdup(name), strdup(dir), NULL};
+
+	if (argv[1] && argv[2])
+		detach(argv, -1, -1);
+	free(argv[1]);
+	free(argv[2]);
+}
+
+enum exits client_let_go(const struct paths *p)
+{
+	char text[1024];
+
+	return letgo(p, text, sizeof(text)) ? client_fail(EXIT_FAILED, "%s", text) : EXIT_DONE;
+}
+
+/* The socket moves when a daemon of an earlier version is stopped or upgraded. */
+static enum err connect_now(const struct paths *p, struct ctl *ret)
+{
+	static struct paths now;
+	char why[512];
+	const enum err e = ctl_connect(p->socket, ret);
+
+	if (e != ERR_CLOSED || paths_find(&now, why, sizeof(why)) ||
+	    strcmp(now.socket, p->socket) == 0)
+		return e;
+	return ctl_connect(now.socket, ret);
+}
+
+enum err client_connect_soon(const struct paths *p, struct ctl *ret)
+{
+	const struct timespec pause = {.tv_nsec = LOOK_NS};
+	const uint64_t begun = clock_usec();
+	enum err e = connect_now(p, ret);
+
+	while (e == ERR_CLOSED) {
+		const uint64_t waited = clock_usec() - begun;
+		if (!(waited < SUCCESSOR_USEC && letgo_is_held(p)) &&
+		    !(waited < SOON_USEC && letgo_process(p)))
+			break;
+		(void)nanosleep(&pause, NULL);
+		e = connect_now(p, ret);
+	}
+	return e;
+}
+
+static enum exits (*starter)(const struct paths *p);
+
+void client_set_starter(enum exits (*start)(const struct paths *p))
+{
+	starter = start;
+}
+
+enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
+{
+	enum exits stuck = client_let_go(p);
+
+	if (stuck)
+		return stuck;
+	enum err e = client_connect_soon(p, ret);
+
+	if (e == ERR_CLOSED && start) {
+		enum exits x = starter ? starter(p) : client_start(p, false);
+
+		/* of two that start it at once one fails, and finds the other's */
+		e = connect_now(p, ret);
+		if (e && x)
+			return x;
+	}
+	if (e == ERR_CLOSED)
+		return client_not_running(p);
+	if (e)
+		return client_fail(EXIT_FAILED, "cannot reach the daemon at %s: %s", p->socket,
+				   strerror(errno));
+	return EXIT_DONE;
+}
+
+enum exits client_not_running(const struct paths *p)
+{
+	const long process = letgo_process(p);
+
+	if (!process)
+		return client_fail(EXIT_NO_DAEMON,
+				   "the daemon is not running. Run: peerfs daemon start");
+	return client_fail(
+		EXIT_NO_DAEMON,
+		"the daemon (process %ld) is not answering. It may still be starting: see "
+		"%s/daemon.log. Otherwise run: peerfs daemon stop; peerfs daemon start",
+		process, p->data);
+}
+
+json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters)
+{
+	json_t *answer, *result = NULL;
+
+	if (ctl_ask(c, method, take_parameters, -1, &answer))
+		return NULL;
+	if (!json_object_get(answer, "error"))
+		result = json_incref(json_object_get(answer, "parameters"));
+	json_decref(answer);
+	return result;
+}
+
+json_t *client_status(const struct paths *p)
+{
+	struct ctl c;
+
+	if (client_connect_soon(p, &c))
+		return NULL;
+	json_t *status = client_peek(&c, "status", NULL);
+
+	ctl_close(&c);
+	return status;
+}
+
+/* Warn about the folders that an answer leaves out, once even if the command asks repeatedly. */
+static void warn_skipped(const json_t *answer)
+{
+	static bool warned;
+	const json_t *skipped = json_object_get(answer, "skipped_folders");
+
+	for (size_t i = 0; !warned && i < json_array_size(skipped); i++)
+		output_warn("skipped a folder: %s", field_text(json_array_get(skipped, i), "text"));
+	warned |= skipped != NULL;
+}
+
+enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters, int fd,
+		      json_t **ret)
+{
+	json_t *answer = NULL;
+	const enum err e = ctl_ask(c, method, take_parameters, fd, &answer);
+
+	return client_result(e, answer, ret);
+}
+
+enum exits client_result(enum err e, json_t *answer, json_t **ret)
+{
+	if (e)
+		return client_fail(
+			EXIT_NO_DAEMON,
+			"lost the connection to the daemon (%s). Run: peerfs daemon status",
+			err_text(e));
+	json_t *parameters = json_object_get(answer, "parameters");
+
+	if (json_object_get(answer, "error")) {
+		json_int_t code = json_integer_value(json_object_get(parameters, "exit"));
+		const char *text = json_string_value(json_object_get(parameters, "text"));
+		enum exits x = client_fail(code > 0 ? (enum exits)code : EXIT_FAILED, "%s",
+					   text ? text : "the daemon gave no reason");
+
+		json_decref(answer);
+		return x;
+	}
+	warn_skipped(parameters);
+	if (ret)
+		*ret = json_incref(parameters);
+	json_decref(answer);
+	return EXIT_DONE;
+}
+
+/* ---- stopping ---- */
+
+/* Whether a program starts, and takes what a daemon of that format leaves. */
+static bool takes(char *program, json_int_t format)
+{
+	char option[] = "--takes", number[24], *argv[] = {program, option, number, NULL};
+	int status = -1;
+
+	(void)snprintf(number, sizeof(number), "%lld", (long long)format);
+	pid_t child = fork();
+
+	if (child == 0) {
+		int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
+		(void)dup2(null, 1);
+		(void)dup2(null, 2);
+		(void)execv(program, argv);
+		_exit(EXIT_FAILED);
+	}
+	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
+		;
+	return child > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
+static enum exits become(struct ctl *c, const struct paths *p, const char *program)
+{
+	int ready[2];
+
+	if (pipe2(ready, O_CLOEXEC) < 0)
+		return client_fail(EXIT_FAILED, "cannot create a pipe: %s", strerror(errno));
+	enum exits x =
+		client_ask(c, "restart", json_pack("{s:s}", "program", program), ready[1], NULL);
+
+	(void)close(ready[1]);
+	if (!x)
+		x = hear(p, ready[0], "the new daemon");
+	(void)close(ready[0]);
+	return x;
+}
+
+void client_poke_all(const struct paths *p)
+{
+	json_t *status = client_status(p), *f;
+	size_t k;
+
+	json_array_foreach(json_object_get(status, "folders"), k, f)
+	{
+		const char *name = json_string_value(json_object_get(f, "name"));
+		const char *dir = json_string_value(json_object_get(f, "mount"));
+
+		if (name && dir && *dir)
+			client_poke(name, dir);
+	}
+	json_decref(status);
+}
+
+enum exits client_restart(const struct paths *p)
+{
+	char program[PATHS_MAX];
+	json_t *status = NULL;
+	struct ctl c;
+	enum exits x = client_connect(p, false, &c);
+
+	if (x)
+		return x;
+	x = client_ask(&c, "status", NULL, -1, &status);
+	json_int_t format = json_integer_value(json_object_get(status, "handover"));
+	json_decref(status);
+	if (!x && !format)
+		x = client_fail(EXIT_VERSION,
+				"the running daemon is too old to hand over its mounts. Run: "
+				"peerfs daemon stop; peerfs daemon start");
+	if (!x && !client_find_program("peerfsd", program))
+		x = client_fail(EXIT_FAILED, "cannot find peerfsd. Check that it is installed.");
+	if (!x && !takes(program, format))
+		x = client_fail(EXIT_VERSION,
+				"%s does not start, or cannot take over from the running daemon, "
+				"which keeps running",
+				program);
+	const bool asked = !x;
+	if (asked)
+		x = become(&c, p, program);
+	ctl_close(&c);
+	if (asked) /* also if the old one has taken its own place */
+		client_poke_all(p);
+	return x;
+}
+
+enum exits client_wait_exit(int pidfd, long process)
+{
+	struct pollfd p = {.fd = pidfd, .events = POLLIN};
+
+	if (pidfd < 0 || poll(&p, 1, STOP_MS) == 1)
+		return EXIT_DONE;
+	return client_fail(EXIT_TIME,
+			   "the daemon (process %ld) is still stopping. Run: peerfs daemon status",
+			   process);
+}
+
+/* ---- paths ---- */
+
+enum exits client_absolute(const char *dir, char ret[PATHS_MAX])
+{
+	char parent[PATHS_MAX], real[PATH_MAX];
+	size_t len = strlen(dir);
+
+	while (len > 1 && dir[len - 1] == '/')
+		len--;
+	if (len == 0)
+		return client_fail(EXIT_USAGE, "\"\" is not a path");
+	if (len >= sizeof(parent))
+		return client_fail(EXIT_USAGE, "%.60s...: the path is too long", dir);
+	memcpy(parent, dir, len);
+	parent[len] = 0;
+	char *slash = strrchr(parent, '/');
+	const char *last = slash ? slash + 1 : parent;
+
+	if (strcmp(last, "..") == 0 || strcmp(last, ".") == 0 || !*last) {
+		if (!realpath(parent, real))
+			return client_fail(EXIT_NO_SUCH, "%s: %s", dir, strerror(errno));
+		(void)snprintf(ret, PATHS_MAX, "%.*s", PATHS_MAX - 1, real);
+		return EXIT_DONE;
+	}
+	char name[PATHS_MAX];
+
+	(void)snprintf(name, sizeof(name), "%s", last);
+	if (slash)
+		slash[slash == parent] = 0;
+	if (!realpath(slash ? parent : ".", real))
+		return client_fail(EXIT_NO_SUCH, "%s: %s", slash ? parent : ".", strerror(errno));
+	int n = snprintf(ret, PATHS_MAX, "%s/%s", strcmp(real, "/") == 0 ? "" : real, name);
+
+	return n < PATHS_MAX ? EXIT_DONE : client_fail(EXIT_USAGE, "%s: the path is too long", dir);
+}
+
+/* Whether a path may be one; if not, it is said.  A long one is not repeated. */
+static bool is_path(const char *path)
+{
+	const size_t len = strlen(path);
+
+	if (len == 0)
+		(void)client_fail(EXIT_USAGE, "\"\" is not a path");
+	else if (len >= PATHS_ENTRY_MAX)
+		(void)client_fail(EXIT_USAGE,
+				  "%.60s...: the path is too long (%zu bytes; the limit is %d)",
+				  path, len, PATHS_ENTRY_MAX - 1);
+	for (const char *at = path; len && len < PATHS_ENTRY_MAX; at++) {
+		const size_t part = strcspn(at, "/");
+
+		if (part > NAME_BYTES_MAX) {
+			(void)client_fail(
+				EXIT_USAGE,
+				"%.60s...: the name is too long (%zu bytes; the limit is %d)", at,
+				part, NAME_BYTES_MAX);
+			return false;
+		}
+		at += part;
+		if (!*at)
+			return true;
+	}
+	return false;
+}
+
+/* The directory of an entry, or the nearest one above it that is there.  *done: how much of text,
+ * which is cut up, that stands for. */
+static char *nearest(char *text, size_t *done)
+{
+	for (;;) {
+		char *slash = strrchr(text, '/');
+		const char *dir = slash == text ? "/" : slash ? text : ".";
+
+		*done = slash ? (size_t)(slash - text) + 1 : 0;
+		if (slash && slash != text)
+			*slash = 0;
+		char *real = realpath(dir, NULL);
+
+		if (real || !slash || slash == text || (errno != ENOENT && errno != ENOTDIR))
+			return real;
+	}
+}
+
+char *client_entry(const char *path, enum exits *x)
+{
+	char *text = is_path(path) ? strdup(path) : NULL, *ret = NULL;
+	size_t len = text ? strlen(text) : 0, done = len;
+
+	*x = EXIT_USAGE;
+	if (!text)
+		return NULL;
+	while (len > 1 && text[len - 1] == '/')
+		text[--len] = 0;
+	const char *last = strrchr(text, '/') ? strrchr(text, '/') + 1 : text;
+	bool whole = !*last || strcmp(last, ".") == 0 || strcmp(last, "..") == 0;
+	char *real = whole ? realpath(text, NULL) : nearest(text, &done);
+
+	if (!real)
+		*x = client_fail(EXIT_NO_SUCH, "%s: %s", path, strerror(errno));
+	else if (asprintf(&ret, "%s/%s", strcmp(real, "/") == 0 ? "" : real, path + done) < 0)
+		ret = NULL;
+	free(real);
+	free(text);
+	if (!ret)
+		return NULL;
+	for (len = strlen(ret); len > 1 && ret[len - 1] == '/';)
+		ret[--len] = 0;
+	if (is_path(ret))
+		return ret;
+	free(ret);
+	return NULL;
+}
+
+bool client_is_utf8(const char *s)
+{
+	json_t *j = json_string(s);
+	bool ok = j != NULL;
+
+	json_decref(j);
+	return ok;
+}
+
+json_t *client_path(json_t *o, const char *key, const char *path)
+{
+	char key_hex[32];
+
+	if (client_is_utf8(path)) {
+		(void)json_object_set_new(o, key, json_string(path));
+		return o;
+	}
+	char *hex = malloc(2 * strlen(path) + 1);
+
+	if (hex)
+		ids_hex(bytes_text(path), hex);
+	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
+	(void)json_object_set_new(o, key_hex, json_string(hex ? hex : ""));
+	free(hex);
+	return o;
+}
+
+enum exits client_once(bool start, const char *method, json_t *take_parameters, json_t **ret)
+{
+	struct paths p;
+	struct ctl c;
+	enum exits x = client_paths(&p);
+
+	if (!x)
+		x = client_connect(&p, start, &c);
+	if (x) {
+		json_decref(take_parameters);
+		return x;
+	}
+	x = client_ask(&c, method, take_parameters, -1, ret);
+	ctl_close(&c);
+	return x;
+}
+
+enum exits client_folders(const char *name, json_t **ret)
+{
+	json_t *answer, *f;
+	size_t k;
+	const enum exits x =
+		name ? client_once(false, "folder", json_pack("{s:s}", "name", name), &answer)
+		     : client_once(false, "status", NULL, &answer);
+
+	*ret = x ? NULL : name ? json_pack("[s]", name) : json_array();
+	if (x)
+		return x;
+	json_array_foreach(json_object_get(answer, "folders"), k, f)
+	{
+		(void)json_array_append(*ret, json_object_get(f, "name"));
+	}
+	json_decref(answer);
+	return EXIT_DONE;
+}

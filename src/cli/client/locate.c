@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: MIT
+/* locate.c - find a folder of this device by its name or by a path inside it */
+#include "cli/client/locate.h"
+#include "base/bytes.h"
+#include "os/ctl.h"
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <sys/stat.h>
+
+typedef bool visitor(void *arg, const struct located *folder);
+
+static bool visit_folder(const char *name, const char *dir, visitor *visit, void *arg)
+{
+	struct located folder;
+
+	(void)snprintf(folder.name, sizeof(folder.name), "%.*s", CONF_FOLDER_NAME_MAX, name);
+	(void)snprintf(folder.dir, sizeof(folder.dir), "%s", dir);
+	return visit(arg, &folder);
+}
+
+/* Visit the folders that the configuration gives a store or a mount point. */
+static bool each_configured(const struct conf *conf, visitor *visit, void *arg)
+{
+	for (size_t i = 0; i < conf->folder_count; i++) {
+		const struct conf_folder *f = &conf->folders[i];
+
+		if ((f->store[0] || f->mount[0]) && visit_folder(f->name, f->mount, visit, arg))
+			return true;
+	}
+	return false;
+}
+
+/* Visit the other folders, whose stores are in the default place. */
+static bool each_unconfigured(const struct paths *p, const struct conf *conf, visitor *visit,
+			      void *arg)
+{
+	char path[PATHS_MAX];
+	DIR *stores = paths_store(p, "", path, sizeof(path)) ? NULL : opendir(path);
+	bool found = false;
+
+	if (!stores)
+		return false;
+	for (const struct dirent *e; !found && (e = readdir(stores));) {
+		const struct conf_folder *f = conf_folder(conf, e->d_name);
+
+		if (conf_folder_name_ok(e->d_name) && !(f && (f->store[0] || f->mount[0])))
+			found = visit_folder(e->d_name, "", visit, arg);
+	}
+	(void)closedir(stores);
+	return found;
+}
+
+bool locate_each(visitor *visit, void *arg)
+{
+	char why[CONF_WHY];
+	struct conf conf = {0};
+	static struct paths p; /* too large for the stack */
+
+	if (paths_find(&p, why, sizeof(why)))
+		return false;
+	if (conf_load(p.config, &conf, why, sizeof(why)))
+		conf = (struct conf){0};
+	const bool found =
+		each_configured(&conf, visit, arg) || each_unconfigured(&p, &conf, visit, arg);
+
+	conf_free(&conf);
+	return found;
+}
+
+json_t *locate_ask_daemon(const char *method)
+{
+	char why[CONF_WHY];
+	json_t *answer;
+	struct paths p;
+	struct ctl c;
+
+	if (paths_find(&p, why, sizeof(why)) || ctl_connect(p.socket, &c))
+		return NULL;
+	const enum err e = ctl_ask(&c, method, NULL, -1, &answer);
+
+	ctl_close(&c);
+	if (e)
+		return NULL;
+	json_t *parameters = json_incref(json_object_get(answer, "parameters"));
+
+	json_decref(answer);
+	return parameters;
+}
+
+/* Visit the folders of a running daemon, with their present mount points. */
+static void each_mounted(visitor *visit, void *arg)
+{
+	json_t *answer = locate_ask_daemon("status"), *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, folder)
+	{
+		const char *name, *dir;
+
+		if (json_unpack(folder, "{s:s, s:s}", "name", &name, "mount", &dir) == 0)
+			(void)visit_folder(name, dir, visit, arg);
+	}
+	json_decref(answer);
+}
+
+struct search {
+	const char *wanted;
+	struct located found; /* the name is "" until there is a match */
+	bool is_ambiguous; /* another folder was last mounted there too */
+};
+
+static bool match_name(void *arg, const struct located *folder)
+{
+	struct search *s = arg;
+
+	if (strcmp(folder->name, s->wanted) != 0)
+		return false;
+	s->found = *folder;
+	return true;
+}
+
+bool locate_by_name(const char *name, struct located *ret)
+{
+	struct search s = {.wanted = name};
+
+	if (!conf_folder_name_ok(name) || !locate_each(match_name, &s))
+		return false;
+	if (!s.found.dir[0])
+		each_mounted(match_name, &s);
+	*ret = s.found;
+	return true;
+}
+
+static bool match_path(void *arg, const struct located *folder)
+{
+	struct search *s = arg;
+
+	if (!folder->dir[0] || !paths_is_within(s->wanted, folder->dir) ||
+	    strlen(folder->dir) < strlen(s->found.dir))
+		return false;
+	s->is_ambiguous = strcmp(folder->dir, s->found.dir) == 0;
+	s->found = *folder;
+	return false;
+}
+
+/* Make a path absolute.  Symbolic links are resolved in the part that can be looked up; the rest
+ * may be missing, or on a mount whose daemon has died. */
+static bool resolve(const char *path, char ret[PATH_MAX])
+{
+	char head[PATH_MAX];
+	size_t len = strlen(path);
+
+	if (len == 0 || len >= sizeof(head))
+		return false;
+	memcpy(head, path, len + 1);
+	while (!realpath(len ? head : ".", ret)) {
+		if (len == 0)
+			return false;
+		do
+			head[--len] = 0;
+		while (len > 0 && head[len - 1] != '/');
+	}
+	const size_t used = strcmp(ret, "/") == 0 ? 0 : strlen(ret);
+
+	return !path[len] ||
+	       (size_t)snprintf(ret + used, PATH_MAX - used, "/%s", path + len) < PATH_MAX - used;
+}
+
+/* Find the folder that an absolute path is in.  *is_mounted tells whether it is mounted now. */
+static bool find_container(const char *absolute, struct located *ret, bool *is_mounted)
+{
+	struct search now = {.wanted = absolute}, before = {.wanted = absolute};
+
+	each_mounted(match_path, &now);
+	(void)locate_each(match_path, &before);
+	/* The mount point of an unmounted folder means that folder, even inside another one. */
+	*is_mounted = now.found.name[0] && (strcmp(now.found.dir, absolute) == 0 ||
+					    strcmp(before.found.dir, absolute) != 0);
+	const struct search *best = *is_mounted ? &now : &before;
+
+	*ret = best->found;
+	return best->found.name[0] && !best->is_ambiguous;
+}
+
+bool locate_by_path(const char *path, struct located *ret)
+{
+	static char absolute[PATH_MAX];
+	bool is_mounted;
+
+	return resolve(path, absolute) && find_container(absolute, ret, &is_mounted);
+}
+
+bool locate_folder(const char *arg, struct located *ret)
+{
+	static char absolute[PATH_MAX];
+	struct stat st;
+	bool is_mounted;
+
+	if (locate_by_name(arg, ret))
+		return true;
+	if (!resolve(arg, absolute) || !find_container(absolute, ret, &is_mounted))
+		return false;
+	if (strcmp(absolute, ret->dir) == 0)
+		return true;
+	if (!strchr(arg, '/') && strcmp(arg, ".") != 0 && strcmp(arg, "..") != 0)
+		return false;
+	return !is_mounted || lstat(arg, &st) == 0 || errno != ENOENT;
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: MIT
+/* settings.c - see settings.h */
+#include "cli/client/settings.h"
+#include "cli/client/client.h"
+#include "cli/term/output.h"
+#include "config/conf.h"
+
+enum exits settings_set(const struct paths *p, const char *key, const char *value)
+{
+	char why[CONF_WHY];
+	enum err e = conf_set(p->config, key, value, why, sizeof(why));
+
+	if (!e)
+		return EXIT_DONE;
+	return client_fail(e == ERR_NOENT || e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
+}
+
+/* ---- of folders that are open ---- */
+
+struct keys {
+	const char *const *names, *const *values; /* a value that is NULL stays */
+	size_t count;
+	void (*show)(const json_t *o, const struct keys *k);
+};
+
+/* Check all values first, so that a mistake in one changes nothing. */
+static enum exits validate(const char *folder, const struct keys *k)
+{
+	char key[2 * CONF_TEXT], normal[PATHS_MAX], why[CONF_WHY];
+
+	for (size_t n = 0; n < k->count; n++) {
+		(void)snprintf(key, sizeof(key), "folder.%s.%s", folder, k->names[n]);
+		if (k->values[n] && conf_validate(key, k->values[n], normal, why, sizeof(why)))
+			return client_fail(EXIT_USAGE, "%s", why);
+	}
+	return EXIT_DONE;
+}
+
+/* What they are afterwards goes into o. */
+static enum exits set_in(const struct paths *p, const char *folder, const struct keys *k, json_t *o)
+{
+	char key[2 * CONF_TEXT], value[CONF_TEXT], why[CONF_WHY];
+	enum exits x = validate(folder, k);
+
+	for (size_t n = 0; n < k->count && !x; n++) {
+		(void)snprintf(key, sizeof(key), "folder.%s.%s", folder, k->names[n]);
+		x = k->values[n] ? settings_set(p, key, k->values[n]) : EXIT_DONE;
+		if (conf_get(p->config, key, value, sizeof(value), why, sizeof(why)))
+			value[0] = 0;
+		(void)json_object_set_new(o, k->names[n], json_string(value));
+	}
+	return x;
+}
+
+static void show_keys(const json_t *o, const struct keys *k)
+{
+	client_put(stdout, bytes_text(json_string_value(json_object_get(o, "name"))));
+	for (size_t n = 0; n < k->count; n++) {
+		const char *value = json_string_value(json_object_get(o, k->names[n]));
+
+		(void)printf("%s %s %s", n ? "," : ":", k->names[n],
+			     value && value[0] && strcmp(value, "0") != 0 ? value : "any");
+	}
+	(void)putchar('\n');
+}
+
+static void show_paused(const json_t *o, const struct keys *k)
+{
+	const char *folder = json_string_value(json_object_get(o, "name"));
+
+	if (strcmp(k->values[0], "yes") == 0)
+		output_say("paused \"%s\". To reconnect, run: peerfs resume %s", folder,
+			   output_quote(folder));
+	else
+		output_say("resumed \"%s\"", folder);
+}
+
+static enum exits set_live(const char *folder, const struct keys *k, bool json)
+{
+	json_t *names = NULL, *name, *all = json_pack("{s:[]}", "folders");
+	struct paths p;
+	size_t n;
+	enum exits x = client_paths(&p);
+
+	if (!x)
+		x = client_folders(folder, &names);
+	json_array_foreach(x ? NULL : names, n, name)
+	{
+		json_t *o = json_pack("{s:O}", "name", name);
+
+		x = set_in(&p, json_string_value(name), k, o);
+		if (!x && !json)
+			k->show(o, k);
+		(void)json_array_append_new(json_object_get(all, "folders"), o);
+		if (x)
+			break;
+	}
+	const enum exits taken = names ? client_once(false, "reload", NULL, NULL) : x;
+
+	if (!x && json)
+		output_document(all);
+	json_decref(all);
+	json_decref(names);
+	return x ? x : taken;
+}
+
+enum exits settings_limit(const char *folder, const char *const values[LIMITS], bool json)
+{
+	static const char *const names[LIMITS] = {"up", "down", "lan_up", "lan_down",
+						  "limit_hours"};
+
+	return set_live(folder, &(struct keys){names, values, LIMITS, show_keys}, json);
+}
+
+enum exits settings_pause(const char *folder, bool paused, bool json)
+{
+	const char *const name = "paused", *const value = paused ? "yes" : "no";
+
+	return set_live(folder, &(struct keys){&name, &value, 1, show_paused}, json);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT */
+/* settings.h - the commands that change peerfs.conf(5); all say what went wrong */
+#ifndef SETTINGS_H
+#define SETTINGS_H
+
+#include "config/exits.h"
+#include "os/paths.h"
+#include <stdbool.h>
+
+enum exits settings_set(const struct paths *p, const char *key, const char *value);
+enum { LIMIT_UP, LIMIT_DOWN, LIMIT_LAN_UP, LIMIT_LAN_DOWN, LIMIT_HOURS, LIMITS };
+/* Of that folder, or (NULL) of all: set those that are not NULL, and show all. */
+enum exits settings_limit(const char *folder, const char *const values[LIMITS], bool json);
+enum exits settings_pause(const char *folder, bool paused, bool json);
+
+#endif

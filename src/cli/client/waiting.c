@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: MIT
+/*
+ * waiting.c - wait until the daemon has reached a goal, with a progress bar on a terminal
+ *
+ * A "wait" request returns after half a second at most.  Between two of them, the command asks for
+ * "progress" (prog/backlog.h).  Three rules keep that cheap in a large folder:
+ *
+ * 1. A goal that is reached during the first request costs nothing.
+ * 2. The files are counted for at most 1/COUNT_SHARE of the time.  Between two counts the bar
+ *    advances by the bytes transferred.
+ * 3. Progress has its own connection, so the command never waits for a long count to end.
+ */
+#include "cli/client/waiting.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/term/progress.h"
+#include "cli/term/terminal.h"
+#include "os/clock.h"
+
+#define COUNT_SHARE 25
+#define ANSWER_MS 50
+
+static const struct {
+	const char *name; /* in the control protocol */
+	const char *label; /* NULL: there is no bar */
+} goals[] = {
+	[WAITING_FETCHED] = {"fetched", "Fetching"}, [WAITING_EVICTED] = {"evicted", NULL},
+	[WAITING_PUSHED] = {"pushed", "Sending"},    [WAITING_PULLED] = {"pulled", "Receiving"},
+	[WAITING_COPIES] = {"copies", "Copying"},
+};
+
+struct waiting {
+	enum waiting_goal goal;
+	const char *path;
+	unsigned copies;
+
+	struct progress bar;
+	struct ctl ctl; /* for "progress"; its descriptor is -1 until the first request */
+	bool asked; /* an answer is outstanding */
+	uint64_t next_count_usec; /* 0 until the files have been counted once */
+	uint64_t transferred; /* in the previous answer */
+};
+
+static json_t *parameters_of(const struct waiting *w)
+{
+	json_t *parameters =
+		json_pack("{s:s, s:i}", "what", goals[w->goal].name, "copies", (int)w->copies);
+
+	return w->path ? client_path(parameters, "path", w->path) : parameters;
+}
+
+static bool ask_progress(struct waiting *w)
+{
+	char why[512];
+	struct paths paths;
+
+	if (w->ctl.fd < 0 &&
+	    (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &w->ctl)))
+		return false;
+	json_t *parameters = parameters_of(w);
+
+	(void)json_object_set_new(parameters, "count",
+				  json_boolean(clock_usec() >= w->next_count_usec));
+	return !ctl_request(&w->ctl, "progress", parameters, -1);
+}
+
+static void update_bar(struct waiting *w, const json_t *figures)
+{
+	struct progress *bar = &w->bar;
+	const uint64_t transferred = field_number(figures, "transferred");
+
+	if (w->next_count_usec && transferred > w->transferred)
+		bar->bytes += transferred - w->transferred;
+	w->transferred = transferred;
+	if (json_object_get(figures, "usec")) {
+		/* A keeper confirms only whole files, so a count misses the parts that it has. */
+		const uint64_t sent = w->goal == WAITING_COPIES ? bar->bytes : 0;
+
+		bar->bytes = MAX(field_number(figures, "bytes"), sent);
+		bar->files = field_number(figures, "files");
+		bar->total_bytes = field_number(figures, "total_bytes");
+		bar->total_files = field_number(figures, "total_files");
+		w->next_count_usec =
+			clock_usec() + (COUNT_SHARE - 1) * field_number(figures, "usec");
+	}
+	if (bar->total_files)
+		bar->bytes = MIN(bar->bytes, bar->total_bytes);
+	bar->label = json_is_true(json_object_get(figures, "connected")) ? goals[w->goal].label
+									 : "No peer connected";
+	progress_draw(bar);
+}
+
+/* Returns false if the daemon gives no figures, for example because it is an older version. */
+static bool show_progress(struct waiting *w)
+{
+	json_t *answer;
+
+	if (!w->asked && !ask_progress(w))
+		return false;
+	const enum err e = ctl_receive(&w->ctl, ANSWER_MS, &answer);
+
+	w->asked = e == ERR_TIMEDOUT;
+	if (w->asked && !w->next_count_usec)
+		terminal_show_line("Counting files");
+	if (e)
+		return w->asked;
+	const bool answered = !json_object_get(answer, "error");
+
+	if (answered)
+		update_bar(w, json_object_get(answer, "parameters"));
+	json_decref(answer);
+	return answered;
+}
+
+static enum exits wait_until(struct waiting *w, uint64_t deadline_usec)
+{
+	bool has_bar = w->bar.visible && w->bar.label;
+
+	for (;;) {
+		json_t *answer;
+		const enum exits x = client_once(false, "wait", parameters_of(w), &answer);
+
+		if (x)
+			return x;
+		const bool done = json_is_true(json_object_get(answer, "done"));
+
+		json_decref(answer);
+		if (done)
+			return EXIT_DONE;
+		if (clock_usec() >= deadline_usec)
+			return EXIT_TIME;
+		if (has_bar && !show_progress(w)) {
+			has_bar = false;
+			progress_end(&w->bar);
+		}
+	}
+}
+
+enum exits waiting_for(enum waiting_goal goal, const char *path, unsigned copies,
+		       uint64_t deadline_usec)
+{
+	struct waiting w = {.goal = goal,
+			    .path = path,
+			    .copies = copies,
+			    .bar = progress_start(goals[goal].label),
+			    .ctl = {.fd = -1, .passed = -1}};
+	const enum exits x = wait_until(&w, deadline_usec);
+
+	progress_end(&w.bar);
+	ctl_close(&w.ctl);
+	return x;
+}

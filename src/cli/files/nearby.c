@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: MIT
+/*
+ * nearby.c - see nearby.h
+ *
+ * What takes long is the daemon's work, and is asked after again and again: so a command may be
+ * interrupted, and a daemon stopped, at any time.
+ */
+#include "cli/files/nearby.h"
+#include "base/format.h"
+#include "base/values.h"
+#include "cli/client/client.h"
+#include "cli/client/request.h"
+#include "cli/client/waiting.h"
+#include "cli/status/show.h"
+#include "cli/term/output.h"
+#include "cli/term/progress.h"
+#include "os/clock.h"
+#include <stdlib.h>
+
+static json_int_t number(const json_t *o, const char *key)
+{
+	return json_integer_value(json_object_get(o, key));
+}
+
+static json_int_t files(const json_t *o, const char *key)
+{
+	return number(json_object_get(o, key), "files");
+}
+
+static bool yes(const json_t *o, const char *key)
+{
+	return json_is_true(json_object_get(o, key));
+}
+
+static enum exits parse_copies(const char *text, unsigned *ret)
+{
+	uint64_t copies;
+
+	if (!values_count(text, &copies, NULL) || copies < 1 || copies > UINT8_MAX)
+		return client_fail(EXIT_USAGE,
+				   "invalid number of copies \"%s\": it must be from 1 to %d", text,
+				   UINT8_MAX);
+	*ret = (unsigned)copies;
+	return EXIT_DONE;
+}
+
+static json_t *with_path(const char *path, json_t *o)
+{
+	return path ? client_path(o, "path", path) : o;
+}
+
+static enum exits hold(const char *path, const char *what, unsigned long value)
+{
+	return client_once(
+		false, "hold",
+		with_path(path, json_pack("{s:s, s:i}", "what", what, "value", (int)value)), NULL);
+}
+
+/* What is to be done before the files are looked at. */
+static enum exits act(const char *command, const char *path)
+{
+	const bool fetches = strcmp(command, "fetch") == 0;
+
+	if (strcmp(command, "pin") == 0 || strcmp(command, "unpin") == 0)
+		return hold(path, "pin", command[0] == 'p');
+	if (!fetches && strcmp(command, "evict") != 0)
+		return EXIT_DONE;
+	const enum exits x = hold(path, command, 0);
+
+	return x ? x
+		 : waiting_for(fetches ? WAITING_FETCHED : WAITING_EVICTED, path, 0, UINT64_MAX);
+}
+
+static struct phrase count_of(const json_t *o, const char *key, const char *one, const char *many)
+{
+	return format_count((uint64_t)files(o, key), one, many);
+}
+
+/* Report the most important reason why contents stayed on this device. */
+static enum exits evict_outcome(const char *path, const json_t *o)
+{
+	if (files(o, "held"))
+		return client_fail(EXIT_LAST_COPY,
+				   "cannot evict %s in %s: too few keepers have a copy. Run: "
+				   "peerfs holders %s",
+				   count_of(o, "held", "file", "files").text, path,
+				   output_quote(path));
+	if (files(o, "kept"))
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot evict %s in %s: this device is a keeper. Run: peerfs keep %s none",
+			count_of(o, "kept", "file", "files").text, path, output_quote(path));
+	if (files(o, "pinned"))
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict all of %s: %s pinned. Run: peerfs unpin %s", path,
+				   count_of(o, "pinned", "file is", "files are").text,
+				   output_quote(path));
+	if (files(o, "open"))
+		return client_fail(EXIT_PARTLY,
+				   "cannot evict all of %s: %s open. Close the programs that use "
+				   "the path and try again.",
+				   path, count_of(o, "open", "file is", "files are").text);
+	return EXIT_DONE;
+}
+
+static enum exits outcome(const char *command, const char *path, const json_t *o)
+{
+	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
+		return client_fail(EXIT_NOT_HERE,
+				   "cannot fetch all of %s: %s incomplete. Either no connected "
+				   "device has the contents, or they exceed cache_size and must be "
+				   "pinned. Run: peerfs why %s",
+				   path, count_of(o, "absent", "file is", "files are").text,
+				   output_quote(path));
+	return strcmp(command, "evict") == 0 ? evict_outcome(path, o) : EXIT_DONE;
+}
+
+static enum exits one(const char *command, const char *path, const struct nearby *a)
+{
+	const bool why = strcmp(command, "why") == 0 || strcmp(command, "holders") == 0;
+	json_t *o;
+	enum exits x = act(command, path);
+
+	if (!x)
+		x = client_once(false, why ? "why" : "survey", with_path(path, json_object()), &o);
+	if (x)
+		return x;
+	if (output_is_json())
+		output_document(o);
+	else
+		show_nearby(o, command, a->local);
+	x = outcome(command, path, o);
+	json_decref(o);
+	return x;
+}
+
+enum exits nearby_each(const char *command, const struct nearby *a)
+{
+	enum exits worst = EXIT_DONE;
+
+	for (int k = 0; k < MAX(a->count, 1); k++) {
+		enum exits x;
+		char *path = client_entry(a->count ? a->paths[k] : ".", &x);
+
+		if (path)
+			x = one(command, path, a);
+		free(path);
+		worst = worst ? worst : x;
+	}
+	return worst;
+}
+
+static enum exits say(const struct nearby *a, const char *command, unsigned long value)
+{
+	enum exits x;
+	char *path = client_entry(a->paths[0], &x);
+
+	if (path)
+		x = hold(path, command, value);
+	if (path && !x)
+		x = one(command, path, a);
+	free(path);
+	return x;
+}
+
+enum exits nearby_keep(const struct nearby *a)
+{
+	const bool all = strcmp(a->paths[1], "all") == 0;
+
+	if (!all && strcmp(a->paths[1], "none") != 0)
+		return client_fail(EXIT_USAGE,
+				   "invalid argument \"%s\": it must be \"all\" or \"none\"",
+				   a->paths[1]);
+	return say(a, "keep", all);
+}
+
+enum exits nearby_copies(const struct nearby *a)
+{
+	unsigned copies = 0;
+	const enum exits x = parse_copies(a->paths[1], &copies);
+
+	return x ? x : say(a, "copies", copies);
+}
+
+static enum exits wait_for_goals(const struct nearby *a, const char *path, unsigned copies,
+				 uint64_t deadline_usec)
+{
+	const struct {
+		bool wanted;
+		enum waiting_goal goal;
+		const char *unmet;
+	} goals[] = {
+		{a->pushed || (!a->pulled && !a->copies), WAITING_PUSHED,
+		 "no other member has all of this device's changes yet"},
+		{a->pulled, WAITING_PULLED, "this device is not known to be up to date yet"},
+		{a->copies != NULL, WAITING_COPIES, "too few keepers have the contents yet"},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(goals); k++) {
+		if (!goals[k].wanted)
+			continue;
+		const enum exits x = waiting_for(goals[k].goal, path, copies, deadline_usec);
+
+		if (x == EXIT_TIME)
+			return client_fail(x, "timed out: %s. Run: peerfs %s%s", goals[k].unmet,
+					   path ? "why " : "status",
+					   path ? output_quote(path) : "");
+		if (x)
+			return x;
+	}
+	return EXIT_DONE;
+}
+
+enum exits nearby_wait(const struct nearby *a)
+{
+	unsigned copies = 0;
+	uint64_t ms = 0;
+	const char *why;
+	enum exits x = a->copies ? parse_copies(a->copies, &copies) : EXIT_DONE;
+
+	if (x)
+		return x;
+	if (a->timeout && !values_duration(a->timeout, VALUES_SECOND, &ms, &why))
+		return client_fail(EXIT_USAGE, "invalid --timeout \"%s\": %s", a->timeout, why);
+	char *path = a->count ? client_entry(a->paths[0], &x) : NULL;
+
+	if (a->count && !path)
+		return x;
+	x = wait_for_goals(a, path, copies, a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX);
+	free(path);
+	if (output_is_json() && (!x || x == EXIT_TIME || x == EXIT_FALSE)) {
+		json_t *o = json_pack("{s:b, s:b}", "done", !x, "pointless", x == EXIT_FALSE);
+
+		output_document(o);
+		json_decref(o);
+	}
+	return x;
+}
+
+/* ---- scrub ---- */
+
+/* Start the bar.  Its total is the size of the contents that are stored on this device. */
+static enum exits start_scrub_bar(const char *name, struct progress *ret)
+{
+	json_t *folder;
+
+	*ret = progress_start("Verifying");
+	if (!ret->visible)
+		return EXIT_DONE;
+	const enum exits x =
+		client_once(false, "folder", json_pack("{s:s}", "name", name), &folder);
+
+	if (x)
+		return x;
+	ret->total_bytes = (uint64_t)number(folder, "piece_bytes");
+	json_decref(folder);
+	progress_draw(ret);
+	return EXIT_DONE;
+}
+
+/* Asking again at the end finds nothing more, and tells how the healing goes. */
+static enum exits scrub(const char *name, json_t *sum)
+{
+	static const char *const counts[] = {"pieces", "bytes", "found"};
+	json_t *o = NULL;
+	struct progress bar;
+	enum exits x = start_scrub_bar(name, &bar);
+
+	if (x)
+		return x;
+	for (bool more = true; more;) {
+		json_t *ask = json_pack("{s:s, s:O*}", "name", name, "after",
+					json_object_get(o, "after"));
+
+		json_decref(o);
+		x = client_once(false, "scrub", ask, &o);
+		if (x)
+			return x;
+		for (size_t k = 0; k < ARRAY_LEN(counts); k++)
+			(void)json_object_set_new(
+				sum, counts[k],
+				json_integer(number(sum, counts[k]) + number(o, counts[k])));
+		bar.label = yes(o, "healing") ? "Repairing" : bar.label;
+		bar.bytes = (uint64_t)number(sum, "bytes");
+		bar.total_bytes = MAX(bar.total_bytes, bar.bytes);
+		progress_draw(&bar);
+		if (yes(o, "healing"))
+			(void)nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
+		more = !yes(o, "done") || yes(o, "healing");
+	}
+	progress_end(&bar);
+	(void)json_object_set(sum, "left", json_object_get(o, "left"));
+	(void)json_object_set(sum, "damaged",
+			      json_object_get(json_object_get(o, "files"), "damaged"));
+	(void)json_object_set(sum, "damaged_paths",
+			      json_object_get(json_object_get(o, "files"), "damaged_paths"));
+	json_decref(o);
+	return EXIT_DONE;
+}
+
+static enum exits scrub_outcome(const json_t *folders)
+{
+	enum exits x = EXIT_DONE;
+	const json_t *f;
+	size_t k;
+
+	json_array_foreach(folders, k, f)
+	{
+		if (number(f, "left"))
+			x = client_fail(
+				EXIT_PARTLY,
+				"cannot repair %s of \"%s\": no connected device has a good copy. "
+				"Repair resumes when one connects. Run: peerfs peers",
+				format_count((uint64_t)number(f, "left"), "damaged block",
+					     "damaged blocks")
+					.text,
+				json_string_value(json_object_get(f, "name")));
+	}
+	return x;
+}
+
+enum exits nearby_scrub(const struct nearby *a)
+{
+	json_t *names, *name, *all = json_pack("{s:[]}", "folders");
+	enum exits x = client_folders(a->count ? a->paths[0] : NULL, &names);
+	size_t k;
+
+	json_array_foreach(x ? NULL : names, k, name)
+	{
+		json_t *sum = json_pack("{s:O}", "name", name);
+
+		x = scrub(json_string_value(name), sum);
+		(void)json_array_append_new(json_object_get(all, "folders"), sum);
+	}
+	if (!x) {
+		request_print(all, show_scrubbed);
+		x = scrub_outcome(json_object_get(all, "folders"));
+	}
+	json_decref(all);
+	json_decref(names);
+	return x;
+}

@@ -1,0 +1,761 @@
+// SPDX-License-Identifier: MIT
+/*
+ * offline.c - see offline.h
+ *
+ * The store is opened to be looked at (host_look()): its journal is replayed into an index of its
+ * own in a scratch directory.  So what is read does not depend on the index that the daemon keeps,
+ * and that one can be compared with it.
+ */
+#include "cli/files/offline.h"
+#include "base/format.h"
+#include "base/map.h"
+#include "cli/client/client.h"
+#include "cli/client/locate.h"
+#include "cli/files/file_bar.h"
+#include "cli/term/output.h"
+#include "cli/term/progress.h"
+#include "cli/term/terminal.h"
+#include "config/conf.h"
+#include "config/device.h"
+#include "folder/host.h"
+#include "folder/tour.h"
+#include "os/fdio.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+
+#define READ_BYTES (1u << 20)
+#define HOLE_BYTES 4096 /* zeros of that length are not written */
+
+/* ---- the store ---- */
+
+struct store {
+	struct host *host;
+	char path[PATHS_MAX], scratch[PATHS_MAX];
+	struct sign_pair device;
+	struct progress bar; /* of the step that is running */
+};
+
+/* A store takes precedence over the mount point that it may be in. */
+static bool is_store(const char *path)
+{
+	auto_fd dir = strchr(path, '/') ? open(path, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+
+	return dir >= 0 && faccessat(dir, "local.db", F_OK, 0) == 0 &&
+	       faccessat(dir, "journal", F_OK, 0) == 0;
+}
+
+static enum exits find_store(const char *name, struct store *s)
+{
+	struct paths p;
+	struct conf conf;
+	struct located folder;
+	char why[CONF_WHY];
+	bool made;
+	enum exits x = client_paths(&p);
+
+	if (x)
+		return x;
+	if (access(p.key, F_OK) < 0)
+		return client_fail(EXIT_FAILED,
+				   "cannot read the store: this device's key %s is missing. "
+				   "Restore the key from a backup.",
+				   p.key);
+	if (device_load(&p, &s->device, &made, why, sizeof(why)))
+		return client_fail(EXIT_FAILED, "%s", why);
+	if (!is_store(name) && locate_folder(name, &folder))
+		name = folder.name;
+	if (strchr(name, '/'))
+		return client_absolute(name, s->path);
+	if (conf_load(p.config, &conf, why, sizeof(why)))
+		return client_fail(EXIT_USAGE, "%s", why);
+	const struct conf_folder *f = conf_folder(&conf, name);
+	enum err e = ERR_OK;
+
+	if (f && f->store[0])
+		(void)snprintf(s->path, sizeof(s->path), "%s", f->store);
+	else
+		e = paths_store(&p, name, s->path, sizeof(s->path));
+	conf_free(&conf);
+	return e ? client_fail(EXIT_USAGE, "the folder name \"%s\" is too long", name) : EXIT_DONE;
+}
+
+static enum exits make_scratch(struct store *s)
+{
+	const char *top = getenv("TMPDIR");
+
+	if (snprintf(s->scratch, sizeof(s->scratch), "%s/peerfs-XXXXXX",
+		     top && top[0] == '/' ? top : "/var/tmp") >= (int)sizeof(s->scratch) ||
+	    !mkdtemp(s->scratch))
+		return client_fail(EXIT_FAILED,
+				   "cannot create a temporary directory in %s: %s. Set TMPDIR to "
+				   "another directory.",
+				   top ? top : "/var/tmp", strerror(errno));
+	return EXIT_DONE;
+}
+
+static enum exits cannot_open(const struct store *s, enum err e)
+{
+	switch ((int)e) {
+	case ERR_BUSY:
+		return client_fail(
+			EXIT_FAILED,
+			"cannot open the store %s: the daemon is using it. Run: peerfs daemon stop",
+			s->path);
+	case ERR_NOENT:
+		return client_fail(EXIT_NO_SUCH,
+				   "there is no store in %s. Give the name of a folder or the path "
+				   "of a store, and check that its disk is mounted.",
+				   s->path);
+	case ERR_REFUSED:
+		return client_fail(EXIT_REFUSED,
+				   "cannot open the store %s: it belongs to another device, and "
+				   "needs the device.key file of that device",
+				   s->path);
+	case ERR_VERSION:
+		return client_fail(EXIT_VERSION,
+				   "cannot open the store %s: a newer version of peerfs wrote it. "
+				   "Upgrade peerfs.",
+				   s->path);
+	default:
+		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
+				   err_text(e));
+	}
+}
+
+static struct host_config config_of(const struct store *s)
+{
+	return (struct host_config){
+		.store = s->path, .device = &s->device, .device_name = "", .read_timeout_ms = 1000};
+}
+
+static void on_replay(void *arg, uint64_t bytes, uint64_t total)
+{
+	struct progress *bar = arg;
+
+	bar->bytes = bytes;
+	bar->total_bytes = total;
+	progress_draw(bar);
+}
+
+/* Return config_of(), with a new bar that follows the opening of the store. */
+static struct host_config config_with_bar(struct store *s, const char *label)
+{
+	struct host_config c = config_of(s);
+
+	s->bar = progress_start(label);
+	c.on_replay = s->bar.visible ? on_replay : NULL;
+	c.on_replay_arg = &s->bar;
+	return c;
+}
+
+static enum exits open_store(const char *name, struct store *s)
+{
+	const struct host_config c = config_with_bar(s, "Opening");
+	enum exits x = find_store(name, s);
+
+	if (!x)
+		x = make_scratch(s);
+	const enum err e = x ? ERR_OK : host_look(&c, s->scratch, false, &s->host);
+	progress_end(&s->bar);
+	if (!e)
+		return x;
+	paths_remove(s->scratch);
+	return cannot_open(s, e);
+}
+
+static void close_store(struct store *s)
+{
+	host_close(s->host);
+	paths_remove(s->scratch);
+}
+
+/* ---- the tree ---- */
+
+static void tell_skipped(void *arg, const char *path)
+{
+	(void)arg;
+	(void)client_fail(
+		EXIT_PARTLY,
+		"skipped /%s...: the path is too long. Move it to a shorter path in the folder.",
+		path);
+}
+
+/* ---- results ---- */
+
+static void set_number(const char *key, uint64_t n)
+{
+	output_set(key, json_integer((json_int_t)n));
+}
+
+/* Add a list to the JSON result, and return it for add_path(). */
+static json_t *start_paths(const char *key)
+{
+	json_t *list = output_is_json() ? json_array() : NULL;
+
+	output_set(key, list); /* the result keeps it alive until the command ends */
+	return list;
+}
+
+static void add_path(json_t *list, const char *path)
+{
+	if (list)
+		(void)json_array_append_new(list, client_path(json_object(), "path", path));
+}
+
+/* ---- contents ---- */
+
+/* Each part of a file's bytes, but for long holes, to put(), which returns an errno.
+ * ERR_UNREACHABLE: not all of them are here. */
+static enum err read_file(struct store *s, const struct tour_item *f, uint8_t *buf,
+			  int (*put)(void *arg, off_t off, const uint8_t *at, size_t len),
+			  void *arg)
+{
+	struct host *h = s->host;
+	struct event open = {.kind = EV_OPEN};
+	const uint64_t bytes_before = s->bar.bytes;
+	uint32_t done = 1;
+
+	if (f->size == 0)
+		return ERR_OK;
+	open.open.inode = f->inode;
+	enum err e = host_step(h, &open);
+	if (e)
+		return e;
+	for (uint64_t off = 0; !e && done; off += done) {
+		e = host_seek(h, open.open.file, false, &off);
+		if (!e)
+			e = host_read(h, open.open.file, off, READ_BYTES, 0, true, buf, &done);
+		if (!e && put && done) {
+			int number = put(arg, (off_t)off, buf, done);
+			e = number ? fail(fdio_errno(number)) : ERR_OK;
+		}
+		if (e)
+			break;
+		s->bar.bytes = file_bar_add(bytes_before, off + done);
+		progress_draw(&s->bar);
+	}
+	enum err closed = host_release(h, open.open.file, false);
+	return e && e != ERR_NODATA ? e : closed;
+}
+
+/* ---- fsck ---- */
+
+struct checking {
+	struct store *store;
+	json_t *damaged_paths;
+	uint8_t *buf;
+	uint64_t entries, whole, absent, damaged;
+	bool name_absent; /* pieces are damaged: what lacks some may lack those */
+};
+
+static void check_entry(void *arg, const struct tour_item *e)
+{
+	struct checking *c = arg;
+
+	c->entries++;
+	if (e->a.type != TYPE_FILE)
+		return;
+	const uint64_t bytes_before = c->store->bar.bytes;
+	enum err r = read_file(c->store, e, c->buf, NULL, NULL);
+
+	file_bar_advance(&c->store->bar, e, bytes_before);
+	c->whole += !r;
+	c->absent += r == ERR_UNREACHABLE;
+	if (r == ERR_UNREACHABLE && c->name_absent)
+		(void)client_fail(
+			EXIT_FAILED,
+			"/%s may be damaged: some of its contents are missing on this device",
+			e->path);
+	if (!r || r == ERR_UNREACHABLE)
+		return;
+	c->damaged++;
+	add_path(c->damaged_paths, e->path);
+	(void)client_fail(EXIT_FAILED, "cannot read /%s: %s", e->path, err_text(r));
+}
+
+struct summary {
+	struct hash tree;
+	struct files_space space; /* without what was taken for torn */
+};
+
+static enum err digest(struct host *h, struct summary *ret)
+{
+	host_lock(h);
+	enum err e = view_digest(node_view(host_node(h)), &ret->tree);
+	host_unlock(h);
+	return e ? e : host_space(h, &ret->space);
+}
+
+/* Of the tree that the daemon's index shows.  Never returns. */
+static void tell_digest(struct store *s, int to)
+{
+	const struct host_config c = config_of(s);
+	struct summary h;
+
+	if (host_look(&c, s->scratch, true, &s->host))
+		_exit(EXIT_NO_SUCH);
+	_exit(digest(s->host, &h) || write(to, &h, sizeof(h)) < 0 ? EXIT_FAILED : EXIT_DONE);
+}
+
+/* In a process of its own, which a damaged index may end (sys/suspect.h); before there are threads.
+ * *usable: a start would not make it anew.  *ret stays as it is if it cannot be read through. */
+static enum exits read_index(struct store *s, bool *usable, struct summary *ret)
+{
+	enum exits x = make_scratch(s);
+	int ends[2] = {-1, -1}, status = 0;
+
+	if (x)
+		return x;
+	if (terminal_is_smart(stderr))
+		terminal_show_line("Reading the index");
+	(void)fflush(NULL);
+	const pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
+	if (pid == 0)
+		tell_digest(s, ends[1]);
+	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+		x = client_fail(EXIT_FAILED, "cannot start a process to check the index: %s",
+				strerror(errno));
+	else
+		(void)!read(ends[0], ret, sizeof(*ret));
+	*usable = !WIFEXITED(status) || WEXITSTATUS(status) != EXIT_NO_SUCH;
+	fdio_cleanup(&ends[0]);
+	fdio_cleanup(&ends[1]);
+	paths_remove(s->scratch);
+	return x;
+}
+
+/* Whether that is the tree of the journal. */
+static enum exits check_index(const struct store *s, bool usable, const struct hash *shown)
+{
+	struct summary right;
+
+	if (usable &&
+	    (digest(s->host, &right) || memcmp(&right.tree, shown, sizeof(*shown)) != 0)) {
+		output_set_text("index", "mismatch");
+		return client_fail(
+			EXIT_FAILED,
+			"the index does not match the journal. Run: peerfs fsck --rebuild %s",
+			output_quote(s->path));
+	}
+	output_set_text("index", usable ? "ok" : "unusable");
+	output_say("index: %s",
+		   usable ? "matches the journal"
+			  : "missing or unusable; the daemon rebuilds it when it starts");
+	return EXIT_DONE;
+}
+
+/* The index is thrown away, and made by a start without any network. */
+static enum exits rebuild_index(struct store *s)
+{
+	const struct host_config c = config_with_bar(s, "Rebuilding");
+	struct host *h;
+	enum err e = host_forget_index(s->path);
+
+	if (!e)
+		e = host_open(&c, &h);
+	if (e)
+		return cannot_open(s, e);
+	host_close(h);
+	output_say("index: rebuilt");
+	return EXIT_DONE;
+}
+
+static void on_piece(void *arg, uint64_t bytes)
+{
+	struct progress *bar = arg;
+
+	bar->bytes = MIN(bar->bytes + bytes, bar->total_bytes);
+	progress_draw(bar);
+}
+
+/* durable: bytes of packs, as the index knows.  By itself rot in the last piece looks torn. */
+static enum err check_packs(struct store *s, uint64_t durable, uint64_t *ret_damaged)
+{
+	const struct pack_watch watch = {on_piece, &s->bar};
+	struct files_space space;
+	uint64_t sound, damaged;
+	enum err e = host_space(s->host, &space);
+
+	if (e)
+		return e;
+	s->bar = progress_start("Checking blocks");
+	s->bar.total_bytes = space.pack_bytes;
+	progress_draw(&s->bar);
+	e = files_pack_verify(host_files(s->host), &watch, &sound, &damaged);
+	if (!e)
+		e = host_space(s->host, &space);
+	if (e)
+		return e;
+	damaged += durable - MIN(durable, space.pack_bytes);
+	set_number("pieces", sound);
+	set_number("damaged_bytes", damaged);
+	output_say("contents: %s intact%s%s", format_count(sound, "block", "blocks").text,
+		   damaged ? "; damaged: " : "", damaged ? format_bytes(damaged).text : "");
+	*ret_damaged = damaged;
+	return ERR_OK;
+}
+
+static void report_files(const struct checking *c, uint64_t skipped)
+{
+	set_number("entries", c->entries);
+	set_number("files_complete", c->whole);
+	set_number("files_absent", c->absent);
+	set_number("files_damaged", c->damaged);
+	set_number("skipped", skipped);
+	output_say(
+		"files: %s complete on this device, %s partly or only on other devices, %s damaged",
+		format_number(c->whole).text, format_number(c->absent).text,
+		format_number(c->damaged).text);
+}
+
+static enum exits check_contents(struct store *s, uint64_t durable)
+{
+	struct checking c = {.store = s,
+			     .buf = malloc(READ_BYTES),
+			     .damaged_paths = start_paths("damaged_paths")};
+	const struct tour_visitor v = {.skipped = tell_skipped, .arg = &c, .entry = check_entry};
+	uint64_t damaged = 0, skipped = 0;
+	enum err e = c.buf ? check_packs(s, durable, &damaged) : fail(ERR_NOMEM);
+
+	c.name_absent = damaged > 0;
+	if (!e)
+		e = file_bar_start(s->host, "Checking files", &s->bar);
+	if (!e)
+		e = tour(s->host, &v, &skipped);
+	free(c.buf);
+	if (e)
+		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
+				   err_text(e));
+	report_files(&c, skipped);
+	if (damaged || c.damaged)
+		return client_fail(EXIT_FAILED,
+				   "the store %s is damaged. To repair it from other devices, run: "
+				   "peerfs daemon start && peerfs scrub",
+				   s->path);
+	return skipped ? EXIT_PARTLY : EXIT_DONE;
+}
+
+enum exits offline_fsck(const char *name, bool rebuild)
+{
+	struct store s = {0};
+	struct summary shown = {0};
+	bool usable = false;
+	enum exits x = find_store(name, &s);
+
+	if (!x && rebuild)
+		x = rebuild_index(&s);
+	if (!x)
+		x = read_index(&s, &usable, &shown);
+	if (!x)
+		x = open_store(name, &s);
+	if (x)
+		return x;
+	const uint64_t journal_bytes = files_journal_end(host_files(s.host));
+
+	output_set_text("store", s.path);
+	output_set("rebuilt", json_boolean(rebuild));
+	set_number("journal_bytes", journal_bytes);
+	output_say("journal: intact, %s", format_bytes(journal_bytes).text);
+	x = check_index(&s, usable, &shown.tree); /* first: reading files goes on from there */
+	enum exits contents = check_contents(&s, shown.space.pack_bytes);
+	close_store(&s);
+	x = x ? x : contents;
+	if (!x)
+		output_say("no problems found");
+	return x;
+}
+
+/* ---- export ---- */
+
+struct export
+{
+	struct store *store;
+	struct host *host;
+	int dir;
+	uint8_t *buf;
+	struct map *links; /* inode -> path of the first name, where there are several */
+	uint64_t done, absent, failed;
+	uint64_t files, bytes; /* regular files among the entries that are done */
+	json_t *skipped_paths;
+};
+
+static bool all_zero(const uint8_t *p, size_t len)
+{
+	return p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
+}
+
+static int put(void *arg, off_t off, const uint8_t *at, size_t len)
+{
+	const int *fd = arg;
+
+	for (size_t k = 0; k < len;) {
+		size_t n = MIN(len - k, (size_t)HOLE_BYTES);
+		while (!all_zero(at + k, n) && k + n < len && n < READ_BYTES) {
+			size_t more = MIN(len - k - n, (size_t)HOLE_BYTES);
+			if (all_zero(at + k + n, more))
+				break;
+			n += more;
+		}
+		if (!all_zero(at + k, n)) {
+			ssize_t w = pwrite(*fd, at + k, n, off + (off_t)k);
+			if (w < 0)
+				return errno;
+			n = (size_t)w;
+		}
+		k += n;
+	}
+	return 0;
+}
+
+static void fill_times(int64_t mtime_ns, struct timespec ret[2])
+{
+	int64_t sec = mtime_ns / 1000000000, ns = mtime_ns % 1000000000;
+
+	ret[0] = (struct timespec){.tv_nsec = UTIME_OMIT};
+	ret[1] = (struct timespec){.tv_sec = ns < 0 ? sec - 1 : sec,
+				   .tv_nsec = ns < 0 ? ns + 1000000000 : ns};
+}
+
+/*
+ * Owner (only root may give it), times, and of what is no symlink the mode.  But no powers: what
+ * another member marked as set-user-id, say, must not act for root here.
+ */
+static int set_attrs(const struct export *x, const char *path, const struct view_attr *a)
+{
+	struct timespec times[2];
+	const bool link = a->type == TYPE_SYMLINK;
+
+	fill_times(a->mtime_ns, times);
+	if (a->has_owner && geteuid() == 0 &&
+	    fchownat(x->dir, path, a->uid, a->gid, AT_SYMLINK_NOFOLLOW) < 0)
+		return errno;
+	if (!link && fchmodat(x->dir, path, a->mode & 01777, 0) < 0)
+		return errno;
+	return utimensat(x->dir, path, times, AT_SYMLINK_NOFOLLOW) < 0 ? errno : 0;
+}
+
+/* Only user.*: the others give powers.  Where the files go there may be none: then they are left
+ * out without a word. */
+static void set_xattrs(const struct export *x, const struct tour_item *e, int fd)
+{
+	char last[XATTR_NAME_MAX_BYTES + 1];
+	size_t len = 0;
+
+	for (;;) {
+		struct bytes key, value = {0}, after = {(const uint8_t *)last, len};
+		struct wr copy = {0};
+
+		host_lock(x->host);
+		struct view *v = node_view(host_node(x->host));
+		enum err r = view_xattr_next(v, e->inode, after, &key);
+		if (!r) {
+			len = key.len;
+			memcpy(last, key.at, len);
+			last[len] = 0;
+			r = view_xattr(v, e->inode, (struct bytes){(const uint8_t *)last, len},
+				       &value);
+		}
+		if (!r)
+			wr_bytes(&copy, value);
+		host_unlock(x->host);
+		if (!r && !copy.bad && strncmp(last, "user.", 5) == 0)
+			(void)fsetxattr(fd, last, copy.at ? copy.at : (const uint8_t *)"", copy.len,
+					0);
+		wr_fini(&copy);
+		if (r)
+			return;
+	}
+}
+
+static enum err write_file(struct export *x, const struct tour_item *e)
+{
+	int fd = openat(x->dir, e->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return fail(fdio_errno(errno));
+	enum err r = read_file(x->store, e, x->buf, put, &fd);
+	if (!r && ftruncate(fd, (off_t)e->size) < 0)
+		r = fail(fdio_errno(errno));
+	if (!r)
+		set_xattrs(x, e, fd);
+	if (close(fd) < 0 && !r)
+		r = fail(fdio_errno(errno));
+	if (r)
+		(void)unlinkat(x->dir, e->path, 0); /* a part of a file is worse than none */
+	return r;
+}
+
+/* Mode, owner and times come when it is full. */
+static enum err write_dir(const struct export *x, const struct tour_item *e)
+{
+	if (mkdirat(x->dir, e->path, 0700) < 0)
+		return fail(fdio_errno(errno));
+	auto_fd fd = openat(x->dir, e->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return fail(fdio_errno(errno));
+	set_xattrs(x, e, fd);
+	return ERR_OK;
+}
+
+/* Whether another name of it is there already, and is linked now. */
+static bool link_known(struct export *x, const struct tour_item *e, enum err *r)
+{
+	uint8_t id[16];
+	struct bytes first;
+
+	memcpy(id, &e->inode.inc, 8);
+	memcpy(id + 8, &e->inode.op, 8);
+	if (e->a.nlink < 2)
+		return false;
+	if (!map_get(x->links, BYTES_OF(id), &first)) {
+		*r = map_put(x->links, BYTES_OF(id),
+			     (struct bytes){(const uint8_t *)e->path, strlen(e->path) + 1});
+		return *r != ERR_OK;
+	}
+	if (linkat(x->dir, (const char *)first.at, x->dir, e->path, 0) < 0)
+		return false; /* the first could not be written, say: this is a file of its own */
+	*r = ERR_OK;
+	return true;
+}
+
+static enum err write_entry(struct export *x, const struct tour_item *e)
+{
+	int made = 0;
+	enum err r;
+
+	if (e->a.type != TYPE_DIR && link_known(x, e, &r))
+		return r;
+	switch ((int)e->a.type) {
+	case TYPE_FILE:
+		r = write_file(x, e);
+		if (r)
+			return r;
+		break;
+	case TYPE_DIR:
+		return write_dir(x, e);
+	case TYPE_SYMLINK:
+		made = symlinkat(e->target, x->dir, e->path);
+		break;
+	case TYPE_FIFO:
+		made = mkfifoat(x->dir, e->path, 0600);
+		break;
+	case TYPE_SOCKET:
+		made = mknodat(x->dir, e->path, S_IFSOCK | 0600, 0);
+		break;
+	default: /* a device node is a power, too */
+		return fail(ERR_PERM);
+	}
+	int number = made < 0 ? errno : set_attrs(x, e->path, &e->a);
+	return number ? fail(fdio_errno(number)) : ERR_OK;
+}
+
+static void export_entry(void *arg, const struct tour_item *e)
+{
+	struct export *x = arg;
+	const uint64_t bytes_before = x->store->bar.bytes;
+	enum err r = write_entry(x, e);
+
+	file_bar_advance(&x->store->bar, e, bytes_before);
+	x->done += !r;
+	x->absent += r == ERR_UNREACHABLE;
+	x->failed += r && r != ERR_UNREACHABLE;
+	if (!r && e->a.type == TYPE_FILE) {
+		x->files++;
+		x->bytes = file_bar_add(x->bytes, e->size);
+	}
+	if (!r)
+		return;
+	add_path(x->skipped_paths, e->path);
+	(void)client_fail(EXIT_PARTLY, "skipped /%s: %s", e->path,
+			  r == ERR_UNREACHABLE ? "its contents are not on this device"
+					       : err_text(r));
+}
+
+static void export_left(void *arg, const char *path, const struct view_attr *a)
+{
+	struct export *x = arg;
+	int number = *path ? set_attrs(x, path, a) : 0;
+
+	if (!number)
+		return;
+	x->failed++;
+	(void)client_fail(EXIT_PARTLY, "cannot set the owner, mode or time of /%s: %s", path,
+			  strerror(number));
+}
+
+static enum exits empty_dir(const char *path, int *ret)
+{
+	if (mkdir(path, 0755) < 0 && errno != EEXIST)
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", path, strerror(errno));
+	*ret = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *d = *ret < 0 ? NULL : opendir(path);
+	if (!d)
+		return client_fail(EXIT_FAILED, "cannot open %s: %s", path, strerror(errno));
+	unsigned count = 0;
+	while (readdir(d))
+		count++;
+	(void)closedir(d);
+	if (count > 2)
+		return client_fail(
+			EXIT_FAILED,
+			"cannot export into %s: it is not empty. Choose an empty or new directory.",
+			path);
+	return EXIT_DONE;
+}
+
+static enum exits export_tree(struct export *x, const char *dir)
+{
+	const struct tour_visitor v = {
+		.skipped = tell_skipped, .arg = x, .entry = export_entry, .left = export_left};
+	enum err e = x->buf && x->links ? file_bar_start(x->host, "Exporting", &x->store->bar)
+					: fail(ERR_NOMEM);
+
+	x->skipped_paths = start_paths("skipped_paths");
+	if (!e)
+		e = tour(x->host, &v, &x->failed);
+	if (e)
+		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", x->store->path,
+				   err_text(e));
+	output_set_text("store", x->store->path);
+	output_set_text("to", dir);
+	set_number("entries", x->done);
+	set_number("files", x->files);
+	set_number("bytes", x->bytes);
+	set_number("absent", x->absent);
+	set_number("failed", x->failed);
+	output_say("exported %s to %s: %s, %s", format_count(x->done, "entry", "entries").text, dir,
+		   format_count(x->files, "file", "files").text, format_bytes(x->bytes).text);
+	if (!x->absent && !x->failed)
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY, "the export is incomplete: %s skipped%s",
+			   format_count(x->absent + x->failed, "entry was", "entries were").text,
+			   x->absent ? ". To download the missing contents first, run: peerfs "
+				       "daemon start && peerfs fetch FOLDER"
+				     : "");
+}
+
+enum exits offline_export(const char *name, const char *dir)
+{
+	struct store s = {0};
+	struct export x = {.store = &s, .dir = -1};
+	enum exits done = open_store(name, &s);
+
+	if (done)
+		return done;
+	x.host = s.host;
+	x.buf = malloc(READ_BYTES);
+	x.links = map_new();
+	done = empty_dir(dir, &x.dir);
+	if (!done)
+		done = export_tree(&x, dir);
+	if (x.dir >= 0)
+		(void)close(x.dir);
+	map_free(x.links);
+	free(x.buf);
+	close_store(&s);
+	return done;
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MIT */
+/* undo.h - "peerfs versions" and "peerfs restore" */
+#ifndef UNDO_H
+#define UNDO_H
+
+#include "config/exits.h"
+
+enum exits undo_versions(const char *path);
+/* at, to: NULL if not given. */
+enum exits undo_restore(const char *path, const char *at, const char *to);
+
+#endif

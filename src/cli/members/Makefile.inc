@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: MIT
+libcli_a_SOURCES += \
+	src/cli/members/address.c src/cli/members/address.h \
+	src/cli/members/adopt_start.c src/cli/members/adopt_start.h \
+	src/cli/members/invite.c src/cli/members/invite.h \
+	src/cli/members/inviting.c src/cli/members/inviting.h \
+	src/cli/members/join_input.c src/cli/members/join_input.h \
+	src/cli/members/leaving.c src/cli/members/leaving.h \
+	src/cli/members/pair.c src/cli/members/pair.h \
+	src/cli/members/qr.h \
+	src/cli/members/rename.c src/cli/members/rename.h \
+	src/cli/members/sheet.c src/cli/members/sheet.h \
+	src/cli/members/sheet_words.c src/cli/members/sheet_words.h
+if QRENCODE
+libcli_a_SOURCES += src/cli/members/qr.c
+else
+libcli_a_SOURCES += src/cli/members/qr_none.c
+endif

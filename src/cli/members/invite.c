@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: MIT
+/*
+ * invite.c - see invite.h
+ *
+ * There is one way into a folder, the invitation.  A pairing is a way for it to travel.
+ */
+#include "cli/members/invite.h"
+#include "cli/client/catch_up.h"
+#include "cli/client/field.h"
+#include "cli/client/point.h"
+#include "cli/client/prompt.h"
+#include "cli/members/address.h"
+#include "cli/members/adopt_start.h"
+#include "cli/members/pair.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+#include "config/conf.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+
+struct joining {
+	const struct invite_join *given;
+	struct address at;
+	bool by_code;
+	struct words_code code;
+	char text[INVITATION_TEXT_MAX];
+	struct invitation i;
+	char dir[PATHS_MAX];
+	bool made;
+	struct adopt_start adoption;
+};
+
+static enum exits parse(struct joining *j, const char *text)
+{
+	enum err e = invitation_parse(text, &j->i);
+
+	if (e == ERR_VERSION)
+		return client_fail(EXIT_VERSION, "the invitation comes from a newer version of "
+						 "peerfs. Upgrade peerfs on this device.");
+	return e ? client_fail(EXIT_REFUSED,
+			       "this is not an invitation, or it is damaged. Copy the "
+			       "whole line that \"peerfs invite\" printed.")
+		 : EXIT_DONE;
+}
+
+/* All that can be wrong with what was typed is found before anybody is asked. */
+static enum exits understand(struct joining *j)
+{
+	const struct invite_join *g = j->given;
+	enum exits x = g->at ? address_parse(g->at, &j->at) : EXIT_DONE;
+
+	j->by_code = g->key[0] >= '0' && g->key[0] <= '9';
+	if (x)
+		return x;
+	return j->by_code ? prompt_parse(g->key, &j->code) : parse(j, g->key);
+}
+
+static enum exits pair(struct joining *j)
+{
+	const char *name = "";
+	json_t *status;
+	enum exits x = client_once(true, "status", NULL, &status);
+
+	if (x)
+		return x;
+	(void)json_unpack(status, "{s:s}", "name", &name);
+	x = member_name_ok(bytes_text(name))
+		    ? pair_join(&j->code, name, j->given->at ? j->at.host : NULL, j->text)
+		    : client_fail(
+			      EXIT_USAGE,
+			      "cannot join: this device has no name. Run: peerfs init --name NAME");
+	json_decref(status);
+	return x ? x : parse(j, j->text);
+}
+
+static const char *local_name(const struct joining *j)
+{
+	return j->given->name ? j->given->name : j->i.folder_name;
+}
+
+/* Where nothing was said: the name is the inviter's choice, and must make nothing hidden. */
+static enum exits default_dir(struct joining *j)
+{
+	const char *name = local_name(j);
+
+	if (!conf_folder_name_ok(name))
+		return client_fail(EXIT_USAGE, "cannot join: the folder's name is not valid on "
+					       "this device. Add --name NAME.");
+	return point_prepare(name, j->dir, &j->made);
+}
+
+/* Mount the folder that has been joined. */
+static enum exits mount_joined(struct joining *j, struct ctl *c, const struct paths *p,
+			       const char *name, enum exits no_place)
+{
+	adopt_start_forget_others(&j->adoption, name);
+	if (j->i.role == ROLE_HELPER) {
+		output_set_text("folder", name);
+		output_say("joined \"%s\" as a helper, which has nothing to mount", name);
+		return EXIT_DONE;
+	}
+	if (j->adoption.has_files)
+		return adopt_start_run(&j->adoption, c, p, "joined");
+	j->made = false; /* it is named in what is said */
+	if (no_place)
+		return point_tell(no_place, "joined", name, "DIR");
+	const enum exits x = point_tell(point_attach(c, p, name, j->dir), "joined", name, j->dir);
+
+	if (!x && terminal_is_smart(stderr)) /* a script is not made to wait */
+		catch_up(c, name);
+	return x;
+}
+
+static enum exits enter(struct joining *j, enum exits no_place)
+{
+	struct paths p;
+	struct ctl c;
+	json_t *joined = NULL;
+	enum exits x = client_paths(&p);
+
+	if (j->given->at) {
+		const char *port = strrchr(j->i.addr, ':');
+
+		address_format(&j->at, port ? (unsigned)strtoul(port + 1, NULL, 10) : CONF_PORT,
+			       j->i.addr);
+	}
+	if (!x && invitation_print(&j->i, j->text))
+		x = client_fail(EXIT_USAGE, "\"%s\" is not a valid address", j->i.addr);
+	if (!x)
+		x = client_connect(&p, true, &c);
+	if (x)
+		return x;
+	if (j->adoption.has_files)
+		x = adopt_start_plan(&j->adoption, &c, local_name(j));
+	if (!x)
+		x = client_ask(
+			&c, "join",
+			json_pack("{s:s, s:s*}", "invitation", j->text, "name", j->given->name), -1,
+			&joined);
+	if (!x) {
+		/* The invitation's addresses were of no use.  An adoption may be interrupted. */
+		const bool forgotten = j->given->at && address_add_peer(j->i.addr);
+
+		x = mount_joined(j, &c, &p, field_text(joined, "name"), no_place);
+		json_decref(joined);
+		if (forgotten)
+			x = EXIT_PARTLY;
+	} else if (x != EXIT_NO_DAEMON) { /* it may have joined before it ended */
+		adopt_start_cancel(&j->adoption);
+	}
+	ctl_close(&c);
+	return x;
+}
+
+/* The invitation or code of an interrupted "join --adopt" is used up, and is not needed. */
+static bool resume(const struct joining *j, enum exits *ret)
+{
+	char id[2 * sizeof(j->i.folder.b) + 1];
+	const struct adopt_resume wanted = {.dir = j->given->dir,
+					    .folder = j->given->name,
+					    .folder_id = j->by_code ? NULL : id,
+					    .move = j->given->move};
+
+	ids_hex(BYTES_OF(j->i.folder.b), id);
+	return adopt_start_resume(&wanted, ret);
+}
+
+static enum exits join(struct joining *j)
+{
+	const struct invite_join *given = j->given;
+	enum exits x = understand(j), no_place = EXIT_DONE;
+
+	if (x || (given->adopt && resume(j, &x)))
+		return x;
+	if (given->adopt)
+		x = adopt_start_check(given->dir, given->move, &j->adoption);
+	if (!x && given->dir && !j->adoption.has_files)
+		x = point_prepare(given->dir, j->dir, &j->made);
+	if (!x && j->by_code)
+		x = pair(j);
+	if (!x && j->adoption.has_files && j->i.role < ROLE_WRITER)
+		x = client_fail(
+			EXIT_REFUSED,
+			"cannot adopt %s: the invitation is for a %s, which cannot add files. "
+			"Ask for a writer's invitation.",
+			given->dir, role_text((enum role)j->i.role));
+	if (!x && !given->dir && j->i.role != ROLE_HELPER)
+		no_place = default_dir(j);
+	if (!x) /* a code cannot be used again */
+		x = no_place && !j->by_code ? no_place : enter(j, no_place);
+	point_unmake(j->dir, j->made && !no_place);
+	return x;
+}
+
+enum exits invite_join(const struct invite_join *given)
+{
+	static struct joining j;
+
+	j.given = given;
+	const enum exits x = join(&j);
+
+	explicit_bzero(&j, sizeof(j));
+	return x;
+}

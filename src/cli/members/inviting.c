@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+/* inviting.c - issue and cancel invitations */
+#include "cli/members/inviting.h"
+#include "base/format.h"
+#include "base/values.h"
+#include "cli/client/client.h"
+#include "cli/members/pair.h"
+#include "cli/members/qr.h"
+#include "cli/term/output.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+
+/* Also for pairing: its invitation is used at once, but the other device's clock may be wrong. */
+#define DEFAULT_SECONDS 86400
+
+struct terms {
+	const char *folder;
+	enum role role;
+	uint64_t seconds, uses;
+};
+
+static enum exits parse_expiry(const char *text, uint64_t *ret_seconds)
+{
+	const char *why = "it must be from 1 second to 100 years";
+	uint64_t ms = 0;
+
+	if (!values_duration(text, VALUES_NO_UNIT, &ms, &why) || ms < VALUES_SECOND ||
+	    ms > 36500 * VALUES_DAY)
+		return client_fail(EXIT_USAGE, "invalid --expires \"%s\": %s", text, why);
+	*ret_seconds = ms / VALUES_SECOND;
+	return EXIT_DONE;
+}
+
+static enum exits parse_terms(const struct inviting *options, struct terms *ret)
+{
+	*ret = (struct terms){options->folder, ROLE_WRITER, DEFAULT_SECONDS, 1};
+	if (options->role && (!role_parse(options->role, &ret->role) || ret->role == ROLE_NONE))
+		return client_fail(EXIT_USAGE,
+				   "invalid role \"%s\": use reader, writer, admin or helper",
+				   options->role);
+	if (options->uses && (!values_count(options->uses, &ret->uses, NULL) || !ret->uses ||
+			      ret->uses > MEMBERS_MAX))
+		return client_fail(EXIT_USAGE, "invalid --uses \"%s\": use a number from 1 to %d",
+				   options->uses, MEMBERS_MAX);
+	return options->expires ? parse_expiry(options->expires, &ret->seconds) : EXIT_DONE;
+}
+
+static enum exits request_invitation(const void *terms, char ret[INVITATION_TEXT_MAX])
+{
+	const struct terms *t = terms;
+	const char *text = "";
+	json_t *answer;
+	const enum exits x = client_once(
+		true, "invite",
+		json_pack("{s:s, s:s, s:I, s:I}", "name", t->folder, "role", role_text(t->role),
+			  "seconds", (json_int_t)t->seconds, "uses", (json_int_t)t->uses),
+		&answer);
+
+	if (x)
+		return x;
+	(void)json_unpack(answer, "{s:s}", "invitation", &text);
+	(void)snprintf(ret, INVITATION_TEXT_MAX, "%s", text);
+	json_decref(answer);
+	return EXIT_DONE;
+}
+
+static enum exits issue_to_file(const struct terms *terms, const char *path,
+				char text[INVITATION_TEXT_MAX])
+{
+	/* An existing file may be readable by others. */
+	auto_fd fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return client_fail(EXIT_FAILED, "cannot create %s: %s. Name a new file.", path,
+				   strerror(errno));
+	enum exits x = request_invitation(terms, text);
+
+	if (!x && (dprintf(fd, "%s\n", text) < 0 || fsync(fd) < 0))
+		x = client_fail(EXIT_FAILED, "cannot write %s: %s", path, strerror(errno));
+	if (x)
+		(void)unlink(path);
+	else
+		output_set_text("file", path);
+	return x;
+}
+
+static enum exits issue_to_output(const struct terms *terms, char text[INVITATION_TEXT_MAX])
+{
+	const enum exits x = request_invitation(terms, text);
+
+	if (x)
+		return x;
+	if (output_is_json())
+		output_set_text("invitation", text);
+	else
+		(void)puts(text);
+	return EXIT_DONE;
+}
+
+enum exits inviting_issue(const struct inviting *options)
+{
+	char text[INVITATION_TEXT_MAX];
+	const bool draws = options->qr && !output_is_json();
+	struct terms terms;
+	enum exits x = parse_terms(options, &terms);
+
+	if (!x && draws)
+		x = qr_check();
+	if (x)
+		return x;
+	if (terms.role == ROLE_ADMIN)
+		return client_fail(EXIT_USAGE,
+				   "cannot print an invitation for an admin: anybody who saw it "
+				   "could take over the folder. Invite with a code, or invite a "
+				   "writer and then run: peerfs role DEVICE admin");
+	x = options->out ? issue_to_file(&terms, options->out, text)
+			 : issue_to_output(&terms, text);
+	if (!x && draws)
+		x = qr_draw(text);
+	explicit_bzero(text, sizeof(text));
+	if (x)
+		return x;
+	output_set_text("role", role_text(terms.role));
+	output_set("uses", json_integer((json_int_t)terms.uses));
+	output_set("valid_seconds", json_integer((json_int_t)terms.seconds));
+	return EXIT_DONE;
+}
+
+enum exits inviting_pair(const struct inviting *options)
+{
+	const char *role = "";
+	struct terms terms;
+	json_t *folder;
+	enum exits x = parse_terms(options, &terms);
+
+	if (!x)
+		x = client_once(true, "folder", json_pack("{s:s}", "name", terms.folder), &folder);
+	if (x)
+		return x;
+	(void)json_unpack(folder, "{s:s}", "role", &role);
+	const bool is_admin = strcmp(role, role_text(ROLE_ADMIN)) == 0;
+
+	json_decref(folder);
+	if (!is_admin)
+		return client_fail(EXIT_REFUSED,
+				   "cannot invite to \"%s\": only an admin may do that. To see who "
+				   "is one, run: peerfs devices",
+				   terms.folder);
+	return pair_invite(&(struct pair_offer){terms.folder, role_text(terms.role),
+						request_invitation, &terms});
+}
+
+enum exits inviting_cancel(const char *folder)
+{
+	json_t *answer;
+	const enum exits x =
+		client_once(true, "uninvite", json_pack("{s:s}", "name", folder), &answer);
+
+	if (x)
+		return x;
+	const json_int_t count = json_integer_value(json_object_get(answer, "revoked"));
+
+	json_decref(answer);
+	output_say("revoked %s that this device had issued",
+		   format_count((uint64_t)count, "invitation", "invitations").text);
+	output_set("revoked", json_integer(count));
+	return EXIT_DONE;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* join_input.h - turn the arguments of "peerfs join" into a code or an invitation, and a directory
+ */
+#ifndef JOIN_INPUT_H
+#define JOIN_INPUT_H
+
+#include "cli/client/command.h"
+#include "codec/wire.h"
+
+struct join_input {
+	char key[INVITATION_TEXT_MAX]; /* a valid code or invitation, in the form that peerfs prints
+					*/
+	const char *dir; /* one of the arguments, or NULL */
+};
+
+/*
+ * Find the code or invitation in the arguments or in the file of --file.  Without either, it is
+ * read from standard input.  Errors are reported.  The caller erases ret->key.
+ */
+enum exits join_input_read(const struct call *call, struct join_input *ret);
+
+#endif

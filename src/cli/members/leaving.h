@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MIT */
+/* leaving.h - leave a folder and remove it from this device */
+#ifndef LEAVING_H
+#define LEAVING_H
+
+#include "config/exits.h"
+#include <stdbool.h>
+
+/* Unmount a folder, end this device's membership and delete the store.  Without force, it fails
+ * with EXIT_LAST_COPY if that would lose anything.  Errors are reported. */
+enum exits leaving_leave(const char *folder, bool force);
+
+#endif

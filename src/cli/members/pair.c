@@ -1,0 +1,348 @@
+// SPDX-License-Identifier: MIT
+/*
+ * pair.c - see pair.h
+ *
+ * One socket serves both families, where the kernel has both.
+ */
+#include "cli/members/pair.h"
+#include "cli/client/client.h"
+#include "cli/term/output.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "os/nets.h"
+#include "os/rand.h"
+#include <netdb.h>
+#include <poll.h>
+#include <termios.h>
+
+#define AGAIN_MS 200 /* the joiner says it again */
+#define SILENCE_MS 15000 /* after which the other side is taken to be gone */
+#define LINGER_MS 2000 /* the inviter's last answer may have to be given again */
+#define HOSTS_MAX 8 /* addresses of a name */
+
+struct end { /* of a pairing */
+	struct pairing p;
+	int fd;
+	bool six;
+	union nets_addr other; /* who was heard last */
+	uint64_t heard_ms;
+};
+
+static uint64_t now_ms(void)
+{
+	return clock_usec() / 1000;
+}
+
+static enum exits end_open(struct end *e, const struct words_code *code, const char *name)
+{
+	const int on = 1, off = 0;
+	union nets_addr any = {.six.sin6_family = AF_INET6};
+	uint8_t random[32];
+
+	e->fd = socket(AF_INET6, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	e->six = e->fd >= 0;
+	if (e->six) {
+		(void)setsockopt(e->fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
+	} else {
+		e->fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+		any.four.sin_family = AF_INET;
+	}
+	nets_set_port(&any, name ? 0 : PAIR_PORT);
+	if (e->fd < 0 || setsockopt(e->fd, SOL_SOCKET, SO_BROADCAST, &on, sizeof(on)) < 0 ||
+	    bind(e->fd, &any.any, sizeof(any)) < 0)
+		return errno == EADDRINUSE
+			       ? client_fail(EXIT_FAILED,
+					     "cannot wait for a device: UDP port %d is in use, "
+					     "probably by another \"peerfs invite\". End that "
+					     "command, or use --print.",
+					     PAIR_PORT)
+			       : client_fail(EXIT_FAILED,
+					     "cannot open a UDP socket for pairing: %s",
+					     strerror(errno));
+	rand_seed(random);
+	enum err err = pairing_init(&e->p, code, name, random);
+
+	explicit_bzero(random, sizeof(random));
+	e->heard_ms = now_ms();
+	return err ? client_fail(EXIT_FAILED, "cannot start pairing: %s", err_text(err))
+		   : EXIT_DONE;
+}
+
+static void end_close(struct end *e)
+{
+	if (e->fd >= 0)
+		(void)close(e->fd);
+	explicit_bzero(e, sizeof(*e));
+}
+
+/* Linux takes an address of IPv4 on either kind of socket.  What is not sent is as if lost. */
+static void send_to(const struct end *e, const union nets_addr *to, struct bytes what)
+{
+	if (what.len)
+		(void)sendto(e->fd, what.at, what.len, 0, &to->any,
+			     to->any.sa_family == AF_INET6 ? sizeof(to->six) : sizeof(to->four));
+}
+
+/* One datagram, if there is one; it is answered. */
+static void hear(struct end *e)
+{
+	uint8_t came[PAIRING_BYTES_MAX + 1], answer[PAIRING_BYTES_MAX];
+	union nets_addr from = {.any.sa_family = AF_UNSPEC};
+	socklen_t from_len = sizeof(from);
+	const ssize_t n = recvfrom(e->fd, came, sizeof(came), 0, &from.any, &from_len);
+	size_t len;
+
+	if (n < 0 || !pairing_hear(&e->p, (struct bytes){came, (size_t)n}, answer, &len))
+		return;
+	e->other = from;
+	e->heard_ms = now_ms();
+	send_to(e, &from, (struct bytes){answer, len});
+}
+
+/* Go on hearing until the state is another, that time has come, or (true) with typed there is
+ * input. But for ALONE, silence ends it, too. */
+static bool hear_until(struct end *e, uint64_t until_ms, bool typed)
+{
+	const enum pairing_state was = e->p.state;
+
+	while (e->p.state == was) {
+		struct pollfd fds[] = {{e->fd, POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
+		const uint64_t now = now_ms();
+		const uint64_t end =
+			was == PAIRING_ALONE ? until_ms : MIN(until_ms, e->heard_ms + SILENCE_MS);
+
+		if (now >= end ||
+		    (poll(fds, typed ? 2 : 1, (int)(end - now)) < 0 && errno != EINTR))
+			break;
+		if (fds[1].revents)
+			return true;
+		hear(e);
+	}
+	return false;
+}
+
+/* Return the stream for the dialogue with the person.  --json reserves standard output. */
+static FILE *screen(void)
+{
+	return output_is_json() ? stderr : stdout;
+}
+
+static void put_fingerprint(const struct pairing *p)
+{
+	json_t *words = json_array();
+
+	(void)fputs("\n\n   ", screen());
+	for (size_t k = 0; k < PAIRING_WORDS; k++) {
+		(void)fprintf(screen(), " %s", words_at(p->fingerprint[k]));
+		(void)json_array_append_new(words, json_string(words_at(p->fingerprint[k])));
+	}
+	(void)fputs("\n\n", screen());
+	output_set("fingerprint", words);
+}
+
+/* ---- the inviter ---- */
+
+static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t until_ms)
+{
+	char where[NETS_ADDR_TEXT], line[16] = "", invitation[INVITATION_TEXT_MAX];
+
+	nets_name(&e->other.any, where);
+	*strrchr(where, ':') = 0;
+	(void)tcflush(STDIN_FILENO, TCIFLUSH); /* what was typed before is no answer to this */
+	(void)fputc('"', screen());
+	output_escaped(screen(), bytes_text(e->p.name));
+	(void)fprintf(screen(),
+		      "\" at %s has entered the code. Check that its screen shows:", where);
+	put_fingerprint(&e->p);
+	output_set_text("device", e->p.name);
+	output_set_text("address", where);
+	output_flush();
+	(void)fprintf(screen(), "Let it join \"%s\" as %s? [y/N] ", o->folder, o->role);
+	(void)fflush(screen());
+	output_set_text("device", e->p.name);
+	if (!hear_until(e, until_ms, true))
+		return client_fail(EXIT_TIME,
+				   "pairing failed: \"%s\" stopped waiting for an answer. Run: "
+				   "peerfs invite %s",
+				   e->p.name, o->folder);
+	const bool yes =
+		read(STDIN_FILENO, line, sizeof(line) - 1) > 0 && strchr("yY", line[0]) && line[0];
+	enum exits x =
+		yes ? o->make(o->arg, invitation)
+		    : client_fail(EXIT_REFUSED, "pairing cancelled: you did not let \"%s\" join",
+				  e->p.name);
+
+	pairing_decide(&e->p, x ? NULL : invitation);
+	explicit_bzero(invitation, sizeof(invitation));
+	e->heard_ms = now_ms();
+	(void)hear_until(e, now_ms() + (x ? LINGER_MS : SILENCE_MS), false);
+	if (!x && e->p.state == PAIRING_OVER)
+		output_say("\"%s\" is joining. To see the members, run: peerfs devices", e->p.name);
+	else if (!x)
+		x = client_fail(EXIT_TIME,
+				"\"%s\" did not confirm the invitation. To see whether it has "
+				"joined, run: peerfs devices",
+				e->p.name);
+	return x;
+}
+
+static enum exits invite(struct end *e, const struct pair_offer *o)
+{
+	const uint64_t until_ms = now_ms() + PAIR_MS;
+	char code[WORDS_CODE_TEXT], where[NETS_ADDR_TEXT];
+
+	words_code_print(&e->p.code, code);
+	(void)fprintf(screen(),
+		      "On the other device, run this within ten minutes:\n\n    peerfs join %s\n\n",
+		      code);
+	output_set_text("code", code);
+	output_set_text("folder", o->folder);
+	output_set_text("role", o->role);
+	output_set("expires_ms", json_integer(clock_wall_ms() + (int64_t)PAIR_MS));
+	output_flush();
+	(void)hear_until(e, until_ms, false);
+	if (e->p.state == PAIRING_ALONE)
+		return client_fail(EXIT_TIME,
+				   "pairing failed: the code expired before a device used it. Run: "
+				   "peerfs invite %s",
+				   o->folder);
+	(void)hear_until(e, until_ms, false);
+	if (e->p.state == PAIRING_ASKED)
+		return ask_person(e, o, until_ms);
+	nets_name(&e->other.any, where);
+	(void)hear_until(e, now_ms() + LINGER_MS, false);
+	return client_fail(
+		EXIT_REFUSED,
+		"pairing failed: %s %s, so this code is no longer valid. Run: peerfs invite %s",
+		where,
+		e->p.state == PAIRING_WRONG ? "tried a wrong code" : "started and did not finish",
+		o->folder);
+}
+
+enum exits pair_invite(const struct pair_offer *o)
+{
+	struct end e = {.fd = -1};
+	struct words_code code;
+	uint8_t random[32];
+
+	rand_seed(random);
+	words_code_init(&code, random);
+	enum exits x = end_open(&e, &code, NULL);
+
+	if (!x)
+		x = invite(&e, o);
+	end_close(&e);
+	return x;
+}
+
+/* ---- the joiner ---- */
+
+struct places {
+	size_t count;
+	union nets_addr at[MAX(NETS_MAX + 1, HOSTS_MAX)];
+};
+
+static enum exits places_of(const char *host, struct places *ret)
+{
+	struct addrinfo *list;
+	const int r = getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_DGRAM}, &list);
+
+	if (r)
+		return client_fail(EXIT_FAILED, "cannot resolve the host name %s: %s", host,
+				   gai_strerror(r));
+	ret->count = 0;
+	for (const struct addrinfo *a = list; a && ret->count < HOSTS_MAX; a = a->ai_next) {
+		memcpy(&ret->at[ret->count], a->ai_addr, MIN(a->ai_addrlen, sizeof(ret->at[0])));
+		nets_set_port(&ret->at[ret->count++], PAIR_PORT);
+	}
+	freeaddrinfo(list);
+	return EXIT_DONE;
+}
+
+/* Anew each time: the cable may be plugged in meanwhile. */
+static void places_near(struct places *ret)
+{
+	struct nets nets;
+
+	ret->count = 0;
+	if (!nets_list(&nets))
+		for (; ret->count < nets.count; ret->count++)
+			ret->at[ret->count] = nets_everybody(&nets.at[ret->count], PAIR_PORT);
+	ret->at[ret->count++].four = (struct sockaddr_in){.sin_family = AF_INET,
+							  .sin_port = htons(PAIR_PORT),
+							  .sin_addr = {htonl(INADDR_LOOPBACK)}};
+}
+
+static void say(struct end *e, struct places *to, bool near)
+{
+	uint8_t bytes[PAIRING_BYTES_MAX];
+	const struct bytes what = {bytes, pairing_say(&e->p, bytes)};
+
+	if (e->p.state != PAIRING_ALONE) {
+		send_to(e, &e->other, what);
+		return;
+	}
+	if (near)
+		places_near(to);
+	for (size_t k = 0; k < to->count; k++)
+		send_to(e, &to->at[k], what);
+}
+
+static enum exits join(struct end *e, const char *host)
+{
+	const uint64_t until_ms = now_ms() + PAIR_MS;
+	struct places to = {0};
+	enum exits x = host ? places_of(host, &to) : EXIT_DONE;
+	bool shown = false;
+
+	if (x)
+		return x;
+	e->heard_ms = now_ms();
+	while (e->p.state != PAIRING_WRONG && e->p.state < PAIRING_YES &&
+	       now_ms() < MIN(until_ms, e->heard_ms + SILENCE_MS)) {
+		say(e, &to, !host);
+		(void)hear_until(e, now_ms() + AGAIN_MS, false);
+		if (shown || e->p.state < PAIRING_ASKED)
+			continue;
+		(void)fputs("Answer yes on the other device if it shows:", screen());
+		put_fingerprint(&e->p);
+		output_flush();
+		shown = true;
+	}
+	for (int k = 0; k < 3 && e->p.state >= PAIRING_YES; k++) /* thanks; nobody answers that */
+		say(e, &to, false);
+	if (e->p.state == PAIRING_WRONG)
+		return client_fail(EXIT_REFUSED,
+				   "pairing failed: the code is wrong, and the right one is no "
+				   "longer valid. On the other device, run: peerfs invite FOLDER");
+	if (e->p.state == PAIRING_NO)
+		return client_fail(EXIT_REFUSED,
+				   "pairing failed: the request was declined on the other device");
+	if (e->p.state == PAIRING_ALONE)
+		return client_fail(
+			EXIT_TIME,
+			"pairing failed: no device %s%s offers a code that starts with %u. Check "
+			"that \"peerfs invite\" is still waiting there and that UDP port %d is "
+			"open. If the device is on another network, add --at HOST.",
+			host ? "at " : "on this network", host ? host : "", e->p.code.number,
+			PAIR_PORT);
+	return e->p.state == PAIRING_YES
+		       ? EXIT_DONE
+		       : client_fail(EXIT_TIME,
+				     "pairing failed: the other device stopped answering. On that "
+				     "device, run: peerfs invite FOLDER");
+}
+
+enum exits pair_join(const struct words_code *code, const char *name, const char *host,
+		     char ret[INVITATION_TEXT_MAX])
+{
+	struct end e = {.fd = -1};
+	enum exits x = end_open(&e, code, name);
+
+	if (!x)
+		x = join(&e, host);
+	if (!x)
+		memcpy(ret, e.p.invitation, INVITATION_TEXT_MAX);
+	end_close(&e);
+	return x;
+}

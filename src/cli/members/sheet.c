@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: MIT
+/*
+ * sheet.c - see sheet.h
+ *
+ * There is one way into a folder, the invitation.  So to restore, this program is for a moment the
+ * device that the sheet stands for: it gets the roster from whoever has survived, and invites the
+ * daemon, on loopback.  It writes nothing into the folder but that admission, and its store is
+ * removed.  The daemon never sees the sheet's key.
+ */
+#include "cli/members/sheet.h"
+#include "cli/client/client.h"
+#include "cli/members/address.h"
+#include "cli/members/sheet_words.h"
+#include "cli/term/output.h"
+#include "codec/words.h"
+#include "folder/loop.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "os/rand.h"
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+
+#define SHEET_BYTES (HASH_LEN + 32 + 4) /* the folder's id, the key's seed, a sum: a word each */
+#define SUMMED (HASH_LEN + 32)
+#define IN_A_LINE SHEET_WORDS_PER_LINE
+#define WAIT_MS 20000
+#define LOOK_NS 10000000
+
+static void sum_of(const uint8_t sheet[SHEET_BYTES], uint8_t ret[SHEET_BYTES - SUMMED])
+{
+	struct hash h;
+
+	hash_blake((struct bytes){sheet, SUMMED}, &h);
+	memcpy(ret, h.b, SHEET_BYTES - SUMMED);
+}
+
+/* ---- printing ---- */
+
+static void print_json(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
+{
+	json_t *words = json_array();
+
+	for (size_t k = 0; k < SHEET_BYTES; k++)
+		(void)json_array_append_new(words, json_string(words_at(sheet[k])));
+	output_set_text("folder", folder);
+	output_set_text("name", name);
+	output_set("words", words);
+}
+
+static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const char *name)
+{
+	(void)printf(
+		"# Recovery key %s of the peerfs folder \"%s\"\n"
+		"# Anybody who has these words can become an admin. Keep them on paper, in a\n"
+		"# safe place. They hold no files, so a member or helper must still be at HOST:\n"
+		"#     peerfs recovery --restore DIR --at HOST\n"
+		"# If they are lost or seen by others, run: peerfs revoke %s\n",
+		name, folder, name);
+	for (size_t k = 0; k < SHEET_BYTES; k++) {
+		if (k % IN_A_LINE == 0)
+			(void)printf("%2zu ", k / IN_A_LINE + 1);
+		(void)printf((k + 1) % IN_A_LINE ? " %-8s" : " %s\n", words_at(sheet[k]));
+	}
+}
+
+enum exits sheet_print(const char *folder)
+{
+	uint8_t sheet[SHEET_BYTES];
+	char pub[2 * HASH_LEN + 1];
+	const char *id = "", *name = "";
+	struct sign_pair pair;
+	json_t *answer;
+
+	rand_seed(sheet + HASH_LEN);
+	sign_pair_init(&pair, sheet + HASH_LEN);
+	ids_hex(BYTES_OF(pair.pub.b), pub);
+	explicit_bzero(&pair, sizeof(pair));
+	enum exits x = client_once(true, "sheet",
+				   json_pack("{s:s, s:s}", "name", folder, "key", pub), &answer);
+
+	if (x)
+		return x;
+	(void)json_unpack(answer, "{s:s, s:s}", "id", &id, "name", &name);
+	if (ids_unhex(id, sheet, HASH_LEN)) {
+		sum_of(sheet, sheet + SUMMED);
+		(output_is_json() ? print_json : print)(sheet, folder, name);
+	}
+	if (!id[0] || fflush(stdout) != 0)
+		x = client_fail(EXIT_FAILED, "cannot print the recovery key. Run: peerfs revoke %s",
+				name);
+	explicit_bzero(sheet, sizeof(sheet));
+	json_decref(answer);
+	return x;
+}
+
+/* ---- reading ---- */
+
+static enum exits read_sheet(const char *path, uint8_t sheet[SHEET_BYTES])
+{
+	uint8_t sum[SHEET_BYTES - SUMMED];
+	const enum exits x = sheet_words_read(path, sheet, SHEET_BYTES);
+
+	if (x)
+		return x;
+	sum_of(sheet, sum);
+	return memcmp(sum, sheet + SUMMED, sizeof(sum)) == 0
+		       ? EXIT_DONE
+		       : client_fail(EXIT_USAGE, "invalid recovery key: checksum mismatch. Check "
+						 "the spelling and order of the words.");
+}
+
+/* ---- restoring ---- */
+
+struct restoring {
+	const struct invite_join *given;
+	char at[WIRE_ADDR_MAX], scratch[PATHS_MAX + 32], store[PATHS_MAX + 48];
+	struct folder_id id;
+	struct sign_pair pair;
+	struct loop *loop;
+	struct folder *f;
+	_Atomic bool interrupted;
+	enum exits exit;
+};
+
+static bool is_admin(struct restoring *r)
+{
+	struct node *n = host_node(r->f->host);
+
+	host_lock(r->f->host);
+	const bool is = node_is_member(n) && node_role(n, &r->pair.pub) == ROLE_ADMIN;
+
+	host_unlock(r->f->host);
+	return is;
+}
+
+struct standing { /* of the daemon in the sheet's folder */
+	struct device_id device;
+	bool admin;
+	json_int_t connected;
+};
+
+static struct standing standing(struct restoring *r)
+{
+	char id[2 * HASH_LEN + 1];
+	const char *device = "";
+	struct standing is = {.admin = false};
+	json_t *status = NULL, *f;
+	size_t k;
+
+	ids_hex(BYTES_OF(r->id.b), id);
+	if (client_once(false, "status", NULL, &status))
+		r->interrupted = true;
+	(void)json_unpack(status, "{s:s}", "device", &device);
+	json_array_foreach(json_object_get(status, "folders"), k, f)
+	{
+		const char *its = "", *role = "";
+
+		(void)json_unpack(f, "{s:s, s:s}", "id", &its, "role", &role);
+		if (strcmp(its, id) != 0 || !ids_unhex(device, is.device.b, sizeof(is.device.b)))
+			continue;
+		is.admin = strcmp(role, role_text(ROLE_ADMIN)) == 0;
+		is.connected = json_integer_value(json_object_get(f, "connected"));
+	}
+	json_decref(status);
+	return is;
+}
+
+/* The daemon has met a survivor, which therefore knows of it. */
+static bool is_known(struct restoring *r)
+{
+	return standing(r).connected > 1;
+}
+
+static bool is_promoted(struct restoring *r)
+{
+	return standing(r).admin;
+}
+
+static bool await(struct restoring *r, bool (*is_so)(struct restoring *r))
+{
+	const uint64_t until = clock_usec() + WAIT_MS * UINT64_C(1000);
+
+	while (!r->interrupted && clock_usec() < until) {
+		if (is_so(r))
+			return true;
+		(void)nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+	}
+	return false;
+}
+
+static enum exits succeeded(void)
+{
+	output_say("this device is now an admin. List the members with \"peerfs devices\", and "
+		   "remove the lost ones with \"peerfs revoke\".");
+	return EXIT_DONE;
+}
+
+/* The daemon is a survivor itself. */
+static enum exits promote(struct restoring *r, const struct device_id *device, enum role role)
+{
+	struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_ROLE, *device, ROLE_ADMIN}};
+
+	if (role == ROLE_HELPER)
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot make this device an admin: it is a helper. Keep it running, and "
+			"use the recovery key on another device or with another PEERFS_HOME.");
+	enum err e = role == ROLE_ADMIN ? ERR_OK : host_step(r->f->host, &ev);
+
+	if (e)
+		return client_fail(exits_of(e), "cannot make this device an admin: %s",
+				   err_text(e));
+	return await(r, is_promoted) ? succeeded()
+				     : client_fail(EXIT_TIME,
+						   "this device has not received its new role from "
+						   "%s yet. To check later, run: peerfs devices",
+						   r->at);
+}
+
+static enum exits let_in(struct restoring *r)
+{
+	const struct loop_terms terms = {ROLE_ADMIN, 2 * WAIT_MS / 1000, 1};
+	char text[INVITATION_TEXT_MAX];
+	const struct invite_join j = {.key = text, .dir = r->given->dir, .name = r->given->name};
+	enum err e = link_keep(host_link(r->f->host), r->f->no, &LINK_ANYBODY, r->at, false);
+
+	if (!e && !await(r, is_admin))
+		return client_fail(
+			EXIT_TIME,
+			"no device at %s accepted the recovery key. Check that a member or helper "
+			"of the folder is running there, and that the key was not revoked.",
+			r->at);
+	const struct device_id device = standing(r).device;
+
+	host_lock(r->f->host);
+	const enum role role = node_role(host_node(r->f->host), &device);
+
+	host_unlock(r->f->host);
+	if (!e && role != ROLE_NONE)
+		return promote(r, &device, role);
+	if (!e)
+		e = loop_invite(r->loop, r->f, &terms, text);
+	if (e)
+		return client_fail(exits_of(e),
+				   "cannot admit this device with the recovery key: %s",
+				   err_text(e));
+	const enum exits x = invite_join(&j);
+
+	explicit_bzero(text, sizeof(text));
+	if (x && x != EXIT_PARTLY)
+		return x;
+	if (address_add_peer(r->at) || !await(r, is_known))
+		return client_fail(EXIT_PARTLY,
+				   "this device is an admin, but has not connected to %s. If "
+				   "\"peerfs peers\" does not show a connection soon, run \"peerfs "
+				   "leave FOLDER --force\" and try again.",
+				   r->at);
+	(void)succeeded();
+	return x;
+}
+
+static void *work(void *arg)
+{
+	struct restoring *r = arg;
+
+	r->exit = let_in(r);
+	loop_leave(r->loop, r->f);
+	loop_end(r->loop);
+	return NULL;
+}
+
+static void on_signal(void *arg, int number)
+{
+	struct restoring *r = arg;
+
+	(void)number;
+	r->interrupted = true;
+}
+
+static enum err be_the_sheet(struct restoring *r)
+{
+	const struct loop_config c = {
+		.device = &r->pair, .device_name = "sheet", .signalled = on_signal, .arg = r};
+	const struct loop_folder f = {.name = "sheet", .store = r->store};
+	pthread_t thread;
+	enum err e = host_prepare(r->store, &r->pair, &r->id, f.name);
+
+	if (!e)
+		e = loop_new(&c, &r->loop);
+	if (!e)
+		e = loop_listen(r->loop, "127.0.0.1:0");
+	if (!e)
+		e = loop_open(r->loop, &f, &r->f);
+	if (!e)
+		e = loop_run_beside(r->loop, work, r, &thread);
+	if (e)
+		return e;
+	(void)pthread_join(thread, NULL);
+	loop_free(r->loop);
+	return ERR_OK;
+}
+
+enum exits sheet_restore(const struct invite_join *j)
+{
+	static struct restoring r;
+	uint8_t sheet[SHEET_BYTES];
+	struct paths p;
+	enum exits x = address_normalize(j->at, r.at);
+
+	if (!x)
+		x = read_sheet(j->file, sheet);
+	if (!x)
+		x = client_paths(&p);
+	if (!x) /* before there are threads */
+		x = client_once(true, "status", NULL, NULL);
+	if (x)
+		return x;
+	r.given = j;
+	memcpy(r.id.b, sheet, HASH_LEN);
+	sign_pair_init(&r.pair, sheet + HASH_LEN);
+	explicit_bzero(sheet, sizeof(sheet));
+	(void)snprintf(r.scratch, sizeof(r.scratch), "%s/sheet-XXXXXX", p.data);
+	if (!mkdtemp(r.scratch))
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", r.scratch, strerror(errno));
+	(void)snprintf(r.store, sizeof(r.store), "%s/store", r.scratch);
+	(void)signal(SIGPIPE, SIG_IGN);
+	enum err e = be_the_sheet(&r);
+
+	paths_remove(r.scratch);
+	explicit_bzero(&r.pair, sizeof(r.pair));
+	return e ? client_fail(exits_of(e), "cannot use the recovery key: %s", err_text(e))
+		 : r.exit;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * sheet.h - "peerfs recovery": an admin whose key is on paper
+ *
+ * It is in the roster like any other, so it is given every later key of the folder, and is revoked
+ * like any other.  It opens what a member or a helper still holds; it holds nothing itself.
+ */
+#ifndef SHEET_H
+#define SHEET_H
+
+#include "cli/members/invite.h"
+
+enum exits sheet_print(const char *folder); /* a new one, on standard output */
+/* Become an admin of the sheet's folder, by way of the device at j->at.  j->file: with its words;
+ * NULL: standard input. */
+enum exits sheet_restore(const struct invite_join *j);
+
+#endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/* account.h - act for a user when mount(8) or a system unit has run this command */
+#ifndef ACCOUNT_H
+#define ACCOUNT_H
+
+#include "config/exits.h"
+#include <sys/types.h>
+
+/* Take on a user's ids, groups and home directory for good.  Only root can become another user. */
+enum exits account_become(uid_t uid);
+enum exits account_become_named(const char *name);
+
+/* Set HOME to the current user's home directory, unless it names a directory of that user. */
+void account_correct_home(void);
+
+/* Remove the variables that peerfs does not use.  They may be root's, and the user could read them
+ * from the processes that this one starts. */
+void account_trim_environment(void);
+
+#endif

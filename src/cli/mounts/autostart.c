@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: MIT
+/* autostart.c - run the daemon from the systemd user unit peerfs.service */
+#include "cli/mounts/autostart.h"
+#include "cli/client/client.h"
+#include "cli/mounts/systemctl.h"
+#include "cli/mounts/unit_file.h"
+#include "cli/term/output.h"
+#include "config/device.h"
+#include <pwd.h>
+#include <unistd.h>
+
+struct unit {
+	bool enabled;
+	bool ours; /* it runs this device */
+	struct systemctl_output file; /* its path, or why systemd cannot be asked */
+};
+
+static bool query_unit(const struct paths *p, struct unit *ret)
+{
+	struct systemctl_output state;
+
+	ret->enabled = ret->ours = false;
+	if (!systemctl(&ret->file, "show", "--value", "--property=FragmentPath", UNIT_NAME, NULL))
+		return false;
+	ret->enabled = systemctl(&state, "is-enabled", UNIT_NAME, NULL);
+	ret->ours = unit_file_serves(p, ret->file.text);
+	return true;
+}
+
+static bool is_on(const struct paths *p)
+{
+	const char *device = getenv("PEERFS_HOME");
+	char path[PATHS_MAX];
+	struct unit unit;
+
+	unit_file_path(p, path);
+	if (device && device[0] && access(path, F_OK) < 0)
+		return false; /* no other unit file can run this device */
+	return query_unit(p, &unit) && unit.enabled && unit.ours;
+}
+
+static bool runs_in_unit(const struct paths *p)
+{
+	json_t *status = client_status(p);
+	const json_int_t pid = json_integer_value(json_object_get(status, "pid"));
+	struct systemctl_output main;
+
+	json_decref(status);
+	return pid && systemctl(&main, "show", "--value", "--property=MainPID", UNIT_NAME, NULL) &&
+	       strtoll(main.text, NULL, 10) == pid;
+}
+
+static bool start_unit(const struct paths *p)
+{
+	struct systemctl_output output;
+
+	/* The unit's start limit is meant for crashes, but it counts every start. */
+	(void)systemctl(&output, "reset-failed", UNIT_NAME, NULL);
+	if (systemctl(&output, "start", UNIT_NAME, NULL))
+		return runs_in_unit(p);
+	(void)systemctl(&output, "stop", UNIT_NAME, NULL); /* or it would keep trying */
+	return false;
+}
+
+bool autostart_start_unit(const struct paths *p)
+{
+	return is_on(p) && start_unit(p);
+}
+
+static const char *user_name(void)
+{
+	const struct passwd *user = getpwuid(geteuid());
+
+	return user ? user->pw_name : "USER";
+}
+
+static void explain_on(const struct paths *p)
+{
+	char path[PATHS_MAX];
+
+	(void)snprintf(path, sizeof(path), "/var/lib/systemd/linger/%s", user_name());
+	const bool lingering = access(path, F_OK) == 0;
+
+	output_set("autostart", json_true());
+	output_set("lingering", json_boolean(lingering));
+	if (lingering) {
+		output_say("autostart is on: peerfs starts at boot, because lingering is enabled");
+	} else {
+		output_say("autostart is on: peerfs starts when you log in and stops when you log "
+			   "out");
+		output_say("To start it at boot and keep it running, enable lingering. Run: "
+			   "loginctl enable-linger %s",
+			   user_name());
+	}
+	if (device_has_passphrase(p))
+		output_say(
+			"This device's key has a passphrase. After each boot, run: peerfs unlock");
+}
+
+void autostart_show(const struct paths *p)
+{
+	if (is_on(p)) {
+		explain_on(p);
+		return;
+	}
+	output_set("autostart", json_false());
+	output_say("autostart is off. To start peerfs at every login, run: peerfs autostart on");
+}
+
+static enum exits install_unit(const struct paths *p, const struct unit *unit)
+{
+	struct systemctl_output output;
+	char path[PATHS_MAX];
+	bool written;
+	const enum exits x = unit_file_provide(p, unit->file.text, &written);
+
+	if (x)
+		return x;
+	unit_file_path(p, path);
+	if (!systemctl(&output, "enable", "--quiet", "--force", written ? path : UNIT_NAME, NULL))
+		return client_fail(EXIT_FAILED, "cannot enable " UNIT_NAME ": %s", output.text);
+	return EXIT_DONE;
+}
+
+/* Upgrade a running daemon that is too old to hand its mounts to another process. */
+static enum exits upgrade_daemon(const struct paths *p)
+{
+	json_t *status = client_status(p);
+	const bool old = status && !json_object_get(status, "systemd");
+
+	json_decref(status);
+	return old ? client_restart(p) : EXIT_DONE;
+}
+
+static bool is_locked(const struct paths *p)
+{
+	char why[PATHS_MAX + 256];
+	struct sign_pair key;
+	bool made;
+	const bool locked = device_has_passphrase(p) &&
+			    device_load(p, &key, &made, why, sizeof(why)) == ERR_AGAIN;
+
+	explicit_bzero(&key, sizeof(key));
+	return locked;
+}
+
+enum exits autostart_enable(const struct paths *p)
+{
+	struct unit unit;
+
+	if (!query_unit(p, &unit))
+		return client_fail(
+			EXIT_FAILED,
+			"cannot turn autostart on: no systemd user manager answers (%s). Log in as "
+			"this user and try again, or run as root: systemctl enable --now peerfs@%s",
+			unit.file.text, user_name());
+	if (unit.enabled && !unit.ours && access(unit.file.text, F_OK) == 0)
+		return client_fail(EXIT_REFUSED,
+				   "cannot turn autostart on: %s already starts a device with "
+				   "another PEERFS_HOME or configuration directory. First run for "
+				   "that device: peerfs autostart off",
+				   unit.file.text);
+	enum exits x = upgrade_daemon(p);
+
+	if (!x)
+		x = install_unit(p, &unit);
+	if (x)
+		return x;
+	if (!is_locked(p) && !start_unit(p))
+		return client_fail(
+			EXIT_PARTLY,
+			"autostart is on, but " UNIT_NAME
+			" did not start this device's daemon. Run: journalctl --user -u peerfs");
+	explain_on(p);
+	return EXIT_DONE;
+}
+
+static enum exits remove_unit(const struct paths *p)
+{
+	struct systemctl_output output;
+
+	if (runs_in_unit(p)) {
+		enum exits x = upgrade_daemon(p);
+
+		if (!x)
+			x = client_start(p, true);
+		if (x)
+			return x;
+		client_poke_all(p);
+	}
+	if (!systemctl(&output, "disable", "--quiet", UNIT_NAME, NULL))
+		return client_fail(EXIT_FAILED, "cannot disable " UNIT_NAME ": %s", output.text);
+	return EXIT_DONE;
+}
+
+enum exits autostart_disable(const struct paths *p)
+{
+	char path[PATHS_MAX];
+	struct unit unit;
+
+	unit_file_path(p, path);
+	if (!query_unit(p, &unit))
+		return client_fail(EXIT_FAILED,
+				   "cannot turn autostart off: no systemd user manager answers "
+				   "(%s). Log in as this user and try again.",
+				   unit.file.text);
+	const enum exits x = unit.ours ? remove_unit(p) : EXIT_DONE;
+
+	if (x)
+		return x;
+	(void)unlink(path);
+	output_set("autostart", json_false());
+	output_say("autostart is off. After the next boot, run: peerfs daemon start");
+	return EXIT_DONE;
+}

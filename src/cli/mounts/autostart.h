@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* autostart.h - run the daemon from the systemd user unit peerfs.service */
+#ifndef AUTOSTART_H
+#define AUTOSTART_H
+
+#include "config/exits.h"
+#include "os/paths.h"
+
+/* Enable the unit for this device and start it.  It takes over from a running daemon. */
+enum exits autostart_enable(const struct paths *p);
+
+/* Disable the unit.  A running daemon moves out of it and keeps its mounts. */
+enum exits autostart_disable(const struct paths *p);
+
+/* Print whether autostart is on. */
+void autostart_show(const struct paths *p);
+
+/* Start the unit if autostart is on.  Returns true if the daemon then runs.  Prints nothing. */
+bool autostart_start_unit(const struct paths *p);
+
+#endif

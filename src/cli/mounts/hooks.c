@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+/* hooks.c - the work that the confined daemon cannot do, at the events of its life */
+#include "cli/mounts/hooks.h"
+#include "cli/client/client.h"
+#include "cli/client/mount_state.h"
+#include "cli/mounts/late_disk.h"
+#include "cli/mounts/mounting.h"
+#include "cli/mounts/unmounting.h"
+
+/* ExecStartPost=.  Mounts that outlived the previous daemon need a new peerfs-poke. */
+static enum exits on_started(const struct paths *p)
+{
+	client_poke_all(p);
+	return mounting_restore(p, &(struct mount_selection){0});
+}
+
+/* ExecStop=.  It also runs after the daemon has exited by itself.  MAINPID is unset then, and the
+ * mounts may belong to a daemon that has taken over. */
+static enum exits on_stopping(const struct paths *p)
+{
+	if (!getenv("MAINPID"))
+		return EXIT_DONE;
+	auto_lock lock = mount_state_lock(p);
+	json_t *status = client_status(p);
+	const enum exits x = unmounting_all(status, true);
+
+	json_decref(status);
+	return x;
+}
+
+/* ExecStopPost=.  After a failure systemd holds the mounts for the next daemon, and even looking at
+ * one would block. */
+static enum exits on_stopped(const struct paths *p)
+{
+	const char *result = getenv("SERVICE_RESULT");
+
+	(void)p;
+	if (result && strcmp(result, "success") == 0)
+		unmounting_dead();
+	return EXIT_DONE;
+}
+
+static void mount_ready(const struct paths *p, const json_t *folders)
+{
+	(void)mounting_restore(p, &(struct mount_selection){.only = folders});
+}
+
+static enum exits on_disks(const struct paths *p)
+{
+	late_disk_wait(p, mount_ready);
+	return EXIT_DONE;
+}
+
+hook *hooks_find(const char *event)
+{
+	static const struct {
+		const char *event;
+		hook *run;
+	} hooks[] = {{"started", on_started},
+		     {"stopping", on_stopping},
+		     {"stopped", on_stopped},
+		     {"disks", on_disks}};
+
+	for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
+		if (strcmp(hooks[i].event, event) == 0)
+			return hooks[i].run;
+	return NULL;
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: MIT
+/* service.c - start and stop the daemon together with its mounts */
+#include "cli/mounts/service.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/mount_state.h"
+#include "cli/client/point.h"
+#include "cli/mounts/autostart.h"
+#include "cli/mounts/unmounting.h"
+#include "mount/letgo.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/syscall.h>
+
+bool service_is_running(const struct paths *p)
+{
+	struct ctl ctl;
+
+	if (client_connect_soon(p, &ctl))
+		return letgo_process(p) != 0;
+	ctl_close(&ctl);
+	return true;
+}
+
+static enum exits start_daemon(const struct paths *p)
+{
+	/* If the unit fails, a direct start either works or prints the cause. */
+	if (autostart_start_unit(p))
+		return EXIT_DONE;
+	const enum exits x = client_start(p, false);
+
+	return x && service_is_running(p) ? EXIT_DONE : x; /* another command was faster */
+}
+
+enum exits service_start_with(const struct paths *p, const struct mount_selection *selection)
+{
+	enum exits x = client_let_go(p);
+
+	if (x)
+		return x;
+	if (service_is_running(p))
+		client_poke_all(p);
+	else
+		x = start_daemon(p);
+	return x ? x : mounting_restore(p, selection);
+}
+
+enum exits service_start(const struct paths *p)
+{
+	const enum exits x = service_start_with(
+		p, &(struct mount_selection){.quiet = true, .spare_reserved = true});
+
+	return x == EXIT_PARTLY ? EXIT_DONE : x;
+}
+
+enum exits service_mount(const struct paths *p, const struct mount_request *request)
+{
+	const struct mount_selection others = {
+		.quiet = true, .spare_reserved = true, .except = request->name};
+	char dir[PATHS_MAX] = "";
+	enum exits x = client_let_go(p);
+
+	if (!x && request->dir)
+		x = client_absolute(request->dir, dir);
+	if (x)
+		return x;
+	point_reserve(dir);
+	if (!service_is_running(p))
+		x = service_start_with(p, &others);
+	return x && x != EXIT_PARTLY ? x : mounting_mount(p, request);
+}
+
+/* ---- stopping ---- */
+
+static int open_process(long process)
+{
+	return (int)syscall(SYS_pidfd_open, (pid_t)process, 0);
+}
+
+static bool is_peerfsd(long process)
+{
+	char path[64], name[16] = "";
+
+	(void)snprintf(path, sizeof(path), "/proc/%ld/comm", process);
+	auto_fd fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	return fd >= 0 && read(fd, name, sizeof(name) - 1) > 0 && strcmp(name, "peerfsd\n") == 0;
+}
+
+/* Stop a daemon whose socket is gone.  Earlier versions kept it in the runtime directory, which is
+ * removed at logout. */
+static enum exits stop_by_signal(const struct paths *p, enum service_busy busy)
+{
+	const long process = letgo_process(p);
+
+	if (!process)
+		return EXIT_DONE;
+	auto_fd pidfd = open_process(process);
+
+	if (busy == SERVICE_REFUSE || !is_peerfsd(process) ||
+	    syscall(SYS_pidfd_send_signal, pidfd, SIGTERM, NULL, 0) < 0)
+		return client_not_running(p);
+	return client_wait_exit(pidfd, process);
+}
+
+static enum exits ask_to_stop(const struct paths *p, const json_t *status)
+{
+	const long process = (long)json_integer_value(json_object_get(status, "pid"));
+	auto_fd pidfd = open_process(process);
+	struct ctl ctl;
+	enum exits x = client_connect(p, false, &ctl);
+
+	if (x)
+		return x;
+	x = client_ask(&ctl, "stop", NULL, -1, NULL);
+	ctl_close(&ctl);
+	return x ? x : client_wait_exit(pidfd, process);
+}
+
+/* On a refusal, add the folders that were mounted to the object remount. */
+static enum exits stop_locked(const struct paths *p, enum service_busy busy, json_t *remount)
+{
+	auto_lock lock = mount_state_lock(p);
+	json_t *status = client_status(p), *folder;
+	size_t i;
+
+	if (!status)
+		return stop_by_signal(p, busy);
+	enum exits x = unmounting_all(status, busy == SERVICE_DETACH);
+
+	if (x && busy == SERVICE_REFUSE) {
+		json_array_foreach(json_object_get(status, "folders"), i, folder)
+		{
+			if (field_text(folder, "mount")[0])
+				(void)json_object_set(remount, field_text(folder, "name"), folder);
+		}
+	} else {
+		const enum exits stopped = ask_to_stop(p, status);
+
+		x = stopped || !x ? stopped : EXIT_PARTLY;
+	}
+	json_decref(status);
+	return x;
+}
+
+enum exits service_stop(const struct paths *p, enum service_busy busy)
+{
+	enum exits x = client_let_go(p);
+
+	if (x)
+		return x;
+	json_t *remount = json_object();
+
+	x = stop_locked(p, busy, remount);
+	if (json_object_size(remount))
+		(void)mounting_restore(p,
+				       &(struct mount_selection){.quiet = true, .only = remount});
+	json_decref(remount);
+	if (!x)
+		unmounting_dead();
+	return x;
+}
+
+/* ---- a daemon that unlock has started ---- */
+
+#define MARK_FILE "started-by-unlock" /* in the data directory; it holds the process ID */
+
+void service_mark(const struct paths *p)
+{
+	auto_fd data = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	char process[24];
+
+	(void)snprintf(process, sizeof(process), "%ld", letgo_process(p));
+	(void)!fdio_replace(data, MARK_FILE, bytes_text(process), 0600);
+}
+
+bool service_stop_marked(const struct paths *p)
+{
+	auto_fd data = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	char *text;
+	size_t len;
+
+	if (fdio_slurp(data, MARK_FILE, 24, &text, &len))
+		return false;
+	const long marked = strtol(text, NULL, 10);
+
+	free(text);
+	return marked > 0 && marked == letgo_process(p) && !service_stop(p, SERVICE_REFUSE);
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * unit_file.h - the text of peerfs.service for this installation and this device
+ *
+ * The installed unit is not enough: systemd does not search every prefix, and it does not see the
+ * PEERFS_HOME or XDG variables of the user's shell.
+ */
+#ifndef UNIT_FILE_H
+#define UNIT_FILE_H
+
+#include "config/exits.h"
+#include "os/paths.h"
+
+#define UNIT_NAME "peerfs.service"
+
+/* Write the path of this device's own unit file, which is beside its configuration. */
+void unit_file_path(const struct paths *p, char ret[PATHS_MAX]);
+
+/*
+ * Provide a unit for this device.  If the unit file at installed has the right text, nothing is
+ * written and *written is false.  Errors are printed.
+ */
+enum exits unit_file_provide(const struct paths *p, const char *installed, bool *written);
+
+/* Return true if the unit file at path runs the daemon of this device. */
+bool unit_file_serves(const struct paths *p, const char *path);
+
+#endif

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: MIT
+libcli_a_SOURCES += \
+	src/cli/status/diagnose.c src/cli/status/diagnose.h \
+	src/cli/status/problem.c src/cli/status/problem.h \
+	src/cli/status/safety.c src/cli/status/safety.h \
+	src/cli/status/show.h \
+	src/cli/status/show_contents.c \
+	src/cli/status/show_history.c \
+	src/cli/status/show_members.c \
+	src/cli/status/wording.c src/cli/status/wording.h

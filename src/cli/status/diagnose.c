@@ -1,0 +1,525 @@
+// SPDX-License-Identifier: MIT
+/* diagnose.c - work out the problems and the verdict of a folder from the daemon's facts */
+#include "cli/status/diagnose.h"
+#include "base/escape.h"
+#include "cli/client/field.h"
+#include "cli/status/problem.h"
+#include "cli/status/safety.h"
+#include "cli/status/wording.h"
+#include "os/paths.h"
+#include <unistd.h>
+
+#define SHORT_ID 16 /* hexadecimal digits */
+
+/* Return the word by which a command finds a member: its name, or its ID if the name is ambiguous
+ * or cannot be typed as it is shown. */
+static struct phrase member_word(const json_t *member, const json_t *members)
+{
+	const char *name = field_text(member, "name");
+	const json_t *other;
+	struct phrase ret;
+	size_t i;
+
+	(void)escape_text(bytes_text(name), ret.text, sizeof(ret.text));
+	bool usable = name[0] && name[0] != '-' && strcmp(ret.text, name) == 0;
+
+	json_array_foreach(members, i, other)
+	{
+		if (field_is(other, "name", name) &&
+		    !field_is(other, "device", field_text(member, "device")))
+			usable = false;
+	}
+	if (!usable)
+		(void)snprintf(ret.text, sizeof(ret.text), "%.*s", SHORT_ID,
+			       field_text(member, "device"));
+	return ret;
+}
+
+static void refer_to_log(json_t *problem, const json_t *facts)
+{
+	static struct paths paths; /* too large for the stack */
+	char text[PATHS_MAX + 16];
+
+	if (field_flag(facts, "logs_to_journal")) {
+		problem_fix(problem, "For details", "journalctl -n 20 _COMM=peerfsd");
+		return;
+	}
+	if (paths_find(&paths, text, sizeof(text)))
+		return;
+	(void)snprintf(text, sizeof(text), "%s/daemon.log", paths.data);
+	if (access(text, R_OK) == 0)
+		problem_fix(problem, "For details", "tail %s", output_quote(text));
+}
+
+/* ---- this device ---- */
+
+static void check_store(json_t *problems, const json_t *facts)
+{
+	const json_t *stopped = json_object_get(facts, "stopped");
+	json_t *p;
+
+	if (stopped) {
+		p = problem_add(problems, PROBLEM_STOPPED, "the folder has stopped: %s",
+				field_text(stopped, "text"));
+		problem_explain(p, "Nothing can be saved or synced, and reads may fail.");
+		refer_to_log(p, facts);
+		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
+	}
+	if (field_flag(facts, "disk_full")) {
+		p = problem_add(problems, PROBLEM_DISK_FULL,
+				"the disk that holds the folder's store is full");
+		problem_explain(
+			p, "Writes fail and changes from other devices wait. The folder "
+			   "continues by itself when there is free space. New data takes twice its "
+			   "size for about a minute, and removed files keep their space.");
+		problem_fix(p, "Free some space on the disk shown by", "df -h %s",
+			    output_quote(field_text(facts, "store")));
+	}
+	if (field_text(facts, "ignored_error")[0]) {
+		p = problem_add(problems, PROBLEM_IGNORED_STOPPED,
+				"the store for ignored files has stopped: %s",
+				field_text(facts, "ignored_error"));
+		refer_to_log(p, facts);
+		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
+	}
+	if (field_text(facts, "index_error")[0]) {
+		p = problem_add(problems, PROBLEM_INDEX, "the store's index cannot be used: %s",
+				field_text(facts, "index_error"));
+		problem_explain(p, "Reads and writes can fail. No data is lost, because the index "
+				   "can be rebuilt.");
+		problem_fix(p, "Run", "peerfs daemon restart");
+	}
+	if (field_text(facts, "seal_error")[0]) {
+		p = problem_add(problems, PROBLEM_CANNOT_SEAL,
+				"changes to a file cannot be sent to other devices: %s",
+				field_text(facts, "seal_error"));
+		problem_explain(p, "The daemon keeps trying. Its log names the file.");
+		refer_to_log(p, facts);
+	}
+}
+
+static void check_membership(json_t *problems, const json_t *facts, const char *folder)
+{
+	json_t *p;
+
+	if (field_flag(facts, "revoked"))
+		p = problem_add(problems, PROBLEM_REVOKED, "an admin has revoked this device");
+	else if (field_flag(facts, "retired"))
+		p = problem_add(problems, PROBLEM_RETIRED,
+				"this device was retired from the folder");
+	else if (field_is(facts, "role", "none"))
+		p = problem_add(problems, PROBLEM_NOT_MEMBER,
+				"this device is no longer a member of the folder");
+	else
+		return;
+	problem_explain(p, "It no longer sends or receives changes. Only the contents that are "
+			   "already on this device can be read. Changes that it had not sent, and "
+			   "those made since, exist only here.");
+	problem_fix(p, "Copy out the files that you need, then run", "peerfs leave --force %s",
+		    output_quote(folder));
+}
+
+static void check_duplicate_key(json_t *problems, const json_t *duplicate, const char *folder)
+{
+	const json_t *addresses = json_object_get(duplicate, "addresses");
+	const char *first = json_string_value(json_array_get(addresses, 0));
+	const char *second = json_string_value(json_array_get(addresses, 1));
+	json_t *p = problem_add(problems, PROBLEM_DUPLICATE_KEY, "two machines use the key of %s",
+				field_flag(duplicate, "self") ? "this device"
+							      : wording_member(duplicate));
+	const char *source = field_flag(duplicate, "self")
+				     ? "Another member reports this; check it before you act. "
+				     : "";
+	static const char effect[] = "One is a clone or a restored backup of the other. They keep "
+				     "disconnecting each other, so reads can fail.";
+
+	if (first && second)
+		problem_explain(p, "%sThey are at %s and %s. %s", source, first, second, effect);
+	else
+		problem_explain(p, "%s%s", source, effect);
+	problem_fix(p, "On one of the two, run", "peerfs daemon stop");
+	problem_fix(p,
+		    "To add it again, copy out its unsent files, move its data directory aside and "
+		    "get a new invitation",
+		    "peerfs invite %s", output_quote(folder));
+}
+
+static void check_keys(json_t *problems, const json_t *facts, const char *folder)
+{
+	const json_t *duplicate;
+	json_t *p;
+	size_t i;
+
+	json_array_foreach(json_object_get(facts, "duplicate_keys"), i, duplicate)
+	{
+		check_duplicate_key(problems, duplicate, folder);
+	}
+	if (field_flag(facts, "missing_key")) {
+		p = problem_add(problems, PROBLEM_MISSING_KEY,
+				"new changes are encrypted with a key that this device lacks");
+		problem_explain(p, "It receives the key when it connects to an admin's device.");
+		problem_fix(p, "To see who is connected", "peerfs peers");
+	}
+	if (field_flag(facts, "key_exposed")) {
+		p = problem_add(problems, PROBLEM_KEY_EXPOSED,
+				"a former member still has the folder's current key");
+		problem_explain(p, "The key is replaced when an admin's device learns of this.");
+		problem_fix(p, "To see who is connected", "peerfs peers");
+	}
+	if (field_flag(facts, "read_only")) {
+		p = problem_add(problems, PROBLEM_READ_ONLY,
+				"this device cannot write at present, although its role allows it");
+		problem_explain(p, "It lacks the folder's key, or other members have not accepted "
+				   "its earlier changes.");
+		problem_fix(p, "On an admin's device, run", "peerfs status %s",
+			    output_quote(folder));
+	}
+}
+
+static void check_hindrances(json_t *problems, const json_t *facts)
+{
+	const json_t *process;
+	json_t *p;
+	size_t i;
+
+	if (field_flag(facts, "seal_waiting"))
+		(void)problem_add(
+			problems, PROBLEM_WAITING,
+			"changes to a file are sent when the rest of it has been fetched");
+	json_array_foreach(json_object_get(facts, "slowed"), i, process)
+	{
+		p = problem_add(problems, PROBLEM_SLOWED,
+				"%s (process %llu) is slowed down: it read %s from other devices",
+				field_text(process, "name"),
+				(unsigned long long)field_number(process, "pid"),
+				format_count(field_number(process, "files"), "file", "files").text);
+		problem_fix(p, "See mass_read in", "man peerfs.conf");
+	}
+	if (field_flag(facts, "freshness_unknown")) {
+		p = problem_add(problems, PROBLEM_ONLY_HELPERS,
+				"only helpers are connected, and they could withhold changes");
+		problem_explain(p, "This device cannot tell whether it is up to date.");
+	}
+}
+
+void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
+{
+	json_t *p;
+
+	check_store(problems, facts);
+	check_membership(problems, facts, folder);
+	check_keys(problems, facts, folder);
+	check_hindrances(problems, facts);
+	if (field_text(facts, "ignore_error")[0]) {
+		p = problem_add(problems, PROBLEM_IGNORE_FILE,
+				"files that should be ignored may be shared: %s",
+				field_text(facts, "ignore_error"));
+		problem_fix(p, "Correct the file, then check with", "peerfs status %s",
+			    output_quote(folder));
+	}
+	if (field_flag(facts, "paused")) {
+		p = problem_add(problems, PROBLEM_PAUSED,
+				"syncing is paused: nothing is sent or fetched");
+		problem_fix(p, "Run", "peerfs resume %s", output_quote(folder));
+	}
+	if (field_flag(facts, "no_room") && !field_flag(facts, "disk_full")) {
+		p = problem_add(problems, PROBLEM_LOW_SPACE,
+				"the store's disk has less free space than keep_free allows");
+		problem_explain(p, "Pinned and kept files are not fetched until there is more.");
+		problem_fix(p, "Free some space, or run",
+			    "peerfs config set folder.%s.keep_free SIZE", folder);
+	}
+}
+
+static void check_mount(json_t *problems, const json_t *folder)
+{
+	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper"))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_NOT_MOUNTED,
+				"the folder is not mounted, so programs cannot see its files");
+
+	problem_fix(p, "Run", "peerfs mount %s%s", output_quote(field_text(folder, "name")),
+		    field_text(folder, "last_mount")[0] ? "" : " DIR");
+}
+
+static void check_adoption(json_t *problems, const json_t *adoption)
+{
+	const char *source = field_text(adoption, "source");
+	json_t *p;
+
+	if (field_is(adoption, "state", "running")) {
+		(void)problem_add(problems, PROBLEM_ADOPTING, "the files in %s are being adopted",
+				  source);
+		return;
+	}
+	if (field_is(adoption, "state", "stray")) {
+		p = problem_add(problems, PROBLEM_STRAY_FILES,
+				"files that were saved while the folder was not mounted are in %s",
+				source);
+		problem_fix(p, "To merge them", "%s", field_text(adoption, "command"));
+		return;
+	}
+	p = problem_add(problems, PROBLEM_ADOPTION, "an adoption was interrupted");
+	problem_explain(p, "The files that are not in the folder yet are in %s.", source);
+	problem_fix(p, "To finish it", "%s", field_text(adoption, "command"));
+}
+
+static void check_contents(json_t *problems, const json_t *folder)
+{
+	const char *name = field_text(folder, "name");
+	const uint64_t damaged = field_number(folder, "pieces_damaged");
+	const uint64_t lacking = field_number(folder, "files_lacking");
+	const uint64_t conflicts = field_number(folder, "conflicts");
+	json_t *p;
+
+	if (damaged) {
+		p = problem_add(problems, PROBLEM_DAMAGED, "%s damaged",
+				format_count(damaged, "stored block is", "stored blocks are").text);
+		problem_explain(p, "Repair is automatic once a device with a good copy connects.");
+		problem_fix(p, "To list the files", "peerfs scrub %s", output_quote(name));
+	}
+	if (lacking) {
+		p = problem_add(problems, PROBLEM_UNAVAILABLE,
+				"%s be fetched: no connected device has the contents",
+				format_count(lacking, "pinned or kept file cannot",
+					     "pinned or kept files cannot")
+					.text);
+		problem_fix(p, "To see who is connected", "peerfs peers");
+	}
+	if (conflicts) {
+		p = problem_add(problems, PROBLEM_CONFLICTS, "%s to be resolved",
+				format_count(conflicts, "conflict needs", "conflicts need").text);
+		problem_fix(p, "Run", "peerfs conflicts");
+	}
+	if (field_flag(folder, "cache_full")) {
+		p = problem_add(problems, PROBLEM_CACHE_FULL,
+				"the store is larger than cache_size");
+		problem_explain(p, "Only contents that enough keepers have can be evicted.");
+		problem_fix(p, "To see what must stay", "peerfs du %s", output_quote(name));
+	}
+}
+
+static void check_delays(json_t *problems, const json_t *folder)
+{
+	const uint64_t reads = field_number(folder, "reads_waiting");
+	json_t *p;
+
+	if (reads)
+		(void)problem_add(problems, PROBLEM_WAITING, "%s waiting for other devices",
+				  format_count(reads, "read is", "reads are").text);
+	if (field_number(folder, "bundles_waiting"))
+		(void)problem_add(problems, PROBLEM_WAITING,
+				  "some received changes are waiting for earlier ones");
+	if (field_flag(folder, "rate_limited")) {
+		p = problem_add(problems, PROBLEM_RATE_LIMIT, "transfers have a rate limit");
+		problem_fix(p, "To see it", "peerfs limit %s",
+			    output_quote(field_text(folder, "name")));
+	}
+}
+
+/* ---- other devices ---- */
+
+static void offer_decision(json_t *problem, const char *device, const char *folder)
+{
+	problem_fix(problem, "To apply them", "peerfs accept %s %s", output_quote(device),
+		    output_quote(folder));
+	problem_fix(problem, "To discard them", "peerfs reject %s %s", output_quote(device),
+		    output_quote(folder));
+}
+
+static void check_quarantined(json_t *problems, const json_t *entry, const char *folder,
+			      const json_t *members)
+{
+	const struct phrase word = member_word(entry, members);
+	const char *name = wording_member(entry);
+	json_t *p;
+
+	if (field_is(entry, "why", "follows from others")) {
+		(void)problem_add(
+			problems, PROBLEM_REJECTED,
+			"changes from %s are not applied: they depend on quarantined ones", name);
+		return;
+	}
+	if (field_flag(entry, "decided")) {
+		p = problem_add(problems, PROBLEM_REJECTED, "changes from %s were rejected", name);
+		problem_fix(p, "To apply them after all", "peerfs accept %s %s",
+			    output_quote(word.text), output_quote(folder));
+		return;
+	}
+	p = problem_add(problems, PROBLEM_QUARANTINE, "changes from %s are quarantined", name);
+	if (field_is(entry, "why", "mass change"))
+		problem_explain(p, "That device %s.", field_text(entry, "what"));
+	else if (field_is(entry, "why", "too many incarnations"))
+		problem_explain(p,
+				"That device crashed or was restored from a backup too often, or "
+				"it is faulty.");
+	else
+		problem_explain(p, "That device was not allowed to write when it made them.");
+	offer_decision(p, word.text, folder);
+}
+
+void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
+			 const json_t *members)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(list, i, entry) check_quarantined(problems, entry, folder, members);
+}
+
+static void check_own_changes(json_t *problems, const json_t *folder)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "set_aside_by"), i, entry)
+	{
+		json_t *p = problem_add(problems, PROBLEM_QUARANTINED_THERE,
+					"%s has quarantined changes from this device",
+					wording_member(entry));
+
+		problem_explain(
+			p,
+			"This happens when many files are removed or rewritten at once. Run "
+			"one of these commands on %s, not here.",
+			wording_member(entry));
+		offer_decision(p, field_text(entry, "author"), field_text(folder, "name"));
+	}
+	json_array_foreach(json_object_get(folder, "forks"), i, entry)
+	{
+		json_t *p = problem_add(problems, PROBLEM_FORK,
+					"the history of %s has forked; both branches are kept",
+					wording_member(entry));
+
+		problem_explain(p, "Its store was probably copied or restored from a backup.");
+	}
+}
+
+static void check_conduct(json_t *problems, const json_t *member, const json_t *members)
+{
+	const bool unreadable = field_flag(member, "unreadable");
+
+	if (!unreadable && !field_number(member, "barred_ms"))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_FAULTY_MEMBER, "%s %s", wording_member(member),
+				unreadable ? "sent changes that cannot be read, which blocks its "
+					     "later ones"
+					   : "is banned for a while because it sent invalid data");
+
+	problem_explain(p, "Check that it runs the same version of peerfs as this device.");
+	problem_fix(p, "If it does, run", "peerfs revoke %s %s",
+		    output_quote(member_word(member, members).text),
+		    output_quote(field_text(member, "folder")));
+}
+
+static void check_connections(json_t *problems, const json_t *folder, const json_t *members)
+{
+	const json_t *member;
+	json_t *p;
+	size_t i;
+
+	json_array_foreach(members, i, member) check_conduct(problems, member, members);
+	if (field_number(folder, "connected") || field_number(folder, "members") < 2 ||
+	    field_flag(folder, "paused"))
+		return;
+	p = problem_add(problems, PROBLEM_OFFLINE, "no other member is connected");
+	problem_explain(p, "Changes are exchanged when one connects. Until then, only the contents "
+			   "on this device can be read.");
+	problem_fix(p, "If a member has a new address", "peerfs peers add HOST");
+}
+
+/* ---- the verdict ---- */
+
+static bool is_syncing(const json_t *folder, const json_t *members)
+{
+	static const char *const counts[] = {"behind", "bundles_waiting", "records_held",
+					     "files_unsealed"};
+	const json_t *member;
+	size_t i;
+
+	for (i = 0; i < ARRAY_LEN(counts); i++)
+		if (field_number(folder, counts[i]))
+			return true;
+	json_array_foreach(members, i, member)
+	{
+		if (field_flag(member, "connected") && field_number(member, "lacks_bundles"))
+			return true;
+	}
+	return field_flag(folder, "fetching");
+}
+
+/* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether
+ * keepers have the folder. */
+static void set_verdict(json_t *folder, json_t *take_problems, const json_t *members)
+{
+	const char *id = "up_to_date", *text = "up to date", *safety = "";
+	const json_t *problem, *worst = NULL;
+	bool unsafe = false, few_keepers = false;
+	size_t i;
+
+	json_array_foreach(take_problems, i, problem)
+	{
+		const enum problem_kind kind = problem_kind_of(problem);
+
+		if (!worst && problem_verdict(problem))
+			worst = problem;
+		unsafe |= kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_NO_KEEPER;
+		few_keepers |= kind == PROBLEM_FEW_KEEPERS;
+	}
+	if (worst) {
+		id = field_text(worst, "id");
+		text = problem_verdict(worst);
+	} else if (field_number(folder, "members") < 2) {
+		id = "not_shared";
+		text = "not shared yet";
+	} else if (is_syncing(folder, members)) {
+		id = text = "syncing";
+	}
+	if (unsafe && !field_is(worst, "severity", "error"))
+		safety = strcmp(id, "up_to_date") == 0 ? ", but not safe" : ", and not safe";
+	else if (!worst && field_number(json_object_get(folder, "safety"), "copies"))
+		safety = few_keepers ? ", with too few keepers" : " and safe";
+	(void)json_object_set_new(folder, "verdict", json_string(id));
+	(void)json_object_set_new(folder, "verdict_text", json_sprintf("%s%s", text, safety));
+	(void)json_object_set_new(folder, "problems", take_problems);
+}
+
+void diagnose_folder(json_t *folder, const json_t *members)
+{
+	const char *name = field_text(folder, "name");
+	const bool is_member = !field_is(folder, "role", "none") &&
+			       !field_flag(folder, "revoked") && !field_flag(folder, "retired");
+	json_t *problems = json_array();
+	const json_t *adoption;
+	size_t i;
+
+	diagnose_health(problems, folder, name);
+	check_mount(problems, folder);
+	json_array_foreach(json_object_get(folder, "adoptions"), i, adoption)
+	{
+		check_adoption(problems, adoption);
+	}
+	check_contents(problems, folder);
+	check_delays(problems, folder);
+	/* A former member can do nothing about the other devices. */
+	if (is_member) {
+		diagnose_quarantine(problems, json_object_get(folder, "set_aside"), name, members);
+		check_own_changes(problems, folder);
+		check_connections(problems, folder, members);
+		safety_check_folder(problems, folder);
+	}
+	set_verdict(folder, problems, members);
+}
+
+void diagnose_unopened(json_t *folder)
+{
+	json_t *problems = json_array();
+	/* The daemon's text includes the fix for a store that is missing or too new. */
+	json_t *p = problem_add(problems, PROBLEM_CANNOT_OPEN, "%s", field_text(folder, "text"));
+
+	if (field_is(folder, "why", "error")) {
+		refer_to_log(p, folder);
+		problem_fix(p, "Remove the cause, then run", "peerfs daemon restart");
+	}
+	set_verdict(folder, problems, NULL);
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * problem.h - a list of problems, each with the commands that fix it
+ *
+ * The list is a JSON array, so that the text and --json show the same.  Each problem has "id",
+ * "severity", "text", "fixes" (a list of "text" and "command") and perhaps "detail".
+ */
+#ifndef PROBLEM_H
+#define PROBLEM_H
+
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+
+/* The kinds of problem, worst first. */
+enum problem_kind {
+	PROBLEM_CANNOT_OPEN,
+	PROBLEM_STOPPED,
+	PROBLEM_REVOKED,
+	PROBLEM_RETIRED,
+	PROBLEM_NOT_MEMBER,
+	PROBLEM_DISK_FULL,
+	PROBLEM_DUPLICATE_KEY,
+	PROBLEM_IGNORED_STOPPED,
+	PROBLEM_INDEX,
+	PROBLEM_DAMAGED,
+	PROBLEM_CANNOT_SEAL,
+	PROBLEM_READ_ONLY,
+	PROBLEM_IGNORE_FILE,
+	PROBLEM_NO_HOLDER,
+	PROBLEM_NOT_MOUNTED,
+	PROBLEM_ADOPTION,
+	PROBLEM_PAUSED,
+	PROBLEM_STRAY_FILES,
+	PROBLEM_MISSING_KEY,
+	PROBLEM_KEY_EXPOSED,
+	PROBLEM_QUARANTINE,
+	PROBLEM_QUARANTINED_THERE,
+	PROBLEM_FAULTY_MEMBER,
+	PROBLEM_LOW_SPACE,
+	PROBLEM_OFFLINE,
+	PROBLEM_ONLY_HELPERS,
+	PROBLEM_UNAVAILABLE,
+	PROBLEM_CONFLICTS,
+	PROBLEM_THIS_DEVICE_ONLY,
+	PROBLEM_NO_KEEPER,
+	PROBLEM_FEW_KEEPERS,
+	PROBLEM_ONLY_KEEPER,
+	PROBLEM_ADOPTING,
+	PROBLEM_WAITING,
+	PROBLEM_SLOWED,
+	PROBLEM_RATE_LIMIT,
+	PROBLEM_CACHE_FULL,
+	PROBLEM_ROLE,
+	PROBLEM_REJECTED,
+	PROBLEM_FORK,
+	PROBLEM_OTHER,
+	PROBLEM_KINDS
+};
+
+/* Insert a problem into the list by its rank.  Returns the problem, which the list owns. */
+json_t *problem_add(json_t *list, enum problem_kind kind, const char *format, ...)
+	OUTPUT_PRINTF(3, 4);
+
+/* Give the cause or the consequence of a problem, in full sentences. */
+void problem_explain(json_t *problem, const char *format, ...) OUTPUT_PRINTF(2, 3);
+
+/* Add a command.  label introduces it, as "Run" does.  The caller quotes the command's words. */
+void problem_fix(json_t *problem, const char *label, const char *format, ...) OUTPUT_PRINTF(3, 4);
+
+enum problem_kind problem_kind_of(const json_t *problem);
+
+/* Return what a problem makes of its folder's verdict, or NULL if it leaves that to others. */
+const char *problem_verdict(const json_t *problem);
+
+/* Return the colour of a problem's severity. */
+enum colour problem_colour(const json_t *problem);
+
+/* Print the problems of a list on standard output. */
+void problem_print_all(const json_t *list);
+
+#endif

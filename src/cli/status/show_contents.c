@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: MIT
+/* show_contents.c - the text about paths: status PATH, why, holders, du, pin, evict, keep, scrub */
+#include "cli/client/field.h"
+#include "cli/status/diagnose.h"
+#include "cli/status/problem.h"
+#include "cli/status/safety.h"
+#include "cli/status/show.h"
+#include "cli/status/wording.h"
+
+/* ---- who has it ---- */
+
+static const char *holder_text(const json_t *holder)
+{
+	if (field_is(holder, "as", "keeper"))
+		return "keeper";
+	if (field_is(holder, "as", "keeper to be"))
+		return "keeper, but has not confirmed this version yet";
+	if (field_is(holder, "as", "author"))
+		return "wrote it, and should have it unless a keeper does";
+	return "helper, may have it";
+}
+
+static void print_holders(const json_t *answer)
+{
+	const json_t *holder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "holders"), i, holder)
+	{
+		output_say("  %s: %s; %s", field_text(holder, "name"), holder_text(holder),
+			   field_flag(holder, "connected") ? "connected" : "not connected");
+	}
+	safety_print(answer, "  ");
+	output_say("  copies on other keepers: %s (%s wanted)%s",
+		   format_number(field_number(answer, "copies")).text,
+		   format_number(field_number(answer, "copies_wanted")).text,
+		   field_flag(answer, "kept_here") ? "; this device keeps it too" : "");
+}
+
+/* ---- what blocks it ---- */
+
+/* The entries of "blocks" that "health" does not cover. */
+static const struct {
+	const char *what;
+	enum problem_kind kind;
+	const char *before, *after; /* around "who" */
+	const char *command;
+	enum { NOTHING, FOLDER, PATH } argument;
+} obstacles[] = {
+	{"offline", PROBLEM_OFFLINE, "no other member is connected", "", "peers", NOTHING},
+	{"offline holder", PROBLEM_UNAVAILABLE, "no device that is known to have it is connected",
+	 "", "peers", NOTHING},
+	{"damaged", PROBLEM_DAMAGED, "it is damaged here, and no connected device has a good copy",
+	 "", "scrub", FOLDER},
+	{"unsealed", PROBLEM_WAITING, "it is being written; others receive it when it is closed",
+	 "", "wait", PATH},
+	{"quota", PROBLEM_CACHE_FULL, "the store exceeds cache_size, so it may be evicted", "",
+	 "pin", PATH},
+	{"limit", PROBLEM_RATE_LIMIT, "downloads have a rate limit", "", "limit", FOLDER},
+	{"role", PROBLEM_ROLE, "this device cannot change it, because its role is ", "", "devices",
+	 NOTHING},
+	{"brake", PROBLEM_QUARANTINE, "changes from ", " are quarantined and may be newer",
+	 "status", FOLDER},
+	{"quarantine", PROBLEM_QUARANTINE, "changes from ", " are quarantined and may be newer",
+	 "status", FOLDER},
+	{"faulty", PROBLEM_FAULTY_MEMBER, "nothing is accepted from ",
+	 " because it sent invalid data", "peers", NOTHING},
+	{"held there", PROBLEM_QUARANTINED_THERE, "", " has quarantined changes from this device",
+	 "status", FOLDER},
+};
+
+static void add_obstacle(json_t *problems, const json_t *block, const json_t *answer)
+{
+	for (size_t i = 0; i < ARRAY_LEN(obstacles); i++) {
+		if (!field_is(block, "what", obstacles[i].what))
+			continue;
+		json_t *p = problem_add(problems, obstacles[i].kind, "%s%s%s", obstacles[i].before,
+					field_text(block, "who"), obstacles[i].after);
+		const char *key = obstacles[i].argument == PATH ? "path" : "folder";
+
+		if (obstacles[i].argument == NOTHING)
+			problem_fix(p, "Run", "peerfs %s", obstacles[i].command);
+		else
+			problem_fix(p, "Run", "peerfs %s %s", obstacles[i].command,
+				    output_quote(field_text(answer, key)));
+	}
+}
+
+/* Print the problems that affect a path.  Returns true if there are any. */
+static bool print_obstacles(const json_t *answer)
+{
+	static const char *const flags[][2] = {
+		{"paused", "paused"}, {"missing key", "missing_key"}, {"no space", "no_room"}};
+	json_t *problems = json_array(), *health = json_object();
+	const json_t *block;
+	size_t i;
+
+	(void)json_object_update(health, json_object_get(answer, "health"));
+	json_array_foreach(json_object_get(answer, "blocks"), i, block)
+	{
+		add_obstacle(problems, block, answer);
+		/* An older daemon sends no "health". */
+		for (size_t k = 0; k < ARRAY_LEN(flags); k++)
+			if (field_is(block, "what", flags[k][0]))
+				(void)json_object_set_new(health, flags[k][1], json_true());
+	}
+	diagnose_health(problems, health, field_text(answer, "folder"));
+	problem_print_all(problems);
+	const bool any = json_array_size(problems) > 0;
+
+	json_decref(problems);
+	json_decref(health);
+	return any;
+}
+
+static void print_last_failure(const json_t *answer)
+{
+	if (field_text(answer, "last_failure")[0] &&
+	    field_number(answer, "local") < field_number(answer, "size"))
+		output_say("  the last read failed at %s: %s",
+			   wording_time(field_number(answer, "last_failure_ms")).text,
+			   field_text(answer, "last_failure"));
+}
+
+/* ---- ignore rules ---- */
+
+static void print_rule(const char *before, const json_t *ignored, const char *after)
+{
+	if (field_text(ignored, "file")[0])
+		output_say("  %s line %llu of %s: %s%s", before,
+			   (unsigned long long)field_number(ignored, "line"),
+			   field_text(ignored, "file"), field_text(ignored, "pattern"), after);
+	else
+		output_say("  %s the rule that .peerfsignore.local is never shared%s", before,
+			   after);
+}
+
+static void print_ignored(const json_t *ignored)
+{
+	const bool matches = field_flag(ignored, "matches");
+	const bool stays_here = field_flag(ignored, "stays_here");
+
+	if (matches && stays_here)
+		print_rule("ignored by", ignored, "");
+	else if (matches && field_flag(ignored, "exists"))
+		print_rule("shared despite", ignored,
+			   " (it is older than the rule, or from another device)");
+	else if (matches)
+		print_rule("it would be ignored by", ignored, "");
+	else if (stays_here)
+		output_say("  no rule matches it now. To share it, rename it and rename it back.");
+	else if (field_text(ignored, "file")[0])
+		print_rule("not ignored, because of", ignored, "");
+	if (field_flag(ignored, "hides"))
+		output_say(
+			"  it hides a shared entry of the same name. Rename it to see that entry.");
+	if (field_flag(ignored, "rules_behind"))
+		output_say("  no connected device has the newest .peerfsignore, so an earlier one "
+			   "applies");
+}
+
+/* ---- the commands ---- */
+
+static void print_residency(const json_t *answer)
+{
+	const uint64_t local = field_number(answer, "local"), size = field_number(answer, "size");
+	const char *path = field_text(answer, "path");
+	char files[sizeof(struct phrase) + 2] = "";
+
+	if (field_is(answer, "type", "dir"))
+		(void)snprintf(files, sizeof(files), "%s, ",
+			       format_count(field_number(answer, "files"), "file", "files").text);
+	else if (!field_is(answer, "type", "file"))
+		(void)snprintf(files, sizeof(files), "%s, ", field_text(answer, "type"));
+	if (local >= size)
+		output_say("%s: local (%s%s, all on this device)", path, files,
+			   format_bytes(size).text);
+	else if (local == 0)
+		output_say("%s: remote (%s%s, none of it on this device)", path, files,
+			   format_bytes(size).text);
+	else
+		output_say("%s: partial (%s%s, %s on this device)", path, files,
+			   format_bytes(size).text, format_bytes(local).text);
+}
+
+void show_path(const json_t *answer)
+{
+	print_residency(answer);
+	safety_print(answer, "  ");
+	if (field_flag(answer, "conflict_copy"))
+		output_say(
+			"  it is a conflict copy. Rename or remove it when you are done with it.");
+	else if (field_flag(answer, "conflict"))
+		output_say("  it has a conflict. Run: peerfs conflicts");
+	print_last_failure(answer);
+	(void)print_obstacles(answer);
+}
+
+static void print_why(const json_t *answer)
+{
+	if (field_text(answer, "author")[0])
+		output_say("  last written by %s, modified %s", field_text(answer, "author"),
+			   wording_time(field_number(answer, "modified_ms")).text);
+	if (field_is(answer, "pin", "keep"))
+		output_say("  pinned");
+	else if (field_is(answer, "pin", "inherited"))
+		output_say("  pinned through a parent directory");
+	print_ignored(json_object_get(answer, "ignored"));
+	print_holders(answer);
+	print_last_failure(answer);
+	if (!print_obstacles(answer))
+		output_say("  nothing blocks it");
+}
+
+/* Print a line about the files under key, if there are any.  The text follows "is" or "are". */
+static void print_sum(const json_t *answer, const char *key, const char *text, const char *command,
+		      const char *suffix)
+{
+	const json_t *sum = json_object_get(answer, key);
+
+	if (!field_number(sum, "files"))
+		return;
+	if (command)
+		output_say("  %s %s. Run: peerfs %s %s%s", wording_files(sum, "is", "are").text,
+			   text, command, output_quote(field_text(answer, "path")), suffix);
+	else
+		output_say("  %s %s", wording_files(sum, "is", "are").text, text);
+}
+
+static void print_usage(const json_t *answer, bool local)
+{
+	(void)printf("%s\t", format_bytes(field_number(answer, local ? "local" : "size")).text);
+	output_say("%s", field_text(answer, "path"));
+	if (!local)
+		safety_print(answer, "  ");
+}
+
+void show_nearby(const json_t *answer, const char *command, bool local)
+{
+	const json_t *ignored = json_object_get(answer, "ignored");
+	const bool evicts = strcmp(command, "evict") == 0;
+
+	if (strcmp(command, "du") == 0) {
+		print_usage(answer, local);
+		return;
+	}
+	if (!json_object_get(answer, "size")) {
+		output_say("%s: %s", field_text(answer, "path"),
+			   field_flag(ignored, "exists") ? "on this device only"
+							 : "does not exist");
+		print_ignored(ignored);
+		(void)print_obstacles(answer);
+		return;
+	}
+	print_residency(answer);
+	if (strcmp(command, "why") == 0)
+		print_why(answer);
+	if (strcmp(command, "holders") == 0)
+		print_holders(answer);
+	if (strcmp(command, "pin") == 0)
+		print_sum(answer, "absent", "being fetched", "wait", " --pulled");
+	if (evicts || strcmp(command, "keep") == 0)
+		print_sum(answer, "held", "not evicted until enough keepers have a copy", "holders",
+			  "");
+	if (!evicts)
+		return;
+	print_sum(answer, "pinned", "pinned", "unpin", "");
+	print_sum(answer, "kept", "kept by this device", "keep", " none");
+	print_sum(answer, "open", "open in a program", NULL, "");
+}
+
+static void print_scrubbed(const json_t *folder)
+{
+	const uint64_t found = field_number(folder, "found"), left = field_number(folder, "left");
+	const json_t *file;
+	size_t i;
+
+	output_say("%s: verified %s; %s%s", field_text(folder, "name"),
+		   format_bytes(field_number(folder, "bytes")).text,
+		   found || left
+			   ? format_count(MAX(found, left), "damaged block", "damaged blocks").text
+			   : "no damage found",
+		   found && !left ? ", repaired" : "");
+	if (left)
+		output_say("  %s be repaired until a device with a good copy connects; %s affected",
+			   format_count(left, "block cannot", "blocks cannot").text,
+			   format_count(field_number(folder, "damaged"), "current file is",
+					"current files are")
+				   .text);
+	json_array_foreach(json_object_get(folder, "damaged_paths"), i, file)
+	{
+		output_say("  damaged: %s", field_text(file, "path"));
+	}
+}
+
+void show_scrubbed(const json_t *answer)
+{
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, folder) print_scrubbed(folder);
+}

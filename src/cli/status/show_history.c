@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: MIT
+/* show_history.c - the text of conflicts, resolve, versions and restore */
+#include "cli/client/field.h"
+#include "cli/status/diagnose.h"
+#include "cli/status/problem.h"
+#include "cli/status/show.h"
+#include "cli/status/wording.h"
+
+/* Return a path below a mount point as one shell word, valid as long as output_quote()'s result. */
+static const char *quote_path(const char *mount, const char *path)
+{
+	char *whole;
+
+	if (asprintf(&whole, "%s%s", mount, path) < 0)
+		return "...";
+	const char *word = output_quote(whole);
+
+	free(whole);
+	return word;
+}
+
+/* ---- conflicts ---- */
+
+static const char *conflict_text(const json_t *conflict)
+{
+	static const char *const texts[][2] = {
+		{"content", "edited twice, on different devices"},
+		{"name", "created twice under the same name"},
+		{"kept", "removed on one device and edited on another, so it was kept"},
+		{"renamed-twice", "renamed differently on two devices"},
+		{"move-skipped", "not moved, because the directory would contain itself"},
+		{"survivors", "removed on one device while another added files, so it was kept"},
+		{"renamed", "edited on one device while another gave its name to a different file"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		if (field_is(conflict, "kind", texts[i][0]))
+			return texts[i][1];
+	return field_text(conflict, "what");
+}
+
+static void print_side(const char *label, const char *mount, const json_t *side)
+{
+	const char *device = field_text(side, "device"), *path = field_text(side, "path");
+	const struct phrase time = wording_time(field_number(side, "time_ms"));
+
+	if (!side)
+		return;
+	if (!device[0]) /* it has no versions */
+		output_say("    %-5s %s, %s", label, field_text(side, "type"),
+			   quote_path(mount, path));
+	else if (field_text(side, "state")[0])
+		output_say("    %-5s %s  %s, %s", label, time.text, device,
+			   field_text(side, "state"));
+	else
+		output_say("    %-5s %s  %s, %s%s%s", label, time.text, device,
+			   format_bytes(field_number(side, "size")).text, path[0] ? ", " : "",
+			   path[0] ? quote_path(mount, path) : "");
+}
+
+static void print_conflict(const json_t *conflict, const json_t *mounts)
+{
+	const char *folder = field_text(conflict, "folder"), *mount = field_text(mounts, folder);
+
+	output_say("%s%s%s: %s", mount[0] ? "" : folder, mount[0] ? "" : ", not mounted: ",
+		   quote_path(mount, field_text(conflict, "path")), conflict_text(conflict));
+	if (field_text(conflict, "device")[0])
+		print_side("one", mount, conflict);
+	print_side("other", mount, json_object_get(conflict, "with"));
+	print_side("base", mount, json_object_get(conflict, "base"));
+}
+
+/* Returns true if any folder has quarantined changes. */
+static bool print_quarantine(json_t *folders)
+{
+	const char *name;
+	json_t *list;
+	bool any = false;
+
+	json_object_foreach(folders, name, list)
+	{
+		if (!json_array_size(list))
+			continue;
+		json_t *problems = json_array();
+
+		output_say("%s: some changes are not applied", name);
+		diagnose_quarantine(problems, list, name, NULL);
+		problem_print_all(problems);
+		json_decref(problems);
+		any = true;
+	}
+	return any;
+}
+
+void show_conflicts(const json_t *answer)
+{
+	const uint64_t left_out = field_number(answer, "left_out");
+	const json_t *conflict;
+	size_t count;
+
+	json_array_foreach(json_object_get(answer, "conflicts"), count, conflict)
+	{
+		print_conflict(conflict, json_object_get(answer, "mounts"));
+	}
+	if (left_out)
+		output_say("%s listed when these are resolved",
+			   format_count(left_out, "more conflict is", "more conflicts are").text);
+	if (count > 0) {
+		output_say("To resolve one: peerfs resolve PATH --keep mine|theirs|both|base|NAME");
+		output_say("Add --all to resolve every conflict below PATH.");
+	}
+	if (!print_quarantine(json_object_get(answer, "quarantine")) && count == 0)
+		output_say("no conflicts");
+}
+
+void show_resolved(const json_t *answer)
+{
+	const uint64_t resolved = field_number(answer, "resolved");
+	const uint64_t unresolved = field_number(answer, "unresolved");
+	const json_t *failure;
+	size_t listed;
+
+	if (resolved == 1)
+		output_say("resolved %s", field_text(answer, "file"));
+	else
+		output_say("resolved %s", format_count(resolved, "conflict", "conflicts").text);
+	json_array_foreach(json_object_get(answer, "failed"), listed, failure)
+	{
+		output_say("not resolved: %s: %s", output_quote(field_text(failure, "path")),
+			   field_text(failure,
+				      json_object_get(failure, "message") ? "message" : "why"));
+	}
+	if (unresolved > listed)
+		output_say("%s not resolved. Run: peerfs conflicts",
+			   format_count(unresolved - listed, "more conflict was",
+					"more conflicts were")
+				   .text);
+}
+
+/* ---- versions ---- */
+
+static void print_version(const json_t *version)
+{
+	const uint64_t size = field_number(version, "size");
+	const uint64_t until_ms = field_number(version, "until_ms");
+	const char *by = field_text(version, "by");
+
+	output_say("%s  %s, %s%s, %s%s%s%s%s", wording_time(field_number(version, "time_ms")).text,
+		   field_text(version, "device"), format_bytes(size).text,
+		   field_number(version, "local") < size ? " (not on this device)" : "",
+		   field_is(version, "state", "copy") ? "conflict copy"
+						      : field_text(version, "state"),
+		   until_ms ? " " : "", until_ms ? wording_time(until_ms).text : "",
+		   by[0] ? " by " : "", by);
+}
+
+/* Print an entry that was removed or moved away. */
+static void print_former_entry(const json_t *entry, const char *mount, const char *name)
+{
+	const char *now = field_text(entry, "now");
+
+	output_say("%s  %s by %s, %s: %s%s%s", wording_time(field_number(entry, "until_ms")).text,
+		   field_text(entry, "state"), field_text(entry, "by"), field_text(entry, "type"),
+		   name, now[0] ? ", now " : "", now[0] ? quote_path(mount, now) : "");
+}
+
+void show_versions(const json_t *answer)
+{
+	const json_t *versions = json_object_get(answer, "versions");
+	const json_t *ended = json_object_get(answer, "ended"), *item;
+	const bool is_dir = field_is(answer, "type", "dir");
+	const bool is_gone = field_number(answer, "until_ms") > 0;
+	const char *mount = field_text(answer, "mount");
+	size_t i;
+
+	if (is_dir && is_gone)
+		print_former_entry(answer, mount, field_text(answer, "path"));
+	json_array_foreach(versions, i, item) print_version(item);
+	json_array_foreach(ended, i, item)
+		print_former_entry(item, mount, field_text(item, "name"));
+	if (json_array_size(ended) || json_array_size(versions) || is_gone)
+		return;
+	if (is_dir)
+		output_say("nothing was removed from this directory or moved out of it");
+	else
+		output_say("a %s has no versions", field_text(answer, "type"));
+}
+
+void show_restored(const char *path, const json_t *answer)
+{
+	const struct phrase time = wording_time(field_number(answer, "time_ms"));
+	const uint64_t restored = field_number(answer, "restored");
+	const uint64_t unchanged = field_number(answer, "unchanged");
+
+	if (!restored) {
+		output_say("%s is already as it was at %s: nothing to restore", path, time.text);
+		return;
+	}
+	output_say("restored %s as of %s", path, time.text);
+	if (restored + unchanged > 1)
+		output_say("  %s restored, %s unchanged",
+			   format_count(restored, "entry", "entries").text,
+			   format_number(unchanged).text);
+	if (field_number(answer, "elsewhere"))
+		output_say("  its contents are elsewhere, and are fetched when they are read");
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MIT
+/* wording.c - phrases that several results share */
+#include "cli/status/wording.h"
+#include "base/bytes.h"
+#include "cli/client/field.h"
+#include "os/clock.h"
+#include <stdio.h>
+#include <time.h>
+
+struct phrase wording_time(uint64_t wall_ms)
+{
+	const time_t seconds = (time_t)(wall_ms / 1000);
+	struct phrase ret;
+	char text[32] = "";
+	struct tm local;
+
+	if (localtime_r(&seconds, &local))
+		(void)strftime(text, sizeof(text), "%F %T", &local);
+	(void)snprintf(ret.text, sizeof(ret.text), "%s.%03u", text, (unsigned)(wall_ms % 1000));
+	return ret;
+}
+
+struct phrase wording_age(uint64_t wall_ms)
+{
+	const uint64_t now = (uint64_t)clock_wall_ms();
+	struct phrase ret = {"just now"};
+
+	if (now >= wall_ms + 1000)
+		(void)snprintf(ret.text, sizeof(ret.text), "%.40s ago",
+			       format_duration((now - wall_ms) / 1000).text);
+	return ret;
+}
+
+struct phrase wording_files(const json_t *sum, const char *singular, const char *plural)
+{
+	const uint64_t files = field_number(sum, "files");
+	struct phrase ret;
+
+	(void)snprintf(ret.text, sizeof(ret.text), "%.32s (%.16s) %.24s",
+		       format_count(files, "file", "files").text,
+		       format_bytes(field_number(sum, "bytes")).text,
+		       files == 1 ? singular : plural);
+	return ret;
+}
+
+const char *wording_role(const char *role)
+{
+	static const char *const roles[] = {"an admin", "a writer", "a reader", "a helper"};
+
+	for (size_t i = 0; i < ARRAY_LEN(roles); i++)
+		if (strcmp(strchr(roles[i], ' ') + 1, role) == 0)
+			return roles[i];
+	return "no longer a member";
+}
+
+const char *wording_member(const json_t *member)
+{
+	return field_text(member, field_text(member, "name")[0] ? "name" : "device");
+}
+
+struct phrase wording_presence(const json_t *member)
+{
+	const uint64_t seen_ms = field_number(member, "last_seen_ms");
+	struct phrase ret;
+
+	if (field_flag(member, "connected"))
+		return (struct phrase){"connected"};
+	if (!json_object_get(member, "last_seen_ms"))
+		return (struct phrase){"not connected"};
+	if (!seen_ms)
+		return (struct phrase){"not connected, never seen by this device"};
+	(void)snprintf(ret.text, sizeof(ret.text), "not connected, last seen %.48s",
+		       wording_age(seen_ms).text);
+	return ret;
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: MIT
+/* output.c - the results, warnings and errors of a command, as text or as JSON */
+#include "cli/term/output.h"
+#include "base/escape.h"
+#include "cli/term/terminal.h"
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#define LIST_MAX 1000 /* lines of one kind in a JSON object; standard error has them all */
+
+static struct {
+	bool json;
+	bool printed; /* an object has gone to standard output */
+	json_t *document; /* the command's own answer, or NULL */
+	json_t *additions; /* keys to add to it, or NULL */
+} out;
+
+void output_use_json(void)
+{
+	out.json = true;
+}
+
+bool output_is_json(void)
+{
+	return out.json;
+}
+
+void output_escaped(FILE *to, struct bytes text)
+{
+	while (text.len) {
+		char safe[ESCAPE_CHAR_MAX];
+
+		(void)escape_next(&text, safe);
+		(void)fputs(safe, to);
+	}
+}
+
+/* ---- JSON ---- */
+
+static json_t *json_text(const char *text)
+{
+	json_t *string = json_string(text);
+
+	if (string)
+		return string;
+	const size_t size = strlen(text) * ESCAPE_CHAR_MAX + 1;
+	char *safe = malloc(size);
+
+	if (!safe)
+		return NULL;
+	string = json_stringn(safe, escape_text(bytes_text(text), safe, size));
+	free(safe);
+	return string;
+}
+
+void output_set(const char *key, json_t *take_value)
+{
+	if (out.json && !out.additions)
+		out.additions = json_object();
+	(void)json_object_set_new(out.additions, key, take_value); /* frees the value on failure */
+}
+
+void output_set_text(const char *key, const char *text)
+{
+	output_set(key, json_text(text));
+}
+
+static void append(const char *key, const char *line)
+{
+	if (!json_object_get(out.additions, key))
+		output_set(key, json_array());
+	json_t *list = json_object_get(out.additions, key);
+
+	if (list && json_array_size(list) < LIST_MAX)
+		(void)json_array_append_new(list, json_text(line));
+}
+
+static void print_object(const json_t *object)
+{
+	terminal_erase_line();
+	(void)json_dumpf(object, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+	(void)putchar('\n');
+	out.printed = true;
+}
+
+void output_document(const json_t *object)
+{
+	if (out.document)
+		print_object(out.document);
+	json_decref(out.document);
+	out.document = json_deep_copy(object);
+}
+
+void output_flush(void)
+{
+	if (out.document && out.additions)
+		(void)json_object_update_missing(out.document, out.additions);
+	if (out.document || out.additions)
+		print_object(out.document ? out.document : out.additions);
+	json_decref(out.document);
+	json_decref(out.additions);
+	out.document = out.additions = NULL;
+	(void)fflush(stdout);
+}
+
+/* ---- lines ---- */
+
+enum line_kind { LINE_RESULT, LINE_WARNING, LINE_ERROR };
+
+static void print_line(enum line_kind kind, const char *line)
+{
+	FILE *to = kind == LINE_RESULT ? stdout : stderr;
+
+	terminal_erase_line();
+	if (kind != LINE_RESULT) {
+		(void)fflush(stdout);
+		(void)fprintf(to, "%speerfs:%s ",
+			      terminal_colour(to, kind == LINE_ERROR ? COLOUR_RED : COLOUR_YELLOW),
+			      terminal_colour(to, COLOUR_NONE));
+	}
+	output_escaped(to, bytes_text(line));
+	(void)fputc('\n', to);
+}
+
+OUTPUT_PRINTF(2, 0) static void emit(enum line_kind kind, const char *format, va_list args)
+{
+	static const char *const keys[] = {
+		[LINE_RESULT] = "messages", [LINE_WARNING] = "warnings", [LINE_ERROR] = "errors"};
+	const int saved_errno = errno;
+	char *text;
+
+	if (vasprintf(&text, format, args) < 0)
+		text = NULL;
+	const char *line = text ? text : "out of memory";
+
+	if (out.json)
+		append(keys[kind], line);
+	if (!out.json || kind != LINE_RESULT)
+		print_line(kind, line);
+	free(text);
+	errno = saved_errno;
+}
+
+void output_say(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	emit(LINE_RESULT, format, args);
+	va_end(args);
+}
+
+void output_warn(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	emit(LINE_WARNING, format, args);
+	va_end(args);
+}
+
+void output_verror(enum exits code, const char *format, va_list args)
+{
+	emit(code ? LINE_ERROR : LINE_WARNING, format, args);
+}
+
+enum exits output_finish(enum exits code)
+{
+	terminal_erase_line();
+	if (code) {
+		json_t *first = json_array_get(json_object_get(out.additions, "errors"), 0);
+
+		if (first)
+			output_set("error", json_incref(first));
+		output_set("exit", json_integer(code));
+	}
+	if (!out.document && (out.additions || !out.printed))
+		output_set("ok", json_boolean(!code));
+	output_flush();
+	if (code || !ferror(stdout))
+		return code;
+	(void)fputs("peerfs: cannot write to standard output\n", stderr);
+	return EXIT_FAILED;
+}
+
+/* ---- shell words ---- */
+
+static bool needs_quotes(const char *word)
+{
+	for (const unsigned char *at = (const unsigned char *)word; *at; at++)
+		if (*at < 0x80 && !isalnum(*at) && !strchr("/._-+,:@%=", *at))
+			return true;
+	return !word[0];
+}
+
+/* Write the first character of *rest.  Within $'...', what cannot be shown is written as bytes. */
+static void quote_next(FILE *to, struct bytes *rest, bool with_escapes)
+{
+	const uint8_t *start = rest->at;
+	char safe[ESCAPE_CHAR_MAX];
+
+	(void)escape_next(rest, safe);
+	if (safe[0] == '\'') {
+		(void)fputs(with_escapes ? "\\'" : "'\\''", to);
+	} else if (safe[0] == '\\' && with_escapes) {
+		for (const uint8_t *at = start; at < rest->at; at++)
+			(void)fprintf(to, "\\x%02x", *at);
+	} else {
+		(void)fputs(safe, to);
+	}
+}
+
+static bool needs_escapes(struct bytes word)
+{
+	while (word.len) {
+		char safe[ESCAPE_CHAR_MAX];
+
+		if (escape_next(&word, safe) > 1 && safe[0] == '\\')
+			return true;
+	}
+	return false;
+}
+
+const char *output_quote(const char *word)
+{
+	static char *results[4];
+	static size_t next;
+	char **result = &results[next++ % ARRAY_LEN(results)];
+	struct bytes rest = bytes_text(word);
+	const bool with_escapes = needs_escapes(rest);
+	const char *quote = with_escapes || needs_quotes(word) ? "'" : "";
+	size_t len;
+
+	free(*result);
+	*result = NULL;
+	FILE *text = open_memstream(result, &len);
+
+	if (!text)
+		return "...";
+	(void)fprintf(text, "%s%s", with_escapes ? "$" : "", quote);
+	while (rest.len)
+		quote_next(text, &rest, with_escapes);
+	(void)fputs(quote, text);
+	return fclose(text) == 0 ? *result : "...";
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * conf_normal.h - check the value of a key and convert it to its normal form
+ *
+ * The normal form is what "config get" prints and "config set" writes: "yes" for "on", "1536M" for
+ * "1.5 GiB", "14" for "2w", an absolute path for "~/x".  Scripts therefore see one syntax, and a
+ * daemon of version 0.1 that is still running can read the file.
+ */
+#ifndef CONF_NORMAL_H
+#define CONF_NORMAL_H
+
+#include "config/conf_schema.h"
+#include "os/paths.h"
+
+struct conf_normal {
+	char text[PATHS_MAX];
+	uint32_t number; /* of a NUMBER or CHOICE */
+	bool lacks_unit; /* a size so small that its unit was probably forgotten */
+	char reason[200]; /* why the value was refused */
+};
+
+/* Returns false if the value is invalid.  ret->text fits the key's field in struct conf. */
+bool conf_normal_form(const struct conf_key *key, const char *value, struct conf_normal *ret);
+
+#endif

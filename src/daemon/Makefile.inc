@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: MIT
+libdaemon_a_SOURCES += \
+	src/daemon/folders.c src/daemon/folders.h \
+	src/daemon/folders_impl.h \
+	src/daemon/folders_mounts.c \
+	src/daemon/handover.c src/daemon/handover.h \
+	src/daemon/manager.c src/daemon/manager.h \
+	src/daemon/port.c src/daemon/port.h \
+	src/daemon/transfer.c src/daemon/transfer.h \
+	src/daemon/unopened.c src/daemon/unopened.h

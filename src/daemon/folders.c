@@ -1,0 +1,614 @@
+// SPDX-License-Identifier: MIT
+/*
+ * folders.c - what the daemon does with whole folders
+ *
+ * A folder that is being created or joined has a file ".new-NAME" beside its store; the next start
+ * removes a store that still has one, so that what did not come to an end leaves nothing behind.
+ *
+ * I1  a store with a ".new-" file is nobody's: no other device has accepted anything of it, or
+ *     (a join that was cut short) what it accepted was only our key, or this device has left
+ */
+#include "base/values.h"
+#include "daemon/folders_impl.h"
+#include "daemon/unopened.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "store/storefs.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define JOIN_MS 20000
+#define CLOSE_MS 5000
+#define READ_TIMEOUT_S 20 /* as in conf.c, for folders without a section */
+#define KEEP_VERSIONS_DAYS 30
+
+enum exits folders_failed(struct folders_say *s, enum exits code, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(s->text, sizeof(s->text), format, args);
+	va_end(args);
+	return code;
+}
+
+/* ---- stores ---- */
+
+static enum err store_path(const struct daemon *d, const char *name, char ret[PATHS_MAX])
+{
+	const struct conf_folder *c = conf_folder(&d->conf, name);
+
+	if (c && c->store[0]) {
+		(void)snprintf(ret, PATHS_MAX, "%s", c->store);
+		return ERR_OK;
+	}
+	return paths_store(&d->paths, name, ret, PATHS_MAX);
+}
+
+/* The file that says that a store is not finished. */
+static enum err marker_path(const struct daemon *d, const char *name, char ret[PATHS_MAX])
+{
+	int n = snprintf(ret, PATHS_MAX, "%s/folders/.new-%s", d->paths.data, name);
+
+	return n < PATHS_MAX ? ERR_OK : fail(ERR_NAMETOOLONG);
+}
+
+static enum exits marker_make(struct daemon *d, const char *name, struct folders_say *s)
+{
+	char path[PATHS_MAX + 16];
+
+	(void)snprintf(path, sizeof(path), "%s/folders", d->paths.data);
+	enum err e = paths_make(path);
+
+	if (!e)
+		e = marker_path(d, name, path);
+	if (e)
+		return folders_failed(s, EXIT_FAILED, "cannot create %s: %s", path, err_text(e));
+	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return folders_failed(s, errno == ENOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
+				      "cannot create %s: %s", path, strerror(errno));
+	(void)close(fd);
+	return EXIT_DONE;
+}
+
+static void marker_remove(struct daemon *d, const char *name)
+{
+	char path[PATHS_MAX];
+
+	if (!marker_path(d, name, path) && unlink(path) < 0 && errno != ENOENT)
+		report(REPORT_WARN, "cannot remove %s: %s", path, strerror(errno));
+}
+
+static void undo(struct daemon *d, const char *name, const char *store)
+{
+	unopened_forget(&d->paths, name);
+	files_remove(store);
+	marker_remove(d, name);
+}
+
+static struct host_policy policy_of(const struct conf_folder *c)
+{
+	struct host_policy p = {.keep_free = HOST_KEEP_FREE_AUTO, .scrub_days = CONF_SCRUB_DAYS};
+	uint32_t hours = UINT32_MAX;
+
+	if (!c)
+		return p;
+	(void)values_size(c->cache_size, &p.cache_size, NULL);
+	(void)values_size(c->keep_free, &p.keep_free, NULL);
+	(void)values_rate(c->up, &p.up[PACE_OTHER], NULL);
+	(void)values_rate(c->down, &p.down[PACE_OTHER], NULL);
+	(void)values_rate(c->lan_up, &p.up[PACE_LAN], NULL);
+	(void)values_rate(c->lan_down, &p.down[PACE_LAN], NULL);
+	(void)values_hours(c->limit_hours, &hours, NULL);
+	p.free_hours = ~hours;
+	p.scrub_days = c->scrub_days;
+	p.paused = c->paused;
+	return p;
+}
+
+enum exits folders_reload(struct daemon *d, struct folders_say *s)
+{
+	struct conf now = {0};
+	struct folder *f;
+	enum err e = conf_load(d->paths.config, &now, s->text, sizeof(s->text));
+
+	if (e)
+		return EXIT_USAGE;
+	(void)pthread_mutex_lock(&d->mutex);
+	(void)snprintf(d->name, sizeof(d->name), "%.*s", MEMBER_NAME_MAX, now.name);
+	loop_rename(d->loop, d->name);
+	for (uint32_t k = 0; !e && (f = loop_at(d->loop, k)); k++) {
+		const struct host_policy p = policy_of(conf_folder(&now, f->name));
+
+		e = loop_set_policy(d->loop, f, &p);
+		loop_put(d->loop, f);
+	}
+	(void)pthread_mutex_unlock(&d->mutex);
+	conf_free(&now);
+	return e ? folders_failed(s, exits_of(e), "cannot apply the configuration: %s", err_text(e))
+		 : EXIT_DONE;
+}
+
+/* What the configuration says of a folder, or the defaults. */
+static void settings(const struct daemon *d, const char *name, struct loop_folder *ret)
+{
+	const struct conf_folder *c = conf_folder(&d->conf, name);
+	struct conf now = {0};
+	char why[CONF_WHY];
+
+	ret->read_timeout_ms = (c ? c->read_timeout_s : READ_TIMEOUT_S) * 1000;
+	ret->keep_ms = (c ? c->keep_versions_days : KEEP_VERSIONS_DAYS) * INT64_C(86400000);
+	ret->brake = !c || c->brake;
+	ret->policy = policy_of(
+		conf_load(d->paths.config, &now, why, sizeof(why)) ? c : conf_folder(&now, name));
+	ret->policy.paused &= !ret->join;
+	conf_free(&now);
+}
+
+/* ---- start and end ---- */
+
+/* Return true if the confinement that this daemon inherited keeps it out of the store. */
+static bool is_unreachable(const char *store)
+{
+	auto_fd fd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return fd < 0 && errno == EACCES && access(store, R_OK | X_OK) == 0;
+}
+
+static void open_one(struct daemon *d, const char *name, struct handover *from)
+{
+	char marker[PATHS_MAX], store[PATHS_MAX];
+	struct folders_had had;
+	struct folder *f;
+
+	if (store_path(d, name, store) || marker_path(d, name, marker) ||
+	    map_get(d->unopened, bytes_text(name), &(struct bytes){0}))
+		return;
+	if (access(marker, F_OK) == 0) { /* I1 */
+		report(REPORT_WARN, "%s: removing the store of an unfinished create, join or leave",
+		       name);
+		undo(d, name, store);
+		return;
+	}
+	if (!files_are_in(store))
+		return;
+	if (d->inherits_confinement && is_unreachable(store)) {
+		unopened_add_unreachable(d->unopened, name, store);
+		return;
+	}
+	const bool goes_on = folders_had(d, from, name, &had);
+	struct loop_folder lf = {.name = name,
+				 .store = store,
+				 .files = had.is.files,
+				 .reopen = mount_reopen,
+				 .reopen_arg = had.ledger};
+
+	settings(d, name, &lf);
+	enum err e = loop_open(d->loop, &lf, &f);
+
+	if (e && goes_on) {
+		folders_lose(name, &had, e);
+		lf.reopen = NULL;
+		lf.files = (struct bytes){NULL, 0};
+		e = loop_open(d->loop, &lf, &f);
+	}
+	if (e) {
+		unopened_add_error(d->unopened, name, store, e);
+		return;
+	}
+	unopened_remember(&d->paths, name, store);
+	report(REPORT_INFO, "folder %s is open", name);
+	if (had.is.fd >= 0)
+		folders_go_on(d, f, &had);
+	loop_put(d->loop, f);
+}
+
+void folders_open_all(struct daemon *d, struct handover *from)
+{
+	char path[PATHS_MAX + 16];
+	struct dirent *e;
+
+	(void)snprintf(path, sizeof(path), "%s/folders", d->paths.data);
+	DIR *dir = opendir(path);
+
+	while (dir && (e = readdir(dir))) {
+		const struct conf_folder *c = conf_folder(&d->conf, e->d_name);
+
+		if (conf_folder_name_ok(e->d_name) && !(c && c->store[0]))
+			open_one(d, e->d_name, from);
+	}
+	if (dir)
+		(void)closedir(dir);
+	for (size_t i = 0; i < d->conf.folder_count; i++)
+		if (d->conf.folders[i].store[0])
+			open_one(d, d->conf.folders[i].name, from);
+}
+
+void folders_close_all(struct daemon *d)
+{
+	struct folder *f;
+
+	(void)pthread_mutex_lock(&d->mutex);
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		folders_end_mount(d, f);
+		if (!host_settle(f->host, CLOSE_MS))
+			report(REPORT_INFO,
+			       "%s: some changes have not been sent yet; they will be after the "
+			       "next start",
+			       f->name);
+		loop_put(d->loop, f);
+	}
+	while ((f = loop_at(d->loop, 0)))
+		loop_leave(d->loop, f);
+	d->closed = true;
+	(void)pthread_mutex_unlock(&d->mutex);
+}
+
+/* ---- create ---- */
+
+static enum exits check_file_system(struct daemon *d, const char *name, struct folders_say *s)
+{
+	char store[PATHS_MAX], cause[STOREFS_CAUSE_MAX];
+
+	if (store_path(d, name, store))
+		return folders_failed(s, EXIT_FAILED, "the path of the store of \"%s\" is too long",
+				      name);
+	const enum storefs_verdict verdict = storefs_check(store, cause);
+
+	if (verdict == STOREFS_UNSAFE)
+		return folders_failed(
+			s, EXIT_FAILED,
+			"cannot store \"%s\" in %s: %s. Choose a directory on a local "
+			"disk and run: peerfs config set folder.%s.store DIR && peerfs daemon stop "
+			"&& peerfs daemon start",
+			name, store, cause, name);
+	if (verdict == STOREFS_VOLATILE)
+		report(REPORT_WARN, "the store of \"%s\" in %s is temporary: %s", name, store,
+		       cause);
+	return EXIT_DONE;
+}
+
+static enum exits name_free(struct daemon *d, const char *name, struct folders_say *s)
+{
+	char store[PATHS_MAX];
+	struct unopened missing;
+
+	if (!conf_folder_name_ok(name))
+		return folders_failed(
+			s, EXIT_USAGE,
+			"\"%s\" is not a valid folder name. Use 1 to %d letters, digits, "
+			"'.', '_' or '-', and do not start with '.'",
+			name, CONF_FOLDER_NAME_MAX);
+	if (store_path(d, name, store))
+		return folders_failed(s, EXIT_FAILED, "%s: path too long", name);
+	if (unopened_at(d->unopened, store, &missing))
+		return folders_failed(
+			s, EXIT_FAILED,
+			"cannot create a store for \"%s\" in %s, where a missing store or disk "
+			"belongs: %s",
+			name, store, missing.text);
+	struct folder *open = loop_get(d->loop, name);
+
+	if (open)
+		loop_put(d->loop, open);
+	if (open || files_are_in(store))
+		return folders_failed(s, EXIT_FAILED,
+				      "this device already has a folder \"%s\". Choose another "
+				      "name, or run: peerfs mount %s",
+				      name, name);
+	if (!paths_is_vacant(store))
+		return folders_failed(s, EXIT_FAILED,
+				      "cannot create the store of \"%s\": %s is not empty", name,
+				      store);
+	return EXIT_DONE;
+}
+
+static enum exits create(struct daemon *d, const char *name, struct folders_say *s)
+{
+	char store[PATHS_MAX];
+	struct folder *f;
+	enum exits x = name_free(d, name, s);
+
+	if (x || store_path(d, name, store))
+		return x;
+	x = check_file_system(d, name, s);
+	if (!x)
+		x = marker_make(d, name, s);
+	if (x)
+		return x;
+	enum err e = host_found(store, &d->device, d->name, name);
+	struct loop_folder lf = {.name = name, .store = store};
+
+	settings(d, name, &lf);
+	if (!e)
+		e = loop_open(d->loop, &lf, &f);
+	if (e) {
+		undo(d, name, store);
+		return folders_failed(s, e == ERR_NOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
+				      "cannot create \"%s\" in %s: %s", name, store, err_text(e));
+	}
+	marker_remove(d, name);
+	unopened_remember(&d->paths, name, store);
+	unopened_drop(d->unopened, name);
+	loop_put(d->loop, f);
+	return EXIT_DONE;
+}
+
+enum exits folders_create(struct daemon *d, const char *name, struct folders_say *s)
+{
+	(void)pthread_mutex_lock(&d->mutex);
+	enum exits x = create(d, name, s);
+
+	(void)pthread_mutex_unlock(&d->mutex);
+	return x;
+}
+
+enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folders_say *s)
+{
+	char name[LOCAL_TEXT_MAX + 1], store[PATHS_MAX];
+
+	(void)snprintf(name, sizeof(name), "%s", take_f->name);
+	(void)snprintf(store, sizeof(store), "%s", take_f->store);
+	enum exits x = marker_make(d, name, s); /* I1 */
+
+	if (x) {
+		loop_put(d->loop, take_f);
+		return x;
+	}
+	loop_leave(d->loop, take_f);
+	undo(d, name, store);
+	return EXIT_DONE;
+}
+
+/* ---- join ---- */
+
+struct joining {
+	pthread_mutex_t mutex;
+	pthread_cond_t changed;
+	bool done;
+	enum err err;
+	char text[128];
+};
+
+static void on_joined(void *arg, enum err err, const char *text)
+{
+	struct joining *j = arg;
+
+	(void)pthread_mutex_lock(&j->mutex);
+	if (!j->done) {
+		j->done = true;
+		j->err = err;
+		(void)snprintf(j->text, sizeof(j->text), "%s", text);
+		(void)pthread_cond_broadcast(&j->changed);
+	}
+	(void)pthread_mutex_unlock(&j->mutex);
+}
+
+static void joining_init(struct joining *j)
+{
+	memset(j, 0, sizeof(*j));
+	(void)pthread_mutex_init(&j->mutex, NULL);
+	clock_cond_init(&j->changed);
+}
+
+/* ERR_TIMEDOUT, or what came of it. */
+static enum err joining_wait(struct joining *j)
+{
+	struct timespec until;
+	int r = 0;
+
+	(void)clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += JOIN_MS / 1000;
+	(void)pthread_mutex_lock(&j->mutex);
+	while (!j->done && r == 0)
+		r = pthread_cond_timedwait(&j->changed, &j->mutex, &until);
+	enum err e = j->done ? j->err : fail(ERR_TIMEDOUT);
+
+	(void)pthread_mutex_unlock(&j->mutex);
+	return e;
+}
+
+struct keeping {
+	struct loop *l;
+	struct folder *f;
+	const struct invitation *by;
+};
+
+/* From now on as a member. */
+static enum err keep_job(void *arg)
+{
+	struct keeping *k = arg;
+
+	return link_keep(host_link(k->f->host), k->f->no, &k->by->admin, k->by->addr, false);
+}
+
+static enum exits join_failed(const struct invitation *i, const struct joining *j, enum err e,
+			      struct folders_say *s)
+{
+	if (e == ERR_TIMEDOUT)
+		return folders_failed(s, EXIT_TIME,
+				      "cannot join: no answer from the inviting device at %s. "
+				      "Check that its daemon is running and reachable, and join "
+				      "again. If it has another address, add --at HOST.",
+				      i->addr);
+	if (e == ERR_REFUSED)
+		return folders_failed(s, EXIT_REFUSED,
+				      "the invitation was refused: %s. Ask for a new one.",
+				      j->text);
+	return folders_failed(s, exits_of(e), "cannot join \"%s\": %s", i->folder_name,
+			      err_text(e));
+}
+
+static enum exits join(struct daemon *d, const struct invitation *i, const char *name,
+		       struct folders_say *s)
+{
+	struct host_join hj = {.joining = true};
+	char store[PATHS_MAX];
+	struct joining *j = malloc(sizeof(*j));
+	struct folder *f = NULL;
+
+	if (!j || store_path(d, name, store)) {
+		free(j);
+		return folders_failed(s, EXIT_FAILED, "out of memory");
+	}
+	joining_init(j);
+	memcpy(hj.secret, i->secret, sizeof(hj.secret));
+	struct loop_folder lf = {.name = name,
+				 .store = store,
+				 .join = &hj,
+				 .by = i,
+				 .on_joined = on_joined,
+				 .arg = j};
+
+	settings(d, name, &lf);
+	enum err e = host_prepare(store, &d->device, &i->folder, name);
+
+	if (!e)
+		e = loop_open(d->loop, &lf, &f);
+	if (!e)
+		e = joining_wait(j);
+	if (!e) {
+		struct keeping k = {d->loop, f, i};
+
+		e = loop_call(d->loop, keep_job, &k);
+		loop_announce(d->loop, f);
+	}
+	enum exits x = EXIT_DONE;
+
+	if (e) {
+		if (f)
+			loop_leave(d->loop, f);
+		undo(d, name, store);
+		x = join_failed(i, j, e, s);
+	} else {
+		marker_remove(d, name);
+		unopened_remember(&d->paths, name, store);
+		unopened_drop(d->unopened, name);
+		loop_put(d->loop, f);
+	}
+	free(j); /* on_joined() comes once, or not at all after loop_leave() */
+	return x;
+}
+
+static bool folder_of(struct daemon *d, const struct folder_id *id, char name[LOCAL_TEXT_MAX + 1])
+{
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		bool same = memcmp(&f->id, id, sizeof(*id)) == 0;
+
+		if (same)
+			(void)snprintf(name, LOCAL_TEXT_MAX + 1, "%s", f->name);
+		loop_put(d->loop, f);
+		if (same)
+			return true;
+	}
+	return false;
+}
+
+static enum exits join_checked(struct daemon *d, const char *text, const char *local,
+			       char name[MEMBER_NAME_MAX + 1], struct folders_say *s)
+{
+	char had[LOCAL_TEXT_MAX + 1];
+	struct invitation i;
+	enum err e = invitation_parse(text, &i);
+
+	if (e == ERR_VERSION)
+		return folders_failed(s, EXIT_VERSION,
+				      "the invitation comes from a newer version of peerfs. "
+				      "Upgrade peerfs on this device.");
+	if (e)
+		return folders_failed(s, EXIT_REFUSED,
+				      "this is not an invitation, or it is damaged. Copy the "
+				      "whole line that \"peerfs invite\" printed.");
+	if (i.expires_ms && i.expires_ms < clock_wall_ms())
+		return folders_failed(s, EXIT_REFUSED,
+				      "the invitation has expired. Ask for a new one.");
+	if (folder_of(d, &i.folder, had))
+		return folders_failed(s, EXIT_FAILED,
+				      "this device is already a member of that folder, as \"%s\". "
+				      "Run: peerfs mount %s",
+				      had, had);
+	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", local ? local : i.folder_name);
+	enum exits x = name_free(d, name, s);
+
+	if (x) {
+		size_t len = strlen(s->text);
+
+		(void)snprintf(s->text + len, sizeof(s->text) - len,
+			       " (to join under another name, add --name NAME)");
+		return x;
+	}
+	x = check_file_system(d, name, s);
+	if (!x)
+		x = marker_make(d, name, s);
+	return x ? x : join(d, &i, name, s);
+}
+
+enum exits folders_join(struct daemon *d, const char *invitation, const char *local,
+			char name[MEMBER_NAME_MAX + 1], struct folders_say *s)
+{
+	(void)pthread_mutex_lock(&d->mutex);
+	enum exits x = join_checked(d, invitation, local, name, s);
+
+	(void)pthread_mutex_unlock(&d->mutex);
+	return x;
+}
+
+/* ---- invite ---- */
+
+enum exits folders_none(const struct daemon *d, const char *name, struct folders_say *s)
+{
+	struct unopened folder;
+
+	if (unopened_get(d->unopened, name, &folder))
+		return folders_failed(s, unopened_exit(&folder), "%s", folder.text);
+	return folders_failed(
+		s, EXIT_NO_SUCH,
+		"there is no folder \"%s\" on this device. To list the folders, run: peerfs status",
+		name);
+}
+
+enum exits folders_invite(struct daemon *d, const char *name, const struct loop_terms *t,
+			  char text[INVITATION_TEXT_MAX], struct folders_say *s)
+{
+	struct folder *f = loop_get(d->loop, name);
+
+	if (!f)
+		return folders_none(d, name, s);
+	enum err e = loop_invite(d->loop, f, t, text);
+
+	loop_put(d->loop, f);
+	if (e == ERR_REFUSED)
+		return folders_failed(s, EXIT_REFUSED,
+				      "only an admin of \"%s\" can invite. Ask an admin.", name);
+	if (e == ERR_UNREACHABLE)
+		return folders_failed(
+			s, EXIT_FAILED,
+			"cannot invite: this device does not accept connections. Run: "
+			"peerfs config set device.listen ADDRESS:PORT");
+	return e ? folders_failed(s, exits_of(e), "cannot invite: %s", err_text(e)) : EXIT_DONE;
+}
+
+enum exits folders_step(struct daemon *d, const char *name, struct event *ev, struct folder_id *id,
+			struct folders_say *s)
+{
+	struct folder *f = loop_get(d->loop, name);
+
+	if (!f)
+		return folders_none(d, name, s);
+	enum err e = host_step(f->host, ev);
+
+	*id = f->id;
+	loop_put(d->loop, f);
+	if (e == ERR_REFUSED)
+		return folders_failed(s, EXIT_REFUSED,
+				      "only an admin of \"%s\" can do that. Ask an admin.", name);
+	return e ? folders_failed(s, exits_of(e), "%s: %s", name, err_text(e)) : EXIT_DONE;
+}

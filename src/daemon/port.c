@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+/* port.c - choose the port on which the daemon listens for other devices */
+#include "daemon/port.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+
+#define CHOSEN_FILE "port" /* for device.listen with port 0 */
+#define FALLBACK_FILE "fallback-port" /* in place of the default port */
+
+static bool is_configured(const struct conf *conf)
+{
+	struct conf_setting setting;
+	char why[CONF_WHY];
+
+	return conf_lookup(conf, "device.listen", &setting, why, sizeof(why)) && setting.is_given;
+}
+
+static uint16_t load_port(int data, const char *file)
+{
+	unsigned long port = 0;
+	char *text;
+	size_t len;
+
+	if (!fdio_slurp(data, file, 16, &text, &len)) {
+		port = strtoul(text, NULL, 10);
+		free(text);
+	}
+	return port <= UINT16_MAX ? (uint16_t)port : 0;
+}
+
+static void save_port(int data, const char *file, uint16_t port)
+{
+	char text[8];
+
+	(void)snprintf(text, sizeof(text), "%u\n", port);
+	const enum err e = fdio_replace(data, file, bytes_text(text), 0600);
+
+	if (e)
+		report(REPORT_WARN, "cannot save port %u, so the next start may use another: %s",
+		       port, err_text(e));
+}
+
+static enum err listen_on(struct loop *loop, const char *address, uint16_t port)
+{
+	char with_port[LOOP_ADDRS_MAX];
+
+	(void)snprintf(with_port, sizeof(with_port), "%.*s:%u",
+		       (int)(strrchr(address, ':') - address), address, port);
+	return loop_listen(loop, with_port);
+}
+
+enum err port_listen(struct loop *loop, const struct conf *conf, const struct paths *p)
+{
+	const char *colon = strrchr(conf->listen, ':');
+	const bool any = colon && strtoul(colon + 1, NULL, 10) == 0;
+
+	if (!colon || (!any && is_configured(conf)))
+		return loop_listen(loop, conf->listen);
+	auto_fd data = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const char *file = any ? CHOSEN_FILE : FALLBACK_FILE;
+	const uint16_t saved = load_port(data, file), usual = any ? 0 : CONF_PORT;
+	const uint16_t wanted = saved ? saved : usual;
+	enum err e = listen_on(loop, conf->listen, wanted);
+
+	if (e == ERR_BUSY)
+		e = listen_on(loop, conf->listen, 0);
+	if (e || loop_port(loop) == wanted)
+		return e;
+	if (wanted)
+		report(REPORT_INFO, "port %u is in use; using port %u from now on", wanted,
+		       loop_port(loop));
+	save_port(data, file, loop_port(loop));
+	return ERR_OK;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+/* port.h - choose the port on which the daemon listens for other devices */
+#ifndef PORT_H
+#define PORT_H
+
+#include "config/conf.h"
+#include "folder/loop.h"
+#include "os/paths.h"
+
+/*
+ * Listen on device.listen.  A free port is chosen if that has port 0, or if it is not set and the
+ * default port is in use.  A chosen port is used again at later starts, because devices that were
+ * away know no other.  Returns the errors of loop_listen().
+ */
+enum err port_listen(struct loop *loop, const struct conf *conf, const struct paths *p) MUST_USE;
+
+#endif

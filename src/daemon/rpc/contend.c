@@ -1,0 +1,777 @@
+// SPDX-License-Identifier: MIT
+/*
+ * contend.c - conflicts: listed with whose they are and what both sides had, and ended
+ *
+ * The view lists entries, some for more than one reason; here each entry is one conflict.  Those
+ * that contend for one name of a directory, and the copies that stand beside it by their names,
+ * are a group, which ends as a whole, in one step.
+ */
+#include "daemon/rpc/contend.h"
+#include "base/room.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/recall.h"
+#include "daemon/rpc/tell.h"
+#include "os/clock.h"
+#include "os/ctl.h"
+#include "replica/tree/names.h"
+#include "replica/tree/past.h"
+#include <stdarg.h>
+#include <stdlib.h>
+#include <time.h>
+
+#define LIST_BYTES_MAX (CTL_BYTES_MAX - 65536u) /* of the list, in one answer */
+#define PATH_BYTES (PATHS_MAX * 8) /* of what is shown */
+#define GROUP_MAX 256
+#define FAILED_MAX 100 /* told one by one */
+
+static bool same_entry(const struct shown *a, const struct shown *b)
+{
+	return inode_equal(a->at, b->at) && a->name_len == b->name_len &&
+	       memcmp(a->name, b->name, a->name_len) == 0;
+}
+
+static const struct {
+	const char *kind, *text;
+} kinds[] = {[CONFLICT_CONTENT] = {"content", "edited twice"},
+	     [CONFLICT_NAME] = {"name", "two entries of one name"},
+	     [CONFLICT_KEPT] = {"kept", "removed here, edited there: kept"},
+	     [CONFLICT_RENAMED_TWICE] = {"renamed-twice", "renamed twice"},
+	     [CONFLICT_COPY] = {"copy", "conflict copy"},
+	     [CONFLICT_MOVE_SKIPPED] = {"move-skipped", "a move that would make a loop"},
+	     [CONFLICT_SURVIVORS] = {"survivors", "folder removed while it was filled"},
+	     [CONFLICT_RENAMED] = {"renamed", "edited there by the name that another file got"}};
+
+/* ---- listing ---- */
+
+static void add_version(json_t *o, struct node *n, const struct past_version *v)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	(void)node_author(n, v->dot.inc, name);
+	(void)json_object_set_new(o, "device", tell_text(name));
+	(void)json_object_set_new(o, "time_ms", json_integer((json_int_t)(v->t >> 16)));
+	(void)json_object_set_new(o, "size",
+				  json_integer((json_int_t)manifest_size(past_bytes(v))));
+}
+
+/* A side that is no entry: who removed the file. */
+static json_t *removal_json(struct node *n, struct stamp removed)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	(void)node_author(n, removed.inc, name);
+	return json_pack("{s:s, s:o, s:I}", "state", "removed", "device", tell_text(name),
+			 "time_ms", (json_int_t)(removed.t >> 16));
+}
+
+/* Under the lock: who wrote what, and what both had seen. */
+static enum err add_versions(json_t *o, struct node *n, const struct shown *s, char *path)
+{
+	struct past_conflict c;
+	enum err e = past_conflict(node_view(n), s, &c);
+
+	if (e)
+		return e;
+	if (c.mine.content_len)
+		add_version(o, n, &c.mine);
+	if (c.other.kind) {
+		json_t *other = json_object();
+
+		tell_path_of(node_view(n), &c.other, path, PATH_BYTES);
+		tell_put(other, "path", path);
+		(void)json_object_set_new(other, "type", json_string(tell_type(c.other.type)));
+		if (c.theirs.content_len)
+			add_version(other, n, &c.theirs);
+		(void)json_object_set_new(o, "with", other);
+	} else if (c.removed.t) {
+		(void)json_object_set_new(o, "with", removal_json(n, c.removed));
+	}
+	if (c.base.content_len) {
+		json_t *base = json_object();
+
+		add_version(base, n, &c.base);
+		(void)json_object_set_new(base, "inode",
+					  recall_id(c.base.inode.inc, c.base.inode.op));
+		(void)json_object_set_new(base, "version",
+					  recall_id(c.base.dot.inc, c.base.dot.op));
+		(void)json_object_set_new(o, "base", base);
+	}
+	past_conflict_fini(&c);
+	return ERR_OK;
+}
+
+struct listing {
+	json_t *list;
+	size_t bytes;
+	uint64_t left_out; /* there was no room for these */
+	const char *folder;
+	char *path; /* room for one */
+	enum err bad;
+};
+
+static bool list_add(struct listing *l, json_t *take)
+{
+	size_t bytes = json_dumpb(take, NULL, 0, JSON_COMPACT) + 1;
+
+	if (l->bytes + bytes > LIST_BYTES_MAX) {
+		json_decref(take);
+		return false;
+	}
+	l->bytes += bytes;
+	(void)json_array_append_new(l->list, take);
+	return true;
+}
+
+static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
+{
+	struct listing *l = arg;
+
+	if (l->left_out) { /* it is full */
+		l->left_out++;
+		return true;
+	}
+	json_t *o = json_object();
+
+	tell_path_of(node_view(n), &c->s, l->path, PATH_BYTES);
+	(void)json_object_set_new(o, "folder", tell_text(l->folder));
+	tell_put(o, "path", l->path);
+	(void)json_object_set_new(o, "kind", json_string(kinds[c->kind].kind));
+	(void)json_object_set_new(o, "what", json_string(kinds[c->kind].text));
+	l->bad = add_versions(o, n, &c->s, l->path);
+	if (!list_add(l, o))
+		l->left_out++;
+	return !l->bad;
+}
+
+json_t *contend_list(struct daemon *d)
+{
+	struct listing l = {.list = json_array(), .path = malloc(PATH_BYTES)};
+	json_t *mounts = json_object(), *quarantine = json_object();
+	struct folders_where where;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		folders_where(d, f, &where);
+		(void)json_object_set_new(mounts, f->name, tell_text(where.dir));
+		(void)json_object_set_new(quarantine, f->name, tell_quarantine(d, f));
+		l.folder = f->name;
+		l.bad = ERR_OK;
+		if (!l.path || host_conflicts(f->host, list_conflict, &l) || l.bad)
+			report(REPORT_WARN,
+			       "cannot list the conflicts of \"%s\". To check its store, run: "
+			       "peerfs daemon stop && peerfs fsck %s",
+			       f->name, f->name);
+		loop_put(d->loop, f);
+	}
+	free(l.path);
+	return json_pack("{s:o, s:o, s:o, s:I}", "mounts", mounts, "quarantine", quarantine,
+			 "conflicts", l.list, "left_out", (json_int_t)l.left_out);
+}
+
+/* ---- which are meant ---- */
+
+struct listed { /* a conflict of a folder */
+	enum conflict_kind kind;
+	struct shown s;
+	uint16_t file_len;
+	uint8_t file[NAME_BYTES_MAX]; /* the name that it contends for */
+	bool asked; /* to be ended */
+};
+struct all { /* of them, one group behind the other */
+	struct listed *at;
+	uint32_t count, room;
+	bool failed; /* memory ran out */
+};
+
+static struct bytes name_of(const struct shown *s)
+{
+	return (struct bytes){s->name, s->name_len};
+}
+
+/* The name that an entry would have without the conflict. */
+static void wanted(const struct shown *s, uint8_t ret[NAME_BYTES_MAX], uint16_t *ret_len)
+{
+	size_t len;
+
+	if (s->kind == SHOWN_COPY || s->suffixed || !names_original(name_of(s), ret, &len)) {
+		len = s->nominal_len;
+		memcpy(ret, s->nominal, len);
+	}
+	*ret_len = (uint16_t)len;
+}
+
+/* Directories contend with nobody. */
+static struct listed listed_of(const struct shown *s, enum conflict_kind kind)
+{
+	struct listed l = {.kind = kind, .s = *s, .file_len = s->name_len};
+
+	if (s->type == TYPE_DIR)
+		memcpy(l.file, s->name, s->name_len);
+	else
+		wanted(s, l.file, &l.file_len);
+	return l;
+}
+
+/* Those of one group are equal.  Directories come last: what is in them may be all that keeps
+ * them. */
+static int group_compare(const struct listed *a, const struct listed *b)
+{
+	int c = (a->s.type == TYPE_DIR) - (b->s.type == TYPE_DIR);
+
+	if (!c)
+		c = inode_compare(a->s.at, b->s.at);
+	return c ? c
+		 : bytes_compare((struct bytes){a->file, a->file_len},
+				 (struct bytes){b->file, b->file_len});
+}
+
+static int listed_compare(const void *a, const void *b)
+{
+	const struct listed *x = a, *y = b;
+	int c = group_compare(x, y);
+
+	return c ? c : bytes_compare(name_of(&x->s), name_of(&y->s));
+}
+
+static bool list_one(void *arg, struct node *n, const struct conflict *c)
+{
+	struct all *l = arg;
+	struct listed *grown = room_for_one(l->at, l->count, &l->room, sizeof(*grown));
+
+	(void)n;
+	l->failed = !grown;
+	if (!grown)
+		return false;
+	l->at = grown;
+	l->at[l->count++] = listed_of(&c->s, c->kind);
+	return true;
+}
+
+/* One walk over all of a folder, however many are to be ended. */
+static enum err list_all(struct host *h, struct all *l)
+{
+	enum err e = host_conflicts(h, list_one, l);
+
+	if (!e && l->failed)
+		e = fail(ERR_NOMEM);
+	if (!e && l->count)
+		qsort(l->at, l->count, sizeof(*l->at), listed_compare);
+	return e;
+}
+
+/* Under the lock. */
+static bool is_below(struct view *v, const struct shown *s, struct inode_id dir)
+{
+	struct shown up = *s;
+
+	while (!inode_equal(up.at, dir))
+		if (view_find(v, up.at, &up) || up.kind == SHOWN_ROOT)
+			return false;
+	return true;
+}
+
+/* The group of an entry. */
+static bool ask_group(struct all *l, const struct shown *s)
+{
+	const struct listed key = listed_of(s, CONFLICT_NONE);
+	uint32_t low = 0, high = l->count;
+
+	while (low < high) {
+		uint32_t mid = low + (high - low) / 2;
+		if (group_compare(&l->at[mid], &key) < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	bool any = low < l->count && group_compare(&l->at[low], &key) == 0;
+	for (; low < l->count && group_compare(&l->at[low], &key) == 0; low++)
+		l->at[low].asked = true;
+	return any;
+}
+
+/* *any: whether there is a conflict at that path or, with below, in that directory.  ERR_NOENT:
+ * there is no such path. */
+static enum err ask_path(struct host *h, struct all *l, const char *rest, bool below, bool *any)
+{
+	struct shown s;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	enum err e = tell_walk(v, rest, &s);
+
+	*any = !e && s.kind != SHOWN_ROOT && ask_group(l, &s);
+	for (uint32_t i = 0; !e && below && s.type == TYPE_DIR && i < l->count; i++) {
+		if (is_below(v, &l->at[i].s, s.id))
+			*any = l->at[i].asked = true;
+		host_yield(h);
+	}
+	host_unlock(h);
+	return e;
+}
+
+/* ---- the group ---- */
+
+struct group {
+	struct inode_id dir;
+	uint16_t file_len;
+	uint8_t file[NAME_BYTES_MAX]; /* the name that they contend for */
+	bool placed; /* what is listed is where the one entry stands, not what is in it */
+	bool beside; /* a directory has that name: it stays */
+	bool removed,
+		removed_here; /* it is one file that was edited, and removed: by this device */
+	uint32_t count; /* 0: it has ended */
+	struct shown at[GROUP_MAX]; /* listed, and what has that name */
+	bool own[GROUP_MAX]; /* written by this device */
+};
+
+static void group_add(struct node *n, struct group *g, const struct shown *s)
+{
+	char name[MEMBER_NAME_MAX + 1];
+	struct view_attr a;
+
+	for (uint32_t i = 0; i < g->count; i++)
+		if (same_entry(&g->at[i], s))
+			return;
+	if (g->count == GROUP_MAX)
+		return;
+	uint64_t author = s->id.inc;
+
+	if (!view_stat(node_view(n), s->id, &a) && a.version.inc)
+		author = a.version.inc;
+	g->own[g->count] = node_author(n, author, name);
+	g->at[g->count++] = *s;
+}
+
+/* Whether the one entry there is contends with its own removal. */
+static void find_removal(struct node *n, struct group *g)
+{
+	char name[MEMBER_NAME_MAX + 1];
+	struct past_conflict c;
+
+	if (g->count != 1 || !g->at[0].kept || past_conflict(node_view(n), &g->at[0], &c))
+		return;
+	g->removed = c.removed.t > 0;
+	g->removed_here = node_author(n, c.removed.inc, name);
+	past_conflict_fini(&c);
+}
+
+/* What is still there of a group of which count are listed. */
+static void find_group(struct host *h, const struct listed *l, uint32_t count, struct group *g)
+{
+	struct shown s;
+
+	memset(g, 0, offsetof(struct group, at));
+	g->dir = l->s.at;
+	g->file_len = l->file_len;
+	memcpy(g->file, l->file, l->file_len);
+	host_lock(h);
+	struct node *n = host_node(h);
+
+	for (uint32_t i = 0; i < count; i++) {
+		if (view_lookup(node_view(n), g->dir, name_of(&l[i].s), &s) ||
+		    !inode_equal(s.id, l[i].s.id))
+			continue;
+		g->placed |= l[i].kind == CONFLICT_RENAMED_TWICE ||
+			     l[i].kind == CONFLICT_MOVE_SKIPPED || l[i].kind == CONFLICT_SURVIVORS;
+		group_add(n, g, &s);
+	}
+	if (g->count && l->s.type != TYPE_DIR &&
+	    !view_lookup(node_view(n), g->dir, (struct bytes){g->file, g->file_len}, &s)) {
+		g->beside = s.type == TYPE_DIR;
+		if (!g->beside)
+			group_add(n, g, &s);
+	}
+	find_removal(n, g);
+	host_unlock(h);
+}
+
+/* ---- ending it ---- */
+
+struct reason { /* why a conflict was not resolved */
+	struct folders_say released; /* the value of "why" in JSON, whose wording is fixed */
+	char message[FOLDERS_TEXT]; /* for people; if it is empty, released is used */
+};
+
+__attribute__((format(printf, 2, 3))) static void explain(struct reason *r, const char *format, ...)
+{
+	const size_t used = strlen(r->message);
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(r->message + used, sizeof(r->message) - used, format, args);
+	va_end(args);
+}
+
+static enum exits say_which(const struct group *g, const char *why, struct reason *r)
+{
+	struct folders_say *say = &r->released;
+	size_t at = (size_t)snprintf(say->text, sizeof(say->text),
+				     "%s: name the one that is to stay: --keep NAME, of", why);
+
+	for (uint32_t i = 0; i < g->count && at < sizeof(say->text); i++)
+		at += (size_t)snprintf(say->text + at, sizeof(say->text) - at, "%s \"%.*s\"",
+				       i ? "," : "", (int)g->at[i].name_len,
+				       (const char *)g->at[i].name);
+	explain(r, ". Choose a version with --keep NAME, where NAME is one of");
+	for (uint32_t i = 0; i < g->count; i++)
+		explain(r, "%s \"%.*s\"", i ? "," : "", (int)g->at[i].name_len,
+			(const char *)g->at[i].name);
+	return EXIT_CONFLICT;
+}
+
+/* Of one entry there is nothing to choose: it may be there or not. */
+static enum exits say_alone(const struct group *g, struct reason *r)
+{
+	struct folders_say *say = &r->released;
+
+	explain(r,
+		"there is no side to choose, because %s. Use --keep both to leave it where it is, "
+		"or move or remove it.",
+		g->placed ? "only its location is in conflict"
+			  : "a directory of the same name exists and cannot be replaced");
+	(void)snprintf(say->text, sizeof(say->text),
+		       "\"%.*s\" %s: --keep both leaves it there and ends the conflict; if that is "
+		       "wrong, move it or remove it",
+		       (int)g->at[0].name_len, (const char *)g->at[0].name,
+		       g->placed ? "has one place, and only that is in question"
+				 : "stands beside a directory of its name, which stays");
+	return EXIT_CONFLICT;
+}
+
+/* Which entry is meant. */
+static enum exits find_keep(const struct group *g, const char *keep, int32_t *ret, struct reason *r)
+{
+	const char *last = strrchr(keep, '/');
+	const struct bytes name = bytes_text(last ? last + 1 : keep);
+	bool mine = strcmp(keep, "mine") == 0, theirs = strcmp(keep, "theirs") == 0;
+	uint32_t found = 0;
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		bool hit =
+			mine || theirs ? g->own[i] == mine : bytes_equal(name_of(&g->at[i]), name);
+
+		if (!hit)
+			continue;
+		*ret = (int32_t)i;
+		found++;
+	}
+	if (g->count == 1 && (g->placed || g->beside) && (mine || theirs || !found))
+		return say_alone(g, r);
+	if (found == 1)
+		return EXIT_DONE;
+	if (mine || theirs)
+		explain(r, "%s from %s", found ? "several versions are" : "no version is",
+			mine ? "this device" : "another device");
+	else
+		explain(r, "no version is named \"%s\"", keep);
+	if (mine)
+		return say_which(g, found ? "several are this device's" : "none is this device's",
+				 r);
+	if (theirs)
+		return say_which(
+			g, found ? "several are other devices'" : "none is another device's", r);
+	return say_which(g, "there is no such entry in the conflict", r);
+}
+
+/* The entry that gets the base, and the base.  Under the lock. */
+static bool find_base(struct view *v, const struct group *g, int32_t *keep,
+		      struct past_version *ret)
+{
+	*keep = 0;
+	for (uint32_t i = 0; i < g->count; i++)
+		if (bytes_equal(name_of(&g->at[i]), (struct bytes){g->file, g->file_len}))
+			*keep = (int32_t)i;
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct past_conflict c;
+
+		if (past_conflict(v, &g->at[i], &c))
+			continue;
+		*ret = c.base;
+		c.base = (struct past_version){.t = 0};
+		past_conflict_fini(&c);
+		if (ret->content_len > 0)
+			return true;
+	}
+	return false;
+}
+
+static enum err settle(struct host *h, const struct group *g, int32_t keep,
+		       const struct past_version *base)
+{
+	struct bytes names[GROUP_MAX];
+	struct make what = {.type = TYPE_FILE, .mode = 0644};
+	const uint64_t until = clock_usec() + RECALL_WRITTEN_MS * UINT64_C(1000);
+	const struct timespec pause = {.tv_nsec = RECALL_LOOK_MS * 1000000};
+
+	for (uint32_t i = 0; i < g->count; i++)
+		names[i] = name_of(&g->at[i]);
+	for (;;) {
+		struct event ev = {.kind = EV_SETTLE};
+
+		ev.settle = (struct settle){.dir = g->dir,
+					    .file = {g->file, g->file_len},
+					    .names = names,
+					    .count = g->count,
+					    .keep = keep};
+		if (base) {
+			what.content = past_bytes(base);
+			what.mtime_ns = base->mtime_ns;
+			ev.settle.base = &what;
+		}
+		enum err e = host_step(h, &ev);
+
+		if (e != ERR_AGAIN || clock_usec() > until)
+			return e == ERR_AGAIN ? fail(ERR_BUSY) : e;
+		(void)nanosleep(&pause, NULL);
+	}
+}
+
+static enum exits say_failed(const char *path, enum err e, struct reason *r)
+{
+	struct folders_say *say = &r->released;
+
+	explain(r, "%s",
+		e == ERR_BUSY ? "it is being written. Close the file and try again." : err_text(e));
+	(void)snprintf(say->text, sizeof(say->text), "%s: %s", path,
+		       e == ERR_BUSY ? "it is being written: close it and try again" : err_text(e));
+	return e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e);
+}
+
+/* A directory that stays because of what is in it, deep down: so do those between. */
+static enum err settle_below(struct host *h, const struct all *l, struct group *g)
+{
+	const struct inode_id dir = g->at[0].id;
+	enum err e = ERR_OK;
+
+	for (uint32_t i = 0; i < l->count && !e; i++) {
+		if (l->at[i].kind != CONFLICT_SURVIVORS)
+			continue;
+		host_lock(h);
+		bool below = is_below(node_view(host_node(h)), &l->at[i].s, dir);
+
+		host_unlock(h);
+		if (!below)
+			continue;
+		g->dir = l->at[i].s.at;
+		g->at[0] = l->at[i].s;
+		e = settle(h, g, -1, NULL);
+	}
+	return e;
+}
+
+/* The side that is to stay is the removal. */
+static bool keeps_removal(const struct group *g, const char *keep)
+{
+	return g->removed && g->own[0] != g->removed_here &&
+	       strcmp(keep, g->removed_here ? "mine" : "theirs") == 0;
+}
+
+static enum err remove_one(struct host *h, const struct group *g)
+{
+	struct event ev = {.kind = EV_UNLINK, .by_daemon = true};
+
+	ev.name.dir = g->dir;
+	ev.name.name = name_of(&g->at[0]);
+	return host_step(h, &ev);
+}
+
+struct ending { /* of conflicts, as asked */
+	struct daemon *daemon;
+	const struct contend_ask *ask;
+	struct folder *folder; /* the one at hand, */
+	struct all all; /* and its conflicts */
+	struct group *g;
+	char *path; /* PATH_BYTES: of the group, or what stands in its way, for the user */
+	size_t mount_len; /* of path: where the folder is mounted */
+	uint64_t ended, entries, failures;
+	char file[NAME_BYTES_MAX + 1]; /* that the last one was about */
+	json_t *failed;
+	enum exits exit; /* of the first that failed */
+	struct folders_say *say; /* why */
+	struct reason *why; /* the one at hand did */
+};
+
+/* Where an entry stands on this device. */
+static void set_path(struct ending *x, const struct shown *s)
+{
+	host_lock(x->folder->host);
+	tell_path_of(node_view(host_node(x->folder->host)), s, x->path + x->mount_len,
+		     PATH_BYTES - x->mount_len);
+	host_unlock(x->folder->host);
+}
+
+static enum exits to_base(struct ending *x)
+{
+	struct host *h = x->folder->host;
+	const struct group *g = x->g;
+	struct past_version base = {.t = 0};
+	int32_t which;
+
+	host_lock(h);
+	bool any = find_base(node_view(host_node(h)), g, &which, &base);
+
+	host_unlock(h);
+	if (!any) {
+		explain(x->why, "the version that both sides started from is not in the history. "
+				"Use --keep mine, theirs, both or NAME.");
+		(void)snprintf(x->why->released.text, sizeof(x->why->released.text),
+			       "%s: no version is remembered that both sides had seen: "
+			       "--keep mine, theirs, both, or a name",
+			       x->path);
+		return EXIT_CONFLICT;
+	}
+	enum err e = settle(h, g, which, &base);
+
+	past_version_fini(&base);
+	if (e == ERR_BUSY) /* it is that one, and no other of the group */
+		set_path(x, &g->at[which]);
+	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
+}
+
+static enum exits end_group(struct ending *x)
+{
+	struct host *h = x->folder->host;
+	const char *keep = x->ask->keep;
+	int32_t which = -1;
+	enum err e;
+
+	if (keeps_removal(x->g, keep)) {
+		e = remove_one(h, x->g);
+		return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
+	}
+	if (strcmp(keep, "base") == 0)
+		return to_base(x);
+	enum exits bad =
+		strcmp(keep, "both") == 0 ? EXIT_DONE : find_keep(x->g, keep, &which, x->why);
+	if (bad)
+		return bad;
+	e = settle(h, x->g, which, NULL);
+	if (!e && x->g->at[0].type == TYPE_DIR && !x->ask->all) /* else those are asked for, too */
+		e = settle_below(h, &x->all, x->g);
+	return e ? say_failed(x->path, e, x->why) : EXIT_DONE;
+}
+
+static void note_failure(struct ending *x, const char *path, enum exits bad)
+{
+	const char *message = x->why->message[0] ? x->why->message : x->why->released.text;
+
+	if (!x->failures++)
+		x->exit = folders_failed(x->say, bad, "cannot resolve %s: %s", path, message);
+	if (x->failures <= FAILED_MAX) {
+		json_t *o = json_pack("{s:o, s:o}", "why", tell_text(x->why->released.text),
+				      "message", tell_text(message));
+
+		tell_put(o, "path", path);
+		(void)json_array_append_new(x->failed, o);
+	}
+	x->why->message[0] = 0;
+}
+
+static void end_asked(struct ending *x, struct bytes mount)
+{
+	memcpy(x->path, mount.at, mount.len);
+	x->mount_len = mount.len;
+	for (uint32_t i = 0, next; i < x->all.count; i = next) {
+		const struct listed *l = &x->all.at[i];
+
+		for (next = i + 1; next < x->all.count && !group_compare(l, &x->all.at[next]);)
+			next++;
+		if (!l->asked)
+			continue;
+		find_group(x->folder->host, l, next - i, x->g);
+		const uint32_t entries = x->g->count;
+
+		if (!entries)
+			continue;
+		set_path(x, &x->g->at[0]);
+		enum exits bad = end_group(x);
+
+		if (bad) {
+			note_failure(x, x->path, bad);
+			continue;
+		}
+		x->ended++;
+		x->entries += entries;
+		(void)snprintf(x->file, sizeof(x->file), "%.*s", (int)l->file_len,
+			       (const char *)l->file);
+	}
+}
+
+static void ask_for(struct ending *x, const char *path, const char *rest)
+{
+	bool any;
+	enum err e = ask_path(x->folder->host, &x->all, rest, x->ask->all, &any);
+
+	if (e) {
+		note_failure(x, path, say_failed(path, e, x->why));
+	} else if (!any) {
+		explain(x->why, "it has no conflict. To list the conflicts, run: peerfs conflicts");
+		(void)snprintf(x->why->released.text, sizeof(x->why->released.text),
+			       "%s is in no conflict: peerfs conflicts lists those there are",
+			       path);
+		note_failure(x, path, EXIT_NO_SUCH);
+	}
+}
+
+/* Those paths from k on that are below the same mount; they are done then. */
+static void end_in_folder(struct ending *x, uint32_t k, bool *done)
+{
+	const char *const *paths = x->ask->paths, *rest;
+
+	done[k] = true;
+	x->folder = tell_folder_at(x->daemon, paths[k], &rest, &x->why->released);
+	if (!x->folder) {
+		note_failure(x, paths[k], EXIT_NO_SUCH);
+		return;
+	}
+	const struct bytes mount = {(const uint8_t *)paths[k], (size_t)(rest - paths[k])};
+	enum err e = list_all(x->folder->host, &x->all);
+
+	if (e)
+		note_failure(x, paths[k], say_failed(paths[k], e, x->why));
+	else
+		ask_for(x, paths[k], rest);
+	for (uint32_t i = k + 1; i < x->ask->count && !e; i++) {
+		if (done[i] || !bytes_prefix(bytes_text(paths[i]), mount))
+			continue;
+		rest = paths[i] + mount.len;
+		if (*rest && *rest != '/')
+			continue;
+		done[i] = true;
+		ask_for(x, paths[i], rest);
+	}
+	if (!e)
+		end_asked(x, mount);
+	free(x->all.at);
+	x->all = (struct all){.count = 0};
+	loop_put(x->daemon->loop, x->folder);
+}
+
+enum exits contend_resolve(struct daemon *d, const struct contend_ask *a, json_t **ret,
+			   struct folders_say *say)
+{
+	struct ending x = {.daemon = d, .ask = a, .say = say};
+	bool *done = calloc(a->count, sizeof(*done));
+
+	x.g = calloc(1, sizeof(*x.g));
+	x.path = malloc(PATH_BYTES);
+	x.why = calloc(1, sizeof(*x.why));
+	x.failed = json_array();
+	if (!done || !x.g || !x.path || !x.why)
+		x.exit = folders_failed(say, EXIT_FAILED, "out of memory");
+	for (uint32_t k = 0; k < a->count && x.path && x.g && x.why && done; k++)
+		if (!done[k])
+			end_in_folder(&x, k, done);
+	if (x.ended || !x.exit) {
+		*ret = json_pack("{s:I, s:I, s:I, s:O}", "resolved", (json_int_t)x.ended, "entries",
+				 (json_int_t)x.entries, "unresolved", (json_int_t)x.failures,
+				 "failed", x.failed);
+		tell_put(*ret, "file", x.file);
+	}
+	json_decref(x.failed);
+	free(x.why);
+	free(x.path);
+	free(x.g);
+	free(done);
+	return x.ended ? EXIT_DONE : x.exit;
+}

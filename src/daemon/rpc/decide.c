@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: MIT
+/*
+ * decide.c - see decide.h
+ *
+ * The decision is a record of the roster, so it holds on every device.
+ */
+#include "daemon/rpc/decide.h"
+#include "daemon/rpc/candidates.h"
+#include "daemon/rpc/tell.h"
+#include <stdarg.h>
+#include <stdlib.h>
+
+#define ASIDE_MAX 256 /* incarnations told */
+
+struct found { /* in one folder */
+	struct node_member members[MEMBERS_MAX];
+	struct node_aside aside[ASIDE_MAX];
+	uint32_t members_count, aside_count;
+};
+
+static enum exits say(struct folders_say *s, enum exits x, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+static enum exits say(struct folders_say *s, enum exits x, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(s->text, sizeof(s->text), format, args);
+	va_end(args);
+	return x;
+}
+
+static struct found *look(struct folder *f)
+{
+	struct found *r = calloc(1, sizeof(*r));
+
+	if (!r)
+		return NULL;
+	host_lock(f->host);
+	r->members_count = node_members(host_node(f->host), r->members, MEMBERS_MAX);
+	r->aside_count = node_aside(host_node(f->host), r->aside, ASIDE_MAX);
+	host_unlock(f->host);
+	return r;
+}
+
+/* Whether there is something to decide: what was rejected may still be accepted. */
+static bool held(const struct found *r, const struct node_member *m, bool accept)
+{
+	for (uint32_t k = 0; k < r->aside_count; k++)
+		if ((r->aside[k].why == ASIDE_BRAKE || r->aside[k].why == ASIDE_INCS ||
+		     ((accept || !m->rejected) && r->aside[k].why == ASIDE_LIMIT)) &&
+		    memcmp(&r->aside[k].device, &m->device, sizeof(m->device)) == 0)
+			return true;
+	return false;
+}
+
+static enum role own_role(const struct found *r)
+{
+	for (uint32_t k = 0; k < r->members_count; k++)
+		if (r->members[k].self)
+			return r->members[k].role;
+	return ROLE_NONE;
+}
+
+/* Which members a command can act on. */
+enum target { TARGET_ACCEPTABLE, TARGET_REJECTABLE, TARGET_MEMBER, TARGET_LEFT };
+
+static bool is_target(const struct found *r, const struct node_member *m, enum target target)
+{
+	if (target == TARGET_ACCEPTABLE || target == TARGET_REJECTABLE)
+		return held(r, m, target == TARGET_ACCEPTABLE);
+	return (target == TARGET_LEFT ? m->left : m->role) != ROLE_NONE;
+}
+
+/* Look for the device that c names in one folder, or in all if folder is NULL. */
+static enum exits find_device(struct daemon *d, const char *folder, enum target target,
+			      struct candidates *c, const struct candidate **ret,
+			      struct folders_say *s)
+{
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		const bool wanted = !folder || strcmp(f->name, folder) == 0;
+		struct found *r = wanted ? look(f) : NULL;
+
+		for (uint32_t k = 0; r && k < r->members_count; k++)
+			candidates_add(c, f, &r->members[k], is_target(r, &r->members[k], target));
+		loop_put(d->loop, f);
+		if (wanted && !r)
+			return say(s, EXIT_FAILED, "out of memory");
+		free(r);
+	}
+	return candidates_choose(c, ret, s);
+}
+
+static enum exits nobody(struct folders_say *s, const char *device, const char *folder)
+{
+	if (folder)
+		return say(s, EXIT_NO_SUCH,
+			   "\"%s\" is not a member of \"%s\". To list the members, run: peerfs "
+			   "devices",
+			   device, folder);
+	return say(s, EXIT_NO_SUCH,
+		   "\"%s\" is not a member of any folder. To list the members, run: peerfs devices",
+		   device);
+}
+
+/* Decide on the changes of m that a folder holds back. */
+static enum exits decide_on(struct folder *f, const struct found *r, const struct node_member *m,
+			    bool accept, struct folders_say *s)
+{
+	struct event ev = {
+		.kind = EV_ADMIT,
+		.member = {accept ? MEMBER_ACCEPT : MEMBER_REJECT, m->device, ROLE_NONE}};
+	const char *verb = accept ? "accept" : "reject";
+
+	if (MAX(m->role, m->left) < ROLE_WRITER && own_role(r) != ROLE_ADMIN)
+		return say(
+			s, EXIT_REFUSED,
+			"cannot %s the changes in \"%s\": \"%s\" may no longer write, so only an "
+			"admin can decide. Run the command on an admin's device",
+			verb, f->name, m->name);
+	const enum err e = host_step(f->host, &ev);
+
+	if (!e)
+		return EXIT_DONE;
+	return say(s, exits_of(e), "cannot %s the changes in \"%s\": %s", verb, f->name,
+		   e == ERR_REFUSED
+			   ? "only a writer or an admin other than their author can decide. "
+			     "Run the command on such a device"
+			   : err_text(e));
+}
+
+/* Add the folder's name to done if there was something to decide. */
+static enum exits decide_in(struct folder *f, const struct device_id *device, bool accept,
+			    json_t *done, struct folders_say *s)
+{
+	struct found *r = look(f);
+	enum exits x = r ? EXIT_DONE : say(s, EXIT_FAILED, "out of memory");
+
+	for (uint32_t k = 0; r && k < r->members_count; k++) {
+		const struct node_member *m = &r->members[k];
+
+		if (memcmp(&m->device, device, sizeof(*device)) != 0 || !held(r, m, accept))
+			continue;
+		x = decide_on(f, r, m, accept, s);
+		if (!x)
+			(void)json_array_append_new(done, tell_text(f->name));
+	}
+	free(r);
+	return x;
+}
+
+static enum exits nothing_held(struct folders_say *s, const char *device)
+{
+	return say(
+		s, EXIT_FALSE,
+		"nothing of \"%s\" is held back on this device. To see what is, run: peerfs status",
+		device);
+}
+
+enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
+		  struct folders_say *text)
+{
+	struct candidates c = {.argument = a->device};
+	const struct candidate *chosen = NULL;
+	struct folder *f;
+	enum exits failed = find_device(
+		d, a->folder, a->accept ? TARGET_ACCEPTABLE : TARGET_REJECTABLE, &c, &chosen, text);
+
+	if (failed)
+		return failed;
+	if (!chosen)
+		return c.known ? nothing_held(text, a->device) : nobody(text, a->device, a->folder);
+	json_t *done = json_array();
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		const enum exits x =
+			!a->folder || strcmp(f->name, a->folder) == 0
+				? decide_in(f, &chosen->member.device, a->accept, done, text)
+				: EXIT_DONE;
+
+		failed = x ? x : failed;
+		loop_put(d->loop, f);
+	}
+	if (failed || !json_array_size(done)) {
+		json_decref(done);
+		return failed ? failed : nothing_held(text, a->device);
+	}
+	*result = json_pack("{s:o}", "folders", done);
+	return EXIT_DONE;
+}
+
+/* ---- roles, and the end of a membership ---- */
+
+static enum exits find_member(struct daemon *d, const struct decide_seat *a,
+			      struct node_member *ret, struct folders_say *s)
+{
+	struct candidates c = {.argument = a->device};
+	const struct candidate *chosen = NULL;
+	enum exits x = find_device(d, a->folder, TARGET_MEMBER, &c, &chosen, s);
+
+	if (!x && !chosen && a->what == MEMBER_REMOVE) /* a thief may have run peerfs leave */
+		x = find_device(d, a->folder, TARGET_LEFT, &c, &chosen, s);
+	if (x)
+		return x;
+	if (!chosen)
+		return nobody(s, a->device, a->folder);
+	if (a->what == MEMBER_ROLE && chosen->folders > 1)
+		return say(s, EXIT_USAGE,
+			   "\"%s\" is a member of several folders. Name one: peerfs role DEVICE %s "
+			   "FOLDER",
+			   a->device, role_text(a->role));
+	*ret = chosen->member;
+	return EXIT_DONE;
+}
+
+/* The members that this device is not connected with. */
+static json_t *unaware(struct folder *f)
+{
+	struct found *r = look(f);
+	json_t *list = json_array();
+
+	for (uint32_t k = 0; r && k < r->members_count; k++) {
+		const struct node_member *m = &r->members[k];
+		if (m->role != ROLE_NONE && !m->self && !m->sheet && !m->connected)
+			(void)json_array_append_new(list, tell_text(m->name));
+	}
+	free(r);
+	return list;
+}
+
+static json_t *seated(struct folder *f, const struct event *ev)
+{
+	struct node_counts counts;
+
+	host_lock(f->host);
+	node_counts(host_node(f->host), &counts);
+	bool exposed = node_key_exposed(host_node(f->host));
+	enum role role = node_role(host_node(f->host), &ev->member.subject);
+
+	host_unlock(f->host);
+	return json_pack("{s:o, s:s, s:I, s:b, s:o}", "name", tell_text(f->name), "role",
+			 role_text(role), "files", (json_int_t)counts.files, "new_key",
+			 role == ROLE_NONE && !exposed, "unaware", unaware(f));
+}
+
+/* One that is a device: a sheet can do nothing by itself. */
+static bool has_other_admin(struct folder *f)
+{
+	struct found *r = look(f);
+	bool has = false;
+
+	for (uint32_t k = 0; r && k < r->members_count; k++)
+		has |= r->members[k].role == ROLE_ADMIN && !r->members[k].self &&
+		       !r->members[k].sheet;
+	free(r);
+	return has;
+}
+
+static bool has_left(struct folder *f, const struct device_id *device)
+{
+	struct found *r = look(f);
+	bool has = false;
+
+	for (uint32_t k = 0; r && k < r->members_count; k++)
+		has |= r->members[k].left != ROLE_NONE &&
+		       memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
+	free(r);
+	return has;
+}
+
+/* *ret stays if the device is no member there. */
+static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, json_t **ret,
+			  struct folders_say *s)
+{
+	const bool self = memcmp(&ev->member.subject, &d->device.pub, sizeof(d->device.pub)) == 0;
+
+	host_lock(f->host);
+	bool admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
+	const enum role was = node_role(host_node(f->host), &ev->member.subject);
+
+	host_unlock(f->host);
+	if (was == ROLE_NONE &&
+	    !(ev->member.what == MEMBER_REMOVE && has_left(f, &ev->member.subject)))
+		return EXIT_DONE;
+	if (!admin)
+		return say(s, EXIT_REFUSED,
+			   "only an admin of \"%s\" can change its members. To see who is one, "
+			   "run: peerfs devices",
+			   f->name);
+	if (self && ev->member.what != MEMBER_ROLE)
+		return say(s, EXIT_REFUSED,
+			   "cannot remove this device from \"%s\" here: another admin must create "
+			   "the new key. Run the command on another admin's device. To appoint "
+			   "one, run: peerfs role DEVICE admin",
+			   f->name);
+	if (was == ROLE_HELPER && ev->member.what == MEMBER_ROLE)
+		return say(s, EXIT_REFUSED,
+			   "cannot change the role of a helper in \"%s\": it has only encrypted "
+			   "data. Run peerfs leave on it, then invite it with the new role",
+			   f->name);
+	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
+	enum err e = last ? fail(ERR_REFUSED) : host_step(f->host, ev);
+
+	if (e == ERR_REFUSED)
+		return say(s, EXIT_REFUSED,
+			   "\"%s\" would be left without an admin. To appoint another one first, "
+			   "run: peerfs role DEVICE admin",
+			   f->name);
+	if (e)
+		return say(s, exits_of(e), "cannot change the members of \"%s\": %s", f->name,
+			   err_text(e));
+	*ret = seated(f, ev);
+	return EXIT_DONE;
+}
+
+enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
+		       struct folders_say *s)
+{
+	struct node_member member = {.role = ROLE_NONE};
+	char id[2 * sizeof(member.device.b) + 1];
+	enum exits failed = find_member(d, a, &member, s);
+	bool any = false;
+	struct folder *f;
+
+	if (failed)
+		return failed;
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		struct event ev = {.kind = EV_ADMIT, .member = {a->what, member.device, a->role}};
+		json_t *o = NULL;
+		enum exits x = !a->folder || strcmp(f->name, a->folder) == 0
+				       ? seat_in(d, f, &ev, &o, s)
+				       : EXIT_DONE;
+
+		any |= o != NULL;
+		if (x) {
+			failed = x;
+			o = json_pack("{s:o, s:o}", "name", tell_text(f->name), "failed",
+				      tell_text(s->text));
+		}
+		if (o)
+			(void)json_array_append_new(list, o);
+		loop_put(d->loop, f);
+	}
+	if (!any) {
+		json_decref(list);
+		return failed ? failed : nobody(s, a->device, a->folder);
+	}
+	ids_hex(BYTES_OF(member.device.b), id);
+	*result = json_pack("{s:o, s:s, s:o}", "name", tell_text(member.name), "device", id,
+			    "folders", list);
+	return EXIT_DONE;
+}

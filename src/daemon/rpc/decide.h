@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MIT */
+/* decide.h - what is decided about a device: its bundles that are set aside, its role, its end */
+#ifndef DECIDE_H
+#define DECIDE_H
+
+#include "daemon/folders.h"
+#include <jansson.h>
+
+/*
+ * Accept, or reject, what the brake holds of a device, named as candidates.h describes; in all
+ * folders (folder NULL) where it holds some, or in one. *result: {"folders": [NAME...]}.
+ */
+struct decide_ask {
+	const char *device, *folder;
+	bool accept;
+};
+enum exits decide(struct daemon *d, const struct decide_ask *a, json_t **result,
+		  struct folders_say *say);
+
+/*
+ * An admin's act on a member, named likewise: MEMBER_ROLE with role, MEMBER_REMOVE, MEMBER_RETIRE.
+ * Without a folder: in all that it is a member of; a role only if that is one.
+ * *result: {"name", "device", "folders": [{"name", "role", "files", "new_key", "unaware":
+ * [NAME...]} or {"name", "failed": TEXT}]}; unaware: members that are not connected, and have not
+ * heard. EXIT_NO_SUCH; EXIT_USAGE: the name fits several; EXIT_REFUSED: this device is no admin, it
+ * is the one to go, or no admin would be left.  If it was done in some folder, failures are in the
+ * result.
+ */
+struct decide_seat {
+	const char *device, *folder;
+	enum member_kind what;
+	enum role role;
+};
+enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **result,
+		       struct folders_say *say);
+
+#endif

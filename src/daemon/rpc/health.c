@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+/* health.c - the conditions that stop a whole folder, as JSON for status and why */
+#include "daemon/rpc/health.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/tell.h"
+#include <stdlib.h>
+
+static void put_flag(json_t *object, const char *key, bool value)
+{
+	(void)json_object_set_new(object, key, json_boolean(value));
+}
+
+static void put_error(json_t *object, const char *key, enum err e)
+{
+	if (e)
+		tell_put(object, key, err_text(e));
+}
+
+static json_t *stop_json(const struct host_health *health)
+{
+	static const char *const causes[] = {[HOST_STOP_DISK] = "disk",
+					     [HOST_STOP_INDEX] = "index",
+					     [HOST_STOP_MEMORY] = "memory"};
+
+	return json_pack("{s:s, s:o}", "why", causes[health->stop], "text",
+			 json_sprintf("%s (%s)", host_stop_text(health->stop),
+				      err_text(health->stop_error)));
+}
+
+static void add_store(struct host *host, json_t *object)
+{
+	const struct host_health health = host_health(host);
+
+	if (health.stop)
+		(void)json_object_set_new(object, "stopped", stop_json(&health));
+	put_flag(object, "disk_full", health.disk_full);
+	put_error(object, "ignored_error", health.private_error);
+	put_error(object, "index_error", health.index_error);
+	put_error(object, "seal_error",
+		  health.seal_error == ERR_AGAIN ? ERR_OK : health.seal_error);
+	put_flag(object, "seal_waiting", health.seal_error == ERR_AGAIN);
+	put_flag(object, "logs_to_journal", getenv("JOURNAL_STREAM"));
+}
+
+static void add_policy(struct host *host, json_t *object)
+{
+	const struct host_policy policy = host_policy(host);
+	struct files_space space;
+	bool limited = false;
+
+	for (size_t i = 0; i < PACE_CLASSES; i++)
+		limited |= policy.up[i] || policy.down[i];
+	put_flag(object, "paused", policy.paused);
+	put_flag(object, "rate_limited", limited);
+	put_flag(object, "cache_full",
+		 policy.cache_size && !host_space(host, &space) &&
+			 space.pack_bytes > policy.cache_size);
+}
+
+void health_add(struct daemon *d, struct folder *f, json_t *object)
+{
+	struct node *n = host_node(f->host);
+
+	add_store(f->host, object);
+	add_policy(f->host, object);
+	host_lock(f->host);
+	const bool read_only = node_role(n, &d->device.pub) >= ROLE_WRITER && !node_may_write(n);
+	const bool missing_key = node_lacks_key(n);
+	const bool key_exposed = node_is_member(n) && node_key_exposed(n);
+
+	host_unlock(f->host);
+	put_flag(object, "read_only", read_only);
+	put_flag(object, "missing_key", missing_key);
+	put_flag(object, "key_exposed", key_exposed);
+}
+
+json_t *health_json(struct daemon *d, struct folder *f)
+{
+	static const char *const keys[] = {
+		"store",          "role",         "revoked", "retired",
+		"duplicate_keys", "ignore_error", "slowed",  "freshness_unknown"};
+	json_t *folder = tell_folder(d, f->name), *object = json_object();
+
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+		(void)json_object_set(object, keys[i], json_object_get(folder, keys[i]));
+	json_decref(folder);
+	health_add(d, f, object);
+	return object;
+}
+
+enum exits health_require(struct folder *f, struct folders_say *say)
+{
+	const struct host_health health = host_health(f->host);
+
+	if (!health.stop)
+		return EXIT_DONE;
+	return folders_failed(
+		say, EXIT_FAILED,
+		"folder \"%s\" has stopped because %s (%s). Run: peerfs daemon restart", f->name,
+		host_stop_text(health.stop), err_text(health.stop_error));
+}

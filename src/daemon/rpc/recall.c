@@ -1,0 +1,615 @@
+// SPDX-License-Identifier: MIT
+/*
+ * recall.c - which version a path and a moment mean, and JSON about what was
+ *
+ * A path is followed as it is today as far as it goes, and through what was removed from the same
+ * names before; where a part of it is gone, what stood there at the moment asked for, or last, is
+ * followed instead.  If that leads to nothing, the path is followed as it was at the moment.
+ */
+#include "daemon/rpc/recall.h"
+#include "base/room.h"
+#include "codec/manifest.h"
+#include "daemon/rpc/tell.h"
+#include "os/clock.h"
+#include <inttypes.h>
+#include <stdlib.h>
+#include <time.h>
+
+#define RUN_GAP ((UINT64_C(60) * 1000) << 16) /* between removals of one run */
+#define RUN_MAX (1u << 20) /* removals looked at */
+#define DEPTH_MAX 2048
+
+struct bytes recall_part(const char **rest)
+{
+	*rest += strspn(*rest, "/");
+	const struct bytes part = {(const uint8_t *)*rest, strcspn(*rest, "/")};
+
+	*rest += part.len;
+	return part;
+}
+
+struct way { /* how a path is followed */
+	uint64_t at; /* the moment, or 0 */
+	bool then; /* as it was at that moment, whatever it is today */
+};
+
+/* Under the lock: the directory that holds the last part of rest, and that part; len 0: the root */
+static enum err find_parent(struct view *v, const char *rest, struct way way, struct past_dir *dir,
+			    struct bytes *name)
+{
+	past_root(dir);
+	*name = recall_part(&rest);
+	for (struct bytes next = recall_part(&rest); next.len; next = recall_part(&rest)) {
+		struct past_entry x, then;
+		enum err e = way.then ? past_lookup(v, dir, *name, way.at, &x)
+				      : past_enter(v, dir, *name, &x);
+
+		if (e)
+			return e;
+		if (x.ended && way.at && !past_lookup(v, dir, *name, way.at, &then) &&
+		    then.type == TYPE_DIR)
+			x = then;
+		if (x.type != TYPE_DIR)
+			return ERR_NOTDIR;
+		*dir = x.dir;
+		*name = next;
+	}
+	return ERR_OK;
+}
+
+/* ---- choosing ---- */
+
+/* Of the versions at a name: at 0: the one before what is shown, or the last; else that of then. */
+static const struct past_version *pick(const struct past_versions *l, uint64_t at)
+{
+	const struct past_version *now = NULL;
+
+	for (uint32_t i = 0; i < l->count; i++) {
+		const struct past_version *p = &l->at[i];
+
+		if (at && p->shown_t <= at)
+			return p;
+		if (p->state == PAST_CURRENT)
+			now = p;
+	}
+	for (uint32_t i = 0; i < l->count && !at; i++) {
+		const struct past_version *p = &l->at[i];
+		bool other = p->state == PAST_COPY || p->state == PAST_DROPPED ||
+			     p->state == PAST_PROMOTED;
+
+		if (p == now || (other && now) ||
+		    (now &&
+		     (p->shown_t > now->shown_t || manifest_equal(past_bytes(p), past_bytes(now)))))
+			continue;
+		return p;
+	}
+	return NULL;
+}
+
+static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
+			       struct recall_choice *c)
+{
+	struct past_versions l = {0};
+	enum err e = past_versions(v, &c->parent, name, &l);
+	const struct past_version *p = e ? NULL : pick(&l, at);
+
+	if (p) {
+		e = past_content(v, p->inode, p->dot, &c->version);
+	} else if (at || e != ERR_NOENT) {
+		e = e ? e : ERR_NOENT;
+	} else if (!c->entry.ended) {
+		e = ERR_NOENT; /* there is no earlier one */
+	} else {
+		e = ERR_OK; /* it was removed before it had a version */
+	}
+	past_versions_fini(&l);
+	return e;
+}
+
+static enum err choose_way(struct node *n, struct way way, struct recall_choice *c)
+{
+	struct view *v = node_view(n);
+	struct bytes name;
+	const uint64_t at = way.at;
+	enum err e = find_parent(v, c->rest, way, &c->parent, &name);
+
+	c->at = at;
+	if (!e && !name.len) {
+		c->entry.type = TYPE_DIR;
+		c->entry.inode = INODE_ROOT;
+		past_root(&c->entry.dir);
+		return ERR_OK;
+	}
+	if (!e)
+		e = past_lookup(v, &c->parent, name, at ? at : PAST_NOW, &c->entry);
+	if (e || c->entry.type != TYPE_FILE)
+		return e;
+	if (!at && !c->entry.ended && node_is_written(n, c->entry.inode))
+		return ERR_AGAIN;
+	return choose_version(v, name, at, c);
+}
+
+/* Whether it stands, but elsewhere: a directory above it was moved. */
+static bool went_along(struct view *v, const struct recall_choice *c)
+{
+	struct shown s;
+
+	return c->entry.type && !c->entry.ended && tell_walk(v, c->rest, &s) == ERR_NOENT;
+}
+
+/* Under the lock.  ERR_AGAIN: what is there now is no version yet. */
+static enum err choose(struct node *n, uint64_t at, struct recall_choice *c)
+{
+	enum err e = choose_way(n, (struct way){.at = at}, c);
+
+	if (!at && went_along(node_view(n), c)) { /* nothing is at the path: as it is by now */
+		past_version_fini(&c->version);
+		at = (uint64_t)clock_wall_ms() << 16 | UINT16_MAX;
+		e = choose_way(n, (struct way){.at = at}, c);
+	}
+	if (at && (e == ERR_NOENT || e == ERR_NOTDIR))
+		e = choose_way(n, (struct way){.at = at, .then = true}, c);
+	return e;
+}
+
+/* Waits until what is written to the file is a version: that is the present one then. */
+static enum err choose_settled(struct host *h, uint64_t at, struct recall_choice *c)
+{
+	const uint64_t until = clock_usec() + RECALL_WRITTEN_MS * UINT64_C(1000);
+	const struct timespec pause = {.tv_nsec = RECALL_LOOK_MS * 1000000};
+
+	for (;;) {
+		host_lock(h);
+		enum err e = choose(host_node(h), at, c);
+
+		host_unlock(h);
+		if (e != ERR_AGAIN)
+			return e;
+		if (clock_usec() > until)
+			return fail(ERR_BUSY);
+		(void)nanosleep(&pause, NULL);
+	}
+}
+
+/* ---- when a removal began ---- */
+
+struct level { /* of a tree that is walked: a directory, and how far it is done */
+	struct past_dir dir;
+	uint16_t after_len;
+	uint8_t after[NAME_BYTES_MAX];
+};
+struct run { /* removals in a directory that is gone, of whoever removed it */
+	const struct past_entry *top;
+	struct level *levels; /* DEPTH_MAX */
+	uint32_t depth;
+	uint64_t *at;
+	uint32_t count, room;
+};
+
+static bool run_add(struct run *r, uint64_t t)
+{
+	uint64_t *p = room_for_one(r->at, r->count, &r->room, sizeof(*p));
+	if (!p)
+		return false;
+	r->at = p;
+	r->at[r->count++] = t;
+	return true;
+}
+
+/* One name further in the deepest directory; under the lock. */
+static enum err run_step(struct view *v, struct run *r)
+{
+	struct level *l = &r->levels[r->depth - 1];
+	struct past_entry x;
+	enum err e = past_ended(v, &l->dir, (struct bytes){l->after, l->after_len}, &x);
+
+	if (e == ERR_NOENT) {
+		r->depth--;
+		return ERR_OK;
+	}
+	if (e)
+		return e;
+	l->after_len = x.name_len;
+	memcpy(l->after, x.name, x.name_len);
+	if (x.moved || x.until.inc != r->top->until.inc || x.until.t > r->top->until.t)
+		return ERR_OK;
+	if (!run_add(r, x.until.t))
+		return fail(ERR_NOMEM);
+	if (x.type == TYPE_DIR && r->depth < DEPTH_MAX) {
+		r->levels[r->depth].dir = x.dir;
+		r->levels[r->depth++].after_len = 0;
+	}
+	return ERR_OK;
+}
+
+static int latest_first(const void *a, const void *b)
+{
+	const uint64_t *x = a, *y = b;
+
+	return u64_compare(*y, *x);
+}
+
+/*
+ * "rm -r" removes what is in a directory before the directory.  What was removed by the same device
+ * with no longer pause than RUN_GAP was removed with it: the moment before all that.
+ */
+static enum err before_removal(struct folder *f, struct recall_choice *c)
+{
+	struct run r = {.top = &c->entry, .depth = 1};
+	enum err e = ERR_OK;
+
+	r.levels = calloc(DEPTH_MAX, sizeof(*r.levels));
+	if (!r.levels)
+		return fail(ERR_NOMEM);
+	r.levels[0].dir = c->entry.dir;
+	host_lock(f->host);
+	while (r.depth && r.count < RUN_MAX && !e) {
+		e = run_step(node_view(host_node(f->host)), &r);
+		host_yield(f->host);
+	}
+	host_unlock(f->host);
+	if (r.count)
+		qsort(r.at, r.count, sizeof(*r.at), latest_first);
+	c->at = c->entry.until.t;
+	for (uint32_t i = 0; i < r.count && c->at - r.at[i] <= RUN_GAP; i++)
+		c->at = r.at[i];
+	c->at--;
+	free(r.at);
+	free(r.levels);
+	return e;
+}
+
+static enum exits say_absent(const char *path, uint64_t at, const struct recall_choice *c,
+			     enum err e, struct folders_say *say)
+{
+	const char *what = "no such file or directory, now or in the history";
+
+	if (e != ERR_NOENT && e != ERR_NOTDIR) {
+		(void)snprintf(say->text, sizeof(say->text), "cannot read the history of %s: %s",
+			       path,
+			       e == ERR_BUSY ? "it is being written. Close the file and try again."
+					     : err_text(e));
+		return exits_of(e);
+	}
+	if (!at && c->entry.type && !c->entry.ended)
+		what = "it has no earlier version";
+	else if (at)
+		what = "the history has no version from that time";
+	(void)snprintf(say->text, sizeof(say->text),
+		       "%s: %s. Versions expire after the time set by keep_versions. To list those "
+		       "of a file, or what was removed from a directory, run: peerfs versions PATH",
+		       path, what);
+	return EXIT_NO_SUCH;
+}
+
+enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,
+			 struct folders_say *say)
+{
+	struct recall_choice c = {.at = 0};
+
+	c.folder = tell_folder_at(d, path, &c.rest, say);
+	if (!c.folder)
+		return EXIT_NO_SUCH;
+	enum err e = choose_settled(c.folder->host, at, &c);
+	bool dir = !e && c.entry.type == TYPE_DIR;
+	enum exits x = e ? say_absent(path, at, &c, e, say) : EXIT_DONE;
+
+	if (dir && !c.at && !c.entry.ended) {
+		(void)snprintf(say->text, sizeof(say->text),
+			       "cannot restore the directory %s: it still exists, so a time is "
+			       "needed. Add --at TIME.",
+			       path);
+		x = EXIT_USAGE;
+	} else if (dir && !c.at) {
+		e = before_removal(c.folder, &c);
+		x = e ? say_absent(path, at, &c, e, say) : EXIT_DONE;
+	} else if (!e && !dir && c.entry.type != TYPE_FILE && !c.at && !c.entry.ended) {
+		x = say_absent(path, at, &c, ERR_NOENT, say);
+	}
+	if (x)
+		recall_choice_fini(d, &c);
+	else
+		*ret = c;
+	return x;
+}
+
+void recall_choice_fini(struct daemon *d, struct recall_choice *c)
+{
+	past_version_fini(&c->version);
+	if (c->folder)
+		loop_put(d->loop, c->folder);
+	c->folder = NULL;
+}
+
+/* ---- JSON ---- */
+
+json_t *recall_id(uint64_t inc, uint64_t op)
+{
+	char text[40];
+
+	(void)snprintf(text, sizeof(text), "%" PRIx64 ".%" PRIx64, inc, op);
+	return json_string(text);
+}
+
+bool recall_parse_id(const char *text, uint64_t *inc, uint64_t *op)
+{
+	int end = 0;
+
+	return text && sscanf(text, "%" SCNx64 ".%" SCNx64 "%n", inc, op, &end) == 2 && end > 0 &&
+	       !text[end];
+}
+
+static void add_author(json_t *o, const char *key, struct node *n, uint64_t inc)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	if (!inc)
+		return;
+	(void)node_author(n, inc, name);
+	(void)json_object_set_new(o, key, tell_text(name));
+}
+
+static void add_ms(json_t *o, const char *key, int64_t ms)
+{
+	(void)json_object_set_new(o, key, json_integer(ms));
+}
+
+static const char *state_text(enum past_state s)
+{
+	static const char *const names[] = {"",        "current",  "copy",    "replaced",
+					    "dropped", "promoted", "removed", "moved"};
+
+	return (unsigned)s < ARRAY_LEN(names) ? names[s] : "";
+}
+
+static json_t *version_json(struct node *n, const struct past_version *p)
+{
+	json_t *o = json_object();
+	uint64_t size = manifest_size(past_bytes(p)), local;
+
+	add_ms(o, "time_ms", (int64_t)(p->shown_t >> 16));
+	add_ms(o, "written_ms", (int64_t)(p->t >> 16));
+	add_author(o, "device", n, p->dot.inc);
+	(void)json_object_set_new(o, "state", json_string(state_text(p->state)));
+	(void)json_object_set_new(o, "size", json_integer((json_int_t)size));
+	if (!node_local_bytes(n, past_bytes(p), &local))
+		(void)json_object_set_new(o, "local", json_integer((json_int_t)local));
+	add_ms(o, "mtime_ms", p->mtime_ns / 1000000);
+	if (p->until_ms)
+		add_ms(o, "until_ms", p->until_ms);
+	add_author(o, "by", n, p->by);
+	(void)json_object_set_new(o, "inode", recall_id(p->inode.inc, p->inode.op));
+	(void)json_object_set_new(o, "version", recall_id(p->dot.inc, p->dot.op));
+	return o;
+}
+
+static void add_name(json_t *o, struct bytes name)
+{
+	char text[NAME_BYTES_MAX + 1];
+
+	memcpy(text, name.at, name.len);
+	text[name.len] = 0;
+	tell_put(o, "name", text);
+}
+
+/* What ended, when, and by whom. */
+static void add_end(json_t *o, struct node *n, const struct past_entry *x)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	(void)json_object_set_new(o, "state", json_string(x->moved ? "moved" : "removed"));
+	add_ms(o, "until_ms", (int64_t)(x->until.t >> 16));
+	add_author(o, "by", n, x->until.inc);
+	if (x->moved && !view_path(node_view(n), x->inode, path, sizeof(path)))
+		tell_put(o, "now", path);
+}
+
+static json_t *ended_json(struct node *n, const struct past_entry *x)
+{
+	json_t *o = json_object();
+
+	add_name(o, (struct bytes){x->name, x->name_len});
+	(void)json_object_set_new(o, "type", json_string(tell_type(x->type)));
+	add_end(o, n, x);
+	return o;
+}
+
+/* What ended in a directory. */
+static enum err list_ended(struct folder *f, const struct past_dir *dir, json_t *list)
+{
+	struct past_entry x = {.name_len = 0};
+	enum err e = ERR_OK;
+
+	host_lock(f->host);
+	while (!e && json_array_size(list) < RECALL_LISTED_MAX) {
+		struct node *n = host_node(f->host);
+		uint8_t name[NAME_BYTES_MAX];
+		const struct bytes after = {name, x.name_len};
+
+		memcpy(name, x.name, x.name_len);
+		e = past_ended(node_view(n), dir, after, &x);
+		/* A file made with O_TMPFILE has had a name that no user ever saw. */
+		if (!e && !bytes_prefix((struct bytes){x.name, x.name_len},
+					bytes_text(NAME_UNNAMED_PREFIX)))
+			(void)json_array_append_new(list, ended_json(n, &x));
+		host_yield(f->host);
+	}
+	host_unlock(f->host);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+/* Under the lock: what stood at a name and has no versions. */
+static json_t *list_others(struct node *n, const struct past_dir *parent, struct bytes name)
+{
+	struct past_entry x = {.until = {UINT64_MAX, UINT64_MAX}};
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < RECALL_PAGE; i++) {
+		if (past_before(node_view(n), parent, name, x.until, &x))
+			break;
+		if (x.type != TYPE_FILE)
+			(void)json_array_append_new(list, ended_json(n, &x));
+	}
+	return list;
+}
+
+/* Under the lock: what is or was last at a path goes into o, and the versions of a file; dir: where
+ * to list what ended in it. */
+static enum err add_versions(struct node *n, const char *rest, json_t *o, struct past_dir *dir)
+{
+	struct past_versions l = {0};
+	struct past_entry x = {.type = TYPE_DIR}, in;
+	struct past_dir parent;
+	struct bytes name;
+	enum err e = find_parent(node_view(n), rest, (struct way){.at = 0}, &parent, &name);
+
+	past_root(dir);
+	if (!e && name.len)
+		e = past_lookup(node_view(n), &parent, name, PAST_NOW, &x);
+	if (!e && name.len && x.type == TYPE_DIR) {
+		e = past_enter(node_view(n), &parent, name, &in);
+		*dir = in.dir;
+	}
+	if (e)
+		return e;
+	(void)json_object_set_new(o, "type", json_string(tell_type(x.type)));
+	if (x.ended)
+		add_end(o, n, &x);
+	if (x.type == TYPE_DIR)
+		return ERR_OK;
+	dir->count = 0;
+	json_t *list = json_array();
+
+	e = past_versions(node_view(n), &parent, name, &l);
+	for (uint32_t i = 0; i < l.count && !e; i++)
+		(void)json_array_append_new(list, version_json(n, &l.at[i]));
+	past_versions_fini(&l);
+	(void)json_object_set_new(o, "versions", list);
+	(void)json_object_set_new(o, "ended", list_others(n, &parent, name));
+	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;
+}
+
+enum exits recall_versions(struct daemon *d, const char *path, json_t **ret,
+			   struct folders_say *say)
+{
+	struct recall_choice none = {.at = 0};
+	struct past_dir dir = {.count = 0};
+	const char *rest;
+	struct folder *f = tell_folder_at(d, path, &rest, say);
+
+	if (!f)
+		return EXIT_NO_SUCH;
+	json_t *o = json_object();
+
+	tell_put(o, "path", path);
+	(void)json_object_set_new(o, "folder", tell_text(f->name));
+	(void)json_object_set_new(o, "mount", json_stringn(path, (size_t)(rest - path)));
+	host_lock(f->host);
+	enum err e = add_versions(host_node(f->host), rest, o, &dir);
+
+	host_unlock(f->host);
+	if (!e && dir.count) {
+		json_t *list = json_array();
+
+		e = list_ended(f, &dir, list);
+		(void)json_object_set_new(o, "ended", list);
+	}
+	loop_put(d->loop, f);
+	if (!e) {
+		*ret = o;
+		return EXIT_DONE;
+	}
+	json_decref(o);
+	return say_absent(path, 0, &none, e, say);
+}
+
+/* ---- one entry, for who writes it elsewhere ---- */
+
+static void add_target(json_t *o, struct bytes target)
+{
+	char *hex = malloc(2 * target.len + 1);
+
+	if (!hex)
+		return;
+	hex[0] = 0;
+	for (size_t i = 0; i < target.len; i++)
+		(void)snprintf(hex + 2 * i, 3, "%02x", target.at[i]);
+	(void)json_object_set_new(o, "target_hex", json_string(hex));
+	free(hex);
+}
+
+/* A page of names, and when the directory was changed, as far as that is known by now. */
+static enum err add_children(struct view *v, const struct recall_choice *c,
+			     const struct recall_page *p, json_t *o)
+{
+	json_t *list = json_array();
+	struct past_entry x;
+	uint8_t name[NAME_BYTES_MAX];
+	size_t len = MIN(p->after ? strlen(p->after) : 0, sizeof(name));
+	uint64_t changed = p->changed;
+	enum err e = ERR_OK;
+
+	memcpy(name, p->after ? p->after : "", len);
+	for (uint32_t i = 0; i < RECALL_PAGE && !e; i++) {
+		e = past_next(v, &c->entry.dir, (struct bytes){name, len}, c->at, &x, &changed);
+		if (e)
+			break;
+		json_t *one = json_object();
+
+		len = x.name_len;
+		memcpy(name, x.name, len);
+		add_name(one, (struct bytes){name, len});
+		(void)json_array_append_new(list, one);
+	}
+	(void)json_object_set_new(o, "entries", list);
+	(void)json_object_set_new(o, "more", json_boolean(!e));
+	(void)json_object_set_new(o, "changed", json_integer((json_int_t)changed));
+	(void)json_object_set_new(o, "mtime_ns",
+				  json_integer(past_dir_mtime(v, c->entry.inode, c->at, changed)));
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **ret,
+			struct folders_say *say)
+{
+	struct recall_choice c;
+	struct view_attr a;
+	enum exits x = recall_choose(d, p->path, p->at, &c, say);
+
+	if (x)
+		return x;
+	json_t *o = json_object();
+	struct host *h = c.folder->host;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	enum err e = past_stat(v, c.entry.inode, &a);
+
+	if (!e) {
+		(void)json_object_set_new(o, "type", json_string(tell_type(a.type)));
+		(void)json_object_set_new(o, "mode", json_integer(a.mode));
+		if (a.type == TYPE_SYMLINK)
+			add_target(o, a.target);
+	}
+	if (!e && c.entry.type == TYPE_DIR)
+		e = add_children(v, &c, p, o);
+	host_unlock(h);
+	if (!e) {
+		bool last = dot_compare(a.version, c.version.dot) == 0;
+		int64_t ns = last ? a.mtime_ns : c.version.mtime_ns;
+
+		if (c.entry.type != TYPE_DIR)
+			(void)json_object_set_new(o, "mtime_ns", json_integer(ns));
+		(void)json_object_set_new(o, "at", json_integer((json_int_t)c.at));
+		(void)json_object_set_new(o, "inode",
+					  recall_id(c.version.inode.inc, c.version.inode.op));
+		(void)json_object_set_new(o, "version",
+					  recall_id(c.version.dot.inc, c.version.dot.op));
+		*ret = o;
+	} else {
+		json_decref(o);
+		x = say_absent(p->path, p->at, &c, e, say);
+	}
+	recall_choice_fini(d, &c);
+	return x;
+}

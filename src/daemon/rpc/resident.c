@@ -1,0 +1,672 @@
+// SPDX-License-Identifier: MIT
+/* resident.c - see resident.h */
+#include "daemon/rpc/resident.h"
+#include "base/format.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/health.h"
+#include "daemon/rpc/survey.h"
+#include "daemon/rpc/tell.h"
+#include "folder/residency.h"
+#include "os/clock.h"
+#include <stdlib.h>
+
+#define LOOK_USEC 5000 /* between two looks of one who waits; or four times what the last took */
+#define SCRUB_BYTES (64u << 20) /* in one request */
+#define ASIDE_MAX 16
+#define SMALL_FOLDER_FILES                                                                         \
+	10000 /* status adds up so many files even if they are known to be safe */
+
+struct spot_of { /* a path, and its folder as it was a moment ago */
+	struct folder *f;
+	struct shown s;
+	struct node_keeping keeping;
+	struct node_counts counts;
+	struct node_member members[MEMBERS_MAX];
+	uint32_t count;
+	uint32_t others, connected, heard, served; /* members; served: it lacks nothing */
+	bool idle, paused;
+};
+
+static void look(struct spot_of *p)
+{
+	struct node *n = host_node(p->f->host);
+
+	p->paused = host_policy(p->f->host).paused;
+	host_lock(p->f->host);
+	node_keeping(n, &p->keeping);
+	node_counts(n, &p->counts);
+	p->count = node_members(n, p->members, MEMBERS_MAX);
+	p->idle = node_idle(n);
+	host_unlock(p->f->host);
+	p->others = p->connected = p->heard = p->served = 0;
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		if (m->self || m->sheet || m->role == ROLE_NONE)
+			continue;
+		p->others++;
+		p->connected += m->connected;
+		p->heard += m->heard;
+		p->served += m->connected && !m->lacks;
+	}
+}
+
+static void spot_free(struct daemon *d, struct spot_of *p)
+{
+	if (p && p->f)
+		loop_put(d->loop, p->f);
+	free(p);
+}
+
+/* Takes the user of f, which may be NULL.  rest: of the path, behind the mount point. */
+static enum exits spot_in(struct daemon *d, struct folder *f, const char *rest,
+			  struct spot_of **ret, struct folders_say *say)
+{
+	struct spot_of *p = f ? calloc(1, sizeof(*p)) : NULL;
+
+	if (!p && f)
+		loop_put(d->loop, f);
+	if (!p)
+		return f ? folders_failed(say, EXIT_FAILED, "out of memory") : EXIT_NO_SUCH;
+	p->f = f;
+	host_lock(f->host);
+	const enum err e = tell_walk(node_view(host_node(f->host)), rest, &p->s);
+
+	host_unlock(f->host);
+	struct mount_why why;
+	if (e && !folders_why(d, f, rest, &why) && why.entry.private) {
+		spot_free(d, p);
+		return folders_failed(say, EXIT_FALSE,
+				      "%s is ignored, so it stays on this device only. To see the "
+				      "rule, run peerfs why on it.",
+				      rest + (rest[0] == '/'));
+	}
+	if (e) {
+		if (e == ERR_NOENT || e == ERR_NOTDIR || !health_require(f, say))
+			(void)folders_failed(say, EXIT_FAILED,
+					     "cannot find %s in folder \"%s\": %s",
+					     rest + (rest[0] == '/'), f->name, err_text(e));
+		spot_free(d, p);
+		return e == ERR_NOENT || e == ERR_NOTDIR ? EXIT_NO_SUCH : EXIT_FAILED;
+	}
+	look(p);
+	*ret = p;
+	return EXIT_DONE;
+}
+
+static enum exits spot_at(struct daemon *d, const char *path, struct spot_of **ret,
+			  struct folders_say *say)
+{
+	const char *rest = "";
+	struct folder *f = tell_folder_at(d, path, &rest, say);
+
+	return spot_in(d, f, rest, ret, say);
+}
+
+static struct inode_id file_of(const struct spot_of *p)
+{
+	return p->s.type == TYPE_DIR ? p->s.id : p->s.file;
+}
+
+/* ---- pin, keep, evict ---- */
+
+static enum exits refusal(const struct spot_of *p, const struct event *ev, enum err e,
+			  struct folders_say *say)
+{
+	if (health_require(p->f, say))
+		return exits_of(e);
+	if (e == ERR_REFUSED)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			ev->kind == EV_COPIES
+				? "cannot set the number of copies: only an admin of \"%s\" can do "
+				  "that"
+				: "cannot keep files of \"%s\": other devices evict data because a "
+				  "keeper has it, so a keeper must be a writer or an admin. On a "
+				  "reader, use peerfs pin.",
+			p->f->name);
+	if (e == ERR_NODATA && ev->kind == EV_EVICT)
+		return folders_failed(say, EXIT_LAST_COPY,
+				      "cannot evict: no other device is a keeper of \"%s\". On "
+				      "another device with enough space, run: peerfs keep %s all",
+				      p->f->name, p->f->name);
+	if (e == ERR_FULL)
+		return folders_failed(
+			say, EXIT_FAILED,
+			"cannot record the change: the membership list of \"%s\" is full",
+			p->f->name);
+	return folders_failed(say, exits_of(e),
+			      "cannot change what \"%s\" stores on this device: %s", p->f->name,
+			      err_text(e));
+}
+
+enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
+			 struct folders_say *say)
+{
+	struct node_holding h = {.pinned = false};
+	struct spot_of *p = NULL;
+	enum exits x = spot_at(d, path, &p, say);
+
+	if (!p)
+		return x;
+	ev->hold.inode = file_of(p);
+	enum err e = host_step(p->f->host, ev);
+
+	while (e == ERR_BUSY && ev->kind == EV_EVICT) { /* behind the one that is under way */
+		(void)nanosleep(&(struct timespec){.tv_nsec = LOOK_USEC * 1000}, NULL);
+		e = host_step(p->f->host, ev);
+	}
+	host_lock(p->f->host);
+	node_holding(host_node(p->f->host), ev->hold.inode, &h);
+	host_unlock(p->f->host);
+	if (e)
+		x = refusal(p, ev, e, say);
+	else if (ev->kind == EV_PIN && !ev->hold.yes && h.pinned)
+		x = folders_failed(
+			say, EXIT_FALSE,
+			"%s is still pinned through a parent directory. Unpin that directory.",
+			path);
+	spot_free(d, p);
+	return x;
+}
+
+/* ---- du, holders, why ---- */
+
+static void put(json_t *o, const char *key, uint64_t number)
+{
+	(void)json_object_set_new(o, key, json_integer((json_int_t)number));
+}
+
+static void put_flag(json_t *o, const char *key, bool is)
+{
+	(void)json_object_set_new(o, key, json_boolean(is));
+}
+
+static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
+			    struct folders_say *say)
+{
+	struct survey s = {.whole = false};
+	const enum err e = survey(p->f->host, &p->s, &s);
+	json_t *o = survey_json(&s);
+
+	if (e || !o) {
+		json_decref(o);
+		if (health_require(p->f, say))
+			return EXIT_FAILED;
+		return folders_failed(say, EXIT_FAILED, "cannot examine %s: %s", path,
+				      err_text(e ? e : ERR_NOMEM));
+	}
+	tell_put(o, "path", path);
+	tell_put(o, "folder", p->f->name);
+	tell_put(o, "type", tell_type(p->s.type));
+	put(o, "copies_wanted", p->keeping.wanted);
+	*ret = o;
+	return EXIT_DONE;
+}
+
+enum exits resident_survey(struct daemon *d, const char *path, json_t **ret,
+			   struct folders_say *say)
+{
+	struct spot_of *p = NULL;
+	enum exits x = spot_at(d, path, &p, say);
+
+	if (p)
+		x = survey_of(p, path, ret, say);
+	spot_free(d, p);
+	return x;
+}
+
+static void add_block(json_t *blocks, const char *what, const char *who)
+{
+	(void)json_array_append_new(blocks,
+				    json_pack("{s:s, s:o}", "what", what, "who", tell_text(who)));
+}
+
+struct version_of { /* the one that is shown */
+	bool is;
+	struct dot dot;
+	char author[MEMBER_NAME_MAX + 1];
+	struct device_id device;
+	bool unsealed, shut;
+	int64_t mtime_ns;
+};
+
+/* Keepers and the author; whether one of them is connected. */
+static bool add_holders(struct spot_of *p, const struct version_of *v, json_t *holders)
+{
+	bool any = false;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		const bool author = v->is && memcmp(&m->device, &v->device, sizeof(m->device)) == 0;
+		host_lock(p->f->host);
+		const enum node_holds h = node_holds(host_node(p->f->host), file_of(p), &m->device);
+		host_unlock(p->f->host);
+		if (m->self || m->role == ROLE_NONE || (!h && !author && m->role != ROLE_HELPER))
+			continue;
+		const bool has = h == HOLDS_COMPLETE && p->s.type != TYPE_DIR;
+		const char *as = has ? "keeper" : h ? "keeper to be" : author ? "author" : "helper";
+		(void)json_array_append_new(
+			holders, json_pack("{s:o, s:s, s:b, s:b}", "name", tell_text(m->name), "as",
+					   h && p->s.type == TYPE_DIR ? "keeper" : as, "author",
+					   author, "connected", m->connected));
+		any |= m->connected && (has || author);
+	}
+	return any;
+}
+
+static void add_aside(struct spot_of *p, json_t *blocks)
+{
+	struct node_aside at[ASIDE_MAX];
+
+	host_lock(p->f->host);
+	const uint32_t count = node_aside(host_node(p->f->host), at, ASIDE_MAX);
+
+	host_unlock(p->f->host);
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		if (m->aside)
+			add_block(blocks, "held there", m->name);
+		if (m->self && m->role < ROLE_WRITER)
+			add_block(blocks, "role", role_text(m->role));
+		for (const struct node_aside *a = at; a < at + count; a++)
+			if (memcmp(&a->device, &m->device, sizeof(m->device)) == 0 &&
+			    (a->why == ASIDE_BRAKE || !m->rejected))
+				add_block(blocks, a->why == ASIDE_BRAKE ? "brake" : "quarantine",
+					  m->name);
+	}
+}
+
+static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
+{
+	struct node *n = host_node(p->f->host);
+	struct node_holding h;
+	struct node_stat st;
+	enum err failure = ERR_OK;
+	int64_t failed_ms = 0;
+
+	host_lock(p->f->host);
+	node_holding(n, file_of(p), &h);
+	v->is = p->s.type == TYPE_FILE && !node_stat(n, p->s.id, 0, &st) && st.a.version.inc;
+	if (v->is) {
+		*v = (struct version_of){.is = true,
+					 .dot = st.a.version,
+					 .unsealed = st.unsealed,
+					 .mtime_ns = st.mtime_ns};
+		(void)node_author(n, v->dot.inc, v->author);
+		v->device = node_author_device(n, v->dot.inc);
+	}
+	v->shut = node_lacks_key(n);
+	const bool pushed = node_is_pushed(n, file_of(p)),
+		   failed = node_last_failure(n, p->s.id, &failure, &failed_ms);
+	host_unlock(p->f->host);
+	tell_put(o, "pin", h.pinned_itself ? "keep" : h.pinned ? "inherited" : "auto");
+	put_flag(o, "kept_here", h.kept);
+	put_flag(o, "pushed", pushed);
+	if (failed) {
+		tell_put(o, "last_failure", err_text(failure));
+		put(o, "last_failure_ms", (uint64_t)failed_ms);
+	}
+	if (!v->is)
+		return;
+	tell_put(o, "author", v->author);
+	put(o, "modified_ms", (uint64_t)MAX(v->mtime_ns / 1000000, 0));
+	(void)json_object_set_new(o, "version",
+				  json_sprintf("%016llx-%llu", (unsigned long long)v->dot.inc,
+					       (unsigned long long)v->dot.op));
+}
+
+static void add_why(struct spot_of *p, json_t *o)
+{
+	const struct host_policy policy = host_policy(p->f->host);
+	const bool absent =
+		json_integer_value(json_object_get(json_object_get(o, "absent"), "files"));
+	json_t *holders = json_array(), *blocks = json_array();
+	struct version_of v = {.is = false};
+	struct files_space space = {0};
+
+	look_at_version(p, &v, o);
+	const bool reachable = add_holders(p, &v, holders);
+	const struct {
+		bool is;
+		const char *what;
+	} all[] = {{p->paused, "paused"},
+		   {!p->paused && p->others && !p->connected, "offline"},
+		   {absent && p->s.type == TYPE_FILE && !reachable, "offline holder"},
+		   {json_integer_value(json_object_get(o, "damaged")), "damaged"},
+		   {v.unsealed, "unsealed"},
+		   {v.shut, "missing key"},
+		   {p->keeping.no_room, "no space"},
+		   {!host_space(p->f->host, &space) && policy.cache_size &&
+			    space.pack_bytes > policy.cache_size,
+		    "quota"},
+		   {absent && (policy.down[PACE_LAN] || policy.down[PACE_OTHER]), "limit"}};
+
+	for (size_t k = 0; k < ARRAY_LEN(all); k++)
+		if (all[k].is)
+			add_block(blocks, all[k].what, "");
+	add_aside(p, blocks);
+	(void)json_object_set_new(o, "holders", holders);
+	(void)json_object_set_new(o, "blocks", blocks);
+}
+
+static void add_faulty(struct daemon *d, const struct spot_of *p, json_t *blocks)
+{
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		const struct conduct c = loop_conduct(d->loop, p->f, &m->device);
+
+		if (m->role != ROLE_NONE && (c.unreadable || conduct_is_barred(&c, clock_usec())))
+			add_block(blocks, "faulty", m->name);
+	}
+}
+
+static json_t *ignored_json(const struct mount_why *w)
+{
+	const struct ruling *r = &w->ruling;
+	json_t *o = json_pack("{s:b, s:b, s:b, s:b, s:b}", "exists", w->exists, "stays_here",
+			      w->entry.private, "hides", w->entry.hides, "matches", r->ignored,
+			      "rules_behind", r->behind);
+
+	if (r->file) {
+		tell_put(o, "file", r->file);
+		put(o, "line", r->line);
+		tell_put(o, "pattern", r->pattern);
+	}
+	return o;
+}
+
+enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct folders_say *say)
+{
+	const char *rest = "";
+	struct folder *f = tell_folder_at(d, path, &rest, say);
+	struct mount_why why = {.exists = false};
+	struct spot_of *p = NULL;
+	enum exits x = EXIT_DONE;
+
+	if (f && !folders_why(d, f, rest, &why) &&
+	    (why.exists ? why.entry.private : why.ruling.ignored)) {
+		*ret = json_object();
+		tell_put(*ret, "path", path);
+		tell_put(*ret, "folder", f->name);
+		(void)json_object_set_new(*ret, "health", health_json(d, f));
+		loop_put(d->loop, f);
+	} else {
+		x = spot_in(d, f, rest, &p, say);
+	}
+	if (p)
+		x = survey_of(p, path, ret, say);
+	if (p && !x) {
+		add_why(p, *ret);
+		add_faulty(d, p, json_object_get(*ret, "blocks"));
+		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
+	}
+	if (!x)
+		(void)json_object_set_new(*ret, "ignored", ignored_json(&why));
+	spot_free(d, p);
+	return x;
+}
+
+/* ---- wait ---- */
+
+static bool is_pushed(struct spot_of *p)
+{
+	if (p->s.type != TYPE_FILE)
+		return p->idle && p->served;
+	host_lock(p->f->host);
+	const bool is = node_is_pushed(host_node(p->f->host), file_of(p));
+
+	host_unlock(p->f->host);
+	return is;
+}
+
+/* EXIT_TIME: not yet. */
+static enum exits has_copies(struct spot_of *p, uint32_t copies, struct folders_say *say)
+{
+	struct survey s = {.stops_below = true, .enough = copies};
+
+	if (p->keeping.complete >= copies)
+		return EXIT_DONE;
+	const enum err e = p->keeping.keepers < copies ? ERR_OK : survey(p->f->host, &p->s, &s);
+
+	json_decref(s.damaged_paths);
+	if (e)
+		return folders_failed(say, EXIT_FAILED, "cannot count the copies of \"%s\": %s",
+				      p->f->name, err_text(e));
+	if (s.keepers < copies)
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot wait for %s: \"%s\" has too few other keepers. On "
+				      "another device, run: peerfs keep %s all",
+				      format_count(copies, "copy", "copies").text, p->f->name,
+				      p->f->name);
+	return s.copies >= copies && (p->s.type == TYPE_FILE || p->keeping.current >= copies)
+		       ? EXIT_DONE
+		       : EXIT_TIME;
+}
+
+static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
+{
+	const struct node_keeping *k = &p->keeping;
+	bool is;
+
+	if (strcmp(w->what, "evicted") == 0)
+		return host_is_evicting(p->f->host) ? EXIT_TIME : EXIT_DONE;
+	if (strcmp(w->what, "fetched") == 0)
+		return k->errands && (p->connected || !k->wants) ? EXIT_TIME : EXIT_DONE;
+	if (!p->others)
+		return folders_failed(
+			say, EXIT_FALSE,
+			"nothing to wait for: \"%s\" has no other member. Run: peerfs invite %s",
+			p->f->name, p->f->name);
+	if (strcmp(w->what, "copies") == 0) {
+		const enum exits x = has_copies(p, w->copies, say);
+		if (x != EXIT_TIME)
+			return x;
+		is = false;
+	} else if (strcmp(w->what, "pushed") == 0) {
+		is = is_pushed(p);
+	} else {
+		is = p->connected && p->heard == p->connected && !p->counts.waiting_bundles &&
+		     !k->fetching && !k->lacking;
+		if (!is && k->no_room && (k->fetching || k->lacking))
+			return folders_failed(say, EXIT_FALSE,
+					      "cannot fetch pinned or kept files: the disk of "
+					      "\"%s\" has too little free space. Free some, or "
+					      "run: peerfs config set folder.%s.keep_free SIZE",
+					      p->f->name, p->f->name);
+	}
+	if (!is && p->paused)
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot wait: \"%s\" is paused. Run: peerfs resume %s",
+				      p->f->name, p->f->name);
+	return is ? EXIT_DONE : EXIT_TIME;
+}
+
+static enum exits wait_in(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
+{
+	const uint64_t until = clock_usec() + RESIDENT_WAIT_MS * UINT64_C(1000);
+
+	if (!p->idle && (strcmp(w->what, "pushed") == 0 || strcmp(w->what, "copies") == 0))
+		(void)host_settle(p->f->host, 0);
+	for (;; look(p)) {
+		const uint64_t began = clock_usec();
+		const enum exits x = is_so(p, w, say);
+		const uint64_t now = clock_usec(),
+			       rest = MIN(MAX(4 * (now - began), (uint64_t)LOOK_USEC),
+					  UINT64_C(999999));
+
+		if (x != EXIT_TIME)
+			return x;
+		if (now >= until) /* a folder that has stopped makes no progress */
+			return health_require(p->f, say) ? EXIT_FALSE : EXIT_TIME;
+		(void)nanosleep(&(struct timespec){.tv_nsec = (long)rest * 1000}, NULL);
+	}
+}
+
+static bool needs_members(const struct resident_wait *w)
+{
+	return strcmp(w->what, "evicted") != 0 && strcmp(w->what, "fetched") != 0;
+}
+
+enum exits resident_wait(struct daemon *d, const struct resident_wait *w, json_t **ret,
+			 struct folders_say *say)
+{
+	enum exits x = EXIT_DONE;
+	struct folder *f = NULL;
+	uint64_t awaited = 0;
+
+	for (uint32_t k = 0; !x && (w->path ? k == 0 : (f = loop_at(d->loop, k)) != NULL); k++) {
+		struct spot_of *p = NULL;
+
+		x = w->path ? spot_at(d, w->path, &p, say) : spot_in(d, f, "", &p, say);
+		if (p) {
+			x = wait_in(p, w, say);
+			if (x == EXIT_TIME && needs_members(w) &&
+			    loop_own_removal(d->loop, p->f) == REMOVAL_REVOKED)
+				x = folders_failed(say, EXIT_FALSE,
+						   "cannot wait: this device was revoked from "
+						   "\"%s\". Run: peerfs status %s",
+						   p->f->name, p->f->name);
+			awaited = p->keeping.wants;
+		}
+		spot_free(d, p);
+	}
+	if (x && x != EXIT_TIME)
+		return x;
+	*ret = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)awaited);
+	return EXIT_DONE;
+}
+
+/* ---- scrub, and status ---- */
+
+enum exits resident_scrub(struct daemon *d, const char *folder, const char *after, json_t **ret,
+			  struct folders_say *say)
+{
+	struct folder *f = loop_get(d->loop, folder);
+	struct host_scrub s = {.done = false};
+	struct spot_of *p = NULL;
+	char digits[2 * HASH_LEN + 1];
+	enum exits x = f ? spot_in(d, f, "", &p, say) : folders_none(d, folder, say);
+
+	if (p && after && !ids_unhex(after, s.after.b, HASH_LEN))
+		x = folders_failed(say, EXIT_USAGE, "\"after\" is not the hash of a block");
+	enum err e = p && !after ? host_step(f->host, &(struct event){.kind = EV_HEAL}) : ERR_OK;
+
+	if (p && !x && !e)
+		e = host_scrub(f->host, &s, SCRUB_BYTES);
+	if (e && health_require(f, say))
+		x = exits_of(e);
+	else if (e)
+		x = folders_failed(say, exits_of(e), "cannot verify \"%s\": %s", folder,
+				   err_text(e));
+	if (!p || x) {
+		spot_free(d, p);
+		return x;
+	}
+	host_lock(f->host);
+	const bool healing = s.done && node_is_healing(host_node(f->host));
+	struct survey files = {.whole = false};
+
+	host_unlock(f->host);
+	look(p);
+	if (s.done && !healing && p->keeping.damaged)
+		(void)!survey(f->host, &p->s, &files);
+	ids_hex(BYTES_OF(s.after.b), digits);
+	*ret = json_pack("{s:b, s:b, s:s, s:I, s:I, s:I, s:I, s:o}", "done", s.done, "healing",
+			 healing, "after", digits, "pieces", (json_int_t)s.pieces, "bytes",
+			 (json_int_t)s.bytes, "found", (json_int_t)s.damaged, "left",
+			 (json_int_t)p->keeping.damaged, "files", survey_json(&files));
+	spot_free(d, p);
+	return EXIT_DONE;
+}
+
+static void add_safety(struct spot_of *p, json_t *o)
+{
+	const struct node_keeping *k = &p->keeping;
+	struct survey s = {.until_usec = clock_usec() + RESIDENT_STATUS_MS * UINT64_C(1000)};
+
+	const bool all_kept = k->complete && k->complete == k->keepers;
+
+	if (!all_kept || p->counts.files <= SMALL_FOLDER_FILES)
+		(void)!survey(p->f->host, &p->s, &s);
+	if (s.whole) {
+		put(o, "size", s.all.bytes);
+		put(o, "local", s.all.bytes - MIN(s.all.bytes, s.absent.bytes));
+	}
+	if (all_kept) {
+		json_decref(s.damaged_paths);
+		s = (struct survey){.whole = true, .copies = k->complete, .keepers = k->complete};
+	}
+	const bool unassigned = s.all.files && !s.keepers;
+
+	s.copies = s.whole ? MAX(MIN(s.copies, k->current), k->complete) : k->complete;
+	json_decref(s.damaged_paths);
+	(void)json_object_set_new(
+		o, "safety",
+		json_pack("{s:i, s:i, s:i, s:b, s:I, s:I, s:o, s:b}", "copies", (int)s.copies,
+			  "copies_wanted", (int)k->wanted, "keepers", (int)k->keepers, "whole",
+			  s.whole, "only_here_files", (json_int_t)s.only_here.files,
+			  "only_here_bytes", (json_int_t)s.only_here.bytes, "unkept",
+			  survey_unkept_json(&s), "needs_keeper", unassigned));
+	put_flag(o, "keeps", k->keeps);
+	put_flag(o, "no_room", k->no_room);
+	put_flag(o, "fetching", k->fetching || k->errands);
+	put_flag(o, "pins", k->pins);
+	put(o, "pieces_awaited", k->wants);
+	put(o, "files_lacking", k->lacking);
+	put(o, "pieces_damaged", k->damaged);
+	put(o, "evicted_bytes", k->evicted);
+	put(o, "scrubbed_ms", (uint64_t)host_scrubbed_ms(p->f->host));
+}
+
+static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer)
+{
+	const struct host_residency r = {
+		.local = (uint64_t)json_integer_value(json_object_get(sums, "local")),
+		.size = (uint64_t)json_integer_value(json_object_get(sums, "size"))};
+
+	(void)json_object_set(answer, "unkept", json_object_get(sums, "unkept"));
+	if (p->s.type != TYPE_DIR)
+		return;
+	tell_put(answer, "state", residency_state(r));
+	put(answer, "size", r.size);
+	put(answer, "local", r.local);
+	(void)json_object_set(answer, "files", json_object_get(sums, "files"));
+}
+
+enum exits resident_status(struct daemon *d, const char *path, json_t **ret,
+			   struct folders_say *say)
+{
+	struct spot_of *p = NULL;
+	json_t *sums = NULL;
+	enum exits x = spot_at(d, path, &p, say);
+
+	if (!p)
+		return x == EXIT_FALSE ? EXIT_NO_SUCH
+				       : x; /* an ignored path is not in the folder */
+	x = survey_of(p, path, &sums, say);
+	if (!x)
+		x = tell_path(d, path, ret, say);
+	if (!x) {
+		add_sums(p, sums, *ret);
+		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
+	}
+	json_decref(sums);
+	spot_free(d, p);
+	return x;
+}
+
+void resident_add_safety(struct daemon *d, json_t *status)
+{
+	struct folders_say *say = malloc(sizeof(*say));
+	json_t *o;
+	size_t k;
+
+	json_array_foreach(json_object_get(status, "folders"), k, o)
+	{
+		const char *name = json_string_value(json_object_get(o, "name"));
+		struct spot_of *p = NULL;
+
+		if (say && name && !spot_in(d, loop_get(d->loop, name), "", &p, say) && p) {
+			add_safety(p, o);
+			health_add(d, p->f, o);
+		}
+		spot_free(d, p);
+	}
+	free(say);
+}

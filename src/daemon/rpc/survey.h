@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT */
+/* survey.h - the files below a path, added up: how much is here, and how many keepers have them */
+#ifndef SURVEY_H
+#define SURVEY_H
+
+#include "folder/tour.h"
+#include <jansson.h>
+
+#define SURVEY_PATHS_MAX 100 /* of damaged files */
+
+struct survey_sum {
+	uint64_t files, bytes;
+};
+/* Where the files are that no other keeper has confirmed; see core/node_copies.h. */
+enum survey_unkept {
+	UNKEPT_THIS_DEVICE_ONLY, /* here, and no other copy is known */
+	UNKEPT_ALSO_ELSEWHERE, /* here and on another member */
+	UNKEPT_UNKNOWN, /* here, and perhaps elsewhere */
+	UNKEPT_KEPT_HERE, /* one of the last two, and this device is its keeper */
+	UNKEPT_NOT_HERE, /* not all of it is here */
+	UNKEPT_NO_HOLDER, /* the same, and its author is no longer a member */
+	UNKEPT_CLASSES
+};
+struct survey { /* zeroed, but for what is asked */
+	uint64_t until_usec; /* asked: monotonic; 0: however long it takes */
+	bool stops_below; /* asked: at the first file with fewer copies than the next */
+	uint32_t enough;
+	bool whole; /* all files were looked at */
+	uint32_t copies, keepers; /* the fewest of any file, as in struct node_holding */
+	struct survey_sum all;
+	struct survey_sum absent; /* not all here; the bytes that are not */
+	struct survey_sum
+		only_here; /* some is here, and no keeper has promised it; the bytes here */
+	struct survey_sum held; /* some is here and may not go, for too few have; likewise */
+	struct survey_sum pinned, kept,
+		open; /* likewise, for these reasons; each file counts once */
+	struct survey_sum unkept[UNKEPT_CLASSES]; /* with their full sizes */
+	uint64_t damaged; /* files */
+	json_t *damaged_paths; /* owned; NULL: none */
+};
+/* from: an entry that is shown.  Errors of tour(). */
+enum err survey(struct host *h, const struct shown *from, struct survey *s) MUST_USE;
+json_t *survey_json(struct survey *take_s);
+
+/* Return the classes of files that no other keeper has. */
+json_t *survey_unkept_json(const struct survey *s);
+
+#endif

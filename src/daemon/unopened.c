@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: MIT
+/*
+ * unopened.c - the folders that the daemon could not open at its start, and why
+ *
+ * A configured store that does not exist is either on a disk that is not mounted, or belongs to a
+ * folder that is yet to be created.  The file DATA/disks/NAME tells the two apart.  It is written
+ * when a folder is opened, as a JSON object with the path of the store and the mount point of its
+ * file system.
+ */
+#include "daemon/unopened.h"
+#include "base/escape.h"
+#include "base/wr.h"
+#include "os/fdio.h"
+#include "os/mountinfo.h"
+#include "store/files.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <sys/stat.h>
+
+#define RECORD_PATH_MAX (PATHS_MAX + 300)
+
+/* ---- records ---- */
+
+static void record_path(const struct paths *p, const char *name, char ret[RECORD_PATH_MAX])
+{
+	(void)snprintf(ret, RECORD_PATH_MAX, "%s/disks/%s", p->data, name);
+}
+
+static json_t *load_record(const struct paths *p, const char *name)
+{
+	char path[RECORD_PATH_MAX];
+
+	record_path(p, name, path);
+	return json_load_file(path, 0, NULL);
+}
+
+static void save_record(const struct paths *p, const char *name, const char *store,
+			const char *disk)
+{
+	json_t *old = load_record(p, name);
+	json_t *record = json_pack("{s:s, s:s}", "store", store, "disk", disk);
+	char *text = json_equal(old, record) ? NULL : json_dumps(record, 0);
+	char path[RECORD_PATH_MAX];
+
+	record_path(p, "", path);
+	auto_fd dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	/* Without the directory, start_records() will write the record. */
+	const enum err e =
+		text && dir >= 0 ? fdio_replace(dir, name, bytes_text(text), 0600) : ERR_OK;
+
+	if (e)
+		report(REPORT_WARN, "cannot write %s%s: %s", path, name, err_text(e));
+	free(text);
+	json_decref(record);
+	json_decref(old);
+}
+
+void unopened_remember(const struct paths *p, const char *name, const char *store)
+{
+	char disk[PATHS_MAX];
+
+	mountinfo_containing(store, disk, sizeof(disk));
+	save_record(p, name, store, disk);
+}
+
+void unopened_forget(const struct paths *p, const char *name)
+{
+	char path[RECORD_PATH_MAX];
+
+	record_path(p, name, path);
+	(void)unlink(path);
+}
+
+/* ---- the list ---- */
+
+enum entry_byte { ENTRY_DROPPED, ENTRY_WHY, ENTRY_LOSS, ENTRY_STRINGS };
+
+/* Add a folder, whose text is given by format.  An entry has the bytes of enum entry_byte, followed
+ * by the three strings. */
+__attribute__((format(printf, 4, 5))) static void
+add(struct map *list, const char *name, struct unopened folder, const char *format, ...)
+{
+	char text[3 * PATHS_MAX];
+	struct wr entry = {0};
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	report(REPORT_ERROR, "%s", text);
+	wr_u8(&entry, false);
+	wr_u8(&entry, (uint8_t)folder.why);
+	wr_u8(&entry, (uint8_t)folder.loss);
+	wr_raw(&entry, folder.store, strlen(folder.store) + 1);
+	wr_raw(&entry, folder.disk, strlen(folder.disk) + 1);
+	wr_raw(&entry, text, strlen(text) + 1);
+	if (entry.bad || map_put(list, bytes_text(name), wr_view(&entry)))
+		report(REPORT_ERROR, "out of memory");
+	wr_fini(&entry);
+}
+
+static struct unopened read_entry(struct bytes entry)
+{
+	struct unopened folder = {.why = (enum unopened_why)entry.at[ENTRY_WHY],
+				  .loss = (enum unopened_loss)entry.at[ENTRY_LOSS],
+				  .store = (const char *)entry.at + ENTRY_STRINGS};
+
+	folder.disk = folder.store + strlen(folder.store) + 1;
+	folder.text = folder.disk + strlen(folder.disk) + 1;
+	return folder;
+}
+
+static bool is_dropped(struct bytes entry)
+{
+	return __atomic_load_n(&entry.at[ENTRY_DROPPED], __ATOMIC_RELAXED);
+}
+
+void unopened_drop(struct map *list, const char *name)
+{
+	struct bytes entry;
+
+	/* The entry stays in the map, because another thread may be using its strings. */
+	if (map_get(list, bytes_text(name), &entry))
+		__atomic_store_n((uint8_t *)(uintptr_t)&entry.at[ENTRY_DROPPED], true,
+				 __ATOMIC_RELAXED);
+}
+
+static struct unopened missing(const char *store, const char *disk, enum unopened_loss loss)
+{
+	return (struct unopened){
+		.why = UNOPENED_MISSING, .loss = loss, .store = store, .disk = disk};
+}
+
+void unopened_add_error(struct map *list, const char *name, const char *store, enum err e)
+{
+	if (e == ERR_VERSION)
+		add(list, name,
+		    (struct unopened){.why = UNOPENED_NEWER, .store = store, .disk = ""},
+		    "cannot open \"%s\": a newer version of peerfs wrote its store. Upgrade "
+		    "peerfs.",
+		    name);
+	else
+		add(list, name,
+		    (struct unopened){.why = UNOPENED_ERROR, .store = store, .disk = ""},
+		    "cannot open \"%s\" (store %s): %s. The daemon's log says why.", name, store,
+		    err_text(e));
+}
+
+void unopened_add_unreachable(struct map *list, const char *name, const char *store)
+{
+	add(list, name, missing(store, "", UNOPENED_NOT_LOST),
+	    "cannot open \"%s\": its store %s was missing when the daemon started. Run: peerfs "
+	    "daemon start",
+	    name, store);
+}
+
+/* Add a folder whose store is missing from the place where it was last opened. */
+static void add_missing(struct map *list, const char *name, const char *store, const char *disk,
+			bool unmounted)
+{
+	if (unmounted)
+		add(list, name, missing(store, disk, UNOPENED_MAYBE_LOST),
+		    "cannot open \"%s\": its store %s is on a disk that is not mounted. The folder "
+		    "comes up when the disk is mounted on %s.",
+		    name, store, disk);
+	else
+		add(list, name, missing(store, "", disk[0] ? UNOPENED_LOST : UNOPENED_MAYBE_LOST),
+		    "cannot open \"%s\": its store %s is missing. If its disk is not mounted yet, "
+		    "the folder comes up when it is. If it is gone for good, run: peerfs leave %s "
+		    "--force",
+		    name, store, name);
+}
+
+/* Add a folder whose store is missing, although there is one in another place. */
+static void add_misplaced(struct map *list, const char *name, const char *store, const char *actual,
+			  bool is_default)
+{
+	add(list, name, missing(store, "", UNOPENED_NOT_LOST),
+	    "cannot open \"%s\": its store %s is missing, but there is one in %s. If that is the "
+	    "right one, run: peerfs daemon stop; peerfs config %s folder.%s.store%s%s; peerfs "
+	    "daemon start",
+	    name, store, actual, is_default ? "unset" : "set", name, is_default ? "" : " ",
+	    is_default ? "" : actual);
+}
+
+static bool is_link(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISLNK(st.st_mode);
+}
+
+/* Add the folder if its store is missing.  configured is "" if the store is in the default place.
+ */
+static void check_folder(struct map *list, const struct paths *p, const char *name,
+			 const char *configured)
+{
+	const char *last = "", *disk = "";
+	char usual[PATHS_MAX];
+	struct mountinfo mount;
+	const char *store = configured[0] ? configured : usual;
+
+	if (paths_store(p, name, usual, sizeof(usual)) || files_are_in(store))
+		return;
+	json_t *record = load_record(p, name);
+
+	(void)json_unpack(record, "{s:s, s:s}", "store", &last, "disk", &disk);
+	const bool same_place = strcmp(last, store) == 0;
+	const bool unmounted =
+		same_place && disk[0] && strcmp(disk, "/") != 0 && !mountinfo_find(disk, &mount);
+
+	if (!unmounted && configured[0] && files_are_in(usual))
+		add_misplaced(list, name, store, usual, true);
+	else if (last[0] && !same_place && files_are_in(last))
+		add_misplaced(list, name, store, last, false);
+	else if (unmounted || (same_place && (configured[0] || is_link(store))))
+		add_missing(list, name, store, disk, unmounted);
+	else
+		unopened_forget(p, name); /* it was deleted, or is yet to be created */
+	json_decref(record);
+}
+
+/* Create the directory of records.  If an earlier version has had folders here, every folder with a
+ * mount point is assumed to have had a store. */
+static void start_records(const struct paths *p, const struct conf *conf)
+{
+	char path[RECORD_PATH_MAX], usual[PATHS_MAX];
+
+	record_path(p, "", path);
+	if (mkdir(path, 0700) < 0 || paths_store(p, "", usual, sizeof(usual)) ||
+	    access(usual, F_OK) < 0)
+		return;
+	for (size_t i = 0; i < conf->folder_count; i++) {
+		const struct conf_folder *f = &conf->folders[i];
+
+		if (f->mount[0] && !paths_store(p, f->name, usual, sizeof(usual)))
+			save_record(p, f->name, f->store[0] ? f->store : usual, "");
+	}
+}
+
+void unopened_find_missing(struct map *list, const struct paths *p, const struct conf *conf)
+{
+	char path[RECORD_PATH_MAX];
+
+	start_records(p, conf);
+	for (size_t i = 0; i < conf->folder_count; i++)
+		check_folder(list, p, conf->folders[i].name, conf->folders[i].store);
+	record_path(p, "", path);
+	DIR *records = opendir(path);
+
+	if (!records)
+		return;
+	for (const struct dirent *e; (e = readdir(records));)
+		if (conf_folder_name_ok(e->d_name) && !conf_folder(conf, e->d_name))
+			check_folder(list, p, e->d_name, "");
+	(void)closedir(records);
+}
+
+bool unopened_get(const struct map *list, const char *name, struct unopened *ret)
+{
+	struct bytes value;
+
+	if (!map_get(list, bytes_text(name), &value) || is_dropped(value))
+		return false;
+	*ret = read_entry(value);
+	return true;
+}
+
+/* Step from *name, which starts empty, to the next folder. */
+static bool next(const struct map *list, struct bytes *name, struct unopened *ret)
+{
+	struct bytes value;
+
+	do {
+		if (!map_next(list, *name, true, name, &value))
+			return false;
+	} while (is_dropped(value));
+	*ret = read_entry(value);
+	return true;
+}
+
+size_t unopened_count(const struct map *list)
+{
+	struct unopened folder;
+	size_t count = 0;
+
+	for (struct bytes name = bytes_text(""); next(list, &name, &folder);)
+		count++;
+	return count;
+}
+
+bool unopened_at(const struct map *list, const char *path, struct unopened *ret)
+{
+	for (struct bytes name = bytes_text(""); next(list, &name, ret);)
+		if (ret->why == UNOPENED_MISSING && ret->loss != UNOPENED_LOST &&
+		    (strcmp(path, ret->store) == 0 ||
+		     (ret->disk[0] && paths_is_within(path, ret->disk))))
+			return true;
+	return false;
+}
+
+enum exits unopened_exit(const struct unopened *folder)
+{
+	static const enum exits codes[] = {[UNOPENED_MISSING] = EXIT_NO_SUCH,
+					   [UNOPENED_NEWER] = EXIT_VERSION,
+					   [UNOPENED_ERROR] = EXIT_FAILED};
+
+	return codes[folder->why];
+}
+
+/* Return text as a JSON string, escaped if it is not UTF-8. */
+static json_t *json_text(struct bytes text)
+{
+	char safe[2 * PATHS_MAX];
+	json_t *string = json_stringn((const char *)text.at, text.len);
+
+	return string ? string : json_stringn(safe, escape_text(text, safe, sizeof(safe)));
+}
+
+json_t *unopened_json(const struct map *list)
+{
+	static const char *const causes[] = {[UNOPENED_MISSING] = "store_missing",
+					     [UNOPENED_NEWER] = "newer_version",
+					     [UNOPENED_ERROR] = "error"};
+	json_t *all = json_array();
+	struct unopened folder;
+
+	for (struct bytes name = bytes_text(""); next(list, &name, &folder);)
+		(void)json_array_append_new(all, json_pack("{s:o, s:o, s:s, s:o}", "name",
+							   json_text(name), "store",
+							   json_text(bytes_text(folder.store)),
+							   "why", causes[folder.why], "text",
+							   json_text(bytes_text(folder.text))));
+	return all;
+}

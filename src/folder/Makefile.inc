@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: MIT
+libsys_a_SOURCES += \
+	src/folder/duplicates.c src/folder/duplicates.h \
+	src/folder/host.c src/folder/host.h \
+	src/folder/host_impl.h \
+	src/folder/hostcare.c \
+	src/folder/hosthands.c \
+	src/folder/hosthealth.c \
+	src/folder/hostprivate.c \
+	src/folder/hoststart.c \
+	src/folder/hosttime.c \
+	src/folder/inbox.c src/folder/inbox.h \
+	src/folder/loop.c src/folder/loop.h \
+	src/folder/loop_impl.h \
+	src/folder/loop_link.c \
+	src/folder/loop_members.c \
+	src/folder/presence.c src/folder/presence.h \
+	src/folder/residency.c src/folder/residency.h \
+	src/folder/tour.c src/folder/tour.h

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * host.h - one folder in the daemon: the node, its lock, and the hands that carry out its actions
+ *
+ * host_step() is the only way a step happens: lock, journal room, step, append, unlock; then,
+ * outside the lock, the actions.  FUSE threads call it themselves, so a reply costs no thread
+ * hop.  Contents never cross the lock.  What comes from the network goes through sys/inbox.
+ */
+#ifndef HOST_H
+#define HOST_H
+
+#include "net/link.h"
+#include "replica/node.h"
+#include "replica/tree/conflicts.h"
+#include "store/files.h"
+#include "store/marks.h"
+
+struct host;
+struct host_front { /* the mounts' side; called without the lock, from any thread; may be NULL */
+	void *arg;
+	/* Under the lock, step by step: of all that the tree shows, changed() has told by now.  May
+	 * be NULL; if not, changes of entries say what was there before, and those come, too, that
+	 * the kernel asked for. */
+	void (*changed)(void *arg, const struct change *c);
+	/* Under the lock: the tree is about to be made again, which is told as CHANGE_ALL. */
+	void (*remaking)(void *arg);
+	/* What the kernel does not know.  Under the lock, so that no request finds it in the tree
+	 * before; but for what host_set_front() makes up for. */
+	void (*notify)(void *arg, const struct change *c);
+	void (*read_again)(void *arg, uint64_t tag, enum err err);
+	void (*notified)(void *arg); /* all changes of a step were told */
+	void (*stale)(void *arg, struct inode_id inode, uint64_t file);
+};
+struct host_join {
+	bool joining; /* we ask to join with this secret */
+	uint8_t secret[32];
+};
+
+#define HOST_KEEP_FREE_AUTO UINT64_MAX /* a twentieth of the disk, 2 GiB at most */
+#define HOST_SCRUB_RATE (8u << 20) /* bytes a second, in the background */
+struct host_policy { /* what may change while it runs; zeroed: no limit, and no scrub */
+	uint64_t cache_size, keep_free; /* bytes */
+	uint64_t up[PACE_CLASSES], down[PACE_CLASSES]; /* of contents, bytes a second */
+	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
+	uint32_t scrub_days;
+	bool sweeps; /* EV_SWEEP after changes */
+	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */
+};
+struct host_config {
+	const char *store;
+	const struct sign_pair *device;
+	const char *device_name;
+	uint32_t read_timeout_ms;
+	int64_t keep_ms; /* as in struct node_config */
+	bool brake;
+	struct host_policy policy;
+	struct link *link;
+	uint32_t folder_no; /* as given to link_folder() */
+	struct host_join join;
+	struct bytes files; /* of host_hand_over(), until host_open() returns; {NULL, 0}: none */
+	enum err (*reopen)(void *arg, struct node *n); /* when node_reopen() is due; may be NULL */
+	void *reopen_arg;
+	void (*on_joined)(void *arg, enum err err,
+			  const char *text); /* once: ERR_OK, or ERR_REFUSED and why; any thread */
+	void *on_joined_arg;
+	/* host_tick() is due earlier than host_timeout() has said.  Any thread, under the lock; may
+	 * be NULL. */
+	void (*sooner)(void *arg);
+	void *sooner_arg;
+	/* Called with the bytes of packs and journal that opening has read so far; may be NULL. */
+	void (*on_replay)(void *arg, uint64_t bytes, uint64_t total);
+	void *on_replay_arg;
+};
+/* Make the store of a new folder, founded by this device; name: the folder's, also locally. */
+enum err host_found(const char *store, const struct sign_pair *device, const char *device_name,
+		    const char *name) MUST_USE;
+/* Make the empty store of a folder to be joined; name: what it is called on this device. */
+enum err host_prepare(const char *store, const struct sign_pair *device, const struct folder_id *id,
+		      const char *name) MUST_USE;
+/* Open a store that one of the two made, replay, start.  link may be NULL (no network).  store is
+ * kept by copy.  With files also ERR_DAMAGED: they do not fit; it can be opened without. */
+enum err host_open(const struct host_config *c, struct host **ret) MUST_USE;
+/*
+ * Read a store that no daemon has open, and write nothing into it: the tree is made in scratch, an
+ * empty directory, from the journal, or from a copy of the store's index (ERR_DAMAGED, ERR_VERSION:
+ * that cannot be used).  There are queries, EV_OPEN, host_read() and host_release(); of config only
+ * store and device count.  Bundles that their authors did not sign are ERR_DAMAGED.
+ */
+enum err host_look(const struct host_config *c, const char *scratch, bool from_index,
+		   struct host **ret) MUST_USE;
+/*
+ * The replica in which a folder has what is ignored on this device: in its store, without other
+ * members or history, so contents that no file has any more are given up.  Of c only files, reopen
+ * and sooner count.  make: found it first.  close(): host_close(); an empty one is removed.
+ */
+bool host_has_private(const struct host *of);
+enum err host_open_private(struct host *of, const struct host_config *c, bool make,
+			   struct host **ret) MUST_USE;
+void host_close_private(const struct host *of, struct host *take);
+/* Remove the index of a store that no daemon has open: the next host_open() makes it anew. */
+enum err host_forget_index(const char *store) MUST_USE;
+/* Cut and publish what is open, wait for seals, flush, mark clean, close.  Accepts NULL.  Nobody
+ * may call anything on the host meanwhile. */
+void host_close(struct host *h);
+/* Close for a successor: nothing is cut nor waited for, and open files go on with their numbers
+ * (node_hand_over()). */
+void host_hand_over(struct host *h, struct wr *files);
+/* Cut what is open and wait until everything is sealed and sent, at most so long, and not for a
+ * store that takes no more; true: it is. */
+bool host_settle(struct host *h, unsigned timeout_ms);
+
+/* Fills in now, wall and journal_at, steps, and carries out the actions. */
+enum err host_step(struct host *h, struct event *ev) MUST_USE;
+/* One EV_OPEN undone, on a full disk, too: then the version is cut when there is room again. */
+enum err host_release(struct host *h, uint64_t file, bool write) MUST_USE;
+void host_lock(struct host *h); /* for queries on host_node() */
+void host_unlock(struct host *h);
+/* Between the parts of a long query: whoever waits for the lock by now has it first.  The tree may
+ * be another one then. */
+void host_yield(struct host *h);
+/* Each conflict, under the lock, which is yielded after each step of the search; until show()
+ * returns false. */
+enum err host_conflicts(struct host *h,
+			bool (*show)(void *arg, struct node *n, const struct conflict *c),
+			void *arg) MUST_USE;
+struct node *host_node(struct host *h);
+const char *host_store(const struct host *h); /* its path */
+void host_set_front(struct host *h, const struct host_front *f); /* NULL: none */
+/* There is none until the next daemon has one for the same mount, which is told of all that was to
+ * be told meanwhile. */
+void host_leave_front(struct host *h);
+
+/* Before a program's next change, of so many bytes, without the lock: waits HOST_PACE_MS if the
+ * sealer or the index do not keep up, so that what waits for them hardly grows.  Whether it did. */
+#define HOST_PACE_MS 20
+bool host_pace(struct host *h, size_t bytes);
+/* Before a write that can still be refused, without the lock.  The data log gives room back when
+ * its bytes are in packs and the index has committed that.  ERR_NOSPC: len more bytes would not
+ * leave room for both.  The unchanged rest of chunks that are written into is not counted. */
+enum err host_room(struct host *h, struct inode_id inode, size_t len) MUST_USE;
+#define HOST_TWICE_BYTES (UINT64_C(256) << 20) /* of reserved ones: for the data log, too */
+/* Keep room for a range of an open file, which host_room() then gives to no other file; likewise
+ * without the lock.  ERR_NOSPC, ERR_FBIG. */
+enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len) MUST_USE;
+/* host_space() as programs see it: available is what could be reserved now. */
+enum err host_space_left(struct host *h, struct files_space *ret) MUST_USE;
+/* Write bytes to the data log for an EV_WRITE, and fill in address, sum and length; any thread, no
+ * lock. */
+enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;
+/*
+ * EV_READ and the bytes: reads at most len into buf.  ERR_AGAIN: parked under tag, read_again()
+ * will come.  *done: bytes read (short only at the end of file).
+ */
+enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, uint64_t tag,
+		   bool polite, uint8_t *buf, uint32_t *done) MUST_USE;
+/* node_seek() from *at on, until it is done; without the lock. */
+enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at) MUST_USE;
+/* How many bytes of a file are here, and its size; without the lock, which is taken for a little at
+ * a time.  What is not looked at by until_usec (monotonic; 0: never) counts as absent.  ERR_NOENT,
+ * ERR_DAMAGED. */
+#define HOST_FILE_STEPS_MAX 16384 /* a member can make a file of more chunks than exist */
+struct host_residency {
+	uint64_t local, size;
+};
+enum err host_residency(struct host *h, struct inode_id inode, uint64_t until_usec,
+			struct host_residency *ret) MUST_USE;
+enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group commit */
+enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
+
+void host_set_policy(struct host *h, const struct host_policy *p);
+struct host_policy host_policy(struct host *h);
+bool host_is_evicting(struct host *h); /* after EV_EVICT: until the disk has its room back */
+struct host_scrub { /* zeroed at first */
+	struct hash after;
+	uint64_t pieces, bytes, damaged; /* so far */
+	bool done;
+};
+/* Verify about so many bytes more; what is damaged is asked of peers.  Not on the loop's thread.
+ * ERR_NOMEM, ERR_IO. */
+enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes) MUST_USE;
+int64_t host_scrubbed_ms(struct host *h); /* when that was last done with all, since 1970 */
+
+enum host_stop {
+	HOST_RUNNING,
+	HOST_STOP_DISK, /* a write to the store or a flush failed */
+	HOST_STOP_INDEX, /* the index could not be read or rebuilt */
+	HOST_STOP_MEMORY,
+};
+
+struct host_health {
+	enum host_stop stop; /* only a restart of the daemon ends it */
+	enum err stop_error;
+	enum err private_error; /* the store of ignored files has stopped or cannot be opened */
+	enum err index_error; /* the index cannot be read or written */
+	enum err seal_error; /* a version cannot be sealed; ERR_AGAIN: it waits for contents */
+	bool disk_full;
+};
+
+/* Find out why the folder has stopped, or refuses or delays writes.  Call it without the lock. */
+struct host_health host_health(struct host *h);
+
+/* Describe why a folder has stopped, for the log and for status. */
+const char *host_stop_text(enum host_stop stop);
+
+/* The owner's timer, on the loop's thread: milliseconds until host_tick() is due; -1: never.  The
+ * loop asks again after each host_tick() and when sooner() tells it to. */
+int host_timeout(struct host *h);
+void host_tick(struct host *h);
+/* Once, before there are threads: what is freed stays the process's until a folder is at rest. */
+void host_keep_memory(void);
+
+/* While it is, other members are told that this device stores nothing: of two that leave at once
+ * neither counts on the other. */
+void host_set_leaving(struct host *h, bool is);
+/* Keep of names (1..WIRE_NAMES_MAX, HASH_LEN bytes each) those that the member of that session does
+ * not store.  Not on the loop's thread; one call at a time.  ERR_TIMEDOUT, ERR_CLOSED, ERR_NOMEM.
+ */
+#define HOST_OFFER_MS 20000
+enum err host_offer(struct host *h, uint64_t session, struct wr *names) MUST_USE;
+
+/* ---- for sys/inbox ---- */
+bool host_is_leaving(struct host *h);
+void host_lacks(struct host *h, const struct event *ev); /* the answer to host_offer() */
+const struct folder_id *host_folder(const struct host *h);
+struct link *host_link(struct host *h);
+bool host_joining(struct host *h, uint8_t secret[32]);
+enum err host_keys(struct host *h, uint32_t epoch, struct seal_keys *ret) MUST_USE; /* no lock */
+struct files *host_files(struct host *h);
+struct marks *host_marks(struct host *h);
+/* Run a job on a thread that never waits behind sealing. */
+enum err host_submit(struct host *h, void (*job)(void *arg), void *arg) MUST_USE;
+/* Bytes of pieces that have come and wait to be stored, after adding more (0: just asked). */
+int64_t host_arriving(struct host *h, int64_t more);
+
+#endif

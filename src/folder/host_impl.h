@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MIT */
+/* host_impl.h - struct host, for the modules that share it: those named host* */
+#ifndef HOST_IMPL_H
+#define HOST_IMPL_H
+
+#include "folder/host.h"
+#include "store/index.h"
+#include "store/pool.h"
+#include "store/reader.h"
+#include "store/sealer.h"
+#include <pthread.h>
+#include <stdatomic.h>
+
+struct outgoing { /* a message that waits to be handed to the link */
+	struct outgoing *next;
+	enum action_kind kind;
+	uint64_t peer, addr;
+	uint64_t end; /* it leaves when the journal is durable up to there */
+	bool promise; /* and all packs are */
+	uint8_t *message;
+	size_t len;
+};
+struct kept { /* what only the loop's thread may tell the link */
+	struct kept *next;
+	struct device_id device;
+	char addr[WIRE_ADDR_MAX];
+};
+struct read_room { /* the pieces of one read; they go round */
+	struct read_room *next;
+	struct piece at[NODE_PIECES_MAX];
+};
+#define TRIM_SEGMENTS_MAX 256
+#define HOST_KEYS_KEPT 64 /* epochs whose keys are had without the lock: those asked for last */
+struct spare_segment { /* of the data log: seen without use */
+	uint64_t no, since_usec;
+	bool rested; /* for long enough */
+	uint64_t commit; /* of the index, that was due then */
+};
+struct queue {
+	struct outgoing *first, **last;
+	bool sending; /* somebody hands it to the link */
+};
+struct host_care { /* hostcare.c; under the lock; times are monotonic */
+	struct host_policy policy;
+	uint64_t usec; /* when it is to look */
+	uint64_t began_usec, evict_usec, free_usec,
+		scrub_usec; /* the last eviction; none of these before */
+	struct wr frees; /* struct pack_piece */
+	bool evicting, freeing, scrubbing;
+	uint64_t swept; /* the journal's end when the last sweep began */
+	bool over; /* more is stored than should be */
+	bool dial; /* it was paused */
+};
+struct host_faults { /* hosthealth.c; under the lock, except for the atomic fields */
+	enum host_stop stop;
+	enum err stop_error;
+	uint64_t seal_work; /* the last one that failed */
+	enum err seal_error;
+	_Atomic enum err private_error;
+	_Atomic uint64_t refused_usec; /* see hosthealth_wrote(); 0: never */
+};
+struct host {
+	struct host *_Atomic parent; /* set in the store of ignored files */
+	char *store;
+	char *index_dir; /* its own but for one that only looks */
+	bool looking; /* host_look() */
+	struct host_config c;
+	struct folder_id folder;
+	struct files *files;
+	struct index *index;
+	struct node *node;
+	struct reader *reader;
+	struct sealer *sealer;
+	struct pool *pool; /* serves peers: pieces in and out */
+	struct marks marks;
+
+	pthread_mutex_t lock; /* the node's */
+	_Atomic uint64_t came; /* how often somebody asked for the lock in host_lock() */
+	uint64_t went; /* and got it */
+	pthread_cond_t stepped; /* signalled after steps while somebody settles, or yields */
+	pthread_cond_t rebuilt; /* signalled when rebuilding ends */
+	bool rebuilding; /* the view is half made: nobody but who makes it may look */
+	unsigned settling;
+	bool dead; /* the node must not be stepped any more; why has been reported */
+	bool joining;
+	_Atomic bool leaving;
+	struct {
+		uint64_t session, number;
+		struct wr *answer; /* NULL: none is waited for, or it has come */
+	} offer; /* host_offer() */
+	struct host_care care;
+	struct host_faults health;
+	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
+	uint64_t retry_usec; /* the node gets none before */
+	uint64_t chores_went; /* went, at the last ones */
+	uint64_t chores_usec; /* when they are due; 0: there are none */
+
+	_Atomic uint64_t unsealed; /* node_unsealed(), for writers, who hold no lock */
+	_Atomic uint64_t reserved; /* bytes, when EV_RESERVE was stepped last: no more are now */
+	atomic_bool reserved_known;
+	_Atomic int64_t credit; /* bytes that they may write before the disk is looked at again */
+	_Atomic int64_t arriving; /* host_arriving() */
+	pthread_mutex_t out_mutex;
+	struct queue messages, bundles; /* to the link; bundles leave when they are durable */
+	struct queue urgent; /* likewise: pieces that readers wait for, which the pool reads */
+
+	pthread_mutex_t small; /* keys, kept, rooms */
+	struct seal_keys keys[HOST_KEYS_KEPT];
+	uint32_t keys_count;
+	struct kept *kept;
+	struct read_room *rooms;
+
+	pthread_rwlock_t front_lock; /* the next three change under this and the node's lock */
+	bool have_front;
+	struct host_front front;
+	_Atomic bool front_left; /* host_leave_front() */
+	struct wr missed; /* under small: what the next front is to be told */
+
+	/* the loop's thread alone */
+	uint64_t chores_journal; /* its end at the last ones */
+	uint32_t chores_busy; /* how many found it at work */
+	struct spare_segment spare[TRIM_SEGMENTS_MAX];
+	uint32_t spare_count;
+};
+
+/* hosthands.c: what one step asked for, carried out.  hosthands_queue() under the lock, for what
+ * must keep the order of the steps; hosthands_carry() after, without it; consumes the actions. */
+void hosthands_queue(struct host *h, struct actions *a);
+void hosthands_carry(struct host *h, struct actions *a);
+void hosthands_flush(struct host *h); /* hand the queue to the link */
+void hosthands_fini(struct host *h); /* drop what is queued */
+/* What was to be told since host_leave_front(): for the next daemon; from the last; to the front.
+ */
+void hosthands_put_missed(struct host *h, struct wr *to);
+enum err hosthands_take_missed(struct host *h, struct rd *r) MUST_USE;
+void hosthands_tell_missed(struct host *h);
+/* Seal and sign; the completion event, to be stepped. */
+void hosthands_bundle(struct host *h, struct action *a, struct event *ret);
+
+/* hoststart.c: the view once more from the journal (node_rebuild_begin()).  Under the lock, which
+ * is given up now and then for the index. */
+enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
+
+/* hosttime.c, under the lock: a step is over, which has written or wanted to; or only a tick is
+ * due. */
+void hosttime_stepped(struct host *h, uint64_t now, bool writes);
+void hosttime_due(struct host *h, uint64_t usec);
+void hosttime_entered(struct host *h); /* somebody has got the lock */
+
+/* hosthealth.c.  Stop the host for good, or note the result of a step; both under the lock. */
+void hosthealth_stop(struct host *h, enum host_stop stop, enum err e);
+void hosthealth_stepped(struct host *h, const struct event *ev);
+/* Note the result of a write to the store.  Any thread. */
+void hosthealth_wrote(struct host *h, enum err e);
+
+/* Return the free space that a write of len bytes needs, apart from reservations. */
+uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len);
+
+/* hostcare.c */
+void hostcare_stepped(struct host *h, const struct event *ev,
+		      const struct actions *a); /* under the lock */
+void hostcare_look(struct host *h, uint64_t now); /* the loop's thread */
+enum err hostcare_free(struct host *h) MUST_USE; /* what ACT_FREE has said; waits for the index */
+bool hostcare_unreadable(void *host, const struct piece *p); /* struct reader_ops */
+
+/* One step without its actions, for those who must look at results under the lock.  On return
+ * the lock is held; host_end() releases it and carries out the actions. */
+enum err host_begin(struct host *h, struct event *ev, struct actions *a) MUST_USE;
+void host_end(struct host *h, struct actions *a);
+
+#endif

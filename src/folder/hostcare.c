@@ -1,0 +1,357 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hostcare.c - a folder's policy at work: limits by the hour, the size of its cache, the scrub
+ *
+ * Part of host.h.  The loop's thread looks at disk and clock now and then, and tells the node what
+ * follows; whatever reads or writes packs is a job of the pool.
+ *
+ * I1  the bytes of a piece are given up only when the index on disk knows it no more
+ * I2  a piece is called damaged only when its bytes are not those of its name
+ */
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "replica/transfer/mapping.h"
+#include "replica/tree/notes.h"
+#include <time.h>
+
+#define SECOND UINT64_C(1000000)
+#define CARE_USEC (600 * SECOND) /* others fill the disk, too */
+#define NO_ROOM_USEC (60 * SECOND)
+#define EVICT_REST 20 /* times as long as the last took, between two evictions; 1 s at least */
+#define KEEP_FREE_MAX (UINT64_C(2) << 30) /* unless it is configured: a twentieth of the disk */
+#define FREES_MAX 131072 /* pieces that wait for the end of an eviction */
+#define SCRUB_PIECES 256 /* verified in the order of their places */
+#define DAY_MS INT64_C(86400000)
+
+static void due_at(struct host *h, uint64_t usec)
+{
+	h->care.usec = MIN(h->care.usec, usec);
+	hosttime_due(h, usec);
+}
+
+void host_set_policy(struct host *h, const struct host_policy *p)
+{
+	host_lock(h);
+	h->care.dial |= h->care.policy.paused && !p->paused;
+	h->care.policy = *p;
+	h->care.evict_usec = 0;
+	due_at(h, 0);
+	host_unlock(h);
+}
+
+struct host_policy host_policy(struct host *h)
+{
+	host_lock(h);
+	const struct host_policy p = h->care.policy;
+
+	host_unlock(h);
+	return p;
+}
+
+/* ---- giving up bytes ---- */
+
+void hostcare_stepped(struct host *h, const struct event *ev, const struct actions *a)
+{
+	struct host_care *c = &h->care;
+
+	for (uint32_t k = 0; k < a->count; k++) {
+		const struct action *act = &a->at[k];
+		if (act->kind != ACT_FREE)
+			continue;
+		const struct pack_piece p = {act->stored.addr, act->stored.len, act->stored.name};
+		wr_raw(&c->frees, &p, sizeof(p)); /* without memory they stay in their packs */
+	}
+	if (c->evicting || c->frees.len || ev->kind == EV_EVICT || ev->kind == EV_SWEEP) {
+		struct node_keeping k;
+		node_keeping(h->node, &k);
+		if (k.evicting && !c->evicting)
+			c->began_usec = ev->now_usec;
+		if (c->evicting && !k.evicting)
+			c->evict_usec = ev->now_usec +
+					MAX(SECOND, EVICT_REST * (ev->now_usec - c->began_usec));
+		c->evicting = k.evicting;
+	}
+	if (c->frees.len && !c->freeing &&
+	    (!c->evicting || c->frees.len > FREES_MAX * sizeof(struct pack_piece)))
+		due_at(h, c->free_usec);
+	if (ev->kind == EV_RELEASE) /* it may have had no name */
+		c->swept = 0;
+	if (c->over && (ev->kind == EV_ACK || ev->kind == EV_RELEASE || ev->kind == EV_PIN))
+		due_at(h, c->evict_usec); /* more may go now */
+}
+
+enum err hostcare_free(struct host *h)
+{
+	uint64_t journal, pack;
+
+	host_lock(h);
+	struct wr list = h->care.frees;
+
+	h->care.frees = (struct wr){0};
+	host_unlock(h);
+	enum err e = list.len ? index_flush(h->index) : ERR_OK; /* I1 */
+
+	index_position(h->index, &journal, &pack);
+	if (!e && list.len)
+		e = files_pack_free(h->files, (void *)list.at, list.len / sizeof(struct pack_piece),
+				    pack);
+	host_lock(h);
+	if (e == ERR_NOSPC)
+		wr_bytes(&h->care.frees, wr_view(&list));
+	host_unlock(h);
+	wr_fini(&list);
+	return e;
+}
+
+static void free_job(void *arg)
+{
+	struct host *h = arg;
+	const enum err e = hostcare_free(h);
+
+	if (e)
+		report(REPORT_WARN, "%s: cannot free the disk space of evicted contents: %s",
+		       h->store, err_text(e));
+	host_lock(h);
+	h->care.freeing = false;
+	h->care.free_usec = e ? clock_usec() + NO_ROOM_USEC : 0;
+	due_at(h, 0);
+	host_unlock(h);
+}
+
+bool host_is_evicting(struct host *h)
+{
+	host_lock(h);
+	const bool is =
+		h->care.evicting || h->care.freeing || (h->care.frees.len && !h->care.free_usec);
+
+	host_unlock(h);
+	return is;
+}
+
+/* ---- verifying ---- */
+
+/* ERR_DAMAGED, and the node is told; ERR_NOENT: it has been evicted meanwhile.  I2 */
+static enum err verify(struct host *h, const struct pack_piece *p)
+{
+	struct event ev = {.kind = EV_DAMAGED, .piece = {.name = p->name, .addr = p->addr}};
+	uint8_t *b = malloc(p->len);
+	struct hash is = {{0}};
+
+	errno = 0;
+	enum err e = b ? files_pack_read(h->files, p->addr, b, p->len) : fail(ERR_NOMEM);
+	const bool bad = e == ERR_DAMAGED || (e == ERR_IO && errno == EIO);
+
+	if (!e)
+		hash_blake((struct bytes){b, p->len}, &is);
+	free(b);
+	if ((e && !bad) || memcmp(&is, &p->name, sizeof(is)) == 0)
+		return e;
+	e = host_step(h, &ev);
+	return e ? e : ERR_DAMAGED;
+}
+
+bool hostcare_unreadable(void *host, const struct piece *p)
+{
+	struct host *h = host;
+	const enum err e =
+		h->looking
+			? ERR_OK
+			: verify(h, &(struct pack_piece){p->addr, p->entry.stored, p->entry.name});
+
+	return e == ERR_DAMAGED || e == ERR_NOENT;
+}
+
+/* The next pieces by name, up to so many bytes; *after moves on. */
+static enum err next_pieces(struct host *h, struct hash *after, uint64_t bytes,
+			    struct pack_piece *ret, size_t *count)
+{
+	struct kv *kv = index_kv(h->index);
+	uint8_t name[HASH_LEN], kind;
+	enum err e = ERR_OK;
+
+	host_lock(h);
+	for (*count = 0; !e && bytes && *count < SCRUB_PIECES; ++*count) {
+		struct wr w = {.at = name, .room = sizeof(name)};
+		struct pack_piece *p = &ret[*count];
+		e = mapping_pieces(kv, after, 1, &w);
+		if (e || !w.len)
+			break;
+		p->name = *after;
+		e = mapping_piece(kv, after, &p->addr, &kind, &p->len);
+		bytes -= MIN(bytes, p->len);
+	}
+	host_unlock(h);
+	return e;
+}
+
+enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes)
+{
+	struct pack_piece *at = malloc(SCRUB_PIECES * sizeof(*at));
+	size_t count = 0;
+	enum err e = at ? next_pieces(h, &s->after, bytes, at, &count) : fail(ERR_NOMEM);
+
+	s->done = !e && !count;
+	if (count)
+		qsort(at, count, sizeof(*at), packs_compare);
+	for (size_t k = 0; k < count && !e; k++) {
+		e = verify(h, &at[k]);
+		s->pieces += e != ERR_NOENT;
+		s->bytes += e != ERR_NOENT ? at[k].len : 0;
+		s->damaged += e == ERR_DAMAGED;
+		e = e == ERR_NOENT || e == ERR_DAMAGED ? ERR_OK : e;
+	}
+	free(at);
+	if (!s->done)
+		return e;
+	host_lock(h);
+	e = notes_set_scrub(index_kv(h->index), &(struct notes_scrub){.ended_ms = clock_wall_ms()});
+	host_unlock(h);
+	return e;
+}
+
+/* Under the lock.  A store that has never been scrubbed counts from now. */
+static struct notes_scrub scrub_state(struct host *h)
+{
+	struct notes_scrub s = {.ended_ms = clock_wall_ms()};
+
+	if (notes_scrub(index_kv(h->index), &s) == ERR_NOENT)
+		(void)!notes_set_scrub(index_kv(h->index), &s);
+	return s;
+}
+
+int64_t host_scrubbed_ms(struct host *h)
+{
+	host_lock(h);
+	const int64_t ms = scrub_state(h).ended_ms;
+
+	host_unlock(h);
+	return ms;
+}
+
+static void scrub_job(void *arg)
+{
+	struct host *h = arg;
+
+	host_lock(h);
+	struct notes_scrub state = scrub_state(h);
+
+	host_unlock(h);
+	struct host_scrub s = {.after = state.after};
+	enum err e = host_scrub(h, &s, HOST_SCRUB_RATE / 4);
+
+	if (!e && s.done)
+		e = host_step(h, &(struct event){.kind = EV_HEAL});
+	state.after = s.after;
+	host_lock(h);
+	if (!e && !s.done)
+		e = notes_set_scrub(index_kv(h->index), &state);
+	h->care.scrubbing = false;
+	h->care.scrub_usec =
+		clock_usec() +
+		(e ? CARE_USEC : (s.bytes + s.pieces * 4096) * SECOND / HOST_SCRUB_RATE);
+	due_at(h, h->care.scrub_usec);
+	host_unlock(h);
+}
+
+/* ---- looking ---- */
+
+/* Whether the limits hold now; *next: seconds until that may change. */
+static bool is_limited(const struct host_policy *p, uint64_t *next)
+{
+	const time_t t = (time_t)(clock_wall_ms() / 1000);
+	struct tm tm;
+
+	if (!p->free_hours || !localtime_r(&t, &tm))
+		return true;
+	*next = MIN(*next, (uint64_t)(3601 - tm.tm_min * 60 - tm.tm_sec));
+	return !(p->free_hours >> tm.tm_hour & 1);
+}
+
+/* The bytes that should go; with a margin, so that the next file does not begin it again. */
+static uint64_t too_much(struct host *h, const struct host_policy *p, bool *no_room)
+{
+	struct files_space s;
+
+	if (files_space(h->files, &s))
+		return 0;
+	const uint64_t have = s.blocks ? s.avail * s.block : UINT64_MAX;
+	const uint64_t least = p->keep_free == HOST_KEEP_FREE_AUTO
+				       ? MIN(s.blocks * s.block / 20, KEEP_FREE_MAX)
+				       : p->keep_free;
+	const uint64_t size = p->cache_size ? p->cache_size : UINT64_MAX;
+
+	*no_room = have < least;
+	return MAX(*no_room ? least - have + least / 16 : 0,
+		   s.pack_bytes > size ? s.pack_bytes - size + size / 16 : 0);
+}
+
+/* Under the lock. */
+static void start_jobs(struct host *h, uint64_t now)
+{
+	struct host_care *c = &h->care;
+	const int64_t days = c->policy.scrub_days;
+
+	if (c->frees.len && !c->freeing && c->free_usec <= now)
+		c->freeing = !pool_submit(h->pool, free_job, h);
+	else if (c->frees.len && !c->freeing)
+		due_at(h, c->free_usec);
+	if (!days || c->scrubbing || c->policy.paused ||
+	    clock_wall_ms() < scrub_state(h).ended_ms + days * DAY_MS)
+		return;
+	if (c->scrub_usec <= now)
+		c->scrubbing = !pool_submit(h->pool, scrub_job, h);
+	else
+		due_at(h, c->scrub_usec);
+}
+
+/* One that is refused or ends early is so for a change, after which another is due. */
+static void sweep(struct host *h, uint64_t now)
+{
+	const uint64_t end = files_journal_end(h->files);
+
+	host_lock(h);
+	const bool due = h->care.swept != end, may = !h->care.evicting && h->care.evict_usec <= now;
+
+	if (due && !may)
+		due_at(h, MAX(h->care.evict_usec, now + SECOND));
+	h->care.swept = may ? end : h->care.swept;
+	host_unlock(h);
+	if (due && may)
+		(void)!host_step(h, &(struct event){.kind = EV_SWEEP});
+}
+
+void hostcare_look(struct host *h, uint64_t now)
+{
+	struct host_care *c = &h->care;
+	struct event policy = {.kind = EV_POLICY}, evict = {.kind = EV_EVICT};
+	uint64_t seconds = CARE_USEC / SECOND;
+
+	host_lock(h);
+	const struct host_policy p = c->policy;
+	const bool busy = c->evicting || c->freeing || c->frees.len;
+
+	policy.policy.dial = c->dial;
+	c->dial = false;
+	c->usec = UINT64_MAX;
+	host_unlock(h);
+	if (is_limited(&p, &seconds)) {
+		memcpy(policy.policy.up, p.up, sizeof(p.up));
+		memcpy(policy.policy.down, p.down, sizeof(p.down));
+	}
+	evict.hold.inode = INODE_ROOT;
+	evict.hold.bytes = too_much(h, &p, &policy.policy.no_room);
+	if (host_step(h, &policy))
+		return;
+	host_lock(h);
+	c->over = evict.hold.bytes > 0;
+	const bool evicts = c->over && !busy && c->evict_usec <= now;
+	if (c->over && !busy && !evicts)
+		due_at(h, c->evict_usec);
+	start_jobs(h, now);
+	due_at(h, now + MIN(seconds * SECOND, policy.policy.no_room ? NO_ROOM_USEC : CARE_USEC));
+	host_unlock(h);
+	if (evicts) /* without keepers nothing can go, and status says so */
+		(void)!host_step(h, &evict);
+	if (p.sweeps)
+		sweep(h, now);
+}

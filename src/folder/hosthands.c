@@ -1,0 +1,573 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hosthands.c - carry out the actions of a step
+ *
+ * Messages to one session must leave in the order of the steps that made them, whichever threads
+ * those ran on.  So they are queued under the node's lock, and whoever comes first hands the
+ * queue to the link, one at a time; bytes of bundles are read from the journal at that moment.
+ * Pieces are read by the pool.  Those that a reader waits for keep their order, in a queue of their
+ * own; the others have none, and travel as bulk.
+ *
+ * A bundle leaves only when the journal is durable up to its end: a power cut must not take it
+ * from its author, who would put the same records into another bundle, and what saw what would
+ * depend on which of the two a member took them from (found by the simulator).  Nor may a power
+ * cut take what the device has acknowledged: that waits likewise.  The sync is a job of the pool,
+ * so neither a program nor the network waits for it; other messages need not wait.
+ *
+ * I1  each queue holds messages in the order of their steps; only the thread that set sending
+ *     takes from it
+ */
+#include "folder/host_impl.h"
+#include "os/rand.h"
+#include <stdlib.h>
+
+/* ---- the queues to the link ---- */
+
+static void outgoing_free(struct outgoing *o)
+{
+	free(o->message);
+	free(o);
+}
+
+static struct outgoing *outgoing_of(struct action *a)
+{
+	struct outgoing *o = calloc(1, sizeof(*o));
+
+	if (!o) {
+		report(REPORT_ERROR, "cannot send a message to another device: out of memory");
+		return NULL;
+	}
+	o->kind = a->kind;
+	if (a->kind == ACT_SEND) {
+		o->peer = a->send.peer;
+		o->promise = a->send.promise;
+		o->message = a->send.message;
+		o->len = a->send.len;
+		a->send.message = NULL; /* ours now */
+	} else {
+		o->peer = a->stored.peer;
+		o->addr = a->stored.addr;
+		o->len = a->stored.len;
+		o->end = o->addr + o->len;
+	}
+	return o;
+}
+
+static bool is_news(const struct action *a)
+{
+	return a->kind == ACT_NOTIFY && !a->notify.by_kernel;
+}
+
+/*
+ * Layout of what was missed: length u32, whether a front was left u8; then each: kind u8, inode,
+ * and of a change the name's length u8 and name, of new data the file u64.  A change of it is a new
+ * HANDOVER_FORMAT (prog/handover.h).
+ */
+static void miss(struct host *h, const struct action *a)
+{
+	const bool change = a->kind == ACT_NOTIFY;
+	const struct inode_id inode = change ? a->notify.inode : a->file.inode;
+
+	(void)pthread_mutex_lock(&h->small);
+	wr_u8(&h->missed, change ? (uint8_t)a->notify.kind : 0);
+	wr_u64(&h->missed, inode.inc);
+	wr_u64(&h->missed, inode.op);
+	if (change) {
+		wr_u8(&h->missed, a->notify.name_len);
+		wr_raw(&h->missed, a->notify.name, a->notify.name_len);
+	} else {
+		wr_u64(&h->missed, a->file.file);
+	}
+	(void)pthread_mutex_unlock(&h->small);
+}
+
+/* Under front_lock, or the node's. */
+static void tell_front(struct host *h, const struct action *a)
+{
+	const struct host_front *f = &h->front;
+
+	if (h->front_left && a->kind != ACT_READ_AGAIN)
+		miss(h, a);
+	if (!h->have_front)
+		return;
+	if (a->kind == ACT_READ_AGAIN)
+		f->read_again(f->arg, a->read.tag, a->read.err);
+	else if (a->kind == ACT_NOTIFY)
+		f->notify(f->arg, &a->notify);
+	else
+		f->stale(f->arg, a->file.inode, a->file.file);
+}
+
+/* NULL: it is in none.  One who asks faster than the disk reads must not fill the memory. */
+static struct queue *queue_of(struct host *h, const struct action *a)
+{
+	if (!h->c.link)
+		return NULL;
+	if (a->kind == ACT_SEND_PIECE)
+		return a->stored.urgent && !link_promise(h->c.link, a->stored.peer, a->stored.len)
+			       ? &h->urgent
+			       : NULL;
+	if (a->kind != ACT_SEND)
+		return a->kind == ACT_SEND_BUNDLE ? &h->bundles : NULL;
+	return a->send.durable ? &h->bundles : a->send.urgent ? &h->urgent : &h->messages;
+}
+
+void hosthands_queue(struct host *h, struct actions *a)
+{
+	for (uint32_t i = 0; i < a->count; i++) {
+		struct action *act = &a->at[i];
+
+		if (act->kind == ACT_NOTIFY && h->front.changed)
+			h->front.changed(h->front.arg, &act->notify);
+		if (is_news(act))
+			tell_front(h, act);
+		struct queue *q = queue_of(h, act);
+		struct outgoing *o = q ? outgoing_of(act) : NULL;
+
+		if (!o)
+			continue;
+		if (act->kind == ACT_SEND && q == &h->bundles)
+			o->end = files_journal_end(h->files);
+		(void)pthread_mutex_lock(&h->out_mutex);
+		*q->last = o;
+		q->last = &o->next;
+		(void)pthread_mutex_unlock(&h->out_mutex);
+	}
+}
+
+/* A message of one type byte and len stored bytes, which fill() reads. */
+static enum err framed(struct host *h, enum wire_type type, uint64_t addr, size_t len,
+		       uint8_t **ret)
+{
+	uint8_t *m = malloc(1 + len);
+
+	if (!m)
+		return fail(ERR_NOMEM);
+	m[0] = (uint8_t)type;
+	enum err e = type == WIRE_BUNDLE ? files_journal_read(h->files, addr, m + 1, len)
+					 : files_pack_read(h->files, addr, m + 1, len);
+
+	if (e) {
+		free(m);
+		return e;
+	}
+	*ret = m;
+	return ERR_OK;
+}
+
+static void outgoing_send(struct host *h, struct outgoing *o)
+{
+	enum err e = ERR_OK;
+
+	if (o->kind == ACT_SEND_PIECE)
+		e = link_promise(h->c.link, o->peer, -(int64_t)o->len);
+	if (!e && o->kind != ACT_SEND) {
+		e = framed(h, o->kind == ACT_SEND_PIECE ? WIRE_DATA : WIRE_BUNDLE, o->addr, o->len,
+			   &o->message);
+		o->len++;
+	}
+	if (!e) {
+		e = link_send(h->c.link, o->peer, LINK_CONTROL, o->message, o->len);
+		o->message = NULL; /* taken, also on error */
+	}
+	if (e && e != ERR_CLOSED) {
+		report(REPORT_WARN, "cannot send to another device: %s; reconnecting", err_text(e));
+		link_close(h->c.link, o->peer, e); /* it comes again and asks for what it lacks */
+	}
+}
+
+static void send_list(struct host *h, struct outgoing *list)
+{
+	while (list) {
+		struct outgoing *next = list->next;
+
+		outgoing_send(h, list);
+		outgoing_free(list);
+		list = next;
+	}
+}
+
+/* Take all of a queue, if there is something and nobody is at it (I1). */
+static struct outgoing *take(struct host *h, struct queue *q)
+{
+	struct outgoing *list = NULL;
+
+	(void)pthread_mutex_lock(&h->out_mutex);
+	if (!q->sending && q->first) {
+		list = q->first;
+		q->first = NULL;
+		q->last = &q->first;
+		q->sending = true;
+	}
+	(void)pthread_mutex_unlock(&h->out_mutex);
+	return list;
+}
+
+static void done(struct host *h, struct queue *q)
+{
+	(void)pthread_mutex_lock(&h->out_mutex);
+	q->sending = false;
+	(void)pthread_mutex_unlock(&h->out_mutex);
+}
+
+static uint64_t end_of(const struct outgoing *list)
+{
+	uint64_t end = 0;
+
+	for (; list; list = list->next)
+		end = MAX(end, list->end);
+	return end;
+}
+
+static bool has_promise(const struct outgoing *list)
+{
+	while (list && !list->promise)
+		list = list->next;
+	return list;
+}
+
+static enum err sync_for(struct host *h, const struct outgoing *list)
+{
+	enum err e = has_promise(list) ? files_pack_sync(h->files) : ERR_OK;
+
+	return e ? e : files_sync(h->files);
+}
+
+struct due { /* bundles taken from their queue that wait for a sync */
+	struct host *h;
+	struct outgoing *list;
+};
+
+static void bundles_job(void *arg)
+{
+	struct due *d = arg;
+	struct host *h = d->h;
+
+	if (sync_for(h, d->list) == ERR_OK) {
+		send_list(h, d->list);
+	} else { /* the store is broken and has said so: nothing is published any more */
+		while (d->list) {
+			struct outgoing *next = d->list->next;
+
+			outgoing_free(d->list);
+			d->list = next;
+		}
+	}
+	free(d);
+	done(h, &h->bundles);
+	hosthands_flush(h);
+}
+
+static void bundles_flush(struct host *h)
+{
+	struct outgoing *list;
+
+	while ((list = take(h, &h->bundles))) {
+		struct due *d = NULL;
+
+		if (has_promise(list) || !files_is_synced(h->files, end_of(list)))
+			d = malloc(sizeof(*d));
+		if (d) {
+			*d = (struct due){h, list};
+			if (pool_submit(h->pool, bundles_job, d) == ERR_OK)
+				return;
+			free(d);
+		}
+		if (sync_for(h, list) == ERR_OK)
+			send_list(h, list); /* without memory for a job: here and now */
+		done(h, &h->bundles);
+	}
+}
+
+static void urgent_job(void *arg)
+{
+	struct host *h = arg;
+	struct outgoing *list;
+
+	while ((list = take(h, &h->urgent))) {
+		send_list(h, list);
+		done(h, &h->urgent);
+	}
+}
+
+static void urgent_flush(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->out_mutex);
+	const bool due = h->urgent.first && !h->urgent.sending;
+
+	(void)pthread_mutex_unlock(&h->out_mutex);
+	if (due && (!h->pool || pool_submit_first(h->pool, urgent_job, h)))
+		urgent_job(h);
+}
+
+void hosthands_flush(struct host *h)
+{
+	struct outgoing *list;
+
+	while ((list = take(h, &h->messages))) {
+		send_list(h, list);
+		done(h, &h->messages);
+	}
+	urgent_flush(h);
+	bundles_flush(h);
+}
+
+static void queue_fini(struct queue *q)
+{
+	while (q->first) {
+		struct outgoing *o = q->first;
+
+		q->first = o->next;
+		outgoing_free(o);
+	}
+}
+
+void hosthands_fini(struct host *h)
+{
+	queue_fini(&h->messages);
+	queue_fini(&h->bundles);
+	queue_fini(&h->urgent);
+	while (h->kept) {
+		struct kept *k = h->kept;
+
+		h->kept = k->next;
+		free(k);
+	}
+	wr_fini(&h->missed);
+	wr_fini(&h->care.frees);
+}
+
+/* ---- pieces ---- */
+
+struct piece_job {
+	struct host *h;
+	uint64_t peer, addr;
+	uint32_t len;
+};
+
+static void piece_send(void *arg)
+{
+	struct piece_job *j = arg;
+	uint8_t *m = NULL;
+	enum err e = link_promise(j->h->c.link, j->peer, -(int64_t)j->len);
+
+	if (!e)
+		e = framed(j->h, WIRE_DATA, j->addr, j->len, &m);
+	if (!e)
+		e = link_send(j->h->c.link, j->peer, LINK_BULK, m, 1 + (size_t)j->len);
+	if (e && e != ERR_CLOSED) {
+		report(REPORT_WARN, "cannot send contents to another device: %s; reconnecting",
+		       err_text(e));
+		link_close(j->h->c.link, j->peer, e);
+	}
+	free(j);
+}
+
+static void piece_queue(struct host *h, const struct action *a)
+{
+	struct piece_job *j = malloc(sizeof(*j));
+
+	/* Or one who asks faster than the disk reads would fill the memory with jobs. */
+	if (!j || !h->c.link || link_promise(h->c.link, a->stored.peer, a->stored.len)) {
+		free(j);
+		return;
+	}
+	*j = (struct piece_job){h, a->stored.peer, a->stored.addr, a->stored.len};
+	if (pool_submit(h->pool, piece_send, j)) {
+		(void)!link_promise(h->c.link, j->peer, -(int64_t)j->len);
+		free(j);
+	}
+}
+
+/* ---- bundles ---- */
+
+void hosthands_bundle(struct host *h, struct action *a, struct event *ret)
+{
+	struct bundle_head *head = &a->bundle.head;
+	struct seal_keys keys;
+	struct wr sealed = {0}, whole = {0};
+	uint8_t nonce[32]; /* SEAL_NONCE of them are used */
+	enum err e = host_keys(h, head->epoch, &keys);
+
+	memset(ret, 0, sizeof(*ret));
+	ret->kind = EV_BUNDLE_SEALED;
+	ret->bundle_sealed.seq = head->seq;
+	if (!e) {
+		rand_seed(nonce);
+		e = pool_seal(&sealed, &keys, &h->folder, SEAL_BUNDLE,
+			      (struct bytes){a->bundle.body, a->bundle.len}, nonce);
+	}
+	if (!e) {
+		head->body = wr_view(&sealed);
+		bundle_encode(&whole, head);
+		bundle_sign(&whole, 0, h->c.device);
+		e = whole.bad ? fail(ERR_NOMEM) : ERR_OK;
+	}
+	ret->bundle_sealed.err = e;
+	if (!e)
+		ret->bundle_sealed.take_raw = wr_take(&whole, &ret->bundle_sealed.len);
+	wr_fini(&sealed);
+	wr_fini(&whole);
+}
+
+/* ---- the rest ---- */
+
+/* For the loop's thread: host_tick() tells the link. */
+static void keep(struct host *h, const struct action *a)
+{
+	struct kept *k = calloc(1, sizeof(*k));
+
+	if (!k)
+		return;
+	k->device = a->keep.device;
+	memcpy(k->addr, a->keep.addr, sizeof(k->addr));
+	(void)pthread_mutex_lock(&h->small);
+	struct kept **last = &h->kept;
+
+	while (*last)
+		last = &(*last)->next;
+	*last = k;
+	(void)pthread_mutex_unlock(&h->small);
+	host_lock(h);
+	hosttime_due(h, 0);
+	host_unlock(h);
+}
+
+static void to_front(struct host *h, const struct action *a)
+{
+	(void)pthread_rwlock_rdlock(&h->front_lock);
+	tell_front(h, a);
+	(void)pthread_rwlock_unlock(&h->front_lock);
+}
+
+static void front_notified(struct host *h)
+{
+	(void)pthread_rwlock_rdlock(&h->front_lock);
+	if (h->have_front)
+		h->front.notified(h->front.arg);
+	(void)pthread_rwlock_unlock(&h->front_lock);
+}
+
+void hosthands_put_missed(struct host *h, struct wr *to)
+{
+	wr_u32(to, (uint32_t)h->missed.len);
+	wr_u8(to, h->front_left);
+	wr_bytes(to, wr_view(&h->missed));
+	if (h->missed.bad)
+		to->bad = true;
+}
+
+enum err hosthands_take_missed(struct host *h, struct rd *r)
+{
+	const uint32_t len = rd_u32(r);
+
+	h->front_left = rd_u8(r);
+	wr_bytes(&h->missed, rd_bytes(r, len));
+	return r->bad ? fail(ERR_DAMAGED) : h->missed.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+void hosthands_tell_missed(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->small);
+	struct wr w = h->missed;
+
+	if (!h->front_left)
+		h->missed = (struct wr){0};
+	(void)pthread_mutex_unlock(&h->small);
+	if (h->front_left)
+		return;
+	if (!w.len) {
+		wr_fini(&w);
+		return;
+	}
+	struct rd r = rd_of(wr_view(&w));
+
+	while (rd_left(&r)) {
+		const uint8_t kind = rd_u8(&r);
+		struct inode_id inode = {rd_u64(&r), 0};
+
+		inode.op = rd_u64(&r);
+		struct action a = {.kind = kind ? ACT_NOTIFY : ACT_NEW_DATA};
+
+		if (kind) {
+			a.notify.kind = (enum change_kind)kind;
+			a.notify.inode = inode;
+			a.notify.name_len = rd_u8(&r);
+			memcpy(a.notify.name, rd_span(&r, a.notify.name_len), a.notify.name_len);
+		} else {
+			a.file.inode = inode;
+			a.file.file = rd_u64(&r);
+		}
+		to_front(h, &a);
+	}
+	wr_fini(&w);
+	front_notified(h);
+}
+
+static void joined(struct host *h, enum err e, const char *text)
+{
+	(void)pthread_mutex_lock(&h->lock);
+	bool first = h->joining;
+
+	h->joining = false;
+	(void)pthread_mutex_unlock(&h->lock);
+	if (first && h->c.on_joined)
+		h->c.on_joined(h->c.on_joined_arg, e, text);
+}
+
+static void carry_one(struct host *h, struct action *a)
+{
+	switch (a->kind) {
+	case ACT_SEAL: {
+		enum err e = sealer_submit(h->sealer, a->seal.work);
+
+		if (e && e != ERR_CLOSED)
+			report(REPORT_ERROR, "cannot store a new version of a file: %s",
+			       err_text(e));
+		break;
+	}
+	case ACT_SEND_PIECE:
+		if (!a->stored.urgent)
+			piece_queue(h, a);
+		break;
+	case ACT_READ_AGAIN:
+	case ACT_NEW_DATA:
+		to_front(h, a);
+		break;
+	case ACT_DROP:
+		if (h->c.link)
+			link_close(h->c.link, a->drop.peer, a->drop.why);
+		break;
+	case ACT_KEEP:
+		keep(h, a);
+		break;
+	case ACT_JOINED:
+		joined(h, ERR_OK, "joined");
+		break;
+	case ACT_REFUSED:
+		joined(h, ERR_REFUSED, a->refused.text);
+		break;
+	case ACT_REPORT:
+		report(a->report.warn ? REPORT_WARN : REPORT_INFO, "%s", a->report.text);
+		break;
+	case ACT_NOTIFY: /* hosthands_queue() */
+	case ACT_FREE: /* hostcare_stepped() */
+	case ACT_SEND:
+	case ACT_SEND_BUNDLE:
+	case ACT_BUNDLE: /* host_end() */
+		break;
+	}
+}
+
+void hosthands_carry(struct host *h, struct actions *a)
+{
+	bool told = false;
+
+	hosthands_flush(h);
+	for (uint32_t i = 0; i < a->count; i++) {
+		carry_one(h, &a->at[i]);
+		told = told || is_news(&a->at[i]);
+	}
+	if (told)
+		front_notified(h);
+}

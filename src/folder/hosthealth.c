@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+/* hosthealth.c - why a folder has stopped, or refuses or delays writes */
+#include "folder/host_impl.h"
+#include "os/clock.h"
+
+#define LARGE_WRITE (1U << 20) /* the disk is full when a write of this size would be refused */
+#define REFUSAL_USEC (60 * UINT64_C(1000000)) /* a refusal for lack of space counts this long */
+
+const char *host_stop_text(enum host_stop stop)
+{
+	static const char *const texts[] = {
+		[HOST_RUNNING] = "it is running",
+		[HOST_STOP_DISK] = "a write to the store's disk failed",
+		[HOST_STOP_INDEX] = "the store's index cannot be used",
+		[HOST_STOP_MEMORY] = "the daemon cannot allocate memory",
+	};
+
+	return texts[stop];
+}
+
+void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
+{
+	h->dead = true;
+	h->health.stop = e == ERR_NOMEM ? HOST_STOP_MEMORY : stop;
+	h->health.stop_error = e;
+	if (h->parent)
+		h->parent->health.private_error = e;
+	report(REPORT_ERROR, "%s: stopped because %s (%s). Run: peerfs daemon restart", h->store,
+	       host_stop_text(h->health.stop), err_text(e));
+}
+
+void hosthealth_stepped(struct host *h, const struct event *ev)
+{
+	if (ev->kind != EV_SEALED || (!ev->sealed.err && ev->sealed.work != h->health.seal_work))
+		return;
+	h->health.seal_work = ev->sealed.work;
+	h->health.seal_error = ev->sealed.err;
+}
+
+static bool lacks_free_space(struct host *h)
+{
+	struct files_space space;
+
+	return !files_space(h->files, &space) && space.blocks &&
+	       space.avail * space.block < host_space_needed(h, &space, LARGE_WRITE);
+}
+
+/* statvfs() does not show a quota, or a btrfs that is out of space for metadata.  Such a refusal is
+ * remembered until a write succeeds. */
+void hosthealth_wrote(struct host *h, enum err e)
+{
+	if (e == ERR_NOSPC && !lacks_free_space(h))
+		h->health.refused_usec = clock_usec();
+	else if (!e && h->health.refused_usec)
+		h->health.refused_usec = 0;
+	if (e && h->parent && files_broken(h->files))
+		h->parent->health.private_error = e;
+}
+
+struct host_health host_health(struct host *h)
+{
+	const uint64_t refused_usec = h->health.refused_usec;
+	struct host_health ret = {.private_error = h->health.private_error,
+				  .index_error = index_error(h->index)};
+
+	host_lock(h);
+	ret.stop = h->health.stop;
+	ret.stop_error = h->health.stop_error;
+	if (h->health.seal_error && node_work_size(h->node, h->health.seal_work))
+		ret.seal_error = h->health.seal_error;
+	host_unlock(h);
+	if (!ret.stop && files_broken(h->files)) {
+		ret.stop = HOST_STOP_DISK;
+		ret.stop_error = ERR_IO;
+	}
+	ret.disk_full = lacks_free_space(h) || ret.index_error == ERR_NOSPC ||
+			(refused_usec && clock_usec() - refused_usec < REFUSAL_USEC);
+	/* These two follow from a stop or a full disk, and end with it. */
+	if (ret.stop || ret.index_error == ERR_NOSPC)
+		ret.index_error = ERR_OK;
+	if (ret.stop || (ret.disk_full && ret.seal_error == ERR_NOSPC))
+		ret.seal_error = ERR_OK;
+	return ret;
+}

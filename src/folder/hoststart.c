@@ -1,0 +1,698 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hoststart.c - make, open and close a folder: the beginning and the end of host.h
+ *
+ * Opening is recovery, always: rows up to the position that the index committed, then pieces and
+ * journal frames behind it, then EV_START.  An index that cannot be used is made again from the
+ * beginning of the journal.
+ *
+ * I1  where the store stands is noted when what begins anew there, if it was moved, is durable
+ * I2  a power cut takes what was not synced, from its first loss on: the journal ends before the
+ *     first frame that is not whole, or whose data are not.  The index's position says from where
+ *     on to look: it is committed behind a sync.  Nothing that was published or acknowledged is
+ *     lost so, as that leaves behind a sync, too
+ * I3  what an earlier run left in the data log is compared with its sums before anybody reads it
+ */
+#include "base/format.h"
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "os/rand.h"
+#include "replica/content/content.h"
+#include "replica/db/tables.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define POOL_THREADS 2
+#define SETTLE_MS 10000
+
+/* Hash of the machine's id and the store's inode: a store that was copied is another's. */
+static uint64_t machine_of(const char *store)
+{
+	uint8_t id[64 + sizeof(ino_t)] = {0};
+	struct stat st;
+	size_t n = 0;
+	auto_fd fd = open("/etc/machine-id", O_RDONLY | O_CLOEXEC);
+	if (fd >= 0) {
+		ssize_t got = read(fd, id, 64);
+
+		n = got > 0 ? (size_t)got : 0;
+	}
+	if (stat(store, &st) == 0) {
+		memcpy(id + n, &st.st_ino, sizeof(st.st_ino));
+		n += sizeof(st.st_ino);
+	}
+	return hash_xxh((struct bytes){id, n}, 0);
+}
+
+static void local_init(struct local_db *l, const struct sign_pair *device,
+		       const struct folder_id *id, const char *name)
+{
+	uint8_t seed[32];
+
+	memset(l, 0, sizeof(*l));
+	l->version = STORE_VERSION;
+	l->folder = *id;
+	l->device = device->pub;
+	rand_seed(seed);
+	memcpy(l->store_id, seed, sizeof(l->store_id));
+	(void)snprintf(l->name, sizeof(l->name), "%s", name);
+}
+
+static enum err first_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	(void)arg, (void)at, (void)payload, (void)next;
+	return ERR_OK;
+}
+
+enum err host_prepare(const char *store, const struct sign_pair *device, const struct folder_id *id,
+		      const char *name)
+{
+	struct local_db l;
+
+	local_init(&l, device, id, name);
+	return files_create(store, &l);
+}
+
+enum err host_found(const char *store, const struct sign_pair *device, const char *device_name,
+		    const char *name)
+{
+	struct node_config c = {.device = *device};
+	struct files *f = NULL;
+	struct wr w = {0};
+	uint64_t cut, at;
+
+	(void)snprintf(c.device_name, sizeof(c.device_name), "%s", device_name);
+	rand_seed(c.seed);
+	enum err e = node_found(&c, bytes_text(name), clock_wall_ms(), &w);
+
+	if (!e)
+		e = host_prepare(store, device, &c.folder, name);
+	if (!e)
+		e = files_open(store, &f);
+	if (!e)
+		e = files_journal_walk(f, 0, first_frame, NULL, &cut);
+	if (!e)
+		e = files_journal_append(f, wr_view(&w), &at);
+	if (!e)
+		e = files_sync(f);
+	files_close(f);
+	wr_fini(&w);
+	explicit_bzero(&c, sizeof(c));
+	return e;
+}
+
+/* A raw bundle of the journal, opened if we hold its key.  Under the lock. */
+static enum err replay_open(void *arg, struct bytes raw, struct bundle **ret)
+{
+	struct host *h = arg;
+	struct bundle *b = calloc(1, sizeof(*b));
+	struct seal_keys keys;
+	size_t len;
+
+	if (!b)
+		return fail(ERR_NOMEM);
+	b->raw = malloc(raw.len);
+	b->raw_len = raw.len;
+	enum err e = b->raw ? ERR_OK : fail(ERR_NOMEM);
+
+	if (!e) {
+		memcpy(b->raw, raw.at, raw.len);
+		e = bundle_decode((struct bytes){b->raw, raw.len}, &b->head);
+	}
+	if (!e && h->looking && !bundle_verify(raw, &b->head))
+		e = fail(ERR_DAMAGED);
+	if (!e)
+		bundle_hash((struct bytes){b->raw, raw.len}, &b->hash);
+	if (!e && !node_keys_of(h->node, b->head.epoch, &keys)) {
+		e = pool_open(b->head.body, &keys, &h->folder, SEAL_BUNDLE, BUNDLE_BODY_MAX,
+			      &b->plain, &len);
+		if (!e)
+			e = bundle_records(b, len);
+	}
+	if (e) {
+		bundle_free(b);
+		return e == ERR_NOMEM ? e : fail(ERR_DAMAGED);
+	}
+	*ret = b;
+	return ERR_OK;
+}
+
+struct walking {
+	struct host *h;
+	uint64_t journal; /* where the replay begins */
+	bool doubted; /* a power cut may have taken what is behind */
+	uint64_t bytes, total; /* for on_replay() */
+};
+
+static void count_replayed(struct walking *w, uint64_t bytes)
+{
+	w->bytes += bytes;
+	if (w->h->c.on_replay)
+		w->h->c.on_replay(w->h->c.on_replay_arg, MIN(w->bytes, w->total), w->total);
+}
+
+/* ERR_NODATA: the bytes are not those that were written. */
+static enum err look_at_data(void *arg, const struct written *w)
+{
+	struct host *h = arg;
+	uint8_t *b = w->len <= DATA_SEGMENT_BYTES ? malloc((size_t)w->len + 1) : NULL;
+	enum err e = b ? files_data_read(h->files, w->addr, b, (size_t)w->len) : fail(ERR_NOMEM);
+
+	if (e == ERR_DAMAGED || (!e && hash_xxh((struct bytes){b, (size_t)w->len}, 0) != w->sum))
+		e = ERR_NODATA;
+	free(b);
+	return e;
+}
+
+static enum err review_data(void *arg, const struct written *w)
+{
+	struct host *h = arg;
+
+	if (!node_segment_in_use(h->node, w->addr / DATA_SEGMENT_BYTES))
+		return ERR_OK;
+	enum err e = look_at_data(h, w);
+	return e == ERR_NODATA || e == ERR_IO ? files_data_condemn(h->files, w->addr, w->len) : e;
+}
+
+static enum err review_frame(void *arg, struct bytes payload)
+{
+	return content_written(payload, review_data, arg);
+}
+
+/* I3 */
+static enum err review(struct host *h)
+{
+	const uint64_t from = node_unsealed_since(h->node) - JOURNAL_HEAD;
+	enum err e = files_journal_review(h->files, from, review_frame, h);
+
+	if (e != ERR_DAMAGED)
+		return e;
+	report(REPORT_ERROR,
+	       "%s: the journal is damaged, but the files are intact. Copy them out of the mounted "
+	       "folder now.",
+	       h->store);
+	return ERR_OK;
+}
+
+/* I2 */
+static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	struct walking *w = arg;
+	struct host *h = w->h;
+	enum err e = w->doubted ? content_written(payload, look_at_data, h) : ERR_OK;
+
+	if (e)
+		return e;
+	host_lock(h);
+	e = node_replay(h->node, at, payload, replay_open, h);
+	if (!e)
+		index_at(h->index, next, marks_low(&h->marks));
+	host_unlock(h);
+	count_replayed(w, JOURNAL_HEAD + payload.len);
+	return e == ERR_NODATA ? fail(ERR_DAMAGED) : e;
+}
+
+static enum err replay_piece(void *arg, uint64_t addr, const struct pack_head *p)
+{
+	struct walking *w = arg;
+	struct host *h = w->h;
+
+	host_lock(h);
+	enum err e = node_replay_piece(h->node, &p->name, p->kind, addr, p->len);
+
+	if (!e)
+		index_at(h->index, w->journal, addr + p->len);
+	host_unlock(h);
+	count_replayed(w, PACK_HEAD + p->len);
+	return e;
+}
+
+static enum err before_commit(void *arg)
+{
+	struct host *h = arg;
+
+	if (h->looking)
+		return ERR_OK;
+	enum err e = files_sync(h->files);
+	return e ? e : files_pack_sync(h->files);
+}
+
+static void lock_cb(void *arg)
+{
+	host_lock(arg);
+}
+
+static void unlock_cb(void *arg)
+{
+	host_unlock(arg);
+}
+
+/* The index may commit while the view is made again: the rows say that they are half made. */
+static void index_lock_cb(void *arg)
+{
+	struct host *h = arg;
+
+	(void)pthread_mutex_lock(&h->lock);
+}
+
+static void index_unlock_cb(void *arg)
+{
+	struct host *h = arg;
+
+	(void)pthread_mutex_unlock(&h->lock);
+}
+
+static enum err rebuild_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	struct host *h = arg;
+	enum err e = node_rebuild_frame(h->node, at, payload, replay_open, h);
+
+	(void)next;
+	(void)pthread_mutex_unlock(&h->lock);
+	(void)pthread_mutex_lock(&h->lock);
+	return e;
+}
+
+enum err hoststart_rebuild(struct host *h, struct actions *a)
+{
+	uint64_t cut;
+
+	report(REPORT_INFO, "%s: rebuilding the tree because other changes are accepted now",
+	       h->store);
+	if (h->front.remaking)
+		h->front.remaking(h->front.arg);
+	h->rebuilding = true;
+	enum err e = node_rebuild_begin(h->node);
+
+	if (!e)
+		e = files_journal_walk(h->files, 0, rebuild_frame, h, &cut);
+	if (!e)
+		e = node_rebuild_end(h->node, a);
+	h->rebuilding = false;
+	(void)pthread_cond_broadcast(&h->rebuilt);
+	return e;
+}
+
+static enum err step_cb(void *arg, struct event *ev)
+{
+	return host_step(arg, ev);
+}
+
+static enum err keys_cb(void *arg, uint32_t epoch, struct seal_keys *ret)
+{
+	return host_keys(arg, epoch, ret);
+}
+
+/* The index is derived: one that cannot be read is thrown away. */
+static enum err index_remove(const char *dir)
+{
+	DIR *d = opendir(dir);
+	struct dirent *e;
+
+	if (!d)
+		return errno == ENOENT ? ERR_OK : report_sys("open directory", dir);
+	while ((e = readdir(d)))
+		if (e->d_name[0] != '.' && unlinkat(dirfd(d), e->d_name, 0) < 0)
+			report(REPORT_WARN, "cannot remove %s/%s: %s", dir, e->d_name,
+			       strerror(errno));
+	(void)closedir(d);
+	return ERR_OK;
+}
+
+static enum err start_index(struct host *h, bool afresh)
+{
+	if (afresh) {
+		enum err e = index_remove(h->index_dir);
+
+		if (e)
+			return e;
+	}
+	enum err e = index_open(h->index_dir, TABLES_LAYOUT, before_commit, h, &h->index);
+
+	if (!e)
+		index_lock_with(h->index, index_lock_cb, index_unlock_cb, h);
+	return e;
+}
+
+static enum err start_node(struct host *h)
+{
+	struct node_config c = {.folder = h->folder,
+				.device = *h->c.device,
+				.read_timeout_ms = h->c.read_timeout_ms,
+				.keep_ms = h->c.keep_ms,
+				.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0}};
+
+	(void)snprintf(c.device_name, sizeof(c.device_name), "%s", h->c.device_name);
+	rand_seed(c.seed);
+	h->node = node_new(index_kv(h->index), &c);
+	explicit_bzero(&c, sizeof(c));
+	if (!h->node)
+		return fail(ERR_NOMEM);
+	node_secrets(h->node, rand_keep_secret);
+	rand_keep_secret(h->keys, sizeof(h->keys));
+	return ERR_OK;
+}
+
+/* Rows up to the index's position, then packs and journal from there. */
+static enum err replay(struct host *h)
+{
+	struct walking w = {.h = h};
+	uint64_t pack, end = 0, cut = 0;
+	struct files_space space;
+
+	if (h->c.on_replay && !files_space(h->files, &space))
+		w.total = space.pack_bytes + space.journal_bytes;
+	index_position(h->index, &w.journal, &pack);
+	if (w.journal > files_journal_end(h->files))
+		return fail(ERR_DAMAGED); /* the index knows more than the journal */
+	w.doubted = index_rebooted(h->index);
+	if (w.doubted)
+		files_journal_doubt(h->files, w.journal);
+	enum err e = w.journal > 0 ? node_load(h->node) : ERR_OK;
+
+	if (!e)
+		e = index_start(h->index);
+	marks_init(&h->marks, pack);
+	if (!e)
+		e = files_pack_walk(h->files, pack, replay_piece, &w, &end);
+	if (e)
+		return e;
+	marks_wrote(&h->marks, end);
+	e = files_journal_walk(h->files, w.journal, replay_frame, &w, &cut);
+	if (!e && cut)
+		report(REPORT_WARN, "%s: cut off %s of the journal that a crash left unfinished",
+		       h->store, format_bytes(cut).text);
+	if (!e && !w.journal && index_flush(h->index)) /* I2 needs a position; the index has told */
+		report(REPORT_DEBUG, "%s: the index is in memory only", h->store);
+	return e;
+}
+
+static enum err rows(struct host *h, bool afresh)
+{
+	enum err e = start_index(h, afresh);
+
+	if (!e)
+		e = start_node(h);
+	if (!e)
+		e = replay(h);
+	if (!e)
+		e = review(h);
+	if (!e)
+		return ERR_OK;
+	/* the thread of the index may be at work on the node's lock, never on the node */
+	index_close(h->index);
+	h->index = NULL;
+	node_free(h->node);
+	h->node = NULL;
+	return e;
+}
+
+static enum err start_rows(struct host *h)
+{
+	enum err e = rows(h, false);
+
+	if (e != ERR_DAMAGED && e != ERR_VERSION)
+		return e;
+	report(REPORT_WARN, "%s: the index cannot be used; rebuilding it from the journal",
+	       h->store);
+	return rows(h, true);
+}
+
+/* A store that was started elsewhere, or is a copy, has another number than its local.db says. */
+static enum err look_where(struct host *h, bool *moved)
+{
+	const struct local_db *l = files_local(h->files);
+
+	*moved = l->machine != machine_of(h->store);
+	h->folder = l->folder;
+	if (memcmp(&l->device, &h->c.device->pub, sizeof(l->device)) == 0)
+		return ERR_OK;
+	report(REPORT_ERROR,
+	       "%s: the store belongs to another device key. Restore the device.key that it was "
+	       "created with.",
+	       h->store);
+	return fail(ERR_REFUSED);
+}
+
+/* I1 */
+static enum err settle_here(struct host *h)
+{
+	struct local_db l = *files_local(h->files);
+
+	host_lock(h);
+	const bool begun = node_begun(h->node);
+	host_unlock(h);
+	if (!begun)
+		return ERR_OK;
+	l.machine = machine_of(h->store);
+	return files_set_local(h->files, &l);
+}
+
+static enum err start_reader(struct host *h)
+{
+	struct reader_ops ops = {.arg = h, .keys = keys_cb, .gone = hostcare_unreadable};
+
+	return reader_new(h->files, &h->folder, &ops, &h->reader);
+}
+
+static enum err start_hands(struct host *h)
+{
+	enum err e = start_reader(h);
+	struct sealer_config sc = {.files = h->files,
+				   .reader = h->reader,
+				   .marks = &h->marks,
+				   .node = h->node,
+				   .folder = h->folder,
+				   .arg = h,
+				   .lock = lock_cb,
+				   .unlock = unlock_cb,
+				   .step = step_cb};
+
+	if (!e)
+		e = sealer_new(&sc, &h->sealer);
+	return e ? e : pool_new(POOL_THREADS, &h->pool);
+}
+
+static struct host *host_make(const struct host_config *c, const char *index_dir)
+{
+	struct host *h = calloc(1, sizeof(*h));
+
+	if (!h)
+		return NULL;
+	h->store = strdup(c->store);
+	h->index_dir = index_dir ? strdup(index_dir) : NULL;
+	if (h->store && !index_dir && asprintf(&h->index_dir, "%s/index", h->store) < 0)
+		h->index_dir = NULL;
+	if (!h->store || !h->index_dir) {
+		free(h->store);
+		free(h->index_dir);
+		free(h);
+		return NULL;
+	}
+	h->c = *c;
+	h->c.store = h->store;
+	h->care.policy = c->policy;
+	h->joining = c->join.joining;
+	h->messages.last = &h->messages.first;
+	h->bundles.last = &h->bundles.first;
+	h->urgent.last = &h->urgent.first;
+	(void)pthread_mutex_init(&h->lock, NULL);
+	(void)pthread_mutex_init(&h->out_mutex, NULL);
+	(void)pthread_mutex_init(&h->small, NULL);
+	(void)pthread_rwlock_init(&h->front_lock, NULL);
+	clock_cond_init(&h->stepped);
+	(void)pthread_cond_init(&h->rebuilt, NULL);
+	return h;
+}
+
+/* Threads first, then what they use. */
+static void host_free(struct host *h)
+{
+	bool marked = h->index != NULL;
+
+	sealer_free(h->sealer);
+	pool_free(h->pool);
+	index_close(h->index);
+	node_free(h->node);
+	reader_free(h->reader);
+	hosthands_fini(h);
+	files_close(h->files);
+	if (marked)
+		marks_fini(&h->marks);
+	while (h->rooms) {
+		struct read_room *r = h->rooms;
+
+		h->rooms = r->next;
+		free(r);
+	}
+	(void)pthread_cond_destroy(&h->stepped);
+	(void)pthread_cond_destroy(&h->rebuilt);
+	(void)pthread_rwlock_destroy(&h->front_lock);
+	(void)pthread_mutex_destroy(&h->small);
+	(void)pthread_mutex_destroy(&h->out_mutex);
+	(void)pthread_mutex_destroy(&h->lock);
+	free(h->store);
+	free(h->index_dir);
+	explicit_bzero(h->keys, sizeof(h->keys));
+	free(h);
+}
+
+/* Only LMDB's data: whoever reads the copy makes locks of its own. */
+static enum err copy_index(const struct host *h)
+{
+	uint8_t buf[4096];
+	auto_fd store = open(h->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_fd scratch = open(h->index_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (store < 0 || scratch < 0)
+		return report_sys("open directory", store < 0 ? h->store : h->index_dir);
+	auto_fd from = openat(store, "index/data.mdb", O_RDONLY | O_CLOEXEC);
+	if (from < 0)
+		return errno == ENOENT ? fail(ERR_DAMAGED) : report_sys("open", "index");
+	auto_fd to = openat(scratch, "data.mdb", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (to < 0)
+		return report_sys("create", "data.mdb");
+	for (;;) {
+		ssize_t n = read(from, buf, sizeof(buf));
+		if (n <= 0)
+			return n < 0 ? report_sys("read", "index") : ERR_OK;
+		if (write(to, buf, (size_t)n) != n)
+			return report_sys("write", h->index_dir);
+	}
+}
+
+enum err host_forget_index(const char *store)
+{
+	char dir[4096];
+	struct files *f;
+
+	if (snprintf(dir, sizeof(dir), "%s/index", store) >= (int)sizeof(dir))
+		return fail(ERR_NAMETOOLONG);
+	enum err e = files_open(store, &f);
+	if (e)
+		return e;
+	e = index_remove(dir);
+	files_close(f);
+	return e;
+}
+
+enum err host_look(const struct host_config *c, const char *scratch, bool from_index,
+		   struct host **ret)
+{
+	struct host *h = host_make(c, scratch);
+	struct event ev = {.kind = EV_START};
+	bool moved; /* it may be, and goes on as it was */
+
+	if (!h)
+		return fail(ERR_NOMEM);
+	h->looking = true;
+	enum err e = files_look(h->store, &h->files);
+
+	if (!e)
+		e = look_where(h, &moved);
+	if (!e && from_index)
+		e = copy_index(h);
+	if (!e)
+		e = rows(h, false);
+	if (!e)
+		e = start_reader(h);
+	if (!e)
+		e = host_step(h,
+			      &ev); /* what is accepted may have changed since the journal's days */
+	if (e) {
+		host_free(h);
+		return e;
+	}
+	*ret = h;
+	return ERR_OK;
+}
+
+/* Files that programs have held since the daemon before. */
+static enum err take_over(struct host *h, const struct host_config *c)
+{
+	struct rd r = rd_of(c->files);
+	enum err e = c->files.len ? hosthands_take_missed(h, &r) : ERR_OK;
+
+	host_lock(h); /* the thread of the index runs */
+	if (!e && c->files.len)
+		e = node_take_over(h->node, rd_bytes(&r, rd_left(&r)));
+	if (!e && c->reopen)
+		e = c->reopen(c->reopen_arg, h->node);
+	host_unlock(h);
+	return e;
+}
+
+enum err host_open(const struct host_config *c, struct host **ret)
+{
+	struct host *h = host_make(c, NULL);
+	struct event ev = {.kind = EV_START};
+
+	if (!h)
+		return fail(ERR_NOMEM);
+	enum err e = files_open(h->store, &h->files);
+
+	if (!e)
+		e = look_where(h, &ev.start.moved);
+	if (!e)
+		e = start_rows(h);
+	/* What a killed daemon left in the page cache is acted on from now on, membership above
+	 * all, and must not be lost to a power cut. */
+	if (!e)
+		e = files_sync(h->files);
+	if (!e)
+		e = take_over(h, c);
+	h->c.files = (struct bytes){NULL, 0};
+	if (!e)
+		e = start_hands(h);
+	if (!e)
+		e = host_step(h, &ev);
+	if (!e && ev.start.moved)
+		e = settle_here(h);
+	if (e) {
+		host_free(h);
+		return e;
+	}
+	*ret = h;
+	return ERR_OK;
+}
+
+static void close_all(struct host *h, struct wr *files)
+{
+	sealer_free(h->sealer); /* jobs end first: what they step is to be stored, too */
+	h->sealer = NULL;
+	pool_free(h->pool);
+	h->pool = NULL;
+	if (files) {
+		hosthands_put_missed(h, files);
+		node_hand_over(h->node, files);
+	}
+	enum err e = h->dead ? ERR_OK : index_flush(h->index);
+	if (!e)
+		e = files_sync(h->files);
+	if (!e && !h->dead)
+		e = hostcare_free(h);
+	if (e)
+		report(REPORT_WARN, "%s: cannot flush the store to disk: %s", h->store,
+		       err_text(e));
+	host_free(h);
+}
+
+void host_close(struct host *h)
+{
+	if (!h)
+		return;
+	if (h->looking) {
+		host_free(h);
+		return;
+	}
+	(void)host_settle(h, SETTLE_MS);
+	close_all(h, NULL);
+}
+
+void host_hand_over(struct host *h, struct wr *files)
+{
+	close_all(h, files);
+}

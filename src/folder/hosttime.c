@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hosttime.c - what a folder does because time has passed: part of host.h
+ *
+ * The owner's timer is set for what is due next, and not at all if nothing is: a folder that nobody
+ * uses wakes nobody.  Besides the node's deadline there are chores, which follow whatever wrote
+ * or read much: what found no room is tried again, and disk and memory that are not needed any more
+ * are given back.
+ *
+ * I1  a data log segment is removed when no row has needed it for a while, and the index has
+ *     committed that: so neither memory nor a replay refers to it
+ */
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "replica/content/content.h"
+#include <limits.h>
+#include <malloc.h>
+
+#define CHORES_USEC 5000000
+#define GIVE_BACK_EVERY 12 /* chores of a busy host: or what its worst moment took would stay */
+#define BUSY_LOCKS 100 /* between two rounds of them */
+#define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
+#define SPARE_BYTES_MIN (1u << 20) /* of the last segment: less is not worth the wake-ups */
+#define RETRY_USEC 1000000
+
+void hosttime_due(struct host *h, uint64_t usec)
+{
+	if (usec >= h->timer_usec)
+		return;
+	h->timer_usec = usec;
+	if (h->c.sooner)
+		h->c.sooner(h->c.sooner_arg);
+}
+
+static void want_chores(struct host *h, uint64_t now)
+{
+	if (!h->chores_usec)
+		h->chores_usec = now + CHORES_USEC;
+}
+
+static bool was_busy(const struct host *h)
+{
+	return h->went > h->chores_went && h->went - h->chores_went > BUSY_LOCKS;
+}
+
+void hosttime_entered(struct host *h)
+{
+	if (h->chores_usec || !was_busy(h))
+		return;
+	want_chores(h, clock_usec());
+	hosttime_due(h, h->chores_usec);
+}
+
+static uint64_t next_due(const struct host *h)
+{
+	if (h->dead)
+		return UINT64_MAX;
+	const uint64_t deadline = node_deadline(h->node),
+		       node = MIN(MAX(deadline, h->retry_usec), h->care.usec);
+
+	return h->chores_usec ? MIN(node, h->chores_usec) : node;
+}
+
+void hosttime_stepped(struct host *h, uint64_t now, bool writes)
+{
+	if (writes)
+		want_chores(h, now);
+	atomic_store_explicit(&h->unsealed, node_unsealed(h->node), memory_order_relaxed);
+	hosttime_due(h, next_due(h));
+}
+
+/* Not until they have caught up: behind a large file that may take minutes. */
+bool host_pace(struct host *h, size_t bytes)
+{
+	const bool behind =
+		sealer_is_behind(h->sealer) || index_is_behind(h->index) ||
+		(h->unsealed >= CONTENT_BUSY_BYTES && sealer_is_outrun(h->sealer, bytes));
+
+	if (behind)
+		(void)nanosleep(&(struct timespec){.tv_nsec = HOST_PACE_MS * 1000000L}, NULL);
+	return behind;
+}
+
+static void keep_told(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->small);
+	struct kept *list = h->kept;
+
+	h->kept = NULL;
+	(void)pthread_mutex_unlock(&h->small);
+	const bool paused = list && host_policy(h).paused;
+
+	while (list) {
+		struct kept *next = list->next;
+		enum err e = ERR_OK;
+
+		if (h->c.link && list->addr[0] && !paused)
+			e = link_keep(h->c.link, h->c.folder_no, &list->device, list->addr, false);
+		else if (h->c.link)
+			link_forget(h->c.link, h->c.folder_no, &list->device);
+		if (e)
+			report(REPORT_WARN, "cannot connect to %s: %s", list->addr, err_text(e));
+		free(list);
+		list = next;
+	}
+}
+
+/* Whether segment must stay (I1). */
+static bool segment_needed(void *arg, uint64_t segment)
+{
+	struct host *h = arg;
+	const uint64_t now = clock_usec();
+	struct spare_segment *s = h->spare, *const end = s + h->spare_count;
+
+	host_lock(h);
+	const bool used = h->dead || node_segment_in_use(h->node, segment);
+	const uint64_t commit = index_commit_due(h->index);
+
+	if (!used)
+		want_chores(h, now);
+	host_unlock(h);
+	while (s < end && s->no != segment)
+		s++;
+	if (s == end) {
+		if (!used && h->spare_count < TRIM_SEGMENTS_MAX)
+			h->spare[h->spare_count++] =
+				(struct spare_segment){.no = segment, .since_usec = now};
+		return true;
+	}
+	if (!s->rested) {
+		s->rested = now >= s->since_usec + SPARE_USEC;
+		s->commit = commit;
+	}
+	if (!used && (!s->rested || index_commits(h->index) < s->commit))
+		return true;
+	*s = h->spare[--h->spare_count];
+	return used;
+}
+
+/* Fresh pages are dear, so only chores give memory back; and malloc_trim(3) leaves the ends of all
+ * arenas but the first. */
+void host_keep_memory(void)
+{
+	(void)mallopt(M_MMAP_THRESHOLD, 32 << 20);
+	(void)mallopt(M_TRIM_THRESHOLD, 256 << 20);
+	(void)mallopt(M_ARENA_MAX, 1);
+}
+
+static void trim_data(struct host *h)
+{
+	host_lock(h);
+	const bool used = h->dead || node_segment_in_use(h->node, files_data_segment(h->files));
+	host_unlock(h);
+	if (!used)
+		files_data_end_segment(h->files, SPARE_BYTES_MIN);
+	files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
+}
+
+static void chores(struct host *h, uint64_t now, bool busy)
+{
+	const uint64_t end = files_journal_end(h->files);
+	const bool quiet = end == h->chores_journal && !busy;
+	const bool give_back = quiet || ++h->chores_busy % GIVE_BACK_EVERY == 0;
+
+	h->chores_journal = end;
+	sealer_retry(h->sealer);
+	trim_data(h);
+	host_lock(h);
+	h->chores_went = h->went;
+	const bool rested = !give_back || h->dead || index_rest(h->index);
+	if (!quiet || !rested)
+		want_chores(h, now);
+	host_unlock(h);
+	if (quiet) {
+		reader_forget(h->reader);
+		pool_forget();
+	}
+	if (give_back)
+		(void)malloc_trim(0);
+}
+
+int host_timeout(struct host *h)
+{
+	host_lock(h);
+	(void)pthread_mutex_lock(&h->small);
+	const uint64_t due = h->timer_usec = h->kept ? 0 : next_due(h);
+
+	(void)pthread_mutex_unlock(&h->small);
+	host_unlock(h);
+	const uint64_t now = clock_usec();
+
+	if (due == UINT64_MAX)
+		return -1;
+	return due <= now ? 0 : (int)MIN((due - now + 999) / 1000, (uint64_t)INT_MAX);
+}
+
+static void tick_node(struct host *h, uint64_t now)
+{
+	struct event ev = {.kind = EV_TICK};
+
+	if (!host_step(h, &ev))
+		return;
+	host_lock(h);
+	h->retry_usec = now + RETRY_USEC; /* a full disk: not in circles */
+	host_unlock(h);
+	ev = (struct event){.kind = EV_TICK};
+	ev.tick.full = true; /* but reads that waited long enough end all the same */
+	if (host_step(h, &ev))
+		report(REPORT_DEBUG, "%s: a tick failed", h->store);
+}
+
+void host_tick(struct host *h)
+{
+	const uint64_t now = clock_usec();
+
+	keep_told(h);
+	host_lock(h);
+	const bool node_due = !h->dead && node_deadline(h->node) <= now && h->retry_usec <= now;
+	const bool chores_due = h->chores_usec && h->chores_usec <= now;
+	const bool care_due = !h->dead && h->care.usec <= now;
+	const bool busy = was_busy(h);
+
+	if (chores_due) {
+		h->chores_usec = 0;
+		h->chores_went = UINT64_MAX; /* their own looks count for nothing */
+	}
+	host_unlock(h);
+	if (node_due)
+		tick_node(h, now);
+	if (care_due || chores_due)
+		hostcare_look(h, now);
+	if (chores_due)
+		chores(h, now, busy);
+}

@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: MIT
+/*
+ * inbox.c - verify, open and hand on what peers send
+ *
+ * Bundles are opened by the thread they arrive on: they come in order and stay so, and a small one
+ * costs less than waking another thread.  Pieces have no order; the larger ones are hashed and
+ * stored by the pool.
+ *
+ * I1  a piece is stored only if it was asked of that session, under the name that is its hash
+ * I2  a node (of a manifest) is opened and decoded before the core hears of it
+ * I3  what is inside a signed bundle is its author's doing: who passed it on is not blamed.
+ *     Nor for a piece that is what its name says
+ */
+#include "folder/inbox.h"
+#include "os/nets.h"
+#include "replica/transfer/mapping.h"
+#include "store/pool.h"
+#include <stdlib.h>
+
+#define ARRIVING_BYTES_MAX (64u << 20) /* pieces that wait for the pool, of all peers */
+#define VECTOR_ENTRIES 16 /* that cost as much as a request */
+#define PIECE_INLINE_MAX (8u << 10) /* smaller pieces are stored by the loop's thread */
+
+/* A peer lied, or there is no room for what it sent: it comes back after a while. */
+static void drop(struct host *h, uint64_t session, enum err e)
+{
+	report(REPORT_WARN, "the connection to a peer was dropped: %s", err_text(e));
+	link_close(host_link(h), session, e == ERR_FORGED ? ERR_MALFORMED : e);
+}
+
+static void step(struct host *h, struct event *ev)
+{
+	enum err e = host_step(h, ev);
+
+	if (e == ERR_MALFORMED || e == ERR_FORGED || e == ERR_NOSPC ||
+	    (e == ERR_FULL && ev->kind == EV_UP))
+		drop(h, ev->peer, e);
+}
+
+void inbox_up(struct host *h, const struct link_up *up)
+{
+	struct event ev = {.kind = EV_UP, .peer = up->session};
+
+	ev.up.device = up->who;
+	ev.up.far = up->addr && !nets_is_private(up->addr);
+	ev.up.we_join = up->joining && host_joining(h, ev.up.secret);
+	ev.up.joining = up->joining && !ev.up.we_join;
+	memcpy(ev.up.hash, up->hash, sizeof(ev.up.hash));
+	step(h, &ev);
+}
+
+void inbox_down(struct host *h, uint64_t session)
+{
+	struct event ev = {.kind = EV_DOWN, .peer = session};
+
+	step(h, &ev);
+}
+
+/* ---- bundles ---- */
+
+static enum err bundle_open(struct host *h, struct bytes raw, struct bundle *b)
+{
+	struct seal_keys keys;
+	size_t len;
+
+	b->raw = malloc(raw.len ? raw.len : 1);
+	if (!b->raw)
+		return fail(ERR_NOMEM);
+	memcpy(b->raw, raw.at, raw.len);
+	b->raw_len = raw.len;
+	struct bytes whole = {b->raw, raw.len};
+	enum err e = bundle_decode(whole, &b->head);
+
+	if (e)
+		return e;
+	if (memcmp(&b->head.folder, host_folder(h), sizeof(b->head.folder)) != 0)
+		return fail(ERR_MALFORMED);
+	if (!bundle_verify(whole, &b->head))
+		return fail(ERR_FORGED);
+	bundle_hash(whole, &b->hash);
+	if (host_keys(h, b->head.epoch, &keys))
+		return ERR_OK; /* the core knows what to do with one that stays shut */
+	e = pool_open(b->head.body, &keys, host_folder(h), SEAL_BUNDLE, BUNDLE_BODY_MAX, &b->plain,
+		      &len);
+	if (!e)
+		e = bundle_records(b, len);
+	return e == ERR_NOMEM || !e ? e : fail(ERR_REFUSED); /* I3 */
+}
+
+static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct inbox_told *t)
+{
+	struct event ev = {.kind = EV_BUNDLE, .peer = session};
+	struct bundle *b = calloc(1, sizeof(*b));
+	struct seal_info info;
+	enum err e = b ? bundle_open(h, raw, b) : fail(ERR_NOMEM);
+
+	if (!e)
+		e = seal_peek(b->head.body, &info);
+	if (e == ERR_REFUSED) {
+		t->unreadable = true;
+		t->author = b->head.device;
+		if (!seal_peek(b->head.body, &info)) /* it may have been inflated for nothing */
+			t->bill.bytes += info.plain_len;
+	} else if (e) {
+		drop(h, session, e);
+	}
+	if (e) {
+		bundle_free(b);
+		return;
+	}
+	t->bill.records = b->count;
+	t->bill.bytes += info.plain_len; /* few bytes may inflate to many */
+	ev.bundle.take = b;
+	step(h, &ev);
+}
+
+/* ---- pieces ---- */
+
+struct arrived {
+	struct host *h;
+	uint64_t session;
+	size_t len;
+	uint8_t sealed[];
+};
+
+static enum err node_plain(struct host *h, struct bytes sealed, uint8_t **plain, size_t *len)
+{
+	struct seal_info info;
+	struct seal_keys keys;
+	enum err e = seal_peek(sealed, &info);
+
+	if (e)
+		return e;
+	if (host_keys(h, info.epoch, &keys))
+		return ERR_OK; /* a helper keeps what it cannot read */
+	e = pool_open(sealed, &keys, host_folder(h), SEAL_NODE, NODE_BYTES_MAX, plain, len);
+	if (e)
+		return e;
+	struct entry *at = malloc(MANIFEST_NODE_MAX * sizeof(*at));
+	uint8_t depth;
+	uint32_t count;
+
+	e = at ? node_decode((struct bytes){*plain, *len}, &depth, at, &count) : fail(ERR_NOMEM);
+	free(at);
+	return e;
+}
+
+static enum err kind_of(struct bytes sealed, uint8_t *ret)
+{
+	struct seal_info info;
+	enum err e = seal_peek(sealed, &info);
+
+	if (!e)
+		*ret = info.kind;
+	return e || info.kind != SEAL_BUNDLE ? e : fail(ERR_MALFORMED);
+}
+
+static enum err piece_store(struct host *h, uint64_t session, struct bytes sealed)
+{
+	struct event ev = {.kind = EV_PIECE, .peer = session};
+	uint8_t *plain = NULL;
+	size_t plain_len = 0;
+	struct mark mark;
+
+	hash_blake(sealed, &ev.piece.name);
+	host_lock(h);
+	bool wanted = node_expects(host_node(h), session, &ev.piece.name, &ev.piece.kind); /* I1 */
+
+	host_unlock(h);
+	ev.piece.stored = (uint32_t)sealed.len;
+	if (!wanted) {
+		ev.kind = EV_WRONG_PIECE;
+		return host_step(h, &ev);
+	}
+	enum err e = ev.piece.kind ? ERR_OK : kind_of(sealed, &ev.piece.kind);
+
+	if (!e && ev.piece.kind == SEAL_NODE) /* I2 */
+		e = node_plain(h, sealed, &plain, &plain_len);
+	if (e && e != ERR_NOMEM) { /* I3 */
+		e = host_step(h, &(struct event){.kind = EV_NO,
+						 .peer = session,
+						 .names = {.at = ev.piece.name.b, .count = 1}});
+	} else if (!e) {
+		marks_begin(host_marks(h), &mark);
+		e = files_pack_write(host_files(h), ev.piece.kind, &ev.piece.name, sealed,
+				     &ev.piece.addr);
+		if (!e) {
+			marks_wrote(host_marks(h), ev.piece.addr + sealed.len);
+			ev.piece.plain = (struct bytes){plain, plain_len};
+			e = host_step(h, &ev);
+		}
+		marks_end(host_marks(h), &mark);
+	}
+	free(plain);
+	return e;
+}
+
+static void piece_job(void *arg)
+{
+	struct arrived *a = arg;
+	enum err e = piece_store(a->h, a->session, (struct bytes){a->sealed, a->len});
+
+	if (e)
+		drop(a->h, a->session, e);
+	(void)host_arriving(a->h, -(int64_t)a->len);
+	free(a);
+}
+
+static void on_data(struct host *h, uint64_t session, struct bytes sealed)
+{
+	if (sealed.len > ENTRY_STORED_MAX) { /* no piece is larger */
+		drop(h, session, fail(ERR_MALFORMED));
+		return;
+	}
+	/* When the pool is behind, this thread helps it, and reads nothing meanwhile.  A node must
+	 * be known before what follows it. */
+	uint8_t kind = 0;
+	const bool later = sealed.len > PIECE_INLINE_MAX && !kind_of(sealed, &kind) &&
+			   kind != SEAL_NODE && host_arriving(h, 0) <= ARRIVING_BYTES_MAX;
+	struct arrived *a = later ? malloc(sizeof(*a) + sealed.len) : NULL;
+
+	if (a) {
+		a->h = h;
+		a->session = session;
+		a->len = sealed.len;
+		memcpy(a->sealed, sealed.at, sealed.len);
+		(void)host_arriving(h, (int64_t)sealed.len);
+		if (!host_submit(h, piece_job, a))
+			return;
+		(void)host_arriving(h, -(int64_t)sealed.len);
+		free(a);
+	}
+	enum err e = piece_store(h, session, sealed);
+
+	if (e)
+		drop(h, session, e);
+}
+
+/* ---- all messages ---- */
+
+static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
+{
+	t->bill.requests += ev->names.count + (ev->names.below.len ? MAPPING_BELOW_MAX / 32 : 0);
+	if (ev->kind == EV_OFFER)
+		ev->names.leaving = host_is_leaving(h);
+	if (ev->kind == EV_LACK && ev->names.number > WIRE_OFFER_PAGE)
+		host_lacks(h, ev);
+	else
+		step(h, ev);
+}
+
+static void on_control(struct host *h, uint64_t session, struct bytes whole,
+		       const struct wire_message *m)
+{
+	struct event ev = {.peer = session};
+
+	switch ((enum wire_type)m->type) {
+	case WIRE_JOIN:
+		ev.kind = EV_JOIN;
+		ev.join = m->join;
+		break;
+	case WIRE_REFUSE:
+		ev.kind = EV_REFUSE;
+		ev.refuse.code = m->refuse.code;
+		ev.refuse.text = m->refuse.text;
+		break;
+	case WIRE_ROSTER:
+		ev.kind = EV_ROSTER;
+		ev.message.bytes = whole;
+		break;
+	case WIRE_VECTOR:
+		ev.kind = EV_VECTOR;
+		ev.vector.take_applied = m->vector.applied;
+		ev.vector.heads = m->vector.heads;
+		ev.vector.roster = m->vector.roster;
+		break;
+	case WIRE_ACK:
+		ev.kind = EV_ACK;
+		ev.message.bytes = whole;
+		break;
+	case WIRE_BUNDLE:
+	case WIRE_WANT:
+	case WIRE_DATA:
+	case WIRE_NO:
+	case WIRE_CANCEL:
+	case WIRE_OFFER:
+	case WIRE_LACK:
+	case WIRE_NEED:
+	case WIRE_PING: /* the link's own */
+	case WIRE_PONG:
+		return;
+	}
+	step(h, &ev);
+}
+
+/* Whether a piece was asked for is known when it is hashed: it is charged for with the next. */
+static uint32_t unasked(struct host *h, uint64_t session)
+{
+	host_lock(h);
+	const uint64_t bytes = node_take_unasked(host_node(h), session);
+
+	host_unlock(h);
+	return (uint32_t)MIN(bytes, UINT32_MAX);
+}
+
+static struct conduct_bill bill_of(struct host *h, uint64_t session, const struct wire_message *m,
+				   size_t len)
+{
+	struct conduct_bill b = {.requests = 1, .bytes = (uint32_t)len};
+
+	if (m->type == WIRE_DATA)
+		b.bytes = unasked(h, session);
+	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK)
+		b.requests += CONDUCT_SIGNATURE;
+	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
+		b.requests += m->roster.count;
+	else if (m->type == WIRE_VECTOR)
+		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
+	return b;
+}
+
+struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message)
+{
+	struct inbox_told t = {.unreadable = false};
+	struct event ev = {.peer = session};
+	struct wire_message m;
+	enum err e = wire_decode(message, &m);
+
+	if (e) {
+		drop(h, session, e);
+		return t;
+	}
+	t.bill = bill_of(h, session, &m, message.len);
+	if (m.type == WIRE_BUNDLE)
+		on_bundle(h, session, m.bundle, &t);
+	else if (m.type == WIRE_DATA)
+		on_data(h, session, m.data);
+	else if (event_of_names(&m, &ev))
+		on_names(h, &ev, &t);
+	else
+		on_control(h, session, message, &m);
+	return t;
+}

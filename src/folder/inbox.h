@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * inbox.h - messages from the link become events of a folder's node
+ *
+ * Called on the loop's thread.  What is checked here, outside the lock: framing, signatures,
+ * seals, names of pieces; a session that sends what does not hold is closed, with
+ * ERR_MALFORMED.
+ */
+#ifndef INBOX_H
+#define INBOX_H
+
+#include "folder/host.h"
+#include "net/conduct.h"
+
+void inbox_up(struct host *h, const struct link_up *up);
+struct inbox_told { /* of a message */
+	struct conduct_bill bill;
+	bool unreadable; /* it was a bundle that author has signed, and that holds no records */
+	struct device_id author;
+};
+struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message);
+void inbox_down(struct host *h, uint64_t session);
+
+#endif

@@ -1,0 +1,653 @@
+// SPDX-License-Identifier: MIT
+/*
+ * loop.c - one libuv loop: the folders, the hosts' timers, jobs from other threads
+ *
+ * I1  a folder is freed by loop_leave() alone, when nobody else uses it
+ * I2  jobs run in order; whoever gave one waits for it
+ */
+#include "folder/loop.h"
+#include "folder/loop_impl.h"
+#include "folder/presence.h"
+#include "os/clock.h"
+#include "os/nets.h"
+#include "os/rand.h"
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define WOKEN_USEC 5000000 /* a sleep that peers may have noticed */
+
+struct job {
+	struct job *next;
+	enum err (*run)(void *arg);
+	void *arg;
+	enum err err;
+	bool done;
+};
+
+void loop_lock(struct loop *l)
+{
+	(void)pthread_mutex_lock(&l->mutex);
+}
+
+void loop_unlock(struct loop *l)
+{
+	(void)pthread_mutex_unlock(&l->mutex);
+}
+
+/* ---- jobs ---- */
+
+static void jobs_run(struct loop *l)
+{
+	loop_lock(l);
+	while (l->jobs) {
+		struct job *j = l->jobs;
+
+		l->jobs = j->next;
+		if (!l->jobs)
+			l->jobs_last = &l->jobs;
+		loop_unlock(l);
+		enum err e = j->run(j->arg);
+
+		loop_lock(l);
+		j->err = e;
+		j->done = true; /* I2: j is its giver's again */
+		(void)pthread_cond_broadcast(&l->changed);
+	}
+	loop_unlock(l);
+}
+
+enum err loop_call(struct loop *l, enum err (*job)(void *arg), void *arg)
+{
+	struct job j = {.run = job, .arg = arg};
+
+	loop_lock(l);
+	if (!l->running) {
+		loop_unlock(l);
+		return job(arg);
+	}
+	*l->jobs_last = &j;
+	/* cppcheck-suppress autoVariables ; j is in the list until it is done, and so are we here
+	 */
+	l->jobs_last = &j.next;
+	(void)uv_async_send(&l->wake);
+	while (!j.done)
+		(void)pthread_cond_wait(&l->changed, &l->mutex);
+	loop_unlock(l);
+	return j.err;
+}
+
+/* ---- folders ---- */
+
+struct folder *loop_folder_no(struct loop *l, uint32_t no)
+{
+	struct folder *f = NULL;
+
+	loop_lock(l);
+	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX && !f; i++)
+		if (l->folders[i] && l->folders[i]->no == no && l->folders[i]->host) {
+			f = l->folders[i];
+			f->users++;
+		}
+	loop_unlock(l);
+	return f;
+}
+
+struct folder *loop_get(struct loop *l, const char *name)
+{
+	struct folder *f = NULL;
+
+	loop_lock(l);
+	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX && !f; i++)
+		if (l->folders[i] && l->folders[i]->host && !l->folders[i]->leaving &&
+		    strcmp(l->folders[i]->name, name) == 0) {
+			f = l->folders[i];
+			f->users++;
+		}
+	loop_unlock(l);
+	return f;
+}
+
+struct folder *loop_at(struct loop *l, uint32_t i)
+{
+	struct folder *f = NULL;
+
+	loop_lock(l);
+	for (uint32_t k = 0; k < LOOP_FOLDERS_MAX && !f; k++) {
+		struct folder *at = l->folders[k];
+
+		if (!at || !at->host || at->leaving)
+			continue;
+		if (i-- == 0) {
+			f = at;
+			f->users++;
+		}
+	}
+	loop_unlock(l);
+	return f;
+}
+
+void loop_put(struct loop *l, struct folder *f)
+{
+	loop_lock(l);
+	assert(f->users > 0);
+	f->users--;
+	(void)pthread_cond_broadcast(&l->changed);
+	loop_unlock(l);
+}
+
+/* Take a slot and a number for the name. */
+static enum err folder_enter(struct loop *l, struct folder *f)
+{
+	uint32_t slot = LOOP_FOLDERS_MAX;
+	enum err e = ERR_OK;
+
+	loop_lock(l);
+	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX; i++) {
+		if (!l->folders[i])
+			slot = MIN(slot, i);
+		else if (strcmp(l->folders[i]->name, f->name) == 0)
+			e = ERR_EXIST;
+	}
+	if (!e && slot == LOOP_FOLDERS_MAX)
+		e = fail(ERR_FULL);
+	if (!e) {
+		f->no = l->next_no++;
+		f->users = 1;
+		l->folders[slot] = f;
+	}
+	loop_unlock(l);
+	return e;
+}
+
+static void folder_free(struct folder *f)
+{
+	map_free(f->conducts);
+	presence_free(f->presence);
+	free(f->store);
+	free(f);
+}
+
+static void folder_forget(struct loop *l, struct folder *f)
+{
+	loop_lock(l);
+	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX; i++)
+		if (l->folders[i] == f)
+			l->folders[i] = NULL;
+	loop_unlock(l);
+	folder_free(f);
+}
+
+void loop_announce(struct loop *l, struct folder *f)
+{
+	struct event ev = {.kind = EV_ADDR};
+	char text[LOOP_ADDRS_MAX];
+
+	loop_addrs(l, text);
+	ev.addr.text = bytes_text(text);
+	host_lock(f->host);
+	bool member = node_is_member(host_node(f->host));
+
+	host_unlock(f->host);
+	if (member)
+		loop_announce_name(l, f);
+	if (!member || !text[0])
+		return;
+	enum err e = host_step(f->host, &ev);
+
+	if (e)
+		report(REPORT_WARN, "%s: cannot tell the members this device's addresses: %s",
+		       f->name, err_text(e));
+}
+
+enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
+		     char text[INVITATION_TEXT_MAX])
+{
+	struct invitation i = {.folder = f->id,
+			       .admin = l->c.device->pub,
+			       .expires_ms = clock_wall_ms() + t->seconds * 1000,
+			       .role = (uint8_t)t->role};
+	struct event ev = {.kind = EV_INVITE,
+			   .invite = {.role = t->role,
+				      .expires_ms = i.expires_ms,
+				      .more = (uint16_t)(t->uses - 1)}};
+
+	rand_seed(i.secret);
+	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
+	loop_addrs(l, i.addr);
+	host_lock(f->host);
+	const bool named = node_folder_name(host_node(f->host), i.folder_name);
+
+	host_unlock(f->host);
+	enum err e = !named      ? fail(ERR_REFUSED)
+		     : i.addr[0] ? host_step(f->host, &ev)
+				 : fail(ERR_UNREACHABLE);
+
+	return e ? e : invitation_print(&i, text);
+}
+
+struct serving {
+	struct loop *l;
+	struct folder *f;
+	const struct invitation *by;
+};
+
+static enum err serve_job(void *arg)
+{
+	struct serving *s = arg;
+	enum err e = link_folder(s->l->link, s->f->no, &s->f->id);
+
+	if (!e && s->by)
+		e = link_keep(s->l->link, s->f->no, &s->by->admin, s->by->addr, true);
+	return e;
+}
+
+static enum err unserve_job(void *arg)
+{
+	struct serving *s = arg;
+
+	link_folder_gone(s->l->link, s->f->no);
+	return ERR_OK;
+}
+
+static void on_sooner(void *arg)
+{
+	struct loop *l = arg;
+
+	(void)uv_async_send(&l->wake);
+}
+
+enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **ret)
+{
+	struct folder *f = calloc(1, sizeof(*f));
+	struct host *host = NULL;
+
+	if (!f)
+		return fail(ERR_NOMEM);
+	(void)snprintf(f->name, sizeof(f->name), "%s", c->name);
+	f->store = strdup(c->store);
+	if (c->by)
+		f->admin = c->by->admin;
+	f->conducts = map_new();
+	f->presence = presence_load(c->store);
+	loop_device_name(l, f->device_name);
+	enum err e = f->store && f->conducts && f->presence ? folder_enter(l, f) : fail(ERR_NOMEM);
+
+	if (e) {
+		folder_free(f);
+		return e;
+	}
+	struct host_config hc = {.store = c->store,
+				 .device = l->c.device,
+				 .device_name = f->device_name,
+				 .read_timeout_ms = c->read_timeout_ms,
+				 .keep_ms = c->keep_ms,
+				 .brake = c->brake,
+				 .policy = c->policy,
+				 .link = l->link,
+				 .folder_no = f->no,
+				 .files = c->files,
+				 .reopen = c->reopen,
+				 .reopen_arg = c->reopen_arg,
+				 .on_joined = c->on_joined,
+				 .on_joined_arg = c->arg,
+				 .sooner = on_sooner,
+				 .sooner_arg = l};
+
+	if (c->join)
+		hc.join = *c->join;
+	e = host_open(&hc, &host);
+	if (e) {
+		folder_forget(l, f);
+		return e;
+	}
+	f->id = *host_folder(host);
+	loop_lock(l);
+	f->host = host;
+	loop_unlock(l);
+	struct serving s = {l, f, c->by};
+
+	e = loop_call(l, c->policy.paused ? unserve_job : serve_job, &s);
+	if (e) {
+		loop_leave(l, f);
+		return e;
+	}
+	loop_announce(l, f);
+	*ret = f;
+	return ERR_OK;
+}
+
+enum err loop_set_policy(struct loop *l, struct folder *f, const struct host_policy *p)
+{
+	struct serving s = {.l = l, .f = f};
+	const bool was = host_policy(f->host).paused;
+	enum err e = was && !p->paused ? loop_call(l, serve_job, &s) : ERR_OK;
+
+	if (e)
+		return e;
+	host_set_policy(f->host, p);
+	return p->paused && !was ? loop_call(l, unserve_job, &s) : ERR_OK;
+}
+
+static void leave(struct loop *l, struct folder *take_f, struct wr *files)
+{
+	struct serving s = {.l = l, .f = take_f};
+
+	loop_lock(l);
+	take_f->leaving = true;
+	loop_unlock(l);
+	if (loop_call(l, unserve_job, &s))
+		report(REPORT_WARN, "%s: cannot close its connections", take_f->name);
+	loop_lock(l);
+	while (take_f->users > 1) /* I1; sessions are users, too */
+		(void)pthread_cond_wait(&l->changed, &l->mutex);
+	loop_unlock(l);
+	if (files)
+		host_hand_over(take_f->host, files);
+	else
+		host_close(take_f->host);
+	folder_forget(l, take_f);
+}
+
+void loop_leave(struct loop *l, struct folder *take_f)
+{
+	leave(l, take_f, NULL);
+}
+
+void loop_hand_over(struct loop *l, struct folder *take_f, struct wr *files)
+{
+	leave(l, take_f, files);
+}
+
+/* ---- addresses ---- */
+
+static bool listens_on(const struct loop *l, const char *host)
+{
+	return strncmp(l->listen, host, strlen(host)) == 0 && l->listen[strlen(host)] == ':';
+}
+
+static bool listens_on_all(const struct loop *l) /* addresses */
+{
+	return listens_on(l, "*") || listens_on(l, "[::]") || listens_on(l, "0.0.0.0");
+}
+
+static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
+{
+	const char *colon = strrchr(l->listen, ':');
+	size_t host = colon ? (size_t)(colon - l->listen) : 0;
+
+	ret[0] = 0;
+	if (l->c.announce && l->c.announce[0]) {
+		(void)snprintf(ret, LOOP_ADDRS_MAX, "%s", l->c.announce);
+		return;
+	}
+	if (!l->listen[0])
+		return;
+	if (!listens_on_all(l)) {
+		(void)snprintf(ret, LOOP_ADDRS_MAX, "%.*s:%u", (int)host, l->listen, l->port);
+		return;
+	}
+	/* Those of IPv6 change daily, and each change is a record of the roster for good. */
+	nets_addrs(ret, LOOP_ADDRS_MAX, l->port, listens_on(l, "[::]"));
+	if (listens_on(l, "*") && !strchr(ret, ',')) { /* nothing but loopback */
+		ret[0] = 0;
+		nets_addrs(ret, LOOP_ADDRS_MAX, l->port, true);
+	}
+}
+
+void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
+{
+	loop_lock(l);
+	memcpy(ret, l->addrs, LOOP_ADDRS_MAX);
+	loop_unlock(l);
+}
+
+uint16_t loop_port(const struct loop *l)
+{
+	return l->port;
+}
+
+enum err loop_listen(struct loop *l, const char *addr)
+{
+	enum err e = link_listen(l->link, addr + (strncmp(addr, "*:", 2) == 0), &l->port);
+
+	if (e)
+		return e;
+	(void)snprintf(l->listen, sizeof(l->listen), "%s", addr);
+	find_addrs(l, l->addrs);
+	return ERR_OK;
+}
+
+void loop_discover(struct loop *l, uint16_t udp_port)
+{
+	enum err e =
+		listens_on_all(l) ? link_discover(l->link, l->c.device, udp_port, l->port) : ERR_OK;
+
+	if (e)
+		report(REPORT_WARN,
+		       "cannot use UDP port %u: %s. Devices on the local network may not be found "
+		       "automatically. To add one, run: peerfs peers add HOST",
+		       udp_port, err_text(e));
+}
+
+struct trying {
+	struct loop *l;
+	const char *addrs;
+};
+
+static enum err try_job(void *arg)
+{
+	const struct trying *t = arg;
+
+	return link_try_also(t->l->link, t->addrs);
+}
+
+enum err loop_try_also(struct loop *l, const char *addrs)
+{
+	return loop_call(l, try_job, &(struct trying){l, addrs});
+}
+
+/* ---- time ---- */
+
+static void look_around(struct loop *l)
+{
+	char addrs[LOOP_ADDRS_MAX];
+	uint64_t slept = clock_slept_usec();
+
+	if (slept > l->slept + WOKEN_USEC)
+		link_dial_now(l->link);
+	l->slept = slept;
+	link_look_around(l->link);
+	find_addrs(l, addrs);
+	if (strcmp(addrs, l->addrs) == 0)
+		return;
+	loop_lock(l);
+	memcpy(l->addrs, addrs, sizeof(addrs));
+	loop_unlock(l);
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
+		loop_announce(l, f);
+		loop_put(l, f);
+	}
+}
+
+static void on_news(uv_poll_t *p, int status, int events)
+{
+	int fd;
+
+	(void)events;
+	if (uv_fileno((uv_handle_t *)p, &fd) == 0)
+		machine_heard(fd);
+	if (status < 0) /* there was too much of it, at which libuv stops */
+		(void)uv_poll_start(p, UV_READABLE, on_news);
+	look_around(p->data);
+}
+
+static void on_beat(uv_timer_t *t)
+{
+	struct loop *l = t->data;
+	uint64_t wait = UINT64_MAX;
+	struct folder *f;
+
+	if (l->ending)
+		return;
+	loop_refresh_seen(l);
+	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
+		host_tick(f->host);
+		int due = host_timeout(f->host);
+
+		if (due >= 0)
+			wait = MIN(wait, (uint64_t)MAX(due, 1));
+		loop_put(l, f);
+	}
+	if (wait == UINT64_MAX)
+		(void)uv_timer_stop(t);
+	else
+		(void)uv_timer_start(t, on_beat, wait, 0);
+}
+
+/* ---- the loop ---- */
+
+static void on_wake(uv_async_t *a)
+{
+	struct loop *l = a->data;
+
+	jobs_run(l);
+	on_beat(&l->beat);
+}
+
+static void on_signal(uv_signal_t *s, int number)
+{
+	struct loop *l = s->data;
+
+	if (l->c.signalled)
+		l->c.signalled(l->c.arg, number);
+}
+
+static enum err handles(struct loop *l)
+{
+	static const int numbers[3] = {SIGTERM, SIGINT, SIGHUP};
+
+	if (uv_async_init(&l->uv, &l->wake, on_wake) || uv_timer_init(&l->uv, &l->beat))
+		return fail(ERR_IO);
+	l->wake.data = l->beat.data = l;
+	if (uv_timer_start(&l->beat, on_beat, 1, 0))
+		return fail(ERR_IO);
+	for (int i = 0; i < 3; i++) {
+		if (uv_signal_init(&l->uv, &l->signals[i]) ||
+		    uv_signal_start(&l->signals[i], on_signal, numbers[i]))
+			return fail(ERR_IO);
+		l->signals[i].data = l;
+	}
+	for (enum machine_news what = 0; what < MACHINE_NEWS; what++) {
+		int fd;
+
+		if (machine_watch(what, &fd))
+			continue; /* peers are found all the same, only later */
+		if (uv_poll_init(&l->uv, &l->news[what], fd) ||
+		    uv_poll_start(&l->news[what], UV_READABLE, on_news))
+			return fail(ERR_IO);
+		l->news[what].data = l;
+	}
+	return ERR_OK;
+}
+
+enum err loop_new(const struct loop_config *c, struct loop **ret)
+{
+	struct loop *l = calloc(1, sizeof(*l));
+
+	if (!l)
+		return fail(ERR_NOMEM);
+	const struct link_ops ops = loop_link_ops(l);
+
+	l->c = *c;
+	(void)snprintf(l->device_name, sizeof(l->device_name), "%s", c->device_name);
+	l->jobs_last = &l->jobs;
+	l->next_no = 1;
+	l->slept = clock_slept_usec();
+	(void)pthread_mutex_init(&l->mutex, NULL);
+	(void)pthread_cond_init(&l->changed, NULL);
+	if (uv_loop_init(&l->uv)) {
+		free(l);
+		return fail(ERR_NOMEM);
+	}
+	enum err e = handles(l);
+
+	if (!e)
+		e = link_new(&l->uv, c->device, &ops, &l->link);
+	if (e)
+		return e; /* the program ends; half a loop cannot be taken down without running */
+	*ret = l;
+	return ERR_OK;
+}
+
+void loop_run(struct loop *l)
+{
+	loop_lock(l);
+	l->running = true;
+	loop_unlock(l);
+	(void)uv_run(&l->uv, UV_RUN_DEFAULT);
+	loop_lock(l);
+	l->running = false;
+	loop_unlock(l);
+	jobs_run(l);
+}
+
+enum err loop_run_beside(struct loop *l, void *(*work)(void *arg), void *arg, pthread_t *ret)
+{
+	l->running = true;
+	if (pthread_create(ret, NULL, work, arg)) {
+		l->running = false;
+		return fail(ERR_NOMEM);
+	}
+	loop_run(l);
+	return ERR_OK;
+}
+
+/* The link is down: nothing but our own handles keeps the loop alive. */
+static void on_link_freed(void *arg)
+{
+	struct loop *l = arg;
+
+	uv_close((uv_handle_t *)&l->wake, NULL);
+	uv_close((uv_handle_t *)&l->beat, NULL);
+	for (int i = 0; i < 3; i++)
+		uv_close((uv_handle_t *)&l->signals[i], NULL);
+}
+
+static enum err end_job(void *arg)
+{
+	struct loop *l = arg;
+
+	l->ending = true;
+	(void)uv_timer_stop(&l->beat);
+	for (int i = 0; i < MACHINE_NEWS; i++) {
+		int fd;
+
+		if (!l->news[i].data || uv_fileno((uv_handle_t *)&l->news[i], &fd))
+			continue;
+		uv_close((uv_handle_t *)&l->news[i], NULL);
+		(void)close(fd);
+	}
+	link_free(l->link, on_link_freed, l);
+	return ERR_OK;
+}
+
+void loop_end(struct loop *l)
+{
+	if (loop_call(l, end_job, l))
+		report(REPORT_WARN, "cannot stop the network thread");
+}
+
+void loop_free(struct loop *l)
+{
+	if (!l)
+		return;
+	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX; i++)
+		assert(!l->folders[i]);
+	(void)uv_loop_close(&l->uv);
+	(void)pthread_cond_destroy(&l->changed);
+	(void)pthread_mutex_destroy(&l->mutex);
+	free(l);
+}

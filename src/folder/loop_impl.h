@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MIT */
+/* loop_impl.h - what the files loop*.c share */
+#ifndef LOOP_IMPL_H
+#define LOOP_IMPL_H
+
+#include "folder/loop.h"
+#include "os/machine.h"
+
+#define SESSIONS_MAX 1024
+
+struct session {
+	uint64_t id;
+	struct folder *folder;
+	struct device_id who;
+	bool member; /* it was seen to be one */
+	bool joining;
+	enum report_level log_level; /* for its start and end */
+	uint64_t slept; /* clock_slept_usec() at its last message */
+	struct loop_session shown;
+};
+struct loop {
+	struct loop_config c;
+	uv_loop_t uv;
+	uv_async_t wake;
+	uv_timer_t beat; /* set for the host that is due first */
+	uv_poll_t news[MACHINE_NEWS]; /* data NULL: there are none to be had */
+	uv_signal_t signals[3];
+	struct link *link;
+	uint16_t port;
+	char listen[WIRE_ADDR_MAX];
+	char addrs[LOOP_ADDRS_MAX];
+	char device_name[MEMBER_NAME_MAX + 1];
+	uint64_t seen_due_usec; /* when the last-seen times of connected members are next saved */
+	bool running, ending;
+	uint64_t slept;
+	struct session sessions[SESSIONS_MAX];
+	uint32_t session_count;
+	pthread_mutex_t mutex; /* folders, jobs, addrs, device_name, sessions, presence */
+	pthread_cond_t changed;
+	struct job *jobs, **jobs_last;
+	struct folder *folders[LOOP_FOLDERS_MAX];
+	uint32_t next_no;
+};
+
+struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
+struct link_ops loop_link_ops(struct loop *l);
+
+/* ---- loop_members.c ---- */
+void loop_announce_name(struct loop *l, struct folder *f);
+
+/* The rest is for the loop's thread. */
+
+/* If a new session is with a former member, send it a removal notice, close it and return true. */
+bool loop_dismiss(struct loop *l, struct folder *f, const struct link_up *up);
+/* Act on a member's message if it is a removal notice or a duplicate-key warning. */
+void loop_take_notice(struct loop *l, const struct session *s, struct bytes message);
+/* Record which run of its daemon a member's session is with. */
+void loop_note_instance(struct loop *l, const struct session *s, uint32_t instance);
+/* Record that a member was connected until so many ms ago. */
+void loop_note_seen(struct loop *l, const struct session *s, int64_t ago_ms);
+/* Save the last-seen times of connected members, if that is due.  It sets no timer. */
+void loop_refresh_seen(struct loop *l);
+
+#endif

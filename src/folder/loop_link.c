@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: MIT
+/*
+ * loop_link.c - the link's callbacks: who is let in, and what each session has cost
+ *
+ * I1  sessions[] is touched by the loop's thread and, to read, under the lock
+ */
+#include "folder/inbox.h"
+#include "folder/loop_impl.h"
+#include "os/clock.h"
+
+struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d)
+{
+	struct conduct c = {.lies = 0};
+	struct bytes kept;
+
+	loop_lock(l);
+	if (map_get(f->conducts, BYTES_OF(d->b), &kept))
+		memcpy(&c, kept.at, sizeof(c));
+	loop_unlock(l);
+	return c;
+}
+
+static bool is_member(struct folder *f, const struct device_id *d)
+{
+	host_lock(f->host);
+	const bool is = node_role(host_node(f->host), d) != ROLE_NONE;
+
+	host_unlock(f->host);
+	return is;
+}
+
+/* A former member gets a session only to be told of its removal. */
+static bool is_or_was_member(struct folder *f, const struct device_id *d)
+{
+	host_lock(f->host);
+	const bool known = node_knows(host_node(f->host), d);
+
+	host_unlock(f->host);
+	return known;
+}
+
+/* Of members alone: anybody can make up more devices. */
+static void conduct_keep(struct loop *l, struct folder *f, const struct device_id *d,
+			 const struct conduct *c)
+{
+	loop_lock(l);
+	(void)!map_put(f->conducts, BYTES_OF(d->b), (struct bytes){(const uint8_t *)c, sizeof(*c)});
+	loop_unlock(l);
+}
+
+static bool is_barred(struct loop *l, const struct folder *f, const struct device_id *d)
+{
+	const struct conduct c = loop_conduct(l, f, d);
+
+	return conduct_is_barred(&c, clock_usec());
+}
+
+static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bool joining)
+{
+	struct loop *l = arg;
+	struct folder *f = loop_folder_no(l, no);
+	uint8_t secret[32];
+
+	if (!f)
+		return false;
+	const bool ok = host_joining(f->host, secret)
+				? memcmp(&f->admin, who, sizeof(*who)) == 0
+				: (joining || is_or_was_member(f, who)) && !is_barred(l, f, who);
+
+	loop_put(l, f);
+	return ok;
+}
+
+static struct session *session_of(struct loop *l, uint64_t id)
+{
+	for (uint32_t i = 0; i < l->session_count; i++)
+		if (l->sessions[i].id == id)
+			return &l->sessions[i];
+	return NULL;
+}
+
+static void on_up(void *arg, const struct link_up *up)
+{
+	struct loop *l = arg;
+	struct folder *f = loop_folder_no(l, up->folder);
+
+	if (!f || l->session_count == SESSIONS_MAX || is_barred(l, f, &up->who)) {
+		if (f)
+			loop_put(l, f);
+		link_close(l->link, up->session, ERR_FULL);
+		return;
+	}
+	if (loop_dismiss(l, f, up)) {
+		loop_put(l, f);
+		return;
+	}
+	/* A removed device is dismissed at every dial, which would fill its log. */
+	const bool removed = loop_own_removal(l, f) != REMOVAL_NONE;
+
+	loop_lock(l);
+	struct session *s = &l->sessions[l->session_count++];
+
+	*s = (struct session){
+		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
+	s->log_level = removed ? REPORT_DEBUG : REPORT_INFO;
+	s->shown.dialled = up->dialled;
+	(void)snprintf(s->shown.addr, sizeof(s->shown.addr), "%s", up->addr ? up->addr : "");
+	loop_unlock(l);
+	report(s->log_level, "%s: connected %s %s", f->name, up->dialled ? "to" : "from",
+	       s->shown.addr);
+	inbox_up(f->host, up);
+}
+
+static void note_unreadable(struct loop *l, struct folder *f, const struct device_id *author)
+{
+	struct conduct c = loop_conduct(l, f, author);
+
+	if (c.unreadable || !is_member(f, author))
+		return;
+	report(REPORT_WARN,
+	       "%s: a device has sent changes that cannot be read, so its later changes are "
+	       "ignored. To see which device, run: peerfs peers",
+	       f->name);
+	c.unreadable = true;
+	conduct_keep(l, f, author, &c);
+}
+
+/* Who is no member yet has too few bytes to be a burden: LINK_JOINER_BYTES. */
+static void on_message(void *arg, uint64_t id, struct bytes message)
+{
+	struct loop *l = arg;
+	struct session *s = session_of(l, id);
+
+	if (!s)
+		return;
+	const struct inbox_told t = inbox_message(s->folder->host, id, message);
+
+	if (t.unreadable)
+		note_unreadable(l, s->folder, &t.author);
+	s->slept = clock_slept_usec();
+	if (!s->member && is_member(s->folder, &s->who)) {
+		s->member = true;
+		loop_note_seen(l, s, 0);
+	}
+	if (!s->member)
+		return;
+	loop_take_notice(l, s, message);
+	struct conduct c = loop_conduct(l, s->folder, &s->who);
+	const uint64_t wait = conduct_charge(&c, &t.bill, clock_usec());
+
+	conduct_keep(l, s->folder, &s->who, &c);
+	if (wait)
+		link_pause(l->link, id, (wait + 999) / 1000);
+}
+
+static void on_down(void *arg, uint64_t id, enum err why)
+{
+	struct loop *l = arg;
+	struct session *s = session_of(l, id);
+
+	if (!s)
+		return;
+	struct folder *f = s->folder;
+
+	report(s->log_level, "%s: connection with %s ended: %s", f->name, s->shown.addr,
+	       err_text(why));
+	if (why == ERR_MALFORMED && is_member(f, &s->who)) {
+		struct conduct c = loop_conduct(l, f, &s->who);
+
+		conduct_lied(&c, clock_usec());
+		conduct_keep(l, f, &s->who, &c);
+	}
+	if (s->member)
+		loop_note_seen(l, s, why == ERR_TIMEDOUT ? LINK_DEAD_MS : 0);
+	inbox_down(f->host, id);
+	loop_lock(l);
+	*s = l->sessions[--l->session_count];
+	loop_unlock(l);
+	loop_put(l, f);
+}
+
+static void on_instance(void *arg, uint64_t id, uint32_t instance)
+{
+	struct loop *l = arg;
+	const struct session *s = session_of(l, id);
+
+	if (s && !s->joining && is_member(s->folder, &s->who))
+		loop_note_instance(l, s, instance);
+}
+
+static void on_dial_failed(void *arg, uint32_t no, const char *addr, enum err why)
+{
+	(void)arg, (void)no;
+	report(REPORT_DEBUG, "no connection to %s: %s", addr, err_text(why));
+}
+
+bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
+{
+	struct link_stats stats;
+
+	loop_lock(l);
+	struct session *s = session_of(l, id);
+
+	if (s)
+		*ret = s->shown;
+	loop_unlock(l);
+	if (!s)
+		return false;
+	if (link_stats(l->link, id, &stats)) {
+		ret->sent = stats.sent;
+		ret->received = stats.received;
+		ret->rtt_usec = stats.rtt_usec;
+	}
+	return true;
+}
+
+struct link_ops loop_link_ops(struct loop *l)
+{
+	return (struct link_ops){.arg = l,
+				 .authorise = on_authorise,
+				 .up = on_up,
+				 .message = on_message,
+				 .down = on_down,
+				 .dial_failed = on_dial_failed,
+				 .instance = on_instance};
+}

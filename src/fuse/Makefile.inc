@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: MIT
+libfront_a_SOURCES += \
+	src/fuse/acl.c src/fuse/acl.h \
+	src/fuse/answer.c src/fuse/answer.h \
+	src/fuse/atime.c src/fuse/atime.h \
+	src/fuse/attrs.c src/fuse/attrs.h \
+	src/fuse/callers.c src/fuse/callers.h \
+	src/fuse/crew.c src/fuse/crew.h \
+	src/fuse/cross.c src/fuse/cross.h \
+	src/fuse/entries.c src/fuse/entries.h \
+	src/fuse/handles.c src/fuse/handles.h \
+	src/fuse/kernel.c src/fuse/kernel.h \
+	src/fuse/listing.c src/fuse/listing.h \
+	src/fuse/mount.c src/fuse/mount.h \
+	src/fuse/mount_impl.h \
+	src/fuse/paced.c src/fuse/paced.h \
+	src/fuse/parked.c src/fuse/parked.h \
+	src/fuse/poke.c src/fuse/poke.h \
+	src/fuse/poked.c src/fuse/poked.h \
+	src/fuse/pokes.c src/fuse/pokes.h \
+	src/fuse/pokewire.c src/fuse/pokewire.h \
+	src/fuse/revive.c src/fuse/revive.h \
+	src/fuse/route.c src/fuse/route.h

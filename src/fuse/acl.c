@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: MIT
+/* acl.c - see acl.h */
+#include "fuse/acl.h"
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
+
+#define HEAD sizeof(struct posix_acl_xattr_header)
+#define ENTRY sizeof(struct posix_acl_xattr_entry)
+#define NONE (-1)
+
+struct item { /* an entry */
+	uint16_t tag;
+	uint8_t perm;
+	size_t at; /* where its permissions stand */
+	int shift; /* how far left they stand in a mode; NONE: they do not */
+};
+
+static uint16_t le16(const uint8_t *p)
+{
+	return (uint16_t)(p[0] | p[1] << 8);
+}
+
+bool acl_sound(struct bytes list)
+{
+	return list.len >= HEAD && (list.len - HEAD) % ENTRY == 0 &&
+	       le16(list.at) == POSIX_ACL_XATTR_VERSION && le16(list.at + 2) == 0;
+}
+
+static int shift_of(uint16_t tag, bool masked)
+{
+	switch (tag) {
+	case ACL_USER_OBJ:
+		return 6;
+	case ACL_GROUP_OBJ:
+		return masked ? NONE : 3;
+	case ACL_MASK:
+		return 3;
+	case ACL_OTHER:
+		return 0;
+	default:
+		return NONE;
+	}
+}
+
+/* Whether the list says more than a mode can: it names somebody, or has a mask. */
+static bool is_rich(struct bytes list)
+{
+	for (size_t off = HEAD; off + ENTRY <= list.len; off += ENTRY) {
+		uint16_t tag = le16(list.at + off);
+		if (tag == ACL_USER || tag == ACL_GROUP || tag == ACL_MASK)
+			return true;
+	}
+	return false;
+}
+
+static bool has_mask(struct bytes list)
+{
+	for (size_t off = HEAD; off + ENTRY <= list.len; off += ENTRY)
+		if (le16(list.at + off) == ACL_MASK)
+			return true;
+	return false;
+}
+
+static bool next(struct bytes list, size_t *off, bool masked, struct item *ret)
+{
+	if (*off + ENTRY > list.len)
+		return false;
+	const uint8_t *p = list.at + *off;
+
+	*ret = (struct item){.tag = le16(p), .perm = p[2] & 7, .at = *off + 2};
+	ret->shift = shift_of(ret->tag, masked);
+	*off += ENTRY;
+	return true;
+}
+
+bool acl_to_mode(struct bytes list, uint32_t *mode)
+{
+	const bool masked = has_mask(list);
+	struct item i;
+
+	for (size_t off = HEAD; next(list, &off, masked, &i);)
+		if (i.shift != NONE)
+			*mode = (*mode & ~(7u << i.shift)) | (uint32_t)i.perm << i.shift;
+	return !is_rich(list);
+}
+
+void acl_chmod(uint8_t *list, size_t len, uint32_t mode)
+{
+	const struct bytes all = {list, len};
+	const bool masked = has_mask(all);
+	struct item i;
+
+	for (size_t off = HEAD; next(all, &off, masked, &i);)
+		if (i.shift != NONE)
+			list[i.at] = mode >> i.shift & 7;
+}
+
+bool acl_inherit(uint8_t *list, size_t len, uint32_t *mode)
+{
+	const struct bytes all = {list, len};
+	uint32_t most = 0777;
+
+	(void)acl_to_mode(all, &most);
+	*mode &= most | ~0777u;
+	acl_chmod(list, len, *mode);
+	return !is_rich(all);
+}

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: MIT
+/*
+ * answer.c - from the tree to struct stat and directory entries
+ *
+ * One rule decides which version a node shows: while the kernel has it open, that of its handles;
+ * else the one that its names show.  A lookup that finds the open version behind detaches the node
+ * on the spot, so a name never leads to an old version, whoever comes first, the lookup or the
+ * host's report.
+ */
+#include "fuse/answer.h"
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+void answer_error(fuse_req_t req, enum err e)
+{
+	(void)fuse_reply_err(req, err_errno(e)); /* fails when the asker is gone: nothing to do */
+}
+
+void answer_changed(fuse_req_t req, enum err e, uint64_t dir_nodeid, uint64_t other_nodeid)
+{
+	struct mount *m = fuse_req_userdata(req);
+
+	if (fuse_reply_err(req, err_errno(e)) == 0 || e)
+		return;
+	lists_changed(m->lists, dir_nodeid);
+	lists_changed(m->lists, other_nodeid);
+}
+
+enum err answer_name(const char *name, struct bytes *ret)
+{
+	struct bytes b = bytes_text(name);
+
+	if (b.len > NAME_BYTES_MAX)
+		return fail(ERR_NAMETOOLONG);
+	if (!name_ok(b))
+		return fail(ERR_INVAL);
+	*ret = b;
+	return ERR_OK;
+}
+
+enum err answer_node(struct mount *m, fuse_ino_t nodeid, struct known *ret)
+{
+	return nodes_get(m->nodes, nodeid, ret) ? ERR_OK : fail(ERR_STALE);
+}
+
+/* More groups than there is room for, or none that can be read: then he is not seen to be in it. */
+static bool in_group(fuse_req_t req, gid_t gid)
+{
+	const struct fuse_ctx *c = fuse_req_ctx(req);
+	gid_t groups[256];
+
+	if (c->uid == 0 || c->gid == gid)
+		return true;
+	int n = fuse_req_getgroups(req, ARRAY_LEN(groups), groups);
+	for (int i = 0; i < MIN(n, (int)ARRAY_LEN(groups)); i++)
+		if (groups[i] == gid)
+			return true;
+	return false;
+}
+
+mode_t answer_set_ids(fuse_req_t req, const struct stat *is)
+{
+	mode_t drop = is->st_mode & (S_ISUID | S_ISGID);
+
+	/* Without the right to execute, setgid once meant locks: it stays for the group's own. */
+	if ((is->st_mode & (S_ISGID | S_IXGRP)) == S_ISGID && in_group(req, is->st_gid))
+		drop &= ~(mode_t)S_ISGID;
+	return drop;
+}
+
+static mode_t type_mode(enum inode_type t)
+{
+	static const mode_t modes[] = {
+		[TYPE_FILE] = S_IFREG, [TYPE_DIR] = S_IFDIR,     [TYPE_SYMLINK] = S_IFLNK,
+		[TYPE_FIFO] = S_IFIFO, [TYPE_SOCKET] = S_IFSOCK, [TYPE_CHAR] = S_IFCHR,
+		[TYPE_BLOCK] = S_IFBLK};
+
+	return (size_t)t < ARRAY_LEN(modes) ? modes[t] : S_IFREG;
+}
+
+static struct timespec from_ns(int64_t ns)
+{
+	int64_t sec = ns / 1000000000, rest = ns % 1000000000;
+
+	if (rest < 0) { /* times before 1970 */
+		sec--;
+		rest += 1000000000;
+	}
+	return (struct timespec){.tv_sec = sec, .tv_nsec = rest};
+}
+
+static void fill(const struct mount *m, const struct known *k, const struct node_stat *s,
+		 struct stat *ret)
+{
+	const struct view_attr *a = &s->a;
+	bool own = !m->preserve_owner || !a->has_owner;
+
+	memset(ret, 0, sizeof(*ret));
+	ret->st_ino = ids_ino(k->inode);
+	ret->st_mode = type_mode(a->type) | (a->mode & 07777);
+	ret->st_nlink = a->nlink;
+	ret->st_uid = own ? m->uid : a->uid;
+	ret->st_gid = own ? m->gid : a->gid;
+	ret->st_rdev = a->rdev;
+	ret->st_size = a->type == TYPE_SYMLINK ? (off_t)a->target.len : (off_t)s->size;
+	ret->st_blocks = (blkcnt_t)s->blocks;
+	ret->st_blksize = MOUNT_BLOCK;
+	ret->st_mtim = from_ns(s->mtime_ns);
+	ret->st_ctim = from_ns(s->ctime_ns);
+	ret->st_atim = from_ns(s->atime_ns);
+}
+
+enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
+{
+	struct nodes_state n;
+	struct node_stat s;
+
+	nodes_state(m->nodes, k, &n);
+	/* Nobody has the old version open any more: what remains of the node leads nowhere. */
+	if (!n.file && n.detached && !n.retired)
+		return fail(ERR_STALE);
+	enum err e = trees_stat(m->trees, k->inode, n.file, &s);
+	if (e)
+		return e == ERR_NOENT ? fail(ERR_STALE) : e;
+	fill(m, k, &s, ret);
+	if (n.retired)
+		ret->st_nlink = 0;
+	return ERR_OK;
+}
+
+enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, struct inode_id inode,
+		     struct fuse_entry_param *ret)
+{
+	uint64_t file = nodes_open_file(m->nodes, inode);
+	const struct nodes_place at = {dir_nodeid, name};
+	struct node_stat s;
+	struct known k;
+
+	enum err e = trees_stat(m->trees, inode, file, &s);
+	if (!e && file && s.stale) {
+		notify_stale(m->notify, inode, file);
+		e = trees_stat(m->trees, inode, 0, &s);
+	}
+	if (!e)
+		e = nodes_tell(m->nodes, &at, inode, s.a.type == TYPE_DIR, &k);
+	if (e)
+		return e;
+	memset(ret, 0, sizeof(*ret));
+	ret->ino = k.nodeid;
+	ret->attr_timeout = MOUNT_TIMEOUT;
+	ret->entry_timeout = MOUNT_TIMEOUT;
+	fill(m, &k, &s, &ret->attr);
+	return ERR_OK;
+}
+
+enum err answer_dir_error(struct mount *m, const struct known *dir, enum err e)
+{
+	struct view *v = trees_view(m->trees, dir->inode);
+
+	if ((e == ERR_NOENT || e == ERR_NOTDIR) && !view_is_itself(v, dir->inode) &&
+	    !view_is_shown(v, dir->inode))
+		return fail(ERR_STALE);
+	return e;
+}
+
+/* Of directories that are united, changes are told of one alone: so the kernel must not keep names
+ * in another, which a program may still be in. */
+static void mind_union(struct inode_id dir, const struct shown *s, struct fuse_entry_param *entry)
+{
+	if (!inode_equal(s->at, dir))
+		entry->entry_timeout = 0;
+}
+
+enum err answer_lookup(struct mount *m, const struct known *dir, struct bytes name,
+		       struct fuse_entry_param *ret)
+{
+	struct shown s;
+
+	enum err e = trees_lookup(m->trees, dir->inode, name, &s);
+	if (e)
+		return answer_dir_error(m, dir, e);
+	e = answer_tell(m, dir->nodeid, name, s.id, ret);
+	if (!e)
+		mind_union(dir->inode, &s, ret);
+	return e;
+}
+
+void answer_entry(fuse_req_t req, uint64_t dir_nodeid, struct bytes name,
+		  const struct fuse_entry_param *e)
+{
+	struct mount *m = fuse_req_userdata(req);
+
+	if (fuse_reply_entry(req, e) == 0)
+		return;
+	lists_changed(m->lists, dir_nodeid); /* it may have been made, and the kernel not know */
+	nodes_untell(m->nodes, dir_nodeid, name, e->ino);
+	notify_kick(m->notify);
+}
+
+enum err answer_tell_made(struct mount *m, struct answer_made *made, struct fuse_entry_param *ret)
+{
+	struct shown s;
+
+	trees_lock(m->trees);
+	enum err e = answer_tell(m, made->dir_nodeid, made->name, made->inode, ret);
+	made->undone = trees_lookup(m->trees, made->dir, made->name, &s) ||
+		       !inode_equal(s.id, made->inode);
+	if (!e && !made->undone)
+		mind_union(made->dir, &s, ret);
+	trees_unlock(m->trees);
+	if (e && nodes_name_due(m->nodes, made->dir, made->name, false)) /* it may keep "absent" */
+		notify_kick(m->notify);
+	return e;
+}
+
+void answer_settle(struct mount *m, const struct answer_made *made)
+{
+	if (made->undone && nodes_name_due(m->nodes, made->dir, made->name, false))
+		notify_kick(m->notify);
+}
+
+void answer_made(fuse_req_t req, struct answer_made *made, bool lasting)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct fuse_entry_param entry;
+
+	enum err e = answer_tell_made(m, made, &entry);
+	if (e) {
+		answer_error(req, e);
+		return;
+	}
+	if (!lasting)
+		entry.attr_timeout = 0;
+	answer_entry(req, made->dir_nodeid, made->name, &entry);
+	answer_settle(m, made);
+}

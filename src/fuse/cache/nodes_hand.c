@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: MIT
+/*
+ * nodes_hand.c - what the kernel knows of a mount, from one daemon to its successor
+ *
+ * Part of nodes.c (nodes_impl.h).  All that is kept goes along; of the other files, what
+ * nodes_plain.c has.  After a crash there is the ledger alone: lives, handles, and the nodes that
+ * their ids do not tell all about.
+ *
+ * Layout: count of lives u32, each u64; marks, 1 MiB; memos, each behind its node id u64, until
+ * that is 0; count of nodes u64, last id u64; then for each: id u64 (0: names that lead nobody
+ * knows where), inode, lookups u64, flags u8, memo; count of handles u32, each with number u64,
+ * file u64, write u8; count of names u32, each with the parent's id u64 and inode, made up u8,
+ * length u8, name.  A memo: flags u8, with IS_PAGED a version, with HAS_ATIME two times i64
+ * (nodes_plain.c).  A change of it is a new HANDOVER_FORMAT (prog/handover.h).
+ */
+#include "fuse/cache/nodes_impl.h"
+
+enum { IS_DETACHED = 1, IS_RETIRED = 2, IS_COUNTED = 4, IS_FORGOTTEN = 8, HAS_PLAIN = 16 };
+
+static uint8_t flags_of(const struct knode *k)
+{
+	return (uint8_t)((k->detached ? IS_DETACHED : 0) | (k->retired ? IS_RETIRED : 0) |
+			 (k->counted ? IS_COUNTED : 0) | (k->forgotten ? IS_FORGOTTEN : 0) |
+			 (k->has_plain ? HAS_PLAIN : 0));
+}
+
+static void set_flags(struct knode *k, uint32_t flags)
+{
+	k->detached = flags & IS_DETACHED;
+	k->retired = flags & IS_RETIRED;
+	k->counted = flags & IS_COUNTED;
+	k->forgotten = flags & IS_FORGOTTEN;
+}
+
+static void put_dot(struct wr *to, uint64_t inc, uint64_t op)
+{
+	wr_u64(to, inc);
+	wr_u64(to, op);
+}
+
+static void put_handles(const struct knode *k, struct wr *to)
+{
+	const struct handle *h = k->open, *oldest = NULL;
+	uint32_t count = 0;
+
+	for (; h; h = h->next) {
+		oldest = h;
+		count++;
+	}
+	wr_u32(to, count);
+	for (h = oldest; h; h = h->prev) {
+		wr_u64(to, h->number);
+		wr_u64(to, h->file);
+		wr_u8(to, h->write);
+	}
+}
+
+static void put_node(const struct knode *k, struct wr *to)
+{
+	uint32_t count = 0;
+
+	wr_u64(to, k->nodeid);
+	put_dot(to, k->inode.inc, k->inode.op);
+	wr_u64(to, k->lookups);
+	wr_u8(to, flags_of(k));
+	nodes_memo_put(&k->memo, to);
+	put_handles(k, to);
+	for (const struct kname *n = k->names; n; n = n->next)
+		count++;
+	wr_u32(to, count);
+	for (const struct kname *n = k->names; n; n = n->next) {
+		wr_u64(to, n->parent);
+		put_dot(to, n->dir.inc, n->dir.op);
+		wr_u8(to, n->made_up);
+		wr_u8(to, n->len);
+		wr_raw(to, n->b, n->len);
+	}
+}
+
+void nodes_hand_over(struct nodes *t, struct wr *to)
+{
+	pthread_mutex_lock(&t->lock);
+	nodes_plain_hand_over(t, to);
+	wr_u64(to, t->count.nodes + 1);
+	wr_u64(to, t->last);
+	put_node(&t->limbo, to);
+	for (size_t i = 0; i < t->buckets; i++)
+		for (const struct knode *k = t->by_nodeid[i]; k; k = k->by_nodeid)
+			put_node(k, to);
+	pthread_mutex_unlock(&t->lock);
+}
+
+static struct inode_id take_inode(struct rd *r)
+{
+	struct inode_id i = {rd_u64(r), 0};
+
+	i.op = rd_u64(r);
+	return i;
+}
+
+static enum err take_handles(struct nodes *t, const struct knode *k, struct rd *r,
+			     struct numbers *open)
+{
+	const struct known is = {k->nodeid, k->inode};
+	enum err e = ERR_OK;
+
+	for (uint32_t count = rd_u32(r); count && !e && !r->bad; count--) {
+		const uint64_t number = rd_u64(r);
+		const uint64_t file = rd_u64(r);
+		struct handle *h;
+		e = nodes_open_handle(t, &is, file, rd_u8(r), &h);
+		if (e)
+			break;
+		h->number = number;
+		nodes_note_handle(t, h, k->memo.version, 0);
+		e = numbers_put(open, number, h);
+		if (e)
+			nodes_close_handle(t, h);
+	}
+	return e;
+}
+
+static enum err take_names(struct nodes *t, struct knode *k, struct rd *r)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t count = rd_u32(r); count && !e && !r->bad; count--) {
+		struct knode parent = {.nodeid = rd_u64(r)};
+		parent.inode = take_inode(r);
+		const bool made_up = rd_u8(r);
+		const struct bytes name = rd_bytes(r, rd_u8(r));
+		if (!r->bad)
+			e = nodes_name_set(t, &parent, name, k, made_up);
+	}
+	return e;
+}
+
+static enum err take_node(struct nodes *t, struct rd *r, struct numbers *open)
+{
+	const uint64_t nodeid = rd_u64(r);
+	struct knode is = {.nodeid = nodeid, .inode = take_inode(r)}, *k = &t->limbo;
+
+	is.lookups = rd_u64(r);
+	const uint8_t flags = rd_u8(r);
+	set_flags(&is, flags);
+	is.memo = nodes_memo_read(nodeid, r);
+	if (nodeid)
+		k = nodes_put(t, &is);
+	if (!k)
+		return fail(ERR_NOMEM);
+	k->has_plain = flags & HAS_PLAIN; /* the root is there already */
+	enum err e = take_handles(t, k, r, open);
+	return e ? e : take_names(t, k, r);
+}
+
+enum err nodes_take_over(struct nodes *t, struct rd *r, struct numbers *open)
+{
+	enum err e = nodes_plain_take_over(t, r);
+	uint64_t count = rd_u64(r);
+
+	t->last = rd_u64(r);
+	for (; count && !e && !r->bad; count--)
+		e = take_node(t, r, open);
+	return !e && r->bad ? fail(ERR_DAMAGED) : e;
+}
+
+/* ---- the ledger ---- */
+
+void nodes_keep_ledger(struct nodes *t, struct ledger *l)
+{
+	t->ledger = l;
+}
+
+void nodes_note(struct nodes *t, struct knode *k)
+{
+	if (!t->ledger || !(k->counted || k->detached) || k->nodeid == NODES_ROOT)
+		return;
+	const struct ledger_entry e = {.kind = LEDGER_NODE,
+				       .flags = flags_of(k),
+				       .nodeid = k->nodeid,
+				       .number = k->lookups,
+				       .inode = k->inode};
+
+	ledger_head(t->ledger)->last_node = t->last;
+	for (struct handle *h = k->detached ? k->open : NULL; h; h = h->next)
+		if (h->entry)
+			h->entry->flags |= LEDGER_STALE;
+	if (!k->entry) {
+		k->entry = ledger_add(t->ledger, &e);
+		return;
+	}
+	k->entry->number = e.number;
+	k->entry->flags = e.flags;
+}
+
+void nodes_note_life(struct nodes *t, uint32_t place)
+{
+	const struct ledger_entry e = {
+		.kind = LEDGER_LIFE, .number = place, .inode.inc = t->lives[place]};
+
+	(void)ledger_add(t->ledger, &e);
+}
+
+void nodes_note_handle(struct nodes *t, struct handle *h, struct dot version, uint64_t request)
+{
+	if (!t->ledger)
+		return;
+	struct ledger_entry e = {.kind = LEDGER_FILE,
+				 .nodeid = h->is.nodeid,
+				 .number = h->number,
+				 .inode = h->is.inode,
+				 .version = version,
+				 .request = request};
+
+	pthread_mutex_lock(&t->lock);
+	e.flags = (h->write ? LEDGER_WRITE : 0) | (h->node->detached ? LEDGER_STALE : 0);
+	h->entry = ledger_add(t->ledger, &e);
+	pthread_mutex_unlock(&t->lock);
+}
+
+static enum err revive_life(struct nodes *t, const struct ledger_entry *e)
+{
+	if (e->number >= LIVES_MAX)
+		return fail(ERR_DAMAGED);
+	t->lives[e->number] = e->inode.inc;
+	t->lives_count = MAX(t->lives_count, (uint32_t)e->number + 1);
+	return ERR_OK;
+}
+
+static enum err revive_node(struct nodes *t, struct ledger_entry *e)
+{
+	struct knode is = {
+		.nodeid = e->nodeid, .inode = e->inode, .lookups = e->number, .entry = e};
+
+	set_flags(&is, e->flags);
+	if (nodes_find_nodeid(t, is.nodeid) || (!is.detached && nodes_find(t, is.inode)))
+		return fail(ERR_DAMAGED);
+	return nodes_put(t, &is) ? ERR_OK : fail(ERR_NOMEM);
+}
+
+static enum err revive_handle(struct nodes *t, struct ledger_entry *e, struct numbers *open)
+{
+	const struct known is = {e->nodeid, e->inode};
+	struct handle *h;
+	enum err err = nodes_open_handle(t, &is, e->file, e->flags & LEDGER_WRITE, &h);
+
+	if (err)
+		return err;
+	h->number = e->number;
+	h->entry = e;
+	h->node->memo =
+		(struct memo){.version = e->version, .paged = true, .wrote = true, .changed = true};
+	if (!h->file)
+		nodes_leave(t, h->node);
+	err = numbers_put(open, h->number, h);
+	if (err)
+		nodes_close_handle(t, h);
+	return err;
+}
+
+enum err nodes_revive(struct nodes *t, struct numbers *open)
+{
+	struct ledger_entry *e = NULL;
+	enum err err = ERR_OK;
+
+	nodes_mark_all(t);
+	t->last = MAX(t->last, ledger_head(t->ledger)->last_node);
+	while (!err && (e = ledger_next(t->ledger, LEDGER_LIFE, e)))
+		err = revive_life(t, e);
+	while (!err && (e = ledger_next(t->ledger, LEDGER_NODE, e)))
+		err = revive_node(t, e);
+	while (!err && (e = ledger_next(t->ledger, LEDGER_FILE, e)))
+		err = revive_handle(t, e, open);
+	return err;
+}

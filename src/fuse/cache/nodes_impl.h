@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MIT */
+/* nodes_impl.h - the inside of nodes, for the files of nodes alone */
+#ifndef NODES_IMPL_H
+#define NODES_IMPL_H
+
+#include "fuse/cache/nodes.h"
+#include <pthread.h>
+#include <stddef.h>
+
+#define LIVES_MAX 256
+#define RECENT 8192
+#define LOOKUPS_UNKNOWN                                                                            \
+	(UINT64_C(1) << 62) /* nodes_replace(): more than the kernel ever forgets                  \
+			     */
+
+struct memo { /* what outlives the last handle of a file, for a while */
+	uint64_t nodeid; /* 0: nothing */
+	/* The kernel's pages are of version, and of what was written over it through this node. */
+	struct dot version;
+	bool paged; /* version is valid */
+	bool wrote; /* there were writers since */
+	bool changed; /* another version came since */
+};
+struct knode {
+	uint64_t nodeid;
+	struct inode_id inode;
+	uint64_t lookups; /* counted: entries given to the kernel and not forgotten; else 1 or 0 */
+	struct handle *open; /* handles, newest first */
+	struct kname *names;
+	struct knode *by_nodeid, *by_inode; /* chains */
+	struct knode *due_next, *due_prev; /* attributes the kernel must forget */
+	bool due;
+	bool counted; /* kept from the first lookup to the last forget, with all names */
+	bool forgotten; /* not counted: by the kernel, which has not looked it up since */
+	bool detached, retired; /* struct nodes_state */
+	bool has_plain; /* a directory: the kernel was told names in it of which nothing is kept */
+	struct memo memo;
+	struct ledger_entry *entry; /* or NULL */
+};
+struct kname {
+	struct kname *by_name; /* chain */
+	struct kname *next, *prev; /* of the same node */
+	struct kname *due_next, *due_prev;
+	struct knode *node;
+	uint64_t parent; /* its node id; the parent may be forgotten already */
+	struct inode_id dir; /* the parent's inode when it was told */
+	bool due;
+	bool absent; /* in limbo: the kernel was told that it is not there */
+	bool made_up; /* told without a lifetime: whoever comes by it asks again */
+	uint8_t len;
+	char b[];
+};
+struct nodes {
+	pthread_mutex_t lock;
+	struct knode **by_nodeid, **by_inode;
+	struct kname **by_name;
+	size_t buckets; /* of each table, a power of two */
+	uint64_t last; /* node id given out in sequence */
+	struct knode *due_nodes, *due_nodes_last;
+	struct kname *due_names, *due_names_last;
+	struct knode limbo; /* names that lead the kernel nowhere, or nobody knows where */
+	uint64_t limbo_names;
+	bool swept; /* all of those have been made due */
+	struct nodes_counts count;
+	uint64_t detached; /* nodes: old versions being served */
+
+	struct ledger *ledger;
+
+	/* nodes_plain.c */
+	uint64_t lives[LIVES_MAX]; /* of the devices that made what the kernel was told of */
+	uint32_t lives_count;
+	uint8_t *marks;
+	struct memo *memos;
+	uint64_t recent[RECENT]; /* node ids told last, in a ring */
+	uint32_t recent_at;
+};
+
+static inline bool nodes_lookups_unknown(const struct knode *k)
+{
+	return k->lookups > LOOKUPS_UNKNOWN / 2;
+}
+
+/* Under the lock. */
+struct knode *nodes_find(struct nodes *t, struct inode_id inode); /* not detached; NULL */
+struct knode *nodes_find_nodeid(struct nodes *t, uint64_t nodeid); /* NULL */
+/* One like that, with its id, which no other has; the root is there already.  NULL: no memory. */
+struct knode *nodes_put(struct nodes *t, const struct knode *is);
+/* The node of that id, made if nothing was kept of it.  NULL: no memory. */
+struct knode *nodes_hold(struct nodes *t, const struct known *is);
+/* Name in parent, of which id and inode are looked at, leads to k from now on. */
+enum err nodes_name_set(struct nodes *t, const struct knode *parent, struct bytes name,
+			struct knode *k, bool made_up) MUST_USE;
+/* Twice the buckets when entries crowd; staying as it is costs speed only. */
+void nodes_grow(struct nodes *t);
+void nodes_free_unused(struct nodes *t, struct knode *k); /* if there is no reason to keep it */
+
+static inline struct bytes nodes_name_bytes(const struct kname *n)
+{
+	return (struct bytes){(const uint8_t *)n->b, n->len};
+}
+
+struct kname *nodes_name_find(struct nodes *t, uint64_t parent, struct bytes name);
+/* It is kept no longer, nor the node it led to if that was there for its sake. */
+void nodes_name_strike(struct nodes *t, struct kname *n);
+/* What the kernel has under that name is not known: it is to be forgotten. */
+void nodes_name_doubt(struct nodes *t, struct knode *parent, struct bytes name);
+
+/* k, which is not detached, is found by another inode from now on. */
+void nodes_move(struct nodes *t, struct knode *k, struct inode_id inode);
+void nodes_leave(struct nodes *t, struct knode *k); /* it is detached, and all of it due */
+
+/* ---- nodes_hand.c: the ledger follows ---- */
+
+void nodes_note(struct nodes *t, struct knode *k);
+void nodes_note_life(struct nodes *t, uint32_t place);
+
+/* ---- nodes_due.c ---- */
+
+void nodes_due_node(struct nodes *t, struct knode *k);
+void nodes_undue_node(struct nodes *t, struct knode *k);
+void nodes_due_name(struct nodes *t, struct kname *n);
+void nodes_undue_name(struct nodes *t, struct kname *n);
+
+/* ---- nodes_plain.c: files of which nothing is kept; under the lock ---- */
+
+bool nodes_plain_init(struct nodes *t); /* false: no memory */
+void nodes_plain_fini(struct nodes *t);
+/* The inode whose number that is; false: none that leads back to it. */
+bool nodes_inode_of(const struct nodes *t, uint64_t nodeid, struct inode_id *ret);
+/* Whether its number leads back to inode; from then on it does so for good. */
+bool nodes_leads_back(struct nodes *t, struct inode_id inode);
+/* The kernel was told of it, and may have it. */
+void nodes_mark(struct nodes *t, struct inode_id inode);
+void nodes_mark_all(struct nodes *t); /* nobody knows what the kernel was told of */
+bool nodes_is_marked(const struct nodes *t, struct inode_id inode);
+void nodes_note_new(struct nodes *t, uint64_t nodeid); /* for nodes_is_new() */
+/* That of a node: in the struct if there is one, or where it will be looked for when there is. */
+struct memo *nodes_memo(struct nodes *t, const struct known *is);
+struct memo *nodes_memo_seen(struct nodes *t, const struct known *is); /* NULL: nothing */
+void nodes_memo_keep(struct nodes *t, const struct knode *k); /* which goes */
+void nodes_memo_take(struct nodes *t, struct knode *k); /* which comes */
+void nodes_memos_changed(struct nodes *t); /* maybe all of them */
+void nodes_memo_put(const struct memo *m, struct wr *to);
+struct memo nodes_memo_read(uint64_t nodeid, struct rd *r);
+void nodes_plain_hand_over(const struct nodes *t, struct wr *to);
+enum err nodes_plain_take_over(struct nodes *t, struct rd *r) MUST_USE;
+
+#endif

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: MIT
+/* nodes_open.c - open files, and whose pages the kernel has.  Part of nodes.c (nodes_impl.h). */
+#include "fuse/cache/nodes_impl.h"
+
+enum err nodes_open_handle(struct nodes *t, const struct known *is, uint64_t file, bool write,
+			   struct handle **ret)
+{
+	struct handle *h = calloc(1, sizeof(*h));
+
+	if (!h)
+		return fail(ERR_NOMEM);
+	h->is = *is;
+	h->file = file;
+	h->write = write;
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_hold(t, is);
+	if (!k) {
+		pthread_mutex_unlock(&t->lock);
+		free(h);
+		return fail(ERR_NOMEM);
+	}
+	h->node = k;
+	h->next = k->open;
+	if (k->open)
+		k->open->prev = h;
+	k->open = h;
+	t->count.handles++;
+	pthread_mutex_unlock(&t->lock);
+	*ret = h;
+	return ERR_OK;
+}
+
+void nodes_close_handle(struct nodes *t, struct handle *h)
+{
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = h->node;
+	*(h->prev ? &h->prev->next : &k->open) = h->next;
+	if (h->next)
+		h->next->prev = h->prev;
+	ledger_strike(t->ledger, h->entry);
+	free(h);
+	t->count.handles--;
+	nodes_free_unused(t, k);
+	pthread_mutex_unlock(&t->lock);
+}
+
+bool nodes_is_written(struct nodes *t, const struct known *is)
+{
+	bool written = false;
+
+	pthread_mutex_lock(&t->lock);
+	const struct knode *k = nodes_find_nodeid(t, is->nodeid);
+	for (const struct handle *h = k ? k->open : NULL; h && !written; h = h->next)
+		written = h->write;
+	pthread_mutex_unlock(&t->lock);
+	return written;
+}
+
+bool nodes_others_may_map(struct nodes *t, const struct handle *h)
+{
+	bool may = false;
+
+	pthread_mutex_lock(&t->lock);
+	for (const struct handle *o = h->node->open; o && !may; o = o->next)
+		may = o != h && o->write && !__atomic_load_n(&o->write_only, __ATOMIC_RELAXED);
+	pthread_mutex_unlock(&t->lock);
+	return may;
+}
+
+void nodes_close_all(struct nodes *t, void (*close)(void *arg, struct handle *h), void *arg)
+{
+	for (size_t i = 0; i < t->buckets; i++) {
+		struct knode *k = t->by_nodeid[i];
+		while (k) {
+			if (!k->open) {
+				k = k->by_nodeid;
+				continue;
+			}
+			close(arg, k->open);
+			k = t->by_nodeid[i]; /* k may be gone with its last handle */
+		}
+	}
+}
+
+bool nodes_keep_pages(struct nodes *t, const struct known *is, struct nodes_opened *o)
+{
+	bool writers = false;
+
+	pthread_mutex_lock(&t->lock);
+	const struct knode *k = nodes_find_nodeid(t, is->nodeid);
+	for (struct handle *h = k ? k->open : NULL; h && !writers; h = h->next)
+		writers = h->write && h->file;
+	struct memo *m = nodes_memo(t, is);
+	/* What was written over it may have been undone: then it is there again. */
+	bool undone = m->wrote && m->changed;
+	bool same = m->paged && dot_compare(m->version, o->version) == 0 && !undone;
+	bool ours = m->paged && m->wrote && !m->changed && !t->detached && o->own &&
+		    o->version.inc == o->own;
+	o->first = !m->paged;
+	m->paged = true;
+	m->version = o->version;
+	m->wrote = o->write || writers || (same && m->wrote);
+	m->changed = false;
+	pthread_mutex_unlock(&t->lock);
+	return same || ours || writers;
+}
+
+void nodes_data_changed(struct nodes *t, struct inode_id inode)
+{
+	const struct known plain = {ids_ino(inode), inode};
+
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_find(t, inode);
+	struct memo *m = k ? &k->memo : nodes_memo_seen(t, &plain);
+	if (m)
+		m->changed = true;
+	pthread_mutex_unlock(&t->lock);
+}
+
+bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to)
+{
+	bool same = true;
+
+	pthread_mutex_lock(&t->lock);
+	const struct knode *k = nodes_find(t, f->inode);
+	for (const struct handle *h = k ? k->open : NULL; h; h = h->next) {
+		wr_u8(to, h->write);
+		same &= h->file == f->file;
+	}
+	for (size_t b = 0; t->detached && b < t->buckets; b++)
+		for (k = t->by_nodeid[b]; k; k = k->by_nodeid)
+			same &= !k->detached || !k->open || !inode_equal(k->inode, f->inode);
+	pthread_mutex_unlock(&t->lock);
+	return same;
+}
+
+enum err nodes_hold_for_copy(struct nodes *t, struct inode_id inode)
+{
+	const struct known plain = {ids_ino(inode), inode};
+	enum err e = ERR_OK;
+
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_find(t, inode);
+	if (!k && nodes_is_marked(t, inode) && !nodes_find_nodeid(t, plain.nodeid)) {
+		k = nodes_hold(t, &plain);
+		e = k ? ERR_OK : fail(ERR_NOMEM);
+	}
+	if (k && !k->counted) {
+		k->counted = true;
+		k->lookups = LOOKUPS_UNKNOWN;
+		nodes_note(t, k);
+	}
+	pthread_mutex_unlock(&t->lock);
+	return e;
+}
+
+void nodes_replace(struct nodes *t, struct inode_id inode, const struct nodes_file *by)
+{
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_find(t, inode);
+	if (k) {
+		nodes_move(t, k, by->inode);
+		nodes_due_node(t, k);
+	}
+	if (k && k->entry)
+		k->entry->inode = by->inode;
+	for (struct handle *h = k ? k->open : NULL; h; h = h->next) {
+		h->is.inode = by->inode;
+		h->file = by->file;
+		if (h->entry) {
+			h->entry->inode = by->inode;
+			h->entry->version = (struct dot){0, 0};
+		}
+	}
+	for (size_t b = 0; k && !by->file && b < t->buckets; b++) /* it may be a directory */
+		for (struct kname *n = t->by_name[b]; n; n = n->by_name)
+			n->dir = n->parent == k->nodeid ? by->inode : n->dir;
+	pthread_mutex_unlock(&t->lock);
+}
+
+bool nodes_is_uncounted(struct nodes *t, uint64_t nodeid, struct inode_id *ret)
+{
+	pthread_mutex_lock(&t->lock);
+	const struct knode *k = nodes_find_nodeid(t, nodeid);
+	const bool is = k && nodes_lookups_unknown(k);
+	if (is)
+		*ret = k->detached ? (struct inode_id){0, 0} : k->inode;
+	pthread_mutex_unlock(&t->lock);
+	return is;
+}
+
+void nodes_let_go(struct nodes *t, uint64_t nodeid)
+{
+	pthread_mutex_lock(&t->lock);
+	struct knode *k = nodes_find_nodeid(t, nodeid);
+	if (k && nodes_lookups_unknown(k) && !k->open) {
+		k->lookups = 0;
+		nodes_free_unused(t, k);
+	}
+	pthread_mutex_unlock(&t->lock);
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: MIT
+/*
+ * callers.c - see callers.h
+ *
+ * Of /proc only files are read that the kernel gives without the locks of the process: it may hold
+ * those while it waits for us, in a page fault or an exec.  So names are used, not command lines.
+ */
+#include "fuse/callers.h"
+#include "base/bytes.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/*
+ * Programs that read whole trees of contents that nobody asked for; peerfs.conf(5) has the list.
+ * KDE's thumbnails are made by kioslave5, which also copies files for the user: it cannot be here.
+ */
+static const char built_in[] =
+	"updatedb,updatedb.plocate,updatedb.mlocate,baloo_file,baloo_file_extractor,recollindex,"
+	"tracker-extract-3,tracker-miner-fs-3,localsearch-3,localsearch-extractor-3,"
+	"tumblerd,atril-thumbnailer,evince-thumbnailer,ffmpegthumbnailer,gdk-pixbuf-thumbnailer,"
+	"gnome-epub-thumbnailer,gnome-mobi-thumbnailer,gnome-thumbnail-font,gsf-office-thumbnailer,"
+	"heif-thumbnailer,mate-thumbnail-font,totem-video-thumbnailer,"
+	"clamscan,clamd,clamdscan,clamonacc";
+
+struct counted {
+	struct caller who;
+	uint64_t until; /* the row is free from then on */
+	uint64_t turn; /* of its next open */
+};
+struct callers {
+	char *polite;
+	uint32_t files_max;
+	_Atomic uint64_t slowed_until; /* nobody is after that */
+	pthread_mutex_t lock;
+	struct counted rows[CALLERS_MAX];
+};
+
+struct callers *callers_new(const char *polite, uint32_t files_max)
+{
+	struct callers *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return NULL;
+	pthread_mutex_init(&c->lock, NULL);
+	c->files_max = files_max;
+	c->polite = strdup(polite ? polite : "");
+	if (c->polite)
+		return c;
+	callers_free(c);
+	return NULL;
+}
+
+void callers_free(struct callers *c)
+{
+	if (!c)
+		return;
+	pthread_mutex_destroy(&c->lock);
+	free(c->polite);
+	free(c);
+}
+
+static bool is_listed(const char *list, const char *name)
+{
+	for (const char *at = list; *(at += strspn(at, ", \t")); at += strcspn(at, ",")) {
+		size_t len = strcspn(at, ",");
+		while (at[len - 1] == ' ' || at[len - 1] == '\t')
+			len--;
+		len = MIN(len, (size_t)CALLERS_NAME - 1);
+		if (strlen(name) == len && memcmp(at, name, len) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The name of a thread, and the number of its process; false: it is not there. */
+static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
+{
+	static const char name[] = "Name:\t", group[] = "\nTgid:\t";
+	char path[32], text[256];
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/status", (int)thread);
+	auto_fd fd = open(path, O_RDONLY | O_CLOEXEC);
+	const ssize_t len = fd < 0 ? 0 : read(fd, text, sizeof(text) - 1);
+	if (len <= 0)
+		return false;
+	text[len] = 0;
+	const char *number = strstr(text, group);
+	if (!number || strncmp(text, name, strlen(name)) != 0)
+		return false;
+	ret->pid = (pid_t)strtol(number + strlen(group), NULL, 10);
+	text[strcspn(text, "\n")] = 0;
+	(void)snprintf(ret->name, sizeof(ret->name), "%.*s", CALLERS_NAME - 1, text + strlen(name));
+	ret->polite |= is_listed(built_in, ret->name) || is_listed(c->polite, ret->name);
+	return true;
+}
+
+void callers_find(const struct callers *c, pid_t thread, struct caller *ret)
+{
+	*ret = (struct caller){.pid = 0};
+	/* Workers have names of their own: GLib's are "pool-...", GStreamer's "typefind:sink". */
+	if (look_up(c, thread, ret) && ret->pid != thread)
+		(void)look_up(c, ret->pid, ret);
+}
+
+static uint64_t files_of(const struct counted *row, uint64_t now)
+{
+	return row->until > now ? row->who.files : 0;
+}
+
+static struct counted *row_of(struct callers *c, const struct caller *who, uint64_t now)
+{
+	struct counted *least = c->rows;
+
+	for (struct counted *row = c->rows; row < c->rows + CALLERS_MAX; row++) {
+		const uint64_t files = files_of(row, now), fewest = files_of(least, now);
+		if (files && row->who.pid == who->pid)
+			return row;
+		if (files < fewest || (files == fewest && row->until < least->until))
+			least = row;
+	}
+	*least = (struct counted){.who = *who, .until = now + CALLERS_MINUTE_USEC};
+	return least;
+}
+
+void callers_count(struct callers *c, const struct caller *who, uint64_t now)
+{
+	if (!c->files_max || !who->pid)
+		return;
+	pthread_mutex_lock(&c->lock);
+	struct counted *row = row_of(c, who, now);
+	if (++row->who.files > c->files_max) {
+		row->until = now + CALLERS_MINUTE_USEC;
+		row->turn = row->turn ? row->turn : now + CALLERS_MINUTE_USEC / c->files_max;
+		c->slowed_until = MAX(c->slowed_until, row->until);
+	}
+	pthread_mutex_unlock(&c->lock);
+}
+
+static bool is_slowed(const struct callers *c, const struct counted *row, pid_t thread,
+		      uint64_t now)
+{
+	char path[48];
+
+	if (files_of(row, now) <= c->files_max)
+		return false;
+	(void)snprintf(path, sizeof(path), "/proc/%d/task/%d", (int)row->who.pid, (int)thread);
+	return access(path, F_OK) == 0;
+}
+
+uint64_t callers_turn(struct callers *c, pid_t thread, uint64_t now)
+{
+	uint64_t turn = now;
+
+	if (c->slowed_until <= now)
+		return now;
+	pthread_mutex_lock(&c->lock);
+	for (struct counted *row = c->rows; row < c->rows + CALLERS_MAX; row++) {
+		if (!is_slowed(c, row, thread, now))
+			continue;
+		turn = MIN(MAX(row->turn, now), row->until);
+		row->turn = turn + CALLERS_MINUTE_USEC / c->files_max;
+		break;
+	}
+	pthread_mutex_unlock(&c->lock);
+	return turn;
+}
+
+unsigned callers_slowed(struct callers *c, uint64_t now, struct caller *ret, unsigned room)
+{
+	unsigned count = 0;
+
+	pthread_mutex_lock(&c->lock);
+	for (const struct counted *row = c->rows; row < c->rows + CALLERS_MAX; row++)
+		if (count < room && is_slowed(c, row, row->who.pid, now))
+			ret[count++] = row->who;
+	pthread_mutex_unlock(&c->lock);
+	return count;
+}

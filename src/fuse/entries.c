@@ -1,0 +1,588 @@
+// SPDX-License-Identifier: MIT
+/*
+ * entries.c - the namespace: each request is one event, its answer what the tree shows then
+ *
+ * The kernel holds the directories' locks meanwhile and changes its own cache as the request says:
+ * those changes are marked as our own and not reported back to it.
+ */
+#include "fuse/entries.h"
+#include "fuse/acl.h"
+#include "fuse/cross.h"
+#include "fuse/poke.h"
+#include "fuse/route.h"
+#include <sys/stat.h>
+
+/*
+ * "." and ".." are asked for file handles, of nodes that the kernel may have forgotten, or had
+ * before a remount.
+ */
+static enum err lookup_handle(struct mount *m, fuse_ino_t nodeid, bool up,
+			      struct fuse_entry_param *ret)
+{
+	struct inode_id inode;
+	struct shown s = {0};
+	bool open = false;
+
+	enum err e = nodes_inode(m->nodes, nodeid, &inode, &open)
+			     ? ERR_OK
+			     : trees_by_ino(m->trees, nodeid, &inode);
+	if (!e && (up || !open)) /* what is open may have no name */
+		e = trees_find(m->trees, inode, 0, &s);
+	if (!e && up && s.kind != SHOWN_ROOT)
+		inode = s.at;
+	return e ? e : answer_tell(m, 0, (struct bytes){NULL, 0}, inode, ret);
+}
+
+/*
+ * Under the host's lock: whether the kernel may keep that dir has no such name.  Compilers, shells
+ * and git ask for more of those than of others.  Not where changes are told of another directory;
+ * nor while a removal may have to be repeated for watchers, which must reach us.
+ */
+static bool keeps_absent(struct mount *m, const struct known *dir, struct bytes name)
+{
+	bool due = false;
+	const bool kept =
+		m->expires && trees_is_itself(m->trees, dir->inode) &&
+		!trees_has_whiteouts(m->trees) && !poke_is_busy(m->poke) &&
+		nodes_tell_absent(m->nodes, &(struct nodes_place){dir->nodeid, name}, &due);
+
+	if (due)
+		notify_kick(m->notify);
+	return kept;
+}
+
+void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+	struct mount *m = fuse_req_userdata(req);
+	const bool up = strcmp(name, "..") == 0;
+	struct fuse_entry_param entry;
+	struct known dir;
+	struct bytes b;
+
+	if (up || strcmp(name, ".") == 0) {
+		trees_lock(m->trees);
+		enum err found = lookup_handle(m, parent, up, &entry);
+		trees_unlock(m->trees);
+		if (found)
+			answer_error(req, found == ERR_NOENT ? ERR_STALE : found);
+		else
+			answer_entry(req, 0, (struct bytes){NULL, 0}, &entry);
+		return;
+	}
+	enum err e = answer_name(name, &b);
+	bool absent = false;
+	if (!e)
+		e = answer_node(m, parent, &dir);
+	if (!e) {
+		trees_lock(m->trees);
+		e = answer_lookup(m, &dir, b, &entry);
+		absent = e == ERR_NOENT && keeps_absent(m, &dir, b);
+		trees_unlock(m->trees);
+	}
+	if (absent)
+		(void)fuse_reply_entry(req,
+				       &(struct fuse_entry_param){.entry_timeout = MOUNT_TIMEOUT});
+	else if (e)
+		answer_error(req, e == ERR_INVAL ? ERR_NOENT : e);
+	else
+		answer_entry(req, parent, b, &entry);
+}
+
+static void forget(struct mount *m, uint64_t nodeid, uint64_t lookups)
+{
+	struct inode_id inode;
+
+	nodes_forget(m->nodes, nodeid, lookups);
+	if (!nodes_is_uncounted(m->nodes, nodeid, &inode))
+		return;
+	trees_lock(m->trees);
+	if (inode_none(inode) || !view_is_shown(trees_view(m->trees, inode), inode))
+		nodes_let_go(m->nodes, nodeid);
+	trees_unlock(m->trees);
+}
+
+void entries_forget(fuse_req_t req, fuse_ino_t nodeid, uint64_t lookups)
+{
+	struct mount *m = fuse_req_userdata(req);
+
+	forget(m, nodeid, lookups);
+	fuse_reply_none(req);
+}
+
+void entries_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *forgets)
+{
+	struct mount *m = fuse_req_userdata(req);
+
+	for (size_t k = 0; k < count; k++)
+		forget(m, forgets[k].ino, forgets[k].nlookup);
+	fuse_reply_none(req);
+}
+
+void entries_readlink(fuse_req_t req, fuse_ino_t nodeid)
+{
+	struct mount *m = fuse_req_userdata(req);
+	char target[SYMLINK_BYTES_MAX + 1];
+	struct node_stat s;
+	struct known k;
+
+	enum err e = answer_node(m, nodeid, &k);
+	if (!e) {
+		trees_lock(m->trees);
+		e = trees_stat(m->trees, k.inode, 0, &s);
+		if (!e && s.a.type != TYPE_SYMLINK)
+			e = fail(ERR_INVAL);
+		if (!e) {
+			assert(s.a.target.len < sizeof(target));
+			memcpy(target, s.a.target.at, s.a.target.len);
+			target[s.a.target.len] = 0;
+		}
+		trees_unlock(m->trees);
+	}
+	if (e)
+		answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
+	else
+		(void)fuse_reply_readlink(req, target);
+}
+
+struct acls { /* that a new file gets */
+	struct wr access, deflt;
+	struct attr_value attrs[2];
+};
+
+/* What the default list of dir says of a new file in it, or else the caller's umask. */
+static enum err inherit_lists(fuse_req_t req, const struct known *dir, struct make *what,
+			      struct acls *ret)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct bytes key = bytes_text(ACL_DEFAULT), list = {NULL, 0};
+
+	trees_lock(m->trees);
+	enum err e = view_xattr(trees_view(m->trees, dir->inode), dir->inode, key, &list);
+	bool has = !e && acl_sound(list);
+	if (has) {
+		wr_bytes(&ret->access, list);
+		wr_bytes(&ret->deflt, list);
+	}
+	trees_unlock(m->trees);
+	if (ret->access.bad || ret->deflt.bad)
+		return fail(ERR_NOMEM);
+	if (!has) {
+		what->mode &= ~fuse_req_ctx(req)->umask;
+		return e == ERR_NODATA || e == ERR_NOENT ? ERR_OK : e;
+	}
+	what->attrs = ret->attrs;
+	if (!acl_inherit(ret->access.at, ret->access.len, &what->mode))
+		ret->attrs[what->attrs_count++] = (struct attr_value){
+			.field = ATTR_XATTR,
+			.xattr = {bytes_text(ACL_ACCESS), wr_view(&ret->access)}};
+	if (what->type == TYPE_DIR)
+		ret->attrs[what->attrs_count++] = (struct attr_value){
+			.field = ATTR_XATTR, .xattr = {key, wr_view(&ret->deflt)}};
+	return ERR_OK;
+}
+
+/* Owner, and what a setgid directory hands down. */
+static enum err inherit(fuse_req_t req, const struct known *dir, struct make *what)
+{
+	struct mount *m = fuse_req_userdata(req);
+	const struct fuse_ctx *c = fuse_req_ctx(req);
+	struct node_stat s;
+
+	trees_lock(m->trees);
+	enum err e = trees_stat(m->trees, dir->inode, 0, &s);
+	e = e ? answer_dir_error(m, dir, e) : e;
+	trees_unlock(m->trees);
+	if (e)
+		return e;
+	bool setgid = s.a.mode & S_ISGID;
+	if (setgid && what->type == TYPE_DIR)
+		what->mode |= S_ISGID;
+	if (m->preserve_owner) {
+		what->has_owner = true;
+		what->uid = c->uid;
+		what->gid = !setgid ? c->gid : s.a.has_owner ? s.a.gid : m->gid;
+	}
+	return ERR_OK;
+}
+
+/* What is shown there; {0, 0}: nothing. */
+static struct inode_id shown_at(struct mount *m, struct inode_id dir, struct bytes name)
+{
+	struct shown s;
+
+	trees_lock(m->trees);
+	const bool is = !trees_lookup(m->trees, dir, name, &s);
+	trees_unlock(m->trees);
+	return is ? s.id : (struct inode_id){0, 0};
+}
+
+static bool was_made(struct mount *m, struct event *ev)
+{
+	char author[MEMBER_NAME_MAX + 1];
+	struct view_attr a;
+
+	ev->make.inode = shown_at(m, ev->make.dir, ev->make.name);
+	trees_lock(m->trees);
+	struct node *n = trees_node(m->trees, ev->make.inode);
+	const bool is = !view_stat(node_view(n), ev->make.inode, &a) &&
+			a.type == ev->make.what.type && node_author(n, ev->make.inode.inc, author);
+	trees_unlock(m->trees);
+	return is;
+}
+
+/* Whether what was under that name has left it. */
+static bool has_left(struct mount *m, struct inode_id dir, struct bytes name)
+{
+	const struct ledger_entry *before = mount_left(m, LEDGER_SWAP);
+	const struct inode_id there = shown_at(m, dir, name);
+
+	return inode_none(there) || (before && !inode_equal(before->inode, there));
+}
+
+static bool was_renamed(struct mount *m, const struct event *ev)
+{
+	return has_left(m, ev->rename.from_dir, ev->rename.from) &&
+	       !inode_none(shown_at(m, ev->rename.to_dir, ev->rename.to));
+}
+
+/* Whether the daemon before has carried out a request that is repeated.  The kernel had found the
+ * names as the operation needs them, and has held their directories since. */
+static bool was_done(struct mount *m, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_MAKE:
+		return was_made(m, ev);
+	case EV_LINK:
+		return inode_equal(shown_at(m, ev->link.dir, ev->link.name), ev->link.inode);
+	case EV_RENAME:
+		return was_renamed(m, ev);
+	default:
+		return has_left(m, ev->name.dir, ev->name.name);
+	}
+}
+
+/* An exchange does not show whether it was made, nor does the going of what hid another: what was
+ * before stands in the ledger. */
+static struct ledger_entry *note_before(struct mount *m, struct inode_id dir, struct bytes name,
+					bool exchange)
+{
+	struct ledger_entry e = {.kind = LEDGER_SWAP, .request = mount_request_number()}, *had;
+
+	if (!m->ledger || (!exchange && !trees_private(m->trees)))
+		return NULL;
+	had = mount_left(m, LEDGER_SWAP);
+	e.inode = shown_at(m, dir, name);
+	return had ? had : ledger_add(m->ledger, &e);
+}
+
+/* One step for an operation in dir; "not there" becomes ERR_STALE if dir itself is gone.  copy: as
+ * for cross_step(), or NULL if there can be none. */
+static enum err step_in(struct mount *m, const struct known *dir, struct event *ev,
+			const struct notify_own *own, struct inode_id *copy)
+{
+	if (mount_is_repeated() && was_done(m, ev))
+		return ERR_OK;
+	(void)host_pace(m->host, 0);
+	lists_touched(m->lists, dir->nodeid);
+	notify_set_own(own);
+	enum err e = route_step(m, ev);
+	if (e == ERR_XDEV && copy)
+		e = cross_step(m, ev, copy);
+	notify_set_own(NULL);
+	if (e == ERR_NOENT || e == ERR_NOTDIR) {
+		trees_lock(m->trees);
+		e = answer_dir_error(m, dir, e);
+		trees_unlock(m->trees);
+	}
+	return e;
+}
+
+static enum err make_in(struct mount *m, const struct known *dir, struct event *ev,
+			struct bytes name)
+{
+	const struct notify_own own = {.names_count = 1,
+				       .names = {{dir->inode, name}},
+				       .inodes_count = 1,
+				       .inodes = {dir->inode}};
+
+	ev->make.dir = dir->inode;
+	ev->make.name = name;
+	enum err e = step_in(m, dir, ev, &own, NULL);
+	if (!e && trees_host(m->trees, ev->make.inode) == m->host)
+		__atomic_store_n(&m->own, ev->make.inode.inc, __ATOMIC_RELAXED);
+	return e;
+}
+
+enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, struct event *ev,
+		      struct answer_made *ret)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct acls lists = {0};
+	struct known dir;
+	struct bytes b;
+
+	enum err e = answer_name(name, &b);
+	if (!e)
+		e = answer_node(m, parent, &dir);
+	if (!e)
+		e = inherit(req, &dir, &ev->make.what);
+	if (!e && m->acl && ev->make.what.type != TYPE_SYMLINK)
+		e = inherit_lists(req, &dir, &ev->make.what, &lists);
+	if (!e)
+		e = make_in(m, &dir, ev, b);
+	wr_fini(&lists.access);
+	wr_fini(&lists.deflt);
+	if (!e)
+		*ret = (struct answer_made){
+			.dir = dir.inode, .inode = ev->make.inode, .dir_nodeid = parent, .name = b};
+	return e;
+}
+
+static void make(fuse_req_t req, fuse_ino_t parent, const char *name, const struct make *what)
+{
+	struct event ev = {.kind = EV_MAKE, .make.what = *what};
+	struct answer_made made;
+
+	enum err e = entries_make(req, parent, name, &ev, &made);
+	if (e)
+		answer_error(req, e);
+	else
+		answer_made(req, &made, true);
+}
+
+void entries_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct make what = {.mode = mode & 07777};
+
+	if (S_ISREG(mode))
+		what.type = TYPE_FILE;
+	else if (S_ISFIFO(mode))
+		what.type = TYPE_FIFO;
+	else if (S_ISSOCK(mode))
+		what.type = TYPE_SOCKET;
+	else if (S_ISCHR(mode))
+		what.type = TYPE_CHAR;
+	else if (S_ISBLK(mode))
+		what.type = TYPE_BLOCK;
+	bool device = S_ISCHR(mode) || S_ISBLK(mode);
+	if (device)
+		what.rdev = (uint32_t)rdev;
+	if (!what.type)
+		answer_error(req, ERR_INVAL);
+	else if (device && !m->privileged)
+		answer_error(req, ERR_PERM);
+	else
+		make(req, parent, name, &what);
+}
+
+void entries_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
+{
+	make(req, parent, name, &(struct make){.type = TYPE_DIR, .mode = mode & 07777});
+}
+
+void entries_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
+{
+	struct make what = {.type = TYPE_SYMLINK, .mode = 0777, .target = bytes_text(target)};
+
+	if (what.target.len > SYMLINK_BYTES_MAX)
+		answer_error(req, ERR_NAMETOOLONG);
+	else if (what.target.len == 0)
+		answer_error(req, ERR_NOENT);
+	else
+		make(req, parent, name, &what);
+}
+
+void entries_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const char *name)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct event ev = {.kind = EV_LINK};
+	struct known dir, k;
+	struct bytes b;
+
+	enum err e = answer_name(name, &b);
+	if (!e)
+		e = answer_node(m, parent, &dir);
+	if (!e)
+		e = answer_node(m, nodeid, &k);
+	if (e) {
+		answer_error(req, e);
+		return;
+	}
+	ev.link.inode = k.inode;
+	ev.link.dir = dir.inode;
+	ev.link.name = b;
+	struct notify_own own = {.names_count = 1,
+				 .names = {{dir.inode, b}},
+				 .inodes_count = 2,
+				 .inodes = {dir.inode, k.inode}};
+	e = step_in(m, &dir, &ev, &own, &k.inode);
+	if (e) {
+		answer_error(req, e);
+		return;
+	}
+	struct answer_made made = {
+		.dir = dir.inode, .inode = k.inode, .dir_nodeid = parent, .name = b};
+	/* The kernel would take these attributes over newer ones: they get no lifetime. */
+	answer_made(req, &made, false);
+}
+
+/* The kernel takes a directory that it removed or renamed over for dead, and never asks again. */
+static void bury(struct mount *m, struct inode_id inode)
+{
+	struct view_attr a;
+
+	trees_lock(m->trees);
+	bool file = !view_stat(trees_view(m->trees, inode), inode, &a) && a.type != TYPE_DIR;
+	bool due = !file && nodes_retire(m->nodes, inode);
+	trees_unlock(m->trees);
+	if (due)
+		notify_kick(m->notify);
+}
+
+/* The inode that the kernel has under that name, if it has one; false: none, or it is in doubt. */
+static bool has_there(struct mount *m, const struct known *dir, struct bytes name,
+		      struct inode_id *ret)
+{
+	struct shown s;
+
+	*ret = (struct inode_id){0, 0};
+	trees_lock(m->trees);
+	if (!nodes_name_inode(m->nodes, dir->nodeid, name, ret) &&
+	    !notify_is_forgetting(m->notify, &(struct nodes_place){dir->nodeid, name}, ret) &&
+	    !trees_lookup(m->trees, dir->inode, name, &s))
+		*ret = s.id;
+	trees_unlock(m->trees);
+	return !inode_none(*ret);
+}
+
+static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enum event_kind kind)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct event ev = {.kind = kind};
+	struct known dir;
+	struct bytes b;
+
+	enum err e = answer_name(name, &b);
+	if (!e)
+		e = answer_node(m, parent, &dir);
+	if (e) {
+		answer_error(req, e == ERR_INVAL ? ERR_NOENT : e);
+		return;
+	}
+	ev.name.dir = dir.inode;
+	ev.name.name = b;
+	struct notify_own own = {.names_count = 1,
+				 .names = {{dir.inode, b}},
+				 .inodes_count = 1,
+				 .inodes = {dir.inode}};
+	if (has_there(m, &dir, b, &own.inodes[1]))
+		own.inodes_count = 2;
+	struct ledger_entry *before = note_before(m, dir.inode, b, false);
+	e = step_in(m, &dir, &ev, &own, NULL);
+	if (!e)
+		nodes_name_gone(m->nodes, parent, b);
+	if (!e && kind == EV_RMDIR && own.inodes_count == 2)
+		bury(m, own.inodes[1]);
+	answer_changed(req, e, parent, parent);
+	ledger_strike(m->ledger, before);
+}
+
+void entries_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+	remove_name(req, parent, name, EV_UNLINK);
+}
+
+void entries_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+	remove_name(req, parent, name, EV_RMDIR);
+}
+
+/*
+ * Whether the kernel may keep a name that it has moved there, and that led to inode.  Not if the
+ * tree shows something else by now, or its node is an old version; nor if it was about to forget
+ * the name that this came from, for then it had not what the tree showed there.
+ */
+static bool moved_right(struct mount *m, const struct nodes_place *from, const struct known *dir,
+			struct bytes name, struct inode_id inode)
+{
+	struct nodes_state n;
+	struct shown s;
+
+	nodes_state(m->nodes, &(struct known){ids_ino(inode), inode}, &n);
+	trees_lock(m->trees);
+	bool right = !trees_lookup(m->trees, dir->inode, name, &s) && inode_equal(inode, s.id) &&
+		     inode_equal(dir->inode, s.at) && !notify_is_forgetting(m->notify, from, NULL);
+	trees_unlock(m->trees);
+	return right && !n.detached;
+}
+
+/* inode NULL: what the kernel had was in doubt. */
+static void settle_moved(struct mount *m, const struct nodes_place *from, const struct known *dir,
+			 struct bytes name, const struct inode_id *inode)
+{
+	if (inode && moved_right(m, from, dir, name, *inode))
+		return;
+	if (nodes_name_due(m->nodes, dir->inode, name, false))
+		notify_kick(m->notify);
+}
+
+void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
+		    const char *new_name, unsigned flags)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct event ev = {.kind = EV_RENAME};
+	struct known from_dir, to_dir;
+	struct bytes from, to;
+
+	enum err e =
+		flags & ~(unsigned)(LOCAL_NOREPLACE | LOCAL_EXCHANGE) ? fail(ERR_INVAL) : ERR_OK;
+	if (!e)
+		e = answer_name(name, &from);
+	if (!e)
+		e = answer_name(new_name, &to);
+	if (!e)
+		e = answer_node(m, parent, &from_dir);
+	if (!e)
+		e = answer_node(m, new_parent, &to_dir);
+	if (e) {
+		answer_error(req, e);
+		return;
+	}
+	ev.rename.from_dir = from_dir.inode;
+	ev.rename.to_dir = to_dir.inode;
+	ev.rename.from = from;
+	ev.rename.to = to;
+	ev.rename.flags = flags;
+	struct notify_own own = {.names_count = 2,
+				 .names = {{from_dir.inode, from}, {to_dir.inode, to}},
+				 .inodes_count = 2,
+				 .inodes = {from_dir.inode, to_dir.inode}};
+	struct inode_id moved, over;
+	const bool has = has_there(m, &from_dir, from, &moved);
+	const bool has_over = has_there(m, &to_dir, to, &over);
+	if (has)
+		own.inodes[own.inodes_count++] = moved;
+	if (has_over)
+		own.inodes[own.inodes_count++] = over;
+	struct ledger_entry *before = note_before(m, from_dir.inode, from, flags & LOCAL_EXCHANGE);
+	lists_touched(m->lists, new_parent);
+	e = step_in(m, &from_dir, &ev, &own, &moved);
+	if (e == ERR_NOENT || e == ERR_NOTDIR) {
+		trees_lock(m->trees);
+		e = answer_dir_error(m, &to_dir, e);
+		trees_unlock(m->trees);
+	}
+	if (!e) {
+		struct nodes_place a = {parent, from}, b = {new_parent, to};
+		if (nodes_name_moved(m->nodes, &a, &b, flags & LOCAL_EXCHANGE))
+			notify_kick(m->notify);
+		settle_moved(m, &a, &to_dir, to, has ? &moved : NULL);
+		if (flags & LOCAL_EXCHANGE)
+			settle_moved(m, &b, &from_dir, from, has_over ? &over : NULL);
+		else if (has_over)
+			bury(m, over);
+	}
+	answer_changed(req, e, parent, new_parent);
+	ledger_strike(m->ledger, before);
+}

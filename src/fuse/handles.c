@@ -1,0 +1,542 @@
+// SPDX-License-Identifier: MIT
+/*
+ * handles.c - open files: each is pinned to the version that was shown when it was opened
+ *
+ * A node serves one version at a time.  An open that would mix versions, because a newer one came
+ * while old handles are open, gets ESTALE: the kernel then looks the name up again, finds the new
+ * node, and opens that.
+ *
+ * A write puts its bytes in the data log without any lock, then steps the core with where they
+ * are.  Nothing here waits for the network; reads of absent bytes are parked.
+ */
+#include "fuse/handles.h"
+#include "fuse/answer.h"
+#include "fuse/atime.h"
+#include "fuse/callers.h"
+#include "fuse/cross.h"
+#include "fuse/entries.h"
+#include "fuse/paced.h"
+#include "fuse/parked.h"
+#include "os/clock.h"
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <sys/stat.h>
+
+#define HOLE_BLOCK 4096 /* programs expect holes to be made of blocks */
+#define ZEROING (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)
+
+struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi)
+{
+	return numbers_get(&m->open, fi->fh);
+}
+
+static struct host *host_of(struct mount *m, const struct known *k)
+{
+	return trees_host(m->trees, k->inode);
+}
+
+static void release_file(struct host *host, uint64_t file, bool write)
+{
+	/* The answer to a failed step would go to nobody; the host has reported it. */
+	(void)!host_release(host, file, write);
+}
+
+static void close_file(struct mount *m, struct handle *h)
+{
+	struct host *host = host_of(m, &h->is);
+	uint64_t file = h->file;
+	bool write = h->write;
+
+	nodes_close_handle(m->nodes, h); /* first: nobody may look at a released file */
+	release_file(host, file, write);
+}
+
+void handles_close(struct mount *m, struct handle *h)
+{
+	const uint64_t number = h->number;
+
+	close_file(m, h);
+	numbers_end(&m->open, number);
+}
+
+/* Whether file may join the handles that k has; k is left behind if not. */
+static enum err join_version(struct mount *m, const struct known *k, uint64_t file,
+			     struct nodes_opened *opened, bool *keep_pages)
+{
+	enum err e = ERR_OK;
+	struct node_stat s, now;
+	struct nodes_state n;
+
+	trees_lock(m->trees);
+	nodes_state(m->nodes, k, &n);
+	if (n.detached) {
+		e = fail(ERR_STALE);
+	} else if (n.file && n.file != file && !trees_stat(m->trees, k->inode, n.file, &s) &&
+		   s.stale) {
+		notify_stale(m->notify, k->inode, n.file);
+		e = fail(ERR_STALE);
+	} else {
+		e = trees_stat(m->trees, k->inode, file, &now);
+		opened->version = now.a.version;
+		if (trees_is_private(m->trees, k->inode))
+			opened->own = opened->version.inc;
+		if (!e)
+			*keep_pages = nodes_keep_pages(m->nodes, k, opened);
+	}
+	trees_unlock(m->trees);
+	/* The report of another version may be on its way still; its size must not come later. */
+	if (!e && !*keep_pages && !opened->first)
+		notify_attr_now(m->notify, k->nodeid);
+	return e;
+}
+
+/* What the daemon before had opened for this request, and the kernel never got. */
+static void close_untold(struct mount *m)
+{
+	const struct ledger_entry *e = mount_left(m, LEDGER_FILE);
+
+	if (e)
+		handles_close(m, numbers_get(&m->open, e->number));
+}
+
+static bool writes(const struct fuse_file_info *fi)
+{
+	return (fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC);
+}
+
+/* take_file: it is open already, and released on error; or 0. */
+static enum err open_file(struct mount *m, const struct known *k, uint64_t take_file,
+			  struct fuse_file_info *fi, struct handle **ret)
+{
+	const bool write = writes(fi);
+	struct host *host = host_of(m, k);
+	struct event ev = {.kind = EV_OPEN};
+	struct handle *h = NULL;
+	bool keep = false;
+	struct nodes_opened opened = {.write = write,
+				      .own = __atomic_load_n(&m->own, __ATOMIC_RELAXED)};
+
+	ev.open.inode = k->inode;
+	ev.open.write = write;
+	ev.open.file = take_file;
+	enum err e = take_file ? ERR_OK : host_step(host, &ev);
+	close_untold(m); /* only now: the last close would cut a version */
+	if (e)
+		return e == ERR_NOENT ? fail(ERR_STALE) : e;
+	e = join_version(m, k, ev.open.file, &opened, &keep);
+	if (!e)
+		e = nodes_open_handle(m->nodes, k, ev.open.file, write, &h);
+	if (!e) {
+		e = numbers_give(&m->open, h, &h->number);
+		if (e)
+			nodes_close_handle(m->nodes, h);
+	}
+	if (e) {
+		release_file(host, ev.open.file, write);
+		return e;
+	}
+	nodes_note_handle(m->nodes, h, opened.version, mount_request_number());
+	__atomic_store_n(&h->write_only, (fi->flags & O_ACCMODE) == O_WRONLY, __ATOMIC_RELAXED);
+	__atomic_store_n(&h->opened_usec, clock_usec(), __ATOMIC_RELAXED);
+	fi->fh = h->number;
+	fi->keep_cache = keep;
+	*ret = h;
+	return ERR_OK;
+}
+
+static enum err drop_privileges(fuse_req_t req, struct handle *h)
+{
+	return handles_drop_privileges(req, &h->is, h->file, &h->plain);
+}
+
+/* The kernel holds the inode's lock while it asks for a change of it: no write comes between. */
+static enum err size_of(struct mount *m, const struct known *k, uint64_t file, uint64_t *ret)
+{
+	struct node_stat s;
+
+	trees_lock(m->trees);
+	enum err e = trees_stat(m->trees, k->inode, file, &s);
+	trees_unlock(m->trees);
+	if (!e)
+		*ret = s.size;
+	return e == ERR_NOENT ? fail(ERR_STALE) : e;
+}
+
+/* What changes no byte makes no version, but is a modification all the same: ": > stamp". */
+static enum err touch(struct mount *m, const struct known *k, uint64_t file)
+{
+	struct event ev = {.kind = EV_SETATTR};
+	struct nodes_state n;
+
+	nodes_state(m->nodes, k, &n);
+	if (n.detached)
+		return ERR_OK; /* the time is that of a newer version */
+	ev.setattr.inode = k->inode;
+	ev.setattr.file = file;
+	ev.setattr.set_mtime = true;
+	ev.setattr.mtime_ns = clock_wall_ms() * 1000000;
+	return host_step(host_of(m, k), &ev);
+}
+
+enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, uint64_t size)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct event ev = {.kind = EV_TRUNCATE};
+	uint64_t was = 0;
+
+	ev.truncate.inode = k->inode;
+	ev.truncate.file = file;
+	ev.truncate.size = size;
+	enum err e = handles_drop_privileges(req, k, file, NULL);
+	if (!e)
+		e = size_of(m, k, file, &was);
+	if (!e)
+		e = host_step(host_of(m, k), &ev);
+	return e || was != size ? e : touch(m, k, file);
+}
+
+/* Once for each handle; whether the time has changed. */
+static bool note_access(struct mount *m, struct handle *h, const struct fuse_file_info *fi)
+{
+	return !(fi->flags & O_NOATIME) &&
+	       !__atomic_exchange_n(&h->accessed, true, __ATOMIC_RELAXED) &&
+	       atime_read(m, h->is.inode);
+}
+
+void handles_opened(fuse_req_t req, const struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, fi);
+
+	if (!fuse_reply_open(req, fi))
+		return;
+	const enum turn had = mount_turn(m, TURN_SHARED);
+	handles_close(m, h); /* the opener is gone; no release will come */
+	(void)mount_turn(m, had);
+}
+
+void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = NULL;
+	struct known k;
+
+	enum err e = answer_node(m, nodeid, &k);
+	if (e) {
+		answer_error(req, e);
+		return;
+	}
+	struct notify_own own = {.inodes_count = 1, .inodes = {k.inode}};
+	notify_set_own(&own);
+	e = open_file(m, &k, 0, fi, &h);
+	if (!e && (fi->flags & O_TRUNC)) {
+		e = handles_truncate(req, &h->is, h->file, 0);
+		if (e)
+			handles_close(m, h);
+	}
+	notify_set_own(NULL);
+	/* Of reads from pages that the kernel has kept nothing is heard here. */
+	if (!e && fi->keep_cache && !h->write && note_access(m, h, fi))
+		notify_attr_now(m->notify, nodeid);
+	const uint64_t now = clock_usec();
+	const uint64_t turn =
+		e || h->write ? now : callers_turn(m->callers, fuse_req_ctx(req)->pid, now);
+	if (e)
+		answer_error(req, e);
+	else if (turn > now)
+		paced_open(m->paced, req, fi, turn);
+	else
+		handles_opened(req, fi);
+}
+
+/* The name is there although the kernel thought it was not: it must look, and check permissions. */
+static enum err made_meanwhile(enum err e, int flags)
+{
+	return e == ERR_EXIST && !(flags & O_EXCL) ? fail(ERR_STALE) : e;
+}
+
+void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
+		    struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	const struct make what = {.type = TYPE_FILE,
+				  .mode = mode & 07777,
+				  .unnamed = strcmp(name, "/") == 0}; /* O_TMPFILE: mount.c */
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {.what = what, .open = true, .write = writes(fi)}};
+	char unseen[CROSS_NAME_TEXT];
+	struct fuse_entry_param entry;
+	struct answer_made made;
+	struct handle *h = NULL;
+
+	if (what.unnamed)
+		cross_any_name(unseen);
+	enum err e = entries_make(req, parent, what.unnamed ? unseen : name, &ev, &made);
+	e = made_meanwhile(e, fi->flags);
+	if (!e)
+		e = answer_tell_made(m, &made, &entry);
+	if (e) {
+		if (ev.make.file)
+			release_file(trees_host(m->trees, ev.make.inode), ev.make.file,
+				     ev.make.write);
+		answer_error(req, e);
+		return;
+	}
+	e = open_file(m, &(struct known){entry.ino, made.inode}, ev.make.file, fi, &h);
+	bool taken = !e && fuse_reply_create(req, &entry, fi) == 0;
+	if (!taken) { /* its creator is gone, or is told so now */
+		if (h)
+			handles_close(m, h);
+		lists_changed(m->lists, made.dir_nodeid);
+		nodes_untell(m->nodes, made.dir_nodeid, made.name, entry.ino);
+		notify_kick(m->notify);
+	}
+	answer_settle(m, &made);
+	if (e)
+		answer_error(req, e);
+}
+
+void handles_read(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off,
+		  struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, fi);
+	(void)nodeid;
+
+	(void)note_access(m, h, fi); /* the kernel asks for the time after any read */
+	struct parked_read r = {.file = h->file,
+				.off = (uint64_t)off,
+				.len = (uint32_t)MIN(size, MOUNT_WRITE_MAX),
+				.direct = fi->flags & O_DIRECT};
+	parked_read(m->parked, req, h, &r);
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): an atomic store writes to plain */
+enum err handles_drop_privileges(fuse_req_t req, const struct known *k, uint64_t file, bool *plain)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct bytes capability = bytes_text("security.capability"), value;
+	struct event mode = {.kind = EV_SETATTR}, caps = {.kind = EV_XATTR};
+	bool has_caps = false;
+	struct stat is;
+
+	if (plain && __atomic_load_n(plain, __ATOMIC_RELAXED))
+		return ERR_OK;
+	trees_lock(m->trees);
+	enum err e = answer_stat(m, k, &is);
+	bool has_bits = !e && S_ISREG(is.st_mode) && is.st_mode & (S_ISUID | S_ISGID);
+	if (!e)
+		has_caps =
+			!view_xattr(trees_view(m->trees, k->inode), k->inode, capability, &value);
+	if (!e && !has_bits && !has_caps && plain)
+		__atomic_store_n(plain, true, __ATOMIC_RELAXED);
+	trees_unlock(m->trees);
+	mode_t drop = has_bits && fuse_req_ctx(req)->uid != 0 ? answer_set_ids(req, &is) : 0;
+	if (drop) {
+		mode.setattr.inode = k->inode;
+		mode.setattr.file = file;
+		mode.setattr.set_mode = true;
+		mode.setattr.mode = is.st_mode & 07777 & ~drop;
+		e = host_step(host_of(m, k), &mode);
+		if (!e)
+			notify_attr_now(m->notify, k->nodeid);
+	}
+	if (!e && has_caps) {
+		caps.xattr.inode = k->inode;
+		caps.xattr.key = capability;
+		e = host_step(host_of(m, k), &caps);
+	}
+	return e;
+}
+
+/* Whether the daemon before has appended it: the file ends where the kernel expects it to then. */
+static bool was_appended(struct mount *m, const struct handle *h, uint64_t end)
+{
+	uint64_t size = 0;
+
+	return mount_is_repeated() && !size_of(m, &h->is, h->file, &size) && size == end;
+}
+
+void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t size, off_t off,
+		   struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, fi);
+	struct host *host = host_of(m, &h->is);
+	struct event ev = {.kind = EV_WRITE};
+	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
+	(void)nodeid;
+
+	if (size == 0) {
+		(void)fuse_reply_write(req, 0);
+		return;
+	}
+	(void)host_pace(host, size);
+	notify_set_own(&own);
+	/* A page that is refused is lost: it may take the last of the disk. */
+	enum err e = fi->writepage ? ERR_OK : host_room(host, h->is.inode, size);
+	if (!e)
+		e = drop_privileges(req, h);
+	if (!e)
+		e = host_data(host, (struct bytes){(const uint8_t *)buf, size}, &ev);
+	if (!e) {
+		ev.write.file = h->file;
+		ev.write.off = (uint64_t)off;
+		/* A page written back has its place; only write(2) appends. */
+		ev.write.append = (fi->flags & O_APPEND) && !fi->writepage &&
+				  !was_appended(m, h, ev.write.off + size);
+		e = host_step(host, &ev);
+	}
+	notify_set_own(NULL);
+	if (fi->writepage)
+		cross_paged(m, h->is.inode);
+	if (e)
+		answer_error(req, e);
+	else
+		(void)fuse_reply_write(req, size);
+}
+
+void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	const uint64_t number = fi->fh;
+	(void)nodeid;
+
+	if (mount_is_repeated() && !numbers_has(&m->open, number)) {
+		answer_error(req, ERR_OK);
+		return;
+	}
+	close_file(m, handles_of(m, fi));
+	answer_error(req, ERR_OK);
+	numbers_end(&m->open, number); /* nobody else has it as long as this may be repeated */
+}
+
+void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	(void)nodeid;
+	(void)datasync;
+	answer_error(req, host_fsync(host_of(m, &handles_of(m, fi)->is)));
+}
+
+/* What fallocate(2) does to size and contents. */
+static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
+{
+	struct mount *m = fuse_req_userdata(req);
+	const bool zeros = mode & ZEROING, grows = !(mode & FALLOC_FL_KEEP_SIZE);
+	struct event ev = {.kind = EV_ZERO, .zero = {h->file, off, len, !grows}};
+	uint64_t size = 0;
+
+	enum err e = size_of(m, &h->is, h->file, &size);
+	if (!e)
+		e = drop_privileges(req, h);
+	if (e)
+		return e;
+	if (!zeros && grows && off + len > size)
+		return handles_truncate(req, &h->is, h->file, off + len);
+	e = zeros ? host_step(host_of(m, &h->is), &ev) : ERR_OK;
+	return e || (zeros && (grows || off < size)) ? e : touch(m, &h->is, h->file);
+}
+
+/* Zeros are a hole in any case.  Room is asked for before, so that a refusal changes nothing, and
+ * again for what has become a hole. */
+static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct host *host = host_of(m, &h->is);
+
+	enum err e = mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : host_reserve(host, h->file, off, len);
+	if (!e)
+		e = reshape(req, h, mode, off, len);
+	return e || !(mode & FALLOC_FL_ZERO_RANGE) ? e : host_reserve(host, h->file, off, len);
+}
+
+void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, off_t len,
+		       struct fuse_file_info *fi)
+{
+	struct handle *h = handles_of(fuse_req_userdata(req), fi);
+	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
+	(void)nodeid;
+
+	notify_set_own(&own);
+	enum err e = mode & ~(ZEROING | FALLOC_FL_KEEP_SIZE)
+			     ? fail(ERR_NOTSUP)
+			     : allocate(req, h, mode, (uint64_t)off, (uint64_t)len);
+	notify_set_own(NULL);
+	answer_error(req, e);
+}
+
+static uint64_t block_of(uint64_t off)
+{
+	return off - off % HOLE_BLOCK;
+}
+
+/* The first block from *at on without a byte of data; it may lie behind the end. */
+static enum err seek_empty_block(struct host *host, uint64_t file, uint64_t *at)
+{
+	for (;; *at += HOLE_BLOCK) {
+		enum err e = host_seek(host, file, true, at);
+		uint64_t data = *at = block_of(*at + HOLE_BLOCK - 1);
+		if (!e)
+			e = host_seek(host, file, false, &data);
+		if (e || block_of(data) != *at)
+			return e == ERR_NODATA ? ERR_OK : e;
+	}
+}
+
+void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
+		  struct fuse_file_info *fi)
+{
+	struct mount *m = fuse_req_userdata(req);
+	const struct handle *h = handles_of(m, fi);
+	uint64_t at = block_of((uint64_t)off), size = 0;
+	(void)nodeid;
+
+	enum err e = size_of(m, &h->is, h->file, &size);
+	if (!e && (uint64_t)off >= size)
+		e = ERR_NODATA;
+	/* Of stores into a mapping we hear late; lseek(2) allows to call a hole data. */
+	if (nodes_others_may_map(m->nodes, h))
+		at = whence == SEEK_HOLE ? UINT64_MAX : at;
+	else if (!e)
+		e = whence == SEEK_HOLE ? seek_empty_block(host_of(m, &h->is), h->file, &at)
+					: host_seek(host_of(m, &h->is), h->file, false, &at);
+	at = MAX(block_of(at), (uint64_t)off);
+	if (e == ERR_NODATA)
+		(void)fuse_reply_err(req, ENXIO);
+	else if (e)
+		answer_error(req, e);
+	else
+		(void)fuse_reply_lseek(req, (off_t)MIN(at, size));
+}
+
+/* The count in the reply has 32 bits, and older kernels ask for more.  The caller continues. */
+#define COPY_MAX ((size_t)1 << 31)
+
+void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_file_info *from_fi,
+		  fuse_ino_t to, off_t to_off, struct fuse_file_info *to_fi, size_t len, int flags)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, to_fi);
+	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
+	struct event ev = {.kind = EV_COPY};
+	(void)from;
+	(void)to;
+
+	ev.copy.from = handles_of(m, from_fi)->file;
+	ev.copy.from_off = (uint64_t)from_off;
+	ev.copy.file = h->file;
+	ev.copy.off = (uint64_t)to_off;
+	ev.copy.len = MIN(len, COPY_MAX);
+	notify_set_own(&own);
+	enum err e = flags ? fail(ERR_INVAL) : drop_privileges(req, h);
+	if (!e && host_of(m, &h->is) != host_of(m, &handles_of(m, from_fi)->is))
+		e = fail(ERR_NOTSUP);
+	if (!e)
+		e = host_step(host_of(m, &h->is), &ev);
+	notify_set_own(NULL);
+	if (e)
+		answer_error(req, e); /* ERR_NOTSUP: the kernel copies the bytes */
+	else
+		(void)fuse_reply_write(req, ev.copy.len);
+}

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: MIT
+/* ignore.c - a pattern is cut at its slashes, and each part is left to fnmatch(3) */
+#include "fuse/ignore/ignore.h"
+#include "base/room.h"
+#include "base/text.h"
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct pattern_line {
+	struct bytes written;
+	const char *parts, *end; /* each with a NUL behind it */
+	uint32_t line;
+	bool negated, dirs_only, anchored;
+};
+struct ignore {
+	char *written, *cut; /* the text, twice */
+	struct pattern_line *at;
+	uint32_t count, room;
+	char problem[128];
+};
+
+/* Without the spaces at its end that have no backslash. */
+static size_t trimmed(const char *line, size_t len)
+{
+	size_t kept = 0;
+
+	for (size_t k = 0; k < len; k++) {
+		const bool escapes = line[k] == '\\' && k + 1 < len;
+		k += escapes;
+		kept = escapes || line[k] != ' ' ? k + 1 : kept;
+	}
+	return kept;
+}
+
+static bool is_utf8(struct bytes text)
+{
+	uint32_t c = 0;
+
+	for (size_t len = 0; text.len; text = text_after(text, len)) {
+		len = text_next_char(text, &c);
+		if (!len)
+			return false;
+	}
+	return true;
+}
+
+static bool is_macos_icon(struct bytes pattern)
+{
+	const struct bytes icon = bytes_text("Icon\r");
+
+	return pattern.len >= icon.len &&
+	       bytes_equal(text_after(pattern, pattern.len - icon.len), icon);
+}
+
+/* Note a pattern that is unlikely to match what its author sees.  It still applies as in git. */
+static void check_pattern(struct ignore *l, struct bytes pattern, uint32_t line)
+{
+	const struct bytes visible = text_trim(pattern);
+	const size_t end = (size_t)(visible.at - pattern.at) + visible.len;
+	const char *problem = NULL;
+
+	if (!is_utf8(pattern))
+		problem = "is not UTF-8";
+	else if (visible.len && end < pattern.len && pattern.at[end - 1] != '\\' &&
+		 !is_macos_icon(pattern))
+		problem = "ends with a tab or an invisible character";
+	else if (visible.len && visible.at > pattern.at && visible.at[0] != '#')
+		problem = "starts with a blank, which is part of the pattern";
+	if (problem && !l->problem[0])
+		(void)snprintf(l->problem, sizeof(l->problem), "line %u %s", (unsigned)line,
+			       problem);
+}
+
+/* False: no memory. */
+static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
+{
+	char *at = l->cut + from, *end = at + trimmed(at, len);
+	struct pattern_line p = {
+		.written = {(const uint8_t *)l->written + from, (size_t)(end - at)}, .line = line};
+
+	if (at == end || *at == '#' || memchr(at, 0, p.written.len))
+		return true;
+	check_pattern(l, p.written, line);
+	p.negated = *at == '!';
+	at += p.negated;
+	p.dirs_only = at < end && end[-1] == '/';
+	end -= p.dirs_only;
+	*end = 0;
+	p.anchored = strchr(at, '/') != NULL;
+	p.parts = at + (*at == '/');
+	p.end = end + 1;
+	while ((at = strchr(at, '/')))
+		*at++ = 0;
+	struct pattern_line *more = room_for_one(l->at, l->count, &l->room, sizeof(*more));
+	if (!more)
+		return false;
+	l->at = more;
+	l->at[l->count++] = p;
+	return true;
+}
+
+/* Like text_next_line(), but keep the carriage return with which macOS ends the name "Icon".
+ * Ignore files have it as "Icon[\r]", or as "Icon\r" before the line end "\r\n". */
+static bool next_line(struct bytes *rest, struct bytes *ret)
+{
+	struct bytes more;
+
+	if (!text_next_line(rest, ret))
+		return false;
+	while (rest->len && ret->len &&
+	       bytes_prefix((struct bytes){ret->at + ret->len - 1, rest->len + 2},
+			    bytes_text("[\r]"))) {
+		(void)text_next_line(rest, &more);
+		ret->len += 1 + more.len;
+	}
+	if (rest->len && rest->at[0] == '\r' &&
+	    is_macos_icon((struct bytes){ret->at, ret->len + 1})) {
+		(void)text_next_line(rest, &more);
+		ret->len++;
+	}
+	return true;
+}
+
+/* Decode the file into l->written and l->cut, and set *len.  False: no memory. */
+static bool decode(struct ignore *l, struct bytes file, size_t *len)
+{
+	struct wr text = {0};
+	const char *problem = text_decode(
+		(struct bytes){file.at, MIN(file.len, (size_t)IGNORE_BYTES_MAX)}, &text);
+	const bool sound = !text.bad;
+
+	l->written = (char *)wr_take(&text, len);
+	l->cut = sound ? malloc(*len + 1) : NULL;
+	if (!l->cut)
+		return false;
+	memcpy(l->cut, l->written, *len);
+	if (problem)
+		(void)snprintf(l->problem, sizeof(l->problem), "%s", problem);
+	if (file.len <= IGNORE_BYTES_MAX)
+		return true;
+	(void)snprintf(l->problem, sizeof(l->problem),
+		       "it is too large, so only the first %d bytes count", IGNORE_BYTES_MAX);
+	while (*len && l->written[*len - 1] != '\n' && l->written[*len - 1] != '\r')
+		--*len;
+	return true;
+}
+
+struct ignore *ignore_parse(struct bytes file)
+{
+	struct ignore *l = calloc(1, sizeof(*l));
+	size_t len = 0;
+
+	if (!l)
+		return NULL;
+	bool sound = decode(l, file, &len);
+	const uint8_t *start = (const uint8_t *)l->written;
+	struct bytes rest = {start, len}, text;
+
+	for (uint32_t line = 1; sound && next_line(&rest, &text); line++)
+		sound = add_line(l, (size_t)(text.at - start), text.len, line);
+	if (sound)
+		return l;
+	ignore_free(l);
+	return NULL;
+}
+
+const char *ignore_problem(const struct ignore *l)
+{
+	return l ? l->problem : "";
+}
+
+void ignore_free(struct ignore *l)
+{
+	if (!l)
+		return;
+	free(l->written);
+	free(l->cut);
+	free(l->at);
+	free(l);
+}
+
+bool ignore_is_empty(const struct ignore *l)
+{
+	return !l || !l->count;
+}
+
+static const char *behind(const char *part)
+{
+	return part + strlen(part) + 1;
+}
+
+/* Two stars alone stand for any number of names; at the end, for one at least.  Only the last such
+ * part is ever tried again, with one name more. */
+static bool parts_match(const struct pattern_line *p, const char *name, const char *end)
+{
+	const char *part = p->parts, *again = NULL, *skipped = NULL;
+
+	while (name < end) {
+		if (part < p->end && strspn(part, "*") >= 2 && !part[strspn(part, "*")]) {
+			again = part = behind(part);
+			skipped = name;
+			if (part == p->end)
+				return true;
+		} else if (part < p->end && fnmatch(part, name, 0) == 0) {
+			part = behind(part);
+			name = behind(name);
+		} else if (again) {
+			part = again;
+			name = skipped = behind(skipped);
+		} else {
+			return false;
+		}
+	}
+	return part == p->end;
+}
+
+/* For the path from first to last, both names. */
+static const struct pattern_line *last_match(const struct ignore *l, const char *first,
+					     const char *last, bool is_dir)
+{
+	for (uint32_t k = l ? l->count : 0; k-- > 0;) {
+		const struct pattern_line *p = &l->at[k];
+		if ((is_dir || !p->dirs_only) &&
+		    parts_match(p, p->anchored ? first : last, behind(last)))
+			return p;
+	}
+	return NULL;
+}
+
+bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path, bool is_dir,
+		  struct ignore_match *ret)
+{
+	const char *first = (const char *)path.at;
+
+	*ret = (struct ignore_match){.line = 0};
+	for (size_t at = 0; at < path.len;) {
+		const char *name = first + at;
+		const struct pattern_line *p = NULL;
+		uint32_t k = count;
+
+		at += strlen(name) + 1;
+		while (!p && k)
+			p = last_match(lists[--k], first, name, is_dir || at < path.len);
+		*ret = p ? (struct ignore_match){k, p->line, p->written}
+			 : (struct ignore_match){.line = 0};
+		if (p && !p->negated)
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,478 @@
+// SPDX-License-Identifier: MIT
+/*
+ * trees.c - see trees.h
+ *
+ * Twins are found by their path each time, so nothing must follow when others rename, remove or
+ * unite directories: what is ignored stays at its path, as with git.
+ *
+ * I1  private is set once, under the lock of the shared host, which is taken first
+ */
+#include "fuse/ignore/trees.h"
+#include "os/clock.h"
+#include "store/suspect.h"
+#include <pthread.h>
+#include <signal.h>
+
+#define WHITEOUTS 64
+
+struct whiteout {
+	uint64_t place; /* a hash of directory and name */
+	uint64_t until_usec;
+};
+struct trees {
+	struct host *shared;
+	struct host *_Atomic private; /* I1 */
+	struct inode_id asked; /* last, since the lock was taken; and its */
+	struct twins twins;
+	struct whiteout whiteouts[WHITEOUTS]; /* a ring */
+	uint32_t whiteouts_count; /* ever */
+
+	pthread_t timer; /* of the private host, which the daemon's loop does not know */
+	pthread_mutex_t lock;
+	pthread_cond_t cond;
+	bool sooner, stop;
+};
+
+/* ---- the private host ---- */
+
+static void on_sooner(void *arg)
+{
+	struct trees *t = arg;
+
+	pthread_mutex_lock(&t->lock);
+	t->sooner = true;
+	pthread_cond_signal(&t->cond);
+	pthread_mutex_unlock(&t->lock);
+}
+
+/* ms -1: until it is woken.  False: the end. */
+static bool timer_wait(struct trees *t, int ms)
+{
+	const struct timespec until = clock_in_ms((uint64_t)MAX(ms, 0));
+
+	pthread_mutex_lock(&t->lock);
+	if (!t->sooner && !t->stop && ms < 0)
+		pthread_cond_wait(&t->cond, &t->lock);
+	else if (!t->sooner && !t->stop)
+		(void)pthread_cond_timedwait(&t->cond, &t->lock, &until);
+	const bool go = !t->stop;
+	t->sooner = false;
+	pthread_mutex_unlock(&t->lock);
+	return go;
+}
+
+static void *timer_thread(void *arg)
+{
+	struct trees *t = arg;
+
+	for (struct host *h = NULL; timer_wait(t, h ? host_timeout(h) : -1);) {
+		h = t->private;
+		if (h)
+			host_tick(h);
+	}
+	return NULL;
+}
+
+static enum err open_private(struct trees *t, const struct host_config *before, bool make)
+{
+	struct host_config c = before ? *before : (struct host_config){.store = NULL};
+	struct host *h = NULL;
+	sigset_t all, old;
+
+	c.sooner = on_sooner;
+	c.sooner_arg = t;
+	suspect_others(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &old); /* not what a request's thread listens to */
+	enum err e = host_open_private(t->shared, &c, make, &h);
+	if (!e && pthread_create(&t->timer, NULL, timer_thread, t)) {
+		host_close(h);
+		e = fail(ERR_NOMEM);
+	}
+	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	if (e)
+		return e;
+	host_lock(t->shared);
+	t->private = h;
+	host_unlock(t->shared);
+	on_sooner(t);
+	return ERR_OK;
+}
+
+enum err trees_new(struct host *shared, const struct host_config *before, struct trees **ret)
+{
+	struct trees *t = calloc(1, sizeof(*t));
+
+	if (!t)
+		return fail(ERR_NOMEM);
+	t->shared = shared;
+	pthread_mutex_init(&t->lock, NULL);
+	clock_cond_init(&t->cond);
+	const enum err e = host_has_private(shared) ? open_private(t, before, false) : ERR_OK;
+	if (e)
+		trees_free(t);
+	else
+		*ret = t;
+	return e;
+}
+
+enum err trees_make_private(struct trees *t)
+{
+	return t->private ? ERR_OK : open_private(t, NULL, true);
+}
+
+/* NULL: there is none. */
+static struct host *take_private(struct trees *t)
+{
+	struct host *h = t->private;
+
+	if (!h)
+		return NULL;
+	pthread_mutex_lock(&t->lock);
+	t->stop = true;
+	pthread_cond_signal(&t->cond);
+	pthread_mutex_unlock(&t->lock);
+	pthread_join(t->timer, NULL);
+	t->private = NULL;
+	return h;
+}
+
+void trees_hand_over(struct trees *t, struct wr *files)
+{
+	struct host *h = take_private(t);
+
+	if (h)
+		host_hand_over(h, files);
+}
+
+void trees_free(struct trees *t)
+{
+	struct host *h = t ? take_private(t) : NULL;
+
+	if (h)
+		host_close_private(t->shared, h);
+	if (t) {
+		pthread_cond_destroy(&t->cond);
+		pthread_mutex_destroy(&t->lock);
+	}
+	free(t);
+}
+
+/* ---- which of the two ---- */
+
+struct host *trees_private(struct trees *t)
+{
+	return t->private;
+}
+
+static bool has_made(struct host *private, struct inode_id inode)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	return private && inode.inc && !inode_derived(inode) &&
+	       node_author(host_node(private), inode.inc, name);
+}
+
+struct host *trees_host(struct trees *t, struct inode_id inode)
+{
+	struct host *h = t->private;
+
+	if (!h)
+		return t->shared;
+	host_lock(h);
+	const bool is = has_made(h, inode);
+	host_unlock(h);
+	return is ? h : t->shared;
+}
+
+void trees_count(struct trees *t, uint64_t *files, uint64_t *bytes)
+{
+	struct host *h = t->private;
+	struct files_space s;
+
+	*files = *bytes = 0;
+	if (!h)
+		return;
+	host_lock(h);
+	*files = view_names(node_view(host_node(h)));
+	host_unlock(h);
+	if (!host_space(h, &s))
+		*bytes = s.journal_bytes + s.data_bytes + s.pack_bytes;
+}
+
+void trees_lock(struct trees *t)
+{
+	host_lock(t->shared);
+	if (t->private)
+		host_lock(t->private);
+	t->asked = (struct inode_id){0, 0};
+}
+
+void trees_unlock(struct trees *t)
+{
+	if (t->private)
+		host_unlock(t->private);
+	host_unlock(t->shared);
+}
+
+bool trees_is_private(struct trees *t, struct inode_id inode)
+{
+	return has_made(t->private, inode);
+}
+
+struct node *trees_node(struct trees *t, struct inode_id inode)
+{
+	return host_node(trees_is_private(t, inode) ? t->private : t->shared);
+}
+
+struct view *trees_view(struct trees *t, struct inode_id inode)
+{
+	return node_view(trees_node(t, inode));
+}
+
+static struct view *view_of(struct host *h)
+{
+	return node_view(host_node(h));
+}
+
+static struct bytes name_of(const struct shown *s)
+{
+	return (struct bytes){s->name, s->name_len};
+}
+
+/* ---- twins ---- */
+
+enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to)
+{
+	struct view *v = trees_view(t, dir);
+	const size_t from = to->len;
+	struct shown s;
+	enum err e;
+
+	/* All of it backwards, and then turned round. */
+	for (; !(e = view_find(v, dir, &s)) && s.kind != SHOWN_ROOT; dir = s.at) {
+		wr_u8(to, 0);
+		for (size_t k = s.name_len; k-- > 0;)
+			wr_u8(to, s.name[k]);
+	}
+	if (e || to->bad)
+		return e ? e : fail(ERR_NOMEM);
+	for (size_t a = from, b = to->len; a + 1 < b; a++, b--) {
+		const uint8_t byte = to->at[a];
+		to->at[a] = to->at[b - 1];
+		to->at[b - 1] = byte;
+	}
+	return ERR_OK;
+}
+
+/* *ret stays if there is none. */
+static enum err dir_at(struct view *v, struct bytes path, struct inode_id *ret)
+{
+	struct shown s = {.id = INODE_ROOT};
+
+	for (size_t at = 0; at < path.len;) {
+		const struct bytes name = bytes_text((const char *)path.at + at);
+		const enum err e = view_lookup(v, s.id, name, &s);
+		if (e || s.type != TYPE_DIR)
+			return e == ERR_NOENT ? ERR_OK : e;
+		at += name.len + 1;
+	}
+	*ret = s.id;
+	return ERR_OK;
+}
+
+enum err trees_twins(struct trees *t, struct inode_id dir, struct twins *ret)
+{
+	struct twins found = {.shared = dir};
+	struct wr path = {0};
+
+	if (!t->private || inode_equal(dir, t->asked)) {
+		*ret = t->private ? t->twins : found;
+		return ERR_OK;
+	}
+	const bool private = trees_is_private(t, dir);
+	if (private)
+		found = (struct twins){.private = dir};
+	enum err e = trees_path(t, dir, &path);
+	if (!e)
+		e = dir_at(view_of(private ? t->shared : t->private), wr_view(&path),
+			   private ? &found.shared : &found.private);
+	wr_fini(&path);
+	if (e && e != ERR_NOENT)
+		return e;
+	t->asked = dir;
+	*ret = t->twins = found;
+	return ERR_OK;
+}
+
+/* ---- whiteouts ---- */
+
+bool trees_has_whiteouts(const struct trees *t)
+{
+	return t->whiteouts_count &&
+	       clock_usec() < t->whiteouts[(t->whiteouts_count - 1) % WHITEOUTS].until_usec;
+}
+
+static bool is_white(const struct trees *t, const struct shown *s)
+{
+	const struct bytes name = name_of(s);
+	bool is = inode_equal(s->at, INODE_ROOT) && bytes_equal(name, bytes_text(TREES_OWN_NAME));
+
+	if (!trees_has_whiteouts(t))
+		return is;
+	const uint64_t place = hash_xxh(name, ids_ino(s->at)), now = clock_usec();
+	for (const struct whiteout *w = t->whiteouts; w < t->whiteouts + WHITEOUTS; w++)
+		is |= w->place == place && now < w->until_usec;
+	return is;
+}
+
+static bool shared_at(struct trees *t, struct inode_id dir, struct bytes name, struct shown *ret)
+{
+	struct twins in;
+
+	return !trees_twins(t, dir, &in) && !inode_none(in.shared) &&
+	       !view_lookup(view_of(t->shared), in.shared, name, ret);
+}
+
+void trees_white_out(struct trees *t, struct inode_id dir, struct bytes name)
+{
+	struct shown s;
+
+	if (shared_at(t, dir, name, &s))
+		t->whiteouts[t->whiteouts_count++ % WHITEOUTS] =
+			(struct whiteout){hash_xxh(name, ids_ino(s.at)),
+					  clock_usec() + TREES_WHITEOUT_MS * UINT64_C(1000)};
+}
+
+bool trees_is_white(struct trees *t, struct inode_id dir, struct bytes name)
+{
+	struct shown s;
+
+	return trees_has_whiteouts(t) && shared_at(t, dir, name, &s) && is_white(t, &s);
+}
+
+/* ---- what both show ---- */
+
+typedef enum err look_fn(struct view *v, struct inode_id dir, struct bytes name, struct shown *ret);
+
+static enum err look_in_shared(struct trees *t, look_fn *look, struct inode_id dir,
+			       struct bytes name, struct shown *ret)
+{
+	enum err e = look(view_of(t->shared), dir, name, ret);
+
+	while (!e && is_white(t, ret)) {
+		const struct shown white = *ret;
+		e = look == view_lookup ? ERR_NOENT
+					: look(view_of(t->shared), dir, name_of(&white), ret);
+	}
+	return e;
+}
+
+/* Of what look() finds in each of the twins, the first by name. */
+static enum err look_in_both(struct trees *t, look_fn *look, struct inode_id dir, struct bytes name,
+			     struct shown *ret)
+{
+	struct shown shared, private;
+	struct twins in;
+	enum err e = trees_twins(t, dir, &in);
+
+	if (e)
+		return e;
+	if (inode_none(in.private))
+		return look_in_shared(t, look, dir, name, ret);
+	if (inode_none(in.shared))
+		return look(view_of(t->private), dir, name, ret);
+	const enum err p = look(view_of(t->private), in.private, name, &private);
+	e = look_in_shared(t, look, in.shared, name, &shared);
+	if ((p && p != ERR_NOENT) || (e && e != ERR_NOENT) || (e && p))
+		return p && p != ERR_NOENT ? p : e;
+	const int order = p ? -1 : e ? 1 : bytes_compare(name_of(&shared), name_of(&private));
+	if (order < 0 || (order == 0 && shared.type == TYPE_DIR && private.type == TYPE_DIR)) {
+		*ret = shared;
+		return ERR_OK;
+	}
+	*ret = private;
+	e = view_find(view_of(t->shared), in.shared, &shared); /* it may be shown as another */
+	if (!e)
+		ret->at = shared.id;
+	return e;
+}
+
+enum err trees_lookup(struct trees *t, struct inode_id dir, struct bytes name, struct shown *ret)
+{
+	return look_in_both(t, view_lookup, dir, name, ret);
+}
+
+enum err trees_next(struct trees *t, struct inode_id dir, struct bytes after, struct shown *ret)
+{
+	return look_in_both(t, view_next, dir, after, ret);
+}
+
+enum err trees_find(struct trees *t, struct inode_id id, uint32_t k, struct shown *ret)
+{
+	struct view *v = trees_view(t, id);
+	struct twins in;
+	enum err e = k ? view_find_kth(v, id, k, ret) : view_find(v, id, ret);
+
+	if (e || !trees_is_private(t, id))
+		return e;
+	e = trees_twins(t, ret->at, &in);
+	if (e || inode_none(in.shared))
+		return e;
+	const struct shown private = *ret;
+	return trees_lookup(t, private.at, name_of(&private), ret);
+}
+
+bool trees_is_itself(struct trees *t, struct inode_id dir)
+{
+	struct twins in;
+
+	return view_is_itself(trees_view(t, dir), dir) &&
+	       (!trees_is_private(t, dir) || (!trees_twins(t, dir, &in) && inode_none(in.shared)));
+}
+
+enum err trees_stat(struct trees *t, struct inode_id inode, uint64_t file, struct node_stat *ret)
+{
+	struct node_stat twin;
+	struct twins in;
+	enum err e = node_stat(trees_node(t, inode), inode, file, ret);
+
+	if (e || !t->private || ret->a.type != TYPE_DIR)
+		return e;
+	e = trees_twins(t, inode, &in);
+	if (e || inode_none(in.shared) || inode_none(in.private))
+		return e;
+	const bool private = trees_is_private(t, inode);
+	e = node_stat(host_node(private ? t->shared : t->private), private ? in.shared : in.private,
+		      0, &twin);
+	if (!e && twin.ctime_ns > ret->ctime_ns) {
+		ret->mtime_ns = twin.mtime_ns;
+		ret->ctime_ns = twin.ctime_ns;
+	}
+	ret->a.nlink = 1;
+	return e;
+}
+
+enum err trees_walk(struct trees *t, struct bytes path, struct trees_entry *ret)
+{
+	struct shown s = {.id = INODE_ROOT, .type = TYPE_DIR};
+	struct inode_id dir = INODE_ROOT;
+	struct bytes name = {NULL, 0};
+	enum err e = ERR_OK;
+
+	for (size_t at = 0; !e && at < path.len; at += name.len + 1) {
+		name = bytes_text((const char *)path.at + at);
+		dir = s.id;
+		e = trees_lookup(t, dir, name, &s);
+	}
+	*ret = (struct trees_entry){.is_dir = !e && s.type == TYPE_DIR,
+				    .private = !e && trees_is_private(t, s.id)};
+	ret->hides = ret->private && shared_at(t, dir, name, &s);
+	return e;
+}
+
+enum err trees_by_ino(struct trees *t, uint64_t ino, struct inode_id *ret)
+{
+	const enum err e = node_by_ino(host_node(t->shared), ino, ret);
+
+	return e == ERR_NOENT && t->private ? node_by_ino(host_node(t->private), ino, ret) : e;
+}

@@ -1,0 +1,761 @@
+// SPDX-License-Identifier: MIT
+/*
+ * mount.c - one mount being served: the session, what it asks of the kernel, its end
+ *
+ * The crew's threads carry each request to its answer.  None of them ever waits for the network,
+ * so a few serve any number of parked reads.
+ *
+ * The reply to INIT passes through our hands, because this version of libfuse does not pass on all
+ * that the kernel offers: parallel lookups in a directory, leaving set-id bits to us (or else the
+ * kernel asks for a capability before each write), and whether an access control list takes one.
+ *
+ * A mount can outlive its daemon.  The next one begins a session of its own on the connection by
+ * carrying the same INIT request again, whose answer the kernel does not get; so both agree on what
+ * was agreed, and no more.
+ */
+#include "fuse/mount.h"
+#include "fuse/atime.h"
+#include "fuse/attrs.h"
+#include "fuse/crew.h"
+#include "fuse/entries.h"
+#include "fuse/handles.h"
+#include "fuse/kernel.h"
+#include "fuse/listing.h"
+#include "fuse/paced.h"
+#include "fuse/parked.h"
+#include "fuse/poke.h"
+#include "fuse/poked.h"
+#include "fuse/revive.h"
+#include "os/clock.h"
+#include "os/report.h"
+#include <fcntl.h>
+#include <linux/fuse.h>
+#include <stdatomic.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#define READAHEAD (1u << 20)
+
+/*
+ * O_TMPFILE, of which this libfuse knows nothing, has the body and the answer of a create: it is
+ * passed on as one, with the name that the kernel gives it, a slash.
+ */
+#define OPCODE_TMPFILE 51
+
+/*
+ * libfuse 3.18.0 to 3.18.2 never answer STATX if they were built without it.  Every version answers
+ * an unknown request with ENOSYS, after which the kernel uses GETATTR.
+ */
+#define OPCODE_STATX 52
+#define OPCODE_UNKNOWN 0
+
+/* The INIT request ends after its flags before protocol 7.36 (Linux 5.17). */
+#define INIT_MIN (sizeof(struct fuse_in_header) + offsetof(struct fuse_init_in, flags2))
+
+#define EXPIRE_ONLY 1 /* <linux/fuse.h> of Linux 6.2, protocol 7.38 */
+#define EXPIRE_MINOR 38
+#define INIT_MAX LEDGER_INIT_MAX
+#define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
+
+struct mount_session {
+	_Atomic uint64_t init_unique; /* of the INIT request; 0: answered */
+	uint32_t init_flags; /* that the kernel offered */
+	/* The request; once answered it offers what was taken. */
+	_Alignas(8) uint8_t init[INIT_MAX];
+	uint32_t init_len;
+	bool again; /* it was answered by the daemon before */
+	/* Written answers.  What the kernel asks because of one comes after it, and so does all
+	 * that is done then, such as to free a node: thus race detectors see it, too. */
+	_Atomic uint64_t answers;
+	void (*gone)(void *arg, struct mount *m);
+	void *gone_arg;
+};
+
+/* ---- the descriptor ---- */
+
+static _Thread_local const void *request;
+
+const void *mount_request(void)
+{
+	return request;
+}
+
+uint64_t mount_request_number(void)
+{
+	return ((const struct fuse_in_header *)request)->unique & ~UNIQUE_RESEND;
+}
+
+uint32_t mount_request_thread(void)
+{
+	return ((const struct fuse_in_header *)request)->pid;
+}
+
+bool mount_is_repeated(void)
+{
+	return ((const struct fuse_in_header *)request)->unique & UNIQUE_RESEND;
+}
+
+struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind)
+{
+	return mount_is_repeated() ? ledger_find(m->ledger, kind, mount_request_number()) : NULL;
+}
+
+enum turn mount_turn(struct mount *m, enum turn turn)
+{
+	static _Thread_local enum turn has;
+	const enum turn had = has;
+
+	if (turn == had)
+		return had;
+	if (had)
+		pthread_rwlock_unlock(&m->turns);
+	if (turn == TURN_SHARED)
+		pthread_rwlock_rdlock(&m->turns);
+	if (turn == TURN_ALONE)
+		pthread_rwlock_wrlock(&m->turns);
+	has = turn;
+	return had;
+}
+
+static void on_request(void *arg, const struct fuse_buf *buf)
+{
+	struct mount *m = arg;
+
+	mount_turn(m, TURN_SHARED);
+	fuse_session_process_buf(m->session, buf);
+	mount_turn(m, TURN_NONE);
+}
+
+enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8 };
+
+/* Options and INIT request: see put_state(). */
+static void put_begin(const struct mount *m, bool has_private, struct wr *to)
+{
+	wr_u8(to, (uint8_t)((m->preserve_owner ? PRESERVE_OWNER : 0) |
+			    (m->privileged ? PRIVILEGED : 0) | (m->poke ? EVENTS : 0) |
+			    (has_private ? HAS_PRIVATE : 0)));
+	wr_u32(to, m->uid);
+	wr_u32(to, m->gid);
+	wr_u32(to, m->link->init_len);
+	wr_raw(to, m->link->init, m->link->init_len);
+}
+
+/* From now on the ledger has all that the next daemon needs. */
+static void note_begun(const struct mount *m)
+{
+	struct ledger_head *h = ledger_head(m->ledger);
+
+	if (!h)
+		return;
+	struct wr to = {.at = h->begin, .room = sizeof(h->begin)};
+	put_begin(m, false, &to);
+	__atomic_store_n(&h->begin_len, (uint32_t)to.len, __ATOMIC_RELEASE);
+}
+
+static void note_init(struct mount_session *s, const void *buf, size_t len)
+{
+	const struct fuse_in_header *h = (const void *)s->init;
+	const struct fuse_init_in *in = (const void *)(h + 1);
+
+	s->init_len = (uint32_t)MIN(len, INIT_MAX); /* no library reads more of it */
+	memcpy(s->init, buf, s->init_len);
+	s->init_flags = in->flags;
+	s->init_unique = h->unique;
+}
+
+/* What was offered and not taken is not offered to the next daemon. */
+static void note_taken(struct mount_session *s, const struct fuse_init_out *out, size_t len)
+{
+	struct fuse_init_in *in = (void *)(s->init + sizeof(struct fuse_in_header));
+	const bool extended = out->flags & FUSE_INIT_EXT && len >= sizeof(*out);
+
+	in->flags &= out->flags;
+	in->flags2 &= extended ? out->flags2 : 0;
+}
+
+/* The longer form of a setxattr is made the one that libfuse reads; its flags stand in the other's.
+ */
+static ssize_t shorten_setxattr(const struct mount *m, struct fuse_in_header *h, ssize_t n)
+{
+	struct fuse_setxattr_in *in = (void *)(h + 1);
+	uint8_t *rest = (uint8_t *)in + FUSE_COMPAT_SETXATTR_IN_SIZE;
+	size_t gone = sizeof(*in) - FUSE_COMPAT_SETXATTR_IN_SIZE;
+
+	if (!(m->link->init_flags & FUSE_SETXATTR_EXT) || n < (ssize_t)(sizeof(*h) + sizeof(*in)))
+		return n;
+	if (in->setxattr_flags & FUSE_SETXATTR_ACL_KILL_SGID)
+		in->flags |= ATTRS_KILL_SGID;
+	memmove(rest, in + 1, (size_t)n - sizeof(*h) - sizeof(*in));
+	h->len -= (uint32_t)gone;
+	return n - (ssize_t)gone;
+}
+
+static ssize_t io_read(int fd, void *buf, size_t len, void *arg)
+{
+	struct mount *m = arg;
+	ssize_t n = read(fd, buf, len);
+	struct fuse_in_header *h = buf;
+
+	(void)atomic_load_explicit(&m->link->answers, memory_order_acquire);
+	request = buf;
+	if (n >= (ssize_t)INIT_MIN && h->opcode == FUSE_INIT)
+		note_init(m->link, buf, (size_t)n); /* the first request, and alone */
+	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_TMPFILE)
+		h->opcode = FUSE_CREATE;
+	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_STATX)
+		h->opcode = OPCODE_UNKNOWN;
+	if (n >= (ssize_t)sizeof(*h) && h->opcode == FUSE_SETXATTR)
+		n = shorten_setxattr(m, h, n);
+	return n;
+}
+
+static ssize_t io_writev(int fd, struct iovec *iov, int count, void *arg)
+{
+	struct mount *m = arg;
+	const struct fuse_out_header *h = iov[0].iov_base;
+
+	(void)atomic_fetch_add_explicit(&m->link->answers, 1, memory_order_release);
+	if (m->link->init_unique && h->unique == m->link->init_unique && !h->error && count > 1 &&
+	    iov[1].iov_len >= offsetof(struct fuse_init_out, max_background)) {
+		struct fuse_init_out *out = iov[1].iov_base;
+		out->flags |= m->link->init_flags &
+			      (FUSE_PARALLEL_DIROPS | (uint32_t)FUSE_HANDLE_KILLPRIV_V2 |
+			       (uint32_t)FUSE_SETXATTR_EXT);
+		m->link->init_unique = 0;
+		if (m->link->again)
+			return (ssize_t)h->len;
+		note_taken(m->link, out, iov[1].iov_len);
+		note_begun(m);
+	}
+	return writev(fd, iov, count);
+}
+
+/* ---- what the kernel is asked for ---- */
+
+static void init(void *arg, struct fuse_conn_info *conn)
+{
+	struct mount *m = arg;
+	const unsigned acl = FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK;
+	unsigned want = FUSE_CAP_ASYNC_READ | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_READDIRPLUS |
+			FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_PARALLEL_DIROPS |
+			FUSE_CAP_EXPLICIT_INVAL_DATA | FUSE_CAP_CACHE_SYMLINKS |
+			FUSE_CAP_EXPORT_SUPPORT;
+
+	/* No writeback cache: it hides remote sizes and disk-full.  No splicing: one copy is
+	 * cheaper than two pipes for what goes through our buffers anyway.  No ASYNC_DIO: the
+	 * parts of one write would overtake each other, and those that append have no place. */
+	conn->want = conn->capable & want;
+	m->expires = conn->proto_minor >= EXPIRE_MINOR && kernel_invalidates_negative_dentries();
+	/* Lists name users by number: they mean the same elsewhere only if owners do. */
+	m->acl = m->preserve_owner && m->privileged && (conn->capable & acl) == acl;
+	if (m->acl)
+		conn->want |= acl;
+	conn->max_write = MOUNT_WRITE_MAX;
+	conn->max_readahead = READAHEAD;
+	conn->max_background = MOUNT_BACKGROUND;
+	conn->congestion_threshold = MOUNT_BACKGROUND;
+	conn->time_gran = 1;
+}
+
+static const struct fuse_lowlevel_ops ops = {
+	.init = init,
+	.lookup = poked_lookup,
+	.forget = entries_forget,
+	.forget_multi = entries_forget_multi,
+	.getattr = attrs_get,
+	.setattr = poked_setattr,
+	.readlink = entries_readlink,
+	.mknod = poked_mknod,
+	.mkdir = poked_mkdir,
+	.unlink = poked_unlink,
+	.rmdir = poked_rmdir,
+	.symlink = poked_symlink,
+	.rename = poked_rename,
+	.link = poked_link,
+	.open = poked_open,
+	.create = poked_create,
+	.read = handles_read,
+	.write = handles_write,
+	.release = handles_release,
+	.fsync = handles_fsync,
+	.fallocate = handles_fallocate,
+	.lseek = handles_seek,
+	.copy_file_range = handles_copy,
+	.opendir = listing_open,
+	.readdir = listing_read,
+	.readdirplus = listing_read_plus,
+	.releasedir = listing_release,
+	.fsyncdir = listing_sync,
+	.statfs = attrs_statfs,
+	.setxattr = poked_setxattr,
+	.getxattr = attrs_getxattr,
+	.listxattr = attrs_listxattr,
+	.removexattr = poked_removexattr,
+	/* flush is not needed: nothing is kept back until close() */
+};
+
+/* ---- the host's calls ---- */
+
+static void on_read_again(void *arg, uint64_t tag, enum err err)
+{
+	struct mount *m = arg;
+
+	parked_again(m->parked, tag, err);
+}
+
+static void on_changed(void *arg, const struct change *c)
+{
+	struct mount *m = arg;
+
+	if (c->by_kernel || notify_is_own(c))
+		poke_own(m->poke, c);
+	else
+		poke_change(m->poke, c);
+}
+
+static void on_notify(void *arg, const struct change *c)
+{
+	struct mount *m = arg;
+
+	rules_changed(m->rules, c);
+	listing_changed(m, c);
+	notify_change(m->notify, c);
+}
+
+static void on_remaking(void *arg)
+{
+	struct mount *m = arg;
+
+	notify_before(m->notify);
+}
+
+static void on_notified(void *arg)
+{
+	struct mount *m = arg;
+
+	if (m->poke)
+		poke_kick(m->poke);
+}
+
+static void on_stale(void *arg, struct inode_id inode, uint64_t file)
+{
+	struct mount *m = arg;
+
+	notify_stale(m->notify, inode, file);
+}
+
+static int forget(void *arg, uint64_t nodeid, const char *name, size_t len)
+{
+	struct mount *m = arg;
+
+	if (name)
+		return fuse_lowlevel_notify_inval_entry(m->session, nodeid, name, len);
+	/* From offset 0: its pages, too, which are a directory's entries; -1: none. */
+	off_t from = lists_is_known(m->lists, nodeid) ? 0 : -1;
+	return fuse_lowlevel_notify_inval_inode(m->session, nodeid, from, 0);
+}
+
+/* Written here: libfuse has changed its call for this from one release to the next. */
+static int expire(void *arg, uint64_t nodeid, const char *name, size_t len)
+{
+	struct mount *m = arg;
+	struct fuse_notify_inval_entry_out out = {.parent = nodeid, .namelen = (uint32_t)len};
+	struct fuse_out_header h = {(uint32_t)(sizeof(h) + sizeof(out) + len + 1),
+				    FUSE_NOTIFY_INVAL_ENTRY, 0};
+	const uint32_t flags = EXPIRE_ONLY; /* its last word, which older headers call padding */
+	struct iovec iov[] = {
+		{&h, sizeof(h)}, {&out, sizeof(out)}, {(void *)(uintptr_t)name, len + 1}};
+
+	memcpy((uint8_t *)(&out + 1) - sizeof(flags), &flags, sizeof(flags));
+	return io_writev(fuse_session_fd(m->session), iov, ARRAY_LEN(iov), m) < 0 ? -errno : 0;
+}
+
+void mount_wait_told(struct mount *m)
+{
+	notify_wait(m->notify);
+}
+
+static void on_ended(void *arg)
+{
+	struct mount *m = arg;
+
+	if (m->link->gone)
+		m->link->gone(m->link->gone_arg, m);
+}
+
+static void on_rested(void *arg)
+{
+	struct mount *m = arg;
+
+	parked_rest(m->parked);
+}
+
+/* ---- life ---- */
+
+static void mount_free(struct mount *m)
+{
+	poke_free(m->poke);
+	if (m->notify)
+		notify_free(m->notify);
+	rules_free(m->rules);
+	trees_free(m->trees);
+	if (m->session)
+		fuse_session_destroy(m->session);
+	parked_free(m->parked);
+	paced_free(m->paced);
+	callers_free(m->callers);
+	nodes_free(m->nodes);
+	listing_fini(m);
+	numbers_fini(&m->open);
+	atime_fini(m);
+	pthread_mutex_destroy(&m->twins_lock);
+	pthread_rwlock_destroy(&m->turns);
+	free(m->link);
+	free(m->dir);
+	free(m);
+}
+
+/* The session takes fd only if this succeeds. */
+static enum err new_session(struct mount *m, int fd)
+{
+	char name[] = "peerfs", *argv[] = {name, NULL};
+	struct fuse_args args = FUSE_ARGS_INIT(1, argv);
+	const struct fuse_custom_io io = {.read = io_read, .writev = io_writev};
+
+	m->session = fuse_session_new(&args, &ops, sizeof(ops), m);
+	fuse_opt_free_args(&args);
+	if (!m->session)
+		return fail(ERR_NOMEM);
+	int n = fuse_session_custom_io(m->session, &io, fd);
+	return n ? fail(n == -ENOMEM ? ERR_NOMEM : ERR_INVAL) : ERR_OK;
+}
+
+/* Those that no other replica has opened again. */
+static enum err reopen_rest(void *ledger, struct node *n)
+{
+	for (struct ledger_entry *e = NULL; (e = ledger_next(ledger, LEDGER_FILE, e));) {
+		if (e->file || e->flags & LEDGER_STALE)
+			continue;
+		enum err err =
+			node_reopen(n, e->inode, e->version, e->flags & LEDGER_WRITE, &e->file);
+		if (err && err != ERR_STALE)
+			return err;
+	}
+	return ERR_OK;
+}
+
+enum err mount_reopen(void *ledger, struct node *n)
+{
+	for (struct ledger_entry *e = NULL; (e = ledger_next(ledger, LEDGER_FILE, e));)
+		e->file = 0;
+	return reopen_rest(ledger, n);
+}
+
+/* private: its files, of a daemon before. */
+static enum err new_parts(struct mount *m, const struct mount_options *o, struct bytes private)
+{
+	const struct host_config before = {
+		.files = private, .reopen = reopen_rest, .reopen_arg = m->ledger};
+	enum err e = trees_new(m->host, &before, &m->trees);
+
+	if (!e)
+		e = rules_new(m->trees, m->host, &m->rules);
+	if (e)
+		return e;
+	m->nodes = nodes_new();
+	m->callers = callers_new(o->polite, o->mass_read);
+	m->paced = paced_new(handles_opened);
+	if (!m->nodes || !m->callers || !m->paced)
+		return fail(ERR_NOMEM);
+	nodes_keep_ledger(m->nodes, m->ledger);
+	const struct notify_config c = {
+		.trees = m->trees, .nodes = m->nodes, .forget = forget, .expire = expire, .arg = m};
+	e = notify_new(&c, &m->notify);
+	if (!e && o->events)
+		e = poke_new(m, &m->poke);
+	return e ? e : parked_new(m, &m->parked);
+}
+
+/* ---- from one daemon to the next ---- */
+
+/*
+ * Layout: flags u8, uid u32, gid u32, length of the INIT request u32, request, with HAS_PRIVATE
+ * length u32 and the files of that replica, nodes, listings, and
+ * to the end requests of reads that wait, PARKED_REQUEST bytes each.  A change of it is a new
+ * HANDOVER_FORMAT (prog/handover.h).
+ */
+static void put_state(struct mount *m, struct wr *to)
+{
+	struct wr files = {0};
+
+	trees_hand_over(m->trees, &files);
+	put_begin(m, files.len > 0, to);
+	if (files.len)
+		wr_u32(to, (uint32_t)files.len);
+	wr_bytes(to, wr_view(&files));
+	to->bad |= files.bad;
+	wr_fini(&files);
+	nodes_hand_over(m->nodes, to);
+	listing_hand_over(m, to);
+	parked_hand_over(m->parked, to);
+}
+
+/* The options are those it was mounted with: the kernel goes by them. */
+struct begun { /* of a mount that goes on */
+	struct bytes init, private;
+	struct rd rest;
+};
+static void take_options(struct begun *b, struct mount_options *ret)
+{
+	struct rd *r = &b->rest;
+	const uint8_t flags = rd_u8(r);
+
+	ret->preserve_owner = flags & PRESERVE_OWNER;
+	ret->privileged = flags & PRIVILEGED;
+	ret->events = flags & EVENTS;
+	ret->uid = rd_u32(r);
+	ret->gid = rd_u32(r);
+	b->init = rd_bytes(r, rd_u32(r));
+	if (flags & HAS_PRIVATE)
+		b->private = rd_bytes(r, rd_u32(r));
+}
+
+/* Carry a request that the kernel has sent before. */
+static void carry(struct mount *m, struct bytes old)
+{
+	_Alignas(8) uint8_t copy[INIT_MAX] = {0};
+	struct fuse_buf buf = {.size = old.len, .mem = copy};
+
+	assert(old.at && old.len <= sizeof(copy));
+	memcpy(copy, old.at, old.len);
+	request = copy;
+	fuse_session_process_buf(m->session, &buf);
+	request = NULL;
+}
+
+/* Version 0.1.0 did not record a short INIT request.  This one has the flags that it accepted. */
+static const struct {
+	struct fuse_in_header header;
+	struct fuse_init_in in;
+} unrecorded_init = {
+	{.len = sizeof(unrecorded_init), .opcode = FUSE_INIT, .unique = 2},
+	{.major = 7,
+	 .minor = 31,
+	 .max_readahead = READAHEAD,
+	 .flags = FUSE_ASYNC_READ | FUSE_ATOMIC_O_TRUNC | FUSE_DO_READDIRPLUS |
+		  FUSE_READDIRPLUS_AUTO | FUSE_EXPLICIT_INVAL_DATA | FUSE_CACHE_SYMLINKS |
+		  FUSE_EXPORT_SUPPORT | FUSE_POSIX_ACL | FUSE_DONT_MASK | FUSE_MAX_PAGES},
+};
+
+static enum err take_state(struct mount *m, struct bytes begin, struct rd *r)
+{
+	if (!begin.len)
+		begin = (struct bytes){(const uint8_t *)&unrecorded_init, sizeof(unrecorded_init)};
+	if (r->bad || begin.len > INIT_MAX || begin.len < INIT_MIN)
+		return fail(ERR_DAMAGED);
+	note_init(m->link, begin.at, begin.len);
+	m->link->again = true;
+	carry(m, begin);
+	if (m->link->init_unique) /* not answered, or with an error */
+		return fail(ERR_VERSION);
+	if (m->ledger && ledger_head(m->ledger)->begin_len)
+		return revive_mount(m);
+	enum err e = nodes_take_over(m->nodes, r, &m->open);
+	if (!e)
+		e = listing_take_over(m, r);
+	if (!e)
+		note_begun(m);
+	return e;
+}
+
+/* Reads that waited wait again; and what is kept of the kernel's is compared with the tree. */
+static void take_requests(struct mount *m, struct rd *r)
+{
+	while (rd_left(r) >= PARKED_REQUEST)
+		carry(m, rd_bytes(r, PARKED_REQUEST));
+	nodes_all_due(m->nodes);
+	notify_kick(m->notify);
+}
+
+static void drop_handle(void *arg, struct handle *h)
+{
+	struct mount *m = arg;
+
+	nodes_close_handle(m->nodes, h);
+}
+
+static void stop_requests(struct mount *m)
+{
+	poke_stop(m->poke);
+	notify_stop(m->notify);
+	crew_stop(m->crew);
+	paced_stop(m->paced);
+	if (m->ledger) /* what follows empties it */
+		ledger_head(m->ledger)->begin_len = 0;
+}
+
+enum err mount_hand_over(struct mount *m, struct wr *state, int *fd)
+{
+	stop_requests(m);
+	host_leave_front(m->host); /* before reads are taken from under its calls */
+	rules_free(m->rules); /* it may have a file open */
+	m->rules = NULL;
+	put_state(m, state);
+	*fd = fcntl(fuse_session_fd(m->session), F_DUPFD_CLOEXEC, 3);
+	nodes_close_all(m->nodes, drop_handle, m); /* in the host they stay open */
+	mount_free(m);
+	return state->bad || *fd < 0 ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+/* ---- begin and end ---- */
+
+static struct mount *new_mount(struct host *h, const char *dir, const struct mount_options *o)
+{
+	struct mount *m = calloc(1, sizeof(*m));
+
+	if (!m)
+		return NULL;
+	pthread_rwlockattr_t fair; /* or one that must be alone would wait for ever */
+	pthread_rwlockattr_init(&fair);
+	pthread_rwlockattr_setkind_np(&fair, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
+	pthread_rwlock_init(&m->turns, &fair);
+	pthread_rwlockattr_destroy(&fair);
+	pthread_mutex_init(&m->twins_lock, NULL);
+	m->host = h;
+	m->ledger = o->ledger;
+	enum err e = listing_init(m);
+	numbers_init(&m->open);
+	m->preserve_owner = o->preserve_owner;
+	m->privileged = o->privileged;
+	m->uid = o->uid;
+	m->gid = o->gid;
+	m->dir = strdup(dir);
+	m->link = calloc(1, sizeof(*m->link));
+	m->atime.table = -1;
+	if (e || !m->dir || !m->link) {
+		mount_free(m);
+		return NULL;
+	}
+	atime_init(m);
+	return m;
+}
+
+static enum err serve(struct mount *m, const struct mount_options *o, struct begun *b)
+{
+	const struct host_front front = {.arg = m,
+					 .read_again = on_read_again,
+					 .notify = on_notify,
+					 .remaking = on_remaking,
+					 .notified = on_notified,
+					 .stale = on_stale,
+					 .changed = o->events ? on_changed : NULL};
+	const struct crew_config crew = {.write_max = MOUNT_WRITE_MAX,
+					 .session = m->session,
+					 .carry = on_request,
+					 .ended = on_ended,
+					 .rested = on_rested,
+					 .arg = m};
+
+	enum err e = new_parts(m, o, b->private);
+	if (!e && o->state.len)
+		e = take_state(m, b->init, &b->rest);
+	if (e)
+		return e;
+	host_set_front(m->host, &front);
+	if (o->state.len)
+		take_requests(m, &b->rest);
+	return crew_start(&crew, &m->crew);
+}
+
+enum err mount_serve(struct host *h, int take_fd, const char *dir, const struct mount_options *o,
+		     void (*gone)(void *arg, struct mount *m), void *arg, struct mount **ret)
+{
+	struct mount_options use = *o;
+	const struct ledger_head *left = ledger_head(o->ledger);
+
+	if (left && left->begin_len)
+		use.state = (struct bytes){left->begin, left->begin_len};
+	struct begun state = {.rest = rd_of(use.state)};
+	if (use.state.len)
+		take_options(&state, &use);
+	struct mount *m = new_mount(h, dir, &use);
+	enum err e = m ? new_session(m, take_fd) : fail(ERR_NOMEM);
+	if (e) {
+		close(take_fd);
+	} else {
+		m->link->gone = gone;
+		m->link->gone_arg = arg;
+		e = serve(m, &use, &state);
+	}
+	if (!e) {
+		*ret = m;
+		return ERR_OK;
+	}
+	if (m && m->parked) {
+		mount_stop(m);
+	} else if (m) {
+		poke_stop(m->poke);
+		mount_free(m);
+	}
+	return e;
+}
+
+const char *mount_dir(const struct mount *m)
+{
+	return m->dir;
+}
+
+void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
+{
+	trees_lock(m->trees);
+	const enum err e = trees_walk(m->trees, path, &ret->entry);
+	trees_unlock(m->trees);
+	ret->exists = !e;
+	rules_judge_path(m->rules, path, ret->entry.is_dir, &ret->ruling);
+}
+
+void mount_counts(struct mount *m, struct mount_counts *ret)
+{
+	struct nodes_counts c;
+
+	nodes_counts(m->nodes, &c);
+	*ret = (struct mount_counts){
+		.nodes = c.nodes,
+		.names = c.names,
+		.handles = c.handles,
+		.parked = parked_count(m->parked),
+		.paced = paced_count(m->paced),
+	};
+	ret->slowed_count = callers_slowed(m->callers, clock_usec(), ret->slowed, MOUNT_SLOWED_MAX);
+	trees_count(m->trees, &ret->ignored_files, &ret->ignored_bytes);
+	rules_error(m->rules, ret->ignore_error);
+	struct poke_counts p;
+	poke_counts(m->poke, &p);
+	ret->events = p.connected;
+	ret->events_told = p.told;
+	ret->events_missed = p.failed + p.dropped;
+}
+
+enum err mount_poke(struct mount *m, int take_fd, char nonce[MOUNT_NONCE_TEXT])
+{
+	static_assert(MOUNT_NONCE_TEXT == POKE_NONCE_TEXT, "one length");
+	if (m->poke)
+		return poke_connect(m->poke, take_fd, nonce);
+	(void)close(take_fd);
+	return fail(ERR_NOTSUP);
+}
+
+static void close_handle(void *arg, struct handle *h)
+{
+	handles_close(arg, h);
+}
+
+void mount_stop(struct mount *m)
+{
+	stop_requests(m);
+	host_set_front(m->host, NULL); /* before reads are taken from under its calls */
+	parked_stop(m->parked);
+	/* An unmount in force leaves handles open; their last writes are versions, too. */
+	nodes_close_all(m->nodes, close_handle, m);
+	mount_free(m);
+}

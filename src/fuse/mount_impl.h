@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * mount_impl.h - what the files of the mount share: its struct, and the answers they give
+ *
+ * Request handlers run in the mount's threads; each answers its request exactly once.
+ */
+#ifndef MOUNT_IMPL_H
+#define MOUNT_IMPL_H
+
+#define FUSE_USE_VERSION 314
+#include "fuse/cache/lists.h"
+#include "fuse/cache/notify.h"
+#include "fuse/ignore/rules.h"
+#include <fuse_lowlevel.h>
+#include <pthread.h>
+
+struct callers;
+struct crew;
+struct listing;
+struct paced;
+struct parked;
+struct poke;
+struct mount {
+	struct host *host; /* the shared tree's */
+	struct trees *trees;
+	struct rules *rules;
+	pthread_rwlock_t turns; /* mount_turn() */
+	pthread_mutex_t twins_lock; /* route.c; taken after that, and before the trees' */
+	_Atomic uint32_t paged[64]; /* cross.c: pages written back, by inode */
+	struct vacated { /* route.c, under twins_lock: the name that a thread gave up last */
+		uint64_t place, until_usec;
+		bool private;
+	} vacated[64];
+	struct nodes *nodes;
+	struct notify *notify;
+	struct parked *parked;
+	struct callers *callers;
+	struct paced *paced;
+	struct poke *poke; /* NULL: nobody is told of changes */
+	struct fuse_session *session;
+	bool preserve_owner, privileged;
+	bool acl; /* access control lists are kept, and the kernel checks by them */
+	bool expires; /* the kernel can be told to look up an absent name again */
+	uint32_t uid, gid;
+	uint64_t own; /* atomic: this device's incarnation, as seen in ids of its inodes; 0 */
+	char *dir;
+	struct { /* under the host's lock */
+		int table; /* of mounts, to hear of its changes; or -1 */
+		bool never, always, no_dirs;
+	} atime;
+	struct ledger *ledger; /* NULL: it ends with a daemon that crashes */
+	struct mount_session *link; /* mount.c: to the kernel, and who wants to hear of the end */
+	struct crew *crew;
+	struct numbers open; /* struct handle of files, struct listing of directories */
+	pthread_mutex_t listings_lock;
+	struct listing *listings; /* directories that are open */
+	struct lists *lists; /* what the kernel keeps of them */
+};
+
+/* Requests are carried side by side, which is TURN_SHARED.  One that must be alone for a moment, or
+ * takes long and needs nothing of handles, gives that up for another, holding no lock.  Returns the
+ * one that the thread had. */
+enum turn { TURN_NONE, TURN_SHARED, TURN_ALONE };
+enum turn mount_turn(struct mount *m, enum turn turn);
+
+/* The request that this thread carries, as the kernel sent it; until it is answered. */
+const void *mount_request(void);
+uint32_t mount_request_thread(void); /* that asks */
+uint64_t mount_request_number(void); /* the same when it is repeated */
+/* Whether a daemon that crashed had it in hand, and may have carried it out. */
+bool mount_is_repeated(void);
+struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind); /* by it then; or NULL */
+
+/* How long the kernel may believe what it is told: for ever, since it is told of each change. */
+#define MOUNT_TIMEOUT (24 * 3600.0)
+#define MOUNT_WRITE_MAX (1u << 20) /* never less than before: mounts outlive the daemon */
+#define MOUNT_BACKGROUND 4096 /* read-ahead in flight; with the library's 12 absent files block */
+#define MOUNT_BLOCK 131072 /* st_blksize */
+
+#endif

@@ -1,0 +1,462 @@
+// SPDX-License-Identifier: MIT
+/*
+ * parked.c - answer reads, and wait for bytes without a thread that waits
+ *
+ *	(fast path) all bytes are here: answered by the request's own thread, no row
+ *	BUSY    a thread is asking the host, or has been told to ask again
+ *	PARKED  the host has its tag and will call parked_again()
+ *	READY   called: in the queue for our thread, which makes it BUSY again
+ *	FAILED  its time is over and it is answered; remembered for ECHO_USEC, outside the table
+ *
+ * Programs do not wait for a request but for a page, which the kernel reads ahead.  When that
+ * fails it tells nobody: each who waited asks for the page again, one after the other, and has the
+ * error of that request.  Two things follow.
+ *
+ *	- Such an echo fails at once, or a read would take read_timeout twice, and ten readers of
+ *	  one file eleven times.  Who has opened the file since the failure is no echo.
+ *	- A read-ahead can be refused without harm.  The kernel has only so many under way, and with
+ *	  all of them parked no read of a local file would get through; the second request is not
+ *	  counted among them.  It is for one page, or direct: by that the two are told apart.
+ *
+ * I1  a row leaves the table under the lock, by the one who then answers its request
+ * I2  only a PARKED or READY row is taken by an interrupt; a BUSY one is marked, its thread answers
+ *
+ * libfuse is never called under the lock: it calls the interrupt function under locks of its own.
+ */
+#include "fuse/parked.h"
+#include "fuse/answer.h"
+#include "fuse/callers.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "store/suspect.h"
+#include <fcntl.h>
+#include <linux/fuse.h>
+#include <pthread.h>
+#include <unistd.h>
+
+#define BUCKETS 1024
+#define BUFFERS_KEPT 16
+#define ECHO_USEC 1000000
+#define USER_BACKGROUND "/sys/module/fuse/parameters/max_user_bgreq"
+
+enum state { BUSY, PARKED, READY };
+struct row {
+	struct row *chain; /* of its bucket */
+	struct row *next; /* READY, FAILED: queue */
+	uint64_t tag, nodeid;
+	uint64_t failed_at;
+	fuse_req_t req;
+	struct parked_read r;
+	uint8_t request[PARKED_REQUEST];
+	enum state state;
+	bool canceled; /* BUSY: interrupted */
+	bool again; /* BUSY: parked_again() came first */
+	enum err err; /* of parked_again() */
+};
+struct parked {
+	struct mount *m;
+	pthread_t thread;
+	pthread_mutex_t lock;
+	pthread_cond_t cond;
+	struct row *bucket[BUCKETS];
+	struct row *first, *last; /* READY */
+	struct row *failed, *failed_last; /* the oldest first */
+	uint64_t tag, count;
+	uint64_t crowd; /* with so many rows, read-ahead is refused */
+	size_t page;
+	bool stop;
+	void *spare[BUFFERS_KEPT]; /* MOUNT_WRITE_MAX bytes each: fresh memory is slow */
+	unsigned spares;
+};
+
+static void *buffer_take(struct parked *p, uint32_t len)
+{
+	void *b = NULL;
+
+	if (len > MOUNT_WRITE_MAX)
+		return malloc(len);
+	pthread_mutex_lock(&p->lock);
+	if (p->spares)
+		b = p->spare[--p->spares];
+	pthread_mutex_unlock(&p->lock);
+	return b ? b : malloc(MOUNT_WRITE_MAX);
+}
+
+static void buffer_give(struct parked *p, void *b, uint32_t len)
+{
+	pthread_mutex_lock(&p->lock);
+	if (len <= MOUNT_WRITE_MAX && p->spares < BUFFERS_KEPT) {
+		p->spare[p->spares++] = b;
+		b = NULL;
+	}
+	pthread_mutex_unlock(&p->lock);
+	free(b);
+}
+
+static struct row **row_at(struct parked *p, uint64_t tag)
+{
+	struct row **at = &p->bucket[tag % BUCKETS];
+
+	while (*at && (*at)->tag != tag)
+		at = &(*at)->chain;
+	return at;
+}
+
+static void row_remove(struct parked *p, struct row *w)
+{
+	*row_at(p, w->tag) = w->chain;
+	p->count--;
+}
+
+static void cancel(struct parked *p, uint64_t tag)
+{
+	struct event ev = {.kind = EV_READ_CANCEL};
+
+	ev.read.tag = tag;
+	/* That the host does not know the tag any more is fine: it was just about to call. */
+	(void)!host_step(p->m->host, &ev);
+}
+
+/* Under the lock. */
+static void forget_failed(struct parked *p, uint64_t now)
+{
+	while (p->failed && p->failed->failed_at + ECHO_USEC <= now) {
+		struct row *w = p->failed;
+		p->failed = w->next;
+		free(w);
+	}
+}
+
+/* Answer a row that has left the table with an error; it is taken. */
+static void row_fail(struct parked *p, struct row *w, enum err e, bool waited)
+{
+	fuse_req_t req = w->req;
+
+	if (waited && !w->r.direct && (e == ERR_TIMEDOUT || e == ERR_UNREACHABLE)) {
+		pthread_mutex_lock(&p->lock); /* before the answer, which brings the echo */
+		w->err = e;
+		w->failed_at = clock_usec();
+		w->next = NULL;
+		*(p->failed ? &p->failed_last->next : &p->failed) = w;
+		p->failed_last = w;
+		pthread_mutex_unlock(&p->lock);
+	} else {
+		free(w);
+	}
+	answer_error(req, e);
+}
+
+/* Why a read of absent bytes is not to wait, if it is not. */
+static enum err refusal(struct parked *p, const struct handle *h, const struct parked_read *r)
+{
+	const uint64_t opened = __atomic_load_n(&h->opened_usec, __ATOMIC_RELAXED);
+	enum err e = ERR_OK;
+
+	if (r->direct)
+		return ERR_OK;
+	pthread_mutex_lock(&p->lock);
+	forget_failed(p, clock_usec());
+	for (const struct row *w = p->failed; w && !e; w = w->next)
+		if (w->nodeid == h->is.nodeid && opened < w->failed_at && r->off >= w->r.off &&
+		    r->off < w->r.off + w->r.len)
+			e = fail(w->err);
+	if (!e && r->len > p->page && p->count >= p->crowd)
+		e = fail(ERR_FULL);
+	pthread_mutex_unlock(&p->lock);
+	return e;
+}
+
+/* What became of a BUSY row after the host was asked, decided under the lock. */
+enum verdict { ANSWER, CANCEL, WAIT, ASK };
+static enum verdict row_decide(struct parked *p, struct row *w, enum err *e)
+{
+	enum verdict v = ANSWER;
+
+	pthread_mutex_lock(&p->lock);
+	if (*e == ERR_AGAIN && w->canceled)
+		v = CANCEL;
+	else if (*e == ERR_AGAIN && w->again && w->err)
+		*e = w->err;
+	else if (*e == ERR_AGAIN)
+		v = w->again ? ASK : WAIT;
+	w->again = false;
+	if (v == WAIT)
+		w->state = PARKED;
+	else if (v != ASK)
+		row_remove(p, w);
+	pthread_mutex_unlock(&p->lock);
+	return v;
+}
+
+/* Ask the host for a BUSY row of ours until it is answered or parked. */
+static void row_run(struct parked *p, struct row *w, bool polite)
+{
+	enum verdict v = ASK;
+
+	while (v == ASK) {
+		struct parked_read r = w->r; /* parked, the row is anybody's */
+		uint32_t done = 0;
+		void *buf = buffer_take(p, r.len);
+		enum err e = buf ? host_read(p->m->host, r.file, r.off, r.len, w->tag, polite, buf,
+					     &done)
+				 : fail(ERR_NOMEM);
+		v = row_decide(p, w, &e);
+		if (v == CANCEL)
+			cancel(p, w->tag);
+		if (v == CANCEL || (v == ANSWER && e)) {
+			row_fail(p, w, v == CANCEL ? ERR_CANCELED : e, !polite);
+		} else if (v == ANSWER) {
+			(void)fuse_reply_buf(w->req, buf, done);
+			free(w);
+		}
+		if (buf)
+			buffer_give(p, buf, r.len);
+	}
+}
+
+static void row_ready(struct parked *p, struct row *w)
+{
+	w->state = READY;
+	w->next = NULL;
+	*(p->last ? &p->last->next : &p->first) = w;
+	p->last = w;
+	pthread_cond_signal(&p->cond);
+}
+
+static void row_unready(struct parked *p, struct row *w)
+{
+	struct row **at = &p->first, *prev = NULL;
+
+	while (*at != w) {
+		prev = *at;
+		at = &prev->next;
+	}
+	*at = w->next;
+	if (p->last == w)
+		p->last = prev;
+}
+
+void parked_again(struct parked *p, uint64_t tag, enum err err)
+{
+	pthread_mutex_lock(&p->lock);
+	struct row *w = *row_at(p, tag);
+	if (w && w->state == BUSY) {
+		w->again = true;
+		w->err = err;
+	} else if (w && w->state == PARKED) {
+		w->err = err;
+		row_ready(p, w);
+	}
+	pthread_mutex_unlock(&p->lock);
+}
+
+/* libfuse calls this under locks of the request, which therefore lives; the row may not. */
+static void interrupted(fuse_req_t req, void *data)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct parked *p = m->parked;
+	uint64_t tag = (uint64_t)(uintptr_t)data;
+
+	pthread_mutex_lock(&p->lock);
+	struct row *w = *row_at(p, tag);
+	if (w && w->state == BUSY) {
+		w->canceled = true;
+		w = NULL;
+	} else if (w) {
+		if (w->state == READY)
+			row_unready(p, w);
+		row_remove(p, w);
+	}
+	pthread_mutex_unlock(&p->lock);
+	if (!w)
+		return;
+	cancel(p, tag);
+	answer_error(w->req, ERR_CANCELED);
+	free(w);
+}
+
+/* Whether the caller is polite; if not, the file counts against it, once. */
+static bool note_caller(struct parked *p, fuse_req_t req, struct handle *h)
+{
+	struct caller who;
+
+	callers_find(p->m->callers, fuse_req_ctx(req)->pid, &who);
+	if (!who.polite && !__atomic_exchange_n(&h->absent, true, __ATOMIC_RELAXED))
+		callers_count(p->m->callers, &who, clock_usec());
+	return who.polite;
+}
+
+static void park(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
+{
+	struct row *w = calloc(1, sizeof(*w));
+
+	if (!w) {
+		answer_error(req, ERR_NOMEM);
+		return;
+	}
+	w->req = req;
+	w->r = *r;
+	w->nodeid = h->is.nodeid;
+	memcpy(w->request, mount_request(), sizeof(w->request));
+	w->state = BUSY;
+	bool polite = note_caller(p, req, h);
+	pthread_mutex_lock(&p->lock);
+	w->tag = ++p->tag;
+	struct row **at = &p->bucket[w->tag % BUCKETS];
+	w->chain = *at;
+	*at = w;
+	p->count++;
+	pthread_mutex_unlock(&p->lock);
+	fuse_req_interrupt_func(req, interrupted, (void *)(uintptr_t)w->tag);
+	row_run(p, w, polite);
+}
+
+void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
+{
+	struct host *host = trees_host(p->m->trees, h->is.inode);
+	uint32_t done = 0;
+	void *buf = buffer_take(p, r->len);
+	/* tag 0: do not park */
+	enum err e = buf ? host_read(host, r->file, r->off, r->len, 0, false, buf, &done)
+			 : fail(ERR_NOMEM);
+
+	if (!e)
+		(void)fuse_reply_buf(req, buf, done);
+	if (buf)
+		buffer_give(p, buf, r->len);
+	if (e == ERR_AGAIN && host != p->m->host)
+		e = fail(ERR_DAMAGED); /* nobody else has it */
+	const enum err refused = e == ERR_AGAIN ? refusal(p, h, r) : e;
+	if (refused)
+		answer_error(req, refused);
+	else if (e)
+		park(p, req, h, r);
+}
+
+static void *parked_thread(void *arg)
+{
+	struct parked *p = arg;
+
+	pthread_mutex_lock(&p->lock);
+	while (!p->stop) {
+		struct row *w = p->first;
+		if (!w) {
+			pthread_cond_wait(&p->cond, &p->lock);
+			continue;
+		}
+		row_unready(p, w);
+		w->state = BUSY;
+		enum err e = w->err;
+		w->err = ERR_OK;
+		if (e)
+			row_remove(p, w);
+		pthread_mutex_unlock(&p->lock);
+		if (e)
+			row_fail(p, w, e, true);
+		else
+			row_run(p, w, false);
+		pthread_mutex_lock(&p->lock);
+	}
+	pthread_mutex_unlock(&p->lock);
+	return NULL;
+}
+
+/* The kernel grants no more than this to who is not root: about 330 for each GiB of memory. */
+static uint64_t background_granted(void)
+{
+	char text[16] = "";
+	auto_fd fd = open(USER_BACKGROUND, O_RDONLY | O_CLOEXEC);
+	const bool known = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0;
+
+	return known ? MIN(strtoul(text, NULL, 10), (unsigned long)MOUNT_BACKGROUND)
+		     : MOUNT_BACKGROUND;
+}
+
+enum err parked_new(struct mount *m, struct parked **ret)
+{
+	struct parked *p = calloc(1, sizeof(*p));
+
+	if (!p)
+		return fail(ERR_NOMEM);
+	p->m = m;
+	p->crowd = background_granted() / 2;
+	p->page = (size_t)sysconf(_SC_PAGESIZE);
+	pthread_mutex_init(&p->lock, NULL);
+	pthread_cond_init(&p->cond, NULL);
+	if (!suspect_thread(&p->thread, parked_thread, p)) {
+		pthread_cond_destroy(&p->cond);
+		pthread_mutex_destroy(&p->lock);
+		free(p);
+		return fail(ERR_NOMEM);
+	}
+	*ret = p;
+	return ERR_OK;
+}
+
+static_assert(PARKED_REQUEST == sizeof(struct fuse_in_header) + sizeof(struct fuse_read_in),
+	      "the kernel's");
+
+/* to NULL: who waits gets an error. */
+static void stop(struct parked *p, struct wr *to)
+{
+	pthread_mutex_lock(&p->lock);
+	p->stop = true;
+	pthread_cond_signal(&p->cond);
+	pthread_mutex_unlock(&p->lock);
+	pthread_join(p->thread, NULL);
+	/* The request threads are gone too: every row left is PARKED or READY and ours. */
+	for (size_t k = 0; k < BUCKETS; k++) {
+		while (p->bucket[k]) {
+			struct row *w = p->bucket[k];
+			p->bucket[k] = w->chain;
+			p->count--;
+			cancel(p, w->tag);
+			if (to) {
+				wr_raw(to, w->request, sizeof(w->request));
+				fuse_reply_none(w->req); /* which only frees it */
+			} else {
+				answer_error(w->req, ERR_CANCELED);
+			}
+			free(w);
+		}
+	}
+	p->first = p->last = NULL;
+}
+
+void parked_stop(struct parked *p)
+{
+	stop(p, NULL);
+}
+
+void parked_hand_over(struct parked *p, struct wr *to)
+{
+	stop(p, to);
+}
+
+void parked_rest(struct parked *p)
+{
+	pthread_mutex_lock(&p->lock);
+	while (p->spares)
+		free(p->spare[--p->spares]);
+	forget_failed(p, clock_usec());
+	pthread_mutex_unlock(&p->lock);
+}
+
+void parked_free(struct parked *p)
+{
+	if (!p)
+		return;
+	parked_rest(p);
+	forget_failed(p, UINT64_MAX);
+	pthread_cond_destroy(&p->cond);
+	pthread_mutex_destroy(&p->lock);
+	free(p);
+}
+
+uint64_t parked_count(struct parked *p)
+{
+	pthread_mutex_lock(&p->lock);
+	uint64_t n = p->count;
+	pthread_mutex_unlock(&p->lock);
+	return n;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * parked.h - reads whose bytes are not here yet
+ *
+ * A parked read is a small row: no worker, no buffer.  It is answered exactly once: with its
+ * bytes, with the host's error, or with EINTR when its process is interrupted.
+ */
+#ifndef PARKED_H
+#define PARKED_H
+
+#include "fuse/mount_impl.h"
+
+enum err parked_new(struct mount *m, struct parked **ret) MUST_USE; /* starts its thread */
+/* No more reads will come; answers those that wait with an error.  Before the session goes. */
+void parked_stop(struct parked *p);
+/* The same, but they wait on: the requests as the kernel sent them, for the next daemon to carry.
+ */
+#define PARKED_REQUEST 80 /* bytes of each */
+void parked_hand_over(struct parked *p, struct wr *to);
+void parked_free(struct parked *p); /* accepts NULL */
+
+struct parked_read {
+	uint64_t file, off;
+	uint32_t len;
+	bool direct; /* O_DIRECT: not for the kernel's pages */
+};
+/* Read through h and answer; now, or when the bytes come. */
+void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r);
+void parked_again(struct parked *p, uint64_t tag, enum err err); /* the host's read_again() */
+void parked_rest(struct parked *p); /* the buffers that it keeps at hand go */
+uint64_t parked_count(struct parked *p);
+
+#endif

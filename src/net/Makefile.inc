@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: MIT
+libsys_a_SOURCES += \
+	src/net/budget.c src/net/budget.h \
+	src/net/bulk.c \
+	src/net/conduct.c src/net/conduct.h \
+	src/net/conn.c \
+	src/net/dial.c \
+	src/net/discover.c \
+	src/net/flow.c src/net/flow.h \
+	src/net/hello.c src/net/hello.h \
+	src/net/link.c src/net/link.h \
+	src/net/link_impl.h \
+	src/net/meet.c

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+/* budget.c - see budget.h */
+#include "net/budget.h"
+#include "base/hash.h"
+#include "base/pace.h"
+#include <netinet/in.h>
+
+struct budget_source budget_source(const struct sockaddr *from)
+{
+	struct budget_source s = {{[10] = 0xff, [11] = 0xff}};
+	struct sockaddr_in four;
+	struct sockaddr_in6 six;
+
+	if (from->sa_family == AF_INET) {
+		memcpy(&four, from, sizeof(four));
+		memcpy(s.b + 12, &four.sin_addr, 4);
+	} else if (from->sa_family == AF_INET6) {
+		memcpy(&six, from, sizeof(six));
+		memcpy(s.b, &six.sin6_addr, sizeof(s.b));
+		if (!IN6_IS_ADDR_V4MAPPED(&six.sin6_addr) && !IN6_IS_ADDR_LINKLOCAL(&six.sin6_addr))
+			memset(s.b + 8, 0, 8);
+	}
+	return s;
+}
+
+bool budget_take(struct budget *b, const struct budget_source *from, uint64_t now_ms)
+{
+	struct hash h;
+
+	hash_keyed(b->secret, BYTES_OF(from->b), &h);
+	return pace_take(&b->full_ms[bytes_get_u32(h.b) % BUDGET_BUCKETS], b->burst, b->each_ms,
+			 now_ms);
+}

@@ -1,0 +1,785 @@
+// SPDX-License-Identifier: MIT
+/*
+ * conn.c - one connection from its first byte to its last: frames, writes, its end
+ *
+ *	dial:	DIALLING --connected--> HELLO --sent the third--> WAITING --first frame--> UP
+ *	accept:	HELLO --third message, authorised, no better session--> UP
+ *	UP --link_close()--> DRAINING --> DEAD;  any state --conn_end()--> DEAD --> freed
+ *
+ * The steps from HELLO to UP are meet.c's.  A bulk connection (bulk.c) goes the same way, but is
+ * never announced and never DRAINING; what it carries is counted and paused as its session's.
+ *
+ * I1  up() and down() alternate for an id, and come from the top of the loop, never inside a call
+ *     of the owner's
+ * I2  a connection in the state DEAD touches nothing but its own memory
+ * I3  at most one write is with libuv; nothing is sealed while it is
+ *
+ * Loop thread, except for the fields under the lock.
+ */
+#include "net/link_impl.h"
+#include "os/clock.h"
+#include <stdlib.h>
+#include <sys/socket.h>
+
+#define SAY_EVERY_MS 60000
+#define BATCHES_MAX 8 /* written in one go before others have their turn */
+
+static_assert(CONN_READ_HELLO >= HELLO_MAX + 2 && CONN_READ_UP >= 2 * FLOW_FRAME_MAX,
+	      "a message fits");
+
+/* ---- birth and death ---- */
+
+bool conn_half_open(const struct conn *c)
+{
+	return !c->dialled && c->state == CONN_HELLO;
+}
+
+/* conn_new() has seen that there is one. */
+static void slot_take(struct link *l, struct conn *c)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&l->lock);
+	for (uint32_t k = 0; !found && k < LINK_SESSIONS_MAX; k++) {
+		uint32_t slot = (l->slot_hint + k) % LINK_SESSIONS_MAX;
+		if (l->slots[slot])
+			continue;
+		l->slots[slot] = c;
+		l->slot_hint = slot + 1;
+		c->id = ++l->serial * LINK_SESSIONS_MAX + slot;
+		found = true;
+	}
+	pthread_mutex_unlock(&l->lock);
+	assert(found);
+	l->count++;
+}
+
+/* Nobody finds it any more, and what was queued goes. */
+static void slot_give(struct conn *c)
+{
+	struct link *l = c->link;
+
+	l->count--;
+	pthread_mutex_lock(&l->lock);
+	l->slots[c->id % LINK_SESSIONS_MAX] = NULL;
+	c->open = false;
+	for (struct conn **at = &l->dirty; *at; at = &(*at)->dirty_next)
+		if (*at == c) {
+			*at = c->dirty_next;
+			break;
+		}
+	for (size_t k = 0; k < FLOW_CLASSES; k++)
+		flow_clear(&c->inbox[k]);
+	pthread_mutex_unlock(&l->lock);
+}
+
+static void list_add(struct link *l, struct conn *c)
+{
+	c->prev = l->conns_last;
+	if (c->prev)
+		c->prev->next = c;
+	else
+		l->conns = c;
+	l->conns_last = c;
+}
+
+static void list_remove(struct link *l, struct conn *c)
+{
+	if (c->prev)
+		c->prev->next = c->next;
+	else
+		l->conns = c->next;
+	if (c->next)
+		c->next->prev = c->prev;
+	else
+		l->conns_last = c->prev;
+}
+
+struct conn *conn_new(struct link *l, struct keep *k, struct conn *session, const char *addr)
+{
+	struct conn *c = l->count < LINK_SESSIONS_MAX ? calloc(1, sizeof(*c)) : NULL;
+
+	if (!c)
+		return NULL;
+	c->link = l;
+	c->keep = k;
+	c->session = session;
+	c->dialled = k || session;
+	c->state = c->dialled ? CONN_DIALLING : CONN_HELLO;
+	c->read = malloc(CONN_READ_HELLO);
+	c->read_room = CONN_READ_HELLO;
+	if (!c->read || uv_tcp_init(l->loop, &c->tcp)) {
+		free(c->read);
+		free(c);
+		return NULL;
+	}
+	l->handles++;
+	c->tcp.data = c;
+	c->born_ms = c->heard_ms = uv_now(l->loop);
+	(void)snprintf(c->addr, sizeof(c->addr), "%s", addr);
+	if (k) {
+		c->folder = k->folder;
+		c->who = k->who;
+		c->joining = k->joining;
+		k->tries++;
+	} else if (session) {
+		c->folder = session->folder;
+		c->who = session->who;
+	}
+	list_add(l, c);
+	l->half_open += conn_half_open(c);
+	slot_take(l, c);
+	link_arm(l, c->born_ms + l->times.half_open_ms);
+	return c;
+}
+
+static void on_closed(uv_handle_t *h)
+{
+	struct conn *c = h->data;
+	struct link *l = c->link;
+
+	if (c->batch && !l->spare)
+		l->spare = c->batch;
+	else
+		free(c->batch);
+	for (size_t k = 0; k < FLOW_CLASSES; k++)
+		flow_clear(&c->out.queue[k]);
+	flow_in_fini(&c->in);
+	free(c->read);
+	explicit_bzero(&c->out.cipher, sizeof(c->out.cipher));
+	free(c);
+	link_handle_closed(l);
+}
+
+/* The owner hears of it once (I1). */
+static void tell_down(struct conn *c, enum err why)
+{
+	struct link *l = c->link;
+
+	if (!c->announced)
+		return;
+	c->announced = false;
+	if (!l->freeing)
+		l->ops.down(l->ops.arg, c->id, why);
+}
+
+/* A stranger that talks nonsense is told of, but cannot fill the log: once a minute. */
+static void say_nonsense(struct conn *c, enum err why)
+{
+	struct link *l = c->link;
+	uint64_t now = uv_now(l->loop);
+
+	if (c->dialled || c->announced || l->freeing ||
+	    (why != ERR_MALFORMED && why != ERR_FORGED && why != ERR_REFUSED && why != ERR_VERSION))
+		return;
+	if (l->said_ms && now - l->said_ms < SAY_EVERY_MS)
+		return;
+	l->said_ms = now;
+	report(REPORT_WARN,
+	       "refused a connection from %s: it is not a member (%s). If it should be one, check "
+	       "that it has joined and runs a compatible version",
+	       c->addr, err_text(why));
+}
+
+static void drop(struct conn *c)
+{
+	struct link *l = c->link;
+
+	l->half_open -= conn_half_open(c);
+	c->state = CONN_DEAD;
+	c->keep = NULL;
+	slot_give(c);
+	list_remove(l, c);
+	c->hello = hello_free(c->hello);
+	uv_close((uv_handle_t *)&c->tcp, on_closed);
+}
+
+void conn_end(struct conn *c, enum err why)
+{
+	struct link *l = c->link;
+	struct keep *k = c->keep;
+
+	if (c->state == CONN_DEAD)
+		return;
+	if (c->session) {
+		drop(c);
+		bulk_ended(c, why);
+		return;
+	}
+	say_nonsense(c, why);
+	bool was_dial = k && (c->state == CONN_DIALLING || c->state == CONN_HELLO ||
+			      c->state == CONN_WAITING);
+	bool was_session = c->state == CONN_UP || c->state == CONN_DRAINING;
+	for (size_t n = 0; n < LINK_BULK_MAX; n++)
+		if (c->bulks.at[n])
+			drop(c->bulks.at[n]);
+	c->bulks = (struct bulks){.turn = 0};
+	drop(c);
+	tell_down(c, why);
+	if (was_session && !l->freeing)
+		dial_lost(l, c->folder, &c->who, uv_now(l->loop) - c->born_ms);
+	if (was_dial && !l->freeing)
+		dial_over(l, k, c->addr, why);
+}
+
+void conn_wake(struct conn *c)
+{
+	struct link *l = c->link;
+
+	pthread_mutex_lock(&l->lock);
+	(void)link_mark(l, c);
+	pthread_mutex_unlock(&l->lock);
+	(void)uv_async_send(&l->wake);
+}
+
+void conn_doom(struct conn *c, enum err why)
+{
+	atomic_store(&c->doom, (int)why);
+	pthread_mutex_lock(&c->link->lock);
+	c->open = false;
+	pthread_mutex_unlock(&c->link->lock);
+	conn_wake(c);
+}
+
+bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who)
+{
+	return !c->session && c->folder == folder && memcmp(c->who.b, who->b, sizeof(who->b)) == 0;
+}
+
+struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who)
+{
+	for (struct conn *c = l->conns; c; c = c->next)
+		if (c->state == CONN_UP && conn_is_with(c, folder, who))
+			return c;
+	return NULL;
+}
+
+bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who)
+{
+	for (struct conn *c = l->conns; c; c = c->next)
+		if ((c->state == CONN_UP || c->state == CONN_DRAINING) &&
+		    conn_is_with(c, folder, who))
+			return true;
+	return false;
+}
+
+/* ---- writing ---- */
+
+static void on_written(uv_write_t *req, int status)
+{
+	struct conn *c = req->data;
+
+	c->writing = false;
+	if (c->state == CONN_DEAD)
+		return;
+	if (status < 0)
+		conn_end(c, link_err(status));
+	else
+		conn_flush(c);
+}
+
+static void on_shut(uv_shutdown_t *req, int status)
+{
+	(void)req; /* the peer's end of file, or the clock, ends it */
+	(void)status;
+}
+
+/* All is written: say so to the peer, and wait for its end of file, lest a reset overtake data. */
+static void drained(struct conn *c)
+{
+	if (c->state != CONN_DRAINING || c->shut || bulk_any_up(c))
+		return;
+	c->shut = true;
+	if (uv_shutdown(&c->shutdown, (uv_stream_t *)&c->tcp, on_shut))
+		conn_doom(c, ERR_CLOSED);
+}
+
+static bool batch_take(struct conn *c)
+{
+	struct link *l = c->link;
+
+	if (!c->batch && l->spare) {
+		c->batch = l->spare;
+		l->spare = NULL;
+	}
+	if (!c->batch)
+		c->batch = malloc(FLOW_BATCH);
+	return c->batch != NULL;
+}
+
+static void batch_give(struct conn *c)
+{
+	struct link *l = c->link;
+
+	if (l->spare) {
+		free(c->batch);
+	} else {
+		l->spare = c->batch;
+	}
+	c->batch = NULL;
+}
+
+/* Whether there is something to write. */
+static bool inbox_take(struct conn *c)
+{
+	pthread_mutex_lock(&c->link->lock);
+	flow_splice(&c->out.queue[LINK_CONTROL], &c->inbox[LINK_CONTROL]);
+	pthread_mutex_unlock(&c->link->lock);
+	bulk_feed(c);
+	return flow_waiting(&c->out);
+}
+
+/* Hand bytes of the batch to libuv, which calls on_written() later. */
+static bool write_later(struct conn *c, size_t from, size_t to)
+{
+	uv_buf_t buf = uv_buf_init((char *)c->batch + from, (unsigned)(to - from));
+
+	c->write.data = c;
+	c->writing = true; /* I3 */
+	c->wrote_ms = uv_now(c->link->loop);
+	int r = uv_write(&c->write, (uv_stream_t *)&c->tcp, &buf, 1, on_written);
+	if (r < 0) {
+		c->writing = false;
+		conn_doom(c, link_err(r));
+	}
+	return r >= 0;
+}
+
+/* A message goes or comes. */
+static void in_use(struct conn *s)
+{
+	s->used_ms = uv_now(s->link->loop);
+	link_arm(s->link, s->used_ms + s->link->times.keepalive_ms);
+}
+
+/* One batch; false when there is nothing more to do now. */
+static bool write_batch(struct conn *c, bool last)
+{
+	struct conn *s = conn_session(c);
+	size_t freed;
+
+	if (!batch_take(c)) {
+		conn_doom(c, ERR_NOMEM);
+		return false;
+	}
+	const bool message = c->out.queue[LINK_CONTROL].first || c->out.queue[LINK_BULK].first;
+	if (message)
+		in_use(s);
+	if (message && !s->asked_ms)
+		s->asked_ms = uv_now(c->link->loop);
+	if (c->out.ping_due) {
+		c->ping_usec = clock_usec();
+		c->out.ping = (uint64_t)c->link->instance << 32 | (uint32_t)c->ping_usec;
+		c->ping_open = true;
+	}
+	size_t len = flow_fill(&c->out, c->batch, FLOW_BATCH, &freed);
+	atomic_fetch_sub_explicit(&s->queued, freed, memory_order_relaxed);
+	atomic_fetch_add_explicit(&s->sent, len, memory_order_relaxed);
+	if (last) { /* others have their turn before on_written() goes on */
+		(void)write_later(c, 0, len);
+		return false;
+	}
+	uv_buf_t buf = uv_buf_init((char *)c->batch, (unsigned)len);
+	int r = uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
+	if (r < 0 && r != UV_EAGAIN) {
+		conn_doom(c, link_err(r));
+		return false;
+	}
+	size_t done = r < 0 ? 0 : (size_t)r;
+	if (done == len)
+		return true;
+	(void)write_later(c, done, len);
+	return false;
+}
+
+static bool is_doomed(struct conn *c)
+{
+	return atomic_load(&c->doom) || atomic_load(&conn_session(c)->doom);
+}
+
+static void flush_one(struct conn *c)
+{
+	if (c->writing || c->shut || is_doomed(c) ||
+	    (c->state != CONN_UP && c->state != CONN_DRAINING))
+		return;
+	for (int k = 1; inbox_take(c); k++)
+		if (!write_batch(c, k == BATCHES_MAX))
+			return;
+	if (c->batch)
+		batch_give(c);
+	drained(c);
+}
+
+void conn_flush(struct conn *c)
+{
+	flush_one(c);
+	for (size_t k = 0; k < LINK_BULK_MAX; k++)
+		if (c->bulks.at[k])
+			flush_one(c->bulks.at[k]);
+}
+
+/* ---- reading ---- */
+
+/* Whether it is ours, and seen to: the owner never sees pings. */
+enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
+{
+	struct wire_message m;
+
+	*ours = message.at[0] == WIRE_PING || message.at[0] == WIRE_PONG;
+	if (!*ours)
+		return ERR_OK;
+	enum err e = wire_decode(message, &m);
+	if (e)
+		return e;
+	if (m.type == WIRE_PING) {
+		c->out.pong = m.number;
+		c->out.pong_due = true;
+		c->pings++;
+	} else if (c->ping_open && m.number == c->out.ping) {
+		uint64_t took = clock_usec() - c->ping_usec;
+		c->ping_open = false;
+		atomic_store_explicit(&c->rtt_usec, MAX(took, (uint64_t)1), memory_order_relaxed);
+	}
+	return ERR_OK;
+}
+
+void conn_report_instance(struct conn *c)
+{
+	const struct link_ops *ops = &c->link->ops;
+	const uint32_t upper = (uint32_t)(c->out.pong >> 32);
+
+	if (c->announced && ops->instance)
+		ops->instance(ops->arg, c->id,
+			      (upper & LINK_INSTANCE_MASK) == LINK_INSTANCE_TAG ? upper : 0);
+}
+
+static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
+{
+	struct link *l = c->link;
+	struct conn *s = conn_session(c);
+	struct bytes message;
+	const bool first = !c->pings;
+	bool ours = false;
+
+	enum err e = flow_take(&c->in, sealed, len, &message);
+	if (!e && message.len)
+		e = conn_ping_came(c, message, &ours);
+	if (first && c->pings)
+		conn_report_instance(c);
+	if (e || ours)
+		return e;
+	in_use(s);
+	if (c->in.class == LINK_BULK)
+		bulk_flows(c, len);
+	else if (c->session)
+		return fail(ERR_MALFORMED); /* control has an order, so it has one way */
+	if (message.len && s->state == CONN_UP)
+		l->ops.message(l->ops.arg, s->id, message);
+	return ERR_OK;
+}
+
+static bool is_paused(struct conn *c)
+{
+	return c->state == CONN_UP && conn_session(c)->paused_ms;
+}
+
+static size_t length_max(const struct conn *c)
+{
+	return c->state == CONN_HELLO     ? HELLO_MAX
+	       : c->state == CONN_WAITING ? CONN_READ_HELLO - 2
+					  : NOISE_MESSAGE_MAX;
+}
+
+/* What lies in the read buffer, frame by frame; stops when the connection ends. */
+static enum err parse(struct conn *c)
+{
+	size_t at = 0;
+	enum err e = ERR_OK;
+
+	while (!e && !is_doomed(c) && !is_paused(c) && c->read_len - at >= 2) {
+		size_t len = (size_t)c->read[at] << 8 | c->read[at + 1];
+		if (len > length_max(c))
+			return fail(ERR_MALFORMED);
+		if (c->read_len - at - 2 < len)
+			break;
+		if (c->state == CONN_HELLO)
+			e = meet_came(c, (struct bytes){c->read + at + 2, len});
+		else if (c->state == CONN_WAITING)
+			e = meet_first_frame(c, at + 2, len);
+		else if (c->state == CONN_UP)
+			e = frame_came(c, c->read + at + 2, len);
+		at += 2 + len;
+	}
+	if (!e && at) {
+		memmove(c->read, c->read + at, c->read_len - at);
+		c->read_len -= at;
+	}
+	return e;
+}
+
+static void on_alloc(uv_handle_t *h, size_t suggested, uv_buf_t *buf)
+{
+	struct conn *c = h->data;
+
+	(void)suggested;
+	if (c->state == CONN_DRAINING)
+		c->read_len = 0; /* it goes nowhere */
+	*buf = uv_buf_init((char *)c->read + c->read_len, (unsigned)(c->read_room - c->read_len));
+}
+
+/* A dial that the other side closes at the end of the handshake was refused. */
+static enum err end_of_file(const struct conn *c)
+{
+	bool meeting = c->state == CONN_WAITING || c->state == CONN_HELLO;
+
+	return c->dialled && meeting ? ERR_REFUSED : ERR_CLOSED;
+}
+
+/*
+ * What the owner answers meanwhile waits for link_run().  In a pause each connection reads once
+ * more, so that all have something to say when it is their turn.
+ */
+static void hear(struct conn *c)
+{
+	struct link *l = c->link;
+
+	c->heard_ms = uv_now(l->loop);
+	if (c->state == CONN_UP) {
+		conn_session(c)->heard_ms = c->heard_ms;
+		conn_session(c)->asked_ms = 0;
+	}
+	l->corked++;
+	enum err e = parse(c);
+	l->corked--;
+	if (!e && c->stranger && c->received > LINK_JOINER_BYTES)
+		e = fail(ERR_FULL);
+	if (!e && is_paused(c)) {
+		(void)uv_read_stop((uv_stream_t *)&c->tcp);
+		c->held = true;
+	}
+	if (e)
+		conn_end(c, e);
+	else if (c->out.pong_due || c->session) /* a PONG moves a bulk connection on */
+		conn_flush(c);
+}
+
+static void on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *buf)
+{
+	struct conn *c = s->data;
+	struct link *l = c->link;
+
+	(void)buf;
+	if (n == 0 || c->state == CONN_DEAD)
+		return;
+	if (n < 0) {
+		conn_end(c, n == UV_EOF || n == UV_ECONNRESET ? end_of_file(c) : link_err((int)n));
+		return;
+	}
+	c->read_len += (size_t)n;
+	struct conn *counts = c->state == CONN_UP ? conn_session(c) : c;
+	atomic_fetch_add_explicit(&counts->received, (uint64_t)n, memory_order_relaxed);
+	if (c->state == CONN_DRAINING)
+		return;
+	hear(c);
+	link_run(l);
+}
+
+/* A pause is over: first what was read before it.  They take turns, since one may pause anew. */
+static void read_on(struct conn *s)
+{
+	const unsigned first = s->bulks.turn;
+
+	s->paused_ms = 0;
+	for (unsigned k = 0; k <= LINK_BULK_MAX && !s->paused_ms && s->state != CONN_DEAD; k++) {
+		const unsigned turn = (first + k) % (LINK_BULK_MAX + 1);
+		struct conn *c = turn ? s->bulks.at[turn - 1] : s;
+
+		if (!c || !c->held)
+			continue;
+		s->bulks.turn = turn + 1;
+		c->held = false;
+		int r = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
+		if (r)
+			conn_end(c, link_err(r));
+		else if (c->state == CONN_UP)
+			hear(c);
+	}
+}
+
+/* ---- TCP ---- */
+
+static enum err start(struct conn *c)
+{
+	int r = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
+
+	return r ? fail(link_err(r)) : ERR_OK;
+}
+
+static void on_connected(uv_connect_t *req, int status)
+{
+	struct conn *c = req->data;
+
+	if (c->state == CONN_DEAD)
+		return;
+	enum err e = status < 0 ? fail(link_err(status)) : start(c);
+	c->state = e ? c->state : CONN_HELLO;
+	if (!e)
+		e = meet_write(c);
+	if (e)
+		conn_end(c, e);
+}
+
+void conn_dial(struct conn *c, const struct sockaddr *to)
+{
+	c->connecting.data = c;
+	int r = uv_tcp_connect(&c->connecting, &c->tcp, to, on_connected);
+	if (r)
+		conn_end(c, link_err(r));
+}
+
+/*
+ * Room for one more half-open one: the oldest that has not even knocked makes room, for whoever
+ * knows a folder knocks within a round trip and a flood does not.
+ */
+static bool admit(struct conn *c)
+{
+	struct link *l = c->link;
+	struct conn *oldest = NULL;
+	unsigned same = 0;
+
+	for (struct conn *o = l->conns; o; o = o->next)
+		if (o != c && conn_half_open(o)) {
+			same += memcmp(&o->from, &c->from, sizeof(c->from)) == 0;
+			if (!oldest || (oldest->knocked && !o->knocked))
+				oldest = o;
+		}
+	if (same >= LINK_PER_ADDRESS_MAX)
+		return false;
+	if (l->half_open > LINK_HALF_OPEN_MAX && oldest)
+		conn_end(oldest, ERR_FULL);
+	return true;
+}
+
+static void name_peer(struct conn *c)
+{
+	struct sockaddr_storage from;
+	int len = sizeof(from);
+
+	if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&from, &len))
+		return;
+	c->from = budget_source((struct sockaddr *)&from);
+	nets_name((struct sockaddr *)&from, c->addr);
+}
+
+void conn_accept(struct listener *from)
+{
+	struct link *l = from->link;
+	struct conn *c = conn_new(l, NULL, NULL, "");
+
+	/* Not taking it up stops libuv from accepting more: link_handle_closed() tries again. */
+	from->waiting = c == NULL;
+	if (!c)
+		return;
+	int r = uv_accept((uv_stream_t *)&from->tcp, (uv_stream_t *)&c->tcp);
+	name_peer(c);
+	enum err e = r ? link_err(r) : admit(c) ? start(c) : ERR_FULL;
+	if (e)
+		conn_end(c, e);
+}
+
+/* ---- what others left to do, and time ---- */
+
+void conn_dirty(struct conn *c)
+{
+	struct link *l = c->link;
+
+	pthread_mutex_lock(&l->lock);
+	bool closing = c->closing;
+	enum err why = c->why;
+	pthread_mutex_unlock(&l->lock);
+	if (atomic_load(&c->doom)) {
+		conn_end(c, (enum err)atomic_load(&c->doom));
+		return;
+	}
+	if (closing && c->state == CONN_UP) {
+		c->state = CONN_DRAINING;
+		c->pinged_ms = uv_now(l->loop);
+		link_arm(l, c->pinged_ms + LINK_DRAIN_MS);
+		tell_down(c, why);
+	}
+	if (c->paused_ms && (closing || c->paused_ms <= uv_now(l->loop)))
+		read_on(c);
+	conn_flush(c);
+}
+
+/* While a slow peer reads, it gets the rest; but nobody holds us for ever, a byte at a time. */
+static uint64_t drain_end(const struct conn *c)
+{
+	uint64_t last = MAX(c->pinged_ms, c->wrote_ms);
+
+	for (size_t k = 0; k < LINK_BULK_MAX; k++)
+		if (c->bulks.at[k])
+			last = MAX(last, c->bulks.at[k]->wrote_ms);
+	return MIN(last + LINK_DRAIN_MS, c->pinged_ms + c->link->times.dead_ms);
+}
+
+static uint64_t ping_at(const struct conn *c, uint64_t now)
+{
+	const struct link_times *t = &c->link->times;
+
+	if (c->asked_ms || now < c->used_ms + t->dead_ms)
+		return c->pinged_ms + t->keepalive_ms;
+	return c->heard_ms + (uint64_t)LINK_QUIET_KEEPALIVES * t->keepalive_ms;
+}
+
+static uint64_t dead_at(const struct conn *c)
+{
+	const uint64_t since =
+		MIN(c->asked_ms ? c->asked_ms : UINT64_MAX, c->writing ? c->wrote_ms : UINT64_MAX);
+
+	return since == UINT64_MAX ? since : since + c->link->times.dead_ms;
+}
+
+uint64_t conn_tick(struct conn *c, uint64_t now)
+{
+	const struct link_times *t = &c->link->times;
+
+	switch (c->state) {
+	case CONN_DIALLING:
+	case CONN_HELLO:
+	case CONN_WAITING:
+		if (now < c->born_ms + t->half_open_ms)
+			return c->born_ms + t->half_open_ms;
+		conn_end(c, ERR_TIMEDOUT);
+		return UINT64_MAX;
+	case CONN_DRAINING:
+		if (now < drain_end(c))
+			return drain_end(c);
+		conn_end(c, ERR_CLOSED);
+		return UINT64_MAX;
+	case CONN_DEAD:
+		return UINT64_MAX;
+	case CONN_UP:
+		break;
+	}
+	if (c->session)
+		return bulk_tick(c, now);
+	if (now >= dead_at(c)) {
+		conn_end(c, ERR_TIMEDOUT);
+		return UINT64_MAX;
+	}
+	if (now >= ping_at(c, now)) {
+		c->pinged_ms = now;
+		c->asked_ms = c->asked_ms ? c->asked_ms : now;
+		c->out.ping_due = true;
+		flow_in_trim(&c->in);
+		conn_flush(c);
+	}
+	if (c->paused_ms && now >= c->paused_ms) { /* not here: it may end other connections */
+		pthread_mutex_lock(&c->link->lock);
+		(void)link_mark(c->link, c);
+		pthread_mutex_unlock(&c->link->lock);
+	}
+	return MIN(MIN(dead_at(c), ping_at(c, now)),
+		   c->paused_ms > now ? c->paused_ms : UINT64_MAX);
+}

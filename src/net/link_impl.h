@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * link_impl.h - what the files of the link share; else only its tests include it
+ *
+ * Fields under "lock" are read and written with link.lock held; all others belong to the loop's
+ * thread.  The lock is never held over a callback or a system call.
+ */
+#ifndef LINK_IMPL_H
+#define LINK_IMPL_H
+
+#include "base/rng.h"
+#include "net/budget.h"
+#include "net/flow.h"
+#include "net/hello.h"
+#include "net/link.h"
+#include "os/nets.h"
+#include <pthread.h>
+#include <stdatomic.h>
+
+#define LINK_LISTENERS_MAX 8
+#define CONN_READ_HELLO 1024 /* read buffer: half-open ones cost little memory */
+#define CONN_READ_UP (256u << 10)
+#define LINK_DRAIN_MS                                                                              \
+	1000 /* a closed session delivers what was queued, but waits no longer for a reader */
+/* The top two bits of an instance number.  Older versions send a clock, in which they are 0. */
+#define LINK_INSTANCE_MASK UINT32_C(0xc0000000)
+#define LINK_INSTANCE_TAG UINT32_C(0x40000000)
+#define LINK_ADDR_TEXT 280 /* HOST:PORT with the longest host name */
+
+enum conn_state {
+	CONN_DIALLING, /* TCP is not there yet */
+	CONN_HELLO, /* handshake messages */
+	CONN_WAITING, /* we sent the third: up when the first frame comes */
+	CONN_UP,
+	CONN_DRAINING, /* closed by the owner: the rest is written, what comes is ignored */
+	CONN_DEAD /* waits for libuv to let go */
+};
+
+struct bulk { /* of a bulk connection; the stages are explained in bulk.c */
+	enum { BULK_NONE, BULK_NEW, BULK_READY, BULK_LEAVING, BULK_ASKED, BULK_LEFT } stage;
+	bool owes; /* it has taken messages, and the peer has not said that they came */
+	uint64_t used_ms;
+};
+struct bulks { /* of a session */
+	struct conn *at[LINK_BULK_MAX]; /* also those being dialled; NULL: none */
+	uint64_t since_ms, bytes; /* of bulk, both ways */
+	uint64_t next_ms, wait_ms; /* none is dialled before; the back-off */
+	unsigned turn; /* which connection is heard first after a pause */
+};
+
+struct keep;
+struct conn { /* a session's control connection, which stands for it, or one for its bulk */
+	struct conn *next, *prev; /* link.conns, oldest first */
+	struct link *link;
+	uint64_t id; /* serial * LINK_SESSIONS_MAX + slot */
+	enum conn_state state;
+	bool dialled, joining, knocked, announced; /* announced: up() was called, down() is due */
+	bool writing, shut, held; /* held: not read, because of a pause */
+	uint32_t folder;
+	struct device_id who;
+	struct keep *keep; /* of a dial; NULL when it was forgotten */
+	struct conn *session; /* of a bulk connection; NULL: this is none */
+	struct bulk bulk;
+	struct bulks bulks;
+	uint8_t hash[NOISE_HASH]; /* of its handshake, once it is up */
+	char addr[LINK_ADDR_TEXT];
+	struct budget_source from;
+	uv_tcp_t tcp;
+	uv_connect_t connecting;
+	uv_write_t write;
+	uv_shutdown_t shutdown;
+	struct hello *hello; /* from the first message until the session is up */
+	struct flow_in in;
+	struct flow_out out;
+	uint8_t *read;
+	size_t read_len, read_room;
+	uint8_t *batch; /* FLOW_BATCH bytes, from link's spare ones while there is something to
+			   write */
+	uint64_t born_ms, heard_ms, pinged_ms, wrote_ms;
+	uint64_t used_ms; /* of a session: when a message last went or came */
+	uint64_t asked_ms; /* and when the first one or PING went that nothing has come after; 0:
+			      none */
+	uint64_t paused_ms; /* nothing of the session is heard until then; 0: it is */
+	bool ping_open; /* sent and not answered */
+	uint64_t ping_usec; /* when that one was sent */
+	uint64_t pings; /* that came */
+	atomic_size_t queued; /* on all connections of the session */
+	atomic_bool stranger; /* it asks to join, and the owner has at most refused */
+	atomic_int doom; /* enum err: of a failure found where no callback may be made */
+	_Atomic uint64_t sent, received, rtt_usec;
+	/* lock */
+	bool open; /* link_send() may queue */
+	bool dirty; /* in link.dirty */
+	bool closing; /* link_close() was called */
+	enum err why; /* of link_close() */
+	int64_t promised;
+	struct conn *dirty_next;
+	struct flow_queue inbox[FLOW_CLASSES];
+};
+
+struct keep { /* a device we want a session with */
+	struct keep *next;
+	uint32_t folder;
+	struct device_id who;
+	char *addrs; /* owned */
+	bool joining;
+	bool again; /* things have changed since its last round began */
+	unsigned tries; /* dials and look-ups under way */
+	uint64_t next_ms, wait_ms; /* when to dial next; the back-off */
+	uint64_t found_ms; /* a bucket, for dials because of beacons */
+};
+
+struct resolve { /* a host name being looked up */
+	struct resolve *next;
+	struct link *link;
+	struct keep *keep; /* NULL when it was forgotten */
+	uv_getaddrinfo_t req;
+	char addr[LINK_ADDR_TEXT];
+};
+
+struct listener {
+	uv_tcp_t tcp;
+	struct link *link;
+	bool used, waiting; /* waiting: libuv holds one that we could not take up */
+};
+
+struct command { /* a call from any thread, carried out on the loop's */
+	struct command *next;
+	enum { COMMAND_KEEP, COMMAND_FORGET, COMMAND_DIAL, COMMAND_GONE } kind;
+	uint32_t folder;
+	struct device_id who;
+	char *addrs; /* owned */
+	bool joining;
+};
+
+struct link {
+	uv_loop_t *loop;
+	pthread_t thread;
+	struct link_ops ops;
+	struct hello_self self;
+	struct rng rng;
+	struct link_times times;
+	unsigned bulk_max, bulk_idle_ms; /* LINK_BULK_MAX, LINK_BULK_IDLE_MS; less in tests */
+	struct budget handshakes;
+	uv_async_t wake;
+	uv_timer_t timer;
+	uint64_t timer_ms; /* when the timer is due; UINT64_MAX: it is not */
+	uint64_t slept_usec;
+	struct listener listeners[LINK_LISTENERS_MAX];
+	struct conn *conns, *conns_last;
+	struct keep *keeps;
+	struct resolve *resolving;
+	char *also; /* link_try_also(); owned; NULL: none */
+	struct discover *discover; /* NULL: no beacons */
+	unsigned count, half_open, handles; /* conns in slots; of those; of libuv */
+	unsigned corked; /* > 0: flush at the end of the batch */
+	uint8_t *spare; /* one batch buffer that no conn uses */
+	uint64_t serial;
+	uint32_t instance; /* the upper half of every PING's number */
+	uint64_t said_ms; /* when the log last told of a stranger; 0: never */
+	bool freeing;
+	void (*freed)(void *arg);
+	void *freed_arg;
+	/* lock */
+	pthread_mutex_t lock;
+	struct conn *slots[LINK_SESSIONS_MAX];
+	uint32_t slot_hint;
+	struct conn *dirty;
+	struct command *commands, **commands_end;
+	unsigned keeps_count;
+	struct link_folder_entry {
+		bool used;
+		uint32_t no;
+		struct folder_id id;
+	} folders[LINK_FOLDERS_MAX];
+};
+
+/* ---- link.c ---- */
+void link_arm(struct link *l, uint64_t at_ms); /* tick by then */
+void link_handle_closed(struct link *l); /* libuv let go of one; the last completes link_free() */
+bool link_folder_id(struct link *l, uint32_t no, struct folder_id *ret);
+/* Under lock: put in the dirty list; true: the loop must be woken. */
+bool link_mark(struct link *l, struct conn *c);
+enum err link_err(int uv); /* what libuv says, in our words */
+void link_run(struct link *l); /* see to the dirty ones */
+bool link_here(const struct link *l); /* on the loop's thread */
+
+/* ---- conn.c ---- */
+/* A connection over a new socket; NULL: no slot or memory.  Dials give a keep, or the session
+ * whose bulk connection it is to be. */
+struct conn *conn_new(struct link *l, struct keep *k, struct conn *session, const char *addr);
+static inline struct conn *conn_session(struct conn *c)
+{
+	return c->session ? c->session : c;
+}
+void conn_accept(struct listener *from);
+void conn_dial(struct conn *c, const struct sockaddr *to);
+/* Loop's thread, not inside a call of the owner's: end it, telling the owner what it must know. */
+void conn_end(struct conn *c, enum err why);
+/* Where no callback may be made: the loop ends it as soon as it is back at its top. */
+void conn_doom(struct conn *c, enum err why);
+void conn_wake(struct conn *c); /* conn_dirty() follows, from the top of the loop */
+/* Write what is queued, as far as the socket takes it, and those of its bulk connections. */
+void conn_flush(struct conn *c);
+/* What link_send() and link_close() left to do; may end it. */
+void conn_dirty(struct conn *c);
+/* Time's work on one; returns when to look again. */
+uint64_t conn_tick(struct conn *c, uint64_t now);
+bool conn_half_open(const struct conn *c);
+/* A PING or PONG is seen to and said to be ours; the owner never sees one. */
+enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours) MUST_USE;
+/* Call the owner's instance() for a session whose first PING has just arrived. */
+void conn_report_instance(struct conn *c);
+/* Whether it is, or is to be, the control connection with that device about that folder. */
+bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who);
+struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who); /* up */
+/* Up, or still delivering: a dial now would make the other side give that session up. */
+bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who);
+
+/* ---- bulk.c: but for bulk_tick(), none makes a callback ---- */
+/* So much bulk goes or came over c, of either kind: its session may dial one more. */
+void bulk_flows(struct conn *c, size_t bytes);
+/* A third message asks for a bulk connection.  ERR_CLOSED: no such session; ERR_FULL. */
+enum err bulk_attach(struct conn *c) MUST_USE;
+void bulk_ended(struct conn *c, enum err why); /* a bulk connection, whose session is there */
+/* c, of either kind, is not writing: it gets what is next for it, of bulk or of its leave. */
+void bulk_feed(struct conn *c);
+bool bulk_any_up(const struct conn *s); /* whether the session has one beyond its handshake */
+uint64_t bulk_tick(struct conn *c, uint64_t now); /* conn_tick() of one that is up */
+
+/* ---- meet.c: errors end the connection ---- */
+enum err meet_write(struct conn *c) MUST_USE; /* our next handshake message */
+enum err meet_came(struct conn *c, struct bytes message) MUST_USE; /* the peer's */
+/* The frame at that place of the read buffer, which may move. */
+enum err meet_first_frame(struct conn *c, size_t at, size_t len) MUST_USE;
+
+/* ---- dial.c ---- */
+void dial_run(struct link *l, struct command *take);
+uint64_t dial_tick(struct keep *k, struct link *l, uint64_t now);
+/* A dial of that keep is over; why ERR_OK: with a session (or one was there already). */
+void dial_over(struct link *l, struct keep *k, const char *addr, enum err why);
+/* A session with that device ended that had lived so long. */
+void dial_lost(struct link *l, uint32_t folder, const struct device_id *who, uint64_t lived_ms);
+/* A beacon says that the device is there: it is dialled, if it is wanted. */
+void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
+		const struct sockaddr *at);
+void dial_all_soon(struct link *l); /* without back-off */
+void dial_free(struct link *l);
+/* HOST:PORT, [V6]:PORT, :PORT.  ERR_INVAL. */
+enum err dial_split(const char *text, size_t len, char host[LINK_ADDR_TEXT], char port[8]) MUST_USE;
+
+/* ---- discover.c: all accept NULL ---- */
+/* Ask the links for a folder, unless that was done within so many ms. */
+void discover_ask(struct discover *d, uint32_t folder, uint64_t unless_ms);
+bool discover_look(struct discover *d); /* at the machine's links; whether they have changed */
+void discover_free(struct discover *d);
+
+#endif

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: MIT
+/*
+ * meet.c - from a handshake to a session, and which of two sessions stays
+ *
+ * One session for each pair of devices and folder.  The side that accepts decides, when the third
+ * message has come, and answers with a frame, so the other is up only once that is settled:
+ *  - two devices that dial each other at once have both sent a third message and both wait: the
+ *    one with the lower id refuses the other's, the one with the higher id gives up its own;
+ *  - a dialler that finds a session when the second message comes says no more;
+ *  - the lower one refuses while a session it dialled itself is younger than a handshake may last,
+ *    since the third message may then be of a dial that its sender has given up;
+ *  - any other session that was there is replaced: its other end would not dial if it still had it.
+ * A bulk connection has the same handshake and none of these rules: bulk.c says if it may stay.
+ *
+ * Loop thread; called by conn.c.
+ */
+#include "net/link_impl.h"
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+
+#define UNSENT_MAX (128 << 10) /* left to the kernel: what lies there cannot be overtaken */
+/* The kernel calls us when a third of its buffer (4 MiB) is free: with less, that stays empty. */
+#define UNSENT_BULK_MAX (1536 << 10)
+
+/* The first work on a curve: not before a dial is through, or a caller has knocked. */
+static enum err begin(struct conn *c)
+{
+	uint8_t e_secret[32];
+
+	c->hello = malloc(sizeof(*c->hello));
+	if (!c->hello)
+		return fail(ERR_NOMEM);
+	rng_bytes(&c->link->rng, e_secret, sizeof(e_secret));
+	hello_init(c->hello, &c->link->self, c->dialled, e_secret);
+	if (c->session)
+		hello_attach(c->hello, c->session->hash);
+	explicit_bzero(e_secret, sizeof(e_secret));
+	return ERR_OK;
+}
+
+/* Handshake messages are smaller than any socket buffer: written whole, or the peer is lost. */
+enum err meet_write(struct conn *c)
+{
+	struct folder_id id = {{0}};
+	struct wr w = {0};
+
+	if (c->dialled && !link_folder_id(c->link, c->folder, &id))
+		return fail(ERR_CANCELED);
+	enum err e = c->hello ? ERR_OK : begin(c);
+	if (!e)
+		e = hello_write(c->hello, &id, c->joining, &w);
+	if (!e) {
+		uv_buf_t buf = uv_buf_init((char *)w.at, (unsigned)w.len);
+		int r = uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
+		e = r == (int)w.len ? ERR_OK : fail(r < 0 ? link_err(r) : ERR_IO);
+		atomic_fetch_add_explicit(&c->sent, w.len, memory_order_relaxed);
+	}
+	wr_fini(&w);
+	return e;
+}
+
+/* A session is there: our own dials to that device are superfluous. */
+static void give_up_dials(struct conn *c)
+{
+	struct link *l = c->link;
+	struct conn *next;
+
+	for (struct conn *o = l->conns; o; o = next) {
+		next = o->next;
+		bool dial = o->dialled && o->state < CONN_UP && conn_is_with(o, c->folder, &c->who);
+		if (dial && o != c)
+			conn_end(o, ERR_OK);
+	}
+}
+
+/* Its session may have been closed while it was dialled. */
+static enum err come_up_bulk(struct conn *c)
+{
+	struct link *l = c->link;
+	struct conn *s = c->session;
+
+	if (s->state != CONN_UP)
+		return fail(ERR_CLOSED);
+	c->bulk = (struct bulk){.stage = BULK_NEW, .used_ms = c->born_ms};
+	atomic_fetch_add_explicit(&s->sent, c->sent, memory_order_relaxed);
+	atomic_fetch_add_explicit(&s->received, c->received, memory_order_relaxed);
+	link_arm(l, c->born_ms + MIN(l->bulk_idle_ms, l->times.dead_ms));
+	conn_flush(c);
+	return ERR_OK;
+}
+
+/* It notices a cable that is pulled, and keeps a NAT's mapping, without waking either daemon. */
+static void let_kernel_probe(struct conn *c, int fd)
+{
+	const int every = LINK_KEEPALIVE_MS / 1000, count = LINK_DEAD_MS / LINK_KEEPALIVE_MS - 1;
+
+	(void)uv_tcp_keepalive(&c->tcp, 1, (unsigned)every);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every, sizeof(every));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
+}
+
+/* For a session; a stranger is not worth the calls. */
+static void tune(struct conn *c)
+{
+	const int unsent = c->session ? UNSENT_BULK_MAX : UNSENT_MAX;
+	const unsigned dead_ms = c->link->times.dead_ms;
+	uv_os_fd_t fd;
+
+	(void)uv_tcp_nodelay(&c->tcp, 1); /* both are only for speed */
+	if (uv_fileno((uv_handle_t *)&c->tcp, &fd))
+		return;
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+	if (c->session) /* without keepalives, a trickle could go nowhere for many minutes */
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof(dead_ms));
+	else
+		let_kernel_probe(c, fd);
+}
+
+static enum err come_up(struct conn *c)
+{
+	struct link *l = c->link;
+	uint8_t *room = realloc(c->read, CONN_READ_UP);
+
+	if (!room)
+		return fail(ERR_NOMEM);
+	c->read = room;
+	c->read_room = CONN_READ_UP;
+	tune(c);
+	memcpy(c->hash, c->hello->noise.h, NOISE_HASH);
+	c->hello = hello_free(c->hello);
+	l->half_open -= conn_half_open(c);
+	c->state = CONN_UP;
+	c->born_ms = c->heard_ms = c->pinged_ms = c->asked_ms = uv_now(l->loop);
+	c->out.ping_due = true; /* the answer the dialler waits for, and a first round trip */
+	if (c->session)
+		return come_up_bulk(c);
+	c->announced = true;
+	pthread_mutex_lock(&l->lock);
+	c->open = true;
+	pthread_mutex_unlock(&l->lock);
+	struct keep *k = c->keep;
+	c->keep = NULL;
+	if (k)
+		dial_over(l, k, c->addr, ERR_OK);
+	give_up_dials(c);
+	link_arm(l, c->born_ms + MIN(l->times.keepalive_ms, l->times.dead_ms));
+	conn_flush(c);
+	struct link_up up = {.session = c->id,
+			     .folder = c->folder,
+			     .who = c->who,
+			     .dialled = c->dialled,
+			     .joining = c->joining,
+			     .addr = c->addr};
+	memcpy(up.hash, c->hash, sizeof(up.hash));
+	l->ops.up(l->ops.arg, &up);
+	return ERR_OK;
+}
+
+static bool lower(const struct link *l, const struct device_id *than)
+{
+	return memcmp(l->self.device.b, than->b, sizeof(than->b)) < 0;
+}
+
+/* The accepting side's decision, see above: whether to go on with c. */
+static bool settle(struct conn *c)
+{
+	struct link *l = c->link;
+	struct conn *old = conn_find(l, c->folder, &c->who);
+	uint64_t now = uv_now(l->loop);
+
+	if (old && old->dialled && lower(l, &c->who) && now - old->born_ms < l->times.half_open_ms)
+		return false;
+	for (struct conn *o = l->conns; o; o = o->next) {
+		bool crossing = o->state == CONN_WAITING && conn_is_with(o, c->folder, &c->who);
+		if (crossing && lower(l, &c->who))
+			return false;
+	}
+	if (old)
+		conn_end(old, ERR_CLOSED);
+	return true;
+}
+
+/* Whether the device that has dialled gets a session. */
+static enum err let_in(struct conn *c)
+{
+	struct link *l = c->link;
+	bool found = false;
+
+	c->joining = c->hello->joining;
+	c->stranger = c->joining;
+	if (memcmp(c->who.b, l->self.device.b, sizeof(c->who.b)) == 0)
+		return fail(ERR_REFUSED); /* ourselves, by a name or address of ours */
+	pthread_mutex_lock(&l->lock);
+	for (size_t k = 0; !found && k < LINK_FOLDERS_MAX; k++) {
+		const struct link_folder_entry *f = &l->folders[k];
+		found = f->used && hello_names(c->hello, &f->id);
+		c->folder = f->no;
+	}
+	pthread_mutex_unlock(&l->lock);
+	if (!found)
+		return fail(ERR_REFUSED);
+	uint32_t folder = c->folder;
+	if (!l->ops.authorise(l->ops.arg, folder, &c->who, c->joining))
+		return fail(ERR_REFUSED);
+	return settle(c) ? ERR_OK : fail(ERR_EXIST);
+}
+
+static enum err third_came(struct conn *c)
+{
+	uint8_t hash[NOISE_HASH];
+
+	c->who = c->hello->peer;
+	enum err e = c->hello->bulk ? bulk_attach(c) : let_in(c);
+	if (e)
+		return e;
+	noise_split(&c->hello->noise, &c->out.cipher, &c->in.cipher, hash);
+	return come_up(c);
+}
+
+static enum err second_came(struct conn *c)
+{
+	struct link *l = c->link;
+	uint8_t hash[NOISE_HASH];
+
+	if (memcmp(c->who.b, LINK_ANYBODY.b, sizeof(c->who.b)) == 0)
+		c->who = c->hello->peer;
+	if (memcmp(c->hello->peer.b, c->who.b, sizeof(c->who.b)) != 0)
+		return fail(ERR_FORGED); /* not the device we want */
+	for (struct conn *o = l->conns; o && !c->session; o = o->next)
+		if (o != c && (o->state == CONN_UP || o->state == CONN_WAITING) &&
+		    conn_is_with(o, c->folder, &c->who))
+			return fail(ERR_EXIST); /* another way to it was faster */
+	enum err e = meet_write(c);
+	if (e)
+		return e;
+	noise_split(&c->hello->noise, &c->out.cipher, &c->in.cipher, hash);
+	c->state = CONN_WAITING;
+	return ERR_OK;
+}
+
+static bool knocks(struct conn *c, struct bytes message)
+{
+	struct link *l = c->link;
+
+	pthread_mutex_lock(&l->lock);
+	for (size_t k = 0; !c->knocked && k < LINK_FOLDERS_MAX; k++)
+		c->knocked = l->folders[k].used && hello_knocks(message, &l->folders[k].id);
+	pthread_mutex_unlock(&l->lock);
+	return c->knocked;
+}
+
+/* A knock can be overheard and played again, and a device that was removed can make more. */
+static enum err first_came(struct conn *c, struct bytes message)
+{
+	if (!knocks(c, message))
+		return fail(ERR_REFUSED); /* a stranger: not even an answer */
+	if (!budget_take(&c->link->handshakes, &c->from, uv_now(c->link->loop)))
+		return fail(ERR_FULL);
+	return begin(c);
+}
+
+enum err meet_came(struct conn *c, struct bytes message)
+{
+	enum err e = c->hello ? ERR_OK : first_came(c, message);
+	if (!e)
+		e = hello_read(c->hello, message);
+	if (e)
+		return e;
+	if (c->dialled)
+		return second_came(c);
+	return hello_done(c->hello) ? third_came(c) : meet_write(c);
+}
+
+/*
+ * The first frame says that the other side has chosen this connection.  come_up() makes the read
+ * buffer larger, so it goes before anything points into it.
+ */
+enum err meet_first_frame(struct conn *c, size_t at, size_t len)
+{
+	struct bytes message;
+	bool ours;
+	enum err e = flow_take(&c->in, c->read + at, len, &message);
+
+	if (e)
+		return e;
+	if (message.len == 0)
+		return fail(ERR_MALFORMED); /* it is a ping: short */
+	e = conn_ping_came(c, message, &ours);
+	if (!e && !ours)
+		e = fail(ERR_MALFORMED);
+	if (!e)
+		e = come_up(c);
+	if (!e && c->pings)
+		conn_report_instance(c);
+	return e;
+}

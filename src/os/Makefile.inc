@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: MIT
+libsys_a_SOURCES += \
+	src/os/clock.c src/os/clock.h \
+	src/os/confine.c src/os/confine.h \
+	src/os/ctl.c src/os/ctl.h \
+	src/os/fdio.c src/os/fdio.h \
+	src/os/machine.c src/os/machine.h \
+	src/os/mountinfo.c src/os/mountinfo.h \
+	src/os/nets.c src/os/nets.h \
+	src/os/old_socket.c src/os/old_socket.h \
+	src/os/paths.c src/os/paths.h \
+	src/os/rand.c src/os/rand.h \
+	src/os/report.c src/os/report.h \
+	src/os/resolver.c src/os/resolver.h

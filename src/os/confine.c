@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: MIT
+/*
+ * confine.c - see confine.h
+ *
+ * Calls are refused by a list, not allowed by one: a filter outlives an upgrade without unmounting,
+ * and the next version, or its C library, must be able to make calls that this one has never heard
+ * of.
+ */
+#include "os/confine.h"
+#include "base/bytes.h"
+#include "os/fdio.h"
+#include "os/resolver.h"
+#include <fcntl.h>
+#include <limits.h>
+#include <link.h>
+#include <linux/landlock.h>
+#include <linux/magic.h>
+#include <sched.h>
+#include <seccomp.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/vfs.h>
+
+/* ---- files ---- */
+
+#define REFER (UINT64_C(1) << 13) /* <linux/landlock.h>, ABI 2 */
+#define TRUNCATE (UINT64_C(1) << 14) /* ABI 3 */
+#define READ (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR)
+#define RUN (READ | LANDLOCK_ACCESS_FS_EXECUTE)
+#define WRITE                                                                                      \
+	(READ | LANDLOCK_ACCESS_FS_WRITE_FILE | LANDLOCK_ACCESS_FS_REMOVE_DIR |                    \
+	 LANDLOCK_ACCESS_FS_REMOVE_FILE | LANDLOCK_ACCESS_FS_MAKE_DIR |                            \
+	 LANDLOCK_ACCESS_FS_MAKE_REG | LANDLOCK_ACCESS_FS_MAKE_SOCK | TRUNCATE)
+#define OF_A_FILE                                                                                  \
+	(LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_WRITE_FILE |                            \
+	 LANDLOCK_ACCESS_FS_EXECUTE | TRUNCATE)
+
+struct confine {
+	int ruleset;
+	uint64_t known; /* the rights that this kernel can take away */
+	bool failed;
+	bool ecryptfs; /* an allowed path is on it */
+};
+
+static void allow(struct confine *c, const char *path, uint64_t rights)
+{
+	auto_fd fd = open(path, O_PATH | O_CLOEXEC);
+	struct stat st;
+	struct statfs fs;
+
+	if (fd < 0 || fstat(fd, &st) < 0)
+		return;
+	c->ecryptfs |= fstatfs(fd, &fs) == 0 && fs.f_type == ECRYPTFS_SUPER_MAGIC;
+	const struct landlock_path_beneath_attr rule = {
+		rights & c->known & (S_ISDIR(st.st_mode) ? UINT64_MAX : OF_A_FILE), fd};
+
+	c->failed |= syscall(SYS_landlock_add_rule, c->ruleset, LANDLOCK_RULE_PATH_BENEATH, &rule,
+			     0) < 0;
+}
+
+static void allow_resolver(void *arg, const char *path)
+{
+	allow(arg, path, LANDLOCK_ACCESS_FS_READ_FILE);
+}
+
+/* An upgrade puts other files in the place of the program and its libraries. */
+static int allow_beside(struct dl_phdr_info *loaded, size_t size, void *arg)
+{
+	char *real = realpath(loaded->dlpi_name[0] ? loaded->dlpi_name : "/proc/self/exe", NULL);
+	char *slash = real ? strrchr(real, '/') : NULL;
+
+	(void)size;
+	if (slash && slash != real)
+		*slash = 0;
+	if (slash)
+		allow(arg, real, RUN);
+	free(real);
+	return 0;
+}
+
+struct confine *confine_begin(void)
+{
+	/* For the time zone, who asks the mount, and what the C library reads. */
+	static const char *const system[] = {"/etc",  "/usr", "/lib",        "/lib64",
+					     "/proc", "/sys", "/dev/urandom"};
+	const long abi =
+		syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
+	struct confine *c = abi > 0 ? calloc(1, sizeof(*c)) : NULL;
+
+	if (!c)
+		return NULL;
+	c->known = (REFER - 1) | (abi >= 2 ? REFER : 0) | (abi >= 3 ? TRUNCATE : 0);
+	/* Signals are left: a peerfs-poke that lags must be killed, or it would carry its order
+	 * out. */
+	const struct landlock_ruleset_attr attr = {.handled_access_fs = c->known};
+
+	c->ruleset = (int)syscall(SYS_landlock_create_ruleset, &attr, sizeof(attr), 0);
+	for (size_t k = 0; k < ARRAY_LEN(system); k++)
+		allow(c, system[k], READ);
+	resolver_paths(allow_resolver, c);
+	allow(c, "/dev/null", WRITE);
+	(void)dl_iterate_phdr(allow_beside, c);
+	return c;
+}
+
+void confine_allow(struct confine *c, const char *path, bool write)
+{
+	if (c)
+		allow(c, path, write ? WRITE : READ);
+}
+
+enum err confine_end(struct confine *take)
+{
+	if (!take)
+		return ERR_NOTSUP;
+	/* eCryptfs opens the encrypted directory below each directory with the caller's rights, and
+	 * that one may have no path of its own.  For files it falls back on a kernel thread. */
+	if (take->ecryptfs)
+		allow(take, "/", LANDLOCK_ACCESS_FS_READ_DIR);
+	auto_fd ruleset = take->ruleset;
+	const bool done = !take->failed && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+			  syscall(SYS_landlock_restrict_self, ruleset, 0) == 0;
+
+	free(take);
+	return done ? ERR_OK : fail(ERR_IO);
+}
+
+/* ---- calls ---- */
+
+static const char *const refused[] = {
+#ifndef __SANITIZE_ADDRESS__ /* the leak checker traces its own process */
+	"ptrace",
+#endif
+	"process_vm_readv",
+	"process_vm_writev",
+	"pidfd_getfd",
+	"kcmp",
+	"mount",
+	"umount",
+	"umount2",
+	"fsopen",
+	"fsmount",
+	"fsconfig",
+	"fspick",
+	"move_mount",
+	"open_tree",
+	"mount_setattr",
+	"pivot_root",
+	"chroot",
+	"unshare",
+	"setns",
+	"open_by_handle_at",
+	"init_module",
+	"finit_module",
+	"delete_module",
+	"kexec_load",
+	"kexec_file_load",
+	"reboot",
+	"swapon",
+	"swapoff",
+	"acct",
+	"quotactl",
+	"iopl",
+	"ioperm",
+	"settimeofday",
+	"clock_settime",
+	"clock_adjtime",
+	"adjtimex",
+	"sethostname",
+	"setdomainname",
+	"syslog",
+	"bpf",
+	"perf_event_open",
+	"userfaultfd",
+	"io_uring_setup",
+	"fanotify_init",
+	"add_key",
+	"request_key",
+	"mknod",
+	"mknodat",
+	"chown",
+	"fchown",
+	"lchown",
+	"fchownat",
+	"setxattr",
+	"lsetxattr",
+	"fsetxattr"};
+
+static int refuse_when(scmp_filter_ctx f, int call, struct scmp_arg_cmp when)
+{
+	return seccomp_rule_add_array(f, SCMP_ACT_ERRNO(EPERM), call, 1, &when);
+}
+
+static int add_rules(scmp_filter_ctx f)
+{
+	int r = 0;
+
+	for (size_t k = 0; k < ARRAY_LEN(refused) && !r; k++) {
+		const int call = seccomp_syscall_resolve_name(refused[k]);
+
+		if (call != __NR_SCMP_ERROR)
+			r = seccomp_rule_add(f, SCMP_ACT_ERRNO(EPERM), call, 0);
+	}
+	for (unsigned family = 0; family < AF_NETLINK && !r; family++)
+		if (family != AF_UNIX && family != AF_INET && family != AF_INET6)
+			r = refuse_when(f, SCMP_SYS(socket), SCMP_A0(SCMP_CMP_EQ, family, 0));
+	if (!r)
+		r = refuse_when(f, SCMP_SYS(socket), SCMP_A0(SCMP_CMP_GT, AF_NETLINK, 0));
+	if (!r) /* it may have the terminal of who started it, and type there */
+		r = refuse_when(f, SCMP_SYS(ioctl),
+				SCMP_A1(SCMP_CMP_MASKED_EQ, UINT32_MAX, TIOCSTI));
+	if (!r)
+		r = refuse_when(f, SCMP_SYS(clone),
+				SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_NEWUSER, CLONE_NEWUSER));
+	/* Its flags cannot be seen; the C library then takes the other. */
+	return r ? r : seccomp_rule_add(f, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0);
+}
+
+enum err confine_calls(void)
+{
+	scmp_filter_ctx f = seccomp_init(SCMP_ACT_ALLOW);
+	const bool done = f && !add_rules(f) && !seccomp_load(f);
+
+	if (f)
+		seccomp_release(f);
+	return done ? ERR_OK : fail(ERR_NOTSUP);
+}
+
+bool confine_is_done(void)
+{
+	return syscall(SYS_process_vm_readv, getpid(), NULL, 0, NULL, 0, 0) < 0 && errno == EPERM;
+}

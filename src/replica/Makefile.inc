@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/admit.c src/replica/admit.h \
+	src/replica/node.c src/replica/node.h \
+	src/replica/node_accept.c \
+	src/replica/node_copies.c src/replica/node_copies.h \
+	src/replica/node_identity.c \
+	src/replica/node_impl.h \
+	src/replica/node_keep.c \
+	src/replica/node_local.c \
+	src/replica/node_net.c \
+	src/replica/node_notes.c \
+	src/replica/node_pieces.c \
+	src/replica/node_query.c \
+	src/replica/node_start.c \
+	src/replica/node_tidy.c

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * content.h - open files, what programs write into them, and when that becomes a version
+ *
+ *	clean --write--> active --last close, quiet, or its time--> cut --EV_SEALED--> version
+ *
+ * A handle stays on the version it was opened on: when another version comes to be shown, the
+ * file is stale (ACT_NEW_DATA), new opens get a new file, and what is written through the old
+ * handle continues the old version.
+ */
+#ifndef CONTENT_H
+#define CONTENT_H
+
+#include "replica/content/pattern.h"
+#include "replica/content/work.h"
+#include "replica/transfer/fetch.h"
+#include "replica/transfer/mapping.h"
+#include "replica/tree/past.h"
+
+#define CONTENT_QUIET_USEC (2u * 1000 * 1000) /* without writes: a version is cut */
+#define CONTENT_BUSY_USEC (30u * 1000 * 1000) /* at the latest, or 10 times its sealing time */
+#define CONTENT_BUSY_BYTES (UINT64_C(4) << 30) /* or when so much of it is in the data log */
+#define CONTENT_RETRY_USEC (5u * 1000 * 1000) /* after a failed sealing, at the least */
+
+struct content;
+struct content_config {
+	struct kv *kv;
+	struct view *view;
+	struct outbox *outbox;
+	struct fetch *fetch;
+	const char *device_name; /* in the names of files that stand beside; outlives it */
+};
+struct content *content_new(const struct content_config *c);
+void content_free(struct content *c); /* accepts NULL */
+enum err content_load(struct content *c) MUST_USE;
+enum err content_start(struct content *c, struct step *s) MUST_USE; /* cut what a crash left */
+/* node_hand_over(), node_take_over() */
+void content_hand_over(const struct content *c, struct wr *to);
+enum err content_take_over(struct content *c, struct bytes files) MUST_USE;
+/* After a replay: what was written over other versions of inode than that is not for new opens. */
+void content_shown_is(struct content *c, struct inode_id inode, struct dot version);
+
+bool content_has_room(const struct content *c); /* for a file more: NODE_FILES_MAX */
+enum err content_made(struct content *c, struct step *s, struct event *ev) MUST_USE;
+/* What is written to inode and could not be cut is looked at again, by the next tick. */
+void content_wake(struct content *c, const struct step *s, struct inode_id inode);
+enum err content_open(struct content *c, struct event *ev) MUST_USE;
+/* A version as it is, to be read; released as any file.  ERR_NFILE, ERR_NOMEM. */
+enum err content_open_version(struct content *c, const struct past_version *v,
+			      uint64_t *file) MUST_USE;
+/* Whether something is written into inode that is no version yet. */
+bool content_is_written(struct content *c, struct inode_id inode);
+enum err content_release(struct content *c, struct step *s, struct event *ev) MUST_USE;
+enum err content_write(struct content *c, struct step *s, struct event *ev) MUST_USE;
+enum err content_truncate(struct content *c, struct step *s, struct event *ev) MUST_USE;
+enum err content_zero(struct content *c, struct step *s, struct event *ev) MUST_USE;
+enum err content_copy(struct content *c, struct step *s, struct event *ev) MUST_USE;
+/* Set the modification time on what is being written, or sealed; false: its version is cut already,
+ * or there is none: an attribute record is needed too. */
+enum err content_touch(struct content *c, struct step *s, struct inode_id inode, uint64_t file,
+		       int64_t mtime_ns, bool *ret) MUST_USE;
+/*
+ * The last name of inode, at that place, is about to go by a local operation.  What was written to
+ * it over an older version than the one shown, is closed and has not been sealed is then no part of
+ * what the operation saw: it becomes a file of its own, beside the place, when it is sealed, as it
+ * would have stood there as a conflict copy had it been sealed in time.
+ */
+enum err content_beside(struct content *c, struct step *s, struct inode_id inode,
+			const struct place *at) MUST_USE;
+enum err content_sealed(struct content *c, struct step *s, struct event *ev) MUST_USE;
+enum err content_cut_all(struct content *c, struct step *s) MUST_USE;
+/* Another device's bundle is about to be applied.  What was written here to files that it removes
+ * becomes a version first, which has not seen that: so it stays, as any edit does. */
+enum err content_cut_before(struct content *c, struct step *s, const struct bundle *b) MUST_USE;
+/* It was applied.  Who holds a file for writing that lost its last name by that may go on: what is
+ * written then has not seen the removal either. */
+void content_removed(struct content *c);
+/* The view says another version of inode may be shown.  *news: the kernel's pages of it are out of
+ * date (they are not when the version is what was written here). */
+enum err content_changed(struct content *c, struct step *s, struct inode_id inode,
+			 bool *news) MUST_USE;
+/* The view is about to be made again; it was made again: as content_changed() for every open file.
+ */
+enum err content_before(struct content *c) MUST_USE;
+enum err content_recheck(struct content *c, struct step *s) MUST_USE;
+enum err content_tick(struct content *c, struct step *s) MUST_USE;
+uint64_t content_deadline(const struct content *c);
+void content_settled(struct content *c, struct step *s, uint64_t work,
+		     enum err err); /* of WAITER_WORK */
+enum err content_replay(struct content *c, const struct step *s, uint8_t kind,
+			struct bytes body) MUST_USE;
+/* Show each run of bytes in the data log that a journal payload names; ends at an error of look().
+ */
+struct written {
+	uint64_t addr, len, sum; /* sum: as it came with EV_WRITE */
+};
+enum err content_written(struct bytes payload, enum err (*look)(void *arg, const struct written *w),
+			 void *arg) MUST_USE;
+uint64_t content_written_since(const struct content *c); /* node_unsealed_since() */
+
+bool content_unsealed(void *content, struct inode_id inode, uint64_t t); /* hook of the outbox */
+enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
+		      struct node_stat *ret) MUST_USE;
+enum err content_seek(struct content *c, uint64_t file, uint64_t off, bool hole,
+		      uint64_t *ret) MUST_USE; /* node_seek() */
+/* Map a range of an open file.  Missing pieces are listed in the sink. */
+struct content_range {
+	uint64_t file, off, len;
+	uint64_t size; /* result: of the file */
+	struct inode_id inode; /* result */
+};
+enum err content_map(struct content *c, struct content_range *r, struct sink *sink) MUST_USE;
+enum err content_work_map(struct content *c, uint64_t work, uint64_t off, uint64_t len,
+			  struct sink *sink) MUST_USE;
+uint64_t content_work_size(struct content *c, uint64_t work);
+struct inode_id content_work_inode(struct content *c, uint64_t work); /* {0, 0}: no such work */
+/* Of an open file that stands on the version shown; else {0, 0}. */
+struct inode_id content_shown_inode(struct content *c, uint64_t file);
+bool content_work_shown(struct content *c, uint64_t work); /* over the version that is shown */
+enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off,
+			    struct entry *ret) MUST_USE;
+/* How an open file is being read, and its size; NULL: it is not open. */
+struct pattern *content_pattern(struct content *c, uint64_t file, uint64_t *size);
+bool content_segment_in_use(struct content *c, uint64_t segment);
+/* The oldest version that has its clock and is not emitted yet, if it is older than *ret. */
+void content_held(struct content *c, struct oldest *ret);
+/* Less of *acked, an owned vector: what may yet be written to files that others removed will not
+ * have seen all of that.  own: the log that it goes into.  *any: there are such files, until they
+ * are closed. */
+enum err content_unaware(struct content *c, uint64_t own, struct vector **acked,
+			 bool *any) MUST_USE;
+bool content_busy(struct content *c, struct inode_id inode); /* open, or being written */
+/* Appends the manifests that its open files and their writes stand on, each behind a length u32. */
+void content_bases(struct content *c, struct inode_id inode, struct wr *to);
+/* Grows whenever a file may come to rely on pieces that it did not have. */
+uint64_t content_relied(const struct content *c);
+bool content_is_sealing(const struct content *c); /* just now; costs a look at each open file */
+uint64_t content_works(const struct content *c);
+/* What this device writes is not accepted any more, from some point on, or that is over.  Files may
+ * have lost their names by that alone: until it is over versions of them go out, too. */
+void content_ends(struct content *c, bool ended);
+uint64_t content_bytes(const struct content *c); /* unsealed, in the data log */
+
+#endif

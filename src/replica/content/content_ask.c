@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: MIT
+/*
+ * content_ask.c - what is asked of contents: attributes, and where the bytes of a range are
+ *
+ * Part of content.c (content_impl.h).  A range is looked up from the top: the extents of the active
+ * work, below them those of the work being sealed, below those the manifest.
+ */
+#include "replica/content/content_impl.h"
+
+#define SEEK_LOOKS 1024 /* stretches in one step */
+
+bool content_unsealed(void *content, struct inode_id inode, uint64_t t)
+{
+	struct content *c = content;
+
+	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode) {
+		if (!inode_equal(f->inode, inode))
+			continue;
+		if (f->active && f->active->since <= t)
+			return true;
+		if (f->sealing && f->sealing->since <= t)
+			return true;
+	}
+	return false;
+}
+
+/* Bytes of a version that are not holes. */
+static uint64_t base_allocated(struct bytes manifest)
+{
+	struct manifest m;
+
+	if (!manifest.len || manifest_decode(manifest, &m))
+		return 0;
+	return m.size - MIN(m.holes, m.size);
+}
+
+/* What is allocated once it is sealed: bytes in extents, and what shows of the version below, of
+ * which zeros that were put over it are taken away as if none of it had been a hole. */
+static uint64_t allocated(const struct file *f)
+{
+	uint64_t bytes = base_allocated(wr_view(&f->manifest));
+
+	for (int k = 0; k < 2; k++) {
+		const struct work *w = k == 0 ? f->sealing : f->active;
+		if (!w)
+			continue;
+		const uint64_t written = w->sum.written, zeros = w->sum.zeros;
+		bytes = MIN(bytes, w->base_limit);
+		bytes = MIN(bytes - MIN(bytes, zeros) + written, w->size - MIN(w->size, zeros));
+	}
+	return bytes;
+}
+
+enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
+		      struct node_stat *ret)
+{
+	struct node_stat st = {0};
+	struct file *f = file ? content_file(c, file) : NULL;
+	enum err e = view_stat(c->k.view, inode, &st.a);
+
+	if (e == ERR_NOENT && f && f->was.version.inc) {
+		st.a = f->was;
+		e = ERR_OK;
+	}
+	if (e)
+		return e;
+	st.mtime_ns = st.a.mtime_ns;
+	st.ctime_ns = st.a.ctime_ns;
+	if (!f)
+		f = content_current(c, inode);
+	if (f) {
+		const struct work *w = f->active ? f->active : f->sealing;
+		st.stale = f->stale;
+		st.unsealed = w != NULL;
+		st.size = content_size(f);
+		if (w) {
+			st.mtime_ns = w->mtime_ns;
+			st.ctime_ns = MAX(st.ctime_ns,
+					  w->changed_ms ? w->changed_ms * 1000000 : w->mtime_ns);
+		}
+	} else if (st.a.type == TYPE_FILE) {
+		st.size = manifest_size(st.a.content);
+	} else {
+		st.size = st.a.target.len; /* a directory has none */
+	}
+	uint64_t bytes = f ? allocated(f) : base_allocated(st.a.content);
+	st.blocks = (bytes + 511) / 512;
+	*ret = st;
+	return ERR_OK;
+}
+
+/* ---- where the bytes are ---- */
+
+static enum err map_base(struct content *c, struct bytes manifest, uint64_t off, uint64_t len,
+			 struct sink *sink)
+{
+	struct manifest m;
+
+	if (!manifest.len) {
+		sink_zero(sink, len);
+		return ERR_OK;
+	}
+	enum err e = manifest_decode(manifest, &m);
+	return e ? fail(ERR_DAMAGED) : mapping_range(c->k.kv, &m, off, len, sink);
+}
+
+struct layers { /* of a file, from the top; NULL: not there */
+	const struct work *top, *under;
+	struct bytes base; /* encoded manifest */
+};
+
+/* A range of the top work.  Between its extents shows what it lies over up to base_limit, and zeros
+ * behind that. */
+static enum err map_work(struct content *c, const struct layers *l, uint64_t off, uint64_t len,
+			 struct sink *sink)
+{
+	const struct work *w = l->top;
+	const struct layers below = {.top = l->under, .base = l->base};
+	uint64_t end = off + len;
+	enum err e = ERR_OK;
+
+	if (!w)
+		return map_base(c, l->base, off, len, sink);
+	while (off < end && !sink->full && !e) {
+		struct extent x;
+		e = extents_find(c->extents, w->no, off, &x);
+		if (e && e != ERR_NOENT)
+			return e; /* neither zeros nor what lies below: nobody knows what was
+				     written */
+		bool found = !e && x.off < end;
+		e = ERR_OK;
+		uint64_t stop = found ? MAX(x.off, off) : end;
+		uint64_t shows = MIN(stop, MAX(w->base_limit, off));
+		if (off < shows)
+			e = map_work(c, &below, off, shows - off, sink);
+		if (!e && !sink->full && shows < stop)
+			sink_zero(sink, stop - shows);
+		if (found && !e && !sink->full) {
+			uint64_t n = MIN(end, x.off + x.len) - stop;
+			if (x.addr == EXTENTS_ZERO)
+				sink_zero(sink, n);
+			else
+				sink_data(sink, x.addr + (stop - x.off), n);
+			stop += n;
+		}
+		off = stop;
+	}
+	return e;
+}
+
+enum err content_map(struct content *c, struct content_range *r, struct sink *sink)
+{
+	struct file *f = content_file(c, r->file);
+
+	if (!f)
+		return fail(ERR_STALE);
+	r->size = content_size(f);
+	r->inode = f->inode;
+	if (r->off >= r->size)
+		return ERR_OK;
+	const struct layers l = {f->active ? f->active : f->sealing, f->active ? f->sealing : NULL,
+				 wr_view(&f->manifest)};
+	return map_work(c, &l, r->off, MIN(r->len, r->size - r->off), sink);
+}
+
+struct stretch { /* of a file: all in a hole, or none of it */
+	bool hole;
+	uint64_t end;
+};
+
+static enum err base_stretch(struct content *c, struct bytes manifest, uint64_t off,
+			     struct stretch *ret)
+{
+	struct manifest m = {0};
+	struct missing lacks;
+	struct entry entry;
+	uint64_t start;
+
+	if (manifest.len && manifest_decode(manifest, &m))
+		return fail(ERR_DAMAGED);
+	*ret = (struct stretch){off >= m.size, off < m.size ? m.size : UINT64_MAX};
+	if (off >= m.size || m.is_inline || !m.holes)
+		return ERR_OK;
+	enum err e = mapping_find(c->k.kv, &m, off, &entry, &start, &lacks);
+	if (e && e != ERR_AGAIN)
+		return e;
+	*ret = (struct stretch){!e && entry.kind == ENTRY_HOLE, start + entry.len};
+	return ERR_OK;
+}
+
+/* The stretch that byte off lies in, seen from the top work. */
+static enum err stretch(struct content *c, const struct layers *l, uint64_t off,
+			struct stretch *ret)
+{
+	const struct layers below = {.top = l->under, .base = l->base};
+	const struct work *w = l->top;
+	struct extent x = {.off = UINT64_MAX};
+
+	if (!w)
+		return base_stretch(c, l->base, off, ret);
+	enum err e = extents_find(c->extents, w->no, off, &x);
+	if (e && e != ERR_NOENT)
+		return e;
+	if (!e && x.off <= off) {
+		*ret = (struct stretch){x.addr == EXTENTS_ZERO, x.off + x.len};
+		return ERR_OK;
+	}
+	*ret = (struct stretch){true, x.off};
+	if (off >= w->base_limit)
+		return ERR_OK;
+	e = stretch(c, &below, off, ret);
+	ret->end = MIN(ret->end, MIN(x.off, w->base_limit));
+	return e;
+}
+
+enum err content_seek(struct content *c, uint64_t file, uint64_t off, bool hole, uint64_t *ret)
+{
+	struct file *f = content_file(c, file);
+
+	if (!f)
+		return fail(ERR_STALE);
+	const struct layers l = {f->active ? f->active : f->sealing, f->active ? f->sealing : NULL,
+				 wr_view(&f->manifest)};
+	const uint64_t size = content_size(f);
+	if (off >= size)
+		return ERR_NODATA;
+	for (uint32_t k = 0; k < SEEK_LOOKS && off < size; k++) {
+		struct stretch s = {0};
+		enum err e = stretch(c, &l, off, &s);
+		if (e)
+			return e;
+		*ret = off;
+		if (s.hole == hole)
+			return ERR_OK;
+		off = s.end;
+	}
+	*ret = MIN(off, size);
+	if (off < size)
+		return ERR_AGAIN;
+	return hole ? ERR_OK : ERR_NODATA;
+}
+
+enum err content_work_map(struct content *c, uint64_t work, uint64_t off, uint64_t len,
+			  struct sink *sink)
+{
+	struct file *f = content_file_of_work(c, work);
+
+	if (!f || !f->sealing || f->sealing->no != work)
+		return fail(ERR_STALE);
+	if (off >= f->sealing->size)
+		return ERR_OK;
+	len = MIN(len, f->sealing->size - off);
+	const struct layers l = {.top = f->sealing, .base = wr_view(&f->manifest)};
+	return map_work(c, &l, off, len, sink);
+}
+
+struct inode_id content_work_inode(struct content *c, uint64_t work)
+{
+	struct file *f = content_file_of_work(c, work);
+
+	return f ? f->inode : (struct inode_id){0, 0};
+}
+
+struct inode_id content_shown_inode(struct content *c, uint64_t file)
+{
+	const struct file *f = content_file(c, file);
+
+	return f && !f->stale ? f->inode : (struct inode_id){0, 0};
+}
+
+bool content_work_shown(struct content *c, uint64_t work)
+{
+	struct file *f = content_file_of_work(c, work);
+
+	return f && !f->stale;
+}
+
+uint64_t content_work_size(struct content *c, uint64_t work)
+{
+	struct file *f = content_file_of_work(c, work);
+
+	return f && f->sealing && f->sealing->no == work ? f->sealing->size : 0;
+}
+
+/*
+ * A chunk of the base that starts here and holds no written byte can be taken over: cut points are
+ * a function of the content behind a cut.  But the base's last chunk ended for want of bytes.
+ */
+enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off, struct entry *ret)
+{
+	struct file *f = content_file_of_work(c, work);
+	struct manifest m;
+	struct entry e;
+	struct missing lacks;
+	struct extent x;
+	uint64_t start;
+
+	if (!f || !f->sealing || f->sealing->no != work)
+		return fail(ERR_STALE);
+	struct work *w = f->sealing;
+	if (off >= w->base_limit || manifest_decode(wr_view(&f->manifest), &m) || m.is_inline)
+		return ERR_NOENT;
+	enum err err = mapping_find(c->k.kv, &m, off, &e, &start, &lacks);
+	if (err)
+		return err == ERR_AGAIN ? ERR_NOENT : err;
+	uint64_t end = start + e.len;
+	if (start != off || end > w->base_limit || (end == m.size && w->size != m.size))
+		return ERR_NOENT;
+	err = extents_find(c->extents, work, off, &x);
+	if (err && err != ERR_NOENT)
+		return err;
+	if (!err && x.off < end)
+		return ERR_NOENT;
+	*ret = e;
+	return ERR_OK;
+}
+
+struct pattern *content_pattern(struct content *c, uint64_t file, uint64_t *size)
+{
+	struct file *f = content_file(c, file);
+
+	if (!f)
+		return NULL;
+	*size = content_size(f);
+	return &f->pattern;
+}
+
+bool content_segment_in_use(struct content *c, uint64_t segment)
+{
+	return extents_in_use(c->extents, segment);
+}
+
+uint64_t content_works(const struct content *c)
+{
+	return c->works;
+}
+
+void content_ends(struct content *c, bool ended)
+{
+	c->ended = ended;
+}
+
+uint64_t content_bytes(const struct content *c)
+{
+	return extents_sum(c->extents).written;
+}
+
+static void put_base(struct wr *to, const struct wr *manifest)
+{
+	if (!manifest->len)
+		return;
+	wr_u32(to, (uint32_t)manifest->len);
+	wr_bytes(to, wr_view(manifest));
+}
+
+void content_bases(struct content *c, struct inode_id inode, struct wr *to)
+{
+	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode) {
+		if (!inode_equal(f->inode, inode))
+			continue;
+		put_base(to, &f->manifest);
+		if (f->active)
+			put_base(to, &f->active->base);
+		if (f->sealing)
+			put_base(to, &f->sealing->base);
+	}
+}
+
+uint64_t content_relied(const struct content *c)
+{
+	return c->relied;
+}
+
+bool content_is_sealing(const struct content *c)
+{
+	const struct file *f = content_after(c, NULL);
+
+	while (f && !(f->sealing && !f->sealing->retry_usec))
+		f = content_after(c, f);
+	return f != NULL;
+}

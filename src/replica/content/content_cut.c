@@ -1,0 +1,535 @@
+// SPDX-License-Identifier: MIT
+/*
+ * content_cut.c - from writes to versions
+ *
+ * Part of content.c (content_impl.h).  A cut gives the version its dot, clock and vector and asks
+ * for sealing; when the manifest is known the content record is emitted under that dot, so an
+ * unlink or an edit that came in meanwhile counts as unseen.
+ */
+#include "replica/content/content_impl.h"
+#include "replica/tree/names.h"
+
+static void journal_work(struct step *s, enum journal_kind kind, const struct work *w)
+{
+	size_t mark;
+	struct wr *j = step_entry(s, kind, &mark);
+
+	if (j) {
+		wr_u64(j, w->no);
+		step_entry_end(s, mark);
+	}
+}
+
+static enum err discard(struct content *c, struct step *s, struct file *f)
+{
+	struct work *w = f->active;
+
+	journal_work(s, J_DISCARD, w);
+	enum err e = work_drop(c->k.kv, c->extents, w);
+	f->active = NULL;
+	c->works--;
+	work_free(w);
+	outbox_stir(c->k.outbox);
+	return e;
+}
+
+static enum err emit_version(struct content *c, struct step *s, struct file *f,
+			     struct bytes manifest)
+{
+	struct work *w = f->sealing;
+	struct record r = {.kind = REC_CONTENT, .inode = f->inode};
+	enum err e = content_file_base(f, manifest, w->at.dot);
+
+	if (e)
+		return e;
+	r.content = (struct rec_content){.bases = w->bases,
+					 .bases_count = w->bases_count,
+					 .mtime_ns = w->mtime_ns,
+					 .content = wr_view(&f->manifest)};
+	return outbox_emit_at(c->k.outbox, s, &w->at, &r);
+}
+
+static enum err mark_beside(struct content *c, struct step *s, struct work *w,
+			    const struct place *at)
+{
+	size_t mark;
+	struct wr *j;
+
+	if (!w)
+		return ERR_OK;
+	j = step_entry(s, J_BESIDE, &mark);
+	if (j) {
+		wr_u64(j, w->no);
+		wr_u64(j, at->parent.inc);
+		wr_u64(j, at->parent.op);
+		wr_bytes(j, at->name);
+		step_entry_end(s, mark);
+	}
+	return work_put_beside(c->k.kv, w, at);
+}
+
+enum err content_beside(struct content *c, struct step *s, struct inode_id inode,
+			const struct place *at)
+{
+	enum err e = ERR_OK;
+
+	for (struct file *f = *content_bucket(c, inode); f && !e; f = f->next_by_inode) {
+		if (!inode_equal(f->inode, inode))
+			continue;
+		f->robbed = false;
+		if (!f->stale)
+			continue;
+		e = mark_beside(c, s, f->sealing, at);
+		if (!e && !f->writers)
+			e = mark_beside(c, s, f->active, at);
+	}
+	return e;
+}
+
+/* A file of its own beside the place that is lost, or in the root if the directory is gone, too. */
+static enum err emit_beside(struct content *c, struct step *s, const struct work *w,
+			    struct bytes manifest)
+{
+	const struct bytes name = {w->beside_name, w->beside_len};
+	struct emitter em = outbox_emitter(c->k.outbox);
+	struct make what = {.type = TYPE_FILE, .mode = 0644, .content = manifest};
+	struct inode_id dir = view_is_shown(c->k.view, w->beside_dir) ? w->beside_dir : INODE_ROOT;
+	struct inode_id made;
+	struct view_attr a;
+	uint8_t pref[NAME_BYTES_MAX], other[NAME_BYTES_MAX];
+
+	what.mtime_ns = w->mtime_ns;
+	if (!view_stat(c->k.view, w->inode, &a))
+		what.mode = a.mode;
+	struct bytes wanted = {pref, names_conflict(name, w->at.t, c->k.device_name, pref)};
+	outbox_begin(c->k.outbox, s);
+	enum err e = local_make(c->k.view, &em, dir, wanted, &what, &made);
+	for (uint32_t try = 0; e == ERR_EXIST; try++) {
+		const struct inode_id id = {w->at.dot.inc, w->at.dot.op};
+		size_t len = names_further(wanted, id, try, other);
+		e = local_make(c->k.view, &em, dir, (struct bytes){other, len}, &what, &made);
+	}
+	enum err e2 = outbox_end(c->k.outbox);
+	return e ? e : e2;
+}
+
+enum err content_finish(struct content *c, struct file *f)
+{
+	struct work *w = f->sealing;
+	enum err e = work_drop(c->k.kv, c->extents, w);
+
+	vector_unref(f->seen);
+	f->seen = vector_ref(w->at.vec);
+	f->seen_known = true;
+	f->robbed = false;
+	f->sealing = NULL;
+	c->works--;
+	work_free(w);
+	outbox_stir(c->k.outbox);
+	if (f->active && !e) {
+		f->active->over = 0;
+		f->active->base_version = f->version;
+		wr_reset(&f->active->base);
+		wr_bytes(&f->active->base, wr_view(&f->manifest));
+		e = f->active->base.bad ? fail(ERR_NOMEM) : work_store_static(c->k.kv, f->active);
+		if (!e)
+			e = work_store(c->k.kv, f->active);
+	}
+	return e;
+}
+
+enum err content_uncut(struct content *c, struct file *f)
+{
+	struct work *w = f->sealing, *over = f->active;
+
+	vector_unref(w->at.vec);
+	w->at = (struct reserved){0};
+	w->cut = false;
+	f->active = w;
+	f->sealing = NULL;
+	if (!over)
+		return work_store(c->k.kv, w);
+	enum err e = work_absorb(c->k.kv, c->extents, w, over);
+	c->works--;
+	work_free(over);
+	return e;
+}
+
+enum err content_note_piece(struct content *c, const struct entry *e, struct bytes plain)
+{
+	enum err err = mapping_put_known(c->k.kv, e);
+
+	if (!err && e->kind == ENTRY_NODE)
+		err = mapping_put_node(c->k.kv, &e->name, plain);
+	return err;
+}
+
+/* Count u32, then for each new piece: entry, length u32, a node's plaintext.  ev NULL: none. */
+static enum err put_pieces(struct content *c, struct wr *j, const struct event *ev)
+{
+	const uint32_t count = ev ? ev->sealed.pieces_count : 0;
+	enum err e = ERR_OK;
+
+	wr_u32(j, count);
+	for (uint32_t k = 0; k < count && !e; k++) {
+		const struct sealed_piece *p = &ev->sealed.pieces[k];
+		entry_encode(j, &p->entry);
+		wr_u32(j, (uint32_t)p->plain.len);
+		wr_bytes(j, p->plain);
+		uint8_t kind = p->entry.kind == ENTRY_NODE ? SEAL_NODE : SEAL_CHUNK;
+		e = mapping_put_piece(c->k.kv, &p->entry.name, kind, p->addr, p->entry.stored);
+		if (!e)
+			e = content_note_piece(c, &p->entry, p->plain);
+	}
+	return e;
+}
+
+static enum err journal_pieces(struct content *c, struct step *s, const struct event *ev)
+{
+	size_t mark;
+	enum err e = put_pieces(c, step_entry(s, J_PIECES, &mark), ev);
+
+	step_entry_end(s, mark);
+	return e;
+}
+
+/* Body of J_SEALED: work u64, manifest length u32, manifest, pieces. */
+static enum err journal_sealed(struct content *c, struct step *s, struct work *w,
+			       struct bytes manifest, const struct event *ev)
+{
+	size_t mark;
+	struct wr *j = step_entry(s, J_SEALED, &mark);
+
+	wr_u64(j, w->no);
+	wr_u32(j, (uint32_t)manifest.len);
+	wr_bytes(j, manifest);
+	enum err e = put_pieces(c, j, ev);
+	step_entry_end(s, mark);
+	return e;
+}
+
+/* Whether a version of inode is being sealed, over whichever version it was written. */
+static bool is_sealing(struct content *c, struct inode_id inode)
+{
+	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if (f->sealing && inode_equal(f->inode, inode))
+			return true;
+	return false;
+}
+
+void content_wake(struct content *c, const struct step *s, struct inode_id inode)
+{
+	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if (f->active)
+			content_note_due(c, s->now);
+}
+
+static enum err finish_live(struct content *c, struct step *s, struct file *f,
+			    struct bytes manifest, const struct event *ev)
+{
+	enum err e = journal_sealed(c, s, f->sealing, manifest, ev);
+
+	bool beside = f->sealing->beside && content_is_gone(c, f->inode);
+	if (!e && beside)
+		e = content_file_base(f, manifest, f->sealing->at.dot);
+	if (!e && beside)
+		e = emit_beside(c, s, f->sealing, wr_view(&f->manifest));
+	else if (!e)
+		e = emit_version(c, s, f, manifest);
+	if (!e)
+		e = content_finish(c, f);
+	content_wake(c, s, f->inode); /* what was written over other versions meanwhile */
+	if (!e && !f->writers)
+		return content_cut(c, s, f);
+	content_settle(c, f);
+	return e;
+}
+
+enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w)
+{
+	struct wr empty = {0};
+	enum err e;
+
+	w->retry_usec = 0;
+	w->begun_usec = s->now;
+	if (w->size == 0) {
+		struct file *f = content_file_of_work(c, w->no);
+		manifest_inline(&empty, (struct bytes){0});
+		e = empty.bad ? fail(ERR_NOMEM) : finish_live(c, s, f, wr_view(&empty), NULL);
+		wr_fini(&empty);
+		return e;
+	}
+	struct action *a = step_act(s, ACT_SEAL);
+
+	c->relied++;
+	if (!a)
+		return fail(ERR_NOMEM);
+	a->seal.work = w->no;
+	return ERR_OK;
+}
+
+/* What the new version replaces: the version the file stands on, and what hides behind it. */
+static enum err find_bases(struct content *c, struct file *f)
+{
+	struct work *w = f->active;
+	struct view_attr a;
+	enum err e = view_stat(c->k.view, f->inode, &a);
+
+	w->bases[0] = f->version;
+	w->bases_count = !e && f->version.inc;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	if (dot_compare(a.version, f->version) == 0)
+		return view_bases(c->k.view, f->inode, w->bases, WORK_BASES_MAX, &w->bases_count);
+	return ERR_OK;
+}
+
+bool content_is_unnamed(struct content *c, struct inode_id i)
+{
+	struct view_attr a;
+
+	return (view_stat(c->k.view, i, &a) != ERR_OK || a.nlink == 0) &&
+	       !view_is_shown(c->k.view, i);
+}
+
+bool content_is_owed(const struct content *c, const struct file *f)
+{
+	return f->robbed || (f->owed && c->ended);
+}
+
+bool content_is_gone(struct content *c, struct inode_id i)
+{
+	bool owed = false;
+
+	if (!content_is_unnamed(c, i))
+		return false;
+	for (const struct file *f = *content_bucket(c, i); f; f = f->next_by_inode)
+		owed |= content_is_owed(c, f) && inode_equal(f->inode, i);
+	return !owed;
+}
+
+void content_note_name(struct content *c, struct file *f)
+{
+	struct shown s;
+
+	f->named = !content_is_unnamed(c, f->inode);
+	if (f->named)
+		f->kept = view_find(c->k.view, f->inode, &s) == ERR_OK && s.kept;
+}
+
+/* The dot, clock and vector that a version was given, for good. */
+static enum err note_cut(struct content *c, struct step *s, struct work *w)
+{
+	size_t mark;
+	struct wr *j = step_entry(s, J_CUT, &mark);
+
+	if (j) {
+		wr_u64(j, w->no);
+		work_write_cut(j, w);
+		step_entry_end(s, mark);
+	}
+	return work_store(c->k.kv, w);
+}
+
+enum err content_cut_again(struct content *c, struct step *s, struct work *w)
+{
+	const struct dot had = w->at.dot;
+	enum err e = outbox_reserve_again(c->k.outbox, &w->at);
+
+	return e || dot_compare(had, w->at.dot) == 0 ? e : note_cut(c, s, w);
+}
+
+/* Turn what was written since the last version into one; nothing to do without. */
+enum err content_cut(struct content *c, struct step *s, struct file *f)
+{
+	struct work *w = f->active;
+
+	/* One version of an inode is sealed at a time, so that they are applied in the order of
+	 * their dots: what is written over another version too waits until content_tick(). */
+	if (!w || is_sealing(c, f->inode)) {
+		f->owed |= w && !f->writers && !content_is_unnamed(c, f->inode);
+		content_settle(c, f);
+		return ERR_OK;
+	}
+	bool gone = content_is_gone(c, f->inode);
+	if (gone && !w->beside) {
+		enum err e = f->opens ? ERR_OK : discard(c, s, f);
+		content_settle(c, f);
+		return e;
+	}
+	struct emitter em = outbox_emitter(c->k.outbox);
+	outbox_begin(c->k.outbox, s);
+	enum err e = gone ? ERR_OK : local_edit(c->k.view, &em, f->inode);
+	/* The version has seen an earlier removal, which is all that counts if the last is
+	 * rejected. */
+	if (!e && f->robbed && f->kept && content_is_unnamed(c, f->inode))
+		e = local_put_back(c->k.view, &em, f->inode);
+	enum err e2 = outbox_end(c->k.outbox);
+	e = e ? e : e2;
+	if (!e)
+		e = find_bases(c, f);
+	if (e)
+		return e;
+	outbox_reserve(c->k.outbox, s, &w->at);
+	if (w->changed_ms) /* closing changes no file's ctime */
+		w->at.wall_ms = w->changed_ms;
+	/* It has no name here for want of the version before, which a removal had not seen, or
+	 * because one came when the view was made again: nor has this version seen that. */
+	if (!gone && f->seen_known && content_is_unnamed(c, f->inode)) {
+		vector_unref(w->at.vec);
+		w->at.vec = vector_ref(f->seen);
+	}
+	w->cut = true;
+	f->sealing = w;
+	f->active = NULL;
+	e = note_cut(c, s, w);
+	return e ? e : content_ask_to_seal(c, s, w);
+}
+
+enum err content_cut_robbed(struct content *c, struct step *s, struct file *f)
+{
+	return f->robbed && !f->sealing && content_is_unnamed(c, f->inode) ? content_cut(c, s, f)
+									   : ERR_OK;
+}
+
+/* Who holds a file that a removal is about to take may write to it later, not having seen that. */
+static enum err note_holders(struct content *c, struct inode_id i)
+{
+	enum err e = ERR_OK;
+
+	for (struct file *f = *content_bucket(c, i); f && !e; f = f->next_by_inode) {
+		const struct vector *seen;
+		if (!inode_equal(f->inode, i) || content_is_unnamed(c, i))
+			continue;
+		content_note_name(c, f);
+		c->removing = true;
+		if (!f->writers)
+			continue;
+		e = outbox_seen(c->k.outbox, &seen);
+		if (e)
+			break;
+		vector_unref(f->seen);
+		f->seen = seen;
+		f->seen_known = true;
+	}
+	return e;
+}
+
+static enum err cut_inode(struct content *c, struct step *s, struct inode_id i)
+{
+	enum err e = ERR_OK;
+
+	for (struct file *f = *content_bucket(c, i), *next; f && !e; f = next) {
+		next = f->next_by_inode;
+		if (f->active && inode_equal(f->inode, i) && !content_is_unnamed(c, i))
+			e = content_cut(c, s, f);
+	}
+	return e;
+}
+
+enum err content_cut_before(struct content *c, struct step *s, const struct bundle *b)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < b->count && c->files && !e; k++) {
+		const struct record *r = &b->records[k];
+		if (r->kind != REC_LINK || r->link.has_place)
+			continue;
+		e = cut_inode(c, s, r->inode);
+		if (!e)
+			e = note_holders(c, r->inode);
+	}
+	return e;
+}
+
+/* Whether a program here has written to a damaged version since, or removed it.  Not if others
+ * have taken the name: its cut had not seen that, the next would have. */
+static bool may_be_mended(struct content *c, const struct file *f)
+{
+	if (f->sealing->beside)
+		return false;
+	if (content_is_unnamed(c, f->inode))
+		return view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox);
+	return f->active != NULL;
+}
+
+/* Damaged bytes are never published; nor must they hold up for ever what replaces them. */
+static enum err write_on(struct content *c, struct step *s, struct file *f)
+{
+	journal_work(s, J_UNCUT, f->sealing);
+	enum err e = content_uncut(c, f);
+
+	content_wake(c, s, f->inode);
+	return e || f->writers ? e : content_cut(c, s, f);
+}
+
+static void report_unsealed(struct content *c, struct step *s, struct work *w, enum err why)
+{
+	char path[128];
+	struct shown shown;
+	const char *name = path;
+
+	if (why == ERR_AGAIN || why == w->reported)
+		return;
+	w->reported = why;
+	if (view_path(c->k.view, w->inode, path, sizeof(path)))
+		name = view_find(c->k.view, w->inode, &shown) ? "a removed file"
+							      : (const char *)shown.name;
+	step_report(s, true, "%s: a version could not be stored: %s. %s", name, err_text(why),
+		    why == ERR_DAMAGED
+			    ? "Overwrite the unreadable part of the file, or delete the file"
+		    : why == ERR_NOSPC ? "It will be retried. Free some space on the store's disk"
+				       : "It will be retried");
+}
+
+static enum err seal_later(struct content *c, struct step *s, struct file *f,
+			   const struct event *ev)
+{
+	struct work *w = f->sealing;
+
+	if (ev->sealed.err == ERR_DAMAGED && may_be_mended(c, f))
+		return write_on(c, s, f);
+	w->lacks = 0;
+	for (uint32_t k = 0; k < ev->sealed.missing_count; k++) {
+		struct waiter who = {WAITER_WORK, w->no};
+		enum err e = fetch_want(c->k.fetch, &ev->sealed.missing[k], FETCH_DEMAND, who);
+		w->lacks += e == ERR_OK;
+		if (e && e != ERR_FULL)
+			return e;
+	}
+	if (!w->lacks) {
+		const uint64_t in_vain = ev->sealed.err == ERR_DAMAGED ? s->now - w->begun_usec : 0;
+		w->retry_usec = s->now + MAX(CONTENT_RETRY_USEC, 10 * in_vain);
+		content_note_due(c, w->retry_usec);
+	}
+	report_unsealed(c, s, w, ev->sealed.err);
+	return ERR_OK;
+}
+
+enum err content_sealed(struct content *c, struct step *s, struct event *ev)
+{
+	struct file *f = content_file_of_work(c, ev->sealed.work);
+
+	if (!f || !f->sealing || f->sealing->no != ev->sealed.work)
+		return ERR_OK; /* it was dropped meanwhile */
+	if (ev->sealed.goes_on)
+		return journal_pieces(c, s, ev);
+	if (ev->sealed.err)
+		return seal_later(c, s, f, ev);
+	f->seal_usec = s->now - f->sealing->begun_usec;
+	return finish_live(c, s, f, ev->sealed.manifest, ev);
+}
+
+void content_settled(struct content *c, struct step *s, uint64_t work, enum err err)
+{
+	struct file *f = content_file_of_work(c, work);
+	struct work *w = f ? f->sealing : NULL;
+
+	if (!w || !w->lacks)
+		return;
+	w->lacks = err ? 0 : w->lacks - 1;
+	if (w->lacks)
+		return;
+	w->retry_usec = s->now + (err ? CONTENT_RETRY_USEC : 0);
+	content_note_due(c, w->retry_usec);
+}

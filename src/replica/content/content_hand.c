@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: MIT
+/*
+ * content_hand.c - open files, from one daemon to its successor
+ *
+ * Part of content.c (content_impl.h).  What was written stands in rows, as ever; what a crash would
+ * lose is who holds a file, and on which version it stands.  All files go along, so that the
+ * successor knows which one new opens share.  A file keeps its number, for that is what handles go
+ * by.
+ *
+ * Layout: number of the last file u64; then for each: number u64, inode, opens u32, writers u32,
+ * flags u8, version, works being written and sealed u64 each (0: none), manifest length u32,
+ * manifest, with HAS_SEEN a vector, and with IS_COPY what put_copy() writes.  A change of it is a
+ * new HANDOVER_FORMAT (prog/handover.h).
+ */
+#include "replica/content/content_impl.h"
+
+enum {
+	IS_STALE = 1,
+	IS_NAMED = 2,
+	IS_ROBBED = 4,
+	IS_OWED = 8,
+	HAS_SEEN = 16,
+	KNOWS_SEEN = 32,
+	IS_COPY = 64,
+	IS_KEPT = 128
+};
+
+/* A conflict copy may have ended: then the tree does not know how it was shown. */
+static void put_copy(const struct file *f, struct wr *to)
+{
+	const struct shown *s = f->copy;
+
+	ids_key_inode(to, s->file);
+	ids_key_inode(to, s->at);
+	ids_key_name(to, s->n);
+	wr_u64(to, s->version.inc);
+	wr_u64(to, s->version.op);
+	wr_u8(to, s->kept);
+	wr_u8(to, s->suffixed);
+	wr_u8(to, (uint8_t)s->name_len);
+	wr_raw(to, s->name, s->name_len);
+	wr_u8(to, (uint8_t)s->nominal_len);
+	wr_raw(to, s->nominal, s->nominal_len);
+	wr_u32(to, f->was.mode);
+	wr_u8(to, f->was.has_owner);
+	wr_u32(to, f->was.uid);
+	wr_u32(to, f->was.gid);
+	wr_u64(to, (uint64_t)f->was.mtime_ns);
+	wr_u64(to, (uint64_t)f->was.ctime_ns);
+}
+
+void content_hand_over(const struct content *c, struct wr *to)
+{
+	wr_u64(to, c->next_file);
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		wr_u64(to, f->no);
+		ids_key_inode(to, f->inode);
+		wr_u32(to, f->opens);
+		wr_u32(to, f->writers);
+		wr_u8(to, (uint8_t)((f->stale ? IS_STALE : 0) | (f->named ? IS_NAMED : 0) |
+				    (f->robbed ? IS_ROBBED : 0) | (f->owed ? IS_OWED : 0) |
+				    (f->seen ? HAS_SEEN : 0) | (f->seen_known ? KNOWS_SEEN : 0) |
+				    (f->copy ? IS_COPY : 0) | (f->kept ? IS_KEPT : 0)));
+		wr_u64(to, f->version.inc);
+		wr_u64(to, f->version.op);
+		wr_u64(to, f->active ? f->active->no : 0);
+		wr_u64(to, f->sealing ? f->sealing->no : 0);
+		wr_u32(to, (uint32_t)f->manifest.len);
+		wr_bytes(to, wr_view(&f->manifest));
+		if (f->seen)
+			vector_encode(to, f->seen);
+		if (f->copy)
+			put_copy(f, to);
+	}
+}
+
+/* The file that the rows have made for its works, or a new one. */
+static struct file *find(struct content *c, struct inode_id inode, uint64_t active,
+			 uint64_t sealing)
+{
+	struct file *f = active ? content_file_of_work(c, active) : NULL;
+
+	if (!active && !sealing)
+		return content_file_new(c, inode);
+	if (!f && sealing)
+		f = content_file_of_work(c, sealing);
+	bool same = f && inode_equal(f->inode, inode) &&
+		    (f->active ? f->active->no : 0) == active &&
+		    (f->sealing ? f->sealing->no : 0) == sealing;
+	return same ? f : NULL;
+}
+
+static struct dot rd_dot(struct rd *r)
+{
+	struct dot d = {rd_u64(r), 0};
+
+	d.op = rd_u64(r);
+	return d;
+}
+
+static enum err take_copy(struct file *f, struct rd *r)
+{
+	struct shown *s = f->copy ? f->copy : malloc(sizeof(*s));
+
+	if (!s)
+		return fail(ERR_NOMEM);
+	f->copy = s;
+	*s = (struct shown){.kind = SHOWN_COPY, .type = TYPE_FILE, .id = f->inode};
+	s->file = ids_rd_key_inode(r);
+	s->at = ids_rd_key_inode(r);
+	s->n = ids_rd_key_name(r);
+	s->version = rd_dot(r);
+	s->kept = rd_u8(r);
+	s->suffixed = rd_u8(r);
+	s->name_len = rd_u8(r);
+	rd_copy(r, s->name, s->name_len);
+	s->nominal_len = rd_u8(r);
+	rd_copy(r, s->nominal, s->nominal_len);
+	f->was.mode = rd_u32(r);
+	f->was.has_owner = rd_u8(r);
+	f->was.uid = rd_u32(r);
+	f->was.gid = rd_u32(r);
+	f->was.mtime_ns = (int64_t)rd_u64(r);
+	f->was.ctime_ns = (int64_t)rd_u64(r);
+	return ERR_OK;
+}
+
+static enum err take_one(struct content *c, struct rd *r)
+{
+	const uint64_t no = rd_u64(r);
+	const struct inode_id inode = ids_rd_key_inode(r);
+	const uint32_t opens = rd_u32(r);
+	const uint32_t writers = rd_u32(r);
+	const uint8_t flags = rd_u8(r);
+	const struct dot version = rd_dot(r);
+	const uint64_t active = rd_u64(r);
+	const uint64_t sealing = rd_u64(r);
+	const struct bytes manifest = rd_bytes(r, rd_u32(r));
+	struct vector *seen = NULL;
+	/* Unless the tree knows more. */
+	struct view_attr a = {.id = inode, .type = TYPE_FILE, .mode = 0600, .version = version};
+
+	if (r->bad || writers > opens || content_file(c, no) ||
+	    no % CONTENT_BUCKETS != (uint64_t)(content_bucket(c, inode) - c->by_inode))
+		return fail(ERR_DAMAGED);
+	enum err e = flags & HAS_SEEN ? vector_decode(r, &seen) : ERR_OK;
+	if (e)
+		return e == ERR_NOMEM ? e : fail(ERR_DAMAGED);
+	struct file *f = find(c, inode, active, sealing);
+	if (!f) {
+		vector_unref(seen);
+		return fail(ERR_DAMAGED);
+	}
+	f->no = no;
+	f->opens = opens;
+	f->writers = writers;
+	f->stale = flags & IS_STALE;
+	f->named = flags & IS_NAMED;
+	f->robbed = flags & IS_ROBBED;
+	f->kept = flags & IS_KEPT;
+	f->owed = flags & IS_OWED;
+	vector_unref(f->seen);
+	f->seen = seen;
+	f->seen_known = flags & KNOWS_SEEN;
+	e = view_stat(c->k.view, inode, &a);
+	if (e && e != ERR_NOENT)
+		return e;
+	e = content_remember(c, f, &a);
+	if (!e && flags & IS_COPY)
+		e = take_copy(f, r);
+	return e ? e : content_file_base(f, manifest, version);
+}
+
+enum err content_take_over(struct content *c, struct bytes files)
+{
+	struct rd r = rd_of(files);
+	const uint64_t last = rd_u64(&r);
+	enum err e = ERR_OK;
+
+	c->next_file = MAX(c->next_file, last);
+	/* Replay has numbered what it found: out of the way of the numbers that handles have. */
+	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		f->no = ++c->next_file * CONTENT_BUCKETS + f->no % CONTENT_BUCKETS;
+	while (!e && !r.bad && rd_left(&r))
+		e = take_one(c, &r);
+	return !e && r.bad ? fail(ERR_DAMAGED) : e;
+}
+
+void content_shown_is(struct content *c, struct inode_id inode, struct dot version)
+{
+	for (struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		f->stale |= inode_equal(f->inode, inode) && dot_compare(f->version, version) != 0;
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: MIT
+/*
+ * content_replay.c - works from their rows and from the journal, after a start
+ *
+ * Part of content.c (content_impl.h).  The entries are those of peerfs-store(5).
+ */
+#include "replica/content/content_impl.h"
+
+static enum err replay_work(void *arg, struct work *take)
+{
+	struct content *c = arg;
+	struct file *f = take->over ? content_file_of_work(c, take->over) : NULL;
+
+	if (content_file_of_work(c, take->no)) { /* two works, one number */
+		work_free(take);
+		return fail(ERR_DAMAGED);
+	}
+	c->next_work = MAX(c->next_work, take->no / CONTENT_BUCKETS + 1);
+	if (!f) {
+		f = content_file_new(c, take->inode);
+		if (!f || content_file_base(f, wr_view(&take->base), take->base_version)) {
+			work_free(take);
+			return fail(ERR_NOMEM);
+		}
+	}
+	if ((take->cut && f->sealing) || (!take->cut && f->active)) {
+		work_free(take);
+		return fail(ERR_DAMAGED);
+	}
+	*(take->cut ? &f->sealing : &f->active) = take;
+	c->works++;
+	outbox_begins_again(c->k.outbox);
+	return extents_sum_of(c->extents, take->no, &take->sum);
+}
+
+enum err content_load(struct content *c)
+{
+	enum err e = extents_load(c->extents);
+
+	return e ? e : work_load(c->k.kv, replay_work, c);
+}
+
+static enum err replay_new(struct content *c, const struct step *s, struct bytes body)
+{
+	struct work *w;
+	enum err e = work_read_new(body, &w);
+
+	if (e)
+		return e;
+	w->journal_at = s->journal_at;
+	e = work_store_static(c->k.kv, w);
+	if (!e)
+		e = work_store(c->k.kv, w);
+	if (!e)
+		return replay_work(c, w);
+	work_free(w);
+	return e;
+}
+
+/* w is one of the file's works. */
+static enum err replay_cut(struct content *c, struct file *f, struct work *w, struct rd *r)
+{
+	uint64_t op, t;
+	const bool again = w == f->sealing;
+	const uint64_t had = again ? w->at.dot.inc : 0;
+
+	if (f->sealing && !again)
+		return fail(ERR_DAMAGED);
+	enum err e = work_read_cut(r, w);
+	if (!e && w->at.dot.inc == had)
+		e = fail(ERR_DAMAGED); /* once in each life */
+	if (e)
+		return e;
+	outbox_clock(c->k.outbox, &op, &t); /* the dot is given: the next one is another */
+	outbox_set_clock(c->k.outbox, MAX(op, w->at.dot.op + 1), MAX(t, w->at.t));
+	f->sealing = w;
+	f->active = again ? f->active : NULL;
+	return work_store(c->k.kv, w);
+}
+
+/* To the end of the entry. */
+static enum err replay_pieces(struct content *c, struct rd *r)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t count = rd_u32(r); count && !e && !r->bad; count--) {
+		struct entry x;
+		e = entry_decode(r, &x);
+		if (!e)
+			e = content_note_piece(c, &x, rd_bytes(r, rd_u32(r)));
+	}
+	return e == ERR_MALFORMED || (!e && !rd_done(r)) ? fail(ERR_DAMAGED) : e;
+}
+
+static enum err replay_sealed(struct content *c, struct file *f, struct rd *r)
+{
+	if (!f->sealing)
+		return fail(ERR_DAMAGED);
+	enum err e = content_file_base(f, rd_bytes(r, rd_u32(r)), f->sealing->at.dot);
+	if (!e)
+		e = replay_pieces(c, r);
+	if (e)
+		return e;
+	e = content_finish(c, f);
+	content_settle(c, f);
+	return e;
+}
+
+static enum err replay_beside(struct content *c, struct work *w, struct rd *r)
+{
+	struct place at = {.parent = {rd_u64(r), 0}};
+
+	at.parent.op = rd_u64(r);
+	at.name = rd_bytes(r, rd_left(r));
+	if (r->bad || !name_ok(at.name))
+		return fail(ERR_DAMAGED);
+	return work_put_beside(c->k.kv, w, &at);
+}
+
+static enum err replay_one(struct content *c, struct file *f, uint64_t no, uint8_t kind,
+			   struct rd *r)
+{
+	bool active = f->active && f->active->no == no;
+	struct work *w = active ? f->active : f->sealing;
+	uint64_t a = 0, b = 0, d = 0;
+
+	assert(w);
+	if (!active &&
+	    (kind == J_WRITE || kind == J_TRUNCATE || kind == J_COPY || kind == J_DISCARD))
+		return fail(ERR_DAMAGED); /* what is cut is written no more */
+	switch ((enum journal_kind)kind) {
+	case J_WRITE:
+		a = rd_u64(r);
+		b = rd_u64(r);
+		d = rd_u64(r);
+		w->mtime_ns = (int64_t)rd_u64(r);
+		if (rd_left(r)) /* the sum, for content_written(); stores of before have none */
+			(void)rd_u64(r);
+		return work_put(c->k.kv, c->extents, w, (struct extent){a, b, d});
+	case J_TRUNCATE:
+		a = rd_u64(r);
+		w->mtime_ns = (int64_t)rd_u64(r);
+		return work_truncate(c->k.kv, c->extents, w, a);
+	case J_TOUCH:
+		w->mtime_ns = (int64_t)rd_u64(r);
+		return work_store(c->k.kv, w);
+	case J_COPY:
+		a = rd_u64(r);
+		w->mtime_ns = (int64_t)rd_u64(r);
+		return content_apply_copy(c, f, rd_bytes(r, rd_left(r)), a);
+	case J_CUT:
+		return replay_cut(c, f, w, r);
+	case J_SEALED:
+		return replay_sealed(c, f, r);
+	case J_BESIDE:
+		return replay_beside(c, w, r);
+	case J_UNCUT:
+		return active ? fail(ERR_DAMAGED) : content_uncut(c, f);
+	case J_DISCARD:
+		f->active = NULL;
+		c->works--;
+		enum err e = work_drop(c->k.kv, c->extents, w);
+		work_free(w);
+		content_settle(c, f);
+		return e;
+	case J_RECORDS:
+	case J_WORK:
+	case J_OWN:
+	case J_BUNDLE:
+	case J_NODE:
+	case J_ROSTER:
+	case J_INC:
+	case J_LIFE:
+	case J_TOKEN:
+	case J_DATE:
+	case J_HELD:
+	case J_BRAKE:
+	case J_PIN:
+	case J_PIECES:
+	default:
+		return fail(ERR_DAMAGED);
+	}
+}
+
+uint64_t content_written_since(const struct content *c)
+{
+	uint64_t at = UINT64_MAX;
+
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		const struct work *oldest = f->sealing ? f->sealing : f->active;
+		if (oldest)
+			at = MIN(at, oldest->journal_at);
+	}
+	return at;
+}
+
+enum err content_written(struct bytes payload, enum err (*look)(void *arg, const struct written *w),
+			 void *arg)
+{
+	struct rd r = rd_of(payload);
+	enum err e = ERR_OK;
+
+	while (rd_left(&r) && !r.bad && !e) {
+		const uint8_t kind = rd_u8(&r);
+		struct rd body = rd_of(rd_bytes(&r, rd_u32(&r)));
+
+		if (kind != J_WRITE || r.bad)
+			continue;
+		struct written w;
+		(void)rd_span(&body, 16); /* work and offset */
+		w.len = rd_u64(&body);
+		w.addr = rd_u64(&body);
+		(void)rd_u64(&body); /* mtime */
+		if (!rd_left(&body))
+			continue; /* an entry of before there were sums */
+		w.sum = rd_u64(&body);
+		if (rd_done(&body) && w.addr != EXTENTS_ZERO)
+			e = look(arg, &w);
+	}
+	return e;
+}
+
+enum err content_replay(struct content *c, const struct step *s, uint8_t kind, struct bytes body)
+{
+	struct rd r = rd_of(body);
+
+	if (kind == J_WORK)
+		return replay_new(c, s, body);
+	if (kind == J_PIECES)
+		return replay_pieces(c, &r);
+	uint64_t no = rd_u64(&r);
+	struct file *f = content_file_of_work(c, no);
+	if (!f)
+		return fail(ERR_DAMAGED);
+	enum err e = replay_one(c, f, no, kind, &r);
+	return !e && !rd_done(&r) ? fail(ERR_DAMAGED) : e;
+}

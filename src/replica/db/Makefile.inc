@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/db/kv.c src/replica/db/kv.h \
+	src/replica/db/tables.h

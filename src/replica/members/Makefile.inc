@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/members/roster.c src/replica/members/roster.h \
+	src/replica/members/roster_ask.c \
+	src/replica/members/roster_impl.h \
+	src/replica/members/roster_keys.c \
+	src/replica/members/roster_names.c \
+	src/replica/members/roster_removal.c \
+	src/replica/members/seats.c src/replica/members/seats.h

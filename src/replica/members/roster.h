@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * roster.h - who is in the folder, in which role: the signed records of admins, and what they add
+ * up to
+ *
+ * Records form a graph by their parents.  What they mean is a pure function of the set held: they
+ * are taken in one order (parents first, among the ready ones by the hash), each judged by the
+ * roles at that moment; what its author had no right to say is kept and skipped.
+ */
+#ifndef ROSTER_H
+#define ROSTER_H
+
+#include "codec/member.h"
+#include "replica/db/kv.h"
+
+#define ROSTER_ADDR_MAX 256
+#define ROSTER_FIRST_EPOCH 1 /* of the key that a folder is founded with */
+/* As the token of an admission, where a hash belongs: the key is on paper, and no device. */
+#define ROSTER_SHEET ((struct hash){"recovery sheet"})
+
+struct roster;
+struct roster_member {
+	struct device_id device;
+	enum role role; /* ROLE_NONE: removed or retired */
+	enum role left; /* that it had, if it retired by its own word and nobody has put it out
+			   since */
+	bool sheet; /* nobody waits for it */
+	char name[MEMBER_NAME_MAX + 1]; /* the display name */
+	char joined_as[MEMBER_NAME_MAX + 1]; /* the name in its latest admission */
+	char addr[ROSTER_ADDR_MAX];
+};
+
+/* Rows TABLE_ROSTER in kv: number (order of arrival) -> record.  NULL: no memory. */
+struct roster *roster_new(struct kv *kv, const struct folder_id *folder,
+			  const struct sign_pair *device);
+void roster_free(struct roster *r);
+enum err roster_load(struct roster *r) MUST_USE; /* from rows, after a start */
+/* Take one record (bytes copied).  *fresh: it was not held before.  ERR_MALFORMED, ERR_FORGED: the
+ * sender lies; ERR_AGAIN: a parent is missing; ERR_FULL, ERR_NOMEM. */
+enum err roster_add(struct roster *r, struct bytes record, bool *fresh) MUST_USE;
+/* All records, parents first: i from 0; false at the end.  Borrowed until the next add. */
+bool roster_record(struct roster *r, uint32_t i, struct bytes *ret);
+/* The records that count, in the one order, with their hashes; *k from 0.  NULL: no more. */
+const struct member_record *roster_next_said(const struct roster *r, uint32_t *k,
+					     struct hash *hash);
+void roster_digest(struct roster *r, struct hash *ret); /* of the set of heads */
+/* What this device's bundles name: the last record about it, in the one order, by which it has its
+ * present role and which knows of all that limits it; if there is none, the last of all.  By the
+ * ancestors of another head it might be no member yet. */
+void roster_head(struct roster *r, struct hash *ret);
+/* The last by which this device may write: what the rest is published under when it may no more. */
+void roster_head_writing(struct roster *r, struct hash *ret);
+bool roster_has(const struct roster *r, const struct hash *record);
+/* The role of a device by the records that head (a record held) and its ancestors are: what the
+ * author of a bundle had when it named that head.  Asked again of the same head it costs nothing.
+ */
+enum role roster_role_at(struct roster *r, const struct hash *head, const struct device_id *d);
+enum role roster_role(const struct roster *r, const struct device_id *d); /* now */
+const struct roster_member *roster_find(const struct roster *r, const struct device_id *d);
+uint32_t roster_count(const struct roster *r); /* members ever, removed ones too */
+const struct roster_member *roster_at(const struct roster *r, uint32_t i);
+/*
+ * How many bundles of an incarnation of device d the roster accepts; UINT64_MAX: all.  born: the
+ * head that its first bundle names.  A record that removes, retires or rejects the device, or takes
+ * its right to write, limits every incarnation that began without knowing of it to what the
+ * record's author had applied: so one that comes back begins a new incarnation, and nothing that
+ * it wrote unseen is accepted as if nothing had happened.
+ */
+uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct hash *born,
+		      uint64_t inc);
+/* The same, but for what the device has said itself: it may say another thing elsewhere. */
+uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
+				const struct hash *born, uint64_t inc);
+/* What is vouched for: the vectors of such records, and of those that accept what a brake held;
+ * with welcome also those of admissions: a new member begins with what the members had.  One after
+ * another, *k from 0; NULL: no more.  of: whose bundles are asked about, or NULL; what that device
+ * says itself is then passed over, but for admissions. */
+const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
+				  const struct device_id *of);
+/* Whether held has all that the records which limit somebody vouch for: of such devices nothing
+ * else that counts is to come. */
+bool roster_covered(const struct roster *r, const struct vector *held);
+/* Whether the last record that limits a device is a rejection: somebody has decided. */
+bool roster_rejected(const struct roster *r, const struct device_id *d);
+bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1]); /* the folder's */
+/* How many ADD records used an invitation's token (hash of its secret); *gone (may be NULL): one
+ * who came in by it is a member no more. */
+uint32_t roster_token_uses(const struct roster *r, const struct hash *token, bool *gone);
+/* Append a new record by this device, signed, with the present heads as parents, to w.  It is not
+ * taken yet: roster_add() it.  m: kind, subject, role, epoch, name, text, box, token, vec. */
+enum err roster_write(struct roster *r, const struct member_record *m, int64_t wall_ms,
+		      struct wr *w) MUST_USE;
+
+/* ---- names: roster_names.c ---- */
+
+/*
+ * Copy the name that conflict copies of a device carry: the one under which it was admitted,
+ * according to the record head and its ancestors.  If head is not held, use the device's first
+ * admission.  Returns false if the device never was a member.
+ */
+bool roster_admitted_name(struct roster *r, const struct hash *head, const struct device_id *d,
+			  char name[MEMBER_NAME_MAX + 1]);
+
+/* Return true if a device has joined more than once, and so may have started with a new store. */
+bool roster_has_rejoined(const struct roster *r, const struct device_id *d);
+
+/* Return true if a device has had this name at any time since its latest admission. */
+bool roster_was_named(const struct roster *r, const struct device_id *d, const char *name);
+
+/* ---- removal notices: roster_removal.c ---- */
+
+enum removal { REMOVAL_NONE, REMOVAL_REVOKED, REMOVAL_RETIRED };
+
+/*
+ * Append a whole message that proves to a former member that it was removed.  Returns ERR_NOENT if
+ * the device is a member or never was one, or ERR_NOMEM.
+ */
+enum err roster_removal_notice(struct roster *r, const struct device_id *d, struct wr *w) MUST_USE;
+
+/* Return true if a message has the form of a removal notice.  It verifies nothing. */
+bool roster_is_removal_notice(struct bytes message);
+
+/*
+ * Tell whether this device was removed, according to the roster or else to a notice, which may be
+ * empty.  The notice is untrusted: one that proves nothing gives REMOVAL_NONE.
+ */
+enum removal roster_own_removal(const struct roster *r, struct bytes notice);
+
+/* ---- keys: roster_keys.c ---- */
+
+/* The key of an epoch; false: this device was not given it.  An admin's stays the same. */
+bool roster_key(struct roster *r, uint32_t epoch, uint8_t ret[KEY_LEN]);
+void roster_secrets(const struct roster *r, void (*show)(const void *at, size_t len));
+/* Whether a device that is no member holds that epoch's key. */
+bool roster_exposed(struct roster *r, uint32_t epoch);
+/* What this device seals under: the epoch given last that is not exposed; if all are, the one given
+ * last.  0: it has no key. */
+uint32_t roster_epoch(struct roster *r);
+bool roster_epoch_used(const struct roster *r, uint32_t epoch); /* or is reserved */
+bool roster_has_room_for_key(const struct roster *r); /* a new one, given to every member */
+/* A key that this device holds and ought to give to a member; false: there is none. */
+bool roster_key_owed(struct roster *r, struct device_id *to, uint32_t *epoch);
+
+#endif

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: MIT
+/*
+ * roster_ask.c - what may be asked of a roster: roles then and now, heads, members
+ *
+ * Nothing here changes what the roster says; caches are no state.
+ */
+#include "replica/members/roster_impl.h"
+
+/* ---- questions ---- */
+
+bool roster_record(struct roster *r, uint32_t i, struct bytes *ret)
+{
+	if (i >= r->count)
+		return false;
+	*ret = (struct bytes){r->at[i].raw, r->at[i].len};
+	return true;
+}
+
+/* Of the heads, one after another: who floods the roster must not find two sets with one digest, or
+ * a removal could be kept from who holds the other. */
+const struct member_record *roster_next_said(const struct roster *r, uint32_t *k, struct hash *hash)
+{
+	while (*k < r->count) {
+		const struct record_held *h = &r->at[r->order[(*k)++]];
+		*hash = h->hash;
+		if (h->counts)
+			return &h->m;
+	}
+	return NULL;
+}
+
+void roster_digest(struct roster *r, struct hash *ret)
+{
+	if (!r->digest_known) { /* each greeting tells it */
+		memset(&r->digest, 0, sizeof(r->digest));
+		for (uint32_t k = 0; k < r->count; k++) {
+			const struct record_held *h = &r->at[r->order[k]];
+			const struct bytes parts[] = {BYTES_OF(r->digest.b), BYTES_OF(h->hash.b)};
+			if (h->child == SEATS_NONE)
+				hash_blake_all(parts, ARRAY_LEN(parts), &r->digest);
+		}
+		r->digest_known = true;
+	}
+	*ret = r->digest;
+}
+
+bool roster_has(const struct roster *r, const struct hash *record)
+{
+	return roster_number(r->by_hash, record->b) != SEATS_NONE;
+}
+
+const struct seat *roster_seat_at(struct roster *r, uint32_t record, uint32_t device)
+{
+	if (r->other_of != record) {
+		roster_part(r, &record, 1);
+		roster_work_out(r, &r->other, false);
+		r->other_of = record;
+	}
+	return &r->other.at[device];
+}
+
+static enum role role_at(struct roster *r, uint32_t record, uint32_t device)
+{
+	return roster_seat_at(r, record, device)->role;
+}
+
+enum role roster_role_at(struct roster *r, const struct hash *head, const struct device_id *d)
+{
+	uint32_t record = roster_number(r->by_hash, head->b), device = roster_device(r, d);
+
+	return record == SEATS_NONE || device == SEATS_NONE ? ROLE_NONE
+							    : role_at(r, record, device);
+}
+
+/* Whether record n knows of all that limits this device: an incarnation born under it has none. */
+static bool aware(struct roster *r, uint32_t n)
+{
+	return roster_limit(r, &r->device.pub, &r->at[n].hash, 0) == UINT64_MAX;
+}
+
+/*
+ * The last record about this device by which it may write; or by which it has its present role, and
+ * which knows of all that limits it.  SEATS_NONE: none.  What is said of others does not matter
+ * here, and whoever floods the roster says nothing about this device that counts.
+ */
+static uint32_t last_about_self(struct roster *r, bool writing)
+{
+	for (uint32_t k = r->count; k-- > 0;) {
+		uint32_t n = r->order[k];
+		if (r->at[n].subject != ROSTER_SELF || !r->at[n].counts)
+			continue;
+		enum role then = role_at(r, n, ROSTER_SELF);
+		if (writing ? then >= ROLE_WRITER
+			    : then == r->now.at[ROSTER_SELF].role && aware(r, n))
+			return n;
+	}
+	return SEATS_NONE;
+}
+
+void roster_head(struct roster *r, struct hash *ret)
+{
+	assert(r->count);
+	if (r->head == SEATS_NONE)
+		r->head = last_about_self(r, false);
+	if (r->head == SEATS_NONE)
+		r->head = r->order[r->count - 1];
+	*ret = r->at[r->head].hash;
+}
+
+void roster_head_writing(struct roster *r, struct hash *ret)
+{
+	roster_head(r, ret);
+	if (r->head_writing == SEATS_NONE)
+		r->head_writing = last_about_self(r, true);
+	if (r->head_writing == SEATS_NONE)
+		r->head_writing = r->head;
+	*ret = r->at[r->head_writing].hash;
+}
+
+enum role roster_role(const struct roster *r, const struct device_id *d)
+{
+	uint32_t n = roster_device(r, d);
+
+	return n == SEATS_NONE ? ROLE_NONE : r->now.at[n].role;
+}
+
+const struct roster_member *roster_find(const struct roster *r, const struct device_id *d)
+{
+	uint32_t n = roster_device(r, d);
+
+	return n == SEATS_NONE || r->member_of[n] == SEATS_NONE ? NULL
+								: &r->members[r->member_of[n]];
+}
+
+uint32_t roster_count(const struct roster *r)
+{
+	return r->now.members;
+}
+
+const struct roster_member *roster_at(const struct roster *r, uint32_t i)
+{
+	assert(i < r->now.members);
+	return &r->members[i];
+}
+
+bool roster_rejected(const struct roster *r, const struct device_id *d)
+{
+	const uint32_t device = roster_device(r, d);
+
+	for (uint32_t k = r->count; k-- > 0;) {
+		const struct record_held *h = &r->at[r->order[k]];
+
+		if (h->subject == device && h->counts && (h->limits || h->m.kind == MEMBER_REJECT))
+			return h->m.kind == MEMBER_REJECT;
+	}
+	return false;
+}
+
+bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1])
+{
+	if (r->count == 0)
+		return false;
+	roster_text_copy(name, r->at[0].m.text);
+	return true;
+}
+
+uint32_t roster_token_uses(const struct roster *r, const struct hash *token, bool *gone)
+{
+	uint32_t uses = 0;
+	bool any = false;
+
+	for (const struct record_held *h = r->at; h < r->at + r->count; h++) {
+		if (!h->counts || memcmp(h->m.token.b, token->b, HASH_LEN) != 0)
+			continue;
+		uses++;
+		any |= r->now.at[h->subject].role == ROLE_NONE;
+	}
+	if (gone)
+		*gone = any;
+	return uses;
+}
+
+/* ---- what is accepted ---- */
+
+/* Whether record n is born or one of its ancestors: whoever named that head knew of it. */
+static bool knew(struct roster *r, uint32_t born, uint32_t n)
+{
+	if (born == SEATS_NONE)
+		return false;
+	roster_part(r, &born, 1);
+	return r->part[n];
+}
+
+static uint64_t limit_of(struct roster *r, const struct device_id *d, const struct hash *born,
+			 uint64_t inc, bool own_too)
+{
+	uint32_t device = roster_device(r, d);
+	uint64_t limit = UINT64_MAX;
+
+	for (uint32_t k = 0; k < r->vecs_count; k++) {
+		const struct record_held *h = &r->at[r->vecs[k]];
+		uint64_t seq = vector_get(h->m.vec, inc);
+		if (h->limits && h->subject == device && (own_too || h->author != device) &&
+		    !knew(r, roster_number(r->by_hash, born->b), r->vecs[k]))
+			limit = MIN(limit, seq);
+	}
+	return limit;
+}
+
+uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct hash *born,
+		      uint64_t inc)
+{
+	return limit_of(r, d, born, inc, true);
+}
+
+uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
+				const struct hash *born, uint64_t inc)
+{
+	return limit_of(r, d, born, inc, false);
+}
+
+const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
+				  const struct device_id *of)
+{
+	const uint32_t device = of ? roster_device(r, of) : SEATS_NONE;
+
+	while (*k < r->vecs_count) {
+		const struct record_held *h = &r->at[r->vecs[(*k)++]];
+		if (h->author == device && h->m.kind != MEMBER_ADD)
+			continue;
+		if (h->vouches || (h->counts && h->m.kind == MEMBER_ACCEPT) ||
+		    (welcome && h->counts && h->m.kind == MEMBER_ADD))
+			return h->m.vec;
+	}
+	return NULL;
+}
+
+/* Whether held has all bundles that vec counts. */
+static bool covers(const struct vector *held, const struct vector *vec)
+{
+	for (uint32_t k = 0; k < vec->count && !member_is_mark(vec->at[k].inc); k++)
+		if (vector_get(held, vec->at[k].inc) < vec->at[k].seq)
+			return false;
+	return true;
+}
+
+bool roster_covered(const struct roster *r, const struct vector *held)
+{
+	for (uint32_t k = 0; k < r->vecs_count; k++) {
+		const struct record_held *h = &r->at[r->vecs[k]];
+		if (h->limits && !covers(held, h->m.vec))
+			return false;
+	}
+	return true;
+}

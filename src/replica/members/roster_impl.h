@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT */
+/* roster_impl.h - the inside of a roster, for the files roster*.c alone */
+#ifndef ROSTER_IMPL_H
+#define ROSTER_IMPL_H
+
+#include "base/map.h"
+#include "replica/db/tables.h"
+#include "replica/members/roster.h"
+#include "replica/members/seats.h"
+
+#define ROSTER_RECORDS_MAX 16384
+#define ROSTER_RECORDS_SPARE 1024 /* that a new key leaves, for removals */
+#define ROSTER_OPENED 32 /* boxes whose keys are kept at hand */
+#define ROSTER_RECORDS_ADMIN (ROSTER_RECORDS_MAX - ROSTER_RECORDS_MAX / 4)
+
+static_assert(ROSTER_ADDR_MAX > MEMBER_TEXT_MAX, "an address and its NUL");
+
+struct record_held {
+	struct hash hash;
+	uint8_t *raw; /* owned */
+	size_t len;
+	struct member_record m; /* points into raw */
+	uint32_t author, subject; /* device numbers */
+	uint32_t parents[MEMBER_PARENTS_MAX];
+	/* Its children are a list, by numbers of child * MEMBER_PARENTS_MAX + which parent of that
+	 * it is; SEATS_NONE: the end, or none, so that it is a head. */
+	uint32_t child, next[MEMBER_PARENTS_MAX];
+	bool counts; /* its author had the right to say it */
+	bool limits; /* and it limits what is accepted of its subject */
+	bool vouches; /* and its vector counts for the bundles of others */
+	/* Of one with a box, worked out when it is asked for. */
+	bool judged, by_admin;
+	bool traced;
+	uint32_t maker; /* the device that gave its epoch's key first; SEATS_NONE: no admin did */
+	bool tried, has_key; /* of one for this device */
+};
+
+struct roster {
+	struct kv *kv;
+	struct folder_id folder;
+	struct sign_pair device;
+	struct record_held *at;
+	uint32_t count, room, heads;
+	struct map *by_hash, *by_device; /* -> number u32 */
+	uint32_t devices, devices_room;
+	struct seats now, other; /* other: of a part, for one question */
+	uint32_t other_of; /* if that was a record with its ancestors; else SEATS_NONE */
+	uint32_t *order; /* of all records, the one order */
+	uint32_t *vecs, vecs_count; /* records that carry a vector */
+	uint32_t *missing, *ready; /* while ordering: parents not yet taken; a heap */
+	bool *part; /* while ordering: the records that take part */
+	struct roster_member *members; /* by first appearance in the one order; room: of devices */
+	uint32_t *member_of; /* device number -> place in members */
+	/* Worked out when they are asked for; until a record comes. */
+	uint32_t head, head_writing; /* SEATS_NONE: not known */
+	bool digest_known;
+	struct hash digest;
+	/* Keys stand nowhere else: this memory does not move, and can be kept from the disk. */
+	struct opened {
+		uint32_t record; /* 0: none, as the founding one has no box */
+		uint8_t key[KEY_LEN];
+	} opened[ROSTER_OPENED];
+	uint32_t opened_count;
+};
+#define ROSTER_SELF 0 /* this device's number: the first that was given */
+
+/* roster.c */
+uint32_t roster_number(const struct map *m, const uint8_t id[32]); /* SEATS_NONE: unknown */
+uint32_t roster_device(const struct roster *r, const struct device_id *d);
+void roster_part(struct roster *r, const uint32_t *of, uint32_t count); /* and their ancestors */
+void roster_work_out(struct roster *r, struct seats *s, bool whole); /* of part */
+enum role roster_author_role(struct roster *r, const struct record_held *h); /* by its ancestors */
+void roster_text_copy(char *to, struct bytes from); /* the decoder saw to its length */
+/* roster_ask.c */
+const struct seat *roster_seat_at(struct roster *r, uint32_t record, uint32_t device);
+
+#endif

@@ -1,0 +1,757 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node.c - the one switch of the core: see node.h
+ *
+ * A case for each event, calling one module; modules call only downward.  What all steps end
+ * with - changes told to the kernel, bundles cut, peers told, pieces asked for - stands in
+ * finish().
+ *
+ * I1  every change of a row is either written into the journal by the same step or derived from
+ *     what is (the clock of TABLE_STATE 'c' is derived too), but for rows of history that their
+ *     time lets go, which a rebuild brings back until the next sweep
+ * I2  the kernel is told of every change but those it made itself
+ */
+#include "base/room.h"
+#include "replica/node_impl.h"
+
+#define DATE_STEP_MS (INT64_C(3600) * 1000) /* between two entries J_DATE */
+
+/* ---- hooks ---- */
+
+static void on_changed(void *arg, const struct change *c)
+{
+	struct node *n = arg;
+
+	if (n->step.replaying)
+		return;
+	struct change *p = room_for_one(n->changes, n->changes_count, &n->changes_room, sizeof(*p));
+	if (!p) {
+		n->changes_lost = true;
+		return;
+	}
+	n->changes = p;
+	n->changes[n->changes_count++] = *c;
+}
+
+static struct where on_where(void *arg, struct dot dot)
+{
+	struct node *n = arg;
+
+	return log_where(n->log, dot);
+}
+
+static bool on_also(void *arg, struct dot dot, uint32_t k, struct where *ret)
+{
+	struct node *n = arg;
+
+	return log_also(n->log, dot, k, ret);
+}
+
+static bool on_line(void *arg, struct where a, struct where b)
+{
+	struct node *n = arg;
+
+	return log_line(n->log, a, b);
+}
+
+/* What is learnt now counts from there: the journal's date, so that a replay says the same. */
+static int64_t on_now(void *arg)
+{
+	const struct node *n = arg;
+
+	return n->dated_ms;
+}
+
+static bool on_unsealed(void *arg, struct inode_id inode, uint64_t t)
+{
+	struct node *n = arg;
+
+	return content_unsealed(n->content, inode, t);
+}
+
+static void on_settled(void *arg, struct step *s, struct waiter w, const struct hash *name,
+		       enum err err)
+{
+	struct node *n = arg;
+
+	if (w.kind == WAITER_READ)
+		reads_settled(n->reads, s, w.id, err);
+	else if (w.kind == WAITER_PEER)
+		node_pieces_relay(n, w.id, name);
+	else if (w.kind == WAITER_DUTY)
+		node_keep_settled(n, s, w.id, err);
+	else
+		content_settled(n->content, s, w.id, err);
+}
+
+/* Once in a while, before what others did comes into the tree: the date of learning it. */
+void node_note_date(struct node *n)
+{
+	struct step *s = &n->step;
+	int64_t ahead;
+	size_t mark;
+
+	if (!__builtin_sub_overflow(s->wall_ms, n->dated_ms, &ahead) && ahead >= -DATE_STEP_MS &&
+	    ahead < DATE_STEP_MS)
+		return;
+	struct wr *w = step_entry(s, J_DATE, &mark);
+	if (!w)
+		return;
+	wr_u64(w, (uint64_t)s->wall_ms);
+	step_entry_end(s, mark);
+	n->dated_ms = s->wall_ms;
+}
+
+/* ---- life ---- */
+
+static bool build(struct node *n)
+{
+	const struct view_hooks view = {n,          on_where, on_line, node_device,
+					on_changed, on_now,   on_also, node_keep_touched};
+	const struct outbox_hooks outbox = {n, on_unsealed};
+	const struct fetch_hooks fetch = {n, on_settled};
+
+	n->view = view_new(n->kv, &view);
+	n->roster = roster_new(n->kv, &n->config.folder, &n->config.device);
+	n->log = n->view ? log_new(n->kv, n->view, &n->config.folder) : NULL;
+	n->brake = brake_new(n->kv, &n->config.brake);
+	n->outbox = n->log ? outbox_new(n->kv, n->view, n->log, &outbox) : NULL;
+	n->fetch = fetch_new(&fetch);
+	n->notes.kv = n->kv;
+	const struct content_config content = {n->kv, n->view, n->outbox, n->fetch,
+					       n->config.device_name};
+	n->content = n->outbox && n->fetch ? content_new(&content) : NULL;
+	n->ahead = n->view && n->fetch ? ahead_new(n->kv, n->view, n->fetch) : NULL;
+	n->reads = n->content && n->ahead
+			   ? reads_new(n->content, n->fetch, n->ahead, n->config.read_timeout_ms)
+			   : NULL;
+	if (n->reads)
+		reads_names(n->reads, n->view, node_keep_is_damaged, n);
+	n->spread = n->log && n->roster ? spread_new(n->log, n->roster) : NULL;
+	const struct stable_config stable = {n->kv,     n->log,           n->roster,
+					     n->spread, n->config.folder, &n->config.device};
+	n->stable = n->spread ? stable_new(&stable) : NULL;
+	n->supply = supply_new(n->kv, n->spread);
+	n->mirror = (struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub};
+	if (n->log)
+		node_accept_rules(n);
+	return n->roster && n->reads && n->stable && n->brake && n->supply && node_keep_build(n);
+}
+
+struct node *node_new(struct kv *kv, const struct node_config *c)
+{
+	struct node *n = calloc(1, sizeof(*n));
+
+	if (!n)
+		return NULL;
+	n->kv = kv;
+	n->config = *c;
+	n->tidy_due = UINT64_MAX;
+	rng_init(&n->rng, c->seed);
+	if (build(n))
+		return n;
+	node_free(n);
+	return NULL;
+}
+
+void node_free(struct node *n)
+{
+	if (!n)
+		return;
+	node_keep_fini(n);
+	supply_free(n->supply);
+	stable_free(n->stable);
+	vector_unref(n->tidy_seen);
+	vector_unref(n->let_go);
+	spread_free(n->spread);
+	reads_free(n->reads);
+	ahead_free(n->ahead);
+	content_free(n->content);
+	fetch_free(n->fetch);
+	outbox_free(n->outbox);
+	brake_free(n->brake);
+	log_free(n->log);
+	roster_free(n->roster);
+	view_free(n->view);
+	free(n->changes);
+	explicit_bzero(n, sizeof(*n));
+	free(n);
+}
+
+static void write_entry(struct wr *journal, enum journal_kind kind, struct bytes body)
+{
+	wr_u8(journal, (uint8_t)kind);
+	wr_u32(journal, (uint32_t)body.len);
+	wr_bytes(journal, body);
+}
+
+enum err node_found(struct node_config *c, struct bytes folder_name, int64_t wall_ms,
+		    struct wr *journal)
+{
+	struct rng rng;
+	struct admit_seed seed = {&rng, wall_ms};
+	struct admit_founding f = {0};
+
+	rng_init(&rng, c->seed);
+	enum err e = admit_found(&c->device, bytes_text(c->device_name), folder_name, &seed, &f);
+	if (!e) {
+		c->folder = f.folder;
+		write_entry(journal, J_ROSTER, wr_view(&f.record));
+		write_entry(journal, J_ROSTER, wr_view(&f.keys));
+		e = journal->bad ? fail(ERR_NOMEM) : ERR_OK;
+	}
+	wr_fini(&f.record);
+	wr_fini(&f.keys);
+	return e;
+}
+
+void node_refresh_keys(struct node *n)
+{
+	uint8_t first[KEY_LEN];
+
+	n->have_keys = roster_key(n->roster, ROSTER_FIRST_EPOCH, first);
+	n->admitted = n->have_keys || mirror_is_helper(&n->mirror);
+	n->epoch = roster_epoch(n->roster);
+	explicit_bzero(first, sizeof(first));
+}
+
+/* The clock and the current incarnation: rows TABLE_STATE 'c'. */
+static void clock_key(struct step_key *k)
+{
+	step_key_init(k, TABLE_STATE);
+	step_key_u8(k, 'c');
+}
+
+static enum err store_clock(struct node *n)
+{
+	struct step_key k;
+	uint8_t value[40];
+	struct wr w = {.at = value, .room = sizeof(value)};
+	uint64_t op, t;
+
+	outbox_clock(n->outbox, &op, &t);
+	wr_u64(&w, op);
+	wr_u64(&w, t);
+	wr_u64(&w, log_current(n->log));
+	wr_u64(&w, log_life(n->log));
+	wr_u64(&w, (uint64_t)n->dated_ms);
+	clock_key(&k);
+	return kv_put(n->kv, step_key_view(&k), wr_view(&w));
+}
+
+enum err node_load(struct node *n)
+{
+	struct step_key k;
+	struct bytes value;
+	uint64_t op = 1, t = 0, current = 0, life = 0;
+
+	clock_key(&k);
+	enum err e = kv_get(n->kv, step_key_view(&k), &value);
+	if (!e) {
+		struct rd r = rd_of(value);
+		op = rd_u64(&r);
+		t = rd_u64(&r);
+		current = rd_u64(&r);
+		life = rd_u64(&r);
+		n->dated_ms = (int64_t)rd_u64(&r);
+		e = rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
+	}
+	if (e && e != ERR_NOENT)
+		return e; /* without its clock it would give out numbers again */
+	e = node_accept_load(n);
+	if (!e)
+		e = brake_load(n->brake);
+	if (!e)
+		e = roster_load(n->roster);
+	if (e)
+		return e;
+	node_refresh_keys(n);
+	e = stable_load(n->stable);
+	if (!e)
+		e = log_load(n->log, current, life);
+	outbox_set_clock(n->outbox, op, t);
+	if (!e)
+		e = outbox_load(n->outbox);
+	if (!e && outbox_count(n->outbox) && log_own_limited(n->log))
+		log_unsettle(n->log); /* they are left out, and the journal may tell of new trust */
+	if (!e)
+		e = notes_load(&n->notes);
+	return e ? e : content_load(n->content);
+}
+
+/* ---- replay ---- */
+
+static enum err replay_date(struct node *n, struct bytes body)
+{
+	struct rd r = rd_of(body);
+
+	n->dated_ms = (int64_t)rd_u64(&r);
+	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
+}
+
+static enum err replay_node(struct node *n, struct bytes body)
+{
+	struct rd r = rd_of(body);
+	struct hash name;
+
+	rd_copy(&r, name.b, HASH_LEN);
+	return r.bad ? fail(ERR_DAMAGED)
+		     : mapping_put_node(n->kv, &name, (struct bytes){r.at, rd_left(&r)});
+}
+
+void node_saw_clocks(struct node *n, const struct bundle *b)
+{
+	for (uint32_t k = 0; k < b->count; k++)
+		outbox_saw(n->outbox, b->records[k].t);
+}
+
+struct opener {
+	enum err (*open)(void *arg, struct bytes raw, struct bundle **ret);
+	void *arg;
+};
+struct entry_read { /* of the journal */
+	enum journal_kind kind;
+	struct bytes body;
+	uint64_t at; /* of the body */
+};
+
+static enum err replay_bundle(struct node *n, const struct entry_read *j, const struct opener *o)
+{
+	struct bundle *b;
+	enum err e = o->open(o->arg, j->body, &b);
+
+	if (e)
+		return e;
+	node_saw_clocks(n, b);
+	return log_replay(n->log, &n->step, b, j->at, j->kind == J_HELD ? LOG_CAME_HELD : LOG_CAME);
+}
+
+static enum err replay_own(struct node *n, const struct entry_read *j, const struct opener *o)
+{
+	struct bytes raw;
+	struct bundle *b;
+
+	if (!log_rebuilding(n->log))
+		return outbox_replay_own(n->outbox, j->body, j->at);
+	enum err e = outbox_went_out(n->outbox, j->body, &raw);
+	if (!e)
+		e = o->open(o->arg, raw, &b);
+	return e ? e
+		 : log_replay(n->log, &n->step, b, j->at + (size_t)(raw.at - j->body.at),
+			      LOG_CAME_OWN);
+}
+
+/* What the view is made of. */
+static enum err replay_view(struct node *n, const struct entry_read *j, const struct opener *o)
+{
+	switch ((int)j->kind) {
+	case J_RECORDS:
+		return outbox_replay(n->outbox, j->body);
+	case J_OWN:
+		return replay_own(n, j, o);
+	case J_BUNDLE:
+	case J_HELD:
+		return replay_bundle(n, j, o);
+	case J_INC:
+		return node_replay_inc(n, j->body);
+	case J_LIFE:
+		return node_replay_life(n, j->body);
+	case J_DATE:
+		return replay_date(n, j->body);
+	default:
+		return ERR_OK;
+	}
+}
+
+static enum err replay_entry(struct node *n, const struct entry_read *j, const struct opener *o)
+{
+	struct bytes body = j->body;
+	bool fresh;
+	enum err e;
+
+	switch (j->kind) {
+	case J_RECORDS:
+	case J_OWN:
+	case J_BUNDLE:
+	case J_HELD:
+	case J_INC:
+	case J_LIFE:
+	case J_DATE:
+		return replay_view(n, j, o);
+	case J_NODE:
+		return replay_node(n, body);
+	case J_ROSTER:
+		e = roster_add(n->roster, body, &fresh);
+		node_refresh_keys(n);
+		return e;
+	case J_TOKEN:
+		return admit_replay(&n->step, body);
+	case J_BRAKE:
+		return brake_replay(n->brake, body);
+	case J_PIN:
+		return node_keep_replay_pin(n, body);
+	case J_WORK:
+	case J_WRITE:
+	case J_TRUNCATE:
+	case J_TOUCH:
+	case J_CUT:
+	case J_SEALED:
+	case J_DISCARD:
+	case J_BESIDE:
+	case J_COPY:
+	case J_PIECES:
+	case J_UNCUT:
+		return content_replay(n->content, &n->step, (uint8_t)j->kind, body);
+	default:
+		return fail(ERR_DAMAGED);
+	}
+}
+
+enum err node_replay_only(struct node *n, const struct node_frame *f,
+			  enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
+			  void *arg)
+{
+	const struct opener o = {open, arg};
+	struct actions none = {0};
+	struct rd r = rd_of(f->payload);
+	enum err e = ERR_OK;
+
+	n->step = (struct step){
+		.kv = n->kv, .rng = &n->rng, .acts = &none, .journal_at = f->at, .replaying = true};
+	while (rd_left(&r) && !e) {
+		struct entry_read j = {.kind = (enum journal_kind)rd_u8(&r)};
+		j.body = rd_bytes(&r, rd_u32(&r));
+		j.at = f->at + (size_t)(r.at - f->payload.at) - j.body.len;
+		e = r.bad          ? fail(ERR_DAMAGED)
+		    : f->view_only ? replay_view(n, &j, &o)
+				   : replay_entry(n, &j, &o);
+	}
+	actions_fini(&none);
+	return e;
+}
+
+enum err node_replay(struct node *n, uint64_t at, struct bytes payload,
+		     enum err (*open)(void *arg, struct bytes raw, struct bundle **ret), void *arg)
+{
+	enum err e = node_replay_only(n, &(struct node_frame){at, payload, false}, open, arg);
+
+	if (node_idle(n))
+		(void)log_own_done(n->log);
+	return e ? e : store_clock(n);
+}
+
+enum err node_replay_piece(struct node *n, const struct hash *name, uint8_t kind, uint64_t addr,
+			   uint32_t stored)
+{
+	return mapping_put_piece(n->kv, name, kind, addr, stored);
+}
+
+static enum err on_sealed(struct node *n, struct event *ev)
+{
+	enum err e = content_sealed(n->content, &n->step, ev);
+
+	return e ? e : node_pieces_sealed(n, ev);
+}
+
+static enum err on_bundle_sealed(struct node *n, struct event *ev)
+{
+	struct bytes raw = {ev->bundle_sealed.take_raw, ev->bundle_sealed.len};
+	enum err e = outbox_sealed(n->outbox, &n->step, ev->bundle_sealed.err, raw);
+
+	free(ev->bundle_sealed.take_raw);
+	if (n->own_limited || log_stray(n->log))
+		node_accept_look(n);
+	return e ? e : node_net_apply_waiting(n);
+}
+
+/* What has waited for the roster, or for another step: it may vouch for what is set aside. */
+static enum err apply_late(struct node *n)
+{
+	enum err e = node_net_apply_waiting(n);
+
+	node_accept_look(n);
+	return e;
+}
+
+static enum err on_start(struct node *n, const struct event *ev)
+{
+	enum err e = node_keep_begin(n);
+
+	n->moved = ev->start.moved;
+	node_net_keep_all(n);
+	return e ? e : node_begin(n);
+}
+
+static enum err on_tick(struct node *n, const struct event *ev)
+{
+	reads_tick(n->reads, &n->step);
+	n->waiting_due |= brake_tick(n->brake, n->now);
+	if (ev->tick.full)
+		return evict_work(n->keep.evict, &n->step);
+	outbox_tick(n->outbox, &n->step);
+	spread_tick(n->spread, &n->step);
+	enum err e = n->waiting_due ? apply_late(n) : ERR_OK;
+	if (!e && n->keys_due)
+		e = node_net_give_keys(n);
+	if (!e)
+		e = history_sweep(n->view, &n->sweep, n->step.now, n->step.wall_ms,
+				  n->config.keep_ms);
+	if (!e)
+		e = node_keep_tick(n);
+	if (!e)
+		e = node_tidy_tick(n);
+	return e ? e : content_tick(n->content, &n->step);
+}
+
+/* ---- the step ---- */
+
+static enum err dispatch_owner(struct node *n, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_INVITE:
+		return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
+	case EV_ADMIT:
+	case EV_ADDR:
+		return node_net_admin(n, ev);
+	case EV_DISPLAY_NAME:
+		return node_identity_rename(n, ev->display_name);
+	case EV_START:
+		return on_start(n, ev);
+	case EV_CUT:
+		n->cut_all = true;
+		return content_cut_all(n->content, &n->step);
+	case EV_TICK:
+		return on_tick(n, ev);
+	case EV_FETCH:
+	case EV_PIN:
+	case EV_KEEP:
+	case EV_COPIES:
+	case EV_EVICT:
+	case EV_SWEEP:
+	case EV_DAMAGED:
+	case EV_HEAL:
+	case EV_POLICY:
+		return node_keep(n, ev);
+	default:
+		return fail(ERR_INVAL);
+	}
+}
+
+static enum err dispatch(struct node *n, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_MAKE:
+	case EV_UNLINK:
+	case EV_RMDIR:
+	case EV_RENAME:
+	case EV_LINK:
+	case EV_SETATTR:
+	case EV_XATTR:
+	case EV_SETTLE:
+	case EV_RESTORE:
+		return node_local(n, ev);
+	case EV_WRITE:
+	case EV_TRUNCATE:
+	case EV_ZERO:
+	case EV_COPY:
+		return node_local_write(n, ev);
+	case EV_RESERVE:
+		return node_notes_reserve(n, ev);
+	case EV_ACCESS:
+		return node_notes_access(n, ev);
+	case EV_OPEN:
+		return node_open(n, ev);
+	case EV_RELEASE:
+		return content_release(n->content, &n->step, ev);
+	case EV_READ:
+		return reads_read(n->reads, &n->step, ev);
+	case EV_READ_CANCEL:
+		reads_cancel(n->reads, ev->read.tag);
+		return ERR_OK;
+	case EV_SEALED:
+		return on_sealed(n, ev);
+	case EV_BUNDLE_SEALED:
+		return on_bundle_sealed(n, ev);
+	case EV_PIECE:
+		return node_pieces_came(n, ev);
+	case EV_WRONG_PIECE:
+		return node_pieces_wrong(n, ev);
+	case EV_UP:
+	case EV_DOWN:
+	case EV_ROSTER:
+	case EV_VECTOR:
+	case EV_ACK:
+	case EV_BUNDLE:
+	case EV_JOIN:
+	case EV_REFUSE:
+	case EV_WANT:
+	case EV_NEED:
+	case EV_NO:
+	case EV_CANCEL:
+	case EV_OFFER:
+	case EV_LACK:
+		return node_net(n, ev);
+	default:
+		return dispatch_owner(n, ev);
+	}
+}
+
+/* ---- what every step ends with ---- */
+
+/* Whether the kernel itself made this change: the names of the running operation. */
+static bool knows_attr(const struct node *n, const struct event *ev, struct inode_id i)
+{
+	switch ((int)ev->kind) {
+	case EV_SETATTR:
+		return inode_equal(i, ev->setattr.inode);
+	case EV_MAKE: /* it forgets a directory's attributes itself when it changes an entry */
+		return inode_equal(i, ev->make.dir) || inode_equal(i, ev->make.inode);
+	case EV_UNLINK:
+	case EV_RMDIR:
+		return inode_equal(i, ev->name.dir);
+	case EV_LINK:
+		return inode_equal(i, ev->link.dir);
+	case EV_RENAME:
+		return inode_equal(i, ev->rename.from_dir) || inode_equal(i, ev->rename.to_dir);
+	case EV_RELEASE: /* an empty file is sealed at once */
+	case EV_SEALED: /* size and time were those of the writes */
+		return inode_equal(i, n->sealing);
+	default:
+		return false;
+	}
+}
+
+/* What a program here wrote has become a version: its bytes are those that the kernel has seen. */
+static bool knows_data(struct node *n, const struct event *ev, struct inode_id i)
+{
+	struct view_attr a;
+
+	return (ev->kind == EV_RELEASE || (ev->kind == EV_SEALED && n->sealing_shown)) &&
+	       inode_equal(i, n->sealing) && !view_stat(n->view, i, &a) &&
+	       log_is_own(n->log, a.version.inc, &n->config.device.pub);
+}
+
+static bool by_kernel(const struct node *n, const struct event *ev, const struct change *c)
+{
+	struct bytes name = {c->name, c->name_len};
+
+	if (ev->by_daemon)
+		return false;
+	if (c->kind != CHANGE_ENTRY)
+		return c->kind != CHANGE_DATA && knows_attr(n, ev, c->inode);
+	switch ((int)ev->kind) {
+	case EV_MAKE:
+		return inode_equal(c->inode, ev->make.dir) && bytes_equal(name, ev->make.name);
+	case EV_UNLINK:
+	case EV_RMDIR:
+		return inode_equal(c->inode, ev->name.dir) && bytes_equal(name, ev->name.name);
+	case EV_LINK:
+		return inode_equal(c->inode, ev->link.dir) && bytes_equal(name, ev->link.name);
+	case EV_RENAME:
+		return (inode_equal(c->inode, ev->rename.from_dir) &&
+			bytes_equal(name, ev->rename.from)) ||
+		       (inode_equal(c->inode, ev->rename.to_dir) &&
+			bytes_equal(name, ev->rename.to));
+	default:
+		return false;
+	}
+}
+
+static enum err tell_kernel(struct node *n, const struct event *ev)
+{
+	enum err e = n->changes_lost ? fail(ERR_NOMEM) : ERR_OK;
+
+	for (uint32_t k = 0; k < n->changes_count && !e; k++) {
+		struct change c = n->changes[k];
+		bool news = true;
+		if (c.kind == CHANGE_DATA)
+			e = content_changed(n->content, &n->step, c.inode, &news);
+		if (c.kind == CHANGE_DATA && news && !e)
+			news = !knows_data(n, ev, c.inode);
+		c.by_kernel = by_kernel(n, ev, &c);
+		if (e || !news || (c.by_kernel && !c.was_known))
+			continue;
+		struct action *a = step_act(&n->step, ACT_NOTIFY);
+		if (a)
+			a->notify = c;
+	}
+	n->changes_count = 0;
+	n->changes_lost = false;
+	return e;
+}
+
+static enum err publish(struct node *n)
+{
+	struct outbox_policy p = {.listening = spread_listening(n->spread),
+				  .unacked = spread_unacked(n->spread),
+				  .all = n->cut_all,
+				  .device = n->config.device.pub,
+				  .folder = n->config.folder};
+
+	if (!n->started || n->no_place || n->begin_due || n->unsettled)
+		return ERR_OK; /* a bundle under way would hold up the tree made again */
+	p.all |= n->own_limited;
+	node_accept_head(n, &p.roster);
+	p.epoch = n->epoch;
+	n->cut_all = n->cut_all && !node_idle(n); /* all that was asked for has left */
+	return outbox_publish(n->outbox, &n->step, &p);
+}
+
+static enum err finish(struct node *n, const struct event *ev)
+{
+	content_removed(n->content);
+	enum err e = tell_kernel(n, ev);
+
+	if (!e)
+		e = spread_pump(n->spread, &n->step);
+	if (!e)
+		e = node_accept_go_on(n, node_writes(ev));
+	if (!e)
+		e = publish(n);
+	if (!e)
+		e = fetch_pump(n->fetch, &n->step);
+	if (!e)
+		e = supply_pump(n->supply, &n->step);
+	if (!e)
+		e = mirror_pump(&n->mirror, &n->step);
+	node_tidy_note(n, ev);
+	if (!e && n->step.acts->journal.len)
+		e = store_clock(n);
+	return e ? e : step_sound(&n->step);
+}
+
+enum err node_step(struct node *n, struct event *ev, struct actions *a)
+{
+	n->now = ev->now_usec;
+	n->step = (struct step){.kv = n->kv,
+				.rng = &n->rng,
+				.acts = a,
+				.now = ev->now_usec,
+				.wall_ms = ev->wall_ms,
+				.journal_at = ev->journal_at};
+	if (ev->kind == EV_SEALED) {
+		n->sealing = content_work_inode(n->content, ev->sealed.work);
+		n->sealing_shown = content_work_shown(n->content, ev->sealed.work);
+	}
+	if (ev->kind == EV_RELEASE)
+		n->sealing = content_shown_inode(n->content, ev->file.file);
+	enum err left = node_writes(ev) ? node_start_over(n) : ERR_OK;
+	enum err e = dispatch(n, ev);
+	enum err e2 = finish(n, ev);
+	return left ? left : e ? e : e2;
+}
+
+uint64_t node_deadline(const struct node *n)
+{
+	uint64_t due = MIN(content_deadline(n->content), reads_deadline(n->reads));
+
+	if (n->waiting_due || n->keys_due || (n->cuts_due && !n->unsettled) ||
+	    (n->started && node_accept_due(n)))
+		return 0;
+	due = MIN(due, MIN(node_rebuild_due(n), brake_deadline(n->brake)));
+	due = MIN(due, MIN(fetch_deadline(n->fetch), outbox_deadline(n->outbox)));
+	if (n->started && n->config.keep_ms)
+		due = MIN(due, n->sweep.due_usec);
+	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
+	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));
+}

@@ -1,0 +1,645 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_accept.c - what is accepted of whose bundles, and the view made again when that changes
+ *
+ * Part of node.c (node_impl.h).  The rule stands in core/log.h; here the roster answers for it.
+ * When what is applied is no longer what is accepted the owner is told (node_wants_rebuild()): it
+ * feeds the journal once more, and only what is accepted is applied.  Contents, pieces, works and
+ * open files stay as they are: an open file whose inode is gone goes on as one that was unlinked.
+ *
+ * A device that learns that its own incarnation is limited writes nothing more in it: what it has
+ * still to publish goes out, for the others to set aside as well, and then, if it may write, it
+ * begins a new one.
+ *
+ * A store may be an old image of itself (node_start.c).  When a member tells that it knows more of
+ * the current incarnation, or sends a bundle of it that is not here, what is written and not yet in
+ * a bundle goes into a new one, for it has not seen that; when both lives have sent bundles, the
+ * log has forked (log_fork.c).
+ *
+ * I1  while a rebuild is under way a row says so: rows that a crash leaves half made are not used
+ */
+#include "replica/node_impl.h"
+
+void node_accept_head(struct node *n, struct hash *ret)
+{
+	if (roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER)
+		roster_head(n->roster, ret);
+	else
+		roster_head_writing(n->roster, ret);
+}
+
+static uint64_t on_limit(void *arg, const struct log_inc *i)
+{
+	struct node *n = arg;
+	struct hash born;
+
+	if (i->inc == log_current(n->log) && i->seq == 0) { /* what its first bundle would name */
+		node_accept_head(n, &born);
+		return roster_limit(n->roster, &n->config.device.pub, &born, i->inc);
+	}
+	return roster_limit(n->roster, &i->device, &i->born, i->inc);
+}
+
+static uint64_t most_meant(struct node *n, uint64_t inc, bool welcome, const struct device_id *of)
+{
+	const struct vector *vec;
+	uint64_t most = 0;
+
+	for (uint32_t k = 0; (vec = roster_grant(n->roster, &k, welcome, of));) {
+		const uint64_t seq = log_meant(n->log, vec, inc);
+		most = MAX(most, seq);
+	}
+	return most;
+}
+
+/* How many bundles of an incarnation others vouch for in the roster. */
+static uint64_t granted(struct node *n, uint64_t inc, bool welcome)
+{
+	const struct log_inc *i = log_find(n->log, inc);
+
+	return most_meant(n, inc, welcome, i ? &i->device : NULL);
+}
+
+static uint64_t limit_by_others(struct node *n, const struct log_inc *i)
+{
+	return i ? roster_limit_by_others(n->roster, &i->device, &i->born, i->inc) : UINT64_MAX;
+}
+
+/* A device's own word tells which branch it meant, should its log fork; it lifts nobody's limit. */
+static uint64_t on_granted(void *arg, uint64_t inc)
+{
+	struct node *n = arg;
+	const uint64_t others = granted(n, inc, false), all = most_meant(n, inc, false, NULL);
+	const uint64_t most = all > others ? limit_by_others(n, log_find(n->log, inc)) : 0;
+
+	return MAX(others, MIN(all, most));
+}
+
+/* Where the first bundle stands by now that the brake holds. */
+static struct where stands(const struct node *n, const struct braked *h)
+{
+	struct where in = {h->inc, h->from};
+
+	while (log_renamed(n->log, &in))
+		;
+	return in;
+}
+
+/* Whether a member has let it go on. */
+static bool let_go(struct node *n, struct where in)
+{
+	return granted(n, in.inc, false) >= in.seq;
+}
+
+/* What the brake holds of a log, and from which of its bundles on; NULL: nothing. */
+static const struct braked *held_of(struct node *n, uint64_t inc, uint64_t *from)
+{
+	const struct braked *first = NULL;
+
+	for (uint32_t k = 0; k < brake_count(n->brake); k++) {
+		const struct braked *h = brake_at(n->brake, k);
+		const struct where in = stands(n, h);
+		if (in.inc != inc || (first && *from <= in.seq) || let_go(n, in))
+			continue;
+		first = h;
+		*from = in.seq;
+	}
+	return first;
+}
+
+static uint64_t on_braked(void *arg, const struct log_inc *i)
+{
+	uint64_t from;
+
+	return held_of(arg, i->inc, &from) ? from - 1 : UINT64_MAX;
+}
+
+/* For the brake: what a device made itself a moment ago is its own affair. */
+static bool on_stood(void *arg, struct inode_id inode, const struct device_id *device,
+		     uint64_t since_ms)
+{
+	struct node *n = arg;
+	struct stamp born;
+
+	if (view_born(n->view, inode, &born))
+		return false; /* made in the same bundle */
+	return !log_is_own(n->log, born.inc, device) || born.t >> 16 < since_ms;
+}
+
+static bool on_parent(void *node, struct inode_id dir, struct inode_id *ret)
+{
+	return view_parent(node_view(node), dir, ret);
+}
+
+/* A reader's brake might hold a mass change that no writer holds, and nobody could decide: so it
+ * holds only what would stall it, and its user can let that go on here. */
+static bool may_decide(const struct node *n)
+{
+	return roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+}
+
+/* What a member admitted here found when it came, or somebody accepted, is not held again; and of
+ * its own is what a restored store meets. */
+static bool is_trusted(struct node *n, const struct bundle *b)
+{
+	return memcmp(&b->head.device, &n->config.device.pub, sizeof(b->head.device)) == 0 ||
+	       granted(n, b->head.inc, true) >= b->head.seq ||
+	       vector_get(n->let_go, b->head.inc) >= b->head.seq;
+}
+
+static void tell_held(struct node *n, struct step *s, const struct bundle *b, enum brake_why why)
+{
+	const struct roster_member *m = roster_find(n->roster, &b->head.device);
+
+	if (m)
+		step_report(s, true,
+			    "%s %s, so its changes are held back. To decide, run: peerfs accept "
+			    "DEVICE, or peerfs reject DEVICE",
+			    m->name, brake_text(why));
+}
+
+static enum err brakes(struct node *n, struct step *s, const struct bundle *b, bool *hold)
+{
+	*hold = false;
+	if (is_trusted(n, b))
+		return ERR_OK;
+	const uint64_t most = node_inodes_max(n);
+	const struct brake_tree tree = {n,
+					view_names(n->view),
+					on_stood,
+					on_parent,
+					view_inodes(n->view) >= most + most / 8,
+					!may_decide(n)};
+	enum brake_why why;
+	enum err e = brake_look(n->brake, s, b, &tree, &why);
+	*hold = why != BRAKE_NONE;
+	if (*hold)
+		tell_held(n, s, b, why);
+	return e;
+}
+
+static uint64_t on_allowance(void *arg, const struct bundle *b)
+{
+	struct node *n = arg;
+
+	n->changes_tried = n->changes_count;
+	if (is_trusted(n, b))
+		return UINT64_MAX;
+	const uint64_t most = brake_allowance(n->brake, view_inodes(n->view));
+	const uint64_t left =
+		most - MIN(most, n->work_spent) + b->count * (uint64_t)BRAKE_WORK_RECORD;
+	return log_rebuilding(n->log) ? MIN(most, left) : most;
+}
+
+static enum err on_tried(void *arg, struct step *s, const struct bundle *b, uint64_t work,
+			 bool undone)
+{
+	struct node *n = arg;
+
+	if (undone) {
+		n->changes_count = n->changes_tried;
+		tell_held(n, s, b, BRAKE_SLOW);
+	}
+	if (!s->replaying)
+		return brake_tried(n->brake, s, b, n->work_spent + work, undone);
+	n->work_spent += work - MIN(work, b->count * (uint64_t)BRAKE_WORK_RECORD);
+	s->wall_ms = n->dated_ms;
+	return brake_tried(n->brake, s, b, work, undone);
+}
+
+static enum err on_look(void *arg, struct step *s, const struct bundle *b, bool *hold)
+{
+	struct node *n = arg;
+	const bool later = *hold;
+	const uint64_t began = view_work(n->view);
+	enum err e = brakes(n, s, b, hold);
+
+	n->work_spent = view_work(n->view) - began;
+	if (e || *hold || later || n->cuts_due) /* a crash left versions that are cut first */
+		return e;
+	return content_cut_before(n->content, s, b);
+}
+
+static bool on_pending(void *arg, struct dot dot)
+{
+	struct node *n = arg;
+
+	/* Asked of every record that comes, and the outbox may be long. */
+	return log_is_own(n->log, dot.inc, &n->config.device.pub) && outbox_has(n->outbox, dot);
+}
+
+void node_accept_rules(struct node *n)
+{
+	log_set_rules(n->log, &(struct log_rules){n, on_limit, on_granted, on_braked, on_pending,
+						  on_look, on_allowance, on_tried});
+}
+
+static bool is_braked(struct node *n, const struct log_inc *i)
+{
+	return i->applied < i->seq && on_braked(n, i) < i->seq;
+}
+
+/* *vec, with what the brake holds of that device; if it holds nothing, with all that is set aside
+ * of it: who lets a change go on does not mean what was rejected before.  Of others, no more. */
+enum err node_accept_all(struct node *n, const struct device_id *d, struct vector **vec)
+{
+	bool braked = false, any = false;
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+		braked |= is_braked(n, i) && memcmp(&i->device, d, sizeof(*d)) == 0;
+	}
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+		if (i->applied == i->seq || memcmp(&i->device, d, sizeof(*d)) != 0 ||
+		    (braked && !is_braked(n, i)))
+			continue;
+		struct vector *more = vector_with(*vec, i->inc, i->seq);
+		vector_unref(*vec);
+		*vec = more;
+		if (!more)
+			return fail(ERR_NOMEM);
+		any = true;
+	}
+	if (!any) {
+		vector_unref(*vec);
+		*vec = NULL;
+	}
+	return any ? ERR_OK : fail(ERR_NODATA);
+}
+
+/* What the brake holds goes on, or is limited for good. */
+enum err node_accept_decided(struct node *n)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = brake_count(n->brake); k-- > 0 && !e;) {
+		const struct braked *h = brake_at(n->brake, k);
+		const struct where in = stands(n, h);
+		const struct log_inc *i = log_find(n->log, in.inc);
+		if ((h->why == BRAKE_MASS && !may_decide(n)) || let_go(n, in) ||
+		    limit_by_others(n, i) < in.seq)
+			e = brake_release(n->brake, &n->step, h->inc);
+	}
+	return e;
+}
+
+enum err node_accept_here(struct node *n, const struct device_id *d)
+{
+	enum err e = ERR_OK;
+	bool any = false;
+
+	for (uint32_t k = may_decide(n) ? 0 : brake_count(n->brake); k-- > 0 && !e;) {
+		const struct braked *h = brake_at(n->brake, k);
+		const struct log_inc *i = log_find(n->log, stands(n, h).inc);
+		if (!i || memcmp(&i->device, d, sizeof(*d)) != 0)
+			continue;
+		const struct vector *more = vector_with(n->let_go, i->inc, i->seq);
+		if (!more)
+			return fail(ERR_NOMEM);
+		vector_unref(n->let_go);
+		n->let_go = more;
+		e = brake_release(n->brake, &n->step, h->inc);
+		any = true;
+	}
+	if (!any)
+		return ERR_NODATA;
+	node_accept_look(n);
+	n->decided = n->unsettled;
+	return e;
+}
+
+/* Might the author of a bundle write?  By the roster that it names.  Only the clocks of one who may
+ * are followed. */
+enum err node_judge(void *arg, const struct bundle *b)
+{
+	struct node *n = arg;
+
+	if (!roster_has(n->roster, &b->head.roster))
+		return ERR_AGAIN;
+	enum role role = roster_role_at(n->roster, &b->head.roster, &b->head.device);
+	if (role < ROLE_WRITER)
+		return fail(ERR_REFUSED);
+	if (brake_rests(n->brake, &b->head.device))
+		return ERR_AGAIN;
+	node_saw_clocks(n, b);
+	node_note_date(n);
+	return ERR_OK;
+}
+
+/* Whose log it is: one that forked at its first bundle is known by its branches alone. */
+static const struct log_inc *forked(const struct node *n, const struct log_fork *f)
+{
+	const struct log_inc *i = log_find(n->log, f->at.inc);
+
+	return i ? i : log_find(n->log, f->mine);
+}
+
+/* Each fork is told of once, and at each start. */
+static void tell_forks(struct node *n)
+{
+	for (; n->forks_told < log_forks(n->log); n->forks_told++) {
+		const struct log_fork *f = log_fork_at(n->log, n->forks_told);
+		const struct log_inc *i = forked(n, f);
+		const struct roster_member *m = i ? roster_find(n->roster, &i->device) : NULL;
+		if (n->started)
+			step_report(&n->step, true,
+				    "%s has sent two different histories: its store was copied, or "
+				    "its software is faulty. Both are kept and merged as if two "
+				    "devices had written them",
+				    m ? m->name : "a device");
+	}
+}
+
+/* Whether this device may write by records that were made apart, and by none of them alone: then no
+ * bundle of it could name one by which others take it. */
+static bool is_apart(struct node *n)
+{
+	const struct device_id *self = &n->config.device.pub;
+	struct hash head;
+
+	if (roster_role(n->roster, self) < ROLE_WRITER)
+		return false;
+	roster_head(n->roster, &head);
+	return roster_role_at(n->roster, &head, self) < ROLE_WRITER;
+}
+
+void node_accept_look(struct node *n)
+{
+	tell_forks(n);
+	n->apart = is_apart(n);
+	n->unsettled = !log_settled(n->log);
+	const bool ended = log_own_limited(n->log);
+	/* One without a bundle is judged by the roster of the day, so it may be trusted again: then
+	 * what was left out of the tree will be accepted. */
+	if (n->own_ended && !ended && outbox_count(n->outbox)) {
+		log_unsettle(n->log);
+		n->unsettled = true;
+	}
+	n->own_ended = ended || (n->own_ended && n->unsettled);
+	n->own_limited = ended || log_own_forked(n->log);
+	content_ends(n->content, n->own_ended);
+}
+
+bool node_settled(const struct node *n)
+{
+	return !n->unsettled;
+}
+
+/* Each rebuild is worth its time: some may go ahead of it. */
+uint64_t node_rebuild_due(const struct node *n)
+{
+	const uint64_t ahead = (NODE_REBUILDS_MAX - 1) * NODE_REBUILD_USEC;
+	const uint64_t worth = n->rebuilt_usec[n->decided];
+
+	if (!n->started || !n->unsettled || outbox_busy(n->outbox))
+		return UINT64_MAX;
+	return worth > ahead && !log_partial(n->log) ? worth - ahead : 0;
+}
+
+bool node_wants_rebuild(const struct node *n)
+{
+	return node_rebuild_due(n) <= n->now;
+}
+
+/* ---- making the view again ---- */
+
+static enum err clear_row(void *kv, struct bytes key, struct bytes value)
+{
+	(void)value;
+	return kv_del(kv, key);
+}
+
+static void half_made_key(struct step_key *k)
+{
+	step_key_init(k, TABLE_STATE);
+	step_key_u8(k, 'r');
+}
+
+enum err node_accept_load(struct node *n)
+{
+	struct step_key k;
+	struct bytes value;
+
+	half_made_key(&k);
+	enum err e = kv_get(n->kv, step_key_view(&k), &value);
+	return e == ERR_NOENT ? ERR_OK : e ? e : fail(ERR_DAMAGED); /* I1 */
+}
+
+enum err node_rebuild_begin(struct node *n)
+{
+	static const char tables[] = TABLES_OF_VIEW;
+	struct step_key k;
+
+	assert(node_wants_rebuild(n));
+	uint64_t *worth = &n->rebuilt_usec[n->decided];
+	*worth = MAX(*worth, n->now) + NODE_REBUILD_USEC;
+	n->decided = n->own_ended = false;
+	half_made_key(&k);
+	enum err e = content_before(n->content);
+	if (!e)
+		e = kv_put(n->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
+	if (!e)
+		e = log_rebuild(n->log);
+	for (size_t t = 0; t + 1 < sizeof(tables) && !e; t++)
+		e = kv_each(n->kv, (struct bytes){(const uint8_t *)&tables[t], 1}, clear_row,
+			    n->kv);
+	outbox_clock(n->outbox, &n->clock_op, &n->clock_t);
+	n->dated_ms = 0;
+	n->work_spent = 0;
+	outbox_reset(n->outbox);
+	return e ? e : view_reset(n->view);
+}
+
+enum err node_rebuild_frame(struct node *n, uint64_t at, struct bytes payload,
+			    enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
+			    void *arg)
+{
+	return node_replay_only(n, &(struct node_frame){at, payload, true}, open, arg);
+}
+
+enum err node_rebuild_end(struct node *n, struct actions *a)
+{
+	struct step_key k;
+
+	enum err e = outbox_rebuilt(n->outbox);
+	if (!e)
+		e = log_rebuilt(n->log);
+	outbox_set_clock(n->outbox, n->clock_op, n->clock_t);
+	half_made_key(&k);
+	if (!e)
+		e = kv_del(n->kv, step_key_view(&k));
+	n->step.acts = a;
+	n->step.replaying = false;
+	n->changes_count = 0;
+	node_accept_look(n);
+	struct action *all = e ? NULL : step_act(&n->step, ACT_NOTIFY);
+	if (all)
+		all->notify = (struct change){.kind = CHANGE_ALL};
+	if (!e)
+		e = content_recheck(n->content, &n->step);
+	if (!e)
+		e = node_keep_begin(n);
+	step_report(&n->step, false,
+		    "rebuilt the file tree from the accepted changes; batches of changes that are "
+		    "held back: %u",
+		    log_unapplied(n->log));
+	spread_owe(n->spread);
+	if (!e)
+		e = spread_renumbered(n->spread);
+	/* Bundles may wait for a branch that was not known; and what was not published meanwhile,
+	 * or is owed now, leaves at the end of a step. */
+	n->waiting_due = true;
+	return e ? e : step_sound(&n->step);
+}
+
+/* ---- what is set aside ---- */
+
+uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
+{
+	uint32_t count = 0;
+
+	const struct log_inc *own = log_find(n->log, log_current(n->log));
+	if (own && max && (own->over || n->no_place))
+		ret[count++] = (struct node_aside){
+			.device = own->device, .inc = own->inc, .why = ASIDE_INCS};
+	for (uint32_t k = 0; k < log_unapplied(n->log); k++) {
+		const struct log_unapplied *u = log_unapplied_at(n->log, k);
+		const struct log_inc *i = log_find(n->log, u->in.inc);
+		uint32_t at = 0;
+		while (at < count && ret[at].inc != u->in.inc)
+			at++;
+		if (at == max)
+			continue;
+		if (at == count) {
+			ret[count++] = (struct node_aside){.device = i->device, .inc = i->inc};
+			ret[at].why = on_braked(n, i) < i->seq          ? ASIDE_BRAKE
+				      : i->over                         ? ASIDE_INCS
+				      : log_allowed(n->log, i) < i->seq ? ASIDE_LIMIT
+									: ASIDE_CAUSES;
+			uint64_t from;
+			const struct braked *h = held_of(n, i->inc, &from);
+			ret[at].since_ms = h ? h->wall_ms : 0;
+			ret[at].brake = h ? h->why : BRAKE_NONE;
+		}
+		ret[at].bundles++;
+		ret[at].bytes += u->len;
+	}
+	return count;
+}
+
+/* ---- logs that have forked ---- */
+
+uint32_t node_forks(struct node *n, struct node_fork *ret, uint32_t max)
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < log_forks(n->log) && count < max; k++) {
+		const struct log_fork *f = log_fork_at(n->log, k);
+		const struct log_inc *i = forked(n, f);
+		if (i)
+			ret[count++] = (struct node_fork){i->device, f->at};
+	}
+	return count;
+}
+
+uint64_t node_branch(struct node *n, uint64_t inc, uint32_t k)
+{
+	for (uint32_t a = 0; a < log_incs(n->log); a++) {
+		const struct log_inc *i = log_inc_at(n->log, a);
+		if (i->trunk.inc == inc && k-- == 0)
+			return i->inc;
+	}
+	return 0;
+}
+
+struct bundle_tag node_tag(struct node *n, struct where in)
+{
+	return log_tag(n->log, in);
+}
+
+/* ---- an own incarnation that others know more of ---- */
+
+bool node_accept_outlived(const struct node *n, uint64_t seq)
+{
+	const struct log_inc *i = log_find(n->log, log_current(n->log));
+
+	return i && n->started && !n->begin_due && !n->fresh && seq > i->seq;
+}
+
+enum err node_accept_told(struct node *n, uint64_t seq)
+{
+	if (!node_accept_outlived(n, seq))
+		return ERR_OK;
+	step_report(&n->step, true,
+		    "this store is older than what other members have received from it, as after "
+		    "restoring a backup. The newer changes are being fetched from them");
+	return node_begin_incarnation(n);
+}
+
+/* ---- an own incarnation that is limited ---- */
+
+/* Another life of this device goes on under its numbers: as another incarnation, and so does this
+ * one. */
+static enum err go_on_from_fork(struct node *n)
+{
+	enum err e = node_begin_incarnation(n);
+
+	node_accept_look(n);
+	return e;
+}
+
+static bool has_forked(const struct node *n)
+{
+	return log_own_forked(n->log) && !n->begin_due && !n->unsettled && !outbox_busy(n->outbox);
+}
+
+/* Something that was done here has not left: a bundle that is being sealed counts, too. */
+static bool under_way(const struct node *n)
+{
+	return outbox_count(n->outbox) || content_works(n->content);
+}
+
+/* Its incarnation is limited, and nothing stands in the way of a new one. */
+static bool limited_due(const struct node *n)
+{
+	return n->own_limited && !n->begin_due && !n->unsettled && !under_way(n) &&
+	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+}
+
+bool node_accept_due(const struct node *n)
+{
+	return n->apart || (!n->no_place && (has_forked(n) || limited_due(n)));
+}
+
+/* When nothing own is under way: if its incarnation is limited, and it may write, a new one.  In a
+ * step that must write nothing that is left to the next tick. */
+enum err node_accept_go_on(struct node *n, bool may_write)
+{
+	if (n->started && n->apart && may_write) {
+		enum err e = node_net_join_heads(n);
+		node_accept_look(n);
+		if (e)
+			return e;
+	}
+	may_write = may_write && !n->no_place;
+	if (n->own_limited && log_own_shown(n->log))
+		node_accept_look(n); /* a version was sealed that is not accepted */
+	if (may_write && has_forked(n))
+		return go_on_from_fork(n);
+	if (under_way(n))
+		return ERR_OK;
+	if (log_own_done(n->log))
+		node_accept_look(n);
+	if (!may_write || !limited_due(n))
+		return ERR_OK;
+	struct hash head;
+	enum err e = ERR_OK;
+	roster_head(n->roster, &head);
+	if (roster_limit(n->roster, &n->config.device.pub, &head, 0) != UINT64_MAX)
+		e = node_net_join_heads(n); /* no record knows of all that limits this device */
+	else
+		e = node_begin_incarnation(n);
+	node_accept_look(n);
+	return e;
+}

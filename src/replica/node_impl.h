@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * node_impl.h - the inside of a node, for node.c, node_net.c, node_local.c and node_query.c alone
+ */
+#ifndef NODE_IMPL_H
+#define NODE_IMPL_H
+
+#include "replica/admit.h"
+#include "replica/content/content.h"
+#include "replica/content/reads.h"
+#include "replica/db/tables.h"
+#include "replica/node.h"
+#include "replica/oplog/spread.h"
+#include "replica/oplog/stable.h"
+#include "replica/retention/duty.h"
+#include "replica/retention/evict.h"
+#include "replica/retention/keepers.h"
+#include "replica/transfer/mirror.h"
+#include "replica/transfer/supply.h"
+#include "replica/tree/history.h"
+#include "replica/tree/notes.h"
+
+/* Of bundles that waited, in one step; and then one more. */
+#define NODE_APPLY_BYTES_MAX (4u << 20)
+
+enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTIES };
+struct node_keep { /* node_keep.c */
+	struct keepers *keepers;
+	struct duty *duties[DUTIES];
+	struct evict *evict;
+	uint64_t pins, damaged; /* rows */
+	bool keeps; /* this device does */
+	bool no_room;
+	bool united; /* directories were met that are shown as one: pins may have to follow */
+	const struct vector *promised; /* what was applied then; owned */
+};
+struct node {
+	struct kv *kv;
+	struct node_config config;
+	struct rng rng;
+	struct view *view;
+	struct roster *roster;
+	struct log *log;
+	struct outbox *outbox;
+	struct brake *brake;
+	struct fetch *fetch;
+	struct content *content;
+	struct ahead *ahead;
+	struct reads *reads;
+	struct spread *spread;
+	struct stable *stable;
+	struct supply *supply;
+	struct mirror mirror;
+	struct notes notes;
+	struct node_keep keep;
+	uint32_t epoch; /* to seal under, with have_keys */
+	bool have_keys, started;
+	bool admitted; /* it has keys, or is a helper, which needs none */
+	bool shut_told; /* of a bundle without a key, since the roster grew */
+	bool keys_due; /* more are to be given than a step has room for: the next tick goes on */
+	bool moved; /* its store was, before this start */
+	bool waiting_due; /* bundles that waited may be ready: the next tick looks */
+	bool cut_all; /* EV_CUT was given: publish without waiting for acknowledgements */
+	uint32_t forks_told; /* of those that the log knows */
+	bool unsettled; /* what is applied is not what is accepted */
+	bool decided; /* a record of the roster came since it was made again */
+	uint64_t rebuilt_usec[2]; /* what the rebuilds so far are worth, without and with such */
+	uint64_t now; /* of the last step */
+	int64_t ahead_ms; /* how far the clock was ahead of that, at the last write */
+	bool own_limited; /* nothing more is accepted of the current incarnation */
+	bool own_ended; /* it was so, forks aside, since the tree was last made or settled */
+	bool apart; /* no record of the roster alone lets it write, all together do */
+	bool no_place; /* for a further own incarnation: this device reads */
+	bool begin_due; /* an incarnation is still to be begun: when the tree is settled */
+	bool fresh; /* the current incarnation was begun since the start: nobody knows more of it */
+	bool cuts_due; /* what a crash left unsealed is still to be cut: likewise */
+	uint64_t clock_op, clock_t; /* while the view is made again */
+	struct inode_id sealing; /* of the EV_SEALED or EV_RELEASE being stepped */
+	bool sealing_shown; /* what is sealed was written over the version that is shown */
+	struct step step; /* of the running step */
+	struct change *changes;
+	uint32_t changes_count, changes_room;
+	uint64_t
+		work_spent; /* on the look at that bundle; in a rebuild: on all, beyond the usual */
+	uint32_t changes_tried; /* so many there were before the bundle that is tried */
+	const struct vector *let_go; /* by node_accept_here() since the start; owned */
+	bool changes_lost; /* memory ran out */
+	uint64_t pieces, piece_bytes;
+	struct history_sweep sweep;
+	int64_t dated_ms; /* of the last J_DATE */
+	uint64_t tidy_due; /* when removed things are looked at; UINT64_MAX: nothing to look at */
+	bool tidy_busy; /* something waits only for a program that has it open */
+	bool tidy_unaware; /* likewise, what is acknowledged */
+	const struct vector *tidy_seen; /* applied, when stable was last told; owned */
+	uint32_t tidy_aside; /* bundles set aside then */
+	struct sink sink; /* of node_work_map() */
+};
+
+/* node_identity.c */
+void node_device(void *node, uint64_t inc, char name[65]); /* struct view_hooks */
+enum err node_identity_rename(struct node *n, struct bytes name) MUST_USE; /* EV_DISPLAY_NAME */
+/* node.c */
+#define NODE_KEYS_AT_ONCE 16 /* records, in the step that makes them due */
+#define NODE_KEYS_IN_TICK 128
+#define NODE_KEY_BYTES 1024 /* of journal for each, at most */
+void node_refresh_keys(struct node *n);
+void node_saw_clocks(struct node *n, const struct bundle *b);
+struct node_frame { /* of the journal */
+	uint64_t at;
+	struct bytes payload;
+	bool view_only; /* only what the view is made of */
+};
+enum err node_replay_only(struct node *n, const struct node_frame *f,
+			  enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
+			  void *arg) MUST_USE;
+void node_note_date(struct node *n); /* before what others did comes into the tree */
+static inline uint64_t node_inodes_max(const struct node *n)
+{
+	return n->config.inodes ? n->config.inodes : VIEW_INODES_MAX;
+}
+/* node_start.c */
+enum err node_begin(struct node *n) MUST_USE; /* once there are keys: an incarnation, and works */
+enum err node_start_over(struct node *n) MUST_USE; /* what could not begin then */
+enum err node_begin_incarnation(struct node *n) MUST_USE;
+enum err node_begin_write(struct node *n) MUST_USE; /* before something is written */
+enum err node_replay_inc(struct node *n, struct bytes body) MUST_USE; /* J_INC */
+enum err node_replay_life(struct node *n, struct bytes body) MUST_USE; /* J_LIFE */
+/* node_accept.c */
+enum err node_judge(void *node, const struct bundle *b) MUST_USE; /* struct log_judge */
+void node_accept_rules(struct node *n);
+void node_accept_head(struct node *n, struct hash *ret); /* that bundles name now */
+/* Raise *vec (replaced; NULL on error) to all that is held of d; ERR_NODATA: nothing is set aside.
+ */
+enum err node_accept_all(struct node *n, const struct device_id *d, struct vector **vec) MUST_USE;
+/* Where this device may not decide for all: what its brake holds of d goes on.  Else ERR_NODATA. */
+enum err node_accept_here(struct node *n, const struct device_id *d) MUST_USE;
+enum err node_accept_decided(struct node *n) MUST_USE; /* the roster has grown */
+/* A member has so many bundles of the current incarnation: if that is more than this device, a new
+ * one is due; node_accept_told() begins it. */
+bool node_accept_outlived(const struct node *n, uint64_t seq);
+enum err node_accept_told(struct node *n, uint64_t seq) MUST_USE;
+uint64_t node_rebuild_due(const struct node *n); /* usec; UINT64_MAX: it is settled, or busy */
+void node_accept_look(struct node *n); /* the roster, or what is held, has changed */
+enum err node_accept_load(struct node *n) MUST_USE; /* ERR_DAMAGED: the rows are half made */
+/* Whether a step with that event may write to the journal (node_room()). */
+bool node_writes(const struct event *ev);
+bool node_accept_due(const struct node *n); /* a tick is wanted, for node_accept_go_on() */
+enum err node_accept_go_on(struct node *n, bool may_write) MUST_USE; /* at the end of a step */
+/* node_local.c: what programs on the mount do */
+enum err node_local(struct node *n, struct event *ev) MUST_USE;
+enum err node_open(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_write(struct node *n, struct event *ev) MUST_USE;
+/* node_notes.c */
+enum err node_notes_access(struct node *n, const struct event *ev) MUST_USE;
+enum err node_notes_reserve(struct node *n, struct event *ev) MUST_USE;
+enum err node_notes_changed(struct node *n, const struct event *ev) MUST_USE; /* contents, by ev */
+/* node_net.c: what other devices say, and the roster */
+enum err node_net(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_admin(struct node *n, const struct event *ev) MUST_USE; /* EV_ADMIT, EV_ADDR */
+enum err node_net_give_keys(struct node *n) MUST_USE; /* in a tick, with keys_due */
+void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address, or are out */
+/* A record of this device with all heads as its parents. */
+enum err node_net_join_heads(struct node *n) MUST_USE;
+enum err node_net_apply_waiting(struct node *n) MUST_USE;
+/* A record of this device about itself.  ERR_REFUSED, ERR_FULL. */
+enum err node_net_say(struct node *n, struct member_record *m) MUST_USE;
+/* node_keep.c */
+bool node_keep_build(struct node *n); /* false: no memory */
+void node_keep_fini(struct node *n);
+enum err node_keep_replay_pin(struct node *n, struct bytes body) MUST_USE; /* J_PIN */
+enum err
+node_keep_begin(struct node *n) MUST_USE; /* at the start, and when the view was made again */
+enum err node_keep_roster(struct node *n) MUST_USE; /* it has grown */
+enum err node_keep(struct node *n, const struct event *ev) MUST_USE; /* EV_FETCH to EV_POLICY */
+void node_keep_touched(void *node, struct inode_id id); /* struct view_hooks */
+void node_keep_met(struct node *n); /* somebody new may be asked */
+void node_keep_settled(struct node *n, struct step *s, uint64_t waiter, enum err err);
+enum err node_keep_stored(struct node *n, const struct hash *name,
+			  uint64_t at) MUST_USE; /* a piece is */
+enum err node_keep_used(struct node *n, struct inode_id file) MUST_USE; /* it is opened */
+bool node_keep_is_damaged(void *node, const struct hash *name);
+enum err node_keep_tick(struct node *n) MUST_USE;
+uint64_t node_keep_deadline(const struct node *n);
+/* node_pieces.c */
+void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
+enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;
+enum err node_pieces_came(struct node *n, const struct event *ev) MUST_USE; /* EV_PIECE */
+enum err node_pieces_wrong(struct node *n, const struct event *ev) MUST_USE;
+enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
+/* What a session waited for is here, or not to be had. */
+void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name);
+
+/* node_tidy.c: what may be forgotten, and who must have heard of it */
+void node_tidy_note(struct node *n, const struct event *ev); /* at the end of each step */
+enum err node_tidy_tick(struct node *n) MUST_USE;
+enum err node_tidy_ack(struct node *n, const struct event *ev) MUST_USE; /* EV_ACK */
+uint64_t node_tidy_deadline(const struct node *n);
+
+#endif

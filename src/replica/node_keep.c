@@ -1,0 +1,699 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_keep.c - what is to be here, what may go, and what is damaged
+ *
+ * Part of node.c (node_impl.h).  Three duties fetch: for "peerfs fetch", for pins, and for what
+ * this device keeps.  Each file that a record is about, and each directory that moves, is given to
+ * the latter two; so when the keeper's has nothing left, and no own record is unpublished, all is
+ * here that the vector applied at that moment means, and that is promised.
+ *
+ * Rows: TABLE_STATE 'p' inode [hash of a name in it] -> (empty): pinned; as J_PIN says
+ *       TABLE_STATE 'd' name -> address u64, kind u8, length u32: a piece that was found damaged
+ *
+ * I1  a file goes only if enough other keepers have promised that they have it as it is here
+ * I2  a piece that is known to be damaged has no row of TABLE_PIECE
+ */
+#include "replica/node_impl.h"
+#include <stdio.h>
+
+#define PIN_NAMES_MAX 8 /* of one file */
+#define HEAL_WANTS_MAX (FETCH_WANTS_MAX - 4096) /* the rest is for readers */
+
+/* ---- pins ---- */
+
+struct pin {
+	struct inode_id id;
+	bool of_name; /* in the directory id */
+	struct hash name;
+};
+
+static struct step_key pin_key(const struct pin *p)
+{
+	struct step_key k;
+
+	step_key_init(&k, TABLE_STATE);
+	step_key_u8(&k, 'p');
+	step_key_u64(&k, p->id.inc);
+	step_key_u64(&k, p->id.op);
+	step_key_raw(&k, p->name.b, p->of_name ? HASH_LEN : 0);
+	return k;
+}
+
+/* In doubt it is. */
+static bool pin_is_set(struct node *n, const struct pin *p)
+{
+	const struct step_key k = pin_key(p);
+	struct bytes value;
+
+	return kv_get(n->kv, step_key_view(&k), &value) != ERR_NOENT;
+}
+
+/* The k-th by which something can be pinned: itself, then the names of a file. */
+static bool pin_at(struct node *n, struct inode_id id, uint32_t k, struct pin *ret)
+{
+	*ret = (struct pin){.id = id, .of_name = k > 0};
+	return !k ||
+	       (k <= PIN_NAMES_MAX && holding_place(n->view, id, k - 1, &ret->id, &ret->name));
+}
+
+static enum holding_word pin_of(void *node, struct inode_id id)
+{
+	struct pin p;
+
+	for (uint32_t k = 0; pin_at(node, id, k, &p); k++)
+		if (pin_is_set(node, &p))
+			return HOLDING_YES;
+	return HOLDING_SILENT;
+}
+
+static bool is_pinned(void *node, struct inode_id id)
+{
+	struct node *n = node;
+
+	return n->keep.pins && holding_is_under(n->view, id, &(struct holding_rule){pin_of, n});
+}
+
+static enum err set_pin(struct node *n, const struct pin *p, bool is)
+{
+	const struct step_key k = pin_key(p);
+
+	n->keep.pins += (uint64_t)is - pin_is_set(n, p);
+	return is ? kv_put(n->kv, step_key_view(&k), (struct bytes){k.at, 0})
+		  : kv_del(n->kv, step_key_view(&k));
+}
+
+static struct pin pin_read(struct rd *r, struct inode_id id)
+{
+	struct pin p = {.id = id, .of_name = rd_left(r) > 0};
+
+	rd_copy(r, p.name.b, p.of_name ? HASH_LEN : 0);
+	return p;
+}
+
+enum err node_keep_replay_pin(struct node *n, struct bytes body)
+{
+	struct rd r = rd_of(body);
+	struct inode_id id = {rd_u64(&r), 0};
+
+	id.op = rd_u64(&r);
+	const bool is = rd_u8(&r);
+	const struct pin p = pin_read(&r, id);
+	return rd_done(&r) ? set_pin(n, &p, is) : fail(ERR_DAMAGED);
+}
+
+static enum err change_pin(struct node *n, const struct pin *p, bool is)
+{
+	size_t mark;
+
+	if (is == pin_is_set(n, p))
+		return ERR_OK;
+	struct wr *w = step_entry(&n->step, J_PIN, &mark);
+	wr_u64(w, p->id.inc);
+	wr_u64(w, p->id.op);
+	wr_u8(w, is);
+	wr_raw(w, p->name.b, p->of_name ? HASH_LEN : 0);
+	step_entry_end(&n->step, mark);
+	return set_pin(n, p, is);
+}
+
+static enum err change_pins(struct node *n, struct inode_id id, bool is)
+{
+	enum err e = ERR_OK;
+	struct pin p;
+
+	for (uint32_t k = 0; !e && pin_at(n, id, k, &p); k++)
+		e = change_pin(n, &p, is);
+	evict_doubt(n->keep.evict);
+	return e;
+}
+
+/* A file by its names, too: an editor saves by putting another file there. */
+static enum err pin(struct node *n, struct inode_id id)
+{
+	const enum err e = change_pins(n, id, true);
+
+	return e ? e : duty_add(n->keep.duties[DUTY_PINS], id);
+}
+
+/* Of the root, all: also those of files and names that are no more. */
+static enum err unpin(struct node *n, struct inode_id id)
+{
+	static const uint8_t rows[] = {TABLE_STATE, 'p'};
+	struct bytes key, value;
+	enum err e = change_pins(n, id, false);
+
+	while (!e && inode_equal(id, INODE_ROOT) &&
+	       !kv_next_in(n->kv, BYTES_OF(rows), sizeof(rows), false, &key, &value)) {
+		struct rd r = {.at = key.at + 2, .end = key.at + key.len};
+		const struct pin p = pin_read(&r, ids_rd_key_inode(&r));
+		e = change_pin(n, &p, false);
+	}
+	fetch_drop_duties(n->fetch, &n->step); /* the duties look again at what they still want */
+	return e;
+}
+
+static enum err add_pinned(void *node, struct bytes key, struct bytes value)
+{
+	struct node *n = node;
+	struct rd r = {.at = key.at + 2, .end = key.at + key.len};
+
+	(void)value;
+	n->keep.pins++;
+	const struct inode_id id = ids_rd_key_inode(&r);
+	return rd_left(&r) ? duty_add_below(n->keep.duties[DUTY_PINS], id)
+			   : duty_add(n->keep.duties[DUTY_PINS], id);
+}
+
+/* For the duty, which hears of each directory that is made or moved. */
+static bool covers_pinned(void *node, struct inode_id id)
+{
+	struct node *n = node;
+	struct inode_id other;
+
+	n->keep.united |= holding_part(n->view, id, 1, &other);
+	return is_pinned(n, id);
+}
+
+struct uniting {
+	struct node *n;
+	struct inode_id bare; /* is shown as one with a pinned directory, and has no pin */
+};
+
+static enum err find_bare(void *arg, struct bytes key, struct bytes value)
+{
+	struct uniting *u = arg;
+	struct rd r = {.at = key.at + 2, .end = key.at + key.len};
+	const struct inode_id id = ids_rd_key_inode(&r);
+
+	(void)value;
+	for (uint32_t k = 0;
+	     !rd_left(&r) && k < NODE_PARTS_MAX && holding_part(u->n->view, id, k, &u->bare); k++)
+		if (pin_of(u->n, u->bare) == HOLDING_SILENT)
+			return ERR_EXIST;
+	return ERR_OK;
+}
+
+/* One in a step. */
+static enum err pin_united(struct node *n)
+{
+	static const uint8_t rows[] = {TABLE_STATE, 'p'};
+	struct uniting u = {.n = n};
+	const enum err e = n->keep.united ? kv_each(n->kv, BYTES_OF(rows), find_bare, &u) : ERR_OK;
+
+	n->keep.united = e == ERR_EXIST;
+	return e == ERR_EXIST ? pin(n, u.bare) : e;
+}
+
+/* ---- duties ---- */
+
+static bool is_kept(void *node, struct inode_id id)
+{
+	struct node *n = node;
+	struct holding_rule rule;
+
+	return keepers_rule(n->keep.keepers, &n->config.device.pub, &rule) &&
+	       holding_is_under(n->view, id, &rule);
+}
+
+static void on_relies(void *node, const struct hash *name)
+{
+	evict_spare(((struct node *)node)->keep.evict, name);
+}
+
+static uint32_t copies_of(struct node *n, struct inode_id file)
+{
+	return n->unsettled ? 0 : keepers_count(n->keep.keepers, file, KEEPERS_HAS);
+}
+
+/* I1 */
+static bool may_go(void *node, struct inode_id file)
+{
+	struct node *n = node;
+
+	return !content_busy(n->content, file) && !is_pinned(n, file) && !is_kept(n, file) &&
+	       copies_of(n, file) >= keepers_wanted(n->keep.keepers);
+}
+
+bool node_keep_build(struct node *n)
+{
+	struct node_keep *k = &n->keep;
+	struct duty_config c = {
+		.kv = n->kv, .view = n->view, .fetch = n->fetch, .arg = n, .relies = on_relies};
+	bool all = true;
+
+	k->keepers = keepers_new(&(struct keepers_config){n->view, n->log, n->roster, n->stable,
+							  &n->config.device.pub});
+	k->evict = evict_new(&(struct evict_config){n->kv, n->view, n->content, n, may_go});
+	for (; c.number < DUTIES; c.number++) {
+		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
+		c.once = c.number == DUTY_ERRANDS;
+		c.covers = c.once ? NULL : c.number == DUTY_PINS ? covers_pinned : is_kept;
+		k->duties[c.number] = duty_new(&c);
+		all = all && k->duties[c.number];
+	}
+	return all && k->keepers && k->evict;
+}
+
+void node_keep_fini(struct node *n)
+{
+	for (size_t k = 0; k < DUTIES; k++)
+		duty_free(n->keep.duties[k]);
+	evict_free(n->keep.evict);
+	keepers_free(n->keep.keepers);
+	vector_unref(n->keep.promised);
+}
+
+void node_keep_touched(void *node, struct inode_id id)
+{
+	struct node *n = node;
+	struct node_keep *k = &n->keep;
+
+	if (n->step.replaying)
+		return;
+	if ((k->pins && duty_add(k->duties[DUTY_PINS], id)) ||
+	    (k->keeps && duty_add(k->duties[DUTY_KEEPS], id)))
+		n->changes_lost = true;
+}
+
+static void promise_anew(struct node *n)
+{
+	vector_unref(n->keep.promised);
+	n->keep.promised = NULL;
+}
+
+static enum err look_at_kept(struct node *n)
+{
+	struct node_keep *k = &n->keep;
+	struct inode_id id = {0, 0};
+	enum err e = ERR_OK;
+
+	promise_anew(n);
+	for (k->keeps = false; !e && keepers_own_next(k->keepers, true, &id); k->keeps = true)
+		e = duty_add(k->duties[DUTY_KEEPS], id);
+	if (!k->keeps)
+		stable_promise(n->stable, &n->step, NULL);
+	return e;
+}
+
+static enum err look_at_all(struct node *n)
+{
+	static const uint8_t rows[] = {TABLE_STATE, 'p'};
+
+	evict_doubt(n->keep.evict);
+	n->keep.pins = 0;
+	enum err e = kv_each(n->kv, BYTES_OF(rows), add_pinned, n);
+	return e ? e : look_at_kept(n);
+}
+
+static enum err count_damaged(void *node, struct bytes key, struct bytes value)
+{
+	(void)key, (void)value;
+	((struct node *)node)->keep.damaged++;
+	return ERR_OK;
+}
+
+enum err node_keep_begin(struct node *n)
+{
+	static const uint8_t rows[] = {TABLE_STATE, 'd'};
+	enum keepers_news news;
+
+	n->keep.damaged = 0;
+	enum err e = keepers_read(n->keep.keepers, &news);
+	if (!e)
+		e = kv_each(n->kv, BYTES_OF(rows), count_damaged, n);
+	if (n->keep.damaged) /* it may have had nobody to take it back from */
+		stable_promise(n->stable, &n->step, NULL);
+	return e ? e : look_at_all(n);
+}
+
+enum err node_keep_roster(struct node *n)
+{
+	enum keepers_news news;
+	enum err e = keepers_read(n->keep.keepers, &news);
+
+	if (e || news == KEEPERS_SAME)
+		return e;
+	evict_doubt(n->keep.evict);
+	promise_anew(n);
+	if (news == KEEPERS_OWN)
+		fetch_drop_duties(n->fetch, &n->step);
+	return news == KEEPERS_OWN ? look_at_kept(n) : ERR_OK;
+}
+
+void node_keep_settled(struct node *n, struct step *s, uint64_t waiter, enum err err)
+{
+	duty_settled(n->keep.duties[waiter & 0xff], s, waiter, err);
+}
+
+static bool promise_is_due(const struct node *n)
+{
+	const struct node_keep *k = &n->keep;
+
+	if (!k->keeps || (k->promised && k->promised == log_applied(n->log)) ||
+	    !log_applied(n->log))
+		return false;
+	const struct duty_state d = duty_state(k->duties[DUTY_KEEPS]);
+	return !d.busy && !d.failed && !n->unsettled && !outbox_count(n->outbox);
+}
+
+enum err node_keep_tick(struct node *n)
+{
+	struct node_keep *k = &n->keep;
+	struct ack_promise p;
+	enum err e = evict_work(k->evict, &n->step);
+
+	for (size_t d = 0; d < DUTIES && !e; d++)
+		if (!k->no_room || d == DUTY_ERRANDS)
+			e = duty_work(k->duties[d], &n->step);
+	if (!e)
+		e = pin_united(n);
+	if (e || !promise_is_due(n))
+		return e;
+	keepers_promise(k->keepers, &p);
+	stable_promise(n->stable, &n->step, &p);
+	promise_anew(n);
+	k->promised = vector_ref(p.through);
+	return ERR_OK;
+}
+
+uint64_t node_keep_deadline(const struct node *n)
+{
+	const struct node_keep *k = &n->keep;
+	uint64_t due = evict_is_busy(k->evict) || k->united || promise_is_due(n) ? 0 : UINT64_MAX;
+
+	for (size_t d = 0; d < DUTIES; d++)
+		if (!k->no_room || d == DUTY_ERRANDS)
+			due = MIN(due, duty_deadline(k->duties[d]));
+	return due;
+}
+
+/* ---- damage ---- */
+
+static struct step_key damage_key(const struct hash *name)
+{
+	struct step_key k;
+
+	step_key_init(&k, TABLE_STATE);
+	step_key_u8(&k, 'd');
+	step_key_raw(&k, name->b, HASH_LEN);
+	return k;
+}
+
+static struct missing damage_of(const uint8_t *name, struct bytes row, uint64_t *addr)
+{
+	struct rd r = rd_of(row);
+	struct missing m = {.stored = 0};
+
+	memcpy(m.name.b, name, HASH_LEN);
+	*addr = rd_u64(&r);
+	m.kind = rd_u8(&r);
+	m.stored = rd_u32(&r);
+	return m;
+}
+
+bool node_keep_is_damaged(void *node, const struct hash *name)
+{
+	struct node *n = node;
+	const struct step_key k = damage_key(name);
+	struct bytes row;
+
+	return n->keep.damaged && !kv_get(n->kv, step_key_view(&k), &row);
+}
+
+static enum err heal(void *node, struct bytes key, struct bytes row)
+{
+	struct node *n = node;
+	uint64_t addr;
+	const struct missing m = damage_of(key.at + 2, row, &addr);
+
+	if (fetch_count(n->fetch) >= HEAL_WANTS_MAX)
+		return ERR_FULL;
+	return fetch_want(n->fetch, &m, FETCH_AHEAD, (struct waiter){WAITER_NONE, 0});
+}
+
+static void heal_all(struct node *n)
+{
+	static const uint8_t rows[] = {TABLE_STATE, 'd'};
+
+	if (n->keep.damaged && fetch_peers(n->fetch)) /* the rest when the next one comes */
+		(void)!kv_each(n->kv, BYTES_OF(rows), heal, n);
+}
+
+static enum err is_asked_for(void *node, struct bytes key, struct bytes row)
+{
+	uint64_t addr;
+	const struct missing m = damage_of(key.at + 2, row, &addr);
+
+	return fetch_is_wanted(((struct node *)node)->fetch, &m.name) ? ERR_EXIST : ERR_OK;
+}
+
+bool node_is_healing(struct node *n)
+{
+	static const uint8_t rows[] = {TABLE_STATE, 'd'};
+
+	return fetch_peers(n->fetch) &&
+	       kv_each(n->kv, BYTES_OF(rows), is_asked_for, n) == ERR_EXIST;
+}
+
+void node_keep_met(struct node *n)
+{
+	for (size_t d = 0; d < DUTIES; d++)
+		duty_retry(n->keep.duties[d]);
+	heal_all(n);
+}
+
+/* Its bytes stay where they are until better ones have come.  A promise is true no more. */
+static enum err on_damaged(struct node *n, const struct event *ev)
+{
+	const struct step_key k = damage_key(&ev->piece.name);
+	uint8_t row[13], kind;
+	struct wr w = {.at = row, .room = sizeof(row)};
+	uint64_t addr;
+	uint32_t stored;
+	enum err e = mapping_piece(n->kv, &ev->piece.name, &addr, &kind, &stored);
+
+	if (e || addr != ev->piece.addr)
+		return e ? e : ERR_NOENT;
+	wr_u64(&w, addr);
+	wr_u8(&w, kind);
+	wr_u32(&w, stored);
+	e = kv_put(n->kv, step_key_view(&k), wr_view(&w));
+	if (!e)
+		e = mapping_drop_piece(n->kv, NULL, &ev->piece.name, &stored); /* I2 */
+	if (!e && fetch_peers(n->fetch))
+		e = heal(n, step_key_view(&k), wr_view(&w));
+	if (e && e != ERR_FULL)
+		return e;
+	n->keep.damaged++;
+	step_report(&n->step, true,
+		    "stored data is damaged (pack %08x) and is being fetched again from other "
+		    "devices. To list the affected files, run: peerfs scrub",
+		    (unsigned)(addr >> 32));
+	stable_promise(n->stable, &n->step, NULL);
+	return look_at_kept(n);
+}
+
+enum err node_keep_stored(struct node *n, const struct hash *name, uint64_t at)
+{
+	const struct step_key k = damage_key(name);
+	struct bytes row;
+	uint64_t addr;
+	enum err e = n->keep.damaged ? kv_get(n->kv, step_key_view(&k), &row) : ERR_NOENT;
+
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	const struct missing m = damage_of(name->b, row, &addr);
+	n->keep.damaged--;
+	e = at == addr ? ERR_OK
+		       : step_free(&n->step, name, addr, m.stored); /* a torn tail was cut off */
+	return e ? e : kv_del(n->kv, step_key_view(&k));
+}
+
+/* ---- events ---- */
+
+static enum holding_word is_it(void *top, struct inode_id id)
+{
+	return inode_equal(id, *(struct inode_id *)top) ? HOLDING_YES : HOLDING_SILENT;
+}
+
+/* The roster has room for only so many records: what is so already is not said. */
+static enum err keep(struct node *n, struct inode_id top, bool yes)
+{
+	struct member_record m = {.kind = MEMBER_KEEP, .inode = top, .keeps = yes};
+	struct holding_rule rule = {NULL, NULL};
+	const bool any = keepers_rule(n->keep.keepers, &n->config.device.pub, &rule);
+
+	if (inode_equal(top, INODE_ROOT))
+		return (yes ? any && !rule.of : !any) ? ERR_OK : node_net_say(n, &m);
+	const bool is =
+		yes ? any && rule.of && rule.of(rule.arg, top) == HOLDING_YES : !is_kept(n, top);
+	enum err e = is ? ERR_OK : node_net_say(n, &m);
+
+	for (struct inode_id id = {0, 0}; !e && keepers_own_next(n->keep.keepers, !yes, &id);) {
+		m = (struct member_record){.kind = MEMBER_KEEP, .inode = id, .keeps = yes};
+		if (holding_is_under(n->view, id, &(struct holding_rule){is_it, &top}))
+			e = node_net_say(n, &m);
+	}
+	return e;
+}
+
+static enum err on_one(struct node *n, const struct event *ev, struct inode_id id)
+{
+	if (ev->kind == EV_FETCH)
+		return duty_add(n->keep.duties[DUTY_ERRANDS], id);
+	if (ev->kind == EV_KEEP)
+		return keep(n, id, ev->hold.yes);
+	return ev->hold.yes ? pin(n, id) : unpin(n, id);
+}
+
+/* A directory is all that are shown as one with it. */
+static enum err on_each(struct node *n, const struct event *ev)
+{
+	struct inode_id part;
+	enum err e = on_one(n, ev, ev->hold.inode);
+
+	for (uint32_t k = 1;
+	     !e && k < NODE_PARTS_MAX && holding_part(n->view, ev->hold.inode, k, &part); k++)
+		e = on_one(n, ev, part);
+	return e;
+}
+
+static enum err on_policy(struct node *n, const struct event *ev)
+{
+	for (enum pace_class c = 0; c < PACE_CLASSES; c++) {
+		supply_limit(n->supply, c, ev->policy.up[c]);
+		fetch_limit(n->fetch, c, ev->policy.down[c]);
+	}
+	if (ev->policy.no_room && !n->keep.no_room)
+		fetch_drop_duties(n->fetch, &n->step);
+	if (!ev->policy.no_room && n->keep.no_room)
+		node_keep_met(n);
+	n->keep.no_room = ev->policy.no_room;
+	if (ev->policy.dial)
+		node_net_keep_all(n);
+	return ERR_OK;
+}
+
+enum err node_keep(struct node *n, const struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_POLICY:
+		return on_policy(n, ev);
+	case EV_DAMAGED:
+		return on_damaged(n, ev);
+	case EV_HEAL:
+		heal_all(n);
+		return ERR_OK;
+	case EV_EVICT:
+		return keepers_others(n->keep.keepers)
+			       ? evict_begin(n->keep.evict, ev->hold.inode, ev->hold.bytes)
+			       : ERR_NODATA;
+	case EV_SWEEP:
+		return roster_count(n->roster) > 1 ? fail(ERR_REFUSED) : evict_sweep(n->keep.evict);
+	case EV_COPIES:
+		return node_net_say(n, &(struct member_record){.kind = MEMBER_COPIES,
+							       .copies = ev->hold.copies});
+	default:
+		return on_each(n, ev);
+	}
+}
+
+/* For the order in which files go; where none can, that is not worth a row. */
+enum err node_keep_used(struct node *n, struct inode_id file)
+{
+	return keepers_others(n->keep.keepers) ? notes_set_used(n->kv, file, n->step.wall_ms)
+					       : ERR_OK;
+}
+
+/* ---- questions ---- */
+
+void node_holding(struct node *n, struct inode_id id, struct node_holding *ret)
+{
+	*ret = (struct node_holding){.copies = node_is_written(n, id) ? 0 : copies_of(n, id),
+				     .keepers = keepers_count(n->keep.keepers, id, KEEPERS_SHALL),
+				     .pinned = is_pinned(n, id),
+				     .pinned_itself = pin_of(n, id) == HOLDING_YES,
+				     .kept = is_kept(n, id),
+				     .busy = content_busy(n->content, id)};
+}
+
+enum node_holds node_holds(struct node *n, struct inode_id id, const struct device_id *d)
+{
+	const enum keepers_hold h = keepers_holds(n->keep.keepers, d, id);
+
+	if (h == KEEPERS_HAS && !n->unsettled && !node_is_written(n, id))
+		return HOLDS_COMPLETE;
+	return h ? HOLDS_SHALL : HOLDS_NOT;
+}
+
+void node_holders(struct node *n, struct inode_id id, char *buf, size_t size)
+{
+	size_t len = 0;
+
+	buf[0] = 0;
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct roster_member *m = roster_at(n->roster, k);
+		if (len + strlen(m->name) + 2 <= size &&
+		    node_holds(n, id, &m->device) == HOLDS_COMPLETE)
+			len += (size_t)snprintf(buf + len, size - len, "%s%s", len ? "\n" : "",
+						m->name);
+	}
+}
+
+bool node_is_pushed(struct node *n, struct inode_id file)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread) && !node_is_written(n, file); k++)
+		if (holding_was_under(n->view, file, &(struct holding_rule){NULL, NULL},
+				      spread_at(n->spread, k)->theirs))
+			return true;
+	return false;
+}
+
+struct damage {
+	struct node *n;
+	bool found;
+};
+
+static enum err look_for_damage(void *arg, const struct missing *m)
+{
+	struct damage *d = arg;
+
+	d->found = d->found || node_keep_is_damaged(d->n, &m->name);
+	return d->found ? ERR_EXIST : ERR_OK;
+}
+
+enum err node_damaged(struct node *n, struct bytes manifest, uint64_t *off)
+{
+	struct damage d = {n, false};
+	struct mapping_walk w = {look_for_damage, &d, *off, NODE_DAMAGE_LOOKS, false};
+	struct manifest m;
+
+	if (!n->keep.damaged || manifest_decode(manifest, &m))
+		return ERR_OK;
+	enum err e = mapping_walk(n->kv, &m, &w);
+	*off = w.off;
+	return d.found ? ERR_DAMAGED : e ? e : w.off < m.size ? ERR_AGAIN : ERR_OK;
+}
+
+void node_keeping(struct node *n, struct node_keeping *ret)
+{
+	const struct node_keep *k = &n->keep;
+	const struct duty_state pins = duty_state(k->duties[DUTY_PINS]),
+				keeps = duty_state(k->duties[DUTY_KEEPS]);
+	const bool calm = node_idle(n) && !n->unsettled;
+
+	*ret = (struct node_keeping){.wanted = keepers_wanted(k->keepers),
+				     .keepers = keepers_others(k->keepers),
+				     .complete = calm ? keepers_current(k->keepers, true) : 0,
+				     .current = calm ? keepers_current(k->keepers, false) : 0,
+				     .keeps = k->keeps,
+				     .no_room = k->no_room,
+				     .fetching = pins.busy || keeps.busy,
+				     .errands = duty_state(k->duties[DUTY_ERRANDS]).busy,
+				     .evicting = evict_is_busy(k->evict),
+				     .pins = k->pins,
+				     .wants = fetch_count(n->fetch),
+				     .lacking = pins.failed + keeps.failed,
+				     .evicted = evict_freed(k->evict),
+				     .damaged = k->damaged};
+}

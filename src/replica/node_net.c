@@ -1,0 +1,536 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_net.c - the node's dealings with other devices: sessions, roster, bundles
+ *
+ * Part of node.c (node_impl.h).  Only a member's session may say anything but "let me in"; what a
+ * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
+ */
+#include "replica/node_impl.h"
+
+#define JOINERS_MAX 16 /* sessions with devices that are not members */
+
+void node_net_keep_all(struct node *n)
+{
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct roster_member *m = roster_at(n->roster, k);
+		bool self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
+		if (self || (m->role != ROLE_NONE && !m->addr[0]))
+			continue;
+		struct action *a = step_act(&n->step, ACT_KEEP);
+		if (!a)
+			return;
+		a->keep.device = m->device;
+		if (m->role != ROLE_NONE)
+			memcpy(a->keep.addr, m->addr, MIN(sizeof(a->keep.addr), sizeof(m->addr)));
+	}
+}
+
+/* ---- roster ---- */
+
+/* No invitation is used in silence. */
+static void tell_admins(struct node *n, struct bytes record)
+{
+	struct member_record m;
+
+	if (!n->started || roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN ||
+	    member_decode(record, &m))
+		return;
+	const struct roster_member *by = roster_find(n->roster, &m.author);
+	const struct roster_member *who = roster_find(n->roster, &m.subject);
+	if (m.kind == MEMBER_ADD && by && who && who->role != ROLE_NONE)
+		step_report(&n->step, false, "%s has joined as %s, invited by %s", who->name,
+			    role_text(who->role), by->name);
+	vector_unref(m.vec);
+}
+
+static enum err take_record(struct node *n, struct bytes record, bool *any)
+{
+	bool fresh = false;
+	size_t mark;
+	enum err e = roster_add(n->roster, record, &fresh);
+
+	if (e || !fresh)
+		return e;
+	*any = true;
+	tell_admins(n, record);
+	struct wr *w = step_entry(&n->step, J_ROSTER, &mark);
+	wr_bytes(w, record);
+	step_entry_end(&n->step, mark);
+	return step_sound(&n->step);
+}
+
+/* End a session; until it has ended nothing is said in it and nothing is heard. */
+static enum err part_with(struct node *n, struct peer *p, enum err why)
+{
+	struct action *a = step_act(&n->step, ACT_DROP);
+
+	if (!a)
+		return fail(ERR_NOMEM);
+	a->drop.peer = p->session;
+	a->drop.why = why;
+	p->joining = true;
+	fetch_down(n->fetch, p->session);
+	return ERR_OK;
+}
+
+/* Whoever is a member no longer hears no more of the folder. */
+static enum err part_with_strangers(struct node *n)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < spread_count(n->spread) && !e; k++) {
+		struct peer *p = spread_at(n->spread, k);
+		if (!p->joining && !p->we_join && roster_role(n->roster, &p->device) == ROLE_NONE)
+			e = part_with(n, p, ERR_REFUSED);
+	}
+	return e;
+}
+
+/* As many of the records as are due, up to most; whether any was written.  A failure does not undo
+ * what made them due, and is tried again when the roster grows. */
+static bool give_keys(struct node *n, uint32_t most)
+{
+	struct wr record = {0};
+	enum err e = ERR_OK;
+	bool any = false;
+
+	for (uint32_t k = 0; k < most && !e; k++) {
+		wr_reset(&record);
+		e = admit_key(&n->step, n->roster, &n->config.device.pub, &record);
+		if (!e)
+			e = take_record(n, wr_view(&record), &any);
+	}
+	wr_fini(&record);
+	n->keys_due = !e;
+	if (e && e != ERR_NOENT)
+		step_report(&n->step, true, "cannot change or distribute the folder's key: %s",
+			    err_text(e));
+	return any;
+}
+
+/* The roster has grown: keys, sessions and bundles that waited may follow. */
+static enum err roster_grew(struct node *n, const struct peer *from)
+{
+	const bool had = n->admitted, blind = had && !n->have_keys;
+
+	n->shut_told = false;
+	if (give_keys(n, NODE_KEYS_AT_ONCE))
+		from = NULL; /* it lacks these */
+	stable_stir(n->stable, &n->step, false);
+	log_judge_again(n->log);
+	n->waiting_due = log_waiting(n->log) > 0;
+	node_refresh_keys(n);
+	if (blind && n->have_keys) /* as a helper it has taken all bundles for empty */
+		log_unsettle(n->log);
+	enum err e = node_begin(n);
+	if (!e && !had && n->admitted && !step_act(&n->step, ACT_JOINED))
+		e = fail(ERR_NOMEM);
+	node_net_keep_all(n);
+	for (uint32_t k = 0; k < spread_count(n->spread) && !e; k++) {
+		struct peer *p = spread_at(n->spread, k);
+		if (p->we_join && n->admitted) {
+			p->we_join = false;
+			node_pieces_up(n, p);
+			e = spread_greet(n->spread, &n->step, p);
+		}
+	}
+	if (!e)
+		e = spread_roster(n->spread, &n->step, from);
+	if (!e)
+		e = part_with_strangers(n);
+	spread_owe(n->spread);
+	if (!e)
+		e = node_accept_decided(n);
+	if (!e)
+		e = node_keep_roster(n);
+	node_accept_look(n);
+	n->decided = n->unsettled;
+	return e;
+}
+
+enum err node_net_give_keys(struct node *n)
+{
+	return give_keys(n, NODE_KEYS_IN_TICK - NODE_KEYS_AT_ONCE) ? roster_grew(n, NULL) : ERR_OK;
+}
+
+static enum err on_roster(struct node *n, const struct event *ev)
+{
+	struct peer *from = spread_find(n->spread, ev->peer);
+	struct wire_message m;
+	struct bytes record;
+	bool any = false;
+	enum err e = wire_decode(ev->message.bytes, &m);
+
+	if (e || !from || m.type != WIRE_ROSTER)
+		return e ? e : fail(ERR_MALFORMED);
+	while (!e && wire_roster_next(&m.roster.rest, &record))
+		e = take_record(n, record, &any);
+	if (any) {
+		enum err e2 = roster_grew(n, from);
+		e = e ? e : e2;
+	}
+	return e == ERR_AGAIN ? ERR_OK : e; /* a parent is missing: it will come */
+}
+
+static enum err add_own(struct node *n, struct wr *record)
+{
+	bool any = false;
+	enum err e = record->bad ? fail(ERR_NOMEM) : take_record(n, wr_view(record), &any);
+
+	return e ? e : roster_grew(n, NULL);
+}
+
+static enum err on_join(struct node *n, const struct event *ev)
+{
+	struct peer *from = spread_find(n->spread, ev->peer);
+	struct wr record = {0};
+
+	if (!from || !from->joining)
+		return fail(ERR_MALFORMED);
+	enum err e = admit_join(&n->step, n->roster, from, ev, log_applied(n->log), &record);
+	bool known = e == ERR_EXIST;
+	if (!e || known) {
+		from->joining = false;
+		node_pieces_up(n, from);
+		e = known ? spread_roster(n->spread, &n->step, NULL) : add_own(n, &record);
+		if (!e)
+			e = spread_greet(n->spread, &n->step, from);
+	}
+	wr_fini(&record);
+	return e == ERR_REFUSED ? ERR_OK : e; /* the refusal is on its way; the joiner hangs up */
+}
+
+static enum err on_sheet(struct node *n, const struct device_id *sheet)
+{
+	struct wr record = {0};
+	enum err e = admit_sheet(&n->step, n->roster, sheet, &record);
+
+	if (!e)
+		e = add_own(n, &record);
+	wr_fini(&record);
+	return e;
+}
+
+static enum err on_admit(struct node *n, const struct event *ev)
+{
+	struct member_record m = {.kind = (uint8_t)ev->member.what,
+				  .subject = ev->member.subject,
+				  .role = (uint8_t)ev->member.role};
+	struct wr record = {0};
+
+	if (m.kind == MEMBER_ADD)
+		return on_sheet(n, &m.subject);
+	if (!roster_find(n->roster, &m.subject))
+		return fail(ERR_NOENT);
+	enum err e = m.kind == MEMBER_ACCEPT ? node_accept_here(n, &m.subject) : ERR_NODATA;
+	if (e != ERR_NODATA)
+		return e;
+	m.vec = vector_ref(log_applied(n->log));
+	e = m.kind == MEMBER_ACCEPT ? node_accept_all(n, &m.subject, &m.vec) : ERR_OK;
+	if (e)
+		return e;
+	e = log_meant_tell(n->log, &m.vec);
+	if (!e)
+		e = roster_write(n->roster, &m, n->step.wall_ms, &record);
+	if (!e)
+		e = add_own(n, &record);
+	vector_unref(m.vec);
+	wr_fini(&record);
+	return e;
+}
+
+enum err node_net_say(struct node *n, struct member_record *m)
+{
+	struct wr record = {0};
+
+	m->subject = n->config.device.pub;
+	enum err e = roster_write(n->roster, m, n->step.wall_ms, &record);
+	if (!e)
+		e = add_own(n, &record);
+	wr_fini(&record);
+	return e;
+}
+
+static enum err write_addr(struct node *n, struct bytes text)
+{
+	return node_net_say(n, &(struct member_record){.kind = MEMBER_ADDR, .text = text});
+}
+
+enum err node_net_join_heads(struct node *n)
+{
+	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
+	char addr[ROSTER_ADDR_MAX];
+
+	assert(self);
+	memcpy(addr, self->addr, sizeof(addr));
+	return write_addr(n, bytes_text(addr));
+}
+
+static enum err on_addr(struct node *n, const struct event *ev)
+{
+	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
+
+	if (!self || bytes_equal(bytes_text(self->addr), ev->addr.text))
+		return ERR_OK;
+	return write_addr(n, ev->addr.text);
+}
+
+/* ---- network ---- */
+
+/* Strangers who say that they want to join must not keep members out: of too many the oldest goes.
+ * One that may join has said so at once. */
+static enum err room_for_joiner(struct node *n)
+{
+	struct peer *oldest = NULL;
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		struct peer *p = spread_at(n->spread, k);
+		if (!p->joining)
+			continue;
+		count++;
+		if (!oldest || p->session < oldest->session)
+			oldest = p;
+	}
+	if (count < JOINERS_MAX)
+		return ERR_OK;
+	uint64_t session = oldest->session;
+	enum err e = part_with(n, oldest, ERR_FULL);
+	spread_down(n->spread, session);
+	return e;
+}
+
+static enum err on_up(struct node *n, const struct event *ev)
+{
+	struct peer new = {.session = ev->peer,
+			   .device = ev->up.device,
+			   .class = ev->up.far ? PACE_OTHER : PACE_LAN,
+			   .joining = ev->up.joining,
+			   .we_join = ev->up.we_join};
+	struct peer *p;
+
+	memcpy(new.hash, ev->up.hash, sizeof(new.hash));
+	memcpy(new.secret, ev->up.secret, sizeof(new.secret));
+	enum err e = new.joining ? room_for_joiner(n) : ERR_OK;
+	if (!e)
+		e = spread_up(n->spread, &new, &p);
+	if (e)
+		return e;
+	if (p->we_join)
+		return admit_ask(&n->step, p, &n->config.device.pub, n->config.device_name);
+	if (p->joining)
+		return ERR_OK;
+	node_pieces_up(n, p);
+	return spread_greet(n->spread, &n->step, p);
+}
+
+static enum err on_down(struct node *n, uint64_t session)
+{
+	fetch_down(n->fetch, session);
+	reads_peer_gone(n->reads, &n->step);
+	spread_down(n->spread, session);
+	return ERR_OK;
+}
+
+/* The peer of an event that only a member may send. */
+static struct peer *member_of(struct node *n, const struct event *ev)
+{
+	struct peer *p = spread_find(n->spread, ev->peer);
+
+	return p && !p->joining && !p->we_join ? p : NULL;
+}
+
+/* Whether a member's last bundle of a log is another than ours under that number. */
+static bool differs(struct node *n, struct where last, const uint8_t *head)
+{
+	static const uint8_t none[WIRE_HEAD];
+	const struct bundle_tag ours = log_tag(n->log, last);
+
+	return !bundle_tag_none(&ours) && memcmp(head, none, WIRE_HEAD) != 0 &&
+	       memcmp(head, ours.b, WIRE_HEAD) != 0;
+}
+
+/* Then one of a fork is missing on either side: each is asked for once.  Who holds less of that log
+ * cannot tell, but the other can. */
+static enum err look_at_heads(struct node *n, struct peer *p, const struct event *ev)
+{
+	const struct vector *v = ev->vector.take_applied;
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < v->count && ev->vector.heads.len && !e; k++) {
+		struct where at = v->at[k];
+		if (!differs(n, at, ev->vector.heads.at + (size_t)k * WIRE_HEAD) ||
+		    vector_get(p->asked, at.inc) == at.seq)
+			continue;
+		const struct vector *asked = vector_with(p->asked, at.inc, at.seq);
+		if (!asked)
+			return fail(ERR_NOMEM);
+		vector_unref(p->asked);
+		p->asked = asked;
+		log_doubts(n->log, at);
+		if (log_doubt(n->log, &at))
+			e = spread_again(n->spread, &n->step, p, at);
+	}
+	return e;
+}
+
+static enum err on_vector(struct node *n, const struct event *ev)
+{
+	struct peer *p = member_of(n, ev);
+
+	if (!p) {
+		vector_unref(ev->vector.take_applied);
+		return fail(ERR_MALFORMED);
+	}
+	outbox_stir(n->outbox);
+	enum err e = node_accept_told(n, vector_get(ev->vector.take_applied, log_current(n->log)));
+	if (!e)
+		e = look_at_heads(n, p, ev);
+	if (e) {
+		vector_unref(ev->vector.take_applied);
+		return e;
+	}
+	if (!p->greeted)
+		stable_stir(n->stable, &n->step, true);
+	return spread_vector(n->spread, &n->step, p, ev->vector.take_applied, &ev->vector.roster);
+}
+
+/* What is ready, but no more in one step than its journal entry may hold, or programs wait for. */
+enum err node_net_apply_waiting(struct node *n)
+{
+	const struct log_judge judge = {n, node_judge};
+	struct where doubted;
+	bool more = true;
+	enum err e = ERR_OK;
+
+	const uint64_t until = log_records(n->log) + BUNDLE_RECORDS_STEP / 2;
+	const uint64_t work = view_work(n->view) + BRAKE_WORK_FREE / 2;
+	n->waiting_due = false;
+	while (more && !e && !n->waiting_due) {
+		e = log_ready(n->log, &n->step, &judge, &more);
+		n->waiting_due =
+			more && (n->step.acts->journal.len > NODE_APPLY_BYTES_MAX ||
+				 log_records(n->log) >= until || view_work(n->view) >= work);
+		if (more)
+			spread_owe(n->spread);
+	}
+	if (!e && log_doubt(n->log, &doubted))
+		e = spread_again(n->spread, &n->step, NULL, doubted);
+	return e;
+}
+
+/* Or need not be: a helper keeps what it cannot read. */
+static bool readable(struct node *n, const struct bundle *b)
+{
+	if (b->plain || mirror_is_helper(&n->mirror))
+		return true;
+	if (!n->shut_told)
+		step_report(&n->step, true,
+			    "cannot read new changes: this device lacks their key. It receives the "
+			    "key when it connects to an admin's device");
+	n->shut_told = true;
+	return false;
+}
+
+static enum err on_bundle(struct node *n, const struct event *ev)
+{
+	const struct log_judge judge = {n, node_judge};
+	struct peer *p = member_of(n, ev);
+	struct bundle *b = ev->bundle.take;
+	struct where in = {b->head.inc, b->head.seq};
+	struct device_id author = b->head.device;
+	enum log_verdict verdict = LOG_KNOWN;
+
+	if (!p || memcmp(&b->head.folder, &n->config.folder, sizeof(b->head.folder)) != 0) {
+		bundle_free(b);
+		return fail(ERR_MALFORMED);
+	}
+	enum err e = spread_came(n->spread, p, in);
+	if (!e && in.inc == log_current(n->log)) /* also from one whose vector does not say so */
+		e = node_accept_told(n, in.seq);
+	if (e || !readable(n, b)) { /* it is sent again; by then an admin may have given the key */
+		bundle_free(b);
+		return e;
+	}
+	e = log_take(n->log, &n->step, &judge, b, &verdict);
+	bool doubted = log_doubt(n->log, &in);
+	if (doubted) {
+		enum err e2 = spread_again(n->spread, &n->step, p, in);
+		e = e2 ? e2 : e;
+	}
+	if (e == ERR_REFUSED) {
+		step_report(&n->step, true, "ignored changes from a device that may not write");
+		return ERR_OK; /* who passes it on need not know */
+	}
+	if ((e == ERR_FORGED || e == ERR_MALFORMED) &&
+	    (doubted || memcmp(&author, &p->device, sizeof(author)) != 0)) {
+		step_report(&n->step, true,
+			    "ignored changes that do not fit their author's history");
+		return ERR_OK; /* its author signed it; who passes it on may not know better, nor
+				  may an author who was put back, and whose log has forked */
+	}
+	if (log_refuses(n->log))
+		step_report(
+			&n->step, true,
+			"a device's store was copied or restored too often, so its changes are "
+			"held back. To decide, run: peerfs accept DEVICE, or peerfs reject DEVICE");
+	if (!e && verdict != LOG_KNOWN)
+		e = node_net_apply_waiting(n);
+	if (verdict != LOG_APPLIED || log_unapplied(n->log) || log_stray(n->log))
+		node_accept_look(n);
+	spread_owe(n->spread);
+	return e;
+}
+
+static enum err on_refuse(struct node *n, const struct event *ev)
+{
+	struct peer *p = spread_find(n->spread, ev->peer);
+	struct action *a = p && p->we_join ? step_act(&n->step, ACT_REFUSED) : NULL;
+
+	if (!a)
+		return p ? ERR_OK : fail(ERR_MALFORMED);
+	a->refused.code = ev->refuse.code;
+	size_t len = MIN(ev->refuse.text.len, sizeof(a->refused.text) - 1);
+	memcpy(a->refused.text, ev->refuse.text.at, len);
+	return ERR_OK;
+}
+
+/* ---- the network's events ---- */
+
+static enum err on_names(struct node *n, const struct event *ev)
+{
+	struct peer *p = member_of(n, ev);
+
+	if (p)
+		return node_pieces_named(n, p, ev);
+	return ev->kind == EV_NO || ev->kind == EV_CANCEL ? ERR_OK : fail(ERR_MALFORMED);
+}
+
+enum err node_net(struct node *n, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_UP:
+		return on_up(n, ev);
+	case EV_DOWN:
+		return on_down(n, ev->peer);
+	case EV_ROSTER:
+		return on_roster(n, ev);
+	case EV_VECTOR:
+		return on_vector(n, ev);
+	case EV_ACK:
+		return node_tidy_ack(n, ev);
+	case EV_BUNDLE:
+		return on_bundle(n, ev);
+	case EV_JOIN:
+		return on_join(n, ev);
+	case EV_REFUSE:
+		return on_refuse(n, ev);
+	default:
+		return on_names(n, ev);
+	}
+}
+
+enum err node_net_admin(struct node *n, const struct event *ev)
+{
+	return ev->kind == EV_ADMIT ? on_admit(n, ev) : on_addr(n, ev);
+}

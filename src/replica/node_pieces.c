@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+/* node_pieces.c - pieces that are asked for, offered, and come.  Part of node.c (node_impl.h). */
+#include "replica/node_impl.h"
+
+void node_pieces_up(struct node *n, const struct peer *p)
+{
+	const bool blind = roster_role(n->roster, &p->device) == ROLE_HELPER;
+	const struct source s = source_of(p->session, p->class, blind, n->now);
+
+	fetch_up(n->fetch, &s);
+	node_keep_met(n);
+}
+
+/* ---- asked for ---- */
+
+void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name)
+{
+	struct peer *to = spread_find(n->spread, session);
+
+	if (to) /* without memory it asks another in its time */
+		(void)!supply_add(n->supply, &n->step, to, name, true, (struct span){0, 0});
+}
+
+static enum err on_want(struct node *n, struct peer *from, const struct event *ev,
+			const struct hash *name)
+{
+	enum err e = mirror_is_helper(&n->mirror) ? mapping_has(n->kv, name) : ERR_OK;
+
+	if (e == ERR_NOENT && mirror_relays(&n->mirror, from, name))
+		return ERR_OK;
+	if (e && e != ERR_NOENT)
+		return e;
+	return supply_add(n->supply, &n->step, from, name, ev->kind == EV_NEED, ev->names.below);
+}
+
+enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev)
+{
+	enum err e = ERR_OK;
+
+	if (ev->kind == EV_OFFER)
+		return mirror_offered(&n->mirror, &n->step, from, ev);
+	if (ev->kind == EV_LACK)
+		mirror_answered(from, ev);
+	if (ev->kind == EV_LACK || ev->kind == EV_CANCEL) /* that is on its way already */
+		return ERR_OK;
+	for (uint32_t k = 0; k < ev->names.count && !e; k++) {
+		struct hash name;
+		memcpy(name.b, ev->names.at + (size_t)k * HASH_LEN, HASH_LEN);
+		if (ev->kind == EV_NO)
+			fetch_no(n->fetch, &n->step, from->session, &name);
+		else
+			e = on_want(n, from, ev, &name);
+	}
+	return e;
+}
+
+/* ---- come ---- */
+
+/* The plaintext of a node is checked here, once: whoever reads it later trusts it. */
+static enum err take_node(struct node *n, const struct event *ev)
+{
+	struct entry *scratch = calloc(MANIFEST_NODE_MAX, sizeof(*scratch));
+	uint8_t depth;
+	uint32_t count;
+	size_t mark;
+
+	if (!scratch)
+		return fail(ERR_NOMEM);
+	enum err e = node_decode(ev->piece.plain, &depth, scratch, &count);
+	free(scratch);
+	if (e)
+		return e;
+	struct wr *w = step_entry(&n->step, J_NODE, &mark);
+	wr_raw(w, ev->piece.name.b, HASH_LEN);
+	wr_bytes(w, ev->piece.plain);
+	step_entry_end(&n->step, mark);
+	return mapping_put_node(n->kv, &ev->piece.name, ev->piece.plain);
+}
+
+struct pushing {
+	struct node *n;
+	uint64_t peer;
+};
+
+static enum err expect(void *arg, const struct missing *m)
+{
+	const struct pushing *p = arg;
+	enum err e = mapping_has(p->n->kv, &m->name);
+
+	return e == ERR_NOENT ? fetch_pushed(p->n->fetch, &p->n->step, p->peer, m) : e;
+}
+
+/* What the sender of a node has sent behind it. */
+static enum err expect_below(struct node *n, const struct event *ev)
+{
+	const struct span below = fetch_below(n->fetch, ev->peer, &ev->piece.name);
+	struct pushing p = {n, ev->peer};
+	enum err e = below.len ? mapping_below(n->kv, &ev->piece.name, below, expect, &p) : ERR_OK;
+
+	return e == ERR_FULL || e == ERR_DAMAGED ? ERR_OK : e;
+}
+
+enum err node_pieces_came(struct node *n, const struct event *ev)
+{
+	struct peer *p = spread_find(n->spread, ev->peer);
+	const bool shut = !ev->piece.plain.len && mirror_is_helper(&n->mirror);
+	const bool is_node = ev->piece.kind == SEAL_NODE && !shut;
+	enum err e = is_node ? take_node(n, ev) : ERR_OK;
+
+	if (!e)
+		e = mapping_put_piece(n->kv, &ev->piece.name, ev->piece.kind, ev->piece.addr,
+				      ev->piece.stored);
+	if (!e)
+		e = node_keep_stored(n, &ev->piece.name, ev->piece.addr);
+	if (!e && is_node)
+		e = expect_below(n, ev);
+	if (e)
+		return e;
+	if (p)
+		p->fetched += ev->piece.stored;
+	n->pieces++;
+	n->piece_bytes += ev->piece.stored;
+	const enum fetch_class c = fetch_arrived(n->fetch, &n->step, ev->peer, &ev->piece.name);
+	return mirror_stored(&n->mirror, &n->step, p, BYTES_OF(ev->piece.name.b),
+			     c == FETCH_PIN || c == FETCH_KEEP);
+}
+
+/* One that is here has only come twice. */
+enum err node_pieces_wrong(struct node *n, const struct event *ev)
+{
+	struct peer *p = spread_find(n->spread, ev->peer);
+	enum err e = mapping_has(n->kv, &ev->piece.name);
+
+	if (!p)
+		return ERR_OK;
+	p->unasked += ev->piece.stored;
+	if (e != ERR_NOENT)
+		return e;
+	const struct roster_member *m = roster_find(n->roster, &p->device);
+	if (fetch_wrong(n->fetch, &n->step, ev->peer, ev->piece.stored) && !p->wrong++ && m)
+		step_report(&n->step, true,
+			    "%s sent damaged data, which is being fetched from other devices. On "
+			    "that device, run: peerfs scrub",
+			    m->name);
+	return ERR_OK;
+}
+
+enum err node_pieces_sealed(struct node *n, const struct event *ev)
+{
+	struct wr names = {0};
+
+	for (uint32_t k = 0; k < ev->sealed.pieces_count && spread_count(n->spread); k++)
+		wr_raw(&names, ev->sealed.pieces[k].entry.name.b, HASH_LEN);
+	enum err e = names.bad ? fail(ERR_NOMEM)
+			       : mirror_stored(&n->mirror, &n->step, NULL, wr_view(&names), false);
+	wr_fini(&names);
+	return e;
+}

@@ -1,0 +1,378 @@
+// SPDX-License-Identifier: MIT
+/* node_query.c - questions about a node; none changes anything.  Part of node.c (node_impl.h). */
+#include "replica/node_impl.h"
+
+#define COUNT_LOOKS 512 /* at chunks, in one call: some milliseconds */
+
+struct view *node_view(struct node *n)
+{
+	return n->view;
+}
+
+enum err node_seek(struct node *n, uint64_t file, uint64_t off, bool hole, uint64_t *ret)
+{
+	return content_seek(n->content, file, off, hole, ret);
+}
+
+struct by_ino {
+	struct node *n;
+	uint64_t ino;
+	struct inode_id found;
+	bool is;
+};
+
+static bool made_by(void *arg, uint64_t life)
+{
+	struct by_ino *b = arg;
+	struct view_attr a;
+
+	b->is = ids_of_ino(b->ino, life, &b->found) &&
+		view_stat(b->n->view, b->found, &a) == ERR_OK;
+	return !b->is;
+}
+
+enum err node_by_ino(struct node *n, uint64_t ino, struct inode_id *ret)
+{
+	struct by_ino b = {
+		.n = n, .ino = ino, .found = INODE_ROOT, .is = ino == ids_ino(INODE_ROOT)};
+	enum err e = b.is ? ERR_OK : log_lives(n->log, made_by, &b);
+
+	if (e)
+		return e;
+	*ret = b.found;
+	return b.is ? ERR_OK : ERR_NOENT;
+}
+
+/* ---- for the sealer ---- */
+
+enum err node_work_map(struct node *n, uint64_t work, uint64_t off, uint64_t len,
+		       struct node_map *map)
+{
+	struct sink sink = {.pieces = map->pieces,
+			    .max = map->count,
+			    .missing = map->missing,
+			    .missing_max = map->missing_count};
+	enum err e = content_work_map(n->content, work, off, len, &sink);
+
+	map->count = sink.count;
+	map->missing_count = sink.missing_count;
+	return !e && sink.missing_count ? ERR_AGAIN : e;
+}
+
+uint64_t node_work_size(struct node *n, uint64_t work)
+{
+	return content_work_size(n->content, work);
+}
+
+enum err node_work_reuse(struct node *n, uint64_t work, uint64_t off, struct entry *ret)
+{
+	return content_work_reuse(n->content, work, off, ret);
+}
+
+enum err node_known(struct node *n, const struct entry *e, struct bytes plain, struct entry *ret)
+{
+	struct entry had;
+	enum err err = mapping_known(n->kv, &e->id, &had);
+
+	if (!err && e->kind == ENTRY_NODE)
+		err = mapping_node_is(n->kv, &had.name, plain);
+	if (!err)
+		*ret = had;
+	return err;
+}
+
+bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind)
+{
+	return fetch_expects(n->fetch, peer, name, kind);
+}
+
+uint64_t node_take_unasked(struct node *n, uint64_t peer)
+{
+	struct peer *p = spread_find(n->spread, peer);
+	const uint64_t before = p ? p->unasked : 0;
+
+	if (p)
+		p->unasked = 0;
+	return before;
+}
+
+uint64_t node_unsealed(const struct node *n)
+{
+	return content_bytes(n->content);
+}
+
+uint64_t node_unsealed_since(const struct node *n)
+{
+	return content_written_since(n->content);
+}
+
+bool node_segment_in_use(struct node *n, uint64_t segment)
+{
+	return content_segment_in_use(n->content, segment);
+}
+
+void node_keys(struct node *n, struct node_keys *ret)
+{
+	uint8_t first[KEY_LEN];
+
+	memset(ret, 0, sizeof(*ret));
+	if (!roster_key(n->roster, ROSTER_FIRST_EPOCH, first))
+		return;
+	seal_fixed_keys(first, ret->id_key, ret->cut_key);
+	explicit_bzero(first, sizeof(first));
+	ret->have = !node_keys_of(n, n->epoch, &ret->newest);
+}
+
+enum err node_keys_of(struct node *n, uint32_t epoch, struct seal_keys *ret)
+{
+	uint8_t key[KEY_LEN];
+
+	if (!roster_key(n->roster, epoch, key))
+		return ERR_NOENT;
+	seal_keys_init(ret, key, epoch);
+	explicit_bzero(key, sizeof(key));
+	return ERR_OK;
+}
+
+void node_secrets(struct node *n, void (*show)(const void *at, size_t len))
+{
+	show(n, sizeof(*n));
+	roster_secrets(n->roster, show);
+}
+
+bool node_key_exposed(struct node *n)
+{
+	return n->have_keys && roster_exposed(n->roster, n->epoch);
+}
+
+/* ---- members ---- */
+
+enum role node_role(struct node *n, const struct device_id *d)
+{
+	return roster_role(n->roster, d);
+}
+
+bool node_is_member(struct node *n)
+{
+	return n->admitted && roster_role(n->roster, &n->config.device.pub) != ROLE_NONE;
+}
+
+bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1])
+{
+	return roster_name(n->roster, name);
+}
+
+static void describe(struct node *n, const struct roster_member *m, struct node_member *ret)
+{
+	*ret = (struct node_member){
+		.device = m->device, .role = m->role, .left = m->left, .sheet = m->sheet};
+	memcpy(ret->name, m->name, sizeof(ret->name));
+	memcpy(ret->joined_as, m->joined_as, sizeof(ret->joined_as));
+	memcpy(ret->addr, m->addr, MIN(sizeof(ret->addr), sizeof(m->addr)));
+	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
+	ret->rejected = roster_rejected(n->roster, &m->device);
+	ret->self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+		if (memcmp(&p->device, &m->device, sizeof(m->device)) != 0)
+			continue;
+		ret->connected = true;
+		ret->peer = p->session;
+		ret->lacks = log_lacks(n->log, p->theirs);
+		ret->heard = p->greeted && vector_covers(log_held(n->log), p->theirs);
+		ret->fetched = p->fetched;
+		ret->served = p->served;
+		ret->wrong = p->wrong;
+		ret->far = p->class == PACE_OTHER;
+	}
+}
+
+uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max)
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < roster_count(n->roster) && count < max; k++)
+		describe(n, roster_at(n->roster, k), &ret[count++]);
+	return count;
+}
+
+bool node_is_written(struct node *n, struct inode_id inode)
+{
+	return content_is_written(n->content, inode);
+}
+
+struct device_id node_author_device(struct node *n, uint64_t inc)
+{
+	struct device_id d = {{0}};
+
+	(void)log_device(n->log, inc, &d);
+	return d;
+}
+
+bool node_lacks_key(const struct node *n)
+{
+	return n->shut_told;
+}
+
+/* ---- figures ---- */
+
+void node_counts(struct node *n, struct node_counts *ret)
+{
+	*ret = (struct node_counts){.inodes = view_inodes(n->view),
+				    .files = view_names(n->view),
+				    .bundles = log_arrivals(n->log) - 1,
+				    .waiting_bundles = log_waiting(n->log),
+				    .set_aside = log_unapplied(n->log),
+				    .records_held = outbox_count(n->outbox),
+				    .works = content_works(n->content),
+				    .bytes_unsealed = content_bytes(n->content),
+				    .parked_reads = reads_count(n->reads),
+				    .pieces = n->pieces,
+				    .piece_bytes = n->piece_bytes};
+	struct forgetting f;
+
+	if (view_forgetting(n->view, &f) == ERR_OK)
+		ret->removed = f.inodes;
+}
+
+enum err node_count_local(struct node *n, struct bytes manifest, struct mapping_count *c)
+{
+	struct manifest m;
+
+	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED)
+					     : mapping_count(n->kv, &m, COUNT_LOOKS, c);
+}
+
+enum err node_local_bytes(struct node *n, struct bytes manifest, uint64_t *ret)
+{
+	struct manifest m;
+
+	return manifest_decode(manifest, &m) ? fail(ERR_DAMAGED) : mapping_local(n->kv, &m, ret);
+}
+
+enum err node_names(struct node *n, struct bytes manifest, uint64_t *off, struct wr *to)
+{
+	struct manifest m;
+
+	if (manifest_decode(manifest, &m))
+		return fail(ERR_DAMAGED);
+	return m.is_inline || *off >= m.size ? ERR_NOENT : mapping_names(n->kv, &m, off, to);
+}
+
+enum err node_pieces(struct node *n, struct hash *after, uint32_t most, struct wr *to)
+{
+	return mapping_pieces(n->kv, after, most, to);
+}
+
+bool node_last_failure(struct node *n, struct inode_id inode, enum err *e, int64_t *wall_ms)
+{
+	return reads_last_failure(n->reads, inode, e, wall_ms);
+}
+
+const struct vector *node_vector(struct node *n)
+{
+	return log_applied(n->log);
+}
+
+bool node_idle(struct node *n)
+{
+	return !content_works(n->content) && !outbox_count(n->outbox);
+}
+
+void node_check(struct node *n)
+{
+	view_check(n->view);
+}
+
+/* ---- room ---- */
+
+#define ROOM_STEP (16u << 10) /* journal that an ordinary step may need */
+#define ROOM_KEYS (NODE_KEYS_AT_ONCE * NODE_KEY_BYTES)
+#define ROOM_WRITE (256u << 10) /* left to removals when the disk is full */
+
+bool node_writes(const struct event *ev)
+{
+	enum event_kind kind = ev->kind;
+
+	if (kind == EV_TICK)
+		return !ev->tick.full;
+	if (kind == EV_RELEASE)
+		return !ev->file.full;
+	if (kind == EV_BUNDLE_SEALED)
+		return ev->bundle_sealed.err == ERR_OK;
+	return kind != EV_READ && kind != EV_READ_CANCEL && kind != EV_DOWN && kind != EV_WANT &&
+	       kind != EV_NO && kind != EV_CANCEL && kind != EV_UP && kind != EV_VECTOR &&
+	       kind != EV_ACK && kind != EV_OFFER && kind != EV_LACK && kind != EV_ACCESS &&
+	       kind != EV_RESERVE && kind != EV_NEED && kind != EV_WRONG_PIECE &&
+	       kind != EV_FETCH && kind != EV_EVICT && kind != EV_DAMAGED && kind != EV_HEAL &&
+	       kind != EV_POLICY && kind != EV_SWEEP;
+}
+
+/* What applying bundles that wait may write besides. */
+static size_t room_waiting(const struct node *n)
+{
+	return log_waiting(n->log) ? NODE_APPLY_BYTES_MAX + BUNDLE_BYTES_MAX : 0;
+}
+
+static size_t room_sealed(const struct event *ev)
+{
+	size_t room = ROOM_STEP + ev->sealed.manifest.len;
+
+	for (uint32_t i = 0; i < ev->sealed.pieces_count; i++)
+		room += 256 + ev->sealed.pieces[i].plain.len;
+	return room;
+}
+
+static size_t room_of(const struct node *n, const struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_BUNDLE:
+		return ROOM_WRITE + ev->bundle.take->raw_len + room_waiting(n);
+	case EV_BUNDLE_SEALED:
+		return ROOM_STEP + ev->bundle_sealed.len + room_waiting(n);
+	case EV_SEALED:
+		return room_sealed(ev);
+	case EV_PIECE:
+		return ROOM_STEP + ev->piece.plain.len;
+	case EV_ROSTER:
+		return ROOM_STEP + ROOM_KEYS + 2 * ev->message.bytes.len;
+	case EV_KEEP:
+		return NODE_PARTS_MAX * NODE_KEY_BYTES + ROOM_STEP + ROOM_KEYS;
+	case EV_COPIES:
+	case EV_ADMIT:
+	case EV_ADDR:
+	case EV_DISPLAY_NAME:
+	case EV_JOIN:
+		return ROOM_STEP + ROOM_KEYS;
+	case EV_MAKE:
+	case EV_LINK:
+	case EV_WRITE:
+	case EV_TRUNCATE:
+	case EV_ZERO:
+	case EV_COPY:
+	case EV_RESTORE:
+	case EV_SETTLE:
+		return ROOM_WRITE;
+	case EV_XATTR:
+		return ROOM_WRITE + ev->xattr.value.len;
+	case EV_START:
+	case EV_CUT:
+		return 2 * ROOM_WRITE;
+	case EV_TICK:
+		return 2 * ROOM_WRITE + room_waiting(n) +
+		       (n->keys_due ? NODE_KEYS_IN_TICK * NODE_KEY_BYTES : 0);
+	default:
+		return ROOM_STEP;
+	}
+}
+
+size_t node_room(const struct node *n, const struct event *ev)
+{
+	const struct vector *told = ev->kind == EV_VECTOR ? ev->vector.take_applied : NULL;
+
+	if (node_accept_outlived(n, vector_get(told, log_current(n->log))))
+		return ROOM_STEP;
+	if (!node_writes(ev))
+		return 0;
+	return room_of(n, ev) + (n->cuts_due ? 2 * ROOM_WRITE : 0);
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_start.c - under which numbers a device writes: incarnations, and the lives in them
+ *
+ * Part of node.c (node_impl.h).  An incarnation has a log, and a place in everybody's vectors, of
+ * which there are few.  So a device goes on with its log when it is started again, also after a
+ * crash: no bundle leaves before the journal has it durably.
+ *
+ * But there may be another store like this one, copied, or put back from a backup, that goes on
+ * with the log, too.  Where the store was moved, a new incarnation begins; else neither knows
+ * before a member tells it, and until then both may give one number to two bundles.  Members find
+ * that out, and keep both (log_fork.c).  What must not happen is that two files, or two versions,
+ * get one name.  So a device counts its operations anew after each start, when it first writes:
+ * under the number of a life, which costs nothing.  It does so, too, when the clock has leapt, as
+ * it is set right when a machine's memory was put back.
+ */
+#include "replica/node_impl.h"
+
+#define LEAP_MS 1000
+
+enum err node_replay_inc(struct node *n, struct bytes body)
+{
+	struct rd r = rd_of(body);
+	uint64_t nonce = rd_u64(&r);
+	struct where follows = {rd_u64(&r), 0};
+
+	follows.seq = rd_u64(&r);
+	const uint64_t ends = rd_u64(&r);
+	if (!rd_done(&r))
+		return fail(ERR_DAMAGED);
+	enum err e = log_end_unused(n->log, ends);
+	return e ? e : log_begin(n->log, &n->config.device.pub, nonce, follows);
+}
+
+enum err node_replay_life(struct node *n, struct bytes body)
+{
+	struct rd r = rd_of(body);
+	uint64_t nonce = rd_u64(&r), op, t;
+
+	if (!rd_done(&r) || !log_current(n->log))
+		return fail(ERR_DAMAGED);
+	outbox_clock(n->outbox, &op, &t);
+	outbox_set_clock(n->outbox, 1, t);
+	return log_begin_life(n->log, &n->config.device.pub, nonce);
+}
+
+/* The current one, if nothing was ever written in it. */
+static uint64_t unused(struct node *n)
+{
+	const struct log_inc *i = log_find(n->log, log_current(n->log));
+
+	return i && !i->seq && !outbox_count(n->outbox) && !content_works(n->content) ? i->inc : 0;
+}
+
+/*
+ * What the next incarnation goes on from: what is accepted of the last one.  But where that has
+ * come to an end and left something behind, which may refer to what is not accepted, it goes on
+ * from all: so it is set aside like that, and the next one begins when all has left.
+ */
+static struct where goes_on_from(struct node *n)
+{
+	struct where in = {log_tip(n->log, log_current(n->log)), UINT64_MAX};
+	const struct log_inc *i = log_find(n->log, in.inc);
+	bool all =
+		log_own_limited(n->log) && (outbox_count(n->outbox) || content_works(n->content));
+
+	/* One of which there is nothing is none to go on from. */
+	while (i && (all ? i->seq : i->applied) == 0) {
+		in = i->follows;
+		i = log_find(n->log, in.inc);
+	}
+	if (!i)
+		return (struct where){0, 0};
+	return (struct where){in.inc, MIN(in.seq, all ? i->seq : i->applied)};
+}
+
+enum err node_begin_incarnation(struct node *n)
+{
+	struct step *s = &n->step;
+	const struct where follows = goes_on_from(n);
+	const uint64_t ends = unused(n);
+	const bool hidden = outbox_count(n->outbox) && log_own_limited(n->log);
+	size_t mark;
+
+	n->begin_due = false;
+	n->no_place = !ends && !log_own_room(n->log);
+	if (n->no_place) {
+		step_report(s, true,
+			    "this device can no longer write to the folder: too many stores were "
+			    "copied or restored. To go on, copy the files into a new folder");
+		return ERR_OK;
+	}
+	struct wr *w = step_entry(s, J_INC, &mark);
+	size_t start = w->len;
+	wr_u64(w, rng_u64(&n->rng));
+	wr_u64(w, follows.inc);
+	wr_u64(w, follows.seq);
+	wr_u64(w, ends);
+	step_entry_end(s, mark);
+	if (w->bad)
+		return fail(ERR_NOMEM);
+	enum err e = node_replay_inc(n, (struct bytes){w->at + start, w->len - start});
+	n->fresh = true;
+	if (!e && hidden && !log_own_limited(n->log))
+		log_unsettle(n->log); /* nothing but what had not left was not accepted */
+	return e;
+}
+
+/* Whether the clock went another way than time did, since it was last asked. */
+static bool leapt(struct node *n)
+{
+	const int64_t ahead = n->step.wall_ms - (int64_t)(n->step.now / 1000), was = n->ahead_ms;
+
+	n->ahead_ms = ahead;
+	return ahead < was - LEAP_MS || ahead > was + LEAP_MS;
+}
+
+static enum err begin_life(struct node *n)
+{
+	size_t mark;
+	struct wr *w = step_entry(&n->step, J_LIFE, &mark);
+	size_t start = w->len;
+
+	wr_u64(w, rng_u64(&n->rng));
+	step_entry_end(&n->step, mark);
+	if (w->bad)
+		return fail(ERR_NOMEM);
+	return node_replay_life(n, (struct bytes){w->at + start, w->len - start});
+}
+
+enum err node_begin_write(struct node *n)
+{
+	enum err e = n->begin_due ? node_begin_incarnation(n) : ERR_OK;
+	const uint64_t life = log_life(n->log), current = log_current(n->log);
+	/* What is held back is counted in the log that its life belongs to: node_tidy.c. */
+	const bool over = leapt(n) || life == current || log_home(n->log, life) != current;
+
+	/* Without a place for a log, what a crash left goes on in the one it was meant for. */
+	return e || !current || !over ? e : begin_life(n);
+}
+
+bool node_may_write(struct node *n)
+{
+	return n->have_keys && !n->own_limited && !n->no_place &&
+	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+}
+
+/*
+ * When the tree stands where it stood: an incarnation, for that says what it goes on from, and what
+ * a crash left unsealed, for a version says what it had seen.
+ */
+enum err node_start_over(struct node *n)
+{
+	enum err e = ERR_OK;
+
+	if (n->unsettled)
+		return ERR_OK;
+	if (n->begin_due) {
+		e = node_begin_incarnation(n);
+		node_accept_look(n);
+	}
+	if (e || !n->cuts_due || n->unsettled)
+		return e;
+	n->cuts_due = false;
+	if (content_works(n->content))
+		e = node_begin_write(n);
+	return e ? e : content_start(n->content, &n->step);
+}
+
+bool node_begun(const struct node *n)
+{
+	return !n->begin_due && !n->no_place;
+}
+
+enum err node_begin(struct node *n)
+{
+	if (n->started || !n->admitted)
+		return ERR_OK;
+	n->started = n->cuts_due = true;
+	n->keys_due = admit_keys_due(n->roster, &n->config.device.pub);
+	n->begin_due = !log_current(n->log) || n->moved;
+	log_end_life(n->log); /* a copy of this store may be started, too */
+	node_accept_look(n);
+	/* What a crash left may be cut before the tree stands. */
+	return n->unsettled && content_works(n->content) ? begin_life(n) : node_start_over(n);
+}
+
+void node_hand_over(const struct node *n, struct wr *to)
+{
+	content_hand_over(n->content, to);
+}
+
+enum err node_take_over(struct node *n, struct bytes files)
+{
+	return content_take_over(n->content, files);
+}
+
+enum err node_reopen(struct node *n, struct inode_id inode, struct dot version, bool write,
+		     uint64_t *ret)
+{
+	struct event ev = {.kind = EV_OPEN, .open = {.inode = inode, .write = write}};
+	struct view_attr a;
+	enum err e = view_stat(n->view, inode, &a);
+
+	if (e)
+		return e == ERR_NOENT ? fail(ERR_STALE) : e;
+	if (dot_compare(a.version, version) != 0 &&
+	    !log_is_own(n->log, a.version.inc, &n->config.device.pub))
+		return fail(ERR_STALE);
+	content_shown_is(n->content, inode, a.version);
+	e = content_open(n->content, &ev);
+	if (!e)
+		*ret = ev.open.file;
+	return e;
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: MIT
+/*
+ * log_arrivals.c - in what order bundles came to be held, where they stand, and what a peer lacks
+ *
+ * Arrivals are numbered from 1, causes before what they caused: whoever lacks some gets them in
+ * that order (spread.c).
+ */
+#include "replica/oplog/log_impl.h"
+
+enum err log_arrive(struct log *l, struct where in, const struct hash *hash, uint64_t at,
+		    uint32_t len)
+{
+	const struct bundle_tag tag = bundle_tag_of(hash);
+	struct step_key k;
+	uint8_t value[28];
+	struct wr w = {.at = value, .room = sizeof(value)};
+
+	wr_u64(&w, in.inc);
+	wr_u64(&w, in.seq);
+	wr_u64(&w, at);
+	wr_u32(&w, len);
+	step_key_init(&k, TABLE_ARRIVAL);
+	step_key_u64(&k, l->arrivals);
+	enum err e = kv_put(l->kv, step_key_view(&k), wr_view(&w));
+	if (e)
+		return e;
+	wr_reset(&w);
+	wr_u64(&w, l->arrivals);
+	wr_raw(&w, tag.b, sizeof(tag.b));
+	step_key_init(&k, TABLE_BUNDLE);
+	step_key_u64(&k, in.inc);
+	step_key_u64(&k, in.seq);
+	e = kv_put(l->kv, step_key_view(&k), wr_view(&w));
+	if (!e)
+		l->arrivals++;
+	return e;
+}
+
+struct bundle_tag log_tag(struct log *l, struct where in)
+{
+	const struct log_inc *i = log_inc_of(l, in.inc);
+	struct bundle_tag t = {{0}};
+	struct step_key k;
+	struct bytes value;
+
+	if (i && in.seq && in.seq == i->seq) /* what each greeting tells of each incarnation */
+		return bundle_tag_of(&i->last);
+	step_key_init(&k, TABLE_BUNDLE);
+	step_key_u64(&k, in.inc);
+	step_key_u64(&k, in.seq);
+	if (kv_get(l->kv, step_key_view(&k), &value))
+		return t;
+	struct rd r = rd_of(value);
+	(void)rd_u64(&r);
+	rd_copy(&r, t.b, sizeof(t.b));
+	return t;
+}
+
+enum err log_tell_tags(struct log *l, struct bundle_head *h)
+{
+	uint32_t count = h->delta ? h->delta->count : 0;
+
+	h->tags = calloc(MAX(count, 1u), sizeof(*h->tags));
+	for (uint32_t k = 0; h->tags && k < count; k++)
+		h->tags[k] = log_tag(l, h->delta->at[k]); /* none has the number of what is gone */
+	return h->tags ? ERR_OK : fail(ERR_NOMEM);
+}
+
+/* Theirs under that number is another: from there on, and if that is not enough, from further and
+ * further before. */
+void log_doubts(struct log *l, struct where in)
+{
+	l->doubt_back = l->doubt.inc == in.inc && l->doubt_back ? l->doubt_back * 2 : 1;
+	l->doubt = (struct where){in.inc, in.seq - MIN(in.seq, l->doubt_back)};
+	l->doubting = true;
+}
+
+bool log_doubt(struct log *l, struct where *ret)
+{
+	bool any = l->doubting;
+
+	*ret = l->doubt;
+	l->doubting = false;
+	return any;
+}
+
+uint64_t log_arrivals(const struct log *l)
+{
+	return l->arrivals;
+}
+
+enum err log_arrival(struct log *l, uint64_t number, struct arrival *ret)
+{
+	struct step_key k;
+	struct bytes value;
+
+	step_key_init(&k, TABLE_ARRIVAL);
+	step_key_u64(&k, number);
+	enum err e = kv_get(l->kv, step_key_view(&k), &value);
+	if (e)
+		return e;
+	struct rd r = rd_of(value);
+	struct arrival a;
+	a.in.inc = rd_u64(&r);
+	a.in.seq = rd_u64(&r);
+	a.at = rd_u64(&r);
+	a.len = rd_u32(&r);
+	if (!rd_done(&r))
+		return fail(ERR_DAMAGED);
+	*ret = a;
+	return ERR_OK;
+}
+
+enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *ret)
+{
+	uint64_t low = l->arrivals;
+
+	for (uint32_t i = 0; l->held && i < l->held->count; i++) {
+		struct where in = l->held->at[i];
+		uint64_t theirs = vector_get(peer, in.inc);
+		struct step_key k;
+		struct bytes value;
+
+		if (theirs >= in.seq)
+			continue;
+		step_key_init(&k, TABLE_BUNDLE);
+		step_key_u64(&k, in.inc);
+		step_key_u64(&k, theirs + 1);
+		enum err e = kv_get(l->kv, step_key_view(&k), &value);
+		if (e)
+			return e;
+		struct rd r = rd_of(value);
+		uint64_t number = rd_u64(&r);
+		low = MIN(low, number);
+	}
+	*ret = low;
+	return ERR_OK;
+}
+
+uint64_t log_lacks(const struct log *l, const struct vector *peer)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; l->held && i < l->held->count; i++) {
+		const struct where in = l->held->at[i];
+		sum += in.seq - MIN(in.seq, vector_get(peer, in.inc));
+	}
+	return sum;
+}

@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: MIT
+/*
+ * log_incs.c - how many incarnations a device may have
+ *
+ * A vector has a place for every incarnation, and places are few.  An honest device needs one more
+ * when its store was put back; a hostile one could take them all.  So each device has a share.
+ *  Counted are its incarnations that published something, but for those that the roster has judged:
+ * when a member accepts or rejects what a device did, it begins anew.
+ *
+ * Which are too many must not depend on what came first.  An honest device's incarnations follow
+ * one another, so those are over that stand too far down the line; the rest stays.  Where there are
+ * more than a share that do not even stand far down, its device made them side by side: then none
+ * of them is accepted.  As with every limit, what others had seen of them is, all the same.
+ *
+ * To know that there are too many it takes one more than a share; further ones are not held at all,
+ * unless a bundle that waits, or the roster, has seen them.  Members that send them are told that
+ * they are here, for else they would send them for ever.
+ *
+ * I1  while there are no more incarnations than a share in all, nothing here costs anything
+ */
+#include "replica/oplog/log_impl.h"
+
+#define KEPT_BACK                                                                                  \
+	512 /* places that others' new logs leave: for own ones, and the branches of forks */
+
+struct tally { /* of the incarnations of a device that count */
+	uint32_t base; /* those that the roster has seen go as far down the line */
+	uint32_t near, far; /* from there: how many within a share, and how many beyond */
+	uint32_t out; /* how many the roster limits */
+};
+
+static bool same(const struct device_id *a, const struct device_id *b)
+{
+	return memcmp(a, b, sizeof(*a)) == 0;
+}
+
+/* A record of the roster has seen it. */
+static bool granted(const struct log *l, uint64_t inc)
+{
+	return l->rules.granted && l->rules.granted(l->rules.arg, inc) > 0;
+}
+
+static bool limited(const struct log *l, const struct log_inc *i)
+{
+	return l->rules.limit && l->rules.limit(l->rules.arg, i) != UINT64_MAX;
+}
+
+static struct tally count(const struct log *l, const struct device_id *d)
+{
+	struct tally t = {0};
+
+	for (uint32_t k = 0; k < l->incs_count; k++)
+		if (same(&l->incs[k].device, d) && granted(l, l->incs[k].inc))
+			t.base = MAX(t.base, l->incs[k].depth);
+	for (uint32_t k = 0; k < l->incs_count; k++) {
+		const struct log_inc *i = &l->incs[k];
+		if (!i->seq || !same(&i->device, d) || granted(l, i->inc))
+			continue;
+		if (limited(l, i))
+			t.out++;
+		else if (i->depth > t.base + LOG_SHARE)
+			t.far++;
+		else
+			t.near++;
+	}
+	return t;
+}
+
+uint32_t log_incs_depth(const struct log *l, const struct device_id *d, struct where after)
+{
+	const struct log_inc *i = log_inc_of(l, after.inc);
+
+	return i && same(&i->device, d) ? i->depth + 1 : 1;
+}
+
+void log_incs_look(struct log *l)
+{
+	if (!l->incs_news)
+		return;
+	l->incs_news = false;
+	for (uint32_t k = 0; k < l->incs_count; k++)
+		l->incs[k].over = l->incs[k].looked = false;
+	if (l->incs_count <= LOG_SHARE) /* I1 */
+		return;
+	for (uint32_t k = 0; k < l->incs_count; k++) {
+		const struct device_id d = l->incs[k].device;
+		if (l->incs[k].looked)
+			continue;
+		const struct tally t = count(l, &d);
+		for (uint32_t m = k; m < l->incs_count; m++) {
+			struct log_inc *i = &l->incs[m];
+			if (!same(&i->device, &d))
+				continue;
+			i->looked = true;
+			i->over = (t.near > LOG_SHARE || i->depth > t.base + LOG_SHARE) &&
+				  !granted(l, i->inc) && !limited(l, i);
+		}
+	}
+}
+
+/* A device judges itself by nothing: what it wrote stays in its tree until others have decided. */
+bool log_incs_over(const struct log *l, const struct log_inc *i)
+{
+	const struct log_inc *own = log_inc_of(l, l->current);
+
+	return i->over && !(own && same(&own->device, &i->device));
+}
+
+/* ---- new ones ---- */
+
+static bool names(const struct bundle_head *h, const struct log_placed *p, uint64_t said)
+{
+	return vector_get(h->delta, said) || vector_get(h->delta, p->in.inc);
+}
+
+/* Whether somebody else has seen it: a bundle that waits for it, or the roster. */
+static bool wanted(const struct log *l, const struct bundle *b, const struct log_placed *p)
+{
+	for (uint32_t k = 0; k < l->waiting_count; k++) {
+		const struct bundle_head *h = &l->waiting[k]->head;
+		if (!same(&h->device, &b->head.device) && names(h, p, b->head.inc))
+			return true;
+	}
+	return granted(l, p->in.inc);
+}
+
+/* Whether the device has less than it may have of such as p begins. */
+static bool within(const struct log *l, const struct bundle *b, const struct log_placed *p)
+{
+	const struct log_inc *trunk = log_inc_of(l, p->trunk.inc);
+	const struct log_inc new = {.inc = p->in.inc,
+				    .device = b->head.device,
+				    .born = trunk ? trunk->born : b->head.roster};
+	const struct tally t = count(l, &new.device);
+	uint32_t depth = log_incs_depth(l, &new.device, p->trunk.inc ? p->trunk : p->follows);
+
+	if (limited(l, &new))
+		return t.out <= LOG_SHARE;
+	if (depth > t.base + LOG_SHARE)
+		return t.far == 0;
+	/* A fork that is found here is the proof of itself. */
+	return t.near <= (p->finds ? 2 * LOG_SHARE : LOG_SHARE);
+}
+
+static bool room(const struct log *l, const struct bundle *b, const struct log_placed *p)
+{
+	const struct log_inc *own = log_inc_of(l, l->current);
+
+	if (l->incs_count < LOG_SHARE || (own && same(&own->device, &b->head.device)))
+		return true;
+	if (l->incs_count < LOG_INCARNATIONS_MAX - KEPT_BACK && within(l, b, p))
+		return true;
+	return l->incs_count < LOG_INCARNATIONS_MAX - KEPT_BACK / 2 && wanted(l, b, p);
+}
+
+static enum err refuse(struct log *l, struct where in)
+{
+	const struct vector *v;
+
+	if (!l->refused)
+		l->refused_news = true;
+	if ((l->refused ? l->refused->count : 0) + l->incs_count >= VECTOR_MAX)
+		return ERR_OK; /* that one will come again */
+	v = vector_with(l->refused, in.inc, in.seq);
+	if (!v)
+		return fail(ERR_NOMEM);
+	vector_unref(l->refused);
+	l->refused = v;
+	return ERR_OK;
+}
+
+enum err log_incs_room(struct log *l, const struct bundle *b, const struct log_placed *p)
+{
+	if (log_inc_of(l, p->in.inc) || room(l, b, p))
+		return ERR_OK;
+	enum err e = refuse(l, p->in);
+	return e ? e : fail(ERR_FULL);
+}
+
+bool log_incs_goes_on(struct log *l, const struct bundle *b)
+{
+	const struct where in = {b->head.inc, b->head.seq};
+
+	if (log_inc_of(l, in.inc) || !vector_get(l->refused, in.inc))
+		return false;
+	return vector_get(l->refused, in.inc) >= in.seq || refuse(l, in) == ERR_OK;
+}
+
+enum err log_incs_want(struct log *l, const struct vector *delta)
+{
+	for (uint32_t k = 0; l->refused && k < delta->count; k++) {
+		if (!vector_get(l->refused, delta->at[k].inc))
+			continue;
+		const struct vector *v = vector_with(l->refused, delta->at[k].inc, 0);
+		if (!v)
+			return fail(ERR_NOMEM);
+		vector_unref(l->refused);
+		l->refused = v;
+	}
+	return ERR_OK;
+}
+
+struct vector *log_told(const struct log *l)
+{
+	return l->refused ? vector_join(l->held, l->refused) : vector_ref(l->held);
+}
+
+void log_judge_again(struct log *l)
+{
+	l->incs_news = true;
+	vector_unref(l->refused);
+	l->refused = NULL;
+}
+
+bool log_refuses(struct log *l)
+{
+	bool news = l->refused_news;
+
+	l->refused_news = false;
+	return news;
+}
+
+/* ---- own ones ---- */
+
+bool log_own_room(const struct log *l)
+{
+	return l->incs_count < LOG_INCARNATIONS_MAX;
+}
+
+enum err log_end_unused(struct log *l, uint64_t inc)
+{
+	struct log_inc *i = log_inc_of(l, inc);
+	struct step_key k;
+
+	if (!i || i->seq)
+		return ERR_OK;
+	vector_unref(i->vec);
+	vector_unref(i->top);
+	l->incs_count--;
+	memmove(i, i + 1, (size_t)(l->incs + l->incs_count - i) * sizeof(*i));
+	step_key_init(&k, TABLE_LOG);
+	step_key_u64(&k, inc);
+	return kv_del(l->kv, step_key_view(&k));
+}

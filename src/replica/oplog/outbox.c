@@ -1,0 +1,465 @@
+// SPDX-License-Identifier: MIT
+/*
+ * outbox.c - own records on their way into bundles: see outbox.h
+ *
+ * On the path of a local change: core/local emits records here; each gets its dot, clock and
+ * vector, goes into the view at once, and into the journal when the operation's group ends.
+ */
+#include "base/room.h"
+#include "replica/db/tables.h"
+#include "replica/oplog/outbox_impl.h"
+
+struct outbox *outbox_new(struct kv *kv, struct view *view, struct log *log,
+			  const struct outbox_hooks *hooks)
+{
+	struct outbox *o = calloc(1, sizeof(*o));
+
+	if (!o)
+		return NULL;
+	o->kv = kv;
+	o->view = view;
+	o->log = log;
+	o->hooks = *hooks;
+	o->next_op = 1;
+	o->stirred = true;
+	return o;
+}
+
+static void item_fini(struct item *i)
+{
+	vector_unref(i->vec);
+	free(i->at);
+}
+
+void outbox_free(struct outbox *o)
+{
+	if (!o)
+		return;
+	for (uint32_t k = 0; k < o->count; k++)
+		item_fini(&o->items[k]);
+	outbox_end_pass(o);
+	vector_unref(o->bundle_vec);
+	wr_fini(&o->gathered);
+	free(o->items);
+	free(o);
+}
+
+void outbox_reset(struct outbox *o)
+{
+	assert(!o->busy && !o->step);
+	for (uint32_t k = 0; k < o->count; k++)
+		item_fini(&o->items[k]);
+	o->count = 0;
+	outbox_end_pass(o);
+	outbox_stir(o);
+}
+
+void outbox_clock(const struct outbox *o, uint64_t *op, uint64_t *t)
+{
+	*op = o->next_op;
+	*t = o->last_t;
+}
+
+void outbox_set_clock(struct outbox *o, uint64_t op, uint64_t t)
+{
+	o->next_op = op;
+	o->last_t = t;
+}
+
+/* A clock at the top of its range is not followed: there must be room for what is written later. */
+void outbox_saw(struct outbox *o, uint64_t t)
+{
+	if (t < OUTBOX_CLOCK_TOP)
+		o->last_t = MAX(o->last_t, t);
+}
+
+void outbox_begins(struct outbox *o)
+{
+	log_note_own(o->log, log_seen(o->log));
+}
+
+void outbox_begins_again(struct outbox *o)
+{
+	log_note_own_now(o->log);
+}
+
+static uint64_t next_t(const struct outbox *o, const struct step *s)
+{
+	uint64_t wall = (uint64_t)MAX(s->wall_ms, 0) << 16;
+
+	return MAX(o->last_t + 1, wall);
+}
+
+/* ---- items ---- */
+
+static void item_key(struct step_key *k, const struct item *i)
+{
+	step_key_init(k, TABLE_OUT);
+	step_key_u64(k, i->t);
+}
+
+static enum err item_store(struct outbox *o, const struct item *i)
+{
+	struct step_key k;
+	struct wr w = {0};
+
+	item_key(&k, i);
+	wr_u64(&w, i->group);
+	vector_encode(&w, i->vec);
+	wr_raw(&w, i->at, i->len);
+	enum err e = w.bad ? fail(ERR_NOMEM) : kv_put(o->kv, step_key_view(&k), wr_view(&w));
+	wr_fini(&w);
+	return e;
+}
+
+/* Put an item in its place; takes what it owns, also on error. */
+static enum err item_add(struct outbox *o, struct item *take, bool store)
+{
+	struct item *p = room_for_one(o->items, o->count, &o->room, sizeof(*p));
+	if (!p) {
+		item_fini(take);
+		return fail(ERR_NOMEM);
+	}
+	o->items = p;
+	uint32_t at = o->count;
+	while (at > 0 && o->items[at - 1].t > take->t)
+		at--;
+	if (at < o->passed)
+		outbox_end_pass(o); /* I4 */
+	memmove(o->items + at + 1, o->items + at, (o->count - at) * sizeof(*o->items));
+	o->items[at] = *take;
+	o->count++;
+	outbox_stir(o);
+	return store ? item_store(o, take) : ERR_OK;
+}
+
+static struct inode_id origin_of(const struct record *r)
+{
+	return r->kind == REC_INODE && r->ino.has_origin ? r->ino.origin_inode
+							 : (struct inode_id){0, 0};
+}
+
+static enum err item_of(struct outbox *o, const struct record *r, uint64_t group, uint64_t own_seq)
+{
+	struct wr w = {0};
+	size_t len;
+
+	record_encode(&w, r);
+	if (w.bad) {
+		wr_fini(&w);
+		return fail(ERR_NOMEM);
+	}
+	struct item i = {.dot = r->dot,
+			 .t = r->t,
+			 .group = group,
+			 .own_seq = own_seq,
+			 .inode = r->inode,
+			 .origin = origin_of(r)};
+	i.vec = vector_ref(r->vec);
+	i.at = wr_take(&w, &len);
+	i.len = (uint32_t)len;
+	return item_add(o, &i, true);
+}
+
+enum err outbox_item_drop(struct outbox *o, struct item *i)
+{
+	struct step_key key;
+
+	item_key(&key, i);
+	enum err e = kv_del(o->kv, step_key_view(&key));
+	item_fini(i);
+	return e;
+}
+
+/* ---- emitting ---- */
+
+static void emit_next(void *arg, struct dot *dot, uint64_t *t)
+{
+	struct outbox *o = arg;
+
+	*dot = (struct dot){log_life(o->log), o->next_op};
+	*t = next_t(o, o->step);
+}
+
+/* The last bundle of this device's current log. */
+static uint64_t own_seq(const struct outbox *o)
+{
+	const struct log_inc *i = log_find(o->log, log_current(o->log));
+
+	return i ? i->seq : 0;
+}
+
+static enum err put_out(struct outbox *o, struct record *r, uint64_t group, uint64_t seq)
+{
+	r->in = (struct where){log_current(o->log), 0};
+	enum err e = log_fork_own(o->log, r);
+	if (e)
+		return e;
+	if (log_shows_own(o->log))
+		e = view_apply(o->view, r);
+	/* Of an incarnation whose end is not accepted, what it refers to may be gone: it goes out
+	 * all the same, to be set aside by everybody. */
+	bool later = o->replaying && (log_unapplied(o->log) > 0 || log_stray(o->log));
+	if (e && (e != ERR_MALFORMED || (!later && !log_own_limited(o->log))))
+		return e;
+	/* Or it was made when the tree had been made again, as it will be. */
+	if (e && later)
+		log_unsettle(o->log);
+	if (!log_rebuilding(o->log)) /* else what is under way is known, and all else in bundles */
+		log_note_own(o->log, r->vec);
+	return item_of(o, r, group, seq);
+}
+
+enum err outbox_rebuilt(struct outbox *o)
+{
+	struct item *all = o->items;
+	const uint32_t count = o->count;
+	struct record_arena *arena = count ? record_arena_new() : NULL;
+	enum err e = count && !arena ? fail(ERR_NOMEM) : ERR_OK;
+
+	o->items = NULL;
+	o->count = o->room = 0;
+	o->replaying = true;
+	for (uint32_t k = 0; k < count; k++) {
+		struct rd r = {.at = all[k].at, .end = all[k].at + all[k].len};
+		struct record rec;
+		if (!e)
+			e = record_decode(&r, arena, &rec);
+		rec.vec = all[k].vec;
+		if (!e)
+			e = put_out(o, &rec, all[k].group, all[k].own_seq);
+		item_fini(&all[k]);
+	}
+	o->replaying = false;
+	record_arena_free(arena);
+	free(all);
+	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+}
+
+static enum err emit(void *arg, struct record *r)
+{
+	struct outbox *o = arg;
+	struct step *s = o->step;
+
+	assert(s && log_life(o->log));
+	emit_next(o, &r->dot, &r->t);
+	o->next_op++;
+	o->last_t = r->t;
+	r->wall_ms = s->wall_ms;
+	r->vec = log_seen(o->log);
+	if (!o->in_group)
+		o->group = r->t;
+	o->in_group++;
+	record_encode(&o->gathered, r);
+	return put_out(o, r, o->group, own_seq(o));
+}
+
+struct emitter outbox_emitter(struct outbox *o)
+{
+	return (struct emitter){.arg = o, .next = emit_next, .emit = emit};
+}
+
+void outbox_begin(struct outbox *o, struct step *s)
+{
+	assert(!o->step);
+	o->step = s;
+	o->in_group = 0;
+	wr_reset(&o->gathered);
+}
+
+enum err outbox_end(struct outbox *o)
+{
+	struct step *s = o->step;
+	size_t mark;
+
+	o->step = NULL;
+	if (o->gathered.bad)
+		return fail(ERR_NOMEM);
+	if (o->in_group) {
+		struct wr *w = step_entry(s, J_RECORDS, &mark);
+		vector_encode(w, log_seen(o->log));
+		wr_u32(w, o->in_group);
+		wr_bytes(w, wr_view(&o->gathered));
+		step_entry_end(s, mark);
+	}
+	return step_sound(s);
+}
+
+void outbox_reserve(struct outbox *o, struct step *s, struct reserved *ret)
+{
+	assert(log_life(o->log));
+	ret->dot = (struct dot){log_life(o->log), o->next_op++};
+	ret->t = o->last_t = next_t(o, s);
+	ret->wall_ms = s->wall_ms;
+	ret->vec = vector_ref(log_seen(o->log));
+	log_note_own(o->log, ret->vec);
+	ret->own_seq = own_seq(o);
+}
+
+enum err outbox_seen(const struct outbox *o, const struct vector **ret)
+{
+	return log_seen_accepted(o->log, ret);
+}
+
+bool outbox_is_own(void *outbox, uint64_t life)
+{
+	const struct outbox *o = outbox;
+
+	return log_home(o->log, life) == log_current(o->log);
+}
+
+enum err outbox_reserve_again(struct outbox *o, struct reserved *at)
+{
+	const struct log_inc *i = log_find(o->log, log_home(o->log, at->dot.inc));
+
+	if (at->dot.inc == log_life(o->log))
+		return ERR_OK;
+	if (i && i->applied && i->inc != log_current(o->log)) {
+		struct vector *vec = vector_with(at->vec, i->inc, i->applied);
+		if (!vec)
+			return fail(ERR_NOMEM);
+		vector_unref(at->vec);
+		at->vec = vec;
+	}
+	at->dot = (struct dot){log_life(o->log), o->next_op++};
+	at->own_seq = own_seq(o);
+	return ERR_OK;
+}
+
+enum err outbox_emit_at(struct outbox *o, struct step *s, const struct reserved *at,
+			struct record *r)
+{
+	size_t mark;
+
+	assert(!o->step);
+	r->dot = at->dot;
+	r->t = at->t;
+	r->wall_ms = at->wall_ms;
+	r->vec = at->vec;
+	struct wr *w = step_entry(s, J_RECORDS, &mark);
+	if (w) {
+		vector_encode(w, r->vec);
+		wr_u32(w, 1);
+		record_encode(w, r);
+		step_entry_end(s, mark);
+	}
+	return put_out(o, r, r->t, at->own_seq);
+}
+
+enum err outbox_replay(struct outbox *o, struct bytes body)
+{
+	struct rd r = rd_of(body);
+	struct vector *vec;
+	uint64_t group = 0;
+	enum err e = vector_decode(&r, &vec);
+
+	if (e)
+		return fail(ERR_DAMAGED);
+	uint32_t count = rd_u32(&r);
+	struct record_arena *arena = record_arena_new();
+	if (!arena)
+		e = fail(ERR_NOMEM);
+	o->replaying = true;
+	for (uint32_t k = 0; k < count && !e; k++) {
+		struct record rec;
+		e = record_decode(&r, arena, &rec);
+		if (e)
+			break;
+		rec.vec = vec;
+		group = group ? group : rec.t;
+		/* One whose dot was given earlier, for a version, is older than bundles since. */
+		bool next = rec.dot.inc == log_life(o->log) && rec.dot.op >= o->next_op;
+		if (rec.dot.inc == log_life(o->log))
+			o->next_op = MAX(o->next_op, rec.dot.op + 1);
+		o->last_t = MAX(o->last_t, rec.t);
+		const uint64_t seq = next ? own_seq(o) : 0;
+		e = log_rebuilding(o->log) ? item_of(o, &rec, group, seq)
+					   : put_out(o, &rec, group, seq);
+	}
+	o->replaying = false;
+	record_arena_free(arena);
+	vector_unref(vec);
+	return e == ERR_MALFORMED || (!e && !rd_done(&r)) ? fail(ERR_DAMAGED) : e;
+}
+
+/* ---- asked ---- */
+
+void outbox_stir(struct outbox *o)
+{
+	o->stirred = o->outdated = true;
+	o->news++;
+}
+
+void outbox_held(const struct outbox *o, struct oldest *ret)
+{
+	*ret = (struct oldest){.t = UINT64_MAX};
+	if (!o->count)
+		return;
+	const struct item *i = &o->items[0]; /* I1 */
+	*ret = (struct oldest){i->t, i->vec, i->dot.inc, i->own_seq};
+}
+
+bool outbox_has(const struct outbox *o, struct dot dot)
+{
+	for (uint32_t k = 0; k < o->count; k++)
+		if (dot_compare(o->items[k].dot, dot) == 0)
+			return true;
+	return false;
+}
+
+uint32_t outbox_count(const struct outbox *o)
+{
+	return o->count;
+}
+
+bool outbox_busy(const struct outbox *o)
+{
+	return o->busy;
+}
+
+/* ---- after a start ---- */
+
+static enum err load_item(void *arg, struct bytes key, struct bytes value)
+{
+	struct outbox *o = arg;
+	struct rd rk = {.at = key.at + 1, .end = key.at + key.len};
+	struct rd r = rd_of(value);
+	struct item i = {0};
+	struct vector *vec;
+
+	i.t = rd_be64(&rk);
+	i.group = rd_u64(&r);
+	enum err e = vector_decode(&r, &vec);
+	if (e)
+		return e == ERR_NOMEM ? e : fail(ERR_DAMAGED);
+	struct record_arena *arena = record_arena_new();
+	struct rd copy = r;
+	struct record rec;
+	e = arena ? record_decode(&copy, arena, &rec) : fail(ERR_NOMEM);
+	if (e == ERR_MALFORMED || (!e && !rd_done(&copy)))
+		e = fail(ERR_DAMAGED);
+	size_t len = rd_left(&r);
+	if (!e) {
+		i.dot = rec.dot;
+		i.inode = rec.inode;
+		i.origin = origin_of(&rec);
+	}
+	record_arena_free(arena);
+	i.vec = vec;
+	log_note_own(o->log, vec);
+	i.at = malloc(len ? len : 1);
+	i.len = (uint32_t)len;
+	if (e || !i.at) {
+		item_fini(&i);
+		return e ? e : fail(ERR_NOMEM);
+	}
+	memcpy(i.at, r.at, len);
+	return item_add(o, &i, false);
+}
+
+enum err outbox_load(struct outbox *o)
+{
+	static const uint8_t rows[] = {TABLE_OUT};
+
+	return kv_each(o->kv, BYTES_OF(rows), load_item, o);
+}

@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: MIT
+/*
+ * outbox_cut.c - own records go into bundles: which of them, and when
+ *
+ * Part of outbox.c (outbox_impl.h).  A look goes through the items in order and takes the first run
+ * of groups that may go and had seen the same; what waits for contents to be sealed holds back all
+ * that concerns the same inodes.  Where thousands wait, the next look goes on behind them, so that
+ * a pass over all costs what is there once, and no step much.
+ */
+#include "base/map.h"
+#include "replica/oplog/outbox_impl.h"
+
+/* Between two passes, for each item that waits: what some looks at it take. */
+#define PAUSE_USEC 4
+
+/* A set of inodes: a map without values. */
+static struct bytes inode_key(const struct inode_id *i, uint64_t key[2])
+{
+	key[0] = i->inc;
+	key[1] = i->op;
+	return (struct bytes){(const uint8_t *)key, 16};
+}
+
+static bool in_set(const struct map *set, const struct inode_id *i)
+{
+	uint64_t key[2];
+	struct bytes value;
+
+	return map_get(set, inode_key(i, key), &value);
+}
+
+static enum err add_to_set(struct map *set, const struct inode_id *i)
+{
+	uint64_t key[2];
+
+	return map_put(set, inode_key(i, key), (struct bytes){(const uint8_t *)"", 0});
+}
+
+/* The end of the group that begins at item k. */
+static uint32_t group_end(const struct outbox *o, uint32_t k)
+{
+	uint32_t end = k + 1;
+
+	while (end < o->count && o->items[end].group == o->items[k].group)
+		end++;
+	return end;
+}
+
+/* How many of a group's records go into one bundle.  Of too many the first go ahead: they are pins,
+ * which change nothing that is shown, or as many directories that were one. */
+static uint32_t first_part(uint32_t records)
+{
+	return (records - 1) % (BUNDLE_RECORDS_STEP - OUTBOX_CUT_RECORDS) + 1;
+}
+
+static bool waits(struct outbox *o, const struct map *set, const struct inode_id *i, uint64_t t)
+{
+	return !inode_none(*i) && (in_set(set, i) || o->hooks.unsealed(o->hooks.arg, *i, t));
+}
+
+/* Whether the group [k, end) must wait; then its inodes hold back what follows.  A promoted copy is
+ * as much about the inode whose version it was: gone ahead of that version, it would take away
+ * nothing, and the copy would stand there twice. */
+static enum err held_back(struct outbox *o, struct map *set, uint32_t k, uint32_t end, bool *ret)
+{
+	bool held = false;
+
+	for (uint32_t i = k; i < end && !held; i++)
+		held = waits(o, set, &o->items[i].inode, o->items[k].t) ||
+		       waits(o, set, &o->items[i].origin, o->items[k].t);
+	*ret = held;
+	for (uint32_t i = k; i < end && held; i++) {
+		enum err e = add_to_set(set, &o->items[i].inode);
+		if (!e && !inode_none(o->items[i].origin))
+			e = add_to_set(set, &o->items[i].origin);
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+void outbox_end_pass(struct outbox *o)
+{
+	map_free(o->waiting);
+	o->waiting = NULL;
+	o->passed = 0;
+}
+
+/* Mark the items of the next bundle: groups in order that may go and had seen the same.  *more: the
+ * look has ended at its bound, or in a group. */
+static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *more)
+{
+	const uint32_t bound = o->passed + OUTBOX_LOOK;
+	const struct vector *vec = NULL;
+	uint32_t k = o->passed;
+
+	if (!o->waiting) {
+		o->waiting = map_new();
+		o->outdated = false;
+	}
+	enum err e = o->waiting ? ERR_OK : fail(ERR_NOMEM);
+	*count = 0;
+	*bytes = 0;
+	for (uint32_t end; k < o->count && k < bound && !e; k = end) {
+		bool held;
+		end = group_end(o, k);
+		e = held_back(o, o->waiting, k, end, &held);
+		if (held && !*count)
+			o->passed = end;
+		if (e || held)
+			continue;
+		if (*count && !vector_equal(vec, o->items[k].vec))
+			break;
+		vec = o->items[k].vec;
+		const uint32_t part = first_part(end - k);
+		for (uint32_t i = k; i < k + part; i++) {
+			o->items[i].taken = true;
+			*bytes += o->items[i].len;
+		}
+		*count += part;
+		*more = part < end - k;
+		if (*more)
+			return ERR_OK;
+		if (*bytes >= OUTBOX_CUT_BYTES || *count >= OUTBOX_CUT_RECORDS)
+			break;
+	}
+	*more = k >= bound && k < o->count;
+	return e;
+}
+
+/* The bundle under way comes to nothing. */
+static void release(struct outbox *o)
+{
+	for (uint32_t k = o->passed; k < o->count; k++)
+		o->items[k].taken = false;
+	outbox_end_pass(o);
+}
+
+/* The entries of vec that differ from those of prev; LOG_DELTA_GONE for what prev alone has.  Never
+ * vec itself: what an action holds is freed without the lock under which references are counted. */
+static struct vector *delta_new(const struct vector *prev, const struct vector *vec)
+{
+	struct vector *d = vector_new(vec ? vec->at : NULL, vec ? vec->count : 0);
+
+	for (uint32_t k = 0; d && prev && k < prev->count; k++) {
+		uint64_t inc = prev->at[k].inc, seq = vector_get(vec, inc);
+		if (seq && seq != prev->at[k].seq)
+			continue;
+		struct vector *n = vector_with(d, inc, seq ? 0 : LOG_DELTA_GONE);
+		vector_unref(d);
+		d = n;
+	}
+	return d;
+}
+
+static enum err start_bundle(struct outbox *o, struct step *s, const struct outbox_policy *p)
+{
+	const struct log_inc *i = log_find(o->log, log_current(o->log));
+	struct action *a = step_act(s, ACT_BUNDLE);
+	struct wr body = {0};
+	enum err e = ERR_OK;
+
+	if (!a)
+		return fail(ERR_NOMEM);
+	assert(i);
+	struct bundle_head *h = &a->bundle.head;
+	h->inc = o->bundle_inc = i->inc;
+	for (uint32_t k = 0; k < o->count && !e; k++) {
+		if (!o->items[k].taken)
+			continue;
+		vector_unref(o->bundle_vec);
+		o->bundle_vec = vector_ref(o->items[k].vec);
+		wr_raw(&body, o->items[k].at, o->items[k].len);
+		e = log_tell_life(o->log, h, o->items[k].dot.inc);
+	}
+	h->folder = p->folder;
+	h->device = p->device;
+	h->nonce = i->nonce;
+	h->seq = i->seq + 1;
+	if (i->seq)
+		h->prev = i->last;
+	else
+		h->follows = i->follows;
+	h->follows_tag = log_tag(o->log, h->follows);
+	h->delta = delta_new(i->vec, o->bundle_vec);
+	if (!e)
+		e = log_tell_tags(o->log, h);
+	h->roster = p->roster;
+	h->epoch = p->epoch;
+	a->bundle.body = wr_take(&body, &a->bundle.len);
+	o->busy = true;
+	return e ? e : h->delta && a->bundle.body ? ERR_OK : fail(ERR_NOMEM);
+}
+
+enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_policy *p)
+{
+	uint32_t count;
+	size_t bytes;
+	bool more;
+
+	if (log_own_forked(o->log)) /* they go out in the next incarnation */
+		return ERR_OK;
+	if (o->busy || !o->count || !o->stirred || s->now < o->retry_usec)
+		return ERR_OK;
+	if (!o->passed && !p->all && (!p->listening || p->unacked) &&
+	    o->news < OUTBOX_CUT_RECORDS / 4)
+		return ERR_OK; /* it would have to be a full one */
+	o->news = 0;
+	enum err e = choose(o, &count, &bytes, &more);
+	const bool full = more || bytes >= OUTBOX_CUT_BYTES || count >= OUTBOX_CUT_RECORDS;
+	if (o->passed < OUTBOX_LOOK)
+		outbox_end_pass(o);
+	if (!e && count && (p->all || full || (p->listening && !p->unacked)))
+		return start_bundle(o, s, p);
+	if (!e && more) {
+		o->retry_usec = s->now; /* by a tick, if no other step comes */
+		return ERR_OK;
+	}
+	if (o->outdated)
+		o->retry_usec = s->now + (uint64_t)o->passed * PAUSE_USEC;
+	o->stirred = count != 0; /* else look when something comes or is sealed */
+	release(o);
+	return e;
+}
+
+/* The body of J_OWN: vector, count u32, clocks of its records, raw length u32, raw bytes. */
+struct own_entry {
+	struct vector *vec; /* owned */
+	uint64_t *t; /* owned */
+	uint32_t count;
+	struct bytes raw;
+};
+
+static void entry_fini(struct own_entry *x)
+{
+	vector_unref(x->vec);
+	free(x->t);
+}
+
+static enum err entry_read(struct bytes body, struct own_entry *ret)
+{
+	struct rd r = rd_of(body);
+	struct own_entry x = {0};
+	enum err e = vector_decode(&r, &x.vec);
+
+	if (e)
+		return e == ERR_NOMEM ? e : fail(ERR_DAMAGED);
+	x.count = rd_u32(&r);
+	bool sound = x.count && rd_left(&r) >= x.count * sizeof(*x.t);
+	e = sound ? ERR_OK : fail(ERR_DAMAGED);
+	if (!e && !(x.t = calloc(x.count, sizeof(*x.t))))
+		e = fail(ERR_NOMEM);
+	for (uint32_t k = 0; k < x.count && !e; k++)
+		x.t[k] = rd_u64(&r);
+	x.raw = rd_bytes(&r, e ? 0 : rd_u32(&r));
+	if (!e && !rd_done(&r))
+		e = fail(ERR_DAMAGED);
+	if (e)
+		entry_fini(&x);
+	else
+		*ret = x;
+	return e;
+}
+
+/* Drop what went out, and its rows.  No two records of a device share a clock; dots may have become
+ * others since the entry was written.  ops: of those records, in order; NULL: not asked. */
+static enum err drop(struct outbox *o, const struct own_entry *x, struct dot *ops)
+{
+	uint32_t kept = 0, gone = 0;
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < o->count; k++) {
+		struct item *i = &o->items[k];
+		if (e || gone == x->count || i->t != x->t[gone]) {
+			o->items[kept++] = *i;
+			continue;
+		}
+		if (ops)
+			ops[gone] = i->dot;
+		gone++;
+		e = outbox_item_drop(o, i);
+	}
+	o->count = kept;
+	return e || gone == x->count ? e : fail(ERR_DAMAGED);
+}
+
+enum err outbox_went_out(struct outbox *o, struct bytes body, struct bytes *raw)
+{
+	struct own_entry x;
+	enum err e = entry_read(body, &x);
+
+	if (e)
+		return e;
+	*raw = x.raw;
+	e = drop(o, &x, NULL);
+	entry_fini(&x);
+	return e;
+}
+
+enum err outbox_replay_own(struct outbox *o, struct bytes body, uint64_t body_at)
+{
+	struct own_entry x;
+	struct bundle_head h = {0};
+	enum err e = entry_read(body, &x);
+
+	if (e)
+		return e;
+	struct dot *ops = calloc(x.count, sizeof(*ops));
+	e = ops ? bundle_decode(x.raw, &h) : fail(ERR_NOMEM);
+	if (!e)
+		e = drop(o, &x, ops);
+	if (!e) {
+		struct log_own own = {.head = &h,
+				      .vec = x.vec,
+				      .ops = ops,
+				      .count = x.count,
+				      .most_t = x.t[x.count - 1], /* they rise */
+				      .raw_at = body_at + (size_t)(x.raw.at - body.at),
+				      .raw_len = (uint32_t)x.raw.len};
+		bundle_hash(x.raw, &own.hash);
+		e = log_own(o->log, &own);
+	}
+	bundle_head_fini(&h);
+	entry_fini(&x);
+	free(ops);
+	return e;
+}
+
+enum err outbox_sealed(struct outbox *o, struct step *s, enum err err, struct bytes raw)
+{
+	size_t mark;
+	uint32_t count = 0;
+
+	assert(o->busy);
+	o->busy = false;
+	o->stirred = true;
+	if (!err && o->bundle_inc != log_current(o->log)) {
+		release(o); /* a new incarnation has begun: in a bundle of that */
+		return ERR_OK;
+	}
+	if (err) { /* as a rule the disk is full */
+		o->retry_usec = s->now + OUTBOX_RETRY_USEC;
+		release(o);
+		return err;
+	}
+	struct wr *w = step_entry(s, J_OWN, &mark);
+	size_t start = w->len;
+	vector_encode(w, o->bundle_vec);
+	for (uint32_t k = 0; k < o->count; k++)
+		count += o->items[k].taken;
+	wr_u32(w, count);
+	for (uint32_t k = 0; k < o->count; k++)
+		if (o->items[k].taken)
+			wr_u64(w, o->items[k].t);
+	wr_u32(w, (uint32_t)raw.len);
+	wr_bytes(w, raw);
+	step_entry_end(s, mark);
+	if (w->bad)
+		return fail(ERR_NOMEM);
+	struct bytes body = {w->at + start, w->len - start};
+	return outbox_replay_own(o, body, s->journal_at + start);
+}
+
+void outbox_tick(struct outbox *o, const struct step *s)
+{
+	if (!o->retry_usec || s->now < o->retry_usec)
+		return;
+	o->retry_usec = 0;
+	o->stirred = true;
+}
+
+uint64_t outbox_deadline(const struct outbox *o)
+{
+	return o->retry_usec ? o->retry_usec : UINT64_MAX;
+}

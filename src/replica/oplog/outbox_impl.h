@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * outbox_impl.h - the inside of the outbox, for outbox.c and outbox_cut.c alone
+ *
+ * I1  items are sorted by (t, op); t rises with every record, over incarnations too
+ * I2  every item has its row; a group's items are neighbours
+ * I3  items of the bundle under way are marked `taken`, and only those
+ * I4  the inodes of all items before `passed` are in `waiting`; none of those items is taken
+ */
+#ifndef OUTBOX_IMPL_H
+#define OUTBOX_IMPL_H
+
+#include "replica/oplog/outbox.h"
+
+struct item {
+	struct dot dot;
+	uint64_t t, group; /* group: t of its first record */
+	uint64_t own_seq; /* last own bundle when it was emitted; 0: not known: as if none */
+	const struct vector *vec; /* owned */
+	struct inode_id inode, origin; /* origin: of a promoted copy, the inode it was a copy of */
+	uint8_t *at; /* encoded record; owned */
+	uint32_t len;
+	bool taken;
+};
+struct outbox {
+	struct kv *kv;
+	struct view *view;
+	struct log *log;
+	struct outbox_hooks hooks;
+	struct item *items;
+	uint32_t count, room;
+	uint64_t next_op, last_t;
+	struct step *step; /* of the open group */
+	struct wr gathered; /* its records: others may write entries meanwhile */
+	uint32_t in_group;
+	uint64_t group;
+	bool stirred, busy, replaying;
+	uint64_t retry_usec; /* nothing is cut before; 0: at any time */
+	uint32_t news; /* stirs and items since the last look */
+	uint32_t passed; /* I4: the next look begins there */
+	struct map *waiting; /* NULL: no pass is under way */
+	bool outdated; /* stirred since it began */
+	uint64_t bundle_inc; /* of the bundle under way */
+	const struct vector *bundle_vec; /* of the bundle under way; owned */
+};
+
+void outbox_end_pass(struct outbox *o); /* the next look begins with the first item */
+enum err outbox_item_drop(struct outbox *o, struct item *i) MUST_USE; /* with its row */
+
+#endif

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * duty.h - have all contents of some part of the tree: what is pinned, kept, or was asked for
+ *
+ * A duty is told which files and directories to look at, and looks at a few in each step.  What a
+ * file lacks is wanted, and the file is looked at again when that has come; so when there is
+ * nothing to look at and nothing is awaited, nothing is lacking.  Errors: ERR_NOMEM, ERR_IO.
+ */
+#ifndef DUTY_H
+#define DUTY_H
+
+#include "replica/transfer/fetch.h"
+#include "replica/tree/holding.h"
+
+#define DUTY_WANTS_MAX 12288 /* pieces awaited; it goes on when a quarter of them have come */
+#define DUTY_LOOKS 1024 /* at files and pieces, in one step */
+#define DUTY_RETRY_MIN_USEC (2u * 1000 * 1000) /* for what nobody had; it doubles */
+#define DUTY_RETRY_MAX_USEC (600u * 1000 * 1000)
+
+struct duty;
+struct duty_config {
+	struct kv *kv;
+	struct view *view;
+	struct fetch *fetch;
+	enum fetch_class class;
+	uint8_t number; /* the low byte of its waiters' ids */
+	bool once; /* nothing is asked for twice */
+	void *arg;
+	bool (*covers)(void *arg, struct inode_id id); /* it is part of it; NULL: all is */
+	void (*relies)(void *arg, const struct hash *name); /* on a piece that is here */
+};
+struct duty *duty_new(const struct duty_config *c); /* NULL: no memory */
+void duty_free(struct duty *d); /* accepts NULL */
+
+enum err duty_add(struct duty *d, struct inode_id id) MUST_USE; /* a directory: with all below it */
+enum err duty_add_below(struct duty *d,
+			struct inode_id dir) MUST_USE; /* if it is not covered itself */
+void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err); /* WAITER_DUTY */
+void duty_retry(struct duty *d); /* somebody new may have what nobody had */
+enum err duty_work(struct duty *d, struct step *s) MUST_USE;
+uint64_t duty_deadline(const struct duty *d); /* of duty_work() */
+
+struct duty_state {
+	bool busy; /* it looks, or awaits pieces */
+	uint64_t awaited; /* pieces */
+	uint64_t failed; /* files of which nobody who is connected has all */
+};
+struct duty_state duty_state(const struct duty *d);
+
+#endif

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * evict.h - give up contents that may go, those first that were used longest ago
+ *
+ * Files share pieces, so a round has four parts, each in many steps: choose the oldest files that
+ * may go; gather their pieces; look at all files that must stay, and spare theirs; drop the rest.
+ * Only chunks go, never a manifest node.  Errors: ERR_NOMEM, ERR_IO.
+ */
+#ifndef EVICT_H
+#define EVICT_H
+
+#include "replica/content/content.h"
+#include "replica/step/step.h"
+#include "replica/tree/holding.h"
+
+#define EVICT_FILES_MAX 16384 /* in one round */
+#define EVICT_PIECES_MAX 131072
+#define EVICT_LOOKS 1024 /* at files and pieces, in one step */
+
+struct evict;
+struct evict_config {
+	struct kv *kv;
+	struct view *view;
+	struct content *content;
+	void *arg;
+	bool (*may_go)(void *arg, struct inode_id file);
+};
+struct evict *evict_new(const struct evict_config *c); /* NULL: no memory */
+void evict_free(struct evict *x); /* accepts NULL */
+/* Free so many bytes, or as many as may go, of that file or of those below that directory.
+ * ERR_BUSY: it is at work. */
+enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes) MUST_USE;
+/*
+ * Instead, give up all chunks that no file has as it is now, open ones included.  It ends early
+ * when a file comes to rely on more of them.  ERR_BUSY: it is at work, or a version is being
+ * sealed.
+ */
+enum err evict_sweep(struct evict *x) MUST_USE;
+void evict_doubt(struct evict *x); /* less may go than before: the round begins again */
+void evict_spare(struct evict *x,
+		 const struct hash *name); /* that piece is relied on from now on */
+/* ACT_FREE for each piece that goes. */
+enum err evict_work(struct evict *x, struct step *s) MUST_USE;
+bool evict_is_busy(const struct evict *x);
+uint64_t evict_freed(const struct evict *x); /* bytes, since the start */
+
+#endif

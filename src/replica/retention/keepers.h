@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * keepers.h - who keeps what, and whose promise counts
+ *
+ * What a device keeps stands in the roster, by its own word (MEMBER_KEEP).  When it lacks nothing
+ * of that it promises so in its acknowledgement: "complete through this vector".  Only keepers
+ * count as copies, so two caches cannot count on each other.
+ *
+ * Nor can two keepers that stop at once.  A promise names its terms: all that its author has said
+ * about keeping, and every "none" of anybody.  It counts where these are the same; so one that has
+ * stopped counts only on those who have heard of it, and who will therefore not count on it.
+ */
+#ifndef KEEPERS_H
+#define KEEPERS_H
+
+#include "replica/oplog/stable.h"
+#include "replica/tree/holding.h"
+
+struct keepers;
+struct keepers_config { /* all borrowed */
+	struct view *view;
+	struct log *log;
+	struct roster *roster;
+	struct stable *stable;
+	const struct device_id *self;
+};
+struct keepers *keepers_new(const struct keepers_config *c); /* NULL: no memory */
+void keepers_free(struct keepers *k); /* accepts NULL */
+enum keepers_news { KEEPERS_SAME, KEEPERS_OTHERS, KEEPERS_OWN }; /* whose words have changed */
+enum err keepers_read(struct keepers *k,
+		      enum keepers_news *ret) MUST_USE; /* the roster; ERR_NOMEM */
+
+uint32_t keepers_wanted(const struct keepers *k); /* copies: 1 unless an admin has said so */
+uint32_t keepers_others(const struct keepers *k); /* that keep anything */
+/* What a device keeps, until the roster is read again; false: nothing. */
+bool keepers_rule(struct keepers *k, const struct device_id *d, struct holding_rule *ret);
+/* The next that this device has said yes of, or no; {0, 0} at first.  False: no more. */
+bool keepers_own_next(struct keepers *k, bool yes, struct inode_id *id);
+
+enum keepers_hold { KEEPERS_NOT, KEEPERS_SHALL, KEEPERS_HAS };
+/* Whether a file is another device's to keep, and whether it has promised that it has it as it is
+ * here.  Of a directory only the first means anything. */
+enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id);
+uint32_t keepers_count(struct keepers *k, struct inode_id id, enum keepers_hold least); /* others */
+/* Others whose promise reaches as far as is applied here; of_all: and who keep everything. */
+uint32_t keepers_current(struct keepers *k, bool of_all);
+/* Nothing is lacking now: this device's promise.  ret->through is borrowed from the log. */
+void keepers_promise(struct keepers *k, struct ack_promise *ret);
+
+#endif

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/transfer/fetch.c src/replica/transfer/fetch.h \
+	src/replica/transfer/mapping.c src/replica/transfer/mapping.h \
+	src/replica/transfer/mirror.c src/replica/transfer/mirror.h \
+	src/replica/transfer/source.c src/replica/transfer/source.h \
+	src/replica/transfer/supply.c src/replica/transfer/supply.h

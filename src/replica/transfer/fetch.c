@@ -1,0 +1,690 @@
+// SPDX-License-Identifier: MIT
+/*
+ * fetch.c - wants, and whom they have been asked of: see fetch.h
+ *
+ *	QUEUED --fetch_pump()--> ASKED --fetch_arrived()--> gone
+ *	  ^---- NO, late, or peer lost ----'
+ *	all have said NO --> failed: waiters told, gone
+ *
+ * A want waits for the source that would give it soonest, also if that has no room now and a slower
+ * one has; that gets what stands further back.  So large transfers are striped by speed, and a slow
+ * source holds nothing up.
+ *
+ * Rarest first.  Devices that fetch for pins and keepers tell one another what they have got.  What
+ * one of them offers is asked of it, and of a device that has everything only what nobody offers,
+ * beginning at random places: so that one sends little more than one copy.
+ *
+ * I1  a name is in the table at most once
+ * I2  a source's debt is the sum over the wants asked of it
+ * I3  a want is in exactly one list: asked, or a queue of its class
+ */
+#include "replica/transfer/fetch.h"
+#include "base/room.h"
+
+#define BUCKETS 16384
+#define BLOCKED_MAX 64 /* wants that are passed over at the head of a queue */
+#define RUN 16 /* pieces in order, between two random places */
+#define NAMES_MAX (WIRE_NAMES_MAX / 4) /* in one message: they gather on the stack */
+
+struct sources { /* a set, by their places in the table */
+	uint64_t bits[NODE_PEERS_MAX / 64];
+};
+struct want {
+	struct missing m;
+	enum fetch_class class;
+	struct source *from; /* NULL: queued */
+	const struct source *passed; /* over for being late: it has the question still */
+	struct source_ask ask;
+	bool ranged; /* it was asked with what is below it */
+	uint64_t due; /* then it is late */
+	struct sources refused, late, offers; /* of the first two, an answer is still welcome */
+	struct waiter *waiters;
+	uint32_t waiters_count, waiters_room;
+	struct want *next_in_bucket, *prev, *next;
+	struct want_list *list;
+};
+struct want_list {
+	struct want *first, *last;
+	uint32_t count;
+};
+struct fetch {
+	struct fetch_hooks hooks;
+	struct want **bucket; /* NULL while there are no wants */
+	struct want_list queue[FETCH_CLASSES][2]; /* offered by somebody; by nobody */
+	struct want_list asked;
+	struct source sources[NODE_PEERS_MAX];
+	uint32_t places, sources_count, count; /* places: none is in use from there on */
+	struct pace pace[PACE_CLASSES];
+	bool stirred; /* something has changed since the last pump */
+	uint64_t late_at, paced_at; /* no want is late, or let go by a limit, before */
+	uint64_t crowd_until; /* others are fetching, too */
+	uint32_t run;
+};
+
+struct fetch *fetch_new(const struct fetch_hooks *hooks)
+{
+	struct fetch *f = calloc(1, sizeof(*f));
+
+	if (!f)
+		return NULL;
+	f->hooks = *hooks;
+	f->late_at = f->paced_at = UINT64_MAX;
+	return f;
+}
+
+void fetch_limit(struct fetch *f, enum pace_class c, uint64_t rate)
+{
+	pace_set(&f->pace[c], rate);
+	f->stirred = true;
+}
+
+/* ---- sets, lists and the table ---- */
+
+static bool is_in(const struct fetch *f, const struct sources *set, const struct source *s)
+{
+	const size_t k = (size_t)(s - f->sources);
+
+	return set->bits[k / 64] >> k % 64 & 1;
+}
+
+static void set_in(const struct fetch *f, struct sources *set, const struct source *s, bool is)
+{
+	const size_t k = (size_t)(s - f->sources);
+
+	set->bits[k / 64] = (set->bits[k / 64] & ~(UINT64_C(1) << k % 64)) | (uint64_t)is << k % 64;
+}
+
+static bool is_empty(const struct sources *set)
+{
+	static const struct sources none;
+
+	return memcmp(set, &none, sizeof(none)) == 0;
+}
+
+static void list_leave(struct want *w)
+{
+	struct want_list *l = w->list;
+
+	*(w->prev ? &w->prev->next : &l->first) = w->next;
+	*(w->next ? &w->next->prev : &l->last) = w->prev;
+	l->count--;
+	w->list = NULL;
+}
+
+static void list_join(struct want_list *l, struct want *w, bool first)
+{
+	if (w->list)
+		list_leave(w);
+	w->list = l;
+	w->prev = first ? NULL : l->last;
+	w->next = first ? l->first : NULL;
+	*(w->prev ? &w->prev->next : &l->first) = w;
+	*(w->next ? &w->next->prev : &l->last) = w;
+	l->count++;
+}
+
+/* The k-th becomes the first. */
+static void list_turn(struct want_list *l, uint32_t k)
+{
+	struct want *w = l->first;
+
+	while (k--)
+		w = w->next;
+	l->last->next = l->first;
+	l->first->prev = l->last;
+	l->first = w;
+	l->last = w->prev;
+	w->prev = l->last->next = NULL;
+}
+
+static struct want **bucket_of(const struct fetch *f, const struct hash *name)
+{
+	return &f->bucket[bytes_get_u32(name->b) % BUCKETS];
+}
+
+static struct want *find(const struct fetch *f, const struct hash *name)
+{
+	struct want *w = f->count ? *bucket_of(f, name) : NULL;
+
+	while (w && memcmp(&w->m.name, name, sizeof(*name)) != 0)
+		w = w->next_in_bucket;
+	return w;
+}
+
+static uint32_t place_of(const struct fetch *f, uint64_t peer)
+{
+	uint32_t k = 0;
+
+	while (k < f->places && f->sources[k].peer != peer)
+		k++;
+	return k;
+}
+
+static struct source *connected(struct fetch *f, uint64_t peer)
+{
+	const uint32_t k = place_of(f, peer);
+
+	return peer && k < f->places ? &f->sources[k] : NULL;
+}
+
+static void unask(struct fetch *f, struct want *w)
+{
+	if (w->from)
+		source_owes_no_more(w->from, &w->ask);
+	w->from = NULL;
+	f->stirred = true;
+}
+
+/* One that had its turn does not wait for it again; nor a node that is read ahead, or the line
+ * would be empty by the time that its chunks are known. */
+static void enqueue(struct fetch *f, struct want *w)
+{
+	const bool first = w->from || (w->class == FETCH_AHEAD && w->m.kind == SEAL_NODE);
+
+	unask(f, w);
+	list_join(&f->queue[w->class][is_empty(&w->offers)], w, first);
+}
+
+static void remove_want(struct fetch *f, struct want *w)
+{
+	struct want **at = bucket_of(f, &w->m.name);
+
+	while (*at != w)
+		at = &(*at)->next_in_bucket;
+	*at = w->next_in_bucket;
+	unask(f, w);
+	list_leave(w);
+	free(w->waiters);
+	free(w);
+	f->count--;
+}
+
+void fetch_free(struct fetch *f)
+{
+	if (!f)
+		return;
+	for (size_t b = 0; f->count && b < BUCKETS; b++)
+		while (f->bucket[b])
+			remove_want(f, f->bucket[b]);
+	free(f->bucket);
+	free(f);
+}
+
+/* Take the want away, then tell those who waited: a hook may want the same piece again. */
+static void settle(struct fetch *f, struct step *s, struct want *w, enum err err)
+{
+	struct waiter *waiters = w->waiters;
+	const uint32_t count = w->waiters_count;
+	const struct hash name = w->m.name;
+
+	w->waiters = NULL;
+	remove_want(f, w);
+	for (uint32_t k = 0; k < count; k++)
+		f->hooks.settled(f->hooks.arg, s, waiters[k], &name, err);
+	free(waiters);
+}
+
+/* ---- sources ---- */
+
+void fetch_up(struct fetch *f, const struct source *s)
+{
+	const uint32_t k = place_of(f, 0);
+
+	if (k == NODE_PEERS_MAX || connected(f, s->peer))
+		return;
+	f->sources[k] = *s;
+	f->places = MAX(f->places, k + 1);
+	f->sources_count++;
+	f->stirred = true;
+}
+
+void fetch_down(struct fetch *f, uint64_t peer)
+{
+	struct source *gone = connected(f, peer);
+
+	if (!gone)
+		return;
+	f->sources_count--;
+	for (size_t b = 0; f->count && b < BUCKETS; b++) {
+		for (struct want *w = f->bucket[b], *next; w; w = next) {
+			next = w->next_in_bucket;
+			set_in(f, &w->refused, gone, false);
+			set_in(f, &w->late, gone, false);
+			set_in(f, &w->offers, gone, false);
+			if (!f->sources_count && !w->waiters_count) /* nobody to fetch ahead from */
+				remove_want(f, w);
+			else if (w->from == gone)
+				enqueue(f, w);
+		}
+	}
+	gone->peer = 0;
+	f->stirred = true;
+}
+
+uint32_t fetch_peers(const struct fetch *f)
+{
+	return f->sources_count;
+}
+
+const struct source *fetch_source(const struct fetch *f, uint64_t peer)
+{
+	const uint32_t k = place_of(f, peer);
+
+	return peer && k < f->places ? &f->sources[k] : NULL;
+}
+
+/* Whether there is one that has not said NO, and is neither that one nor (fresh) late with it. */
+static bool anybody(const struct fetch *f, const struct want *w, const struct source *but,
+		    bool fresh)
+{
+	for (const struct source *s = f->sources; s < f->sources + f->places; s++)
+		if (s->peer && s != but && !is_in(f, &w->refused, s) &&
+		    !(fresh && is_in(f, &w->late, s)))
+			return true;
+	return false;
+}
+
+/* ---- wants ---- */
+
+static enum err add_waiter(struct want *w, struct waiter waiter)
+{
+	if (waiter.kind == WAITER_NONE)
+		return ERR_OK;
+	for (uint32_t k = 0; k < w->waiters_count; k++)
+		if (w->waiters[k].kind == waiter.kind && w->waiters[k].id == waiter.id)
+			return waiter.kind == WAITER_DUTY ? ERR_EXIST : ERR_OK;
+	struct waiter *p = room_for_one(w->waiters, w->waiters_count, &w->waiters_room, sizeof(*p));
+	if (!p)
+		return fail(ERR_NOMEM);
+	w->waiters = p;
+	w->waiters[w->waiters_count++] = waiter;
+	return ERR_OK;
+}
+
+static enum err add_want(struct fetch *f, const struct missing *m, enum fetch_class c,
+			 struct want **ret)
+{
+	if (f->count >= FETCH_WANTS_MAX)
+		return fail(ERR_FULL);
+	if (!f->bucket)
+		f->bucket = calloc(BUCKETS, sizeof(f->bucket[0]));
+	struct want *w = f->bucket ? calloc(1, sizeof(*w)) : NULL;
+	if (!w)
+		return fail(ERR_NOMEM);
+	w->m = *m;
+	w->class = c;
+	w->next_in_bucket = *bucket_of(f, &m->name);
+	*bucket_of(f, &m->name) = w;
+	f->count++;
+	enqueue(f, w);
+	*ret = w;
+	return ERR_OK;
+}
+
+/* A reader waits: it is late as soon as another would long have given it, behind all that it owes.
+ */
+static void hurry(struct fetch *f, struct want *w)
+{
+	const uint64_t least = w->ask.at + w->from->rtt + FETCH_HURRY_USEC;
+
+	for (const struct source *s = f->sources; s < f->sources + f->places; s++)
+		if (s->peer && s != w->from && !source_doubt(s, w->ask.at) &&
+		    !is_in(f, &w->refused, s) && !is_in(f, &w->late, s))
+			w->due = MIN(w->due, least + 3 * source_busy(s, w->m.stored));
+	f->late_at = MIN(f->late_at, w->due);
+}
+
+enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c,
+		    struct waiter waiter)
+{
+	struct want *w = find(f, &m->name);
+	enum err e = w ? ERR_OK : add_want(f, m, c, &w);
+
+	if (e)
+		return e;
+	if (c < w->class) {
+		w->class = c;
+		if (!w->from) {
+			w->m.below = m->below;
+			enqueue(f, w);
+		} else if (c == FETCH_DEMAND) {
+			hurry(f, w);
+		}
+	}
+	return add_waiter(w, waiter);
+}
+
+static void leave_list(struct fetch *f, struct want_list *l, struct waiter waiter)
+{
+	for (struct want *w = l->first, *next; w; w = next) {
+		next = w->next;
+		for (uint32_t k = 0; k < w->waiters_count; k++)
+			if (w->waiters[k].kind == waiter.kind && w->waiters[k].id == waiter.id)
+				w->waiters[k--] = w->waiters[--w->waiters_count];
+		if (!w->waiters_count && !w->from)
+			remove_want(f, w);
+	}
+}
+
+void fetch_leave(struct fetch *f, struct waiter waiter)
+{
+	leave_list(f, &f->queue[FETCH_DEMAND][0], waiter);
+	leave_list(f, &f->queue[FETCH_DEMAND][1], waiter);
+	leave_list(f, &f->asked, waiter);
+}
+
+void fetch_drop_duties(struct fetch *f, struct step *s)
+{
+	for (size_t k = 2 * FETCH_PIN; k < 2 * FETCH_CLASSES; k++)
+		while (f->queue[k / 2][k % 2].first)
+			settle(f, s, f->queue[k / 2][k % 2].first, ERR_CANCELED);
+}
+
+uint32_t fetch_count(const struct fetch *f)
+{
+	return f->count;
+}
+
+/* ---- answers ---- */
+
+static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct source *of,
+		       uint64_t delay)
+{
+	unask(f, w);
+	w->from = of;
+	w->ask = source_ask(of, w->m.stored, w->class == FETCH_DEMAND, s->now);
+	w->ranged = w->class == FETCH_DEMAND && w->m.below.len && !of->blind;
+	w->due = s->now + MIN(FETCH_LATE_USEC + 3 * delay, (uint64_t)FETCH_ASK_USEC);
+	f->late_at = MIN(f->late_at, w->due);
+	if (w->class == FETCH_DEMAND)
+		hurry(f, w);
+	pace_spend(&f->pace[of->class], w->m.stored, s->now);
+	list_join(&f->asked, w, false);
+}
+
+bool fetch_is_wanted(const struct fetch *f, const struct hash *name)
+{
+	return find(f, name);
+}
+
+bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name, uint8_t *kind)
+{
+	const struct want *w = find(f, name);
+	const struct source *s = fetch_source(f, peer);
+
+	if (!w || !s || (w->from != s && !is_in(f, &w->refused, s) && !is_in(f, &w->late, s)))
+		return false;
+	*kind = w->m.kind;
+	return true;
+}
+
+struct span fetch_below(const struct fetch *f, uint64_t peer, const struct hash *name)
+{
+	const struct want *w = find(f, name);
+
+	return w && w->from && w->from->peer == peer && w->ranged ? w->m.below
+								  : (struct span){0, 0};
+}
+
+enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer, const struct missing *m)
+{
+	struct source *of = connected(f, peer);
+	struct want *w = find(f, &m->name);
+	enum err e = w || !of ? ERR_OK : add_want(f, m, FETCH_DEMAND, &w);
+
+	if (e || !of)
+		return e;
+	if (w->from && w->from != of)
+		set_in(f, &w->late, of, true);
+	if (w->from)
+		return ERR_OK;
+	w->class = FETCH_DEMAND;
+	w->m.below = m->below;
+	mark_asked(f, s, w, of, source_delay(of, m->stored, true));
+	w->ask.pushed = true;
+	return ERR_OK;
+}
+
+enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
+			       const struct hash *name)
+{
+	struct want *w = find(f, name);
+
+	if (!w)
+		return FETCH_CLASSES;
+	const enum fetch_class c = w->class;
+	if (w->from && w->from->peer == peer)
+		source_gave(w->from, &w->ask, s->now);
+	settle(f, s, w, ERR_OK);
+	return c;
+}
+
+static void refused(struct fetch *f, struct step *s, struct want *w, struct source *by)
+{
+	set_in(f, &w->refused, by, true);
+	if (!anybody(f, w, NULL, false))
+		settle(f, s, w, ERR_UNREACHABLE);
+	else if (w->from == by)
+		enqueue(f, w);
+}
+
+void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name)
+{
+	struct source *by = connected(f, peer);
+	struct want *w = find(f, name);
+
+	if (!w || !by || (w->from != by && !is_in(f, &w->late, by)))
+		return;
+	by->lacks_until = s->now + SOURCE_LACKS_USEC;
+	by->gave_at = s->now;
+	refused(f, s, w, by);
+}
+
+/* Of several that it owes of that length it may be any: all are late at once. */
+bool fetch_wrong(struct fetch *f, struct step *s, uint64_t peer, uint32_t stored)
+{
+	struct want *one = NULL;
+	uint32_t count = 0;
+
+	for (struct want *w = f->asked.first; w; w = w->next) {
+		if (w->from->peer != peer || w->m.stored != stored)
+			continue;
+		f->late_at = w->due = s->now;
+		one = w;
+		count++;
+	}
+	if (count == 1)
+		refused(f, s, one, one->from);
+	return count > 0;
+}
+
+void fetch_offered(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name)
+{
+	struct source *by = connected(f, peer);
+	struct want *w = find(f, name);
+
+	if (!by)
+		return;
+	f->crowd_until = by->lacks_until = s->now + SOURCE_LACKS_USEC;
+	if (!w)
+		return;
+	set_in(f, &w->offers, by, true);
+	set_in(f, &w->refused, by, false);
+	if (!w->from && w->list != &f->queue[w->class][0])
+		enqueue(f, w);
+}
+
+/* ---- asking ---- */
+
+static unsigned doubt(const struct fetch *f, const struct want *w, const struct source *s,
+		      uint64_t now)
+{
+	const unsigned d = source_doubt(s, now);
+
+	return is_in(f, &w->late, s) ? 4 : d < 2 && is_in(f, &w->offers, s) ? 0 : d + 1;
+}
+
+/* Who is to be asked, if it has room; NULL: all have said NO.  *delay: what that should take. */
+static struct source *choose(struct fetch *f, const struct want *w, uint64_t now, uint64_t *delay)
+{
+	const bool urgent = w->class == FETCH_DEMAND;
+	struct source *best = NULL, *idle = NULL;
+	unsigned least = UINT32_MAX;
+
+	for (struct source *s = f->sources; s < f->sources + f->places; s++) {
+		if (!s->peer || is_in(f, &w->refused, s))
+			continue;
+		const unsigned d = doubt(f, w, s, now);
+		const uint64_t free_at = f->pace[s->class].free_usec;
+		uint64_t t = source_delay(s, w->m.stored, urgent) + free_at - MIN(free_at, now);
+		if (d == 1 && !s->debt && now >= s->asked_at + SOURCE_STALLS_USEC && free_at <= now)
+			idle = s;
+		t += urgent && !s->measured ? FETCH_HURRY_USEC : 0; /* no reader is to find out */
+		if (d > least || (d == least && t >= *delay))
+			continue;
+		best = s;
+		least = d;
+		*delay = t;
+	}
+	return idle && !urgent && least == 1 ? idle : best; /* it may be better by now */
+}
+
+struct asking { /* one message that is being filled */
+	uint64_t peer;
+	uint8_t type;
+	struct span below;
+	uint32_t count;
+	struct hash names[NAMES_MAX];
+};
+
+static enum err send_off(struct step *s, struct asking *a)
+{
+	const struct wire_message m = {
+		.type = a->type,
+		.names = {.count = a->count, .at = a->names[0].b, .below = a->below}};
+
+	a->count = 0;
+	return m.names.count ? step_send(s, a->peer, &m) : ERR_OK;
+}
+
+static enum err add_name(struct step *s, struct asking *a, const struct want *w)
+{
+	const uint8_t type = w->class == FETCH_DEMAND ? WIRE_NEED : WIRE_WANT;
+	const bool fits = a->peer == w->from->peer && a->type == type && a->count < NAMES_MAX &&
+			  !a->below.len && !w->ranged;
+	enum err e = fits ? ERR_OK : send_off(s, a);
+
+	a->peer = w->from->peer;
+	a->type = type;
+	a->below = w->ranged ? w->m.below : (struct span){0, 0};
+	a->names[a->count++] = w->m.name;
+	return e;
+}
+
+static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l, struct asking *a)
+{
+	enum err e = ERR_OK;
+	uint32_t blocked = 0;
+
+	for (struct want *w = l->first, *next; w && blocked < BLOCKED_MAX && !e; w = next) {
+		uint64_t delay = 0;
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): settle() takes it from the list. */
+		struct source *to = choose(f, w, s->now, &delay);
+		next = w->next;
+		if (!to) { /* the last who had not said NO has gone */
+			settle(f, s, w, ERR_UNREACHABLE);
+			next = l->first;
+			continue;
+		}
+		const struct pace *p = &f->pace[to->class];
+		if (!pace_allows(p, s->now))
+			f->paced_at = MIN(f->paced_at, p->free_usec);
+		if (!pace_allows(p, s->now) || !source_has_room(to, w->class == FETCH_DEMAND)) {
+			to->planned += w->m.stored;
+			blocked++;
+			continue;
+		}
+		mark_asked(f, s, w, to, delay);
+		e = to == w->passed && is_in(f, &w->late, to) ? ERR_OK : add_name(s, a, w);
+		if (w->class >= FETCH_PIN && s->now < f->crowd_until && is_empty(&w->offers) &&
+		    l->count && ++f->run % RUN == 0) {
+			list_turn(l, (uint32_t)rng_below(s->rng, l->count));
+			next = l->first;
+		}
+	}
+	return e;
+}
+
+static bool is_read(const struct want *w)
+{
+	for (uint32_t k = 0; k < w->waiters_count; k++)
+		if (w->waiters[k].kind == WAITER_READ)
+			return true;
+	return false;
+}
+
+/* Another is asked if there is one.  Else a slow line is no silence; and a read has its own time.
+ */
+static void late(struct fetch *f, struct step *s, struct want *w)
+{
+	struct source *from = w->from;
+
+	assert(from); /* I3 */
+	const uint64_t silent = MAX(from->gave_at, w->ask.at) + FETCH_ASK_USEC;
+
+	if (anybody(f, w, from, true) || (silent <= s->now && is_read(w))) {
+		source_late(from, &w->ask, s->now);
+		w->passed = silent <= s->now ? NULL : from;
+		set_in(f, &w->late, from, true);
+		enqueue(f, w);
+	} else if (silent <= s->now) {
+		refused(f, s, w, from);
+	} else {
+		w->due = MIN(silent, s->now + 4 * (uint64_t)FETCH_LATE_USEC);
+		list_join(&f->asked, w, false);
+	}
+}
+
+static void look_who_is_late(struct fetch *f, struct step *s)
+{
+	/* Hooks may take any want away: so each goes from the front to the end. */
+	for (uint32_t k = f->asked.count; k > 0 && f->asked.first; k--) {
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): late() takes it from the front. */
+		if (f->asked.first->due <= s->now)
+			late(f, s, f->asked.first);
+		else
+			list_join(&f->asked, f->asked.first, false);
+	}
+	f->late_at = UINT64_MAX;
+	for (const struct want *w = f->asked.first; w; w = w->next)
+		f->late_at = MIN(f->late_at, w->due);
+}
+
+enum err fetch_pump(struct fetch *f, struct step *s)
+{
+	struct asking a;
+	enum err e = ERR_OK;
+
+	if (f->late_at <= s->now)
+		look_who_is_late(f, s);
+	if (!f->stirred && f->paced_at > s->now)
+		return ERR_OK;
+	a.peer = a.count = a.type = 0;
+	a.below = (struct span){0, 0};
+	f->paced_at = UINT64_MAX;
+	for (uint32_t k = 0; k < f->places; k++)
+		f->sources[k].planned = 0;
+	for (size_t k = 0; f->sources_count && k < 2 * FETCH_CLASSES && !e; k++)
+		e = pump_queue(f, s, &f->queue[k / 2][k % 2], &a);
+	f->stirred = false;
+	if (!f->count) {
+		free(f->bucket);
+		f->bucket = NULL;
+	}
+	return e ? e : send_off(s, &a);
+}
+
+uint64_t fetch_deadline(const struct fetch *f)
+{
+	return MIN(f->asked.first ? f->late_at : UINT64_MAX, f->paced_at);
+}

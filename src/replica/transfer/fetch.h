@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * fetch.h - which sealed pieces we lack, who is asked for each, and who waits for them
+ *
+ * A piece is wanted once however many wait, and asked of the peer that would give it soonest.  One
+ * that says NO, goes away or is late is followed by another; when all who are connected have said
+ * NO the piece has failed, and all who wait are told.
+ */
+#ifndef FETCH_H
+#define FETCH_H
+
+#include "replica/step/step.h"
+#include "replica/transfer/source.h"
+
+#define FETCH_LATE_USEC (250u * 1000) /* and thrice what it should take: another is asked, too */
+#define FETCH_HURRY_USEC                                                                           \
+	(30u * 1000) /* likewise, and thrice what that other takes, once a reader waits */
+#define FETCH_ASK_USEC (10u * 1000 * 1000) /* silence that is a NO, unless a read waits */
+#define FETCH_WANTS_MAX 65536
+
+struct fetch;
+enum fetch_class { /* in strict order */
+		   FETCH_DEMAND, /* somebody waits */
+		   FETCH_AHEAD, /* and soon will */
+		   FETCH_PIN,
+		   FETCH_KEEP,
+		   FETCH_CLASSES
+};
+enum waiter_kind { WAITER_NONE = 0, WAITER_READ, WAITER_WORK, WAITER_PEER, WAITER_DUTY };
+struct waiter {
+	enum waiter_kind kind;
+	uint64_t id; /* tag of a parked read, number of a work, session; of a duty: any */
+};
+struct fetch_hooks {
+	void *arg;
+	/* A piece that w waited for is here (ERR_OK) or cannot be had (ERR_UNREACHABLE). */
+	void (*settled)(void *arg, struct step *s, struct waiter w, const struct hash *name,
+			enum err err);
+};
+struct fetch *fetch_new(const struct fetch_hooks *hooks); /* NULL: no memory */
+void fetch_free(struct fetch *f); /* accepts NULL */
+void fetch_limit(struct fetch *f, enum pace_class c, uint64_t rate); /* bytes a second; 0: any */
+
+void fetch_up(struct fetch *f, const struct source *s); /* source_of() a member's session */
+void fetch_down(struct fetch *f, uint64_t peer);
+uint32_t fetch_peers(const struct fetch *f);
+const struct source *fetch_source(const struct fetch *f, uint64_t peer); /* NULL: it is none */
+
+/* Want a piece; wanting it again adds a waiter and may raise its class.  Of a node that is
+ * demanded, what m->below covers is asked for with it.  ERR_EXIST: that duty waits for it already;
+ * ERR_FULL, ERR_NOMEM. */
+enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c,
+		    struct waiter w) MUST_USE;
+void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for what it demanded */
+void fetch_drop_duties(struct fetch *f,
+		       struct step *s); /* what is not asked yet: WAITER_DUTY hears ERR_CANCELED */
+bool fetch_is_wanted(const struct fetch *f, const struct hash *name);
+bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name, uint8_t *kind);
+/* Before fetch_arrived() of a node: what that peer sends behind it unasked; len 0: nothing. */
+struct span fetch_below(const struct fetch *f, uint64_t peer, const struct hash *name);
+enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer,
+		      const struct missing *m) MUST_USE; /* one of those; as fetch_want() */
+/* It is stored here, and came from that peer.  Its class; FETCH_CLASSES: it was not wanted. */
+enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
+			       const struct hash *name);
+void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
+/* That peer sent so many bytes that are no piece which is wanted or here.  Whether they must have
+ * been meant for one: for that it is not asked again. */
+bool fetch_wrong(struct fetch *f, struct step *s, uint64_t peer, uint32_t stored);
+/* That peer is fetching, too, and has just got this piece. */
+void fetch_offered(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
+
+/* Ask for what can be asked now (ACT_SEND of NEED and WANT), and see who is late. */
+enum err fetch_pump(struct fetch *f, struct step *s) MUST_USE;
+uint64_t fetch_deadline(const struct fetch *f); /* when to pump although nothing happened */
+uint32_t fetch_count(const struct fetch *f);
+
+#endif

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MIT
+/*
+ * supply.c - see supply.h
+ *
+ * I1  a peer's `queued` is the number of its orders in the queues
+ */
+#include "replica/transfer/supply.h"
+#include "replica/transfer/mapping.h"
+
+struct order {
+	uint64_t session;
+	struct hash name;
+};
+struct queue {
+	struct wr orders;
+	size_t done; /* bytes of them */
+};
+struct supply {
+	struct kv *kv;
+	struct spread *spread;
+	struct queue queue[PACE_CLASSES][2]; /* urgent; bulk */
+	struct pace pace[PACE_CLASSES];
+};
+
+struct supply *supply_new(struct kv *kv, struct spread *spread)
+{
+	struct supply *u = calloc(1, sizeof(*u));
+
+	if (!u)
+		return NULL;
+	u->kv = kv;
+	u->spread = spread;
+	return u;
+}
+
+void supply_free(struct supply *u)
+{
+	for (size_t k = 0; u && k < 2 * PACE_CLASSES; k++)
+		wr_fini(&u->queue[k / 2][k % 2].orders);
+	free(u);
+}
+
+void supply_limit(struct supply *u, enum pace_class c, uint64_t rate)
+{
+	pace_set(&u->pace[c], rate);
+}
+
+static enum err say_no(struct step *s, const struct order *o, bool urgent)
+{
+	const struct wire_message m = {.type = WIRE_NO, .names = {.count = 1, .at = o->name.b}};
+	enum err e = step_send(s, o->session, &m);
+
+	if (!e)
+		s->acts->at[s->acts->count - 1].send.urgent = urgent;
+	return e;
+}
+
+struct adding {
+	struct supply *u;
+	struct step *s;
+	struct peer *to;
+	bool urgent;
+};
+
+static enum err add(void *arg, const struct missing *m)
+{
+	const struct adding *a = arg;
+	const struct order o = {a->to->session, m->name};
+	struct wr *w = &a->u->queue[a->to->class][!a->urgent].orders;
+
+	if (a->to->queued == SUPPLY_QUEUED_MAX)
+		return say_no(a->s, &o, a->urgent);
+	wr_raw(w, &o, sizeof(o));
+	a->to->queued += !w->bad;
+	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,
+		    bool urgent, struct span below)
+{
+	struct adding a = {u, s, to, urgent};
+	enum err e = add(&a, &(struct missing){.name = *name});
+
+	if (e || !below.len)
+		return e;
+	e = mapping_has(u->kv, name);
+	return !e ? mapping_below(u->kv, name, below, add, &a) : e == ERR_NOENT ? ERR_OK : e;
+}
+
+static enum err send(struct supply *u, struct step *s, const struct order *o, bool urgent)
+{
+	struct peer *to = spread_find(u->spread, o->session);
+	uint64_t addr;
+	uint32_t stored;
+	uint8_t kind;
+
+	if (!to)
+		return ERR_OK;
+	to->queued--;
+	if (to->joining) /* it has been put out meanwhile */
+		return ERR_OK;
+	enum err e = mapping_piece(u->kv, &o->name, &addr, &kind, &stored);
+	struct action *a = e ? NULL : step_act(s, ACT_SEND_PIECE);
+	if (e == ERR_NOENT) {
+		to->lacked_usec = s->now;
+		return say_no(s, o, urgent);
+	}
+	if (!a)
+		return e ? e : fail(ERR_NOMEM);
+	a->stored.peer = o->session;
+	a->stored.addr = addr;
+	a->stored.len = stored;
+	a->stored.urgent = urgent;
+	to->served += stored;
+	pace_spend(&u->pace[to->class], stored, s->now);
+	return ERR_OK;
+}
+
+enum err supply_pump(struct supply *u, struct step *s)
+{
+	enum err e = ERR_OK;
+
+	for (size_t k = 0; k < 2 * PACE_CLASSES; k++) {
+		struct queue *q = &u->queue[k / 2][k % 2];
+		while (!e && q->done < q->orders.len && pace_allows(&u->pace[k / 2], s->now)) {
+			struct order o;
+			memcpy(&o, q->orders.at + q->done, sizeof(o));
+			q->done += sizeof(o);
+			e = send(u, s, &o, k % 2 == 0);
+		}
+		if (q->done && q->done >= q->orders.len / 2) {
+			q->orders.len -= q->done;
+			memmove(q->orders.at, q->orders.at + q->done, q->orders.len);
+			q->done = 0;
+		}
+	}
+	return e;
+}
+
+uint64_t supply_deadline(const struct supply *u)
+{
+	uint64_t due = UINT64_MAX;
+
+	for (size_t k = 0; k < 2 * PACE_CLASSES; k++)
+		if (u->queue[k / 2][k % 2].orders.len)
+			due = MIN(due, u->pace[k / 2].free_usec);
+	return due;
+}

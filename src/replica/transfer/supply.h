@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * supply.h - pieces that peers have asked for, on their way out
+ *
+ * What a reader needs goes first and in order, on the control connection; what is only wanted goes
+ * as bulk.  Without a limit all leaves in the step that it was asked in.
+ */
+#ifndef SUPPLY_H
+#define SUPPLY_H
+
+#include "base/pace.h"
+#include "replica/oplog/spread.h"
+
+#define SUPPLY_QUEUED_MAX 16384 /* pieces, for one session: of more it is told NO */
+
+struct supply;
+struct supply *supply_new(struct kv *kv, struct spread *spread); /* NULL: no memory */
+void supply_free(struct supply *u); /* accepts NULL */
+void supply_limit(struct supply *u, enum pace_class c, uint64_t rate); /* bytes a second; 0: any */
+/* A piece is to go to a peer, or NO if it is not here by then; so is what a node has over that
+ * range of its bytes (len 0: nothing).  ERR_NOMEM, ERR_IO. */
+enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,
+		    bool urgent, struct span below) MUST_USE;
+/* At the end of a step: ACT_SEND_PIECE, and ACT_SEND of NO.  ERR_NOMEM, ERR_IO. */
+enum err supply_pump(struct supply *u, struct step *s) MUST_USE;
+uint64_t supply_deadline(const struct supply *u);
+
+#endif

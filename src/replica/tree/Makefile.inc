@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: MIT
+libcore_a_SOURCES += \
+	src/replica/tree/ancestor.c src/replica/tree/ancestor.h \
+	src/replica/tree/cells.c src/replica/tree/cells.h \
+	src/replica/tree/conflicts.c src/replica/tree/conflicts.h \
+	src/replica/tree/dirs.c src/replica/tree/dirs.h \
+	src/replica/tree/facts.c src/replica/tree/facts.h \
+	src/replica/tree/forget.c src/replica/tree/forget.h \
+	src/replica/tree/history.c src/replica/tree/history.h \
+	src/replica/tree/history_left.c \
+	src/replica/tree/holding.c src/replica/tree/holding.h \
+	src/replica/tree/local.c src/replica/tree/local.h \
+	src/replica/tree/move.c src/replica/tree/move.h \
+	src/replica/tree/names.c src/replica/tree/names.h \
+	src/replica/tree/notes.c src/replica/tree/notes.h \
+	src/replica/tree/notice.c src/replica/tree/notice.h \
+	src/replica/tree/overlay.c src/replica/tree/overlay.h \
+	src/replica/tree/past.c src/replica/tree/past.h \
+	src/replica/tree/pin.c src/replica/tree/pin.h \
+	src/replica/tree/place.c src/replica/tree/place.h \
+	src/replica/tree/reg.c src/replica/tree/reg.h \
+	src/replica/tree/reg_names.c \
+	src/replica/tree/rows.c src/replica/tree/rows.h \
+	src/replica/tree/rows_cache.c \
+	src/replica/tree/rows_trial.c \
+	src/replica/tree/shown.h \
+	src/replica/tree/stands.c src/replica/tree/stands.h \
+	src/replica/tree/view.c src/replica/tree/view.h \
+	src/replica/tree/view_impl.h \
+	src/replica/tree/walk.c src/replica/tree/walk.h

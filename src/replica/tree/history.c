@@ -1,0 +1,484 @@
+// SPDX-License-Identifier: MIT
+/*
+ * history.c - rows of what was: see history.h
+ *
+ * On the path of a record: reg hands over each head that it takes away; when the record is done
+ * and before its rows are stored, the places that it empties are found in the write set, so that
+ * what moves away and back within one record leaves no trace.  A record that removes or renames a
+ * file tells where its author saw it: that is noted, whatever stood there here, so that it is the
+ * same on every member.  A removed file's last version needs no row while its registers are kept:
+ * they hold it.
+ *
+ * Each row begins with the date of its end, by which it goes: the latest of the record's own time
+ * and clock and of the date at which it came here (J_DATE), so that what an absent device did weeks
+ * ago can be undone for keep_versions from the day on which it is known.
+ *
+ *	'H' 'v' inode ~t inc op			since end by until, origin mtime content
+ *	'H' 'n' parent name 0 ~t inc op		since flags type inode n from
+ *	'H' 'r' n inode				since
+ *	'H' 'i' inode				since, row of 'I' without heads
+ *	'H' 'x' inode key			since, row of 'X'
+ *	'H' 'o' copy				since, inode, dot
+ *	'H' 'f' inode ~t inc op			since, origins of the versions it follows
+ *
+ * ~t: clocks run backwards in keys, so that the latest comes first.
+ */
+#include "replica/tree/history.h"
+#include "base/hash.h"
+#include "replica/tree/names.h"
+
+enum history_row {
+	ROW_VERSION = 'v',
+	ROW_NAME = 'n',
+	ROW_REMOVED = 'r',
+	ROW_INODE = 'i',
+	ROW_XATTR = 'x',
+	ROW_ORIGIN = 'o',
+	ROW_FOLLOWS = 'f'
+};
+
+static struct rkey key_of(enum history_row r)
+{
+	struct rkey k = rows_key(TABLE_HISTORY);
+
+	k.b[k.len++] = (uint8_t)r;
+	return k;
+}
+
+static struct rkey key_inode(enum history_row r, struct inode_id i)
+{
+	struct rkey k = key_of(r);
+
+	rows_key_inode(&k, i);
+	return k;
+}
+
+static void put(struct view *v, const struct rkey *k, const struct wr *w)
+{
+	rows_wr(v, w);
+	rows_put(v, k, wr_view(w));
+}
+
+/* ---- written ---- */
+
+static int64_t news_ms(struct view *v)
+{
+	return v->hooks.now ? v->hooks.now(v->hooks.arg) : 0;
+}
+
+static int64_t since(struct view *v, const struct record *r)
+{
+	return MAX(MAX((int64_t)(r->t >> 16), r->wall_ms), news_ms(v));
+}
+
+static struct rkey key_version(enum history_row r, struct inode_id i, const struct origin *o)
+{
+	struct rkey k = key_inode(r, i);
+
+	rows_key_name(&k, (struct name_id){~o->t, o->dot.inc, o->dot.op});
+	return k;
+}
+
+static void put_version(struct view *v, const struct history_version *h)
+{
+	struct rkey k = key_version(ROW_VERSION, h->inode, &h->h.o);
+	auto_wr w = {0};
+
+	wr_u64(&w, (uint64_t)h->since_ms);
+	wr_u8(&w, (uint8_t)h->end);
+	wr_u64(&w, h->by);
+	wr_u64(&w, h->until_t);
+	cells_put_origin(&w, &h->h.o);
+	wr_u64(&w, (uint64_t)h->h.mtime_ns);
+	wr_bytes(&w, h->h.content);
+	put(v, &k, &w);
+}
+
+void history_took(struct view *v, struct inode_id i, const struct head *h, const struct record *r)
+{
+	struct history_version old = {
+		.inode = i, .h = *h, .since_ms = since(v, r), .until_t = r->t, .by = r->dot.inc};
+
+	if (r->kind == REC_INODE)
+		old.end = HISTORY_PROMOTED;
+	else
+		old.end = r->content.dropped ? HISTORY_DROPPED : HISTORY_REPLACED;
+	put_version(v, &old);
+}
+
+void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r)
+{
+	struct rkey k = key_inode(ROW_ORIGIN, hash_copy_id(file, dot));
+	auto_wr w = {0};
+
+	wr_u64(&w, (uint64_t)since(v, r));
+	ids_key_inode(&w, file);
+	ids_key_inode(&w, (struct inode_id){dot.inc, dot.op});
+	put(v, &k, &w);
+}
+
+static bool is_base(const struct record *r, struct dot dot)
+{
+	uint32_t k = 0;
+
+	while (k < r->content.bases_count && dot_compare(r->content.bases[k], dot) != 0)
+		k++;
+	return k < r->content.bases_count;
+}
+
+/* Whether the author of r may have seen versions that r does not go back to.  That must not hang on
+ * what has come here by now: such a version stands beside r, or what replaced it does; or it was
+ * taken away before r, which saw it; or the author of what r goes on from had seen it. */
+static bool saw_others(struct view *v, const struct record *r)
+{
+	auto_inode before = {0}, after = {0};
+
+	v->old = true;
+	(void)cells_inode(v, r->inode, &before);
+	v->old = false;
+	bool others = cells_inode(v, r->inode, &after) && after.heads_count > 1;
+	others |= before.gone_count > 0;
+	for (uint32_t k = 0; k < before.heads_count && !others; k++) {
+		struct rkey f = key_version(ROW_FOLLOWS, r->inode, &before.heads[k].o);
+		others = rows_has(v, &f);
+	}
+	return others;
+}
+
+void history_followed(struct view *v, const struct record *r)
+{
+	const struct origin o = {.dot = r->dot, .t = r->t};
+	const uint32_t most = MIN(r->content.bases_count, (uint32_t)HISTORY_FOLLOWS_MAX);
+	struct rkey k = key_version(ROW_FOLLOWS, r->inode, &o);
+	struct walk w = history_versions(r->inode, r->t);
+	auto_past h = {0};
+	auto_wr row = {0};
+	uint32_t found = 0;
+
+	if (!saw_others(v, r))
+		return;
+	wr_u64(&row, (uint64_t)since(v, r));
+	for (uint32_t n = 0; found < most && n < HISTORY_FOLLOWS_LOOKS; n++) {
+		if (!history_versions_next(v, &w, &h))
+			break;
+		if (!is_base(r, h.h.o.dot))
+			continue;
+		cells_put_origin(&row, &h.h.o);
+		found++;
+	}
+	put(v, &k, &row);
+}
+
+void history_name_ended(struct view *v, struct history_name *h, const struct record *r)
+{
+	struct rkey k = key_inode(ROW_NAME, h->parent);
+	auto_wr w = {0};
+
+	h->until = record_stamp(r);
+	h->since_ms = since(v, r);
+	rows_key_text(&k, (struct bytes){h->name, h->name_len});
+	rows_key_name(&k, (struct name_id){~h->until.t, h->until.inc, r->dot.op});
+	wr_u64(&w, (uint64_t)h->since_ms);
+	wr_u8(&w, h->moved);
+	wr_u8(&w, (uint8_t)h->type);
+	ids_key_inode(&w, h->inode);
+	ids_key_name(&w, h->n);
+	wr_u64(&w, h->from_t);
+	put(v, &k, &w);
+}
+
+void history_removed(struct view *v, const struct record *r)
+{
+	struct rkey k = key_of(ROW_REMOVED);
+	auto_wr w = {0};
+
+	rows_key_name(&k, r->link.name);
+	rows_key_inode(&k, r->inode);
+	wr_u64(&w, (uint64_t)since(v, r));
+	put(v, &k, &w);
+}
+
+void history_forget(struct view *v, const struct inode_row *i)
+{
+	struct rkey k = key_inode(ROW_INODE, i->id);
+	const int64_t now_ms = MAX(news_ms(v), i->wall_ms);
+	struct history_version last = {.inode = i->id,
+				       .since_ms = now_ms,
+				       .until_t = (uint64_t)now_ms << 16,
+				       .end = HISTORY_GONE};
+	struct inode_row bare = *i;
+	auto_wr w = {0};
+
+	for (uint32_t n = 0; n < i->heads_count; n++) {
+		last.h = i->heads[n];
+		put_version(v, &last);
+	}
+	bare.heads_count = bare.gone_count = 0;
+	wr_u64(&w, (uint64_t)last.since_ms);
+	cells_write_inode(&w, &bare);
+	put(v, &k, &w);
+}
+
+void history_forget_xattr(struct view *v, const struct inode_row *i, const struct rkey *row,
+			  struct bytes value)
+{
+	const size_t owner = 1 + INODE_ID_LEN;
+	struct rkey k = key_inode(ROW_XATTR, i->id);
+	auto_wr w = {0};
+
+	rows_key_part(&k, (struct bytes){row->b + owner, row->len - owner});
+	wr_u64(&w, (uint64_t)MAX(news_ms(v), i->wall_ms));
+	wr_bytes(&w, value);
+	put(v, &k, &w);
+}
+
+/* ---- asked ---- */
+
+static bool damaged(struct view *v, const struct rd *r)
+{
+	if (r->bad)
+		rows_fail(v, fail(ERR_DAMAGED));
+	return v->bad;
+}
+
+struct walk history_versions(struct inode_id inode, uint64_t t)
+{
+	struct walk w = {.prefix = key_inode(ROW_VERSION, inode), .begun = true};
+
+	w.at = w.prefix;
+	rows_key_name(&w.at, (struct name_id){~t, 0, 0});
+	return w;
+}
+
+bool history_versions_next(struct view *v, struct walk *w, struct history_version *h)
+{
+	if (!rows_each(v, w, &h->raw))
+		return false;
+	struct rd r = {.at = w->at.b + 2, .end = w->at.b + w->at.len};
+	h->inode = ids_rd_key_inode(&r);
+	r = rd_of(wr_view(&h->raw));
+	h->since_ms = (int64_t)rd_u64(&r);
+	h->end = rd_u8(&r);
+	h->by = rd_u64(&r);
+	h->until_t = rd_u64(&r);
+	h->h.o = cells_get_origin(&r);
+	h->h.mtime_ns = (int64_t)rd_u64(&r);
+	h->h.content = rd_bytes(&r, rd_left(&r));
+	return !damaged(v, &r);
+}
+
+void history_head(struct view *v, const struct inode_row *i, uint32_t k,
+		  struct history_version *ret)
+{
+	wr_reset(&ret->raw);
+	wr_bytes(&ret->raw, i->heads[k].content);
+	rows_wr(v, &ret->raw);
+	ret->inode = i->id;
+	ret->h = i->heads[k];
+	ret->h.content = wr_view(&ret->raw);
+	ret->since_ms = 0;
+	ret->until_t = 0;
+	ret->end = 0;
+	ret->by = 0;
+}
+
+void history_version_fini(struct history_version *h)
+{
+	wr_fini(&h->raw);
+	*h = (struct history_version){0};
+}
+
+struct walk history_names(struct inode_id parent, struct bytes name)
+{
+	struct walk w = {.prefix = key_inode(ROW_NAME, parent)};
+
+	rows_key_text(&w.prefix, name);
+	return w;
+}
+
+bool history_names_next(struct view *v, struct walk *w, struct history_name *h)
+{
+	auto_wr value = {0};
+	struct bytes name;
+	struct rd r;
+
+	if (!rows_each(v, w, &value))
+		return false;
+	if (!rows_key_place(&w->at, 2, &h->parent, &name, &r)) {
+		rows_fail(v, fail(ERR_DAMAGED));
+		return false;
+	}
+	h->name_len = (uint16_t)name.len;
+	memcpy(h->name, name.at, name.len);
+	struct name_id until = ids_rd_key_name(&r);
+	h->until = (struct stamp){~until.t, until.inc};
+	r = rd_of(wr_view(&value));
+	h->since_ms = (int64_t)rd_u64(&r);
+	h->moved = rd_u8(&r);
+	h->type = rd_u8(&r);
+	h->inode = ids_rd_key_inode(&r);
+	h->n = ids_rd_key_name(&r);
+	h->from_t = rd_u64(&r);
+	return !damaged(v, &r);
+}
+
+struct walk history_formers(struct name_id n)
+{
+	struct walk w = {.prefix = key_of(ROW_REMOVED)};
+
+	rows_key_name(&w.prefix, n);
+	return w;
+}
+
+bool history_formers_next(struct view *v, struct walk *w, struct inode_id *ret)
+{
+	if (!rows_each(v, w, NULL))
+		return false;
+	struct rd r = {.at = w->at.b + w->prefix.len, .end = w->at.b + w->at.len};
+	*ret = ids_rd_key_inode(&r);
+	return !damaged(v, &r);
+}
+
+bool history_name_after(struct view *v, struct inode_id parent, struct bytes after,
+			uint8_t ret[NAME_BYTES_MAX], size_t *len)
+{
+	struct rkey prefix = key_inode(ROW_NAME, parent), at = prefix;
+	struct bytes name;
+	struct rd r;
+
+	rows_key_after(&at, after); /* also of none: no name is empty */
+	if (!rows_next(v, &at, prefix.len, false, &at, NULL) ||
+	    !rows_key_place(&at, 2, &parent, &name, &r))
+		return false;
+	memcpy(ret, name.at, name.len);
+	*len = name.len;
+	return true;
+}
+
+bool history_inode(struct view *v, struct inode_id id, struct inode_row *ret)
+{
+	struct rkey k = key_inode(ROW_INODE, id);
+
+	if (!rows_get(v, &k, &ret->raw) || ret->raw.len < 8)
+		return false;
+	return cells_read_inode(v, id, (struct bytes){ret->raw.at + 8, ret->raw.len - 8}, ret);
+}
+
+bool history_xattr(struct view *v, struct inode_id id, struct bytes after, struct wr *key,
+		   struct wr *value)
+{
+	struct rkey prefix = key_inode(ROW_XATTR, id), at = prefix;
+	auto_wr row = {0};
+
+	rows_key_part(&at, after);
+	while (rows_next(v, &at, prefix.len, true, &at, &row)) {
+		struct rd r = rd_of(wr_view(&row));
+
+		(void)rd_span(&r, 8 + 16); /* its dates */
+		if (!rd_u8(&r))
+			continue; /* it was taken away */
+		wr_reset(key);
+		wr_raw(key, at.b + prefix.len, at.len - prefix.len);
+		wr_reset(value);
+		wr_bytes(value, rd_bytes(&r, rd_left(&r)));
+		rows_wr(v, key);
+		rows_wr(v, value);
+		return !damaged(v, &r);
+	}
+	return false;
+}
+
+bool history_origin(struct view *v, struct inode_id id, struct inode_id *file, struct dot *dot)
+{
+	struct rkey k = key_inode(ROW_ORIGIN, id);
+	auto_wr w = {0};
+
+	if (!inode_derived(id) || !rows_get(v, &k, &w))
+		return false;
+	struct rd r = rd_of(wr_view(&w));
+	(void)rd_u64(&r);
+	*file = ids_rd_key_inode(&r);
+	struct inode_id d = ids_rd_key_inode(&r);
+	*dot = (struct dot){d.inc, d.op};
+	return !damaged(v, &r);
+}
+
+bool history_was_copy(struct view *v, const struct history_version *h)
+{
+	struct inode_id file;
+	struct dot dot;
+
+	return history_origin(v, hash_copy_id(h->inode, h->h.o.dot), &file, &dot);
+}
+
+uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,
+			 struct origin ret[HISTORY_FOLLOWS_MAX])
+{
+	struct rkey k = key_version(ROW_FOLLOWS, inode, o);
+	auto_wr w = {0};
+	uint32_t count = 0;
+
+	if (!rows_get(v, &k, &w))
+		return 0;
+	struct rd r = rd_of(wr_view(&w));
+	(void)rd_u64(&r);
+	while (count < HISTORY_FOLLOWS_MAX && rd_left(&r))
+		ret[count++] = cells_get_origin(&r);
+	return damaged(v, &r) ? 0 : count;
+}
+
+/* ---- expiry ---- */
+
+/* Whether versions of the file stand beside each other yet: what they follow is asked for. */
+static bool is_contested(struct view *v, const struct rkey *k)
+{
+	struct rd r = {.at = k->b + 2, .end = k->b + k->len};
+	auto_inode i = {0};
+
+	return k->b[1] == ROW_FOLLOWS && cells_inode(v, ids_rd_key_inode(&r), &i) &&
+	       i.heads_count > 1;
+}
+
+/* The row in hand: gone, dated anew, or left. */
+static void sweep_row(struct view *v, const struct rkey *k, struct bytes value, int64_t wall_ms,
+		      int64_t keep_ms)
+{
+	struct rd r = rd_of(value);
+	int64_t end_ms = (int64_t)rd_u64(&r);
+	const bool lasts = is_contested(v, k);
+
+	if (r.bad || (!lasts && end_ms < wall_ms - keep_ms)) {
+		rows_del(v, k);
+		return;
+	}
+	if (!lasts && end_ms <= wall_ms + HISTORY_AHEAD_MS)
+		return;
+	struct wr *w = rows_begin(v, k);
+	wr_u64(w, (uint64_t)wall_ms);
+	wr_bytes(w, rd_bytes(&r, rd_left(&r)));
+	rows_end(v);
+}
+
+enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_usec, int64_t wall_ms,
+		       int64_t keep_ms)
+{
+	bool beyond = s->at.len > 0, more = keep_ms != 0;
+	auto_wr value = {0};
+
+	if (s->due_usec > now_usec)
+		return ERR_OK;
+	v->bad = ERR_OK;
+	if (!beyond)
+		s->at = rows_key(TABLE_HISTORY);
+	for (uint32_t n = 0; n < HISTORY_SWEEP_ROWS && more; n++) {
+		more = rows_next(v, &s->at, 1, beyond, &s->at, &value);
+		if (more)
+			sweep_row(v, &s->at, wr_view(&value), wall_ms, keep_ms);
+		beyond = true;
+	}
+	rows_flush(v);
+	if (!more)
+		s->at.len = 0;
+	s->due_usec = now_usec + (more ? HISTORY_SWEEP_USEC : HISTORY_PASS_USEC);
+	return v->bad;
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * history.h - what was: versions that are heads no more, names that ended
+ *
+ * Rows are written as records are applied, and let go by the clock when keep_versions is over.
+ * Nothing of what is shown depends on them (I2), so members may differ in what they remember.
+ * core/past asks them what stood where, and when.
+ */
+#ifndef HISTORY_H
+#define HISTORY_H
+
+#include "replica/tree/cells.h"
+
+#define HISTORY_SWEEP_ROWS 256 /* looked at in one step */
+#define HISTORY_SWEEP_USEC (50u * 1000) /* between two steps of a sweep */
+#define HISTORY_PASS_USEC (UINT64_C(3600) * 1000 * 1000) /* between two sweeps */
+#define HISTORY_FOLLOWS_LOOKS 1000 /* past versions among which those that are followed may be */
+#define HISTORY_FOLLOWS_MAX 8 /* that one version follows: more than one are equal */
+#define HISTORY_AHEAD_MS (INT64_C(86400) * 1000) /* a date so far ahead is no date */
+
+enum history_end {
+	HISTORY_REPLACED = 1, /* by a version whose author had seen it */
+	HISTORY_DROPPED, /* a conflict copy that was removed */
+	HISTORY_PROMOTED, /* a conflict copy that became a file of its own */
+	HISTORY_GONE /* the last of a removed file whose registers are forgotten */
+};
+struct history_version { /* a zeroed struct is empty */
+	struct inode_id inode;
+	struct head h; /* content is borrowed from raw */
+	int64_t since_ms; /* when that was heard of here: it is forgotten by this */
+	uint64_t until_t; /* when it ended, by the clock of who ended it */
+	enum history_end end;
+	uint64_t by; /* incarnation that ended it */
+	struct wr raw;
+};
+/* Name n of inode stood at (parent, name) from from_t until record (until, by). */
+struct history_name {
+	struct inode_id parent, inode;
+	struct name_id n;
+	enum inode_type type;
+	bool moved; /* to another place; else removed */
+	uint64_t from_t;
+	struct stamp until; /* inc: who ended it */
+	int64_t since_ms;
+	uint16_t name_len;
+	uint8_t name[NAME_BYTES_MAX];
+};
+#define auto_past __attribute__((cleanup(history_version_fini))) struct history_version
+
+/* ---- written by the view ---- */
+
+/* Record r took head h of inode i away. */
+void history_took(struct view *v, struct inode_id i, const struct head *h, const struct record *r);
+/* Record r drops version dot of a file, which somebody had as a conflict copy, or makes it a file
+ * of its own; whatever else ended that version before. */
+void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r);
+/* Version r came and others stand beside it: it is told which ones it follows, for its author may
+ * have seen the others, too. */
+void history_followed(struct view *v, const struct record *r);
+/* Record r ends a name; until and since_ms are filled in. */
+void history_name_ended(struct view *v, struct history_name *h, const struct record *r);
+/* Record r removes a name of a file, which another may take over. */
+void history_removed(struct view *v, const struct record *r);
+/* What the write set of record r is about to take out of places. */
+void history_left(struct view *v, const struct record *r);
+/* Before the registers of an inode are forgotten: its heads and attributes; and each row of its
+ * xattrs. */
+void history_forget_xattr(struct view *v, const struct inode_row *i, const struct rkey *row,
+			  struct bytes value);
+void history_forget(struct view *v, const struct inode_row *i);
+
+/* ---- asked ---- */
+
+/* Versions of inode, stamps falling, those with a clock <= t; begun by history_versions(). */
+struct walk history_versions(struct inode_id inode, uint64_t t);
+bool history_versions_next(struct view *v, struct walk *w, struct history_version *ret);
+/* Head k of inode i as a version that did not end. */
+void history_head(struct view *v, const struct inode_row *i, uint32_t k,
+		  struct history_version *ret);
+void history_version_fini(struct history_version *h);
+/* Names that ended at a place, the last first. */
+struct walk history_names(struct inode_id parent, struct bytes name);
+bool history_names_next(struct view *v, struct walk *w, struct history_name *ret);
+/* Files of which somebody removed name n, wherever that was, and whatever is shown there since. */
+struct walk history_formers(struct name_id n);
+bool history_formers_next(struct view *v, struct walk *w, struct inode_id *ret);
+/* The first name > after (len 0: any) in parent that something ended at. */
+bool history_name_after(struct view *v, struct inode_id parent, struct bytes after,
+			uint8_t ret[NAME_BYTES_MAX], size_t *len);
+/* Attributes of an inode whose registers are forgotten; it has no heads: they are versions. */
+bool history_inode(struct view *v, struct inode_id id, struct inode_row *ret);
+/* The next xattr with a key > after of such an inode. */
+bool history_xattr(struct view *v, struct inode_id id, struct bytes after, struct wr *key,
+		   struct wr *value);
+/* The file and version that a copy is of which was promoted or dropped. */
+bool history_origin(struct view *v, struct inode_id id, struct inode_id *file, struct dot *dot);
+/* The versions that the one of inode with origin o follows, and how many they are; 0: all that its
+ * author had seen. */
+uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,
+			 struct origin ret[HISTORY_FOLLOWS_MAX]);
+/* Whether that was told of a version: h->end is only what was heard first. */
+bool history_was_copy(struct view *v, const struct history_version *h);
+
+/* ---- expiry ---- */
+
+struct history_sweep { /* zeroed: at the beginning */
+	uint64_t due_usec; /* of the next step */
+	struct rkey at; /* rows up to there are done; len 0: a sweep begins */
+};
+/*
+ * One step of a sweep, if it is due: rows whose end is longer ago than keep_ms go.  A date that is
+ * ahead of the clock by more than HISTORY_AHEAD_MS becomes now.  keep_ms 0: all is kept.
+ * ERR_IO, ERR_NOMEM.
+ */
+enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_usec, int64_t wall_ms,
+		       int64_t keep_ms) MUST_USE;
+
+#endif

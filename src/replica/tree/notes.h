@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * notes.h - what this device alone knows of a file: when it was read, and what room it was promised
+ *
+ * Neither is a record, nor in the journal: a crash loses what the index had not committed, and an
+ * index that is made again has none.  One owner, under the node's lock.  Whatever returns an error
+ * may return ERR_NOMEM and ERR_IO, those of the kv.
+ */
+#ifndef NOTES_H
+#define NOTES_H
+
+#include "base/hash.h"
+#include "base/ids.h"
+#include "replica/db/kv.h"
+
+#define NOTES_BLOCK 4096 /* room is reserved in whole blocks */
+#define NOTES_RANGES_MAX 32 /* of one file */
+#define NOTES_RESERVED_MAX 1024 /* files; for a further one nothing is kept */
+
+struct notes {
+	struct kv *kv; /* set by the owner, and outlives it */
+	uint32_t reserved; /* files that have room */
+};
+enum err notes_load(struct notes *n) MUST_USE; /* if the kv is not new */
+
+struct notes_times { /* nanoseconds since 1970 */
+	int64_t atime_ns;
+	int64_t ctime_ns; /* when a program set the first; 0: never */
+};
+enum err notes_times(struct kv *kv, struct inode_id i,
+		     struct notes_times *ret) MUST_USE; /* NOENT */
+enum err notes_set_times(struct kv *kv, struct inode_id i, const struct notes_times *t) MUST_USE;
+/* When it was last opened, in ms since 1970.  ERR_NOENT: *ret stays. */
+enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret) MUST_USE;
+enum err notes_set_used(struct kv *kv, struct inode_id i, int64_t ms) MUST_USE;
+enum err notes_forget_times(struct kv *kv, struct inode_id i) MUST_USE; /* both; none is fine */
+
+struct notes_scrub { /* of the folder */
+	int64_t ended_ms; /* when all had last been verified, since 1970 */
+	struct hash after; /* the next round has come so far; zeros: it has not begun */
+};
+enum err notes_scrub(struct kv *kv, struct notes_scrub *ret) MUST_USE; /* ERR_NOENT */
+enum err notes_set_scrub(struct kv *kv, const struct notes_scrub *s) MUST_USE;
+
+struct notes_file { /* as it is now, in bytes */
+	struct inode_id inode;
+	uint64_t size, allocated;
+};
+struct notes_range { /* of bytes */
+	uint64_t from, to;
+};
+/* A file's room: blocks that were holes when they were reserved, and have not been written since.
+ */
+struct notes_room {
+	struct notes_range at[NOTES_RANGES_MAX + 1]; /* whole blocks, in order, apart */
+	uint32_t count;
+	bool stored;
+};
+/* What lies behind the end of a file that has become shorter is not there any more. */
+enum err notes_room(const struct notes *n, const struct notes_file *f,
+		    struct notes_room *ret) MUST_USE;
+/* All blocks that the range touches; it ends below 2^63.  Of too many ranges the nearest two become
+ * one, here and in notes_take(): in doubt it is more. */
+void notes_add(struct notes_room *r, struct notes_range bytes);
+void notes_take(struct notes_room *r, struct notes_range bytes); /* the blocks that lie within */
+/* The bytes that the file has on top of the allocated ones. */
+uint64_t notes_unused(const struct notes_room *r, const struct notes_file *f);
+enum err notes_set_room(struct notes *n, const struct notes_file *f,
+			const struct notes_room *r) MUST_USE;
+/* notes_unused() of all files, up to 2^63 - 1.  look() fills in the rest of *f; false: it is gone.
+ * What is gone or used up is forgotten. */
+enum err notes_unused_all(struct notes *n, bool (*look)(void *arg, struct notes_file *f), void *arg,
+			  uint64_t *ret) MUST_USE;
+
+#endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: MIT */
+/* rows.h - the view's rows: keys, bytes, and the write set of the record being applied */
+#ifndef ROWS_H
+#define ROWS_H
+
+#include "replica/tree/view_impl.h"
+
+/* keys */
+struct rkey rows_key(enum table t);
+struct rkey rows_key_view(enum view_row r);
+void rows_key_inode(struct rkey *k, struct inode_id i);
+void rows_key_name(struct rkey *k, struct name_id n);
+void rows_key_u64(struct rkey *k, uint64_t x);
+void rows_key_text(struct rkey *k, struct bytes name); /* with its end mark */
+void rows_key_part(struct rkey *k, struct bytes b); /* these bytes alone */
+void rows_key_after(struct rkey *k, struct bytes name); /* just behind all rows of name */
+struct bytes rows_key_bytes(const struct rkey *k);
+/* Reading a key of 'table parent name...': what follows the name stays in *r.  False: it is none.
+ */
+bool rows_key_place(const struct rkey *k, size_t skip, struct inode_id *parent, struct bytes *name,
+		    struct rd *r);
+
+/* rows; false: absent (or v->bad).  Values are copied. */
+bool rows_get(struct view *v, const struct rkey *k, struct wr *value);
+bool rows_peek(struct view *v, const struct rkey *k, struct bytes *ret); /* until the next call */
+bool rows_has(struct view *v, const struct rkey *k);
+/* The first row at or beyond from whose key shares its first within bytes. */
+bool rows_next(struct view *v, const struct rkey *from, size_t within, bool beyond,
+	       struct rkey *key, struct wr *value);
+/* Whether any row's key starts so. */
+bool rows_any(struct view *v, const struct rkey *prefix);
+/* A walk over the rows whose keys start with prefix: at is the key in hand. */
+struct walk {
+	struct rkey prefix, at; /* at: not set before begun */
+	bool begun;
+	uint64_t ended; /* while v->changes is this, the kv has none behind at */
+};
+bool rows_each(struct view *v, struct walk *w, struct wr *value);
+bool rows_each_peek(struct view *v, struct walk *w, struct bytes *value); /* until the next call */
+void rows_put(struct view *v, const struct rkey *k, struct bytes value);
+/* The same in two steps: the value is written between them, and nothing else is put or read. */
+struct wr *rows_begin(struct view *v, const struct rkey *k);
+void rows_end(struct view *v);
+void rows_del(struct view *v, const struct rkey *k);
+void rows_flush(struct view *v);
+void rows_drop(struct view *v);
+void rows_fail(struct view *v, enum err e); /* keeps the first */
+void rows_wr(struct view *v, const struct wr *w); /* fails if the buffer ran out of memory */
+void *rows_grow(struct view *v, void *at, uint32_t count, uint32_t *room, size_t size);
+
+/* rows_cache.c: the kv itself, below the write set.  False: absent, or v->bad.  Results are
+ * borrowed until the next call. */
+#define ROW_CACHED_MAX 2048 /* bytes of a value that is kept */
+bool rows_cache_new(struct view *v); /* false: no memory */
+void rows_cache_clear(struct view *v); /* others have written its rows */
+void rows_cache_free(struct view *v);
+void rows_check(struct view *v); /* asserts that what is cached is what the kv says */
+bool rows_stored(struct view *v, struct bytes key, struct bytes *ret);
+bool rows_stored_next(struct view *v, const struct kv_from *from, struct bytes *key,
+		      struct bytes *value);
+void rows_store(struct view *v, struct bytes key, const struct bytes *value); /* NULL: delete */
+
+/* Work, as view_work() counts it.  Beyond the limit of a trial v->bad is ERR_TOOBIG. */
+#define WORK_ROW 32 /* to look for a row; to compare two ids is 1 */
+void rows_overspent(struct view *v);
+static inline void rows_spend(struct view *v, uint64_t work)
+{
+	v->work += work;
+	if (v->work > v->work_max)
+		rows_overspent(v);
+}
+/* rows_trial.c.  Unless its rows are kept, the caches are wrong at the end of a trial. */
+void rows_trial_begin(struct view *v, uint64_t work);
+void rows_trial_note(struct view *v, struct bytes key); /* that row is about to be stored */
+enum err rows_trial_end(struct view *v, bool keep) MUST_USE; /* ERR_NOMEM, ERR_IO */
+
+/* Rows that count something. */
+void rows_count(struct view *v, enum view_row which, int by);
+uint64_t rows_counted(struct view *v, enum view_row which);
+
+/* vectors */
+void rows_vector_key(struct view *v, const struct vector *vec, uint8_t key[VEC_KEY_LEN]);
+const struct vector *rows_vector(struct view *v, const uint8_t key[VEC_KEY_LEN]); /* borrowed */
+
+void rows_news(struct view *v, enum change_kind kind, struct inode_id i);
+void rows_touch(struct view *v, struct inode_id parent, struct bytes name);
+void rows_spot_add(struct view *v, struct spots *s, struct inode_id parent, struct bytes name);
+void rows_spot_push(struct view *v, struct spots *s, struct inode_id parent, struct bytes name);
+bool rows_spot_in(const struct spots *s, struct inode_id parent, struct bytes name);
+void rows_spots_fini(struct spots *s);
+
+struct ids { /* some inodes; a zeroed struct is none */
+	uint32_t count, room;
+	struct inode_id *at;
+};
+#define auto_ids __attribute__((cleanup(rows_ids_fini))) struct ids
+bool rows_ids_in(const struct ids *s, struct inode_id id);
+bool rows_ids_add(struct view *v, struct ids *s, struct inode_id id); /* false: it is there */
+void rows_ids_push(struct view *v, struct ids *s, struct inode_id id); /* without a look */
+void rows_ids_fini(struct ids *s);
+
+#endif

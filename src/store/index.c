@@ -1,0 +1,788 @@
+// SPDX-License-Identifier: MIT
+/*
+ * index.c - rows in memory in front of LMDB, and the one thread that drains them
+ *
+ *	step --> active --freeze--> frozen --drain--> LMDB
+ *
+ * A row in a map ends in a byte that says whether it is a value or marks a deletion; whichever of
+ * active, frozen and LMDB knows a key first, in that order, decides.  Freezing swaps two pointers
+ * under the node's lock; the drain reads the frozen map, which nobody changes any more, and
+ * writes LMDB with no lock held; then, under the node's lock again, the frozen map is dropped.
+ *
+ * I1  LMDB's rows are those of the step that ended at LMDB's position: rows and position go in
+ *     one transaction, and a freeze happens between steps
+ * I2  the write transaction begins and ends in the index thread, in one call
+ * I3  the read transaction is reset only under the node's lock and outside kv calls, so what get
+ *     and next lent stays until the next call; it is no older than the last dropped frozen map
+ * I4  frozen is not NULL until it is committed: rows that LMDB did not take are kept
+ * I5  the environment is never open twice, which lmdb.h forbids: closing one of two destroys the
+ *     mutexes of the other.  It is open whenever there is a frozen map or a read transaction.
+ *
+ * In LMDB rows stand in blocks with sums (sys/shelf): the index is derived, and rot is a reason to
+ * make it again, not to show a wrong file.
+ *
+ * LMDB has each page that a transaction changes in memory, and never frees it.  Rows under hashes
+ * change a page each once their table is large: so the map is frozen at as many rows as changed
+ * INDEX_DRAIN_BLOCKS the last time, and an index at rest begins with a new environment.
+ *
+ * The kv calls run under the node's lock; m guards what the index thread and flushers share.
+ */
+#include "store/index.h"
+#include "base/hash.h"
+#include "base/map.h"
+#include "base/rd.h"
+#include "base/wr.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "store/shelf.h"
+#include "store/suspect.h"
+#include <fcntl.h>
+#include <limits.h>
+#include <lmdb.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define POSITION_LEN 32
+#define SUM_LEN 4
+#define DATA_FILE "/data.mdb"
+#define BOOT_ID "/proc/sys/kernel/random/boot_id"
+#define FULL_BELOW (1u << 20) /* free bytes at which a short write means a full disk */
+#define OVERFULL 8
+#define BLOCKS_KEPT 64 /* by LMDB: so few are not worth a new environment */
+
+struct position {
+	uint64_t journal, pack;
+};
+struct index {
+	struct kv kv;
+	char dir[PATH_MAX], path[PATH_MAX]; /* the second: of LMDB's data */
+	struct shelf db; /* db.env is NULL if index_rest() could not open it again */
+	size_t closed_txn; /* the last transaction before index_rest() closed it */
+	uint64_t layout;
+	uint64_t boot, committed_boot; /* now, and at the commit that was found; 0: none was */
+	/* under the node's lock */
+	struct map *active, *frozen;
+	struct position active_at, frozen_at;
+	bool changed; /* since the last freeze */
+	bool asked; /* active is worth a round, and the thread was told */
+	size_t rows_max; /* of active; it may have OVERFULL times as many before writers wait */
+	size_t blocks_most; /* that one transaction of this environment has changed */
+	uint64_t freezes;
+	struct wr scratch;
+	MDB_txn *read;
+	struct shelf_reader shelf;
+	bool reading; /* read is a snapshot, not reset */
+	_Atomic bool behind; /* active is full; read by any thread */
+	atomic_bool unreadable; /* a read has failed since index_start() */
+	/* under m */
+	pthread_mutex_t m;
+	pthread_cond_t wake, done;
+	struct position committed;
+	uint64_t commits, begun, ended; /* rounds of the thread */
+	enum err last; /* of the last round */
+	bool pending, wanted; /* a round: in INDEX_DRAIN_MS, now */
+	bool stop, running, complained;
+	pthread_t thread;
+
+	enum err (*before_commit)(void *arg);
+	void *before_arg;
+	void (*lock)(void *arg);
+	void (*unlock)(void *arg);
+	void *lock_arg;
+};
+
+static enum err lmdb_err(int r)
+{
+	switch (r) {
+	case MDB_SUCCESS:
+		return ERR_OK;
+	case MDB_NOTFOUND:
+		return ERR_NOENT;
+	case MDB_CORRUPTED:
+	case MDB_PAGE_NOTFOUND:
+	case MDB_INVALID:
+	case MDB_VERSION_MISMATCH:
+	case MDB_INCOMPATIBLE:
+	case MDB_BAD_TXN: /* it met such a page on the way, and did not say so then */
+	case MDB_BAD_DBI:
+	case MDB_BAD_VALSIZE:
+	case MDB_CURSOR_FULL:
+	case MDB_PAGE_FULL:
+	case MDB_MAP_RESIZED: /* nobody else has it open */
+		return fail(ERR_DAMAGED);
+	default:
+		return fail(r > 0 ? fdio_errno(r) : ERR_IO);
+	}
+}
+
+static enum err lmdb_fail(const char *what, int r)
+{
+	report(REPORT_ERROR, "cannot %s the index: %s", what, mdb_strerror(r));
+	return lmdb_err(r);
+}
+
+/* See index_open(). */
+static enum err damaged(struct index *x, const char *what)
+{
+	report(REPORT_ERROR,
+	       "the index %s is damaged: %s. No data is lost. To rebuild it, run: peerfs daemon "
+	       "restart",
+	       x->path, what);
+	(void)unlink(x->path);
+	x->unreadable = x->running;
+	return fail(x->running ? ERR_IO : ERR_DAMAGED);
+}
+
+/* What the shelf has answered. */
+static enum err shelf_err(struct index *x, int r)
+{
+	const enum err e = lmdb_err(r);
+
+	if (e == ERR_DAMAGED)
+		return damaged(x, "an entry fails its checksum");
+	if (e == ERR_IO)
+		x->unreadable = x->running;
+	return !e || e == ERR_NOENT ? e : lmdb_fail("read", r);
+}
+
+static uint32_t position_sum(const uint8_t row[POSITION_LEN])
+{
+	return (uint32_t)hash_xxh((struct bytes){row, POSITION_LEN},
+				  hash_xxh(bytes_text("position"), 0));
+}
+
+static size_t last_txn(const struct shelf *db)
+{
+	MDB_envinfo info;
+
+	return mdb_env_info(db->env, &info) == 0 ? info.me_last_txnid : 0;
+}
+
+/* Open the environment if index_rest() has closed it.  Call with the node's lock held. */
+static enum err ensure_open(struct index *x)
+{
+	if (x->db.env)
+		return ERR_OK;
+	const int r = shelf_open(x->dir, &x->db);
+	if (r) /* never ERR_NOENT, which callers take for an absent row */
+		return lmdb_fail("reopen", r) == ERR_NOMEM ? ERR_NOMEM : ERR_IO;
+	if (last_txn(&x->db) == x->closed_txn)
+		return ERR_OK;
+	shelf_close(&x->db);
+	return damaged(x, "it was removed or replaced while in use");
+}
+
+/* ---- reading ---- */
+
+/* A snapshot to read from: the last one until a drain resets it (I3). */
+static enum err read_begin(struct index *x)
+{
+	int r = 0;
+
+	if (x->reading)
+		return ERR_OK;
+	const enum err e = ensure_open(x);
+	if (e)
+		return e;
+	if (!x->read)
+		r = mdb_txn_begin(x->db.env, NULL, MDB_RDONLY, &x->read);
+	else
+		r = mdb_txn_renew(x->read);
+	if (r)
+		return lmdb_fail("read", r);
+	r = x->shelf.cursor ? mdb_cursor_renew(x->read, x->shelf.cursor)
+			    : mdb_cursor_open(x->read, x->db.rows, &x->shelf.cursor);
+	if (r) {
+		mdb_txn_reset(x->read);
+		return lmdb_fail("read", r);
+	}
+	x->reading = true;
+	return ERR_OK;
+}
+
+/* Let the snapshot go, so that LMDB can use its pages again; under the node's lock (I3). */
+static void read_end(struct index *x)
+{
+	if (x->reading)
+		mdb_txn_reset(x->read);
+	shelf_forget(&x->shelf);
+	x->reading = false;
+}
+
+static void read_close(struct index *x)
+{
+	read_end(x);
+	if (x->shelf.cursor)
+		mdb_cursor_close(x->shelf.cursor);
+	if (x->read)
+		mdb_txn_abort(x->read);
+	x->shelf.cursor = NULL;
+	x->read = NULL;
+}
+
+static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
+{
+	suspect_file(x->path);
+	enum err e = read_begin(x);
+	if (!e)
+		e = shelf_err(x, shelf_get(&x->shelf, key, ret));
+	suspect_file(NULL);
+	return e;
+}
+
+static enum err stored_next(struct index *x, const struct kv_from *from, struct block_row *ret)
+{
+	suspect_file(x->path);
+	enum err e = read_begin(x);
+	if (!e)
+		e = shelf_err(x, shelf_next(&x->shelf, from, ret));
+	suspect_file(NULL);
+	return e;
+}
+
+static enum err index_get(void *self, struct bytes key, struct bytes *ret)
+{
+	struct index *x = self;
+	struct bytes row;
+
+	if (map_get(x->active, key, &row) || (x->frozen && map_get(x->frozen, key, &row)))
+		return shelf_puts(row, ret) ? ERR_OK : ERR_NOENT;
+	return stored_get(x, key, ret);
+}
+
+/* The first row of a map from there on, if it is not behind *best, where that has a key.  Clears
+ * *from->last if the two together have more than one. */
+static bool comes_first(const struct map *m, const struct kv_from *from, struct block_row *best)
+{
+	const struct bytes prefix = {from->key.at, from->within};
+	struct block_row row;
+	struct bytes behind;
+
+	if (!m || !map_next_two(m, from->key, from->beyond, &row.key, &row.value, &behind) ||
+	    !bytes_prefix(row.key, prefix))
+		return false;
+	const int order = best->key.at ? bytes_compare(row.key, best->key) : 0;
+	if (from->last && (order || (behind.at && bytes_prefix(behind, prefix))))
+		*from->last = false;
+	if (order <= 0)
+		*best = row;
+	return order <= 0;
+}
+
+static enum err index_next(void *self, const struct kv_from *where, struct bytes *key,
+			   struct bytes *value)
+{
+	struct index *x = self;
+	struct kv_from from = *where;
+
+	for (;;) {
+		struct block_row best = {0};
+		const enum err e = stored_next(x, &from, &best);
+		if (e && e != ERR_NOENT)
+			return e;
+		if (e && from.last)
+			*from.last = true;
+		bool changed = comes_first(x->frozen, &from, &best);
+		changed |= comes_first(x->active, &from, &best); /* a tie goes to the newer one */
+		if (!best.key.at)
+			return ERR_NOENT;
+		if (!changed || shelf_puts(best.value, &best.value)) {
+			*key = best.key;
+			*value = best.value;
+			return ERR_OK;
+		}
+		from.key = best.key; /* a deletion hides the key: go on behind it */
+		from.beyond = true;
+	}
+}
+
+/* ---- writing ---- */
+
+static void ask_for(struct index *x, bool *round)
+{
+	(void)pthread_mutex_lock(&x->m);
+	*round = true;
+	(void)pthread_cond_signal(&x->wake);
+	(void)pthread_mutex_unlock(&x->m);
+}
+
+static void note_change(struct index *x)
+{
+	if (!x->changed)
+		ask_for(x, &x->pending);
+	x->changed = true;
+}
+
+static enum err put_row(struct index *x, struct bytes key, struct bytes value, uint8_t mark)
+{
+	wr_reset(&x->scratch);
+	wr_bytes(&x->scratch, value);
+	wr_u8(&x->scratch, mark);
+	if (x->scratch.bad) {
+		wr_fini(&x->scratch);
+		return fail(ERR_NOMEM);
+	}
+	enum err e = map_put(x->active, key, wr_view(&x->scratch));
+	if (x->scratch.room > (1u << 20))
+		wr_fini(&x->scratch); /* one large row must not hold its memory for ever */
+	if (e)
+		return e;
+	note_change(x);
+	const size_t rows = map_count(x->active);
+	if (!x->behind &&
+	    (map_bytes(x->active) >= INDEX_DRAIN_BYTES || rows / OVERFULL >= x->rows_max))
+		x->behind = true;
+	if (!x->asked && (x->behind || rows >= x->rows_max)) {
+		x->asked = true;
+		ask_for(x, &x->wanted);
+	}
+	return ERR_OK;
+}
+
+static enum err index_put(void *self, struct bytes key, struct bytes value)
+{
+	return put_row(self, key, value, SHELF_PUT);
+}
+
+/* What nobody below has needs no mark, which would lie in the way of each walk until the drain. */
+static enum err index_del(void *self, struct bytes key)
+{
+	struct index *x = self;
+	struct bytes row;
+	enum err e = x->frozen && map_get(x->frozen, key, &row) ? ERR_OK : stored_get(x, key, &row);
+
+	if (e != ERR_NOENT)
+		return e ? e : put_row(x, key, (struct bytes){NULL, 0}, SHELF_DEL);
+	(void)map_del(x->active, key);
+	return ERR_OK;
+}
+
+static const struct kv_ops index_ops = {
+	.get = index_get, .put = index_put, .del = index_del, .next = index_next};
+
+struct kv *index_kv(struct index *x)
+{
+	return &x->kv;
+}
+
+void index_at(struct index *x, uint64_t journal, uint64_t pack)
+{
+	if (journal != x->active_at.journal || pack != x->active_at.pack)
+		note_change(x);
+	x->active_at = (struct position){journal, pack};
+}
+
+bool index_is_behind(const struct index *x)
+{
+	return x->behind;
+}
+
+uint64_t index_commit_due(const struct index *x)
+{
+	return x->freezes + x->changed;
+}
+
+/* ---- draining: the index thread ---- */
+
+/* Make active the frozen map, unless there is nothing new. */
+static enum err freeze(struct index *x)
+{
+	struct map *fresh = map_new();
+
+	if (!fresh)
+		return fail(ERR_NOMEM);
+	x->lock(x->lock_arg);
+	assert(!x->frozen);
+	const enum err e = x->changed ? ensure_open(x) : ERR_OK; /* I5 */
+	if (x->changed && !e) {
+		x->changed = false;
+		x->behind = x->asked = false;
+		x->freezes++;
+		x->frozen = x->active;
+		x->frozen_at = x->active_at;
+		x->active = fresh;
+		fresh = NULL;
+	}
+	x->unlock(x->lock_arg);
+	map_free(fresh);
+	return e;
+}
+
+static int put_position(struct index *x, MDB_txn *txn, const struct position *at)
+{
+	uint8_t row[POSITION_LEN + SUM_LEN];
+	struct wr w = {.at = row, .room = sizeof(row)};
+	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"};
+
+	wr_u64(&w, at->journal);
+	wr_u64(&w, at->pack);
+	wr_u64(&w, x->layout);
+	wr_u64(&w, x->boot);
+	wr_u32(&w, position_sum(row));
+	return mdb_put(txn, x->db.meta, &k, &(MDB_val){sizeof(row), row}, 0);
+}
+
+/* The map is full: double it.  No transaction may be open then, so readers wait. */
+static enum err grow(struct index *x)
+{
+	MDB_envinfo info;
+
+	x->lock(x->lock_arg);
+	read_close(x);
+	int r = mdb_env_info(x->db.env, &info);
+	if (!r)
+		r = mdb_env_set_mapsize(x->db.env, info.me_mapsize * 2);
+	x->unlock(x->lock_arg);
+	return r ? lmdb_fail("grow", r) : ERR_OK;
+}
+
+/*
+ * LMDB says EIO when the kernel wrote less than it was given, which is how a disk fills up.  The
+ * next transaction writes all its pages anew, so trying again hides nothing.
+ */
+static enum err drain_err(struct index *x, int r)
+{
+	struct statvfs sv;
+	int fd;
+
+	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0 && fstatvfs(fd, &sv) == 0 &&
+	    (uint64_t)sv.f_bavail * sv.f_frsize < map_bytes(x->frozen) + FULL_BELOW)
+		return fail(ERR_NOSPC);
+	const enum err e = lmdb_err(r);
+	return e == ERR_DAMAGED ? shelf_err(x, r) : e;
+}
+
+/* One transaction with the frozen map's rows and position (I1, I2). */
+static enum err drain_once(struct index *x, size_t *blocks, bool *map_full)
+{
+	MDB_txn *txn;
+	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
+
+	*map_full = false;
+	if (r)
+		return drain_err(x, r);
+	r = shelf_change(txn, x->db.rows, x->frozen, blocks);
+	if (!r)
+		r = put_position(x, txn, &x->frozen_at);
+	enum err e = r ? ERR_OK : x->before_commit(x->before_arg);
+	if (r || e)
+		mdb_txn_abort(txn);
+	else
+		r = mdb_txn_commit(txn);
+	*map_full = r == MDB_MAP_FULL;
+	return e ? e : drain_err(x, r);
+}
+
+static enum err drain(struct index *x)
+{
+	size_t blocks = 0;
+	bool map_full;
+	enum err e;
+
+	do {
+		e = drain_once(x, &blocks, &map_full);
+		if (map_full)
+			e = grow(x);
+	} while (map_full && !e);
+	if (e)
+		return e; /* I4 */
+	(void)pthread_mutex_lock(&x->m);
+	x->committed = x->frozen_at;
+	x->commits++;
+	(void)pthread_mutex_unlock(&x->m);
+	x->lock(x->lock_arg);
+	struct map *old = x->frozen;
+	x->frozen = NULL;
+	x->rows_max = INDEX_DRAIN_BLOCKS * MAX(map_count(old) / MAX(blocks, (size_t)1), (size_t)1);
+	x->blocks_most = MAX(x->blocks_most, blocks);
+	read_end(x); /* I3: the next call reads what was just committed */
+	x->unlock(x->lock_arg);
+	map_free(old);
+	return ERR_OK;
+}
+
+/* What an earlier round could not drain, then what is active now. */
+static enum err round_of(struct index *x)
+{
+	enum err e = x->frozen ? drain(x) : ERR_OK;
+
+	if (!e)
+		e = freeze(x);
+	if (!e && x->frozen)
+		e = drain(x);
+	return e;
+}
+
+static void complain(struct index *x, enum err e)
+{
+	if (e && !x->complained)
+		report(REPORT_ERROR, "cannot write the index %s: %s. Its changes stay in memory.",
+		       x->path, err_text(e));
+	if (!e && x->complained)
+		report(REPORT_INFO, "the index %s can be written again", x->path);
+	x->complained = e != ERR_OK;
+}
+
+static void wait_for_work(struct index *x)
+{
+	struct timespec until;
+
+	while (!x->pending && !x->wanted && !x->stop)
+		(void)pthread_cond_wait(&x->wake, &x->m);
+	(void)clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += INDEX_DRAIN_MS / 1000;
+	until.tv_nsec += INDEX_DRAIN_MS % 1000 * 1000000;
+	if (until.tv_nsec >= 1000000000) {
+		until.tv_sec++;
+		until.tv_nsec -= 1000000000;
+	}
+	while (!x->wanted && !x->stop)
+		if (pthread_cond_timedwait(&x->wake, &x->m, &until) == ETIMEDOUT)
+			break;
+	x->pending = x->wanted = false;
+}
+
+/* Whether to leave LMDB alone from now on: anything but want of room may have hit the disk. */
+static bool hopeless(enum err e)
+{
+	return e == ERR_IO || e == ERR_DAMAGED;
+}
+
+static void *run(void *arg)
+{
+	struct index *x = arg;
+
+	suspect_file(x->path);
+	(void)pthread_mutex_lock(&x->m);
+	for (;;) {
+		wait_for_work(x);
+		bool stop = x->stop;
+		uint64_t this = ++x->begun;
+		enum err e = x->last;
+		(void)pthread_mutex_unlock(&x->m);
+		if (!hopeless(e))
+			e = round_of(x);
+		(void)pthread_mutex_lock(&x->m);
+		complain(x, e);
+		x->pending |= e && !hopeless(e);
+		x->last = e;
+		x->ended = this;
+		(void)pthread_cond_broadcast(&x->done);
+		if (stop)
+			break;
+	}
+	(void)pthread_mutex_unlock(&x->m);
+	return NULL;
+}
+
+enum err index_flush(struct index *x)
+{
+	(void)pthread_mutex_lock(&x->m);
+	assert(x->running);
+	uint64_t mine = x->begun + 1; /* one that is under way froze without us */
+	x->wanted = true;
+	(void)pthread_cond_signal(&x->wake);
+	while (x->ended < mine)
+		(void)pthread_cond_wait(&x->done, &x->m);
+	enum err e = x->last;
+	(void)pthread_mutex_unlock(&x->m);
+	return e;
+}
+
+enum err index_error(struct index *x)
+{
+	(void)pthread_mutex_lock(&x->m);
+	const enum err e = x->last;
+
+	(void)pthread_mutex_unlock(&x->m);
+	return x->unreadable ? ERR_DAMAGED : e;
+}
+
+void index_position(struct index *x, uint64_t *journal, uint64_t *pack)
+{
+	(void)pthread_mutex_lock(&x->m);
+	*journal = x->committed.journal;
+	*pack = x->committed.pack;
+	(void)pthread_mutex_unlock(&x->m);
+}
+
+bool index_rebooted(struct index *x)
+{
+	return x->committed_boot && x->committed_boot != x->boot;
+}
+
+uint64_t index_commits(struct index *x)
+{
+	(void)pthread_mutex_lock(&x->m);
+	uint64_t n = x->commits;
+	(void)pthread_mutex_unlock(&x->m);
+	return n;
+}
+
+void index_lock_with(struct index *x, void (*lock)(void *arg), void (*unlock)(void *arg), void *arg)
+{
+	assert(!x->running);
+	x->lock = lock;
+	x->unlock = unlock;
+	x->lock_arg = arg;
+}
+
+enum err index_start(struct index *x)
+{
+	assert(!x->running && x->lock && x->unlock);
+	if (pthread_create(&x->thread, NULL, run, x) != 0)
+		return fail(ERR_NOMEM);
+	(void)pthread_mutex_lock(&x->m);
+	x->running = true;
+	(void)pthread_mutex_unlock(&x->m);
+	return ERR_OK;
+}
+
+/* ---- at rest ---- */
+
+/* An index may be deleted at any time: what is opened by its name then is not this one. */
+static bool is_in_place(const struct index *x)
+{
+	struct stat has, named;
+	int fd;
+
+	return mdb_env_get_fd(x->db.env, &fd) == 0 && fstat(fd, &has) == 0 &&
+	       stat(x->path, &named) == 0 && has.st_dev == named.st_dev &&
+	       has.st_ino == named.st_ino;
+}
+
+/* LMDB frees its spare pages only when the environment is closed. */
+bool index_rest(struct index *x)
+{
+	read_close(x);
+	if (x->frozen || x->blocks_most <= BLOCKS_KEPT) /* I2: no transaction without one */
+		return !x->frozen;
+	if (!is_in_place(x))
+		return true;
+	suspect_file(x->path);
+	x->closed_txn = last_txn(&x->db);
+	x->blocks_most = 0;
+	shelf_close(&x->db); /* I5 */
+	(void)ensure_open(x); /* after a failure the next read or drain tries again */
+	suspect_file(NULL);
+	return true;
+}
+
+/* ---- opening ---- */
+
+static enum err read_position(struct index *x, MDB_txn *txn)
+{
+	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"}, v;
+	int r = mdb_get(txn, x->db.meta, &k, &v);
+
+	if (r == MDB_NOTFOUND)
+		return lmdb_err(shelf_clear(txn, x->db.rows)); /* a new index */
+	if (r)
+		return lmdb_fail("read", r);
+	if (v.mv_size != POSITION_LEN + SUM_LEN)
+		return fail(ERR_VERSION);
+	const uint8_t *row = v.mv_data;
+	if (bytes_get_u32(row + POSITION_LEN) != position_sum(row))
+		return damaged(x, "its journal position fails its checksum");
+	struct rd d = rd_of((struct bytes){row, POSITION_LEN});
+	x->committed.journal = rd_u64(&d);
+	x->committed.pack = rd_u64(&d);
+	if (rd_u64(&d) != x->layout)
+		return fail(ERR_VERSION);
+	x->committed_boot = rd_u64(&d);
+	x->active_at = x->frozen_at = x->committed;
+	return ERR_OK;
+}
+
+static enum err find_position(struct index *x)
+{
+	MDB_txn *txn;
+	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
+
+	if (r)
+		return lmdb_fail("write", r);
+	enum err e = read_position(x, txn);
+	if (e) {
+		mdb_txn_abort(txn);
+		return e;
+	}
+	r = mdb_txn_commit(txn);
+	return r ? lmdb_fail("write", r) : ERR_OK;
+}
+
+/* A number for the time since the machine was started; never 0. */
+static uint64_t boot_now(void)
+{
+	uint8_t text[64];
+	size_t len = 0;
+	auto_fd fd = openat(AT_FDCWD, BOOT_ID, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0 || fdio_read_some(fd, text, sizeof(text), 0, &len))
+		report(REPORT_DEBUG, "%s cannot be read", BOOT_ID);
+	return hash_xxh((struct bytes){text, len}, 0) | 1;
+}
+
+enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(void *arg),
+		    void *arg, struct index **ret)
+{
+	if (strlen(dir) + sizeof(DATA_FILE) > PATH_MAX)
+		return fail(ERR_NAMETOOLONG);
+	if (mkdir(dir, 0700) < 0 && errno != EEXIST)
+		return report_sys("create directory", dir);
+	struct index *x = calloc(1, sizeof(*x));
+	if (!x)
+		return fail(ERR_NOMEM);
+	x->kv = (struct kv){.ops = &index_ops, .self = x};
+	(void)snprintf(x->path, sizeof(x->path), "%s" DATA_FILE, dir);
+	(void)snprintf(x->dir, sizeof(x->dir), "%s", dir);
+	x->rows_max = INDEX_DRAIN_BLOCKS; /* until it is known how they lie */
+	x->layout = layout;
+	x->boot = boot_now();
+	x->before_commit = before_commit;
+	x->before_arg = arg;
+	(void)pthread_mutex_init(&x->m, NULL);
+	clock_cond_init(&x->wake);
+	(void)pthread_cond_init(&x->done, NULL);
+	x->active = map_new();
+	suspect_init();
+	suspect_file(x->path);
+	int r = shelf_open(dir, &x->db);
+	enum err e = x->active ? ERR_OK : fail(ERR_NOMEM);
+	if (r)
+		e = lmdb_fail("open", r);
+	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
+		e = fail(ERR_DAMAGED);
+	if (!e)
+		e = find_position(x);
+	suspect_file(NULL);
+	if (e) {
+		index_close(x);
+		return e;
+	}
+	*ret = x;
+	return ERR_OK;
+}
+
+void index_close(struct index *x)
+{
+	if (!x)
+		return;
+	if (x->running) {
+		(void)pthread_mutex_lock(&x->m);
+		x->stop = true;
+		(void)pthread_cond_signal(&x->wake);
+		(void)pthread_mutex_unlock(&x->m);
+		(void)pthread_join(x->thread, NULL);
+	}
+	read_close(x);
+	shelf_close(&x->db);
+	map_free(x->active);
+	map_free(x->frozen);
+	wr_fini(&x->scratch);
+	(void)pthread_cond_destroy(&x->done);
+	(void)pthread_cond_destroy(&x->wake);
+	(void)pthread_mutex_destroy(&x->m);
+	free(x);
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * sealer.h - ACT_SEAL: a file's unsealed content becomes chunks in packs and a manifest
+ *
+ * Jobs run on threads of the sealer's own; each ends with EV_SEALED, after what it wrote is
+ * durable.  Jobs that finish together share one sync.
+ */
+#ifndef SEALER_H
+#define SEALER_H
+
+#include "replica/node.h"
+#include "store/marks.h"
+#include "store/reader.h"
+
+#define SEALER_THREADS 2
+#define SEALER_WINDOW (4u << 20) /* bytes of a file in memory at once, for each thread */
+#define SEALER_BEHIND 1024 /* files */
+#define SEALER_LEAD (1 << 20)
+#define SEALER_PART 512 /* pieces of a large file that are told at once; up to a batch more */
+
+struct sealer;
+struct sealer_config {
+	struct files *files;
+	struct reader *reader;
+	struct marks *marks;
+	struct node *node;
+	struct folder_id folder;
+	void *arg;
+	void (*lock)(void *arg); /* the node's */
+	void (*unlock)(void *arg);
+	/* ERR_NOSPC: there was no room for the step; it is given again by sealer_retry(). */
+	enum err (*step)(void *arg, struct event *ev);
+};
+enum err sealer_new(const struct sealer_config *c, struct sealer **ret) MUST_USE;
+void sealer_free(struct sealer *s); /* ends what was submitted, long files unsealed; accepts NULL */
+enum err sealer_submit(struct sealer *s,
+		       uint64_t work) MUST_USE; /* any thread; ERR_NOMEM, ERR_CLOSED */
+bool sealer_is_behind(const struct sealer *s); /* so many are not done; any thread */
+/* So many bytes more are written.  True once for each SEALER_LEAD of them, as long as it is at work
+ * and the writers who said so are that much ahead of it.  Any thread. */
+bool sealer_is_outrun(struct sealer *s, size_t bytes);
+void sealer_retry(struct sealer *s);
+
+#endif

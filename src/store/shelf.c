@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: MIT
+/*
+ * shelf.c - rows in blocks, blocks in LMDB: see shelf.h
+ *
+ * A block stands under the high end of its range, so the first one from a key on is the one for it.
+ * That it says so itself, under its sum, is what LMDB lacks: a search that a rotten key has led
+ * astray ends at the wrong block, and is not taken for "there is no such row".
+ *
+ * I1  each key is in the range of one block: the first begins at the empty key, the last ends above
+ *     all that a row can have
+ * I2  a block has SHELF_BLOCK_BYTES of rows at most, or one row
+ */
+#include "store/shelf.h"
+#include <sys/stat.h>
+
+#define MAP_BYTES (UINT64_C(64) << 30)
+#define MAP_BYTES_MIN (UINT64_C(64) << 20)
+#define END_LEN (KV_KEY_MAX + 1)
+#define THIN_BYTES (SHELF_BLOCK_BYTES / 4) /* what is left of a block joins the next */
+
+static MDB_val val_of(struct bytes b)
+{
+	return (MDB_val){.mv_size = b.len, .mv_data = (void *)(uintptr_t)b.at};
+}
+
+static struct bytes bytes_of(MDB_val v)
+{
+	return (struct bytes){v.mv_data, v.mv_size};
+}
+
+static bool is_last(const struct block *b)
+{
+	return b->high.len == END_LEN;
+}
+
+bool shelf_puts(struct bytes change, struct bytes *value)
+{
+	assert(change.len >= 1);
+	if (change.at[change.len - 1] == SHELF_DEL)
+		return false;
+	*value = (struct bytes){change.at, change.len - 1};
+	return true;
+}
+
+/* The block for a key, opened in to; its high end is LMDB's. */
+static int load(MDB_cursor *c, struct block_press *p, const struct kv_from *from, struct wr *to,
+		struct block *ret)
+{
+	MDB_val k = val_of(from->key), v;
+	int r = mdb_cursor_get(c, &k, &v, MDB_SET_RANGE);
+
+	if (!r && from->beyond && bytes_equal(bytes_of(k), from->key))
+		r = mdb_cursor_get(c, &k, &v, MDB_NEXT);
+	if (r)
+		return r == MDB_NOTFOUND ? MDB_CORRUPTED : r; /* I1 */
+	if (k.mv_size > END_LEN)
+		return MDB_CORRUPTED;
+	enum err e = block_open(p, bytes_of(k), bytes_of(v), to);
+	if (e)
+		return e == ERR_NOMEM ? ENOMEM : MDB_CORRUPTED;
+	*ret = block_of(bytes_of(k), wr_view(to));
+	return block_covers(ret, from->key, from->beyond) ? 0 : MDB_CORRUPTED;
+}
+
+/* ---- the file ---- */
+
+void shelf_close(struct shelf *s)
+{
+	if (s->env)
+		mdb_env_close(s->env);
+	s->env = NULL;
+}
+
+/* A map of MAP_BYTES is only address space; where that is rationed, take less and grow later.
+ * Under valgrind(1) the answer is EINVAL. */
+static int open_env(struct shelf *s, const char *dir)
+{
+	int r = ENOMEM;
+
+	for (uint64_t size = MAP_BYTES; (r == ENOMEM || r == EINVAL) && size >= MAP_BYTES_MIN;
+	     size /= 4) {
+		shelf_close(s);
+		r = mdb_env_create(&s->env);
+		if (r)
+			break;
+		r = mdb_env_set_maxdbs(s->env, 2);
+		if (!r)
+			r = mdb_env_set_mapsize(s->env, (size_t)size);
+		if (!r)
+			r = mdb_env_open(s->env, dir, MDB_NOTLS | MDB_NORDAHEAD, 0600);
+	}
+	return r;
+}
+
+/* LMDB trusts its meta page; a file that was cut short would be met by SIGBUS later. */
+static int check_size(MDB_env *env)
+{
+	MDB_envinfo info;
+	MDB_stat pages;
+	struct stat st;
+	int fd, r = mdb_env_get_fd(env, &fd);
+
+	if (!r)
+		r = mdb_env_info(env, &info);
+	if (!r)
+		r = mdb_env_stat(env, &pages);
+	if (r)
+		return r;
+	if (fstat(fd, &st) < 0)
+		return errno;
+	const uint64_t used = (info.me_last_pgno + 1) * (uint64_t)pages.ms_psize;
+	return used > (uint64_t)st.st_size && info.me_last_txnid > 0 ? MDB_CORRUPTED : 0;
+}
+
+static int open_tables(struct shelf *s)
+{
+	MDB_txn *txn;
+	int dead, r = mdb_reader_check(s->env, &dead);
+
+	if (!r)
+		r = mdb_txn_begin(s->env, NULL, 0, &txn);
+	if (r)
+		return r;
+	r = mdb_dbi_open(txn, "rows", MDB_CREATE, &s->rows);
+	if (!r)
+		r = mdb_dbi_open(txn, "meta", MDB_CREATE, &s->meta);
+	if (!r)
+		return mdb_txn_commit(txn);
+	mdb_txn_abort(txn);
+	return r;
+}
+
+int shelf_open(const char *dir, struct shelf *ret)
+{
+	struct shelf s = {0};
+	int r = open_env(&s, dir);
+
+	if (!r)
+		r = check_size(s.env);
+	if (!r)
+		r = open_tables(&s);
+	if (r)
+		shelf_close(&s);
+	else
+		*ret = s;
+	return r;
+}
+
+/* ---- reading ---- */
+
+void shelf_forget(struct shelf_reader *r)
+{
+	map_free(r->open);
+	map_free(r->spent);
+	block_press_fini(&r->press);
+	r->open = r->spent = NULL;
+	memset(r->last, 0, sizeof(r->last));
+}
+
+/* When too many are open all go: those that are still wanted are soon opened again. */
+static int make_room(struct shelf_reader *r)
+{
+	if (r->open && map_bytes(r->open) < SHELF_OPEN_BYTES)
+		return 0;
+	memset(r->last, 0, sizeof(r->last));
+	map_free(r->spent);
+	r->spent = r->open;
+	r->open = map_new();
+	return r->open ? 0 : ENOMEM;
+}
+
+static bool is_open(const struct shelf_reader *r, const struct kv_from *from, struct block *ret)
+{
+	struct bytes high, opened;
+
+	if (!map_next(r->open, from->key, from->beyond, &high, &opened))
+		return false;
+	*ret = block_of(high, opened);
+	return block_covers(ret, from->key, from->beyond);
+}
+
+/* Most searches in a table end in the block in which the last one did. */
+static int find(struct shelf_reader *r, const struct kv_from *from, struct block **ret)
+{
+	struct block *last = &r->last[from->key.at[0]], b;
+	struct wr *opened = &r->press.plain;
+
+	*ret = last;
+	if (block_covers(last, from->key, from->beyond) || is_open(r, from, last))
+		return 0;
+	int e = load(r->cursor, &r->press, from, opened, &b);
+	if (e)
+		return e;
+	if (map_put(r->open, b.high, wr_view(opened)))
+		return ENOMEM;
+	return is_open(r, from, last) ? 0 : MDB_CORRUPTED; /* I1 */
+}
+
+int shelf_get(struct shelf_reader *r, struct bytes key, struct bytes *ret)
+{
+	struct block *b;
+	int e = make_room(r);
+
+	if (!e)
+		e = find(r, &(struct kv_from){.key = key}, &b);
+	if (e)
+		return e;
+	const uint32_t k = block_find(b, key, false);
+	if (k == b->count || !bytes_equal(block_key(b, k), key))
+		return MDB_NOTFOUND;
+	*ret = block_at(b, k).value;
+	return 0;
+}
+
+int shelf_next(struct shelf_reader *r, const struct kv_from *from, struct block_row *ret)
+{
+	const struct bytes prefix = {from->key.at, from->within};
+	struct kv_from at = *from;
+	struct block *b;
+	int e = make_room(r);
+
+	while (!e && !(e = find(r, &at, &b))) {
+		const uint32_t k = block_find(b, at.key, at.beyond);
+		if (k < b->count && bytes_prefix(block_key(b, k), prefix)) {
+			*ret = block_at(b, k);
+			if (from->last)
+				*from->last = k + 1 < b->count &&
+					      !bytes_prefix(block_key(b, k + 1), prefix);
+			return 0;
+		}
+		if (is_last(b) || !bytes_prefix(b->high, prefix))
+			return MDB_NOTFOUND;
+		at = (struct kv_from){.key = b->high, .beyond = true};
+	}
+	return e;
+}
+
+/* ---- writing ---- */
+
+struct bound {
+	size_t len;
+	uint8_t b[END_LEN];
+};
+struct writer {
+	MDB_cursor *cursor;
+	struct block_press press;
+	struct wr opened, stored;
+	const struct map *changes;
+	struct block_row change; /* the next one; key.at NULL: there is none */
+	struct bound low, high; /* of the range that is being written anew */
+	struct wr rows; /* from low on */
+	size_t taken; /* blocks, out of LMDB */
+};
+
+static void bound_set(struct bound *b, struct bytes key)
+{
+	assert(key.len <= END_LEN);
+	b->len = key.len;
+	memcpy(b->b, key.at, key.len);
+}
+
+static struct bytes bound_view(const struct bound *b)
+{
+	return (struct bytes){b->b, b->len};
+}
+
+static int writer_end(struct writer *w, int answer)
+{
+	if (w->cursor)
+		mdb_cursor_close(w->cursor);
+	block_press_fini(&w->press);
+	wr_fini(&w->opened);
+	wr_fini(&w->stored);
+	wr_fini(&w->rows);
+	return answer;
+}
+
+/* The first len bytes of rows become the block that ends at high. */
+static int store(struct writer *w, size_t len, struct bytes high)
+{
+	const struct block b = {
+		.low = bound_view(&w->low), .high = high, .rows = {w->rows.at, len}};
+
+	if (block_close(&w->press, &b, &w->stored))
+		return ENOMEM;
+	MDB_val k = val_of(high), v = val_of(wr_view(&w->stored));
+	int e = mdb_cursor_put(w->cursor, &k, &v, 0);
+	bound_set(&w->low, high);
+	w->rows.len -= len;
+	if (w->rows.len)
+		memmove(w->rows.at, w->rows.at + len, w->rows.len);
+	return e;
+}
+
+/* Store blocks until keep bytes are left at most, or one row (I2).  They are full, but for the last
+ * two of a range, which share what there is. */
+static int store_some(struct writer *w, size_t keep)
+{
+	int e = 0;
+
+	while (!e && w->rows.len > keep) {
+		const size_t most = MIN(w->rows.len / 2, (size_t)SHELF_BLOCK_BYTES);
+		struct rd r = rd_of(wr_view(&w->rows));
+		struct bytes high, next = block_get_row(&r).key;
+		size_t len;
+
+		if (!rd_left(&r))
+			break;
+		do {
+			high = next;
+			len = w->rows.len - rd_left(&r);
+			next = block_get_row(&r).key;
+		} while (w->rows.len - rd_left(&r) <= most);
+		e = store(w, len, high);
+	}
+	return e;
+}
+
+static int add(struct writer *w, struct block_row row)
+{
+	block_put_row(&w->rows, row);
+	return w->rows.bad ? ENOMEM : store_some(w, 2 * (size_t)SHELF_BLOCK_BYTES);
+}
+
+static void next_change(struct writer *w)
+{
+	if (!map_next(w->changes, w->change.key, true, &w->change.key, &w->change.value))
+		w->change.key.at = NULL;
+}
+
+/* Add what the changes up to that key put; *met: one was of the key itself. */
+static int add_changes(struct writer *w, struct bytes key, bool *met)
+{
+	int e = 0;
+
+	*met = false;
+	for (; !e && w->change.key.at && bytes_compare(w->change.key, key) <= 0; next_change(w)) {
+		struct block_row row = w->change;
+		*met = bytes_equal(row.key, key);
+		if (shelf_puts(row.value, &row.value))
+			e = add(w, row);
+	}
+	return e;
+}
+
+/* Take the block under the cursor out of LMDB, and add its rows as they are to be. */
+static int take_out(struct writer *w, const struct block *b)
+{
+	bool met;
+
+	bound_set(&w->high, b->high);
+	w->taken++;
+	int e = mdb_cursor_del(w->cursor, 0);
+	for (uint32_t k = 0; k < b->count && !e; k++) {
+		const struct block_row row = block_at(b, k);
+		e = add_changes(w, row.key, &met);
+		if (!e && !met)
+			e = add(w, row);
+	}
+	return e ? e : add_changes(w, bound_view(&w->high), &met);
+}
+
+/* The block of the next change anew, with those behind it as long as little is left. */
+static int rewrite(struct writer *w)
+{
+	struct kv_from from = {.key = w->change.key};
+	struct block b;
+	int e;
+
+	do {
+		e = load(w->cursor, &w->press, &from, &w->opened, &b);
+		if (e)
+			return e;
+		if (!from.beyond)
+			bound_set(&w->low, b.low);
+		e = take_out(w, &b);
+		from = (struct kv_from){.key = bound_view(&w->high), .beyond = true};
+	} while (!e && w->rows.len < MIN(b.rows.len, (size_t)THIN_BYTES) && !is_last(&b));
+	if (!e)
+		e = store_some(w, SHELF_BLOCK_BYTES);
+	return e ? e : store(w, w->rows.len, bound_view(&w->high));
+}
+
+int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes, size_t *blocks)
+{
+	struct writer w = {.changes = changes, .change.key = bytes_text("")};
+	int e = mdb_cursor_open(txn, table, &w.cursor);
+
+	next_change(&w);
+	while (!e && w.change.key.at)
+		e = rewrite(&w);
+	*blocks = w.taken;
+	return writer_end(&w, e);
+}
+
+int shelf_clear(MDB_txn *txn, MDB_dbi table)
+{
+	struct writer w = {.high.len = END_LEN};
+	int e = mdb_drop(txn, table, 0);
+
+	memset(w.high.b, 0xff, END_LEN);
+	if (!e)
+		e = mdb_cursor_open(txn, table, &w.cursor);
+	return writer_end(&w, e ? e : store(&w, 0, bound_view(&w.high)));
+}

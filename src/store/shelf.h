@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * shelf.h - the rows of the index in a table of LMDB, block by block
+ *
+ * For sys/index alone, which owns the transactions.  So answers are LMDB's: 0,
+ * MDB_NOTFOUND where that is said, MDB_CORRUPTED for whatever is not as it was written, ENOMEM, and
+ * what else lmdb.h lists.
+ */
+#ifndef SHELF_H
+#define SHELF_H
+
+#include "base/map.h"
+#include "replica/db/kv.h"
+#include "store/block.h"
+#include <lmdb.h>
+
+#define SHELF_BLOCK_BYTES 3800 /* of rows: with its bound it fits a page, however it compresses */
+#define SHELF_OPEN_BYTES (5u << 20) /* of blocks that a reader keeps opened */
+
+struct shelf {
+	MDB_env *env;
+	MDB_dbi rows, meta; /* tables of one file; the second is the owner's */
+};
+/* The one in dir, made if there is none.  ENOMEM, EINVAL: even with the least map. */
+int shelf_open(const char *dir, struct shelf *ret);
+void shelf_close(struct shelf *s); /* accepts a zeroed one; no transaction is left */
+
+struct shelf_reader { /* of one snapshot; zeroed at first; one thread at a time */
+	MDB_cursor *cursor; /* the owner's */
+	struct block_press press;
+	struct map *open; /* high -> opened block */
+	struct map *spent; /* the one before: what was lent last may lie in it */
+	struct block last[256]; /* by the first byte of the key; high is empty: none */
+};
+/* The first row from there on, lent until the next call is over.  MDB_NOTFOUND. */
+int shelf_next(struct shelf_reader *r, const struct kv_from *from, struct block_row *ret);
+int shelf_get(struct shelf_reader *r, struct bytes key, struct bytes *ret); /* likewise */
+void shelf_forget(struct shelf_reader *r); /* the snapshot has ended; frees all but the cursor */
+
+/* A change is a value that ends in a byte more: SHELF_PUT, or SHELF_DEL. */
+enum { SHELF_DEL, SHELF_PUT };
+bool shelf_puts(struct bytes change, struct bytes *value); /* false: it deletes */
+
+/* After an error of these two the transaction must be aborted. */
+int shelf_clear(MDB_txn *txn, MDB_dbi table); /* before its first use, too */
+/* *blocks: so many that were there are written anew. */
+int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes, size_t *blocks);
+
+#endif
