@@ -12,7 +12,7 @@ libsys_a_SOURCES =
 libfront_a_SOURCES =
 libdaemon_a_SOURCES =
 libcli_a_SOURCES =
-EXTRA_DIST += src/LAYERS
+EXTRA_DIST += src/LAYERS src/LAYERS.exceptions
 
 include src/base/Makefile.inc
 include src/codec/Makefile.inc
