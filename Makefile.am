@@ -20,17 +20,8 @@ dist_man_MANS = man/peerfs.1 man/peerfsd.8
 
 include src/Makefile.inc
 include data/Makefile.inc
-include tests/unit/base.inc
-include tests/unit/codec.inc
-include tests/unit/core.inc
-include tests/unit/view.inc
-include tests/unit/nearby.inc
-include tests/unit/node.inc
-include tests/unit/store.inc
-include tests/unit/link.inc
-include tests/unit/prog.inc
-include tests/unit/crash.inc
-include tests/unit/rules.inc
+include tests/lib/Makefile.inc
+include tests/unit/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/sim/Makefile.inc
 include tests/model/Makefile.inc

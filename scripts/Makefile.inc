@@ -15,7 +15,7 @@ TIDY_FILES = $$(cd $(srcdir) && find src -name '*.c' | sort)
 tidy:
 	printf '%s\n' $(TIDY_FILES) | xargs -P 2 -I '{}' \
 		$(CLANG_TIDY) --quiet --warnings-as-errors='*' $(TIDY_OPTIONS) '$(srcdir)/{}' -- \
-		$(DEFS) $(UNIT_CPPFLAGS) $(FUZZ_CPPFLAGS) -std=gnu11 \
+		$(DEFS) $(VECTORS_CPPFLAGS) -std=gnu11 \
 		-pthread $(FUSE_CFLAGS) $(SODIUM_CFLAGS) $(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(UV_CFLAGS)
 cppcheck:
 	cppcheck -q -j 2 --std=c11 --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \

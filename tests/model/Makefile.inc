@@ -3,21 +3,14 @@
 check_PROGRAMS += tests/model/replay
 tests_model_replay_SOURCES = tests/model/replay.c tests/model/replay.h tests/model/replay_show.c \
 	tests/model/replica.c tests/model/replay_hear.c tests/model/hearer.c tests/model/hearer.h
-tests_model_replay_CPPFLAGS = $(AM_CPPFLAGS) -I$(srcdir)/tests/model
-tests_model_replay_LDADD = $(CORE_LIBS)
 # The same bundles in every order of arrival.
 check_PROGRAMS += tests/model/arrivals
 tests_model_arrivals_SOURCES = tests/model/arrivals.c tests/model/hearer.c tests/model/hearer.h \
 	tests/model/replica.c tests/model/replay_show.c tests/model/replay.h
-tests_model_arrivals_CPPFLAGS = $(AM_CPPFLAGS) -I$(srcdir)/tests/model
-tests_model_arrivals_LDADD = $(CORE_LIBS)
 TESTS += tests/model/arrivals
 # Whole nodes, whose members come and go.
 check_PROGRAMS += tests/model/members
 tests_model_members_SOURCES = tests/model/members.c tests/model/replay_show.c tests/model/replay.h
-tests_model_members_CPPFLAGS = $(UNIT_CPPFLAGS) -I$(srcdir)/tests/model
-tests_model_members_CFLAGS = $(UNIT_CFLAGS)
-tests_model_members_LDADD = libpair.a $(CORE_LIBS) $(CMOCKA_LIBS)
 TESTS += tests/model/trial.sh tests/model/matrix.py tests/model/members.py
 EXTRA_DIST += tests/model/trial.sh tests/model/compare.py tests/model/check.py \
 	tests/model/peerfs_model.py tests/model/matrix.py tests/model/cases.py tests/model/rows.py \

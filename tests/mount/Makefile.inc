@@ -1,28 +1,9 @@
 # SPDX-License-Identifier: MIT
-check_PROGRAMS += tests/mount/onenode tests/mount/test_nodes tests/mount/test_pokes \
-	tests/mount/test_notify
+check_PROGRAMS += tests/mount/onenode
 tests_mount_onenode_SOURCES = tests/mount/onenode.c
 tests_mount_onenode_LDADD = $(FRONT_LIBS)
-tests_mount_test_nodes_SOURCES = tests/mount/test_nodes.c
-tests_mount_test_nodes_CPPFLAGS = $(UNIT_CPPFLAGS)
-tests_mount_test_nodes_CFLAGS = $(UNIT_CFLAGS)
-tests_mount_test_nodes_LDADD = libfront.a $(SYS_LIBS) $(CMOCKA_LIBS)
-tests_mount_test_pokes_SOURCES = tests/mount/test_pokes.c
-tests_mount_test_pokes_CPPFLAGS = $(UNIT_CPPFLAGS)
-tests_mount_test_pokes_CFLAGS = $(UNIT_CFLAGS)
-tests_mount_test_pokes_LDADD = libfront.a $(CORE_LIBS) $(CMOCKA_LIBS)
-tests_mount_test_notify_SOURCES = tests/mount/test_notify.c
-tests_mount_test_notify_CPPFLAGS = $(UNIT_CPPFLAGS)
-tests_mount_test_notify_CFLAGS = $(UNIT_CFLAGS)
-tests_mount_test_notify_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
-check_PROGRAMS += tests/mount/test_lists
-tests_mount_test_lists_SOURCES = tests/mount/test_lists.c
-tests_mount_test_lists_CPPFLAGS = $(UNIT_CPPFLAGS)
-tests_mount_test_lists_CFLAGS = $(UNIT_CFLAGS)
-tests_mount_test_lists_LDADD = libfront.a $(CORE_LIBS) $(CMOCKA_LIBS)
-TESTS += tests/mount/test_lists
 # What other devices do, as programs that watch are told of it.
-TESTS += tests/mount/test_pokes tests/mount/test_notify tests/mount/two-live.py
+TESTS += tests/mount/two-live.py
 EXTRA_DIST += tests/mount/two-live.py tests/mount/inotify.py
 
 # One device, without a network; then whole devices with the real programs.
@@ -68,7 +49,7 @@ MOUNT_TESTS += tests/mount/platforms.py
 MOUNT_TESTS += tests/mount/progress.py tests/mount/results.py
 MOUNT_TESTS += tests/mount/two-status.py
 MOUNT_TESTS += tests/mount/typed.py
-TESTS += tests/mount/test_nodes $(MOUNT_TESTS)
+TESTS += $(MOUNT_TESTS)
 EXTRA_DIST += $(MOUNT_TESTS) tests/mount/harness.py tests/mount/terminal.py tests/mount/manager.py
 
 # The parts of scripts/chaos; what judges its runs is tested by itself.
@@ -79,3 +60,7 @@ EXTRA_DIST += tests/chaos/test_judge.py tests/chaos/sandbox.py tests/chaos/fleet
 # The tables of peerfs-semantics(7) on mounts; their rows and what they mean are in tests/model.
 TESTS += tests/mount/two-matrix.py tests/mount/two-members.py
 EXTRA_DIST += tests/mount/two-matrix.py tests/mount/two-members.py
+TWO_TESTS = tests/mount/two-share.py tests/mount/two-errors.py tests/mount/two-crash.py \
+	tests/mount/two-history.py tests/mount/two-conflicts.py tests/mount/offline.py
+TESTS += $(TWO_TESTS)
+EXTRA_DIST += $(TWO_TESTS) tests/mount/devices.py

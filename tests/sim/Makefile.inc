@@ -22,7 +22,6 @@ tests_sim_sim_SOURCES = \
 	tests/sim/users.c tests/sim/users.h \
 	tests/sim/verdict.c \
 	tests/sim/world.c tests/sim/world.h
-tests_sim_sim_CPPFLAGS = $(AM_CPPFLAGS) -I$(srcdir)/tests/sim
 tests_sim_sim_LDADD = $(CORE_LIBS)
 
 TESTS += tests/sim/seeds.sh

@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: MIT
+# The fixtures of the C tests, compiled once.  A program without an LDADD of its own links these and
+# the core.
+AM_CPPFLAGS += -I$(srcdir)/tests/lib
+check_LIBRARIES += libtest.a
+LDADD = libtest.a $(CORE_LIBS) $(CMOCKA_LIBS)
+TEST_SYS_LIBS = libtest.a $(SYS_LIBS) $(CMOCKA_LIBS)
+libtest_a_SOURCES = tests/lib/acceptfix.h tests/lib/brakefix.h tests/lib/contested.h \
+	tests/lib/crashfix.c tests/lib/crashfix.h tests/lib/failing.h tests/lib/hearfix.h \
+	tests/lib/historyfix.h tests/lib/linkworld.c tests/lib/linkworld.h tests/lib/logfix.h \
+	tests/lib/pair.c tests/lib/pair.h tests/lib/pairhands.c tests/lib/recode.c \
+	tests/lib/recode.h tests/lib/sample.c tests/lib/sample.h tests/lib/scratch.h \
+	tests/lib/viewfix.h tests/lib/witness.c tests/lib/witness.h

@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: MIT
+# The directories mirror those of src.  The program test_x is built from test_x.c.
+UNIT_TESTS =
+check_PROGRAMS += $(UNIT_TESTS)
+TESTS += $(UNIT_TESTS)
+VECTORS_CPPFLAGS = $(AM_CPPFLAGS) -DVECTORS='"$(abs_srcdir)/tests/vectors"'
+EXTRA_DIST += tests/vectors
+
+include tests/unit/base/Makefile.inc
+include tests/unit/codec/Makefile.inc
+include tests/unit/replica/Makefile.inc
+include tests/unit/os/Makefile.inc
+include tests/unit/store/Makefile.inc
+include tests/unit/config/Makefile.inc
+include tests/unit/net/Makefile.inc
+include tests/unit/folder/Makefile.inc
+include tests/unit/fuse/Makefile.inc
+include tests/unit/cli/Makefile.inc

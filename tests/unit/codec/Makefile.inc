@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: MIT
+UNIT_TESTS += \
+	tests/unit/codec/test_ack \
+	tests/unit/codec/test_bundle \
+	tests/unit/codec/test_cut \
+	tests/unit/codec/test_manifest \
+	tests/unit/codec/test_member \
+	tests/unit/codec/test_noise \
+	tests/unit/codec/test_pairing \
+	tests/unit/codec/test_record \
+	tests/unit/codec/test_seal \
+	tests/unit/codec/test_store \
+	tests/unit/codec/test_vectors \
+	tests/unit/codec/test_wire
+
+tests_unit_codec_test_noise_CPPFLAGS = $(VECTORS_CPPFLAGS)
+tests_unit_codec_test_vectors_CPPFLAGS = $(VECTORS_CPPFLAGS)
+tests_unit_codec_test_wire_CPPFLAGS = $(VECTORS_CPPFLAGS)

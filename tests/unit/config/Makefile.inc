@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: MIT
+UNIT_TESTS += \
+	tests/unit/config/test_conf \
+	tests/unit/config/test_conf_typed
+
+tests_unit_config_test_conf_LDADD = $(TEST_SYS_LIBS)
+tests_unit_config_test_conf_typed_LDADD = $(TEST_SYS_LIBS)

@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: MIT
+UNIT_TESTS += \
+	tests/unit/net/test_bulk \
+	tests/unit/net/test_hello \
+	tests/unit/net/test_liars \
+	tests/unit/net/test_link
+
+tests_unit_net_test_bulk_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_hello_CPPFLAGS = $(VECTORS_CPPFLAGS)
+tests_unit_net_test_hello_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_liars_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_link_LDADD = $(TEST_SYS_LIBS)

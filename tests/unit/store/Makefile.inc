@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: MIT
+UNIT_TESTS += \
+	tests/unit/store/test_files \
+	tests/unit/store/test_index \
+	tests/unit/store/test_index_reopen \
+	tests/unit/store/test_pool \
+	tests/unit/store/test_reader \
+	tests/unit/store/test_voids
+
+tests_unit_store_test_files_LDADD = $(TEST_SYS_LIBS)
+# The test counts the calls of fdatasync() and makes them fail.
+tests_unit_store_test_files_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fdatasync
+tests_unit_store_test_index_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_index_reopen_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_index_reopen_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=mdb_env_open,--wrap=mdb_env_close
+tests_unit_store_test_pool_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_reader_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_voids_LDADD = $(TEST_SYS_LIBS)
