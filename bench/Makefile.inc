@@ -1,39 +1,37 @@
 # SPDX-License-Identifier: MIT
-# Built always, so that they do not rot; run by hand, or by "make bench".
-noinst_PROGRAMS += bench/machine_waits bench/machine_calls
-bench_machine_waits_SOURCES = bench/machine_waits.c bench/figure.c bench/figure.h
-bench_machine_calls_SOURCES = bench/machine_calls.c bench/figure.c bench/figure.h
-bench_machine_calls_LDADD = $(SODIUM_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS)
-EXTRA_DIST += bench/report.py bench/RESULTS.md
+# Always built, so that they keep compiling.  Run them by hand, or with "make bench".
+AM_CPPFLAGS += -I$(srcdir)/bench/lib
+noinst_LIBRARIES += libbench.a
+libbench_a_SOURCES = bench/lib/figure.c bench/lib/figure.h
+EXTRA_DIST += bench/report.py bench/RESULTS.md bench/lib/pair.py
+
+noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits
+bench_machine_machine_calls_LDADD = libbench.a $(SODIUM_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS)
+bench_machine_machine_waits_LDADD = libbench.a
+
+noinst_PROGRAMS += bench/local/fileops bench/local/nullfs bench/local/passthrough
+bench_local_fileops_LDADD = libbench.a
+bench_local_nullfs_SOURCES = bench/local/nullfs.c bench/local/daemon.c bench/local/daemon.h
+bench_local_nullfs_LDADD = libbench.a $(FUSE_LIBS)
+bench_local_passthrough_SOURCES = bench/local/passthrough.c bench/local/daemon.c bench/local/daemon.h
+bench_local_passthrough_LDADD = libbench.a $(FUSE_LIBS)
+EXTRA_DIST += bench/local/local.py bench/local/localrows.py bench/local/places.py
+EXTRA_DIST += bench/local/adopt.py
+
+noinst_PROGRAMS += bench/sync/apply bench/sync/catchup bench/sync/live bench/sync/visible
+bench_sync_apply_SOURCES = bench/sync/apply.c bench/sync/twins.c bench/sync/twins.h
+bench_sync_apply_LDADD = libbench.a $(SYS_LIBS)
+bench_sync_catchup_SOURCES = bench/sync/catchup.c bench/sync/twins.c bench/sync/twins.h
+bench_sync_catchup_LDADD = libbench.a $(SYS_LIBS)
+bench_sync_live_LDADD = libbench.a
+bench_sync_visible_LDADD = libbench.a
+EXTRA_DIST += bench/sync/merge.py bench/sync/beside.py bench/sync/takeover.py
+EXTRA_DIST += bench/sync/live.py bench/sync/twodevices.py
+
+noinst_PROGRAMS += bench/network/delay
+bench_network_delay_LDADD = libbench.a
+EXTRA_DIST += bench/network/nearby.py bench/network/trust.py bench/network/hosts.py
 
 bench: $(noinst_PROGRAMS)
-	bench/machine_waits && bench/machine_calls
+	bench/machine/machine_waits && bench/machine/machine_calls
 .PHONY: bench
-noinst_PROGRAMS += bench/visible
-bench_visible_SOURCES = bench/visible.c bench/figure.c bench/figure.h
-EXTRA_DIST += bench/twodevices.py bench/pair.py bench/merge.py bench/beside.py \
-	bench/takeover.py
-noinst_PROGRAMS += bench/apply
-bench_apply_SOURCES = bench/apply.c bench/twins.c bench/twins.h bench/figure.c bench/figure.h
-bench_apply_LDADD = $(SYS_LIBS)
-noinst_PROGRAMS += bench/catchup
-bench_catchup_SOURCES = bench/catchup.c bench/twins.c bench/twins.h bench/figure.c bench/figure.h
-bench_catchup_LDADD = $(SYS_LIBS)
-noinst_PROGRAMS += bench/live
-bench_live_SOURCES = bench/live.c bench/figure.c bench/figure.h
-EXTRA_DIST += bench/live.py
-noinst_PROGRAMS += bench/passthrough bench/nullfs bench/fileops
-bench_passthrough_SOURCES = bench/passthrough.c bench/daemon.c bench/daemon.h bench/figure.c \
-	bench/figure.h
-bench_passthrough_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
-bench_passthrough_LDADD = $(FUSE_LIBS)
-bench_nullfs_SOURCES = bench/nullfs.c bench/daemon.c bench/daemon.h bench/figure.c bench/figure.h
-bench_nullfs_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
-bench_nullfs_LDADD = $(FUSE_LIBS)
-bench_fileops_SOURCES = bench/fileops.c bench/figure.c bench/figure.h
-EXTRA_DIST += bench/local.py bench/localrows.py bench/places.py
-EXTRA_DIST += bench/trust.py
-noinst_PROGRAMS += bench/delay
-bench_delay_SOURCES = bench/delay.c bench/figure.c bench/figure.h
-EXTRA_DIST += bench/nearby.py bench/hosts.py
-EXTRA_DIST += bench/adopt.py

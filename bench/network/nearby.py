@@ -3,9 +3,9 @@
 """nearby - what it costs that contents are on other devices, beside plain TCP and other tools
 
 Prints lines "name value unit" for bench/report.py, and lines "# " with ratios of medians and their
-aims.  Needs root, /dev/fuse, and in BUILD peerfs, peerfsd, bench/delay and bench/machine_calls.
+aims.  Needs root, /dev/fuse, and in BUILD peerfs, peerfsd, bench/network/delay and bench/machine/machine_calls.
 Hosts are network namespaces on a bridge; a rate (TBF, Mbit/s) limits what a host sends, a delay
-(bench/delay, ms) is added to the round trip; 0 is none, and neither of them is "loopback".  TCP has
+(bench/network/delay, ms) is added to the round trip; 0 is none, and neither of them is "loopback".  TCP has
 its defaults and an MTU of 1,500.  Cold means absent at the reader: sources have their bytes in
 memory.  Nothing is left afterwards, however the run ends.
 """
@@ -23,6 +23,8 @@ import sys
 import threading
 import time
 
+BENCH = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(BENCH / d) for d in (".", "lib", "sync")]
 import hosts
 from hosts import MIB, PATIENCE, PAYLOAD, Rsync, Sshfs, Syncthing, Tcp, stamp, timed
 from pair import show, wait_for
@@ -60,7 +62,7 @@ def rate(name, size, seconds):
 
 def costs(lab):
     """ns a byte of the library calls on a fetched byte's way, on this machine and now."""
-    done = subprocess.run([lab.build / "bench/machine_calls"], check=True, text=True,
+    done = subprocess.run([lab.build / "bench/machine/machine_calls"], check=True, text=True,
                           stdout=subprocess.PIPE)
     found = gather(done.stdout.splitlines())
     for name in VERIFYING + FRAMING:

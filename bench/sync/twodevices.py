@@ -14,8 +14,11 @@ import argparse
 import os
 import pathlib
 import subprocess
+import sys
 import time
 
+BENCH = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(BENCH / d) for d in (".", "lib")]
 from pair import count, scratch, show, two, wait_for
 
 
@@ -81,9 +84,9 @@ def main():
     build = o.build.resolve()
     with scratch("twodevices.", o.dir) as top, two(build, top) as (a, b):
         for k in range(o.rounds):
-            run(build / "bench/machine_waits", top)
-            run(build / "bench/machine_calls")
-            run(build / "bench/visible", a.mount, b.mount, o.samples)
+            run(build / "bench/machine/machine_waits", top)
+            run(build / "bench/machine/machine_calls")
+            run(build / "bench/sync/visible", a.mount, b.mount, o.samples)
             small_files(a, b, top, o.files, f"small{k}")
             big_file(a, b, o.mib, f"big{k}")
 

@@ -13,7 +13,10 @@ import argparse
 import json
 import pathlib
 import subprocess
+import sys
 
+BENCH = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(BENCH / d) for d in (".", "lib")]
 from pair import scratch, two, wait_for
 
 
@@ -28,8 +31,8 @@ def main():
     with scratch("live.", o.dir) as top, two(build, top) as (a, b):
         wait_for("peerfs-poke", lambda: json.loads(b.cli("status", "--json"))["folders"][0]["inotify"])
         for _ in range(o.rounds):
-            subprocess.run([build / "bench/machine_waits", top], check=True)
-            subprocess.run([build / "bench/live", a.mount, b.mount, str(o.samples)], check=True)
+            subprocess.run([build / "bench/machine/machine_waits", top], check=True)
+            subprocess.run([build / "bench/sync/live", a.mount, b.mount, str(o.samples)], check=True)
 
 
 main()

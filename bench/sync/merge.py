@@ -13,6 +13,8 @@ import argparse
 import pathlib
 import sys
 
+BENCH = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(BENCH / d) for d in (".", "lib")]
 import beside
 import takeover
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """how fast a device takes over what others did: apply rates, a large rename, catching up
 
-Runs the programs bench/apply and bench/catchup of BUILD in turn with bench/machine_calls, whose
+Runs the programs bench/sync/apply and bench/sync/catchup of BUILD in turn with bench/machine/machine_calls, whose
 lines say what this machine's cryptography and memory can do at the same time.  No mounts, no root.
 """
 
@@ -59,7 +59,7 @@ def measure(options):
     bench = pathlib.Path(options.build) / "bench"
     where = ["--dir", options.dir] if options.dir else []
     for _ in range(options.rounds):
-        tell(run(bench / "machine_calls"), REFERENCES)
+        tell(run(bench / "machine/machine_calls"), REFERENCES)
         found = tell(run(bench / "apply", *where, "--files", options.files, "--moves",
                          options.moves, "--clashes", options.clashes, "--below", options.below))
         found.update(tell(run(bench / "catchup", *where, "--changes", options.changes)))

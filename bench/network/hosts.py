@@ -21,7 +21,7 @@ import beside
 import pair
 from pair import wait_for
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/chaos"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests/chaos"))
 import sandbox
 from fleet import Net, run
 
@@ -82,7 +82,7 @@ class Host:
         net.make(self.k)
         self.address = net.address(self.k)
         if delay:
-            self.lengthen(build / "bench/delay", delay)
+            self.lengthen(build / "bench/network/delay", delay)
 
     def lengthen(self, program, delay):
         near, far, bridge = (f"{name}{self.k}" for name in ("near", "far", "stub"))

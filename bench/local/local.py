@@ -23,6 +23,8 @@ import pathlib
 import subprocess
 import sys
 
+BENCH = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(BENCH / d) for d in (".", "lib")]
 from localrows import AIMS, FIGURES
 from report import gather, median
 

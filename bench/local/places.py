@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The ways to reach a disk that bench/local.py compares, each mounted and unmounted alike"""
+"""The ways to reach a disk that bench/local/local.py compares, each mounted and unmounted alike"""
 
 import contextlib
 import os
@@ -46,7 +46,7 @@ class Place:
         self.start()
 
     def word(self):
-        """How bench/fileops is told of it."""
+        """How bench/local/fileops is told of it."""
         return f"{self.name}={self.dir}/dir" + (f"={self.process.pid}" if self.process else "")
 
     def cpu(self):
@@ -83,10 +83,10 @@ def places(options, names=NAMES):
     """The places of these names, each with an empty directory "dir"; ended afterwards."""
     build, threads = options.build, ["threads"] if options.threads else []
     with scratch("local.", options.dir) as top:
-        commands = {"native": None, "null": [build / "bench/nullfs", top / "null", *threads],
+        commands = {"native": None, "null": [build / "bench/local/nullfs", top / "null", *threads],
                     "peerfs": [build / "tests/mount/onenode", top / "store", top / "peerfs"]}
         for name, words in ("passthrough", threads), ("splicing", [*threads, "splice"]):
-            commands[name] = [build / "bench/passthrough", top / f"{name}.source", top / name,
+            commands[name] = [build / "bench/local/passthrough", top / f"{name}.source", top / name,
                               *words]
             (top / f"{name}.source").mkdir()
         made = [Place(name, top, commands[name]) for name in names]
@@ -101,8 +101,8 @@ def places(options, names=NAMES):
 
 
 def work(options, made, what, count, name=None):
-    """One kind of work of bench/fileops in all places in turn; its lines, under another name."""
-    done = subprocess.run([options.build / "bench/fileops", what, str(count),
+    """One kind of work of bench/local/fileops in all places in turn; its lines, under another name."""
+    done = subprocess.run([options.build / "bench/local/fileops", what, str(count),
                            *(place.word() for place in made)], check=True,
                           stdout=subprocess.PIPE, text=True)
     for line in done.stdout.splitlines():

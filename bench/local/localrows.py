@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The figures of bench/local.py: each a function that works in all places and prints lines"""
+"""The figures of bench/local/local.py: each a function that works in all places and prints lines"""
 
 import os
 import pathlib
@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from pair import show, wait_for
 from places import places, work
 
-SOURCE = pathlib.Path(__file__).resolve().parent.parent
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
 
 
 def files(options):

@@ -15,8 +15,11 @@ import pathlib
 import resource
 import socket
 import subprocess
+import sys
 import time
 
+BENCH = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(BENCH / d) for d in (".", "lib")]
 from pair import Device, scratch, show, two, wait_for
 from report import quantile
 
