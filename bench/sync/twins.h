@@ -2,10 +2,10 @@
 /*
  * twins.h - two replicas of one folder in one process, without a network between them
  *
- * Both are whole: sys/host with its journal, its index on LMDB and real keys; B was let in by A's
- * invitation.  Bundles are taken from A's journal, where its outbox put them, and handed to B where
- * the loop hands on what a session brings: inbox_message() verifies, opens, decodes, steps (roster,
- * log, registers, view, index) and appends to the journal.  What fails ends the program.
+ * Both are whole: folder/host with its journal, its index on LMDB and real keys; B was let in by
+ * A's invitation.  Bundles are taken from A's journal, where its outbox put them, and handed to B
+ * where the loop hands on what a session brings: inbox_message() verifies, opens, decodes, steps
+ * (roster, log, registers, view, index) and appends to the journal.  What fails ends the program.
  */
 #ifndef TWINS_H
 #define TWINS_H

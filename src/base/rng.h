@@ -2,7 +2,7 @@
 /*
  * rng.h - a node's own random numbers: ChaCha20 under a seed, the same seed the same numbers
  *
- * Good enough for nonces and keys when the seed is 32 secret bytes from the kernel (sys/rand),
+ * Good enough for nonces and keys when the seed is 32 secret bytes from the kernel (os/rand),
  * and repeatable in the simulator.  Not thread-safe: one owner.
  */
 #ifndef RNG_H

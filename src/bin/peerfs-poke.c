@@ -3,8 +3,8 @@
  * peerfs-poke.c - repeats through the mount what came from elsewhere, so that watchers are told
  *
  * The kernel makes inotify events only of what a process does through the mount.  This is that
- * process; the daemon gives it orders (front/pokewire.h) and answers its requests without doing
- * anything (front/poked.c).  "peerfs mount" starts it; it ends when the mount or the daemon does,
+ * process; the daemon gives it orders (fuse/pokewire.h) and answers its requests without doing
+ * anything (fuse/poked.c).  "peerfs mount" starts it; it ends when the mount or the daemon does,
  * and whatever becomes of it, nothing but events is missing.
  *
  * It holds nothing of the mount between two orders, or the mount could not be unmounted; so each

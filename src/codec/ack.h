@@ -15,7 +15,8 @@
 #define ACK_HEAD_BYTES (4 + 1 + 32 + 32 + 8 + HASH_LEN)
 #define ACK_BYTES_MAX (ACK_HEAD_BYTES + 2 * HASH_LEN + 3 * (4 + VECTOR_MAX * 16) + SIG_LEN)
 
-struct ack_promise { /* of a keeper: all contents that it is to keep are on its disk; core/keepers.h
+struct ack_promise { /* of a keeper: all contents that it is to keep are on its disk;
+		      * retention/keepers.h
 		      */
 	struct hash terms; /* of what has been said in the roster about keeping */
 	struct hash bundles; /* of the tags of the last bundles of through */

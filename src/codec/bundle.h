@@ -20,7 +20,7 @@
 #define BUNDLE_BYTES_MAX (5u << 20) /* whole, encoded */
 #define BUNDLE_BODY_MAX SEAL_PLAIN_MAX /* after inflation */
 #define BUNDLE_RECORDS_MAX 65536
-#define BUNDLE_RECORDS_STEP 2048 /* no more are put in one, or applied unasked: core/brake.h */
+#define BUNDLE_RECORDS_STEP 2048 /* no more are put in one, or applied unasked: oplog/brake.h */
 
 /*
  * The first bytes of a bundle's hash, wherever another bundle names it by number: a device that
@@ -48,7 +48,7 @@ struct bundle_head {
 	struct where follows; /* seq 1: predecessor incarnation and its last bundle held; or 0, 0 */
 	struct bundle_tag follows_tag; /* zeros if there is none */
 	struct vector *delta; /* entries that differ from the vector of seq - 1, lower ones too; an
-				 entry that is gone has seq UINT64_MAX (core/log.h) */
+				 entry that is gone has seq UINT64_MAX (oplog/log.h) */
 	struct bundle_tag *tags; /* one for each entry of delta; owned with it; NULL: all zeros */
 	struct bundle_life *lives; /* those whose records it carries besides its own, by inc;
 				      owned */
@@ -75,7 +75,7 @@ enum err bundle_decode(struct bytes from, struct bundle_head *ret) MUST_USE;
 bool bundle_verify(struct bytes whole, const struct bundle_head *h);
 void bundle_hash(struct bytes whole, struct hash *ret); /* what the next one's prev names */
 
-/* An opened bundle: made outside the lock by sys/pool, handed to the core with ownership. */
+/* An opened bundle: made outside the lock by store/pool, handed to the core with ownership. */
 struct bundle {
 	struct bundle_head head;
 	uint8_t *raw; /* whole bytes as received; owned */

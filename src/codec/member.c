@@ -3,7 +3,7 @@
  * member.c - bytes of roster records, and of the keys that they hand on in boxes
  *
  * The roster decides whose bundles count, so its records are few, signed one by one, and checked
- * here for all that one record alone can show; whether its author was allowed is core/roster's.
+ * here for all that one record alone can show; whether its author was allowed is members/roster's.
  *
  * I1  what sound() refuses is neither decoded nor encoded
  * I2  a record has one encoding, so its hash, by which children name it, is its own

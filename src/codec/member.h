@@ -3,7 +3,7 @@
  * member.h - records of the roster: who is in the folder, in which role, with which keys
  *
  * Each is signed by its author and names the heads it had seen, so that concurrent acts have one
- * order everywhere (core/roster).  The hash of the founding record is the folder's id.
+ * order everywhere (members/roster).  The hash of the founding record is the folder's id.
  * Bytes: magic "PFSR", version, folder (zeros in the founding one), kind, author, count of
  * parents, parents (ascending), wall ms, body by kind, signature: peerfs-wire(5).
  */

@@ -13,7 +13,7 @@
  * I2  a handshake that failed is never continued: step becomes FAILED and every call refuses
  * I3  secrets leave the stack wiped
  *
- * Pure: the ephemeral secret is an argument.  Called by sys/hello.c and sys/flow.c.
+ * Pure: the ephemeral secret is an argument.  Called by net/hello.c and net/flow.c.
  */
 #include "codec/noise.h"
 #include <sodium.h>

@@ -23,7 +23,7 @@ enum seal_kind { SEAL_CHUNK = 1, SEAL_NODE = 2, SEAL_BUNDLE = 3 };
 #define SEAL_NONCE 24
 #define SIG_LEN 64
 #define SEAL_ZSTD 1 /* flags */
-#define SEAL_PADDED 2 /* the body goes on with zeros, and ends in its lengths: sys/pool.c */
+#define SEAL_PADDED 2 /* the body goes on with zeros, and ends in its lengths: store/pool.c */
 #define SEAL_VERSION 1
 #define SEAL_PLAIN_MAX                                                                             \
 	(16u << 20) /* after inflation; chunks and nodes have limits of their own                  \

@@ -18,7 +18,7 @@
  *	ACK	the acknowledgement to the end
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
- * Pure.  Called by sys/link (PING, PONG) and whoever hands messages to the core.
+ * Pure.  Called by net/link (PING, PONG) and whoever hands messages to the core.
  */
 #include "codec/wire.h"
 #include "base/hash.h"

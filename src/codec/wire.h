@@ -2,7 +2,7 @@
 /*
  * wire.h - messages between two devices of a folder, inside the Noise session: peerfs-wire(5)
  *
- * A message is one type byte and a body; sys/link cuts it into frames of at most 64 KiB and puts
+ * A message is one type byte and a body; net/link cuts it into frames of at most 64 KiB and puts
  * it together again, so a message is at most WIRE_BYTES_MAX.  Decoded pointers are borrowed.
  */
 #ifndef WIRE_H

@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include <stdbool.h>
 
-/* Of all that is in it, down to core/content_hand.c.  A daemon takes what it can read: see
+/* Of all that is in it, down to content/content_hand.c.  A daemon takes what it can read: see
  * handover_takes(). */
 #define HANDOVER_FORMAT 6
 bool handover_takes(unsigned long format);

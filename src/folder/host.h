@@ -4,7 +4,7 @@
  *
  * host_step() is the only way a step happens: lock, journal room, step, append, unlock; then,
  * outside the lock, the actions.  FUSE threads call it themselves, so a reply costs no thread
- * hop.  Contents never cross the lock.  What comes from the network goes through sys/inbox.
+ * hop.  Contents never cross the lock.  What comes from the network goes through folder/inbox.
  */
 #ifndef HOST_H
 #define HOST_H
@@ -218,7 +218,7 @@ void host_set_leaving(struct host *h, bool is);
 #define HOST_OFFER_MS 20000
 enum err host_offer(struct host *h, uint64_t session, struct wr *names) MUST_USE;
 
-/* ---- for sys/inbox ---- */
+/* ---- for folder/inbox ---- */
 bool host_is_leaving(struct host *h);
 void host_lacks(struct host *h, const struct event *ev); /* the answer to host_offer() */
 const struct folder_id *host_folder(const struct host *h);

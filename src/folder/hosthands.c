@@ -61,7 +61,7 @@ static bool is_news(const struct action *a)
 /*
  * Layout of what was missed: length u32, whether a front was left u8; then each: kind u8, inode,
  * and of a change the name's length u8 and name, of new data the file u64.  A change of it is a new
- * HANDOVER_FORMAT (prog/handover.h).
+ * HANDOVER_FORMAT (daemon/handover.h).
  */
 static void miss(struct host *h, const struct action *a)
 {

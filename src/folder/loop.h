@@ -64,7 +64,7 @@ struct loop_folder { /* what to open */
 	const char *name, *store;
 	uint32_t read_timeout_ms;
 	int64_t keep_ms;
-	bool brake; /* mass changes of other devices wait for a word: core/brake.h */
+	bool brake; /* mass changes of other devices wait for a word: oplog/brake.h */
 	struct host_policy policy;
 	struct bytes files; /* as in struct host_config, like the next two */
 	enum err (*reopen)(void *arg, struct node *n);

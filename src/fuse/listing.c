@@ -453,7 +453,7 @@ void listing_read_plus(fuse_req_t req, fuse_ino_t nodeid, size_t size, off_t off
 /*
  * Layout: count u32, then each: number u64, node id u64, flags u8, and with IS_TAKEN parent, count
  * of names u32, each with its inode, type u8, length u8, name.  A change of it is a new
- * HANDOVER_FORMAT (prog/handover.h).
+ * HANDOVER_FORMAT (daemon/handover.h).
  */
 enum { IS_TAKEN = 1, IS_KEPT = 2 }; /* IS_KEPT: the kernel keeps what it reads through this one */
 

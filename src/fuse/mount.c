@@ -482,7 +482,7 @@ static enum err new_parts(struct mount *m, const struct mount_options *o, struct
  * Layout: flags u8, uid u32, gid u32, length of the INIT request u32, request, with HAS_PRIVATE
  * length u32 and the files of that replica, nodes, listings, and
  * to the end requests of reads that wait, PARKED_REQUEST bytes each.  A change of it is a new
- * HANDOVER_FORMAT (prog/handover.h).
+ * HANDOVER_FORMAT (daemon/handover.h).
  */
 static void put_state(struct mount *m, struct wr *to)
 {

@@ -2,7 +2,7 @@
 /*
  * mount.h - a folder as a file system: FUSE requests in, replies out
  *
- * The room front/ is the only one that knows libfuse.  The program that the user ran mounts
+ * Only fuse/ and mount/ use libfuse.  The program that the user ran mounts
  * (mount_attach()) and hands the descriptor to the daemon, which serves it (mount_serve()); the
  * daemon never touches a path under a mount.
  */

@@ -10,7 +10,7 @@
 #define LETGO_MS 10000 /* that it may take to end once nothing holds it */
 
 /*
- * If this device's daemon is dead but has not ended (front/abandon.c says why that happens): end
+ * If this device's daemon is dead but has not ended (mount/abandon.c says why that happens): end
  * what it waits for, and wait until it has.  A daemon that lives is left alone.  ERR_OK: there is
  * none, it lives, or it has gone; ERR_PERM, ERR_BUSY: why not, and what to do, in text.
  */

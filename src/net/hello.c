@@ -14,7 +14,7 @@
  * this session and tells a stranger nothing.  That of a bulk connection is also over the hash of
  * the session that it belongs to.
  *
- * Loop thread only; called by sys/conn.c.
+ * Loop thread only; called by net/conn.c.
  */
 #include "net/hello.h"
 #include "codec/wire.h"

@@ -6,7 +6,7 @@
  * a peer is made to wait, and nobody waits while the lid is closed: with boot time every read
  * parked at suspend would fail at the instant of resume, before the network is back.  It is also
  * the clock of the event loop, so both agree.  What does age during sleep is our sessions (the
- * peers have given us up); sys/link learns of it from clock_slept_usec() and starts afresh.
+ * peers have given us up); net/link learns of it from clock_slept_usec() and starts afresh.
  */
 #include "os/clock.h"
 #include <assert.h>

@@ -5,7 +5,7 @@
  * node_step() takes an event and fills in actions; node_deadline() says when the next EV_TICK is
  * due.  Nothing here knows of clocks, files, sockets or threads: time comes with the event,
  * chance from the node's own rng, rows live in the kv.  The same code runs in the daemon
- * (sys/host) and in the simulator (tests/sim).  Calls are serialised by the owner's lock.
+ * (folder/host) and in the simulator (tests/sim).  Calls are serialised by the owner's lock.
  *
  * The journal is the truth: what a step changes for good it also writes into actions->journal.
  * The owner appends that as one frame, before it lets anybody see the step's results.  After a
@@ -145,7 +145,7 @@ uint64_t node_unsealed_since(const struct node *n);
 bool node_segment_in_use(struct node *n,
 			 uint64_t segment); /* of the data log: EXTENTS_SEGMENT_BYTES */
 
-struct node_keys { /* for sys/pool: newest first; borrowed until the next step */
+struct node_keys { /* for store/pool: newest first; borrowed until the next step */
 	bool have;
 	struct seal_keys newest;
 	uint8_t id_key[KEY_LEN], cut_key[KEY_LEN];

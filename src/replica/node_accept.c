@@ -2,7 +2,7 @@
 /*
  * node_accept.c - what is accepted of whose bundles, and the view made again when that changes
  *
- * Part of node.c (node_impl.h).  The rule stands in core/log.h; here the roster answers for it.
+ * Part of node.c (node_impl.h).  The rule stands in oplog/log.h; here the roster answers for it.
  * When what is applied is no longer what is accepted the owner is told (node_wants_rebuild()): it
  * feeds the journal once more, and only what is accepted is applied.  Contents, pieces, works and
  * open files stay as they are: an open file whose inode is gone goes on as one that was unlinked.

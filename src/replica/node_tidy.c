@@ -2,7 +2,7 @@
 /*
  * node_tidy.c - forgetting what has been removed, once every member has heard of it
  *
- * Part of node.c (node_impl.h).  core/stable tells what every member has applied, core/forget what
+ * Part of node.c (node_impl.h).  oplog/stable tells what every member has applied, tree/forget what
  * may go below that; here is when to look.  What a step removed is looked at TIDY_USEC later; what
  * waits for other members, when one of them has acknowledged more; for own records, when the next
  * bundle is out; for a program that has it open, when a file is closed.  Nothing else wakes.

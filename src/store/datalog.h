@@ -2,7 +2,7 @@
 /*
  * datalog.h - segments that hold the bytes of writes until they are sealed
  *
- * Part of sys/files, whose header has the contract.  Segment numbers begin at 1, so no address
+ * Part of store/files, whose header has the contract.  Segment numbers begin at 1, so no address
  * is 0, and are never used twice.
  */
 #ifndef DATALOG_H

@@ -8,11 +8,11 @@
  *	STORE/data/NNNNNNNN	data log segments: raw bytes of writes not yet sealed
  *	STORE/packs/NNNNNNNN	sealed pieces, each behind a header
  *	STORE/reserve		room given up so that local.db can be replaced on a full disk
- *	STORE/index/		LMDB: derived (sys/index)
- *	STORE/rules		the folder's ignore rules as they were read last (front/rules)
- *	STORE/seen		when each member was last connected (sys/presence)
- *	STORE/removal		the proof that this device was revoked or retired (sys/presence)
- *	STORE/private/		a store of its own, of what is ignored (sys/hostprivate)
+ *	STORE/index/		LMDB: derived (store/index)
+ *	STORE/rules		the folder's ignore rules as they were read last (ignore/rules)
+ *	STORE/seen		when each member was last connected (folder/presence)
+ *	STORE/removal		the proof that this device was revoked or retired (folder/presence)
+ *	STORE/private/		a store of its own, of what is ignored (folder/hostprivate)
  *
  * Journal appends come under the node's lock; data log writes and all reads from any thread.
  * A failed write or fsync of ours is never retried as if nothing had happened: the store turns

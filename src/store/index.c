@@ -18,8 +18,8 @@
  * I5  the environment is never open twice, which lmdb.h forbids: closing one of two destroys the
  *     mutexes of the other.  It is open whenever there is a frozen map or a read transaction.
  *
- * In LMDB rows stand in blocks with sums (sys/shelf): the index is derived, and rot is a reason to
- * make it again, not to show a wrong file.
+ * In LMDB rows stand in blocks with sums (store/shelf): the index is derived, and rot is a reason
+ *to make it again, not to show a wrong file.
  *
  * LMDB has each page that a transaction changes in memory, and never frees it.  Rows under hashes
  * change a page each once their table is large: so the map is frozen at as many rows as changed

@@ -2,7 +2,7 @@
 /*
  * journal.h - the journal file: frames appended in order, never rewritten, cut at a torn tail
  *
- * Part of sys/files, whose header has the contract; offsets are those of the file.
+ * Part of store/files, whose header has the contract; offsets are those of the file.
  */
 #ifndef JOURNAL_H
 #define JOURNAL_H

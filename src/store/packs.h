@@ -2,7 +2,7 @@
 /*
  * packs.h - append-only files of sealed pieces
  *
- * Part of sys/files, whose header has the contract.  Pack numbers begin at 1.
+ * Part of store/files, whose header has the contract.  Pack numbers begin at 1.
  */
 #ifndef PACKS_H
 #define PACKS_H

@@ -2,7 +2,7 @@
 /*
  * shelf.h - the rows of the index in a table of LMDB, block by block
  *
- * For sys/index alone, which owns the transactions.  So answers are LMDB's: 0,
+ * For store/index alone, which owns the transactions.  So answers are LMDB's: 0,
  * MDB_NOTFOUND where that is said, MDB_CORRUPTED for whatever is not as it was written, ENOMEM, and
  * what else lmdb.h lists.
  */

@@ -2,7 +2,7 @@
 /*
  * fuzz_ctl.c - a daemon with a folder, and a client of its control socket that says anything
  *
- * Each request gets one answer, of the form that sys/ctl.h gives.  The daemon stays from one input
+ * Each request gets one answer, of the form that os/ctl.h gives.  The daemon stays from one input
  * to the next, for it takes long to start; its mount is a socket on which no kernel ever speaks.
  */
 #include "daemon/rpc/serve.h"

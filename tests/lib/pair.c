@@ -91,7 +91,7 @@ static enum err bundle_of(struct side *s, struct bytes raw, struct bundle **ret)
 	}
 	*ret = b;
 	if (e == ERR_NOENT)
-		return ERR_OK; /* no key: it stays shut, as in sys/inbox */
+		return ERR_OK; /* no key: it stays shut, as in folder/inbox */
 	if (!e)
 		e = bundle_records(b, len);
 	return e;

@@ -2,7 +2,7 @@
 /*
  * pair.h - two nodes of one folder, or a few, and their hands, for unit tests
  *
- * What sys/host is in the daemon, without files, threads and sockets: the journal is a byte
+ * What folder/host is in the daemon, without files, threads and sockets: the journal is a byte
  * buffer, sealing is done at once (or when the test says so), messages wait in one queue until
  * pair_run().  Time stands still but for pair_wait().  Everything that cannot happen fails the
  * running test.

@@ -2,8 +2,8 @@
 /*
  * siminbox.c - see siminbox.h
  *
- * What sys/inbox is in the daemon: bytes become checked structs, and whoever sent what is none, or
- * what there is no room for, is dropped.  An honest device that sends such bytes fails the run,
+ * What folder/inbox is in the daemon: bytes become checked structs, and whoever sent what is none,
+ * or what there is no room for, is dropped.  An honest device that sends such bytes fails the run,
  * unless its disk gave it others than it had been given.
  */
 #include "siminbox.h"

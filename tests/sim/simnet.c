@@ -2,7 +2,7 @@
 /*
  * simnet.c - see simnet.h
  *
- * A session is what sys/link gives: messages of one class arrive in order, whole, or the session
+ * A session is what net/link gives: messages of one class arrive in order, whole, or the session
  * goes down at both ends, each hearing of it in its own time: meanwhile a new one may be up, and
  * what was on its way in the old one comes after the new one's first messages, where one side
  * noticed nothing (half); soon after that side drops the old one.  Bulk and control overtake each

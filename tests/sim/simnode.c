@@ -2,7 +2,7 @@
 /*
  * simnode.c - see simnode.h
  *
- * What sys/host is in the daemon: a step's journal is appended before anything of the step is
+ * What folder/host is in the daemon: a step's journal is appended before anything of the step is
  * seen; each action that takes time comes back as a timer.
  *
  * A crash strikes at one step, before its journal is appended or when some of its actions have been
@@ -270,7 +270,8 @@ static bool strikes(struct simnode *n)
 	return true;
 }
 
-/* A member that its admin forgets could never come back: as sys/host, sync before anybody hears. */
+/* A member that its admin forgets could never come back: as folder/host, sync before anybody hears.
+ */
 static bool must_last(const struct simnode *n, const struct event *ev)
 {
 	bool joined = false;
@@ -310,7 +311,7 @@ static void conclude(struct simnode *n, const struct event *ev, bool dies)
 	}
 }
 
-/* As in sys/host: what there is no room for is not even begun. */
+/* As in folder/host: what there is no room for is not even begun. */
 static bool no_room(const struct simnode *n, const struct event *ev)
 {
 	size_t room = n->full_until ? node_room(n->node, ev) : 0;
@@ -476,7 +477,7 @@ void simnode_start(struct simnode *n)
 		world_fail(n->w, "node %u: replay: %s", n->no, err_text(e));
 		return;
 	}
-	simdisk_sync(&n->disk); /* as sys/host: what is replayed is acted on */
+	simdisk_sync(&n->disk); /* as folder/host: what is replayed is acted on */
 	oracle_started(n, false);
 	ev.start.moved = n->disk.moved;
 	n->disk.moved = false;

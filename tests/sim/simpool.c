@@ -2,7 +2,7 @@
 /*
  * simpool.c - see simpool.h
  *
- * The sealer takes the same cuts and makes the same tree as the daemon's (sys/sealer), in one go:
+ * The sealer takes the same cuts and makes the same tree as the daemon's (store/sealer), in one go:
  * what it stores is synced before the core hears of it.
  */
 #include "simpool.h"
@@ -287,7 +287,7 @@ void simpool_pair(struct sign_pair *p, uint8_t number)
 	*p = pairs[number];
 }
 
-/* As sys/host: what was derived for an epoch is kept. */
+/* As folder/host: what was derived for an epoch is kept. */
 static enum err keys_of(struct simnode *n, uint32_t epoch, struct seal_keys *ret)
 {
 	for (uint32_t k = 0; k < n->keys_count; k++) {

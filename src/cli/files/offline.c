@@ -301,8 +301,9 @@ static void tell_digest(struct store *s, int to)
 	_exit(digest(s->host, &h) || write(to, &h, sizeof(h)) < 0 ? EXIT_FAILED : EXIT_DONE);
 }
 
-/* In a process of its own, which a damaged index may end (sys/suspect.h); before there are threads.
- * *usable: a start would not make it anew.  *ret stays as it is if it cannot be read through. */
+/* In a process of its own, which a damaged index may end (store/suspect.h); before there are
+ * threads. *usable: a start would not make it anew.  *ret stays as it is if it cannot be read
+ * through. */
 static enum exits read_index(struct store *s, bool *usable, struct summary *ret)
 {
 	enum exits x = make_scratch(s);

@@ -25,7 +25,7 @@
 #include <time.h>
 
 #define DEPTH_MAX 2048
-#define CLOCK_OF(ms) (((json_int_t)(ms) << 16) | 0xffff) /* core/past.h: moments are stamps */
+#define CLOCK_OF(ms) (((json_int_t)(ms) << 16) | 0xffff) /* tree/past.h: moments are stamps */
 
 static enum exits ask(struct ctl *c, const char *method, json_t *take_parameters, json_t **ret)
 {
@@ -386,7 +386,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 
 /* ---- restore ---- */
 
-/* Send the request, and draw the figures that the daemon reports meanwhile (prog/meter.h). */
+/* Send the request, and draw the figures that the daemon reports meanwhile (rpc/meter.h). */
 static enum exits ask_restore(struct ctl *c, json_t *take_parameters, struct progress *bar,
 			      json_t **ret)
 {

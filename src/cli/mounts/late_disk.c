@@ -5,7 +5,7 @@
  * The daemon cannot open such a store by itself.  A Landlock rule for the bare mount point does not
  * apply to a disk that covers it, and a rule for its parent, often / or the home directory, would
  * undo the confinement.  So a new daemon, which confines itself afresh, takes over from the running
- * one (prog/transfer.h).
+ * one (daemon/transfer.h).
  */
 #include "cli/mounts/late_disk.h"
 #include "cli/client/client.h"

@@ -2,7 +2,7 @@
 /*
  * safety.c - say which files no keeper has, and where those files are
  *
- * The daemon sorts these files into classes; see prog/survey.h.  An older daemon sends only the
+ * The daemon sorts these files into classes; see rpc/survey.h.  An older daemon sends only the
  * total, so nothing is said then about where they are.
  */
 #include "cli/status/safety.h"

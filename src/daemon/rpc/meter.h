@@ -3,7 +3,7 @@
  * meter.h - report the progress of a restore to the command that asked for it
  *
  * The command passes a socket with its "restore" request.  The daemon sends messages as in
- * sys/ctl.h, with the keys "files", "total_files", "bytes" and "total_bytes".  A message is dropped
+ * os/ctl.h, with the keys "files", "total_files", "bytes" and "total_bytes".  A message is dropped
  * if the command is not reading, so a stopped command cannot delay the restore.
  */
 #ifndef METER_H

@@ -2,7 +2,7 @@
 /*
  * recall.h - what stood at a path: its versions, and which one is meant
  *
- * Moments are clocks of stamps (core/past.h); 0: none was given.  Paths are absolute, below a
+ * Moments are clocks of stamps (tree/past.h); 0: none was given.  Paths are absolute, below a
  * mount.  On error say tells what happened and what to do next.
  */
 #ifndef RECALL_H

@@ -9,7 +9,7 @@ struct regain_ask {
 	const char *path;
 	const char *to; /* a directory in the same folder, or NULL: where it stood */
 	uint64_t at;
-	int progress_fd; /* the socket for prog/meter.h, or -1 */
+	int progress_fd; /* the socket for rpc/meter.h, or -1 */
 };
 /* {"outside": true}: to is not in that folder: the caller writes it there itself.  EXIT_PARTLY and
  * say: some of it could not be restored. */

@@ -70,7 +70,7 @@ static const char *path_in(struct asked *a, const char *key, uint32_t which)
 	return path_of(a->parameters, key, &a->bytes[which]);
 }
 
-/* A clock, as core/past.h has moments; 0: none is given. */
+/* A clock, as tree/past.h has moments; 0: none is given. */
 static uint64_t moment_in(const struct asked *a, const char *key)
 {
 	json_int_t at = json_integer_value(json_object_get(a->parameters, key));

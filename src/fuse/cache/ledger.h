@@ -3,9 +3,9 @@
  * ledger.h - what the kernel holds of a mount, in memory that outlives a daemon that crashes
  *
  * It is a file in memory, mapped: to keep it costs no call of the kernel.  Whoever holds its
- * descriptor and the mount's (prog/manager.h) gives both to the next daemon (revive.c).  The ledger
- * may be NULL in all calls but ledger_fd(): none is kept then.  Any thread; an entry is written by
- * its owner alone.
+ * descriptor and the mount's (daemon/manager.h) gives both to the next daemon (revive.c).  The
+ * ledger may be NULL in all calls but ledger_fd(): none is kept then.  Any thread; an entry is
+ * written by its owner alone.
  */
 #ifndef LEDGER_H
 #define LEDGER_H

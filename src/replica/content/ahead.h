@@ -3,7 +3,7 @@
  * ahead.h - whoever reads the files of a directory in order soon reads the next ones
  *
  * There are two orders: by name, as a shell or a viewer goes; and as the files were made, which is
- * how a directory is listed (front/lists.c) and so how tar and cp go.  After AHEAD_AFTER reads of
+ * how a directory is listed (cache/lists.c) and so how tar and cp go.  After AHEAD_AFTER reads of
  * absent files in one of them, the first bytes of the files that follow are wanted too, a window at
  * a time, each larger than the last: as many bytes as were read of the file before.
  */

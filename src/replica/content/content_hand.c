@@ -10,7 +10,7 @@
  * Layout: number of the last file u64; then for each: number u64, inode, opens u32, writers u32,
  * flags u8, version, works being written and sealed u64 each (0: none), manifest length u32,
  * manifest, with HAS_SEEN a vector, and with IS_COPY what put_copy() writes.  A change of it is a
- * new HANDOVER_FORMAT (prog/handover.h).
+ * new HANDOVER_FORMAT (daemon/handover.h).
  */
 #include "replica/content/content_impl.h"
 

@@ -11,7 +11,7 @@
 #define TABLES_LAYOUT 7
 
 /* The tables that are derived from records and bundles alone: they are deleted and made again when
- * what is accepted changes (core/node_accept). */
+ * what is accepted changes (replica/node_accept). */
 #define TABLES_OF_VIEW "ILPDCVXvHOABolhdfsp"
 
 enum table {

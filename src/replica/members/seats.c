@@ -2,7 +2,7 @@
 /*
  * seats.c - what one roster record changes, and who may say it
  *
- * These are all the rules about roles; the order in which records come is core/roster's.
+ * These are all the rules about roles; the order in which records come is members/roster's.
  *
  * I1  the founding record, the first, makes its subject admin; from then on there is an admin
  */

@@ -2,7 +2,7 @@
 /*
  * seats.h - who sits in the folder in which role, and what one roster record changes in that
  *
- * Devices and records are numbers here; core/roster gives them and decides the order.
+ * Devices and records are numbers here; members/roster gives them and decides the order.
  */
 #ifndef SEATS_H
 #define SEATS_H
@@ -18,7 +18,7 @@ struct seat { /* what is known of one device */
 	enum role left; /* it has retired by its own word: the role that it would have had else */
 	uint32_t named, addr; /* records that say so, or SEATS_NONE */
 	uint32_t renamed, renames; /* since its admission: the last rename record, and the count */
-	uint32_t admissions; /* records that admit it, valid or not; core/roster counts them */
+	uint32_t admissions; /* records that admit it, valid or not; members/roster counts them */
 };
 #define SEAT_EMPTY ((struct seat){.named = SEATS_NONE, .addr = SEATS_NONE, .renamed = SEATS_NONE})
 struct seats {

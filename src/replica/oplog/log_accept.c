@@ -379,7 +379,7 @@ enum err log_load_unapplied(struct log *l)
 
 /*
  * A bundle met what may have been forgotten here: had its author seen all of that?  It had, if what
- * its device acknowledged was true, and is now (core/stable): but a store may have been restored
+ * its device acknowledged was true, and is now (oplog/stable): but a store may have been restored
  * from an old image, or a newcomer may write before it has caught up.  Of the log that its own goes
  * on from it had: the vector of what was left behind there does not count it.
  *

@@ -2,7 +2,7 @@
 /*
  * outbox.c - own records on their way into bundles: see outbox.h
  *
- * On the path of a local change: core/local emits records here; each gets its dot, clock and
+ * On the path of a local change: tree/local emits records here; each gets its dot, clock and
  * vector, goes into the view at once, and into the journal when the operation's group ends.
  */
 #include "base/room.h"

@@ -44,7 +44,7 @@ void outbox_begins_again(struct outbox *o); /* the same, in a replay */
 /* Open the group of this step (ended by outbox_end(), which writes the journal entry). */
 void outbox_begin(struct outbox *o, struct step *s);
 enum err outbox_end(struct outbox *o) MUST_USE;
-/* An emitter for core/local within an open group. */
+/* An emitter for tree/local within an open group. */
 struct emitter outbox_emitter(struct outbox *o);
 /* Give a dot, clock and vector to a version that is cut now; it is emitted by outbox_emit_at(). */
 struct reserved {

@@ -37,13 +37,13 @@ struct peer {
 	const struct vector *theirs; /* owned */
 	struct hash told_roster; /* their digest when our roster was last sent */
 	uint64_t cursor; /* the next arrival to look at for it */
-	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: core/mirror */
+	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
 	struct hash paged; /* the last name that it was offered so */
 	bool page_came; /* from it, and is not answered yet */
 	bool overflowed; /* it has offered what could not be noted */
 	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */
 	enum pace_class class;
-	uint32_t queued; /* pieces for it: core/supply */
+	uint32_t queued; /* pieces for it: transfer/supply */
 	uint64_t lacked_usec; /* when it last wanted what is not here, or told of what it got; or 0
 			       */
 	uint32_t wrong; /* pieces that were not what was asked for */

@@ -4,7 +4,7 @@
  *
  * Rows are written as records are applied, and let go by the clock when keep_versions is over.
  * Nothing of what is shown depends on them (I2), so members may differ in what they remember.
- * core/past asks them what stood where, and when.
+ * tree/past asks them what stood where, and when.
  */
 #ifndef HISTORY_H
 #define HISTORY_H

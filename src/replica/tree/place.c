@@ -3,7 +3,7 @@
  * place.c - what a name, a directory and an id show
  *
  * Nominal names are evaluated one by one, whatever the size of the directory; its derived entries
- * are what core/overlay has of it.
+ * are what tree/overlay has of it.
  */
 #include "replica/tree/place.h"
 

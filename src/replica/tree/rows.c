@@ -6,12 +6,12 @@
  * it does not, and shows the state before that record.  Nothing reaches the kv before
  * rows_flush().  Values are copied out, as what a kv hands out dies with the next call on it.
  *
- *	'V' 'b' batch			t, state, vector	see core/forget
+ *	'V' 'b' batch			t, state, vector	see tree/forget
  *	'V' 'c' parent name 0		(empty)		contested place
- *	'V' 'f'				vector		see core/forget
+ *	'V' 'f'				vector		see tree/forget
  *	'V' 'h' derived id		inode, dot	head that may be shown as a copy
  *	'V' 'n'				u64		inodes known
- *	'V' 'q' batch, inode		(empty)		listed: see core/forget
+ *	'V' 'q' batch, inode		(empty)		listed: see tree/forget
  *	'V' 'o' / 's' / 't' directory	(empty)		survivor / skipped move / moved twice
  *	'V' 'u' parent name 0		(empty)		united directories
  *	'V' 'y'				(empty)		to be made again

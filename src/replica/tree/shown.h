@@ -88,7 +88,7 @@ enum conflict_kind {
 	CONFLICT_RENAMED /* edited under a name at which something else was put */
 };
 
-/* What has been removed and may be forgotten some day: see core/forget. */
+/* What has been removed and may be forgotten some day: see tree/forget. */
 struct forget_below {
 	const struct vector *applied; /* by this device, own bundles included */
 	const struct vector *stable; /* by every member */

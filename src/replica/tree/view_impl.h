@@ -23,7 +23,7 @@
 
 /* second byte of TABLE_VIEW rows */
 enum view_row {
-	ROW_BATCH = 'b', /* number -> what stands in it may be forgotten when: core/forget */
+	ROW_BATCH = 'b', /* number -> what stands in it may be forgotten when: tree/forget */
 	ROW_CONTESTED = 'c', /* parent, name: something to work out there */
 	ROW_COPY = 'h', /* derived id -> inode, dot of a head, while the inode has several */
 	ROW_FORGOT = 'f', /* -> vector: all that was forgotten lies below it */
@@ -202,7 +202,7 @@ struct view {
 	uint8_t vec_last_key[VEC_KEY_LEN];
 	struct parts_cached *parts[BUCKETS];
 	uint32_t parts_count;
-	struct overlay *overlays[BUCKETS]; /* core/overlay */
+	struct overlay *overlays[BUCKETS]; /* tree/overlay */
 	uint32_t overlays_count;
 	struct { /* the directory glanced at last, as it was at that one of changes */
 		struct inode_id id;
