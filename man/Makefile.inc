@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 # A page is named here in the commit that brings it.
 dist_man_MANS += \
-	man/peerfs-internals.7 \
 	man/peerfs-merge.7 \
 	man/peerfs-poke.8 \
 	man/peerfs-security.7 \
