@@ -18,6 +18,7 @@
  *
  * I1  while a rebuild is under way a row says so: rows that a crash leaves half made are not used
  */
+#include "codec/hlc.h"
 #include "replica/node_impl.h"
 
 void node_accept_head(struct node *n, struct hash *ret)
@@ -123,7 +124,7 @@ static bool on_stood(void *arg, struct inode_id inode, const struct device_id *d
 
 	if (view_born(n->view, inode, &born))
 		return false; /* made in the same bundle */
-	return !log_is_own(n->log, born.inc, device) || born.t >> 16 < since_ms;
+	return !log_is_own(n->log, born.inc, device) || (uint64_t)hlc_ms(born.t) < since_ms;
 }
 
 static bool on_parent(void *node, struct inode_id dir, struct inode_id *ret)

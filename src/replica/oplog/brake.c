@@ -11,6 +11,7 @@
 #include "replica/oplog/brake.h"
 #include "base/map.h"
 #include "base/room.h"
+#include "codec/hlc.h"
 #include "replica/db/tables.h"
 
 struct counted { /* what one device did lately */
@@ -265,7 +266,7 @@ static enum err look_at_mass(struct brake *b, const struct bundle *of,
 	struct counted *c = counted_of(b, &of->head.device);
 	for (uint32_t k = 0; k < of->count && !e; k++) {
 		const struct record *r = &of->records[k];
-		uint64_t t_ms = r->t >> 16, since = t_ms - MIN(t_ms, BRAKE_WINDOW_MS);
+		uint64_t t_ms = (uint64_t)hlc_ms(r->t), since = t_ms - MIN(t_ms, BRAKE_WINDOW_MS);
 		if (!destroys(r) || !tree->stood(tree->arg, r->inode, &of->head.device, since))
 			continue;
 		e = turn_windows(c, t_ms, tree->files);

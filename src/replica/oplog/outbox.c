@@ -6,6 +6,7 @@
  * vector, goes into the view at once, and into the journal when the operation's group ends.
  */
 #include "base/room.h"
+#include "codec/hlc.h"
 #include "replica/db/tables.h"
 #include "replica/oplog/outbox_impl.h"
 
@@ -85,7 +86,7 @@ void outbox_begins_again(struct outbox *o)
 
 static uint64_t next_t(const struct outbox *o, const struct step *s)
 {
-	uint64_t wall = (uint64_t)MAX(s->wall_ms, 0) << 16;
+	uint64_t wall = hlc_from_ms(MAX(s->wall_ms, 0));
 
 	return MAX(o->last_t + 1, wall);
 }

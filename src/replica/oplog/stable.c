@@ -22,6 +22,7 @@
  */
 #include "replica/oplog/stable.h"
 #include "base/room.h"
+#include "codec/hlc.h"
 #include "replica/db/tables.h"
 #include <stdlib.h>
 
@@ -434,7 +435,7 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	if (!mine)
 		mine = entry(st, &st->c.device->pub);
 	/* By the wall clock it differs from all said before, also where rows were lost. */
-	uint64_t wall = (uint64_t)MAX(s->wall_ms, 0) << 16;
+	uint64_t wall = hlc_from_ms(MAX(s->wall_ms, 0));
 	a.t = MAX(MAX(wall, st->past_t + 1), mine ? mine->t + 1 : 1);
 	a.held = held ? vector_ref(held) : vector_new(NULL, 0);
 	a.acked = acked ? vector_ref(acked) : vector_new(NULL, 0);

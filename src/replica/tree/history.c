@@ -25,6 +25,7 @@
  */
 #include "replica/tree/history.h"
 #include "base/hash.h"
+#include "codec/hlc.h"
 #include "replica/tree/names.h"
 
 enum history_row {
@@ -68,7 +69,7 @@ static int64_t news_ms(struct view *v)
 
 static int64_t since(struct view *v, const struct record *r)
 {
-	return MAX(MAX((int64_t)(r->t >> 16), r->wall_ms), news_ms(v));
+	return MAX(MAX(hlc_ms(r->t), r->wall_ms), news_ms(v));
 }
 
 static struct rkey key_version(enum history_row r, struct inode_id i, const struct origin *o)
@@ -204,7 +205,7 @@ void history_forget(struct view *v, const struct inode_row *i)
 	const int64_t now_ms = MAX(news_ms(v), i->wall_ms);
 	struct history_version last = {.inode = i->id,
 				       .since_ms = now_ms,
-				       .until_t = (uint64_t)now_ms << 16,
+				       .until_t = hlc_from_ms(now_ms),
 				       .end = HISTORY_GONE};
 	struct inode_row bare = *i;
 	auto_wr w = {0};

@@ -6,10 +6,11 @@
  * emitted first, would change what the others are shown as.
  */
 #include "replica/tree/move.h"
+#include "codec/hlc.h"
 #include <stdlib.h>
 
 /* An editor that moved the old file out of the way removes it by then; in units of stamps. */
-#define SAVING_MAX (UINT64_C(60000) << 16)
+#define SAVING_MAX hlc_from_ms(60000)
 
 bool move_dir_empty(struct op *op, struct inode_id dir)
 {

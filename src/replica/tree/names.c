@@ -5,6 +5,7 @@
  * Every member must come to the same name, so no locale and no library's calendar has a say.
  */
 #include "replica/tree/names.h"
+#include "codec/hlc.h"
 #include <assert.h>
 
 #define TEXT_MAX 160
@@ -90,7 +91,7 @@ size_t names_conflict(struct bytes name, uint64_t t, const char *device, uint8_t
 {
 	char text[TEXT_MAX];
 	size_t len = 0;
-	uint64_t seconds = (t >> 16) / 1000;
+	uint64_t seconds = (uint64_t)hlc_ms(t) / 1000;
 
 	text_add(text, &len, "(conflict ");
 	text_add(text, &len, device);

@@ -9,6 +9,7 @@
  */
 #include "replica/tree/past.h"
 #include "base/hash.h"
+#include "codec/hlc.h"
 #include "replica/tree/ancestor.h"
 #include "replica/tree/facts.h"
 #include "replica/tree/history.h"
@@ -295,7 +296,7 @@ int64_t past_dir_mtime(struct view *v, struct inode_id id, uint64_t t, uint64_t 
 		return 0;
 	if (i.times_at.t && i.times_at.t <= t && i.times_at.t >= changed)
 		return i.mtime_ns;
-	return (changed ? (int64_t)(changed >> 16) : i.made_ms) * 1000000;
+	return (changed ? hlc_ms(changed) : i.made_ms) * 1000000;
 }
 
 enum err past_ended(struct view *v, const struct past_dir *dir, struct bytes after,
@@ -451,7 +452,7 @@ static enum err give(struct view *v, const struct history_version *h, struct pas
 				     .t = h->h.o.t,
 				     .mtime_ns = h->h.mtime_ns,
 				     .state = state_of(v, h),
-				     .until_ms = (int64_t)(h->until_t >> 16),
+				     .until_ms = hlc_ms(h->until_t),
 				     .by = h->by,
 				     .content = content,
 				     .content_len = h->h.content.len};
@@ -553,7 +554,7 @@ static void list_add(struct view *v, struct past_versions *l, const struct histo
 	p->state = state;
 	p->shown_t = seen_since(s, h);
 	if (s->gone && (state == PAST_REMOVED || state == PAST_MOVED)) {
-		p->until_ms = (int64_t)(s->gone->until.t >> 16);
+		p->until_ms = hlc_ms(s->gone->until.t);
 		p->by = s->gone->until.inc;
 	}
 }

@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/codec/test_ack \
 	tests/unit/codec/test_bundle \
 	tests/unit/codec/test_cut \
+	tests/unit/codec/test_hlc \
 	tests/unit/codec/test_manifest \
 	tests/unit/codec/test_member \
 	tests/unit/codec/test_noise \
