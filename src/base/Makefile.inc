@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/base/escape.c src/base/escape.h \
 	src/base/format.c src/base/format.h \
 	src/base/hash.c src/base/hash.h \
+	src/base/hashtable.c src/base/hashtable.h \
 	src/base/ids.c src/base/ids.h \
 	src/base/map.c src/base/map.h \
 	src/base/pace.h \

@@ -11,6 +11,7 @@
  * I2  from the oldest entry to the end of the newest it is at most once round the ring
  */
 #include "store/reader.h"
+#include "base/hashtable.h"
 #include "store/pool.h"
 #include <pthread.h>
 #include <sys/mman.h>
@@ -20,7 +21,7 @@
 
 enum state { LOADING, READY, FAILED };
 struct cached {
-	struct cached *chain; /* of its bucket, while it is findable */
+	struct hashtable_link link; /* in by_name, while it is findable */
 	struct cached *newer;
 	uint64_t place; /* bytes of the ring before it, of all rounds */
 	struct hash name;
@@ -37,7 +38,7 @@ struct reader {
 	struct reader_ops ops;
 	pthread_mutex_t mutex;
 	pthread_cond_t changed; /* an entry was loaded, or one that is in the way is used no more */
-	struct cached *bucket[BUCKETS];
+	struct hashtable by_name;
 	struct cached *oldest, *newest;
 	void *ring; /* NULL while there are no entries */
 	uint64_t end; /* of the newest entry, as its place is */
@@ -48,8 +49,10 @@ enum err reader_new(struct files *f, const struct folder_id *folder, const struc
 {
 	struct reader *r = calloc(1, sizeof(*r));
 
-	if (!r)
+	if (!r || hashtable_init(&r->by_name, BUCKETS, offsetof(struct cached, link))) {
+		free(r);
 		return fail(ERR_NOMEM);
+	}
 	r->files = f;
 	r->folder = *folder;
 	r->ops = *ops;
@@ -59,20 +62,10 @@ enum err reader_new(struct files *f, const struct folder_id *folder, const struc
 	return ERR_OK;
 }
 
-static struct cached **bucket_of(struct reader *r, const struct hash *name)
-{
-	return &r->bucket[(name->b[0] | (unsigned)name->b[1] << 8) % BUCKETS];
-}
-
 static void hide(struct reader *r, struct cached *c)
 {
-	struct cached **at = bucket_of(r, &c->name);
-
-	if (!c->findable)
-		return;
-	while (*at != c)
-		at = &(*at)->chain;
-	*at = c->chain;
+	if (c->findable)
+		hashtable_remove(&r->by_name, c, bytes_get_u32(c->name.b));
 	c->findable = false;
 }
 
@@ -106,6 +99,7 @@ void reader_free(struct reader *r)
 	assert(!r->ring); /* I1: nobody reads any more */
 	(void)pthread_cond_destroy(&r->changed);
 	(void)pthread_mutex_destroy(&r->mutex);
+	hashtable_free(&r->by_name);
 	free(r);
 }
 
@@ -130,14 +124,13 @@ static enum err cached_make(struct reader *r, const struct hash *name, size_t le
 	}
 	struct cached *c = (void *)((uint8_t *)r->ring + place % READER_CACHE_BYTES);
 
-	*c = (struct cached){.chain = *bucket_of(r, name),
-			     .place = place,
+	*c = (struct cached){.place = place,
 			     .name = *name,
 			     .findable = true,
 			     .state = LOADING,
 			     .users = 1,
 			     .len = len};
-	*bucket_of(r, name) = c;
+	hashtable_insert(&r->by_name, c, bytes_get_u32(name->b));
 	*(r->oldest ? &r->newest->newer : &r->oldest) = c;
 	r->newest = c;
 	r->end = place + size;
@@ -177,10 +170,10 @@ static enum err chunk_open(struct reader *r, const struct piece *p, uint8_t *to)
 
 static struct cached *cached_find(struct reader *r, const struct hash *name)
 {
-	struct cached *c = *bucket_of(r, name);
+	struct cached *c = hashtable_chain(&r->by_name, bytes_get_u32(name->b));
 
 	while (c && memcmp(&c->name, name, sizeof(*name)) != 0)
-		c = c->chain;
+		c = c->link.next;
 	return c;
 }
 
