@@ -6,13 +6,13 @@
  * the secret itself never crosses a wire and a proof is worth nothing in another session.
  */
 #include "replica/admit.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/members/seats.h"
 
 static void token_key(struct step_key *k, const struct hash *token)
 {
 	step_key_init(k, TABLE_STATE);
-	step_key_u8(k, 't');
+	step_key_u8(k, STATE_INVITATION);
 	step_key_raw(k, token->b, HASH_LEN);
 }
 
@@ -94,7 +94,7 @@ static enum err revoke_one(void *arg, struct bytes key, struct bytes row)
 enum err admit_invite(struct step *s, struct roster *r, const struct device_id *self,
 		      struct event *ev)
 {
-	static const uint8_t tokens[] = {TABLE_STATE, 't'};
+	static const uint8_t tokens[] = {TABLE_STATE, STATE_INVITATION};
 	struct token t = {.role = ev->invite.role,
 			  .expires_ms = ev->invite.expires_ms,
 			  .uses = 1u + ev->invite.more};

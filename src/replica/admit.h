@@ -3,7 +3,7 @@
  * admit.h - how devices come into a folder: invitations given out, used, and asked for; admins'
  * acts
  *
- * Rows: TABLE_STATE 't' token hash -> secret, role, expiry, more uses: invitations of this device
+ * Rows: STATE_INVITATION token hash -> secret, role, expiry, more uses: invitations of this device
  */
 #ifndef ADMIT_H
 #define ADMIT_H

@@ -7,7 +7,7 @@
  * finish().
  *
  * I1  every change of a row is either written into the journal by the same step or derived from
- *     what is (the clock of TABLE_STATE 'c' is derived too), but for rows of history that their
+ *     what is (the clock of STATE_CLOCK is derived too), but for rows of history that their
  *     time lets go, which a rebuild brings back until the next sweep
  * I2  the kernel is told of every change but those it made itself
  */
@@ -215,11 +215,11 @@ void node_refresh_keys(struct node *n)
 	explicit_bzero(first, sizeof(first));
 }
 
-/* The clock and the current incarnation: rows TABLE_STATE 'c'. */
+/* The clock and the current incarnation: rows STATE_CLOCK. */
 static void clock_key(struct step_key *k)
 {
 	step_key_init(k, TABLE_STATE);
-	step_key_u8(k, 'c');
+	step_key_u8(k, STATE_CLOCK);
 }
 
 static enum err store_clock(struct node *n)

@@ -411,10 +411,24 @@ static enum err clear_row(void *kv, struct bytes key, struct bytes value)
 	return kv_del(kv, key);
 }
 
+static enum err drop_derived_tables(struct kv *kv)
+{
+	const struct schema_table *table;
+
+	for (size_t k = 0; (table = schema_table_at(k)); k++) {
+		if (!table->dropped)
+			continue;
+		enum err e = kv_each(kv, (struct bytes){&table->letter, 1}, clear_row, kv);
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
 static void half_made_key(struct step_key *k)
 {
 	step_key_init(k, TABLE_STATE);
-	step_key_u8(k, 'r');
+	step_key_u8(k, STATE_REBUILDING);
 }
 
 enum err node_accept_load(struct node *n)
@@ -429,7 +443,6 @@ enum err node_accept_load(struct node *n)
 
 enum err node_rebuild_begin(struct node *n)
 {
-	static const char tables[] = TABLES_OF_VIEW;
 	struct step_key k;
 
 	assert(node_wants_rebuild(n));
@@ -442,9 +455,8 @@ enum err node_rebuild_begin(struct node *n)
 		e = kv_put(n->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
 	if (!e)
 		e = log_rebuild(n->log);
-	for (size_t t = 0; t + 1 < sizeof(tables) && !e; t++)
-		e = kv_each(n->kv, (struct bytes){(const uint8_t *)&tables[t], 1}, clear_row,
-			    n->kv);
+	if (!e)
+		e = drop_derived_tables(n->kv);
 	outbox_clock(n->outbox, &n->clock_op, &n->clock_t);
 	n->dated_ms = 0;
 	n->work_spent = 0;

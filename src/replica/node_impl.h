@@ -8,7 +8,7 @@
 #include "replica/admit.h"
 #include "replica/content/content.h"
 #include "replica/content/reads.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/node.h"
 #include "replica/oplog/spread.h"
 #include "replica/oplog/stable.h"

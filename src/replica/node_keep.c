@@ -7,8 +7,8 @@
  * the latter two; so when the keeper's has nothing left, and no own record is unpublished, all is
  * here that the vector applied at that moment means, and that is promised.
  *
- * Rows: TABLE_STATE 'p' inode [hash of a name in it] -> (empty): pinned; as J_PIN says
- *       TABLE_STATE 'd' name -> address u64, kind u8, length u32: a piece that was found damaged
+ * Rows: STATE_PIN inode [hash of a name in it] -> (empty): pinned; as J_PIN says
+ *       STATE_DAMAGED name -> address u64, kind u8, length u32: a piece that was found damaged
  *
  * I1  a file goes only if enough other keepers have promised that they have it as it is here
  * I2  a piece that is known to be damaged has no row of TABLE_PIECE
@@ -32,7 +32,7 @@ static struct step_key pin_key(const struct pin *p)
 	struct step_key k;
 
 	step_key_init(&k, TABLE_STATE);
-	step_key_u8(&k, 'p');
+	step_key_u8(&k, STATE_PIN);
 	step_key_u64(&k, p->id.inc);
 	step_key_u64(&k, p->id.op);
 	step_key_raw(&k, p->name.b, p->of_name ? HASH_LEN : 0);
@@ -138,7 +138,7 @@ static enum err pin(struct node *n, struct inode_id id)
 /* Of the root, all: also those of files and names that are no more. */
 static enum err unpin(struct node *n, struct inode_id id)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'p'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_PIN};
 	struct bytes key, value;
 	enum err e = change_pins(n, id, false);
 
@@ -196,7 +196,7 @@ static enum err find_bare(void *arg, struct bytes key, struct bytes value)
 /* One in a step. */
 static enum err pin_united(struct node *n)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'p'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_PIN};
 	struct uniting u = {.n = n};
 	const enum err e = n->keep.united ? kv_each(n->kv, BYTES_OF(rows), find_bare, &u) : ERR_OK;
 
@@ -297,7 +297,7 @@ static enum err look_at_kept(struct node *n)
 
 static enum err look_at_all(struct node *n)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'p'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_PIN};
 
 	evict_doubt(n->keep.evict);
 	n->keep.pins = 0;
@@ -314,7 +314,7 @@ static enum err count_damaged(void *node, struct bytes key, struct bytes value)
 
 enum err node_keep_begin(struct node *n)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'd'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_DAMAGED};
 	enum keepers_news news;
 
 	n->keep.damaged = 0;
@@ -394,7 +394,7 @@ static struct step_key damage_key(const struct hash *name)
 	struct step_key k;
 
 	step_key_init(&k, TABLE_STATE);
-	step_key_u8(&k, 'd');
+	step_key_u8(&k, STATE_DAMAGED);
 	step_key_raw(&k, name->b, HASH_LEN);
 	return k;
 }
@@ -433,7 +433,7 @@ static enum err heal(void *node, struct bytes key, struct bytes row)
 
 static void heal_all(struct node *n)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'd'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_DAMAGED};
 
 	if (n->keep.damaged && fetch_peers(n->fetch)) /* the rest when the next one comes */
 		(void)!kv_each(n->kv, BYTES_OF(rows), heal, n);
@@ -449,7 +449,7 @@ static enum err is_asked_for(void *node, struct bytes key, struct bytes row)
 
 bool node_is_healing(struct node *n)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'd'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_DAMAGED};
 
 	return fetch_peers(n->fetch) &&
 	       kv_each(n->kv, BYTES_OF(rows), is_asked_for, n) == ERR_EXIST;

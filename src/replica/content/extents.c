@@ -7,7 +7,7 @@
  */
 #include "replica/content/extents.h"
 #include "base/room.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 
 struct live {
 	uint64_t segment, bytes;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* work.c - works as rows and journal entries: see work.h */
 #include "replica/content/work.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 
 struct work *work_new(uint64_t no, struct inode_id inode, uint64_t since)
 {

@@ -5,7 +5,7 @@
  * The daemon puts a map in front of LMDB behind it (store/index), the simulator a map alone
  * (kv_new_map() below).  Single owner, under the node's lock.  What get and next hand out is
  * borrowed until the next call of any kind on the same kv: copy what must outlive it.
- * Keys are 1..KV_KEY_MAX bytes, the first a table letter (db/tables.h); values up to
+ * Keys are 1..KV_KEY_MAX bytes, the first a table letter (db/schema.h); values up to
  * KV_VALUE_MAX bytes.
  */
 #ifndef KV_H

@@ -4,7 +4,7 @@
 #define ROSTER_IMPL_H
 
 #include "base/map.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/members/roster.h"
 #include "replica/members/seats.h"
 

@@ -12,7 +12,7 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "codec/hlc.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 
 struct counted { /* what one device did lately */
 	struct device_id device;
@@ -69,7 +69,7 @@ void brake_free(struct brake *b)
 static void row_key(struct step_key *k, uint64_t inc)
 {
 	step_key_init(k, TABLE_STATE);
-	step_key_u8(k, 'k');
+	step_key_u8(k, STATE_BRAKE);
 	step_key_u64(k, inc);
 }
 
@@ -159,7 +159,7 @@ static enum err load(void *arg, struct bytes key, struct bytes value)
 
 enum err brake_load(struct brake *b)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'k'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_BRAKE};
 
 	return kv_each(b->kv, BYTES_OF(rows), load, b);
 }

@@ -16,7 +16,7 @@
  * Each device decides for itself, and its decision stands in its journal.  What is
  * counted is not kept over a restart: then a device may go on for as much again.
  *
- * Rows: TABLE_STATE 'k', incarnation -> first bundle held, when (ms since 1970), why unless
+ * Rows: STATE_BRAKE, incarnation -> first bundle held, when (ms since 1970), why unless
  * BRAKE_MASS
  */
 #ifndef BRAKE_H

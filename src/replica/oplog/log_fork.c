@@ -118,7 +118,7 @@ bool log_fork_open(const struct log *l, const struct log_inc *i)
 static void fork_key(struct step_key *k, uint64_t inc)
 {
 	step_key_init(k, TABLE_STATE);
-	step_key_u8(k, 'f');
+	step_key_u8(k, STATE_FORK);
 	step_key_u64(k, inc);
 }
 
@@ -200,7 +200,7 @@ static enum err load(void *arg, struct bytes key, struct bytes value)
 
 enum err log_fork_load(struct log *l)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 'f'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_FORK};
 
 	return kv_each(l->kv, BYTES_OF(rows), load, l);
 }

@@ -3,7 +3,7 @@
 #ifndef LOG_IMPL_H
 #define LOG_IMPL_H
 
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/oplog/log.h"
 
 struct target { /* while rebuilding: how much of an incarnation is accepted */

@@ -7,7 +7,7 @@
  */
 #include "base/room.h"
 #include "codec/hlc.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/oplog/outbox_impl.h"
 
 struct outbox *outbox_new(struct kv *kv, struct view *view, struct log *log,

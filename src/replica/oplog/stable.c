@@ -23,7 +23,7 @@
 #include "replica/oplog/stable.h"
 #include "base/room.h"
 #include "codec/hlc.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include <stdlib.h>
 
 struct said { /* by one device */
@@ -154,7 +154,7 @@ static enum err store(struct stable *st, const struct said *s)
 	struct wr w = {0};
 
 	step_key_init(&k, TABLE_STATE);
-	step_key_u8(&k, 's');
+	step_key_u8(&k, STATE_ACK);
 	step_key_raw(&k, s->device.b, sizeof(s->device.b));
 	vector_encode(&w, s->known);
 	wr_raw(&w, s->raw, s->len);
@@ -217,7 +217,7 @@ static enum err load(void *arg, struct bytes key, struct bytes value)
 
 enum err stable_load(struct stable *st)
 {
-	static const uint8_t rows[] = {TABLE_STATE, 's'};
+	static const uint8_t rows[] = {TABLE_STATE, STATE_ACK};
 
 	st->due = 0;
 	return kv_each(st->c.kv, BYTES_OF(rows), load, st);

@@ -6,7 +6,7 @@
  * was never heard of holds everything back, and so does one that stays away: that is what retiring
  * is for.
  *
- * Rows: TABLE_STATE 's' device -> known vector, the last acknowledgement
+ * Rows: STATE_ACK device -> known vector, the last acknowledgement
  */
 #ifndef STABLE_H
 #define STABLE_H

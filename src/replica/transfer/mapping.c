@@ -6,7 +6,7 @@
  * recursion nor a large buffer is needed.
  */
 #include "replica/transfer/mapping.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 
 #define NODE_HEAD_BYTES 3 /* depth and count: checked when the node was stored */
 #define RANGE_LOOKS_MAX 4096

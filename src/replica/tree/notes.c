@@ -13,7 +13,7 @@
 #include "replica/tree/notes.h"
 #include "base/rd.h"
 #include "base/wr.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 
 #define NOTE_KEY 18
 enum { TIMES = 'a', ROOM = 'r', USED = 'u', SCRUB = 's' };

@@ -13,7 +13,7 @@
 #define VIEW_IMPL_H
 
 #include "replica/db/kv.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/tree/shown.h"
 
 #define VEC_KEY_LEN 16

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
+	tests/unit/replica/db/test_schema \
 	tests/unit/replica/tree/test_cells \
 	tests/unit/replica/tree/test_conflicts \
 	tests/unit/replica/tree/test_cost \

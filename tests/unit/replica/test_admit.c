@@ -2,7 +2,7 @@
 /* test_admit.c - who is let in, who is not, and what those may do who only read */
 #include "pair.h"
 #include "replica/admit.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 /* test_load.c - a start from the rows of the index: with all of them, or not at all */
 #include "failing.h"
 #include "pair.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -80,7 +80,8 @@ static bool is_read(struct bytes key)
 				      TABLE_WORK, TABLE_EXTENT, TABLE_ROSTER};
 
 	if (key.at[0] == TABLE_STATE)
-		return memchr("cks", key.at[1], 3);
+		return key.at[1] == STATE_CLOCK || key.at[1] == STATE_BRAKE ||
+		       key.at[1] == STATE_ACK;
 	return memchr(tables, key.at[0], sizeof(tables));
 }
 

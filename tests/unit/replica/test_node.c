@@ -2,7 +2,7 @@
 /* test_node.c - whole nodes: what is published when, and what a start makes of a journal */
 #include "pair.h"
 #include "replica/content/content.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/outbox.h"
 #include "replica/oplog/spread.h"
@@ -281,7 +281,7 @@ static void act(struct side *s, struct rng *r)
 /* Pieces come from the packs; what others acknowledged is not in the journal. */
 static bool row_matters(struct bytes key)
 {
-	return key.at[0] != TABLE_PIECE && !(key.at[0] == TABLE_STATE && key.at[1] == 's');
+	return key.at[0] != TABLE_PIECE && !(key.at[0] == TABLE_STATE && key.at[1] == STATE_ACK);
 }
 
 /* The next row that matters behind *key; the row in *key and *value. */

@@ -11,7 +11,7 @@
 #include "base/rng.h"
 #include "failing.h"
 #include "replica/content/extents.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 
 #define SPAN 4096u
 #define WORK 7u

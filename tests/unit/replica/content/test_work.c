@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_work.c - works in rows and journal entries: what is read is what was written, or damage */
 #include "replica/content/work.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

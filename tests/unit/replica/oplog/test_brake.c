@@ -2,7 +2,7 @@
 /* test_brake.c - a device that removes or rewrites too much at once is held until a member decides
  */
 #include "brakefix.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 
 static void b_rewrites(struct pair *p, unsigned from, unsigned to)
 {

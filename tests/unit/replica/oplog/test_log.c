@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_log.c - bundles made by hand: in which order they are applied, and which are not */
 #include "logfix.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #undef fail
 
 #define AUTHORS 3

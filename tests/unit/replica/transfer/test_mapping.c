@@ -2,7 +2,7 @@
 /* test_mapping.c - from ranges of a version to pieces; works and entries of a step, as bytes */
 #include "base/rng.h"
 #include "replica/content/work.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include "replica/transfer/mapping.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * schema.h - the tables of the index
+ *
+ * The index is one ordered key-value map.  The first byte of a key is the letter of its table.  The
+ * module that owns a table documents the layout of its rows.  Letters are stored on disk, so they
+ * must not change.  A letter that is used twice fails to compile (schema.c).
+ */
+#ifndef SCHEMA_H
+#define SCHEMA_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/*
+ * Raise the version when rows are added or their contents change.  An index of another version is
+ * rebuilt from the journal.
+ *
+ * 3  The history records the predecessors of a version.
+ * 4  A pinned name yields to a removal and has no location.  If a dot occurs twice in its own log,
+ *    the first record counts.
+ * 5  Rows are stored in blocks.
+ * 6  A draft records where it began.
+ * 7  BLAKE2b distinguishes the records of branches.
+ */
+#define SCHEMA_VERSION 7
+
+/*
+ * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the
+ * set of accepted bundles changes, node_rebuild_begin() empties it and the replay fills it again.
+ */
+/* clang-format off */
+#define SCHEMA_TABLES(X) \
+	/* tree */ \
+	X(TABLE_INODE,   'I', true)  /* inode -> type, birth, content heads, attributes */ \
+	X(TABLE_LINK,    'L', true)  /* inode, name id -> link heads */ \
+	X(TABLE_PLACE,   'P', true)  /* parent, name, name id, inode -> live or kept entry */ \
+	X(TABLE_DIR,     'D', true)  /* directory -> effective location, counts */ \
+	X(TABLE_CHILD,   'C', true)  /* parent, name, directory -> effective children */ \
+	X(TABLE_VIEW,    'V', true)  /* other rows of the tree, by their second byte */ \
+	X(TABLE_XATTR,   'X', true)  /* inode, key -> value and timestamp */ \
+	X(TABLE_VECTOR,  'v', true)  /* number -> vector, for inode, link and history rows */ \
+	X(TABLE_HISTORY, 'H', true)  /* past versions and names, by their second byte */ \
+	X(TABLE_NOTE,    't', false) /* kind, inode -> atime, reservations; not journaled */ \
+	/* content */ \
+	X(TABLE_WORK,    'W', false) /* inode, draft number -> file being written */ \
+	X(TABLE_EXTENT,  'E', false) /* draft number, offset -> length, data log address */ \
+	X(TABLE_NODE,    'N', false) /* hash of a manifest node -> its plaintext */ \
+	/* oplog */ \
+	X(TABLE_OUT,     'O', true)  /* timestamp -> own record that is in no bundle yet */ \
+	X(TABLE_ARRIVAL, 'A', true)  /* arrival -> incarnation, sequence, journal range */ \
+	X(TABLE_BUNDLE,  'B', true)  /* incarnation, sequence -> arrival, tag */ \
+	X(TABLE_OWN,     'o', true)  /* own life, last op of a run -> first op, bundle */ \
+	X(TABLE_LOG,     'l', true)  /* incarnation -> device, last vector, ... */ \
+	X(TABLE_HELD,    'h', true)  /* arrival -> incarnation, sequence, vector; unapplied */ \
+	X(TABLE_DOTS,    'd', true)  /* life, last op of a run -> first op, applied bundle */ \
+	X(TABLE_ALIAS,   'f', true)  /* branch, id of a conflict copy -> its id by branches */ \
+	X(TABLE_LIFE,    's', true)  /* life with no log, or with a later log -> device */ \
+	X(TABLE_SPLIT,   'p', true)  /* life, trunk, op, branch -> hash of that record */ \
+	X(TABLE_AGAIN,   'a', false) /* life, op, bundle: a record repeated in that bundle */ \
+	/* members and node */ \
+	X(TABLE_ROSTER,  'R', false) /* number -> roster record */ \
+	X(TABLE_STATE,   'S', false) /* small rows, by their second byte: see below */ \
+	/* stored blocks */ \
+	X(TABLE_PIECE,   'c', false) /* block hash -> pack, offset, length, kind */ \
+	X(TABLE_KNOWN,   'k', false) /* chunk id -> block hash, epoch, stored length */
+
+/* X(name, letter): the second byte of a key in TABLE_STATE.  Each comment names the owner. */
+#define SCHEMA_STATE_KEYS(X) \
+	X(STATE_CLOCK,      'c') /* node: the clock and the current incarnation */ \
+	X(STATE_REBUILDING, 'r') /* node_accept: present while a rebuild is incomplete */ \
+	X(STATE_PIN,        'p') /* node_keep: pinned files and directories */ \
+	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \
+	X(STATE_INVITATION, 't') /* admit: invitations that this device gave out */ \
+	X(STATE_FORK,       'f') /* log_fork: known forks */ \
+	X(STATE_BRAKE,      'k') /* brake: incarnations that the mass-change guard holds */ \
+	X(STATE_ACK,        's') /* stable: the last acknowledgement of each device */
+/* clang-format on */
+
+#define SCHEMA_TABLE_ENUMERATOR(name, letter, dropped) name = (letter),
+#define SCHEMA_STATE_ENUMERATOR(name, letter) name = (letter),
+enum table { SCHEMA_TABLES(SCHEMA_TABLE_ENUMERATOR) };
+enum state_key { SCHEMA_STATE_KEYS(SCHEMA_STATE_ENUMERATOR) };
+
+struct schema_table {
+	uint8_t letter;
+	bool dropped; /* at a rebuild */
+};
+
+/* Return the table at a position of SCHEMA_TABLES, counting from 0, or NULL after the last one. */
+const struct schema_table *schema_table_at(size_t position);
+
+#endif
