@@ -5,6 +5,7 @@ libfront_a_SOURCES += \
 	src/fuse/atime.c src/fuse/atime.h \
 	src/fuse/attrs.c src/fuse/attrs.h \
 	src/fuse/callers.c src/fuse/callers.h \
+	src/fuse/context.c src/fuse/context.h \
 	src/fuse/crew.c src/fuse/crew.h \
 	src/fuse/cross.c src/fuse/cross.h \
 	src/fuse/entries.c src/fuse/entries.h \

@@ -257,7 +257,7 @@ static enum err give_name(struct crossing *c)
 /* From now on the request is not carried out again after a crash; both names stay then (I1). */
 static void note_switch(struct crossing *top)
 {
-	const struct ledger_entry e = {.kind = LEDGER_CROSS, .request = mount_request_number()};
+	const struct ledger_entry e = {.kind = LEDGER_CROSS, .request = context_request_number()};
 
 	top->noted = ledger_add(top->m->ledger, &e);
 }
@@ -304,12 +304,12 @@ static enum err cross_file(struct crossing *c)
 	enum err e = begin_copy(c);
 
 	if (!c->up)
-		mount_turn(c->m, TURN_NONE);
+		context_lock(&c->m->turns, CONTEXT_UNLOCKED);
 	if (!e && c->to.file)
 		e = copy_contents(c);
 	if (!e)
 		e = copy_attrs(c);
-	mount_turn(c->m, TURN_ALONE);
+	context_lock(&c->m->turns, CONTEXT_EXCLUSIVE);
 	return e ? e : take_place(c);
 }
 
@@ -447,7 +447,7 @@ static enum err cross_dir(struct crossing *top)
 {
 	struct crossing *c;
 
-	mount_turn(top->m, TURN_ALONE);
+	context_lock(&top->m->turns, CONTEXT_EXCLUSIVE);
 	enum err e = list_all(top);
 	for (c = top; c && !e; c = c->next)
 		e = move_entry(c);
@@ -526,7 +526,7 @@ static void end_all(struct crossing *top)
 enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *copy)
 {
 	struct crossing c = {.m = m, .top = &c, .flags = LOCAL_NOREPLACE};
-	struct ledger_entry *left = mount_left(m, LEDGER_CROSS);
+	struct ledger_entry *left = context_recovered(m->ledger, LEDGER_CROSS);
 
 	if (ev->kind == EV_LINK) {
 		c.from.inode = ev->link.inode;
@@ -552,7 +552,7 @@ enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *co
 		take_back(one);
 	if (e && c.old.name.len) /* an empty directory may have gone */
 		(void)nodes_name_due(m->nodes, c.at.parent, c.at.name, false);
-	mount_turn(m, TURN_SHARED);
+	context_lock(&m->turns, CONTEXT_SHARED);
 	if (!e) {
 		*copy = c.to.inode;
 		notify_attr_now(m->notify, nodes_nodeid(m->nodes, *copy));

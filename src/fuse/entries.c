@@ -233,7 +233,7 @@ static bool was_made(struct mount *m, struct event *ev)
 /* Whether what was under that name has left it. */
 static bool has_left(struct mount *m, struct inode_id dir, struct bytes name)
 {
-	const struct ledger_entry *before = mount_left(m, LEDGER_SWAP);
+	const struct ledger_entry *before = context_recovered(m->ledger, LEDGER_SWAP);
 	const struct inode_id there = shown_at(m, dir, name);
 
 	return inode_none(there) || (before && !inode_equal(before->inode, there));
@@ -266,11 +266,11 @@ static bool was_done(struct mount *m, struct event *ev)
 static struct ledger_entry *note_before(struct mount *m, struct inode_id dir, struct bytes name,
 					bool exchange)
 {
-	struct ledger_entry e = {.kind = LEDGER_SWAP, .request = mount_request_number()}, *had;
+	struct ledger_entry e = {.kind = LEDGER_SWAP, .request = context_request_number()}, *had;
 
 	if (!m->ledger || (!exchange && !trees_private(m->trees)))
 		return NULL;
-	had = mount_left(m, LEDGER_SWAP);
+	had = context_recovered(m->ledger, LEDGER_SWAP);
 	e.inode = shown_at(m, dir, name);
 	return had ? had : ledger_add(m->ledger, &e);
 }
@@ -280,7 +280,7 @@ static struct ledger_entry *note_before(struct mount *m, struct inode_id dir, st
 static enum err step_in(struct mount *m, const struct known *dir, struct event *ev,
 			const struct notify_own *own, struct inode_id *copy)
 {
-	if (mount_is_repeated() && was_done(m, ev))
+	if (context_is_resent() && was_done(m, ev))
 		return ERR_OK;
 	(void)host_pace(m->host, 0);
 	lists_touched(m->lists, dir->nodeid);

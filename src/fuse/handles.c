@@ -93,7 +93,7 @@ static enum err join_version(struct mount *m, const struct known *k, uint64_t fi
 /* What the daemon before had opened for this request, and the kernel never got. */
 static void close_untold(struct mount *m)
 {
-	const struct ledger_entry *e = mount_left(m, LEDGER_FILE);
+	const struct ledger_entry *e = context_recovered(m->ledger, LEDGER_FILE);
 
 	if (e)
 		handles_close(m, numbers_get(&m->open, e->number));
@@ -135,7 +135,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 		release_file(host, ev.open.file, write);
 		return e;
 	}
-	nodes_note_handle(m->nodes, h, opened.version, mount_request_number());
+	nodes_note_handle(m->nodes, h, opened.version, context_request_number());
 	__atomic_store_n(&h->write_only, (fi->flags & O_ACCMODE) == O_WRONLY, __ATOMIC_RELAXED);
 	__atomic_store_n(&h->opened_usec, clock_usec(), __ATOMIC_RELAXED);
 	fi->fh = h->number;
@@ -210,9 +210,9 @@ void handles_opened(fuse_req_t req, const struct fuse_file_info *fi)
 
 	if (!fuse_reply_open(req, fi))
 		return;
-	const enum turn had = mount_turn(m, TURN_SHARED);
+	const enum context_lock_mode had = context_lock(&m->turns, CONTEXT_SHARED);
 	handles_close(m, h); /* the opener is gone; no release will come */
-	(void)mount_turn(m, had);
+	(void)context_lock(&m->turns, had);
 }
 
 void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -354,7 +354,7 @@ static bool was_appended(struct mount *m, const struct handle *h, uint64_t end)
 {
 	uint64_t size = 0;
 
-	return mount_is_repeated() && !size_of(m, &h->is, h->file, &size) && size == end;
+	return context_is_resent() && !size_of(m, &h->is, h->file, &size) && size == end;
 }
 
 void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t size, off_t off,
@@ -402,7 +402,7 @@ void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *f
 	const uint64_t number = fi->fh;
 	(void)nodeid;
 
-	if (mount_is_repeated() && !numbers_has(&m->open, number)) {
+	if (context_is_resent() && !numbers_has(&m->open, number)) {
 		answer_error(req, ERR_OK);
 		return;
 	}

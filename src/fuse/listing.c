@@ -247,7 +247,7 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	bool keep = false;
 	struct inode_id parent;
 	struct known dir;
-	const struct ledger_entry *untold = mount_left(m, LEDGER_DIR);
+	const struct ledger_entry *untold = context_recovered(m->ledger, LEDGER_DIR);
 
 	if (untold)
 		end(m, numbers_get(&m->open, untold->number));
@@ -266,7 +266,7 @@ void listing_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		fi->cache_readdir = lists_open(m->lists, nodeid, l, parent, &keep);
 	fi->keep_cache = keep;
 	fi->fh = l->number;
-	note(l, fi->cache_readdir, mount_request_number());
+	note(l, fi->cache_readdir, context_request_number());
 	if (fuse_reply_open(req, fi))
 		end(m, l);
 }
@@ -277,7 +277,7 @@ void listing_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *f
 	const uint64_t number = fi->fh;
 	(void)nodeid;
 
-	if (mount_is_repeated() && !numbers_has(&m->open, number)) {
+	if (context_is_resent() && !numbers_has(&m->open, number)) {
 		answer_error(req, ERR_OK);
 		return;
 	}

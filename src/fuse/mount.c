@@ -55,7 +55,6 @@
 #define EXPIRE_ONLY 1 /* <linux/fuse.h> of Linux 6.2, protocol 7.38 */
 #define EXPIRE_MINOR 38
 #define INIT_MAX LEDGER_INIT_MAX
-#define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
 
 struct mount_session {
 	_Atomic uint64_t init_unique; /* of the INIT request; 0: answered */
@@ -73,57 +72,13 @@ struct mount_session {
 
 /* ---- the descriptor ---- */
 
-static _Thread_local const void *request;
-
-const void *mount_request(void)
-{
-	return request;
-}
-
-uint64_t mount_request_number(void)
-{
-	return ((const struct fuse_in_header *)request)->unique & ~UNIQUE_RESEND;
-}
-
-uint32_t mount_request_thread(void)
-{
-	return ((const struct fuse_in_header *)request)->pid;
-}
-
-bool mount_is_repeated(void)
-{
-	return ((const struct fuse_in_header *)request)->unique & UNIQUE_RESEND;
-}
-
-struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind)
-{
-	return mount_is_repeated() ? ledger_find(m->ledger, kind, mount_request_number()) : NULL;
-}
-
-enum turn mount_turn(struct mount *m, enum turn turn)
-{
-	static _Thread_local enum turn has;
-	const enum turn had = has;
-
-	if (turn == had)
-		return had;
-	if (had)
-		pthread_rwlock_unlock(&m->turns);
-	if (turn == TURN_SHARED)
-		pthread_rwlock_rdlock(&m->turns);
-	if (turn == TURN_ALONE)
-		pthread_rwlock_wrlock(&m->turns);
-	has = turn;
-	return had;
-}
-
 static void on_request(void *arg, const struct fuse_buf *buf)
 {
 	struct mount *m = arg;
 
-	mount_turn(m, TURN_SHARED);
+	context_lock(&m->turns, CONTEXT_SHARED);
 	fuse_session_process_buf(m->session, buf);
-	mount_turn(m, TURN_NONE);
+	context_lock(&m->turns, CONTEXT_UNLOCKED);
 }
 
 enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8 };
@@ -197,7 +152,7 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *arg)
 	struct fuse_in_header *h = buf;
 
 	(void)atomic_load_explicit(&m->link->answers, memory_order_acquire);
-	request = buf;
+	context_set(buf);
 	if (n >= (ssize_t)INIT_MIN && h->opcode == FUSE_INIT)
 		note_init(m->link, buf, (size_t)n); /* the first request, and alone */
 	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_TMPFILE)
@@ -528,9 +483,9 @@ static void carry(struct mount *m, struct bytes old)
 
 	assert(old.at && old.len <= sizeof(copy));
 	memcpy(copy, old.at, old.len);
-	request = copy;
+	context_set(copy);
 	fuse_session_process_buf(m->session, &buf);
-	request = NULL;
+	context_set(NULL);
 }
 
 /* Version 0.1.0 did not record a short INIT request.  This one has the flags that it accepted. */

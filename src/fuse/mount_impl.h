@@ -10,6 +10,7 @@
 #define FUSE_USE_VERSION 314
 #include "fuse/cache/lists.h"
 #include "fuse/cache/notify.h"
+#include "fuse/context.h"
 #include "fuse/ignore/rules.h"
 #include <fuse_lowlevel.h>
 #include <pthread.h>
@@ -24,7 +25,7 @@ struct mount {
 	struct host *host; /* the shared tree's */
 	struct trees *trees;
 	struct rules *rules;
-	pthread_rwlock_t turns; /* mount_turn() */
+	pthread_rwlock_t turns; /* context_lock() */
 	pthread_mutex_t twins_lock; /* route.c; taken after that, and before the trees' */
 	_Atomic uint32_t paged[64]; /* cross.c: pages written back, by inode */
 	struct vacated { /* route.c, under twins_lock: the name that a thread gave up last */
@@ -56,20 +57,6 @@ struct mount {
 	struct listing *listings; /* directories that are open */
 	struct lists *lists; /* what the kernel keeps of them */
 };
-
-/* Requests are carried side by side, which is TURN_SHARED.  One that must be alone for a moment, or
- * takes long and needs nothing of handles, gives that up for another, holding no lock.  Returns the
- * one that the thread had. */
-enum turn { TURN_NONE, TURN_SHARED, TURN_ALONE };
-enum turn mount_turn(struct mount *m, enum turn turn);
-
-/* The request that this thread carries, as the kernel sent it; until it is answered. */
-const void *mount_request(void);
-uint32_t mount_request_thread(void); /* that asks */
-uint64_t mount_request_number(void); /* the same when it is repeated */
-/* Whether a daemon that crashed had it in hand, and may have carried it out. */
-bool mount_is_repeated(void);
-struct ledger_entry *mount_left(struct mount *m, enum ledger_kind kind); /* by it then; or NULL */
 
 /* How long the kernel may believe what it is told: for ever, since it is told of each change. */
 #define MOUNT_TIMEOUT (24 * 3600.0)

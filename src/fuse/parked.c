@@ -297,7 +297,7 @@ static void park(struct parked *p, fuse_req_t req, struct handle *h, const struc
 	w->req = req;
 	w->r = *r;
 	w->nodeid = h->is.nodeid;
-	memcpy(w->request, mount_request(), sizeof(w->request));
+	memcpy(w->request, context_request(), sizeof(w->request));
 	w->state = BUSY;
 	bool polite = note_caller(p, req, h);
 	pthread_mutex_lock(&p->lock);

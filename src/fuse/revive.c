@@ -5,7 +5,7 @@
  * What the kernel holds by number stands in the ledger.  What it has cached does not, nor what it
  * was yet to be told: so it is made to look all names up again, and to drop the attributes of what
  * it holds.  Then it repeats the requests that had no answer.  Those may have been carried out:
- * each that would not come to the same twice looks first (mount_is_repeated()).
+ * each that would not come to the same twice looks first (context_is_resent()).
  *
  * An open file that stood on an older version than the one shown is lost: its node is left behind
  * and answers ESTALE.  What was written through it is in the journal, and is merged as ever.

@@ -158,8 +158,8 @@ void route_end(struct mount *m, struct inode_id dir, struct bytes name)
 static struct vacated *vacated_by_asker(struct mount *m, struct inode_id dir, struct bytes name,
 					uint64_t *place)
 {
-	*place = hash_xxh(name, ids_ino(dir) ^ mount_request_thread());
-	return &m->vacated[mount_request_thread() % ARRAY_LEN(m->vacated)];
+	*place = hash_xxh(name, ids_ino(dir) ^ context_thread());
+	return &m->vacated[context_thread() % ARRAY_LEN(m->vacated)];
 }
 
 /* Between route_begin() and its end: what is there is about to leave. */
@@ -349,7 +349,8 @@ static enum err rename_name(struct mount *m, struct event *ev)
 	if (e)
 		return e;
 	const bool alone = r.from.dir || r.to.dir; /* I1 */
-	const enum turn had = alone ? mount_turn(m, TURN_ALONE) : TURN_NONE;
+	const enum context_lock_mode had =
+		alone ? context_lock(&m->turns, CONTEXT_EXCLUSIVE) : CONTEXT_UNLOCKED;
 	route_begin(m);
 	e = look_at_both(m, ev, &r);
 	if (!e)
@@ -361,7 +362,7 @@ static enum err rename_name(struct mount *m, struct event *ev)
 	leave(m, ev->rename.to_dir, ev->rename.to);
 	route_end(m, ev->rename.from_dir, ev->rename.from);
 	if (alone)
-		mount_turn(m, had);
+		context_lock(&m->turns, had);
 	return e;
 }
 

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
+	tests/unit/fuse/test_context \
 	tests/unit/fuse/test_lists \
 	tests/unit/fuse/test_nodes \
 	tests/unit/fuse/test_notify \
 	tests/unit/fuse/test_pokes
 
+tests_unit_fuse_test_context_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_lists_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_nodes_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_notify_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: MIT
+/*
+ * context.c - the FUSE request that the calling thread is processing
+ *
+ * A thread reads a request and runs its handler before it reads the next one, so all state is
+ * thread-local.  A thread serves one mount, and therefore holds at most one request lock.
+ */
+#include "fuse/context.h"
+#include <linux/fuse.h>
+
+#define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
+
+static _Thread_local const struct fuse_in_header *header;
+static _Thread_local enum context_lock_mode lock_mode;
+
+void context_set(const void *raw)
+{
+	header = raw;
+}
+
+const void *context_request(void)
+{
+	return header;
+}
+
+uint32_t context_thread(void)
+{
+	return header->pid;
+}
+
+uint64_t context_request_number(void)
+{
+	return header->unique & ~UNIQUE_RESEND;
+}
+
+bool context_is_resent(void)
+{
+	return header->unique & UNIQUE_RESEND;
+}
+
+struct ledger_entry *context_recovered(struct ledger *ledger, enum ledger_kind kind)
+{
+	return context_is_resent() ? ledger_find(ledger, kind, context_request_number()) : NULL;
+}
+
+enum context_lock_mode context_lock(pthread_rwlock_t *lock, enum context_lock_mode mode)
+{
+	const enum context_lock_mode previous = lock_mode;
+
+	if (mode == previous)
+		return previous;
+	if (previous != CONTEXT_UNLOCKED)
+		pthread_rwlock_unlock(lock);
+	if (mode == CONTEXT_SHARED)
+		pthread_rwlock_rdlock(lock);
+	if (mode == CONTEXT_EXCLUSIVE)
+		pthread_rwlock_wrlock(lock);
+	lock_mode = mode;
+	return previous;
+}
