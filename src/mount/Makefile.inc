@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
-	src/mount/abandon.c \
+	src/mount/abandon.c src/mount/abandon.h \
 	src/mount/attach.c src/mount/attach.h \
 	src/mount/letgo.c src/mount/letgo.h \
 	src/mount/refusal.c src/mount/refusal.h \
-	src/mount/remount.c
+	src/mount/remount.c src/mount/remount.h

@@ -10,7 +10,7 @@
  * a path on the mount would only wait, too.  The number is asked for while the daemon lives, for
  * once the mount was taken away (umount -l) nothing tells it any more.
  */
-#include "mount/attach.h"
+#include "mount/abandon.h"
 #include "os/mountinfo.h"
 #include <fcntl.h>
 #include <sched.h>

@@ -18,6 +18,7 @@
 #include <stdarg.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -261,6 +262,32 @@ enum err mount_attach(const char *dir, const char *folder, const struct attach_o
 	}
 	free(whole);
 	return e;
+}
+
+enum err mount_again(const char *from, const char *dir, const char *options, char *text,
+		     size_t text_len)
+{
+	struct stat st;
+
+	if (stat(from, &st) < 0 || st.st_dev != makedev(0, mount_connection(from))) {
+		(void)snprintf(text, text_len,
+			       "cannot reach the mount on %s: another mount covers it", from);
+		return fail(ERR_REFUSED);
+	}
+	enum err e = mount_is_dead(dir) ? mount_detach(dir, true, text, text_len) : ERR_OK;
+	if (!e)
+		e = mount_check_dir(dir, text, text_len);
+	if (e)
+		return e;
+	const bool bound = mount(from, dir, NULL, MS_BIND, NULL) == 0;
+
+	if (bound && mount(NULL, dir, NULL, MS_REMOUNT | MS_BIND | mount_flags(options), NULL) == 0)
+		return ERR_OK;
+	(void)snprintf(text, text_len, "cannot mount %s a second time on %s: %s", from, dir,
+		       errno == EPERM ? "only root can do that" : strerror(errno));
+	if (bound)
+		(void)umount2(dir, MNT_DETACH);
+	return fail(ERR_REFUSED);
 }
 
 static enum err busy(const char *dir, const struct text *t)

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * attach.h - mount, remount and unmount: the functions of attach.c, remount.c and abandon.c
+ * attach.h - mount and unmount
  *
  * These run in the user's process.  The daemon only receives the /dev/fuse descriptor.
  */
 #ifndef ATTACH_H
 #define ATTACH_H
 
-#include "base/bytes.h"
-#include "base/err.h"
+#include "mount/abandon.h"
+#include "mount/remount.h"
 
 struct attach_options {
 	bool allow_other; /* needs root, or user_allow_other in fuse.conf */
@@ -27,22 +27,10 @@ enum err mount_attach(const char *dir, const char *folder, const struct attach_o
 /* Unmount dir (lazily if lazy), by fusermount3 or umount2(); also a mount whose daemon is dead.
  * ERR_BUSY: in use; ERR_INVAL: nothing of that kind is mounted there. */
 enum err mount_detach(const char *dir, bool lazy, char *text, size_t text_len) MUST_USE;
-/* Give a mount that stands these options and no others, as mount(8) has them ("remount,ro,noexec");
- * those that are not the kernel's are passed over. */
-enum err mount_change(const char *dir, const char *options, char *text, size_t text_len) MUST_USE;
-/* Show the mount on from on dir as well, with options of its own, likewise.  ERR_REFUSED; those of
- * mount_attach(). */
+/* Show the mount on from on dir as well, with options of its own, as for mount_change().
+ * ERR_REFUSED; those of mount_attach(). */
 enum err mount_again(const char *from, const char *dir, const char *options, char *text,
 		     size_t text_len) MUST_USE;
-bool mount_has_option(const char *options, const char *word);
-/* The number of the connection of our mount on dir; 0: none is seen from here. */
-unsigned mount_connection(const char *dir);
-/*
- * End the connection of a mount of ours whose daemon was killed and cannot end (abandon.c): whoever
- * waits for it gets an error.  ERR_NOENT: it is not ours any more; ERR_PERM and what to do: the
- * control files cannot be reached, or it has ended.
- */
-enum err mount_abandon(unsigned connection, char *text, size_t text_len) MUST_USE;
 /* The two checks of mount_attach() alone: what any mount needs; what dir must be. */
 enum err mount_check_system(const struct attach_options *o, char *text, size_t text_len) MUST_USE;
 enum err mount_check_dir(const char *dir, char *text, size_t text_len) MUST_USE;

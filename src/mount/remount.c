@@ -5,10 +5,8 @@
  * These are the kernel's own; the daemon only looks at them (atime.c).  Set-id bits and devices
  * never come to count (attach.c).
  */
-#include "mount/attach.h"
+#include "mount/remount.h"
 #include <sys/mount.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 
 #define ALWAYS (MS_NOSUID | MS_NODEV)
 #define ATIME (MS_NOATIME | MS_RELATIME | MS_STRICTATIME)
@@ -48,7 +46,7 @@ bool mount_has_option(const char *options, const char *word)
 	return *options;
 }
 
-static unsigned long flags_of(const char *options)
+unsigned long mount_flags(const char *options)
 {
 	unsigned long flags = ALWAYS;
 
@@ -59,35 +57,9 @@ static unsigned long flags_of(const char *options)
 	return flags;
 }
 
-enum err mount_again(const char *from, const char *dir, const char *options, char *text,
-		     size_t text_len)
-{
-	struct stat st;
-
-	if (stat(from, &st) < 0 || st.st_dev != makedev(0, mount_connection(from))) {
-		(void)snprintf(text, text_len,
-			       "cannot reach the mount on %s: another mount covers it", from);
-		return fail(ERR_REFUSED);
-	}
-	enum err e = mount_is_dead(dir) ? mount_detach(dir, true, text, text_len) : ERR_OK;
-	if (!e)
-		e = mount_check_dir(dir, text, text_len);
-	if (e)
-		return e;
-	const bool bound = mount(from, dir, NULL, MS_BIND, NULL) == 0;
-
-	if (bound && mount(NULL, dir, NULL, MS_REMOUNT | MS_BIND | flags_of(options), NULL) == 0)
-		return ERR_OK;
-	(void)snprintf(text, text_len, "cannot mount %s a second time on %s: %s", from, dir,
-		       errno == EPERM ? "only root can do that" : strerror(errno));
-	if (bound)
-		(void)umount2(dir, MNT_DETACH);
-	return fail(ERR_REFUSED);
-}
-
 enum err mount_change(const char *dir, const char *options, char *text, size_t text_len)
 {
-	const unsigned long flags = flags_of(options);
+	const unsigned long flags = mount_flags(options);
 
 	if (flags == ALWAYS && !mount_has_option(options, "remount"))
 		return ERR_OK; /* it was mounted so */
