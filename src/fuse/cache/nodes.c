@@ -15,7 +15,7 @@
  *     or is an old version that the kernel has
  * I2  by inode are found exactly the nodes that are not detached, at most one an inode
  * I3  a name is in the table once, and in the list of the node it leads to
- * I4  due marks say truly whether an entry is in its list (nodes_due.c)
+ * I4  due marks say truly whether an entry is in its list
  */
 #include "base/hash.h"
 #include "fuse/cache/nodes_impl.h"
@@ -161,6 +161,83 @@ void nodes_grow(struct nodes *t)
 		}
 	}
 	free_tables(old);
+}
+
+/* ---- what is due ---- */
+
+void nodes_due_node(struct nodes *t, struct knode *k)
+{
+	if (k->due)
+		return;
+	k->due = true;
+	k->due_next = NULL;
+	k->due_prev = t->due_nodes_last;
+	*(t->due_nodes_last ? &t->due_nodes_last->due_next : &t->due_nodes) = k;
+	t->due_nodes_last = k;
+	t->count.due++;
+}
+
+void nodes_undue_node(struct nodes *t, struct knode *k)
+{
+	if (!k->due)
+		return;
+	k->due = false;
+	*(k->due_prev ? &k->due_prev->due_next : &t->due_nodes) = k->due_next;
+	*(k->due_next ? &k->due_next->due_prev : &t->due_nodes_last) = k->due_prev;
+	t->count.due--;
+}
+
+void nodes_due_name(struct nodes *t, struct kname *n)
+{
+	if (n->due)
+		return;
+	n->due = true;
+	n->due_next = NULL;
+	n->due_prev = t->due_names_last;
+	*(t->due_names_last ? &t->due_names_last->due_next : &t->due_names) = n;
+	t->due_names_last = n;
+	t->count.due++;
+}
+
+void nodes_undue_name(struct nodes *t, struct kname *n)
+{
+	if (!n->due)
+		return;
+	n->due = false;
+	*(n->due_prev ? &n->due_prev->due_next : &t->due_names) = n->due_next;
+	*(n->due_next ? &n->due_next->due_prev : &t->due_names_last) = n->due_prev;
+	t->count.due--;
+}
+
+/* ---- the ledger ---- */
+
+uint8_t nodes_flags(const struct knode *k)
+{
+	return (uint8_t)((k->detached ? IS_DETACHED : 0) | (k->retired ? IS_RETIRED : 0) |
+			 (k->counted ? IS_COUNTED : 0) | (k->forgotten ? IS_FORGOTTEN : 0) |
+			 (k->has_plain ? HAS_PLAIN : 0));
+}
+
+void nodes_note(struct nodes *t, struct knode *k)
+{
+	if (!t->ledger || !(k->counted || k->detached) || k->nodeid == NODES_ROOT)
+		return;
+	const struct ledger_entry e = {.kind = LEDGER_NODE,
+				       .flags = nodes_flags(k),
+				       .nodeid = k->nodeid,
+				       .number = k->lookups,
+				       .inode = k->inode};
+
+	ledger_head(t->ledger)->last_node = t->last;
+	for (struct handle *h = k->detached ? k->open : NULL; h; h = h->next)
+		if (h->entry)
+			h->entry->flags |= LEDGER_STALE;
+	if (!k->entry) {
+		k->entry = ledger_add(t->ledger, &e);
+		return;
+	}
+	k->entry->number = e.number;
+	k->entry->flags = e.flags;
 }
 
 /* ---- names ---- */

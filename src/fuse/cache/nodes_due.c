@@ -8,52 +8,6 @@
 #include "fuse/cache/nodes_impl.h"
 #include <stdlib.h>
 
-/* ---- what is due ---- */
-
-void nodes_due_node(struct nodes *t, struct knode *k)
-{
-	if (k->due)
-		return;
-	k->due = true;
-	k->due_next = NULL;
-	k->due_prev = t->due_nodes_last;
-	*(t->due_nodes_last ? &t->due_nodes_last->due_next : &t->due_nodes) = k;
-	t->due_nodes_last = k;
-	t->count.due++;
-}
-
-void nodes_undue_node(struct nodes *t, struct knode *k)
-{
-	if (!k->due)
-		return;
-	k->due = false;
-	*(k->due_prev ? &k->due_prev->due_next : &t->due_nodes) = k->due_next;
-	*(k->due_next ? &k->due_next->due_prev : &t->due_nodes_last) = k->due_prev;
-	t->count.due--;
-}
-
-void nodes_due_name(struct nodes *t, struct kname *n)
-{
-	if (n->due)
-		return;
-	n->due = true;
-	n->due_next = NULL;
-	n->due_prev = t->due_names_last;
-	*(t->due_names_last ? &t->due_names_last->due_next : &t->due_names) = n;
-	t->due_names_last = n;
-	t->count.due++;
-}
-
-void nodes_undue_name(struct nodes *t, struct kname *n)
-{
-	if (!n->due)
-		return;
-	n->due = false;
-	*(n->due_prev ? &n->due_prev->due_next : &t->due_names) = n->due_next;
-	*(n->due_next ? &n->due_next->due_prev : &t->due_names_last) = n->due_prev;
-	t->count.due--;
-}
-
 static void not_plain(struct knode *k)
 {
 	for (struct handle *h = k->open; h; h = h->next)

@@ -15,15 +15,6 @@
  */
 #include "fuse/cache/nodes_impl.h"
 
-enum { IS_DETACHED = 1, IS_RETIRED = 2, IS_COUNTED = 4, IS_FORGOTTEN = 8, HAS_PLAIN = 16 };
-
-static uint8_t flags_of(const struct knode *k)
-{
-	return (uint8_t)((k->detached ? IS_DETACHED : 0) | (k->retired ? IS_RETIRED : 0) |
-			 (k->counted ? IS_COUNTED : 0) | (k->forgotten ? IS_FORGOTTEN : 0) |
-			 (k->has_plain ? HAS_PLAIN : 0));
-}
-
 static void set_flags(struct knode *k, uint32_t flags)
 {
 	k->detached = flags & IS_DETACHED;
@@ -62,7 +53,7 @@ static void put_node(const struct knode *k, struct wr *to)
 	wr_u64(to, k->nodeid);
 	put_dot(to, k->inode.inc, k->inode.op);
 	wr_u64(to, k->lookups);
-	wr_u8(to, flags_of(k));
+	wr_u8(to, nodes_flags(k));
 	nodes_memo_put(&k->memo, to);
 	put_handles(k, to);
 	for (const struct kname *n = k->names; n; n = n->next)
@@ -169,36 +160,6 @@ enum err nodes_take_over(struct nodes *t, struct rd *r, struct numbers *open)
 void nodes_keep_ledger(struct nodes *t, struct ledger *l)
 {
 	t->ledger = l;
-}
-
-void nodes_note(struct nodes *t, struct knode *k)
-{
-	if (!t->ledger || !(k->counted || k->detached) || k->nodeid == NODES_ROOT)
-		return;
-	const struct ledger_entry e = {.kind = LEDGER_NODE,
-				       .flags = flags_of(k),
-				       .nodeid = k->nodeid,
-				       .number = k->lookups,
-				       .inode = k->inode};
-
-	ledger_head(t->ledger)->last_node = t->last;
-	for (struct handle *h = k->detached ? k->open : NULL; h; h = h->next)
-		if (h->entry)
-			h->entry->flags |= LEDGER_STALE;
-	if (!k->entry) {
-		k->entry = ledger_add(t->ledger, &e);
-		return;
-	}
-	k->entry->number = e.number;
-	k->entry->flags = e.flags;
-}
-
-void nodes_note_life(struct nodes *t, uint32_t place)
-{
-	const struct ledger_entry e = {
-		.kind = LEDGER_LIFE, .number = place, .inode.inc = t->lives[place]};
-
-	(void)ledger_add(t->ledger, &e);
 }
 
 void nodes_note_handle(struct nodes *t, struct handle *h, struct dot version, uint64_t request)

@@ -109,13 +109,12 @@ void nodes_name_doubt(struct nodes *t, struct knode *parent, struct bytes name);
 void nodes_move(struct nodes *t, struct knode *k, struct inode_id inode);
 void nodes_leave(struct nodes *t, struct knode *k); /* it is detached, and all of it due */
 
-/* ---- nodes_hand.c: the ledger follows ---- */
+/* The flags of a node in the ledger and in the hand-over state. */
+enum { IS_DETACHED = 1, IS_RETIRED = 2, IS_COUNTED = 4, IS_FORGOTTEN = 8, HAS_PLAIN = 16 };
+uint8_t nodes_flags(const struct knode *k);
+void nodes_note(struct nodes *t, struct knode *k); /* update its ledger entry */
 
-void nodes_note(struct nodes *t, struct knode *k);
-void nodes_note_life(struct nodes *t, uint32_t place);
-
-/* ---- nodes_due.c ---- */
-
+/* Add to and remove from the lists of pending invalidations. */
 void nodes_due_node(struct nodes *t, struct knode *k);
 void nodes_undue_node(struct nodes *t, struct knode *k);
 void nodes_due_name(struct nodes *t, struct kname *n);

@@ -48,6 +48,14 @@ bool nodes_inode_of(const struct nodes *t, uint64_t nodeid, struct inode_id *ret
 	return false;
 }
 
+static void note_life(struct nodes *t, uint32_t place)
+{
+	const struct ledger_entry e = {
+		.kind = LEDGER_LIFE, .number = place, .inode.inc = t->lives[place]};
+
+	(void)ledger_add(t->ledger, &e);
+}
+
 /*
  * One in 65,536 numbers also looks like one of another life.  The first life that fits is taken,
  * and lives stay in their order: so what once led back always does, and of the others a node is
@@ -64,7 +72,7 @@ bool nodes_leads_back(struct nodes *t, struct inode_id inode)
 		if (t->lives_count == LIVES_MAX || !ids_of_ino(nodeid, inode.inc, &back))
 			return false;
 		t->lives[t->lives_count++] = inode.inc;
-		nodes_note_life(t, t->lives_count - 1);
+		note_life(t, t->lives_count - 1);
 	}
 	return inode_equal(back, inode);
 }
@@ -227,7 +235,7 @@ enum err nodes_plain_take_over(struct nodes *t, struct rd *r)
 		return fail(ERR_DAMAGED);
 	for (uint32_t k = 0; k < t->lives_count; k++) {
 		t->lives[k] = rd_u64(r);
-		nodes_note_life(t, k);
+		note_life(t, k);
 	}
 	const struct bytes marks = rd_bytes(r, MARKS_LEN);
 	if (r->bad)
