@@ -192,7 +192,8 @@ CONTENT = ("write", "safe_save", "aside_save", "create", "symlink", "append")
 def three_contents(page, top):
     """Rows where two contend for a name, with a third that has bytes of its own."""
     for row, a, b in scenarios(page):
-        if "keeps" in row.outcome and len(a) == 1 and a[0][0] in CONTENT and b[-1][0] != "mkdir" and len(b) == 1:
+        contended = "has the other" in row.outcome or ", the other " in row.outcome
+        if contended and len(a) == 1 and a[0][0] in CONTENT and b[-1][0] != "mkdir" and len(b) == 1:
             yield from build(title(row) + " | " + row.a, top, (a, b, a), ALL_OTHER,
                              lambda m, r=row: m.read(r.outcome, top))
 

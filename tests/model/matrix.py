@@ -222,10 +222,10 @@ def bound(page):
         except rows.Unclear:
             return True
         return False
-    wrong = [page[1:], page + [rows.Row("edit f", "sing", "both")], page + page[:1]]
+    wrong = [page[1:], page + [rows.Row("edit f", "sing", "both changes apply")], page + page[:1]]
     for k, r in enumerate(page):
         parts = r.outcome.split("; ")
-        other = parts[:-1] if parts[-1] == "listed" else parts + ["listed"]
+        other = parts[:-1] if parts[-1] == rows.LISTED else parts + [rows.LISTED]
         for outcome in ("; ".join(other), r.outcome + ", mostly", "the " + r.outcome):
             wrong.append(page[:k] + [r._replace(outcome=outcome)] + page[k + 1:])
     if refused(page) or not all(refused(w) for w in wrong):

@@ -23,6 +23,8 @@ import cases  # noqa: E402
 import rows  # noqa: E402
 
 SECTION = "MEMBERS THAT COME AND GO"
+HELD, QUARANTINED = "the change is held", "a change is quarantined"
+ASIDE = {HELD: "held", QUARANTINED: "set aside"}  # clauses of the page, and what members.c prints for them
 STEP_MS = 10000
 NAMES = {"first": "B", "second": "A"}  # as members.c has them
 BASE = (("mkdir", "/d"), ("create", "/d/g", "g0"), ("create", "/f", "f0"), ("create", "/t", "t0"))
@@ -32,93 +34,93 @@ ROUNDS = 3  # in which all meet: what was set aside may be taken in by what come
 # What is done, a step after another.  "@" are bytes that nobody else writes; "all" stands for meetings of
 # all until each has heard all.  When A has done what it does, and before anybody decides, it meets D.
 PLAYS = {
-    ("edit f", "removed"):
+    ("edit f", "B revokes A"):
         "A write /f @; B remove A",
-    ("create n", "removed"):
+    ("create n", "B revokes A"):
         "A create /n @; B remove A",
-    ("unlink f", "removed"):
+    ("unlink f", "B revokes A"):
         "A unlink /f; B remove A",
-    ("rename f to n", "removed"):
+    ("rename f to n", "B revokes A"):
         "A rename /f /n; B remove A",
-    ("rm -r d", "removed"):
+    ("rm -r d", "B revokes A"):
         "A rmrf /d; B remove A",
-    ("edit f", "removed by who has it"):
+    ("edit f", "B receives the edit, then revokes A"):
         "A write /f @; A meet B; B remove A",
-    ("edit f", "C went on; removed"):
+    ("edit f", "C builds on it; B revokes A"):
         "A write /f @; A meet C; C create /k @; B remove A",
-    ("unlink f", "C went on; removed"):
+    ("unlink f", "C builds on it; B revokes A"):
         "A unlink /f; A meet C; C create /k @; B remove A",
-    ("rename f to n", "C went on; removed"):
+    ("rename f to n", "C builds on it; B revokes A"):
         "A rename /f /n; A meet C; C create /k @; B remove A",
-    ("edit f", "removed by B and by C"):
+    ("edit f", "B revokes A; so does C"):
         "A write /f @; B remove A; C remove A",
-    ("edit f", "removed; accepted"):
+    ("edit f", "B revokes A; later C accepts the edit"):
         "A write /f @; B remove A; all; C accept A",
-    ("edit f; create k", "removed; let in again"):
+    ("edit f, later create k", "B revokes A; later C invites A again"):
         "A write /f @; B remove A; all; C invite A; all; A create /k @",
-    ("edit f", "retired"):
+    ("edit f", "B retires A"):
         "A write /f @; B retire A",
-    ("edit f; retire", "(nothing)"):
+    ("edit f, then retire itself", "nothing"):
         "A write /f @; A meet D; A retire A; A meet D",
-    ("edit f", "made a reader"):
+    ("edit f", "B makes A a reader"):
         "A write /f @; B reader A",
-    ("edit f", "C went on; made a reader"):
+    ("edit f", "C builds on it; B makes A a reader"):
         "A write /f @; A meet C; C create /k @; B reader A",
-    ("edit f", "made a reader; accepted"):
+    ("edit f", "B makes A a reader; later C accepts the edit"):
         "A write /f @; B reader A; all; C accept A",
-    ("edit f; create k", "made a reader; a writer"):
+    ("edit f, later create k", "B makes A a reader, and later a writer again"):
         "A write /f @; B reader A; all; B writer A; all; A create /k @",
-    ("edit f", "made an admin"):
+    ("edit f", "B makes A an admin"):
         "A write /f @; B admin A",
-    ("edit f", "made a reader, an admin"):
+    ("edit f", "B makes A a reader; C makes A an admin"):
         "A write /f @; B reader A; C admin A",
-    ("edit f", "removed, made an admin"):
+    ("edit f", "B revokes A; C makes A an admin"):
         "A write /f @; B remove A; C admin A",
-    ("edit f", "rejected"):
+    ("edit f", "B rejects the edit"):
         "A write /f @; B reject A",
-    ("edit f", "C went on; rejected"):
+    ("edit f", "C builds on it; B rejects the edit"):
         "A write /f @; A meet C; C create /k @; B reject A",
-    ("edit f; create k", "rejected"):
+    ("edit f, later create k", "B rejects the edit"):
         "A write /f @; B reject A; all; A create /k @",
-    ("edit f", "rejected; accepted"):
+    ("edit f", "B rejects the edit; later C accepts it"):
         "A write /f @; B reject A; all; C accept A",
-    ("rm -r d", "held"):
+    ("rm -r d", "the guard holds it"):
         "B brake; C brake; A rmrf /d",
-    ("rm -r d", "held; accepted"):
+    ("rm -r d", "the guard holds it; later B accepts it"):
         "B brake; C brake; A rmrf /d; all; B accept A",
-    ("rm -r d", "held; rejected"):
+    ("rm -r d", "the guard holds it; later B rejects it"):
         "B brake; C brake; A rmrf /d; all; B reject A",
-    ("rm -r d, create k", "held; accepted"):
+    ("rm -r d, then create k", "the guard holds it; later B accepts it"):
         "B brake; C brake; A rmrf /d; A create /k @; all; B accept A",
-    ("rm -r d, create k", "held; rejected"):
+    ("rm -r d, then create k", "the guard holds it; later B rejects it"):
         "B brake; C brake; A rmrf /d; A create /k @; all; B reject A",
-    ("rm -r d", "held; accepted, rejected"):
+    ("rm -r d", "the guard holds it; later B accepts it while C rejects it"):
         "B brake; C brake; A rmrf /d; all; B accept A; C reject A",
-    ("rm -r d", "held; removed"):
+    ("rm -r d", "the guard holds it; later B revokes A"):
         "B brake; C brake; A rmrf /d; all; B remove A",
-    ("edit f", "killed"):
+    ("edit f", "A's daemon is killed and restarted"):
         "A write /f @; A kill",
-    ("edit f; create k", "put back"):
+    ("edit f, later create k", "A is restored from a backup between the two"):
         "A image; A write /f @; A meet D; A restore; A create /k @",
-    ("edit f; edit f", "put back"):
+    ("edit f, later edit f again", "A is restored from a backup between the two"):
         "A image; A write /f @; A meet D; A restore; A write /f @",
-    ("edit f", "copied; so does the copy"):
+    ("edit f", "a clone of A also edits f"):
         "A image; A write /f @; E start; E write /f @; A meet B; E meet C",
-    ("edit f", "a late copy does, too"):
+    ("edit f", "a late clone of A also edits f"):
         "A image; A write /f @; A meet B; E start; E meet C; E write /f @; E meet B",
-    ("edit f; create k", "a late copy edits f"):
+    ("edit f, then create k", "a late clone of A also edits f"):
         "A image; A write /f @; A create /k @; A meet B; E start; E meet C; E write /f @; E kill; E meet B",
-    ("edit f", "forked; so does the fork"):
+    ("edit f", "a fork of A also edits f"):
         "A image; A write /f @; E start; E meet C; E write /f @; A meet B; E meet C",
-    ("edit f; create k", "forked; so does the fork"):
+    ("edit f, then create k", "a fork of A also edits f"):
         "A image; A write /f @; A meet B; A create /k @; E start; E meet C; E write /f @; E meet C",
-    ("edit f", "forked; B, C went on"):
+    ("edit f", "a fork of A also edits f; B builds on A, and C on the fork"):
         "A image; A write /f @; E start; E meet C; E write /f @; A meet B; E meet C; B create /k @; C create /n @",
-    ("edit f", "the same; rejected"):
+    ("edit f", "as in the previous row; B also rejects A's changes"):
         "A image; A write /f @; E start; E meet C; E write /f @; A meet B; E meet C; B create /k @; C create /n @; B reject A",
-    ("B edits f, C creates n", "each removes the other"):
+    ("nothing", "B edits f and revokes C; C creates n and revokes B"):
         "B write /f @; B meet A; C create /n @; C meet D; B remove C; C remove B; B meet A; C meet D",
-    ("edit f", "removed by C, C by B"):
+    ("edit f", "C revokes A; B revokes C"):
         "A write /f @; C remove A; B remove C",
 }
 
@@ -216,8 +218,8 @@ class Play(cases.Case):
         blamed = [w for w in ("A0", "B0", "C0") if w in self.parts]
         for way in outcome.split("; or "):
             clauses = way.split("; ")
-            aside = {w for w in ("held", "set aside") if w in clauses}
-            text = "; ".join(c for c in clauses if c not in aside)
+            aside = {ASIDE[c] for c in clauses if c in ASIDE}
+            text = "; ".join(c for c in clauses if c not in ASIDE)
             for left_out in (blamed[:1] if blamed[0] == "A0" else blamed) if aside else [None]:
                 parts = {w: p for w, p in self.parts.items() if w != left_out}
                 merge = Members(self.base.plain, list(parts.values()), list(parts), self.order)
@@ -325,9 +327,9 @@ def others(outcome):
     ways = outcome.split("; or ")
     for k, way in enumerate(ways):
         clauses = way.split("; ")
-        aside = [c for c in clauses if c != "set aside"]
-        for other in (aside if "set aside" in clauses else [*clauses, "set aside"], [*clauses, "t is gone"],
-                      [*clauses, "mostly"], [c.replace(", edited", "") for c in clauses]):
+        aside = [c for c in clauses if c != QUARANTINED]
+        for other in (aside if QUARANTINED in clauses else [*clauses, QUARANTINED], [*clauses, "t is gone"],
+                      [*clauses, "mostly"], [c.replace(", with the edit", "") for c in clauses]):
             if other != clauses:
                 yield "; or ".join([*ways[:k], "; ".join(other), *ways[k + 1:]])
 
@@ -339,7 +341,7 @@ def bound(page, todo, outs):
             return not play(*args)
         except rows.Unclear:
             return False
-    wrong = (page[1:], page + [rows.Row("edit f", "praised", "f stays")], page + page[:1])
+    wrong = (page[1:], page + [rows.Row("edit f", "praised", "f remains")], page + page[:1])
     bad = [r[-1] for r in wrong if passes(lambda r=r: not list(plays(r)))]
     for row in page:
         those = [(p, out) for p, out in zip(todo, outs) if p.row == row]

@@ -15,6 +15,7 @@ from collections import namedtuple
 
 PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../man/peerfs-semantics.7")
 SECTION = "CONCURRENT CHANGES"
+LISTED = "listed as a conflict"
 
 Row = namedtuple("Row", "a b outcome")
 # What the page calls an outcome that its test does not understand, or a row that nobody plays.
@@ -25,17 +26,18 @@ class Unclear(Exception):
 
 
 def page_rows(path=PAGE, section=SECTION):
-    """The rows of the table in that section of the page, as written: tbl(7), long cells between T{ and T}."""
+    """Return the rows of all tbl(7) tables in one section of the page."""
     with open(path, encoding="utf-8") as f:
         text = f.read().partition("\n.Sh %s\n" % section)[2].partition("\n.Sh ")[0]
-    table = text.partition("\n.TS\n")[2].partition("\n.TE\n")[0]
-    table = re.sub(r"T\{\n(.*?)\nT\}", lambda m: m[1].replace("\n", " "), table, flags=re.S)
     rows = []
-    for line in table.split("\n")[2:]:  # behind its format and its head
-        cells = [" ".join(c.split()) for c in line.split("\t")]
-        if len(cells) != 3 or not all(cells):
-            raise Unclear("not three columns: " + line)
-        rows.append(Row(*cells))
+    for table in re.findall(r"^\.TS\n(.*?)\n\.TE$", text, flags=re.S | re.M):
+        table = re.sub(r"T\{\n(.*?)\nT\}", lambda m: m[1].replace("\n", " "), table, flags=re.S)
+        data = table.partition(".\n")[2]  # a full stop ends the options and the format
+        for line in data.split("\n")[1:]:  # the first row is the heading
+            cells = [" ".join(c.split()) for c in line.split("\t")]
+            if len(cells) != 3 or not all(cells):
+                raise Unclear("not three columns: " + line)
+            rows.append(Row(*cells))
     if not rows:
         raise Unclear("no table in section " + section)
     return rows
@@ -59,22 +61,22 @@ SCENARIOS = {
     ("truncate f", "edit f"): (do("truncate /f 1"), do("write /f @")),
     ("append to f", "append to f"): (do("append /f @"), do("append /f @")),
     ("fallocate f", "edit f"): (do("fallocate /f 100"), do("write /f @")),
-    ("edit f", "edit h, the same file"): (do("write /f @"), do("write /h @")),
-    ("safe-save f", "safe-save f"): (do("safe_save /f @"), do("safe_save /f @")),
-    ("safe-save f", "safe-save f, same bytes"): (do("safe_save /f ="), do("safe_save /f =")),
-    ("safe-save f", "edit f"): (do("safe_save /f @"), do("write /f @")),
-    ("safe-save f", "edit f, same bytes"): (do("safe_save /f ="), do("write /f =")),
-    ("safe-save f", "rename f to n"): (do("safe_save /f @"), do("rename /f /n")),
-    ("safe-save f", "unlink f"): (do("safe_save /f @"), do("unlink /f")),
-    ("aside-save f", "aside-save f"): (do("aside_save /f @"), do("aside_save /f @")),
-    ("aside-save f", "safe-save f"): (do("aside_save /f @"), do("safe_save /f @")),
-    ("aside-save f", "edit f"): (do("aside_save /f @"), do("write /f @")),
-    ("aside-save f", "edit f, same bytes"): (do("aside_save /f ="), do("write /f =")),
-    ("aside-save f", "rename f to n"): (do("aside_save /f @"), do("rename /f /n")),
-    ("aside-save f", "unlink f"): (do("aside_save /f @"), do("unlink /f")),
-    ("edit f", "unlink f, its last name"): (do("write /f @"), do("unlink /f")),
+    ("edit f", "edit h, a hard link to f"): (do("write /f @"), do("write /h @")),
+    ("save f by rename", "save f by rename"): (do("safe_save /f @"), do("safe_save /f @")),
+    ("save f by rename", "save f by rename, same bytes"): (do("safe_save /f ="), do("safe_save /f =")),
+    ("save f by rename", "edit f"): (do("safe_save /f @"), do("write /f @")),
+    ("save f by rename", "edit f, same bytes"): (do("safe_save /f ="), do("write /f =")),
+    ("save f by rename", "rename f to n"): (do("safe_save /f @"), do("rename /f /n")),
+    ("save f by rename", "unlink f"): (do("safe_save /f @"), do("unlink /f")),
+    ("save f via backup", "save f via backup"): (do("aside_save /f @"), do("aside_save /f @")),
+    ("save f via backup", "save f by rename"): (do("aside_save /f @"), do("safe_save /f @")),
+    ("save f via backup", "edit f"): (do("aside_save /f @"), do("write /f @")),
+    ("save f via backup", "edit f, same bytes"): (do("aside_save /f ="), do("write /f =")),
+    ("save f via backup", "rename f to n"): (do("aside_save /f @"), do("rename /f /n")),
+    ("save f via backup", "unlink f"): (do("aside_save /f @"), do("unlink /f")),
+    ("edit f", "unlink f, its only name"): (do("write /f @"), do("unlink /f")),
     ("edit f", "unlink h, then f"): (do("write /f @"), do("unlink /h", "unlink /f")),
-    ("edit f", "unlink f, h is left"): (do("write /f @"), do("unlink /f", "nothing /h")),
+    ("edit f", "unlink f, but not h"): (do("write /f @"), do("unlink /f", "nothing /h")),
     ("edit f", "unlink f, then create f"): (do("write /f @"), do("unlink /f", "create /f @")),
     ("rename f to n", "unlink f"): (do("rename /f /n"), do("unlink /f")),
     ("rename f to n", "edit f"): (do("rename /f /n"), do("write /f @")),
@@ -90,11 +92,11 @@ SCENARIOS = {
     ("rename a over t", "rename t over a"): (do("rename /a /t"), do("rename /t /a")),
     ("create n", "create n"): (do("create /n @"), do("create /n @")),
     ("create n", "create n, same bytes"): (do("create /n ="), do("create /n =")),
-    ("symlink n", "symlink n"): (do("symlink /n @"), do("symlink /n @")),
-    ("symlink n", "symlink n, same target"): (do("symlink /n ="), do("symlink /n =")),
-    ("symlink n", "create n"): (do("symlink /n @"), do("create /n @")),
+    ("create symlink n", "create symlink n"): (do("symlink /n @"), do("symlink /n @")),
+    ("create symlink n", "create symlink n, same target"): (do("symlink /n ="), do("symlink /n =")),
+    ("create symlink n", "create n"): (do("symlink /n @"), do("create /n @")),
     ("create n", "mkdir n"): (do("create /n @"), do("mkdir /n")),
-    ("symlink n", "mkdir n"): (do("symlink /n @"), do("mkdir /n")),
+    ("create symlink n", "mkdir n"): (do("symlink /n @"), do("mkdir /n")),
     ("mkdir n", "mkdir n"): (do("mkdir /n", "create /n/x @"), do("mkdir /n", "create /n/y @")),
     ("rename a to n", "create n"): (do("rename /a /n"), do("create /n @")),
     ("rename a to n", "rename b to n"): (do("rename /a /n"), do("rename /b /n")),
@@ -102,7 +104,7 @@ SCENARIOS = {
     ("rename d to n", "mkdir n"): (do("rename /d /n"), do("mkdir /n", "create /n/x @")),
     ("rename d to n", "rename e to n"): (do("rename /d /n"), do("rename /e /n")),
     ("move d into e", "move e into d"): (do("rename /d /e/d"), do("rename /e /d/e")),
-    ("move d into e", "move e deep into d"): (do("rename /d /e/d"), do("rename /e /d/s/e")),
+    ("move d into e", "move e into a subdirectory of d"): (do("rename /d /e/d"), do("rename /e /d/s/e")),
     ("rmdir e", "create n in e"): (do("rmdir /e"), do("create /e/n @")),
     ("rmdir e", "mkdir n in e"): (do("rmdir /e"), do("mkdir /e/n")),
     ("rmdir e", "move f into e"): (do("rmdir /e"), do("rename /f /e/f")),
@@ -110,47 +112,47 @@ SCENARIOS = {
     ("rm -r d", "create n in d"): (do("rmrf /d"), do("create /d/n @")),
     ("rm -r d", "edit d/g"): (do("rmrf /d"), do("write /d/g @")),
     ("rm -r d", "move f into d"): (do("rmrf /d"), do("rename /f /d/f")),
-    ("rm -r d", "create x in a new d/n"): (do("rmrf /d"), do("mkdir /d/n", "create /d/n/x @")),
+    ("rm -r d", "mkdir d/n, create d/n/x"): (do("rmrf /d"), do("mkdir /d/n", "create /d/n/x @")),
     ("rm -r d", "rename d to n"): (do("rmrf /d"), do("rename /d /n")),
-    ("rm -r d, then create d", "create n in d"): (do("rmrf /d", "create /d @"), do("create /d/n @")),
+    ("rm -r d, then create a file d", "create n in d"): (do("rmrf /d", "create /d @"), do("create /d/n @")),
     ("rename d to n", "create n in d"): (do("rename /d /n"), do("create /d/n @")),
     ("rename d to n", "edit d/g"): (do("rename /d /n"), do("write /d/g @")),
-    ("link f to k", "unlink h, another name"): (do("link /f /k"), do("unlink /h")),
-    ("link f to k", "unlink f, its last name"): (do("link /f /k"), do("unlink /f")),
-    ("unlink f", "unlink h, its other name"): (do("unlink /f"), do("unlink /h")),
+    ("link f to k", "unlink h, a hard link to f"): (do("link /f /k"), do("unlink /h")),
+    ("link f to k", "unlink f, its only name"): (do("link /f /k"), do("unlink /f")),
+    ("unlink f", "unlink h, a hard link to f"): (do("unlink /f"), do("unlink /h")),
     ("chmod f", "chmod f"): (do("chmod /f 384"), do("chmod /f 416")),
     ("chown f", "chown f"): (do("chown /f 11"), do("chown /f 12")),
-    ("utimes f", "utimes f"): (do("utimes /f 1001"), do("utimes /f 1002")),
+    ("set the times of f", "set the times of f"): (do("utimes /f 1001"), do("utimes /f 1002")),
     ("chmod f", "chown f"): (do("chmod /f 384"), do("chown /f 12")),
-    ("chmod f", "utimes f"): (do("chmod /f 384"), do("utimes /f 1002")),
-    ("chmod f", "setxattr k of f"): (do("chmod /f 384"), do("setxattr /f k B")),
+    ("chmod f", "set the times of f"): (do("chmod /f 384"), do("utimes /f 1002")),
+    ("chmod f", "set xattr 1 on f"): (do("chmod /f 384"), do("setxattr /f k B")),
     ("chmod f", "edit f"): (do("chmod /f 384"), do("write /f @")),
     ("chmod f", "rename f to n"): (do("chmod /f 384"), do("rename /f /n")),
     ("chmod f", "unlink f"): (do("chmod /f 384"), do("unlink /f")),
-    ("setxattr k of f", "setxattr k of f"): (do("setxattr /f k A"), do("setxattr /f k B")),
-    ("setxattr k of f", "removexattr k of f"): (do("setxattr /f k A"), do("removexattr /f k")),
-    ("setxattr k of f", "setxattr l of f"): (do("setxattr /f k A"), do("setxattr /f l B")),
-    ("setxattr k of f", "edit f"): (do("setxattr /f k A"), do("write /f @")),
+    ("set xattr 1 on f", "set xattr 1 on f"): (do("setxattr /f k A"), do("setxattr /f k B")),
+    ("set xattr 1 on f", "remove xattr 1 on f"): (do("setxattr /f k A"), do("removexattr /f k")),
+    ("set xattr 1 on f", "set xattr 2 on f"): (do("setxattr /f k A"), do("setxattr /f l B")),
+    ("set xattr 1 on f", "edit f"): (do("setxattr /f k A"), do("write /f @")),
     ("edit the copy", "rename the copy to n"): (do("write /f~ @"), do("rename /f~ /n")),
     ("edit the copy", "unlink the copy"): (do("write /f~ @"), do("unlink /f~")),
-    ("edit the copy", "resolve: keep f"): (do("write /f~ @"), do("nothing /f~", "resolve /f /f")),
+    ("edit the copy", "resolve the conflict, keeping f"): (do("write /f~ @"), do("nothing /f~", "resolve /f /f")),
     ("edit the copy", "edit the copy"): (do("write /f~ @"), do("write /f~ @")),
     ("unlink the copy", "edit f"): (do("unlink /f~"), do("write /f @")),
     ("unlink the copy", "unlink the copy"): (do("unlink /f~"), do("unlink /f~")),
     ("unlink the copy", "chmod the copy"): (do("unlink /f~"), do("chmod /f~ 384")),
     ("unlink the copy", "link the copy to k"): (do("unlink /f~"), do("link /f~ /k")),
     ("unlink the copy", "rename f to n"): (do("unlink /f~"), do("rename /f /n")),
-    ("rename the copy to n", "(nothing)"): (do("rename /f~ /n"), NOTHING),
+    ("rename the copy to n", "nothing"): (do("rename /f~ /n"), NOTHING),
     ("rename the copy to n", "rename the copy to u"): (do("rename /f~ /n"), do("rename /f~ /u")),
-    ("rename the copy over f", "(nothing)"): (do("rename /f~ /f"), NOTHING),
+    ("rename the copy over f", "nothing"): (do("rename /f~ /f"), NOTHING),
     ("rename the copy over f", "edit the copy"): (do("rename /f~ /f"), do("write /f~ @")),
     ("rename the copy over f", "chmod the copy"): (do("rename /f~ /f"), do("chmod /f~ 384")),
     ("rename the copy over f", "unlink the copy"): (do("rename /f~ /f"), do("unlink /f~")),
     ("rename the copy over f", "rename f to n"): (do("rename /f~ /f"), do("rename /f /n")),
     ("rename the copy over f", "unlink f"): (do("rename /f~ /f"), do("unlink /f")),
     ("rename the copy over f", "edit f"): (do("rename /f~ /f"), do("write /f @")),
-    ("unlink f, with a copy", "(nothing)"): (do("unlink /f", "nothing /f~"), NOTHING),
-    ("unlink f, with a copy", "unlink the copy"): (do("unlink /f"), do("unlink /f~")),
+    ("unlink f, which has a copy", "nothing"): (do("unlink /f", "nothing /f~"), NOTHING),
+    ("unlink f, which has a copy", "unlink the copy"): (do("unlink /f"), do("unlink /f~")),
 }
 
 # Which arguments of an operation are paths.
@@ -430,11 +432,14 @@ class Merge:
                 if under(p, was) and p != was:
                     self.along[path + p[len(was):]] = y.clone()
 
-    def is_new(self, path):
+    def is_new(self, path, kind):
         parts = [k for k in self.having(path) if self.alone[k].at[path].token[0] == "P"]
         if len(parts) != 1:
             raise Unclear("not new by one: " + path)
-        self.put(path, self.alone[parts[0]].at[path].clone())
+        x = self.alone[parts[0]].at[path]
+        if (x.type == "dir") != (kind == "directory"):
+            raise Unclear("not a %s: %s" % (kind, path))
+        self.put(path, x.clone())
 
     def one(self, path, dated=None):
         parts = self.having(path)
@@ -509,19 +514,20 @@ class Merge:
         return (act[0], *((to if k in new else now)(x) if k in at else x for k, x in enumerate(act[1:])))
 
     CLAUSES = (
-        (r"the later keeps (NAME)(?: and (NAME))?, the other beside (?:it|f)", later_keeps),
-        (r"the earlier-born keeps (NAME), the other beside it", born_keeps),
-        (r"the directory keeps (NAME), the other beside it", kind_keeps),
-        (r"(NAME) stays(, edited)?(, the new one beside it)?", stays),
-        (r"(NAME) is new", is_new),
+        (r"(NAME) has the later version, a conflict copy has the other", later_keeps),
+        (r"(NAME) and (NAME) have the later version, a conflict copy of \1 has the other", later_keeps),
+        (r"(NAME) is the entry created first, the other becomes a conflict copy", born_keeps),
+        (r"(NAME) is the directory, the other entry becomes a conflict copy", kind_keeps),
+        (r"(NAME) remains(?: unchanged|(, with the edit))?(, and the new file becomes a conflict copy)?", stays),
+        (r"(NAME) is the new (file|directory)", is_new),
         (r"(NAME) is gone", gone),
-        (r"(NAME) is (NAME)(, edited)?(, the other beside it)?", is_),
-        (r"one (NAME)(, its times of the later)?", one),
-        (r"one directory (NAME), with what both put there", one_directory),
-        (r"(NAME) goes to the later place", later_place),
+        (r"(NAME) is (?:the original )?(NAME)(, with the edit)?(, and the new file becomes a conflict copy)?", is_),
+        (r"there is one (NAME)(, with the later modification time)?", one),
+        (r"(NAME) is one directory with the entries of both", one_directory),
+        (r"(NAME) gets the name from the later rename", later_place),
         (r"the later move is skipped", move_skipped),
-        (r"the later value", lambda m: m.together(True)),
-        (r"both", lambda m: m.together(False)),
+        (r"the later change wins", lambda m: m.together(True)),
+        (r"both changes apply", lambda m: m.together(False)),
     )
 
     def path(self, name):
@@ -533,7 +539,7 @@ class Merge:
         """The outcome as the page words it."""
         self.top, self.listed = top, False
         for clause in text.split("; "):
-            if clause == "listed":
+            if clause == LISTED:
                 self.listed = True
                 continue
             for pattern, run in self.CLAUSES:

@@ -23,7 +23,7 @@ from devices import eventually, read, run, write  # noqa: E402
 
 OPS = {"brake", "write", "create", "rmrf", "all", "accept", "reject", "kill"}
 FILES = 1100  # of which more than 1,000 may not go at once
-WHY = {"held": "mass change", "set aside": "not accepted"}
+WHY = {members.HELD: "mass change", members.QUARANTINED: "not accepted"}
 
 
 def expressible(row):
@@ -31,7 +31,7 @@ def expressible(row):
     is held can be rejected."""
     words = [s.split() for s in members.PLAYS[row.a, row.b].split("; ")]
     ops = {w[-1] if len(w) == 1 else w[1] for w in words}
-    return ops <= OPS and ("brake" in ops or not ops & {"accept", "reject"}) and ", rejected" not in row.b
+    return ops <= OPS and ("brake" in ops or not ops & {"accept", "reject"}) and not {"accept", "reject"} <= ops
 
 
 def holds(devices, clause):
@@ -42,9 +42,9 @@ def holds(devices, clause):
     paths = [d.path(name) for d in devices]
     if what == "is gone":
         return not any(os.path.lexists(p) for p in paths)
-    if what == "stays":
+    if what == "remains":
         return all(os.path.exists(p) for p in paths)
-    if what in ("is new", "stays, edited"):
+    if what in ("is the new file", "remains, with the edit"):
         return all(os.path.exists(p) and read(p) == b"from A" for p in paths)
     raise rows.Unclear("no test on mounts understands " + clause)
 
@@ -80,10 +80,10 @@ def play(make, row):
             who[device].unmount()
             who[device].start()
         elif op == "all" and held:
-            shown([b, c], "d stays; held", "before anybody decides: ")
+            shown([b, c], "d remains; " + members.HELD, "before anybody decides: ")
         elif op in ("accept", "reject"):
             who[device].run(op, "beta")
-    shown([b, c] if "held" in row.outcome else [a, b, c], row.outcome, "")
+    shown([b, c] if members.HELD in row.outcome else [a, b, c], row.outcome, "")
 
 
 def cases():
@@ -91,7 +91,7 @@ def cases():
     found = [r for r in rows.page_rows(section=members.SECTION) if expressible(r)]
     assert len(found) >= 5, found
     if not os.environ.get("PEERFS_FULL"):
-        found = [next(r for r in found if r.b.endswith(word)) for word in ("accepted", "rejected")]
+        found = [next(r for r in found if r.b.endswith(word)) for word in ("accepts it", "rejects it")]
     for row in found:
         def case(make, row=row):
             play(make, row)
