@@ -101,10 +101,10 @@ static struct host_policy policy_of(const struct conf_folder *c)
 		return p;
 	(void)values_size(c->cache_size, &p.cache_size, NULL);
 	(void)values_size(c->keep_free, &p.keep_free, NULL);
-	(void)values_rate(c->up, &p.up[PACE_OTHER], NULL);
-	(void)values_rate(c->down, &p.down[PACE_OTHER], NULL);
-	(void)values_rate(c->lan_up, &p.up[PACE_LAN], NULL);
-	(void)values_rate(c->lan_down, &p.down[PACE_LAN], NULL);
+	(void)values_rate(c->up, &p.up[RATELIMIT_WAN], NULL);
+	(void)values_rate(c->down, &p.down[RATELIMIT_WAN], NULL);
+	(void)values_rate(c->lan_up, &p.up[RATELIMIT_LAN], NULL);
+	(void)values_rate(c->lan_down, &p.down[RATELIMIT_LAN], NULL);
 	(void)values_hours(c->limit_hours, &hours, NULL);
 	p.free_hours = ~hours;
 	p.scrub_days = c->scrub_days;

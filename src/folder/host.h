@@ -40,7 +40,7 @@ struct host_join {
 #define HOST_SCRUB_RATE (8u << 20) /* bytes a second, in the background */
 struct host_policy { /* what may change while it runs; zeroed: no limit, and no scrub */
 	uint64_t cache_size, keep_free; /* bytes */
-	uint64_t up[PACE_CLASSES], down[PACE_CLASSES]; /* of contents, bytes a second */
+	uint64_t up[RATELIMIT_CLASSES], down[RATELIMIT_CLASSES]; /* of contents, bytes a second */
 	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
 	uint32_t scrub_days;
 	bool sweeps; /* EV_SWEEP after changes */

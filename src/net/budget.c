@@ -2,7 +2,7 @@
 /* budget.c - see budget.h */
 #include "net/budget.h"
 #include "base/hash.h"
-#include "base/pace.h"
+#include "base/ratelimit.h"
 #include <netinet/in.h>
 
 struct budget_source budget_source(const struct sockaddr *from)
@@ -28,6 +28,6 @@ bool budget_take(struct budget *b, const struct budget_source *from, uint64_t no
 	struct hash h;
 
 	hash_keyed(b->secret, BYTES_OF(from->b), &h);
-	return pace_take(&b->full_ms[bytes_get_u32(h.b) % BUDGET_BUCKETS], b->burst, b->each_ms,
-			 now_ms);
+	return ratelimit_take(&b->full_ms[bytes_get_u32(h.b) % BUDGET_BUCKETS], b->burst,
+			      b->each_ms, now_ms);
 }

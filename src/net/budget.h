@@ -2,7 +2,6 @@
 /*
  * budget.h - how often a source address may make us work: token buckets in a fixed table
  *
- * The generic cell rate algorithm (ITU-T I.371): a bucket is the time at which it is full again.
  * Addresses share a bucket by a hash under a secret, so nobody can choose whose it empties, and
  * there is nothing to fill or to evict.  One thread.
  */

@@ -1,27 +1,16 @@
 // SPDX-License-Identifier: MIT
 /* conduct.c - see conduct.h.  A bill comes when the work is done: a bucket may be in debt. */
 #include "net/conduct.h"
-#include "base/bytes.h"
-
-#define SECOND UINT64_C(1000000)
-
-static uint64_t charge(uint64_t *full_usec, uint64_t amount, uint64_t burst, uint64_t rate,
-		       uint64_t now)
-{
-	const uint64_t allowed = now + burst * SECOND / rate;
-
-	*full_usec = MAX(*full_usec, now) + amount * SECOND / rate;
-	return *full_usec > allowed ? *full_usec - allowed : 0;
-}
+#include "base/ratelimit.h"
 
 uint64_t conduct_charge(struct conduct *c, const struct conduct_bill *b, uint64_t now)
 {
-	const uint64_t requests = charge(&c->full_usec[0], b->requests, CONDUCT_REQUESTS_BURST,
-					 CONDUCT_REQUESTS_RATE, now);
-	const uint64_t records = charge(&c->full_usec[1], b->records, CONDUCT_RECORDS_BURST,
-					CONDUCT_RECORDS_RATE, now);
-	const uint64_t bytes =
-		charge(&c->full_usec[2], b->bytes, CONDUCT_BYTES_BURST, CONDUCT_BYTES_RATE, now);
+	const uint64_t requests = ratelimit_charge(
+		&c->full_usec[0], b->requests, CONDUCT_REQUESTS_BURST, CONDUCT_REQUESTS_RATE, now);
+	const uint64_t records = ratelimit_charge(&c->full_usec[1], b->records,
+						  CONDUCT_RECORDS_BURST, CONDUCT_RECORDS_RATE, now);
+	const uint64_t bytes = ratelimit_charge(&c->full_usec[2], b->bytes, CONDUCT_BYTES_BURST,
+						CONDUCT_BYTES_RATE, now);
 	const uint64_t wait = MAX(requests, MAX(records, bytes));
 
 	c->slowed_usec += wait;

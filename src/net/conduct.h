@@ -30,7 +30,7 @@ struct conduct_bill { /* of one message */
 	uint32_t bytes; /* but for contents that were asked for */
 };
 struct conduct { /* zeroed: nothing is known against it */
-	uint64_t full_usec[3]; /* the buckets, as in budget.h */
+	uint64_t full_usec[3]; /* the buckets, see ratelimit_charge() */
 	uint64_t slowed_usec; /* in all */
 	uint64_t barred_usec; /* until when it is kept out */
 	uint64_t bar_usec; /* for how long it was, last */

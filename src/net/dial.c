@@ -16,7 +16,7 @@
  *
  * Loop thread only; called by link.c and conn.c.
  */
-#include "base/pace.h"
+#include "base/ratelimit.h"
 #include "net/link_impl.h"
 #include "os/resolver.h"
 #include <stdlib.h>
@@ -195,7 +195,7 @@ void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
 	for (const struct conn *c = l->conns; c; c = c->next)
 		if (c->keep == k && c->state != CONN_DIALLING && strcmp(c->addr, addr) == 0)
 			return;
-	if (pace_take(&k->found_ms, LINK_FOUND_BURST, LINK_FOUND_EVERY_MS, uv_now(l->loop)))
+	if (ratelimit_take(&k->found_ms, LINK_FOUND_BURST, LINK_FOUND_EVERY_MS, uv_now(l->loop)))
 		dial_address(l, k, addr, at);
 }
 

@@ -15,7 +15,7 @@
  *
  * Loop thread only; called by link.c and dial.c.
  */
-#include "base/pace.h"
+#include "base/ratelimit.h"
 #include "codec/beacon.h"
 #include "net/link_impl.h"
 #include <stdlib.h>
@@ -141,7 +141,7 @@ static void on_came(uv_udp_t *h, ssize_t len, const uv_buf_t *buf, const struct 
 		return;
 	const struct budget_source source = budget_source(from);
 	if (!budget_take(&d->sources, &source, now) ||
-	    !pace_take(&d->all_ms, ALL_BURST, ALL_EVERY_MS, now))
+	    !ratelimit_take(&d->all_ms, ALL_BURST, ALL_EVERY_MS, now))
 		return;
 	for (size_t k = 0; e == ERR_NOENT && k < LINK_FOLDERS_MAX; k++)
 		if (folder_at(d->link, k, &f))

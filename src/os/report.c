@@ -14,7 +14,7 @@
 #include "base/escape.h"
 #include "base/format.h"
 #include "base/hash.h"
-#include "base/pace.h"
+#include "base/ratelimit.h"
 #include "os/clock.h"
 #include <ctype.h>
 #include <pthread.h>
@@ -82,8 +82,8 @@ static bool is_too_many(enum report_level level, const char *text, size_t len, u
 	const size_t kind =
 		(size_t)level * KINDS + hash_xxh((struct bytes){words, count}, 0) % KINDS;
 	(void)pthread_mutex_lock(&lock);
-	const bool may =
-		pace_take(&kinds[kind].full_ms, REPORT_BURST, REPORT_EACH_MS, clock_usec() / 1000);
+	const bool may = ratelimit_take(&kinds[kind].full_ms, REPORT_BURST, REPORT_EACH_MS,
+					clock_usec() / 1000);
 	*missed = kinds[kind].missed;
 	kinds[kind].missed = may ? 0 : *missed + 1;
 	(void)pthread_mutex_unlock(&lock);

@@ -560,7 +560,7 @@ static enum err on_each(struct node *n, const struct event *ev)
 
 static enum err on_policy(struct node *n, const struct event *ev)
 {
-	for (enum pace_class c = 0; c < PACE_CLASSES; c++) {
+	for (enum ratelimit_class c = 0; c < RATELIMIT_CLASSES; c++) {
 		supply_limit(n->supply, c, ev->policy.up[c]);
 		fetch_limit(n->fetch, c, ev->policy.down[c]);
 	}

@@ -304,7 +304,7 @@ static enum err on_up(struct node *n, const struct event *ev)
 {
 	struct peer new = {.session = ev->peer,
 			   .device = ev->up.device,
-			   .class = ev->up.far ? PACE_OTHER : PACE_LAN,
+			   .class = ev->up.far ? RATELIMIT_WAN : RATELIMIT_LAN,
 			   .joining = ev->up.joining,
 			   .we_join = ev->up.we_join};
 	struct peer *p;

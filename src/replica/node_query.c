@@ -183,7 +183,7 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->fetched = p->fetched;
 		ret->served = p->served;
 		ret->wrong = p->wrong;
-		ret->far = p->class == PACE_OTHER;
+		ret->far = p->class == RATELIMIT_WAN;
 	}
 }
 

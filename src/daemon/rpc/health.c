@@ -48,7 +48,7 @@ static void add_policy(struct host *host, json_t *object)
 	struct files_space space;
 	bool limited = false;
 
-	for (size_t i = 0; i < PACE_CLASSES; i++)
+	for (size_t i = 0; i < RATELIMIT_CLASSES; i++)
 		limited |= policy.up[i] || policy.down[i];
 	put_flag(object, "paused", policy.paused);
 	put_flag(object, "rate_limited", limited);

@@ -336,7 +336,7 @@ static void add_why(struct spot_of *p, json_t *o)
 		   {!host_space(p->f->host, &space) && policy.cache_size &&
 			    space.pack_bytes > policy.cache_size,
 		    "quota"},
-		   {absent && (policy.down[PACE_LAN] || policy.down[PACE_OTHER]), "limit"}};
+		   {absent && (policy.down[RATELIMIT_LAN] || policy.down[RATELIMIT_WAN]), "limit"}};
 
 	for (size_t k = 0; k < ARRAY_LEN(all); k++)
 		if (all[k].is)

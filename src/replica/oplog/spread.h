@@ -10,7 +10,7 @@
 #ifndef SPREAD_H
 #define SPREAD_H
 
-#include "base/pace.h"
+#include "base/ratelimit.h"
 #include "replica/members/roster.h"
 #include "replica/oplog/log.h"
 
@@ -42,7 +42,7 @@ struct peer {
 	bool page_came; /* from it, and is not answered yet */
 	bool overflowed; /* it has offered what could not be noted */
 	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */
-	enum pace_class class;
+	enum ratelimit_class class;
 	uint32_t queued; /* pieces for it: transfer/supply */
 	uint64_t lacked_usec; /* when it last wanted what is not here, or told of what it got; or 0
 			       */

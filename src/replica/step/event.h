@@ -8,7 +8,7 @@
 #ifndef EVENT_H
 #define EVENT_H
 
-#include "base/pace.h"
+#include "base/ratelimit.h"
 #include "codec/bundle.h"
 #include "codec/manifest.h"
 #include "codec/wire.h"
@@ -284,8 +284,8 @@ struct event {
 			uint64_t bytes;
 		} hold;
 		struct {
-			uint64_t up[PACE_CLASSES],
-				down[PACE_CLASSES]; /* of contents, bytes a second; 0: any */
+			uint64_t up[RATELIMIT_CLASSES],
+				down[RATELIMIT_CLASSES]; /* of contents, bytes a second; 0: any */
 			bool no_room; /* on the disk, for what is pinned or kept */
 			bool dial; /* ACT_KEEP once more, for all */
 		} policy;

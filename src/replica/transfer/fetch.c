@@ -54,7 +54,7 @@ struct fetch {
 	struct want_list asked;
 	struct source sources[NODE_PEERS_MAX];
 	uint32_t places, sources_count, count; /* places: none is in use from there on */
-	struct pace pace[PACE_CLASSES];
+	struct ratelimit pace[RATELIMIT_CLASSES];
 	bool stirred; /* something has changed since the last pump */
 	uint64_t late_at, paced_at; /* no want is late, or let go by a limit, before */
 	uint64_t crowd_until; /* others are fetching, too */
@@ -72,9 +72,9 @@ struct fetch *fetch_new(const struct fetch_hooks *hooks)
 	return f;
 }
 
-void fetch_limit(struct fetch *f, enum pace_class c, uint64_t rate)
+void fetch_limit(struct fetch *f, enum ratelimit_class c, uint64_t rate)
 {
-	pace_set(&f->pace[c], rate);
+	ratelimit_set(&f->pace[c], rate);
 	f->stirred = true;
 }
 
@@ -398,7 +398,7 @@ static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct s
 	f->late_at = MIN(f->late_at, w->due);
 	if (w->class == FETCH_DEMAND)
 		hurry(f, w);
-	pace_spend(&f->pace[of->class], w->m.stored, s->now);
+	ratelimit_spend(&f->pace[of->class], w->m.stored, s->now);
 	list_join(&f->asked, w, false);
 }
 
@@ -535,7 +535,7 @@ static struct source *choose(struct fetch *f, const struct want *w, uint64_t now
 		if (!s->peer || is_in(f, &w->refused, s))
 			continue;
 		const unsigned d = doubt(f, w, s, now);
-		const uint64_t free_at = f->pace[s->class].free_usec;
+		const uint64_t free_at = f->pace[s->class].ready_usec;
 		uint64_t t = source_delay(s, w->m.stored, urgent) + free_at - MIN(free_at, now);
 		if (d == 1 && !s->debt && now >= s->asked_at + SOURCE_STALLS_USEC && free_at <= now)
 			idle = s;
@@ -596,10 +596,11 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 			next = l->first;
 			continue;
 		}
-		const struct pace *p = &f->pace[to->class];
-		if (!pace_allows(p, s->now))
-			f->paced_at = MIN(f->paced_at, p->free_usec);
-		if (!pace_allows(p, s->now) || !source_has_room(to, w->class == FETCH_DEMAND)) {
+		const struct ratelimit *p = &f->pace[to->class];
+		if (!ratelimit_allows(p, s->now))
+			f->paced_at = MIN(f->paced_at, p->ready_usec);
+		if (!ratelimit_allows(p, s->now) ||
+		    !source_has_room(to, w->class == FETCH_DEMAND)) {
 			to->planned += w->m.stored;
 			blocked++;
 			continue;

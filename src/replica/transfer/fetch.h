@@ -39,7 +39,8 @@ struct fetch_hooks {
 };
 struct fetch *fetch_new(const struct fetch_hooks *hooks); /* NULL: no memory */
 void fetch_free(struct fetch *f); /* accepts NULL */
-void fetch_limit(struct fetch *f, enum pace_class c, uint64_t rate); /* bytes a second; 0: any */
+void fetch_limit(struct fetch *f, enum ratelimit_class c,
+		 uint64_t rate); /* bytes a second; 0: any */
 
 void fetch_up(struct fetch *f, const struct source *s); /* source_of() a member's session */
 void fetch_down(struct fetch *f, uint64_t peer);

@@ -5,13 +5,13 @@
 #define SECOND UINT64_C(1000000)
 
 /* Until it is known better: 100 Mbit/s nearby, 10 Mbit/s elsewhere. */
-struct source source_of(uint64_t peer, enum pace_class c, bool blind, uint64_t now)
+struct source source_of(uint64_t peer, enum ratelimit_class c, bool blind, uint64_t now)
 {
 	return (struct source){.peer = peer,
 			       .class = c,
 			       .blind = blind,
-			       .rtt = c == PACE_LAN ? 1000 : 50000,
-			       .rate = c == PACE_LAN ? 12500000 : 1250000,
+			       .rtt = c == RATELIMIT_LAN ? 1000 : 50000,
+			       .rate = c == RATELIMIT_LAN ? 12500000 : 1250000,
 			       .asked_at = now};
 }
 

@@ -10,7 +10,7 @@
 #ifndef SOURCE_H
 #define SOURCE_H
 
-#include "base/pace.h"
+#include "base/ratelimit.h"
 
 #define SOURCE_WINDOW_MIN (512u << 10) /* bytes asked and not here */
 #define SOURCE_WINDOW_MAX (24u << 20)
@@ -20,7 +20,7 @@
 
 struct source {
 	uint64_t peer; /* its session; 0: there is none */
-	enum pace_class class;
+	enum ratelimit_class class;
 	bool blind; /* a helper: it cannot tell what a node stands for */
 	bool measured; /* rtt and rate are no guesses */
 	uint64_t rtt, rate; /* rate: bytes a second, never 0 */
@@ -38,7 +38,7 @@ struct source_ask { /* one piece that it owes */
 	bool pushed; /* it was on its way before it was known here: its time says nothing */
 };
 
-struct source source_of(uint64_t peer, enum pace_class c, bool blind, uint64_t now);
+struct source source_of(uint64_t peer, enum ratelimit_class c, bool blind, uint64_t now);
 /* How long it would take for a piece of so many bytes, behind what it owes and is planned. */
 uint64_t source_delay(const struct source *s, uint32_t bytes, bool urgent);
 uint64_t source_busy(const struct source *s, uint32_t bytes); /* likewise, behind what it owes */

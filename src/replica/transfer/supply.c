@@ -18,8 +18,8 @@ struct queue {
 struct supply {
 	struct kv *kv;
 	struct spread *spread;
-	struct queue queue[PACE_CLASSES][2]; /* urgent; bulk */
-	struct pace pace[PACE_CLASSES];
+	struct queue queue[RATELIMIT_CLASSES][2]; /* urgent; bulk */
+	struct ratelimit pace[RATELIMIT_CLASSES];
 };
 
 struct supply *supply_new(struct kv *kv, struct spread *spread)
@@ -35,14 +35,14 @@ struct supply *supply_new(struct kv *kv, struct spread *spread)
 
 void supply_free(struct supply *u)
 {
-	for (size_t k = 0; u && k < 2 * PACE_CLASSES; k++)
+	for (size_t k = 0; u && k < 2 * RATELIMIT_CLASSES; k++)
 		wr_fini(&u->queue[k / 2][k % 2].orders);
 	free(u);
 }
 
-void supply_limit(struct supply *u, enum pace_class c, uint64_t rate)
+void supply_limit(struct supply *u, enum ratelimit_class c, uint64_t rate)
 {
-	pace_set(&u->pace[c], rate);
+	ratelimit_set(&u->pace[c], rate);
 }
 
 static enum err say_no(struct step *s, const struct order *o, bool urgent)
@@ -112,7 +112,7 @@ static enum err send(struct supply *u, struct step *s, const struct order *o, bo
 	a->stored.len = stored;
 	a->stored.urgent = urgent;
 	to->served += stored;
-	pace_spend(&u->pace[to->class], stored, s->now);
+	ratelimit_spend(&u->pace[to->class], stored, s->now);
 	return ERR_OK;
 }
 
@@ -120,9 +120,9 @@ enum err supply_pump(struct supply *u, struct step *s)
 {
 	enum err e = ERR_OK;
 
-	for (size_t k = 0; k < 2 * PACE_CLASSES; k++) {
+	for (size_t k = 0; k < 2 * RATELIMIT_CLASSES; k++) {
 		struct queue *q = &u->queue[k / 2][k % 2];
-		while (!e && q->done < q->orders.len && pace_allows(&u->pace[k / 2], s->now)) {
+		while (!e && q->done < q->orders.len && ratelimit_allows(&u->pace[k / 2], s->now)) {
 			struct order o;
 			memcpy(&o, q->orders.at + q->done, sizeof(o));
 			q->done += sizeof(o);
@@ -141,8 +141,8 @@ uint64_t supply_deadline(const struct supply *u)
 {
 	uint64_t due = UINT64_MAX;
 
-	for (size_t k = 0; k < 2 * PACE_CLASSES; k++)
+	for (size_t k = 0; k < 2 * RATELIMIT_CLASSES; k++)
 		if (u->queue[k / 2][k % 2].orders.len)
-			due = MIN(due, u->pace[k / 2].free_usec);
+			due = MIN(due, u->pace[k / 2].ready_usec);
 	return due;
 }

@@ -8,7 +8,7 @@
 #ifndef SUPPLY_H
 #define SUPPLY_H
 
-#include "base/pace.h"
+#include "base/ratelimit.h"
 #include "replica/oplog/spread.h"
 
 #define SUPPLY_QUEUED_MAX 16384 /* pieces, for one session: of more it is told NO */
@@ -16,7 +16,8 @@
 struct supply;
 struct supply *supply_new(struct kv *kv, struct spread *spread); /* NULL: no memory */
 void supply_free(struct supply *u); /* accepts NULL */
-void supply_limit(struct supply *u, enum pace_class c, uint64_t rate); /* bytes a second; 0: any */
+void supply_limit(struct supply *u, enum ratelimit_class c,
+		  uint64_t rate); /* bytes a second; 0: any */
 /* A piece is to go to a peer, or NO if it is not here by then; so is what a node has over that
  * range of its bytes (len 0: nothing).  ERR_NOMEM, ERR_IO. */
 enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,

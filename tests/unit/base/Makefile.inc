@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/base/test_base \
 	tests/unit/base/test_hashtable \
 	tests/unit/base/test_map \
+	tests/unit/base/test_ratelimit \
 	tests/unit/base/test_text \
 	tests/unit/base/test_values
 

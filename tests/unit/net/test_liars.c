@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 /* test_liars.c - a device on loopback, and everybody who means it no good or has gone away */
-#include "base/pace.h"
 #include "base/rng.h"
 #include "linkworld.h"
 #include "net/conduct.h"
@@ -372,15 +371,7 @@ static bool one_source(const char *a, const char *b)
 
 static void test_budget(void **state)
 {
-	uint64_t bucket = 0;
-
 	(void)state;
-	for (int k = 0; k < 4; k++)
-		assert_int_equal(pace_take(&bucket, 3, 100, 5000), k < 3);
-	assert_false(pace_take(&bucket, 3, 100, 5099));
-	assert_true(pace_take(&bucket, 3, 100, 5100));
-	for (int k = 0; k < 4; k++) /* no more is saved up than a burst */
-		assert_int_equal(pace_take(&bucket, 3, 100, 99000), k < 3);
 	assert_true(one_source("2001:db8::1", "2001:db8::ffff:0:0:2"));
 	assert_false(one_source("2001:db8::1", "2001:db8:0:1::1"));
 	assert_false(one_source("fe80::1", "fe80::2"));

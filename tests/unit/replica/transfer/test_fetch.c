@@ -55,7 +55,7 @@ static void world_fini(struct world *o)
 
 static void up(struct world *o, uint64_t peer)
 {
-	const struct source s = source_of(peer, PACE_LAN, false, o->s.now);
+	const struct source s = source_of(peer, RATELIMIT_LAN, false, o->s.now);
 
 	fetch_up(o->f, &s);
 }
@@ -281,7 +281,7 @@ static void test_fetch_classes_in_order(void **state)
 
 static void test_fetch_nearby_first(void **state)
 {
-	const struct source far = source_of(5, PACE_OTHER, false, 1);
+	const struct source far = source_of(5, RATELIMIT_WAN, false, 1);
 	struct world o;
 
 	(void)state;

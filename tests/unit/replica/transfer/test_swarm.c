@@ -134,7 +134,7 @@ static void pump(struct swarm *w, uint32_t k)
 static void begin(struct swarm *w, uint32_t k)
 {
 	for (uint32_t n = 0; n < w->count; n++) {
-		const struct source s = source_of(n + 1, PACE_LAN, false, w->s.now);
+		const struct source s = source_of(n + 1, RATELIMIT_LAN, false, w->s.now);
 		if (n != k)
 			fetch_up(w->at[k].f, &s);
 	}
@@ -323,7 +323,7 @@ static void test_a_limit_is_kept(void **state)
 	(void)state;
 	(void)add(w, 1000, 100, true);
 	(void)add(w, 1000, 100, true);
-	fetch_limit(add(w, 1000, 0, false)->f, PACE_LAN, 40 * MBIT);
+	fetch_limit(add(w, 1000, 0, false)->f, RATELIMIT_LAN, 40 * MBIT);
 	assert_in_range(run(w), ideal(w, 41), ideal(w, 39));
 	swarm_free(w);
 }
