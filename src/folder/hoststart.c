@@ -19,7 +19,7 @@
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "replica/content/content.h"
-#include "replica/db/tables.h"
+#include "replica/db/schema.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -331,7 +331,7 @@ static enum err start_index(struct host *h, bool afresh)
 		if (e)
 			return e;
 	}
-	enum err e = index_open(h->index_dir, TABLES_LAYOUT, before_commit, h, &h->index);
+	enum err e = index_open(h->index_dir, SCHEMA_VERSION, before_commit, h, &h->index);
 
 	if (!e)
 		index_lock_with(h->index, index_lock_cb, index_unlock_cb, h);
