@@ -100,9 +100,9 @@ PLAYS = {
         "B brake; C brake; A rmrf /d; all; B remove A",
     ("edit f", "A's daemon is killed and restarted"):
         "A write /f @; A kill",
-    ("edit f, later create k", "A is restored from a backup between the two"):
+    ("edit f, then create k", "A is restored from a backup between the two"):
         "A image; A write /f @; A meet D; A restore; A create /k @",
-    ("edit f, later edit f again", "A is restored from a backup between the two"):
+    ("edit f, then edit f again", "A is restored from a backup between the two"):
         "A image; A write /f @; A meet D; A restore; A write /f @",
     ("edit f", "a clone of A also edits f"):
         "A image; A write /f @; E start; E write /f @; A meet B; E meet C",
