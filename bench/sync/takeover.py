@@ -60,8 +60,8 @@ def measure(options):
     where = ["--dir", options.dir] if options.dir else []
     for _ in range(options.rounds):
         tell(run(bench / "machine/machine_calls"), REFERENCES)
-        found = tell(run(bench / "apply", *where, "--files", options.files, "--moves",
+        found = tell(run(bench / "sync/apply", *where, "--files", options.files, "--moves",
                          options.moves, "--clashes", options.clashes, "--below", options.below))
-        found.update(tell(run(bench / "catchup", *where, "--changes", options.changes)))
+        found.update(tell(run(bench / "sync/catchup", *where, "--changes", options.changes)))
         judge(found)
     return 0
