@@ -3,7 +3,11 @@
 AM_CPPFLAGS += -I$(srcdir)/bench/lib
 noinst_LIBRARIES += libbench.a
 libbench_a_SOURCES = bench/lib/figure.c bench/lib/figure.h
-EXTRA_DIST += bench/report.py bench/RESULTS.md bench/lib/pair.py
+EXTRA_DIST += bench/report.py bench/lib/pair.py
+
+# The recorded figures, and the test that the tables in docs/ match them.
+EXTRA_DIST += bench/figures.py bench/figures.json bench/tables.toml
+LINT += tests/bench/test_figures.py
 
 noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits
 bench_machine_machine_calls_LDADD = libbench.a $(SODIUM_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS)

@@ -4,8 +4,6 @@
 
 	report.py [FILE...]                          median, p99 and count of each name, as such lines
 	report.py --ratio NAME/REFERENCE [FILE...]   how many times the one median is the other
-	report.py --row FIGURE AIM NAME/REFERENCE [FILE...]
-	                                             a row for the table in RESULTS.md
 
 A name may come many times, from several runs: interleave the candidates, and compare within one
 run of everything, since only that is fair on a machine with neighbours.  Lines of another form
@@ -13,11 +11,7 @@ are an error, lines that begin with # are not read.  Reads standard input withou
 """
 
 import argparse
-import datetime
 import math
-import os
-import platform
-import subprocess
 import sys
 
 
@@ -68,31 +62,9 @@ def pair(text, found):
     return median(ours), median(theirs), unit
 
 
-def commit():
-    here = os.path.dirname(os.path.abspath(__file__))
-    try:
-        return subprocess.run(["git", "-C", here, "describe", "--always", "--dirty"], text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                              check=True).stdout.strip()
-    except (OSError, subprocess.CalledProcessError):
-        return "unknown"
-
-
-def machine():
-    model = platform.machine()
-    with open("/proc/cpuinfo", encoding="utf-8", errors="replace") as info:
-        for line in info:
-            if line.startswith("model name"):
-                model = line.split(":", 1)[1].strip()
-                break
-    return f"{model}, {os.cpu_count()} CPUs, Linux {platform.release().split('-')[0]}"
-
-
 def main():
     parser = argparse.ArgumentParser(description="medians, percentiles and ratios of benchmark lines")
     parser.add_argument("--ratio", action="append", default=[], metavar="NAME/REFERENCE")
-    parser.add_argument("--row", nargs=3, action="append", default=[],
-                        metavar=("FIGURE", "AIM", "NAME/REFERENCE"))
     parser.add_argument("files", nargs="*", metavar="FILE")
     options = parser.parse_args()
 
@@ -107,11 +79,7 @@ def main():
     for text in options.ratio:
         ours, theirs, _ = pair(text, found)
         print(f"{text} {ours / theirs:.3f} times")
-    for figure, aim, text in options.row:
-        ours, theirs, unit = pair(text, found)
-        print(f"| {datetime.date.today()} | {machine()} | {commit()} | {figure} | {aim} "
-              f"| {ours:.4g} {unit} | {theirs:.4g} {unit} | {ours / theirs:.2f} |")
-    if not options.ratio and not options.row:
+    if not options.ratio:
         for name, (unit, values) in found.items():
             print(f"{name}-median {median(values):.6g} {unit}")
             print(f"{name}-p99 {quantile(values, 0.99):.6g} {unit}")

@@ -162,7 +162,7 @@ def memory(options):
     """memory of the daemon and size of the index: busy, idle and listed, from 10,000 files on"""
     with places(options, ("peerfs",)) as (peerfs,):
         made = 0
-        for count in 10000, options.count or 1000000:
+        for size, count in ("few", 10000), ("many", options.count or 1000000):
             busy = 0
             for k in range(made, count, 1000):
                 below = peerfs.dir / f"{k:07}"
@@ -174,15 +174,15 @@ def memory(options):
             made = count
             index = peerfs.dir.parent / "store" / "index"
             peerfs.rest()
-            show(f"peerfs-memory-{count}-busy", busy, "MiB")
-            show(f"peerfs-memory-{count}-idle", anonymous(peerfs), "MiB")
+            show(f"peerfs-memory-{size}-busy", busy, "MiB")
+            show(f"peerfs-memory-{size}-idle", anonymous(peerfs), "MiB")
             run("du", "-s", peerfs.dir)
             peerfs.rest()
-            show(f"peerfs-memory-{count}-listed", anonymous(peerfs), "MiB")
+            show(f"peerfs-memory-{size}-listed", anonymous(peerfs), "MiB")
             peerfs.again()
             peerfs.rest()
-            show(f"peerfs-memory-{count}-started", anonymous(peerfs), "MiB")
-            show(f"peerfs-index-{count}",
+            show(f"peerfs-memory-{size}-started", anonymous(peerfs), "MiB")
+            show(f"peerfs-index-{size}",
                  sum(f.stat().st_blocks * 512 for f in index.rglob("*")) / count, "B/file")
 
 

@@ -134,6 +134,7 @@ def cold(o, lab):
             rate(tool.name, size, tool.copy(name))
     total, cores = sum(map(mid, VERIFYING + FRAMING)), len(os.sched_getaffinity(0))
     tell("sum of per-byte costs, ns/B", total)
+    note("crypto-limit", cores * 8000 / total, "Mbit/s")
     share = mid("peerfs") / 8000 * total
     tell(f"peerfs / ({mid('cores-used'):.2f} cores used / sum)", share / mid("cores-used"),
          "at least 0.7")
@@ -501,8 +502,8 @@ def idle(o, lab):
         note("processor", (processor(pid) - spent) / o.seconds * 100, "%")
         note("wake-ups", sum((sleeps(pid) - slept).values()) / o.seconds * 60, "/min")
     tell("per cent of a core, the busiest daemon", max(VALUES["processor"]), "under 0.5")
-    tell("its wake-ups a minute, for each of its peers", max(VALUES["wake-ups"]) / (o.peers - 1),
-         "at most 2")
+    note("wake-ups-per-peer", max(VALUES["wake-ups"]) / (o.peers - 1), "/min")
+    tell("its wake-ups a minute, for each of its peers", mid("wake-ups-per-peer"), "at most 2")
 
 
 def several(kind):
