@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 /*
- * node.c - the one switch of the core: see node.h
+ * node.c - construction, replay and the step of the core: see node.h
  *
- * A case for each event, calling one module; modules call only downward.  What all steps end
- * with - changes told to the kernel, bundles cut, peers told, pieces asked for - stands in
- * finish().
+ * A step calls the event's handler (node_events.c) and then finish(), which notifies the kernel,
+ * publishes bundles, updates peers and requests blocks.
  *
  * I1  every change of a row is either written into the journal by the same step or derived from
  *     what is (the clock of STATE_CLOCK is derived too), but for rows of history that their
@@ -12,9 +11,8 @@
  * I2  the kernel is told of every change but those it made itself
  */
 #include "base/room.h"
+#include "replica/node_events.h"
 #include "replica/node_impl.h"
-
-#define DATE_STEP_MS (INT64_C(3600) * 1000) /* between two entries J_DATE */
 
 /* ---- hooks ---- */
 
@@ -82,24 +80,6 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 		node_keep_settled(n, s, w.id, err);
 	else
 		content_settled(n->content, s, w.id, err);
-}
-
-/* Once in a while, before what others did comes into the tree: the date of learning it. */
-void node_note_date(struct node *n)
-{
-	struct step *s = &n->step;
-	int64_t ahead;
-	size_t mark;
-
-	if (!__builtin_sub_overflow(s->wall_ms, n->dated_ms, &ahead) && ahead >= -DATE_STEP_MS &&
-	    ahead < DATE_STEP_MS)
-		return;
-	struct wr *w = step_entry(s, J_DATE, &mark);
-	if (!w)
-		return;
-	wr_u64(w, (uint64_t)s->wall_ms);
-	step_entry_end(s, mark);
-	n->dated_ms = s->wall_ms;
 }
 
 /* ---- life ---- */
@@ -205,16 +185,6 @@ enum err node_found(struct node_config *c, struct bytes folder_name, int64_t wal
 	return e;
 }
 
-void node_refresh_keys(struct node *n)
-{
-	uint8_t first[KEY_LEN];
-
-	n->have_keys = roster_key(n->roster, ROSTER_FIRST_EPOCH, first);
-	n->admitted = n->have_keys || mirror_is_helper(&n->mirror);
-	n->epoch = roster_epoch(n->roster);
-	explicit_bzero(first, sizeof(first));
-}
-
 /* The clock and the current incarnation: rows STATE_CLOCK. */
 static void clock_key(struct step_key *k)
 {
@@ -299,15 +269,14 @@ static enum err replay_node(struct node *n, struct bytes body)
 		     : mapping_put_node(n->kv, &name, (struct bytes){r.at, rd_left(&r)});
 }
 
-void node_saw_clocks(struct node *n, const struct bundle *b)
-{
-	for (uint32_t k = 0; k < b->count; k++)
-		outbox_saw(n->outbox, b->records[k].t);
-}
-
 struct opener {
 	enum err (*open)(void *arg, struct bytes raw, struct bundle **ret);
 	void *arg;
+};
+struct node_frame { /* of the journal */
+	uint64_t at;
+	struct bytes payload;
+	bool view_only; /* only what the view is made of */
 };
 struct entry_read { /* of the journal */
 	enum journal_kind kind;
@@ -341,26 +310,11 @@ static enum err replay_own(struct node *n, const struct entry_read *j, const str
 			      LOG_CAME_OWN);
 }
 
-/* What the view is made of. */
-static enum err replay_view(struct node *n, const struct entry_read *j, const struct opener *o)
+/* Return true for the journal entries that a rebuild of the tree replays. */
+static bool builds_view(enum journal_kind kind)
 {
-	switch ((int)j->kind) {
-	case J_RECORDS:
-		return outbox_replay(n->outbox, j->body);
-	case J_OWN:
-		return replay_own(n, j, o);
-	case J_BUNDLE:
-	case J_HELD:
-		return replay_bundle(n, j, o);
-	case J_INC:
-		return node_replay_inc(n, j->body);
-	case J_LIFE:
-		return node_replay_life(n, j->body);
-	case J_DATE:
-		return replay_date(n, j->body);
-	default:
-		return ERR_OK;
-	}
+	return kind == J_RECORDS || kind == J_OWN || kind == J_BUNDLE || kind == J_HELD ||
+	       kind == J_INC || kind == J_LIFE || kind == J_DATE;
 }
 
 static enum err replay_entry(struct node *n, const struct entry_read *j, const struct opener *o)
@@ -371,13 +325,18 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 
 	switch (j->kind) {
 	case J_RECORDS:
+		return outbox_replay(n->outbox, body);
 	case J_OWN:
+		return replay_own(n, j, o);
 	case J_BUNDLE:
 	case J_HELD:
+		return replay_bundle(n, j, o);
 	case J_INC:
+		return node_replay_inc(n, body);
 	case J_LIFE:
+		return node_replay_life(n, body);
 	case J_DATE:
-		return replay_view(n, j, o);
+		return replay_date(n, body);
 	case J_NODE:
 		return replay_node(n, body);
 	case J_ROSTER:
@@ -407,9 +366,9 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 	}
 }
 
-enum err node_replay_only(struct node *n, const struct node_frame *f,
-			  enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
-			  void *arg)
+static enum err replay_frame(struct node *n, const struct node_frame *f,
+			     enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
+			     void *arg)
 {
 	const struct opener o = {open, arg};
 	struct actions none = {0};
@@ -422,9 +381,10 @@ enum err node_replay_only(struct node *n, const struct node_frame *f,
 		struct entry_read j = {.kind = (enum journal_kind)rd_u8(&r)};
 		j.body = rd_bytes(&r, rd_u32(&r));
 		j.at = f->at + (size_t)(r.at - f->payload.at) - j.body.len;
-		e = r.bad          ? fail(ERR_DAMAGED)
-		    : f->view_only ? replay_view(n, &j, &o)
-				   : replay_entry(n, &j, &o);
+		if (r.bad)
+			e = fail(ERR_DAMAGED);
+		else if (!f->view_only || builds_view(j.kind))
+			e = replay_entry(n, &j, &o);
 	}
 	actions_fini(&none);
 	return e;
@@ -433,167 +393,24 @@ enum err node_replay_only(struct node *n, const struct node_frame *f,
 enum err node_replay(struct node *n, uint64_t at, struct bytes payload,
 		     enum err (*open)(void *arg, struct bytes raw, struct bundle **ret), void *arg)
 {
-	enum err e = node_replay_only(n, &(struct node_frame){at, payload, false}, open, arg);
+	enum err e = replay_frame(n, &(struct node_frame){at, payload, false}, open, arg);
 
 	if (node_idle(n))
 		(void)log_own_done(n->log);
 	return e ? e : store_clock(n);
 }
 
+enum err node_rebuild_frame(struct node *n, uint64_t at, struct bytes payload,
+			    enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
+			    void *arg)
+{
+	return replay_frame(n, &(struct node_frame){at, payload, true}, open, arg);
+}
+
 enum err node_replay_piece(struct node *n, const struct hash *name, uint8_t kind, uint64_t addr,
 			   uint32_t stored)
 {
 	return mapping_put_piece(n->kv, name, kind, addr, stored);
-}
-
-static enum err on_sealed(struct node *n, struct event *ev)
-{
-	enum err e = content_sealed(n->content, &n->step, ev);
-
-	return e ? e : node_pieces_sealed(n, ev);
-}
-
-static enum err on_bundle_sealed(struct node *n, struct event *ev)
-{
-	struct bytes raw = {ev->bundle_sealed.take_raw, ev->bundle_sealed.len};
-	enum err e = outbox_sealed(n->outbox, &n->step, ev->bundle_sealed.err, raw);
-
-	free(ev->bundle_sealed.take_raw);
-	if (n->own_limited || log_stray(n->log))
-		node_accept_look(n);
-	return e ? e : node_net_apply_waiting(n);
-}
-
-/* What has waited for the roster, or for another step: it may vouch for what is set aside. */
-static enum err apply_late(struct node *n)
-{
-	enum err e = node_net_apply_waiting(n);
-
-	node_accept_look(n);
-	return e;
-}
-
-static enum err on_start(struct node *n, const struct event *ev)
-{
-	enum err e = node_keep_begin(n);
-
-	n->moved = ev->start.moved;
-	node_net_keep_all(n);
-	return e ? e : node_begin(n);
-}
-
-static enum err on_tick(struct node *n, const struct event *ev)
-{
-	reads_tick(n->reads, &n->step);
-	n->waiting_due |= brake_tick(n->brake, n->now);
-	if (ev->tick.full)
-		return evict_work(n->keep.evict, &n->step);
-	outbox_tick(n->outbox, &n->step);
-	spread_tick(n->spread, &n->step);
-	enum err e = n->waiting_due ? apply_late(n) : ERR_OK;
-	if (!e && n->keys_due)
-		e = node_net_give_keys(n);
-	if (!e)
-		e = history_sweep(n->view, &n->sweep, n->step.now, n->step.wall_ms,
-				  n->config.keep_ms);
-	if (!e)
-		e = node_keep_tick(n);
-	if (!e)
-		e = node_tidy_tick(n);
-	return e ? e : content_tick(n->content, &n->step);
-}
-
-/* ---- the step ---- */
-
-static enum err dispatch_owner(struct node *n, struct event *ev)
-{
-	switch ((int)ev->kind) {
-	case EV_INVITE:
-		return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
-	case EV_ADMIT:
-	case EV_ADDR:
-		return node_net_admin(n, ev);
-	case EV_DISPLAY_NAME:
-		return node_identity_rename(n, ev->display_name);
-	case EV_START:
-		return on_start(n, ev);
-	case EV_CUT:
-		n->cut_all = true;
-		return content_cut_all(n->content, &n->step);
-	case EV_TICK:
-		return on_tick(n, ev);
-	case EV_FETCH:
-	case EV_PIN:
-	case EV_KEEP:
-	case EV_COPIES:
-	case EV_EVICT:
-	case EV_SWEEP:
-	case EV_DAMAGED:
-	case EV_HEAL:
-	case EV_POLICY:
-		return node_keep(n, ev);
-	default:
-		return fail(ERR_INVAL);
-	}
-}
-
-static enum err dispatch(struct node *n, struct event *ev)
-{
-	switch ((int)ev->kind) {
-	case EV_MAKE:
-	case EV_UNLINK:
-	case EV_RMDIR:
-	case EV_RENAME:
-	case EV_LINK:
-	case EV_SETATTR:
-	case EV_XATTR:
-	case EV_SETTLE:
-	case EV_RESTORE:
-		return node_local(n, ev);
-	case EV_WRITE:
-	case EV_TRUNCATE:
-	case EV_ZERO:
-	case EV_COPY:
-		return node_local_write(n, ev);
-	case EV_RESERVE:
-		return node_notes_reserve(n, ev);
-	case EV_ACCESS:
-		return node_notes_access(n, ev);
-	case EV_OPEN:
-		return node_open(n, ev);
-	case EV_RELEASE:
-		return content_release(n->content, &n->step, ev);
-	case EV_READ:
-		return reads_read(n->reads, &n->step, ev);
-	case EV_READ_CANCEL:
-		reads_cancel(n->reads, ev->read.tag);
-		return ERR_OK;
-	case EV_SEALED:
-		return on_sealed(n, ev);
-	case EV_BUNDLE_SEALED:
-		return on_bundle_sealed(n, ev);
-	case EV_PIECE:
-		return node_pieces_came(n, ev);
-	case EV_WRONG_PIECE:
-		return node_pieces_wrong(n, ev);
-	case EV_UP:
-	case EV_DOWN:
-	case EV_ROSTER:
-	case EV_VECTOR:
-	case EV_ACK:
-	case EV_BUNDLE:
-	case EV_JOIN:
-	case EV_REFUSE:
-	case EV_WANT:
-	case EV_NEED:
-	case EV_NO:
-	case EV_CANCEL:
-	case EV_OFFER:
-	case EV_LACK:
-		return node_net(n, ev);
-	default:
-		return dispatch_owner(n, ev);
-	}
 }
 
 /* ---- what every step ends with ---- */
@@ -705,7 +522,7 @@ static enum err finish(struct node *n, const struct event *ev)
 	if (!e)
 		e = spread_pump(n->spread, &n->step);
 	if (!e)
-		e = node_accept_go_on(n, node_writes(ev));
+		e = node_accept_go_on(n, node_events_writes(ev));
 	if (!e)
 		e = publish(n);
 	if (!e)
@@ -735,8 +552,8 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a)
 	}
 	if (ev->kind == EV_RELEASE)
 		n->sealing = content_shown_inode(n->content, ev->file.file);
-	enum err left = node_writes(ev) ? node_start_over(n) : ERR_OK;
-	enum err e = dispatch(n, ev);
+	enum err left = node_events_writes(ev) ? node_start_over(n) : ERR_OK;
+	enum err e = node_events_handle(n, ev);
 	enum err e2 = finish(n, ev);
 	return left ? left : e ? e : e2;
 }

@@ -103,6 +103,8 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a) MUST_USE
 /* Journal bytes that a step with this event may write; 0: it writes nothing, and goes ahead on a
  * full disk.  What adds to the folder asks for more than it needs: so removals still find room. */
 size_t node_room(const struct node *n, const struct event *ev);
+/* Free what the event owns.  Call this instead of node_step() for an event that is not stepped. */
+void node_drop_event(struct event *ev);
 /* Monotonic usec at which EV_TICK is due; UINT64_MAX: never. */
 uint64_t node_deadline(const struct node *n);
 

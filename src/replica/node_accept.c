@@ -21,6 +21,8 @@
 #include "codec/hlc.h"
 #include "replica/node_impl.h"
 
+#define DATE_STEP_MS (INT64_C(3600) * 1000) /* between two entries J_DATE */
+
 void node_accept_head(struct node *n, struct hash *ret)
 {
 	if (roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER)
@@ -310,6 +312,30 @@ enum err node_accept_here(struct node *n, const struct device_id *d)
 	return e;
 }
 
+/* Once in a while, before what others did comes into the tree: the date of learning it. */
+void node_note_date(struct node *n)
+{
+	struct step *s = &n->step;
+	int64_t ahead;
+	size_t mark;
+
+	if (!__builtin_sub_overflow(s->wall_ms, n->dated_ms, &ahead) && ahead >= -DATE_STEP_MS &&
+	    ahead < DATE_STEP_MS)
+		return;
+	struct wr *w = step_entry(s, J_DATE, &mark);
+	if (!w)
+		return;
+	wr_u64(w, (uint64_t)s->wall_ms);
+	step_entry_end(s, mark);
+	n->dated_ms = s->wall_ms;
+}
+
+void node_saw_clocks(struct node *n, const struct bundle *b)
+{
+	for (uint32_t k = 0; k < b->count; k++)
+		outbox_saw(n->outbox, b->records[k].t);
+}
+
 /* Might the author of a bundle write?  By the roster that it names.  Only the clocks of one who may
  * are followed. */
 enum err node_judge(void *arg, const struct bundle *b)
@@ -462,13 +488,6 @@ enum err node_rebuild_begin(struct node *n)
 	n->work_spent = 0;
 	outbox_reset(n->outbox);
 	return e ? e : view_reset(n->view);
-}
-
-enum err node_rebuild_frame(struct node *n, uint64_t at, struct bytes payload,
-			    enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
-			    void *arg)
-{
-	return node_replay_only(n, &(struct node_frame){at, payload, true}, open, arg);
 }
 
 enum err node_rebuild_end(struct node *n, struct actions *a)

@@ -99,26 +99,16 @@ struct node {
 /* node_identity.c */
 void node_device(void *node, uint64_t inc, char name[65]); /* struct view_hooks */
 enum err node_identity_rename(struct node *n, struct bytes name) MUST_USE; /* EV_DISPLAY_NAME */
-/* node.c */
+
 #define NODE_KEYS_AT_ONCE 16 /* records, in the step that makes them due */
 #define NODE_KEYS_IN_TICK 128
 #define NODE_KEY_BYTES 1024 /* of journal for each, at most */
-void node_refresh_keys(struct node *n);
-void node_saw_clocks(struct node *n, const struct bundle *b);
-struct node_frame { /* of the journal */
-	uint64_t at;
-	struct bytes payload;
-	bool view_only; /* only what the view is made of */
-};
-enum err node_replay_only(struct node *n, const struct node_frame *f,
-			  enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
-			  void *arg) MUST_USE;
-void node_note_date(struct node *n); /* before what others did comes into the tree */
 static inline uint64_t node_inodes_max(const struct node *n)
 {
 	return n->config.inodes ? n->config.inodes : VIEW_INODES_MAX;
 }
 /* node_start.c */
+void node_refresh_keys(struct node *n);
 enum err node_begin(struct node *n) MUST_USE; /* once there are keys: an incarnation, and works */
 enum err node_start_over(struct node *n) MUST_USE; /* what could not begin then */
 enum err node_begin_incarnation(struct node *n) MUST_USE;
@@ -126,6 +116,8 @@ enum err node_begin_write(struct node *n) MUST_USE; /* before something is writt
 enum err node_replay_inc(struct node *n, struct bytes body) MUST_USE; /* J_INC */
 enum err node_replay_life(struct node *n, struct bytes body) MUST_USE; /* J_LIFE */
 /* node_accept.c */
+void node_saw_clocks(struct node *n, const struct bundle *b);
+void node_note_date(struct node *n); /* before what others did comes into the tree */
 enum err node_judge(void *node, const struct bundle *b) MUST_USE; /* struct log_judge */
 void node_accept_rules(struct node *n);
 void node_accept_head(struct node *n, struct hash *ret); /* that bundles name now */
@@ -142,21 +134,38 @@ enum err node_accept_told(struct node *n, uint64_t seq) MUST_USE;
 uint64_t node_rebuild_due(const struct node *n); /* usec; UINT64_MAX: it is settled, or busy */
 void node_accept_look(struct node *n); /* the roster, or what is held, has changed */
 enum err node_accept_load(struct node *n) MUST_USE; /* ERR_DAMAGED: the rows are half made */
-/* Whether a step with that event may write to the journal (node_room()). */
-bool node_writes(const struct event *ev);
 bool node_accept_due(const struct node *n); /* a tick is wanted, for node_accept_go_on() */
 enum err node_accept_go_on(struct node *n, bool may_write) MUST_USE; /* at the end of a step */
 /* node_local.c: what programs on the mount do */
-enum err node_local(struct node *n, struct event *ev) MUST_USE;
-enum err node_open(struct node *n, struct event *ev) MUST_USE;
-enum err node_local_write(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_make(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_unlink(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_rmdir(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_rename(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_link(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_setattr(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_xattr(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_settle(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_restore(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_open(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_write(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_truncate(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_zero(struct node *n, struct event *ev) MUST_USE;
+enum err node_local_on_copy(struct node *n, struct event *ev) MUST_USE;
 /* node_notes.c */
-enum err node_notes_access(struct node *n, const struct event *ev) MUST_USE;
+enum err node_notes_access(struct node *n, struct event *ev) MUST_USE;
 enum err node_notes_reserve(struct node *n, struct event *ev) MUST_USE;
 enum err node_notes_changed(struct node *n, const struct event *ev) MUST_USE; /* contents, by ev */
 /* node_net.c: what other devices say, and the roster */
-enum err node_net(struct node *n, struct event *ev) MUST_USE;
-enum err node_net_admin(struct node *n, const struct event *ev) MUST_USE; /* EV_ADMIT, EV_ADDR */
+enum err node_net_on_up(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_down(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_roster(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_vector(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_bundle(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_join(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_refuse(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_names(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_admit(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_addr(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_give_keys(struct node *n) MUST_USE; /* in a tick, with keys_due */
 void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address, or are out */
 /* A record of this device with all heads as its parents. */
@@ -171,7 +180,13 @@ enum err node_keep_replay_pin(struct node *n, struct bytes body) MUST_USE; /* J_
 enum err
 node_keep_begin(struct node *n) MUST_USE; /* at the start, and when the view was made again */
 enum err node_keep_roster(struct node *n) MUST_USE; /* it has grown */
-enum err node_keep(struct node *n, const struct event *ev) MUST_USE; /* EV_FETCH to EV_POLICY */
+enum err node_keep_on_hold(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_copies(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_evict(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_sweep(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_damaged(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_heal(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_policy(struct node *n, struct event *ev) MUST_USE;
 void node_keep_touched(void *node, struct inode_id id); /* struct view_hooks */
 void node_keep_met(struct node *n); /* somebody new may be asked */
 void node_keep_settled(struct node *n, struct step *s, uint64_t waiter, enum err err);
@@ -184,8 +199,8 @@ uint64_t node_keep_deadline(const struct node *n);
 /* node_pieces.c */
 void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;
-enum err node_pieces_came(struct node *n, const struct event *ev) MUST_USE; /* EV_PIECE */
-enum err node_pieces_wrong(struct node *n, const struct event *ev) MUST_USE;
+enum err node_pieces_came(struct node *n, struct event *ev) MUST_USE; /* EV_PIECE */
+enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
 enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
 /* What a session waited for is here, or not to be had. */
 void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name);
@@ -193,7 +208,7 @@ void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name
 /* node_tidy.c: what may be forgotten, and who must have heard of it */
 void node_tidy_note(struct node *n, const struct event *ev); /* at the end of each step */
 enum err node_tidy_tick(struct node *n) MUST_USE;
-enum err node_tidy_ack(struct node *n, const struct event *ev) MUST_USE; /* EV_ACK */
+enum err node_tidy_ack(struct node *n, struct event *ev) MUST_USE; /* EV_ACK */
 uint64_t node_tidy_deadline(const struct node *n);
 
 #endif

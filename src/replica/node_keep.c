@@ -463,7 +463,7 @@ void node_keep_met(struct node *n)
 }
 
 /* Its bytes stay where they are until better ones have come.  A promise is true no more. */
-static enum err on_damaged(struct node *n, const struct event *ev)
+enum err node_keep_on_damaged(struct node *n, struct event *ev)
 {
 	const struct step_key k = damage_key(&ev->piece.name);
 	uint8_t row[13], kind;
@@ -547,7 +547,7 @@ static enum err on_one(struct node *n, const struct event *ev, struct inode_id i
 }
 
 /* A directory is all that are shown as one with it. */
-static enum err on_each(struct node *n, const struct event *ev)
+enum err node_keep_on_hold(struct node *n, struct event *ev)
 {
 	struct inode_id part;
 	enum err e = on_one(n, ev, ev->hold.inode);
@@ -558,7 +558,7 @@ static enum err on_each(struct node *n, const struct event *ev)
 	return e;
 }
 
-static enum err on_policy(struct node *n, const struct event *ev)
+enum err node_keep_on_policy(struct node *n, struct event *ev)
 {
 	for (enum ratelimit_class c = 0; c < RATELIMIT_CLASSES; c++) {
 		supply_limit(n->supply, c, ev->policy.up[c]);
@@ -574,28 +574,31 @@ static enum err on_policy(struct node *n, const struct event *ev)
 	return ERR_OK;
 }
 
-enum err node_keep(struct node *n, const struct event *ev)
+enum err node_keep_on_heal(struct node *n, struct event *ev)
 {
-	switch ((int)ev->kind) {
-	case EV_POLICY:
-		return on_policy(n, ev);
-	case EV_DAMAGED:
-		return on_damaged(n, ev);
-	case EV_HEAL:
-		heal_all(n);
-		return ERR_OK;
-	case EV_EVICT:
-		return keepers_others(n->keep.keepers)
-			       ? evict_begin(n->keep.evict, ev->hold.inode, ev->hold.bytes)
-			       : ERR_NODATA;
-	case EV_SWEEP:
-		return roster_count(n->roster) > 1 ? fail(ERR_REFUSED) : evict_sweep(n->keep.evict);
-	case EV_COPIES:
-		return node_net_say(n, &(struct member_record){.kind = MEMBER_COPIES,
-							       .copies = ev->hold.copies});
-	default:
-		return on_each(n, ev);
-	}
+	(void)ev;
+	heal_all(n);
+	return ERR_OK;
+}
+
+enum err node_keep_on_evict(struct node *n, struct event *ev)
+{
+	if (!keepers_others(n->keep.keepers))
+		return ERR_NODATA;
+	return evict_begin(n->keep.evict, ev->hold.inode, ev->hold.bytes);
+}
+
+enum err node_keep_on_sweep(struct node *n, struct event *ev)
+{
+	(void)ev;
+	return roster_count(n->roster) > 1 ? fail(ERR_REFUSED) : evict_sweep(n->keep.evict);
+}
+
+enum err node_keep_on_copies(struct node *n, struct event *ev)
+{
+	struct member_record m = {.kind = MEMBER_COPIES, .copies = ev->hold.copies};
+
+	return node_net_say(n, &m);
 }
 
 /* For the order in which files go; where none can, that is not worth a row. */

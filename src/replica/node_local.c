@@ -12,7 +12,7 @@ static enum err set_one(struct node *n, const struct emitter *em, struct inode_i
 	return local_set(n->view, em, inode, &v);
 }
 
-static enum err on_setattr(struct node *n, const struct emitter *em, const struct event *ev)
+static enum err emit_setattr(struct node *n, const struct emitter *em, struct event *ev)
 {
 	struct inode_id i = ev->setattr.inode;
 	bool done = false;
@@ -35,7 +35,7 @@ static enum err on_setattr(struct node *n, const struct emitter *em, const struc
 	return e;
 }
 
-static enum err on_xattr(struct node *n, const struct emitter *em, const struct event *ev)
+static enum err emit_xattr(struct node *n, const struct emitter *em, struct event *ev)
 {
 	struct bytes old;
 	enum err e = view_xattr(n->view, ev->xattr.inode, ev->xattr.key, &old);
@@ -55,7 +55,7 @@ static enum err on_xattr(struct node *n, const struct emitter *em, const struct 
 					   .xattr = {ev->xattr.key, ev->xattr.value}});
 }
 
-static enum err on_link(struct node *n, const struct emitter *em, const struct event *ev)
+static enum err emit_link(struct node *n, const struct emitter *em, struct event *ev)
 {
 	const struct inode_id i = ev->link.inode;
 	struct view_attr a;
@@ -67,38 +67,37 @@ static enum err on_link(struct node *n, const struct emitter *em, const struct e
 	return local_link(n->view, em, i, ev->link.dir, ev->link.name);
 }
 
-/* What a program does to the tree: one group of records. */
-static enum err local(struct node *n, struct event *ev)
+static enum err emit_make(struct node *n, const struct emitter *em, struct event *ev)
 {
-	struct emitter em = outbox_emitter(n->outbox);
+	return local_make(n->view, em, ev->make.dir, ev->make.name, &ev->make.what,
+			  &ev->make.inode);
+}
 
-	switch ((int)ev->kind) {
-	case EV_MAKE:
-		return local_make(n->view, &em, ev->make.dir, ev->make.name, &ev->make.what,
-				  &ev->make.inode);
-	case EV_UNLINK:
-		return local_unlink(n->view, &em, ev->name.dir, ev->name.name);
-	case EV_RMDIR:
-		return local_rmdir(n->view, &em, ev->name.dir, ev->name.name);
-	case EV_RENAME:
-		return local_rename(
-			n->view, &em, &(struct place){ev->rename.from_dir, ev->rename.from},
-			&(struct place){ev->rename.to_dir, ev->rename.to}, ev->rename.flags);
-	case EV_LINK:
-		return on_link(n, &em, ev);
-	case EV_SETATTR:
-		return on_setattr(n, &em, ev);
-	case EV_XATTR:
-		return on_xattr(n, &em, ev);
-	case EV_RESTORE:
-		return local_restore(n->view, &em, ev->restore.dir, ev->restore.name,
-				     &ev->restore.what, &ev->restore.inode);
-	case EV_SETTLE:
-		return local_settle(n->view, &em, &ev->settle);
-	default:
-		assert(!"not an operation on the tree");
-		return ERR_INVAL;
-	}
+static enum err emit_unlink(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_unlink(n->view, em, ev->name.dir, ev->name.name);
+}
+
+static enum err emit_rmdir(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_rmdir(n->view, em, ev->name.dir, ev->name.name);
+}
+
+static enum err emit_rename(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_rename(n->view, em, &(struct place){ev->rename.from_dir, ev->rename.from},
+			    &(struct place){ev->rename.to_dir, ev->rename.to}, ev->rename.flags);
+}
+
+static enum err emit_restore(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_restore(n->view, em, ev->restore.dir, ev->restore.name, &ev->restore.what,
+			     &ev->restore.inode);
+}
+
+static enum err emit_settle(struct node *n, const struct emitter *em, struct event *ev)
+{
+	return local_settle(n->view, em, &ev->settle);
 }
 
 /*
@@ -136,7 +135,9 @@ static enum err before_loss(struct node *n, const struct event *ev)
 	return content_beside(n->content, &n->step, s.id, &at);
 }
 
-enum err node_local(struct node *n, struct event *ev)
+/* Run an operation on the tree.  The records that emit() writes form one group. */
+static enum err change_tree(struct node *n, struct event *ev,
+			    enum err (*emit)(struct node *, const struct emitter *, struct event *))
 {
 	if (!node_may_write(n))
 		return fail(ERR_ROFS);
@@ -155,7 +156,8 @@ enum err node_local(struct node *n, struct event *ev)
 	if (e)
 		return e;
 	outbox_begin(n->outbox, &n->step);
-	e = local(n, ev);
+	const struct emitter em = outbox_emitter(n->outbox);
+	e = emit(n, &em, ev);
 	enum err e2 = outbox_end(n->outbox);
 	e = e ? e : e2;
 	if (!e && new_file)
@@ -163,6 +165,51 @@ enum err node_local(struct node *n, struct event *ev)
 	if (!e && ev->kind == EV_LINK) /* it may have had no name until now */
 		content_wake(n->content, &n->step, ev->link.inode);
 	return e;
+}
+
+enum err node_local_on_make(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_make);
+}
+
+enum err node_local_on_unlink(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_unlink);
+}
+
+enum err node_local_on_rmdir(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_rmdir);
+}
+
+enum err node_local_on_rename(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_rename);
+}
+
+enum err node_local_on_link(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_link);
+}
+
+enum err node_local_on_setattr(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_setattr);
+}
+
+enum err node_local_on_xattr(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_xattr);
+}
+
+enum err node_local_on_settle(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_settle);
+}
+
+enum err node_local_on_restore(struct node *n, struct event *ev)
+{
+	return change_tree(n, ev, emit_restore);
 }
 
 /* Of a version that is named, past ones too. */
@@ -180,7 +227,7 @@ static enum err open_version(struct node *n, struct event *ev)
 	return e;
 }
 
-enum err node_open(struct node *n, struct event *ev)
+enum err node_local_on_open(struct node *n, struct event *ev)
 {
 	if (ev->open.write && !node_may_write(n))
 		return fail(ERR_ROFS);
@@ -190,26 +237,33 @@ enum err node_open(struct node *n, struct event *ev)
 	return e ? e : content_open(n->content, ev);
 }
 
-static enum err change(struct node *n, struct event *ev)
-{
-	switch ((int)ev->kind) {
-	case EV_WRITE:
-		return content_write(n->content, &n->step, ev);
-	case EV_ZERO:
-		return content_zero(n->content, &n->step, ev);
-	case EV_COPY:
-		return content_copy(n->content, &n->step, ev);
-	default:
-		return content_truncate(n->content, &n->step, ev);
-	}
-}
-
-enum err node_local_write(struct node *n, struct event *ev)
+static enum err change_content(struct node *n, struct event *ev,
+			       enum err (*change)(struct content *, struct step *, struct event *))
 {
 	if (!node_may_write(n))
 		return fail(ERR_ROFS);
 	enum err e = node_begin_write(n);
 	if (!e)
-		e = change(n, ev);
+		e = change(n->content, &n->step, ev);
 	return e ? e : node_notes_changed(n, ev);
+}
+
+enum err node_local_on_write(struct node *n, struct event *ev)
+{
+	return change_content(n, ev, content_write);
+}
+
+enum err node_local_on_truncate(struct node *n, struct event *ev)
+{
+	return change_content(n, ev, content_truncate);
+}
+
+enum err node_local_on_zero(struct node *n, struct event *ev)
+{
+	return change_content(n, ev, content_zero);
+}
+
+enum err node_local_on_copy(struct node *n, struct event *ev)
+{
+	return change_content(n, ev, content_copy);
 }

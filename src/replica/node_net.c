@@ -153,7 +153,7 @@ enum err node_net_give_keys(struct node *n)
 	return give_keys(n, NODE_KEYS_IN_TICK - NODE_KEYS_AT_ONCE) ? roster_grew(n, NULL) : ERR_OK;
 }
 
-static enum err on_roster(struct node *n, const struct event *ev)
+enum err node_net_on_roster(struct node *n, struct event *ev)
 {
 	struct peer *from = spread_find(n->spread, ev->peer);
 	struct wire_message m;
@@ -180,7 +180,7 @@ static enum err add_own(struct node *n, struct wr *record)
 	return e ? e : roster_grew(n, NULL);
 }
 
-static enum err on_join(struct node *n, const struct event *ev)
+enum err node_net_on_join(struct node *n, struct event *ev)
 {
 	struct peer *from = spread_find(n->spread, ev->peer);
 	struct wr record = {0};
@@ -211,7 +211,7 @@ static enum err on_sheet(struct node *n, const struct device_id *sheet)
 	return e;
 }
 
-static enum err on_admit(struct node *n, const struct event *ev)
+enum err node_net_on_admit(struct node *n, struct event *ev)
 {
 	struct member_record m = {.kind = (uint8_t)ev->member.what,
 				  .subject = ev->member.subject,
@@ -266,7 +266,7 @@ enum err node_net_join_heads(struct node *n)
 	return write_addr(n, bytes_text(addr));
 }
 
-static enum err on_addr(struct node *n, const struct event *ev)
+enum err node_net_on_addr(struct node *n, struct event *ev)
 {
 	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
 
@@ -300,7 +300,7 @@ static enum err room_for_joiner(struct node *n)
 	return e;
 }
 
-static enum err on_up(struct node *n, const struct event *ev)
+enum err node_net_on_up(struct node *n, struct event *ev)
 {
 	struct peer new = {.session = ev->peer,
 			   .device = ev->up.device,
@@ -324,11 +324,11 @@ static enum err on_up(struct node *n, const struct event *ev)
 	return spread_greet(n->spread, &n->step, p);
 }
 
-static enum err on_down(struct node *n, uint64_t session)
+enum err node_net_on_down(struct node *n, struct event *ev)
 {
-	fetch_down(n->fetch, session);
+	fetch_down(n->fetch, ev->peer);
 	reads_peer_gone(n->reads, &n->step);
-	spread_down(n->spread, session);
+	spread_down(n->spread, ev->peer);
 	return ERR_OK;
 }
 
@@ -374,7 +374,7 @@ static enum err look_at_heads(struct node *n, struct peer *p, const struct event
 	return e;
 }
 
-static enum err on_vector(struct node *n, const struct event *ev)
+enum err node_net_on_vector(struct node *n, struct event *ev)
 {
 	struct peer *p = member_of(n, ev);
 
@@ -432,7 +432,7 @@ static bool readable(struct node *n, const struct bundle *b)
 	return false;
 }
 
-static enum err on_bundle(struct node *n, const struct event *ev)
+enum err node_net_on_bundle(struct node *n, struct event *ev)
 {
 	const struct log_judge judge = {n, node_judge};
 	struct peer *p = member_of(n, ev);
@@ -482,7 +482,7 @@ static enum err on_bundle(struct node *n, const struct event *ev)
 	return e;
 }
 
-static enum err on_refuse(struct node *n, const struct event *ev)
+enum err node_net_on_refuse(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
 	struct action *a = p && p->we_join ? step_act(&n->step, ACT_REFUSED) : NULL;
@@ -497,40 +497,11 @@ static enum err on_refuse(struct node *n, const struct event *ev)
 
 /* ---- the network's events ---- */
 
-static enum err on_names(struct node *n, const struct event *ev)
+enum err node_net_on_names(struct node *n, struct event *ev)
 {
 	struct peer *p = member_of(n, ev);
 
 	if (p)
 		return node_pieces_named(n, p, ev);
 	return ev->kind == EV_NO || ev->kind == EV_CANCEL ? ERR_OK : fail(ERR_MALFORMED);
-}
-
-enum err node_net(struct node *n, struct event *ev)
-{
-	switch ((int)ev->kind) {
-	case EV_UP:
-		return on_up(n, ev);
-	case EV_DOWN:
-		return on_down(n, ev->peer);
-	case EV_ROSTER:
-		return on_roster(n, ev);
-	case EV_VECTOR:
-		return on_vector(n, ev);
-	case EV_ACK:
-		return node_tidy_ack(n, ev);
-	case EV_BUNDLE:
-		return on_bundle(n, ev);
-	case EV_JOIN:
-		return on_join(n, ev);
-	case EV_REFUSE:
-		return on_refuse(n, ev);
-	default:
-		return on_names(n, ev);
-	}
-}
-
-enum err node_net_admin(struct node *n, const struct event *ev)
-{
-	return ev->kind == EV_ADMIT ? on_admit(n, ev) : on_addr(n, ev);
 }

@@ -46,7 +46,7 @@ enum err node_stat(struct node *n, struct inode_id inode, uint64_t file, struct 
 	return ERR_OK;
 }
 
-enum err node_notes_access(struct node *n, const struct event *ev)
+enum err node_notes_access(struct node *n, struct event *ev)
 {
 	const int64_t now_ns = n->step.wall_ms * 1000000;
 	struct notes_times t = {0};
@@ -117,21 +117,22 @@ enum err node_notes_reserve(struct node *n, struct event *ev)
  * order, of any length, leave one range. */
 static struct notes_range used_by(const struct event *ev, uint64_t *file)
 {
-	switch ((int)ev->kind) {
-	case EV_WRITE:
+	if (ev->kind == EV_WRITE) {
 		*file = ev->write.file;
 		return (struct notes_range){ev->write.off - ev->write.off % NOTES_BLOCK,
 					    ev->write.off + ev->write.len};
-	case EV_COPY:
+	}
+	if (ev->kind == EV_COPY) {
 		*file = ev->copy.file;
 		return (struct notes_range){0, ev->copy.len ? ev->copy.off + ev->copy.len : 0};
-	case EV_ZERO:
+	}
+	if (ev->kind == EV_ZERO) {
 		*file = ev->zero.file;
 		return (struct notes_range){ev->zero.off, ev->zero.off + ev->zero.len};
-	default: /* notes_room() sees a shorter file; but O_TRUNC ends an empty one's room, too */
-		*file = ev->truncate.file;
-		return (struct notes_range){0, ev->truncate.size ? 0 : UINT64_MAX};
 	}
+	/* notes_room() sees a shorter file; but O_TRUNC ends an empty one's room, too */
+	*file = ev->truncate.file;
+	return (struct notes_range){0, ev->truncate.size ? 0 : UINT64_MAX};
 }
 
 enum err node_notes_changed(struct node *n, const struct event *ev)

@@ -100,7 +100,7 @@ static enum err expect_below(struct node *n, const struct event *ev)
 	return e == ERR_FULL || e == ERR_DAMAGED ? ERR_OK : e;
 }
 
-enum err node_pieces_came(struct node *n, const struct event *ev)
+enum err node_pieces_came(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
 	const bool shut = !ev->piece.plain.len && mirror_is_helper(&n->mirror);
@@ -126,7 +126,7 @@ enum err node_pieces_came(struct node *n, const struct event *ev)
 }
 
 /* One that is here has only come twice. */
-enum err node_pieces_wrong(struct node *n, const struct event *ev)
+enum err node_pieces_wrong(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
 	enum err e = mapping_has(n->kv, &ev->piece.name);

@@ -172,6 +172,16 @@ bool node_begun(const struct node *n)
 	return !n->begin_due && !n->no_place;
 }
 
+void node_refresh_keys(struct node *n)
+{
+	uint8_t first[KEY_LEN];
+
+	n->have_keys = roster_key(n->roster, ROSTER_FIRST_EPOCH, first);
+	n->admitted = n->have_keys || mirror_is_helper(&n->mirror);
+	n->epoch = roster_epoch(n->roster);
+	explicit_bzero(first, sizeof(first));
+}
+
 enum err node_begin(struct node *n)
 {
 	if (n->started || !n->admitted)

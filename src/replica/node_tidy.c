@@ -101,7 +101,7 @@ enum err node_tidy_tick(struct node *n)
 	return e;
 }
 
-enum err node_tidy_ack(struct node *n, const struct event *ev)
+enum err node_tidy_ack(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
 	struct wire_message m;

@@ -319,16 +319,6 @@ static bool no_room(const struct simnode *n, const struct event *ev)
 	return room && (n->full_all || room > ROOM_LEFT);
 }
 
-static void event_drop(struct event *ev)
-{
-	if (ev->kind == EV_BUNDLE)
-		bundle_free(ev->bundle.take);
-	else if (ev->kind == EV_BUNDLE_SEALED)
-		free(ev->bundle_sealed.take_raw);
-	else if (ev->kind == EV_VECTOR)
-		vector_unref(ev->vector.take_applied);
-}
-
 static void after(struct simnode *n)
 {
 	struct world *w = n->w;
@@ -349,7 +339,7 @@ enum err simnode_step(struct simnode *n, struct event *ev)
 
 	assert(n->node);
 	if (no_room(n, ev)) {
-		event_drop(ev);
+		node_drop_event(ev);
 		return ERR_NOSPC;
 	}
 	size_t room = node_room(n->node, ev);

@@ -141,7 +141,7 @@ struct world {
 	bool verbose;
 	struct dice dice;
 	uint64_t now, seq, steps, trace;
-	uint64_t events[EV_TICK + 1]; /* how many of each kind */
+	uint64_t events[EVENT_KINDS]; /* how many of each kind */
 	struct timer *heap;
 	uint32_t heap_count, heap_room;
 	struct simnode *nodes;

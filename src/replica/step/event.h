@@ -38,6 +38,7 @@ struct missing { /* a sealed piece that is not here */
 
 /* ---- events ---- */
 
+/* Each kind needs a row in the table of node_events.c. */
 enum event_kind {
 	/* operations of a program on the mount; results stand in the event when the step returns
 	   ERR_OK */
@@ -100,8 +101,9 @@ enum event_kind {
 	EV_HEAL, /* ask once more for what is damaged */
 	EV_POLICY, /* policy */
 	EV_DISPLAY_NAME, /* display_name: announce it if it changed; ERR_INVAL, ERR_FULL */
-	EV_TICK
+	EV_TICK /* the last kind */
 };
+#define EVENT_KINDS (EV_TICK + 1) /* size of an array that is indexed by kind */
 
 struct event {
 	enum event_kind kind;

@@ -60,6 +60,7 @@ UNIT_TESTS += \
 	tests/unit/replica/content/test_work \
 	tests/unit/replica/retention/test_keepers \
 	tests/unit/replica/test_admit \
+	tests/unit/replica/test_events \
 	tests/unit/replica/test_keep \
 	tests/unit/replica/test_load \
 	tests/unit/replica/test_node \

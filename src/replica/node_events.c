@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_events.c - the event table
+ *
+ * One row for each kind of event gives its handler, whether it writes to the journal, how much it
+ * may write, and how to free it.  To add an event, add its kind to step/event.h and its row here.
+ * test_events fails if a row is missing.
+ *
+ * The caller reserves the journal space before the step, because a step cannot be undone.  An event
+ * that does not write needs no space, so it also runs on a full disk.
+ *
+ * Most handlers are in the node_*.c file of their subject.  The handlers in this file only pass an
+ * event on to one or more modules.
+ */
+#include "replica/node_events.h"
+#include "replica/node_impl.h"
+
+/* Journal space in bytes. */
+#define NEVER_WRITES 0
+#define ROOM_STEP (16u << 10) /* an ordinary step */
+/* A step that adds data reserves more than it needs, so that removals work on a full disk. */
+#define ROOM_WRITE (256u << 10)
+#define ROOM_COMMIT (2 * ROOM_WRITE) /* a step that may commit many drafts */
+/* A new roster record may make this device distribute keys. */
+#define ROOM_ROSTER (ROOM_STEP + NODE_KEYS_AT_ONCE * NODE_KEY_BYTES)
+#define ROOM_KEEP (ROOM_ROSTER + NODE_PARTS_MAX * NODE_KEY_BYTES) /* a record for each part */
+#define ROOM_PER_PIECE 256
+
+struct event_type {
+	/* Handle the event.  The handler frees what the event owns, also after an error. */
+	enum err (*handle)(struct node *n, struct event *ev);
+	/* The journal space that every event of this kind needs, or NEVER_WRITES. */
+	size_t room;
+	/* Optional: return the space that this event needs in addition. */
+	size_t (*extra_room)(const struct node *n, const struct event *ev);
+	/* Optional: return true if this event does not write, although its kind does. */
+	bool (*skips_journal)(const struct event *ev);
+	/* Optional: free what the event owns, if it is never handled. */
+	void (*drop)(struct event *ev);
+};
+
+/* ---- handlers ---- */
+
+static enum err on_unknown(struct node *n, struct event *ev)
+{
+	(void)n;
+	(void)ev;
+	return fail(ERR_INVAL);
+}
+
+static enum err on_release(struct node *n, struct event *ev)
+{
+	return content_release(n->content, &n->step, ev);
+}
+
+static enum err on_read(struct node *n, struct event *ev)
+{
+	return reads_read(n->reads, &n->step, ev);
+}
+
+static enum err on_read_cancel(struct node *n, struct event *ev)
+{
+	reads_cancel(n->reads, ev->read.tag);
+	return ERR_OK;
+}
+
+static enum err on_cut(struct node *n, struct event *ev)
+{
+	(void)ev;
+	n->cut_all = true;
+	return content_cut_all(n->content, &n->step);
+}
+
+static enum err on_invite(struct node *n, struct event *ev)
+{
+	return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
+}
+
+static enum err on_display_name(struct node *n, struct event *ev)
+{
+	return node_identity_rename(n, ev->display_name);
+}
+
+static enum err on_sealed(struct node *n, struct event *ev)
+{
+	enum err e = content_sealed(n->content, &n->step, ev);
+
+	return e ? e : node_pieces_sealed(n, ev);
+}
+
+static enum err on_bundle_sealed(struct node *n, struct event *ev)
+{
+	struct bytes raw = {ev->bundle_sealed.take_raw, ev->bundle_sealed.len};
+	enum err e = outbox_sealed(n->outbox, &n->step, ev->bundle_sealed.err, raw);
+
+	free(ev->bundle_sealed.take_raw);
+	if (n->own_limited || log_stray(n->log))
+		node_accept_look(n);
+	return e ? e : node_net_apply_waiting(n);
+}
+
+/* Apply bundles that waited for the roster or a later step.  They may endorse quarantined ones. */
+static enum err apply_late(struct node *n)
+{
+	enum err e = node_net_apply_waiting(n);
+
+	node_accept_look(n);
+	return e;
+}
+
+static enum err on_start(struct node *n, struct event *ev)
+{
+	enum err e = node_keep_begin(n);
+
+	n->moved = ev->start.moved;
+	node_net_keep_all(n);
+	return e ? e : node_begin(n);
+}
+
+static enum err on_tick(struct node *n, struct event *ev)
+{
+	reads_tick(n->reads, &n->step);
+	n->waiting_due |= brake_tick(n->brake, n->now);
+	if (ev->tick.full)
+		return evict_work(n->keep.evict, &n->step);
+	outbox_tick(n->outbox, &n->step);
+	spread_tick(n->spread, &n->step);
+	enum err e = n->waiting_due ? apply_late(n) : ERR_OK;
+	if (!e && n->keys_due)
+		e = node_net_give_keys(n);
+	if (!e)
+		e = history_sweep(n->view, &n->sweep, n->step.now, n->step.wall_ms,
+				  n->config.keep_ms);
+	if (!e)
+		e = node_keep_tick(n);
+	if (!e)
+		e = node_tidy_tick(n);
+	return e ? e : content_tick(n->content, &n->step);
+}
+
+/* ---- journal space ---- */
+
+/* Return the space for bundles that wait for their causes and may be applied in this step. */
+static size_t waiting_room(const struct node *n)
+{
+	return log_waiting(n->log) ? NODE_APPLY_BYTES_MAX + BUNDLE_BYTES_MAX : 0;
+}
+
+static size_t xattr_room(const struct node *n, const struct event *ev)
+{
+	(void)n;
+	return ev->xattr.value.len;
+}
+
+static size_t piece_room(const struct node *n, const struct event *ev)
+{
+	(void)n;
+	return ev->piece.plain.len;
+}
+
+static size_t roster_room(const struct node *n, const struct event *ev)
+{
+	(void)n;
+	return 2 * ev->message.bytes.len;
+}
+
+static size_t bundle_room(const struct node *n, const struct event *ev)
+{
+	return ev->bundle.take->raw_len + waiting_room(n);
+}
+
+static size_t bundle_sealed_room(const struct node *n, const struct event *ev)
+{
+	return ev->bundle_sealed.len + waiting_room(n);
+}
+
+static size_t tick_room(const struct node *n, const struct event *ev)
+{
+	(void)ev;
+	return waiting_room(n) + (n->keys_due ? NODE_KEYS_IN_TICK * NODE_KEY_BYTES : 0);
+}
+
+static size_t sealed_room(const struct node *n, const struct event *ev)
+{
+	size_t room = ev->sealed.manifest.len;
+
+	(void)n;
+	for (uint32_t k = 0; k < ev->sealed.pieces_count; k++)
+		room += ROOM_PER_PIECE + ev->sealed.pieces[k].plain.len;
+	return room;
+}
+
+static bool release_on_full_disk(const struct event *ev)
+{
+	return ev->file.full;
+}
+
+static bool tick_on_full_disk(const struct event *ev)
+{
+	return ev->tick.full;
+}
+
+static bool bundle_sealing_failed(const struct event *ev)
+{
+	return ev->bundle_sealed.err != ERR_OK;
+}
+
+/* ---- destructors ---- */
+
+static void drop_bundle(struct event *ev)
+{
+	bundle_free(ev->bundle.take);
+}
+
+static void drop_sealed_bundle(struct event *ev)
+{
+	free(ev->bundle_sealed.take_raw);
+}
+
+static void drop_vector(struct event *ev)
+{
+	vector_unref(ev->vector.take_applied);
+}
+
+/* ---- the table ---- */
+
+static const struct event_type types[] = {
+	/* operations on the tree */
+	[EV_MAKE] = {node_local_on_make, .room = ROOM_WRITE},
+	[EV_UNLINK] = {node_local_on_unlink, .room = ROOM_STEP},
+	[EV_RMDIR] = {node_local_on_rmdir, .room = ROOM_STEP},
+	[EV_RENAME] = {node_local_on_rename, .room = ROOM_STEP},
+	[EV_LINK] = {node_local_on_link, .room = ROOM_WRITE},
+	[EV_SETATTR] = {node_local_on_setattr, .room = ROOM_STEP},
+	[EV_XATTR] = {node_local_on_xattr, .room = ROOM_WRITE, .extra_room = xattr_room},
+	[EV_SETTLE] = {node_local_on_settle, .room = ROOM_WRITE},
+	[EV_RESTORE] = {node_local_on_restore, .room = ROOM_WRITE},
+	/* operations on contents */
+	[EV_OPEN] = {node_local_on_open, .room = ROOM_STEP},
+	[EV_RELEASE] = {on_release, .room = ROOM_STEP, .skips_journal = release_on_full_disk},
+	[EV_WRITE] = {node_local_on_write, .room = ROOM_WRITE},
+	[EV_TRUNCATE] = {node_local_on_truncate, .room = ROOM_WRITE},
+	[EV_ZERO] = {node_local_on_zero, .room = ROOM_WRITE},
+	[EV_COPY] = {node_local_on_copy, .room = ROOM_WRITE},
+	[EV_RESERVE] = {node_notes_reserve, .room = NEVER_WRITES},
+	[EV_ACCESS] = {node_notes_access, .room = NEVER_WRITES},
+	[EV_READ] = {on_read, .room = NEVER_WRITES},
+	[EV_READ_CANCEL] = {on_read_cancel, .room = NEVER_WRITES},
+	/* completions */
+	[EV_SEALED] = {on_sealed, .room = ROOM_STEP, .extra_room = sealed_room},
+	[EV_BUNDLE_SEALED] = {on_bundle_sealed, .room = ROOM_STEP, .extra_room = bundle_sealed_room,
+			      .skips_journal = bundle_sealing_failed, .drop = drop_sealed_bundle},
+	[EV_PIECE] = {node_pieces_came, .room = ROOM_STEP, .extra_room = piece_room},
+	[EV_WRONG_PIECE] = {node_pieces_wrong, .room = NEVER_WRITES},
+	/* network */
+	[EV_UP] = {node_net_on_up, .room = NEVER_WRITES},
+	[EV_DOWN] = {node_net_on_down, .room = NEVER_WRITES},
+	[EV_ROSTER] = {node_net_on_roster, .room = ROOM_ROSTER, .extra_room = roster_room},
+	[EV_VECTOR] = {node_net_on_vector, .room = NEVER_WRITES, .drop = drop_vector},
+	[EV_ACK] = {node_tidy_ack, .room = NEVER_WRITES},
+	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,
+		       .drop = drop_bundle},
+	[EV_JOIN] = {node_net_on_join, .room = ROOM_ROSTER},
+	[EV_REFUSE] = {node_net_on_refuse, .room = ROOM_STEP},
+	[EV_WANT] = {node_net_on_names, .room = NEVER_WRITES},
+	[EV_NEED] = {node_net_on_names, .room = NEVER_WRITES},
+	[EV_NO] = {node_net_on_names, .room = NEVER_WRITES},
+	[EV_CANCEL] = {node_net_on_names, .room = NEVER_WRITES},
+	[EV_OFFER] = {node_net_on_names, .room = NEVER_WRITES},
+	[EV_LACK] = {node_net_on_names, .room = NEVER_WRITES},
+	/* requests of the daemon */
+	[EV_START] = {on_start, .room = ROOM_COMMIT},
+	[EV_CUT] = {on_cut, .room = ROOM_COMMIT},
+	[EV_INVITE] = {on_invite, .room = ROOM_STEP},
+	[EV_ADMIT] = {node_net_on_admit, .room = ROOM_ROSTER},
+	[EV_ADDR] = {node_net_on_addr, .room = ROOM_ROSTER},
+	[EV_FETCH] = {node_keep_on_hold, .room = NEVER_WRITES},
+	[EV_PIN] = {node_keep_on_hold, .room = ROOM_STEP},
+	[EV_KEEP] = {node_keep_on_hold, .room = ROOM_KEEP},
+	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
+	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
+	[EV_SWEEP] = {node_keep_on_sweep, .room = NEVER_WRITES},
+	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},
+	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},
+	[EV_POLICY] = {node_keep_on_policy, .room = NEVER_WRITES},
+	[EV_DISPLAY_NAME] = {on_display_name, .room = ROOM_ROSTER},
+	[EV_TICK] = {on_tick, .room = ROOM_COMMIT, .extra_room = tick_room,
+		     .skips_journal = tick_on_full_disk},
+};
+static_assert(ARRAY_LEN(types) == EVENT_KINDS, "the table ends with the last kind");
+
+bool node_events_has_row(enum event_kind kind)
+{
+	return (size_t)kind < ARRAY_LEN(types) && types[kind].handle;
+}
+
+static const struct event_type *type_of(const struct event *ev)
+{
+	static const struct event_type unknown = {on_unknown, .room = ROOM_STEP};
+
+	return node_events_has_row(ev->kind) ? &types[ev->kind] : &unknown;
+}
+
+bool node_events_writes(const struct event *ev)
+{
+	const struct event_type *type = type_of(ev);
+
+	if (type->room == NEVER_WRITES)
+		return false;
+	return !type->skips_journal || !type->skips_journal(ev);
+}
+
+enum err node_events_handle(struct node *n, struct event *ev)
+{
+	return type_of(ev)->handle(n, ev);
+}
+
+size_t node_room(const struct node *n, const struct event *ev)
+{
+	const struct event_type *type = type_of(ev);
+	const struct vector *theirs = ev->kind == EV_VECTOR ? ev->vector.take_applied : NULL;
+
+	/* A vector writes only if it shows that this store is outdated: an incarnation begins. */
+	if (node_accept_outlived(n, vector_get(theirs, log_current(n->log))))
+		return ROOM_STEP;
+	if (!node_events_writes(ev))
+		return 0;
+	size_t room = type->room;
+	if (type->extra_room)
+		room += type->extra_room(n, ev);
+	if (n->cuts_due) /* any step that writes first commits the drafts that a crash left */
+		room += ROOM_COMMIT;
+	return room;
+}
+
+void node_drop_event(struct event *ev)
+{
+	const struct event_type *type = type_of(ev);
+
+	if (type->drop)
+		type->drop(ev);
+}
