@@ -6,8 +6,9 @@
 set -eu
 command -v python3 >/dev/null || exit 77
 here=${srcdir:-.}/tests/model
+seeds=${PEERFS_SEEDS:-2500} # scales the random histories, as in tests/sim/seeds.sh
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
-python3 "$here/compare.py" tests/model/replay --watch --random 300 --seconds 300
-python3 "$here/compare.py" tests/model/replay --roles --random 150 --seconds 300
-exec python3 "$here/compare.py" tests/model/replay --forks --random 150 --seconds 300
+python3 "$here/compare.py" tests/model/replay --watch --random $((seeds * 3 / 25)) --seconds 300
+python3 "$here/compare.py" tests/model/replay --roles --random $((seeds * 3 / 50)) --seconds 300
+exec python3 "$here/compare.py" tests/model/replay --forks --random $((seeds * 3 / 50)) --seconds 300

@@ -6,14 +6,15 @@
 sim=tests/sim/sim
 [ -x "$sim" ] || exit 77
 srcdir=${srcdir:-.}
+seeds=${PEERFS_SEEDS:-2500} # fewer where each takes long
 for script in "$srcdir"/tests/sim/scripts/*; do
 	"$sim" --script "$script" --runs 20 || exit 1
 done
 "$sim" --seed 1 --runs 5 --twice || exit 1
-"$sim" --seed 1 --runs 1000 --small --roles || exit 1
-"$sim" --seed 1 --runs 1500 --small --forks || exit 1
-"$sim" --seed 1 --runs 200 --small --twice || exit 1
-"$sim" --seed 1 --runs 800 --small --mixed || exit 1
+"$sim" --seed 1 --runs $((seeds * 2 / 5)) --small --roles || exit 1
+"$sim" --seed 1 --runs $((seeds * 3 / 5)) --small --forks || exit 1
+"$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --twice || exit 1
+"$sim" --seed 1 --runs $((seeds * 8 / 25)) --small --mixed || exit 1
 log=$(mktemp) # a long run goes on behind what its file tells
 trap 'rm -f "$log"' EXIT
 for runs in 1 600; do
@@ -25,6 +26,5 @@ if [ -n "$PEERFS_FULL" ]; then
 	"$sim" --seed 1000 --runs 5000 --shrink
 	exit
 fi
-seeds=${PEERFS_SEEDS:-2500} # fewer where each takes long
 "$sim" --seed 1000 --runs "$seeds" --small --shrink || exit 1
 "$sim" --seed 6 --runs $((seeds / 25)) --shrink
