@@ -2,20 +2,21 @@
 LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-style scripts/check-man \
 	scripts/check-vectors scripts/check-lint
 TESTS += $(LINT)
-EXTRA_DIST += $(LINT) scripts/check scripts/check-deep scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
+EXTRA_DIST += $(LINT) scripts/check scripts/check-stages scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
 	scripts/distro-tree scripts/lint-exempt scripts/quickstart
 
 # What reads the sources alone (and, for check-pure and check-man, what was built from them).
 lint: libcore.a
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS="$(LINT)" VERBOSE=1
 
-# Slower readers; scripts/check --full runs them.  scripts/check-lint runs tidy on the newer files.
+# The stage "analysis" of scripts/check runs these.  scripts/check-lint runs a shorter tidy.
 CLANG_TIDY = clang-tidy-14
-TIDY_FILES = $$(cd $(srcdir) && find src -name '*.c' | sort)
+TIDY_FILES = $$(cd $(srcdir) && find src -name '*.c' | sort && \
+	find tests bench -name '*.c' | grep -vxFf scripts/lint-exempt)
 tidy:
 	printf '%s\n' $(TIDY_FILES) | xargs -P 2 -I '{}' \
 		$(CLANG_TIDY) --quiet --warnings-as-errors='*' $(TIDY_OPTIONS) '$(srcdir)/{}' -- \
-		$(DEFS) $(VECTORS_CPPFLAGS) -std=gnu11 \
+		$(DEFS) $(VECTORS_CPPFLAGS) -std=gnu11 $(TIDY_CFLAGS) \
 		-pthread $(FUSE_CFLAGS) $(SODIUM_CFLAGS) $(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(UV_CFLAGS)
 cppcheck:
 	cppcheck -q -j 2 --std=c11 --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
