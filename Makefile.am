@@ -16,7 +16,7 @@ noinst_PROGRAMS =
 TESTS =
 EXTRA_DIST = LICENSE HACKING.md README.md .clang-format .clang-tidy .ci/run
 CLEANFILES =
-dist_man_MANS = man/peerfs.1 man/peerfsd.8
+dist_doc_DATA = docs/architecture.md docs/guide.md
 
 include src/Makefile.inc
 include data/Makefile.inc

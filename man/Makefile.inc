@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
-# A page is named here in the commit that brings it.
-dist_man_MANS += \
+dist_man_MANS = \
+	man/peerfs.1 \
+	man/peerfsd.8 \
 	man/peerfs-merge.7 \
 	man/peerfs-poke.8 \
 	man/peerfs-security.7 \
