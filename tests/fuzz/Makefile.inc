@@ -50,7 +50,6 @@ libreplay_slow_a_CPPFLAGS = $(FUZZ_CPPFLAGS) -DVARIANTS_MAX=128
 libreplay_slower_a_SOURCES = tests/fuzz/replay_main.c
 libreplay_slower_a_CPPFLAGS = $(FUZZ_CPPFLAGS) -DVARIANTS_MAX=8
 EXTRA_DIST += tests/fuzz/corpus
-EXTRA_DIST += tests/fuzz/RESULTS.md
 
 FUZZ_SITE = tests/fuzz/site.c tests/fuzz/site.h
 tests_fuzz_fuzz_adopt_log_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
