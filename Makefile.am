@@ -16,7 +16,7 @@ noinst_PROGRAMS =
 TESTS =
 EXTRA_DIST = LICENSE HACKING.md README.md .clang-format .clang-tidy .ci/run
 CLEANFILES =
-dist_doc_DATA = docs/architecture.md docs/guide.md
+dist_doc_DATA = docs/architecture.md docs/fuzzing.md docs/guide.md docs/performance.md
 
 include src/Makefile.inc
 include data/Makefile.inc
