@@ -6,33 +6,31 @@ import os
 import pathlib
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
-import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/lib"))
+import devices  # noqa: E402
 
 
-class Device:
-    """One peerfs device: its home and its mount point, below one scratch directory."""
+class Device(devices.Device):
+    """A device that runs the programs of a build directory.  A failed command ends the benchmark."""
+
+    folder_name = "bench"
+    failure = SystemExit
 
     def __init__(self, build, scratch, name, listen="127.0.0.1:0"):
-        self.build, self.name = build, name
-        self.home, self.mount = scratch / f"{name}.home", scratch / name
-        self.env = {**os.environ, "PEERFS_HOME": str(self.home)}
-        self.cli("init", "--name", name, "--listen", listen)
+        self.build, self.program = build, build / "peerfs"
+        super().__init__(scratch, name, listen)
+        self.home, self.mount, self.env = pathlib.Path(self.home), pathlib.Path(self.dir), self.environ
 
     def cli(self, *words):
-        done = subprocess.run([self.build / "peerfs", *words], env=self.env, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.PIPE, check=False)
-        if done.returncode:
-            sys.exit(f"peerfs {' '.join(words[:2])} on {self.name}: {done.stderr.strip()}")
-        return done.stdout
+        """Run a command without a time limit."""
+        return self.run(*words, timeout=None)
 
     def stop(self):
-        for words in (["umount", str(self.mount), "--lazy"], ["daemon", "stop"]):
-            subprocess.run([self.build / "peerfs", *words], env=self.env, check=False,
-                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.run("umount", self.dir, "--lazy", code=None)
+        super().stop()
 
 
 def show(name, value, unit):
@@ -41,11 +39,10 @@ def show(name, value, unit):
 
 def wait_for(what, condition, seconds=120, pause=0.002):
     """Looks again and again; what is measured by it is late by one pause at most."""
-    end = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > end:
-            sys.exit(f"{what}: not within {seconds} s")
-        time.sleep(pause)
+    try:
+        devices.eventually(condition, seconds, what, pause)
+    except AssertionError as e:
+        sys.exit(str(e))
 
 
 def count(path):
@@ -73,8 +70,8 @@ def two(build, top):
     try:
         for name in "a", "b":
             made.append(Device(build, top, name))
-        made[0].cli("create", "bench", str(made[0].mount))
-        made[1].cli("join", made[0].cli("invite", "bench", "--print").strip(), str(made[1].mount))
+        made[0].create()
+        made[1].join(made[0].invite())
         yield made
     finally:
         for device in made:

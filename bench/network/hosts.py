@@ -19,11 +19,9 @@ import time
 
 import beside
 import pair
-from pair import wait_for
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests/chaos"))
-import sandbox
+import sandbox  # of tests/lib, which pair has added to the path
 from fleet import Net, run
+from pair import wait_for
 
 MIB = 1 << 20
 PATIENCE = 3600  # seconds; it only bounds a run
@@ -148,12 +146,13 @@ class Device(pair.Device):
     """A peerfs device on a host.  Its port is its own: none is taken for one that was there."""
 
     def __init__(self, build, top, host):
-        self.host, self.port = host, 20000 + next(SERIAL)
-        super().__init__(build, top, f"d{self.port}", f"{host.address}:{self.port}")
+        self.host, port = host, 20000 + next(SERIAL)
+        super().__init__(build, top, f"d{port}", f"{host.address}:{port}")
+        self.port = port
 
-    def cli(self, *words):
+    def run(self, *words, **options):
         with self.host.inside():
-            return super().cli(*map(str, words))
+            return super().run(*map(str, words), **options)
 
     def status(self, *path):
         return json.loads(self.cli("status", *path, "--json"))
@@ -184,12 +183,12 @@ class Folder:
     def __init__(self, build, top, host):
         self.build, self.top = build, top
         self.source = Device(build, top, host)
-        self.source.cli("create", "bench", self.source.mount)
+        self.source.create()
         self.running = [self.source]
 
     def join(self, host):
         device = Device(self.build, self.top, host)
-        device.cli("join", self.source.cli("invite", "bench", "--print").strip(), device.mount)
+        device.join(self.source.invite())
         self.running.append(device)
         return device
 

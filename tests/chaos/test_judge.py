@@ -1,21 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """test_judge - the judge of chaos runs finds what is lost, torn or different, and nothing else"""
 
 import os
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from content import between, ids_in, parse, segment, whole  # noqa: E402
-from fleet import Net, Node  # noqa: E402
-from judge import Judge, contents, differences, digests, metadata, reachable  # noqa: E402
+import pytest
+
+from content import between, ids_in, parse, segment, whole
+from fleet import Net, Node
+from judge import Judge, contents, differences, digests, metadata, reachable
 
 ALL = frozenset((a, b) for a in range(3) for b in range(3) if a != b)
 OPEN = [(0.0, ALL)]
+pytestmark = pytest.mark.no_mount
 
 
 def wrote(made, node, at, **more):
@@ -196,14 +196,10 @@ class Links(unittest.TestCase):
         net.apply = lambda k: None
         net.note()
         with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as daemon:
-            node.net, node.k, node.pid = net, 1, daemon.pid
+            node.net, node.k, node.daemon = net, 1, daemon.pid
             node.freeze()
             sent = time.monotonic()
             net.cut([(0, 1)])
             node.thaw()
             daemon.stdin.close()
         self.assertTrue(reachable(net.history, 0, 1, sent, time.monotonic()))
-
-
-if __name__ == "__main__":
-    unittest.main()

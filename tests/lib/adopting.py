@@ -9,13 +9,11 @@ import random
 import shutil
 import stat
 import subprocess
-import traceback
 
 from devices import PEERFS, Device, write
-from user import open_device
+from harness import in_child, open_device
 
 HOLDING = ".peerfs-adopt-removing"
-FULL = bool(os.environ.get("PEERFS_FULL"))
 
 
 def aside(device):
@@ -127,18 +125,12 @@ class Ordinary(Device):
 
     def check(self, function):
         """Run a function as the user, since the kernel lets nobody else into the mount."""
-        pid = os.fork()
-        if pid:
-            assert os.waitpid(pid, 0)[1] == 0, "the check failed"
-            return
-        try:
+        def as_user():
             os.setgid(self.user.pw_gid)
             os.setuid(self.user.pw_uid)
             function()
-            os._exit(0)
-        finally:
-            traceback.print_exc()
-            os._exit(1)
+
+        in_child(as_user)
 
 
 def can_be_ordinary():

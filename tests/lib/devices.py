@@ -1,30 +1,30 @@
 # SPDX-License-Identifier: MIT
-"""Whole devices for tests: a home, a port, the real command and daemon, a mount.
+"""Whole devices for tests and benchmarks: a home, a port, the real command and daemon, a mount.
 
-Each test program runs in a mount and a network namespace of its own, so nothing it mounts is seen
-elsewhere or left behind, and no port is anybody else's; daemons are ended by the process ids they
-told.
+Device is the one device class, and eventually() the one way to wait.  Callers provide the
+namespaces (sandbox.py).  This module does not need pytest.
 """
 
 import fcntl
 import itertools
 import json
 import os
-import random
-import shutil
 import signal
 import socket
 import struct
 import subprocess
-import sys
-import tempfile
 import time
-import traceback
+import unittest
 
-SKIP = 77
 PATIENCE = int(os.environ.get("PEERFS_PATIENCE", "120"))  # seconds: ends what hangs; a machine that is only busy may take its time
 SIOCSIFFLAGS, IFF_UP = 0x8914, 1
 PEERFS = os.path.abspath(os.environ.get("PEERFS", "peerfs"))
+SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+FULL = os.environ.get("PEERFS_FULL") == "1"
+# The sanitizers' suppressions: a leak in libfuse, and descriptors that libuv closes unnoticed, so
+# that a file with the same number seems shared.
+SUPPRESSIONS = (("LSAN_OPTIONS", "print_suppressions=0", "leak:fuse_session_mount"),
+                ("TSAN_OPTIONS", os.environ.get("TSAN_OPTIONS", ""), "race:^fdio_size$"))
 
 
 def why_not():
@@ -40,22 +40,28 @@ def why_not():
     return None
 
 
-def need():
-    """Skip where nothing can be mounted; move into a mount namespace of our own."""
-    why = why_not()
-    if why:
-        print("SKIP:", why)
-        sys.exit(SKIP)
-    if os.environ.get("PEERFS_TEST_NS") != "1":
-        os.execvpe("unshare", ["unshare", "-mn", "--propagation", "private", sys.executable]
-                   + sys.argv, dict(os.environ, PEERFS_TEST_NS="1"))
+def skip(why):
+    """Skip the running case."""
+    raise unittest.SkipTest(why)
+
+
+def helper(function):
+    """Mark a function as not being a case, although its arguments look like those of one."""
+    function.is_helper = True
+    return function
+
+
+def loopback_up():
     with socket.socket() as s:
         fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", IFF_UP))
 
 
-def eventually(check, seconds=PATIENCE, what="condition", pause=0.005):
-    """Wait until check() is true; its OSErrors count as not yet."""
-    end = time.monotonic() + seconds
+def eventually(check, seconds=PATIENCE, what="condition", pause=None):
+    """Wait until check() is true; its OSErrors count as not yet.
+
+    The pause between checks grows with the time waited, unless the caller sets it.
+    """
+    started = time.monotonic()
     error = None
     while True:
         try:
@@ -63,9 +69,11 @@ def eventually(check, seconds=PATIENCE, what="condition", pause=0.005):
                 return
         except OSError as e:
             error = e
-        if time.monotonic() > end:
-            raise AssertionError(f"waited in vain for {what}" + (f": {error}" if error else ""))
-        time.sleep(pause)  # between two looks
+        waited = time.monotonic() - started
+        if waited > seconds:
+            raise AssertionError(f"waited {seconds} s in vain for {what}"
+                                 + (f": {error}" if error else ""))
+        time.sleep(min(0.005 + waited / 4, 0.5) if pause is None else pause)  # between two looks
 
 
 ports = itertools.count(20000)  # below those that the kernel gives out
@@ -129,30 +137,41 @@ def tree(top):
 
 
 class Device:
-    """One device: PEERFS_HOME, port and mount point under one folder."""
+    """One device: PEERFS_HOME, port and mount point under one folder.
 
-    def __init__(self, top, name):
+    A subclass overrides command() to run as another user or in another network namespace.
+    """
+
+    program = PEERFS
+    folder_name = "docs"
+    failure = AssertionError  # raised when a command exits with an unexpected code
+
+    def __init__(self, top, name, listen=None):
         self.name = name
         self.home = os.path.join(top, name)
         self.dir = os.path.join(top, "mnt-" + name)
         self.port = free_port()
         self.log = os.path.join(self.home, "data", "daemon.log")
-        leaks = os.path.join(top, "leaks")
-        write(leaks, b"leak:fuse_session_mount\n")  # libfuse's own, in a build that looks
-        self.environ = dict(os.environ, PEERFS_HOME=self.home,
-                            LSAN_OPTIONS="print_suppressions=0:suppressions=" + leaks)
-        self.run("init", "--name", name, "--listen", f"127.0.0.1:{self.port}")
+        self.environ = dict(os.environ, PEERFS_HOME=self.home)
+        for variable, options, rule in SUPPRESSIONS:
+            rules = os.path.join(top, variable)
+            write(rules, rule.encode() + b"\n")
+            self.environ[variable] = f"{options}:suppressions={rules}".lstrip(":")
+        self.init(listen or f"127.0.0.1:{self.port}")
+
+    def init(self, listen):
+        self.run("init", "--name", self.name, "--listen", listen)
 
     def run(self, *args, code=0, timeout=PATIENCE, typed=""):
         """A peerfs command; its output.  code: what it must exit with (None: whatever)."""
-        p = subprocess.run(self.command(PEERFS, *args), env=self.environ,
+        p = subprocess.run(self.command(self.program, *args), env=self.environ,
                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                            input=typed, timeout=timeout, check=False)
         self.error = p.stderr
         self.code = p.returncode
         if code is not None and p.returncode != code:
-            raise AssertionError(f"{self.name}: peerfs {' '.join(args)}: exit {p.returncode}, "
-                                 f"not {code}: {p.stdout}{p.stderr}")
+            raise self.failure(f"{self.name}: peerfs {' '.join(map(str, args))}: exit "
+                               f"{p.returncode}, not {code}: {p.stdout}{p.stderr}")
         return p.stdout
 
     def command(self, *args):
@@ -162,7 +181,8 @@ class Device:
     def json(self, *args):
         return json.loads(self.run(*args, "--json"))
 
-    def status(self, folder="docs"):
+    def status(self, folder=None):
+        folder = folder or self.folder_name
         for f in self.json("status")["folders"]:
             if f["name"] == folder:
                 return f
@@ -178,10 +198,10 @@ class Device:
         return self.json("status")["pid"]
 
     def create(self):
-        self.run("create", "docs", self.dir)
+        self.run("create", self.folder_name, self.dir)
 
     def invite(self, *options):
-        return self.run("invite", "docs", "--print", *options).strip()
+        return self.run("invite", self.folder_name, "--print", *options).strip()
 
     def join(self, invitation):
         self.run("join", invitation, self.dir)
@@ -191,11 +211,11 @@ class Device:
 
     def start(self):
         """The daemon, and the mount where it was."""
-        self.run("mount", "docs")
+        self.run("mount", self.folder_name)
 
-    def kill(self):
+    def kill(self, pid=None):
         """As a crash: the mount is left behind, dead."""
-        pid = self.pid()
+        pid = pid or self.pid()
         handle = os.pidfd_open(pid)
         signal.pidfd_send_signal(handle, signal.SIGKILL)
         os.close(handle)
@@ -208,7 +228,7 @@ class Device:
         try:
             with open(f"/proc/{pid}/stat", encoding="ascii") as f:
                 return f.read().rsplit(")", 1)[1].split()[0] == "Z"
-        except FileNotFoundError:
+        except (FileNotFoundError, ProcessLookupError):
             return True
 
     def pokes(self):
@@ -239,6 +259,28 @@ class Device:
         s = self.status()
         return not (s["files_unsealed"] or s["records_held"] or s["bundles_waiting"])
 
+    def close(self):
+        """Unmount and end the daemon, whatever state they are in."""
+        self.unmount()
+        try:
+            self.run("daemon", "stop", code=None)
+            self.kill()
+        except (AssertionError, OSError, ValueError, subprocess.TimeoutExpired):
+            pass  # it had ended, as it should
+
+    def log_text(self):
+        if not os.path.exists(self.log):
+            return ""
+        return read(self.log).decode(errors="replace")
+
+    def crash_report(self):
+        """Return the part of the log with a failed assertion or a sanitizer's report, or None."""
+        text = self.log_text()
+        for word in ("Assertion", "Sanitizer", "runtime error:"):
+            if word in text:
+                return text[max(0, text.index(word) - 500):][:6000]
+        return None
+
 
 def same(*devices):
     """All devices come to show one tree."""
@@ -261,66 +303,6 @@ def same(*devices):
                     print(f"{path}: differs between {devices[0].name} and {d.name}")
         raise e
     return last[0]
-
-
-def run(*cases, mounts=True):
-    """Each case gets a function that makes devices; everything is ended and removed after it."""
-    if mounts:
-        need()
-    only = sys.argv[1:]
-    random.seed(int(os.environ.get("SEED", "1")))
-    failed = 0
-    for case in cases:
-        if only and case.__name__ not in only:
-            continue
-        top = tempfile.mkdtemp(prefix="peerfs-two-")
-        made = []
-
-        def make(name, kind=Device, top=top, made=made):
-            made.append(kind(top, name))
-            return made[-1]
-
-        begun = time.monotonic()
-        try:
-            case(make)
-            print(f"PASS: {case.__name__} ({time.monotonic() - begun:.1f} s)", flush=True)
-        except Exception:  # pylint: disable=broad-except
-            failed += 1
-            traceback.print_exc()
-            print(f"FAIL: {case.__name__}: {case.__doc__}", flush=True)
-            for d in made:
-                if os.path.exists(d.log):
-                    with open(d.log, encoding="utf-8", errors="replace") as f:
-                        print(f"--- {d.name}\n" + "".join(f.readlines()[-30:]), flush=True)
-        for d in made:
-            end(d)
-            if broken(d):
-                failed += 1
-                print(f"FAIL: {case.__name__}: {d.name}'s daemon ended in disgrace", flush=True)
-        shutil.rmtree(top, ignore_errors=True)
-    sys.exit(1 if failed else 0)
-
-
-def broken(device):
-    """Whether the log tells of an assertion, or of what a sanitizer found; it is shown."""
-    if not os.path.exists(device.log):
-        return False
-    with open(device.log, encoding="utf-8", errors="replace") as f:
-        text = f.read()
-    for word in ("Assertion", "Sanitizer", "runtime error:"):
-        if word in text:
-            print(text[max(0, text.index(word) - 500):][:6000], flush=True)
-            return True
-    return False
-
-
-def end(device):
-    device.unmount()
-    try:
-        device.run("daemon", "stop", code=None)
-        device.kill()
-    except (AssertionError, OSError, ValueError, subprocess.TimeoutExpired):
-        pass  # it had ended, as it should
 
 
 def pair(make, **settings):

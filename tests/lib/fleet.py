@@ -5,14 +5,13 @@ One bridge, and for each device a network namespace with one interface on it.  W
 not hear is dropped by nftables at its own input, so that each direction is cut by itself.
 """
 
-import json
 import os
 import signal
 import subprocess
-import sys
 import time
 
-PEERFS = os.path.abspath(os.environ.get("PEERFS", "peerfs"))
+from devices import Device, eventually
+
 NETWORK = "10.77.0."
 PORT = 27182
 FOLDER = "chaos"
@@ -25,24 +24,6 @@ def run(*words, stdin=None):
     if done.returncode:
         raise RuntimeError(f"{' '.join(words)}: {done.stdout.strip()}")
     return done.stdout
-
-
-def eventually(check, seconds, what):
-    """Wait until check() is true; its OSErrors count as not yet."""
-    end = time.monotonic() + seconds
-    error = None
-    pause = 0.01
-    while True:
-        try:
-            if check():
-                return
-        except OSError as e:
-            error = e
-        if time.monotonic() > end:
-            raise AssertionError(f"waited {seconds} s in vain for {what}" +
-                                 (f": {error}" if error else ""))
-        time.sleep(pause)  # between two looks
-        pause = min(0.5, pause * 1.5)
 
 
 class Net:
@@ -146,103 +127,68 @@ class Net:
         self.history.append((time.monotonic(), links))
 
 
-class Node:
-    """One device: its home, its daemon, its mount."""
+class Node(Device):
+    """A device in a network namespace of the net, which records when its daemon runs."""
+
+    folder_name = FOLDER
+    failure = OSError  # so that eventually() tries again
 
     def __init__(self, scratch, net, k):
         self.net, self.k = net, k
-        self.name = f"n{k}"
-        self.home = os.path.join(scratch, self.name)
-        self.dir = os.path.join(scratch, "mnt-" + self.name)
-        self.log = os.path.join(self.home, "data", "daemon.log")
-        self.pid = 0  # of the daemon; 0: it does not run
-        self.environ = dict(os.environ, PEERFS_HOME=self.home)
-        # Builds that look: leaks of libfuse's own; descriptors that libuv closed behind the
-        # sanitizer's back, so that a file under the same number seems shared.
-        for variable, options, rule in (
-                ("LSAN_OPTIONS", "print_suppressions=0", "leak:fuse_session_mount"),
-                ("TSAN_OPTIONS", os.environ.get("TSAN_OPTIONS", ""), "race:^fdio_size$")):
-            rules = os.path.join(scratch, variable)
-            with open(rules, "w", encoding="ascii") as f:
-                f.write(rule + "\n")
-            self.environ[variable] = f"{options}:suppressions={rules}".lstrip(":")
-        self.cli("init", "--name", self.name, "--listen", f"{net.address(k)}:{PORT}")
-        self.cli("config", "set", f"folder.{FOLDER}.read_timeout", str(READ_TIMEOUT))
+        self.daemon = 0  # its process id; 0: it does not run
+        super().__init__(scratch, f"n{k}", f"{net.address(k)}:{PORT}")
+        self.port = PORT
+        self.run("config", "set", f"folder.{FOLDER}.read_timeout", str(READ_TIMEOUT))
 
-    def cli(self, *words, timeout=120):
-        done = subprocess.run([*self.net.inside(self.k), PEERFS, *words], env=self.environ,
-                              text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.PIPE, timeout=timeout, check=False)
-        if done.returncode:
-            raise OSError(f"{self.name}: peerfs {' '.join(words[:2])}: exit {done.returncode}: "
-                          f"{done.stderr.strip()}")
-        return done.stdout
-
-    def status(self):
-        whole = json.loads(self.cli("status", "--json"))
-        return dict(whole["folders"][0], pid=whole["pid"])
+    def command(self, *args):
+        return [*self.net.inside(self.k), *args]
 
     def conflicts(self):
-        return json.loads(self.cli("conflicts", "--json"))["conflicts"]
+        return self.json("conflicts")["conflicts"]
 
     def running(self):
-        self.pid = self.status()["pid"]
+        self.daemon = self.pid()
 
     def start(self):
         """The daemon, and the mount where it was; a dead one is taken away by the command."""
         self.net.come(self.k)
-        self.cli("mount", FOLDER)
+        super().start()
         self.running()
 
     def gone(self):
-        self.pid = 0
+        self.daemon = 0
         self.net.leave(self.k)
 
     def kill(self):
-        """As a crash: the mount is left behind, dead."""
-        if not alive(self.pid):
+        if self.ended(self.daemon):
             raise AssertionError(f"{self.name}'s daemon had ended by itself")
         self.net.deaths.append((time.monotonic(), self.k))
-        os.kill(self.pid, signal.SIGKILL)
-        eventually(lambda: not alive(self.pid), 30, f"the end of {self.name}'s daemon")
+        super().kill(self.daemon)
         self.gone()
 
     def stop(self):
         """In good order, though programs may have files open."""
-        self.cli("umount", self.dir, "--lazy")
-        self.cli("daemon", "stop")
+        self.run("umount", self.dir, "--lazy")
+        self.run("daemon", "stop")
         self.gone()
 
     def freeze(self):
         """Its links stay open: the kernel takes what others send, and the daemon reads it later."""
-        os.kill(self.pid, signal.SIGSTOP)
+        os.kill(self.daemon, signal.SIGSTOP)
 
     def thaw(self):
-        os.kill(self.pid, signal.SIGCONT)
-
-    def rest(self):
-        """Whether nothing of it is on its way."""
-        s = self.status()
-        return not (s["files_unsealed"] or s["records_held"] or s["bundles_waiting"])
-
-
-def alive(pid):
-    try:
-        with open(f"/proc/{pid}/stat", encoding="ascii") as f:
-            return f.read().rsplit(")", 1)[1].split()[0] != "Z"
-    except (FileNotFoundError, ProcessLookupError):
-        return False
+        os.kill(self.daemon, signal.SIGCONT)
 
 
 def fleet(scratch, net):
     """All devices of the network, members of one folder, connected.  Of four or more the last one
     only reads."""
     nodes = [Node(scratch, net, k) for k in range(net.number)]
-    nodes[0].cli("create", FOLDER, nodes[0].dir)
+    nodes[0].create()
     nodes[0].running()
     for node in nodes[1:]:
         role = ["--role", "reader"] if node.k == 3 and net.number > 3 else []
-        node.cli("join", nodes[0].cli("invite", FOLDER, "--print", *role).strip(), node.dir)
+        node.join(nodes[0].invite(*role))
         node.running()
     connected(nodes, 60)
     return nodes
@@ -250,5 +196,5 @@ def fleet(scratch, net):
 
 def connected(nodes, seconds):
     for node in nodes:
-        eventually(lambda n=node: n.status()["connected"] == len(nodes) - 1, seconds,
+        eventually(lambda n=node: n.connected() == len(nodes) - 1, seconds,
                    f"{node.name} to be connected to all")

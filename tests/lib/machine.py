@@ -5,7 +5,6 @@ It is made of namespaces.  The host's root is read-only in it, and /etc, /run, /
 /usr/local are its own.  systemd sees only the units that are written here.
 """
 
-import glob
 import itertools
 import os
 import re
@@ -16,10 +15,12 @@ import subprocess
 import sys
 import tempfile
 
-from devices import PATIENCE, PEERFS, SKIP, Device, eventually, why_not, write
+import sandbox
+from devices import PATIENCE, PEERFS, Device, eventually, skip, write
 
 SYSTEMD = "/lib/systemd/systemd"
 UNITS = "/run/units"
+INSTALLED = "/usr/local/bin/peerfs"
 BUILD = os.path.dirname(PEERFS)
 PATH = "/usr/local/bin:/usr/local/sbin:/usr/bin:/usr/sbin:/bin:/sbin"
 SANITIZERS = "detect_leaks=0"  # the leak checker needs ptrace, which the units forbid
@@ -39,11 +40,6 @@ user_ids = itertools.count(41000)
 def sh(*words):
     return subprocess.run(words, check=True, stdout=subprocess.PIPE, text=True,
                           timeout=PATIENCE).stdout.strip()
-
-
-def skip(why):
-    print("SKIP:", why)
-    sys.exit(SKIP)
 
 
 def tmpfs(path, mode="755"):
@@ -129,8 +125,19 @@ def remove_cgroup(path):
         eventually(lambda d=directory: os.rmdir(d) is None, what="an empty control group")
 
 
-def run_inside(cgroup):
-    """Boot the machine, run this test program in it, and return its exit status."""
+def join(init, body):
+    """Enter the machine whose process 1 is init.  Call body() in a child, and return its status."""
+    kinds = ("net", "pid", "uts", "ipc", "mnt")
+    for fd in [os.open(f"/proc/{init}/ns/{kind}", os.O_RDONLY) for kind in kinds]:
+        sandbox.libc("setns", fd, 0)
+        os.close(fd)
+    os.environ.update(PATH=PATH, TMPDIR="/run", ASAN_OPTIONS=SANITIZERS)
+    tempfile.tempdir = None
+    return sandbox.wait(sandbox.spawn(body))
+
+
+def run_inside(cgroup, body):
+    """Boot the machine, call body() in it, and return its exit status."""
     def enter_cgroup():
         if cgroup:
             write(cgroup + "/cgroup.procs", b"0")
@@ -148,22 +155,14 @@ def run_inside(cgroup):
             eventually(lambda: host.poll() is not None or has_booted(), what="the boot")
             if host.poll() is not None:
                 skip("cannot set up the machine's namespaces")
-            return subprocess.call(
-                ["nsenter", "-t", init(), "-m", "-n", "-p", "-u", "-i", sys.executable, "-B",
-                 os.path.abspath(sys.argv[0])] + sys.argv[1:],
-                env=dict(os.environ, PEERFS_TEST_NS="1", PEERFS="/usr/local/bin/peerfs", PATH=PATH,
-                         TMPDIR="/run", ASAN_OPTIONS=SANITIZERS))
+            return sandbox.wait(sandbox.spawn(lambda: join(init(), body)))
         finally:
             host.kill()  # a shutdown would remount file systems that the host uses
 
 
-def enter(systemd=False):
-    """Run the calling test program inside a new machine."""
-    if os.environ.get("PEERFS_TEST_NS") == "1":
-        return
-    if why_not():
-        skip(why_not())
-    tools = ["setpriv", "nsenter", "ip", "fusermount3", "mount.fuse3"]
+def call(body, systemd=False):
+    """Call body() in a process inside a new machine, and return its exit status."""
+    tools = ["setpriv", "ip", "fusermount3", "mount.fuse3"]
     for tool in tools + ["systemctl", SYSTEMD] * systemd:
         if not shutil.which(tool, path=PATH):
             skip("no " + tool)
@@ -172,15 +171,10 @@ def enter(systemd=False):
         skip("python is in a directory that the machine replaces")
     cgroup = make_cgroup() if systemd else None
     try:
-        with tempfile.TemporaryDirectory(dir="/var/tmp") as copy:  # the source may be in /home
-            for path in glob.glob(os.path.dirname(os.path.abspath(__file__)) + "/*.py"):
-                shutil.copy(path, copy)
-            sys.argv[0] = os.path.join(copy, os.path.basename(sys.argv[0]))
-            status = run_inside(cgroup)
+        return run_inside(cgroup, body)
     finally:
         if cgroup:
             remove_cgroup(cgroup)
-    sys.exit(status)
 
 
 class User(Device):
@@ -193,7 +187,7 @@ class User(Device):
         self.dir = self.home + "/docs"
         self.data = self.home + "/.local/share/peerfs"
         self.log = self.data + "/daemon.log"
-        self.program = PEERFS
+        self.program = INSTALLED
         self.environ = {"HOME": self.home, "PATH": PATH, "ASAN_OPTIONS": SANITIZERS}
         with open("/etc/passwd", "a", encoding="utf-8") as f:
             f.write(f"{self.name}:x:{self.uid}:{self.uid}::{self.home}:/bin/sh\n")

@@ -8,8 +8,12 @@
 
 The outer process holds one end of a pipe, the lifeline.  When it closes or dies, even by SIGKILL,
 the first process sees the end of it and clears away all that there is.
+
+enter() runs the whole program again in a sandbox.  call() forks instead, and returns.
 """
 
+import contextlib
+import ctypes
 import os
 import select
 import shutil
@@ -17,12 +21,18 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
 
 SKIP = 77
 NAMESPACES = ["unshare", "--mount", "--net", "--pid", "--propagation", "private", "--fork",
               "--kill-child", "--mount-proc"]
 INSIDE = "PEERFS_CHAOS_INSIDE"  # lifeline and scratch directory, for the first process
+CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
+MS_REC, MS_PRIVATE = 0x4000, 0x40000
+TIMEOUT_SIGNAL = signal.SIGUSR2  # tells the run that its time is over
+GRACE = 20  # seconds that it then has to report
+LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 def lacking(programs):
@@ -69,6 +79,67 @@ def enter(body, prefix):
     sys.exit(code if code >= 0 else 128 - code)
 
 
+def libc(name, *args):
+    if getattr(LIBC, name)(*args) != 0:
+        raise OSError(ctypes.get_errno(), f"{name}: {os.strerror(ctypes.get_errno())}")
+
+
+def spawn(body):
+    """Fork a process that exits with the result of body().  Return its id."""
+    sys.stdout.flush()
+    sys.stderr.flush()
+    pid = os.fork()
+    if pid:
+        return pid
+    code = 1
+    try:
+        code = body() or 0
+    except Exception:
+        traceback.print_exc()
+    finally:
+        sys.stdout.flush()
+        sys.stderr.flush()
+        os._exit(code)
+
+
+def exit_code(status):
+    code = os.waitstatus_to_exitcode(status)
+    return code if code >= 0 else 128 - code
+
+
+def wait(pid):
+    return exit_code(os.waitpid(pid, 0)[1])
+
+
+def call(body, prefix, seconds=None):
+    """Run body(scratch directory) in a sandbox, and return its exit code.
+
+    The caller may have threads: only a child, which has none, changes its namespaces.
+    """
+    def process_one():
+        libc("mount", b"proc", b"/proc", b"proc", ctypes.c_ulong(0), None)
+        first(body, theirs, scratch, seconds)
+
+    def unshare():
+        os.close(lifeline)
+        os.setsid()
+        libc("unshare", CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID)
+        libc("mount", None, b"/", None, ctypes.c_ulong(MS_REC | MS_PRIVATE), None)
+        return wait(spawn(process_one))
+
+    scratch = tempfile.mkdtemp(prefix=prefix)
+    theirs, lifeline = os.pipe()
+    child = spawn(unshare)
+    os.close(theirs)
+    try:
+        os.waitid(os.P_PID, child, os.WEXITED | os.WNOWAIT)
+    finally:
+        os.close(lifeline)
+        code = wait(child)
+        shutil.rmtree(scratch, ignore_errors=True)
+    return code
+
+
 def leave(child, scratch):
     """After the lifeline was cut: wait for the namespaces to end; what they held is plain then."""
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
@@ -82,7 +153,31 @@ def leave(child, scratch):
     shutil.rmtree(scratch, ignore_errors=True)
 
 
-def first(body, lifeline, scratch):
+def interrupt(run):
+    """Tell the run that its time is over.  Kill all other processes: it may hang in a mount."""
+    os.kill(run, TIMEOUT_SIGNAL)
+    for pid in {int(name) for name in os.listdir("/proc") if name.isdigit()} - {1, run}:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
+
+
+def supervise(run, woken, lifeline, seconds):
+    """Collect dead processes for at most this long.  Return the run's exit code, or None."""
+    deadline = seconds and time.monotonic() + seconds
+    code = None
+    while code is None:
+        left = deadline and max(0, deadline - time.monotonic())
+        ready, _, _ = select.select([woken, lifeline], [], [], left)
+        if lifeline in ready:
+            return 1
+        if not ready:
+            return None
+        os.read(woken, 4096)
+        code = collected(run)
+    return code
+
+
+def first(body, lifeline, scratch, seconds=None):
     """Process 1: collects the dead until the run is over or the lifeline ends."""
     assert os.getpid() == 1  # what follows kills everything that it sees
     woken, wake = os.pipe()
@@ -90,28 +185,20 @@ def first(body, lifeline, scratch):
         os.set_blocking(end, False)
     signal.set_wakeup_fd(wake, warn_on_full_buffer=False)
     signal.signal(signal.SIGCHLD, lambda *_: None)
-    run = os.fork()
-    if run == 0:
+
+    def start():
         for end in (woken, wake, lifeline):
             os.close(end)
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-        code = 1
-        try:
-            code = body(scratch)
-        except Exception:
-            traceback.print_exc()
-        finally:
-            sys.stdout.flush()
-            sys.stderr.flush()
-            os._exit(code)
-    code = None
-    while code is None:
-        ready, _, _ = select.select([woken, lifeline], [], [])
-        if lifeline in ready:
-            code = 1
-        elif os.read(woken, 4096):
-            code = collected(run)
+        return body(scratch)
+
+    run = spawn(start)
+    code = supervise(run, woken, lifeline, seconds)
+    if code is None:
+        interrupt(run)
+        supervise(run, woken, lifeline, GRACE)
+        code = 124  # as timeout(1)
     try:
         os.kill(-1, signal.SIGKILL)
         while True:
@@ -136,5 +223,4 @@ def collected(run):
         if pid == 0:
             return code
         if pid == run:
-            how = os.waitstatus_to_exitcode(status)
-            code = how if how >= 0 else 128 - how
+            code = exit_code(status)

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 # Stores that earlier versions wrote, and what opens them.
-TESTS += tests/stores/older.py
 EXTRA_DIST += tests/stores/older.py tests/stores/make.py \
 	tests/stores/9b361f2.json tests/stores/9b361f2.tar.xz \
 	tests/stores/9c63e08.json tests/stores/9c63e08.tar.xz \

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: MIT
 """make - a store for older.py, with some of everything, as the program of today writes it
 
@@ -14,8 +14,10 @@ import random
 import subprocess
 import sys
 
-import older
-from devices import eventually, pair, read, run, same, write
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+import older  # noqa: E402
+import sandbox  # noqa: E402
+from devices import Device, eventually, loopback_up, pair, read, same, write  # noqa: E402
 
 BASE = b"base"
 KEPT_DAYS = "36500"  # what was replaced is to be there whenever the test runs
@@ -111,7 +113,7 @@ def mended(a):
     assert read(a.path("mended")) == sound + rotten
 
 
-def store(make):
+def store(make, to):
     """Two devices that exchanged; what alpha has is packed."""
     a, b = pair(make)
     fill(a)
@@ -124,7 +126,6 @@ def store(make):
     b.stop()
     a.run("config", "set", "folder.docs.keep_versions", KEPT_DAYS)
     mended(a)
-    to = os.environ["STORE"]
     with open(a.path("d", "unsealed"), "wb", buffering=0) as f, \
             open(a.path("many"), "r+b", buffering=0) as g:
         f.write(b"in the data log " * 1000)
@@ -142,9 +143,13 @@ def store(make):
                            "--sort=name", "--exclude=./run", "--exclude=*.log", "--exclude=daemon.lock", "."], env=environ)
 
 
+def main(scratch):
+    loopback_up()
+    random.seed(1)
+    store(lambda name: Device(scratch, name), os.path.join(older.HERE, sys.argv[1]))
+
+
 if __name__ == "__main__":
-    if len(sys.argv) == 2:
-        os.environ["STORE"] = os.path.join(older.HERE, sys.argv.pop())
-    if "STORE" not in os.environ:
+    if len(sys.argv) != 2:
         sys.exit(__doc__)
-    run(store)
+    sys.exit(sandbox.call(main, "peerfs-store-"))

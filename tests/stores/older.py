@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """older - a store that an earlier version of the program wrote opens, and shows what it showed
 
@@ -13,13 +12,15 @@ import os
 import shutil
 import stat
 import subprocess
-import sys
+
+import pytest
+
+from devices import eventually, read
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "mount"))
-from devices import eventually, read, run, why_not  # noqa: E402
-
 STORES = sorted(path[:-len(".json")] for path in glob.glob(HERE + "/*.json"))
+each_store = pytest.mark.parametrize("path", STORES, ids=os.path.basename)
+assert STORES
 
 
 def entries(top):
@@ -89,33 +90,28 @@ def store(device):
     return os.path.join(device.home, "data", "folders", "docs")
 
 
-def read_alone(make):
+@each_store
+@pytest.mark.no_mount
+def read_alone(make, path):
     """Verified and written out without a daemon, with the index that it has, and with a new one."""
-    for path in STORES:
-        device, want = unpack(make, path)
-        for n, fsck in enumerate((["docs"], ["docs", "--rebuild"], ["docs"])):
-            out = f"{device.home}/out{n}"
-            device.run("fsck", *fsck)
-            device.run("export", store(device), out)
-            equal(entries(out), want["entries"], path)
+    device, want = unpack(make, path)
+    for n, fsck in enumerate((["docs"], ["docs", "--rebuild"], ["docs"])):
+        out = f"{device.home}/out{n}"
+        device.run("fsck", *fsck)
+        device.run("export", store(device), out)
+        equal(entries(out), want["entries"], path)
 
 
-def lived_in(make):
+@each_store
+def lived_in(make, path):
     """Mounted, mounted again, and once more without its index: all is as it was."""
-    for path in STORES:
-        device, want = unpack(make, path)
-        for index in (True, True, False):
-            if not index:
-                shutil.rmtree(store(device) + "/index")
-            device.run("mount", "docs", device.dir)
-            eventually(lambda: not device.status()["files_unsealed"], what="all to be sealed")
-            equal(told(device, want["versions"]), want, path)
-            device.run("umount", device.dir)
-            device.stop()
-        assert "no problems found" in device.run("fsck", "docs")
-
-
-if __name__ == "__main__":
-    if why_not():
-        run(read_alone, mounts=False)
-    run(read_alone, lived_in)
+    device, want = unpack(make, path)
+    for index in (True, True, False):
+        if not index:
+            shutil.rmtree(store(device) + "/index")
+        device.run("mount", "docs", device.dir)
+        eventually(lambda: not device.status()["files_unsealed"], what="all to be sealed")
+        equal(told(device, want["versions"]), want, path)
+        device.run("umount", device.dir)
+        device.stop()
+    assert "no problems found" in device.run("fsck", "docs")

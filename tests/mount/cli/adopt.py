@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """adopt - "create --adopt", "join --adopt", "--move" and stray files"""
 
@@ -9,15 +8,13 @@ import random
 import socket
 import struct
 import subprocess
-import sys
 import threading
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from adopting import (FULL, HOLDING, Ordinary, aside, assert_tree, can_be_ordinary,  # noqa: E402
+from adopting import (HOLDING, Ordinary, aside, assert_tree, can_be_ordinary,
                       describe, mounted, put, varied_tree)
-from devices import PATIENCE, PEERFS, eventually, read, run, write  # noqa: E402
-from stepped import Stepped  # noqa: E402
-from terminal import Terminal  # noqa: E402
+from devices import FULL, PATIENCE, PEERFS, eventually, read, skip, write
+from stepped import Stepped
+from terminal import Terminal
 
 MIB = 1 << 20
 
@@ -252,8 +249,7 @@ def nearly_full_disk(make):
 def ordinary_user(make):
     """Read-only directories can be moved, and an unreadable file can be adopted later."""
     if not can_be_ordinary():
-        print("left out: the user nobody cannot run the programs")
-        return
+        skip("the user nobody cannot run the programs")
     a = make("alpha", Ordinary)
     varied_tree(a.dir)
     a.own(a.dir)
@@ -298,8 +294,7 @@ def stray_files(make):
 def stray_files_without_a_sibling(make):
     """If the parent is not writable, they go to the data directory, also on another disk."""
     if not can_be_ordinary():
-        print("left out: the user nobody cannot run the programs")
-        return
+        skip("the user nobody cannot run the programs")
     a = make("alpha", Ordinary)
     parent = os.path.dirname(a.dir)
     os.chown(parent, 0, 0)
@@ -364,10 +359,3 @@ def a_reader_cannot_adopt(make):
     write(b.path("mine"), b"text")
     b.run("mount", "docs", "--adopt", code=9)
     assert read(b.path("mine")) == b"text"
-
-
-if __name__ == "__main__":
-    run(everything_is_kept, join_and_move, on_a_terminal, refusals, mount_points, deep_trees,
-        originals_that_stay, open_for_writing, changes_during_a_move, nearly_full_disk,
-        ordinary_user, stray_files, stray_files_without_a_sibling, unusable_ignore_file,
-        undone_and_repeated, a_reader_cannot_adopt)

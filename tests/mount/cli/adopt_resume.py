@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """adopt_resume - an adoption continues wherever it was interrupted
 
@@ -14,13 +13,13 @@ import shutil
 import signal
 import struct
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from adopting import (FULL, HOLDING, aside, assert_tree, describe, mounted, put,  # noqa: E402
+import pytest
+
+from adopting import (HOLDING, aside, assert_tree, describe, mounted, put,
                       varied_tree)
-from devices import eventually, read, run, write  # noqa: E402
-from stepped import Stepped  # noqa: E402
+from devices import FULL, eventually, read, skip, write
+from stepped import Stepped
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 SHUTDOWN, NO_FLUSH = 0x8004587D, struct.pack("I", 2)  # an ioctl of ext4
@@ -141,8 +140,7 @@ def the_folder_lost_its_end(make):
 def power_cuts(make):
     """The disk with the originals, the store and the log loses all that was not synced."""
     if not shutil.which("mkfs.ext4") or not os.path.exists("/dev/loop-control"):
-        print("left out: no mkfs.ext4 or no loop devices")
-        return
+        skip("no mkfs.ext4 or no loop devices")
     for n in range(30 if FULL else 3):
         a = make(f"device{n}")
         image, a.dir = a.home + ".img", a.home + "/docs"
@@ -216,6 +214,7 @@ def join_again(make):
     eventually(lambda: sorted(os.listdir(a.dir)) == ["one", "two"], what="both files")
 
 
+@pytest.mark.slow(10)
 def disk_fills_up(make):
     """If another program fills the disk, the adoption stops and can be continued."""
     a = make("alpha")
@@ -235,8 +234,3 @@ def disk_fills_up(make):
         a.run("mount", "docs", "--adopt")
         assert_tree(a.dir, before)
         assert not os.path.exists(aside(a))
-
-
-if __name__ == "__main__":
-    run(interrupted_at_random, at_each_step, users_changes_stay, the_folder_lost_its_end,
-        power_cuts, without_unnamed_files, join_again, disk_fills_up)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """The command line: options, help, JSON, folder arguments, confirmations and completion."""
 
@@ -9,10 +8,9 @@ import shlex
 import shutil
 import subprocess
 
-from devices import PATIENCE, PEERFS, eventually, pair, read, run, write
+from devices import PATIENCE, PEERFS, SOURCE, eventually, helper, pair, read, write
 from terminal import Terminal
 
-TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # The options of the first release, by the commands that used them.
 RELEASED_OPTIONS = {
     "init": "name listen", "invite": "role print out qr uses expires revoke",
@@ -42,6 +40,7 @@ def roles(device, name):
     return {p["folder"]: p["role"] for p in device.json("devices")["peers"] if p["name"] == name}
 
 
+@helper
 def two_folders(make):
     a, b = pair(make)
     a.run("create", "other", a.dir + "-other")
@@ -322,7 +321,7 @@ def completion(make):
     a.create()
     b.join(a.invite())
     write(os.path.join(a.home, "unique-file"), b"")
-    scripts = os.path.join(TOP, "completions")
+    scripts = os.path.join(SOURCE, "completions")
     record = 'peerfs() { echo "$*" >>lines; }'
     shells = {
         "bash": (["bash", "--norc", "-i"], f". {scripts}/bash/peerfs; {record}"),
@@ -351,9 +350,3 @@ def completion(make):
         wanted = completed[typed.rfind(" ") + 1:]
         assert wanted in [line.split("\t")[0] for line in offered.splitlines()], (typed, offered)
     assert not os.path.exists(os.path.join(a.home, "owned"))
-
-
-run(options_of_other_commands, refused_options_change_nothing, mistakes_are_explained,
-    help_covers_every_command, json_everywhere, json_for_several_paths, folder_by_name_or_path,
-    reused_mount_point, confirmations, colour, output_that_cannot_be_written, added_addresses,
-    completion)

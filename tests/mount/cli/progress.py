@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Long commands show a progress bar with true figures on a terminal, and none on a pipe."""
 
@@ -7,11 +6,9 @@ import os
 import random
 import re
 import shutil
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, run, tree, write  # noqa: E402
-from terminal import Terminal  # noqa: E402
+from devices import eventually, helper, pair, tree, write
+from terminal import Terminal
 
 KIB, MIB = 1 << 10, 1 << 20
 FILES, FILE_BYTES = 12, 512 * KIB
@@ -54,6 +51,7 @@ def fill(device):
     eventually(lambda: not device.status()["files_unsealed"], what="the files to be stored")
 
 
+@helper
 def alone(make):
     a = make("alpha")
     a.create()
@@ -61,6 +59,7 @@ def alone(make):
     return a
 
 
+@helper
 def slow_pair(make):
     """Return two devices.  The second knows the files, and downloads at RATE."""
     a, b = pair(make)
@@ -192,8 +191,3 @@ def fetch_into_pipe(make):
     """A fetch that lasts long enough for a bar prints none into a pipe."""
     _, b = slow_pair(make)
     piped(b, "fetch", b.path("dir", "sub"))
-
-
-if __name__ == "__main__":
-    run(fetch, wait_pulled, wait_copies, wait_pushed, restore, scrub, fsck_and_export,
-        fetch_into_pipe)

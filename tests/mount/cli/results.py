@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """The commands for contents, history and stores print JSON with --json, and explain failures."""
 
@@ -9,10 +8,8 @@ import random
 import select
 import shutil
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, PEERFS, eventually, pair, read, run, same, tree, write  # noqa: E402
+from devices import PATIENCE, PEERFS, eventually, helper, pair, read, same, tree, write
 
 SIZE = 200_000
 
@@ -29,6 +26,7 @@ def check(answer, **wanted):
     assert {key: answer.get(key) for key in wanted} == wanted, answer
 
 
+@helper
 def alone(make):
     a = make("alpha")
     a.create()
@@ -206,7 +204,3 @@ def pairing(make):
         finally:
             inviter.kill()
     eventually(lambda: read(b.path("dir", "small")) == b"small", what="the files")
-
-
-if __name__ == "__main__":
-    run(fsck_and_export, store_by_any_name, restore, scrub, evict, resolve, wait_timeout, pairing)

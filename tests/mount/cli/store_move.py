@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """peerfs store move: the folder is whole afterwards, however the move ends."""
 
@@ -8,9 +7,16 @@ import random
 import signal
 import subprocess
 
-from devices import PEERFS, eventually, pair, read, run, same, tree, write
+import pytest
+
+from devices import PEERFS, eventually, pair, read, same, tree, write
 from harness import Image
 from terminal import Terminal
+
+
+@pytest.fixture(autouse=True)
+def images():
+    Image.need("ext4")
 
 
 @contextlib.contextmanager
@@ -156,8 +162,3 @@ def away_from_a_full_disk(make):
         a.run("store", "move", "docs", target)
         a.run("daemon", "start")
         assert a.status()["store"] == target and tree(a.dir) == before
-
-
-Image.need("ext4")
-run(to_another_disk_and_back, holes_stay_holes, refusals_change_nothing, killed_while_copying,
-    new_disk_is_late, away_from_a_full_disk)

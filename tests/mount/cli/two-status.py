@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-status - status names every condition of a folder, with a command that fixes it"""
 
@@ -11,11 +10,9 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, PEERFS, eventually, pair, read, run, write  # noqa: E402
-from terminal import Terminal  # noqa: E402
+from devices import PATIENCE, PEERFS, eventually, pair, read, write
+from terminal import Terminal
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(PATIENCE))
@@ -418,12 +415,3 @@ def on_a_terminal(make):
     *prose, command = text.split("\n\n")[0].splitlines()
     assert "\033" not in text and max(map(len, prose)) <= 50, text
     assert command.endswith(": peerfs peers add HOST"), text
-
-
-run(a_folder_alone, where_the_copies_are, an_author_may_lack_the_contents,
-    a_rejoined_author_has_a_new_store,
-    a_directory_has_a_residency, paused_and_limited, a_failed_write_stops_the_folder, a_full_disk,
-    the_store_of_ignored_files_stops, a_change_waits_for_the_rest_of_its_file,
-    a_helper_has_no_mount, a_broken_index, removed_devices_are_told, one_key_on_two_machines,
-    revoked_while_offline, an_invalid_configuration,
-    a_missing_store, stray_files, an_interrupted_adoption, an_unusable_ignore_file, on_a_terminal)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """typed - settings, ignore files, invitations and recovery keys as people type and save them"""
 
@@ -6,12 +5,10 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import textwrap
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PEERFS, eventually, pair, read, run, write  # noqa: E402
-from terminal import Terminal  # noqa: E402
+from devices import PEERFS, eventually, pair, read, write
+from terminal import Terminal
 
 USAGE, REFUSED = 2, 9
 
@@ -185,9 +182,3 @@ def names_in_the_log(make):
     b.join(a.invite())
     eventually(lambda: b"x\\u202ey" in read(a.log), what="the name in the log")
     assert "\u202e".encode() not in read(a.log)
-
-
-if __name__ == "__main__":
-    run(list_set_and_unset, simultaneous_changes, a_store_is_never_hidden,
-        a_released_configuration, the_home_directory, ignore_files, pasted_invitations,
-        an_unquoted_code, a_saved_recovery_key, names_in_the_log)

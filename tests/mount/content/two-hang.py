@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-hang - whatever becomes of the devices that hold a file, nothing hangs
 
@@ -14,8 +13,7 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, run, write  # noqa: E402
+from devices import PATIENCE, eventually, pair, read, write
 
 nearby = importlib.import_module("two-nearby")
 HOUR = "3600"
@@ -219,8 +217,3 @@ def daemon_killed(make):
     b.start()
     eventually(lambda: b.connected() == 1, what="a connection")
     assert read(b.path("near")) == NEAR and read(paths[0]) == read(a.path("far0"))
-
-
-if __name__ == "__main__":
-    run(a_thousand_parked, more_than_the_kernel_sends, cable_pulled, ends_by_itself, holder_killed,
-        daemon_killed)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-keep - what is fetched, pinned, kept, evicted and healed, with real daemons and mounts"""
 
@@ -6,11 +5,9 @@ import errno
 import glob
 import os
 import random
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, run, write  # noqa: E402
+from devices import PATIENCE, eventually, pair, read, write
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(int(PATIENCE)))
@@ -256,8 +253,3 @@ def limits_and_pause(make):
     b.run("resume")
     b.run("wait", b.path("meanwhile"), *WAIT)
     eventually(lambda: read(a.path("meanwhile")) == b"x", what="the file")
-
-
-if __name__ == "__main__":
-    run(fetch_and_pin, the_last_copy_stays, a_keeper_hands_over, a_cache_has_a_size, written_again,
-        scrub_and_heal, no_promise_of_what_is_lost, names_are_work_too, limits_and_pause)

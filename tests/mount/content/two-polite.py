@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-polite - programs that read all they find do not pull the folder over the network"""
 
@@ -9,8 +8,7 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, remount_directly, run, write  # noqa: E402
+from devices import PATIENCE, eventually, pair, read, remount_directly, write
 
 hang = importlib.import_module("two-hang")
 
@@ -158,7 +156,3 @@ def desktop_remote(make):
     assert mounts() == [["peerfs:docs", a.dir, "fuse.sshfs"]] and read(a.path("f")) == b"x"
     a.run("umount", a.dir)
     assert not mounts()
-
-
-if __name__ == "__main__":
-    run(listed_programs, header_read, mass_read, slowed_is_not_stopped, desktop_remote)

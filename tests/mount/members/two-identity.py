@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-identity - renaming a device, and what a device learns about itself and its members
 
@@ -7,11 +6,9 @@ With PEERFS_FULL=1 the test also waits for the duplicate-key warning to end.
 
 import os
 import shutil
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, read, run, same, write  # noqa: E402
+from devices import FULL, eventually, helper, pair, read, same, write
 
 
 def members(device):
@@ -28,6 +25,7 @@ def halt(device):
     device.stop()
 
 
+@helper
 def trio(make):
     a, b = pair(make)
     c = make("gamma")
@@ -165,7 +163,7 @@ def cloned(make):
         assert (key["name"], key["self"], len(key["addresses"])) == ("beta", device is not a, 2)
         assert key["device"] == members(a)["beta"]["device"]
         assert read(device.log).count(b"runs on two machines") == 1
-    if os.environ.get("PEERFS_FULL"):
+    if FULL:
         halt(c)
         eventually(lambda: not any(d.status()["duplicate_keys"] for d in (a, b)), pause=0.5,
                    what="the end of the warnings")
@@ -189,8 +187,3 @@ def last_seen(make):
     c.join(a.invite())
     assert members(c)["beta"]["last_seen_ms"] == 0
     assert members(c)["alpha"]["last_seen_ms"] >= seen
-
-
-if __name__ == "__main__":
-    run(renamed, renamed_too_often, equal_host_names, taken_name,
-        rejoined, removed, cloned, last_seen)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-members - the table of peerfs-semantics(7) about members that come and go, on real mounts
 
@@ -11,15 +10,12 @@ With PEERFS_FULL=1 all of them; else one that is accepted and one that is reject
 
 import os
 import shutil
-import sys
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, HERE)
-sys.path.insert(0, os.path.join(HERE, "..", "model"))
-import members  # noqa: E402
-import rows  # noqa: E402
-from devices import eventually, read, run, write  # noqa: E402
+import pytest
+
+import members
+import rows
+from devices import eventually, read, write
 
 OPS = {"brake", "write", "create", "rmrf", "all", "accept", "reject", "kill"}
 FILES = 1100  # of which more than 1,000 may not go at once
@@ -54,6 +50,16 @@ def shown(devices, outcome, what):
     eventually(lambda: all([holds(devices, c) for c in outcome.split("; ")]), what=what + outcome)
 
 
+def chosen_rows():
+    """Return a parameter for each row.  Only two of them run without PEERFS_FULL=1."""
+    found = [r for r in rows.page_rows(section=members.SECTION) if expressible(r)]
+    assert len(found) >= 5, found
+    always = [next(r for r in found if r.b.endswith(word)) for word in ("accepts it", "rejects it")]
+    return [pytest.param(r, id="%s | %s" % r[:2], marks=() if r in always else pytest.mark.full)
+            for r in found]
+
+
+@pytest.mark.parametrize("row", chosen_rows())
 def play(make, row):
     b, a, c = make("alpha"), make("beta"), make("gamma")
     who = {"A": a, "B": b, "C": c}
@@ -84,21 +90,3 @@ def play(make, row):
         elif op in ("accept", "reject"):
             who[device].run(op, "beta")
     shown([b, c] if members.HELD in row.outcome else [a, b, c], row.outcome, "")
-
-
-def cases():
-    """A case for each row."""
-    found = [r for r in rows.page_rows(section=members.SECTION) if expressible(r)]
-    assert len(found) >= 5, found
-    if not os.environ.get("PEERFS_FULL"):
-        found = [next(r for r in found if r.b.endswith(word)) for word in ("accepts it", "rejects it")]
-    for row in found:
-        def case(make, row=row):
-            play(make, row)
-        case.__name__ = "%s | %s" % row[:2]
-        case.__doc__ = row.outcome
-        yield case
-
-
-if __name__ == "__main__":
-    run(*cases())

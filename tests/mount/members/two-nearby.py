@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-nearby - pairing by a code, invitations for fleets, and devices that find each other
 
@@ -13,10 +12,8 @@ import re
 import select
 import socket
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, PEERFS, Device, eventually, read, run, same, write  # noqa: E402
+from devices import PATIENCE, PEERFS, Device, eventually, read, same, write
 
 numbers = itertools.count(1)
 
@@ -224,7 +221,3 @@ def threat_09_tokens(make):
     thief = make("thief")
     thief.run("join", "--file", many, thief.dir, code=9)
     assert "revoked" in thief.error
-
-
-if __name__ == "__main__":
-    run(one_cable, another_network, typed_addresses, threat_09_codes, threat_09_tokens)

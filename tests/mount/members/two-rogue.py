@@ -1,15 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-rogue - real daemons among peers that attack: the honest ones go on, and are told who it was"""
 
 import os
 import resource
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, read, run, same, write  # noqa: E402
-from rogues import Rogue, mebibytes  # noqa: E402
+from devices import eventually, pair, read, same, write
+from rogues import Rogue, mebibytes
 
 
 def seen(device, rogue):
@@ -119,9 +116,3 @@ def threat_22_a_member_fills_the_disk(make):
         a.run("fsck", "docs")
     finally:
         subprocess.call(["umount", "-l", small])
-
-
-if __name__ == "__main__":
-    run(threat_14_a_liar_is_kept_out, one_bad_bundle, threat_13_slow_and_greedy,
-        threat_21_a_flood_of_names, threat_21_too_large_or_too_deep, threat_12_the_log_stays_small,
-        threat_22_a_member_fills_the_disk)

@@ -1,14 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-roles - devices, role, revoke and retire, as their users meet them"""
 
 import errno
 import os
 import struct
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, read, run, same, write  # noqa: E402
+from devices import eventually, pair, read, same, write
 
 
 def roles(device, folder="docs"):
@@ -106,7 +103,3 @@ def in_several_folders(make):
     assert not may_write(b) and roles(b, "his") == {"alpha": "writer", "beta": "admin"}
     for d in a, b:
         d.run("umount", d.dir + "2")
-
-
-if __name__ == "__main__":
-    run(roles_change, threat_07_a_stolen_laptop, in_several_folders)

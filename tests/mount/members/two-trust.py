@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-trust - coming and going, helpers, sheets and keys, as their users and their thieves meet them"""
 
@@ -11,11 +10,9 @@ import signal
 import socket
 import stat
 import subprocess
-import sys
 import threading
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, PEERFS, eventually, pair, read, run, same, tree, write  # noqa: E402
+from devices import PATIENCE, PEERFS, eventually, pair, read, same, tree, write
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -534,10 +531,3 @@ def threat_18_other_users(make):
         finally:
             os.seteuid(0)
         assert s.recv(1) == b""
-
-
-if __name__ == "__main__":
-    run(invitations_are_revoked, drawn, adopted, leaving, two_leave_at_once, stores_elsewhere,
-        threat_08_quarantine, threat_06_a_helper_reads_nothing, all_devices_are_lost, the_admin_is_lost,
-        threat_19_keys, threat_25_a_passphrase, confined, a_poke_that_lags, threat_15_names_that_deceive,
-        threat_16_symlinks_lead_the_daemon_nowhere, threat_17_no_powers, threat_18_other_users)

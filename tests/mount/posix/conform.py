@@ -1,16 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""conform - each operation of a mount does what POSIX says, errors included
-
-With the name of cases as arguments only those are run.
-"""
+"""conform - each operation of a mount does what POSIX says, errors included"""
 
 import ctypes
 import ctypes.util
 import errno
 import fcntl
 import mmap
-import multiprocessing
 import os
 import shutil
 import signal
@@ -20,17 +15,13 @@ import struct
 import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import harness  # noqa: E402
+import pytest
+
+from devices import eventually, skip
 
 libc = ctypes.CDLL(None, use_errno=True)
 RENAME_NOREPLACE, RENAME_EXCHANGE = 1, 2
-CASES = []
-
-
-def case(function):
-    CASES.append(function)
-    return function
+NODE_OPTIONS = ["allow_other"]
 
 
 def fails(number, function, *args, **kwargs):
@@ -88,8 +79,7 @@ def fork_all(count, body):
     return [os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) for pid in children]
 
 
-@case
-def create_read_write(_):
+def create_read_write(where):
     fails(errno.ENOENT, os.open, "f", os.O_RDONLY)
     write("f", b"hello")
     assert read("f") == b"hello"
@@ -109,8 +99,7 @@ def create_read_write(_):
     assert read("empty") == b"" and os.stat("empty").st_size == 0
 
 
-@case
-def big_file(_):
+def big_file(where):
     block = os.urandom(1 << 20)
     with open("big", "wb", buffering=0) as f:
         for k in range(24):
@@ -132,8 +121,7 @@ def big_file(_):
     os.close(fd)
 
 
-@case
-def append(_):
+def append(where):
     write("log", b"one\n")
     fd = os.open("log", os.O_WRONLY | os.O_APPEND)
     os.lseek(fd, 0, os.SEEK_SET)
@@ -142,8 +130,7 @@ def append(_):
     assert read("log") == b"one\ntwo\n"
 
 
-@case
-def append_from_many(_):
+def append_from_many(where):
     count, lines = 4, 200
 
     def body(k):
@@ -163,8 +150,7 @@ def append_from_many(_):
     assert seen == [lines] * count
 
 
-@case
-def truncate(_):
+def truncate(where):
     write("f", b"0123456789" * 1000)
     os.truncate("f", 5)
     assert read("f") == b"01234"
@@ -186,8 +172,7 @@ def truncate(_):
     os.close(fd)
 
 
-@case
-def sparse(_):
+def sparse(where):
     fd = os.open("sparse", os.O_RDWR | os.O_CREAT)
     far = 5 << 30
     os.pwrite(fd, b"end", far)
@@ -201,8 +186,7 @@ def sparse(_):
     os.close(fd)
 
 
-@case
-def scattered_writes(_):
+def scattered_writes(where):
     """Thousands of small writes out of order, two files in turn: reads see each of them."""
     import random as chance
     size = 60_000
@@ -223,8 +207,7 @@ def scattered_writes(_):
         os.close(fd)
 
 
-@case
-def directories(_):
+def directories(where):
     os.mkdir("d")
     fails(errno.EEXIST, os.mkdir, "d")
     fails(errno.ENOENT, os.mkdir, "no/d")
@@ -243,7 +226,6 @@ def directories(_):
     fails(errno.ENOENT, os.stat, "d")
 
 
-@case
 def removed_working_directory(where):
     os.mkdir("d")
     os.chdir("d")
@@ -254,8 +236,7 @@ def removed_working_directory(where):
     os.chdir(where)
 
 
-@case
-def names(_):
+def names(where):
     long = "n" * 255
     write(long, b"long")
     assert read(long) == b"long" and os.listdir(".") == [long]
@@ -273,7 +254,6 @@ def names(_):
     assert os.listdir(".") == [wide]
 
 
-@case
 def deep(where):
     for k in range(60):
         os.mkdir("directory")
@@ -286,8 +266,7 @@ def deep(where):
     assert os.listdir(".") == []
 
 
-@case
-def unlinked_open(_):
+def unlinked_open(where):
     fd = os.open("f", os.O_RDWR | os.O_CREAT)
     os.write(fd, b"before")
     os.unlink("f")
@@ -309,8 +288,7 @@ def unlinked_open(_):
     assert os.listdir(".") == ["f"]
 
 
-@case
-def replaced_open(_):
+def replaced_open(where):
     write("old", b"old bytes")
     write("new", b"new bytes")
     fd = os.open("old", os.O_RDONLY)
@@ -320,8 +298,7 @@ def replaced_open(_):
     os.close(fd)
 
 
-@case
-def rename(_):
+def rename(where):
     write("a", b"a")
     os.rename("a", "b")
     fails(errno.ENOENT, os.stat, "a")
@@ -348,8 +325,7 @@ def rename(_):
     assert os.path.exists("hard") and os.path.exists("e/d/c")
 
 
-@case
-def rename_flags(_):
+def rename_flags(where):
     write("a", b"a")
     write("b", b"b")
     fails(errno.EEXIST, rename2, "a", "b", RENAME_NOREPLACE)
@@ -365,8 +341,7 @@ def rename_flags(_):
     fails(errno.EINVAL, rename2, "c", "z", 4)
 
 
-@case
-def rename_over_is_atomic(_):
+def rename_over_is_atomic(where):
     """One process replaces a file by rename, others open it: old or new, never neither."""
     write("target", b"0" * 1000)
     pid = os.fork()
@@ -389,8 +364,7 @@ def rename_over_is_atomic(_):
         os.waitpid(pid, 0)
 
 
-@case
-def hard_links(_):
+def hard_links(where):
     write("a", b"shared")
     os.link("a", "b")
     os.mkdir("d")
@@ -411,8 +385,7 @@ def hard_links(_):
     assert os.stat("b").st_nlink == 1
 
 
-@case
-def symlinks(_):
+def symlinks(where):
     os.symlink("target", "s")
     assert os.readlink("s") == "target"
     assert os.lstat("s").st_size == 6 and stat.S_ISLNK(os.lstat("s").st_mode)
@@ -429,8 +402,7 @@ def symlinks(_):
     assert read("target") == b"t"
 
 
-@case
-def special_files(_):
+def special_files(where):
     os.mkfifo("fifo", 0o640)
     st = os.stat("fifo")
     assert stat.S_ISFIFO(st.st_mode) and st.st_mode & 0o777 == 0o640
@@ -454,8 +426,7 @@ def special_files(_):
     fails(errno.EPERM, os.mknod, "device", stat.S_IFCHR | 0o600, os.makedev(1, 3))
 
 
-@case
-def attributes(_):
+def attributes(where):
     write("f", b"x")
     os.chmod("f", 0o741)
     assert os.stat("f").st_mode == stat.S_IFREG | 0o741
@@ -474,7 +445,7 @@ def attributes(_):
         assert os.stat("f").st_mtime_ns >= before
         return os.stat("f").st_mtime_ns > before
 
-    harness.eventually(write_later, what="a later time of modification")
+    eventually(write_later, what="a later time of modification")
     os.chown("f", os.getuid(), os.getgid())
     os.chown("f", -1, -1)
     fails(errno.EPERM, os.chown, "f", 4711, -1)
@@ -494,8 +465,7 @@ def attributes(_):
     assert os.stat("masked").st_mtime_ns == 6
 
 
-@case
-def an_access_time_that_is_set_is_a_change(_):
+def an_access_time_that_is_set_is_a_change(where):
     os.mkfifo("f")  # no contents that are sealed meanwhile
     before = os.stat("f")
     omit = (1 << 30) - 2
@@ -504,13 +474,12 @@ def an_access_time_that_is_set_is_a_change(_):
         assert libc.utimensat(-100, b"f", (ctypes.c_long * 4)(1, 2, 0, omit), 0) == 0
         return os.stat("f").st_ctime_ns > before.st_ctime_ns
 
-    harness.eventually(changed_later, what="a later time of change")
+    eventually(changed_later, what="a later time of change")
     st = os.stat("f")
     assert (st.st_atime_ns, st.st_mtime_ns) == (1_000_000_002, before.st_mtime_ns)
 
 
-@case
-def directory_times(_):
+def directory_times(where):
     os.mkdir("d")
     os.utime("d", ns=(0, 0))
     write("d/f", b"")
@@ -520,16 +489,14 @@ def directory_times(_):
     assert os.stat("d").st_mtime_ns != 0, "so does a removed one"
 
 
-@case
-def setgid_directory(_):
+def setgid_directory(where):
     os.mkdir("d")
     os.chmod("d", 0o2775)
     os.mkdir("d/e")
     assert os.stat("d/e").st_mode & stat.S_ISGID
 
 
-@case
-def stable_numbers(_):
+def stable_numbers(where):
     write("f", b"")
     ino = os.stat("f").st_ino
     assert ino not in (0, 1)
@@ -542,8 +509,7 @@ def stable_numbers(_):
         assert [e.inode() for e in entries] == [ino]
 
 
-@case
-def xattrs(_):
+def xattrs(where):
     write("f", b"")
     os.mkdir("d")
     for path in ("f", "d"):
@@ -568,16 +534,15 @@ def xattrs(_):
     fails(errno.EOPNOTSUPP, os.setxattr, "f", "trusted.x", b"1")
     fails(errno.EOPNOTSUPP, os.setxattr, "f", "unknown.x", b"1")
     assert os.getxattr("f", "user.peerfs.state") in (b"local", b"pending")
-    harness.eventually(lambda: os.getxattr("f", "user.peerfs.state") == b"local")
+    eventually(lambda: os.getxattr("f", "user.peerfs.state") == b"local")
     with open("f", "r+b", buffering=0) as f:
-        harness.eventually(lambda: f.write(b"x") and os.getxattr("f", "user.peerfs.state") == b"pending")
+        eventually(lambda: f.write(b"x") and os.getxattr("f", "user.peerfs.state") == b"pending")
     fails(errno.EPERM, os.setxattr, "f", "user.peerfs.state", b"x")
     fails(errno.ENODATA, os.getxattr, "f", "user.peerfs.unheard-of")
     assert sorted(os.listxattr("f")) == ["user.big", "user.two"]
 
 
-@case
-def set_id_bits_go(_):
+def set_id_bits_go(where):
     if os.geteuid() != 0:
         return
     write("f", b"x" * 10)
@@ -598,8 +563,7 @@ def set_id_bits_go(_):
     assert os.stat("f").st_mode & 0o7777 == 0o777
 
 
-@case
-def listing(_):
+def listing(where):
     names = {f"name{k:04}" for k in range(1000)}
     for name in names:
         os.close(os.open(name, os.O_CREAT | os.O_WRONLY))
@@ -614,8 +578,7 @@ def listing(_):
     fails(errno.ENOENT, os.listdir, "nothing")
 
 
-@case
-def listing_while_removing(_):
+def listing_while_removing(where):
     """Whatever is removed while the directory is read, nothing that stays is missed."""
     for k in range(1500):
         os.close(os.open(f"f{k}", os.O_CREAT | os.O_WRONLY))
@@ -647,8 +610,7 @@ def some_entries(path, offset, size=512):
     return found
 
 
-@case
-def offsets_belong_to_entries(_):
+def offsets_belong_to_entries(where):
     names = [f"{k % 7}-{k}" for k in range(200)] + ["x"]
     for name in names:
         write(name, b"")
@@ -669,8 +631,7 @@ def offsets_belong_to_entries(_):
     assert seen == there, (len(seen), len(there), sorted(set(there) ^ set(seen))[:9])
 
 
-@case
-def listing_after_a_move(_):
+def listing_after_a_move(where):
     """The second entry is the parent of now."""
     os.makedirs("a/d")
     assert os.listdir("a/d") == []
@@ -681,8 +642,7 @@ def listing_after_a_move(_):
     os.close(fd)
 
 
-@case
-def listing_again(_):
+def listing_again(where):
     """rewinddir() shows what is there now; telldir() and seekdir() return to a place."""
     for name in "opendir", "readdir":
         getattr(libc, name).restype = ctypes.c_void_p
@@ -711,8 +671,7 @@ def listing_again(_):
     libc.closedir(ctypes.c_void_p(d))
 
 
-@case
-def shared_mapping(_):
+def shared_mapping(where):
     write("m", bytes(100_000))
     fd = os.open("m", os.O_RDWR)
     with mmap.mmap(fd, 100_000) as m:
@@ -733,8 +692,7 @@ def shared_mapping(_):
     os.close(fd)
 
 
-@case
-def holes_filled_by_a_mapping(_):
+def holes_filled_by_a_mapping(where):
     """Another program, such as cp, does not take those pages for holes."""
     with open("f", "w+b") as f, open("f", "rb", buffering=0) as g:
         f.truncate(1 << 20)
@@ -743,11 +701,10 @@ def holes_filled_by_a_mapping(_):
             data = g.seek(0, os.SEEK_DATA)
             assert data <= 1 << 19 < g.seek(data, os.SEEK_HOLE)
         f.close()
-        harness.eventually(lambda: g.seek(0, os.SEEK_DATA) > 0, what="holes again")
+        eventually(lambda: g.seek(0, os.SEEK_DATA) > 0, what="holes again")
 
 
-@case
-def allocate(_):
+def allocate(where):
     fd = os.open("f", os.O_RDWR | os.O_CREAT)
     os.write(fd, b"abc")
     os.posix_fallocate(fd, 0, 10_000)
@@ -766,8 +723,7 @@ def allocate(_):
     os.close(fd)
 
 
-@case
-def holes(_):
+def holes(where):
     fd = os.open("f", os.O_RDWR | os.O_CREAT)
     os.write(fd, b"d" * 3000)
     call = libc.fallocate
@@ -789,10 +745,9 @@ def holes(_):
     os.close(fd)
 
 
-@case
-def copied_by_reference(_):
+def copied_by_reference(where):
     write("a", os.urandom(200_000))
-    harness.eventually(lambda: os.getxattr("a", "user.peerfs.state") == b"local")
+    eventually(lambda: os.getxattr("a", "user.peerfs.state") == b"local")
     a, b = os.open("a", os.O_RDONLY), os.open("b", os.O_RDWR | os.O_CREAT)
     assert os.copy_file_range(a, b, 70_000) == 70_000
     assert os.copy_file_range(a, b, 1 << 30) == 130_000  # at once: nothing is read
@@ -804,29 +759,26 @@ def copied_by_reference(_):
     os.close(a)
 
 
-@case
-def chown_to_nobody_new(_):
+def chown_to_nobody_new(where):
     write("f", b"x")
     os.chmod("f", 0o6755)
     os.chown("f", -1, -1)  # changes no owner, and takes the set-id bits as any chown does
     assert stat.S_IMODE(os.stat("f").st_mode) == 0o755
 
 
-@case
-def directories_tell_when_they_changed(_):
+def directories_tell_when_they_changed(where):
     os.mkdir("d")
     for change in (lambda: os.mkdir("d/s"), lambda: os.rename("d/s", "d/t"),
                    lambda: os.rename("d/t", "t"), lambda: os.rename("t", "d/t"),
                    lambda: os.rmdir("d/t")):
         os.utime("d", (1, 1))
         before = os.stat("d").st_ctime_ns
-        harness.eventually(lambda: time.time_ns() // 10**6 > before // 10**6, what="the clock")
+        eventually(lambda: time.time_ns() // 10**6 > before // 10**6, what="the clock")
         change()
         st = os.stat("d")
         assert st.st_mtime_ns > before and st.st_ctime_ns > before
 
 
-@case
 def unnamed(where):
     fd = os.open(".", os.O_TMPFILE | os.O_RDWR, 0o600)
     assert os.listdir(".") == [] and os.fstat(fd).st_nlink == 0
@@ -843,8 +795,7 @@ def unnamed(where):
     assert os.listdir(".") == ["f"]
 
 
-@case
-def unnamed_and_closed(_):
+def unnamed_and_closed(where):
     """By O_PATH it gets a name with its contents, while the close is on its way, or none."""
     fd = os.open(".", os.O_TMPFILE | os.O_RDWR)
     os.write(fd, b"written")
@@ -859,7 +810,6 @@ def unnamed_and_closed(_):
     os.close(path)
 
 
-@case
 def sync(where):
     fd = os.open("f", os.O_WRONLY | os.O_CREAT)
     os.write(fd, b"x")
@@ -871,15 +821,13 @@ def sync(where):
     os.close(fd)
 
 
-@case
-def sizes(_):
+def sizes(where):
     st = os.statvfs(".")
     assert st.f_blocks > 0 and st.f_bavail <= st.f_bfree <= st.f_blocks
     assert st.f_namemax == 255 and st.f_bsize > 0
 
 
-@case
-def direct_io(_):
+def direct_io(where):
     fd = os.open("d", os.O_RDWR | os.O_CREAT | os.O_DIRECT)
     page = mmap.mmap(-1, 8192)
     page[:] = b"p" * 8192
@@ -889,8 +837,7 @@ def direct_io(_):
     os.close(fd)
 
 
-@case
-def direct_append_keeps_its_order(_):
+def direct_append_keeps_its_order(where):
     data = mmap.mmap(-1, 8 << 20)
     data[:] = os.urandom(len(data))
     for _ in range(4):
@@ -898,8 +845,7 @@ def direct_append_keeps_its_order(_):
         assert read("f") == data[:]
 
 
-@case
-def locks(_):
+def locks(where):
     fd = os.open("l", os.O_RDWR | os.O_CREAT)
     fcntl.flock(fd, fcntl.LOCK_EX)
     fcntl.lockf(fd, fcntl.LOCK_EX, 10, 0)
@@ -917,8 +863,7 @@ def locks(_):
     os.close(fd)
 
 
-@case
-def copies(_):
+def copies(where):
     data = os.urandom(300_000)
     write("from", data)
     a, b = os.open("from", os.O_RDONLY), os.open("to", os.O_WRONLY | os.O_CREAT)
@@ -930,8 +875,8 @@ def copies(_):
     assert read("to") == data
 
 
-@case
-def stress(_):
+@pytest.mark.slow(10)
+def stress(where):
     """Several processes make, write, rename, list and remove; each finds its own as it left it."""
     def body(k):
         rng = __import__("random").Random(k)
@@ -994,13 +939,11 @@ class Ring:
         return [result for _, result in results]
 
 
-@case
-def io_uring(_):
+def io_uring(where):
     """Writes side by side, a sync, reads side by side and behind the end; direct ones, too."""
     ring, size = Ring(32), 1 << 16
     if ring.fd < 0:
-        print("no io_uring here")
-        return
+        skip("no io_uring here")
     for flags in 0, os.O_DIRECT:
         fd = os.open(f"f{flags}", os.O_RDWR | os.O_CREAT | flags)
         parts = [ctypes.create_string_buffer(os.urandom(size), size) for _ in range(31)]
@@ -1012,8 +955,3 @@ def io_uring(_):
         assert [b.raw for b in back[:31]] == [b.raw for b in parts]
         os.close(fd)
     os.close(ring.fd)
-
-
-if __name__ == "__main__":
-    multiprocessing.set_start_method("fork")
-    harness.main(CASES, ["allow_other"])

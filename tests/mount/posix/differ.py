@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """differ - one random trace of system calls, on ext4 and on the mount: nothing tells them apart
 
 Each call must give the same answer or the same errno, and leave the same attributes; after each trace
 all is compared, contents too, and once more after a new mount.  Root and two users take turns.  Not
 compared are numbers of inodes and blocks, sizes of directories, and what time it was: only whether a
-time that was set still stands.  Arguments: number of traces, seed of the first.
+time that was set still stands.  TRACES sets the number of traces, SEED the seed of the first.
 """
 
 import ctypes
@@ -14,14 +13,15 @@ import mmap
 import os
 import random
 import stat
-import sys
 import zlib
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import conform  # noqa: E402
-import harness  # noqa: E402
+import pytest
 
-TRACES = 200 if os.environ.get("PEERFS_FULL") == "1" else 12
+import conform
+import harness
+from devices import FULL, PATIENCE
+
+TRACES = int(os.environ.get("TRACES", 200 if FULL else 12))
 CALLS = 1000  # of a trace
 SLOTS = 4  # open files
 USERS = (0, 0, 0, 61001, 61002)
@@ -172,36 +172,19 @@ def trace(sides, seed):
     return alike(sides, "at its end")
 
 
-def body(node, disk, seeds):
+@pytest.mark.time_limit(PATIENCE + 20 * TRACES)
+def random_traces(make):
+    harness.Image.need("ext4")
+    node = make("node", harness.Node, options=["allow_other", "preserve", "privileged"])
+    disk = harness.Image(node.top, "ext4")
+    first = int(os.environ.get("SEED", "1"))
+    seeds = range(first, first + TRACES)
     os.setgroups([])
     os.umask(0o002)
-    try:
-        node.start()
-        pairs = {seed: [Side(os.path.join(top, str(seed))) for top in (disk.dir, node.dir)] for seed in seeds}
-        good = [seed for seed in seeds if trace(pairs[seed], seed)]
-        assert node.stop() == 0
-        node.start()
-        good = [seed for seed in good if alike(pairs[seed], "after a new mount")]
-    finally:
-        node.kill()
-    print(f"{len(good)} of {len(seeds)} traces of {CALLS} calls are alike")
-    return len(good) != len(seeds)
-
-
-def main():
-    harness.need()
-    harness.Image.need("ext4")
-    traces = int(sys.argv[1]) if len(sys.argv) > 1 else TRACES
-    first = int(sys.argv[2]) if len(sys.argv) > 2 else 1
-    node = harness.Node(options=["allow_other", "preserve", "privileged"])
-    disk = harness.Image(node.top, "ext4")
-    try:
-        sys.exit(harness.in_child(lambda: body(node, disk, range(first, first + traces)),
-                                  harness.PATIENCE + 20 * traces, node.kill))
-    finally:
-        disk.unmount()
-        node.clean()
-
-
-if __name__ == "__main__":
-    main()
+    node.start()
+    pairs = {seed: [Side(os.path.join(top, str(seed))) for top in (disk.dir, node.dir)] for seed in seeds}
+    good = [seed for seed in seeds if trace(pairs[seed], seed)]
+    assert node.stop() == 0
+    node.start()
+    good = [seed for seed in good if alike(pairs[seed], "after a new mount")]
+    assert good == list(seeds), f"{len(good)} of {len(seeds)} traces of {CALLS} calls are alike"

@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """notes - what one device alone knows of a file: when it was read, and the room kept for it"""
 
 import errno
 import os
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from conform import fails  # noqa: E402
-from devices import eventually, pair, read, remount_directly, run, same, write  # noqa: E402
-from differ import allocate  # noqa: E402
+from conform import fails
+from devices import eventually, pair, read, remount_directly, same, write
+from differ import allocate
 
 KEEP_SIZE, PUNCH_HOLE, ZERO_RANGE = 1, 2, 16
 MIB = 1 << 20
@@ -198,7 +195,3 @@ def room(make):
                     assert kept.write(os.urandom(65536)) == 65536
     finally:
         subprocess.call(["umount", "-l", disk])
-
-
-if __name__ == "__main__":
-    run(relatime, they_last, options, blocks, blocks_as_elsewhere, shortened_elsewhere, room)

@@ -1,29 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""preserve - a mount of root's that keeps owners: who owns what, and access control lists
-
-With the name of cases as arguments only those are run.
-"""
+"""preserve - a mount of root's that keeps owners: who owns what, and access control lists"""
 
 import errno
 import os
 import stat
 import struct
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import harness  # noqa: E402
+import harness
+from devices import PEERFS
 
 ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
 USER_OBJ, USER, GROUP_OBJ, GROUP, MASK, OTHER = 1, 2, 4, 8, 16, 32
-PEERFS = os.path.abspath(os.environ.get("PEERFS", "peerfs"))
-CASES = []
-
-
-def case(function):
-    CASES.append(function)
-    return function
+NODE_OPTIONS = ["allow_other", "preserve", "privileged"]
 
 
 def acl(*entries):
@@ -69,8 +58,7 @@ def as_user(uid, gid, body):
     return status == 0
 
 
-@case
-def capabilities_go_with_a_write(_):
+def capabilities_go_with_a_write(where):
     power = struct.pack("<5I", 0x02000000, 1 << 13, 0, 0, 0)
     with open("f", "wb", buffering=0) as f:
         f.write(b"x")
@@ -82,8 +70,7 @@ def capabilities_go_with_a_write(_):
             assert os.listxattr("f") == ["security.label"]
 
 
-@case
-def owners(_):
+def owners(where):
     os.chmod(".", 0o777)
     assert as_user(1000, 1001, lambda: touch("f"))
     st = os.stat("f")
@@ -99,8 +86,7 @@ def owners(_):
     assert (st.st_uid, st.st_gid) == (7, 8)
 
 
-@case
-def set_id_bits_go_with_an_owner(_):
+def set_id_bits_go_with_an_owner(where):
     touch("file")
     os.mkfifo("fifo")
     os.mknod("device", stat.S_IFCHR | 0o600, os.makedev(1, 3))
@@ -112,8 +98,7 @@ def set_id_bits_go_with_an_owner(_):
         assert mode(name) == (0o6555 if name == "directory" else 0o555), name
 
 
-@case
-def a_stranger_takes_no_set_id_bits(_):
+def a_stranger_takes_no_set_id_bits(where):
     os.chmod(".", 0o755)
     touch("f")
     os.chmod("f", 0o6755)
@@ -123,8 +108,7 @@ def a_stranger_takes_no_set_id_bits(_):
     assert mode("f") == 0o6755
 
 
-@case
-def set_group_id_without_execution_stays_for_the_group(_):
+def set_group_id_without_execution_stays_for_the_group(where):
     os.chmod(".", 0o777)
     changes = {
         "write": lambda: os.write(os.open("f", os.O_WRONLY), b"x"),
@@ -140,8 +124,7 @@ def set_group_id_without_execution_stays_for_the_group(_):
             assert mode("f") == left, (name, uid, gid, oct(mode("f")))
 
 
-@case
-def a_list_and_the_mode_say_the_same(_):
+def a_list_and_the_mode_say_the_same(where):
     touch("f")
     os.chmod("f", 0o640)
     os.setxattr("f", ACCESS, acl((USER_OBJ, 6), (USER, 6, 1000), (GROUP_OBJ, 4), (MASK, 6),
@@ -154,8 +137,7 @@ def a_list_and_the_mode_say_the_same(_):
     assert mode("f") == 0o751 and has_none("f", ACCESS)
 
 
-@case
-def a_list_lets_in(_):
+def a_list_lets_in(where):
     os.chmod(".", 0o755)
     touch("f")
     os.chmod("f", 0o600)
@@ -166,8 +148,7 @@ def a_list_lets_in(_):
     assert not as_user(1001, 1000, lambda: open("f"))
 
 
-@case
-def a_default_is_handed_down(_):
+def a_default_is_handed_down(where):
     os.mkdir("d")
     default = acl((USER_OBJ, 7), (USER, 7, 1000), (GROUP_OBJ, 5), (MASK, 7), (OTHER, 0))
     os.setxattr("d", DEFAULT, default)
@@ -186,8 +167,7 @@ def a_default_is_handed_down(_):
     assert mode("d/plain") == 0o644 and has_none("d/plain", ACCESS)
 
 
-@case
-def set_group_id_goes_with_a_list_of_a_stranger(_):
+def set_group_id_goes_with_a_list_of_a_stranger(where):
     os.chmod(".", 0o777)
     touch("f")
     os.chown("f", 1000, 5)
@@ -199,7 +179,6 @@ def set_group_id_goes_with_a_list_of_a_stranger(_):
     assert mode("f") == 0o755
 
 
-@case
 def remounted(where):
     top = os.path.dirname(where)
     os.chdir("/")
@@ -228,7 +207,3 @@ def remounted(where):
     remount("exec,relatime")
     assert not flags() & (os.ST_NOATIME | os.ST_NOEXEC)
     touch(where + "/f")
-
-
-if __name__ == "__main__":
-    harness.main(CASES, ["allow_other", "preserve", "privileged"])

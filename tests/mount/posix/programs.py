@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """programs - what people run works on the mount as on the machine's own file system
 
 Where a program's result can be compared, it does the same in a folder outside the mount, and both
 must come out alike.  Databases work while the daemon is killed under them: every transaction that
-was acknowledged is there afterwards.  A case whose program is not installed says so and is left
-out.  With PEERFS_FULL=1 more kills, and the cases that take minutes.  Arguments: cases to run.
+was acknowledged is there afterwards.  A case whose program is not installed is skipped.
+With PEERFS_FULL=1 more kills, and the cases that take minutes.
 """
 
 import hashlib
@@ -15,27 +14,22 @@ import shutil
 import signal
 import sqlite3
 import subprocess
-import sys
-import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import harness  # noqa: E402
+import pytest
 
-FULL = os.environ.get("PEERFS_FULL") == "1"
-HERE = os.path.dirname(os.path.abspath(__file__))
+from devices import FULL, PATIENCE, SOURCE, eventually, skip
+
+NODE_OPTIONS = ["preserve", "privileged", "allow_other"]
 NOBODY = 65534
 PLAIN = {"LC_ALL": "C.UTF-8", "TZ": "UTC", "HOME": "/nonexistent", "GIT_CONFIG_NOSYSTEM": "1",
          "GIT_CONFIG_GLOBAL": "/dev/null", "PATH": os.environ["PATH"]}
-
-
-class Missing(Exception):
-    """A program that is not installed."""
+pytestmark = pytest.mark.time_limit(3600 if FULL else 5 * PATIENCE)
 
 
 def program(name, *places):
     found = shutil.which(name, path=os.pathsep.join([os.environ["PATH"], *places]))
     if not found:
-        raise Missing(name)
+        skip("no " + name)
     return found
 
 
@@ -351,15 +345,13 @@ def saves(node):
     same("saves, after a kill", before, tree(node.dir))
 
 
+@pytest.mark.full
 def build(node):
     """This program is configured and made on the mount, and a test of it passes"""
-    if not FULL:
-        raise Missing("PEERFS_FULL=1")
-    source = os.path.abspath(os.path.join(HERE, "..", ".."))
-    if not os.path.exists(os.path.join(source, "configure")):
-        raise Missing("configure")
+    if not os.path.exists(os.path.join(SOURCE, "configure")):
+        skip("no configure")
     there = os.path.join(node.dir, "there")
-    shutil.copytree(source, there, symlinks=True,
+    shutil.copytree(SOURCE, there, symlinks=True,
                     ignore=shutil.ignore_patterns("build", ".git", "*.o", "*.a", "Makefile",
                                                   "config.status", "autom4te.cache"))
     run("./configure", "-q", cwd=there)
@@ -475,7 +467,7 @@ class Postgres:
                 [os.path.join(self.bin, "postgres"), "-D", self.data, "-k", self.run, "-h", ""],
                 user=NOBODY, group=NOBODY, extra_groups=[], env=PLAIN, cwd="/",
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        harness.eventually(self.ready, what="the server")
+        eventually(self.ready, what="the server")
 
     def ready(self):
         assert self.server.poll() is None, open(os.path.join(self.run, "log"),  # noqa: SIM115
@@ -486,11 +478,10 @@ class Postgres:
         return self.call("psql", "-qAtc", text).strip()
 
 
+@pytest.mark.full
 def postgres(node):
     """PostgreSQL: initdb and pgbench; after a kill of the daemon the books are balanced"""
     pg = Postgres(node)
-    if not FULL:
-        raise Missing("PEERFS_FULL=1")
     pg.call("initdb", "-D", pg.data, "-A", "trust", "--data-checksums")
     pg.start()
     pg.call("pgbench", "-i", "-q", "-s", "2")
@@ -500,7 +491,7 @@ def postgres(node):
         bench = subprocess.Popen([os.path.join(pg.bin, "pgbench"), "-n", "-c", "4", "-T", "600",
                                   "-h", pg.run, "-U", "nobody", "postgres"],
                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        harness.eventually(lambda before=before: int(
+        eventually(lambda before=before: int(
             pg.ask("SELECT count(*) FROM pgbench_history")) > before + 50, what="transactions")
         sure = int(pg.ask("SELECT count(*) FROM pgbench_history"))
         node.kill()
@@ -516,44 +507,5 @@ def postgres(node):
                       "(SELECT sum(delta) FROM pgbench_history)").split("|")
         assert len(set(sums)) == 1, sums
     pg.server.terminate()
-    assert pg.server.wait(harness.PATIENCE) == 0
+    assert pg.server.wait(PATIENCE) == 0
     assert "Bad checksums:  0" in pg.call("pg_checksums", "-c", "-D", pg.data)
-
-
-CASES = (saves, tar, rsync, git, sqlite_rollback, sqlite_wal, small, wide, build, postgres)
-
-
-def one(case):
-    """A case with a store of its own, in a child whose group ends with it; whether it failed."""
-    node = harness.Node(["preserve", "privileged", "allow_other"])
-
-    def body():
-        try:
-            node.start()
-            case(node)
-            assert node.stop() == 0, "the daemon's exit status"
-        except Missing as e:
-            print("there is no", e)
-            return harness.SKIP
-        finally:
-            node.kill()
-        return 0
-
-    begun = time.monotonic()
-    try:
-        status = harness.in_child(body, 3600 if FULL else 5 * harness.PATIENCE, node.kill)
-    finally:
-        node.clean()
-    word = {0: "ok", harness.SKIP: "left out"}.get(status, "FAIL")
-    print(f"{word}: {case.__name__} ({time.monotonic() - begun:.1f} s): {case.__doc__}", flush=True)
-    return status not in (0, harness.SKIP)
-
-
-def main():
-    harness.need()
-    wanted = sys.argv[1:]
-    sys.exit(sum([one(c) for c in CASES if not wanted or c.__name__ in wanted]) > 0)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """remount - what programs remember of a file is good after the folder was mounted anew
 
@@ -9,13 +8,12 @@ import ctypes
 import errno
 import os
 import struct
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import harness  # noqa: E402
+from devices import eventually
 
 libc = ctypes.CDLL(None, use_errno=True)
 HANDLE_BYTES = 128
+NODE_OPTIONS = ["allow_other", "privileged"]
 
 
 def failed():
@@ -48,7 +46,7 @@ def is_stale(top, handle):
     return False
 
 
-def body(node, names, handles):
+def check_handles(node, names, handles):
     """Each handle opens its file; that of a removed one none."""
     top = os.open(node.dir, os.O_RDONLY | os.O_DIRECTORY)
     for name, ino in names.items():
@@ -60,34 +58,20 @@ def body(node, names, handles):
     for name in ("d/e-gone", "later-gone"):
         os.unlink(os.path.join(node.dir, name))
         # close(2) does not wait for the daemon: until that has heard of it, the file is open.
-        harness.eventually(lambda h=handles[name]: is_stale(top, h), what="the end of " + name)
-    return 0
+        eventually(lambda h=handles[name]: is_stale(top, h), what="the end of " + name)
+    os.close(top)
 
 
-def main():
-    harness.need()
-    node = harness.Node(options=["allow_other", "privileged"])
-    status = 1
-    try:
+def numbers_and_handles_last(node):
+    names, handles = {}, {}
+    for folder in ("d/e", "later"):  # the second is made by another life of the device
+        os.makedirs(os.path.join(node.dir, folder))
+        for name in (folder + "/f", folder + "-gone"):
+            with open(os.path.join(node.dir, name), "w", encoding="ascii") as f:
+                f.write("text")
+        for name in (folder, folder + "/f", folder + "-gone"):
+            names[name] = os.stat(os.path.join(node.dir, name)).st_ino
+            handles[name] = handle_of(os.path.join(node.dir, name))
+        assert node.stop() == 0
         node.start()
-        names, handles = {}, {}
-        for folder in ("d/e", "later"):  # the second is made by another life of the device
-            os.makedirs(os.path.join(node.dir, folder))
-            for name in (folder + "/f", folder + "-gone"):
-                with open(os.path.join(node.dir, name), "w", encoding="ascii") as f:
-                    f.write("text")
-            for name in (folder, folder + "/f", folder + "-gone"):
-                names[name] = os.stat(os.path.join(node.dir, name)).st_ino
-                handles[name] = handle_of(os.path.join(node.dir, name))
-            assert node.stop() == 0
-            node.start()
-        status = harness.in_child(lambda: body(node, names, handles), harness.PATIENCE, node.kill)
-        status = status or node.stop()
-        print("ok" if not status else "FAIL")
-    finally:
-        node.clean()
-    sys.exit(status)
-
-
-if __name__ == "__main__":
-    main()
+    check_handles(node, names, handles)

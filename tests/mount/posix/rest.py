@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """rest - a daemon of which nothing is asked gives back what it does not need, and then sleeps"""
 
@@ -6,14 +5,14 @@ import errno
 import glob
 import os
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from conform import fails  # noqa: E402
-from devices import eventually, read, run, write  # noqa: E402
-from thrift import told  # noqa: E402
+import pytest
+
+from conform import fails
+from devices import eventually, read, write
+from thrift import told
 
 STILL = 12  # seconds: more than twice the time between two rounds of chores
 
@@ -36,6 +35,7 @@ def falls_asleep(pid):
     eventually(still, what="a daemon that does not wake up", pause=0.5)
 
 
+@pytest.mark.slow(55)
 def alone(make):
     """What is sealed leaves the data log though nothing more is done; then no thread wakes, until
     something is due again."""
@@ -56,6 +56,7 @@ def alone(make):
     assert read(a.path("f")) == data + b"more"
 
 
+@pytest.mark.slow(35)
 def after_a_full_disk(make):
     """Writes end while there is room to seal them; then the data log gives its room back."""
     a = make("alpha")
@@ -93,6 +94,7 @@ def after_reading(make):
                what="less than it keeps of chunks", pause=0.5)
 
 
+@pytest.mark.slow(10)
 def after_large_requests(make):
     """Nor do the buffers stay that many programs at once have filled."""
     a = make("alpha")
@@ -123,7 +125,3 @@ def another_address(make):
     for words in "link add one type veth peer name other", "addr add 192.0.2.7/24 dev one", "link set one up":
         subprocess.check_call(["ip", *words.split()])
     eventually(lambda: len(a.invite()) > before, what="an invitation with one address more", pause=0.5)
-
-
-if __name__ == "__main__":
-    run(alone, after_a_full_disk, after_reading, after_large_requests, another_address)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """thrift - what work on a mount costs the daemon in requests, descriptors, memory and disk"""
 
@@ -7,13 +6,11 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from conform import fails  # noqa: E402
-from devices import eventually, read, run, write  # noqa: E402
-from offline import alone, sealed, stopped  # noqa: E402
+from conform import fails
+from devices import eventually, helper, read, write
+from offline import alone, sealed, stopped
 
 FILES = 2000
 
@@ -29,6 +26,7 @@ def grows(pid, field, job):
     return told(pid, "io", field) - before
 
 
+@helper
 def many(make):
     """A device with many long names, of which its kernel knows none."""
     a = alone(make)
@@ -119,7 +117,3 @@ def lookups_side_by_side(make):
             eventually(lambda: int(read(waiting)) >= 4, what="several lookups")
         finally:
             os.kill(pid, signal.SIGCONT)
-
-
-if __name__ == "__main__":
-    run(contents, names, lookup_counts, readers, lookups_side_by_side)

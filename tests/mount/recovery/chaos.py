@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """chaos - scripts/chaos for a short while, and that nothing is left of a run that is ended
 
@@ -16,10 +15,19 @@ import sys
 import tempfile
 import time
 
-PATIENCE = 120  # seconds: ends what hangs
-CHAOS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "scripts", "chaos")
-SHORT = [(3, 8, 1)]
-LONG = [(nodes, 60, random.randrange(1 << 32)) for nodes in (3, 5, 8)]
+import pytest
+
+import sandbox
+from devices import FULL, PATIENCE, SOURCE, eventually, skip
+
+CHAOS = os.path.join(SOURCE, "scripts", "chaos")
+
+
+@pytest.fixture(autouse=True)
+def tools():
+    why = sandbox.lacking(["unshare", "nsenter", "ip", "nft", "umount"])
+    if why:
+        skip(why)
 
 
 def remains(top):
@@ -35,13 +43,15 @@ def remains(top):
     return found
 
 
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGKILL],
+                         ids=lambda number: number.name)
 def ended_by(number):
     """A run that gets this signal in the middle of its work leaves nothing behind."""
     top = tempfile.mkdtemp(prefix="peerfs-chaos-test.")
     # Deaf to SIGINT, as what a shell starts with "&".
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    run = subprocess.Popen([CHAOS, "--seconds", str(3 * PATIENCE)], stdout=subprocess.PIPE,
-                           env=dict(os.environ, TMPDIR=top))
+    run = subprocess.Popen([sys.executable, CHAOS, "--seconds", str(3 * PATIENCE)],
+                           stdout=subprocess.PIPE, env=dict(os.environ, TMPDIR=top))
     said = b""
     end = time.monotonic() + PATIENCE
     while b"at work" not in said and time.monotonic() < end:
@@ -53,26 +63,20 @@ def ended_by(number):
     assert b"at work" in said and len(remains(top)) > 4, said
     run.send_signal(number)
     run.wait(PATIENCE)
-    end = time.monotonic() + PATIENCE
-    while remains(top):
-        if time.monotonic() > end:
-            raise AssertionError(f"left after signal {number}: {remains(top)}")
-        time.sleep(0.01)  # between two looks
+    try:
+        eventually(lambda: not remains(top), what="the end of the run")
+    finally:
+        print("left:", remains(top))
     run.stdout.close()
     shutil.rmtree(top)
-    print(f"nothing left after signal {number}", flush=True)
 
 
-def main():
-    for nodes, seconds, seed in SHORT + (LONG if os.environ.get("PEERFS_FULL") == "1" else []):
-        code = subprocess.call([CHAOS, "--nodes", str(nodes), "--seconds", str(seconds),
-                                "--seed", str(seed)])
-        if code:
-            return code
-    for number in signal.SIGTERM, signal.SIGINT, signal.SIGKILL:
-        ended_by(number)
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("nodes, seconds, seed", [
+    pytest.param(3, 8, 1, id="short"),
+    *(pytest.param(n, 60, None, id=f"{n}-devices", marks=pytest.mark.full) for n in (3, 5, 8))])
+@pytest.mark.time_limit(3600 if FULL else 5 * PATIENCE)
+@pytest.mark.slow(20)
+def converges(nodes, seconds, seed):
+    seed = seed or random.SystemRandom().randrange(1 << 32)
+    subprocess.check_call([sys.executable, CHAOS, "--nodes", str(nodes), "--seconds", str(seconds),
+                           "--seed", str(seed)])

@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """crash - whatever write(2), rename(2) and the others acknowledged survives kill -9 of the daemon
 
 A writer works in the mount and notes each acknowledged operation in a pipe; at a random moment the
 daemon is killed; it starts again on the same store and everything noted must be there.  The one
-operation that was under way may have happened or not.  Argument: number of kills.
+operation that was under way may have happened or not.  KILLS sets the number of kills, and
+SEED repeats a run.
 """
 
 import errno
@@ -13,10 +13,14 @@ import random
 import select
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import harness  # noqa: E402
+import pytest
+
+import harness
+from devices import PATIENCE, helper
 
 FILES = 8
+KILLS = int(os.environ.get("KILLS", "12"))
+SEED = int(os.environ.get("SEED", random.SystemRandom().randrange(10**6)))
 
 
 def writer(out, seed, start):
@@ -121,6 +125,7 @@ def half_done(tree, line):
     return states if short else [tree, dict(tree, **{name: old})] + states
 
 
+@helper
 def observed(where):
     tree = {}
     for name in os.listdir(where):
@@ -188,7 +193,11 @@ def work_until(node, end, seed, step):
     return text.decode()
 
 
-def body(node, kills, seed):
+@pytest.mark.time_limit(PATIENCE + 30 * KILLS)
+@pytest.mark.slow(11)
+def killed_while_writing(make):
+    node, kills, seed = make("node", harness.Node), KILLS, SEED
+    print("seed", seed)
     tree, step = {}, 0
     for k in range(kills):
         node.start()
@@ -198,40 +207,11 @@ def body(node, kills, seed):
         node.start()
         got = observed(node.dir)
         states = half_done(tree, pending) if pending else [tree]
-        if got not in states:
-            print(f"FAIL seed {seed + k}: under way: {pending}; "
-                  f"{differences(states[-1], got)}")
-            return 1
+        assert got in states, \
+            f"seed {seed + k}: under way: {pending}; {differences(states[-1], got)}"
         tree = got
         if k % 3 == 0:
             assert node.stop() == 0
         else:
             node.kill()
     print(f"ok: {kills} kills, {step} operations, nothing lost")
-    return 0
-
-
-def main():
-    harness.need()
-    kills = int(sys.argv[1]) if len(sys.argv) > 1 else 12
-    seed = int(sys.argv[2]) if len(sys.argv) > 2 else random.randrange(10**6)
-    node = harness.Node()
-
-    def whole():
-        try:
-            return body(node, kills, seed)
-        except BaseException:
-            print("FAIL seed", seed)
-            raise
-        finally:
-            node.kill()
-
-    try:
-        status = harness.in_child(whole, harness.PATIENCE + 30 * kills, node.kill)
-    finally:
-        node.clean()
-    sys.exit(status)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """offline - a store without its daemon: verified, made anew, and written out as plain files"""
 
@@ -8,10 +7,10 @@ import os
 import shutil
 import signal
 import stat
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, read, run, same, tree, write  # noqa: E402
+import pytest
+
+from devices import eventually, helper, pair, read, same, tree, write
 
 
 def fill(top):
@@ -59,6 +58,7 @@ def sealed(device):
     eventually(lambda: not device.status()["files_unsealed"], what="all to be sealed")
 
 
+@helper
 def alone(make):
     device = make("alpha")
     device.create()
@@ -219,6 +219,7 @@ def a_lost_segment(make):
     sealed(a)
 
 
+@pytest.mark.slow(16)
 def sealed_in_parts(make):
     """No frame of the journal grows with a file, and a crash in its sealing costs a part at most."""
     a = alone(make)
@@ -356,9 +357,3 @@ def elsewhere(make):
     assert os.listdir(b.home + "/out") == ["here"] and "not on this device" in b.error
     b.start()
     same(a, b)
-
-
-if __name__ == "__main__":
-    run(plain_files, no_powers, beyond_all_paths, damage_is_named, rot_before_the_seal,
-        a_lost_segment, sealed_in_parts, of_a_newer_version, journal_and_index, rotten_pages,
-        holes_take_no_time, an_index_that_lies, refused, elsewhere)

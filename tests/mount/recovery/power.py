@@ -1,33 +1,33 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """power - what fsync(2) acknowledged survives a loss of power, on real file systems
 
 The writer of crash.py works in a mount whose store lies on an image of ext4, or of XFS.  At a random
 moment that is shut down without its log, so all that was not written out is gone.  The folder must
-open again and be as it was at some moment since the last fsync.  Arguments: number of cuts, seed.
+open again and be as it was at some moment since the last fsync.  CUTS sets their number, and
+SEED repeats a run.
 """
 
 import fcntl
 import os
-import random
 import struct
 import subprocess
-import sys
 import uuid
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import crash  # noqa: E402
-import harness  # noqa: E402
+import pytest
+
+import crash
+import harness
+from devices import FULL, PATIENCE
 
 SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # ioctl_xfs_goingdown(2); ext4 has the same
-CUTS = 60 if os.environ.get("PEERFS_FULL") == "1" else 8
+CUTS = int(os.environ.get("CUTS", 60 if FULL else 8))
 
 
 class Machine(harness.Node):
     """A node with a disk of its own, and a number that tells one start of the machine from another."""
 
-    def __init__(self, kind):
-        super().__init__()
+    def __init__(self, top, kind):
+        super().__init__(top, kind)
         self.disk = harness.Image(self.top, kind)
         self.store = os.path.join(self.disk.dir, "store")
         self.boot_id = os.path.join(self.top, "boot_id")
@@ -47,9 +47,9 @@ class Machine(harness.Node):
         self.disk.mount()
         self.boot()
 
-    def clean(self):
+    def close(self):
+        super().close()
         subprocess.call(["umount", "-l", "/proc/sys/kernel/random/boot_id", self.disk.dir])
-        super().clean()
 
 
 def since_last_sync(tree, text):
@@ -66,39 +66,21 @@ def since_last_sync(tree, text):
             tree = crash.model(tree, pending)
 
 
-def body(machine, cuts, seed):
+@pytest.mark.time_limit(PATIENCE + 30 * CUTS)
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def power_cuts(make, kind):
+    harness.Image.need(kind)
+    machine, seed = make(kind, Machine), crash.SEED
+    print("seed", seed)
     tree, step, losses = {}, 0, 0
-    try:
+    machine.start()
+    for k in range(CUTS):
+        text = crash.work_until(machine, machine.lose_power, seed + k, step)
+        step += text.count("?")
         machine.start()
-        for k in range(cuts):
-            text = crash.work_until(machine, machine.lose_power, seed + k, step)
-            step += text.count("?")
-            machine.start()
-            got, (last, pending) = crash.observed(machine.dir), crash.follow(tree, text)
-            assert got in since_last_sync(tree, text), (seed + k, crash.differences(last, got))
-            losses += got not in (crash.half_done(last, pending) if pending else [last])
-            tree = got
-        assert machine.stop() == 0
-    finally:
-        machine.kill()
-    print(f"ok: {cuts} cuts, {step} operations; {losses} took what was not synced, none what was")
-
-
-def main():
-    harness.need()
-    cuts = int(sys.argv[1]) if len(sys.argv) > 1 else CUTS
-    seed = int(sys.argv[2]) if len(sys.argv) > 2 else random.randrange(10**6)
-    for kind in "ext4", "xfs":
-        harness.Image.need(kind)
-        print(f"{kind}, seed {seed}")
-        machine = Machine(kind)
-        try:
-            if harness.in_child(lambda m=machine: body(m, cuts, seed), harness.PATIENCE + 30 * cuts,
-                                machine.kill):
-                sys.exit(1)
-        finally:
-            machine.clean()
-
-
-if __name__ == "__main__":
-    main()
+        got, (last, pending) = crash.observed(machine.dir), crash.follow(tree, text)
+        assert got in since_last_sync(tree, text), (seed + k, crash.differences(last, got))
+        losses += got not in (crash.half_done(last, pending) if pending else [last])
+        tree = got
+    assert machine.stop() == 0
+    print(f"ok: {CUTS} cuts, {step} operations; {losses} took what was not synced, none what was")

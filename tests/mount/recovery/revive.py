@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """revive - a daemon is killed while programs are at work, and the next one goes on with the mount"""
 
@@ -9,14 +8,16 @@ import random
 import re
 import signal
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PEERFS, SKIP, eventually, read, run, same, write  # noqa: E402
-from manager import Unit  # noqa: E402
-from upgrade import Work, exchange, go_on_over, works  # noqa: E402
+import pytest
 
-CRASHES = 500 if os.environ.get("PEERFS_FULL") == "1" else 25
+from devices import FULL, PEERFS, eventually, helper, read, same, write
+from manager import Unit
+from upgrade import Work, exchange, go_on_over, works
+
+CRASHES = 500 if FULL else 25
+pytestmark = pytest.mark.skipif([int(n) for n in re.findall(r"\d+", os.uname().release)[:2]] < [6, 16],
+                                reason="needs Linux 6.16")
 
 
 def fails(number, act):
@@ -27,12 +28,14 @@ def fails(number, act):
     return False
 
 
+@helper
 def alone(make):
     one = make("one", Unit)
     one.create()
     return one
 
 
+@helper
 def with_another(make):
     one, other = alone(make), make("other")
     other.join(one.invite())
@@ -68,6 +71,7 @@ def once_each(one):
     return [Work(act) for act in (swap, names, directories)]
 
 
+@pytest.mark.slow(12)
 def nobody_notices(make):
     """Programs of all kinds go on over many crashes and some upgrades; each call counts once."""
     one = alone(make)
@@ -224,11 +228,3 @@ def nobody_waits_for_ever(make):
             eventually(lambda: not one.order(), what="the manager to let go")
         else:
             assert os.listdir(one.dir) == [] and one.order() == 2, "it is mounted anew"
-
-
-if __name__ == "__main__":
-    if [int(n) for n in re.findall(r"\d+", os.uname().release)[:2]] < [6, 16]:
-        print("SKIP: needs Linux 6.16")
-        sys.exit(SKIP)
-    run(nobody_notices, ignored_too, what_is_held, others_go_on, held_without_a_handle, a_command_in_the_gap,
-        an_order_is_not_carried_out, nobody_waits_for_ever)

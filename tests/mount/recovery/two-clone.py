@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-clone - a store that was copied, and one that was put back from a backup: nothing is lost
 
@@ -7,12 +6,13 @@ Both are old images of a device whose life went on.  Each life goes on as an inc
 
 import os
 import shutil
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, read, run, same, tree, write  # noqa: E402
+import pytest
+
+from devices import eventually, helper, pair, read, same, tree, write
 
 
+@helper
 def shared(make):
     a, b = pair(make)
     write(a.path("base"), b"base")
@@ -32,6 +32,7 @@ def contents(device):
     return sorted(what for _, what in tree(device.dir).values() if what is not None)
 
 
+@pytest.mark.slow(15)
 def copied(make):
     """Two machines with one store, at work at the same time without hearing of each other."""
     a, b = shared(make)
@@ -83,7 +84,3 @@ def put_back(make):
     assert contents(a) == sorted([b"base later", b"base again", b"from beta", b"in the backup",
                                   b"after the backup", b"before it has heard of what it did"])
     assert not a.status()["forks"] and not b.status()["forks"]
-
-
-if __name__ == "__main__":
-    run(copied, put_back)

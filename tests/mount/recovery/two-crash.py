@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-crash - daemons killed at random moments under load: what was acknowledged is still there
 
@@ -14,8 +13,7 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, run, same, tree, write  # noqa: E402
+from devices import PATIENCE, eventually, pair, read, same, tree, write
 
 ROUNDS = int(os.environ.get("ROUNDS", "6"))
 
@@ -202,7 +200,3 @@ def half_dead(make):
         os.close(inside)
         assert dead.wait(10) == 0
     write(a.path("f"), b"goes on")
-
-
-if __name__ == "__main__":
-    run(crashes, crash_of_the_reader, three_relay, half_dead)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """upgrade - the daemon is replaced while programs are at work, and none of them gets an error"""
 
@@ -10,14 +9,14 @@ import random
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, PEERFS, eventually, pair, read, run, same, write  # noqa: E402
+import pytest
+
+from devices import FULL, PATIENCE, PEERFS, eventually, pair, read, same, write
 
 libc = ctypes.CDLL(None, use_errno=True)
-RESTARTS = 100 if os.environ.get("PEERFS_FULL") == "1" else 20
+RESTARTS = 100 if FULL else 20
 
 
 class Work(threading.Thread):
@@ -140,6 +139,7 @@ def go_on_over(one, at_work, trouble, times):
     print(f"{times} times;", ", ".join(f"{w.act.__name__} {w.rounds}" for w in at_work))
 
 
+@pytest.mark.slow(10)
 def nobody_notices(make):
     """Programs of all kinds go on over many restarts."""
     one = make("one")
@@ -299,8 +299,3 @@ def programs_that_cannot(make):
     write(one.home + "/peerfs.conf", config)
     assert os.pread(held.fileno(), 8, 0) == begin
     held.close()
-
-
-if __name__ == "__main__":
-    run(nobody_notices, places_and_locks, nothing_piles_up, what_others_do,
-        versions_that_come_meanwhile, events_are_only_played, programs_that_cannot)

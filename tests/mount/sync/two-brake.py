@@ -1,14 +1,13 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-brake - a device that removes or rewrites much at once is held until a member decides"""
 
 import os
 import shutil
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, read, run, same, tree, write  # noqa: E402
+import pytest
+
+from devices import eventually, helper, pair, read, same, tree, write
 
 FILES = 1600  # of which more than 1,000 may not go at once
 
@@ -27,6 +26,7 @@ def held(device):
     return [x for x in device.status()["set_aside"] if x["why"] == "mass change"]
 
 
+@helper
 def shared(make):
     a, b = pair(make)
     assert a.run("accept", "beta", code=4) == "" and "nothing of" in a.error, a.error
@@ -36,6 +36,7 @@ def shared(make):
     return a, b
 
 
+@pytest.mark.slow(30)
 def accepted(make):
     """rm -r of a whole tree is held; the old tree is served meanwhile; accepted, it goes on."""
     a, b = shared(make)
@@ -63,6 +64,7 @@ def accepted(make):
     assert a.status()["files"] == b.status()["files"] == 1  # what is gone does not count
 
 
+@pytest.mark.slow(40)
 def rejected(make):
     """Rejected, it is undone on the device that made it, too, which then goes on as ever."""
     a, b = shared(make)
@@ -126,7 +128,3 @@ def without(make):
     shutil.rmtree(b.path("d"))
     eventually(lambda: count(a) == 0, what="the removal on alpha")
     assert not a.status()["set_aside"]
-
-
-if __name__ == "__main__":
-    run(accepted, rejected, without)

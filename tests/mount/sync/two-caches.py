@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-caches - what the kernel remembers of a mount is never wrong for longer than a moment
 
@@ -17,10 +16,8 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, run, same, soon, tree, write  # noqa: E402
+from devices import PATIENCE, eventually, pair, read, same, soon, tree, write
 
 
 def names_and_attributes(make):
@@ -527,12 +524,3 @@ def hot_and_cold(make):
         wrong = {p: (hot[0].get(p), cold[0].get(p)) for p in set(hot[0]) | set(cold[0])
                  if hot[0].get(p) != cold[0].get(p)}
         assert not wrong, wrong
-
-
-if __name__ == "__main__":
-    run(names_and_attributes, absent_names, made_while_absent_names_go, restored_at_once,
-        united_while_open,
-        replaced_under_a_reader, old_handles, unlinked_elsewhere,
-        no_writing_to_what_is_gone, appended_as_a_save_arrives, renamed_as_a_save_arrives,
-        removed_as_another_arrives, named_while_open,
-        removed_and_back, waiting_reads_hold_up_nobody, hot_and_cold)

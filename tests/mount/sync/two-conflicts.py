@@ -1,16 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-conflicts - conflicts are listed with both sides and their base, and ended for everyone"""
 
 import errno
 import os
 import subprocess
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PEERFS, eventually, pair, read, run, same, write  # noqa: E402
+import pytest
+
+from devices import PEERFS, eventually, pair, read, same, write
 
 
 def sealed(device):
@@ -121,6 +120,7 @@ def keep_base(make):
     resolved(make, "b", "base", b"base")
 
 
+@pytest.mark.slow(15)
 def keep_base_while_written(make):
     """A file that a program writes to all the time cannot go back, and is named: not the copy beside it."""
     a, b = edited_twice(make)
@@ -522,6 +522,7 @@ def renamed_twice(make):
     ended(a, b)
 
 
+@pytest.mark.slow(18)
 def more_than_an_answer_holds(make):
     """What does not fit into the list is counted, and can be resolved."""
     a, b = pair(make)
@@ -610,12 +611,3 @@ def one_history_everywhere(make):
         return d.run("versions", d.path(copy)), d.json("conflicts")["conflicts"]
 
     eventually(lambda: told(a) == told(b) == told(c), what="one history")
-
-
-if __name__ == "__main__":
-    run(listing, keep_mine, keep_theirs, keep_theirs_there, keep_base, keep_base_while_written,
-        keep_both, keep_named, deleted, renamed, chosen_while_written, touched_while_removed,
-        touched_and_both_removed, saved_by_rename, saved_and_edited, saving_goes_on, pasted, many_at_once,
-        edited_while_removed, written_after_it_was_replaced, only_looked_at, read_to_its_end,
-        ended_before_an_upgrade, file_renamed_away, kept_as_backup, renamed_twice,
-        more_than_an_answer_holds, a_reader, removed_loser_comes_back, one_history_everywhere)

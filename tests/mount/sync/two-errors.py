@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-errors - what goes wrong is said, with the exit code that fits, and leaves nothing behind"""
 
@@ -8,11 +7,11 @@ import os
 import random
 import socket
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, free_port, pair, read, run, same, soon, write  # noqa: E402
+import pytest
+
+from devices import eventually, free_port, pair, read, same, soon, write
 
 
 def said(device, *words):
@@ -57,6 +56,7 @@ def invitations(make):
     assert c.status()["members"] == 3
 
 
+@pytest.mark.slow(20)
 def nobody_answers(make):
     """An invitation of a device that is away ends in time: exit 7, and nothing is left behind."""
     a, b = make("alpha"), make("beta")
@@ -359,9 +359,3 @@ def unmounted_under_a_reader(make):
         a.unmount()
         a.stop()
     os.close(folder)
-
-
-if __name__ == "__main__":
-    run(invitations, nobody_answers, roles, mount_points, no_device, ports, configuration,
-        no_such_folder_yet, odd_names, garbage, bytes_nobody_has, full_disk, damaged_tail, another_key,
-        lost_index, unmounted_under_a_reader)

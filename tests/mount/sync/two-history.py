@@ -1,14 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-history - what was replaced or removed is listed and comes back, on either device"""
 
 import os
 import shutil
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, pair, read, run, same, write  # noqa: E402
+from devices import eventually, pair, read, same, write
 
 
 def save(device, name, data):
@@ -483,9 +480,3 @@ def while_it_is_open(make):
         a.run("restore", a.path("f"))  # waits until that is a version
         assert read(a.path("f")) == b"one"
     same(a, b)
-
-
-if __name__ == "__main__":
-    run(replaced, removed, moved_with_its_folder, contents_elsewhere, saved_by_rename,
-        removed_tree, tree_at_a_time, told_when, long_paths, below_what_was_replaced,
-        conflict_copies, to_elsewhere, after_a_crash, a_reader, while_it_is_open)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-ignore - what the ignore rules match stays on its device, and is a file like any other there"""
 
@@ -12,14 +11,11 @@ import random
 import shutil
 import socket
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import PATIENCE, eventually, pair, read, run, tree, write  # noqa: E402
-from upgrade import Work  # noqa: E402
+from devices import FULL, PATIENCE, eventually, pair, read, tree, write
+from upgrade import Work
 
 MIB = 1 << 20
-FULL = os.environ.get("PEERFS_FULL") == "1"
 WAIT = ("--timeout", str(int(PATIENCE)))
 RULES, LOCAL = ".peerfsignore", ".peerfsignore.local"
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -416,9 +412,3 @@ def like_any_directory(make):
         for w in works:
             w.end()
     assert read(one.path("i-held")).startswith(b"123")
-
-
-if __name__ == "__main__":
-    run(stays_here, as_git_has_it, saved_by_renaming, still_the_same_file, all_or_nothing,
-        saved_as_vim_does, adopted, when_it_cannot, others_go_on,
-        rules_are_contents, room_comes_back, like_any_directory)

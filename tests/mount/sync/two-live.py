@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-live - programs that watch a mount hear of what another device does, and nothing depends on it
 
@@ -21,9 +20,12 @@ import subprocess
 import sys
 import threading
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import (PATIENCE, PEERFS, Device, eventually, pair, read, run, same, write)  # noqa: E402
-from inotify import Watch  # noqa: E402
+import pytest
+
+from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, pair, read, same, skip,
+                     write)
+from harness import open_device
+from inotify import Watch
 
 AT_FDCWD = -100
 EXCHANGE = 2
@@ -352,6 +354,7 @@ def act(rng, top, tag):
                            errno.ENOTEMPTY, errno.EPERM, errno.ESTALE), e
 
 
+@pytest.mark.slow(16)
 def under_load(make):
     """Thousands of changes on both devices: who only listens knows at the end what is there."""
     caches = importlib.import_module("two-caches")
@@ -361,7 +364,7 @@ def under_load(make):
     for name in "d", "e":
         os.mkdir(a.path(name))
         eventually(lambda n=name: os.path.isdir(b.path(n)), what=name)
-    changes = 10_000 if os.environ.get("PEERFS_FULL") == "1" else 5000
+    changes = 10_000 if FULL else 5000
     shadows = [Shadow(d.path(n)) for d in (a, b) for n in "de"]
     stop = threading.Event()
     walkers = [threading.Thread(target=caches.walk, args=(d.dir, stop)) for d in (a, b)]
@@ -442,6 +445,7 @@ def same_names_at_once(make):
     assert not lost, lost
 
 
+@pytest.mark.slow(17)
 def flood(make):
     """With peerfs-poke stopped changes come all the same; what is too much is said once, dropped."""
     a, b = pair(make)
@@ -598,8 +602,7 @@ def process_namespaces(make):
     command = os.path.join(os.path.dirname(PEERFS), "peerfs-poke")
     inner = ["unshare", "--pid", "--fork", "--kill-child"]
     if subprocess.call(inner + ["true"], stderr=subprocess.DEVNULL) != 0:
-        print("left out: no process namespaces here")
-        return
+        skip("no process namespaces here")
     w = Watched(a, b)
 
     def replaced(*args):
@@ -652,17 +655,14 @@ class Ordinary(Device):
 
 def ordinary_user(make):
     """Mounted by an ordinary user: told of the same, of files that he may not write, too."""
-    user = importlib.import_module("user")
     if not shutil.which("setpriv") or not shutil.which("fusermount3"):
-        print("left out: no setpriv(1) or no fusermount3(1)")
-        return
+        skip("no setpriv(1) or no fusermount3(1)")
     a = make("alpha")
     top = os.path.dirname(a.home)
     b = make("beta", Ordinary)
     if subprocess.call(b.command("test", "-x", PEERFS)) != 0:
-        print("left out: nobody cannot reach", PEERFS)
-        return
-    user.open_device()
+        skip("nobody cannot reach " + PEERFS)
+    open_device()
     a.create()
     b.join(a.invite())
     live(b)
@@ -671,12 +671,12 @@ def ordinary_user(make):
     os.chmod(a.path("d", "f"), 0o444)
     log = os.path.join(top, "events")
     watcher = subprocess.Popen(
-        b.command(sys.executable, "-c", "import sys; sys.path.insert(0, sys.argv[1])\n"
+        b.command(sys.executable, "-B", "-c", "import sys; sys.path.insert(0, sys.argv[1])\n"
                   "from inotify import Watch\nimport os, time\n"
                   "while not os.path.isdir(sys.argv[2]): time.sleep(.005)\n"
                   "w = Watch(sys.argv[2]); print('ready', flush=True)\n"
                   "print([(k, n) for k, _, n in w.until([('DELETE', sys.argv[2], 'f')])])\n",
-                  os.path.dirname(os.path.abspath(__file__)), b.path("d")),
+                  os.path.join(SOURCE, "tests", "lib"), b.path("d")),
         stdout=subprocess.PIPE, text=True)
     assert watcher.stdout.readline() == "ready\n", log
     for change in (lambda: write(a.path("d", "new"), b""), lambda: write(a.path("d", "f"), b"22"),
@@ -693,10 +693,3 @@ def ordinary_user(make):
     assert os.stat(f"/proc/{pid}").st_uid == b.user.pw_uid
     b.run("umount", b.dir)
     eventually(lambda: Device.ended(pid), what="peerfs-poke to go with the mount")
-
-
-if __name__ == "__main__":
-    run(each_kind, saved_by_rename, watched_themselves, no_echo, own_changes_once, switched_off,
-        open_files_and_folders, under_load, same_names_at_once, flood, changed_here_between,
-        process_dies, daemon_dies, unmounting, another_mount_in_its_place, process_namespaces,
-        ordinary_user)

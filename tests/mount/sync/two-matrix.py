@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-matrix - the table of peerfs-semantics(7) on real mounts: daemons that are cut off from each other
 
-    two-matrix.py [WORDS...]        only cases whose title has all the words
+ROWS="WORDS..." selects the cases whose title has all the words.
 
 Every row is played in a directory of its own, all rows in one partition: two devices, either one
 later, and a third that only reads.  Together again, all three must show the tree and list the
@@ -19,22 +18,19 @@ import itertools
 import os
 import re
 import stat
-import sys
+import tempfile
 import time
-import traceback
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-for room in "chaos", "model":
-    sys.path.insert(0, os.path.join(HERE, "..", room))
-import cases  # noqa: E402
-import fleet  # noqa: E402
-import judge  # noqa: E402
-import rows  # noqa: E402
-import sandbox  # noqa: E402
+import pytest
+
+import cases
+import fleet
+import judge
+import rows
+import sandbox
+from devices import FULL, PATIENCE, eventually, helper, skip
 
 TOP = "/x"
-FULL = os.environ.get("PEERFS_FULL") == "1"
 WRITERS = "ABC" if FULL else "AB"
 SECONDS = 240 if FULL else 120
 # What peerfs conflicts says of each kind.
@@ -106,14 +102,14 @@ class World:
         self.nodes = [fleet.Node(scratch, self.net, k) for k in range(self.net.number)]
         self.by_name = dict(zip(WRITERS, self.nodes))
         for node in self.nodes:
-            node.cli("config", "set", f"folder.{fleet.FOLDER}.owner", "preserve")
-            node.cli("config", "set", f"folder.{fleet.FOLDER}.brake", "no")  # all cases at once are much
+            node.run("config", "set", f"folder.{fleet.FOLDER}.owner", "preserve")
+            node.run("config", "set", f"folder.{fleet.FOLDER}.brake", "no")  # all cases at once are much
         first, reader = self.nodes[0], self.nodes[-1]
-        first.cli("create", fleet.FOLDER, first.dir)
+        first.create()
         first.running()
         for node in self.nodes[1:]:
             role = ["--role", "reader"] if node is reader else []
-            node.cli("join", first.cli("invite", fleet.FOLDER, "--print", *role).strip(), node.dir)
+            node.join(first.invite(*role))
             node.running()
         fleet.connected(self.nodes, 60)
         self.trees = []
@@ -126,13 +122,13 @@ class World:
         self.net.heal()
 
         def same():
-            if not all(n.rest() for n in self.nodes):
+            if not all(n.settled() for n in self.nodes):
                 return False
             self.trees = [judge.metadata(n.dir) for n in self.nodes]
             return all(t == self.trees[0] for t in self.trees[1:])
         try:
             fleet.connected(self.nodes, SECONDS)
-            fleet.eventually(same, SECONDS, "equal trees")
+            eventually(same, SECONDS, "equal trees")
         except AssertionError as e:
             for other in self.trees[1:]:
                 for line in itertools.islice(judge.differences(self.trees[0], other), 10):
@@ -142,7 +138,7 @@ class World:
     def turn(self, device):
         """The clock has gone on and all is sealed: what comes now is later."""
         node = self.by_name[device]
-        fleet.eventually(lambda: not node.status()["files_unsealed"], SECONDS, "all files to be sealed")
+        eventually(lambda: not node.status()["files_unsealed"], SECONDS, "all files to be sealed")
         before = time.time_ns() // 1000000
         while time.time_ns() // 1000000 <= before + 1:
             pass  # two milliseconds
@@ -220,6 +216,7 @@ def parted(paths):
     return out
 
 
+@helper
 def listed(node):
     """{directory of a case: {(kind, path)}}"""
     told = [(c["path"], WHAT[c["what"]]) for c in node.conflicts()]
@@ -357,44 +354,28 @@ def crash(world):
     return 1
 
 
-def main(scratch):
-    words = sys.argv[1:]
-    begun = time.monotonic()
-    world = World(scratch)
+@pytest.mark.time_limit(3600 if FULL else 5 * PATIENCE)
+@pytest.mark.slow(20)
+def every_row(request):
+    why = sandbox.lacking(["ip", "nft", "nsenter", "unshare", "umount"])
+    if why:
+        skip(why)
+    words = os.environ.get("ROWS", "").split()
+    world = World(tempfile.mkdtemp())
+    request.node.devices = world.nodes  # their logs are shown after a failure
     plays = [Play(world, c, k) for k, c in enumerate(chosen()) if all(w in c.title for w in words)]
+    assert plays
     failed = 0
-    try:
-        lineage(world)
-        play(world, plays)
-        for node, tree in zip(world.nodes, world.trees):
-            conflicts, shown = listed(node), parted(tree.items())
-            for p in plays:
-                why = p.wrong(node, dict(shown[p.top]), conflicts.get(p.top, set()))
-                if why:
-                    failed += 1
-                    print(f"FAIL: {p.case.title} on {node.name}\n    {why}")
-        failed += crash(world) + settle(world, plays)
-    except (AssertionError, OSError, RuntimeError):
-        traceback.print_exc()
-        failed += 1
-        for node in world.nodes:
-            with open(node.log, encoding="utf-8", errors="replace") as f:
-                print(f"--- {node.name}\n" + "".join(f.readlines()[-20:]), flush=True)
-    for node in world.nodes:
-        with open(node.log, encoding="utf-8", errors="replace") as f:
-            if any(w in f.read() for w in ("Assertion", "Sanitizer", "runtime error:")):
-                print(f"FAIL: {node.name}'s daemon ended in disgrace")
+    lineage(world)
+    play(world, plays)
+    for node, tree in zip(world.nodes, world.trees):
+        conflicts, shown = listed(node), parted(tree.items())
+        for p in plays:
+            why = p.wrong(node, dict(shown[p.top]), conflicts.get(p.top, set()))
+            if why:
                 failed += 1
-    print(f"{len(plays)} cases on {len(world.nodes)} devices, {failed} failed, {time.monotonic() - begun:.1f} s")
-    return 1 if failed or not plays else 0
-
-
-if __name__ == "__main__":
-    if sandbox.INSIDE not in os.environ:
-        why_not = sandbox.lacking(["ip", "nft", "nsenter", "unshare", "umount"])
-        if not why_not and not os.access(fleet.PEERFS, os.X_OK):
-            why_not = "no " + fleet.PEERFS
-        if why_not:
-            print("SKIP:", why_not)
-            sys.exit(sandbox.SKIP)
-    sandbox.enter(main, "peerfs-matrix.")
+                print(f"FAIL: {p.case.title} on {node.name}\n    {why}")
+    failed += crash(world) + settle(world, plays)
+    for node in world.nodes:
+        assert not node.crash_report(), node.crash_report()
+    assert not failed, f"{failed} failures in {len(plays)} cases on {len(world.nodes)} devices"

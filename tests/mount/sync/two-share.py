@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """two-share - two devices with real daemons: what one does the other shows, contents on demand"""
 
@@ -6,12 +5,9 @@ import os
 import socket
 import stat
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import (PATIENCE, PEERFS, eventually, free_port, pair, read, run, same,  # noqa: E402
-                     tree, write)
-from harness import install  # noqa: E402
+from devices import PATIENCE, PEERFS, SOURCE, eventually, free_port, pair, read, same, tree, write
+from harness import install
 
 
 def visible_both_ways(make):
@@ -280,7 +276,7 @@ def manual_names_what_is_told(make):
     a, b = pair(make)
     write(a.path("f"), b"f")
     same(a, b)
-    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../man/peerfs.1"),
+    with open(os.path.join(SOURCE, "man/peerfs.1"),
               encoding="utf-8") as f:
         words = set(f.read().replace(",", " ").split())
 
@@ -328,10 +324,3 @@ def mounted_by_mount(make):
     assert subprocess.call([PEERFS, "peerfs:docs", second], env=a.environ) == 1
     subprocess.check_call(["umount", a.dir])
     assert read(a.path("f")) == b"z"
-
-
-if __name__ == "__main__":
-    run(visible_both_ways, whole_or_not_at_all, reads_move_what_is_asked,
-        a_small_edit_moves_little, holes_cost_nothing, an_open_file_keeps_its_version,
-        long_holes, powers_do_not_travel, many_small_files, stop_and_start, other_users, any_port,
-        offline_and_merge, manual_names_what_is_told, mounted_by_mount)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """accounts - ordinary users of one machine: cron and logins, fstab, and a second user"""
 
@@ -7,15 +6,17 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import machine  # noqa: E402
-from devices import (PATIENCE, PEERFS, eventually, mount_options, mounted, read, run,  # noqa: E402
-                     write)
-from machine import User, sh  # noqa: E402
+import pytest
+
+import machine
+from devices import PATIENCE, PEERFS, eventually, helper, mount_options, mounted, read, write
+from machine import User, sh
+
+pytestmark = pytest.mark.machine
 
 
+@helper
 def with_folder(make):
     user = make("user", User)
     user.create()
@@ -165,8 +166,3 @@ def refused_mount(make):
     finally:
         sh("umount", real, "/sys/module")
         os.unlink("/usr/local/bin/fusermount3")
-
-
-if __name__ == "__main__":
-    machine.enter()
-    run(one_daemon, earlier_daemon, mount_all_as_root, mount_as_user, second_user, refused_mount)

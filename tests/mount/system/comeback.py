@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """comeback - mounts return when the daemon starts or a disk appears, and go when it stops"""
 
@@ -10,10 +9,10 @@ import socket
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from devices import eventually, mounted, read, run, write  # noqa: E402
+from devices import eventually, helper, mounted, read, skip, write
 
 
+@helper
 def two_folders(make):
     """Return a device with the folder "docs", and the mount point of its folder "notes"."""
     a = make("alpha")
@@ -351,8 +350,7 @@ def subvolume(make):
         f.truncate(128 << 20)
     if subprocess.call(f"mkfs.btrfs -q {image} && mount -o loop {image} {top}", shell=True,
                        stdout=subprocess.DEVNULL):
-        print("no btrfs here")
-        return
+        skip("no btrfs here")
     try:
         subprocess.check_call(["btrfs", "-q", "subvolume", "create", top + "/docs"])
         a.run("create", "docs", top + "/docs")
@@ -360,11 +358,3 @@ def subvolume(make):
     finally:
         a.stop()
         subprocess.call(["umount", "-l", top])
-
-
-if __name__ == "__main__":
-    run(start_and_stop, released_scripts, changed_mount_point, shared_mount_point, busy_at_stop,
-        detached_but_in_use, dead_mounts, one_folder_fails, nested, stray_files, passphrase,
-        late_disk, late_disk_after_upgrade, lost_disk_is_given_up, deleted_store_is_replaced,
-        late_mount_point, store_in_default_place, stale_socket, subvolume,
-        unmounted_before_upgrade)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """platforms - peerfs on other kernels, libraries, file systems and resolver setups
 
@@ -11,7 +10,7 @@ import socket
 import subprocess
 import tempfile
 
-from devices import PATIENCE, PEERFS, eventually, read, run, write
+from devices import PATIENCE, PEERFS, eventually, read, write
 
 SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 NFS, SMB2, FAT, EXFAT = "6969", "fe534d42", "4d44", "2011bab0"
@@ -233,10 +232,3 @@ def store_in_memory_is_accepted(make):
         a.run("config", "set", "folder.docs.store", disk + "/store")
         a.create()
         assert b"it is on tmpfs, which is erased when the machine restarts" in read(a.log)
-
-
-if __name__ == "__main__":
-    run(short_init, negative_dentries, statx_is_answered, copy_of_more_than_4_gib,
-        linked_resolver_files, unresolved_name_is_logged, unsafe_store_is_refused,
-        store_on_9p_is_refused, store_inside_a_folder_is_refused, existing_store_opens_anywhere,
-        store_in_memory_is_accepted)

@@ -1,18 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """units - the user unit and the system template under a real systemd"""
 
 import os
 import re
 import signal
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import machine  # noqa: E402
-from devices import eventually, mounted, run  # noqa: E402
-from machine import User, sh  # noqa: E402
+import pytest
+
+import machine
+from devices import eventually, mounted
+from machine import User, sh
 
 SURVIVES_CRASH = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 16)
+pytestmark = pytest.mark.machine(systemd=True)
 
 
 class Login(User):
@@ -160,9 +160,3 @@ def system_template(make):
     assert user.shell("find . -user root") == ""
     sh("systemctl", "stop", unit)
     assert not mounted(user.dir) and not mounted(user.home + "/notes")
-
-
-if __name__ == "__main__":
-    machine.enter(systemd=True)
-    run(autostart, commands_use_the_unit, crash_and_signal, any_prefix_and_home, no_manager,
-        system_template)

@@ -1,0 +1,178 @@
+# SPDX-License-Identifier: MIT
+"""Find, order and isolate the Python tests, and provide their fixtures.
+
+A case is a function at the top level of a test file.  No list names the cases.  A function is one
+if its only argument is a fixture below and it is not decorated with @helper.  A function that
+nothing else in its file mentions is a case too, so a mistake in its arguments fails the run.
+
+lib/isolation.py runs each case in a new process with its own namespaces.
+"""
+
+import collections
+import contextlib
+import functools
+import inspect
+import os
+import pathlib
+import random
+import re
+import shutil
+import sys
+import tempfile
+
+import pytest
+
+TESTS = pathlib.Path(__file__).parent
+FIXTURES = ("make", "node", "where")
+
+# Keep the source tree clean.  Python has already cached this file, unless it was started with -B.
+if not sys.dont_write_bytecode:
+    shutil.rmtree(TESTS / "__pycache__", ignore_errors=True)
+sys.dont_write_bytecode = True
+os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
+
+# Test files import helpers from each other.
+sys.path += [str(path) for path in sorted(TESTS.glob("mount/*")) if path.is_dir()]
+
+import devices  # noqa: E402
+import harness  # noqa: E402
+import isolation  # noqa: E402
+
+
+@functools.lru_cache
+def word_counts(path):
+    """Count the identifiers in a file, except those in comments and docstrings."""
+    code = re.sub(r'(?s)""".*?"""|(?<!\S)# [^\n]*', "", path.read_text(encoding="utf-8"))
+    return collections.Counter(re.findall(r"\w+", code))
+
+
+def is_case(module, name, function):
+    if not inspect.isfunction(function) or function.__module__ != module.obj.__name__:
+        return False
+    if getattr(function, "is_helper", False):
+        return False
+    arguments = list(inspect.signature(function).parameters)
+    if len(arguments) == 1 and arguments[0] in FIXTURES:
+        return True
+    return hasattr(function, "pytestmark") or word_counts(module.path)[name] == 1
+
+
+def pytest_pycollect_makeitem(collector, name, obj):
+    if isinstance(collector, pytest.Module) and is_case(collector, name, obj):
+        obj.__test__ = True  # pytest's own hook runs next and collects it
+
+
+def pytest_itemcollected(item):
+    if item.path.name.startswith("two-"):
+        item.add_marker("devices")
+
+
+def slow_first(items):
+    """Return the items with the slowest first.
+
+    A worker always holds its next case in reserve, so a fast case follows each slow one.
+    """
+    slow = [item for item in items if item.get_closest_marker("slow")]
+    fast = [item for item in items if not item.get_closest_marker("slow")]
+    slow.sort(key=lambda item: -item.get_closest_marker("slow").args[0])
+    ordered = []
+    for k, item in enumerate(slow):
+        ordered += [item] + fast[k:k + 1]
+    return ordered + fast[len(slow):]
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config, items):
+    if not devices.FULL:
+        config.hook.pytest_deselected(items=[i for i in items if i.get_closest_marker("full")])
+        items[:] = [i for i in items if not i.get_closest_marker("full")]
+    if hasattr(config, "workerinput"):
+        items[:] = slow_first(items)
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_make_scheduler(config, log):
+    from xdist.scheduler import LoadScheduling
+
+    class OneAtATime(LoadScheduling):
+        """Hand out single cases.  With batches, one worker would get all the slow ones."""
+
+        def _send_tests(self, node, num):
+            super()._send_tests(node, min(num, max(0, 2 - len(self.node2pending[node]))))
+
+    return OneAtATime(config, log)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_protocol(item):
+    item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
+    for report in isolation.run(item):
+        item.ihook.pytest_runtest_logreport(report=report)
+    item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
+    return True
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem):
+    """Call a case.  Fail it if it returns a value, which pytest would only warn about."""
+    names = inspect.signature(pyfuncitem.obj).parameters
+    result = pyfuncitem.obj(**{name: pyfuncitem.funcargs[name] for name in names})
+    assert result is None, f"returned {result!r}. If it is not a case, decorate it with @helper."
+    return True
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item):
+    report = (yield).get_result()
+    if report.failed:
+        for device in getattr(item, "devices", []):
+            tail = device.log_text().splitlines(keepends=True)[-30:]
+            report.sections.append((f"log of {device.name}", "".join(tail)))
+
+
+def check_log(device):
+    report = device.crash_report()
+    assert not report, f"the daemon of {device.name} reported a bug:\n{report}"
+
+
+@pytest.fixture
+def make(request):
+    """Provide make(name, kind=Device, **options), which creates a device.
+
+    After the case, each daemon is stopped and its log is searched for failed assertions and
+    sanitizer reports.
+    """
+    random.seed(int(os.environ.get("SEED", "1")))
+    top = tempfile.mkdtemp(prefix="")
+    made = request.node.devices = []
+
+    def make_device(name, kind=devices.Device, **options):
+        made.append(kind(top, name, **options))
+        return made[-1]
+
+    yield make_device
+    with contextlib.ExitStack() as steps:  # in reverse order, and each even if another fails
+        steps.callback(shutil.rmtree, top, ignore_errors=True)
+        for device in reversed(made):
+            steps.callback(check_log, device)
+            steps.callback(device.close)
+
+
+@pytest.fixture
+def node(request, make):
+    """Provide a running harness.Node with the file's NODE_OPTIONS.  It must stop cleanly."""
+    device = make("node", harness.Node, options=request.module.NODE_OPTIONS)
+    device.start()
+    yield device
+    os.chdir("/")
+    assert device.process and device.process.poll() is None, "the daemon ended during the case"
+    assert device.stop() == 0, "the daemon did not stop cleanly"
+
+
+@pytest.fixture
+def where(node):
+    """Provide an empty directory in a node's mount, and make it the working directory."""
+    path = node.path("case")
+    os.mkdir(path)
+    os.chdir(path)
+    return path

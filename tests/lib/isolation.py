@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: MIT
+"""Run one pytest item in a sandbox: new mount, network and process namespaces.
+
+The item's setup, call and teardown all run in a forked process, which returns pytest's reports in
+a file.  So a case may change its user, directory, environment, mounts and network freely, and the
+kernel removes whatever it leaves behind.  The worker itself never enters a namespace or a mount.
+"""
+
+import contextlib
+import functools
+import os
+import pickle
+import signal
+import tempfile
+import time
+import unittest
+
+import pytest
+from _pytest.runner import runtestprotocol
+
+import devices
+import machine
+import sandbox
+
+missing_for_mounts = functools.lru_cache(devices.why_not)
+
+
+def skipped(item, reason):
+    item.add_marker(pytest.mark.skip(reason=reason))
+    return runtestprotocol(item, log=False)
+
+
+def time_limit(item):
+    marker = item.get_closest_marker("time_limit")
+    return marker.args[0] if marker else 5 * devices.PATIENCE
+
+
+def run_and_save(item, file):
+    """Run the item in this process and write its reports to the file."""
+    def on_timeout(*_):
+        pytest.fail(f"not done after {time_limit(item)} s")
+
+    signal.signal(sandbox.TIMEOUT_SIGNAL, on_timeout)
+    pid = os.getpid()
+    reports = runtestprotocol(item, log=False)
+    if os.getpid() != pid:  # an exception has escaped from a process that the case forked
+        os._exit(1)
+    save(item, reports, file)
+
+
+def save(item, reports, file):
+    serialize = item.config.hook.pytest_report_to_serializable
+    pickle.dump([serialize(config=item.config, report=report) for report in reports], file)
+    file.flush()
+
+
+def inside(item, file, scratch):
+    os.chmod(scratch, 0o1777)
+    os.environ["TMPDIR"] = tempfile.tempdir = scratch
+    devices.loopback_up()
+    marker = item.get_closest_marker("machine")
+    if not marker:
+        run_and_save(item, file)
+        return 0
+    try:
+        return machine.call(lambda: run_and_save(item, file), **marker.kwargs)
+    except unittest.SkipTest as reason:
+        save(item, skipped(item, str(reason)), file)
+        return 0
+
+
+def died(item, status, seconds):
+    """Return the report of a case whose process ended without writing any."""
+    captured = item.config.pluginmanager.getplugin("capturemanager").read_global_capture()
+    return pytest.TestReport(
+        item.nodeid, item.location, {}, "failed",
+        f"the case's process ended with status {status} after {seconds:.0f} s "
+        f"(time limit: {time_limit(item)} s)", "call",
+        sections=[("Captured output", captured.out + captured.err)], duration=seconds)
+
+
+def run(item):
+    """Run the item and return its reports."""
+    if missing_for_mounts():
+        if item.get_closest_marker("no_mount"):
+            return runtestprotocol(item, log=False)
+        return skipped(item, missing_for_mounts())
+    started, before = time.monotonic(), os.times()
+    with tempfile.TemporaryFile() as file:
+        status = sandbox.call(functools.partial(inside, item, file), "peerfs-", time_limit(item))
+        file.seek(0)
+        saved = None
+        with contextlib.suppress(EOFError):
+            saved = pickle.load(file)
+    if not saved:
+        return [died(item, status, time.monotonic() - started)]
+    restore = item.config.hook.pytest_report_from_serializable
+    reports = [restore(config=item.config, data=data) for data in saved]
+    after = os.times()
+    cpu = after.children_user + after.children_system - before.children_user
+    reports[-1].user_properties.append(("cpu_seconds", round(cpu - before.children_system, 2)))
+    return reports
