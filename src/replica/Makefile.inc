@@ -14,4 +14,5 @@ libcore_a_SOURCES += \
 	src/replica/node_pieces.c \
 	src/replica/node_query.c \
 	src/replica/node_start.c \
-	src/replica/node_tidy.c
+	src/replica/node_tidy.c \
+	src/replica/write_state.c src/replica/write_state.h

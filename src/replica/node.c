@@ -505,7 +505,7 @@ static enum err publish(struct node *n)
 				  .device = n->config.device.pub,
 				  .folder = n->config.folder};
 
-	if (!n->started || n->no_place || n->begin_due || n->unsettled)
+	if (!write_state_is_active(&n->write) || n->unsettled)
 		return ERR_OK; /* a bundle under way would hold up the tree made again */
 	p.all |= n->own_limited;
 	node_accept_head(n, &p.roster);
@@ -563,11 +563,11 @@ uint64_t node_deadline(const struct node *n)
 	uint64_t due = MIN(content_deadline(n->content), reads_deadline(n->reads));
 
 	if (n->waiting_due || n->keys_due || (n->cuts_due && !n->unsettled) ||
-	    (n->started && node_accept_due(n)))
+	    (write_state_is_started(&n->write) && node_accept_due(n)))
 		return 0;
 	due = MIN(due, MIN(node_rebuild_due(n), brake_deadline(n->brake)));
 	due = MIN(due, MIN(fetch_deadline(n->fetch), outbox_deadline(n->outbox)));
-	if (n->started && n->config.keep_ms)
+	if (write_state_is_started(&n->write) && n->config.keep_ms)
 		due = MIN(due, n->sweep.due_usec);
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));

@@ -369,7 +369,7 @@ static void tell_forks(struct node *n)
 		const struct log_fork *f = log_fork_at(n->log, n->forks_told);
 		const struct log_inc *i = forked(n, f);
 		const struct roster_member *m = i ? roster_find(n->roster, &i->device) : NULL;
-		if (n->started)
+		if (write_state_is_started(&n->write))
 			step_report(&n->step, true,
 				    "%s has sent two different histories: its store was copied, or "
 				    "its software is faulty. Both are kept and merged as if two "
@@ -419,7 +419,7 @@ uint64_t node_rebuild_due(const struct node *n)
 	const uint64_t ahead = (NODE_REBUILDS_MAX - 1) * NODE_REBUILD_USEC;
 	const uint64_t worth = n->rebuilt_usec[n->decided];
 
-	if (!n->started || !n->unsettled || outbox_busy(n->outbox))
+	if (!write_state_is_started(&n->write) || !n->unsettled || outbox_busy(n->outbox))
 		return UINT64_MAX;
 	return worth > ahead && !log_partial(n->log) ? worth - ahead : 0;
 }
@@ -532,7 +532,7 @@ uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
 	uint32_t count = 0;
 
 	const struct log_inc *own = log_find(n->log, log_current(n->log));
-	if (own && max && (own->over || n->no_place))
+	if (own && max && (own->over || write_state_is_full(&n->write)))
 		ret[count++] = (struct node_aside){
 			.device = own->device, .inc = own->inc, .why = ASIDE_INCS};
 	for (uint32_t k = 0; k < log_unapplied(n->log); k++) {
@@ -596,7 +596,7 @@ bool node_accept_outlived(const struct node *n, uint64_t seq)
 {
 	const struct log_inc *i = log_find(n->log, log_current(n->log));
 
-	return i && n->started && !n->begin_due && !n->fresh && seq > i->seq;
+	return i && write_state_is_resumed(&n->write) && seq > i->seq;
 }
 
 enum err node_accept_told(struct node *n, uint64_t seq)
@@ -623,7 +623,8 @@ static enum err go_on_from_fork(struct node *n)
 
 static bool has_forked(const struct node *n)
 {
-	return log_own_forked(n->log) && !n->begin_due && !n->unsettled && !outbox_busy(n->outbox);
+	return log_own_forked(n->log) && !write_state_is_pending(&n->write) && !n->unsettled &&
+	       !outbox_busy(n->outbox);
 }
 
 /* Something that was done here has not left: a bundle that is being sealed counts, too. */
@@ -635,26 +636,26 @@ static bool under_way(const struct node *n)
 /* Its incarnation is limited, and nothing stands in the way of a new one. */
 static bool limited_due(const struct node *n)
 {
-	return n->own_limited && !n->begin_due && !n->unsettled && !under_way(n) &&
-	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
+	return n->own_limited && !write_state_is_pending(&n->write) && !n->unsettled &&
+	       !under_way(n) && roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
 }
 
 bool node_accept_due(const struct node *n)
 {
-	return n->apart || (!n->no_place && (has_forked(n) || limited_due(n)));
+	return n->apart || (!write_state_is_full(&n->write) && (has_forked(n) || limited_due(n)));
 }
 
 /* When nothing own is under way: if its incarnation is limited, and it may write, a new one.  In a
  * step that must write nothing that is left to the next tick. */
 enum err node_accept_go_on(struct node *n, bool may_write)
 {
-	if (n->started && n->apart && may_write) {
+	if (write_state_is_started(&n->write) && n->apart && may_write) {
 		enum err e = node_net_join_heads(n);
 		node_accept_look(n);
 		if (e)
 			return e;
 	}
-	may_write = may_write && !n->no_place;
+	may_write = may_write && !write_state_is_full(&n->write);
 	if (n->own_limited && log_own_shown(n->log))
 		node_accept_look(n); /* a version was sealed that is not accepted */
 	if (may_write && has_forked(n))

@@ -112,7 +112,7 @@ static enum err on_start(struct node *n, struct event *ev)
 {
 	enum err e = node_keep_begin(n);
 
-	n->moved = ev->start.moved;
+	write_state_set_moved(&n->write, ev->start.moved);
 	node_net_keep_all(n);
 	return e ? e : node_begin(n);
 }

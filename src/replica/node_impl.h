@@ -19,6 +19,7 @@
 #include "replica/transfer/supply.h"
 #include "replica/tree/history.h"
 #include "replica/tree/notes.h"
+#include "replica/write_state.h"
 
 /* Of bundles that waited, in one step; and then one more. */
 #define NODE_APPLY_BYTES_MAX (4u << 20)
@@ -53,12 +54,12 @@ struct node {
 	struct mirror mirror;
 	struct notes notes;
 	struct node_keep keep;
+	struct write_state write;
 	uint32_t epoch; /* to seal under, with have_keys */
-	bool have_keys, started;
+	bool have_keys;
 	bool admitted; /* it has keys, or is a helper, which needs none */
 	bool shut_told; /* of a bundle without a key, since the roster grew */
 	bool keys_due; /* more are to be given than a step has room for: the next tick goes on */
-	bool moved; /* its store was, before this start */
 	bool waiting_due; /* bundles that waited may be ready: the next tick looks */
 	bool cut_all; /* EV_CUT was given: publish without waiting for acknowledgements */
 	uint32_t forks_told; /* of those that the log knows */
@@ -70,10 +71,7 @@ struct node {
 	bool own_limited; /* nothing more is accepted of the current incarnation */
 	bool own_ended; /* it was so, forks aside, since the tree was last made or settled */
 	bool apart; /* no record of the roster alone lets it write, all together do */
-	bool no_place; /* for a further own incarnation: this device reads */
-	bool begin_due; /* an incarnation is still to be begun: when the tree is settled */
-	bool fresh; /* the current incarnation was begun since the start: nobody knows more of it */
-	bool cuts_due; /* what a crash left unsealed is still to be cut: likewise */
+	bool cuts_due; /* what a crash left unsealed is still to be cut, once the tree is settled */
 	uint64_t clock_op, clock_t; /* while the view is made again */
 	struct inode_id sealing; /* of the EV_SEALED or EV_RELEASE being stepped */
 	bool sealing_shown; /* what is sealed was written over the version that is shown */

@@ -32,7 +32,8 @@ static void tell_admins(struct node *n, struct bytes record)
 {
 	struct member_record m;
 
-	if (!n->started || roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN ||
+	if (!write_state_is_started(&n->write) ||
+	    roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN ||
 	    member_decode(record, &m))
 		return;
 	const struct roster_member *by = roster_find(n->roster, &m.author);

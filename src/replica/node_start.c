@@ -82,14 +82,14 @@ enum err node_begin_incarnation(struct node *n)
 	const bool hidden = outbox_count(n->outbox) && log_own_limited(n->log);
 	size_t mark;
 
-	n->begin_due = false;
-	n->no_place = !ends && !log_own_room(n->log);
-	if (n->no_place) {
+	if (!ends && !log_own_room(n->log)) {
+		write_state_no_slot(&n->write);
 		step_report(s, true,
 			    "this device can no longer write to the folder: too many stores were "
 			    "copied or restored. To go on, copy the files into a new folder");
 		return ERR_OK;
 	}
+	write_state_begun(&n->write);
 	struct wr *w = step_entry(s, J_INC, &mark);
 	size_t start = w->len;
 	wr_u64(w, rng_u64(&n->rng));
@@ -100,7 +100,6 @@ enum err node_begin_incarnation(struct node *n)
 	if (w->bad)
 		return fail(ERR_NOMEM);
 	enum err e = node_replay_inc(n, (struct bytes){w->at + start, w->len - start});
-	n->fresh = true;
 	if (!e && hidden && !log_own_limited(n->log))
 		log_unsettle(n->log); /* nothing but what had not left was not accepted */
 	return e;
@@ -130,7 +129,7 @@ static enum err begin_life(struct node *n)
 
 enum err node_begin_write(struct node *n)
 {
-	enum err e = n->begin_due ? node_begin_incarnation(n) : ERR_OK;
+	enum err e = write_state_is_pending(&n->write) ? node_begin_incarnation(n) : ERR_OK;
 	const uint64_t life = log_life(n->log), current = log_current(n->log);
 	/* What is held back is counted in the log that its life belongs to: node_tidy.c. */
 	const bool over = leapt(n) || life == current || log_home(n->log, life) != current;
@@ -141,7 +140,7 @@ enum err node_begin_write(struct node *n)
 
 bool node_may_write(struct node *n)
 {
-	return n->have_keys && !n->own_limited && !n->no_place &&
+	return n->have_keys && !n->own_limited && !write_state_is_full(&n->write) &&
 	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
 }
 
@@ -155,7 +154,7 @@ enum err node_start_over(struct node *n)
 
 	if (n->unsettled)
 		return ERR_OK;
-	if (n->begin_due) {
+	if (write_state_is_pending(&n->write)) {
 		e = node_begin_incarnation(n);
 		node_accept_look(n);
 	}
@@ -169,7 +168,7 @@ enum err node_start_over(struct node *n)
 
 bool node_begun(const struct node *n)
 {
-	return !n->begin_due && !n->no_place;
+	return !write_state_is_pending(&n->write) && !write_state_is_full(&n->write);
 }
 
 void node_refresh_keys(struct node *n)
@@ -184,11 +183,11 @@ void node_refresh_keys(struct node *n)
 
 enum err node_begin(struct node *n)
 {
-	if (n->started || !n->admitted)
+	if (write_state_is_started(&n->write) || !n->admitted)
 		return ERR_OK;
-	n->started = n->cuts_due = true;
+	write_state_start(&n->write, log_current(n->log) != 0);
+	n->cuts_due = true;
 	n->keys_due = admit_keys_due(n->roster, &n->config.device.pub);
-	n->begin_due = !log_current(n->log) || n->moved;
 	log_end_life(n->log); /* a copy of this store may be started, too */
 	node_accept_look(n);
 	/* What a crash left may be cut before the tree stands. */

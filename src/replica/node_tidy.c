@@ -92,7 +92,7 @@ enum err node_tidy_tick(struct node *n)
 	enum err e = content_unaware(n->content, log_current(n->log), &mine, &n->tidy_unaware);
 	if (!e)
 		e = stable_tick(n->stable, &n->step, mine, &news);
-	if (!e && n->started && (news || n->tidy_due <= n->step.now)) {
+	if (!e && write_state_is_started(&n->write) && (news || n->tidy_due <= n->step.now)) {
 		struct vector *stable = stable_vector(n->stable, mine);
 		e = stable ? tidy(n, &h, stable) : fail(ERR_NOMEM);
 		vector_unref(stable);
@@ -141,5 +141,5 @@ uint64_t node_tidy_deadline(const struct node *n)
 {
 	uint64_t due = stable_deadline(n->stable);
 
-	return n->started ? MIN(n->tidy_due, due) : due;
+	return write_state_is_started(&n->write) ? MIN(n->tidy_due, due) : due;
 }
