@@ -82,6 +82,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		hosthealth_wrote(h, e);
 		event_drop(ev);
 		hosttime_stepped(h, ev->now_usec, true);
+		eventcount_signal(&h->changes);
 		return e;
 	}
 	ev->wall_ms = clock_wall_ms();
@@ -92,6 +93,9 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		actions_reset(a);
 		return e ? e : fail(ERR_NOMEM);
 	}
+	/* A refusal without effects is no change.  Otherwise a retry would wake its own waiter. */
+	if ((e != ERR_AGAIN && e != ERR_BUSY) || a->count || a->journal.len)
+		eventcount_signal(&h->changes);
 	enum err j = journal(h, a);
 
 	if (!j && a->journal.len && !h->looking && must_last(ev, a))
@@ -236,6 +240,11 @@ void host_unlock(struct host *h)
 	if (h->settling)
 		(void)pthread_cond_broadcast(&h->stepped);
 	(void)pthread_mutex_unlock(&h->lock);
+}
+
+bool host_wait(struct host *h, struct eventcount_limits limits, bool (*test)(void *arg), void *arg)
+{
+	return eventcount_wait(&h->changes, limits, test, arg);
 }
 
 enum err host_conflicts(struct host *h,

@@ -79,6 +79,7 @@ struct host {
 	uint64_t went; /* and got it */
 	pthread_cond_t stepped; /* signalled after steps while somebody settles, or yields */
 	pthread_cond_t rebuilt; /* signalled when rebuilding ends */
+	struct eventcount changes; /* for host_wait() */
 	bool rebuilding; /* the view is half made: nobody but who makes it may look */
 	unsigned settling;
 	bool dead; /* the node must not be stepped any more; why has been reported */

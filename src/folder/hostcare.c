@@ -35,6 +35,7 @@ void host_set_policy(struct host *h, const struct host_policy *p)
 	h->care.dial |= h->care.policy.paused && !p->paused;
 	h->care.policy = *p;
 	h->care.evict_usec = 0;
+	eventcount_signal(&h->changes);
 	due_at(h, 0);
 	host_unlock(h);
 }
@@ -114,6 +115,7 @@ static void free_job(void *arg)
 	host_lock(h);
 	h->care.freeing = false;
 	h->care.free_usec = e ? clock_usec() + NO_ROOM_USEC : 0;
+	eventcount_signal(&h->changes);
 	due_at(h, 0);
 	host_unlock(h);
 }

@@ -505,6 +505,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	(void)pthread_mutex_init(&h->small, NULL);
 	(void)pthread_rwlock_init(&h->front_lock, NULL);
 	clock_cond_init(&h->stepped);
+	eventcount_init(&h->changes);
 	(void)pthread_cond_init(&h->rebuilt, NULL);
 	return h;
 }
@@ -529,6 +530,7 @@ static void host_free(struct host *h)
 		h->rooms = r->next;
 		free(r);
 	}
+	eventcount_destroy(&h->changes);
 	(void)pthread_cond_destroy(&h->stepped);
 	(void)pthread_cond_destroy(&h->rebuilt);
 	(void)pthread_rwlock_destroy(&h->front_lock);

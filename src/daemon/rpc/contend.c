@@ -11,13 +11,11 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/recall.h"
 #include "daemon/rpc/tell.h"
-#include "os/clock.h"
 #include "os/ctl.h"
 #include "replica/tree/names.h"
 #include "replica/tree/past.h"
 #include <stdarg.h>
 #include <stdlib.h>
-#include <time.h>
 
 #define LIST_BYTES_MAX (CTL_BYTES_MAX - 65536u) /* of the list, in one answer */
 #define PATH_BYTES (PATHS_MAX * 8) /* of what is shown */
@@ -495,35 +493,40 @@ static bool find_base(struct view *v, const struct group *g, int32_t *keep,
 	return false;
 }
 
+struct settle_attempt {
+	struct host *host;
+	struct settle request;
+	enum err result;
+};
+
+static bool try_settle(void *arg)
+{
+	struct settle_attempt *a = arg;
+
+	a->result = host_step(a->host, &(struct event){.kind = EV_SETTLE, .settle = a->request});
+	return a->result != ERR_AGAIN;
+}
+
 static enum err settle(struct host *h, const struct group *g, int32_t keep,
 		       const struct past_version *base)
 {
 	struct bytes names[GROUP_MAX];
 	struct make what = {.type = TYPE_FILE, .mode = 0644};
-	const uint64_t until = clock_usec() + RECALL_WRITTEN_MS * UINT64_C(1000);
-	const struct timespec pause = {.tv_nsec = RECALL_LOOK_MS * 1000000};
+	struct settle_attempt a = {.host = h,
+				   .request = {.dir = g->dir,
+					       .file = {g->file, g->file_len},
+					       .names = names,
+					       .count = g->count,
+					       .keep = keep}};
 
 	for (uint32_t i = 0; i < g->count; i++)
 		names[i] = name_of(&g->at[i]);
-	for (;;) {
-		struct event ev = {.kind = EV_SETTLE};
-
-		ev.settle = (struct settle){.dir = g->dir,
-					    .file = {g->file, g->file_len},
-					    .names = names,
-					    .count = g->count,
-					    .keep = keep};
-		if (base) {
-			what.content = past_bytes(base);
-			what.mtime_ns = base->mtime_ns;
-			ev.settle.base = &what;
-		}
-		enum err e = host_step(h, &ev);
-
-		if (e != ERR_AGAIN || clock_usec() > until)
-			return e == ERR_AGAIN ? fail(ERR_BUSY) : e;
-		(void)nanosleep(&pause, NULL);
+	if (base) {
+		what.content = past_bytes(base);
+		what.mtime_ns = base->mtime_ns;
+		a.request.base = &what;
 	}
+	return host_wait(h, RECALL_WRITTEN_WAIT, try_settle, &a) ? a.result : fail(ERR_BUSY);
 }
 
 static enum exits say_failed(const char *path, enum err e, struct reason *r)

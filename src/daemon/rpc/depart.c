@@ -10,11 +10,10 @@
 #include "base/format.h"
 #include "daemon/folders_impl.h"
 #include "folder/tour.h"
-#include "os/clock.h"
 #include <stdlib.h>
 
 #define WAIT_MS 10000 /* for members to take the last changes; and again, to hear of the end */
-#define LOOK_NS 5000000
+#define REST_MS 5 /* between two tests of a wait */
 #define LOOKS_MAX (1u << 26) /* at one file: a member can make one of more chunks than exist */
 
 struct departing {
@@ -71,24 +70,26 @@ static bool has_all(const struct node_member *m)
 	return m->connected && !m->lacks;
 }
 
-/* Whether it came true in time. */
-static bool await(struct departing *p, bool (*is_so)(const struct departing *p))
-{
-	const uint64_t until = clock_usec() + WAIT_MS * UINT64_C(1000);
-
-	for (look(p); !is_so(p) && clock_usec() < until; look(p))
-		(void)nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-	return is_so(p);
-}
-
 static bool is_alone(const struct departing *p)
 {
 	return !others(p, is_connected);
 }
 
-static bool is_decided(const struct departing *p)
+static bool test_alone(void *arg)
 {
-	return is_alone(p) || others(p, has_all);
+	look(arg);
+	return is_alone(arg);
+}
+
+static bool test_decided(void *arg)
+{
+	return test_alone(arg) || others(arg, has_all);
+}
+
+/* Whether it came true in time. */
+static bool await(struct departing *p, bool (*test)(void *arg))
+{
+	return host_wait(p->f->host, (struct eventcount_limits){WAIT_MS, REST_MS}, test, p);
 }
 
 /* ---- contents ---- */
@@ -243,7 +244,7 @@ static enum exits check(struct departing *p, struct folders_say *s)
 				      "cannot leave \"%s\": recent writes are still being stored. "
 				      "Try again in a moment.",
 				      name);
-	(void)await(p, is_decided);
+	(void)await(p, test_decided);
 	enum err e = find_who_stays(p);
 	if (e)
 		return unknown(name, e, s);
@@ -289,7 +290,7 @@ static bool say_so(struct daemon *d, struct departing *p)
 	look(p);
 	if (p->role == ROLE_NONE || !others(p, is_any) || loop_own_removal(d->loop, p->f))
 		return true;
-	return !is_alone(p) && !host_step(p->f->host, &ev) && await(p, is_alone);
+	return !is_alone(p) && !host_step(p->f->host, &ev) && await(p, test_alone);
 }
 
 enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, struct folders_say *s)

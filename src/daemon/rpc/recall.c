@@ -13,7 +13,6 @@
 #include "os/clock.h"
 #include <inttypes.h>
 #include <stdlib.h>
-#include <time.h>
 
 #define RUN_GAP ((UINT64_C(60) * 1000) << 16) /* between removals of one run */
 #define RUN_MAX (1u << 20) /* removals looked at */
@@ -152,23 +151,29 @@ static enum err choose(struct node *n, uint64_t at, struct recall_choice *c)
 	return e;
 }
 
+struct choice_attempt {
+	uint64_t at;
+	struct recall_choice *choice;
+	enum err result;
+};
+
+static bool try_choose(void *arg)
+{
+	struct choice_attempt *a = arg;
+	struct host *h = a->choice->folder->host;
+
+	host_lock(h);
+	a->result = choose(host_node(h), a->at, a->choice);
+	host_unlock(h);
+	return a->result != ERR_AGAIN;
+}
+
 /* Waits until what is written to the file is a version: that is the present one then. */
 static enum err choose_settled(struct host *h, uint64_t at, struct recall_choice *c)
 {
-	const uint64_t until = clock_usec() + RECALL_WRITTEN_MS * UINT64_C(1000);
-	const struct timespec pause = {.tv_nsec = RECALL_LOOK_MS * 1000000};
+	struct choice_attempt a = {.at = at, .choice = c};
 
-	for (;;) {
-		host_lock(h);
-		enum err e = choose(host_node(h), at, c);
-
-		host_unlock(h);
-		if (e != ERR_AGAIN)
-			return e;
-		if (clock_usec() > until)
-			return fail(ERR_BUSY);
-		(void)nanosleep(&pause, NULL);
-	}
+	return host_wait(h, RECALL_WRITTEN_WAIT, try_choose, &a) ? a.result : fail(ERR_BUSY);
 }
 
 /* ---- when a removal began ---- */

@@ -13,9 +13,9 @@
 #include <jansson.h>
 
 #define RECALL_PAGE 256 /* names looked at under one lock */
-#define RECALL_WRITTEN_MS 15000 /* how long to wait for a version that is being made */
-#define RECALL_LOOK_MS 20 /* between two looks */
 #define RECALL_LISTED_MAX 10000 /* names told of a directory */
+/* The wait for a file that is being written to become a version. */
+#define RECALL_WRITTEN_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
 
 struct recall_choice { /* what a path and a moment mean; recall_choice_fini() */
 	struct folder *folder; /* a user of it: loop_put() */

@@ -16,11 +16,11 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <time.h>
 
 #define DEPTH_MAX 2048
 #define READ_BYTES (1u << 20)
 #define READ_MS 20000 /* without a byte that comes */
+#define READ_REST_MS 20 /* between two attempts to read */
 #define POUR_MS 60000 /* without a byte that is taken */
 
 struct level {
@@ -52,13 +52,6 @@ static void thing_fini(struct thing *t)
 {
 	wr_fini(&t->target);
 	wr_fini(&t->content);
-}
-
-static void pause_ms(long ms)
-{
-	const struct timespec t = {.tv_nsec = ms * 1000000};
-
-	(void)nanosleep(&t, NULL);
 }
 
 /* ---- one entry ---- */
@@ -150,42 +143,62 @@ static enum err set_mtime(struct host *h, struct inode_id inode, int64_t ns)
 	return host_step(h, &ev);
 }
 
+struct put_attempt {
+	struct host *host;
+	const struct place *at;
+	const struct thing *thing;
+	struct inode_id inode;
+	bool same;
+	enum err result;
+};
+
+static bool try_put(void *arg)
+{
+	struct put_attempt *a = arg;
+	struct host *h = a->host;
+	const struct thing *t = a->thing;
+	struct event ev = {.kind = EV_RESTORE};
+	struct shown s;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	bool there = !view_lookup(v, a->at->parent, a->at->name, &s);
+
+	a->same = there && is_same(v, &s, &t->what);
+	there = there && s.type != TYPE_SYMLINK; /* a new one takes its place */
+	host_unlock(h);
+	if (a->same) {
+		a->inode = s.id;
+		a->result = ERR_OK;
+		return true;
+	}
+	ev.restore.dir = a->at->parent;
+	ev.restore.name = a->at->name;
+	ev.restore.what = t->what;
+	enum err e = host_step(h, &ev);
+
+	if (!e && !there)
+		e = restore_xattrs(h, t->from, ev.restore.inode);
+	/* A file's version has it; a directory gets it when it is filled. */
+	if (!e && !there && t->what.type != TYPE_FILE && t->what.type != TYPE_DIR)
+		e = set_mtime(h, ev.restore.inode, t->what.mtime_ns);
+	a->inode = ev.restore.inode;
+	a->result = e;
+	return e != ERR_AGAIN;
+}
+
 /* Put a thing at a place.  *same: it was there, just so. */
 static enum err put(struct host *h, const struct place *at, const struct thing *t,
 		    struct inode_id *ret, bool *same)
 {
-	struct event ev = {.kind = EV_RESTORE};
-	uint64_t until = clock_usec() + RECALL_WRITTEN_MS * UINT64_C(1000);
-	struct shown s;
-	enum err e;
+	struct put_attempt a = {.host = h, .at = at, .thing = t};
+	const enum err e =
+		host_wait(h, RECALL_WRITTEN_WAIT, try_put, &a) ? a.result : fail(ERR_BUSY);
 
-	do {
-		host_lock(h);
-		struct view *v = node_view(host_node(h));
-		bool there = !view_lookup(v, at->parent, at->name, &s);
-
-		*same = there && is_same(v, &s, &t->what);
-		there = there && s.type != TYPE_SYMLINK; /* a new one takes its place */
-		host_unlock(h);
-		ev.restore.dir = at->parent;
-		ev.restore.name = at->name;
-		ev.restore.what = t->what;
-		if (*same) {
-			*ret = s.id;
-			return ERR_OK;
-		}
-		e = host_step(h, &ev);
-		if (e == ERR_AGAIN)
-			pause_ms(RECALL_LOOK_MS);
-		else if (!e && !there)
-			e = restore_xattrs(h, t->from, ev.restore.inode);
-		/* A file's version has it; a directory gets it when it is filled. */
-		if (!e && !there && t->what.type != TYPE_FILE && t->what.type != TYPE_DIR)
-			e = set_mtime(h, ev.restore.inode, t->what.mtime_ns);
-	} while (e == ERR_AGAIN && clock_usec() < until);
+	*same = a.same;
 	if (!e)
-		*ret = ev.restore.inode;
-	return e == ERR_AGAIN ? fail(ERR_BUSY) : e;
+		*ret = a.inode;
+	return e;
 }
 
 static void count(struct job *j, const struct thing *t, struct bytes name, enum err e, bool same)
@@ -483,30 +496,48 @@ static bool has_failed(struct host *h, struct inode_id inode, int64_t since_ms, 
 	return failed;
 }
 
+struct read_attempt {
+	struct host *host;
+	struct inode_id inode;
+	uint64_t file, off, tag;
+	int64_t since_ms;
+	uint8_t *to;
+	uint32_t len;
+	enum err result;
+	enum err fetch_error; /* set if result is ERR_AGAIN and the bytes will not come */
+};
+
+static bool try_read(void *arg)
+{
+	struct read_attempt *a = arg;
+
+	a->result = host_read(a->host, a->file, a->off, READ_BYTES, a->tag, false, a->to, &a->len);
+	return a->result != ERR_AGAIN ||
+	       has_failed(a->host, a->inode, a->since_ms, &a->fetch_error);
+}
+
 /* The next bytes of an open version, waiting for those that are elsewhere. */
 static enum err read_some(struct host *h, const struct regain_version *rv, uint64_t file,
 			  uint64_t off, struct wr *buf)
 {
 	static uint64_t tags = UINT64_C(1) << 63; /* those of the mounts count from 1 */
-	const uint64_t tag = __atomic_fetch_add(&tags, 1, __ATOMIC_RELAXED);
-	const int64_t since_ms = clock_wall_ms();
+	struct read_attempt a = {.host = h,
+				 .inode = rv->inode,
+				 .file = file,
+				 .off = off,
+				 .tag = __atomic_fetch_add(&tags, 1, __ATOMIC_RELAXED),
+				 .since_ms = clock_wall_ms(),
+				 .to = buf->at};
 	const uint64_t until = clock_usec() + READ_MS * UINT64_C(1000);
-	enum err e, why;
-	uint32_t n = 0;
 
-	while ((e = host_read(h, file, off, READ_BYTES, tag, false, buf->at, &n)) == ERR_AGAIN) {
-		if (has_failed(h, rv->inode, since_ms, &why) || clock_usec() > until) {
-			struct event ev = {.kind = EV_READ_CANCEL};
-
-			ev.read.tag = tag;
-			enum err gone = host_step(h, &ev);
-
-			return gone ? gone : fail(clock_usec() > until ? ERR_TIMEDOUT : why);
-		}
-		pause_ms(RECALL_LOOK_MS);
+	(void)host_wait(h, (struct eventcount_limits){READ_MS, READ_REST_MS}, try_read, &a);
+	if (a.result != ERR_AGAIN) {
+		buf->len = a.len;
+		return a.result;
 	}
-	buf->len = n;
-	return e;
+	const enum err e = host_step(h, &(struct event){.kind = EV_READ_CANCEL, .read.tag = a.tag});
+
+	return e ? e : fail(clock_usec() >= until ? ERR_TIMEDOUT : a.fetch_error);
 }
 
 /* Into a pipe; whoever reads it may be slow, or stop. */

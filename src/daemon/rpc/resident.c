@@ -10,7 +10,7 @@
 #include "os/clock.h"
 #include <stdlib.h>
 
-#define LOOK_USEC 5000 /* between two looks of one who waits; or four times what the last took */
+#define REST_MS 5 /* between two tests of a wait */
 #define SCRUB_BYTES (64u << 20) /* in one request */
 #define ASIDE_MAX 16
 #define SMALL_FOLDER_FILES                                                                         \
@@ -138,6 +138,21 @@ static enum exits refusal(const struct spot_of *p, const struct event *ev, enum 
 			      err_text(e));
 }
 
+struct hold_attempt {
+	struct host *host;
+	struct event *event;
+	enum err result;
+};
+
+/* An eviction has to wait for one that is in progress. */
+static bool try_hold(void *arg)
+{
+	struct hold_attempt *a = arg;
+
+	a->result = host_step(a->host, a->event);
+	return a->result != ERR_BUSY || a->event->kind != EV_EVICT;
+}
+
 enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
 			 struct folders_say *say)
 {
@@ -148,17 +163,15 @@ enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
 	if (!p)
 		return x;
 	ev->hold.inode = file_of(p);
-	enum err e = host_step(p->f->host, ev);
+	struct hold_attempt a = {.host = p->f->host, .event = ev};
 
-	while (e == ERR_BUSY && ev->kind == EV_EVICT) { /* behind the one that is under way */
-		(void)nanosleep(&(struct timespec){.tv_nsec = LOOK_USEC * 1000}, NULL);
-		e = host_step(p->f->host, ev);
-	}
+	(void)host_wait(a.host, (struct eventcount_limits){EVENTCOUNT_FOREVER, REST_MS}, try_hold,
+			&a);
 	host_lock(p->f->host);
 	node_holding(host_node(p->f->host), ev->hold.inode, &h);
 	host_unlock(p->f->host);
-	if (e)
-		x = refusal(p, ev, e, say);
+	if (a.result)
+		x = refusal(p, ev, a.result, say);
 	else if (ev->kind == EV_PIN && !ev->hold.yes && h.pinned)
 		x = folders_failed(
 			say, EXIT_FALSE,
@@ -477,25 +490,33 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 	return is ? EXIT_DONE : EXIT_TIME;
 }
 
+struct wait_state {
+	struct spot_of *spot;
+	const struct resident_wait *request;
+	struct folders_say *say;
+	enum exits result;
+};
+
+static bool wait_is_over(void *arg)
+{
+	struct wait_state *s = arg;
+
+	look(s->spot);
+	s->result = is_so(s->spot, s->request, s->say);
+	return s->result != EXIT_TIME;
+}
+
 static enum exits wait_in(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
 {
-	const uint64_t until = clock_usec() + RESIDENT_WAIT_MS * UINT64_C(1000);
+	const struct eventcount_limits limits = {RESIDENT_WAIT_MS, REST_MS};
+	struct wait_state s = {.spot = p, .request = w, .say = say};
 
 	if (!p->idle && (strcmp(w->what, "pushed") == 0 || strcmp(w->what, "copies") == 0))
 		(void)host_settle(p->f->host, 0);
-	for (;; look(p)) {
-		const uint64_t began = clock_usec();
-		const enum exits x = is_so(p, w, say);
-		const uint64_t now = clock_usec(),
-			       rest = MIN(MAX(4 * (now - began), (uint64_t)LOOK_USEC),
-					  UINT64_C(999999));
-
-		if (x != EXIT_TIME)
-			return x;
-		if (now >= until) /* a folder that has stopped makes no progress */
-			return health_require(p->f, say) ? EXIT_FALSE : EXIT_TIME;
-		(void)nanosleep(&(struct timespec){.tv_nsec = (long)rest * 1000}, NULL);
-	}
+	if (host_wait(p->f->host, limits, wait_is_over, &s))
+		return s.result;
+	/* A folder that has stopped makes no progress. */
+	return health_require(p->f, say) ? EXIT_FALSE : EXIT_TIME;
 }
 
 static bool needs_members(const struct resident_wait *w)

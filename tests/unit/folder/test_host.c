@@ -410,6 +410,30 @@ static void test_which_addresses_are_local(void **state)
 		assert_true(nets_is_private(near[k]) && !nets_is_private(far[k]));
 }
 
+/* A step, or a new policy, during one test of a wait causes another test. */
+static bool change_and_count(void *arg)
+{
+	unsigned *tests = arg;
+	const struct host_policy policy = host_policy(host);
+
+	if (*tests == 0)
+		assert_int_equal(host_step(host, &(struct event){.kind = EV_TICK}), ERR_OK);
+	if (*tests == 1)
+		host_set_policy(host, &policy);
+	return ++*tests == 3;
+}
+
+static void test_changes_wake_a_waiter(void **state)
+{
+	const struct eventcount_limits limits = {.timeout_ms = 60000};
+	const uint64_t until = clock_usec() + limits.timeout_ms * 1000;
+	unsigned tests = 0;
+
+	(void)state;
+	assert_true(host_wait(host, limits, change_and_count, &tests));
+	assert_true(clock_usec() < until);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -421,6 +445,7 @@ int main(void)
 		cmocka_unit_test(test_writers_keep_pace),
 		cmocka_unit_test(test_a_scrub_begins_when_it_is_due),
 		cmocka_unit_test(test_which_addresses_are_local),
+		cmocka_unit_test(test_changes_wake_a_waiter),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
