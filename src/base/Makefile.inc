@@ -14,6 +14,7 @@ libcore_a_SOURCES += \
 	src/base/rng.c src/base/rng.h \
 	src/base/room.c src/base/room.h \
 	src/base/text.c src/base/text.h \
+	src/base/treewalk.c src/base/treewalk.h \
 	src/base/values.c src/base/values.h \
 	src/base/vector.c src/base/vector.h \
 	src/base/wr.c src/base/wr.h

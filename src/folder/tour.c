@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* tour.c - see tour.h */
 #include "folder/tour.h"
+#include "base/treewalk.h"
 #include <stdlib.h>
 
 #define DEPTH_MAX (PATHS_ENTRY_MAX / 2 + 1) /* no path has more */
@@ -9,29 +10,23 @@ struct level { /* a directory that is being walked */
 	struct inode_id inode;
 	struct view_attr a;
 	size_t path_len;
-	char after[NAME_BYTES_MAX + 1];
-	size_t after_len;
 };
 struct walk {
 	struct host *host;
 	const struct tour_visitor *v;
 	struct tour_item e;
 	uint64_t skipped;
-	size_t depth;
-	struct level at[DEPTH_MAX];
 };
 
 /* The next entry of the deepest directory. */
-static enum err next(struct walk *w)
+static enum err next(struct walk *w, struct treewalk *tree, const struct level *l)
 {
-	struct level *l = &w->at[w->depth - 1];
 	struct node *n = host_node(w->host);
 	struct node_stat st = {0};
 	struct shown s;
 
 	host_lock(w->host);
-	const struct bytes after = {(const uint8_t *)l->after, l->after_len};
-	enum err e = view_next(node_view(n), l->inode, after, &s);
+	enum err e = view_next(node_view(n), l->inode, treewalk_position(tree), &s);
 	if (!e)
 		e = node_stat(n, s.id, 0, &st);
 	if (!e) {
@@ -48,52 +43,70 @@ static enum err next(struct walk *w)
 	host_unlock(w->host);
 	if (e)
 		return e;
-	memcpy(l->after, s.name, s.name_len);
-	l->after_len = s.name_len;
-	l->after[l->after_len] = 0;
+	treewalk_advance(tree, (struct bytes){s.name, s.name_len});
 	const size_t room = sizeof(w->e.path) - l->path_len;
-	const int len =
-		snprintf(w->e.path + l->path_len, room, "%s%s", l->path_len ? "/" : "", l->after);
+	const int len = snprintf(w->e.path + l->path_len, room, "%s%s", l->path_len ? "/" : "",
+				 (const char *)treewalk_position(tree).at);
 	return len < (int)room ? ERR_OK : fail(ERR_NAMETOOLONG);
 }
 
-static void enter(struct walk *w, struct inode_id inode, const struct view_attr *a)
+static void enter(struct walk *w, struct treewalk *tree, struct inode_id inode,
+		  const struct view_attr *a)
 {
-	assert(w->depth < DEPTH_MAX);
-	w->at[w->depth++] = (struct level){.inode = inode, .a = *a, .path_len = strlen(w->e.path)};
+	const bool entered = treewalk_enter(tree, &(struct level){inode, *a, strlen(w->e.path)});
+
+	assert(entered);
+}
+
+static enum err visit(void *arg, struct treewalk *tree, void *dir)
+{
+	struct walk *w = arg;
+
+	if (w->v->stop && *w->v->stop)
+		return ERR_CANCELED;
+	const enum err e = next(w, tree, dir);
+
+	if (e == ERR_NAMETOOLONG) {
+		w->skipped++;
+		w->v->skipped(w->v->arg, w->e.path);
+		return ERR_OK;
+	}
+	if (e)
+		return e;
+	w->v->entry(w->v->arg, &w->e);
+	if (w->e.a.type == TYPE_DIR)
+		enter(w, tree, w->e.inode, &w->e.a);
+	return ERR_OK;
+}
+
+static enum err leave(void *arg, void *dir)
+{
+	struct walk *w = arg;
+	const struct level *l = dir;
+
+	w->e.path[l->path_len] = 0;
+	if (w->v->left)
+		w->v->left(w->v->arg, w->e.path, &l->a);
+	return ERR_OK;
 }
 
 enum err tour(struct host *h, const struct tour_visitor *v, uint64_t *skipped)
 {
-	struct walk *w = calloc(1, sizeof(*w));
 	const struct view_attr root = {.type = TYPE_DIR, .mode = 0755, .mtime_ns = -1};
-	enum err e = ERR_OK;
+	struct walk *w = calloc(1, sizeof(*w));
+	struct treewalk tree;
 
-	if (!w)
+	if (!w || treewalk_init(&tree, sizeof(struct level), DEPTH_MAX)) {
+		free(w);
 		return fail(ERR_NOMEM);
+	}
 	w->host = h;
 	w->v = v;
-	enter(w, inode_none(v->below) ? INODE_ROOT : v->below, &root);
-	while (!e && w->depth && !(v->stop && *v->stop)) {
-		const struct level *l = &w->at[w->depth - 1];
-		e = next(w);
-		if (!e) {
-			v->entry(v->arg, &w->e);
-			if (w->e.a.type == TYPE_DIR)
-				enter(w, w->e.inode, &w->e.a);
-		} else if (e == ERR_NAMETOOLONG) {
-			e = ERR_OK;
-			w->skipped++;
-			v->skipped(v->arg, w->e.path);
-		} else if (e == ERR_NOENT) {
-			e = ERR_OK;
-			w->e.path[l->path_len] = 0;
-			if (v->left)
-				v->left(v->arg, w->e.path, &l->a);
-			w->depth--;
-		}
-	}
+	enter(w, &tree, inode_none(v->below) ? INODE_ROOT : v->below, &root);
+	const enum err e = treewalk_run(&tree, &(struct treewalk_visitor){w, visit, leave});
+
+	treewalk_free(&tree);
 	*skipped += w->skipped;
 	free(w);
-	return e;
+	return e == ERR_CANCELED ? ERR_OK : e;
 }

@@ -8,6 +8,7 @@
  */
 #include "cli/files/undo.h"
 #include "base/format.h"
+#include "base/treewalk.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
@@ -75,7 +76,6 @@ struct level { /* a directory that is written: lengths of its paths, and how far
 	json_t *page;
 	size_t next;
 	json_int_t mode;
-	char after[NAME_MAX + 1];
 };
 struct out {
 	struct ctl *ctl;
@@ -85,8 +85,8 @@ struct out {
 	uint64_t restored, skipped, failed;
 	uint64_t files, bytes; /* regular files that were written completely */
 	struct progress bar;
-	struct level *levels;
-	size_t depth;
+	struct treewalk walk;
+	enum exits first_failure; /* below the top directory */
 };
 
 static json_int_t number(const json_t *o, const char *key)
@@ -282,54 +282,80 @@ static enum exits take_entry(struct out *o)
 		json_decref(entry);
 		return x;
 	}
-	if (o->depth == DEPTH_MAX) {
-		json_decref(entry);
-		return client_fail(EXIT_FAILED,
-				   "cannot restore %s: it is more than %d directories deep",
-				   o->from, DEPTH_MAX);
-	}
-	o->levels[o->depth++] = (struct level){.from_len = strlen(o->from),
-					       .to_len = strlen(o->to),
-					       .page = entry,
-					       .mode = number(entry, "mode")};
-	return EXIT_DONE;
+	const struct level level = {.from_len = strlen(o->from),
+				    .to_len = strlen(o->to),
+				    .page = entry,
+				    .mode = number(entry, "mode")};
+
+	if (treewalk_enter(&o->walk, &level))
+		return EXIT_DONE;
+	json_decref(entry);
+	return client_fail(EXIT_FAILED, "cannot restore %s: it is more than %d directories deep",
+			   o->from, DEPTH_MAX);
 }
 
-/* The next entry of the deepest directory, its next page, or its end. */
-static enum exits walk_step(struct out *o)
+static enum exits take_child(struct out *o, const struct level *l, const json_t *child)
 {
-	struct level *l = &o->levels[o->depth - 1];
-	const json_t *one = json_array_get(json_object_get(l->page, "entries"), l->next++);
-	json_t *page;
+	char name[NAME_MAX + 1];
+	const bool named = bytes_in(child, "name", name, sizeof(name));
 
-	o->from[l->from_len] = 0;
-	o->to[l->to_len] = 0;
-	if (!one && json_is_true(json_object_get(l->page, "more"))) {
-		enum exits x = ask_entry(o, l->after, l->page, &page);
-
-		if (x)
-			return x;
-		json_decref(l->page);
-		l->page = page;
-		l->next = 0;
-		return EXIT_DONE;
-	}
-	if (!one) {
-		struct timespec times[2];
-
-		o->depth--;
-		times_of(l->page, times);
-		json_decref(l->page);
-		if (chmod(o->to, (mode_t)l->mode & 0777) < 0 ||
-		    utimensat(AT_FDCWD, o->to, times, 0) < 0)
-			return cannot_set_attributes(o->to);
-		return EXIT_DONE;
-	}
-	if (!bytes_in(one, "name", l->after, sizeof(l->after)) ||
-	    !add_part(o->from, l->from_len, l->after) || !add_part(o->to, l->to_len, l->after))
+	if (named)
+		treewalk_advance(&o->walk, bytes_text(name));
+	if (!named || !add_part(o->from, l->from_len, name) || !add_part(o->to, l->to_len, name))
 		return client_fail(EXIT_FAILED,
 				   "cannot restore an entry of %s: its path is too long", o->from);
 	return take_entry(o);
+}
+
+static enum exits next_page(struct out *o, struct level *l)
+{
+	const char *after = (const char *)treewalk_position(&o->walk).at;
+	json_t *page;
+	const enum exits x = ask_entry(o, after, l->page, &page);
+
+	if (x)
+		return x;
+	json_decref(l->page);
+	l->page = page;
+	l->next = 0;
+	return EXIT_DONE;
+}
+
+/* A failure is counted, and the walk continues. */
+static void count_result(struct out *o, enum exits x)
+{
+	if (!o->first_failure)
+		o->first_failure = x;
+	o->failed += x != EXIT_DONE;
+}
+
+/* The next entry of the deepest directory, its next page, or its end. */
+static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
+{
+	struct out *o = arg;
+	struct level *l = dir;
+	const json_t *child = json_array_get(json_object_get(l->page, "entries"), l->next++);
+
+	(void)walk;
+	o->from[l->from_len] = 0;
+	o->to[l->to_len] = 0;
+	if (!child && !json_is_true(json_object_get(l->page, "more")))
+		return ERR_NOENT;
+	count_result(o, child ? take_child(o, l, child) : next_page(o, l));
+	return ERR_OK;
+}
+
+static enum err leave_level(void *arg, void *dir)
+{
+	struct out *o = arg;
+	const struct level *l = dir;
+	struct timespec times[2];
+
+	times_of(l->page, times);
+	json_decref(l->page);
+	if (chmod(o->to, (mode_t)l->mode & 0777) < 0 || utimensat(AT_FDCWD, o->to, times, 0) < 0)
+		count_result(o, cannot_set_attributes(o->to));
+	return ERR_OK;
 }
 
 static void report_outside(const struct out *o, const char *path, const char *to)
@@ -353,11 +379,9 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 {
 	struct out *o = calloc(1, sizeof(*o));
 	const char *name = strrchr(path, '/') + 1;
-	enum exits x = EXIT_DONE, first = EXIT_DONE;
+	enum exits x = EXIT_DONE;
 
-	if (o)
-		o->levels = calloc(DEPTH_MAX, sizeof(*o->levels));
-	if (!o || !o->levels) {
+	if (!o || treewalk_init(&o->walk, sizeof(struct level), DEPTH_MAX)) {
 		free(o);
 		return client_fail(EXIT_FAILED, "out of memory");
 	}
@@ -369,17 +393,13 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 		x = client_fail(EXIT_USAGE, "cannot restore into %s: the path is too long", to);
 	else
 		x = take_entry(o);
-	while (o->depth) {
-		enum exits e = walk_step(o);
-
-		first = first ? first : e;
-		o->failed += e != EXIT_DONE;
-	}
+	(void)!treewalk_run(&o->walk, &(struct treewalk_visitor){o, walk_step, leave_level});
 	o->failed += x != EXIT_DONE;
 	progress_end(&o->bar);
 	report_outside(o, path, to);
-	x = x ? x : first && o->restored > 1 ? EXIT_PARTLY : first;
-	free(o->levels);
+	if (!x)
+		x = o->first_failure && o->restored > 1 ? EXIT_PARTLY : o->first_failure;
+	treewalk_free(&o->walk);
 	free(o);
 	return x;
 }

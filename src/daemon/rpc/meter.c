@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: MIT
 /* meter.c - report the progress of a restore to the command that asked for it */
 #include "daemon/rpc/meter.h"
+#include "base/treewalk.h"
 #include "codec/manifest.h"
 #include "os/clock.h"
 #include "os/ctl.h"
 #include <fcntl.h>
-#include <stdlib.h>
 
 #define SEND_USEC 50000
-#define DEPTH_MAX 2048
 
-struct cursor { /* a directory, and the last name that was counted in it */
-	struct past_dir dir;
-	uint16_t name_len;
-	uint8_t name[NAME_BYTES_MAX];
+struct totals_walk {
+	struct meter *meter;
+	struct host *host;
+	uint64_t moment;
 };
 
 static void add_size(uint64_t *sum, struct bytes manifest)
@@ -37,44 +36,40 @@ static void send_figures(struct meter *m)
 	m->sent_usec = clock_usec();
 }
 
-/* Advance the cursor, and count the entry if it is a file.  Returns false at the end. */
-static bool count_next(struct meter *m, struct host *h, struct cursor *c, uint64_t moment,
-		       struct past_entry *ret)
+/* Count the next entry if it is a file.  A directory that cannot be read counts as finished. */
+static enum err count_next(void *arg, struct treewalk *walk, void *dir)
 {
+	const struct totals_walk *t = arg;
 	struct past_version version = {0};
+	struct past_entry entry;
 
-	host_lock(h);
-	struct view *v = node_view(host_node(h));
-	const bool found =
-		!past_next(v, &c->dir, (struct bytes){c->name, c->name_len}, moment, ret, NULL);
+	host_lock(t->host);
+	struct view *v = node_view(host_node(t->host));
+	const bool found = !past_next(v, dir, treewalk_position(walk), t->moment, &entry, NULL);
 
-	if (found && ret->type == TYPE_FILE && !past_version(v, ret->inode, moment, &version))
-		add_size(&m->total_bytes, past_bytes(&version));
-	host_unlock(h);
+	if (found && entry.type == TYPE_FILE && !past_version(v, entry.inode, t->moment, &version))
+		add_size(&t->meter->total_bytes, past_bytes(&version));
+	host_unlock(t->host);
 	past_version_fini(&version);
 	if (!found)
-		return false;
-	m->total_files += ret->type == TYPE_FILE;
-	c->name_len = ret->name_len;
-	memcpy(c->name, ret->name, ret->name_len);
-	return true;
+		return ERR_NOENT;
+	t->meter->total_files += entry.type == TYPE_FILE;
+	treewalk_advance(walk, (struct bytes){entry.name, entry.name_len});
+	if (entry.type == TYPE_DIR)
+		(void)treewalk_enter(walk, &entry.dir);
+	return ERR_OK;
 }
 
 static void count_tree(struct meter *m, const struct recall_choice *choice, uint64_t moment)
 {
-	struct cursor *stack = calloc(DEPTH_MAX, sizeof(*stack));
-	struct past_entry entry;
+	struct totals_walk t = {m, choice->folder->host, moment};
+	struct treewalk walk;
 
-	if (!stack)
+	if (treewalk_init(&walk, sizeof(struct past_dir), RECALL_DEPTH_MAX))
 		return;
-	stack[0].dir = choice->entry.dir;
-	for (size_t depth = 1; depth > 0;) {
-		if (!count_next(m, choice->folder->host, &stack[depth - 1], moment, &entry))
-			depth--;
-		else if (entry.type == TYPE_DIR && depth < DEPTH_MAX)
-			stack[depth++] = (struct cursor){.dir = entry.dir};
-	}
-	free(stack);
+	(void)treewalk_enter(&walk, &choice->entry.dir);
+	(void)!treewalk_run(&walk, &(struct treewalk_visitor){.arg = &t, .next = count_next});
+	treewalk_free(&walk);
 }
 
 struct meter meter_start(int fd, const struct recall_choice *choice, uint64_t moment)

@@ -8,6 +8,7 @@
  */
 #include "daemon/rpc/recall.h"
 #include "base/room.h"
+#include "base/treewalk.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
@@ -16,7 +17,6 @@
 
 #define RUN_GAP ((UINT64_C(60) * 1000) << 16) /* between removals of one run */
 #define RUN_MAX (1u << 20) /* removals looked at */
-#define DEPTH_MAX 2048
 
 struct bytes recall_part(const char **rest)
 {
@@ -178,15 +178,9 @@ static enum err choose_settled(struct host *h, uint64_t at, struct recall_choice
 
 /* ---- when a removal began ---- */
 
-struct level { /* of a tree that is walked: a directory, and how far it is done */
-	struct past_dir dir;
-	uint16_t after_len;
-	uint8_t after[NAME_BYTES_MAX];
-};
 struct run { /* removals in a directory that is gone, of whoever removed it */
 	const struct past_entry *top;
-	struct level *levels; /* DEPTH_MAX */
-	uint32_t depth;
+	struct host *host;
 	uint64_t *at;
 	uint32_t count, room;
 };
@@ -202,29 +196,33 @@ static bool run_add(struct run *r, uint64_t t)
 }
 
 /* One name further in the deepest directory; under the lock. */
-static enum err run_step(struct view *v, struct run *r)
+static enum err run_step(struct run *r, struct treewalk *walk, const struct past_dir *dir)
 {
-	struct level *l = &r->levels[r->depth - 1];
 	struct past_entry x;
-	enum err e = past_ended(v, &l->dir, (struct bytes){l->after, l->after_len}, &x);
+	enum err e = past_ended(node_view(host_node(r->host)), dir, treewalk_position(walk), &x);
 
-	if (e == ERR_NOENT) {
-		r->depth--;
-		return ERR_OK;
-	}
 	if (e)
 		return e;
-	l->after_len = x.name_len;
-	memcpy(l->after, x.name, x.name_len);
+	treewalk_advance(walk, (struct bytes){x.name, x.name_len});
 	if (x.moved || x.until.inc != r->top->until.inc || x.until.t > r->top->until.t)
 		return ERR_OK;
 	if (!run_add(r, x.until.t))
 		return fail(ERR_NOMEM);
-	if (x.type == TYPE_DIR && r->depth < DEPTH_MAX) {
-		r->levels[r->depth].dir = x.dir;
-		r->levels[r->depth++].after_len = 0;
-	}
+	if (x.type == TYPE_DIR)
+		(void)treewalk_enter(walk, &x.dir);
 	return ERR_OK;
+}
+
+static enum err run_next(void *arg, struct treewalk *walk, void *dir)
+{
+	struct run *r = arg;
+
+	if (r->count == RUN_MAX)
+		return ERR_CANCELED;
+	const enum err e = run_step(r, walk, dir);
+
+	host_yield(r->host);
+	return e;
 }
 
 static int latest_first(const void *a, const void *b)
@@ -240,19 +238,17 @@ static int latest_first(const void *a, const void *b)
  */
 static enum err before_removal(struct folder *f, struct recall_choice *c)
 {
-	struct run r = {.top = &c->entry, .depth = 1};
-	enum err e = ERR_OK;
+	struct run r = {.top = &c->entry, .host = f->host};
+	struct treewalk walk;
+	enum err e = treewalk_init(&walk, sizeof(struct past_dir), RECALL_DEPTH_MAX);
 
-	r.levels = calloc(DEPTH_MAX, sizeof(*r.levels));
-	if (!r.levels)
-		return fail(ERR_NOMEM);
-	r.levels[0].dir = c->entry.dir;
+	if (e)
+		return e;
+	(void)treewalk_enter(&walk, &c->entry.dir);
 	host_lock(f->host);
-	while (r.depth && r.count < RUN_MAX && !e) {
-		e = run_step(node_view(host_node(f->host)), &r);
-		host_yield(f->host);
-	}
+	e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &r, .next = run_next});
 	host_unlock(f->host);
+	treewalk_free(&walk);
 	if (r.count)
 		qsort(r.at, r.count, sizeof(*r.at), latest_first);
 	c->at = c->entry.until.t;
@@ -260,8 +256,7 @@ static enum err before_removal(struct folder *f, struct recall_choice *c)
 		c->at = r.at[i];
 	c->at--;
 	free(r.at);
-	free(r.levels);
-	return e;
+	return e == ERR_CANCELED ? ERR_OK : e;
 }
 
 static enum exits say_absent(const char *path, uint64_t at, const struct recall_choice *c,

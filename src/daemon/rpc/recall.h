@@ -13,6 +13,7 @@
 #include <jansson.h>
 
 #define RECALL_PAGE 256 /* names looked at under one lock */
+#define RECALL_DEPTH_MAX 2048 /* levels of a walk through the history */
 #define RECALL_LISTED_MAX 10000 /* names told of a directory */
 /* The wait for a file that is being written to become a version. */
 #define RECALL_WRITTEN_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})

@@ -8,6 +8,7 @@
  */
 #include "daemon/rpc/regain.h"
 #include "base/format.h"
+#include "base/treewalk.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/meter.h"
 #include "daemon/rpc/tell.h"
@@ -17,7 +18,6 @@
 #include <poll.h>
 #include <stdlib.h>
 
-#define DEPTH_MAX 2048
 #define READ_BYTES (1u << 20)
 #define READ_MS 20000 /* without a byte that comes */
 #define READ_REST_MS 20 /* between two attempts to read */
@@ -29,8 +29,6 @@ struct level {
 	struct inode_id dir; /* where its entries go */
 	bool made; /* dir was made for it, and gets its time back */
 	uint64_t changed; /* when it was, as far as it is looked through */
-	uint16_t after_len;
-	uint8_t after[NAME_BYTES_MAX];
 };
 struct job {
 	struct folder *folder;
@@ -38,8 +36,6 @@ struct job {
 	uint64_t restored, unchanged, failed;
 	char first[NAME_BYTES_MAX + 1]; /* what failed first, and why */
 	enum err why;
-	struct level *levels;
-	uint32_t depth;
 	struct meter meter;
 };
 struct thing { /* one entry on its way back */
@@ -216,9 +212,10 @@ static void count(struct job *j, const struct thing *t, struct bytes name, enum 
 }
 
 /* The deepest directory is done.  Its time comes last: each entry has changed it. */
-static enum err leave_level(struct job *j)
+static enum err leave_level(void *arg, void *dir)
 {
-	const struct level *l = &j->levels[--j->depth];
+	const struct job *j = arg;
+	const struct level *l = dir;
 	struct host *h = j->folder->host;
 
 	if (!l->made)
@@ -231,10 +228,11 @@ static enum err leave_level(struct job *j)
 }
 
 /* One entry of the deepest directory. */
-static enum err walk_step(struct job *j)
+static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
 {
+	struct job *j = arg;
 	struct host *h = j->folder->host;
-	struct level *l = &j->levels[j->depth - 1];
+	struct level *l = dir;
 	struct thing t = {0};
 	struct past_entry x;
 	struct inode_id made;
@@ -242,27 +240,24 @@ static enum err walk_step(struct job *j)
 
 	host_lock(h);
 	struct view *v = node_view(host_node(h));
-	enum err e = past_next(v, &l->was, (struct bytes){l->after, l->after_len}, j->at, &x,
-			       &l->changed);
+	enum err e = past_next(v, &l->was, treewalk_position(walk), j->at, &x, &l->changed);
 
 	if (!e)
 		e = describe(v, &x, j->at, NULL, &t);
 	host_unlock(h);
-	if (e == ERR_NOENT)
-		return leave_level(j);
 	if (e)
 		return e;
-	l->after_len = x.name_len;
-	memcpy(l->after, x.name, x.name_len);
-	const struct place at = {l->dir, {l->after, l->after_len}};
+	const struct place at = {l->dir, {x.name, x.name_len}};
 
+	treewalk_advance(walk, at.name);
 	e = put(h, &at, &t, &made, &same);
 	count(j, &t, at.name, e, same);
 	thing_fini(&t);
-	if (!e && x.type == TYPE_DIR && j->depth < DEPTH_MAX) {
-		struct level *down = &j->levels[j->depth++];
+	if (!e && x.type == TYPE_DIR) {
+		const struct level down = {
+			.was = x.dir, .from = x.inode, .dir = made, .made = !same};
 
-		*down = (struct level){.was = x.dir, .from = x.inode, .dir = made, .made = !same};
+		(void)treewalk_enter(walk, &down);
 	}
 	return e == ERR_ROFS || e == ERR_NOSPC || e == ERR_IO || e == ERR_NOMEM ? e : ERR_OK;
 }
@@ -270,15 +265,15 @@ static enum err walk_step(struct job *j)
 static enum err restore_tree(struct job *j, const struct past_entry *x, struct inode_id to,
 			     bool made)
 {
-	enum err e = ERR_OK;
+	const struct level root = {.was = x->dir, .from = x->inode, .dir = to, .made = made};
+	struct treewalk walk;
+	enum err e = treewalk_init(&walk, sizeof(root), RECALL_DEPTH_MAX);
 
-	j->levels = calloc(DEPTH_MAX, sizeof(*j->levels));
-	if (!j->levels)
-		return fail(ERR_NOMEM);
-	j->levels[0] = (struct level){.was = x->dir, .from = x->inode, .dir = to, .made = made};
-	for (j->depth = 1; j->depth && !e;)
-		e = walk_step(j);
-	free(j->levels);
+	if (e)
+		return e;
+	(void)treewalk_enter(&walk, &root);
+	e = treewalk_run(&walk, &(struct treewalk_visitor){j, walk_step, leave_level});
+	treewalk_free(&walk);
 	return e;
 }
 

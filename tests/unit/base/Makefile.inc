@@ -5,6 +5,7 @@ UNIT_TESTS += \
 	tests/unit/base/test_map \
 	tests/unit/base/test_ratelimit \
 	tests/unit/base/test_text \
+	tests/unit/base/test_treewalk \
 	tests/unit/base/test_values
 
 tests_unit_base_test_hashtable_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc
