@@ -8,6 +8,7 @@
  */
 #include "cli/files/undo.h"
 #include "base/format.h"
+#include "base/ids.h"
 #include "base/treewalk.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
@@ -16,6 +17,7 @@
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "cli/term/when.h"
+#include "codec/hlc.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include <errno.h>
@@ -26,7 +28,6 @@
 #include <time.h>
 
 #define DEPTH_MAX 2048
-#define CLOCK_OF(ms) (((json_int_t)(ms) << 16) | 0xffff) /* tree/past.h: moments are stamps */
 
 static enum exits ask(struct ctl *c, const char *method, json_t *take_parameters, json_t **ret)
 {
@@ -108,13 +109,8 @@ static bool bytes_in(const json_t *o, const char *key, char *ret, size_t room)
 		return text && snprintf(ret, room, "%s", text) < (int)room;
 	size_t len = strlen(hex) / 2;
 
-	if (len >= room)
+	if (len >= room || !ids_unhex(hex, (uint8_t *)ret, len))
 		return false;
-	for (size_t i = 0; i < len; i++) {
-		const char two[3] = {hex[2 * i], hex[2 * i + 1], 0};
-
-		ret[i] = (char)strtoul(two, NULL, 16);
-	}
 	ret[len] = 0;
 	return true;
 }
@@ -491,7 +487,7 @@ enum exits undo_restore(const char *path, const char *at, const char *to)
 	char *from = connect_at(path, &c, &x);
 
 	if (from) {
-		x = run_restore(&c, from, dir, ms ? CLOCK_OF(ms) : 0);
+		x = run_restore(&c, from, dir, ms ? (json_int_t)hlc_last_of_ms(ms) : 0);
 		ctl_close(&c);
 	}
 	free(from);

@@ -8,6 +8,7 @@
  */
 #include "daemon/rpc/contend.h"
 #include "base/room.h"
+#include "codec/hlc.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/recall.h"
 #include "daemon/rpc/tell.h"
@@ -47,7 +48,7 @@ static void add_version(json_t *o, struct node *n, const struct past_version *v)
 
 	(void)node_author(n, v->dot.inc, name);
 	(void)json_object_set_new(o, "device", tell_text(name));
-	(void)json_object_set_new(o, "time_ms", json_integer((json_int_t)(v->t >> 16)));
+	(void)json_object_set_new(o, "time_ms", json_integer(hlc_ms(v->t)));
 	(void)json_object_set_new(o, "size",
 				  json_integer((json_int_t)manifest_size(past_bytes(v))));
 }
@@ -59,7 +60,7 @@ static json_t *removal_json(struct node *n, struct stamp removed)
 
 	(void)node_author(n, removed.inc, name);
 	return json_pack("{s:s, s:o, s:I}", "state", "removed", "device", tell_text(name),
-			 "time_ms", (json_int_t)(removed.t >> 16));
+			 "time_ms", (json_int_t)hlc_ms(removed.t));
 }
 
 /* Under the lock: who wrote what, and what both had seen. */

@@ -9,13 +9,14 @@
 #include "daemon/rpc/recall.h"
 #include "base/room.h"
 #include "base/treewalk.h"
+#include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define RUN_GAP ((UINT64_C(60) * 1000) << 16) /* between removals of one run */
+#define RUN_GAP hlc_from_ms(60000) /* between removals of one run */
 #define RUN_MAX (1u << 20) /* removals looked at */
 
 struct bytes recall_part(const char **rest)
@@ -143,7 +144,7 @@ static enum err choose(struct node *n, uint64_t at, struct recall_choice *c)
 
 	if (!at && went_along(node_view(n), c)) { /* nothing is at the path: as it is by now */
 		past_version_fini(&c->version);
-		at = (uint64_t)clock_wall_ms() << 16 | UINT16_MAX;
+		at = hlc_last_of_ms(clock_wall_ms());
 		e = choose_way(n, (struct way){.at = at}, c);
 	}
 	if (at && (e == ERR_NOENT || e == ERR_NOTDIR))
@@ -367,8 +368,8 @@ static json_t *version_json(struct node *n, const struct past_version *p)
 	json_t *o = json_object();
 	uint64_t size = manifest_size(past_bytes(p)), local;
 
-	add_ms(o, "time_ms", (int64_t)(p->shown_t >> 16));
-	add_ms(o, "written_ms", (int64_t)(p->t >> 16));
+	add_ms(o, "time_ms", hlc_ms(p->shown_t));
+	add_ms(o, "written_ms", hlc_ms(p->t));
 	add_author(o, "device", n, p->dot.inc);
 	(void)json_object_set_new(o, "state", json_string(state_text(p->state)));
 	(void)json_object_set_new(o, "size", json_integer((json_int_t)size));
@@ -398,7 +399,7 @@ static void add_end(json_t *o, struct node *n, const struct past_entry *x)
 	char path[PATHS_ENTRY_MAX];
 
 	(void)json_object_set_new(o, "state", json_string(x->moved ? "moved" : "removed"));
-	add_ms(o, "until_ms", (int64_t)(x->until.t >> 16));
+	add_ms(o, "until_ms", hlc_ms(x->until.t));
 	add_author(o, "by", n, x->until.inc);
 	if (x->moved && !view_path(node_view(n), x->inode, path, sizeof(path)))
 		tell_put(o, "now", path);
@@ -531,9 +532,7 @@ static void add_target(json_t *o, struct bytes target)
 
 	if (!hex)
 		return;
-	hex[0] = 0;
-	for (size_t i = 0; i < target.len; i++)
-		(void)snprintf(hex + 2 * i, 3, "%02x", target.at[i]);
+	ids_hex(target, hex);
 	(void)json_object_set_new(o, "target_hex", json_string(hex));
 	free(hex);
 }

@@ -9,6 +9,7 @@
 #include "daemon/rpc/regain.h"
 #include "base/format.h"
 #include "base/treewalk.h"
+#include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/meter.h"
 #include "daemon/rpc/tell.h"
@@ -394,7 +395,7 @@ static json_t *told(const struct recall_choice *c, const struct job *j)
 
 	(void)json_object_set_new(o, "restored", json_integer((json_int_t)j->restored));
 	(void)json_object_set_new(o, "unchanged", json_integer((json_int_t)j->unchanged));
-	(void)json_object_set_new(o, "time_ms", json_integer((json_int_t)(t >> 16)));
+	(void)json_object_set_new(o, "time_ms", json_integer(hlc_ms(t)));
 	if (c->entry.type == TYPE_FILE) {
 		const struct bytes content = past_bytes(&c->version);
 		uint64_t local = 0;
