@@ -28,17 +28,6 @@
 
 /* ---- steps ---- */
 
-/* Free what an event that is never stepped would have given away. */
-static void event_drop(struct event *ev)
-{
-	if (ev->kind == EV_BUNDLE)
-		bundle_free(ev->bundle.take);
-	else if (ev->kind == EV_BUNDLE_SEALED)
-		free(ev->bundle_sealed.take_raw);
-	else if (ev->kind == EV_VECTOR)
-		vector_unref(ev->vector.take_applied);
-}
-
 static enum err journal(struct host *h, struct actions *a)
 {
 	uint64_t at;
@@ -80,7 +69,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	ev->now_usec = clock_usec();
 	if (e) {
 		hosthealth_wrote(h, e);
-		event_drop(ev);
+		node_drop_event(ev);
 		hosttime_stepped(h, ev->now_usec, true);
 		eventcount_signal(&h->changes);
 		return e;
@@ -142,7 +131,7 @@ static struct batch *batch_carry(struct host *h, struct batch *b, struct batch *
 
 		hosthands_bundle(h, &b->a.at[i], &ev);
 		if (!more) {
-			event_drop(&ev);
+			node_drop_event(&ev);
 			host_lock(h);
 			hosthealth_stop(h, HOST_STOP_MEMORY, ERR_NOMEM);
 			host_unlock(h);
