@@ -20,13 +20,12 @@ struct host;
 struct host_front { /* the mounts' side; called without the lock, from any thread; may be NULL */
 	void *arg;
 	/* Under the lock, step by step: of all that the tree shows, changed() has told by now.  May
-	 * be NULL; if not, changes of entries say what was there before, and those come, too, that
-	 * the kernel asked for. */
+	 * be NULL; if not, changes of entries say what was there before. */
 	void (*changed)(void *arg, const struct change *c);
 	/* Under the lock: the tree is about to be made again, which is told as CHANGE_ALL. */
 	void (*remaking)(void *arg);
-	/* What the kernel does not know.  Under the lock, so that no request finds it in the tree
-	 * before; but for what host_set_front() makes up for. */
+	/* Each change.  Under the lock, so that no request finds it in the tree before; but for
+	 * what host_set_front() makes up for, which has no cause. */
 	void (*notify)(void *arg, const struct change *c);
 	void (*read_again)(void *arg, uint64_t tag, enum err err);
 	void (*notified)(void *arg); /* all changes of a step were told */

@@ -53,11 +53,6 @@ static struct outgoing *outgoing_of(struct action *a)
 	return o;
 }
 
-static bool is_news(const struct action *a)
-{
-	return a->kind == ACT_NOTIFY && !a->notify.by_kernel;
-}
-
 /*
  * Layout of what was missed: length u32, whether a front was left u8; then each: kind u8, inode,
  * and of a change the name's length u8 and name, of new data the file u64.  A change of it is a new
@@ -68,6 +63,8 @@ static void miss(struct host *h, const struct action *a)
 	const bool change = a->kind == ACT_NOTIFY;
 	const struct inode_id inode = change ? a->notify.inode : a->file.inode;
 
+	if (change && a->notify.commits_writes)
+		return; /* nothing looks different, and the layout could not say so */
 	(void)pthread_mutex_lock(&h->small);
 	wr_u8(&h->missed, change ? (uint8_t)a->notify.kind : 0);
 	wr_u64(&h->missed, inode.inc);
@@ -119,7 +116,7 @@ void hosthands_queue(struct host *h, struct actions *a)
 
 		if (act->kind == ACT_NOTIFY && h->front.changed)
 			h->front.changed(h->front.arg, &act->notify);
-		if (is_news(act))
+		if (act->kind == ACT_NOTIFY)
 			tell_front(h, act);
 		struct queue *q = queue_of(h, act);
 		struct outgoing *o = q ? outgoing_of(act) : NULL;
@@ -566,7 +563,7 @@ void hosthands_carry(struct host *h, struct actions *a)
 	hosthands_flush(h);
 	for (uint32_t i = 0; i < a->count; i++) {
 		carry_one(h, &a->at[i]);
-		told = told || is_news(&a->at[i]);
+		told = told || a->at[i].kind == ACT_NOTIFY;
 	}
 	if (told)
 		front_notified(h);

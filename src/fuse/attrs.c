@@ -186,8 +186,6 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 		answer_error(req, e);
 		return;
 	}
-	struct notify_own own = {.inodes_count = 1, .inodes = {k.inode}};
-	notify_set_own(&own);
 	if (to_set & FUSE_SET_ATTR_SIZE)
 		e = handles_truncate(req, &k, file, (uint64_t)attr->st_size);
 	if (!e)
@@ -195,7 +193,6 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 	if (!e && to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_ATIME_NOW))
 		e = set_atime(m, &k,
 			      to_set & FUSE_SET_ATTR_ATIME_NOW ? now_ns() : to_ns(attr->st_atim));
-	notify_set_own(NULL);
 	tell_newer(m, &k);
 	if (!e) {
 		trees_lock(m->trees);
@@ -263,15 +260,12 @@ static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int f
 		answer_error(req, e);
 		return;
 	}
-	struct notify_own own = {.inodes_count = 1, .inodes = {k.inode}};
-	notify_set_own(&own);
 	ev->xattr.inode = k.inode;
 	nodes_not_plain(m->nodes, &k);
 	if (ev->xattr.value.at && bytes_equal(ev->xattr.key, bytes_text(ACL_ACCESS)))
 		e = set_list(m, &k, ev, flags & ATTRS_KILL_SGID);
 	else
 		e = host_step(trees_host(m->trees, k.inode), ev);
-	notify_set_own(NULL);
 	tell_newer(m, &k);
 	answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
 }
@@ -318,6 +312,7 @@ void attrs_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const c
 	ev.xattr.create = flags & XATTR_CREATE;
 	ev.xattr.replace = flags & XATTR_REPLACE;
 	if (strcmp(name, OWN_PREFIX "pin") == 0) {
+		context_set_operands(NULL); /* a pin does not modify the file */
 		answer_error(req, set_pin(fuse_req_userdata(req), nodeid, ev.xattr.value));
 		return;
 	}

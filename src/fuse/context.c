@@ -9,18 +9,59 @@
 #include <linux/fuse.h>
 
 #define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
+#define OPCODE_COPY_FILE_RANGE_64 53 /* Linux 6.18; the body is that of COPY_FILE_RANGE */
+
+static const struct policy_operands no_operands;
 
 static _Thread_local const struct fuse_in_header *header;
+static _Thread_local const struct policy_operands *replaced; /* NULL: the header decides */
 static _Thread_local enum context_lock_mode lock_mode;
 
 void context_set(const void *raw)
 {
 	header = raw;
+	replaced = NULL;
 }
 
 const void *context_request(void)
 {
 	return header;
+}
+
+/* Return the node whose cached attributes and pages the kernel updates for the request, or 0. */
+static uint64_t modified_node(void)
+{
+	switch (header->opcode) {
+	case FUSE_OPEN: /* it may have O_TRUNC */
+	case FUSE_WRITE:
+	case FUSE_FALLOCATE:
+	case FUSE_SETATTR:
+	case FUSE_SETXATTR:
+	case FUSE_REMOVEXATTR:
+		return header->nodeid;
+	case FUSE_COPY_FILE_RANGE:
+	case OPCODE_COPY_FILE_RANGE_64:
+		return ((const struct fuse_copy_file_range_in *)(header + 1))->nodeid_out;
+	default:
+		return 0;
+	}
+}
+
+struct policy_operands context_operands(struct nodes *nodes)
+{
+	if (replaced)
+		return *replaced;
+	const uint64_t nodeid = header ? modified_node() : 0;
+	struct known node;
+
+	if (!nodeid || !nodes_get(nodes, nodeid, &node))
+		return no_operands;
+	return (struct policy_operands){.inodes = {node.inode}};
+}
+
+void context_set_operands(const struct policy_operands *operands)
+{
+	replaced = operands ? operands : &no_operands;
 }
 
 uint32_t context_thread(void)

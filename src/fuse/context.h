@@ -3,12 +3,15 @@
  * context.h - the FUSE request that the calling thread is processing
  *
  * libfuse passes a handler the arguments of a request, but not its header.  This module keeps the
- * raw request for each thread, and the mode in which the thread holds the mount's request lock.
+ * raw request for each thread, its operands, and the mode in which the thread holds the mount's
+ * request lock.
  */
 #ifndef CONTEXT_H
 #define CONTEXT_H
 
 #include "fuse/cache/ledger.h"
+#include "fuse/cache/nodes.h"
+#include "fuse/cache/policy.h"
 #include <pthread.h>
 
 /*
@@ -19,6 +22,18 @@ void context_set(const void *raw);
 
 /* Return the current request as the kernel sent it, or NULL. */
 const void *context_request(void);
+
+/*
+ * Return the operands of the current request, or zeros if there is none.  A request that modifies
+ * one file has that file's inode as its operand.  Other requests have none by default.
+ */
+struct policy_operands context_operands(struct nodes *nodes);
+
+/*
+ * Replace the operands until the next call or the next request.  They are borrowed.  NULL means
+ * that the kernel does not expect the changes that follow.
+ */
+void context_set_operands(const struct policy_operands *operands);
 
 /* The next four functions need a current request. */
 

@@ -3,7 +3,7 @@
  * entries.c - the namespace: each request is one event, its answer what the tree shows then
  *
  * The kernel holds the directories' locks meanwhile and changes its own cache as the request says:
- * those changes are marked as our own and not reported back to it.
+ * the names and their inodes are the request's operands (cache/policy.h).
  */
 #include "fuse/entries.h"
 #include "fuse/acl.h"
@@ -276,19 +276,23 @@ static struct ledger_entry *note_before(struct mount *m, struct inode_id dir, st
 }
 
 /* One step for an operation in dir; "not there" becomes ERR_STALE if dir itself is gone.  copy: as
- * for cross_step(), or NULL if there can be none. */
+ * for cross_step(), or NULL if there can be none.  named: the inodes that the kernel has under
+ * the event's names, or links to them; {0, 0} for none. */
 static enum err step_in(struct mount *m, const struct known *dir, struct event *ev,
-			const struct notify_own *own, struct inode_id *copy)
+			const struct inode_id named[2], struct inode_id *copy)
 {
+	struct policy_operands operands = policy_names_of(ev);
+
 	if (context_is_resent() && was_done(m, ev))
 		return ERR_OK;
 	(void)host_pace(m->host, 0);
 	lists_touched(m->lists, dir->nodeid);
-	notify_set_own(own);
+	memcpy(operands.inodes, named, sizeof(operands.inodes));
+	context_set_operands(&operands);
 	enum err e = route_step(m, ev);
 	if (e == ERR_XDEV && copy)
 		e = cross_step(m, ev, copy);
-	notify_set_own(NULL);
+	context_set_operands(NULL);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		trees_lock(m->trees);
 		e = answer_dir_error(m, dir, e);
@@ -300,14 +304,9 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 static enum err make_in(struct mount *m, const struct known *dir, struct event *ev,
 			struct bytes name)
 {
-	const struct notify_own own = {.names_count = 1,
-				       .names = {{dir->inode, name}},
-				       .inodes_count = 1,
-				       .inodes = {dir->inode}};
-
 	ev->make.dir = dir->inode;
 	ev->make.name = name;
-	enum err e = step_in(m, dir, ev, &own, NULL);
+	enum err e = step_in(m, dir, ev, (struct inode_id[2]){0}, NULL);
 	if (!e && trees_host(m->trees, ev->make.inode) == m->host)
 		__atomic_store_n(&m->own, ev->make.inode.inc, __ATOMIC_RELAXED);
 	return e;
@@ -412,11 +411,7 @@ void entries_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const ch
 	ev.link.inode = k.inode;
 	ev.link.dir = dir.inode;
 	ev.link.name = b;
-	struct notify_own own = {.names_count = 1,
-				 .names = {{dir.inode, b}},
-				 .inodes_count = 2,
-				 .inodes = {dir.inode, k.inode}};
-	e = step_in(m, &dir, &ev, &own, &k.inode);
+	e = step_in(m, &dir, &ev, (struct inode_id[2]){k.inode}, &k.inode);
 	if (e) {
 		answer_error(req, e);
 		return;
@@ -472,18 +467,14 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 	}
 	ev.name.dir = dir.inode;
 	ev.name.name = b;
-	struct notify_own own = {.names_count = 1,
-				 .names = {{dir.inode, b}},
-				 .inodes_count = 1,
-				 .inodes = {dir.inode}};
-	if (has_there(m, &dir, b, &own.inodes[1]))
-		own.inodes_count = 2;
+	struct inode_id removed;
+	const bool has = has_there(m, &dir, b, &removed);
 	struct ledger_entry *before = note_before(m, dir.inode, b, false);
-	e = step_in(m, &dir, &ev, &own, NULL);
+	e = step_in(m, &dir, &ev, (struct inode_id[2]){removed}, NULL);
 	if (!e)
 		nodes_name_gone(m->nodes, parent, b);
-	if (!e && kind == EV_RMDIR && own.inodes_count == 2)
-		bury(m, own.inodes[1]);
+	if (!e && kind == EV_RMDIR && has)
+		bury(m, removed);
 	answer_changed(req, e, parent, parent);
 	ledger_strike(m->ledger, before);
 }
@@ -554,20 +545,12 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 	ev.rename.from = from;
 	ev.rename.to = to;
 	ev.rename.flags = flags;
-	struct notify_own own = {.names_count = 2,
-				 .names = {{from_dir.inode, from}, {to_dir.inode, to}},
-				 .inodes_count = 2,
-				 .inodes = {from_dir.inode, to_dir.inode}};
 	struct inode_id moved, over;
 	const bool has = has_there(m, &from_dir, from, &moved);
 	const bool has_over = has_there(m, &to_dir, to, &over);
-	if (has)
-		own.inodes[own.inodes_count++] = moved;
-	if (has_over)
-		own.inodes[own.inodes_count++] = over;
 	struct ledger_entry *before = note_before(m, from_dir.inode, from, flags & LOCAL_EXCHANGE);
 	lists_touched(m->lists, new_parent);
-	e = step_in(m, &from_dir, &ev, &own, &moved);
+	e = step_in(m, &from_dir, &ev, (struct inode_id[2]){moved, over}, &moved);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		trees_lock(m->trees);
 		e = answer_dir_error(m, &to_dir, e);

@@ -226,15 +226,13 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		answer_error(req, e);
 		return;
 	}
-	struct notify_own own = {.inodes_count = 1, .inodes = {k.inode}};
-	notify_set_own(&own);
 	e = open_file(m, &k, 0, fi, &h);
 	if (!e && (fi->flags & O_TRUNC)) {
 		e = handles_truncate(req, &h->is, h->file, 0);
 		if (e)
 			handles_close(m, h);
 	}
-	notify_set_own(NULL);
+	context_set_operands(NULL); /* the kernel expects only the truncation */
 	/* Of reads from pages that the kernel has kept nothing is heard here. */
 	if (!e && fi->keep_cache && !h->write && note_access(m, h, fi))
 		notify_attr_now(m->notify, nodeid);
@@ -364,7 +362,6 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 	struct handle *h = handles_of(m, fi);
 	struct host *host = host_of(m, &h->is);
 	struct event ev = {.kind = EV_WRITE};
-	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
 	(void)nodeid;
 
 	if (size == 0) {
@@ -372,7 +369,6 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 		return;
 	}
 	(void)host_pace(host, size);
-	notify_set_own(&own);
 	/* A page that is refused is lost: it may take the last of the disk. */
 	enum err e = fi->writepage ? ERR_OK : host_room(host, h->is.inode, size);
 	if (!e)
@@ -387,7 +383,6 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 				  !was_appended(m, h, ev.write.off + size);
 		e = host_step(host, &ev);
 	}
-	notify_set_own(NULL);
 	if (fi->writepage)
 		cross_paged(m, h->is.inode);
 	if (e)
@@ -455,14 +450,11 @@ void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, o
 		       struct fuse_file_info *fi)
 {
 	struct handle *h = handles_of(fuse_req_userdata(req), fi);
-	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
 	(void)nodeid;
 
-	notify_set_own(&own);
 	enum err e = mode & ~(ZEROING | FALLOC_FL_KEEP_SIZE)
 			     ? fail(ERR_NOTSUP)
 			     : allocate(req, h, mode, (uint64_t)off, (uint64_t)len);
-	notify_set_own(NULL);
 	answer_error(req, e);
 }
 
@@ -518,7 +510,6 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct handle *h = handles_of(m, to_fi);
-	struct notify_own own = {.inodes_count = 1, .inodes = {h->is.inode}};
 	struct event ev = {.kind = EV_COPY};
 	(void)from;
 	(void)to;
@@ -528,13 +519,11 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 	ev.copy.file = h->file;
 	ev.copy.off = (uint64_t)to_off;
 	ev.copy.len = MIN(len, COPY_MAX);
-	notify_set_own(&own);
 	enum err e = flags ? fail(ERR_INVAL) : drop_privileges(req, h);
 	if (!e && host_of(m, &h->is) != host_of(m, &handles_of(m, from_fi)->is))
 		e = fail(ERR_NOTSUP);
 	if (!e)
 		e = host_step(host_of(m, &h->is), &ev);
-	notify_set_own(NULL);
 	if (e)
 		answer_error(req, e); /* ERR_NOTSUP: the kernel copies the bytes */
 	else

@@ -79,6 +79,7 @@ static void on_request(void *arg, const struct fuse_buf *buf)
 	context_lock(&m->turns, CONTEXT_SHARED);
 	fuse_session_process_buf(m->session, buf);
 	context_lock(&m->turns, CONTEXT_UNLOCKED);
+	context_set(NULL);
 }
 
 enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8 };
@@ -152,7 +153,7 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *arg)
 	struct fuse_in_header *h = buf;
 
 	(void)atomic_load_explicit(&m->link->answers, memory_order_acquire);
-	context_set(buf);
+	context_set(n >= (ssize_t)sizeof(*h) ? buf : NULL);
 	if (n >= (ssize_t)INIT_MIN && h->opcode == FUSE_INIT)
 		note_init(m->link, buf, (size_t)n); /* the first request, and alone */
 	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_TMPFILE)
@@ -258,23 +259,37 @@ static void on_read_again(void *arg, uint64_t tag, enum err err)
 	parked_again(m->parked, tag, err);
 }
 
+static enum policy_verdict verdict_on(struct mount *m, const struct change *c)
+{
+	const struct policy_operands request = context_operands(m->nodes);
+
+	return policy_decide(c, &request);
+}
+
 static void on_changed(void *arg, const struct change *c)
 {
 	struct mount *m = arg;
+	const enum policy_verdict verdict = verdict_on(m, c);
 
-	if (c->by_kernel || notify_is_own(c))
-		poke_own(m->poke, c);
-	else
+	if (verdict == POLICY_INVALIDATE)
 		poke_change(m->poke, c);
+	else if (verdict != POLICY_IGNORE)
+		poke_own(m->poke, c);
 }
 
 static void on_notify(void *arg, const struct change *c)
 {
 	struct mount *m = arg;
+	const enum policy_verdict verdict = verdict_on(m, c);
 
+	if (verdict == POLICY_IGNORE || verdict == POLICY_CONFIRM)
+		return;
 	rules_changed(m->rules, c);
 	listing_changed(m, c);
-	notify_change(m->notify, c);
+	if (c->kind == CHANGE_DATA)
+		nodes_data_changed(m->nodes, c->inode);
+	if (verdict == POLICY_INVALIDATE)
+		notify_change(m->notify, c);
 }
 
 static void on_remaking(void *arg)

@@ -415,66 +415,22 @@ enum err node_replay_piece(struct node *n, const struct hash *name, uint8_t kind
 
 /* ---- what every step ends with ---- */
 
-/* Whether the kernel itself made this change: the names of the running operation. */
-static bool knows_attr(const struct node *n, const struct event *ev, struct inode_id i)
-{
-	switch ((int)ev->kind) {
-	case EV_SETATTR:
-		return inode_equal(i, ev->setattr.inode);
-	case EV_MAKE: /* it forgets a directory's attributes itself when it changes an entry */
-		return inode_equal(i, ev->make.dir) || inode_equal(i, ev->make.inode);
-	case EV_UNLINK:
-	case EV_RMDIR:
-		return inode_equal(i, ev->name.dir);
-	case EV_LINK:
-		return inode_equal(i, ev->link.dir);
-	case EV_RENAME:
-		return inode_equal(i, ev->rename.from_dir) || inode_equal(i, ev->rename.to_dir);
-	case EV_RELEASE: /* an empty file is sealed at once */
-	case EV_SEALED: /* size and time were those of the writes */
-		return inode_equal(i, n->sealing);
-	default:
-		return false;
-	}
-}
-
-/* What a program here wrote has become a version: its bytes are those that the kernel has seen. */
-static bool knows_data(struct node *n, const struct event *ev, struct inode_id i)
+/* Return whether the change only turns writes that were already visible here into a version. */
+static bool commits_writes(struct node *n, const struct event *ev, const struct change *c)
 {
 	struct view_attr a;
 
-	return (ev->kind == EV_RELEASE || (ev->kind == EV_SEALED && n->sealing_shown)) &&
-	       inode_equal(i, n->sealing) && !view_stat(n->view, i, &a) &&
+	if (ev->kind != EV_SEALED && ev->kind != EV_RELEASE) /* an empty file is sealed at once */
+		return false;
+	if (c->kind == CHANGE_ENTRY || !inode_equal(c->inode, n->sealing))
+		return false;
+	if (c->kind != CHANGE_DATA)
+		return true; /* size and time were those of the writes */
+	return (ev->kind == EV_RELEASE || n->sealing_shown) && !view_stat(n->view, c->inode, &a) &&
 	       log_is_own(n->log, a.version.inc, &n->config.device.pub);
 }
 
-static bool by_kernel(const struct node *n, const struct event *ev, const struct change *c)
-{
-	struct bytes name = {c->name, c->name_len};
-
-	if (ev->by_daemon)
-		return false;
-	if (c->kind != CHANGE_ENTRY)
-		return c->kind != CHANGE_DATA && knows_attr(n, ev, c->inode);
-	switch ((int)ev->kind) {
-	case EV_MAKE:
-		return inode_equal(c->inode, ev->make.dir) && bytes_equal(name, ev->make.name);
-	case EV_UNLINK:
-	case EV_RMDIR:
-		return inode_equal(c->inode, ev->name.dir) && bytes_equal(name, ev->name.name);
-	case EV_LINK:
-		return inode_equal(c->inode, ev->link.dir) && bytes_equal(name, ev->link.name);
-	case EV_RENAME:
-		return (inode_equal(c->inode, ev->rename.from_dir) &&
-			bytes_equal(name, ev->rename.from)) ||
-		       (inode_equal(c->inode, ev->rename.to_dir) &&
-			bytes_equal(name, ev->rename.to));
-	default:
-		return false;
-	}
-}
-
-static enum err tell_kernel(struct node *n, const struct event *ev)
+static enum err report_changes(struct node *n, const struct event *ev)
 {
 	enum err e = n->changes_lost ? fail(ERR_NOMEM) : ERR_OK;
 
@@ -483,11 +439,10 @@ static enum err tell_kernel(struct node *n, const struct event *ev)
 		bool news = true;
 		if (c.kind == CHANGE_DATA)
 			e = content_changed(n->content, &n->step, c.inode, &news);
-		if (c.kind == CHANGE_DATA && news && !e)
-			news = !knows_data(n, ev, c.inode);
-		c.by_kernel = by_kernel(n, ev, &c);
-		if (e || !news || (c.by_kernel && !c.was_known))
+		if (e || !news)
 			continue;
+		c.cause = ev;
+		c.commits_writes = commits_writes(n, ev, &c);
 		struct action *a = step_act(&n->step, ACT_NOTIFY);
 		if (a)
 			a->notify = c;
@@ -517,7 +472,7 @@ static enum err publish(struct node *n)
 static enum err finish(struct node *n, const struct event *ev)
 {
 	content_removed(n->content);
-	enum err e = tell_kernel(n, ev);
+	enum err e = report_changes(n, ev);
 
 	if (!e)
 		e = spread_pump(n->spread, &n->step);

@@ -158,6 +158,10 @@ static void carry(struct side *s, struct action *a)
 
 	s->did[a->kind]++;
 	switch ((int)a->kind) {
+	case ACT_NOTIFY:
+		s->visible_changes += !a->notify.commits_writes;
+		s->daemon_entries += a->notify.kind == CHANGE_ENTRY && a->notify.cause->by_daemon;
+		break;
 	case ACT_NEW_DATA:
 		assert_int_equal(node_stat(s->node, a->file.inode, a->file.file, &st), ERR_OK);
 		assert_true(st.stale);

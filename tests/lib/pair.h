@@ -57,6 +57,8 @@ struct side {
 	struct pair_woken woken[PAIR_WOKEN_MAX];
 	uint32_t woken_count;
 	uint32_t did[ACT_REPORT + 1]; /* how often each action came out */
+	uint32_t visible_changes; /* ACT_NOTIFY, except those that only commit writes */
+	uint32_t daemon_entries; /* ACT_NOTIFY for an entry, caused by an event with by_daemon */
 	enum refuse_code refused; /* of ACT_REFUSED */
 	char dials[WIRE_ADDR_MAX]; /* of the last ACT_KEEP */
 	enum err last; /* of the last message delivered to it */

@@ -9,4 +9,5 @@ libfront_a_SOURCES += \
 	src/fuse/cache/nodes_open.c \
 	src/fuse/cache/nodes_plain.c \
 	src/fuse/cache/notify.c src/fuse/cache/notify.h \
-	src/fuse/cache/numbers.c src/fuse/cache/numbers.h
+	src/fuse/cache/numbers.c src/fuse/cache/numbers.h \
+	src/fuse/cache/policy.c src/fuse/cache/policy.h

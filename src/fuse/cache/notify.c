@@ -57,29 +57,6 @@ struct notify {
 	unsigned again_count;
 };
 
-static _Thread_local const struct notify_own *own;
-
-void notify_set_own(const struct notify_own *o)
-{
-	own = o;
-}
-
-static bool own_inode(struct inode_id inode)
-{
-	for (unsigned k = 0; own && k < own->inodes_count; k++)
-		if (inode_equal(own->inodes[k], inode))
-			return true;
-	return false;
-}
-
-static bool own_name(struct inode_id dir, struct bytes name)
-{
-	for (unsigned k = 0; own && k < own->names_count; k++)
-		if (inode_equal(own->names[k].dir, dir) && bytes_equal(own->names[k].name, name))
-			return true;
-	return false;
-}
-
 void notify_kick(struct notify *n)
 {
 	pthread_mutex_lock(&n->lock);
@@ -90,30 +67,19 @@ void notify_kick(struct notify *n)
 	pthread_mutex_unlock(&n->lock);
 }
 
-bool notify_is_own(const struct change *c)
-{
-	if (c->kind == CHANGE_ALL)
-		return false;
-	return c->kind == CHANGE_ENTRY ? own_name(c->inode, (struct bytes){c->name, c->name_len})
-				       : own_inode(c->inode);
-}
-
 void notify_change(struct notify *n, const struct change *c)
 {
 	struct bytes name = {c->name, c->name_len};
-	bool own_doing = notify_is_own(c);
-	bool due = false;
+	bool due;
 
 	if (c->kind == CHANGE_ALL) {
 		nodes_all_due(n->c.nodes);
 		notify_kick(n);
 		return;
 	}
-	if (c->kind == CHANGE_DATA)
-		nodes_data_changed(n->c.nodes, c->inode);
-	if (!own_doing && c->kind == CHANGE_ENTRY)
+	if (c->kind == CHANGE_ENTRY)
 		due = nodes_name_due(n->c.nodes, c->inode, name, c->was_known && !c->was_type);
-	else if (!own_doing)
+	else
 		due = nodes_attr_due(n->c.nodes, c->inode);
 	if (due)
 		notify_kick(n);

@@ -2,7 +2,7 @@
 /*
  * notify.h - tells the kernel what it must forget, from a thread of its own
  *
- * The host reports every change of the tree; what concerns nothing that the kernel holds is
+ * policy.h selects the changes that come here; what concerns nothing that the kernel holds is
  * dropped at once, the rest waits in nodes for the thread.  Never from a request's thread: the
  * kernel waits for locks that requests in flight hold.
  */
@@ -49,20 +49,5 @@ bool notify_is_forgetting(const struct notify *n, const struct nodes_place *at,
 /* A request on that very node changed its attributes behind the kernel's back: at once, from the
  * request's thread.  Attributes alone wait for no lock, and the request holds the inode. */
 void notify_attr_now(struct notify *n, uint64_t nodeid);
-
-/*
- * What the kernel knows by itself about the request that this thread is carrying out: changes of
- * these are not reported back to it.  NULL: nothing.
- */
-struct notify_own {
-	unsigned names_count, inodes_count;
-	struct {
-		struct inode_id dir;
-		struct bytes name;
-	} names[2];
-	struct inode_id inodes[4];
-};
-void notify_set_own(const struct notify_own *own);
-bool notify_is_own(const struct change *c); /* of the request that this thread carries out */
 
 #endif

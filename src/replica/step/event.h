@@ -111,8 +111,7 @@ struct event {
 	int64_t wall_ms; /* since 1970 */
 	uint64_t journal_at; /* file offset at which this step's journal payload will stand */
 	uint64_t peer; /* network events: the session */
-	bool by_daemon; /* an operation that no program on the mount asked for: the kernel does not
-			   know of it */
+	bool by_daemon; /* an operation that no program on the mount asked for */
 	union {
 		struct {
 			struct inode_id dir;
@@ -318,7 +317,7 @@ enum action_kind {
 			    durable: what was published must not be made again in another bundle */
 	ACT_SEND_PIECE, /* stored: a WIRE_DATA of pack bytes [addr, addr + len) */
 	ACT_READ_AGAIN, /* read: give EV_READ again (ERR_OK), or fail it */
-	ACT_NOTIFY, /* notify: the kernel must forget */
+	ACT_NOTIFY, /* notify: the visible tree has changed */
 	ACT_NEW_DATA, /* file: file no. is stale: a newer version is shown; its node must be left to
 			 it */
 	ACT_DROP, /* drop: end the session; why */

@@ -12,6 +12,7 @@ enum change_kind {
 	CHANGE_ALL = 4, /* anything: the tree was made again */
 	CHANGE_LINKS = 5 /* the links of inode: names of it, or directories in it, came or went */
 };
+struct event;
 struct change {
 	enum change_kind kind;
 	struct inode_id inode; /* ENTRY: the shown (canonical) directory */
@@ -21,8 +22,10 @@ struct change {
 	bool was_known;
 	uint8_t was_type; /* enum inode_type */
 	struct inode_id was;
-	/* ENTRY: the kernel knows, for it asked for that; told after view_tell_before() only. */
-	bool by_kernel;
+	/* The rest is set in ACT_NOTIFY only. */
+	const struct event *cause; /* borrowed from the caller of node_step(); NULL: unknown */
+	bool commits_writes; /* it only turns writes that were already visible here into a version
+			      */
 };
 struct view_hooks {
 	void *arg;

@@ -56,6 +56,70 @@ static void test_only_a_resent_request_finds_its_ledger_entry(void **state)
 	ledger_free(ledger);
 }
 
+struct copy_request {
+	struct fuse_in_header header;
+	struct fuse_copy_file_range_in body;
+};
+
+static void assert_operand(struct nodes *nodes, struct inode_id expected)
+{
+	const struct policy_operands operands = context_operands(nodes);
+
+	assert_true(inode_equal(operands.inodes[0], expected));
+	assert_true(inode_none(operands.inodes[1]));
+	assert_true(inode_none(operands.names[0].dir));
+}
+
+static void test_the_operand_is_the_file_that_the_request_modifies(void **state)
+{
+	const struct inode_id none = {0, 0}, source = {5, 1}, target = {5, 2};
+	const struct inode_id by_opcode[64] = {
+		[FUSE_OPEN] = source,
+		[FUSE_WRITE] = source,
+		[FUSE_FALLOCATE] = source,
+		[FUSE_SETATTR] = source,
+		[FUSE_SETXATTR] = source,
+		[FUSE_REMOVEXATTR] = source,
+		[FUSE_COPY_FILE_RANGE] = target,
+		[53] = target, /* COPY_FILE_RANGE_64 */
+	};
+	const struct nodes_place nowhere = {0};
+	struct nodes *nodes = nodes_new();
+	struct known from, to;
+
+	(void)state;
+	assert_int_equal(nodes_tell(nodes, &nowhere, source, false, &from), ERR_OK);
+	assert_int_equal(nodes_tell(nodes, &nowhere, target, false, &to), ERR_OK);
+	struct copy_request request = {.header.nodeid = from.nodeid, .body.nodeid_out = to.nodeid};
+
+	for (uint32_t opcode = 0; opcode < ARRAY_LEN(by_opcode); opcode++) {
+		request.header.opcode = opcode;
+		context_set(&request);
+		assert_operand(nodes, by_opcode[opcode]);
+	}
+	context_set(NULL);
+	assert_operand(nodes, none);
+	nodes_free(nodes);
+}
+
+static void test_replaced_operands_end_with_the_request(void **state)
+{
+	const struct fuse_in_header header = {.opcode = FUSE_SETATTR, .nodeid = NODES_ROOT};
+	const struct policy_operands other = {.inodes = {{5, 1}}};
+	struct nodes *nodes = nodes_new();
+
+	(void)state;
+	context_set(&header);
+	context_set_operands(&other);
+	assert_operand(nodes, other.inodes[0]);
+	context_set_operands(NULL);
+	assert_operand(nodes, (struct inode_id){0, 0});
+	context_set(&header);
+	assert_operand(nodes, INODE_ROOT);
+	context_set(NULL);
+	nodes_free(nodes);
+}
+
 /* Find out how the lock is held by trying to take it. */
 static enum context_lock_mode probe(pthread_rwlock_t *lock)
 {
@@ -91,6 +155,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_thread_has_its_own_request),
 		cmocka_unit_test(test_only_a_resent_request_finds_its_ledger_entry),
+		cmocka_unit_test(test_the_operand_is_the_file_that_the_request_modifies),
+		cmocka_unit_test(test_replaced_operands_end_with_the_request),
 		cmocka_unit_test(test_the_lock_changes_between_any_two_modes),
 	};
 

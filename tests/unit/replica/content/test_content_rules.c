@@ -160,23 +160,23 @@ static void test_who_wrote_it_is_not_told(void **state)
 	pair_init(&p, ROLE_WRITER);
 	struct inode_id i = pair_put(&p.a, "f", TEXT("one"));
 	pair_run(&p);
-	uint32_t told = p.a.did[ACT_NOTIFY];
+	uint32_t told = p.a.visible_changes;
 	write_over(&p.a, i, "two");
-	assert_int_equal(p.a.did[ACT_NOTIFY], told);
+	assert_int_equal(p.a.visible_changes, told);
 	pair_run(&p);
 	uint64_t f = pair_open(&p.a, i, true);
 	write_over(&p.b, i, "theirs");
 	pair_run(&p);
-	told = p.a.did[ACT_NOTIFY];
+	told = p.a.visible_changes;
 	assert_int_equal(pair_write(&p.a, f, 0, TEXT("mine")), ERR_OK);
 	assert_int_equal(pair_close(&p.a, f, true), ERR_OK);
-	assert_true(p.a.did[ACT_NOTIFY] > told);
+	assert_true(p.a.visible_changes > told);
 	pair_run(&p);
 	pair_same(&p);
 	pair_fini(&p);
 }
 
-/* So with names: what peerfsd itself removes, the kernel still has. */
+/* So with names: what peerfsd itself removes, the kernel still has.  The change says so. */
 static void test_what_the_daemon_does_is_told(void **state)
 {
 	struct pair p;
@@ -185,15 +185,13 @@ static void test_what_the_daemon_does_is_told(void **state)
 	pair_init(&p, ROLE_WRITER);
 	(void)pair_put(&p.a, "f", TEXT("one"));
 	(void)pair_put(&p.a, "g", TEXT("two"));
-	uint32_t told = p.a.did[ACT_NOTIFY];
 	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
-	const uint32_t asked = p.a.did[ACT_NOTIFY] - told; /* its links */
-	told = p.a.did[ACT_NOTIFY];
+	assert_int_equal(p.a.daemon_entries, 0);
 	struct event ev = {.kind = EV_UNLINK, .by_daemon = true};
 	ev.name.dir = INODE_ROOT;
 	ev.name.name = bytes_text("g");
 	assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
-	assert_int_equal(p.a.did[ACT_NOTIFY] - told, asked + 1); /* the name */
+	assert_int_equal(p.a.daemon_entries, 1);
 	pair_run(&p);
 	pair_fini(&p);
 }
