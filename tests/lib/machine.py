@@ -5,6 +5,7 @@ It is made of namespaces.  The host's root is read-only in it, and /etc, /run, /
 /usr/local are its own.  systemd sees only the units that are written here.
 """
 
+import contextlib
 import itertools
 import os
 import re
@@ -136,8 +137,9 @@ def join(init, body):
     return sandbox.wait(sandbox.spawn(body))
 
 
-def run_inside(cgroup, body):
-    """Boot the machine, call body() in it, and return its exit status."""
+@contextlib.contextmanager
+def boot_in(cgroup):
+    """Boot a machine, with systemd if it gets a control group.  Yield the id of its process 1."""
     def enter_cgroup():
         if cgroup:
             write(cgroup + "/cgroup.procs", b"0")
@@ -155,13 +157,14 @@ def run_inside(cgroup, body):
             eventually(lambda: host.poll() is not None or has_booted(), what="the boot")
             if host.poll() is not None:
                 skip("cannot set up the machine's namespaces")
-            return sandbox.wait(sandbox.spawn(lambda: join(init(), body)))
+            yield int(init())
         finally:
             host.kill()  # a shutdown would remount file systems that the host uses
 
 
-def call(body, systemd=False):
-    """Call body() in a process inside a new machine, and return its exit status."""
+@contextlib.contextmanager
+def booted(systemd=False):
+    """Run a new machine for the duration of the block.  Yield the id of its process 1."""
     tools = ["setpriv", "ip", "fusermount3", "mount.fuse3"]
     for tool in tools + ["systemctl", SYSTEMD] * systemd:
         if not shutil.which(tool, path=PATH):
@@ -171,10 +174,17 @@ def call(body, systemd=False):
         skip("python is in a directory that the machine replaces")
     cgroup = make_cgroup() if systemd else None
     try:
-        return run_inside(cgroup, body)
+        with boot_in(cgroup) as init:
+            yield init
     finally:
         if cgroup:
             remove_cgroup(cgroup)
+
+
+def call(body, systemd=False):
+    """Call body() in a process inside a new machine, and return its exit status."""
+    with booted(systemd) as init:
+        return sandbox.wait(sandbox.spawn(lambda: join(init, body)))
 
 
 class User(Device):

@@ -15,13 +15,13 @@ from devices import PATIENCE, PEERFS
 class Terminal:
     """A running command whose standard input, output and error are one terminal."""
 
-    def __init__(self, device, *args, columns=100, environ=None, cwd=None):
+    def __init__(self, device, *args, columns=100, environ=None, cwd=None, program=PEERFS):
         self.master, slave = os.openpty()
         fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("4H", 24, columns, 0, 0))
         env = {k: v for k, v in device.environ.items() if k != "NO_COLOR"}
         env.update({"TERM": "xterm", **(environ or {})})
         self.process = subprocess.Popen(
-            device.command(PEERFS, *args), stdin=slave, stdout=slave, stderr=slave, env=env,
+            device.command(program, *args), stdin=slave, stdout=slave, stderr=slave, env=env,
             cwd=cwd, start_new_session=True,
             preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
         os.close(slave)

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: MIT
+"""The computers of docs/guide.md: one machine each, with systemd, on a network of their own."""
+
+import contextlib
+import os
+import random
+import shlex
+
+import machine
+from devices import write
+from machine import sh
+from terminal import Terminal
+
+UID = 41000
+HOME = "/home/alice"
+ADDRESSES = {"desktop": "192.168.1.10", "laptop": "192.168.1.11", "nas": "192.168.1.12",
+             "server": "192.168.1.13", "spare": "192.168.1.14"}
+HOSTS = f"""{ADDRESSES["desktop"]} home.example.org
+{ADDRESSES["server"]} server.example.org
+{ADDRESSES["nas"]} nas"""
+# /mnt is on a real disk, because "store move" refuses tmpfs.
+SETUP = f"""
+hostname $1
+ip link set eth0 addrgenmode none
+ip address add $2/24 broadcast + dev eth0
+ip link set eth0 up
+echo '{HOSTS}' >>/etc/hosts
+echo alice:x:{UID}:{UID}::{HOME}:/bin/sh >>/etc/passwd
+echo alice:x:{UID}: >>/etc/group
+mknod -m 666 /dev/tty c 5 0
+cp {machine.UNITS}/default.target {machine.UNITS}/multi-user.target
+mount --bind "$3" /mnt
+mount -o remount,bind,rw /mnt
+chmod 755 /mnt
+install -d -o alice -g alice {HOME} /mnt/big /mnt/usb /mnt/backup
+mount -t tmpfs tmpfs /mnt/backup
+mount -t tmpfs tmpfs /var/tmp
+"""
+
+
+class Computer:
+    """A running machine with the user alice.  All computers have the same disk on /mnt."""
+
+    def __init__(self, name, init, disk):
+        self.root = f"/proc/{init}/root"
+        self.enter = ["nsenter", "-t", str(init), "-m", "-n", "-p", "-u", "-i"]
+        self.environ = {"HOME": HOME, "PATH": machine.PATH, "LANG": "C.UTF-8", "TZ": "UTC",
+                        "XDG_RUNTIME_DIR": f"/run/user/{UID}", "ASAN_OPTIONS": machine.SANITIZERS}
+        sh(*f"ip link add {name} type veth peer name eth0 netns {init}".split())
+        sh(*f"ip link set {name} master lan up".split())
+        sh(*self.enter, "sh", "-ec", SETUP, "setup", name, ADDRESSES[name], disk)
+        sh(*self.enter, "systemctl", "start", f"user@{UID}")
+
+    def command(self, *words):
+        """Return the command that runs these words as alice, or as root if the first is "sudo"."""
+        if words[0] == "sudo":
+            return [*self.enter, *words[1:]]
+        return [*self.enter, "setpriv", f"--reuid={UID}", f"--regid={UID}", "--clear-groups",
+                "env", "-C", HOME, *words]
+
+    def start(self, line):
+        """Start a command line on a terminal."""
+        program, *args = shlex.split(line) if line.startswith("sudo ") else ["bash", "-c", line]
+        return Terminal(self, *args, program=program)
+
+    def add_documents(self):
+        """Create the files that alice has before she uses peerfs."""
+        noise = random.Random(1).randbytes
+        files = {"notes.txt": b"", "photos/beach.jpg": noise(3 << 20),
+                 "photos/hills.jpg": noise(5 << 20), "thesis/thesis.pdf": noise(2 << 20)}
+        files.update({f"mail/{n:04}.eml": b"%d\n" % n for n in range(1, 1501)})
+        for name, contents in files.items():
+            path = f"{self.root}{HOME}/Documents/{name}"
+            os.makedirs(os.path.dirname(path), exist_ok=True)
+            write(path, contents)
+        sh(*self.enter, "chown", "-R", "alice:alice", HOME)
+
+
+@contextlib.contextmanager
+def network(disk):
+    """Boot all computers, and yield them by name.  The switch is in the caller's namespace."""
+    sh(*"ip link add lan up type bridge".split())
+    with contextlib.ExitStack() as stack:
+        yield {name: Computer(name, stack.enter_context(machine.booted(systemd=True)), disk)
+               for name in ADDRESSES}

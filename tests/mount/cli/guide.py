@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: MIT
+"""The commands in docs/guide.md work, and print what the guide shows.
+
+The commands run in order, on terminals of the computers that their prompts name.  A change needs
+time to reach another device, so a command that only reads is repeated until its output matches.
+Every other command runs once.
+"""
+
+import difflib
+import json
+import pathlib
+import re
+import subprocess
+import tempfile
+
+import pytest
+
+import computers
+import transcript
+from devices import PEERFS, SOURCE, eventually
+
+GUIDE, README, PERFORMANCE = (pathlib.Path(SOURCE, name).read_text(encoding="utf-8")
+                              for name in ("docs/guide.md", "README.md", "docs/performance.md"))
+
+NOT_RUN = {
+    "autoreconf -fi && ./configure && make && sudo make install":
+        "a build takes minutes; scripts/check builds, and make distcheck installs",
+    "sudo make uninstall": "it needs that build; make distcheck uninstalls",
+}
+EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1}
+ONLY_READS = re.compile(r"(cat|ls|peerfs (conflicts|devices|du|status|versions|why))\b")
+WAITS_FOR_NEXT_COMMAND = "peerfs invite docs"
+QUESTION = re.compile(r"\[y/N\] (.+)")
+
+
+class Reader:
+    """Types the guide's commands and checks the results."""
+
+    def __init__(self, machines):
+        self.machines = machines
+        self.values = transcript.Values()
+
+    def start(self, step):
+        return self.machines[step.computer].start(self.values.translate(step.command))
+
+    def finish(self, step, terminal):
+        """Wait for a command.  Return how its result differs from the guide, or ""."""
+        output = transcript.as_displayed(terminal.finish(code=None))
+        status = terminal.process.returncode
+        shown, real = transcript.masked(step.output), transcript.masked(output)
+        if shown == real and status == EXIT_STATUS.get(step.command, 0):
+            self.values.learn(step.output, output)
+            return ""
+        lines = difflib.unified_diff(shown.splitlines(), real.splitlines(), "guide", "real",
+                                     lineterm="")
+        return "\n".join([f"docs/guide.md:{step.line}: {step.computer}$ {step.command}", *lines,
+                          f"The command exited with {status} and printed:", output])
+
+    def attempt(self, step):
+        terminal = self.start(step)
+        answer_questions(step, terminal)
+        return self.finish(step, terminal)
+
+    def run(self, step):
+        difference = self.attempt(step)
+
+        def matches():
+            nonlocal difference
+            difference = self.attempt(step)
+            return not difference
+
+        try:
+            if difference and ONLY_READS.match(step.command):
+                eventually(matches)
+        finally:
+            assert not difference, difference
+
+    def pair(self, invite, join):
+        """Run an invitation, and meanwhile the command that enters its code."""
+        inviter = self.start(invite)
+        inviter.expect(lambda text: "<code>" in transcript.masked(transcript.as_displayed(text)))
+        self.values.learn(invite.output, transcript.as_displayed(inviter.text))
+        joiner = self.start(join)
+        answer_questions(invite, inviter)
+        difference = self.finish(invite, inviter) + self.finish(join, joiner)
+        assert not difference, difference
+
+
+def answer_questions(step, terminal):
+    if question := QUESTION.search(step.output):
+        terminal.expect("[y/N] ").type(question[1] + "\n")
+
+
+@pytest.mark.slow(15)
+def sessions():
+    """Every command of the guide, except those in NOT_RUN, gives the output that is shown."""
+    steps = transcript.read_steps(GUIDE)
+    assert set(NOT_RUN) | set(EXIT_STATUS) <= {step.command for step in steps}
+    remaining = (step for step in steps if step.command not in NOT_RUN)
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
+        machines["desktop"].add_documents()
+        reader = Reader(machines)
+        for step in remaining:
+            if step.command == WAITS_FOR_NEXT_COMMAND:
+                reader.pair(step, next(remaining))
+            else:
+                reader.run(step)
+
+
+@pytest.mark.no_mount
+def mentioned_commands():
+    """The commands and options that the text of the guide and of the README mentions exist."""
+    commands = json.loads(subprocess.check_output([PEERFS, "help", "--json"]))["commands"]
+    options = {c["name"]: {"--" + o["name"] for o in c["options"]} for c in commands}
+    mentioned = transcript.mentioned_commands(GUIDE + README)
+    assert mentioned
+    for words in mentioned:
+        name = " ".join(words[:2]) if " ".join(words[:2]) in options else words[0]
+        assert name in options, words
+        assert {word for word in words if word.startswith("--")} <= options[name], words
+
+
+@pytest.mark.no_mount
+def headline_figures():
+    """The README's figures are rows of docs/performance.md."""
+    section = README.split("\n## Performance\n")[1].split("\n## ")[0]
+    rows = [line for line in section.splitlines() if line.startswith("| ")]
+    assert len(rows) > 1
+    for row in rows:
+        assert "\n" + row in PERFORMANCE, row
+
+
+@pytest.mark.no_mount
+def unchecked_blocks_are_refused():
+    """No kind of code block can enter the guide without being run."""
+    steps = transcript.read_steps("Text\n\n```console\na$ one\n\n    output\nb$ two\n```\n")
+    assert steps == [transcript.Step(4, "a", "one", "\n    output\n"),
+                     transcript.Step(7, "b", "two")]
+    for text in ("```sh\nls\n```\n", "~~~\nls\n~~~\n", "Text\n\n    ls\n", "```console\na$ ls\n",
+                 "```console\na$ ls\n```\n```console\n$ ls\n```\n"):
+        with pytest.raises(AssertionError):
+            transcript.read_steps(text)
