@@ -19,6 +19,7 @@
  * I3  a want is in exactly one list: asked, or a queue of its class
  */
 #include "replica/transfer/fetch.h"
+#include "base/hashtable.h"
 #include "base/room.h"
 
 #define BUCKETS 16384
@@ -40,7 +41,8 @@ struct want {
 	struct sources refused, late, offers; /* of the first two, an answer is still welcome */
 	struct waiter *waiters;
 	uint32_t waiters_count, waiters_room;
-	struct want *next_in_bucket, *prev, *next;
+	struct hashtable_link by_name;
+	struct want *prev, *next;
 	struct want_list *list;
 };
 struct want_list {
@@ -49,11 +51,11 @@ struct want_list {
 };
 struct fetch {
 	struct fetch_hooks hooks;
-	struct want **bucket; /* NULL while there are no wants */
+	struct hashtable wants; /* has no buckets while there are no wants */
 	struct want_list queue[FETCH_CLASSES][2]; /* offered by somebody; by nobody */
 	struct want_list asked;
 	struct source sources[NODE_PEERS_MAX];
-	uint32_t places, sources_count, count; /* places: none is in use from there on */
+	uint32_t places, sources_count; /* places: none is in use from there on */
 	struct ratelimit pace[RATELIMIT_CLASSES];
 	bool stirred; /* something has changed since the last pump */
 	uint64_t late_at, paced_at; /* no want is late, or let go by a limit, before */
@@ -137,17 +139,17 @@ static void list_turn(struct want_list *l, uint32_t k)
 	w->prev = l->last->next = NULL;
 }
 
-static struct want **bucket_of(const struct fetch *f, const struct hash *name)
+static uint32_t hash_of(const struct hash *name)
 {
-	return &f->bucket[bytes_get_u32(name->b) % BUCKETS];
+	return bytes_get_u32(name->b);
 }
 
 static struct want *find(const struct fetch *f, const struct hash *name)
 {
-	struct want *w = f->count ? *bucket_of(f, name) : NULL;
+	struct want *w = hashtable_chain(&f->wants, hash_of(name));
 
 	while (w && memcmp(&w->m.name, name, sizeof(*name)) != 0)
-		w = w->next_in_bucket;
+		w = w->by_name.next;
 	return w;
 }
 
@@ -187,26 +189,22 @@ static void enqueue(struct fetch *f, struct want *w)
 
 static void remove_want(struct fetch *f, struct want *w)
 {
-	struct want **at = bucket_of(f, &w->m.name);
-
-	while (*at != w)
-		at = &(*at)->next_in_bucket;
-	*at = w->next_in_bucket;
+	hashtable_remove(&f->wants, w, hash_of(&w->m.name));
 	unask(f, w);
 	list_leave(w);
 	free(w->waiters);
 	free(w);
-	f->count--;
 }
 
 void fetch_free(struct fetch *f)
 {
+	struct hashtable_cursor cursor = {0};
+
 	if (!f)
 		return;
-	for (size_t b = 0; f->count && b < BUCKETS; b++)
-		while (f->bucket[b])
-			remove_want(f, f->bucket[b]);
-	free(f->bucket);
+	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));)
+		remove_want(f, w);
+	hashtable_free(&f->wants);
 	free(f);
 }
 
@@ -241,21 +239,19 @@ void fetch_up(struct fetch *f, const struct source *s)
 void fetch_down(struct fetch *f, uint64_t peer)
 {
 	struct source *gone = connected(f, peer);
+	struct hashtable_cursor cursor = {0};
 
 	if (!gone)
 		return;
 	f->sources_count--;
-	for (size_t b = 0; f->count && b < BUCKETS; b++) {
-		for (struct want *w = f->bucket[b], *next; w; w = next) {
-			next = w->next_in_bucket;
-			set_in(f, &w->refused, gone, false);
-			set_in(f, &w->late, gone, false);
-			set_in(f, &w->offers, gone, false);
-			if (!f->sources_count && !w->waiters_count) /* nobody to fetch ahead from */
-				remove_want(f, w);
-			else if (w->from == gone)
-				enqueue(f, w);
-		}
+	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));) {
+		set_in(f, &w->refused, gone, false);
+		set_in(f, &w->late, gone, false);
+		set_in(f, &w->offers, gone, false);
+		if (!f->sources_count && !w->waiters_count) /* nobody to fetch ahead from */
+			remove_want(f, w);
+		else if (w->from == gone)
+			enqueue(f, w);
 	}
 	gone->peer = 0;
 	f->stirred = true;
@@ -304,18 +300,16 @@ static enum err add_waiter(struct want *w, struct waiter waiter)
 static enum err add_want(struct fetch *f, const struct missing *m, enum fetch_class c,
 			 struct want **ret)
 {
-	if (f->count >= FETCH_WANTS_MAX)
+	if (f->wants.count >= FETCH_WANTS_MAX)
 		return fail(ERR_FULL);
-	if (!f->bucket)
-		f->bucket = calloc(BUCKETS, sizeof(f->bucket[0]));
-	struct want *w = f->bucket ? calloc(1, sizeof(*w)) : NULL;
+	if (!f->wants.buckets && hashtable_init(&f->wants, BUCKETS, offsetof(struct want, by_name)))
+		return fail(ERR_NOMEM);
+	struct want *w = calloc(1, sizeof(*w));
 	if (!w)
 		return fail(ERR_NOMEM);
 	w->m = *m;
 	w->class = c;
-	w->next_in_bucket = *bucket_of(f, &m->name);
-	*bucket_of(f, &m->name) = w;
-	f->count++;
+	hashtable_insert(&f->wants, w, hash_of(&m->name));
 	enqueue(f, w);
 	*ret = w;
 	return ERR_OK;
@@ -382,7 +376,7 @@ void fetch_drop_duties(struct fetch *f, struct step *s)
 
 uint32_t fetch_count(const struct fetch *f)
 {
-	return f->count;
+	return (uint32_t)f->wants.count;
 }
 
 /* ---- answers ---- */
@@ -678,10 +672,8 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 	for (size_t k = 0; f->sources_count && k < 2 * FETCH_CLASSES && !e; k++)
 		e = pump_queue(f, s, &f->queue[k / 2][k % 2], &a);
 	f->stirred = false;
-	if (!f->count) {
-		free(f->bucket);
-		f->bucket = NULL;
-	}
+	if (!f->wants.count)
+		hashtable_free(&f->wants);
 	return e ? e : send_off(s, &a);
 }
 
