@@ -13,11 +13,10 @@
 /* Name an author that the roster does not know by the first digits of its incarnation. */
 static void name_by_number(uint64_t inc, char name[MEMBER_NAME_MAX + 1])
 {
-	static const char digits[] = "0123456789abcdef";
+	uint8_t bytes[sizeof(inc)];
 
-	for (size_t k = 0; k < UNKNOWN_DIGITS; k++)
-		name[k] = digits[(inc >> (60 - 4 * k)) & 15];
-	name[UNKNOWN_DIGITS] = 0;
+	bytes_put_be64(bytes, inc);
+	ids_hex((struct bytes){bytes, UNKNOWN_DIGITS / 2}, name);
 }
 
 /* Return the roster head under which a life's incarnation began, or zeros if that is unknown. */

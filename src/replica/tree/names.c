@@ -107,17 +107,15 @@ size_t names_conflict(struct bytes name, uint64_t t, const char *device, uint8_t
 
 size_t names_further(struct bytes name, struct inode_id id, uint32_t try, uint8_t *ret)
 {
-	static const char digits[] = "0123456789abcdef";
 	uint8_t key[16];
 	struct hash h;
 	char text[TEXT_MAX];
-	size_t len = 0, size = MIN(4 + (size_t)try, (size_t)2 * HASH_LEN);
+	size_t len = MIN(4 + (size_t)try, (size_t)2 * HASH_LEN);
 
 	for (size_t k = 0; k < 16; k++)
 		key[k] = (uint8_t)((k < 8 ? id.inc : id.op) >> (8 * (k % 8)));
 	hash_blake(BYTES_OF(key), &h);
-	for (; len < size; len++)
-		text[len] = digits[(len % 2 ? h.b[len / 2] : h.b[len / 2] >> 4) & 15];
+	ids_hex(BYTES_OF(h.b), text);
 	text[len] = 0;
 	if (try > 2 * HASH_LEN - 4) /* somebody took them all: count on */
 		number_add(text, &len, try, 1);
