@@ -22,6 +22,7 @@
  */
 #include "codec/wire.h"
 #include "base/hash.h"
+#include "codec/base64.h"
 #include <stdlib.h>
 
 static enum err join_decode(struct rd *r, struct wire_message *m)
@@ -248,50 +249,12 @@ void wire_encode(struct wr *w, const struct wire_message *m)
  *		4	checksum: the start of BLAKE2b-256 of all before
  */
 static const char prefix[] = "peerfs1:";
-static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+#define PREFIX_LEN (sizeof(prefix) - 1)
 #define CHECK_LEN 4
 #define INVITATION_BYTES_MAX (74 + 32 + 2 + WIRE_ADDR_MAX + 1 + MEMBER_NAME_MAX + CHECK_LEN)
 
 static_assert(sizeof(prefix) + (INVITATION_BYTES_MAX + 2) / 3 * 4 <= INVITATION_TEXT_MAX,
 	      "the longest invitation fits its text");
-
-static char *base64_print(struct bytes from, char *to)
-{
-	for (size_t at = 0; at < from.len; at += 3) {
-		size_t n = MIN(from.len - at, (size_t)3);
-		uint32_t v = (uint32_t)from.at[at] << 16;
-
-		v |= n > 1 ? (uint32_t)from.at[at + 1] << 8 : 0;
-		v |= n > 2 ? from.at[at + 2] : 0;
-		for (size_t k = 0; k <= n; k++)
-			*to++ = alphabet[v >> (18 - 6 * k) & 63];
-	}
-	*to = '\0';
-	return to;
-}
-
-/* Appends the bytes; false for a foreign character, a stray one, or bits beyond the last byte. */
-static bool base64_parse(const char *from, struct wr *w)
-{
-	size_t len = strlen(from);
-	uint32_t v = 0, bits = 0;
-
-	if (len % 4 == 1)
-		return false;
-	for (size_t k = 0; k < len; k++) {
-		const char *digit = memchr(alphabet, from[k], sizeof(alphabet) - 1);
-		if (!digit)
-			return false;
-		v = v << 6 | (uint32_t)(digit - alphabet);
-		bits += 6;
-		if (bits >= 8) {
-			bits -= 8;
-			wr_u8(w, (uint8_t)(v >> bits));
-			v &= (1u << bits) - 1;
-		}
-	}
-	return v == 0;
-}
 
 static bool addr_ok(struct bytes addr) /* printable, so that it can be shown and typed */
 {
@@ -331,8 +294,8 @@ enum err invitation_print(const struct invitation *i, char text[INVITATION_TEXT_
 	wr_raw(&w, sum.b, CHECK_LEN);
 	enum err e = w.bad ? fail(ERR_NOMEM) : ERR_OK;
 	if (!e) {
-		memcpy(text, prefix, sizeof(prefix) - 1);
-		base64_print(wr_view(&w), text + sizeof(prefix) - 1);
+		memcpy(text, prefix, PREFIX_LEN);
+		base64_encode(wr_view(&w), text + PREFIX_LEN, INVITATION_TEXT_MAX - PREFIX_LEN);
 	}
 	wr_fini(&w);
 	return e;
@@ -381,24 +344,20 @@ static enum err invitation_decode(struct bytes from, struct invitation *ret)
 /* Blanks around the text are what copying from a mail brings; within, it is broken. */
 enum err invitation_parse(const char *text, struct invitation *ret)
 {
-	char body[INVITATION_TEXT_MAX];
-	struct wr w = {0};
+	uint8_t decoded[INVITATION_TEXT_MAX];
+	size_t decoded_len;
 
 	text += strspn(text, " \t\r\n");
 	size_t len = strcspn(text, " \t\r\n");
-	if (text[len + strspn(text + len, " \t\r\n")] != '\0' || len >= sizeof(body))
+	if (text[len + strspn(text + len, " \t\r\n")] != '\0' || len >= INVITATION_TEXT_MAX)
 		return fail(ERR_MALFORMED);
 	if (strncmp(text, "peerfs", 6) == 0 && len > 7 && text[7] == ':' && text[6] >= '2' &&
 	    text[6] <= '9')
 		return fail(ERR_VERSION);
-	if (len < sizeof(prefix) || strncmp(text, prefix, sizeof(prefix) - 1) != 0)
+	if (len < sizeof(prefix) || strncmp(text, prefix, PREFIX_LEN) != 0)
 		return fail(ERR_MALFORMED);
-	memcpy(body, text + sizeof(prefix) - 1, len - (sizeof(prefix) - 1));
-	body[len - (sizeof(prefix) - 1)] = '\0';
-	bool ok = base64_parse(body, &w);
-	enum err e = w.bad ? fail(ERR_NOMEM) : ok ? ERR_OK : fail(ERR_MALFORMED);
-	if (!e)
-		e = invitation_decode(wr_view(&w), ret);
-	wr_fini(&w);
-	return e;
+	const struct bytes body = {(const uint8_t *)text + PREFIX_LEN, len - PREFIX_LEN};
+	if (!base64_decode(body, decoded, sizeof(decoded), &decoded_len))
+		return fail(ERR_MALFORMED);
+	return invitation_decode((struct bytes){decoded, decoded_len}, ret);
 }
