@@ -63,6 +63,11 @@ uint32_t roster_number(const struct map *m, const uint8_t id[32])
 	return n;
 }
 
+bool roster_has(const struct roster *r, const struct hash *record)
+{
+	return roster_number(r->by_hash, record->b) != SEATS_NONE;
+}
+
 static enum err number_set(struct map *m, const uint8_t id[32], uint32_t n)
 {
 	return map_put(m, (struct bytes){id, 32}, (struct bytes){(uint8_t *)&n, sizeof(n)});

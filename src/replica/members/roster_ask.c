@@ -44,11 +44,6 @@ void roster_digest(struct roster *r, struct hash *ret)
 	*ret = r->digest;
 }
 
-bool roster_has(const struct roster *r, const struct hash *record)
-{
-	return roster_number(r->by_hash, record->b) != SEATS_NONE;
-}
-
 const struct seat *roster_seat_at(struct roster *r, uint32_t record, uint32_t device)
 {
 	if (r->other_of != record) {

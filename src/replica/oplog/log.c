@@ -45,27 +45,6 @@ void log_free(struct log *l)
 
 /* ---- incarnations ---- */
 
-static uint32_t inc_place(const struct log *l, uint64_t inc)
-{
-	uint32_t low = 0, high = l->incs_count;
-
-	while (low < high) {
-		uint32_t mid = low + (high - low) / 2;
-		if (l->incs[mid].inc < inc)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
-}
-
-struct log_inc *log_inc_of(const struct log *l, uint64_t inc)
-{
-	uint32_t k = inc_place(l, inc);
-
-	return k < l->incs_count && l->incs[k].inc == inc ? &l->incs[k] : NULL;
-}
-
 const struct log_inc *log_find(const struct log *l, uint64_t inc)
 {
 	return log_inc_of(l, inc);
@@ -108,7 +87,7 @@ static enum err inc_add(struct log *l, const struct log_inc *new, struct log_inc
 	if (!p)
 		return fail(ERR_NOMEM);
 	l->incs = p;
-	uint32_t k = inc_place(l, new->inc);
+	uint32_t k = log_incs_position(l, new->inc);
 	memmove(l->incs + k + 1, l->incs + k, (l->incs_count - k) * sizeof(*l->incs));
 	l->incs[k] = *new;
 	l->incs_count++;

@@ -73,7 +73,6 @@ struct log {
 };
 
 /* log.c */
-struct log_inc *log_inc_of(const struct log *l, uint64_t inc); /* NULL: unknown */
 enum err log_inc_store(struct log *l, const struct log_inc *i) MUST_USE; /* its row */
 /* Whether bundle a lies in the past of incarnation inc of the same device. */
 bool log_descends(const struct log *l, uint64_t inc, struct where a);
@@ -146,6 +145,9 @@ enum err log_dots_begin(struct log *l) MUST_USE;
 bool log_dots_known(struct log *l, const struct bundle *b, const struct record *r);
 enum err log_dots_load(struct log *l) MUST_USE;
 /* log_incs.c */
+/* Return the index in l->incs at which an incarnation is, or would be inserted. */
+uint32_t log_incs_position(const struct log *l, uint64_t inc);
+struct log_inc *log_inc_of(const struct log *l, uint64_t inc); /* NULL: unknown */
 /* Where in its device's line an incarnation stands that follows, or branches off, there. */
 uint32_t log_incs_depth(const struct log *l, const struct device_id *d, struct where after);
 void log_incs_look(struct log *l); /* count them, if there is news */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * log_incs.c - how many incarnations a device may have
+ * log_incs.c - lookup of incarnations, and how many a device may have
  *
  * A vector has a place for every incarnation, and places are few.  An honest device needs one more
  * when its store was put back; a hostile one could take them all.  So each device has a share.
@@ -22,6 +22,27 @@
 
 #define KEPT_BACK                                                                                  \
 	512 /* places that others' new logs leave: for own ones, and the branches of forks */
+
+uint32_t log_incs_position(const struct log *l, uint64_t inc)
+{
+	uint32_t low = 0, high = l->incs_count;
+
+	while (low < high) {
+		uint32_t mid = low + (high - low) / 2;
+		if (l->incs[mid].inc < inc)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
+struct log_inc *log_inc_of(const struct log *l, uint64_t inc)
+{
+	uint32_t k = log_incs_position(l, inc);
+
+	return k < l->incs_count && l->incs[k].inc == inc ? &l->incs[k] : NULL;
+}
 
 struct tally { /* of the incarnations of a device that count */
 	uint32_t base; /* those that the roster has seen go as far down the line */

@@ -5,6 +5,7 @@
  * On the path of a local change: tree/local emits records here; each gets its dot, clock and
  * vector, goes into the view at once, and into the journal when the operation's group ends.
  */
+#include "base/map.h"
 #include "base/room.h"
 #include "codec/hlc.h"
 #include "replica/db/schema.h"
@@ -30,6 +31,13 @@ static void item_fini(struct item *i)
 {
 	vector_unref(i->vec);
 	free(i->at);
+}
+
+void outbox_end_pass(struct outbox *o)
+{
+	map_free(o->waiting);
+	o->waiting = NULL;
+	o->passed = 0;
 }
 
 void outbox_free(struct outbox *o)

@@ -79,13 +79,6 @@ static enum err held_back(struct outbox *o, struct map *set, uint32_t k, uint32_
 	return ERR_OK;
 }
 
-void outbox_end_pass(struct outbox *o)
-{
-	map_free(o->waiting);
-	o->waiting = NULL;
-	o->passed = 0;
-}
-
 /* Mark the items of the next bundle: groups in order that may go and had seen the same.  *more: the
  * look has ended at its bound, or in a group. */
 static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *more)
