@@ -14,6 +14,7 @@
  */
 #include "replica/node_events.h"
 #include "replica/node_impl.h"
+#include <stdlib.h>
 
 /* Journal space in bytes. */
 #define NEVER_WRITES 0
