@@ -11,6 +11,7 @@ lib/isolation.py runs each case in a new process with its own namespaces.
 import collections
 import contextlib
 import functools
+import gc
 import inspect
 import os
 import pathlib
@@ -90,6 +91,10 @@ def pytest_collection_modifyitems(config, items):
         items[:] = slow_first(items)
 
 
+def pytest_collection_finish():
+    gc.freeze()  # or each forked case would scan, and so copy, all of pytest's memory
+
+
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_make_scheduler(config, log):
     from xdist.scheduler import LoadScheduling
@@ -127,7 +132,8 @@ def pytest_runtest_makereport(item):
     if report.failed:
         for device in getattr(item, "devices", []):
             tail = device.log_text().splitlines(keepends=True)[-30:]
-            report.sections.append((f"log of {device.name}", "".join(tail)))
+            if tail:
+                report.sections.append((f"log of {device.name}", "".join(tail)))
 
 
 def check_log(device):

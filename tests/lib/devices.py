@@ -11,6 +11,7 @@ import json
 import os
 import signal
 import socket
+import stat
 import struct
 import subprocess
 import time
@@ -95,13 +96,14 @@ def soon(acts, seconds):
     return times[len(times) // 2] < seconds
 
 
+# With the default buffering, open() asks whether the file is a terminal: one more FUSE request.
 def read(path):
-    with open(path, "rb") as f:
+    with open(path, "rb", buffering=0) as f:
         return f.read()
 
 
 def write(path, data):
-    with open(path, "wb") as f:
+    with open(path, "wb", buffering=1 << 16) as f:
         f.write(data)
 
 
@@ -129,8 +131,8 @@ def tree(top):
         for name in folders + files:
             path = os.path.join(folder, name)
             st = os.lstat(path)
-            what = os.readlink(path) if os.path.islink(path) else None
-            if what is None and os.path.isfile(path):
+            what = os.readlink(path) if stat.S_ISLNK(st.st_mode) else None
+            if stat.S_ISREG(st.st_mode):
                 what = read(path)
             shown[os.path.relpath(path, top)] = (st.st_mode, what)
     return shown

@@ -13,6 +13,7 @@ import pickle
 import signal
 import tempfile
 import time
+import traceback
 import unittest
 
 import pytest
@@ -37,8 +38,11 @@ def time_limit(item):
 
 def run_and_save(item, file):
     """Run the item in this process and write its reports to the file."""
-    def on_timeout(*_):
-        pytest.fail(f"not done after {time_limit(item)} s")
+    def on_timeout(_, frame):
+        # Raise only inside the case, for its traceback.  Inside pytest, the exception could
+        # replace the case's own failure and get lost.
+        if any(f.f_code is item.function.__code__ for f, _ in traceback.walk_stack(frame)):
+            pytest.fail("interrupted")
 
     signal.signal(sandbox.TIMEOUT_SIGNAL, on_timeout)
     pid = os.getpid()
@@ -70,13 +74,18 @@ def inside(item, file, scratch):
 
 
 def died(item, status, seconds):
-    """Return the report of a case whose process ended without writing any."""
+    """Return the reports for a case whose process ended without reporting its failure."""
     captured = item.config.pluginmanager.getplugin("capturemanager").read_global_capture()
-    return pytest.TestReport(
-        item.nodeid, item.location, {}, "failed",
-        f"the case's process ended with status {status} after {seconds:.0f} s "
-        f"(time limit: {time_limit(item)} s)", "call",
-        sections=[("Captured output", captured.out + captured.err)], duration=seconds)
+    message = f"the case's process ended with status {status}"
+    report = functools.partial(pytest.TestReport, item.nodeid, item.location, {})
+    return [report("failed", message, "call", duration=seconds,
+                   sections=[("Captured output", captured.out + captured.err)]),
+            report("passed", None, "teardown")]
+
+
+def cpu_of_children():
+    times = os.times()
+    return times.children_user + times.children_system
 
 
 def run(item):
@@ -85,18 +94,19 @@ def run(item):
         if item.get_closest_marker("no_mount"):
             return runtestprotocol(item, log=False)
         return skipped(item, missing_for_mounts())
-    started, before = time.monotonic(), os.times()
+    started, cpu_before = time.monotonic(), cpu_of_children()
     with tempfile.TemporaryFile() as file:
         status = sandbox.call(functools.partial(inside, item, file), "peerfs-", time_limit(item))
         file.seek(0)
-        saved = None
+        saved = []
         with contextlib.suppress(EOFError):
             saved = pickle.load(file)
-    if not saved:
-        return [died(item, status, time.monotonic() - started)]
     restore = item.config.hook.pytest_report_from_serializable
     reports = [restore(config=item.config, data=data) for data in saved]
-    after = os.times()
-    cpu = after.children_user + after.children_system - before.children_user
-    reports[-1].user_properties.append(("cpu_seconds", round(cpu - before.children_system, 2)))
+    if not reports or (status != 0 and not any(report.failed for report in reports)):
+        reports = died(item, status, time.monotonic() - started)
+    if status == sandbox.TIMED_OUT:
+        failure = next(report for report in reports if report.failed)
+        failure.sections.append(("time limit", f"not done after {time_limit(item)} s"))
+    reports[-1].user_properties.append(("cpu_seconds", round(cpu_of_children() - cpu_before, 2)))
     return reports

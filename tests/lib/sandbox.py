@@ -31,7 +31,8 @@ INSIDE = "PEERFS_CHAOS_INSIDE"  # lifeline and scratch directory, for the first 
 CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x20000000, 0x40000000
 MS_REC, MS_PRIVATE = 0x4000, 0x40000
 TIMEOUT_SIGNAL = signal.SIGUSR2  # tells the run that its time is over
-GRACE = 20  # seconds that it then has to report
+TIMED_OUT = 124  # its exit code then, as with timeout(1)
+GRACE = 20  # seconds that it has to report
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -198,7 +199,7 @@ def first(body, lifeline, scratch, seconds=None):
     if code is None:
         interrupt(run)
         supervise(run, woken, lifeline, GRACE)
-        code = 124  # as timeout(1)
+        code = TIMED_OUT
     try:
         os.kill(-1, signal.SIGKILL)
         while True:

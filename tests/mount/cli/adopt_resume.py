@@ -18,7 +18,7 @@ import pytest
 
 from adopting import (HOLDING, aside, assert_tree, describe, mounted, put,
                       varied_tree)
-from devices import FULL, eventually, read, skip, write
+from devices import FULL, eventually, mount_options, read, skip, write
 from stepped import Stepped
 
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
@@ -101,7 +101,8 @@ def users_changes_stay(make):
         os.link(a.path("c edited"), a.path("h link"))
         a.run("daemon", "start")
         command = Stepped(a, "create", "docs", a.dir, "--adopt")
-        command.until(lambda: os.path.exists(aside(a) + "/h link") and a.status()["mount"])
+        command.until(lambda: os.path.exists(aside(a) + "/h link") and mount_options(a.dir)
+                      and a.status()["mount"])
         interrupt(a, command.until(lambda: "f just now" in os.listdir(a.dir)), how)
         a.run("daemon", "start")
         eventually(lambda: not a.status()["files_unsealed"], what="sealing")

@@ -11,6 +11,8 @@ import shutil
 import signal
 import subprocess
 
+import pytest
+
 from devices import PATIENCE, PEERFS, eventually, pair, read, write
 from terminal import Terminal
 
@@ -375,6 +377,7 @@ def stray_files(make):
     assert read(a.path("saved")) == b"while unmounted" and "stray_files" not in problems(a)
 
 
+@pytest.mark.slow(8)
 def an_interrupted_adoption(make):
     a = make("alpha")
     os.mkdir(a.dir)

@@ -5,6 +5,8 @@ import os
 import resource
 import subprocess
 
+import pytest
+
 from devices import eventually, pair, read, same, write
 from rogues import Rogue, mebibytes
 
@@ -73,6 +75,7 @@ def threat_21_a_flood_of_names(make):
     goes_on(b, a)
 
 
+@pytest.mark.slow(15)
 def threat_21_too_large_or_too_deep(make):
     """It is held on each member, and named; the folder goes on, and a member's word takes it in."""
     a, b = pair(make)

@@ -12,6 +12,8 @@ import stat
 import subprocess
 import threading
 
+import pytest
+
 from devices import PATIENCE, PEERFS, eventually, pair, read, same, tree, write
 
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -382,6 +384,7 @@ def threat_19_keys(make):
     assert found
 
 
+@pytest.mark.slow(8)
 def threat_25_a_passphrase(make):
     """Without it the disk does not make a thief this device."""
     if LIBC.syscall(250, 0, -4, 1) < 0 and os.uname().machine == "x86_64":  # keyctl: the user's ring

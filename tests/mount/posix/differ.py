@@ -173,6 +173,7 @@ def trace(sides, seed):
 
 
 @pytest.mark.time_limit(PATIENCE + 20 * TRACES)
+@pytest.mark.slow(10)
 def random_traces(make):
     harness.Image.need("ext4")
     node = make("node", harness.Node, options=["allow_other", "preserve", "privileged"])

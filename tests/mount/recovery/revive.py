@@ -71,7 +71,7 @@ def once_each(one):
     return [Work(act) for act in (swap, names, directories)]
 
 
-@pytest.mark.slow(12)
+@pytest.mark.slow(25)
 def nobody_notices(make):
     """Programs of all kinds go on over many crashes and some upgrades; each call counts once."""
     one = alone(make)

@@ -241,6 +241,7 @@ def versions_that_come_meanwhile(make):
             assert os.fstat(held.fileno()).st_size == k - 1
 
 
+@pytest.mark.slow(10)
 def events_are_only_played(make):
     """What another device did is repeated for those who watch, and never done, at the end too."""
     one, two = pair(make)

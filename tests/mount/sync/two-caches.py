@@ -17,6 +17,8 @@ import subprocess
 import sys
 import threading
 
+import pytest
+
 from devices import PATIENCE, eventually, pair, read, same, soon, tree, write
 
 
@@ -343,6 +345,7 @@ def renamed_as_a_save_arrives(make):
         eventually(lambda name=name: read(a.path(name)) == read(b.path(name)), what=name)
 
 
+@pytest.mark.slow(8)
 def removed_as_another_arrives(make):
     """rmdir removes what has just taken the name: the directory that had it lives on elsewhere."""
     def exchange(path):

@@ -12,6 +12,8 @@ import shutil
 import socket
 import subprocess
 
+import pytest
+
 from devices import FULL, PATIENCE, eventually, pair, read, tree, write
 from upgrade import Work
 
@@ -372,6 +374,7 @@ def room_comes_back(make):
     assert [read(one.path(n)) for n in ("stays", "copy", "again")] == [data[n] for n in ("stays", "copied", "removed")]
 
 
+@pytest.mark.slow(15)
 def like_any_directory(make):
     """Random calls side by side, over upgrades, do what they do elsewhere, or nothing but say EXDEV."""
     one = make("one")

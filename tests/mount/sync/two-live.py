@@ -11,7 +11,6 @@ import importlib
 import itertools
 import mmap
 import os
-import pwd
 import random
 import select
 import shutil
@@ -22,9 +21,9 @@ import threading
 
 import pytest
 
+from adopting import Ordinary
 from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, pair, read, same, skip,
                      write)
-from harness import open_device
 from inotify import Watch
 
 AT_FDCWD = -100
@@ -637,22 +636,6 @@ def process_namespaces(make):
     shell.wait(PATIENCE)
 
 
-class Ordinary(Device):
-    """A device of the user nobody."""
-
-    def __init__(self, top, name):
-        self.user = pwd.getpwnam("nobody")
-        os.chmod(top, 0o755)
-        for made in os.path.join(top, name), os.path.join(top, "mnt-" + name):
-            os.mkdir(made)
-            os.chown(made, self.user.pw_uid, self.user.pw_gid)
-        super().__init__(top, name)
-
-    def command(self, *args):
-        return ["setpriv", "--reuid", str(self.user.pw_uid), "--regid", str(self.user.pw_gid),
-                "--clear-groups", *args]
-
-
 def ordinary_user(make):
     """Mounted by an ordinary user: told of the same, of files that he may not write, too."""
     if not shutil.which("setpriv") or not shutil.which("fusermount3"):
@@ -662,7 +645,6 @@ def ordinary_user(make):
     b = make("beta", Ordinary)
     if subprocess.call(b.command("test", "-x", PEERFS)) != 0:
         skip("nobody cannot reach " + PEERFS)
-    open_device()
     a.create()
     b.join(a.invite())
     live(b)

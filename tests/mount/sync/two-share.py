@@ -6,6 +6,8 @@ import socket
 import stat
 import subprocess
 
+import pytest
+
 from devices import PATIENCE, PEERFS, SOURCE, eventually, free_port, pair, read, same, tree, write
 from harness import install
 
@@ -145,6 +147,7 @@ def powers_do_not_travel(make):
             pass
 
 
+@pytest.mark.slow(8)
 def many_small_files(make):
     """Thousands of small files come over, all of them, and read right."""
     a, b = pair(make)
