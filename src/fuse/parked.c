@@ -24,6 +24,7 @@
  * libfuse is never called under the lock: it calls the interrupt function under locks of its own.
  */
 #include "fuse/parked.h"
+#include "base/hashtable.h"
 #include "fuse/answer.h"
 #include "fuse/callers.h"
 #include "os/clock.h"
@@ -41,7 +42,7 @@
 
 enum state { BUSY, PARKED, READY };
 struct row {
-	struct row *chain; /* of its bucket */
+	struct hashtable_link by_tag;
 	struct row *next; /* READY, FAILED: queue */
 	uint64_t tag, nodeid;
 	uint64_t failed_at;
@@ -58,10 +59,10 @@ struct parked {
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
-	struct row *bucket[BUCKETS];
+	struct hashtable rows;
 	struct row *first, *last; /* READY */
 	struct row *failed, *failed_last; /* the oldest first */
-	uint64_t tag, count;
+	uint64_t tag;
 	uint64_t crowd; /* with so many rows, read-ahead is refused */
 	size_t page;
 	bool stop;
@@ -93,19 +94,13 @@ static void buffer_give(struct parked *p, void *b, uint32_t len)
 	free(b);
 }
 
-static struct row **row_at(struct parked *p, uint64_t tag)
+static struct row *row_find(struct parked *p, uint64_t tag)
 {
-	struct row **at = &p->bucket[tag % BUCKETS];
+	struct row *w = hashtable_chain(&p->rows, tag);
 
-	while (*at && (*at)->tag != tag)
-		at = &(*at)->chain;
-	return at;
-}
-
-static void row_remove(struct parked *p, struct row *w)
-{
-	*row_at(p, w->tag) = w->chain;
-	p->count--;
+	while (w && w->tag != tag)
+		w = w->by_tag.next;
+	return w;
 }
 
 static void cancel(struct parked *p, uint64_t tag)
@@ -160,7 +155,7 @@ static enum err refusal(struct parked *p, const struct handle *h, const struct p
 		if (w->nodeid == h->is.nodeid && opened < w->failed_at && r->off >= w->r.off &&
 		    r->off < w->r.off + w->r.len)
 			e = fail(w->err);
-	if (!e && r->len > p->page && p->count >= p->crowd)
+	if (!e && r->len > p->page && p->rows.count >= p->crowd)
 		e = fail(ERR_FULL);
 	pthread_mutex_unlock(&p->lock);
 	return e;
@@ -183,7 +178,7 @@ static enum verdict row_decide(struct parked *p, struct row *w, enum err *e)
 	if (v == WAIT)
 		w->state = PARKED;
 	else if (v != ASK)
-		row_remove(p, w);
+		hashtable_remove(&p->rows, w, w->tag);
 	pthread_mutex_unlock(&p->lock);
 	return v;
 }
@@ -239,7 +234,7 @@ static void row_unready(struct parked *p, struct row *w)
 void parked_again(struct parked *p, uint64_t tag, enum err err)
 {
 	pthread_mutex_lock(&p->lock);
-	struct row *w = *row_at(p, tag);
+	struct row *w = row_find(p, tag);
 	if (w && w->state == BUSY) {
 		w->again = true;
 		w->err = err;
@@ -258,14 +253,14 @@ static void interrupted(fuse_req_t req, void *data)
 	uint64_t tag = (uint64_t)(uintptr_t)data;
 
 	pthread_mutex_lock(&p->lock);
-	struct row *w = *row_at(p, tag);
+	struct row *w = row_find(p, tag);
 	if (w && w->state == BUSY) {
 		w->canceled = true;
 		w = NULL;
 	} else if (w) {
 		if (w->state == READY)
 			row_unready(p, w);
-		row_remove(p, w);
+		hashtable_remove(&p->rows, w, w->tag);
 	}
 	pthread_mutex_unlock(&p->lock);
 	if (!w)
@@ -302,10 +297,7 @@ static void park(struct parked *p, fuse_req_t req, struct handle *h, const struc
 	bool polite = note_caller(p, req, h);
 	pthread_mutex_lock(&p->lock);
 	w->tag = ++p->tag;
-	struct row **at = &p->bucket[w->tag % BUCKETS];
-	w->chain = *at;
-	*at = w;
-	p->count++;
+	hashtable_insert(&p->rows, w, w->tag);
 	pthread_mutex_unlock(&p->lock);
 	fuse_req_interrupt_func(req, interrupted, (void *)(uintptr_t)w->tag);
 	row_run(p, w, polite);
@@ -349,7 +341,7 @@ static void *parked_thread(void *arg)
 		enum err e = w->err;
 		w->err = ERR_OK;
 		if (e)
-			row_remove(p, w);
+			hashtable_remove(&p->rows, w, w->tag);
 		pthread_mutex_unlock(&p->lock);
 		if (e)
 			row_fail(p, w, e, true);
@@ -383,10 +375,9 @@ enum err parked_new(struct mount *m, struct parked **ret)
 	p->page = (size_t)sysconf(_SC_PAGESIZE);
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
-	if (!suspect_thread(&p->thread, parked_thread, p)) {
-		pthread_cond_destroy(&p->cond);
-		pthread_mutex_destroy(&p->lock);
-		free(p);
+	if (hashtable_init(&p->rows, BUCKETS, offsetof(struct row, by_tag)) ||
+	    !suspect_thread(&p->thread, parked_thread, p)) {
+		parked_free(p);
 		return fail(ERR_NOMEM);
 	}
 	*ret = p;
@@ -399,26 +390,24 @@ static_assert(PARKED_REQUEST == sizeof(struct fuse_in_header) + sizeof(struct fu
 /* to NULL: who waits gets an error. */
 static void stop(struct parked *p, struct wr *to)
 {
+	struct hashtable_cursor cursor = {0};
+
 	pthread_mutex_lock(&p->lock);
 	p->stop = true;
 	pthread_cond_signal(&p->cond);
 	pthread_mutex_unlock(&p->lock);
 	pthread_join(p->thread, NULL);
 	/* The request threads are gone too: every row left is PARKED or READY and ours. */
-	for (size_t k = 0; k < BUCKETS; k++) {
-		while (p->bucket[k]) {
-			struct row *w = p->bucket[k];
-			p->bucket[k] = w->chain;
-			p->count--;
-			cancel(p, w->tag);
-			if (to) {
-				wr_raw(to, w->request, sizeof(w->request));
-				fuse_reply_none(w->req); /* which only frees it */
-			} else {
-				answer_error(w->req, ERR_CANCELED);
-			}
-			free(w);
+	for (struct row *w; (w = hashtable_next(&p->rows, &cursor));) {
+		hashtable_remove(&p->rows, w, w->tag);
+		cancel(p, w->tag);
+		if (to) {
+			wr_raw(to, w->request, sizeof(w->request));
+			fuse_reply_none(w->req); /* which only frees it */
+		} else {
+			answer_error(w->req, ERR_CANCELED);
 		}
+		free(w);
 	}
 	p->first = p->last = NULL;
 }
@@ -448,6 +437,7 @@ void parked_free(struct parked *p)
 		return;
 	parked_rest(p);
 	forget_failed(p, UINT64_MAX);
+	hashtable_free(&p->rows);
 	pthread_cond_destroy(&p->cond);
 	pthread_mutex_destroy(&p->lock);
 	free(p);
@@ -456,7 +446,7 @@ void parked_free(struct parked *p)
 uint64_t parked_count(struct parked *p)
 {
 	pthread_mutex_lock(&p->lock);
-	uint64_t n = p->count;
+	uint64_t n = p->rows.count;
 	pthread_mutex_unlock(&p->lock);
 	return n;
 }

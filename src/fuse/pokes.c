@@ -24,11 +24,12 @@
  */
 #include "fuse/pokes.h"
 #include "base/hash.h"
+#include "base/hashtable.h"
 #include <stdlib.h>
 
 struct item {
 	struct item *next, *prev; /* turns */
-	struct item *by_place, *by_left; /* chains */
+	struct hashtable_link by_place, by_left;
 	struct pokes_place at;
 	struct pokes_thing was; /* valid if entry */
 	struct pokes_thing left; /* I2; type 0: not in the table of ids */
@@ -38,8 +39,8 @@ struct item {
 };
 struct pokes {
 	struct item *first, *last;
-	struct item **places, **lefts;
-	uint32_t count, max, buckets;
+	struct hashtable places, lefts;
+	uint32_t count, max;
 };
 
 static bool same_thing(struct pokes_thing a, struct pokes_thing b)
@@ -57,24 +58,22 @@ bool pokes_same_place(const struct pokes_place *a, const struct pokes_place *b)
 	return inode_equal(a->dir, b->dir) && bytes_equal(name_of(a), name_of(b));
 }
 
-static struct item **bucket_place(const struct pokes *q, const struct pokes_place *p)
+static uint64_t hash_place(const struct pokes_place *p)
 {
-	return &q->places[hash_xxh(name_of(p), p->dir.inc ^ p->dir.op) & (q->buckets - 1)];
+	return hash_xxh(name_of(p), p->dir.inc ^ p->dir.op);
 }
 
-static struct item **bucket_left(const struct pokes *q, struct inode_id id)
+static uint64_t hash_left(struct inode_id id)
 {
-	uint64_t mixed = (id.op ^ id.inc) * UINT64_C(0x9e3779b97f4a7c15);
-
-	return &q->lefts[(mixed >> 32) & (q->buckets - 1)];
+	return ((id.op ^ id.inc) * UINT64_C(0x9e3779b97f4a7c15)) >> 32;
 }
 
 static struct item *find(const struct pokes *q, const struct pokes_place *p)
 {
-	struct item *i = *bucket_place(q, p);
+	struct item *i = hashtable_chain(&q->places, hash_place(p));
 
 	while (i && !pokes_same_place(&i->at, p))
-		i = i->by_place;
+		i = i->by_place.next;
 	return i;
 }
 
@@ -82,18 +81,11 @@ static struct item *find(const struct pokes *q, const struct pokes_place *p)
 
 static void set_left(struct pokes *q, struct item *i, struct pokes_thing left)
 {
-	if (i->left.type) {
-		struct item **at = bucket_left(q, i->left.id);
-		while (*at != i)
-			at = &(*at)->by_left;
-		*at = i->by_left;
-	}
+	if (i->left.type)
+		hashtable_remove(&q->lefts, i, hash_left(i->left.id));
 	i->left = left;
-	if (left.type) {
-		struct item **at = bucket_left(q, left.id);
-		i->by_left = *at;
-		*at = i;
-	}
+	if (left.type)
+		hashtable_insert(&q->lefts, i, hash_left(left.id));
 }
 
 static struct item *add(struct pokes *q, const struct pokes_place *at)
@@ -106,21 +98,15 @@ static struct item *add(struct pokes *q, const struct pokes_place *at)
 	i->prev = q->last;
 	*(q->last ? &q->last->next : &q->first) = i;
 	q->last = i;
-	struct item **bucket = bucket_place(q, at);
-	i->by_place = *bucket;
-	*bucket = i;
+	hashtable_insert(&q->places, i, hash_place(at));
 	q->count++;
 	return i;
 }
 
 static void drop(struct pokes *q, struct item *i)
 {
-	struct item **at = bucket_place(q, &i->at);
-
 	set_left(q, i, (struct pokes_thing){0});
-	while (*at != i)
-		at = &(*at)->by_place;
-	*at = i->by_place;
+	hashtable_remove(&q->places, i, hash_place(&i->at));
 	*(i->prev ? &i->prev->next : &q->first) = i->next;
 	*(i->next ? &i->next->prev : &q->last) = i->prev;
 	free(i);
@@ -290,7 +276,7 @@ static struct item *place_left(struct pokes *q, const struct pokes_view *v, cons
 {
 	struct item *through = NULL;
 
-	for (struct item *s = *bucket_left(q, y.id); s; s = s->by_left) {
+	for (struct item *s = hashtable_chain(&q->lefts, hash_left(y.id)); s; s = s->by_left.next) {
 		if (s == i || !s->entry || !same_thing(s->left, y) ||
 		    !v->stands(v->arg, s->at.dir) || same_thing(v->shows(v->arg, &s->at), y))
 			continue;
@@ -404,16 +390,15 @@ bool pokes_next(struct pokes *q, const struct pokes_view *v, struct pokes_order 
 struct pokes *pokes_new(uint32_t places_max)
 {
 	struct pokes *q = calloc(1, sizeof(*q));
+	size_t buckets = 64;
 
 	if (!q)
 		return NULL;
 	q->max = places_max;
-	q->buckets = 64;
-	while (q->buckets < places_max)
-		q->buckets *= 2;
-	q->places = calloc(q->buckets, sizeof(struct item *));
-	q->lefts = calloc(q->buckets, sizeof(struct item *));
-	if (q->places && q->lefts)
+	while (buckets < places_max)
+		buckets *= 2;
+	if (!hashtable_init(&q->places, buckets, offsetof(struct item, by_place)) &&
+	    !hashtable_init(&q->lefts, buckets, offsetof(struct item, by_left)))
 		return q;
 	pokes_free(q);
 	return NULL;
@@ -430,8 +415,8 @@ void pokes_free(struct pokes *q)
 	if (!q)
 		return;
 	pokes_clear(q);
-	free(q->places);
-	free(q->lefts);
+	hashtable_free(&q->places);
+	hashtable_free(&q->lefts);
 	free(q);
 }
 
@@ -442,7 +427,7 @@ uint32_t pokes_count(const struct pokes *q)
 
 void pokes_check(const struct pokes *q)
 {
-	uint32_t count = 0, lefts = 0, in_table = 0;
+	uint32_t count = 0, lefts = 0;
 
 	for (const struct item *i = q->first; i; i = i->next) {
 		assert(find(q, &i->at) == i); /* I1 */
@@ -451,9 +436,6 @@ void pokes_check(const struct pokes *q)
 		lefts += i->left.type != 0;
 		count++;
 	}
-	for (uint32_t k = 0; k < q->buckets; k++)
-		for (const struct item *i = q->lefts[k]; i; i = i->by_left)
-			in_table++;
-	assert(lefts == in_table);
+	assert(lefts == q->lefts.count);
 	assert(count == q->count && count <= q->max); /* I3 */
 }

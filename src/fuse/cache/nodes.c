@@ -2,7 +2,7 @@
 /*
  * nodes.c - what is kept of what the kernel holds of one mount
  *
- * Three hash tables (by node id, by inode, by name) of the same entries, grown together.
+ * Three hash tables (by node id, by inode, by name) of the same entries.
  *
  * Directories, and what has another id than its inode's number, are counted: kept from the first
  * lookup to the last forget, with every name that leads there.  A file's node is there while it is
@@ -22,145 +22,80 @@
 
 #define BUCKETS_MIN 1024
 
-static size_t bucket_nodeid(const struct nodes *t, uint64_t nodeid)
+static uint64_t hash_inode(struct inode_id i)
 {
-	return nodeid & (t->buckets - 1);
+	return i.op ^ (i.inc * UINT64_C(0x9e3779b97f4a7c15)) >> 20;
 }
 
-static size_t bucket_inode(const struct nodes *t, struct inode_id i)
+static uint64_t hash_by_nodeid(const void *node)
 {
-	return (i.op ^ (i.inc * UINT64_C(0x9e3779b97f4a7c15)) >> 20) & (t->buckets - 1);
+	return ((const struct knode *)node)->nodeid;
 }
 
-static size_t bucket_name(const struct nodes *t, uint64_t parent, struct bytes name)
+static uint64_t hash_by_inode(const void *node)
 {
-	return hash_xxh(name, parent) & (t->buckets - 1);
+	return hash_inode(((const struct knode *)node)->inode);
+}
+
+static uint64_t hash_by_name(const void *name)
+{
+	const struct kname *n = name;
+
+	return hash_xxh(nodes_name_bytes(n), n->parent);
 }
 
 struct knode *nodes_find_nodeid(struct nodes *t, uint64_t nodeid)
 {
-	struct knode *k = t->by_nodeid[bucket_nodeid(t, nodeid)];
+	struct knode *k = hashtable_chain(&t->by_nodeid, nodeid);
 
 	while (k && k->nodeid != nodeid)
-		k = k->by_nodeid;
+		k = k->by_nodeid.next;
 	return k;
 }
 
 struct knode *nodes_find(struct nodes *t, struct inode_id inode)
 {
-	struct knode *k = t->by_inode[bucket_inode(t, inode)];
+	struct knode *k = hashtable_chain(&t->by_inode, hash_inode(inode));
 
 	while (k && !inode_equal(k->inode, inode))
-		k = k->by_inode;
+		k = k->by_inode.next;
 	return k;
 }
 
 struct kname *nodes_name_find(struct nodes *t, uint64_t parent, struct bytes name)
 {
-	struct kname *n = t->by_name[bucket_name(t, parent, name)];
+	struct kname *n = hashtable_chain(&t->by_name, hash_xxh(name, parent));
 
 	while (n && (n->parent != parent || !bytes_equal(nodes_name_bytes(n), name)))
-		n = n->by_name;
+		n = n->by_name.next;
 	return n;
 }
 
-static void link_nodeid(struct nodes *t, struct knode *k)
+static bool make_tables(struct nodes *t)
 {
-	struct knode **at = &t->by_nodeid[bucket_nodeid(t, k->nodeid)];
-
-	k->by_nodeid = *at;
-	*at = k;
+	return !hashtable_init(&t->by_nodeid, BUCKETS_MIN, offsetof(struct knode, by_nodeid)) &&
+	       !hashtable_init(&t->by_inode, BUCKETS_MIN, offsetof(struct knode, by_inode)) &&
+	       !hashtable_init(&t->by_name, BUCKETS_MIN, offsetof(struct kname, by_name));
 }
 
-static void link_inode(struct nodes *t, struct knode *k)
+static void free_tables(struct nodes *t)
 {
-	struct knode **at = &t->by_inode[bucket_inode(t, k->inode)];
-
-	k->by_inode = *at;
-	*at = k;
+	hashtable_free(&t->by_nodeid);
+	hashtable_free(&t->by_inode);
+	hashtable_free(&t->by_name);
 }
 
-static void link_name(struct nodes *t, struct kname *n)
+static void grow(struct hashtable *table, uint64_t (*hash_of)(const void *entry))
 {
-	struct kname **at = &t->by_name[bucket_name(t, n->parent, nodes_name_bytes(n))];
-
-	n->by_name = *at;
-	*at = n;
-}
-
-static void unlink_inode(struct nodes *t, struct knode *k)
-{
-	struct knode **at = &t->by_inode[bucket_inode(t, k->inode)];
-
-	while (*at != k)
-		at = &(*at)->by_inode;
-	*at = k->by_inode;
-}
-
-static void unlink_name(struct nodes *t, struct kname *n)
-{
-	struct kname **at = &t->by_name[bucket_name(t, n->parent, nodes_name_bytes(n))];
-
-	while (*at != n)
-		at = &(*at)->by_name;
-	*at = n->by_name;
-}
-
-struct tables { /* of struct nodes, which is too large for a stack */
-	struct knode **by_nodeid, **by_inode;
-	struct kname **by_name;
-	size_t buckets;
-};
-
-static struct tables tables_of(const struct nodes *t)
-{
-	return (struct tables){t->by_nodeid, t->by_inode, t->by_name, t->buckets};
-}
-
-static void free_tables(struct tables take)
-{
-	free(take.by_nodeid);
-	free(take.by_inode);
-	free(take.by_name);
-}
-
-/* Empty tables in the place of those it has; false: it stays as it is. */
-static bool make_tables(struct nodes *t, size_t buckets)
-{
-	const struct tables made = {.by_nodeid = calloc(buckets, sizeof(struct knode *)),
-				    .by_inode = calloc(buckets, sizeof(struct knode *)),
-				    .by_name = calloc(buckets, sizeof(struct kname *))};
-
-	if (!made.by_nodeid || !made.by_inode || !made.by_name) {
-		free_tables(made);
-		return false;
-	}
-	t->by_nodeid = made.by_nodeid;
-	t->by_inode = made.by_inode;
-	t->by_name = made.by_name;
-	t->buckets = buckets;
-	return true;
+	if (table->count >= table->buckets)
+		(void)!hashtable_resize(table, table->buckets * 2, hash_of);
 }
 
 void nodes_grow(struct nodes *t)
 {
-	const struct tables old = tables_of(t);
-
-	if (MAX(t->count.nodes, t->count.names) < t->buckets || !make_tables(t, t->buckets * 2))
-		return;
-	for (size_t i = 0; i < old.buckets; i++) {
-		for (struct knode *k = old.by_nodeid[i], *next; k; k = next) {
-			next = k->by_nodeid;
-			link_nodeid(t, k);
-			if (!k->detached)
-				link_inode(t, k);
-		}
-		for (struct kname *n = old.by_name[i], *next; n; n = next) {
-			next = n->by_name;
-			link_name(t, n);
-		}
-	}
-	free_tables(old);
+	grow(&t->by_nodeid, hash_by_nodeid);
+	grow(&t->by_inode, hash_by_inode);
+	grow(&t->by_name, hash_by_name);
 }
 
 /* ---- what is due ---- */
@@ -264,7 +199,7 @@ static void name_to_node(struct nodes *t, struct kname *n, struct knode *k)
 static void name_free(struct nodes *t, struct kname *n)
 {
 	nodes_undue_name(t, n);
-	unlink_name(t, n);
+	hashtable_remove(&t->by_name, n, hash_by_name(n));
 	name_from_node(t, n);
 	free(n);
 	t->count.names--;
@@ -307,7 +242,7 @@ enum err nodes_name_set(struct nodes *t, const struct knode *parent, struct byte
 	n->made_up = made_up;
 	n->len = (uint8_t)name.len;
 	memcpy(n->b, name.at, name.len);
-	link_name(t, n);
+	hashtable_insert(&t->by_name, n, hash_by_name(n));
 	name_to_node(t, n, k);
 	t->count.names++;
 	return ERR_OK;
@@ -336,11 +271,11 @@ struct knode *nodes_put(struct nodes *t, const struct knode *is)
 	if (!k)
 		return NULL;
 	*k = *is;
-	link_nodeid(t, k);
+	hashtable_insert(&t->by_nodeid, k, hash_by_nodeid(k));
 	if (k->detached)
 		t->detached++;
 	else
-		link_inode(t, k);
+		hashtable_insert(&t->by_inode, k, hash_by_inode(k));
 	t->count.nodes++;
 	nodes_note(t, k);
 	nodes_grow(t);
@@ -372,16 +307,12 @@ struct knode *nodes_hold(struct nodes *t, const struct known *is)
 
 static void node_free(struct nodes *t, struct knode *k)
 {
-	struct knode **at = &t->by_nodeid[bucket_nodeid(t, k->nodeid)];
-
 	names_free(t, k);
-	while (*at != k)
-		at = &(*at)->by_nodeid;
-	*at = k->by_nodeid;
+	hashtable_remove(&t->by_nodeid, k, hash_by_nodeid(k));
 	if (k->detached)
 		t->detached--;
 	else
-		unlink_inode(t, k);
+		hashtable_remove(&t->by_inode, k, hash_by_inode(k));
 	nodes_undue_node(t, k);
 	if (!k->counted && !k->detached)
 		nodes_memo_keep(t, k);
@@ -400,9 +331,9 @@ void nodes_free_unused(struct nodes *t, struct knode *k)
 
 void nodes_move(struct nodes *t, struct knode *k, struct inode_id inode)
 {
-	unlink_inode(t, k);
+	hashtable_remove(&t->by_inode, k, hash_by_inode(k));
 	k->inode = inode;
-	link_inode(t, k);
+	hashtable_insert(&t->by_inode, k, hash_by_inode(k));
 }
 
 /* k stands for its inode no more; what it was told is due to be forgotten. */
@@ -410,7 +341,7 @@ void nodes_leave(struct nodes *t, struct knode *k)
 {
 	if (k->detached || k->nodeid == NODES_ROOT)
 		return;
-	unlink_inode(t, k);
+	hashtable_remove(&t->by_inode, k, hash_by_inode(k));
 	k->detached = true;
 	if (!k->counted)
 		k->lookups = !k->forgotten;
@@ -427,9 +358,9 @@ struct nodes *nodes_new(void)
 
 	if (!t)
 		return NULL;
-	if (!nodes_plain_init(t) || !make_tables(t, BUCKETS_MIN) || !node_add(t, INODE_ROOT)) {
+	if (!nodes_plain_init(t) || !make_tables(t) || !node_add(t, INODE_ROOT)) {
 		nodes_plain_fini(t);
-		free_tables(tables_of(t));
+		free_tables(t);
 		free(t);
 		return NULL;
 	}
@@ -445,10 +376,10 @@ void nodes_free(struct nodes *t)
 		return;
 	while (t->limbo.names)
 		name_free(t, t->limbo.names);
-	for (size_t i = 0; i < t->buckets; i++)
-		while (t->by_nodeid[i])
-			node_free(t, t->by_nodeid[i]);
-	free_tables(tables_of(t));
+	struct hashtable_cursor cursor = {0};
+	for (struct knode *k; (k = hashtable_next(&t->by_nodeid, &cursor));)
+		node_free(t, k);
+	free_tables(t);
 	nodes_plain_fini(t);
 	pthread_mutex_destroy(&t->lock);
 	free(t);
@@ -784,19 +715,18 @@ static uint64_t check_node(struct nodes *t, struct knode *k)
 
 void nodes_check(struct nodes *t)
 {
+	struct hashtable_cursor node_at = {0}, name_at = {0};
 	uint64_t nodes = 0, names = 0, handles = 0, due = 0;
 
 	pthread_mutex_lock(&t->lock);
-	for (size_t i = 0; i < t->buckets; i++) {
-		for (struct knode *k = t->by_nodeid[i]; k; k = k->by_nodeid) {
-			nodes++;
-			due += k->due;
-			handles += check_node(t, k);
-		}
-		for (struct kname *n = t->by_name[i]; n; n = n->by_name) {
-			names++;
-			due += n->due;
-		}
+	for (struct knode *k; (k = hashtable_next(&t->by_nodeid, &node_at));) {
+		nodes++;
+		due += k->due;
+		handles += check_node(t, k);
+	}
+	for (struct kname *n; (n = hashtable_next(&t->by_name, &name_at));) {
+		names++;
+		due += n->due;
 	}
 	assert(nodes == t->count.nodes && names == t->count.names);
 	assert(handles == t->count.handles && due == t->count.due); /* I4 */

@@ -104,30 +104,30 @@ bool nodes_is_absent(struct nodes *t, const struct nodes_place *at)
 
 void nodes_all_due(struct nodes *t)
 {
+	struct hashtable_cursor node_at = {0}, name_at = {0};
+
 	pthread_mutex_lock(&t->lock);
-	for (size_t b = 0; b < t->buckets; b++) {
-		for (struct knode *k = t->by_nodeid[b]; k; k = k->by_nodeid) {
-			not_plain(k);
-			k->memo.changed = true;
-			nodes_due_node(t, k);
-		}
-		for (struct kname *n = t->by_name[b]; n; n = n->by_name)
-			nodes_due_name(t, n);
+	for (struct knode *k; (k = hashtable_next(&t->by_nodeid, &node_at));) {
+		not_plain(k);
+		k->memo.changed = true;
+		nodes_due_node(t, k);
 	}
+	for (struct kname *n; (n = hashtable_next(&t->by_name, &name_at));)
+		nodes_due_name(t, n);
 	nodes_memos_changed(t);
 	pthread_mutex_unlock(&t->lock);
 }
 
 ssize_t nodes_dirs(struct nodes *t, struct known **ret)
 {
+	struct hashtable_cursor cursor = {0};
 	ssize_t count = 0;
 
 	pthread_mutex_lock(&t->lock);
 	struct known *all = calloc(t->count.nodes, sizeof(*all));
-	for (size_t b = 0; b < t->buckets && all; b++)
-		for (const struct knode *k = t->by_nodeid[b]; k; k = k->by_nodeid)
-			if (k->has_plain && !k->detached)
-				all[count++] = (struct known){k->nodeid, k->inode};
+	for (const struct knode *k; all && (k = hashtable_next(&t->by_nodeid, &cursor));)
+		if (k->has_plain && !k->detached)
+			all[count++] = (struct known){k->nodeid, k->inode};
 	pthread_mutex_unlock(&t->lock);
 	*ret = all;
 	return all ? count : -1;

@@ -70,14 +70,15 @@ static void put_node(const struct knode *k, struct wr *to)
 
 void nodes_hand_over(struct nodes *t, struct wr *to)
 {
+	struct hashtable_cursor cursor = {0};
+
 	pthread_mutex_lock(&t->lock);
 	nodes_plain_hand_over(t, to);
 	wr_u64(to, t->count.nodes + 1);
 	wr_u64(to, t->last);
 	put_node(&t->limbo, to);
-	for (size_t i = 0; i < t->buckets; i++)
-		for (const struct knode *k = t->by_nodeid[i]; k; k = k->by_nodeid)
-			put_node(k, to);
+	for (const struct knode *k; (k = hashtable_next(&t->by_nodeid, &cursor));)
+		put_node(k, to);
 	pthread_mutex_unlock(&t->lock);
 }
 

@@ -3,6 +3,7 @@
 #ifndef NODES_IMPL_H
 #define NODES_IMPL_H
 
+#include "base/hashtable.h"
 #include "fuse/cache/nodes.h"
 #include <pthread.h>
 #include <stddef.h>
@@ -27,7 +28,7 @@ struct knode {
 	uint64_t lookups; /* counted: entries given to the kernel and not forgotten; else 1 or 0 */
 	struct handle *open; /* handles, newest first */
 	struct kname *names;
-	struct knode *by_nodeid, *by_inode; /* chains */
+	struct hashtable_link by_nodeid, by_inode;
 	struct knode *due_next, *due_prev; /* attributes the kernel must forget */
 	bool due;
 	bool counted; /* kept from the first lookup to the last forget, with all names */
@@ -38,7 +39,7 @@ struct knode {
 	struct ledger_entry *entry; /* or NULL */
 };
 struct kname {
-	struct kname *by_name; /* chain */
+	struct hashtable_link by_name;
 	struct kname *next, *prev; /* of the same node */
 	struct kname *due_next, *due_prev;
 	struct knode *node;
@@ -52,9 +53,8 @@ struct kname {
 };
 struct nodes {
 	pthread_mutex_t lock;
-	struct knode **by_nodeid, **by_inode;
-	struct kname **by_name;
-	size_t buckets; /* of each table, a power of two */
+	struct hashtable by_nodeid, by_inode; /* struct knode */
+	struct hashtable by_name; /* struct kname */
 	uint64_t last; /* node id given out in sequence */
 	struct knode *due_nodes, *due_nodes_last;
 	struct kname *due_names, *due_names_last;

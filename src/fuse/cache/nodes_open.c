@@ -69,15 +69,15 @@ bool nodes_others_may_map(struct nodes *t, const struct handle *h)
 
 void nodes_close_all(struct nodes *t, void (*close)(void *arg, struct handle *h), void *arg)
 {
-	for (size_t i = 0; i < t->buckets; i++) {
-		struct knode *k = t->by_nodeid[i];
+	for (size_t i = 0; i < t->by_nodeid.buckets; i++) {
+		struct knode *k = t->by_nodeid.chains[i];
 		while (k) {
 			if (!k->open) {
-				k = k->by_nodeid;
+				k = k->by_nodeid.next;
 				continue;
 			}
 			close(arg, k->open);
-			k = t->by_nodeid[i]; /* k may be gone with its last handle */
+			k = t->by_nodeid.chains[i]; /* k may be gone with its last handle */
 		}
 	}
 }
@@ -119,6 +119,7 @@ void nodes_data_changed(struct nodes *t, struct inode_id inode)
 
 bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to)
 {
+	struct hashtable_cursor cursor = {0};
 	bool same = true;
 
 	pthread_mutex_lock(&t->lock);
@@ -127,9 +128,8 @@ bool nodes_handles(struct nodes *t, const struct nodes_file *f, struct wr *to)
 		wr_u8(to, h->write);
 		same &= h->file == f->file;
 	}
-	for (size_t b = 0; t->detached && b < t->buckets; b++)
-		for (k = t->by_nodeid[b]; k; k = k->by_nodeid)
-			same &= !k->detached || !k->open || !inode_equal(k->inode, f->inode);
+	while (t->detached && (k = hashtable_next(&t->by_nodeid, &cursor)))
+		same &= !k->detached || !k->open || !inode_equal(k->inode, f->inode);
 	pthread_mutex_unlock(&t->lock);
 	return same;
 }
@@ -156,6 +156,8 @@ enum err nodes_hold_for_copy(struct nodes *t, struct inode_id inode)
 
 void nodes_replace(struct nodes *t, struct inode_id inode, const struct nodes_file *by)
 {
+	struct hashtable_cursor cursor = {0};
+
 	pthread_mutex_lock(&t->lock);
 	struct knode *k = nodes_find(t, inode);
 	if (k) {
@@ -172,8 +174,8 @@ void nodes_replace(struct nodes *t, struct inode_id inode, const struct nodes_fi
 			h->entry->version = (struct dot){0, 0};
 		}
 	}
-	for (size_t b = 0; k && !by->file && b < t->buckets; b++) /* it may be a directory */
-		for (struct kname *n = t->by_name[b]; n; n = n->by_name)
+	if (k && !by->file) /* it may be a directory */
+		for (struct kname *n; (n = hashtable_next(&t->by_name, &cursor));)
 			n->dir = n->parent == k->nodeid ? by->inode : n->dir;
 	pthread_mutex_unlock(&t->lock);
 }
