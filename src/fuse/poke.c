@@ -233,15 +233,15 @@ void poke_kick(struct poke *p)
 
 /* ---- who it is ---- */
 
-static enum err nonce_make(char nonce[POKE_NONCE_TEXT])
+static void nonce_make(char nonce[POKE_NONCE_TEXT])
 {
+	static const char prefix[] = ".poke-";
 	uint8_t seed[32];
-	int len = snprintf(nonce, POKE_NONCE_TEXT, ".poke-");
 
+	static_assert(sizeof(prefix) + 2 * sizeof(seed) <= POKE_NONCE_TEXT, "the nonce fits");
 	rand_seed(seed);
-	for (size_t k = 0; k < sizeof(seed); k++)
-		len += snprintf(nonce + len, POKE_NONCE_TEXT - (size_t)len, "%02x", seed[k]);
-	return len < POKE_NONCE_TEXT ? ERR_OK : fail(ERR_RANGE);
+	memcpy(nonce, prefix, sizeof(prefix));
+	ids_hex(BYTES_OF(seed), nonce + strlen(prefix));
 }
 
 enum err poke_connect(struct poke *p, int take_fd, char nonce[POKE_NONCE_TEXT])
@@ -260,8 +260,10 @@ enum err poke_connect(struct poke *p, int take_fd, char nonce[POKE_NONCE_TEXT])
 		e = fail(ERR_REFUSED);
 	if (!e) {
 		pidfd = (int)syscall(SYS_pidfd_open, who.pid, 0);
-		e = pidfd < 0 ? fail(ERR_REFUSED) : nonce_make(nonce);
+		e = pidfd < 0 ? fail(ERR_REFUSED) : ERR_OK;
 	}
+	if (!e)
+		nonce_make(nonce);
 	pthread_mutex_lock(&p->lock);
 	if (!e && (p->fd >= 0 || p->stop))
 		e = fail(ERR_BUSY);
