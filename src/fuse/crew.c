@@ -43,7 +43,7 @@
 #define LONG_WRITE 65536
 #define BUFFER_READY 65536
 #define CALL SIGUSR1
-#define CALL_NS 200000 /* once more, to whoever was called just before it began to read */
+#define CALL_MS 1 /* once more, to whoever was called just before it began to read */
 
 struct hand {
 	struct crew *c;
@@ -55,7 +55,7 @@ struct crew {
 	struct crew_config c;
 	pthread_mutex_t lock;
 	pthread_cond_t needed; /* somebody must wait for requests */
-	pthread_cond_t watched; /* requests come again */
+	pthread_cond_t watched; /* requests come again; when stopping: nobody waits for one */
 	struct hand hand[THREADS];
 	void *spare[THREADS]; /* buffers of those who sleep; the one used last on top */
 	unsigned spare_count;
@@ -127,7 +127,7 @@ static bool took(struct hand *h, uint32_t asker, bool *alone)
 		c->asker = asker;
 	}
 	*alone = c->in_a_row == COMPANY;
-	if (c->resting)
+	if (c->resting || (c->stopping && none))
 		pthread_cond_signal(&c->watched);
 	pthread_mutex_unlock(&c->lock);
 	return none;
@@ -248,16 +248,12 @@ static void called(int number)
 /* Until none is left that waits for a request. */
 static void call_in(struct crew *c)
 {
-	const struct timespec pause = {.tv_nsec = CALL_NS};
-
 	pthread_mutex_lock(&c->lock);
 	while (c->waiting) {
 		for (unsigned k = 0; k < c->started; k++)
 			if (c->hand[k].waits) /* I2 */
 				pthread_kill(c->hand[k].thread, CALL);
-		pthread_mutex_unlock(&c->lock);
-		(void)nanosleep(&pause, NULL);
-		pthread_mutex_lock(&c->lock);
+		(void)watch_for(c, CALL_MS);
 	}
 	pthread_mutex_unlock(&c->lock);
 }
