@@ -15,7 +15,8 @@
 #include <fcntl.h>
 #include <pthread.h>
 
-#define LOOK_MS 10 /* between two tries to read what is being fetched; the thread's grow, up to */
+#define LOOK_MS 10 /* at least, between tries to read what is being fetched; the thread's grow to  \
+		    */
 #define LOOK_MAX_MS 60000
 #define READ_BYTES (IGNORE_BYTES_MAX + 1) /* one more, to notice a file that is too large */
 
@@ -191,14 +192,47 @@ void rules_error(struct rules *r, char ret[RULES_ERROR_MAX])
 	pthread_mutex_unlock(&r->lock);
 }
 
+struct fetch_wait { /* the shared list at the last attempt to read it */
+	struct rules *rules;
+	uint64_t until_usec;
+	struct edition edition;
+	uint64_t local_bytes;
+};
+
+/* Try to read the shared list, if more of it has arrived or it was replaced.  Reading it is a step
+ * of the folder, so an attempt on every wake-up would cause the next wake-up. */
+static bool has_caught_up(void *arg)
+{
+	struct fetch_wait *wait = arg;
+	struct rules *r = wait->rules;
+	struct host_residency here;
+
+	trees_lock(r->trees);
+	const struct edition now = edition_of(r->shared, names[SHARED]);
+	trees_unlock(r->trees);
+	if (!host_residency(r->shared, now.inode, wait->until_usec, &here) &&
+	    same_edition(&now, &wait->edition) && here.local == wait->local_bytes)
+		return false;
+	wait->edition = now;
+	wait->local_bytes = here.local;
+	pthread_mutex_lock(&r->lock);
+	const bool current = refresh(r);
+	pthread_mutex_unlock(&r->lock);
+	return current;
+}
+
 /* Takes the lock. */
 static void begin_ruling(struct rules *r, struct ruling *ret)
 {
 	pthread_mutex_lock(&r->lock);
 	*ret = (struct ruling){.behind = !refresh(r)};
-	while (ret->behind && clock_usec() < r->absent_until) {
+	for (uint64_t now; ret->behind && (now = clock_usec()) < r->absent_until;) {
+		struct fetch_wait wait = {.rules = r, .until_usec = r->absent_until};
+		const struct eventcount_limits limits = {
+			.timeout_ms = (wait.until_usec - now) / 1000 + 1, .rest_ms = LOOK_MS};
+
 		pthread_mutex_unlock(&r->lock);
-		(void)nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
+		(void)host_wait(r->shared, limits, has_caught_up, &wait);
 		pthread_mutex_lock(&r->lock);
 		ret->behind = !refresh(r);
 	}
