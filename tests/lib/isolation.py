@@ -33,7 +33,7 @@ def skipped(item, reason):
 
 def time_limit(item):
     marker = item.get_closest_marker("time_limit")
-    return marker.args[0] if marker else 5 * devices.PATIENCE
+    return marker.args[0] if marker else (30 if devices.FULL else 5) * devices.PATIENCE
 
 
 def run_and_save(item, file):

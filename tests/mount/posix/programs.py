@@ -23,7 +23,6 @@ NODE_OPTIONS = ["preserve", "privileged", "allow_other"]
 NOBODY = 65534
 PLAIN = {"LC_ALL": "C.UTF-8", "TZ": "UTC", "HOME": "/nonexistent", "GIT_CONFIG_NOSYSTEM": "1",
          "GIT_CONFIG_GLOBAL": "/dev/null", "PATH": os.environ["PATH"]}
-pytestmark = pytest.mark.time_limit(3600 if FULL else 5 * PATIENCE)
 
 
 def program(name, *places):

@@ -18,7 +18,7 @@ import time
 import pytest
 
 import sandbox
-from devices import FULL, PATIENCE, SOURCE, eventually, skip
+from devices import PATIENCE, SOURCE, eventually, skip
 
 CHAOS = os.path.join(SOURCE, "scripts", "chaos")
 
@@ -74,7 +74,6 @@ def ended_by(number):
 @pytest.mark.parametrize("nodes, seconds, seed", [
     pytest.param(3, 8, 1, id="short"),
     *(pytest.param(n, 60, None, id=f"{n}-devices", marks=pytest.mark.full) for n in (3, 5, 8))])
-@pytest.mark.time_limit(3600 if FULL else 5 * PATIENCE)
 @pytest.mark.slow(20)
 def converges(nodes, seconds, seed):
     seed = seed or random.SystemRandom().randrange(1 << 32)

@@ -28,7 +28,7 @@ import fleet
 import judge
 import rows
 import sandbox
-from devices import FULL, PATIENCE, eventually, helper, skip
+from devices import FULL, eventually, helper, skip
 
 TOP = "/x"
 WRITERS = "ABC" if FULL else "AB"
@@ -354,7 +354,6 @@ def crash(world):
     return 1
 
 
-@pytest.mark.time_limit(3600 if FULL else 5 * PATIENCE)
 @pytest.mark.slow(20)
 def every_row(request):
     why = sandbox.lacking(["ip", "nft", "nsenter", "unshare", "umount"])
