@@ -9,6 +9,7 @@ import fcntl
 import itertools
 import json
 import os
+import re
 import signal
 import socket
 import stat
@@ -157,7 +158,9 @@ class Device:
         self.environ = dict(os.environ, PEERFS_HOME=self.home)
         for variable, options, rule in SUPPRESSIONS:
             rules = os.path.join(top, variable)
-            write(rules, rule.encode() + b"\n")
+            # A sanitizer reads only the last file named, so include the caller's rules in ours.
+            inherited = re.findall(r"suppressions=(/[^:]+)", options)
+            write(rules, b"\n".join([*map(read, inherited), rule.encode(), b""]))
             self.environ[variable] = f"{options}:suppressions={rules}".lstrip(":")
         self.init(listen or f"127.0.0.1:{self.port}")
 
