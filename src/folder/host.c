@@ -203,6 +203,15 @@ static void enter(struct host *h)
 	hosttime_entered(h);
 }
 
+void host_schedule_tick(struct host *h, uint64_t usec)
+{
+	if (usec >= h->timer_usec)
+		return;
+	h->timer_usec = usec;
+	if (h->c.sooner)
+		h->c.sooner(h->c.sooner_arg);
+}
+
 void host_lock(struct host *h)
 {
 	h->came++;

@@ -142,10 +142,8 @@ void hosthands_bundle(struct host *h, struct action *a, struct event *ret);
  * is given up now and then for the index. */
 enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
 
-/* hosttime.c, under the lock: a step is over, which has written or wanted to; or only a tick is
- * due. */
+/* hosttime.c, under the lock: a step is over, which has written or wanted to. */
 void hosttime_stepped(struct host *h, uint64_t now, bool writes);
-void hosttime_due(struct host *h, uint64_t usec);
 void hosttime_entered(struct host *h); /* somebody has got the lock */
 
 /* hosthealth.c.  Stop the host for good, or note the result of a step; both under the lock. */
@@ -153,6 +151,9 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e);
 void hosthealth_stepped(struct host *h, const struct event *ev);
 /* Note the result of a write to the store.  Any thread. */
 void hosthealth_wrote(struct host *h, enum err e);
+
+/* Ask for host_tick() at usec at the latest.  Call it under the lock. */
+void host_schedule_tick(struct host *h, uint64_t usec);
 
 /* Return the free space that a write of len bytes needs, apart from reservations. */
 uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len);

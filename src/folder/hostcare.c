@@ -26,7 +26,7 @@
 static void due_at(struct host *h, uint64_t usec)
 {
 	h->care.usec = MIN(h->care.usec, usec);
-	hosttime_due(h, usec);
+	host_schedule_tick(h, usec);
 }
 
 void host_set_policy(struct host *h, const struct host_policy *p)

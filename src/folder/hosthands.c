@@ -426,7 +426,7 @@ static void keep(struct host *h, const struct action *a)
 	*last = k;
 	(void)pthread_mutex_unlock(&h->small);
 	host_lock(h);
-	hosttime_due(h, 0);
+	host_schedule_tick(h, 0);
 	host_unlock(h);
 }
 

@@ -23,15 +23,6 @@
 #define SPARE_BYTES_MIN (1u << 20) /* of the last segment: less is not worth the wake-ups */
 #define RETRY_USEC 1000000
 
-void hosttime_due(struct host *h, uint64_t usec)
-{
-	if (usec >= h->timer_usec)
-		return;
-	h->timer_usec = usec;
-	if (h->c.sooner)
-		h->c.sooner(h->c.sooner_arg);
-}
-
 static void want_chores(struct host *h, uint64_t now)
 {
 	if (!h->chores_usec)
@@ -48,7 +39,7 @@ void hosttime_entered(struct host *h)
 	if (h->chores_usec || !was_busy(h))
 		return;
 	want_chores(h, clock_usec());
-	hosttime_due(h, h->chores_usec);
+	host_schedule_tick(h, h->chores_usec);
 }
 
 static uint64_t next_due(const struct host *h)
@@ -66,7 +57,7 @@ void hosttime_stepped(struct host *h, uint64_t now, bool writes)
 	if (writes)
 		want_chores(h, now);
 	atomic_store_explicit(&h->unsealed, node_unsealed(h->node), memory_order_relaxed);
-	hosttime_due(h, next_due(h));
+	host_schedule_tick(h, next_due(h));
 }
 
 /* Not until they have caught up: behind a large file that may take minutes. */
