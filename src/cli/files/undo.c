@@ -337,8 +337,10 @@ static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
 	o->to[l->to_len] = 0;
 	if (!child && !json_is_true(json_object_get(l->page, "more")))
 		return ERR_NOENT;
-	count_result(o, child ? take_child(o, l, child) : next_page(o, l));
-	return ERR_OK;
+	const enum exits x = child ? take_child(o, l, child) : next_page(o, l);
+
+	count_result(o, x);
+	return x && !child ? ERR_NOENT : ERR_OK; /* a page that fails ends its directory */
 }
 
 static enum err leave_level(void *arg, void *dir)
