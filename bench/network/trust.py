@@ -4,7 +4,7 @@
 
 The attacker is tests/mount/rogue (make check-programs), on loopback.  Prints lines "name value unit"
 for bench/report.py.  Needs /dev/fuse.  That three commands pair two machines is no measurement:
-tests/mount/two-nearby.py types them.
+tests/mount/members/two-nearby.py types them.
 """
 
 import argparse
