@@ -221,4 +221,4 @@ def restore_to_outside_ends_without_its_daemon(make):
     restore = Stepped(a, "restore", a.path("many"), "--to", out)
     restore.until(lambda: os.path.exists(os.path.join(out, "many", "000")))
     a.kill()
-    assert len(restore.finish(code=3).splitlines()) <= 300
+    assert len(restore.finish(code=5).splitlines()) <= 300

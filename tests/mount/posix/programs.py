@@ -355,7 +355,8 @@ def build(node):
                                                   "config.status", "autom4te.cache"))
     run("./configure", "-q", cwd=there)
     run("make", "-s", "-j2", cwd=there)
-    run("make", "-s", "-j2", "check", "TESTS=tests/unit/test_map tests/unit/test_record",
+    run("make", "-s", "-j2", "check",
+        "TESTS=tests/unit/base/test_map tests/unit/codec/test_record",
         cwd=there)
     assert "peerfs" in run("./peerfs", "--version", cwd=there)
     assert "Nothing to be done" in run("make", "-j2", "all-am", cwd=there)
