@@ -118,9 +118,9 @@ void host_unlock(struct host *h);
 /* Between the parts of a long query: whoever waits for the lock by now has it first.  The tree may
  * be another one then. */
 void host_yield(struct host *h);
-/* Wait until test() returns true, as eventcount_wait() does.  The folder signals each step, a new
- * policy, the end of an eviction, and a stop.  Call this without the lock; test() may take it, and
- * may retry a step that was refused with ERR_AGAIN or ERR_BUSY. */
+/* Wait until test() returns true, as eventcount_wait() does.  The folder signals each step that has
+ * an effect, a new policy, the end of an eviction, and a stop.  Call this without the lock; test()
+ * may take it, and may retry a step that was refused with ERR_AGAIN or ERR_BUSY. */
 bool host_wait(struct host *h, struct eventcount_limits limits, bool (*test)(void *arg), void *arg);
 /* Each conflict, under the lock, which is yielded after each step of the search; until show()
  * returns false. */

@@ -73,11 +73,13 @@ bool eventcount_wait(struct eventcount *events, struct eventcount_limits limits,
 		if (test(arg))
 			return true;
 		const uint64_t now = clock_usec();
-		const uint64_t rest = MIN(REST_FACTOR * (now - began), REST_MAX_USEC);
+		const uint64_t backoff =
+			limits.expensive ? MIN(REST_FACTOR * (now - began), REST_MAX_USEC) : 0;
+		const uint64_t rest = MAX(backoff, limits.rest_ms * UINT64_C(1000));
 
 		if (now >= deadline)
 			return false;
-		rest_until(now + MAX(rest, limits.rest_ms * UINT64_C(1000))); /* I3 */
+		rest_until(MIN(now + rest, deadline)); /* I3 */
 		await_change(events, seen, deadline);
 	}
 }

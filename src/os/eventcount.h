@@ -10,8 +10,8 @@
  *     and then reads count.  Both are sequentially consistent, so at least one sees the other.
  * I2  A signal takes the mutex only if a waiter has blocked since the last signal.  Otherwise it
  *     costs one atomic increment.
- * I3  A waiter rests after each test, for four times as long as the test took, up to one second.
- *     Changes during the rest cause one further test, however many they are.
+ * I3  A waiter rests after each test, but not past its timeout.  Changes during the rest cause one
+ *     further test, however many they are.
  */
 #ifndef EVENTCOUNT_H
 #define EVENTCOUNT_H
@@ -33,6 +33,7 @@ struct eventcount {
 struct eventcount_limits {
 	uint64_t timeout_ms; /* or EVENTCOUNT_FOREVER */
 	uint32_t rest_ms; /* the shortest time between two tests */
+	bool expensive; /* rest four times as long as the test took, up to one second */
 };
 
 void eventcount_init(struct eventcount *events);
@@ -43,7 +44,7 @@ void eventcount_destroy(struct eventcount *events);
 void eventcount_signal(struct eventcount *events);
 
 /* Call test() at once, after changes, and a last time after the timeout, until it returns true.
- * Return its last result.  A rest (I3) may extend past the timeout. */
+ * Return its last result. */
 bool eventcount_wait(struct eventcount *events, struct eventcount_limits limits,
 		     bool (*test)(void *arg), void *arg);
 

@@ -89,7 +89,9 @@ static bool test_decided(void *arg)
 /* Whether it came true in time. */
 static bool await(struct departing *p, bool (*test)(void *arg))
 {
-	return host_wait(p->f->host, (struct eventcount_limits){WAIT_MS, REST_MS}, test, p);
+	const struct eventcount_limits limits = {.timeout_ms = WAIT_MS, .rest_ms = REST_MS};
+
+	return host_wait(p->f->host, limits, test, p);
 }
 
 /* ---- contents ---- */

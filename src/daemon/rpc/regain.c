@@ -526,7 +526,9 @@ static enum err read_some(struct host *h, const struct regain_version *rv, uint6
 				 .to = buf->at};
 	const uint64_t until = clock_usec() + READ_MS * UINT64_C(1000);
 
-	(void)host_wait(h, (struct eventcount_limits){READ_MS, READ_REST_MS}, try_read, &a);
+	(void)host_wait(h,
+			(struct eventcount_limits){.timeout_ms = READ_MS, .rest_ms = READ_REST_MS},
+			try_read, &a);
 	if (a.result != ERR_AGAIN) {
 		buf->len = a.len;
 		return a.result;

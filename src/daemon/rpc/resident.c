@@ -165,8 +165,10 @@ enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
 	ev->hold.inode = file_of(p);
 	struct hold_attempt a = {.host = p->f->host, .event = ev};
 
-	(void)host_wait(a.host, (struct eventcount_limits){EVENTCOUNT_FOREVER, REST_MS}, try_hold,
-			&a);
+	(void)host_wait(
+		a.host,
+		(struct eventcount_limits){.timeout_ms = EVENTCOUNT_FOREVER, .rest_ms = REST_MS},
+		try_hold, &a);
 	host_lock(p->f->host);
 	node_holding(host_node(p->f->host), ev->hold.inode, &h);
 	host_unlock(p->f->host);
@@ -508,7 +510,8 @@ static bool wait_is_over(void *arg)
 
 static enum exits wait_in(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
 {
-	const struct eventcount_limits limits = {RESIDENT_WAIT_MS, REST_MS};
+	const struct eventcount_limits limits = {
+		.timeout_ms = RESIDENT_WAIT_MS, .rest_ms = REST_MS, .expensive = true};
 	struct wait_state s = {.spot = p, .request = w, .say = say};
 
 	if (!p->idle && (strcmp(w->what, "pushed") == 0 || strcmp(w->what, "copies") == 0))

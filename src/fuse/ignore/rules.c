@@ -15,9 +15,8 @@
 #include <fcntl.h>
 #include <pthread.h>
 
-#define LOOK_MS 10 /* at least, between tries to read what is being fetched; the thread's grow to  \
-		    */
-#define LOOK_MAX_MS 60000
+#define LOOK_MS 10 /* the shortest time between two tries to read what is being fetched */
+#define LOOK_MAX_MS 60000 /* the longest, for the thread */
 #define READ_BYTES (IGNORE_BYTES_MAX + 1) /* one more, to notice a file that is too large */
 
 enum { SHARED, LOCAL, LISTS };
@@ -199,7 +198,7 @@ struct fetch_wait { /* the shared list at the last attempt to read it */
 	uint64_t local_bytes;
 };
 
-/* Try to read the shared list, if more of it has arrived or it was replaced.  Reading it is a step
+/* Try to read the shared list, unless the same part of it is still missing.  Reading it is a step
  * of the folder, so an attempt on every wake-up would cause the next wake-up. */
 static bool has_caught_up(void *arg)
 {
@@ -211,7 +210,8 @@ static bool has_caught_up(void *arg)
 	const struct edition now = edition_of(r->shared, names[SHARED]);
 	trees_unlock(r->trees);
 	if (!host_residency(r->shared, now.inode, wait->until_usec, &here) &&
-	    same_edition(&now, &wait->edition) && here.local == wait->local_bytes)
+	    same_edition(&now, &wait->edition) && here.local == wait->local_bytes &&
+	    here.local < here.size)
 		return false;
 	wait->edition = now;
 	wait->local_bytes = here.local;

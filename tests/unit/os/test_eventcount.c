@@ -97,6 +97,8 @@ static bool slow_change_during_test(void *arg)
 static void test_waiter_rests_between_tests(void **state)
 {
 	const struct eventcount_limits limits = {.timeout_ms = EVENTCOUNT_FOREVER, .rest_ms = 10};
+	const struct eventcount_limits expensive = {.timeout_ms = EVENTCOUNT_FOREVER,
+						    .expensive = true};
 	uint64_t began = clock_usec();
 	unsigned tests = 0;
 
@@ -105,8 +107,18 @@ static void test_waiter_rests_between_tests(void **state)
 	assert_true(clock_usec() - began >= 20000);
 	began = clock_usec();
 	tests = 0;
-	assert_true(eventcount_wait(&events, forever, slow_change_during_test, &tests));
+	assert_true(eventcount_wait(&events, expensive, slow_change_during_test, &tests));
 	assert_true(clock_usec() - began >= (3 + 2 * 4) * SLOW_TEST_USEC);
+}
+
+static void test_rest_ends_at_the_timeout(void **state)
+{
+	const struct eventcount_limits limits = {.timeout_ms = 1, .rest_ms = UINT32_MAX};
+	unsigned tests = 0;
+
+	(void)state;
+	assert_false(eventcount_wait(&events, limits, never, &tests));
+	assert_in_range(tests, 1, 2);
 }
 
 int main(void)
@@ -116,6 +128,7 @@ int main(void)
 		cmocka_unit_test(test_change_during_a_test_is_seen),
 		cmocka_unit_test(test_no_wakeup_is_lost),
 		cmocka_unit_test(test_waiter_rests_between_tests),
+		cmocka_unit_test(test_rest_ends_at_the_timeout),
 	};
 
 	(void)alarm(HANG_SECONDS);
