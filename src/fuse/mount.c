@@ -261,6 +261,11 @@ static void on_read_again(void *arg, uint64_t tag, enum err err)
 
 static enum policy_verdict verdict_on(struct mount *m, const struct change *c)
 {
+	const enum policy_verdict verdict = policy_decide(c, &(struct policy_operands){0});
+
+	/* The request can only make an invalidation unnecessary, and finding its operands locks. */
+	if (verdict != POLICY_INVALIDATE)
+		return verdict;
 	const struct policy_operands request = context_operands(m->nodes);
 
 	return policy_decide(c, &request);

@@ -2,13 +2,13 @@
 /*
  * node.c - construction, replay and the step of the core: see node.h
  *
- * A step calls the event's handler (node_events.c) and then finish(), which notifies the kernel,
+ * A step calls the event's handler (node_events.c) and then finish(), which reports changes,
  * publishes bundles, updates peers and requests blocks.
  *
  * I1  every change of a row is either written into the journal by the same step or derived from
  *     what is (the clock of STATE_CLOCK is derived too), but for rows of history that their
  *     time lets go, which a rebuild brings back until the next sweep
- * I2  the kernel is told of every change but those it made itself
+ * I2  every change of the visible tree is reported, with the event that caused it
  */
 #include "base/room.h"
 #include "replica/node_events.h"

@@ -257,6 +257,7 @@ static const struct event_type types[] = {
 	[EV_UP] = {node_net_on_up, .room = NEVER_WRITES},
 	[EV_DOWN] = {node_net_on_down, .room = NEVER_WRITES},
 	[EV_ROSTER] = {node_net_on_roster, .room = ROOM_ROSTER, .extra_room = roster_room},
+	/* node_room() has the one case in which a vector does write. */
 	[EV_VECTOR] = {node_net_on_vector, .room = NEVER_WRITES, .drop = drop_vector},
 	[EV_ACK] = {node_tidy_ack, .room = NEVER_WRITES},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,

@@ -23,7 +23,7 @@ struct change {
 	uint8_t was_type; /* enum inode_type */
 	struct inode_id was;
 	/* The rest is set in ACT_NOTIFY only. */
-	const struct event *cause; /* borrowed from the caller of node_step(); NULL: unknown */
+	const struct event *cause; /* valid only under the step's lock; NULL: unknown */
 	bool commits_writes; /* it only turns writes that were already visible here into a version
 			      */
 };
