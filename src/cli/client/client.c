@@ -619,7 +619,7 @@ enum exits client_once(bool start, const char *method, json_t *take_parameters, 
 
 enum exits client_folders(const char *name, json_t **ret)
 {
-	json_t *answer, *f;
+	json_t *answer = NULL, *f;
 	size_t k;
 	const enum exits x =
 		name ? client_once(false, "folder", json_pack("{s:s}", "name", name), &answer)

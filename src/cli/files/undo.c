@@ -155,7 +155,7 @@ static enum exits fetch_bytes(struct out *o, const json_t *entry, int fd)
 
 	(void)close(stream);
 	/* NFS reports a failed write when a descriptor of the file is closed. */
-	if (!error && close(dup(fd)) < 0)
+	if (!error && close(fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0)
 		error = errno;
 	if (!error)
 		return stream_finish(o->ctl, NULL);
