@@ -117,7 +117,8 @@ static enum exits install_unit(const struct paths *p, const struct unit *unit)
 	if (x)
 		return x;
 	unit_file_path(p, path);
-	if (!systemctl(&output, "enable", "--quiet", "--force", written ? path : UNIT_NAME, NULL))
+	if (!systemctl(&output, "enable", "--quiet", "--force", written ? path : UNIT_NAME,
+		       (char *)NULL))
 		return client_fail(EXIT_FAILED, "cannot enable " UNIT_NAME ": %s", output.text);
 	return EXIT_DONE;
 }
@@ -188,7 +189,7 @@ static enum exits remove_unit(const struct paths *p)
 			return x;
 		client_poke_all(p);
 	}
-	if (!systemctl(&output, "disable", "--quiet", UNIT_NAME, NULL))
+	if (!systemctl(&output, "disable", "--quiet", UNIT_NAME, (char *)NULL))
 		return client_fail(EXIT_FAILED, "cannot disable " UNIT_NAME ": %s", output.text);
 	return EXIT_DONE;
 }

@@ -273,7 +273,9 @@ const struct source *fetch_source(const struct fetch *f, uint64_t peer)
 static bool anybody(const struct fetch *f, const struct want *w, const struct source *but,
 		    bool fresh)
 {
+	/* cppcheck-suppress nullPointerArithmeticRedundantCheck ; only "but" can be NULL */
 	for (const struct source *s = f->sources; s < f->sources + f->places; s++)
+		/* cppcheck-suppress nullPointerRedundantCheck */
 		if (s->peer && s != but && !is_in(f, &w->refused, s) &&
 		    !(fresh && is_in(f, &w->late, s)))
 			return true;
