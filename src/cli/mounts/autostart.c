@@ -20,9 +20,10 @@ static bool query_unit(const struct paths *p, struct unit *ret)
 	struct systemctl_output state;
 
 	ret->enabled = ret->ours = false;
-	if (!systemctl(&ret->file, "show", "--value", "--property=FragmentPath", UNIT_NAME, NULL))
+	if (!systemctl(&ret->file, "show", "--value", "--property=FragmentPath", UNIT_NAME,
+		       (char *)NULL))
 		return false;
-	ret->enabled = systemctl(&state, "is-enabled", UNIT_NAME, NULL);
+	ret->enabled = systemctl(&state, "is-enabled", UNIT_NAME, (char *)NULL);
 	ret->ours = unit_file_serves(p, ret->file.text);
 	return true;
 }
@@ -46,7 +47,8 @@ static bool runs_in_unit(const struct paths *p)
 	struct systemctl_output main;
 
 	json_decref(status);
-	return pid && systemctl(&main, "show", "--value", "--property=MainPID", UNIT_NAME, NULL) &&
+	return pid &&
+	       systemctl(&main, "show", "--value", "--property=MainPID", UNIT_NAME, (char *)NULL) &&
 	       strtoll(main.text, NULL, 10) == pid;
 }
 
@@ -55,10 +57,10 @@ static bool start_unit(const struct paths *p)
 	struct systemctl_output output;
 
 	/* The unit's start limit is meant for crashes, but it counts every start. */
-	(void)systemctl(&output, "reset-failed", UNIT_NAME, NULL);
-	if (systemctl(&output, "start", UNIT_NAME, NULL))
+	(void)systemctl(&output, "reset-failed", UNIT_NAME, (char *)NULL);
+	if (systemctl(&output, "start", UNIT_NAME, (char *)NULL))
 		return runs_in_unit(p);
-	(void)systemctl(&output, "stop", UNIT_NAME, NULL); /* or it would keep trying */
+	(void)systemctl(&output, "stop", UNIT_NAME, (char *)NULL); /* or it would keep trying */
 	return false;
 }
 
