@@ -8,6 +8,7 @@
  */
 #include "daemon/folders_impl.h"
 #include "mount/letgo.h"
+#include "os/clock.h"
 #include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -210,17 +211,29 @@ static enum exits mount_one(struct daemon *d, struct folder *f, const struct mou
 	return EXIT_DONE;
 }
 
+/* Take the daemon's mutex, then a reference to the folder.  Return NULL, without the mutex, if
+ * there is no such folder.  In the other order, this would deadlock with a "leave" request, which
+ * holds the mutex while it waits for the last reference. */
+static struct folder *lock_folder(struct daemon *d, const char *name)
+{
+	(void)pthread_mutex_lock(&d->mutex);
+	struct folder *f = loop_get(d->loop, name);
+
+	if (!f)
+		(void)pthread_mutex_unlock(&d->mutex);
+	return f;
+}
+
 enum exits folders_mount(struct daemon *d, const char *name, const char *dir, int take_fd,
 			 unsigned connection, struct folders_say *s)
 {
 	const struct mounting how = {dir, take_fd, connection, {NULL, 0}, NULL};
-	struct folder *f = loop_get(d->loop, name);
+	struct folder *f = lock_folder(d, name);
 
 	if (!f) {
 		(void)close(take_fd);
 		return folders_none(d, name, s);
 	}
-	(void)pthread_mutex_lock(&d->mutex);
 	enum exits x = mount_one(d, f, &how, s);
 
 	(void)pthread_mutex_unlock(&d->mutex);
@@ -241,12 +254,11 @@ static struct mount *mount_of(struct daemon *d, const struct folder *f)
 
 enum exits folders_end_idle_mount(struct daemon *d, const char *name, struct folders_say *s)
 {
-	struct folder *f = loop_get(d->loop, name);
+	struct folder *f = lock_folder(d, name);
 	struct mount_counts counts = {0};
 
 	if (!f)
 		return folders_none(d, name, s);
-	(void)pthread_mutex_lock(&d->mutex);
 	struct mount *mount = mount_of(d, f);
 
 	if (mount)
@@ -279,16 +291,33 @@ void folders_wait_told(struct daemon *d)
 	(void)pthread_mutex_unlock(&d->mutex);
 }
 
+/* Take the daemon's mutex for a caller that already has a reference to the folder.  Return false if
+ * the folder is being closed: the mutex is then held by a thread that waits for that reference. */
+static bool lock_unless_leaving(struct daemon *d, const struct folder *f)
+{
+	for (bool leaving = false; !leaving;) {
+		const struct timespec until = {.tv_sec = clock_wall_ms() / 1000 + 1};
+
+		if (pthread_mutex_timedlock(&d->mutex, &until) == 0)
+			return true;
+		loop_lock(d->loop);
+		leaving = f->leaving;
+		loop_unlock(d->loop);
+	}
+	return false;
+}
+
 enum err folders_why(struct daemon *d, struct folder *f, const char *rest, struct mount_why *ret)
 {
 	struct wr path = {0};
 
+	if (!lock_unless_leaving(d, f))
+		return ERR_NOENT;
 	while (*(rest += strspn(rest, "/"))) {
 		wr_raw(&path, rest, strcspn(rest, "/"));
 		wr_u8(&path, 0);
 		rest += strcspn(rest, "/");
 	}
-	(void)pthread_mutex_lock(&d->mutex);
 	struct mount *mount = mount_of(d, f);
 	const enum err e = !mount ? ERR_NOENT : path.bad ? fail(ERR_NOMEM) : ERR_OK;
 
@@ -328,13 +357,12 @@ static enum exits poke_one(struct daemon *d, struct folder *f, int take_fd,
 enum exits folders_poke(struct daemon *d, const char *name, int take_fd,
 			char nonce[MOUNT_NONCE_TEXT], struct folders_say *s)
 {
-	struct folder *f = loop_get(d->loop, name);
+	struct folder *f = lock_folder(d, name);
 
 	if (!f) {
 		(void)close(take_fd);
 		return folders_none(d, name, s);
 	}
-	(void)pthread_mutex_lock(&d->mutex);
 	enum exits x = poke_one(d, f, take_fd, nonce, s);
 
 	(void)pthread_mutex_unlock(&d->mutex);

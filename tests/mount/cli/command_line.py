@@ -6,7 +6,9 @@ import os
 import re
 import shlex
 import shutil
+import socket
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from devices import PATIENCE, PEERFS, SOURCE, eventually, helper, pair, read, write
 from terminal import Terminal
@@ -350,3 +352,30 @@ def completion(make):
         wanted = completed[typed.rfind(" ") + 1:]
         assert wanted in [line.split("\t")[0] for line in offered.splitlines()], (typed, offered)
     assert not os.path.exists(os.path.join(a.home, "owned"))
+
+
+def leave_during_mount_requests(make):
+    """A request about the mount, such as a late one from peerfs-poke, does not block "leave"."""
+    a = make("alpha")
+    a.create()
+    a.run("umount", "docs")
+    request = json.dumps({"method": "end_mount", "parameters": {"name": "docs"}}).encode() + b"\0"
+    answered = []
+
+    def ask_until_gone():
+        with socket.socket(socket.AF_UNIX) as s:
+            s.settimeout(PATIENCE)
+            s.connect(os.path.join(a.home, "run", "ctl.sock"))
+            while True:
+                s.sendall(request)
+                if "error" in json.loads(s.recv(4096).rstrip(b"\0")):
+                    return
+                answered.append(True)
+
+    with ThreadPoolExecutor(4) as pool:
+        clients = [pool.submit(ask_until_gone) for _ in range(4)]
+        eventually(lambda: len(answered) > 100, what="answers")
+        a.run("leave", "docs", "--force")
+        for client in clients:
+            client.result()
+    assert a.json("status")["folders"] == []
