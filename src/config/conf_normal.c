@@ -205,8 +205,9 @@ static bool set_number(struct conf_normal *n, const struct conf_key *key, const 
 			   : key->unit_ms == VALUES_DAY ? " of days"
 							: " of seconds";
 	const uint64_t scale = key->unit_ms ? key->unit_ms : 1;
-	const bool is_off = !key->min && (values_is_unlimited(value) ||
-					  text_is_one_of(bytes_text(value), "never"));
+	const bool is_off =
+		!key->min && !key->zero_is_plain &&
+		(values_is_unlimited(value) || text_is_one_of(bytes_text(value), "never"));
 	uint64_t number = 0;
 
 	if (!is_off && !(key->unit_ms ? values_duration(value, key->unit_ms, &number, &why)

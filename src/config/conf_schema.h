@@ -17,6 +17,7 @@ struct conf_key {
 	const char *fallback;
 	uint32_t min, max; /* NUMBER; RATE: min, but for 0 */
 	uint64_t unit_ms; /* of a NUMBER that is a duration */
+	bool zero_is_plain; /* 0 does not mean "unlimited" or "never", so those words are refused */
 	bool live; /* conf_is_live() */
 	const char *const *choices; /* CHOICE */
 	const char *doc;

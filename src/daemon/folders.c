@@ -162,6 +162,7 @@ static void settings(const struct daemon *d, const char *name, bool is_new, stru
 
 	ret->read_timeout_ms = (c ? c->read_timeout_s : READ_TIMEOUT_S) * 1000;
 	ret->keep_ms = (c ? c->keep_versions_days : KEEP_VERSIONS_DAYS) * INT64_C(86400000);
+	ret->keep_ms = MAX(ret->keep_ms, 1); /* the replica takes 0 for "forever" */
 	const struct conf *current =
 		conf_load(d->paths.config, &now, why, sizeof(why)) ? &d->conf : &now;
 

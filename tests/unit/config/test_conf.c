@@ -157,7 +157,7 @@ static void test_refused_values(void **state)
 		"expected 1 to 64 bytes of UTF-8 without / or control characters";
 	static const char listen[] = "expected ADDRESS:PORT or [IPV6]:PORT";
 	static const char list[] = "expected HOST:PORT, or several separated by commas";
-	static const char days[] = "expected a whole number of days from 1 to 36,500";
+	static const char days[] = "expected a whole number of days from 0 to 36,500";
 	static const char path[] = "expected a path that starts with / or ~/";
 	char programs[CONF_TEXT + 1] = "";
 
@@ -172,7 +172,11 @@ static void test_refused_values(void **state)
 	refuses_value("device", "beacons", "maybe", "expected yes or no");
 	refuses_value("log", "level", "wran", "expected error, warn, info or debug");
 	refuses_value("log", "level", "7", "expected error, warn, info or debug");
-	refuses_value("folder a", "keep_versions", "0", days);
+	static const char duration[] = "expected a duration such as 90s, 1h30m or 7 days";
+
+	refuses_value("folder a", "keep_versions", "36501", days);
+	refuses_value("folder a", "keep_versions", "unlimited", duration);
+	refuses_value("folder a", "keep_versions", "never", duration);
 	refuses_value("folder a", "keep_versions", "36h", days);
 	refuses_value("folder a", "read_timeout", "0",
 		      "expected a whole number of seconds from 1 to 3,600");

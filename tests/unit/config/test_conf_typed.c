@@ -121,6 +121,7 @@ static void test_normal_forms(void **state)
 	reads("mount", " ~/docs", "/home/me/docs", 0);
 	reads("others", " True", "yes", 0);
 	reads("brake", " off", "no", 0);
+	reads("keep_versions", " 0", "0", 0);
 	reads("keep_versions", " 30d", "30", 0);
 	reads("keep_versions", " 2 weeks", "14", 0);
 	reads("read_timeout", " 1m30s", "90", 0);
