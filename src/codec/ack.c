@@ -32,6 +32,27 @@ void ack_fini(struct ack *a)
 	a->promise.through = a->held = a->acked = NULL;
 }
 
+bool ack_excludes(const struct ack_promise *p, struct inode_id file)
+{
+	const struct where one = ack_exclusion(file);
+	const struct where all = ack_exclusion((struct inode_id){file.inc, 0});
+
+	return vector_get(p->through, one.inc) == one.seq ||
+	       vector_get(p->through, all.inc) == all.seq;
+}
+
+bool ack_withdraws(const struct ack_promise *p, const struct ack_promise *previous)
+{
+	if (!p->through || !previous->through)
+		return previous->through != NULL;
+	for (uint32_t k = 0; k < p->through->count; k++) {
+		const struct where at = p->through->at[k];
+		if ((at.seq & ACK_EXCLUDES) && vector_get(previous->through, at.inc) != at.seq)
+			return true;
+	}
+	return false;
+}
+
 /* The entries of held that acked does not reach. */
 static void less_encode(struct wr *w, const struct ack *a)
 {

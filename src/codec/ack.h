@@ -22,6 +22,25 @@ struct ack_promise { /* of a keeper: all contents that it is to keep are on its 
 	struct hash bundles; /* of the tags of the last bundles of through */
 	const struct vector *through; /* in the tree of this vector; NULL: there is no promise */
 };
+
+/*
+ * A promise may exclude files.  Each exclusion is an entry of `through` that names no bundle.  The
+ * first release waits for such a bundle, so it never counts the promise, but it relays it.
+ */
+#define ACK_EXCLUDES (UINT64_C(1) << 63) /* in the seq of such an entry */
+
+/* Return the entry that excludes a file.  With op 0, it excludes all files of that writer id. */
+static inline struct where ack_exclusion(struct inode_id file)
+{
+	return (struct where){~file.inc + file.op, file.op | ACK_EXCLUDES};
+}
+
+/* Return true if a promise excludes the file. */
+bool ack_excludes(const struct ack_promise *p, struct inode_id file);
+
+/* Return true if a promise takes back part of the previous one: it is none, or excludes more. */
+bool ack_withdraws(const struct ack_promise *p, const struct ack_promise *previous);
+
 struct ack {
 	struct folder_id folder;
 	struct device_id device; /* whose it is */

@@ -264,6 +264,10 @@ struct node_holding { /* of a file; or, but for copies, of a directory */
 void node_holding(struct node *n, struct inode_id id, struct node_holding *ret);
 enum node_holds { HOLDS_NOT, HOLDS_SHALL, HOLDS_COMPLETE };
 enum node_holds node_holds(struct node *n, struct inode_id id, const struct device_id *other);
+/* Return true if a device cannot fetch a file: this one, which pins or keeps it, or a keeper. */
+bool node_misses(struct node *n, struct inode_id file, const struct device_id *d);
+/* List up to max such files, and return their number. */
+uint32_t node_missed(struct node *n, const struct device_id *d, struct inode_id *ret, uint32_t max);
 /* The names of those with HOLDS_COMPLETE, a line each, as many as fit into size > 0 with a NUL. */
 void node_holders(struct node *n, struct inode_id id, char *buf, size_t size);
 /* Whether a member that is connected knows of a file as it is here. */

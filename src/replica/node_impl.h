@@ -44,7 +44,9 @@ struct node_keep { /* node_keep.c */
 	bool keeps; /* this device does */
 	bool no_room;
 	bool united; /* directories were met that are shown as one: pins may have to follow */
+	bool kept_united; /* the same for what this device keeps */
 	const struct vector *promised; /* what was applied then; owned */
+	uint64_t promised_failed; /* duty_state.failed_changes then */
 };
 struct node_rules { /* node_rules.c */
 	bool due; /* a tick is wanted, to compare the roster's statements with the facts */

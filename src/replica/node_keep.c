@@ -5,8 +5,8 @@
  * Part of node.c (node_impl.h).  Three duties fetch: for "peerfs fetch", for pins, and for what
  * this device keeps.  Each file that a record is about, and each directory that moves, is given to
  * the latter two; so when the keeper's has nothing left, and no own record is unpublished, all is
- * here that the vector applied at that moment means, and that is promised.  A fourth
- * download belongs to the working set.
+ * here that the vector applied at that moment means, except for the files that nobody could supply,
+ * and that is promised.  A fourth download belongs to the working set.
  *
  * Rows: STATE_PIN inode [hash of a name in it] -> (empty): pinned; as J_PIN says
  *       STATE_DAMAGED name -> address u64, kind u8, length u32: a piece that was found damaged
@@ -216,6 +216,53 @@ static bool is_kept(void *node, struct inode_id id)
 	       holding_is_under(n->view, id, &rule);
 }
 
+/* Tell the download what is kept.  It asks about each directory that is made or moved. */
+static bool covers_kept(void *node, struct inode_id id)
+{
+	struct node *n = node;
+	struct inode_id other;
+
+	n->keep.kept_united |= holding_part(n->view, id, 1, &other);
+	return is_kept(n, id);
+}
+
+/* Find a directory that is merged with one that this device keeps (or does not keep), and differs
+ * from it only because nothing was said about it. */
+static bool find_unfollowed(struct node *n, bool yes, struct inode_id *ret)
+{
+	struct holding_rule rule;
+
+	if (!keepers_rule(n->keep.keepers, &n->config.device.pub, &rule) || !rule.of)
+		return false;
+	for (struct inode_id id = {0, 0}; keepers_own_next(n->keep.keepers, yes, &id);)
+		for (uint32_t k = 0; k < NODE_PARTS_MAX && holding_part(n->view, id, k, ret); k++)
+			if (rule.of(rule.arg, *ret) == HOLDING_SILENT && is_kept(n, *ret) != yes)
+				return true;
+	return false;
+}
+
+/* Extend a rule to the directories that have been merged with its own, one in each step. */
+static enum err keep_united(struct node *n)
+{
+	struct member_record m = {.kind = MEMBER_KEEP};
+
+	if (!n->keep.kept_united)
+		return ERR_OK;
+	n->keep.kept_united = false;
+	if (n->unsettled) /* the download starts again after the rebuild */
+		return ERR_OK;
+	m.keeps = find_unfollowed(n, true, &m.inode);
+	if (!m.keeps && !find_unfollowed(n, false, &m.inode))
+		return ERR_OK;
+	const enum err e = node_net_say(n, &m);
+	n->keep.kept_united = !e;
+	if (e == ERR_FULL)
+		step_report(&n->step, true,
+			    "cannot keep a directory that was merged with a kept one: the "
+			    "membership list is full. To fetch its files, run peerfs pin on it");
+	return e == ERR_FULL || e == ERR_REFUSED ? ERR_OK : e;
+}
+
 static bool is_held(void *node, struct inode_id id)
 {
 	return is_pinned(node, id) || is_kept(node, id);
@@ -263,7 +310,7 @@ bool node_keep_build(struct node *n)
 	for (; c.number < DUTIES; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
 		c.once = c.number == DUTY_ERRANDS;
-		c.covers = c.once ? NULL : c.number == DUTY_PINS ? covers_pinned : is_kept;
+		c.covers = c.once ? NULL : c.number == DUTY_PINS ? covers_pinned : covers_kept;
 		k->duties[c.number] = duty_new(&c);
 		all = all && k->duties[c.number];
 	}
@@ -309,6 +356,7 @@ static enum err look_at_kept(struct node *n)
 	enum err e = ERR_OK;
 
 	promise_anew(n);
+	k->kept_united = true;
 	for (k->keeps = false; !e && keepers_own_next(k->keepers, true, &id); k->keeps = true)
 		e = duty_add(k->duties[DUTY_KEEPS], id);
 	if (!k->keeps)
@@ -376,11 +424,31 @@ static bool promise_is_due(const struct node *n)
 {
 	const struct node_keep *k = &n->keep;
 
-	if (!k->keeps || (k->promised && k->promised == log_applied(n->log)) ||
-	    !log_applied(n->log))
+	if (!k->keeps || !log_applied(n->log))
 		return false;
 	const struct duty_state d = duty_state(k->duties[DUTY_KEEPS]);
-	return !d.busy && !d.failed && !n->unsettled && !outbox_count(n->outbox);
+	if (k->promised == log_applied(n->log) && k->promised_failed == d.failed_changes)
+		return false;
+	return !d.busy && !n->unsettled && !outbox_count(n->outbox);
+}
+
+/* If the missing files do not fit into a promise, the previous one stays. */
+static enum err promise(struct node *n)
+{
+	struct node_keep *k = &n->keep;
+	struct ack_promise p;
+	const enum err e = keepers_promise(k->keepers, k->duties[DUTY_KEEPS], &p);
+
+	if (e && e != ERR_FULL)
+		return e;
+	if (!e) {
+		stable_promise(n->stable, &n->step, &p);
+		vector_unref(p.through);
+	}
+	promise_anew(n);
+	k->promised = vector_ref(log_applied(n->log));
+	k->promised_failed = duty_state(k->duties[DUTY_KEEPS]).failed_changes;
+	return ERR_OK;
 }
 
 /* The working set waits for an eviction, which may take files out of it or free space for it. */
@@ -401,7 +469,6 @@ static enum err update_working_set(struct node *n)
 enum err node_keep_tick(struct node *n)
 {
 	struct node_keep *k = &n->keep;
-	struct ack_promise p;
 
 	k->evict_may_journal = true;
 	enum err e = evict_work(k->evict, &n->step);
@@ -414,19 +481,17 @@ enum err node_keep_tick(struct node *n)
 		e = update_working_set(n);
 	if (!e)
 		e = pin_united(n);
-	if (e || !promise_is_due(n))
-		return e;
-	keepers_promise(k->keepers, &p);
-	stable_promise(n->stable, &n->step, &p);
-	promise_anew(n);
-	k->promised = vector_ref(p.through);
-	return ERR_OK;
+	if (!e)
+		e = keep_united(n);
+	return e || !promise_is_due(n) ? e : promise(n);
 }
 
 uint64_t node_keep_deadline(const struct node *n)
 {
 	const struct node_keep *k = &n->keep;
-	uint64_t due = evict_is_busy(k->evict) || k->united || promise_is_due(n) ? 0 : UINT64_MAX;
+	uint64_t due = evict_is_busy(k->evict) || k->united || k->kept_united || promise_is_due(n)
+			       ? 0
+			       : UINT64_MAX;
 
 	for (size_t d = 0; d < DUTIES; d++)
 		if (!k->no_room || d == DUTY_ERRANDS)
@@ -704,6 +769,33 @@ enum node_holds node_holds(struct node *n, struct inode_id id, const struct devi
 	if (h == KEEPERS_HAS && !n->unsettled && !node_is_written(n, id))
 		return HOLDS_COMPLETE;
 	return h ? HOLDS_SHALL : HOLDS_NOT;
+}
+
+bool node_misses(struct node *n, struct inode_id file, const struct device_id *d)
+{
+	if (memcmp(d, &n->config.device.pub, sizeof(*d)) != 0)
+		return !n->unsettled && keepers_misses(n->keep.keepers, d, file);
+	return duty_has_failed(n->keep.duties[DUTY_KEEPS], file) ||
+	       duty_has_failed(n->keep.duties[DUTY_PINS], file);
+}
+
+uint32_t node_missed(struct node *n, const struct device_id *d, struct inode_id *ret, uint32_t max)
+{
+	struct duty *const *duties = n->keep.duties;
+	uint32_t count = 0, position = 0;
+
+	if (memcmp(d, &n->config.device.pub, sizeof(*d)) != 0) {
+		while (count < max && !n->unsettled &&
+		       keepers_next_missed(n->keep.keepers, d, &position, &ret[count]))
+			count++;
+		return count;
+	}
+	for (struct inode_id id = {0, 0}; count < max && duty_next_failed(duties[DUTY_KEEPS], &id);)
+		ret[count++] = id;
+	for (struct inode_id id = {0, 0}; count < max && duty_next_failed(duties[DUTY_PINS], &id);)
+		if (!duty_has_failed(duties[DUTY_KEEPS], id))
+			ret[count++] = id;
+	return count;
 }
 
 void node_holders(struct node *n, struct inode_id id, char *buf, size_t size)

@@ -268,6 +268,37 @@ static void check_adoption(json_t *problems, const json_t *adoption)
 	problem_fix(p, "To finish it", "%s", field_text(adoption, "command"));
 }
 
+void diagnose_unavailable(json_t *problems, const json_t *answer)
+{
+	const json_t *file;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "unavailable_files"), i, file)
+	{
+		const bool self = field_flag(file, "self");
+		json_t *p = problem_add(
+			problems, PROBLEM_UNAVAILABLE,
+			"%s%s cannot fetch %s: no device connected to it has the file",
+			self ? "this device" : "keeper ", self ? "" : field_text(file, "device"),
+			field_text(file, "path"));
+
+		problem_explain(p, "It is fetched when a device that has it connects. If there is "
+				   "none any more, remove the file or restore an older version.");
+		problem_fix(p, "To see who is connected", "peerfs peers");
+	}
+}
+
+static uint64_t count_unavailable_here(const json_t *folder)
+{
+	const json_t *file;
+	uint64_t count = 0;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "unavailable_files"), i, file) count +=
+		field_flag(file, "self");
+	return count;
+}
+
 static void check_contents(json_t *problems, const json_t *folder)
 {
 	const char *name = field_text(folder, "name");
@@ -282,7 +313,8 @@ static void check_contents(json_t *problems, const json_t *folder)
 		problem_explain(p, "Repair is automatic once a device with a good copy connects.");
 		problem_fix(p, "To list the files", "peerfs scrub %s", output_quote(name));
 	}
-	if (lacking) {
+	diagnose_unavailable(problems, folder);
+	if (lacking > count_unavailable_here(folder)) {
 		p = problem_add(problems, PROBLEM_UNAVAILABLE,
 				"%s be fetched: no connected device has the contents",
 				format_count(lacking, "pinned or kept file cannot",

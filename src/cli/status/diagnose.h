@@ -22,4 +22,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder);
 void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
 			 const json_t *members);
 
+/* Add a problem for each of the "unavailable_files" of a folder or a path. */
+void diagnose_unavailable(json_t *problems, const json_t *answer);
+
 #endif

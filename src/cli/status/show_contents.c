@@ -112,6 +112,7 @@ static bool print_obstacles(const json_t *answer)
 			if (field_is(block, "what", flags[k][0]))
 				(void)json_object_set_new(health, flags[k][1], json_true());
 	}
+	diagnose_unavailable(problems, answer);
 	diagnose_health(problems, health, field_text(answer, "folder"));
 	problem_print_all(problems);
 	const bool any = json_array_size(problems) > 0;

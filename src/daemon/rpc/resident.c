@@ -8,6 +8,7 @@
 #include "daemon/rpc/health.h"
 #include "daemon/rpc/survey.h"
 #include "daemon/rpc/tell.h"
+#include "daemon/rpc/unavailable.h"
 #include "folder/residency.h"
 #include "os/clock.h"
 #include <limits.h>
@@ -371,6 +372,7 @@ static void add_why(struct spot_of *p, json_t *o)
 			add_block(blocks, all[k].what, "");
 	add_aside(p, blocks);
 	(void)json_object_set_new(o, "holders", holders);
+	(void)json_object_set_new(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
 	(void)json_object_set_new(o, "blocks", blocks);
 }
 
@@ -664,6 +666,7 @@ static void add_safety(struct spot_of *p, json_t *o)
 	put_flag(o, "pins", k->pins);
 	put(o, "pieces_awaited", k->wants);
 	put(o, "files_lacking", k->lacking);
+	(void)json_object_set_new(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
 	put(o, "working_set_unavailable", k->used_unavailable);
 	put(o, "working_set_no_space", k->used_no_space);
 	put(o, "pieces_damaged", k->damaged);

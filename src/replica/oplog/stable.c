@@ -178,7 +178,7 @@ static enum err keep(struct stable *st, struct said *s, struct bytes raw, struct
 	s->raw = copy;
 	s->len = raw.len;
 	s->t = take->t;
-	st->withdrawals += s->promise.through && !take->promise.through;
+	st->withdrawals += ack_withdraws(&take->promise, &s->promise);
 	promise_set(&s->promise, &take->promise);
 	if (is_self(st, &s->device)) {
 		ack_fini(&s->latest); /* what this device says is compared with it, no more */

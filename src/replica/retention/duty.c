@@ -41,6 +41,7 @@ struct duty {
 	bool rests; /* too much is awaited */
 	enum err lost; /* memory ran out where nobody could be told */
 	uint64_t retry_at, retry_usec;
+	uint64_t failed_changes;
 };
 
 struct duty *duty_new(const struct duty_config *c)
@@ -108,7 +109,20 @@ void duty_forget(struct duty *d, struct inode_id id)
 {
 	uint8_t key[INODE_ID_LEN];
 
+	d->failed_changes += duty_has_failed(d, id);
 	(void)map_del(d->failed, ids_key(key, id));
+}
+
+bool duty_next_failed(const struct duty *d, struct inode_id *id)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes at, value;
+
+	if (!map_next(d->failed, ids_key(key, *id), true, &at, &value))
+		return false;
+	struct rd r = rd_of(at);
+	*id = ids_rd_key_inode(&r);
+	return true;
 }
 
 enum err duty_add(struct duty *d, struct inode_id id)
@@ -152,6 +166,7 @@ static void slot_leave(struct duty *d, const struct step *s, uint32_t k)
 		return;
 	if (set_add(slot->failed ? d->failed : d->todo, slot->id))
 		d->lost = fail(ERR_NOMEM);
+	d->failed_changes += slot->failed;
 	if (slot->failed && d->retry_at == UINT64_MAX) {
 		d->retry_usec = MIN(MAX(2 * d->retry_usec, (uint64_t)DUTY_RETRY_MIN_USEC),
 				    (uint64_t)DUTY_RETRY_MAX_USEC);
@@ -275,6 +290,7 @@ enum err duty_work(struct duty *d, struct step *s)
 	enum err e = d->lost;
 
 	for (uint32_t k = 0; d->retry_at <= s->now && k < DUTY_LOOKS && !e; k++) {
+		d->failed_changes++;
 		if (set_take(d->failed, &id))
 			e = set_add(d->todo, id);
 		else
@@ -307,5 +323,5 @@ uint64_t duty_deadline(const struct duty *d)
 struct duty_state duty_state(const struct duty *d)
 {
 	return (struct duty_state){is_looking(d) || d->awaited || d->lost, d->awaited,
-				   map_count(d->failed), d->slots_used};
+				   map_count(d->failed), d->slots_used, d->failed_changes};
 }

@@ -4,7 +4,8 @@
  *
  * A duty is told which files and directories to look at, and looks at a few in each step.  What a
  * file lacks is wanted, and the file is looked at again when that has come; so when there is
- * nothing to look at and nothing is awaited, nothing is lacking.  Errors: ERR_NOMEM, ERR_IO.
+ * nothing to look at and nothing is awaited, only the files that have failed are missing.
+ * Errors: ERR_NOMEM, ERR_IO.
  */
 #ifndef DUTY_H
 #define DUTY_H
@@ -37,6 +38,8 @@ enum err duty_add_below(struct duty *d,
 			struct inode_id dir) MUST_USE; /* if it is not covered itself */
 /* Return true if the last attempt found no connected device with all of the file. */
 bool duty_has_failed(const struct duty *d, struct inode_id id);
+/* Advance *id, which is {0, 0} at first, to the next such file.  Returns false after the last. */
+bool duty_next_failed(const struct duty *d, struct inode_id *id);
 void duty_forget(struct duty *d, struct inode_id id); /* Do not retry the file if it has failed. */
 void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err); /* WAITER_DUTY */
 void duty_retry(struct duty *d); /* somebody new may have what nobody had */
@@ -48,6 +51,7 @@ struct duty_state {
 	uint64_t awaited; /* pieces */
 	uint64_t failed; /* files of which nobody who is connected has all */
 	uint64_t files; /* for which pieces are awaited */
+	uint64_t failed_changes; /* rises whenever the set of failed files may have changed */
 };
 struct duty_state duty_state(const struct duty *d);
 

@@ -14,8 +14,11 @@ struct keeper {
 	struct map *words; /* inode, big-endian -> enum holding_word u8 */
 	uint32_t yes, no; /* so many */
 	struct hash said, terms;
-	struct hash checked; /* the bundles of a promise that are those held here */
-	const struct vector *checked_at; /* when this was applied; owned */
+	/* The last promise that was checked, and what was applied then.  All three are owned. */
+	const struct vector *checked, *checked_at;
+	const struct vector *through; /* its bundles, without the exclusions */
+	struct hash bundles; /* which those are here */
+	bool applied; /* they are applied here */
 };
 struct keepers {
 	struct keepers_config c;
@@ -38,7 +41,9 @@ struct keepers *keepers_new(const struct keepers_config *c)
 static void drop(struct keepers *k, struct keeper *one)
 {
 	map_free(one->words);
+	vector_unref(one->checked);
 	vector_unref(one->checked_at);
+	vector_unref(one->through);
 	*one = k->at[--k->count];
 }
 
@@ -200,39 +205,66 @@ static struct hash bundles_of(struct log *l, const struct vector *vec)
 	struct hash sum = {{0}};
 
 	for (uint32_t n = 0; vec && n < vec->count; n++) {
-		const struct bundle_tag tag = log_tag(l, vec->at[n]);
-		const struct bytes parts[] = {BYTES_OF(sum.b), BYTES_OF(tag.b)};
+		struct bundle_tag tag = {{0}};
+		uint8_t entry[INODE_ID_LEN];
+		struct bytes parts[] = {BYTES_OF(sum.b), BYTES_OF(tag.b)};
+
+		if (vec->at[n].seq & ACK_EXCLUDES)
+			parts[1] =
+				ids_key(entry, (struct inode_id){vec->at[n].inc, vec->at[n].seq});
+		else
+			tag = log_tag(l, vec->at[n]);
 		hash_blake_all(parts, ARRAY_LEN(parts), &sum);
 	}
 	return sum;
 }
 
-/* Through which vector; NULL: it has made none that counts. */
-static const struct vector *promised(struct keepers *k, struct keeper *one)
+/* Compare a promise with the bundles that are applied here.  Returns false without memory. */
+static bool check_promise(struct keepers *k, struct keeper *one, const struct ack_promise *p)
+{
+	const struct vector *applied = log_applied(k->c.log);
+
+	if (one->checked == p->through && one->checked_at == applied)
+		return true;
+	struct vector *through = vector_new(p->through->at, p->through->count);
+	if (!through)
+		return false;
+	through->count = 0;
+	for (uint32_t n = 0; n < p->through->count; n++)
+		if (!(p->through->at[n].seq & ACK_EXCLUDES))
+			through->at[through->count++] = p->through->at[n];
+	vector_unref(one->checked);
+	vector_unref(one->checked_at);
+	vector_unref(one->through);
+	one->checked = vector_ref(p->through);
+	one->checked_at = vector_ref(applied);
+	one->through = through;
+	one->applied = vector_covers(applied, through);
+	if (one->applied)
+		one->bundles = bundles_of(k->c.log, p->through);
+	return true;
+}
+
+/* Return another keeper's promise if it counts, or NULL.  one->through then has its bundles. */
+static const struct ack_promise *promised(struct keepers *k, struct keeper *one)
 {
 	const struct ack_promise *p = stable_promise_of(k->c.stable, &one->device);
-	const struct vector *applied = log_applied(k->c.log);
 
 	if (!p || memcmp(&p->terms, &one->terms, sizeof(p->terms)) != 0 ||
 	    memcmp(&one->device, k->c.self, sizeof(one->device)) == 0 ||
-	    !vector_covers(applied, p->through))
+	    !check_promise(k, one, p) || !one->applied)
 		return NULL;
-	if (!applied || one->checked_at != applied ||
-	    memcmp(&one->checked, &p->bundles, sizeof(p->bundles)) != 0) {
-		one->checked = bundles_of(k->c.log, p->through);
-		vector_unref(one->checked_at);
-		one->checked_at = vector_ref(applied);
-	}
-	return memcmp(&one->checked, &p->bundles, sizeof(p->bundles)) == 0 ? p->through : NULL;
+	return memcmp(&one->bundles, &p->bundles, sizeof(p->bundles)) == 0 ? p : NULL;
 }
 
 static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enum keepers_hold how)
 {
 	const struct holding_rule rule = rule_of(one);
-	const struct vector *vec = how == KEEPERS_HAS ? promised(k, one) : NULL;
+	const struct ack_promise *p = how == KEEPERS_HAS ? promised(k, one) : NULL;
 
 	if (how == KEEPERS_HAS)
-		return vec && holding_was_under(k->c.view, id, &rule, vec);
+		return p && !ack_excludes(p, id) &&
+		       holding_was_under(k->c.view, id, &rule, one->through);
 	return memcmp(&one->device, k->c.self, sizeof(one->device)) != 0 &&
 	       holding_is_under(k->c.view, id, &rule);
 }
@@ -260,18 +292,102 @@ uint32_t keepers_current(struct keepers *k, bool of_all)
 	const struct vector *applied = log_applied(k->c.log);
 	uint32_t count = 0;
 
-	for (struct keeper *one = k->at; one && one < k->at + k->count; one++)
-		if (!(of_all && rule_of(one).of) && one != find(k, k->c.self))
-			count += !applied || vector_covers(promised(k, one), applied);
+	for (struct keeper *one = k->at; one && one < k->at + k->count; one++) {
+		if ((of_all && rule_of(one).of) || one == find(k, k->c.self))
+			continue;
+		const struct ack_promise *p = promised(k, one);
+		count += !applied || (p && vector_covers(one->through, applied) &&
+				      (!of_all || one->through->count == p->through->count));
+	}
 	return count;
 }
 
-void keepers_promise(struct keepers *k, struct ack_promise *ret)
+bool keepers_misses(struct keepers *k, const struct device_id *d, struct inode_id file)
+{
+	struct keeper *one = find(k, d);
+	const struct ack_promise *p = one ? promised(k, one) : NULL;
+	const struct where entry = ack_exclusion(file);
+
+	if (!p || vector_get(p->through, entry.inc) != entry.seq)
+		return false;
+	const struct holding_rule rule = rule_of(one);
+	return holding_was_under(k->c.view, file, &rule, one->through);
+}
+
+bool keepers_next_missed(struct keepers *k, const struct device_id *d, uint32_t *position,
+			 struct inode_id *ret)
+{
+	const struct ack_promise *p = stable_promise_of(k->c.stable, d);
+
+	while (p && *position < p->through->count) {
+		const struct where entry = p->through->at[(*position)++];
+		if (!(entry.seq & ACK_EXCLUDES))
+			continue;
+		/* The flag hides the top bit of op, which only a derived id can have. */
+		const uint64_t ops[] = {entry.seq & ~ACK_EXCLUDES, entry.seq};
+		for (size_t n = 0; n < ARRAY_LEN(ops); n++) {
+			*ret = (struct inode_id){~(entry.inc - ops[n]), ops[n]};
+			if (keepers_misses(k, d, *ret))
+				return true;
+		}
+	}
+	return false;
+}
+
+static int entry_compare(const void *a, const void *b)
+{
+	return u64_compare(((const struct where *)a)->inc, ((const struct where *)b)->inc);
+}
+
+/* Append an exclusion for each failed file, or for each writer id if they are too many. */
+static enum err add_exclusions(struct wr *entries, const struct duty *download, uint32_t room)
+{
+	const bool by_writer = duty_state(download).failed > room;
+
+	for (struct inode_id id = {0, 0}; duty_next_failed(download, &id); room--) {
+		if (!room)
+			return ERR_FULL;
+		const struct where entry =
+			ack_exclusion((struct inode_id){id.inc, by_writer ? 0 : id.op});
+		wr_raw(entries, &entry, sizeof(entry));
+		if (by_writer)
+			id.op = UINT64_MAX;
+	}
+	return entries->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+/* Sort entries into a vector.  Returns ERR_FULL if two of them collide. */
+static enum err vector_of(struct wr *entries, const struct vector **ret)
+{
+	struct where *at = (void *)entries->at;
+	const uint32_t count = (uint32_t)(entries->len / sizeof(*at));
+
+	if (count)
+		qsort(at, count, sizeof(*at), entry_compare);
+	for (uint32_t n = 1; n < count; n++)
+		if (at[n].inc == at[n - 1].inc)
+			return ERR_FULL;
+	*ret = vector_new(at, count);
+	return *ret ? ERR_OK : fail(ERR_NOMEM);
+}
+
+enum err keepers_promise(struct keepers *k, const struct duty *download, struct ack_promise *ret)
 {
 	const struct keeper *own = find(k, k->c.self);
+	const struct vector *applied = log_applied(k->c.log), *through = NULL;
+	struct wr entries = {0};
 
-	assert(own);
-	*ret = (struct ack_promise){.terms = own->terms,
-				    .bundles = bundles_of(k->c.log, log_applied(k->c.log)),
-				    .through = log_applied(k->c.log)};
+	assert(own && applied);
+	wr_raw(&entries, applied->at, applied->count * sizeof(applied->at[0]));
+	enum err e =
+		add_exclusions(&entries, download,
+			       MIN((uint32_t)KEEPERS_EXCLUSIONS_MAX, VECTOR_MAX - applied->count));
+	if (!e)
+		e = vector_of(&entries, &through);
+	wr_fini(&entries);
+	if (e)
+		return e;
+	*ret = (struct ack_promise){
+		.terms = own->terms, .bundles = bundles_of(k->c.log, through), .through = through};
+	return ERR_OK;
 }

@@ -2,9 +2,9 @@
 /*
  * keepers.h - who keeps what, and whose promise counts
  *
- * What a device keeps stands in the roster, by its own word (MEMBER_KEEP).  When it lacks nothing
- * of that it promises so in its acknowledgement: "complete through this vector".  Only keepers
- * count as copies, so two caches cannot count on each other.
+ * What a device keeps stands in the roster, by its own word (MEMBER_KEEP).  When it has fetched
+ * what it can, it promises in its acknowledgement: "complete through this vector, except for these
+ * files".  Only keepers count as copies, so two caches cannot count on each other.
  *
  * Nor can two keepers that stop at once.  A promise names its terms: all that its author has said
  * about keeping, and every "none" of anybody.  It counts where these are the same; so one that has
@@ -14,7 +14,10 @@
 #define KEEPERS_H
 
 #include "replica/oplog/stable.h"
-#include "replica/tree/holding.h"
+#include "replica/retention/duty.h"
+
+/* A promise names at most this many files.  If more are missing, it names their writer ids. */
+#define KEEPERS_EXCLUSIONS_MAX 1024
 
 struct keepers;
 struct keepers_config { /* all borrowed */
@@ -42,9 +45,21 @@ enum keepers_hold { KEEPERS_NOT, KEEPERS_SHALL, KEEPERS_HAS };
  * here.  Of a directory only the first means anything. */
 enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, struct inode_id id);
 uint32_t keepers_count(struct keepers *k, struct inode_id id, enum keepers_hold least); /* others */
-/* Others whose promise reaches as far as is applied here; of_all: and who keep everything. */
+/* Others whose promise reaches as far as is applied here; of_all: and who have everything. */
 uint32_t keepers_current(struct keepers *k, bool of_all);
-/* Nothing is lacking now: this device's promise.  ret->through is borrowed from the log. */
-void keepers_promise(struct keepers *k, struct ack_promise *ret);
+
+/* Return true if another keeper reports that it cannot fetch the file as it is here. */
+bool keepers_misses(struct keepers *k, const struct device_id *d, struct inode_id file);
+/* Return the next file that keepers_misses(); *position is 0 at first.  False: no more. */
+bool keepers_next_missed(struct keepers *k, const struct device_id *d, uint32_t *position,
+			 struct inode_id *ret);
+
+/*
+ * Make this device's promise.  The download of kept files must be idle, and the files that have
+ * failed in it are excluded.  The caller owns ret->through.  Returns ERR_FULL if the exclusions do
+ * not fit, or ERR_NOMEM.
+ */
+enum err keepers_promise(struct keepers *k, const struct duty *download,
+			 struct ack_promise *ret) MUST_USE;
 
 #endif

@@ -8,6 +8,7 @@ import random
 import time
 
 from devices import PATIENCE, eventually, pair, read, write
+from released import Released
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(int(PATIENCE)))
@@ -253,3 +254,32 @@ def limits_and_pause(make):
     b.run("resume")
     b.run("wait", b.path("meanwhile"), *WAIT)
     eventually(lambda: read(a.path("meanwhile")) == b"x", what="the file")
+
+
+def lost_file(make):
+    """A keeper confirms other files while one is lost, and that one when its author returns."""
+    a, keeper = pair(make)
+    author, old = make("gamma"), make("old", Released)
+    for device in author, old:
+        device.join(a.invite())
+    keeper.run("keep", keeper.dir, "all")
+    keeper.run("pause")
+    files = put(author, old, {"lost": MIB})
+    author.run("pause")
+    keeper.run("resume")
+    put(a, keeper, {"new": MIB})
+    a.run("wait", a.path("new"), "--copies", "1", *WAIT)
+    for device, who in (a, "keeper beta"), (keeper, "this device"):
+        for command in ("status",), ("why", device.path("lost")), ("why", device.dir):
+            eventually(lambda d=device, c=command, w=who: f"{w} cannot fetch lost:" in d.run(*c, code=None),
+                       what="the name of the file")
+    assert a.json("why", a.path("lost"))["unavailable_files"] == [{"device": "beta", "self": False, "path": "lost"}]
+    assert not a.json("why", a.path("new"))["unavailable_files"]
+    assert [d.json("du", d.path("lost"))["copies"] for d in (a, old)] == [0, 0]
+    assert old.connected() == 2
+    author.run("resume")
+    for device in a, old:
+        device.run("wait", device.path("lost"), "--copies", "1", *WAIT)
+    assert not a.status()["unavailable_files"]
+    author.stop()
+    assert read(keeper.path("lost")) == files["lost"]

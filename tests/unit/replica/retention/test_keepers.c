@@ -183,7 +183,7 @@ static void test_what_is_hidden_is_kept(void **state)
 	pair_fini(&p);
 }
 
-/* While anything is lacking there is no new promise; one that has found damage takes its back. */
+/* A keeper that has found damage takes back its promise for that file. */
 static void test_no_promise_without_all(void **state)
 {
 	struct node_keeping k;
@@ -216,6 +216,139 @@ static void test_no_promise_without_all(void **state)
 	calm(&p);
 	assert_int_equal(after_eviction(&p.a, g), 0);
 	pair_fini(&p);
+}
+
+static uint32_t copies(struct side *s, struct inode_id file)
+{
+	struct node_holding h;
+
+	node_holding(s->node, file, &h);
+	return h.copies;
+}
+
+/* Add a writer that gives A the names of its files but not their contents, and make B a keeper. */
+static struct side *lose_files(struct pair *p, struct inode_id *files, unsigned count)
+{
+	struct side *author = pair_add(p, "author");
+	uint8_t data[4096] = {0};
+	char name[16];
+
+	hold(&p->b, EV_KEEP, INODE_ROOT, true);
+	calm(p);
+	pair_let_in(&p->a, author, ROLE_WRITER);
+	pair_unlink(p);
+	for (unsigned k = 0; k < count; k++) {
+		name_of(k, name);
+		memcpy(data, &k, sizeof(k));
+		data[sizeof(k)] = 1;
+		files[k] = count > 1 ? pair_put(author, name, BYTES_OF(data))
+				     : put(author, name, 1, 2);
+	}
+	pair_meet(&p->a, author);
+	calm(p);
+	pair_meet(&p->a, &p->b);
+	return author;
+}
+
+static void test_a_lost_file_is_excluded(void **state)
+{
+	struct inode_id lost, listed[2];
+	struct node_keeping k;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	struct side *author = lose_files(&p, &lost, 1);
+	const struct device_id *keeper = &p.b.config.device.pub;
+	const struct inode_id other = put(&p.a, "other", 3, 4);
+	calm(&p);
+	assert_int_equal(copies(&p.a, other), 1);
+	assert_int_equal(copies(&p.a, lost), 0);
+	node_keeping(p.a.node, &k);
+	assert_int_equal(k.complete, 0);
+	assert_int_equal(node_missed(p.a.node, keeper, listed, 2), 1);
+	assert_true(inode_equal(listed[0], lost));
+	assert_false(node_misses(p.a.node, other, keeper));
+	/* By this test, the first release decides whether a promise counts. */
+	assert_false(vector_covers(node_vector(p.a.node),
+				   stable_promise_of(p.a.node->stable, keeper)->through));
+
+	pair_meet(&p.a, author);
+	pair_wait(&p, STABLE_RELAY_USEC);
+	calm(&p);
+	assert_int_equal(copies(author, other), 1);
+	assert_int_equal(after_eviction(author, lost), 2);
+
+	pair_meet(&p.b, author);
+	calm(&p);
+	assert_int_equal(chunks_here(&p.b, lost), 2);
+	assert_int_equal(node_missed(author->node, keeper, listed, 2), 0);
+	assert_int_equal(after_eviction(author, lost), 0);
+	pair_fini(&p);
+}
+
+static void test_more_lost_files_than_a_promise_names(void **state)
+{
+	static struct inode_id lost[KEEPERS_EXCLUSIONS_MAX + 1];
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	(void)lose_files(&p, lost, ARRAY_LEN(lost));
+	const struct inode_id other = put(&p.a, "other", 3, 4);
+	calm(&p);
+	assert_int_equal(copies(&p.a, other), 1);
+	for (size_t k = 0; k < ARRAY_LEN(lost); k++)
+		assert_int_equal(copies(&p.a, lost[k]), 0);
+	pair_fini(&p);
+}
+
+/* An eviction must start again after a new exclusion, as it does after a withdrawal. */
+static void test_a_new_exclusion_withdraws(void **state)
+{
+	const struct where bundle = {1, 5}, exclusion = ack_exclusion((struct inode_id){7, 3});
+	const struct where entries[] = {bundle, exclusion};
+	const struct ack_promise none = {.through = NULL},
+				 all = {.through = vector_new(entries, 1)},
+				 most = {.through = vector_new(entries, 2)};
+
+	(void)state;
+	assert_true(ack_withdraws(&most, &all));
+	assert_true(ack_withdraws(&none, &most));
+	assert_false(ack_withdraws(&most, &most));
+	assert_false(ack_withdraws(&all, &most));
+	assert_false(ack_withdraws(&most, &none));
+	vector_unref(all.through);
+	vector_unref(most.through);
+}
+
+/* Both when the directory is kept, and when it is the one that is not. */
+static void test_keep_follows_a_union(void **state)
+{
+	(void)state;
+	for (int yes = 0; yes < 2; yes++) {
+		struct inode_id ours, theirs;
+		struct node_holding h;
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		pair_unlink(&p);
+		assert_int_equal(pair_mkdir(&p.a, "d", &theirs), ERR_OK);
+		assert_int_equal(pair_mkdir(&p.b, "d", &ours), ERR_OK);
+		const struct inode_id f = put(&p.a, "f", 1, 2), beside = put(&p.a, "beside", 3, 4);
+		move(&p.a, "f", INODE_ROOT, theirs);
+		hold(&p.b, EV_KEEP, INODE_ROOT, !yes);
+		hold(&p.b, EV_KEEP, ours, yes);
+		calm(&p);
+		pair_link(&p);
+		calm(&p);
+		node_holding(p.b.node, f, &h);
+		assert_int_equal(h.kept, yes);
+		assert_int_equal(copies(&p.a, f), yes);
+		assert_int_equal(copies(&p.a, beside), !yes);
+		assert_int_equal(chunks_here(&p.b, yes ? f : beside), 2);
+		pair_fini(&p);
+	}
 }
 
 /* One that is put out counts no more. */
@@ -471,6 +604,10 @@ int main(void)
 		cmocka_unit_test(test_shared_chunks_are_spared),
 		cmocka_unit_test(test_what_is_hidden_is_kept),
 		cmocka_unit_test(test_no_promise_without_all),
+		cmocka_unit_test(test_a_lost_file_is_excluded),
+		cmocka_unit_test(test_more_lost_files_than_a_promise_names),
+		cmocka_unit_test(test_a_new_exclusion_withdraws),
+		cmocka_unit_test(test_keep_follows_a_union),
 		cmocka_unit_test(test_a_keeper_is_retired),
 		cmocka_unit_test(test_a_store_that_was_put_back),
 		cmocka_unit_test(test_a_use_in_the_future),
