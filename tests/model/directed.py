@@ -118,6 +118,11 @@ TRIALS = (
      [("A", "create", "/f", "0"), "sync", ("A", "write", "/f", "same"), ("B", "tick", 5000), ("B", "safe_save", "/f", "same"),
       ("C", "unlink", "/f"), ("C", "create", "/f", "same"), "sync"],
      {"/f": "same"}, []),
+    ("an edit under a conflict name survives when a concurrent pin replaces the rename that had won over a removal",
+     [("A", "create", "/w", "w"), ("A", "create", "/f", "0"), "sync", ("A", "rename", "/f", "/g"), ("A", "cut"),
+      ("B", "unlink", "/f"), ("B", "cut"), ("C", "rename", "/w", "/g"), ("C", "cut"), ("C", "pull", "A"), ("A", "pull", "B"),
+      ("A", "pull", "C"), ("A", "write", "?", "a"), ("C", "rename", "/g", "/h"), "sync"],
+     {"/h": "w", "/g~A": "a"}, [("a copy", "/g~A")]),
 )
 
 

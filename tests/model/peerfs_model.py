@@ -544,8 +544,12 @@ class Replica:
     def confirm_names(self, i):
         """Before a write, pin each name that has won over a removal, so that the removal cannot win later."""
         for s in sorted((o for o in self.shown() if o.kind == "link" and o.ino == i), key=lambda o: o.n):
-            if not s.kept and s.name == s.nominal and any(not h.val.place for h in self.links[i][s.n]):
+            if s.kept or all(h.val.place for h in self.links[i][s.n]):
+                continue
+            if s.name == s.nominal:
                 self.put(s.n, i, self.place_of(i, s.n).val.place, pinned=True)
+            else:
+                self.pin(s)
 
     def keep(self, s, but=()):
         """Before a copy or loser s goes: a file that only an unseen edit keeps gets its name back, or loses it if

@@ -296,11 +296,11 @@ enum err local_rename(struct view *v, const struct emitter *e, const struct plac
 
 /* ---- content and attributes ---- */
 
-/* Return true if a name has a removal among its heads, and is shown without a conflict suffix. */
-static bool won_over_removal(struct view *v, const struct link_row *l, const struct place *at)
+/* Return true if a name has a removal among its heads, and is shown as *ret all the same. */
+static bool won_over_removal(struct view *v, const struct link_row *l, const struct place *at,
+			     struct showing *ret)
 {
 	struct place_row p = {.parent = at->parent, .n = l->n, .i = l->id};
-	auto_showing s = {0};
 	bool removed = false;
 
 	for (uint32_t k = 0; k < l->count; k++)
@@ -309,22 +309,29 @@ static bool won_over_removal(struct view *v, const struct link_row *l, const str
 		return false;
 	p.name_len = (uint16_t)at->name.len;
 	memcpy(p.name, at->name.at, at->name.len);
-	return !place_of_name(v, &p, &s) && !s.s.suffixed;
+	return !place_of_name(v, &p, ret);
 }
 
 /*
  * Pin the names that have won over a concurrent removal.  Otherwise another device could replace
  * the winning head by a pin, which loses to the removal, and a new version would not keep the file.
+ * A conflict name is pinned as it is shown, because a new stamp would give it another suffix.
  */
 static void confirm_names(struct op *op, struct inode_id file)
 {
+	static const struct but none;
 	struct walk w = cells_links(file);
 	auto_link l = {0};
 
 	while (pin_ok(op) && cells_links_next(op->v, &w, &l)) {
 		const int32_t k = reg_placed(&l);
+		auto_showing s = {0};
 
-		if (k >= 0 && won_over_removal(op->v, &l, &l.heads[k].place))
+		if (k < 0 || !won_over_removal(op->v, &l, &l.heads[k].place, &s))
+			continue;
+		if (s.s.suffixed)
+			pin_entry(op, &s, &none, true, NULL);
+		else
 			pin_put(op, l.n, file, &l.heads[k].place, NULL, true);
 	}
 }
