@@ -502,6 +502,19 @@ static void check_versions(const struct simnode *n, const struct tree *t)
 
 /* ---- nothing comes back ---- */
 
+/* Return true if a device may have written x while its own earlier version was rejected.  It has
+ * then not seen that version, even if a member accepts it later. */
+static bool was_set_aside(const struct simnode *n, const struct told *x,
+			  const struct record *version)
+{
+	if (!n->w->nodes[x->in->node].rejected || x->r->dot.inc == version->dot.inc)
+		return false;
+	for (struct told y = {0}; next_told(n, &y);)
+		if (dot_compare(y.r->dot, version->dot) == 0 && counted(n, x->in, y.in->b))
+			return false;
+	return true;
+}
+
 /* Return true if a discard record of a version's file has seen the version, and no removal of that
  * file has seen the discard record.  If its author's disk lost it, that device may have committed
  * the version again, in a line of its life that the record has not seen. */
@@ -509,7 +522,8 @@ static bool is_discarded(const struct simnode *n, const struct record *version)
 {
 	for (struct told x = {0}; next_told(n, &x);)
 		if (x.r->kind == REC_DISCARD && inode_equal(x.r->inode, version->inode) &&
-		    !x.in->may_be_lost && knew(n, &x, version) && !removed_again(n, version, x.r))
+		    !x.in->may_be_lost && knew(n, &x, version) && !was_set_aside(n, &x, version) &&
+		    !removed_again(n, version, x.r))
 			return true;
 	return false;
 }
