@@ -21,5 +21,6 @@ libcore_a_SOURCES += \
 	src/replica/node_query.c \
 	src/replica/node_rules.c src/replica/node_rules.h \
 	src/replica/node_start.c \
+	src/replica/node_thin.c src/replica/node_thin.h \
 	src/replica/node_tidy.c \
 	src/replica/write_state.c src/replica/write_state.h

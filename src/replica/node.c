@@ -17,6 +17,7 @@
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
+#include "replica/tree/thin.h"
 
 /* ---- hooks ---- */
 
@@ -355,6 +356,8 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 		return node_clock_replay_date(n, body);
 	case J_CLOCKS:
 		return node_clock_replay_expiry(n, body);
+	case J_THIN:
+		return thin_put_state(n->view, body);
 	case J_NODE:
 		return replay_node(n, body);
 	case J_ROSTER:

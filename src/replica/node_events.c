@@ -18,6 +18,7 @@
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
+#include "replica/node_thin.h"
 #include <stdlib.h>
 
 /* Journal space in bytes. */
@@ -120,6 +121,8 @@ static enum err on_start(struct node *n, struct event *ev)
 
 	if (!e)
 		e = node_keep_begin(n);
+	if (!e)
+		e = node_thin_start(n);
 	write_state_set_moved(&n->write, ev->start.moved);
 	node_net_keep_all(n);
 	return e ? e : node_begin(n);

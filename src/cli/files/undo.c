@@ -14,6 +14,7 @@
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
 #include "cli/status/show.h"
+#include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "cli/term/when.h"
@@ -430,6 +431,22 @@ static enum exits ask_restore(struct ctl *c, json_t *take_parameters, struct pro
 	return stream_finish(c, ret);
 }
 
+/* Report the instant that --at led to.  The answer itself is printed unless outside is set. */
+static void report_instant(const json_t *answer, bool outside)
+{
+	const bool thinned = json_is_true(json_object_get(answer, "thinned"));
+	const int64_t at_ms = number(answer, "at_ms");
+
+	if (outside && json_object_get(answer, "at_ms")) {
+		output_set("at_ms", json_integer(at_ms));
+		output_set("thinned", json_boolean(thinned));
+	}
+	if (thinned)
+		output_say("  used the state at %s: the history from the time that you gave is "
+			   "thinned",
+			   wording_time((uint64_t)at_ms).text);
+}
+
 static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at)
 {
 	struct progress bar = progress_start("Restoring");
@@ -445,12 +462,15 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 		return x;
 	bool outside = json_is_true(json_object_get(answer, "outside"));
 
+	if (json_object_get(answer, "at_ms"))
+		at = (json_int_t)hlc_last_of_ms(number(answer, "at_ms"));
 	if (outside)
 		x = restore_outside(c, path, to, at, &bar);
 	else if (output_is_json())
 		output_document(answer);
 	else
 		show_restored(path, answer);
+	report_instant(answer, outside);
 	json_decref(answer);
 	return x;
 }

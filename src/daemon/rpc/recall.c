@@ -5,6 +5,9 @@
  * A path is followed as it is today as far as it goes, and through what was removed from the same
  * names before; where a part of it is gone, what stood there at the moment asked for, or last, is
  * followed instead.  If that leads to nothing, the path is followed as it was at the moment.
+ *
+ * If a version that is needed was thinned, the whole restore goes back to the previous full hour or
+ * UTC midnight.  All versions of those instants are kept, so the result is a state that existed.
  */
 #include "daemon/rpc/recall.h"
 #include "base/room.h"
@@ -13,6 +16,7 @@
 #include "codec/manifest.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
+#include "replica/tree/thin.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -89,12 +93,16 @@ static const struct past_version *pick(const struct past_versions *l, uint64_t a
 static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
 			       struct recall_choice *c)
 {
+	if (at && past_is_thinned(v, c->entry.inode, at))
+		return past_version(v, c->entry.inode, at, &c->version);
 	struct past_versions l = {0};
 	enum err e = past_versions(v, &c->parent, name, &l);
 	const struct past_version *p = e ? NULL : pick(&l, at);
 
 	if (p) {
 		e = past_content(v, p->inode, p->dot, &c->version);
+	} else if (at && !e) { /* it may be older than the list, or have expired */
+		e = past_version(v, c->entry.inode, at, &c->version);
 	} else if (at || e != ERR_NOENT) {
 		e = e ? e : ERR_NOENT;
 	} else if (!c->entry.ended) {
@@ -176,6 +184,82 @@ static enum err choose_settled(struct host *h, uint64_t at, struct recall_choice
 	struct choice_attempt a = {.at = at, .choice = c};
 
 	return host_wait(h, RECALL_WRITTEN_WAIT, try_choose, &a) ? a.result : fail(ERR_BUSY);
+}
+
+/* ---- thinned history ---- */
+
+struct gap_search {
+	struct host *host;
+	uint64_t at;
+};
+
+/* Look at the next entry of a directory.  Returns ERR_NODATA if its version was thinned. */
+static enum err gap_next(void *arg, struct treewalk *walk, void *dir)
+{
+	const struct gap_search *s = arg;
+	struct past_entry x;
+
+	host_yield(s->host);
+	struct view *v = node_view(host_node(s->host));
+	const enum err e = past_next(v, dir, treewalk_position(walk), s->at, &x, NULL);
+
+	if (e)
+		return e;
+	treewalk_advance(walk, (struct bytes){x.name, x.name_len});
+	if (x.type == TYPE_DIR)
+		(void)treewalk_enter(walk, &x.dir);
+	return x.type == TYPE_FILE && past_is_thinned(v, x.inode, s->at) ? ERR_NODATA : ERR_OK;
+}
+
+/* Return ERR_NODATA if a version that a choice needs was thinned. */
+static enum err find_gap(const struct recall_choice *c)
+{
+	struct gap_search s = {c->folder->host, c->at};
+	struct treewalk walk;
+
+	if (c->entry.type != TYPE_DIR)
+		return ERR_OK;
+	enum err e = treewalk_init(&walk, sizeof(struct past_dir), RECALL_DEPTH_MAX);
+	if (e)
+		return e;
+	(void)treewalk_enter(&walk, &c->entry.dir);
+	host_lock(s.host);
+	if (thin_may_affect(node_view(host_node(s.host)), hlc_ms(c->at)))
+		e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &s, .next = gap_next});
+	host_unlock(s.host);
+	treewalk_free(&walk);
+	return e;
+}
+
+static bool is_thinned_file(const struct recall_choice *c)
+{
+	host_lock(c->folder->host);
+	const bool thinned =
+		c->entry.type == TYPE_FILE &&
+		past_is_thinned(node_view(host_node(c->folder->host)), c->entry.inode, c->at);
+	host_unlock(c->folder->host);
+	return thinned;
+}
+
+/* Choose at the given time, or else at the last instant before it whose versions are all kept. */
+static enum err choose_complete(uint64_t at, struct recall_choice *c)
+{
+	static const int64_t periods_ms[] = {1, THIN_HOUR_MS, THIN_DAY_MS};
+
+	for (size_t k = 0; k < ARRAY_LEN(periods_ms); k++) {
+		const uint64_t instant = hlc_last_of_ms(thin_round_down(hlc_ms(at), periods_ms[k]));
+
+		past_version_fini(&c->version);
+		c->entry.type = 0;
+		c->thinned = instant != at;
+		enum err e = choose_settled(c->folder->host, instant, c);
+		if (e && !is_thinned_file(c))
+			return e;
+		e = e ? ERR_NODATA : find_gap(c);
+		if (e != ERR_NODATA)
+			return e;
+	}
+	return ERR_NODATA;
 }
 
 /* ---- when a removal began ---- */
@@ -271,7 +355,7 @@ static enum exits say_absent(const char *path, uint64_t at, const struct recall_
 {
 	const char *what = "no such file or directory, now or in the history";
 
-	if (e != ERR_NOENT && e != ERR_NOTDIR) {
+	if (e != ERR_NOENT && e != ERR_NOTDIR && e != ERR_NODATA) {
 		(void)snprintf(say->text, sizeof(say->text), "cannot read the history of %s: %s",
 			       path,
 			       e == ERR_BUSY ? "it is being written. Close the file and try again."
@@ -280,6 +364,10 @@ static enum exits say_absent(const char *path, uint64_t at, const struct recall_
 	}
 	if (!at && c->entry.type && !c->entry.ended)
 		what = "it has no earlier version";
+	else if (c->thinned)
+		what = "the history from that time is thinned to one state per hour or day, and "
+		       "the "
+		       "last such state does not have it";
 	else if (at)
 		what = "the history has no version from that time";
 	(void)snprintf(say->text, sizeof(say->text),
@@ -289,15 +377,15 @@ static enum exits say_absent(const char *path, uint64_t at, const struct recall_
 	return EXIT_NO_SUCH;
 }
 
-enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,
-			 struct folders_say *say)
+static enum exits choose_path(struct daemon *d, const char *path, uint64_t at, bool may_go_back,
+			      struct recall_choice *ret, struct folders_say *say)
 {
 	struct recall_choice c = {.at = 0};
 
 	c.folder = tell_folder_at(d, path, &c.rest, say);
 	if (!c.folder)
 		return EXIT_NO_SUCH;
-	enum err e = choose_settled(c.folder->host, at, &c);
+	enum err e = may_go_back ? choose_complete(at, &c) : choose_settled(c.folder->host, at, &c);
 	bool dir = !e && c.entry.type == TYPE_DIR;
 	enum exits x = e ? say_absent(path, at, &c, e, say) : EXIT_DONE;
 
@@ -318,6 +406,20 @@ enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct
 	else
 		*ret = c;
 	return x;
+}
+
+enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,
+			 struct folders_say *say)
+{
+	return choose_path(d, path, at, past_is_time(at), ret, say);
+}
+
+void recall_add_instant(json_t *o, const struct recall_choice *c)
+{
+	if (!past_is_time(c->at))
+		return;
+	(void)json_object_set_new(o, "at_ms", json_integer(c->at_ms));
+	(void)json_object_set_new(o, "thinned", json_boolean(c->thinned));
 }
 
 void recall_choice_fini(struct daemon *d, struct recall_choice *c)
@@ -579,7 +681,7 @@ enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **
 {
 	struct recall_choice c;
 	struct view_attr a;
-	enum exits x = recall_choose(d, p->path, p->at, &c, say);
+	enum exits x = choose_path(d, p->path, p->at, false, &c, say);
 
 	if (x)
 		return x;

@@ -26,6 +26,7 @@ struct recall_choice { /* what a path and a moment mean; recall_choice_fini() */
 	struct past_version version; /* files; without content: none was ever sealed */
 	uint64_t at; /* directories: the moment at which to look into them */
 	int64_t at_ms; /* its time */
+	bool thinned; /* it is earlier than the time asked for, whose versions were thinned */
 };
 /* One part of a path: to the next slash. */
 struct bytes recall_part(const char **rest);
@@ -33,6 +34,8 @@ struct bytes recall_part(const char **rest);
  * was removed; of a directory that was removed, what went with it. */
 enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,
 			 struct folders_say *say);
+/* If the choice was made by a time, add the instant that was used to an answer. */
+void recall_add_instant(json_t *o, const struct recall_choice *c);
 void recall_choice_fini(struct daemon *d, struct recall_choice *c);
 
 /* Versions of a file, or what ended in a directory. */

@@ -245,12 +245,13 @@ static enum err walk_step(void *arg, struct treewalk *walk, void *dir)
 	if (!e)
 		e = describe(v, &x, j->at, NULL, &t);
 	host_unlock(h);
-	if (e)
+	if (e && e != ERR_NODATA)
 		return e;
 	const struct place at = {l->dir, {x.name, x.name_len}};
 
 	treewalk_advance(walk, at.name);
-	e = put(h, &at, &t, &made, &same);
+	if (!e)
+		e = put(h, &at, &t, &made, &same);
 	count(j, &t, at.name, e, same);
 	thing_fini(&t);
 	if (!e && x.type == TYPE_DIR) {
@@ -364,6 +365,8 @@ static enum exits find_to(struct folder *f, const char *rest, struct bytes name,
 static enum exits say_failed(const char *path, const struct job *j, enum err e,
 			     struct folders_say *say)
 {
+	const char *why =
+		e == ERR_NODATA ? "the history has no version from that time" : err_text(e);
 	const char *next = "";
 
 	if (e == ERR_ROFS)
@@ -374,14 +377,14 @@ static enum exits say_failed(const char *path, const struct job *j, enum err e,
 		next = ". Another file or directory is in the way: restore it elsewhere with --to "
 		       "DIR.";
 	if (!j->restored && !j->unchanged)
-		(void)snprintf(say->text, sizeof(say->text), "cannot restore %s: %s%s", path,
-			       err_text(e), next);
+		(void)snprintf(say->text, sizeof(say->text), "cannot restore %s: %s%s", path, why,
+			       next);
 	else
 		(void)snprintf(say->text, sizeof(say->text),
 			       "cannot restore all of %s: %s restored, %s failed. The first "
 			       "failure was \"%s\": %s%s",
 			       path, format_count(j->restored, "entry", "entries").text,
-			       format_number(MAX(j->failed, 1u)).text, j->first, err_text(e), next);
+			       format_number(MAX(j->failed, 1u)).text, j->first, why, next);
 	return j->restored || j->unchanged ? EXIT_PARTLY : exits_of(e);
 }
 
@@ -471,6 +474,8 @@ enum exits regain_restore(struct daemon *d, const struct regain_ask *a, json_t *
 		x = say_failed(a->path, &j, e, say);
 	else if (!x && !outside)
 		*ret = told(&c, &j);
+	if (!x)
+		recall_add_instant(*ret, &c);
 	if (there)
 		loop_put(d->loop, there);
 	recall_choice_fini(d, &c);

@@ -76,6 +76,7 @@
 	X(STATE_REBUILDING, 'r') /* node_accept: present while a rebuild is incomplete */ \
 	X(STATE_RELEASED,   'e') /* node_accept: vector of bundles accepted only here */ \
 	X(STATE_EXPIRY,     'w') /* node_clock: the expiry clock */ \
+	X(STATE_THIN,       'T') /* thin: since when and how far the history is thinned */ \
 	X(STATE_PIN,        'p') /* node_keep: pinned files and directories */ \
 	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \
 	X(STATE_INVITATION, 't') /* admit: invitations that this device gave out */ \

@@ -41,6 +41,7 @@ enum journal_kind {
 	J_RELEASED = 31, /* a device that may not write has accepted held bundles for itself */
 	J_CLOSED = 29, /* a draft was closed before it could be committed */
 	J_GIT = 35, /* a git repository is queued for repair, or no longer */
+	J_THIN = 40, /* the state of history thinning */
 	J_CLOCKS = 30, /* the state of the expiry clock */
 	J_PIN = 23 /* a file or directory is pinned, or no longer */
 };

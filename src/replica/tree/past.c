@@ -14,6 +14,7 @@
 #include "replica/tree/facts.h"
 #include "replica/tree/history.h"
 #include "replica/tree/names.h"
+#include "replica/tree/thin.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
 
@@ -35,19 +36,19 @@ void past_root(struct past_dir *ret)
 
 /* ---- moments ---- */
 
-static bool is_time(uint64_t moment)
+bool past_is_time(uint64_t moment)
 {
 	return (moment & HLC_COUNTER_MAX) == HLC_COUNTER_MAX;
 }
 
 uint64_t past_just_before(uint64_t t)
 {
-	return is_time(t - 1) ? t - 2 : t - 1;
+	return past_is_time(t - 1) ? t - 2 : t - 1;
 }
 
 bool past_reached(uint64_t moment, uint64_t t, int64_t time_ms)
 {
-	return is_time(moment) ? time_ms <= hlc_ms(moment) : t <= moment;
+	return past_is_time(moment) ? time_ms <= hlc_ms(moment) : t <= moment;
 }
 
 static bool is_written(uint64_t moment, const struct head *h)
@@ -71,7 +72,7 @@ static bool had_come(struct view *v, struct inode_id inode, uint64_t from_t, int
 
 	if (past_reached(t, from_t, from_ms))
 		return true;
-	if (!is_time(t))
+	if (!past_is_time(t))
 		return false;
 	if (cells_dir(v, inode, &d))
 		return d.touched_t > from_t && d.mtime_ms >= TIMES_EARLIEST_MS &&
@@ -528,7 +529,7 @@ void past_version_fini(struct past_version *v)
 static bool version_at(struct view *v, struct inode_id inode, uint64_t t,
 		       struct history_version *ret)
 {
-	struct walk w = history_versions(inode, is_time(t) ? UINT64_MAX : t);
+	struct walk w = history_versions(inode, past_is_time(t) ? UINT64_MAX : t);
 	auto_inode i = {0};
 	auto_past old = {0};
 	struct inode_id file;
@@ -559,12 +560,86 @@ static bool version_at(struct view *v, struct inode_id inode, uint64_t t,
 	return true;
 }
 
+/* Find the oldest version that was written after moment t and is still kept. */
+static bool version_after(struct view *v, struct inode_id inode, uint64_t t,
+			  struct history_version *ret)
+{
+	struct walk w = history_versions(inode, UINT64_MAX);
+	auto_inode i = {0};
+	auto_past old = {0};
+	bool any = cells_inode(v, inode, &i) && i.heads_count && !is_written(t, &i.heads[0]);
+
+	if (any)
+		history_head(v, &i, 0, ret);
+	while (history_versions_next(v, &w, &old) && !is_written(t, &old.h)) {
+		if (thin_is_thinned(v, &old))
+			continue;
+		history_version_fini(ret);
+		*ret = old;
+		old.raw = (struct wr){0};
+		any = true;
+	}
+	return any;
+}
+
+/* Return true if a version was not the file's own when it ended, or is not now. */
+static bool is_side_version(struct view *v, const struct history_version *h)
+{
+	auto_inode i = {0};
+
+	if (h->end)
+		return h->end == HISTORY_DROPPED || h->end == HISTORY_PROMOTED;
+	return cells_inode(v, h->inode, &i) && i.heads_count > 1 &&
+	       dot_compare(i.heads[0].o.dot, h->h.o.dot) != 0;
+}
+
+/* Return true if h, the latest version that is known from before t, may hide a thinned one. */
+static bool is_gap(struct view *v, struct inode_id inode, uint64_t t,
+		   const struct history_version *h)
+{
+	if (!inode_equal(h->inode, inode)) /* a conflict copy has one version */
+		return false;
+	if (h->end == HISTORY_REPLACED && past_reached(t, h->until_t, h->until_ms))
+		return true;
+	if (past_is_time(t) && !thin_may_affect(v, hlc_ms(t)))
+		return false;
+	return thin_is_thinned(v, h) || (past_is_time(t) && is_side_version(v, h));
+}
+
+bool past_is_thinned(struct view *v, struct inode_id inode, uint64_t t)
+{
+	auto_past h = {0};
+
+	begin(v);
+	if (version_at(v, inode, t, &h))
+		return is_gap(v, inode, t, &h);
+	return past_is_time(t) && thin_may_affect(v, hlc_ms(t));
+}
+
+static bool was_made(struct view *v, struct inode_id inode, uint64_t t)
+{
+	auto_inode i = {0};
+
+	return (cells_inode(v, inode, &i) || history_inode(v, inode, &i)) &&
+	       past_reached(t, i.born.t, i.made_ms);
+}
+
 enum err past_version(struct view *v, struct inode_id inode, uint64_t t, struct past_version *ret)
 {
 	auto_past h = {0};
 
 	begin(v);
-	return version_at(v, inode, t, &h) ? give(v, &h, ret) : absent(v);
+	const bool found = version_at(v, inode, t, &h);
+	if (found && !is_gap(v, inode, t, &h))
+		return give(v, &h, ret);
+	if (!found && !was_made(v, inode, t))
+		return absent(v);
+	const bool later = version_after(v, inode, t, &h);
+	if (later && !past_is_time(t))
+		return give(v, &h, ret);
+	if (v->bad)
+		return v->bad;
+	return found || later || thin_was_saved_over(v, inode) ? ERR_NODATA : ERR_NOENT;
 }
 
 enum err past_content(struct view *v, struct inode_id inode, struct dot dot,
@@ -602,7 +677,7 @@ static uint64_t seen_since(const struct stay *s, const struct history_version *h
 static void list_add(struct view *v, struct past_versions *l, const struct history_version *h,
 		     const struct stay *s, enum past_state state)
 {
-	if (v->bad || listed(l, h->inode, h->h.o.dot))
+	if (v->bad || thin_is_thinned(v, h) || listed(l, h->inode, h->h.o.dot))
 		return;
 	struct past_version *p = rows_grow(v, l->at, l->count, &l->room, sizeof(*l->at));
 
@@ -631,7 +706,7 @@ static void list_stay(struct view *v, struct past_versions *l, const struct stay
 	auto_past h = {0};
 	struct inode_id file;
 	struct dot dot;
-	uint32_t head, count = 0;
+	uint32_t head;
 
 	if (was_copy(v, s->inode, &file, &dot) && ancestor_version(v, file, dot, &h))
 		list_add(v, l, &h, s, PAST_REMOVED);
@@ -647,7 +722,8 @@ static void list_stay(struct view *v, struct past_versions *l, const struct stay
 		history_head(v, &i, k, &h);
 		list_add(v, l, &h, s, state);
 	}
-	for (; count < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h); count++)
+	const uint32_t before = l->count;
+	while (l->count - before < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h))
 		list_add(v, l, &h, s, state_of(v, &h));
 }
 

@@ -17,10 +17,12 @@
 
 #define PAST_NOW UINT64_MAX
 #define PAST_PARTS_MAX 16 /* directories looked at as one; further parts are left out */
-#define PAST_VERSIONS_MAX 1000 /* of one path, the latest */
+#define PAST_VERSIONS_MAX 2000 /* of one path, the latest */
 
 #define PAST_LATEST ((uint64_t)INT64_MAX - 1) /* the moment after all records */
 
+/* Return true if a moment is a time. */
+bool past_is_time(uint64_t moment);
 /* Return the moment before the record with timestamp t. */
 uint64_t past_just_before(uint64_t t);
 /* Return true if a record with that timestamp and time had been made at a moment. */
@@ -109,9 +111,12 @@ enum err past_versions(struct view *v, const struct past_dir *dir, struct bytes 
 		       struct past_versions *ret) MUST_USE;
 void past_versions_fini(struct past_versions *l);
 /* The version that inode showed at t: of those made by then the one with the greatest stamp.
- * ERR_NOENT.  *ret is overwritten. */
+ * ERR_NOENT: it had none.  ERR_NODATA: that version is no longer kept; for a point in the order of
+ * records, the next one that is kept stands in.  *ret is overwritten. */
 enum err past_version(struct view *v, struct inode_id inode, uint64_t t,
 		      struct past_version *ret) MUST_USE;
+/* Return true if the version that a file showed at t may have been thinned (thin.h). */
+bool past_is_thinned(struct view *v, struct inode_id inode, uint64_t t);
 /* The version with that dot, head or past; ERR_NOENT. */
 enum err past_content(struct view *v, struct inode_id inode, struct dot dot,
 		      struct past_version *ret) MUST_USE;

@@ -14,6 +14,7 @@
 #include "replica/tree/history.h"
 #include "replica/tree/notice.h"
 #include "replica/tree/place.h"
+#include "replica/tree/thin.h"
 #include "replica/tree/walk.h"
 #include <stdlib.h>
 
@@ -315,6 +316,7 @@ enum err view_apply(struct view *v, const struct record *r)
 		forget_settle(v);
 		stands_mark_touched(v);
 		history_left(v, r);
+		thin_note(v, r);
 		alerts_note(v, r);
 		e = v->bad;
 	}

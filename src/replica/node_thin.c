@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_thin.c - the durable state of history thinning: see node_thin.h
+ *
+ * Each J_THIN entry holds the whole state.  The horizon is written only when a version is thinned,
+ * and at most once an hour, so an idle folder writes nothing.
+ */
+#include "replica/node_thin.h"
+#include "replica/node_impl.h"
+
+static uint64_t latest_timestamp(const struct node *n)
+{
+	uint64_t op, t;
+
+	outbox_clock(n->outbox, &op, &t);
+	return MAX(t, n->clock_t);
+}
+
+static enum err save_state(struct node *n, const struct thin_state *s)
+{
+	size_t mark;
+	struct wr *w = step_entry(&n->step, J_THIN, &mark);
+	const size_t at = w->len;
+
+	thin_encode_state(w, s);
+	step_entry_end(&n->step, mark);
+	if (w->bad)
+		return fail(ERR_NOMEM);
+	return thin_put_state(n->view, (struct bytes){w->at + at, w->len - at});
+}
+
+enum err node_thin_start(struct node *n)
+{
+	struct thin_state s;
+
+	n->view->bad = ERR_OK;
+	if (n->config.keep_ms <= THIN_HOURLY_AFTER_MS || thin_get_state(n->view, &s))
+		return ERR_OK;
+	if (n->view->bad)
+		return n->view->bad;
+	return save_state(n, &(struct thin_state){.first_t = latest_timestamp(n)});
+}
+
+bool node_thin_expires(struct node *n, const struct history_version *h, int64_t now_ms)
+{
+	const int64_t horizon_ms = thin_round_down(now_ms, THIN_HOUR_MS);
+	struct thin_state s;
+
+	if (!thin_is_due(n->view, h, now_ms) || !thin_get_state(n->view, &s))
+		return false;
+	if (thin_is_thinned(n->view, h))
+		return true;
+	/* A horizon in the future came from a wrong clock that the user told us to trust. */
+	s.horizon_ms =
+		MAX(horizon_ms, MIN(s.horizon_ms, thin_round_down(n->step.wall_ms, THIN_HOUR_MS)));
+	s.horizon_t = MAX(latest_timestamp(n), s.horizon_t);
+	rows_fail(n->view, save_state(n, &s));
+	return !n->view->bad;
+}

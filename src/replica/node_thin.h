@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* node_thin.h - the durable state of history thinning; tree/thin.h has the schedule */
+#ifndef NODE_THIN_H
+#define NODE_THIN_H
+
+#include "replica/tree/thin.h"
+
+struct node;
+
+/* Exempt all stored versions from thinning, if this is the first start with thinning. */
+enum err node_thin_start(struct node *n) MUST_USE;
+
+/*
+ * Return true if a version expires early at the time now_ms.  Queries treat it as gone from then
+ * on.  This may write a journal entry, so the step must be one that may write.
+ */
+bool node_thin_expires(struct node *n, const struct history_version *h, int64_t now_ms);
+
+#endif
