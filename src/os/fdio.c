@@ -8,7 +8,10 @@
 #include "os/report.h"
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -118,6 +121,35 @@ enum err fdio_size(int fd, uint64_t *ret)
 	return ERR_OK;
 }
 
+/* Return true if the whole range has blocks. */
+static bool is_allocated(int fd, uint64_t at, uint64_t len)
+{
+	const uint64_t end = at + len;
+	struct fiemap *map = malloc(sizeof(*map) + sizeof(map->fm_extents[0]));
+
+	while (map && at < end) {
+		*map = (struct fiemap){.fm_start = at, .fm_length = end - at, .fm_extent_count = 1};
+		const struct fiemap_extent *extent = map->fm_extents;
+
+		if (ioctl(fd, FS_IOC_FIEMAP, map) < 0 || !map->fm_mapped_extents ||
+		    extent->fe_logical > at || extent->fe_logical + extent->fe_length <= at)
+			break;
+		at = extent->fe_logical + extent->fe_length;
+	}
+	free(map);
+	return at >= end;
+}
+
+void fdio_overwrite_in_place(int fd)
+{
+	int flags = 0;
+
+	if (ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0 || flags & FS_NOCOW_FL)
+		return;
+	flags |= FS_NOCOW_FL;
+	(void)ioctl(fd, FS_IOC_SETFLAGS, &flags); /* most file systems do not know the flag */
+}
+
 enum err fdio_ahead(int fd, uint64_t at, uint64_t len)
 {
 	struct statvfs sv;
@@ -128,6 +160,8 @@ enum err fdio_ahead(int fd, uint64_t at, uint64_t len)
 	while (r < 0 && errno == EINTR);
 	if (r == 0)
 		return ERR_OK;
+	if (errno == ENOSPC || errno == EDQUOT) /* XFS refuses even a range that has its blocks */
+		return is_allocated(fd, at, len) ? ERR_OK : fail(ERR_NOSPC);
 	if (errno != EOPNOTSUPP)
 		return fail(fdio_errno(errno));
 	if (fstatvfs(fd, &sv) < 0)

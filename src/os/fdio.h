@@ -36,6 +36,9 @@ ssize_t fdio_send(int fd, const char *at, size_t len, int pass);
 /* Reserve blocks behind the end without changing the size; fine where it cannot be done but the
  * file system says that there is room. */
 enum err fdio_ahead(int fd, uint64_t at, uint64_t len) MUST_USE;
+/* Ask a copy-on-write file system to overwrite this empty file in place, or the future files of
+ * this directory.  Otherwise btrfs needs new space even for a write to reserved blocks. */
+void fdio_overwrite_in_place(int fd);
 /* fdatasync; a failure sets *broken and is reported; with *broken set nothing is tried any more:
  * what the kernel dropped at the first failure would look written at the second. */
 enum err fdio_sync(int fd, const char *what, atomic_bool *broken) MUST_USE;

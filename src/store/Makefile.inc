@@ -10,6 +10,7 @@ libsys_a_SOURCES += \
 	src/store/packs.c src/store/packs.h \
 	src/store/pool.c src/store/pool.h \
 	src/store/reader.c src/store/reader.h \
+	src/store/reserve.c src/store/reserve.h \
 	src/store/sealer.c src/store/sealer.h \
 	src/store/shelf.c src/store/shelf.h \
 	src/store/storefs.c src/store/storefs.h \

@@ -11,19 +11,21 @@
  *     for writing
  */
 #include "store/files.h"
+#include "base/rd.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "store/datalog.h"
 #include "store/journal.h"
 #include "store/packs.h"
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 
 #define LOCAL_BYTES_MAX 65536
-#define RESERVE_BYTES (256u << 10)
 
 struct files {
 	int dirfd, lock_fd;
@@ -35,16 +37,11 @@ struct files {
 	struct journal *journal;
 	struct datalog *data;
 	struct packs *packs;
+	struct reserve *reserve;
+	struct wr deferred; /* under the node's lock: frames to be written, each behind a length u32
+			     */
+	_Atomic uint64_t deferred_end; /* the journal's end with them */
 };
-
-/* Take blocks that a full disk gives back; only a wish, so nothing is said when it fails. */
-static void reserve_fill(int dirfd)
-{
-	auto_fd fd = openat(dirfd, "reserve", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd >= 0)
-		(void)fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, RESERVE_BYTES);
-}
 
 static enum err write_local(int dirfd, const struct local_db *l)
 {
@@ -53,10 +50,6 @@ static enum err write_local(int dirfd, const struct local_db *l)
 
 	local_db_encode(&w, l);
 	e = w.bad ? fail(ERR_NOMEM) : fdio_replace(dirfd, "local.db", wr_view(&w), 0600);
-	if (e == ERR_NOSPC && unlinkat(dirfd, "reserve", 0) == 0) {
-		e = fdio_replace(dirfd, "local.db", wr_view(&w), 0600);
-		reserve_fill(dirfd);
-	}
 	wr_fini(&w);
 	return e;
 }
@@ -78,7 +71,10 @@ static enum err make_file(int dirfd, const char *name)
 {
 	auto_fd fd = openat(dirfd, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
-	return fd < 0 ? report_sys("create", name) : ERR_OK;
+	if (fd < 0)
+		return report_sys("create", name);
+	fdio_overwrite_in_place(fd);
+	return ERR_OK;
 }
 
 static enum err make_dir(int dirfd, const char *name)
@@ -116,10 +112,8 @@ enum err files_create(const char *store, const struct local_db *l)
 		e = make_file(dirfd, "lock");
 	if (!e)
 		e = make_file(dirfd, "journal");
-	if (!e) {
-		reserve_fill(dirfd);
+	if (!e)
 		e = write_local(dirfd, l);
-	}
 	return e ? e : sync_parent(dirfd, store);
 }
 
@@ -221,12 +215,14 @@ static enum err open_store(const char *store, bool look, struct files **ret)
 		e = read_local(f->dirfd, &f->local); /* its last owner may just have replaced it */
 	if (!e)
 		e = open_parts(f);
+	f->reserve = reserve_open(f->dirfd);
+	if (!e && !f->reserve)
+		e = fail(ERR_NOMEM);
 	if (e) {
 		files_close(f);
 		return e;
 	}
-	if (!look)
-		reserve_fill(f->dirfd);
+	files_reserve_resize(f);
 	*ret = f;
 	return ERR_OK;
 }
@@ -245,6 +241,8 @@ void files_close(struct files *f)
 {
 	if (!f)
 		return;
+	wr_fini(&f->deferred);
+	reserve_close(f->reserve);
 	packs_close(f->packs);
 	datalog_close(f->data);
 	journal_close(f->journal);
@@ -265,7 +263,13 @@ const struct local_db *files_local(const struct files *f)
 enum err files_set_local(struct files *f, const struct local_db *l)
 {
 	(void)pthread_mutex_lock(&f->local_lock);
-	enum err e = files_broken(f) ? fail(ERR_IO) : write_local(f->dirfd, l);
+	enum err e;
+
+	reserve_begin(f->reserve);
+	do
+		e = files_broken(f) ? fail(ERR_IO) : write_local(f->dirfd, l);
+	while (e == ERR_NOSPC && reserve_release(f->reserve));
+	reserve_end(f->reserve);
 	if (!e)
 		f->local = *l;
 	(void)pthread_mutex_unlock(&f->local_lock);
@@ -277,6 +281,34 @@ enum err files_set_local(struct files *f, const struct local_db *l)
 bool files_broken(const struct files *f)
 {
 	return atomic_load(&f->broken);
+}
+
+struct reserve *files_reserve(struct files *f)
+{
+	return f->reserve;
+}
+
+void files_reserve_resize(struct files *f)
+{
+	struct files_space s;
+
+	if (!f->look && !files_space(f, &s))
+		reserve_resize(f->reserve, s.journal_bytes + s.pack_bytes);
+}
+
+void files_reserve_begin(struct files *f)
+{
+	reserve_begin(f->reserve);
+}
+
+bool files_reserve_release(struct files *f)
+{
+	return !f->look && reserve_release(f->reserve);
+}
+
+void files_reserve_end(struct files *f)
+{
+	reserve_end(f->reserve);
 }
 
 enum err files_journal_walk(struct files *f, uint64_t from,
@@ -298,14 +330,70 @@ void files_journal_doubt(struct files *f, uint64_t from)
 	journal_doubt(f->journal, from);
 }
 
+/* Append a frame whose step has happened, with the help of the reserve. */
+static enum err append_decided(struct files *f, struct bytes payload)
+{
+	uint64_t at;
+	enum err e = journal_append(f->journal, payload, &at);
+
+	if (e != ERR_NOSPC)
+		return e;
+	reserve_begin(f->reserve);
+	while (e == ERR_NOSPC && reserve_release(f->reserve))
+		e = journal_append(f->journal, payload, &at);
+	reserve_end(f->reserve);
+	return e;
+}
+
+static enum err write_deferred(struct files *f)
+{
+	while (f->deferred.len) {
+		struct rd r = rd_of(wr_view(&f->deferred));
+		const enum err e = append_decided(f, rd_bytes(&r, rd_u32(&r)));
+
+		if (e)
+			return e;
+		f->deferred.len = rd_left(&r);
+		memmove(f->deferred.at, r.at, f->deferred.len);
+	}
+	return ERR_OK;
+}
+
 enum err files_journal_room(struct files *f, size_t len)
 {
-	return files_broken(f) ? fail(ERR_IO) : journal_room(f->journal, len);
+	const enum err e = files_broken(f) ? fail(ERR_IO) : write_deferred(f);
+
+	return e ? e : journal_room(f->journal, len);
+}
+
+enum err files_journal_record(struct files *f, struct bytes payload)
+{
+	enum err e = write_deferred(f);
+
+	if (!e)
+		e = append_decided(f, payload);
+	if (e != ERR_NOSPC)
+		return e;
+	wr_u32(&f->deferred, (uint32_t)payload.len);
+	wr_bytes(&f->deferred, payload);
+	if (f->deferred.bad) {
+		f->broken = true;
+		return fail(ERR_NOMEM);
+	}
+	f->deferred_end = files_journal_end(f) + JOURNAL_HEAD + payload.len;
+	return ERR_NOSPC;
+}
+
+bool files_journal_is_deferred(const struct files *f)
+{
+	return f->deferred_end > journal_end(f->journal);
 }
 
 enum err files_journal_append(struct files *f, struct bytes payload, uint64_t *at)
 {
-	return journal_append(f->journal, payload, at);
+	const enum err e = write_deferred(f);
+
+	return e ? e : journal_append(f->journal, payload, at);
 }
 
 enum err files_journal_read(struct files *f, uint64_t at, void *to, size_t len)
@@ -315,7 +403,9 @@ enum err files_journal_read(struct files *f, uint64_t at, void *to, size_t len)
 
 uint64_t files_journal_end(const struct files *f)
 {
-	return journal_end(f->journal);
+	const uint64_t deferred_end = f->deferred_end, end = journal_end(f->journal);
+
+	return MAX(deferred_end, end);
 }
 
 /*
@@ -325,6 +415,8 @@ uint64_t files_journal_end(const struct files *f)
  */
 enum err files_sync(struct files *f)
 {
+	const bool deferred = files_journal_is_deferred(f);
+
 	(void)pthread_mutex_lock(&f->sync_lock);
 	/* What comes from here on may get into the journal's sync without its data. */
 	const uint64_t end = journal_end(f->journal);
@@ -332,7 +424,7 @@ enum err files_sync(struct files *f)
 	if (!e)
 		e = journal_sync(f->journal, end);
 	(void)pthread_mutex_unlock(&f->sync_lock);
-	return e;
+	return !e && deferred ? fail(ERR_NOSPC) : e;
 }
 
 bool files_is_synced(const struct files *f, uint64_t end)
@@ -375,6 +467,8 @@ uint64_t files_data_segment(const struct files *f)
 enum err files_pack_write(struct files *f, uint8_t kind, const struct hash *name,
 			  struct bytes sealed, uint64_t *addr)
 {
+	if (!reserve_fill(f->reserve))
+		return fail(ERR_NOSPC);
 	return packs_write(f->packs, kind, name, sealed, addr);
 }
 
@@ -404,6 +498,14 @@ enum err files_pack_verify(struct files *f, const struct pack_watch *watch, uint
 			   uint64_t *damaged)
 {
 	return packs_verify(f->packs, watch, sound, damaged);
+}
+
+void files_update_space(struct files *f)
+{
+	struct statfs fs;
+
+	if (fstatfs(f->dirfd, &fs) == 0 && (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC)
+		(void)syncfs(f->dirfd);
 }
 
 enum err files_space(struct files *f, struct files_space *ret)

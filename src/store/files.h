@@ -7,7 +7,7 @@
  *	STORE/journal		frames in order (codec/store.h); only ever cut, at a torn tail
  *	STORE/data/NNNNNNNN	data log segments: raw bytes of writes not yet sealed
  *	STORE/packs/NNNNNNNN	sealed pieces, each behind a header
- *	STORE/reserve		room given up so that local.db can be replaced on a full disk
+ *	STORE/reserve		space for work that frees space on a full disk (store/reserve)
  *	STORE/index/		LMDB: derived (store/index)
  *	STORE/rules		the folder's ignore rules as they were read last (ignore/rules)
  *	STORE/seen		when each member was last connected (folder/presence)
@@ -24,6 +24,7 @@
 #include "codec/store.h"
 #include "os/report.h"
 #include "store/packs.h"
+#include "store/reserve.h"
 
 struct files;
 #define FILES_RULES "rules"
@@ -50,6 +51,13 @@ enum err files_set_local(struct files *f,
 			 const struct local_db *l) MUST_USE; /* durable on return */
 bool files_broken(const struct files *f);
 
+/* ---- the reserve ---- store/reserve.h describes its use; any thread */
+struct reserve *files_reserve(struct files *f);
+void files_reserve_resize(struct files *f); /* to fit the store as it is now */
+void files_reserve_begin(struct files *f);
+bool files_reserve_release(struct files *f);
+void files_reserve_end(struct files *f);
+
 /* ---- journal ---- */
 /* Walk whole frames from offset from; show gets the payload's offset, the payload, and the offset
  * behind it (where a later walk may begin); stops at the first error of show.  ERR_DAMAGED also
@@ -73,6 +81,16 @@ void files_journal_doubt(struct files *f, uint64_t from);
 enum err files_journal_room(struct files *f, size_t len) MUST_USE;
 /* Append one frame by one write; *at: the payload's offset.  ERR_NOSPC, ERR_IO (store broken). */
 enum err files_journal_append(struct files *f, struct bytes payload, uint64_t *at) MUST_USE;
+/*
+ * Append the frame of a step that cannot be undone.  A copy-on-write file system can refuse that
+ * although files_journal_room() has succeeded.
+ *
+ * ERR_NOSPC means that the frame is deferred: it stays in memory, and counts for
+ * files_journal_end().  Each later files_journal_room() or append first tries to write it.  Until
+ * that works, they and files_sync() return ERR_NOSPC.  Other errors leave the store broken.
+ */
+enum err files_journal_record(struct files *f, struct bytes payload) MUST_USE;
+bool files_journal_is_deferred(const struct files *f); /* any thread */
 enum err files_journal_read(struct files *f, uint64_t at, void *to,
 			    size_t len) MUST_USE; /* any thread */
 uint64_t files_journal_end(const struct files *f);
@@ -98,7 +116,7 @@ void files_data_end_segment(struct files *f, uint32_t bytes_min);
 
 /* ---- packs ---- addresses are (pack number << 32 | offset of the sealed bytes), never 0 */
 /* name must be hash_blake() of the sealed bytes: by it the walk tells whole pieces from torn ones.
- * ERR_TOOBIG, ERR_NOSPC, ERR_IO. */
+ * ERR_TOOBIG, ERR_IO; ERR_NOSPC, also while the reserve is short. */
 enum err files_pack_write(struct files *f, uint8_t kind, const struct hash *name,
 			  struct bytes sealed,
 			  uint64_t *addr) MUST_USE; /* any thread; not yet durable */
@@ -127,5 +145,8 @@ struct files_space {
 	uint64_t journal_bytes, data_bytes, pack_bytes;
 };
 enum err files_space(struct files *f, struct files_space *ret) MUST_USE;
+/* Make recently freed space show in files_space().  btrfs shows it only after its next commit,
+ * which this waits for. */
+void files_update_space(struct files *f);
 
 #endif
