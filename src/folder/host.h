@@ -189,6 +189,7 @@ struct host_policy host_policy(struct host *h);
 bool host_older_command(struct host *h, struct inode_id file, const char *path, char *ret,
 			size_t size);
 bool host_is_evicting(struct host *h); /* after EV_EVICT: until the disk has its room back */
+struct reclaim *host_reclaimer(struct host *h); /* store/reclaim.h; NULL after host_look() */
 struct host_scrub { /* zeroed at first */
 	struct hash after;
 	uint64_t pieces, bytes, damaged; /* so far */

@@ -7,6 +7,7 @@
 #include "store/index.h"
 #include "store/pool.h"
 #include "store/reader.h"
+#include "store/reclaim.h"
 #include "store/sealer.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -15,6 +16,7 @@ struct outgoing { /* a message that waits to be handed to the link */
 	struct outgoing *next;
 	enum action_kind kind;
 	uint64_t peer, addr;
+	struct hash name; /* of a block */
 	uint64_t end; /* it leaves when the journal is durable up to there */
 	bool promise; /* and all packs are */
 	uint8_t *message;
@@ -43,10 +45,8 @@ struct queue {
 struct host_care { /* hostcare.c; under the lock; times are monotonic */
 	struct host_policy policy;
 	uint64_t usec; /* when it is to look */
-	uint64_t began_usec, evict_usec, free_usec,
-		scrub_usec; /* the last eviction; none of these before */
-	struct wr frees; /* struct pack_piece */
-	bool evicting, freeing, scrubbing;
+	uint64_t began_usec, evict_usec, scrub_usec; /* the last eviction; none of these before */
+	bool evicting, scrubbing;
 	uint64_t swept; /* the journal's end when the last sweep began */
 	bool over; /* more is stored than should be */
 	bool dial; /* it was paused */
@@ -75,6 +75,7 @@ struct host {
 	struct node *node;
 	struct reader *reader;
 	struct sealer *sealer;
+	struct reclaim *reclaim;
 	struct pool *pool; /* serves peers: pieces in and out */
 	struct marks marks;
 
@@ -140,6 +141,8 @@ void hosthands_fini(struct host *h); /* drop what is queued */
 void hosthands_put_missed(struct host *h, struct wr *to);
 enum err hosthands_take_missed(struct host *h, struct rd *r) MUST_USE;
 void hosthands_tell_missed(struct host *h);
+/* Read a block, without the lock, also if a rewrite has moved it.  ERR_NOENT: it was dropped. */
+enum err hosthands_read_block(struct host *h, struct pack_piece block, uint8_t *to) MUST_USE;
 /* Seal and sign; the completion event, to be stepped. */
 void hosthands_bundle(struct host *h, struct action *a, struct event *ret);
 
@@ -172,7 +175,7 @@ void hostcare_stepped(struct host *h, const struct event *ev,
  */
 bool hostcare_report_older(struct host *h, struct inode_id file, const char *failure);
 void hostcare_look(struct host *h, uint64_t now); /* the loop's thread */
-enum err hostcare_free(struct host *h) MUST_USE; /* what ACT_FREE has said; waits for the index */
+void hostcare_reclaimed(void *host); /* struct reclaim_config */
 bool hostcare_unreadable(void *host, const struct piece *p); /* struct reader_ops */
 
 /* One step without its actions, for those who must look at results under the lock.  On return

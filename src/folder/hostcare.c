@@ -5,8 +5,7 @@
  * Part of host.h.  The loop's thread looks at disk and clock now and then, and tells the node what
  * follows; whatever reads or writes packs is a job of the pool.
  *
- * I1  the bytes of a piece are given up only when the index on disk knows it no more
- * I2  a piece is called damaged only when its bytes are not those of its name
+ * I1  a piece is called damaged only when its bytes are not those of its name
  */
 #include "base/escape.h"
 #include "folder/host_impl.h"
@@ -23,7 +22,6 @@
 #define NO_ROOM_USEC (60 * SECOND)
 #define EVICT_REST 20 /* times as long as the last took, between two evictions; 1 s at least */
 #define KEEP_FREE_MAX (UINT64_C(2) << 30) /* unless it is configured: a twentieth of the disk */
-#define FREES_MAX 131072 /* pieces that wait for the end of an eviction */
 #define SCRUB_PIECES 256 /* verified in the order of their places */
 #define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
 #define LOGGED_COMMAND_MAX 600 /* bytes; a longer one would be cut off in the log */
@@ -67,9 +65,9 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 		if (act->kind != ACT_FREE)
 			continue;
 		const struct pack_piece p = {act->stored.addr, act->stored.len, act->stored.name};
-		wr_raw(&c->frees, &p, sizeof(p)); /* without memory they stay in their packs */
+		reclaim_add(h->reclaim, &p);
 	}
-	if (c->evicting || c->frees.len || ev->kind == EV_EVICT || ev->kind == EV_SWEEP) {
+	if (c->evicting || ev->kind == EV_EVICT || ev->kind == EV_SWEEP) {
 		struct node_keeping k;
 		node_keeping(h->node, &k);
 		if (k.evicting && !c->evicting)
@@ -78,60 +76,34 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 			c->evict_usec = ev->now_usec +
 					MAX(SECOND, EVICT_REST * (ev->now_usec - c->began_usec));
 		c->evicting = k.evicting;
+		if (!c->evicting && h->reclaim)
+			reclaim_hurry(h->reclaim);
 	}
-	if (c->frees.len && !c->freeing &&
-	    (!c->evicting || c->frees.len > FREES_MAX * sizeof(struct pack_piece)))
-		due_at(h, c->free_usec);
 	if (ev->kind == EV_RELEASE) /* it may have had no name */
 		c->swept = 0;
 	if (c->over && (ev->kind == EV_ACK || ev->kind == EV_RELEASE || ev->kind == EV_PIN))
 		due_at(h, c->evict_usec); /* more may go now */
 }
 
-enum err hostcare_free(struct host *h)
+void hostcare_reclaimed(void *host)
 {
-	uint64_t journal, pack;
+	struct host *h = host;
 
 	host_lock(h);
-	struct wr list = h->care.frees;
-
-	h->care.frees = (struct wr){0};
-	host_unlock(h);
-	enum err e = list.len ? index_flush(h->index) : ERR_OK; /* I1 */
-
-	index_position(h->index, &journal, &pack);
-	if (!e && list.len)
-		e = files_pack_free(h->files, (void *)list.at, list.len / sizeof(struct pack_piece),
-				    pack);
-	host_lock(h);
-	if (e == ERR_NOSPC)
-		wr_bytes(&h->care.frees, wr_view(&list));
-	host_unlock(h);
-	wr_fini(&list);
-	return e;
-}
-
-static void free_job(void *arg)
-{
-	struct host *h = arg;
-	const enum err e = hostcare_free(h);
-
-	if (e)
-		report(REPORT_WARN, "%s: cannot free the disk space of evicted contents: %s",
-		       h->store, err_text(e));
-	host_lock(h);
-	h->care.freeing = false;
-	h->care.free_usec = e ? clock_usec() + NO_ROOM_USEC : 0;
 	eventcount_signal(&h->changes);
 	due_at(h, 0);
 	host_unlock(h);
 }
 
+struct reclaim *host_reclaimer(struct host *h)
+{
+	return h->reclaim;
+}
+
 bool host_is_evicting(struct host *h)
 {
 	host_lock(h);
-	const bool is =
-		h->care.evicting || h->care.freeing || (h->care.frees.len && !h->care.free_usec);
+	const bool is = h->care.evicting || reclaim_is_busy(h->reclaim);
 
 	host_unlock(h);
 	return is;
@@ -181,7 +153,7 @@ bool hostcare_report_older(struct host *h, struct inode_id file, const char *fai
 
 /* ---- verifying ---- */
 
-/* ERR_DAMAGED, and the node is told; ERR_NOENT: it has been evicted meanwhile.  I2 */
+/* ERR_DAMAGED, and the node is told; ERR_NOENT: it has been evicted meanwhile.  I1 */
 static enum err verify(struct host *h, const struct pack_piece *p)
 {
 	struct event ev = {.kind = EV_DAMAGED, .piece = {.name = p->name, .addr = p->addr}};
@@ -336,6 +308,7 @@ static uint64_t too_much(struct host *h, const struct host_policy *p, struct eve
 
 	const uint64_t spare = MIN(have - MIN(have, least), (uint64_t)INT64_MAX);
 
+	reclaim_set_limits(h->reclaim, p->cache_size, least);
 	used->free_bytes = MIN(spare, size - MIN(size, s.pack_bytes));
 	used->total_bytes = MIN(spare + s.pack_bytes, size);
 	*no_room = have < least;
@@ -349,10 +322,6 @@ static void start_jobs(struct host *h, uint64_t now)
 	struct host_care *c = &h->care;
 	const int64_t days = c->policy.scrub_days;
 
-	if (c->frees.len && !c->freeing && c->free_usec <= now)
-		c->freeing = !pool_submit(h->pool, free_job, h);
-	else if (c->frees.len && !c->freeing)
-		due_at(h, c->free_usec);
 	/* The last scrub is in the future if the clock was ahead then. */
 	if (!days || c->scrubbing || c->policy.paused ||
 	    llabs(clock_wall_ms() - scrub_state(h).ended_ms) < days * DAY_MS)
@@ -387,7 +356,7 @@ void hostcare_look(struct host *h, uint64_t now)
 
 	host_lock(h);
 	const struct host_policy p = c->policy;
-	const bool busy = c->evicting || c->freeing || c->frees.len;
+	const bool busy = c->evicting || reclaim_is_busy(h->reclaim);
 
 	policy.policy.dial = c->dial;
 	policy.policy.freeing = busy;

@@ -19,6 +19,7 @@
  */
 #include "folder/host_impl.h"
 #include "os/rand.h"
+#include "replica/transfer/mapping.h"
 #include <stdlib.h>
 
 /* ---- the queues to the link ---- */
@@ -47,6 +48,7 @@ static struct outgoing *outgoing_of(struct action *a)
 	} else {
 		o->peer = a->stored.peer;
 		o->addr = a->stored.addr;
+		o->name = a->stored.name;
 		o->len = a->stored.len;
 		o->end = o->addr + o->len;
 	}
@@ -132,24 +134,56 @@ void hosthands_queue(struct host *h, struct actions *a)
 	}
 }
 
-/* A message of one type byte and len stored bytes, which fill() reads. */
-static enum err framed(struct host *h, enum wire_type type, uint64_t addr, size_t len,
-		       uint8_t **ret)
+enum err hosthands_read_block(struct host *h, struct pack_piece block, uint8_t *to)
 {
-	uint8_t *m = malloc(1 + len);
+	for (;;) {
+		const enum err e = files_pack_read(h->files, block.addr, to, block.len);
+		const uint64_t tried = block.addr;
+		uint32_t len;
+		uint8_t kind;
+
+		if (!e && packs_has(files_packs(h->files), &block))
+			return ERR_OK;
+		host_lock(h);
+		const enum err row =
+			mapping_piece(index_kv(h->index), &block.name, &block.addr, &kind, &len);
+
+		host_unlock(h);
+		if (row || block.addr == tried)
+			return row ? row : e;
+	}
+}
+
+/*
+ * Make the message for *len stored bytes, and set *len to its length.  The bytes are the block with
+ * this name, or a bundle if name is NULL.  A block that has been dropped meanwhile gives WIRE_NO.
+ */
+static enum err framed(struct host *h, uint64_t addr, const struct hash *name, uint8_t **ret,
+		       size_t *len)
+{
+	uint8_t *m = malloc(1 + *len);
+	struct wr no = {0};
 
 	if (!m)
 		return fail(ERR_NOMEM);
-	m[0] = (uint8_t)type;
-	enum err e = type == WIRE_BUNDLE ? files_journal_read(h->files, addr, m + 1, len)
-					 : files_pack_read(h->files, addr, m + 1, len);
+	m[0] = name ? WIRE_DATA : WIRE_BUNDLE;
+	const enum err e =
+		name ? hosthands_read_block(h, (struct pack_piece){addr, (uint32_t)*len, *name},
+					    m + 1)
+		     : files_journal_read(h->files, addr, m + 1, *len);
 
-	if (e) {
-		free(m);
-		return e;
+	if (!e) {
+		*ret = m;
+		++*len;
+		return ERR_OK;
 	}
-	*ret = m;
-	return ERR_OK;
+	free(m);
+	if (!name || e != ERR_NOENT)
+		return e;
+	wire_encode(&no,
+		    &(struct wire_message){.type = WIRE_NO, .names = {.count = 1, .at = name->b}});
+	*ret = wr_take(&no, len);
+	return *ret ? ERR_OK : fail(ERR_NOMEM);
 }
 
 static void outgoing_send(struct host *h, struct outgoing *o)
@@ -158,11 +192,9 @@ static void outgoing_send(struct host *h, struct outgoing *o)
 
 	if (o->kind == ACT_SEND_PIECE)
 		e = link_promise(h->c.link, o->peer, -(int64_t)o->len);
-	if (!e && o->kind != ACT_SEND) {
-		e = framed(h, o->kind == ACT_SEND_PIECE ? WIRE_DATA : WIRE_BUNDLE, o->addr, o->len,
-			   &o->message);
-		o->len++;
-	}
+	if (!e && o->kind != ACT_SEND)
+		e = framed(h, o->addr, o->kind == ACT_SEND_PIECE ? &o->name : NULL, &o->message,
+			   &o->len);
 	if (!e) {
 		e = link_send(h->c.link, o->peer, LINK_CONTROL, o->message, o->len);
 		o->message = NULL; /* taken, also on error */
@@ -331,27 +363,28 @@ void hosthands_fini(struct host *h)
 		free(k);
 	}
 	wr_fini(&h->missed);
-	wr_fini(&h->care.frees);
 }
 
 /* ---- pieces ---- */
 
 struct piece_job {
 	struct host *h;
-	uint64_t peer, addr;
-	uint32_t len;
+	uint64_t peer;
+	struct pack_piece block;
 };
 
 static void piece_send(void *arg)
 {
 	struct piece_job *j = arg;
 	uint8_t *m = NULL;
-	enum err e = link_promise(j->h->c.link, j->peer, -(int64_t)j->len);
+	size_t len = j->block.len;
+	enum err e = link_promise(j->h->c.link, j->peer, -(int64_t)len);
 
 	if (!e)
-		e = framed(j->h, WIRE_DATA, j->addr, j->len, &m);
+		e = framed(j->h, j->block.addr, &j->block.name, &m, &len);
 	if (!e)
-		e = link_send(j->h->c.link, j->peer, LINK_BULK, m, 1 + (size_t)j->len);
+		e = link_send(j->h->c.link, j->peer, m[0] == WIRE_DATA ? LINK_BULK : LINK_CONTROL,
+			      m, len);
 	if (e && e != ERR_CLOSED) {
 		report(REPORT_WARN, "cannot send contents to another device: %s; reconnecting",
 		       err_text(e));
@@ -369,9 +402,9 @@ static void piece_queue(struct host *h, const struct action *a)
 		free(j);
 		return;
 	}
-	*j = (struct piece_job){h, a->stored.peer, a->stored.addr, a->stored.len};
+	*j = (struct piece_job){h, a->stored.peer, {a->stored.addr, a->stored.len, a->stored.name}};
 	if (pool_submit(h->pool, piece_send, j)) {
-		(void)!link_promise(h->c.link, j->peer, -(int64_t)j->len);
+		(void)!link_promise(h->c.link, j->peer, -(int64_t)j->block.len);
 		free(j);
 	}
 }

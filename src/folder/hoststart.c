@@ -488,6 +488,34 @@ static enum err start_reader(struct host *h)
 	return reader_new(h->files, &h->folder, &ops, &h->reader);
 }
 
+static enum err lock_for_reclaim(void *arg)
+{
+	struct host *h = arg;
+
+	host_lock(h);
+	host_yield(h);
+	if (!h->dead)
+		return ERR_OK;
+	host_unlock(h);
+	return ERR_CLOSED;
+}
+
+static enum err start_reclaim(struct host *h)
+{
+	const struct reclaim_config c = {.folder = {.files = h->files,
+						    .index = h->index,
+						    .marks = &h->marks,
+						    .node = h->node,
+						    .arg = h,
+						    .lock = lock_for_reclaim,
+						    .unlock = unlock_cb,
+						    .step = step_cb},
+					 .store = h->store,
+					 .changed = hostcare_reclaimed};
+
+	return reclaim_new(&c, &h->reclaim);
+}
+
 static enum err start_hands(struct host *h)
 {
 	enum err e = start_reader(h);
@@ -501,6 +529,8 @@ static enum err start_hands(struct host *h)
 				   .unlock = unlock_cb,
 				   .step = step_cb};
 
+	if (!e)
+		e = start_reclaim(h);
 	if (!e)
 		e = sealer_new(&sc, &h->sealer);
 	return e ? e : pool_new(POOL_THREADS, &h->pool);
@@ -544,8 +574,10 @@ static void host_free(struct host *h)
 {
 	bool marked = h->index != NULL;
 
+	reclaim_stop(h->reclaim);
 	sealer_free(h->sealer);
 	pool_free(h->pool);
+	reclaim_free(h->reclaim);
 	index_close(h->index);
 	node_free(h->node);
 	reader_free(h->reader);
@@ -694,6 +726,7 @@ enum err host_open(const struct host_config *c, struct host **ret)
 
 static void close_all(struct host *h, struct wr *files)
 {
+	reclaim_stop(h->reclaim);
 	sealer_free(h->sealer); /* jobs end first: what they step is to be stored, too */
 	h->sealer = NULL;
 	pool_free(h->pool);
@@ -706,7 +739,7 @@ static void close_all(struct host *h, struct wr *files)
 	if (!e)
 		e = files_sync(h->files);
 	if (!e && !h->dead)
-		e = hostcare_free(h);
+		e = reclaim_drain(h->reclaim);
 	if (e)
 		report(REPORT_WARN, "%s: cannot flush the store to disk: %s", h->store,
 		       err_text(e));

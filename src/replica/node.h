@@ -277,6 +277,8 @@ bool node_is_pushed(struct node *n, struct inode_id file);
 enum err node_damaged(struct node *n, struct bytes manifest, uint64_t *off) MUST_USE;
 struct mapping_count;
 bool node_is_healing(struct node *n); /* a damaged piece is still being asked for */
+/* Return ERR_DAMAGED if a block of this pack was found damaged and has not been replaced yet. */
+enum err node_damage_in_pack(struct node *n, uint32_t pack) MUST_USE;
 struct node_keeping { /* of the folder */
 	uint32_t wanted; /* copies */
 	uint32_t keepers, complete; /* other devices that keep something; that have everything */

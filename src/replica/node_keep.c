@@ -567,6 +567,21 @@ bool node_is_healing(struct node *n)
 	       kv_each(n->kv, BYTES_OF(rows), is_asked_for, n) == ERR_EXIST;
 }
 
+static enum err is_in_pack(void *pack, struct bytes key, struct bytes row)
+{
+	uint64_t addr;
+
+	(void)damage_of(key.at + 2, row, &addr);
+	return addr >> 32 == *(uint32_t *)pack ? ERR_DAMAGED : ERR_OK;
+}
+
+enum err node_damage_in_pack(struct node *n, uint32_t pack)
+{
+	static const uint8_t rows[] = {TABLE_STATE, STATE_DAMAGED};
+
+	return kv_each(n->kv, BYTES_OF(rows), is_in_pack, &pack);
+}
+
 void node_keep_met(struct node *n)
 {
 	for (size_t d = 0; d <= DUTIES; d++)

@@ -11,7 +11,10 @@ libsys_a_SOURCES += \
 	src/store/pool.c src/store/pool.h \
 	src/store/reader.c src/store/reader.h \
 	src/store/reserve.c src/store/reserve.h \
+	src/store/reclaim.c src/store/reclaim.h \
+	src/store/rewrite.c src/store/rewrite.h \
 	src/store/sealer.c src/store/sealer.h \
 	src/store/shelf.c src/store/shelf.h \
 	src/store/storefs.c src/store/storefs.h \
-	src/store/suspect.c src/store/suspect.h
+	src/store/suspect.c src/store/suspect.h \
+	src/store/usage.c src/store/usage.h

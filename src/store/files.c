@@ -477,9 +477,9 @@ enum err files_pack_read(struct files *f, uint64_t addr, void *to, size_t len)
 	return packs_read(f->packs, addr, to, len);
 }
 
-enum err files_pack_free(struct files *f, struct pack_piece *at, size_t count, uint64_t walked)
+struct packs *files_packs(struct files *f)
 {
-	return packs_free(f->packs, at, count, walked);
+	return f->packs;
 }
 
 enum err files_pack_sync(struct files *f)

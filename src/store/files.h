@@ -115,6 +115,7 @@ uint64_t files_data_segment(const struct files *f); /* the one being written */
 void files_data_end_segment(struct files *f, uint32_t bytes_min);
 
 /* ---- packs ---- addresses are (pack number << 32 | offset of the sealed bytes), never 0 */
+struct packs *files_packs(struct files *f);
 /* name must be hash_blake() of the sealed bytes: by it the walk tells whole pieces from torn ones.
  * ERR_TOOBIG, ERR_IO; ERR_NOSPC, also while the reserve is short. */
 enum err files_pack_write(struct files *f, uint8_t kind, const struct hash *name,
@@ -130,11 +131,6 @@ enum err files_pack_walk(struct files *f, uint64_t from,
 			 enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
 			 void *arg, uint64_t *end) MUST_USE;
 
-/* Give up pieces, which are sorted and changed here; one that does not stand there with that name
- * is left alone.  walked: no later walk begins before that, but at 0.  One thread at a time.
- * ERR_IO, also where holes cannot be punched; ERR_NOSPC. */
-enum err files_pack_free(struct files *f, struct pack_piece *at, size_t count,
-			 uint64_t walked) MUST_USE;
 /* Read all pieces and see whether each has the bytes that its name stands for: so many have, and so
  * many bytes are none of them. */
 enum err files_pack_verify(struct files *f, const struct pack_watch *watch, uint64_t *sound,

@@ -15,6 +15,10 @@
  * A piece is given up in place: its header becomes that of a void, which proves itself by a hash of
  * its place and length; when that is durable, the blocks behind it go back to the file system.
  *
+ * What holes cannot return is left to store/rewrite, which truncates and removes packs.  The last
+ * pack is never removed, so no number is used twice.  A pack is ended after 1 MiB at the earliest,
+ * or for a rewrite; the 2^32 numbers therefore last for petabytes of writes.
+ *
  * I1  all packs but the last are durable
  * I2  the last pack is used bytes long
  */
@@ -31,6 +35,8 @@
 #define BLOCK 4096 /* of the file system, as a rule */
 #define WRITE_BACK_BYTES (4u << 20) /* the disk is set going after so many */
 #define SEARCH_BYTES (256u << 10)
+#define SMALL_PACK_MIN (UINT64_C(1) << 20)
+#define SMALL_PACKS 8 /* a small pack is this part of all packs */
 
 struct packs {
 	pthread_mutex_t lock;
@@ -43,8 +49,15 @@ struct packs {
 	int fd; /* of the last pack, or -1 */
 	uint64_t used;
 	bool dirty, dir_dirty, look;
-	uint64_t bytes;
+	struct usage *usage;
+	atomic_bool small; /* packs_keep_small() */
 };
+
+/* Blocks that were reserved after the end of the file do not count. */
+static uint64_t allocated_of(const struct stat *st)
+{
+	return MIN((uint64_t)st->st_size, (uint64_t)st->st_blocks * 512);
+}
 
 /* Take over the packs that earlier runs left. */
 static enum err adopt(struct packs *p)
@@ -63,7 +76,8 @@ static enum err adopt(struct packs *p)
 		fd = openat(p->dirfd, name, O_RDONLY | O_CLOEXEC);
 		e = fd < 0 || fstat(fd, &st) < 0 ? report_sys("open pack file", name) : ERR_OK;
 		p->used = (uint64_t)st.st_size;
-		p->bytes += MIN(p->used, (uint64_t)st.st_blocks * 512);
+		if (!e)
+			e = usage_add(p->usage, no[k], p->used, allocated_of(&st));
 		p->no = no[k];
 	}
 	free(no);
@@ -91,7 +105,8 @@ enum err packs_open(int dirfd, uint32_t pack_bytes, bool look, atomic_bool *brok
 	p->dirty = p->dir_dirty = true; /* a run that was killed may have left them unsynced */
 	(void)pthread_mutex_init(&p->lock, NULL);
 	(void)pthread_mutex_init(&p->sync_lock, NULL);
-	enum err e = fdcache_new(dirfd, &p->readers);
+	p->usage = usage_new();
+	enum err e = p->usage ? fdcache_new(dirfd, &p->readers) : fail(ERR_NOMEM);
 	if (!e)
 		e = adopt(p);
 	if (e) {
@@ -109,6 +124,7 @@ void packs_close(struct packs *p)
 	if (p->fd >= 0)
 		(void)close(p->fd);
 	fdcache_free(p->readers);
+	usage_free(p->usage);
 	(void)close(p->dirfd);
 	(void)pthread_mutex_destroy(&p->sync_lock);
 	(void)pthread_mutex_destroy(&p->lock);
@@ -122,16 +138,22 @@ static enum err roll(struct packs *p)
 
 	if (p->no == UINT32_MAX)
 		return fail(ERR_FULL);
-	if (p->fd >= 0 && p->dirty) {
+	if (p->fd >= 0) { /* also if it is not dirty: another thread's sync may be under way */
 		enum err e = fdio_sync(p->fd, "pack file", p->broken);
 		if (e)
 			return e;
 		p->dirty = false;
 	}
 	fdio_number(name, p->no + 1);
+	if (usage_add(p->usage, p->no + 1, 0, 0))
+		return fail(ERR_NOMEM);
 	int fd = openat(p->dirfd, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return fail(fdio_errno(errno));
+	if (fd < 0) {
+		const enum err e = fdio_errno(errno);
+
+		usage_remove(p->usage, p->no + 1);
+		return fail(e);
+	}
 	if (p->fd >= 0)
 		(void)close(p->fd);
 	p->fd = fd;
@@ -148,7 +170,11 @@ static enum err cut_at(struct packs *p, uint64_t end)
 		atomic_store(p->broken, true);
 		return report_sys("truncate the last pack file", NULL);
 	}
-	p->bytes -= MIN(p->bytes, p->used - MIN(p->used, end));
+	struct usage_pack was;
+
+	if (usage_next(p->usage, p->no - 1, &was))
+		usage_truncate(p->usage, p->no, end,
+			       was.allocated - MIN(was.allocated, p->used - MIN(p->used, end)));
 	p->used = end;
 	p->dirty = true;
 	return ERR_OK;
@@ -177,9 +203,16 @@ static enum err append(struct packs *p, const uint8_t *head, struct bytes sealed
 	}
 	p->dirty = true;
 	p->used += size;
-	p->bytes += size;
+	usage_append(p->usage, p->no, size);
 	*addr = (uint64_t)p->no << 32 | (at + PACK_HEAD);
 	return ERR_OK;
+}
+
+static bool is_full(struct packs *p, size_t len)
+{
+	if (p->fd < 0 || p->used + PACK_HEAD + len > p->pack_bytes)
+		return true;
+	return p->small && p->used >= MAX(packs_bytes(p) / SMALL_PACKS, SMALL_PACK_MIN);
 }
 
 enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, struct bytes sealed,
@@ -195,7 +228,7 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 	(void)pthread_mutex_lock(&p->lock);
 	if (atomic_load(p->broken))
 		e = fail(ERR_IO);
-	else if (p->fd < 0 || p->used + PACK_HEAD + sealed.len > p->pack_bytes)
+	else if (is_full(p, sealed.len))
 		e = roll(p);
 	if (!e)
 		e = append(p, head, sealed, addr);
@@ -305,11 +338,38 @@ static enum err mark_voids(int fd, struct pack_piece *at, size_t count, uint64_t
 	return e;
 }
 
+/*
+ * Punch a hole, and record what the file system has released.  A failure is no error, because a
+ * rewrite returns the space in that case.  Returns false if further holes would fail too.
+ */
+static bool punch(struct packs *p, uint32_t no, int fd, uint64_t from, uint64_t to)
+{
+	const bool last = no == packs_last(p);
+	struct stat before, after;
+
+	if (last) /* or appends would disturb the measurement */
+		(void)pthread_mutex_lock(&p->lock);
+	const bool done = fstat(fd, &before) == 0 &&
+			  fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
+				    (off_t)(to - from)) == 0 &&
+			  fstat(fd, &after) == 0;
+
+	if (!done && errno == EOPNOTSUPP)
+		packs_keep_small(p);
+	if (last)
+		(void)pthread_mutex_unlock(&p->lock);
+	if (done && after.st_blocks < before.st_blocks)
+		usage_punch(p->usage, no,
+			    MIN((uint64_t)(before.st_blocks - after.st_blocks) * 512, to - from));
+	return done;
+}
+
 static enum err free_in(struct packs *p, struct pack_piece *at, size_t count, uint64_t walked)
 {
+	const uint32_t no = (uint32_t)(at->addr >> 32);
 	char name[FDIO_NUMBER_LEN];
 
-	fdio_number(name, (uint32_t)(at->addr >> 32));
+	fdio_number(name, no);
 	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
 	if (fd < 0)
 		return errno == ENOENT ? ERR_OK : report_sys("open pack file", name);
@@ -320,14 +380,8 @@ static enum err free_in(struct packs *p, struct pack_piece *at, size_t count, ui
 		const uint64_t off = at[k].addr & UINT32_MAX;
 		const uint64_t from = (off + BLOCK - 1) / BLOCK * BLOCK,
 			       to = (off + at[k].len) / BLOCK * BLOCK;
-		if (from >= to)
-			continue;
-		if (fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
-			      (off_t)(to - from)) < 0)
-			return report_sys("free space in pack file", name);
-		(void)pthread_mutex_lock(&p->lock);
-		p->bytes -= MIN(p->bytes, to - from);
-		(void)pthread_mutex_unlock(&p->lock);
+		if (from < to && !punch(p, no, fd, from, to))
+			break;
 	}
 	return e;
 }
@@ -343,6 +397,72 @@ enum err packs_free(struct packs *p, struct pack_piece *at, size_t count, uint64
 		e = free_in(p, at + from, to - from, walked);
 	}
 	return e;
+}
+
+/* ---- for rewriting ---- */
+
+uint32_t packs_last(struct packs *p)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	const uint32_t no = p->no;
+
+	(void)pthread_mutex_unlock(&p->lock);
+	return no;
+}
+
+enum err packs_roll(struct packs *p)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	const enum err e = p->look ? fail(ERR_ROFS) : roll(p);
+
+	(void)pthread_mutex_unlock(&p->lock);
+	return e;
+}
+
+void packs_keep_small(struct packs *p)
+{
+	p->small = true;
+}
+
+enum err packs_truncate(struct packs *p, uint64_t end)
+{
+	const uint32_t no = (uint32_t)(end >> 32);
+	char name[FDIO_NUMBER_LEN];
+	struct stat st;
+
+	assert(!p->look && no < packs_last(p));
+	fdio_number(name, no);
+	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
+	if (fd < 0 || ftruncate(fd, (off_t)(end & UINT32_MAX)) < 0 || fstat(fd, &st) < 0)
+		return fail(fdio_errno(errno));
+	usage_truncate(p->usage, no, (uint64_t)st.st_size, allocated_of(&st));
+	return ERR_OK;
+}
+
+/* The directory is not synced: a pack that comes back after a power failure is found dead again. */
+enum err packs_remove(struct packs *p, uint32_t no)
+{
+	char name[FDIO_NUMBER_LEN];
+
+	assert(!p->look && no < packs_last(p));
+	fdio_number(name, no);
+	if (unlinkat(p->dirfd, name, 0) < 0 && errno != ENOENT)
+		return fail(fdio_errno(errno));
+	fdcache_forget(p->readers, no);
+	usage_remove(p->usage, no);
+	return ERR_OK;
+}
+
+bool packs_has(struct packs *p, const struct pack_piece *piece)
+{
+	int fd;
+
+	if (fdcache_borrow(p->readers, (uint32_t)(piece->addr >> 32), &fd))
+		return false;
+	const bool has = stands(fd, piece);
+
+	fdcache_back(p->readers, fd);
+	return has;
 }
 
 /* ---- walking ---- */
@@ -529,6 +649,20 @@ enum err packs_walk(struct packs *p, uint64_t from,
 	return walk_all(p, from, &v, end);
 }
 
+enum err packs_walk_one(struct packs *p, uint32_t no,
+			enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
+			void *arg, uint64_t *damaged)
+{
+	struct visit v = {.show = show, .arg = arg, .verify = true};
+	uint64_t end;
+
+	assert(no < packs_last(p)); /* the end of the last one may be cut off */
+	const enum err e = walk_pack(p, no, 0, &v, &end);
+
+	*damaged = v.damaged;
+	return e;
+}
+
 struct counting {
 	uint64_t *count;
 	const struct pack_watch *watch;
@@ -560,8 +694,10 @@ enum err packs_verify(struct packs *p, const struct pack_watch *watch, uint64_t 
 
 uint64_t packs_bytes(struct packs *p)
 {
-	(void)pthread_mutex_lock(&p->lock);
-	uint64_t bytes = p->bytes;
-	(void)pthread_mutex_unlock(&p->lock);
-	return bytes;
+	return usage_totals(p->usage).allocated;
+}
+
+struct usage *packs_usage(struct packs *p)
+{
+	return p->usage;
 }

@@ -8,6 +8,7 @@
 #define PACKS_H
 
 #include "codec/store.h"
+#include "store/usage.h"
 #include <stdatomic.h>
 
 struct packs;
@@ -36,7 +37,30 @@ struct pack_piece {
 	struct hash name;
 };
 int packs_compare(const void *a, const void *b); /* by address, for qsort() */
+/* Replace blocks by voids and, where possible, by holes.  The array is sorted and changed.  A block
+ * that is not at its address is left alone.  A later walk begins at 0, or at or after walked.  One
+ * thread at a time.  ERR_IO, ERR_NOSPC. */
 enum err packs_free(struct packs *p, struct pack_piece *at, size_t count, uint64_t walked) MUST_USE;
-uint64_t packs_bytes(struct packs *p);
+uint64_t packs_bytes(struct packs *p); /* allocated on the disk */
+struct usage *packs_usage(struct packs *p);
+
+/* Return whether the block's header is still at its address.  If that is true after a read of the
+ * block, the block was not freed before or during the read. */
+bool packs_has(struct packs *p, const struct pack_piece *piece);
+
+/* ---- for store/reclaim and store/rewrite ---- */
+
+uint32_t packs_last(struct packs *p); /* the pack that is being written; 0: none yet */
+enum err packs_roll(struct packs *p) MUST_USE; /* end that pack, and begin an empty one */
+/* From now on, end each pack when it is a small part of all packs. */
+void packs_keep_small(struct packs *p);
+
+/* The next three take any pack except the last. */
+/* Show each block that matches its hash.  *damaged: the bytes that are neither that nor a void. */
+enum err packs_walk_one(struct packs *p, uint32_t no,
+			enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
+			void *arg, uint64_t *damaged) MUST_USE;
+enum err packs_truncate(struct packs *p, uint64_t end) MUST_USE; /* end is an address */
+enum err packs_remove(struct packs *p, uint32_t no) MUST_USE;
 
 #endif

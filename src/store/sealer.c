@@ -33,6 +33,7 @@
 #define REUSE_MAX 256 /* base entries taken over under one lock */
 #define CREDIT_MAX (256 << 20) /* more than is sealed while a writer pauses */
 #define MAP_MIN (64u << 10) /* where bytes are absent, no more than this is mapped */
+#define FILL_TRIES 3
 #define MAP_START (512u << 10)
 #define MAP_ZEROS_MAX (UINT64_C(1) << 62) /* mapping a hole costs nothing for its length */
 
@@ -311,7 +312,7 @@ static enum err job_copy(struct seal_job *j, uint32_t count)
 }
 
 /* More bytes into buf: as many as the file seems to allow. */
-static enum err job_fill(struct seal_job *j)
+static enum err job_fill_once(struct seal_job *j)
 {
 	uint32_t count;
 	enum err e = job_room(j);
@@ -341,6 +342,16 @@ static enum err job_fill(struct seal_job *j)
 	else
 		j->map_len = MIN(j->map_len * 2, most);
 	return ERR_OK;
+}
+
+/* A block of the base may move between mapping and copying (store/rewrite). */
+static enum err job_fill(struct seal_job *j)
+{
+	enum err e = ERR_NOENT;
+
+	for (int tries = 0; tries < FILL_TRIES && e == ERR_NOENT; tries++)
+		e = job_fill_once(j);
+	return e;
 }
 
 /* ---- the walk ---- */

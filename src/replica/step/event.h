@@ -418,7 +418,7 @@ struct action {
 		struct {
 			uint64_t peer, addr;
 			uint32_t len;
-			struct hash name; /* of ACT_FREE */
+			struct hash name; /* of ACT_FREE and ACT_SEND_PIECE */
 			bool urgent; /* a piece: in order with the others that are, before all bulk
 				      */
 		} stored;

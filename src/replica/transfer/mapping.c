@@ -82,6 +82,16 @@ enum err mapping_put_piece(struct kv *kv, const struct hash *name, uint8_t kind,
 	return kv_put(kv, step_key_view(&k), wr_view(&w));
 }
 
+static enum err decode_piece(struct bytes value, uint64_t *addr, uint8_t *kind, uint32_t *stored)
+{
+	struct rd r = rd_of(value);
+
+	*addr = rd_u64(&r);
+	*kind = rd_u8(&r);
+	*stored = rd_u32(&r);
+	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
+}
+
 enum err mapping_piece(struct kv *kv, const struct hash *name, uint64_t *addr, uint8_t *kind,
 		       uint32_t *stored)
 {
@@ -90,13 +100,7 @@ enum err mapping_piece(struct kv *kv, const struct hash *name, uint64_t *addr, u
 
 	name_key(&k, TABLE_PIECE, name);
 	enum err e = kv_get(kv, step_key_view(&k), &value);
-	if (e)
-		return e;
-	struct rd r = rd_of(value);
-	*addr = rd_u64(&r);
-	*kind = rd_u8(&r);
-	*stored = rd_u32(&r);
-	return rd_done(&r) ? ERR_OK : fail(ERR_DAMAGED);
+	return e ? e : decode_piece(value, addr, kind, stored);
 }
 
 enum err mapping_has(struct kv *kv, const struct hash *name)
@@ -120,6 +124,33 @@ enum err mapping_drop_piece(struct kv *kv, struct step *s, const struct hash *na
 	if (!e && s)
 		e = step_free(s, name, addr, *stored);
 	return e ? e : kv_del(kv, step_key_view(&k));
+}
+
+enum err mapping_move_piece(struct kv *kv, const struct hash *name, uint64_t from, uint64_t to)
+{
+	uint64_t addr;
+	uint32_t stored;
+	uint8_t kind;
+	const enum err e = mapping_piece(kv, name, &addr, &kind, &stored);
+
+	if (e)
+		return e;
+	return addr == from ? mapping_put_piece(kv, name, kind, to, stored) : ERR_NOENT;
+}
+
+enum err mapping_next_piece(struct kv *kv, struct hash *name, uint64_t *addr, uint8_t *kind,
+			    uint32_t *stored)
+{
+	struct bytes key, value;
+	struct step_key k;
+
+	name_key(&k, TABLE_PIECE, name);
+	const enum err e = kv_next_in(kv, step_key_view(&k), 1, true, &key, &value);
+
+	if (e || key.len != 1 + HASH_LEN)
+		return e ? e : fail(ERR_DAMAGED);
+	memcpy(name->b, key.at + 1, HASH_LEN);
+	return decode_piece(value, addr, kind, stored);
 }
 
 enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct wr *to)

@@ -73,6 +73,12 @@ enum err mapping_has(struct kv *kv, const struct hash *name) MUST_USE; /* likewi
 /* It is here no more; with a step, ACT_FREE of its bytes.  ERR_NOENT. */
 enum err mapping_drop_piece(struct kv *kv, struct step *s, const struct hash *name,
 			    uint32_t *stored) MUST_USE;
+/* Change a block's address.  ERR_NOENT: it is not here, or not at the address from. */
+enum err mapping_move_piece(struct kv *kv, const struct hash *name, uint64_t from,
+			    uint64_t to) MUST_USE;
+/* Advance *name to the next block that is here, starting from zeros.  ERR_NOENT at the end. */
+enum err mapping_next_piece(struct kv *kv, struct hash *name, uint64_t *addr, uint8_t *kind,
+			    uint32_t *stored) MUST_USE;
 /* Append the names of up to most pieces that are here, those behind *after, which becomes the last
  * of them; zeros: from the first on.  ERR_NOMEM, ERR_IO. */
 enum err mapping_pieces(struct kv *kv, struct hash *after, uint32_t most, struct wr *to) MUST_USE;

@@ -109,6 +109,7 @@ static enum err send(struct supply *u, struct step *s, const struct order *o, bo
 		return e ? e : fail(ERR_NOMEM);
 	a->stored.peer = o->session;
 	a->stored.addr = addr;
+	a->stored.name = o->name;
 	a->stored.len = stored;
 	a->stored.urgent = urgent;
 	to->served += stored;

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * reclaim.h - give the disk space of dropped blocks back to the file system, in the background
+ *
+ * Any thread may call these functions, with or without the folder lock, unless stated otherwise.
+ */
+#ifndef RECLAIM_H
+#define RECLAIM_H
+
+#include "store/rewrite.h"
+
+struct reclaim_config {
+	struct rewrite_folder folder;
+	const char *store; /* its path, for messages */
+	/* Called with folder.arg and without locks, when space was returned or the work has ended.
+	 */
+	void (*changed)(void *arg);
+};
+
+struct reclaim;
+enum err reclaim_new(const struct reclaim_config *c, struct reclaim **ret) MUST_USE;
+
+/* End the thread, even in the middle of a rewrite.  Call it without the folder lock. */
+void reclaim_stop(struct reclaim *r); /* accepts NULL */
+/* After reclaim_stop(): punch the holes that are still due, without rewriting a pack. */
+enum err reclaim_drain(struct reclaim *r) MUST_USE;
+void reclaim_free(struct reclaim *r); /* stops it first; accepts NULL */
+
+/* Take a block whose index row has been deleted.  Call it under the folder lock. */
+void reclaim_add(struct reclaim *r, const struct pack_piece *block);
+
+/*
+ * Set the limits, and look for work.  While the packs are larger than cache_size (0: no limit), or
+ * the disk has less than keep_free bytes left, work starts sooner and denser packs are rewritten.
+ * The first call also starts the search for space that earlier runs left dead.
+ */
+void reclaim_set_limits(struct reclaim *r, uint64_t cache_size, uint64_t keep_free);
+
+/* Start on the blocks that were added so far, without waiting for more. */
+void reclaim_hurry(struct reclaim *r);
+
+/* Return true while space is about to be returned.  Work that has failed does not count. */
+bool reclaim_is_busy(struct reclaim *r);
+
+/*
+ * Return all the space that is worth a rewrite, and wait for that.  Call it without the folder
+ * lock.  ERR_NOSPC: the disk is too full to continue.  ERR_CLOSED: the folder is being closed.
+ */
+enum err reclaim_now(struct reclaim *r) MUST_USE;
+
+struct reclaim_usage { /* bytes in the packs */
+	uint64_t allocated; /* on the disk */
+	uint64_t live; /* in blocks that the index refers to */
+	uint64_t dead; /* allocated, but not live */
+	/* Given back to the file system since the folder was opened, less the copies that this
+	 * took. Compare two values to learn what a command has freed. */
+	int64_t returned;
+};
+struct reclaim_usage reclaim_usage(struct reclaim *r);
+
+#endif

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * usage.h - how much disk space each pack takes, and how much of it is in use
+ *
+ * All functions may be called from any thread.  Their lock is never held during I/O, so they may be
+ * called under the folder lock.  A pack that is not in the table is ignored.
+ */
+#ifndef USAGE_H
+#define USAGE_H
+
+#include "base/err.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+struct usage_pack {
+	uint32_t no;
+	uint64_t size; /* of the file */
+	uint64_t allocated; /* the size without holes */
+	uint64_t live; /* blocks that the index refers to, with their headers */
+	bool skipped; /* see usage_skip() */
+};
+
+struct usage_totals {
+	uint64_t allocated, live;
+	uint64_t written, released; /* since the packs were opened */
+};
+
+struct usage;
+struct usage *usage_new(void); /* NULL: no memory */
+void usage_free(struct usage *u); /* accepts NULL */
+
+/* Add a pack with a higher number than all others.  Its allocated bytes count as live. */
+enum err usage_add(struct usage *u, uint32_t no, uint64_t size, uint64_t allocated) MUST_USE;
+void usage_remove(struct usage *u, uint32_t no);
+
+/* Record that a live block was appended, that a hole was punched, or that a pack was truncated. */
+void usage_append(struct usage *u, uint32_t no, uint64_t bytes);
+void usage_punch(struct usage *u, uint32_t no, uint64_t bytes);
+void usage_truncate(struct usage *u, uint32_t no, uint64_t size, uint64_t allocated);
+
+/* Record that the block at addr is no longer live.  visited says whether a count that is under way
+ * has already passed the block's index row. */
+void usage_drop(struct usage *u, uint64_t addr, uint32_t len, bool visited);
+
+/*
+ * Count the live bytes anew: begin, report every index row, and end.  Blocks from the address limit
+ * on may not have their rows yet, and keep their present state.  A count may be abandoned.
+ */
+void usage_count_begin(struct usage *u, uint64_t limit);
+void usage_count_block(struct usage *u, uint64_t addr, uint32_t len);
+void usage_count_end(struct usage *u);
+
+/* Mark a pack that cannot be rewritten.  The next count removes the mark. */
+void usage_skip(struct usage *u, uint32_t no);
+
+struct usage_totals usage_totals(struct usage *u);
+
+/* Copy the first pack with a number above after to *ret.  Returns false if there is none. */
+bool usage_next(struct usage *u, uint32_t after, struct usage_pack *ret);
+
+#endif
