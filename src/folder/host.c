@@ -411,6 +411,8 @@ enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 	struct files_space s;
 
 	enum err e = files_space(h->files, &s);
+	if (!e && len <= s.pack_bytes && hostcare_make_room(h, &s, h->unsealed + room_for(len)))
+		e = files_space(h->files, &s);
 	if (e)
 		return e;
 	h->credit = 0;
@@ -463,8 +465,12 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 	enum err e = files_space(h->files, &s);
 	if (e)
 		return e;
-	const uint64_t have = disk_free(&s);
 	const uint64_t need = host_space_needed(h, &s, len);
+	if (hostcare_make_room(h, &s, need))
+		e = files_space(h->files, &s);
+	if (e)
+		return e;
+	const uint64_t have = disk_free(&s);
 	const uint64_t left = have - MIN(have, need);
 	const uint64_t before = room_for(h->reserved);
 	const uint64_t kept =

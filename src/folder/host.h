@@ -188,6 +188,8 @@ struct host_policy host_policy(struct host *h);
  */
 bool host_older_command(struct host *h, struct inode_id file, const char *path, char *ret,
 			size_t size);
+/* Measure the space that the cache takes and has.  Returns false if that fails. */
+bool host_cache_usage(struct host *h, struct cache_usage *ret);
 bool host_is_evicting(struct host *h); /* after EV_EVICT: until the disk has its room back */
 struct reclaim *host_reclaimer(struct host *h); /* store/reclaim.h; NULL after host_look() */
 struct host_scrub { /* zeroed at first */

@@ -48,7 +48,10 @@ struct host_care { /* hostcare.c; under the lock; times are monotonic */
 	uint64_t began_usec, evict_usec, scrub_usec; /* the last eviction; none of these before */
 	bool evicting, scrubbing;
 	uint64_t swept; /* the journal's end when the last sweep began */
-	bool over; /* more is stored than should be */
+	uint64_t looks; /* calls of hostcare_look() that have ended */
+	bool is_looking;
+	uint64_t write_bytes; /* that waiting writes need */
+	_Atomic uint64_t keep_free; /* in bytes, as of the last look */
 	bool dial; /* it was paused */
 };
 struct host_git { /* hostgit.c; under the lock */
@@ -174,6 +177,12 @@ void hostcare_stepped(struct host *h, const struct event *ev,
 /* Log a failed read with the command that opens an older version.  Returns false if there is none.
  */
 bool hostcare_report_older(struct host *h, struct inode_id file, const char *failure);
+/*
+ * Start an eviction if a write that needs that many bytes would go below keep_free.  If the write
+ * does not fit into the free space, wait for the eviction, and return true if it fits then.  Call
+ * it without the lock.
+ */
+bool hostcare_make_room(struct host *h, const struct files_space *s, uint64_t need);
 void hostcare_look(struct host *h, uint64_t now); /* the loop's thread */
 void hostcare_reclaimed(void *host); /* struct reclaim_config */
 bool hostcare_unreadable(void *host, const struct piece *p); /* struct reader_ops */

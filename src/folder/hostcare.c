@@ -11,6 +11,7 @@
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/node_absent.h"
+#include "replica/node_cache.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/notes.h"
 #include <limits.h>
@@ -19,9 +20,11 @@
 
 #define SECOND UINT64_C(1000000)
 #define CARE_USEC (600 * SECOND) /* others fill the disk, too */
-#define NO_ROOM_USEC (60 * SECOND)
 #define EVICT_REST 20 /* times as long as the last took, between two evictions; 1 s at least */
 #define KEEP_FREE_MAX (UINT64_C(2) << 30) /* unless it is configured: a twentieth of the disk */
+#define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
+#define WATCH_DISK_USEC (2 * SECOND) /* while downloads wait for space */
+#define MAKE_ROOM_MS 10000 /* a write waits so long for an eviction */
 #define SCRUB_PIECES 256 /* verified in the order of their places */
 #define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
 #define LOGGED_COMMAND_MAX 600 /* bytes; a longer one would be cut off in the log */
@@ -81,8 +84,12 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 	}
 	if (ev->kind == EV_RELEASE) /* it may have had no name */
 		c->swept = 0;
-	if (c->over && (ev->kind == EV_ACK || ev->kind == EV_RELEASE || ev->kind == EV_PIN))
-		due_at(h, c->evict_usec); /* more may go now */
+	if (node_cache_wants_usage(h->node) && h->reclaim) {
+		reclaim_hurry(h->reclaim);
+		due_at(h, 0);
+	} else if (ev->kind == EV_SEALED && c->policy.cache_size) {
+		due_at(h, ev->now_usec + SECOND);
+	}
 }
 
 void hostcare_reclaimed(void *host)
@@ -290,30 +297,100 @@ static bool is_limited(const struct host_policy *p, uint64_t *next)
 	return !(p->free_hours >> tm.tm_hour & 1);
 }
 
-/* The bytes that should go; with a margin, so that the next file does not begin it again.
- * The space that is left goes into the EV_POLICY. */
-static uint64_t too_much(struct host *h, const struct host_policy *p, struct event *policy)
+static uint64_t available(const struct files_space *s)
 {
-	struct working_set_policy *used = &policy->policy.working_set;
-	bool *no_room = &policy->policy.no_room;
+	return s->blocks ? s->avail * s->block : UINT64_MAX; /* some file systems have no size */
+}
+
+static struct cache_usage usage_of(struct host *h, const struct files_space *s)
+{
+	return (struct cache_usage){
+		.stored = s->pack_bytes,
+		.freeing = reclaim_is_busy(h->reclaim) ? reclaim_usage(h->reclaim).dead : 0,
+		.available = available(s)};
+}
+
+bool host_cache_usage(struct host *h, struct cache_usage *ret)
+{
 	struct files_space s;
 
 	if (files_space(h->files, &s))
-		return 0;
-	const uint64_t have = s.blocks ? s.avail * s.block : UINT64_MAX;
-	const uint64_t least = p->keep_free == HOST_KEEP_FREE_AUTO
-				       ? MIN(s.blocks * s.block / 20, KEEP_FREE_MAX)
-				       : p->keep_free;
-	const uint64_t size = p->cache_size ? p->cache_size : UINT64_MAX;
+		return false;
+	*ret = usage_of(h, &s);
+	return true;
+}
 
-	const uint64_t spare = MIN(have - MIN(have, least), (uint64_t)INT64_MAX);
+/* Put the limits and the usage into an EV_POLICY.  The store of ignored files has no cache. */
+static void measure(struct host *h, const struct host_policy *p, uint64_t write_bytes,
+		    struct event *ev)
+{
+	struct cache_policy *cache = &ev->policy.cache;
+	struct files_space s;
 
-	reclaim_set_limits(h->reclaim, p->cache_size, least);
-	used->free_bytes = MIN(spare, size - MIN(size, s.pack_bytes));
-	used->total_bytes = MIN(spare + s.pack_bytes, size);
-	*no_room = have < least;
-	return MAX(*no_room ? least - have + least / 16 : 0,
-		   s.pack_bytes > size ? s.pack_bytes - size + size / 16 : 0);
+	if (files_space(h->files, &s))
+		return;
+	const uint64_t keep_free = p->keep_free == HOST_KEEP_FREE_AUTO
+					   ? MIN(s.blocks * s.block / 20, KEEP_FREE_MAX)
+					   : p->keep_free;
+
+	if (h->parent) {
+		reclaim_set_limits(h->reclaim, 0, keep_free);
+		return;
+	}
+	h->care.keep_free = MAX(keep_free, KEEP_FREE_MIN);
+	cache->size = p->cache_size;
+	cache->keep_free = s.blocks ? h->care.keep_free + MAX(h->unsealed, write_bytes) : 0;
+	cache->usage = usage_of(h, &s);
+	ev->policy.working_set.free_bytes = cache_room(cache);
+	ev->policy.working_set.total_bytes = cache_capacity(cache);
+	/* Dead space must come back before the limit is reached, or live files would go instead. */
+	reclaim_set_limits(h->reclaim, cache->size - MIN(cache->size, cache_headroom(cache) / 2),
+			   cache->keep_free + CACHE_BLOCK_BYTES);
+}
+
+struct room_wait {
+	struct host *host;
+	uint64_t need, looks;
+	bool fits;
+};
+
+static bool room_wait_is_over(void *arg)
+{
+	struct room_wait *w = arg;
+	struct host *h = w->host;
+	struct files_space s;
+
+	host_lock(h);
+	const bool busy = !h->dead && (h->care.looks < w->looks || node_cache_is_busy(h->node));
+
+	host_unlock(h);
+	const bool freeing = host_is_evicting(h);
+
+	w->fits = !files_space(h->files, &s) && available(&s) >= w->need;
+	return w->fits || (!busy && !freeing);
+}
+
+bool hostcare_make_room(struct host *h, const struct files_space *s, uint64_t need)
+{
+	struct room_wait w = {.host = h->parent ? h->parent : h, .need = need};
+	struct host_care *c = &w.host->care;
+	const bool waits = available(s) < need;
+
+	if (!c->keep_free || available(s) >= c->keep_free + need)
+		return false;
+	host_lock(w.host);
+	w.looks = c->looks + 1 + c->is_looking;
+	c->write_bytes += waits ? need : 0;
+	due_at(w.host, 0);
+	host_unlock(w.host);
+	if (!waits)
+		return false;
+	(void)host_wait(w.host, (struct eventcount_limits){.timeout_ms = MAKE_ROOM_MS},
+			room_wait_is_over, &w);
+	host_lock(w.host);
+	c->write_bytes -= need;
+	host_unlock(w.host);
+	return w.fits;
 }
 
 /* Under the lock. */
@@ -351,38 +428,36 @@ static void sweep(struct host *h, uint64_t now)
 void hostcare_look(struct host *h, uint64_t now)
 {
 	struct host_care *c = &h->care;
-	struct event policy = {.kind = EV_POLICY}, evict = {.kind = EV_EVICT};
+	struct event policy = {.kind = EV_POLICY};
 	uint64_t seconds = CARE_USEC / SECOND;
+	struct node_keeping keeping = {.no_room = false};
 
 	host_lock(h);
 	const struct host_policy p = c->policy;
-	const bool busy = c->evicting || reclaim_is_busy(h->reclaim);
+	const uint64_t write_bytes = c->write_bytes;
 
 	policy.policy.dial = c->dial;
-	policy.policy.freeing = busy;
 	c->dial = false;
 	c->usec = UINT64_MAX;
+	c->is_looking = true;
 	host_unlock(h);
 	if (is_limited(&p, &seconds)) {
 		memcpy(policy.policy.up, p.up, sizeof(p.up));
 		memcpy(policy.policy.down, p.down, sizeof(p.down));
 	}
-	evict.hold.inode = INODE_ROOT;
-	evict.hold.bytes = too_much(h, &p, &policy);
+	measure(h, &p, write_bytes, &policy);
 	policy.policy.working_set.window_ms = p.working_set_days * DAY_MS;
 	policy.policy.working_set.large_bytes = LARGE_DOWNLOAD_BYTES;
 	if (host_step(h, &policy))
 		return;
 	host_lock(h);
-	c->over = evict.hold.bytes > 0;
-	const bool evicts = c->over && !busy && c->evict_usec <= now;
-	if (c->over && !busy && !evicts)
-		due_at(h, c->evict_usec);
+	c->is_looking = false;
+	c->looks++;
+	eventcount_signal(&h->changes);
+	node_keeping(h->node, &keeping);
 	start_jobs(h, now);
-	due_at(h, now + MIN(seconds * SECOND, policy.policy.no_room ? NO_ROOM_USEC : CARE_USEC));
+	due_at(h, now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND));
 	host_unlock(h);
-	if (evicts) /* without keepers nothing can go, and status says so */
-		(void)!host_step(h, &evict);
 	if (p.sweeps)
 		sweep(h, now);
 }

@@ -35,7 +35,7 @@ enum err host_read_version(struct host *h, struct inode_id inode, struct dot ver
 
 static void deliver(struct host *h, const struct node_git_want *want)
 {
-	struct event fetch = {.kind = EV_FETCH, .hold.inode = want->file};
+	struct event fetch = {.kind = EV_FETCH, .by_daemon = true, .hold.inode = want->file};
 	struct wr contents = {0};
 	enum err e =
 		host_read_version(h, want->file, want->version, GITPACKED_BYTES_MAX, &contents);

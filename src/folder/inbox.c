@@ -13,6 +13,7 @@
  */
 #include "folder/inbox.h"
 #include "os/nets.h"
+#include "replica/node_cache.h"
 #include "replica/transfer/mapping.h"
 #include "store/pool.h"
 #include <stdlib.h>
@@ -128,7 +129,9 @@ struct arrived {
 	uint8_t sealed[];
 };
 
-static enum err node_plain(struct host *h, struct bytes sealed, uint8_t **plain, size_t *len)
+/* Decrypt a block.  *plain stays NULL if this device has no key for it. */
+static enum err decrypt(struct host *h, struct bytes sealed, uint8_t kind, uint8_t **plain,
+			size_t *len)
 {
 	struct seal_info info;
 	struct seal_keys keys;
@@ -138,8 +141,9 @@ static enum err node_plain(struct host *h, struct bytes sealed, uint8_t **plain,
 		return e;
 	if (host_keys(h, info.epoch, &keys))
 		return ERR_OK; /* a helper keeps what it cannot read */
-	e = pool_open(sealed, &keys, host_folder(h), SEAL_NODE, NODE_BYTES_MAX, plain, len);
-	if (e)
+	e = pool_open(sealed, &keys, host_folder(h), (enum seal_kind)kind,
+		      kind == SEAL_NODE ? NODE_BYTES_MAX : CHUNK_BYTES_MAX, plain, len);
+	if (e || kind != SEAL_NODE)
 		return e;
 	struct entry *at = malloc(MANIFEST_NODE_MAX * sizeof(*at));
 	uint8_t depth;
@@ -160,42 +164,79 @@ static enum err kind_of(struct bytes sealed, uint8_t *ret)
 	return e || info.kind != SEAL_BUNDLE ? e : fail(ERR_MALFORMED);
 }
 
-static enum err piece_store(struct host *h, uint64_t session, struct bytes sealed)
+static enum err store_block(struct host *h, struct event *ev, struct bytes sealed)
 {
-	struct event ev = {.kind = EV_PIECE, .peer = session};
-	uint8_t *plain = NULL;
-	size_t plain_len = 0;
 	struct mark mark;
 
+	marks_begin(host_marks(h), &mark);
+	enum err e = files_pack_write(host_files(h), ev->piece.kind, &ev->piece.name, sealed,
+				      &ev->piece.addr);
+	if (!e) {
+		marks_wrote(host_marks(h), ev->piece.addr + sealed.len);
+		e = host_step(h, ev);
+	}
+	marks_end(host_marks(h), &mark);
+	return e;
+}
+
+/* Treat a block that cannot be used as if the peer lacked it.  I3 */
+static enum err reject_block(struct host *h, const struct event *ev, enum err why)
+{
+	if (why == ERR_NOMEM)
+		return why;
+	return host_step(h, &(struct event){.kind = EV_NO,
+					    .peer = ev->peer,
+					    .names = {.at = ev->piece.name.b, .count = 1}});
+}
+
+/* Store a requested block if it fits, and otherwise stream it.  The caller frees *plain. */
+static enum err take_block(struct host *h, struct event *ev, bool fits, uint8_t **plain)
+{
+	const struct bytes sealed = ev->piece.sealed;
+	size_t len = 0;
+	enum err e = ev->piece.kind ? ERR_OK : kind_of(sealed, &ev->piece.kind);
+
+	if (!e && ev->piece.kind == SEAL_NODE) /* I2 */
+		e = decrypt(h, sealed, SEAL_NODE, plain, &len);
+	if (e)
+		return reject_block(h, ev, e);
+	ev->piece.plain = (struct bytes){*plain, len};
+	e = fits ? store_block(h, ev, sealed) : ERR_NOSPC;
+	if (e != ERR_NOSPC)
+		return e;
+	e = ev->piece.kind == SEAL_CHUNK ? decrypt(h, sealed, SEAL_CHUNK, plain, &len) : ERR_OK;
+	if (e)
+		return reject_block(h, ev, e);
+	ev->kind = EV_STREAMED;
+	ev->piece.plain = (struct bytes){*plain, len};
+	ev->piece.refused = fits;
+	return host_step(h, ev);
+}
+
+static enum err piece_store(struct host *h, uint64_t session, struct bytes sealed)
+{
+	struct event ev = {.kind = EV_PIECE,
+			   .peer = session,
+			   .piece = {.stored = (uint32_t)sealed.len, .sealed = sealed}};
+	struct cache_usage usage;
+	uint8_t *plain = NULL;
+
 	hash_blake(sealed, &ev.piece.name);
+	const bool measured = host_cache_usage(h, &usage);
+
 	host_lock(h);
-	bool wanted = node_expects(host_node(h), session, &ev.piece.name, &ev.piece.kind); /* I1 */
+	struct node *n = host_node(h);
+	const bool wanted = node_expects(n, session, &ev.piece.name, &ev.piece.kind); /* I1 */
+	const bool fits = wanted && node_cache_place(n, &ev.piece.name, ev.piece.stored,
+						     measured ? &usage : NULL);
 
 	host_unlock(h);
-	ev.piece.stored = (uint32_t)sealed.len;
 	if (!wanted) {
 		ev.kind = EV_WRONG_PIECE;
 		return host_step(h, &ev);
 	}
-	enum err e = ev.piece.kind ? ERR_OK : kind_of(sealed, &ev.piece.kind);
+	const enum err e = take_block(h, &ev, fits, &plain);
 
-	if (!e && ev.piece.kind == SEAL_NODE) /* I2 */
-		e = node_plain(h, sealed, &plain, &plain_len);
-	if (e && e != ERR_NOMEM) { /* I3 */
-		e = host_step(h, &(struct event){.kind = EV_NO,
-						 .peer = session,
-						 .names = {.at = ev.piece.name.b, .count = 1}});
-	} else if (!e) {
-		marks_begin(host_marks(h), &mark);
-		e = files_pack_write(host_files(h), ev.piece.kind, &ev.piece.name, sealed,
-				     &ev.piece.addr);
-		if (!e) {
-			marks_wrote(host_marks(h), ev.piece.addr + sealed.len);
-			ev.piece.plain = (struct bytes){plain, plain_len};
-			e = host_step(h, &ev);
-		}
-		marks_end(host_marks(h), &mark);
-	}
 	free(plain);
 	return e;
 }

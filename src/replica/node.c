@@ -526,6 +526,7 @@ static enum err finish(struct node *n, const struct event *ev)
 		e = node_accept_go_on(n, node_events_writes(ev));
 	if (!e)
 		e = publish(n);
+	node_cache_end_step(n);
 	if (!e)
 		e = fetch_pump(n->fetch, &n->step);
 	if (!e)
@@ -551,6 +552,7 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a)
 				.journal_at = ev->journal_at};
 	n->keep.is_local_step = ev->kind <= EV_SEALED;
 	node_clock_begin_step(n, ev);
+	node_cache_begin_step(n, ev);
 	if (ev->kind == EV_SEALED) {
 		n->sealing = content_work_inode(n->content, ev->sealed.work);
 		n->sealing_shown = content_work_shown(n->content, ev->sealed.work);

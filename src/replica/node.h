@@ -24,6 +24,7 @@
 #include "base/rng.h"
 #include "replica/members/roster.h"
 #include "replica/oplog/brake.h"
+#include "replica/retention/cache.h"
 #include "replica/step/event.h"
 
 struct node;
@@ -284,6 +285,7 @@ struct node_keeping { /* of the folder */
 	uint32_t keepers, complete; /* other devices that keep something; that have everything */
 	uint32_t current; /* keepers that know the tree as it is here, and have their part of it */
 	bool keeps, no_room; /* this device */
+	enum cache_streaming streaming; /* why reads are not stored */
 	bool fetching, errands, evicting; /* in the background; for EV_FETCH */
 	uint64_t pins;
 	uint64_t wants, damaged; /* pieces */

@@ -134,7 +134,7 @@ static enum err on_tick(struct node *n, struct event *ev)
 	n->waiting_due |= brake_tick(n->brake, n->now);
 	if (ev->tick.full) {
 		barrier_disk_full(n->content);
-		return evict_work(n->keep.evict, &n->step);
+		return node_cache_tick(n);
 	}
 	outbox_tick(n->outbox, &n->step);
 	spread_tick(n->spread, &n->step);
@@ -277,6 +277,7 @@ static const struct event_type types[] = {
 	[EV_BUNDLE_SEALED] = {on_bundle_sealed, .room = ROOM_STEP, .extra_room = bundle_sealed_room,
 			      .skips_journal = bundle_sealing_failed, .drop = drop_sealed_bundle},
 	[EV_PIECE] = {node_pieces_came, .room = ROOM_STEP, .extra_room = piece_room},
+	[EV_STREAMED] = {node_pieces_streamed, .room = NEVER_WRITES},
 	[EV_WRONG_PIECE] = {node_pieces_wrong, .room = NEVER_WRITES},
 	/* network */
 	[EV_UP] = {node_net_on_up, .room = NEVER_WRITES},

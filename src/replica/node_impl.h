@@ -12,6 +12,7 @@
 #include "replica/content/reads.h"
 #include "replica/db/schema.h"
 #include "replica/node.h"
+#include "replica/node_cache.h"
 #include "replica/node_clock.h"
 #include "replica/oplog/spread.h"
 #include "replica/oplog/stable.h"
@@ -29,15 +30,12 @@
 /* Of bundles that waited, in one step; and then one more. */
 #define NODE_APPLY_BYTES_MAX (4u << 20)
 
-enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTIES };
+enum { DUTY_ERRANDS, DUTY_PINS, DUTY_KEEPS, DUTY_DAEMON, DUTIES };
 struct node_keep { /* node_keep.c */
 	struct keepers *keepers;
 	struct duty *duties[DUTIES];
 	struct working_set *working_set; /* its download has the number DUTIES */
 	struct evict *evict;
-	/* An eviction makes space for the working set, and EV_POLICY has not reported it yet. */
-	bool evicts_unused;
-	uint64_t freed_before; /* evict_freed() when that eviction began */
 	bool evict_may_journal; /* false in a tick on a full disk */
 	bool is_local_step; /* the running step is an operation of this device */
 	uint64_t pins, damaged; /* rows */
@@ -92,6 +90,7 @@ struct node {
 	struct mirror mirror;
 	struct notes notes;
 	struct node_keep keep;
+	struct node_cache cache;
 	struct node_guard guard;
 	struct node_rules rules;
 	struct node_git *git;
@@ -264,6 +263,7 @@ uint64_t node_keep_deadline(const struct node *n);
 void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;
 enum err node_pieces_came(struct node *n, struct event *ev) MUST_USE; /* EV_PIECE */
+enum err node_pieces_streamed(struct node *n, struct event *ev) MUST_USE; /* EV_STREAMED */
 enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
 enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
 /* What a session waited for is here, or not to be had. */

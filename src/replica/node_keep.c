@@ -283,7 +283,7 @@ static bool may_go(void *node, struct inode_id file)
 {
 	struct node *n = node;
 
-	if (n->keep.evicts_unused && working_set_contains(n->keep.working_set, file))
+	if (node_cache_spares(n, file))
 		return false;
 	return !content_busy(n->content, file) && !is_held(n, file) &&
 	       copies_of(n, file) >= keepers_wanted(n->keep.keepers);
@@ -309,15 +309,19 @@ bool node_keep_build(struct node *n)
 		&(struct evict_config){n->kv, n->view, n->content, n, may_go, on_evict_asked});
 	for (; c.number < DUTIES; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
-		c.once = c.number == DUTY_ERRANDS;
-		c.covers = c.once ? NULL : c.number == DUTY_PINS ? covers_pinned : covers_kept;
+		c.once = c.number == DUTY_ERRANDS || c.number == DUTY_DAEMON;
+		c.covers = c.once                  ? node_cache_fetches
+			   : c.number == DUTY_PINS ? covers_pinned
+						   : covers_kept;
 		k->duties[c.number] = duty_new(&c);
 		all = all && k->duties[c.number];
 	}
 	c.class = FETCH_KEEP;
+	c.once = false;
 	k->working_set =
 		working_set_new(&(struct working_set_config){c, &n->step, is_held, on_relies});
-	return all && k->keepers && k->evict && k->working_set;
+	return all && k->keepers && k->evict && k->working_set &&
+	       node_cache_init(n, node_keep_is_damaged);
 }
 
 void node_keep_fini(struct node *n)
@@ -456,14 +460,12 @@ static enum err update_working_set(struct node *n)
 {
 	struct node_keep *k = &n->keep;
 	uint64_t bytes = 0;
-	const enum err e =
-		evict_is_busy(k->evict) ? ERR_OK : working_set_work(k->working_set, &bytes);
+	const enum err e = n->cache.round || evict_is_busy(k->evict)
+				   ? ERR_OK
+				   : working_set_work(k->working_set, &bytes);
 
-	if (e || !bytes || !keepers_others(k->keepers))
-		return e;
-	k->evicts_unused = true;
-	k->freed_before = evict_freed(k->evict);
-	return evict_begin(k->evict, INODE_ROOT, bytes);
+	n->cache.unused_bytes += bytes;
+	return e;
 }
 
 enum err node_keep_tick(struct node *n)
@@ -471,11 +473,11 @@ enum err node_keep_tick(struct node *n)
 	struct node_keep *k = &n->keep;
 
 	k->evict_may_journal = true;
-	enum err e = evict_work(k->evict, &n->step);
+	enum err e = node_cache_tick(n);
 
 	k->evict_may_journal = false;
 	for (size_t d = 0; d < DUTIES && !e; d++)
-		if (!k->no_room || d == DUTY_ERRANDS)
+		if (!k->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
 			e = duty_work(k->duties[d], &n->step);
 	if (!e)
 		e = update_working_set(n);
@@ -489,14 +491,13 @@ enum err node_keep_tick(struct node *n)
 uint64_t node_keep_deadline(const struct node *n)
 {
 	const struct node_keep *k = &n->keep;
-	uint64_t due = evict_is_busy(k->evict) || k->united || k->kept_united || promise_is_due(n)
-			       ? 0
-			       : UINT64_MAX;
+	uint64_t due =
+		k->united || k->kept_united || promise_is_due(n) ? 0 : node_cache_deadline(n);
 
 	for (size_t d = 0; d < DUTIES; d++)
-		if (!k->no_room || d == DUTY_ERRANDS)
+		if (!k->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
 			due = MIN(due, duty_deadline(k->duties[d]));
-	return MIN(due, working_set_deadline(k->working_set));
+	return n->cache.round ? due : MIN(due, working_set_deadline(k->working_set));
 }
 
 /* ---- damage ---- */
@@ -667,7 +668,7 @@ static enum err keep(struct node *n, struct inode_id top, bool yes)
 static enum err on_one(struct node *n, const struct event *ev, struct inode_id id)
 {
 	if (ev->kind == EV_FETCH)
-		return duty_add(n->keep.duties[DUTY_ERRANDS], id);
+		return duty_add(n->keep.duties[ev->by_daemon ? DUTY_DAEMON : DUTY_ERRANDS], id);
 	if (ev->kind == EV_KEEP)
 		return keep(n, id, ev->hold.yes);
 	return ev->hold.yes ? pin(n, id) : unpin(n, id);
@@ -691,13 +692,7 @@ enum err node_keep_on_policy(struct node *n, struct event *ev)
 		supply_limit(n->supply, c, ev->policy.up[c]);
 		fetch_limit(n->fetch, c, ev->policy.down[c]);
 	}
-	if (ev->policy.no_room && !n->keep.no_room)
-		fetch_drop_duties(n->fetch, &n->step);
-	if (!ev->policy.no_room && n->keep.no_room)
-		node_keep_met(n);
-	n->keep.no_room = ev->policy.no_room;
-	if (!ev->policy.freeing && !evict_is_busy(n->keep.evict))
-		n->keep.evicts_unused = false;
+	node_cache_configure(n, &ev->policy.cache);
 	working_set_configure(n->keep.working_set, &ev->policy.working_set);
 	if (ev->policy.dial)
 		node_net_keep_all(n);
@@ -719,7 +714,6 @@ enum err node_keep_on_evict(struct node *n, struct event *ev)
 
 	if (e)
 		return e;
-	n->keep.evicts_unused = false;
 	if (ev->hold.bytes == UINT64_MAX && duty_state(duty_at(n, DUTIES)).awaited)
 		fetch_drop_duties(n->fetch,
 				  &n->step); /* the working set may be fetching these files */
@@ -868,8 +862,7 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 	const struct duty_state pins = duty_state(k->duties[DUTY_PINS]),
 				keeps = duty_state(k->duties[DUTY_KEEPS]);
 	const struct working_set_state used = working_set_state(k->working_set);
-	const bool awaits_space = k->evicts_unused && (evict_is_busy(k->evict) ||
-						       evict_freed(k->evict) != k->freed_before);
+	const bool awaits_space = n->cache.spares_used || n->cache.unused_bytes;
 	struct inode_id stuck;
 	const bool calm = node_idle(n) && !n->unsettled && !node_stuck_database(n, &stuck);
 
@@ -879,6 +872,7 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .current = calm ? keepers_current(k->keepers, false) : 0,
 				     .keeps = k->keeps,
 				     .no_room = k->no_room,
+				     .streaming = cache_streaming(&n->cache.limits),
 				     .fetching = pins.busy || keeps.busy || used.fetching ||
 						 awaits_space,
 				     .used_unavailable = used.unavailable,

@@ -17,8 +17,15 @@ void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name
 {
 	struct peer *to = spread_find(n->spread, session);
 
-	if (to) /* without memory it asks another in its time */
+	/* Without memory it asks another in its time. */
+	if (to && !to->joining && n->cache.relayed.len) {
+		to->served += n->cache.relayed.len;
+		(void)!step_send(
+			&n->step, session,
+			&(struct wire_message){.type = WIRE_DATA, .data = n->cache.relayed});
+	} else if (to) {
 		(void)!supply_add(n->supply, &n->step, to, name, true, (struct span){0, 0});
+	}
 }
 
 static enum err on_want(struct node *n, struct peer *from, const struct event *ev,
@@ -85,7 +92,10 @@ struct pushing {
 static enum err expect(void *arg, const struct missing *m)
 {
 	const struct pushing *p = arg;
-	enum err e = mapping_has(p->n->kv, &m->name);
+	struct bytes streamed;
+	enum err e = stream_get(fetch_stream(p->n->fetch), &m->name, &streamed)
+			     ? ERR_OK
+			     : mapping_has(p->n->kv, &m->name);
 
 	return e == ERR_NOENT ? fetch_pushed(p->n->fetch, &p->n->step, p->peer, m) : e;
 }
@@ -95,7 +105,8 @@ static enum err expect_below(struct node *n, const struct event *ev)
 {
 	const struct span below = fetch_below(n->fetch, ev->peer, &ev->piece.name);
 	struct pushing p = {n, ev->peer};
-	enum err e = below.len ? mapping_below(n->kv, &ev->piece.name, below, expect, &p) : ERR_OK;
+	struct kv *kv = stream_index(fetch_stream(n->fetch));
+	enum err e = below.len ? mapping_below(kv, &ev->piece.name, below, expect, &p) : ERR_OK;
 
 	return e == ERR_FULL || e == ERR_DAMAGED ? ERR_OK : e;
 }
@@ -126,11 +137,51 @@ enum err node_pieces_came(struct node *n, struct event *ev)
 			     c == FETCH_PIN || c == FETCH_KEEP);
 }
 
+enum err node_pieces_streamed(struct node *n, struct event *ev)
+{
+	const struct hash *name = &ev->piece.name;
+	struct peer *from = spread_find(n->spread, ev->peer);
+	const bool is_helper = mirror_is_helper(&n->mirror);
+
+	if (ev->piece.refused)
+		cache_refused(&n->cache.limits, n->now);
+	if (!is_helper && !ev->piece.plain.len) { /* its key has not arrived */
+		fetch_no(n->fetch, &n->step, ev->peer, name);
+		return ERR_OK;
+	}
+	if (!is_helper && fetch_may_stream(n->fetch, name)) {
+		enum err e = stream_put(fetch_stream(n->fetch), name, ev->piece.kind == SEAL_NODE,
+					ev->piece.plain, n->now);
+
+		if (!e && ev->piece.kind == SEAL_NODE)
+			e = expect_below(n, ev);
+		if (e)
+			return e;
+	}
+	if (from)
+		from->fetched += ev->piece.stored;
+	n->pieces++;
+	n->piece_bytes += ev->piece.stored;
+	n->cache.relayed = ev->piece.sealed;
+	fetch_streamed(n->fetch, &n->step, ev->peer, name);
+	n->cache.relayed = (struct bytes){NULL, 0};
+	if (!is_helper)
+		return ERR_OK;
+	/* Nobody offers the block again, so the request waits until there is space. */
+	const struct missing block = {.name = *name, .stored = ev->piece.stored};
+	const enum err e = fetch_want(n->fetch, &block, FETCH_AHEAD, (struct waiter){0});
+
+	return e == ERR_FULL ? ERR_OK : e;
+}
+
 /* One that is here has only come twice. */
 enum err node_pieces_wrong(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
-	enum err e = mapping_has(n->kv, &ev->piece.name);
+	struct bytes streamed;
+	enum err e = stream_get(fetch_stream(n->fetch), &ev->piece.name, &streamed)
+			     ? ERR_OK
+			     : mapping_has(n->kv, &ev->piece.name);
 
 	if (!p)
 		return ERR_OK;

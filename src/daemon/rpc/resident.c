@@ -662,6 +662,10 @@ static void add_safety(struct spot_of *p, json_t *o)
 	(void)json_object_set_new(o, "databases", databases_json(p->f->host));
 	put_flag(o, "keeps", k->keeps);
 	put_flag(o, "no_room", k->no_room);
+	tell_put(o, "streaming",
+		 k->streaming == CACHE_STREAMS_SIZE   ? "cache_size"
+		 : k->streaming == CACHE_STREAMS_DISK ? "keep_free"
+						      : "");
 	put_flag(o, "fetching", k->fetching || k->errands);
 	put_flag(o, "pins", k->pins);
 	put(o, "pieces_awaited", k->wants);

@@ -112,7 +112,9 @@ static enum err load(struct rules *r, int k, const struct edition *is)
 
 static void fetch(struct rules *r, const struct edition *is)
 {
-	(void)!host_step(r->shared, &(struct event){.kind = EV_FETCH, .hold.inode = is->file});
+	(void)!host_step(
+		r->shared,
+		&(struct event){.kind = EV_FETCH, .by_daemon = true, .hold.inode = is->file});
 }
 
 /* Note the state of a list after an attempt to load it that ended with e.  A new error is logged.

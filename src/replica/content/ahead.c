@@ -7,6 +7,7 @@
  */
 #include "replica/content/ahead.h"
 #include "replica/tree/holding.h"
+#include "replica/tree/notes.h"
 
 #define NEAR_INODES 8 /* one that was made within so many after another is the next */
 #define PASSED_MAX 1024 /* inodes of other directories, in one window */
@@ -23,6 +24,7 @@ struct ahead {
 	struct view *view;
 	struct fetch *fetch;
 	struct track tracks[ORDERS];
+	int64_t wall_ms; /* of the running step */
 	struct inode_id last; /* file that was read */
 	uint64_t reach,
 		bytes; /* how far that was, and the one before it; AHEAD_FILE_BYTES: to its end */
@@ -55,7 +57,8 @@ static enum err want_file(struct ahead *a, struct inode_id inode, uint64_t *sum)
 	struct sink sink = {.pieces = a->pieces,
 			    .max = ARRAY_LEN(a->pieces),
 			    .missing = a->missing,
-			    .missing_max = ARRAY_LEN(a->missing)};
+			    .missing_max = ARRAY_LEN(a->missing),
+			    .stream = fetch_stream(a->fetch)};
 	enum err e = view_stat(a->view, inode, &attr);
 
 	if (e || !attr.content.len)
@@ -64,6 +67,8 @@ static enum err want_file(struct ahead *a, struct inode_id inode, uint64_t *sum)
 	if (!e && !m.is_inline)
 		e = mapping_range(a->kv, &m, 0, MIN(m.size, a->bytes), &sink);
 	*sum += sink.len;
+	if (!e && sink.missing_count) /* or it would be evicted first, before it is read */
+		e = notes_set_used(a->kv, inode, a->wall_ms);
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
 		e = fetch_want(a->fetch, &a->missing[k], FETCH_AHEAD,
 			       (struct waiter){WAITER_NONE, 0});
@@ -152,12 +157,13 @@ static enum err read_absent(struct ahead *a, enum order o, const struct shown *s
 	return t->in_order >= AHEAD_AFTER ? window(a, o) : ERR_OK;
 }
 
-enum err ahead_read(struct ahead *a, struct inode_id inode, struct span read, uint64_t size,
-		    bool absent)
+enum err ahead_read(struct ahead *a, const struct step *step, struct inode_id inode,
+		    struct span read, uint64_t size, bool absent)
 {
 	const uint64_t end = read.off + read.len;
 	struct shown s;
 
+	a->wall_ms = step->wall_ms;
 	if (!inode_equal(inode, a->last)) {
 		a->last = inode;
 		a->bytes = a->reach;

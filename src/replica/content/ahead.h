@@ -23,7 +23,7 @@ struct ahead;
 struct ahead *ahead_new(struct kv *kv, struct view *view, struct fetch *fetch);
 void ahead_free(struct ahead *a); /* accepts NULL */
 /* A read of a file of that size; absent: some of its bytes are not here.  ERR_NOMEM, ERR_IO. */
-enum err ahead_read(struct ahead *a, struct inode_id inode, struct span read, uint64_t size,
-		    bool absent) MUST_USE;
+enum err ahead_read(struct ahead *a, const struct step *step, struct inode_id inode,
+		    struct span read, uint64_t size, bool absent) MUST_USE;
 
 #endif

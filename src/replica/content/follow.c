@@ -113,7 +113,8 @@ static enum err fetch_window(struct content *c, const struct file *f, const stru
 	struct sink sink = {.pieces = f->follow->pieces,
 			    .max = WINDOW_PIECES,
 			    .missing = missing,
-			    .missing_max = WINDOW_PIECES};
+			    .missing_max = WINDOW_PIECES,
+			    .stream = fetch_stream(c->k.fetch)};
 	enum err e = mapping_range(c->k.kv, m, *off, MIN(end - *off, WINDOW_BYTES), &sink);
 
 	for (uint32_t k = 0; k < sink.missing_count && (!e || e == ERR_AGAIN); k++)
@@ -133,7 +134,9 @@ static enum err prepare_comparison(struct content *c, struct file *f, const stru
 
 	if (f->manifest.len && manifest_decode(wr_view(&f->manifest), &base))
 		return fail(ERR_DAMAGED);
-	enum err e = mapping_shared_prefix(c->k.kv, &base, target, &from, &node);
+	struct stream *stream = fetch_stream(c->k.fetch);
+	enum err e = mapping_shared_prefix(stream ? stream_index(stream) : c->k.kv, &base, target,
+					   &from, &node);
 	if (e)
 		return e == ERR_AGAIN ? want(c, f, &node) : e;
 	if (base.size - from > FOLLOW_COMPARE_MAX) {

@@ -26,6 +26,7 @@ struct reads {
 	struct fetch *fetch;
 	struct ahead *siblings;
 	uint64_t timeout_usec, due;
+	uint64_t ahead_max, scanned_size; /* bytes */
 	struct parked *first, *last;
 	uint32_t count;
 	struct failure failures[READS_FAILURES];
@@ -51,7 +52,7 @@ struct reads *reads_new(struct content *c, struct fetch *f, struct ahead *a, uin
 	r->fetch = f;
 	r->siblings = a;
 	r->timeout_usec = (uint64_t)timeout_ms * 1000;
-	r->due = UINT64_MAX;
+	r->due = r->ahead_max = UINT64_MAX;
 	return r;
 }
 
@@ -209,7 +210,8 @@ static enum err want_span(struct reads *r, uint64_t file, struct span span, uint
 	struct sink sink = {.pieces = r->ahead,
 			    .max = NODE_PIECES_MAX,
 			    .missing = r->missing,
-			    .missing_max = NODE_PIECES_MAX};
+			    .missing_max = NODE_PIECES_MAX,
+			    .stream = fetch_stream(r->fetch)};
 	struct content_range range = {.file = file, .off = span.off, .len = span.len};
 	enum err e = content_map(r->content, &range, &sink);
 
@@ -221,8 +223,8 @@ static enum err want_span(struct reads *r, uint64_t file, struct span span, uint
 }
 
 /* Want what a reader will read next, of this file and of those beside it. */
-static enum err fetch_ahead(struct reads *r, const struct event *ev, struct inode_id inode,
-			    bool absent)
+static enum err fetch_ahead(struct reads *r, const struct step *s, const struct event *ev,
+			    struct inode_id inode, bool absent)
 {
 	struct span spans[PATTERN_STRIDES_MAX];
 	uint64_t size = 0, known;
@@ -233,12 +235,42 @@ static enum err fetch_ahead(struct reads *r, const struct event *ev, struct inod
 
 	if (!fetch_peers(r->fetch))
 		return ERR_OK;
-	e = ahead_read(r->siblings, inode, (struct span){ev->read.off, ev->read.len}, size, absent);
+	if (p && (absent || count))
+		r->scanned_size = p->window > PATTERN_NEAR ? size : 0;
+	e = ahead_read(r->siblings, s, inode, (struct span){ev->read.off, ev->read.len}, size,
+		       absent);
 	for (uint32_t k = 0; k < count && !e; k++) {
+		const uint64_t lead = spans[k].off - MIN(spans[k].off, ev->read.off);
+		const uint64_t max =
+			p->window ? r->ahead_max - MIN(r->ahead_max, lead) : UINT64_MAX;
+		if (spans[k].len > max) {
+			spans[k].len = max;
+			pattern_again_from(p, spans[k].off + max);
+		}
 		e = want_span(r, ev->read.file, spans[k], &known);
 		pattern_again_from(p, known);
 	}
 	return e == ERR_FULL ? ERR_OK : e;
+}
+
+void reads_limit_ahead(struct reads *r, uint64_t bytes)
+{
+	r->ahead_max = bytes;
+}
+
+uint64_t reads_scanned_size(const struct reads *r)
+{
+	return r->scanned_size;
+}
+
+static void note_streamed(const struct sink *sink, uint64_t now)
+{
+	for (uint32_t k = 0; sink->stream && k < sink->count; k++) {
+		const struct piece *p = &sink->pieces[k];
+		if (p->kind == PIECE_INLINE && p->entry.len)
+			stream_read(sink->stream, &p->entry.name, p->from + p->len == p->entry.len,
+				    now);
+	}
 }
 
 enum err reads_read(struct reads *r, struct step *s, struct event *ev)
@@ -248,7 +280,8 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 	struct sink sink = {.pieces = ev->read.pieces,
 			    .max = NODE_PIECES_MAX,
 			    .missing = r->missing,
-			    .missing_max = NODE_PIECES_MAX};
+			    .missing_max = NODE_PIECES_MAX,
+			    .stream = fetch_stream(r->fetch)};
 	enum err e = content_map(r->content, &range, &sink);
 
 	if (e)
@@ -265,8 +298,9 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 		ev->read.count = sink.count;
 		ev->read.len = (uint32_t)sink.len;
 		ev->read.more = sink.full;
+		note_streamed(&sink, s->now);
 	}
-	enum err e2 = fetch_ahead(r, ev, range.inode, sink.missing_count > 0);
+	enum err e2 = fetch_ahead(r, s, ev, range.inode, sink.missing_count > 0);
 	return e ? e : e2;
 }
 

@@ -27,6 +27,11 @@ void reads_names(struct reads *r, struct view *names,
 void reads_free(struct reads *r); /* accepts NULL */
 /* EV_READ: fill in the pieces, or park (ERR_AGAIN). */
 enum err reads_read(struct reads *r, struct step *s, struct event *ev) MUST_USE;
+/* Limit the read-ahead of a sequential reader to what can be stored or buffered. */
+void reads_limit_ahead(struct reads *r, uint64_t bytes);
+/* Return the size of the file whose blocks were last requested, if it is read sequentially; else 0.
+ */
+uint64_t reads_scanned_size(const struct reads *r);
 void reads_cancel(struct reads *r, uint64_t tag);
 void reads_settled(struct reads *r, struct step *s, uint64_t tag,
 		   enum err err); /* of WAITER_READ */

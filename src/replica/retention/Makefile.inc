@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/retention/cache.c src/replica/retention/cache.h \
 	src/replica/retention/duty.c src/replica/retention/duty.h \
 	src/replica/retention/evict.c src/replica/retention/evict.h \
 	src/replica/retention/keepers.c src/replica/retention/keepers.h \

@@ -37,6 +37,15 @@ struct missing { /* a sealed piece that is not here */
 	struct span below; /* of a node: those of its bytes that are wanted; or len 0 */
 };
 
+struct cache_usage { /* bytes */
+	uint64_t stored; /* the disk space of the packs */
+	uint64_t freeing; /* the part of it that is on its way back to the file system */
+	uint64_t available; /* on the disk */
+};
+struct cache_policy {
+	uint64_t size, keep_free; /* 0: no limit */
+	struct cache_usage usage;
+};
 struct working_set_policy {
 	int64_t window_ms; /* how long a file stays in the working set after a use; 0: off */
 	uint64_t free_bytes; /* that may be stored before cache_size or keep_free is reached */
@@ -77,6 +86,7 @@ enum event_kind {
 	EV_SEALED, /* sealed: of ACT_SEAL */
 	EV_BUNDLE_SEALED, /* bundle_sealed: of ACT_BUNDLE */
 	EV_PIECE, /* piece: a wanted piece has been stored (of ACT_SEND_WANT) */
+	EV_STREAMED, /* piece: a wanted piece has come, and is not stored (node_cache.h) */
 	EV_WRONG_PIECE, /* piece.{name, stored}: a peer sent what node_expects() not */
 	/* network */
 	EV_UP, /* up: a session with a device */
@@ -101,7 +111,8 @@ enum event_kind {
 	EV_INVITE, /* invite: remember a token */
 	EV_ADMIT, /* member: change a role, remove, retire (roster records by this device) */
 	EV_ADDR, /* addr: announce this device's addresses if they changed */
-	EV_FETCH, /* hold.inode: all contents of that file or below that directory, once */
+	EV_FETCH, /* hold.inode: all contents of that file or below that directory, once; by_daemon:
+		     whatever the limits */
 	EV_PIN, /* hold.{inode, yes}: and from now on, and they stay; or no longer */
 	EV_KEEP, /* hold.{inode, yes}: likewise, and others may count on it; ERR_REFUSED, ERR_FULL
 		  */
@@ -285,7 +296,10 @@ struct event {
 			uint8_t kind; /* enum seal_kind */
 			uint32_t stored;
 			uint64_t addr;
-			struct bytes plain; /* of a node; else len 0 */
+			struct bytes
+				plain; /* of a node, checked, or a streamed chunk; else len 0 */
+			struct bytes sealed; /* EV_STREAMED: as it came */
+			bool refused; /* EV_STREAMED: it was to be stored, but the disk is full */
 		} piece;
 		struct {
 			struct device_id device;
@@ -351,9 +365,8 @@ struct event {
 		struct {
 			uint64_t up[RATELIMIT_CLASSES],
 				down[RATELIMIT_CLASSES]; /* of contents, bytes a second; 0: any */
-			bool no_room; /* on the disk, for what is pinned or kept */
 			bool dial; /* ACT_KEEP once more, for all */
-			bool freeing; /* the space of evicted contents is not free yet */
+			struct cache_policy cache;
 			struct working_set_policy working_set;
 		} policy;
 		struct {

@@ -4,4 +4,5 @@ libcore_a_SOURCES += \
 	src/replica/transfer/mapping.c src/replica/transfer/mapping.h \
 	src/replica/transfer/mirror.c src/replica/transfer/mirror.h \
 	src/replica/transfer/source.c src/replica/transfer/source.h \
+	src/replica/transfer/stream.c src/replica/transfer/stream.h \
 	src/replica/transfer/supply.c src/replica/transfer/supply.h

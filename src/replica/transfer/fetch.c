@@ -24,6 +24,7 @@
 
 #define BUCKETS 16384
 #define BLOCKED_MAX 64 /* wants that are passed over at the head of a queue */
+#define STREAMED ERR_AGAIN /* for settle(): the block came, and is not stored */
 #define RUN 16 /* pieces in order, between two random places */
 #define NAMES_MAX (WIRE_NAMES_MAX / 4) /* in one message: they gather on the stack */
 
@@ -33,6 +34,8 @@ struct sources { /* a set, by their places in the table */
 struct want {
 	struct missing m;
 	enum fetch_class class;
+	enum fetch_use use;
+	bool streams; /* a read wants it, so it is requested even if it does not fit */
 	struct source *from; /* NULL: queued */
 	const struct source *passed; /* over for being late: it has the question still */
 	struct source_ask ask;
@@ -51,6 +54,10 @@ struct want_list {
 };
 struct fetch {
 	struct fetch_hooks hooks;
+	struct fetch_space space;
+	struct stream *stream;
+	uint64_t bytes[FETCH_USES];
+	bool awaits_space; /* so every pump tries again */
 	struct hashtable wants; /* has no buckets while there are no wants */
 	struct want_list queue[FETCH_CLASSES][2]; /* offered by somebody; by nobody */
 	struct want_list asked;
@@ -78,6 +85,21 @@ void fetch_limit(struct fetch *f, enum ratelimit_class c, uint64_t rate)
 {
 	ratelimit_set(&f->pace[c], rate);
 	f->stirred = true;
+}
+
+void fetch_set_space(struct fetch *f, const struct fetch_space *space)
+{
+	f->space = *space;
+}
+
+void fetch_set_stream(struct fetch *f, struct stream *stream)
+{
+	f->stream = stream;
+}
+
+struct stream *fetch_stream(const struct fetch *f)
+{
+	return f->stream;
 }
 
 /* ---- sets, lists and the table ---- */
@@ -190,6 +212,7 @@ static void enqueue(struct fetch *f, struct want *w)
 static void remove_want(struct fetch *f, struct want *w)
 {
 	hashtable_remove(&f->wants, w, hash_of(&w->m.name));
+	f->bytes[w->use] -= w->m.stored;
 	unask(f, w);
 	list_leave(w);
 	free(w->waiters);
@@ -205,7 +228,23 @@ void fetch_free(struct fetch *f)
 	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));)
 		remove_want(f, w);
 	hashtable_free(&f->wants);
+	stream_free(f->stream);
 	free(f);
+}
+
+bool fetch_takes_streamed(struct waiter waiter)
+{
+	return waiter.kind == WAITER_READ || waiter.kind == WAITER_FOLLOW ||
+	       waiter.kind == WAITER_PEER;
+}
+
+static enum err outcome_for(struct waiter waiter, enum err err)
+{
+	if (err != STREAMED)
+		return err;
+	if (fetch_takes_streamed(waiter))
+		return ERR_OK;
+	return waiter.kind == WAITER_DUTY ? ERR_CANCELED : ERR_NOSPC;
 }
 
 /* Take the want away, then tell those who waited: a hook may want the same piece again. */
@@ -218,7 +257,7 @@ static void settle(struct fetch *f, struct step *s, struct want *w, enum err err
 	w->waiters = NULL;
 	remove_want(f, w);
 	for (uint32_t k = 0; k < count; k++)
-		f->hooks.settled(f->hooks.arg, s, waiters[k], &name, err);
+		f->hooks.settled(f->hooks.arg, s, waiters[k], &name, outcome_for(waiters[k], err));
 	free(waiters);
 }
 
@@ -311,10 +350,19 @@ static enum err add_want(struct fetch *f, const struct missing *m, enum fetch_cl
 		return fail(ERR_NOMEM);
 	w->m = *m;
 	w->class = c;
+	f->bytes[w->use] += m->stored;
 	hashtable_insert(&f->wants, w, hash_of(&m->name));
 	enqueue(f, w);
 	*ret = w;
 	return ERR_OK;
+}
+
+static void add_use(struct fetch *f, struct want *w, enum fetch_use use)
+{
+	f->bytes[w->use] -= w->m.stored;
+	w->use = MAX(w->use, use);
+	w->streams |= use == FETCH_TO_READ;
+	f->bytes[w->use] += w->m.stored;
 }
 
 /* A reader waits: it is late as soon as another would long have given it, behind all that it owes.
@@ -338,6 +386,10 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 
 	if (e)
 		return e;
+	add_use(f, w,
+		f->space.use_of ? f->space.use_of(f->space.arg, &m->name, waiter) : FETCH_TO_READ);
+	/* A read of a damaged block is served even if the disk refuses the repair. */
+	w->streams |= fetch_takes_streamed(waiter);
 	if (c < w->class) {
 		w->class = c;
 		if (!w->from) {
@@ -379,6 +431,25 @@ void fetch_drop_duties(struct fetch *f, struct step *s)
 uint32_t fetch_count(const struct fetch *f)
 {
 	return (uint32_t)f->wants.count;
+}
+
+uint64_t fetch_bytes(const struct fetch *f, enum fetch_use use)
+{
+	return f->bytes[use];
+}
+
+enum fetch_use fetch_use_of(const struct fetch *f, const struct hash *name)
+{
+	const struct want *w = find(f, name);
+
+	return w ? w->use : FETCH_TO_READ;
+}
+
+bool fetch_may_stream(const struct fetch *f, const struct hash *name)
+{
+	const struct want *w = find(f, name);
+
+	return w && w->streams;
 }
 
 /* ---- answers ---- */
@@ -430,6 +501,7 @@ enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer, const stru
 
 	if (e || !of)
 		return e;
+	add_use(f, w, FETCH_TO_READ);
 	if (w->from && w->from != of)
 		set_in(f, &w->late, of, true);
 	if (w->from)
@@ -453,6 +525,17 @@ enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 		source_gave(w->from, &w->ask, s->now);
 	settle(f, s, w, ERR_OK);
 	return c;
+}
+
+void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name)
+{
+	struct want *w = find(f, name);
+
+	if (!w)
+		return;
+	if (w->from && w->from->peer == peer)
+		source_gave(w->from, &w->ask, s->now);
+	settle(f, s, w, STREAMED);
 }
 
 static void refused(struct fetch *f, struct step *s, struct want *w, struct source *by)
@@ -577,6 +660,17 @@ static enum err add_name(struct step *s, struct asking *a, const struct want *w)
 	return e;
 }
 
+static enum fetch_verdict admit(const struct fetch *f, const struct want *w)
+{
+	uint64_t in_flight = 0;
+
+	if (w->streams || !f->space.admit)
+		return FETCH_NOW;
+	for (uint32_t k = 0; k < f->places; k++)
+		in_flight += f->sources[k].debt;
+	return f->space.admit(f->space.arg, w->use, w->m.stored, in_flight);
+}
+
 static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l, struct asking *a)
 {
 	enum err e = ERR_OK;
@@ -585,10 +679,14 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 	for (struct want *w = l->first, *next; w && blocked < BLOCKED_MAX && !e; w = next) {
 		uint64_t delay = 0;
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): settle() takes it from the list. */
-		struct source *to = choose(f, w, s->now, &delay);
+		const enum fetch_verdict verdict = admit(f, w);
+		f->awaits_space |= verdict == FETCH_LATER;
+		if (verdict == FETCH_LATER)
+			break;
+		struct source *to = verdict == FETCH_NOW ? choose(f, w, s->now, &delay) : NULL;
 		next = w->next;
-		if (!to) { /* the last who had not said NO has gone */
-			settle(f, s, w, ERR_UNREACHABLE);
+		if (!to) { /* or the last who had not said NO has gone */
+			settle(f, s, w, verdict == FETCH_NOW ? ERR_UNREACHABLE : ERR_NOSPC);
 			next = l->first;
 			continue;
 		}
@@ -664,8 +762,9 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 
 	if (f->late_at <= s->now)
 		look_who_is_late(f, s);
-	if (!f->stirred && f->paced_at > s->now)
+	if (!f->stirred && !f->awaits_space && f->paced_at > s->now)
 		return ERR_OK;
+	f->awaits_space = false;
 	a.peer = a.count = a.type = 0;
 	a.below = (struct span){0, 0};
 	f->paced_at = UINT64_MAX;

@@ -11,6 +11,7 @@
 
 #include "replica/step/step.h"
 #include "replica/transfer/source.h"
+#include "replica/transfer/stream.h"
 
 #define FETCH_LATE_USEC (250u * 1000) /* and thrice what it should take: another is asked, too */
 #define FETCH_HURRY_USEC                                                                           \
@@ -44,10 +45,32 @@ struct fetch_hooks {
 	void (*settled)(void *arg, struct step *s, struct waiter w, const struct hash *name,
 			enum err err);
 };
+enum fetch_use { /* why a block is wanted, which decides the space that it may take; the last counts
+		  */
+		 FETCH_TO_REFRESH, /* the working set: only room that is free */
+		 FETCH_TO_READ, /* the cache, or else the stream buffer */
+		 FETCH_TO_CACHE, /* "peerfs fetch": it waits for an eviction */
+		 FETCH_TO_HOLD, /* pins, keepers and helpers: limited by keep_free alone */
+		 FETCH_REQUIRED, /* such as the base of an edit: limited by the disk alone */
+		 FETCH_USES
+};
+enum fetch_verdict { FETCH_NOW, FETCH_LATER, FETCH_NO_SPACE /* the waiters get ERR_NOSPC */ };
+struct fetch_space {
+	void *arg;
+	enum fetch_use (*use_of)(void *arg, const struct hash *name, struct waiter waiter);
+	/* Called before a block that cannot be streamed is requested. */
+	enum fetch_verdict (*admit)(void *arg, enum fetch_use use, uint32_t bytes,
+				    uint64_t in_flight);
+};
 struct fetch *fetch_new(const struct fetch_hooks *hooks); /* NULL: no memory */
 void fetch_free(struct fetch *f); /* accepts NULL */
 void fetch_limit(struct fetch *f, enum ratelimit_class c,
 		 uint64_t rate); /* bytes a second; 0: any */
+
+/* Set the hooks that limit requests by space.  Without them, there is no limit. */
+void fetch_set_space(struct fetch *f, const struct fetch_space *space);
+struct stream *fetch_stream(const struct fetch *f); /* borrowed; NULL before fetch_set_stream() */
+void fetch_set_stream(struct fetch *f, struct stream *stream); /* takes it */
 
 void fetch_up(struct fetch *f, const struct source *s); /* source_of() a member's session */
 void fetch_down(struct fetch *f, uint64_t peer);
@@ -71,6 +94,13 @@ enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer,
 /* It is stored here, and came from that peer.  Its class; FETCH_CLASSES: it was not wanted. */
 enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 			       const struct hash *name);
+/* It came from that peer, and is not stored.  Waiters that need it stored get ERR_NOSPC, or, if
+ * they are duties, ERR_CANCELED. */
+void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
+bool fetch_takes_streamed(struct waiter waiter);
+bool fetch_may_stream(const struct fetch *f, const struct hash *name); /* a read wants it */
+enum fetch_use fetch_use_of(const struct fetch *f, const struct hash *name);
+uint64_t fetch_bytes(const struct fetch *f, enum fetch_use use); /* of all that are wanted for it */
 void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
 /* That peer sent so many bytes that are no piece which is wanted or here.  Whether they must have
  * been meant for one: for that it is not asked again. */

@@ -339,6 +339,21 @@ enum err mapping_shared_prefix(struct kv *kv, const struct manifest *a, const st
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
+static enum err map_streamed(const struct entry *e, struct bytes plain, struct span part,
+			     struct sink *sink)
+{
+	if (plain.len != e->len)
+		return fail(ERR_DAMAGED);
+	struct piece *p = add(sink, part.len);
+	if (p) {
+		p->kind = PIECE_INLINE;
+		p->data = plain.at + part.off;
+		p->from = (uint32_t)part.off;
+		p->entry = *e;
+	}
+	return ERR_OK;
+}
+
 /* One chunk: bytes [from, from + len) of it. */
 static enum err map_chunk(struct kv *kv, const struct entry *e, uint64_t from, uint64_t len,
 			  struct sink *sink)
@@ -346,8 +361,11 @@ static enum err map_chunk(struct kv *kv, const struct entry *e, uint64_t from, u
 	uint64_t addr;
 	uint32_t stored;
 	uint8_t kind;
+	struct bytes plain;
 	enum err err = mapping_piece(kv, &e->name, &addr, &kind, &stored);
 
+	if (err == ERR_NOENT && stream_get(sink->stream, &e->name, &plain))
+		return map_streamed(e, plain, (struct span){from, len}, sink);
 	if (err == ERR_NOENT) {
 		const struct missing lacks = piece_of(e);
 		sink_missing(sink, &lacks);
@@ -381,6 +399,8 @@ enum err mapping_range(struct kv *kv, const struct manifest *m, uint64_t off, ui
 	uint64_t end = off + len, in = MIN(end, m->size);
 	enum err err = ERR_OK;
 
+	if (sink->stream)
+		kv = stream_index(sink->stream);
 	if (m->is_inline && off < in) {
 		err = map_inline(m, off, in - off, sink);
 		off = in;

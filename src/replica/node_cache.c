@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_cache.c - keep the store within cache_size and keep_free
+ *
+ * retention/cache.c says how much room is needed.  A round gets it first from the garbage
+ *collector, which drops superseded versions, and then by evicting the files that were used longest
+ *ago.
+ *
+ *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
+ */
+#include "replica/node_cache.h"
+#include "replica/node_impl.h"
+
+static struct cache_demand demand_of(const struct node *n)
+{
+	return (struct cache_demand){.read = fetch_bytes(n->fetch, FETCH_TO_READ),
+				     .fetched = fetch_bytes(n->fetch, FETCH_TO_CACHE),
+				     .held = fetch_bytes(n->fetch, FETCH_TO_HOLD) +
+					     fetch_bytes(n->fetch, FETCH_REQUIRED),
+				     .scanned = reads_scanned_size(n->reads),
+				     .can_evict = keepers_others(n->keep.keepers) > 0};
+}
+
+/* ---- blocks ---- */
+
+static enum fetch_use use_of_duty(size_t number)
+{
+	static const enum fetch_use uses[] = {[DUTY_ERRANDS] = FETCH_TO_CACHE,
+					      [DUTY_PINS] = FETCH_TO_HOLD,
+					      [DUTY_KEEPS] = FETCH_TO_HOLD,
+					      [DUTY_DAEMON] = FETCH_REQUIRED,
+					      [DUTIES] = FETCH_TO_REFRESH};
+
+	return uses[number];
+}
+
+static enum fetch_use use_of(void *node, const struct hash *name, struct waiter waiter)
+{
+	struct node *n = node;
+
+	if (n->cache.is_damaged(n, name)) /* it replaces a block of the same size */
+		return FETCH_REQUIRED;
+	if (waiter.kind == WAITER_DUTY)
+		return use_of_duty(waiter.id & 0xff);
+	if (waiter.kind == WAITER_NONE)
+		return mirror_is_helper(&n->mirror) ? FETCH_TO_HOLD : FETCH_TO_READ;
+	return fetch_takes_streamed(waiter) ? FETCH_TO_READ : FETCH_REQUIRED;
+}
+
+static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, uint64_t in_flight)
+{
+	const struct node *n = node;
+
+	return cache_admit(&n->cache.limits, use, bytes, in_flight);
+}
+
+bool node_cache_init(struct node *n, bool (*is_damaged)(void *node, const struct hash *name))
+{
+	n->cache.is_damaged = is_damaged;
+	fetch_set_space(n->fetch, &(struct fetch_space){n, use_of, admit});
+	fetch_set_stream(n->fetch, stream_new(n->kv));
+	return fetch_stream(n->fetch);
+}
+
+bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
+		      const struct cache_usage *usage)
+{
+	struct cache *limits = &n->cache.limits;
+	const struct cache_demand demand = demand_of(n);
+	const enum fetch_use use =
+		mirror_is_helper(&n->mirror) ? FETCH_TO_HOLD : fetch_use_of(n->fetch, name);
+
+	if (usage) {
+		/* The measurement may be older than the EV_POLICY that reported the end. */
+		limits->is_stale |= usage->freeing && !limits->policy.usage.freeing;
+		limits->policy.usage = *usage;
+	}
+	return cache_place(limits, &demand, use, bytes);
+}
+
+/* ---- rounds ---- */
+
+static bool is_fetching(const struct node *n)
+{
+	return duty_state(n->keep.duties[DUTY_ERRANDS]).busy;
+}
+
+/* A fetch is a use.  Otherwise the fetched files would be the first to be evicted. */
+bool node_cache_fetches(void *node, struct inode_id id)
+{
+	struct node *n = node;
+	struct view_attr attr;
+
+	if (keepers_others(n->keep.keepers) && !view_stat(n->view, id, &attr) &&
+	    attr.type == TYPE_FILE)
+		(void)!notes_set_used(n->kv, id, n->step.wall_ms); /* it affects only the order */
+	return true;
+}
+
+bool node_cache_spares(struct node *n, struct inode_id file)
+{
+	const struct node_cache *c = &n->cache;
+	int64_t used_ms;
+
+	if (c->round != ROUND_EVICTS)
+		return false;
+	if (c->spares_used && working_set_contains(n->keep.working_set, file))
+		return true;
+	return is_fetching(n) && !notes_used(n->kv, file, &used_ms) &&
+	       used_ms >= c->fetch_began_ms && used_ms <= n->step.wall_ms;
+}
+
+static uint64_t freed_total(const struct node *n)
+{
+	return evict_freed(n->keep.evict);
+}
+
+static uint64_t freed_by_round(const struct node *n)
+{
+	return freed_total(n) - n->cache.freed_before;
+}
+
+static uint64_t round_due(const struct node *n)
+{
+	if (!n->cache.limits.policy.size && !n->cache.limits.policy.keep_free &&
+	    !n->cache.unused_bytes)
+		return UINT64_MAX;
+	const struct cache_demand demand = demand_of(n);
+	const uint64_t due = n->cache.unused_bytes ? 0 : cache_deadline(&n->cache.limits, &demand);
+
+	return due == UINT64_MAX || mirror_is_helper(&n->mirror) ? UINT64_MAX : due;
+}
+
+static void begin_round(struct node *n)
+{
+	struct node_cache *c = &n->cache;
+	const struct cache_demand demand = demand_of(n);
+
+	c->spares_used = cache_deadline(&c->limits, &demand) > n->now;
+	c->goal = c->spares_used ? c->unused_bytes : cache_excess(&c->limits, &demand);
+	c->freed_before = freed_total(n);
+	if (c->spares_used)
+		c->unused_bytes = 0;
+	else
+		cache_round_began(&c->limits, n->now);
+	c->round = ROUND_COLLECTS;
+}
+
+static void end_round(struct node *n)
+{
+	struct node_cache *c = &n->cache;
+	const uint64_t freed = freed_by_round(n);
+
+	if (!c->spares_used)
+		cache_round_ended(&c->limits, freed < c->goal, n->now);
+	c->limits.is_stale |= freed > 0;
+	c->spares_used &= freed > 0;
+	c->round = ROUND_IDLE;
+}
+
+static enum err begin_eviction(struct node *n)
+{
+	struct node_cache *c = &n->cache;
+	const uint64_t freed = freed_by_round(n);
+
+	c->round = ROUND_EVICTS;
+	if (freed >= c->goal || !keepers_others(n->keep.keepers))
+		return ERR_OK;
+	return evict_begin(n->keep.evict, INODE_ROOT, c->goal - freed);
+}
+
+enum err node_cache_tick(struct node *n)
+{
+	struct node_cache *c = &n->cache;
+	struct evict *evict = n->keep.evict;
+	enum err e = ERR_OK;
+
+	stream_tick(fetch_stream(n->fetch), n->now);
+	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now)
+		begin_round(n);
+	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict))
+		e = begin_eviction(n);
+	if (!e)
+		e = evict_work(evict, &n->step);
+	if (c->round == ROUND_EVICTS && !evict_is_busy(evict))
+		end_round(n);
+	return e;
+}
+
+uint64_t node_cache_deadline(const struct node *n)
+{
+	if (n->cache.round != ROUND_IDLE || evict_is_busy(n->keep.evict))
+		return 0;
+	return MIN(round_due(n), stream_deadline(fetch_stream(n->fetch)));
+}
+
+bool node_cache_is_busy(const struct node *n)
+{
+	return n->cache.round != ROUND_IDLE || n->cache.limits.is_stale ||
+	       round_due(n) != UINT64_MAX;
+}
+
+/* ---- steps ---- */
+
+void node_cache_configure(struct node *n, const struct cache_policy *policy)
+{
+	struct node_cache *c = &n->cache;
+
+	cache_configure(&c->limits, policy, n->now);
+	if (c->round == ROUND_IDLE && !policy->usage.freeing)
+		c->spares_used = false;
+}
+
+bool node_cache_wants_usage(const struct node *n)
+{
+	return n->cache.limits.is_stale;
+}
+
+/* Return true if more may be evictable after the event. */
+static bool may_release(enum event_kind kind)
+{
+	return kind == EV_ACK || kind == EV_BUNDLE || kind == EV_ROSTER || kind == EV_RELEASE ||
+	       kind == EV_PIN || kind == EV_KEEP || kind == EV_COPIES || kind == EV_UNLINK ||
+	       kind == EV_RENAME;
+}
+
+void node_cache_begin_step(struct node *n, const struct event *ev)
+{
+	struct node_cache *c = &n->cache;
+
+	c->limits.changed |= may_release(ev->kind);
+	if (ev->kind == EV_PIECE)
+		cache_stored(&c->limits, ev->piece.stored);
+	if (ev->kind == EV_EVICT)
+		stream_clear(fetch_stream(n->fetch));
+	if (ev->kind != EV_FETCH || ev->by_daemon)
+		return;
+	c->limits.fell_short = false; /* the fetch fails only after a new attempt to make room */
+	if (!is_fetching(n))
+		c->fetch_began_ms = n->step.wall_ms;
+}
+
+void node_cache_end_step(struct node *n)
+{
+	struct cache *limits = &n->cache.limits;
+	const bool no_room = cache_disk_is_low(limits);
+
+	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAM_WINDOW));
+	if (no_room == n->keep.no_room)
+		return;
+	n->keep.no_room = no_room;
+	if (!no_room)
+		return;
+	fetch_drop_duties(n->fetch, &n->step);
+	limits->is_stale = true; /* so that the caller learns of it, and watches the disk */
+}

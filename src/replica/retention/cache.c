@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: MIT
+/*
+ * cache.c - the limits cache_size and keep_free: what may be stored, and when to make room
+ *
+ * Both limits apply to the disk space of all packs.  A round frees superseded versions and then
+ * evicts files.  It begins when the requested blocks would leave less than half of the headroom, so
+ * usually before they arrive.  A block that arrives too early may use the slack above cache_size.
+ * Otherwise it is streamed.  A sequential read of a file that is larger than the cache makes no
+ * room: it would displace everything, and the file would still not be here.
+ *
+ * I1  Only the base of an edit, a repair and the daemon's own files are stored below keep_free.
+ * I2  Reads leave a gap above keep_free, so they never stop a background download.
+ * I3  The slack is used only while rounds are quick and reach their goal, so the cache soon returns
+ *     to cache_size.
+ * I4  A round that fell short is not repeated until something has changed.
+ */
+#include "replica/retention/cache.h"
+
+#define UNLIMITED (INT64_MAX / 4) /* sums of such amounts do not overflow */
+#define GAP_BYTES (3 * (int64_t)CACHE_BLOCK_BYTES) /* I2; several threads store blocks at once */
+#define SECOND UINT64_C(1000000)
+
+static int64_t amount(uint64_t bytes)
+{
+	return (int64_t)MIN(bytes, (uint64_t)UNLIMITED);
+}
+
+/* Return the room below cache_size.  It is negative above the limit. */
+static int64_t size_room(const struct cache_policy *policy)
+{
+	return policy->size ? amount(policy->size) - amount(policy->usage.stored) : UNLIMITED;
+}
+
+/* Return the free space above keep_free.  It is negative below the limit. */
+static int64_t disk_room(const struct cache_policy *policy)
+{
+	return policy->keep_free ? amount(policy->usage.available) - amount(policy->keep_free)
+				 : UNLIMITED;
+}
+
+static int64_t trusted_disk_room(const struct cache *cache)
+{
+	const int64_t room = disk_room(&cache->policy);
+
+	return cache->refused_usec ? MIN(room, (int64_t)0) : room;
+}
+
+static int64_t room_of(const struct cache_policy *policy)
+{
+	return MIN(size_room(policy), disk_room(policy) - GAP_BYTES);
+}
+
+uint64_t cache_room(const struct cache_policy *policy)
+{
+	return (uint64_t)MAX(room_of(policy), (int64_t)0);
+}
+
+uint64_t cache_capacity(const struct cache_policy *policy)
+{
+	return (uint64_t)MAX(room_of(policy) + amount(policy->usage.stored), (int64_t)0);
+}
+
+uint64_t cache_headroom(const struct cache_policy *policy)
+{
+	return MIN(cache_capacity(policy) / 16, CACHE_HEADROOM_MAX);
+}
+
+void cache_configure(struct cache *cache, const struct cache_policy *policy, uint64_t now)
+{
+	cache->policy = *policy;
+	cache->is_stale = false;
+	if (cache->refused_usec <= now)
+		cache->refused_usec = 0;
+	if (cache_room(policy) > cache_headroom(policy) / 2)
+		cache->overflowed = false;
+}
+
+void cache_stored(struct cache *cache, uint32_t bytes)
+{
+	struct cache_usage *usage = &cache->policy.usage;
+
+	usage->stored += bytes;
+	usage->available -= MIN(usage->available, (uint64_t)bytes);
+}
+
+void cache_refused(struct cache *cache, uint64_t now)
+{
+	cache->refused_usec = now + CACHE_RETRY_USEC;
+}
+
+bool cache_disk_is_low(const struct cache *cache)
+{
+	return trusted_disk_room(cache) < CACHE_BLOCK_BYTES;
+}
+
+/* ---- blocks ---- */
+
+static bool fits(const struct cache *cache, enum fetch_use use, int64_t bytes, int64_t slack)
+{
+	if (use == FETCH_REQUIRED) /* I1 */
+		return !cache->refused_usec;
+	if (use == FETCH_TO_HOLD)
+		return bytes <= trusted_disk_room(cache);
+	return bytes <= trusted_disk_room(cache) - GAP_BYTES &&
+	       bytes <= size_room(&cache->policy) + slack;
+}
+
+enum fetch_verdict cache_admit(const struct cache *cache, enum fetch_use use, uint32_t bytes,
+			       uint64_t in_flight)
+{
+	if (fits(cache, use, amount(in_flight) + bytes, 0))
+		return FETCH_NOW;
+	if (use == FETCH_TO_HOLD || fits(cache, use, bytes, 0))
+		return FETCH_LATER;
+	if (use != FETCH_TO_CACHE)
+		return FETCH_NO_SPACE;
+	return !cache->fell_short || cache->is_stale || cache->policy.usage.freeing
+		       ? FETCH_LATER
+		       : FETCH_NO_SPACE;
+}
+
+static bool is_scan(const struct cache *cache, const struct cache_demand *demand)
+{
+	return demand->scanned > cache_capacity(&cache->policy);
+}
+
+bool cache_place(struct cache *cache, const struct cache_demand *demand, enum fetch_use use,
+		 uint32_t bytes)
+{
+	const bool scans = use == FETCH_TO_READ && is_scan(cache, demand);
+	int64_t slack = 0;
+
+	if (use == FETCH_TO_READ && demand->can_evict && !cache->fell_short && !cache->is_slow)
+		slack = MAX(amount(cache->policy.size) / 20, (int64_t)CACHE_SLACK_MIN); /* I3 */
+	if (fits(cache, use, bytes, scans ? -amount(cache_headroom(&cache->policy)) : slack))
+		return true;
+	cache->overflowed |= !scans;
+	return false;
+}
+
+/* ---- rounds ---- */
+
+uint64_t cache_excess(const struct cache *cache, const struct cache_demand *demand)
+{
+	const struct cache_policy *policy = &cache->policy;
+	const int64_t freeing = amount(policy->usage.freeing);
+	const int64_t size = size_room(policy) + freeing, disk = trusted_disk_room(cache) + freeing;
+	const int64_t headroom = amount(cache_headroom(policy));
+	/* A request does not displace most of the cache before any of it has arrived. */
+	const int64_t max_cached = amount(cache_capacity(policy)) / 2 + CACHE_BLOCK_BYTES;
+	const int64_t read = is_scan(cache, demand) ? 0 : amount(demand->read);
+	const int64_t wanted = MIN(read + amount(demand->fetched), max_cached);
+	const int64_t left = MIN(size - wanted, disk - GAP_BYTES - wanted - amount(demand->held));
+	const bool is_over = size < 0 || disk < CACHE_BLOCK_BYTES;
+	const bool is_filling = wanted || demand->held || cache->overflowed;
+
+	if (!is_over && !(is_filling && left < headroom / 2))
+		return 0;
+	return (uint64_t)(headroom - left);
+}
+
+uint64_t cache_deadline(const struct cache *cache, const struct cache_demand *demand)
+{
+	if (cache->is_stale || (cache->fell_short && !cache->changed)) /* I4 */
+		return UINT64_MAX;
+	return cache_excess(cache, demand) ? cache->next_usec : UINT64_MAX;
+}
+
+void cache_round_began(struct cache *cache, uint64_t now)
+{
+	cache->began_usec = now;
+	cache->changed = false;
+}
+
+/* A round walks the whole tree.  Rounds that find too little take at most a fifth of the time. */
+void cache_round_ended(struct cache *cache, bool fell_short, uint64_t now)
+{
+	const uint64_t took = now - cache->began_usec;
+	const uint64_t rest = MAX(MIN(20 * took + SECOND / 10, 2 * SECOND), 4 * took);
+
+	cache->fell_short = fell_short;
+	cache->overflowed &= fell_short;
+	cache->is_slow = took > 2 * SECOND;
+	cache->next_usec = MAX(now + (fell_short ? rest : 0), cache->refused_usec);
+}
+
+enum cache_streaming cache_streaming(const struct cache *cache)
+{
+	const int64_t block =
+		MIN(amount(cache_headroom(&cache->policy)) / 2, (int64_t)CACHE_BLOCK_BYTES);
+
+	if (cache_disk_is_low(cache))
+		return CACHE_STREAMS_DISK;
+	if (!cache->fell_short)
+		return CACHE_STORES;
+	if (trusted_disk_room(cache) - GAP_BYTES < block)
+		return CACHE_STREAMS_DISK;
+	return size_room(&cache->policy) < block ? CACHE_STREAMS_SIZE : CACHE_STORES;
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * cache.h - the limits cache_size and keep_free: what may be stored, and when to make room
+ *
+ * This module only calculates.  node_cache.c runs the rounds that it asks for.
+ */
+#ifndef CACHE_H
+#define CACHE_H
+
+#include "replica/transfer/fetch.h"
+
+#define CACHE_BLOCK_BYTES (ENTRY_STORED_MAX + 4096) /* the most that one block adds to a pack */
+#define CACHE_SLACK_MIN (8u << 20) /* half of the tolerance; the rest is for pack rewrites */
+#define CACHE_HEADROOM_MAX (UINT64_C(1) << 30)
+#define CACHE_RETRY_USEC (UINT64_C(2) * 1000 * 1000) /* after the disk has refused a block */
+
+enum cache_streaming {
+	CACHE_STORES, /* reads are stored */
+	CACHE_STREAMS_SIZE, /* contents that cannot be evicted fill cache_size */
+	CACHE_STREAMS_DISK /* the disk has no more free space than keep_free */
+};
+
+struct cache { /* zeroed: there are no limits */
+	struct cache_policy policy;
+	bool is_stale; /* space was freed, and the usage has not been measured since */
+	bool fell_short; /* the last round freed less than its goal */
+	bool changed; /* more may be evictable than when the last round began */
+	bool overflowed; /* a block did not fit, and no room has been made since */
+	bool is_slow; /* a round takes too long to rely on the slack */
+	uint64_t began_usec, next_usec; /* of the last round; the earliest time of the next */
+	uint64_t refused_usec; /* the disk counts as full until a measurement after this; or 0 */
+};
+
+struct cache_demand { /* what is about to be stored, and whether room can be made for it */
+	uint64_t read, fetched; /* bytes that are requested for reads, and for "peerfs fetch" */
+	uint64_t held; /* bytes that are requested for pins, keeper duty and edits */
+	uint64_t scanned; /* the size of the file that is being read sequentially, or 0 */
+	bool can_evict; /* there is another keeper */
+};
+
+/* Return the bytes that may be added to the cache within both limits. */
+uint64_t cache_room(const struct cache_policy *policy);
+
+/* Return the size that the cache can reach within both limits. */
+uint64_t cache_capacity(const struct cache_policy *policy);
+
+/* Return the room that a round leaves.  A round begins when less than half of it is left. */
+uint64_t cache_headroom(const struct cache_policy *policy);
+
+/* Set the limits and the measured usage. */
+void cache_configure(struct cache *cache, const struct cache_policy *policy, uint64_t now);
+
+/* Account for a block that was stored, or that the disk refused although it seemed to fit. */
+void cache_stored(struct cache *cache, uint32_t bytes);
+void cache_refused(struct cache *cache, uint64_t now);
+
+/* Return true if background downloads must wait for free space on the disk. */
+bool cache_disk_is_low(const struct cache *cache);
+
+/* Decide whether a block that cannot be streamed is requested now.  in_flight is the number of
+ * bytes that are requested already. */
+enum fetch_verdict cache_admit(const struct cache *cache, enum fetch_use use, uint32_t bytes,
+			       uint64_t in_flight);
+
+/* Decide whether a block that has arrived is stored. */
+bool cache_place(struct cache *cache, const struct cache_demand *demand, enum fetch_use use,
+		 uint32_t bytes);
+
+/* Return the bytes that should be freed now, or 0. */
+uint64_t cache_excess(const struct cache *cache, const struct cache_demand *demand);
+
+/* Return when the next round is due, or UINT64_MAX. */
+uint64_t cache_deadline(const struct cache *cache, const struct cache_demand *demand);
+
+/* Record the beginning and the end of a round. */
+void cache_round_began(struct cache *cache, uint64_t now);
+void cache_round_ended(struct cache *cache, bool fell_short, uint64_t now);
+
+enum cache_streaming cache_streaming(const struct cache *cache);
+
+#endif
