@@ -542,7 +542,8 @@ static bool may_be_kept(const struct simnode *n, struct inode_id file)
 			return true;
 		if (r->kind != REC_CONTENT || r->content.dropped)
 			continue;
-		if (!is_discarded(n, r))
+		/* A store that has lost a bundle publishes its later records as a new log. */
+		if (y.in->may_be_lost || !is_discarded(n, r))
 			return true;
 		any_version = true;
 	}
