@@ -410,6 +410,26 @@ void oracle_cut_off(struct simnode *n)
 			o->bundles[k].may_be_lost = true;
 }
 
+void oracle_joined(struct simnode *n)
+{
+	n->w->oracle->joined[n->no] = n->w->oracle->bundles_count;
+}
+
+bool oracle_joiner_wrote_early(const struct world *w)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (uint32_t k = 0; w->p->nodes[s->node].late && k < o->joined[s->node]; k++) {
+			const struct bundle_head *before = &o->bundles[k].b->head;
+
+			if (vector_get(s->vec, before->inc) < before->seq)
+				return true;
+		}
+	}
+	return false;
+}
+
 void oracle_image(struct simnode *n)
 {
 	n->w->oracle->images[n->no] = n->w->oracle->bundles_count;

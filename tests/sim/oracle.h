@@ -48,6 +48,9 @@ void oracle_synced(struct simnode *n);
 void oracle_power_cut(struct simnode *n); /* after its disk lost what it lost */
 void oracle_gone(struct simnode *n); /* it died before a step's journal was appended */
 void oracle_cut_off(struct simnode *n); /* it went down; its journal ends where it ends */
+void oracle_joined(struct simnode *n);
+/* Return true if a late device has written before it had all bundles that precede its admission. */
+bool oracle_joiner_wrote_early(const struct world *w);
 void oracle_image(struct simnode *n); /* an image of its disk is made */
 void oracle_restored(struct simnode *n); /* and has been put back */
 void oracle_audit(struct simnode *n); /* what is otherwise looked at now and then */

@@ -50,6 +50,7 @@ struct oracle {
 	uint32_t closed_count, closed_room;
 	struct before before[SIM_NODES_MAX];
 	uint32_t images[SIM_NODES_MAX]; /* bundles there were when its image was made */
+	uint32_t joined[SIM_NODES_MAX]; /* bundles there were when it became a member */
 	struct line *lines;
 	uint32_t lines_count, lines_room;
 };

@@ -152,9 +152,9 @@ static void reports(struct simnode *n, const char *text)
 		world_fail(n->w, "node %u: does not say of which bundle it skips records", n->no);
 	else if (skipped && !plan_lies(n->w->p) && oracle_honest(n->w, inc))
 		world_fail(n->w, "node %u: skips records of an honest device", n->no);
-	/* Only who was put back to an old image writes below what it acknowledged. */
+	/* Only a device that was restored, or is still joining, writes below the stable line. */
 	if (strstr(text, "deleted long ago") && !plan_lies(n->w->p) &&
-	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE))
+	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE) && !oracle_joiner_wrote_early(n->w))
 		world_fail(n->w, "node %u: forgot too early", n->no);
 }
 
@@ -337,6 +337,8 @@ static void after(struct simnode *n)
 	tick_later(n);
 	if (n->joining && !n->dying && node_is_member(n->node)) {
 		n->joining = false;
+		if (!n->admitted)
+			oracle_joined(n);
 		n->admitted = true;
 		world_say(w, "node %u is a member", n->no);
 	}
