@@ -148,16 +148,36 @@ static bool may_remove(struct view *v, const struct inode_row *i)
 	return false;
 }
 
-/* A file that was rewritten twice is restored in two steps, so a restored version may go, too. */
-static bool may_replace(struct view *v, const struct origin *version)
+static bool is_in_change(struct view *v, const struct device_id *d, uint64_t position)
 {
 	struct alert_change c;
+
+	return alert_rows_change(v, d, position, &c) && position <= c.last;
+}
+
+/* A version that took long to seal is published after later records.  Its entry then has a later
+ * position than its timestamp. */
+static uint64_t position_of(struct view *v, const struct device_id *d, struct inode_id file,
+			    const struct origin *version)
+{
+	struct alert_latest latest;
+	struct alert_entry e;
+
+	if (alert_rows_latest(v, d, file, &latest) && alert_rows_entry(v, d, latest.position, &e) &&
+	    dot_compare(e.dot, version->dot) == 0)
+		return e.position;
+	return version->t;
+}
+
+/* A file that was rewritten twice is restored in two steps, so a restored version may go, too. */
+static bool may_replace(struct view *v, struct inode_id file, const struct origin *version)
+{
 	struct device_id d;
 
 	if (!device_of(v, version->dot.inc, &d))
 		return false;
-	return (alert_rows_change(v, &d, version->t, &c) && version->t <= c.last) ||
-	       is_restored(v, &d, version->t);
+	return is_in_change(v, &d, version->t) || is_restored(v, &d, version->t) ||
+	       is_in_change(v, &d, position_of(v, &d, file, version));
 }
 
 static bool is_restoring(struct view *v, const struct record *r, const struct inode_row *i)
@@ -165,7 +185,7 @@ static bool is_restoring(struct view *v, const struct record *r, const struct in
 	if (r->kind != REC_CONTENT)
 		return (r->kind == REC_LINK && r->link.has_place) || may_remove(v, i);
 	for (uint32_t k = 0; k < i->heads_count; k++)
-		if (is_base(r, i->heads[k].o.dot) && !may_replace(v, &i->heads[k].o))
+		if (is_base(r, i->heads[k].o.dot) && !may_replace(v, i->id, &i->heads[k].o))
 			return false;
 	return true;
 }
