@@ -572,6 +572,7 @@ uint64_t node_deadline(const struct node *n)
 	if (n->waiting_due || n->keys_due || n->rules.due || (n->cuts_due && !n->unsettled) ||
 	    (write_state_is_started(&n->write) && node_accept_due(n)))
 		return 0;
+	due = MIN(due, appends_deadline(&n->appends, n->content));
 	due = MIN(due, content_database_deadline(n->databases));
 	due = MIN(due, MIN(node_rebuild_due(n), brake_deadline(n->brake)));
 	due = MIN(due, MIN(fetch_deadline(n->fetch), outbox_deadline(n->outbox)));

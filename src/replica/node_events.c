@@ -151,6 +151,8 @@ static enum err on_tick(struct node *n, struct event *ev)
 		e = node_keep_tick(n);
 	if (!e)
 		e = node_tidy_tick(n);
+	if (!e)
+		e = appends_tick(&n->appends, n->content, &n->step);
 	return e ? e : content_tick(n->content, &n->step);
 }
 

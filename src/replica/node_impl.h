@@ -6,6 +6,7 @@
 #define NODE_IMPL_H
 
 #include "replica/admit.h"
+#include "replica/content/appends.h"
 #include "replica/content/content.h"
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
@@ -81,6 +82,7 @@ struct node {
 	struct brake *brake;
 	struct fetch *fetch;
 	struct content *content;
+	struct appends appends;
 	struct databases *databases;
 	struct ahead *ahead;
 	struct reads *reads;

@@ -335,6 +335,7 @@ enum err node_local_on_release(struct node *n, struct event *ev)
 	bool is_sidecar = false;
 	enum err e = content_database_before(n->databases, ev, true, &is_sidecar);
 
+	appends_closing(&n->appends, n->content, &n->step, ev);
 	if (!e)
 		e = barrier_closing(n->content, &n->step, ev);
 	if (!e)

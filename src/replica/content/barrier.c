@@ -51,11 +51,6 @@ static const struct work *ingesting(struct content *c, struct inode_id inode)
 	return NULL;
 }
 
-static bool is_stalled(const struct work *w)
-{
-	return w->retry_usec || w->lacks;
-}
-
 static enum err set_closed(struct content *c, struct step *s, struct work *w, uint64_t closed)
 {
 	size_t mark;
@@ -79,7 +74,7 @@ enum err barrier_closing(struct content *c, struct step *s, const struct event *
 		return ERR_OK;
 	const struct work *earlier = ingesting(c, f->inode);
 	/* An image keeps the close from committing the draft, as an earlier version does. */
-	if (earlier ? is_stalled(earlier) : !f->imaging)
+	if (earlier ? work_is_stalled(earlier) : !f->imaging && !content_is_delayed(f))
 		return ERR_OK;
 	enum err e = load(c);
 	if (!e && f->sealing)
@@ -159,8 +154,10 @@ static bool holds(struct content *c, struct work *w, uint64_t now)
 	if (current) {
 		/* Only a tick reports that the result of ingestion found no room in the journal. */
 		content_note_due(c, now + CONTENT_QUIET_USEC);
-		return !is_stalled(current);
+		return !work_is_stalled(current);
 	}
+	if (w->delayed)
+		return true;
 	if (!w->grace_end)
 		w->grace_end = now + BARRIER_GRACE_USEC;
 	if (now >= w->grace_end)

@@ -418,9 +418,11 @@ bool content_is_written(struct content *c, struct inode_id inode)
 static enum err write_range(struct content *c, struct step *s, struct file *f, struct extent x,
 			    uint64_t sum)
 {
-	enum err e = work_begin(c, s, f, false);
+	enum err e = x.off == content_size(f) ? ERR_OK : content_cut_delayed(c, s, f);
 	size_t mark;
 
+	if (!e)
+		e = work_begin(c, s, f, false);
 	if (e)
 		return e;
 	struct work *w = f->active;
@@ -533,8 +535,10 @@ enum err content_copy(struct content *c, struct step *s, struct event *ev)
 static enum err truncate_file(struct content *c, struct step *s, struct file *f, uint64_t size)
 {
 	size_t mark;
-	enum err e = work_begin(c, s, f, false);
+	enum err e = content_cut_delayed(c, s, f);
 
+	if (!e)
+		e = work_begin(c, s, f, false);
 	if (e)
 		return e;
 	struct wr *j = step_entry(s, J_TRUNCATE, &mark);
@@ -601,7 +605,7 @@ enum err content_release(struct content *c, struct step *s, struct event *ev)
 		return fail(ERR_STALE);
 	f->opens--;
 	f->writers -= MIN(f->writers, (uint32_t)ev->file.write);
-	bool last = f->active && !f->writers;
+	bool last = f->active && !f->writers && !f->active->delayed;
 	if (last && !ev->file.full)
 		return content_cut(c, s, f);
 	if (last)
@@ -699,7 +703,7 @@ static uint64_t due_at(const struct file *f)
 {
 	if (f->sealing)
 		return f->sealing->retry_usec ? f->sealing->retry_usec : UINT64_MAX;
-	if (!f->active || f->sidecar || f->held || f->imaging)
+	if (!f->active || f->sidecar || f->held || f->imaging || f->active->delayed)
 		return UINT64_MAX;
 	if (!f->writers || f->active->sum.written >= CONTENT_BUSY_BYTES)
 		return 0; /* as soon as it may */

@@ -4,6 +4,8 @@
  *
  *	clean --write--> active --last close, quiet, or its time--> cut --EV_SEALED--> version
  *
+ * A close in a loop of appends commits later: see appends.h.
+ *
  * A handle stays on the version it was opened on: when another version comes to be shown, the
  * file is stale (ACT_NEW_DATA), new opens get a new file, and what is written through the old
  * handle continues the old version.  A stale file that is only read may grow: see follow.h.

@@ -79,7 +79,8 @@ enum err content_beside(struct content *c, struct step *s, struct inode_id inode
 		if (!inode_equal(f->inode, inode))
 			continue;
 		f->robbed = false;
-		if (!f->stale)
+		e = content_cut_delayed(c, s, f);
+		if (e || !f->stale)
 			continue;
 		e = mark_beside(c, s, f->sealing, at);
 		if (!e && !f->writers)
@@ -262,7 +263,7 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 		e = content_finish(c, f);
 	barrier_ingested(s, f);
 	content_wake(c, s, f->inode); /* what was written over other versions meanwhile */
-	if (!e && !f->writers)
+	if (!e && !f->writers && !content_is_delayed(f))
 		return content_cut(c, s, f);
 	content_settle(c, f);
 	return e;
@@ -394,6 +395,7 @@ enum err content_stage(struct content *c, struct step *s, struct file *f)
 	struct work *w = f->active;
 
 	w->cut = true;
+	w->delayed = false;
 	f->sealing = w;
 	f->active = NULL;
 	enum err e = note_cut(c, s, w);
@@ -446,6 +448,8 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 {
 	struct work *w = f->active;
 
+	if (w)
+		w->delayed = false;
 	if (f->held || f->imaging || (f->sidecar && !sidecars_is_removed(f->sidecar)))
 		return ERR_OK;
 	/* One version of an inode is sealed at a time, so that they are applied in the order of
@@ -490,6 +494,12 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 	if (!e)
 		e = barrier_committed(c, s, f);
 	return e ? e : content_ask_to_seal(c, s, w);
+}
+
+enum err content_cut_delayed(struct content *c, struct step *s, struct file *f)
+{
+	return content_is_delayed(f) && !content_is_gone(c, f->inode) ? content_cut(c, s, f)
+								      : ERR_OK;
 }
 
 enum err content_cut_robbed(struct content *c, struct step *s, struct file *f)

@@ -71,6 +71,11 @@ struct content {
 	bool removing; /* some files have lost a name since content_cut_before() */
 };
 
+static inline bool content_is_delayed(const struct file *f)
+{
+	return f->active && f->active->delayed;
+}
+
 /* content.c */
 struct file **content_bucket(struct content *c, struct inode_id i);
 struct file *content_file(struct content *c, uint64_t no); /* NULL: no such file */
@@ -112,6 +117,8 @@ enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 			    struct bytes manifest, int64_t mtime_ns) MUST_USE;
 enum err content_set_version(struct content *c, struct file *f, struct dot version) MUST_USE;
 enum err content_cut(struct content *c, struct step *s, struct file *f) MUST_USE;
+/* Commit a delayed draft now, before the file is overwritten, truncated or removed. */
+enum err content_cut_delayed(struct content *c, struct step *s, struct file *f) MUST_USE;
 /* What is written after another device removed the file is cut at once: the journal then tells what
  * that had not seen, for a start after a crash. */
 enum err content_cut_robbed(struct content *c, struct step *s, struct file *f) MUST_USE;

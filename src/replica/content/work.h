@@ -43,6 +43,7 @@ struct work {
 	uint8_t beside_len, beside_name[NAME_BYTES_MAX];
 	/* not in rows */
 	bool is_barrier;
+	bool delayed; /* it was closed, and appends.h commits it later */
 	uint64_t grace_end; /* if it is still uncommitted then, it is a barrier no longer; or 0 */
 	struct extents_sum sum; /* of its extents */
 	int64_t changed_ms; /* wall time of its last change, since the start; or 0 */
@@ -52,6 +53,12 @@ struct work {
 	uint32_t lacks; /* pieces of the base that are being fetched */
 	uint64_t begun_usec; /* sealing began */
 };
+
+/* Return true if the ingestion of a committed draft has failed, or waits for parts of its base. */
+static inline bool work_is_stalled(const struct work *w)
+{
+	return w->retry_usec || w->lacks;
+}
 
 struct work *work_new(uint64_t no, struct inode_id inode, uint64_t since); /* NULL: no memory */
 void work_free(struct work *w); /* accepts NULL */

@@ -83,3 +83,26 @@ def busy_programs_keep_their_order(make):
         for job in [pool.submit(consume)] + [pool.submit(produce, k) for k in range(4)]:
             job.result()
     eventually(lambda: read(b.path(f"data 3 {rounds - 1}")), what="the last file")
+
+
+def a_log_costs_little_and_precedes_later_changes(make):
+    """Two logs are appended to in turn, with one open and close for each line."""
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    lines = 3000 if FULL else 400
+    for name in ("one", "two"):
+        write(a.path(name), os.urandom(20000))
+    for _ in range(lines):
+        for name in ("one", "two"):
+            with open(a.path(name), "ab") as file:
+                file.write(os.urandom(50))
+    os.mkdir(a.path("marker"))
+    await_name(b.path("marker"))
+    size = 20000 + 50 * lines
+    assert [os.stat(b.path(name)).st_size for name in ("one", "two")] == [size, size]
+    a.run("wait", "--copies", "1")
+    assert read(b.path("one")) == read(a.path("one"))
+    for device in (a, b):
+        packs = os.path.join(device.home, "data", "folders", "docs", "packs")
+        stored = sum(entry.stat().st_size for entry in os.scandir(packs))
+        assert stored < 10 * 2 * size + (1 << 20)

@@ -51,6 +51,7 @@ UNIT_TESTS += \
 	tests/unit/replica/transfer/test_residency \
 	tests/unit/replica/transfer/test_swarm \
 	tests/unit/replica/content/test_ahead \
+	tests/unit/replica/content/test_appends \
 	tests/unit/replica/content/test_barrier \
 	tests/unit/replica/content/test_content \
 	tests/unit/replica/content/test_content_ask \
