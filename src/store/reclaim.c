@@ -252,7 +252,7 @@ static enum err next_pack(struct reclaim *r, bool requested, struct usage_pack *
 static uint64_t batch_bytes(struct reclaim *r)
 {
 	const uint64_t size = r->cache_size, avail = look_at_disk(r);
-	const uint64_t most = size ? MAX(size / 32, BATCH_SMALL_CACHE) : BATCH_MAX;
+	const uint64_t most = size ? MAX(size / 32, MIN(size / 8, BATCH_SMALL_CACHE)) : BATCH_MAX;
 
 	if (r->error == ERR_NOSPC) /* a quota does not show in the free space */
 		return BATCH_MIN;

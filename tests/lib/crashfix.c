@@ -2,6 +2,8 @@
 /* crashfix.c - see crashfix.h */
 #include "crashfix.h"
 #include "base/hash.h"
+#include "base/map.h"
+#include "base/rng.h"
 #include "os/clock.h"
 #include "os/rand.h"
 #include "os/report.h"
@@ -260,6 +262,83 @@ void crashfix_show(struct host *h, char *to, size_t size)
 
 	*to = 0;
 	show_folder(h, INODE_ROOT, "", &t);
+}
+
+/* ---- every moment ---- */
+
+enum cut { CUT_KILL, CUT_ALL, CUT_NAMES, CUT_PAGES, CUT_RANDOM };
+
+static void choose_fates(unsigned cut, size_t calls, struct rng *rng, enum fate *fates, size_t open)
+{
+	const size_t names = witness_open_names(calls);
+
+	for (size_t k = 0; k < open; k++) {
+		if (cut >= CUT_RANDOM)
+			fates[k] = rng_below(rng, 2) ? FATE_KEPT : (enum fate)rng_below(rng, FATES);
+		else
+			fates[k] = cut == CUT_ALL || (cut == CUT_NAMES) == (k < names) ? FATE_LOST
+										       : FATE_KEPT;
+	}
+}
+
+static bool is_good(const struct exploration *x, size_t calls, const enum fate *fates)
+{
+	int status = 1;
+
+	witness_restore(calls, fates);
+	(void)fflush(NULL);
+	const pid_t pid = fork();
+
+	if (pid == 0) {
+		(void)alarm(300);
+		if (x->quiet && !freopen("/dev/null", "w", stderr))
+			_exit(0);
+		_exit(!x->check(x->arg, calls, fates != NULL));
+	}
+	return waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+static bool explore_call(const struct exploration *x, size_t calls, struct map *seen,
+			 struct rng *rng)
+{
+	const size_t open = witness_open(calls);
+	enum fate *room = calloc(open + 1, sizeof(*room));
+	bool good = true;
+
+	assert(room);
+	for (unsigned cut = CUT_KILL; cut < CUT_RANDOM + x->random_cuts && good; cut++) {
+		const enum fate *fates = cut == CUT_KILL ? NULL : room;
+		struct bytes value;
+
+		choose_fates(cut, calls, rng, room, open);
+		const uint64_t key[] = {witness_sum(calls, fates), fates != NULL, calls == x->to};
+
+		if (map_get(seen, BYTES_OF(key), &value))
+			continue;
+		OK(map_put(seen, BYTES_OF(key), BYTES_OF(key)));
+		good = is_good(x, calls, fates);
+		if (!good && !x->quiet)
+			fprintf(stderr, "bad state: cut %u after call %zu (%s)\n", cut, calls,
+				calls ? witness_describe(calls - 1) : "none");
+	}
+	free(room);
+	return good;
+}
+
+int crashfix_explore(const struct exploration *x)
+{
+	struct map *seen = map_new();
+	struct rng rng;
+	bool good = true;
+
+	assert(seen);
+	rng_init_number(&rng, getenv("SEED") ? strtoull(getenv("SEED"), NULL, 10) : 1);
+	for (size_t calls = x->from; calls <= x->to && good; calls++)
+		good = explore_call(x, calls, seen, &rng);
+	const int states = (int)map_count(seen);
+
+	map_free(seen);
+	return good ? states : -1;
 }
 
 /* ---- the folder ---- */

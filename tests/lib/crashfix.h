@@ -40,4 +40,19 @@ enum err crashfix_do(struct program *p, enum operation what);
 /* All that the folder shows, a line for each name; a file that cannot be read says why. */
 void crashfix_show(struct host *h, char *to, size_t size);
 
+/*
+ * Kill the daemon and cut the power after each of the calls [from, to] that witness.c has noted,
+ * and run check() on each resulting store in a process of its own.  No folder may be open.  A power
+ * cut takes everything that was not synced, only the names, only the pages, and random parts.
+ */
+struct exploration {
+	size_t from, to;
+	bool (*check)(void *arg, size_t calls, bool power_cut); /* returns false for a bad state */
+	void *arg;
+	unsigned random_cuts; /* for each call */
+	bool quiet; /* a bad state is expected */
+};
+/* Returns the number of different states that were checked, or -1 at the first bad one. */
+int crashfix_explore(const struct exploration *x);
+
 #endif

@@ -2,13 +2,15 @@
 /*
  * witness.c - see witness.h
  *
- * Journal, data log and packs are what is written in place; they are known by their path below
- * the store.  Other files (local.db, the lock) are as they were at the beginning.
+ * A file has a number, which its contents belong to, and at most one name: its path below the
+ * store. Writes, truncations and holes are durable when the file has been synced.  A new name, a
+ * removal and a rename are durable when the directory has been synced.  Until then a power cut may
+ * take each of them, independently of all others.  A rename is atomic.  Directories are not
+ * renamed.
  *
  * What the kernel writes back by itself it writes by pages, in any order.
  *
  * I1  a call is noted behind the call itself: what is noted was done
- * I2  a file that was cut is cut: the store syncs before it goes on
  */
 #include "witness.h"
 #include "base/hash.h"
@@ -25,23 +27,37 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define PATH_LEN 64
-#define FILES_MAX 64
+#define PATH_LEN 96
+#define FILES_MAX 256
 #define PAGE ((size_t)4096)
 #define SECTOR 512u
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 
-enum asked { ASKED_MAKE, ASKED_WRITE, ASKED_SIZE, ASKED_SYNC, ASKED_INDEX };
+#define NO_FILE SIZE_MAX
+
+enum asked {
+	ASKED_MAKE,
+	ASKED_MKDIR,
+	ASKED_UNLINK,
+	ASKED_RENAME,
+	ASKED_WRITE,
+	ASKED_PUNCH,
+	ASKED_SIZE,
+	ASKED_SYNC,
+	ASKED_INDEX
+};
 struct call {
 	enum asked kind;
-	char path[PATH_LEN]; /* SYNC: a file's, or a folder's */
+	char path[PATH_LEN]; /* SYNC: a file's, or a folder's; RENAME: the new one */
+	size_t file; /* its position in a state */
 	uint64_t off; /* SIZE: the new one */
 	uint8_t *at;
 	size_t len;
+	bool durable, lost; /* in the state that is being built */
 };
 struct image {
-	char path[PATH_LEN];
-	bool folder, nameless;
+	char path[PATH_LEN]; /* empty: it has no name */
+	bool folder;
 	uint8_t *at;
 	size_t len;
 };
@@ -60,7 +76,9 @@ static size_t top_len; /* 0: nothing is noted */
 static struct call *calls;
 static size_t count, room;
 static struct image base[FILES_MAX];
-static size_t base_count;
+static size_t base_count, files_count;
+static const char *unsynced; /* witness_ignore_syncs() */
+static bool no_holes;
 static enum witness_failure failing;
 static _Atomic uint64_t left;
 static _Atomic bool failed;
@@ -115,7 +133,7 @@ static void take_images(const char *below)
 		if (e->d_name[0] == '.')
 			continue;
 		assert(base_count++ < FILES_MAX);
-		(void)snprintf(i->path, sizeof(i->path), "%s%s%.30s", below, *below ? "/" : "",
+		(void)snprintf(i->path, sizeof(i->path), "%.46s%s%.48s", below, *below ? "/" : "",
 			       e->d_name);
 		full_path(path, sizeof(path), i->path);
 		assert(lstat(path, &st) == 0);
@@ -150,6 +168,7 @@ static void forget_calls(void)
 	for (size_t k = 0; k < count; k++)
 		free(calls[k].at);
 	count = 0;
+	files_count = base_count;
 }
 
 void witness_begin(const char *store)
@@ -164,6 +183,7 @@ void witness_begin(const char *store)
 		return;
 	(void)snprintf(top, sizeof(top), "%s", store);
 	take_images("");
+	files_count = base_count;
 	top_len = strlen(top);
 }
 
@@ -175,26 +195,72 @@ size_t witness_count(void)
 	return n;
 }
 
+void witness_ignore_syncs(const char *prefix)
+{
+	unsynced = prefix;
+}
+
+void witness_refuse_holes(bool refuse)
+{
+	no_holes = refuse;
+}
+
+const char *witness_describe(size_t call)
+{
+	static const char *const names[] = {"create", "mkdir",    "unlink", "rename to", "write",
+					    "punch",  "truncate", "sync",   "commit"};
+	static char text[PATH_LEN + 16];
+
+	(void)snprintf(text, sizeof(text), "%s %s", names[calls[call].kind], calls[call].path);
+	return text;
+}
+
 /* ---- states ---- */
 
 static bool in_folder(const char *path, const char *folder)
 {
-	size_t n = strlen(folder);
+	const char *slash = strrchr(path, '/');
+	const size_t n = slash ? (size_t)(slash - path) : 0;
 
-	return strncmp(path, folder, n) == 0 && path[n] == '/' && !strchr(path + n + 1, '/');
+	return strlen(folder) == n && strncmp(path, folder, n) == 0;
+}
+
+static bool changes_name(const struct call *c)
+{
+	return c->kind <= ASKED_RENAME;
 }
 
 /* Whether what call k did is durable after the first calls. */
 static bool is_durable(size_t k, size_t end)
 {
-	for (size_t n = k + 1; n < end; n++) {
-		if (calls[n].kind != ASKED_SYNC)
+	const struct call *c = &calls[k];
+
+	for (const struct call *sync = c + 1; sync < calls + end; sync++) {
+		if (sync->kind != ASKED_SYNC ||
+		    (unsynced && strncmp(sync->path, unsynced, strlen(unsynced)) == 0))
 			continue;
-		if (calls[k].kind == ASKED_MAKE ? in_folder(calls[k].path, calls[n].path)
-						: strcmp(calls[k].path, calls[n].path) == 0)
+		if (changes_name(c) ? in_folder(c->path, sync->path) : c->file == sync->file)
 			return true;
 	}
-	return calls[k].kind != ASKED_MAKE && calls[k].kind != ASKED_WRITE; /* I2 */
+	return c->kind == ASKED_SYNC || c->kind == ASKED_INDEX;
+}
+
+/* Give fates to the names and truncations that are not durable.  Returns how many there are. */
+static size_t judge_calls(size_t end, const enum fate *fates)
+{
+	size_t open = 0;
+
+	for (size_t k = 0; k < end; k++) {
+		struct call *c = &calls[k];
+
+		c->durable = is_durable(k, end);
+		c->lost = false;
+		if (c->durable || (!changes_name(c) && c->kind != ASKED_SIZE))
+			continue;
+		c->lost = fates && fates[open] != FATE_KEPT;
+		open++;
+	}
+	return open;
 }
 
 static struct image *find(struct state *s, const char *path)
@@ -214,30 +280,45 @@ static void resize(struct image *i, size_t len)
 	i->len = len;
 }
 
-static void apply(struct state *s, const struct call *c)
+static void give_name(struct state *s, struct image *i, const char *path)
 {
-	struct image *i = find(s, c->path);
+	struct image *replaced = find(s, path);
 
-	if (c->kind == ASKED_SYNC)
-		return;
-	if (!i) {
-		assert(s->count < FILES_MAX);
-		i = &s->files[s->count++];
-		memset(i, 0, sizeof(*i));
-		memcpy(i->path, c->path, PATH_LEN);
-	}
-	if (c->kind == ASKED_INDEX || c->kind == ASKED_SIZE)
-		resize(i, c->kind == ASKED_INDEX ? c->len : (size_t)c->off);
-	else if (i->len < c->off + c->len)
-		resize(i, c->off + c->len);
-	if (c->len)
-		memcpy(i->at + c->off, c->at, c->len);
+	if (replaced)
+		replaced->path[0] = 0;
+	memcpy(i->path, path, PATH_LEN);
 }
 
-/* What is there after the first calls; durable: if nothing else is. */
+static void apply(struct state *s, const struct call *c)
+{
+	if (c->kind == ASKED_SYNC)
+		return;
+	struct image *i = &s->files[c->file];
+
+	if (c->kind == ASKED_UNLINK) {
+		i->path[0] = 0;
+	} else if (changes_name(c)) {
+		give_name(s, i, c->path);
+		i->folder = c->kind == ASKED_MKDIR;
+	} else if (c->kind == ASKED_SIZE) {
+		resize(i, (size_t)c->off);
+	} else if (c->kind == ASKED_PUNCH) {
+		if (c->off < i->len)
+			memset(i->at + c->off, 0, MIN(c->len, i->len - (size_t)c->off));
+	} else {
+		if (c->kind == ASKED_INDEX) /* LMDB creates its file by itself */
+			give_name(s, i, c->path);
+		if (c->kind == ASKED_INDEX || i->len < c->off + c->len)
+			resize(i, c->off + c->len);
+		memcpy(i->at + c->off, c->at, c->len);
+	}
+}
+
+/* What is there after the first calls, as judge_calls() has decided; durable: without the bytes
+ * that were not synced. */
 static void build(struct state *s, size_t end, bool durable)
 {
-	s->count = base_count;
+	s->count = files_count;
 	for (size_t k = 0; k < s->count; k++) {
 		s->files[k] = base[k];
 		s->files[k].at = __real_malloc(base[k].len + 1);
@@ -245,9 +326,12 @@ static void build(struct state *s, size_t end, bool durable)
 		if (base[k].len)
 			memcpy(s->files[k].at, base[k].at, base[k].len);
 	}
-	for (size_t k = 0; k < end; k++)
-		if (!durable || calls[k].kind == ASKED_MAKE || is_durable(k, end))
-			apply(s, &calls[k]);
+	for (const struct call *c = calls; c < calls + end; c++) {
+		const bool bytes = c->kind == ASKED_WRITE || c->kind == ASKED_PUNCH;
+
+		if (!c->lost && (!durable || !bytes || c->durable))
+			apply(s, c);
+	}
 }
 
 static void drop(struct state *s)
@@ -277,59 +361,71 @@ static void page_fate(struct image *now, const struct image *old, size_t at, enu
 		now->len = MAX(MIN(now->len, at), old->len);
 }
 
-/* Go through what is open, from the end of each file on. */
-static size_t each_open(struct state *now, struct state *old, size_t end, const enum fate *fates)
+/* Go through the pages that are open, from the end of each file on.  most: of the fates. */
+static size_t each_open(struct state *now, struct state *old, const enum fate *fates, size_t most)
 {
 	size_t open = 0;
 
 	for (size_t k = 0; k < now->count; k++) {
-		struct image *i = &now->files[k], *was = find(old, i->path);
-		size_t pages = i->folder ? 0 : (i->len + PAGE - 1) / PAGE;
+		struct image *i = &now->files[k], *was = &old->files[k];
+		size_t pages = (i->len + PAGE - 1) / PAGE;
 
-		assert(was);
 		while (pages-- > 0) {
 			size_t at = pages * PAGE, here = MIN(PAGE, i->len - MIN(i->len, at));
 			size_t had = MIN(PAGE, was->len - MIN(was->len, at));
 
-			if (here == had && memcmp(i->at + at, was->at + at, here) == 0)
+			if (here == had && (!here || memcmp(i->at + at, was->at + at, here) == 0))
 				continue;
-			if (fates)
+			if (open < most)
 				page_fate(i, was, at, fates[open]);
 			open++;
 		}
 	}
-	for (size_t k = 0; k < end; k++) {
-		if (calls[k].kind != ASKED_MAKE || is_durable(k, end))
-			continue;
-		struct image *i = find(now, calls[k].path);
-		assert(i);
-		i->nameless = fates && fates[open] != FATE_KEPT;
-		open++;
-	}
 	return open;
+}
+
+size_t witness_open_names(size_t end)
+{
+	return judge_calls(end, NULL);
 }
 
 size_t witness_open(size_t end)
 {
 	static struct state now, old;
+	const size_t names = judge_calls(end, NULL);
 
 	build(&now, end, false);
 	build(&old, end, true);
-	size_t n = each_open(&now, &old, end, NULL);
+	size_t n = each_open(&now, &old, NULL, 0);
 	drop(&now);
 	drop(&old);
-	return n;
+	return names + n;
+}
+
+static bool is_reachable(struct state *s, const struct image *i)
+{
+	char parent[PATH_LEN];
+
+	memcpy(parent, i->path, PATH_LEN);
+	for (char *slash; (slash = strrchr(parent, '/'));) {
+		*slash = 0;
+		if (!find(s, parent))
+			return false;
+	}
+	return i->path[0];
 }
 
 static void build_fated(struct state *now, size_t end, const enum fate *fates)
 {
 	static struct state old;
+	/* A truncation that is lost may change how many pages are open. */
+	const size_t most = fates ? witness_open(end) : 0, names = judge_calls(end, fates);
 
 	build(now, end, false);
 	if (!fates)
 		return;
 	build(&old, end, true);
-	(void)each_open(now, &old, end, fates);
+	(void)each_open(now, &old, fates + names, most - names);
 	drop(&old);
 }
 
@@ -339,9 +435,10 @@ uint64_t witness_sum(size_t end, const enum fate *fates)
 	uint64_t sum = 0;
 
 	build_fated(&now, end, fates);
-	for (size_t k = 0; k < now.count; k++)
-		if (!now.files[k].nameless)
-			sum = hash_xxh((struct bytes){now.files[k].at, now.files[k].len}, sum + k);
+	for (const struct image *i = now.files; i < now.files + now.count; i++)
+		if (is_reachable(&now, i))
+			sum = hash_xxh((struct bytes){i->at, i->len},
+				       hash_xxh(bytes_text(i->path), sum));
 	drop(&now);
 	return sum;
 }
@@ -353,9 +450,9 @@ void witness_restore(size_t end, const enum fate *fates)
 	build_fated(&now, end, fates);
 	boots += fates != NULL;
 	empty(top);
-	for (size_t k = 0; k < now.count; k++)
-		if (!now.files[k].nameless)
-			put_file(&now.files[k]);
+	for (const struct image *i = now.files; i < now.files + now.count; i++)
+		if (is_reachable(&now, i))
+			put_file(i);
 	drop(&now);
 }
 
@@ -379,23 +476,61 @@ static bool below_top(int fd, char path[PATH_LEN])
 	if (n < (ssize_t)top_len || memcmp(full, top, top_len) != 0)
 		return false;
 	full[n] = 0;
-	(void)snprintf(path, PATH_LEN, "%.63s", full[top_len] ? full + top_len + 1 : "");
+	(void)snprintf(path, PATH_LEN, "%.95s", full[top_len] ? full + top_len + 1 : "");
 	return true;
 }
 
-/* Takes bytes. */
-static void note(enum asked kind, const char *path, uint64_t off, uint8_t *bytes, size_t len)
+/* The path of a name in a directory below the store; false: it is not there. */
+static bool name_below_top(int dirfd, const char *name, char path[PATH_LEN])
 {
+	if (!below_top(dirfd, path))
+		return false;
+	const size_t len = strlen(path);
+
+	(void)snprintf(path + len, PATH_LEN - len, "%s%s", len ? "/" : "", name);
+	return true;
+}
+
+/* Return the file that has this name now, or NO_FILE.  Under the lock. */
+static size_t file_named(const char *path)
+{
+	for (size_t k = count; k-- > 0;)
+		if (strcmp(calls[k].path, path) == 0)
+			return calls[k].kind == ASKED_UNLINK ? NO_FILE : calls[k].file;
+	for (size_t k = 0; k < base_count; k++)
+		if (strcmp(base[k].path, path) == 0)
+			return k;
+	return NO_FILE;
+}
+
+/* Takes c.at.  from: the path by which the file is found. */
+static void note_call(struct call c, const char *from, const char *path)
+{
+	const bool makes = c.kind == ASKED_MAKE || c.kind == ASKED_MKDIR;
+
 	(void)pthread_mutex_lock(&lock);
 	if (count == room) {
 		room = room ? room * 2 : 256;
 		calls = __real_realloc(calls, room * sizeof(*calls));
 		assert(calls);
 	}
-	struct call *c = &calls[count++];
-	*c = (struct call){.kind = kind, .off = off, .at = bytes, .len = len};
-	(void)snprintf(c->path, sizeof(c->path), "%s", path);
+	c.file = makes ? NO_FILE : file_named(from);
+	if (c.file == NO_FILE && (makes || c.kind == ASKED_INDEX)) {
+		assert(files_count < FILES_MAX);
+		c.file = files_count++;
+	}
+	(void)snprintf(c.path, sizeof(c.path), "%s", path);
+	if (c.file != NO_FILE || c.kind == ASKED_SYNC)
+		calls[count++] = c;
+	else
+		free(c.at); /* the file has no name any more */
 	(void)pthread_mutex_unlock(&lock);
+}
+
+/* Takes bytes. */
+static void note(enum asked kind, const char *path, uint64_t off, uint8_t *bytes, size_t len)
+{
+	note_call((struct call){.kind = kind, .off = off, .at = bytes, .len = len}, path, path);
 }
 
 void witness_fail(enum witness_failure what, uint64_t n)
@@ -473,12 +608,57 @@ int __wrap_ftruncate64(int fd, off_t size)
 	return r;
 }
 
-/* Blocks are only reserved, or given back where nothing is: neither is seen in the bytes. */
+/* Blocks that are only reserved are not seen in the bytes. */
 int __real_fallocate64(int fd, int mode, off_t off, off_t len);
 int __wrap_fallocate64(int fd, int mode, off_t off, off_t len);
 int __wrap_fallocate64(int fd, int mode, off_t off, off_t len)
 {
-	return top_len ? 0 : __real_fallocate64(fd, mode, off, len);
+	char path[PATH_LEN];
+
+	if (!(mode & FALLOC_FL_PUNCH_HOLE))
+		return top_len ? 0 : __real_fallocate64(fd, mode, off, len);
+	errno = EOPNOTSUPP;
+	const int r = no_holes ? -1 : __real_fallocate64(fd, mode, off, len);
+
+	if (r == 0 && below_top(fd, path))
+		note(ASKED_PUNCH, path, (uint64_t)off, NULL, (size_t)len);
+	return r;
+}
+
+int __real_unlinkat(int dirfd, const char *name, int flags);
+int __wrap_unlinkat(int dirfd, const char *name, int flags);
+int __wrap_unlinkat(int dirfd, const char *name, int flags)
+{
+	char path[PATH_LEN];
+	const int r = __real_unlinkat(dirfd, name, flags);
+
+	if (r == 0 && name_below_top(dirfd, name, path))
+		note(ASKED_UNLINK, path, 0, NULL, 0);
+	return r;
+}
+
+int __real_renameat(int from_dir, const char *from, int to_dir, const char *to);
+int __wrap_renameat(int from_dir, const char *from, int to_dir, const char *to);
+int __wrap_renameat(int from_dir, const char *from, int to_dir, const char *to)
+{
+	char old[PATH_LEN], path[PATH_LEN];
+	const int r = __real_renameat(from_dir, from, to_dir, to);
+
+	if (r == 0 && name_below_top(from_dir, from, old) && name_below_top(to_dir, to, path))
+		note_call((struct call){.kind = ASKED_RENAME}, old, path);
+	return r;
+}
+
+int __real_mkdirat(int dirfd, const char *name, mode_t mode);
+int __wrap_mkdirat(int dirfd, const char *name, mode_t mode);
+int __wrap_mkdirat(int dirfd, const char *name, mode_t mode)
+{
+	char path[PATH_LEN];
+	const int r = __real_mkdirat(dirfd, name, mode);
+
+	if (r == 0 && name_below_top(dirfd, name, path))
+		note(ASKED_MKDIR, path, 0, NULL, 0);
+	return r;
 }
 
 static int synced(int fd)
@@ -520,8 +700,8 @@ int __wrap_openat64(int dirfd, const char *name, int flags, ...)
 	bool there = !(flags & O_CREAT) || fstatat(dirfd, name, &st, 0) == 0;
 	int fd = __real_openat64(dirfd, name, flags, 0600);
 
-	if (!there && fd >= 0 && below_top(fd, path))
-		note(ASKED_MAKE, path, 0, NULL, 0);
+	if ((!there || flags & O_TRUNC) && fd >= 0 && below_top(fd, path))
+		note(there ? ASKED_SIZE : ASKED_MAKE, path, 0, NULL, 0);
 	return fd;
 }
 

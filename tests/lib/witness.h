@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 
-enum fate { /* of a page with bytes that were not synced, or of a name in a folder */
+enum fate { /* of a page, a name or a truncation that was not synced */
 	    FATE_KEPT,
 	    FATE_LOST, /* as it was when it was synced; the file may be shorter */
 	    FATE_ZEROS, /* likewise, but the file is as long as it was */
@@ -23,8 +23,15 @@ enum fate { /* of a page with bytes that were not synced, or of a name in a fold
 /* From now on: the store in that folder, all of which is durable as it is.  NULL: no more. */
 void witness_begin(const char *store);
 size_t witness_count(void); /* calls noted */
-/* How many pages and names a power cut behind the first calls may yet take. */
+const char *witness_describe(size_t call); /* such as "unlink packs/00000001" */
+/* How many changes of names, truncations and pages a power cut behind the first calls may yet take.
+ * Their fates are in this order, and the second function counts only those before the pages. */
 size_t witness_open(size_t calls);
+size_t witness_open_names(size_t calls);
+/* Build states as if the files and directories whose paths start with prefix had never been synced.
+ * This shows that a test notices a missing sync.  NULL: all syncs count. */
+void witness_ignore_syncs(const char *prefix);
+void witness_refuse_holes(bool refuse); /* as exFAT does */
 /* Make the store what it was at the beginning, and forget what was noted. */
 void witness_again(void);
 /* Make it what it was after the first calls; fates, as many as witness_open() told: of

@@ -2,15 +2,19 @@
 UNIT_TESTS += \
 	tests/unit/folder/test_crashes \
 	tests/unit/folder/test_host \
+	tests/unit/folder/test_pack_crashes \
 	tests/unit/folder/test_presence \
 	tests/unit/folder/test_troubles
 
 # In the crash tests, a store's system calls go through tests/lib/witness.c.
 CRASH_WRAP = -Wl,--wrap=pwritev64,--wrap=ftruncate64,--wrap=fallocate64,--wrap=fdatasync,--wrap=fsync \
-	-Wl,--wrap=openat64,--wrap=mdb_txn_commit,--wrap=malloc,--wrap=calloc,--wrap=realloc
+	-Wl,--wrap=openat64,--wrap=mdb_txn_commit,--wrap=malloc,--wrap=calloc,--wrap=realloc \
+	-Wl,--wrap=unlinkat,--wrap=renameat,--wrap=mkdirat
 tests_unit_folder_test_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_pack_crashes_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_pack_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
