@@ -13,6 +13,7 @@
 #include "base/room.h"
 #include "replica/content/barrier.h"
 #include "replica/content/follow.h"
+#include "replica/node_collect.h"
 #include "replica/node_events.h"
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
@@ -92,10 +93,10 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 
 static bool build(struct node *n)
 {
-	const struct view_hooks view = {n,           on_where,          on_line,
-					node_device, on_changed,        node_clock_history_date,
-					on_also,     node_keep_touched, node_clock_arrival,
-					on_wall};
+	const struct view_hooks view = {n,           on_where,           on_line,
+					node_device, on_changed,         node_clock_history_date,
+					on_also,     node_keep_touched,  node_clock_arrival,
+					on_wall,     node_clock_preceded};
 	const struct outbox_hooks outbox = {n, on_unsealed};
 	const struct fetch_hooks fetch = {n, on_settled};
 
@@ -143,7 +144,9 @@ struct node *node_new(struct kv *kv, const struct node_config *c)
 	n->tidy_due = UINT64_MAX;
 	rng_init(&n->rng, c->seed);
 	n->git = node_git_new();
-	if (n->git && build(n))
+	n->collect =
+		node_collect_new(&(struct node_collect_hooks){node_tidy_acked, node_keep_class});
+	if (n->git && n->collect && build(n))
 		return n;
 	node_free(n);
 	return NULL;
@@ -154,6 +157,8 @@ void node_free(struct node *n)
 	if (!n)
 		return;
 	node_git_free(n->git);
+	node_collect_free(n->collect);
+	vector_unref(n->borrowing.safe);
 	node_keep_fini(n);
 	node_guard_fini(n);
 	supply_free(n->supply);
@@ -171,7 +176,7 @@ void node_free(struct node *n)
 	log_free(n->log);
 	roster_free(n->roster);
 	view_free(n->view);
-	clocks_fini(&n->clock.clocks);
+	node_clock_fini(&n->clock);
 	free(n->changes);
 	explicit_bzero(n, sizeof(*n));
 	free(n);
@@ -562,6 +567,7 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a)
 	enum err left = node_events_writes(ev) ? node_start_over(n) : ERR_OK;
 	enum err e = node_events_handle(n, ev);
 	enum err e2 = finish(n, ev);
+	node_collect_end_step(n, ev);
 	return left ? left : e ? e : e2;
 }
 
@@ -580,6 +586,6 @@ uint64_t node_deadline(const struct node *n)
 		due = MIN(due, n->sweep.due_usec);
 	due = MIN(due, node_git_deadline(n));
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
-	due = MIN(due, node_guard_deadline(n));
+	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));
 }

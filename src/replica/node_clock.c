@@ -332,6 +332,33 @@ int64_t node_clock_arrival(void *node)
 	return n->clock.date_flags & NODE_DATE_CONFIRMED ? n->dated_ms : 0;
 }
 
+static const struct vector *admission_vector(struct node *n)
+{
+	struct node_clock *c = &n->clock;
+	const struct member_record *record;
+	struct hash hash;
+
+	for (uint32_t k = 0;
+	     !c->knows_admission && (record = roster_next_said(n->roster, &k, &hash));) {
+		if (record->kind > MEMBER_ADD || !is_self(n, &record->subject))
+			continue;
+		c->knows_admission = true;
+		c->admission = vector_ref(record->vec);
+	}
+	return c->admission;
+}
+
+bool node_clock_preceded(void *node, struct where in)
+{
+	return vector_get(admission_vector(node), in.inc) >= in.seq;
+}
+
+void node_clock_fini(struct node_clock *c)
+{
+	clocks_fini(&c->clocks);
+	vector_unref(c->admission);
+}
+
 /* The sweep gives today's date to rows that are dated in the future, and counts back from it. */
 enum err node_clock_sweep_history(struct node *n)
 {
@@ -339,6 +366,7 @@ enum err node_clock_sweep_history(struct node *n)
 		expiry_is_behind(&n->clock.expiry) ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms;
 	const int64_t keep_ms = n->config.keep_ms;
 
+	n->sweep.has_collector = true;
 	return history_sweep(n->view, &n->sweep, n->step.now, today_ms,
 			     keep_ms ? keep_ms + today_ms - node_clock_expiry_ms(n) : 0);
 }

@@ -28,6 +28,8 @@ struct node_clock { /* a zeroed struct is valid */
 	uint64_t saved_usec; /* when J_CLOCKS was written, or the start */
 	int64_t held_ms, hold_until_ms; /* offset that timestamps stay at, up to that uptime */
 	uint8_t date_flags; /* of the last J_DATE */
+	bool knows_admission;
+	const struct vector *admission; /* what the members had when this device joined; owned */
 	/* What peers are told.  The version grows when they must be told again. */
 	uint32_t version;
 	int64_t told_ms, told_up_ms;
@@ -77,6 +79,8 @@ void node_clock_note_date(struct node *n, bool remote);
 enum err node_clock_sweep_history(struct node *n) MUST_USE;
 int64_t node_clock_history_date(void *node); /* struct view_hooks: now */
 int64_t node_clock_arrival(void *node); /* struct view_hooks: arrived */
+bool node_clock_preceded(void *node, struct where in); /* struct view_hooks: preceded */
+void node_clock_fini(struct node_clock *c);
 enum err node_clock_replay_date(struct node *n, struct bytes body) MUST_USE; /* J_DATE */
 enum err node_clock_replay_expiry(struct node *n, struct bytes body) MUST_USE; /* J_CLOCKS */
 enum err node_clock_load(struct node *n) MUST_USE;

@@ -15,6 +15,7 @@
 #include "replica/node_events.h"
 #include "replica/content/barrier.h"
 #include "replica/content/follow.h"
+#include "replica/node_collect.h"
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
@@ -132,6 +133,9 @@ static enum err on_tick(struct node *n, struct event *ev)
 {
 	reads_tick(n->reads, &n->step);
 	n->waiting_due |= brake_tick(n->brake, n->now);
+	const enum err collected = node_collect_tick(n, !ev->tick.full);
+	if (collected)
+		return collected;
 	if (ev->tick.full) {
 		barrier_disk_full(n->content);
 		return node_cache_tick(n);
@@ -312,6 +316,7 @@ static const struct event_type types[] = {
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
 	[EV_SWEEP] = {node_keep_on_sweep, .room = NEVER_WRITES},
+	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},
 	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},
 	[EV_POLICY] = {node_keep_on_policy, .room = NEVER_WRITES},

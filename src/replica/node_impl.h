@@ -20,6 +20,7 @@
 #include "replica/retention/duty.h"
 #include "replica/retention/evict.h"
 #include "replica/retention/keepers.h"
+#include "replica/retention/lifetime.h"
 #include "replica/retention/working_set.h"
 #include "replica/transfer/mirror.h"
 #include "replica/transfer/supply.h"
@@ -71,6 +72,11 @@ struct node_guard { /* node_guard.c */
 		destroyed_usec; /* records of others that remove or rewrite, and since */
 	bool hurry; /* such a record may belong to a mass change */
 };
+struct node_borrowing { /* node_tidy.c */
+	const struct vector *safe; /* the last acknowledgement that was not held back; owned */
+	uint64_t until_t; /* it is repeated until the records up to this timestamp are published */
+	bool suspected; /* since the last look */
+};
 struct node {
 	struct kv *kv;
 	struct node_config config;
@@ -93,6 +99,8 @@ struct node {
 	struct notes notes;
 	struct node_keep keep;
 	struct node_cache cache;
+	struct node_collect *collect;
+	struct node_borrowing borrowing;
 	struct node_guard guard;
 	struct node_rules rules;
 	struct node_git *git;
@@ -258,6 +266,7 @@ enum err node_keep_stored(struct node *n, const struct hash *name,
 enum err node_keep_opened(struct node *n, struct event *ev) MUST_USE; /* EV_OPEN */
 enum err node_keep_on_use(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_tree_changed(struct node *n, const struct event *ev) MUST_USE; /* locally */
+enum collect_class node_keep_class(void *node, struct inode_id file); /* struct collect_config */
 bool node_keep_is_damaged(void *node, const struct hash *name);
 enum err node_keep_tick(struct node *n) MUST_USE;
 uint64_t node_keep_deadline(const struct node *n);
@@ -275,6 +284,8 @@ void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name
 void node_tidy_note(struct node *n, const struct event *ev); /* at the end of each step */
 enum err node_tidy_tick(struct node *n) MUST_USE;
 enum err node_tidy_ack(struct node *n, struct event *ev) MUST_USE; /* EV_ACK */
+/* Return what this device may acknowledge, or NULL without memory.  The caller owns it. */
+struct vector *node_tidy_acked(struct node *n);
 uint64_t node_tidy_deadline(const struct node *n);
 
 #endif

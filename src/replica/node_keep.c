@@ -14,6 +14,7 @@
  * I1  a file goes only if enough other keepers have promised that they have it as it is here
  * I2  a piece that is known to be damaged has no row of TABLE_PIECE
  */
+#include "replica/node_collect.h"
 #include "replica/node_impl.h"
 #include <stdio.h>
 
@@ -271,6 +272,7 @@ static bool is_held(void *node, struct inode_id id)
 static void on_relies(void *node, const struct hash *name)
 {
 	evict_spare(((struct node *)node)->keep.evict, name);
+	node_collect_keep(node, name);
 }
 
 static uint32_t copies_of(struct node *n, struct inode_id file)
@@ -287,6 +289,17 @@ static bool may_go(void *node, struct inode_id file)
 		return false;
 	return !content_busy(n->content, file) && !is_held(n, file) &&
 	       copies_of(n, file) >= keepers_wanted(n->keep.keepers);
+}
+
+enum collect_class node_keep_class(void *node, struct inode_id file)
+{
+	struct node *n = node;
+
+	if (is_held(n, file))
+		return COLLECT_KEPT;
+	if (copies_of(n, file) < keepers_wanted(n->keep.keepers))
+		return COLLECT_UNCOPIED;
+	return content_busy(n->content, file) ? COLLECT_KEPT : COLLECT_CACHE;
 }
 
 static enum err on_evict_asked(void *node, struct inode_id file)
@@ -341,6 +354,7 @@ void node_keep_touched(void *node, struct inode_id id)
 
 	if (n->step.replaying)
 		return;
+	node_collect_touched(n, id);
 	if ((k->pins && duty_add(k->duties[DUTY_PINS], id)) ||
 	    (k->keeps && duty_add(k->duties[DUTY_KEEPS], id)) ||
 	    (!k->is_local_step && working_set_touched(k->working_set, id)))

@@ -327,6 +327,8 @@ enum err node_local_on_zero(struct node *n, struct event *ev)
 
 enum err node_local_on_copy(struct node *n, struct event *ev)
 {
+	if (content_is_outdated(n->content, ev->copy.from)) /* its blocks may be gone elsewhere */
+		return ERR_NOTSUP;
 	return change_content(n, ev, content_copy);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* node_query.c - questions about a node; none changes anything.  Part of node.c (node_impl.h). */
+#include "replica/node_collect.h"
 #include "replica/node_impl.h"
 
 #define COUNT_LOOKS 512 /* at chunks, in one call: some milliseconds */
@@ -126,9 +127,11 @@ enum err node_known(struct node *n, const struct entry *e, struct bytes plain, s
 
 	if (!err && e->kind == ENTRY_NODE)
 		err = mapping_node_is(n->kv, &had.name, plain);
-	if (!err)
-		*ret = had;
-	return err;
+	if (err)
+		return err;
+	node_collect_keep(n, &had.name);
+	*ret = had;
+	return ERR_OK;
 }
 
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind)

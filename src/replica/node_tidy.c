@@ -11,6 +11,7 @@
  * be admitted at the same time.  It would keep the disputed files (tree/discards.c).  While there
  * is such a member, those files are not collected, and writers remove them again.
  */
+#include "replica/node_collect.h"
 #include "replica/node_impl.h"
 
 #define TIDY_USEC (30u * 1000 * 1000) /* from a change to the look at what it removed */
@@ -41,6 +42,58 @@ static struct vector *acked(struct node *n, const struct oldest *h)
 	struct vector *v = floor ? vector_meet(applied, floor) : NULL;
 	vector_unref(floor);
 	return v;
+}
+
+/*
+ * A file that is open for writing on a replaced version can still publish a version that refers to
+ * the old blocks.  If they are not all here, the others must not learn that this device has seen
+ * the replacement.  It therefore repeats its last acknowledgement until that version is published.
+ */
+static enum err hold_for_borrowers(struct node *n, const struct oldest *h, struct vector **mine)
+{
+	struct node_borrowing *b = &n->borrowing;
+	const bool borrows = content_borrows(n->content);
+	uint64_t op;
+	struct ack last;
+
+	if (borrows || b->suspected)
+		outbox_clock(n->outbox, &op, &b->until_t);
+	b->suspected = borrows;
+	n->tidy_unaware |= borrows;
+	if (!borrows && h->t > b->until_t) {
+		vector_unref(b->safe);
+		b->safe = vector_ref(*mine);
+		return ERR_OK;
+	}
+	if (!b->safe && stable_latest(n->stable, &n->config.device.pub, &last)) {
+		b->safe = vector_ref(last.acked);
+		ack_fini(&last);
+	}
+	const uint64_t own = log_current(n->log), seq = vector_get(log_applied(n->log), own);
+	struct vector *floor =
+		vector_with(b->safe, own, MIN(vector_get(b->safe, own), seq - (seq > 0)));
+	struct vector *less = floor ? vector_meet(*mine, floor) : NULL;
+
+	vector_unref(floor);
+	if (!less)
+		return fail(ERR_NOMEM);
+	vector_unref(*mine);
+	*mine = less;
+	return ERR_OK;
+}
+
+struct vector *node_tidy_acked(struct node *n)
+{
+	struct oldest h;
+
+	held_back(n, &h);
+	struct vector *mine = acked(n, &h);
+
+	if (mine && !content_unaware(n->content, log_current(n->log), &mine, &n->tidy_unaware) &&
+	    !hold_for_borrowers(n, &h, &mine))
+		return mine;
+	vector_unref(mine);
+	return NULL;
 }
 
 static bool busy(void *arg, struct inode_id id)
@@ -137,15 +190,15 @@ enum err node_tidy_tick(struct node *n)
 	if (e || n->step.now < node_tidy_deadline(n))
 		return e;
 	held_back(n, &h);
-	struct vector *mine = acked(n, &h);
+	struct vector *mine = node_tidy_acked(n);
 	if (!mine)
 		return fail(ERR_NOMEM);
-	e = content_unaware(n->content, log_current(n->log), &mine, &n->tidy_unaware);
-	if (!e)
-		e = stable_tick(n->stable, &n->step, mine, &news);
+	e = stable_tick(n->stable, &n->step, mine, &news);
 	if (!e && write_state_is_started(&n->write) && (news || n->tidy_due <= n->step.now)) {
 		struct vector *stable = stable_vector(n->stable, mine);
 		e = stable ? tidy(n, &h, stable) : fail(ERR_NOMEM);
+		if (!e)
+			node_collect_stable(n, stable);
 		vector_unref(stable);
 	}
 	vector_unref(mine);
@@ -178,6 +231,9 @@ void node_tidy_note(struct node *n, const struct event *ev)
 	view_write_discards(n->view,
 			    roster_rules_active(n->roster) & n->config.rules & RULE_SEEN_REMOVAL);
 	note_disputes(n, ev);
+	/* Such a version may be complete, and wait in the outbox, before the next look. */
+	n->borrowing.suspected |= ev->kind == EV_START || ev->kind == EV_COPY ||
+				  (ev->kind == EV_SEALED && !n->sealing_shown);
 	bool some = n->step.acts->journal.len || ev->kind == EV_START;
 	if (some || ((n->tidy_busy || n->tidy_unaware) && ev->kind == EV_RELEASE))
 		n->tidy_due = MIN(n->tidy_due, n->step.now + TIDY_USEC);

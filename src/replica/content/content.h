@@ -149,6 +149,17 @@ void content_bases(struct content *c, struct inode_id inode, struct wr *to);
 /* Grows whenever a file may come to rely on pieces that it did not have. */
 uint64_t content_relied(const struct content *c);
 bool content_is_sealing(const struct content *c); /* just now; costs a look at each open file */
+/* Show each manifest that a file or its drafts rely on, until show fails.  file 0: of all files. */
+enum err content_each_manifest(struct content *c, uint64_t file,
+			       enum err (*show)(void *arg, struct bytes manifest),
+			       void *arg) MUST_USE;
+/* Return true if an attempt to seal a version is under way that began at usec or before. */
+bool content_seals_since(const struct content *c, uint64_t usec);
+/* Return true if a version may yet be published that takes over blocks which are not here, and
+ * which no current version of its file needs.  Other members must then keep old versions. */
+bool content_borrows(struct content *c);
+/* Return true if an open file is such a version, so that no copy may take over its blocks. */
+bool content_is_outdated(struct content *c, uint64_t file);
 uint64_t content_works(const struct content *c); /* that are yet to be published */
 /* What this device writes is not accepted any more, from some point on, or that is over.  Files may
  * have lost their names by that alone: until it is over versions of them go out, too. */

@@ -6,8 +6,10 @@
  * work, below them those of the work being sealed, below those the manifest.
  */
 #include "replica/content/content_impl.h"
+#include "replica/content/follow.h"
 
 #define SEEK_LOOKS 1024 /* stretches in one step */
+#define PRESENCE_LOOKS 16384 /* blocks; a larger version is taken to be incomplete */
 
 bool content_unsealed(void *content, struct inode_id inode, uint64_t t)
 {
@@ -416,4 +418,86 @@ bool content_is_sealing(const struct content *c)
 	while (f && !(f->sealing && !f->sealing->retry_usec))
 		f = content_after(c, f);
 	return f != NULL;
+}
+
+/* ---- what the collector asks ---- */
+
+static enum err show_manifests(const struct file *f, enum err (*show)(void *, struct bytes),
+			       void *arg)
+{
+	const struct bytes none = {NULL, 0};
+	const struct bytes all[] = {wr_view(&f->manifest),
+				    f->active ? wr_view(&f->active->base) : none,
+				    f->sealing ? wr_view(&f->sealing->base) : none,
+				    f->image ? image_journal_base(f->image) : none,
+				    f->follow ? follow_target(f->follow) : none};
+	enum err e = ERR_OK;
+
+	for (size_t k = 0; k < ARRAY_LEN(all) && !e; k++)
+		e = all[k].len ? show(arg, all[k]) : ERR_OK;
+	return e;
+}
+
+enum err content_each_manifest(struct content *c, uint64_t file,
+			       enum err (*show)(void *arg, struct bytes manifest), void *arg)
+{
+	const struct file *f = file ? content_file(c, file) : content_after(c, NULL);
+	enum err e = ERR_OK;
+
+	for (; f && !e; f = file ? NULL : content_after(c, f))
+		e = show_manifests(f, show, arg);
+	return e;
+}
+
+bool content_seals_since(const struct content *c, uint64_t usec)
+{
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		const struct work *w = f->sealing;
+
+		if (w && !w->retry_usec && !w->lacks && w->begun_usec <= usec)
+			return true;
+	}
+	return false;
+}
+
+static enum err require_block(void *kv, const struct missing *block)
+{
+	return mapping_has(kv, &block->name);
+}
+
+static bool lacks_blocks(struct content *c, const struct file *f)
+{
+	struct mapping_walk walk = {.show = require_block, .arg = c->k.kv, .looks = PRESENCE_LOOKS};
+	struct manifest m;
+
+	if (manifest_decode(wr_view(&f->manifest), &m) || m.is_inline)
+		return false;
+	return mapping_walk(c->k.kv, &m, &walk) || walk.blind || walk.off < m.size;
+}
+
+static bool is_on_visible_version(struct content *c, const struct file *f)
+{
+	struct view_attr a;
+
+	if (view_stat(c->k.view, f->inode, &a) || dot_compare(a.version, f->version) != 0)
+		return false;
+	/* The staged draft of a database differs from its version only by blocks that are here. */
+	return f->stays || f->held || bytes_equal(a.content, wr_view(&f->manifest));
+}
+
+bool content_borrows(struct content *c)
+{
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if ((f->writers || f->active || f->sealing) && f->manifest.len && !f->sidecar &&
+		    !f->image && !is_on_visible_version(c, f) && lacks_blocks(c, f))
+			return true;
+	return false;
+}
+
+bool content_is_outdated(struct content *c, uint64_t file)
+{
+	const struct file *f = content_file(c, file);
+
+	return f && (!is_on_visible_version(c, f) || content_is_unnamed(c, f->inode)) &&
+	       lacks_blocks(c, f);
 }

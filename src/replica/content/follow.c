@@ -24,6 +24,11 @@ struct follow {
 	struct missing missing[WINDOW_PIECES];
 };
 
+struct bytes follow_target(const struct follow *state)
+{
+	return (struct bytes){state->manifest, state->manifest_len};
+}
+
 static void drop_target(struct file *f)
 {
 	free(f->follow);

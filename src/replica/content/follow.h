@@ -36,5 +36,8 @@ void follow_changed(struct content *c, struct step *s, struct inode_id inode);
 
 /* Report that a block that WAITER_FOLLOW waited for has arrived, or cannot be fetched. */
 void follow_settled(struct content *c, struct step *s, uint64_t file, enum err err);
+struct follow;
+/* Return the manifest of the version that a file is about to grow to. */
+struct bytes follow_target(const struct follow *state);
 
 #endif

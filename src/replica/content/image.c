@@ -98,6 +98,11 @@ void image_free(struct image *im)
 	free(im);
 }
 
+struct bytes image_journal_base(const struct image *im)
+{
+	return wr_view(&im->journal_base);
+}
+
 enum sqlite_kind image_needs(const struct image *im)
 {
 	return im->needs;

@@ -24,6 +24,9 @@ void image_free(struct image *im); /* accepts NULL */
 /* Return the kind of the journal while it has yet to be read, and SQLITE_NONE afterwards. */
 enum sqlite_kind image_needs(const struct image *im);
 
+/* Return the manifest that the journal lies over.  It may be empty. */
+struct bytes image_journal_base(const struct image *im);
+
 /* Turn the image into the database.  The pages are copied.  Return ERR_NOMEM on failure. */
 enum err image_recover(struct image *im, const struct sqlite_recovery *r) MUST_USE;
 

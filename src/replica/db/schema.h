@@ -24,8 +24,9 @@
  * 6  A draft records where it began.
  * 7  BLAKE2b distinguishes the records of branches.
  * 8  Inodes, directories and the history hold wall-clock times beside their timestamps.
+ * 9  The history records the bundle that ended a version, and the versions of held bundles.
  */
-#define SCHEMA_VERSION 8
+#define SCHEMA_VERSION 9
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the

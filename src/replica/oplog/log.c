@@ -15,6 +15,7 @@
  */
 #include "base/room.h"
 #include "replica/oplog/log_impl.h"
+#include "replica/tree/history.h"
 
 struct log *log_new(struct kv *kv, struct view *view, const struct folder_id *folder)
 {
@@ -559,6 +560,8 @@ static enum err hold(struct log *l, struct step *s, struct bundle *b, const stru
 		e = apply_records(l, s, b, p.vec, &undone);
 	if (undone && w)
 		step_entry_is(s, mark, J_HELD);
+	for (uint32_t k = 0; k < b->count && !e && (!go || undone); k++)
+		e = history_hold(l->view, &b->records[k]);
 	if (!e && (!go || undone))
 		return log_set_aside(
 			l, &(struct log_unapplied){p.in, number, (uint32_t)b->raw_len, p.vec});

@@ -10,6 +10,7 @@
  */
 #include "base/map.h"
 #include "replica/oplog/outbox_impl.h"
+#include "replica/tree/history.h"
 
 /* Between two passes, for each item that waits: what some looks at it take. */
 #define PAUSE_USEC 4
@@ -285,10 +286,25 @@ static enum err entry_read(struct bytes body, struct own_entry *ret)
 	return e;
 }
 
+/* A record that a rebuild has left out of the tree will be quarantined: its contents must stay. */
+static enum err hold_contents(struct outbox *o, const struct item *i)
+{
+	struct record_arena *arena = record_arena_new();
+	struct rd bytes = rd_of((struct bytes){i->at, i->len});
+	struct record r;
+	enum err e = arena ? record_decode(&bytes, arena, &r) : fail(ERR_NOMEM);
+
+	if (!e)
+		e = history_hold(o->view, &r);
+	record_arena_free(arena);
+	return e;
+}
+
 /* Drop what went out, and its rows.  No two records of a device share a clock; dots may have become
  * others since the entry was written.  ops: of those records, in order; NULL: not asked. */
 static enum err drop(struct outbox *o, const struct own_entry *x, struct dot *ops)
 {
+	const bool left_out = ops && !log_own_shown(o->log) && log_own_limited(o->log);
 	uint32_t kept = 0, gone = 0;
 	enum err e = ERR_OK;
 
@@ -301,7 +317,9 @@ static enum err drop(struct outbox *o, const struct own_entry *x, struct dot *op
 		if (ops)
 			ops[gone] = i->dot;
 		gone++;
+		const enum err held = left_out ? hold_contents(o, i) : ERR_OK;
 		e = outbox_item_drop(o, i);
+		e = e ? e : held;
 	}
 	o->count = kept;
 	return e || gone == x->count ? e : fail(ERR_DAMAGED);

@@ -53,6 +53,13 @@ struct working_set_policy {
 	uint64_t large_bytes; /* a larger download needs most of an earlier version to be here */
 };
 
+struct collect_request {
+	int64_t older_than_ms; /* versions that ended so long ago have expired; -1: keep_ms */
+	bool trust_clock; /* use the folder's time instead of the time that expiry may trust */
+	bool dry_run; /* only measure */
+	uint64_t reclaim_bytes; /* as for node_collect_reclaim(); or 0 */
+};
+
 /* ---- events ---- */
 
 /* Each kind needs a row in the table of node_events.c. */
@@ -120,6 +127,7 @@ enum event_kind {
 	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); ERR_NODATA: no other device keeps anything
 		   */
 	EV_SWEEP, /* evict_sweep(), where there are no others and no history; ERR_BUSY: not now */
+	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
 		     */
 	EV_HEAL, /* ask once more for what is damaged */
@@ -355,6 +363,10 @@ struct event {
 			const struct alert *alert;
 			struct revert *revert; /* NULL: accept */
 		} decide;
+		struct {
+			struct collect_request request;
+			uint64_t ticket; /* result */
+		} collect;
 		struct bytes display_name;
 		struct {
 			struct inode_id inode; /* of a conflict copy: that of its file */

@@ -323,3 +323,20 @@ bool alert_rows_protects(struct view *v, struct inode_id inode, struct stamp end
 	}
 	return v->bad; /* keep it if the rows cannot be read */
 }
+
+bool alert_rows_may_protect(struct view *v, struct inode_id inode)
+{
+	struct walk w = {.prefix = latest_key(inode, NULL)};
+	struct alert_latest latest;
+	struct alert_author a;
+
+	while (v->alert_rules && rows_each(v, &w, NULL)) {
+		const struct device_id d = device_at_end(&w.at);
+
+		if (alert_rows_latest(v, &d, inode, &latest) && alert_rows_author(v, &d, &a) &&
+		    !a.growing && latest.position >= a.first &&
+		    a.files > v->alert_rules->files / 10)
+			return true;
+	}
+	return v->bad;
+}

@@ -134,5 +134,8 @@ static inline bool alert_rows_is_undecided(const struct alert_author *a,
  * that replaced the version or removed the name, or zeros if it is not known.
  */
 bool alert_rows_protects(struct view *v, struct inode_id inode, struct stamp ended);
+/* Return true if a device that has destroyed much within ALERTS_WINDOW_MS has changed this inode,
+ * so that a mass change may yet include it. */
+bool alert_rows_may_protect(struct view *v, struct inode_id inode);
 
 #endif

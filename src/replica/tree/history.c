@@ -11,11 +11,13 @@
  *
  * Each row begins with the date of its end, by which it goes: the later of the record's wall time
  * and the date at which it came here (J_DATE), so that what an absent device did weeks
- * ago can be undone for keep_versions from the day on which it is known.
+ * ago can be undone for keep_versions from the day on which it is known.  A device
+ * that joins later dates what preceded its admission by the record alone.
  *
- *	'H' 'v' inode ~t inc op			since end by until time, origin mtime content
- *	'H' 'n' parent name 0 ~t inc op		since flags type inode n from, two times
- *	'H' 'r' n inode				since
+ *	'H' 'v' inode ~t inc op			since end by until time ender in, origin mtime
+ *content 'H' 'n' parent name 0 ~t inc op		since flags type inode n from, two times 'H'
+ *'q' inode ~t inc op			since, content: a version in a bundle that is held 'H' 'r' n
+ *inode				since
  *	'H' 'i' inode				since, row of 'I' without heads
  *	'H' 'x' inode key			since, row of 'X'
  *	'H' 'o' copy				since, inode, dot
@@ -25,6 +27,7 @@
  */
 #include "replica/tree/history.h"
 #include "base/hash.h"
+#include "codec/manifest.h"
 #include "replica/tree/alert_rows.h"
 #include "replica/tree/names.h"
 #include "replica/tree/times.h"
@@ -32,6 +35,7 @@
 enum history_row {
 	ROW_VERSION = 'v',
 	ROW_NAME = 'n',
+	ROW_HELD = 'q',
 	ROW_REMOVED = 'r',
 	ROW_INODE = 'i',
 	ROW_XATTR = 'x',
@@ -70,6 +74,9 @@ static int64_t news_ms(struct view *v)
 
 static int64_t since(struct view *v, const struct record *r)
 {
+	if (r->wall_ms >= TIMES_EARLIEST_MS && r->in.seq && v->hooks.preceded &&
+	    v->hooks.preceded(v->hooks.arg, r->in))
+		return r->wall_ms;
 	return MAX(r->wall_ms, news_ms(v));
 }
 
@@ -91,6 +98,10 @@ static void put_version(struct view *v, const struct history_version *h)
 	wr_u64(&w, h->by);
 	wr_u64(&w, h->until_t);
 	wr_u64(&w, (uint64_t)h->until_ms);
+	wr_u64(&w, h->ender.inc);
+	wr_u64(&w, h->ender.op);
+	wr_u64(&w, h->ender_in.inc);
+	wr_u64(&w, h->ender_in.seq);
 	cells_put_origin(&w, &h->h.o);
 	wr_u64(&w, (uint64_t)h->h.mtime_ns);
 	wr_bytes(&w, h->h.content);
@@ -104,7 +115,9 @@ void history_took(struct view *v, struct inode_id i, const struct head *h, const
 				      .since_ms = since(v, r),
 				      .until_t = r->t,
 				      .until_ms = times_of_record(v, r),
-				      .by = r->dot.inc};
+				      .by = r->dot.inc,
+				      .ender = r->dot,
+				      .ender_in = r->in};
 
 	if (r->kind == REC_INODE)
 		old.end = HISTORY_PROMOTED;
@@ -208,24 +221,84 @@ void history_removed(struct view *v, const struct record *r)
 	put(v, &k, &w);
 }
 
+enum err history_hold(struct view *v, const struct record *r)
+{
+	const struct origin o = {.dot = r->dot, .t = r->t};
+	const struct rkey k = key_version(ROW_HELD, r->inode, &o);
+	struct bytes content = {NULL, 0};
+
+	if (r->kind == REC_CONTENT && !r->content.dropped)
+		content = r->content.content;
+	if (r->kind == REC_INODE && r->ino.has_origin)
+		content = r->ino.origin.content;
+	if (manifest_size(content) == 0)
+		return ERR_OK;
+	v->bad = ERR_OK;
+	struct wr *w = rows_begin(v, &k);
+
+	wr_u64(w, (uint64_t)news_ms(v));
+	wr_bytes(w, content);
+	rows_end(v);
+	rows_flush(v);
+	return v->bad;
+}
+
+/* Raise *since_ms to the date at which a name of a file was removed.  False: it is not known. */
+static bool date_removal(struct view *v, const struct link_row *l, int64_t *since_ms)
+{
+	struct rkey k = key_of(ROW_REMOVED);
+	struct bytes value;
+
+	rows_key_name(&k, l->n);
+	rows_key_inode(&k, l->id);
+	if (!rows_peek(v, &k, &value))
+		return false;
+	struct rd r = rd_of(value);
+	const int64_t date_ms = (int64_t)rd_u64(&r);
+
+	*since_ms = MAX(*since_ms, date_ms);
+	return true;
+}
+
+void history_removal(struct view *v, const struct inode_row *i, struct history_version *ret)
+{
+	const int64_t now_ms = MAX(news_ms(v), i->wall_ms);
+	struct walk w = cells_links(i->id);
+	auto_link l = {0};
+	struct origin last = i->heads_count ? i->heads[0].o : (struct origin){.t = 0};
+	int64_t since_ms = i->wall_ms;
+	bool has_names = false, dated = false;
+
+	while (cells_links_next(v, &w, &l)) {
+		dated |= date_removal(v, &l, &since_ms);
+		for (uint32_t k = 0; k < l.count; k++)
+			if (!has_names || l.heads[k].o.t > last.t)
+				last = l.heads[k].o;
+		has_names = true;
+	}
+	*ret = (struct history_version){.inode = i->id,
+					.since_ms = dated || !has_names ? since_ms : now_ms,
+					.until_t = UINT64_MAX,
+					.until_ms = now_ms,
+					.end = HISTORY_GONE,
+					.ender = last.dot,
+					.ender_in = last.in};
+}
+
 void history_forget(struct view *v, const struct inode_row *i)
 {
 	struct rkey k = key_inode(ROW_INODE, i->id);
-	const int64_t now_ms = MAX(news_ms(v), i->wall_ms);
-	struct history_version last = {.inode = i->id,
-				       .since_ms = now_ms,
-				       .until_t = UINT64_MAX,
-				       .until_ms = now_ms,
-				       .end = HISTORY_GONE};
+	struct history_version last;
 	struct inode_row bare = *i;
 	auto_wr w = {0};
 
+	history_removal(v, i, &last);
 	for (uint32_t n = 0; n < i->heads_count; n++) {
 		last.h = i->heads[n];
 		put_version(v, &last);
 	}
 	bare.heads_count = bare.gone_count = 0;
-	wr_u64(&w, (uint64_t)last.since_ms);
+	wr_u64(&w, (uint64_t)MAX(last.since_ms, last.until_ms));
 	cells_write_inode(&w, &bare);
 	put(v, &k, &w);
 }
@@ -261,11 +334,11 @@ struct walk history_versions(struct inode_id inode, uint64_t t)
 	return w;
 }
 
-bool history_versions_next(struct view *v, struct walk *w, struct history_version *h)
+/* Decode the row with key k that is in h->raw. */
+static bool read_version(struct view *v, const struct rkey *k, struct history_version *h)
 {
-	if (!rows_each(v, w, &h->raw))
-		return false;
-	struct rd r = {.at = w->at.b + 2, .end = w->at.b + w->at.len};
+	struct rd r = {.at = k->b + 2, .end = k->b + k->len};
+
 	h->inode = ids_rd_key_inode(&r);
 	r = rd_of(wr_view(&h->raw));
 	h->since_ms = (int64_t)rd_u64(&r);
@@ -273,10 +346,19 @@ bool history_versions_next(struct view *v, struct walk *w, struct history_versio
 	h->by = rd_u64(&r);
 	h->until_t = rd_u64(&r);
 	h->until_ms = (int64_t)rd_u64(&r);
+	h->ender.inc = rd_u64(&r);
+	h->ender.op = rd_u64(&r);
+	h->ender_in.inc = rd_u64(&r);
+	h->ender_in.seq = rd_u64(&r);
 	h->h.o = cells_get_origin(&r);
 	h->h.mtime_ns = (int64_t)rd_u64(&r);
 	h->h.content = rd_bytes(&r, rd_left(&r));
 	return !damaged(v, &r);
+}
+
+bool history_versions_next(struct view *v, struct walk *w, struct history_version *h)
+{
+	return rows_each(v, w, &h->raw) && read_version(v, &w->at, h);
 }
 
 void history_head(struct view *v, const struct inode_row *i, uint32_t k,
@@ -293,6 +375,8 @@ void history_head(struct view *v, const struct inode_row *i, uint32_t k,
 	ret->until_ms = 0;
 	ret->end = 0;
 	ret->by = 0;
+	ret->ender = (struct dot){0, 0};
+	ret->ender_in = (struct where){0, 0};
 }
 
 void history_version_fini(struct history_version *h)
@@ -475,30 +559,97 @@ static bool is_protected(struct view *v, const struct rkey *k, struct bytes valu
 	return alert_rows_protects(v, ids_rd_key_inode(&key), ended);
 }
 
+static bool has_placed_name(struct view *v, struct inode_id file)
+{
+	struct walk w = cells_links(file);
+	auto_link l = {0};
+
+	while (cells_links_next(v, &w, &l))
+		for (uint32_t k = 0; k < l.count; k++)
+			if (l.heads[k].has_place && !l.heads[k].pinned)
+				return true;
+	return false;
+}
+
+/*
+ * Return true if only the collector of contents may delete a row, or if the row still serves it.
+ * The removal of a name dates the file's last versions, and leads to the base of a conflict.
+ */
+static bool is_for_collector(struct view *v, const struct rkey *k)
+{
+	struct rd key = {.at = k->b + 2, .end = k->b + k->len};
+	auto_inode i = {0};
+
+	if (k->b[1] != ROW_REMOVED)
+		return k->b[1] == ROW_VERSION;
+	(void)ids_rd_key_name(&key);
+	const struct inode_id file = ids_rd_key_inode(&key);
+	const struct rkey versions = key_inode(ROW_VERSION, file);
+
+	return cells_inode(v, file, &i) ? !has_placed_name(v, file) : rows_any(v, &versions);
+}
+
 /* The row in hand: gone, dated anew, or left. */
-static void sweep_row(struct view *v, const struct rkey *k, struct bytes value, int64_t wall_ms,
-		      int64_t keep_ms)
+static void sweep_row(struct view *v, const struct rkey *k, struct bytes value,
+		      const struct history_expiry *expiry, bool has_collector)
 {
 	struct rd r = rd_of(value);
-	int64_t end_ms = (int64_t)rd_u64(&r);
-	const bool lasts =
-		is_contested(v, k) || (end_ms < wall_ms - keep_ms && is_protected(v, k, value));
+	const int64_t end_ms = (int64_t)rd_u64(&r);
+	const bool expired = end_ms < expiry->cutoff_ms;
 
-	if (r.bad || (!lasts && end_ms < wall_ms - keep_ms)) {
+	if (k->b[1] == ROW_HELD)
+		return;
+	const bool lasts = is_contested(v, k) || (expired && is_protected(v, k, value));
+
+	if (r.bad || (!lasts && expired && !(has_collector && is_for_collector(v, k)))) {
 		rows_del(v, k);
 		return;
 	}
-	if (!lasts && end_ms <= wall_ms + HISTORY_AHEAD_MS)
+	if (!lasts && end_ms <= expiry->today_ms + HISTORY_AHEAD_MS)
 		return;
 	struct wr *w = rows_begin(v, k);
-	wr_u64(w, (uint64_t)wall_ms);
+	wr_u64(w, (uint64_t)expiry->today_ms);
 	wr_bytes(w, rd_bytes(&r, rd_left(&r)));
 	rows_end(v);
+}
+
+enum history_found history_scan(struct view *v, struct rkey *at,
+				const struct history_expiry *expiry, struct history_version *ret)
+{
+	v->bad = ERR_OK;
+	if (!at->len)
+		*at = rows_key(TABLE_HISTORY);
+	if (!rows_next(v, at, 1, true, at, &ret->raw))
+		return HISTORY_FOUND_END;
+	if (at->b[1] == ROW_VERSION)
+		return read_version(v, at, ret) ? HISTORY_FOUND_VERSION : HISTORY_FOUND_END;
+	if (at->b[1] == ROW_HELD) {
+		struct rd r = rd_of(wr_view(&ret->raw));
+
+		ret->since_ms = (int64_t)rd_u64(&r);
+		ret->h.content = rd_bytes(&r, rd_left(&r));
+		return damaged(v, &r) ? HISTORY_FOUND_END : HISTORY_FOUND_HELD;
+	}
+	if (expiry) {
+		sweep_row(v, at, wr_view(&ret->raw), expiry, true);
+		rows_flush(v);
+	}
+	return HISTORY_FOUND_OTHER;
+}
+
+enum err history_delete(struct view *v, const struct history_version *h)
+{
+	const struct rkey k = key_version(ROW_VERSION, h->inode, &h->h.o);
+
+	rows_del(v, &k);
+	rows_flush(v);
+	return v->bad;
 }
 
 enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_usec, int64_t wall_ms,
 		       int64_t keep_ms)
 {
+	const struct history_expiry expiry = {.today_ms = wall_ms, .cutoff_ms = wall_ms - keep_ms};
 	bool beyond = s->at.len > 0, more = keep_ms != 0;
 	auto_wr value = {0};
 
@@ -510,7 +661,7 @@ enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_use
 	for (uint32_t n = 0; n < HISTORY_SWEEP_ROWS && more; n++) {
 		more = rows_next(v, &s->at, 1, beyond, &s->at, &value);
 		if (more)
-			sweep_row(v, &s->at, wr_view(&value), wall_ms, keep_ms);
+			sweep_row(v, &s->at, wr_view(&value), &expiry, s->has_collector);
 		beyond = true;
 	}
 	rows_flush(v);

@@ -32,6 +32,8 @@ struct history_version { /* a zeroed struct is empty */
 	int64_t until_ms; /* and its time */
 	enum history_end end;
 	uint64_t by; /* incarnation that ended it */
+	struct dot ender; /* that record; for HISTORY_GONE, the last removal */
+	struct where ender_in; /* its bundle; seq 0: an own record that was in none yet */
 	struct wr raw;
 };
 /* Name n of inode stood at (parent, name) from from_t until record (until, by). */
@@ -65,6 +67,9 @@ void history_name_ended(struct view *v, struct history_name *h, const struct rec
 void history_removed(struct view *v, const struct record *r);
 /* What the write set of record r is about to take out of places. */
 void history_left(struct view *v, const struct record *r);
+/* Remember the version in a record whose bundle is held and not applied, until the next rebuild.
+ * Other records are ignored.  ERR_IO, ERR_NOMEM. */
+enum err history_hold(struct view *v, const struct record *r) MUST_USE;
 /* Before the registers of an inode are forgotten: its heads and attributes; and each row of its
  * xattrs. */
 void history_forget_xattr(struct view *v, const struct inode_row *i, const struct rkey *row,
@@ -80,6 +85,8 @@ bool history_versions_next(struct view *v, struct walk *w, struct history_versio
 void history_head(struct view *v, const struct inode_row *i, uint32_t k,
 		  struct history_version *ret);
 void history_version_fini(struct history_version *h);
+/* Describe the end of a file without names as HISTORY_GONE.  ret->h and ret->raw become empty. */
+void history_removal(struct view *v, const struct inode_row *i, struct history_version *ret);
 /* Names that ended at a place, the last first. */
 struct walk history_names(struct inode_id parent, struct bytes name);
 bool history_names_next(struct view *v, struct walk *w, struct history_name *ret);
@@ -108,6 +115,7 @@ bool history_was_copy(struct view *v, const struct history_version *h);
 struct history_sweep { /* zeroed: at the beginning */
 	uint64_t due_usec; /* of the next step */
 	struct rkey at; /* rows up to there are done; len 0: a sweep begins */
+	bool has_collector; /* versions are left to the collector of contents */
 };
 /*
  * One step of a sweep, if it is due: rows whose end is longer ago than keep_ms go.  A date that is
@@ -116,5 +124,24 @@ struct history_sweep { /* zeroed: at the beginning */
  */
 enum err history_sweep(struct view *v, struct history_sweep *s, uint64_t now_usec, int64_t wall_ms,
 		       int64_t keep_ms) MUST_USE;
+
+struct history_expiry {
+	int64_t today_ms; /* the new date of rows that are protected, or dated in the future */
+	int64_t cutoff_ms; /* rows with an earlier date have expired */
+};
+enum history_found {
+	HISTORY_FOUND_END,
+	HISTORY_FOUND_VERSION,
+	HISTORY_FOUND_HELD, /* by history_hold(); only the content and the date are set */
+	HISTORY_FOUND_OTHER
+};
+/*
+ * Read the row after *at, which starts zeroed, for the collector of contents.  Unless expiry is
+ * NULL, another row is swept.  Names come before versions, so no name outlasts its contents.
+ * Failures are in v->bad.
+ */
+enum history_found history_scan(struct view *v, struct rkey *at,
+				const struct history_expiry *expiry, struct history_version *ret);
+enum err history_delete(struct view *v, const struct history_version *h) MUST_USE;
 
 #endif

@@ -194,3 +194,42 @@ bool holding_was_under(struct view *v, struct inode_id id, const struct holding_
 		all = is_within(&c, &i.heads[k].o);
 	return all && is_under(&c, &i) && !v->bad;
 }
+
+static bool has_moved_since(struct view *v, struct inode_id id, uint64_t t)
+{
+	struct walk w = cells_links(id);
+	auto_link l = {0};
+
+	while (cells_links_next(v, &w, &l))
+		for (uint32_t k = 0; k < l.count; k++)
+			if (l.heads[k].o.t > t)
+				return true;
+	return false;
+}
+
+static bool ancestors_moved_since(struct view *v, struct inode_id dir, uint64_t t)
+{
+	auto_dir d = {0};
+
+	for (uint32_t steps = 0; !inode_equal(dir, INODE_ROOT); dir = dirs_effective(&d)->parent)
+		if (steps++ == HOLDING_DEPTH_MAX || !cells_dir(v, dir, &d) ||
+		    has_moved_since(v, dir, t))
+			return true;
+	return false;
+}
+
+bool holding_stayed_outside(struct view *v, struct inode_id id, const struct holding_rule *r,
+			    uint64_t t)
+{
+	struct walk w = cells_links(id);
+	struct place_row p;
+	auto_inode i = {0};
+	bool named = false;
+
+	if (holding_is_under(v, id, r) || !cells_inode(v, id, &i) || has_moved_since(v, id, t))
+		return false;
+	for (; reg_next_place(v, &w, &i, &p); named = true)
+		if (ancestors_moved_since(v, p.parent, t))
+			return false;
+	return named && !v->bad;
+}

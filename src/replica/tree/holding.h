@@ -47,5 +47,8 @@ bool holding_is_under(struct view *v, struct inode_id id, const struct holding_r
  */
 bool holding_was_under(struct view *v, struct inode_id id, const struct holding_rule *r,
 		       const struct vector *vec);
+/* Whether a file has been outside the rule ever since the timestamp t; in doubt not. */
+bool holding_stayed_outside(struct view *v, struct inode_id id, const struct holding_rule *r,
+			    uint64_t t);
 
 #endif

@@ -52,6 +52,8 @@ struct view_hooks {
 	int64_t (*arrived)(void *arg);
 	/* The wall time in ms that the next local record will carry.  May be NULL. */
 	int64_t (*wall)(void *arg);
+	/* Whether the members had this bundle when they admitted this device.  May be NULL. */
+	bool (*preceded)(void *arg, struct where in);
 };
 
 enum shown_kind { SHOWN_ROOT = 1, SHOWN_DIR, SHOWN_LINK, SHOWN_COPY };

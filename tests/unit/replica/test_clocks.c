@@ -320,13 +320,17 @@ static void test_a_jump_costs_no_history(void **state)
 		struct pair p;
 
 		lone_device(&p);
+		wait_ms(&p, HOUR / 2); /* each version lives at a full hour, so none is thinned */
 		pair_edit(&p.a, "f", bytes_text("two"));
+		wait_ms(&p, HOUR);
+		(void)pair_put(&p.a, "other",
+			       bytes_text("")); /* dates a change by an unset clock */
 		set_clock(&p.a, skews[k / 2]);
 		pair_edit(&p.a, "f", bytes_text("six"));
 		wait_ms(&p, 2 * HOUR);
 		assert_int_equal(versions(&p.a, "f"), 3);
 		set_clock(&p.a, 0);
-		wait_ms(&p, 3 * DAY - 3 * HOUR);
+		wait_ms(&p, 3 * DAY - 4 * HOUR);
 		assert_int_equal(versions(&p.a, "f"), 3);
 		wait_ms(&p, 3 * DAY + 8 * HOUR);
 		assert_int_equal(versions(&p.a, "f"), 1);

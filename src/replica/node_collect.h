@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * node_collect.h - garbage collection of contents: requests, reports and the schedule
+ *
+ * The replica collects by itself, unless node_config.keep_ms is 0 or the device is a helper.
+ * EV_COLLECT asks for a round now.  It returns a ticket, or ERR_BUSY while another request waits,
+ * or ERR_NOTSUP on a helper.  Rounds run in ticks, also on a full disk.
+ */
+#ifndef NODE_COLLECT_H
+#define NODE_COLLECT_H
+
+#include "replica/retention/collect.h"
+
+struct node;
+struct node_collect;
+
+struct collect_report {
+	struct collect_result last; /* of the last round; all zeros before the first */
+	uint64_t rounds; /* that have ended since the start, except dry runs */
+	uint64_t productive_rounds; /* those that freed a block or deleted a version */
+	uint64_t freed_bytes; /* since the start */
+	int64_t ended_ms; /* the folder's time when the last round ended; 0: none has */
+	bool skipped; /* the last request was not served, because the tree must be rebuilt */
+};
+
+/* Return true once the request with this ticket has been served. */
+bool node_collect_done(const struct node *n, uint64_t ticket);
+/* Get the result of the last EV_COLLECT that was served.  The totals are the current ones. */
+void node_collect_answer(const struct node *n, struct collect_report *ret);
+/* Get the state of the store by the configured retention, as of the last round that measured it. */
+void node_collect_report(const struct node *n, struct collect_report *ret);
+
+struct collect_blocker {
+	struct device_id device;
+	int64_t since_ms; /* its last acknowledgement, or else its admission */
+	bool connected;
+};
+/* List the members that have not acknowledged what COLLECT_UNSTABLE waits for, in the answer or in
+ * the report.  Return their number, at most max. */
+uint32_t node_collect_blockers(struct node *n, bool of_answer, struct collect_blocker *ret,
+			       uint32_t max);
+
+/* Start a round that frees all garbage.  If that is less than bytes, it also drops superseded
+ * versions for which no other device relies on this one, the oldest first. */
+void node_collect_reclaim(struct node *n, uint64_t bytes);
+/* Return true while a round runs or is about to. */
+bool node_collect_is_busy(const struct node *n);
+
+struct collect_listener {
+	void *arg;
+	/* Called for each block of every version that this device knows, whether it stores the
+	 * block or not.  Names may repeat. */
+	void (*block)(void *arg, const struct hash *name);
+	/* Called for a manifest node that is not here.  The blocks below it are left out. */
+	void (*unread)(void *arg, const struct missing *node);
+	/* Called once, in a step.  If complete is false, the listing was given up. */
+	void (*done)(void *arg, bool complete);
+};
+/* List the live blocks in a round that drops nothing.  Return ERR_BUSY while another listing waits
+ * or runs, and ERR_NOTSUP on a helper. */
+enum err node_collect_list(struct node *n, const struct collect_listener *listener) MUST_USE;
+
+/* ---- for the other parts of the node ---- */
+
+struct node_collect_hooks {
+	/* Return what this device may acknowledge, or NULL without memory.  The caller owns it. */
+	struct vector *(*acked)(struct node *n);
+	enum collect_class (*current)(void *node, struct inode_id file); /* struct collect_config */
+};
+struct node_collect *node_collect_new(const struct node_collect_hooks *hooks); /* NULL: no memory */
+void node_collect_free(struct node_collect *c); /* accepts NULL */
+enum err node_collect_on_event(struct node *n, struct event *ev) MUST_USE; /* EV_COLLECT */
+enum err node_collect_tick(struct node *n, bool may_journal) MUST_USE;
+uint64_t node_collect_deadline(const struct node *n);
+/* Run the write barrier and update the schedule.  Call it at the end of each step. */
+void node_collect_end_step(struct node *n, const struct event *ev);
+/* Report the vector that is stable now. */
+void node_collect_stable(struct node *n, const struct vector *stable);
+void node_collect_touched(struct node *n, struct inode_id file); /* by a record */
+void node_collect_keep(struct node *n, const struct hash *block); /* something relies on it now */
+
+#endif

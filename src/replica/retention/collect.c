@@ -1,0 +1,542 @@
+// SPDX-License-Identifier: MIT
+/*
+ * collect.c - one round of mark-and-sweep garbage collection: see collect.h
+ *
+ *	LIST       list the stored blocks; only these can be dropped
+ *	SEALERS    wait for versions whose sealing began before the write barrier was on
+ *	CONFLICTS  find the bases of conflicts
+ *	FILES      mark the heads of all files, with or without a name
+ *	HISTORY    mark the retained versions and those of held changes; delete the expired rows
+ *	TALLY      add up the classes, and choose the superseded versions that make enough space
+ *	DROP       drop the blocks
+ *	KNOWN      delete the deduplication rows of blocks that are gone
+ *
+ * The folder goes on changing meanwhile.  A head that is replaced moves to the history, which is
+ * read later.  The write barrier covers all other ways to a block, so a round never starts again.
+ *
+ * A manifest node that is not here may refer to any stored block.  That matters only if this device
+ * may have the block's last copy, and only for versions that no keeper has promised.  Such blocks
+ * stay as COLLECT_UNREAD, and the caller fetches the nodes for the next round.
+ *
+ * I1  a block is judged or dropped only while no manifest node waits to be followed
+ */
+#include "replica/retention/collect.h"
+#include "base/map.h"
+#include "replica/tree/conflicts.h"
+#include "replica/tree/past.h"
+#include "replica/tree/reg.h"
+#include <stdlib.h>
+
+#define STEP_VIEW_WORK (2 * VIEW_WORK_MS)
+#define SLOTS_PER_ROW 64 /* to look at so many marks costs as much as one row */
+#define CHILDREN_PER_ROW 4
+
+enum phase { LIST, SEALERS, CONFLICTS, FILES, HISTORY, TALLY, DROP, KNOWN, ENDED };
+
+struct collect {
+	struct collect_config config;
+	struct view *view;
+	struct reachable *reachable;
+	enum phase phase;
+	enum err failure; /* of the write barrier */
+	uint64_t barrier_usec; /* when the write barrier was turned on */
+	struct conflicts *conflicts;
+	struct map *bases; /* base_key() -> nothing */
+	struct wr touched; /* inode ids */
+	/* Where each phase goes on: */
+	struct inode_id file;
+	struct rkey history_row;
+	uint32_t position;
+	struct step_key known_row;
+	bool has_unread; /* a needed manifest node is not here */
+	uint64_t superseded[REACHABLE_AGES]; /* bytes, by youth */
+	unsigned reclaimed_ages; /* superseded versions with a lower youth are dropped */
+	const struct vector *awaited;
+	struct collect_result result;
+};
+
+static const struct mark in_use = {.class = COLLECT_OPEN, .relied_on = true};
+
+static enum err on_unread(void *arg, const struct missing *node)
+{
+	struct collect *c = arg;
+	bool lost = false;
+	const enum err e = c->config.unread(c->config.arg, node, &lost);
+
+	c->has_unread |= !lost;
+	return e;
+}
+
+static void on_block(void *arg, const struct hash *name)
+{
+	const struct collect *c = arg;
+
+	c->config.block(c->config.arg, name);
+}
+
+struct collect *collect_new(const struct collect_config *config)
+{
+	struct collect *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return NULL;
+	const struct reachable_hooks hooks = {
+		.arg = c, .block = config->block ? on_block : NULL, .unread = on_unread};
+
+	c->config = *config;
+	c->view = config->lifetime.view;
+	c->result.oldest_ms = INT64_MAX;
+	step_key_init(&c->known_row, TABLE_KNOWN);
+	c->reachable = reachable_new(config->kv, &hooks);
+	c->conflicts = conflicts_new();
+	c->bases = map_new();
+	if (c->reachable && c->conflicts && c->bases)
+		return c;
+	collect_free(c);
+	return NULL;
+}
+
+void collect_free(struct collect *c)
+{
+	if (!c)
+		return;
+	reachable_free(c->reachable);
+	conflicts_free(c->conflicts);
+	map_free(c->bases);
+	wr_fini(&c->touched);
+	vector_unref(c->awaited);
+	free(c);
+}
+
+/* ---- the write barrier ---- */
+
+static bool has_barrier(const struct collect *c)
+{
+	return c->phase > LIST && c->phase <= DROP && !c->failure;
+}
+
+static enum err mark_open(void *arg, struct bytes manifest)
+{
+	struct collect *c = arg;
+	struct mark mark = in_use;
+
+	mark.complete = c->config.block != NULL;
+	return reachable_mark(c->reachable, manifest, mark);
+}
+
+void collect_keep_block(struct collect *c, const struct hash *name)
+{
+	if (has_barrier(c))
+		c->failure = reachable_mark_block(c->reachable, name, in_use);
+}
+
+void collect_keep_open_file(struct collect *c, uint64_t file)
+{
+	if (has_barrier(c) && file)
+		c->failure = content_each_manifest(c->config.content, file, mark_open, c);
+}
+
+void collect_touched(struct collect *c, struct inode_id file)
+{
+	if (has_barrier(c))
+		ids_key_inode(&c->touched, file);
+}
+
+static enum err mark_touched(struct collect *c, struct inode_id id)
+{
+	auto_inode file = {0};
+	enum err e = ERR_OK;
+
+	c->view->bad = ERR_OK;
+	if (!cells_inode(c->view, id, &file))
+		return c->view->bad;
+	for (uint32_t k = 0; k < file.heads_count && !e; k++)
+		e = mark_open(c, file.heads[k].content);
+	return e;
+}
+
+void collect_end_step(struct collect *c)
+{
+	struct rd ids = rd_of(wr_view(&c->touched));
+
+	if (c->touched.bad)
+		c->failure = fail(ERR_NOMEM);
+	while (has_barrier(c) && rd_left(&ids))
+		c->failure = mark_touched(c, ids_rd_key_inode(&ids));
+	wr_reset(&c->touched);
+}
+
+/* ---- marking ---- */
+
+static enum err list(struct collect *c, const struct step *s)
+{
+	const enum err e = reachable_list(c->reachable);
+
+	if (e != ERR_NOENT)
+		return e;
+	c->phase = SEALERS;
+	c->barrier_usec = s->now;
+	return ERR_OK;
+}
+
+static bool waits_for_sealers(const struct collect *c)
+{
+	return c->phase == SEALERS && content_seals_since(c->config.content, c->barrier_usec);
+}
+
+static struct bytes base_key(struct dot version, uint8_t ret[INODE_ID_LEN])
+{
+	return ids_key(ret, (struct inode_id){version.inc, version.op});
+}
+
+static bool is_base(const struct collect *c, struct dot version)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+
+	return map_get(c->bases, base_key(version, key), &value);
+}
+
+static enum err find_base(struct collect *c)
+{
+	struct past_conflict sides;
+	struct conflict conflict;
+	uint8_t key[INODE_ID_LEN];
+	enum err e = conflicts_next(c->view, c->conflicts, &conflict);
+
+	if (e == ERR_NOENT)
+		c->phase = FILES;
+	if (e)
+		return e == ERR_NOENT || e == ERR_AGAIN ? ERR_OK : e;
+	if (conflict.s.type != TYPE_FILE)
+		return ERR_OK;
+	e = past_conflict(c->view, &conflict.s, &sides);
+	if (e)
+		return e;
+	if (sides.base.content)
+		e = map_put(c->bases, base_key(sides.base.dot, key), (struct bytes){key, 0});
+	past_conflict_fini(&sides);
+	return e;
+}
+
+/* Return true if all manifest nodes of a version must be here before anything is dropped. */
+static bool needs_manifest(const struct collect *c, const struct origin *version,
+			   enum collect_class class)
+{
+	if (c->config.block)
+		return true;
+	if (class == COLLECT_GARBAGE || class == COLLECT_CACHE)
+		return false;
+	return version->in.seq && vector_get(c->config.horizon, version->in.inc) >= version->in.seq;
+}
+
+static unsigned youth_of(const struct collect *c, int64_t ended_ms)
+{
+	static const int64_t seconds[REACHABLE_AGES - 1] = {1209600, 259200, 86400, 14400,
+							    1800,    120,    5};
+	unsigned youth = 0;
+
+	while (youth < ARRAY_LEN(seconds) &&
+	       ended_ms > c->config.lifetime.now_ms - seconds[youth] * 1000)
+		youth++;
+	return youth;
+}
+
+static enum err note_unstable(struct collect *c, const struct history_version *ended)
+{
+	const struct where in = lifetime_ended_in(&c->config.lifetime, ended);
+
+	c->result.unpublished |= !in.seq;
+	if (vector_get(c->awaited, in.inc) >= in.seq)
+		return ERR_OK;
+	const struct vector *more = vector_with(c->awaited, in.inc, in.seq);
+
+	if (!more)
+		return fail(ERR_NOMEM);
+	vector_unref(c->awaited);
+	c->awaited = more;
+	return ERR_OK;
+}
+
+/* Mark a version that is no longer current.  ended says when and by which record it ended. */
+static enum err mark_past(struct collect *c, const struct head *version,
+			  const struct history_version *ended, enum collect_class class)
+{
+	const bool relied_on =
+		class > COLLECT_RETAINED ||
+		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o);
+	const struct mark mark = {.class = class & 15,
+				  .youth = youth_of(c, ended->since_ms) & 7,
+				  .relied_on = relied_on,
+				  .complete = needs_manifest(c, &version->o, class)};
+	const bool retained = class == COLLECT_RETAINED || class == COLLECT_CLOCK;
+
+	if (retained && ended->since_ms >= c->config.lifetime.cutoff_ms)
+		c->result.oldest_ms = MIN(c->result.oldest_ms, ended->since_ms);
+	else if (retained)
+		c->result.has_suspects = true;
+	const enum err e = class == COLLECT_UNSTABLE ? note_unstable(c, ended) : ERR_OK;
+
+	return e ? e : reachable_mark(c->reachable, version->content, mark);
+}
+
+static enum collect_class with_bases(const struct collect *c, const struct head *version,
+				     enum collect_class class)
+{
+	return class < COLLECT_BASE && is_base(c, version->o.dot) ? COLLECT_BASE : class;
+}
+
+static enum err mark_removed(struct collect *c, const struct inode_row *file)
+{
+	struct history_version removal = {0};
+	const enum collect_class class = lifetime_of_removed(&c->config.lifetime, file, &removal);
+	enum err e = c->view->bad;
+
+	for (uint32_t k = 0; k < file->heads_count && !e; k++)
+		e = mark_past(c, &file->heads[k], &removal, with_bases(c, &file->heads[k], class));
+	return e;
+}
+
+static enum err mark_current(struct collect *c, const struct inode_row *file)
+{
+	const enum collect_class class = c->config.current(c->config.arg, file->id);
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < file->heads_count && !e; k++) {
+		const struct mark mark = {.class = class & 15,
+					  .relied_on = true,
+					  .complete = needs_manifest(c, &file->heads[k].o, class)};
+
+		e = reachable_mark(c->reachable, file->heads[k].content, mark);
+	}
+	return e;
+}
+
+static bool has_blocks(const struct inode_row *file)
+{
+	struct manifest root;
+
+	for (uint32_t k = 0; k < file->heads_count; k++)
+		if (!manifest_decode(file->heads[k].content, &root) && !root.is_inline)
+			return true;
+	return false;
+}
+
+static enum err mark_next_file(struct collect *c)
+{
+	auto_inode file = {0};
+	struct place_row place;
+	const enum err e = holding_next(c->view, &c->file);
+
+	if (e == ERR_NOENT)
+		c->phase = HISTORY;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	if (!cells_inode(c->view, c->file, &file) || !has_blocks(&file))
+		return c->view->bad;
+	const bool named =
+		reg_live_name(c->view, file.id, NULL) || reg_kept(c->view, &file, &place);
+
+	if (c->view->bad)
+		return c->view->bad;
+	return named ? mark_current(c, &file) : mark_removed(c, &file);
+}
+
+static enum err mark_version(struct collect *c, const struct history_version *version)
+{
+	const enum collect_class class =
+		with_bases(c, &version->h, lifetime_of_version(&c->config.lifetime, version));
+
+	if (c->view->bad)
+		return c->view->bad;
+	c->result.expired_versions += class == COLLECT_GARBAGE;
+	const enum err e = mark_past(c, &version->h, version, class);
+
+	if (e || class != COLLECT_GARBAGE || c->config.dry_run)
+		return e;
+	return history_delete(c->view, version);
+}
+
+static enum err mark_next_in_history(struct collect *c)
+{
+	const struct history_expiry expiry = {.today_ms = c->config.today_ms,
+					      .cutoff_ms = c->config.lifetime.cutoff_ms};
+	const struct mark held = {.class = COLLECT_HELD, .relied_on = true};
+	auto_past version = {0};
+	const enum history_found found = history_scan(c->view, &c->history_row,
+						      c->config.dry_run ? NULL : &expiry, &version);
+
+	if (c->view->bad)
+		return c->view->bad;
+	if (found == HISTORY_FOUND_END)
+		c->phase = TALLY;
+	if (found == HISTORY_FOUND_HELD)
+		return reachable_mark(c->reachable, version.h.content, held);
+	return found == HISTORY_FOUND_VERSION ? mark_version(c, &version) : ERR_OK;
+}
+
+/* ---- sweeping ---- */
+
+static enum collect_class class_at(const struct collect *c, uint32_t position)
+{
+	const struct mark mark = reachable_mark_at(c->reachable, position);
+	const bool relied_on = mark.relied_on || !mark.reached; /* its origin is unknown */
+
+	if (mark.class == COLLECT_GARBAGE)
+		return relied_on && c->has_unread ? COLLECT_UNREAD : COLLECT_GARBAGE;
+	/* The nodes of a live version stay, because the next round would need them again. */
+	if (relied_on || reachable_is_node_at(c->reachable, position))
+		return mark.class;
+	return mark.class == COLLECT_UNSTABLE ? COLLECT_GARBAGE : COLLECT_SUPERSEDED;
+}
+
+static void end_tally(struct collect *c)
+{
+	uint64_t bytes = c->result.bytes[COLLECT_GARBAGE];
+
+	while (bytes < c->config.reclaim_bytes && c->reclaimed_ages < REACHABLE_AGES)
+		bytes += c->superseded[c->reclaimed_ages++];
+	c->position = 0;
+	c->phase = c->config.dry_run ? ENDED : DROP;
+}
+
+static void tally(struct collect *c)
+{
+	const uint32_t end = MIN(reachable_count(c->reachable), c->position + SLOTS_PER_ROW);
+
+	for (; c->position < end; c->position++) {
+		const enum collect_class class = class_at(c, c->position);
+		const uint32_t stored = reachable_stored_at(c->reachable, c->position);
+
+		c->result.bytes[class] += stored;
+		if (class == COLLECT_SUPERSEDED)
+			c->superseded[reachable_mark_at(c->reachable, c->position).youth] += stored;
+	}
+	if (end == reachable_count(c->reachable))
+		end_tally(c);
+}
+
+static bool is_dropped(const struct collect *c, uint32_t position, enum collect_class class)
+{
+	return class == COLLECT_GARBAGE ||
+	       (class == COLLECT_SUPERSEDED &&
+		reachable_mark_at(c->reachable, position).youth < c->reclaimed_ages);
+}
+
+static enum err drop_next(struct collect *c, struct step *s)
+{
+	const uint32_t end = MIN(reachable_count(c->reachable), c->position + SLOTS_PER_ROW);
+	struct collect_result *result = &c->result;
+
+	while (c->position < end) {
+		const uint32_t position = c->position++;
+		const enum collect_class class = class_at(c, position);
+		uint32_t stored;
+
+		if (!is_dropped(c, position, class))
+			continue;
+		const enum err e = reachable_drop_at(c->reachable, s, position, &stored);
+
+		result->bytes[class] -= MIN(result->bytes[class], stored);
+		result->freed_bytes += stored;
+		result->freed_blocks += stored > 0;
+		return e;
+	}
+	if (end < reachable_count(c->reachable))
+		return ERR_OK;
+	/* The rest was evicted or came into use meanwhile. */
+	result->bytes[COLLECT_GARBAGE] = 0;
+	c->phase = result->freed_blocks || result->expired_versions ? KNOWN : ENDED;
+	return ERR_OK;
+}
+
+static enum err prune_next_known(struct collect *c)
+{
+	struct bytes key, value;
+	struct entry entry;
+	enum err e = kv_next_in(c->config.kv, step_key_view(&c->known_row), 1, true, &key, &value);
+
+	if (e == ERR_NOENT)
+		c->phase = ENDED;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	struct rd row = rd_of(value);
+
+	if (key.len != 1 + HASH_LEN || entry_decode(&row, &entry))
+		return fail(ERR_DAMAGED);
+	c->known_row.len = 1;
+	step_key_raw(&c->known_row, key.at + 1, HASH_LEN);
+	if (reachable_has(c->reachable, &entry.name))
+		return ERR_OK;
+	e = mapping_has(c->config.kv, &entry.name);
+	return e == ERR_NOENT ? kv_del(c->config.kv, step_key_view(&c->known_row)) : e;
+}
+
+/* ---- the round ---- */
+
+static enum err advance(struct collect *c, struct step *s)
+{
+	switch (c->phase) {
+	case LIST:
+		return list(c, s);
+	case SEALERS:
+		c->phase = CONFLICTS;
+		return content_each_manifest(c->config.content, 0, mark_open, c);
+	case CONFLICTS:
+		return find_base(c);
+	case FILES:
+		return mark_next_file(c);
+	case HISTORY:
+		return mark_next_in_history(c);
+	case TALLY:
+		tally(c);
+		break;
+	case DROP:
+		return drop_next(c, s);
+	case KNOWN:
+		return prune_next_known(c);
+	case ENDED:
+		break;
+	}
+	return ERR_OK;
+}
+
+enum err collect_work(struct collect *c, struct step *s)
+{
+	const uint64_t until = view_work(c->view) + STEP_VIEW_WORK;
+
+	collect_end_step(c);
+	enum err e = c->failure;
+
+	for (uint32_t rows = 0;
+	     !e && rows < COLLECT_STEP_ROWS && view_work(c->view) < until && collect_has_work(c);
+	     rows++) {
+		uint32_t children;
+
+		e = reachable_follow(c->reachable, &children);
+		rows += children / CHILDREN_PER_ROW;
+		if (e == ERR_NOENT) /* I1 */
+			e = advance(c, s);
+	}
+	return e;
+}
+
+bool collect_has_work(const struct collect *c)
+{
+	return c->phase != ENDED && !waits_for_sealers(c);
+}
+
+bool collect_has_ended(const struct collect *c)
+{
+	return c->phase == ENDED;
+}
+
+const struct collect_result *collect_result(const struct collect *c)
+{
+	return &c->result;
+}
+
+const struct vector *collect_awaited(const struct collect *c)
+{
+	return c->awaited;
+}

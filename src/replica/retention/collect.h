@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * collect.h - one round of garbage collection, in bounded steps
+ *
+ * A round finds out why each stored block is here, deletes the expired rows of the history, and
+ * drops the blocks that nothing needs.  It writes nothing to the journal.  The caller must end the
+ * round when the roster changes or the tree is about to be rebuilt.  Errors are ERR_NOMEM, ERR_IO
+ * and ERR_DAMAGED.
+ */
+#ifndef COLLECT_H
+#define COLLECT_H
+
+#include "replica/content/content.h"
+#include "replica/retention/lifetime.h"
+#include "replica/retention/reachable.h"
+
+#define COLLECT_STEP_ROWS 1024 /* read or deleted in one step */
+
+struct collect_config {
+	struct kv *kv;
+	struct content *content;
+	struct lifetime lifetime; /* its vector must outlive the round, like the next one */
+	/* Versions outside this vector were written after all that is stable, so their manifests
+	 * need not be complete. */
+	const struct vector *horizon;
+	int64_t today_ms; /* for history rows that are dated in the future */
+	bool dry_run;
+	uint64_t reclaim_bytes; /* drop superseded versions, too, until so much is freed */
+	void *arg;
+	/* Return COLLECT_CACHE, COLLECT_KEPT or COLLECT_UNCOPIED for a file that has a name. */
+	enum collect_class (*current)(void *arg, struct inode_id file);
+	/* Called for a manifest node that is needed and not here.  Set *ret_lost if no member has
+	 * it, so that nothing can be found through it any more. */
+	enum err (*unread)(void *arg, const struct missing *node, bool *ret_lost);
+	/* Optional: called for each block of every version.  Then all manifests are needed. */
+	void (*block)(void *arg, const struct hash *name);
+};
+
+struct collect_result {
+	uint64_t bytes[COLLECT_CLASSES]; /* stored bytes that are left */
+	uint64_t freed_bytes, freed_blocks;
+	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
+	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
+	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
+	bool unpublished; /* a version is unstable because its end is not published yet */
+};
+
+struct collect;
+struct collect *collect_new(const struct collect_config *config); /* NULL: no memory */
+void collect_free(struct collect *c); /* accepts NULL */
+
+/* Do a bounded part of the round.  Each dropped block gets an ACT_FREE. */
+enum err collect_work(struct collect *c, struct step *s) MUST_USE;
+/* Return false while the round waits for versions that are being sealed, or has ended. */
+bool collect_has_work(const struct collect *c);
+bool collect_has_ended(const struct collect *c);
+const struct collect_result *collect_result(const struct collect *c);
+/* Return the bundles that must become stable for COLLECT_UNSTABLE to go.  It may be NULL. */
+const struct vector *collect_awaited(const struct collect *c);
+
+/*
+ * The write barrier.  Between two calls of collect_work(), the caller reports everything that has
+ * come to rely on stored blocks.  A failure is returned by the next collect_work().
+ */
+void collect_keep_block(struct collect *c, const struct hash *name);
+void collect_keep_open_file(struct collect *c, uint64_t file);
+/* The file may have other versions now.  This may be called while a record is being applied. */
+void collect_touched(struct collect *c, struct inode_id file);
+/* Mark the versions of the files that were touched.  Call it at the end of each step. */
+void collect_end_step(struct collect *c);
+
+#endif

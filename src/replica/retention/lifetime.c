@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: MIT
+/*
+ * lifetime.c - why a version that is no longer current must stay: see lifetime.h
+ *
+ * Age alone is no reason to delete a version.  A member that has not heard of its end can still
+ * edit a part of it, and the new version then refers to chunks that this member never held.  A
+ * version therefore stays until it has expired and the record that ended it is stable.  Contents
+ * that are inline in their record cannot be referred to, so they only have to expire.
+ */
+#include "replica/retention/lifetime.h"
+#include "codec/manifest.h"
+#include "replica/tree/alert_rows.h"
+#include "replica/tree/reg.h"
+#include "replica/tree/times.h"
+
+static bool is_self(const struct lifetime *l, const struct device_id *device)
+{
+	return memcmp(device, l->self, sizeof(*device)) == 0;
+}
+
+/* The role of a revoked device is not recorded, so it counts as a writer. */
+static bool removes_writer(const struct lifetime *l, const struct member_record *record)
+{
+	if (record->kind != MEMBER_REMOVE && record->kind != MEMBER_RETIRE)
+		return false;
+	const struct roster_member *member = roster_find(l->roster, &record->subject);
+
+	return !member || member->left == ROLE_NONE || member->left >= ROLE_WRITER;
+}
+
+void lifetime_read_roster(struct lifetime *l)
+{
+	const struct member_record *record;
+	struct hash hash;
+
+	l->doubt_ms = INT64_MIN;
+	l->has_lost_writer = false;
+	for (uint32_t k = 0; (record = roster_next_said(l->roster, &k, &hash));) {
+		const bool lost = removes_writer(l, record);
+		const bool own = is_self(l, &record->subject) &&
+				 (record->kind == MEMBER_KEEP || record->kind == MEMBER_ROLE);
+
+		l->has_lost_writer |= lost;
+		if (lost || own)
+			l->doubt_ms = MAX(l->doubt_ms, record->wall_ms);
+	}
+}
+
+bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
+			   const struct origin *version)
+{
+	struct holding_rule rule;
+	struct device_id author;
+
+	if (!log_device(l->log, version->dot.inc, &author) || is_self(l, &author) ||
+	    roster_role(l->roster, &author) == ROLE_NONE)
+		return true;
+	if (version->time_ms - TIMES_TOLERANCE_MS <= l->doubt_ms)
+		return true;
+	/* Without keepers, a later version may still use chunks of a writer that has left. */
+	if (l->has_lost_writer && !keepers_others(l->keepers))
+		return true;
+	return keepers_rule(l->keepers, l->self, &rule) &&
+	       !holding_stayed_outside(l->view, file, &rule, version->t);
+}
+
+static struct where bundle_of(const struct lifetime *l, struct dot dot, struct where in)
+{
+	return in.seq ? in : log_where(l->log, dot);
+}
+
+static bool is_stable(const struct lifetime *l, struct where in)
+{
+	return l->alone || (in.seq && vector_get(l->stable, in.inc) >= in.seq);
+}
+
+struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version)
+{
+	return bundle_of(l, version->ender, version->ender_in);
+}
+
+static bool is_inline(const struct history_version *version)
+{
+	struct manifest manifest;
+
+	return manifest_decode(version->h.content, &manifest) || manifest.is_inline;
+}
+
+/* Judge by everything except stability. */
+static enum collect_class by_age(const struct lifetime *l, const struct history_version *version,
+				 bool thinned)
+{
+	const struct stamp ended = {version->until_t, version->by};
+	const bool replaced = version->end != HISTORY_GONE;
+
+	if (alert_rows_protects(l->view, version->inode, replaced ? ended : (struct stamp){0, 0}))
+		return COLLECT_ALERT;
+	if (version->since_ms >= l->cutoff_ms && !thinned)
+		return version->since_ms < l->wall_cutoff_ms ? COLLECT_CLOCK : COLLECT_RETAINED;
+	if (l->patient && alert_rows_may_protect(l->view, version->inode))
+		return COLLECT_RETAINED;
+	return COLLECT_GARBAGE;
+}
+
+enum collect_class lifetime_of_version(const struct lifetime *l,
+				       const struct history_version *version)
+{
+	const bool thinned = version->since_ms >= l->cutoff_ms && l->is_thinned &&
+			     l->is_thinned(l->arg, version, l->now_ms);
+	const enum collect_class class = by_age(l, version, thinned);
+
+	if (class != COLLECT_GARBAGE || is_inline(version))
+		return class;
+	return is_stable(l, lifetime_ended_in(l, version)) ? COLLECT_GARBAGE : COLLECT_UNSTABLE;
+}
+
+/* Return true if a record about a removed file is not stable, and make it the one of *removal. */
+static bool take_unstable(const struct lifetime *l, const struct origin *record,
+			  struct history_version *removal)
+{
+	if (is_stable(l, bundle_of(l, record->dot, record->in)))
+		return false;
+	removal->ender = record->dot;
+	removal->ender_in = record->in;
+	return true;
+}
+
+enum collect_class lifetime_of_removed(const struct lifetime *l, const struct inode_row *file,
+				       struct history_version *ret_removal)
+{
+	struct walk links = cells_links(file->id);
+	struct place_row place;
+	auto_link link = {0};
+
+	history_removal(l->view, file, ret_removal);
+	const enum collect_class class = by_age(l, ret_removal, false);
+
+	if (class != COLLECT_GARBAGE)
+		return class;
+	/* Members of the first release show a disputed file.  tree/forget.c decides about it. */
+	if (reg_fate(l->view, file, &place) != FATE_GONE)
+		return COLLECT_UNSTABLE;
+	while (cells_links_next(l->view, &links, &link))
+		for (uint32_t k = 0; k < link.count; k++)
+			if (take_unstable(l, &link.heads[k].o, ret_removal))
+				return COLLECT_UNSTABLE;
+	for (uint32_t k = 0; k < file->heads_count; k++)
+		if (take_unstable(l, &file->heads[k].o, ret_removal))
+			return COLLECT_UNSTABLE;
+	return COLLECT_GARBAGE;
+}

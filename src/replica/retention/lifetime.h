@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * lifetime.h - why a version that is no longer current must stay, if it must
+ *
+ * The functions only read.  They judge by one struct lifetime, which is fixed when a collection
+ * begins, so all versions of one collection are judged by the same time and the same
+ * acknowledgements.  Failures of the index are in view->bad, and then the version stays.
+ */
+#ifndef LIFETIME_H
+#define LIFETIME_H
+
+#include "replica/retention/keepers.h"
+#include "replica/tree/history.h"
+
+/* Why a block is stored.  If there are several reasons, the later one counts. */
+enum collect_class {
+	COLLECT_GARBAGE, /* nothing needs it */
+	COLLECT_OPEN, /* only an open file or a draft needs it */
+	/* history */
+	COLLECT_UNSTABLE, /* expired, but a member has not acknowledged the change that ended it */
+	COLLECT_CLOCK, /* expired by the local clock, which is not trusted yet */
+	COLLECT_RETAINED, /* within its retention time */
+	COLLECT_BASE, /* the base of an unresolved conflict */
+	COLLECT_HELD, /* a change that is held back or quarantined refers to it */
+	COLLECT_ALERT, /* an undecided mass change replaced it */
+	/* current files */
+	COLLECT_CACHE, /* may be evicted */
+	COLLECT_KEPT, /* pinned, kept or open on this device */
+	COLLECT_UNCOPIED, /* stays only because too few keepers have it */
+	/* only in reports */
+	COLLECT_SUPERSEDED, /* retained history that this device may drop when it needs space */
+	COLLECT_UNREAD, /* garbage, unless a manifest that is not on this device refers to it */
+	COLLECT_CLASSES
+};
+
+struct lifetime {
+	struct view *view;
+	struct log *log;
+	struct roster *roster;
+	struct keepers *keepers;
+	const struct device_id *self;
+	int64_t now_ms; /* the time that expiry may trust */
+	int64_t cutoff_ms; /* versions that ended before this time have expired */
+	int64_t wall_cutoff_ms; /* the same by the local clock */
+	const struct vector *stable; /* every member has acknowledged this */
+	bool alone; /* there is no other member, so every change is stable */
+	bool patient; /* keep what may still become part of a mass change */
+	/* Optional: return true if a version expires early, because the history is thinned. */
+	bool (*is_thinned)(void *arg, const struct history_version *version, int64_t now_ms);
+	void *arg;
+	/* Set by lifetime_read_roster(): */
+	int64_t doubt_ms; /* this device may have the last copy of any version written before */
+	bool has_lost_writer;
+};
+
+/* Fill in the fields that follow from the roster. */
+void lifetime_read_roster(struct lifetime *l);
+
+/* Return the bundle of the record that ended a version.  Its seq is 0 if it is not published. */
+struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version);
+
+/* Judge a version of the history.  The result is COLLECT_GARBAGE or one of the history classes. */
+enum collect_class lifetime_of_version(const struct lifetime *l,
+				       const struct history_version *version);
+
+/*
+ * Judge the versions of a file that has no name, but is still in the tree's registers.  ret_removal
+ * gets the date and the record of the removal.  If the result is COLLECT_UNSTABLE, that is a record
+ * which is not stable.
+ */
+enum collect_class lifetime_of_removed(const struct lifetime *l, const struct inode_row *file,
+				       struct history_version *ret_removal);
+
+/*
+ * Return true if other devices may rely on this one for a version that is no longer current: it
+ * wrote the version, may have promised it as a keeper, or has outlived a device that did.
+ */
+bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
+			   const struct origin *version);
+
+#endif

@@ -1,0 +1,372 @@
+// SPDX-License-Identifier: MIT
+/*
+ * reachable.c - the marks of one collection: see reachable.h
+ *
+ * The blocks are listed in the order of their names, into an array of 16 bytes each.  A block that
+ * is stored after the listing has passed its name is not in the array, so it is never dropped.
+ *
+ * A manifest node is queued whenever its mark rises, which happens a bounded number of times.  The
+ * cost is therefore linear in the stored nodes, however often hostile manifests repeat them.
+ *
+ * I1  a node whose plaintext is here has passed its mark on to its children, or is in the queue
+ */
+#include "replica/retention/reachable.h"
+#include "base/map.h"
+#include "base/room.h"
+#include "replica/db/schema.h"
+#include <stdlib.h>
+
+#define PREFIX_LEN 12 /* of a name; nobody can find a second block that starts with the same */
+
+struct slot {
+	uint8_t prefix[PREFIX_LEN];
+	unsigned stored : 20;
+	unsigned is_node : 1; /* its plaintext was here when it was listed */
+	unsigned mark : 10; /* pack() */
+};
+static_assert(sizeof(struct slot) == 16, "a million blocks take 16 MB");
+static_assert(ENTRY_STORED_MAX < 1u << 20, "the length of a block fits");
+
+struct cursor { /* in one table */
+	struct hash name;
+	uint32_t stored;
+	enum { CURSOR_NEW, CURSOR_AT_ROW, CURSOR_AT_END } state;
+};
+
+struct queued {
+	struct missing node;
+	struct mark mark;
+};
+
+struct reachable {
+	struct kv *kv;
+	struct reachable_hooks hooks;
+	struct cursor blocks, nodes;
+	struct slot *slots;
+	uint32_t count, capacity;
+	struct map *late; /* name -> mark, of nodes that came after the listing */
+	struct queued *queue;
+	uint32_t queued, queue_capacity;
+	struct wr plain; /* of the node that is being followed */
+};
+
+struct reachable *reachable_new(struct kv *kv, const struct reachable_hooks *hooks)
+{
+	struct reachable *r = calloc(1, sizeof(*r));
+
+	if (!r)
+		return NULL;
+	r->kv = kv;
+	r->hooks = *hooks;
+	r->late = map_new();
+	if (r->late)
+		return r;
+	free(r);
+	return NULL;
+}
+
+void reachable_free(struct reachable *r)
+{
+	if (!r)
+		return;
+	map_free(r->late);
+	wr_fini(&r->plain);
+	free(r->queue);
+	free(r->slots);
+	free(r);
+}
+
+static struct step_key key_of(enum table table, const uint8_t *name, size_t len)
+{
+	struct step_key key;
+
+	step_key_init(&key, table);
+	step_key_raw(&key, name, len);
+	return key;
+}
+
+/* ---- listing ---- */
+
+static enum err advance(struct kv *kv, enum table table, struct cursor *c)
+{
+	const struct step_key from = key_of(table, c->name.b, c->state ? HASH_LEN : 0);
+	struct bytes key, value;
+	uint64_t addr;
+	uint8_t kind;
+	const enum err e = kv_next_in(kv, step_key_view(&from), 1, true, &key, &value);
+
+	c->state = e ? CURSOR_AT_END : CURSOR_AT_ROW;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	if (key.len != 1 + HASH_LEN)
+		return fail(ERR_DAMAGED);
+	memcpy(c->name.b, key.at + 1, HASH_LEN);
+	return table == TABLE_PIECE ? mapping_piece(kv, &c->name, &addr, &kind, &c->stored)
+				    : ERR_OK;
+}
+
+/* Return the slot for a name that is not below any listed one, or NULL without memory. */
+static struct slot *last_slot(struct reachable *r, const struct hash *name)
+{
+	if (r->count && memcmp(r->slots[r->count - 1].prefix, name->b, PREFIX_LEN) == 0)
+		return &r->slots[r->count - 1];
+	struct slot *slots = room_for_one(r->slots, r->count, &r->capacity, sizeof(*slots));
+
+	if (!slots)
+		return NULL;
+	r->slots = slots;
+	slots[r->count] = (struct slot){.stored = 0};
+	memcpy(slots[r->count].prefix, name->b, PREFIX_LEN);
+	return &slots[r->count++];
+}
+
+enum err reachable_list(struct reachable *r)
+{
+	if (r->blocks.state == CURSOR_NEW)
+		return advance(r->kv, TABLE_PIECE, &r->blocks);
+	if (r->nodes.state == CURSOR_NEW)
+		return advance(r->kv, TABLE_NODE, &r->nodes);
+	if (r->blocks.state == CURSOR_AT_END && r->nodes.state == CURSOR_AT_END)
+		return ERR_NOENT;
+	const bool is_node = r->blocks.state == CURSOR_AT_END ||
+			     (r->nodes.state == CURSOR_AT_ROW &&
+			      memcmp(&r->nodes.name, &r->blocks.name, HASH_LEN) < 0);
+	struct cursor *next = is_node ? &r->nodes : &r->blocks;
+	struct slot *slot = last_slot(r, &next->name);
+
+	if (!slot)
+		return fail(ERR_NOMEM);
+	if (is_node)
+		slot->is_node = true;
+	else
+		slot->stored = MIN(next->stored, ENTRY_STORED_MAX) & 0xfffff;
+	return advance(r->kv, is_node ? TABLE_NODE : TABLE_PIECE, next);
+}
+
+/* ---- marking ---- */
+
+static uint16_t pack(struct mark m)
+{
+	return (uint16_t)(m.class | m.youth << 4 | m.reached << 7 | m.relied_on << 8 |
+			  m.complete << 9);
+}
+
+static struct mark unpack(unsigned bits)
+{
+	return (struct mark){.class = bits & 15,
+			     .youth = bits >> 4 & 7,
+			     .reached = bits >> 7 & 1,
+			     .relied_on = bits >> 8 & 1,
+			     .complete = bits >> 9 & 1};
+}
+
+/* Return the packed mark that covers two packed marks. */
+static uint16_t join(unsigned a, unsigned b)
+{
+	return (uint16_t)(MAX(a & 15, b & 15) | MAX(a & 0x70, b & 0x70) | ((a | b) & 0x380));
+}
+
+static int compare_prefix(const void *name, const void *slot)
+{
+	return memcmp(name, ((const struct slot *)slot)->prefix, PREFIX_LEN);
+}
+
+static struct slot *find(const struct reachable *r, const struct hash *name)
+{
+	return r->count ? bsearch(name->b, r->slots, r->count, sizeof(*r->slots), compare_prefix)
+			: NULL;
+}
+
+static enum err enqueue(struct reachable *r, const struct missing *node, struct mark mark)
+{
+	struct queued *queue =
+		room_for_one(r->queue, r->queued, &r->queue_capacity, sizeof(*queue));
+
+	if (!queue)
+		return fail(ERR_NOMEM);
+	r->queue = queue;
+	queue[r->queued++] = (struct queued){*node, mark};
+	return ERR_OK;
+}
+
+static enum err mark_slot(struct reachable *r, struct slot *slot, const struct missing *block,
+			  struct mark mark)
+{
+	const uint16_t joined = join(slot->mark, pack(mark));
+
+	if (joined == slot->mark)
+		return ERR_OK;
+	slot->mark = joined & 0x3ffu;
+	/* A hostile entry may call a node a chunk, so the listing decides (I1). */
+	return slot->is_node ? enqueue(r, block, unpack(joined)) : ERR_OK;
+}
+
+static enum err mark_late_node(struct reachable *r, const struct missing *node, struct mark mark)
+{
+	const struct step_key key = key_of(TABLE_NODE, node->name.b, HASH_LEN);
+	struct bytes value;
+	uint16_t old = 0;
+
+	if (map_get(r->late, BYTES_OF(node->name.b), &value))
+		memcpy(&old, value.at, sizeof(old));
+	const uint16_t joined = join(old, pack(mark));
+
+	if (joined == old)
+		return ERR_OK;
+	enum err e = kv_get(r->kv, step_key_view(&key), &value);
+
+	if (e == ERR_NOENT)
+		return mark.complete ? r->hooks.unread(r->hooks.arg, node) : ERR_OK;
+	if (!e)
+		e = map_put(r->late, BYTES_OF(node->name.b),
+			    (struct bytes){(const uint8_t *)&joined, sizeof(joined)});
+	return e ? e : enqueue(r, node, unpack(joined));
+}
+
+/* Return true if this device has sealed these contents.  Then it may have the only copy. */
+static bool was_sealed_here(struct reachable *r, const struct entry *entry)
+{
+	const struct step_key key = key_of(TABLE_KNOWN, entry->id.b, HASH_LEN);
+	struct bytes value;
+
+	return kv_get(r->kv, step_key_view(&key), &value) != ERR_NOENT;
+}
+
+static enum err mark_entry(struct reachable *r, const struct entry *entry, struct mark mark)
+{
+	const bool is_node = entry->kind == ENTRY_NODE;
+	const struct missing block = {.name = entry->name,
+				      .kind = is_node ? SEAL_NODE : SEAL_CHUNK,
+				      .stored = entry->stored};
+
+	if (entry->kind == ENTRY_HOLE)
+		return ERR_OK;
+	if (r->hooks.block)
+		r->hooks.block(r->hooks.arg, &entry->name);
+	struct slot *slot = find(r, &entry->name);
+
+	if (slot && !mark.relied_on && !unpack(slot->mark).relied_on)
+		mark.relied_on = was_sealed_here(r, entry);
+	const enum err e = slot ? mark_slot(r, slot, &block, mark) : ERR_OK;
+
+	if (e || !is_node || (slot && slot->is_node))
+		return e;
+	return mark_late_node(r, &block, mark);
+}
+
+enum err reachable_mark(struct reachable *r, struct bytes manifest, struct mark mark)
+{
+	struct manifest root;
+
+	if (manifest_decode(manifest, &root) || root.is_inline)
+		return ERR_OK;
+	mark.reached = true;
+	for (uint32_t k = 0; k < root.count; k++) {
+		const enum err e = mark_entry(r, &root.at[k], mark);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+enum err reachable_mark_block(struct reachable *r, const struct hash *name, struct mark mark)
+{
+	struct slot *slot = find(r, name);
+
+	if (r->hooks.block)
+		r->hooks.block(r->hooks.arg, name);
+	mark.reached = true;
+	return slot ? mark_slot(r, slot, &(struct missing){.name = *name}, mark) : ERR_OK;
+}
+
+enum err reachable_follow(struct reachable *r, uint32_t *ret_children)
+{
+	struct bytes plain;
+	struct entry child;
+
+	*ret_children = 0;
+	if (!r->queued)
+		return ERR_NOENT;
+	const struct queued next = r->queue[--r->queued];
+	const struct step_key key = key_of(TABLE_NODE, next.node.name.b, HASH_LEN);
+	enum err e = kv_get(r->kv, step_key_view(&key), &plain);
+
+	if (e) /* this collection has dropped it already */
+		return e == ERR_NOENT ? ERR_OK : e;
+	wr_reset(&r->plain);
+	wr_bytes(&r->plain, plain);
+	if (r->plain.bad)
+		return fail(ERR_NOMEM);
+	struct rd entries = rd_of(wr_view(&r->plain));
+
+	(void)rd_span(&entries, NODE_HEAD);
+	for (; !e && rd_left(&entries); ++*ret_children)
+		e = entry_decode(&entries, &child) ? fail(ERR_DAMAGED)
+						   : mark_entry(r, &child, next.mark);
+	return e;
+}
+
+/* ---- results ---- */
+
+bool reachable_has(const struct reachable *r, const struct hash *name)
+{
+	const struct slot *slot = find(r, name);
+
+	return slot && slot->stored;
+}
+
+uint32_t reachable_count(const struct reachable *r)
+{
+	return r->count;
+}
+
+struct mark reachable_mark_at(const struct reachable *r, uint32_t position)
+{
+	return unpack(r->slots[position].mark);
+}
+
+uint32_t reachable_stored_at(const struct reachable *r, uint32_t position)
+{
+	return r->slots[position].stored;
+}
+
+bool reachable_is_node_at(const struct reachable *r, uint32_t position)
+{
+	return r->slots[position].is_node;
+}
+
+static enum err full_name(struct reachable *r, enum table table, const struct slot *slot,
+			  struct hash *ret)
+{
+	const struct step_key from = key_of(table, slot->prefix, PREFIX_LEN);
+	struct bytes key, value;
+	const enum err e = kv_next_in(r->kv, step_key_view(&from), from.len, false, &key, &value);
+
+	if (e)
+		return e;
+	if (key.len != 1 + HASH_LEN)
+		return fail(ERR_DAMAGED);
+	memcpy(ret->b, key.at + 1, HASH_LEN);
+	return ERR_OK;
+}
+
+enum err reachable_drop_at(struct reachable *r, struct step *s, uint32_t position,
+			   uint32_t *ret_stored)
+{
+	struct slot *slot = &r->slots[position];
+	struct hash name;
+	enum err e = full_name(r, TABLE_PIECE, slot, &name);
+
+	slot->stored = 0;
+	*ret_stored = 0;
+	if (!e)
+		e = mapping_drop_piece(r->kv, s, &name, ret_stored);
+	if (slot->is_node && (!e || e == ERR_NOENT))
+		e = full_name(r, TABLE_NODE, slot, &name);
+	if (e || !slot->is_node)
+		return e == ERR_NOENT ? ERR_OK : e;
+	const struct step_key key = key_of(TABLE_NODE, name.b, HASH_LEN);
+
+	return kv_del(r->kv, step_key_view(&key));
+}

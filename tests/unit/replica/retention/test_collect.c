@@ -1,0 +1,707 @@
+// SPDX-License-Identifier: MIT
+/* test_collect.c - which blocks the collector drops, and when */
+#include "brakefix.h"
+#include "replica/node_collect.h"
+#include "replica/node_impl.h"
+#include "replica/tree/alerts.h"
+
+#define SECOND_MS INT64_C(1000)
+#define HOUR_MS (3600 * SECOND_MS)
+#define DAY_MS (24 * HOUR_MS)
+#define KEEP_MS (20 * HOUR_MS) /* too short for thinning */
+#define LARGE 40 /* chunks: such a version has manifest nodes */
+
+#define auto_pair __attribute__((cleanup(pair_fini))) struct pair
+
+static void restart(struct side *s, int64_t keep_ms)
+{
+	pair_unlink(s->pair);
+	pair_stop(s);
+	s->config.keep_ms = keep_ms;
+	pair_start(s);
+}
+
+/* Let time pass, with enough steps for acknowledgements and rounds. */
+static void pass(struct pair *p, int64_t ms)
+{
+	for (int k = 0; k < 8; k++) {
+		pair_run(p);
+		pair_wait(p, (uint64_t)ms * 1000 / 8);
+	}
+	pair_run(p);
+}
+
+static void settle(struct pair *p)
+{
+	pass(p, 240 * SECOND_MS);
+}
+
+static void expire(struct pair *p)
+{
+	pass(p, KEEP_MS + HOUR_MS);
+	pass(p, 4 * HOUR_MS);
+}
+
+/* Start A, and B as a writer unless A is to be alone. */
+static void start(struct pair *p, bool alone, int64_t keep_ms)
+{
+	pair_init(p, alone ? ROLE_NONE : ROLE_WRITER);
+	restart(&p->a, keep_ms);
+	restart(&p->b, keep_ms);
+	if (!alone)
+		pair_link(p);
+	settle(p);
+}
+
+/* Return chunks that are numbered from first.  The bytes last until the next call. */
+static struct bytes chunks(uint32_t first, uint32_t count)
+{
+	static uint8_t data[LARGE * PAIR_CHUNK];
+
+	memset(data, 1, sizeof(data));
+	for (uint32_t k = 0; k < count; k++)
+		memcpy(data + (size_t)k * PAIR_CHUNK, &(uint32_t){first + k}, sizeof(first));
+	return (struct bytes){data, (size_t)count * PAIR_CHUNK};
+}
+
+static enum err count_row(void *count, struct bytes key, struct bytes value)
+{
+	(void)key;
+	(void)value;
+	++*(uint32_t *)count;
+	return ERR_OK;
+}
+
+static uint32_t rows(struct side *s, const char *prefix)
+{
+	uint32_t count = 0;
+
+	assert_int_equal(kv_each(s->kv, bytes_text(prefix), count_row, &count), ERR_OK);
+	return count;
+}
+
+static uint32_t blocks(struct side *s)
+{
+	return rows(s, "c");
+}
+
+static uint64_t request(struct side *s, struct collect_request r)
+{
+	struct event ev = {.kind = EV_COLLECT, .collect.request = r};
+
+	assert_int_equal(node_room(s->node, &ev), 0);
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+	return ev.collect.ticket;
+}
+
+static struct collect_result collect(struct side *s, struct collect_request r)
+{
+	const uint64_t ticket = request(s, r);
+	struct collect_report report;
+
+	pair_run(s->pair);
+	assert_true(node_collect_done(s->node, ticket));
+	node_collect_answer(s->node, &report);
+	assert_false(report.skipped);
+	return report.last;
+}
+
+static const struct collect_request everything = {.trust_clock = true};
+
+/* Return the chunks of a class.  A stored chunk is a little longer than its contents. */
+static uint64_t measure(struct side *s, enum collect_class class)
+{
+	const struct collect_request r = {.older_than_ms = -1, .dry_run = true};
+
+	return collect(s, r).bytes[class] / PAIR_CHUNK;
+}
+
+static void tick(struct side *s, bool full)
+{
+	assert_int_equal(pair_step(s, &(struct event){.kind = EV_TICK, .tick.full = full}), ERR_OK);
+}
+
+static void hold(struct side *s, enum event_kind kind, bool yes)
+{
+	struct event ev = {.kind = kind, .hold = {.inode = INODE_ROOT, .yes = yes}};
+
+	pair_run(s->pair);
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+	pair_run(s->pair);
+}
+
+static void assert_complete(struct side *s, const char *name)
+{
+	struct node_stat st;
+	struct shown entry;
+	uint64_t local;
+
+	assert_int_equal(pair_lookup(s, name, &entry), ERR_OK);
+	assert_int_equal(node_stat(s->node, entry.id, 0, &st), ERR_OK);
+	assert_int_equal(node_local_bytes(s->node, st.a.content, &local), ERR_OK);
+	assert_int_equal(local, st.size);
+}
+
+static void assert_can_fetch(struct side *s, const char *name)
+{
+	hold(s, EV_FETCH, true);
+	assert_complete(s, name);
+}
+
+static void versions_go_when_they_expire(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	(void)pair_put(&p.a, "removed", chunks(100, LARGE));
+	const uint32_t before = blocks(&p.a);
+
+	pair_edit(&p.a, "f", chunks(10, 2));
+	assert_int_equal(pair_unlink_name(&p.a, "removed"), ERR_OK);
+	pass(&p, KEEP_MS - SECOND_MS);
+	assert_int_equal(blocks(&p.a), before + 2);
+	assert_int_equal(measure(&p.a, COLLECT_RETAINED), LARGE + 2);
+	assert_int_equal(measure(&p.a, COLLECT_UNCOPIED), 3);
+	pass(&p, 3 * HOUR_MS);
+	assert_int_equal(blocks(&p.a), 3);
+	assert_int_equal(p.a.did[ACT_FREE], before - 1);
+	assert_int_equal(rows(&p.a, "N") + rows(&p.a, "Hv"), 0);
+	assert_int_equal(rows(&p.a, "k"), 3);
+	assert_complete(&p.a, "f");
+	pass(&p, 3 * HOUR_MS);
+	assert_true(node_collect_deadline(p.a.node) == UINT64_MAX);
+}
+
+static void a_request_works_on_a_full_disk(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, 30 * DAY_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	const struct collect_result dry = collect(&p.a, (struct collect_request){.dry_run = true});
+
+	assert_int_equal(dry.bytes[COLLECT_GARBAGE] / PAIR_CHUNK, 3);
+	assert_int_equal(blocks(&p.a), 3);
+	for (uint64_t ticket = request(&p.a, everything); !node_collect_done(p.a.node, ticket);)
+		tick(&p.a, true);
+	assert_int_equal(blocks(&p.a), 0);
+}
+
+static void a_clock_that_jumps_is_trusted_only_on_request(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	p.a.skew_ms = 400 * DAY_MS;
+	restart(&p.a, KEEP_MS);
+	pass(&p, 2 * HOUR_MS);
+	assert_int_equal(measure(&p.a, COLLECT_CLOCK), 3);
+	const struct collect_request now = {.older_than_ms = -1, .trust_clock = true};
+
+	assert_int_equal(collect(&p.a, now).freed_blocks, 3);
+}
+
+static void an_absent_member_finds_the_base_of_its_edit(void **state)
+{
+	struct collect_blocker blockers[2];
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.a, "edited", chunks(0, 3));
+	(void)pair_put(&p.a, "removed", chunks(10, 3));
+	(void)pair_put(&p.a, "other", chunks(20, 3));
+	settle(&p);
+	pair_unlink(&p);
+	pair_edit(&p.a, "edited", chunks(30, 3));
+	pair_edit(&p.a, "other", chunks(40, 3));
+	assert_int_equal(pair_unlink_name(&p.a, "removed"), ERR_OK);
+	expire(&p);
+	restart(&p.a, KEEP_MS); /* with a new index */
+	expire(&p);
+	assert_int_equal(collect(&p.a, everything).bytes[COLLECT_UNSTABLE] / PAIR_CHUNK, 9);
+	assert_int_equal(node_collect_blockers(p.a.node, true, blockers, 2), 1);
+	assert_memory_equal(&blockers[0].device, &p.b.config.device.pub, sizeof(struct device_id));
+	assert_false(blockers[0].connected);
+	pair_edit(&p.b, "edited", chunks(50, 1));
+	pair_edit(&p.b, "removed", chunks(51, 1));
+	pair_link(&p);
+	settle(&p);
+	assert_int_equal(p.a.did[ACT_FREE], 3); /* of "other" */
+	assert_can_fetch(&p.b, "edited");
+	assert_can_fetch(&p.b, "removed");
+}
+
+static void retiring_a_member_frees_what_it_blocked(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	settle(&p);
+	pair_unlink(&p);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	expire(&p);
+	assert_int_equal(blocks(&p.a), 3);
+	assert_int_equal(decide(&p.a, MEMBER_RETIRE), ERR_OK);
+	settle(&p);
+	assert_int_equal(blocks(&p.a), 0);
+}
+
+static void the_base_of_a_conflict_stays(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 2));
+	settle(&p);
+	pair_unlink(&p);
+	pair_edit(&p.a, "f", chunks(10, 2));
+	pair_edit(&p.b, "f", chunks(20, 2));
+	pair_link(&p);
+	expire(&p);
+	assert_int_equal(measure(&p.a, COLLECT_BASE), 2);
+	struct shown copy;
+
+	assert_int_equal(view_next(node_view(p.a.node), INODE_ROOT, bytes_text("f"), &copy),
+			 ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.a, (const char *)copy.name), ERR_OK);
+	pass(&p, 4 * HOUR_MS);
+	assert_int_equal(p.a.did[ACT_FREE], 2);
+}
+
+static void an_open_file_stays_until_it_is_closed(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, 1);
+	const uint64_t file = pair_open(&p.a, pair_put(&p.a, "f", chunks(0, 3)), false);
+
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	settle(&p);
+	assert_int_equal(measure(&p.a, COLLECT_OPEN), 3);
+	assert_int_equal(pair_close(&p.a, file, false), ERR_OK);
+	pass(&p, 8 * SECOND_MS);
+	assert_int_equal(blocks(&p.a), 0);
+}
+
+static void a_writer_on_a_replaced_version_keeps_it_elsewhere(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, 1);
+	const struct inode_id f = pair_put(&p.a, "f", chunks(0, 3));
+
+	settle(&p);
+	const uint64_t writer = pair_open(&p.b, f, true);
+
+	pair_edit(&p.a, "f", chunks(10, 3));
+	expire(&p);
+	assert_int_equal(measure(&p.a, COLLECT_UNSTABLE), 3);
+	assert_int_equal(pair_write(&p.b, writer, 0, chunks(20, 1)), ERR_OK);
+	assert_int_equal(pair_close(&p.b, writer, true), ERR_OK);
+	expire(&p);
+	assert_can_fetch(&p.b, "f");
+	assert_int_equal(measure(&p.a, COLLECT_UNSTABLE), 0);
+}
+
+static void a_copy_takes_no_blocks_from_a_replaced_version(void **state)
+{
+	struct event copy = {.kind = EV_COPY, .copy.len = PAIR_CHUNK};
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, 1);
+	const struct inode_id f = pair_put(&p.a, "f", chunks(0, 3));
+
+	settle(&p);
+	copy.copy.from = pair_open(&p.b, f, false);
+	copy.copy.file = pair_open(&p.b, pair_put(&p.b, "copy", chunks(0, 0)), true);
+	pair_edit(&p.a, "f", chunks(10, 3));
+	settle(&p);
+	assert_int_equal(pair_step(&p.b, &copy), ERR_NOTSUP);
+}
+
+/* A holds the only copy of most chunks of B's version, and has not seen its manifest nodes. */
+static void write_unread_version(struct pair *p)
+{
+	start(p, false, KEEP_MS);
+	(void)pair_put(&p->a, "f", chunks(0, LARGE));
+	settle(p);
+	pair_edit(&p->b, "f", chunks(100, 1));
+	settle(p);
+	settle(p);
+}
+
+static void missing_nodes_are_fetched_first(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	write_unread_version(&p);
+	pair_unlink(&p);
+	expire(&p);
+	assert_int_equal(p.a.did[ACT_FREE], 0);
+	assert_true(measure(&p.a, COLLECT_UNREAD) > 0);
+	pair_link(&p);
+	settle(&p);
+	assert_int_equal(p.a.did[ACT_FREE], 4); /* the first chunk, and three nodes */
+	assert_can_fetch(&p.b, "f");
+}
+
+static enum err delete_row(void *kv, struct bytes key, struct bytes value)
+{
+	(void)value;
+	return kv_del(kv, key);
+}
+
+static void a_node_that_nobody_has_blocks_nothing(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	write_unread_version(&p);
+	assert_int_equal(kv_each(p.b.kv, bytes_text("c"), delete_row, p.b.kv), ERR_OK);
+	const struct collect_result result = collect(&p.a, everything);
+
+	assert_int_equal(result.bytes[COLLECT_UNREAD], 0);
+	assert_true(result.freed_blocks > 0);
+}
+
+/* Write versions on A that B fetches.  A keeps everything. */
+static void cache_versions(struct pair *p)
+{
+	start(p, false, KEEP_MS);
+	hold(&p->a, EV_KEEP, true);
+	(void)pair_put(&p->a, "f", chunks(0, 2));
+	for (uint32_t k = 1; k <= 2; k++) {
+		hold(&p->b, EV_FETCH, true);
+		pass(p, 5 * HOUR_MS);
+		pair_edit(&p->a, "f", chunks(10 * k, 2));
+	}
+	hold(&p->b, EV_FETCH, true);
+	settle(p);
+}
+
+static uint32_t after_reclaim(struct side *s, uint64_t bytes)
+{
+	node_collect_reclaim(s->node, bytes);
+	assert_true(node_collect_is_busy(s->node));
+	pair_run(s->pair);
+	assert_false(node_collect_is_busy(s->node));
+	return blocks(s);
+}
+
+static void a_cache_drops_superseded_versions_when_it_needs_space(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	cache_versions(&p);
+	assert_int_equal(measure(&p.b, COLLECT_SUPERSEDED), 4);
+	assert_int_equal(measure(&p.b, COLLECT_CACHE), 2);
+	assert_int_equal(after_reclaim(&p.b, 1), 4);
+	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 2);
+	assert_complete(&p.b, "f");
+	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 6);
+}
+
+static void a_former_keeper_holds_what_it_promised(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	cache_versions(&p);
+	hold(&p.b, EV_KEEP, true);
+	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 6);
+	hold(&p.b, EV_KEEP, false);
+	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 6);
+}
+
+static void a_cache_holds_versions_whose_author_has_left(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.b, "f", chunks(0, 2));
+	hold(&p.a, EV_FETCH, true);
+	pair_edit(&p.b, "f", chunks(10, 2));
+	settle(&p);
+	assert_int_equal(measure(&p.a, COLLECT_SUPERSEDED), 2);
+	assert_int_equal(decide(&p.a, MEMBER_RETIRE), ERR_OK);
+	pair_unlink(&p);
+	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 2);
+}
+
+static void own_chunks_in_the_version_of_another_stay(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	settle(&p);
+	pair_edit(&p.b, "f", chunks(10, 1));
+	expire(&p);
+	pair_edit(&p.b, "f", chunks(20, 3));
+	settle(&p);
+	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 2);
+}
+
+static void a_joiner_dates_the_history_by_the_records(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 1));
+	pair_edit(&p.a, "f", chunks(1, 1));
+	assert_int_equal(pair_step(&p.a, &(struct event){.kind = EV_CUT}), ERR_OK);
+	pass(&p, KEEP_MS - 4 * HOUR_MS);
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	settle(&p);
+	assert_int_equal(rows(&p.b, "Hv"), 1);
+	pass(&p, 8 * HOUR_MS);
+	assert_int_equal(rows(&p.b, "Hv"), 0);
+}
+
+/* ---- mass changes and held changes ---- */
+
+static void put_files(struct side *s, uint32_t first_chunk)
+{
+	char name[16];
+
+	for (unsigned k = 0; k < FILES; k++) {
+		name_of(k, name);
+		(void)pair_put(s, name, chunks(first_chunk + k, 1));
+	}
+}
+
+static void start_guarded(struct pair *p, bool warn)
+{
+	start(p, false, 1);
+	p->a.config.brake = (struct brake_limits){.percent = 30, .files = LIMIT, .warn = warn};
+	restart(&p->a, 1);
+	pair_link(p);
+	put_files(&p->a, 0);
+	pass(p, HOUR_MS);
+}
+
+static void an_undecided_mass_change_keeps_all_its_versions(void **state)
+{
+	struct alert alert;
+	auto_pair p;
+
+	(void)state;
+	start_guarded(&p, true);
+	b_removes(&p, 0, LIMIT / 2);
+	settle(&p);
+	b_removes(&p, LIMIT / 2, FILES);
+	expire(&p);
+	assert_int_equal(collect(&p.a, everything).bytes[COLLECT_ALERT] / PAIR_CHUNK, FILES);
+	assert_int_equal(alerts_find(node_view(p.a.node), &p.b.config.device.pub, &alert), ERR_OK);
+	assert_int_equal(
+		pair_step(&p.a, &(struct event){.kind = EV_DECIDE, .decide.alert = &alert}),
+		ERR_OK);
+	settle(&p);
+	assert_int_equal(blocks(&p.a), 0);
+}
+
+static void a_quarantined_change_keeps_its_base(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, 1);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	settle(&p);
+	pair_unlink(&p);
+	pair_edit(&p.b, "f", chunks(10, 1));
+	assert_int_equal(decide(&p.a, MEMBER_REJECT), ERR_OK);
+	pair_edit(&p.a, "f", chunks(20, 3));
+	pair_link(&p);
+	expire(&p);
+	assert_int_equal(measure(&p.a, COLLECT_HELD), 2);
+	assert_int_equal(measure(&p.b, COLLECT_HELD), 1);
+	restart(&p.a, 1);
+	restart(&p.b, 1);
+	assert_int_equal(measure(&p.a, COLLECT_HELD), 2);
+	assert_int_equal(measure(&p.b, COLLECT_HELD), 1);
+}
+
+/* ---- changes during a round ---- */
+
+/* Store blocks that nothing refers to, so that a round takes many steps. */
+static void add_garbage(struct side *s, uint32_t count)
+{
+	for (uint32_t k = 0; k < count; k++) {
+		struct hash name;
+
+		hash_blake((struct bytes){(const uint8_t *)&k, sizeof(k)}, &name);
+		assert_int_equal(mapping_put_piece(s->kv, &name, SEAL_CHUNK, k, 1), ERR_OK);
+	}
+}
+
+#define ROUND_STEPS 10 /* more than a round over GARBAGE blocks takes */
+#define GARBAGE (3 * COLLECT_STEP_ROWS)
+
+static void old_contents_may_be_written_again_at_any_step(void **state)
+{
+	(void)state;
+	for (uint32_t step = 0; step < 2 * ROUND_STEPS; step++) {
+		auto_pair p;
+
+		start(&p, true, KEEP_MS);
+		(void)pair_put(&p.a, "old", chunks(0, LARGE));
+		assert_int_equal(pair_unlink_name(&p.a, "old"), ERR_OK);
+		add_garbage(&p.a, GARBAGE);
+		const uint64_t ticket = request(&p.a, everything);
+
+		for (uint32_t k = 0; k < step / 2; k++)
+			tick(&p.a, false);
+		/* The sealer takes over the known chunks, or has found them and is not done yet. */
+		p.a.hold_seals = step % 2;
+		(void)pair_put(&p.a, "new", chunks(0, LARGE));
+		pair_run(&p);
+		pair_seal_now(&p.a);
+		pair_run(&p);
+		assert_true(node_collect_done(p.a.node, ticket));
+		assert_complete(&p.a, "new");
+		assert_true(blocks(&p.a) < 2 * LARGE);
+	}
+}
+
+static void a_block_that_the_sealer_has_found_stays(void **state)
+{
+	(void)state;
+	for (uint32_t step = 0; step < ROUND_STEPS; step++) {
+		struct manifest old;
+		struct entry found;
+		struct node_stat st;
+		auto_pair p;
+
+		start(&p, true, KEEP_MS);
+		assert_int_equal(node_stat(p.a.node, pair_put(&p.a, "old", chunks(0, 1)), 0, &st),
+				 ERR_OK);
+		assert_int_equal(manifest_decode(st.a.content, &old), ERR_OK);
+		assert_int_equal(pair_unlink_name(&p.a, "old"), ERR_OK);
+		add_garbage(&p.a, GARBAGE);
+		(void)request(&p.a, everything);
+		for (uint32_t k = 0; k < step; k++)
+			tick(&p.a, false);
+		pair_wait(&p, 1);
+		p.a.hold_seals = true;
+		(void)pair_put(&p.a, "new", chunks(0, 1));
+		const enum err known = node_known(p.a.node, &old.at[0], (struct bytes){0}, &found);
+
+		pair_run(&p);
+		assert_int_equal(mapping_has(p.a.kv, &old.at[0].name), known);
+	}
+}
+
+static void a_folder_that_is_never_quiet_is_collected(void **state)
+{
+	auto_pair p;
+	uint32_t steps = 0;
+
+	(void)state;
+	start(&p, true, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 1));
+	add_garbage(&p.a, GARBAGE);
+	for (uint64_t ticket = request(&p.a, everything); !node_collect_done(p.a.node, ticket);) {
+		assert_true(++steps < ROUND_STEPS);
+		pair_edit(&p.a, "f", chunks(steps, 1));
+		tick(&p.a, false);
+	}
+	assert_true(blocks(&p.a) <= steps + 1);
+	assert_complete(&p.a, "f");
+}
+
+/* ---- hostile manifests ---- */
+
+static enum err no_unread(void *arg, const struct missing *node)
+{
+	(void)arg;
+	(void)node;
+	return ERR_INVAL;
+}
+
+/* Each node names the next 256 times, the last names the first, and the root calls it a chunk. */
+static void repeated_nodes_are_followed_once(void **state)
+{
+	static struct entry children[MANIFEST_NODE_MAX];
+	const uint8_t levels = MANIFEST_DEPTH_MAX;
+	struct kv *kv = kv_new_map();
+	struct reachable *r = reachable_new(kv, &(struct reachable_hooks){.unread = no_unread});
+	struct entry entry = {.kind = ENTRY_NODE, .len = 1, .stored = 1, .id = {{1}}};
+	auto_wr bytes = {0};
+	uint32_t followed = 0, count;
+
+	(void)state;
+	for (uint8_t level = 0; level < levels; level++) {
+		entry.name.b[0] = (uint8_t)(1 + (level + 1) % levels);
+		for (size_t k = 0; k < ARRAY_LEN(children); k++)
+			children[k] = entry;
+		wr_reset(&bytes);
+		node_encode(&bytes, 1, children, ARRAY_LEN(children));
+		entry.name.b[0] = (uint8_t)(1 + level);
+		assert_int_equal(mapping_put_node(kv, &entry.name, wr_view(&bytes)), ERR_OK);
+	}
+	while (!reachable_list(r))
+		;
+	entry.kind = ENTRY_CHUNK;
+	wr_reset(&bytes);
+	manifest_encode(&bytes, &(struct manifest){.size = 1, .count = 1, .at = {entry}});
+	const struct mark mark = {.class = COLLECT_KEPT, .relied_on = true, .complete = true};
+
+	assert_int_equal(reachable_mark(r, wr_view(&bytes), mark), ERR_OK);
+	while (!reachable_follow(r, &count))
+		followed++;
+	assert_int_equal(followed, levels);
+	for (uint32_t k = 0; k < levels; k++)
+		assert_int_equal(reachable_mark_at(r, k).class, COLLECT_KEPT);
+	reachable_free(r);
+	kv_free_map(kv);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(versions_go_when_they_expire),
+		cmocka_unit_test(a_request_works_on_a_full_disk),
+		cmocka_unit_test(a_clock_that_jumps_is_trusted_only_on_request),
+		cmocka_unit_test(an_absent_member_finds_the_base_of_its_edit),
+		cmocka_unit_test(retiring_a_member_frees_what_it_blocked),
+		cmocka_unit_test(the_base_of_a_conflict_stays),
+		cmocka_unit_test(an_open_file_stays_until_it_is_closed),
+		cmocka_unit_test(a_writer_on_a_replaced_version_keeps_it_elsewhere),
+		cmocka_unit_test(a_copy_takes_no_blocks_from_a_replaced_version),
+		cmocka_unit_test(missing_nodes_are_fetched_first),
+		cmocka_unit_test(a_node_that_nobody_has_blocks_nothing),
+		cmocka_unit_test(a_cache_drops_superseded_versions_when_it_needs_space),
+		cmocka_unit_test(a_former_keeper_holds_what_it_promised),
+		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
+		cmocka_unit_test(own_chunks_in_the_version_of_another_stay),
+		cmocka_unit_test(a_joiner_dates_the_history_by_the_records),
+		cmocka_unit_test(an_undecided_mass_change_keeps_all_its_versions),
+		cmocka_unit_test(a_quarantined_change_keeps_its_base),
+		cmocka_unit_test(old_contents_may_be_written_again_at_any_step),
+		cmocka_unit_test(a_block_that_the_sealer_has_found_stays),
+		cmocka_unit_test(a_folder_that_is_never_quiet_is_collected),
+		cmocka_unit_test(repeated_nodes_are_followed_once),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
