@@ -10,12 +10,14 @@
  * SHIM_KEEP_NEGATIVE a dentry cannot be expired, as on Linux 6.19 to 7.1
  * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
  * SHIM_FS_TYPE       statfs() returns this hexadecimal type for paths that contain "/foreign"
+ * SHIM_NO_FALLOCATE  fallocate() is not supported, as on exFAT
  * SHIM_MOUNTS        setmntent() reads this file
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  */
 #define FUSE_USE_VERSION 314
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <fuse_lowlevel.h>
 #include <linux/fuse.h>
 #include <mntent.h>
@@ -114,6 +116,16 @@ void fuse_session_process_buf(struct fuse_session *session, const struct fuse_bu
 
 	if (header->opcode != OPCODE_STATX || !getenv("SHIM_DROP_STATX"))
 		real(session, buf);
+}
+
+int fallocate64(int fd, int mode, off64_t offset, off64_t len)
+{
+	int (*real)(int, int, off64_t, off64_t) = dlsym(RTLD_NEXT, __func__);
+
+	if (!getenv("SHIM_NO_FALLOCATE"))
+		return real(fd, mode, offset, len);
+	errno = EOPNOTSUPP;
+	return -1;
 }
 
 FILE *setmntent(const char *path, const char *mode)

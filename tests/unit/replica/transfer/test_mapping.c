@@ -294,6 +294,28 @@ static void test_known(void **state)
 	kv_free_map(kv);
 }
 
+/* A row moves only from the address that it has, and keeps its other fields. */
+static void test_move_and_list_pieces(void **state)
+{
+	struct kv *kv = kv_new_map();
+	const struct hash name = name_of(1), absent = name_of(2);
+	struct hash next = {{0}};
+	uint64_t addr;
+	uint32_t stored;
+	uint8_t kind;
+
+	(void)state;
+	assert_int_equal(mapping_put_piece(kv, &name, SEAL_NODE, 77, 65), ERR_OK);
+	assert_int_equal(mapping_move_piece(kv, &absent, 77, 99), ERR_NOENT);
+	assert_int_equal(mapping_move_piece(kv, &name, 77, 88), ERR_OK);
+	assert_int_equal(mapping_move_piece(kv, &name, 77, 99), ERR_NOENT);
+	assert_int_equal(mapping_next_piece(kv, &next, &addr, &kind, &stored), ERR_OK);
+	assert_memory_equal(&next, &name, sizeof(name));
+	assert_true(addr == 88 && kind == SEAL_NODE && stored == 65);
+	assert_int_equal(mapping_next_piece(kv, &next, &addr, &kind, &stored), ERR_NOENT);
+	kv_free_map(kv);
+}
+
 /* ---- works ---- */
 
 static struct work *some_work(uint64_t no, bool cut)
@@ -492,6 +514,7 @@ int main(void)
 		cmocka_unit_test(test_little_room),
 		cmocka_unit_test(test_inline),
 		cmocka_unit_test(test_known),
+		cmocka_unit_test(test_move_and_list_pieces),
 		cmocka_unit_test(test_works),
 		cmocka_unit_test(test_works_in_the_journal),
 		cmocka_unit_test(test_entries),
