@@ -18,6 +18,7 @@ libcore_a_SOURCES += \
 	src/codec/record.c src/codec/record.h \
 	src/codec/seal.c src/codec/seal.h \
 	src/codec/seen.c src/codec/seen.h \
+	src/codec/segment.c src/codec/segment.h \
 	src/codec/sqlite.c src/codec/sqlite.h \
 	src/codec/store.c src/codec/store.h \
 	src/codec/wire.c src/codec/wire.h \

@@ -15,7 +15,7 @@
 #include "base/err.h"
 #include "base/hash.h"
 
-#define STORE_VERSION 2
+#define STORE_VERSION 3
 #define JOURNAL_HEAD 12
 #define JOURNAL_PAYLOAD_MAX (24u << 20)
 #define PACK_HEAD 40

@@ -54,6 +54,7 @@ struct host_config {
 	const char *device_name;
 	uint32_t read_timeout_ms;
 	int64_t keep_ms; /* as in struct node_config */
+	bool is_private; /* as in struct node_config */
 	bool brake;
 	bool brake_warns; /* with brake: mass changes are applied, and raise an alert */
 	struct host_policy policy;

@@ -58,6 +58,17 @@ struct host_git { /* hostgit.c; under the lock */
 	uint64_t tried; /* the last request that was tried since a block arrived */
 	bool reading; /* a job is running */
 };
+struct host_journal { /* hostjournal.c; under the lock */
+	pthread_mutex_t mutex; /* held during a compaction; taken before the folder lock */
+	atomic_bool stopping;
+	bool queued; /* a job of the pool is waiting or running */
+	uint64_t seen_end, seen_usec; /* the journal's end, and since when it has been there */
+	uint64_t done_end; /* the journal's end after the last snapshot */
+	uint64_t done_inodes; /* the number of inodes then */
+	uint64_t due_usec; /* when to look again; 0: only after the next write */
+	uint64_t retry_usec; /* after a failure, no compaction starts before this time */
+	enum err reported;
+};
 struct host_faults { /* hosthealth.c; under the lock, except for the atomic fields */
 	enum host_stop stop;
 	enum err stop_error;
@@ -99,6 +110,7 @@ struct host {
 	} offer; /* host_offer() */
 	struct host_care care;
 	struct host_git git;
+	struct host_journal journal;
 	struct host_faults health;
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
 	uint64_t retry_usec; /* the node gets none before */

@@ -57,6 +57,7 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 	use.device_name = of->c.device_name;
 	use.read_timeout_ms = of->c.read_timeout_ms;
 	use.keep_ms = 1;
+	use.is_private = true;
 	use.policy = (struct host_policy){.sweeps = true};
 	if (!e)
 		e = host_open(&use, ret);

@@ -20,6 +20,8 @@
 #include "os/rand.h"
 #include "replica/content/content.h"
 #include "replica/db/schema.h"
+#include "replica/node_compact.h"
+#include "store/journal.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -356,6 +358,7 @@ static enum err start_node(struct host *h)
 		.device = *h->c.device,
 		.read_timeout_ms = h->c.read_timeout_ms,
 		.keep_ms = h->c.keep_ms,
+		.is_private = h->c.is_private,
 		.rules = RULES_SUPPORTED,
 		.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0, h->c.brake_warns}};
 
@@ -382,6 +385,11 @@ static enum err replay(struct host *h)
 	index_position(h->index, &w.journal, &pack);
 	if (w.journal > files_journal_end(h->files))
 		return fail(ERR_DAMAGED); /* the index knows more than the journal */
+	const uint64_t horizon = segments_state(journal_segments(files_journal(h->files))).horizon;
+
+	if (w.journal && w.journal <= horizon)
+		return fail(ERR_DAMAGED); /* entries that the index needs are gone */
+	node_compact_set_horizon(h->node, horizon ? horizon + JOURNAL_HEAD : 0);
 	w.doubted = index_rebooted(h->index);
 	if (w.doubted)
 		files_journal_doubt(h->files, w.journal);
@@ -440,7 +448,7 @@ static enum err look_where(struct host *h, bool *moved)
 {
 	const struct local_db *l = files_local(h->files);
 
-	*moved = l->machine != machine_of(h->store);
+	*moved = !h->c.is_private && l->machine != machine_of(h->store);
 	h->folder = l->folder;
 	if (memcmp(&l->device, &h->c.device->pub, sizeof(l->device)) == 0)
 		return ERR_OK;
@@ -562,6 +570,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	(void)pthread_mutex_init(&h->lock, NULL);
 	(void)pthread_mutex_init(&h->out_mutex, NULL);
 	(void)pthread_mutex_init(&h->small, NULL);
+	(void)pthread_mutex_init(&h->journal.mutex, NULL);
 	(void)pthread_rwlock_init(&h->front_lock, NULL);
 	clock_cond_init(&h->stepped);
 	eventcount_init(&h->changes);
@@ -596,6 +605,7 @@ static void host_free(struct host *h)
 	(void)pthread_cond_destroy(&h->rebuilt);
 	(void)pthread_rwlock_destroy(&h->front_lock);
 	(void)pthread_mutex_destroy(&h->small);
+	(void)pthread_mutex_destroy(&h->journal.mutex);
 	(void)pthread_mutex_destroy(&h->out_mutex);
 	(void)pthread_mutex_destroy(&h->lock);
 	free(h->store);
@@ -727,6 +737,7 @@ enum err host_open(const struct host_config *c, struct host **ret)
 static void close_all(struct host *h, struct wr *files)
 {
 	reclaim_stop(h->reclaim);
+	h->journal.stopping = true;
 	sealer_free(h->sealer); /* jobs end first: what they step is to be stored, too */
 	h->sealer = NULL;
 	pool_free(h->pool);

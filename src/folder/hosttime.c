@@ -11,6 +11,7 @@
  *     committed that: so neither memory nor a replay refers to it
  */
 #include "folder/host_impl.h"
+#include "folder/hostjournal.h"
 #include "os/clock.h"
 #include "replica/content/content.h"
 #include "replica/node_clock.h"
@@ -50,7 +51,9 @@ static uint64_t next_due(const struct host *h)
 	const uint64_t deadline = node_deadline(h->node),
 		       node = MIN(MAX(deadline, h->retry_usec), h->care.usec);
 
-	return h->chores_usec ? MIN(node, h->chores_usec) : node;
+	const uint64_t due = h->journal.due_usec ? MIN(node, h->journal.due_usec) : node;
+
+	return h->chores_usec ? MIN(due, h->chores_usec) : due;
 }
 
 void hosttime_stepped(struct host *h, uint64_t now, bool writes)
@@ -237,6 +240,7 @@ void host_tick(struct host *h)
 	const bool node_due = !h->dead && node_deadline(h->node) <= now && h->retry_usec <= now;
 	const bool chores_due = h->chores_usec && h->chores_usec <= now;
 	const bool care_due = !h->dead && h->care.usec <= now;
+	const bool journal_due = h->journal.due_usec && h->journal.due_usec <= now;
 	const bool busy = was_busy(h), jumped = clock_has_jumped(h);
 
 	if (chores_due) {
@@ -250,6 +254,8 @@ void host_tick(struct host *h)
 		tick_node(h, now);
 	if (care_due || chores_due)
 		hostcare_look(h, now);
+	if (journal_due || chores_due)
+		hostjournal_look(h, now);
 	if (chores_due)
 		chores(h, now, busy);
 }

@@ -2,6 +2,7 @@
 libcore_a_SOURCES += \
 	src/replica/admit.c src/replica/admit.h \
 	src/replica/clocks.c src/replica/clocks.h \
+	src/replica/node_compact.c src/replica/node_compact.h \
 	src/replica/expiry.c src/replica/expiry.h \
 	src/replica/node.c src/replica/node.h \
 	src/replica/node_absent.c src/replica/node_absent.h \

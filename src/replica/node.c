@@ -107,6 +107,8 @@ static bool build(struct node *n)
 	n->log = n->view ? log_new(n->kv, n->view, &n->config.folder) : NULL;
 	n->brake = brake_new(n->kv, &n->config.brake);
 	n->outbox = n->log ? outbox_new(n->kv, n->view, n->log, &outbox) : NULL;
+	if (n->outbox && n->config.is_private)
+		outbox_make_private(n->outbox);
 	n->fetch = fetch_new(&fetch);
 	n->notes.kv = n->kv;
 	const struct content_config content = {
@@ -156,6 +158,7 @@ void node_free(struct node *n)
 {
 	if (!n)
 		return;
+	node_compact_replay_end(n);
 	node_git_free(n->git);
 	node_collect_free(n->collect);
 	vector_unref(n->borrowing.safe);
@@ -300,24 +303,16 @@ struct node_frame { /* of the journal */
 	struct bytes payload;
 	bool view_only; /* only what the view is made of */
 };
-struct entry_read { /* of the journal */
-	enum journal_kind kind;
-	struct bytes body;
-	uint64_t at; /* of the body */
-};
 
-static enum err replay_bundle(struct node *n, const struct entry_read *j, const struct opener *o)
+static enum err replay_bundle(struct node *n, const struct compact_entry *j, const struct opener *o)
 {
 	struct bundle *b;
 	enum err e = o->open(o->arg, j->body, &b);
 
-	if (e)
-		return e;
-	node_saw_clocks(n, b);
-	return log_replay(n->log, &n->step, b, j->at, j->kind == J_HELD ? LOG_CAME_HELD : LOG_CAME);
+	return e ? e : node_compact_replay_bundle(n, j, b);
 }
 
-static enum err replay_own(struct node *n, const struct entry_read *j, const struct opener *o)
+static enum err replay_own(struct node *n, const struct compact_entry *j, const struct opener *o)
 {
 	struct bytes raw;
 	struct bundle *b;
@@ -336,10 +331,19 @@ static enum err replay_own(struct node *n, const struct entry_read *j, const str
 static bool builds_view(enum journal_kind kind)
 {
 	return kind == J_RECORDS || kind == J_OWN || kind == J_BUNDLE || kind == J_HELD ||
-	       kind == J_INC || kind == J_LIFE || kind == J_DATE;
+	       kind == J_INC || kind == J_LIFE || kind == J_DATE || kind == J_PUBLISHED ||
+	       kind == J_APPLIED || kind == J_SNAPSHOT;
 }
 
-static enum err replay_entry(struct node *n, const struct entry_read *j, const struct opener *o)
+/* The bundles that older versions made in a private replica are ignored, so it has only one log. */
+static enum err replay_inc(struct node *n, struct bytes body)
+{
+	if (!n->config.is_private || !log_current(n->log))
+		return node_replay_inc(n, body);
+	return node_replay_life(n, (struct bytes){body.at, MIN(body.len, sizeof(uint64_t))});
+}
+
+static enum err replay_entry(struct node *n, const struct compact_entry *j, const struct opener *o)
 {
 	struct bytes body = j->body;
 	bool fresh;
@@ -350,11 +354,17 @@ static enum err replay_entry(struct node *n, const struct entry_read *j, const s
 		return outbox_replay(n->outbox, body);
 	case J_OWN:
 		return replay_own(n, j, o);
+	case J_SNAPSHOT:
+	case J_DRAFT:
+	case J_KNOWN:
+	case J_APPLIED:
+		return node_compact_replay(n, j);
+	case J_PUBLISHED:
 	case J_BUNDLE:
 	case J_HELD:
 		return replay_bundle(n, j, o);
 	case J_INC:
-		return node_replay_inc(n, body);
+		return replay_inc(n, body);
 	case J_LIFE:
 		return node_replay_life(n, body);
 	case J_DATE:
@@ -415,12 +425,15 @@ static enum err replay_frame(struct node *n, const struct node_frame *f,
 	n->step = (struct step){
 		.kv = n->kv, .rng = &n->rng, .acts = &none, .journal_at = f->at, .replaying = true};
 	while (rd_left(&r) && !e) {
-		struct entry_read j = {.kind = (enum journal_kind)rd_u8(&r)};
-		j.body = rd_bytes(&r, rd_u32(&r));
-		j.at = f->at + (size_t)(r.at - f->payload.at) - j.body.len;
-		if (r.bad)
-			e = fail(ERR_DAMAGED);
-		else if (!f->view_only || builds_view(j.kind))
+		struct compact_entry j;
+		e = node_compact_next_entry(&r, f->at + f->payload.len, &j);
+		if (!e && j.kind == J_SNAPSHOT && f->at != n->compact.horizon)
+			break; /* it repeats what the earlier entries have said */
+		if (!e)
+			e = node_compact_translate(n, &j);
+		if (e == ERR_NOENT || (!e && f->view_only && !builds_view(j.kind)))
+			e = ERR_OK;
+		else if (!e && !(e = node_compact_match(n, &j)))
 			e = replay_entry(n, &j, &o);
 	}
 	if (!e)
@@ -555,6 +568,8 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a)
 				.now = ev->now_usec,
 				.wall_ms = ev->wall_ms,
 				.journal_at = ev->journal_at};
+	if (ev->kind == EV_START)
+		node_compact_replay_end(n);
 	n->keep.is_local_step = ev->kind <= EV_SEALED;
 	node_clock_begin_step(n, ev);
 	node_cache_begin_step(n, ev);

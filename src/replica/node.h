@@ -38,6 +38,7 @@ struct node_config {
 	struct brake_limits brake; /* percent 0: none */
 	uint64_t inodes; /* the most, if that is not to be VIEW_INODES_MAX; or 0 */
 	int64_t keep_ms; /* superseded versions and removed names are remembered; 0: for ever */
+	bool is_private; /* it never has other members, so it makes no bundles */
 	uint32_t rules; /* the tree rules that this replica supports; 0: as the first release */
 };
 

@@ -15,6 +15,7 @@
 #include "replica/node.h"
 #include "replica/node_cache.h"
 #include "replica/node_clock.h"
+#include "replica/node_compact.h"
 #include "replica/oplog/spread.h"
 #include "replica/oplog/stable.h"
 #include "replica/retention/duty.h"
@@ -137,6 +138,7 @@ struct node {
 	uint64_t pieces, piece_bytes;
 	struct history_sweep sweep;
 	struct node_clock clock;
+	struct compact_state compact;
 	int64_t dated_ms; /* of the last J_DATE */
 	uint64_t tidy_due; /* when removed things are looked at; UINT64_MAX: nothing to look at */
 	bool disputes_due; /* the next tick removes disputed files again */

@@ -100,7 +100,7 @@ static bool busy(void *arg, struct inode_id id)
 {
 	struct node *n = arg;
 
-	return content_busy(n->content, id);
+	return content_busy(n->content, id) || (n->config.is_private && n->compact.running);
 }
 
 static bool has_old_member(struct node *n)

@@ -14,6 +14,7 @@ libsys_a_SOURCES += \
 	src/store/reclaim.c src/store/reclaim.h \
 	src/store/rewrite.c src/store/rewrite.h \
 	src/store/sealer.c src/store/sealer.h \
+	src/store/segments.c src/store/segments.h \
 	src/store/shelf.c src/store/shelf.h \
 	src/store/storefs.c src/store/storefs.h \
 	src/store/suspect.c src/store/suspect.h \

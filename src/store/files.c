@@ -117,10 +117,10 @@ enum err files_create(const char *store, const struct local_db *l)
 	return e ? e : sync_parent(dirfd, store);
 }
 
-static const char *const entries[] = {"local.db",  "local.db.new", "journal",     "data",
-				      "packs",     "index",        "reserve",     "lock",
-				      FILES_RULES, "rules.new",    FILES_PRIVATE, FILES_PRIVATE_NEW,
-				      "seen",      "removal",      "removal.new"};
+static const char *const entries[] = {
+	"local.db", "local.db.new", "journal",     "data",      "packs",       "index",
+	"reserve",  "lock",         FILES_RULES,   "rules.new", FILES_PRIVATE, FILES_PRIVATE_NEW,
+	"seen",     "removal",      "removal.new", JOURNAL_NEW, SEGMENTS_DIR};
 
 bool files_is_entry(const char *name)
 {
@@ -401,6 +401,11 @@ enum err files_journal_read(struct files *f, uint64_t at, void *to, size_t len)
 	return journal_read(f->journal, at, to, len);
 }
 
+struct journal *files_journal(struct files *f)
+{
+	return f->journal;
+}
+
 uint64_t files_journal_end(const struct files *f)
 {
 	const uint64_t deferred_end = f->deferred_end, end = journal_end(f->journal);
@@ -519,7 +524,7 @@ enum err files_space(struct files *f, struct files_space *ret)
 		.blocks = sv.f_blocks,
 		.free = sv.f_bfree,
 		.avail = sv.f_bavail,
-		.journal_bytes = journal_end(f->journal),
+		.journal_bytes = journal_bytes(f->journal),
 		.data_bytes = datalog_bytes(f->data),
 		.pack_bytes = packs_bytes(f->packs),
 	};

@@ -4,7 +4,8 @@
  *
  *	STORE/lock		held by the daemon that has it open (fcntl lock, OFD)
  *	STORE/local.db		what only this device knows; replaced whole
- *	STORE/journal		frames in order (codec/store.h); only ever cut, at a torn tail
+ *	STORE/journal		frames in order (codec/store.h)
+ *	STORE/segments/		the compacted, older part of the journal (store/segments)
  *	STORE/data/NNNNNNNN	data log segments: raw bytes of writes not yet sealed
  *	STORE/packs/NNNNNNNN	sealed pieces, each behind a header
  *	STORE/reserve		space for work that frees space on a full disk (store/reserve)
@@ -93,6 +94,7 @@ enum err files_journal_record(struct files *f, struct bytes payload) MUST_USE;
 bool files_journal_is_deferred(const struct files *f); /* any thread */
 enum err files_journal_read(struct files *f, uint64_t at, void *to,
 			    size_t len) MUST_USE; /* any thread */
+struct journal *files_journal(struct files *f); /* for compaction: store/journal.h */
 uint64_t files_journal_end(const struct files *f);
 /* fdatasync data log then journal; concurrent callers share one (group commit).  Any thread. */
 enum err files_sync(struct files *f) MUST_USE;

@@ -18,10 +18,16 @@
  * All this is for when nothing is known.  After a start of the machine the index tells up to where
  * the journal is durable, and what is behind is another matter (I3).
  *
- * I1  [0, end) is whole frames once the journal has been walked; end is the file's size
+ * Compaction moves the older part into segments (segments.c).  The file then starts with a header
+ * that gives the offset and the position of its first frame.  There is always only this one file to
+ * append to and to sync: its rest is copied to a new file, which is renamed over it.
+ *
+ * I1  [first, end) is whole frames once the journal has been walked; the file ends at offset end
  * I2  blocks of [end, ahead) are reserved
  * I3  a power cut takes any of the pages that were not synced: so from offset doubted on the first
  *     frame that is not whole begins a tail, whatever follows it
+ * I4  the segments reach at least to offset first, and nothing is cut up to their horizon
+ * I5  a new file is durable as far as the old one was, before it takes the name
  *
  * Appends under the node's lock; reads and end from any thread; sync from one at a time.
  */
@@ -30,6 +36,8 @@
 #include "os/fdio.h"
 #include "os/report.h"
 #include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define WINDOW (1u << 20)
@@ -37,7 +45,15 @@
 #define SEARCH_HASH_MAX (UINT64_C(4) << 30) /* hashed at most while looking for a sound frame */
 
 struct journal {
+	int dirfd;
+	struct segments *segments;
+	pthread_mutex_t sync_lock; /* I5; taken before file_lock */
+	pthread_rwlock_t file_lock; /* to replace the file, it is held for writing */
 	int fd;
+	uint64_t first; /* offset of the first frame that is not given up */
+	uint64_t shift; /* offset minus position in the file */
+	uint64_t punched; /* bytes of the file that are a hole */
+	uint64_t asked; /* the largest offset that journal_room() has promised */
 	bool walked, look;
 	uint64_t doubted; /* from here on: journal_doubt() */
 	atomic_bool *broken;
@@ -49,7 +65,8 @@ struct journal {
 /* A part of the file in memory; bytes of it are borrowed until the next window_at(). */
 struct window {
 	int fd;
-	uint64_t size; /* of the file */
+	uint64_t shift;
+	uint64_t size; /* the offset at which the file ends */
 	uint8_t *b;
 	size_t room, len;
 	uint64_t off;
@@ -70,7 +87,7 @@ static enum err window_at(struct window *w, uint64_t at, size_t len, const uint8
 			w->room = want;
 		}
 		w->len = 0;
-		enum err e = fdio_read_some(w->fd, w->b, want, at, &w->len);
+		enum err e = fdio_read_some(w->fd, w->b, want, at - w->shift, &w->len);
 		if (e)
 			return e;
 		w->off = at;
@@ -129,7 +146,7 @@ static enum err likely_at(struct window *w, uint64_t at, bool *ret)
  * ERR_DAMAGED when it is too much work to be sure that there is none. */
 static enum err search(struct window *w, uint64_t bad, uint64_t *at)
 {
-	struct window there = {.fd = w->fd, .size = w->size};
+	struct window there = {.fd = w->fd, .shift = w->shift, .size = w->size};
 	uint64_t hashed = 0;
 	enum err e = ERR_OK;
 
@@ -170,7 +187,8 @@ static enum err has_unwritten(struct window *w, uint64_t from, uint64_t to, bool
 	static const uint8_t zeros[BLOCK];
 
 	*ret = false;
-	for (uint64_t at = (from + BLOCK - 1) / BLOCK * BLOCK; at + BLOCK <= to; at += BLOCK) {
+	from += (w->shift - from) % BLOCK; /* the next block boundary of the file */
+	for (uint64_t at = from; at + BLOCK <= to; at += BLOCK) {
 		const uint8_t *p;
 		enum err e = window_at(w, at, BLOCK, &p);
 		if (e)
@@ -186,7 +204,7 @@ static enum err has_unwritten(struct window *w, uint64_t from, uint64_t to, bool
 /* Give back everything behind offset end, reserved blocks too. */
 static enum err cut_at(struct journal *j, uint64_t end)
 {
-	if (!j->look && ftruncate(j->fd, (off_t)end) < 0) {
+	if (!j->look && ftruncate(j->fd, (off_t)(end - j->shift)) < 0) {
 		atomic_store(j->broken, true);
 		return report_sys("truncate the journal", NULL);
 	}
@@ -216,27 +234,57 @@ static enum err is_tail(struct window *w, uint64_t bad)
 	return fail(ERR_DAMAGED);
 }
 
+/* Call it under sync_lock, or under file_lock where no sync can run. */
+static enum err sync_file(struct journal *j, uint64_t end)
+{
+	if (journal_is_synced(j, end))
+		return atomic_load(j->broken) ? fail(ERR_IO) : ERR_OK;
+	enum err e = fdio_sync(j->fd, "journal", j->broken);
+	if (!e)
+		j->synced = end;
+	return e;
+}
+
+static enum err damaged_at(uint64_t at)
+{
+	report(REPORT_ERROR,
+	       "the journal is damaged at offset %llu. Check the disk, and restore the store from "
+	       "a "
+	       "backup or join the folder again.",
+	       (unsigned long long)at);
+	return fail(ERR_DAMAGED);
+}
+
 static enum err cut_tail(struct journal *j, const struct window *w, uint64_t bad)
 {
+	const uint64_t horizon = segments_state(j->segments).horizon;
+
+	if (horizon && bad <= horizon) /* I4 */
+		return damaged_at(bad);
 	report(REPORT_WARN,
 	       "the journal ends with an interrupted write at offset %llu: %s the last %s",
 	       (unsigned long long)bad, j->look ? "ignored" : "discarded",
 	       format_bytes(w->size - bad).text);
 	enum err e = cut_at(j, bad);
 	/* The cut must not come undone: later frames will stand where the tail stood. */
-	return e || j->look ? e : journal_sync(j, bad);
+	return e || j->look ? e : sync_file(j, bad);
 }
 
-enum err journal_walk(struct journal *j, uint64_t from,
-		      enum err (*show)(void *arg, uint64_t at, struct bytes payload, uint64_t next),
-		      void *arg, uint64_t *cut_bytes)
+static struct window window_of(const struct journal *j)
 {
-	struct window w = {.fd = j->fd, .size = atomic_load(&j->end)};
+	return (struct window){.fd = j->fd, .shift = j->shift, .size = atomic_load(&j->end)};
+}
+
+static enum err walk(struct journal *j, uint64_t from, segments_visitor *show, void *arg,
+		     uint64_t *cut_bytes)
+{
+	struct window w = window_of(j);
 	uint64_t at = from, cut = 0;
-	enum err e = ERR_OK;
 
 	if (from > w.size)
 		return fail(ERR_DAMAGED); /* what was made from it is newer than the journal */
+	enum err e = segments_walk(j->segments, &at, UINT64_MAX, show, arg);
+
 	while (!e && at < w.size) {
 		struct bytes payload = {0};
 		e = frame_at(&w, at, &payload);
@@ -259,39 +307,112 @@ enum err journal_walk(struct journal *j, uint64_t from,
 	return ERR_OK;
 }
 
-enum err journal_review(struct journal *j, uint64_t from,
-			enum err (*show)(void *arg, struct bytes payload), void *arg)
+enum err journal_walk(struct journal *j, uint64_t from, segments_visitor *show, void *arg,
+		      uint64_t *cut_bytes)
 {
-	struct window w = {.fd = j->fd, .size = atomic_load(&j->end)};
-	struct bytes payload = {0};
-	enum err e = ERR_OK;
+	(void)pthread_rwlock_rdlock(&j->file_lock);
+	const enum err e = walk(j, from, show, arg, cut_bytes);
 
-	for (uint64_t at = from; !e && at < w.size; at += JOURNAL_HEAD + payload.len) {
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	return e;
+}
+
+enum err journal_scan(struct journal *j, uint64_t from, uint64_t to, segments_visitor *visit,
+		      void *arg)
+{
+	struct window w = window_of(j);
+	struct bytes payload = {0};
+	enum err e = segments_walk(j->segments, &from, to, visit, arg);
+
+	for (uint64_t at = from; !e && at < MIN(to, w.size); at += JOURNAL_HEAD + payload.len) {
 		e = frame_at(&w, at, &payload);
 		if (!e)
-			e = show(arg, payload);
+			e = visit(arg, at + JOURNAL_HEAD, payload, at + JOURNAL_HEAD + payload.len);
 	}
 	free(w.b);
 	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
 }
 
+struct review {
+	enum err (*show)(void *arg, struct bytes payload);
+	void *arg;
+};
+
+static enum err review_payload(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	const struct review *r = arg;
+
+	(void)at, (void)next;
+	return r->show(r->arg, payload);
+}
+
+enum err journal_review(struct journal *j, uint64_t from,
+			enum err (*show)(void *arg, struct bytes payload), void *arg)
+{
+	return journal_scan(j, from, UINT64_MAX, review_payload, &(struct review){show, arg});
+}
+
+/* Without a header, segments are left-overs only if the file really starts with a frame. */
+static enum err check_no_header(const struct journal *j)
+{
+	struct window w = window_of(j);
+	struct bytes payload;
+
+	if (faccessat(j->dirfd, SEGMENTS_DIR, F_OK, 0) < 0)
+		return ERR_OK;
+	const enum err e = frame_at(&w, 0, &payload);
+
+	free(w.b);
+	return e == ERR_MALFORMED ? damaged_at(0) : e;
+}
+
+/* Read the header, if there is one, and open the segments before the first frame. */
+static enum err open_files(struct journal *j)
+{
+	uint8_t header[SEGMENT_TAIL_HEADER];
+	struct segment_tail tail = {0};
+	uint64_t size;
+	size_t len;
+
+	j->fd = openat(j->dirfd, "journal", (j->look ? O_RDONLY : O_RDWR) | O_CLOEXEC);
+	enum err e = j->fd < 0 ? report_sys("open the journal", NULL) : fdio_size(j->fd, &size);
+	if (!e)
+		e = fdio_read_some(j->fd, header, sizeof(header), 0, &len);
+	if (e)
+		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
+	if (segment_decode_tail((struct bytes){header, len}, &tail) == ERR_MALFORMED ||
+	    tail.position > size)
+		return damaged_at(0);
+	j->first = tail.first;
+	j->shift = tail.first - tail.position;
+	j->end = j->ahead = size + j->shift;
+	e = j->first ? ERR_OK : check_no_header(j);
+	if (!e)
+		e = segments_open(j->dirfd, j->first, j->look, j->broken, &j->segments);
+	if (e)
+		return e;
+	if (!j->look)
+		(void)unlinkat(j->dirfd, JOURNAL_NEW, 0);
+	return j->first && segments_state(j->segments).horizon >= j->end ? damaged_at(j->end)
+									 : ERR_OK;
+}
+
 enum err journal_open(int dirfd, bool look, atomic_bool *broken, struct journal **ret)
 {
 	struct journal *j = calloc(1, sizeof(*j));
-	uint64_t end = 0;
 
 	if (!j)
 		return fail(ERR_NOMEM);
+	j->dirfd = dirfd;
 	j->broken = broken;
 	j->look = look;
-	j->fd = openat(dirfd, "journal", (look ? O_RDONLY : O_RDWR) | O_CLOEXEC);
-	enum err e = j->fd < 0 ? report_sys("open the journal", NULL) : fdio_size(j->fd, &end);
+	(void)pthread_mutex_init(&j->sync_lock, NULL);
+	(void)pthread_rwlock_init(&j->file_lock, NULL);
+	enum err e = open_files(j);
 	if (e) {
 		journal_close(j);
-		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
+		return e;
 	}
-	atomic_store(&j->end, end);
-	j->ahead = end;
 	j->doubted = UINT64_MAX;
 	j->synced = UINT64_MAX; /* a run that was killed may have left it unsynced */
 	*ret = j;
@@ -302,8 +423,11 @@ void journal_close(struct journal *j)
 {
 	if (!j)
 		return;
+	segments_close(j->segments);
 	if (j->fd >= 0)
 		(void)close(j->fd);
+	(void)pthread_rwlock_destroy(&j->file_lock);
+	(void)pthread_mutex_destroy(&j->sync_lock);
 	free(j);
 }
 
@@ -312,24 +436,35 @@ void journal_doubt(struct journal *j, uint64_t from)
 	j->doubted = from;
 }
 
-enum err journal_room(struct journal *j, size_t len)
+static enum err reserve(struct journal *j, size_t len)
 {
 	uint64_t end = atomic_load(&j->end), need = end + len;
+	enum err e = ERR_OK;
 
-	if (need <= j->ahead)
-		return ERR_OK;
-	uint64_t goal = (need + JOURNAL_STEP - 1) / JOURNAL_STEP * JOURNAL_STEP;
-	enum err e = fdio_ahead(j->fd, j->ahead, goal - j->ahead);
-	if (e == ERR_NOSPC) { /* no room for the whole step: what is asked may still fit */
-		goal = need;
-		e = fdio_ahead(j->fd, j->ahead, goal - j->ahead);
+	if (need > j->ahead) {
+		uint64_t goal = (need + JOURNAL_STEP - 1) / JOURNAL_STEP * JOURNAL_STEP;
+		e = fdio_ahead(j->fd, j->ahead - j->shift, goal - j->ahead);
+		if (e == ERR_NOSPC) { /* no room for the whole step: what is asked may still fit */
+			goal = need;
+			e = fdio_ahead(j->fd, j->ahead - j->shift, goal - j->ahead);
+		}
+		j->ahead = e ? j->ahead : goal;
 	}
 	if (!e)
-		j->ahead = goal;
+		j->asked = MAX(j->asked, need);
 	return e;
 }
 
-enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at)
+enum err journal_room(struct journal *j, size_t len)
+{
+	(void)pthread_rwlock_rdlock(&j->file_lock);
+	const enum err e = reserve(j, len);
+
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	return e;
+}
+
+static enum err append(struct journal *j, struct bytes payload, uint64_t *at)
 {
 	uint8_t head[JOURNAL_HEAD];
 	uint64_t end = atomic_load(&j->end);
@@ -339,7 +474,7 @@ enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at)
 	assert(j->walked); /* I1 */
 	if (atomic_load(j->broken))
 		return fail(ERR_IO);
-	enum err e = journal_room(j, len);
+	enum err e = reserve(j, len);
 	if (e)
 		return e;
 	journal_head(head, end, payload);
@@ -347,10 +482,12 @@ enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at)
 	const struct iovec parts[2] = {
 		{.iov_base = head, .iov_len = JOURNAL_HEAD},
 		{.iov_base = (void *)(uintptr_t)payload.at, .iov_len = payload.len}};
-	e = fdio_write(j->fd, parts, 2, end);
+	e = fdio_write(j->fd, parts, 2, end - j->shift);
 	if (e == ERR_NOSPC) {
 		/* Reserving may promise more than the file system keeps: undo what was written. */
-		enum err undo = cut_at(j, end);
+		uint64_t size; /* truncating also drops the reservation */
+		const bool grown = fdio_size(j->fd, &size) || size != end - j->shift;
+		enum err undo = grown ? cut_at(j, end) : ERR_OK;
 		return undo ? undo : e;
 	}
 	if (e) {
@@ -366,18 +503,31 @@ enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at)
 	return ERR_OK;
 }
 
+enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at)
+{
+	(void)pthread_rwlock_rdlock(&j->file_lock);
+	const enum err e = append(j, payload, at);
+
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	return e;
+}
+
 enum err journal_read(struct journal *j, uint64_t at, void *to, size_t len)
 {
-	return fdio_read(j->fd, to, len, at);
+	(void)pthread_rwlock_rdlock(&j->file_lock);
+	const enum err e = at < j->first ? segments_read(j->segments, at, to, len)
+					 : fdio_read(j->fd, to, len, at - j->shift);
+
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	return e;
 }
 
 enum err journal_sync(struct journal *j, uint64_t end)
 {
-	if (journal_is_synced(j, end))
-		return atomic_load(j->broken) ? fail(ERR_IO) : ERR_OK;
-	enum err e = fdio_sync(j->fd, "journal", j->broken);
-	if (!e)
-		j->synced = end;
+	(void)pthread_mutex_lock(&j->sync_lock);
+	const enum err e = sync_file(j, end);
+
+	(void)pthread_mutex_unlock(&j->sync_lock);
 	return e;
 }
 
@@ -391,4 +541,146 @@ bool journal_is_synced(const struct journal *j, uint64_t end)
 uint64_t journal_end(const struct journal *j)
 {
 	return atomic_load(&j->end);
+}
+
+/* ---- compaction ---- */
+
+struct segments *journal_segments(struct journal *j)
+{
+	return j->segments;
+}
+
+uint64_t journal_bytes(struct journal *j)
+{
+	(void)pthread_rwlock_rdlock(&j->file_lock);
+	const uint64_t bytes = j->end - j->shift - j->punched;
+
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	return bytes + segments_state(j->segments).bytes;
+}
+
+static enum err write_header(int fd, uint64_t first, uint64_t position)
+{
+	uint8_t header[SEGMENT_TAIL_HEADER];
+	const struct iovec part = {.iov_base = header, .iov_len = sizeof(header)};
+
+	segment_encode_tail(header, &(struct segment_tail){.first = first, .position = position});
+	return fdio_write(fd, &part, 1, 0);
+}
+
+/* The header lies within one sector, so a power cut leaves either the old or the new one. */
+static enum err release_in_place(struct journal *j, uint64_t first)
+{
+	const uint64_t position = first - j->shift, hole_end = position / BLOCK * BLOCK;
+
+	if (position < SEGMENT_TAIL_HEADER)
+		return ERR_OK;
+	enum err e = write_header(j->fd, first, position);
+
+	if (e)
+		return e;
+	(void)pthread_mutex_lock(&j->sync_lock);
+	e = fdio_sync(j->fd, "journal", j->broken);
+	(void)pthread_mutex_unlock(&j->sync_lock);
+	(void)pthread_rwlock_wrlock(&j->file_lock);
+	j->first = first;
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	if (e || hole_end <= BLOCK ||
+	    fallocate(j->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, BLOCK,
+		      (off_t)(hole_end - BLOCK)) < 0)
+		return e; /* without holes, the space comes back with the next copy */
+	(void)pthread_rwlock_wrlock(&j->file_lock);
+	j->punched = hole_end - BLOCK;
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	return ERR_OK;
+}
+
+struct copy { /* the next journal file */
+	int fd;
+	uint64_t first, shift;
+	uint64_t end; /* of what has been copied */
+	uint64_t ahead; /* of what has been reserved */
+};
+
+/* Copy the frames that the new file does not have yet, and reserve what has been promised. */
+static enum err catch_up(const struct journal *j, struct copy *c, uint64_t promised)
+{
+	struct window w = window_of(j);
+	enum err e = ERR_OK;
+
+	while (!e && c->end < w.size) {
+		const size_t len = (size_t)MIN(w.size - c->end, (uint64_t)WINDOW);
+		const uint8_t *p;
+
+		e = window_at(&w, c->end, len, &p);
+		if (!e)
+			e = fdio_write(c->fd, &(struct iovec){(void *)(uintptr_t)p, len}, 1,
+				       c->end - c->shift);
+		c->end += len;
+	}
+	free(w.b);
+	c->ahead = MAX(c->ahead, c->end);
+	if (e || promised <= c->ahead)
+		return e;
+	e = fdio_ahead(c->fd, c->ahead - c->shift, promised - c->ahead);
+	c->ahead = promised;
+	return e;
+}
+
+/* Give the new file the journal's name.  c->fd is the old one then.  Call it under sync_lock. */
+static enum err switch_file(struct journal *j, struct copy *c)
+{
+	enum err e = catch_up(j, c, 0);
+
+	if (!e && fdatasync(c->fd) < 0) /* I5 */
+		e = fail(fdio_errno(errno));
+	if (e)
+		return e;
+	(void)pthread_rwlock_wrlock(&j->file_lock);
+	e = atomic_load(j->broken) ? fail(ERR_IO) : catch_up(j, c, j->asked);
+	if (!e && renameat(j->dirfd, JOURNAL_NEW, j->dirfd, "journal") < 0)
+		e = fail(fdio_errno(errno));
+	if (!e) {
+		const int old = j->fd;
+
+		j->fd = c->fd;
+		c->fd = old;
+		j->first = c->first;
+		j->shift = c->shift;
+		j->ahead = c->ahead;
+		j->punched = 0;
+	}
+	(void)pthread_rwlock_unlock(&j->file_lock);
+	return e ? e : fdio_sync_dir(j->dirfd, "journal", j->broken);
+}
+
+static enum err release_by_copy(struct journal *j, uint64_t first)
+{
+	struct copy c = {.first = first, .shift = first - SEGMENT_TAIL_HEADER, .end = first};
+
+	c.fd = openat(j->dirfd, JOURNAL_NEW, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (c.fd < 0)
+		return fail(fdio_errno(errno));
+	fdio_overwrite_in_place(c.fd);
+	enum err e = write_header(c.fd, first, SEGMENT_TAIL_HEADER);
+
+	if (!e)
+		e = catch_up(j, &c, 0);
+	if (!e) {
+		(void)pthread_mutex_lock(&j->sync_lock);
+		e = switch_file(j, &c);
+		(void)pthread_mutex_unlock(&j->sync_lock);
+	}
+	(void)close(c.fd);
+	if (e)
+		(void)unlinkat(j->dirfd, JOURNAL_NEW, 0);
+	return e;
+}
+
+enum err journal_release(struct journal *j, bool copy)
+{
+	const uint64_t first = segments_state(j->segments).end;
+	const enum err e = copy ? release_by_copy(j, first) : ERR_NOSPC;
+
+	return e == ERR_NOSPC ? release_in_place(j, first) : e;
 }

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * journal.h - the journal file: frames appended in order, never rewritten, cut at a torn tail
+ * journal.h - the journal file: frames appended in order, cut at a torn tail
  *
- * Part of store/files, whose header has the contract; offsets are those of the file.
+ * Part of store/files, whose header has the contract; compaction (store/segments) keeps offsets.
  */
 #ifndef JOURNAL_H
 #define JOURNAL_H
 
 #include "codec/store.h"
+#include "store/segments.h"
 #include <stdatomic.h>
 #include <stdbool.h>
 
 #define JOURNAL_STEP (4u << 20) /* blocks are reserved this far ahead */
 
 struct journal;
-/* Set *broken when durability is lost.  dirfd is used during the call alone.  look: it is read and
+/* Set *broken when durability is lost.  dirfd is borrowed until the close.  look: it is read and
  * never written, nor is a torn tail cut off. */
 enum err journal_open(int dirfd, bool look, atomic_bool *broken, struct journal **ret) MUST_USE;
 void journal_close(struct journal *j); /* accepts NULL */
@@ -34,5 +35,20 @@ enum err journal_read(struct journal *j, uint64_t at, void *to, size_t len) MUST
 enum err journal_sync(struct journal *j, uint64_t end) MUST_USE;
 bool journal_is_synced(const struct journal *j, uint64_t end); /* any thread: up to offset end */
 uint64_t journal_end(const struct journal *j);
+
+/* ---- compaction; one thread at a time ---- */
+
+#define JOURNAL_NEW "journal.new"
+
+struct segments *journal_segments(struct journal *j);
+uint64_t journal_bytes(struct journal *j); /* on disk, with the segments; any thread */
+/* Visit the payloads that start in [from, to), until the visitor fails.  Nothing is cut off. */
+enum err journal_scan(struct journal *j, uint64_t from, uint64_t to, segments_visitor *visit,
+		      void *arg) MUST_USE;
+/*
+ * Give up the frames that the segments have replaced.  If copy is set and there is space, the rest
+ * moves to a new file.  Otherwise a hole is punched, where the file system can do that.
+ */
+enum err journal_release(struct journal *j, bool copy) MUST_USE;
 
 #endif

@@ -6,6 +6,7 @@
  * never guess, raw bytes, runs of zeros, changed bytes.  What a walk shows is sound; what it leaves
  * is walked alike the next time, and can be appended to.
  */
+#include "codec/segment.h"
 #include "site.h"
 #include <stdlib.h>
 
@@ -83,6 +84,42 @@ static void walk(const char *store, bool doubt, bool more, struct seen ret[2])
 	files_close(f);
 }
 
+/* Decode the input as each part of a compacted journal.  Magic and checksum are put in place. */
+static void decode_compacted(struct bytes input)
+{
+	uint8_t header[SEGMENT_TAIL_HEADER];
+	struct wr table = {0}, again = {0};
+	struct segment_tail tail;
+	struct segment segment;
+	struct bytes entry;
+	uint64_t next = 0;
+
+	for (struct rd r = rd_of(input); !segment_decode_entry(&r, &next, &entry);)
+		assert(entry.len >= SEGMENT_ENTRY_HEAD && entry.at + entry.len == r.at);
+	wr_bytes(&table, bytes_text("PFSJ"));
+	wr_raw(&table, input.at, MIN(input.len, (size_t)16));
+	wr_u64(&table, hash_xxh(wr_view(&table), 0));
+	if (!segment_decode_tail(wr_view(&table), &tail)) {
+		segment_encode_tail(header, &tail);
+		assert(bytes_equal(BYTES_OF(header), wr_view(&table)));
+	}
+	const size_t rows = input.len - MIN(input.len, (size_t)24);
+
+	wr_reset(&table);
+	wr_raw(&table, input.at, rows);
+	wr_bytes(&table, bytes_text("PFSG"));
+	wr_u32(&table, (uint32_t)(rows / SEGMENT_PAGE_ROW));
+	wr_raw(&table, rows ? input.at + rows : input.at, input.len - rows);
+	wr_u64(&table, hash_xxh(wr_view(&table), 0));
+	if (!segment_decode_table(wr_view(&table), &segment)) {
+		segment_encode_table(&again, &segment);
+		assert(bytes_equal(wr_view(&again), wr_view(&table)));
+		free(segment.pages);
+	}
+	wr_fini(&table);
+	wr_fini(&again);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static char store[PATHS_MAX];
@@ -96,6 +133,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		site_path("store", store);
 		OK(files_create(store, &(struct local_db){.version = STORE_VERSION, .name = "x"}));
 	}
+	decode_compacted((struct bytes){data, size});
 	for (int k = 0; k < 64 && rd_left(&in) && !in.bad; k++)
 		instruction(&in, &journal, &pack);
 	site_path("store/journal", path);

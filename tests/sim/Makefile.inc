@@ -3,7 +3,7 @@ check_PROGRAMS += tests/sim/sim
 tests_sim_sim_SOURCES = \
 	tests/sim/sim.c \
 	tests/sim/blob.h \
-	tests/sim/deciding.c tests/sim/deciding.h \
+	tests/sim/compacting.c tests/sim/compacting.h tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/dice.h \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/keeping.c tests/sim/keeping.h tests/sim/liar.c tests/sim/liar.h \

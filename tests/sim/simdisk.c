@@ -12,6 +12,7 @@
 void simdisk_fini(struct simdisk *d)
 {
 	wr_fini(&d->journal);
+	wr_fini(&d->compacted);
 	wr_fini(&d->data);
 	simdisk_pieces_fini(d);
 }
@@ -167,6 +168,7 @@ void simdisk_copy(struct simdisk *to, const struct simdisk *from)
 {
 	*to = *from;
 	wr_copy(&to->journal, &from->journal);
+	wr_copy(&to->compacted, &from->compacted);
 	wr_copy(&to->data, &from->data);
 	to->pieces_room = from->pieces_count + 1;
 	to->pieces = malloc(to->pieces_room * sizeof(*to->pieces));

@@ -24,6 +24,9 @@ struct simpiece { /* a piece in the packs */
 struct simdisk {
 	struct wr journal, data;
 	size_t journal_synced, data_synced;
+	struct wr compacted; /* replaces the journal up to compacted_end: compacting.c */
+	size_t compacted_end;
+	uint64_t horizon;
 	uint64_t packs_len;
 	struct simpiece *pieces;
 	uint32_t pieces_count, pieces_room, pieces_synced;

@@ -10,9 +10,11 @@
  * nobody hears any more: no journal, no actions, nothing acknowledged (dying).
  */
 #include "simnode.h"
+#include "compacting.h"
 #include "keeping.h"
 #include "liar.h"
 #include "oracle.h"
+#include "replica/node_compact.h"
 #include "replica/tree/view_impl.h"
 #include "simfile.h"
 #include "simnet.h"
@@ -242,7 +244,7 @@ static void rebuild_once(struct simnode *n)
 	enum err e = node_rebuild_begin(n->node);
 
 	world_say(n->w, "node %u makes its tree again", n->no);
-	while (!e && simdisk_frame(&n->disk, &journal, &at, &payload))
+	while (!e && compacting_next(&n->disk, &journal, &at, &payload))
 		e = node_rebuild_frame(n->node, at, payload, replay_open, n);
 	if (!e)
 		e = node_rebuild_end(n->node, &n->acts);
@@ -419,6 +421,7 @@ void simnode_commit(struct simnode *n)
 {
 	if (!n->node || n->dying)
 		return;
+	compacting_run(n);
 	simdisk_sync(&n->disk);
 	kv_free_map(n->snap.kv);
 	n->snap = (struct snapshot){.kv = rows_copy(n->kv),
@@ -452,7 +455,7 @@ static enum err replay(struct simnode *n, size_t journal, uint32_t piece)
 		const struct simpiece *p = &n->disk.pieces[piece];
 		e = node_replay_piece(n->node, &p->name, p->kind, p->addr, p->len);
 	}
-	while (!e && simdisk_frame(&n->disk, &journal, &at, &payload))
+	while (!e && compacting_next(&n->disk, &journal, &at, &payload))
 		e = node_replay(n->node, at, payload, replay_open, n);
 	return e;
 }
@@ -478,6 +481,7 @@ void simnode_start(struct simnode *n)
 	rows_begin(n, &journal, &piece);
 	n->node = node_new(n->kv, &n->config);
 	assert(n->node);
+	node_compact_set_horizon(n->node, n->disk.horizon);
 	enum err e = replay(n, journal, piece);
 	if (e) {
 		world_fail(n->w, "node %u: replay: %s", n->no, err_text(e));

@@ -20,6 +20,7 @@
 #include "folder/host.h"
 #include "folder/tour.h"
 #include "os/fdio.h"
+#include "store/journal.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -481,12 +482,12 @@ enum exits offline_fsck(const char *name, bool rebuild)
 		x = open_store(name, &s);
 	if (x)
 		return x;
-	const uint64_t journal_bytes = files_journal_end(host_files(s.host));
+	const uint64_t bytes = journal_bytes(files_journal(host_files(s.host)));
 
 	output_set_text("store", s.path);
 	output_set("rebuilt", json_boolean(rebuild));
-	set_number("journal_bytes", journal_bytes);
-	output_say("journal: intact, %s", format_bytes(journal_bytes).text);
+	set_number("journal_bytes", bytes);
+	output_say("journal: intact, %s", format_bytes(bytes).text);
 	x = check_index(&s, usable, &shown.tree); /* first: reading files goes on from there */
 	enum exits contents = check_contents(&s, shown.space.pack_bytes);
 	close_store(&s);

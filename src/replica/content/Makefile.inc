@@ -9,7 +9,7 @@ libcore_a_SOURCES += \
 	src/replica/content/content_database.c src/replica/content/content_database.h \
 	src/replica/content/content_hand.c \
 	src/replica/content/content_impl.h \
-	src/replica/content/content_replay.c \
+	src/replica/content/content_replay.c src/replica/content/content_replay.h \
 	src/replica/content/content_sidecar.c src/replica/content/content_sidecar.h \
 	src/replica/content/extents.c src/replica/content/extents.h \
 	src/replica/content/follow.c src/replica/content/follow.h \

@@ -4,6 +4,8 @@
  *
  * Part of content.c (content_impl.h).  The entries are those of peerfs-store(5).
  */
+#include "replica/content/content_replay.h"
+#include "base/map.h"
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
 
@@ -269,4 +271,187 @@ enum err content_replay(struct content *c, const struct step *s, uint8_t kind, s
 		f->active->journal_at = s->journal_at;
 	enum err e = replay_one(c, f, no, kind, &r);
 	return !e && !rd_done(&r) ? fail(ERR_DAMAGED) : e;
+}
+
+/* ---- snapshots ---- */
+
+enum { DRAFT_CUT = 1, DRAFT_HELD = 2, DRAFT_BESIDE = 4, DRAFT_SIDECAR = 8, DRAFT_FLAGS = 15 };
+
+/* Begin a part that has its length in front.  Return the position of that length. */
+static size_t begin_part(struct wr *w)
+{
+	wr_u32(w, 0);
+	return w->len - sizeof(uint32_t);
+}
+
+static void end_part(struct wr *w, size_t mark)
+{
+	if (!w->bad)
+		wr_patch_u32(w, mark, (uint32_t)(w->len - mark - sizeof(uint32_t)));
+}
+
+static enum err write_extents(struct content *c, const struct work *draft, struct wr *w,
+			      size_t max_bytes, struct map *ranges)
+{
+	struct extent x = {0};
+	enum err e;
+
+	while (!(e = extents_find(c->extents, draft->no, x.off + x.len, &x))) {
+		uint8_t last[sizeof(uint64_t)], first[sizeof(uint64_t)];
+
+		wr_u64(w, x.off);
+		wr_u64(w, x.len);
+		wr_u64(w, x.addr);
+		if (w->len > max_bytes)
+			return ERR_TOOBIG;
+		bytes_put_be64(first, x.addr);
+		bytes_put_be64(last, x.addr + x.len - 1);
+		e = x.addr == EXTENTS_ZERO ? ERR_OK
+					   : map_put(ranges, BYTES_OF(last), BYTES_OF(first));
+		if (e)
+			return e;
+	}
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+/* Write all that the draft's rows hold, except the extents. */
+static enum err write_draft(struct content *c, const struct work *draft, struct wr *w)
+{
+	struct sidecar_state sidecar;
+	const enum err e = work_get_sidecar(c->k.kv, draft, &sidecar);
+	size_t mark = begin_part(w);
+
+	if (e && e != ERR_NOENT)
+		return e;
+	work_write_new(w, draft);
+	end_part(w, mark);
+	wr_u64(w, draft->journal_at);
+	wr_u64(w, draft->closed);
+	wr_u8(w, (uint8_t)((draft->cut ? DRAFT_CUT : 0) | (draft->held ? DRAFT_HELD : 0) |
+			   (draft->beside ? DRAFT_BESIDE : 0) | (e ? 0 : DRAFT_SIDECAR)));
+	if (draft->cut) {
+		mark = begin_part(w);
+		work_write_cut(w, draft);
+		end_part(w, mark);
+	}
+	if (draft->beside) {
+		mark = begin_part(w);
+		wr_u64(w, draft->beside_dir.inc);
+		wr_u64(w, draft->beside_dir.op);
+		wr_raw(w, draft->beside_name, draft->beside_len);
+		end_part(w, mark);
+	}
+	if (!e) {
+		mark = begin_part(w);
+		sidecars_encode(w, &sidecar);
+		end_part(w, mark);
+	}
+	return ERR_OK;
+}
+
+struct snapshot {
+	struct content *content;
+	struct step *step;
+	size_t max_bytes;
+	struct map *ranges;
+};
+
+static enum err snapshot_draft(void *arg, struct work *take)
+{
+	const struct snapshot *s = arg;
+	size_t mark;
+	struct wr *w = step_entry(s->step, J_DRAFT, &mark);
+	enum err e = write_draft(s->content, take, w);
+
+	if (!e)
+		e = write_extents(s->content, take, w, s->max_bytes, s->ranges);
+	step_entry_end(s->step, mark);
+	work_free(take);
+	return !e && w->len > s->max_bytes ? ERR_TOOBIG : e;
+}
+
+enum err content_replay_snapshot(struct content *c, struct step *s, size_t max_bytes,
+				 struct map *ranges)
+{
+	return work_load(c->k.kv, snapshot_draft, &(struct snapshot){c, s, max_bytes, ranges});
+}
+
+static struct rd read_part(struct rd *r)
+{
+	return rd_of(rd_bytes(r, rd_u32(r)));
+}
+
+/* Read the parts that the flags announce, and write their rows. */
+static enum err read_parts(struct content *c, struct work *draft, uint8_t flags, struct rd *r)
+{
+	struct sidecar_state sidecar;
+	struct rd part;
+	enum err e = ERR_OK;
+
+	if (flags & DRAFT_CUT) {
+		part = read_part(r);
+		e = work_read_cut(&part, draft);
+	}
+	if (!e && flags & DRAFT_BESIDE) {
+		part = read_part(r);
+		e = replay_beside(c, draft, &part);
+	}
+	if (e || !(flags & DRAFT_SIDECAR))
+		return e;
+	part = read_part(r);
+	e = sidecars_decode(&part, &sidecar);
+	return e ? e : work_put_sidecar(c->k.kv, draft, &sidecar);
+}
+
+static enum err read_extents(struct content *c, const struct work *draft, struct rd *r)
+{
+	enum err e = ERR_OK;
+
+	while (!e && rd_left(r)) {
+		struct extent x = {.off = rd_u64(r)};
+
+		x.len = rd_u64(r);
+		x.addr = rd_u64(r);
+		if (r->bad || !x.len || x.off > draft->size || x.len > draft->size - x.off)
+			return fail(ERR_DAMAGED);
+		e = extents_put(c->extents, draft->no, x);
+	}
+	return e;
+}
+
+static enum err read_draft(struct content *c, struct work *draft, struct rd *r)
+{
+	draft->journal_at = rd_u64(r);
+	draft->closed = rd_u64(r);
+	const uint8_t flags = rd_u8(r);
+
+	if (r->bad || flags > DRAFT_FLAGS || content_file_of_work(c, draft->no) ||
+	    draft->no % CONTENT_BUCKETS !=
+		    (uint64_t)(content_bucket(c, draft->inode) - c->by_inode))
+		return fail(ERR_DAMAGED);
+	draft->held = flags & DRAFT_HELD;
+	enum err e = read_parts(c, draft, flags, r);
+
+	if (!e)
+		e = read_extents(c, draft, r);
+	if (!e)
+		e = work_store_static(c->k.kv, draft);
+	return e ? e : work_store(c->k.kv, draft);
+}
+
+enum err content_replay_draft(struct content *c, struct bytes body, struct bytes *base)
+{
+	struct rd r = rd_of(body);
+	struct work *draft;
+	enum err e = work_read_new(rd_bytes(&r, rd_u32(&r)), &draft);
+
+	if (e)
+		return e;
+	e = read_draft(c, draft, &r);
+	if (e) {
+		work_free(draft);
+		return e;
+	}
+	*base = wr_view(&draft->base);
+	return load_work(c, draft);
 }

@@ -245,10 +245,26 @@ static uint64_t own_seq(const struct outbox *o)
 	return i ? i->seq : 0;
 }
 
+void outbox_make_private(struct outbox *o)
+{
+	o->is_private = true;
+}
+
+/* A compacted journal may have records about a file whose earlier ones were dropped. */
+static enum err apply_private(struct outbox *o, struct record *r)
+{
+	r->vec = log_seen(o->log);
+	const enum err e = view_apply(o->view, r);
+
+	return e == ERR_MALFORMED && o->replaying ? ERR_OK : e;
+}
+
 static enum err put_out(struct outbox *o, struct record *r, uint64_t group, uint64_t seq,
 			struct outbox_span span)
 {
 	r->in = (struct where){log_current(o->log), 0};
+	if (o->is_private)
+		return apply_private(o, r);
 	enum err e = log_fork_own(o->log, r);
 	if (e)
 		return e;
@@ -459,6 +475,31 @@ enum err outbox_replay(struct outbox *o, struct bytes body)
 	record_arena_free(arena);
 	vector_unref(vec);
 	return e == ERR_MALFORMED || (!e && !rd_done(&r)) ? fail(ERR_DAMAGED) : e;
+}
+
+enum err outbox_snapshot(struct outbox *o, struct step *s, size_t max_bytes)
+{
+	for (uint32_t k = 0, end; k < o->count; k = end) {
+		const struct item *first = &o->items[k];
+		size_t mark;
+
+		for (end = k + 1; end < o->count && o->items[end].group == first->group;)
+			end++;
+		struct wr *w = step_entry(s, J_RECORDS, &mark);
+		vector_encode(w, first->vec);
+		wr_u32(w, end - k);
+		for (uint32_t i = k; i < end; i++) {
+			if (log_applied_dot(o->log, o->items[i].dot))
+				return ERR_AGAIN;
+			wr_raw(w, o->items[i].at, o->items[i].len);
+		}
+		if (end - k == 1)
+			span_write(w, first->span, first->t);
+		step_entry_end(s, mark);
+		if (w->len > max_bytes)
+			return ERR_TOOBIG;
+	}
+	return ERR_OK;
 }
 
 /* ---- asked ---- */

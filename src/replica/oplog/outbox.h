@@ -79,6 +79,13 @@ enum err outbox_reserve_again(struct outbox *o, struct reserved *at) MUST_USE;
 /* Emit a record with a reserved dot, as a group of its own.  Not inside an open group. */
 enum err outbox_emit_at(struct outbox *o, struct step *s, const struct reserved *at,
 			struct record *r) MUST_USE;
+/* From now on, apply records without queuing them for a bundle. */
+void outbox_make_private(struct outbox *o);
+/*
+ * Write J_RECORDS entries with all unpublished records.  Returns ERR_TOOBIG as soon as the step has
+ * more than max_bytes of entries, and ERR_AGAIN if a restored store has received one of them.
+ */
+enum err outbox_snapshot(struct outbox *o, struct step *s, size_t max_bytes) MUST_USE;
 /* Replay of J_RECORDS.  While the view is made again they come into it with their bundles, as
  * others' do; and what is in none yet, at the end. */
 enum err outbox_replay(struct outbox *o, struct bytes body) MUST_USE;

@@ -37,7 +37,7 @@ struct outbox {
 	struct wr gathered; /* its records: others may write entries meanwhile */
 	uint32_t in_group;
 	uint64_t group;
-	bool stirred, busy, replaying;
+	bool stirred, busy, replaying, is_private;
 	uint64_t retry_usec; /* nothing is cut before; 0: at any time */
 	uint32_t news; /* stirs and items since the last look */
 	uint32_t passed; /* I4: the next look begins there */

@@ -401,6 +401,53 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 	return write_rows(set, &file);
 }
 
+enum err working_set_replay_change(struct working_set *set, struct inode_id id, int64_t ms)
+{
+	const struct key key = inode_key(ROW_INODE, id);
+	struct use use = stored_use(set, &key);
+	struct inode_id repository;
+	struct shown entry;
+
+	if ((ms <= 0 && !use.ms) || view_find(set->view, id, &entry) ||
+	    working_set_repository(set->view, entry.at, &repository))
+		return ERR_OK;
+	if (ms > 0)
+		use = (struct use){
+			.ms = MAX(ms, use.ms), .inode = id, .version = version_of(set, id)};
+	const struct key location = location_key(&entry);
+	const enum err e = put_use(set, &key, &use);
+
+	return e ? e : put_use(set, &location, &use);
+}
+
+bool working_set_needs_entry(struct working_set *set, struct bytes body,
+			     bool (*is_published_here)(void *arg, struct dot dot), void *arg)
+{
+	struct rd r = rd_of(body);
+	const struct use use = read_use(&r);
+	struct key key = {.at = {TABLE_USED}, .len = 1 + rd_left(&r)};
+	struct view_attr attr;
+	struct shown entry;
+
+	if (!use.ms || r.bad || key.len < 2 + INODE_ID_LEN || key.len > KEY_BYTES)
+		return true; /* it ends a use that an own record may imply */
+	memcpy(key.at + 1, r.at, key.len - 1);
+	if (stored_use(set, &key).ms / DAY_MS != use.ms / DAY_MS)
+		return false;
+	const enum row_kind kind = rd_u8(&r);
+	const struct inode_id id = ids_rd_key_inode(&r);
+	const enum err e = kind == ROW_LOCATION
+				   ? view_lookup(set->view, id, rd_bytes(&r, rd_left(&r)), &entry)
+				   : view_find(set->view, id, &entry);
+
+	if (e || kind == ROW_REPOSITORY || view_stat(set->view, entry.id, &attr))
+		return e != ERR_NOENT;
+	const struct dot created = {entry.id.inc, entry.id.op};
+
+	return attr.ctime_ns / 1000000 / DAY_MS < use.ms / DAY_MS ||
+	       !is_published_here(arg, attr.version.inc ? attr.version : created);
+}
+
 enum err working_set_renamed(struct working_set *set, const struct place *to)
 {
 	struct file file;

@@ -58,6 +58,12 @@ bool working_set_contains(struct working_set *set, struct inode_id file);
 enum err working_set_remove(struct working_set *set, struct inode_id file,
 			    bool may_journal) MUST_USE;
 
+/* Replay the use that an own record implies: a write at time ms, or a new name if ms is 0. */
+enum err working_set_replay_change(struct working_set *set, struct inode_id id,
+				   int64_t ms) MUST_USE;
+/* Return false if a J_USED entry is outdated, its file is gone, or an own record implies it. */
+bool working_set_needs_entry(struct working_set *set, struct bytes body,
+			     bool (*is_published_here)(void *arg, struct dot dot), void *arg);
 /* Replay a J_USED entry.  Returns ERR_DAMAGED if it is malformed. */
 enum err working_set_replay(struct working_set *set, struct bytes body) MUST_USE;
 

@@ -43,6 +43,11 @@ enum journal_kind {
 	J_GIT = 35, /* a git repository is queued for repair, or no longer */
 	J_THIN = 40, /* the state of history thinning */
 	J_CLOCKS = 30, /* the state of the expiry clock */
+	J_SNAPSHOT = 50, /* begins a frame with the state that replaces earlier entries */
+	J_DRAFT = 51, /* in a snapshot: a whole draft */
+	J_PUBLISHED = 52, /* compacted J_OWN: only the bundle */
+	J_KNOWN = 53, /* compacted block lists: fingerprints of the blocks that were stored */
+	J_APPLIED = 54, /* compacted J_RECORDS of a private replica */
 	J_PIN = 23 /* a file or directory is pinned, or no longer */
 };
 

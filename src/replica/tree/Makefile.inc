@@ -37,6 +37,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/shown.h \
 	src/replica/tree/stands.c src/replica/tree/stands.h \
 	src/replica/tree/thin.c src/replica/tree/thin.h \
+	src/replica/tree/superseded.c src/replica/tree/superseded.h \
 	src/replica/tree/times.c src/replica/tree/times.h \
 	src/replica/tree/view.c src/replica/tree/view.h \
 	src/replica/tree/view_impl.h \

@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hostjournal.c - decide when to compact the journal, and do it
+ *
+ * A compaction appends a snapshot (replica/node_compact.h), and then filters the frames before it
+ * into segments, a few MiB at a time.  After each segment the journal file gives those frames up.
+ * The folder lock is held for the snapshot and for one frame at a time, never for a write or a
+ * sync.
+ *
+ * A new segment absorbs the previous one if that is not larger, so a byte is rewritten a
+ * logarithmic number of times until its segment is full.  Entries also die later, when blocks are
+ * collected.  All segments are therefore examined whenever the journal has grown by about their
+ * size.  A private replica has one segment, which is rewritten when as much has been appended.
+ *
+ * I1  a segment is committed only after the index, and with it the journal up to the snapshot
+ */
+#include "folder/hostjournal.h"
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "replica/node_compact.h"
+#include "store/journal.h"
+
+#define SECOND UINT64_C(1000000)
+#define REST_USEC (20 * SECOND) /* without a write, before a small journal is compacted */
+#define RETRY_USEC (60 * SECOND)
+#define BUSY_BYTES (UINT64_C(2) << 20) /* appended, before a busy journal is compacted */
+#define REST_BYTES 512
+#define REST_SHARE 16 /* at rest, this part of the journal may stay uncompacted */
+#define PRIVATE_REST_SHARE 4
+#define PIECE_BYTES (UINT64_C(4) << 20) /* of frames or of earlier segments, for one segment */
+#define SMALL_BYTES (UINT64_C(32) << 10) /* a segment below this size is always absorbed */
+#define DEAD_SHARE 16 /* an old segment is rewritten if this part of it is dead */
+#define SPARE_BYTES (UINT64_C(2) << 20) /* of journal space that a snapshot leaves to steps */
+
+struct run { /* one compaction */
+	struct host *host;
+	struct journal *journal;
+	struct segments *segments;
+	struct compact *compact;
+	uint64_t horizon; /* offset of the snapshot's frame */
+	struct segments_writer *writer; /* NULL while only counting */
+	struct wr kept; /* entries from the filter: offset, kind, length, body */
+	uint64_t next; /* offset after the last payload that was filtered */
+	uint64_t bytes_in, bytes_out;
+};
+
+/* Append the snapshot.  Call it under the folder lock. */
+static enum err append_snapshot(struct run *run, struct wr *snapshot)
+{
+	struct host *h = run->host;
+	uint64_t at;
+	enum err e = h->dead ? fail(ERR_IO) : node_compact_begin(h->node, snapshot, &run->compact);
+
+	if (!e)
+		e = files_journal_room(h->files, snapshot->len + SPARE_BYTES);
+	if (!e)
+		e = files_journal_append(h->files, wr_view(snapshot), &at);
+	if (e)
+		return e;
+	node_compact_set_horizon(h->node, at);
+	run->horizon = at - JOURNAL_HEAD;
+	h->journal.done_end = h->journal.seen_end = files_journal_end(h->files);
+	h->journal.done_inodes = view_inodes(node_view(h->node));
+	index_at(h->index, files_journal_end(h->files), marks_low(&h->marks));
+	return ERR_OK;
+}
+
+static enum err begin(struct run *run)
+{
+	struct host *h = run->host;
+	struct wr snapshot = {0};
+	struct local_db local = *files_local(h->files);
+	const bool is_older = local.version < STORE_VERSION; /* the disk was full at the start */
+
+	local.version = STORE_VERSION;
+	enum err e = is_older ? files_set_local(h->files, &local) : ERR_OK;
+
+	if (e)
+		return e;
+	host_lock(h);
+	e = append_snapshot(run, &snapshot);
+	host_unlock(h);
+	wr_fini(&snapshot);
+	return e ? e : files_sync(h->files);
+}
+
+static enum err collect_entry(void *arg, const struct compact_entry *entry)
+{
+	struct wr *kept = arg;
+
+	wr_u64(kept, entry->at);
+	wr_u8(kept, (uint8_t)entry->kind);
+	wr_u32(kept, (uint32_t)entry->body.len);
+	wr_bytes(kept, entry->body);
+	return kept->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static enum err write_entries(struct run *run)
+{
+	enum err e = ERR_OK;
+
+	for (struct rd r = rd_of(wr_view(&run->kept)); !e && rd_left(&r);) {
+		const uint64_t at = rd_u64(&r);
+		const uint8_t kind = rd_u8(&r);
+		const struct bytes body = rd_bytes(&r, rd_u32(&r));
+
+		run->bytes_out += SEGMENT_ENTRY_HEAD + body.len;
+		if (run->writer)
+			e = segments_add(run->writer, at, kind, body);
+	}
+	wr_reset(&run->kept);
+	return e;
+}
+
+static enum err filter_payload(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	struct run *run = arg;
+	struct host *h = run->host;
+
+	if (h->journal.stopping)
+		return ERR_AGAIN;
+	host_lock(h);
+	const enum err e =
+		h->dead ? fail(ERR_IO)
+			: node_compact_filter(run->compact, at, payload, collect_entry, &run->kept);
+
+	host_unlock(h);
+	run->next = next;
+	run->bytes_in += payload.len;
+	return e ? e : write_entries(run);
+}
+
+/* Filter the payloads that start in [from, to). */
+static enum err filter(struct run *run, uint64_t from, uint64_t to)
+{
+	run->bytes_in = run->bytes_out = run->next = 0;
+	enum err e = journal_scan(run->journal, from, to, filter_payload, run);
+
+	if (!e)
+		e = node_compact_flush(run->compact, collect_entry, &run->kept);
+	return e ? e : write_entries(run);
+}
+
+/* Replace [from, to) by one segment.  If a frame crosses the end, it is included. */
+static enum err rewrite(struct run *run, uint64_t from, uint64_t to)
+{
+	enum err e = segments_begin(run->segments, from, &run->writer);
+
+	if (!e)
+		e = filter(run, from, to);
+	if (!e)
+		e = index_flush(run->host->index); /* I1 */
+	if (!e)
+		e = segments_commit(run->writer, MAX(to, run->next), run->horizon);
+	segments_end(run->writer);
+	run->writer = NULL;
+	return e;
+}
+
+/* Return the start of the segments that a new one for the frames [from, to) absorbs. */
+static uint64_t absorb_from(const struct run *run, uint64_t from, uint64_t to)
+{
+	uint64_t absorbed = 0;
+
+	for (const uint64_t frames = to - from; from > 0;) {
+		const struct segment *previous = segments_find(run->segments, from - 1);
+		const uint64_t size = segment_size(previous);
+
+		if (size > MAX(frames + absorbed, SMALL_BYTES) || absorbed + size > PIECE_BYTES)
+			break;
+		absorbed += size;
+		from = previous->start;
+	}
+	return from;
+}
+
+static enum err compact_frames(struct run *run)
+{
+	enum err e = ERR_OK;
+
+	for (uint64_t from; !e && (from = segments_state(run->segments).end) < run->horizon;) {
+		const bool whole = run->host->c.is_private;
+		const uint64_t to = whole ? run->horizon : MIN(run->horizon, from + PIECE_BYTES);
+
+		e = rewrite(run, whole ? 0 : absorb_from(run, from, to), to);
+		if (!e)
+			e = journal_release(run->journal,
+					    segments_state(run->segments).end == run->horizon);
+	}
+	return e;
+}
+
+/* Rewrite the segments before an offset in which more than 1/share is dead. */
+static enum err review_segments(struct run *run, uint64_t before, uint64_t share)
+{
+	enum err e = ERR_OK;
+
+	for (uint64_t from = 0, to; !e; from = to) {
+		const struct segment *segment = segments_find(run->segments, from);
+
+		if (!segment || segment->end > before)
+			break;
+		to = segment->end;
+		e = filter(run, from, to);
+		if (!e && run->bytes_in - run->bytes_out > run->bytes_in / share)
+			e = rewrite(run, from, to);
+	}
+	return e;
+}
+
+/* Return whether the journal has passed a multiple of about the segments' size since then. */
+static bool is_review_due(const struct run *run, const struct segments_state *then)
+{
+	uint64_t stride = SMALL_BYTES;
+
+	while (stride < then->bytes / 2)
+		stride *= 2;
+	return then->horizon / stride != run->horizon / stride;
+}
+
+static enum err compact_journal(struct host *h, bool thorough)
+{
+	struct run run = {.host = h, .journal = files_journal(h->files)};
+
+	run.segments = journal_segments(run.journal);
+	const struct segments_state before = segments_state(run.segments);
+	enum err e = begin(&run);
+
+	if (!e)
+		e = compact_frames(&run);
+	if (!e && (thorough || is_review_due(&run, &before)))
+		e = review_segments(&run, before.end, thorough ? 8 * DEAD_SHARE : DEAD_SHARE);
+	host_lock(h);
+	node_compact_end(run.compact);
+	host_unlock(h);
+	wr_fini(&run.kept);
+	return e;
+}
+
+/* Return whether a single segment completes a compaction, which then gives all its space back. */
+static bool is_one_piece(struct host *h)
+{
+	struct journal *journal = files_journal(h->files);
+	const uint64_t start = h->c.is_private ? 0 : segments_state(journal_segments(journal)).end;
+
+	return (start ? journal_end(journal) - start : journal_bytes(journal)) <= PIECE_BYTES;
+}
+
+enum err hostjournal_compact(struct host *h, uint64_t *freed)
+{
+	const uint64_t before = journal_bytes(files_journal(h->files));
+
+	(void)pthread_mutex_lock(&h->journal.mutex);
+	enum err e = compact_journal(h, true);
+
+	files_reserve_begin(h->files);
+	while (e == ERR_NOSPC && is_one_piece(h) && files_reserve_release(h->files))
+		e = compact_journal(h, true);
+	files_reserve_end(h->files);
+	(void)pthread_mutex_unlock(&h->journal.mutex);
+	*freed = before - MIN(before, journal_bytes(files_journal(h->files)));
+	return e;
+}
+
+static void job(void *arg)
+{
+	struct host *h = arg;
+	struct host_journal *state = &h->journal;
+
+	(void)pthread_mutex_lock(&state->mutex);
+	const enum err e = state->stopping ? ERR_AGAIN : compact_journal(h, false);
+
+	(void)pthread_mutex_unlock(&state->mutex);
+	host_lock(h);
+	if (e && e != ERR_AGAIN && e != state->reported)
+		report(REPORT_WARN, "%s: cannot compact the journal: %s. It will be retried.",
+		       h->store, err_text(e));
+	state->reported = e;
+	state->queued = false;
+	if (e)
+		state->done_end = 0;
+	state->retry_usec = e ? clock_usec() + RETRY_USEC : 0;
+	state->due_usec = MAX(state->retry_usec, 1);
+	if (!state->stopping)
+		host_schedule_tick(h, state->due_usec);
+	host_unlock(h);
+}
+
+/* Return when the next compaction is due, or UINT64_MAX.  Call it under the folder lock. */
+static uint64_t next_compaction(struct host *h)
+{
+	const struct host_journal *state = &h->journal;
+	const struct segments_state compacted =
+		segments_state(journal_segments(files_journal(h->files)));
+	const uint64_t old_end = MAX(compacted.end, state->done_end);
+	const uint64_t snapshot = old_end - compacted.end, appended = state->seen_end - old_end;
+	const uint64_t rewritten = snapshot + (h->c.is_private ? compacted.bytes : 0);
+	const uint64_t share = h->c.is_private ? PRIVATE_REST_SHARE : REST_SHARE;
+	/* The records of a removed directory can go only after its tombstone. */
+	const bool has_shrunk =
+		h->c.is_private &&
+		view_inodes(node_view(h->node)) < state->done_inodes - state->done_inodes / share;
+
+	if (appended >= MAX(BUSY_BYTES, rewritten))
+		return state->retry_usec;
+	if (has_shrunk || appended >= MAX(REST_BYTES, (compacted.bytes + snapshot) / share))
+		return MAX(state->retry_usec, state->seen_usec + REST_USEC);
+	return UINT64_MAX;
+}
+
+void hostjournal_look(struct host *h, uint64_t now)
+{
+	struct host_journal *state = &h->journal;
+
+	host_lock(h);
+	if (state->seen_end != files_journal_end(h->files)) {
+		state->seen_end = files_journal_end(h->files);
+		state->seen_usec = now;
+	}
+	const uint64_t due = h->dead || state->queued ? UINT64_MAX : next_compaction(h);
+
+	state->due_usec = due > now && due != UINT64_MAX ? due : 0;
+	if (due <= now)
+		state->queued = !pool_submit(h->pool, job, h);
+	else if (state->due_usec)
+		host_schedule_tick(h, due);
+	host_unlock(h);
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * node_compact.h - which entries of the journal are still needed
+ *
+ * A compaction begins with a snapshot: one frame with the drafts, the unpublished records and the
+ * clock.  Its offset becomes the horizon.  A replay ignores the entries below the horizon that the
+ * snapshot replaces, whether they are still there or not.  The caller can therefore filter that
+ * part of the journal in pieces, in any order, and stop at any time.
+ *
+ * The caller must not store a horizon, or the result of a filter, before the index has committed
+ * the rows that they were based on.  An index whose position is not after the snapshot is unusable.
+ */
+#ifndef NODE_COMPACT_H
+#define NODE_COMPACT_H
+
+#include "replica/step/step.h"
+
+#define COMPACT_SNAPSHOT_MAX                                                                       \
+	(8u << 20) /* a compaction waits while the snapshot would be larger                        \
+		    */
+
+struct node;
+struct compact;
+struct map;
+
+struct compact_entry {
+	enum journal_kind kind;
+	struct bytes body;
+	uint64_t at; /* journal offset of the body */
+};
+
+struct compact_state { /* of a node */
+	uint64_t horizon; /* offset of the snapshot's payload, or 0 */
+	struct map *fingerprints; /* during a replay: those that no manifest has matched yet */
+	bool running; /* a struct compact exists */
+};
+
+/* Receive an entry that stays.  Entries ascend and do not overlap. */
+typedef enum err compact_sink(void *arg, const struct compact_entry *entry);
+
+/*
+ * Begin a compaction between two steps, and write the payload of its snapshot.  Append that to the
+ * journal before the next step, and then call node_compact_set_horizon().  Returns ERR_AGAIN if the
+ * replica's state cannot be saved now.
+ */
+enum err node_compact_begin(struct node *n, struct wr *snapshot, struct compact **ret) MUST_USE;
+void node_compact_end(struct compact *c); /* accepts NULL */
+/* Set the offset of the snapshot's payload: after appending it, and before the first replay. */
+void node_compact_set_horizon(struct node *n, uint64_t at);
+/*
+ * Pass on what is still needed of a payload below the horizon.  Call it between steps, for the
+ * payloads of a range in order, and then call node_compact_flush().  The entries stay within the
+ * range, and bundles keep their offsets.  A private replica must filter all of the range below the
+ * horizon and replace it at once.
+ */
+enum err node_compact_filter(struct compact *c, uint64_t at, struct bytes payload,
+			     compact_sink *sink, void *arg) MUST_USE;
+enum err node_compact_flush(struct compact *c, compact_sink *sink, void *arg) MUST_USE;
+
+/* ---- for the replay ---- */
+
+/* Read the next entry of a payload that ends at journal offset end.  Returns ERR_DAMAGED. */
+enum err node_compact_next_entry(struct rd *payload, uint64_t end,
+				 struct compact_entry *ret) MUST_USE;
+/*
+ * Turn an entry into what a replay must apply in its place, given the horizon.  Returns ERR_NOENT
+ * if that is nothing, and ERR_DAMAGED.
+ */
+enum err node_compact_translate(const struct node *n, struct compact_entry *entry) MUST_USE;
+/* Replay J_SNAPSHOT, J_DRAFT, J_KNOWN or J_APPLIED. */
+enum err node_compact_replay(struct node *n, const struct compact_entry *entry) MUST_USE;
+/* Replay the opened bundle of a J_PUBLISHED, J_BUNDLE or J_HELD entry, and free it. */
+enum err node_compact_replay_bundle(struct node *n, const struct compact_entry *entry,
+				    struct bundle *take) MUST_USE;
+/* Restore the rows of the fingerprinted blocks that any other entry lists. */
+enum err node_compact_match(struct node *n, const struct compact_entry *entry) MUST_USE;
+/* Forget the fingerprints that nothing has matched. */
+void node_compact_replay_end(struct node *n);
+
+#endif
