@@ -2,12 +2,16 @@
 check_PROGRAMS += tests/sim/sim
 tests_sim_sim_SOURCES = \
 	tests/sim/sim.c \
+	tests/sim/aging.c tests/sim/aging.h \
 	tests/sim/blob.h \
-	tests/sim/compacting.c tests/sim/compacting.h tests/sim/deciding.c tests/sim/deciding.h \
+	tests/sim/blocks.c tests/sim/blocks.h \
+	tests/sim/compacting.c tests/sim/compacting.h \
+	tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/dice.h \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/keeping.c tests/sim/keeping.h tests/sim/liar.c tests/sim/liar.h \
 	tests/sim/long.c tests/sim/long.h \
+	tests/sim/needed.c tests/sim/needed.h \
 	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_impl.h \
 	tests/sim/order.c tests/sim/order.h \
 	tests/sim/plan.c tests/sim/plan.h \

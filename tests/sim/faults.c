@@ -6,9 +6,11 @@
  * healed at once, the ends of those that were are void.
  */
 #include "faults.h"
+#include "aging.h"
 #include "deciding.h"
 #include "keeping.h"
 #include "liar.h"
+#include "needed.h"
 #include "oracle.h"
 #include "simfile.h"
 #include "simnet.h"
@@ -34,8 +36,9 @@ static void cut_change(struct world *w, const struct item *i, int by)
 	struct dice d = {i->arg};
 	bool side[SIM_NODES_MAX], one_way = dice_below(&d, 3) == 0;
 
+	one_way &= i->kind == ITEM_CUT;
 	for (uint32_t k = 0; k < w->count; k++)
-		side[k] = dice_below(&d, 2);
+		side[k] = i->kind == ITEM_AWAY ? k == i->node : dice_below(&d, 2);
 	for (uint32_t a = 0; a < w->count; a++)
 		for (uint32_t b = 0; b < w->count; b++)
 			if (side[a] != side[b] && (!one_way || side[a]))
@@ -60,7 +63,7 @@ static void admit(struct world *w, struct simnode *by, enum item_kind kind)
 	struct simnode *of = &w->nodes[world_below(w, w->count)];
 	struct event ev = {.kind = EV_ADMIT};
 
-	if (!by->node || of->no == 0 || of->liar)
+	if (!by->node || of->no == 0 || of->liar || of->role == ROLE_HELPER)
 		return; /* the first one stays what it is, and nobody trusts a liar more */
 	ev.member.what = what[kind - ITEM_ROLE];
 	if (ev.member.what == MEMBER_RETIRE && of->node && !of->dying && of->no % 2)
@@ -72,6 +75,11 @@ static void admit(struct world *w, struct simnode *by, enum item_kind kind)
 	enum err e = simnode_step(by, &ev);
 	of->limited |= e == ERR_OK;
 	of->left |= e == ERR_OK && by == of;
+	if (e == ERR_OK) {
+		needed_roster_changed(by);
+		of->removed |= kind != ITEM_ROLE;
+		of->stale |= of->removed;
+	}
 	world_say(w, "node %u makes node %u %s: %s", by->no, of->no,
 		  kind == ITEM_ROLE ? role_text(ev.member.role) : plan_kind_text(kind),
 		  err_text(e));
@@ -122,6 +130,8 @@ static void decide(struct simnode *by, enum member_kind what)
 	ev.member.subject = of->config.device.pub;
 	enum err e = simnode_step(by, &ev);
 	of->rejected |= e == ERR_OK && what == MEMBER_REJECT;
+	if (e == ERR_OK)
+		needed_roster_changed(by);
 	world_say(w, "node %u %s what node %u did: %s", by->no,
 		  what == MEMBER_REJECT ? "rejects" : "accepts", of->no, err_text(e));
 	if (e && e != ERR_REFUSED && e != ERR_NOSPC)
@@ -163,7 +173,10 @@ static void clock_jumps(struct simnode *n)
 
 	if (world_chance(w, 6))
 		ms = world_chance(w, 2) ? YEAR_MS : -YEAR_MS;
+	else if (w->p->collects && world_chance(w, 2))
+		ms *= 24 * 40; /* up to 40 days */
 	n->skew_ms += ms;
+	needed_clock_jumped(n, ms);
 	world_say(w, "node %u: the clock jumps by %lld ms", n->no, (long long)ms);
 }
 
@@ -240,6 +253,7 @@ void faults_item(struct world *w, uint32_t k)
 		keeping_item(n, i->kind);
 		break;
 	case ITEM_CUT:
+	case ITEM_AWAY:
 		cut(w, k);
 		break;
 	case ITEM_BREAK:
@@ -273,7 +287,10 @@ void faults_item(struct world *w, uint32_t k)
 		oracle_audit(n);
 		break;
 	default:
-		stop_or_start(n, i);
+		if (i->kind >= ITEM_SKIP)
+			aging_item(n, i);
+		else
+			stop_or_start(n, i);
 		break;
 	}
 }
@@ -285,7 +302,7 @@ void faults_over(struct world *w, const struct timer *t)
 	const struct item *i = &w->p->items[t->a];
 	struct simnode *n = &w->nodes[i->node];
 
-	if (i->kind == ITEM_CUT && t->b == w->healed_cuts) {
+	if ((i->kind == ITEM_CUT || i->kind == ITEM_AWAY) && t->b == w->healed_cuts) {
 		cut_change(w, i, -1);
 		world_say(w, "a cut has healed");
 	}
@@ -304,6 +321,8 @@ void faults_heal(struct world *w)
 		simnode_repair(n);
 		if (n->full_until)
 			simnode_space(n);
+		if (n->node && w->p->nodes[k].cache)
+			keeping_set_policy(n);
 		if (!n->node)
 			simnode_start(n);
 		else if (!n->stopping)

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: MIT
 /*
  * keeping.c - see keeping.h
- *
- * The bytes of an evicted piece stay on the simulated disk, as they do on a real one until the
- * index has committed: a crash may bring it back.  It does not count as a copy until it is stored
- * again, or a node that was started since has it.
  */
 #include "keeping.h"
+#include "replica/node_cache.h"
 #include "replica/node_impl.h"
-#include "replica/transfer/mapping.h"
 #include "world.h"
+
+#define KEEP_FREE (UINT64_C(64) << 20)
 
 /* The root as a rule; else something below it. */
 static struct inode_id somewhere(struct simnode *n)
@@ -53,39 +51,59 @@ void keeping_item(struct simnode *n, enum item_kind kind)
 		world_fail(w, "node %u: to %s says %s", n->no, plan_kind_text(kind), err_text(e));
 }
 
+static uint32_t cache_limit(const struct simnode *n)
+{
+	return n->w->p->nodes[n->no].cache;
+}
+
+/* On nodes with an even number the limit is the disk's, and otherwise it is cache_size. */
+static struct cache_policy measure(const struct simnode *n)
+{
+	const uint64_t limit = cache_limit(n);
+	struct cache_policy cache = {.usage.available = UINT64_C(1) << 40};
+
+	for (uint32_t k = 0; k < n->disk.pieces_count; k++)
+		if (n->disk.pieces[k].state == SIMPIECE_STORED)
+			cache.usage.stored += n->disk.pieces[k].len;
+	if (n->no % 2) {
+		cache.size = limit;
+		return cache;
+	}
+	cache.keep_free = KEEP_FREE;
+	cache.usage.available = KEEP_FREE + limit - MIN(cache.usage.stored, KEEP_FREE + limit);
+	if (n->w->healed) /* the user has made room, so that keepers can finish */
+		cache.usage.available += UINT64_C(1) << 30;
+	return cache;
+}
+
 /* The working set is on, as in the daemon.  Every third node soon has no space for it. */
-void keeping_started(struct simnode *n)
+void keeping_set_policy(struct simnode *n)
 {
 	const uint64_t space = n->no % 3 == 2 ? 256 << 10 : UINT64_C(1) << 40;
 	struct event ev = {.kind = EV_POLICY};
 
+	n->measures = false;
+	if (cache_limit(n))
+		ev.policy.cache = measure(n);
 	ev.policy.working_set =
 		(struct working_set_policy){INT64_C(14) * 86400000, space, 4 * space, 64 << 10};
 	if (n->node && !n->dying && simnode_step(n, &ev))
 		world_fail(n->w, "node %u: the policy is refused", n->no);
 }
 
-/* Whether it would have it after a power cut. */
-static bool has_for_good(struct simnode *n, const struct hash *name)
+void keeping_step(struct simnode *n)
 {
-	for (uint32_t k = 0; k < n->disk.pieces_synced; k++) {
-		const struct simpiece *p = &n->disk.pieces[k];
-		if (memcmp(&p->name, name, sizeof(*name)) == 0 &&
-		    (!p->evicted || (n->node && !mapping_has(n->node->kv, name))))
-			return true;
-	}
-	return false;
+	if (!cache_limit(n) || n->measures || !node_cache_wants_usage(n->node))
+		return;
+	n->measures = true;
+	(void)world_timer_of(n, TIMER_MEASURE, world_about(n->w, SIM_SECOND / 20));
 }
 
-void keeping_freed(struct simnode *n, const struct action *a)
+bool keeping_stores(struct simnode *n, const struct hash *name, uint32_t bytes)
 {
-	struct world *w = n->w;
+	if (!cache_limit(n))
+		return true;
+	const struct cache_policy cache = measure(n);
 
-	for (uint32_t k = 0; k < n->disk.pieces_count; k++)
-		n->disk.pieces[k].evicted |=
-			memcmp(&n->disk.pieces[k].name, &a->stored.name, HASH_LEN) == 0;
-	for (uint32_t k = 0; k < w->count; k++)
-		if (k != n->no && has_for_good(&w->nodes[k], &a->stored.name))
-			return;
-	world_fail(w, "node %u: evicts the last copy of a piece", n->no);
+	return node_cache_place(n->node, name, bytes, &cache.usage);
 }

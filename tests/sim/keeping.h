@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* keeping.h - devices keep, stop keeping, pin and evict; the last copy of a piece must stay */
+/* keeping.h - devices keep, stop keeping, pin and evict, and their caches fill up */
 #ifndef KEEPING_H
 #define KEEPING_H
 
 #include "simnode.h"
 
 void keeping_item(struct simnode *n, enum item_kind kind); /* ITEM_KEEP to ITEM_EVICT */
-void keeping_freed(struct simnode *n, const struct action *a); /* ACT_FREE is judged */
-void keeping_started(struct simnode *n); /* Set the policy, after EV_START. */
+void keeping_set_policy(struct simnode *n); /* after EV_START, and for TIMER_MEASURE */
+void keeping_step(struct simnode *n); /* Call it after every step. */
+/* Return true if a block that has arrived is to be stored, and false if it is streamed. */
+bool keeping_stores(struct simnode *n, const struct hash *name, uint32_t bytes);
 
 #endif

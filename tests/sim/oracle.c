@@ -6,6 +6,7 @@
  * bundles that were made, how nodes ended.  What follows from it stands in verdict.c.
  */
 #include "liar.h"
+#include "needed.h"
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
 #include "replica/tree/view_impl.h"
@@ -527,10 +528,12 @@ void oracle_bundle(struct simnode *n, struct bytes raw)
 	struct bundle *b;
 	enum err e = simpool_open(n, raw, true, &b);
 
-	if (e)
+	if (e) {
 		world_fail(n->w, "node %u: its own bundle does not open: %s", n->no, err_text(e));
-	else
-		add_bundle(n, b, false);
+		return;
+	}
+	add_bundle(n, b, false);
+	needed_published(n, b);
 }
 
 bool oracle_honest(const struct world *w, uint64_t inc)

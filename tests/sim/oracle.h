@@ -5,6 +5,8 @@
 #ifndef ORACLE_H
 #define ORACLE_H
 
+#include "replica/tree/conflicts.h"
+#include "replica/tree/past.h"
 #include "world.h"
 
 /* A sum that tells contents apart: of our own making, so it need not be hard to forge. */
@@ -58,6 +60,9 @@ void oracle_ends(struct simnode *n, bool clean);
 void oracle_upgraded(struct simnode *n); /* while it is down */
 /* After replay, and once it has started (last): what is accepted may have to be applied anew. */
 void oracle_started(struct simnode *n, bool last);
+typedef void show_conflict(void *arg, const struct conflict *c, const struct past_version *base);
+/* Show each conflict of a node with its base.  Return false if they cannot be listed. */
+bool oracle_each_conflict(struct simnode *n, show_conflict *show, void *arg);
 /* Nothing that was removed is remembered, and all know the same inodes. */
 bool oracle_forgotten(struct world *w);
 void oracle_end(struct world *w); /* all has converged */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * oracle_impl.h - what the oracle remembers, for oracle.c and verdict.c alone
+ * oracle_impl.h - what the oracle remembers, for oracle.c, verdict.c and needed.c
  */
 #ifndef ORACLE_IMPL_H
 #define ORACLE_IMPL_H
@@ -57,5 +57,9 @@ struct oracle {
 
 /* The sum of the bytes that a manifest stands for; false: nobody ever sealed such pieces. */
 bool oracle_content_sum(struct world *w, struct bytes manifest, struct hash *ret);
+/* Return true if a node has applied a bundle. */
+bool oracle_holds(const struct simnode *n, struct seen *s);
+/* With --verbose, print all records about an inode. */
+void oracle_say_records(struct world *w, struct inode_id id);
 
 #endif

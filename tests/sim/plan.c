@@ -8,22 +8,33 @@
 #include <stdlib.h>
 
 #define LINE_MAX_BYTES 256
+#define MINUTE_MS INT64_C(60000)
+#define DAY_MS (MINUTE_MS * 60 * 24)
 #define YEAR_MS (INT64_C(365) * 24 * 3600 * 1000)
 
 static const char *const kinds[ITEM_KINDS] = {
-	[ITEM_MAKE] = "make",       [ITEM_MKDIR] = "mkdir",   [ITEM_SYMLINK] = "symlink",
-	[ITEM_WRITE] = "write",     [ITEM_REMOVE] = "remove", [ITEM_RENAME] = "rename",
-	[ITEM_LINK] = "link",       [ITEM_CHMOD] = "chmod",   [ITEM_XATTR] = "xattr",
-	[ITEM_RESOLVE] = "resolve", [ITEM_READ] = "read",     [ITEM_GO_ON] = "go-on",
-	[ITEM_FSYNC] = "fsync",     [ITEM_ROLE] = "role",     [ITEM_EXPEL] = "expel",
-	[ITEM_RETIRE] = "retire",   [ITEM_CUT] = "cut",       [ITEM_BREAK] = "break",
-	[ITEM_HALF] = "half",       [ITEM_POWER] = "power",   [ITEM_KILL] = "kill",
-	[ITEM_CRASH] = "crash",     [ITEM_STOP] = "stop",     [ITEM_COMMIT] = "commit",
-	[ITEM_CLOCK] = "clock",     [ITEM_FULL] = "full",     [ITEM_IMAGE] = "image",
-	[ITEM_RESTORE] = "restore", [ITEM_ROT] = "rot",       [ITEM_LIE] = "lie",
-	[ITEM_AUDIT] = "audit",     [ITEM_ACCEPT] = "accept", [ITEM_REJECT] = "reject",
-	[ITEM_KEEP] = "keep",       [ITEM_PIN] = "pin",       [ITEM_EVICT] = "evict",
-	[ITEM_UPGRADE] = "upgrade", [ITEM_JOIN] = "join"};
+	[ITEM_MAKE] = "make",       [ITEM_MKDIR] = "mkdir",
+	[ITEM_SYMLINK] = "symlink", [ITEM_WRITE] = "write",
+	[ITEM_REMOVE] = "remove",   [ITEM_RENAME] = "rename",
+	[ITEM_LINK] = "link",       [ITEM_CHMOD] = "chmod",
+	[ITEM_XATTR] = "xattr",     [ITEM_RESOLVE] = "resolve",
+	[ITEM_READ] = "read",       [ITEM_GO_ON] = "go-on",
+	[ITEM_FSYNC] = "fsync",     [ITEM_ROLE] = "role",
+	[ITEM_EXPEL] = "expel",     [ITEM_RETIRE] = "retire",
+	[ITEM_CUT] = "cut",         [ITEM_BREAK] = "break",
+	[ITEM_HALF] = "half",       [ITEM_POWER] = "power",
+	[ITEM_KILL] = "kill",       [ITEM_CRASH] = "crash",
+	[ITEM_STOP] = "stop",       [ITEM_COMMIT] = "commit",
+	[ITEM_CLOCK] = "clock",     [ITEM_FULL] = "full",
+	[ITEM_IMAGE] = "image",     [ITEM_RESTORE] = "restore",
+	[ITEM_ROT] = "rot",         [ITEM_LIE] = "lie",
+	[ITEM_AUDIT] = "audit",     [ITEM_ACCEPT] = "accept",
+	[ITEM_REJECT] = "reject",   [ITEM_KEEP] = "keep",
+	[ITEM_PIN] = "pin",         [ITEM_EVICT] = "evict",
+	[ITEM_UPGRADE] = "upgrade", [ITEM_JOIN] = "join",
+	[ITEM_AWAY] = "away",       [ITEM_SKIP] = "skip",
+	[ITEM_COLLECT] = "collect", [ITEM_UNDO] = "undo",
+	[ITEM_HOLD] = "hold",       [ITEM_EDIT_HELD] = "edit-held"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -91,6 +102,7 @@ struct draw {
 	bool on[ITEM_KINDS]; /* the faults that this seed turns on */
 	bool flap;
 	uint64_t user_usec, pause_usec, end;
+	uint64_t last; /* worlds that collect go on after the end of the ordinary acts */
 };
 
 static bool chance(struct draw *d, uint32_t one_in)
@@ -429,6 +441,131 @@ static void draw_versions(struct draw *d)
 		draw_late_join(d, dispute_at);
 }
 
+/* ---- worlds that collect ---- */
+
+static struct item *draw_at(struct draw *d, uint64_t at, enum item_kind kind, uint32_t node)
+{
+	struct item *i = add(d->p);
+
+	*i = (struct item){.at = at, .kind = kind, .node = node, .arg = dice_u64(&d->d)};
+	return i;
+}
+
+static uint32_t any_node(struct draw *d)
+{
+	return (uint32_t)dice_below(&d->d, d->p->count);
+}
+
+static void draw_skip(struct draw *d, uint64_t at)
+{
+	static const int64_t typical_ms[] = {15 * MINUTE_MS, DAY_MS / 8, DAY_MS, 5 * DAY_MS,
+					     25 * DAY_MS};
+	const uint64_t len =
+		about(d, 1000 * (uint64_t)typical_ms[dice_below(&d->d, ARRAY_LEN(typical_ms))]);
+
+	draw_at(d, at, ITEM_SKIP, 0)->len = len;
+}
+
+/* One device is away, or keeps a file open, while another replaces the file and collects.  Then the
+ * first device edits the version that it still has. */
+static void draw_absence(struct draw *d)
+{
+	const uint32_t absent = any_node(d);
+	const uint32_t other = any_node(d);
+	const uint64_t at = d->end / 4 + dice_below(&d->d, d->end + 1);
+	const uint64_t len = SIM_SECOND + about(d, 30 * SIM_SECOND);
+	const bool holds = chance(d, 2);
+	struct item *i = draw_at(d, at, holds ? ITEM_HOLD : ITEM_AWAY, absent);
+	const uint64_t file = i->arg; /* acts with the same arg pick the same file */
+
+	i->len = 2 * len;
+	draw_at(d, at + 1, chance(d, 3) ? ITEM_REMOVE : ITEM_WRITE, other)->arg = file;
+	draw_skip(d, at + len / 2);
+	draw_at(d, at + len, ITEM_COLLECT, other);
+	draw_at(d, at + len + len / 2, holds ? ITEM_EDIT_HELD : ITEM_WRITE, absent)->arg = file;
+	d->last = MAX(d->last, at + 2 * len);
+}
+
+/* A collection runs at the same time as a write, a restore or a crash. */
+static void draw_race(struct draw *d, uint64_t at)
+{
+	static const enum item_kind rivals[] = {ITEM_WRITE, ITEM_WRITE, ITEM_MAKE,   ITEM_UNDO,
+						ITEM_UNDO,  ITEM_CRASH, ITEM_COMMIT, ITEM_READ};
+	const uint32_t node = any_node(d);
+
+	draw_at(d, at + about(d, SIM_SECOND / 50), ITEM_COLLECT, node);
+	for (uint64_t k = dice_below(&d->d, 3); k > 0; k--) {
+		const enum item_kind kind = rivals[dice_below(&d->d, ARRAY_LEN(rivals))];
+		const uint64_t len = about(d, SIM_SECOND);
+		const uint32_t who = chance(d, 3) ? any_node(d) : node;
+
+		draw_at(d, at + about(d, SIM_SECOND / 50), kind, who)->len = len;
+	}
+}
+
+static void draw_retention(struct draw *d)
+{
+	static const int64_t keep_ms[] = {1, 1, 10 * MINUTE_MS, DAY_MS, 3 * DAY_MS, 30 * DAY_MS};
+	struct plan *p = d->p;
+	const bool differ = chance(d, 2);
+	const bool evicts = plan_has(p, ITEM_KEEP, ITEM_EVICT);
+
+	for (uint32_t k = 0; k < p->count; k++) {
+		struct plan_node *n = &p->nodes[k];
+
+		n->keep_ms = k && !differ ? p->nodes[0].keep_ms
+					  : keep_ms[dice_below(&d->d, ARRAY_LEN(keep_ms))];
+		n->drift_ppm /= 1000; /* these worlds last for months */
+		if (evicts && chance(d, 2))
+			n->cache = 4096u << dice_below(&d->d, 6);
+	}
+}
+
+static void draw_helper(struct draw *d)
+{
+	static const enum item_kind faults[] = {ITEM_AWAY, ITEM_POWER, ITEM_CRASH, ITEM_COLLECT};
+	struct plan *p = d->p;
+	const uint32_t helper = p->count++;
+
+	p->nodes[helper] = (struct plan_node){.role = ROLE_HELPER, .rules = RULES_SUPPORTED};
+	for (uint64_t k = dice_below(&d->d, 5); k > 0; k--) {
+		const enum item_kind kind = faults[dice_below(&d->d, ARRAY_LEN(faults))];
+		const uint64_t len = about(d, 5 * SIM_SECOND);
+
+		draw_at(d, dice_below(&d->d, d->last + 1), kind, helper)->len = len;
+	}
+}
+
+/* Small chunks give small files many blocks to share, and manifest nodes. */
+static void draw_collection(struct draw *d)
+{
+	static const enum item_kind acts[] = {ITEM_MAKE, ITEM_WRITE, ITEM_WRITE, ITEM_WRITE,
+					      ITEM_UNDO, ITEM_READ,  ITEM_COMMIT};
+	struct plan *p = d->p;
+
+	p->chunk = chance(d, 8) ? 0 : 512u << dice_below(&d->d, 3);
+	p->big = p->chunk ? 0 : p->big;
+	p->erases = !chance(d, 4);
+	draw_retention(d);
+	d->last = d->end + about(d, 20 * SIM_SECOND);
+	for (uint64_t k = dice_below(&d->d, 3); k > 0; k--)
+		draw_absence(d);
+	for (uint64_t k = dice_below(&d->d, 4); k > 0; k--)
+		draw_skip(d, dice_below(&d->d, d->last + 1));
+	for (uint64_t k = dice_below(&d->d, 6); k > 0; k--)
+		draw_race(d, dice_below(&d->d, d->last + 1));
+	for (uint64_t k = dice_below(&d->d, 12); k > 0; k--) {
+		const enum item_kind kind = acts[dice_below(&d->d, ARRAY_LEN(acts))];
+		const uint32_t node = any_node(d);
+
+		draw_at(d, dice_below(&d->d, d->last + 1), kind, node);
+	}
+	for (uint64_t at = d->end; at < d->last; at += about(d, 4 * d->pause_usec))
+		draw_fault(d, at, false);
+	if (p->count < SIM_MESH_MAX && chance(d, 4))
+		draw_helper(d);
+}
+
 static int by_time(const void *a, const void *b)
 {
 	const struct item *x = a, *y = b;
@@ -469,6 +606,8 @@ void plan_draw(struct plan *p, const struct options *order)
 	p->tiny |= d.on[ITEM_EXPEL] || d.on[ITEM_RETIRE]; /* who goes takes contents along */
 	draw_nodes(&d);
 	draw_liars(&d);
+	p->collects = o->collects && !plan_lies(p) && p->count <= SIM_MESH_MAX;
+	p->tiny &= !p->collects;
 	draw_acts(&d);
 	for (uint64_t at = 0; at < d.end; at += about(&d, d.pause_usec) / 4)
 		draw_fault(&d, at, false);
@@ -478,6 +617,8 @@ void plan_draw(struct plan *p, const struct options *order)
 	draw_brakes(&d);
 	draw_keepers(&d);
 	draw_versions(&d);
+	if (p->collects)
+		draw_collection(&d);
 	qsort(p->items, p->items_count, sizeof(*p->items), by_time);
 }
 
@@ -487,11 +628,14 @@ void plan_write(const struct plan *p, FILE *to)
 {
 	fprintf(to, "seed %" PRIu64 "\n", p->seed);
 	for (uint32_t k = 0; k < p->count; k++)
-		fprintf(to, "node %s %" PRId64 " %" PRId32 " %x %u %x %d\n",
+		fprintf(to, "node %s %" PRId64 " %" PRId32 " %x %u %x %d %" PRId64 " %u\n",
 			role_text(p->nodes[k].role), p->nodes[k].skew_ms, p->nodes[k].drift_ppm,
-			p->nodes[k].lies, p->nodes[k].brake, p->nodes[k].rules, p->nodes[k].late);
+			p->nodes[k].lies, p->nodes[k].brake, p->nodes[k].rules, p->nodes[k].late,
+			p->nodes[k].keep_ms, p->nodes[k].cache);
 	fprintf(to, "delay %" PRIu64 "\nbandwidth %" PRIu64 "\nloss %u\nstray %u\nbig %u\n",
 		p->delay_usec, p->bandwidth, p->loss, p->stray, p->big);
+	if (p->collects)
+		fprintf(to, "collects\nchunk %u\n%s", p->chunk, p->erases ? "erases\n" : "");
 	fprintf(to, "%s%s%s%s", p->tiny ? "tiny\n" : "", p->real ? "real\n" : "",
 		p->unsynced ? "unsynced\n" : "", p->forks ? "forks\n" : "");
 	for (uint32_t k = 0; k < p->items_count; k++) {
@@ -525,8 +669,9 @@ static bool read_node(struct plan *p, const char *text)
 	int late = 0;
 
 	if (p->count == SIM_NODES_MAX ||
-	    sscanf(text, "%15s %" SCNd64 " %" SCNd32 " %x %u %x %d", role, &n->skew_ms,
-		   &n->drift_ppm, &n->lies, &n->brake, &n->rules, &late) < 3)
+	    sscanf(text, "%15s %" SCNd64 " %" SCNd32 " %x %u %x %d %" SCNd64 " %u", role,
+		   &n->skew_ms, &n->drift_ppm, &n->lies, &n->brake, &n->rules, &late, &n->keep_ms,
+		   &n->cache) < 3)
 		return false;
 	n->late = late;
 	p->count++;
@@ -538,10 +683,8 @@ static bool read_flag(struct plan *p, const char *word)
 	const struct {
 		const char *word;
 		bool *to;
-	} flags[] = {{"tiny", &p->tiny},
-		     {"real", &p->real},
-		     {"unsynced", &p->unsynced},
-		     {"forks", &p->forks}};
+	} flags[] = {{"tiny", &p->tiny},   {"real", &p->real},         {"unsynced", &p->unsynced},
+		     {"forks", &p->forks}, {"collects", &p->collects}, {"erases", &p->erases}};
 
 	for (size_t k = 0; k < ARRAY_LEN(flags); k++)
 		if (strcmp(flags[k].word, word) == 0)
@@ -571,6 +714,8 @@ static bool read_line(struct plan *p, const char *line)
 		return sscanf(rest, "%u", &p->loss) == 1;
 	if (strcmp(word, "stray") == 0)
 		return sscanf(rest, "%u", &p->stray) == 1;
+	if (strcmp(word, "chunk") == 0)
+		return sscanf(rest, "%u", &p->chunk) == 1;
 	if (strcmp(word, "big") == 0)
 		return sscanf(rest, "%u", &p->big) == 1;
 	return read_flag(p, word);

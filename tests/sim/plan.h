@@ -26,6 +26,7 @@ struct options {
 	bool forks; /* liars make two bundles of one number, and refer to what they have not seen */
 	bool unsynced; /* own bundles leave before they are synced */
 	bool mixed; /* which of these three the seed says */
+	bool collects; /* history expires in every world without liars, not only in a third */
 };
 
 enum item_kind {
@@ -73,6 +74,13 @@ enum item_kind {
 	/* versions of peerfs */
 	ITEM_UPGRADE, /* it is killed, and supports all rules when it starts again after len */
 	ITEM_JOIN, /* a late device starts for the first time */
+	/* worlds that collect */
+	ITEM_AWAY, /* for len, a device is cut off from all others */
+	ITEM_SKIP, /* len passes at once, for all devices */
+	ITEM_COLLECT, /* peerfs gc */
+	ITEM_UNDO, /* peerfs restore, of an old version of a file */
+	ITEM_HOLD, /* a file is opened for writing and stays open */
+	ITEM_EDIT_HELD, /* a part of such a file is written */
 	ITEM_KINDS
 };
 struct item {
@@ -91,6 +99,8 @@ struct plan_node {
 	uint32_t brake; /* files that others may remove or rewrite at once; 0: any number */
 	uint32_t rules; /* the tree rules that it supports at first; 0: as the first release */
 	bool late; /* it joins at its ITEM_JOIN, or else when the faults are over */
+	int64_t keep_ms; /* its retention time; 0: longer than a world without ITEM_SKIP lasts */
+	uint32_t cache; /* its cache_size; 0: no limit */
 };
 struct plan {
 	uint64_t seed; /* of all that is not in the items */
@@ -101,6 +111,9 @@ struct plan {
 	uint32_t loss; /* one message in so many breaks its session; 0: none */
 	uint32_t stray; /* one in so many comes twice, or overtakes the one before; 0: none */
 	uint32_t big; /* one write in so many is large */
+	uint32_t chunk; /* files are cut into chunks of this size; 0: as in the daemon */
+	bool collects; /* history may expire */
+	bool erases; /* freed pieces leave the disk when the index commits */
 	bool tiny; /* contents that ride in the record: nobody need meet the author */
 	bool real; /* the true ciphers */
 	bool unsynced;

@@ -170,7 +170,8 @@ static void plain_clocks(struct plan *p)
 static void plain_roles(struct plan *p)
 {
 	for (uint32_t k = 1; k < p->count; k++)
-		p->nodes[k].role = ROLE_WRITER;
+		if (p->nodes[k].role != ROLE_HELPER || p->nodes[k].lies)
+			p->nodes[k].role = ROLE_WRITER;
 }
 
 static void plain_truth(struct plan *p)
@@ -201,11 +202,24 @@ static void plain_joins(struct plan *p)
 		p->nodes[k].late = false;
 }
 
+static void plain_caches(struct plan *p)
+{
+	for (uint32_t k = 0; k < p->count; k++)
+		p->nodes[k].cache = 0;
+}
+
+static void plain_brakes(struct plan *p)
+{
+	for (uint32_t k = 0; k < p->count; k++)
+		p->nodes[k].brake = 0;
+}
+
 static bool plainer(struct shrink *s)
 {
 	static void (*const changes[])(struct plan * p) = {
-		plain_loss,  plain_order, plain_delay,   plain_bandwidth, plain_clocks, plain_roles,
-		plain_truth, plain_sizes, plain_ciphers, plain_versions,  plain_joins};
+		plain_loss,  plain_order,  plain_delay, plain_bandwidth, plain_clocks,
+		plain_roles, plain_truth,  plain_sizes, plain_ciphers,   plain_versions,
+		plain_joins, plain_caches, plain_brakes};
 	bool any = false;
 
 	for (size_t k = 0; k < ARRAY_LEN(changes); k++) {

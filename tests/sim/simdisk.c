@@ -87,13 +87,28 @@ struct simpiece *simdisk_piece(const struct simdisk *d, uint64_t addr)
 	while (low < high) {
 		uint32_t mid = low + (high - low) / 2;
 		if (d->pieces[mid].addr == addr)
-			return &d->pieces[mid];
+			return d->pieces[mid].state == SIMPIECE_ERASED ? NULL : &d->pieces[mid];
 		if (d->pieces[mid].addr < addr)
 			low = mid + 1;
 		else
 			high = mid;
 	}
 	return NULL;
+}
+
+void simdisk_free(struct simdisk *d, uint64_t addr, const struct hash *name)
+{
+	for (struct simpiece *p = d->pieces; p < d->pieces + d->pieces_count; p++)
+		if (p->state == SIMPIECE_STORED &&
+		    (p->addr == addr || (name && memcmp(&p->name, name, sizeof(*name)) == 0)))
+			p->state = SIMPIECE_FREED;
+}
+
+void simdisk_erase_freed(struct simdisk *d)
+{
+	for (struct simpiece *p = d->pieces; p < d->pieces + d->pieces_count; p++)
+		if (p->state == SIMPIECE_FREED)
+			p->state = SIMPIECE_ERASED;
 }
 
 void simdisk_sync_packs(struct simdisk *d)

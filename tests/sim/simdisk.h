@@ -12,12 +12,17 @@
 #include "codec/store.h"
 #include "dice.h"
 
+enum simpiece_state {
+	SIMPIECE_STORED,
+	SIMPIECE_FREED, /* a crash brings it back, until the index has committed */
+	SIMPIECE_ERASED
+};
 struct simpiece { /* a piece in the packs */
 	struct hash name;
 	uint64_t addr; /* of the sealed bytes */
 	uint32_t len;
 	uint8_t kind;
-	bool evicted; /* keeping.c */
+	enum simpiece_state state;
 	bool opened; /* and was sound */
 	struct blob *message; /* the sealed bytes behind the byte that says so; owned */
 };
@@ -45,6 +50,9 @@ uint64_t simdisk_pack(struct simdisk *d, uint8_t kind, const struct hash *name, 
 struct bytes simdisk_sealed(const struct simpiece *p);
 /* The piece whose sealed bytes stand there; NULL: none. */
 struct simpiece *simdisk_piece(const struct simdisk *d, uint64_t addr);
+/* Mark the piece at addr as freed, and also all others of that name unless name is NULL. */
+void simdisk_free(struct simdisk *d, uint64_t addr, const struct hash *name);
+void simdisk_erase_freed(struct simdisk *d);
 void simdisk_sync(struct simdisk *d);
 void simdisk_sync_journal(struct simdisk *d); /* alone: data may be lost that it refers to */
 void simdisk_sync_packs(struct simdisk *d);

@@ -9,6 +9,7 @@
  * Contents come from a small pool now and then, so that equal contents meet.
  */
 #include "simfile.h"
+#include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
 #include "simnode.h"
@@ -63,7 +64,9 @@ static size_t any_size(const struct simnode *n)
 		return 1 + below(w, 200);
 	if (world_chance(w, w->p->big))
 		return 1 + below(w, 700000);
-	return world_chance(w, 4) ? 1 + below(w, 40000) : 1 + below(w, 300);
+	if (w->p->chunk && world_chance(w, 2))
+		return 1 + below(w, 12 * w->p->chunk);
+	return world_chance(w, 4) && !w->p->chunk ? 1 + below(w, 40000) : 1 + below(w, 300);
 }
 
 /* ---- shadows: what an open file must hold ---- */
@@ -539,10 +542,34 @@ void simfile_copy(struct simnode *n, struct inode_id from, struct inode_id to)
 		close_one(n, source, false);
 }
 
+void simfile_hold(struct simnode *n, struct inode_id inode)
+{
+	struct shadow *s = open_for(n, inode, true);
+
+	if (s)
+		s->held = true;
+}
+
+void simfile_edit_held(struct simnode *n)
+{
+	for (struct shadow *s = n->shadows; s < n->shadows + n->shadows_count; s++) {
+		if (!s->held || !s->writers)
+			continue;
+		const uint64_t file = s->file;
+
+		s->held = false;
+		oracle_removed(n); /* as in simfile_write() */
+		write_once(n, file);
+		if (!n->w->failed)
+			close_written(n, file);
+		return;
+	}
+}
+
 bool simfile_go_on(struct simnode *n)
 {
 	for (uint32_t k = 0; k < n->shadows_count; k++) {
-		if (!n->shadows[k].writers)
+		if (n->shadows[k].writers <= n->shadows[k].held)
 			continue;
 		uint64_t file = n->shadows[k].file;
 		if (world_chance(n->w, 3))
@@ -665,7 +692,7 @@ void simfile_read(struct simnode *n, const struct leaf *l, bool must)
 	memset(p, 0, sizeof(*p));
 	p->tag = ++n->w->tags;
 	p->file = s->file;
-	p->must = must;
+	p->must = must && !needed_is_excused(n->w, (struct bytes){l->content, l->content_len});
 	p->want = want;
 	snprintf(p->path, sizeof(p->path), "%s", l->path);
 	world_timer_of(n, TIMER_READ, 10)->a = p->tag;

@@ -10,6 +10,9 @@
 
 void simfile_write(struct simnode *n, struct inode_id inode); /* open, write, perhaps close */
 void simfile_copy(struct simnode *n, struct inode_id from, struct inode_id to);
+/* Open a file for writing and leave it untouched, as an editor or a virtual machine does. */
+void simfile_hold(struct simnode *n, struct inode_id inode);
+void simfile_edit_held(struct simnode *n); /* write a part of such a file, and close it */
 bool simfile_go_on(struct simnode *n); /* with one that was left open; false: there is none */
 /* Read a file to its end, parked where bytes are absent; must: a failure fails the run. */
 void simfile_read(struct simnode *n, const struct leaf *l, bool must);

@@ -7,6 +7,7 @@
  * unless its disk gave it others than it had been given.
  */
 #include "siminbox.h"
+#include "keeping.h"
 #include "liar.h"
 #include "oracle.h"
 #include "simnet.h"
@@ -74,7 +75,15 @@ static void on_data(struct simnode *n, uint64_t peer, struct blob *message)
 			world_fail(n->w, "node %u: a manifest node does not open: %s", n->no,
 				   err_text(e));
 	}
-	ev.piece.addr = simdisk_pack(&n->disk, ev.piece.kind, &ev.piece.name, blob_ref(message));
+	if (keeping_stores(n, &ev.piece.name, ev.piece.stored)) {
+		ev.piece.addr =
+			simdisk_pack(&n->disk, ev.piece.kind, &ev.piece.name, blob_ref(message));
+	} else {
+		ev.kind = EV_STREAMED;
+		ev.piece.sealed = sealed;
+		if (ev.piece.kind == SEAL_CHUNK && simpool_chunk(n, sealed, &plain))
+			world_fail(n->w, "node %u: a streamed chunk does not open", n->no);
+	}
 	ev.piece.plain = wr_view(&plain);
 	step(n, &ev);
 	wr_fini(&plain);

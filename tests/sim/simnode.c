@@ -10,11 +10,14 @@
  * nobody hears any more: no journal, no actions, nothing acknowledged (dying).
  */
 #include "simnode.h"
+#include "aging.h"
 #include "compacting.h"
 #include "keeping.h"
 #include "liar.h"
+#include "needed.h"
 #include "oracle.h"
 #include "replica/node_compact.h"
+#include "replica/transfer/mapping.h"
 #include "replica/tree/view_impl.h"
 #include "simfile.h"
 #include "simnet.h"
@@ -219,7 +222,7 @@ static void carry(struct simnode *n, struct action *a)
 		oracle_changed(n, &a->notify);
 		break;
 	case ACT_FREE:
-		keeping_freed(n, a);
+		needed_freed(n, a);
 		break;
 	case ACT_JOINED:
 	case ACT_NEW_DATA:
@@ -336,6 +339,9 @@ static void after(struct simnode *n)
 	struct world *w = n->w;
 
 	oracle_step(n);
+	keeping_step(n);
+	aging_step(n);
+	needed_step(n);
 	tick_later(n);
 	if (n->joining && !n->dying && node_is_member(n->node)) {
 		n->joining = false;
@@ -427,6 +433,8 @@ void simnode_commit(struct simnode *n)
 	n->snap = (struct snapshot){.kv = rows_copy(n->kv),
 				    .journal = n->disk.journal.len,
 				    .pieces = n->disk.pieces_count};
+	if (n->w->p->erases && !n->rotten.len)
+		simdisk_erase_freed(&n->disk);
 	oracle_synced(n);
 }
 
@@ -453,11 +461,26 @@ static enum err replay(struct simnode *n, size_t journal, uint32_t piece)
 
 	for (; !e && piece < n->disk.pieces_count; piece++) {
 		const struct simpiece *p = &n->disk.pieces[piece];
-		e = node_replay_piece(n->node, &p->name, p->kind, p->addr, p->len);
+		if (p->state != SIMPIECE_ERASED)
+			e = node_replay_piece(n->node, &p->name, p->kind, p->addr, p->len);
 	}
 	while (!e && compacting_next(&n->disk, &journal, &at, &payload))
 		e = node_replay(n->node, at, payload, replay_open, n);
 	return e;
+}
+
+/* A piece that was freed after the last commit of the index is stored again. */
+static void note_revived_pieces(struct simnode *n)
+{
+	struct simdisk *d = &n->disk;
+	uint32_t stored;
+	uint64_t addr;
+	uint8_t kind;
+
+	for (struct simpiece *p = d->pieces; p < d->pieces + d->pieces_count; p++)
+		if (p->state == SIMPIECE_FREED &&
+		    !mapping_piece(n->kv, &p->name, &addr, &kind, &stored) && addr == p->addr)
+			p->state = SIMPIECE_STORED;
 }
 
 void simnode_start(struct simnode *n)
@@ -488,6 +511,7 @@ void simnode_start(struct simnode *n)
 		return;
 	}
 	simdisk_sync(&n->disk); /* as folder/host: what is replayed is acted on */
+	note_revived_pieces(n);
 	oracle_started(n, false);
 	ev.start.moved = n->disk.moved;
 	n->disk.moved = false;
@@ -496,7 +520,8 @@ void simnode_start(struct simnode *n)
 		world_fail(n->w, "node %u: start: %s", n->no, err_text(e));
 	else if (!n->dying) /* the tree has been made again, if need be */
 		oracle_started(n, true);
-	keeping_started(n);
+	keeping_set_policy(n);
+	needed_started(n);
 	world_say(n->w, "node %u is up", n->no);
 }
 
@@ -532,6 +557,8 @@ static void free_node(struct simnode *n)
 	node_free(n->node);
 	n->node = NULL;
 	n->keys_count = 0;
+	n->collecting.ticket = 0;
+	simpool_forget(n);
 	tree_drop(n->tree);
 	n->tree = NULL;
 	n->digest_at = n->checked_at = 0;
@@ -552,6 +579,8 @@ void simnode_end(struct simnode *n, enum simnode_end how)
 	} else if (how == SIMNODE_POWER) {
 		simdisk_power_cut(&n->disk, &n->w->dice);
 		oracle_power_cut(n);
+		n->restored |= n->w->p->unsynced;
+		n->stale |= n->restored;
 	}
 	oracle_cut_off(n);
 	free_node(n);
@@ -614,6 +643,8 @@ void simnode_image(struct simnode *n)
  * is what restoring an old disk means. */
 static void take_packs(struct simdisk *to, struct simdisk *from)
 {
+	for (uint32_t k = 0; k < to->pieces_count; k++)
+		from->pieces[k].state = to->pieces[k].state;
 	simdisk_pieces_fini(to);
 	to->packs_len = from->packs_len;
 	to->pieces = from->pieces;
@@ -640,6 +671,7 @@ void simnode_restore(struct simnode *n, bool files, uint64_t len)
 	n->disk.moved = files;
 	n->snap = old.snap;
 	n->order.count = 0;
+	n->stale = n->restored = true;
 	oracle_restored(n);
 	(void)world_timer_of(n, TIMER_START, len);
 	world_say(n->w, "node %u: the image is put back", n->no);
@@ -649,6 +681,8 @@ void simnode_rot(struct simnode *n, uint32_t k)
 {
 	struct simpiece *p = &n->disk.pieces[k];
 
+	if (p->state != SIMPIECE_STORED)
+		return;
 	n->rotten = *p; /* with the bytes that they were */
 	p->message = blob_own(blob_ref(p->message));
 	p->message->at[1 + p->len / 2] ^= 1;
@@ -748,6 +782,18 @@ void simnode_timer(struct simnode *n, struct timer *t)
 		break;
 	case TIMER_SEAL:
 		simpool_seal(n, t->a);
+		break;
+	case TIMER_MEASURE:
+		keeping_set_policy(n);
+		break;
+	case TIMER_SEALED:
+		simpool_sealed(n, t->a);
+		break;
+	case TIMER_SUPPLY:
+		needed_supply(n, t);
+		break;
+	case TIMER_UNDO:
+		aging_undo_again(n, t);
 		break;
 	case TIMER_BUNDLE:
 		on_bundle_sealed(n, t);

@@ -6,7 +6,9 @@
  * what it stores is synced before the core hears of it.
  */
 #include "simpool.h"
+#include "blocks.h"
 #include "codec/cut.h"
+#include "needed.h"
 #include "oracle.h"
 #include "simnode.h"
 #include <stdlib.h>
@@ -19,8 +21,10 @@ struct entries {
 	uint32_t count, room;
 };
 struct job {
+	struct job *next;
 	struct simnode *n;
 	uint64_t work, size;
+	enum err result;
 	struct node_keys keys;
 	struct entries level;
 	struct sealed_piece *fresh;
@@ -83,6 +87,7 @@ static void store(struct job *j, enum seal_kind kind, struct bytes plain, struct
 	oracle_name(j->n->w, message, &e->name);
 	e->epoch = j->keys.newest.epoch;
 	e->stored = (uint32_t)w.len - 1;
+	blocks_add(j->n, e, plain, message);
 	if (j->fresh_count == j->fresh_room) {
 		j->fresh_room = j->fresh_room ? j->fresh_room * 2 : 8;
 		j->fresh = realloc(j->fresh, j->fresh_room * sizeof(*j->fresh));
@@ -145,13 +150,15 @@ static void chunk_id(const struct job *j, struct bytes plain, struct hash *ret)
 
 static enum err chunk(struct job *j, uint64_t off, uint64_t *len)
 {
-	uint64_t want = MIN(j->size - off, (uint64_t)CHUNK_BYTES_MAX);
+	const uint32_t fixed = j->n->w->p->chunk;
+	uint64_t want = MIN(j->size - off, fixed ? fixed - off % fixed : CHUNK_BYTES_MAX);
 	enum err e = fill(j, off, want);
 
 	if (e)
 		return e;
 	struct bytes have = {j->buf.at, j->buf.len};
-	have.len = cut_next(&j->n->w->cutter, have, off + want == j->size);
+	if (!fixed)
+		have.len = cut_next(&j->n->w->cutter, have, off + want == j->size);
 	assert(have.len);
 	struct entry entry = {.kind = ENTRY_HOLE, .len = have.len};
 	if (!all_zero(have)) {
@@ -217,7 +224,7 @@ static enum err run(struct job *j)
 			manifest_inline(&j->manifest, wr_view(&j->buf));
 		return e;
 	}
-	if (!j->n->w->cuts)
+	if (!j->n->w->cuts && !j->n->w->p->chunk)
 		cut_init(&j->n->w->cutter, j->keys.cut_key);
 	j->n->w->cuts = true;
 	enum err e = walk(j);
@@ -242,37 +249,84 @@ static void job_fini(struct job *j)
 	map_free(j->seen);
 	wr_fini(&j->buf);
 	wr_fini(&j->manifest);
+	free(j);
+}
+
+/* Tell the node the result of a job, and free the job. */
+static void finish(struct job *j)
+{
+	struct event ev = {.kind = EV_SEALED};
+	struct simnode *n = j->n;
+
+	ev.sealed.work = j->work;
+	ev.sealed.err = j->result;
+	ev.sealed.manifest = wr_view(&j->manifest);
+	ev.sealed.pieces = j->fresh;
+	ev.sealed.pieces_count = j->fresh_count;
+	ev.sealed.missing = j->missing;
+	ev.sealed.missing_count = j->result == ERR_AGAIN ? j->missing_count : 0;
+	for (uint32_t k = 0; k < ev.sealed.missing_count; k++)
+		needed_missing(n, &j->missing[k].name);
+	enum err e = simnode_step(n, &ev);
+	if (e == ERR_NOSPC) { /* the job is kept until there is room */
+		world_timer_of(n, TIMER_SEAL, 5 * SIM_SECOND)->a = j->work;
+	} else if (!j->result && !n->dying) {
+		oracle_sealed(n, wr_view(&j->manifest));
+		needed_sealed(n, wr_view(&j->manifest));
+	}
+	job_fini(j);
 }
 
 void simpool_seal(struct simnode *n, uint64_t work)
 {
-	struct event ev = {.kind = EV_SEALED};
-	struct job j = {.n = n, .work = work};
+	struct job *j = calloc(1, sizeof(*j));
 
-	j.seen = map_new();
-	assert(j.seen);
-	node_keys(n->node, &j.keys);
-	if (!j.keys.have) {
+	assert(j);
+	j->n = n;
+	j->work = work;
+	j->seen = map_new();
+	assert(j->seen);
+	node_keys(n->node, &j->keys);
+	if (!j->keys.have) {
 		world_fail(n->w, "node %u: ACT_SEAL without keys", n->no);
-		job_fini(&j);
+		job_fini(j);
 		return;
 	}
-	j.size = node_work_size(n->node, work);
-	ev.sealed.work = work;
-	ev.sealed.err = run(&j);
-	ev.sealed.manifest = wr_view(&j.manifest);
-	ev.sealed.pieces = j.fresh;
-	ev.sealed.pieces_count = j.fresh_count;
-	ev.sealed.missing = j.missing;
-	ev.sealed.missing_count = ev.sealed.err == ERR_AGAIN ? j.missing_count : 0;
+	j->size = node_work_size(n->node, work);
+	j->result = run(j);
 	simdisk_sync_packs(&n->disk);
-	bool sealed = !ev.sealed.err;
-	enum err e = simnode_step(n, &ev);
-	if (e == ERR_NOSPC) /* the job is kept until there is room */
-		world_timer_of(n, TIMER_SEAL, 5 * SIM_SECOND)->a = work;
-	else if (sealed && !n->dying)
-		oracle_sealed(n, wr_view(&j.manifest));
-	job_fini(&j);
+	if (!n->w->p->collects) {
+		finish(j);
+		return;
+	}
+	/* A collection may run between the sealer's choice of a stored block and its answer. */
+	j->next = n->jobs;
+	n->jobs = j;
+	world_timer_of(n, TIMER_SEALED,
+		       world_about(n->w, world_chance(n->w, 8) ? SIM_SECOND / 2 : 5000))
+		->a = work;
+}
+
+void simpool_sealed(struct simnode *n, uint64_t work)
+{
+	struct job **link = &n->jobs;
+
+	while ((*link)->work != work)
+		link = &(*link)->next;
+	struct job *j = *link;
+
+	*link = j->next;
+	finish(j);
+}
+
+void simpool_forget(struct simnode *n)
+{
+	while (n->jobs) {
+		struct job *j = n->jobs;
+
+		n->jobs = j->next;
+		job_fini(j);
+	}
 }
 
 void simpool_pair(struct sign_pair *p, uint8_t number)
@@ -396,6 +450,11 @@ enum err simpool_node(struct simnode *n, struct bytes sealed, struct wr *w)
 	enum err e = open_piece(n, sealed, SEAL_NODE, w);
 
 	return e ? e : node_decode(wr_view(w), &depth, at, &count);
+}
+
+enum err simpool_chunk(struct simnode *n, struct bytes sealed, struct wr *w)
+{
+	return open_piece(n, sealed, SEAL_CHUNK, w);
 }
 
 /* Its name and its seal, which stay what they are: so each piece is looked at once. */

@@ -9,6 +9,9 @@
 
 /* Seal a work and store its pieces, durable; then EV_SEALED. */
 void simpool_seal(struct simnode *n, uint64_t work);
+/* In worlds that collect, EV_SEALED comes later, by TIMER_SEALED. */
+void simpool_sealed(struct simnode *n, uint64_t work);
+void simpool_forget(struct simnode *n); /* the node went down */
 /* The raw bundle of an ACT_BUNDLE. */
 uint8_t *simpool_bundle(struct simnode *n, const struct action *a, size_t *len);
 /* Decode, verify and open; one whose key is not here stays closed.  ERR_FORGED, ERR_MALFORMED. */
@@ -16,6 +19,7 @@ enum err simpool_open(struct simnode *n, struct bytes raw, bool verify, struct b
 void simpool_pair(struct sign_pair *p, uint8_t number); /* the device key of that number */
 /* Plaintext of a manifest node that has come (key known), appended to w. */
 enum err simpool_node(struct simnode *n, struct bytes sealed, struct wr *w);
+enum err simpool_chunk(struct simnode *n, struct bytes sealed, struct wr *w); /* of a chunk */
 /* The bytes of pieces, appended to w. */
 enum err simpool_read(struct simnode *n, const struct piece *p, uint32_t count, struct wr *w);
 

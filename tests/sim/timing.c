@@ -2,8 +2,8 @@
 /*
  * timing.c - checks that wrong clocks harm nothing
  *
- * The plan skews clocks and lets them jump by up to a year.  Every node expires its history after
- * TIMING_KEEP_MS, so the oracle's search for lost versions also finds an expiry that followed a
+ * The plan skews clocks and lets them jump by up to a year.  Unless the world collects, no history
+ * expires, so the oracle's search for lost versions also finds an expiry that followed a
  * jump.  The finale shows that a folder recovers, whatever its clocks have done before.
  */
 #include "timing.h"
@@ -57,6 +57,12 @@ static void set_clock(struct simnode *n, int64_t skew_ms)
 	n->drift_ppm = 0;
 	if (is_up(n))
 		(void)simnode_step(n, &(struct event){.kind = EV_CLOCK});
+}
+
+void timing_set_right(struct world *w)
+{
+	for (uint32_t k = 0; k < w->count; k++)
+		set_clock(&w->nodes[k], 0);
 }
 
 static bool hears(struct simnode *n, const struct simnode *other)
@@ -144,8 +150,7 @@ void timing_finale(struct world *w, void (*settle)(struct world *w))
 {
 	struct simnode *n = &w->nodes[w->p->seed % w->count];
 
-	for (uint32_t k = 0; k < w->count; k++)
-		set_clock(&w->nodes[k], 0);
+	timing_set_right(w);
 	settle(w);
 	check_reports(w);
 	if (!hears_all(n))

@@ -5,10 +5,11 @@
 
 #include "world.h"
 
-#define TIMING_KEEP_MS (INT64_C(30) * 86400000) /* longer than any run: no history may expire */
+#define TIMING_KEEP_MS (INT64_C(30) * 86400000) /* the default and longest retention time */
 
 /* Run node_step(), and check that the node adopts no jump that all its peers contradict. */
 enum err timing_step(struct simnode *n, struct event *ev);
+void timing_set_right(struct world *w); /* all clocks */
 /* In a world that has converged, set the clocks right and wrong again, and check what the nodes
  * report and how they date changes.  settle() lets time pass until all messages have arrived. */
 void timing_finale(struct world *w, void (*settle)(struct world *w));

@@ -7,6 +7,7 @@
  */
 #include "users.h"
 #include "liar.h"
+#include "needed.h"
 #include "oracle.h"
 #include "replica/node_absent.h"
 #include "simfile.h"
@@ -53,6 +54,11 @@ static const struct leaf *any_dir(struct act *a)
 	const struct leaf *d = world_chance(a->n->w, 3) ? NULL : any_leaf(a, TYPE_DIR);
 
 	return d ? d : &a->before->at[0];
+}
+
+struct bytes users_any_name(struct world *w)
+{
+	return bytes_text(names[below(w, ARRAY_LEN(names))]);
 }
 
 static void any_name(struct act *a)
@@ -417,6 +423,11 @@ static void act(struct act *a, enum item_kind kind)
 	case ITEM_READ:
 		act_on_file(a, kind == ITEM_WRITE);
 		break;
+	case ITEM_HOLD:
+		a->leaf = any_leaf(a, TYPE_FILE);
+		if (a->leaf)
+			simfile_hold(a->n, a->leaf->s.id);
+		break;
 	case ITEM_REMOVE:
 		act_remove(a);
 		break;
@@ -444,11 +455,13 @@ void users_act(struct simnode *n, enum item_kind kind)
 	struct act *a;
 	char why[512];
 
-	if (!n->node || n->stopping || !node_is_member(n->node))
+	if (!n->node || n->stopping || !node_is_member(n->node) ||
+	    (n->role == ROLE_HELPER && !n->liar))
 		return;
 	if (n->liar && kind == ITEM_WRITE && !w->p->tiny)
 		return; /* others would wait for pieces that it keeps to itself */
 	simfile_prune(n);
+	needed_check(n);
 	if (kind == ITEM_FSYNC || kind == ITEM_GO_ON) {
 		if (kind == ITEM_FSYNC)
 			simnode_sync(n);

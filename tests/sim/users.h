@@ -8,5 +8,6 @@
 #include "world.h"
 
 void users_act(struct simnode *n, enum item_kind kind); /* somebody does something there */
+struct bytes users_any_name(struct world *w); /* of those that users give their files */
 
 #endif

@@ -7,6 +7,7 @@
  * a version is shown somewhere, or a later one or a removal had seen it.
  */
 #include "codec/manifest.h"
+#include "needed.h"
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
 #include "replica/tree/conflicts.h"
@@ -17,7 +18,7 @@
 #define ASIDE_MAX 256
 
 /* All that was ever said of an inode, for whoever looks for the bug. */
-static void say_records(struct world *w, struct inode_id id)
+void oracle_say_records(struct world *w, struct inode_id id)
 {
 	const struct oracle *o = w->oracle;
 
@@ -85,10 +86,7 @@ static void add_conflict(struct hash *sum, const void *at, size_t len)
 		sum->b[k] = (uint8_t)(sum->b[k] + h.b[k]);
 }
 
-typedef void show_conflict(void *arg, const struct conflict *c, const struct past_version *base);
-
-/* Each conflict of a node, with the version that both sides had; false: they cannot be listed. */
-static bool each_conflict(struct simnode *n, show_conflict *show, void *arg)
+bool oracle_each_conflict(struct simnode *n, show_conflict *show, void *arg)
 {
 	struct conflicts *all = conflicts_new();
 	struct view *v = node_view(n->node);
@@ -110,8 +108,14 @@ static bool each_conflict(struct simnode *n, show_conflict *show, void *arg)
 	return e == ERR_NOENT;
 }
 
+struct conflict_sum {
+	struct hash sum;
+	bool with_bases; /* no history has expired */
+};
+
 static void sum_conflict(void *arg, const struct conflict *c, const struct past_version *base)
 {
+	struct conflict_sum *all = arg;
 	const struct shown *s = &c->s;
 	struct wr w = {0};
 
@@ -121,10 +125,12 @@ static void sum_conflict(void *arg, const struct conflict *c, const struct past_
 	wr_u64(&w, s->at.inc);
 	wr_u64(&w, s->at.op);
 	wr_raw(&w, s->name, s->name_len);
-	wr_u64(&w, base->dot.inc); /* all of the history is kept here */
-	wr_u64(&w, base->dot.op);
-	wr_bytes(&w, past_bytes(base));
-	add_conflict(arg, w.at, w.len);
+	if (all->with_bases) {
+		wr_u64(&w, base->dot.inc);
+		wr_u64(&w, base->dot.op);
+		wr_bytes(&w, past_bytes(base));
+	}
+	add_conflict(&all->sum, w.at, w.len);
 	wr_fini(&w);
 }
 
@@ -139,7 +145,7 @@ static void say_conflict(void *arg, const struct conflict *c, const struct past_
 		  (unsigned long long)s->file.inc, (unsigned long long)s->file.op,
 		  (unsigned long long)s->version.inc, (unsigned long long)s->version.op,
 		  (unsigned long long)base->dot.inc, (unsigned long long)base->dot.op);
-	say_records(n->w, s->file);
+	oracle_say_records(n->w, s->file);
 }
 
 static void say_leaf(struct world *w, uint32_t node, const struct leaf *l)
@@ -169,7 +175,7 @@ static void tell_difference(struct world *w, uint32_t other, const char *what)
 		return;
 	}
 	for (uint32_t k = 0; k <= other && w->verbose; k += other)
-		if (!each_conflict(&w->nodes[k], say_conflict, &w->nodes[k]))
+		if (!oracle_each_conflict(&w->nodes[k], say_conflict, &w->nodes[k]))
 			world_fail(w, "node %u: its conflicts cannot be listed", k);
 	for (uint32_t k = 0; k < a->count + b->count; k++) {
 		const struct leaf *l = k < a->count ? &a->at[k] : &b->at[k - a->count];
@@ -177,11 +183,11 @@ static void tell_difference(struct world *w, uint32_t other, const char *what)
 		if (m && memcmp(&l->sum, &m->sum, sizeof(l->sum)) == 0)
 			continue;
 		say_leaf(w, k < a->count ? 0 : other, l);
-		say_records(w, l->s.file);
+		oracle_say_records(w, l->s.file);
 		if (m)
 			say_leaf(w, k < a->count ? other : 0, m);
 		if (m && !inode_equal(m->s.file, l->s.file))
-			say_records(w, m->s.file);
+			oracle_say_records(w, m->s.file);
 		world_fail(w, "%s of nodes 0 and %u differ: /%s %s", what, other, l->path,
 			   m ? "is not the same" : "is on one of them only");
 	}
@@ -197,20 +203,22 @@ static void check_same(struct world *w)
 	for (uint32_t k = 0; k < w->count && !w->failed; k++) {
 		if (!world_counts(w, k))
 			continue;
-		struct hash digest, conflicts = {{0}};
+		struct conflict_sum conflicts = {.with_bases = !w->p->collects};
+		struct hash digest;
 		oracle_check(&w->nodes[k]);
+		needed_check(&w->nodes[k]);
 		if (!oracle_digest(&w->nodes[k], &digest) ||
-		    !each_conflict(&w->nodes[k], sum_conflict, &conflicts)) {
+		    !oracle_each_conflict(&w->nodes[k], sum_conflict, &conflicts)) {
 			world_fail(w, "node %u: digest or conflicts fail", k);
 			return;
 		}
 		if (k == 0) {
 			first = digest;
-			first_conflicts = conflicts;
+			first_conflicts = conflicts.sum;
 		}
 		if (memcmp(&first, &digest, sizeof(digest)) != 0)
 			tell_difference(w, k, "views");
-		else if (memcmp(&first_conflicts, &conflicts, sizeof(conflicts)) != 0)
+		else if (memcmp(&first_conflicts, &conflicts.sum, sizeof(conflicts.sum)) != 0)
 			tell_difference(w, k, "conflicts");
 	}
 }
@@ -240,7 +248,7 @@ static bool stands(const struct simnode *n, struct where *at, const struct bundl
 
 /* Two lives of a restored device give one number to two bundles: that one is held here does not
  * mean that the other ever left its device. */
-static bool held(const struct simnode *n, struct seen *s)
+bool oracle_holds(const struct simnode *n, struct seen *s)
 {
 	const struct bundle_tag tag = bundle_tag_of(&s->b->hash);
 	struct where in = {s->b->head.inc, s->b->head.seq};
@@ -266,7 +274,7 @@ static bool next_told(const struct simnode *n, struct told *t)
 
 	for (; t->bundle < o->bundles_count; t->bundle++, t->record = 0) {
 		struct seen *s = &o->bundles[t->bundle];
-		if (t->record == s->b->count || (!t->record && !held(n, s)))
+		if (t->record == s->b->count || (!t->record && !oracle_holds(n, s)))
 			continue;
 		t->in = s;
 		t->r = &t->in->b->records[t->record++];
@@ -424,13 +432,14 @@ static bool shown(struct world *w, const struct tree *t, const struct hash *sum)
 	return false;
 }
 
-/* Whether it can be had back: it is a head, or in history, which keeps all here. */
+/* Whether it can be had back: it is a head, or in the history.  In worlds that collect, the history
+ * expires, and needed.c judges it. */
 static bool remembered(const struct simnode *n, const struct record *r)
 {
 	struct past_version v;
 
 	if (past_content(node_view(n->node), r->inode, r->dot, &v) != ERR_OK)
-		return false;
+		return n->w->p->collects;
 	bool same = bytes_equal(past_bytes(&v), r->content.content);
 	past_version_fini(&v);
 	return same;
@@ -484,8 +493,8 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 	}
 	if (has(n, t, r, &sum, 0))
 		return;
-	say_records(w, r->inode);
-	say_records(w, hash_copy_id(r->inode, r->dot));
+	oracle_say_records(w, r->inode);
+	oracle_say_records(w, hash_copy_id(r->inode, r->dot));
 	world_fail(w, "node %u: lost: version %llx.%llu of inode %llx.%llu", n->no,
 		   (unsigned long long)r->dot.inc, (unsigned long long)r->dot.op,
 		   (unsigned long long)r->inode.inc, (unsigned long long)r->inode.op);
@@ -560,7 +569,7 @@ static void check_kept(const struct simnode *n, const struct tree *t)
 	for (uint32_t k = 0; k < t->count; k++) {
 		if (!t->at[k].s.kept || may_be_kept(n, t->at[k].s.file))
 			continue;
-		say_records(n->w, t->at[k].s.file);
+		oracle_say_records(n->w, t->at[k].s.file);
 		world_fail(n->w, "node %u: /%s is kept, though all its versions were discarded",
 			   n->no, t->at[k].path);
 	}
@@ -586,7 +595,7 @@ static void check_dots(struct world *w, const struct seen *b)
 		oracle_sum(wr_view(&bytes), &h);
 		wr_fini(&bytes);
 		if (map_get(dots, dot, &had) && !bytes_equal(had, BYTES_OF(h.b))) {
-			say_records(w, r->inode);
+			oracle_say_records(w, r->inode);
 			world_fail(w, "node %u: two records under one dot %llx.%llu, kind %u",
 				   b->node, (unsigned long long)r->dot.inc,
 				   (unsigned long long)r->dot.op, r->kind);
@@ -640,7 +649,7 @@ static void check_bundles(struct world *w)
 	for (uint32_t k = 0; k < o->bundles_count && !w->failed; k++)
 		if (o->bundles[k].lie)
 			continue;
-		else if (held(&w->nodes[0], &o->bundles[k]))
+		else if (oracle_holds(&w->nodes[0], &o->bundles[k]))
 			check_dots(w, &o->bundles[k]);
 		else if (!o->bundles[k].may_be_lost && !w->nodes[o->bundles[k].node].limited &&
 			 !set_aside(w, &o->bundles[k]))
@@ -656,6 +665,7 @@ void oracle_audit(struct simnode *n)
 	if (!n->node || n->dying)
 		return;
 	oracle_check(n);
+	needed_check(n);
 	struct tree *t = tree_of(n, why, sizeof(why));
 	if (!t)
 		world_fail(n->w, "node %u: %s", n->no, why);
@@ -674,7 +684,8 @@ static bool published(struct world *w, const struct closed *c)
 
 	for (uint32_t k = 0; k < o->bundles_count; k++) {
 		const struct bundle *b = o->bundles[k].b;
-		bool counts = held(&w->nodes[0], &o->bundles[k]) || w->nodes[c->node].rejected;
+		bool counts =
+			oracle_holds(&w->nodes[0], &o->bundles[k]) || w->nodes[c->node].rejected;
 		for (uint32_t j = 0; counts && j < b->count; j++) {
 			const struct record *r = &b->records[j];
 			struct hash sum;

@@ -4,15 +4,19 @@
  *
  *	join --all are members--> safety (the plan) --all done--> liveness (healed, quiet)
  *	--converged--> read everything --> silence: nobody writes any more
+ *	--> in worlds that collect: all retention times pass, and no garbage is left
  *
  * I1  everything random comes from the plan or from w->dice, which are cast anew for each timer
  *     from the seed, the time and whom it concerns; nothing depends on addresses, real time or
  *     the environment
  */
 #include "world.h"
+#include "aging.h"
+#include "blocks.h"
 #include "deciding.h"
 #include "faults.h"
 #include "liar.h"
+#include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
 #include "simfile.h"
@@ -34,6 +38,8 @@
 #define SILENCE (90 * SIM_SECOND)
 #define SEASON_ACTS 12
 #define FORGET_LIMIT (10 * 60 * SIM_SECOND)
+#define EXPIRY_ROUNDS 6 /* after a wrong clock, several retention times must pass */
+#define EXPIRY_WORK (90 * SIM_SECOND)
 #define STEPS_MAX UINT64_C(3000000) /* of all nodes: more is a storm */
 
 /* ---- telling ---- */
@@ -166,6 +172,19 @@ static struct timer timer_take(struct world *w)
 	return first;
 }
 
+void world_skip(struct world *w, uint64_t usec)
+{
+	w->now += usec;
+	for (uint32_t k = 0; k < w->heap_count; k++)
+		w->heap[k].at += usec;
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
+		n->full_until += n->full_until ? usec : 0;
+		n->tick_at = w->now;
+		(void)world_timer_of(n, TIMER_TICK, 0);
+	}
+	world_say(w, "%llu seconds have passed", (unsigned long long)(usec / SIM_SECOND));
+}
+
 /* ---- the loop ---- */
 
 static void settle(struct world *w)
@@ -209,6 +228,10 @@ static void next(struct world *w)
 	case TIMER_START:
 	case TIMER_STOP:
 	case TIMER_UPGRADE:
+	case TIMER_MEASURE:
+	case TIMER_SEALED:
+	case TIMER_SUPPLY:
+	case TIMER_UNDO:
 		simnode_timer(&w->nodes[t.node], &t);
 		break;
 	case TIMER_DELIVER:
@@ -276,7 +299,7 @@ bool world_counts(const struct world *w, uint32_t k)
 {
 	struct node *first = w->nodes[0].node;
 
-	return !w->nodes[k].liar && !w->nodes[k].left &&
+	return !w->nodes[k].liar && !w->nodes[k].left && w->nodes[k].role != ROLE_HELPER &&
 	       (!first || node_role(first, &w->nodes[k].config.device.pub) != ROLE_NONE);
 }
 
@@ -365,7 +388,7 @@ static void node_setup(struct world *w, uint32_t k)
 	simpool_pair(&n->config.device, (uint8_t)((w->p->seed + 5 * k) % 256));
 	snprintf(n->config.device_name, sizeof(n->config.device_name), "device%u", k);
 	n->config.read_timeout_ms = 20000;
-	n->config.keep_ms = TIMING_KEEP_MS;
+	n->config.keep_ms = p->keep_ms ? p->keep_ms : TIMING_KEEP_MS;
 	n->config.rules = p->rules;
 	const bool warns = p->brake > DECIDING_WARNS;
 	const uint32_t limit = warns ? p->brake - DECIDING_WARNS : p->brake;
@@ -377,6 +400,7 @@ static void node_setup(struct world *w, uint32_t k)
 	n->drift_ppm = p->drift_ppm;
 	dice_bytes(&w->dice, n->secret, sizeof(n->secret));
 	n->joining = k > 0;
+	n->stale = p->late;
 	if (p->lies)
 		liar_init(n, p->lies);
 }
@@ -386,7 +410,9 @@ static void invite_all(struct world *w)
 	for (uint32_t k = 1; k < w->count && !w->failed; k++) {
 		struct event ev = {.kind = EV_INVITE};
 		memcpy(ev.invite.secret, w->nodes[k].secret, sizeof(ev.invite.secret));
-		ev.invite.role = MAX(w->nodes[k].role, ROLE_READER); /* see demote() */
+		ev.invite.role = w->nodes[k].role;
+		if (w->nodes[k].liar)
+			ev.invite.role = MAX(ev.invite.role, ROLE_READER); /* see demote() */
 		ev.invite.expires_ms = INT64_MAX;
 		enum err e = simnode_step(&w->nodes[0], &ev);
 		if (e)
@@ -413,6 +439,8 @@ static void begin(struct world *w)
 	w->nodes = calloc(w->count, sizeof(*w->nodes));
 	assert(w->nodes);
 	oracle_init(w);
+	blocks_init(w);
+	needed_init(w);
 	for (uint32_t k = 0; k < w->count; k++)
 		node_setup(w, k);
 	simnode_found(&w->nodes[0]);
@@ -441,6 +469,8 @@ static void end(struct world *w)
 	free(w->nodes);
 	wr_fini(&w->scratch);
 	oracle_fini(w);
+	blocks_fini(w);
+	needed_fini(w);
 }
 
 /* ---- phases ---- */
@@ -453,13 +483,13 @@ static void join(struct world *w)
 		world_fail(w, "not all have joined");
 }
 
-/* A helper is let in as a reader and loses that role: so a hostile one has had the keys.  It stays
+/* A hostile helper is let in as a reader and loses that role, so it has had the keys.  It stays
  * what it is where the first device is down or has no room to say so. */
 static void demote(struct world *w)
 {
 	for (uint32_t k = 1; k < w->count && !w->failed; k++) {
 		struct event ev = {.kind = EV_ADMIT};
-		if (w->nodes[k].role != ROLE_HELPER || !w->nodes[0].node)
+		if (w->nodes[k].role != ROLE_HELPER || !w->nodes[k].liar || !w->nodes[0].node)
 			continue;
 		ev.member.what = MEMBER_ROLE;
 		ev.member.subject = w->nodes[k].config.device.pub;
@@ -519,6 +549,7 @@ static void liveness(struct world *w)
 	/* A crash that was to come at some step may have come only now. */
 	if (!w->failed && any_down(w) && !settles(w))
 		world_fail(w, "has not converged again after a late crash");
+	needed_converged(w);
 }
 
 /* What a liar kept back until now may just be on its way through the others. */
@@ -600,6 +631,29 @@ static void meet(struct world *w)
 	(void)run(w, MEET, NULL);
 }
 
+/* With all members online, time passes until every old version has expired and is gone. */
+static void expire_all(struct world *w)
+{
+	char why[256];
+
+	for (uint32_t round = 0; round < EXPIRY_ROUNDS && !w->failed; round++) {
+		aging_pass_retention(w);
+		(void)run(w, EXPIRY_WORK, NULL);
+		if (aging_is_clean(w, why, sizeof(why)))
+			return;
+	}
+	world_fail(w, "%s", why);
+}
+
+static void read_everything(struct world *w)
+{
+	if (w->failed)
+		return;
+	simfile_read_all(w);
+	if (!run(w, READ_LIMIT, reads_done))
+		world_fail(w, "reads do not end");
+}
+
 enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum *sum,
 			    char why[1024])
 {
@@ -615,11 +669,7 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 		safety(w);
 	liveness(w);
 	judge(w);
-	if (!w->failed) {
-		simfile_read_all(w);
-		if (!run(w, READ_LIMIT, reads_done))
-			world_fail(w, "reads do not end");
-	}
+	read_everything(w);
 	silence(w);
 	judge(w);
 	if (!w->failed && !plan_lies(w->p)) {
@@ -628,6 +678,10 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 	}
 	if (!w->failed && !plan_lies(w->p))
 		forgetting(w);
+	if (!w->failed && p->collects) {
+		expire_all(w);
+		read_everything(w);
+	}
 	if (!w->failed && !plan_lies(w->p))
 		timing_finale(w, meet);
 	end(w);

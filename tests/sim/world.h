@@ -31,7 +31,11 @@ enum timer_kind {
 	TIMER_HEAL, /* a: item of the plan whose time is over; b: the cuts that were */
 	TIMER_START, /* a node that is down comes up */
 	TIMER_STOP, /* a clean stop has waited long enough */
-	TIMER_UPGRADE /* the user of a device that was refused does as told */
+	TIMER_UPGRADE, /* the user of a device that was refused does as told */
+	TIMER_MEASURE, /* a node has asked for its disk usage */
+	TIMER_SEALED, /* a: work, whose blocks are stored */
+	TIMER_SUPPLY, /* bytes: the name of a block that a draft waits for */
+	TIMER_UNDO /* bytes: a version that is being restored */
 };
 struct timer {
 	uint64_t at, seq;
@@ -51,6 +55,7 @@ struct shadow { /* what a file opened on a node must hold */
 		     * since: others may have */
 	struct wr bytes;
 	uint32_t handles, writers;
+	bool held; /* a program keeps it open until ITEM_EDIT_HELD */
 };
 struct parked { /* a read that goes on, piece by piece */
 	uint64_t tag, file, off;
@@ -89,6 +94,16 @@ struct simnode {
 	bool left; /* by its own word, which nobody may have heard */
 	bool limited; /* an admin changed its role, or sent it away, at some time */
 	bool rejected; /* some of what it did was, by a member */
+	bool measures; /* a TIMER_MEASURE is set */
+	bool removed; /* an admin has removed or retired it, perhaps without the right to */
+	bool stale; /* it may show versions that others have collected: see needed.c */
+	bool restored; /* it is stale because its journal went back */
+	struct collecting { /* a user's EV_COLLECT that has not been served */
+		uint64_t ticket;
+		int64_t keep_ms;
+		bool trusts_clock;
+	} collecting;
+	struct job *jobs; /* of simpool.c, which wait for TIMER_SEALED */
 	uint8_t secret[32];
 	enum role role; /* at first */
 	int64_t skew_ms;
@@ -163,6 +178,8 @@ struct world {
 	struct hash roster_head; /* of the roster that the last bundle was made under */
 	uint64_t highest_t; /* of records in bundles */
 	struct oracle *oracle;
+	struct blocks *blocks;
+	struct needed *needed;
 	struct wr scratch; /* what is read, to be compared */
 	struct cutter cutter; /* of the folder */
 	bool cuts; /* it is made */
@@ -186,10 +203,13 @@ void world_trace_u64(struct world *w, uint64_t v);
 /* A timer after a delay; the caller may fill in a, b and bytes of what is returned. */
 struct timer *world_timer(struct world *w, enum timer_kind kind, uint64_t delay);
 struct timer *world_timer_of(struct simnode *n, enum timer_kind kind, uint64_t delay);
+/* Let so much time pass at once.  Messages, downtimes and network cuts last that much longer. */
+void world_skip(struct world *w, uint64_t usec);
 uint64_t world_below(struct world *w, uint64_t bound);
 uint64_t world_about(struct world *w, uint64_t usec); /* a random time, usec on average */
 bool world_chance(struct world *w, uint32_t one_in); /* 0: never */
-/* A device whose word and view count: a member, by the first one's roster, and honest. */
+/* A device whose word and view count: a member, by the first one's roster, honest, and no helper.
+ */
 bool world_counts(const struct world *w, uint32_t k);
 bool world_converged(struct world *w, char *why, size_t size);
 

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: MIT
+/*
+ * aging.c - what happens only in worlds that collect: see aging.h
+ *
+ * needed.c checks that collection removes nothing too early.  This file drives it, and checks at
+ * the end that it removes everything in time.
+ */
+#include "aging.h"
+#include "blocks.h"
+#include "needed.h"
+#include "oracle.h"
+#include "replica/node_collect.h"
+#include "replica/node_impl.h"
+#include "replica/transfer/mapping.h"
+#include "simfile.h"
+#include "simnode.h"
+#include "timing.h"
+#include "users.h"
+
+#define DAY_MS INT64_C(86400000)
+#define UNDO_TRIES 5
+
+static bool is_ready(const struct simnode *n)
+{
+	return n->node && !n->dying && !n->stopping && node_is_member(n->node);
+}
+
+/* ---- peerfs gc ---- */
+
+static void collect(struct simnode *n)
+{
+	static const int64_t older_than_ms[] = {-1, -1, -1, -1, 0, 0, DAY_MS / 24, DAY_MS};
+	struct world *w = n->w;
+	struct event ev = {.kind = EV_COLLECT};
+	struct collect_request *request = &ev.collect.request;
+
+	if (n->collecting.ticket)
+		return;
+	request->older_than_ms = older_than_ms[world_below(w, ARRAY_LEN(older_than_ms))];
+	request->trust_clock = !world_chance(w, 4);
+	request->dry_run = world_chance(w, 8);
+	const struct collect_request asked = *request;
+	const enum err e = simnode_step(n, &ev);
+
+	world_say(w, "node %u: gc%s, older than %lld ms%s: %s", n->no,
+		  asked.dry_run ? " (dry run)" : "", (long long)asked.older_than_ms,
+		  asked.trust_clock ? " by its own clock" : "", err_text(e));
+	if (e && e != ERR_BUSY && e != ERR_NOTSUP)
+		world_fail(w, "node %u: gc says %s", n->no, err_text(e));
+	if (e || asked.dry_run)
+		return;
+	n->collecting = (struct collecting){
+		.ticket = ev.collect.ticket,
+		.keep_ms = asked.older_than_ms < 0 ? n->config.keep_ms : asked.older_than_ms,
+		.trusts_clock = asked.trust_clock};
+}
+
+void aging_step(struct simnode *n)
+{
+	if (!n->collecting.ticket)
+		return;
+	needed_collects(n, n->collecting.keep_ms, n->collecting.trusts_clock);
+	if (node_collect_done(n->node, n->collecting.ticket))
+		n->collecting.ticket = 0;
+}
+
+/* ---- peerfs restore ---- */
+
+struct undo { /* the bytes of a TIMER_UNDO */
+	uint32_t tries;
+	uint16_t name_len;
+	uint8_t name[NAME_BYTES_MAX];
+	size_t manifest_len;
+	uint8_t manifest[MANIFEST_BYTES_MAX];
+};
+
+static void try_undo(struct simnode *n, const struct undo *undo)
+{
+	struct event ev = {.kind = EV_RESTORE};
+	const struct bytes manifest = {undo->manifest, undo->manifest_len};
+
+	ev.restore.dir = INODE_ROOT;
+	ev.restore.name = (struct bytes){undo->name, undo->name_len};
+	ev.restore.what = (struct make){.type = TYPE_FILE, .mode = 0644, .content = manifest};
+	simfile_removed(n);
+	const enum err e = simnode_step(n, &ev);
+
+	world_say(n->w, "node %u: restores /%.*s: %s", n->no, (int)undo->name_len,
+		  (const char *)undo->name, err_text(e));
+	if (!e && !n->dying)
+		needed_sealed(n, manifest);
+	if (e != ERR_AGAIN || undo->tries == UNDO_TRIES)
+		return;
+	struct undo *again = malloc(sizeof(*again));
+
+	assert(again);
+	*again = *undo;
+	again->tries++;
+	world_timer_of(n, TIMER_UNDO, world_about(n->w, SIM_SECOND / 2))->bytes = (uint8_t *)again;
+}
+
+void aging_undo_again(struct simnode *n, const struct timer *t)
+{
+	struct undo undo;
+
+	memcpy(&undo, t->bytes, sizeof(undo));
+	if (is_ready(n))
+		try_undo(n, &undo);
+}
+
+/* Restore any version that the history lists for a name in the root directory. */
+static void undo_any(struct simnode *n)
+{
+	struct past_versions versions = {0};
+	struct undo undo = {0};
+	struct past_dir root;
+
+	past_root(&root);
+	for (uint32_t k = 0; k < 8 && !versions.count; k++) {
+		const struct bytes name = users_any_name(n->w);
+
+		past_versions_fini(&versions);
+		undo.name_len = (uint16_t)name.len;
+		memcpy(undo.name, name.at, name.len);
+		if (past_versions(node_view(n->node), &root, name, &versions))
+			past_versions_fini(&versions);
+	}
+	if (!versions.count)
+		return;
+	const struct past_version *version = &versions.at[world_below(n->w, versions.count)];
+
+	undo.manifest_len = version->content_len;
+	if (version->content_len)
+		memcpy(undo.manifest, version->content, version->content_len);
+	past_versions_fini(&versions);
+	if (undo.manifest_len)
+		try_undo(n, &undo);
+}
+
+void aging_item(struct simnode *n, const struct item *item)
+{
+	if (item->kind == ITEM_SKIP)
+		world_skip(n->w, item->len);
+	else if (item->kind == ITEM_HOLD)
+		users_act(n, ITEM_HOLD);
+	else if (item->kind == ITEM_EDIT_HELD && is_ready(n))
+		simfile_edit_held(n);
+	else if (item->kind == ITEM_COLLECT && is_ready(n))
+		collect(n);
+	else if (item->kind == ITEM_UNDO && is_ready(n))
+		undo_any(n);
+}
+
+/* ---- the end ---- */
+
+void aging_pass_retention(struct world *w)
+{
+	timing_set_right(w);
+	world_skip(w, 1000 * (TIMING_KEEP_MS + DAY_MS));
+}
+
+static void mark_live(struct world *w, struct bytes manifest)
+{
+	const struct block_list *list = blocks_of(w, manifest);
+
+	for (uint32_t k = 0; k < list->count; k++)
+		list->at[k]->live = true;
+}
+
+static void mark_base(void *arg, const struct conflict *c, const struct past_version *base)
+{
+	(void)c;
+	mark_live(arg, past_bytes(base));
+}
+
+/* Mark the blocks of all files that have a name, also of those hidden behind equal ones. */
+static void mark_files(struct simnode *n)
+{
+	struct view *v = node_view(n->node);
+	struct holding_file file = {.id = {0, 0}};
+
+	for (struct inode_id id = {0, 0}; !holding_next(v, &id);) {
+		if (holding_file(v, id, &file))
+			continue;
+		for (struct rd r = rd_of(wr_view(&file.versions)); rd_left(&r);) {
+			const uint32_t len = rd_u32(&r);
+
+			mark_live(n->w, rd_bytes(&r, len));
+		}
+	}
+	wr_fini(&file.versions);
+}
+
+/* A member that is alone publishes nothing, and one of the first release sends no block lists. */
+static bool can_clean(struct world *w, const struct simnode *n)
+{
+	if (!n->node || (n->role != ROLE_HELPER && !world_counts(w, n->no)))
+		return false;
+	for (const struct simnode *m = w->nodes; m < w->nodes + w->count; m++)
+		if (n->role == ROLE_HELPER && world_counts(w, m->no) && !m->config.rules)
+			return false;
+	return true;
+}
+
+/* Name the reason for which the collector keeps most of the bytes that are not current. */
+static void describe_garbage(struct simnode *n, const struct block *block, char *why, size_t size)
+{
+	static const char *const reasons[COLLECT_CLASSES] = {
+		[COLLECT_GARBAGE] = "no reason",
+		[COLLECT_OPEN] = "an open file",
+		[COLLECT_UNSTABLE] = "an absent member",
+		[COLLECT_CLOCK] = "its clock",
+		[COLLECT_RETAINED] = "retention",
+		[COLLECT_HELD] = "a held change",
+		[COLLECT_ALERT] = "an alert",
+		[COLLECT_SUPERSEDED] = "retention",
+		[COLLECT_UNREAD] = "a missing manifest"};
+	struct collect_report report;
+	unsigned most = COLLECT_GARBAGE;
+
+	node_collect_report(n->node, &report);
+	for (unsigned k = 0; k < COLLECT_CLASSES; k++)
+		if (reasons[k] && report.last.bytes[k] > report.last.bytes[most])
+			most = k;
+	snprintf(why, size, "node %u: a %s keeps garbage block %02x%02x, for %s", n->no,
+		 n->role == ROLE_HELPER ? "helper" : "member", block->name.b[0], block->name.b[1],
+		 reasons[most]);
+}
+
+bool aging_is_clean(struct world *w, char *why, size_t size)
+{
+	const struct block_list *all = blocks_all(w);
+
+	for (uint32_t k = 0; k < all->count; k++)
+		all->at[k]->live = false;
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
+		if (!n->node || !world_counts(w, n->no))
+			continue;
+		mark_files(n);
+		(void)oracle_each_conflict(n, mark_base, w);
+	}
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
+		for (uint32_t k = 0; k < all->count && can_clean(w, n); k++) {
+			const struct block *block = all->at[k];
+
+			if (block->live || mapping_has(n->node->kv, &block->name))
+				continue;
+			describe_garbage(n, block, why, size);
+			return false;
+		}
+	}
+	return true;
+}

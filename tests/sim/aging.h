@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+/* aging.h - what happens only in worlds that collect: days pass, users collect and restore */
+#ifndef AGING_H
+#define AGING_H
+
+#include "world.h"
+
+void aging_item(struct simnode *n, const struct item *item); /* ITEM_SKIP and later kinds */
+void aging_undo_again(struct simnode *n, const struct timer *t); /* TIMER_UNDO */
+void aging_step(struct simnode *n); /* Call it after every step. */
+
+/* Set all clocks right, and let more than the longest retention time pass. */
+void aging_pass_retention(struct world *w);
+/* Return true if no member stores a block that no file needs, and helpers have all the others. */
+bool aging_is_clean(struct world *w, char *why, size_t size);
+
+#endif

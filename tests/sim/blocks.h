@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT */
+/* blocks.h - every block that was ever sealed: which versions use it, and which devices store it */
+#ifndef BLOCKS_H
+#define BLOCKS_H
+
+#include "world.h"
+
+struct block {
+	struct hash name;
+	uint8_t kind; /* enum seal_kind */
+	uint32_t author; /* the node that sealed it */
+	struct blob *message; /* as in struct simpiece */
+	struct blob *plain; /* of a manifest node; otherwise NULL */
+	/* For needed.c: */
+	uint64_t dropped_at; /* w->steps when it was last dropped without another copy */
+	uint32_t dropped_by;
+	bool lost; /* a member has dropped the last copy at some time */
+	bool excused; /* no collector could know that it is needed */
+	bool live; /* for aging.c */
+};
+struct block_list {
+	uint32_t count, room;
+	struct block **at;
+};
+
+void blocks_init(struct world *w);
+void blocks_fini(struct world *w);
+
+/* Record a new block.  The function takes its own reference to message. */
+void blocks_add(struct simnode *author, const struct entry *entry, struct bytes plain,
+		struct blob *message);
+struct block *blocks_find(struct world *w, const struct hash *name); /* NULL: a liar's */
+const struct block_list *blocks_all(struct world *w);
+/* List the chunks and manifest nodes of a version.  The list lives as long as the world. */
+const struct block_list *blocks_of(struct world *w, struct bytes manifest);
+
+/* Return true if a block is on the disk of a device that asker takes for a member.  Helpers and
+ * liars do not count, and neither does a copy that a power failure would destroy. */
+bool blocks_has_copy(struct simnode *asker, const struct block *block);
+
+/* Give a node a block that no member has any more, as if it came from a backup. */
+void blocks_supply(struct simnode *n, const struct block *block);
+
+#endif

@@ -1,0 +1,515 @@
+// SPDX-License-Identifier: MIT
+/*
+ * needed.c - the oracle for eviction and garbage collection: see needed.h
+ *
+ * A block is lost when a member drops it and no other member has it.  The oracle uses none of the
+ * collector's code.  It works from the records that users have written, the true time, and what
+ * each device shows.  A lost block must not belong to:
+ *
+ * 1. a file, conflict copy, conflict base or open file of the device that dropped it;
+ * 2. a file, conflict copy, conflict base or file open for writing on any member, now or later;
+ * 3. a version that is sealed or published later;
+ * 4. a version that has not ended, or is within the shortest retention time of all members;
+ * 5. a version that the device wrote, within that device's own retention time, if there are no
+ *    keepers;
+ * 6. a version that an undecided mass change has replaced.
+ *
+ * Rule 4 also applies to every block that a helper drops.
+ *
+ * A collector cannot wait for a device that it knows nothing of.  Such a device is *stale*: it was
+ * restored from an image, has just joined, or was removed by an admin who had no right to.  It may
+ * show and edit versions that are gone.  The blocks that it publishes are excused from rules 2 to 6
+ * and are supplied when it needs them, so that the rest of the world can be judged.
+ */
+#include "needed.h"
+#include "blocks.h"
+#include "oracle_impl.h"
+#include "replica/node_impl.h"
+#include "replica/transfer/mapping.h"
+#include "replica/tree/alert_rows.h"
+#include "simnode.h"
+#include "tree.h"
+
+#define MINUTE_MS INT64_C(60000)
+#define HOUR_MS (60 * MINUTE_MS)
+#define DAY_MS (24 * HOUR_MS)
+#define DATE_ERROR_MS (2 * MINUTE_MS) /* of the history's dates, even if all clocks are right */
+#define SKEW_TOLERATED_MS (30 * MINUTE_MS)
+#define SUPPLY_USEC (5 * SIM_SECOND)
+
+struct clock_reading { /* by that true time, a node had used all timestamps up to t */
+	uint32_t node;
+	uint64_t t;
+	int64_t true_ms;
+};
+struct needed {
+	struct wr readings; /* struct clock_reading, in the order of time */
+	uint64_t last_t[SIM_NODES_MAX];
+	bool dropped; /* the running step has dropped a block that needs judging */
+	bool any_lost;
+	int64_t given_up_ms; /* a user has collected what ended before this true time */
+	int64_t skew_ms; /* the most by which two clocks can have differed, without drift */
+	uint64_t jumpers; /* bit mask of the nodes whose clocks have jumped */
+	bool clocks_mislead; /* a jump may look like time that has passed */
+};
+
+static int64_t true_ms(const struct world *w)
+{
+	return (int64_t)(w->now / 1000);
+}
+
+void needed_init(struct world *w)
+{
+	struct needed *o = calloc(1, sizeof(*o));
+
+	assert(o);
+	o->given_up_ms = INT64_MIN;
+	for (uint32_t k = 0; k < w->p->count; k++)
+		o->skew_ms = MAX(o->skew_ms, 2 * llabs(w->p->nodes[k].skew_ms));
+	o->clocks_mislead = o->skew_ms > SKEW_TOLERATED_MS;
+	w->needed = o;
+}
+
+void needed_fini(struct world *w)
+{
+	wr_fini(&w->needed->readings);
+	free(w->needed);
+}
+
+/* ---- time ---- */
+
+/* Return by how much an honest device may overestimate the age of a version. */
+static int64_t slack_ms(const struct world *w, bool trusts_clock)
+{
+	const struct needed *o = w->needed;
+	int64_t drift_ms = 0;
+
+	for (uint32_t k = 0; k < w->count; k++)
+		drift_ms = MAX(drift_ms, 2 * true_ms(w) * abs(w->p->nodes[k].drift_ppm) / 1000000);
+	return DATE_ERROR_MS + drift_ms +
+	       (trusts_clock || o->clocks_mislead ? o->skew_ms
+						  : MIN(o->skew_ms, SKEW_TOLERATED_MS));
+}
+
+void needed_collects(struct simnode *n, int64_t keep_ms, bool trusts_clock)
+{
+	struct needed *o = n->w->needed;
+
+	o->given_up_ms =
+		MAX(o->given_up_ms, true_ms(n->w) + slack_ms(n->w, trusts_clock) - keep_ms);
+	o->clocks_mislead |= trusts_clock && o->jumpers; /* thinning follows that clock, too */
+}
+
+/* Two clocks that are wrong may confirm each other. */
+void needed_clock_jumped(struct simnode *n, int64_t by_ms)
+{
+	struct needed *o = n->w->needed;
+
+	o->skew_ms += llabs(by_ms);
+	o->jumpers |= UINT64_C(1) << n->no;
+	o->clocks_mislead |= o->jumpers != UINT64_C(1) << n->no;
+}
+
+/* After a start, an earlier jump cannot be told from a pause. */
+void needed_started(struct simnode *n)
+{
+	struct needed *o = n->w->needed;
+
+	o->clocks_mislead |= o->jumpers != 0;
+	needed_check(n);
+}
+
+static void read_clock(struct simnode *n)
+{
+	struct needed *o = n->w->needed;
+	struct clock_reading reading = {.node = n->no, .true_ms = true_ms(n->w)};
+	uint64_t op;
+
+	outbox_clock(n->node->outbox, &op, &reading.t);
+	if (reading.t != o->last_t[n->no])
+		wr_raw(&o->readings, &reading, sizeof(reading));
+	o->last_t[n->no] = reading.t;
+}
+
+/* Return the earliest true time at which a record can have been written. */
+static int64_t written_ms(const struct world *w, const struct seen *in, const struct record *r)
+{
+	const struct wr *readings = &w->needed->readings;
+	struct clock_reading reading;
+
+	for (size_t at = 0; at < readings->len; at += sizeof(reading)) {
+		memcpy(&reading, readings->at + at, sizeof(reading));
+		if (reading.node == in->node && reading.t >= r->t)
+			return reading.true_ms;
+	}
+	return 0;
+}
+
+/* ---- rules 1 to 3: what devices show and write ---- */
+
+static bool was_just_dropped(const struct world *w, const struct block *block)
+{
+	return block->dropped_at == w->steps;
+}
+
+/* Return a block of a version that a node needs and cannot get, or NULL. */
+static const struct block *find_lost(struct simnode *n, struct bytes manifest, bool shared)
+{
+	const struct block_list *list = blocks_of(n->w, manifest);
+
+	for (uint32_t k = 0; k < list->count; k++) {
+		const struct block *block = list->at[k];
+		const bool own = was_just_dropped(n->w, block) && block->dropped_by == n->no;
+
+		if (block->lost && (own || (shared && !block->excused && !n->stale)) &&
+		    !blocks_has_copy(n, block))
+			return block;
+	}
+	return NULL;
+}
+
+static void report_loss(struct simnode *n, const char *user, const struct block *block)
+{
+	world_fail(n->w, "node %u: %s needs block %02x%02x, of which node %u dropped the last copy",
+		   n->no, user, block->name.b[0], block->name.b[1], block->dropped_by);
+}
+
+/* If shared is false, other devices cannot know that the node uses the version. */
+static void require(struct simnode *n, struct bytes manifest, bool shared, const char *user)
+{
+	const struct block *block = find_lost(n, manifest, shared);
+
+	if (block)
+		report_loss(n, user, block);
+}
+
+static void require_base(void *arg, const struct conflict *c, const struct past_version *base)
+{
+	(void)c;
+	require(arg, past_bytes(base), true, "the base of a conflict");
+}
+
+static bool is_judged(const struct simnode *n)
+{
+	return n->node && !n->dying && !n->liar && n->role != ROLE_HELPER && !n->left &&
+	       !n->w->failed;
+}
+
+void needed_check(struct simnode *n)
+{
+	struct node_stat st;
+	char text[256];
+
+	if (!n->w->needed->any_lost || !is_judged(n) || !node_settled(n->node))
+		return;
+	struct tree *t = tree_of(n, text, sizeof(text));
+
+	for (uint32_t k = 0; t && k < t->count; k++) {
+		const struct leaf *l = &t->at[k];
+
+		snprintf(text, sizeof(text), "/%s", l->path);
+		require(n, (struct bytes){l->content, l->content_len}, true, text);
+	}
+	tree_drop(t);
+	(void)oracle_each_conflict(n, require_base, n);
+	for (const struct shadow *s = n->shadows; s < n->shadows + n->shadows_count; s++)
+		if ((s->writers || s->handles) && !s->changed &&
+		    !node_stat(n->node, s->inode, s->file, &st) && !st.unsealed)
+			require(n, st.a.content, s->writers > 0, "an open file");
+}
+
+static void excuse(const struct block_list *list)
+{
+	for (uint32_t k = 0; k < list->count; k++)
+		list->at[k]->excused = true;
+}
+
+static struct bytes contents_of(const struct record *r)
+{
+	if (r->kind == REC_CONTENT && !r->content.dropped)
+		return r->content.content;
+	if (r->kind == REC_INODE && r->ino.has_origin)
+		return r->ino.origin.content;
+	return (struct bytes){NULL, 0};
+}
+
+void needed_published(struct simnode *n, const struct bundle *bundle)
+{
+	for (uint32_t k = 0; k < bundle->count && n->stale; k++)
+		excuse(blocks_of(n->w, contents_of(&bundle->records[k])));
+	needed_check(n);
+}
+
+void needed_sealed(struct simnode *n, struct bytes manifest)
+{
+	if (n->w->needed->any_lost && is_judged(n))
+		require(n, manifest, true, "a new version");
+}
+
+static void supply_later(struct simnode *n, const struct hash *name)
+{
+	struct timer *t = world_timer_of(n, TIMER_SUPPLY, SUPPLY_USEC);
+
+	t->bytes = malloc(sizeof(*name));
+	assert(t->bytes);
+	memcpy(t->bytes, name, sizeof(*name));
+}
+
+void needed_missing(struct simnode *n, const struct hash *name)
+{
+	const struct block *block = blocks_find(n->w, name);
+
+	if (!block || n->liar)
+		return;
+	if (block->lost && !block->excused && !n->stale && is_judged(n) &&
+	    !blocks_has_copy(n, block))
+		report_loss(n, "an edit", block);
+	supply_later(n, name);
+}
+
+/* Return true if a block is only on devices that have left, or is lost and excused. */
+static bool is_out_of_reach(struct simnode *n, const struct block *block)
+{
+	for (struct simnode *m = n->w->nodes; m < n->w->nodes + n->w->count; m++)
+		if (m->node && world_counts(n->w, m->no) && !mapping_has(m->node->kv, &block->name))
+			return false;
+	return !block->lost || block->excused || n->stale;
+}
+
+void needed_supply(struct simnode *n, const struct timer *t)
+{
+	struct hash name;
+
+	memcpy(&name, t->bytes, sizeof(name));
+	const struct block *block = blocks_find(n->w, &name);
+
+	if (n->dying || !content_works(n->node->content) || !mapping_has(n->node->kv, &name))
+		return;
+	if (!n->w->healed || !is_out_of_reach(n, block)) {
+		supply_later(n, &name);
+		return;
+	}
+	world_say(n->w, "node %u: gets a block from a backup", n->no);
+	blocks_supply(n, block);
+}
+
+void needed_roster_changed(struct simnode *by)
+{
+	if (by->stale)
+		excuse(blocks_all(by->w));
+}
+
+void needed_converged(struct world *w)
+{
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (world_counts(w, n->no))
+			n->stale = n->restored = false;
+}
+
+bool needed_is_excused(struct world *w, struct bytes manifest)
+{
+	const struct block_list *list = blocks_of(w, manifest);
+
+	for (uint32_t k = 0; k < list->count; k++)
+		if (list->at[k]->lost && list->at[k]->excused)
+			return true;
+	return false;
+}
+
+/* ---- rules 4 to 6: the history ---- */
+
+struct ending { /* of a version */
+	int64_t written_ms, ended_ms; /* true times; ended_ms is INT64_MAX if nothing ends it */
+	bool replaced; /* by another version or file, so it may be thinned */
+	bool in_alert;
+};
+
+/* A fork changes the first half of an id, so only the counters are compared. */
+static bool replaces(const struct record *x, const struct record *version)
+{
+	for (uint32_t k = 0; x->kind == REC_CONTENT && k < x->content.bases_count; k++)
+		if (x->content.bases[k].op == version->dot.op &&
+		    (x->inode.op == version->inode.op || inode_derived(x->inode)))
+			return true;
+	return false;
+}
+
+static bool may_remove(const struct record *x, const struct record *version)
+{
+	return x->kind == REC_LINK && !x->link.has_place &&
+	       (x->inode.op == version->inode.op || inode_derived(x->inode));
+}
+
+/* Return true if another file has the name id that a removal took away. */
+static bool name_is_taken_over(const struct oracle *o, const struct record *removal)
+{
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (x->kind == REC_LINK && x->link.name.t == removal->link.name.t &&
+			    !inode_equal(x->inode, removal->inode))
+				return true;
+	return false;
+}
+
+/* Return true if a member that could undo it has an alert about a record. */
+static bool is_in_alert(struct world *w, struct seen *in, const struct record *x)
+{
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (is_judged(n) && n->config.brake.warn && !n->stale && node_settled(n->node) &&
+		    oracle_holds(n, in) &&
+		    alert_rows_protects(node_view(n->node), (struct inode_id){0, 0},
+					(struct stamp){x->t, x->dot.inc}))
+			return true;
+	return false;
+}
+
+static struct ending ending_of(struct world *w, const struct seen *in, const struct record *version)
+{
+	struct oracle *o = w->oracle;
+	struct ending end = {.written_ms = written_ms(w, in, version), .ended_ms = INT64_MAX};
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
+			const bool in_place = replaces(x, version);
+
+			if (!in_place && !may_remove(x, version))
+				continue;
+			end.ended_ms = MIN(end.ended_ms, MAX(written_ms(w, s, x), end.written_ms));
+			end.replaced |= in_place || name_is_taken_over(o, x);
+			end.in_alert |= in_place && inode_equal(x->inode, version->inode) &&
+					dot_compare(x->content.bases[0], version->dot) == 0 &&
+					is_in_alert(w, s, x);
+		}
+	}
+	return end;
+}
+
+/* The schedule keeps one version per hour after a day, and one per day after a week. */
+static bool may_be_thinned(const struct ending *end, int64_t age_ms, int64_t slack)
+{
+	const int64_t lived_ms = end->ended_ms - end->written_ms - slack;
+
+	return end->replaced && ((age_ms >= DAY_MS && lived_ms < HOUR_MS) ||
+				 (age_ms >= 7 * DAY_MS && lived_ms < DAY_MS));
+}
+
+static bool is_retained(const struct world *w, const struct ending *end, int64_t keep_ms)
+{
+	if (!w->p->collects || end->ended_ms == INT64_MAX)
+		return true;
+	const int64_t slack = slack_ms(w, false);
+	const int64_t age_ms = true_ms(w) - end->ended_ms + slack;
+
+	return end->ended_ms > w->needed->given_up_ms && age_ms < keep_ms &&
+	       !may_be_thinned(end, age_ms, slack);
+}
+
+static int64_t shortest_retention_ms(const struct world *w)
+{
+	int64_t keep_ms = INT64_MAX;
+
+	for (const struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (n->role != ROLE_HELPER)
+			keep_ms = MIN(keep_ms, n->config.keep_ms);
+	return keep_ms;
+}
+
+static const struct block *find_just_dropped(struct world *w, struct bytes manifest)
+{
+	const struct block_list *list = blocks_of(w, manifest);
+
+	for (uint32_t k = 0; k < list->count; k++)
+		if (was_just_dropped(w, list->at[k]) && !list->at[k]->excused)
+			return list->at[k];
+	return NULL;
+}
+
+static void check_version(struct simnode *n, struct seen *in, const struct record *version)
+{
+	struct world *w = n->w;
+	const struct block *block = find_just_dropped(w, contents_of(version));
+
+	if (!block || version->kind != REC_CONTENT || !oracle_holds(n, in))
+		return;
+	const struct ending end = ending_of(w, in, version);
+	/* An author that evicts a chunk which a keeper has promised relies on that keeper. */
+	const bool own = in->node == n->no && block->author == n->no &&
+			 !plan_has(w->p, ITEM_KEEP, ITEM_KEEP);
+	const char *why = NULL;
+
+	if (end.in_alert)
+		why = "an undecided mass change has replaced";
+	else if (is_retained(w, &end, own ? n->config.keep_ms : shortest_retention_ms(w)))
+		why = end.ended_ms == INT64_MAX ? "has not ended" : "is within its retention time";
+	if (!why)
+		return;
+	oracle_say_records(w, version->inode);
+	world_fail(w, "node %u: drops %s of block %02x%02x of version %llx.%llu, which %s", n->no,
+		   n->role == ROLE_HELPER ? "a helper's copy" : "the last copy", block->name.b[0],
+		   block->name.b[1], (unsigned long long)version->dot.inc,
+		   (unsigned long long)version->dot.op, why);
+}
+
+/* A device without other members ends versions by records that it does not publish. */
+static bool is_alone(struct simnode *n)
+{
+	const struct world *w = n->w;
+
+	for (const struct simnode *m = w->nodes; m < w->nodes + w->count; m++)
+		if (m != n && node_role(n->node, &m->config.device.pub) >= ROLE_READER)
+			return false;
+	return true;
+}
+
+static void check_history(struct simnode *n)
+{
+	struct oracle *o = n->w->oracle;
+
+	if (is_alone(n))
+		return;
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (uint32_t k = 0; k < s->b->count && !s->lie && !n->w->failed; k++)
+			check_version(n, s, &s->b->records[k]);
+}
+
+/* ---- steps ---- */
+
+void needed_freed(struct simnode *n, const struct action *a)
+{
+	struct world *w = n->w;
+	struct block *block = blocks_find(w, &a->stored.name);
+	const bool is_duplicate = !mapping_has(n->node->kv, &a->stored.name);
+
+	simdisk_free(&n->disk, a->stored.addr, is_duplicate ? NULL : &a->stored.name);
+	if (!block || is_duplicate || n->liar)
+		return;
+	if (n->role != ROLE_HELPER && blocks_has_copy(n, block))
+		return;
+	world_say(w, "node %u: drops %s of block %02x%02x", n->no,
+		  n->role == ROLE_HELPER ? "its copy" : "the last copy", block->name.b[0],
+		  block->name.b[1]);
+	block->dropped_at = w->steps;
+	w->needed->dropped = true;
+	if (n->role == ROLE_HELPER)
+		return;
+	block->dropped_by = n->no;
+	block->lost = w->needed->any_lost = true;
+	/* The simulator lets a restored disk keep the blocks that were stored after the image. */
+	block->excused |= n->restored || n->removed;
+}
+
+void needed_step(struct simnode *n)
+{
+	struct world *w = n->w;
+
+	if (w->p->collects)
+		read_clock(n);
+	if (!w->needed->dropped)
+		return;
+	w->needed->dropped = false;
+	if (n->dying)
+		return;
+	check_history(n);
+	for (uint32_t k = 0; k < w->count && n->role != ROLE_HELPER; k++)
+		needed_check(&w->nodes[k]);
+}
