@@ -51,6 +51,7 @@ struct packs {
 	bool dirty, dir_dirty, look;
 	struct usage *usage;
 	atomic_bool small; /* packs_keep_small() */
+	atomic_bool no_holes; /* the file system has refused one */
 };
 
 /* Blocks that were reserved after the end of the file do not count. */
@@ -355,7 +356,7 @@ static bool punch(struct packs *p, uint32_t no, int fd, uint64_t from, uint64_t 
 			  fstat(fd, &after) == 0;
 
 	if (!done && errno == EOPNOTSUPP)
-		packs_keep_small(p);
+		p->no_holes = p->small = true;
 	if (last)
 		(void)pthread_mutex_unlock(&p->lock);
 	if (done && after.st_blocks < before.st_blocks)
@@ -417,6 +418,11 @@ enum err packs_roll(struct packs *p)
 
 	(void)pthread_mutex_unlock(&p->lock);
 	return e;
+}
+
+bool packs_can_punch(const struct packs *p)
+{
+	return !p->no_holes;
 }
 
 void packs_keep_small(struct packs *p)

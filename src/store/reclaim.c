@@ -33,6 +33,7 @@
 #define DROPPED_MAX (4 * DROPPED_MANY) /* further ones are left to a rewrite */
 #define RECOUNT_BYTES_MIN (UINT64_C(64) << 20) /* written since the last count */
 #define LOW_DISK_BYTES (UINT64_C(4) << 20) /* even if keep_free is less */
+#define HOLE_BLOCK_MIN 8192 /* a block of this length always covers a disk block */
 #define GAIN_MIN (UINT64_C(16) << 10) /* for ending the pack that is being written */
 #define BATCH_MIN (UINT64_C(128) << 10)
 #define BATCH_SMALL_CACHE (UINT64_C(4) << 20)
@@ -120,6 +121,7 @@ static enum err punch_holes(struct reclaim *r)
 
 	r->dropped = (struct wr){0};
 	r->working |= list.len > 0;
+	usage_forget_expected(r->usage);
 	(void)pthread_mutex_unlock(&r->mutex);
 	if (!list.len)
 		return ERR_OK;
@@ -203,7 +205,7 @@ static void choose(struct reclaim *r, bool requested, uint64_t end, struct usage
 
 	ret->no = 0;
 	for (struct usage_pack p = {0}; usage_next(r->usage, p.no, &p) && p.no < end;) {
-		const uint64_t dead = p.allocated - MIN(p.allocated, p.live);
+		const uint64_t dead = p.allocated - MIN(p.allocated, p.live + p.expected);
 		const uint64_t gain =
 			distrust_holes && p.live <= p.size / 2 ? p.size - p.live : dead;
 		const double share = p.live ? (double)dead / (double)MAX(p.allocated, p.live) : 1;
@@ -434,9 +436,12 @@ void reclaim_add(struct reclaim *r, const struct pack_piece *block)
 {
 	const bool was_over = is_over_limit(r);
 
+	(void)pthread_mutex_lock(&r->mutex);
+	/* Until the hole is there, the block must not make its pack look worth a rewrite. */
+	if (block->len >= HOLE_BLOCK_MIN && packs_can_punch(r->packs))
+		usage_expect_hole(r->usage, (uint32_t)(block->addr >> 32), PACK_HEAD + block->len);
 	usage_drop(r->usage, block->addr, block->len,
 		   memcmp(&block->name, &r->counted_to, sizeof(block->name)) <= 0);
-	(void)pthread_mutex_lock(&r->mutex);
 	const size_t count = r->dropped.len / sizeof(*block) + 1;
 
 	if (count <= DROPPED_MAX) /* without memory, too, it is left to a rewrite */

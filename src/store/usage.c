@@ -164,6 +164,23 @@ void usage_drop(struct usage *u, uint64_t addr, uint32_t len, bool visited)
 	(void)pthread_mutex_unlock(&u->lock);
 }
 
+void usage_expect_hole(struct usage *u, uint32_t no, uint64_t bytes)
+{
+	struct row *row = lock_row(u, no);
+
+	if (row)
+		row->pack.expected += bytes;
+	(void)pthread_mutex_unlock(&u->lock);
+}
+
+void usage_forget_expected(struct usage *u)
+{
+	(void)pthread_mutex_lock(&u->lock);
+	for (uint32_t k = 0; k < u->count; k++)
+		u->rows[k].pack.expected = 0;
+	(void)pthread_mutex_unlock(&u->lock);
+}
+
 void usage_count_begin(struct usage *u, uint64_t limit)
 {
 	(void)pthread_mutex_lock(&u->lock);

@@ -17,6 +17,7 @@ struct usage_pack {
 	uint64_t size; /* of the file */
 	uint64_t allocated; /* the size without holes */
 	uint64_t live; /* blocks that the index refers to, with their headers */
+	uint64_t expected; /* see usage_expect_hole() */
 	bool skipped; /* see usage_skip() */
 };
 
@@ -41,6 +42,10 @@ void usage_truncate(struct usage *u, uint32_t no, uint64_t size, uint64_t alloca
 /* Record that the block at addr is no longer live.  visited says whether a count that is under way
  * has already passed the block's index row. */
 void usage_drop(struct usage *u, uint64_t addr, uint32_t len, bool visited);
+
+/* Record that a hole of about so many bytes is going to be punched, or forget all such holes. */
+void usage_expect_hole(struct usage *u, uint32_t no, uint64_t bytes);
+void usage_forget_expected(struct usage *u);
 
 /*
  * Count the live bytes anew: begin, report every index row, and end.  Blocks from the address limit

@@ -97,7 +97,7 @@ def moving_blocks_stay_usable(make):
     files = write_mixed(a, [*groups, "stays"], 12, 40 * KIB)
     staying = {name: data for name, data in files.items() if "stays" in name}
     peer = make("gamma")
-    peer.run("config", "set", "folder.docs.cache_size", "1")
+    peer.run("config", "set", "folder.docs.cache_size", "1B")
     peer.join(a.invite())
     a.run("wait", "--copies", "1", *WAIT)
     eventually(lambda: all(os.path.getsize(peer.path(name)) for name in staying), what="the files")
