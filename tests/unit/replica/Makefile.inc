@@ -76,5 +76,6 @@ UNIT_TESTS += \
 	tests/unit/replica/test_keep \
 	tests/unit/replica/test_load \
 	tests/unit/replica/test_node \
+	tests/unit/replica/test_thin \
 	tests/unit/replica/test_tidy \
 	tests/unit/replica/test_write_state

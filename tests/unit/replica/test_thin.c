@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: MIT
+/* test_thin.c - old versions are thinned to instants that are common to the whole tree */
+#include "codec/hlc.h"
+#include "codec/manifest.h"
+#include "pair.h"
+#include "replica/tree/past.h"
+#include "replica/tree/thin.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define START INT64_C(1793000000000) /* the wall time of a pair's time 0 */
+#define MINUTE INT64_C(60000)
+#define HOUR THIN_HOUR_MS
+#define DAY THIN_DAY_MS
+#define MIDNIGHT (START - START % DAY + DAY)
+#define GONE (-1)
+
+static int64_t now(const struct pair *p)
+{
+	return START + (int64_t)(p->now / 1000);
+}
+
+static void wait_until(struct pair *p, int64_t ms)
+{
+	while (now(p) < ms) {
+		pair_wait(p, (uint64_t)MIN(ms - now(p), HOUR / 2) * 1000);
+		pair_run(p);
+	}
+}
+
+static void restart(struct side *s, int64_t keep_ms)
+{
+	pair_stop(s);
+	s->config.keep_ms = keep_ms;
+	pair_start(s);
+}
+
+static void begin(struct pair *p, enum role second, int64_t keep_ms)
+{
+	pair_init(p, second);
+	restart(&p->a, keep_ms);
+	if (second) {
+		restart(&p->b, keep_ms);
+		pair_link(p);
+	}
+	wait_until(p, MIDNIGHT - 5 * MINUTE);
+}
+
+/* A version holds the time of its save. */
+static void edit(struct side *s, const char *name)
+{
+	const int64_t ms = now(s->pair);
+	const struct bytes content = {(const uint8_t *)&ms, sizeof(ms)};
+	struct shown entry;
+
+	if (pair_lookup(s, name, &entry))
+		(void)pair_put(s, name, content);
+	else
+		pair_edit(s, name, content);
+}
+
+static void save_by_rename(struct side *s, const char *name)
+{
+	edit(s, "tmp");
+	assert_int_equal(pair_rename(s, "tmp", name), ERR_OK);
+}
+
+static int64_t time_in(const struct past_version *v)
+{
+	struct manifest m;
+	int64_t ms;
+
+	assert_int_equal(manifest_decode(past_bytes(v), &m), ERR_OK);
+	assert_int_equal(m.size, sizeof(ms));
+	memcpy(&ms, m.data.at, sizeof(ms));
+	return ms;
+}
+
+/* Return the version that a name showed at a time, or GONE. */
+static int64_t version_at(struct side *s, const char *name, int64_t ms)
+{
+	struct view *v = node_view(s->node);
+	const uint64_t at = hlc_last_of_ms(ms);
+	struct past_version version;
+	struct past_entry entry;
+	struct past_dir root;
+
+	past_root(&root);
+	assert_int_equal(past_lookup(v, &root, bytes_text(name), at, &entry), ERR_OK);
+	const enum err e = past_version(v, entry.inode, at, &version);
+	assert_int_equal(past_is_thinned(v, entry.inode, at), e != ERR_OK);
+	if (e) {
+		assert_int_equal(e, ERR_NODATA);
+		return GONE;
+	}
+	const int64_t saved = time_in(&version);
+	past_version_fini(&version);
+	return saved;
+}
+
+static uint32_t count_versions(struct side *s, const char *name)
+{
+	struct past_versions l = {0};
+	struct past_dir root;
+
+	past_root(&root);
+	assert_int_equal(past_versions(node_view(s->node), &root, bytes_text(name), &l), ERR_OK);
+	const uint32_t count = l.count;
+	past_versions_fini(&l);
+	return count;
+}
+
+/* Save count times, at intervals of ten minutes. */
+static void save_often(struct side *s, const char *name, void (*save)(struct side *, const char *),
+		       int count)
+{
+	for (int k = 0; k < count; k++) {
+		save(s, name);
+		wait_until(s->pair, now(s->pair) + 10 * MINUTE);
+	}
+}
+
+static void (*const ways[])(struct side *, const char *) = {edit, save_by_rename};
+
+#define SAVES 160 /* from 23:55 to 02:25 of the day after next */
+
+static void check_schedule(struct side *s, int64_t period_ms)
+{
+	uint32_t kept = 0;
+
+	for (int k = 0; k < SAVES; k++) {
+		const int64_t saved = MIDNIGHT - 5 * MINUTE + k * 10 * MINUTE;
+		const int64_t middle = saved + 5 * MINUTE;
+		const bool stays = middle % period_ms == 0 || k == SAVES - 1;
+
+		assert_int_equal(version_at(s, "f", middle), stays ? saved : GONE);
+		assert_int_equal(version_at(s, "f", saved), stays ? saved : GONE);
+		kept += stays;
+	}
+	assert_int_equal(count_versions(s, "f"), kept);
+}
+
+/* A restart of a pair's device rebuilds its index. */
+static void test_schedule(void **state)
+{
+	(void)state;
+	for (size_t way = 0; way < ARRAY_LEN(ways); way++) {
+		struct pair p;
+
+		begin(&p, ROLE_WRITER, 30 * DAY);
+		save_often(&p.a, "f", ways[way], SAVES);
+		for (int64_t ms = now(&p) - DAY; ms < now(&p); ms += 10 * MINUTE)
+			assert_int_equal(version_at(&p.a, "f", ms), ms);
+		wait_until(&p, MIDNIGHT + 4 * DAY);
+		check_schedule(&p.a, HOUR);
+		check_schedule(&p.b, HOUR);
+		wait_until(&p, MIDNIGHT + 10 * DAY);
+		check_schedule(&p.a, DAY);
+		check_schedule(&p.b, DAY);
+		restart(&p.a, 30 * DAY);
+		check_schedule(&p.a, DAY);
+		pair_fini(&p);
+	}
+}
+
+static void test_older_versions_and_deletions_stay(void **state)
+{
+	(void)state;
+	for (size_t way = 0; way < ARRAY_LEN(ways); way++) {
+		struct pair p;
+
+		begin(&p, ROLE_NONE, 0); /* the store gets no state, as from an older program */
+		edit(&p.a, "moved");
+		wait_until(&p, MIDNIGHT + MINUTE);
+		save_often(&p.a, "old", ways[way], 3);
+		restart(&p.a, 30 * DAY);
+		save_often(&p.a, "old", ways[way], 2);
+		wait_until(&p, MIDNIGHT + HOUR + MINUTE);
+		save_often(&p.a, "deleted", ways[way], 2);
+		assert_int_equal(pair_unlink_name(&p.a, "deleted"), ERR_OK);
+		edit(&p.a, "deleted");
+		save_often(&p.a, "overwritten", ways[way], 2);
+		assert_int_equal(pair_rename(&p.a, "moved", "overwritten"), ERR_OK);
+		restart(&p.a, 30 * DAY);
+		wait_until(&p, MIDNIGHT + 10 * DAY);
+		assert_int_equal(count_versions(&p.a, "old"), 4);
+		assert_int_equal(version_at(&p.a, "old", MIDNIGHT + 31 * MINUTE), GONE);
+		assert_int_equal(count_versions(&p.a, "deleted"), 2);
+		assert_int_equal(count_versions(&p.a, "overwritten"), 2);
+		pair_fini(&p);
+	}
+}
+
+static void test_a_wrong_clock_thins_nothing(void **state)
+{
+	(void)state;
+	struct pair p;
+
+	begin(&p, ROLE_NONE, 30 * DAY);
+	save_often(&p.a, "f", edit, 10);
+	p.a.skew_ms = 20 * DAY;
+	assert_int_equal(pair_step(&p.a, &(struct event){.kind = EV_CLOCK}), ERR_OK);
+	edit(&p.a, "g");
+	wait_until(&p, MIDNIGHT + 20 * HOUR);
+	assert_int_equal(count_versions(&p.a, "f"), 10);
+	pair_fini(&p);
+}
+
+static void remove_file(struct side *s, const char *name)
+{
+	assert_int_equal(pair_unlink_name(s, name), ERR_OK);
+}
+
+/* Return the base of the only conflict. */
+static int64_t base_on(struct side *s)
+{
+	struct view *v = node_view(s->node);
+	struct conflicts *all = conflicts_new();
+	struct past_conflict sides;
+	struct conflict found;
+	enum err e;
+
+	do
+		e = conflicts_next(v, all, &found);
+	while (e == ERR_AGAIN);
+	conflicts_free(all);
+	assert_int_equal(e, ERR_OK);
+	assert_int_equal(past_conflict(v, &found.s, &sides), ERR_OK);
+	const int64_t base = sides.base.content ? time_in(&sides.base) : GONE;
+	past_conflict_fini(&sides);
+	return base;
+}
+
+static void test_conflict_bases_stay(void **state)
+{
+	(void)state;
+	static void (*const changes[][2])(struct side *,
+					  const char *) = {{edit, edit},
+							   {save_by_rename, save_by_rename},
+							   {edit, save_by_rename},
+							   {edit, remove_file}};
+
+	for (size_t k = 0; k < ARRAY_LEN(changes); k++) {
+		struct pair p;
+
+		begin(&p, ROLE_WRITER, 30 * DAY);
+		wait_until(&p, MIDNIGHT + MINUTE);
+		save_often(&p.a, "f", changes[k][0], 3);
+		const int64_t base = now(&p) - 10 * MINUTE;
+		pair_unlink(&p);
+		save_often(&p.a, "f", changes[k][0], 3);
+		save_often(&p.b, "f", changes[k][1], changes[k][1] == remove_file ? 1 : 3);
+		wait_until(&p, MIDNIGHT + (k % 2 ? 3 * DAY : 3 * HOUR));
+		pair_link(&p);
+		pair_run(&p);
+		assert_int_equal(base_on(&p.a), base);
+		wait_until(&p, MIDNIGHT + 10 * DAY);
+		assert_int_equal(base_on(&p.a), base);
+		assert_int_equal(base_on(&p.b), base);
+		assert_int_equal(version_at(&p.a, "f", base - MINUTE), GONE);
+		pair_fini(&p);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_schedule),
+		cmocka_unit_test(test_older_versions_and_deletions_stay),
+		cmocka_unit_test(test_a_wrong_clock_thins_nothing),
+		cmocka_unit_test(test_conflict_bases_stay),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
