@@ -332,7 +332,8 @@ static enum err mark_next_file(struct collect *c)
 		c->phase = HISTORY;
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
-	if (!cells_inode(c->view, c->file, &file) || !has_blocks(&file))
+	/* A removed file counts even without blocks: its date schedules the later rounds. */
+	if (!cells_inode(c->view, c->file, &file) || !(has_blocks(&file) || file.listed))
 		return c->view->bad;
 	const bool named =
 		reg_live_name(c->view, file.id, NULL) || reg_kept(c->view, &file, &place);

@@ -86,6 +86,12 @@ static bool is_inline(const struct history_version *version)
 	return manifest_decode(version->h.content, &manifest) || manifest.is_inline;
 }
 
+static bool is_thinned(const struct lifetime *l, const struct history_version *version)
+{
+	return version->since_ms >= l->cutoff_ms && l->is_thinned &&
+	       l->is_thinned(l->arg, version, l->now_ms);
+}
+
 /* Judge by everything except stability. */
 static enum collect_class by_age(const struct lifetime *l, const struct history_version *version,
 				 bool thinned)
@@ -105,11 +111,11 @@ static enum collect_class by_age(const struct lifetime *l, const struct history_
 enum collect_class lifetime_of_version(const struct lifetime *l,
 				       const struct history_version *version)
 {
-	const bool thinned = version->since_ms >= l->cutoff_ms && l->is_thinned &&
-			     l->is_thinned(l->arg, version, l->now_ms);
+	const bool thinned = is_thinned(l, version);
 	const enum collect_class class = by_age(l, version, thinned);
 
-	if (class != COLLECT_GARBAGE || is_inline(version))
+	/* Until its end is stable, a thinned version may turn out to be the base of a conflict. */
+	if (class != COLLECT_GARBAGE || (is_inline(version) && !thinned))
 		return class;
 	return is_stable(l, lifetime_ended_in(l, version)) ? COLLECT_GARBAGE : COLLECT_UNSTABLE;
 }
@@ -133,7 +139,11 @@ enum collect_class lifetime_of_removed(const struct lifetime *l, const struct in
 	auto_link link = {0};
 
 	history_removal(l->view, file, ret_removal);
-	const enum collect_class class = by_age(l, ret_removal, false);
+	struct history_version last = *ret_removal;
+	if (file->heads_count == 1)
+		last.h = file->heads[0];
+	const enum collect_class class =
+		by_age(l, ret_removal, file->heads_count == 1 && is_thinned(l, &last));
 
 	if (class != COLLECT_GARBAGE)
 		return class;
