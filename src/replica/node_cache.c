@@ -34,16 +34,14 @@ static enum fetch_use use_of_duty(size_t number)
 	return uses[number];
 }
 
-static enum fetch_use use_of(void *node, const struct hash *name, struct waiter waiter)
+static enum fetch_use use_of(void *node, struct waiter waiter)
 {
 	struct node *n = node;
 
-	if (n->cache.is_damaged(n, name)) /* it replaces a block of the same size */
-		return FETCH_REQUIRED;
 	if (waiter.kind == WAITER_DUTY)
 		return use_of_duty(waiter.id & 0xff);
-	if (waiter.kind == WAITER_NONE)
-		return mirror_is_helper(&n->mirror) ? FETCH_TO_HOLD : FETCH_TO_READ;
+	if (waiter.kind == WAITER_NONE && mirror_is_helper(&n->mirror))
+		return FETCH_TO_HOLD;
 	return fetch_takes_streamed(waiter) ? FETCH_TO_READ : FETCH_REQUIRED;
 }
 
@@ -54,9 +52,8 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 	return cache_admit(&n->cache.limits, use, bytes, in_flight);
 }
 
-bool node_cache_init(struct node *n, bool (*is_damaged)(void *node, const struct hash *name))
+bool node_cache_init(struct node *n)
 {
-	n->cache.is_damaged = is_damaged;
 	fetch_set_space(n->fetch, &(struct fetch_space){n, use_of, admit});
 	fetch_set_stream(n->fetch, stream_new(n->kv));
 	return fetch_stream(n->fetch);

@@ -33,11 +33,10 @@ struct node_cache {
 	bool spares_used; /* the round is for the working set, or its space has not come back yet */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	struct bytes relayed; /* the block of the running EV_STREAMED */
-	bool (*is_damaged)(void *node, const struct hash *name);
 };
 
 /* Returns false if there is no memory. */
-bool node_cache_init(struct node *n, bool (*is_damaged)(void *node, const struct hash *name));
+bool node_cache_init(struct node *n);
 void node_cache_configure(struct node *n, const struct cache_policy *policy);
 
 /* Report that a file of "peerfs fetch" is examined.  Returns true.  For struct duty_config. */

@@ -333,8 +333,7 @@ bool node_keep_build(struct node *n)
 	c.once = false;
 	k->working_set =
 		working_set_new(&(struct working_set_config){c, &n->step, is_held, on_relies});
-	return all && k->keepers && k->evict && k->working_set &&
-	       node_cache_init(n, node_keep_is_damaged);
+	return all && k->keepers && k->evict && k->working_set && node_cache_init(n);
 }
 
 void node_keep_fini(struct node *n)

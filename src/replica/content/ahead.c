@@ -71,7 +71,7 @@ static enum err want_file(struct ahead *a, struct inode_id inode, uint64_t *sum)
 		e = notes_set_used(a->kv, inode, a->wall_ms);
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
 		e = fetch_want(a->fetch, &a->missing[k], FETCH_AHEAD,
-			       (struct waiter){WAITER_NONE, 0});
+			       (struct waiter){WAITER_AHEAD, 0});
 	return e;
 }
 

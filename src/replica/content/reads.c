@@ -218,7 +218,7 @@ static enum err want_span(struct reads *r, uint64_t file, struct span span, uint
 	*known = sink.blind ? span.off + sink.seen : UINT64_MAX;
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
 		e = fetch_want(r->fetch, &sink.missing[k], FETCH_AHEAD,
-			       (struct waiter){WAITER_NONE, 0});
+			       (struct waiter){WAITER_AHEAD, 0});
 	return e;
 }
 

@@ -8,11 +8,11 @@
  * Otherwise it is streamed.  A sequential read of a file that is larger than the cache makes no
  * room: it would displace everything, and the file would still not be here.
  *
- * I1  Only the base of an edit, a repair and the daemon's own files are stored below keep_free.
- * I2  Reads leave a gap above keep_free, so they never stop a background download.
- * I3  The slack is used only while rounds are quick and reach their goal, so the cache soon returns
- *     to cache_size.
- * I4  A round that fell short is not repeated until something has changed.
+ * I1  Only blocks that are FETCH_REQUIRED are stored below keep_free: the base of an edit, a
+ * repair, the ignore rules, and manifest nodes that garbage collection needs. I2  Reads leave a gap
+ * above keep_free, so they never stop a background download. I3  The slack is used only while
+ * rounds are quick and reach their goal, so the cache soon returns to cache_size. I4  A round that
+ * fell short is not repeated until something has changed.
  */
 #include "replica/retention/cache.h"
 

@@ -235,7 +235,7 @@ void fetch_free(struct fetch *f)
 bool fetch_takes_streamed(struct waiter waiter)
 {
 	return waiter.kind == WAITER_READ || waiter.kind == WAITER_FOLLOW ||
-	       waiter.kind == WAITER_PEER;
+	       waiter.kind == WAITER_AHEAD || waiter.kind == WAITER_PEER;
 }
 
 static enum err outcome_for(struct waiter waiter, enum err err)
@@ -325,7 +325,7 @@ static bool anybody(const struct fetch *f, const struct want *w, const struct so
 
 static enum err add_waiter(struct want *w, struct waiter waiter)
 {
-	if (waiter.kind == WAITER_NONE)
+	if (waiter.kind == WAITER_NONE || waiter.kind == WAITER_AHEAD)
 		return ERR_OK;
 	for (uint32_t k = 0; k < w->waiters_count; k++)
 		if (w->waiters[k].kind == waiter.kind && w->waiters[k].id == waiter.id)
@@ -386,10 +386,7 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 
 	if (e)
 		return e;
-	add_use(f, w,
-		f->space.use_of ? f->space.use_of(f->space.arg, &m->name, waiter) : FETCH_TO_READ);
-	/* A read of a damaged block is served even if the disk refuses the repair. */
-	w->streams |= fetch_takes_streamed(waiter);
+	add_use(f, w, f->space.use_of ? f->space.use_of(f->space.arg, waiter) : FETCH_TO_READ);
 	if (c < w->class) {
 		w->class = c;
 		if (!w->from) {

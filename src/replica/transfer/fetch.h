@@ -33,7 +33,8 @@ enum waiter_kind {
 	WAITER_WORK,
 	WAITER_PEER,
 	WAITER_FOLLOW,
-	WAITER_DUTY
+	WAITER_DUTY,
+	WAITER_AHEAD /* like WAITER_NONE, but it is for a read that will come */
 };
 struct waiter {
 	enum waiter_kind kind;
@@ -57,7 +58,7 @@ enum fetch_use { /* why a block is wanted, which decides the space that it may t
 enum fetch_verdict { FETCH_NOW, FETCH_LATER, FETCH_NO_SPACE /* the waiters get ERR_NOSPC */ };
 struct fetch_space {
 	void *arg;
-	enum fetch_use (*use_of)(void *arg, const struct hash *name, struct waiter waiter);
+	enum fetch_use (*use_of)(void *arg, struct waiter waiter);
 	/* Called before a block that cannot be streamed is requested. */
 	enum fetch_verdict (*admit)(void *arg, enum fetch_use use, uint32_t bytes,
 				    uint64_t in_flight);
