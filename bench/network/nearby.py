@@ -506,6 +506,59 @@ def idle(o, lab):
     tell("its wake-ups a minute, for each of its peers", mid("wake-ups-per-peer"), "at most 2")
 
 
+def pack_bytes(packs):
+    total = 0
+    for entry in os.scandir(packs):
+        with contextlib.suppress(FileNotFoundError):
+            total += entry.stat().st_blocks * 512
+    return total
+
+
+def read_and_watch(name, reader, directory, size):
+    """Read a directory's files, and note the speed and the peak size of the packs."""
+    def watch():
+        while not over.wait(0.02):
+            sizes.append(pack_bytes(packs))
+
+    packs, sizes, over = pathlib.Path(reader.folder()["store"], "packs"), [0], threading.Event()
+    names = os.listdir(reader.mount / directory)
+    thread = threading.Thread(target=watch)
+    thread.start()
+    seconds = len(names) / cats(reader.mount / directory, names, 1)
+    over.set()
+    thread.join()
+    rate(name, size, seconds)
+    note(f"{name}-peak", max(*sizes, pack_bytes(packs)) / MIB, "MiB")
+    return packs
+
+
+def cache(o, lab):
+    """reading ten times cache_size, as one file and as many, beside the same read without a limit"""
+    limit, server, client = o.mib * MIB // 10, lab.host(), lab.host()
+    lab.file("one/large", o.mib * MIB)
+    for k in range((o.mib << 10) // o.kib):
+        lab.file(f"many/{k:06d}", o.kib << 10)
+    folder = lab.folder(server)
+    folder.source.cli("keep", "bench", "all")
+    note("allowed", (limit + max(limit / 10, 16 * MIB)) / MIB, "MiB")
+    for _ in range(o.rounds):
+        for shape in "one", "many":
+            for kind, size in ("unlimited", "any"), ("limited", f"{limit}B"):
+                with folder.readers(client) as (reader,):
+                    reader.cli("config", "set", "folder.bench.cache_size", size)
+                    reader.cli("wait", "--copies", "1")
+                    packs = read_and_watch(f"{shape}-{kind}", reader, shape, o.mib * MIB)
+                    if kind == "limited":
+                        note(f"{shape}-return", timed(
+                            wait_for, "cache_size", lambda: pack_bytes(packs) <= limit), "s")
+                        note(f"{shape}-left", pack_bytes(packs) / MIB, "MiB")
+                    note(f"{shape}-{kind}-fetched", reader.folder()["piece_bytes"] / MIB, "MiB")
+    for shape in "one", "many":
+        ratio(f"{shape}-limited", f"{shape}-unlimited", "at least 0.85")
+        tell(f"{shape}: peak / allowed", max(VALUES[f"{shape}-limited-peak"]) / mid("allowed"),
+             "at most 1")
+
+
 def several(kind):
     def comma_separated(text):
         return [kind(word) for word in text.split(",")]
@@ -549,6 +602,7 @@ FIGURES = {
     small: dict(rounds=3, files=10_000, sshfs_files=200, readers=16, delay=20, without=()),
     edit: dict(rounds=3, mib=2048, rate=1000, queue=20, without=()),
     build: dict(rounds=5, files=40, project=None, rate=1000, queue=20, delay=0.2),
+    cache: dict(rounds=3, mib=2000, kib=1024),
     hang: dict(files=1000, samples=20),
     idle: dict(files=1_000_000, peers=3, settle=300, seconds=300),
 }
