@@ -45,7 +45,6 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
 	uint32_t scrub_days;
 	uint32_t working_set_days; /* 0: off */
-	bool sweeps; /* EV_SWEEP after changes */
 	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */
 };
 struct host_config {

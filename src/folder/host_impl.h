@@ -45,9 +45,9 @@ struct queue {
 struct host_care { /* hostcare.c; under the lock; times are monotonic */
 	struct host_policy policy;
 	uint64_t usec; /* when it is to look */
-	uint64_t began_usec, evict_usec, scrub_usec; /* the last eviction; none of these before */
-	bool evicting, scrubbing;
-	uint64_t swept; /* the journal's end when the last sweep began */
+	uint64_t scrub_usec; /* no scrub goes on before */
+	bool evicting; /* for EV_EVICT */
+	bool scrubbing;
 	uint64_t looks; /* calls of hostcare_look() that have ended */
 	bool is_looking;
 	uint64_t write_bytes; /* that waiting writes need */

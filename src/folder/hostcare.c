@@ -20,7 +20,6 @@
 
 #define SECOND UINT64_C(1000000)
 #define CARE_USEC (600 * SECOND) /* others fill the disk, too */
-#define EVICT_REST 20 /* times as long as the last took, between two evictions; 1 s at least */
 #define KEEP_FREE_MAX (UINT64_C(2) << 30) /* unless it is configured: a twentieth of the disk */
 #define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
 #define WATCH_DISK_USEC (2 * SECOND) /* while downloads wait for space */
@@ -41,7 +40,6 @@ void host_set_policy(struct host *h, const struct host_policy *p)
 	host_lock(h);
 	h->care.dial |= h->care.policy.paused && !p->paused;
 	h->care.policy = *p;
-	h->care.evict_usec = 0;
 	eventcount_signal(&h->changes);
 	due_at(h, 0);
 	host_unlock(h);
@@ -70,20 +68,13 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 		const struct pack_piece p = {act->stored.addr, act->stored.len, act->stored.name};
 		reclaim_add(h->reclaim, &p);
 	}
-	if (c->evicting || ev->kind == EV_EVICT || ev->kind == EV_SWEEP) {
+	if (c->evicting || ev->kind == EV_EVICT) {
 		struct node_keeping k;
 		node_keeping(h->node, &k);
-		if (k.evicting && !c->evicting)
-			c->began_usec = ev->now_usec;
-		if (c->evicting && !k.evicting)
-			c->evict_usec = ev->now_usec +
-					MAX(SECOND, EVICT_REST * (ev->now_usec - c->began_usec));
 		c->evicting = k.evicting;
 		if (!c->evicting && h->reclaim)
 			reclaim_hurry(h->reclaim);
 	}
-	if (ev->kind == EV_RELEASE) /* it may have had no name */
-		c->swept = 0;
 	if (node_cache_wants_usage(h->node) && h->reclaim) {
 		reclaim_hurry(h->reclaim);
 		due_at(h, 0);
@@ -333,7 +324,7 @@ static void measure(struct host *h, const struct host_policy *p, uint64_t write_
 					   ? MIN(s.blocks * s.block / 20, KEEP_FREE_MAX)
 					   : p->keep_free;
 
-	if (h->parent) {
+	if (h->c.is_private) {
 		reclaim_set_limits(h->reclaim, 0, keep_free);
 		return;
 	}
@@ -409,22 +400,6 @@ static void start_jobs(struct host *h, uint64_t now)
 		due_at(h, c->scrub_usec);
 }
 
-/* One that is refused or ends early is so for a change, after which another is due. */
-static void sweep(struct host *h, uint64_t now)
-{
-	const uint64_t end = files_journal_end(h->files);
-
-	host_lock(h);
-	const bool due = h->care.swept != end, may = !h->care.evicting && h->care.evict_usec <= now;
-
-	if (due && !may)
-		due_at(h, MAX(h->care.evict_usec, now + SECOND));
-	h->care.swept = may ? end : h->care.swept;
-	host_unlock(h);
-	if (due && may)
-		(void)!host_step(h, &(struct event){.kind = EV_SWEEP});
-}
-
 void hostcare_look(struct host *h, uint64_t now)
 {
 	struct host_care *c = &h->care;
@@ -458,6 +433,4 @@ void hostcare_look(struct host *h, uint64_t now)
 	start_jobs(h, now);
 	due_at(h, now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND));
 	host_unlock(h);
-	if (p.sweeps)
-		sweep(h, now);
 }

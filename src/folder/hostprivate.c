@@ -58,7 +58,7 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 	use.read_timeout_ms = of->c.read_timeout_ms;
 	use.keep_ms = 1;
 	use.is_private = true;
-	use.policy = (struct host_policy){.sweeps = true};
+	use.policy = (struct host_policy){.cache_size = 0};
 	if (!e)
 		e = host_open(&use, ret);
 	/* A first attempt on a full disk leaves nothing behind, and is repeated by the next write.

@@ -9,7 +9,10 @@
  *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
  */
 #include "replica/node_cache.h"
+#include "replica/node_collect.h"
 #include "replica/node_impl.h"
+
+#define COLLECTOR_WAIT_USEC (UINT64_C(2) * 1000 * 1000) /* while it waits for something itself */
 
 static struct cache_demand demand_of(const struct node *n)
 {
@@ -109,7 +112,54 @@ bool node_cache_spares(struct node *n, struct inode_id file)
 
 static uint64_t freed_total(const struct node *n)
 {
-	return evict_freed(n->keep.evict);
+	struct collect_report report;
+
+	node_collect_report(n, &report);
+	return evict_freed(n->keep.evict) + report.freed_bytes;
+}
+
+/* Return false if the collector is known to find nothing. */
+static bool may_have_superseded(const struct node *n)
+{
+	struct collect_report report;
+
+	node_collect_report(n, &report);
+	return !n->cache.is_collected || report.last.bytes[COLLECT_SUPERSEDED] ||
+	       report.last.bytes[COLLECT_OPEN];
+}
+
+/* Return when the round stops waiting for the collector. */
+static uint64_t collected_at(const struct node *n)
+{
+	if (!node_collect_is_busy(n))
+		return 0;
+	return node_collect_deadline(n) ? n->cache.collects_usec + COLLECTOR_WAIT_USEC : UINT64_MAX;
+}
+
+void node_cache_drop_superseded(struct node *n)
+{
+	node_collect_reclaim(n, UINT64_MAX);
+	n->cache.evict_collects = true;
+}
+
+bool node_cache_retains(void *node, struct inode_id file, const struct origin *version)
+{
+	struct node *n = node;
+
+	return lifetime_is_relied_on(&n->cache.lifetime, file, version);
+}
+
+static enum err evict_some(struct node *n)
+{
+	if (!evict_has_work(n->keep.evict))
+		return ERR_OK;
+	n->cache.lifetime = (struct lifetime){.view = n->view,
+					      .log = n->log,
+					      .roster = n->roster,
+					      .keepers = n->keep.keepers,
+					      .self = &n->config.device.pub};
+	lifetime_read_roster(&n->cache.lifetime);
+	return evict_work(n->keep.evict, &n->step);
 }
 
 static uint64_t freed_by_round(const struct node *n)
@@ -140,6 +190,10 @@ static void begin_round(struct node *n)
 		c->unused_bytes = 0;
 	else
 		cache_round_began(&c->limits, n->now);
+	if (may_have_superseded(n))
+		node_collect_reclaim(n, c->goal);
+	c->is_collected = true;
+	c->collects_usec = n->now;
 	c->round = ROUND_COLLECTS;
 }
 
@@ -175,10 +229,10 @@ enum err node_cache_tick(struct node *n)
 	stream_tick(fetch_stream(n->fetch), n->now);
 	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now)
 		begin_round(n);
-	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict))
+	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict) && collected_at(n) <= n->now)
 		e = begin_eviction(n);
 	if (!e)
-		e = evict_work(evict, &n->step);
+		e = evict_some(n);
 	if (c->round == ROUND_EVICTS && !evict_is_busy(evict))
 		end_round(n);
 	return e;
@@ -186,9 +240,13 @@ enum err node_cache_tick(struct node *n)
 
 uint64_t node_cache_deadline(const struct node *n)
 {
-	if (n->cache.round != ROUND_IDLE || evict_is_busy(n->keep.evict))
+	const uint64_t stream_due = stream_deadline(fetch_stream(n->fetch));
+
+	if (evict_is_busy(n->keep.evict))
+		return evict_has_work(n->keep.evict) ? 0 : stream_due;
+	if (n->cache.round == ROUND_EVICTS)
 		return 0;
-	return MIN(round_due(n), stream_deadline(fetch_stream(n->fetch)));
+	return MIN(n->cache.round == ROUND_IDLE ? round_due(n) : collected_at(n), stream_due);
 }
 
 bool node_cache_is_busy(const struct node *n)
@@ -221,11 +279,20 @@ static bool may_release(enum event_kind kind)
 	       kind == EV_RENAME;
 }
 
+/* Return true if more blocks may belong only to superseded versions after the event. */
+static bool may_supersede(const struct event *ev)
+{
+	return ev->kind == EV_BUNDLE || ev->kind == EV_ROSTER || ev->kind == EV_SEALED ||
+	       ev->kind == EV_UNLINK || ev->kind == EV_RENAME ||
+	       (ev->kind == EV_OPEN && ev->open.version.inc);
+}
+
 void node_cache_begin_step(struct node *n, const struct event *ev)
 {
 	struct node_cache *c = &n->cache;
 
 	c->limits.changed |= may_release(ev->kind);
+	c->is_collected &= !may_supersede(ev);
 	if (ev->kind == EV_PIECE)
 		cache_stored(&c->limits, ev->piece.stored);
 	if (ev->kind == EV_EVICT)
@@ -242,6 +309,7 @@ void node_cache_end_step(struct node *n)
 	struct cache *limits = &n->cache.limits;
 	const bool no_room = cache_disk_is_low(limits);
 
+	n->cache.evict_collects = n->cache.evict_collects && node_collect_is_busy(n);
 	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAM_WINDOW));
 	if (no_room == n->keep.no_room)
 		return;

@@ -11,6 +11,7 @@
 
 #include "replica/node.h"
 #include "replica/retention/cache.h"
+#include "replica/retention/lifetime.h"
 
 /* Return true if a requested block is to be stored.  usage is a new measurement, or NULL. */
 bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
@@ -31,6 +32,10 @@ struct node_cache {
 	uint64_t freed_before; /* the total of freed bytes when the round began */
 	uint64_t unused_bytes; /* that the working set asks for, from files outside the set */
 	bool spares_used; /* the round is for the working set, or its space has not come back yet */
+	bool is_collected; /* no version was superseded since the collector was last asked */
+	bool evict_collects; /* the collector works for "peerfs evict" */
+	uint64_t collects_usec; /* when the round asked it */
+	struct lifetime lifetime; /* while an eviction works */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	struct bytes relayed; /* the block of the running EV_STREAMED */
 };
@@ -44,6 +49,12 @@ bool node_cache_fetches(void *node, struct inode_id id);
 
 /* Return true if the running round must leave a file alone, although it could be evicted. */
 bool node_cache_spares(struct node *n, struct inode_id file);
+
+/* Return true if an old version must stay on this device.  For struct evict_config. */
+bool node_cache_retains(void *node, struct inode_id file, const struct origin *version);
+
+/* Drop all superseded versions that may go, for "peerfs evict". */
+void node_cache_drop_superseded(struct node *n);
 
 /* Make room and evict.  This also runs on a full disk. */
 enum err node_cache_tick(struct node *n) MUST_USE;

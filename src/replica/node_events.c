@@ -315,7 +315,6 @@ static const struct event_type types[] = {
 	[EV_KEEP] = {node_keep_on_hold, .room = ROOM_KEEP},
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
-	[EV_SWEEP] = {node_keep_on_sweep, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},
 	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},

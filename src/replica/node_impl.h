@@ -256,7 +256,6 @@ enum err node_keep_roster(struct node *n) MUST_USE; /* it has grown */
 enum err node_keep_on_hold(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_copies(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_evict(struct node *n, struct event *ev) MUST_USE;
-enum err node_keep_on_sweep(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_damaged(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_heal(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_policy(struct node *n, struct event *ev) MUST_USE;

@@ -318,8 +318,8 @@ bool node_keep_build(struct node *n)
 
 	k->keepers = keepers_new(&(struct keepers_config){n->view, n->log, n->roster, n->stable,
 							  &n->config.device.pub});
-	k->evict = evict_new(
-		&(struct evict_config){n->kv, n->view, n->content, n, may_go, on_evict_asked});
+	k->evict = evict_new(&(struct evict_config){n->kv, n->view, n->content, n, may_go,
+						    node_cache_retains, on_evict_asked});
 	for (; c.number < DUTIES; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
 		c.once = c.number == DUTY_ERRANDS || c.number == DUTY_DAEMON;
@@ -354,6 +354,7 @@ void node_keep_touched(void *node, struct inode_id id)
 	if (n->step.replaying)
 		return;
 	node_collect_touched(n, id);
+	evict_touched(k->evict, id);
 	if ((k->pins && duty_add(k->duties[DUTY_PINS], id)) ||
 	    (k->keeps && duty_add(k->duties[DUTY_KEEPS], id)) ||
 	    (!k->is_local_step && working_set_touched(k->working_set, id)))
@@ -727,16 +728,12 @@ enum err node_keep_on_evict(struct node *n, struct event *ev)
 
 	if (e)
 		return e;
+	if (ev->hold.bytes == UINT64_MAX)
+		node_cache_drop_superseded(n);
 	if (ev->hold.bytes == UINT64_MAX && duty_state(duty_at(n, DUTIES)).awaited)
 		fetch_drop_duties(n->fetch,
 				  &n->step); /* the working set may be fetching these files */
 	return ERR_OK;
-}
-
-enum err node_keep_on_sweep(struct node *n, struct event *ev)
-{
-	(void)ev;
-	return roster_count(n->roster) > 1 ? fail(ERR_REFUSED) : evict_sweep(n->keep.evict);
 }
 
 enum err node_keep_on_copies(struct node *n, struct event *ev)
@@ -891,7 +888,7 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .used_unavailable = used.unavailable,
 				     .used_no_space = used.no_space,
 				     .errands = duty_state(k->duties[DUTY_ERRANDS]).busy,
-				     .evicting = evict_is_busy(k->evict),
+				     .evicting = evict_is_busy(k->evict) || n->cache.evict_collects,
 				     .pins = k->pins,
 				     .wants = fetch_count(n->fetch),
 				     .lacking = pins.failed + keeps.failed,

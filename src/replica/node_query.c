@@ -130,6 +130,7 @@ enum err node_known(struct node *n, const struct entry *e, struct bytes plain, s
 	if (err)
 		return err;
 	node_collect_keep(n, &had.name);
+	evict_reused(n->keep.evict, &had.name, n->now);
 	*ret = had;
 	return ERR_OK;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* pair.c - see pair.h */
 #include "pair.h"
+#include "replica/node_cache.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -538,7 +539,13 @@ static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 	} else if (ev->piece.kind == SEAL_NODE) {
 		assert_int_equal(pair_open_piece(s, sealed, SEAL_NODE, &plain), ERR_OK);
 	}
-	ev->piece.addr = pair_pack(s, ev->piece.kind, &ev->piece.name, sealed);
+	ev->piece.sealed = sealed;
+	if (node_cache_place(s->node, &ev->piece.name, ev->piece.stored, NULL))
+		ev->piece.addr = pair_pack(s, ev->piece.kind, &ev->piece.name, sealed);
+	else
+		ev->kind = EV_STREAMED;
+	if (ev->kind == EV_STREAMED && ev->piece.kind == SEAL_CHUNK)
+		(void)pair_open_piece(s, sealed, SEAL_CHUNK, &plain); /* a helper cannot */
 	ev->piece.plain = wr_view(&plain);
 	enum err e = pair_step(s, ev);
 	wr_fini(&plain);

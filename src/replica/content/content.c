@@ -478,7 +478,6 @@ enum err content_apply_copy(struct content *c, struct file *f, struct bytes mani
 	struct work *w = f->active;
 	enum err e = ERR_OK;
 
-	c->relied++;
 	if (!w->base.len || !manifest_equal(manifest, wr_view(&w->base))) {
 		wr_reset(&w->base);
 		wr_bytes(&w->base, manifest);

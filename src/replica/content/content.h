@@ -144,11 +144,6 @@ void content_held(struct content *c, struct oldest *ret);
 enum err content_unaware(struct content *c, uint64_t own, struct vector **acked,
 			 bool *any) MUST_USE;
 bool content_busy(struct content *c, struct inode_id inode); /* open, or being written */
-/* Appends the manifests that its open files and their writes stand on, each behind a length u32. */
-void content_bases(struct content *c, struct inode_id inode, struct wr *to);
-/* Grows whenever a file may come to rely on pieces that it did not have. */
-uint64_t content_relied(const struct content *c);
-bool content_is_sealing(const struct content *c); /* just now; costs a look at each open file */
 /* Show each manifest that a file or its drafts rely on, until show fails.  file 0: of all files. */
 enum err content_each_manifest(struct content *c, uint64_t file,
 			       enum err (*show)(void *arg, struct bytes manifest),

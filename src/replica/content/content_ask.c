@@ -385,41 +385,6 @@ uint64_t content_bytes(const struct content *c)
 	return extents_sum(c->extents).written;
 }
 
-static void put_base(struct wr *to, const struct wr *manifest)
-{
-	if (!manifest->len)
-		return;
-	wr_u32(to, (uint32_t)manifest->len);
-	wr_bytes(to, wr_view(manifest));
-}
-
-void content_bases(struct content *c, struct inode_id inode, struct wr *to)
-{
-	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode) {
-		if (!inode_equal(f->inode, inode))
-			continue;
-		put_base(to, &f->manifest);
-		if (f->active)
-			put_base(to, &f->active->base);
-		if (f->sealing)
-			put_base(to, &f->sealing->base);
-	}
-}
-
-uint64_t content_relied(const struct content *c)
-{
-	return c->relied;
-}
-
-bool content_is_sealing(const struct content *c)
-{
-	const struct file *f = content_after(c, NULL);
-
-	while (f && !(f->sealing && !f->sealing->retry_usec))
-		f = content_after(c, f);
-	return f != NULL;
-}
-
 /* ---- what the collector asks ---- */
 
 static enum err show_manifests(const struct file *f, enum err (*show)(void *, struct bytes),

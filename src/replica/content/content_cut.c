@@ -285,7 +285,6 @@ enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w)
 	}
 	struct action *a = step_act(s, ACT_SEAL);
 
-	c->relied++;
 	if (!a)
 		return fail(ERR_NOMEM);
 	a->seal.work = w->no;

@@ -64,7 +64,6 @@ struct content {
 	uint64_t resting; /* drafts of held databases that have nothing more to publish */
 	uint32_t files;
 	uint64_t next_file, next_work, works;
-	uint64_t relied; /* content_relied() */
 	uint64_t due; /* no work is due before */
 	uint64_t rested; /* nor is any looked at before */
 	bool ended; /* content_ends() */

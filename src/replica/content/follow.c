@@ -186,7 +186,6 @@ static enum err approach(struct content *c, struct file *f, struct event *ev)
 		return ERR_OK;
 	}
 	const enum err e = content_file_base(f, manifest, state->version);
-	c->relied++;
 	drop_target(f);
 	return e;
 }

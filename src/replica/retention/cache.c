@@ -172,11 +172,11 @@ void cache_round_began(struct cache *cache, uint64_t now)
 	cache->changed = false;
 }
 
-/* A round walks the whole tree.  Rounds that find too little take at most a fifth of the time. */
+/* A round walks the whole tree.  Rounds that find too little take at most a tenth of the time. */
 void cache_round_ended(struct cache *cache, bool fell_short, uint64_t now)
 {
 	const uint64_t took = now - cache->began_usec;
-	const uint64_t rest = MAX(MIN(20 * took + SECOND / 10, 2 * SECOND), 4 * took);
+	const uint64_t rest = MAX(MIN(20 * took + SECOND / 10, 2 * SECOND), 9 * took);
 
 	cache->fell_short = fell_short;
 	cache->overflowed &= fell_short;

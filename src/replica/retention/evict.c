@@ -4,7 +4,8 @@
  *
  * That enough keepers have a version stays true, whatever becomes of its file.  So it is asked
  * once, when the file is taken in hand; only a pin, or a keeper that is no more or has found
- * damage, makes a round begin again.
+ * damage, makes a round begin again.  A file that changes while pieces are doomed is looked at
+ * again before any more are dropped.
  *
  * I1  each round takes only files that come later, by use, than those of the round before: it ends
  */
@@ -12,13 +13,14 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "replica/transfer/mapping.h"
+#include "replica/tree/history.h"
 #include "replica/tree/notes.h"
 #include "replica/tree/times.h"
 
 #define LOOKS_WORK (2 * VIEW_WORK_MS) /* of the view, in one step */
 #define FILE_LOOKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
 
-enum part { IDLE, CHOOSE, GATHER, LIST, SPARE, DROP };
+enum part { IDLE, CHOOSE, GATHER, SEALERS, SPARE, SPARE_HISTORY, DROP };
 struct victim {
 	int64_t used_ms;
 	struct inode_id id;
@@ -39,9 +41,9 @@ struct evict {
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version;
 	uint64_t off, file_looks;
-	bool sweeps; /* evict_sweep(): LIST takes the place of CHOOSE and GATHER */
-	struct hash listed; /* the last piece */
-	uint64_t relied; /* content_relied() when it began */
+	struct rkey history_row; /* the last one that was read */
+	struct map *touched; /* inodes; NULL while idle */
+	uint64_t reused_usec; /* when a version that is being sealed last took over a piece */
 	struct map *doomed; /* names; NULL while idle */
 };
 
@@ -57,9 +59,10 @@ struct evict *evict_new(const struct evict_config *c)
 static void end(struct evict *x)
 {
 	map_free(x->doomed);
+	map_free(x->touched);
 	free(x->victims);
 	wr_fini(&x->file.versions);
-	*x = (struct evict){.c = x->c, .freed = x->freed};
+	*x = (struct evict){.c = x->c, .freed = x->freed, .reused_usec = x->reused_usec};
 }
 
 void evict_free(struct evict *x)
@@ -78,8 +81,6 @@ static void begin_part(struct evict *x, enum part part)
 
 void evict_doubt(struct evict *x)
 {
-	if (x->sweeps)
-		end(x);
 	if (!x->part)
 		return;
 	map_free(x->doomed);
@@ -95,6 +96,9 @@ enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
 {
 	if (x->part)
 		return ERR_BUSY;
+	x->touched = map_new();
+	if (!x->touched)
+		return fail(ERR_NOMEM);
 	x->under = under;
 	x->bytes = bytes;
 	x->everything = bytes == UINT64_MAX;
@@ -104,23 +108,26 @@ enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
 	return ERR_OK;
 }
 
-enum err evict_sweep(struct evict *x)
-{
-	if (x->part || content_is_sealing(x->c.content))
-		return ERR_BUSY;
-	x->doomed = map_new();
-	if (!x->doomed)
-		return fail(ERR_NOMEM);
-	x->sweeps = true;
-	x->relied = content_relied(x->c.content);
-	begin_part(x, LIST);
-	return ERR_OK;
-}
-
 void evict_spare(struct evict *x, const struct hash *name)
 {
 	if (x->doomed && x->part != GATHER)
 		(void)map_del(x->doomed, BYTES_OF(name->b));
+}
+
+void evict_reused(struct evict *x, const struct hash *name, uint64_t now)
+{
+	if (x->part > GATHER)
+		evict_spare(x, name);
+	else
+		x->reused_usec = now;
+}
+
+void evict_touched(struct evict *x, struct inode_id id)
+{
+	uint8_t key[INODE_ID_LEN];
+
+	if (x->part >= SPARE && map_put(x->touched, ids_key(key, id), (struct bytes){key, 0}))
+		evict_doubt(x);
 }
 
 /* ---- choosing ---- */
@@ -183,9 +190,9 @@ static enum err look_at_piece(void *evict, const struct missing *m)
 	struct evict *x = evict;
 	struct bytes none = {m->name.b, 0};
 
-	if (x->part == SPARE)
+	if (x->part >= SPARE)
 		evict_spare(x, &m->name);
-	if (x->part == SPARE || m->kind != SEAL_CHUNK)
+	if (x->part >= SPARE || m->kind != SEAL_CHUNK)
 		return ERR_OK;
 	enum err e = mapping_has(x->c.kv, &m->name);
 	if (e)
@@ -216,17 +223,13 @@ static enum err go_on_in_file(struct evict *x, uint32_t *looks)
 	x->off = e || w.off >= m.size ? 0 : w.off;
 	if (e || w.off >= m.size)
 		x->version += 4 + version.len;
-	if (x->sweeps && (e || w.blind)) { /* nobody knows what it has */
-		end(x);
-		return e == ERR_DAMAGED ? ERR_OK : e;
-	}
-	if (e == ERR_EXIST || (x->file_looks > FILE_LOOKS_MAX && !x->sweeps))
+	if (e == ERR_EXIST || x->file_looks > FILE_LOOKS_MAX)
 		x->version = x->file.versions.len;
 	return e == ERR_EXIST || e == ERR_DAMAGED ? ERR_OK : e;
 }
 
-/* In hand, if it is a file that may go, or (!goes) one that may not. */
-static enum err take(struct evict *x, struct inode_id id, bool goes)
+/* In hand, if it is a file that may go. */
+static enum err take(struct evict *x, struct inode_id id)
 {
 	const struct holding_rule asked = {inode_equal(x->under, INODE_ROOT) ? NULL : is_asked, x};
 	enum err e = holding_file(x->c.view, id, &x->file);
@@ -238,50 +241,56 @@ static enum err take(struct evict *x, struct inode_id id, bool goes)
 		e = x->c.asked(x->c.arg, id);
 	if (e || !x->version)
 		return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
-	if ((!goes || holding_is_under(x->c.view, id, &asked)) && x->c.may_go(x->c.arg, id) == goes)
+	if (holding_is_under(x->c.view, id, &asked) && x->c.may_go(x->c.arg, id))
 		x->version = 0;
 	return ERR_OK;
 }
 
-/* In hand, with all that those stand on who have it open; it may have no name. */
-static enum err take_whole(struct evict *x, struct inode_id id)
+static void empty_hand(struct evict *x)
 {
 	wr_reset(&x->file.versions);
-	const enum err e = holding_file(x->c.view, id, &x->file);
-
-	content_bases(x->c.content, id, &x->file.versions);
 	x->version = x->off = x->file_looks = 0;
-	if (x->file.versions.bad)
-		return fail(ERR_NOMEM);
-	return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
+}
+
+static enum err take_version(void *evict, struct bytes manifest)
+{
+	struct wr *versions = &((struct evict *)evict)->file.versions;
+	struct manifest root;
+
+	if (manifest_decode(manifest, &root) || root.is_inline)
+		return ERR_OK;
+	wr_u32(versions, (uint32_t)manifest.len);
+	wr_bytes(versions, manifest);
+	return versions->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+/* Take the versions of an inode that must stay.  A removed file has some until it is forgotten. */
+static enum err take_staying(struct evict *x, struct inode_id id)
+{
+	auto_inode file = {0};
+
+	empty_hand(x);
+	enum err e = holding_file(x->c.view, id, &x->file);
+
+	if (!e && x->file.versions.len && x->c.may_go(x->c.arg, id))
+		empty_hand(x);
+	if (e != ERR_NOENT)
+		return e == ERR_ISDIR ? ERR_OK : e;
+	e = cells_inode(x->c.view, id, &file) ? ERR_OK : x->c.view->bad;
+	for (uint32_t k = 0; !e && file.type == TYPE_FILE && k < file.heads_count; k++)
+		if (x->c.retains(x->c.arg, id, &file.heads[k].o))
+			e = take_version(x, file.heads[k].content);
+	return e;
 }
 
 /* ---- the parts of a round ---- */
-
-static enum err list(struct evict *x)
-{
-	uint8_t name[HASH_LEN], kind = 0;
-	struct wr w = {.at = name, .room = sizeof(name)};
-	uint64_t addr;
-	uint32_t stored;
-
-	x->more = map_count(x->doomed) == EVICT_PIECES_MAX;
-	enum err e = x->more ? ERR_OK : mapping_pieces(x->c.kv, &x->listed, 1, &w);
-	if (!e && w.len)
-		e = mapping_piece(x->c.kv, &x->listed, &addr, &kind, &stored);
-	if (!w.len)
-		begin_part(x, map_count(x->doomed) ? SPARE : DROP);
-	return e || kind != SEAL_CHUNK
-		       ? e
-		       : map_put(x->doomed, BYTES_OF(name), (struct bytes){name, 0});
-}
 
 static enum err choose(struct evict *x)
 {
 	enum err e = holding_next(x->c.view, &x->at);
 
 	if (e != ERR_NOENT)
-		return e ? e : take(x, x->at, true);
+		return e ? e : take(x, x->at);
 	keep_oldest(x);
 	x->doomed = map_new();
 	begin_part(x, GATHER);
@@ -296,28 +305,52 @@ static enum err gather(struct evict *x)
 	if (x->next && !full)
 		x->last = x->victims[x->next - 1];
 	if (x->next < x->count && !full && x->gathered < x->bytes)
-		return take(x, x->victims[x->next++].id, true);
+		return take(x, x->victims[x->next++].id);
 	x->more |= full || x->next < x->count;
-	begin_part(x, map_count(x->doomed) ? SPARE : DROP);
+	begin_part(x, map_count(x->doomed) ? SEALERS : DROP);
 	return ERR_OK;
+}
+
+/* The pieces that such a version has taken over are known only when it is sealed. */
+static bool waits_for_sealers(const struct evict *x)
+{
+	return x->part == SEALERS && x->reused_usec &&
+	       content_seals_since(x->c.content, x->reused_usec);
 }
 
 static enum err spare(struct evict *x)
 {
-	enum err e = holding_next(x->c.view, &x->at);
+	const enum err e = holding_next(x->c.view, &x->at);
 
+	x->part = SPARE;
 	if (e != ERR_NOENT)
-		return e ? e : x->sweeps ? take_whole(x, x->at) : take(x, x->at, false);
-	begin_part(x, DROP);
+		return e ? e : take_staying(x, x->at);
+	x->part = SPARE_HISTORY;
+	x->history_row.len = 0;
+	empty_hand(x);
+	return content_each_manifest(x->c.content, 0, take_version, x);
+}
+
+static enum err spare_history(struct evict *x)
+{
+	auto_past version = {0};
+	const enum history_found found = history_scan(x->c.view, &x->history_row, NULL, &version);
+
+	if (x->c.view->bad)
+		return x->c.view->bad;
+	empty_hand(x);
+	if (found == HISTORY_FOUND_END)
+		x->part = DROP;
+	if (found == HISTORY_FOUND_HELD ||
+	    (found == HISTORY_FOUND_VERSION && x->c.retains(x->c.arg, version.inode, &version.h.o)))
+		return take_version(x, version.h.content);
 	return ERR_OK;
 }
 
 static void end_round(struct evict *x)
 {
 	x->done = x->dropped || !x->next ? x->last : x->victims[x->next - 1];
-	if (x->sweeps && x->more)
-		begin_part(x, LIST);
-	else if (x->bytes && x->more)
+	if (x->bytes && x->more)
 		evict_doubt(x);
 	else
 		end(x);
@@ -342,23 +375,48 @@ static enum err drop(struct evict *x, struct step *s)
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
+static enum err spare_touched_or_drop(struct evict *x, struct step *s)
+{
+	uint8_t buffer[INODE_ID_LEN] = {0};
+	struct bytes key, value;
+
+	if (!map_count(x->doomed) || !map_next(x->touched, BYTES_OF(buffer), false, &key, &value))
+		return drop(x, s);
+	struct rd r = rd_of(key);
+	const struct inode_id id = ids_rd_key_inode(&r);
+
+	(void)map_del(x->touched, ids_key(buffer, id));
+	return take_staying(x, id);
+}
+
+static enum err advance(struct evict *x, struct step *s, uint32_t *looks)
+{
+	if (x->version < x->file.versions.len)
+		return go_on_in_file(x, looks);
+	if (x->part == CHOOSE)
+		return choose(x);
+	if (x->part == GATHER)
+		return gather(x);
+	if (x->part == DROP || !map_count(x->doomed))
+		return spare_touched_or_drop(x, s);
+	return x->part == SPARE_HISTORY ? spare_history(x) : spare(x);
+}
+
 enum err evict_work(struct evict *x, struct step *s)
 {
 	x->now_ms = s->wall_ms;
 	const uint64_t until = view_work(x->c.view) + LOOKS_WORK;
 	enum err e = ERR_OK;
 
-	if (x->sweeps && x->relied != content_relied(x->c.content))
-		end(x);
-	for (uint32_t looks = EVICT_LOOKS; x->part && !e && looks && view_work(x->c.view) < until;
-	     looks -= looks > 0)
-		e = x->version < x->file.versions.len ? go_on_in_file(x, &looks)
-		    : x->part == CHOOSE               ? choose(x)
-		    : x->part == GATHER               ? gather(x)
-		    : x->part == LIST                 ? list(x)
-		    : x->part == SPARE                ? spare(x)
-						      : drop(x, s);
+	for (uint32_t looks = EVICT_LOOKS;
+	     evict_has_work(x) && !e && looks && view_work(x->c.view) < until; looks -= looks > 0)
+		e = advance(x, s, &looks);
 	return e;
+}
+
+bool evict_has_work(const struct evict *x)
+{
+	return x->part && !waits_for_sealers(x);
 }
 
 bool evict_is_busy(const struct evict *x)

@@ -3,14 +3,15 @@
  * evict.h - give up contents that may go, those first that were used longest ago
  *
  * Files share pieces, so a round has four parts, each in many steps: choose the oldest files that
- * may go; gather their pieces; look at all files that must stay, and spare theirs; drop the rest.
- * Only chunks go, never a manifest node.  Errors: ERR_NOMEM, ERR_IO.
+ * may go; gather their pieces; look at all files and old versions that must stay, and spare
+ * theirs; drop the rest.  Only chunks go, never a manifest node.  Errors: ERR_NOMEM, ERR_IO.
  */
 #ifndef EVICT_H
 #define EVICT_H
 
 #include "replica/content/content.h"
 #include "replica/step/step.h"
+#include "replica/tree/cells.h"
 #include "replica/tree/holding.h"
 
 #define EVICT_FILES_MAX 16384 /* in one round */
@@ -24,6 +25,8 @@ struct evict_config {
 	struct content *content;
 	void *arg;
 	bool (*may_go)(void *arg, struct inode_id file);
+	/* Return true if a version that is no longer current must stay on this device. */
+	bool (*retains)(void *arg, struct inode_id file, const struct origin *version);
 	/* Optional: called for each file that an eviction of UINT64_MAX bytes is asked for. */
 	enum err (*asked)(void *arg, struct inode_id file);
 };
@@ -32,15 +35,13 @@ void evict_free(struct evict *x); /* accepts NULL */
 /* Free so many bytes, or as many as may go, of that file or of those below that directory.
  * ERR_BUSY: it is at work. */
 enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes) MUST_USE;
-/*
- * Instead, give up all chunks that no file has as it is now, open ones included.  It ends early
- * when a file comes to rely on more of them.  ERR_BUSY: it is at work, or a version is being
- * sealed.
- */
-enum err evict_sweep(struct evict *x) MUST_USE;
 void evict_doubt(struct evict *x); /* less may go than before: the round begins again */
 void evict_spare(struct evict *x,
 		 const struct hash *name); /* that piece is relied on from now on */
+/* Report that a version that is being sealed takes over a piece. */
+void evict_reused(struct evict *x, const struct hash *name, uint64_t now);
+void evict_touched(struct evict *x, struct inode_id id); /* by a record */
+bool evict_has_work(const struct evict *x); /* false also while it waits for a version's sealing */
 /* ACT_FREE for each piece that goes. */
 enum err evict_work(struct evict *x, struct step *s) MUST_USE;
 bool evict_is_busy(const struct evict *x);

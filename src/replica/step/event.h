@@ -126,7 +126,6 @@ enum event_kind {
 	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
 	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); ERR_NODATA: no other device keeps anything
 		   */
-	EV_SWEEP, /* evict_sweep(), where there are no others and no history; ERR_BUSY: not now */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
 		     */

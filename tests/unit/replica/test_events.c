@@ -50,9 +50,9 @@ static void an_unknown_kind_is_refused(void **state)
 
 static void reading_and_evicting_need_no_space(void **state)
 {
-	static const enum event_kind kinds[] = {EV_READ,   EV_READ_CANCEL, EV_ACCESS, EV_UP,
-						EV_DOWN,   EV_VECTOR,      EV_WANT,   EV_NEED,
-						EV_POLICY, EV_EVICT,       EV_SWEEP};
+	static const enum event_kind kinds[] = {EV_READ,   EV_READ_CANCEL, EV_ACCESS,  EV_UP,
+						EV_DOWN,   EV_VECTOR,      EV_WANT,    EV_NEED,
+						EV_POLICY, EV_EVICT,       EV_STREAMED};
 
 	for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
 		assert_int_equal(room(state, (struct event){.kind = kinds[k]}), 0);

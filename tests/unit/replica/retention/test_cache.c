@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: MIT
+/* test_cache.c - the limits of the cache, streamed reads, and what an eviction must spare */
+#include "brakefix.h"
+#include "replica/node_impl.h"
+
+#define SECOND (UINT64_C(1000) * 1000)
+#define FILE_BYTES (4 * PAIR_CHUNK)
+#define MIB (UINT64_C(1) << 20)
+
+/* Return the contents with a number, which are valid until the next call. */
+static struct bytes contents(uint32_t number)
+{
+	static uint8_t data[FILE_BYTES];
+	uint32_t state = number;
+
+	for (size_t i = 0; i < sizeof(data); i++) {
+		state = state * 1664525 + 1013904223;
+		data[i] = (uint8_t)(state >> 24);
+	}
+	return BYTES_OF(data);
+}
+
+static uint64_t stored_bytes(struct side *s)
+{
+	struct hash name = {{0}};
+	uint64_t sum = 0, addr;
+	uint32_t stored;
+	uint8_t kind;
+
+	for (;;) {
+		auto_wr next = {0};
+
+		assert_int_equal(mapping_pieces(s->kv, &name, 1, &next), ERR_OK);
+		if (!next.len)
+			return sum;
+		assert_int_equal(mapping_piece(s->kv, &name, &addr, &kind, &stored), ERR_OK);
+		sum += stored;
+	}
+}
+
+static void configure(struct side *s, uint64_t size, uint64_t available)
+{
+	struct event ev = {.kind = EV_POLICY};
+
+	ev.policy.cache =
+		(struct cache_policy){.size = size,
+				      .keep_free = 10 * MIB,
+				      .usage = {.stored = stored_bytes(s), .available = available}};
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+/* Let three seconds pass, and measure B's store whenever its replica asks. */
+static void rest(struct pair *p)
+{
+	const struct cache_policy *policy = &p->b.node->cache.limits.policy;
+
+	for (int k = 0; k < 6; k++) {
+		pair_run(p);
+		if (node_cache_wants_usage(p->b.node))
+			configure(&p->b, policy->size, policy->usage.available);
+		pair_wait(p, SECOND / 2);
+	}
+	pair_run(p);
+}
+
+static void hold(struct side *s, enum event_kind kind, struct inode_id id)
+{
+	struct event ev = {.kind = kind, .hold = {.inode = id, .yes = true, .bytes = UINT64_MAX}};
+
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+static uint64_t local_bytes(struct side *s, struct inode_id file)
+{
+	struct node_stat st;
+	uint64_t local;
+
+	assert_int_equal(node_stat(s->node, file, 0, &st), ERR_OK);
+	assert_int_equal(node_local_bytes(s->node, st.a.content, &local), ERR_OK);
+	return local;
+}
+
+static void read_on_b(struct pair *p, struct inode_id id, uint32_t number)
+{
+	const uint64_t file = pair_open(&p->b, id, false);
+	auto_wr got = {0};
+	enum err e = ERR_AGAIN;
+
+	for (int tries = 0; e == ERR_AGAIN && tries < 4; tries++) {
+		e = pair_read(&p->b, file, 0, FILE_BYTES, 1, &got);
+		pair_run(p);
+	}
+	assert_int_equal(e, ERR_OK);
+	assert_true(bytes_equal(wr_view(&got), contents(number)));
+	assert_int_equal(pair_close(&p->b, file, false), ERR_OK);
+	rest(p);
+}
+
+static struct node_keeping keeping(struct side *s)
+{
+	struct node_keeping k;
+
+	node_keeping(s->node, &k);
+	return k;
+}
+
+static void streamed_blocks_are_not_held(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	const struct inode_id f = pair_put(&p.a, "f", contents(1));
+
+	configure(&p.b, 0, MIB);
+	hold(&p.b, EV_KEEP, INODE_ROOT);
+	rest(&p);
+	read_on_b(&p, f, 1);
+	assert_int_equal(stored_bytes(&p.b), 0);
+	assert_int_equal(keeping(&p.b).streaming, CACHE_STREAMS_DISK);
+	assert_int_equal(node_holds(p.a.node, f, &p.b.config.device.pub), HOLDS_SHALL);
+	assert_true(stream_bytes(fetch_stream(p.b.node->fetch)) >= FILE_BYTES);
+	pair_wait(&p, STREAM_IDLE_USEC);
+	assert_int_equal(stream_bytes(fetch_stream(p.b.node->fetch)), 0);
+
+	configure(&p.b, 1, 100 * MIB); /* cache_size does not limit a keeper */
+	rest(&p);
+	assert_int_equal(node_holds(p.a.node, f, &p.b.config.device.pub), HOLDS_COMPLETE);
+	pair_fini(&p);
+}
+
+static void without_a_keeper_a_full_cache_streams(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	const struct inode_id first = pair_put(&p.a, "1", contents(1));
+	const struct inode_id second = pair_put(&p.a, "2", contents(2));
+
+	rest(&p);
+	read_on_b(&p, first, 1);
+	configure(&p.b, stored_bytes(&p.b), 100 * MIB);
+	read_on_b(&p, second, 2);
+	assert_int_equal(local_bytes(&p.b, first), FILE_BYTES);
+	assert_int_equal(local_bytes(&p.b, second), 0);
+	assert_int_equal(keeping(&p.b).streaming, CACHE_STREAMS_SIZE);
+	assert_true(node_cache_deadline(p.b.node) > p.now + 10 * SECOND); /* no retries in vain */
+	pair_fini(&p);
+}
+
+static void superseded_versions_go_before_current_ones(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	hold(&p.a, EV_KEEP, INODE_ROOT);
+	const struct inode_id oldest = pair_put(&p.a, "oldest", contents(1));
+	const struct inode_id edited = pair_put(&p.a, "edited", contents(2));
+
+	configure(&p.b, 7 * FILE_BYTES / 2, 100 * MIB);
+	rest(&p);
+	read_on_b(&p, oldest, 1);
+	for (uint32_t number = 3; number < 12; number++) {
+		pair_edit(&p.a, "edited", contents(number));
+		rest(&p);
+		read_on_b(&p, edited, number);
+		assert_true(stored_bytes(&p.b) <= 7 * FILE_BYTES / 2);
+		assert_int_equal(local_bytes(&p.b, oldest), FILE_BYTES);
+		assert_int_equal(local_bytes(&p.b, edited), FILE_BYTES);
+	}
+	hold(&p.b, EV_EVICT, edited);
+	rest(&p);
+	assert_true(stored_bytes(&p.b) < 2 * FILE_BYTES);
+	assert_int_equal(local_bytes(&p.b, oldest), FILE_BYTES);
+	pair_fini(&p);
+}
+
+/* A keeper may retain versions for a shorter time, or may never have had this one. */
+static void eviction_spares_history_that_was_written_here(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	hold(&p.a, EV_KEEP, INODE_ROOT);
+	const struct inode_id f = pair_put(&p.b, "f", contents(1));
+
+	rest(&p);
+	pair_edit(&p.b, "f", (struct bytes){contents(2).at, PAIR_CHUNK});
+	rest(&p);
+	hold(&p.b, EV_EVICT, INODE_ROOT);
+	rest(&p);
+	assert_int_equal(local_bytes(&p.b, f), FILE_BYTES - PAIR_CHUNK);
+	pair_fini(&p);
+}
+
+/* The new file is not confirmed, and takes over the chunks at every point of the eviction. */
+static void eviction_spares_a_version_that_is_written_meanwhile(void **state)
+{
+	struct pair p;
+	struct inode_id dir;
+	char name[16];
+
+	(void)state;
+	for (int ticks = 0; ticks < 6; ticks++) {
+		pair_init(&p, ROLE_WRITER);
+		hold(&p.a, EV_KEEP, INODE_ROOT);
+		(void)pair_put(&p.b, "f", contents(1));
+		const struct inode_id copy = pair_put(&p.b, "copy", bytes_text(""));
+
+		for (unsigned k = 0; k < EVICT_LOOKS; k++) {
+			(void)snprintf(name, sizeof(name), "%u", k);
+			assert_int_equal(pair_mkdir(&p.b, name, &dir), ERR_OK);
+		}
+		rest(&p);
+		pair_unlink(&p);
+		hold(&p.b, EV_EVICT, INODE_ROOT);
+		for (int k = 0; k < ticks; k++)
+			assert_int_equal(pair_step(&p.b, &(struct event){.kind = EV_TICK}), ERR_OK);
+		pair_edit(&p.b, "copy", contents(1));
+		rest(&p);
+		assert_int_equal(local_bytes(&p.b, copy), FILE_BYTES);
+		pair_fini(&p);
+	}
+}
+
+static void a_full_helper_relays_and_stores_later(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	struct side *helper = pair_add(&p, "helper");
+
+	configure(helper, 0, MIB);
+	pair_let_in(&p.a, helper, ROLE_HELPER);
+	(void)pair_put(&p.a, "f", contents(1));
+	rest(&p);
+	struct event want = {.kind = EV_WANT,
+			     .peer = p.session,
+			     .names = {.at = p.a.pieces[0].name.b, .count = 1}};
+
+	assert_int_equal(pair_step(helper, &want), ERR_OK);
+	assert_true(pair_run_one(&p) && pair_run_one(&p)); /* its own request, and the answer */
+	assert_int_equal(p.queue[0].at[0], WIRE_DATA);
+	assert_ptr_equal(p.queue[0].to, &p.a);
+	rest(&p);
+	assert_int_equal(stored_bytes(helper), 0);
+	configure(helper, 0, 100 * MIB);
+	rest(&p);
+	assert_int_equal(stored_bytes(helper), stored_bytes(&p.a));
+	pair_fini(&p);
+}
+
+static void the_stream_buffer_is_bounded(void **state)
+{
+	static const uint8_t chunk[CHUNK_BYTES_MAX];
+	struct stream *stream = stream_new(NULL);
+	struct hash name = {{0}};
+	struct bytes plain;
+
+	(void)state;
+	for (name.b[0] = 0; name.b[0] < 200; name.b[0]++) {
+		assert_int_equal(stream_put(stream, &name, false, BYTES_OF(chunk), 0), ERR_OK);
+		assert_true(stream_bytes(stream) <= STREAM_BYTES_MAX);
+		assert_true(stream_get(stream, &name, &plain));
+	}
+	for (name.b[0] = 0; name.b[0] < 200; name.b[0]++)
+		stream_read(stream, &name, true, 0);
+	assert_int_equal(stream_put(stream, &name, false, bytes_text("x"), 0), ERR_OK);
+	assert_true(stream_bytes(stream) <= STREAM_CONSUMED_MAX);
+	stream_free(stream);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(streamed_blocks_are_not_held),
+		cmocka_unit_test(without_a_keeper_a_full_cache_streams),
+		cmocka_unit_test(superseded_versions_go_before_current_ones),
+		cmocka_unit_test(eviction_spares_history_that_was_written_here),
+		cmocka_unit_test(eviction_spares_a_version_that_is_written_meanwhile),
+		cmocka_unit_test(a_full_helper_relays_and_stores_later),
+		cmocka_unit_test(the_stream_buffer_is_bounded),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
