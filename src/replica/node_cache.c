@@ -311,6 +311,9 @@ void node_cache_end_step(struct node *n)
 
 	n->cache.evict_collects = n->cache.evict_collects && node_collect_is_busy(n);
 	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAM_WINDOW));
+	/* Two windows of files must survive a round, which may free half of the cache. */
+	ahead_limit(n->ahead,
+		    cache_streaming(limits) ? UINT64_MAX : cache_capacity(&limits->policy) / 6 + 1);
 	if (no_room == n->keep.no_room)
 		return;
 	n->keep.no_room = no_room;

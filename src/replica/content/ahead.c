@@ -24,6 +24,7 @@ struct ahead {
 	struct view *view;
 	struct fetch *fetch;
 	struct track tracks[ORDERS];
+	uint64_t window_bytes;
 	int64_t wall_ms; /* of the running step */
 	struct inode_id last; /* file that was read */
 	uint64_t reach,
@@ -41,7 +42,13 @@ struct ahead *ahead_new(struct kv *kv, struct view *view, struct fetch *fetch)
 	a->kv = kv;
 	a->view = view;
 	a->fetch = fetch;
+	a->window_bytes = AHEAD_WINDOW_BYTES;
 	return a;
+}
+
+void ahead_limit(struct ahead *a, uint64_t bytes)
+{
+	a->window_bytes = MIN(bytes, (uint64_t)AHEAD_WINDOW_BYTES);
 }
 
 void ahead_free(struct ahead *a)
@@ -68,7 +75,7 @@ static enum err want_file(struct ahead *a, struct inode_id inode, uint64_t *sum)
 		e = mapping_range(a->kv, &m, 0, MIN(m.size, a->bytes), &sink);
 	*sum += sink.len;
 	if (!e && sink.missing_count) /* or it would be evicted first, before it is read */
-		e = notes_set_used(a->kv, inode, a->wall_ms);
+		e = notes_set_used(a->kv, inode, a->wall_ms + AHEAD_USE_MS);
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
 		e = fetch_want(a->fetch, &a->missing[k], FETCH_AHEAD,
 			       (struct waiter){WAITER_AHEAD, 0});
@@ -107,7 +114,7 @@ static enum err window(struct ahead *a, enum order o)
 
 	t->trigger = (struct inode_id){0, 0};
 	t->files = t->files ? MIN(2 * t->files, (uint32_t)AHEAD_FILES_MAX) : AHEAD_FILES;
-	for (uint32_t k = 0; k < t->files && sum < AHEAD_WINDOW_BYTES && !e; k++) {
+	for (uint32_t k = 0; k < t->files && sum < a->window_bytes && !e; k++) {
 		struct shown s = t->told;
 		e = go_on(a, o, &s, &passed);
 		if (e)

@@ -18,10 +18,13 @@
 #define AHEAD_FILES_MAX 256
 #define AHEAD_WINDOW_BYTES (16u << 20) /* that end a window */
 #define AHEAD_FILE_BYTES (1u << 20) /* of each, at most */
+#define AHEAD_USE_MS 10000 /* a file that is fetched ahead counts as used so much later */
 
 struct ahead;
 struct ahead *ahead_new(struct kv *kv, struct view *view, struct fetch *fetch);
 void ahead_free(struct ahead *a); /* accepts NULL */
+/* End windows at so many bytes, if that is less than AHEAD_WINDOW_BYTES. */
+void ahead_limit(struct ahead *a, uint64_t bytes);
 /* A read of a file of that size; absent: some of its bytes are not here.  ERR_NOMEM, ERR_IO. */
 enum err ahead_read(struct ahead *a, const struct step *step, struct inode_id inode,
 		    struct span read, uint64_t size, bool absent) MUST_USE;

@@ -172,16 +172,18 @@ void cache_round_began(struct cache *cache, uint64_t now)
 	cache->changed = false;
 }
 
-/* A round walks the whole tree.  Rounds that find too little take at most a tenth of the time. */
+/* A round walks the whole tree, so a rest follows it.  Rounds that find too little take at most a
+ * tenth of the time. */
 void cache_round_ended(struct cache *cache, bool fell_short, uint64_t now)
 {
 	const uint64_t took = now - cache->began_usec;
-	const uint64_t rest = MAX(MIN(20 * took + SECOND / 10, 2 * SECOND), 9 * took);
+	const uint64_t rest = fell_short ? MAX(MIN(20 * took + SECOND / 10, 2 * SECOND), 9 * took)
+					 : MIN(4 * took, SECOND);
 
 	cache->fell_short = fell_short;
 	cache->overflowed &= fell_short;
 	cache->is_slow = took > 2 * SECOND;
-	cache->next_usec = MAX(now + (fell_short ? rest : 0), cache->refused_usec);
+	cache->next_usec = MAX(now + rest, cache->refused_usec);
 }
 
 enum cache_streaming cache_streaming(const struct cache *cache)

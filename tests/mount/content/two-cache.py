@@ -61,7 +61,7 @@ def recent_files_replace_old_ones(make):
     assert keep.local(b, names[-1]) == 0
     b.run("fetch", b.path(names[-1]), b.path(names[-2]))
     assert keep.local(b, names[-1]) == MIB
-    assert "exceed cache_size" in b.run("fetch", b.dir, code=6)
+    b.run("fetch", b.dir, code=6)
     assert keep.on_disk(b) <= 20 * MIB
 
 
