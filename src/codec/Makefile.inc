@@ -3,6 +3,7 @@ libcore_a_SOURCES += \
 	src/codec/ack.c src/codec/ack.h \
 	src/codec/base64.c src/codec/base64.h \
 	src/codec/beacon.c src/codec/beacon.h \
+	src/codec/block_filter.c src/codec/block_filter.h \
 	src/codec/bundle.c src/codec/bundle.h \
 	src/codec/cpace.c src/codec/cpace.h \
 	src/codec/cut.c src/codec/cut.h \

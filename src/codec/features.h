@@ -21,6 +21,10 @@
 /* The device sends and understands WIRE_CLOCK. */
 #define FEATURE_CLOCKS 0x00020000u
 
-#define FEATURES_SUPPORTED (RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS)
+/* The device sends and understands WIRE_LIST_ASK, WIRE_LIST and WIRE_COLLECT. */
+#define FEATURE_BLOCK_LISTS 0x00040000u
+
+#define FEATURES_SUPPORTED                                                                         \
+	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS)
 
 #endif

@@ -16,6 +16,9 @@
  *	DATA	the sealed piece to the end
  *	PING, PONG	number u64
  *	ACK	the acknowledgement to the end
+ *	LIST_ASK	salt u64, order u8, thorough u8, membership 32, vector
+ *	LIST	salt u64, more u8, count u32 (0..WIRE_UNREAD_MAX), count times 32, the filter
+ *	COLLECT	urgent u8
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
  * Pure.  Called by net/link (PING, PONG) and whoever hands messages to the core.
@@ -23,6 +26,7 @@
 #include "codec/wire.h"
 #include "base/hash.h"
 #include "codec/base64.h"
+#include "codec/block_filter.h"
 #include <stdlib.h>
 
 static enum err join_decode(struct rd *r, struct wire_message *m)
@@ -133,6 +137,47 @@ static enum err clock_decode(struct rd *r, struct wire_message *m)
 	return ERR_OK;
 }
 
+static bool flag_decode(struct rd *r)
+{
+	const uint8_t flag = rd_u8(r);
+
+	r->bad |= flag > 1;
+	return flag;
+}
+
+static enum err list_ask_decode(struct rd *r, struct wire_list_ask *m)
+{
+	struct vector *held;
+
+	m->salt = rd_u64(r);
+	m->order = rd_u8(r);
+	m->thorough = flag_decode(r);
+	rd_copy(r, m->membership.b, HASH_LEN);
+	if (r->bad || m->order < BLOCK_FILTER_ORDER_MIN || m->order > BLOCK_FILTER_ORDER_MAX)
+		return fail(ERR_MALFORMED);
+	m->held = (struct bytes){r->at, rd_left(r)};
+	const enum err e = vector_decode(r, &held);
+	if (!e)
+		vector_unref(held);
+	return e;
+}
+
+static enum err list_decode(struct rd *r, struct wire_list *m)
+{
+	m->salt = rd_u64(r);
+	m->more_unread = flag_decode(r);
+	const uint32_t count = rd_u32(r);
+
+	if (count > WIRE_UNREAD_MAX)
+		return fail(ERR_MALFORMED);
+	m->unread = rd_bytes(r, (size_t)count * HASH_LEN);
+	m->filter = rd_bytes(r, rd_left(r));
+	const size_t len = m->filter.len;
+	if (r->bad || len < 1u << BLOCK_FILTER_ORDER_MIN || len > 1u << BLOCK_FILTER_ORDER_MAX)
+		return fail(ERR_MALFORMED);
+	return len & (len - 1) ? fail(ERR_MALFORMED) : ERR_OK;
+}
+
 static enum err body_decode(struct rd *r, struct wire_message *m)
 {
 	switch (m->type) {
@@ -159,6 +204,13 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 		return rest_decode(r, &m->ack);
 	case WIRE_CLOCK:
 		return clock_decode(r, m);
+	case WIRE_LIST_ASK:
+		return list_ask_decode(r, &m->list_ask);
+	case WIRE_LIST:
+		return list_decode(r, &m->list);
+	case WIRE_COLLECT:
+		m->urgent = flag_decode(r);
+		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
 	case WIRE_PING:
 	case WIRE_PONG:
 		m->number = rd_u64(r);
@@ -184,6 +236,39 @@ enum err wire_decode(struct bytes from, struct wire_message *ret)
 		return fail(ERR_MALFORMED); /* a vector stands only if it was read to the end */
 	*ret = m;
 	return ERR_OK;
+}
+
+static void lists_encode(struct wr *w, const struct wire_message *m)
+{
+	if (m->type == WIRE_LIST_ASK) {
+		wr_u64(w, m->list_ask.salt);
+		wr_u8(w, m->list_ask.order);
+		wr_u8(w, m->list_ask.thorough);
+		wr_raw(w, m->list_ask.membership.b, HASH_LEN);
+		wr_bytes(w, m->list_ask.held);
+	} else if (m->type == WIRE_LIST) {
+		assert(m->list.unread.len <= (size_t)WIRE_UNREAD_MAX * HASH_LEN);
+		wr_u64(w, m->list.salt);
+		wr_u8(w, m->list.more_unread);
+		wr_u32(w, (uint32_t)(m->list.unread.len / HASH_LEN));
+		wr_bytes(w, m->list.unread);
+		wr_bytes(w, m->list.filter);
+	} else {
+		wr_u8(w, m->urgent);
+	}
+}
+
+static void names_encode(struct wr *w, const struct wire_message *m)
+{
+	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
+	if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
+		wr_u64(w, m->names.number);
+	if (m->type == WIRE_NEED) {
+		wr_u64(w, m->names.below.off);
+		wr_u32(w, (uint32_t)m->names.below.len);
+	}
+	wr_u32(w, m->names.count);
+	wr_raw(w, m->names.at, (size_t)m->names.count * HASH_LEN);
 }
 
 void wire_encode(struct wr *w, const struct wire_message *m)
@@ -223,16 +308,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_OFFER:
 	case WIRE_LACK:
 	case WIRE_NEED:
-		assert((m->names.count || m->type == WIRE_LACK) &&
-		       m->names.count <= WIRE_NAMES_MAX);
-		if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
-			wr_u64(w, m->names.number);
-		if (m->type == WIRE_NEED) {
-			wr_u64(w, m->names.below.off);
-			wr_u32(w, (uint32_t)m->names.below.len);
-		}
-		wr_u32(w, m->names.count);
-		wr_raw(w, m->names.at, (size_t)m->names.count * HASH_LEN);
+		names_encode(w, m);
 		break;
 	case WIRE_DATA:
 		wr_bytes(w, m->data);
@@ -244,6 +320,11 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 		wr_u64(w, (uint64_t)m->clock.wall_ms);
 		wr_u8(w, (uint8_t)m->clock.trust);
 		wr_u8(w, m->clock.ask);
+		break;
+	case WIRE_LIST_ASK:
+	case WIRE_LIST:
+	case WIRE_COLLECT:
+		lists_encode(w, m);
 		break;
 	case WIRE_PING:
 	case WIRE_PONG:

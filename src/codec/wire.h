@@ -37,8 +37,13 @@ enum wire_type {
 	WIRE_OFFER = 13, /* names of pieces that the sender stores, and a number */
 	WIRE_LACK = 14, /* its answer: those of them that this side does not */
 	WIRE_NEED = 15, /* as WANT, but somebody waits; of one node also a range below it */
-	WIRE_CLOCK = 16 /* the sender's wall clock; only with FEATURE_CLOCKS */
+	WIRE_CLOCK = 16, /* the sender's wall clock; only with FEATURE_CLOCKS */
+	/* Only with FEATURE_BLOCK_LISTS: */
+	WIRE_LIST_ASK = 17, /* a helper asks for a list of live blocks */
+	WIRE_LIST = 18, /* the answer */
+	WIRE_COLLECT = 19 /* a writer suggests that a helper collect garbage */
 };
+#define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */
 enum wire_clock_trust { WIRE_CLOCK_WRONG, WIRE_CLOCK_UNCONFIRMED, WIRE_CLOCK_CONFIRMED };
 /* The upper half of the number of a PONG that answers nothing and carries the sender's features. */
@@ -62,6 +67,19 @@ struct wire_join {
 	struct bytes name; /* the device's */
 	struct hash proof; /* keyed hash under the token's secret of the session's hash */
 	struct hash token; /* hash of the token's secret */
+};
+struct wire_list_ask {
+	uint64_t salt; /* of the filter (codec/block_filter.h); it also identifies the request */
+	uint8_t order; /* of the filter */
+	bool thorough; /* fetch the manifest nodes that are missing */
+	struct hash membership; /* a digest of the membership records that the helper holds */
+	struct bytes held; /* its bundles: a valid encoded vector */
+};
+struct wire_list {
+	uint64_t salt;
+	struct bytes unread; /* ids of manifest nodes whose children are not in the filter */
+	bool more_unread; /* there are other such nodes */
+	struct bytes filter;
 };
 struct wire_message {
 	uint8_t type;
@@ -94,6 +112,9 @@ struct wire_message {
 			enum wire_clock_trust trust;
 			bool ask; /* for an answer */
 		} clock;
+		struct wire_list_ask list_ask;
+		struct wire_list list;
+		bool urgent; /* COLLECT: a user waits for it */
 		struct bytes data;
 		struct bytes ack;
 		uint64_t number; /* PING, PONG */

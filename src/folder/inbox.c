@@ -320,6 +320,12 @@ static void on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev.vector.heads = m->vector.heads;
 		ev.vector.roster = m->vector.roster;
 		break;
+	case WIRE_LIST_ASK:
+	case WIRE_LIST:
+	case WIRE_COLLECT:
+		ev.kind = EV_BLOCK_LIST;
+		ev.block_list = m;
+		break;
 	case WIRE_CLOCK:
 		ev.kind = EV_CLOCK;
 		ev.message.bytes = whole;
@@ -364,6 +370,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
 		b.requests += m->roster.count;
+	else if (m->type == WIRE_LIST)
+		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
 	else if (m->type == WIRE_VECTOR)
 		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
 	return b;

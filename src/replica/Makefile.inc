@@ -17,6 +17,7 @@ libcore_a_SOURCES += \
 	src/replica/node_identity.c \
 	src/replica/node_impl.h \
 	src/replica/node_keep.c \
+	src/replica/node_lists.c src/replica/node_lists.h \
 	src/replica/node_local.c \
 	src/replica/node_net.c \
 	src/replica/node_notes.c \

@@ -18,6 +18,7 @@
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
+#include "replica/node_lists.h"
 #include "replica/tree/thin.h"
 
 /* ---- hooks ---- */
@@ -128,11 +129,13 @@ static bool build(struct node *n)
 					     n->spread, n->config.folder, &n->config.device};
 	n->stable = n->spread ? stable_new(&stable) : NULL;
 	n->supply = supply_new(n->kv, n->spread);
-	n->mirror = (struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub};
+	n->mirror =
+		(struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub, NULL};
+	n->lists = node_lists_new(n);
 	if (n->log)
 		node_accept_rules(n);
-	return n->roster && n->reads && n->stable && n->brake && n->supply && node_keep_build(n) &&
-	       node_guard_init(n);
+	return n->roster && n->reads && n->stable && n->brake && n->supply && n->lists &&
+	       node_keep_build(n) && node_guard_init(n);
 }
 
 struct node *node_new(struct kv *kv, const struct node_config *c)
@@ -161,6 +164,7 @@ void node_free(struct node *n)
 	node_compact_replay_end(n);
 	node_git_free(n->git);
 	node_collect_free(n->collect);
+	node_lists_free(n->lists);
 	vector_unref(n->borrowing.safe);
 	node_keep_fini(n);
 	node_guard_fini(n);
@@ -550,7 +554,9 @@ static enum err finish(struct node *n, const struct event *ev)
 	if (!e)
 		e = supply_pump(n->supply, &n->step);
 	if (!e)
-		e = mirror_pump(&n->mirror, &n->step);
+		e = node_lists_end_step(n);
+	if (!e)
+		e = mirror_pump(&n->mirror, &n->step, node_lists_holds_pages(n));
 	if (!e)
 		e = node_guard_finish(n, ev);
 	node_tidy_note(n, ev);
@@ -599,7 +605,7 @@ uint64_t node_deadline(const struct node *n)
 	due = MIN(due, MIN(fetch_deadline(n->fetch), outbox_deadline(n->outbox)));
 	if (write_state_is_started(&n->write) && n->config.keep_ms)
 		due = MIN(due, n->sweep.due_usec);
-	due = MIN(due, node_git_deadline(n));
+	due = MIN(due, MIN(node_git_deadline(n), node_lists_deadline(n)));
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
 	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));

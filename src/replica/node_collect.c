@@ -313,6 +313,12 @@ void node_collect_reclaim(struct node *n, uint64_t bytes)
 		n->collect->reclaim_bytes = MAX(bytes, 1u);
 }
 
+void node_collect_hurry(struct node *n)
+{
+	if (n->collect->due_usec != UINT64_MAX)
+		n->collect->due_usec = n->collect->rested_usec = 0;
+}
+
 enum err node_collect_list(struct node *n, const struct collect_listener *listener)
 {
 	struct node_collect *c = n->collect;

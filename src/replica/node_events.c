@@ -19,6 +19,7 @@
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
+#include "replica/node_lists.h"
 #include "replica/node_thin.h"
 #include <stdlib.h>
 
@@ -133,7 +134,9 @@ static enum err on_tick(struct node *n, struct event *ev)
 {
 	reads_tick(n->reads, &n->step);
 	n->waiting_due |= brake_tick(n->brake, n->now);
-	const enum err collected = node_collect_tick(n, !ev->tick.full);
+	enum err collected = node_lists_tick(n);
+	if (!collected)
+		collected = node_collect_tick(n, !ev->tick.full);
 	if (collected)
 		return collected;
 	if (ev->tick.full) {
@@ -294,6 +297,7 @@ static const struct event_type types[] = {
 	[EV_VECTOR] = {node_net_on_vector, .room = NEVER_WRITES, .drop = drop_vector},
 	[EV_ACK] = {node_tidy_ack, .room = NEVER_WRITES},
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
+	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,
 		       .drop = drop_bundle},
 	[EV_JOIN] = {node_rules_on_join, .room = ROOM_ROSTER},
@@ -316,6 +320,7 @@ static const struct event_type types[] = {
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
+	[EV_COLLECT_HELPERS] = {node_lists_on_collect, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},
 	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},
 	[EV_POLICY] = {node_keep_on_policy, .room = NEVER_WRITES},

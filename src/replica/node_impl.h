@@ -101,6 +101,7 @@ struct node {
 	struct node_keep keep;
 	struct node_cache cache;
 	struct node_collect *collect;
+	struct node_lists *lists;
 	struct node_borrowing borrowing;
 	struct node_guard guard;
 	struct node_rules rules;

@@ -6,6 +6,7 @@
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
  */
 #include "replica/node_impl.h"
+#include "replica/node_lists.h"
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
 
@@ -117,6 +118,7 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	if (give_keys(n, NODE_KEYS_AT_ONCE))
 		from = NULL; /* it lacks these */
 	stable_stir(n->stable, &n->step, false);
+	node_lists_roster_grew(n);
 	log_judge_again(n->log);
 	n->waiting_due = log_waiting(n->log) > 0;
 	node_refresh_keys(n);

@@ -33,6 +33,7 @@ static enum err on_want(struct node *n, struct peer *from, const struct event *e
 {
 	enum err e = mirror_is_helper(&n->mirror) ? mapping_has(n->kv, name) : ERR_OK;
 
+	mirror_used(&n->mirror, from, name);
 	if (e == ERR_NOENT && mirror_relays(&n->mirror, from, name))
 		return ERR_OK;
 	if (e && e != ERR_NOENT)

@@ -310,6 +310,12 @@ static void as_event(const struct wire_message *m, struct bytes whole, struct ev
 		ev->kind = EV_ROSTER;
 		ev->message.bytes = whole;
 		break;
+	case WIRE_LIST_ASK:
+	case WIRE_LIST:
+	case WIRE_COLLECT:
+		ev->kind = EV_BLOCK_LIST;
+		ev->block_list = m;
+		break;
 	case WIRE_CLOCK:
 		ev->kind = EV_CLOCK;
 		ev->message.bytes = whole;

@@ -1,9 +1,24 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_wire.c - any bytes are a message or are refused; a message re-encodes to the same bytes */
+#include "codec/block_filter.h"
 #include "codec/wire.h"
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* The decoder must have accepted only sizes that a filter can have. */
+static void use_list(const struct wire_list *list)
+{
+	struct block_filter f = {.bits = NULL};
+	const struct hash block = {{1, 2, 3}};
+
+	if (block_filter_reset(&f, list->salt, (uint8_t)__builtin_ctzll(list->filter.len)))
+		return;
+	block_filter_add(&f, &block);
+	block_filter_merge(&f, list->filter);
+	assert(block_filter_has(&f, &block));
+	block_filter_fini(&f);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -14,6 +29,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	wire_encode(&w, &m);
 	assert(bytes_equal(wr_view(&w), (struct bytes){data, size}));
+	if (m.type == WIRE_LIST)
+		use_list(&m.list);
 	if (m.type == WIRE_VECTOR)
 		vector_unref(m.vector.applied);
 	wr_fini(&w);

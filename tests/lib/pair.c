@@ -578,6 +578,12 @@ static enum err deliver(struct side *s, struct bytes message)
 		ev.kind = EV_ROSTER;
 		ev.message.bytes = message;
 		break;
+	case WIRE_LIST_ASK:
+	case WIRE_LIST:
+	case WIRE_COLLECT:
+		ev.kind = EV_BLOCK_LIST;
+		ev.block_list = &m;
+		break;
 	case WIRE_CLOCK:
 		ev.kind = EV_CLOCK;
 		ev.message.bytes = message;

@@ -114,6 +114,12 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 		ev->refuse.code = m->refuse.code;
 		ev->refuse.text = m->refuse.text;
 		return true;
+	case WIRE_LIST_ASK:
+	case WIRE_LIST:
+	case WIRE_COLLECT:
+		ev->kind = EV_BLOCK_LIST;
+		ev->block_list = m;
+		return true;
 	case WIRE_VECTOR:
 		ev->kind = EV_VECTOR;
 		ev->vector.take_applied = m->vector.applied;

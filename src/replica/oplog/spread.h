@@ -45,6 +45,8 @@ struct peer {
 	uint64_t cursor; /* the next arrival to look at for it */
 	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
 	struct hash paged; /* the last name that it was offered so */
+	uint32_t list_request; /* the last that this helper has sent it: transfer/prune.c */
+	uint64_t collections_told; /* of this device, to a helper: node_lists.c */
 	bool page_came; /* from it, and is not answered yet */
 	bool overflowed; /* it has offered what could not be noted */
 	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */

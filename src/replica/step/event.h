@@ -103,6 +103,7 @@ enum event_kind {
 	EV_VECTOR, /* vector: takes vec */
 	EV_ACK, /* message.bytes: an acknowledgement, decoded here */
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
+	EV_BLOCK_LIST, /* block_list: a WIRE_LIST_ASK, WIRE_LIST or WIRE_COLLECT */
 	EV_BUNDLE, /* bundle: takes it; signature verified, opened if we hold the key */
 	EV_JOIN, /* join: somebody asks to join */
 	EV_REFUSE, /* refuse: our wish to join was refused */
@@ -127,6 +128,7 @@ enum event_kind {
 	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); ERR_NODATA: no other device keeps anything
 		   */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
+	EV_COLLECT_HELPERS, /* make helpers collect garbage now: node_lists.h */
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
 		     */
 	EV_HEAL, /* ask once more for what is damaged */
@@ -330,6 +332,7 @@ struct event {
 			struct bundle *take;
 		} bundle;
 		struct wire_join join;
+		const struct wire_message *block_list; /* borrowed */
 		struct {
 			uint8_t code;
 			struct bytes text;

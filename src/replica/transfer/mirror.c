@@ -42,6 +42,25 @@ static enum err has(const struct mirror *m, const struct hash *name)
 	return memcmp(name, &WIRE_STAYS, sizeof(*name)) == 0 ? ERR_OK : mapping_has(m->kv, name);
 }
 
+static bool writes(const struct mirror *m, const struct peer *p)
+{
+	return roster_role(m->roster, &p->device) >= ROLE_WRITER;
+}
+
+void mirror_used(const struct mirror *m, const struct peer *by, const struct hash *name)
+{
+	if (m->prune->phase != PRUNE_IDLE && writes(m, by))
+		prune_spare(m->prune, name);
+}
+
+/* Readers and other helpers send no lists, so they may offer garbage that was dropped here. */
+static bool is_garbage(const struct mirror *m, const struct peer *from, const struct event *ev,
+		       const struct hash *name)
+{
+	return ev->names.number <= WIRE_OFFER_PAGE && prune_has_dropped(m->prune, name) &&
+	       !writes(m, from);
+}
+
 enum err mirror_offered(const struct mirror *m, struct step *s, struct peer *from,
 			const struct event *ev)
 {
@@ -58,11 +77,17 @@ enum err mirror_offered(const struct mirror *m, struct step *s, struct peer *fro
 			fetch_offered(m->fetch, s, from->session, &name);
 			continue;
 		}
+		if (ev->names.number >
+		    WIRE_OFFER_PAGE) /* its sender is leaving, and relies on it */
+			prune_spare(m->prune, &name);
+		mirror_used(m, from, &name);
 		e = ev->names.leaving ? ERR_NOENT : has(m, &name);
 		if (e != ERR_NOENT)
 			continue;
 		wr_raw(&lacking, name.b, HASH_LEN);
 		e = ERR_OK;
+		if (is_garbage(m, from, ev, &name))
+			continue;
 		if (helper && fetch_count(m->fetch) >= MIRROR_WANTS_MAX)
 			from->overflowed = true;
 		else if (helper && !ev->names.leaving)
@@ -95,6 +120,12 @@ enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer
 	const size_t most = (size_t)WIRE_NAMES_MAX * HASH_LEN;
 	enum err e = ERR_OK;
 
+	for (size_t at = 0; m->prune->phase != PRUNE_IDLE && at < names.len; at += HASH_LEN) {
+		struct hash name;
+
+		memcpy(name.b, names.at + at, HASH_LEN);
+		prune_spare(m->prune, &name);
+	}
 	for (uint32_t k = 0; k < spread_count(m->spread); k++) {
 		const struct peer *to = spread_at(m->spread, k);
 
@@ -128,7 +159,7 @@ static enum err next_page(const struct mirror *m, struct step *s, struct peer *t
 	return e;
 }
 
-enum err mirror_pump(const struct mirror *m, struct step *s)
+enum err mirror_pump(const struct mirror *m, struct step *s, bool has_garbage)
 {
 	enum err e = ERR_OK;
 
@@ -137,7 +168,7 @@ enum err mirror_pump(const struct mirror *m, struct step *s)
 
 		if (!p->greeted || p->joining)
 			continue;
-		if (p->paging == PAGING_DUE && helps(m, &p->device))
+		if (p->paging == PAGING_DUE && !has_garbage && helps(m, &p->device))
 			e = next_page(m, s, p);
 		if (fetch_count(m->fetch) >= MIRROR_WANTS)
 			continue;

@@ -13,6 +13,7 @@
 
 #include "replica/oplog/spread.h"
 #include "replica/transfer/fetch.h"
+#include "replica/transfer/prune.h"
 
 #define MIRROR_WANTS 1024 /* with so many a helper asks for no further page */
 #define MIRROR_WANTS_MAX (FETCH_WANTS_MAX / 2) /* it notes no more, and later asks for all anew */
@@ -23,6 +24,7 @@ struct mirror { /* all borrowed */
 	struct spread *spread;
 	struct fetch *fetch;
 	const struct device_id *self;
+	struct prune *prune; /* it drops the garbage of a helper */
 };
 bool mirror_is_helper(const struct mirror *m); /* this device */
 /* EV_OFFER and EV_LACK of a member.  ERR_NOMEM, ERR_IO. */
@@ -36,6 +38,9 @@ enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer
 		       struct bytes names, bool shared) MUST_USE;
 /* A member wants what is not here.  Whether it is fetched for it: then WAITER_PEER will settle. */
 bool mirror_relays(const struct mirror *m, const struct peer *to, const struct hash *name);
-enum err mirror_pump(const struct mirror *m, struct step *s) MUST_USE; /* at the end of a step */
+/* A member has asked for a block or offered it.  A helper keeps it if that member may write. */
+void mirror_used(const struct mirror *m, const struct peer *by, const struct hash *name);
+/* Call this at the end of a step.  With has_garbage, pages wait for a collection here. */
+enum err mirror_pump(const struct mirror *m, struct step *s, bool has_garbage) MUST_USE;
 
 #endif

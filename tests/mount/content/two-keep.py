@@ -283,3 +283,24 @@ def lost_file(make):
     assert not a.status()["unavailable_files"]
     author.stop()
     assert read(keeper.path("lost")) == files["lost"]
+
+
+def helper_collects(make):
+    """A helper frees a deleted file by itself, and a new helper does not download it."""
+    a, b = make("alpha"), make("beta")
+    for device in a, b:
+        device.run("config", "set", "folder.docs.keep_versions", "0")
+    a.create()
+    b.join(a.invite())
+    first, second = make("first"), make("second")
+    first.run("join", a.invite("--role", "helper"))
+    files = put(a, b, {"stays": 3 * MIB, "goes": 20 * MIB})
+    eventually(lambda: on_disk(first) > 23 * MIB, what="the upload")
+    os.unlink(a.path("goes"))
+    eventually(lambda: on_disk(first) < 5 * MIB, what="the collection")
+    second.run("join", a.invite("--role", "helper"))
+    eventually(lambda: on_disk(second) > 3 * MIB, what="the second upload")
+    assert on_disk(second) < 5 * MIB
+    a.stop()
+    second.stop()
+    assert read(b.path("stays")) == files["stays"]

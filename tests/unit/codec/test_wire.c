@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_wire.c - messages and invitations: there and back, cut short, at each limit and past it */
+#include "base/hash.h"
+#include "codec/block_filter.h"
 #include "codec/wire.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -307,7 +309,7 @@ static void test_ping_and_types(void **state)
 		uint8_t one = (uint8_t)type;
 		enum err e = decode_exact((struct bytes){&one, 1});
 		/* No message is a type alone.  The types from 128 on are certainly unknown. */
-		if (type <= WIRE_CLOCK)
+		if (type <= WIRE_COLLECT)
 			assert_int_equal(e, ERR_MALFORMED);
 		else if (type >= 128)
 			assert_int_equal(e, ERR_VERSION);
@@ -369,6 +371,97 @@ static void test_worked_messages(void **state)
 	hex_same("wire-clock", &m);
 	m = (struct wire_message){.type = WIRE_REFUSE, .refuse = {REFUSE_USED, bytes_text("used")}};
 	hex_same("wire-refuse", &m);
+}
+
+static void test_list_ask_and_collect(void **state)
+{
+	static const struct {
+		size_t at;
+		uint8_t value;
+		enum err result;
+	} changes[] = {{9, BLOCK_FILTER_ORDER_MIN - 1, ERR_MALFORMED},
+		       {9, BLOCK_FILTER_ORDER_MAX + 1, ERR_MALFORMED},
+		       {9, BLOCK_FILTER_ORDER_MAX, ERR_OK},
+		       {10, 1, ERR_OK},
+		       {10, 2, ERR_MALFORMED}};
+	struct vector *v = vector_new(&(struct where){0x1122334455667788, 12}, 1);
+	struct wr held = {0}, w = {0};
+
+	(void)state;
+	vector_encode(&held, v);
+	struct wire_message m = {.type = WIRE_LIST_ASK,
+				 .list_ask = {.salt = 0x0102030405060708,
+					      .order = BLOCK_FILTER_ORDER_MIN,
+					      .held = wr_view(&held)}};
+	memset(m.list_ask.membership.b, 0x44, HASH_LEN);
+	hex_same("wire-list-ask", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(&m, &w);
+	for (size_t k = 0; k < ARRAY_LEN(changes); k++) {
+		w.at[changes[k].at] = changes[k].value;
+		assert_int_equal(decode_exact(wr_view(&w)), changes[k].result);
+	}
+	m = (struct wire_message){.type = WIRE_COLLECT, .urgent = true};
+	hex_same("wire-collect", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(&m, &w);
+	w.at[1] = 2;
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	vector_unref(v);
+	wr_fini(&held);
+	wr_fini(&w);
+}
+
+static void test_list(void **state)
+{
+	const size_t most = (size_t)1 << BLOCK_FILTER_ORDER_MAX;
+	uint8_t *zeros = calloc(1, most);
+	struct wire_message m = {.type = WIRE_LIST,
+				 .list = {.unread = {zeros, HASH_LEN}, .filter = {zeros, 1024}}};
+	struct wr w = {0};
+
+	(void)state;
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	m.list.unread.len = (size_t)WIRE_UNREAD_MAX * HASH_LEN;
+	m.list.filter.len = most;
+	round_trip(&m, &w);
+	w.at[10]++; /* one node too many */
+	wr_raw(&w, zeros, HASH_LEN);
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	free(zeros);
+	wr_fini(&w);
+}
+
+/* The bits that peerfs-wire(5) specifies, and the rate of errors at the intended size. */
+static void test_block_filter(void **state)
+{
+	const struct hash example = {
+		{[0] = 0x01, [8] = 0x02, [9] = 0x08, [16] = 0x80, [24] = 0x55}};
+	struct block_filter f = {.bits = NULL};
+	struct hash block;
+	unsigned wrong = 0;
+
+	(void)state;
+	assert_int_equal(block_filter_reset(&f, 2, BLOCK_FILTER_ORDER_MIN), ERR_OK);
+	block_filter_add(&f, &example);
+	assert_true(f.bits[12] == 1 && f.bits[24] == 8 && f.bits[512] == 1 && f.bits[1020] == 1);
+	assert_int_equal(block_filter_order(1000000), 21);
+	assert_int_equal(block_filter_order(UINT64_MAX), BLOCK_FILTER_ORDER_MAX);
+	assert_int_equal(block_filter_reset(&f, 0x9e3779b97f4a7c15, block_filter_order(8192)),
+			 ERR_OK);
+	for (uint32_t k = 0; k < 2 * 8192; k++) {
+		hash_blake((struct bytes){(const uint8_t *)&k, sizeof(k)}, &block);
+		if (k < 8192)
+			block_filter_add(&f, &block);
+		assert_true(k >= 8192 || block_filter_has(&f, &block));
+		wrong += k >= 8192 && block_filter_has(&f, &block);
+	}
+	assert_in_range(wrong, 1, 8192 / 200);
+	assert_false(block_filter_is_crowded(block_filter_bytes(&f)));
+	block_filter_fini(&f);
 }
 
 /* A range is of one name, and has its limits. */
@@ -528,6 +621,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_need),
+		cmocka_unit_test(test_list_ask_and_collect),
+		cmocka_unit_test(test_list),
+		cmocka_unit_test(test_block_filter),
 		cmocka_unit_test(test_join),
 		cmocka_unit_test(test_refuse),
 		cmocka_unit_test(test_roster),
