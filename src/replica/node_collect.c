@@ -70,6 +70,7 @@ struct node_collect {
 	uint64_t reclaim_bytes;
 	uint64_t due_usec, rested_usec; /* of a background round */
 	uint64_t tickets, served;
+	int64_t given_up_ms; /* a request gave up the versions that ended before this time */
 	struct outcome answer, state;
 	const struct vector *stable; /* by which the state was measured */
 	uint64_t rounds, productive_rounds, freed_bytes;
@@ -84,6 +85,7 @@ struct node_collect *node_collect_new(const struct node_collect_hooks *hooks)
 		return NULL;
 	c->hooks = *hooks;
 	c->due_usec = UINT64_MAX;
+	c->given_up_ms = INT64_MIN;
 	c->state.result.oldest_ms = INT64_MAX;
 	return c;
 }
@@ -376,6 +378,8 @@ static bool is_thinned(void *node, const struct history_version *version, int64_
 {
 	struct node *n = node;
 
+	if (n->collect->job.kind == JOB_LISTING)
+		return thin_is_thinned(n->view, version);
 	if (n->collect->job.request.dry_run)
 		return thin_is_due(n->view, version, now_ms);
 	return n->collect->may_journal ? node_thin_expires(n, version, now_ms)
@@ -408,6 +412,9 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 				    .arg = n,
 				    .patient = !request->trust_clock && !request->reclaim_bytes};
 
+	/* A request that trusted a clock which was ahead must not affect later versions. */
+	if (job->kind == JOB_LISTING && n->collect->given_up_ms <= n->step.wall_ms + 1)
+		lifetime.cutoff_ms = MAX(lifetime.cutoff_ms, n->collect->given_up_ms);
 	lifetime_read_roster(&lifetime);
 	return lifetime;
 }
@@ -495,6 +502,9 @@ static void end_job(struct node *n, bool complete)
 		c->answer.skipped = !complete;
 		c->served++;
 	}
+	if (complete && kind == JOB_REQUEST && !job->request.dry_run)
+		c->given_up_ms =
+			MIN(job->config.lifetime.cutoff_ms, job->config.lifetime.now_ms + 1);
 	if (complete && measures_state(job)) {
 		set_outcome(&c->state, job, n->step.wall_ms);
 		vector_unref(c->stable);

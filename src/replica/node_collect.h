@@ -50,7 +50,7 @@ bool node_collect_is_busy(const struct node *n);
 
 struct collect_listener {
 	void *arg;
-	/* Called for each block of every version that this device knows, whether it stores the
+	/* Called for each block of every version that has not expired, whether it stores the
 	 * block or not.  Names may repeat. */
 	void (*block)(void *arg, const struct hash *name);
 	/* Called for a manifest node that is not here.  The blocks below it are left out. */

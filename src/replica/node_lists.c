@@ -7,7 +7,7 @@
  *
  *	IDLE --> MARKING --> FETCHING --> ADDING_STORED --> send, and rest
  *
- * MARKING has the collector enumerate the blocks of every known version.  FETCHING gets the
+ * MARKING has the collector enumerate the blocks of every live version.  FETCHING gets the
  * manifest nodes that it could not read, if the helper insists on them, and adds their children.
  * ADDING_STORED adds every block that is stored here, because a new version may reuse one without
  * offering it again.

@@ -271,6 +271,8 @@ static enum err mark_past(struct collect *c, const struct head *version,
 				  .complete = needs_manifest(c, &version->o, class)};
 	const bool retained = class == COLLECT_RETAINED || class == COLLECT_CLOCK;
 
+	if (c->config.block && class == COLLECT_GARBAGE) /* a listing has only live blocks */
+		return ERR_OK;
 	if (retained && ended->since_ms >= c->config.lifetime.cutoff_ms)
 		c->result.oldest_ms = MIN(c->result.oldest_ms, ended->since_ms);
 	else if (retained)

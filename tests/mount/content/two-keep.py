@@ -287,16 +287,19 @@ def lost_file(make):
 
 def helper_collects(make):
     """A helper frees a deleted file by itself, and a new helper does not download it."""
-    a, b = make("alpha"), make("beta")
+    a, b, first, second = (make(name) for name in ("alpha", "beta", "first", "second"))
     for device in a, b:
         device.run("config", "set", "folder.docs.keep_versions", "0")
     a.create()
     b.join(a.invite())
-    first, second = make("first"), make("second")
     first.run("join", a.invite("--role", "helper"))
     files = put(a, b, {"stays": 3 * MIB, "goes": 20 * MIB})
     eventually(lambda: on_disk(first) > 23 * MIB, what="the upload")
     os.unlink(a.path("goes"))
+    eventually(lambda: not os.path.exists(b.path("goes")), what="the removal")
+    for device in first, b, a:  # each acknowledges the removal at once when it starts
+        device.stop()
+        device.start()
     eventually(lambda: on_disk(first) < 5 * MIB, what="the collection")
     second.run("join", a.invite("--role", "helper"))
     eventually(lambda: on_disk(second) > 3 * MIB, what="the second upload")

@@ -174,6 +174,35 @@ static void test_a_deleted_file_goes_when_nobody_retains_it(void **state)
 	pair_fini(&w.p);
 }
 
+/* The file's tombstone still has its manifest, but the user has given up that version. */
+static void test_a_requested_collection_reaches_the_helper(void **state)
+{
+	struct world w;
+
+	(void)state;
+	world_init(&w, ROLE_READER);
+	put(w.a, "goes", CHUNKS);
+	assert_int_equal(pair_unlink_name(w.a, "goes"), ERR_OK);
+	pair_run(&w.p);
+	meet(w.a, w.b);
+	pair_wait(&w.p, STABLE_SAY_USEC);
+	meet(w.a, w.b);
+	meet(w.a, w.helper);
+	collect(w.a);
+	assert_int_equal(blocks(w.a), 0);
+	step(w.a, (struct event){.kind = EV_COLLECT_HELPERS});
+	rest(&w.p);
+	assert_int_equal(blocks(w.helper), 0);
+	assert_int_equal(blocks(w.a), 0);
+
+	put(w.a, "later", 2); /* the configured retention applies again */
+	assert_int_equal(pair_unlink_name(w.a, "later"), ERR_OK);
+	step(w.a, (struct event){.kind = EV_COLLECT_HELPERS});
+	rest(&w.p);
+	assert_int_equal(blocks(w.helper), 2);
+	pair_fini(&w.p);
+}
+
 static void test_one_admin_is_enough_if_nobody_else_writes(void **state)
 {
 	struct world w;
@@ -440,6 +469,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_deleted_file_goes_when_nobody_retains_it),
+		cmocka_unit_test(test_a_requested_collection_reaches_the_helper),
 		cmocka_unit_test(test_one_admin_is_enough_if_nobody_else_writes),
 		cmocka_unit_test(test_a_false_list_drops_nothing_live),
 		cmocka_unit_test(test_an_admin_without_the_manifest),
