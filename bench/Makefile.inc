@@ -36,6 +36,10 @@ noinst_PROGRAMS += bench/network/delay
 bench_network_delay_LDADD = libbench.a
 EXTRA_DIST += bench/network/nearby.py bench/network/trust.py bench/network/hosts.py
 
+noinst_PROGRAMS += bench/space/fill
+bench_space_fill_LDADD = $(SYS_LIBS)
+EXTRA_DIST += bench/space/collect.py
+
 bench: $(noinst_PROGRAMS)
 	bench/machine/machine_waits && bench/machine/machine_calls
 .PHONY: bench

@@ -86,7 +86,7 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 		follow_settled(n->content, s, w.id, err);
 	else if (w.kind == WAITER_DUTY)
 		node_keep_settled(n, s, w.id, err);
-	else
+	else if (w.kind == WAITER_WORK)
 		content_settled(n->content, s, w.id, err);
 }
 

@@ -45,6 +45,8 @@ static enum fetch_use use_of(void *node, struct waiter waiter)
 		return use_of_duty(waiter.id & 0xff);
 	if (waiter.kind == WAITER_NONE && mirror_is_helper(&n->mirror))
 		return FETCH_TO_HOLD;
+	if (waiter.kind == WAITER_RESTORE)
+		return FETCH_TO_HOLD;
 	return fetch_takes_streamed(waiter) ? FETCH_TO_READ : FETCH_REQUIRED;
 }
 

@@ -61,6 +61,7 @@ struct outcome {
 struct node_collect {
 	struct node_collect_hooks hooks;
 	struct job job;
+	bool has_changed; /* a version may have ended since the last round began */
 	bool may_journal; /* in the running tick */
 	bool touched; /* a file, in the running step */
 	/* Jobs that wait: */
@@ -230,7 +231,7 @@ static enum err fetch_nodes(struct node *n)
 				    (struct bytes){node->name.b, 0});
 		if (!e)
 			e = fetch_want(n->fetch, node, FETCH_AHEAD,
-				       (struct waiter){WAITER_NONE, 0});
+				       (struct waiter){WAITER_COLLECT, 0});
 	}
 	return e == ERR_FULL ? ERR_OK : e;
 }
@@ -321,6 +322,15 @@ void node_collect_hurry(struct node *n)
 		n->collect->due_usec = n->collect->rested_usec = 0;
 }
 
+bool node_collect_may_reclaim(const struct node *n)
+{
+	const struct node_collect *c = n->collect;
+	const uint64_t *bytes = c->state.result.bytes;
+
+	return has_tree(n) && (c->has_changed || !c->rounds || bytes[COLLECT_SUPERSEDED] ||
+			       bytes[COLLECT_GARBAGE] || c->due_usec <= n->now);
+}
+
 enum err node_collect_list(struct node *n, const struct collect_listener *listener)
 {
 	struct node_collect *c = n->collect;
@@ -353,6 +363,12 @@ static bool has_waiting_job(const struct node_collect *c)
 	return c->has_request || c->has_listing || c->reclaim_bytes;
 }
 
+/* A background job that waits for the network must not delay the others. */
+static bool must_yield(const struct node_collect *c)
+{
+	return c->job.kind == JOB_BACKGROUND && is_fetching(&c->job) && has_waiting_job(c);
+}
+
 uint64_t node_collect_deadline(const struct node *n)
 {
 	const struct node_collect *c = n->collect;
@@ -360,7 +376,7 @@ uint64_t node_collect_deadline(const struct node *n)
 	if (c->job.round)
 		return collect_has_work(c->job.round) ? 0 : UINT64_MAX;
 	if (c->job.kind)
-		return is_fetching(&c->job) ? UINT64_MAX : 0;
+		return is_fetching(&c->job) && !must_yield(c) ? UINT64_MAX : 0;
 	return has_waiting_job(c) ? 0 : MAX(c->due_usec, c->rested_usec);
 }
 
@@ -468,6 +484,7 @@ static void choose_job(struct node *n)
 		job->request.reclaim_bytes = c->reclaim_bytes;
 		c->reclaim_bytes = 0;
 		c->due_usec = UINT64_MAX;
+		c->has_changed = false;
 	} else if (c->has_listing) {
 		job->kind = JOB_LISTING;
 		job->request.dry_run = true;
@@ -606,6 +623,10 @@ enum err node_collect_tick(struct node *n, bool may_journal)
 	struct node_collect *c = n->collect;
 
 	c->may_journal = may_journal;
+	if (must_yield(c)) {
+		end_job(n, true);
+		schedule(n, START_USEC);
+	}
 	if (!c->job.kind) {
 		schedule_expiry(n);
 		choose_job(n);
@@ -663,6 +684,10 @@ static void update_schedule(struct node *n, const struct event *ev)
 	const bool changed =
 		n->collect->touched || (n->step.acts->journal.len && ev->kind != EV_TICK);
 
+	/* The blocks of an old version that is read are superseded, too. */
+	n->collect->has_changed |= n->collect->touched ||
+				   (ev->kind == EV_OPEN && ev->open.version.inc) ||
+				   (ev->kind == EV_RELEASE && bytes[COLLECT_OPEN]);
 	n->collect->touched = false;
 	if (ev->kind == EV_START)
 		schedule(n, MIN(delay_usec(n), START_USEC));
@@ -685,6 +710,8 @@ void node_collect_end_step(struct node *n, const struct event *ev)
 		review_job(n);
 	if (job->round)
 		keep_what_event_uses(job->round, ev);
+	if (is_fetching(job) && !fetch_peers(n->fetch))
+		job->wants_settled = job->wants_count;
 	while (is_fetching(job) && !fetch_is_wanted(n->fetch, &job->wants[job->wants_settled].name))
 		job->wants_settled++;
 	update_schedule(n, ev);

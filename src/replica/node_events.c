@@ -72,6 +72,11 @@ static enum err on_follow(struct node *n, struct event *ev)
 	return follow_step(n->content, ev);
 }
 
+static enum err on_load(struct node *n, struct event *ev)
+{
+	return content_load_version(n->content, ev);
+}
+
 static enum err on_cut(struct node *n, struct event *ev)
 {
 	(void)ev;
@@ -321,6 +326,7 @@ static const struct event_type types[] = {
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_COLLECT_HELPERS] = {node_lists_on_collect, .room = NEVER_WRITES},
+	[EV_LOAD] = {on_load, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},
 	[EV_HEAL] = {node_keep_on_heal, .room = NEVER_WRITES},
 	[EV_POLICY] = {node_keep_on_policy, .room = NEVER_WRITES},

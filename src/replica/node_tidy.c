@@ -233,6 +233,7 @@ void node_tidy_note(struct node *n, const struct event *ev)
 	note_disputes(n, ev);
 	/* Such a version may be complete, and wait in the outbox, before the next look. */
 	n->borrowing.suspected |= ev->kind == EV_START || ev->kind == EV_COPY ||
+				  ev->kind == EV_RESTORE ||
 				  (ev->kind == EV_SEALED && !n->sealing_shown);
 	bool some = n->step.acts->journal.len || ev->kind == EV_START;
 	if (some || ((n->tidy_busy || n->tidy_unaware) && ev->kind == EV_RELEASE))

@@ -2,9 +2,10 @@
 /*
  * regain.c - restoring: ordinary operations of this device that carry old contents
  *
- * A version over the present one, or a new file, with the old manifest: no bytes move, and what
- * stood there becomes history in its turn.  A directory is walked as it stood at the moment, one
- * entry a step; what has come since stays.  The bytes of a version for elsewhere go to a pipe.
+ * A version over the present one, or a new file, with the old manifest: what stood there becomes
+ * history in its turn.  Missing blocks are fetched first, because other devices may drop them at
+ * any time.  A directory is walked as it stood at the moment, one entry a step; what has come since
+ * stays.  The bytes of a version for elsewhere go to a pipe.
  */
 #include "daemon/rpc/regain.h"
 #include "base/format.h"
@@ -42,6 +43,8 @@ struct thing { /* one entry on its way back */
 	struct inode_id from; /* whose attributes it has */
 	struct make what;
 	struct wr target, content;
+	struct inode_id file; /* with version: the contents, if they must be here first */
+	struct dot version;
 };
 
 static void thing_fini(struct thing *t)
@@ -51,6 +54,14 @@ static void thing_fini(struct thing *t)
 }
 
 /* ---- one entry ---- */
+
+static bool is_current(struct view *v, const struct past_version *version)
+{
+	struct view_attr a;
+
+	return view_is_shown(v, version->inode) && !view_stat(v, version->inode, &a) &&
+	       dot_compare(a.version, version->dot) == 0;
+}
 
 /* Under the lock: what to make of an inode; version NULL: that of the moment. */
 static enum err describe(struct view *v, const struct past_entry *x, uint64_t at,
@@ -87,6 +98,10 @@ static enum err describe(struct view *v, const struct past_entry *x, uint64_t at
 	t->what.content = wr_view(&t->content);
 	t->what.mtime_ns =
 		dot_compare(a.version, version->dot) == 0 ? a.mtime_ns : version->mtime_ns;
+	if (version->content && !is_current(v, version)) {
+		t->file = version->inode;
+		t->version = version->dot;
+	}
 	past_version_fini(&then);
 	return t->content.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
@@ -139,6 +154,54 @@ static enum err set_mtime(struct host *h, struct inode_id inode, int64_t ns)
 	return host_step(h, &ev);
 }
 
+struct load_attempt {
+	struct host *host;
+	struct event event;
+	enum err result;
+};
+
+static bool try_load(void *arg)
+{
+	struct load_attempt *a = arg;
+	const uint64_t before = a->event.load.off;
+
+	a->result = host_step(a->host, &a->event);
+	return a->result != ERR_AGAIN || a->event.load.off != before;
+}
+
+/* Open the version of a thing, and fetch the blocks that are not here.  The caller releases
+ * *ret_file unless it is 0, also after an error.  Until then, no collection drops the blocks. */
+static enum err load(struct host *h, const struct thing *t, uint64_t *ret_file)
+{
+	const struct eventcount_limits limits = {.timeout_ms = READ_MS, .rest_ms = READ_REST_MS};
+	struct event open = {.kind = EV_OPEN, .open = {.inode = t->file, .version = t->version}};
+	struct load_attempt a = {.host = h, .event.kind = EV_LOAD, .result = ERR_BUSY};
+	const enum err e = host_step(h, &open);
+
+	if (e)
+		return e == ERR_NOENT ? ERR_NODATA : e;
+	*ret_file = a.event.load.file = open.open.file;
+	while (a.result == ERR_BUSY || a.result == ERR_AGAIN)
+		if (!host_wait(h, limits, try_load, &a))
+			return fail(ERR_UNREACHABLE);
+	return a.result;
+}
+
+static bool needs_load(struct host *h, const struct place *at, const struct thing *t)
+{
+	struct shown s;
+
+	if (!t->version.inc)
+		return false;
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+	const bool needs = node_may_write(host_node(h)) &&
+			   (view_lookup(v, at->parent, at->name, &s) || !is_same(v, &s, &t->what));
+
+	host_unlock(h);
+	return needs;
+}
+
 struct put_attempt {
 	struct host *host;
 	const struct place *at;
@@ -188,9 +251,14 @@ static enum err put(struct host *h, const struct place *at, const struct thing *
 		    struct inode_id *ret, bool *same)
 {
 	struct put_attempt a = {.host = h, .at = at, .thing = t};
-	const enum err e =
-		host_wait(h, RECALL_WRITTEN_WAIT, try_put, &a) ? a.result : fail(ERR_BUSY);
+	uint64_t file = 0;
+	enum err e = needs_load(h, at, t) ? load(h, t, &file) : ERR_OK;
 
+	if (!e)
+		e = host_wait(h, RECALL_WRITTEN_WAIT, try_put, &a) ? a.result : fail(ERR_BUSY);
+	const enum err released = file ? host_release(h, file, false) : ERR_OK;
+
+	e = e ? e : released;
 	*same = a.same;
 	if (!e)
 		*ret = a.inode;
@@ -365,12 +433,16 @@ static enum exits find_to(struct folder *f, const char *rest, struct bytes name,
 static enum exits say_failed(const char *path, const struct job *j, enum err e,
 			     struct folders_say *say)
 {
-	const char *why =
-		e == ERR_NODATA ? "the history has no version from that time" : err_text(e);
+	const char *why = e == ERR_NODATA        ? "the history has no version from that time"
+			  : e == ERR_UNREACHABLE ? "the old contents could not be fetched"
+						 : err_text(e);
 	const char *next = "";
 
 	if (e == ERR_ROFS)
 		next = ". Restore it to a directory outside the folder with --to DIR.";
+	else if (e == ERR_UNREACHABLE)
+		next = ". No connected device has them, or this device is short of space. To see "
+		       "which, run: peerfs status";
 	else if (e == ERR_BUSY)
 		next = ". A program is writing to it: close the file and try again.";
 	else if (e == ERR_EXIST || e == ERR_NOTDIR)

@@ -155,6 +155,13 @@ bool content_seals_since(const struct content *c, uint64_t usec);
 bool content_borrows(struct content *c);
 /* Return true if an open file is such a version, so that no copy may take over its blocks. */
 bool content_is_outdated(struct content *c, uint64_t file);
+/*
+ * Handle EV_LOAD, which must succeed before EV_RESTORE refers to a version that is not current:
+ * other devices may drop its blocks at any time.  The version must stay open until then.
+ * ERR_BUSY: step again.  ERR_AGAIN: blocks were requested, so step again when one has come.
+ * ERR_UNREACHABLE: a block cannot be fetched or stored.
+ */
+enum err content_load_version(struct content *c, struct event *ev) MUST_USE;
 uint64_t content_works(const struct content *c); /* that are yet to be published */
 /* What this device writes is not accepted any more, from some point on, or that is over.  Files may
  * have lost their names by that alone: until it is over versions of them go out, too. */

@@ -9,6 +9,7 @@
 #include "replica/content/follow.h"
 
 #define SEEK_LOOKS 1024 /* stretches in one step */
+#define LOAD_LOOKS 512 /* blocks in one step */
 #define PRESENCE_LOOKS 16384 /* blocks; a larger version is taken to be incomplete */
 
 bool content_unsealed(void *content, struct inode_id inode, uint64_t t)
@@ -465,4 +466,58 @@ bool content_is_outdated(struct content *c, uint64_t file)
 
 	return f && (!is_on_visible_version(c, f) || content_is_unnamed(c, f->inode)) &&
 	       lacks_blocks(c, f);
+}
+
+struct loading {
+	struct content *content;
+	struct missing first; /* that is not here */
+};
+
+static enum err stop_at_missing(void *arg, const struct missing *block)
+{
+	struct loading *l = arg;
+
+	l->first = *block;
+	return mapping_has(l->content->k.kv, &block->name);
+}
+
+static enum err want_if_missing(void *arg, const struct missing *block)
+{
+	const struct content *c = arg;
+	const struct missing alone = {
+		.name = block->name, .kind = block->kind, .stored = block->stored};
+	const enum err e = mapping_has(c->k.kv, &block->name);
+
+	if (e != ERR_NOENT)
+		return e;
+	return fetch_want(c->k.fetch, &alone, FETCH_AHEAD, (struct waiter){WAITER_RESTORE, 0});
+}
+
+enum err content_load_version(struct content *c, struct event *ev)
+{
+	const struct file *f = content_file(c, ev->load.file);
+	struct loading loading = {.content = c};
+	struct mapping_walk walk = {
+		.show = stop_at_missing, .arg = &loading, .off = ev->load.off, .looks = LOAD_LOOKS};
+	struct manifest m;
+
+	if (!f || manifest_decode(wr_view(&f->manifest), &m))
+		return fail(ERR_STALE);
+	enum err e = mapping_walk(c->k.kv, &m, &walk);
+
+	ev->load.off = walk.off;
+	if (walk.blind) /* a node is stored, but cannot be read */
+		return fail(ERR_UNREACHABLE);
+	if (e != ERR_NOENT)
+		return e || walk.off >= m.size ? e : ERR_BUSY;
+	if (!fetch_peers(c->k.fetch))
+		return fail(ERR_UNREACHABLE);
+	if (memcmp(&loading.first.name, &ev->load.awaited, sizeof(ev->load.awaited)) == 0)
+		return fetch_is_wanted(c->k.fetch, &ev->load.awaited) ? ERR_AGAIN
+								      : fail(ERR_UNREACHABLE);
+	ev->load.awaited = loading.first.name;
+	walk = (struct mapping_walk){
+		.show = want_if_missing, .arg = c, .off = walk.off, .looks = LOAD_LOOKS};
+	e = mapping_walk(c->k.kv, &m, &walk);
+	return e && e != ERR_FULL ? e : ERR_AGAIN;
 }

@@ -129,6 +129,7 @@ enum event_kind {
 		   */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
 	EV_COLLECT_HELPERS, /* make helpers collect garbage now: node_lists.h */
+	EV_LOAD, /* load: store all blocks of an open version; see content_load_version() */
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there
 		     */
 	EV_HEAL, /* ask once more for what is damaged */
@@ -369,6 +370,12 @@ struct event {
 			struct collect_request request;
 			uint64_t ticket; /* result */
 		} collect;
+		struct {
+			uint64_t file;
+			/* Zeros at first, and then the results of the previous step: */
+			uint64_t off; /* all blocks before it are here */
+			struct hash awaited; /* the block at off, which was requested */
+		} load;
 		struct bytes display_name;
 		struct {
 			struct inode_id inode; /* of a conflict copy: that of its file */

@@ -34,7 +34,9 @@ enum waiter_kind {
 	WAITER_PEER,
 	WAITER_FOLLOW,
 	WAITER_DUTY,
-	WAITER_AHEAD /* like WAITER_NONE, but it is for a read that will come */
+	WAITER_AHEAD, /* like WAITER_NONE, but it is for a read that will come */
+	WAITER_RESTORE, /* this and the next are not told; they poll fetch_is_wanted() */
+	WAITER_COLLECT
 };
 struct waiter {
 	enum waiter_kind kind;

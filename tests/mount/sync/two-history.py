@@ -131,15 +131,16 @@ def moved_with_its_folder(make):
 
 
 def contents_elsewhere(make):
-    """Who brings back what it never read is told that others have to be there for that."""
+    """A restore fetches the old contents first, because their holder may drop them at any time."""
     a, b = pair(make)
-    save(a, "f", os.urandom(100000))
+    old = os.urandom(3000000)
+    save(a, "f", old)
     save(a, "f", b"short")
     shows(b, "f", b"short")
-    assert "contents are elsewhere" in b.run("restore", b.path("f"))
-    assert len(read(b.path("f"))) == 100000
-    b.run("restore", b.path("f"))
-    assert "contents are elsewhere" not in b.run("restore", b.path("f"))  # they have come
+    assert "contents are elsewhere" not in b.run("restore", b.path("f"))
+    a.run("pause")
+    assert read(b.path("f")) == old
+    a.run("resume")
     same(a, b)
 
 

@@ -477,6 +477,40 @@ static void a_joiner_dates_the_history_by_the_records(void **state)
 	assert_int_equal(rows(&p.b, "Hv"), 0);
 }
 
+static enum err load(struct side *s, struct inode_id file, struct dot version)
+{
+	struct event open = {.kind = EV_OPEN, .open = {.inode = file, .version = version}};
+	struct event ev = {.kind = EV_LOAD};
+	enum err e;
+
+	assert_int_equal(pair_step(s, &open), ERR_OK);
+	ev.load.file = open.open.file;
+	while ((e = pair_step(s, &ev)) == ERR_AGAIN || e == ERR_BUSY)
+		pair_run(s->pair);
+	return e;
+}
+
+static void a_version_is_loaded_for_a_restore(void **state)
+{
+	struct node_stat st;
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	const struct inode_id f = pair_put(&p.a, "f", chunks(0, LARGE));
+	const uint32_t all = blocks(&p.a);
+
+	assert_int_equal(node_stat(p.a.node, f, 0, &st), ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	settle(&p);
+	pair_unlink(&p);
+	assert_int_equal(load(&p.b, f, st.a.version), ERR_UNREACHABLE);
+	pair_link(&p);
+	assert_int_equal(load(&p.b, f, st.a.version), ERR_OK);
+	assert_int_equal(collect(&p.b, everything).freed_blocks, 0);
+	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), all);
+}
+
 /* ---- mass changes and held changes ---- */
 
 static void put_files(struct side *s, uint32_t first_chunk)
@@ -695,6 +729,7 @@ int main(void)
 		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
 		cmocka_unit_test(own_chunks_in_the_version_of_another_stay),
 		cmocka_unit_test(a_joiner_dates_the_history_by_the_records),
+		cmocka_unit_test(a_version_is_loaded_for_a_restore),
 		cmocka_unit_test(an_undecided_mass_change_keeps_all_its_versions),
 		cmocka_unit_test(a_quarantined_change_keeps_its_base),
 		cmocka_unit_test(old_contents_may_be_written_again_at_any_step),

@@ -1,0 +1,86 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Measure the collection of 100,000 and of 1,000,000 blocks by a real daemon.
+
+The files are removed and "peerfs gc" frees them, while a program calls stat() on the mount.  Each
+call names a new missing file, so that the kernel must ask the daemon.
+"""
+
+import argparse
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
+from pair import Device, scratch, show  # noqa: E402
+
+SIZES = {"few": 100_000, "many": 1_000_000}
+STAT_PAUSE = 0.005
+
+
+def cpu_seconds(pid: int) -> float:
+    tasks = Path(f"/proc/{pid}/task").glob("*/schedstat")
+    return sum(int(task.read_text().split()[0]) for task in tasks) / 1e9
+
+
+def anonymous_mib(pid: int) -> float:
+    status = Path(f"/proc/{pid}/status").read_text()
+    return int(status.split("RssAnon:")[1].split()[0]) / 1024
+
+
+def stored_bytes(store: Path) -> int:
+    return sum(pack.stat().st_blocks * 512 for pack in (store / "packs").iterdir())
+
+
+def collect(device: Device, label: str) -> None:
+    pid = device.pid()
+    before, memory, delays = cpu_seconds(pid), 0.0, list[float]()
+    with subprocess.Popen([device.program, "gc", "--older-than", "0"], env=device.env,
+                          stdout=subprocess.DEVNULL) as command:
+        while command.poll() is None:
+            began = time.perf_counter()
+            os.path.exists(device.mount / f"missing-{len(delays)}")
+            delays.append(time.perf_counter() - began)
+            memory = max(memory, anonymous_mib(pid))
+            time.sleep(STAT_PAUSE)
+    if command.returncode:
+        sys.exit("peerfs gc failed")
+    show(f"cpu-{label}", cpu_seconds(pid) - before, "s")
+    show(f"memory-{label}", memory, "MiB")
+    show(f"stat-p99-{label}", sorted(delays)[len(delays) * 99 // 100] * 1000, "ms")
+
+
+def measure(build: Path, top: Path, label: str) -> None:
+    device = Device(build, top, label)
+    store = device.home / "data/folders" / device.folder_name
+    try:
+        device.cli("config", "set", f"folder.{device.folder_name}.brake", "no")
+        device.create()
+        device.stop()
+        subprocess.run([build / "bench/space/fill", store, str(SIZES[label])], env=device.env,
+                       check=True)
+        device.cli("mount", device.folder_name, device.mount)
+        for file in list(device.mount.iterdir()):
+            file.unlink()
+        before = stored_bytes(store)
+        collect(device, label)
+        if stored_bytes(store) > before / 10:
+            sys.exit("the blocks were not freed")
+    finally:
+        device.stop()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path)
+    parser.add_argument("--dir", help="where to put the stores")
+    arguments = parser.parse_args()
+    for label in SIZES:
+        with scratch("collect-", arguments.dir) as top:
+            measure(arguments.build.resolve(), top, label)
+
+
+if __name__ == "__main__":
+    main()
