@@ -31,6 +31,7 @@
 #define DELAY_MAX_USEC HISTORY_PASS_USEC
 #define SUSPECTS_USEC (ALERTS_WINDOW_MS * 1000 / 4) /* while a mass change may be under way */
 #define REST_FACTOR 50 /* a background round rests so many times as long as it took */
+#define STEP_USEC 2000 /* about what a step of a round takes */
 #define WANTS_MAX 4096 /* nodes that one round fetches */
 #define REFUSALS_MAX 65536 /* nodes whose refusals are remembered */
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */
@@ -45,6 +46,7 @@ struct job {
 	struct hash roster; /* digest, when it began */
 	struct collect *round; /* NULL while it fetches */
 	uint64_t round_usec, spent_usec; /* when the round began; the length of earlier ones */
+	uint64_t steps; /* of the round */
 	struct collect_result result; /* of its last round, with the totals of all */
 	const struct vector *awaited;
 	struct missing *wants;
@@ -284,12 +286,12 @@ static void schedule_expiry(struct node *n)
 {
 	const struct outcome *state = &n->collect->state;
 
-	if (state->result.oldest_ms == INT64_MAX)
+	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE])
 		return;
 	const int64_t since_round_ms = MAX(n->step.wall_ms - state->ended_ms, 0);
 	const int64_t expires_ms = MIN(state->result.oldest_ms, EXPIRY_DATE_UNKNOWN) +
 				   n->config.keep_ms + 1 - node_clock_expiry_ms(n);
-	/* Thinning lets versions expire early, so there is a round each day. */
+	/* A round each day thins the history, and finds bases that no conflict leads to. */
 	const int64_t wait_ms = MIN(expires_ms, EXPIRY_DAY_MS - since_round_ms);
 	const int64_t rest_ms = (int64_t)(delay_usec(n) / 1000) - since_round_ms;
 
@@ -420,6 +422,7 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 				    .roster = n->roster,
 				    .keepers = n->keep.keepers,
 				    .self = &n->config.device.pub,
+				    .wall_ms = n->step.wall_ms,
 				    .now_ms = now_ms,
 				    .cutoff_ms = cutoff_of(now_ms, age_ms),
 				    .wall_cutoff_ms = cutoff_of(n->step.wall_ms, age_ms),
@@ -441,6 +444,7 @@ static enum err begin_round(struct node *n)
 
 	job->wants_count = job->wants_settled = 0;
 	job->round_usec = n->step.now;
+	job->steps = 0;
 	job->round = collect_new(&job->config);
 	return job->round ? ERR_OK : fail(ERR_NOMEM);
 }
@@ -532,6 +536,9 @@ static void end_job(struct node *n, bool complete)
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
 	}
+	if (job->result.bytes[COLLECT_BASE] && job->result.expired_versions &&
+	    !job->request.dry_run)
+		schedule(n, delay_usec(n));
 	if (job->result.has_suspects)
 		schedule(n, SUSPECTS_USEC);
 	if (!complete && kind == JOB_BACKGROUND)
@@ -556,7 +563,8 @@ static void take_result(struct node *n)
 	job->result.freed_bytes += before.freed_bytes;
 	job->result.freed_blocks += before.freed_blocks;
 	job->result.expired_versions += before.expired_versions;
-	job->spent_usec += n->step.now - job->round_usec;
+	/* Time in which the round waited, for a sealer or the processor, costs nothing. */
+	job->spent_usec += MIN(n->step.now - job->round_usec, job->steps * STEP_USEC);
 	vector_unref(job->awaited);
 	job->awaited = vector_ref(collect_awaited(job->round));
 	collect_free(job->round);
@@ -614,6 +622,7 @@ static enum err work(struct node *n)
 		end_job(n, true);
 	if (e || !job->round)
 		return e;
+	job->steps += collect_has_work(job->round);
 	e = collect_work(job->round, &n->step);
 	return e || !collect_has_ended(job->round) ? e : end_round(n);
 }

@@ -55,7 +55,7 @@ struct collect {
 	struct collect_result result;
 };
 
-static const struct mark in_use = {.class = COLLECT_OPEN, .relied_on = true};
+static const struct reach in_use = {.class = COLLECT_OPEN, .relied_on = true};
 
 static enum err on_unread(void *arg, const struct missing *node)
 {
@@ -118,7 +118,7 @@ static bool has_barrier(const struct collect *c)
 static enum err mark_open(void *arg, struct bytes manifest)
 {
 	struct collect *c = arg;
-	struct mark mark = in_use;
+	struct reach mark = in_use;
 
 	mark.complete = c->config.block != NULL;
 	return reachable_mark(c->reachable, manifest, mark);
@@ -265,10 +265,10 @@ static enum err mark_past(struct collect *c, const struct head *version,
 	const bool relied_on =
 		class > COLLECT_RETAINED ||
 		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o);
-	const struct mark mark = {.class = class & 15,
-				  .youth = youth_of(c, ended->since_ms) & 7,
-				  .relied_on = relied_on,
-				  .complete = needs_manifest(c, &version->o, class)};
+	const struct reach mark = {.class = class & 15,
+				   .youth = youth_of(c, ended->since_ms) & 7,
+				   .relied_on = relied_on,
+				   .complete = needs_manifest(c, &version->o, class)};
 	const bool retained = class == COLLECT_RETAINED || class == COLLECT_CLOCK;
 
 	if (c->config.block && class == COLLECT_GARBAGE) /* a listing has only live blocks */
@@ -285,6 +285,9 @@ static enum err mark_past(struct collect *c, const struct head *version,
 static enum collect_class with_bases(const struct collect *c, const struct head *version,
 				     enum collect_class class)
 {
+	if (class < COLLECT_HELD && log_unapplied(c->config.lifetime.log) &&
+	    history_is_held_base(c->view, version->o.dot))
+		return COLLECT_HELD;
 	return class < COLLECT_BASE && is_base(c, version->o.dot) ? COLLECT_BASE : class;
 }
 
@@ -305,9 +308,9 @@ static enum err mark_current(struct collect *c, const struct inode_row *file)
 	enum err e = ERR_OK;
 
 	for (uint32_t k = 0; k < file->heads_count && !e; k++) {
-		const struct mark mark = {.class = class & 15,
-					  .relied_on = true,
-					  .complete = needs_manifest(c, &file->heads[k].o, class)};
+		const struct reach mark = {.class = class & 15,
+					   .relied_on = true,
+					   .complete = needs_manifest(c, &file->heads[k].o, class)};
 
 		e = reachable_mark(c->reachable, file->heads[k].content, mark);
 	}
@@ -364,7 +367,7 @@ static enum err mark_next_in_history(struct collect *c)
 {
 	const struct history_expiry expiry = {.today_ms = c->config.today_ms,
 					      .cutoff_ms = c->config.lifetime.cutoff_ms};
-	const struct mark held = {.class = COLLECT_HELD, .relied_on = true};
+	const struct reach held = {.class = COLLECT_HELD, .relied_on = true};
 	auto_past version = {0};
 	const enum history_found found = history_scan(c->view, &c->history_row,
 						      c->config.dry_run ? NULL : &expiry, &version);
@@ -382,7 +385,7 @@ static enum err mark_next_in_history(struct collect *c)
 
 static enum collect_class class_at(const struct collect *c, uint32_t position)
 {
-	const struct mark mark = reachable_mark_at(c->reachable, position);
+	const struct reach mark = reachable_mark_at(c->reachable, position);
 	const bool relied_on = mark.relied_on || !mark.reached; /* its origin is unknown */
 
 	if (mark.class == COLLECT_GARBAGE)

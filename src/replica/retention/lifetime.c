@@ -9,7 +9,7 @@
  */
 #include "replica/retention/lifetime.h"
 #include "codec/manifest.h"
-#include "replica/tree/alert_rows.h"
+#include "replica/tree/alerts.h"
 #include "replica/tree/reg.h"
 #include "replica/tree/times.h"
 
@@ -103,7 +103,8 @@ static enum collect_class by_age(const struct lifetime *l, const struct history_
 		return COLLECT_ALERT;
 	if (version->since_ms >= l->cutoff_ms && !thinned)
 		return version->since_ms < l->wall_cutoff_ms ? COLLECT_CLOCK : COLLECT_RETAINED;
-	if (l->patient && alert_rows_may_protect(l->view, version->inode))
+	if (l->patient &&
+	    alert_rows_may_protect(l->view, version->inode, l->wall_ms, ALERTS_WINDOW_MS))
 		return COLLECT_RETAINED;
 	return COLLECT_GARBAGE;
 }

@@ -35,7 +35,7 @@ struct cursor { /* in one table */
 
 struct queued {
 	struct missing node;
-	struct mark mark;
+	struct reach mark;
 };
 
 struct reachable {
@@ -145,19 +145,19 @@ enum err reachable_list(struct reachable *r)
 
 /* ---- marking ---- */
 
-static uint16_t pack(struct mark m)
+static uint16_t pack(struct reach m)
 {
 	return (uint16_t)(m.class | m.youth << 4 | m.reached << 7 | m.relied_on << 8 |
 			  m.complete << 9);
 }
 
-static struct mark unpack(unsigned bits)
+static struct reach unpack(unsigned bits)
 {
-	return (struct mark){.class = bits & 15,
-			     .youth = bits >> 4 & 7,
-			     .reached = bits >> 7 & 1,
-			     .relied_on = bits >> 8 & 1,
-			     .complete = bits >> 9 & 1};
+	return (struct reach){.class = bits & 15,
+			      .youth = bits >> 4 & 7,
+			      .reached = bits >> 7 & 1,
+			      .relied_on = bits >> 8 & 1,
+			      .complete = bits >> 9 & 1};
 }
 
 /* Return the packed mark that covers two packed marks. */
@@ -177,7 +177,7 @@ static struct slot *find(const struct reachable *r, const struct hash *name)
 			: NULL;
 }
 
-static enum err enqueue(struct reachable *r, const struct missing *node, struct mark mark)
+static enum err enqueue(struct reachable *r, const struct missing *node, struct reach mark)
 {
 	struct queued *queue =
 		room_for_one(r->queue, r->queued, &r->queue_capacity, sizeof(*queue));
@@ -190,7 +190,7 @@ static enum err enqueue(struct reachable *r, const struct missing *node, struct 
 }
 
 static enum err mark_slot(struct reachable *r, struct slot *slot, const struct missing *block,
-			  struct mark mark)
+			  struct reach mark)
 {
 	const uint16_t joined = join(slot->mark, pack(mark));
 
@@ -201,7 +201,7 @@ static enum err mark_slot(struct reachable *r, struct slot *slot, const struct m
 	return slot->is_node ? enqueue(r, block, unpack(joined)) : ERR_OK;
 }
 
-static enum err mark_late_node(struct reachable *r, const struct missing *node, struct mark mark)
+static enum err mark_late_node(struct reachable *r, const struct missing *node, struct reach mark)
 {
 	const struct step_key key = key_of(TABLE_NODE, node->name.b, HASH_LEN);
 	struct bytes value;
@@ -232,7 +232,7 @@ static bool was_sealed_here(struct reachable *r, const struct entry *entry)
 	return kv_get(r->kv, step_key_view(&key), &value) != ERR_NOENT;
 }
 
-static enum err mark_entry(struct reachable *r, const struct entry *entry, struct mark mark)
+static enum err mark_entry(struct reachable *r, const struct entry *entry, struct reach mark)
 {
 	const bool is_node = entry->kind == ENTRY_NODE;
 	const struct missing block = {.name = entry->name,
@@ -254,7 +254,7 @@ static enum err mark_entry(struct reachable *r, const struct entry *entry, struc
 	return mark_late_node(r, &block, mark);
 }
 
-enum err reachable_mark(struct reachable *r, struct bytes manifest, struct mark mark)
+enum err reachable_mark(struct reachable *r, struct bytes manifest, struct reach mark)
 {
 	struct manifest root;
 
@@ -270,7 +270,7 @@ enum err reachable_mark(struct reachable *r, struct bytes manifest, struct mark 
 	return ERR_OK;
 }
 
-enum err reachable_mark_block(struct reachable *r, const struct hash *name, struct mark mark)
+enum err reachable_mark_block(struct reachable *r, const struct hash *name, struct reach mark)
 {
 	struct slot *slot = find(r, name);
 
@@ -321,7 +321,7 @@ uint32_t reachable_count(const struct reachable *r)
 	return r->count;
 }
 
-struct mark reachable_mark_at(const struct reachable *r, uint32_t position)
+struct reach reachable_mark_at(const struct reachable *r, uint32_t position)
 {
 	return unpack(r->slots[position].mark);
 }

@@ -12,7 +12,7 @@
 
 #define REACHABLE_AGES 8
 
-struct mark {
+struct reach {
 	unsigned class : 4; /* enum collect_class; the highest counts */
 	unsigned youth : 3; /* how recently the version ended; the highest counts */
 	unsigned reached : 1;
@@ -36,10 +36,10 @@ void reachable_free(struct reachable *r); /* accepts NULL */
 enum err reachable_list(struct reachable *r) MUST_USE;
 
 /* Mark the root of a version.  A malformed or inline manifest marks nothing. */
-enum err reachable_mark(struct reachable *r, struct bytes manifest, struct mark mark) MUST_USE;
+enum err reachable_mark(struct reachable *r, struct bytes manifest, struct reach mark) MUST_USE;
 /* Mark one block, if it is listed. */
 enum err reachable_mark_block(struct reachable *r, const struct hash *name,
-			      struct mark mark) MUST_USE;
+			      struct reach mark) MUST_USE;
 /* Pass the mark of one manifest node on to its children, and set *ret_children to their number.
  * Return ERR_NOENT if no node is waiting. */
 enum err reachable_follow(struct reachable *r, uint32_t *ret_children) MUST_USE;
@@ -48,7 +48,7 @@ enum err reachable_follow(struct reachable *r, uint32_t *ret_children) MUST_USE;
 bool reachable_has(const struct reachable *r, const struct hash *name);
 /* Return the number of listed blocks.  The following functions take a position below it. */
 uint32_t reachable_count(const struct reachable *r);
-struct mark reachable_mark_at(const struct reachable *r, uint32_t position);
+struct reach reachable_mark_at(const struct reachable *r, uint32_t position);
 uint32_t reachable_stored_at(const struct reachable *r, uint32_t position); /* bytes, when listed */
 bool reachable_is_node_at(const struct reachable *r, uint32_t position);
 /* Delete the rows of a block, with ACT_FREE for its bytes.  *ret_stored is 0 if it has gone. */

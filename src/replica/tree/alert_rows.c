@@ -324,7 +324,8 @@ bool alert_rows_protects(struct view *v, struct inode_id inode, struct stamp end
 	return v->bad; /* keep it if the rows cannot be read */
 }
 
-bool alert_rows_may_protect(struct view *v, struct inode_id inode)
+bool alert_rows_may_protect(struct view *v, struct inode_id inode, int64_t now_ms,
+			    uint64_t window_ms)
 {
 	struct walk w = {.prefix = latest_key(inode, NULL)};
 	struct alert_latest latest;
@@ -334,6 +335,8 @@ bool alert_rows_may_protect(struct view *v, struct inode_id inode)
 		const struct device_id d = device_at_end(&w.at);
 
 		if (alert_rows_latest(v, &d, inode, &latest) && alert_rows_author(v, &d, &a) &&
+		    author_clock_within(a.clock.local_ms - AUTHOR_CLOCK_SLACK_MS, now_ms,
+					window_ms + 2 * AUTHOR_CLOCK_SLACK_MS) &&
 		    !a.growing && latest.position >= a.first &&
 		    a.files > v->alert_rules->files / 10)
 			return true;

@@ -134,8 +134,9 @@ static inline bool alert_rows_is_undecided(const struct alert_author *a,
  * that replaced the version or removed the name, or zeros if it is not known.
  */
 bool alert_rows_protects(struct view *v, struct inode_id inode, struct stamp ended);
-/* Return true if a device that has destroyed much within ALERTS_WINDOW_MS has changed this inode,
+/* Return true if a device that has destroyed much within the last window_ms has changed this inode,
  * so that a mass change may yet include it. */
-bool alert_rows_may_protect(struct view *v, struct inode_id inode);
+bool alert_rows_may_protect(struct view *v, struct inode_id inode, int64_t now_ms,
+			    uint64_t window_ms);
 
 #endif

@@ -14,10 +14,11 @@
  * ago can be undone for keep_versions from the day on which it is known.  A device
  * that joins later dates what preceded its admission by the record alone.
  *
- *	'H' 'v' inode ~t inc op			since end by until time ender in, origin mtime
- *content 'H' 'n' parent name 0 ~t inc op		since flags type inode n from, two times 'H'
- *'q' inode ~t inc op			since, content: a version in a bundle that is held 'H' 'r' n
- *inode				since
+ *	'H' 'v' inode ~t inc op			since end by until time ender in, head
+ *	'H' 'n' parent name 0 ~t inc op		since flags type inode n from, two times
+ *	'H' 'q' inode ~t inc op			since, content of a version in a held bundle
+ *	'H' 'Q' inc op				since; such a version replaces this one
+ *	'H' 'r' n inode				since
  *	'H' 'i' inode				since, row of 'I' without heads
  *	'H' 'x' inode key			since, row of 'X'
  *	'H' 'o' copy				since, inode, dot
@@ -27,7 +28,6 @@
  */
 #include "replica/tree/history.h"
 #include "base/hash.h"
-#include "codec/manifest.h"
 #include "replica/tree/alert_rows.h"
 #include "replica/tree/names.h"
 #include "replica/tree/times.h"
@@ -36,6 +36,7 @@ enum history_row {
 	ROW_VERSION = 'v',
 	ROW_NAME = 'n',
 	ROW_HELD = 'q',
+	ROW_HELD_BASE = 'Q',
 	ROW_REMOVED = 'r',
 	ROW_INODE = 'i',
 	ROW_XATTR = 'x',
@@ -221,6 +222,18 @@ void history_removed(struct view *v, const struct record *r)
 	put(v, &k, &w);
 }
 
+static struct rkey key_held_base(struct dot version)
+{
+	return key_inode(ROW_HELD_BASE, (struct inode_id){version.inc, version.op});
+}
+
+bool history_is_held_base(struct view *v, struct dot version)
+{
+	const struct rkey k = key_held_base(version);
+
+	return rows_has(v, &k);
+}
+
 enum err history_hold(struct view *v, const struct record *r)
 {
 	const struct origin o = {.dot = r->dot, .t = r->t};
@@ -231,9 +244,15 @@ enum err history_hold(struct view *v, const struct record *r)
 		content = r->content.content;
 	if (r->kind == REC_INODE && r->ino.has_origin)
 		content = r->ino.origin.content;
-	if (manifest_size(content) == 0)
+	if (!content.len)
 		return ERR_OK;
 	v->bad = ERR_OK;
+	for (uint32_t n = 0; r->kind == REC_CONTENT && n < r->content.bases_count; n++) {
+		const struct rkey base = key_held_base(r->content.bases[n]);
+
+		wr_u64(rows_begin(v, &base), (uint64_t)news_ms(v));
+		rows_end(v);
+	}
 	struct wr *w = rows_begin(v, &k);
 
 	wr_u64(w, (uint64_t)news_ms(v));
@@ -559,34 +578,37 @@ static bool is_protected(struct view *v, const struct rkey *k, struct bytes valu
 	return alert_rows_protects(v, ids_rd_key_inode(&key), ended);
 }
 
-static bool has_placed_name(struct view *v, struct inode_id file)
+static bool has_placed_name(struct view *v, struct inode_id file, bool pinned)
 {
 	struct walk w = cells_links(file);
 	auto_link l = {0};
 
 	while (cells_links_next(v, &w, &l))
 		for (uint32_t k = 0; k < l.count; k++)
-			if (l.heads[k].has_place && !l.heads[k].pinned)
+			if (l.heads[k].has_place && l.heads[k].pinned == pinned)
 				return true;
 	return false;
 }
 
 /*
  * Return true if only the collector of contents may delete a row, or if the row still serves it.
- * The removal of a name dates the file's last versions, and leads to the base of a conflict.
+ * The removal of a name dates the file's last versions, and leads to the base of a conflict.  So
+ * does the origin of a copy, which is a conflict for as long as its name is pinned.
  */
 static bool is_for_collector(struct view *v, const struct rkey *k)
 {
 	struct rd key = {.at = k->b + 2, .end = k->b + k->len};
 	auto_inode i = {0};
 
+	if (k->b[1] == ROW_ORIGIN)
+		return has_placed_name(v, ids_rd_key_inode(&key), true);
 	if (k->b[1] != ROW_REMOVED)
 		return k->b[1] == ROW_VERSION;
 	(void)ids_rd_key_name(&key);
 	const struct inode_id file = ids_rd_key_inode(&key);
 	const struct rkey versions = key_inode(ROW_VERSION, file);
 
-	return cells_inode(v, file, &i) ? !has_placed_name(v, file) : rows_any(v, &versions);
+	return cells_inode(v, file, &i) ? !has_placed_name(v, file, false) : rows_any(v, &versions);
 }
 
 /* The row in hand: gone, dated anew, or left. */
@@ -597,7 +619,7 @@ static void sweep_row(struct view *v, const struct rkey *k, struct bytes value,
 	const int64_t end_ms = (int64_t)rd_u64(&r);
 	const bool expired = end_ms < expiry->cutoff_ms;
 
-	if (k->b[1] == ROW_HELD)
+	if (k->b[1] == ROW_HELD || k->b[1] == ROW_HELD_BASE)
 		return;
 	const bool lasts = is_contested(v, k) || (expired && is_protected(v, k, value));
 

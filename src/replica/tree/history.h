@@ -85,6 +85,8 @@ bool history_versions_next(struct view *v, struct walk *w, struct history_versio
 void history_head(struct view *v, const struct inode_row *i, uint32_t k,
 		  struct history_version *ret);
 void history_version_fini(struct history_version *h);
+/* Return true if a version that was given to history_hold() replaces this one. */
+bool history_is_held_base(struct view *v, struct dot version);
 /* Describe the end of a file without names as HISTORY_GONE.  ret->h and ret->raw become empty. */
 void history_removal(struct view *v, const struct inode_row *i, struct history_version *ret);
 /* Names that ended at a place, the last first. */

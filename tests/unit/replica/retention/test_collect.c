@@ -553,6 +553,41 @@ static void an_undecided_mass_change_keeps_all_its_versions(void **state)
 	assert_int_equal(blocks(&p.a), 0);
 }
 
+static void a_few_removals_wait_only_for_the_window(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start_guarded(&p, true);
+	b_removes(&p, 0, LIMIT / 2);
+	settle(&p);
+	assert_int_equal(blocks(&p.a), FILES);
+	pass(&p, HOUR_MS);
+	assert_int_equal(blocks(&p.a), FILES - LIMIT / 2);
+	pass(&p, HOUR_MS);
+	assert_true(node_collect_deadline(p.a.node) == UINT64_MAX);
+}
+
+static void a_promoted_copy_keeps_its_base(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 2));
+	settle(&p);
+	pair_unlink(&p);
+	pair_edit(&p.a, "f", chunks(10, 2));
+	pair_edit(&p.b, "f", chunks(20, 2));
+	pair_link(&p);
+	settle(&p);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	expire(&p);
+	expire(&p);
+	assert_int_equal(pair_conflicts(&p.a), 1);
+	assert_int_equal(measure(&p.a, COLLECT_BASE), 2);
+}
+
 static void a_quarantined_change_keeps_its_base(void **state)
 {
 	auto_pair p;
@@ -567,11 +602,11 @@ static void a_quarantined_change_keeps_its_base(void **state)
 	pair_edit(&p.a, "f", chunks(20, 3));
 	pair_link(&p);
 	expire(&p);
-	assert_int_equal(measure(&p.a, COLLECT_HELD), 2);
+	assert_int_equal(measure(&p.a, COLLECT_HELD), 3);
 	assert_int_equal(measure(&p.b, COLLECT_HELD), 1);
 	restart(&p.a, 1);
 	restart(&p.b, 1);
-	assert_int_equal(measure(&p.a, COLLECT_HELD), 2);
+	assert_int_equal(measure(&p.a, COLLECT_HELD), 3);
 	assert_int_equal(measure(&p.b, COLLECT_HELD), 1);
 }
 
@@ -698,7 +733,7 @@ static void repeated_nodes_are_followed_once(void **state)
 	entry.kind = ENTRY_CHUNK;
 	wr_reset(&bytes);
 	manifest_encode(&bytes, &(struct manifest){.size = 1, .count = 1, .at = {entry}});
-	const struct mark mark = {.class = COLLECT_KEPT, .relied_on = true, .complete = true};
+	const struct reach mark = {.class = COLLECT_KEPT, .relied_on = true, .complete = true};
 
 	assert_int_equal(reachable_mark(r, wr_view(&bytes), mark), ERR_OK);
 	while (!reachable_follow(r, &count))
@@ -731,6 +766,8 @@ int main(void)
 		cmocka_unit_test(a_joiner_dates_the_history_by_the_records),
 		cmocka_unit_test(a_version_is_loaded_for_a_restore),
 		cmocka_unit_test(an_undecided_mass_change_keeps_all_its_versions),
+		cmocka_unit_test(a_few_removals_wait_only_for_the_window),
+		cmocka_unit_test(a_promoted_copy_keeps_its_base),
 		cmocka_unit_test(a_quarantined_change_keeps_its_base),
 		cmocka_unit_test(old_contents_may_be_written_again_at_any_step),
 		cmocka_unit_test(a_block_that_the_sealer_has_found_stays),
