@@ -16,8 +16,8 @@
  * its place and length; when that is durable, the blocks behind it go back to the file system.
  *
  * What holes cannot return is left to store/rewrite, which truncates and removes packs.  The last
- * pack is never removed, so no number is used twice.  A pack is ended after 1 MiB at the earliest,
- * or for a rewrite; the 2^32 numbers therefore last for petabytes of writes.
+ * pack is never removed, so no number is used twice.  A pack is ended after 256 KiB at the
+ * earliest, or for a rewrite, so the 2^32 numbers last for about a petabyte of writes even then.
  *
  * I1  all packs but the last are durable
  * I2  the last pack is used bytes long
@@ -35,8 +35,7 @@
 #define BLOCK 4096 /* of the file system, as a rule */
 #define WRITE_BACK_BYTES (4u << 20) /* the disk is set going after so many */
 #define SEARCH_BYTES (256u << 10)
-#define SMALL_PACK_MIN (UINT64_C(1) << 20)
-#define SMALL_PACKS 8 /* a small pack is this part of all packs */
+#define SMALL_PACKS 32 /* a small pack is this part of all packs */
 
 struct packs {
 	pthread_mutex_t lock;
@@ -50,7 +49,7 @@ struct packs {
 	uint64_t used;
 	bool dirty, dir_dirty, look;
 	struct usage *usage;
-	atomic_bool small; /* packs_keep_small() */
+	_Atomic uint64_t small_min; /* packs_keep_small(); 0: not called */
 	atomic_bool no_holes; /* the file system has refused one */
 };
 
@@ -213,7 +212,7 @@ static bool is_full(struct packs *p, size_t len)
 {
 	if (p->fd < 0 || p->used + PACK_HEAD + len > p->pack_bytes)
 		return true;
-	return p->small && p->used >= MAX(packs_bytes(p) / SMALL_PACKS, SMALL_PACK_MIN);
+	return p->small_min && p->used >= MAX(packs_bytes(p) / SMALL_PACKS, p->small_min);
 }
 
 enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, struct bytes sealed,
@@ -327,14 +326,17 @@ static enum err mark_voids(int fd, struct pack_piece *at, size_t count, uint64_t
 		else
 			p->len = 0;
 	}
-	for (const struct pack_piece *p = at; p < at + count && !e; p++) {
+	for (struct pack_piece *p = at; p < at + count; p++) {
 		const uint64_t off = (p->addr & UINT32_MAX) - PACK_HEAD;
 		uint8_t head[PACK_HEAD];
 		if (!p->len)
 			continue;
 		pack_head_encode(head,
 				 &(struct pack_head){PACK_VOID, p->len, void_name(off, p->len)});
-		e = fdio_write(fd, &(struct iovec){head, PACK_HEAD}, 1, off);
+		if (!e)
+			e = fdio_write(fd, &(struct iovec){head, PACK_HEAD}, 1, off);
+		if (e)
+			p->len = 0;
 	}
 	return e;
 }
@@ -356,7 +358,7 @@ static bool punch(struct packs *p, uint32_t no, int fd, uint64_t from, uint64_t 
 			  fstat(fd, &after) == 0;
 
 	if (!done && errno == EOPNOTSUPP)
-		p->no_holes = p->small = true;
+		p->no_holes = true;
 	if (last)
 		(void)pthread_mutex_unlock(&p->lock);
 	if (done && after.st_blocks < before.st_blocks)
@@ -374,9 +376,11 @@ static enum err free_in(struct packs *p, struct pack_piece *at, size_t count, ui
 	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
 	if (fd < 0)
 		return errno == ENOENT ? ERR_OK : report_sys("open pack file", name);
-	enum err e = mark_voids(fd, at, count, walked);
-	if (!e)
-		e = fdio_sync(fd, "pack file", p->broken);
+	/* On a full disk, the holes of the voids that were written make room for the others. */
+	const enum err marking = mark_voids(fd, at, count, walked);
+	const enum err e =
+		marking && marking != ERR_NOSPC ? marking : fdio_sync(fd, "pack file", p->broken);
+
 	for (size_t k = 0; k < count && !e; k++) {
 		const uint64_t off = at[k].addr & UINT32_MAX;
 		const uint64_t from = (off + BLOCK - 1) / BLOCK * BLOCK,
@@ -384,7 +388,7 @@ static enum err free_in(struct packs *p, struct pack_piece *at, size_t count, ui
 		if (from < to && !punch(p, no, fd, from, to))
 			break;
 	}
-	return e;
+	return e ? e : marking;
 }
 
 enum err packs_free(struct packs *p, struct pack_piece *at, size_t count, uint64_t walked)
@@ -425,9 +429,9 @@ bool packs_can_punch(const struct packs *p)
 	return !p->no_holes;
 }
 
-void packs_keep_small(struct packs *p)
+void packs_keep_small(struct packs *p, uint64_t min_bytes)
 {
-	p->small = true;
+	p->small_min = min_bytes;
 }
 
 enum err packs_truncate(struct packs *p, uint64_t end)

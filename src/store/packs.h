@@ -53,8 +53,8 @@ bool packs_has(struct packs *p, const struct pack_piece *piece);
 uint32_t packs_last(struct packs *p); /* the pack that is being written; 0: none yet */
 enum err packs_roll(struct packs *p) MUST_USE; /* end that pack, and begin an empty one */
 bool packs_can_punch(const struct packs *p); /* true until the file system has refused a hole */
-/* From now on, end each pack when it is a small part of all packs. */
-void packs_keep_small(struct packs *p);
+/* From now on, end each pack when it is a small part of all packs, and has min_bytes. */
+void packs_keep_small(struct packs *p, uint64_t min_bytes);
 
 /* The next three take any pack except the last. */
 /* Show each block that matches its hash.  *damaged: the bytes that are neither that nor a void. */

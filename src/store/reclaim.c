@@ -35,6 +35,8 @@
 #define LOW_DISK_BYTES (UINT64_C(4) << 20) /* even if keep_free is less */
 #define HOLE_BLOCK_MIN 8192 /* a block of this length always covers a disk block */
 #define GAIN_MIN (UINT64_C(16) << 10) /* for ending the pack that is being written */
+#define PACK_MIN (UINT64_C(8) << 20)
+#define PACK_MIN_CACHE (UINT64_C(256) << 10)
 #define BATCH_MIN (UINT64_C(128) << 10)
 #define BATCH_SMALL_CACHE (UINT64_C(4) << 20)
 #define BATCH_MAX (UINT64_C(64) << 20)
@@ -126,15 +128,18 @@ static enum err punch_holes(struct reclaim *r)
 	if (!list.len)
 		return ERR_OK;
 	enum err e = index_flush(r->c.folder.index); /* I1 */
+	struct wr scratch = {0}; /* packs_free() changes it */
 
+	wr_bytes(&scratch, wr_view(&list));
 	index_position(r->c.folder.index, &journal, &pack);
-	if (!e)
-		e = packs_free(r->packs, (void *)list.at, list.len / sizeof(struct pack_piece),
+	if (!e && !scratch.bad)
+		e = packs_free(r->packs, (void *)scratch.at, list.len / sizeof(struct pack_piece),
 			       pack);
 	(void)pthread_mutex_lock(&r->mutex);
 	if (e == ERR_NOSPC)
 		wr_bytes(&r->dropped, wr_view(&list));
 	(void)pthread_mutex_unlock(&r->mutex);
+	wr_fini(&scratch);
 	wr_fini(&list);
 	announce(r);
 	return e;
@@ -280,9 +285,10 @@ static enum err rewrite_pack(struct reclaim *r, const struct usage_pack *p)
 
 	if (e)
 		return e;
-	/* Where holes do little, small packs die whole more often, and are cheaper to rewrite. */
-	if (p->live && p->allocated > p->size / 2)
-		packs_keep_small(r->packs);
+	/* Where holes do little, small packs die whole more often, and are cheaper to rewrite. Each
+	 * new pack costs a sync, so only a cache gets tiny ones. */
+	if (p->allocated > p->size / 2 && (p->live || !packs_can_punch(r->packs)))
+		packs_keep_small(r->packs, r->cache_size ? PACK_MIN_CACHE : PACK_MIN);
 	e = r->low_disk ? rewrite_step(w, 0, &r->copied) : ERR_AGAIN;
 	while (e == ERR_AGAIN || (e == ERR_NOSPC && files_reserve_release(r->c.folder.files))) {
 		e = rewrite_step(w, batch_bytes(r), &r->copied);

@@ -188,14 +188,24 @@ static void flip_bit(uint64_t addr)
 
 /* ---- crashes ---- */
 
+static bool passes_fsck(void)
+{
+	uint64_t sound, damaged;
+
+	return !files_pack_verify(host->files, NULL, &sound, &damaged) && !damaged;
+}
+
 /* The store must be whole with its index, after another rewrite, and with a new index. */
 static bool recovers(void *arg, size_t calls, bool power_cut)
 {
 	(void)arg;
 	(void)calls;
-	(void)power_cut;
 	witness_begin(NULL);
-	if (crashfix_open(&host) || !is_complete() || reclaim_now(host->reclaim) || !is_complete())
+	/* A power cut may tear the header of a void.  That counts as damage until the next rewrite.
+	 */
+	if (crashfix_open(&host) || !is_complete() || (!power_cut && !passes_fsck()))
+		return false;
+	if (reclaim_now(host->reclaim) || !is_complete() || !passes_fsck())
 		return false;
 	close_folder();
 	return !host_forget_index(crashfix_store()) && !crashfix_open(&host) && is_complete();
