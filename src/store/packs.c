@@ -702,9 +702,12 @@ enum err packs_verify(struct packs *p, const struct pack_watch *watch, uint64_t 
 	return e;
 }
 
+/* Each pack ends in a partly used disk block.  That adds up when a small cache has many packs. */
 uint64_t packs_bytes(struct packs *p)
 {
-	return usage_totals(p->usage).allocated;
+	const struct usage_totals t = usage_totals(p->usage);
+
+	return t.allocated + (t.packs ? t.packs - 1 : 0) * (uint64_t)BLOCK;
 }
 
 struct usage *packs_usage(struct packs *p)

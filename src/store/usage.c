@@ -227,8 +227,9 @@ void usage_skip(struct usage *u, uint32_t no)
 struct usage_totals usage_totals(struct usage *u)
 {
 	(void)pthread_mutex_lock(&u->lock);
-	const struct usage_totals totals = u->totals;
+	struct usage_totals totals = u->totals;
 
+	totals.packs = u->count;
 	(void)pthread_mutex_unlock(&u->lock);
 	return totals;
 }

@@ -22,6 +22,7 @@ struct usage_pack {
 };
 
 struct usage_totals {
+	uint32_t packs;
 	uint64_t allocated, live;
 	uint64_t written, released; /* since the packs were opened */
 };
