@@ -54,6 +54,9 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 {
 	const struct node *n = node;
 
+	/* Their duties ask again when there is space.  Until then they would block the queue. */
+	if (use == FETCH_TO_HOLD && n->keep.no_room && !mirror_is_helper(&n->mirror))
+		return FETCH_CANCEL;
 	return cache_admit(&n->cache.limits, use, bytes, in_flight);
 }
 
@@ -316,11 +319,7 @@ void node_cache_end_step(struct node *n)
 	/* Two windows of files must survive a round, which may free half of the cache. */
 	ahead_limit(n->ahead,
 		    cache_streaming(limits) ? UINT64_MAX : cache_capacity(&limits->policy) / 6 + 1);
-	if (no_room == n->keep.no_room)
-		return;
+	/* The caller learns of it from the next EV_POLICY, and then watches the disk. */
+	limits->is_stale |= no_room && !n->keep.no_room;
 	n->keep.no_room = no_room;
-	if (!no_room)
-		return;
-	fetch_drop_duties(n->fetch, &n->step);
-	limits->is_stale = true; /* so that the caller learns of it, and watches the disk */
 }

@@ -683,7 +683,10 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 		struct source *to = verdict == FETCH_NOW ? choose(f, w, s->now, &delay) : NULL;
 		next = w->next;
 		if (!to) { /* or the last who had not said NO has gone */
-			settle(f, s, w, verdict == FETCH_NOW ? ERR_UNREACHABLE : ERR_NOSPC);
+			settle(f, s, w,
+			       verdict == FETCH_NOW      ? ERR_UNREACHABLE
+			       : verdict == FETCH_CANCEL ? ERR_CANCELED
+							 : ERR_NOSPC);
 			next = l->first;
 			continue;
 		}

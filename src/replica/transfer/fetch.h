@@ -57,7 +57,12 @@ enum fetch_use { /* why a block is wanted, which decides the space that it may t
 		 FETCH_REQUIRED, /* such as the base of an edit: limited by the disk alone */
 		 FETCH_USES
 };
-enum fetch_verdict { FETCH_NOW, FETCH_LATER, FETCH_NO_SPACE /* the waiters get ERR_NOSPC */ };
+enum fetch_verdict {
+	FETCH_NOW,
+	FETCH_LATER, /* the rest of its queue waits, too */
+	FETCH_NO_SPACE, /* the waiters get ERR_NOSPC */
+	FETCH_CANCEL /* they get ERR_CANCELED */
+};
 struct fetch_space {
 	void *arg;
 	enum fetch_use (*use_of)(void *arg, struct waiter waiter);

@@ -65,6 +65,22 @@ def recent_files_replace_old_ones(make):
     assert keep.on_disk(b) <= 20 * MIB
 
 
+def tiny_and_rewritten_files_stay_within_the_size(make):
+    a, b = pair(make, cache_size="512K")
+    files = publish(a, b, {f"tiny/{i}": 3000 for i in range(300)})
+    for name in random.sample(list(files), len(files)):
+        assert read(b.path(name)) == files[name]
+    eventually(lambda: keep.on_disk(b) <= MIB // 2, what="the eviction of tiny files")
+    for _ in range(8):
+        data = random.randbytes(MIB // 8)
+        write(a.path("rewritten"), data)
+        eventually(lambda data=data: read(b.path("rewritten")) == data, what="the new version")
+    eventually(lambda: keep.on_disk(b) <= MIB // 2, what="the end of old versions")
+    b.run("wait", "--copies", "1")
+    b.run("evict", b.dir)
+    assert keep.on_disk(b) < MIB // 8
+
+
 def a_large_file_is_streamed_past_the_cache(make):
     """Sequential reading of a file that cannot fit displaces nothing.  The file can be edited."""
     a, b = pair(make, cache_size="4M")

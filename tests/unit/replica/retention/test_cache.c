@@ -226,6 +226,33 @@ static void eviction_spares_a_version_that_is_written_meanwhile(void **state)
 	}
 }
 
+/* A pin's request comes back to the queue after the disk has filled. */
+static void a_waiting_pin_does_not_block_a_fetch(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	const struct inode_id pinned = pair_put(&p.a, "pinned", contents(1));
+	const struct inode_id fetched = pair_put(&p.a, "fetched", contents(2));
+
+	rest(&p);
+	hold(&p.b, EV_PIN, pinned);
+	pair_wait(&p, 1);
+	configure(&p.b, 0, MIB);
+	pair_unlink(&p);
+	pair_link(&p);
+	hold(&p.b, EV_FETCH, fetched);
+	rest(&p);
+	assert_false(keeping(&p.b).errands);
+	assert_int_equal(keeping(&p.b).lacking, 0);
+	assert_int_equal(stored_bytes(&p.b), 0);
+	configure(&p.b, 0, 100 * MIB);
+	rest(&p);
+	assert_int_equal(local_bytes(&p.b, pinned), FILE_BYTES);
+	pair_fini(&p);
+}
+
 static void a_full_helper_relays_and_stores_later(void **state)
 {
 	struct pair p;
@@ -282,6 +309,7 @@ int main(void)
 		cmocka_unit_test(superseded_versions_go_before_current_ones),
 		cmocka_unit_test(eviction_spares_history_that_was_written_here),
 		cmocka_unit_test(eviction_spares_a_version_that_is_written_meanwhile),
+		cmocka_unit_test(a_waiting_pin_does_not_block_a_fetch),
 		cmocka_unit_test(a_full_helper_relays_and_stores_later),
 		cmocka_unit_test(the_stream_buffer_is_bounded),
 	};
