@@ -63,7 +63,7 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 bool node_cache_init(struct node *n)
 {
 	fetch_set_space(n->fetch, &(struct fetch_space){n, use_of, admit});
-	fetch_set_stream(n->fetch, stream_new(n->kv));
+	fetch_set_stream(n->fetch, streambuf_new(n->kv));
 	return fetch_stream(n->fetch);
 }
 
@@ -231,7 +231,7 @@ enum err node_cache_tick(struct node *n)
 	struct evict *evict = n->keep.evict;
 	enum err e = ERR_OK;
 
-	stream_tick(fetch_stream(n->fetch), n->now);
+	streambuf_tick(fetch_stream(n->fetch), n->now);
 	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now)
 		begin_round(n);
 	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict) && collected_at(n) <= n->now)
@@ -245,7 +245,7 @@ enum err node_cache_tick(struct node *n)
 
 uint64_t node_cache_deadline(const struct node *n)
 {
-	const uint64_t stream_due = stream_deadline(fetch_stream(n->fetch));
+	const uint64_t stream_due = streambuf_deadline(fetch_stream(n->fetch));
 
 	if (evict_is_busy(n->keep.evict))
 		return evict_has_work(n->keep.evict) ? 0 : stream_due;
@@ -301,7 +301,7 @@ void node_cache_begin_step(struct node *n, const struct event *ev)
 	if (ev->kind == EV_PIECE)
 		cache_stored(&c->limits, ev->piece.stored);
 	if (ev->kind == EV_EVICT)
-		stream_clear(fetch_stream(n->fetch));
+		streambuf_clear(fetch_stream(n->fetch));
 	if (ev->kind != EV_FETCH || ev->by_daemon)
 		return;
 	c->limits.fell_short = false; /* the fetch fails only after a new attempt to make room */
@@ -315,7 +315,7 @@ void node_cache_end_step(struct node *n)
 	const bool no_room = cache_disk_is_low(limits);
 
 	n->cache.evict_collects = n->cache.evict_collects && node_collect_is_busy(n);
-	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAM_WINDOW));
+	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAMBUF_WINDOW));
 	/* Two windows of files must survive a round, which may free half of the cache. */
 	ahead_limit(n->ahead,
 		    cache_streaming(limits) ? UINT64_MAX : cache_capacity(&limits->policy) / 6 + 1);

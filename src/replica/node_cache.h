@@ -9,9 +9,10 @@
 #ifndef NODE_CACHE_H
 #define NODE_CACHE_H
 
-#include "replica/node.h"
 #include "replica/retention/cache.h"
 #include "replica/retention/lifetime.h"
+
+struct node;
 
 /* Return true if a requested block is to be stored.  usage is a new measurement, or NULL. */
 bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,

@@ -246,7 +246,7 @@ static enum err get_node(const struct node_lists *l, const struct hash *node, st
 
 	step_key_init(&key, TABLE_NODE);
 	step_key_raw(&key, node->b, HASH_LEN);
-	return kv_get(stream_index(fetch_stream(l->node->fetch)), step_key_view(&key), ret);
+	return kv_get(streambuf_index(fetch_stream(l->node->fetch)), step_key_view(&key), ret);
 }
 
 /* Add the children of a node that is no longer being fetched, or else name it as unread. */

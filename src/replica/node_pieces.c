@@ -94,7 +94,7 @@ static enum err expect(void *arg, const struct missing *m)
 {
 	const struct pushing *p = arg;
 	struct bytes streamed;
-	enum err e = stream_get(fetch_stream(p->n->fetch), &m->name, &streamed)
+	enum err e = streambuf_get(fetch_stream(p->n->fetch), &m->name, &streamed)
 			     ? ERR_OK
 			     : mapping_has(p->n->kv, &m->name);
 
@@ -106,7 +106,7 @@ static enum err expect_below(struct node *n, const struct event *ev)
 {
 	const struct span below = fetch_below(n->fetch, ev->peer, &ev->piece.name);
 	struct pushing p = {n, ev->peer};
-	struct kv *kv = stream_index(fetch_stream(n->fetch));
+	struct kv *kv = streambuf_index(fetch_stream(n->fetch));
 	enum err e = below.len ? mapping_below(kv, &ev->piece.name, below, expect, &p) : ERR_OK;
 
 	return e == ERR_FULL || e == ERR_DAMAGED ? ERR_OK : e;
@@ -151,8 +151,8 @@ enum err node_pieces_streamed(struct node *n, struct event *ev)
 		return ERR_OK;
 	}
 	if (!is_helper && fetch_may_stream(n->fetch, name)) {
-		enum err e = stream_put(fetch_stream(n->fetch), name, ev->piece.kind == SEAL_NODE,
-					ev->piece.plain, n->now);
+		enum err e = streambuf_put(fetch_stream(n->fetch), name,
+					   ev->piece.kind == SEAL_NODE, ev->piece.plain, n->now);
 
 		if (!e && ev->piece.kind == SEAL_NODE)
 			e = expect_below(n, ev);
@@ -180,7 +180,7 @@ enum err node_pieces_wrong(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
 	struct bytes streamed;
-	enum err e = stream_get(fetch_stream(n->fetch), &ev->piece.name, &streamed)
+	enum err e = streambuf_get(fetch_stream(n->fetch), &ev->piece.name, &streamed)
 			     ? ERR_OK
 			     : mapping_has(n->kv, &ev->piece.name);
 

@@ -139,9 +139,9 @@ static enum err prepare_comparison(struct content *c, struct file *f, const stru
 
 	if (f->manifest.len && manifest_decode(wr_view(&f->manifest), &base))
 		return fail(ERR_DAMAGED);
-	struct stream *stream = fetch_stream(c->k.fetch);
-	enum err e = mapping_shared_prefix(stream ? stream_index(stream) : c->k.kv, &base, target,
-					   &from, &node);
+	struct streambuf *stream = fetch_stream(c->k.fetch);
+	enum err e = mapping_shared_prefix(stream ? streambuf_index(stream) : c->k.kv, &base,
+					   target, &from, &node);
 	if (e)
 		return e == ERR_AGAIN ? want(c, f, &node) : e;
 	if (base.size - from > FOLLOW_COMPARE_MAX) {

@@ -268,8 +268,8 @@ static void note_streamed(const struct sink *sink, uint64_t now)
 	for (uint32_t k = 0; sink->stream && k < sink->count; k++) {
 		const struct piece *p = &sink->pieces[k];
 		if (p->kind == PIECE_INLINE && p->entry.len)
-			stream_read(sink->stream, &p->entry.name, p->from + p->len == p->entry.len,
-				    now);
+			streambuf_read(sink->stream, &p->entry.name,
+				       p->from + p->len == p->entry.len, now);
 	}
 }
 

@@ -55,7 +55,7 @@ struct want_list {
 struct fetch {
 	struct fetch_hooks hooks;
 	struct fetch_space space;
-	struct stream *stream;
+	struct streambuf *stream;
 	uint64_t bytes[FETCH_USES];
 	bool awaits_space; /* so every pump tries again */
 	struct hashtable wants; /* has no buckets while there are no wants */
@@ -92,12 +92,12 @@ void fetch_set_space(struct fetch *f, const struct fetch_space *space)
 	f->space = *space;
 }
 
-void fetch_set_stream(struct fetch *f, struct stream *stream)
+void fetch_set_stream(struct fetch *f, struct streambuf *stream)
 {
 	f->stream = stream;
 }
 
-struct stream *fetch_stream(const struct fetch *f)
+struct streambuf *fetch_stream(const struct fetch *f)
 {
 	return f->stream;
 }
@@ -228,7 +228,7 @@ void fetch_free(struct fetch *f)
 	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));)
 		remove_want(f, w);
 	hashtable_free(&f->wants);
-	stream_free(f->stream);
+	streambuf_free(f->stream);
 	free(f);
 }
 

@@ -11,7 +11,7 @@
 
 #include "replica/step/step.h"
 #include "replica/transfer/source.h"
-#include "replica/transfer/stream.h"
+#include "replica/transfer/streambuf.h"
 
 #define FETCH_LATE_USEC (250u * 1000) /* and thrice what it should take: another is asked, too */
 #define FETCH_HURRY_USEC                                                                           \
@@ -77,8 +77,9 @@ void fetch_limit(struct fetch *f, enum ratelimit_class c,
 
 /* Set the hooks that limit requests by space.  Without them, there is no limit. */
 void fetch_set_space(struct fetch *f, const struct fetch_space *space);
-struct stream *fetch_stream(const struct fetch *f); /* borrowed; NULL before fetch_set_stream() */
-void fetch_set_stream(struct fetch *f, struct stream *stream); /* takes it */
+struct streambuf *
+fetch_stream(const struct fetch *f); /* borrowed; NULL before fetch_set_stream() */
+void fetch_set_stream(struct fetch *f, struct streambuf *stream); /* takes it */
 
 void fetch_up(struct fetch *f, const struct source *s); /* source_of() a member's session */
 void fetch_down(struct fetch *f, uint64_t peer);

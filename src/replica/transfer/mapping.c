@@ -364,7 +364,7 @@ static enum err map_chunk(struct kv *kv, const struct entry *e, uint64_t from, u
 	struct bytes plain;
 	enum err err = mapping_piece(kv, &e->name, &addr, &kind, &stored);
 
-	if (err == ERR_NOENT && stream_get(sink->stream, &e->name, &plain))
+	if (err == ERR_NOENT && streambuf_get(sink->stream, &e->name, &plain))
 		return map_streamed(e, plain, (struct span){from, len}, sink);
 	if (err == ERR_NOENT) {
 		const struct missing lacks = piece_of(e);
@@ -400,7 +400,7 @@ enum err mapping_range(struct kv *kv, const struct manifest *m, uint64_t off, ui
 	enum err err = ERR_OK;
 
 	if (sink->stream)
-		kv = stream_index(sink->stream);
+		kv = streambuf_index(sink->stream);
 	if (m->is_inline && off < in) {
 		err = map_inline(m, off, in - off, sink);
 		off = in;

@@ -9,7 +9,7 @@
 #define MAPPING_H
 
 #include "replica/step/step.h"
-#include "replica/transfer/stream.h"
+#include "replica/transfer/streambuf.h"
 
 /* Where results go: pieces in order of the range, and what is missing. */
 struct sink {
@@ -21,7 +21,7 @@ struct sink {
 	bool full; /* no room: the rest of the range is not mapped */
 	bool blind; /* a node is missing, so that what it stands for is unknown, from ... */
 	uint64_t seen; /* ... this many bytes into the range */
-	struct stream *stream; /* for a read: its chunks are mapped as PIECE_INLINE; or NULL */
+	struct streambuf *stream; /* for a read: its chunks are mapped as PIECE_INLINE; or NULL */
 };
 void sink_zero(struct sink *k, uint64_t len);
 void sink_data(struct sink *k, uint64_t addr, uint64_t len);

@@ -93,7 +93,8 @@ def a_large_file_is_streamed_past_the_cache(make):
         f.seek(23 * MIB)
         f.write(b"edit")
     b.run("wait", "--copies", "1")
-    assert keep.uncached(a.path("film"), 23 * MIB - 4, 8) == files["film"][23 * MIB - 4:23 * MIB] + b"edit"
+    expected = files["film"][23 * MIB - 4:23 * MIB] + b"edit"
+    assert keep.uncached(a.path("film"), 23 * MIB - 4, 8) == expected
 
 
 def pins_exceed_the_cache_and_reads_are_streamed(make):

@@ -119,9 +119,9 @@ static void streamed_blocks_are_not_held(void **state)
 	assert_int_equal(stored_bytes(&p.b), 0);
 	assert_int_equal(keeping(&p.b).streaming, CACHE_STREAMS_DISK);
 	assert_int_equal(node_holds(p.a.node, f, &p.b.config.device.pub), HOLDS_SHALL);
-	assert_true(stream_bytes(fetch_stream(p.b.node->fetch)) >= FILE_BYTES);
-	pair_wait(&p, STREAM_IDLE_USEC);
-	assert_int_equal(stream_bytes(fetch_stream(p.b.node->fetch)), 0);
+	assert_true(streambuf_bytes(fetch_stream(p.b.node->fetch)) >= FILE_BYTES);
+	pair_wait(&p, STREAMBUF_IDLE_USEC);
+	assert_int_equal(streambuf_bytes(fetch_stream(p.b.node->fetch)), 0);
 
 	configure(&p.b, 1, 100 * MIB); /* cache_size does not limit a keeper */
 	rest(&p);
@@ -284,21 +284,21 @@ static void a_full_helper_relays_and_stores_later(void **state)
 static void the_stream_buffer_is_bounded(void **state)
 {
 	static const uint8_t chunk[CHUNK_BYTES_MAX];
-	struct stream *stream = stream_new(NULL);
+	struct streambuf *stream = streambuf_new(NULL);
 	struct hash name = {{0}};
 	struct bytes plain;
 
 	(void)state;
 	for (name.b[0] = 0; name.b[0] < 200; name.b[0]++) {
-		assert_int_equal(stream_put(stream, &name, false, BYTES_OF(chunk), 0), ERR_OK);
-		assert_true(stream_bytes(stream) <= STREAM_BYTES_MAX);
-		assert_true(stream_get(stream, &name, &plain));
+		assert_int_equal(streambuf_put(stream, &name, false, BYTES_OF(chunk), 0), ERR_OK);
+		assert_true(streambuf_bytes(stream) <= STREAMBUF_BYTES_MAX);
+		assert_true(streambuf_get(stream, &name, &plain));
 	}
 	for (name.b[0] = 0; name.b[0] < 200; name.b[0]++)
-		stream_read(stream, &name, true, 0);
-	assert_int_equal(stream_put(stream, &name, false, bytes_text("x"), 0), ERR_OK);
-	assert_true(stream_bytes(stream) <= STREAM_CONSUMED_MAX);
-	stream_free(stream);
+		streambuf_read(stream, &name, true, 0);
+	assert_int_equal(streambuf_put(stream, &name, false, bytes_text("x"), 0), ERR_OK);
+	assert_true(streambuf_bytes(stream) <= STREAMBUF_CONSUMED_MAX);
+	streambuf_free(stream);
 }
 
 int main(void)

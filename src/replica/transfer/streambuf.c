@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 /*
- * stream.c - a memory buffer for blocks that a read needs and that do not fit on the disk
+ * streambuf.c - a memory buffer for blocks that a read needs and that do not fit on the disk
  *
  * Each block is in one of two lists, ordered by last use.  A chunk that was read to its end moves
  * to the short list of consumed chunks, so one sequential reader takes little more than its
  * read-ahead. A block that was dropped too early is missing again, and the read fetches it once
  * more.
  */
-#include "replica/transfer/stream.h"
+#include "replica/transfer/streambuf.h"
 #include "base/hashtable.h"
 #include "replica/db/schema.h"
 #include <stdlib.h>
@@ -29,7 +29,7 @@ struct block_list {
 	uint64_t bytes;
 };
 
-struct stream {
+struct streambuf {
 	struct kv *index;
 	struct kv overlay;
 	struct hashtable blocks; /* has no buckets while it is empty */
@@ -57,7 +57,7 @@ static void list_append(struct block_list *list, struct block *b)
 	list->bytes += sizeof(*b) + b->len;
 }
 
-static struct block *find(const struct stream *stream, const uint8_t *name)
+static struct block *find(const struct streambuf *stream, const uint8_t *name)
 {
 	struct block *b = hashtable_chain(&stream->blocks, bytes_get_u32(name));
 
@@ -66,7 +66,7 @@ static struct block *find(const struct stream *stream, const uint8_t *name)
 	return b;
 }
 
-static void shrink(struct stream *stream, struct block_list *list, uint64_t max_bytes)
+static void shrink(struct streambuf *stream, struct block_list *list, uint64_t max_bytes)
 {
 	for (struct block *b = list->oldest, *next; b && list->bytes > max_bytes; b = next) {
 		next = b->newer;
@@ -78,7 +78,7 @@ static void shrink(struct stream *stream, struct block_list *list, uint64_t max_
 
 static enum err overlay_get(void *self, struct bytes key, struct bytes *ret)
 {
-	struct stream *stream = self;
+	struct streambuf *stream = self;
 	const enum err e = kv_get(stream->index, key, ret);
 
 	if (e != ERR_NOENT || key.len != 1 + HASH_LEN || key.at[0] != TABLE_NODE)
@@ -92,10 +92,10 @@ static enum err overlay_get(void *self, struct bytes key, struct bytes *ret)
 	return ERR_OK;
 }
 
-struct stream *stream_new(struct kv *index)
+struct streambuf *streambuf_new(struct kv *index)
 {
 	static const struct kv_ops ops = {.get = overlay_get};
-	struct stream *stream = calloc(1, sizeof(*stream));
+	struct streambuf *stream = calloc(1, sizeof(*stream));
 
 	if (!stream)
 		return NULL;
@@ -104,34 +104,34 @@ struct stream *stream_new(struct kv *index)
 	return stream;
 }
 
-void stream_clear(struct stream *stream)
+void streambuf_clear(struct streambuf *stream)
 {
 	shrink(stream, &stream->pending, 0);
 	shrink(stream, &stream->consumed, 0);
 	hashtable_free(&stream->blocks);
 }
 
-void stream_free(struct stream *stream)
+void streambuf_free(struct streambuf *stream)
 {
 	if (stream)
-		stream_clear(stream);
+		streambuf_clear(stream);
 	free(stream);
 }
 
-enum err stream_put(struct stream *stream, const struct hash *name, bool is_node,
-		    struct bytes plain, uint64_t now)
+enum err streambuf_put(struct streambuf *stream, const struct hash *name, bool is_node,
+		       struct bytes plain, uint64_t now)
 {
 	const size_t size = sizeof(struct block) + plain.len;
 
-	assert(size < STREAM_BYTES_MAX - STREAM_CONSUMED_MAX);
+	assert(size < STREAMBUF_BYTES_MAX - STREAMBUF_CONSUMED_MAX);
 	stream->used_usec = now;
 	if (find(stream, name->b))
 		return ERR_OK;
 	if (!stream->blocks.buckets &&
 	    hashtable_init(&stream->blocks, BUCKETS, offsetof(struct block, by_name)))
 		return fail(ERR_NOMEM);
-	shrink(stream, &stream->consumed, STREAM_CONSUMED_MAX);
-	shrink(stream, &stream->pending, STREAM_BYTES_MAX - stream->consumed.bytes - size);
+	shrink(stream, &stream->consumed, STREAMBUF_CONSUMED_MAX);
+	shrink(stream, &stream->pending, STREAMBUF_BYTES_MAX - stream->consumed.bytes - size);
 	struct block *b = malloc(size);
 
 	if (!b)
@@ -143,7 +143,7 @@ enum err stream_put(struct stream *stream, const struct hash *name, bool is_node
 	return ERR_OK;
 }
 
-bool stream_get(struct stream *stream, const struct hash *name, struct bytes *ret)
+bool streambuf_get(struct streambuf *stream, const struct hash *name, struct bytes *ret)
 {
 	const struct block *b = stream ? find(stream, name->b) : NULL;
 
@@ -152,33 +152,33 @@ bool stream_get(struct stream *stream, const struct hash *name, struct bytes *re
 	return b;
 }
 
-void stream_read(struct stream *stream, const struct hash *name, bool to_end, uint64_t now)
+void streambuf_read(struct streambuf *stream, const struct hash *name, bool to_end, uint64_t now)
 {
 	struct block *b = find(stream, name->b);
 
 	if (!b)
 		return;
 	stream->used_usec = now;
-	list_append(to_end ? &stream->consumed : b->list, b);
+	list_append(to_end ? &stream->consumed : &stream->pending, b);
 }
 
-struct kv *stream_index(struct stream *stream)
+struct kv *streambuf_index(struct streambuf *stream)
 {
 	return &stream->overlay;
 }
 
-uint64_t stream_bytes(const struct stream *stream)
+uint64_t streambuf_bytes(const struct streambuf *stream)
 {
 	return stream->pending.bytes + stream->consumed.bytes;
 }
 
-uint64_t stream_deadline(const struct stream *stream)
+uint64_t streambuf_deadline(const struct streambuf *stream)
 {
-	return stream->blocks.count ? stream->used_usec + STREAM_IDLE_USEC : UINT64_MAX;
+	return stream->blocks.count ? stream->used_usec + STREAMBUF_IDLE_USEC : UINT64_MAX;
 }
 
-void stream_tick(struct stream *stream, uint64_t now)
+void streambuf_tick(struct streambuf *stream, uint64_t now)
 {
-	if (stream_deadline(stream) <= now)
-		stream_clear(stream);
+	if (streambuf_deadline(stream) <= now)
+		streambuf_clear(stream);
 }
