@@ -468,6 +468,24 @@ static void confine(const struct daemon *d)
 	       calls ? "yes" : "no");
 }
 
+/* A full XFS cannot create the socket, and without it a restart would end all mounts. */
+static enum err serve_socket(struct serving *s, const struct ctl_ops *ops)
+{
+	enum err e = ctl_serve(s->d.paths.socket, ops, &s->ctl);
+	struct folder *f;
+
+	for (uint32_t i = 0; e == ERR_NOSPC && (f = loop_at(s->d.loop, i)); i++) {
+		struct files *files = host_files(f->host);
+
+		files_reserve_begin(files);
+		while (e == ERR_NOSPC && files_reserve_release(files))
+			e = ctl_serve(s->d.paths.socket, ops, &s->ctl);
+		files_reserve_end(files);
+		loop_put(s->d.loop, f);
+	}
+	return e;
+}
+
 static enum exits start(struct serving *s)
 {
 	struct loop_config lc = {.device = &s->d.device,
@@ -512,7 +530,7 @@ static enum exits start(struct serving *s)
 	manager_left_fini(&s->d.left);
 	handover_free(s->had);
 	s->had = NULL;
-	e = ctl_serve(s->d.paths.socket, &ops, &s->ctl);
+	e = serve_socket(s, &ops);
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot listen on %s: %s", s->d.paths.socket,
 			       err_text(e));

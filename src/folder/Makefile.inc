@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
+	src/folder/admission.c src/folder/admission.h \
 	src/folder/duplicates.c src/folder/duplicates.h \
 	src/folder/host.c src/folder/host.h \
 	src/folder/host_impl.h \

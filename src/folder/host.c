@@ -7,11 +7,14 @@
  * stepped by the same thread at once, so that a change leaves for the peers without a hop.
  *
  * I1  what a step decided is in the journal before anybody sees it: actions are carried out, and
- *     replies given, after the append
+ *     replies given, after the append.  The exception is a frame that a full disk refuses although
+ *     its space was allocated: it waits in memory, nothing is sent or synced meanwhile, and the
+ *     change is not acknowledged
  * I2  after a failed append, or when the node ran out of memory or rows, it is never stepped
  *     again; the next start replays
  * I3  while the view is made again (hoststart_rebuild()) nobody else steps or looks
  */
+#include "folder/admission.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -24,19 +27,19 @@
 #include <unistd.h>
 
 #define READ_TRIES 3
+#define SEGMENTS_IN_FREE_SPACE 16
+#define SEGMENT_BYTES_MIN (1u << 20)
 #define CREDIT_MAX (1u << 20)
 
 /* ---- steps ---- */
 
 static enum err journal(struct host *h, struct actions *a)
 {
-	uint64_t at;
-
 	if (a->journal.len == 0 || h->looking)
 		return ERR_OK;
 	if (a->journal.bad)
 		return fail(ERR_NOMEM);
-	return files_journal_append(h->files, wr_view(&a->journal), &at);
+	return files_journal_record(h->files, wr_view(&a->journal));
 }
 
 /*
@@ -55,17 +58,39 @@ static bool must_last(const struct event *ev, const struct actions *a)
 	       ev->kind == EV_COPIES || ev->kind == EV_PIN;
 }
 
+/* The step has happened, but its frame waits in memory (I1).  Returns the result for the caller. */
+static enum err after_deferral(struct host *h, const struct event *ev, struct actions *a,
+			       enum err e)
+{
+	hosthealth_wrote(h, ERR_NOSPC);
+	if (e || !admission_is_promise(ev->kind))
+		return e;
+	for (uint32_t i = 0; i < a->count; i++)
+		if (a->at[i].kind == ACT_NOTIFY)
+			a->at[i].notify.cause =
+				NULL; /* the kernel expects no change after an error */
+	return fail(ERR_NOSPC);
+}
+
+/* Not while no front could write down what the kernel has, nor while the journal lacks a frame. */
+static bool rebuild_is_due(struct host *h)
+{
+	return !h->front_left && node_wants_rebuild(h->node) &&
+	       !files_journal_is_deferred(h->files);
+}
+
 enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 {
 	enum err e = ERR_OK;
 
 	memset(a, 0, sizeof(*a));
 	host_lock(h);
+	h->staging -= ev->kind == EV_WRITE;
 	if (h->dead)
 		e = fail(ERR_IO);
 	size_t room = e || h->looking ? 0 : node_room(h->node, ev);
 	if (room)
-		e = files_journal_room(h->files, room);
+		e = admission_check(h->files, h->index, ev->kind, room);
 	ev->now_usec = clock_usec();
 	if (e) {
 		hosthealth_wrote(h, e);
@@ -90,15 +115,15 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 
 	if (!j && a->journal.len && !h->looking && must_last(ev, a))
 		j = files_sync(h->files);
-	if (j) {
+	if (j == ERR_NOSPC) {
+		e = after_deferral(h, ev, a, e);
+	} else if (j) {
 		hosthealth_stop(h, HOST_STOP_DISK, j); /* I2 */
 		actions_reset(a); /* I1 */
 		return j;
 	}
 	index_at(h->index, files_journal_end(h->files), marks_low(&h->marks));
-	/* Not while no front could write down what the kernel has. */
-	for (int k = 0; k < NODE_REBUILDS_MAX && !h->front_left && node_wants_rebuild(h->node);
-	     k++) {
+	for (int k = 0; k < NODE_REBUILDS_MAX && rebuild_is_due(h); k++) {
 		enum err r = hoststart_rebuild(h, a);
 
 		if (r)
@@ -456,13 +481,12 @@ uint64_t host_space_needed(const struct host *h, const struct files_space *s, si
 	return 2 * len + h->unsealed + MIN(s->data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
 }
 
-enum err host_room(struct host *h, struct inode_id inode, size_t len)
+static enum err check_room(struct host *h, struct inode_id inode, size_t len)
 {
 	struct files_space s;
+	enum err e =
+		reserve_fill(files_reserve(h->files)) ? files_space(h->files, &s) : fail(ERR_NOSPC);
 
-	if (atomic_fetch_sub(&h->credit, (int64_t)len) >= (int64_t)len)
-		return ERR_OK;
-	enum err e = files_space(h->files, &s);
 	if (e)
 		return e;
 	const uint64_t need = host_space_needed(h, &s, len);
@@ -475,8 +499,36 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 	const uint64_t before = room_for(h->reserved);
 	const uint64_t kept =
 		h->reserved_known && before <= left ? before : room_for(reserved_now(h));
+	/* One unsealed write keeps its whole segment, so segments shrink with the free space. */
+	if (have / SEGMENTS_IN_FREE_SPACE < DATA_SEGMENT_BYTES)
+		files_data_end_segment(
+			h->files, (uint32_t)MAX(have / SEGMENTS_IN_FREE_SPACE, SEGMENT_BYTES_MIN));
 	h->credit = (int64_t)MIN((left - MIN(left, kept)) / 4, (uint64_t)CREDIT_MAX);
 	return have < need || (left < kept && !has_reserved(h, inode)) ? fail(ERR_NOSPC) : ERR_OK;
+}
+
+enum err host_room(struct host *h, struct inode_id inode, size_t len)
+{
+	if (atomic_fetch_sub(&h->credit, (int64_t)len) >= (int64_t)len)
+		return ERR_OK;
+	enum err e = check_room(h, inode, len);
+
+	if (e != ERR_NOSPC)
+		return e;
+	hosttime_await_data_log(h);
+	e = check_room(h, inode, len);
+	if (e == ERR_NOSPC)
+		hosttime_refused(h);
+	return e;
+}
+
+static enum err stage(struct host *h, struct bytes data, uint64_t *addr)
+{
+	h->staging++;
+	const enum err e = files_data_write(h->files, data, addr);
+
+	h->staging -= e != ERR_OK;
+	return e;
 }
 
 enum err host_data(struct host *h, struct bytes data, struct event *ev)
@@ -484,14 +536,25 @@ enum err host_data(struct host *h, struct bytes data, struct event *ev)
 	ev->write.len = (uint32_t)data.len;
 	ev->write.first_byte = data.len ? data.at[0] : 0;
 	ev->write.sum = hash_xxh(data, 0);
-	const enum err e = files_data_write(h->files, data, &ev->write.addr);
+	enum err e = stage(h, data, &ev->write.addr);
 
+	if (e == ERR_NOSPC) { /* a quota, or btrfs: the free space has not shown it */
+		hosttime_await_data_log(h);
+		e = stage(h, data, &ev->write.addr);
+	}
 	hosthealth_wrote(h, e);
+	if (e == ERR_NOSPC)
+		hosttime_refused(h);
 	return e;
 }
 
 enum err host_fsync(struct host *h)
 {
+	if (files_journal_is_deferred(h->files)) {
+		host_lock(h);
+		(void)!files_journal_room(h->files, 0); /* the sync reports a failure */
+		host_unlock(h);
+	}
 	return files_sync(h->files);
 }
 
@@ -538,6 +601,15 @@ static enum err read_map(struct host *h, struct event *ev, uint8_t *buf)
 	return e;
 }
 
+static bool is_in_data_log(struct host *h, uint64_t addr)
+{
+	host_lock(h);
+	const bool used = node_segment_in_use(h->node, addr / DATA_SEGMENT_BYTES);
+
+	host_unlock(h);
+	return used;
+}
+
 static enum err read_copy(struct host *h, const struct event *ev, uint8_t *buf, uint32_t *done)
 {
 	uint32_t at = 0;
@@ -549,6 +621,8 @@ static enum err read_copy(struct host *h, const struct event *ev, uint8_t *buf, 
 
 		if (p->kind != PIECE_INLINE)
 			e = reader_copy(h->reader, p, 0, buf + at, n);
+		if (e == ERR_DAMAGED && p->kind == PIECE_DATA && !is_in_data_log(h, p->addr))
+			e = ERR_NOENT;
 		at += n;
 	}
 	if (!e)
@@ -706,6 +780,13 @@ void host_lacks(struct host *h, const struct event *ev)
 	host_unlock(h);
 }
 
+/* Under the lock: waiting for versions to be sealed and sent is of no use. */
+static bool is_stuck(struct host *h)
+{
+	return h->dead || files_broken(h->files) ||
+	       (h->health.no_space && sealer_wait(h->sealer, 0));
+}
+
 bool host_settle(struct host *h, unsigned timeout_ms)
 {
 	struct event ev = {.kind = EV_CUT};
@@ -718,7 +799,7 @@ bool host_settle(struct host *h, unsigned timeout_ms)
 	h->settling++;
 	bool idle = node_idle(h->node);
 
-	while (!idle && !h->dead && !files_broken(h->files) && r == 0) {
+	while (!idle && !is_stuck(h) && r == 0) {
 		r = pthread_cond_timedwait(&h->stepped, &h->lock, &until);
 		idle = node_idle(h->node);
 	}

@@ -177,6 +177,12 @@ struct host_residency {
 };
 enum err host_residency(struct host *h, struct inode_id inode, uint64_t until_usec,
 			struct host_residency *ret) MUST_USE;
+/* Give back now the parts of the data log that nothing needs any more.  This waits for an index
+ * commit, so call it without the lock and not on the loop's thread.  Returns the bytes freed. */
+uint64_t host_trim_data_log(struct host *h);
+/* Return true if a write was refused for lack of space, and no space was found since.  When that
+ * ends, the owner's timer is due.  Any thread. */
+bool host_lacks_space(struct host *h);
 enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group commit */
 enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
 

@@ -75,6 +75,7 @@ struct host_faults { /* hosthealth.c; under the lock, except for the atomic fiel
 	uint64_t seal_work; /* the last one that failed */
 	enum err seal_error;
 	_Atomic enum err private_error;
+	atomic_bool no_space; /* a write was refused, and hosttime.c has not seen space since */
 	_Atomic uint64_t refused_usec; /* see hosthealth_wrote(); 0: never */
 };
 struct host {
@@ -115,12 +116,15 @@ struct host {
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
 	uint64_t retry_usec; /* the node gets none before */
 	uint64_t chores_went; /* went, at the last ones */
+	uint64_t space_usec; /* when free space is looked for; 0: not due, UINT64_MAX: it is running
+			      */
 	uint64_t chores_usec; /* when they are due; 0: there are none */
 
 	_Atomic uint64_t unsealed; /* node_unsealed(), for writers, who hold no lock */
 	_Atomic uint64_t reserved; /* bytes, when EV_RESERVE was stepped last: no more are now */
 	atomic_bool reserved_known;
 	_Atomic int64_t credit; /* bytes that they may write before the disk is looked at again */
+	_Atomic int64_t staging; /* writes between host_data() and their step */
 	_Atomic int64_t arriving; /* host_arriving() */
 	pthread_mutex_t out_mutex;
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */
@@ -141,6 +145,8 @@ struct host {
 	/* the loop's thread alone */
 	uint64_t chores_journal; /* its end at the last ones */
 	uint32_t chores_busy; /* how many found it at work */
+
+	pthread_mutex_t trim_lock; /* of the next two; taken before the node's */
 	struct spare_segment spare[TRIM_SEGMENTS_MAX];
 	uint32_t spare_count;
 };
@@ -167,6 +173,10 @@ enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
 
 /* hosttime.c, under the lock: a step is over, which has written or wanted to. */
 void hosttime_stepped(struct host *h, uint64_t now, bool writes);
+/* Wait briefly for versions that are being sealed, then call host_trim_data_log().  No lock. */
+void hosttime_await_data_log(struct host *h);
+/* Look for free space from now on, because a write was refused outside a step.  No lock. */
+void hosttime_refused(struct host *h);
 void hosttime_entered(struct host *h); /* somebody has got the lock */
 
 /* hosthealth.c.  Stop the host for good, or note the result of a step; both under the lock. */
@@ -174,6 +184,10 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e);
 void hosthealth_stepped(struct host *h, const struct event *ev);
 /* Note the result of a write to the store.  Any thread. */
 void hosthealth_wrote(struct host *h, enum err e);
+
+/* Fill the reserve and the margins (folder/admission.h).  Returns false if writes are refused for
+ * lack of space.  Call it without the lock. */
+bool hosthealth_refill(struct host *h);
 
 /* Ask for host_tick() at usec at the latest.  Call it under the lock. */
 void host_schedule_tick(struct host *h, uint64_t usec);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* hosthealth.c - why a folder has stopped, or refuses or delays writes */
+#include "folder/admission.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
 
@@ -32,6 +33,8 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 
 void hosthealth_stepped(struct host *h, const struct event *ev)
 {
+	if (ev->kind == EV_SEALED && ev->sealed.err == ERR_NOSPC)
+		h->health.no_space = true;
 	if (ev->kind != EV_SEALED || (!ev->sealed.err && ev->sealed.work != h->health.seal_work))
 		return;
 	h->health.seal_work = ev->sealed.work;
@@ -47,10 +50,30 @@ static bool lacks_free_space(struct host *h)
 	       space.avail * space.block < host_space_needed(h, &space, LARGE_WRITE);
 }
 
+bool hosthealth_refill(struct host *h)
+{
+	const struct event make = {.kind = EV_MAKE};
+	enum err e = ERR_OK;
+
+	files_reserve_resize(h->files);
+	host_lock(h);
+	if (!h->dead && !h->looking)
+		e = admission_check(h->files, h->index, make.kind, node_room(h->node, &make));
+	host_unlock(h);
+	return e != ERR_NOSPC && !lacks_free_space(h);
+}
+
+bool host_lacks_space(struct host *h)
+{
+	return h->health.no_space;
+}
+
 /* statvfs() does not show a quota, or a btrfs that is out of space for metadata.  Such a refusal is
  * remembered until a write succeeds. */
 void hosthealth_wrote(struct host *h, enum err e)
 {
+	if (e == ERR_NOSPC)
+		h->health.no_space = true;
 	if (e == ERR_NOSPC && !lacks_free_space(h))
 		h->health.refused_usec = clock_usec();
 	else if (!e && h->health.refused_usec)
@@ -75,7 +98,7 @@ struct host_health host_health(struct host *h)
 		ret.stop = HOST_STOP_DISK;
 		ret.stop_error = ERR_IO;
 	}
-	ret.disk_full = lacks_free_space(h) || ret.index_error == ERR_NOSPC ||
+	ret.disk_full = !hosthealth_refill(h) || ret.index_error == ERR_NOSPC ||
 			(refused_usec && clock_usec() - refused_usec < REFUSAL_USEC);
 	/* These two follow from a stop or a full disk, and end with it. */
 	if (ret.stop || ret.index_error == ERR_NOSPC)

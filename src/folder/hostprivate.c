@@ -65,9 +65,10 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 	 */
 	of->health.private_error = host_has_private(of) ? e : ERR_OK;
 	if (e) {
-		report(REPORT_ERROR,
-		       "cannot open the store of ignored files %s: %s. Check it with peerfs fsck.",
-		       path, err_text(e));
+		report(REPORT_ERROR, "cannot open the store of ignored files %s: %s. %s", path,
+		       err_text(e),
+		       e == ERR_NOSPC ? "Free some space on that disk."
+				      : "Check it with peerfs fsck.");
 		return e;
 	}
 	(*ret)->parent = of;

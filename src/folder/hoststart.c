@@ -344,11 +344,19 @@ static enum err start_index(struct host *h, bool afresh)
 		if (e)
 			return e;
 	}
-	enum err e = index_open(h->index_dir, SCHEMA_VERSION, before_commit, h, &h->index);
+	enum err e;
 
-	if (!e)
-		index_lock_with(h->index, index_lock_cb, index_unlock_cb, h);
-	return e;
+	files_reserve_begin(h->files);
+	do
+		e = index_open(h->index_dir, SCHEMA_VERSION, before_commit, h, &h->index);
+	while (e == ERR_NOSPC && files_reserve_release(h->files));
+	files_reserve_end(h->files);
+	if (e)
+		return e;
+	index_lock_with(h->index, index_lock_cb, index_unlock_cb, h);
+	if (!h->looking)
+		index_use_reserve(h->index, files_reserve(h->files));
+	return ERR_OK;
 }
 
 static enum err start_node(struct host *h)
@@ -486,7 +494,11 @@ static enum err settle_here(struct host *h)
 	if (!begun)
 		return ERR_OK;
 	l.machine = machine_of(h->store);
-	return files_set_local(h->files, &l);
+	enum err e = files_sync(h->files);
+
+	if (!e)
+		e = files_set_local(h->files, &l);
+	return e == ERR_NOSPC ? ERR_OK : e; /* the next start then begins anew once more */
 }
 
 static enum err start_reader(struct host *h)
@@ -571,6 +583,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	(void)pthread_mutex_init(&h->out_mutex, NULL);
 	(void)pthread_mutex_init(&h->small, NULL);
 	(void)pthread_mutex_init(&h->journal.mutex, NULL);
+	(void)pthread_mutex_init(&h->trim_lock, NULL);
 	(void)pthread_rwlock_init(&h->front_lock, NULL);
 	clock_cond_init(&h->stepped);
 	eventcount_init(&h->changes);
@@ -604,6 +617,7 @@ static void host_free(struct host *h)
 	(void)pthread_cond_destroy(&h->stepped);
 	(void)pthread_cond_destroy(&h->rebuilt);
 	(void)pthread_rwlock_destroy(&h->front_lock);
+	(void)pthread_mutex_destroy(&h->trim_lock);
 	(void)pthread_mutex_destroy(&h->small);
 	(void)pthread_mutex_destroy(&h->journal.mutex);
 	(void)pthread_mutex_destroy(&h->out_mutex);
@@ -730,6 +744,7 @@ enum err host_open(const struct host_config *c, struct host **ret)
 		host_free(h);
 		return e;
 	}
+	(void)hosthealth_refill(h);
 	*ret = h;
 	return ERR_OK;
 }

@@ -7,8 +7,11 @@
  * or read much: what found no room is tried again, and disk and memory that are not needed any more
  * are given back.
  *
- * I1  a data log segment is removed when no row has needed it for a while, and the index has
- *     committed that: so neither memory nor a replay refers to it
+ * After a write was refused for lack of space, a job looks for space once a second.  It gives back
+ * the data log and refills the reserve, and it ends the waits that the full disk has caused.
+ *
+ * I1  a data log segment is removed when no row needs it, no write to it still awaits its step, and
+ *     the index has committed that: so neither memory nor a replay refers to it
  */
 #include "folder/host_impl.h"
 #include "folder/hostjournal.h"
@@ -24,6 +27,11 @@
 #define SPARE_USEC 30000000 /* a write between data log and step takes no longer */
 #define SPARE_BYTES_MIN (1u << 20) /* of the last segment: less is not worth the wake-ups */
 #define RETRY_USEC 1000000
+#define FREEING_RETRY_USEC 2000
+#define SEALING_WAIT_MS 10000 /* a write that lacks space waits this long for the sealer */
+#define LOW_SPACE_FACTOR                                                                           \
+	4 /* with less free space than so many data logs, it is trimmed at once                    \
+	   */
 
 static void want_chores(struct host *h, uint64_t now)
 {
@@ -49,7 +57,8 @@ static uint64_t next_due(const struct host *h)
 	if (h->dead)
 		return UINT64_MAX;
 	const uint64_t deadline = node_deadline(h->node),
-		       node = MIN(MAX(deadline, h->retry_usec), h->care.usec);
+		       care = h->space_usec ? MIN(h->care.usec, h->space_usec) : h->care.usec,
+		       node = MIN(MAX(deadline, h->retry_usec), care);
 
 	const uint64_t due = h->journal.due_usec ? MIN(node, h->journal.due_usec) : node;
 
@@ -60,8 +69,18 @@ void hosttime_stepped(struct host *h, uint64_t now, bool writes)
 {
 	if (writes)
 		want_chores(h, now);
+	if (h->health.no_space && !h->space_usec)
+		h->space_usec = now + RETRY_USEC;
 	atomic_store_explicit(&h->unsealed, node_unsealed(h->node), memory_order_relaxed);
 	host_schedule_tick(h, next_due(h));
+}
+
+void hosttime_refused(struct host *h)
+{
+	host_lock(h);
+	h->health.no_space = true;
+	hosttime_stepped(h, clock_usec(), false);
+	host_unlock(h);
 }
 
 /* Not until they have caught up: behind a large file that may take minutes. */
@@ -100,14 +119,22 @@ static void keep_told(struct host *h)
 	}
 }
 
+struct trim {
+	struct host *h;
+	bool hurry; /* the disk is short of space */
+	bool awaits_commit; /* result: a segment can go after the next index commit */
+};
+
 /* Whether segment must stay (I1). */
 static bool segment_needed(void *arg, uint64_t segment)
 {
-	struct host *h = arg;
+	struct trim *t = arg;
+	struct host *h = t->h;
 	const uint64_t now = clock_usec();
 	struct spare_segment *s = h->spare, *const end = s + h->spare_count;
 
 	host_lock(h);
+	const bool no_writers = t->hurry && !h->staging;
 	const bool used = h->dead || node_segment_in_use(h->node, segment);
 	const uint64_t commit = index_commit_due(h->index);
 
@@ -117,17 +144,19 @@ static bool segment_needed(void *arg, uint64_t segment)
 	while (s < end && s->no != segment)
 		s++;
 	if (s == end) {
-		if (!used && h->spare_count < TRIM_SEGMENTS_MAX)
-			h->spare[h->spare_count++] =
-				(struct spare_segment){.no = segment, .since_usec = now};
-		return true;
+		if (used || h->spare_count == TRIM_SEGMENTS_MAX)
+			return true;
+		h->spare[h->spare_count++] =
+			(struct spare_segment){.no = segment, .since_usec = now};
 	}
 	if (!s->rested) {
-		s->rested = now >= s->since_usec + SPARE_USEC;
+		s->rested = no_writers || now >= s->since_usec + SPARE_USEC;
 		s->commit = commit;
 	}
-	if (!used && (!s->rested || index_commits(h->index) < s->commit))
+	if (!used && (!s->rested || index_commits(h->index) < s->commit)) {
+		t->awaits_commit |= s->rested;
 		return true;
+	}
 	*s = h->spare[--h->spare_count];
 	return used;
 }
@@ -141,14 +170,97 @@ void host_keep_memory(void)
 	(void)mallopt(M_ARENA_MAX, 1);
 }
 
-static void trim_data(struct host *h)
+/* Returns true if more can go after an index commit. */
+static bool trim_data(struct host *h, bool hurry)
 {
+	struct trim t = {.h = h, .hurry = hurry};
+
+	(void)pthread_mutex_lock(&h->trim_lock);
 	host_lock(h);
 	const bool used = h->dead || node_segment_in_use(h->node, files_data_segment(h->files));
 	host_unlock(h);
 	if (!used)
-		files_data_end_segment(h->files, SPARE_BYTES_MIN);
-	files_data_trim(h->files, files_data_segment(h->files), segment_needed, h);
+		files_data_end_segment(h->files, hurry ? 1 : SPARE_BYTES_MIN);
+	files_data_trim(h->files, files_data_segment(h->files), segment_needed, &t);
+	(void)pthread_mutex_unlock(&h->trim_lock);
+	return t.awaits_commit;
+}
+
+static uint64_t data_log_bytes(struct host *h)
+{
+	struct files_space s;
+
+	return files_space(h->files, &s) ? 0 : s.data_bytes;
+}
+
+uint64_t host_trim_data_log(struct host *h)
+{
+	const uint64_t before = data_log_bytes(h);
+
+	if (h->looking || !before)
+		return 0;
+	/* A segment that is not synced stays open, and cannot be removed. */
+	if (!files_sync(h->files) && trim_data(h, true) && !index_flush(h->index))
+		(void)trim_data(h, true);
+	const uint64_t after = data_log_bytes(h);
+
+	if (after < before)
+		files_update_space(h->files);
+	return before - MIN(before, after);
+}
+
+void hosttime_await_data_log(struct host *h)
+{
+	if (!h->health.no_space) /* only the first refusal is slow */
+		(void)sealer_wait(h->sealer, SEALING_WAIT_MS);
+	if (data_log_bytes(h) > h->unsealed)
+		(void)host_trim_data_log(h);
+}
+
+/* A job of the pool. */
+static void look_for_space(void *host)
+{
+	struct host *h = host;
+
+	if (!host_trim_data_log(h))
+		files_update_space(h->files);
+	const bool full = !hosthealth_refill(h);
+
+	host_lock(h);
+	const uint64_t now = clock_usec();
+
+	h->health.no_space = full;
+	h->space_usec = full ? now + RETRY_USEC : 0;
+	if (!full) {
+		h->retry_usec = h->care.usec = 0;
+		h->chores_usec = now;
+		eventcount_signal(&h->changes);
+	}
+	host_schedule_tick(h, next_due(h));
+	host_unlock(h);
+}
+
+/* Call it under the lock. */
+static void start_looking_for_space(struct host *h, uint64_t now)
+{
+	if (!h->dead && h->space_usec && h->space_usec <= now)
+		h->space_usec =
+			pool_submit(h->pool, look_for_space, h) ? now + RETRY_USEC : UINT64_MAX;
+}
+
+/* Trim the data log as a chore.  If it is large for the free space, leave that to the job. */
+static void trim_data_later(struct host *h, uint64_t now)
+{
+	struct files_space s;
+
+	(void)trim_data(h, false);
+	if (files_space(h->files, &s) || !s.blocks || s.data_bytes <= h->unsealed ||
+	    s.avail * s.block / LOW_SPACE_FACTOR >= s.data_bytes)
+		return;
+	host_lock(h);
+	if (!h->space_usec)
+		h->space_usec = now;
+	host_unlock(h);
 }
 
 static void chores(struct host *h, uint64_t now, bool busy)
@@ -159,7 +271,8 @@ static void chores(struct host *h, uint64_t now, bool busy)
 
 	h->chores_journal = end;
 	sealer_retry(h->sealer);
-	trim_data(h);
+	trim_data_later(h, now);
+	(void)hosthealth_refill(h);
 	host_lock(h);
 	h->chores_went = h->went;
 	const bool rested = !give_back || h->dead || index_rest(h->index);
@@ -196,7 +309,10 @@ static void tick_node(struct host *h, uint64_t now)
 	if (!host_step(h, &ev))
 		return;
 	host_lock(h);
-	h->retry_usec = now + RETRY_USEC; /* a full disk: not in circles */
+	/* A full disk: not in circles, but work that frees space goes on. */
+	const bool frees = !h->dead && h->care.evicting;
+
+	h->retry_usec = now + (frees ? FREEING_RETRY_USEC : RETRY_USEC);
 	host_unlock(h);
 	ev = (struct event){.kind = EV_TICK};
 	ev.tick.full = true; /* but reads that waited long enough end all the same */
@@ -243,6 +359,7 @@ void host_tick(struct host *h)
 	const bool journal_due = h->journal.due_usec && h->journal.due_usec <= now;
 	const bool busy = was_busy(h), jumped = clock_has_jumped(h);
 
+	start_looking_for_space(h, now);
 	if (chores_due) {
 		h->chores_usec = 0;
 		h->chores_went = UINT64_MAX; /* their own looks count for nothing */

@@ -29,13 +29,14 @@ static void drop(struct host *h, uint64_t session, enum err e)
 	link_close(host_link(h), session, e == ERR_FORGED ? ERR_MALFORMED : e);
 }
 
-static void step(struct host *h, struct event *ev)
+/* Returns false if the disk is full. */
+static bool step(struct host *h, struct event *ev)
 {
 	enum err e = host_step(h, ev);
 
-	if (e == ERR_MALFORMED || e == ERR_FORGED || e == ERR_NOSPC ||
-	    (e == ERR_FULL && ev->kind == EV_UP))
+	if (e == ERR_MALFORMED || e == ERR_FORGED || (e == ERR_FULL && ev->kind == EV_UP))
 		drop(h, ev->peer, e);
+	return e != ERR_NOSPC;
 }
 
 void inbox_up(struct host *h, const struct link_up *up)
@@ -117,7 +118,7 @@ static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct
 	t->bill.records = b->count;
 	t->bill.bytes += info.plain_len; /* few bytes may inflate to many */
 	ev.bundle.take = b;
-	step(h, &ev);
+	t->no_space = !step(h, &ev);
 }
 
 /* ---- pieces ---- */
@@ -295,7 +296,7 @@ static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
 		step(h, ev);
 }
 
-static void on_control(struct host *h, uint64_t session, struct bytes whole,
+static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		       const struct wire_message *m)
 {
 	struct event ev = {.peer = session};
@@ -344,9 +345,9 @@ static void on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_NEED:
 	case WIRE_PING: /* the link's own */
 	case WIRE_PONG:
-		return;
+		return true;
 	}
-	step(h, &ev);
+	return step(h, &ev);
 }
 
 /* Whether a piece was asked for is known when it is hashed: it is charged for with the next. */
@@ -400,6 +401,6 @@ struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes m
 	else if (event_of_names(&m, &ev))
 		on_names(h, &ev, &t);
 	else
-		on_control(h, session, message, &m);
+		t.no_space = !on_control(h, session, message, &m);
 	return t;
 }

@@ -18,6 +18,7 @@ struct inbox_told { /* of a message */
 	struct conduct_bill bill;
 	bool unreadable; /* it was a bundle that author has signed, and that holds no records */
 	struct device_id author;
+	bool no_space; /* it was refused because the disk is full, and may be given again */
 };
 struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message);
 void inbox_down(struct host *h, uint64_t session);

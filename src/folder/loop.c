@@ -497,6 +497,7 @@ static void on_beat(uv_timer_t *t)
 	loop_refresh_seen(l);
 	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
 		host_tick(f->host);
+		loop_link_catch_up(l, f);
 		int due = host_timeout(f->host);
 
 		if (due >= 0)

@@ -17,6 +17,11 @@ struct session {
 	enum report_level log_level; /* for its start and end */
 	uint64_t slept; /* clock_slept_usec() at its last message */
 	struct loop_session shown;
+	struct wr refused; /* the first bundle that the full disk did not take */
+	uint64_t refused_usec; /* the last one */
+	uint64_t burst_count,
+		burst_bytes; /* refused without a pause or a repetition of the first */
+	bool missed; /* another message was refused, which the peer does not repeat */
 };
 struct loop {
 	struct loop_config c;
@@ -44,6 +49,8 @@ struct loop {
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
 struct link_ops loop_link_ops(struct loop *l);
+/* Catch up with the peers of a folder whose disk was full, if it has space again. */
+void loop_link_catch_up(struct loop *l, const struct folder *f);
 
 /* ---- loop_members.c ---- */
 void loop_announce_name(struct loop *l, struct folder *f);

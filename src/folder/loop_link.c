@@ -7,6 +7,9 @@
 #include "folder/inbox.h"
 #include "folder/loop_impl.h"
 #include "os/clock.h"
+#include "replica/oplog/spread.h"
+
+#define BURST_WINDOWS UINT64_C(4)
 
 struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d)
 {
@@ -125,6 +128,51 @@ static void note_unreadable(struct loop *l, struct folder *f, const struct devic
 	conduct_keep(l, f, author, &c);
 }
 
+/* Return true if the peer has sent far more refused bundles in a row than its window allows. */
+static bool is_flooding(struct session *s, struct bytes message)
+{
+	const uint64_t now = clock_usec();
+
+	if (now - s->refused_usec > SPREAD_AGAIN_USEC / 2 ||
+	    bytes_equal(message, wr_view(&s->refused)))
+		s->burst_count = s->burst_bytes = 0;
+	s->refused_usec = now;
+	s->burst_count++;
+	s->burst_bytes += message.len;
+	return s->burst_count > BURST_WINDOWS * SPREAD_WINDOW_COUNT ||
+	       s->burst_bytes > BURST_WINDOWS * SPREAD_WINDOW_BYTES;
+}
+
+/*
+ * A full disk does not end a session.  A peer sends its bundles again until they are acknowledged,
+ * but after a few attempts only once a minute.  Acknowledging the first of them ends that pause.
+ */
+static void note_refused(struct loop *l, struct session *s, struct bytes message)
+{
+	if ((s->joining && !s->member) || is_flooding(s, message))
+		link_close(l->link, s->id, ERR_NOSPC);
+	else if (message.at[0] != WIRE_BUNDLE)
+		s->missed = true;
+	else if (!s->refused.len)
+		wr_bytes(&s->refused, message);
+}
+
+void loop_link_catch_up(struct loop *l, const struct folder *f)
+{
+	for (uint32_t i = 0; i < l->session_count && !host_lacks_space(f->host); i++) {
+		struct session *s = &l->sessions[i];
+
+		if (s->folder != f)
+			continue;
+		if (s->refused.len && !inbox_message(f->host, s->id, wr_view(&s->refused)).no_space)
+			wr_fini(&s->refused);
+		if (s->missed) { /* a new session exchanges everything again */
+			s->missed = false;
+			link_close(l->link, s->id, ERR_AGAIN);
+		}
+	}
+}
+
 /* Who is no member yet has too few bytes to be a burden: LINK_JOINER_BYTES. */
 static void on_message(void *arg, uint64_t id, struct bytes message)
 {
@@ -135,6 +183,8 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 		return;
 	const struct inbox_told t = inbox_message(s->folder->host, id, message);
 
+	if (t.no_space)
+		note_refused(l, s, message);
 	if (t.unreadable)
 		note_unreadable(l, s->folder, &t.author);
 	s->slept = clock_slept_usec();
@@ -173,6 +223,7 @@ static void on_down(void *arg, uint64_t id, enum err why)
 	if (s->member)
 		loop_note_seen(l, s, why == ERR_TIMEDOUT ? LINK_DEAD_MS : 0);
 	inbox_down(f->host, id);
+	wr_fini(&s->refused);
 	loop_lock(l);
 	*s = l->sessions[--l->session_count];
 	loop_unlock(l);

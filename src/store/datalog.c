@@ -31,6 +31,7 @@ struct segment {
 	uint32_t used;
 	unsigned busy; /* writers in it, or a sync */
 	bool dirty;
+	bool ended; /* it takes no more writes */
 };
 struct datalog {
 	pthread_mutex_t lock;
@@ -44,6 +45,7 @@ struct datalog {
 	uint32_t last; /* highest number whose file exists */
 	bool dir_dirty;
 	uint64_t bytes;
+	uint64_t written, synced; /* totals of this run */
 	struct map *rotten; /* end of a range -> its address; NULL: there are none */
 };
 
@@ -129,7 +131,7 @@ static void close_done(struct datalog *d)
 
 	for (size_t k = 0; k < d->open_count; k++) {
 		struct segment *s = &d->open[k];
-		if (k + 1 < d->open_count && s->busy == 0 && !s->dirty)
+		if ((k + 1 < d->open_count || s->ended) && s->busy == 0 && !s->dirty)
 			(void)close(s->fd);
 		else
 			d->open[keep++] = *s;
@@ -163,7 +165,7 @@ static enum err reserve(struct datalog *d, uint32_t len, struct segment *ret)
 {
 	struct segment *s = d->open_count ? &d->open[d->open_count - 1] : NULL;
 
-	if (!s || d->segment_bytes - s->used < len) {
+	if (!s || s->ended || d->segment_bytes - s->used < len) {
 		enum err e = roll(d);
 		if (e)
 			return e;
@@ -185,6 +187,7 @@ static void write_done(struct datalog *d, const struct segment *range, uint32_t 
 	s->busy--;
 	if (!e) {
 		s->dirty = true;
+		d->written += len;
 	} else {
 		if (s->used == range->used + len) {
 			s->used = range->used;
@@ -304,6 +307,7 @@ enum err datalog_sync(struct datalog *d)
 
 	(void)pthread_mutex_lock(&d->sync_lock);
 	(void)pthread_mutex_lock(&d->lock);
+	const uint64_t written = d->written;
 	bool dir = d->dir_dirty;
 	d->dir_dirty = false;
 	(void)pthread_mutex_unlock(&d->lock);
@@ -311,6 +315,9 @@ enum err datalog_sync(struct datalog *d)
 		e = fdio_sync_dir(d->dirfd, "data log", d->broken);
 	while (!e)
 		e = sync_one(d, &no);
+	(void)pthread_mutex_lock(&d->lock);
+	d->synced = written;
+	(void)pthread_mutex_unlock(&d->lock);
 	(void)pthread_mutex_unlock(&d->sync_lock);
 	return e == ERR_NOENT ? ERR_OK : e;
 }
@@ -325,12 +332,11 @@ static void remove_segment(struct datalog *d, uint32_t no)
 	fd = openat(d->dirfd, name, O_RDWR | O_CLOEXEC);
 	if (fd < 0 || fdio_size(fd, &size))
 		return;
-	if (no == d->last) { /* I2 */
-		if (ftruncate(fd, 0) < 0)
-			return;
-	} else if (unlinkat(d->dirfd, name, 0) < 0) {
+	/* XFS frees the blocks of an unlinked file only later. */
+	const bool emptied = ftruncate(fd, 0) == 0;
+
+	if (no == d->last ? !emptied : unlinkat(d->dirfd, name, 0) < 0) /* I2 */
 		return;
-	}
 	fdcache_forget(d->readers, no);
 	d->bytes -= MIN(size, d->bytes);
 }
@@ -367,17 +373,30 @@ void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, u
 void datalog_end_segment(struct datalog *d, uint32_t bytes_min)
 {
 	(void)pthread_mutex_lock(&d->lock);
-	if (d->open_count && d->open[d->open_count - 1].used >= bytes_min)
-		(void)roll(d); /* else it is written on */
+	if (d->open_count && d->open[d->open_count - 1].used >= bytes_min &&
+	    roll(d) == ERR_NOSPC) { /* a full XFS creates no file; else it is written on */
+		d->open[d->open_count - 1].ended = true;
+		close_done(d);
+	}
 	(void)pthread_mutex_unlock(&d->lock);
 }
 
 uint64_t datalog_segment(struct datalog *d)
 {
 	(void)pthread_mutex_lock(&d->lock);
-	uint64_t no = d->open_count ? d->open[d->open_count - 1].no : (uint64_t)d->last + 1;
+	const struct segment *s = d->open_count ? &d->open[d->open_count - 1] : NULL;
+	uint64_t no = s && !s->ended ? s->no : (uint64_t)d->last + 1;
 	(void)pthread_mutex_unlock(&d->lock);
 	return no;
+}
+
+uint64_t datalog_unsynced(struct datalog *d)
+{
+	(void)pthread_mutex_lock(&d->lock);
+	const uint64_t bytes = d->written - d->synced;
+
+	(void)pthread_mutex_unlock(&d->lock);
+	return bytes;
 }
 
 uint64_t datalog_bytes(struct datalog *d)

@@ -26,6 +26,7 @@ void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, u
 		  void *arg);
 void datalog_end_segment(struct datalog *d, uint32_t bytes_min);
 uint64_t datalog_segment(struct datalog *d);
+uint64_t datalog_unsynced(struct datalog *d); /* bytes written since the last sync began */
 uint64_t datalog_bytes(struct datalog *d);
 
 #endif

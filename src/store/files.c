@@ -30,6 +30,7 @@
 struct files {
 	int dirfd, lock_fd;
 	bool look; /* nothing is written */
+	bool on_btrfs; /* whose free space changes only at write-back and at a commit */
 	atomic_bool broken;
 	pthread_mutex_t sync_lock;
 	pthread_mutex_t local_lock;
@@ -195,6 +196,13 @@ static enum err open_parts(struct files *f)
 	return e;
 }
 
+static bool is_btrfs(int fd)
+{
+	struct statfs fs;
+
+	return fstatfs(fd, &fs) == 0 && (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC;
+}
+
 static enum err open_store(const char *store, bool look, struct files **ret)
 {
 	struct files *f = calloc(1, sizeof(*f));
@@ -222,6 +230,7 @@ static enum err open_store(const char *store, bool look, struct files **ret)
 		files_close(f);
 		return e;
 	}
+	f->on_btrfs = is_btrfs(f->dirfd);
 	files_reserve_resize(f);
 	*ret = f;
 	return ERR_OK;
@@ -507,9 +516,7 @@ enum err files_pack_verify(struct files *f, const struct pack_watch *watch, uint
 
 void files_update_space(struct files *f)
 {
-	struct statfs fs;
-
-	if (fstatfs(f->dirfd, &fs) == 0 && (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC)
+	if (f->on_btrfs)
 		(void)syncfs(f->dirfd);
 }
 
@@ -519,6 +526,8 @@ enum err files_space(struct files *f, struct files_space *ret)
 
 	if (fstatvfs(f->dirfd, &sv) < 0)
 		return report_sys("read the free space of the store", NULL);
+	if (f->on_btrfs)
+		sv.f_bavail -= MIN(sv.f_bavail, datalog_unsynced(f->data) / sv.f_frsize);
 	*ret = (struct files_space){
 		.block = sv.f_frsize,
 		.blocks = sv.f_blocks,

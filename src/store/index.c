@@ -15,8 +15,11 @@
  * I3  the read transaction is reset only under the node's lock and outside kv calls, so what get
  *     and next lent stays until the next call; it is no older than the last dropped frozen map
  * I4  frozen is not NULL until it is committed: rows that LMDB did not take are kept
- * I5  the environment is never open twice, which lmdb.h forbids: closing one of two destroys the
- *     mutexes of the other.  It is open whenever there is a frozen map or a read transaction.
+ * I5  the environment is never open twice, which lmdb.h forbids.  It is open whenever there is a
+ *     transaction.
+ * I6  LMDB does no locking (MDB_NOLOCK), so it protects only the last commit from a writer.  The
+ *     read transaction is therefore on the last commit when a write transaction begins, and is not
+ *     renewed until that has ended: it could read a meta page that is being written.
  *
  * In LMDB rows stand in blocks with sums (store/shelf): the index is derived, and rot is a reason
  *to make it again, not to show a wrong file.
@@ -50,6 +53,8 @@
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define FULL_BELOW (1u << 20) /* free bytes at which a short write means a full disk */
 #define OVERFULL 8
+#define MARGIN_MIN (UINT64_C(512) << 10) /* see index_room() */
+#define MARGIN_MAX (UINT64_C(16) << 20)
 #define BLOCKS_KEPT 64 /* by LMDB: so few are not worth a new environment */
 
 struct position {
@@ -58,8 +63,8 @@ struct position {
 struct index {
 	struct kv kv;
 	char dir[PATH_MAX], path[PATH_MAX]; /* the second: of LMDB's data */
-	struct shelf db; /* db.env is NULL if index_rest() could not open it again */
-	size_t closed_txn; /* the last transaction before index_rest() closed it */
+	struct shelf db; /* db.env is NULL if reopen() has failed */
+	size_t closed_txn; /* the last transaction before reopen() closed it */
 	uint64_t layout;
 	uint64_t boot, committed_boot; /* now, and at the commit that was found; 0: none was */
 	/* under the node's lock */
@@ -70,6 +75,8 @@ struct index {
 	size_t rows_max; /* of active; it may have OVERFULL times as many before writers wait */
 	size_t blocks_most; /* that one transaction of this environment has changed */
 	uint64_t freezes;
+	uint64_t live_bytes; /* of the pages that the last commit uses */
+	uint64_t allocated; /* the file has blocks up to there, also beyond its end */
 	struct wr scratch;
 	MDB_txn *read;
 	struct shelf_reader shelf;
@@ -91,6 +98,7 @@ struct index {
 	void (*lock)(void *arg);
 	void (*unlock)(void *arg);
 	void *lock_arg;
+	struct reserve *reserve; /* or NULL */
 };
 
 static enum err lmdb_err(int r)
@@ -160,7 +168,7 @@ static size_t last_txn(const struct shelf *db)
 	return mdb_env_info(db->env, &info) == 0 ? info.me_last_txnid : 0;
 }
 
-/* Open the environment if index_rest() has closed it.  Call with the node's lock held. */
+/* Open the environment if reopen() has left it closed.  Call with the node's lock held. */
 static enum err ensure_open(struct index *x)
 {
 	if (x->db.env)
@@ -220,6 +228,29 @@ static void read_close(struct index *x)
 		mdb_txn_abort(x->read);
 	x->shelf.cursor = NULL;
 	x->read = NULL;
+}
+
+/* An index may be deleted at any time: what is opened by its name then is not this one. */
+static bool is_in_place(const struct index *x)
+{
+	struct stat has, named;
+	int fd;
+
+	return mdb_env_get_fd(x->db.env, &fd) == 0 && fstat(fd, &has) == 0 &&
+	       stat(x->path, &named) == 0 && has.st_dev == named.st_dev &&
+	       has.st_ino == named.st_ino;
+}
+
+/* Close the environment and open it again.  Call with the node's lock held. */
+static void reopen(struct index *x)
+{
+	if (!is_in_place(x))
+		return;
+	read_close(x);
+	x->closed_txn = last_txn(&x->db);
+	x->blocks_most = 0;
+	shelf_close(&x->db); /* I5 */
+	(void)ensure_open(x); /* after a failure the next read or drain tries again */
 }
 
 static enum err stored_get(struct index *x, struct bytes key, struct bytes *ret)
@@ -374,6 +405,28 @@ void index_at(struct index *x, uint64_t journal, uint64_t pack)
 	x->active_at = (struct position){journal, pack};
 }
 
+/*
+ * A commit writes a new copy of each page that it changes, and the old copy is free only two
+ * commits later.  Freeing contents changes pages all over the index.
+ */
+enum err index_room(struct index *x, size_t bytes, unsigned commits)
+{
+	const uint64_t waiting =
+		bytes + map_bytes(x->active) + (x->frozen ? map_bytes(x->frozen) : 0);
+	const uint64_t need =
+		x->live_bytes + waiting + commits * (MIN(x->live_bytes, MARGIN_MAX) + MARGIN_MIN);
+	int fd;
+
+	if (need <= x->allocated || !x->db.env || mdb_env_get_fd(x->db.env, &fd))
+		return ERR_OK;
+	const uint64_t goal = (need / MARGIN_MIN + 1) * MARGIN_MIN;
+
+	if (fdio_ahead(fd, x->allocated, goal - x->allocated) == ERR_NOSPC)
+		return fail(ERR_NOSPC);
+	x->allocated = goal; /* any other error is for the commit to find */
+	return ERR_OK;
+}
+
 bool index_is_behind(const struct index *x)
 {
 	return x->behind;
@@ -438,51 +491,83 @@ static enum err grow(struct index *x)
 	return r ? lmdb_fail("grow", r) : ERR_OK;
 }
 
+static bool is_nearly_full(int fd, uint64_t bytes)
+{
+	struct statvfs sv;
+
+	return fstatvfs(fd, &sv) == 0 && (uint64_t)sv.f_bavail * sv.f_frsize < bytes + FULL_BELOW;
+}
+
 /*
  * LMDB says EIO when the kernel wrote less than it was given, which is how a disk fills up.  The
  * next transaction writes all its pages anew, so trying again hides nothing.
  */
 static enum err drain_err(struct index *x, int r)
 {
-	struct statvfs sv;
 	int fd;
 
-	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0 && fstatvfs(fd, &sv) == 0 &&
-	    (uint64_t)sv.f_bavail * sv.f_frsize < map_bytes(x->frozen) + FULL_BELOW)
+	if (r == EIO && mdb_env_get_fd(x->db.env, &fd) == 0 &&
+	    is_nearly_full(fd, map_bytes(x->frozen) + x->live_bytes))
 		return fail(ERR_NOSPC);
 	const enum err e = lmdb_err(r);
 	return e == ERR_DAMAGED ? shelf_err(x, r) : e;
 }
 
+static uint64_t live_bytes(const struct index *x, MDB_txn *txn)
+{
+	MDB_stat s;
+
+	if (mdb_stat(txn, x->db.rows, &s))
+		return 0;
+	return (uint64_t)(s.ms_branch_pages + s.ms_leaf_pages + s.ms_overflow_pages) * s.ms_psize;
+}
+
 /* One transaction with the frozen map's rows and position (I1, I2). */
-static enum err drain_once(struct index *x, size_t *blocks, bool *map_full)
+static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool *map_full)
 {
 	MDB_txn *txn;
-	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
 
 	*map_full = false;
+	x->lock(x->lock_arg);
+	enum err e = read_begin(x); /* I6 */
+
+	x->unlock(x->lock_arg);
+	if (e)
+		return e;
+	int r = mdb_txn_begin(x->db.env, NULL, 0, &txn);
+
 	if (r)
 		return drain_err(x, r);
 	r = shelf_change(txn, x->db.rows, x->frozen, blocks);
 	if (!r)
 		r = put_position(x, txn, &x->frozen_at);
-	enum err e = r ? ERR_OK : x->before_commit(x->before_arg);
+	*live = live_bytes(x, txn);
+	e = r ? ERR_OK : x->before_commit(x->before_arg);
 	if (r || e)
 		mdb_txn_abort(txn);
 	else
 		r = mdb_txn_commit(txn);
 	*map_full = r == MDB_MAP_FULL;
-	return e ? e : drain_err(x, r);
+	if (e)
+		return e;
+	e = drain_err(x, r);
+	if (e == ERR_NOSPC) { /* if that was the meta page, LMDB refuses all further transactions */
+		x->lock(x->lock_arg);
+		reopen(x);
+		x->unlock(x->lock_arg);
+	}
+	return e;
 }
 
 static enum err drain(struct index *x)
 {
 	size_t blocks = 0;
+	uint64_t live = 0;
 	bool map_full;
 	enum err e;
 
 	do {
-		e = drain_once(x, &blocks, &map_full);
+		e = drain_once(x, &blocks, &live, &map_full);
 		if (map_full)
 			e = grow(x);
 	} while (map_full && !e);
@@ -495,6 +580,7 @@ static enum err drain(struct index *x)
 	x->lock(x->lock_arg);
 	struct map *old = x->frozen;
 	x->frozen = NULL;
+	x->live_bytes = live;
 	x->rows_max = INDEX_DRAIN_BLOCKS * MAX(map_count(old) / MAX(blocks, (size_t)1), (size_t)1);
 	x->blocks_most = MAX(x->blocks_most, blocks);
 	read_end(x); /* I3: the next call reads what was just committed */
@@ -577,7 +663,7 @@ static void *run(void *arg)
 	return NULL;
 }
 
-enum err index_flush(struct index *x)
+static enum err flush_once(struct index *x)
 {
 	(void)pthread_mutex_lock(&x->m);
 	assert(x->running);
@@ -589,6 +675,24 @@ enum err index_flush(struct index *x)
 	enum err e = x->last;
 	(void)pthread_mutex_unlock(&x->m);
 	return e;
+}
+
+enum err index_flush(struct index *x)
+{
+	enum err e = flush_once(x);
+
+	if (e != ERR_NOSPC || !x->reserve)
+		return e;
+	reserve_begin(x->reserve);
+	while (e == ERR_NOSPC && reserve_release(x->reserve))
+		e = flush_once(x);
+	reserve_end(x->reserve);
+	return e;
+}
+
+void index_use_reserve(struct index *x, struct reserve *r)
+{
+	x->reserve = r;
 }
 
 enum err index_error(struct index *x)
@@ -642,30 +746,16 @@ enum err index_start(struct index *x)
 
 /* ---- at rest ---- */
 
-/* An index may be deleted at any time: what is opened by its name then is not this one. */
-static bool is_in_place(const struct index *x)
-{
-	struct stat has, named;
-	int fd;
-
-	return mdb_env_get_fd(x->db.env, &fd) == 0 && fstat(fd, &has) == 0 &&
-	       stat(x->path, &named) == 0 && has.st_dev == named.st_dev &&
-	       has.st_ino == named.st_ino;
-}
-
 /* LMDB frees its spare pages only when the environment is closed. */
 bool index_rest(struct index *x)
 {
+	if (x->frozen) /* I6; I2: no transaction without one */
+		return false;
 	read_close(x);
-	if (x->frozen || x->blocks_most <= BLOCKS_KEPT) /* I2: no transaction without one */
-		return !x->frozen;
-	if (!is_in_place(x))
+	if (x->blocks_most <= BLOCKS_KEPT)
 		return true;
 	suspect_file(x->path);
-	x->closed_txn = last_txn(&x->db);
-	x->blocks_most = 0;
-	shelf_close(&x->db); /* I5 */
-	(void)ensure_open(x); /* after a failure the next read or drain tries again */
+	reopen(x);
 	suspect_file(NULL);
 	return true;
 }
@@ -704,6 +794,8 @@ static enum err find_position(struct index *x)
 	if (r)
 		return lmdb_fail("write", r);
 	enum err e = read_position(x, txn);
+
+	x->live_bytes = live_bytes(x, txn);
 	if (e) {
 		mdb_txn_abort(txn);
 		return e;
@@ -731,6 +823,10 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 		return fail(ERR_NAMETOOLONG);
 	if (mkdir(dir, 0700) < 0 && errno != EEXIST)
 		return report_sys("create directory", dir);
+	auto_fd dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (dirfd >= 0)
+		fdio_overwrite_in_place(dirfd);
 	struct index *x = calloc(1, sizeof(*x));
 	if (!x)
 		return fail(ERR_NOMEM);
@@ -752,6 +848,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	enum err e = x->active ? ERR_OK : fail(ERR_NOMEM);
 	if (r)
 		e = lmdb_fail("open", r);
+	if (r == EIO && is_nearly_full(dirfd, 0))
+		e = fail(ERR_NOSPC);
 	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
 		e = fail(ERR_DAMAGED);
 	if (!e)

@@ -15,6 +15,7 @@
 
 #include "os/report.h"
 #include "replica/db/kv.h"
+#include "store/reserve.h"
 
 #define INDEX_DRAIN_MS 2000
 #define INDEX_DRAIN_BYTES (64u << 20)
@@ -41,6 +42,11 @@ void index_at(struct index *x, uint64_t journal, uint64_t pack);
 /* The lock the index thread must hold while it freezes the active map: the node's. */
 void index_lock_with(struct index *x, void (*lock)(void *arg), void (*unlock)(void *arg),
 		     void *arg);
+/* Let index_flush() release this reserve when the disk is full.  Call it before index_start(). */
+void index_use_reserve(struct index *x, struct reserve *r);
+/* Allocate disk space for the rows in memory, for bytes of new rows, and for that many commits
+ * that change the whole index (16 MiB each at most).  Call it under the node's lock.  ERR_NOSPC. */
+enum err index_room(struct index *x, size_t bytes, unsigned commits) MUST_USE;
 /* Start the thread; before that nothing is drained. */
 enum err index_start(struct index *x) MUST_USE;
 /* Drain now and wait until committed; called without the node's lock, after index_start().

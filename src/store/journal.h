@@ -12,7 +12,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#define JOURNAL_STEP (4u << 20) /* blocks are reserved this far ahead */
+#define JOURNAL_STEP (1u << 20) /* blocks are reserved this far ahead */
 
 struct journal;
 /* Set *broken when durability is lost.  dirfd is borrowed until the close.  look: it is read and

@@ -484,6 +484,15 @@ void reclaim_hurry(struct reclaim *r)
 	(void)pthread_mutex_unlock(&r->mutex);
 }
 
+enum err reclaim_error(struct reclaim *r)
+{
+	(void)pthread_mutex_lock(&r->mutex);
+	const enum err e = r->error == ERR_AGAIN ? ERR_OK : r->error;
+
+	(void)pthread_mutex_unlock(&r->mutex);
+	return e;
+}
+
 bool reclaim_is_busy(struct reclaim *r)
 {
 	(void)pthread_mutex_lock(&r->mutex);

@@ -42,6 +42,9 @@ void reclaim_hurry(struct reclaim *r);
 /* Return true while space is about to be returned.  Work that has failed does not count. */
 bool reclaim_is_busy(struct reclaim *r);
 
+/* Return why the last attempt to return space has failed, or ERR_OK. */
+enum err reclaim_error(struct reclaim *r) MUST_USE;
+
 /*
  * Return all the space that is worth a rewrite, and wait for that.  Call it without the folder
  * lock.  ERR_NOSPC: the disk is too full to continue.  ERR_CLOSED: the folder is being closed.

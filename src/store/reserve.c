@@ -5,8 +5,10 @@
  * The file grows and shrinks in units, and each unit is allocated by a call of its own.  btrfs
  * frees only whole extents, so truncating one large allocation would free nothing there.
  *
- * I1  the first have bytes of the file are allocated, unless a command has emptied the file
- * I2  the file does not grow between reserve_begin() and reserve_end()
+ * The file itself says how much is left, because commands shrink it too (reserve_lend()).
+ *
+ * I1  the file does not grow between reserve_begin() and reserve_end(), unless that leaves plenty
+ *     of space: a long rewrite must not hold up writes that fit
  */
 #include "store/reserve.h"
 #include "os/fdio.h"
@@ -22,11 +24,12 @@
 #define STORE_SHARE 16 /* the reserve grows by this fraction of the store */
 #define DISK_SHARE 32 /* and takes at most this fraction of the disk */
 #define RELEASE_SHARE 4
+#define PLENTY_BYTES (UINT64_C(8) << 20)
 
 struct reserve {
 	pthread_mutex_t lock;
 	int dirfd;
-	uint64_t have, goal;
+	uint64_t goal;
 	unsigned users;
 	atomic_bool is_short;
 };
@@ -50,42 +53,35 @@ void reserve_close(struct reserve *r)
 	free(r);
 }
 
-/* Open the file and find out how much it holds.  A copy of a store may have a sparse one. */
-static int open_file(struct reserve *r, int flags)
+/* Return the bytes that the file holds.  A copy of a store may have a sparse one. */
+static uint64_t held_bytes(const struct stat *st)
 {
-	const int fd = openat(r->dirfd, RESERVE_FILE, O_WRONLY | O_CLOEXEC | flags, 0600);
-	struct stat st;
-
-	r->have = 0;
-	if (fd < 0 || fstat(fd, &st) < 0)
-		return fd;
-	if (st.st_blocks * 512 >= st.st_size)
-		r->have = (uint64_t)st.st_size / UNIT * UNIT;
-	return fd;
+	return st->st_blocks * 512 >= st->st_size ? (uint64_t)st->st_size / UNIT * UNIT : 0;
 }
 
-static bool has_free_unit(const struct reserve *r)
+static bool has_free(const struct reserve *r, uint64_t bytes)
 {
 	struct statvfs disk;
 
 	return fstatvfs(r->dirfd, &disk) < 0 || !disk.f_blocks ||
-	       (uint64_t)disk.f_bavail * disk.f_frsize >= UNIT;
+	       (uint64_t)disk.f_bavail * disk.f_frsize >= bytes;
 }
 
 /* Bring the file to its goal.  Returns false if the disk lacks the space.  After any other error
  * the store works without a reserve. */
 static bool adjust(struct reserve *r)
 {
-	auto_fd fd = open_file(r, O_CREAT);
+	auto_fd fd = openat(r->dirfd, RESERVE_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	struct stat st;
 
-	if (fd < 0)
+	if (fd < 0 || fstat(fd, &st) < 0)
 		return fdio_errno(errno) != ERR_NOSPC;
-	if (r->have > r->goal && ftruncate(fd, (off_t)r->goal) == 0)
-		r->have = r->goal;
-	for (; r->have < r->goal; r->have += UNIT) {
-		if (!has_free_unit(r)) /* btrfs is slow to refuse */
+	if (held_bytes(&st) > r->goal)
+		(void)!ftruncate(fd, (off_t)r->goal);
+	for (uint64_t have = held_bytes(&st); have < r->goal; have += UNIT) {
+		if (!has_free(r, UNIT)) /* btrfs is slow to refuse */
 			return false;
-		if (fallocate(fd, 0, (off_t)r->have, UNIT) < 0)
+		if (fallocate(fd, 0, (off_t)have, UNIT) < 0)
 			return fdio_errno(errno) != ERR_NOSPC;
 	}
 	return true;
@@ -94,7 +90,7 @@ static bool adjust(struct reserve *r)
 /* Call with the lock held. */
 static void refill(struct reserve *r)
 {
-	if (!r->users) /* I2 */
+	if (!r->users || has_free(r, r->goal + PLENTY_BYTES)) /* I1 */
 		r->is_short = !adjust(r);
 }
 
@@ -138,18 +134,22 @@ void reserve_end(struct reserve *r)
 	(void)pthread_mutex_unlock(&r->lock);
 }
 
-/* Call with the lock held. */
-static bool shrink(struct reserve *r)
+static bool shrink(int dirfd, uint64_t bytes)
 {
-	auto_fd fd = open_file(r, 0);
-	const uint64_t part = MAX(r->goal / RELEASE_SHARE / UNIT * UNIT, UNIT);
+	auto_fd fd = openat(dirfd, RESERVE_FILE, O_WRONLY | O_CLOEXEC);
 	struct stat st;
 
-	/* The first release allocated its reserve beyond the end of an empty file. */
+	/* Older versions allocated their reserve beyond the end of an empty file. */
 	if (fd < 0 || fstat(fd, &st) < 0 || (!st.st_size && st.st_blocks * 512 < (off_t)UNIT))
 		return false;
-	r->have -= MIN(r->have, part);
-	return ftruncate(fd, (off_t)r->have) == 0;
+	const uint64_t have = held_bytes(&st);
+
+	return ftruncate(fd, (off_t)(have - MIN(have, bytes))) == 0;
+}
+
+bool reserve_lend(int dirfd)
+{
+	return shrink(dirfd, UNIT);
 }
 
 bool reserve_release(struct reserve *r)
@@ -157,7 +157,7 @@ bool reserve_release(struct reserve *r)
 	(void)pthread_mutex_lock(&r->lock);
 	assert(r->users > 0);
 	r->is_short = true;
-	const bool released = shrink(r);
+	const bool released = shrink(r->dirfd, MAX(r->goal / RELEASE_SHARE / UNIT * UNIT, UNIT));
 
 	(void)pthread_mutex_unlock(&r->lock);
 	return released;

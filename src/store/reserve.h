@@ -43,4 +43,8 @@ void reserve_end(struct reserve *r);
 /* Give the next part to the file system.  Returns false if nothing is left. */
 bool reserve_release(struct reserve *r);
 
+/* Release a small part of the reserve of the store in dirfd, which a daemon may have open.  That
+ * daemon notices at its next reserve_resize().  Returns false if nothing is left. */
+bool reserve_lend(int dirfd);
+
 #endif

@@ -23,6 +23,7 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "codec/cut.h"
+#include "os/eventcount.h"
 #include "os/rand.h"
 #include "store/pool.h"
 #include <stdatomic.h>
@@ -82,6 +83,8 @@ struct sealer {
 	struct sealer_config c;
 	struct pool *pool;
 	atomic_uint jobs; /* submitted, and not yet told */
+	atomic_uint held_count; /* those among them that are in held */
+	struct eventcount ended; /* a job has ended or is held */
 	_Atomic int64_t lead; /* of writers, in bytes; about CREDIT_MAX at most, either way */
 	_Atomic uint64_t written; /* sealer_is_outrun() */
 	pthread_mutex_t mutex; /* all below */
@@ -624,6 +627,7 @@ static bool job_tell(struct seal_job *j)
 		return false;
 	marks_end(j->s->c.marks, &j->mark);
 	j->s->jobs--;
+	eventcount_signal(&j->s->ended);
 	job_free(j);
 	return true;
 }
@@ -637,7 +641,9 @@ static void job_give(struct seal_job *j)
 	(void)pthread_mutex_lock(&s->mutex);
 	j->next = s->held;
 	s->held = j;
+	s->held_count++;
 	(void)pthread_mutex_unlock(&s->mutex);
+	eventcount_signal(&s->ended);
 }
 
 /* Sync and tell; what is finished meanwhile by other threads shares the next sync. */
@@ -761,6 +767,21 @@ enum err sealer_submit(struct sealer *s, uint64_t work)
 	return e;
 }
 
+static bool is_idle(void *sealer)
+{
+	const struct sealer *s = sealer;
+
+	return s->jobs <= s->held_count;
+}
+
+bool sealer_wait(struct sealer *s, unsigned timeout_ms)
+{
+	return is_idle(s) ||
+	       (timeout_ms &&
+		eventcount_wait(&s->ended, (struct eventcount_limits){.timeout_ms = timeout_ms},
+				is_idle, s));
+}
+
 bool sealer_is_behind(const struct sealer *s)
 {
 	return s->jobs >= SEALER_BEHIND;
@@ -782,6 +803,7 @@ void sealer_retry(struct sealer *s)
 	struct seal_job *list = s->held;
 
 	s->held = NULL;
+	s->held_count = 0;
 	(void)pthread_mutex_unlock(&s->mutex);
 	while (list) {
 		struct seal_job *next = list->next;
@@ -800,6 +822,7 @@ enum err sealer_new(const struct sealer_config *c, struct sealer **ret)
 	s->c = *c;
 	s->done_last = &s->done;
 	(void)pthread_mutex_init(&s->mutex, NULL);
+	eventcount_init(&s->ended);
 	enum err e = pool_new(SEALER_THREADS, &s->pool);
 
 	if (e) {
@@ -823,6 +846,7 @@ void sealer_free(struct sealer *s)
 		marks_end(s->c.marks, &j->mark);
 		job_free(j);
 	}
+	eventcount_destroy(&s->ended);
 	(void)pthread_mutex_destroy(&s->mutex);
 	free(s);
 }

@@ -39,6 +39,8 @@ bool sealer_is_behind(const struct sealer *s); /* so many are not done; any thre
 /* So many bytes more are written.  True once for each SEALER_LEAD of them, as long as it is at work
  * and the writers who said so are that much ahead of it.  Any thread. */
 bool sealer_is_outrun(struct sealer *s, size_t bytes);
+/* Wait until no job is running, and return true then.  With a timeout, call it without the lock. */
+bool sealer_wait(struct sealer *s, unsigned timeout_ms);
 void sealer_retry(struct sealer *s);
 
 #endif

@@ -15,6 +15,9 @@
 
 #define MAP_BYTES (UINT64_C(64) << 30)
 #define MAP_BYTES_MIN (UINT64_C(64) << 20)
+/* LMDB writes its lock file through a shared mapping, which raises SIGBUS on a full copy-on-write
+ * disk.  The store's lock excludes other processes, and store/index keeps the rules for readers. */
+#define OPEN_FLAGS (MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD)
 #define END_LEN (KV_KEY_MAX + 1)
 #define THIN_BYTES (SHELF_BLOCK_BYTES / 4) /* what is left of a block joins the next */
 
@@ -87,7 +90,7 @@ static int open_env(struct shelf *s, const char *dir)
 		if (!r)
 			r = mdb_env_set_mapsize(s->env, (size_t)size);
 		if (!r)
-			r = mdb_env_open(s->env, dir, MDB_NOTLS | MDB_NORDAHEAD, 0600);
+			r = mdb_env_open(s->env, dir, OPEN_FLAGS, 0600);
 	}
 	return r;
 }
@@ -115,10 +118,8 @@ static int check_size(MDB_env *env)
 static int open_tables(struct shelf *s)
 {
 	MDB_txn *txn;
-	int dead, r = mdb_reader_check(s->env, &dead);
+	int r = mdb_txn_begin(s->env, NULL, 0, &txn);
 
-	if (!r)
-		r = mdb_txn_begin(s->env, NULL, 0, &txn);
 	if (r)
 		return r;
 	r = mdb_dbi_open(txn, "rows", MDB_CREATE, &s->rows);

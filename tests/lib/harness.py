@@ -94,11 +94,11 @@ class Image:
         if not (known and shutil.which("mkfs." + kind) and os.path.exists("/dev/loop-control")):
             skip(f"no {kind}, no mkfs.{kind}, or no loop devices")
 
-    def __init__(self, top, kind):
+    def __init__(self, top, kind, size=2 << 30):
         self.dir, self.file = os.path.join(top, kind), os.path.join(top, kind + ".image")
         os.mkdir(self.dir)
         with open(self.file, "wb") as f:
-            f.truncate(2 << 30)
+            f.truncate(size)
         subprocess.check_call(["mkfs." + kind, "-q", self.file])
         self.mount()
 

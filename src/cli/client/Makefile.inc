@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/client/catch_up.c src/cli/client/catch_up.h \
+	src/cli/client/borrow.c src/cli/client/borrow.h \
 	src/cli/client/client.c src/cli/client/client.h \
 	src/cli/client/command.c src/cli/client/command.h \
 	src/cli/client/field.h \

@@ -6,6 +6,7 @@
  * of an earlier version refuses a configuration with unknown keys.
  */
 #include "cli/client/mount_state.h"
+#include "cli/client/borrow.h"
 #include "cli/term/output.h"
 #include "os/fdio.h"
 #include <fcntl.h>
@@ -57,9 +58,11 @@ bool mount_state_save(const struct paths *p, const char *name, const struct moun
 	json_t *record = json_pack("{s:s, s:s, s:s}", "state", origins[state->origin], "options",
 				   state->options, "disk", state->disk);
 	char *text = json_dumps(record, 0);
-	const enum err e =
-		dir < 0 || !text ? ERR_IO : fdio_replace(dir, name, bytes_text(text), 0600);
+	enum err e;
 
+	do
+		e = dir < 0 || !text ? ERR_IO : fdio_replace(dir, name, bytes_text(text), 0600);
+	while (e == ERR_NOSPC && borrow_space(p));
 	free(text);
 	json_decref(record);
 	if (e)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* settings.c - see settings.h */
 #include "cli/client/settings.h"
+#include "cli/client/borrow.h"
 #include "cli/client/client.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
@@ -10,6 +11,8 @@ enum exits settings_set(const struct paths *p, const char *key, const char *valu
 	char why[CONF_WHY];
 	enum err e = conf_set(p->config, key, value, why, sizeof(why));
 
+	while (e == ERR_NOSPC && borrow_space(p))
+		e = conf_set(p->config, key, value, why, sizeof(why));
 	if (!e)
 		return EXIT_DONE;
 	return client_fail(e == ERR_NOENT || e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);

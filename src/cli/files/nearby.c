@@ -14,6 +14,7 @@
 #include "cli/status/show.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
+#include "codec/manifest.h"
 #include "os/clock.h"
 #include <stdlib.h>
 
@@ -115,12 +116,35 @@ static enum exits outcome(const char *command, const char *path, const json_t *o
 	return strcmp(command, "evict") == 0 ? evict_outcome(path, o) : EXIT_DONE;
 }
 
+/* Return the bytes on this device, unless they may all be in files too small to be evicted. */
+static json_int_t evictable_bytes(const json_t *survey)
+{
+	const json_int_t local = number(survey, "local");
+
+	return local > MAX(number(survey, "files"), 1) * INLINE_BYTES_MAX ? local : 0;
+}
+
+static enum exits evictable_now(const char *path, json_int_t *ret)
+{
+	json_t *o;
+	const enum exits x = client_once(false, "survey", with_path(path, json_object()), &o);
+
+	if (x)
+		return x;
+	*ret = evictable_bytes(o);
+	json_decref(o);
+	return EXIT_DONE;
+}
+
 static enum exits one(const char *command, const char *path, const struct nearby *a)
 {
 	const bool why = strcmp(command, "why") == 0 || strcmp(command, "holders") == 0;
 	json_t *o;
-	enum exits x = act(command, path);
+	json_int_t before = 0;
+	enum exits x = strcmp(command, "evict") == 0 ? evictable_now(path, &before) : EXIT_DONE;
 
+	if (!x)
+		x = act(command, path);
 	if (!x)
 		x = client_once(false, why ? "why" : "survey", with_path(path, json_object()), &o);
 	if (x)
@@ -130,6 +154,12 @@ static enum exits one(const char *command, const char *path, const struct nearby
 	else
 		show_nearby(o, command, a->local);
 	x = outcome(command, path, o);
+	if (!x && before && evictable_bytes(o) == before)
+		x = client_fail(EXIT_PARTLY,
+				"cannot free any space in %s: what is left is holes, or also "
+				"belongs to files or old "
+				"versions that must stay on this device. Run: peerfs du %s",
+				path, output_quote(path));
 	json_decref(o);
 	return x;
 }

@@ -73,10 +73,14 @@ static void check_store(json_t *problems, const json_t *facts)
 		p = problem_add(problems, PROBLEM_DISK_FULL,
 				"the disk that holds the folder's store is full");
 		problem_explain(
-			p, "Writes fail and changes from other devices wait. The folder "
-			   "continues by itself when there is free space. New data takes twice its "
-			   "size for about a minute, and removed files keep their space.");
-		problem_fix(p, "Free some space on the disk shown by", "df -h %s",
+			p, "Writes fail and changes from other devices may wait. The folder "
+			   "continues by itself when there is free space. A file takes twice its "
+			   "size while it is being written. Removed files keep their space until "
+			   "their history expires.");
+		problem_fix(p, "To free contents that keepers have, run", "peerfs evict PATH");
+		problem_fix(p, "To erase removed files and old versions for good, run",
+			    "peerfs gc %s --older-than 0", output_quote(field_text(facts, "name")));
+		problem_fix(p, "Or free other space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
 	}
 	if (field_text(facts, "ignored_error")[0]) {

@@ -76,9 +76,9 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 
 json_t *health_json(struct daemon *d, struct folder *f)
 {
-	static const char *const keys[] = {
-		"store",          "role",         "revoked", "retired",
-		"duplicate_keys", "ignore_error", "slowed",  "freshness_unknown"};
+	static const char *const keys[] = {"name",         "store",   "role",
+					   "revoked",      "retired", "duplicate_keys",
+					   "ignore_error", "slowed",  "freshness_unknown"};
 	json_t *folder = tell_folder(d, f->name), *object = json_object();
 
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)

@@ -11,6 +11,7 @@
 #include "daemon/rpc/unavailable.h"
 #include "folder/residency.h"
 #include "os/clock.h"
+#include "store/reclaim.h"
 #include <limits.h>
 #include <stdlib.h>
 
@@ -479,13 +480,29 @@ static enum exits has_copies(struct spot_of *p, uint32_t copies, struct folders_
 		       : EXIT_TIME;
 }
 
+static enum exits is_evicted(struct folder *f, struct folders_say *say)
+{
+	if (host_is_evicting(f->host))
+		return EXIT_TIME;
+	struct reclaim *reclaim = host_reclaimer(f->host);
+	/* An earlier failure may be over, and a retry is not due yet. */
+	const enum err e = reclaim_error(reclaim) ? reclaim_now(reclaim) : ERR_OK;
+
+	if (!e)
+		return EXIT_DONE;
+	return folders_failed(say, exits_of(e),
+			      "cannot free all the space of the evicted contents: %s. The daemon "
+			      "keeps trying. To see the result, run: peerfs status %s",
+			      err_text(e), f->name);
+}
+
 static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
 {
 	const struct node_keeping *k = &p->keeping;
 	bool is;
 
 	if (strcmp(w->what, "evicted") == 0)
-		return host_is_evicting(p->f->host) ? EXIT_TIME : EXIT_DONE;
+		return is_evicted(p->f, say);
 	if (strcmp(w->what, "fetched") == 0)
 		return k->errands && (p->connected || !k->wants) ? EXIT_TIME : EXIT_DONE;
 	if (!p->others)

@@ -238,13 +238,10 @@ static void flip(const char *path, size_t at, unsigned bit)
 
 static void remove_index(void)
 {
-	static const char *const names[] = {"data.mdb", "lock.mdb"};
 	char path[300];
 
-	for (size_t k = 0; k < ARRAY_LEN(names); k++) {
-		(void)snprintf(path, sizeof(path), "%s/index/%s", crashfix_store(), names[k]);
-		assert_int_equal(unlink(path), 0);
-	}
+	(void)snprintf(path, sizeof(path), "%s/index/data.mdb", crashfix_store());
+	assert_int_equal(unlink(path), 0);
 }
 
 /* LMDB trusts its pages: rot in the structure of one may end the process, other rot the start.  The
@@ -363,6 +360,7 @@ static int work_until_full(void)
 	notes->failed = false;
 	if (crashfix_open(&p.h))
 		return 1;
+	(void)host_trim_data_log(p.h); /* or the first refusal would make room */
 	fill_disk();
 	crashfix_show(p.h, notes->now, SHOWN_MAX);
 	for (unsigned k = 0; k < STEPS; k++) {

@@ -725,14 +725,14 @@ static void test_full_disk(void **state)
 	make("full");
 	struct files *f = open_store("full");
 	(void)walk(f, &cut);
-	OK(append(f, 300, 'x', &at)); /* reserves 4 MiB */
+	OK(append(f, 300, 'x', &at)); /* reserves 1 MiB */
 	frames.count = 1;
 	pieces.count = 0;
 	struct piece first = {.len = 100000, .fill = 4};
 	OK(put_piece(f, &first));
 	pieces.count = 1;
 	int fd = open_file("full", "ballast");
-	assert_int_equal(fallocate(fd, 0, 0, 1 << 20), 0);
+	assert_int_equal(fallocate(fd, 0, 0, 2 << 20), 0);
 	(void)close(fd);
 	fill_up(f, &frames, &pieces);
 	l.machine = 8;

@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: MIT
+"""full_disk - life on a full disk, on each file system
+
+The whole home of one device is on the small disk: its store, configuration, log and socket.  The
+usual check uses tmpfs.  PEERFS_FULL=1 adds ext4, XFS and btrfs, which need loop devices.
+"""
+
+import contextlib
+import errno
+import os
+import random
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from devices import eventually, read, same, write
+from harness import Image
+
+MIB = 1 << 20
+EXIT_NO_SPACE = 11
+FREE = 40 * MIB  # on each disk, at first
+IMAGE_SIZES = {"ext4": 64 * MIB, "xfs": 300 * MIB, "btrfs": 160 * MIB}  # mkfs has minimums
+on_each_disk = pytest.mark.parametrize(
+    "kind", ["tmpfs", *(pytest.param(kind, marks=pytest.mark.full) for kind in IMAGE_SIZES)])
+
+# Append to a file until the disk is full, and say so.  With a second argument, never stop.
+FILLER = """
+import os, select, sys
+fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+def fill():
+    for size in 1 << 20, 4096:
+        try:
+            while True:
+                os.write(fd, bytes(size))
+        except OSError:
+            pass
+for _ in range(3):
+    fill()
+    os.system("sync -f " + sys.argv[1])
+print(flush=True)
+while sys.argv[2:] and not select.select([0], [], [], 0.005)[0]:
+    fill()
+"""
+
+
+class Disk:
+    """A small file system that holds the home of a device."""
+
+    def __init__(self, device, kind):
+        self.device, self.dir, self.filler = device, device.home, None
+        top = os.path.dirname(self.dir)
+        small = os.path.join(top, kind)
+        if kind == "tmpfs":
+            os.mkdir(small)
+            subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={FREE}", "tmpfs", small])
+        else:
+            Image.need(kind)
+            Image(top, kind, IMAGE_SIZES[kind])
+        shutil.copytree(self.dir, small, dirs_exist_ok=True)
+        subprocess.check_call(["mount", "--bind", small, self.dir])
+        subprocess.check_call(["umount", small])
+        with open(os.path.join(self.dir, "padding"), "wb") as padding:
+            if self.free() > FREE:
+                os.posix_fallocate(padding.fileno(), 0, self.free() - FREE)
+
+    def free(self):
+        disk = os.statvfs(self.dir)
+        return disk.f_bavail * disk.f_frsize
+
+    def used(self, part):
+        """Return the bytes that a directory of the store takes."""
+        top = os.path.join(self.dir, "data", "folders", "docs", part)
+        return sum(entry.stat().st_blocks * 512 for entry in os.scandir(top))
+
+    def fill(self, greedy=False):
+        """Let another program fill the disk.  A greedy one also takes all that is freed later."""
+        self.stop_filling()
+        self.filler = subprocess.Popen(
+            [sys.executable, "-c", FILLER, os.path.join(self.dir, "filler"), *["greedy"] * greedy],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        assert self.filler.stdout.readline()
+
+    def stop_filling(self):
+        if self.filler:
+            self.filler.communicate()
+            self.filler = None
+
+    def make_room(self):
+        self.stop_filling()
+        os.unlink(os.path.join(self.dir, "filler"))
+
+
+@contextlib.contextmanager
+def small_disk(device, kind):
+    disk = Disk(device, kind)
+    try:
+        yield disk
+    finally:
+        disk.stop_filling()
+        device.close()
+        if device.log_text():
+            print(device.log_text())
+        assert not device.crash_report()
+        subprocess.call(["umount", "-l", disk.dir])
+
+
+def is_refused(action, *args):
+    try:
+        action(*args)
+    except OSError as error:
+        assert error.errno == errno.ENOSPC, error
+        return True
+    return False
+
+
+def make_directories_until_refused(device):
+    """Use up the space that the journal and the index still have for new names."""
+    for count in range(100_000):
+        if is_refused(os.mkdir, device.path(f"{count}-{random.randbytes(100).hex()}")):
+            return count
+    raise AssertionError("mkdir never failed")
+
+
+def verdict(device):
+    return device.status()["verdict"]
+
+
+@on_each_disk
+@pytest.mark.parametrize("greedy", [False, True], ids=["once", "greedy"])
+def filled_by_another_program(make, kind, greedy):
+    a, b = make("alpha"), make("beta")
+    with small_disk(a, kind) as disk:
+        a.run("config", "set", "folder.docs.keep_free", "0")  # or eviction would not wait for us
+        a.create()
+        b.join(a.invite())
+        b.run("keep", b.dir, "all")
+        files = {name: random.randbytes(6 * MIB) for name in ("evicted", "removed")}
+        files.update(small=b"small", cut=b"x" * 5000)
+        for name, data in files.items():
+            write(a.path(name), data)
+        a.run("wait", a.dir, "--copies", "1")
+        disk.fill(greedy)
+        assert is_refused(write, a.path("large"), bytes(FREE))
+        eventually(lambda: disk.used("data") < MIB, what="an empty data log")
+        if not greedy:
+            disk.fill()
+        make_directories_until_refused(a)
+
+        assert verdict(a) == "disk_full"
+        assert "peerfs gc docs --older-than 0" in a.run("why", a.dir)
+        for name, data in files.items():
+            assert read(a.path(name)) == data
+        os.truncate(a.path("cut"), 0)
+        os.unlink(a.path("removed"))
+        eventually(lambda: not os.path.exists(b.path("removed")), what="the removal on the peer")
+
+        a.run("evict", a.path("evicted"), code=None)
+        if a.code:  # btrfs needs a block to mark contents as freed, and the other program took it
+            assert (a.code, kind, greedy) == (EXIT_NO_SPACE, "btrfs", True), a.error
+        else:
+            assert disk.used("packs") < 8 * MIB
+        a.run("daemon", "restart")
+        assert read(a.path("small")) == b"small"
+        eventually(a.connected, what="the peer")
+        assert read(a.path("evicted")) == files["evicted"]
+
+        disk.make_room()
+        eventually(lambda: not is_refused(write, a.path("new"), files["removed"]), what="a write")
+        eventually(lambda: verdict(a) != "disk_full", what="the end of the problem")
+        assert same(a, b)["new"][1] == files["removed"]
+        assert "rebuilding" not in a.log_text() and "fsck" not in a.log_text()
+
+
+@on_each_disk
+def the_daemon_starts_and_stops(make, kind):
+    a = make("alpha")
+    with small_disk(a, kind) as disk:
+        a.create()
+        names = [f"f{k}" for k in range(4)]
+        for name in names:
+            write(a.path(name), name.encode())
+        index = os.path.join(a.home, "data", "folders", "docs", "index", "data.mdb")
+        inode = os.stat(index).st_ino
+        for name, restart in zip(names, [
+                lambda: a.run("daemon", "restart"),
+                lambda: (a.run("umount", a.dir), a.run("daemon", "stop"), a.start()),
+                lambda: (a.kill(), a.unmount(), a.start()),
+                lambda: (a.run("pause"), a.run("resume"))]):
+            disk.fill()
+            restart()
+            assert read(a.path(name)) == name.encode()
+            os.unlink(a.path(name))
+        assert os.stat(index).st_ino == inode and "rebuilding" not in a.log_text()
+
+
+@on_each_disk
+def changes_of_peers_wait(make, kind):
+    """The connection stays, and the device catches up by itself."""
+    a, b = make("alpha"), make("beta")
+    with small_disk(a, kind) as disk:
+        a.create()
+        b.join(a.invite())
+        disk.fill()
+        for count in range(80):  # more than the journal has space for
+            os.mkdir(b.path(str(count)))
+            os.setxattr(b.path(str(count)), "user.large", random.randbytes(60_000))
+        eventually(b.settled, what="the peer's changes")
+        eventually(lambda: os.path.exists(a.path("0")), what="the first change")
+        assert len(os.listdir(a.dir)) < 80
+        os.rmdir(a.path("0"))
+        eventually(lambda: not os.path.exists(b.path("0")), what="the removal on the peer")
+        disk.make_room()
+        assert len(same(a, b)) == 79
+        assert " ended: " not in b.log_text().split("connected to")[-1]
+        assert b.log_text().count("connected to") + b.log_text().count("connected from") <= 2
+
+
+@on_each_disk
+def filled_through_the_mount(make, kind):
+    """Files that are written one after another can use nearly all of the disk."""
+    a = make("alpha")
+    with small_disk(a, kind) as disk:
+        a.create()
+        free = disk.free()
+        count = 0
+        while not is_refused(write, a.path(str(count)), random.randbytes(MIB)):
+            count += 1
+        assert count * MIB > free * (0.6 if kind == "btrfs" else 0.8)  # btrfs only estimates
+        eventually(lambda: is_refused(write, a.path(random.randbytes(8).hex()), random.randbytes(MIB))
+                   and verdict(a) == "disk_full", what="the report")
