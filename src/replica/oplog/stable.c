@@ -17,6 +17,10 @@
  * message leaves when the journal is durable up to its step.  Rows are not in the journal: where
  * they are lost, nothing is known to be stable until it is heard again.
  *
+ * Nothing is stable while bundles are missing that a former member was allowed to write.  They may
+ * never come: a device can leave before it has sent them.  They are given up once all members know
+ * of the departure and hold the same bundles, because a former member cannot connect.
+ *
  * I1  one entry per device; entries are never moved, so that their numbers are good for `told`
  * I2  known is what an acknowledgement that counted said last
  */
@@ -34,6 +38,8 @@ struct said { /* by one device */
 	uint64_t t, came_usec; /* of the latest; came: when it may be passed on at the earliest */
 	struct ack_promise promise; /* of the latest; owned */
 	struct ack oldest, latest; /* that do not count yet; held NULL: none */
+	const struct vector *counted_held; /* of the last one that counted; owned */
+	struct hash counted_roster;
 };
 struct talk { /* what a session has been told: the t of each entry's */
 	uint64_t session;
@@ -51,6 +57,7 @@ struct stable {
 	bool hurried; /* stable_hurry() */
 	uint64_t past_t; /* of one of its own that others have and it has not: rows were lost */
 	struct hash roster; /* digest, of the tick */
+	struct hash given_up_under; /* the roster whose missing bundles no member has */
 	struct ack_promise promise; /* of this device, from now on; owned */
 	uint64_t withdrawals;
 };
@@ -72,6 +79,7 @@ void stable_free(struct stable *st)
 		return;
 	for (uint32_t k = 0; k < st->count; k++) {
 		vector_unref(st->said[k].known);
+		vector_unref(st->said[k].counted_held);
 		vector_unref(st->said[k].promise.through);
 		ack_fini(&st->said[k].oldest);
 		ack_fini(&st->said[k].latest);
@@ -334,6 +342,11 @@ static enum err settle(struct stable *st, struct said *s, bool *news)
 			s->known = vector_ref(s->oldest.acked);
 			some = true;
 		}
+		if (now) {
+			vector_unref(s->counted_held);
+			s->counted_held = vector_ref(s->oldest.held);
+			s->counted_roster = st->roster;
+		}
 		ack_fini(&s->oldest);
 		s->oldest = s->latest;
 		memset(&s->latest, 0, sizeof(s->latest));
@@ -342,13 +355,40 @@ static enum err settle(struct stable *st, struct said *s, bool *news)
 	return some ? store(st, s) : ERR_OK;
 }
 
-struct vector *stable_vector(const struct stable *st, const struct vector *acked)
+bool stable_awaits_former_members(const struct stable *st)
 {
 	struct vector *held = log_held_as_one(st->c.log);
-	bool all = roster_covered(st->c.roster, held);
-	struct vector *v = acked && all ? vector_ref(acked) : vector_new(NULL, 0);
+	const bool covered = roster_covered(st->c.roster, held);
+	struct hash roster;
 
 	vector_unref(held);
+	if (covered)
+		return false;
+	roster_digest(st->c.roster, &roster);
+	return memcmp(&roster, &st->given_up_under, sizeof(roster)) != 0;
+}
+
+/* Return true if every other member has this device's roster and exactly its bundles. */
+static bool all_hold_the_same(const struct stable *st)
+{
+	for (uint32_t k = 0; k < roster_count(st->c.roster); k++) {
+		const struct roster_member *m = roster_at(st->c.roster, k);
+		const struct said *s = find(st, &m->device);
+
+		if (is_self(st, &m->device) || m->role == ROLE_NONE || m->sheet)
+			continue;
+		if (!s || memcmp(&s->counted_roster, &st->roster, sizeof(st->roster)) != 0 ||
+		    !vector_equal(s->counted_held, log_held(st->c.log)))
+			return false;
+	}
+	return true;
+}
+
+struct vector *stable_vector(const struct stable *st, const struct vector *acked)
+{
+	const bool all = !stable_awaits_former_members(st);
+	struct vector *v = acked && all ? vector_ref(acked) : vector_new(NULL, 0);
+
 	for (uint32_t k = 0; v && k < roster_count(st->c.roster); k++) {
 		const struct roster_member *m = roster_at(st->c.roster, k);
 		const struct said *s = find(st, &m->device);
@@ -555,6 +595,10 @@ enum err stable_tick(struct stable *st, struct step *s, const struct vector *ack
 	for (uint32_t k = 0; k < st->count && !e; k++)
 		if (!is_self(st, &st->said[k].device))
 			e = settle(st, &st->said[k], news);
+	if (stable_awaits_former_members(st) && all_hold_the_same(st)) {
+		st->given_up_under = st->roster;
+		*news = true;
+	}
 	if (!e && any_listens(st))
 		e = say(st, s, acked);
 	return e ? e : tell_all(st, s);

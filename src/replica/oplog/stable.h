@@ -59,6 +59,8 @@ uint64_t stable_withdrawals(const struct stable *st); /* of promises, since the 
 uint64_t stable_deadline(const struct stable *st);
 /* How many bundles of this device a member has set aside, by what it said last. */
 uint64_t stable_aside(const struct stable *st, const struct device_id *by);
+/* Return true if bundles of a former member are missing and may still come. */
+bool stable_awaits_former_members(const struct stable *st);
 /* What every member has applied, and before which we lack nothing.  Owned; NULL: no memory. */
 struct vector *stable_vector(const struct stable *st, const struct vector *acked);
 
