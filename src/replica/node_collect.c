@@ -128,11 +128,7 @@ static bool is_alone(const struct node *n)
 	for (uint32_t k = 0; k < roster_count(n->roster); k++)
 		if (is_other_member(n, roster_at(n->roster, k)))
 			return false;
-	struct vector *held = log_held_as_one(n->log);
-	const bool has_all = roster_covered(n->roster, held); /* of the former members */
-
-	vector_unref(held);
-	return has_all;
+	return !stable_awaits_former_members(n->stable);
 }
 
 static bool has_tree(const struct node *n)
