@@ -36,6 +36,10 @@ static void collect(struct simnode *n)
 
 	if (n->collecting.ticket)
 		return;
+	if (n->role == ROLE_HELPER || world_chance(w, 4)) {
+		(void)simnode_step(n, &(struct event){.kind = EV_COLLECT_HELPERS});
+		return;
+	}
 	request->older_than_ms = older_than_ms[world_below(w, ARRAY_LEN(older_than_ms))];
 	request->trust_clock = !world_chance(w, 4);
 	request->dry_run = world_chance(w, 8);
@@ -67,6 +71,8 @@ void aging_step(struct simnode *n)
 /* ---- peerfs restore ---- */
 
 struct undo { /* the bytes of a TIMER_UNDO */
+	struct event load; /* its file is 0 if the version need not be fetched */
+	bool ended; /* only the release is left */
 	uint32_t tries;
 	uint16_t name_len;
 	uint8_t name[NAME_BYTES_MAX];
@@ -74,28 +80,44 @@ struct undo { /* the bytes of a TIMER_UNDO */
 	uint8_t manifest[MANIFEST_BYTES_MAX];
 };
 
-static void try_undo(struct simnode *n, const struct undo *undo)
+/* Fetch the version and restore it, as the daemon does.  ERR_AGAIN: wait. */
+static enum err load_and_restore(struct simnode *n, struct undo *undo)
 {
-	struct event ev = {.kind = EV_RESTORE};
 	const struct bytes manifest = {undo->manifest, undo->manifest_len};
+	struct event ev = {.kind = EV_RESTORE};
+	enum err e = undo->load.load.file ? ERR_BUSY : ERR_OK;
 
+	while (e == ERR_BUSY)
+		e = simnode_step(n, &undo->load);
+	if (e)
+		return e;
 	ev.restore.dir = INODE_ROOT;
 	ev.restore.name = (struct bytes){undo->name, undo->name_len};
 	ev.restore.what = (struct make){.type = TYPE_FILE, .mode = 0644, .content = manifest};
 	simfile_removed(n);
-	const enum err e = simnode_step(n, &ev);
-
-	world_say(n->w, "node %u: restores /%.*s: %s", n->no, (int)undo->name_len,
-		  (const char *)undo->name, err_text(e));
-	if (!e && !n->dying)
+	e = simnode_step(n, &ev);
+	if (!e)
 		needed_sealed(n, manifest);
-	if (e != ERR_AGAIN || undo->tries == UNDO_TRIES)
+	return e;
+}
+
+static void try_undo(struct simnode *n, struct undo *undo)
+{
+	struct event release = {.kind = EV_RELEASE, .file.file = undo->load.load.file};
+
+	if (!undo->ended) {
+		const enum err e = n->stopping ? ERR_BUSY : load_and_restore(n, undo);
+
+		world_say(n->w, "node %u: restores /%.*s: %s", n->no, (int)undo->name_len,
+			  (const char *)undo->name, err_text(e));
+		undo->ended = e != ERR_AGAIN || ++undo->tries == UNDO_TRIES || !release.file.file;
+	}
+	if (undo->ended && (!release.file.file || simnode_step(n, &release) != ERR_NOSPC))
 		return;
 	struct undo *again = malloc(sizeof(*again));
 
 	assert(again);
 	*again = *undo;
-	again->tries++;
 	world_timer_of(n, TIMER_UNDO, world_about(n->w, SIM_SECOND / 2))->bytes = (uint8_t *)again;
 }
 
@@ -104,37 +126,43 @@ void aging_undo_again(struct simnode *n, const struct timer *t)
 	struct undo undo;
 
 	memcpy(&undo, t->bytes, sizeof(undo));
-	if (is_ready(n))
+	undo.ended |= n->w->quiet;
+	if (!n->dying)
 		try_undo(n, &undo);
+}
+
+static void begin_undo(struct simnode *n, struct bytes name, const struct past_version *version)
+{
+	struct event open = {.kind = EV_OPEN,
+			     .open = {.inode = version->inode, .version = version->dot}};
+	struct undo undo = {.load.kind = EV_LOAD,
+			    .name_len = (uint16_t)name.len,
+			    .manifest_len = version->content_len};
+
+	if (!version->content_len || (version->state != PAST_CURRENT && simnode_step(n, &open)))
+		return;
+	undo.load.load.file = open.open.file;
+	memcpy(undo.name, name.at, name.len);
+	memcpy(undo.manifest, version->content, version->content_len);
+	try_undo(n, &undo);
 }
 
 /* Restore any version that the history lists for a name in the root directory. */
 static void undo_any(struct simnode *n)
 {
 	struct past_versions versions = {0};
-	struct undo undo = {0};
+	struct bytes name = {NULL, 0};
 	struct past_dir root;
 
 	past_root(&root);
 	for (uint32_t k = 0; k < 8 && !versions.count; k++) {
-		const struct bytes name = users_any_name(n->w);
-
-		past_versions_fini(&versions);
-		undo.name_len = (uint16_t)name.len;
-		memcpy(undo.name, name.at, name.len);
-		if (past_versions(node_view(n->node), &root, name, &versions))
+		name = users_any_name(n->w);
+		if (past_versions(node_view(n->node), &root, name, &versions) || !versions.count)
 			past_versions_fini(&versions);
 	}
-	if (!versions.count)
-		return;
-	const struct past_version *version = &versions.at[world_below(n->w, versions.count)];
-
-	undo.manifest_len = version->content_len;
-	if (version->content_len)
-		memcpy(undo.manifest, version->content, version->content_len);
+	if (versions.count)
+		begin_undo(n, name, &versions.at[world_below(n->w, versions.count)]);
 	past_versions_fini(&versions);
-	if (undo.manifest_len)
-		try_undo(n, &undo);
 }
 
 void aging_item(struct simnode *n, const struct item *item)
@@ -191,30 +219,36 @@ static void mark_files(struct simnode *n)
 	wr_fini(&file.versions);
 }
 
-/* A member that is alone publishes nothing, and one of the first release sends no block lists. */
+/* Changes that were rejected or revoked may be accepted later, so their contents stay. */
+static bool has_quarantine(const struct simnode *n)
+{
+	struct node_aside aside;
+
+	return n->node && (n->limited || n->rejected || node_aside(n->node, &aside, 1));
+}
+
+/* Return false for a device that may rightly store more than the files need.  A member of the first
+ * release sends no block lists to helpers. */
 static bool can_clean(struct world *w, const struct simnode *n)
 {
 	if (!n->node || (n->role != ROLE_HELPER && !world_counts(w, n->no)))
 		return false;
 	for (const struct simnode *m = w->nodes; m < w->nodes + w->count; m++)
-		if (n->role == ROLE_HELPER && world_counts(w, m->no) && !m->config.rules)
+		if (n->role == ROLE_HELPER && world_counts(w, m->no) &&
+		    (!m->config.rules || has_quarantine(m)))
 			return false;
-	return true;
+	return !has_quarantine(n);
 }
 
 /* Name the reason for which the collector keeps most of the bytes that are not current. */
 static void describe_garbage(struct simnode *n, const struct block *block, char *why, size_t size)
 {
 	static const char *const reasons[COLLECT_CLASSES] = {
-		[COLLECT_GARBAGE] = "no reason",
-		[COLLECT_OPEN] = "an open file",
-		[COLLECT_UNSTABLE] = "an absent member",
-		[COLLECT_CLOCK] = "its clock",
-		[COLLECT_RETAINED] = "retention",
-		[COLLECT_HELD] = "a held change",
-		[COLLECT_ALERT] = "an alert",
-		[COLLECT_SUPERSEDED] = "retention",
-		[COLLECT_UNREAD] = "a missing manifest"};
+		[COLLECT_GARBAGE] = "no reason",         [COLLECT_OPEN] = "an open file",
+		[COLLECT_UNSTABLE] = "an absent member", [COLLECT_CLOCK] = "its clock",
+		[COLLECT_RETAINED] = "retention",        [COLLECT_BASE] = "a conflict",
+		[COLLECT_HELD] = "a held change",        [COLLECT_ALERT] = "an alert",
+		[COLLECT_SUPERSEDED] = "retention",      [COLLECT_UNREAD] = "a missing manifest"};
 	struct collect_report report;
 	unsigned most = COLLECT_GARBAGE;
 

@@ -195,6 +195,12 @@ static bool is_judged(const struct simnode *n)
 	       !n->w->failed;
 }
 
+/* Return false if an open file is only read, or if its own device may have removed it. */
+static bool may_publish(struct simnode *n, const struct shadow *s)
+{
+	return s->writers && (s->stood || view_is_shown(node_view(n->node), s->inode));
+}
+
 void needed_check(struct simnode *n)
 {
 	struct node_stat st;
@@ -215,7 +221,7 @@ void needed_check(struct simnode *n)
 	for (const struct shadow *s = n->shadows; s < n->shadows + n->shadows_count; s++)
 		if ((s->writers || s->handles) && !s->changed &&
 		    !node_stat(n->node, s->inode, s->file, &st) && !st.unsealed)
-			require(n, st.a.content, s->writers > 0, "an open file");
+			require(n, st.a.content, may_publish(n, s), "an open file");
 }
 
 static void excuse(const struct block_list *list)
@@ -351,20 +357,25 @@ static bool name_is_taken_over(const struct oracle *o, const struct record *remo
 	return false;
 }
 
-/* Return true if a member that could undo it has an alert about a record. */
-static bool is_in_alert(struct world *w, struct seen *in, const struct record *x)
+/* Return true if a member has an alert about a record, and has the same limits as the collector. */
+static bool is_in_alert(const struct simnode *collector, struct seen *in, const struct record *x)
 {
+	struct world *w = collector->w;
+	const uint32_t limits = w->p->nodes[collector->no].brake;
+
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
-		if (is_judged(n) && n->config.brake.warn && !n->stale && node_settled(n->node) &&
-		    oracle_holds(n, in) &&
+		if (is_judged(n) && n->config.brake.warn && w->p->nodes[n->no].brake == limits &&
+		    !n->stale && node_settled(n->node) && oracle_holds(n, in) &&
 		    alert_rows_protects(node_view(n->node), (struct inode_id){0, 0},
 					(struct stamp){x->t, x->dot.inc}))
 			return true;
 	return false;
 }
 
-static struct ending ending_of(struct world *w, const struct seen *in, const struct record *version)
+static struct ending ending_of(struct simnode *n, const struct seen *in,
+			       const struct record *version)
 {
+	struct world *w = n->w;
 	struct oracle *o = w->oracle;
 	struct ending end = {.written_ms = written_ms(w, in, version), .ended_ms = INT64_MAX};
 
@@ -378,7 +389,7 @@ static struct ending ending_of(struct world *w, const struct seen *in, const str
 			end.replaced |= in_place || name_is_taken_over(o, x);
 			end.in_alert |= in_place && inode_equal(x->inode, version->inode) &&
 					dot_compare(x->content.bases[0], version->dot) == 0 &&
-					is_in_alert(w, s, x);
+					is_in_alert(n, s, x);
 		}
 	}
 	return end;
@@ -431,7 +442,7 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 
 	if (!block || version->kind != REC_CONTENT || !oracle_holds(n, in))
 		return;
-	const struct ending end = ending_of(w, in, version);
+	const struct ending end = ending_of(n, in, version);
 	/* An author that evicts a chunk which a keeper has promised relies on that keeper. */
 	const bool own = in->node == n->no && block->author == n->no &&
 			 !plan_has(w->p, ITEM_KEEP, ITEM_KEEP);

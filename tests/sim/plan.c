@@ -515,6 +515,8 @@ static void draw_retention(struct draw *d)
 
 		n->keep_ms = k && !differ ? p->nodes[0].keep_ms
 					  : keep_ms[dice_below(&d->d, ARRAY_LEN(keep_ms))];
+		if (!differ && n->role >= ROLE_WRITER)
+			n->brake = p->nodes[0].brake;
 		n->drift_ppm /= 1000; /* these worlds last for months */
 		if (evicts && chance(d, 2))
 			n->cache = 4096u << dice_below(&d->d, 6);
