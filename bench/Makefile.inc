@@ -22,6 +22,14 @@ bench_local_passthrough_LDADD = libbench.a $(FUSE_LIBS)
 EXTRA_DIST += bench/local/local.py bench/local/localrows.py bench/local/places.py
 EXTRA_DIST += bench/local/adopt.py
 
+noinst_PROGRAMS += bench/space/timeshift.so
+bench_space_timeshift_so_SOURCES = bench/space/timeshift.c
+bench_space_timeshift_so_CPPFLAGS =
+bench_space_timeshift_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS)
+bench_space_timeshift_so_LDFLAGS = -shared
+bench_space_timeshift_so_LDADD = -ldl
+EXTRA_DIST += bench/space/year.py
+
 noinst_PROGRAMS += bench/sync/apply bench/sync/catchup bench/sync/live bench/sync/visible
 bench_sync_apply_SOURCES = bench/sync/apply.c bench/sync/twins.c bench/sync/twins.h
 bench_sync_apply_LDADD = libbench.a $(SYS_LIBS)

@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: MIT
-/* cmd_store.c - the commands that verify, export and move a folder's store */
+/* cmd_store.c - the commands that clean, verify, export and move a folder's store */
 #include "cli/client/client.h"
 #include "cli/families.h"
+#include "cli/files/gc.h"
 #include "cli/files/nearby.h"
 #include "cli/files/offline.h"
 #include "cli/files/store_move.h"
 #include "cli/mounts/service.h"
+
+static enum exits run_gc(const struct call *call)
+{
+	return gc_run(command_arg(call, 0), command_value(call, "older-than"),
+		      command_flag(call, "dry-run"));
+}
 
 static enum exits run_scrub(const struct call *call)
 {
@@ -55,12 +62,30 @@ static enum exits run_move(const struct call *call)
 	return store_move(call->args[0], call->args[1]);
 }
 
+static const struct command_option gc_options[] = {
+	{"older-than", "DURATION", "Keep only this much history, such as 7d; 0 keeps none"},
+	{"dry-run", NULL, "Show what would be freed, and change nothing"},
+	{0},
+};
+
 static const struct command_option fsck_options[] = {
 	{"rebuild", NULL, "Rebuild the index first"},
 	{0},
 };
 
 const struct command cmd_store_commands[] = {
+	{
+		.name = "gc",
+		.arguments = "[FOLDER]",
+		.summary = "Free the space of expired versions now",
+		.details = "The daemon also does this in the background. This command trusts the "
+			   "clock of this device. Versions that it deletes cannot be restored "
+			   "from this device.",
+		.example = "peerfs gc docs\n"
+			   "peerfs gc docs --older-than 7d --dry-run",
+		.options = gc_options,
+		.run = run_gc,
+	},
 	{
 		.name = "scrub",
 		.arguments = "[FOLDER]",

@@ -7,6 +7,7 @@
 #include "cli/client/request.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 
 /* ---- text ---- */
@@ -80,15 +81,18 @@ static void print_copies(const json_t *folder)
 
 static void print_store(const json_t *folder)
 {
-	const uint64_t used = field_number(folder, "journal_bytes") +
-			      field_number(folder, "data_bytes") +
-			      field_number(folder, "pack_bytes");
+	const json_t *space = json_object_get(folder, "space"); /* an older daemon sends none */
+	const uint64_t used = space ? field_number(space, "total")
+				    : field_number(folder, "journal_bytes") +
+					      field_number(folder, "data_bytes") +
+					      field_number(folder, "pack_bytes");
 
 	if (!json_object_get(folder, "store_free"))
 		return;
 	print_label("Store");
 	output_say("%s in %s; %s free", format_bytes(used).text, field_text(folder, "store"),
 		   format_bytes(field_number(folder, "store_free")).text);
+	show_space_parts(space, "           ");
 }
 
 static void print_facts(const json_t *folder)

@@ -85,6 +85,7 @@ const struct conf_key conf_keys[] = {
 	 .fallback = "30",
 	 .zero_is_plain = true,
 	 .max = 36500,
+	 .live = true,
 	 .doc = "How long earlier versions are kept"},
 	{.section = "folder",
 	 .name = "brake",

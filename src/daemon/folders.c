@@ -95,6 +95,7 @@ static void undo(struct daemon *d, const char *name, const char *store)
 static struct host_policy policy_of(const struct conf_folder *c)
 {
 	struct host_policy p = {.keep_free = HOST_KEEP_FREE_AUTO,
+				.keep_ms = KEEP_VERSIONS_DAYS * (int64_t)VALUES_DAY,
 				.scrub_days = CONF_SCRUB_DAYS,
 				.working_set_days = CONF_WORKING_SET_DAYS};
 	uint32_t hours = UINT32_MAX;
@@ -109,6 +110,7 @@ static struct host_policy policy_of(const struct conf_folder *c)
 	(void)values_rate(c->lan_down, &p.down[RATELIMIT_LAN], NULL);
 	(void)values_hours(c->limit_hours, &hours, NULL);
 	p.free_hours = ~hours;
+	p.keep_ms = MAX(c->keep_versions_days * (int64_t)VALUES_DAY, 1); /* 0 would be for ever */
 	p.scrub_days = c->scrub_days;
 	p.working_set_days = c->working_set_days;
 	p.paused = c->paused;
@@ -161,8 +163,6 @@ static void settings(const struct daemon *d, const char *name, bool is_new, stru
 	char why[CONF_WHY];
 
 	ret->read_timeout_ms = (c ? c->read_timeout_s : READ_TIMEOUT_S) * 1000;
-	ret->keep_ms = (c ? c->keep_versions_days : KEEP_VERSIONS_DAYS) * INT64_C(86400000);
-	ret->keep_ms = MAX(ret->keep_ms, 1); /* the replica takes 0 for "forever" */
 	const struct conf *current =
 		conf_load(d->paths.config, &now, why, sizeof(why)) ? &d->conf : &now;
 

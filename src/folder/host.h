@@ -43,6 +43,7 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 	uint64_t cache_size, keep_free; /* bytes */
 	uint64_t up[RATELIMIT_CLASSES], down[RATELIMIT_CLASSES]; /* of contents, bytes a second */
 	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
+	int64_t keep_ms; /* replaces that of struct host_config, unless it is 0 */
 	uint32_t scrub_days;
 	uint32_t working_set_days; /* 0: off */
 	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */

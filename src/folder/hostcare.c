@@ -421,6 +421,7 @@ void hostcare_look(struct host *h, uint64_t now)
 		memcpy(policy.policy.down, p.down, sizeof(p.down));
 	}
 	measure(h, &p, write_bytes, &policy);
+	policy.policy.keep_ms = p.keep_ms;
 	policy.policy.working_set.window_ms = p.working_set_days * DAY_MS;
 	policy.policy.working_set.large_bytes = LARGE_DOWNLOAD_BYTES;
 	if (host_step(h, &policy))

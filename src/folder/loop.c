@@ -266,6 +266,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 		return fail(ERR_NOMEM);
 	(void)snprintf(f->name, sizeof(f->name), "%s", c->name);
 	f->store = strdup(c->store);
+	f->opened_usec = clock_usec();
 	if (c->by)
 		f->admin = c->by->admin;
 	f->conducts = map_new();
@@ -281,7 +282,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 				 .device = l->c.device,
 				 .device_name = f->device_name,
 				 .read_timeout_ms = c->read_timeout_ms,
-				 .keep_ms = c->keep_ms,
+				 .keep_ms = c->policy.keep_ms,
 				 .brake = c->brake,
 				 .brake_warns = c->brake_warns,
 				 .policy = c->policy,

@@ -29,6 +29,8 @@ struct folder {
 	struct map *conducts; /* device -> struct conduct, of members; loop_conduct() */
 	struct presence *presence; /* loop_members.c */
 	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
+	uint64_t opened_usec; /* tells one opening of the folder from another */
+	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/space.c */
 	unsigned users;
 	bool leaving;
 };
@@ -63,7 +65,6 @@ enum err loop_call(struct loop *l, enum err (*job)(void *arg), void *arg) MUST_U
 struct loop_folder { /* what to open */
 	const char *name, *store;
 	uint32_t read_timeout_ms;
-	int64_t keep_ms;
 	bool brake; /* mass changes of other devices wait for a word: oplog/brake.h */
 	bool brake_warns; /* with brake: they are applied, and raise an alert */
 	struct host_policy policy;

@@ -314,6 +314,14 @@ void node_collect_reclaim(struct node *n, uint64_t bytes)
 		n->collect->reclaim_bytes = MAX(bytes, 1u);
 }
 
+void node_collect_set_retention(struct node *n, int64_t keep_ms)
+{
+	if (!keep_ms || keep_ms == n->config.keep_ms)
+		return;
+	n->config.keep_ms = keep_ms;
+	schedule(n, DELAY_MIN_USEC);
+}
+
 void node_collect_hurry(struct node *n)
 {
 	if (n->collect->due_usec != UINT64_MAX)

@@ -75,6 +75,8 @@ struct node_collect *node_collect_new(const struct node_collect_hooks *hooks); /
 void node_collect_free(struct node_collect *c); /* accepts NULL */
 enum err node_collect_on_event(struct node *n, struct event *ev) MUST_USE; /* EV_COLLECT */
 enum err node_collect_tick(struct node *n, bool may_journal) MUST_USE;
+/* Change node_config.keep_ms, from the next round on.  0 changes nothing. */
+void node_collect_set_retention(struct node *n, int64_t keep_ms);
 uint64_t node_collect_deadline(const struct node *n);
 /* Run the write barrier and update the schedule.  Call it at the end of each step. */
 void node_collect_end_step(struct node *n, const struct event *ev);

@@ -4,6 +4,7 @@ libsys_a_SOURCES += \
 	src/store/datalog.c src/store/datalog.h \
 	src/store/fdcache.c src/store/fdcache.h \
 	src/store/files.c src/store/files.h \
+	src/store/footprint.c src/store/footprint.h \
 	src/store/index.c src/store/index.h \
 	src/store/journal.c src/store/journal.h \
 	src/store/marks.c src/store/marks.h \

@@ -503,16 +503,27 @@ bool reclaim_is_busy(struct reclaim *r)
 	return busy;
 }
 
-enum err reclaim_now(struct reclaim *r)
+uint64_t reclaim_request(struct reclaim *r)
 {
 	(void)pthread_mutex_lock(&r->mutex);
 	const uint64_t request = ++r->requests;
 
 	r->retry_usec = r->retry_delay = 0;
 	(void)pthread_cond_signal(&r->wake);
-	while (r->answered < request && !r->stopping)
-		(void)pthread_cond_wait(&r->finished, &r->mutex);
-	const enum err e = r->answered < request ? ERR_CLOSED : r->error;
+	(void)pthread_mutex_unlock(&r->mutex);
+	return request;
+}
+
+enum err reclaim_wait(struct reclaim *r, uint64_t request, uint32_t timeout_ms)
+{
+	const struct timespec until = clock_in_ms(timeout_ms);
+	int late = 0;
+
+	(void)pthread_mutex_lock(&r->mutex);
+	while (r->answered < request && !r->stopping && !late)
+		late = pthread_cond_timedwait(&r->finished, &r->mutex, &until);
+	const enum err unfinished = r->stopping ? ERR_CLOSED : ERR_TIMEDOUT;
+	const enum err e = r->answered < request ? unfinished : r->error;
 
 	(void)pthread_mutex_unlock(&r->mutex);
 	return e == ERR_AGAIN ? ERR_OK : e;

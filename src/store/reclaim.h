@@ -45,11 +45,19 @@ bool reclaim_is_busy(struct reclaim *r);
 /* Return why the last attempt to return space has failed, or ERR_OK. */
 enum err reclaim_error(struct reclaim *r) MUST_USE;
 
+/* Start to return all the space that is worth a rewrite.  Return the number of this request. */
+uint64_t reclaim_request(struct reclaim *r);
 /*
- * Return all the space that is worth a rewrite, and wait for that.  Call it without the folder
- * lock.  ERR_NOSPC: the disk is too full to continue.  ERR_CLOSED: the folder is being closed.
+ * Wait for the end of a request.  Call it without the folder lock.  ERR_TIMEDOUT: it goes on.
+ * ERR_NOSPC: the disk is too full to continue.  ERR_CLOSED: the folder is being closed.
  */
-enum err reclaim_now(struct reclaim *r) MUST_USE;
+enum err reclaim_wait(struct reclaim *r, uint64_t request, uint32_t timeout_ms) MUST_USE;
+
+/* Make a request and wait for it. */
+static inline enum err reclaim_now(struct reclaim *r)
+{
+	return reclaim_wait(r, reclaim_request(r), UINT32_MAX);
+}
 
 struct reclaim_usage { /* bytes in the packs */
 	uint64_t allocated; /* on the disk */

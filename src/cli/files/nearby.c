@@ -146,7 +146,10 @@ static enum exits one(const char *command, const char *path, const struct nearby
 	if (!x)
 		x = act(command, path);
 	if (!x)
-		x = client_once(false, why ? "why" : "survey", with_path(path, json_object()), &o);
+		x = client_once(
+			false, why ? "why" : "survey",
+			with_path(path, json_pack("{s:b}", "space", strcmp(command, "du") == 0)),
+			&o);
 	if (x)
 		return x;
 	if (output_is_json())

@@ -3,6 +3,7 @@ libcli_a_SOURCES += \
 	src/cli/status/diagnose.c src/cli/status/diagnose.h \
 	src/cli/status/problem.c src/cli/status/problem.h \
 	src/cli/status/safety.c src/cli/status/safety.h \
+	src/cli/status/show_space.c src/cli/status/show_space.h \
 	src/cli/status/skew.c src/cli/status/skew.h \
 	src/cli/status/show.h \
 	src/cli/status/show_alerts.c src/cli/status/show_alerts.h \

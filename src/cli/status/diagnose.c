@@ -1,43 +1,16 @@
 // SPDX-License-Identifier: MIT
 /* diagnose.c - work out the problems and the verdict of a folder from the daemon's facts */
 #include "cli/status/diagnose.h"
-#include "base/escape.h"
 #include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/show_space.h"
 #include "cli/status/skew.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
 #include "os/paths.h"
 #include <unistd.h>
-
-#define SHORT_ID 16 /* hexadecimal digits */
-
-/* Return the word by which a command finds a member: its name, or its ID if the name is ambiguous
- * or cannot be typed as it is shown. */
-static struct phrase member_word(const json_t *member, const json_t *members)
-{
-	const char *name = field_text(member, "name");
-	const json_t *other;
-	struct phrase ret;
-	size_t i;
-
-	(void)escape_text(bytes_text(name), ret.text, sizeof(ret.text));
-	bool usable = name[0] && name[0] != '-' && strcmp(ret.text, name) == 0;
-
-	json_array_foreach(members, i, other)
-	{
-		if (field_is(other, "name", name) &&
-		    !field_is(other, "device", field_text(member, "device")))
-			usable = false;
-	}
-	if (!usable)
-		(void)snprintf(ret.text, sizeof(ret.text), "%.*s", SHORT_ID,
-			       field_text(member, "device"));
-	/* cppcheck-suppress uninitvar ; the text is terminated, and only its tail is unset */
-	return ret;
-}
 
 static void refer_to_log(json_t *problem, const json_t *facts)
 {
@@ -393,7 +366,7 @@ static void offer_decision(json_t *problem, const char *device, const char *fold
 static void check_quarantined(json_t *problems, const json_t *entry, const char *folder,
 			      const json_t *members)
 {
-	const struct phrase word = member_word(entry, members);
+	const struct phrase word = wording_member_word(entry, members);
 	const char *name = wording_member(entry);
 	json_t *p;
 
@@ -437,7 +410,8 @@ static void check_alerts(json_t *problems, const json_t *folder, const json_t *m
 
 	json_array_foreach(json_object_get(folder, "alerts"), i, alert)
 	{
-		show_alerts_problem(problems, alert, folder, member_word(alert, members).text);
+		show_alerts_problem(problems, alert, folder,
+				    wording_member_word(alert, members).text);
 	}
 }
 
@@ -482,7 +456,7 @@ static void check_conduct(json_t *problems, const json_t *member, const json_t *
 
 	problem_explain(p, "Check that it runs the same version of peerfs as this device.");
 	problem_fix(p, "If it does, run", "peerfs revoke %s %s",
-		    output_quote(member_word(member, members).text),
+		    output_quote(wording_member_word(member, members).text),
 		    output_quote(field_text(member, "folder")));
 }
 
@@ -584,6 +558,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		check_connections(problems, folder, members);
 		versions_check_folder(problems, folder);
 		skew_diagnose(problems, folder);
+		show_space_diagnose(problems, folder);
 		safety_check_folder(problems, folder);
 	}
 	set_verdict(folder, problems, members);

@@ -65,6 +65,8 @@ static const struct {
 	[PROBLEM_SLOWED] = {"slowed", NOTE, NULL},
 	[PROBLEM_RATE_LIMIT] = {"rate_limit", NOTE, NULL},
 	[PROBLEM_CACHE_FULL] = {"cache_full", NOTE, NULL},
+	[PROBLEM_STREAMING] = {"streaming", NOTE, NULL},
+	[PROBLEM_COLLECTION_BLOCKED] = {"collection_blocked", NOTE, NULL},
 	[PROBLEM_NEEDS_UPGRADE] = {"needs_upgrade", NOTE, NULL},
 	[PROBLEM_JOIN_REFUSED] = {"join_refused", NOTE, NULL},
 	[PROBLEM_COMPATIBLE] = {"compatible", NOTE, NULL},

@@ -5,6 +5,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show.h"
+#include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 
 /* ---- who has it ---- */
@@ -243,8 +244,10 @@ static void print_usage(const json_t *answer, bool local)
 {
 	(void)printf("%s\t", format_bytes(field_number(answer, local ? "local" : "size")).text);
 	output_say("%s", field_text(answer, "path"));
-	if (!local)
-		safety_print(answer, "  ");
+	if (local)
+		return;
+	safety_print(answer, "  ");
+	show_space_usage(answer);
 }
 
 void show_nearby(const json_t *answer, const char *command, bool local)

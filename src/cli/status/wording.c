@@ -2,10 +2,13 @@
 /* wording.c - phrases that several results share */
 #include "cli/status/wording.h"
 #include "base/bytes.h"
+#include "base/escape.h"
 #include "cli/client/field.h"
 #include "os/clock.h"
 #include <stdio.h>
 #include <time.h>
+
+#define SHORT_ID 16 /* hexadecimal digits */
 
 struct phrase wording_time(uint64_t wall_ms)
 {
@@ -73,5 +76,28 @@ struct phrase wording_presence(const json_t *member)
 		return (struct phrase){"not connected"};
 	(void)snprintf(ret.text, sizeof(ret.text), "not connected, last seen %.48s",
 		       wording_age(seen_ms).text);
+	return ret;
+}
+
+struct phrase wording_member_word(const json_t *member, const json_t *members)
+{
+	const char *name = field_text(member, "name");
+	const json_t *other;
+	struct phrase ret;
+	size_t i;
+
+	(void)escape_text(bytes_text(name), ret.text, sizeof(ret.text));
+	bool usable = name[0] && name[0] != '-' && strcmp(ret.text, name) == 0;
+
+	json_array_foreach(members, i, other)
+	{
+		if (field_is(other, "name", name) &&
+		    !field_is(other, "device", field_text(member, "device")))
+			usable = false;
+	}
+	if (!usable)
+		(void)snprintf(ret.text, sizeof(ret.text), "%.*s", SHORT_ID,
+			       field_text(member, "device"));
+	/* cppcheck-suppress uninitvar ; the text is terminated, and only its tail is unset */
 	return ret;
 }

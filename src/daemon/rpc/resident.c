@@ -6,6 +6,7 @@
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/guard.h"
 #include "daemon/rpc/health.h"
+#include "daemon/rpc/space.h"
 #include "daemon/rpc/survey.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/unavailable.h"
@@ -230,7 +231,7 @@ static enum exits survey_of(struct spot_of *p, const char *path, json_t **ret,
 	return EXIT_DONE;
 }
 
-enum exits resident_survey(struct daemon *d, const char *path, json_t **ret,
+enum exits resident_survey(struct daemon *d, const char *path, bool with_space, json_t **ret,
 			   struct folders_say *say)
 {
 	struct spot_of *p = NULL;
@@ -238,6 +239,8 @@ enum exits resident_survey(struct daemon *d, const char *path, json_t **ret,
 
 	if (p)
 		x = survey_of(p, path, ret, say);
+	if (p && !x && with_space && inode_equal(p->s.id, INODE_ROOT))
+		(void)json_object_set_new(*ret, "space", space_json(d, p->f));
 	spot_free(d, p);
 	return x;
 }
@@ -747,6 +750,7 @@ void resident_add_safety(struct daemon *d, json_t *status)
 			add_safety(p, o);
 			health_add(d, p->f, o);
 			guard_add_status(p->f, o);
+			(void)json_object_set_new(o, "space", space_json(d, p->f));
 		}
 		spot_free(d, p);
 	}

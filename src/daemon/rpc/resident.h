@@ -18,8 +18,8 @@
 /* EV_FETCH, EV_PIN, EV_KEEP, EV_COPIES or EV_EVICT, whose inode is filled in here. */
 enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
 			 struct folders_say *say);
-/* The files at and below a path, added up. */
-enum exits resident_survey(struct daemon *d, const char *path, json_t **ret,
+/* The files at and below a path, added up.  with_space adds "space" for a folder's root. */
+enum exits resident_survey(struct daemon *d, const char *path, bool with_space, json_t **ret,
 			   struct folders_say *say);
 /* Who wrote a path, who has it, and what stands in its way. */
 enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct folders_say *say);

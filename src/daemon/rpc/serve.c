@@ -13,6 +13,7 @@
 #include "daemon/rpc/depart.h"
 #include "daemon/rpc/regain.h"
 #include "daemon/rpc/resident.h"
+#include "daemon/rpc/space.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
 #include <stdlib.h>
@@ -190,7 +191,10 @@ static enum exits on_survey(struct asked *a)
 {
 	const char *path = path_in(a, "path", 0);
 
-	return path ? resident_survey(a->d, path, &a->result, &a->say) : lacking(a, "path");
+	return path ? resident_survey(a->d, path,
+				      json_is_true(json_object_get(a->parameters, "space")),
+				      &a->result, &a->say)
+		    : lacking(a, "path");
 }
 
 static enum exits on_why(struct asked *a)
@@ -223,6 +227,22 @@ static enum exits on_scrub(struct asked *a)
 
 	return name ? resident_scrub(a->d, name, text_in(a, "after"), &a->result, &a->say)
 		    : lacking(a, "name");
+}
+
+static enum exits on_gc(struct asked *a)
+{
+	const json_t *age = json_object_get(a->parameters, "older_than_ms");
+	const struct space_request request = {
+		.folder = text_in(a, "name"),
+		.older_than_ms = age ? json_integer_value(age) : -1,
+		.dry_run = json_is_true(json_object_get(a->parameters, "dry_run")),
+		.next = json_object_get(a->parameters, "next")};
+
+	if ((age && !json_is_integer(age)) || request.older_than_ms < -1 ||
+	    request.older_than_ms > INT64_MAX / 2)
+		return lacking(a, "older_than_ms");
+	return request.folder ? space_collect(a->d, &request, &a->result, &a->say)
+			      : lacking(a, "name");
 }
 
 static enum exits on_reload(struct asked *a)
@@ -600,6 +620,7 @@ static const struct {
 	{"why", on_why},
 	{"wait", on_wait},
 	{"scrub", on_scrub},
+	{"gc", on_gc},
 	{"reload", on_reload},
 	{"yield", on_yield},
 	{"renew", on_renew},

@@ -418,6 +418,7 @@ static void tally(struct collect *c)
 		if (class == COLLECT_SUPERSEDED)
 			c->superseded[reachable_mark_at(c->reachable, c->position).youth] += stored;
 	}
+	c->result.blocks = reachable_count(c->reachable);
 	if (end == reachable_count(c->reachable))
 		end_tally(c);
 }

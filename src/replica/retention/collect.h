@@ -38,6 +38,7 @@ struct collect_config {
 
 struct collect_result {
 	uint64_t bytes[COLLECT_CLASSES]; /* stored bytes that are left */
+	uint64_t blocks; /* that were stored when the round began */
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */

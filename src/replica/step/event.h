@@ -387,6 +387,7 @@ struct event {
 			uint64_t up[RATELIMIT_CLASSES],
 				down[RATELIMIT_CLASSES]; /* of contents, bytes a second; 0: any */
 			bool dial; /* ACT_KEEP once more, for all */
+			int64_t keep_ms; /* replaces that of struct node_config, unless it is 0 */
 			struct cache_policy cache;
 			struct working_set_policy working_set;
 		} policy;

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+/* gc.c - peerfs gc.  The daemon does the work in many short calls; see daemon/rpc/space.c. */
+#include "cli/files/gc.h"
+#include "base/format.h"
+#include "base/values.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/status/show_space.h"
+#include "cli/term/output.h"
+#include "cli/term/progress.h"
+
+static json_int_t signed_field(const json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}
+
+/* Replace the daemon's counters by the number of bytes that the file system got back. */
+static void sum_up(json_t *result, bool dry_run)
+{
+	static const char *const counters[] = {"returned_before", "returned", "journal_freed",
+					       "garbage", "dead"};
+	const json_int_t packs =
+		dry_run ? signed_field(result, "garbage") + signed_field(result, "dead")
+			: signed_field(result, "returned") -
+				  signed_field(result, "returned_before");
+	const json_int_t freed = MAX(packs, 0) + signed_field(result, "journal_freed");
+
+	for (size_t i = 0; i < ARRAY_LEN(counters); i++)
+		(void)json_object_del(result, counters[i]);
+	(void)json_object_set_new(result, "freed", json_integer(freed));
+	(void)json_object_set_new(result, "dry_run", json_boolean(dry_run));
+}
+
+static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
+{
+	struct progress bar = progress_start("Freeing");
+	enum exits x;
+
+	do {
+		json_t *answer;
+
+		x = client_once(false, "gc",
+				json_pack("{s:s, s:I, s:b, s:O*}", "name",
+					  field_text(result, "name"), "older_than_ms",
+					  (json_int_t)older_than_ms, "dry_run", dry_run, "next",
+					  json_object_get(result, "next")),
+				&answer);
+		if (x)
+			break;
+		if (!dry_run) /* there can be two rounds */
+			(void)json_object_set_new(answer, "versions",
+						  json_integer(signed_field(result, "versions") +
+							       signed_field(answer, "versions")));
+		(void)json_object_del(result, "next");
+		(void)json_object_update(result, answer);
+		json_decref(answer);
+		bar.bytes = (uint64_t)MAX(signed_field(result, "returned") -
+						  signed_field(result, "returned_before"),
+					  0);
+		progress_draw(&bar);
+	} while (json_object_get(result, "next"));
+	progress_end(&bar);
+	sum_up(result, dry_run);
+	return x;
+}
+
+/* History within its retention time is not asked for, so it is no failure that it stays. */
+static enum exits outcome(const json_t *result)
+{
+	static const char *const reasons[] = {"unacknowledged", "unread", "mass_changes"};
+	const json_t *retained = json_object_get(result, "retained");
+	const char *name = field_text(result, "name");
+	bool blocked = json_array_size(json_object_get(retained, "members")) ||
+		       field_flag(retained, "needs_admin");
+
+	if (field_flag(result, "dry_run"))
+		return EXIT_DONE;
+	if (field_flag(result, "disk_full"))
+		return client_fail(EXIT_NO_SPACE,
+				   "the disk of \"%s\" is still full. Run: peerfs status %s", name,
+				   output_quote(name));
+	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
+		blocked |= field_number(retained, reasons[i]) > 0;
+	return blocked ? client_fail(EXIT_PARTLY, "some old versions of \"%s\" cannot be freed yet",
+				     name)
+		       : EXIT_DONE;
+}
+
+enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
+{
+	uint64_t ms = 0;
+	const char *why;
+	json_t *names, *name;
+	size_t i;
+
+	if (older_than && !values_duration(older_than, VALUES_NO_UNIT, &ms, &why))
+		return client_fail(EXIT_USAGE, "invalid --older-than \"%s\": %s", older_than, why);
+	enum exits worst = client_folders(folder, &names);
+
+	if (worst)
+		return worst;
+	json_t *all = json_pack("{s:[]}", "folders");
+
+	json_array_foreach(names, i, name)
+	{
+		json_t *result = json_pack("{s:O}", "name", name);
+		enum exits x =
+			collect(result, older_than ? (int64_t)MIN(ms, INT64_MAX / 2) : -1, dry_run);
+
+		if (!x) {
+			(void)json_array_append(json_object_get(all, "folders"), result);
+			if (!output_is_json())
+				show_space_collected(result);
+			x = outcome(result);
+		}
+		json_decref(result);
+		worst = worst ? worst : x;
+	}
+	if (output_is_json())
+		output_document(all);
+	json_decref(all);
+	json_decref(names);
+	return worst;
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MIT */
+/* gc.h - peerfs gc: collect garbage now, and report what was freed and what was not */
+#ifndef GC_H
+#define GC_H
+
+#include "config/exits.h"
+#include <stdbool.h>
+
+/* folder is NULL for all folders, and older_than is NULL for keep_versions. */
+enum exits gc_run(const char *folder, const char *older_than, bool dry_run);
+
+#endif

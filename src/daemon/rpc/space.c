@@ -1,0 +1,488 @@
+// SPDX-License-Identifier: MIT
+/*
+ * space.c - what takes the space in a store, and the control method of peerfs gc
+ *
+ * The collector knows why each block is stored, as of its last round.  The sizes of the files are
+ * always current, so the parts add up to the space on disk: blocks that came after the round are
+ * reported as not measured.
+ *
+ * peerfs gc collects, waits for connected members to acknowledge recent removals and collects again
+ * if they had not, and then rewrites packs and the journal.  A helper waits for lists instead.
+ *  The client carries the phase from call to call, so the daemon can
+ * stop at any time, and an interrupted command leaves nothing behind.
+ */
+#include "daemon/rpc/space.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/health.h"
+#include "daemon/rpc/tell.h"
+#include "folder/hostjournal.h"
+#include "os/clock.h"
+#include "replica/node_collect.h"
+#include "replica/node_lists.h"
+#include "store/footprint.h"
+#include "store/reclaim.h"
+#include <stdlib.h>
+
+#define CALL_MS 500 /* the longest wait of one call */
+#define MEASURE_MS 300 /* the longest wait of status for a measurement */
+#define SMALL_STORE_ROWS 50000 /* blocks and inodes that status measures each time */
+#define MEASURE_AGE_MS 600000 /* after which status starts to measure a larger store */
+#define CLAIM_USEC 3000000 /* that a client may take for its next call */
+#define ACKS_USEC 30000000 /* that gc waits for connected members to acknowledge */
+#define REST_MS 5
+
+enum phase { PHASE_START, PHASE_COLLECT, PHASE_ACKS, PHASE_LISTS, PHASE_REWRITE, PHASE_DONE };
+
+struct run {
+	struct folder *folder;
+	enum phase phase;
+	uint64_t ticket; /* of the collector or the reclaimer; in PHASE_ACKS, the deadline */
+	bool has_waited; /* for acknowledgements */
+	json_t *answer;
+};
+
+static void put(json_t *object, const char *key, uint64_t number)
+{
+	(void)json_object_set_new(object, key, json_integer((json_int_t)number));
+}
+
+static bool wait_for(struct run *run, uint64_t ms, bool (*test)(void *run))
+{
+	const struct eventcount_limits limits = {.timeout_ms = ms, .rest_ms = REST_MS};
+
+	return host_wait(run->folder->host, limits, test, run);
+}
+
+/* ---- members that hold collection up ---- */
+
+static bool is_ambiguous(const struct node_member *members, uint32_t count, uint32_t which)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (i != which && strcmp(members[i].name, members[which].name) == 0)
+			return true;
+	return false;
+}
+
+static json_t *member_json(const struct node_member *m, bool ambiguous, const char *why,
+			   int64_t since_ms)
+{
+	char id[2 * sizeof(m->device.b) + 1];
+
+	ids_hex(BYTES_OF(m->device.b), id);
+	return json_pack("{s:o, s:s, s:b, s:s, s:I}", "name", tell_text(m->name), "device", id,
+			 "ambiguous", ambiguous, "why", why, "since_ms", (json_int_t)since_ms);
+}
+
+static json_t *blockers_json(struct node *n, bool of_answer)
+{
+	static const char *const waits[] = {[PRUNE_WAIT_OFFLINE] = "absent",
+					    [PRUNE_WAIT_TOO_OLD] = "too_old",
+					    [PRUNE_WAIT_INCOMPLETE] = "behind"};
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	struct collect_blocker *blockers = calloc(MEMBERS_MAX, sizeof(*blockers));
+	const uint32_t count = members && blockers ? node_members(n, members, MEMBERS_MAX) : 0;
+	const uint32_t blocking =
+		count ? node_collect_blockers(n, of_answer, blockers, MEMBERS_MAX) : 0;
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct node_member *m = &members[i];
+		const char *why = waits[node_lists_waits_for(n, &m->device)];
+		int64_t since_ms = 0;
+
+		for (const struct collect_blocker *b = blockers; b < blockers + blocking; b++) {
+			if (memcmp(&b->device, &m->device, sizeof(m->device)) != 0)
+				continue;
+			why = b->connected ? "behind" : "absent";
+			since_ms = b->since_ms;
+		}
+		if (why)
+			(void)json_array_append_new(
+				list,
+				member_json(m, is_ambiguous(members, count, i), why, since_ms));
+	}
+	free(members);
+	free(blockers);
+	return list;
+}
+
+/* ---- the breakdown ---- */
+
+/* Describe why old versions stay.  Call it under the folder lock. */
+static json_t *retained_json(struct node *n, const struct collect_result *result, bool of_answer)
+{
+	const uint64_t *bytes = result->bytes;
+	json_t *object = json_object();
+	struct node_lists_report lists;
+
+	node_lists_report(n, &lists);
+	put(object, "retention", bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED]);
+	put(object, "unacknowledged", bytes[COLLECT_UNSTABLE]);
+	put(object, "clock", bytes[COLLECT_CLOCK]);
+	put(object, "conflicts", bytes[COLLECT_BASE]);
+	put(object, "held_changes", bytes[COLLECT_HELD]);
+	put(object, "mass_changes", bytes[COLLECT_ALERT]);
+	put(object, "open", bytes[COLLECT_OPEN]);
+	put(object, "unread", bytes[COLLECT_UNREAD]);
+	(void)json_object_set_new(object, "members", blockers_json(n, of_answer));
+	(void)json_object_set_new(object, "needs_admin", json_boolean(lists.needs_admin));
+	return object;
+}
+
+/* Divide the packs among the classes.  A class can have shrunk since it was measured, the cache
+ * most likely, so each gets at most what the ones before it have left. */
+static void put_packs(json_t *object, const uint64_t *bytes, uint64_t stored, uint64_t dead)
+{
+	const struct {
+		const char *key;
+		uint64_t bytes;
+	} parts[] = {
+		{"current", bytes[COLLECT_KEPT] + bytes[COLLECT_UNCOPIED] + bytes[COLLECT_OPEN]},
+		{"history", bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] +
+				    bytes[COLLECT_UNSTABLE] + bytes[COLLECT_CLOCK] +
+				    bytes[COLLECT_BASE] + bytes[COLLECT_HELD] +
+				    bytes[COLLECT_ALERT]},
+		{"cache", bytes[COLLECT_CACHE]},
+	};
+	uint64_t left = stored;
+
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+		put(object, parts[i].key, MIN(parts[i].bytes, left));
+		left -= MIN(parts[i].bytes, left);
+	}
+	const uint64_t garbage = MIN(bytes[COLLECT_GARBAGE] + bytes[COLLECT_UNREAD], left);
+
+	put(object, "garbage", garbage + dead);
+	put(object, "unclassified", left - garbage);
+	put(object, "only_copy", bytes[COLLECT_UNCOPIED]);
+}
+
+static json_t *describe(const struct daemon *d, struct folder *f)
+{
+	const struct footprint files = footprint_of_store(f->store);
+	struct node *n = host_node(f->host);
+	json_t *object = json_object();
+	struct collect_report report;
+
+	host_lock(f->host);
+	const bool is_helper = node_role(n, &d->device.pub) == ROLE_HELPER;
+	const struct reclaim_usage packs = reclaim_usage(host_reclaimer(f->host));
+
+	node_collect_report(n, &report);
+	(void)json_object_set_new(object, "retained", retained_json(n, &report.last, false));
+	host_unlock(f->host);
+	const uint64_t live = packs.allocated - packs.dead; /* with the blocks' headers */
+	const uint64_t headers = (report.last.blocks - report.last.freed_blocks) * PACK_HEAD;
+	const uint64_t stored = live - MIN(live, headers);
+
+	put_packs(object, report.last.bytes, stored, packs.dead);
+	(void)json_object_set_new(object, "helper", json_boolean(is_helper));
+	put(object, "metadata", files.metadata + live - stored);
+	put(object, "recent_writes", files.data);
+	put(object, "ignored", files.ignored);
+	put(object, "reserve", files.reserve);
+	put(object, "total",
+	    packs.allocated + files.metadata + files.data + files.ignored + files.reserve);
+	put(object, "measured_ms", (uint64_t)MAX(report.ended_ms, 0));
+	return object;
+}
+
+static bool is_collected(void *arg)
+{
+	const struct run *run = arg;
+	struct host *h = run->folder->host;
+
+	host_lock(h);
+	const bool done = node_collect_done(host_node(h), run->ticket);
+
+	host_unlock(h);
+	return done;
+}
+
+/* The collector keeps only its last answer, so one client at a time may ask it. */
+static bool claim_collector(struct folder *f)
+{
+	const uint64_t now = clock_usec();
+	uint64_t until = f->collector_claimed_usec;
+
+	return until <= now &&
+	       atomic_compare_exchange_strong(&f->collector_claimed_usec, &until, now + CLAIM_USEC);
+}
+
+static void measure(struct folder *f)
+{
+	struct event ev = {.kind = EV_COLLECT,
+			   .collect.request = {.older_than_ms = -1, .dry_run = true}};
+	const int64_t now_ms = host_wall_ms(f->host);
+	struct collect_report report;
+	struct node_counts counts;
+
+	host_lock(f->host);
+	node_collect_report(host_node(f->host), &report);
+	node_counts(host_node(f->host), &counts);
+	host_unlock(f->host);
+	const bool is_small = report.last.blocks + counts.inodes <= SMALL_STORE_ROWS;
+
+	if ((!is_small && llabs(now_ms - report.ended_ms) < MEASURE_AGE_MS) || !claim_collector(f))
+		return;
+	if (!host_step(f->host, &ev))
+		(void)wait_for(&(struct run){.folder = f, .ticket = ev.collect.ticket}, MEASURE_MS,
+			       is_collected);
+	f->collector_claimed_usec = 0;
+}
+
+json_t *space_json(const struct daemon *d, struct folder *f)
+{
+	measure(f);
+	return describe(d, f);
+}
+
+/* ---- peerfs gc ---- */
+
+static bool are_lists_done(void *arg)
+{
+	struct host *h = ((struct run *)arg)->folder->host;
+	struct node_lists_report report;
+
+	host_lock(h);
+	node_lists_report(host_node(h), &report);
+	host_unlock(h);
+	return !report.busy;
+}
+
+static bool has_connected_blocker(struct host *h)
+{
+	struct collect_blocker *blockers = calloc(MEMBERS_MAX, sizeof(*blockers));
+	bool found = false;
+
+	if (!blockers)
+		return false;
+	host_lock(h);
+	for (uint32_t i = node_collect_blockers(host_node(h), true, blockers, MEMBERS_MAX); i > 0;
+	     i--)
+		found |= blockers[i - 1].connected;
+	host_unlock(h);
+	free(blockers);
+	return found;
+}
+
+static bool is_acknowledged(void *arg)
+{
+	return !has_connected_blocker(((struct run *)arg)->folder->host);
+}
+
+static bool is_collector_idle(void *arg)
+{
+	struct host *h = ((struct run *)arg)->folder->host;
+
+	host_lock(h);
+	const bool busy = node_collect_is_busy(host_node(h));
+
+	host_unlock(h);
+	return !busy;
+}
+
+static bool try_start(void *arg)
+{
+	return claim_collector(((struct run *)arg)->folder);
+}
+
+static void begin_rewrite(struct run *run, const struct space_request *request)
+{
+	if (request->dry_run) {
+		run->phase = PHASE_DONE;
+		return;
+	}
+	run->ticket = reclaim_request(host_reclaimer(run->folder->host));
+	run->phase = PHASE_REWRITE;
+}
+
+static enum err start(struct run *run, const struct space_request *request)
+{
+	struct host *h = run->folder->host;
+	struct event ev = {.kind = EV_COLLECT,
+			   .collect.request = {.older_than_ms = request->older_than_ms,
+					       .trust_clock = true,
+					       .dry_run = request->dry_run}};
+
+	if (!wait_for(run, CALL_MS, try_start))
+		return ERR_OK;
+	(void)host_settle(h, CALL_MS); /* members can acknowledge only what is published */
+	if (!run->has_waited)
+		(void)json_object_set_new(run->answer, "returned_before",
+					  json_integer(reclaim_usage(host_reclaimer(h)).returned));
+	const enum err e = host_step(h, &ev);
+
+	if (!e) {
+		run->ticket = ev.collect.ticket;
+		run->phase = PHASE_COLLECT;
+		return ERR_OK;
+	}
+	if (e == ERR_BUSY)
+		(void)wait_for(run, CALL_MS, is_collector_idle);
+	run->folder->collector_claimed_usec = 0;
+	if (e != ERR_NOTSUP)
+		return e == ERR_BUSY ? ERR_OK : e;
+	run->phase = PHASE_LISTS;
+	return request->dry_run ? ERR_OK
+				: host_step(h, &(struct event){.kind = EV_COLLECT_HELPERS});
+}
+
+/* Put the result of the round into the answer.  Return ERR_AGAIN if there was no round. */
+static enum err put_round(struct run *run)
+{
+	struct host *h = run->folder->host;
+	struct collect_report report;
+
+	host_lock(h);
+	node_collect_answer(host_node(h), &report);
+	(void)json_object_set_new(run->answer, "retained",
+				  retained_json(host_node(h), &report.last, true));
+	host_unlock(h);
+	put(run->answer, "versions", report.last.expired_versions);
+	put(run->answer, "garbage", report.last.freed_bytes + report.last.bytes[COLLECT_GARBAGE]);
+	return report.skipped ? ERR_AGAIN : ERR_OK;
+}
+
+static enum err finish_round(struct run *run, const struct space_request *request)
+{
+	run->folder->collector_claimed_usec = clock_usec() + CLAIM_USEC;
+	if (!wait_for(run, CALL_MS, is_collected))
+		return ERR_OK;
+	const enum err e = put_round(run);
+
+	run->folder->collector_claimed_usec = 0;
+	if (e)
+		return e;
+	if (!run->has_waited && has_connected_blocker(run->folder->host)) {
+		run->phase = PHASE_ACKS;
+		run->ticket = clock_usec() + ACKS_USEC;
+		return ERR_OK;
+	}
+	begin_rewrite(run, request);
+	if (!request->dry_run)
+		(void)!host_step(run->folder->host, &(struct event){.kind = EV_COLLECT_HELPERS});
+	return ERR_OK;
+}
+
+static void finish_acks(struct run *run)
+{
+	if (!wait_for(run, CALL_MS, is_acknowledged) && clock_usec() < run->ticket)
+		return;
+	run->phase = PHASE_START;
+	run->has_waited = true;
+}
+
+static enum err finish_lists(struct run *run, const struct space_request *request)
+{
+	if (!request->dry_run && !wait_for(run, CALL_MS, are_lists_done))
+		return ERR_OK;
+	begin_rewrite(run, request);
+	return put_round(run);
+}
+
+/* A disk that is too full to continue is no error here: the answer reports it. */
+static enum err finish_rewrite(struct run *run)
+{
+	struct host *h = run->folder->host;
+	uint64_t journal_freed = 0;
+	const enum err packs = reclaim_wait(host_reclaimer(h), run->ticket, CALL_MS);
+
+	if (packs == ERR_TIMEDOUT)
+		return ERR_OK;
+	const enum err journal = hostjournal_compact(h, &journal_freed);
+
+	run->phase = PHASE_DONE;
+	put(run->answer, "journal_freed", journal_freed);
+	if (packs && packs != ERR_NOSPC)
+		return packs;
+	return journal == ERR_NOSPC || journal == ERR_AGAIN ? ERR_OK : journal;
+}
+
+static enum err advance(struct run *run, const struct space_request *request)
+{
+	switch (run->phase) {
+	case PHASE_START:
+		return start(run, request);
+	case PHASE_COLLECT:
+		return finish_round(run, request);
+	case PHASE_ACKS:
+		finish_acks(run);
+		break;
+	case PHASE_LISTS:
+		return finish_lists(run, request);
+	case PHASE_REWRITE:
+		return finish_rewrite(run);
+	case PHASE_DONE:
+		break;
+	}
+	return ERR_OK;
+}
+
+static void put_end(const struct daemon *d, struct run *run)
+{
+	struct host *h = run->folder->host;
+	const struct reclaim_usage packs = reclaim_usage(host_reclaimer(h));
+
+	(void)json_object_set_new(run->answer, "returned", json_integer(packs.returned));
+	if (run->phase != PHASE_DONE) {
+		(void)json_object_set_new(run->answer, "next",
+					  json_pack("{s:i, s:b, s:I, s:I}", "phase",
+						    (int)run->phase, "waited", run->has_waited,
+						    "ticket", (json_int_t)run->ticket, "opened",
+						    (json_int_t)run->folder->opened_usec));
+		return;
+	}
+	put(run->answer, "dead", packs.dead);
+	(void)json_object_set_new(run->answer, "space", space_json(d, run->folder));
+	(void)json_object_set_new(run->answer, "disk_full", json_boolean(host_health(h).disk_full));
+}
+
+/* Read the position of the client.  After a restart of the daemon, it starts again. */
+static struct run run_of(struct folder *f, const json_t *next)
+{
+	const json_int_t phase = json_integer_value(json_object_get(next, "phase"));
+	const json_int_t opened = json_integer_value(json_object_get(next, "opened"));
+	const bool is_valid =
+		phase >= 0 && phase < PHASE_DONE && (uint64_t)opened == f->opened_usec;
+
+	return (struct run){.folder = f,
+			    .phase = is_valid ? (enum phase)phase : PHASE_START,
+			    .ticket = (uint64_t)json_integer_value(json_object_get(next, "ticket")),
+			    .has_waited = is_valid && json_is_true(json_object_get(next, "waited")),
+			    .answer = json_object()};
+}
+
+static enum exits explain(struct folder *f, enum err e, struct folders_say *say)
+{
+	if (health_require(f, say))
+		return EXIT_FAILED;
+	if (e == ERR_AGAIN)
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot collect garbage in \"%s\" now: its tree is being "
+				      "rebuilt. Try again later.",
+				      f->name);
+	return folders_failed(say, exits_of(e), "cannot collect garbage in \"%s\": %s", f->name,
+			      err_text(e));
+}
+
+enum exits space_collect(struct daemon *d, const struct space_request *request, json_t **ret,
+			 struct folders_say *say)
+{
+	struct folder *f = loop_get(d->loop, request->folder);
+
+	if (!f)
+		return folders_none(d, request->folder, say);
+	struct run run = run_of(f, request->next);
+	const enum err e = host_health(f->host).stop ? ERR_IO : advance(&run, request);
+	const enum exits x = e ? explain(f, e, say) : EXIT_DONE;
+
+	if (x) {
+		json_decref(run.answer);
+	} else {
+		put_end(d, &run);
+		*ret = run.answer;
+	}
+	loop_put(d->loop, f);
+	return x;
+}
