@@ -27,6 +27,9 @@ VARYING = {
     "free_space": SIZE + r"(?= free$)",
     # Each folder has its own chunk boundaries, and changes are batched by time.
     "store_size": rf"(?:(?<=Store    )|(?<=store of \"docs\" \()|(?<=journal: intact, )){SIZE}",
+    # The parts of a store depend on when background work ran.
+    "store_parts": r"(?:^ +[\d.]+ (?:bytes?|[KMGT]iB)  [a-z].*\n)+",
+    "freed": rf"(?:(?<=: freed )|(?<=the store takes )){SIZE}",
     "blocks": r"\d+(?= blocks intact)",
     # An alert also counts the few changes that its device made in the minutes before.
     "alerted": r"(?<=removed or rewrote 1,50)[1-9]",
