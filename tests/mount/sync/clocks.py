@@ -137,3 +137,60 @@ def a_jump_that_comes_back(make):
         write(a.path("f"), str(count).encode())
         eventually(lambda n=count: len(versions(a, "f")) == n, what="all versions")
         assert ("is not set" in a.run("status", code=None)) == (shift < 0)
+
+
+def a_thinned_history_restores_to_a_full_hour(make):
+    a = make("alpha")
+    a.create()
+    boot(a, 0)
+    day = (int(time.time()) // (24 * HOUR) + 1) * 24 * HOUR
+
+    def at(minutes):
+        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(day + 60 * minutes))
+
+    def state(*path):
+        return {name: read(os.path.join(*path, name)) for name in ("edited", "renamed", "rare")}
+
+    def saved(edited, renamed, rare):
+        return {"edited": contents[edited], "renamed": contents[renamed], "rare": contents[rare]}
+
+    contents = {minutes: os.urandom(5000) for minutes in (50, 70, 80, 90, 100)}
+    os.mkdir(a.path("d"))
+    for minutes, data in contents.items():
+        set_clock(a, int(day + 60 * minutes - time.time()))
+        a.status()
+        write(a.path("d", "edited"), data)
+        write(a.path("d", "tmp"), data)
+        os.rename(a.path("d", "tmp"), a.path("d", "renamed"))
+        if minutes in (50, 70):
+            write(a.path("d", "rare"), data)
+        eventually(lambda: not a.status()["files_unsealed"], what="the versions")
+    set_clock(a, int(day + 72 * HOUR - time.time()))
+    assert a.json("gc", "docs")["versions"] == 6
+    a.stop()
+    shutil.rmtree(os.path.join(a.home, "data", "folders", "docs", "index"))
+    a.start()
+    assert [len(versions(a, "d/" + name)) for name in ("edited", "renamed", "rare")] == [2, 2, 2]
+
+    outside = os.path.join(a.home, "outside")
+    os.mkdir(outside)
+    answer = a.json("restore", a.path("d", "rare"), "--at", at(85), "--to", outside)
+    assert not answer["thinned"] and answer["at_ms"] // 1000 == day + 85 * 60
+    assert read(os.path.join(outside, "rare")) == contents[70]
+    answer = a.json("restore", a.path("d"), "--at", at(85), "--to", outside)
+    assert answer["thinned"] and answer["at_ms"] == (day + HOUR) * 1000
+    assert state(outside, "d") == saved(50, 50, 50)
+    answer = a.json("restore", a.path("d", "renamed"), "--at", at(85))
+    assert answer["thinned"] and answer["at_ms"] == (day + HOUR) * 1000
+    assert state(a.path("d")) == saved(100, 50, 70)
+    hour = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(day + HOUR))
+    assert f"used the state at {hour}" in a.run("restore", a.path("d"), "--at", at(85))
+    assert state(a.path("d")) == saved(50, 50, 50)
+    assert not a.json("restore", a.path("d"), "--at", at(105))["thinned"]
+    assert state(a.path("d")) == saved(100, 100, 70)
+
+    # A file whose version has expired is reported, and is not emptied.
+    a.run("gc", "docs", "--older-than", "0s")
+    a.run("restore", a.path("d"), "--at", at(60), code=None)
+    assert a.code and "no version from that time" in a.error
+    assert state(a.path("d")) == saved(100, 100, 70)

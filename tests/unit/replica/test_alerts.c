@@ -666,6 +666,27 @@ static void test_versions_are_kept_until_the_decision(void **state)
 	}
 }
 
+static void test_versions_are_not_thinned_until_the_decision(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	begin_with(&p, true);
+	pair_stop(&p.a);
+	p.a.config.keep_ms = (int64_t)(30 * DAY / 1000);
+	pair_start(&p.a);
+	pair_link(&p);
+	pair_edit(&p.a, "file00", bytes_text("short-lived"));
+	pass(&p, 4 * SECOND);
+	damage(&p.b, REWRITE, 0, MASS);
+	pass(&p, 8 * DAY);
+	assert_int_equal(versions_of(&p.a, "file00"), 3);
+	accept_alert(&p.a, &p.b);
+	pass(&p, 8 * DAY);
+	assert_int_equal(versions_of(&p.a, "file00"), 2);
+	pair_fini(&p);
+}
+
 /* One alert stands for all changes of a device.  Deciding on them takes no room in the roster. */
 static void test_many_changes(void **state)
 {
@@ -881,6 +902,7 @@ int main(void)
 		cmocka_unit_test(test_concurrent_rejections_merge),
 		cmocka_unit_test(test_interrupted_rejection_continues),
 		cmocka_unit_test(test_versions_are_kept_until_the_decision),
+		cmocka_unit_test(test_versions_are_not_thinned_until_the_decision),
 		cmocka_unit_test(test_many_changes),
 		cmocka_unit_test(test_rejecting_one_change_after_another),
 		cmocka_unit_test(test_decision_during_the_change),
