@@ -181,6 +181,9 @@ enum err host_residency(struct host *h, struct inode_id inode, uint64_t until_us
 /* Give back now the parts of the data log that nothing needs any more.  This waits for an index
  * commit, so call it without the lock and not on the loop's thread.  Returns the bytes freed. */
 uint64_t host_trim_data_log(struct host *h);
+/* The same, after dropping the versions of removed files that a full disk has kept from being
+ * sealed.  They never reach the history, so call it only if the user erases that. */
+uint64_t host_erase_unsealed(struct host *h);
 /* Return true if a write was refused for lack of space, and no space was found since.  When that
  * ends, the owner's timer is due.  Any thread. */
 bool host_lacks_space(struct host *h);

@@ -18,6 +18,7 @@
 #include "os/clock.h"
 #include "replica/content/content.h"
 #include "replica/node_clock.h"
+#include "replica/node_collect.h"
 #include <limits.h>
 #include <malloc.h>
 
@@ -209,6 +210,20 @@ uint64_t host_trim_data_log(struct host *h)
 	return before - MIN(before, after);
 }
 
+uint64_t host_erase_unsealed(struct host *h)
+{
+	const uint64_t before = data_log_bytes(h);
+
+	if (host_step(h, &(struct event){.kind = EV_EXPIRE_DRAFTS}))
+		return 0;
+	if (host_lacks_space(h))
+		(void)sealer_wait(h->sealer, SEALING_WAIT_MS);
+	(void)host_trim_data_log(h);
+	const uint64_t after = data_log_bytes(h);
+
+	return before - MIN(before, after);
+}
+
 void hosttime_await_data_log(struct host *h)
 {
 	if (!h->health.no_space) /* only the first refusal is slow */
@@ -310,7 +325,7 @@ static void tick_node(struct host *h, uint64_t now)
 		return;
 	host_lock(h);
 	/* A full disk: not in circles, but work that frees space goes on. */
-	const bool frees = !h->dead && h->care.evicting;
+	const bool frees = !h->dead && (h->care.evicting || node_collect_is_busy(h->node));
 
 	h->retry_usec = now + (frees ? FREEING_RETRY_USEC : RETRY_USEC);
 	host_unlock(h);

@@ -95,8 +95,16 @@ static enum err on_display_name(struct node *n, struct event *ev)
 	return node_identity_rename(n, ev->display_name);
 }
 
+static enum err on_expire_drafts(struct node *n, struct event *ev)
+{
+	(void)ev;
+	return content_expire_drafts(n->content, &n->step);
+}
+
 static enum err on_sealed(struct node *n, struct event *ev)
 {
+	if (ev->sealed.err == ERR_NOSPC && n->config.keep_ms == 1) /* there is no history */
+		content_expire_draft(n->content, ev->sealed.work);
 	enum err e = content_database_sealed(n->databases, &n->step, ev);
 
 	return e ? e : node_pieces_sealed(n, ev);
@@ -325,6 +333,7 @@ static const struct event_type types[] = {
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
+	[EV_EXPIRE_DRAFTS] = {on_expire_drafts, .room = NEVER_WRITES},
 	[EV_COLLECT_HELPERS] = {node_lists_on_collect, .room = NEVER_WRITES},
 	[EV_LOAD] = {on_load, .room = NEVER_WRITES},
 	[EV_DAMAGED] = {node_keep_on_damaged, .room = NEVER_WRITES},

@@ -80,6 +80,11 @@ enum err content_touch(struct content *c, struct step *s, struct inode_id inode,
 enum err content_beside(struct content *c, struct step *s, struct inode_id inode,
 			const struct place *at) MUST_USE;
 enum err content_sealed(struct content *c, struct step *s, struct event *ev) MUST_USE;
+/* Declare that the history does not need the versions of removed files that are still in the data
+ * log: one of them, or all.  Such a version is dropped if sealing it fails for lack of space.  The
+ * second function also retries the failed ones now.  Neither writes to the journal. */
+void content_expire_draft(struct content *c, uint64_t work);
+enum err content_expire_drafts(struct content *c, struct step *s) MUST_USE;
 enum err content_cut_all(struct content *c, struct step *s) MUST_USE;
 /* Another device's bundle is about to be applied.  What was written here to files that it removes
  * becomes a version first, which has not seen that: so it stays, as any edit does. */

@@ -602,7 +602,8 @@ static enum err seal_later(struct content *c, struct step *s, struct file *f,
 {
 	struct work *w = f->sealing;
 
-	if (ev->sealed.err == ERR_DAMAGED && may_be_mended(c, f))
+	if ((ev->sealed.err == ERR_DAMAGED || (ev->sealed.err == ERR_NOSPC && w->expendable)) &&
+	    may_be_mended(c, f))
 		return write_on(c, s, f);
 	w->lacks = 0;
 	for (uint32_t k = 0; k < ev->sealed.missing_count; k++) {
@@ -619,6 +620,29 @@ static enum err seal_later(struct content *c, struct step *s, struct file *f,
 	}
 	report_unsealed(c, s, w, ev->sealed.err);
 	return ERR_OK;
+}
+
+static bool mark_expendable(struct content *c, struct file *f)
+{
+	if (!f || !f->sealing || !content_is_unnamed(c, f->inode))
+		return false;
+	f->sealing->expendable = true;
+	return true;
+}
+
+void content_expire_draft(struct content *c, uint64_t work)
+{
+	(void)mark_expendable(c, content_file_of_work(c, work));
+}
+
+enum err content_expire_drafts(struct content *c, struct step *s)
+{
+	enum err e = ERR_OK;
+
+	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f))
+		if (mark_expendable(c, f) && f->sealing->retry_usec && f->sealing->size)
+			e = content_ask_to_seal(c, s, f->sealing);
+	return e;
 }
 
 enum err content_sealed(struct content *c, struct step *s, struct event *ev)

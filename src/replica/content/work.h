@@ -50,6 +50,7 @@ struct work {
 	uint64_t first_usec, last_usec; /* of its writes, monotonic */
 	uint64_t retry_usec; /* sealing is to be tried again; 0: under way or not begun */
 	enum err reported; /* why it could not be sealed */
+	bool expendable; /* its file is removed: it is dropped if the disk has no space for it */
 	uint32_t lacks; /* pieces of the base that are being fetched */
 	uint64_t begun_usec; /* sealing began */
 };

@@ -128,6 +128,7 @@ enum event_kind {
 	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); ERR_NODATA: no other device keeps anything
 		   */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
+	EV_EXPIRE_DRAFTS, /* the user erases the history: content_expire_drafts() */
 	EV_COLLECT_HELPERS, /* make helpers collect garbage now: node_lists.h */
 	EV_LOAD, /* load: store all blocks of an open version; see content_load_version() */
 	EV_DAMAGED, /* piece.{name, addr}: other bytes are there; ERR_NOENT: it has gone from there

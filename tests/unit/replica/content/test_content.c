@@ -305,6 +305,36 @@ static void test_a_sealing_that_fails(void **state)
 	pair_fini(&p);
 }
 
+/* It waits for space, for the sake of the history, until the user erases that.  A file that has a
+ * name waits even then. */
+static void test_a_removed_file_that_does_not_fit(void **state)
+{
+	struct event expire = {.kind = EV_EXPIRE_DRAFTS};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	p.a.hold_seals = true;
+	pair_put(&p.a, "removed", TEXT("ten bytes."));
+	assert_int_equal(pair_step(&p.a, &expire), ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.a, "removed"), ERR_OK);
+	pair_seal_fails(&p.a, ERR_NOSPC);
+	pair_put(&p.a, "f", TEXT("bytes"));
+	pair_seal_fails(&p.a, ERR_NOSPC);
+	assert_int_equal(node_unsealed(p.a.node), 15);
+	assert_int_equal(pair_step(&p.a, &expire), ERR_OK);
+	assert_int_equal(p.a.works_count, 1);
+	pair_seal_fails(&p.a, ERR_NOSPC);
+	assert_int_equal(node_unsealed(p.a.node), 5);
+	pair_wait(&p, CONTENT_RETRY_USEC);
+	pair_seal_now(&p.a);
+	pair_run(&p);
+	assert_true(node_idle(p.a.node));
+	expect(&p.b, "f", TEXT("bytes"));
+	pair_same(&p);
+	pair_fini(&p);
+}
+
 /* Bytes of the version before that are not here are fetched before a new one is sealed. */
 static void test_a_write_into_absent_bytes(void **state)
 {
@@ -755,6 +785,7 @@ int main(void)
 		cmocka_unit_test(test_when_a_version_is_cut),
 		cmocka_unit_test(test_one_version_after_another),
 		cmocka_unit_test(test_a_sealing_that_fails),
+		cmocka_unit_test(test_a_removed_file_that_does_not_fit),
 		cmocka_unit_test(test_a_write_into_absent_bytes),
 		cmocka_unit_test(test_empty),
 		cmocka_unit_test(test_touch),
