@@ -19,6 +19,7 @@
  */
 #include "store/reclaim.h"
 #include "os/clock.h"
+#include <stdlib.h>
 
 #define MS UINT64_C(1000)
 #define QUIET_USEC (500 * MS) /* without a dropped block, before a pass */

@@ -67,6 +67,21 @@ static bool has_free(const struct reserve *r, uint64_t bytes)
 	       (uint64_t)disk.f_bavail * disk.f_frsize >= bytes;
 }
 
+/* Allocate one unit.  Where fallocate() is not supported, as on exFAT, write zeros. */
+static enum err allocate_unit(int fd, uint64_t at)
+{
+	if (fallocate(fd, 0, (off_t)at, UNIT) == 0)
+		return ERR_OK;
+	if (errno != EOPNOTSUPP)
+		return fdio_errno(errno);
+	void *zeros = calloc(1, UNIT);
+	const enum err e =
+		zeros ? fdio_write(fd, &(struct iovec){zeros, UNIT}, 1, at) : fail(ERR_NOMEM);
+
+	free(zeros);
+	return e;
+}
+
 /* Bring the file to its goal.  Returns false if the disk lacks the space.  After any other error
  * the store works without a reserve. */
 static bool adjust(struct reserve *r)
@@ -81,8 +96,10 @@ static bool adjust(struct reserve *r)
 	for (uint64_t have = held_bytes(&st); have < r->goal; have += UNIT) {
 		if (!has_free(r, UNIT)) /* btrfs is slow to refuse */
 			return false;
-		if (fallocate(fd, 0, (off_t)have, UNIT) < 0)
-			return fdio_errno(errno) != ERR_NOSPC;
+		const enum err e = allocate_unit(fd, have);
+
+		if (e)
+			return e != ERR_NOSPC;
 	}
 	return true;
 }

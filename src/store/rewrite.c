@@ -20,6 +20,7 @@
 #include "store/rewrite.h"
 #include "base/room.h"
 #include "replica/transfer/mapping.h"
+#include <stdlib.h>
 
 #define SCAN_ROWS 512 /* read in order while the folder is locked once */
 #define LOOKUP_ROWS 32 /* the same for rows in random order */

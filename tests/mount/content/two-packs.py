@@ -6,10 +6,11 @@ import contextlib
 import glob
 import os
 import random
+import subprocess
 
 import pytest
 
-from devices import PATIENCE, PEERFS, eventually, pair, read, write
+from devices import PATIENCE, PEERFS, eventually, helper, pair, read, write
 
 KIB = 1 << 10
 SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
@@ -17,10 +18,20 @@ WAIT = ("--timeout", str(int(PATIENCE)))
 
 
 def refuse_holes(device):
-    device.stop()
+    """Preload the shim into the device's next daemon."""
     sanitizer = device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
     device.environ.update(SHIM_NO_FALLOCATE="1", LD_PRELOAD=SHIM, ASAN_OPTIONS=sanitizer)
-    device.start()
+
+
+@helper
+def pair_without_holes(make):
+    def make_device(name):
+        device = make(name)
+        if name == "alpha":
+            refuse_holes(device)
+        return device
+
+    return pair(make_device)
 
 
 def disk_bytes(directory):
@@ -56,8 +67,7 @@ def assert_sound(device):
 
 def evicted_files_leave_without_holes(make):
     """The rest stays readable, also with a new index, and status tells the true size."""
-    a, b = pair(make)
-    refuse_holes(a)
+    a, b = pair_without_holes(make)
     b.run("keep", b.dir, "all")
     files = write_mixed(a, ["goes", "stays"], 10, 100 * KIB)
     a.run("wait", "--copies", "1", *WAIT)
@@ -73,6 +83,31 @@ def evicted_files_leave_without_holes(make):
     assert all(read(a.path(name)) == data for name, data in files.items() if "stays" in name)
 
 
+def rewrite_on_a_full_disk(make):
+    """The live half of a pack is larger than the reserve, and there are no holes to help."""
+    a, b = make("alpha"), make("beta")
+    disk = os.path.join(a.home, "data")
+    os.makedirs(disk, exist_ok=True)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=32m,mode=700", "tmpfs", disk])
+    refuse_holes(a)
+    a.create()
+    b.join(a.invite())
+    b.run("keep", b.dir, "all")
+    files = write_mixed(a, ["goes", "stays"], 30, 100 * KIB)
+    a.run("pin", a.path("stays"))
+    eventually(lambda: a.status()["safety"]["keepers"] == 1, what="the keeper")
+    a.run("wait", "--copies", "1", *WAIT)
+    b.stop()
+    store = a.status()["store"]
+    with contextlib.suppress(OSError), open(disk + "/filler", "wb", buffering=0) as filler:
+        while True:
+            filler.write(bytes(64 * KIB))
+    a.run("evict", a.path("goes"))
+    eventually(lambda: disk_bytes(store) < 3300 * KIB, what="the space")
+    assert all(read_uncached(a.path(name)) == files[name] for name in files if "stays" in name)
+    assert_sound(a)
+
+
 def small_ignored_files_leave(make):
     """A file of 3 KB has no disk block of its own, so no hole can return its space."""
     one = make("one")
@@ -84,14 +119,13 @@ def small_ignored_files_leave(make):
     for name in glob.glob(one.path("goes/*")):
         os.unlink(name)
     eventually(lambda: disk_bytes(store) < 390_000, what="the space")
-    assert all(read_uncached(one.path(name)) == data for name, data in files.items() if "stays" in name)
+    assert all(read_uncached(one.path(name)) == files[name] for name in files if "stays" in name)
 
 
 @pytest.mark.slow(8)
 def moving_blocks_stay_usable(make):
     """A program and a peer read blocks while one rewrite after another moves them."""
-    a, keeper = pair(make)
-    refuse_holes(a)
+    a, keeper = pair_without_holes(make)
     keeper.run("keep", keeper.dir, "all")
     groups = [f"goes{k}" for k in range(24 if os.environ.get("PEERFS_FULL") else 5)]
     files = write_mixed(a, [*groups, "stays"], 12, 40 * KIB)
