@@ -298,8 +298,7 @@ def helper_collects(make):
     os.unlink(a.path("goes"))
     eventually(lambda: not os.path.exists(b.path("goes")), what="the removal")
     for device in first, b, a:  # each acknowledges the removal at once when it starts
-        device.stop()
-        device.start()
+        device.run("daemon", "restart")
     eventually(lambda: on_disk(first) < 5 * MIB, what="the collection")
     second.run("join", a.invite("--role", "helper"))
     eventually(lambda: on_disk(second) > 3 * MIB, what="the second upload")
@@ -307,3 +306,4 @@ def helper_collects(make):
     a.stop()
     second.stop()
     assert read(b.path("stays")) == files["stays"]
+    assert "alpha" in first.run("gc", code=None) + first.error, "the member whose list is missing"
