@@ -152,21 +152,22 @@ def a_thinned_history_restores_to_a_full_hour(make):
         return {name: read(os.path.join(*path, name)) for name in ("edited", "renamed", "rare")}
 
     def saved(edited, renamed, rare):
-        return {"edited": contents[edited], "renamed": contents[renamed], "rare": contents[rare]}
+        return {"edited": b"e" + contents[edited], "renamed": b"n" + contents[renamed],
+                "rare": b"r" + contents[rare]}
 
     contents = {minutes: os.urandom(5000) for minutes in (50, 70, 80, 90, 100)}
     os.mkdir(a.path("d"))
     for minutes, data in contents.items():
         set_clock(a, int(day + 60 * minutes - time.time()))
         a.status()
-        write(a.path("d", "edited"), data)
-        write(a.path("d", "tmp"), data)
+        write(a.path("d", "edited"), b"e" + data)
+        write(a.path("d", "tmp"), b"n" + data)
         os.rename(a.path("d", "tmp"), a.path("d", "renamed"))
         if minutes in (50, 70):
-            write(a.path("d", "rare"), data)
+            write(a.path("d", "rare"), b"r" + data)
         eventually(lambda: not a.status()["files_unsealed"], what="the versions")
     set_clock(a, int(day + 72 * HOUR - time.time()))
-    assert a.json("gc", "docs")["versions"] == 6
+    assert a.json("gc", "docs")["folders"][0]["space"]["history"] // 5000 == 3
     a.stop()
     shutil.rmtree(os.path.join(a.home, "data", "folders", "docs", "index"))
     a.start()
@@ -176,7 +177,7 @@ def a_thinned_history_restores_to_a_full_hour(make):
     os.mkdir(outside)
     answer = a.json("restore", a.path("d", "rare"), "--at", at(85), "--to", outside)
     assert not answer["thinned"] and answer["at_ms"] // 1000 == day + 85 * 60
-    assert read(os.path.join(outside, "rare")) == contents[70]
+    assert read(os.path.join(outside, "rare")) == b"r" + contents[70]
     answer = a.json("restore", a.path("d"), "--at", at(85), "--to", outside)
     assert answer["thinned"] and answer["at_ms"] == (day + HOUR) * 1000
     assert state(outside, "d") == saved(50, 50, 50)
