@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: MIT
 """Measure the collection of 100,000 and of 1,000,000 blocks by a real daemon.
 
-The files are removed and "peerfs gc" frees them, while a program calls stat() on the mount.  Each
-call names a new missing file, so that the kernel must ask the daemon.
+The files are removed, and the daemon is restarted with keep_versions = 0.  Until the packs are empty,
+a program calls stat() on the mount.  Each call names a new missing file, so that the kernel must ask
+the daemon.
 """
 
 import argparse
+import contextlib
 import os
 import subprocess
 import sys
@@ -17,12 +19,13 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
 from pair import Device, scratch, show  # noqa: E402
 
 SIZES = {"few": 100_000, "many": 1_000_000}
-STAT_PAUSE = 0.005
+STAT_PAUSE = 0.01
+TIME_LIMIT = 300
 
 
 def cpu_seconds(pid: int) -> float:
-    tasks = Path(f"/proc/{pid}/task").glob("*/schedstat")
-    return sum(int(task.read_text().split()[0]) for task in tasks) / 1e9
+    process_clock = ~pid << 3 | 2  # as clock_getcpuclockid(3) returns it
+    return time.clock_gettime(process_clock)
 
 
 def anonymous_mib(pid: int) -> float:
@@ -31,22 +34,27 @@ def anonymous_mib(pid: int) -> float:
 
 
 def stored_bytes(store: Path) -> int:
-    return sum(pack.stat().st_blocks * 512 for pack in (store / "packs").iterdir())
+    total = 0
+    for pack in (store / "packs").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            total += pack.stat().st_blocks * 512
+    return total
 
 
-def collect(device: Device, label: str) -> None:
+def collect(device: Device, store: Path, label: str) -> None:
+    goal = stored_bytes(store) / 100
+    device.cli("mount", device.folder_name, device.mount)
     pid = device.pid()
     before, memory, delays = cpu_seconds(pid), 0.0, list[float]()
-    with subprocess.Popen([device.program, "gc", "--older-than", "0"], env=device.env,
-                          stdout=subprocess.DEVNULL) as command:
-        while command.poll() is None:
-            began = time.perf_counter()
-            os.path.exists(device.mount / f"missing-{len(delays)}")
-            delays.append(time.perf_counter() - began)
-            memory = max(memory, anonymous_mib(pid))
-            time.sleep(STAT_PAUSE)
-    if command.returncode:
-        sys.exit("peerfs gc failed")
+    deadline = time.monotonic() + TIME_LIMIT
+    while stored_bytes(store) > goal:
+        if time.monotonic() > deadline:
+            sys.exit("the blocks were not freed")
+        began = time.perf_counter()
+        os.path.exists(device.mount / f"missing-{len(delays)}")
+        delays.append(time.perf_counter() - began)
+        memory = max(memory, anonymous_mib(pid))
+        time.sleep(STAT_PAUSE)
     show(f"cpu-{label}", cpu_seconds(pid) - before, "s")
     show(f"memory-{label}", memory, "MiB")
     show(f"stat-p99-{label}", sorted(delays)[len(delays) * 99 // 100] * 1000, "ms")
@@ -64,10 +72,9 @@ def measure(build: Path, top: Path, label: str) -> None:
         device.cli("mount", device.folder_name, device.mount)
         for file in list(device.mount.iterdir()):
             file.unlink()
-        before = stored_bytes(store)
-        collect(device, label)
-        if stored_bytes(store) > before / 10:
-            sys.exit("the blocks were not freed")
+        device.stop()
+        device.cli("config", "set", f"folder.{device.folder_name}.keep_versions", "0")
+        collect(device, store, label)
     finally:
         device.stop()
 
