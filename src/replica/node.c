@@ -149,8 +149,8 @@ struct node *node_new(struct kv *kv, const struct node_config *c)
 	n->tidy_due = UINT64_MAX;
 	rng_init(&n->rng, c->seed);
 	n->git = node_git_new();
-	n->collect =
-		node_collect_new(&(struct node_collect_hooks){node_tidy_acked, node_keep_class});
+	n->collect = node_collect_new(
+		&(struct node_collect_hooks){node_tidy_acked, node_keep_class, node_keep_stored});
 	if (n->git && n->collect && build(n))
 		return n;
 	node_free(n);

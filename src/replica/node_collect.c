@@ -295,6 +295,11 @@ static void schedule_expiry(struct node *n)
 		schedule(n, (uint64_t)MAX(MAX(wait_ms, rest_ms), 0) * 1000);
 }
 
+void node_collect_history_grew(struct node *n)
+{
+	schedule(n, delay_usec(n));
+}
+
 void node_collect_stable(struct node *n, const struct vector *stable)
 {
 	const struct node_collect *c = n->collect;
@@ -388,6 +393,13 @@ uint64_t node_collect_deadline(const struct node *n)
 
 /* ---- jobs ---- */
 
+static enum err drop_damaged(void *node, const struct hash *name)
+{
+	struct node *n = node;
+
+	return n->collect->hooks.forget_damage(n, name, UINT64_MAX);
+}
+
 static void on_block(void *node, const struct hash *name)
 {
 	const struct collect_listener *listener = &((struct node *)node)->collect->job.listener;
@@ -469,6 +481,7 @@ static enum err begin_job(struct node *n)
 		.arg = n,
 		.current = n->collect->hooks.current,
 		.unread = on_unread,
+		.drop_damaged = drop_damaged,
 		.block = job->kind == JOB_LISTING ? on_block : NULL};
 	job->config.lifetime.stable = acked ? stable_vector(n->stable, acked) : NULL;
 	vector_unref(acked);

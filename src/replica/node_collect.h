@@ -70,6 +70,8 @@ struct node_collect_hooks {
 	/* Return what this device may acknowledge, or NULL without memory.  The caller owns it. */
 	struct vector *(*acked)(struct node *n);
 	enum collect_class (*current)(void *node, struct inode_id file); /* struct collect_config */
+	/* Forget the damage of a block.  Its bytes are freed unless they are at this address. */
+	enum err (*forget_damage)(struct node *n, const struct hash *name, uint64_t addr);
 };
 struct node_collect *node_collect_new(const struct node_collect_hooks *hooks); /* NULL: no memory */
 void node_collect_free(struct node_collect *c); /* accepts NULL */
@@ -82,6 +84,7 @@ uint64_t node_collect_deadline(const struct node *n);
 void node_collect_end_step(struct node *n, const struct event *ev);
 /* Report the vector that is stable now. */
 void node_collect_stable(struct node *n, const struct vector *stable);
+void node_collect_history_grew(struct node *n); /* without a record */
 void node_collect_touched(struct node *n, struct inode_id file); /* by a record */
 void node_collect_keep(struct node *n, const struct hash *block); /* something relies on it now */
 

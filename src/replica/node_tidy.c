@@ -178,6 +178,8 @@ static enum err tidy(struct node *n, const struct oldest *h, const struct vector
 	if (again)
 		n->tidy_due = n->step.now;
 	n->tidy_busy = done.busy > 0;
+	if (done.inodes)
+		node_collect_history_grew(n);
 	return ERR_OK;
 }
 

@@ -153,6 +153,8 @@ bool content_busy(struct content *c, struct inode_id inode); /* open, or being w
 enum err content_each_manifest(struct content *c, uint64_t file,
 			       enum err (*show)(void *arg, struct bytes manifest),
 			       void *arg) MUST_USE;
+/* Return true if a version is open for writing, or is the base of a draft. */
+bool content_is_edited(struct content *c, struct inode_id inode, struct dot version);
 /* Return true if an attempt to seal a version is under way that began at usec or before. */
 bool content_seals_since(const struct content *c, uint64_t usec);
 /* Return true if a version may yet be published that takes over blocks which are not here, and

@@ -415,6 +415,15 @@ enum err content_each_manifest(struct content *c, uint64_t file,
 	return e;
 }
 
+bool content_is_edited(struct content *c, struct inode_id inode, struct dot version)
+{
+	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if ((f->writers || f->active || f->sealing) && inode_equal(f->inode, inode) &&
+		    dot_compare(f->version, version) == 0)
+			return true;
+	return false;
+}
+
 bool content_seals_since(const struct content *c, uint64_t usec)
 {
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {

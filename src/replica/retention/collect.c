@@ -74,14 +74,23 @@ static void on_block(void *arg, const struct hash *name)
 	c->config.block(c->config.arg, name);
 }
 
+static enum err on_drop_damaged(void *arg, const struct hash *name)
+{
+	const struct collect *c = arg;
+
+	return c->config.drop_damaged(c->config.arg, name);
+}
+
 struct collect *collect_new(const struct collect_config *config)
 {
 	struct collect *c = calloc(1, sizeof(*c));
 
 	if (!c)
 		return NULL;
-	const struct reachable_hooks hooks = {
-		.arg = c, .block = config->block ? on_block : NULL, .unread = on_unread};
+	const struct reachable_hooks hooks = {.arg = c,
+					      .block = config->block ? on_block : NULL,
+					      .unread = on_unread,
+					      .drop_damaged = on_drop_damaged};
 
 	c->config = *config;
 	c->view = config->lifetime.view;
@@ -263,7 +272,7 @@ static enum err mark_past(struct collect *c, const struct head *version,
 			  const struct history_version *ended, enum collect_class class)
 {
 	const bool relied_on =
-		class > COLLECT_RETAINED ||
+		class > COLLECT_RETAINED || class == COLLECT_OPEN ||
 		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o);
 	const struct reach mark = {.class = class & 15,
 				   .youth = youth_of(c, ended->since_ms) & 7,
@@ -350,9 +359,13 @@ static enum err mark_next_file(struct collect *c)
 
 static enum err mark_version(struct collect *c, const struct history_version *version)
 {
-	const enum collect_class class =
+	enum collect_class class =
 		with_bases(c, &version->h, lifetime_of_version(&c->config.lifetime, version));
 
+	/* The edit will make a conflict, and the row leads to its base. */
+	if (class == COLLECT_GARBAGE &&
+	    content_is_edited(c->config.content, version->inode, version->h.o.dot))
+		class = COLLECT_OPEN;
 	if (c->view->bad)
 		return c->view->bad;
 	c->result.expired_versions += class == COLLECT_GARBAGE;

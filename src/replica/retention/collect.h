@@ -32,6 +32,7 @@ struct collect_config {
 	/* Called for a manifest node that is needed and not here.  Set *ret_lost if no member has
 	 * it, so that nothing can be found through it any more. */
 	enum err (*unread)(void *arg, const struct missing *node, bool *ret_lost);
+	enum err (*drop_damaged)(void *arg, const struct hash *name); /* struct reachable_hooks */
 	/* Optional: called for each block of every version.  Then all manifests are needed. */
 	void (*block)(void *arg, const struct hash *name);
 };

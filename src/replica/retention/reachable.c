@@ -22,12 +22,15 @@ struct slot {
 	uint8_t prefix[PREFIX_LEN];
 	unsigned stored : 20;
 	unsigned is_node : 1; /* its plaintext was here when it was listed */
+	unsigned is_damaged : 1;
 	unsigned mark : 10; /* pack() */
 };
 static_assert(sizeof(struct slot) == 16, "a million blocks take 16 MB");
 static_assert(ENTRY_STORED_MAX < 1u << 20, "the length of a block fits");
 
-struct cursor { /* in one table */
+enum source { SOURCE_BLOCKS, SOURCE_NODES, SOURCE_DAMAGED, SOURCES }; /* rows with a block's name */
+
+struct cursor { /* in one source */
 	struct hash name;
 	uint32_t stored;
 	enum { CURSOR_NEW, CURSOR_AT_ROW, CURSOR_AT_END } state;
@@ -41,7 +44,7 @@ struct queued {
 struct reachable {
 	struct kv *kv;
 	struct reachable_hooks hooks;
-	struct cursor blocks, nodes;
+	struct cursor cursors[SOURCES];
 	struct slot *slots;
 	uint32_t count, capacity;
 	struct map *late; /* name -> mark, of nodes that came after the listing */
@@ -87,22 +90,43 @@ static struct step_key key_of(enum table table, const uint8_t *name, size_t len)
 
 /* ---- listing ---- */
 
-static enum err advance(struct kv *kv, enum table table, struct cursor *c)
+/* Find the first name in a source that starts with a prefix, or else that is after a whole name. */
+static enum err find_name(struct kv *kv, enum source source, struct bytes from, bool after,
+			  struct hash *ret)
 {
-	const struct step_key from = key_of(table, c->name.b, c->state ? HASH_LEN : 0);
-	struct bytes key, value;
+	static const uint8_t tables[] = {TABLE_PIECE, TABLE_NODE, TABLE_STATE};
+	struct bytes found, value;
+	struct step_key key;
+
+	step_key_init(&key, tables[source]);
+	if (source == SOURCE_DAMAGED)
+		step_key_u8(&key, STATE_DAMAGED);
+	const size_t head = key.len;
+
+	step_key_raw(&key, from.at, from.len);
+	const enum err e =
+		kv_next_in(kv, step_key_view(&key), after ? head : key.len, after, &found, &value);
+
+	if (e)
+		return e;
+	if (found.len != head + HASH_LEN)
+		return fail(ERR_DAMAGED);
+	memcpy(ret->b, found.at + head, HASH_LEN);
+	return ERR_OK;
+}
+
+static enum err advance(struct reachable *r, enum source source)
+{
+	struct cursor *c = &r->cursors[source];
+	const struct bytes from = {c->name.b, c->state == CURSOR_NEW ? 0 : HASH_LEN};
 	uint64_t addr;
 	uint8_t kind;
-	const enum err e = kv_next_in(kv, step_key_view(&from), 1, true, &key, &value);
+	const enum err e = find_name(r->kv, source, from, true, &c->name);
 
 	c->state = e ? CURSOR_AT_END : CURSOR_AT_ROW;
-	if (e)
+	if (e || source != SOURCE_BLOCKS)
 		return e == ERR_NOENT ? ERR_OK : e;
-	if (key.len != 1 + HASH_LEN)
-		return fail(ERR_DAMAGED);
-	memcpy(c->name.b, key.at + 1, HASH_LEN);
-	return table == TABLE_PIECE ? mapping_piece(kv, &c->name, &addr, &kind, &c->stored)
-				    : ERR_OK;
+	return mapping_piece(r->kv, &c->name, &addr, &kind, &c->stored);
 }
 
 /* Return the slot for a name that is not below any listed one, or NULL without memory. */
@@ -122,25 +146,29 @@ static struct slot *last_slot(struct reachable *r, const struct hash *name)
 
 enum err reachable_list(struct reachable *r)
 {
-	if (r->blocks.state == CURSOR_NEW)
-		return advance(r->kv, TABLE_PIECE, &r->blocks);
-	if (r->nodes.state == CURSOR_NEW)
-		return advance(r->kv, TABLE_NODE, &r->nodes);
-	if (r->blocks.state == CURSOR_AT_END && r->nodes.state == CURSOR_AT_END)
+	const struct cursor *next = NULL;
+
+	for (const struct cursor *c = r->cursors; c < r->cursors + SOURCES; c++) {
+		if (c->state == CURSOR_NEW)
+			return advance(r, (enum source)(c - r->cursors));
+		if (c->state == CURSOR_AT_ROW &&
+		    (!next || memcmp(&c->name, &next->name, HASH_LEN) < 0))
+			next = c;
+	}
+	if (!next)
 		return ERR_NOENT;
-	const bool is_node = r->blocks.state == CURSOR_AT_END ||
-			     (r->nodes.state == CURSOR_AT_ROW &&
-			      memcmp(&r->nodes.name, &r->blocks.name, HASH_LEN) < 0);
-	struct cursor *next = is_node ? &r->nodes : &r->blocks;
+	const enum source source = (enum source)(next - r->cursors);
 	struct slot *slot = last_slot(r, &next->name);
 
 	if (!slot)
 		return fail(ERR_NOMEM);
-	if (is_node)
+	if (source == SOURCE_BLOCKS)
+		slot->stored = MIN(next->stored, ENTRY_STORED_MAX) & 0xfffff;
+	else if (source == SOURCE_NODES)
 		slot->is_node = true;
 	else
-		slot->stored = MIN(next->stored, ENTRY_STORED_MAX) & 0xfffff;
-	return advance(r->kv, is_node ? TABLE_NODE : TABLE_PIECE, next);
+		slot->is_damaged = true;
+	return advance(r, source);
 }
 
 /* ---- marking ---- */
@@ -336,37 +364,33 @@ bool reachable_is_node_at(const struct reachable *r, uint32_t position)
 	return r->slots[position].is_node;
 }
 
-static enum err full_name(struct reachable *r, enum table table, const struct slot *slot,
-			  struct hash *ret)
+static enum err drop_from(struct reachable *r, struct step *s, enum source source,
+			  const struct slot *slot, uint32_t *ret_stored)
 {
-	const struct step_key from = key_of(table, slot->prefix, PREFIX_LEN);
-	struct bytes key, value;
-	const enum err e = kv_next_in(r->kv, step_key_view(&from), from.len, false, &key, &value);
+	struct hash name;
+	const enum err e = find_name(r->kv, source, BYTES_OF(slot->prefix), false, &name);
 
 	if (e)
-		return e;
-	if (key.len != 1 + HASH_LEN)
-		return fail(ERR_DAMAGED);
-	memcpy(ret->b, key.at + 1, HASH_LEN);
-	return ERR_OK;
+		return e == ERR_NOENT ? ERR_OK : e;
+	if (source == SOURCE_BLOCKS)
+		return mapping_drop_piece(r->kv, s, &name, ret_stored);
+	if (source == SOURCE_DAMAGED)
+		return r->hooks.drop_damaged(r->hooks.arg, &name);
+	const struct step_key key = key_of(TABLE_NODE, name.b, HASH_LEN);
+
+	return kv_del(r->kv, step_key_view(&key));
 }
 
 enum err reachable_drop_at(struct reachable *r, struct step *s, uint32_t position,
 			   uint32_t *ret_stored)
 {
 	struct slot *slot = &r->slots[position];
-	struct hash name;
-	enum err e = full_name(r, TABLE_PIECE, slot, &name);
 
 	slot->stored = 0;
 	*ret_stored = 0;
-	if (!e)
-		e = mapping_drop_piece(r->kv, s, &name, ret_stored);
-	if (slot->is_node && (!e || e == ERR_NOENT))
-		e = full_name(r, TABLE_NODE, slot, &name);
-	if (e || !slot->is_node)
-		return e == ERR_NOENT ? ERR_OK : e;
-	const struct step_key key = key_of(TABLE_NODE, name.b, HASH_LEN);
+	enum err e = drop_from(r, s, SOURCE_BLOCKS, slot, ret_stored);
 
-	return kv_del(r->kv, step_key_view(&key));
+	if (!e && slot->is_node)
+		e = drop_from(r, s, SOURCE_NODES, slot, ret_stored);
+	return e || !slot->is_damaged ? e : drop_from(r, s, SOURCE_DAMAGED, slot, ret_stored);
 }

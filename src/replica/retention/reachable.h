@@ -26,6 +26,8 @@ struct reachable_hooks {
 	void (*block)(void *arg, const struct hash *name);
 	/* Called for a manifest node that is marked as complete and is not here. */
 	enum err (*unread)(void *arg, const struct missing *node);
+	/* Give up a block that is known to be damaged, and stop repairing it. */
+	enum err (*drop_damaged)(void *arg, const struct hash *name);
 };
 
 struct reachable;

@@ -316,6 +316,57 @@ static void a_writer_on_a_replaced_version_keeps_it_elsewhere(void **state)
 	assert_int_equal(measure(&p.a, COLLECT_UNSTABLE), 0);
 }
 
+static void an_edit_of_an_expired_version_has_a_base(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, 1);
+	const uint64_t writer = pair_open(&p.a, pair_put(&p.a, "f", chunks(0, 2)), true);
+
+	settle(&p);
+	pair_edit(&p.b, "f", chunks(10, 2));
+	expire(&p);
+	assert_int_equal(pair_write(&p.a, writer, 0, chunks(20, 2)), ERR_OK);
+	assert_int_equal(pair_close(&p.a, writer, true), ERR_OK);
+	settle(&p);
+	assert_int_equal(measure(&p.a, COLLECT_BASE), 2);
+}
+
+static void a_removed_file_leaves_no_version(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, 1);
+	(void)pair_put(&p.a, "f", chunks(0, 2));
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	assert_int_equal(pair_step(&p.a, &(struct event){.kind = EV_CUT}), ERR_OK);
+	pass(&p, 8 * SECOND_MS); /* the tombstone is still there */
+	assert_int_equal(blocks(&p.a), 0);
+	settle(&p);
+	assert_int_equal(rows(&p.a, "Hv"), 0);
+}
+
+static void damage_goes_with_its_version(void **state)
+{
+	struct event damaged = {.kind = EV_DAMAGED};
+	auto_pair p;
+
+	(void)state;
+	start(&p, true, KEEP_MS);
+	(void)pair_put(&p.a, "f", chunks(0, 1));
+	damaged.piece.name = p.a.pieces[0].name;
+	damaged.piece.addr = p.a.pieces[0].addr;
+	assert_int_equal(pair_step(&p.a, &damaged), ERR_OK);
+	(void)collect(&p.a, everything);
+	assert_int_equal(rows(&p.a, "Sd"), 1);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	(void)collect(&p.a, everything);
+	assert_int_equal(rows(&p.a, "Sd"), 0);
+	assert_int_equal(p.a.did[ACT_FREE], 1);
+}
+
 static void a_copy_takes_no_blocks_from_a_replaced_version(void **state)
 {
 	struct event copy = {.kind = EV_COPY, .copy.len = PAIR_CHUNK};
@@ -756,6 +807,9 @@ int main(void)
 		cmocka_unit_test(the_base_of_a_conflict_stays),
 		cmocka_unit_test(an_open_file_stays_until_it_is_closed),
 		cmocka_unit_test(a_writer_on_a_replaced_version_keeps_it_elsewhere),
+		cmocka_unit_test(an_edit_of_an_expired_version_has_a_base),
+		cmocka_unit_test(a_removed_file_leaves_no_version),
+		cmocka_unit_test(damage_goes_with_its_version),
 		cmocka_unit_test(a_copy_takes_no_blocks_from_a_replaced_version),
 		cmocka_unit_test(missing_nodes_are_fetched_first),
 		cmocka_unit_test(a_node_that_nobody_has_blocks_nothing),
