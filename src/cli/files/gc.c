@@ -18,12 +18,13 @@ static json_int_t signed_field(const json_t *object, const char *key)
 static void sum_up(json_t *result, bool dry_run)
 {
 	static const char *const counters[] = {"returned_before", "returned", "journal_freed",
-					       "garbage", "dead"};
+					       "data_log_freed",  "garbage",  "dead"};
 	const json_int_t packs =
 		dry_run ? signed_field(result, "garbage") + signed_field(result, "dead")
 			: signed_field(result, "returned") -
 				  signed_field(result, "returned_before");
-	const json_int_t freed = MAX(packs, 0) + signed_field(result, "journal_freed");
+	const json_int_t freed = MAX(packs, 0) + signed_field(result, "journal_freed") +
+				 signed_field(result, "data_log_freed");
 
 	for (size_t i = 0; i < ARRAY_LEN(counters); i++)
 		(void)json_object_del(result, counters[i]);

@@ -483,6 +483,8 @@ static enum exits has_copies(struct spot_of *p, uint32_t copies, struct folders_
 		       : EXIT_TIME;
 }
 
+#define HOLE_EDGES_BYTES (64U << 10) /* what only a rewrite of the pack can free */
+
 static enum exits is_evicted(struct folder *f, struct folders_say *say)
 {
 	if (host_is_evicting(f->host))
@@ -491,7 +493,7 @@ static enum exits is_evicted(struct folder *f, struct folders_say *say)
 	/* An earlier failure may be over, and a retry is not due yet. */
 	const enum err e = reclaim_error(reclaim) ? reclaim_now(reclaim) : ERR_OK;
 
-	if (!e)
+	if (!e || reclaim_usage(reclaim).dead <= HOLE_EDGES_BYTES)
 		return EXIT_DONE;
 	return folders_failed(say, exits_of(e),
 			      "cannot free all the space of the evicted contents: %s. The daemon "

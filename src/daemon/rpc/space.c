@@ -311,6 +311,9 @@ static enum err start(struct run *run, const struct space_request *request)
 	if (!run->has_waited)
 		(void)json_object_set_new(run->answer, "returned_before",
 					  json_integer(reclaim_usage(host_reclaimer(h)).returned));
+	if (!request->dry_run && !run->has_waited)
+		put(run->answer, "data_log_freed",
+		    request->older_than_ms ? host_trim_data_log(h) : host_erase_unsealed(h));
 	const enum err e = host_step(h, &ev);
 
 	if (!e) {

@@ -132,8 +132,8 @@ def verdict(device):
 def filled_by_another_program(make, kind, greedy):
     a, b = make("alpha"), make("beta")
     with small_disk(a, kind) as disk:
-        a.run("config", "set", "folder.docs.keep_free", "0")  # or eviction would not wait for us
         a.create()
+        a.run("pin", a.dir)  # or the daemon would evict the files by itself
         b.join(a.invite())
         b.run("keep", b.dir, "all")
         files = {name: random.randbytes(6 * MIB) for name in ("evicted", "removed")}
@@ -156,11 +156,20 @@ def filled_by_another_program(make, kind, greedy):
         os.unlink(a.path("removed"))
         eventually(lambda: not os.path.exists(b.path("removed")), what="the removal on the peer")
 
+        assert disk.used("packs") > 12 * MIB
+        a.run("unpin", a.dir)
         a.run("evict", a.path("evicted"), code=None)
         if a.code:  # btrfs needs a block to mark contents as freed, and the other program took it
             assert (a.code, kind, greedy) == (EXIT_NO_SPACE, "btrfs", True), a.error
         else:
             assert disk.used("packs") < 8 * MIB
+        if not greedy:
+            disk.fill()
+        a.run("gc", "--older-than", "0", code=None)
+        assert a.code == 0 or (a.code, greedy) == (EXIT_NO_SPACE, True), a.error
+        assert disk.used("packs") < MIB or (kind, greedy) == ("btrfs", True)
+        if not greedy:
+            disk.fill()
         a.run("daemon", "restart")
         assert read(a.path("small")) == b"small"
         eventually(a.connected, what="the peer")
@@ -230,3 +239,63 @@ def filled_through_the_mount(make, kind):
         assert count * MIB > free * (0.6 if kind == "btrfs" else 0.8)  # btrfs only estimates
         eventually(lambda: is_refused(write, a.path(random.randbytes(8).hex()), random.randbytes(MIB))
                    and verdict(a) == "disk_full", what="the report")
+        for name in os.listdir(a.dir):
+            os.unlink(a.path(name))
+        a.run("gc", "--older-than", "0")
+        assert disk.used("packs") + disk.used("data") < MIB
+        write(a.path("again"), random.randbytes(8 * MIB))
+
+
+@on_each_disk
+def filled_while_a_file_is_written(make, kind):
+    """The file can never be stored, but it can be read, and removing it frees its space."""
+    a = make("alpha")
+    with small_disk(a, kind) as disk:
+        a.create()
+        data = random.randbytes(12 * MIB)
+        with open(a.path("f"), "wb", buffering=0) as f:
+            f.write(data)
+            disk.fill()
+        assert read(a.path("f")) == data
+        os.unlink(a.path("f"))
+        a.run("gc", "--older-than", "0")
+        assert disk.used("packs") + disk.used("data") < MIB
+        write(a.path("again"), data[:4 * MIB])
+
+
+def evict_that_frees_nothing_fails(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    b.join(a.invite())
+    b.run("keep", b.dir, "all")
+    data = random.randbytes(100_000)
+    for name in "pinned", "copy":
+        write(a.path(name), data)
+        a.run("wait", a.dir, "--copies", "1")
+    a.run("pin", a.path("pinned"))
+    a.run("evict", a.path("copy"), code=None)
+    assert a.code and "cannot free any space" in a.error
+
+
+@pytest.mark.full
+def a_btrfs_snapshot_takes_the_margin(make):
+    """After a snapshot, allocated blocks no longer guarantee a write.  The folder does not stop."""
+    a = make("alpha")
+    with small_disk(a, "btrfs") as disk:
+        a.create()
+        write(a.path("f"), b"kept")
+        subprocess.check_call(["btrfs", "-q", "subvolume", "snapshot", disk.dir,
+                               os.path.join(disk.dir, "snapshot")])
+        disk.fill(greedy=True)
+        times = iter(range(1, 1 << 20))
+        eventually(lambda: is_refused(os.utime, a.path("f"), (0, next(times))), what="a refusal",
+                   pause=0)
+        assert read(a.path("f")) == b"kept" and verdict(a) == "disk_full"
+        disk.make_room()
+        eventually(lambda: not is_refused(write, a.path("g"), b"new"), what="a write")
+        mtime = os.stat(a.path("f")).st_mtime
+        a.kill()
+        a.unmount()
+        a.start()
+        assert read(a.path("g")) == b"new" and os.stat(a.path("f")).st_mtime == mtime
+        assert "rebuilding" not in a.log_text()
