@@ -25,18 +25,24 @@
 #include <fcntl.h>
 #include <getopt.h>
 #include <libgen.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define KEPT_SOCKET "PEERFS_KEPT_SOCKET" /* in the environment of a successor */
+#define NEARLY_FULL_BYTES (16U << 20)
 
 #define EXIT_RENEW 75 /* EX_TEMPFAIL: makes the service manager start the next daemon */
 
 struct serving {
 	struct daemon d;
 	struct ctl_server *ctl;
+	int kept_socket; /* for the next daemon, if it is positive */
 	int ready_fd, lock_fd;
 	pthread_mutex_t mutex;
 	bool ready, stopping;
@@ -82,12 +88,24 @@ static enum exits give_up(struct serving *s, enum exits code, const char *format
 
 /* ---- stopping ---- */
 
+/* A full XFS cannot create a socket, and a successor without one would end all mounts. */
+static void keep_socket_if_full(struct serving *s)
+{
+	struct statvfs disk;
+
+	if (statvfs(s->d.paths.socket, &disk) == 0 &&
+	    (uint64_t)disk.f_bavail * disk.f_frsize < NEARLY_FULL_BYTES)
+		s->kept_socket = ctl_keep(s->ctl);
+}
+
 static void *stop_thread(void *arg)
 {
 	struct serving *s = arg;
 
 	if (s->left < 0)
 		manager_tell("STOPPING=1");
+	if (s->left >= 0 && s->next[0])
+		keep_socket_if_full(s);
 	ctl_stop(s->ctl);
 	if (s->left >= 0)
 		folders_hand_over(&s->d, s->left);
@@ -255,6 +273,8 @@ static void become_next(struct serving *s)
 	(void)snprintf(left, sizeof(left), "%d", s->left);
 	(void)snprintf(to, sizeof(to), "%d", s->ready_fd);
 	(void)fcntl(s->ready_fd, F_SETFD, 0);
+	(void)snprintf(why, sizeof(why), "%d", s->kept_socket);
+	(void)setenv(KEPT_SOCKET, why, 1); /* not an option, which an older program would refuse */
 	(void)execv(s->next, argv);
 	(void)snprintf(why, sizeof(why), "cannot run %s: %s. The old daemon keeps running.",
 		       s->next, strerror(errno));
@@ -468,10 +488,13 @@ static void confine(const struct daemon *d)
 	       calls ? "yes" : "no");
 }
 
-/* A full XFS cannot create the socket, and without it a restart would end all mounts. */
+/* On a full XFS, a new socket needs space from a store's reserve. */
 static enum err serve_socket(struct serving *s, const struct ctl_ops *ops)
 {
-	enum err e = ctl_serve(s->d.paths.socket, ops, &s->ctl);
+	const char *kept = getenv(KEPT_SOCKET);
+	const long fd = kept ? strtol(kept, NULL, 10) : -1;
+	enum err e = ctl_serve_kept(s->d.paths.socket, fd > 0 && fd <= INT_MAX ? (int)fd : -1, ops,
+				    &s->ctl);
 	struct folder *f;
 
 	for (uint32_t i = 0; e == ERR_NOSPC && (f = loop_at(s->d.loop, i)); i++) {

@@ -201,6 +201,7 @@ struct ctl_server {
 	pthread_cond_t gone;
 	int clients[CTL_CLIENTS_MAX]; /* -1: free */
 	unsigned running;
+	bool is_kept; /* ctl_keep() */
 };
 struct client {
 	struct ctl_server *s;
@@ -329,7 +330,21 @@ static enum err server_bind(struct ctl_server *s)
 	if (s->fd < 0 || bind(s->fd, (struct sockaddr *)&a, sizeof(a)) < 0 ||
 	    chmod(s->path, 0600) < 0 || listen(s->fd, CTL_CLIENTS_MAX) < 0)
 		return report_sys("listen on", s->path);
-	return pipe2(s->stop, O_CLOEXEC) < 0 ? report_sys("create a pipe for", s->path) : ERR_OK;
+	return ERR_OK;
+}
+
+/* Take a socket that an earlier daemon has left open, if it is the one of this path. */
+static bool server_adopt(struct ctl_server *s, int fd)
+{
+	struct sockaddr_un a = {0};
+	socklen_t len = sizeof(a);
+
+	if (fd < 0 || getsockname(fd, (struct sockaddr *)&a, &len) < 0 || a.sun_family != AF_UNIX ||
+	    strncmp(a.sun_path, s->path, sizeof(a.sun_path)) != 0)
+		return false;
+	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+	s->fd = fd;
+	return true;
 }
 
 static void server_free(struct ctl_server *s)
@@ -346,6 +361,12 @@ static void server_free(struct ctl_server *s)
 
 enum err ctl_serve(const char *path, const struct ctl_ops *ops, struct ctl_server **ret)
 {
+	return ctl_serve_kept(path, -1, ops, ret);
+}
+
+enum err ctl_serve_kept(const char *path, int kept, const struct ctl_ops *ops,
+			struct ctl_server **ret)
+{
 	struct ctl_server *s = calloc(1, sizeof(*s));
 
 	if (!s)
@@ -357,8 +378,10 @@ enum err ctl_serve(const char *path, const struct ctl_ops *ops, struct ctl_serve
 	(void)pthread_mutex_init(&s->mutex, NULL);
 	(void)pthread_cond_init(&s->gone, NULL);
 	(void)snprintf(s->path, sizeof(s->path), "%s", path);
-	enum err e = server_bind(s);
+	enum err e = server_adopt(s, kept) ? ERR_OK : server_bind(s);
 
+	if (!e && pipe2(s->stop, O_CLOEXEC) < 0)
+		e = report_sys("create a pipe for", s->path);
 	if (!e && pthread_create(&s->thread, NULL, accept_thread, s))
 		e = fail(ERR_NOMEM);
 	if (e) {
@@ -369,11 +392,20 @@ enum err ctl_serve(const char *path, const struct ctl_ops *ops, struct ctl_serve
 	return ERR_OK;
 }
 
+int ctl_keep(struct ctl_server *s)
+{
+	const int fd = fcntl(s->fd, F_DUPFD, STDERR_FILENO + 1);
+
+	s->is_kept = fd >= 0;
+	return fd;
+}
+
 void ctl_stop(struct ctl_server *s)
 {
 	if (!s)
 		return;
-	(void)unlink(s->path);
+	if (!s->is_kept)
+		(void)unlink(s->path);
 	(void)close(s->stop[1]);
 	s->stop[1] = -1;
 	(void)pthread_join(s->thread, NULL);

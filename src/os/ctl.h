@@ -47,6 +47,11 @@ struct ctl_ops {
 };
 /* ERR_BUSY: somebody listens there. */
 enum err ctl_serve(const char *path, const struct ctl_ops *ops, struct ctl_server **ret) MUST_USE;
+/* Make the socket outlive ctl_stop() and an exec.  Returns its descriptor, or -1. */
+int ctl_keep(struct ctl_server *s);
+/* As ctl_serve(), but use the result of ctl_keep() if kept is one. */
+enum err ctl_serve_kept(const char *path, int kept, const struct ctl_ops *ops,
+			struct ctl_server **ret) MUST_USE;
 /* No new clients; connected ones are cut off and their threads awaited.  Not from answer(). */
 void ctl_stop(struct ctl_server *s); /* accepts NULL */
 
