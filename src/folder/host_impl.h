@@ -67,6 +67,7 @@ struct host_journal { /* hostjournal.c; under the lock */
 	uint64_t done_inodes; /* the number of inodes then */
 	uint64_t due_usec; /* when to look again; 0: only after the next write */
 	uint64_t retry_usec; /* after a failure, no compaction starts before this time */
+	uint32_t failures; /* in a row */
 	enum err reported;
 };
 struct host_faults { /* hosthealth.c; under the lock, except for the atomic fields */

@@ -22,7 +22,8 @@
 
 #define SECOND UINT64_C(1000000)
 #define REST_USEC (20 * SECOND) /* without a write, before a small journal is compacted */
-#define RETRY_USEC (60 * SECOND)
+#define RETRY_USEC (30 * SECOND) /* doubled by each failure, because each leaves a snapshot */
+#define FAILURES_MAX 8u
 #define BUSY_BYTES (UINT64_C(2) << 20) /* appended, before a busy journal is compacted */
 #define REST_BYTES 512
 #define REST_SHARE 16 /* at rest, this part of the journal may stay uncompacted */
@@ -279,7 +280,8 @@ static void job(void *arg)
 	state->queued = false;
 	if (e)
 		state->done_end = 0;
-	state->retry_usec = e ? clock_usec() + RETRY_USEC : 0;
+	state->failures = e ? MIN(state->failures + 1, FAILURES_MAX) : 0;
+	state->retry_usec = e ? clock_usec() + (RETRY_USEC << state->failures) : 0;
 	state->due_usec = MAX(state->retry_usec, 1);
 	if (!state->stopping)
 		host_schedule_tick(h, state->due_usec);

@@ -124,6 +124,15 @@ def hot_database(a):
     os.unlink(a.path("app.db-shm"))  # its contents do not outlast the last close
 
 
+def compacted(a):
+    """Wait for the compaction at rest.  Its snapshot has the drafts of the hot database."""
+    def snapshot_has_sidecar():
+        journal = read(older.store(a) + "/journal")
+        return journal.startswith(b"PFSJ") and b"app.db-wal" in journal and b"app.db-shm" not in journal
+
+    eventually(snapshot_has_sidecar, seconds=120, what="a compaction")
+
+
 def store(make, to):
     """Two devices that exchanged; what alpha has is packed."""
     a, b = pair(make)
@@ -138,6 +147,7 @@ def store(make, to):
     a.run("config", "set", "folder.docs.keep_versions", KEPT_DAYS)
     mended(a)
     hot_database(a)
+    compacted(a)
     with open(a.path("d", "unsealed"), "wb", buffering=0) as f, \
             open(a.path("many"), "r+b", buffering=0) as g:
         f.write(b"in the data log " * 1000)

@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
 	tests/unit/folder/test_host \
+	tests/unit/folder/test_journal_crashes \
 	tests/unit/folder/test_pack_crashes \
 	tests/unit/folder/test_presence \
 	tests/unit/folder/test_troubles
@@ -20,3 +21,5 @@ tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_compaction_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_journal_crashes_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_journal_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)

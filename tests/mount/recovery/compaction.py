@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: MIT
+"""Journals are compacted in the background, and a compacted store still does everything."""
+
+import os
+import shutil
+import subprocess
+
+from devices import eventually, helper, pair, read, tree, write
+from released import RELEASED
+
+
+@helper
+def journal_bytes(store):
+    names = ["journal"]
+    if os.path.isdir(store + "/segments"):
+        names += ["segments/" + name for name in os.listdir(store + "/segments") if name != "new"]
+    return sum(os.path.getsize(os.path.join(store, name)) for name in names)
+
+
+@helper
+def work(device, rounds):
+    """Create, rewrite, replace and remove files, both shared and ignored ones."""
+    for n in range(rounds):
+        for suffix in ".txt", ".o":
+            write(device.path(f"{n % 20}{suffix}"), os.urandom(3000))
+            write(device.path("new" + suffix), b"%d" % n)
+            os.rename(device.path("new" + suffix), device.path("replaced" + suffix))
+
+
+def journals_shrink_at_rest(make):
+    a, b = pair(make)
+    store = a.status()["store"]
+    write(a.path(".peerfsignore"), b"*.o\n")
+    work(a, 150)
+    shared = {name: read(a.path(name)) for name in os.listdir(a.dir) if name.endswith(".txt")}
+    a.run("wait", "--pushed")
+    eventually(lambda: a.status()["journal_bytes"] <= 1.2 * b.status()["journal_bytes"],
+               seconds=120, what="the author's journal to shrink")
+    eventually(lambda: os.path.getsize(store + "/private/journal") < 2000, seconds=120,
+               what="the journal of ignored files to be compacted")
+    assert journal_bytes(store + "/private") < 21 * 700 + 3000
+    assert a.status()["journal_bytes"] == journal_bytes(store)
+
+    # Bundles are served from the segments, and a live restart reads them.
+    b.unmount()
+    b.stop()
+    a.run("daemon", "restart")
+    c = make("gamma")
+    c.join(a.invite())
+    c.run("wait", "--pulled")
+    assert {name: read(c.path(name)) for name in shared} == shared
+
+    shown, versions = tree(a.dir), a.json("versions", a.path("0.txt"))["versions"]
+    a.unmount()
+    a.stop()
+    assert "index: matches the journal" in a.run("fsck", "docs")
+    assert "no problems found" in a.run("fsck", store + "/private")
+    shutil.rmtree(store + "/index")
+    shutil.rmtree(store + "/private/index")
+    a.start()
+    assert tree(a.dir) == shown
+    assert len(a.json("versions", a.path("0.txt"))["versions"]) == len(versions) > 1
+    a.unmount()
+    a.stop()
+    if os.access(RELEASED + "/peerfs", os.X_OK):
+        old = subprocess.run([RELEASED + "/peerfs", "fsck", store], env=a.environ, text=True,
+                             capture_output=True, check=False)
+        assert old.returncode == 12 and "newer" in old.stderr, old.stderr
