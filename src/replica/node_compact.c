@@ -157,6 +157,8 @@ void node_compact_end(struct compact *c)
 	if (!c)
 		return;
 	c->node->compact.running = false;
+	if (c->node->config.is_private && c->node->tidy_busy)
+		c->node->tidy_due = c->node->now; /* I2 may have held tombstones back */
 	map_free(c->ranges);
 	wr_fini(&c->fingerprints);
 	wr_fini(&c->body);
