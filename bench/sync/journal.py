@@ -3,7 +3,7 @@
 """Compare the journal of an author with that of a peer, after both have come to rest.
 
 "rewrite" saves files of a constant tree of 100, and "create" makes new files.  "offline" does so
-while the peer is stopped, which gives the largest bundles and thus the smallest journal of the peer.
+while the peer is stopped, which gives the largest bundles and the smallest journal of the peer.
 Each file has 3,000 bytes, and the peer reads none.  This needs root.
 """
 
@@ -11,6 +11,7 @@ import argparse
 import os
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
@@ -18,6 +19,7 @@ import pair  # noqa: E402
 
 FILE_BYTES = 3000
 CONSTANT_FILES = 100
+PATIENCE_SECONDS = 120
 REST_SHARE = 16  # at rest, at most this part of a journal is not compacted
 
 
@@ -37,10 +39,14 @@ def measure(build: Path, name: str, saves: int, files: int) -> None:
             return all(Path(s["store"], "journal").stat().st_size * REST_SHARE < s["journal_bytes"]
                        for s in states)
 
-        pair.wait_for("compaction", are_compacted, pause=1)
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        while not are_compacted():
+            if time.monotonic() > deadline:
+                sys.exit("the journals were not compacted")
+            time.sleep(1)
         sizes = [device.status()["journal_bytes"] for device in devices]
-        pair.show(f"{name}-{saves}-author", sizes[0] / 1024, "KiB")
-        pair.show(f"{name}-{saves}-peer", sizes[1] / 1024, "KiB")
+        for who, size in zip(("author", "peer"), sizes):
+            print(f"{name}-{saves}-{who} {size / 1024:.1f} KiB", flush=True)
 
 
 def main() -> None:

@@ -112,8 +112,9 @@ enum err segment_decode_entry(struct rd *page, uint64_t *next, struct bytes *ret
 
 void segment_encode_tail(uint8_t to[SEGMENT_TAIL_HEADER], const struct segment_tail *t)
 {
-	struct wr w = {.at = to, .room = SEGMENT_TAIL_HEADER};
+	struct wr w = {.room = SEGMENT_TAIL_HEADER};
 
+	w.at = to;
 	wr_u32(&w, TAIL_MAGIC);
 	wr_u64(&w, t->first);
 	wr_u64(&w, t->position);

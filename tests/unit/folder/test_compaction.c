@@ -230,7 +230,7 @@ static void describe_tree(struct wr *to)
 
 	for (size_t k = 0, count = 1; k < count; k++) {
 		struct shown s = {.name_len = 0}, last = s;
-		struct node_stat st;
+		struct node_stat st = {0};
 
 		for (;; last = s) {
 			host_lock(host);
