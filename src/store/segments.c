@@ -365,7 +365,7 @@ enum err segments_begin(struct segments *s, uint64_t start, struct segments_writ
 {
 	const enum err e = atomic_load(s->broken) ? fail(ERR_IO) : make_dir(s);
 
-	assert(start == s->end || segments_find(s, start)->start == start);
+	assert(start == s->end || s->list[position_of(s, start)].start == start);
 	if (e)
 		return e;
 	const int fd = openat(s->dir_fd, TEMPORARY, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
