@@ -228,6 +228,12 @@ static enum err find_base(struct collect *c)
 	return e;
 }
 
+/* An own record has no bundle in the rows of the tree, even after it was published. */
+static bool is_within_horizon(const struct collect *c, struct where in)
+{
+	return !in.seq || vector_get(c->config.horizon, in.inc) >= in.seq;
+}
+
 /* Return true if all manifest nodes of a version must be here before anything is dropped. */
 static bool needs_manifest(const struct collect *c, const struct origin *version,
 			   enum collect_class class)
@@ -236,7 +242,7 @@ static bool needs_manifest(const struct collect *c, const struct origin *version
 		return true;
 	if (class == COLLECT_GARBAGE || class == COLLECT_CACHE)
 		return false;
-	return version->in.seq && vector_get(c->config.horizon, version->in.inc) >= version->in.seq;
+	return is_within_horizon(c, version->in);
 }
 
 static unsigned youth_of(const struct collect *c, int64_t ended_ms)

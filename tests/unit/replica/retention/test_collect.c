@@ -430,6 +430,30 @@ static void a_node_that_nobody_has_blocks_nothing(void **state)
 	assert_true(result.freed_blocks > 0);
 }
 
+/* Resolving a conflict and rejecting a mass change also reuse a manifest without reading it. */
+static void an_own_version_needs_its_nodes_too(void **state)
+{
+	struct event copy = {.kind = EV_RESTORE,
+			     .restore = {.dir = INODE_ROOT, .name = bytes_text("copy")}};
+	struct node_stat st;
+	struct shown entry;
+	auto_wr manifest = {0};
+	auto_pair p;
+
+	(void)state;
+	write_unread_version(&p);
+	assert_int_equal(pair_lookup(&p.a, "f", &entry), ERR_OK);
+	assert_int_equal(node_stat(p.a.node, entry.id, 0, &st), ERR_OK);
+	wr_bytes(&manifest, st.a.content);
+	copy.restore.what =
+		(struct make){.type = TYPE_FILE, .mode = 0644, .content = wr_view(&manifest)};
+	assert_int_equal(pair_step(&p.a, &copy), ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	settle(&p);
+	(void)collect(&p.a, everything);
+	assert_can_fetch(&p.a, "copy");
+}
+
 /* Write versions on A that B fetches.  A keeps everything. */
 static void cache_versions(struct pair *p)
 {
@@ -813,6 +837,7 @@ int main(void)
 		cmocka_unit_test(a_copy_takes_no_blocks_from_a_replaced_version),
 		cmocka_unit_test(missing_nodes_are_fetched_first),
 		cmocka_unit_test(a_node_that_nobody_has_blocks_nothing),
+		cmocka_unit_test(an_own_version_needs_its_nodes_too),
 		cmocka_unit_test(a_cache_drops_superseded_versions_when_it_needs_space),
 		cmocka_unit_test(a_former_keeper_holds_what_it_promised),
 		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
