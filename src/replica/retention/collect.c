@@ -386,7 +386,7 @@ static enum err mark_next_in_history(struct collect *c)
 {
 	const struct history_expiry expiry = {.today_ms = c->config.today_ms,
 					      .cutoff_ms = c->config.lifetime.cutoff_ms};
-	const struct reach held = {.class = COLLECT_HELD, .relied_on = true};
+	const struct reach held = {.class = COLLECT_HELD, .relied_on = true, .complete = true};
 	auto_past version = {0};
 	const enum history_found found = history_scan(c->view, &c->history_row,
 						      c->config.dry_run ? NULL : &expiry, &version);

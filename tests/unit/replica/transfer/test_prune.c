@@ -465,6 +465,30 @@ static void test_a_full_helper_of_a_large_folder(void **state)
 	pair_fini(&w.p);
 }
 
+/* The author is revoked, so the helper has the only copy that an admin can still accept. */
+static void test_a_quarantined_version_stays(void **state)
+{
+	struct node_aside held[4];
+	struct world w;
+
+	(void)state;
+	world_init(&w, ROLE_WRITER);
+	meet(w.b, w.helper);
+	put(w.b, "f", CHUNKS);
+	const uint32_t all = blocks(w.helper);
+
+	step(w.a,
+	     (struct event){.kind = EV_ADMIT,
+			    .member = {.what = MEMBER_REMOVE, .subject = w.b->config.device.pub}});
+	meet(w.a, w.helper);
+	assert_int_equal(aside(w.a, held), 1);
+	add_junk(w.helper, JUNK);
+	step(w.a, (struct event){.kind = EV_COLLECT_HELPERS});
+	rest(&w.p);
+	assert_int_equal(blocks(w.helper), all);
+	pair_fini(&w.p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -482,6 +506,7 @@ int main(void)
 		cmocka_unit_test(test_a_restart_forgets_the_lists),
 		cmocka_unit_test(test_dropped_blocks_are_fetched_again_only_for_writers),
 		cmocka_unit_test(test_a_full_helper_of_a_large_folder),
+		cmocka_unit_test(test_a_quarantined_version_stays),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
