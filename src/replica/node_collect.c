@@ -12,7 +12,8 @@
  *
  * All rounds of one job judge by the same time and vectors.  Versions that arrive meanwhile can
  * only take over blocks from versions that the job retains, so a busy folder cannot keep it
- * fetching.  A node is lost when every other member has answered that it does not have it.
+ * fetching.  A node is lost when its block is not here, and every other member has answered that it
+ * does not have it.
  */
 #include "replica/node_collect.h"
 #include "base/map.h"
@@ -156,6 +157,9 @@ static bool is_lost(const struct node *n, const struct hash *name)
 {
 	struct bytes refusals = {NULL, 0};
 
+	if (mapping_has(n->kv, name) !=
+	    ERR_NOENT) /* it came without its key, and others can read it */
+		return false;
 	if (n->collect->refusals)
 		(void)map_get(n->collect->refusals, BYTES_OF(name->b), &refusals);
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {

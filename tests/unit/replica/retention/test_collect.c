@@ -454,6 +454,21 @@ static void an_own_version_needs_its_nodes_too(void **state)
 	assert_can_fetch(&p.a, "copy");
 }
 
+/* A former helper has the blocks of nodes without their plaintext. */
+static void a_stored_node_is_not_lost(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	(void)pair_put(&p.b, "f", chunks(0, LARGE));
+	hold(&p.a, EV_FETCH, true);
+	assert_int_equal(decide(&p.a, MEMBER_RETIRE), ERR_OK);
+	pair_unlink(&p);
+	assert_int_equal(kv_each(p.a.kv, bytes_text("N"), delete_row, p.a.kv), ERR_OK);
+	assert_int_equal(collect(&p.a, everything).freed_blocks, 0);
+}
+
 /* Write versions on A that B fetches.  A keeps everything. */
 static void cache_versions(struct pair *p)
 {
@@ -838,6 +853,7 @@ int main(void)
 		cmocka_unit_test(missing_nodes_are_fetched_first),
 		cmocka_unit_test(a_node_that_nobody_has_blocks_nothing),
 		cmocka_unit_test(an_own_version_needs_its_nodes_too),
+		cmocka_unit_test(a_stored_node_is_not_lost),
 		cmocka_unit_test(a_cache_drops_superseded_versions_when_it_needs_space),
 		cmocka_unit_test(a_former_keeper_holds_what_it_promised),
 		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
