@@ -79,6 +79,7 @@ struct node_collect {
 	const struct vector *stable; /* by which the state was measured */
 	uint64_t rounds, productive_rounds, freed_bytes;
 	struct map *refusals; /* name of a missing node -> the members that do not have it */
+	struct hash refusals_roster; /* digest; they count only under this roster */
 };
 
 struct node_collect *node_collect_new(const struct node_collect_hooks *hooks)
@@ -189,6 +190,16 @@ static void note_refusals(struct node *n, const struct event *ev)
 		if (!more.bad)
 			(void)!map_put(all, name, wr_view(&more));
 	}
+}
+
+/* A member that has left may have handed its nodes to one that denied having them before. */
+static void expire_refusals(struct node_collect *c, const struct hash *roster)
+{
+	if (memcmp(roster, &c->refusals_roster, sizeof(*roster)) == 0)
+		return;
+	c->refusals_roster = *roster;
+	map_free(c->refusals);
+	c->refusals = NULL;
 }
 
 static enum err on_unread(void *node, const struct missing *block, bool *ret_lost)
@@ -490,6 +501,7 @@ static enum err begin_job(struct node *n)
 	job->config.lifetime.stable = acked ? stable_vector(n->stable, acked) : NULL;
 	vector_unref(acked);
 	roster_digest(n->roster, &job->roster);
+	expire_refusals(n->collect, &job->roster);
 	return job->config.lifetime.stable ? begin_round(n) : fail(ERR_NOMEM);
 }
 

@@ -469,6 +469,31 @@ static void a_stored_node_is_not_lost(void **state)
 	assert_int_equal(collect(&p.a, everything).freed_blocks, 0);
 }
 
+static void a_refusal_ends_with_the_roster(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	write_unread_version(&p);
+	struct side *c = pair_add(&p, "C");
+
+	pair_let_in(&p.a, c, ROLE_READER);
+	settle(&p);
+	pair_meet(&p.a, &p.b);
+	settle(&p);
+	pair_meet(&p.a, c);
+	settle(&p);
+	assert_true(collect(&p.a, everything).bytes[COLLECT_UNREAD] > 0);
+	pair_meet(&p.b, c); /* C gets the nodes that it has denied having */
+	hold(c, EV_FETCH, true);
+	pair_meet(&p.a, &p.b);
+	assert_int_equal(decide(&p.a, MEMBER_RETIRE), ERR_OK);
+	pair_meet(&p.a, c);
+	settle(&p);
+	(void)collect(&p.a, everything);
+	assert_can_fetch(&p.a, "f");
+}
+
 /* Write versions on A that B fetches.  A keeps everything. */
 static void cache_versions(struct pair *p)
 {
@@ -854,6 +879,7 @@ int main(void)
 		cmocka_unit_test(a_node_that_nobody_has_blocks_nothing),
 		cmocka_unit_test(an_own_version_needs_its_nodes_too),
 		cmocka_unit_test(a_stored_node_is_not_lost),
+		cmocka_unit_test(a_refusal_ends_with_the_roster),
 		cmocka_unit_test(a_cache_drops_superseded_versions_when_it_needs_space),
 		cmocka_unit_test(a_former_keeper_holds_what_it_promised),
 		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
