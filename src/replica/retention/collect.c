@@ -18,6 +18,10 @@
  * may have the block's last copy, and only for versions that no keeper has promised.  Such blocks
  * stay as COLLECT_UNREAD, and the caller fetches the nodes for the next round.
  *
+ * The last copy of a chunk can pass from version to version, so a former keeper, or a device that
+ * has outlived a writer, cannot tell it by the version that it belongs to.  Such a device drops
+ * nothing while it lacks a node of a current version that no keeper has promised.
+ *
  * I1  a block is judged or dropped only while no manifest node waits to be followed
  */
 #include "replica/retention/collect.h"
@@ -49,6 +53,7 @@ struct collect {
 	uint32_t position;
 	struct step_key known_row;
 	bool has_unread; /* a needed manifest node is not here */
+	bool spares_all; /* that node may refer to a last copy in any version */
 	uint64_t superseded[REACHABLE_AGES]; /* bytes, by youth */
 	unsigned reclaimed_ages; /* superseded versions with a lower youth are dropped */
 	const struct vector *awaited;
@@ -57,13 +62,19 @@ struct collect {
 
 static const struct reach in_use = {.class = COLLECT_OPEN, .relied_on = true};
 
-static enum err on_unread(void *arg, const struct missing *node)
+static bool may_have_inherited(const struct collect *c)
+{
+	return c->config.lifetime.doubt_ms != INT64_MIN;
+}
+
+static enum err on_unread(void *arg, const struct missing *node, struct reach mark)
 {
 	struct collect *c = arg;
 	bool lost = false;
 	const enum err e = c->config.unread(c->config.arg, node, &lost);
 
 	c->has_unread |= !lost;
+	c->spares_all |= !lost && mark.class >= COLLECT_KEPT && may_have_inherited(c);
 	return e;
 }
 
@@ -279,7 +290,9 @@ static enum err mark_past(struct collect *c, const struct head *version,
 {
 	const bool relied_on =
 		class > COLLECT_RETAINED || class == COLLECT_OPEN ||
-		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o);
+		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o) ||
+		/* The nodes of a successor that has just arrived are not required. */
+		(may_have_inherited(c) && !is_within_horizon(c, ended->ender_in));
 	const struct reach mark = {.class = class & 15,
 				   .youth = youth_of(c, ended->since_ms) & 7,
 				   .relied_on = relied_on,
@@ -408,10 +421,13 @@ static enum collect_class class_at(const struct collect *c, uint32_t position)
 	const bool relied_on = mark.relied_on || !mark.reached; /* its origin is unknown */
 
 	if (mark.class == COLLECT_GARBAGE)
-		return relied_on && c->has_unread ? COLLECT_UNREAD : COLLECT_GARBAGE;
+		return c->spares_all || (relied_on && c->has_unread) ? COLLECT_UNREAD
+								     : COLLECT_GARBAGE;
 	/* The nodes of a live version stay, because the next round would need them again. */
 	if (relied_on || reachable_is_node_at(c->reachable, position))
 		return mark.class;
+	if (c->spares_all)
+		return COLLECT_UNREAD;
 	return mark.class == COLLECT_UNSTABLE ? COLLECT_GARBAGE : COLLECT_SUPERSEDED;
 }
 

@@ -244,7 +244,7 @@ static enum err mark_late_node(struct reachable *r, const struct missing *node, 
 	enum err e = kv_get(r->kv, step_key_view(&key), &value);
 
 	if (e == ERR_NOENT)
-		return mark.complete ? r->hooks.unread(r->hooks.arg, node) : ERR_OK;
+		return mark.complete ? r->hooks.unread(r->hooks.arg, node, mark) : ERR_OK;
 	if (!e)
 		e = map_put(r->late, BYTES_OF(node->name.b),
 			    (struct bytes){(const uint8_t *)&joined, sizeof(joined)});

@@ -25,7 +25,7 @@ struct reachable_hooks {
 	/* Optional: called for each block that is marked, stored or not.  Names may repeat. */
 	void (*block)(void *arg, const struct hash *name);
 	/* Called for a manifest node that is marked as complete and is not here. */
-	enum err (*unread)(void *arg, const struct missing *node);
+	enum err (*unread)(void *arg, const struct missing *node, struct reach mark);
 	/* Give up a block that is known to be damaged, and stop repairing it. */
 	enum err (*drop_damaged)(void *arg, const struct hash *name);
 };

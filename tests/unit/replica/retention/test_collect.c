@@ -544,6 +544,35 @@ static void a_former_keeper_holds_what_it_promised(void **state)
 	assert_int_equal(after_reclaim(&p.b, UINT64_MAX), 6);
 }
 
+static void a_former_keeper_holds_chunks_that_later_versions_share(void **state)
+{
+	const struct event evict = {.kind = EV_EVICT,
+				    .hold = {.inode = INODE_ROOT, .bytes = UINT64_MAX}};
+
+	(void)state;
+	for (int needs_space = 0; needs_space < 2; needs_space++) {
+		struct event ev = evict;
+		auto_pair p;
+
+		start(&p, false, KEEP_MS);
+		hold(&p.b, EV_KEEP, true);
+		(void)pair_put(&p.a, "f", chunks(0, LARGE));
+		settle(&p);
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		hold(&p.b, EV_KEEP, false);
+		assert_int_equal(p.a.did[ACT_FREE], LARGE);
+		pass(&p, HOUR_MS);
+		pair_edit(&p.a, "f", chunks(100, 1));
+		expire(&p);
+		pair_edit(&p.a, "f", chunks(101, 1));
+		pair_run(&p);
+		if (needs_space)
+			(void)after_reclaim(&p.b, UINT64_MAX);
+		expire(&p);
+		assert_can_fetch(&p.a, "f");
+	}
+}
+
 static void a_cache_holds_versions_whose_author_has_left(void **state)
 {
 	auto_pair p;
@@ -815,10 +844,11 @@ static void a_folder_that_is_never_quiet_is_collected(void **state)
 
 /* ---- hostile manifests ---- */
 
-static enum err no_unread(void *arg, const struct missing *node)
+static enum err no_unread(void *arg, const struct missing *node, struct reach mark)
 {
 	(void)arg;
 	(void)node;
+	(void)mark;
 	return ERR_INVAL;
 }
 
@@ -882,6 +912,7 @@ int main(void)
 		cmocka_unit_test(a_refusal_ends_with_the_roster),
 		cmocka_unit_test(a_cache_drops_superseded_versions_when_it_needs_space),
 		cmocka_unit_test(a_former_keeper_holds_what_it_promised),
+		cmocka_unit_test(a_former_keeper_holds_chunks_that_later_versions_share),
 		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
 		cmocka_unit_test(own_chunks_in_the_version_of_another_stay),
 		cmocka_unit_test(a_joiner_dates_the_history_by_the_records),
