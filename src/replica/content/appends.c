@@ -46,6 +46,26 @@ static struct appends_run *find_run(struct appends *a, struct inode_id inode)
 	return oldest;
 }
 
+/* Return the file of a run, or NULL if it has no delayed draft any more. */
+static struct file *delayed_file(struct content *c, const struct appends_run *r)
+{
+	struct file *f = r->draft ? content_file_of_work(c, r->draft) : NULL;
+
+	return f && content_is_delayed(f) && f->active->no == r->draft ? f : NULL;
+}
+
+/* After a version from another device, new opens write to another draft of the same inode. */
+static void release_other_draft(struct content *c, const struct appends_run *r,
+				const struct file *f, uint64_t now)
+{
+	struct file *other = delayed_file(c, r);
+
+	if (!other || other == f)
+		return;
+	other->active->delayed = false; /* I2 */
+	content_note_due(c, now);
+}
+
 static void begin_flush(struct appends *a, uint64_t now)
 {
 	if (!a->flushing)
@@ -79,18 +99,11 @@ void appends_closing(struct appends *a, struct content *c, const struct step *s,
 		begin_flush(a, s->now);
 	if (f->active->sum.written >= APPENDS_MAX_BYTES)
 		begin_flush(a, s->now);
+	release_other_draft(c, r, f, s->now);
 	a->delayed += !r->draft;
 	r->draft = f->active->no;
 	r->size = f->active->size;
 	f->active->delayed = true;
-}
-
-/* Return the file of a run, or NULL if it has no delayed draft any more. */
-static struct file *delayed_file(struct content *c, const struct appends_run *r)
-{
-	struct file *f = r->draft ? content_file_of_work(c, r->draft) : NULL;
-
-	return f && content_is_delayed(f) && f->active->no == r->draft ? f : NULL;
 }
 
 /*

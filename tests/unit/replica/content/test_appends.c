@@ -248,6 +248,24 @@ static void test_the_history_has_the_last_lines(void **state)
 	}
 }
 
+static void test_two_devices_append_to_one_file(void **state)
+{
+	(void)state;
+	struct pair p;
+
+	begin_delayed(&p);
+	append(&p.b, "log");
+	pair_run(&p);
+	append(&p.a, "log"); /* to the version of B, beside the delayed draft */
+	(void)pair_put(&p.a, "later", bytes_text(LINE));
+	for (int k = 0; k < 4; k++)
+		pass(&p, APPENDS_MAX_DELAY_USEC);
+	assert_true(has_arrived(&p, "later"));
+	assert_true(node_idle(p.a.node));
+	pair_same(&p);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -256,6 +274,7 @@ int main(void)
 		cmocka_unit_test(test_a_later_change_flushes_and_comes_later),
 		cmocka_unit_test(test_an_open_append_holds_nothing_up_for_long),
 		cmocka_unit_test(test_the_history_has_the_last_lines),
+		cmocka_unit_test(test_two_devices_append_to_one_file),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
