@@ -422,12 +422,14 @@ static void on_block(void *node, const struct hash *name)
 	listener->block(listener->arg, name);
 }
 
-/* Thinning is recorded in the journal, so on a full disk it only goes as far as it has before. */
+/* Thinning is recorded in the journal, so on a full disk it only goes as far as it has before.
+ * The same holds beside a member of the first release, which would restore a thinned version
+ * without noticing that its blocks are gone. */
 static bool is_thinned(void *node, const struct history_version *version, int64_t now_ms)
 {
 	struct node *n = node;
 
-	if (n->collect->job.kind == JOB_LISTING)
+	if (n->collect->job.kind == JOB_LISTING || node_tidy_has_old_member(n))
 		return thin_is_thinned(n->view, version);
 	if (n->collect->job.request.dry_run)
 		return thin_is_due(n->view, version, now_ms);

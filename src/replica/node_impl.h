@@ -288,6 +288,7 @@ enum err node_tidy_tick(struct node *n) MUST_USE;
 enum err node_tidy_ack(struct node *n, struct event *ev) MUST_USE; /* EV_ACK */
 /* Return what this device may acknowledge, or NULL without memory.  The caller owns it. */
 struct vector *node_tidy_acked(struct node *n);
+bool node_tidy_has_old_member(struct node *n); /* one that runs the first release */
 uint64_t node_tidy_deadline(const struct node *n);
 
 #endif

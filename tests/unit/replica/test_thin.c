@@ -266,6 +266,29 @@ static void test_conflict_bases_stay(void **state)
 	}
 }
 
+/* Such a member lists every version, and restores one without checking that its blocks exist. */
+static void test_a_member_of_the_first_release_stops_thinning(void **state)
+{
+	(void)state;
+	struct pair p;
+
+	pair_init(&p, ROLE_WRITER);
+	pair_unlink(&p);
+	p.a.config.rules = RULES_SUPPORTED;
+	restart(&p.a, 30 * DAY);
+	pair_link(&p);
+	save_often(&p.a, "f", edit, 12);
+	wait_until(&p, now(&p) + 3 * DAY);
+	assert_int_equal(count_versions(&p.a, "f"), 12);
+	pair_unlink(&p);
+	p.b.config.rules = RULES_SUPPORTED;
+	restart(&p.b, 30 * DAY);
+	pair_link(&p);
+	wait_until(&p, now(&p) + 2 * DAY);
+	assert_int_equal(count_versions(&p.a, "f"), 3);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -273,6 +296,7 @@ int main(void)
 		cmocka_unit_test(test_older_versions_and_deletions_stay),
 		cmocka_unit_test(test_a_wrong_clock_thins_nothing),
 		cmocka_unit_test(test_conflict_bases_stay),
+		cmocka_unit_test(test_a_member_of_the_first_release_stops_thinning),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
