@@ -320,10 +320,14 @@ int host_timeout(struct host *h)
 static void tick_node(struct host *h, uint64_t now)
 {
 	struct event ev = {.kind = EV_TICK};
+	const enum err e = host_step(h, &ev);
 
-	if (!host_step(h, &ev))
-		return;
 	host_lock(h);
+	host_yield(h); /* the next tick may be due at once, and must not overtake a request */
+	if (!e) {
+		host_unlock(h);
+		return;
+	}
 	/* A full disk: not in circles, but work that frees space goes on. */
 	const bool frees = !h->dead && (h->care.evicting || node_collect_is_busy(h->node));
 

@@ -32,7 +32,7 @@
 #define DELAY_MAX_USEC HISTORY_PASS_USEC
 #define SUSPECTS_USEC (ALERTS_WINDOW_MS * 1000 / 4) /* while a mass change may be under way */
 #define REST_FACTOR 50 /* a background round rests so many times as long as it took */
-#define STEP_USEC 2000 /* about what a step of a round takes */
+#define STEP_USEC 1000 /* about what a step of a round takes */
 #define WANTS_MAX 4096 /* nodes that one round fetches */
 #define REFUSALS_MAX 65536 /* nodes whose refusals are remembered */
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */

@@ -32,6 +32,7 @@
 
 #define DROPPED_MANY ((size_t)131072) /* blocks; holes are then punched without waiting */
 #define DROPPED_MAX (4 * DROPPED_MANY) /* further ones are left to a rewrite */
+#define DROPPED_SMALL_MAX (DROPPED_MANY / 2)
 #define RECOUNT_BYTES_MIN (UINT64_C(64) << 20) /* written since the last count */
 #define LOW_DISK_BYTES (UINT64_C(4) << 20) /* even if keep_free is less */
 #define HOLE_BLOCK_MIN 8192 /* a block of this length always covers a disk block */
@@ -451,8 +452,9 @@ void reclaim_add(struct reclaim *r, const struct pack_piece *block)
 		   memcmp(&block->name, &r->counted_to, sizeof(block->name)) <= 0);
 	const size_t count = r->dropped.len / sizeof(*block) + 1;
 
-	if (count <= DROPPED_MAX) /* without memory, too, it is left to a rewrite */
-		wr_raw(&r->dropped, block, sizeof(*block));
+	/* Scattered small blocks make no holes, so they must not start an early pass. */
+	if (count <= (block->len < HOLE_BLOCK_MIN ? DROPPED_SMALL_MAX : DROPPED_MAX))
+		wr_raw(&r->dropped, block, sizeof(*block)); /* or it is left to a rewrite */
 	if (!r->last_drop_usec || count == DROPPED_MANY || was_over != is_over_limit(r))
 		(void)pthread_cond_signal(&r->wake);
 	r->last_drop_usec = clock_usec();

@@ -14,7 +14,7 @@
 #include "replica/retention/lifetime.h"
 #include "replica/retention/reachable.h"
 
-#define COLLECT_STEP_ROWS 1024 /* read or deleted in one step */
+#define COLLECT_STEP_ROWS 512 /* read or deleted in one step */
 
 struct collect_config {
 	struct kv *kv;

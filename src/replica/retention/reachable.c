@@ -17,6 +17,7 @@
 #include <stdlib.h>
 
 #define PREFIX_LEN 12 /* of a name; nobody can find a second block that starts with the same */
+#define BUCKET_SLOTS 4 /* on average, because names are hashes */
 
 struct slot {
 	uint8_t prefix[PREFIX_LEN];
@@ -47,6 +48,7 @@ struct reachable {
 	struct cursor cursors[SOURCES];
 	struct slot *slots;
 	uint32_t count, capacity;
+	uint32_t *starts; /* for each bucket_of(), its first slot; then the count */
 	struct map *late; /* name -> mark, of nodes that came after the listing */
 	struct queued *queue;
 	uint32_t queued, queue_capacity;
@@ -75,6 +77,7 @@ void reachable_free(struct reachable *r)
 	map_free(r->late);
 	wr_fini(&r->plain);
 	free(r->queue);
+	free(r->starts);
 	free(r->slots);
 	free(r);
 }
@@ -121,12 +124,12 @@ static enum err advance(struct reachable *r, enum source source)
 	const struct bytes from = {c->name.b, c->state == CURSOR_NEW ? 0 : HASH_LEN};
 	uint64_t addr;
 	uint8_t kind;
-	const enum err e = find_name(r->kv, source, from, true, &c->name);
+	const enum err e = source == SOURCE_BLOCKS
+				   ? mapping_next_piece(r->kv, &c->name, &addr, &kind, &c->stored)
+				   : find_name(r->kv, source, from, true, &c->name);
 
 	c->state = e ? CURSOR_AT_END : CURSOR_AT_ROW;
-	if (e || source != SOURCE_BLOCKS)
-		return e == ERR_NOENT ? ERR_OK : e;
-	return mapping_piece(r->kv, &c->name, &addr, &kind, &c->stored);
+	return e == ERR_NOENT ? ERR_OK : e;
 }
 
 /* Return the slot for a name that is not below any listed one, or NULL without memory. */
@@ -144,6 +147,30 @@ static struct slot *last_slot(struct reachable *r, const struct hash *name)
 	return &slots[r->count++];
 }
 
+static uint32_t buckets(const struct reachable *r)
+{
+	return r->count / BUCKET_SLOTS + 1;
+}
+
+static uint32_t bucket_of(const struct reachable *r, const uint8_t *name)
+{
+	return (uint32_t)((bytes_get_be64(name) >> 32) * buckets(r) >> 32);
+}
+
+/* A binary search of all slots would miss the processor's cache at most of its steps. */
+static enum err end_listing(struct reachable *r)
+{
+	free(r->starts);
+	r->starts = calloc((size_t)buckets(r) + 1, sizeof(*r->starts));
+	if (!r->starts)
+		return fail(ERR_NOMEM);
+	for (uint32_t k = 0; k < r->count; k++)
+		r->starts[bucket_of(r, r->slots[k].prefix) + 1]++;
+	for (uint32_t k = 0; k < buckets(r); k++)
+		r->starts[k + 1] += r->starts[k];
+	return ERR_NOENT;
+}
+
 enum err reachable_list(struct reachable *r)
 {
 	const struct cursor *next = NULL;
@@ -156,7 +183,7 @@ enum err reachable_list(struct reachable *r)
 			next = c;
 	}
 	if (!next)
-		return ERR_NOENT;
+		return end_listing(r);
 	const enum source source = (enum source)(next - r->cursors);
 	struct slot *slot = last_slot(r, &next->name);
 
@@ -201,8 +228,12 @@ static int compare_prefix(const void *name, const void *slot)
 
 static struct slot *find(const struct reachable *r, const struct hash *name)
 {
-	return r->count ? bsearch(name->b, r->slots, r->count, sizeof(*r->slots), compare_prefix)
-			: NULL;
+	const uint32_t *start = &r->starts[bucket_of(r, name->b)];
+
+	if (start[0] == start[1])
+		return NULL;
+	return bsearch(name->b, r->slots + start[0], start[1] - start[0], sizeof(*r->slots),
+		       compare_prefix);
 }
 
 static enum err enqueue(struct reachable *r, const struct missing *node, struct reach mark)
