@@ -237,7 +237,7 @@ def filled_through_the_mount(make, kind):
         while not is_refused(write, a.path(str(count)), random.randbytes(MIB)):
             count += 1
         assert count * MIB > free * (0.6 if kind == "btrfs" else 0.8)  # btrfs only estimates
-        eventually(lambda: is_refused(write, a.path(random.randbytes(8).hex()), random.randbytes(MIB))
+        eventually(lambda: is_refused(write, a.path(str(random.random())), random.randbytes(MIB))
                    and verdict(a) == "disk_full", what="the report")
         for name in os.listdir(a.dir):
             os.unlink(a.path(name))
