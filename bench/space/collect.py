@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
+# mypy: allow-untyped-calls
 """Measure the collection of 100,000 and of 1,000,000 blocks by a real daemon.
 
-The files are removed, and the daemon is restarted with keep_versions = 0.  Until the packs are empty,
-a program calls stat() on the mount.  Each call names a new missing file, so that the kernel must ask
-the daemon.
+The files are removed, and the daemon is restarted with keep_versions = 0.  Until the packs are
+empty, a program calls stat() on the mount.  Each call names a new missing file, so that the kernel
+must ask the daemon.
 """
 
 import argparse

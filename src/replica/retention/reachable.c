@@ -86,7 +86,7 @@ static struct step_key key_of(enum table table, const uint8_t *name, size_t len)
 {
 	struct step_key key;
 
-	step_key_init(&key, table);
+	step_key_init(&key, (uint8_t)table);
 	step_key_raw(&key, name, len);
 	return key;
 }

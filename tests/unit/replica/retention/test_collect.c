@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_collect.c - which blocks the collector drops, and when */
+#include <stdio.h>
+
 #include "brakefix.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
