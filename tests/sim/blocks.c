@@ -182,6 +182,22 @@ bool blocks_has_copy(struct simnode *asker, const struct block *block)
 	return false;
 }
 
+void blocks_say_holders(struct world *w, struct bytes manifest)
+{
+	const struct block_list *list = blocks_of(w, manifest);
+
+	for (uint32_t k = 0; k < list->count && w->verbose; k++) {
+		const struct block *block = list->at[k];
+		uint64_t holders = 0;
+
+		for (uint32_t j = 0; j < w->count; j++)
+			holders |= (uint64_t)has_durable_copy(&w->nodes[j], &block->name) << j;
+		world_say(w, "  block %02x%02x of node %u is on the nodes in mask %llx",
+			  block->name.b[0], block->name.b[1], block->author,
+			  (unsigned long long)holders);
+	}
+}
+
 void blocks_supply(struct simnode *n, const struct block *block)
 {
 	struct event ev = {.kind = EV_PIECE};

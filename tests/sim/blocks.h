@@ -38,6 +38,9 @@ const struct block_list *blocks_of(struct world *w, struct bytes manifest);
  * liars do not count, and neither does a copy that a power failure would destroy. */
 bool blocks_has_copy(struct simnode *asker, const struct block *block);
 
+/* With --verbose, print which devices store the blocks of a version. */
+void blocks_say_holders(struct world *w, struct bytes manifest);
+
 /* Give a node a block that no member has any more, as if it came from a backup. */
 void blocks_supply(struct simnode *n, const struct block *block);
 

@@ -23,7 +23,9 @@
  */
 #include "needed.h"
 #include "blocks.h"
+#include "codec/hlc.h"
 #include "oracle_impl.h"
+#include "replica/content/content_impl.h"
 #include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/alert_rows.h"
@@ -131,7 +133,8 @@ static void read_clock(struct simnode *n)
 	o->last_t[n->no] = reading.t;
 }
 
-/* Return the earliest true time at which a record can have been written. */
+/* Return the earliest true time at which a record can have been written.  A version is dated by
+ * its last write, which precedes its timestamp. */
 static int64_t written_ms(const struct world *w, const struct seen *in, const struct record *r)
 {
 	const struct wr *readings = &w->needed->readings;
@@ -140,7 +143,7 @@ static int64_t written_ms(const struct world *w, const struct seen *in, const st
 	for (size_t at = 0; at < readings->len; at += sizeof(reading)) {
 		memcpy(&reading, readings->at + at, sizeof(reading));
 		if (reading.node == in->node && reading.t >= r->t)
-			return reading.true_ms;
+			return reading.true_ms - MAX(hlc_ms(r->t) - r->wall_ms, 0);
 	}
 	return 0;
 }
@@ -185,8 +188,14 @@ static void require(struct simnode *n, struct bytes manifest, bool shared, const
 
 static void require_base(void *arg, const struct conflict *c, const struct past_version *base)
 {
-	(void)c;
-	require(arg, past_bytes(base), true, "the base of a conflict");
+	struct simnode *n = arg;
+	bool shared = c->s.kind == SHOWN_COPY;
+
+	/* A device that has forgotten more of the history may take an older version for the base.
+	 */
+	for (const struct simnode *m = n->w->nodes; m < n->w->nodes + n->w->count; m++)
+		shared &= m->role == ROLE_HELPER || m->config.keep_ms <= n->config.keep_ms;
+	require(n, past_bytes(base), shared, "the base of a conflict");
 }
 
 static bool is_judged(const struct simnode *n)
@@ -203,7 +212,6 @@ static bool may_publish(struct simnode *n, const struct shadow *s)
 
 void needed_check(struct simnode *n)
 {
-	struct node_stat st;
 	char text[256];
 
 	if (!n->w->needed->any_lost || !is_judged(n) || !node_settled(n->node))
@@ -218,10 +226,12 @@ void needed_check(struct simnode *n)
 	}
 	tree_drop(t);
 	(void)oracle_each_conflict(n, require_base, n);
-	for (const struct shadow *s = n->shadows; s < n->shadows + n->shadows_count; s++)
-		if ((s->writers || s->handles) && !s->changed &&
-		    !node_stat(n->node, s->inode, s->file, &st) && !st.unsealed)
-			require(n, st.a.content, may_publish(n, s), "an open file");
+	for (const struct shadow *s = n->shadows; s < n->shadows + n->shadows_count; s++) {
+		const struct file *f = content_file(n->node->content, s->file);
+
+		if (f && (s->writers || s->handles) && !f->active && !f->sealing)
+			require(n, wr_view(&f->manifest), may_publish(n, s), "an open file");
+	}
 }
 
 static void excuse(const struct block_list *list)

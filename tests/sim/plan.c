@@ -608,7 +608,8 @@ void plan_draw(struct plan *p, const struct options *order)
 	p->tiny |= d.on[ITEM_EXPEL] || d.on[ITEM_RETIRE]; /* who goes takes contents along */
 	draw_nodes(&d);
 	draw_liars(&d);
-	p->collects = o->collects && !plan_lies(p) && p->count <= SIM_MESH_MAX;
+	p->collects = (o->collects || dice_mix(o->seed ^ 0x6763) % 4 == 0) && !plan_lies(p) &&
+		      p->count <= SIM_MESH_MAX;
 	p->tiny &= !p->collects;
 	draw_acts(&d);
 	for (uint64_t at = 0; at < d.end; at += about(&d, d.pause_usec) / 4)

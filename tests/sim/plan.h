@@ -26,7 +26,7 @@ struct options {
 	bool forks; /* liars make two bundles of one number, and refer to what they have not seen */
 	bool unsynced; /* own bundles leave before they are synced */
 	bool mixed; /* which of these three the seed says */
-	bool collects; /* history expires in every world without liars, not only in a third */
+	bool collects; /* history expires in every world without liars, not only in a quarter */
 };
 
 enum item_kind {

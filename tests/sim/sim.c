@@ -9,7 +9,7 @@
  * and retire; --forks lets liars fork their logs; --mixed: which of these the seed says.  --seconds
  * N stops after so much time, whatever is left.  --long FILE is for days: all kinds of worlds,
  * --jobs N processes at once, and again from where the file ends (long.h).  Every kind includes
- * skewed clocks, devices with the old merge rules, upgrades and late joins.  In a third of the
+ * skewed clocks, devices with the old merge rules, upgrades and late joins.  In a quarter of the
  * worlds, or in all with --collect, days pass and old versions are collected (aging.h, needed.c).
  */
 #include "long.h"

@@ -9,6 +9,7 @@
  * Contents come from a small pool now and then, so that equal contents meet.
  */
 #include "simfile.h"
+#include "blocks.h"
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
@@ -602,8 +603,11 @@ static void read_ends(struct simnode *n, uint32_t at, enum err e)
 {
 	struct parked *p = &n->parked[at];
 	uint64_t file = p->file;
+	struct node_stat st;
 
 	bool may = e == ERR_UNREACHABLE || e == ERR_TIMEDOUT || may_fail(n, e);
+	if (e && (p->must || !may) && !node_stat(n->node, shadow_of(n, file)->inode, file, &st))
+		blocks_say_holders(n->w, st.a.content);
 	if (e && (p->must || !may))
 		world_fail(n->w, "node %u: reading /%s at %llu of %zu: %s", n->no, p->path,
 			   (unsigned long long)p->off, p->want.len, err_text(e));

@@ -432,7 +432,7 @@ void simnode_commit(struct simnode *n)
 	kv_free_map(n->snap.kv);
 	n->snap = (struct snapshot){.kv = rows_copy(n->kv),
 				    .journal = n->disk.journal.len,
-				    .pieces = n->disk.pieces_count};
+				    .pieces = simpool_indexed_pieces(n)};
 	if (n->w->p->erases && !n->rotten.len)
 		simdisk_erase_freed(&n->disk);
 	oracle_synced(n);

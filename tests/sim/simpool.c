@@ -25,6 +25,7 @@ struct job {
 	struct simnode *n;
 	uint64_t work, size;
 	enum err result;
+	uint32_t first_piece; /* on the disk */
 	struct node_keys keys;
 	struct entries level;
 	struct sealed_piece *fresh;
@@ -293,6 +294,7 @@ void simpool_seal(struct simnode *n, uint64_t work)
 		return;
 	}
 	j->size = node_work_size(n->node, work);
+	j->first_piece = n->disk.pieces_count;
 	j->result = run(j);
 	simdisk_sync_packs(&n->disk);
 	if (!n->w->p->collects) {
@@ -317,6 +319,15 @@ void simpool_sealed(struct simnode *n, uint64_t work)
 
 	*link = j->next;
 	finish(j);
+}
+
+uint32_t simpool_indexed_pieces(const struct simnode *n)
+{
+	uint32_t count = n->disk.pieces_count;
+
+	for (const struct job *j = n->jobs; j; j = j->next)
+		count = MIN(count, j->first_piece);
+	return count;
 }
 
 void simpool_forget(struct simnode *n)

@@ -11,6 +11,8 @@
 void simpool_seal(struct simnode *n, uint64_t work);
 /* In worlds that collect, EV_SEALED comes later, by TIMER_SEALED. */
 void simpool_sealed(struct simnode *n, uint64_t work);
+/* Return the number of pieces on the disk before the first that the node has not been told of. */
+uint32_t simpool_indexed_pieces(const struct simnode *n);
 void simpool_forget(struct simnode *n); /* the node went down */
 /* The raw bundle of an ACT_BUNDLE. */
 uint8_t *simpool_bundle(struct simnode *n, const struct action *a, size_t *len);
