@@ -299,7 +299,7 @@ static void schedule_expiry(struct node *n)
 
 	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE])
 		return;
-	const int64_t since_round_ms = MAX(n->step.wall_ms - state->ended_ms, 0);
+	const int64_t since_round_ms = llabs(n->step.wall_ms - state->ended_ms); /* or set back */
 	const int64_t expires_ms = MIN(state->result.oldest_ms, EXPIRY_DATE_UNKNOWN) +
 				   n->config.keep_ms + 1 - node_clock_expiry_ms(n);
 	/* A round each day thins the history, and finds bases that no conflict leads to. */
