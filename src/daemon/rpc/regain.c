@@ -184,7 +184,8 @@ static enum err load(struct host *h, const struct thing *t, uint64_t *ret_file)
 	while (a.result == ERR_BUSY || a.result == ERR_AGAIN)
 		if (!host_wait(h, limits, try_load, &a))
 			return fail(ERR_UNREACHABLE);
-	return a.result;
+	/* The others may drop their copies, so these must outlive a power failure. */
+	return a.result ? a.result : files_pack_sync(host_files(h));
 }
 
 static bool needs_load(struct host *h, const struct place *at, const struct thing *t)
