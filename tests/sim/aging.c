@@ -91,6 +91,7 @@ static enum err load_and_restore(struct simnode *n, struct undo *undo)
 		e = simnode_step(n, &undo->load);
 	if (e)
 		return e;
+	simdisk_sync_packs(&n->disk);
 	ev.restore.dir = INODE_ROOT;
 	ev.restore.name = (struct bytes){undo->name, undo->name_len};
 	ev.restore.what = (struct make){.type = TYPE_FILE, .mode = 0644, .content = manifest};

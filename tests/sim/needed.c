@@ -189,7 +189,7 @@ static void require(struct simnode *n, struct bytes manifest, bool shared, const
 static void require_base(void *arg, const struct conflict *c, const struct past_version *base)
 {
 	struct simnode *n = arg;
-	bool shared = c->s.kind == SHOWN_COPY;
+	bool shared = c->s.kind == SHOWN_COPY && n->config.keep_ms > DAY_MS;
 
 	/* A device that has forgotten more of the history may take an older version for the base.
 	 */
@@ -504,6 +504,8 @@ void needed_freed(struct simnode *n, const struct action *a)
 	simdisk_free(&n->disk, a->stored.addr, is_duplicate ? NULL : &a->stored.name);
 	if (!block || is_duplicate || n->liar)
 		return;
+	/* The simulator lets a disk keep the blocks that belong to a lost part of its journal. */
+	block->excused |= n->role != ROLE_HELPER && (n->restored || n->removed);
 	if (n->role != ROLE_HELPER && blocks_has_copy(n, block))
 		return;
 	world_say(w, "node %u: drops %s of block %02x%02x", n->no,
@@ -515,8 +517,6 @@ void needed_freed(struct simnode *n, const struct action *a)
 		return;
 	block->dropped_by = n->no;
 	block->lost = w->needed->any_lost = true;
-	/* The simulator lets a restored disk keep the blocks that were stored after the image. */
-	block->excused |= n->restored || n->removed;
 }
 
 void needed_step(struct simnode *n)

@@ -547,6 +547,8 @@ static void draw_collection(struct draw *d)
 
 	p->chunk = chance(d, 8) ? 0 : 512u << dice_below(&d->d, 3);
 	p->big = p->chunk ? 0 : p->big;
+	p->stray = p->chunk ? 0
+			    : p->stray; /* a duplicate would pass for a damaged block of its size */
 	p->erases = !chance(d, 4);
 	draw_retention(d);
 	d->last = d->end + about(d, 20 * SIM_SECOND);
