@@ -112,12 +112,28 @@ void needed_clock_jumped(struct simnode *n, int64_t by_ms)
 	o->clocks_mislead |= o->jumpers != UINT64_C(1) << n->no;
 }
 
+/* The plaintext of a manifest node is in the journal, which a restored device has lost. */
+static void supply_nodes(struct simnode *n)
+{
+	const struct block_list *all = blocks_all(n->w);
+
+	for (uint32_t k = 0; k < all->count && !n->dying && n->role != ROLE_HELPER; k++) {
+		const struct block *block = all->at[k];
+
+		if (block->plain && !mapping_has(n->node->kv, &block->name) &&
+		    mapping_node_is(n->node->kv, &block->name, blob_view(block->plain)))
+			blocks_supply(n, block);
+	}
+}
+
 /* After a start, an earlier jump cannot be told from a pause. */
 void needed_started(struct simnode *n)
 {
 	struct needed *o = n->w->needed;
 
 	o->clocks_mislead |= o->jumpers != 0;
+	if (n->restored && n->w->p->chunk)
+		supply_nodes(n);
 	needed_check(n);
 }
 
@@ -189,12 +205,12 @@ static void require(struct simnode *n, struct bytes manifest, bool shared, const
 static void require_base(void *arg, const struct conflict *c, const struct past_version *base)
 {
 	struct simnode *n = arg;
-	bool shared = c->s.kind == SHOWN_COPY && n->config.keep_ms > DAY_MS;
-
-	/* A device that has forgotten more of the history may take an older version for the base.
+	const struct world *w = n->w;
+	/* A device that has forgotten a part of the history may take an older version for the base.
 	 */
-	for (const struct simnode *m = n->w->nodes; m < n->w->nodes + n->w->count; m++)
-		shared &= m->role == ROLE_HELPER || m->config.keep_ms <= n->config.keep_ms;
+	const bool shared = c->s.kind == SHOWN_COPY && w->needed->given_up_ms == INT64_MIN &&
+			    true_ms(w) + slack_ms(w, false) < MIN(n->config.keep_ms, DAY_MS);
+
 	require(n, past_bytes(base), shared, "the base of a conflict");
 }
 
