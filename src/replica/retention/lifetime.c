@@ -132,6 +132,22 @@ static bool take_unstable(const struct lifetime *l, const struct origin *record,
 	return true;
 }
 
+/* A wrong clock may have dated a file in the future.  The sweep corrects the history's date of the
+ * removal, but never the date in the registers. */
+static void date_removal(const struct lifetime *l, const struct inode_row *file,
+			 struct history_version *ret)
+{
+	struct inode_row undated = *file;
+
+	undated.wall_ms = 0;
+	if (file->wall_ms > l->now_ms + HISTORY_AHEAD_MS) {
+		history_removal(l->view, &undated, ret);
+		if (ret->since_ms)
+			return;
+	}
+	history_removal(l->view, file, ret);
+}
+
 enum collect_class lifetime_of_removed(const struct lifetime *l, const struct inode_row *file,
 				       struct history_version *ret_removal)
 {
@@ -139,7 +155,7 @@ enum collect_class lifetime_of_removed(const struct lifetime *l, const struct in
 	struct place_row place;
 	auto_link link = {0};
 
-	history_removal(l->view, file, ret_removal);
+	date_removal(l, file, ret_removal);
 	struct history_version last = *ret_removal;
 	if (file->heads_count == 1)
 		last.h = file->heads[0];
