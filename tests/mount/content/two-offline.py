@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import subprocess
+import time
 
 from devices import PATIENCE, Device, eventually, helper, pair, read, same, skip, write
 from released import Released
@@ -214,7 +215,13 @@ def an_unread_version_becomes_a_conflict_copy(make):
         way(b.path(name), b"first save" * 200)
         way(b.path(name), first[name] + b"mine")
     os.unlink(b.path("removed"))
-    b.run("restore", b.path("restored"))
+    b.run("restore", b.path("restored"), code=6)  # the previous version is not here either
+    stored = next(v for v in b.json("versions", b.path("restored"))["versions"]
+                  if v["size"] == SIZE and v.get("local") == SIZE)
+    ms = stored["written_ms"] + 1
+    at = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(ms // 1000)) + f".{ms % 1000:03}Z"
+    b.run("restore", b.path("restored"), "--at", at)
+    assert read(b.path("restored")) == first["restored"]
     save(b.path("r/.git/index"), b"new")
     b.run("resume")
     sync(b, a)
