@@ -412,12 +412,18 @@ static enum err replay(struct host *h)
 		return e;
 	marks_wrote(&h->marks, end);
 	e = files_journal_walk(h->files, w.journal, replay_frame, &w, &cut);
-	if (!e && cut)
+	if (e)
+		return e;
+	if (cut)
 		report(REPORT_WARN, "%s: cut off %s of the journal that a crash left unfinished",
 		       h->store, format_bytes(cut).text);
-	if (!e && !w.journal && index_flush(h->index)) /* I2 needs a position; the index has told */
+	host_lock(h);
+	const bool is_new = index_end_replay(h->index);
+
+	host_unlock(h);
+	if (is_new && index_flush(h->index)) /* I2 needs a position; the index has told */
 		report(REPORT_DEBUG, "%s: the index is in memory only", h->store);
-	return e;
+	return ERR_OK;
 }
 
 static enum err rows(struct host *h, bool afresh)

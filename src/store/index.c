@@ -59,6 +59,7 @@
 
 struct position {
 	uint64_t journal, pack;
+	uint64_t boot; /* 0: the index is still being built */
 };
 struct index {
 	struct kv kv;
@@ -66,7 +67,7 @@ struct index {
 	struct shelf db; /* db.env is NULL if reopen() has failed */
 	size_t closed_txn; /* the last transaction before reopen() closed it */
 	uint64_t layout;
-	uint64_t boot, committed_boot; /* now, and at the commit that was found; 0: none was */
+	uint64_t boot, committed_boot; /* now, and at the commit that was found */
 	/* under the node's lock */
 	struct map *active, *frozen;
 	struct position active_at, frozen_at;
@@ -402,7 +403,18 @@ void index_at(struct index *x, uint64_t journal, uint64_t pack)
 {
 	if (journal != x->active_at.journal || pack != x->active_at.pack)
 		note_change(x);
-	x->active_at = (struct position){journal, pack};
+	x->active_at.journal = journal;
+	x->active_at.pack = pack;
+}
+
+bool index_end_replay(struct index *x)
+{
+	const bool was_new = !x->active_at.boot;
+
+	x->active_at.boot = x->boot;
+	if (was_new)
+		note_change(x);
+	return was_new;
 }
 
 /*
@@ -472,7 +484,7 @@ static int put_position(struct index *x, MDB_txn *txn, const struct position *at
 	wr_u64(&w, at->journal);
 	wr_u64(&w, at->pack);
 	wr_u64(&w, x->layout);
-	wr_u64(&w, x->boot);
+	wr_u64(&w, at->boot);
 	wr_u32(&w, position_sum(row));
 	return mdb_put(txn, x->db.meta, &k, &(MDB_val){sizeof(row), row}, 0);
 }
@@ -781,7 +793,7 @@ static enum err read_position(struct index *x, MDB_txn *txn)
 	x->committed.pack = rd_u64(&d);
 	if (rd_u64(&d) != x->layout)
 		return fail(ERR_VERSION);
-	x->committed_boot = rd_u64(&d);
+	x->committed_boot = x->committed.boot = rd_u64(&d);
 	x->active_at = x->frozen_at = x->committed;
 	return ERR_OK;
 }

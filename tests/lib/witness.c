@@ -456,6 +456,11 @@ void witness_restore(size_t end, const enum fate *fates)
 	drop(&now);
 }
 
+void witness_reboot(void)
+{
+	boots++;
+}
+
 void witness_again(void)
 {
 	forget_calls();

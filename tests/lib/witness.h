@@ -37,6 +37,7 @@ void witness_again(void);
 /* Make it what it was after the first calls; fates, as many as witness_open() told: of
  * those, and the machine was started anew; NULL: nothing is lost. */
 void witness_restore(size_t calls, const enum fate *fates);
+void witness_reboot(void); /* the machine is started anew, and nothing is lost */
 uint64_t witness_sum(size_t calls, const enum fate *fates); /* of that state; nothing is done */
 
 enum witness_failure { FAIL_NOTHING, FAIL_WRITE, FAIL_SYNC, FAIL_MEMORY, FAIL_ROOM };

@@ -186,6 +186,32 @@ static void test_full_disk_loses_nothing(void **state)
 	assert_true(recovers(NULL, after_synced, false));
 }
 
+/* The writes after a half-made index are old.  Their data is gone, but not because of a crash. */
+static void test_reboot_during_an_index_rebuild(void **state)
+{
+	(void)state;
+	witness_begin(NULL);
+	OK(crashfix_do(&program, DO_WRITE));
+	OK(crashfix_do(&program, DO_CLOSE));
+	assert_true(host_trim_data_log(program.h) > 0);
+	change_and_close();
+	for (uint64_t n = 1;; n += getenv("PEERFS_FULL") ? 1 : 9) {
+		OK(host_forget_index(crashfix_store()));
+		witness_fail(FAIL_MEMORY, n);
+		const enum err e = crashfix_open(&program.h);
+		const bool failed = witness_failed();
+
+		witness_fail(FAIL_NOTHING, 0);
+		if (!e && !failed)
+			break;
+		if (!e)
+			abandon();
+		witness_reboot();
+		assert_true(opens_and_shows(after_synced));
+		abandon();
+	}
+}
+
 static int setup(void **state)
 {
 	(void)state;
@@ -217,6 +243,7 @@ int main(void)
 		TEST(test_space_comes_back_without_holes),
 		TEST(test_missing_syncs_are_noticed),
 		TEST(test_full_disk_loses_nothing),
+		TEST(test_reboot_during_an_index_rebuild),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
