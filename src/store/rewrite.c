@@ -16,6 +16,7 @@
  * I2  Bytes are cut off only when the committed index has no row for them, and its position in the
  *     packs is after this pack.
  * I3  A block that was found damaged stays until it is repaired.  The read error may be temporary.
+ * I4  A pack is cut only after a live block.  A dropped one may be in the middle of a void.
  */
 #include "store/rewrite.h"
 #include "base/room.h"
@@ -264,6 +265,19 @@ static enum err move_blocks(struct rewrite *w, uint32_t first, uint64_t *copied)
 	return copying;
 }
 
+/* Forget the last blocks if they have been dropped since rewrite_begin().  I4 */
+static enum err drop_dead_end(struct rewrite *w)
+{
+	while (w->count) {
+		const uint32_t before_last = w->checked = w->count - 1;
+		const enum err e = drop_dead(w);
+
+		if (e || w->count > before_last)
+			return e;
+	}
+	return ERR_OK;
+}
+
 /* I2 */
 static enum err commit(struct rewrite *w)
 {
@@ -288,6 +302,8 @@ enum err rewrite_step(struct rewrite *w, uint64_t max_bytes, uint64_t *copied)
 	}
 	enum err e = first < w->count ? move_blocks(w, first, copied) : ERR_OK;
 
+	if (!e)
+		e = drop_dead_end(w);
 	if (!e)
 		e = commit(w);
 	if (e)

@@ -488,6 +488,50 @@ static void test_block_in_flight_stays(void **state)
 	assert_true(is_complete());
 }
 
+static enum err lock_folder(void *arg)
+{
+	(void)arg;
+	host_lock(host);
+	return ERR_OK;
+}
+
+static void unlock_folder(void *arg)
+{
+	(void)arg;
+	host_unlock(host);
+}
+
+/* Blocks that are dropped during a rewrite may become one void, which must not be cut in two. */
+static void test_void_is_not_cut(void **state)
+{
+	const atomic_bool cancel = false;
+	const struct rewrite_folder folder = {.files = host->files,
+					      .index = host->index,
+					      .marks = &host->marks,
+					      .node = host->node,
+					      .lock = lock_folder,
+					      .unlock = unlock_folder};
+	struct rewrite *rewrite;
+	uint64_t copied = 0;
+
+	(void)state;
+	for (unsigned k = 0; k < 3; k++)
+		(void)put(2000);
+	OK(packs_roll(files_packs(host->files)));
+	(void)put(2000);
+	OK(rewrite_begin(&folder, 1, &cancel, &rewrite));
+	drop(1, false);
+	drop(2, false);
+	OK(index_flush(host->index));
+	struct pack_piece voids[] = {blocks[1], blocks[2]};
+
+	OK(packs_free(files_packs(host->files), voids, ARRAY_LEN(voids), UINT64_MAX));
+	assert_int_equal(rewrite_step(rewrite, 1, &copied), ERR_AGAIN);
+	rewrite_end(rewrite);
+	assert_true(passes_fsck());
+	assert_true(is_complete());
+}
+
 /* The disk fills at some byte of the work.  The next request finishes it. */
 static void test_full_disk_loses_nothing(void **state)
 {
@@ -547,6 +591,7 @@ int main(void)
 		TEST(test_block_with_damaged_header_is_moved),
 		TEST(test_damaged_block_stays),
 		TEST(test_block_in_flight_stays),
+		TEST(test_void_is_not_cut),
 		TEST(test_full_disk_loses_nothing),
 	};
 
