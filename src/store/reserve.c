@@ -146,7 +146,7 @@ void reserve_end(struct reserve *r)
 	(void)pthread_mutex_lock(&r->lock);
 	assert(r->users > 0);
 	r->users--;
-	if (r->is_short)
+	if (r->is_short && !r->users) /* or an outer loop would never run out of parts */
 		refill(r);
 	(void)pthread_mutex_unlock(&r->lock);
 }

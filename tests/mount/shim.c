@@ -11,6 +11,7 @@
  * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
  * SHIM_FS_TYPE       statfs() returns this hexadecimal type for paths that contain "/foreign"
  * SHIM_NO_FALLOCATE  fallocate() is not supported, as on exFAT
+ * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
  * SHIM_MOUNTS        setmntent() reads this file
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  */
@@ -27,12 +28,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/utsname.h>
 #include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #define OPCODE_STATX 52
+#define FRAME_HEAD 12 /* see peerfs-store(5) */
+#define OWN_BUNDLE 9
 #define FUSE_BUFFER_MIN (1u << 20) /* only requests are read into a buffer as large as this */
 
 static ssize_t shorten_init(struct fuse_in_header *header)
@@ -125,6 +129,18 @@ int fallocate64(int fd, int mode, off64_t offset, off64_t len)
 	if (!getenv("SHIM_NO_FALLOCATE"))
 		return real(fd, mode, offset, len);
 	errno = EOPNOTSUPP;
+	return -1;
+}
+
+ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset)
+{
+	ssize_t (*real)(int, const struct iovec *, int, off64_t) = dlsym(RTLD_NEXT, __func__);
+	const char *flag = getenv("SHIM_REFUSE_BUNDLE");
+
+	if (!flag || count != 2 || parts[0].iov_len != FRAME_HEAD ||
+	    *(const uint8_t *)parts[1].iov_base != OWN_BUNDLE || access(flag, F_OK) < 0)
+		return real(fd, parts, count, offset);
+	errno = ENOSPC;
 	return -1;
 }
 

@@ -15,11 +15,12 @@ import sys
 
 import pytest
 
-from devices import eventually, read, same, write
+from devices import PEERFS, eventually, read, same, write
 from harness import Image
 
 MIB = 1 << 20
 EXIT_NO_SPACE = 11
+SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 FREE = 40 * MIB  # on each disk, at first
 IMAGE_SIZES = {"ext4": 64 * MIB, "xfs": 300 * MIB, "btrfs": 160 * MIB}  # mkfs has minimums
 on_each_disk = pytest.mark.parametrize(
@@ -275,6 +276,22 @@ def evict_that_frees_nothing_fails(make):
     a.run("pin", a.path("pinned"))
     a.run("evict", a.path("copy"), code=None)
     assert a.code and "cannot free any space" in a.error
+
+
+def a_write_is_refused_although_space_is_free(make):
+    """The reserve does not help against every refusal.  The daemon answers, and goes on later."""
+    a, b = make("alpha"), make("beta")
+    full = os.path.join(a.home, "full")
+    a.environ.update(SHIM_REFUSE_BUNDLE=full, LD_PRELOAD=SHIM,
+                     ASAN_OPTIONS=a.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    a.create()
+    b.join(a.invite())
+    eventually(a.settled, what="rest")
+    write(full, b"")
+    os.mkdir(a.path("waited"))
+    eventually(lambda: verdict(a) == "disk_full", what="the refusal")
+    os.unlink(full)
+    eventually(lambda: os.path.exists(b.path("waited")), what="the change on the peer")
 
 
 @pytest.mark.full
