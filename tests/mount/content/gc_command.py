@@ -99,6 +99,7 @@ def names_an_absent_member(make):
 def waits_for_a_connected_member(make):
     a, _ = pair(make)
     save(a, "file", 4 * MIB)
+    assert gc(a)["space"]["recent_writes"] // MIB == 0
     os.unlink(a.path("file"))
     assert gc(a, "--older-than", "0")["freed"] // MIB == 4
     assert packs_bytes(a) // MIB == 0
