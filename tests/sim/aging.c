@@ -182,10 +182,13 @@ void aging_item(struct simnode *n, const struct item *item)
 
 /* ---- the end ---- */
 
-void aging_pass_retention(struct world *w)
+void aging_pass_retention(struct world *w, uint32_t round)
 {
+	const int64_t ms =
+		round ? TIMING_KEEP_MS + DAY_MS : needed_shortest_retention_ms(w) / 8 * 7;
+
 	timing_set_right(w);
-	world_skip(w, 1000 * (TIMING_KEEP_MS + DAY_MS));
+	world_skip(w, 1000 * (uint64_t)ms);
 }
 
 static void mark_live(struct world *w, struct bytes manifest)

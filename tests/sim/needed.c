@@ -441,7 +441,7 @@ static bool is_retained(const struct world *w, const struct ending *end, int64_t
 	       !may_be_thinned(end, age_ms, slack);
 }
 
-static int64_t shortest_retention_ms(const struct world *w)
+int64_t needed_shortest_retention_ms(const struct world *w)
 {
 	int64_t keep_ms = INT64_MAX;
 
@@ -476,7 +476,7 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 
 	if (end.in_alert)
 		why = "an undecided mass change has replaced";
-	else if (is_retained(w, &end, own ? n->config.keep_ms : shortest_retention_ms(w)))
+	else if (is_retained(w, &end, own ? n->config.keep_ms : needed_shortest_retention_ms(w)))
 		why = end.ended_ms == INT64_MAX ? "has not ended" : "is within its retention time";
 	if (!why)
 		return;

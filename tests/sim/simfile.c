@@ -206,8 +206,15 @@ static void shadow_begin(struct simnode *n, struct shadow *s, uint64_t unsealed)
 	s->known = true;
 }
 
-static struct shadow *open_for(struct simnode *n, struct inode_id inode, bool write)
+enum open_mode {
+	OPEN_READ,
+	OPEN_WRITE,
+	OPEN_HOLD /* for writing, and without fetching anything */
+};
+
+static struct shadow *open_file(struct simnode *n, struct inode_id inode, enum open_mode mode)
 {
+	const bool write = mode != OPEN_READ;
 	struct event ev = {.kind = EV_OPEN};
 	uint64_t unsealed = works(n);
 
@@ -219,13 +226,15 @@ static struct shadow *open_for(struct simnode *n, struct inode_id inode, bool wr
 			world_fail(n->w, "node %u: open says %s", n->no, err_text(e));
 		return NULL;
 	}
-	if (ev.open.needs_use) /* the open succeeds even if this fails */
+	if (ev.open.needs_use && mode != OPEN_HOLD) /* the open succeeds even if this fails */
 		(void)!simnode_step(n, &(struct event){.kind = EV_USE, .open.inode = inode});
 	struct shadow *s = shadow_find(n, ev.open.file);
 	bool fresh = !s || (s->handles == 0 && s->writers == 0);
 	if (!s)
 		s = shadow_new(n, ev.open.file, inode);
-	if (fresh)
+	if (fresh && mode == OPEN_HOLD)
+		s->known = false;
+	else if (fresh)
 		shadow_begin(n, s, unsealed);
 	for (uint32_t k = 0; write && k < n->parked_count; k++)
 		n->parked[k].moved |= n->parked[k].file == s->file;
@@ -466,7 +475,7 @@ static void close_written(struct simnode *n, uint64_t file)
 void simfile_write(struct simnode *n, struct inode_id inode)
 {
 	struct world *w = n->w;
-	struct shadow *s = open_for(n, inode, true);
+	struct shadow *s = open_file(n, inode, OPEN_WRITE);
 
 	if (!s)
 		return;
@@ -516,10 +525,10 @@ static void copy_all(struct simnode *n, uint64_t from, uint64_t to)
 
 void simfile_copy(struct simnode *n, struct inode_id from, struct inode_id to)
 {
-	const struct shadow *s = open_for(n, from, false);
+	const struct shadow *s = open_file(n, from, OPEN_READ);
 	uint64_t source = s ? s->file : 0;
 
-	s = s ? open_for(n, to, true) : NULL;
+	s = s ? open_file(n, to, OPEN_WRITE) : NULL;
 	if (s) {
 		uint64_t file = s->file;
 		struct event ev = {.kind = EV_TRUNCATE};
@@ -545,7 +554,7 @@ void simfile_copy(struct simnode *n, struct inode_id from, struct inode_id to)
 
 void simfile_hold(struct simnode *n, struct inode_id inode)
 {
-	struct shadow *s = open_for(n, inode, true);
+	struct shadow *s = open_file(n, inode, OPEN_HOLD);
 
 	if (s)
 		s->held = true;

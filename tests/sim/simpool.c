@@ -305,7 +305,7 @@ void simpool_seal(struct simnode *n, uint64_t work)
 	j->next = n->jobs;
 	n->jobs = j;
 	world_timer_of(n, TIMER_SEALED,
-		       world_about(n->w, world_chance(n->w, 8) ? SIM_SECOND / 2 : 5000))
+		       world_about(n->w, world_chance(n->w, 4) ? SIM_SECOND / 2 : 5000))
 		->a = work;
 }
 

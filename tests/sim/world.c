@@ -38,7 +38,7 @@
 #define SILENCE (90 * SIM_SECOND)
 #define SEASON_ACTS 12
 #define FORGET_LIMIT (10 * 60 * SIM_SECOND)
-#define EXPIRY_ROUNDS 6 /* after a wrong clock, several retention times must pass */
+#define EXPIRY_ROUNDS 7 /* after a wrong clock, several retention times must pass */
 #define EXPIRY_WORK (90 * SIM_SECOND)
 #define STEPS_MAX UINT64_C(3000000) /* of all nodes: more is a storm */
 
@@ -637,7 +637,7 @@ static void expire_all(struct world *w)
 	char why[256];
 
 	for (uint32_t round = 0; round < EXPIRY_ROUNDS && !w->failed; round++) {
-		aging_pass_retention(w);
+		aging_pass_retention(w, round);
 		(void)run(w, EXPIRY_WORK, NULL);
 		if (aging_is_clean(w, why, sizeof(why)))
 			return;
