@@ -52,10 +52,12 @@ static struct vector *acked(struct node *n, const struct oldest *h)
 static enum err hold_for_borrowers(struct node *n, const struct oldest *h, struct vector **mine)
 {
 	struct node_borrowing *b = &n->borrowing;
-	const bool borrows = content_borrows(n->content);
+	bool edits_replaced;
+	const bool borrows = content_borrows(n->content, &edits_replaced);
 	uint64_t op;
 	struct ack last;
 
+	stable_flush_blocks(n->stable, edits_replaced);
 	if (borrows || b->suspected)
 		outbox_clock(n->outbox, &op, &b->until_t);
 	b->suspected = borrows;

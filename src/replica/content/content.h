@@ -158,8 +158,9 @@ bool content_is_edited(struct content *c, struct inode_id inode, struct dot vers
 /* Return true if an attempt to seal a version is under way that began at usec or before. */
 bool content_seals_since(const struct content *c, uint64_t usec);
 /* Return true if a version may yet be published that takes over blocks which are not here, and
- * which no current version of its file needs.  Other members must then keep old versions. */
-bool content_borrows(struct content *c);
+ * which no current version of its file needs.  Other members must then keep old versions.
+ * *ret_edits_replaced is set if a replaced version is edited at all, even with all blocks here. */
+bool content_borrows(struct content *c, bool *ret_edits_replaced);
 /* Return true if an open file is such a version, so that no copy may take over its blocks. */
 bool content_is_outdated(struct content *c, uint64_t file);
 /*

@@ -460,12 +460,22 @@ static bool is_on_visible_version(struct content *c, const struct file *f)
 	return f->stays || f->held || bytes_equal(a.content, wr_view(&f->manifest));
 }
 
-bool content_borrows(struct content *c)
+static bool edits_replaced_version(struct content *c, const struct file *f)
 {
-	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
-		if ((f->writers || f->active || f->sealing) && f->manifest.len && !f->sidecar &&
-		    !f->image && !is_on_visible_version(c, f) && lacks_blocks(c, f))
+	return (f->writers || f->active || f->sealing) && f->manifest.len && !f->sidecar &&
+	       !f->image && !is_on_visible_version(c, f);
+}
+
+bool content_borrows(struct content *c, bool *ret_edits_replaced)
+{
+	*ret_edits_replaced = false;
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		if (!edits_replaced_version(c, f))
+			continue;
+		*ret_edits_replaced = true;
+		if (lacks_blocks(c, f))
 			return true;
+	}
 	return false;
 }
 

@@ -54,6 +54,7 @@ struct stable {
 	uint32_t talks_count;
 	uint64_t due, said_usec; /* said: when this device did last */
 	bool spoke; /* it did since the start */
+	bool flushes_blocks; /* stable_flush_blocks() */
 	bool hurried; /* stable_hurry() */
 	uint64_t past_t; /* of one of its own that others have and it has not: rows were lost */
 	struct hash roster; /* digest, of the tick */
@@ -317,6 +318,11 @@ void stable_hurry(struct stable *st, const struct step *s)
 	stable_stir(st, s, true);
 }
 
+void stable_flush_blocks(struct stable *st, bool yes)
+{
+	st->flushes_blocks = yes;
+}
+
 /* ---- counted ---- */
 
 static bool counts(const struct stable *st, const struct ack *a)
@@ -510,7 +516,8 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	return e ? e : store(st, mine);
 }
 
-static enum err send(struct step *s, uint64_t session, const struct said *what, bool own)
+static enum err send(const struct stable *st, struct step *s, uint64_t session,
+		     const struct said *what, bool own)
 {
 	struct action *a = step_act(s, ACT_SEND);
 	struct wire_message m = {.type = WIRE_ACK, .ack = {what->raw, what->len}};
@@ -521,7 +528,7 @@ static enum err send(struct step *s, uint64_t session, const struct said *what, 
 	wire_encode(&w, &m);
 	a->send.peer = session;
 	a->send.durable = own;
-	a->send.promise = own && what->promise.through;
+	a->send.promise = own && (what->promise.through || st->flushes_blocks);
 	a->send.message = wr_take(&w, &a->send.len);
 	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
 }
@@ -545,7 +552,7 @@ static enum err tell(struct stable *st, struct step *s, struct talk *t)
 		sent++;
 		enum err e = told(t, k, x->t);
 		if (!e)
-			e = send(s, t->session, x, own);
+			e = send(st, s, t->session, x, own);
 		if (e)
 			return e;
 	}

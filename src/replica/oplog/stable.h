@@ -42,6 +42,9 @@ enum err stable_take(struct stable *st, const struct step *s, const struct peer 
 void stable_stir(struct stable *st, const struct step *s, bool now);
 /* A member waits for the next acknowledgement, so send it within STABLE_PROMISE_USEC. */
 void stable_hurry(struct stable *st, const struct step *s);
+/* Say whether this device relies on blocks that it has fetched.  They are then flushed before an
+ * acknowledgement lets the other members collect their copies. */
+void stable_flush_blocks(struct stable *st, bool yes);
 /* Decode the latest acknowledgement of a member, if there is one.  Free it with ack_fini(). */
 bool stable_latest(const struct stable *st, const struct device_id *by, struct ack *ret);
 /* When it is due: say what has changed (acked: what this device acknowledges now), pass on, and see
