@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* deciding.c - users who accept or reject mass changes: see deciding.h */
 #include "deciding.h"
+#include "needed.h"
 #include "replica/node_guard.h"
 #include "simnode.h"
 
@@ -50,6 +51,7 @@ static enum err reject(struct simnode *n, const struct alert *alert)
 	enum err e = ERR_OK;
 
 	assert(revert);
+	needed_reverts(n);
 	while (!e && n->node && !n->dying && !revert_is_done(revert)) {
 		const uint64_t before = own_files(n);
 

@@ -331,6 +331,20 @@ void needed_roster_changed(struct simnode *by)
 		excuse(blocks_all(by->w));
 }
 
+/* Devices with other limits have no such alert, and all may have collected before it arose. */
+void needed_reverts(struct simnode *by)
+{
+	const struct plan *p = by->w->p;
+	const struct block_list *all = blocks_all(by->w);
+	bool limits_differ = false;
+
+	for (uint32_t k = 0; k < p->count; k++)
+		limits_differ |= p->nodes[k].role != ROLE_HELPER &&
+				 p->nodes[k].brake != p->nodes[by->no].brake;
+	for (uint32_t k = 0; k < all->count && p->collects; k++)
+		all->at[k]->excused |= limits_differ || all->at[k]->lost;
+}
+
 void needed_converged(struct world *w)
 {
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
@@ -383,6 +397,13 @@ static bool name_is_taken_over(const struct oracle *o, const struct record *remo
 	return false;
 }
 
+/* Return false if a node may not have heard of another's decision about an alert. */
+static bool knows_all_of(const struct simnode *n, const struct simnode *other)
+{
+	return n == other || (node_idle(other->node) &&
+			      vector_covers(node_vector(n->node), node_vector(other->node)));
+}
+
 /* Return true if a member has an alert about a record, and has the same limits as the collector. */
 static bool is_in_alert(const struct simnode *collector, struct seen *in, const struct record *x)
 {
@@ -392,6 +413,7 @@ static bool is_in_alert(const struct simnode *collector, struct seen *in, const 
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (is_judged(n) && n->config.brake.warn && w->p->nodes[n->no].brake == limits &&
 		    !n->stale && node_settled(n->node) && oracle_holds(n, in) &&
+		    knows_all_of(n, collector) &&
 		    alert_rows_protects(node_view(n->node), (struct inode_id){0, 0},
 					(struct stamp){x->t, x->dot.inc}))
 			return true;
