@@ -7,7 +7,8 @@
  * each device shows.  A lost block must not belong to:
  *
  * 1. a file, conflict copy, conflict base or open file of the device that dropped it;
- * 2. a file, conflict copy, conflict base or file open for writing on any member, now or later;
+ * 2. a file, conflict copy or file open for writing on any member, now or later, or the base of a
+ *    conflict that a member has now;
  * 3. a version that is sealed or published later;
  * 4. a version that has not ended, or is within the shortest retention time of all members;
  * 5. a version that the device wrote, within that device's own retention time, if there are no
@@ -210,8 +211,13 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 	 */
 	const bool shared = c->s.kind == SHOWN_COPY && w->needed->given_up_ms == INT64_MIN &&
 			    true_ms(w) + slack_ms(w, false) < MIN(n->config.keep_ms, DAY_MS);
+	const struct block *block = find_lost(n, past_bytes(base), shared);
 
-	require(n, past_bytes(base), shared, "the base of a conflict");
+	/* An edit through an old handle can make a conflict after its base has expired. */
+	if (!block || !was_just_dropped(w, block))
+		return;
+	oracle_say_records(n->w, c->s.file);
+	report_loss(n, "the base of a conflict", block);
 }
 
 static bool is_judged(const struct simnode *n)
