@@ -8,8 +8,11 @@
 #ifndef NODE_LISTS_H
 #define NODE_LISTS_H
 
-#include "replica/node.h"
+#include "replica/step/event.h"
 #include "replica/transfer/prune.h"
+
+struct node;
+struct node_lists;
 
 struct node_lists_report { /* all zeros, except on a helper */
 	bool busy; /* a round is due now or sweeps, or a connected member works on its list */
