@@ -3,8 +3,8 @@
  * node_cache.c - keep the store within cache_size and keep_free
  *
  * retention/cache.c says how much room is needed.  A round gets it first from the garbage
- *collector, which drops superseded versions, and then by evicting the files that were used longest
- *ago.
+ * collector, which drops superseded versions, and then by evicting the files that were used
+ * longest ago.
  *
  *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
  */
@@ -147,26 +147,6 @@ void node_cache_drop_superseded(struct node *n)
 	n->cache.evict_collects = true;
 }
 
-bool node_cache_retains(void *node, struct inode_id file, const struct origin *version)
-{
-	struct node *n = node;
-
-	return lifetime_is_relied_on(&n->cache.lifetime, file, version);
-}
-
-static enum err evict_some(struct node *n)
-{
-	if (!evict_has_work(n->keep.evict))
-		return ERR_OK;
-	n->cache.lifetime = (struct lifetime){.view = n->view,
-					      .log = n->log,
-					      .roster = n->roster,
-					      .keepers = n->keep.keepers,
-					      .self = &n->config.device.pub};
-	lifetime_read_roster(&n->cache.lifetime);
-	return evict_work(n->keep.evict, &n->step);
-}
-
 static uint64_t freed_by_round(const struct node *n)
 {
 	return freed_total(n) - n->cache.freed_before;
@@ -237,7 +217,7 @@ enum err node_cache_tick(struct node *n)
 	if (c->round == ROUND_COLLECTS && !evict_is_busy(evict) && collected_at(n) <= n->now)
 		e = begin_eviction(n);
 	if (!e)
-		e = evict_some(n);
+		e = evict_work(evict, &n->step);
 	if (c->round == ROUND_EVICTS && !evict_is_busy(evict))
 		end_round(n);
 	return e;

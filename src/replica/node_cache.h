@@ -10,7 +10,6 @@
 #define NODE_CACHE_H
 
 #include "replica/retention/cache.h"
-#include "replica/retention/lifetime.h"
 
 struct node;
 
@@ -36,7 +35,6 @@ struct node_cache {
 	bool is_collected; /* no version was superseded since the collector was last asked */
 	bool evict_collects; /* the collector works for "peerfs evict" */
 	uint64_t collects_usec; /* when the round asked it */
-	struct lifetime lifetime; /* while an eviction works */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	struct bytes relayed; /* the block of the running EV_STREAMED */
 };
@@ -50,9 +48,6 @@ bool node_cache_fetches(void *node, struct inode_id id);
 
 /* Return true if the running round must leave a file alone, although it could be evicted. */
 bool node_cache_spares(struct node *n, struct inode_id file);
-
-/* Return true if an old version must stay on this device.  For struct evict_config. */
-bool node_cache_retains(void *node, struct inode_id file, const struct origin *version);
 
 /* Drop all superseded versions that may go, for "peerfs evict". */
 void node_cache_drop_superseded(struct node *n);

@@ -318,8 +318,8 @@ bool node_keep_build(struct node *n)
 
 	k->keepers = keepers_new(&(struct keepers_config){n->view, n->log, n->roster, n->stable,
 							  &n->config.device.pub});
-	k->evict = evict_new(&(struct evict_config){n->kv, n->view, n->content, n, may_go,
-						    node_cache_retains, on_evict_asked});
+	k->evict = evict_new(
+		&(struct evict_config){n->kv, n->view, n->content, n, may_go, on_evict_asked});
 	for (; c.number < DUTIES; c.number++) {
 		c.class = c.number == DUTY_KEEPS ? FETCH_KEEP : FETCH_PIN;
 		c.once = c.number == DUTY_ERRANDS || c.number == DUTY_DAEMON;

@@ -7,6 +7,9 @@
  * damage, makes a round begin again.  A file that changes while pieces are doomed is looked at
  * again before any more are dropped.
  *
+ * Old versions are not spared.  The keeper that has confirmed a chunk learns of every version that
+ * shares it, and retains it for them by its own keep_versions.
+ *
  * I1  each round takes only files that come later, by use, than those of the round before: it ends
  */
 #include "replica/retention/evict.h"
@@ -20,7 +23,7 @@
 #define LOOKS_WORK (2 * VIEW_WORK_MS) /* of the view, in one step */
 #define FILE_LOOKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
 
-enum part { IDLE, CHOOSE, GATHER, SEALERS, SPARE, SPARE_HISTORY, DROP };
+enum part { IDLE, CHOOSE, GATHER, SEALERS, SPARE, SPARE_HELD, DROP };
 struct victim {
 	int64_t used_ms;
 	struct inode_id id;
@@ -41,7 +44,7 @@ struct evict {
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version;
 	uint64_t off, file_looks;
-	struct rkey history_row; /* the last one that was read */
+	struct rkey held_row; /* the last one that was read */
 	struct map *touched; /* inodes; NULL while idle */
 	uint64_t reused_usec; /* when a version that is being sealed last took over a piece */
 	struct map *doomed; /* names; NULL while idle */
@@ -264,23 +267,15 @@ static enum err take_version(void *evict, struct bytes manifest)
 	return versions->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-/* Take the versions of an inode that must stay.  A removed file has some until it is forgotten. */
+/* Take the versions of a file if it must stay. */
 static enum err take_staying(struct evict *x, struct inode_id id)
 {
-	auto_inode file = {0};
-
 	empty_hand(x);
-	enum err e = holding_file(x->c.view, id, &x->file);
+	const enum err e = holding_file(x->c.view, id, &x->file);
 
 	if (!e && x->file.versions.len && x->c.may_go(x->c.arg, id))
 		empty_hand(x);
-	if (e != ERR_NOENT)
-		return e == ERR_ISDIR ? ERR_OK : e;
-	e = cells_inode(x->c.view, id, &file) ? ERR_OK : x->c.view->bad;
-	for (uint32_t k = 0; !e && file.type == TYPE_FILE && k < file.heads_count; k++)
-		if (x->c.retains(x->c.arg, id, &file.heads[k].o))
-			e = take_version(x, file.heads[k].content);
-	return e;
+	return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
 }
 
 /* ---- the parts of a round ---- */
@@ -325,26 +320,23 @@ static enum err spare(struct evict *x)
 	x->part = SPARE;
 	if (e != ERR_NOENT)
 		return e ? e : take_staying(x, x->at);
-	x->part = SPARE_HISTORY;
-	x->history_row.len = 0;
+	x->part = SPARE_HELD;
+	x->held_row.len = 0;
 	empty_hand(x);
 	return content_each_manifest(x->c.content, 0, take_version, x);
 }
 
-static enum err spare_history(struct evict *x)
+/* A change that is held back or quarantined may be unknown to the keepers. */
+static enum err spare_held(struct evict *x)
 {
-	auto_past version = {0};
-	const enum history_found found = history_scan(x->c.view, &x->history_row, NULL, &version);
+	struct bytes manifest;
 
-	if (x->c.view->bad)
-		return x->c.view->bad;
 	empty_hand(x);
-	if (found == HISTORY_FOUND_END)
+	if (history_next_held(x->c.view, &x->held_row, &manifest))
+		return take_version(x, manifest);
+	if (!x->c.view->bad)
 		x->part = DROP;
-	if (found == HISTORY_FOUND_HELD ||
-	    (found == HISTORY_FOUND_VERSION && x->c.retains(x->c.arg, version.inode, &version.h.o)))
-		return take_version(x, version.h.content);
-	return ERR_OK;
+	return x->c.view->bad;
 }
 
 static void end_round(struct evict *x)
@@ -399,7 +391,7 @@ static enum err advance(struct evict *x, struct step *s, uint32_t *looks)
 		return gather(x);
 	if (x->part == DROP || !map_count(x->doomed))
 		return spare_touched_or_drop(x, s);
-	return x->part == SPARE_HISTORY ? spare_history(x) : spare(x);
+	return x->part == SPARE_HELD ? spare_held(x) : spare(x);
 }
 
 enum err evict_work(struct evict *x, struct step *s)

@@ -3,7 +3,7 @@
  * evict.h - give up contents that may go, those first that were used longest ago
  *
  * Files share pieces, so a round has four parts, each in many steps: choose the oldest files that
- * may go; gather their pieces; look at all files and old versions that must stay, and spare
+ * may go; gather their pieces; look at all files and held changes that must stay, and spare
  * theirs; drop the rest.  Only chunks go, never a manifest node.  Errors: ERR_NOMEM, ERR_IO.
  */
 #ifndef EVICT_H
@@ -11,7 +11,6 @@
 
 #include "replica/content/content.h"
 #include "replica/step/step.h"
-#include "replica/tree/cells.h"
 #include "replica/tree/holding.h"
 
 #define EVICT_FILES_MAX 16384 /* in one round */
@@ -25,8 +24,6 @@ struct evict_config {
 	struct content *content;
 	void *arg;
 	bool (*may_go)(void *arg, struct inode_id file);
-	/* Return true if a version that is no longer current must stay on this device. */
-	bool (*retains)(void *arg, struct inode_id file, const struct origin *version);
 	/* Optional: called for each file that an eviction of UINT64_MAX bytes is asked for. */
 	enum err (*asked)(void *arg, struct inode_id file);
 };

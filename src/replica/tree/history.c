@@ -659,6 +659,20 @@ enum history_found history_scan(struct view *v, struct rkey *at,
 	return HISTORY_FOUND_OTHER;
 }
 
+bool history_next_held(struct view *v, struct rkey *at, struct bytes *ret)
+{
+	v->bad = ERR_OK;
+	if (!at->len)
+		*at = key_of(ROW_HELD);
+	if (!rows_next(v, at, 2, true, at, NULL) || !rows_peek(v, at, ret))
+		return false;
+	struct rd r = rd_of(*ret);
+
+	(void)rd_u64(&r);
+	*ret = rd_bytes(&r, rd_left(&r));
+	return !damaged(v, &r);
+}
+
 enum err history_delete(struct view *v, const struct history_version *h)
 {
 	const struct rkey k = key_version(ROW_VERSION, h->inode, &h->h.o);

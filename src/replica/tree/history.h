@@ -144,6 +144,9 @@ enum history_found {
  */
 enum history_found history_scan(struct view *v, struct rkey *at,
 				const struct history_expiry *expiry, struct history_version *ret);
+/* Find the next version that was given to history_hold().  *at starts zeroed.  The manifest *ret is
+ * valid until the next use of the view.  Returns false at the end, or with a failure in v->bad. */
+bool history_next_held(struct view *v, struct rkey *at, struct bytes *ret);
 enum err history_delete(struct view *v, const struct history_version *h) MUST_USE;
 
 #endif

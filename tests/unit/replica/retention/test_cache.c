@@ -177,8 +177,8 @@ static void superseded_versions_go_before_current_ones(void **state)
 	pair_fini(&p);
 }
 
-/* A keeper may retain versions for a shorter time, or may never have had this one. */
-static void eviction_spares_history_that_was_written_here(void **state)
+/* The old version keeps only the chunk that the keeper has not confirmed. */
+static void a_file_that_was_edited_here_is_evicted(void **state)
 {
 	struct pair p;
 
@@ -186,13 +186,22 @@ static void eviction_spares_history_that_was_written_here(void **state)
 	pair_init(&p, ROLE_WRITER);
 	hold(&p.a, EV_KEEP, INODE_ROOT);
 	const struct inode_id f = pair_put(&p.b, "f", contents(1));
+	auto_wr old = {0};
+	struct node_stat st;
+	uint64_t local;
 
 	rest(&p);
+	assert_int_equal(node_stat(p.b.node, f, 0, &st), ERR_OK);
+	wr_bytes(&old, st.a.content);
 	pair_edit(&p.b, "f", (struct bytes){contents(2).at, PAIR_CHUNK});
 	rest(&p);
 	hold(&p.b, EV_EVICT, INODE_ROOT);
 	rest(&p);
-	assert_int_equal(local_bytes(&p.b, f), FILE_BYTES - PAIR_CHUNK);
+	assert_int_equal(local_bytes(&p.b, f), 0);
+	assert_int_equal(node_local_bytes(p.b.node, wr_view(&old), &local), ERR_OK);
+	assert_int_equal(local, PAIR_CHUNK);
+	assert_int_equal(node_local_bytes(p.a.node, wr_view(&old), &local), ERR_OK);
+	assert_int_equal(local, FILE_BYTES);
 	pair_fini(&p);
 }
 
@@ -307,7 +316,7 @@ int main(void)
 		cmocka_unit_test(streamed_blocks_are_not_held),
 		cmocka_unit_test(without_a_keeper_a_full_cache_streams),
 		cmocka_unit_test(superseded_versions_go_before_current_ones),
-		cmocka_unit_test(eviction_spares_history_that_was_written_here),
+		cmocka_unit_test(a_file_that_was_edited_here_is_evicted),
 		cmocka_unit_test(eviction_spares_a_version_that_is_written_meanwhile),
 		cmocka_unit_test(a_waiting_pin_does_not_block_a_fetch),
 		cmocka_unit_test(a_full_helper_relays_and_stores_later),
