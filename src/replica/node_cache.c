@@ -60,8 +60,14 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 	return cache_admit(&n->cache.limits, use, bytes, in_flight);
 }
 
+static void on_read_ahead(void *node, struct inode_id file)
+{
+	evict_watch(((struct node *)node)->keep.evict, file);
+}
+
 bool node_cache_init(struct node *n)
 {
+	ahead_set_listener(n->ahead, on_read_ahead, n);
 	fetch_set_space(n->fetch, &(struct fetch_space){n, use_of, admit});
 	fetch_set_stream(n->fetch, streambuf_new(n->kv));
 	return fetch_stream(n->fetch);
@@ -96,9 +102,11 @@ bool node_cache_fetches(void *node, struct inode_id id)
 	struct node *n = node;
 	struct view_attr attr;
 
-	if (keepers_others(n->keep.keepers) && !view_stat(n->view, id, &attr) &&
-	    attr.type == TYPE_FILE)
-		(void)!notes_set_used(n->kv, id, n->step.wall_ms); /* it affects only the order */
+	if (!keepers_others(n->keep.keepers) || view_stat(n->view, id, &attr) ||
+	    attr.type != TYPE_FILE)
+		return true;
+	(void)!notes_set_used(n->kv, id, n->step.wall_ms); /* it affects only the order */
+	evict_watch(n->keep.evict, id);
 	return true;
 }
 
@@ -202,6 +210,8 @@ static enum err begin_eviction(struct node *n)
 	c->round = ROUND_EVICTS;
 	if (freed >= c->goal || !keepers_others(n->keep.keepers))
 		return ERR_OK;
+	if (c->spares_used) /* fewer files may go than in other rounds */
+		evict_doubt(n->keep.evict);
 	return evict_begin(n->keep.evict, INODE_ROOT, c->goal - freed);
 }
 
@@ -280,6 +290,8 @@ void node_cache_begin_step(struct node *n, const struct event *ev)
 	c->is_collected &= !may_supersede(ev);
 	if (ev->kind == EV_PIECE)
 		cache_stored(&c->limits, ev->piece.stored);
+	if (ev->kind == EV_OPEN)
+		evict_watch(n->keep.evict, ev->open.inode);
 	if (ev->kind == EV_EVICT)
 		streambuf_clear(fetch_stream(n->fetch));
 	if (ev->kind != EV_FETCH || ev->by_daemon)

@@ -23,6 +23,8 @@ struct ahead {
 	struct kv *kv;
 	struct view *view;
 	struct fetch *fetch;
+	void (*wants)(void *arg, struct inode_id file); /* may be NULL */
+	void *arg;
 	struct track tracks[ORDERS];
 	uint64_t window_bytes;
 	int64_t wall_ms; /* of the running step */
@@ -44,6 +46,12 @@ struct ahead *ahead_new(struct kv *kv, struct view *view, struct fetch *fetch)
 	a->fetch = fetch;
 	a->window_bytes = AHEAD_WINDOW_BYTES;
 	return a;
+}
+
+void ahead_set_listener(struct ahead *a, void (*wants)(void *arg, struct inode_id file), void *arg)
+{
+	a->wants = wants;
+	a->arg = arg;
 }
 
 void ahead_limit(struct ahead *a, uint64_t bytes)
@@ -76,6 +84,8 @@ static enum err want_file(struct ahead *a, struct inode_id inode, uint64_t *sum)
 	*sum += sink.len;
 	if (!e && sink.missing_count) /* or it would be evicted first, before it is read */
 		e = notes_set_used(a->kv, inode, a->wall_ms + AHEAD_USE_MS);
+	if (!e && sink.missing_count && a->wants)
+		a->wants(a->arg, inode);
 	for (uint32_t k = 0; k < sink.missing_count && !e; k++)
 		e = fetch_want(a->fetch, &a->missing[k], FETCH_AHEAD,
 			       (struct waiter){WAITER_AHEAD, 0});

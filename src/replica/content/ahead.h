@@ -23,6 +23,8 @@
 struct ahead;
 struct ahead *ahead_new(struct kv *kv, struct view *view, struct fetch *fetch);
 void ahead_free(struct ahead *a); /* accepts NULL */
+/* Report each file that is fetched ahead. */
+void ahead_set_listener(struct ahead *a, void (*wants)(void *arg, struct inode_id file), void *arg);
 /* End windows at so many bytes, if that is less than AHEAD_WINDOW_BYTES. */
 void ahead_limit(struct ahead *a, uint64_t bytes);
 /* A read of a file of that size; absent: some of its bytes are not here.  ERR_NOMEM, ERR_IO. */

@@ -9,10 +9,11 @@
  * room: it would displace everything, and the file would still not be here.
  *
  * I1  Only blocks that are FETCH_REQUIRED are stored below keep_free: the base of an edit, a
- * repair, the ignore rules, and manifest nodes that garbage collection needs. I2  Reads leave a gap
- * above keep_free, so they never stop a background download. I3  The slack is used only while
- * rounds are quick and reach their goal, so the cache soon returns to cache_size. I4  A round that
- * fell short is not repeated until something has changed.
+ *     repair, the ignore rules, and manifest nodes that garbage collection needs.
+ * I2  Reads leave a gap above keep_free, so they never stop a background download.
+ * I3  The slack is used only while rounds are quick and reach their goal, so the cache soon returns
+ *     to cache_size.
+ * I4  A round that fell short is not repeated until something has changed.
  */
 #include "replica/retention/cache.h"
 
@@ -172,8 +173,8 @@ void cache_round_began(struct cache *cache, uint64_t now)
 	cache->changed = false;
 }
 
-/* A round walks the whole tree, so a rest follows it.  Rounds that find too little take at most a
- * tenth of the time. */
+/* A round may walk the whole tree, so a rest follows it.  Rounds that find too little take at most
+ * a tenth of the time. */
 void cache_round_ended(struct cache *cache, bool fell_short, uint64_t now)
 {
 	const uint64_t took = now - cache->began_usec;

@@ -10,7 +10,17 @@
  * Old versions are not spared.  The keeper that has confirmed a chunk learns of every version that
  * shares it, and retains it for them by its own keep_versions.
  *
- * I1  each round takes only files that come later, by use, than those of the round before: it ends
+ * A survey walks the whole tree.  It queues the files that may go, and watches those that must
+ * stay.  A file that is used or changed later is watched too.  Later rounds, also of later
+ * evictions, look only at the watched files and the head of the queue.  The tree is surveyed again
+ * when the queue runs out, when less may go than before, and after SURVEY_USEC, which finds the
+ * chunks that have arrived for other files.
+ *
+ * I1  each survey of an eviction takes only files that come later, by use, than those that the
+ *     eviction has taken: it ends
+ * I2  while is_surveyed is set, a file that must stay is watched, or is below a watched directory
+ *     that must stay
+ * I3  the queue only orders files; may_go() decides when their chunks are gathered
  */
 #include "replica/retention/evict.h"
 #include "base/map.h"
@@ -22,6 +32,9 @@
 
 #define LOOKS_WORK (2 * VIEW_WORK_MS) /* of the view, in one step */
 #define FILE_LOOKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
+#define WATCHED_MAX 65536 /* with more, each round walks the tree */
+#define SURVEY_USEC (UINT64_C(600) * 1000 * 1000)
+#define ARRIVAL_MS 60000 /* for so long after a use, a file's chunks may be on their way */
 
 enum part { IDLE, CHOOSE, GATHER, SEALERS, SPARE, SPARE_HELD, DROP };
 struct victim {
@@ -29,18 +42,28 @@ struct victim {
 	struct inode_id id;
 };
 struct evict {
-	int64_t now_ms; /* the wall time of the running step */
 	struct evict_config c;
+	int64_t now_ms; /* the wall time of the running step */
+	uint64_t freed;
+	/* The result of the last survey, which is kept up to date: */
+	bool is_surveyed;
+	uint64_t surveyed_usec;
+	struct map *watched; /* inodes; may be NULL */
+	struct victim *victims; /* the queue, from next on */
+	uint32_t count, room, next;
+	bool more; /* files that come after newest were left out */
+	struct victim newest;
+	/* The running eviction: */
 	enum part part;
 	struct inode_id under;
-	uint64_t bytes, gathered, freed; /* bytes: still to be freed */
-	struct victim done, last; /* I1: before this round, and with it */
-	struct victim *victims;
-	uint32_t count, room, next;
+	uint64_t bytes, gathered; /* bytes: still to be freed */
+	struct victim done; /* I1 */
 	bool everything; /* no number of bytes was given */
-	bool more; /* files were left out of this round */
+	bool has_surveyed;
+	bool walks; /* this part looks at all inodes, not only at the watched ones */
+	bool full; /* this round had no room for all pieces of its last file */
 	bool dropped; /* something, in this round */
-	struct inode_id at; /* of all inodes */
+	struct inode_id at;
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version;
 	uint64_t off, file_looks;
@@ -59,19 +82,40 @@ struct evict *evict_new(const struct evict_config *c)
 	return x;
 }
 
+static void forget_survey(struct evict *x)
+{
+	map_free(x->watched);
+	free(x->victims);
+	x->watched = NULL;
+	x->victims = NULL;
+	x->count = x->room = x->next = 0;
+	x->is_surveyed = x->more = false;
+}
+
+/* The queue of such an eviction serves the next one, too. */
+static bool is_for_space(const struct evict *x)
+{
+	return !x->everything && inode_equal(x->under, INODE_ROOT);
+}
+
 static void end(struct evict *x)
 {
 	map_free(x->doomed);
 	map_free(x->touched);
-	free(x->victims);
+	x->doomed = x->touched = NULL;
 	wr_fini(&x->file.versions);
-	*x = (struct evict){.c = x->c, .freed = x->freed, .reused_usec = x->reused_usec};
+	x->file.versions = (struct wr){0};
+	x->part = IDLE;
+	if (!x->is_surveyed || !is_for_space(x))
+		forget_survey(x);
 }
 
 void evict_free(struct evict *x)
 {
-	if (x)
-		end(x);
+	if (!x)
+		return;
+	x->is_surveyed = false;
+	end(x);
 	free(x);
 }
 
@@ -82,17 +126,29 @@ static void begin_part(struct evict *x, enum part part)
 	x->version = x->file.versions.len;
 }
 
-void evict_doubt(struct evict *x)
+static void begin_round(struct evict *x)
 {
-	if (!x->part)
-		return;
 	map_free(x->doomed);
 	x->doomed = NULL;
-	x->count = x->next = 0;
 	x->gathered = 0;
-	x->more = x->dropped = false;
-	x->last = x->done;
+	x->dropped = false;
+	x->walks = !x->is_surveyed;
+	x->has_surveyed |= x->walks;
+	if (x->walks)
+		forget_survey(x);
+	x->is_surveyed = true;
+	x->count -= x->next;
+	if (x->next)
+		memmove(x->victims, x->victims + x->next, x->count * sizeof(x->victims[0]));
+	x->next = 0;
 	begin_part(x, CHOOSE);
+}
+
+void evict_doubt(struct evict *x)
+{
+	forget_survey(x);
+	if (x->part)
+		begin_round(x);
 }
 
 enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
@@ -106,8 +162,9 @@ enum err evict_begin(struct evict *x, struct inode_id under, uint64_t bytes)
 	x->bytes = bytes;
 	x->everything = bytes == UINT64_MAX;
 	x->done.used_ms = INT64_MIN;
-	x->part = CHOOSE;
-	evict_doubt(x);
+	x->has_surveyed = false;
+	x->is_surveyed &= is_for_space(x);
+	begin_round(x);
 	return ERR_OK;
 }
 
@@ -125,10 +182,23 @@ void evict_reused(struct evict *x, const struct hash *name, uint64_t now)
 		x->reused_usec = now;
 }
 
+void evict_watch(struct evict *x, struct inode_id id)
+{
+	uint8_t key[INODE_ID_LEN];
+
+	if (!x->is_surveyed)
+		return;
+	if (!x->watched)
+		x->watched = map_new();
+	x->is_surveyed = x->watched && map_count(x->watched) < WATCHED_MAX &&
+			 !map_put(x->watched, ids_key(key, id), (struct bytes){key, 0}); /* I2 */
+}
+
 void evict_touched(struct evict *x, struct inode_id id)
 {
 	uint8_t key[INODE_ID_LEN];
 
+	evict_watch(x, id);
 	if (x->part >= SPARE && map_put(x->touched, ids_key(key, id), (struct bytes){key, 0}))
 		evict_doubt(x);
 }
@@ -147,8 +217,11 @@ static void keep_oldest(struct evict *x)
 {
 	if (x->count)
 		qsort(x->victims, x->count, sizeof(x->victims[0]), victim_compare);
-	x->more |= x->count > EVICT_FILES_MAX;
-	x->count = MIN(x->count, (uint32_t)EVICT_FILES_MAX);
+	if (x->count <= EVICT_FILES_MAX)
+		return;
+	x->more = true;
+	x->count = EVICT_FILES_MAX;
+	x->newest = x->victims[x->count - 1];
 }
 
 /* With all that is shown as one with it. */
@@ -163,18 +236,30 @@ static enum holding_word is_asked(void *evict, struct inode_id id)
 	return HOLDING_YES;
 }
 
-/* It is one once something of it is found here. */
-static enum err add_victim(struct evict *x)
+/* Read when the file in hand was last used.  ERR_NOENT: never, and *ret has its last change. */
+static enum err read_use(const struct evict *x, struct victim *ret)
 {
-	struct victim v = {x->file.wall_ms, x->file.id};
-	enum err e = notes_used(x->c.kv, v.id, &v.used_ms);
+	*ret = (struct victim){x->file.wall_ms, x->file.id};
+	const enum err e = notes_used(x->c.kv, ret->id, &ret->used_ms);
 
 	/* A use that is dated in the future came before the clock went back, so before all since.
 	 */
-	if (v.used_ms > x->now_ms + TIMES_TOLERANCE_MS)
-		v.used_ms -= INT64_MAX;
-	if ((e && e != ERR_NOENT) || victim_compare(&v, &x->done) <= 0)
-		return e == ERR_NOENT ? ERR_OK : e;
+	if (ret->used_ms > x->now_ms + TIMES_TOLERANCE_MS)
+		ret->used_ms -= INT64_MAX;
+	return e;
+}
+
+/* Queue the file in hand. */
+static enum err add_victim(struct evict *x)
+{
+	struct victim v;
+	const enum err e = read_use(x, &v);
+
+	if (e && e != ERR_NOENT)
+		return e;
+	if ((x->walks && victim_compare(&v, &x->done) <= 0) ||
+	    (x->more && victim_compare(&v, &x->newest) > 0))
+		return ERR_OK;
 	struct victim *p = room_for_one(x->victims, x->count, &x->room, sizeof(*p));
 	if (!p)
 		return fail(ERR_NOMEM);
@@ -231,24 +316,6 @@ static enum err go_on_in_file(struct evict *x, uint32_t *looks)
 	return e == ERR_EXIST || e == ERR_DAMAGED ? ERR_OK : e;
 }
 
-/* In hand, if it is a file that may go. */
-static enum err take(struct evict *x, struct inode_id id)
-{
-	const struct holding_rule asked = {inode_equal(x->under, INODE_ROOT) ? NULL : is_asked, x};
-	enum err e = holding_file(x->c.view, id, &x->file);
-
-	x->version = x->file.versions.len;
-	x->off = x->file_looks = 0;
-	if (!e && x->part == CHOOSE && x->everything && x->c.asked &&
-	    holding_is_under(x->c.view, id, &asked))
-		e = x->c.asked(x->c.arg, id);
-	if (e || !x->version)
-		return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
-	if (holding_is_under(x->c.view, id, &asked) && x->c.may_go(x->c.arg, id))
-		x->version = 0;
-	return ERR_OK;
-}
-
 static void empty_hand(struct evict *x)
 {
 	wr_reset(&x->file.versions);
@@ -267,41 +334,138 @@ static enum err take_version(void *evict, struct bytes manifest)
 	return versions->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-/* Take the versions of a file if it must stay. */
-static enum err take_staying(struct evict *x, struct inode_id id)
+static bool is_below_asked(struct evict *x, struct inode_id id)
+{
+	const struct holding_rule asked = {inode_equal(x->under, INODE_ROOT) ? NULL : is_asked, x};
+
+	return holding_is_under(x->c.view, id, &asked);
+}
+
+enum verdict { NO_CHUNKS, MAY_GO, STAYS, UNKNOWN_BELOW };
+
+/* Take the versions of an inode in hand, and judge it.  A directory that was moved and must stay
+ * may contain files that are not watched (I2). */
+static enum err take(struct evict *x, struct inode_id id, enum verdict *ret)
 {
 	empty_hand(x);
 	const enum err e = holding_file(x->c.view, id, &x->file);
 
-	if (!e && x->file.versions.len && x->c.may_go(x->c.arg, id))
+	*ret = NO_CHUNKS;
+	if (e == ERR_ISDIR && !x->walks && !x->c.may_go(x->c.arg, id))
+		*ret = UNKNOWN_BELOW;
+	if (e)
+		return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
+	if (x->file.versions.len)
+		*ret = x->c.may_go(x->c.arg, id) ? MAY_GO : STAYS;
+	if (x->part == CHOOSE && x->walks && x->everything && x->c.asked && is_below_asked(x, id))
+		return x->c.asked(x->c.arg, id);
+	return ERR_OK;
+}
+
+/* Take the versions of a file if it must stay. */
+static enum err take_staying(struct evict *x, struct inode_id id)
+{
+	enum verdict verdict;
+	const enum err e = take(x, id, &verdict);
+
+	if (verdict != STAYS)
 		empty_hand(x);
-	return e == ERR_NOENT || e == ERR_ISDIR ? ERR_OK : e;
+	if (verdict == UNKNOWN_BELOW) {
+		x->is_surveyed = false;
+		x->walks = true;
+		begin_part(x, SPARE);
+	}
+	return e;
 }
 
 /* ---- the parts of a round ---- */
 
-static enum err choose(struct evict *x)
+/* Advance x->at to the next inode of this part.  ERR_NOENT at the end. */
+static enum err next_inode(struct evict *x)
 {
-	enum err e = holding_next(x->c.view, &x->at);
+	uint8_t from[INODE_ID_LEN];
+	struct bytes key, value;
+
+	if (x->walks)
+		return holding_next(x->c.view, &x->at);
+	if (!x->watched || !map_next(x->watched, ids_key(from, x->at), true, &key, &value))
+		return ERR_NOENT;
+	struct rd r = rd_of(key);
+
+	x->at = ids_rd_key_inode(&r);
+	return ERR_OK;
+}
+
+/* Queue the file in hand if it was just used.  Otherwise look_at_piece() needs to find a chunk. */
+static enum err queue_if_arriving(struct evict *x)
+{
+	struct victim v;
+	enum err e = read_use(x, &v);
+
+	if (e || v.used_ms < x->now_ms - ARRIVAL_MS)
+		return e == ERR_NOENT ? ERR_OK : e;
+	e = add_victim(x);
+	empty_hand(x);
+	return e;
+}
+
+static enum err choose_inode(struct evict *x, struct inode_id id)
+{
+	uint8_t key[INODE_ID_LEN];
+	enum verdict verdict;
+	const enum err e = take(x, id, &verdict);
+
+	if (e)
+		return e;
+	if (verdict == UNKNOWN_BELOW)
+		evict_doubt(x);
+	else if (verdict == STAYS)
+		evict_watch(x, id);
+	else if (!x->walks)
+		(void)map_del(x->watched, ids_key(key, id));
+	if (verdict == MAY_GO && is_below_asked(x, id))
+		return queue_if_arriving(x);
+	empty_hand(x);
+	return ERR_OK;
+}
+
+static enum err choose(struct evict *x, uint64_t now)
+{
+	if (x->walks)
+		x->surveyed_usec = now;
+	else if (now - x->surveyed_usec > SURVEY_USEC)
+		evict_doubt(x);
+	const enum err e = next_inode(x);
 
 	if (e != ERR_NOENT)
-		return e ? e : take(x, x->at);
+		return e ? e : choose_inode(x, x->at);
 	keep_oldest(x);
 	x->doomed = map_new();
 	begin_part(x, GATHER);
 	return x->doomed ? ERR_OK : fail(ERR_NOMEM);
 }
 
-/* A file that did not fit whole is had again in the next round, as long as that frees something. */
+/* I3.  A file that was used since it was queued is queued again for that use. */
+static enum err take_victim(struct evict *x, const struct victim *queued)
+{
+	enum verdict verdict;
+	struct victim v = *queued;
+	enum err e = take(x, queued->id, &verdict);
+
+	if (!e && verdict == MAY_GO && is_for_space(x))
+		e = read_use(x, &v);
+	if (verdict == STAYS)
+		evict_watch(x, queued->id);
+	if (verdict != MAY_GO || v.used_ms > queued->used_ms || !is_below_asked(x, queued->id))
+		empty_hand(x);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
 static enum err gather(struct evict *x)
 {
-	const bool full = map_count(x->doomed) == EVICT_PIECES_MAX;
-
-	if (x->next && !full)
-		x->last = x->victims[x->next - 1];
-	if (x->next < x->count && !full && x->gathered < x->bytes)
-		return take(x, x->victims[x->next++].id);
-	x->more |= full || x->next < x->count;
+	x->full = map_count(x->doomed) == EVICT_PIECES_MAX;
+	if (x->next < x->count && !x->full && x->gathered < x->bytes)
+		return take_victim(x, &x->victims[x->next++]);
 	begin_part(x, map_count(x->doomed) ? SEALERS : DROP);
 	return ERR_OK;
 }
@@ -315,9 +479,11 @@ static bool waits_for_sealers(const struct evict *x)
 
 static enum err spare(struct evict *x)
 {
-	const enum err e = holding_next(x->c.view, &x->at);
-
+	if (x->part == SEALERS)
+		x->walks = !x->is_surveyed;
 	x->part = SPARE;
+	const enum err e = next_inode(x);
+
 	if (e != ERR_NOENT)
 		return e ? e : take_staying(x, x->at);
 	x->part = SPARE_HELD;
@@ -339,13 +505,20 @@ static enum err spare_held(struct evict *x)
 	return x->c.view->bad;
 }
 
+/* A file that did not fit whole is had again in the next round, as long as that frees something. */
 static void end_round(struct evict *x)
 {
-	x->done = x->dropped || !x->next ? x->last : x->victims[x->next - 1];
-	if (x->bytes && x->more)
+	x->next -= x->full && x->dropped;
+	if (x->has_surveyed && x->next && victim_compare(&x->victims[x->next - 1], &x->done) > 0)
+		x->done = x->victims[x->next - 1];
+	const bool ran_out = x->next == x->count;
+
+	if (!x->bytes || (ran_out && x->has_surveyed && !x->more))
+		end(x);
+	else if (ran_out)
 		evict_doubt(x);
 	else
-		end(x);
+		begin_round(x);
 }
 
 static enum err drop(struct evict *x, struct step *s)
@@ -386,7 +559,7 @@ static enum err advance(struct evict *x, struct step *s, uint32_t *looks)
 	if (x->version < x->file.versions.len)
 		return go_on_in_file(x, looks);
 	if (x->part == CHOOSE)
-		return choose(x);
+		return choose(x, s->now);
 	if (x->part == GATHER)
 		return gather(x);
 	if (x->part == DROP || !map_count(x->doomed))

@@ -13,7 +13,7 @@
 #include "replica/step/step.h"
 #include "replica/tree/holding.h"
 
-#define EVICT_FILES_MAX 16384 /* in one round */
+#define EVICT_FILES_MAX 16384 /* in the queue */
 #define EVICT_PIECES_MAX 131072
 #define EVICT_LOOKS 1024 /* at files and pieces, in one step */
 
@@ -23,7 +23,9 @@ struct evict_config {
 	struct view *view;
 	struct content *content;
 	void *arg;
-	bool (*may_go)(void *arg, struct inode_id file);
+	/* Also asked about directories.  The answer may turn to false only with evict_touched(),
+	 * evict_watch() or evict_doubt(). */
+	bool (*may_go)(void *arg, struct inode_id id);
 	/* Optional: called for each file that an eviction of UINT64_MAX bytes is asked for. */
 	enum err (*asked)(void *arg, struct inode_id file);
 };
@@ -37,6 +39,8 @@ void evict_spare(struct evict *x,
 		 const struct hash *name); /* that piece is relied on from now on */
 /* Report that a version that is being sealed takes over a piece. */
 void evict_reused(struct evict *x, const struct hash *name, uint64_t now);
+/* Report that a file is used, so its chunks may arrive. */
+void evict_watch(struct evict *x, struct inode_id id);
 void evict_touched(struct evict *x, struct inode_id id); /* by a record */
 bool evict_has_work(const struct evict *x); /* false also while it waits for a version's sealing */
 /* ACT_FREE for each piece that goes. */

@@ -2,6 +2,7 @@
 /* test_cache.c - the limits of the cache, streamed reads, and what an eviction must spare */
 #include "brakefix.h"
 #include "replica/node_impl.h"
+#include "replica/tree/history.h"
 
 #define SECOND (UINT64_C(1000) * 1000)
 #define FILE_BYTES (4 * PAIR_CHUNK)
@@ -235,6 +236,131 @@ static void eviction_spares_a_version_that_is_written_meanwhile(void **state)
 	}
 }
 
+static void eviction_spares_a_held_change(void **state)
+{
+	struct pair p;
+	struct node_stat st;
+	auto_wr manifest = {0};
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	hold(&p.a, EV_KEEP, INODE_ROOT);
+	const struct inode_id shared = pair_put(&p.b, "shared", contents(1));
+	const struct inode_id other = pair_put(&p.b, "other", contents(2));
+
+	rest(&p);
+	assert_int_equal(node_stat(p.b.node, shared, 0, &st), ERR_OK);
+	wr_bytes(&manifest, st.a.content);
+	const struct record change = {.kind = REC_CONTENT,
+				      .inode = other,
+				      .dot = {7, 7},
+				      .content = {.content = wr_view(&manifest)}};
+
+	assert_int_equal(history_hold(p.b.node->view, &change), ERR_OK);
+	hold(&p.b, EV_EVICT, INODE_ROOT);
+	rest(&p);
+	assert_int_equal(local_bytes(&p.b, shared), FILE_BYTES);
+	assert_int_equal(local_bytes(&p.b, other), 0);
+	pair_fini(&p);
+}
+
+/* Evict one file on B, and return the work that this took. */
+static uint64_t evict_one(struct pair *p)
+{
+	struct event ev = {.kind = EV_EVICT, .hold = {.inode = INODE_ROOT, .bytes = 1}};
+	const uint64_t before = view_work(p->b.node->view);
+
+	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
+	while (evict_is_busy(p->b.node->keep.evict))
+		assert_int_equal(pair_step(&p->b, &(struct event){.kind = EV_TICK}), ERR_OK);
+	return view_work(p->b.node->view) - before;
+}
+
+/* Write files "0", "1" and so on with those contents, let A keep them, and let B read some. */
+static void put_and_read(struct pair *p, struct side *writer, struct inode_id *ret, uint32_t count,
+			 uint32_t read)
+{
+	char name[16];
+
+	pair_init(p, ROLE_WRITER);
+	hold(&p->a, EV_KEEP, INODE_ROOT);
+	for (uint32_t k = 0; k < count; k++) {
+		(void)snprintf(name, sizeof(name), "%u", k);
+		ret[k] = pair_put(writer, name, contents(k));
+	}
+	rest(p);
+	for (uint32_t k = read; k-- > 0;) /* backwards, so that nothing is fetched ahead */
+		read_on_b(p, ret[k], k);
+}
+
+static void later_evictions_do_not_walk_the_tree(void **state)
+{
+	struct inode_id f[200];
+	struct pair p;
+
+	(void)state;
+	put_and_read(&p, &p.a, f, ARRAY_LEN(f), 3);
+	const uint64_t walk = evict_one(&p);
+
+	read_on_b(&p, f[1], 1);
+	read_on_b(&p, f[99], 99);
+	const struct inode_id order[] = {f[0], f[1], f[99]};
+
+	assert_int_equal(local_bytes(&p.b, f[2]), 0);
+	for (size_t k = 0; k < ARRAY_LEN(order); k++) {
+		assert_int_equal(local_bytes(&p.b, order[k]), FILE_BYTES);
+		assert_true(evict_one(&p) < walk / 10);
+		assert_int_equal(local_bytes(&p.b, order[k]), 0);
+	}
+	pair_fini(&p);
+}
+
+static void move(struct side *s, const char *name, struct inode_id to_dir)
+{
+	struct event ev = {.kind = EV_RENAME,
+			   .rename = {.from_dir = INODE_ROOT,
+				      .from = bytes_text(name),
+				      .to_dir = to_dir,
+				      .to = bytes_text(name)}};
+
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+}
+
+/* After the queue was made, its first file or a copy of it comes to be one that must stay. */
+static void a_queued_file_is_judged_again(void **state)
+{
+	enum { EDITED, COPIED, COPY_PINNED, COPY_MOVED, CHANGES };
+	struct inode_id f[3], dir, pinned;
+	struct pair p;
+
+	(void)state;
+	for (int change = 0; change < CHANGES; change++) {
+		put_and_read(&p, &p.b, f, ARRAY_LEN(f), ARRAY_LEN(f));
+		assert_int_equal(pair_mkdir(&p.b, "dir", &dir), ERR_OK);
+		assert_int_equal(pair_mkdir(&p.b, "pinned", &pinned), ERR_OK);
+		hold(&p.b, EV_PIN, pinned);
+		(void)pair_put(&p.b, "copy", contents(1));
+		move(&p.b, "copy", dir);
+		rest(&p);
+		(void)evict_one(&p);
+		assert_int_equal(local_bytes(&p.b, f[2]), 0);
+		pair_unlink(&p);
+		if (change == EDITED)
+			pair_edit(&p.b, "1", (struct bytes){contents(9).at, PAIR_CHUNK});
+		if (change == COPIED)
+			(void)pair_put(&p.b, "new", contents(1));
+		if (change == COPY_PINNED)
+			hold(&p.b, EV_PIN, dir);
+		if (change == COPY_MOVED)
+			move(&p.b, "dir", pinned);
+		rest(&p);
+		(void)evict_one(&p);
+		assert_int_equal(local_bytes(&p.b, f[1]), FILE_BYTES);
+		assert_int_equal(local_bytes(&p.b, f[0]), 0);
+		pair_fini(&p);
+	}
+}
+
 /* A pin's request comes back to the queue after the disk has filled. */
 static void a_waiting_pin_does_not_block_a_fetch(void **state)
 {
@@ -318,6 +444,9 @@ int main(void)
 		cmocka_unit_test(superseded_versions_go_before_current_ones),
 		cmocka_unit_test(a_file_that_was_edited_here_is_evicted),
 		cmocka_unit_test(eviction_spares_a_version_that_is_written_meanwhile),
+		cmocka_unit_test(eviction_spares_a_held_change),
+		cmocka_unit_test(later_evictions_do_not_walk_the_tree),
+		cmocka_unit_test(a_queued_file_is_judged_again),
 		cmocka_unit_test(a_waiting_pin_does_not_block_a_fetch),
 		cmocka_unit_test(a_full_helper_relays_and_stores_later),
 		cmocka_unit_test(the_stream_buffer_is_bounded),

@@ -504,6 +504,8 @@ static void test_damage_stops_an_eviction(void **state)
 	calm(&p);
 	spoil(&p.b, &p.a.pieces[0].name);
 	hold(&p.a, EV_EVICT, INODE_ROOT, true);
+	/* An unconfirmed directory makes it walk the tree a second time. */
+	assert_int_equal(pair_mkdir(&p.a, "late", &dir), ERR_OK);
 	for (int k = 0; k < 3; k++) /* it has chosen, and looks for what to spare */
 		tick(&p.a);
 	tick(&p.b);
