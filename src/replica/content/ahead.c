@@ -10,6 +10,7 @@
 #include "replica/tree/notes.h"
 
 #define NEAR_INODES 8 /* one that was made within so many after another is the next */
+#define NEAR_NAMES AHEAD_FILES /* the same by name; a longer step would skip a whole window */
 #define PASSED_MAX 1024 /* inodes of other directories, in one window */
 
 enum order { BY_NAME, BY_BIRTH, ORDERS };
@@ -148,12 +149,13 @@ static bool is_later(enum order o, const struct shown *s, const struct shown *th
 
 static bool is_next(struct ahead *a, enum order o, const struct shown *s, const struct shown *after)
 {
+	const uint32_t near = o == BY_NAME ? NEAR_NAMES : NEAR_INODES;
 	struct shown at = *after;
 	uint32_t passed = 0;
 
-	if (o == BY_NAME || !is_later(o, s, after))
-		return is_later(o, s, after);
-	for (uint32_t k = 0; k < NEAR_INODES && !go_on(a, o, &at, &passed); k++)
+	if (!is_later(o, s, after))
+		return false;
+	for (uint32_t k = 0; k < near && !go_on(a, o, &at, &passed); k++)
 		if (inode_equal(at.id, s->id))
 			return true;
 	return false;

@@ -38,6 +38,8 @@ static unsigned absent_of(int first, int step)
 	pair_run(&p);
 	for (int k = first; k >= 0 && k < COUNT; k += step)
 		absent += !read_whole(&p, f[k]);
+	if (absent > AHEAD_AFTER) /* no order was recognized, so nothing else was fetched */
+		assert_int_equal(p.b.pieces_count, absent);
 	pair_fini(&p);
 	return absent;
 }
@@ -60,12 +62,20 @@ static void test_here_and_there(void **state)
 	assert_int_equal(absent_of(0, 10), (COUNT + 9) / 10);
 }
 
+/* One in six triples of random reads is in the order of the names. */
+static void test_far_apart_by_name(void **state)
+{
+	(void)state;
+	assert_int_equal(absent_of(COUNT - 1, -(AHEAD_FILES + 1)), 4);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_as_they_are_listed),
 		cmocka_unit_test(test_by_name),
 		cmocka_unit_test(test_here_and_there),
+		cmocka_unit_test(test_far_apart_by_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
