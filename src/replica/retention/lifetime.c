@@ -101,6 +101,9 @@ static enum collect_class by_age(const struct lifetime *l, const struct history_
 
 	if (alert_rows_protects(l->view, version->inode, replaced ? ended : (struct stamp){0, 0}))
 		return COLLECT_ALERT;
+	/* A held edit keeps a removed file on other members, and they show all its heads. */
+	if (!replaced && history_has_held(l->view, version->inode))
+		return COLLECT_HELD;
 	if (version->since_ms >= l->cutoff_ms && !thinned)
 		return version->since_ms < l->wall_cutoff_ms ? COLLECT_CLOCK : COLLECT_RETAINED;
 	if (l->patient &&
@@ -165,7 +168,7 @@ enum collect_class lifetime_of_removed(const struct lifetime *l, const struct in
 	if (class != COLLECT_GARBAGE)
 		return class;
 	/* Members of the first release show a disputed file.  tree/forget.c decides about it. */
-	if (reg_fate(l->view, file, &place) != FATE_GONE)
+	if (!l->alone && reg_fate(l->view, file, &place) != FATE_GONE)
 		return COLLECT_UNSTABLE;
 	while (cells_links_next(l->view, &links, &link))
 		for (uint32_t k = 0; k < link.count; k++)

@@ -262,6 +262,13 @@ enum err history_hold(struct view *v, const struct record *r)
 	return v->bad;
 }
 
+bool history_has_held(struct view *v, struct inode_id file)
+{
+	const struct rkey k = key_inode(ROW_HELD, file);
+
+	return rows_any(v, &k);
+}
+
 /* Raise *since_ms to the date at which a name of a file was removed.  False: it is not known. */
 static bool date_removal(struct view *v, const struct link_row *l, int64_t *since_ms)
 {

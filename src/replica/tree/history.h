@@ -78,6 +78,9 @@ void history_forget(struct view *v, const struct inode_row *i);
 
 /* ---- asked ---- */
 
+/* Return true if a bundle that is held or quarantined has a version of a file. */
+bool history_has_held(struct view *v, struct inode_id file);
+
 /* Versions of inode, stamps falling, those with a clock <= t; begun by history_versions(). */
 struct walk history_versions(struct inode_id inode, uint64_t t);
 bool history_versions_next(struct view *v, struct walk *w, struct history_version *ret);
