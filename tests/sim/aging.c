@@ -260,9 +260,9 @@ static void describe_garbage(struct simnode *n, const struct block *block, char 
 	for (unsigned k = 0; k < COLLECT_CLASSES; k++)
 		if (reasons[k] && report.last.bytes[k] > report.last.bytes[most])
 			most = k;
-	snprintf(why, size, "node %u: a %s keeps garbage block %02x%02x, for %s", n->no,
-		 n->role == ROLE_HELPER ? "helper" : "member", block->name.b[0], block->name.b[1],
-		 reasons[most]);
+	(void)snprintf(why, size, "node %u: a %s keeps garbage block %02x%02x, for %s", n->no,
+		       n->role == ROLE_HELPER ? "helper" : "member", block->name.b[0],
+		       block->name.b[1], reasons[most]);
 }
 
 bool aging_is_clean(struct world *w, char *why, size_t size)

@@ -29,7 +29,7 @@
 #include "replica/content/content_impl.h"
 #include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
-#include "replica/tree/alert_rows.h"
+#include "replica/tree/alerts.h"
 #include "simnode.h"
 #include "tree.h"
 
@@ -243,7 +243,7 @@ void needed_check(struct simnode *n)
 	for (uint32_t k = 0; t && k < t->count; k++) {
 		const struct leaf *l = &t->at[k];
 
-		snprintf(text, sizeof(text), "/%s", l->path);
+		(void)snprintf(text, sizeof(text), "/%s", l->path);
 		require(n, (struct bytes){l->content, l->content_len}, true, text);
 	}
 	tree_drop(t);
@@ -288,9 +288,9 @@ static void supply_later(struct simnode *n, const struct hash *name)
 {
 	struct timer *t = world_timer_of(n, TIMER_SUPPLY, SUPPLY_USEC);
 
-	t->bytes = malloc(sizeof(*name));
+	t->bytes = malloc(HASH_LEN);
 	assert(t->bytes);
-	memcpy(t->bytes, name, sizeof(*name));
+	memcpy(t->bytes, name->b, HASH_LEN);
 }
 
 void needed_missing(struct simnode *n, const struct hash *name)
@@ -415,7 +415,11 @@ static bool is_in_alert(const struct simnode *collector, struct seen *in, const 
 {
 	struct world *w = collector->w;
 	const uint32_t limits = w->p->nodes[collector->no].brake;
+	struct alert alert;
 
+	/* An author does not count its own young files, so it may have no alert when others do. */
+	if (alerts_next(node_view(collector->node), NULL, &alert))
+		return false;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (is_judged(n) && n->config.brake.warn && w->p->nodes[n->no].brake == limits &&
 		    !n->stale && node_settled(n->node) && oracle_holds(n, in) &&

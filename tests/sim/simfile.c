@@ -295,7 +295,7 @@ void simfile_space(struct simnode *n)
 
 /* ---- contents ---- */
 
-/* A conflict copy cannot be written to whose version has been set aside since it was opened. */
+/* A conflict copy cannot be written to whose version was set aside or has expired meanwhile. */
 static bool may_refuse(struct simnode *n, uint64_t file, enum err e)
 {
 	const struct inode_id id = shadow_of(n, file)->inode;
@@ -304,7 +304,7 @@ static bool may_refuse(struct simnode *n, uint64_t file, enum err e)
 
 	return may_fail(n, e) || (e == ERR_STALE && inode_derived(id) &&
 				  view_born(node_view(n->node), id, &born) == ERR_NOENT &&
-				  node_aside(n->node, &some, 1));
+				  (n->w->p->collects || node_aside(n->node, &some, 1)));
 }
 
 static void shadow_changed(struct simnode *n, struct shadow *s)

@@ -7,6 +7,7 @@
  * unless its disk gave it others than it had been given.
  */
 #include "siminbox.h"
+#include "blocks.h"
 #include "keeping.h"
 #include "liar.h"
 #include "oracle.h"
@@ -62,6 +63,10 @@ static void on_data(struct simnode *n, uint64_t peer, struct blob *message)
 	oracle_name(n->w, message, &ev.piece.name);
 	if (!node_expects(n->node, peer, &ev.piece.name, &ev.piece.kind)) {
 		ev.kind = EV_WRONG_PIECE; /* also what is rotten */
+		/* The node takes it for a damaged copy of a requested block of the same size.  That
+		 * is rarely wrong, except where all chunks have one size. */
+		if (n->w->p->chunk && blocks_find(n->w, &ev.piece.name))
+			ev.piece.stored = 1;
 		step(n, &ev);
 		return;
 	}

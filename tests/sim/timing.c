@@ -100,7 +100,7 @@ static void check_report(struct simnode *n, const struct simnode *about)
 static void check_reports(struct world *w)
 {
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
-		if (!hears_all(n))
+		if (!hears_all(n) || n->role == ROLE_HELPER) /* members do not follow its clock */
 			continue;
 		for (struct simnode *other = w->nodes; other < w->nodes + w->count; other++)
 			if (other == n || hears(n, other))
