@@ -267,24 +267,49 @@ struct due { /* bundles taken from their queue that wait for a sync */
 	struct outgoing *list;
 };
 
-static void bundles_job(void *arg)
+/* Put a list that is not empty back at the front of its queue. */
+static void put_back(struct host *h, struct queue *q, struct outgoing *list)
 {
-	struct due *d = arg;
-	struct host *h = d->h;
+	struct outgoing *tail = list;
 
-	if (sync_for(h, d->list) == ERR_OK) {
-		send_list(h, d->list);
+	while (tail->next)
+		tail = tail->next;
+	(void)pthread_mutex_lock(&h->out_mutex);
+	tail->next = q->first;
+	if (!q->first)
+		q->last = &tail->next;
+	q->first = list;
+	(void)pthread_mutex_unlock(&h->out_mutex);
+}
+
+/* Sync and send a list that was taken.  Return false if it must wait for disk space. */
+static bool send_durably(struct host *h, struct outgoing *list)
+{
+	const enum err e = sync_for(h, list);
+
+	if (!e) {
+		send_list(h, list);
+	} else if (e == ERR_NOSPC) {
+		put_back(h, &h->bundles, list);
 	} else { /* the store is broken and has said so: nothing is published any more */
-		while (d->list) {
-			struct outgoing *next = d->list->next;
+		while (list) {
+			struct outgoing *next = list->next;
 
-			outgoing_free(d->list);
-			d->list = next;
+			outgoing_free(list);
+			list = next;
 		}
 	}
-	free(d);
 	done(h, &h->bundles);
-	hosthands_flush(h);
+	return e != ERR_NOSPC;
+}
+
+static void bundles_job(void *arg)
+{
+	const struct due d = *(struct due *)arg;
+
+	free(arg);
+	if (send_durably(d.h, d.list))
+		hosthands_flush(d.h);
 }
 
 static void bundles_flush(struct host *h)
@@ -302,9 +327,8 @@ static void bundles_flush(struct host *h)
 				return;
 			free(d);
 		}
-		if (sync_for(h, list) == ERR_OK)
-			send_list(h, list); /* without memory for a job: here and now */
-		done(h, &h->bundles);
+		if (!send_durably(h, list)) /* without memory for a job: here and now */
+			return;
 	}
 }
 
