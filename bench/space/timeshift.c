@@ -19,6 +19,7 @@
 static const _Atomic int64_t *seconds;
 static int (*real_gettime)(clockid_t, struct timespec *);
 static int (*real_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
+static int (*real_sleep)(clockid_t, int, const struct timespec *, struct timespec *);
 
 __attribute__((constructor)) static void setup(void)
 {
@@ -28,7 +29,8 @@ __attribute__((constructor)) static void setup(void)
 	seconds = mmap(NULL, sizeof(*seconds), PROT_READ, MAP_SHARED, fd, 0);
 	*(void **)&real_gettime = dlsym(RTLD_NEXT, "clock_gettime");
 	*(void **)&real_timedwait = dlsym(RTLD_NEXT, "pthread_cond_timedwait");
-	if (seconds == MAP_FAILED || !real_gettime || !real_timedwait)
+	*(void **)&real_sleep = dlsym(RTLD_NEXT, "clock_nanosleep");
+	if (seconds == MAP_FAILED || !real_gettime || !real_timedwait || !real_sleep)
 		abort();
 	(void)close(fd);
 }
@@ -51,5 +53,14 @@ int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex, const s
 	const struct timespec real = {.tv_sec = at->tv_sec - *seconds, .tv_nsec = at->tv_nsec};
 
 	return real_timedwait(cond, mutex, &real);
+}
+
+int clock_nanosleep(clockid_t clock, int flags, const struct timespec *at, struct timespec *left)
+{
+	struct timespec real = *at;
+
+	if (flags & TIMER_ABSTIME)
+		real.tv_sec -= *seconds;
+	return real_sleep(clock, flags, &real, left);
 }
 /* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
