@@ -163,10 +163,12 @@ static void reports(struct simnode *n, const char *text)
 		world_fail(n->w, "node %u: forgot too early", n->no);
 }
 
-/* Only a device that lacks a rule may be refused, and only if the history depends on it. */
+/* A device may be refused if it was removed, or if it lacks a rule that the history depends on. */
 static void refused(struct simnode *n, const struct action *a)
 {
 	world_say(n->w, "node %u is refused: %s", n->no, a->refused.text);
+	if (n->removed)
+		return;
 	if (n->config.rules || !n->w->inviter_had_disputes)
 		world_fail(n->w, "node %u: was refused: %s", n->no, a->refused.text);
 	(void)world_timer_of(n, TIMER_UPGRADE, world_about(n->w, SIM_SECOND));
