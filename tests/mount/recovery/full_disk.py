@@ -17,6 +17,7 @@ import pytest
 
 from devices import PEERFS, eventually, read, same, write
 from harness import Image
+from released import Released
 
 MIB = 1 << 20
 EXIT_NO_SPACE = 11
@@ -316,3 +317,25 @@ def a_btrfs_snapshot_takes_the_margin(make):
         a.start()
         assert read(a.path("g")) == b"new" and os.stat(a.path("f")).st_mtime == mtime
         assert "rebuilding" not in a.log_text()
+
+
+@on_each_disk
+def an_upgrade_frees_a_disk_that_the_first_release_filled(make, kind):
+    a = make("alpha", Released)
+    a.create()
+    files = {f"f{k}": random.randbytes(100) for k in range(300)}
+    for name, data in files.items():
+        write(a.path(name), data)
+    write(a.path("large"), random.randbytes(12 * MIB))
+    eventually(lambda: not a.status()["files_unsealed"], what="the new files")
+    os.unlink(a.path("large"))
+    a.run("umount", a.dir)
+    a.run("daemon", "stop")
+    a.install(os.path.dirname(PEERFS))
+    with small_disk(a, kind) as disk:
+        disk.fill()
+        a.start()
+        a.run("gc", a.dir, "--older-than", "0")
+        assert disk.used("packs") < MIB
+        write(a.path("new"), b"new")
+        assert all(read(a.path(name)) == data for name, data in files.items())
