@@ -98,7 +98,7 @@ static bool build(struct node *n)
 					node_device, on_changed,         node_clock_history_date,
 					on_also,     node_keep_touched,  node_clock_arrival,
 					on_wall,     node_clock_preceded};
-	const struct outbox_hooks outbox = {n, on_unsealed};
+	const struct outbox_hooks outbox = {n, on_unsealed, node_keep_ending};
 	const struct fetch_hooks fetch = {n, on_settled};
 
 	n->view = view_new(n->kv, &view);
@@ -382,7 +382,7 @@ static enum err replay_entry(struct node *n, const struct compact_entry *j, cons
 	case J_ROSTER:
 		e = roster_add(n->roster, body, &fresh);
 		node_refresh_keys(n);
-		return e;
+		return e || !fresh ? e : node_keep_roster_record(n, body);
 	case J_TOKEN:
 		return admit_replay(&n->step, body);
 	case J_BRAKE:

@@ -429,7 +429,7 @@ static bool is_thinned(void *node, const struct history_version *version, int64_
 {
 	struct node *n = node;
 
-	if (n->collect->job.kind == JOB_LISTING || node_tidy_has_old_member(n))
+	if (n->collect->job.kind == JOB_LISTING || node_has_old_member(n))
 		return thin_is_thinned(n->view, version);
 	if (n->collect->job.request.dry_run)
 		return thin_is_due(n->view, version, now_ms);
@@ -450,7 +450,8 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 	const int64_t keep_ms = n->config.keep_ms ? n->config.keep_ms : EXPIRY_DATE_UNKNOWN;
 	const int64_t age_ms = has_age ? MIN(request->older_than_ms, EXPIRY_DATE_UNKNOWN) : keep_ms;
 	const int64_t now_ms = request->trust_clock ? n->step.wall_ms : node_clock_expiry_ms(n);
-	struct lifetime lifetime = {.view = n->view,
+	struct lifetime lifetime = {.kv = n->kv,
+				    .view = n->view,
 				    .log = n->log,
 				    .roster = n->roster,
 				    .keepers = n->keep.keepers,
@@ -576,8 +577,10 @@ static void end_job(struct node *n, bool complete)
 		schedule(n, delay_usec(n));
 	if (job->result.has_suspects)
 		schedule(n, SUSPECTS_USEC);
-	if (!complete && kind == JOB_BACKGROUND)
+	if (!complete && kind == JOB_BACKGROUND) {
 		schedule(n, MAX(delay_usec(n), START_USEC));
+		c->rested_usec = n->step.now + START_USEC; /* an overdue expiry must wait, too */
+	}
 	if (!job->request.dry_run && !measures_state(job)) /* the state is out of date */
 		schedule(n, DELAY_MIN_USEC);
 	free_job(job);

@@ -150,6 +150,12 @@ struct node {
 	struct sink sink; /* of node_work_map() */
 };
 
+/* Return true if a member runs the first release. */
+static inline bool node_has_old_member(struct node *n)
+{
+	return roster_rules_lacking(n->roster) & n->config.rules & RULE_SEEN_REMOVAL;
+}
+
 /* node_identity.c */
 void node_device(void *node, uint64_t inc, char name[65]); /* struct view_hooks */
 enum err node_identity_rename(struct node *n, struct bytes name) MUST_USE; /* EV_DISPLAY_NAME */
@@ -254,6 +260,8 @@ enum err node_keep_replay_pin(struct node *n, struct bytes body) MUST_USE; /* J_
 enum err
 node_keep_begin(struct node *n) MUST_USE; /* at the start, and when the view was made again */
 enum err node_keep_roster(struct node *n) MUST_USE; /* it has grown */
+enum err node_keep_roster_record(struct node *n, struct bytes record) MUST_USE; /* was added */
+enum err node_keep_ending(void *node, struct inode_id file) MUST_USE; /* struct outbox_hooks */
 enum err node_keep_on_hold(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_copies(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_evict(struct node *n, struct event *ev) MUST_USE;
@@ -288,7 +296,6 @@ enum err node_tidy_tick(struct node *n) MUST_USE;
 enum err node_tidy_ack(struct node *n, struct event *ev) MUST_USE; /* EV_ACK */
 /* Return what this device may acknowledge, or NULL without memory.  The caller owns it. */
 struct vector *node_tidy_acked(struct node *n);
-bool node_tidy_has_old_member(struct node *n); /* one that runs the first release */
 uint64_t node_tidy_deadline(const struct node *n);
 
 #endif

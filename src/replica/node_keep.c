@@ -16,6 +16,7 @@
  */
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
+#include "replica/retention/custody.h"
 #include <stdio.h>
 
 #define PIN_NAMES_MAX 8 /* of one file */
@@ -300,6 +301,29 @@ enum collect_class node_keep_class(void *node, struct inode_id file)
 	if (copies_of(n, file) < keepers_wanted(n->keep.keepers))
 		return COLLECT_UNCOPIED;
 	return content_busy(n->content, file) ? COLLECT_KEPT : COLLECT_CACHE;
+}
+
+enum err node_keep_ending(void *node, struct inode_id file)
+{
+	struct node *n = node;
+	const struct keepers *keepers = n->keep.keepers;
+
+	if (!keepers_others(keepers) || copies_of(n, file) < keepers_wanted(keepers))
+		return ERR_OK;
+	return custody_note_confirmed(n->kv, n->view, file);
+}
+
+enum err node_keep_roster_record(struct node *n, struct bytes record)
+{
+	struct member_record decoded;
+	enum err e = member_decode(record, &decoded);
+
+	if (e)
+		return e;
+	if (custody_may_change(n->roster, &decoded, &n->config.device.pub))
+		e = custody_note_change(n->kv, log_held(n->log));
+	vector_unref(decoded.vec);
+	return e;
 }
 
 static enum err on_evict_asked(void *node, struct inode_id file)

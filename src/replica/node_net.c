@@ -58,7 +58,8 @@ static enum err take_record(struct node *n, struct bytes record, bool *any)
 	struct wr *w = step_entry(&n->step, J_ROSTER, &mark);
 	wr_bytes(w, record);
 	step_entry_end(&n->step, mark);
-	return step_sound(&n->step);
+	e = node_keep_roster_record(n, record);
+	return e ? e : step_sound(&n->step);
 }
 
 enum err node_net_part_with(struct node *n, struct peer *p, enum err why)

@@ -105,11 +105,6 @@ static bool busy(void *arg, struct inode_id id)
 	return content_busy(n->content, id) || (n->config.is_private && n->compact.running);
 }
 
-bool node_tidy_has_old_member(struct node *n)
-{
-	return roster_rules_lacking(n->roster) & n->config.rules & RULE_SEEN_REMOVAL;
-}
-
 static enum err remove_disputed(struct node *n)
 {
 	uint32_t budget = DISPUTES_PER_TICK;
@@ -118,7 +113,7 @@ static enum err remove_disputed(struct node *n)
 		return ERR_OK;
 	n->disputes_due = false;
 	const enum disputes disputes =
-		node_tidy_has_old_member(n) ? view_disputes(n->view) : DISPUTES_NONE;
+		node_has_old_member(n) ? view_disputes(n->view) : DISPUTES_NONE;
 
 	/* Readers rebuild too, because they must know the files that the writers will remove. */
 	if (disputes == DISPUTES_COLLECTED) {
@@ -146,7 +141,7 @@ static void note_disputes(struct node *n, const struct event *ev)
 	const bool changed =
 		n->step.acts->journal.len || ev->kind == EV_START || ev->kind == EV_RELEASE;
 
-	if (node_tidy_has_old_member(n) &&
+	if (node_has_old_member(n) &&
 	    (n->unsettled || (changed && view_depends_on_discards(n->view))))
 		n->disputes_due = true;
 }
@@ -162,7 +157,7 @@ static enum err tidy(struct node *n, const struct oldest *h, const struct vector
 				 .latest = latest,
 				 .busy = busy,
 				 .arg = n,
-				 .keep_disputed = node_tidy_has_old_member(n),
+				 .keep_disputed = node_has_old_member(n),
 				 .date = n->tidy_due <= n->step.now,
 				 .rows = TIDY_ROWS};
 	struct forgetting left;

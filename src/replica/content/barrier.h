@@ -8,8 +8,8 @@
  *
  * A close normally commits the draft, and the version's own clock is the barrier.  If an earlier
  * version of the inode is still being ingested, the draft gets its clock later.  The close then
- * takes a clock of its own and journals it (J_CLOSED), and the outbox places the version there.  The
- * same holds for a draft whose commit is delayed (appends.h).
+ * takes a clock of its own and journals it (J_CLOSED), and the outbox places the version there.
+ * The same holds for a draft whose commit is delayed (appends.h).
  *
  * A draft stops being a barrier when it cannot be published soon: its ingestion has failed, the
  * disk is full, or it is still uncommitted BARRIER_GRACE_USEC after it could have been committed.

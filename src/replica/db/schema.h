@@ -25,6 +25,7 @@
  * 7  BLAKE2b distinguishes the records of branches.
  * 8  Inodes, directories and the history hold wall-clock times beside their timestamps.
  * 9  The history records the bundle that ended a version, and the versions of held bundles.
+ *    The bundles that were held at a change of custody are recorded.
  */
 #define SCHEMA_VERSION 9
 
@@ -79,6 +80,8 @@
 	X(STATE_EXPIRY,     'w') /* node_clock: the expiry clock */ \
 	X(STATE_THIN,       'T') /* thin: since when and how far the history is thinned */ \
 	X(STATE_PIN,        'p') /* node_keep: pinned files and directories */ \
+	X(STATE_CONFIRMED,  'v') /* custody: ended versions that keepers had confirmed */ \
+	X(STATE_CUSTODY,    'o') /* custody: the bundles held when custody last changed */ \
 	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \
 	X(STATE_INVITATION, 't') /* admit: invitations that this device gave out */ \
 	X(STATE_FORK,       'f') /* log_fork: known forks */ \

@@ -26,6 +26,7 @@
  */
 #include "replica/retention/collect.h"
 #include "base/map.h"
+#include "replica/retention/custody.h"
 #include "replica/tree/conflicts.h"
 #include "replica/tree/past.h"
 #include "replica/tree/reg.h"
@@ -288,15 +289,17 @@ static enum err note_unstable(struct collect *c, const struct history_version *e
 static enum err mark_past(struct collect *c, const struct head *version,
 			  const struct history_version *ended, enum collect_class class)
 {
+	const bool confirmed = custody_is_confirmed(c->config.kv, version->o.dot);
 	const bool relied_on =
 		class > COLLECT_RETAINED || class == COLLECT_OPEN ||
-		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o) ||
+		lifetime_is_relied_on(&c->config.lifetime, ended->inode, &version->o, confirmed) ||
 		/* The nodes of a successor that has just arrived are not required. */
 		(may_have_inherited(c) && !is_within_horizon(c, ended->ender_in));
 	const struct reach mark = {.class = class & 15,
 				   .youth = youth_of(c, ended->since_ms) & 7,
 				   .relied_on = relied_on,
-				   .complete = needs_manifest(c, &version->o, class)};
+				   .complete = needs_manifest(c, &version->o, class),
+				   .confirmed = confirmed};
 	const bool retained = class == COLLECT_RETAINED || class == COLLECT_CLOCK;
 
 	if (c->config.block && class == COLLECT_GARBAGE) /* a listing has only live blocks */
@@ -305,8 +308,10 @@ static enum err mark_past(struct collect *c, const struct head *version,
 		c->result.oldest_ms = MIN(c->result.oldest_ms, ended->since_ms);
 	else if (retained)
 		c->result.has_suspects = true;
-	const enum err e = class == COLLECT_UNSTABLE ? note_unstable(c, ended) : ERR_OK;
+	enum err e = class == COLLECT_UNSTABLE ? note_unstable(c, ended) : ERR_OK;
 
+	if (confirmed && class == COLLECT_GARBAGE && !c->config.dry_run)
+		e = custody_forget_confirmed(c->config.kv, version->o.dot);
 	return e ? e : reachable_mark(c->reachable, version->content, mark);
 }
 

@@ -9,6 +9,7 @@
  */
 #include "replica/retention/lifetime.h"
 #include "codec/manifest.h"
+#include "replica/retention/custody.h"
 #include "replica/tree/alerts.h"
 #include "replica/tree/reg.h"
 #include "replica/tree/times.h"
@@ -16,16 +17,6 @@
 static bool is_self(const struct lifetime *l, const struct device_id *device)
 {
 	return memcmp(device, l->self, sizeof(*device)) == 0;
-}
-
-/* The role of a revoked device is not recorded, so it counts as a writer. */
-static bool removes_writer(const struct lifetime *l, const struct member_record *record)
-{
-	if (record->kind != MEMBER_REMOVE && record->kind != MEMBER_RETIRE)
-		return false;
-	const struct roster_member *member = roster_find(l->roster, &record->subject);
-
-	return !member || member->left == ROLE_NONE || member->left >= ROLE_WRITER;
 }
 
 void lifetime_read_roster(struct lifetime *l)
@@ -36,37 +27,41 @@ void lifetime_read_roster(struct lifetime *l)
 	l->doubt_ms = INT64_MIN;
 	l->has_lost_writer = false;
 	for (uint32_t k = 0; (record = roster_next_said(l->roster, &k, &hash));) {
-		const bool lost = removes_writer(l, record);
-		const bool own = is_self(l, &record->subject) &&
-				 (record->kind == MEMBER_KEEP || record->kind == MEMBER_ROLE);
-
-		l->has_lost_writer |= lost;
-		if (lost || own)
+		l->has_lost_writer |= custody_removes_writer(l->roster, record);
+		if (custody_may_change(l->roster, record, l->self))
 			l->doubt_ms = MAX(l->doubt_ms, record->wall_ms);
 	}
 }
 
+static struct where bundle_of(const struct lifetime *l, struct dot dot, struct where in)
+{
+	return in.seq ? in : log_where(l->log, dot);
+}
+
+/* The date covers versions that arrive after the change, and logs that have forked since. */
+static bool precedes_custody_change(const struct lifetime *l, const struct origin *version)
+{
+	return l->doubt_ms != INT64_MIN &&
+	       (version->time_ms - TIMES_TOLERANCE_MS <= l->doubt_ms ||
+		custody_was_held_at_change(l->kv, bundle_of(l, version->dot, version->in)));
+}
+
 bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
-			   const struct origin *version)
+			   const struct origin *version, bool confirmed)
 {
 	struct holding_rule rule;
 	struct device_id author;
 
-	if (!log_device(l->log, version->dot.inc, &author) || is_self(l, &author) ||
+	if (!log_device(l->log, version->dot.inc, &author) || (is_self(l, &author) && !confirmed) ||
 	    roster_role(l->roster, &author) == ROLE_NONE)
 		return true;
-	if (version->time_ms - TIMES_TOLERANCE_MS <= l->doubt_ms)
+	if (precedes_custody_change(l, version))
 		return true;
 	/* Without keepers, a later version may still use chunks of a writer that has left. */
 	if (l->has_lost_writer && !keepers_others(l->keepers))
 		return true;
 	return keepers_rule(l->keepers, l->self, &rule) &&
 	       !holding_stayed_outside(l->view, file, &rule, version->t);
-}
-
-static struct where bundle_of(const struct lifetime *l, struct dot dot, struct where in)
-{
-	return in.seq ? in : log_where(l->log, dot);
 }
 
 static bool is_stable(const struct lifetime *l, struct where in)

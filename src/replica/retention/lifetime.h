@@ -34,6 +34,7 @@ enum collect_class {
 };
 
 struct lifetime {
+	struct kv *kv;
 	struct view *view;
 	struct log *log;
 	struct roster *roster;
@@ -74,9 +75,10 @@ enum collect_class lifetime_of_removed(const struct lifetime *l, const struct in
 
 /*
  * Return true if other devices may rely on this one for a version that is no longer current: it
- * wrote the version, may have promised it as a keeper, or has outlived a device that did.
+ * wrote the version and no keeper has confirmed it, may have promised it as a keeper, or has
+ * outlived a device that did.
  */
 bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
-			   const struct origin *version);
+			   const struct origin *version, bool confirmed);
 
 #endif

@@ -256,8 +256,11 @@ static enum err mark_slot(struct reachable *r, struct slot *slot, const struct m
 	if (joined == slot->mark)
 		return ERR_OK;
 	slot->mark = joined & 0x3ffu;
+	struct reach below = unpack(joined);
+
+	below.confirmed = mark.confirmed;
 	/* A hostile entry may call a node a chunk, so the listing decides (I1). */
-	return slot->is_node ? enqueue(r, block, unpack(joined)) : ERR_OK;
+	return slot->is_node ? enqueue(r, block, below) : ERR_OK;
 }
 
 static enum err mark_late_node(struct reachable *r, const struct missing *node, struct reach mark)
@@ -304,7 +307,7 @@ static enum err mark_entry(struct reachable *r, const struct entry *entry, struc
 		r->hooks.block(r->hooks.arg, &entry->name);
 	struct slot *slot = find(r, &entry->name);
 
-	if (slot && !mark.relied_on && !unpack(slot->mark).relied_on)
+	if (slot && !mark.relied_on && !mark.confirmed && !unpack(slot->mark).relied_on)
 		mark.relied_on = was_sealed_here(r, entry);
 	const enum err e = slot ? mark_slot(r, slot, &block, mark) : ERR_OK;
 

@@ -18,6 +18,7 @@ struct reach {
 	unsigned reached : 1;
 	unsigned relied_on : 1; /* this device may have the last copy */
 	unsigned complete : 1; /* manifest nodes that are not here must be reported */
+	unsigned confirmed : 1; /* keepers have the blocks, whoever sealed them; is not stored */
 };
 
 struct reachable_hooks {

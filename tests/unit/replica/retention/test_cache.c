@@ -178,7 +178,55 @@ static void superseded_versions_go_before_current_ones(void **state)
 	pair_fini(&p);
 }
 
-/* The old version keeps only the chunk that the keeper has not confirmed. */
+static void own_versions_go_once_a_keeper_has_confirmed_them(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	hold(&p.a, EV_KEEP, INODE_ROOT);
+	const struct inode_id f = pair_put(&p.b, "f", contents(1));
+
+	configure(&p.b, 7 * FILE_BYTES / 2, 100 * MIB);
+	for (uint32_t number = 2; number < 10; number++) {
+		rest(&p);
+		pair_edit(&p.b, "f", contents(number));
+		configure(&p.b, 7 * FILE_BYTES / 2, 100 * MIB);
+	}
+	rest(&p);
+	assert_true(stored_bytes(&p.b) <= 7 * FILE_BYTES / 2);
+	assert_int_equal(local_bytes(&p.b, f), FILE_BYTES);
+	assert_true(stored_bytes(&p.a) >= 9 * FILE_BYTES);
+	pair_fini(&p);
+}
+
+/* The author's clock makes the version look younger than the keeper's resignation. */
+static void a_former_keeper_retains_what_it_has_promised(void **state)
+{
+	struct event resign = {.kind = EV_KEEP, .hold.inode = INODE_ROOT};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	p.a.skew_ms = 20 * 60000;
+	hold(&p.b, EV_KEEP, INODE_ROOT);
+	(void)pair_put(&p.a, "f", contents(1));
+	rest(&p);
+	assert_int_equal(pair_step(&p.b, &resign), ERR_OK);
+	pair_edit(&p.a, "f", contents(2));
+	hold(&p.a, EV_KEEP, INODE_ROOT);
+	rest(&p);
+	pair_stop(&p.b);
+	pair_start(&p.b);
+	pair_link(&p);
+	rest(&p);
+	hold(&p.b, EV_EVICT, INODE_ROOT);
+	rest(&p);
+	assert_true(stored_bytes(&p.b) >= FILE_BYTES);
+	pair_fini(&p);
+}
+
+/* The first version is replaced before the keeper hears of it, so its own chunk stays. */
 static void a_file_that_was_edited_here_is_evicted(void **state)
 {
 	struct pair p;
@@ -191,7 +239,6 @@ static void a_file_that_was_edited_here_is_evicted(void **state)
 	struct node_stat st;
 	uint64_t local;
 
-	rest(&p);
 	assert_int_equal(node_stat(p.b.node, f, 0, &st), ERR_OK);
 	wr_bytes(&old, st.a.content);
 	pair_edit(&p.b, "f", (struct bytes){contents(2).at, PAIR_CHUNK});
@@ -202,7 +249,7 @@ static void a_file_that_was_edited_here_is_evicted(void **state)
 	assert_int_equal(node_local_bytes(p.b.node, wr_view(&old), &local), ERR_OK);
 	assert_int_equal(local, PAIR_CHUNK);
 	assert_int_equal(node_local_bytes(p.a.node, wr_view(&old), &local), ERR_OK);
-	assert_int_equal(local, FILE_BYTES);
+	assert_int_equal(local, FILE_BYTES - PAIR_CHUNK);
 	pair_fini(&p);
 }
 
@@ -442,6 +489,8 @@ int main(void)
 		cmocka_unit_test(streamed_blocks_are_not_held),
 		cmocka_unit_test(without_a_keeper_a_full_cache_streams),
 		cmocka_unit_test(superseded_versions_go_before_current_ones),
+		cmocka_unit_test(own_versions_go_once_a_keeper_has_confirmed_them),
+		cmocka_unit_test(a_former_keeper_retains_what_it_has_promised),
 		cmocka_unit_test(a_file_that_was_edited_here_is_evicted),
 		cmocka_unit_test(eviction_spares_a_version_that_is_written_meanwhile),
 		cmocka_unit_test(eviction_spares_a_held_change),
