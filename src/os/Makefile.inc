@@ -11,5 +11,6 @@ libsys_a_SOURCES += \
 	src/os/old_socket.c src/os/old_socket.h \
 	src/os/paths.c src/os/paths.h \
 	src/os/rand.c src/os/rand.h \
+	src/os/readers.c src/os/readers.h \
 	src/os/report.c src/os/report.h \
 	src/os/resolver.c src/os/resolver.h

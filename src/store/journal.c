@@ -34,6 +34,7 @@
 #include "store/journal.h"
 #include "base/format.h"
 #include "os/fdio.h"
+#include "os/readers.h"
 #include "os/report.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -47,8 +48,8 @@
 struct journal {
 	int dirfd;
 	struct segments *segments;
-	pthread_mutex_t sync_lock; /* I5; taken before file_lock */
-	pthread_rwlock_t file_lock; /* to replace the file, it is held for writing */
+	pthread_mutex_t sync_lock; /* I5; taken before readers are excluded */
+	struct readers readers; /* of the file; they are excluded while it is replaced */
 	int fd;
 	uint64_t first; /* offset of the first frame that is not given up */
 	uint64_t shift; /* offset minus position in the file */
@@ -67,6 +68,7 @@ struct window {
 	int fd;
 	uint64_t shift;
 	uint64_t size; /* the offset at which the file ends */
+	uint64_t sought; /* if not 0, only the frame that was written at this offset is valid */
 	uint8_t *b;
 	size_t room, len;
 	uint64_t off;
@@ -125,7 +127,8 @@ static enum err frame_at(struct window *w, uint64_t at, struct bytes *payload)
 	e = window_at(w, at, JOURNAL_HEAD + (size_t)len, &p);
 	if (e)
 		return e;
-	return journal_next((struct bytes){p, JOURNAL_HEAD + (size_t)len}, at, payload);
+	return journal_next((struct bytes){p, JOURNAL_HEAD + (size_t)len},
+			    w->sought ? w->sought : at, payload);
 }
 
 /* Whether a frame could start at offset at, or the file ends there. */
@@ -146,7 +149,8 @@ static enum err likely_at(struct window *w, uint64_t at, bool *ret)
  * ERR_DAMAGED when it is too much work to be sure that there is none. */
 static enum err search(struct window *w, uint64_t bad, uint64_t *at)
 {
-	struct window there = {.fd = w->fd, .shift = w->shift, .size = w->size};
+	struct window there = {
+		.fd = w->fd, .shift = w->shift, .size = w->size, .sought = w->sought};
 	uint64_t hashed = 0;
 	enum err e = ERR_OK;
 
@@ -234,7 +238,7 @@ static enum err is_tail(struct window *w, uint64_t bad)
 	return fail(ERR_DAMAGED);
 }
 
-/* Call it under sync_lock, or under file_lock where no sync can run. */
+/* Call it under sync_lock, or as a reader where no sync can run. */
 static enum err sync_file(struct journal *j, uint64_t end)
 {
 	if (journal_is_synced(j, end))
@@ -310,10 +314,10 @@ static enum err walk(struct journal *j, uint64_t from, segments_visitor *show, v
 enum err journal_walk(struct journal *j, uint64_t from, segments_visitor *show, void *arg,
 		      uint64_t *cut_bytes)
 {
-	(void)pthread_rwlock_rdlock(&j->file_lock);
+	readers_enter(&j->readers);
 	const enum err e = walk(j, from, show, arg, cut_bytes);
 
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_leave(&j->readers);
 	return e;
 }
 
@@ -353,9 +357,9 @@ enum err journal_review(struct journal *j, uint64_t from,
 }
 
 /* Without a header, segments are left-overs only if the file really starts with a frame. */
-static enum err check_no_header(const struct journal *j)
+static enum err check_no_header(const struct journal *j, uint64_t size)
 {
-	struct window w = window_of(j);
+	struct window w = {.fd = j->fd, .size = size};
 	struct bytes payload;
 
 	if (faccessat(j->dirfd, SEGMENTS_DIR, F_OK, 0) < 0)
@@ -363,7 +367,39 @@ static enum err check_no_header(const struct journal *j)
 	const enum err e = frame_at(&w, 0, &payload);
 
 	free(w.b);
-	return e == ERR_MALFORMED ? damaged_at(0) : e;
+	return e;
+}
+
+static enum err write_header(int fd, uint64_t first, uint64_t position)
+{
+	uint8_t header[SEGMENT_TAIL_HEADER];
+	const struct iovec part = {.iov_base = header, .iov_len = sizeof(header)};
+
+	segment_encode_tail(header, &(struct segment_tail){.first = first, .position = position});
+	return fdio_write(fd, &part, 1, 0);
+}
+
+/* Find the frame that follows the segments.  Its checksum identifies it anywhere in the file. */
+static enum err recover_header(const struct journal *j, uint64_t size, struct segment_tail *ret)
+{
+	struct segments *segments;
+	enum err e = segments_open(j->dirfd, SEGMENTS_ALL, true, j->broken, &segments);
+
+	if (e)
+		return e;
+	struct window w = {.fd = j->fd, .size = size, .sought = segments_state(segments).end};
+
+	segments_close(segments);
+	*ret = (struct segment_tail){.first = w.sought, .position = size};
+	if (w.sought)
+		e = search(&w, SEGMENT_TAIL_HEADER - 1, &ret->position);
+	free(w.b);
+	if (e || ret->position == size)
+		return e && e != ERR_DAMAGED ? e : damaged_at(0);
+	report(REPORT_WARN, "the header of the journal was damaged, and has been reconstructed");
+	if (!j->look) /* if this is lost, the next start searches again */
+		(void)!write_header(j->fd, ret->first, ret->position);
+	return ERR_OK;
 }
 
 /* Read the header, if there is one, and open the segments before the first frame. */
@@ -380,15 +416,17 @@ static enum err open_files(struct journal *j)
 		e = fdio_read_some(j->fd, header, sizeof(header), 0, &len);
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
-	if (segment_decode_tail((struct bytes){header, len}, &tail) == ERR_MALFORMED ||
-	    tail.position > size)
-		return damaged_at(0);
+	e = segment_decode_tail((struct bytes){header, len}, &tail);
+	if (e == ERR_NOENT)
+		e = check_no_header(j, size);
+	if (e == ERR_MALFORMED)
+		e = recover_header(j, size, &tail);
+	if (e || tail.position > size)
+		return e ? e : damaged_at(0);
 	j->first = tail.first;
 	j->shift = tail.first - tail.position;
 	j->end = j->ahead = size + j->shift;
-	e = j->first ? ERR_OK : check_no_header(j);
-	if (!e)
-		e = segments_open(j->dirfd, j->first, j->look, j->broken, &j->segments);
+	e = segments_open(j->dirfd, j->first, j->look, j->broken, &j->segments);
 	if (e)
 		return e;
 	if (!j->look)
@@ -407,7 +445,7 @@ enum err journal_open(int dirfd, bool look, atomic_bool *broken, struct journal 
 	j->broken = broken;
 	j->look = look;
 	(void)pthread_mutex_init(&j->sync_lock, NULL);
-	(void)pthread_rwlock_init(&j->file_lock, NULL);
+	readers_init(&j->readers);
 	enum err e = open_files(j);
 	if (e) {
 		journal_close(j);
@@ -426,7 +464,7 @@ void journal_close(struct journal *j)
 	segments_close(j->segments);
 	if (j->fd >= 0)
 		(void)close(j->fd);
-	(void)pthread_rwlock_destroy(&j->file_lock);
+	readers_fini(&j->readers);
 	(void)pthread_mutex_destroy(&j->sync_lock);
 	free(j);
 }
@@ -457,10 +495,10 @@ static enum err reserve(struct journal *j, size_t len)
 
 enum err journal_room(struct journal *j, size_t len)
 {
-	(void)pthread_rwlock_rdlock(&j->file_lock);
+	readers_enter(&j->readers);
 	const enum err e = reserve(j, len);
 
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_leave(&j->readers);
 	return e;
 }
 
@@ -505,20 +543,20 @@ static enum err append(struct journal *j, struct bytes payload, uint64_t *at)
 
 enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at)
 {
-	(void)pthread_rwlock_rdlock(&j->file_lock);
+	readers_enter(&j->readers);
 	const enum err e = append(j, payload, at);
 
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_leave(&j->readers);
 	return e;
 }
 
 enum err journal_read(struct journal *j, uint64_t at, void *to, size_t len)
 {
-	(void)pthread_rwlock_rdlock(&j->file_lock);
+	readers_enter(&j->readers);
 	const enum err e = at < j->first ? segments_read(j->segments, at, to, len)
 					 : fdio_read(j->fd, to, len, at - j->shift);
 
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_leave(&j->readers);
 	return e;
 }
 
@@ -552,23 +590,14 @@ struct segments *journal_segments(struct journal *j)
 
 uint64_t journal_bytes(struct journal *j)
 {
-	(void)pthread_rwlock_rdlock(&j->file_lock);
+	readers_enter(&j->readers);
 	const uint64_t bytes = j->end - j->shift - j->punched;
 
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_leave(&j->readers);
 	return bytes + segments_state(j->segments).bytes;
 }
 
-static enum err write_header(int fd, uint64_t first, uint64_t position)
-{
-	uint8_t header[SEGMENT_TAIL_HEADER];
-	const struct iovec part = {.iov_base = header, .iov_len = sizeof(header)};
-
-	segment_encode_tail(header, &(struct segment_tail){.first = first, .position = position});
-	return fdio_write(fd, &part, 1, 0);
-}
-
-/* The header lies within one sector, so a power cut leaves either the old or the new one. */
+/* If a power cut garbles the header, recover_header() finds what it was to say. */
 static enum err release_in_place(struct journal *j, uint64_t first)
 {
 	const uint64_t position = first - j->shift, hole_end = position / BLOCK * BLOCK;
@@ -582,16 +611,16 @@ static enum err release_in_place(struct journal *j, uint64_t first)
 	(void)pthread_mutex_lock(&j->sync_lock);
 	e = fdio_sync(j->fd, "journal", j->broken);
 	(void)pthread_mutex_unlock(&j->sync_lock);
-	(void)pthread_rwlock_wrlock(&j->file_lock);
+	readers_exclude(&j->readers);
 	j->first = first;
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_admit(&j->readers);
 	if (e || hole_end <= BLOCK ||
 	    fallocate(j->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, BLOCK,
 		      (off_t)(hole_end - BLOCK)) < 0)
 		return e; /* without holes, the space comes back with the next copy */
-	(void)pthread_rwlock_wrlock(&j->file_lock);
+	readers_exclude(&j->readers);
 	j->punched = hole_end - BLOCK;
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_admit(&j->readers);
 	return ERR_OK;
 }
 
@@ -636,7 +665,7 @@ static enum err switch_file(struct journal *j, struct copy *c)
 		e = fail(fdio_errno(errno));
 	if (e)
 		return e;
-	(void)pthread_rwlock_wrlock(&j->file_lock);
+	readers_exclude(&j->readers);
 	e = atomic_load(j->broken) ? fail(ERR_IO) : catch_up(j, c, j->asked);
 	if (!e && renameat(j->dirfd, JOURNAL_NEW, j->dirfd, "journal") < 0)
 		e = fail(fdio_errno(errno));
@@ -650,7 +679,7 @@ static enum err switch_file(struct journal *j, struct copy *c)
 		j->ahead = c->ahead;
 		j->punched = 0;
 	}
-	(void)pthread_rwlock_unlock(&j->file_lock);
+	readers_admit(&j->readers);
 	return e ? e : fdio_sync_dir(j->dirfd, "journal", j->broken);
 }
 

@@ -10,13 +10,14 @@
  * Only the tables are in memory.  A file is opened for each read, so any number of segments needs
  * no descriptors.
  *
- * I1  the list changes, and a file of the chain is replaced, only under the write lock
+ * I1  the list changes, and a file of the chain is replaced, only while readers are excluded
  * I2  a file is removed only when the rename that took it out of the chain is durable
  */
 #include "store/segments.h"
 #include "base/hash.h"
 #include "base/room.h"
 #include "os/fdio.h"
+#include "os/readers.h"
 #include "os/report.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -33,7 +34,7 @@
 struct segments {
 	int store_fd, dir_fd; /* dir_fd is -1 while the directory does not exist */
 	atomic_bool *broken;
-	pthread_rwlock_t lock; /* I1 */
+	struct readers readers; /* I1 */
 	struct segment *list;
 	uint32_t count, room;
 	_Atomic uint64_t end, horizon, bytes;
@@ -203,6 +204,8 @@ static enum err load(struct segments *s, uint64_t needed, bool read_only)
 	if (s->dir_fd < 0)
 		return needed ? damaged(0) : ERR_OK;
 	while (s->end < needed) {
+		if (needed == SEGMENTS_ALL && faccessat(s->dir_fd, name_of(s->end).text, F_OK, 0))
+			break;
 		const enum err e = load_next(s);
 
 		if (e)
@@ -225,7 +228,7 @@ enum err segments_open(int store_fd, uint64_t needed, bool read_only, atomic_boo
 		return fail(ERR_NOMEM);
 	s->store_fd = store_fd;
 	s->broken = broken;
-	(void)pthread_rwlock_init(&s->lock, NULL);
+	readers_init(&s->readers);
 	const enum err e = load(s, needed, read_only);
 
 	if (e) {
@@ -244,7 +247,7 @@ void segments_close(struct segments *s)
 		free(s->list[k].pages);
 	free(s->list);
 	fdio_cleanup(&s->dir_fd);
-	(void)pthread_rwlock_destroy(&s->lock);
+	readers_fini(&s->readers);
 	free(s);
 }
 
@@ -307,11 +310,11 @@ enum err segments_walk(struct segments *s, uint64_t *from, uint64_t to, segments
 	struct walk w = {.from = *from, .to = to, .visit = visit, .arg = arg};
 	enum err e = ERR_OK;
 
-	(void)pthread_rwlock_rdlock(&s->lock);
+	readers_enter(&s->readers);
 	for (uint32_t k = position_of(s, *from); !e && k < s->count && s->list[k].start < to; k++)
 		e = walk_segment(s, &w, &s->list[k]);
 	*from = MAX(*from, s->end);
-	(void)pthread_rwlock_unlock(&s->lock);
+	readers_leave(&s->readers);
 	wr_fini(&w.page);
 	return e;
 }
@@ -431,7 +434,7 @@ enum err segments_add(struct segments_writer *w, uint64_t body_at, uint8_t kind,
 	return w->page.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
-/* Put the writer's segment into the chain.  Call it under the write lock. */
+/* Put the writer's segment into the chain.  Call it while readers are excluded. */
 static enum err replace(struct segments *s, struct segments_writer *w)
 {
 	const uint32_t first = position_of(s, w->segment.start);
@@ -471,9 +474,9 @@ enum err segments_commit(struct segments_writer *w, uint64_t end, uint64_t horiz
 		return e;
 	if (fdatasync(w->fd) < 0) /* nothing depends on the file yet, so the store stays usable */
 		return fail(fdio_errno(errno));
-	(void)pthread_rwlock_wrlock(&s->lock);
+	readers_exclude(&s->readers);
 	e = replace(s, w);
-	(void)pthread_rwlock_unlock(&s->lock);
+	readers_admit(&s->readers);
 	return e ? e : remove_obsolete(s);
 }
 

@@ -19,6 +19,8 @@ struct segments_writer;
 /* Receive a frame's payload, or one entry of a segment, with its offset and the offset after it. */
 typedef enum err segments_visitor(void *arg, uint64_t at, struct bytes payload, uint64_t next);
 
+#define SEGMENTS_ALL UINT64_MAX /* for needed: as many as follow each other */
+
 /*
  * Open the segments that cover the journal up to offset needed.  Unless read_only is set, remove
  * all others.  store_fd is borrowed until segments_close().  Returns ERR_DAMAGED if one is missing.

@@ -442,7 +442,7 @@ static void test_an_old_draft_is_still_verified(void **state)
 
 static void test_damage_is_reported_and_nothing_is_cut(void **state)
 {
-	static const char *const files[] = {"segments/0000000000000000", "journal"};
+	static const char segment[] = "segments/0000000000000000";
 
 	(void)state;
 	begin(false, 1);
@@ -452,16 +452,36 @@ static void test_damage_is_reported_and_nothing_is_cut(void **state)
 	struct wr before = describe();
 
 	host_close(host);
-	for (unsigned k = 0; k < 6; k++) {
-		const off_t at = k % 3 * 17;
+	for (unsigned k = 0; k < 4; k++) {
+		const char *file = k < 3 ? segment : "journal";
+		const off_t at = k < 3 ? (off_t)k * 17 : 34; /* the journal's first frame */
 
-		flip_byte(in_store(files[k / 3]), at);
+		flip_byte(in_store(file), at);
 		paths_remove(in_store("index"));
 		assert_int_equal(host_open(&config, &host), ERR_DAMAGED);
-		flip_byte(in_store(files[k / 3]), at);
+		flip_byte(in_store(file), at);
 	}
 	OK(host_open(&config, &host));
 	assert_state(&before);
+	host_close(host);
+}
+
+static void test_a_damaged_header_is_reconstructed(void **state)
+{
+	(void)state;
+	begin(false, 1);
+	for (off_t at = 0; at < 28; at += 9) {
+		save(INODE_ROOT, "file", 100);
+		assert_true(host_settle(host, 60000));
+		(void)compact();
+		struct wr before = describe();
+
+		host_close(host);
+		flip_byte(in_store("journal"), at);
+		paths_remove(in_store("index"));
+		OK(host_open(&config, &host));
+		assert_state(&before);
+	}
 	host_close(host);
 }
 
@@ -497,6 +517,7 @@ int main(void)
 		cmocka_unit_test(test_collected_blocks_do_not_come_back),
 		cmocka_unit_test(test_an_old_draft_is_still_verified),
 		cmocka_unit_test(test_damage_is_reported_and_nothing_is_cut),
+		cmocka_unit_test(test_a_damaged_header_is_reconstructed),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
