@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
+# mypy: allow-untyped-calls
 """Measure the packs of an author and a keeper over a simulated year.
 
 Each day, the author replaces 5 % of the files with random bytes.  Retention is the default of 30

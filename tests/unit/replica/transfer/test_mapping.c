@@ -509,16 +509,11 @@ static void test_keys(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_ranges),
-		cmocka_unit_test(test_residency),
-		cmocka_unit_test(test_little_room),
-		cmocka_unit_test(test_inline),
-		cmocka_unit_test(test_known),
-		cmocka_unit_test(test_move_and_list_pieces),
-		cmocka_unit_test(test_works),
-		cmocka_unit_test(test_works_in_the_journal),
-		cmocka_unit_test(test_entries),
-		cmocka_unit_test(test_actions),
+		cmocka_unit_test(test_ranges),      cmocka_unit_test(test_residency),
+		cmocka_unit_test(test_little_room), cmocka_unit_test(test_inline),
+		cmocka_unit_test(test_known),       cmocka_unit_test(test_move_and_list_pieces),
+		cmocka_unit_test(test_works),       cmocka_unit_test(test_works_in_the_journal),
+		cmocka_unit_test(test_entries),     cmocka_unit_test(test_actions),
 		cmocka_unit_test(test_keys),
 	};
 
