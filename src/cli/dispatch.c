@@ -11,7 +11,10 @@
 #include <getopt.h>
 #include <sys/stat.h>
 
-enum { OPTION_HELP = 'h', OPTION_JSON = 256, OPTION_FIRST };
+enum { OPTION_ARGUMENT = 1, OPTION_HELP = 'h', OPTION_JSON = 256, OPTION_FIRST };
+
+/* Arguments are returned in order.  The digits make getopt_long() take "-30d" as one word. */
+static const char short_options[] = "-:h0::1::2::3::4::5::6::7::8::9::";
 
 /* Return true for --json and for the abbreviations that getopt_long() accepts. */
 static bool is_json_option(const char *word)
@@ -81,6 +84,11 @@ static enum exits report_option(const struct command *command, int result, const
 	return refuse_option(command, word);
 }
 
+static bool is_value(const struct command *command, int index)
+{
+	return bytes_equal(command_arg_kind(command, index), bytes_text("VALUE"));
+}
+
 /* Parse the options in words[1] and after.  The remaining words become the arguments. */
 static enum exits parse_options(int count, char **words, struct call *call, bool *wants_help)
 {
@@ -96,7 +104,14 @@ static enum exits parse_options(int count, char **words, struct call *call, bool
 					       NULL, OPTION_FIRST + i};
 	}
 	optind = 0;
-	while ((result = getopt_long(count, words, ":h", table, NULL)) != -1) {
+	call->args = words + 1;
+	while ((result = getopt_long(count, words, short_options, table, NULL)) != -1) {
+		const bool is_negative = result >= '0' && result <= '9';
+
+		if (is_negative && !is_value(call->command, call->count))
+			return refuse_option(call->command, (char[]){'-', (char)result, 0});
+		if (is_negative || result == OPTION_ARGUMENT)
+			call->args[call->count++] = words[optind - 1];
 		if (result == '?' || result == ':')
 			return report_option(call->command, result, words[optind - 1]);
 		if (result == OPTION_HELP)
@@ -105,8 +120,8 @@ static enum exits parse_options(int count, char **words, struct call *call, bool
 			continue;
 		call->values[result - OPTION_FIRST] = optarg ? optarg : "";
 	}
-	call->args = words + optind;
-	call->count = count - optind;
+	while (optind < count) /* after "--" */
+		call->args[call->count++] = words[optind++];
 	return EXIT_DONE;
 }
 
@@ -122,7 +137,11 @@ static enum exits check_count(const struct call *call)
 	}
 	for (int i = 0; i < call->count && !command->checks_count; i++)
 		if (!command_arg_kind(command, i).len)
-			return command_misuse(command, "unexpected argument \"%s\"", call->args[i]);
+			return command_misuse(
+				command, "unexpected argument \"%s\"%s", call->args[i],
+				i && is_value(command, i - 1) ? ". Put quotes around a value that "
+								"contains spaces, as in \"30 days\""
+							      : "");
 	return EXIT_DONE;
 }
 

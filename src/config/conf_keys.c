@@ -84,6 +84,7 @@ const struct conf_key conf_keys[] = {
 	 .unit_ms = VALUES_DAY,
 	 .fallback = "30",
 	 .zero_is_plain = true,
+	 .hint = "Write 0 to keep no history, or 36500 to keep it for 100 years",
 	 .max = 36500,
 	 .live = true,
 	 .doc = "How long earlier versions are kept"},

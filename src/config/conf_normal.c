@@ -198,24 +198,32 @@ static bool set_hours(struct conf_normal *n, const char *value)
 	return true;
 }
 
+static bool refuse_number(struct conf_normal *n, const struct conf_key *key)
+{
+	const bool in_days = key->unit_ms == VALUES_DAY;
+	const char *unit = in_days ? " of days" : key->unit_ms ? " of seconds" : "";
+
+	return refuse(n, "expected a whole number%s from %s to %s%s%s%s", unit,
+		      format_number(key->min).text, format_number(key->max).text,
+		      in_days ? ", such as 30, 90d or 2w" : "", key->hint ? ". " : "",
+		      key->hint ? key->hint : "");
+}
+
 static bool set_number(struct conf_normal *n, const struct conf_key *key, const char *value)
 {
 	const char *why = NULL;
-	const char *unit = !key->unit_ms                ? ""
-			   : key->unit_ms == VALUES_DAY ? " of days"
-							: " of seconds";
 	const uint64_t scale = key->unit_ms ? key->unit_ms : 1;
 	const bool is_off =
 		!key->min && !key->zero_is_plain &&
 		(values_is_unlimited(value) || text_is_one_of(bytes_text(value), "never"));
 	uint64_t number = 0;
 
+	/* The parser's reasons suggest hours and minutes, which a key in days would refuse. */
 	if (!is_off && !(key->unit_ms ? values_duration(value, key->unit_ms, &number, &why)
 				      : values_count(value, &number, &why)))
-		return refuse(n, "%s", why);
+		return key->unit_ms == VALUES_DAY ? refuse_number(n, key) : refuse(n, "%s", why);
 	if (number % scale || number / scale < key->min || number / scale > key->max)
-		return refuse(n, "expected a whole number%s from %s to %s", unit,
-			      format_number(key->min).text, format_number(key->max).text);
+		return refuse_number(n, key);
 	n->number = (uint32_t)(number / scale);
 	(void)snprintf(n->text, sizeof(n->text), "%" PRIu32, n->number);
 	return true;

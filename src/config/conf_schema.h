@@ -18,6 +18,7 @@ struct conf_key {
 	uint32_t min, max; /* NUMBER; RATE: min, but for 0 */
 	uint64_t unit_ms; /* of a NUMBER that is a duration */
 	bool zero_is_plain; /* 0 does not mean "unlimited" or "never", so those words are refused */
+	const char *hint; /* of a NUMBER: a sentence that follows a refusal; may be NULL */
 	bool live; /* conf_is_live() */
 	const char *const *choices; /* CHOICE */
 	const char *doc;

@@ -12,6 +12,7 @@
  *	DIR, FILE	any directory or file
  *	DEVICE		the name of a member
  *	KEY		a configuration key
+ *	VALUE		a configuration value; it may be a negative number
  *	COMMAND		the name of a command
  *	one|two		one of these words; the command checks that
  *

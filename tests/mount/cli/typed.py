@@ -25,6 +25,21 @@ def settings(device):
     return {s["key"]: (s["value"], s["default"]) for s in device.json("config", "list")["settings"]}
 
 
+def a_refused_retention_names_values_that_work(make):
+    a = make("alpha")
+    key = "folder.docs.keep_versions"
+    for value in "forever", "never", "off", "-1", "-30d":
+        a.run("config", "set", key, value, "--json", code=USAGE)
+        assert "such as 30, 90d or 2w. Write 0 to keep no history, or 36500" in a.error, a.error
+    a.run("config", "set", key, "30", "days", code=USAGE)
+    assert 'Put quotes around a value that contains spaces, as in "30 days"' in a.error, a.error
+    for value, days in {"90d": "90", "2w": "14", "0": "0", "36500": "36500",
+                        "30 days": "30"}.items():
+        assert a.json("config", "set", key, value)["value"] == days
+    a.run("config", "set", "-1", key, code=USAGE)
+    assert "has no option -1" in a.error, a.error
+
+
 def list_set_and_unset(make):
     """Settings are listed with their defaults, and a refused change alters nothing."""
     a = make("alpha")

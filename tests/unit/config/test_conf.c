@@ -157,7 +157,9 @@ static void test_refused_values(void **state)
 		"expected 1 to 64 bytes of UTF-8 without / or control characters";
 	static const char listen[] = "expected ADDRESS:PORT or [IPV6]:PORT";
 	static const char list[] = "expected HOST:PORT, or several separated by commas";
-	static const char days[] = "expected a whole number of days from 0 to 36,500";
+	static const char days[] =
+		"expected a whole number of days from 0 to 36,500, such as 30, 90d or 2w. Write 0 "
+		"to keep no history, or 36500 to keep it for 100 years";
 	static const char path[] = "expected a path that starts with / or ~/";
 	char programs[CONF_TEXT + 1] = "";
 
@@ -172,11 +174,17 @@ static void test_refused_values(void **state)
 	refuses_value("device", "beacons", "maybe", "expected yes or no");
 	refuses_value("log", "level", "wran", "expected error, warn, info or debug");
 	refuses_value("log", "level", "7", "expected error, warn, info or debug");
-	static const char duration[] = "expected a duration such as 90s, 1h30m or 7 days";
-
 	refuses_value("folder a", "keep_versions", "36501", days);
-	refuses_value("folder a", "keep_versions", "unlimited", duration);
-	refuses_value("folder a", "keep_versions", "never", duration);
+	refuses_value("folder a", "keep_versions", "unlimited", days);
+	refuses_value("folder a", "keep_versions", "never", days);
+	refuses_value("folder a", "keep_versions", "forever", days);
+	refuses_value("folder a", "keep_versions", "off", days);
+	refuses_value("folder a", "keep_versions", "-1", days);
+	refuses_value("folder a", "keep_versions", "3 fortnights", days);
+	refuses_value("folder a", "scrub", "soon",
+		      "expected a whole number of days from 0 to 3,650, such as 30, 90d or 2w");
+	refuses_value("folder a", "read_timeout", "soon",
+		      "expected a duration such as 90s, 1h30m or 7 days");
 	refuses_value("folder a", "keep_versions", "36h", days);
 	refuses_value("folder a", "read_timeout", "0",
 		      "expected a whole number of seconds from 1 to 3,600");
