@@ -157,7 +157,7 @@ def json_everywhere(make):
         assert ask(a, "wait", "docs")["done"]
     for command in "status why holders du fetch pin unpin versions restore".split():
         ask(a, command, a.path("f"))
-    for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub",
+    for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub", "gc",
                   "copies docs 1", "keep docs none", "role beta reader", "compatible docs no",
                   "daemon restart", "umount docs", "mount docs"]:
         ask(a, *words.split())
