@@ -100,8 +100,9 @@ struct host_health host_health(struct host *h)
 	}
 	ret.disk_full = !hosthealth_refill(h) || ret.index_error == ERR_NOSPC ||
 			(refused_usec && clock_usec() - refused_usec < REFUSAL_USEC);
-	/* These two follow from a stop or a full disk, and end with it. */
-	if (ret.stop || ret.index_error == ERR_NOSPC)
+	/* These two follow from a stop or a full disk, and end with it.  Damage is a cause. */
+	if ((ret.stop && !(ret.stop == HOST_STOP_INDEX && ret.index_error == ERR_DAMAGED)) ||
+	    ret.index_error == ERR_NOSPC)
 		ret.index_error = ERR_OK;
 	if (ret.stop || (ret.disk_full && ret.seal_error == ERR_NOSPC))
 		ret.seal_error = ERR_OK;

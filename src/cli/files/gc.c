@@ -6,12 +6,30 @@
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/status/show_space.h"
+#include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
+#include "os/clock.h"
+
+#define SILENT_WAIT_USEC 1000000 /* a longer wait for other devices is announced */
 
 static json_int_t signed_field(const json_t *object, const char *key)
 {
 	return json_integer_value(json_object_get(object, key));
+}
+
+/* Return the bytes that wait only for connected members.  A real run waits for those. */
+static json_int_t awaited_bytes(const json_t *retained)
+{
+	const json_t *members = json_object_get(retained, "members"), *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!field_is(member, "why", "behind"))
+			return 0;
+	}
+	return json_array_size(members) ? signed_field(retained, "unacknowledged") : 0;
 }
 
 /* Replace the daemon's counters by the number of bytes that the file system got back. */
@@ -19,22 +37,62 @@ static void sum_up(json_t *result, bool dry_run)
 {
 	static const char *const counters[] = {"returned_before", "returned", "journal_freed",
 					       "data_log_freed",  "garbage",  "dead"};
-	const json_int_t packs =
-		dry_run ? signed_field(result, "garbage") + signed_field(result, "dead")
-			: signed_field(result, "returned") -
-				  signed_field(result, "returned_before");
+	const json_int_t awaited = dry_run ? awaited_bytes(json_object_get(result, "retained")) : 0;
+	const json_int_t erased = signed_field(result, "garbage") + awaited;
+	const json_int_t packs = dry_run ? erased + signed_field(result, "dead")
+					 : signed_field(result, "returned") -
+						   signed_field(result, "returned_before");
 	const json_int_t freed = MAX(packs, 0) + signed_field(result, "journal_freed") +
 				 signed_field(result, "data_log_freed");
 
 	for (size_t i = 0; i < ARRAY_LEN(counters); i++)
 		(void)json_object_del(result, counters[i]);
 	(void)json_object_set_new(result, "freed", json_integer(freed));
+	(void)json_object_set_new(result, "erased", json_integer(erased));
+	(void)json_object_set_new(result, "awaited", json_integer(awaited));
 	(void)json_object_set_new(result, "dry_run", json_boolean(dry_run));
+}
+
+/* Merge the answer to one call into the result.  A real run can have two rounds. */
+static void merge(json_t *result, json_t *answer, bool dry_run)
+{
+	static const char *const sums[] = {"versions", "garbage"};
+
+	for (size_t i = 0; i < ARRAY_LEN(sums) && !dry_run; i++)
+		(void)json_object_set_new(answer, sums[i],
+					  json_integer(signed_field(result, sums[i]) +
+						       signed_field(answer, sums[i])));
+	(void)json_object_del(result, "next");
+	(void)json_object_del(result, "waits_for");
+	(void)json_object_update(result, answer);
+}
+
+/* Say on standard error which devices the daemon waits for. */
+static void announce_wait(const json_t *result)
+{
+	const json_t *member;
+	size_t i;
+
+	if (field_is(result, "waits_for", "lists")) {
+		(void)fputs("waiting for the members to list the contents that are in use\n",
+			    stderr);
+		return;
+	}
+	json_array_foreach(json_object_get(json_object_get(result, "retained"), "members"), i,
+			   member)
+	{
+		if (!field_is(member, "why", "behind"))
+			continue;
+		(void)fputs("waiting up to 30 seconds for ", stderr);
+		output_escaped(stderr, bytes_text(wording_member(member)));
+		(void)fputs(" to confirm the latest changes\n", stderr);
+	}
 }
 
 static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 {
 	struct progress bar = progress_start("Freeing");
+	uint64_t announce_usec = clock_usec() + SILENT_WAIT_USEC;
 	enum exits x;
 
 	do {
@@ -48,13 +106,13 @@ static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 				&answer);
 		if (x)
 			break;
-		if (!dry_run) /* there can be two rounds */
-			(void)json_object_set_new(answer, "versions",
-						  json_integer(signed_field(result, "versions") +
-							       signed_field(answer, "versions")));
-		(void)json_object_del(result, "next");
-		(void)json_object_update(result, answer);
+		merge(result, answer, dry_run);
 		json_decref(answer);
+		if (field_text(result, "waits_for")[0] && clock_usec() >= announce_usec) {
+			progress_end(&bar);
+			announce_wait(result);
+			announce_usec = UINT64_MAX;
+		}
 		bar.bytes = (uint64_t)MAX(signed_field(result, "returned") -
 						  signed_field(result, "returned_before"),
 					  0);
@@ -111,7 +169,7 @@ enum exits gc_run(const char *folder, const char *older_than, bool dry_run)
 		if (!x) {
 			(void)json_array_append(json_object_get(all, "folders"), result);
 			if (!output_is_json())
-				show_space_collected(result);
+				show_space_collected(result, older_than != NULL);
 			x = outcome(result);
 		}
 		json_decref(result);

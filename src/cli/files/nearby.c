@@ -9,9 +9,11 @@
 #include "base/format.h"
 #include "base/values.h"
 #include "cli/client/client.h"
+#include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/client/waiting.h"
 #include "cli/status/show.h"
+#include "cli/status/show_space.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "codec/manifest.h"
@@ -104,15 +106,82 @@ static enum exits evict_outcome(const char *path, const json_t *o)
 	return EXIT_DONE;
 }
 
+static bool is_blocked_by(const json_t *why, const char *what)
+{
+	const json_t *block;
+	size_t i;
+
+	json_array_foreach(json_object_get(why, "blocks"), i, block)
+	{
+		if (field_is(block, "what", what))
+			return true;
+	}
+	return false;
+}
+
+/* Return the main reason why a fetch is incomplete, with the way out, as a JSON string. */
+static json_t *fetch_obstacle(const char *path, const json_t *why)
+{
+	const uint64_t limit = field_number(json_object_get(why, "health"), "cache_size");
+	const json_t *space = json_object_get(why, "space");
+	const char *folder = field_text(why, "folder");
+	const bool too_large = is_blocked_by(why, "too large"),
+		   full = is_blocked_by(why, "cache full");
+
+	if (is_blocked_by(why, "paused"))
+		return json_sprintf("The folder is paused. Run: peerfs resume %s",
+				    output_quote(folder));
+	if (is_blocked_by(why, "offline") ||
+	    (!too_large && !full && is_blocked_by(why, "offline holder")))
+		return json_sprintf("No device that is known to have the contents is connected. "
+				    "Run: peerfs why %s",
+				    output_quote(path));
+	if (too_large)
+		return json_sprintf("Its size (%s) exceeds cache_size (%s). Raise "
+				    "folder.%s.cache_size, or run: peerfs pin %s",
+				    format_bytes(field_number(why, "size")).text,
+				    format_bytes(limit).text, folder, output_quote(path));
+	if (full && show_space_history_matters(space, limit))
+		return json_sprintf(
+			"%s of history leaves too little room in cache_size (%s). Pin the path, or "
+			"erase the history with: peerfs gc %s --older-than 0",
+			format_bytes(field_number(space, "history")).text, format_bytes(limit).text,
+			output_quote(folder));
+	if (full)
+		return json_sprintf(
+			"Files that cannot be evicted leave too little room in cache_size (%s). "
+			"Raise folder.%s.cache_size, or run: peerfs pin %s",
+			format_bytes(limit).text, folder, output_quote(path));
+	if (is_blocked_by(why, "no space"))
+		return json_sprintf(
+			"The disk has no free space beyond keep_free. Run: peerfs status %s",
+			output_quote(folder));
+	return json_sprintf("Either no connected device has the contents, or there is no room for "
+			    "them. Run: peerfs why %s",
+			    output_quote(path));
+}
+
+static enum exits fetch_failure(const char *path, const json_t *o)
+{
+	json_t *why;
+	enum exits x = client_once(false, "why", with_path(path, json_object()), &why);
+
+	if (x)
+		return x;
+	json_t *reason = fetch_obstacle(path, why);
+
+	x = client_fail(EXIT_NOT_HERE, "cannot fetch all of %s: %s incomplete. %s", path,
+			count_of(o, "absent", "file is", "files are").text,
+			reason ? json_string_value(reason) : "Run peerfs why on it.");
+	json_decref(reason);
+	json_decref(why);
+	return x;
+}
+
 static enum exits outcome(const char *command, const char *path, const json_t *o)
 {
 	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
-		return client_fail(EXIT_NOT_HERE,
-				   "cannot fetch all of %s: %s incomplete. Either no connected "
-				   "device has the contents, or they exceed cache_size and must be "
-				   "pinned. Run: peerfs why %s",
-				   path, count_of(o, "absent", "file is", "files are").text,
-				   output_quote(path));
+		return fetch_failure(path, o);
 	return strcmp(command, "evict") == 0 ? evict_outcome(path, o) : EXIT_DONE;
 }
 

@@ -35,7 +35,8 @@ static void check_store(json_t *problems, const json_t *facts)
 	const json_t *stopped = json_object_get(facts, "stopped");
 	json_t *p;
 
-	if (stopped) {
+	/* A damaged index that has stopped the folder is reported below, as the cause. */
+	if (stopped && !field_text(facts, "index_error")[0]) {
 		p = problem_add(problems, PROBLEM_STOPPED, "the folder has stopped: %s",
 				field_text(stopped, "text"));
 		problem_explain(p, "Nothing can be saved or synced, and reads may fail.");
@@ -51,8 +52,7 @@ static void check_store(json_t *problems, const json_t *facts)
 			   "size while it is being written. Removed files keep their space until "
 			   "their history expires.");
 		problem_fix(p, "To free contents that keepers have, run", "peerfs evict PATH");
-		problem_fix(p, "To erase removed files and old versions for good, run",
-			    "peerfs gc %s --older-than 0", output_quote(field_text(facts, "name")));
+		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
 		problem_fix(p, "Or free other space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
 	}
@@ -66,8 +66,8 @@ static void check_store(json_t *problems, const json_t *facts)
 	if (field_text(facts, "index_error")[0]) {
 		p = problem_add(problems, PROBLEM_INDEX, "the store's index cannot be used: %s",
 				field_text(facts, "index_error"));
-		problem_explain(p, "Reads and writes can fail. No data is lost, because the index "
-				   "can be rebuilt.");
+		problem_explain(p, "%s No data is lost, because the index can be rebuilt.",
+				stopped ? "The folder has stopped." : "Reads and writes can fail.");
 		problem_fix(p, "Run", "peerfs daemon restart");
 	}
 	if (field_text(facts, "seal_error")[0]) {
@@ -303,12 +303,6 @@ static void check_contents(json_t *problems, const json_t *folder)
 		p = problem_add(problems, PROBLEM_CONFLICTS, "%s to be resolved",
 				format_count(conflicts, "conflict needs", "conflicts need").text);
 		problem_fix(p, "Run", "peerfs conflicts");
-	}
-	if (field_flag(folder, "cache_full")) {
-		p = problem_add(problems, PROBLEM_CACHE_FULL,
-				"the store is larger than cache_size");
-		problem_explain(p, "Only contents that enough keepers have can be evicted.");
-		problem_fix(p, "To see what must stay", "peerfs du %s", output_quote(name));
 	}
 }
 
@@ -548,6 +542,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		check_adoption(problems, adoption);
 	}
 	check_contents(problems, folder);
+	show_space_check_cache(problems, folder);
 	check_working_set(problems, folder);
 	check_delays(problems, folder);
 	/* A former member can do nothing about the other devices. */

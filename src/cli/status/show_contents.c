@@ -78,8 +78,27 @@ static const struct {
 	 "status", FOLDER},
 };
 
+static void add_cache_limit(json_t *problems, const json_t *answer, bool too_large)
+{
+	const uint64_t limit = field_number(json_object_get(answer, "health"), "cache_size");
+	const char *folder = field_text(answer, "folder");
+	json_t *p = problem_add(problems, PROBLEM_CACHE_FULL,
+				"it %s cache_size (%s), so it can be read but not stored",
+				too_large ? "is larger than" : "does not fit into the rest of",
+				format_bytes(limit).text);
+
+	if (!too_large)
+		show_space_explain_cache(p, json_object_get(answer, "space"), limit, folder);
+	problem_fix(p, "To store it regardless, run", "peerfs pin %s",
+		    output_quote(field_text(answer, "path")));
+	problem_fix(p, "To raise the limit, run", "peerfs config set folder.%s.cache_size SIZE",
+		    folder);
+}
+
 static void add_obstacle(json_t *problems, const json_t *block, const json_t *answer)
 {
+	if (field_is(block, "what", "too large") || field_is(block, "what", "cache full"))
+		add_cache_limit(problems, answer, field_is(block, "what", "too large"));
 	for (size_t i = 0; i < ARRAY_LEN(obstacles); i++) {
 		if (!field_is(block, "what", obstacles[i].what))
 			continue;

@@ -5,6 +5,8 @@
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 
+#define HISTORY_SHARE 16 /* history above this fraction of cache_size is named as a cause */
+
 /* ---- the parts of a store ---- */
 
 static void print_part(const char *indent, uint64_t bytes, const char *text)
@@ -71,11 +73,21 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 		problem_fix(p, "On that device, run", "peerfs status");
 		return;
 	}
-	problem_explain(p,
-			"It has not been heard from%s%s, and edits that it makes offline may "
-			"need those versions.",
-			since_ms ? " since " : "", since_ms ? wording_time(since_ms).text : "");
-	problem_fix(p, "Connect it. If it is gone for good, run", "peerfs retire %s %s",
+	const char *admin = field_text(member, "admin");
+	char label[160] = "Connect it. If it is gone for good, run";
+
+	problem_explain(
+		p,
+		"It has not been heard from%s%s, and edits that it makes offline may "
+		"need those versions.%s",
+		since_ms ? " since " : "", since_ms ? wording_time(since_ms).text : "",
+		admin[0] ? "" : " Connect it. No other device is an admin, so none can remove it.");
+	if (!admin[0])
+		return;
+	if (!field_flag(member, "admin_is_self"))
+		(void)snprintf(label, sizeof(label),
+			       "Connect it. If it is gone for good, run on %s", admin);
+	problem_fix(p, label, "peerfs retire %s %s",
 		    output_quote(field_flag(member, "ambiguous")
 					 ? field_text(member, "device")
 					 : wording_member_word(member, NULL).text),
@@ -85,14 +97,16 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 static void add_blockers(json_t *problems, const json_t *retained, const char *folder,
 			 bool connected_too)
 {
+	uint64_t bytes = field_number(retained, "unacknowledged");
 	const json_t *member;
 	size_t i;
 
 	json_array_foreach(json_object_get(retained, "members"), i, member)
 	{
-		if (connected_too || !field_is(member, "why", "behind"))
-			add_blocker(problems, member, field_number(retained, "unacknowledged"),
-				    folder);
+		if (!connected_too && field_is(member, "why", "behind"))
+			continue;
+		add_blocker(problems, member, bytes, folder);
+		bytes = 0; /* it is the total for all members */
 	}
 	if (!field_flag(retained, "needs_admin"))
 		return;
@@ -102,9 +116,71 @@ static void add_blockers(json_t *problems, const json_t *retained, const char *f
 	problem_explain(p, "A helper needs an admin, or two writers, to tell it what is in use.");
 }
 
+/* Return an absent member for which "gc --older-than 0" would have to leave contents, or NULL. */
+static const json_t *erasure_blocker(const json_t *space)
+{
+	const json_t *retained = json_object_get(space, "retained_if_erased"), *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(retained, "members"), i, member)
+	{
+		if (field_number(retained, "unacknowledged") && field_is(member, "why", "absent"))
+			return member;
+	}
+	return NULL;
+}
+
+void show_space_offer_gc(json_t *problem, const json_t *space, const char *folder)
+{
+	const json_t *blocker = erasure_blocker(space);
+	char label[200] = "To erase removed files and old versions for good, run";
+
+	if (blocker)
+		(void)snprintf(
+			label, sizeof(label),
+			"To erase removed files and old versions for good, connect %s first, "
+			"then run",
+			wording_member(blocker));
+	problem_fix(problem, label, "peerfs gc %s --older-than 0", output_quote(folder));
+}
+
+bool show_space_history_matters(const json_t *space, uint64_t cache_size)
+{
+	return cache_size && field_number(space, "history") > cache_size / HISTORY_SHARE;
+}
+
+void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cache_size,
+			      const char *folder)
+{
+	if (show_space_history_matters(space, cache_size)) {
+		problem_explain(problem,
+				"History (removed files and old versions) takes %s, and current "
+				"files that cannot be evicted take %s. cache_size is %s.",
+				format_bytes(field_number(space, "history")).text,
+				format_bytes(field_number(space, "current")).text,
+				format_bytes(cache_size).text);
+		show_space_offer_gc(problem, space, folder);
+		return;
+	}
+	problem_explain(problem, "Pinned and kept files, and files with too few keepers, cannot be "
+				 "evicted.");
+	problem_fix(problem, "To see what must stay", "peerfs du %s", output_quote(folder));
+}
+
+void show_space_check_cache(json_t *problems, const json_t *folder)
+{
+	if (!field_flag(folder, "cache_full"))
+		return;
+	show_space_explain_cache(
+		problem_add(problems, PROBLEM_CACHE_FULL, "the store is larger than cache_size"),
+		json_object_get(folder, "space"), field_number(folder, "cache_size"),
+		field_text(folder, "name"));
+}
+
 static void check_streaming(json_t *problems, const json_t *folder)
 {
 	const char *name = field_text(folder, "name");
+	const json_t *space = json_object_get(folder, "space");
 	const bool by_size = field_is(folder, "streaming", "cache_size");
 
 	if (!field_text(folder, "streaming")[0])
@@ -112,6 +188,14 @@ static void check_streaming(json_t *problems, const json_t *folder)
 	json_t *p = problem_add(problems, PROBLEM_STREAMING,
 				"files from other devices are read without being stored");
 
+	if (by_size && show_space_history_matters(space, field_number(folder, "cache_size"))) {
+		problem_explain(
+			p,
+			"%s of history leaves no room in cache_size. They cannot be read offline.",
+			format_bytes(field_number(space, "history")).text);
+		show_space_offer_gc(p, space, name);
+		return;
+	}
 	problem_explain(p, "%s They cannot be read offline.",
 			by_size ? "Contents that cannot be evicted fill cache_size."
 				: "The disk has no free space beyond keep_free.");
@@ -120,10 +204,14 @@ static void check_streaming(json_t *problems, const json_t *folder)
 
 void show_space_diagnose(json_t *problems, const json_t *folder)
 {
+	const json_t *space = json_object_get(folder, "space");
+	const bool is_full = field_flag(folder, "disk_full") || field_flag(folder, "cache_full") ||
+			     field_text(folder, "streaming")[0];
+	const char *key = is_full && erasure_blocker(space) ? "retained_if_erased" : "retained";
+
 	check_streaming(problems, folder);
 	/* A connected member normally confirms within seconds. */
-	add_blockers(problems, json_object_get(json_object_get(folder, "space"), "retained"),
-		     field_text(folder, "name"), false);
+	add_blockers(problems, json_object_get(space, key), field_text(folder, "name"), false);
 }
 
 void show_space_usage(const json_t *answer)
@@ -157,8 +245,6 @@ static void print_retained(const json_t *retained, const char *folder)
 		 ""},
 		{"conflicts", "is the base of unresolved conflicts", "To list them", "conflicts",
 		 ""},
-		{"unacknowledged", "waits for other members to confirm its removal", NULL, NULL,
-		 ""},
 		{"open", "belongs to removed or replaced files that a program has open", NULL, NULL,
 		 ""},
 		{"unread", "may belong to versions that no connected device can describe",
@@ -177,14 +263,41 @@ static void print_retained(const json_t *retained, const char *folder)
 	}
 }
 
-void show_space_collected(const json_t *folder)
+/* Name the members that the unacknowledged versions wait for. */
+static void print_unacknowledged(const json_t *folder)
+{
+	const json_t *retained = json_object_get(folder, "retained");
+	const json_t *members = json_object_get(retained, "members"), *member;
+	const uint64_t bytes = field_number(retained, "unacknowledged");
+	size_t i;
+
+	if (field_number(folder, "awaited")) {
+		json_array_foreach(members, i, member)
+		{
+			output_say("  a real run first waits for %s to confirm the latest changes",
+				   wording_member(member));
+		}
+		return;
+	}
+	if (bytes && !json_array_size(members))
+		output_say("  not freed: %s waits for other members to confirm its removal",
+			   format_bytes(bytes).text);
+	json_t *problems = json_array();
+
+	add_blockers(problems, retained, field_text(folder, "name"), true);
+	problem_print_all(problems);
+	json_decref(problems);
+}
+
+void show_space_collected(const json_t *folder, bool shortens_history)
 {
 	const char *name = field_text(folder, "name");
 	const json_t *retained = json_object_get(folder, "retained");
 	const uint64_t freed = field_number(folder, "freed");
 	const uint64_t versions = field_number(folder, "versions");
 	const bool dry_run = field_flag(folder, "dry_run");
-	json_t *problems = json_array();
+	const bool is_helper = field_flag(json_object_get(folder, "space"), "helper");
+	const uint64_t erased = field_number(folder, "erased");
 
 	if (freed)
 		output_say("%s: %s %s", name, dry_run ? "would free about" : "freed",
@@ -197,13 +310,18 @@ void show_space_collected(const json_t *folder)
 			   dry_run         ? "would be"
 			   : versions == 1 ? "was"
 					   : "were");
-	if (dry_run && field_flag(json_object_get(folder, "space"), "helper"))
+	if (erased)
+		output_say("  %s of removed files and old versions %s be restored from this device",
+			   format_bytes(erased).text,
+			   dry_run ? "could then no longer" : "can no longer");
+	else if (dry_run && shortens_history && !is_helper) /* tiny files have no blocks to count */
+		output_say("  any removed file that is old enough could then no longer be restored "
+			   "from this device");
+	if (dry_run && is_helper)
 		output_say(
 			"  a helper finds its garbage only in a real run, by asking the members");
 	print_retained(retained, name);
-	add_blockers(problems, retained, name, true);
-	problem_print_all(problems);
-	json_decref(problems);
+	print_unacknowledged(folder);
 	output_say("  the store takes %s",
 		   format_bytes(field_number(json_object_get(folder, "space"), "total")).text);
 }

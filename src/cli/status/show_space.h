@@ -4,6 +4,8 @@
 #define SHOW_SPACE_H
 
 #include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
 
 /* Print the parts of a "space" object, one per line.  Print nothing if space is NULL. */
 void show_space_parts(const json_t *space, const char *indent);
@@ -14,7 +16,21 @@ void show_space_usage(const json_t *answer);
 /* Add the problems of a folder of "status" that concern its space. */
 void show_space_diagnose(json_t *problems, const json_t *folder);
 
-/* Print the result of gc for one folder. */
-void show_space_collected(const json_t *folder);
+/* Print the result of gc for one folder.  shortens_history is true if --older-than was given. */
+void show_space_collected(const json_t *folder, bool shortens_history);
+
+/* Add "peerfs gc --older-than 0" to a problem's fixes, and name an absent member that would block
+ * it.  space may be NULL. */
+void show_space_offer_gc(json_t *problem, const json_t *space, const char *folder);
+
+/* Return true if the history takes a considerable part of cache_size. */
+bool show_space_history_matters(const json_t *space, uint64_t cache_size);
+
+/* Add to a problem which contents fill cache_size, and the command that helps. */
+void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cache_size,
+			      const char *folder);
+
+/* Add a problem if a folder's store is larger than cache_size. */
+void show_space_check_cache(json_t *problems, const json_t *folder);
 
 #endif

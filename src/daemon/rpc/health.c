@@ -52,6 +52,8 @@ static void add_policy(struct host *host, json_t *object)
 		limited |= policy.up[i] || policy.down[i];
 	put_flag(object, "paused", policy.paused);
 	put_flag(object, "rate_limited", limited);
+	(void)json_object_set_new(object, "cache_size",
+				  json_integer((json_int_t)policy.cache_size));
 	put_flag(object, "cache_full",
 		 policy.cache_size && !host_space(host, &space) &&
 			 space.pack_bytes > policy.cache_size);
@@ -86,6 +88,11 @@ json_t *health_json(struct daemon *d, struct folder *f)
 	json_decref(folder);
 	health_add(d, f, object);
 	return object;
+}
+
+bool health_index_is_damaged(struct folder *f)
+{
+	return host_health(f->host).index_error == ERR_DAMAGED;
 }
 
 enum exits health_require(struct folder *f, struct folders_say *say)

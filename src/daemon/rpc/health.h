@@ -15,4 +15,8 @@ json_t *health_json(struct daemon *d, struct folder *f);
 /* If the folder has stopped, say so and return EXIT_FAILED.  Otherwise return EXIT_DONE. */
 enum exits health_require(struct folder *f, struct folders_say *say);
 
+/* Return true if a read has found damage in the index.  Optional walks should then be left out:
+ * each one logs the damage again, and a round of the collector would stop the folder. */
+bool health_index_is_damaged(struct folder *f);
+
 #endif

@@ -380,6 +380,36 @@ static void add_why(struct spot_of *p, json_t *o)
 	(void)json_object_set_new(o, "blocks", blocks);
 }
 
+static uint64_t number_in(const json_t *o, const char *key)
+{
+	return (uint64_t)json_integer_value(json_object_get(o, key));
+}
+
+/* Add an obstacle if cache_size has no room for the absent contents, even after evictions. */
+static void add_cache_limit(struct daemon *d, struct spot_of *p, json_t *o)
+{
+	const uint64_t limit = host_policy(p->f->host).cache_size;
+	const uint64_t absent = number_in(json_object_get(o, "absent"), "bytes");
+	const char *pin = json_string_value(json_object_get(o, "pin"));
+	const bool is_held =
+		json_is_true(json_object_get(o, "kept_here")) || (pin && strcmp(pin, "auto") != 0);
+	json_t *blocks = json_object_get(o, "blocks");
+	struct files_space files;
+
+	if (!limit || !absent || is_held || host_space(p->f->host, &files) ||
+	    files.pack_bytes + absent <= limit)
+		return;
+	if (number_in(o, "size") > limit) {
+		add_block(blocks, "too large", "");
+		return;
+	}
+	json_t *space = space_json(d, p->f);
+
+	if (number_in(space, "current") + number_in(space, "history") + absent > limit)
+		add_block(blocks, "cache full", "");
+	(void)json_object_set_new(o, "space", space);
+}
+
 static void add_older_version(const struct spot_of *p, const char *path, json_t *o)
 {
 	char command[PATH_MAX];
@@ -436,6 +466,7 @@ enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct
 		x = survey_of(p, path, ret, say);
 	if (p && !x) {
 		add_why(p, *ret);
+		add_cache_limit(d, p, *ret);
 		add_older_version(p, path, *ret);
 		add_faulty(d, p, json_object_get(*ret, "blocks"));
 		(void)json_object_set_new(*ret, "health", health_json(d, p->f));
@@ -660,7 +691,7 @@ static void add_safety(struct spot_of *p, json_t *o)
 
 	const bool all_kept = k->complete && k->complete == k->keepers;
 
-	if (!all_kept || p->counts.files <= SMALL_FOLDER_FILES)
+	if ((!all_kept || p->counts.files <= SMALL_FOLDER_FILES) && !health_index_is_damaged(p->f))
 		(void)!survey(p->f->host, &p->s, &s);
 	if (s.whole) {
 		put(o, "size", s.all.bytes);

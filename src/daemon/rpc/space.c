@@ -7,8 +7,8 @@
  * reported as not measured.
  *
  * peerfs gc collects, waits for connected members to acknowledge recent removals and collects again
- * if they had not, and then rewrites packs and the journal.  A helper waits for lists instead.
- *  The client carries the phase from call to call, so the daemon can
+ * if they had not, and then rewrites packs and the journal.  A helper waits for lists instead, and
+ * a dry run waits for neither.  The client carries the phase from call to call, so the daemon can
  * stop at any time, and an interrupted command leaves nothing behind.
  */
 #include "daemon/rpc/space.h"
@@ -63,14 +63,32 @@ static bool is_ambiguous(const struct node_member *members, uint32_t count, uint
 	return false;
 }
 
-static json_t *member_json(const struct node_member *m, bool ambiguous, const char *why,
-			   int64_t since_ms)
+/* Find an admin that could retire a member, preferably this device.  Return NULL if there is none.
+ */
+static const struct node_member *find_admin(const struct node_member *members, uint32_t count,
+					    uint32_t which)
 {
+	const struct node_member *admin = NULL;
+
+	for (const struct node_member *m = members; m < members + count; m++)
+		if (m != &members[which] && m->role == ROLE_ADMIN && !m->sheet &&
+		    (!admin || m->self || (m->connected && !admin->self)))
+			admin = m;
+	return admin;
+}
+
+static json_t *member_json(const struct node_member *members, uint32_t count, uint32_t which,
+			   const char *why, int64_t since_ms)
+{
+	const struct node_member *m = &members[which], *admin = find_admin(members, count, which);
 	char id[2 * sizeof(m->device.b) + 1];
 
 	ids_hex(BYTES_OF(m->device.b), id);
-	return json_pack("{s:o, s:s, s:b, s:s, s:I}", "name", tell_text(m->name), "device", id,
-			 "ambiguous", ambiguous, "why", why, "since_ms", (json_int_t)since_ms);
+	return json_pack("{s:o, s:s, s:b, s:s, s:I, s:o, s:b}", "name", tell_text(m->name),
+			 "device", id, "ambiguous", is_ambiguous(members, count, which), "why", why,
+			 "since_ms", (json_int_t)since_ms, "admin",
+			 tell_text(admin ? admin->name : ""), "admin_is_self",
+			 admin && admin->self);
 }
 
 static json_t *blockers_json(struct node *n, bool of_answer)
@@ -97,9 +115,8 @@ static json_t *blockers_json(struct node *n, bool of_answer)
 			since_ms = b->since_ms;
 		}
 		if (why)
-			(void)json_array_append_new(
-				list,
-				member_json(m, is_ambiguous(members, count, i), why, since_ms));
+			(void)json_array_append_new(list,
+						    member_json(members, count, i, why, since_ms));
 	}
 	free(members);
 	free(blockers);
@@ -129,6 +146,13 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	return object;
 }
 
+static uint64_t history_bytes(const uint64_t *bytes)
+{
+	return bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] + bytes[COLLECT_UNSTABLE] +
+	       bytes[COLLECT_CLOCK] + bytes[COLLECT_BASE] + bytes[COLLECT_HELD] +
+	       bytes[COLLECT_ALERT];
+}
+
 /* Divide the packs among the classes.  A class can have shrunk since it was measured, the cache
  * most likely, so each gets at most what the ones before it have left. */
 static void put_packs(json_t *object, const uint64_t *bytes, uint64_t stored, uint64_t dead)
@@ -138,10 +162,7 @@ static void put_packs(json_t *object, const uint64_t *bytes, uint64_t stored, ui
 		uint64_t bytes;
 	} parts[] = {
 		{"current", bytes[COLLECT_KEPT] + bytes[COLLECT_UNCOPIED] + bytes[COLLECT_OPEN]},
-		{"history", bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] +
-				    bytes[COLLECT_UNSTABLE] + bytes[COLLECT_CLOCK] +
-				    bytes[COLLECT_BASE] + bytes[COLLECT_HELD] +
-				    bytes[COLLECT_ALERT]},
+		{"history", history_bytes(bytes)},
 		{"cache", bytes[COLLECT_CACHE]},
 	};
 	uint64_t left = stored;
@@ -209,10 +230,51 @@ static bool claim_collector(struct folder *f)
 	       atomic_compare_exchange_strong(&f->collector_claimed_usec, &until, now + CLAIM_USEC);
 }
 
-static void measure(struct folder *f)
+/* Run a dry round, and return true if it has ended in time.  The caller has claimed the collector.
+ */
+static bool run_dry_round(struct folder *f, int64_t older_than_ms)
 {
 	struct event ev = {.kind = EV_COLLECT,
-			   .collect.request = {.older_than_ms = -1, .dry_run = true}};
+			   .collect.request = {.older_than_ms = older_than_ms, .dry_run = true}};
+
+	return !host_step(f->host, &ev) &&
+	       wait_for(&(struct run){.folder = f, .ticket = ev.collect.ticket}, MEASURE_MS,
+			is_collected);
+}
+
+/* Return true if status may advise erasing the history. */
+static bool is_short_of_space(struct folder *f)
+{
+	const uint64_t limit = host_policy(f->host).cache_size;
+	struct files_space space;
+
+	return host_health(f->host).disk_full ||
+	       (limit && !host_space(f->host, &space) && space.pack_bytes > limit / 2);
+}
+
+/* Describe what "gc --older-than 0" would have to leave.  Return NULL if that is not known, or if
+ * there is no history. */
+static json_t *measure_erasure(struct folder *f)
+{
+	struct node *n = host_node(f->host);
+	struct collect_report report;
+
+	host_lock(f->host);
+	node_collect_report(n, &report);
+	host_unlock(f->host);
+	if (!history_bytes(report.last.bytes) || !run_dry_round(f, 0))
+		return NULL;
+	host_lock(f->host);
+	node_collect_answer(n, &report);
+	json_t *retained = report.skipped ? NULL : retained_json(n, &report.last, true);
+
+	host_unlock(f->host);
+	return retained;
+}
+
+/* Bring the collector's report up to date.  Return the result of measure_erasure(), or NULL. */
+static json_t *measure(struct folder *f)
+{
 	const int64_t now_ms = host_wall_ms(f->host);
 	struct collect_report report;
 	struct node_counts counts;
@@ -223,18 +285,25 @@ static void measure(struct folder *f)
 	host_unlock(f->host);
 	const bool is_small = report.last.blocks + counts.inodes <= SMALL_STORE_ROWS;
 
-	if ((!is_small && llabs(now_ms - report.ended_ms) < MEASURE_AGE_MS) || !claim_collector(f))
-		return;
-	if (!host_step(f->host, &ev))
-		(void)wait_for(&(struct run){.folder = f, .ticket = ev.collect.ticket}, MEASURE_MS,
-			       is_collected);
+	if ((!is_small && llabs(now_ms - report.ended_ms) < MEASURE_AGE_MS) ||
+	    health_index_is_damaged(f) || !claim_collector(f))
+		return NULL;
+	json_t *erasure = run_dry_round(f, -1) && is_small && is_short_of_space(f)
+				  ? measure_erasure(f)
+				  : NULL;
+
 	f->collector_claimed_usec = 0;
+	return erasure;
 }
 
 json_t *space_json(const struct daemon *d, struct folder *f)
 {
-	measure(f);
-	return describe(d, f);
+	json_t *erasure = measure(f);
+	json_t *space = describe(d, f);
+
+	if (erasure)
+		(void)json_object_set_new(space, "retained_if_erased", erasure);
+	return space;
 }
 
 /* ---- peerfs gc ---- */
@@ -297,6 +366,22 @@ static void begin_rewrite(struct run *run, const struct space_request *request)
 	run->phase = PHASE_REWRITE;
 }
 
+/* Free the parts of the data log that are also in packs.  Return their size. */
+static uint64_t free_data_log(struct host *h, const struct space_request *request)
+{
+	struct files_space space;
+
+	if (!request->dry_run)
+		return request->older_than_ms ? host_trim_data_log(h) : host_erase_unsealed(h);
+	if (host_space(h, &space))
+		return 0;
+	host_lock(h);
+	const uint64_t unsealed = node_unsealed(host_node(h));
+
+	host_unlock(h);
+	return space.data_bytes - MIN(space.data_bytes, unsealed);
+}
+
 static enum err start(struct run *run, const struct space_request *request)
 {
 	struct host *h = run->folder->host;
@@ -311,9 +396,8 @@ static enum err start(struct run *run, const struct space_request *request)
 	if (!run->has_waited)
 		(void)json_object_set_new(run->answer, "returned_before",
 					  json_integer(reclaim_usage(host_reclaimer(h)).returned));
-	if (!request->dry_run && !run->has_waited)
-		put(run->answer, "data_log_freed",
-		    request->older_than_ms ? host_trim_data_log(h) : host_erase_unsealed(h));
+	if (!run->has_waited)
+		put(run->answer, "data_log_freed", free_data_log(h, request));
 	const enum err e = host_step(h, &ev);
 
 	if (!e) {
@@ -357,7 +441,7 @@ static enum err finish_round(struct run *run, const struct space_request *reques
 	run->folder->collector_claimed_usec = 0;
 	if (e)
 		return e;
-	if (!run->has_waited && has_connected_blocker(run->folder->host)) {
+	if (!request->dry_run && !run->has_waited && has_connected_blocker(run->folder->host)) {
 		run->phase = PHASE_ACKS;
 		run->ticket = clock_usec() + ACKS_USEC;
 		return ERR_OK;
@@ -428,6 +512,8 @@ static void put_end(const struct daemon *d, struct run *run)
 	const struct reclaim_usage packs = reclaim_usage(host_reclaimer(h));
 
 	(void)json_object_set_new(run->answer, "returned", json_integer(packs.returned));
+	if (run->phase == PHASE_ACKS || run->phase == PHASE_LISTS)
+		tell_put(run->answer, "waits_for", run->phase == PHASE_ACKS ? "acks" : "lists");
 	if (run->phase != PHASE_DONE) {
 		(void)json_object_set_new(run->answer, "next",
 					  json_pack("{s:i, s:b, s:I, s:I}", "phase",
@@ -437,8 +523,9 @@ static void put_end(const struct daemon *d, struct run *run)
 		return;
 	}
 	put(run->answer, "dead", packs.dead);
-	(void)json_object_set_new(run->answer, "space", space_json(d, run->folder));
+	/* host_health() shrinks the reserve to fit the smaller store, so it precedes the sizes. */
 	(void)json_object_set_new(run->answer, "disk_full", json_boolean(host_health(h).disk_full));
+	(void)json_object_set_new(run->answer, "space", space_json(d, run->folder));
 }
 
 /* Read the position of the client.  After a restart of the daemon, it starts again. */

@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: MIT
 """peerfs gc frees what it says, and status and du explain the space in a store."""
 
+import importlib
 import json
 import os
 import random
+import signal
 import subprocess
+import time
 
 from devices import eventually, helper, pair, read, write
+
+cache = importlib.import_module("two-cache")
 
 MIB = 1 << 20
 PARTS = ("current", "history", "cache", "garbage", "metadata", "recent_writes", "ignored",
@@ -55,6 +60,9 @@ def frees_history_when_asked(make):
     assert "of history is too recent" in text and "peerfs gc docs --older-than 0" in text, text
     assert gc(a, "--older-than", "1h")["versions"] == 0
     dry = gc(a, "--older-than", "0", "--dry-run")
+    assert dry["erased"] // MIB == 4, dry
+    text = a.run("gc", "--older-than", "0", "--dry-run")
+    assert "MiB of removed files and old versions could then no longer be restored" in text, text
     assert (dry["dry_run"], dry["freed"] // MIB) == (True, 4), dry
     assert packs_bytes(a) // MIB == 6
 
@@ -62,6 +70,16 @@ def frees_history_when_asked(make):
     assert done["freed"] // MIB == 4 and mib(done["space"], "current", "history") == [2, 0], done
     assert packs_bytes(a) // MIB == 2 and read(a.path("kept")) == kept
     assert a.run("gc", a.dir).startswith("docs: nothing was freed\n")
+
+
+def a_dry_run_warns_about_tiny_files(make):
+    a = make("alpha")
+    a.create()
+    save(a, "tiny", 4)
+    os.unlink(a.path("tiny"))
+    assert "no longer be restored" in a.run("gc", "--older-than", "0", "--dry-run")
+    assert "no longer be restored" not in a.run("gc", "--dry-run")
+    a.run("restore", a.path("tiny"))
 
 
 def refuses_bad_arguments(make):
@@ -89,7 +107,8 @@ def names_an_absent_member(make):
     for text in a.run("gc", code=3), a.run("status", "docs"), a.run("du", a.dir):
         text = " ".join(text.split())
         assert "MiB of old versions cannot be freed because of beta" in text, text
-        assert "peerfs retire beta docs" in text, text
+        assert "for good, run: peerfs retire beta docs" in text, text
+    assert a.run("gc", code=3).count(" MiB ") == 1
 
     a.run("retire", "beta", "docs")
     assert gc(a)["retained"]["members"] == []
@@ -101,5 +120,122 @@ def waits_for_a_connected_member(make):
     save(a, "file", 4 * MIB)
     assert gc(a)["space"]["recent_writes"] // MIB == 0
     os.unlink(a.path("file"))
-    assert gc(a, "--older-than", "0")["freed"] // MIB == 4
+    done = gc(a, "--older-than", "0")
+    assert mib(done, "freed", "erased") == [4, 4], done
     assert packs_bytes(a) // MIB == 0
+
+
+def only_a_real_run_waits_and_says_so(make):
+    a, b = pair(make)
+    save(a, "file", 4 * MIB)
+    gc(a)
+    pid = b.pid()
+    os.kill(pid, signal.SIGSTOP)  # it stays connected, and confirms nothing
+    try:
+        os.unlink(a.path("file"))
+        began = time.monotonic()
+        dry = gc(a, "--older-than", "0", "--dry-run")
+        assert time.monotonic() - began < 25  # the wait would take 30 seconds
+        assert mib(dry, "freed", "erased", "awaited") == [4, 4, 4], dry
+        text = a.run("gc", "--older-than", "0", "--dry-run")
+        assert "a real run first waits for beta" in text and text.count(" MiB") == 3, text
+        with subprocess.Popen(a.command(a.program, "gc", "--older-than", "0"), env=a.environ,
+                              stderr=subprocess.PIPE, text=True) as real:
+            line = real.stderr.readline()
+            real.kill()
+        assert line == "waiting up to 30 seconds for beta to confirm the latest changes\n", line
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def a_dry_run_counts_recent_writes(make):
+    a = make("alpha")
+    a.create()
+    save(a, "kept", 6 * MIB)
+    save(a, "removed", 8 * MIB)
+    assert gc(a, "--dry-run")["freed"] // MIB == 14
+    os.unlink(a.path("removed"))
+    dry, done = gc(a, "--older-than", "0", "--dry-run"), gc(a, "--older-than", "0")
+    assert abs(dry["freed"] - done["freed"]) < MIB // 2, (dry, done)
+
+
+def the_final_size_is_that_on_disk(make):
+    """The reserve shrinks with the store."""
+    a = make("alpha")
+    a.create()
+    save(a, "removed", 24 * MIB)
+    gc(a)
+    os.unlink(a.path("removed"))
+    done = gc(a, "--older-than", "0")
+    store = os.path.join(a.home, "data", "folders", "docs")
+    on_disk = int(subprocess.check_output(["du", "-sB1", store]).split()[0])
+    assert abs(done["space"]["total"] - on_disk) < MIB // 4, (done, on_disk)
+
+
+def retire_is_advised_only_where_it_works(make):
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    eventually(lambda: "gamma" in b.run("devices"), what="the third member")
+    save(b, "file", 4 * MIB)
+    a.stop()
+    c.stop()
+    eventually(lambda: not b.connected(), what="the end of the connections")
+    os.unlink(b.path("file"))
+    text = b.run("gc", "--older-than", "0", code=3)
+    assert "because of alpha" in text and "retire alpha" not in text, text
+    assert "No other device is an admin" in text, text
+    assert "run on alpha: peerfs retire gamma docs" in text and text.count(" MiB ") == 1, text
+
+
+def a_full_disk_names_the_absent_member(make):
+    a, b = make("alpha"), make("beta")
+    with cache.small_disk(b, "32m") as disk:
+        a.create()
+        b.join(a.invite())
+        save(b, "file", 4 * MIB)
+        gc(b)
+        a.stop()
+        eventually(lambda: not b.connected(), what="the end of the connection")
+        os.unlink(b.path("file"))
+        cache.fill(disk, 0)
+        eventually(lambda: "connect alpha first, then run: peerfs gc" in b.run("status", "docs"),
+                   what="the advice")
+        text = b.run("status", "docs")
+        assert "MiB of old versions cannot be freed because of alpha" in text, text
+        assert "peerfs retire" not in text, text
+
+
+def history_that_fills_the_cache_is_named(make):
+    a, b = pair(make, cache_size="4M")
+    save(a, "other", 2 * MIB)
+    save(b, "mine", 6 * MIB)  # there is no keeper, so this version must stay
+    os.unlink(b.path("mine"))
+    eventually(lambda: os.path.exists(b.path("other")), what="the other file")
+    eventually(lambda: mib(b.status()["space"], "history") == [6], what="the history")
+    size = f"{b.status()['space']['history'] * 10 // MIB / 10} MiB"
+    b.run("fetch", b.path("other"), code=6)
+    assert f"{size} of history leaves too little room in cache_size (4.0 MiB)" in b.error, b.error
+    for text in b.run("status", "docs"), b.run("why", b.path("other")):
+        assert f"History (removed files and old versions) takes {size}" in text, text
+        assert "peerfs gc docs --older-than 0" in text, text
+    gc(b, "--older-than", "0")
+    b.run("fetch", b.path("other"))
+
+
+def a_failed_fetch_names_one_cause(make):
+    a, b = pair(make, cache_size="2M")
+    cache.publish(a, b, {"large": 6 * MIB, "small": MIB})
+    b.run("fetch", b.path("large"), code=6)
+    assert "Its size (6.0 MiB) exceeds cache_size (2.0 MiB)" in b.error, b.error
+    assert f"peerfs pin {b.path('large')}" in b.error and "connected" not in b.error, b.error
+    text = b.run("why", b.path("large"))
+    assert "it is larger than cache_size (2.0 MiB)" in text and "peerfs pin" in text, text
+    b.run("pin", b.path("large"))
+    b.run("fetch", b.path("large"))
+    b.run("fetch", b.path("small"), code=6)
+    assert "Files that cannot be evicted leave too little room" in b.error, b.error
+    a.stop()
+    eventually(lambda: not b.connected(), what="the end of the connection")
+    b.run("fetch", b.path("small"), code=6)
+    assert "No device that is known to have the contents is connected" in b.error, b.error
