@@ -175,6 +175,14 @@ static void say_nonsense(struct conn *c, enum err why)
 	if (l->said_ms && now - l->said_ms < SAY_EVERY_MS)
 		return;
 	l->said_ms = now;
+	/* Without a folder there is no list of members, so the caller may well be one. */
+	if (why == ERR_REFUSED && !c->knocked) {
+		report(REPORT_INFO,
+		       "declined a connection from %s: it asks for a folder that is paused, still "
+		       "being opened, or not on this device",
+		       c->addr);
+		return;
+	}
 	report(REPORT_WARN,
 	       "refused a connection from %s: it is not a member (%s). If it should be one, check "
 	       "that it has joined and runs a compatible version",

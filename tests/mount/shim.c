@@ -12,6 +12,7 @@
  * SHIM_FS_TYPE       statfs() returns this hexadecimal type for paths that contain "/foreign"
  * SHIM_NO_FALLOCATE  fallocate() is not supported, as on exFAT
  * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
+ * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
  * SHIM_MOUNTS        setmntent() reads this file
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  */
@@ -27,6 +28,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/utsname.h>
@@ -132,11 +134,24 @@ int fallocate64(int fd, int mode, off64_t offset, off64_t len)
 	return -1;
 }
 
+static bool is_bad_file(int fd)
+{
+	const char *link = getenv("SHIM_BAD_FILE");
+	struct stat bad, file;
+
+	return link && stat(link, &bad) == 0 && fstat(fd, &file) == 0 &&
+	       bad.st_dev == file.st_dev && bad.st_ino == file.st_ino;
+}
+
 ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset)
 {
 	ssize_t (*real)(int, const struct iovec *, int, off64_t) = dlsym(RTLD_NEXT, __func__);
 	const char *flag = getenv("SHIM_REFUSE_BUNDLE");
 
+	if (is_bad_file(fd)) {
+		errno = EIO;
+		return -1;
+	}
 	if (!flag || count != 2 || parts[0].iov_len != FRAME_HEAD ||
 	    *(const uint8_t *)parts[1].iov_base != OWN_BUNDLE || access(flag, F_OK) < 0)
 		return real(fd, parts, count, offset);

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: MIT
 """two-status - status names every condition of a folder, with a command that fixes it"""
 
+import contextlib
 import errno
 import json
 import os
 import random
-import resource
 import shlex
 import shutil
 import signal
@@ -13,11 +13,12 @@ import subprocess
 
 import pytest
 
-from devices import PATIENCE, PEERFS, eventually, pair, read, write
+from devices import PATIENCE, PEERFS, eventually, helper, pair, read, write
 from terminal import Terminal
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(PATIENCE))
+SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 
 
 def problems(device):
@@ -69,6 +70,23 @@ def fails(code, action, *args):
         assert e.errno == code, e
         return
     raise AssertionError("it succeeded")
+
+
+def with_shim(device):
+    """Prepare a device for failing_writes().  Call it before the daemon starts."""
+    asan = device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+    device.environ.update(SHIM_BAD_FILE=device.home + "/bad", LD_PRELOAD=SHIM, ASAN_OPTIONS=asan)
+    return device
+
+
+@helper
+@contextlib.contextmanager
+def failing_writes(device, name):
+    """Make writes to a file of the store fail with EIO."""
+    link = device.environ["SHIM_BAD_FILE"]
+    os.symlink(os.path.join(device.status()["store"], name), link)
+    yield
+    os.unlink(link)
 
 
 def a_folder_alone(make):
@@ -182,18 +200,20 @@ def paused_and_limited(make):
     expect(b, "up to date")
 
 
+def a_paused_device_does_not_call_a_member_a_stranger(make):
+    a, b = pair(make)
+    b.run("pause", "docs")
+    a.run("daemon", "restart")
+    eventually(lambda: "a connection from" in b.log_text(), what="the declined connection")
+    assert "a folder that is paused" in b.log_text() and "not a member" not in b.log_text()
+
+
 def a_failed_write_stops_the_folder(make):
     """status, why and wait name the stop, and the restart that they suggest ends it."""
-    a, b = pair(make)
+    a, b = pair(lambda name: with_shim(make(name)))
     share(a, b, "f", 10)
-    pid = a.pid()
-    limits = resource.prlimit(pid, resource.RLIMIT_FSIZE)
-    resource.prlimit(pid, resource.RLIMIT_FSIZE, (a.status()["journal_bytes"], limits[1]))
-    try:
-        os.mkdir(a.path("d"))
-    except OSError:
-        pass
-    resource.prlimit(pid, resource.RLIMIT_FSIZE, limits)
+    with failing_writes(a, "journal"):
+        fails(errno.EIO, os.mkdir, a.path("d"))
     expect(a, "stopped on an error", "a write to the store's disk failed", "peerfs daemon restart")
     fails(errno.EIO, os.mkdir, a.path("e"))
     assert a.status()["verdict"] == "stopped" and a.status()["stopped"]["why"] == "disk"
@@ -209,17 +229,12 @@ def a_failed_write_stops_the_folder(make):
 
 
 def the_store_of_ignored_files_stops(make):
-    a = make("alpha")
+    a = with_shim(make("alpha"))
     a.create()
     write(a.path(".peerfsignore"), b"*.o\n")
-    for k in range(50):  # its journal must be longer than the folder's
-        os.mkdir(a.path(f"{k}.o"))
-    pid = a.pid()
-    limits = resource.prlimit(pid, resource.RLIMIT_FSIZE)
-    length = os.path.getsize(a.status()["store"] + "/private/journal")
-    resource.prlimit(pid, resource.RLIMIT_FSIZE, (length, limits[1]))
-    fails(errno.ENOSPC, os.mkdir, a.path("last.o"))
-    resource.prlimit(pid, resource.RLIMIT_FSIZE, limits)
+    os.mkdir(a.path("1.o"))
+    with failing_writes(a, "private/journal"):
+        fails(errno.EIO, os.mkdir, a.path("last.o"))
     expect(a, "needs attention", "the store for ignored files has stopped")
     assert "stopped" not in a.status() and "has stopped" in a.run("why", a.path("1.o"))
     fix_command = problems(a)["ignored_stopped"]["fixes"][-1]["command"]
@@ -286,7 +301,12 @@ def a_broken_index(make):
     write(index, read(index).replace(contents, bytes(16)))
     a.start()
     expect(a, "the index is broken", "index cannot be used", "Run: peerfs daemon restart")
-    assert a.status()["verdict"] == "index"
+    reports = a.log_text().count("is damaged")
+    for _ in range(3):
+        assert a.status()["verdict"] == "index" and "stopped" not in a.status()
+    assert a.log_text().count("is damaged") == reports
+    a.run("gc", code=1)  # the collector cannot go on after a failed read
+    expect(a, "the index is broken", "The folder has stopped", "Run: peerfs daemon restart")
     a.run("daemon", "restart")
     expect(a, "not shared yet, and not safe", "300 files")
 
