@@ -22,6 +22,7 @@ const char *host_stop_text(enum host_stop stop)
 void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 {
 	h->dead = true;
+	index_abandon(h->index);
 	eventcount_signal(&h->changes);
 	h->health.stop = e == ERR_NOMEM ? HOST_STOP_MEMORY : stop;
 	h->health.stop_error = e;

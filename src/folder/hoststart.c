@@ -224,6 +224,8 @@ static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint6
 	e = node_replay(h->node, at, payload, replay_open, h);
 	if (!e)
 		index_at(h->index, next, marks_low(&h->marks));
+	else
+		index_abandon(h->index);
 	host_unlock(h);
 	count_replayed(w, JOURNAL_HEAD + payload.len);
 	return e == ERR_NODATA ? fail(ERR_DAMAGED) : e;

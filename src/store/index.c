@@ -83,6 +83,7 @@ struct index {
 	struct shelf_reader shelf;
 	bool reading; /* read is a snapshot, not reset */
 	_Atomic bool behind; /* active is full; read by any thread */
+	atomic_bool abandoned; /* the active map is not that of a whole step (I1) */
 	atomic_bool unreadable; /* a read has failed since index_start() */
 	/* under m */
 	pthread_mutex_t m;
@@ -135,10 +136,11 @@ static enum err lmdb_fail(const char *what, int r)
 /* See index_open(). */
 static enum err damaged(struct index *x, const char *what)
 {
-	report(REPORT_ERROR,
-	       "the index %s is damaged: %s. No data is lost. To rebuild it, run: peerfs daemon "
-	       "restart",
-	       x->path, what);
+	if (!x->unreadable)
+		report(REPORT_ERROR,
+		       "the index %s is damaged: %s. No data is lost. To rebuild it, run: peerfs "
+		       "daemon restart",
+		       x->path, what);
 	(void)unlink(x->path);
 	x->unreadable = x->running;
 	return fail(x->running ? ERR_IO : ERR_DAMAGED);
@@ -407,6 +409,11 @@ void index_at(struct index *x, uint64_t journal, uint64_t pack)
 	x->active_at.pack = pack;
 }
 
+void index_abandon(struct index *x)
+{
+	x->abandoned = true;
+}
+
 bool index_end_replay(struct index *x)
 {
 	const bool was_new = !x->active_at.boot;
@@ -460,7 +467,7 @@ static enum err freeze(struct index *x)
 		return fail(ERR_NOMEM);
 	x->lock(x->lock_arg);
 	assert(!x->frozen);
-	const enum err e = x->changed ? ensure_open(x) : ERR_OK; /* I5 */
+	const enum err e = x->abandoned ? ERR_IO : x->changed ? ensure_open(x) : ERR_OK; /* I5 */
 	if (x->changed && !e) {
 		x->changed = false;
 		x->behind = x->asked = false;
@@ -615,7 +622,7 @@ static enum err round_of(struct index *x)
 
 static void complain(struct index *x, enum err e)
 {
-	if (e && !x->complained)
+	if (e && !x->complained && !x->abandoned)
 		report(REPORT_ERROR, "cannot write the index %s: %s. Its changes stay in memory.",
 		       x->path, err_text(e));
 	if (!e && x->complained)

@@ -43,6 +43,9 @@ bool index_end_replay(struct index *x);
 /* Under the node's lock, at the end of a step: the journal and pack position the active map stands
  * for. */
 void index_at(struct index *x, uint64_t journal, uint64_t pack);
+/* Commit no more rows, because a step has failed and left some of its own.  Flushes return ERR_IO
+ * from then on.  Call it under the node's lock. */
+void index_abandon(struct index *x);
 /* The lock the index thread must hold while it freezes the active map: the node's. */
 void index_lock_with(struct index *x, void (*lock)(void *arg), void (*unlock)(void *arg),
 		     void *arg);

@@ -182,6 +182,25 @@ static void test_same_as_a_map(void **state)
 	free(dir);
 }
 
+static void test_rows_of_a_failed_step_are_not_committed(void **state)
+{
+	char *dir = fresh("abandoned");
+	struct index *x = open_index(dir, true);
+	struct bytes key = bytes_text("k"), got;
+
+	(void)state;
+	(void)pthread_mutex_lock(&node_lock);
+	OK(kv_put(index_kv(x), key, key));
+	index_abandon(x);
+	(void)pthread_mutex_unlock(&node_lock);
+	assert_int_equal(index_flush(x), ERR_IO);
+	index_close(x);
+	x = open_index(dir, false);
+	assert_int_equal(kv_get(index_kv(x), key, &got), ERR_NOENT);
+	index_close(x);
+	free(dir);
+}
+
 struct flusher {
 	struct index *x;
 	_Atomic bool stop;
@@ -720,6 +739,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_same_as_a_map),
+		cmocka_unit_test(test_rows_of_a_failed_step_are_not_committed),
 		cmocka_unit_test(test_same_while_draining),
 		cmocka_unit_test(test_borrowed_outlives_a_commit),
 		cmocka_unit_test(test_nothing_before_the_journal),
