@@ -331,7 +331,10 @@ static void test_a_large_tree_goes_in_many_steps(void **state)
 
 static struct bytes said(struct pair *p, struct wr *w)
 {
-	struct ack a = {.t = 1, .folder = p->b.config.folder, .device = p->b.config.device.pub};
+	/* It is later than the real ones.  A stale one would be ignored without a check. */
+	struct ack a = {.t = UINT64_C(1) << 62,
+			.folder = p->b.config.folder,
+			.device = p->b.config.device.pub};
 
 	wr_reset(w);
 	wr_u8(w, WIRE_ACK);

@@ -2,6 +2,7 @@
 /* test_follow.c - a read-only handle grows if, and only if, a version extends its own */
 #include "base/rng.h"
 #include "pair.h"
+#include "replica/content/appends.h"
 #include "replica/content/follow.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -120,6 +121,7 @@ static void it_grows_through_every_form_of_manifest(void **state)
 	begin(&s, 0);
 	for (size_t k = 1; k < ARRAY_LEN(sizes); k++) {
 		const uint32_t woken = s.p.b.did[ACT_NEW_DATA];
+		pair_wait(&s.p, APPENDS_QUIET_USEC + 1); /* appends in a tight loop are delayed */
 		append(&s, sizes[k - 1], sizes[k]);
 		assert_int_equal(s.p.b.did[ACT_NEW_DATA], woken + 1);
 		assert_int_equal(size_of_reader(&s), sizes[k - 1]);

@@ -290,7 +290,9 @@ static void test_of_the_removed_nothing_is_told(void **state)
 		t.s.now += STABLE_RELAY_USEC;
 		(void)look(&t, &news);
 		for (uint32_t k = 0; k < t.acts.count; k++)
-			relayed += t.acts.at[k].kind == ACT_SEND && !t.acts.at[k].send.durable;
+			relayed += t.acts.at[k].kind == ACT_SEND &&
+				   memmem(t.acts.at[k].send.message, t.acts.at[k].send.len,
+					  t.raw.at, t.raw.len);
 		assert_int_equal(relayed, !removed);
 		vector_unref(out.vec);
 		end(&t);
