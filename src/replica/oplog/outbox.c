@@ -191,6 +191,12 @@ static struct inode_id origin_of(const struct record *r)
 							 : (struct inode_id){0, 0};
 }
 
+static struct inode_id parent_of(const struct record *r)
+{
+	return r->kind == REC_LINK && r->link.has_place ? r->link.place.parent
+							: (struct inode_id){0, 0};
+}
+
 static enum err item_of(struct outbox *o, const struct record *r, uint64_t group, uint64_t own_seq,
 			struct outbox_span span)
 {
@@ -209,7 +215,8 @@ static enum err item_of(struct outbox *o, const struct record *r, uint64_t group
 			 .span = span,
 			 .kind = r->kind,
 			 .inode = r->inode,
-			 .origin = origin_of(r)};
+			 .origin = origin_of(r),
+			 .parent = parent_of(r)};
 	i.vec = vector_ref(r->vec);
 	i.at = wr_take(&w, &len);
 	i.len = (uint32_t)len;
@@ -410,13 +417,13 @@ enum err outbox_reserve_again(struct outbox *o, struct reserved *at)
 	return ERR_OK;
 }
 
-/* Return whether a version of inode may go ahead of all items after the clock closed.  It may pass
- * changes of names and attributes, but not a record that it could refer to. */
-static bool may_go_early(const struct outbox *o, struct inode_id inode, uint64_t closed)
+/* Return whether a version of inode with the clock t may go ahead of all items after the clock
+ * closed.  It may pass changes of names and attributes, but not a record that it could refer to. */
+static bool may_go_early(const struct outbox *o, struct inode_id inode, uint64_t t, uint64_t closed)
 {
 	for (uint32_t k = o->count; k-- > 0 && item_position(&o->items[k]) > closed;) {
 		const struct item *i = &o->items[k];
-		if (concerns(i, inode) && i->kind != REC_LINK && i->kind != REC_ATTR &&
+		if (i->t < t && concerns(i, inode) && i->kind != REC_LINK && i->kind != REC_ATTR &&
 		    i->kind != REC_DISCARD)
 			return false;
 	}
@@ -435,7 +442,7 @@ enum err outbox_emit_at(struct outbox *o, struct step *s, const struct reserved 
 
 	if (e)
 		return e;
-	if (span.closed && !may_go_early(o, r->inode, span.closed))
+	if (span.closed && !may_go_early(o, r->inode, at->t, span.closed))
 		span.closed = 0;
 	/* A pass under way does not look again at the items that waited for this version. */
 	o->limit = MIN(o->limit, span.closed ? span.closed : at->t);
@@ -582,6 +589,7 @@ static enum err load_item(void *arg, struct bytes key, struct bytes value)
 		i.dot = rec.dot;
 		i.inode = rec.inode;
 		i.origin = origin_of(&rec);
+		i.parent = parent_of(&rec);
 	}
 	record_arena_free(arena);
 	i.vec = vec;

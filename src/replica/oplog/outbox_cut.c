@@ -15,7 +15,7 @@
 /* Between two passes, for each item that waits: what some looks at it take. */
 #define PAUSE_USEC 4
 
-/* A set of inodes: a map without values. */
+/* A set of inodes.  The value is not empty if the record that creates the inode waits. */
 static struct bytes inode_key(const struct inode_id *i, uint64_t key[2])
 {
 	key[0] = i->inc;
@@ -31,11 +31,21 @@ static bool in_set(const struct map *set, const struct inode_id *i)
 	return map_get(set, inode_key(i, key), &value);
 }
 
-static enum err add_to_set(struct map *set, const struct inode_id *i)
+static bool is_unborn(const struct map *set, const struct inode_id *i)
+{
+	uint64_t key[2];
+	struct bytes value;
+
+	return map_get(set, inode_key(i, key), &value) && value.len;
+}
+
+static enum err add_to_set(struct map *set, const struct inode_id *i, bool creates)
 {
 	uint64_t key[2];
 
-	return map_put(set, inode_key(i, key), (struct bytes){(const uint8_t *)"", 0});
+	if (!creates && in_set(set, i))
+		return ERR_OK;
+	return map_put(set, inode_key(i, key), (struct bytes){(const uint8_t *)"", creates});
 }
 
 /* The end of the group that begins at item k. */
@@ -68,14 +78,14 @@ static enum err held_back(struct outbox *o, struct map *set, uint32_t k, uint32_
 	bool held = false;
 
 	for (uint32_t i = k; i < end && !held; i++)
-		held = o->items[i].needs > o->limit ||
+		held = o->items[i].needs > o->limit || is_unborn(set, &o->items[i].parent) ||
 		       waits(o, set, &o->items[i].inode, o->items[k].t) ||
 		       waits(o, set, &o->items[i].origin, o->items[k].t);
 	*ret = held;
 	for (uint32_t i = k; i < end && held; i++) {
-		enum err e = add_to_set(set, &o->items[i].inode);
+		enum err e = add_to_set(set, &o->items[i].inode, o->items[i].kind == REC_INODE);
 		if (!e && !inode_none(o->items[i].origin))
-			e = add_to_set(set, &o->items[i].origin);
+			e = add_to_set(set, &o->items[i].origin, false);
 		if (e)
 			return e;
 	}

@@ -21,6 +21,7 @@ struct item {
 	uint8_t kind; /* of its record */
 	const struct vector *vec; /* owned */
 	struct inode_id inode, origin; /* origin: of a promoted copy, the inode it was a copy of */
+	struct inode_id parent; /* of a link, the directory that it names */
 	uint8_t *at; /* encoded record; owned */
 	uint32_t len;
 	bool taken;
