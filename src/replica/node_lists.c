@@ -154,12 +154,11 @@ static bool is_ready(struct node_lists *l, const struct request *r) /* I1 */
 	if (n->unsettled || !n->have_keys || !helper_at(n, r->session) ||
 	    memcmp(&r->membership, &l->membership, sizeof(r->membership)) != 0)
 		return false;
-	struct vector *told = log_told(n->log), *held = log_held_as_one(n->log);
+	struct vector *told = log_told(n->log);
 	/* A member that has left cannot list the blocks of its last bundles. */
-	const bool ready = vector_covers(told, r->held) && roster_covered(n->roster, held);
+	const bool ready = vector_covers(told, r->held) && !stable_awaits_former_members(n->stable);
 
 	vector_unref(told);
-	vector_unref(held);
 	return ready;
 }
 

@@ -23,6 +23,7 @@
 #define CONTENT_BUSY_USEC (30u * 1000 * 1000) /* at the latest, or 10 times its sealing time */
 #define CONTENT_BUSY_BYTES (UINT64_C(4) << 30) /* or when so much of it is in the data log */
 #define CONTENT_RETRY_USEC (5u * 1000 * 1000) /* after a failed sealing, at the least */
+#define CONTENT_RETRY_MAX_USEC (UINT64_C(480) * 1000 * 1000)
 
 struct content;
 struct content_config {

@@ -615,7 +615,8 @@ static enum err seal_later(struct content *c, struct step *s, struct file *f,
 	}
 	if (!w->lacks) {
 		const uint64_t in_vain = ev->sealed.err == ERR_DAMAGED ? s->now - w->begun_usec : 0;
-		w->retry_usec = s->now + MAX(CONTENT_RETRY_USEC, 10 * in_vain);
+		w->retry_usec =
+			s->now + MAX(CONTENT_RETRY_USEC, MIN(10 * in_vain, CONTENT_RETRY_MAX_USEC));
 		content_note_due(c, w->retry_usec);
 	}
 	report_unsealed(c, s, w, ev->sealed.err);
