@@ -177,6 +177,11 @@ static const struct block *find_lost(struct simnode *n, struct bytes manifest, b
 {
 	const struct block_list *list = blocks_of(n->w, manifest);
 
+	/* Nobody can tell which chunks belong to a manifest node that is gone. */
+	for (uint32_t k = 0; k < list->count; k++)
+		if (list->at[k]->plain && list->at[k]->lost && list->at[k]->excused &&
+		    !was_just_dropped(n->w, list->at[k]))
+			return NULL;
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct block *block = list->at[k];
 		const bool own = was_just_dropped(n->w, block) && block->dropped_by == n->no;
@@ -414,11 +419,12 @@ static bool knows_all_of(const struct simnode *n, const struct simnode *other)
 static bool is_in_alert(const struct simnode *collector, struct seen *in, const struct record *x)
 {
 	struct world *w = collector->w;
+	const struct device_id *author = &w->nodes[in->node].config.device.pub;
 	const uint32_t limits = w->p->nodes[collector->no].brake;
 	struct alert alert;
 
 	/* An author does not count its own young files, so it may have no alert when others do. */
-	if (alerts_next(node_view(collector->node), NULL, &alert))
+	if (alerts_find(node_view(collector->node), author, &alert))
 		return false;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (is_judged(n) && n->config.brake.warn && w->p->nodes[n->no].brake == limits &&
@@ -435,7 +441,10 @@ static struct ending ending_of(struct simnode *n, const struct seen *in,
 {
 	struct world *w = n->w;
 	struct oracle *o = w->oracle;
-	struct ending end = {.written_ms = written_ms(w, in, version), .ended_ms = INT64_MAX};
+	const int64_t began_ms = written_ms(w, in, version);
+	/* A draft that a start has recovered keeps its timestamp, but is dated by that start. */
+	struct ending end = {.written_ms = began_ms + MAX(version->wall_ms - hlc_ms(version->t), 0),
+			     .ended_ms = INT64_MAX};
 
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
@@ -443,7 +452,7 @@ static struct ending ending_of(struct simnode *n, const struct seen *in,
 
 			if (!in_place && !may_remove(x, version))
 				continue;
-			end.ended_ms = MIN(end.ended_ms, MAX(written_ms(w, s, x), end.written_ms));
+			end.ended_ms = MIN(end.ended_ms, MAX(written_ms(w, s, x), began_ms));
 			end.replaced |= in_place || name_is_taken_over(o, x);
 			end.in_alert |= in_place && inode_equal(x->inode, version->inode) &&
 					dot_compare(x->content.bases[0], version->dot) == 0 &&

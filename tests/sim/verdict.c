@@ -196,6 +196,13 @@ static void tell_difference(struct world *w, uint32_t other, const char *what)
 	tree_drop(b);
 }
 
+/* A device dates the changes from before its admission by their records.  If a clock has jumped, it
+ * may therefore take their history for expired. */
+static bool may_lack_history(const struct world *w, uint32_t node)
+{
+	return w->p->collects || (w->p->nodes[node].late && plan_has(w->p, ITEM_CLOCK, ITEM_CLOCK));
+}
+
 static void check_same(struct world *w)
 {
 	struct hash first = {{0}}, first_conflicts = {{0}};
@@ -203,7 +210,7 @@ static void check_same(struct world *w)
 	for (uint32_t k = 0; k < w->count && !w->failed; k++) {
 		if (!world_counts(w, k))
 			continue;
-		struct conflict_sum conflicts = {.with_bases = !w->p->collects};
+		struct conflict_sum conflicts = {.with_bases = !may_lack_history(w, w->count - 1)};
 		struct hash digest;
 		oracle_check(&w->nodes[k]);
 		needed_check(&w->nodes[k]);
@@ -439,7 +446,7 @@ static bool remembered(const struct simnode *n, const struct record *r)
 	struct past_version v;
 
 	if (past_content(node_view(n->node), r->inode, r->dot, &v) != ERR_OK)
-		return n->w->p->collects;
+		return may_lack_history(n->w, n->no);
 	bool same = bytes_equal(past_bytes(&v), r->content.content);
 	past_version_fini(&v);
 	return same;

@@ -580,7 +580,9 @@ static void silence(struct world *w)
 	uint32_t before = oracle_bundles(w);
 	(void)run(w, SILENCE, NULL);
 	/* One that is alone with liars publishes when one of them listens. */
-	if (!w->failed && oracle_bundles(w) != before && !alone(w))
+	/* A removal that a liar kept back may have to be repeated for an old member. */
+	if (!w->failed && oracle_bundles(w) != before && !alone(w) &&
+	    !(plan_lies(w->p) && w->nodes[0].node && node_has_old_member(w->nodes[0].node)))
 		world_fail(w, "somebody wrote though all was quiet");
 	if (!plan_lies(w->p))
 		still_converged(w);
