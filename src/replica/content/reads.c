@@ -8,6 +8,8 @@
  */
 #include "replica/content/reads.h"
 
+#define SCAN_NEAR_BYTES (8u << 20)
+
 struct parked {
 	uint64_t tag, deadline;
 	struct inode_id inode;
@@ -27,6 +29,7 @@ struct reads {
 	struct ahead *siblings;
 	uint64_t timeout_usec, due;
 	uint64_t ahead_max, scanned_size; /* bytes */
+	uint64_t scanned_file, scanned_to; /* the last file that was read, and how far */
 	struct parked *first, *last;
 	uint32_t count;
 	struct failure failures[READS_FAILURES];
@@ -222,6 +225,23 @@ static enum err want_span(struct reads *r, uint64_t file, struct span span, uint
 	return e;
 }
 
+/* The reads of a scan arrive out of order on a busy machine.  A file therefore counts as scanned
+ * from its start, until a read lies far from the others. */
+static void note_scan(struct reads *r, const struct event *ev, uint64_t size, bool sequential)
+{
+	const uint64_t off = ev->read.off;
+
+	if (ev->read.file != r->scanned_file) {
+		r->scanned_file = ev->read.file;
+		r->scanned_size = size;
+		r->scanned_to = 0;
+	}
+	const bool near = MAX(off, r->scanned_to) - MIN(off, r->scanned_to) <= SCAN_NEAR_BYTES;
+
+	r->scanned_size = sequential || (near && r->scanned_size) ? size : 0;
+	r->scanned_to = near ? MAX(off, r->scanned_to) : off;
+}
+
 /* Want what a reader will read next, of this file and of those beside it. */
 static enum err fetch_ahead(struct reads *r, const struct step *s, const struct event *ev,
 			    struct inode_id inode, bool absent)
@@ -236,7 +256,7 @@ static enum err fetch_ahead(struct reads *r, const struct step *s, const struct 
 	if (!fetch_peers(r->fetch))
 		return ERR_OK;
 	if (p && (absent || count))
-		r->scanned_size = p->window > PATTERN_NEAR ? size : 0;
+		note_scan(r, ev, size, p->window > PATTERN_NEAR);
 	e = ahead_read(r->siblings, s, inode, (struct span){ev->read.off, ev->read.len}, size,
 		       absent);
 	for (uint32_t k = 0; k < count && !e; k++) {

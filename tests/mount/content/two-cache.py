@@ -88,7 +88,8 @@ def a_large_file_is_streamed_past_the_cache(make):
     assert read(b.path("note")) == files["note"]
     assert read(b.path("film")) == files["film"]
     assert b.status()["piece_bytes"] < 27 * MIB  # nothing came twice
-    assert keep.on_disk(b) <= 4 * MIB and keep.local(b, "note") == MIB
+    assert keep.on_disk(b) <= 4 * MIB
+    assert keep.local(b, "note") == MIB
     with open(b.path("film"), "r+b") as f:
         f.seek(23 * MIB)
         f.write(b"edit")
