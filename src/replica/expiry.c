@@ -77,8 +77,6 @@ void expiry_advance(struct expiry *e, const struct expiry_news *news)
 	e->trusted_ms += news->ran_ms;
 	if (llabs(e->wall_ms - e->trusted_ms) <= TIMES_TOLERANCE_MS)
 		e->trusted_ms = e->wall_ms;
-	if (news->confirmed) /* it may have started from a clock that was ahead */
-		e->trusted_ms = MIN(e->trusted_ms, e->wall_ms);
 	count_pauses(e, news);
 	accept_lasting_lead(e, news->keep_ms);
 	if (e->wall_ms >= e->high_ms || news->confirmed ||

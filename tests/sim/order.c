@@ -39,12 +39,22 @@ static bool is_joined(const struct outbox *o, struct inode_id inode)
 	return false;
 }
 
+/* A version cannot be placed before the promotion of a conflict copy that it may refer to. */
+static bool follows_promotion(const struct outbox *o, const struct order_close *close)
+{
+	for (uint32_t k = 0; k < o->count; k++)
+		if (inode_equal(o->items[k].origin, close->inode) && o->items[k].t > close->clock &&
+		    o->items[k].t < close->version)
+			return true;
+	return false;
+}
+
 static bool is_excused(struct node *n, const struct order_close *close)
 {
 	struct content *c = n->content;
 	const struct file *own = content_file_of_work(c, close->draft);
 
-	if (own && own->sealing && own->sealing->beside)
+	if ((own && own->sealing && own->sealing->beside) || follows_promotion(n->outbox, close))
 		return true;
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
 		/* A committed version does not depend on what is written on top of it. */
