@@ -84,8 +84,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     parser.add_argument("--dir", help="where to put the stores")
+    parser.add_argument("--rounds", type=int, default=3)
     arguments = parser.parse_args()
-    for label in SIZES:
+    for label in list(SIZES) * arguments.rounds:
         with scratch("collect-", arguments.dir) as top:
             measure(arguments.build.resolve(), top, label)
 
