@@ -16,7 +16,8 @@
  *
  *	'H' 'v' inode ~t inc op			since end by until time ender in, head
  *	'H' 'n' parent name 0 ~t inc op		since flags type inode n from, two times
- *	'H' 'q' inode ~t inc op			since, content of a version in a held bundle
+ *	'H' 'q' inode ~t inc op			since, content of a version in a held bundle;
+ *						no content for a name
  *	'H' 'Q' inc op				since; such a version replaces this one
  *	'H' 'r' n inode				since
  *	'H' 'i' inode				since, row of 'I' without heads
@@ -244,7 +245,7 @@ enum err history_hold(struct view *v, const struct record *r)
 		content = r->content.content;
 	if (r->kind == REC_INODE && r->ino.has_origin)
 		content = r->ino.origin.content;
-	if (!content.len)
+	if (!content.len && (r->kind != REC_LINK || !r->link.has_place))
 		return ERR_OK;
 	v->bad = ERR_OK;
 	for (uint32_t n = 0; r->kind == REC_CONTENT && n < r->content.bases_count; n++) {
