@@ -182,6 +182,10 @@ static bool may_replace(struct view *v, struct inode_id file, const struct origi
 
 static bool is_restoring(struct view *v, const struct record *r, const struct inode_row *i)
 {
+	/* A write first removes again the names that only a conflict had kept. */
+	if (r->kind == REC_LINK && r->link.has_prev && i->heads_count == 1 &&
+	    may_replace(v, i->id, &i->heads[0].o))
+		return true;
 	if (r->kind != REC_CONTENT)
 		return (r->kind == REC_LINK && r->link.has_place) || may_remove(v, i);
 	for (uint32_t k = 0; k < i->heads_count; k++)
