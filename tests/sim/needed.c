@@ -177,10 +177,11 @@ static const struct block *find_lost(struct simnode *n, struct bytes manifest, b
 {
 	const struct block_list *list = blocks_of(n->w, manifest);
 
-	/* Nobody can tell which chunks belong to a manifest node that is gone. */
+	/* Nobody can tell which chunks belong to a manifest node that no member has. */
 	for (uint32_t k = 0; k < list->count; k++)
-		if (list->at[k]->plain && list->at[k]->lost && list->at[k]->excused &&
-		    !was_just_dropped(n->w, list->at[k]))
+		if (list->at[k]->plain && !was_just_dropped(n->w, list->at[k]) &&
+		    (list->at[k]->excused || !list->at[k]->lost) &&
+		    !blocks_has_copy(n, list->at[k]))
 			return NULL;
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct block *block = list->at[k];
