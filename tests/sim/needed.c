@@ -222,6 +222,9 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 	/* An edit through an old handle can make a conflict after its base has expired. */
 	if (!block || !was_just_dropped(w, block))
 		return;
+	/* The conflict may be resolved by a change that has not been applied here. */
+	if (!vector_covers(node_vector(n->node), node_vector(w->nodes[block->dropped_by].node)))
+		return;
 	oracle_say_records(n->w, c->s.file);
 	report_loss(n, "the base of a conflict", block);
 }
