@@ -28,6 +28,7 @@
 #define NODES_IN_FLIGHT 256
 #define NODES_PER_STEP 32
 #define REST_FACTOR 4 /* times as long as the last list took, before the next one */
+#define REST_MAX_USEC (3600 * PRUNE_SECOND) /* the daemon may have been frozen meanwhile */
 
 enum phase { IDLE, MARKING, FETCHING, ADDING_STORED };
 
@@ -318,7 +319,8 @@ static enum err send_list(struct node_lists *l)
 			remove_request(l, k);
 	}
 	/* Whatever helpers ask, lists take a fifth of the time and a megabyte a second at most. */
-	l->rest_usec = n->now + REST_FACTOR * (n->now - l->began_usec) + m.list.filter.len;
+	l->rest_usec = n->now + MIN(REST_FACTOR * (n->now - l->began_usec), REST_MAX_USEC) +
+		       m.list.filter.len;
 	end_list(l);
 	return e;
 }

@@ -177,7 +177,8 @@ void cache_round_began(struct cache *cache, uint64_t now)
  * a tenth of the time. */
 void cache_round_ended(struct cache *cache, bool fell_short, uint64_t now)
 {
-	const uint64_t took = now - cache->began_usec;
+	const uint64_t took =
+		MIN(now - cache->began_usec, 60 * SECOND); /* it may have been frozen */
 	const uint64_t rest = fell_short ? MAX(MIN(20 * took + SECOND / 10, 2 * SECOND), 9 * took)
 					 : MIN(4 * took, SECOND);
 
