@@ -215,8 +215,9 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 	const struct world *w = n->w;
 	/* A device that has forgotten a part of the history may take an older version for the base.
 	 */
-	const bool shared = c->s.kind == SHOWN_COPY && w->needed->given_up_ms == INT64_MIN &&
-			    true_ms(w) + slack_ms(w, false) < MIN(n->config.keep_ms, DAY_MS);
+	const bool shared =
+		c->s.kind == SHOWN_COPY && w->needed->given_up_ms == INT64_MIN &&
+		true_ms(w) + slack_ms(w, false) < MIN(needed_shortest_retention_ms(w), DAY_MS);
 	const struct block *block = find_lost(n, past_bytes(base), shared);
 
 	/* An edit through an old handle can make a conflict after its base has expired. */
