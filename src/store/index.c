@@ -52,6 +52,8 @@
 #define DATA_FILE "/data.mdb"
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define FULL_BELOW (1u << 20) /* free bytes at which a short write means a full disk */
+#define FILE_MODE 0600
+#define OUTDATED_MODE (FILE_MODE | S_ISVTX) /* index_mark_outdated() */
 #define OVERFULL 8
 #define MARGIN_MIN (UINT64_C(512) << 10) /* see index_room() */
 #define MARGIN_MAX (UINT64_C(16) << 20)
@@ -90,6 +92,7 @@ struct index {
 	pthread_cond_t wake, done;
 	struct position committed;
 	uint64_t commits, begun, ended; /* rounds of the thread */
+	uint64_t outdated_until; /* this round or a later one removes the mark; 0: there is none */
 	enum err last; /* of the last round */
 	bool pending, wanted; /* a round: in INDEX_DRAIN_MS, now */
 	bool stop, running, complained;
@@ -671,6 +674,9 @@ static void *run(void *arg)
 			e = round_of(x);
 		(void)pthread_mutex_lock(&x->m);
 		complain(x, e);
+		if (!e && x->outdated_until && this >= x->outdated_until &&
+		    !chmod(x->path, FILE_MODE))
+			x->outdated_until = 0;
 		x->pending |= e && !hopeless(e);
 		x->last = e;
 		x->ended = this;
@@ -694,6 +700,29 @@ static enum err flush_once(struct index *x)
 	enum err e = x->last;
 	(void)pthread_mutex_unlock(&x->m);
 	return e;
+}
+
+static bool is_marked_outdated(const struct index *x)
+{
+	struct stat st;
+
+	return stat(x->path, &st) == 0 && (st.st_mode & S_ISVTX);
+}
+
+enum err index_mark_outdated(struct index *x)
+{
+	const enum err e = x->before_commit(x->before_arg);
+
+	if (e)
+		return e;
+	auto_fd fd = open(x->path, O_RDONLY | O_CLOEXEC);
+
+	(void)pthread_mutex_lock(&x->m);
+	x->outdated_until = x->begun + 1;
+	const bool marked = fd >= 0 && !fchmod(fd, OUTDATED_MODE) && is_marked_outdated(x);
+
+	(void)pthread_mutex_unlock(&x->m);
+	return marked && !fsync(fd) ? ERR_OK : fail(ERR_NOSPC);
 }
 
 enum err index_flush(struct index *x)
@@ -872,7 +901,7 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	if (r == ENOMEM || r == EINVAL) /* even with the least map: its sizes are absurd */
 		e = fail(ERR_DAMAGED);
 	if (!e)
-		e = find_position(x);
+		e = is_marked_outdated(x) ? fail(ERR_DAMAGED) : find_position(x);
 	suspect_file(NULL);
 	if (e) {
 		index_close(x);

@@ -60,6 +60,10 @@ enum err index_start(struct index *x) MUST_USE;
  * ERR_NOSPC: the disk is full; nothing is lost, the index thread tries again every INDEX_DRAIN_MS.
  * ERR_IO: LMDB failed and is left alone until the next start: memory grows, so stop soon. */
 enum err index_flush(struct index *x) MUST_USE;
+/* Make journal and packs durable, and mark the committed rows as outdated, which takes no space.
+ * Until all present rows are committed, index_open() returns ERR_DAMAGED, so a start rebuilds them.
+ * Call it like index_flush().  ERR_NOSPC: the file system cannot store the mark. */
+enum err index_mark_outdated(struct index *x) MUST_USE;
 /* Return ERR_DAMAGED if a read has failed, or else the result of the last drain.  Any thread. */
 enum err index_error(struct index *x) MUST_USE;
 /* Any thread: the active map is overfull, and the thread has not come to it yet. */

@@ -15,7 +15,8 @@
  * effort says which n is accepted when.  A pass waits until no block has been dropped for a moment,
  * so that it does not copy blocks that are about to be dropped too.
  *
- * I1  A block becomes a void only when the committed index has no row for it.
+ * I1  A block becomes a void only when the committed index has no row for it, or is marked as
+ *     outdated.
  */
 #include "store/reclaim.h"
 #include "os/clock.h"
@@ -132,6 +133,8 @@ static enum err punch_holes(struct reclaim *r)
 	enum err e = index_flush(r->c.folder.index); /* I1 */
 	struct wr scratch = {0}; /* packs_free() changes it */
 
+	if (e == ERR_NOSPC) /* there is no reserve, as in a store of the first release */
+		e = index_mark_outdated(r->c.folder.index);
 	wr_bytes(&scratch, wr_view(&list));
 	index_position(r->c.folder.index, &journal, &pack);
 	if (!e && !scratch.bad)

@@ -89,6 +89,11 @@ class Disk:
             self.filler.communicate()
             self.filler = None
 
+    def give_back(self, size):
+        filler = os.path.join(self.dir, "filler")
+        os.truncate(filler, os.path.getsize(filler) - size)
+        subprocess.check_call(["sync", "-f", filler])
+
     def make_room(self):
         self.stop_filling()
         os.unlink(os.path.join(self.dir, "filler"))
@@ -135,13 +140,13 @@ def filled_by_another_program(make, kind, greedy):
     a, b = make("alpha"), make("beta")
     with small_disk(a, kind) as disk:
         a.create()
-        a.run("pin", a.dir)  # or the daemon would evict the files by itself
         b.join(a.invite())
-        b.run("keep", b.dir, "all")
         files = {name: random.randbytes(6 * MIB) for name in ("evicted", "removed")}
-        files.update(small=b"small", cut=b"x" * 5000)
+        files.update(small=b"small", cut=b"x" * 5000, gone=b"gone")
         for name, data in files.items():
             write(a.path(name), data)
+            a.run("pin", a.path(name))  # or the daemon would evict it by itself
+        b.run("keep", b.dir, "all")
         a.run("wait", a.dir, "--copies", "1")
         disk.fill(greedy)
         assert is_refused(write, a.path("large"), bytes(FREE))
@@ -155,11 +160,11 @@ def filled_by_another_program(make, kind, greedy):
         for name, data in files.items():
             assert read(a.path(name)) == data
         os.truncate(a.path("cut"), 0)
-        os.unlink(a.path("removed"))
-        eventually(lambda: not os.path.exists(b.path("removed")), what="the removal on the peer")
+        os.unlink(a.path("gone"))
+        eventually(lambda: not os.path.exists(b.path("gone")), what="the removal on the peer")
 
         assert disk.used("packs") > 12 * MIB
-        a.run("unpin", a.dir)
+        a.run("unpin", a.path("evicted"))
         a.run("evict", a.path("evicted"), code=None)
         if a.code:  # btrfs needs a block to mark contents as freed, and the other program took it
             assert (a.code, kind, greedy) == (EXIT_NO_SPACE, "btrfs", True), a.error
@@ -167,6 +172,7 @@ def filled_by_another_program(make, kind, greedy):
             assert disk.used("packs") < 8 * MIB
         if not greedy:
             disk.fill()
+        os.unlink(a.path("removed"))
         a.run("gc", "--older-than", "0", code=None)
         assert a.code == 0 or (a.code, greedy) == (EXIT_NO_SPACE, True), a.error
         assert disk.used("packs") < MIB or (kind, greedy) == ("btrfs", True)
@@ -334,6 +340,8 @@ def an_upgrade_frees_a_disk_that_the_first_release_filled(make, kind):
     a.install(os.path.dirname(PEERFS))
     with small_disk(a, kind) as disk:
         disk.fill()
+        if kind in ("xfs", "btrfs"):  # for the daemon's socket, and for writes in place
+            disk.give_back(2 * MIB)
         a.start()
         a.run("gc", a.dir, "--older-than", "0")
         assert disk.used("packs") < MIB

@@ -201,6 +201,25 @@ static void test_rows_of_a_failed_step_are_not_committed(void **state)
 	free(dir);
 }
 
+static void test_an_outdated_index_opens_only_after_a_commit(void **state)
+{
+	char *dir = fresh("outdated");
+	struct index *x = open_index(dir, true);
+
+	(void)state;
+	OK(index_mark_outdated(x));
+	OK(index_flush(x));
+	index_close(x);
+	x = open_index(dir, true);
+	(void)pthread_mutex_lock(&node_lock);
+	index_abandon(x); /* so that closing commits nothing */
+	(void)pthread_mutex_unlock(&node_lock);
+	OK(index_mark_outdated(x));
+	index_close(x);
+	assert_int_equal(index_open(dir, LAYOUT, before, NULL, &x), ERR_DAMAGED);
+	free(dir);
+}
+
 struct flusher {
 	struct index *x;
 	_Atomic bool stop;
@@ -740,6 +759,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_same_as_a_map),
 		cmocka_unit_test(test_rows_of_a_failed_step_are_not_committed),
+		cmocka_unit_test(test_an_outdated_index_opens_only_after_a_commit),
 		cmocka_unit_test(test_same_while_draining),
 		cmocka_unit_test(test_borrowed_outlives_a_commit),
 		cmocka_unit_test(test_nothing_before_the_journal),
