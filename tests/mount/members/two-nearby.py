@@ -5,7 +5,6 @@ Each machine is a network namespace with one cable; the switch is in this progra
 """
 
 import contextlib
-import itertools
 import os
 import pty
 import re
@@ -13,58 +12,8 @@ import select
 import socket
 import subprocess
 
-from devices import PATIENCE, PEERFS, Device, eventually, read, same, write
-
-numbers = itertools.count(1)
-
-
-def ip(words, *before):
-    subprocess.check_call([*before, "ip", *words.split()])
-
-
-def switch():
-    name = f"switch{next(numbers)}"
-    ip(f"link add {name} up type bridge")
-    return name
-
-
-class Machine(Device):
-    """A device with all defaults but its name.  Its network lasts as long as this object."""
-
-    def __init__(self, top, name):
-        self.holder = subprocess.Popen(["unshare", "-n", "sh", "-c", "echo; read _"],
-                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.holder.stdout.readline()
-        self.cable = f"cable{next(numbers)}"
-        ip(f"link add {self.cable} type veth peer name eth0 netns {self.holder.pid}")
-        self.ip("link set lo up")
-        super().__init__(top, name)
-        write(os.path.join(self.home, "peerfs.conf"), f"[device]\nname = {name}\n".encode())
-
-    def command(self, *args):
-        return ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net", *args]
-
-    def ip(self, words):
-        ip(words, *self.command())
-
-    def plug(self, into, address=None):
-        """With an address it has no other; without, what IPv6 gives itself."""
-        if address:
-            self.ip("addr flush dev eth0")
-            if has_six():
-                self.ip("link set eth0 addrgenmode none")
-            self.ip(f"addr add {address}/24 dev eth0")
-        ip(f"link set {self.cable} master {into} up")
-        self.ip("link set eth0 up")
-        eventually(lambda: b"state UP" in subprocess.check_output(self.command("ip", "link", "show", "eth0")),
-                   what="a carrier", pause=0.05)
-
-    def unplug(self):
-        self.ip("link set eth0 down")
-
-
-def has_six():
-    return os.path.exists("/proc/net/if_inet6")
+from devices import PATIENCE, PEERFS, eventually, read, same, write
+from network import Machine, has_six, ip, switch
 
 
 @contextlib.contextmanager
