@@ -15,8 +15,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define WOKEN_USEC 5000000 /* a sleep that peers may have noticed */
-
 struct job {
 	struct job *next;
 	enum err (*run)(void *arg);
@@ -451,15 +449,11 @@ enum err loop_try_also(struct loop *l, const char *addrs)
 
 /* ---- time ---- */
 
-static void look_around(struct loop *l)
+static void look_around(struct loop *l, bool routes_changed)
 {
 	char addrs[LOOP_ADDRS_MAX];
-	uint64_t slept = clock_slept_usec();
 
-	if (slept > l->slept + WOKEN_USEC)
-		link_dial_now(l->link);
-	l->slept = slept;
-	link_look_around(l->link);
+	link_look_around(l->link, routes_changed);
 	find_addrs(l, addrs);
 	if (strcmp(addrs, l->addrs) == 0)
 		return;
@@ -476,15 +470,17 @@ static void look_around(struct loop *l)
 
 static void on_news(uv_poll_t *p, int status, int events)
 {
+	struct loop *l = p->data;
 	int fd;
 
 	(void)events;
-	if (uv_fileno((uv_handle_t *)p, &fd) == 0)
-		machine_heard(fd);
+	const bool routes_changed = uv_fileno((uv_handle_t *)p, &fd) == 0 &&
+				    machine_heard((enum machine_news)(p - l->news), fd);
+
 	if (status < 0) /* there was too much of it, at which libuv stops */
 		(void)uv_poll_start(p, UV_READABLE, on_news);
-	look_around(p->data);
-	(void)uv_async_send(&((struct loop *)p->data)->wake); /* the clock may have been set */
+	look_around(l, routes_changed);
+	(void)uv_async_send(&l->wake); /* the clock may have been set */
 }
 
 static void on_beat(uv_timer_t *t)
@@ -569,7 +565,6 @@ enum err loop_new(const struct loop_config *c, struct loop **ret)
 	(void)snprintf(l->device_name, sizeof(l->device_name), "%s", c->device_name);
 	l->jobs_last = &l->jobs;
 	l->next_no = 1;
-	l->slept = clock_slept_usec();
 	(void)pthread_mutex_init(&l->mutex, NULL);
 	(void)pthread_cond_init(&l->changed, NULL);
 	if (uv_loop_init(&l->uv)) {

@@ -37,7 +37,6 @@ struct loop {
 	char device_name[MEMBER_NAME_MAX + 1];
 	uint64_t seen_due_usec; /* when the last-seen times of connected members are next saved */
 	bool running, ending;
-	uint64_t slept;
 	struct session sessions[SESSIONS_MAX];
 	uint32_t session_count;
 	pthread_mutex_t mutex; /* folders, jobs, addrs, device_name, sessions, presence */

@@ -10,4 +10,5 @@ libsys_a_SOURCES += \
 	src/net/hello.c src/net/hello.h \
 	src/net/link.c src/net/link.h \
 	src/net/link_impl.h \
-	src/net/meet.c
+	src/net/meet.c \
+	src/net/probe.c

@@ -225,7 +225,7 @@ void conn_end(struct conn *c, enum err why)
 	drop(c);
 	tell_down(c, why);
 	if (was_session && !l->freeing)
-		dial_lost(l, c->folder, &c->who, uv_now(l->loop) - c->born_ms);
+		dial_lost(c);
 	if (was_dial && !l->freeing)
 		dial_over(l, k, c->addr, why);
 }
@@ -265,7 +265,7 @@ struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who)
 {
 	for (struct conn *c = l->conns; c; c = c->next)
-		if ((c->state == CONN_UP || c->state == CONN_DRAINING) &&
+		if (((c->state == CONN_UP && !c->probe.stalled) || c->state == CONN_DRAINING) &&
 		    conn_is_with(c, folder, who))
 			return true;
 	return false;
@@ -330,9 +330,15 @@ static void batch_give(struct conn *c)
 /* Whether there is something to write. */
 static bool inbox_take(struct conn *c)
 {
+	bool requests = false;
+
 	pthread_mutex_lock(&c->link->lock);
+	for (const struct flow_item *i = c->inbox[LINK_CONTROL].first; i && !requests; i = i->next)
+		requests = i->bytes[0] == WIRE_NEED || i->bytes[0] == WIRE_WANT;
 	flow_splice(&c->out.queue[LINK_CONTROL], &c->inbox[LINK_CONTROL]);
 	pthread_mutex_unlock(&c->link->lock);
+	if (requests)
+		probe_expect(c);
 	bulk_feed(c);
 	return flow_waiting(&c->out);
 }
@@ -373,6 +379,8 @@ static bool write_batch(struct conn *c, bool last)
 	const bool message = c->out.queue[LINK_CONTROL].first || c->out.queue[LINK_BULK].first;
 	if (message)
 		in_use(s);
+	if (message && c == s)
+		probe_sent(s);
 	if (message && !s->asked_ms)
 		s->asked_ms = uv_now(c->link->loop);
 	if (c->out.ping_due) {
@@ -424,6 +432,27 @@ void conn_flush(struct conn *c)
 	for (size_t k = 0; k < LINK_BULK_MAX; k++)
 		if (c->bulks.at[k])
 			flush_one(c->bulks.at[k]);
+}
+
+static void ping(struct conn *c)
+{
+	c->pinged_ms = uv_now(c->link->loop);
+	c->asked_ms = c->asked_ms ? c->asked_ms : c->pinged_ms;
+	c->out.ping_due = true;
+	conn_flush(c);
+}
+
+/*
+ * A router that has restarted drops incoming packets of a connection until one has gone out.  A
+ * PING on a bulk connection would end it, so its last PONG is repeated, which the peer ignores.
+ */
+void conn_probe(struct conn *s)
+{
+	for (size_t k = 0; k < LINK_BULK_MAX; k++)
+		if (s->bulks.at[k] && s->bulks.at[k]->bulk.stage == BULK_READY)
+			s->bulks.at[k]->out.pong_due = true;
+	ping(s);
+	probe_sent(s);
 }
 
 /* ---- reading ---- */
@@ -492,10 +521,12 @@ static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 		return e;
 	in_use(s);
 	report_features(c, 0);
-	if (c->in.class == LINK_BULK)
+	if (c->in.class == LINK_BULK) {
 		bulk_flows(c, len);
-	else if (c->session)
+		probe_expect(s);
+	} else if (c->session) {
 		return fail(ERR_MALFORMED); /* control has an order, so it has one way */
+	}
 	if (message.len && s->state == CONN_UP)
 		l->ops.message(l->ops.arg, s->id, message);
 	return ERR_OK;
@@ -569,7 +600,8 @@ static void hear(struct conn *c)
 	c->heard_ms = uv_now(l->loop);
 	if (c->state == CONN_UP) {
 		conn_session(c)->heard_ms = c->heard_ms;
-		conn_session(c)->asked_ms = 0;
+		conn_session(c)->asked_ms = conn_session(c)->expires_ms = 0;
+		conn_session(c)->probe.stalled = false;
 	}
 	l->corked++;
 	enum err e = parse(c);
@@ -760,6 +792,8 @@ static uint64_t dead_at(const struct conn *c)
 	const uint64_t since =
 		MIN(c->asked_ms ? c->asked_ms : UINT64_MAX, c->writing ? c->wrote_ms : UINT64_MAX);
 
+	if (c->expires_ms)
+		return c->expires_ms;
 	return since == UINT64_MAX ? since : since + c->link->times.dead_ms;
 }
 
@@ -792,17 +826,18 @@ uint64_t conn_tick(struct conn *c, uint64_t now)
 		return UINT64_MAX;
 	}
 	if (now >= ping_at(c, now)) {
-		c->pinged_ms = now;
-		c->asked_ms = c->asked_ms ? c->asked_ms : now;
-		c->out.ping_due = true;
 		flow_in_trim(&c->in);
-		conn_flush(c);
+		ping(c);
 	}
+	if (probe_wants_ping(c, now))
+		conn_probe(c);
+	if (probe_tick(c, now))
+		dial_soon(c->link, c->folder, &c->who);
 	if (c->paused_ms && now >= c->paused_ms) { /* not here: it may end other connections */
 		pthread_mutex_lock(&c->link->lock);
 		(void)link_mark(c->link, c);
 		pthread_mutex_unlock(&c->link->lock);
 	}
 	return MIN(MIN(dead_at(c), ping_at(c, now)),
-		   c->paused_ms > now ? c->paused_ms : UINT64_MAX);
+		   MIN(probe_due(c), c->paused_ms > now ? c->paused_ms : UINT64_MAX));
 }

@@ -12,7 +12,7 @@
  * dialled at once, beside the rounds.
  *
  * I1  tries counts the dials and look-ups under way; no round begins while there are any
- * I2  no round begins while there is a session
+ * I2  no round begins while there is a session, unless it is stalled (probe.c)
  *
  * Loop thread only; called by link.c and conn.c.
  */
@@ -61,7 +61,8 @@ static void back_off(struct link *l, struct keep *k)
 	uint64_t half = k->wait_ms / 2;
 
 	k->next_ms = uv_now(l->loop) + half + rng_below(&l->rng, half + 1);
-	k->wait_ms = MIN(k->wait_ms * 2, (uint64_t)t->retry_max_ms);
+	if (!conn_find(l, k->folder, &k->who)) /* reads may be waiting on a stalled session */
+		k->wait_ms = MIN(k->wait_ms * 2, (uint64_t)t->retry_max_ms);
 	link_arm(l, k->next_ms);
 }
 
@@ -88,16 +89,29 @@ void dial_over(struct link *l, struct keep *k, const char *addr, enum err why)
 	one_over(l, k);
 }
 
-void dial_lost(struct link *l, uint32_t folder, const struct device_id *who, uint64_t lived_ms)
+static void soon(struct link *l, struct keep *k)
 {
-	struct keep *k = find(l, folder, who);
+	k->wait_ms = l->times.retry_min_ms;
+	k->next_ms = 0;
+	k->again = true;
+	link_arm(l, 0);
+}
+
+void dial_lost(const struct conn *s)
+{
+	struct link *l = s->link;
+	struct keep *k = find(l, s->folder, &s->who);
+	/* After a short session, the next may be refused at once, again and again. */
+	const bool lasted = uv_now(l->loop) - s->born_ms >= l->times.half_open_ms;
 
 	if (!k)
 		return;
-	if (lived_ms >= l->times.half_open_ms) /* else it may be refused at once, again and again */
+	if (lasted)
 		k->wait_ms = l->times.retry_min_ms;
 	k->found_ms = k->next_ms = 0;
-	if (k->tries == 0)
+	if (lasted && s->probe.check_ms) /* it was in use, and a waiting read has little time */
+		soon(l, k);
+	else if (k->tries == 0)
 		back_off(l, k);
 }
 
@@ -203,7 +217,8 @@ void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
 static bool is_taken(const struct link *l, uint32_t folder, const char *addr)
 {
 	for (const struct conn *c = l->conns; c; c = c->next)
-		if (c->state == CONN_UP && c->folder == folder && strcmp(c->addr, addr) == 0)
+		if (c->state == CONN_UP && !c->session && !c->probe.stalled &&
+		    c->folder == folder && strcmp(c->addr, addr) == 0)
 			return true;
 	return false;
 }
@@ -253,12 +268,12 @@ uint64_t dial_tick(struct keep *k, struct link *l, uint64_t now)
 
 /* ---- commands ---- */
 
-static void soon(struct link *l, struct keep *k)
+void dial_soon(struct link *l, uint32_t folder, const struct device_id *who)
 {
-	k->wait_ms = l->times.retry_min_ms;
-	k->next_ms = 0;
-	k->again = true;
-	link_arm(l, 0);
+	struct keep *k = find(l, folder, who);
+
+	if (k)
+		soon(l, k);
 }
 
 void dial_all_soon(struct link *l)
@@ -267,6 +282,25 @@ void dial_all_soon(struct link *l)
 		soon(l, k);
 		if (k->tries) /* its next round waits for dials that may lead nowhere */
 			discover_ask(l->discover, k->folder, k->wait_ms / 4);
+	}
+}
+
+void dial_restart(struct link *l)
+{
+	struct conn *next;
+
+	dial_all_soon(l);
+	for (struct resolve *r = l->resolving; r; r = r->next) {
+		/* Look-ups that have not begun would fill libuv's queue. */
+		(void)uv_cancel((uv_req_t *)&r->req);
+		if (r->keep)
+			one_over(l, r->keep);
+		r->keep = NULL;
+	}
+	for (struct conn *c = l->conns; c; c = next) {
+		next = c->next;
+		if (c->keep && c->state == CONN_DIALLING)
+			conn_end(c, ERR_CANCELED);
 	}
 }
 
@@ -351,9 +385,6 @@ void dial_run(struct link *l, struct command *take)
 				drop(l, at);
 				break;
 			}
-		break;
-	case COMMAND_DIAL:
-		dial_all_soon(l);
 		break;
 	case COMMAND_GONE:
 		folder_gone(l, take->folder);

@@ -20,6 +20,8 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
+#define SUSPEND_MIN_MS 1000 /* a smaller difference between the clocks may be noise */
+
 bool link_here(const struct link *l)
 {
 	return pthread_equal(pthread_self(), l->thread) != 0;
@@ -121,21 +123,26 @@ static void on_wake(uv_async_t *a)
 	link_run(l);
 }
 
-/* The machine slept longer than peers wait: sessions are dead on their side, so start afresh. */
-static void wake_from_sleep(struct link *l)
+static void network_changed(struct link *l)
 {
-	uint64_t slept = clock_slept_usec(), before = l->slept_usec;
-	struct conn *next;
+	for (struct conn *c = l->conns; c; c = c->next)
+		if (c->state == CONN_UP && !c->session)
+			conn_probe(c);
+	dial_restart(l);
+}
+
+/* Return true if the machine was suspended since the last call. */
+static bool note_resume(struct link *l)
+{
+	const uint64_t slept = clock_slept_usec();
+	const int64_t ms = (int64_t)(slept - l->slept_usec) / 1000;
 
 	l->slept_usec = slept;
-	if (slept < before + (uint64_t)l->times.dead_ms * 1000)
-		return;
-	for (struct conn *c = l->conns; c; c = next) {
-		next = c->next;
-		conn_end(c, ERR_TIMEDOUT);
-	}
-	for (struct keep *k = l->keeps; k; k = k->next)
-		k->next_ms = 0;
+	/* Peers have given these sessions up.  Reads wait on them while the network comes back. */
+	for (struct conn *c = l->conns; c && ms >= l->times.dead_ms; c = c->next)
+		if (c->state == CONN_UP)
+			c->expires_ms = uv_now(l->loop) + LINK_RESUME_MS;
+	return ms >= SUSPEND_MIN_MS;
 }
 
 static void on_timer(uv_timer_t *t)
@@ -145,7 +152,8 @@ static void on_timer(uv_timer_t *t)
 	struct conn *next;
 
 	l->timer_ms = 0; /* whoever arms it meanwhile is asked below, or arms it again */
-	wake_from_sleep(l);
+	if (note_resume(l))
+		network_changed(l);
 	for (struct keep *k = l->keeps; k; k = k->next)
 		due = MIN(due, dial_tick(k, l, now));
 	for (struct conn *c = l->conns; c; c = next) {
@@ -187,6 +195,7 @@ enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct 
 	l->commands_end = &l->commands;
 	l->timer_ms = UINT64_MAX;
 	l->slept_usec = clock_slept_usec();
+	l->addrs_digest = nets_digest();
 	l->times = (struct link_times){LINK_HALF_OPEN_MS, LINK_KEEPALIVE_MS, LINK_DEAD_MS,
 				       LINK_RETRY_MIN_MS, LINK_RETRY_MAX_MS};
 	l->bulk_max = LINK_BULK_MAX;
@@ -356,10 +365,17 @@ enum err link_listen(struct link *l, const char *addr, uint16_t *port)
 	return e;
 }
 
-void link_look_around(struct link *l)
+/* Most notifications change nothing, such as that of a renewed lease.  They cause no traffic. */
+void link_look_around(struct link *l, bool routes_changed)
 {
-	if (discover_look(l->discover))
+	const uint64_t digest = nets_digest();
+	const bool links_changed = discover_look(l->discover);
+
+	if (note_resume(l) || routes_changed || digest != l->addrs_digest)
+		network_changed(l);
+	else if (links_changed)
 		dial_all_soon(l);
+	l->addrs_digest = digest;
 }
 
 enum err link_try_also(struct link *l, const char *addrs)
@@ -453,16 +469,6 @@ void link_forget(struct link *l, uint32_t folder, const struct device_id *who)
 	m->kind = COMMAND_FORGET;
 	m->folder = folder;
 	m->who = *who;
-	command(l, m);
-}
-
-void link_dial_now(struct link *l)
-{
-	struct command *m = calloc(1, sizeof(*m));
-
-	if (!m)
-		return; /* the back-off ends by itself */
-	m->kind = COMMAND_DIAL;
 	command(l, m);
 }
 

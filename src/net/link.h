@@ -33,6 +33,8 @@
 #define LINK_HALF_OPEN_MS 5000
 #define LINK_KEEPALIVE_MS 15000
 #define LINK_DEAD_MS 45000 /* without an answer */
+#define LINK_PROBE_MS 1000 /* without a TCP acknowledgement, before a second dial (probe.c) */
+#define LINK_RESUME_MS 10000 /* to replace a session that the peer gave up during a suspend */
 #define LINK_QUIET_KEEPALIVES 8 /* of silence before a PING, in a session without messages */
 #define LINK_QUEUE_BYTES_MAX (64u << 20) /* per session: beyond, the session is dropped */
 #define LINK_JOINER_BYTES 4096 /* that one who asks to join may send until it is let in */
@@ -92,7 +94,9 @@ enum err link_listen(struct link *l, const char *addr, uint16_t *port) MUST_USE;
  * tcp_port; once, on the loop's thread.  ERR_BUSY, ERR_PERM, ERR_NOMEM: it may work in part. */
 enum err link_discover(struct link *l, const struct sign_pair *device, uint16_t udp_port,
 		       uint16_t tcp_port) MUST_USE;
-void link_look_around(struct link *l); /* the loop's thread: those links may have changed */
+/* Check whether the machine's addresses have changed or it was suspended.  If so, or if
+ * routes_changed, test all sessions and dial all absent devices at once.  Loop thread only. */
+void link_look_around(struct link *l, bool routes_changed);
 /* The loop's thread: addresses (comma list) to try for every absent device, beside its own; they
  * replace those given before.  ERR_NOMEM. */
 enum err link_try_also(struct link *l, const char *addrs) MUST_USE;
@@ -107,7 +111,6 @@ void link_folder_gone(struct link *l, uint32_t no); /* ends its sessions and dia
 enum err link_keep(struct link *l, uint32_t folder, const struct device_id *who, const char *addrs,
 		   bool joining) MUST_USE;
 void link_forget(struct link *l, uint32_t folder, const struct device_id *who); /* session stays */
-void link_dial_now(struct link *l); /* forget the back-off: try all absent ones at once */
 /* Queue a message of 1..WIRE_BYTES_MAX bytes, never a PING or PONG; consumes take_message
  * (malloc'd), also on failure. On the loop's thread it is written before this returns, or at the
  * end of the current batch of received messages.  ERR_CLOSED: no such session; ERR_FULL: the

@@ -48,6 +48,13 @@ struct bulks { /* of a session */
 	unsigned turn; /* which connection is heard first after a pause */
 };
 
+struct probe { /* of a session; a time of 0 means never */
+	uint64_t ping_ms; /* when to send a PING, unless the download continues */
+	uint64_t since_ms, check_ms; /* when the check began, and when to ask the kernel next */
+	bool expects; /* blocks were requested or have arrived since the last such PING */
+	bool stalled;
+};
+
 struct keep;
 struct conn { /* a session's control connection, which stands for it, or one for its bulk */
 	struct conn *next, *prev; /* link.conns, oldest first */
@@ -62,6 +69,7 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	struct conn *session; /* of a bulk connection; NULL: this is none */
 	struct bulk bulk;
 	struct bulks bulks;
+	struct probe probe;
 	uint8_t hash[NOISE_HASH]; /* of its handshake, once it is up */
 	char addr[LINK_ADDR_TEXT];
 	struct budget_source from;
@@ -81,6 +89,7 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	uint64_t asked_ms; /* and when the first one or PING went that nothing has come after; 0:
 			      none */
 	uint64_t paused_ms; /* nothing of the session is heard until then; 0: it is */
+	uint64_t expires_ms; /* after a long suspend: when it ends unless the peer is heard; or 0 */
 	bool features_reported;
 	bool ping_open; /* sent and not answered */
 	uint64_t ping_usec; /* when that one was sent */
@@ -127,7 +136,7 @@ struct listener {
 
 struct command { /* a call from any thread, carried out on the loop's */
 	struct command *next;
-	enum { COMMAND_KEEP, COMMAND_FORGET, COMMAND_DIAL, COMMAND_GONE } kind;
+	enum { COMMAND_KEEP, COMMAND_FORGET, COMMAND_GONE } kind;
 	uint32_t folder;
 	struct device_id who;
 	char *addrs; /* owned */
@@ -147,6 +156,7 @@ struct link {
 	uv_timer_t timer;
 	uint64_t timer_ms; /* when the timer is due; UINT64_MAX: it is not */
 	uint64_t slept_usec;
+	uint64_t addrs_digest; /* nets_digest() at the last look */
 	struct listener listeners[LINK_LISTENERS_MAX];
 	struct conn *conns, *conns_last;
 	struct keep *keeps;
@@ -204,6 +214,7 @@ void conn_doom(struct conn *c, enum err why);
 void conn_wake(struct conn *c); /* conn_dirty() follows, from the top of the loop */
 /* Write what is queued, as far as the socket takes it, and those of its bulk connections. */
 void conn_flush(struct conn *c);
+void conn_probe(struct conn *s); /* Send a PING on a session, and check that it arrives. */
 /* What link_send() and link_close() left to do; may end it. */
 void conn_dirty(struct conn *c);
 /* Time's work on one; returns when to look again. */
@@ -216,7 +227,7 @@ void conn_report_instance(struct conn *c);
 /* Whether it is, or is to be, the control connection with that device about that folder. */
 bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who);
 struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who); /* up */
-/* Up, or still delivering: a dial now would make the other side give that session up. */
+/* Up and not stalled, or still delivering: a dial would make the peer give that session up. */
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who);
 
 /* ---- bulk.c: but for bulk_tick(), none makes a callback ---- */
@@ -236,17 +247,30 @@ enum err meet_came(struct conn *c, struct bytes message) MUST_USE; /* the peer's
 /* The frame at that place of the read buffer, which may move. */
 enum err meet_first_frame(struct conn *c, size_t at, size_t len) MUST_USE;
 
+/* ---- probe.c: s is a session ---- */
+void probe_sent(struct conn *s); /* Check later that the bytes being written have arrived. */
+void probe_expect(struct conn *s); /* Note that blocks were requested or are arriving. */
+bool probe_wants_ping(struct conn *s, uint64_t now); /* Return true if conn_probe() is due. */
+/* Return true if the session was stalled at the last check and still is. */
+bool probe_confirm_stall(struct conn *s);
+/* Run the check if it is due.  Returns true if the session has just become stalled. */
+bool probe_tick(struct conn *s, uint64_t now);
+uint64_t probe_due(const struct conn *s); /* Return the time of the next PING or check. */
+
 /* ---- dial.c ---- */
 void dial_run(struct link *l, struct command *take);
 uint64_t dial_tick(struct keep *k, struct link *l, uint64_t now);
 /* A dial of that keep is over; why ERR_OK: with a session (or one was there already). */
 void dial_over(struct link *l, struct keep *k, const char *addr, enum err why);
-/* A session with that device ended that had lived so long. */
-void dial_lost(struct link *l, uint32_t folder, const struct device_id *who, uint64_t lived_ms);
+void dial_lost(const struct conn *s); /* that session has ended */
 /* A beacon says that the device is there: it is dialled, if it is wanted. */
 void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
 		const struct sockaddr *at);
-void dial_all_soon(struct link *l); /* without back-off */
+/* Reset the back-off of one device, or of all. */
+void dial_soon(struct link *l, uint32_t folder, const struct device_id *who);
+void dial_all_soon(struct link *l);
+/* Abandon the dials and look-ups that began on the previous network, and dial again at once. */
+void dial_restart(struct link *l);
 void dial_free(struct link *l);
 /* HOST:PORT, [V6]:PORT, :PORT.  ERR_INVAL. */
 enum err dial_split(const char *text, size_t len, char host[LINK_ADDR_TEXT], char port[8]) MUST_USE;

@@ -6,9 +6,10 @@
  * message has come, and answers with a frame, so the other is up only once that is settled:
  *  - two devices that dial each other at once have both sent a third message and both wait: the
  *    one with the lower id refuses the other's, the one with the higher id gives up its own;
- *  - a dialler that finds a session when the second message comes says no more;
- *  - the lower one refuses while a session it dialled itself is younger than a handshake may last,
- *    since the third message may then be of a dial that its sender has given up;
+ *  - a dialler that finds a session when the second message comes says no more, unless that
+ *    session is stalled (probe.c);
+ *  - the lower one refuses a connection that it accepted before a session it dialled itself came
+ *    up, since the third message may then be of a dial that its sender has given up;
  *  - any other session that was there is replaced: its other end would not dial if it still had it.
  * A bulk connection has the same handshake and none of these rules: bulk.c says if it may stay.
  *
@@ -168,9 +169,8 @@ static bool settle(struct conn *c)
 {
 	struct link *l = c->link;
 	struct conn *old = conn_find(l, c->folder, &c->who);
-	uint64_t now = uv_now(l->loop);
 
-	if (old && old->dialled && lower(l, &c->who) && now - old->born_ms < l->times.half_open_ms)
+	if (old && old->dialled && lower(l, &c->who) && c->born_ms <= old->born_ms)
 		return false;
 	for (struct conn *o = l->conns; o; o = o->next) {
 		bool crossing = o->state == CONN_WAITING && conn_is_with(o, c->folder, &c->who);
@@ -230,7 +230,7 @@ static enum err second_came(struct conn *c)
 		return fail(ERR_FORGED); /* not the device we want */
 	for (struct conn *o = l->conns; o && !c->session; o = o->next)
 		if (o != c && (o->state == CONN_UP || o->state == CONN_WAITING) &&
-		    conn_is_with(o, c->folder, &c->who))
+		    conn_is_with(o, c->folder, &c->who) && !probe_confirm_stall(o))
 			return fail(ERR_EXIST); /* another way to it was faster */
 	enum err e = meet_write(c);
 	if (e)
@@ -290,8 +290,12 @@ enum err meet_first_frame(struct conn *c, size_t at, size_t len)
 	e = conn_ping_came(c, message, &ours);
 	if (!e && !ours)
 		e = fail(ERR_MALFORMED);
-	if (!e)
-		e = come_up(c);
+	if (e)
+		return e;
+	struct conn *stalled = c->session ? NULL : conn_find(c->link, c->folder, &c->who);
+	if (stalled)
+		conn_end(stalled, ERR_CLOSED);
+	e = come_up(c);
 	if (!e && c->pings)
 		conn_report_instance(c);
 	return e;

@@ -13,4 +13,5 @@ libsys_a_SOURCES += \
 	src/os/rand.c src/os/rand.h \
 	src/os/readers.c src/os/readers.h \
 	src/os/report.c src/os/report.h \
-	src/os/resolver.c src/os/resolver.h
+	src/os/resolver.c src/os/resolver.h \
+	src/os/tcp.c src/os/tcp.h

@@ -2,7 +2,7 @@
 /*
  * machine.c - the kernel tells, so that nobody has to wake up and look: see machine.h
  *
- * What the news is does not matter here: whoever hears of it asks how things are now.
+ * Except for routes, the contents of the news do not matter: the caller looks at the current state.
  */
 #include "os/machine.h"
 #include "os/report.h"
@@ -15,7 +15,8 @@ static bool subscribe(enum machine_news what, int fd)
 {
 	const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
 					   .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR |
-							RTMGRP_IPV6_IFADDR};
+							RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE |
+							RTMGRP_IPV6_ROUTE};
 	const struct itimerspec never = {{0, 0}, {0, 0}};
 
 	if (what == MACHINE_ADDRS)
@@ -41,11 +42,32 @@ enum err machine_watch(enum machine_news what, int *ret)
 	return e;
 }
 
-/* The timer's news is the error ECANCELED; ENOBUFS says that there was more than fitted. */
-void machine_heard(int fd)
+/* A VPN may override the default route with two routes of prefix length 1. */
+static bool is_default_route(const struct nlmsghdr *header, const struct rtmsg *route)
 {
-	char ignored[64];
+	return (header->nlmsg_type == RTM_NEWROUTE || header->nlmsg_type == RTM_DELROUTE) &&
+	       route->rtm_dst_len <= 1;
+}
 
-	while (read(fd, ignored, sizeof(ignored)) > 0 || errno == ENOBUFS)
-		;
+/*
+ * The timer's news is the error ECANCELED; ENOBUFS says that there was more than fitted.  Each
+ * notification is one datagram, and read() discards the part that does not fit.
+ */
+bool machine_heard(enum machine_news what, int fd)
+{
+	struct {
+		struct nlmsghdr header;
+		struct rtmsg route;
+	} news;
+	bool routes = false;
+
+	for (;;) {
+		const ssize_t len = read(fd, &news, sizeof(news));
+
+		if (len <= 0 && (len == 0 || errno != ENOBUFS))
+			return routes;
+		if (what == MACHINE_ADDRS)
+			routes |=
+				len != sizeof(news) || is_default_route(&news.header, &news.route);
+	}
 }

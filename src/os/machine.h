@@ -4,15 +4,17 @@
 #define MACHINE_H
 
 #include "base/err.h"
+#include <stdbool.h>
 
 enum machine_news {
-	MACHINE_ADDRS, /* an address or an interface came or went: rtnetlink(7) */
+	MACHINE_ADDRS, /* an address, interface or route came or went: rtnetlink(7) */
 	MACHINE_CLOCK, /* the clock was set, as it is after a sleep: timerfd_create(2) */
 	MACHINE_NEWS
 };
 /* A descriptor, the caller's to close, that can be read when there is such news.  Why there is none
  * is reported. */
 enum err machine_watch(enum machine_news what, int *ret) MUST_USE;
-void machine_heard(int fd); /* it cannot be read any more until there is more */
+/* Read all pending news from fd.  Returns true if a default route may have changed. */
+bool machine_heard(enum machine_news what, int fd);
 
 #endif

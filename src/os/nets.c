@@ -42,6 +42,29 @@ enum err nets_list(struct nets *ret)
 	return ERR_OK;
 }
 
+uint64_t nets_digest(void)
+{
+	struct ifaddrs *list;
+	uint64_t sum = 0;
+
+	if (getifaddrs(&list) < 0)
+		return 0;
+	for (const struct ifaddrs *i = list; i; i = i->ifa_next) {
+		const int family = i->ifa_addr ? i->ifa_addr->sa_family : AF_UNSPEC;
+		char name[NETS_ADDR_TEXT];
+		uint64_t hash = 0;
+
+		if (!(i->ifa_flags & IFF_RUNNING) || (family != AF_INET && family != AF_INET6))
+			continue;
+		nets_name(i->ifa_addr, name);
+		for (const char *at = name; *at; at++)
+			hash = (hash ^ (uint8_t)*at) * UINT64_C(0x100000001b3); /* as FNV-1a */
+		sum += hash; /* the order does not matter */
+	}
+	freeifaddrs(list);
+	return sum;
+}
+
 void nets_set_port(union nets_addr *a, uint16_t port)
 {
 	*(a->any.sa_family == AF_INET6 ? &a->six.sin6_port : &a->four.sin_port) = htons(port);

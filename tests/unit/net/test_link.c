@@ -261,7 +261,7 @@ static void *send_many(void *arg)
 		if (k % 100 == 0) {
 			struct link_stats st;
 			(void)link_stats(s->side->link, s->session, &st);
-			link_dial_now(s->side->link);
+			link_forget(s->side->link, s->side->folder, &s->side->pair.pub);
 		}
 	}
 	return NULL;
@@ -312,7 +312,7 @@ static void test_reconnect(void **state)
 	world_start(w, &w->b, 2, FOLDER_B);
 	snprintf(addr, sizeof(addr), "127.0.0.1:%u", port);
 	assert_int_equal(link_listen(w->b.link, addr, &port), ERR_OK);
-	link_dial_now(w->a.link);
+	link_look_around(w->a.link, true);
 	UNTIL(w, w->a.ups == 1 && w->b.ups == 1);
 	link_close(w->b.link, w->b.session, ERR_CANCELED);
 	UNTIL(w, w->a.ups == 2 && w->b.ups == 2);

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: MIT
+/* test_probe.c - a session on a broken path is replaced, and one on a working path is not */
+#include "linkworld.h"
+#include "net/link_impl.h"
+#include <asm/socket.h>
+#include <linux/filter.h>
+#include <signal.h>
+
+/* With these times, only a probe can end a session before a test's deadline. */
+static const struct link_times patient = {DEADLINE_MS, 2 * DEADLINE_MS, 4 * DEADLINE_MS, 20, 200};
+
+static struct world *patient_world(void)
+{
+	struct world *w = world_new();
+
+	link_times(w->a.link, &patient);
+	link_times(w->b.link, &patient);
+	return w;
+}
+
+static struct conn *session_of(const struct side *s)
+{
+	return s->link->slots[s->session % LINK_SESSIONS_MAX];
+}
+
+static void await_greetings(struct world *w)
+{
+	UNTIL(w, w->a.ups == 1 && w->b.ups == 1);
+	UNTIL(w, session_of(&w->a)->rtt_usec && session_of(&w->b)->rtt_usec);
+}
+
+/* Make the kernel drop every packet of the session, in both directions. */
+static void break_path(struct world *w)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+	const struct sock_fprog program = {1, &drop};
+	const struct side *sides[] = {&w->a, &w->b};
+	uv_os_fd_t fd;
+
+	for (size_t k = 0; k < 2; k++) {
+		assert_int_equal(uv_fileno((uv_handle_t *)&session_of(sides[k])->tcp, &fd), 0);
+		assert_int_equal(
+			setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)), 0);
+	}
+}
+
+/* Either id may be the lower one, and the side that notices did not dial the young old session. */
+static void test_broken_path_is_replaced(void **state)
+{
+	(void)state;
+	for (int turn = 0; turn < 2; turn++) {
+		struct world *w = patient_world();
+		struct side *first = turn ? &w->a : &w->b, *second = turn ? &w->b : &w->a;
+
+		world_dial(first, second, false);
+		await_greetings(w);
+		break_path(w);
+		world_dial(second, first, false);
+		world_send(second, LINK_CONTROL, 100, 10);
+		UNTIL(w, second->downs == 1);
+		assert_int_equal(second->ups, 2); /* in the same turn of the loop */
+		assert_int_equal(second->failures, 0);
+		assert_int_equal(first->ups, 2);
+		world_free(w);
+	}
+}
+
+static void test_stopped_download_is_probed(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	w->a.link->bulk_max = 0;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	world_send(&w->b, LINK_BULK, 100, 10);
+	UNTIL(w, w->a.messages == 1);
+	break_path(w);
+	UNTIL(w, w->a.ups == 2);
+	world_free(w);
+}
+
+/* A router with a new address makes the peer reset the connection while a read waits. */
+static void test_reset_in_use_is_redialled_at_once(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	w->a.link->times.retry_min_ms = w->a.link->times.retry_max_ms = 4 * DEADLINE_MS;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	session_of(&w->a)->born_ms -= patient.half_open_ms;
+	conn_end(session_of(&w->b), ERR_CLOSED);
+	world_send(&w->a, LINK_CONTROL, 100, 10);
+	UNTIL(w, w->a.ups == 2);
+	world_free(w);
+}
+
+/* The peer reads nothing, until its window is closed.  Afterwards no probe is scheduled. */
+static void test_busy_peer_is_kept(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	assert_int_equal(probe_due(session_of(&w->a)), UINT64_MAX);
+	assert_int_equal(uv_read_stop((uv_stream_t *)&session_of(&w->b)->tcp), 0);
+	for (int k = 0; k < 200; k++)
+		world_send(&w->a, LINK_CONTROL, 100, 60000);
+	link_look_around(w->a.link, true);
+	UNTIL(w, w->a.downs || probe_due(session_of(&w->a)) == UINT64_MAX);
+	assert_int_equal(w->a.downs, 0);
+	assert_int_equal(w->b.asked, 1);
+	world_free(w);
+}
+
+static void test_unchanged_network_sends_nothing(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	link_look_around(w->a.link, false);
+	/* The addresses of the machine that runs the test may really change. */
+	if (w->a.link->addrs_digest == w->b.link->addrs_digest)
+		assert_int_equal(probe_due(session_of(&w->a)), UINT64_MAX);
+	world_free(w);
+}
+
+static void resume_after(struct side *s, uint64_t ms)
+{
+	s->link->slept_usec -= ms * 1000;
+	link_look_around(s->link, false);
+}
+
+static void test_resume(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	break_path(w);
+	resume_after(&w->a, 10000);
+	UNTIL(w, w->a.ups == 2);
+
+	/* After a long suspend, a session that cannot be replaced has only a short time left. */
+	UNTIL(w, session_of(&w->a)->rtt_usec && session_of(&w->b)->rtt_usec);
+	break_path(w);
+	link_forget(w->a.link, FOLDER_A, &w->b.pair.pub);
+	resume_after(&w->a, 2 * (uint64_t)patient.dead_ms);
+	assert_int_equal(w->a.downs, 1);
+	assert_int_equal(session_of(&w->a)->expires_ms, uv_now(&w->loop) + LINK_RESUME_MS);
+	session_of(&w->a)->expires_ms = uv_now(&w->loop);
+	UNTIL(w, w->a.downs == 2);
+	assert_int_equal(w->a.down_why, ERR_TIMEDOUT);
+	world_free(w);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_broken_path_is_replaced),
+		cmocka_unit_test(test_stopped_download_is_probed),
+		cmocka_unit_test(test_reset_in_use_is_redialled_at_once),
+		cmocka_unit_test(test_busy_peer_is_kept),
+		cmocka_unit_test(test_unchanged_network_sends_nothing),
+		cmocka_unit_test(test_resume),
+	};
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
