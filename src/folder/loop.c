@@ -8,8 +8,8 @@
 #include "folder/loop.h"
 #include "folder/loop_impl.h"
 #include "folder/presence.h"
+#include "os/addresses.h"
 #include "os/clock.h"
-#include "os/nets.h"
 #include "os/rand.h"
 #include <signal.h>
 #include <stdlib.h>
@@ -176,6 +176,42 @@ static void folder_forget(struct loop *l, struct folder *f)
 	folder_free(f);
 }
 
+static bool listens_on(const struct loop *l, const char *host)
+{
+	return strncmp(l->listen, host, strlen(host)) == 0 && l->listen[strlen(host)] == ':';
+}
+
+static bool listens_on_all(const struct loop *l) /* addresses */
+{
+	return listens_on(l, "*") || listens_on(l, "[::]") || listens_on(l, "0.0.0.0");
+}
+
+static bool announces_fixed(const struct loop *l)
+{
+	return l->c.announce && l->c.announce[0];
+}
+
+/* Return true if the roster should get these addresses.  Those from the settings always go in. */
+static bool should_announce(struct loop *l, struct folder *f, const char *addrs)
+{
+	if (announces_fixed(l) || !listens_on(l, "*"))
+		return true;
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	bool should = true;
+
+	if (!members)
+		return true;
+	host_lock(f->host);
+	const uint32_t count = node_members(host_node(f->host), members, MEMBERS_MAX);
+
+	host_unlock(f->host);
+	for (uint32_t i = 0; i < count; i++)
+		if (memcmp(&members[i].device, &l->c.device->pub, sizeof(members[i].device)) == 0)
+			should = addresses_worth_announcing(members[i].addr, addrs);
+	free(members);
+	return should;
+}
+
 void loop_announce(struct loop *l, struct folder *f)
 {
 	struct event ev = {.kind = EV_ADDR};
@@ -189,7 +225,7 @@ void loop_announce(struct loop *l, struct folder *f)
 	host_unlock(f->host);
 	if (member)
 		loop_announce_name(l, f);
-	if (!member || !text[0])
+	if (!member || !text[0] || !should_announce(l, f, text))
 		return;
 	enum err e = host_step(f->host, &ev);
 
@@ -361,23 +397,13 @@ void loop_hand_over(struct loop *l, struct folder *take_f, struct wr *files)
 
 /* ---- addresses ---- */
 
-static bool listens_on(const struct loop *l, const char *host)
-{
-	return strncmp(l->listen, host, strlen(host)) == 0 && l->listen[strlen(host)] == ':';
-}
-
-static bool listens_on_all(const struct loop *l) /* addresses */
-{
-	return listens_on(l, "*") || listens_on(l, "[::]") || listens_on(l, "0.0.0.0");
-}
-
 static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 {
 	const char *colon = strrchr(l->listen, ':');
 	size_t host = colon ? (size_t)(colon - l->listen) : 0;
 
 	ret[0] = 0;
-	if (l->c.announce && l->c.announce[0]) {
+	if (announces_fixed(l)) {
 		(void)snprintf(ret, LOOP_ADDRS_MAX, "%s", l->c.announce);
 		return;
 	}
@@ -387,12 +413,7 @@ static void find_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 		(void)snprintf(ret, LOOP_ADDRS_MAX, "%.*s:%u", (int)host, l->listen, l->port);
 		return;
 	}
-	/* Those of IPv6 change daily, and each change is a record of the roster for good. */
-	nets_addrs(ret, LOOP_ADDRS_MAX, l->port, listens_on(l, "[::]"));
-	if (listens_on(l, "*") && !strchr(ret, ',')) { /* nothing but loopback */
-		ret[0] = 0;
-		nets_addrs(ret, LOOP_ADDRS_MAX, l->port, true);
-	}
+	addresses_list(ret, LOOP_ADDRS_MAX, l->port, !listens_on(l, "0.0.0.0"));
 }
 
 void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])

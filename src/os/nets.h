@@ -39,8 +39,5 @@ void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT]);
 /* Whether such a name is of a local network: private (RFC 1918, RFC 4193), link-local or loopback.
  */
 bool nets_is_private(const char *name);
-/* Append the machine's own addresses, with that port, to a comma list; loopback last.  What does
- * not fit into size is left out. */
-void nets_addrs(char *text, size_t size, uint16_t port, bool v6);
 
 #endif

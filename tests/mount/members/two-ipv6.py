@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: MIT
+"""Devices announce their stable IPv6 addresses, without filling the roster."""
+
+from devices import eventually, helper, same, skip, write
+from network import Machine, ReleasedMachine, has_six, switch
+
+
+@helper
+def dual_stack(make, kind):
+    """Return two members that can reach each other only by IPv6."""
+    if not has_six():
+        skip("no IPv6")
+    alpha, beta, net = make("alpha", Machine), make("beta", kind), switch()
+    for k, device in enumerate((alpha, beta), 1):
+        device.run("config", "set", "device.beacons", "no")
+        device.plug(net, f"192.168.{k}.2")
+        device.ip(f"addr add 2001:db8::{k}/64 dev eth0 nodad")
+    alpha.create()
+    beta.join(alpha.invite())
+    return alpha, beta, net
+
+
+def hosts(addresses):
+    return [address.rpartition(":")[0] for address in addresses.split(",")]
+
+
+def own(device):
+    return hosts(device.json("status")["addresses"])
+
+
+def announced(device):
+    return hosts(next(p for p in device.json("peers")["peers"] if p["self"])["addresses"])
+
+
+def first_release_dials_ipv6(make):
+    alpha, beta, _ = dual_stack(make, ReleasedMachine)
+    write(alpha.path("file"), b"1")
+    same(alpha, beta)
+    beta.run("daemon", "restart")
+    write(alpha.path("file"), b"2")
+    same(alpha, beta)
+
+
+def only_stable_ipv6_is_listed(make):
+    alpha, _, _ = dual_stack(make, Machine)
+    alpha.call("sh", "-c", "echo 2 >/proc/sys/net/ipv6/conf/eth0/use_tempaddr;"
+               "echo 0 >/proc/sys/net/ipv6/conf/eth0/accept_dad")
+    alpha.ip("addr add fe80::1/64 dev eth0 nodad")
+    alpha.ip("addr add 2001:db8:1::1/64 dev eth0 nodad preferred_lft 0")
+    alpha.ip("addr add 2001:db8:2::1/64 dev eth0 nodad mngtmpaddr")
+    eventually(lambda: alpha.call("ip", "-6", "addr", "show", "temporary", "-tentative"),
+               what="a temporary address")
+    alpha.ip("addr add fd00::1/64 dev eth0 nodad")
+    eventually(lambda: "[fd00::1]" in own(alpha), what="the last address")
+    listed = own(alpha)
+    assert sorted(listed[1:3]) == ["[2001:db8:2::1]", "[2001:db8::1]"], listed
+    assert listed[:1] + listed[3:] == ["192.168.1.2", "[fd00::1]", "127.0.0.1"], listed
+
+
+def ipv6_adds_no_roster_records(make):
+    """A new prefix, going offline and a restart announce nothing.  A new IPv4 address does."""
+    alpha, _, net = dual_stack(make, Machine)
+    first = ["192.168.1.2", "[2001:db8::1]", "127.0.0.1"]
+    assert announced(alpha) == first
+    alpha.ip("addr del 2001:db8::1/64 dev eth0")
+    alpha.ip("addr add 2001:db8:7::1/64 dev eth0 nodad")
+    eventually(lambda: "[2001:db8:7::1]" in own(alpha), what="the new prefix")
+    alpha.run("daemon", "restart")
+    assert announced(alpha) == first
+    alpha.unplug()
+    eventually(lambda: own(alpha) == ["127.0.0.1"], what="being offline")
+    alpha.run("daemon", "restart")
+    assert announced(alpha) == first
+    alpha.plug(net, "192.168.3.2")
+    eventually(lambda: announced(alpha) == ["192.168.3.2", "127.0.0.1"], what="the IPv4 address")
+    alpha.ip("addr add 2001:db8:8::1/64 dev eth0 nodad")
+    eventually(lambda: "[2001:db8:8::1]" in announced(alpha), what="the late IPv6 address")
