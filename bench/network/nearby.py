@@ -474,6 +474,36 @@ def hang(o, lab):
         ratio(f"{name}-parked", f"{name}-calm")
 
 
+def roam(o, lab):
+    """from a new address until a waiting read completes, or an idle device sees a new file"""
+    names, client = scattered(lab, o.samples, SMALL), lab.host(o.delay)
+    folder, numbers = lab.folder(lab.host()), iter(range(100, 250))
+
+    def leave():
+        client.run("ip", "address", "flush", "dev", "eth0")
+
+    def arrive():
+        client.run("ip", "address", "add", f"{lab.net.address(next(numbers))}/24", "dev", "eth0")
+
+    with folder.readers(client) as (reader,):
+        for k, name in enumerate(names):
+            leave()
+            waiting = subprocess.Popen(["cat", reader.mount / name], stdout=subprocess.DEVNULL)
+            time.sleep(o.seconds)
+            arrive()
+            note("read", timed(waiting.wait) * 1000, "ms")
+            if waiting.returncode:
+                sys.exit("nearby: the waiting read failed")
+            time.sleep(o.seconds)  # until the session is quiet
+            leave()
+            arrive()
+            new = f"new{k}"
+            (folder.source.mount / new).touch()
+            note("idle", timed(wait_for, "the new file", (reader.mount / new).exists) * 1000, "ms")
+    for case in "read", "idle":
+        tell(f"{case}, the slowest, ms", max(VALUES[case]), "under 3000")
+
+
 def sleeps(pid):
     """How often each thread has gone to sleep, and so was woken."""
     found = collections.Counter()
@@ -604,6 +634,7 @@ FIGURES = {
     build: dict(rounds=5, files=40, project=None, rate=1000, queue=20, delay=0.2),
     cache: dict(rounds=3, mib=2000, kib=1024),
     hang: dict(files=1000, samples=20),
+    roam: dict(samples=5, delay=20, seconds=3),
     idle: dict(files=1_000_000, peers=3, settle=300, seconds=300),
 }
 
