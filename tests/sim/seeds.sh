@@ -8,7 +8,7 @@ sim=tests/sim/sim
 srcdir=${srcdir:-.}
 seeds=${PEERFS_SEEDS:-2500} # fewer where each takes long
 for script in "$srcdir"/tests/sim/scripts/*; do
-	"$sim" --script "$script" --runs 20 || exit 1
+	"$sim" --script "$script" --runs $(((seeds + 124) / 125)) || exit 1
 done
 "$sim" --seed 1 --runs 5 --twice || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 5)) --small --roles || exit 1
