@@ -92,7 +92,7 @@ struct vector *node_tidy_acked(struct node *n)
 	struct vector *mine = acked(n, &h);
 
 	if (mine && !content_unaware(n->content, log_current(n->log), &mine, &n->tidy_unaware) &&
-	    !hold_for_borrowers(n, &h, &mine))
+	    !outbox_bound(n->outbox, h.vec, &mine) && !hold_for_borrowers(n, &h, &mine))
 		return mine;
 	vector_unref(mine);
 	return NULL;

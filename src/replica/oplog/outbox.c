@@ -532,6 +532,26 @@ void outbox_stir(struct outbox *o)
 	o->news++;
 }
 
+enum err outbox_bound(const struct outbox *o, const struct vector *oldest, struct vector **acked)
+{
+	const struct vector *last = oldest;
+
+	for (const struct item *i = o->items; i < o->items + o->count; last = i++->vec) {
+		if (i->vec == last || vector_covers(i->vec, oldest))
+			continue;
+		const uint64_t own = log_home(o->log, i->dot.inc);
+		struct vector *floor = vector_with(i->vec, own, vector_get(*acked, own));
+		struct vector *less = floor ? vector_meet(*acked, floor) : NULL;
+
+		vector_unref(floor);
+		if (!less)
+			return fail(ERR_NOMEM);
+		vector_unref(*acked);
+		*acked = less;
+	}
+	return ERR_OK;
+}
+
 void outbox_held(const struct outbox *o, struct oldest *ret)
 {
 	*ret = (struct oldest){.t = UINT64_MAX};

@@ -127,6 +127,10 @@ struct oldest {
 	uint64_t life, own_seq; /* and of that: only up to there is all older than it */
 };
 void outbox_held(const struct outbox *o, struct oldest *ret);
+/* Lower *acked for the items that have seen less than the oldest one's vector.  A write to a file
+ * that was removed while it was open makes such an item. */
+enum err outbox_bound(const struct outbox *o, const struct vector *oldest,
+		      struct vector **acked) MUST_USE;
 
 uint32_t outbox_count(const struct outbox *o); /* records in no bundle yet */
 bool outbox_busy(const struct outbox *o); /* a bundle is being sealed */
