@@ -428,8 +428,10 @@ static bool is_in_alert(const struct simnode *collector, struct seen *in, const 
 	const uint32_t limits = w->p->nodes[collector->no].brake;
 	struct alert alert;
 
-	/* An author does not count its own young files, so it may have no alert when others do. */
-	if (alerts_find(node_view(collector->node), author, &alert))
+	/* An author does not count its own young files, so it may have no alert when others do.
+	 * After a jump of a clock, they may also disagree about which files were young. */
+	if (alerts_find(node_view(collector->node), author, &alert) ||
+	    (in->node == collector->no && w->needed->jumpers))
 		return false;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (is_judged(n) && n->config.brake.warn && w->p->nodes[n->no].brake == limits &&

@@ -507,12 +507,32 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		   (unsigned long long)r->inode.inc, (unsigned long long)r->inode.op);
 }
 
+/* A version can be published before a name that its author gave the file earlier.  Return true if
+ * that name was rejected, so that the file may have none. */
+static bool lacks_earlier_name(const struct simnode *n, const struct told *version)
+{
+	const struct oracle *o = n->w->oracle;
+	const uint32_t author = version->in->node;
+
+	for (uint32_t k = 0; n->w->nodes[author].rejected && k < o->bundles_count; k++) {
+		struct seen *s = &o->bundles[k];
+
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (s->node == author && x->kind == REC_LINK && x->link.has_place &&
+			    x->t < version->r->t && inode_equal(x->inode, version->r->inode) &&
+			    !oracle_holds(n, s))
+				return true;
+	}
+	return false;
+}
+
 /* Each version in a bundle that a node holds is shown there, or was replaced by who had seen it and
  * is in history. */
 static void check_versions(const struct simnode *n, const struct tree *t)
 {
 	for (struct told y = {0}; !n->w->failed && next_told(n, &y);)
-		if (!y.in->lie && y.r->kind == REC_CONTENT && !y.r->content.dropped)
+		if (!y.in->lie && y.r->kind == REC_CONTENT && !y.r->content.dropped &&
+		    !(lacks_earlier_name(n, &y) && remembered(n, y.r)))
 			check_version(n, t, y.r);
 }
 
