@@ -14,6 +14,7 @@ struct block {
 	/* For needed.c: */
 	uint64_t dropped_at; /* w->steps when it was last dropped without another copy */
 	uint32_t dropped_by;
+	uint64_t expired_on; /* the nodes where its version had expired when an alert arose */
 	bool lost; /* a member has dropped the last copy at some time */
 	bool excused; /* no collector could know that it is needed */
 	bool live; /* for aging.c */

@@ -13,7 +13,8 @@
  * 4. a version that has not ended, or is within the shortest retention time of all members;
  * 5. a version that the device wrote, within that device's own retention time, if there are no
  *    keepers;
- * 6. a version that an undecided mass change has replaced.
+ * 6. a version that an undecided mass change has replaced, unless it had expired before the change
+ *    passed the limits.
  *
  * Rule 4 also applies to every block that a helper drops.
  *
@@ -281,10 +282,24 @@ static struct bytes contents_of(const struct record *r)
 	return (struct bytes){NULL, 0};
 }
 
+/* Excuse what a stale device writes, and the versions of a file to which it gives a name. */
+static void excuse_record(struct world *w, const struct record *r)
+{
+	const struct oracle *o = w->oracle;
+
+	excuse(blocks_of(w, contents_of(r)));
+	if (r->kind != REC_LINK || !r->link.has_place)
+		return;
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (inode_equal(x->inode, r->inode))
+				excuse(blocks_of(w, contents_of(x)));
+}
+
 void needed_published(struct simnode *n, const struct bundle *bundle)
 {
 	for (uint32_t k = 0; k < bundle->count && n->stale; k++)
-		excuse(blocks_of(n->w, contents_of(&bundle->records[k])));
+		excuse_record(n->w, &bundle->records[k]);
 	needed_check(n);
 }
 
@@ -345,6 +360,32 @@ void needed_roster_changed(struct simnode *by)
 {
 	if (by->stale)
 		excuse(blocks_all(by->w));
+}
+
+static void note_if_expired(struct simnode *n, const struct record *version)
+{
+	const struct block_list *list = blocks_of(n->w, contents_of(version));
+	struct past_version found;
+
+	if (past_content(node_view(n->node), version->inode, version->dot, &found) == ERR_OK) {
+		past_version_fini(&found);
+		return;
+	}
+	for (uint32_t k = 0; k < list->count; k++)
+		list->at[k]->expired_on |= UINT64_C(1) << n->no;
+}
+
+/* A collector deletes a version from the history first, and may drop its blocks much later. */
+void needed_alert_arose(struct simnode *n)
+{
+	struct oracle *o = n->w->oracle;
+
+	if (!n->w->p->collects || !is_judged(n))
+		return;
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (uint32_t k = 0; k < s->b->count && !s->lie; k++)
+			if (s->b->records[k].kind == REC_CONTENT && oracle_holds(n, s))
+				note_if_expired(n, &s->b->records[k]);
 }
 
 /* Devices with other limits have no such alert, and all may have collected before it arose. */
@@ -426,17 +467,17 @@ static bool is_in_alert(const struct simnode *collector, struct seen *in, const 
 	struct world *w = collector->w;
 	const struct device_id *author = &w->nodes[in->node].config.device.pub;
 	const uint32_t limits = w->p->nodes[collector->no].brake;
+	/* Devices whose clocks differ also differ about where a change begins and ends. */
+	const bool agree = !w->needed->jumpers && w->needed->skew_ms <= AUTHOR_CLOCK_SLACK_MS;
 	struct alert alert;
 
-	/* An author does not count its own young files, so it may have no alert when others do.
-	 * After a jump of a clock, they may also disagree about which files were young. */
-	if (alerts_find(node_view(collector->node), author, &alert) ||
-	    (in->node == collector->no && w->needed->jumpers))
+	/* An author does not count its own young files, so it may have no alert when others do. */
+	if (alerts_find(node_view(collector->node), author, &alert))
 		return false;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (is_judged(n) && n->config.brake.warn && w->p->nodes[n->no].brake == limits &&
-		    !n->stale && node_settled(n->node) && oracle_holds(n, in) &&
-		    knows_all_of(n, collector) &&
+		    (agree || n == collector) && !n->stale && node_settled(n->node) &&
+		    oracle_holds(n, in) && knows_all_of(n, collector) &&
 		    alert_rows_protects(node_view(n->node), (struct inode_id){0, 0},
 					(struct stamp){x->t, x->dot.inc}))
 			return true;
@@ -522,7 +563,7 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 			 !plan_has(w->p, ITEM_KEEP, ITEM_KEEP);
 	const char *why = NULL;
 
-	if (end.in_alert)
+	if (end.in_alert && !(block->expired_on >> n->no & 1))
 		why = "an undecided mass change has replaced";
 	else if (is_retained(w, &end, own ? n->config.keep_ms : needed_shortest_retention_ms(w)))
 		why = end.ended_ms == INT64_MAX ? "has not ended" : "is within its retention time";

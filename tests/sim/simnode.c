@@ -152,6 +152,8 @@ static void reports(struct simnode *n, const char *text)
 	world_say(n->w, "node %u reports: %s", n->no, text);
 	if (n->liar)
 		return;
+	if (strstr(text, "alert: mass change"))
+		needed_alert_arose(n);
 	bool skipped = strstr(text, "refer to files that do not exist") != NULL;
 	if (skipped && sscanf(text, "%*[^(](batch %llx", &inc) != 1)
 		world_fail(n->w, "node %u: does not say of which bundle it skips records", n->no);
