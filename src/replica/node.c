@@ -125,6 +125,7 @@ static bool build(struct node *n)
 	if (n->reads)
 		reads_names(n->reads, n->view, node_keep_is_damaged, n);
 	n->spread = n->log && n->roster ? spread_new(n->log, n->roster) : NULL;
+	n->roster_sync = (struct roster_sync){n->roster, n->spread};
 	const struct stable_config stable = {n->kv,     n->log,           n->roster,
 					     n->spread, n->config.folder, &n->config.device};
 	n->stable = n->spread ? stable_new(&stable) : NULL;
@@ -543,6 +544,8 @@ static enum err finish(struct node *n, const struct event *ev)
 	if (!e)
 		e = node_clock_end_step(n, ev, node_events_writes(ev));
 	if (!e)
+		e = roster_sync_pump(&n->roster_sync, &n->step);
+	if (!e)
 		e = spread_pump(n->spread, &n->step);
 	if (!e)
 		e = node_accept_go_on(n, node_events_writes(ev));
@@ -608,5 +611,6 @@ uint64_t node_deadline(const struct node *n)
 	due = MIN(due, MIN(node_git_deadline(n), node_lists_deadline(n)));
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
 	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
+	due = MIN(due, roster_sync_deadline(&n->roster_sync));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));
 }

@@ -16,6 +16,7 @@
 #include "replica/node_cache.h"
 #include "replica/node_clock.h"
 #include "replica/node_compact.h"
+#include "replica/oplog/roster_sync.h"
 #include "replica/oplog/spread.h"
 #include "replica/oplog/stable.h"
 #include "replica/retention/duty.h"
@@ -94,6 +95,7 @@ struct node {
 	struct ahead *ahead;
 	struct reads *reads;
 	struct spread *spread;
+	struct roster_sync roster_sync;
 	struct stable *stable;
 	struct supply *supply;
 	struct mirror mirror;

@@ -138,7 +138,7 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 		}
 	}
 	if (!e)
-		e = spread_roster(n->spread, &n->step, from);
+		e = roster_sync_push(&n->roster_sync, &n->step, from);
 	if (!e)
 		e = part_with_strangers(n);
 	spread_owe(n->spread);
@@ -214,7 +214,8 @@ enum err node_net_join(struct node *n, struct event *ev, uint32_t needed_rules)
 	if (!e || known) {
 		from->joining = false;
 		node_pieces_up(n, from);
-		e = known ? spread_roster(n->spread, &n->step, NULL) : add_joiner(n, from, &record);
+		e = known ? roster_sync_push(&n->roster_sync, &n->step, NULL)
+			  : add_joiner(n, from, &record);
 		if (!e)
 			e = spread_greet(n->spread, &n->step, from);
 	}
@@ -419,7 +420,8 @@ enum err node_net_on_vector(struct node *n, struct event *ev)
 	}
 	if (!p->greeted)
 		stable_stir(n->stable, &n->step, true);
-	return spread_vector(n->spread, &n->step, p, ev->vector.take_applied, &ev->vector.roster);
+	e = spread_vector(n->spread, &n->step, p, ev->vector.take_applied, &ev->vector.roster);
+	return e ? e : roster_sync_on_digest(&n->roster_sync, &n->step, p, &ev->vector.roster);
 }
 
 /* What is ready, but no more in one step than its journal entry may hold, or programs wait for. */

@@ -13,5 +13,6 @@ libcore_a_SOURCES += \
 	src/replica/oplog/outbox.c src/replica/oplog/outbox.h \
 	src/replica/oplog/outbox_cut.c \
 	src/replica/oplog/outbox_impl.h \
+	src/replica/oplog/roster_sync.c src/replica/oplog/roster_sync.h \
 	src/replica/oplog/spread.c src/replica/oplog/spread.h \
 	src/replica/oplog/stable.c src/replica/oplog/stable.h

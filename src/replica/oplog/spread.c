@@ -29,9 +29,6 @@ struct line { /* a peer and what is in flight to it */
 		*resting; /* logs, and the first bundle that it lacks; owned; NULL: none */
 	uint64_t rest_usec; /* until when */
 	struct hash roster; /* its digest, as it told last */
-	uint32_t roster_sent; /* it has, or was sent, this many of our roster's first records */
-	bool roster_differs; /* the whole roster is to be sent, unless the digests agree by then */
-	uint64_t roster_usec; /* like again_usec, for whole rosters */
 };
 struct spread {
 	struct log *log;
@@ -169,75 +166,6 @@ enum err spread_again(struct spread *p, struct step *s, const struct peer *from,
 	return e;
 }
 
-/* Send the records that this session has not carried yet, parents before children. */
-static enum err send_roster(struct spread *p, struct step *s, struct line *l)
-{
-	const struct peer *to = &l->peer;
-	struct wire_message m = {.type = WIRE_ROSTER};
-	struct wr w = {0};
-	struct bytes record;
-
-	for (; roster_record(p->roster, l->roster_sent, &record); l->roster_sent++) {
-		if (m.roster.count == WIRE_ROSTER_MAX || w.len + record.len > WIRE_BYTES_MAX / 2) {
-			m.roster.rest = wr_view(&w);
-			enum err e = w.bad ? fail(ERR_NOMEM) : step_send(s, to->session, &m);
-			if (e) {
-				wr_fini(&w);
-				return e;
-			}
-			wr_reset(&w);
-			m.roster.count = 0;
-		}
-		m.roster.count++;
-		wr_u32(&w, (uint32_t)record.len);
-		wr_bytes(&w, record);
-	}
-	m.roster.rest = wr_view(&w);
-	enum err e = w.bad ? fail(ERR_NOMEM) : step_send(s, to->session, &m);
-	wr_fini(&w);
-	return e;
-}
-
-enum err spread_roster(struct spread *p, struct step *s, const struct peer *from)
-{
-	for (uint32_t k = 0; k < p->count; k++) {
-		struct peer *to = &p->lines[k]->peer;
-		if (to == from || to->joining || to->we_join)
-			continue;
-		enum err e = send_roster(p, s, p->lines[k]);
-		if (e)
-			return e;
-	}
-	return ERR_OK;
-}
-
-static uint64_t whole_roster_due(const struct line *l)
-{
-	const uint64_t ahead = (uint64_t)(SPREAD_ROSTER_BURST - 1) * SPREAD_AGAIN_USEC;
-
-	if (!l->roster_differs || l->peer.joining || l->peer.we_join)
-		return UINT64_MAX;
-	return l->roster_usec - MIN(l->roster_usec, ahead);
-}
-
-/* A digest does not say which records a peer lacks, so it gets all of them.  While the roster grows
- * most digests differ only because records are on their way, so this is rate-limited. */
-static enum err send_whole_roster(struct spread *p, struct step *s, struct line *l)
-{
-	struct hash mine;
-
-	if (whole_roster_due(l) > s->now)
-		return ERR_OK;
-	l->roster_differs = false;
-	roster_digest(p->roster, &mine);
-	if (memcmp(&mine, &l->roster, sizeof(mine)) == 0)
-		return ERR_OK;
-	l->peer.told_roster = l->roster;
-	l->roster_usec = MAX(l->roster_usec, s->now) + SPREAD_AGAIN_USEC;
-	l->roster_sent = 0;
-	return send_roster(p, s, l);
-}
-
 void spread_owe(struct spread *p)
 {
 	for (uint32_t k = 0; k < p->count; k++)
@@ -296,7 +224,6 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 		       struct vector *take_applied, const struct hash *roster)
 {
 	struct line *l = line_of(p, from->session);
-	struct hash mine;
 	enum err e = ERR_OK;
 
 	assert(l);
@@ -305,9 +232,7 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 	l->told = vector_ref(take_applied);
 	vector_unref(from->theirs);
 	from->theirs = take_applied;
-	const bool first =
-		!from->greeted; /* an empty roster's digest is zeros, as told_roster is */
-	if (first) {
+	if (!from->greeted) {
 		from->greeted = true;
 		e = log_first_lacking(p->log, from->theirs, &from->cursor);
 	}
@@ -318,15 +243,7 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 	if (has_stirred(l, roster))
 		l->rest_usec = s->now;
 	l->roster = *roster;
-	roster_digest(p->roster, &mine);
-	const bool equal = memcmp(&mine, roster, sizeof(mine)) == 0;
-	struct bytes record;
-
-	while (equal && roster_record(p->roster, l->roster_sent, &record))
-		l->roster_sent++;
-	l->roster_differs =
-		!equal && (first || memcmp(&from->told_roster, roster, sizeof(mine)) != 0);
-	return e ? e : send_whole_roster(p, s, l);
+	return e;
 }
 
 enum err spread_came(struct spread *p, struct peer *from, struct where in)
@@ -400,9 +317,9 @@ static enum err go_back(struct spread *p, struct line *l)
 
 static enum err pump_line(struct spread *p, struct step *s, struct line *l)
 {
-	enum err e = send_whole_roster(p, s, l);
+	enum err e = ERR_OK;
 
-	if (!e && l->less && again_due(l) <= s->now) {
+	if (l->less && again_due(l) <= s->now) {
 		e = go_back(p, l);
 		l->again_usec = MAX(l->again_usec, s->now) + SPREAD_AGAIN_USEC;
 	}
@@ -499,7 +416,6 @@ uint64_t spread_deadline(const struct spread *p)
 	uint64_t due = UINT64_MAX;
 
 	for (uint32_t k = 0; k < p->count; k++) {
-		due = MIN(due, whole_roster_due(p->lines[k]));
 		if (p->lines[k]->count)
 			due = MIN(due, p->lines[k]->moved_usec + SPREAD_AGAIN_USEC);
 		if (p->lines[k]->less)

@@ -22,10 +22,16 @@
 #define SPREAD_REST_USEC (60u * 1000 * 1000)
 /* So often somebody is sent again what it asks for, before it waits. */
 #define SPREAD_AGAIN_AHEAD 8
-/* A peer gets the whole roster this many times at once, and then once in SPREAD_AGAIN_USEC. */
-#define SPREAD_ROSTER_BURST 3
 
 struct spread;
+struct peer_roster { /* roster_sync.c */
+	bool has_digest;
+	bool differs; /* the whole roster is to be sent, unless the digests agree by then */
+	struct hash digest; /* the last that it sent */
+	struct hash repaired; /* its digest when the whole roster was last sent */
+	uint32_t sent; /* it has, or was sent, this many of our roster's first records */
+	uint64_t spent_usec; /* the rate limit is used up until then */
+};
 struct peer {
 	uint64_t session;
 	struct device_id device;
@@ -41,7 +47,7 @@ struct peer {
 				       them; owned */
 	uint8_t hash[64], secret[32];
 	const struct vector *theirs; /* owned */
-	struct hash told_roster; /* their digest when our roster was last sent */
+	struct peer_roster roster;
 	uint64_t cursor; /* the next arrival to look at for it */
 	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
 	struct hash paged; /* the last name that it was offered so */
@@ -81,8 +87,6 @@ enum err spread_came(struct spread *p, struct peer *from, struct where in) MUST_
 enum err spread_renumbered(struct spread *p) MUST_USE;
 /* What we have applied has changed: everybody is told at the end of the step. */
 void spread_owe(struct spread *p);
-/* The roster has changed: everybody but from (may be NULL) gets the new records. */
-enum err spread_roster(struct spread *p, struct step *s, const struct peer *from) MUST_USE;
 /* At the end of a step: send what may be sent, and what is owed. */
 enum err spread_pump(struct spread *p, struct step *s) MUST_USE;
 void spread_tick(struct spread *p, struct step *s);

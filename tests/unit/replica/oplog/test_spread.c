@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_spread.c - what is told to whom, how much may be on its way, and what is sent again */
 #include "logfix.h"
-#include "replica/oplog/spread.h"
+#include "replica/oplog/roster_sync.h"
 #undef fail
 
 struct bench {
@@ -265,7 +265,8 @@ static void test_joiners_hear_nothing(void **state)
 	says(&b, p, 0);
 	says(&b, q, 0);
 	spread_owe(b.spread);
-	assert_int_equal(spread_roster(b.spread, &b.step, NULL), ERR_OK);
+	assert_int_equal(roster_sync_push(&(struct roster_sync){b.roster, b.spread}, &b.step, NULL),
+			 ERR_OK);
 	assert_int_equal(b.acts.count, 0);
 	assert_int_equal(pump(&b, 1, &first) + pump(&b, 2, &first), 0);
 	assert_int_equal(b.acts.count, 0);
@@ -302,30 +303,29 @@ static void test_rosters(void **state)
 
 	(void)state;
 	bench_init(&b);
+	const struct roster_sync y = {b.roster, b.spread};
 	struct peer *p = connect(&b, 1), *q = connect(&b, 2);
 	roster_digest(b.roster, &mine);
-	assert_int_equal(spread_vector(b.spread, &b.step, p, vector_new(NULL, 0), &mine), ERR_OK);
+	assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &mine), ERR_OK);
 	assert_int_equal(messages(&b, 1, WIRE_ROSTER), 0);
 	for (int k = 0; k < 3; k++) {
 		other.b[0]++;
 		for (int again = 0; again < 3; again++) {
-			assert_int_equal(
-				spread_vector(b.spread, &b.step, p, vector_new(NULL, 0), &other),
-				ERR_OK);
+			assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &other), ERR_OK);
 			assert_int_equal(messages(&b, 1, WIRE_ROSTER), again == 0);
 		}
 	}
 	other.b[0]++; /* the next one has to wait */
-	assert_int_equal(spread_vector(b.spread, &b.step, p, vector_new(NULL, 0), &other), ERR_OK);
+	assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &other), ERR_OK);
 	assert_int_equal(messages(&b, 1, WIRE_ROSTER), 0);
-	assert_int_equal(spread_deadline(b.spread), b.step.now + SPREAD_AGAIN_USEC);
-	b.step.now += SPREAD_AGAIN_USEC;
-	assert_int_equal(spread_pump(b.spread, &b.step), ERR_OK);
+	assert_int_equal(roster_sync_deadline(&y), b.step.now + ROSTER_SYNC_INTERVAL_USEC);
+	b.step.now += ROSTER_SYNC_INTERVAL_USEC;
+	assert_int_equal(roster_sync_pump(&y, &b.step), ERR_OK);
 	assert_int_equal(messages(&b, 1, WIRE_ROSTER), 1);
-	assert_int_equal(spread_deadline(b.spread), UINT64_MAX);
-	assert_int_equal(spread_roster(b.spread, &b.step, q), ERR_OK); /* from q: not to q */
+	assert_int_equal(roster_sync_deadline(&y), UINT64_MAX);
+	assert_int_equal(roster_sync_push(&y, &b.step, q), ERR_OK); /* from q: not to q */
 	assert_int_equal(messages(&b, 2, WIRE_ROSTER), 0);
-	assert_int_equal(spread_roster(b.spread, &b.step, NULL), ERR_OK);
+	assert_int_equal(roster_sync_push(&y, &b.step, NULL), ERR_OK);
 	assert_int_equal(messages(&b, 2, WIRE_ROSTER), 1);
 	bench_fini(&b);
 }
