@@ -299,15 +299,15 @@ static void read_key(struct parse *p, const struct conf_line *line)
 		return;
 	}
 	void *base = p->folder ? (void *)p->folder : (void *)p->conf;
-	uint32_t *given = p->folder ? &p->folder->given : &p->conf->given;
+	uint64_t *given = p->folder ? &p->folder->given : &p->conf->given;
 
 	for (size_t n = 0; n < conf_keys_count; n++) {
 		if (strcmp(conf_keys[n].section, p->section) != 0 ||
 		    !text_is_one_of(line->name, conf_keys[n].name))
 			continue;
-		if (*given & 1u << n)
+		if (*given & UINT64_C(1) << n)
 			say(p, "the key \"%s\" appears twice in this section", name);
-		*given |= 1u << n;
+		*given |= UINT64_C(1) << n;
 		read_value(p, &conf_keys[n], base, *line);
 		return;
 	}

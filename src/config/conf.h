@@ -30,7 +30,7 @@ enum conf_yes { CONF_NO = 0, CONF_YES };
 enum conf_brake { CONF_BRAKE_NO = 0, CONF_BRAKE_YES, CONF_BRAKE_WARN };
 struct conf_folder {
 	char name[CONF_FOLDER_NAME_MAX + 1];
-	uint32_t given; /* keys the file gives, a bit each, in the order of the table */
+	uint64_t given; /* keys the file gives, a bit each, in the order of the table */
 	char store[PATHS_MAX]; /* absolute; "": paths_store() */
 	char mount[PATHS_MAX]; /* absolute; "": not mounted at start */
 	uint32_t read_timeout_s;
@@ -42,6 +42,8 @@ struct conf_folder {
 	char polite[CONF_TEXT]; /* comma list of programs, or "" */
 	char cache_size[CONF_TEXT], keep_free[CONF_TEXT]; /* values_size(), or "" */
 	char up[CONF_TEXT], down[CONF_TEXT], lan_up[CONF_TEXT], lan_down[CONF_TEXT]; /* likewise */
+	uint32_t relay; /* enum conf_yes */
+	char relay_rate[CONF_TEXT]; /* values_rate(), or "" */
 	char limit_hours[CONF_TEXT]; /* values_hours(), or "" */
 	uint32_t paused; /* enum conf_yes */
 	uint32_t scrub_days;
@@ -50,7 +52,7 @@ struct conf_folder {
 	uint32_t desktop_remote; /* enum conf_yes */
 };
 struct conf {
-	uint32_t given;
+	uint64_t given;
 	char name[CONF_TEXT]; /* the host's name unless given */
 	char listen[CONF_TEXT];
 	char announce[CONF_TEXT]; /* comma list, or "" */

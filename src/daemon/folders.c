@@ -110,6 +110,8 @@ static struct host_policy policy_of(const struct conf_folder *c)
 	(void)values_rate(c->lan_down, &p.down[RATELIMIT_LAN], NULL);
 	(void)values_hours(c->limit_hours, &hours, NULL);
 	p.free_hours = ~hours;
+	p.no_relay = !c->relay;
+	(void)values_rate(c->relay_rate, &p.relay_rate, NULL);
 	p.keep_ms = MAX(c->keep_versions_days * (int64_t)VALUES_DAY, 1); /* 0 would be for ever */
 	p.scrub_days = c->scrub_days;
 	p.working_set_days = c->working_set_days;

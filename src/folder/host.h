@@ -43,6 +43,8 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 	uint64_t cache_size, keep_free; /* bytes */
 	uint64_t up[RATELIMIT_CLASSES], down[RATELIMIT_CLASSES]; /* of contents, bytes a second */
 	uint32_t free_hours; /* a bit for each hour of the local day in which these do not hold */
+	bool no_relay; /* this device forwards nothing between other members */
+	uint64_t relay_rate; /* of forwarded data, in bytes a second, at all hours; 0: no limit */
 	int64_t keep_ms; /* replaces that of struct host_config, unless it is 0 */
 	uint32_t scrub_days;
 	uint32_t working_set_days; /* 0: off */

@@ -243,6 +243,24 @@ static void test_doubtful_comments(void **state)
 	value_is("device.name", "x", 0);
 }
 
+static void test_relay_keys(void **state)
+{
+	char why[CONF_WHY];
+
+	(void)state;
+	save("[folder docs]\n", utf8);
+	value_is("folder.docs.relay", "yes", 0);
+	value_is("folder.docs.relay_rate", "", 0);
+	save("[folder docs]\nrelay = Off\nrelay_rate = 8 Mbit/s\n", utf8);
+	value_is("folder.docs.relay", "no", 0);
+	value_is("folder.docs.relay_rate", "1000000", 0);
+	assert_true(conf_is_live("folder.docs.relay") && conf_is_live("folder.docs.relay_rate"));
+	assert_int_equal(conf_set(FILE_NAME, "folder.docs.relay", "some", why, sizeof(why)),
+			 ERR_INVAL);
+	assert_int_equal(conf_set(FILE_NAME, "folder.docs.relay_rate", "63K", why, sizeof(why)),
+			 ERR_INVAL);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -250,6 +268,7 @@ int main(void)
 		cmocka_unit_test(test_comments_and_quotes), cmocka_unit_test(test_normal_forms),
 		cmocka_unit_test(test_released_files),      cmocka_unit_test(test_encodings),
 		cmocka_unit_test(test_set_reads_back),
+		cmocka_unit_test(test_relay_keys),
 	};
 
 	return cmocka_run_group_tests(tests, setup, scratch_remove);
