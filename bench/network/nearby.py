@@ -193,6 +193,34 @@ def link(o, lab):
             ratio(f"{way}-{at}", f"tcp4-{at}")
 
 
+def relay(o, lab):
+    """the share of a link that a read fills through a member in the middle
+
+    All three hosts have the rate.  The delay is on the links of the holder and the reader.
+    """
+    size, holder_host, middle_host = o.mib * MIB, lab.host(o.delay), lab.host()
+    client = lab.host(o.delay)
+    for one, other in (holder_host, client), (client, holder_host):
+        one.run("ip", "route", "add", "blackhole", other.address)
+    folder = lab.folder(middle_host)
+    holder = folder.join(holder_host)
+    shutil.copy(lab.plain / lab.file("large", size), holder.mount)
+    holder.cli("wait", holder.mount)
+    for host in holder_host, middle_host, client:
+        host.limit(o.rate, o.queue)
+    note("link-payload", o.rate * PAYLOAD, "Mbit/s")
+    for way in o.by * o.rounds:
+        reader = folder.join(client)
+        wait_for("the file", (reader.mount / "large").exists)
+        os.sync()
+        with second_half(way, client, size):
+            rate(way, size, timed(getattr(reader, way), "large"))
+        folder.only([folder.source, holder])
+        shutil.rmtree(reader.home)
+    for way in o.by:
+        ratio(way, "link-payload", "over 0.9")
+
+
 def sources(o, lab):
     """one reader and k keepers with a limited uplink each; the same with a slow one more"""
     size, counts, client = o.mib * MIB, sorted({1, *o.sources}), lab.host()
@@ -626,6 +654,7 @@ FIGURES = {
     first: dict(samples=50, kib=1024, delays="0,20,100", without=()),
     cold: dict(rounds=3, mib=2048, without=()),
     link: dict(rounds=3, mib=2048, rate=1000, queue=20, delays="0.2,20,100", by="read,fetch"),
+    relay: dict(rounds=3, mib=512, rate=200, queue=20, delay=20, by="read,fetch"),
     sources: dict(rounds=3, mib=512, rate=200, slow=10, queue=20, sources="2,4", by="read,fetch"),
     swarm: dict(rounds=3, mib=1024, rate=200, receiver_rate=0, queue=20, receivers=8),
     demand: dict(rounds=3, mib=1024, rate=200, queue=20, delay=0, samples=500),

@@ -24,7 +24,11 @@
 /* The device sends and understands WIRE_LIST_ASK, WIRE_LIST and WIRE_COLLECT. */
 #define FEATURE_BLOCK_LISTS 0x00040000u
 
+/* The device sends and understands WIRE_FORWARD and WIRE_ROUTES. */
+#define FEATURE_RELAY 0x00800000u
+
 #define FEATURES_SUPPORTED                                                                         \
-	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS)
+	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
+	 FEATURE_RELAY)
 
 #endif

@@ -19,6 +19,7 @@
  *	LIST_ASK	salt u64, order u8, thorough u8, membership 32, vector
  *	LIST	salt u64, more u8, count u32 (0..WIRE_UNREAD_MAX), count times 32, the filter
  *	COLLECT	urgent u8
+ *	FORWARD, ROUTES	flag u8, then as WANT
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
  * Pure.  Called by net/link (PING, PONG) and whoever hands messages to the core.
@@ -99,10 +100,20 @@ static enum err vector_message_decode(struct rd *r, struct wire_message *m)
 	return ERR_OK;
 }
 
+static bool flag_decode(struct rd *r)
+{
+	const uint8_t flag = rd_u8(r);
+
+	r->bad |= flag > 1;
+	return flag;
+}
+
 static enum err names_decode(struct rd *r, struct wire_message *m)
 {
 	if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
 		m->names.number = rd_u64(r);
+	if (m->type == WIRE_FORWARD || m->type == WIRE_ROUTES)
+		m->names.number = flag_decode(r);
 	if (m->type == WIRE_NEED) {
 		m->names.below.off = rd_u64(r);
 		m->names.below.len = rd_u32(r);
@@ -135,14 +146,6 @@ static enum err clock_decode(struct rd *r, struct wire_message *m)
 	m->clock.trust = (enum wire_clock_trust)trust;
 	m->clock.ask = ask;
 	return ERR_OK;
-}
-
-static bool flag_decode(struct rd *r)
-{
-	const uint8_t flag = rd_u8(r);
-
-	r->bad |= flag > 1;
-	return flag;
 }
 
 static enum err list_ask_decode(struct rd *r, struct wire_list_ask *m)
@@ -197,6 +200,8 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_OFFER:
 	case WIRE_LACK:
 	case WIRE_NEED:
+	case WIRE_FORWARD:
+	case WIRE_ROUTES:
 		return names_decode(r, m);
 	case WIRE_DATA:
 		return rest_decode(r, &m->data);
@@ -263,6 +268,8 @@ static void names_encode(struct wr *w, const struct wire_message *m)
 	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
 	if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
 		wr_u64(w, m->names.number);
+	if (m->type == WIRE_FORWARD || m->type == WIRE_ROUTES)
+		wr_u8(w, m->names.number != 0);
 	if (m->type == WIRE_NEED) {
 		wr_u64(w, m->names.below.off);
 		wr_u32(w, (uint32_t)m->names.below.len);
@@ -308,6 +315,8 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_OFFER:
 	case WIRE_LACK:
 	case WIRE_NEED:
+	case WIRE_FORWARD:
+	case WIRE_ROUTES:
 		names_encode(w, m);
 		break;
 	case WIRE_DATA:

@@ -41,7 +41,10 @@ enum wire_type {
 	/* Only with FEATURE_BLOCK_LISTS: */
 	WIRE_LIST_ASK = 17, /* a helper asks for a list of live blocks */
 	WIRE_LIST = 18, /* the answer */
-	WIRE_COLLECT = 19 /* a writer suggests that a helper collect garbage */
+	WIRE_COLLECT = 19, /* a writer suggests that a helper collect garbage */
+	/* Only with FEATURE_RELAY; both use names: */
+	WIRE_FORWARD = 30, /* blocks to fetch from others; the number is 1 if a program waits */
+	WIRE_ROUTES = 31, /* devices that the sender now reaches (number 1), or no longer (0) */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */

@@ -422,6 +422,8 @@ void hostcare_look(struct host *h, uint64_t now)
 	}
 	measure(h, &p, write_bytes, &policy);
 	policy.policy.keep_ms = p.keep_ms;
+	policy.policy.no_relay = p.no_relay;
+	policy.policy.relay_rate = p.relay_rate;
 	policy.policy.working_set.window_ms = p.working_set_days * DAY_MS;
 	policy.policy.working_set.large_bytes = LARGE_DOWNLOAD_BYTES;
 	if (host_step(h, &policy))

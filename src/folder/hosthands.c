@@ -42,6 +42,7 @@ static struct outgoing *outgoing_of(struct action *a)
 	if (a->kind == ACT_SEND) {
 		o->peer = a->send.peer;
 		o->promise = a->send.promise;
+		o->bulk = a->send.bulk;
 		o->message = a->send.message;
 		o->len = a->send.len;
 		a->send.message = NULL; /* ours now */
@@ -196,7 +197,8 @@ static void outgoing_send(struct host *h, struct outgoing *o)
 		e = framed(h, o->addr, o->kind == ACT_SEND_PIECE ? &o->name : NULL, &o->message,
 			   &o->len);
 	if (!e) {
-		e = link_send(h->c.link, o->peer, LINK_CONTROL, o->message, o->len);
+		e = link_send(h->c.link, o->peer, o->bulk ? LINK_BULK : LINK_CONTROL, o->message,
+			      o->len);
 		o->message = NULL; /* taken, also on error */
 	}
 	if (e && e != ERR_CLOSED) {

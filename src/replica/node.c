@@ -81,7 +81,7 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 	if (w.kind == WAITER_READ)
 		reads_settled(n->reads, s, w.id, err);
 	else if (w.kind == WAITER_PEER)
-		node_pieces_relay(n, w.id, name);
+		relay_settled(n->relay, s, w.id, name, n->cache.relayed);
 	else if (w.kind == WAITER_FOLLOW)
 		follow_settled(n->content, s, w.id, err);
 	else if (w.kind == WAITER_DUTY)
@@ -130,13 +130,15 @@ static bool build(struct node *n)
 					     n->spread, n->config.folder, &n->config.device};
 	n->stable = n->spread ? stable_new(&stable) : NULL;
 	n->supply = supply_new(n->kv, n->spread);
+	n->relay = relay_new(&(struct relay_config){n->kv, n->roster, n->spread, n->fetch,
+						    n->supply, &n->config.device.pub});
 	n->mirror =
 		(struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub, NULL};
 	n->lists = node_lists_new(n);
 	if (n->log)
 		node_accept_rules(n);
-	return n->roster && n->reads && n->stable && n->brake && n->supply && n->lists &&
-	       node_keep_build(n) && node_guard_init(n);
+	return n->roster && n->reads && n->stable && n->brake && n->supply && n->relay &&
+	       n->lists && node_keep_build(n) && node_guard_init(n);
 }
 
 struct node *node_new(struct kv *kv, const struct node_config *c)
@@ -169,6 +171,7 @@ void node_free(struct node *n)
 	vector_unref(n->borrowing.safe);
 	node_keep_fini(n);
 	node_guard_fini(n);
+	relay_free(n->relay);
 	supply_free(n->supply);
 	stable_free(n->stable);
 	vector_unref(n->tidy_seen);
@@ -553,6 +556,8 @@ static enum err finish(struct node *n, const struct event *ev)
 		e = publish(n);
 	node_cache_end_step(n);
 	if (!e)
+		e = relay_pump(n->relay, &n->step);
+	if (!e)
 		e = fetch_pump(n->fetch, &n->step);
 	if (!e)
 		e = supply_pump(n->supply, &n->step);
@@ -610,6 +615,7 @@ uint64_t node_deadline(const struct node *n)
 		due = MIN(due, n->sweep.due_usec);
 	due = MIN(due, MIN(node_git_deadline(n), node_lists_deadline(n)));
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
+	due = MIN(due, relay_deadline(n->relay));
 	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
 	due = MIN(due, roster_sync_deadline(&n->roster_sync));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));

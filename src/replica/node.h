@@ -205,6 +205,8 @@ struct node_member {
 	uint64_t fetched, served; /* bytes of pieces since start */
 	uint32_t wrong; /* of them, not what was asked for */
 	bool far; /* connected, and not on the local network */
+	bool relayed; /* its contents arrive through another member */
+	struct device_id through;
 };
 uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max);
 /* These call roster_was_named(), roster_removal_notice() and roster_own_removal(). */

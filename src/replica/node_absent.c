@@ -68,7 +68,9 @@ static bool has_source(struct node *n, struct inode_id file, const struct view_a
 		    keepers_holds(n->keep.keepers, device, file) != KEEPERS_NOT)
 			return true;
 	}
-	return false;
+	struct device_id through;
+
+	return !was_refused && relay_route(n->relay, &author, &through);
 }
 
 bool node_absent_is_unreadable(struct node *n, struct inode_id file)

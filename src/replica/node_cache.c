@@ -43,6 +43,8 @@ static enum fetch_use use_of(void *node, struct waiter waiter)
 
 	if (waiter.kind == WAITER_DUTY)
 		return use_of_duty(waiter.id & 0xff);
+	if (waiter.kind == WAITER_PEER)
+		return FETCH_TO_FORWARD;
 	if (waiter.kind == WAITER_NONE && mirror_is_helper(&n->mirror))
 		return FETCH_TO_HOLD;
 	if (waiter.kind == WAITER_RESTORE)
@@ -86,7 +88,7 @@ bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
 		limits->is_stale |= usage->freeing && !limits->policy.usage.freeing;
 		limits->policy.usage = *usage;
 	}
-	return cache_place(limits, &demand, use, bytes);
+	return use != FETCH_TO_FORWARD && cache_place(limits, &demand, use, bytes);
 }
 
 /* ---- rounds ---- */

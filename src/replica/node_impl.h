@@ -25,7 +25,7 @@
 #include "replica/retention/lifetime.h"
 #include "replica/retention/working_set.h"
 #include "replica/transfer/mirror.h"
-#include "replica/transfer/supply.h"
+#include "replica/transfer/relay.h"
 #include "replica/tree/alert_rows.h"
 #include "replica/tree/history.h"
 #include "replica/tree/notes.h"
@@ -98,6 +98,7 @@ struct node {
 	struct roster_sync roster_sync;
 	struct stable *stable;
 	struct supply *supply;
+	struct relay *relay;
 	struct mirror mirror;
 	struct notes notes;
 	struct node_keep keep;
@@ -289,8 +290,6 @@ enum err node_pieces_came(struct node *n, struct event *ev) MUST_USE; /* EV_PIEC
 enum err node_pieces_streamed(struct node *n, struct event *ev) MUST_USE; /* EV_STREAMED */
 enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
 enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
-/* What a session waited for is here, or not to be had. */
-void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name);
 
 /* node_tidy.c: what may be forgotten, and who must have heard of it */
 void node_tidy_note(struct node *n, const struct event *ev); /* at the end of each step */

@@ -730,6 +730,8 @@ enum err node_keep_on_policy(struct node *n, struct event *ev)
 		supply_limit(n->supply, c, ev->policy.up[c]);
 		fetch_limit(n->fetch, c, ev->policy.down[c]);
 	}
+	relay_configure(n->relay,
+			(struct relay_policy){ev->policy.no_relay, ev->policy.relay_rate});
 	node_collect_set_retention(n, ev->policy.keep_ms);
 	node_cache_configure(n, &ev->policy.cache);
 	working_set_configure(n->keep.working_set, &ev->policy.working_set);

@@ -8,37 +8,35 @@ void node_pieces_up(struct node *n, const struct peer *p)
 	const struct source s = source_of(p->session, p->class, blind, n->now);
 
 	fetch_up(n->fetch, &s);
+	relay_up(n->relay, p);
 	node_keep_met(n);
 }
 
 /* ---- asked for ---- */
 
-void node_pieces_relay(struct node *n, uint64_t session, const struct hash *name)
-{
-	struct peer *to = spread_find(n->spread, session);
-
-	/* Without memory it asks another in its time. */
-	if (to && !to->joining && n->cache.relayed.len) {
-		to->served += n->cache.relayed.len;
-		(void)!step_send(
-			&n->step, session,
-			&(struct wire_message){.type = WIRE_DATA, .data = n->cache.relayed});
-	} else if (to) {
-		(void)!supply_add(n->supply, &n->step, to, name, true, (struct span){0, 0});
-	}
-}
-
 static enum err on_want(struct node *n, struct peer *from, const struct event *ev,
 			const struct hash *name)
 {
-	enum err e = mirror_is_helper(&n->mirror) ? mapping_has(n->kv, name) : ERR_OK;
+	const bool forwards = ev->kind == EV_FORWARD || mirror_is_helper(&n->mirror);
+	const bool urgent = ev->kind == EV_NEED || (ev->kind == EV_FORWARD && ev->names.number);
+	enum err e = forwards ? mapping_has(n->kv, name) : ERR_OK;
 
 	mirror_used(&n->mirror, from, name);
-	if (e == ERR_NOENT && mirror_relays(&n->mirror, from, name))
+	if (e == ERR_NOENT && relay_request(n->relay, from, name, urgent))
 		return ERR_OK;
 	if (e && e != ERR_NOENT)
 		return e;
-	return supply_add(n->supply, &n->step, from, name, ev->kind == EV_NEED, ev->names.below);
+	return supply_add(n->supply, &n->step, from, name, urgent, ev->names.below);
+}
+
+static enum err on_routes(struct node *n, const struct event *ev)
+{
+	bool news;
+	const enum err e = relay_take_routes(n->relay, ev, &news);
+
+	if (!e && news)
+		node_keep_met(n);
+	return e;
 }
 
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev)
@@ -47,6 +45,8 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 
 	if (ev->kind == EV_OFFER)
 		return mirror_offered(&n->mirror, &n->step, from, ev);
+	if (ev->kind == EV_ROUTES)
+		return on_routes(n, ev);
 	if (ev->kind == EV_LACK)
 		mirror_answered(from, ev);
 	if (ev->kind == EV_LACK || ev->kind == EV_CANCEL) /* that is on its way already */
@@ -146,7 +146,9 @@ enum err node_pieces_streamed(struct node *n, struct event *ev)
 
 	if (ev->piece.refused)
 		cache_refused(&n->cache.limits, n->now);
-	if (!is_helper && !ev->piece.plain.len) { /* its key has not arrived */
+	/* The block's key has not arrived. */
+	if (!is_helper && !ev->piece.plain.len &&
+	    fetch_use_of(n->fetch, name) != FETCH_TO_FORWARD) {
 		fetch_no(n->fetch, &n->step, ev->peer, name);
 		return ERR_OK;
 	}

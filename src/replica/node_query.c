@@ -239,6 +239,8 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->wrong = p->wrong;
 		ret->far = p->class == RATELIMIT_WAN;
 	}
+	if (!ret->connected)
+		ret->relayed = relay_route(n->relay, &m->device, &ret->through);
 }
 
 uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max)

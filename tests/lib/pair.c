@@ -123,12 +123,30 @@ void pair_bundle_now(struct side *s, enum err err)
 
 /* ---- steps ---- */
 
-static void enqueue(struct side *to, uint8_t *take, size_t len)
+static struct pair_extra *extra_of(struct pair *p, uint64_t session)
+{
+	for (size_t k = 0; k < PAIR_EXTRA; k++)
+		if (p->extra[k].session == session)
+			return &p->extra[k];
+	return NULL;
+}
+
+static struct side *receiver(struct side *from, uint64_t session)
+{
+	if (session == from->pair->session)
+		return pair_other(from);
+	const struct pair_extra *x = extra_of(from->pair, session);
+
+	assert_true(session && x);
+	return x->ends[x->ends[0] == from];
+}
+
+static void enqueue(struct side *to, uint64_t session, uint8_t *take, size_t len)
 {
 	struct pair *p = to->pair;
 
 	p->queue = pair_grown(p->queue, p->queue_count, &p->queue_room, sizeof(*p->queue));
-	p->queue[p->queue_count++] = (struct pair_message){to, take, len};
+	p->queue[p->queue_count++] = (struct pair_message){to, take, len, session};
 }
 
 void pair_send(struct side *to, struct bytes message)
@@ -137,7 +155,7 @@ void pair_send(struct side *to, struct bytes message)
 
 	assert_non_null(copy);
 	memcpy(copy, message.at, message.len);
-	enqueue(to, copy, message.len);
+	enqueue(to, to->pair->session, copy, message.len);
 }
 
 static void send_stored(struct side *s, const struct action *a)
@@ -146,11 +164,10 @@ static void send_stored(struct side *s, const struct action *a)
 	uint8_t *m = malloc(1 + (size_t)a->stored.len);
 
 	assert_non_null(m);
-	assert_int_equal(a->stored.peer, s->pair->session);
 	assert_true(a->stored.addr + a->stored.len <= from->len);
 	m[0] = a->kind == ACT_SEND_BUNDLE ? WIRE_BUNDLE : WIRE_DATA;
 	memcpy(m + 1, from->at + a->stored.addr, a->stored.len);
-	enqueue(pair_other(s), m, 1 + (size_t)a->stored.len);
+	enqueue(receiver(s, a->stored.peer), a->stored.peer, m, 1 + (size_t)a->stored.len);
 }
 
 static void carry(struct side *s, struct action *a)
@@ -179,8 +196,7 @@ static void carry(struct side *s, struct action *a)
 			pair_bundle_now(s, ERR_OK);
 		break;
 	case ACT_SEND:
-		assert_int_equal(a->send.peer, s->pair->session);
-		enqueue(pair_other(s), a->send.message, a->send.len);
+		enqueue(receiver(s, a->send.peer), a->send.peer, a->send.message, a->send.len);
 		a->send.message = NULL;
 		break;
 	case ACT_SEND_BUNDLE:
@@ -521,6 +537,38 @@ void pair_unlink(struct pair *p)
 	pair_forget(p);
 }
 
+uint64_t pair_connect(struct side *x, struct side *y)
+{
+	struct pair_extra *extra = extra_of(x->pair, 0);
+
+	assert_non_null(extra);
+	*extra = (struct pair_extra){++x->pair->sessions, {x, y}};
+	for (size_t k = 0; k < ARRAY_LEN(extra->ends); k++) {
+		const struct side *other = extra->ends[!k];
+		struct event up = {.kind = EV_UP,
+				   .peer = extra->session,
+				   .up.device = other->config.device.pub};
+		struct event features = {.kind = EV_FEATURES,
+					 .peer = extra->session,
+					 .features = other->config.rules | other->features};
+
+		assert_int_equal(pair_step(extra->ends[k], &up), ERR_OK);
+		assert_int_equal(pair_step(extra->ends[k], &features), ERR_OK);
+	}
+	return extra->session;
+}
+
+void pair_disconnect(struct pair *p, uint64_t session)
+{
+	struct pair_extra *extra = extra_of(p, session);
+	struct event ev = {.kind = EV_DOWN, .peer = session};
+
+	assert_non_null(extra);
+	for (size_t k = 0; k < ARRAY_LEN(extra->ends); k++)
+		assert_int_equal(pair_step(extra->ends[k], &ev), ERR_OK);
+	extra->session = 0;
+}
+
 static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 {
 	struct wr plain = {0};
@@ -552,9 +600,9 @@ static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 	return e;
 }
 
-static enum err deliver(struct side *s, struct bytes message)
+static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 {
-	struct event ev = {.peer = s->pair->session};
+	struct event ev = {.peer = session};
 	struct wire_message m;
 
 	assert_int_equal(wire_decode(message, &m), ERR_OK);
@@ -611,8 +659,9 @@ bool pair_run_one(struct pair *p)
 		return false;
 	struct pair_message m = p->queue[0];
 	memmove(p->queue, p->queue + 1, --p->queue_count * sizeof(m));
-	if (!m.to->deaf && m.to->node && p->session)
-		m.to->last = deliver(m.to, (struct bytes){m.at, m.len});
+	if (!m.to->deaf && m.to->node && m.session &&
+	    (m.session == p->session || extra_of(p, m.session)))
+		m.to->last = deliver(m.to, m.session, (struct bytes){m.at, m.len});
 	free(m.at);
 	return true;
 }

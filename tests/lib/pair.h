@@ -17,6 +17,7 @@
 #define PAIR_HELD_MAX 16
 #define PAIR_WOKEN_MAX 64
 #define PAIR_MORE 4
+#define PAIR_EXTRA 4
 
 struct pair;
 struct pair_frame { /* of the journal */
@@ -70,6 +71,11 @@ struct pair_message {
 	struct side *to;
 	uint8_t *at;
 	size_t len;
+	uint64_t session;
+};
+struct pair_extra { /* a session of pair_connect() */
+	uint64_t session; /* 0: unused */
+	struct side *ends[2];
 };
 struct pair {
 	struct side a, b;
@@ -78,6 +84,7 @@ struct pair {
 	uint64_t now; /* usec */
 	uint64_t session; /* 0: not linked */
 	uint64_t sessions;
+	struct pair_extra extra[PAIR_EXTRA];
 	uint32_t seeds; /* numbers given out, for seeds and nonces */
 	struct pair_message *queue;
 	uint32_t queue_count, queue_room;
@@ -97,6 +104,9 @@ struct side *pair_copy(const struct side *from);
 void pair_link(struct pair *p); /* a session between members; nothing is delivered yet */
 void pair_link_to_join(struct pair *p, const uint8_t secret[32]); /* B asks A */
 void pair_unlink(struct pair *p);
+/* Open a session besides the link, and return it.  Unlinking also drops its queued messages. */
+uint64_t pair_connect(struct side *x, struct side *y);
+void pair_disconnect(struct pair *p, uint64_t session);
 bool pair_run_one(struct pair *p); /* deliver the oldest message; false: none is on its way */
 /* Deliver until nothing is on its way and nothing is to be done at once. */
 void pair_run(struct pair *p);

@@ -102,7 +102,7 @@ void keeping_step(struct simnode *n)
 bool keeping_stores(struct simnode *n, const struct hash *name, uint32_t bytes)
 {
 	if (!cache_limit(n))
-		return true;
+		return node_cache_place(n->node, name, bytes, NULL);
 	const struct cache_policy cache = measure(n);
 
 	return node_cache_place(n->node, name, bytes, &cache.usage);

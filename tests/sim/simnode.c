@@ -193,9 +193,9 @@ static void carry(struct simnode *n, struct action *a)
 			simdisk_sync_packs(&n->disk);
 		if (a->send.durable)
 			simdisk_sync_journal(&n->disk);
-		simnet_send(
-			n, a->send.peer,
-			&(struct simmsg){blob_take(a->send.message, a->send.len), false, false});
+		simnet_send(n, a->send.peer,
+			    &(struct simmsg){blob_take(a->send.message, a->send.len), a->send.bulk,
+					     false});
 		a->send.message = NULL;
 		break;
 	case ACT_SEND_BUNDLE:

@@ -61,8 +61,11 @@ static void print_peer(const json_t *member)
 		output_say("%s, this device", role);
 	else if (field_flag(member, "sheet"))
 		output_say("%s, a recovery key", role);
+	else if (field_is(member, "route", "relayed"))
+		output_say("%s, %s through %s", role, connected ? "connected" : "reachable",
+			   field_text(member, "through"));
 	else if (connected)
-		output_say("%s, connected at %s", role, field_text(member, "address"));
+		output_say("%s, connected at %s, direct", role, field_text(member, "address"));
 	else
 		output_say("%s, %s", role, wording_presence(member).text);
 	if (connected)

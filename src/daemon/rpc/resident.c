@@ -278,7 +278,7 @@ static bool add_holders(struct spot_of *p, const struct version_of *v, json_t *h
 			holders, json_pack("{s:o, s:s, s:b, s:b}", "name", tell_text(m->name), "as",
 					   h && p->s.type == TYPE_DIR ? "keeper" : as, "author",
 					   author, "connected", m->connected));
-		any |= m->connected && (has || author);
+		any |= (m->connected || m->relayed) && (has || author);
 	}
 	return any;
 }

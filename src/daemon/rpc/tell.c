@@ -445,7 +445,20 @@ static void add_conduct(json_t *o, struct conduct c)
 	(void)json_object_set_new(o, "unreadable", json_boolean(c.unreadable));
 }
 
-static json_t *member_json(struct daemon *d, const struct folder *f, const struct node_member *m)
+/* Say whether a member is reached directly, or name the member in the middle. */
+static void add_route(json_t *o, const struct picture *p, const struct node_member *m)
+{
+	const char *through = "";
+
+	for (uint32_t k = 0; k < p->members_count && m->relayed; k++)
+		if (memcmp(&p->members[k].device, &m->through, sizeof(m->through)) == 0)
+			through = p->members[k].name;
+	tell_put(o, "route", m->relayed ? "relayed" : m->connected ? "direct" : "none");
+	tell_put(o, "through", through);
+}
+
+static json_t *member_json(struct daemon *d, const struct folder *f, const struct picture *p,
+			   const struct node_member *m)
 {
 	struct loop_session s;
 	json_t *o = json_object();
@@ -469,6 +482,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 				  json_integer(m->connected || m->self
 						       ? clock_wall_ms()
 						       : loop_last_seen(d->loop, f, &m->device)));
+	add_route(o, p, m);
 	add_conduct(o, loop_conduct(d->loop, f, &m->device));
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
 		(void)json_object_set_new(o, "address", tell_text(s.addr));
@@ -488,7 +502,7 @@ json_t *tell_peers(struct daemon *d)
 		struct picture *p = picture_take(d, f);
 
 		for (uint32_t k = 0; p && k < p->members_count; k++)
-			(void)json_array_append_new(list, member_json(d, f, &p->members[k]));
+			(void)json_array_append_new(list, member_json(d, f, p, &p->members[k]));
 		free(p);
 		loop_put(d->loop, f);
 	}

@@ -58,6 +58,7 @@ struct peer {
 	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */
 	enum ratelimit_class class;
 	uint32_t queued; /* pieces for it: transfer/supply */
+	uint32_t forwards; /* its requests that wait in transfer/relay */
 	uint64_t lacked_usec; /* when it last wanted what is not here, or told of what it got; or 0
 			       */
 	uint32_t wrong; /* pieces that were not what was asked for */

@@ -113,6 +113,8 @@ enum event_kind {
 	EV_CANCEL, /* names */
 	EV_OFFER, /* names; ERR_FULL: the session is to end */
 	EV_LACK, /* names */
+	EV_FORWARD, /* names */
+	EV_ROUTES, /* names, which are device ids */
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */
@@ -388,6 +390,8 @@ struct event {
 			uint64_t up[RATELIMIT_CLASSES],
 				down[RATELIMIT_CLASSES]; /* of contents, bytes a second; 0: any */
 			bool dial; /* ACT_KEEP once more, for all */
+			bool no_relay;
+			uint64_t relay_rate; /* bytes a second; 0: no limit */
 			int64_t keep_ms; /* replaces that of struct node_config, unless it is 0 */
 			struct cache_policy cache;
 			struct working_set_policy working_set;
@@ -448,6 +452,7 @@ struct action {
 			bool urgent; /* in order with the pieces that are */
 			bool durable; /* once the journal is, up to this step */
 			bool promise; /* and the packs */
+			bool bulk; /* a block that nobody waits for, so its order does not matter */
 			uint8_t *message; /* owned by the action */
 			size_t len;
 		} send;

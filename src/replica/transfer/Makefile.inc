@@ -4,6 +4,7 @@ libcore_a_SOURCES += \
 	src/replica/transfer/mapping.c src/replica/transfer/mapping.h \
 	src/replica/transfer/mirror.c src/replica/transfer/mirror.h \
 	src/replica/transfer/prune.c src/replica/transfer/prune.h \
+	src/replica/transfer/relay.c src/replica/transfer/relay.h \
 	src/replica/transfer/source.c src/replica/transfer/source.h \
 	src/replica/transfer/streambuf.c src/replica/transfer/streambuf.h \
 	src/replica/transfer/supply.c src/replica/transfer/supply.h

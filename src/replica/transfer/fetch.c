@@ -4,7 +4,7 @@
  *
  *	QUEUED --fetch_pump()--> ASKED --fetch_arrived()--> gone
  *	  ^---- NO, late, or peer lost ----'
- *	all have said NO --> failed: waiters told, gone
+ *	all have said NO --> the relays are asked to forward it --> failed: waiters told, gone
  *
  * A want waits for the source that would give it soonest, also if that has no room now and a slower
  * one has; that gets what stands further back.  So large transfers are striped by speed, and a slow
@@ -17,6 +17,7 @@
  * I1  a name is in the table at most once
  * I2  a source's debt is the sum over the wants asked of it
  * I3  a want is in exactly one list: asked, or a queue of its class
+ * I4  a want that is being forwarded has no WAITER_PEER
  */
 #include "replica/transfer/fetch.h"
 #include "base/hashtable.h"
@@ -36,12 +37,15 @@ struct want {
 	enum fetch_class class;
 	enum fetch_use use;
 	bool streams; /* a read wants it, so it is requested even if it does not fit */
+	bool for_peer; /* the same holds if another member wants it */
+	bool forwarding; /* all peers lack it, and the relays are asked */
 	struct source *from; /* NULL: queued */
 	const struct source *passed; /* over for being late: it has the question still */
 	struct source_ask ask;
 	bool ranged; /* it was asked with what is below it */
 	uint64_t due; /* then it is late */
 	struct sources refused, late, offers; /* of the first two, an answer is still welcome */
+	struct sources skipped; /* refused without being asked, as only other members want it */
 	struct waiter *waiters;
 	uint32_t waiters_count, waiters_room;
 	struct hashtable_link by_name;
@@ -287,6 +291,7 @@ void fetch_down(struct fetch *f, uint64_t peer)
 		set_in(f, &w->refused, gone, false);
 		set_in(f, &w->late, gone, false);
 		set_in(f, &w->offers, gone, false);
+		set_in(f, &w->skipped, gone, false);
 		if (!f->sources_count && !w->waiters_count) /* nobody to fetch ahead from */
 			remove_want(f, w);
 		else if (w->from == gone)
@@ -294,6 +299,14 @@ void fetch_down(struct fetch *f, uint64_t peer)
 	}
 	gone->peer = 0;
 	f->stirred = true;
+}
+
+void fetch_set_relay(struct fetch *f, uint64_t peer, bool relays)
+{
+	struct source *s = connected(f, peer);
+
+	if (s)
+		s->relays = relays;
 }
 
 uint32_t fetch_peers(const struct fetch *f)
@@ -329,7 +342,8 @@ static enum err add_waiter(struct want *w, struct waiter waiter)
 		return ERR_OK;
 	for (uint32_t k = 0; k < w->waiters_count; k++)
 		if (w->waiters[k].kind == waiter.kind && w->waiters[k].id == waiter.id)
-			return waiter.kind == WAITER_DUTY ? ERR_EXIST : ERR_OK;
+			return waiter.kind == WAITER_DUTY || waiter.kind == WAITER_PEER ? ERR_EXIST
+											: ERR_OK;
 	struct waiter *p = room_for_one(w->waiters, w->waiters_count, &w->waiters_room, sizeof(*p));
 	if (!p)
 		return fail(ERR_NOMEM);
@@ -363,6 +377,11 @@ static void add_use(struct fetch *f, struct want *w, enum fetch_use use)
 	w->use = MAX(w->use, use);
 	w->streams |= use == FETCH_TO_READ;
 	f->bytes[w->use] += w->m.stored;
+	if (use == FETCH_TO_FORWARD)
+		return;
+	for (size_t k = 0; k < ARRAY_LEN(w->skipped.bits); k++)
+		w->refused.bits[k] &= ~w->skipped.bits[k];
+	w->skipped = (struct sources){{0}};
 }
 
 /* A reader waits: it is late as soon as another would long have given it, behind all that it owes.
@@ -397,6 +416,32 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 		}
 	}
 	return add_waiter(w, waiter);
+}
+
+enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *request)
+{
+	const struct missing block = {.name = request->name, .stored = FETCH_GUESSED_BYTES};
+	const struct want *before = find(f, &request->name);
+
+	if (before && before->forwarding) /* I4 */
+		return ERR_UNREACHABLE;
+	const enum err e = fetch_want(f, &block, request->class,
+				      (struct waiter){WAITER_PEER, request->waiter});
+
+	if (e)
+		return e;
+	struct want *w = find(f, &request->name);
+
+	w->for_peer = true;
+	for (const struct source *s = f->sources; s < f->sources + f->places; s++) {
+		if (!s->peer || (before && !is_in(f, &w->skipped, s)))
+			continue;
+		const bool skips = request->skips(request->arg, s->peer);
+
+		set_in(f, &w->skipped, s, skips);
+		set_in(f, &w->refused, s, skips);
+	}
+	return ERR_OK;
 }
 
 static void leave_list(struct fetch *f, struct want_list *l, struct waiter waiter)
@@ -457,7 +502,7 @@ static void mark_asked(struct fetch *f, struct step *s, struct want *w, struct s
 	unask(f, w);
 	w->from = of;
 	w->ask = source_ask(of, w->m.stored, w->class == FETCH_DEMAND, s->now);
-	w->ranged = w->class == FETCH_DEMAND && w->m.below.len && !of->blind;
+	w->ranged = w->class == FETCH_DEMAND && w->m.below.len && !of->blind && !w->forwarding;
 	w->due = s->now + MIN(FETCH_LATE_USEC + 3 * delay, (uint64_t)FETCH_ASK_USEC);
 	f->late_at = MIN(f->late_at, w->due);
 	if (w->class == FETCH_DEMAND)
@@ -510,6 +555,16 @@ enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer, const stru
 	return ERR_OK;
 }
 
+static void note_arrival(struct want *w, uint64_t peer, uint64_t now)
+{
+	if (!w->from || w->from->peer != peer)
+		return;
+	if (w->forwarding && !w->from->forwarded) /* the round trip has become longer */
+		w->from->measured = false;
+	w->from->forwarded = w->forwarding;
+	source_gave(w->from, &w->ask, now);
+}
+
 enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 			       const struct hash *name)
 {
@@ -518,8 +573,7 @@ enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 	if (!w)
 		return FETCH_CLASSES;
 	const enum fetch_class c = w->class;
-	if (w->from && w->from->peer == peer)
-		source_gave(w->from, &w->ask, s->now);
+	note_arrival(w, peer, s->now);
 	settle(f, s, w, ERR_OK);
 	return c;
 }
@@ -530,16 +584,43 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
 
 	if (!w)
 		return;
-	if (w->from && w->from->peer == peer)
-		source_gave(w->from, &w->ask, s->now);
+	note_arrival(w, peer, s->now);
 	settle(f, s, w, STREAMED);
+}
+
+/* Begin the second round if this device wants the block and has a relay.  Otherwise it has failed.
+ */
+static void all_refused(struct fetch *f, struct step *s, struct want *w)
+{
+	const bool may_forward = !w->forwarding && w->use != FETCH_TO_FORWARD;
+
+	for (const struct source *r = f->sources; may_forward && r < f->sources + f->places; r++)
+		if (r->peer && r->relays)
+			set_in(f, &w->refused, r, false);
+	if (!anybody(f, w, NULL, false)) {
+		settle(f, s, w, ERR_UNREACHABLE);
+		return;
+	}
+	w->forwarding = true;
+	w->for_peer = false;
+	w->late = (struct sources){{0}};
+	w->passed = NULL;
+	enqueue(f, w);
+	for (uint32_t k = w->waiters_count; k-- > 0;) { /* I4 */
+		const struct waiter waiter = w->waiters[k];
+
+		if (waiter.kind != WAITER_PEER)
+			continue;
+		w->waiters[k] = w->waiters[--w->waiters_count];
+		f->hooks.settled(f->hooks.arg, s, waiter, &w->m.name, ERR_UNREACHABLE);
+	}
 }
 
 static void refused(struct fetch *f, struct step *s, struct want *w, struct source *by)
 {
 	set_in(f, &w->refused, by, true);
 	if (!anybody(f, w, NULL, false))
-		settle(f, s, w, ERR_UNREACHABLE);
+		all_refused(f, s, w);
 	else if (w->from == by)
 		enqueue(f, w);
 }
@@ -628,6 +709,7 @@ static struct source *choose(struct fetch *f, const struct want *w, uint64_t now
 struct asking { /* one message that is being filled */
 	uint64_t peer;
 	uint8_t type;
+	bool urgent;
 	struct span below;
 	uint32_t count;
 	struct hash names[NAMES_MAX];
@@ -635,9 +717,11 @@ struct asking { /* one message that is being filled */
 
 static enum err send_off(struct step *s, struct asking *a)
 {
-	const struct wire_message m = {
-		.type = a->type,
-		.names = {.count = a->count, .at = a->names[0].b, .below = a->below}};
+	const struct wire_message m = {.type = a->type,
+				       .names = {.count = a->count,
+						 .at = a->names[0].b,
+						 .number = a->urgent,
+						 .below = a->below}};
 
 	a->count = 0;
 	return m.names.count ? step_send(s, a->peer, &m) : ERR_OK;
@@ -645,13 +729,16 @@ static enum err send_off(struct step *s, struct asking *a)
 
 static enum err add_name(struct step *s, struct asking *a, const struct want *w)
 {
-	const uint8_t type = w->class == FETCH_DEMAND ? WIRE_NEED : WIRE_WANT;
-	const bool fits = a->peer == w->from->peer && a->type == type && a->count < NAMES_MAX &&
-			  !a->below.len && !w->ranged;
+	const bool urgent = w->class == FETCH_DEMAND;
+	const uint8_t direct = urgent ? WIRE_NEED : WIRE_WANT;
+	const uint8_t type = w->forwarding && w->from->relays ? WIRE_FORWARD : direct;
+	const bool fits = a->peer == w->from->peer && a->type == type && a->urgent == urgent &&
+			  a->count < NAMES_MAX && !a->below.len && !w->ranged;
 	enum err e = fits ? ERR_OK : send_off(s, a);
 
 	a->peer = w->from->peer;
 	a->type = type;
+	a->urgent = urgent;
 	a->below = w->ranged ? w->m.below : (struct span){0, 0};
 	a->names[a->count++] = w->m.name;
 	return e;
@@ -661,7 +748,7 @@ static enum fetch_verdict admit(const struct fetch *f, const struct want *w)
 {
 	uint64_t in_flight = 0;
 
-	if (w->streams || !f->space.admit)
+	if (w->streams || w->for_peer || !f->space.admit)
 		return FETCH_NOW;
 	for (uint32_t k = 0; k < f->places; k++)
 		in_flight += f->sources[k].debt;
@@ -683,10 +770,10 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 		struct source *to = verdict == FETCH_NOW ? choose(f, w, s->now, &delay) : NULL;
 		next = w->next;
 		if (!to) { /* or the last who had not said NO has gone */
-			settle(f, s, w,
-			       verdict == FETCH_NOW      ? ERR_UNREACHABLE
-			       : verdict == FETCH_CANCEL ? ERR_CANCELED
-							 : ERR_NOSPC);
+			if (verdict == FETCH_NOW)
+				all_refused(f, s, w);
+			else
+				settle(f, s, w, verdict == FETCH_CANCEL ? ERR_CANCELED : ERR_NOSPC);
 			next = l->first;
 			continue;
 		}
@@ -766,6 +853,7 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 		return ERR_OK;
 	f->awaits_space = false;
 	a.peer = a.count = a.type = 0;
+	a.urgent = false;
 	a.below = (struct span){0, 0};
 	f->paced_at = UINT64_MAX;
 	for (uint32_t k = 0; k < f->places; k++)

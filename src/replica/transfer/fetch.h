@@ -4,7 +4,8 @@
  *
  * A piece is wanted once however many wait, and asked of the peer that would give it soonest.  One
  * that says NO, goes away or is late is followed by another; when all who are connected have said
- * NO the piece has failed, and all who wait are told.
+ * NO the piece has failed, and all who wait are told.  Before that, a second round asks the peers
+ * that reach further members to forward it (relay.c).
  */
 #ifndef FETCH_H
 #define FETCH_H
@@ -18,6 +19,7 @@
 	(30u * 1000) /* likewise, and thrice what that other takes, once a reader waits */
 #define FETCH_ASK_USEC (10u * 1000 * 1000) /* silence that is a NO, unless a read waits */
 #define FETCH_WANTS_MAX 65536
+#define FETCH_GUESSED_BYTES (ENTRY_STORED_MAX / 2) /* of a block that only its name tells of */
 
 struct fetch;
 enum fetch_class { /* in strict order */
@@ -50,6 +52,7 @@ struct fetch_hooks {
 };
 enum fetch_use { /* why a block is wanted, which decides the space that it may take; the last counts
 		  */
+		 FETCH_TO_FORWARD, /* only another member wants it, so it needs no space */
 		 FETCH_TO_REFRESH, /* the working set: only room that is free */
 		 FETCH_TO_READ, /* the cache, or else the stream buffer */
 		 FETCH_TO_CACHE, /* "peerfs fetch": it waits for an eviction */
@@ -83,6 +86,8 @@ void fetch_set_stream(struct fetch *f, struct streambuf *stream); /* takes it */
 
 void fetch_up(struct fetch *f, const struct source *s); /* source_of() a member's session */
 void fetch_down(struct fetch *f, uint64_t peer);
+/* Say whether a peer is asked to forward the blocks that no peer has. */
+void fetch_set_relay(struct fetch *f, uint64_t peer, bool relays);
 uint32_t fetch_peers(const struct fetch *f);
 const struct source *fetch_source(const struct fetch *f, uint64_t peer); /* NULL: it is none */
 
@@ -91,6 +96,17 @@ const struct source *fetch_source(const struct fetch *f, uint64_t peer); /* NULL
  * ERR_FULL, ERR_NOMEM. */
 enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c,
 		    struct waiter w) MUST_USE;
+struct fetch_for_peer {
+	struct hash name;
+	enum fetch_class class;
+	uint64_t waiter; /* the id of the WAITER_PEER */
+	bool (*skips)(void *arg, uint64_t peer); /* returns true if that peer need not be asked */
+	void *arg;
+};
+/* Want a block for another member, whether or not it fits here.  The waiter is told at the end of
+ * the first round.  Returns ERR_UNREACHABLE if that round is over, ERR_EXIST if the waiter waits
+ * already, ERR_FULL or ERR_NOMEM. */
+enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *request) MUST_USE;
 void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for what it demanded */
 void fetch_drop_duties(struct fetch *f,
 		       struct step *s); /* what is not asked yet: WAITER_DUTY hears ERR_CANCELED */

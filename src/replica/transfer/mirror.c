@@ -3,7 +3,6 @@
  * mirror.c - see mirror.h
  *
  * I1  one page at most is on its way to a helper: the next follows its answer
- * I2  nothing is fetched for another helper: two would wait for each other
  */
 #include "replica/transfer/mirror.h"
 #include "replica/transfer/mapping.h"
@@ -30,11 +29,11 @@ static enum err tell(struct step *s, const struct peer *to, enum wire_type type,
 }
 
 /* Neither its kind nor its length is known before it is here. */
-static enum err want(const struct mirror *m, const struct hash *name, struct waiter w)
+static enum err want(const struct mirror *m, const struct hash *name)
 {
-	const struct missing piece = {.name = *name, .stored = ENTRY_STORED_MAX / 2};
+	const struct missing piece = {.name = *name, .stored = FETCH_GUESSED_BYTES};
 
-	return fetch_want(m->fetch, &piece, w.kind == WAITER_NONE ? FETCH_AHEAD : FETCH_DEMAND, w);
+	return fetch_want(m->fetch, &piece, FETCH_AHEAD, (struct waiter){0});
 }
 
 static enum err has(const struct mirror *m, const struct hash *name)
@@ -91,7 +90,7 @@ enum err mirror_offered(const struct mirror *m, struct step *s, struct peer *fro
 		if (helper && fetch_count(m->fetch) >= MIRROR_WANTS_MAX)
 			from->overflowed = true;
 		else if (helper && !ev->names.leaving)
-			e = want(m, &name, (struct waiter){0});
+			e = want(m, &name);
 	}
 	if (!e && lacking.bad)
 		e = fail(ERR_NOMEM);
@@ -139,12 +138,6 @@ enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer
 				 (struct bytes){names.at + at, MIN(most, names.len - at)});
 	}
 	return e;
-}
-
-bool mirror_relays(const struct mirror *m, const struct peer *to, const struct hash *name)
-{
-	return mirror_is_helper(m) && !helps(m, &to->device) && /* I2 */
-	       !want(m, name, (struct waiter){WAITER_PEER, to->session});
 }
 
 static enum err next_page(const struct mirror *m, struct step *s, struct peer *to)

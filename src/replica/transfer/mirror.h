@@ -4,7 +4,7 @@
  *
  * Whoever meets a helper offers it the names of all that it stores, a page at a time, and from then
  * on those of new pieces.  The helper fetches what it lacks as anybody does, and answers a page
- * when it has room for the next.  What it is asked for and lacks it fetches, too, and passes on.
+ * when it has room for the next.  relay.c fetches what it is asked for and lacks.
  *
  * Any member answers an offer with what it lacks: so one that leaves finds out whether it may.
  */
@@ -36,8 +36,6 @@ void mirror_answered(struct peer *from, const struct event *ev);
 #define MIRROR_SHARE_USEC (10u * 1000 * 1000)
 enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer *from,
 		       struct bytes names, bool shared) MUST_USE;
-/* A member wants what is not here.  Whether it is fetched for it: then WAITER_PEER will settle. */
-bool mirror_relays(const struct mirror *m, const struct peer *to, const struct hash *name);
 /* A member has asked for a block or offered it.  A helper keeps it if that member may write. */
 void mirror_used(const struct mirror *m, const struct peer *by, const struct hash *name);
 /* Call this at the end of a step.  With has_garbage, pages wait for a collection here. */

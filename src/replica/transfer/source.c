@@ -32,7 +32,9 @@ uint64_t source_busy(const struct source *s, uint32_t bytes)
 
 bool source_has_room(const struct source *s, bool urgent)
 {
-	const uint64_t window = s->rate / 1000 * (s->rtt + SOURCE_SLACK_USEC) / 500;
+	/* A forwarded block is requested twice, and then waits in the queues of two links. */
+	const uint64_t rounds = s->forwarded ? 2 : 1;
+	const uint64_t window = s->rate / 1000 * rounds * (s->rtt + SOURCE_SLACK_USEC) / 500;
 
 	if (urgent)
 		return s->urgent < SOURCE_WINDOW_MAX / 2;

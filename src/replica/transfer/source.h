@@ -23,6 +23,8 @@ struct source {
 	enum ratelimit_class class;
 	bool blind; /* a helper: it cannot tell what a node stands for */
 	bool measured; /* rtt and rate are no guesses */
+	bool relays; /* it reaches members that this device does not */
+	bool forwarded; /* its last block came from one of them */
 	uint64_t rtt, rate; /* rate: bytes a second, never 0 */
 	uint64_t debt, urgent; /* bytes that it owes; of them, for readers */
 	uint64_t planned; /* bytes that wait for room here; the owner's to count */

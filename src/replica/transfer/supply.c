@@ -45,6 +45,11 @@ void supply_limit(struct supply *u, enum ratelimit_class c, uint64_t rate)
 	ratelimit_set(&u->pace[c], rate);
 }
 
+struct ratelimit *supply_pace(struct supply *u, enum ratelimit_class c)
+{
+	return &u->pace[c];
+}
+
 static enum err say_no(struct step *s, const struct order *o, bool urgent)
 {
 	const struct wire_message m = {.type = WIRE_NO, .names = {.count = 1, .at = o->name.b}};

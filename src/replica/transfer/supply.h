@@ -18,6 +18,8 @@ struct supply *supply_new(struct kv *kv, struct spread *spread); /* NULL: no mem
 void supply_free(struct supply *u); /* accepts NULL */
 void supply_limit(struct supply *u, enum ratelimit_class c,
 		  uint64_t rate); /* bytes a second; 0: any */
+/* Return the upload limit of a class, for blocks that are sent in another way. */
+struct ratelimit *supply_pace(struct supply *u, enum ratelimit_class c);
 /* A piece is to go to a peer, or NO if it is not here by then; so is what a node has over that
  * range of its bytes (len 0: nothing).  ERR_NOMEM, ERR_IO. */
 enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,

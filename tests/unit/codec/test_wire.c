@@ -373,6 +373,35 @@ static void test_worked_messages(void **state)
 	hex_same("wire-refuse", &m);
 }
 
+static void test_forward_and_routes(void **state)
+{
+	static const char *const examples[] = {"wire-forward", "wire-routes"};
+	uint8_t hash[HASH_LEN];
+	struct wr w = {0};
+
+	(void)state;
+	memset(hash, 0xaa, sizeof(hash));
+	for (uint8_t type = WIRE_FORWARD; type <= WIRE_ROUTES; type++) {
+		struct wire_message m = {.type = type,
+					 .names = {.count = 1, .at = hash, .number = 1}};
+
+		hex_same(examples[type - WIRE_FORWARD], &m);
+		round_trip(&m, &w);
+		refuses_other_lengths(&w, 0, false);
+		round_trip(&m, &w);
+		w.at[1] = 2;
+		assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+		m.names.number = 0;
+		m.names.at = names;
+		m.names.count = WIRE_NAMES_MAX;
+		round_trip(&m, &w);
+		w.at[2]++;
+		wr_raw(&w, hash, sizeof(hash));
+		assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	}
+	wr_fini(&w);
+}
+
 static void test_list_ask_and_collect(void **state)
 {
 	static const struct {
@@ -622,6 +651,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_need),
 		cmocka_unit_test(test_list_ask_and_collect),
+		cmocka_unit_test(test_forward_and_routes),
 		cmocka_unit_test(test_list),
 		cmocka_unit_test(test_block_filter),
 		cmocka_unit_test(test_join),

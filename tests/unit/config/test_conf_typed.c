@@ -267,8 +267,7 @@ int main(void)
 		cmocka_unit_test(test_doubtful_comments),   cmocka_unit_test(test_normal_forms),
 		cmocka_unit_test(test_comments_and_quotes), cmocka_unit_test(test_normal_forms),
 		cmocka_unit_test(test_released_files),      cmocka_unit_test(test_encodings),
-		cmocka_unit_test(test_set_reads_back),
-		cmocka_unit_test(test_relay_keys),
+		cmocka_unit_test(test_set_reads_back),      cmocka_unit_test(test_relay_keys),
 	};
 
 	return cmocka_run_group_tests(tests, setup, scratch_remove);

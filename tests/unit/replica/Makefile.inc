@@ -49,6 +49,7 @@ UNIT_TESTS += \
 	tests/unit/replica/transfer/test_mapping \
 	tests/unit/replica/transfer/test_mirror \
 	tests/unit/replica/transfer/test_prune \
+	tests/unit/replica/transfer/test_relay \
 	tests/unit/replica/transfer/test_residency \
 	tests/unit/replica/transfer/test_swarm \
 	tests/unit/replica/content/test_ahead \
