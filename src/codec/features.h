@@ -12,8 +12,14 @@
 /* A version that some removal has seen keeps nothing alive: peerfs-merge(7). */
 #define RULE_SEEN_REMOVAL 0x0001u
 
+/*
+ * The device takes any number of roster records and former members, follows key links, and takes
+ * addresses from cards.  This rule does not change the tree, and it also concerns helpers.
+ */
+#define RULE_LARGE_ROSTER 0x0002u
+
 #define RULES_MASK 0xffffu /* every bit that is or may become a tree rule */
-#define RULES_SUPPORTED RULE_SEEN_REMOVAL /* by this version */
+#define RULES_SUPPORTED (RULE_SEEN_REMOVAL | RULE_LARGE_ROSTER) /* by this version */
 
 /* The device skips messages of unknown types.  The first release bans their sender. */
 #define FEATURE_SKIPS_UNKNOWN 0x00010000u
@@ -24,11 +30,17 @@
 /* The device sends and understands WIRE_LIST_ASK, WIRE_LIST and WIRE_COLLECT. */
 #define FEATURE_BLOCK_LISTS 0x00040000u
 
+/* The device sends and understands WIRE_HEADS. */
+#define FEATURE_ROSTER_HEADS 0x00080000u
+
+/* The device sends and understands WIRE_CARDS, WIRE_CARD_DIGEST and WIRE_CARD_INDEX. */
+#define FEATURE_CARDS 0x00100000u
+
 /* The device sends and understands WIRE_FORWARD and WIRE_ROUTES. */
 #define FEATURE_RELAY 0x00800000u
 
 #define FEATURES_SUPPORTED                                                                         \
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
-	 FEATURE_RELAY)
+	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_RELAY)
 
 #endif

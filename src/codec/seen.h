@@ -7,7 +7,8 @@
 #include "codec/member.h"
 
 #define SEEN_ENTRY_BYTES 40
-#define SEEN_BYTES_MAX (5 + MEMBERS_MAX * SEEN_ENTRY_BYTES + 8)
+#define SEEN_DEVICES_MAX 65536 /* former members have entries too */
+#define SEEN_BYTES_MAX (5 + SEEN_DEVICES_MAX * SEEN_ENTRY_BYTES + 8)
 
 /* In both functions, times maps a device ID to a positive int64_t: ms since 1970. */
 void seen_encode(struct wr *w, const struct map *times);

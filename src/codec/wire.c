@@ -77,6 +77,31 @@ static enum err roster_decode(struct rd *r, struct wire_message *m)
 	return rest.len ? fail(ERR_MALFORMED) : ERR_OK;
 }
 
+static enum err heads_decode(struct rd *r, struct wire_message *m)
+{
+	m->heads.records = rd_u32(r);
+	const uint32_t count = rd_u32(r);
+
+	if (!count || count > WIRE_HEADS_MAX)
+		return fail(ERR_MALFORMED);
+	m->heads.hashes = rd_bytes(r, (size_t)count * HASH_LEN);
+	return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+}
+
+static enum err card_summary_decode(struct rd *r, struct wire_message *m)
+{
+	if (m->type == WIRE_CARD_DIGEST) {
+		rd_copy(r, m->card_digest.b, HASH_LEN);
+		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	}
+	const uint32_t count = rd_u32(r);
+
+	if (count > WIRE_CARDS_MAX)
+		return fail(ERR_MALFORMED);
+	m->card_index = rd_bytes(r, (size_t)count * WIRE_CARD_ENTRY);
+	return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+}
+
 /* Last, as it allocates: nothing may fail after the vector stands. */
 static enum err vector_message_decode(struct rd *r, struct wire_message *m)
 {
@@ -189,7 +214,13 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_REFUSE:
 		return refuse_decode(r, m);
 	case WIRE_ROSTER:
+	case WIRE_CARDS:
 		return roster_decode(r, m);
+	case WIRE_CARD_DIGEST:
+	case WIRE_CARD_INDEX:
+		return card_summary_decode(r, m);
+	case WIRE_HEADS:
+		return heads_decode(r, m);
 	case WIRE_VECTOR:
 		return vector_message_decode(r, m);
 	case WIRE_BUNDLE:
@@ -278,6 +309,27 @@ static void names_encode(struct wr *w, const struct wire_message *m)
 	wr_raw(w, m->names.at, (size_t)m->names.count * HASH_LEN);
 }
 
+static void members_encode(struct wr *w, const struct wire_message *m)
+{
+	if (m->type == WIRE_HEADS) {
+		assert(m->heads.hashes.len &&
+		       m->heads.hashes.len <= (size_t)WIRE_HEADS_MAX * HASH_LEN);
+		wr_u32(w, m->heads.records);
+		wr_u32(w, (uint32_t)(m->heads.hashes.len / HASH_LEN));
+		wr_bytes(w, m->heads.hashes);
+	} else if (m->type == WIRE_CARD_DIGEST) {
+		wr_raw(w, m->card_digest.b, HASH_LEN);
+	} else if (m->type == WIRE_CARD_INDEX) {
+		assert(m->card_index.len <= (size_t)WIRE_CARDS_MAX * WIRE_CARD_ENTRY);
+		wr_u32(w, (uint32_t)(m->card_index.len / WIRE_CARD_ENTRY));
+		wr_bytes(w, m->card_index);
+	} else {
+		assert(m->roster.count <= WIRE_ROSTER_MAX);
+		wr_u32(w, m->roster.count);
+		wr_bytes(w, m->roster.rest);
+	}
+}
+
 void wire_encode(struct wr *w, const struct wire_message *m)
 {
 	wr_u8(w, m->type);
@@ -296,9 +348,11 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 		wr_bytes(w, m->refuse.text);
 		break;
 	case WIRE_ROSTER:
-		assert(m->roster.count <= WIRE_ROSTER_MAX);
-		wr_u32(w, m->roster.count);
-		wr_bytes(w, m->roster.rest);
+	case WIRE_HEADS:
+	case WIRE_CARDS:
+	case WIRE_CARD_DIGEST:
+	case WIRE_CARD_INDEX:
+		members_encode(w, m);
 		break;
 	case WIRE_VECTOR:
 		vector_encode(w, m->vector.applied);

@@ -16,6 +16,10 @@
 #define WIRE_NAMES_MAX 256 /* pieces asked for in one WANT */
 #define WIRE_BELOW_MAX (2u << 20) /* bytes of a file that one NEED may ask for */
 #define WIRE_ROSTER_MAX 1024
+#define WIRE_HEADS_MAX 256
+#define WIRE_CARDS_MAX WIRE_ROSTER_MAX
+#define WIRE_CARD_PREFIX 8 /* bytes of a device id in a card index */
+#define WIRE_CARD_ENTRY (WIRE_CARD_PREFIX + 8)
 #define WIRE_ADDR_MAX 256
 #define WIRE_HEAD 8
 #define WIRE_TEXT_MAX 256 /* of a REFUSE */
@@ -38,6 +42,11 @@ enum wire_type {
 	WIRE_LACK = 14, /* its answer: those of them that this side does not */
 	WIRE_NEED = 15, /* as WANT, but somebody waits; of one node also a range below it */
 	WIRE_CLOCK = 16, /* the sender's wall clock; only with FEATURE_CLOCKS */
+	WIRE_HEADS = 20, /* asks for missing roster records; only with FEATURE_ROSTER_HEADS */
+	/* Only with FEATURE_CARDS: */
+	WIRE_CARDS = 21, /* address cards (codec/card.h), listed like the records of WIRE_ROSTER */
+	WIRE_CARD_DIGEST = 22, /* the hash of the sender's card index */
+	WIRE_CARD_INDEX = 23, /* the cards that the sender has; it asks for all others */
 	/* Only with FEATURE_BLOCK_LISTS: */
 	WIRE_LIST_ASK = 17, /* a helper asks for a list of live blocks */
 	WIRE_LIST = 18, /* the answer */
@@ -103,6 +112,12 @@ struct wire_message {
 			/* For each entry the first WIRE_HEAD bytes of that bundle's hash. */
 			struct bytes heads;
 		} vector;
+		struct {
+			uint32_t records; /* in the sender's roster */
+			struct bytes hashes; /* of 1 to WIRE_HEADS_MAX of them */
+		} heads;
+		struct hash card_digest;
+		struct bytes card_index; /* entries: the start of a device id, and a counter */
 		struct bytes bundle;
 		struct {
 			uint32_t count;

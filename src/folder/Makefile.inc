@@ -4,6 +4,7 @@ libsys_a_SOURCES += \
 	src/folder/duplicates.c src/folder/duplicates.h \
 	src/folder/host.c src/folder/host.h \
 	src/folder/host_impl.h \
+	src/folder/hostcards.c \
 	src/folder/hostcare.c \
 	src/folder/hostgit.c \
 	src/folder/hosthands.c \

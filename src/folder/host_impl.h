@@ -59,6 +59,10 @@ struct host_git { /* hostgit.c; under the lock */
 	uint64_t tried; /* the last request that was tried since a block arrived */
 	bool reading; /* a job is running */
 };
+struct host_cards { /* hostcards.c; under the lock */
+	uint64_t saved; /* node_cards_serial() of the file */
+	bool is_saving; /* a job is waiting or running */
+};
 struct host_journal { /* hostjournal.c; under the lock */
 	pthread_mutex_t mutex; /* held during a compaction; taken before the folder lock */
 	atomic_bool stopping;
@@ -112,6 +116,7 @@ struct host {
 		struct wr *answer; /* NULL: none is waited for, or it has come */
 	} offer; /* host_offer() */
 	struct host_care care;
+	struct host_cards cards;
 	struct host_git git;
 	struct host_journal journal;
 	struct host_faults health;
@@ -197,6 +202,9 @@ void host_schedule_tick(struct host *h, uint64_t usec);
 /* Return the free space that a write of len bytes needs, apart from reservations. */
 uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len);
 
+/* hostcards.c */
+void hostcards_load(struct host *h); /* after EV_START, without the lock */
+void hostcards_stepped(struct host *h, const struct event *ev); /* under the lock */
 /* hostgit.c */
 void hostgit_stepped(struct host *h, const struct event *ev); /* under the lock */
 /* hostcare.c */

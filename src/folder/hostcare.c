@@ -61,6 +61,7 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 	struct host_care *c = &h->care;
 
 	hostgit_stepped(h, ev);
+	hostcards_stepped(h, ev);
 	for (uint32_t k = 0; k < a->count; k++) {
 		const struct action *act = &a->at[k];
 		if (act->kind != ACT_FREE)

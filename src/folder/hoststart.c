@@ -752,6 +752,7 @@ enum err host_open(const struct host_config *c, struct host **ret)
 		host_free(h);
 		return e;
 	}
+	hostcards_load(h);
 	(void)hosthealth_refill(h);
 	*ret = h;
 	return ERR_OK;

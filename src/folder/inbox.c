@@ -321,6 +321,13 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev.vector.heads = m->vector.heads;
 		ev.vector.roster = m->vector.roster;
 		break;
+	case WIRE_HEADS:
+	case WIRE_CARDS:
+	case WIRE_CARD_DIGEST:
+	case WIRE_CARD_INDEX:
+		ev.kind = m->type == WIRE_HEADS ? EV_HEADS : EV_CARDS;
+		ev.message.bytes = whole;
+		break;
 	case WIRE_LIST_ASK:
 	case WIRE_LIST:
 	case WIRE_COLLECT:
@@ -373,6 +380,10 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
 		b.requests += m->roster.count;
+	else if (m->type == WIRE_HEADS || m->type == WIRE_CARD_INDEX) /* a whole list is searched */
+		b.requests += WIRE_ROSTER_MAX;
+	else if (m->type == WIRE_CARDS) /* a new card makes this device visit every member */
+		b.requests += MEMBERS_MAX + m->roster.count * CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_LIST)
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
 	else if (m->type == WIRE_VECTOR)

@@ -191,7 +191,7 @@ static bool announces_fixed(const struct loop *l)
 	return l->c.announce && l->c.announce[0];
 }
 
-/* Return true if the roster should get these addresses.  Those from the settings always go in. */
+/* Return true if the members should get these addresses.  Those from the settings always go out. */
 static bool should_announce(struct loop *l, struct folder *f, const char *addrs)
 {
 	if (announces_fixed(l) || !listens_on(l, "*"))

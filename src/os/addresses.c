@@ -152,24 +152,9 @@ static const char *last_entry(const char *list)
 	return comma ? comma + 1 : list;
 }
 
-/* Return the entries before the first IPv6 address or, if there is none, before the last entry. */
-static struct bytes ipv4_entries(const char *list)
-{
-	const char *bracket = strchr(list, '[');
-
-	return (struct bytes){(const uint8_t *)list,
-			      (size_t)((bracket ? bracket : last_entry(list)) - list)};
-}
-
 bool addresses_worth_announcing(const char *announced, const char *current)
 {
-	const struct bytes ipv4 = ipv4_entries(current);
+	const bool is_offline = last_entry(current) == current;
 
-	if (strcmp(last_entry(announced), last_entry(current)) != 0)
-		return true;
-	if (last_entry(current) == current) /* offline */
-		return false;
-	if (!ipv4.len || !bytes_equal(ipv4, ipv4_entries(announced)))
-		return strcmp(announced, current) != 0;
-	return !strchr(announced, '[') && strchr(current, '[');
+	return strcmp(is_offline ? last_entry(announced) : announced, current) != 0;
 }

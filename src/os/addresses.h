@@ -18,9 +18,8 @@
 void addresses_list(char *text, size_t size, uint16_t port, bool ipv6);
 
 /*
- * Return true if the list current should replace the list announced.  Every announcement stays in
- * the roster, so two changes are not worth one: going offline, and losing or changing IPv6
- * addresses while the IPv4 addresses stay the same.  Many providers change the prefix daily.
+ * Return true if the list current should replace the list announced.  A device that goes offline
+ * keeps its addresses, because it is likely to return to them.
  */
 bool addresses_worth_announcing(const char *announced, const char *current);
 

@@ -8,6 +8,7 @@ libcore_a_SOURCES += \
 	src/replica/node_absent.c src/replica/node_absent.h \
 	src/replica/node_accept.c \
 	src/replica/node_cache.c src/replica/node_cache.h \
+	src/replica/node_cards.c src/replica/node_cards.h \
 	src/replica/node_clock.c src/replica/node_clock.h \
 	src/replica/node_collect.c src/replica/node_collect.h \
 	src/replica/node_copies.c src/replica/node_copies.h \

@@ -133,8 +133,9 @@ static enum err check_rules(struct step *s, const struct peer *joiner, enum role
 				   "this device, then join again";
 	const struct wire_message m = {.type = WIRE_REFUSE,
 				       .refuse = {REFUSE_VERSION, bytes_text(text)}};
+	const uint32_t relevant = role == ROLE_HELPER ? RULE_LARGE_ROSTER : RULES_MASK;
 
-	if (role == ROLE_HELPER || !(history->needed_rules & ~joiner->features))
+	if (!(history->needed_rules & relevant & ~joiner->features))
 		return ERR_OK;
 	const enum err e = step_send(s, joiner->session, &m);
 
@@ -155,14 +156,10 @@ static enum err look_up(struct step *s, const struct hash *token, struct token *
 static enum err box_of(struct step *s, struct roster *r, uint32_t epoch, const struct device_id *to,
 		       struct wr *box)
 {
-	uint8_t key[KEY_LEN], seed[32];
+	uint8_t seed[32];
 
-	if (!roster_key(r, epoch, key))
-		return fail(ERR_NOENT);
 	rng_bytes(s->rng, seed, sizeof(seed));
-	enum err e = seats_key_box(epoch, key, to, seed, box);
-	explicit_bzero(key, sizeof(key));
-	return e;
+	return roster_key_box(r, epoch, to, seed, box);
 }
 
 /* With the first key, for who may read. */
@@ -277,8 +274,7 @@ static bool key_due(struct roster *r, const struct device_id *self, struct membe
 	const bool exposed = epoch && roster_exposed(r, epoch);
 
 	*ret = (struct member_record){.kind = MEMBER_KEYS, .subject = *self};
-	return (exposed && roster_has_room_for_key(r)) ||
-	       roster_key_owed(r, &ret->subject, &ret->epoch) || exposed;
+	return exposed || roster_key_owed(r, &ret->subject, &ret->epoch);
 }
 
 bool admit_keys_due(struct roster *r, const struct device_id *self)
@@ -299,8 +295,6 @@ enum err admit_key(struct step *s, struct roster *r, const struct device_id *sel
 		return ERR_NOENT;
 	if (m.epoch) {
 		e = box_of(s, r, m.epoch, &m.subject, &box);
-	} else if (!roster_has_room_for_key(r)) { /* who were left out could read no more */
-		e = fail(ERR_FULL);
 	} else {
 		while (roster_epoch_used(r, m.epoch))
 			m.epoch = (uint32_t)rng_below(s->rng, UINT32_MAX);

@@ -125,7 +125,9 @@ static bool build(struct node *n)
 	if (n->reads)
 		reads_names(n->reads, n->view, node_keep_is_damaged, n);
 	n->spread = n->log && n->roster ? spread_new(n->log, n->roster) : NULL;
-	n->roster_sync = (struct roster_sync){n->roster, n->spread};
+	n->roster_sync = (struct roster_sync){.roster = n->roster,
+					      .spread = n->spread,
+					      .uses_heads = n->config.rules & RULE_LARGE_ROSTER};
 	const struct stable_config stable = {n->kv,     n->log,           n->roster,
 					     n->spread, n->config.folder, &n->config.device};
 	n->stable = n->spread ? stable_new(&stable) : NULL;
@@ -549,6 +551,8 @@ static enum err finish(struct node *n, const struct event *ev)
 	if (!e)
 		e = roster_sync_pump(&n->roster_sync, &n->step);
 	if (!e)
+		e = node_cards_end_step(n);
+	if (!e)
 		e = spread_pump(n->spread, &n->step);
 	if (!e)
 		e = node_accept_go_on(n, node_events_writes(ev));
@@ -617,6 +621,6 @@ uint64_t node_deadline(const struct node *n)
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
 	due = MIN(due, relay_deadline(n->relay));
 	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
-	due = MIN(due, roster_sync_deadline(&n->roster_sync));
+	due = MIN(due, MIN(roster_sync_deadline(&n->roster_sync), node_cards_deadline(n)));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));
 }

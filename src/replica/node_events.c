@@ -90,6 +90,11 @@ static enum err on_invite(struct node *n, struct event *ev)
 	return admit_invite(&n->step, n->roster, &n->config.device.pub, ev);
 }
 
+static enum err on_heads(struct node *n, struct event *ev)
+{
+	return roster_sync_on_heads(&n->roster_sync, &n->step, ev->peer, ev->message.bytes);
+}
+
 static enum err on_display_name(struct node *n, struct event *ev)
 {
 	return node_identity_rename(n, ev->display_name);
@@ -163,6 +168,8 @@ static enum err on_tick(struct node *n, struct event *ev)
 		e = node_net_give_keys(n);
 	if (!e)
 		e = node_rules_tick(n);
+	if (!e)
+		e = node_cards_tick(n);
 	if (!e)
 		e = node_clock_sweep_history(n);
 	if (!e)
@@ -306,6 +313,8 @@ static const struct event_type types[] = {
 	[EV_FEATURES] = {node_rules_on_features, .room = NEVER_WRITES},
 	[EV_DOWN] = {node_net_on_down, .room = NEVER_WRITES},
 	[EV_ROSTER] = {node_net_on_roster, .room = ROOM_ROSTER, .extra_room = roster_room},
+	[EV_HEADS] = {on_heads, .room = NEVER_WRITES},
+	[EV_CARDS] = {node_cards_on_message, .room = NEVER_WRITES},
 	/* node_room() has the one case in which a vector does write. */
 	[EV_VECTOR] = {node_net_on_vector, .room = NEVER_WRITES, .drop = drop_vector},
 	[EV_ACK] = {node_tidy_ack, .room = NEVER_WRITES},
@@ -328,7 +337,8 @@ static const struct event_type types[] = {
 	[EV_CUT] = {on_cut, .room = ROOM_COMMIT},
 	[EV_INVITE] = {on_invite, .room = ROOM_STEP},
 	[EV_ADMIT] = {node_net_on_admit, .room = ROOM_ROSTER},
-	[EV_ADDR] = {node_net_on_addr, .room = ROOM_ROSTER},
+	[EV_ADDR] = {node_cards_on_addr, .room = ROOM_ROSTER},
+	[EV_LOAD_CARDS] = {node_cards_on_load, .room = NEVER_WRITES},
 	[EV_FETCH] = {node_keep_on_hold, .room = NEVER_WRITES},
 	[EV_PIN] = {node_keep_on_hold, .room = ROOM_STEP},
 	[EV_KEEP] = {node_keep_on_hold, .room = ROOM_KEEP},

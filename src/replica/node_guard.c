@@ -9,7 +9,7 @@
 #define SWEEP_DELAY_USEC (UINT64_C(30) * 1000 * 1000)
 #define SWEEP_STEP_USEC (UINT64_C(50) * 1000)
 #define RELEASE_MARK (DERIVED_BIT | 1) /* an entry of a roster vector that names no log */
-#define RELEASE_ROSTER_MAX 8192 /* releases leave the rest of the roster to other records */
+#define RELEASE_ROSTER_ROOM 4096 /* releases leave this much to other records */
 
 static bool is_same(const struct device_id *a, const struct device_id *b)
 {
@@ -252,9 +252,8 @@ enum err node_guard_unapplied(struct node *n, uint32_t k, struct arrival *ret)
 static enum err release(struct node *n, const struct device_id *author)
 {
 	struct member_record m = {.kind = MEMBER_ACCEPT, .subject = *author};
-	struct bytes record;
 
-	if (is_same(author, self(n)) || roster_record(n->roster, RELEASE_ROSTER_MAX, &record))
+	if (is_same(author, self(n)) || roster_spare(n->roster) <= RELEASE_ROSTER_ROOM)
 		return ERR_OK; /* the holder must then decide for itself */
 	m.vec = vector_with(NULL, RELEASE_MARK, 1);
 	for (uint32_t k = 0; m.vec && k < log_incs(n->log); k++) {

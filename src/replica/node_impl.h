@@ -14,6 +14,7 @@
 #include "replica/db/schema.h"
 #include "replica/node.h"
 #include "replica/node_cache.h"
+#include "replica/node_cards.h"
 #include "replica/node_clock.h"
 #include "replica/node_compact.h"
 #include "replica/oplog/roster_sync.h"
@@ -52,7 +53,7 @@ struct node_keep { /* node_keep.c */
 };
 struct node_rules { /* node_rules.c */
 	bool due; /* a tick is wanted, to compare the roster's statements with the facts */
-	bool roster_is_full;
+	bool warned_of_quota, warned_of_size;
 	uint32_t statements; /* about this device, since the start */
 	uint32_t refusals;
 	struct device_id refused; /* the last device that was refused for lack of a rule */
@@ -108,6 +109,7 @@ struct node {
 	struct node_borrowing borrowing;
 	struct node_guard guard;
 	struct node_rules rules;
+	struct node_cards cards;
 	struct node_git *git;
 	bool git_rescan; /* the tree was rebuilt, so any repository may have new conflicts */
 	struct write_state write;
@@ -244,7 +246,6 @@ enum err node_net_join(struct node *n, struct event *ev, uint32_t needed_rules) 
 enum err node_net_on_refuse(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_names(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_admit(struct node *n, struct event *ev) MUST_USE;
-enum err node_net_on_addr(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_give_keys(struct node *n) MUST_USE; /* in a tick, with keys_due */
 void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address, or are out */
 /* A record of this device with all heads as its parents. */

@@ -156,18 +156,36 @@ enum err node_net_give_keys(struct node *n)
 	return give_keys(n, NODE_KEYS_IN_TICK - NODE_KEYS_AT_ONCE) ? roster_grew(n, NULL) : ERR_OK;
 }
 
+static bool exceeds_quota(struct node *n, struct peer *from, struct bytes record)
+{
+	const struct roster_member *m = roster_find(n->roster, &from->device);
+
+	if (from->we_join ||
+	    !roster_exceeds_quota(n->roster, record, from->joining ? NULL : &from->device))
+		return false;
+	if (m && !from->roster.is_reported)
+		step_report(&n->step, true,
+			    "ignored membership records from %s: it has written too many, so its "
+			    "software is faulty or hostile. On an admin, run: peerfs revoke DEVICE",
+			    m->name);
+	from->roster.is_reported = true;
+	return true;
+}
+
 enum err node_net_on_roster(struct node *n, struct event *ev)
 {
 	struct peer *from = spread_find(n->spread, ev->peer);
 	struct wire_message m;
 	struct bytes record;
+	const uint32_t before = roster_records(n->roster);
 	bool any = false;
 	enum err e = wire_decode(ev->message.bytes, &m);
 
 	if (e || !from || m.type != WIRE_ROSTER)
 		return e ? e : fail(ERR_MALFORMED);
-	while (!e && wire_roster_next(&m.roster.rest, &record))
+	while (!e && wire_roster_next(&m.roster.rest, &record) && !exceeds_quota(n, from, record))
 		e = take_record(n, record, &any);
+	roster_sync_on_records(&n->roster_sync, from, before);
 	if (any) {
 		enum err e2 = roster_grew(n, from);
 		e = e ? e : e2;
@@ -292,15 +310,6 @@ enum err node_net_join_heads(struct node *n)
 	assert(self);
 	memcpy(addr, self->addr, sizeof(addr));
 	return write_addr(n, bytes_text(addr));
-}
-
-enum err node_net_on_addr(struct node *n, struct event *ev)
-{
-	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
-
-	if (!self || bytes_equal(bytes_text(self->addr), ev->addr.text))
-		return ERR_OK;
-	return write_addr(n, ev->addr.text);
 }
 
 /* ---- network ---- */

@@ -245,10 +245,16 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 
 uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max)
 {
-	uint32_t count = 0;
+	uint32_t count = 0, excess = roster_count(n->roster) - MIN(roster_count(n->roster), max);
 
-	for (uint32_t k = 0; k < roster_count(n->roster) && count < max; k++)
-		describe(n, roster_at(n->roster, k), &ret[count++]);
+	for (uint32_t k = 0; k < roster_count(n->roster) && count < max; k++) {
+		const struct roster_member *m = roster_at(n->roster, k);
+
+		if (excess && m->role == ROLE_NONE) /* the earliest former members make way */
+			excess--;
+		else
+			describe(n, m, &ret[count++]);
+	}
 	return count;
 }
 

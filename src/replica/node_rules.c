@@ -11,6 +11,7 @@
  *     was downgraded, and the first release cannot say so itself.
  *  4. A writer records that the history depends on a rule.  This is only for helpers and recovery
  *     keys, which have no tree to ask.
+ *  5. An admin records that the roster has outgrown the first release, once no member runs it.
  *
  * Two copies of one store that run different versions would contradict each other for ever, so a
  * device makes only a few statements about itself after each start.  A correction only removes
@@ -49,7 +50,8 @@ static uint32_t needed_rules(struct node *n)
 	const struct roster_member *self = find_self(n);
 
 	if (self && roster_has_tree(self))
-		return needed_by_tree(n);
+		return needed_by_tree(n) |
+		       (roster_rules_needed(n->roster) & n->config.rules & RULE_LARGE_ROSTER);
 	return roster_rules_needed(n->roster) & n->config.rules;
 }
 
@@ -150,6 +152,28 @@ static enum err record_needed_rules(struct node *n)
 	return node_net_say(n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = added});
 }
 
+static enum err record_large_roster(struct node *n, const struct roster_member *self)
+{
+	if (self->role != ROLE_ADMIN || !(n->config.rules & RULE_LARGE_ROSTER) ||
+	    (roster_rules_needed(n->roster) & RULE_LARGE_ROSTER) || !roster_is_large(n->roster) ||
+	    roster_keeps_old_limits(n->roster))
+		return ERR_OK;
+	return node_net_say(
+		n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = RULE_LARGE_ROSTER});
+}
+
+static void warn_about_old_members(struct node *n)
+{
+	if (n->rules.warned_of_size || roster_records(n->roster) < ROSTER_OLD_MAX ||
+	    !roster_has_old_member(n->roster))
+		return;
+	n->rules.warned_of_size = true;
+	step_report(
+		&n->step, true,
+		"devices with an older peerfs may miss changes and revocations: the member list "
+		"is too long for them. Upgrade peerfs on every device, or revoke the others");
+}
+
 static enum err write_statements(struct node *n)
 {
 	const struct roster_member *self = find_self(n);
@@ -160,6 +184,9 @@ static enum err write_statements(struct node *n)
 	enum err e = state_own_rules(n, self);
 
 	if (e || !is_writer)
+		return e;
+	e = record_large_roster(n, find_self(n));
+	if (e)
 		return e;
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		e = correct_downgraded(n, spread_at(n->spread, k));
@@ -172,16 +199,19 @@ static enum err write_statements(struct node *n)
 enum err node_rules_tick(struct node *n)
 {
 	n->rules.due = false;
-	if (!n->config.rules || !n->admitted || n->rules.roster_is_full)
+	if (!n->config.rules || !n->admitted)
 		return ERR_OK;
 	const enum err e = write_statements(n);
 
-	if (e != ERR_FULL)
-		return e;
-	n->rules.roster_is_full = true;
-	step_report(&n->step, true,
-		    "cannot record which merge rules the devices support: the membership list is "
-		    "full. The folder keeps its current rules");
+	warn_about_old_members(n);
+	if (e != ERR_FULL || n->rules.warned_of_quota)
+		return e == ERR_FULL ? ERR_OK : e;
+	n->rules.warned_of_quota = true;
+	step_report(
+		&n->step, true,
+		"cannot record which merge rules the devices support: this device has used up "
+		"its share of the member list. To renew it, run on an admin: peerfs role DEVICE "
+		"ROLE");
 	return ERR_OK;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* fuzz_member.c - roster records, the keys in their boxes, acknowledgements */
+/* fuzz_member.c - roster records, the keys in their boxes, acknowledgements, cards */
 #include "recode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -12,5 +12,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	recode_alike(recode_member, b);
 	recode_alike(recode_keys, b);
 	recode_alike(recode_ack, b);
+	recode_alike(recode_card, b);
 	return 0;
 }

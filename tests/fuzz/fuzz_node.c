@@ -310,6 +310,13 @@ static void as_event(const struct wire_message *m, struct bytes whole, struct ev
 		ev->kind = EV_ROSTER;
 		ev->message.bytes = whole;
 		break;
+	case WIRE_HEADS:
+	case WIRE_CARDS:
+	case WIRE_CARD_DIGEST:
+	case WIRE_CARD_INDEX:
+		ev->kind = m->type == WIRE_HEADS ? EV_HEADS : EV_CARDS;
+		ev->message.bytes = whole;
+		break;
 	case WIRE_LIST_ASK:
 	case WIRE_LIST:
 	case WIRE_COLLECT:

@@ -626,6 +626,13 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 		ev.kind = EV_ROSTER;
 		ev.message.bytes = message;
 		break;
+	case WIRE_HEADS:
+	case WIRE_CARDS:
+	case WIRE_CARD_DIGEST:
+	case WIRE_CARD_INDEX:
+		ev.kind = m.type == WIRE_HEADS ? EV_HEADS : EV_CARDS;
+		ev.message.bytes = message;
+		break;
 	case WIRE_LIST_ASK:
 	case WIRE_LIST:
 	case WIRE_COLLECT:

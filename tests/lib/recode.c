@@ -5,6 +5,7 @@
  * Signatures and seals are carried over: these formats are decoded before they are verified.
  */
 #include "recode.h"
+#include "codec/card.h"
 #include "codec/seen.h"
 #include <stdlib.h>
 
@@ -198,6 +199,22 @@ enum err recode_sealed(struct bytes from, struct wr *w)
 	if (!e)
 		wr_bytes(w, from);
 	return e;
+}
+
+enum err recode_card(struct bytes from, struct wr *w)
+{
+	static const uint8_t seed[32] = {1};
+	struct sign_pair by;
+	struct card c;
+	const enum err e = card_decode(from, &c);
+
+	if (e)
+		return e;
+	sign_pair_init(&by, seed);
+	card_encode(w, &c, &by);
+	if (!w->bad) /* keep the original signature */
+		memcpy(w->at + w->len - SIG_LEN, from.at + from.len - SIG_LEN, SIG_LEN);
+	return ERR_OK;
 }
 
 enum err recode_ack(struct bytes from, struct wr *w)

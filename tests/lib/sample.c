@@ -2,6 +2,7 @@
 /* sample.c - the worked examples of the format pages: see sample.h */
 #include "sample.h"
 #include "codec/beacon.h"
+#include "codec/card.h"
 #include "codec/seen.h"
 #include "recode.h"
 #include <stdlib.h>
@@ -323,6 +324,18 @@ static void make_member_addr(struct wr *w)
 	member_encode(w, &m, &p);
 }
 
+static void make_card(struct wr *w)
+{
+	struct card c = {.addresses = bytes_text("192.0.2.7:22017")};
+	struct sign_pair p;
+
+	sample_device(&p, 1);
+	sample_folder(&c.folder);
+	c.device = p.pub;
+	c.counter = card_counter(SAMPLE_WALL_MS, c.addresses);
+	card_encode(w, &c, &p);
+}
+
 static void make_member_rename(struct wr *w)
 {
 	struct member_record m;
@@ -476,6 +489,7 @@ const struct sample samples[] = {
 	{"member-rename", make_member_rename, recode_newer_kind},
 	{"member-rules", make_member_rules, recode_newer_kind},
 	{"member-keys", make_keys, recode_keys},
+	{"card", make_card, recode_card},
 	{"ack", make_ack, recode_ack},
 	{"beacon", make_beacon, recode_beacon},
 	{"journal-frame", make_journal, recode_journal},

@@ -15,6 +15,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_impl.h \
 	tests/sim/order.c tests/sim/order.h \
 	tests/sim/plan.c tests/sim/plan.h \
+	tests/sim/roaming.c tests/sim/roaming.h \
 	tests/sim/runs.c tests/sim/runs.h \
 	tests/sim/shrink.c tests/sim/shrink.h \
 	tests/sim/simdisk.c tests/sim/simdisk.h \

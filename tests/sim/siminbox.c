@@ -162,8 +162,12 @@ void siminbox_message(struct simnode *n, uint64_t peer, const struct queued *q)
 		ev.kind = m.type == WIRE_ACK ? EV_ACK : EV_ROSTER;
 		ev.message.bytes = message;
 		step(n, &ev);
-	} else if (m.type == WIRE_CLOCK) {
-		ev.kind = EV_CLOCK;
+	} else if (m.type == WIRE_CLOCK || m.type == WIRE_HEADS) {
+		ev.kind = m.type == WIRE_CLOCK ? EV_CLOCK : EV_HEADS;
+		ev.message.bytes = message;
+		step(n, &ev);
+	} else if (m.type >= WIRE_CARDS && m.type <= WIRE_CARD_INDEX) {
+		ev.kind = EV_CARDS;
 		ev.message.bytes = message;
 		step(n, &ev);
 	} else if (to_event(&m, &ev)) {

@@ -19,6 +19,7 @@
 #include "replica/node_compact.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/view_impl.h"
+#include "roaming.h"
 #include "simfile.h"
 #include "simnet.h"
 #include "simpool.h"
@@ -526,6 +527,7 @@ void simnode_start(struct simnode *n)
 		oracle_started(n, true);
 	keeping_set_policy(n);
 	needed_started(n);
+	roaming_started(n);
 	world_say(n->w, "node %u is up", n->no);
 }
 

@@ -19,6 +19,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
+#include "roaming.h"
 #include "simfile.h"
 #include "simnet.h"
 #include "simnode.h"
@@ -337,6 +338,8 @@ bool world_converged(struct world *w, char *why, size_t size)
 				 (unsigned long long)log_waiting(n->node->log));
 		else if (!vector_equal(node_vector(n->node), node_vector(w->nodes[0].node)))
 			snprintf(why, size, "node %u has not the bundles that node 0 has", k);
+		else if (!roaming_knows_all(n))
+			snprintf(why, size, "node %u has an outdated address of a member", k);
 		if (why[0])
 			return false;
 	}

@@ -145,7 +145,9 @@ static enum exits refusal(const struct spot_of *p, const struct event *ev, enum 
 	if (e == ERR_FULL)
 		return folders_failed(
 			say, EXIT_FAILED,
-			"cannot record the change: the membership list of \"%s\" is full",
+			"cannot record the change: the membership list of \"%s\" is full. Upgrade "
+			"peerfs on every device. If they are all up to date, renew this device's "
+			"share of the list on an admin: peerfs role DEVICE ROLE",
 			p->f->name);
 	return folders_failed(say, exits_of(e),
 			      "cannot change what \"%s\" stores on this device: %s", p->f->name,

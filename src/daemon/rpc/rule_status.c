@@ -14,7 +14,7 @@ static json_t *rule_names(uint32_t rules)
 
 		if (rule == RULE_SEEN_REMOVAL)
 			(void)json_array_append_new(list, json_string("seen_removal"));
-		else if (rule)
+		else if (rule & ~RULE_LARGE_ROSTER) /* that one is no merge rule */
 			(void)json_array_append_new(list, json_sprintf("rule_%u", bit));
 	}
 	return list;
@@ -27,7 +27,7 @@ static json_t *outdated_json(const struct node_outdated *member, uint32_t needed
 	ids_hex(BYTES_OF(member->device.b), id);
 	return json_pack("{s:s, s:s, s:o, s:b}", "name", member->name, "device", id, "lacks",
 			 rule_names(member->lacks), "tree_may_differ",
-			 (member->lacks & needed) != 0);
+			 (member->lacks & needed & ~RULE_LARGE_ROSTER) != 0);
 }
 
 void rule_status_add(struct folder *f, json_t *object)

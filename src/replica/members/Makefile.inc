@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/members/cards.c src/replica/members/cards.h \
 	src/replica/members/roster.c src/replica/members/roster.h \
+	src/replica/members/roster_addresses.c \
 	src/replica/members/roster_ask.c \
 	src/replica/members/roster_impl.h \
 	src/replica/members/roster_keys.c \
 	src/replica/members/roster_names.c \
+	src/replica/members/roster_quota.c \
 	src/replica/members/roster_removal.c \
 	src/replica/members/roster_rules.c \
+	src/replica/members/roster_write.c \
 	src/replica/members/seats.c src/replica/members/seats.h

@@ -9,8 +9,7 @@
  *
  * A record whose author is no member by the record's own ancestors is refused outright: that too
  * is a function of the record alone, so all honest devices refuse it, and strangers cannot fill
- * the table.  A member could, with addresses or records of unknown kinds; the last quarter of the
- * table is kept for admins, who can remove that member.
+ * the table.  No other valid record is refused; roster_quota.c limits what members write.
  *
  * The usual record has all heads as parents, is thus the last of the one order, and costs a step;
  * any other makes all be worked out anew.
@@ -39,6 +38,10 @@ void roster_free(struct roster *r)
 	free(r->at);
 	map_free(r->by_hash);
 	map_free(r->by_device);
+	map_free(r->by_epoch);
+	map_free(r->cards.by_device);
+	free(r->epochs);
+	free(r->holds);
 	free(r->now.at);
 	free(r->other.at);
 	free(r->order);
@@ -78,6 +81,17 @@ uint32_t roster_device(const struct roster *r, const struct device_id *d)
 	return roster_number(r->by_device, d->b);
 }
 
+struct epoch_records *roster_find_epoch(const struct roster *r, uint32_t epoch)
+{
+	struct bytes value;
+	uint32_t place;
+
+	if (!map_get(r->by_epoch, (struct bytes){(uint8_t *)&epoch, sizeof(epoch)}, &value))
+		return NULL;
+	memcpy(&place, value.at, sizeof(place));
+	return &r->epochs[place];
+}
+
 /* ---- room ---- */
 
 static bool grow(void *array, uint32_t room, size_t each) /* array: address of the pointer */
@@ -99,6 +113,7 @@ static bool room_for_record(struct roster *r)
 		return true;
 	uint32_t room = r->room ? r->room * 2 : 16;
 	if (!grow(&r->at, room, sizeof(*r->at)) || !grow(&r->order, room, sizeof(*r->order)) ||
+	    !grow(&r->epochs, room, sizeof(*r->epochs)) ||
 	    !grow(&r->vecs, room, sizeof(*r->vecs)) ||
 	    !grow(&r->missing, room, sizeof(*r->missing)) ||
 	    !grow(&r->ready, room, sizeof(*r->ready)) || !grow(&r->part, room, sizeof(*r->part)))
@@ -114,6 +129,7 @@ static bool room_for_device(struct roster *r)
 	uint32_t room = r->devices_room ? r->devices_room * 2 : 16;
 	if (!grow(&r->now.at, room, sizeof(*r->now.at)) ||
 	    !grow(&r->other.at, room, sizeof(*r->other.at)) ||
+	    !grow(&r->holds, room, sizeof(*r->holds)) ||
 	    !grow(&r->member_of, room, sizeof(*r->member_of)) ||
 	    !grow(&r->members, room, sizeof(*r->members)))
 		return false;
@@ -122,7 +138,7 @@ static bool room_for_device(struct roster *r)
 }
 
 /* The number of a device, a new one if need be; a number without a seat taken does no harm. */
-static enum err device_number(struct roster *r, const struct device_id *d, uint32_t *ret)
+enum err roster_number_device(struct roster *r, const struct device_id *d, uint32_t *ret)
 {
 	uint32_t n = roster_device(r, d);
 
@@ -135,6 +151,7 @@ static enum err device_number(struct roster *r, const struct device_id *d, uint3
 			return e;
 		r->now.at[n] = r->other.at[n] = SEAT_EMPTY;
 		r->member_of[n] = SEATS_NONE;
+		r->holds[n] = 0;
 		r->devices++;
 	}
 	*ret = n;
@@ -154,8 +171,11 @@ struct roster *roster_new(struct kv *kv, const struct folder_id *folder,
 	r->other_of = SEATS_NONE;
 	r->by_hash = map_new();
 	r->by_device = map_new();
+	r->by_epoch = map_new();
+	r->cards.by_device = map_new();
 	uint32_t self;
-	if (r->by_hash && r->by_device && !device_number(r, &device->pub, &self))
+	if (r->by_hash && r->by_epoch && r->cards.by_device && r->by_device &&
+	    !roster_number_device(r, &device->pub, &self))
 		return r; /* as ROSTER_SELF */
 	roster_free(r);
 	return NULL;
@@ -201,6 +221,7 @@ static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 	struct record_held *h = &r->at[n];
 	const struct seats_act act = {.m = &h->m, .author = h->author, .subject = h->subject};
 	const bool limits = seats_limits(s, &act), vouches = seats_vouches(s, &act);
+	const bool by_admin = s->at[h->author].role == ROLE_ADMIN;
 	const bool counts = seats_apply(s, &act, n);
 
 	if (!for_good)
@@ -209,6 +230,11 @@ static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 	h->counts = counts;
 	h->limits = counts && limits;
 	h->vouches = h->limits && vouches;
+	if (h->limits || (counts && h->m.kind == MEMBER_REJECT))
+		s->at[h->subject].rejected = h->m.kind == MEMBER_REJECT;
+	s->at[h->subject].quotas += counts && (h->m.kind == MEMBER_ADD || h->m.kind == MEMBER_ROLE);
+	if (!by_admin)
+		s->at[h->author].quota_used += 1 + (uint32_t)(h->len / ROSTER_QUOTA_BYTES);
 }
 
 /* Work out a state from the records in r->part (closed under ancestors); whole: of all, and note
@@ -219,7 +245,7 @@ void roster_work_out(struct roster *r, struct seats *s, bool whole)
 
 	for (uint32_t k = 0; k < r->devices; k++)
 		s->at[k] = SEAT_EMPTY;
-	s->admins = s->members = s->forbidden = s->needed = 0;
+	s->admins = s->members = s->present = s->forbidden = s->needed = 0;
 	for (uint32_t k = 0; k < r->count; k++)
 		r->missing[k] = r->at[k].m.parents_count;
 	heap_put(r, &ready, 0); /* I1 */
@@ -266,7 +292,7 @@ void roster_text_copy(char *to, struct bytes from)
 	to[from.len] = '\0';
 }
 
-static void member_fill(struct roster *r, uint32_t device, const struct device_id *id)
+void roster_describe_member(struct roster *r, uint32_t device, const struct device_id *id)
 {
 	const struct seat *s = &r->now.at[device];
 	struct roster_member *m = &r->members[r->member_of[device]];
@@ -279,8 +305,16 @@ static void member_fill(struct roster *r, uint32_t device, const struct device_i
 	m->sheet = memcmp(r->at[s->named].m.token.b, ROSTER_SHEET.b, HASH_LEN) == 0;
 	roster_text_copy(m->joined_as, r->at[s->named].m.name);
 	roster_text_copy(m->name, r->at[s->renamed == SEATS_NONE ? s->named : s->renamed].m.name);
-	if (s->addr != SEATS_NONE)
-		roster_text_copy(m->addr, r->at[s->addr].m.text);
+	const struct member_record *record = s->addr == SEATS_NONE ? NULL : &r->at[s->addr].m;
+	struct stored_card held;
+
+	if (s->role == ROLE_NONE)
+		cards_remove(&r->cards, id);
+	if (cards_find(&r->cards, id, &held) &&
+	    (!record || card_time_ms(held.card.counter) >= record->wall_ms))
+		roster_text_copy(m->addr, held.card.addresses);
+	else if (record)
+		roster_text_copy(m->addr, record->text);
 }
 
 /* Record n has just been taken into the state: renew what is told of its subject. */
@@ -292,7 +326,7 @@ static void member_renew(struct roster *r, uint32_t n, uint32_t *members)
 		return;
 	if (r->member_of[d] == SEATS_NONE)
 		r->member_of[d] = (*members)++;
-	member_fill(r, d, &r->at[n].m.subject);
+	roster_describe_member(r, d, &r->at[n].m.subject);
 }
 
 static void members_renew(struct roster *r)
@@ -353,11 +387,7 @@ static enum err fits(struct roster *r, struct record_held *h)
 		return fail(ERR_MALFORMED);
 	if (!find_parents(r, h))
 		return ERR_AGAIN;
-	enum role role = roster_author_role(r, h);
-	if (role == ROLE_NONE)
-		return fail(ERR_MALFORMED);
-	uint32_t limit = role == ROLE_ADMIN ? ROSTER_RECORDS_MAX : ROSTER_RECORDS_ADMIN;
-	return r->count < limit ? ERR_OK : fail(ERR_FULL);
+	return roster_author_role(r, h) == ROLE_NONE ? fail(ERR_MALFORMED) : ERR_OK;
 }
 
 static enum err row_put(struct roster *r, const struct record_held *h)
@@ -372,6 +402,30 @@ static enum err row_put(struct roster *r, const struct record_held *h)
 	return e;
 }
 
+/* Append the next record to the list of its epoch, if it names one. */
+static enum err list_by_epoch(struct roster *r, struct record_held *h)
+{
+	const uint32_t epoch = epoch_of(h), place = r->epochs_count;
+	struct epoch_records *list = roster_find_epoch(r, epoch);
+
+	h->next_of_epoch = SEATS_NONE;
+	if (!epoch)
+		return ERR_OK;
+	r->links_tried = false;
+	if (list) {
+		r->at[list->last].next_of_epoch = r->count;
+		list->last = r->count;
+		return ERR_OK;
+	}
+	const enum err e =
+		map_put(r->by_epoch, (struct bytes){(const uint8_t *)&epoch, sizeof(epoch)},
+			(struct bytes){(const uint8_t *)&place, sizeof(place)});
+
+	if (!e)
+		r->epochs[r->epochs_count++] = (struct epoch_records){epoch, r->count, r->count};
+	return e;
+}
+
 /* Put a record that fits behind the others; whether it is the last of the one order in *last. */
 static enum err link_in(struct roster *r, struct record_held *h, bool *last)
 {
@@ -380,13 +434,18 @@ static enum err link_in(struct roster *r, struct record_held *h, bool *last)
 	if (!room_for_record(r))
 		return fail(ERR_NOMEM);
 	*last = follows_all(r, h);
-	e = device_number(r, &h->m.author, &h->author);
+	e = roster_number_device(r, &h->m.author, &h->author);
 	if (!e) /* zeros, of a kind that is not known */
-		e = device_number(r, &h->m.subject, &h->subject);
+		e = roster_number_device(r, &h->m.subject, &h->subject);
 	if (!e)
 		e = number_set(r->by_hash, h->hash.b, r->count);
 	if (e)
 		return e;
+	e = list_by_epoch(r, h);
+	if (e) {
+		(void)map_del(r->by_hash, BYTES_OF(h->hash.b));
+		return e;
+	}
 	h->child = SEATS_NONE;
 	for (uint32_t k = 0; k < h->m.parents_count; k++) {
 		struct record_held *parent = &r->at[h->parents[k]];
@@ -491,49 +550,4 @@ enum err roster_load(struct roster *r)
 		members_renew(r);
 	}
 	return e;
-}
-
-/* ---- writing ---- */
-
-/* Whether the record would count if it were taken now. */
-static enum err may_write(struct roster *r, const struct member_record *m)
-{
-	struct seats_act act = {.m = m, .author = ROSTER_SELF};
-	enum err e = device_number(r, &m->subject, &act.subject);
-
-	if (e || seats_allowed(&r->now, &act))
-		return e;
-	if (m->kind == MEMBER_KEYS && r->now.at[ROSTER_SELF].role >= ROLE_READER)
-		return ERR_OK; /* it changes no seat, and yet may hand on a key: roster_keys.c */
-	const enum role role = r->now.at[ROSTER_SELF].role;
-	bool full = (m->kind == MEMBER_ADD && role == ROLE_ADMIN) ||
-		    (m->kind == MEMBER_RENAME && role != ROLE_NONE);
-	return full ? fail(ERR_FULL) : fail(ERR_REFUSED);
-}
-
-static int hash_order(const void *a, const void *b)
-{
-	return memcmp(a, b, HASH_LEN);
-}
-
-enum err roster_write(struct roster *r, const struct member_record *m, int64_t wall_ms,
-		      struct wr *w)
-{
-	struct member_record n = *m;
-
-	n.has_rules = true; /* as the decoder will find, for the kinds that carry rules */
-	enum err e = may_write(r, &n);
-
-	if (e)
-		return e;
-	n.folder = r->folder;
-	n.author = r->device.pub;
-	n.wall_ms = wall_ms;
-	n.parents_count = 0;
-	for (uint32_t k = 0; k < r->count && n.parents_count < MEMBER_PARENTS_MAX; k++)
-		if (r->at[k].child == SEATS_NONE) /* those left over are the next record's */
-			n.parents[n.parents_count++] = r->at[k].hash;
-	qsort(n.parents, n.parents_count, sizeof(n.parents[0]), hash_order);
-	member_encode(w, &n, &r->device);
-	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
 }

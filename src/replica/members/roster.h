@@ -12,6 +12,7 @@
 
 #include "codec/member.h"
 #include "replica/db/kv.h"
+#include "replica/members/cards.h"
 
 #define ROSTER_ADDR_MAX 256
 #define ROSTER_FIRST_EPOCH 1 /* of the key that a folder is founded with */
@@ -28,7 +29,7 @@ struct roster_member {
 	uint32_t rules; /* the tree rules that it supports, as far as the roster says */
 	char name[MEMBER_NAME_MAX + 1]; /* the display name */
 	char joined_as[MEMBER_NAME_MAX + 1]; /* the name in its latest admission */
-	char addr[ROSTER_ADDR_MAX];
+	char addr[ROSTER_ADDR_MAX]; /* from its card or its address record, whichever is newer */
 };
 
 /* Rows TABLE_ROSTER in kv: number (order of arrival) -> record.  NULL: no memory. */
@@ -37,10 +38,18 @@ struct roster *roster_new(struct kv *kv, const struct folder_id *folder,
 void roster_free(struct roster *r);
 enum err roster_load(struct roster *r) MUST_USE; /* from rows, after a start */
 /* Take one record (bytes copied).  *fresh: it was not held before.  ERR_MALFORMED, ERR_FORGED: the
- * sender lies; ERR_AGAIN: a parent is missing; ERR_FULL, ERR_NOMEM. */
+ * sender lies; ERR_AGAIN: a parent is missing; ERR_NOMEM. */
 enum err roster_add(struct roster *r, struct bytes record, bool *fresh) MUST_USE;
 /* All records, parents first: i from 0; false at the end.  Borrowed until the next add. */
 bool roster_record(struct roster *r, uint32_t i, struct bytes *ret);
+uint32_t roster_records(const struct roster *r); /* their number */
+/* Append at most max hashes (more than 32) that outline the roster: its newest heads, and records
+ * at doubling distances from the last.  Whoever has one of these also has its ancestors. */
+void roster_outline(const struct roster *r, uint32_t max, struct wr *w);
+/* Return for each record of roster_record() whether it is among hashes, or an ancestor of one.  The
+ * array is valid until the next query other than roster_record().  *all_held: no hash is unknown.
+ */
+const bool *roster_ancestors(struct roster *r, struct bytes hashes, bool *all_held);
 /* The records that count, in the one order, with their hashes; *k from 0.  NULL: no more. */
 const struct member_record *roster_next_said(const struct roster *r, uint32_t *k,
 					     struct hash *hash);
@@ -88,9 +97,60 @@ bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1]); /* the
  * who came in by it is a member no more. */
 uint32_t roster_token_uses(const struct roster *r, const struct hash *token, bool *gone);
 /* Append a new record by this device, signed, with the present heads as parents, to w.  It is not
- * taken yet: roster_add() it.  m: kind, subject, role, epoch, name, text, box, token, vec. */
+ * taken yet: roster_add() it.  m: kind, subject, role, epoch, name, text, box, token, vec.
+ * ERR_REFUSED; ERR_FULL: there are too many members, or see roster_quota.c. */
 enum err roster_write(struct roster *r, const struct member_record *m, int64_t wall_ms,
 		      struct wr *w) MUST_USE;
+
+/* ---- limits on writing: roster_quota.c ---- */
+
+/* The first release takes this many records in all, and more only from admins. */
+#define ROSTER_OLD_MAX 12288
+#define ROSTER_OLD_ADMIN_MAX 16384
+/* A record uses one unit of its author's quota, and another for each full ROSTER_QUOTA_BYTES. */
+#define ROSTER_QUOTA 16384
+#define ROSTER_QUOTA_BYTES 1024
+#define ROSTER_QUOTA_RESERVE 1024 /* units that are kept for essential records */
+
+/* Return true if a member, possibly a helper, has not stated RULE_LARGE_ROSTER. */
+bool roster_has_old_member(const struct roster *r);
+
+/* Return true if the folder must still work with the first release. */
+bool roster_keeps_old_limits(const struct roster *r);
+
+/* Return true if the roster has reached a limit of the first release. */
+bool roster_is_large(const struct roster *r);
+
+/* Return how many more records this device may write that the folder could do without. */
+uint32_t roster_spare(const struct roster *r);
+
+/*
+ * Return true if a record must not be taken from this sender: it is new, and its author is the
+ * sender and has used up its quota.  sender is NULL for a device that is not a member, which may
+ * not relay such a record of any author.
+ */
+bool roster_exceeds_quota(const struct roster *r, struct bytes record,
+			  const struct device_id *sender);
+
+/* ---- addresses: roster_addresses.c ---- */
+
+/* For members that cannot read cards: this many address records at once, and then one a day. */
+#define ROSTER_ADDRESS_BURST 8
+
+const struct cards *roster_cards(const struct roster *r);
+
+/*
+ * Take a card that came in a session, if it is newer than the one that is held (*fresh).  Returns
+ * ERR_AGAIN if its device is not a member, ERR_MALFORMED, ERR_FORGED or ERR_NOMEM.
+ */
+enum err roster_add_card(struct roster *r, struct bytes raw, uint64_t session,
+			 bool *fresh) MUST_USE;
+
+/* Replace this device's card.  Returns ERR_REFUSED if it is not a member, or ERR_NOMEM. */
+enum err roster_issue_card(struct roster *r, struct bytes addresses, int64_t wall_ms) MUST_USE;
+
+/* Return the ms until this device should put its addresses into a record, or -1 if it need not. */
+int64_t roster_address_record_wait_ms(const struct roster *r, int64_t wall_ms);
 
 /* ---- names: roster_names.c ---- */
 
@@ -155,8 +215,12 @@ bool roster_exposed(struct roster *r, uint32_t epoch);
  * last.  0: it has no key. */
 uint32_t roster_epoch(struct roster *r);
 bool roster_epoch_used(const struct roster *r, uint32_t epoch); /* or is reserved */
-bool roster_has_room_for_key(const struct roster *r); /* a new one, given to every member */
-/* A key that this device holds and ought to give to a member; false: there is none. */
+/* A key that this device holds and ought to give to a member, or to a key link, which is a subject
+ * but no device; false: there is none. */
 bool roster_key_owed(struct roster *r, struct device_id *to, uint32_t *epoch);
+/* Append a box with the key of an epoch for such a subject.  seed is fresh random bytes.  Returns
+ * ERR_NOENT if this device lacks the key, and the errors of seal_box(). */
+enum err roster_key_box(struct roster *r, uint32_t epoch, const struct device_id *to,
+			const uint8_t seed[32], struct wr *w) MUST_USE;
 
 #endif

@@ -4,6 +4,7 @@
  *
  * Nothing here changes what the roster says; caches are no state.
  */
+#include "codec/wire.h"
 #include "replica/members/roster_impl.h"
 
 /* ---- questions ---- */
@@ -14,6 +15,40 @@ bool roster_record(struct roster *r, uint32_t i, struct bytes *ret)
 		return false;
 	*ret = (struct bytes){r->at[i].raw, r->at[i].len};
 	return true;
+}
+
+uint32_t roster_records(const struct roster *r)
+{
+	return r->count;
+}
+
+void roster_outline(const struct roster *r, uint32_t max, struct wr *w)
+{
+	uint32_t heads = MIN(r->heads, max - 32);
+
+	for (uint32_t k = r->count; heads && k-- > 0;) {
+		if (r->at[k].child != SEATS_NONE)
+			continue;
+		wr_bytes(w, BYTES_OF(r->at[k].hash.b));
+		heads--;
+	}
+	for (uint64_t distance = 1; distance < r->count; distance *= 2)
+		wr_bytes(w, BYTES_OF(r->at[r->count - 1 - distance].hash.b));
+}
+
+const bool *roster_ancestors(struct roster *r, struct bytes hashes, bool *all_held)
+{
+	uint32_t held[WIRE_HEADS_MAX], count = 0;
+
+	assert(hashes.len <= sizeof(held) / sizeof(held[0]) * HASH_LEN && r->count);
+	for (size_t at = 0; at < hashes.len; at += HASH_LEN) {
+		held[count] = roster_number(r->by_hash, hashes.at + at);
+		count += held[count] != SEATS_NONE;
+	}
+	*all_held = count == hashes.len / HASH_LEN;
+	roster_part(r, held, count);
+	r->part[0] = true; /* whoever has a record has the founding one */
+	return r->part;
 }
 
 /* Of the heads, one after another: who floods the roster must not find two sets with one digest, or
@@ -142,13 +177,7 @@ bool roster_rejected(const struct roster *r, const struct device_id *d)
 {
 	const uint32_t device = roster_device(r, d);
 
-	for (uint32_t k = r->count; k-- > 0;) {
-		const struct record_held *h = &r->at[r->order[k]];
-
-		if (h->subject == device && h->counts && (h->limits || h->m.kind == MEMBER_REJECT))
-			return h->m.kind == MEMBER_REJECT;
-	}
-	return false;
+	return device != SEATS_NONE && r->now.at[device].rejected;
 }
 
 bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1])

@@ -8,10 +8,7 @@
 #include "replica/members/roster.h"
 #include "replica/members/seats.h"
 
-#define ROSTER_RECORDS_MAX 16384
-#define ROSTER_RECORDS_SPARE 1024 /* that a new key leaves, for removals */
 #define ROSTER_OPENED 32 /* boxes whose keys are kept at hand */
-#define ROSTER_RECORDS_ADMIN (ROSTER_RECORDS_MAX - ROSTER_RECORDS_MAX / 4)
 
 static_assert(ROSTER_ADDR_MAX > MEMBER_TEXT_MAX, "an address and its NUL");
 
@@ -32,7 +29,16 @@ struct record_held {
 	bool judged, by_admin;
 	bool traced;
 	uint32_t maker; /* the device that gave its epoch's key first; SEATS_NONE: no admin did */
-	bool tried, has_key; /* of one for this device */
+	bool tried, has_key; /* of one for this device; has_key also of a key link */
+	uint32_t next_of_epoch; /* by arrival; SEATS_NONE: the end */
+	/* Of a key link that has opened. */
+	bool is_false; /* its key differs from the one that this device had */
+	uint8_t masked_key[KEY_LEN];
+};
+
+struct epoch_records { /* the list of the records that name one epoch */
+	uint32_t epoch;
+	uint32_t first, last;
 };
 
 struct roster {
@@ -51,6 +57,12 @@ struct roster {
 	bool *part; /* while ordering: the records that take part */
 	struct roster_member *members; /* by first appearance in the one order; room: of devices */
 	uint32_t *member_of; /* device number -> place in members */
+	struct cards cards; /* of present members */
+	struct epoch_records *epochs; /* in order of arrival; room: of records */
+	uint32_t epochs_count;
+	struct map *by_epoch; /* -> place in epochs, u32 */
+	uint32_t *holds; /* device number -> the last epoch that it was found to hold */
+	bool links_tried; /* no key and no key link has come since */
 	/* Worked out when they are asked for; until a record comes. */
 	uint32_t head, head_writing; /* SEATS_NONE: not known */
 	bool digest_known;
@@ -66,13 +78,23 @@ struct roster {
 };
 #define ROSTER_SELF 0 /* this device's number: the first that was given */
 
+static inline uint32_t epoch_of(const struct record_held *h)
+{
+	return h->m.kind == MEMBER_ADD ? ROSTER_FIRST_EPOCH : h->m.epoch;
+}
+
 /* roster.c */
+struct epoch_records *roster_find_epoch(const struct roster *r, uint32_t epoch); /* or NULL */
 uint32_t roster_number(const struct map *m, const uint8_t id[32]); /* SEATS_NONE: unknown */
 uint32_t roster_device(const struct roster *r, const struct device_id *d);
+enum err roster_number_device(struct roster *r, const struct device_id *d, uint32_t *ret) MUST_USE;
+void roster_describe_member(struct roster *r, uint32_t device, const struct device_id *id);
 void roster_part(struct roster *r, const uint32_t *of, uint32_t count); /* and their ancestors */
 void roster_work_out(struct roster *r, struct seats *s, bool whole); /* of part */
 enum role roster_author_role(struct roster *r, const struct record_held *h); /* by its ancestors */
 void roster_text_copy(char *to, struct bytes from); /* the decoder saw to its length */
+/* roster_quota.c */
+bool roster_has_room_for(const struct roster *r, uint8_t kind); /* a record of this device */
 /* roster_ask.c */
 const struct seat *roster_seat_at(struct roster *r, uint32_t record, uint32_t device);
 

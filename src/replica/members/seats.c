@@ -25,6 +25,14 @@ static enum role role_for_others(const struct seat *seat)
 	return seat->role != ROLE_NONE ? seat->role : seat->left;
 }
 
+/* The first release counts former members too, and all members must judge an admission alike. */
+static bool has_place_for(const struct seats *s, const struct seat *seat)
+{
+	if (s->needed & RULE_LARGE_ROSTER)
+		return seat->role != ROLE_NONE || s->present < MEMBERS_MAX;
+	return seat->ever || s->members < MEMBERS_MAX;
+}
+
 bool seats_allowed(const struct seats *s, const struct seats_act *a)
 {
 	const struct seat *seat = &s->at[a->subject];
@@ -34,7 +42,7 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 	case MEMBER_FOUND:
 		return s->members == 0;
 	case MEMBER_ADD:
-		return by_admin(s, a) && (seat->ever || s->members < MEMBERS_MAX);
+		return by_admin(s, a) && has_place_for(s, seat);
 	case MEMBER_ROLE:
 		return by_admin(s, a) && role != ROLE_NONE &&
 		       (a->m->role == ROLE_ADMIN || !last_admin(s, a->subject)); /* I1 */
@@ -99,6 +107,8 @@ static void set_role(struct seats *s, uint32_t device, enum role role)
 
 	s->admins -= seat->role == ROLE_ADMIN;
 	s->admins += role == ROLE_ADMIN;
+	s->present -= seat->role != ROLE_NONE;
+	s->present += role != ROLE_NONE;
 	seat->role = role;
 }
 
@@ -153,8 +163,8 @@ bool seats_apply(struct seats *s, const struct seats_act *a, uint32_t number)
 	case MEMBER_ALLOW:
 		s->forbidden = RULES_MASK & ~a->m->rules;
 		return true;
-	case MEMBER_NEEDS:
-		s->needed |= a->m->rules;
+	case MEMBER_NEEDS: /* admissions must not depend on the word of a mere writer */
+		s->needed |= a->m->rules & (by_admin(s, a) ? RULES_MASK : ~RULE_LARGE_ROSTER);
 		return true;
 	default:
 		return true;

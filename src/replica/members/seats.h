@@ -20,11 +20,16 @@ struct seat { /* what is known of one device */
 	uint32_t renamed, renames; /* since its admission: the last rename record, and the count */
 	uint32_t rules; /* the tree rules in the last statement since its admission */
 	uint32_t admissions; /* records that admit it, valid or not; members/roster counts them */
+	/* members/roster also keeps these, and only in the state of all records. */
+	uint32_t quotas; /* one for each admission and each change of role */
+	uint32_t quota_used;
+	bool rejected; /* roster_rejected() */
 };
 #define SEAT_EMPTY ((struct seat){.named = SEATS_NONE, .addr = SEATS_NONE, .renamed = SEATS_NONE})
 struct seats {
 	struct seat *at; /* by device number; the owner's */
 	uint32_t admins, members; /* members: ever */
+	uint32_t present; /* members that have not left */
 	uint32_t forbidden; /* the tree rules that the last MEMBER_ALLOW record does not allow */
 	uint32_t needed; /* the tree rules in all MEMBER_NEEDS records */
 };

@@ -2,9 +2,19 @@
 /*
  * roster_sync.c - send roster records to the connected members that lack them
  *
- * New records are pushed at once.  A digest does not say which records a peer lacks, so a peer with
- * another digest gets all of them.  While the roster grows, most digests differ only because
- * records are in flight, so this is rate-limited.
+ * Every vector carries a digest of its sender's roster.  A session is aligned once it is known
+ * which records the peer has.  From then on, new records are pushed in their order of arrival.  In
+ * a large folder most peers get a record from its author, so the others wait before they pass it
+ * on, and skip the peers whose digest has caught up.
+ *
+ * If the digests differ, each side sends its heads and a sample of older records.  The other side
+ * answers with all records that are not ancestors of those.  The answer is exact if that side knows
+ * every hash.  If it does not, the side with more records answers first, and then asks again.  It
+ * sends at most as many needless records as the other side has new ones.
+ *
+ * The first release has no such request, so it gets the whole roster if its digest differs.
+ *
+ * I1  no peer gets more than ROSTER_SYNC_BURST answers at once, however often it asks
  */
 #include "replica/oplog/roster_sync.h"
 
@@ -13,21 +23,48 @@ static bool is_member(const struct peer *p)
 	return !p->joining && !p->we_join;
 }
 
+static bool sends_heads(const struct roster_sync *y, const struct peer *p)
+{
+	return y->uses_heads && (p->features & FEATURE_ROSTER_HEADS);
+}
+
+/* Compare the last digest of a peer with ours.  If they are equal, nothing remains to be done. */
+static bool settle_if_equal(const struct roster_sync *y, struct peer_roster *state)
+{
+	struct hash mine;
+
+	roster_digest(y->roster, &mine);
+	if (!state->has_digest || memcmp(&mine, &state->digest, sizeof(mine)) != 0)
+		return false;
+	state->sent = roster_records(y->roster);
+	state->is_aligned = true;
+	state->differs = state->is_asked = state->is_owed = false;
+	state->push_usec = 0;
+	return true;
+}
+
+/* ---- sending records ---- */
+
 static enum err send_batch(struct step *s, const struct peer *to, uint32_t count, struct wr *w)
 {
 	const struct wire_message m = {.type = WIRE_ROSTER, .roster = {count, wr_view(w)}};
 
-	return w->bad ? fail(ERR_NOMEM) : step_send(s, to->session, &m);
+	if (w->bad)
+		return fail(ERR_NOMEM);
+	return count ? step_send(s, to->session, &m) : ERR_OK;
 }
 
-/* Send the records that this session has not carried yet, parents before children. */
-static enum err send_unsent(struct roster *r, struct step *s, struct peer *to)
+/* Send the records from position sent on, except those that are marked in skip (may be NULL). */
+static enum err send_records(struct roster *r, struct step *s, struct peer *to, const bool *skip)
 {
 	struct wr w = {0};
 	struct bytes record;
 	uint32_t count = 0;
 
+	to->roster.push_usec = 0;
 	for (; roster_record(r, to->roster.sent, &record); to->roster.sent++) {
+		if (skip && skip[to->roster.sent])
+			continue;
 		if (count == WIRE_ROSTER_MAX || w.len + record.len > WIRE_BYTES_MAX / 2) {
 			const enum err e = send_batch(s, to, count, &w);
 
@@ -48,12 +85,30 @@ static enum err send_unsent(struct roster *r, struct step *s, struct peer *to)
 	return e;
 }
 
+static enum err push_to(const struct roster_sync *y, struct step *s, struct peer *to, bool is_own)
+{
+	struct peer_roster *state = &to->roster;
+
+	/* A peer's features arrive before its first digest. */
+	if (y->uses_heads && !state->is_aligned && (!state->has_digest || sends_heads(y, to)))
+		return ERR_OK;
+	if (is_own || !sends_heads(y, to) ||
+	    spread_count(y->spread) <= ROSTER_SYNC_EAGER_SESSIONS ||
+	    roster_role(y->roster, &to->device) == ROLE_NONE) /* that session is about to end */
+		return send_records(y->roster, s, to, NULL);
+	if (!state->push_usec)
+		state->push_usec = s->now + ROSTER_SYNC_PUSH_USEC;
+	return ERR_OK;
+}
+
 enum err roster_sync_push(const struct roster_sync *y, struct step *s, const struct peer *from)
 {
 	for (uint32_t k = 0; k < spread_count(y->spread); k++) {
 		struct peer *to = spread_at(y->spread, k);
-		const enum err e =
-			to != from && is_member(to) ? send_unsent(y->roster, s, to) : ERR_OK;
+
+		if (to == from || !is_member(to) || settle_if_equal(y, &to->roster))
+			continue;
+		const enum err e = push_to(y, s, to, !from);
 
 		if (e)
 			return e;
@@ -61,30 +116,79 @@ enum err roster_sync_push(const struct roster_sync *y, struct step *s, const str
 	return ERR_OK;
 }
 
-static uint64_t repair_due(const struct peer *p)
+void roster_sync_on_records(const struct roster_sync *y, struct peer *from, uint32_t before)
+{
+	struct peer_roster *state = &from->roster;
+
+	if (state->sent == before)
+		state->sent = roster_records(y->roster);
+	state->is_aligned |= from->we_join;
+	state->is_asked = false;
+	(void)settle_if_equal(y, state);
+}
+
+/* ---- repairs ---- */
+
+static uint64_t answer_due(const struct peer_roster *state) /* I1 */
 {
 	const uint64_t ahead = (ROSTER_SYNC_BURST - 1) * ROSTER_SYNC_INTERVAL_USEC;
 
-	if (!p->roster.differs || !is_member(p))
-		return UINT64_MAX;
-	return p->roster.spent_usec - MIN(p->roster.spent_usec, ahead);
+	return state->spent_usec - MIN(state->spent_usec, ahead);
 }
 
-static enum err repair(struct roster *r, struct step *s, struct peer *p)
+static enum err answer(const struct roster_sync *y, struct step *s, struct peer *to, uint32_t first,
+		       const bool *skip)
+{
+	struct peer_roster *state = &to->roster;
+
+	state->spent_usec = MAX(state->spent_usec, s->now) + ROSTER_SYNC_INTERVAL_USEC;
+	state->is_owed = false;
+	state->sent = first;
+	return send_records(y->roster, s, to, skip);
+}
+
+static enum err ask(const struct roster_sync *y, struct step *s, struct peer *p)
+{
+	struct wire_message m = {.type = WIRE_HEADS, .heads.records = roster_records(y->roster)};
+	struct wr hashes = {0};
+
+	p->roster.is_asked = true;
+	roster_outline(y->roster, WIRE_HEADS_MAX, &hashes);
+	m.heads.hashes = wr_view(&hashes);
+	const enum err e = hashes.bad ? fail(ERR_NOMEM) : step_send(s, p->session, &m);
+
+	wr_fini(&hashes);
+	return e;
+}
+
+/* A device that starts from a recovery key is a member without a roster, so it has no heads. */
+static bool has_no_records(const struct peer_roster *state)
+{
+	static const struct hash empty;
+
+	return memcmp(&state->digest, &empty, sizeof(empty)) == 0;
+}
+
+static uint64_t repair_due(const struct roster_sync *y, const struct peer *p)
+{
+	if (!p->roster.differs)
+		return UINT64_MAX;
+	return sends_heads(y, p) && !has_no_records(&p->roster) ? p->roster.ask_usec
+								: answer_due(&p->roster);
+}
+
+static enum err repair(const struct roster_sync *y, struct step *s, struct peer *p)
 {
 	struct peer_roster *state = &p->roster;
-	struct hash mine;
 
-	if (repair_due(p) > s->now)
+	if (repair_due(y, p) > s->now || settle_if_equal(y, state))
 		return ERR_OK;
 	state->differs = false;
-	roster_digest(r, &mine);
-	if (memcmp(&mine, &state->digest, sizeof(mine)) == 0)
-		return ERR_OK;
 	state->repaired = state->digest;
-	state->spent_usec = MAX(state->spent_usec, s->now) + ROSTER_SYNC_INTERVAL_USEC;
-	state->sent = 0;
-	return send_unsent(r, s, p);
+	if (sends_heads(y, p) && roster_records(y->roster) && !has_no_records(state))
+		return ask(y, s, p);
+	state->is_aligned = true;
+	return answer(y, s, p, 0, NULL);
 }
 
 enum err roster_sync_on_digest(const struct roster_sync *y, struct step *s, struct peer *from,
@@ -92,25 +196,74 @@ enum err roster_sync_on_digest(const struct roster_sync *y, struct step *s, stru
 {
 	struct peer_roster *state = &from->roster;
 	const bool is_first = !state->has_digest;
-	struct bytes record;
-	struct hash mine;
 
 	state->has_digest = true;
 	state->digest = *digest;
-	roster_digest(y->roster, &mine);
-	const bool equal = memcmp(&mine, digest, sizeof(mine)) == 0;
+	if (settle_if_equal(y, state))
+		return ERR_OK;
+	if (!state->differs)
+		state->ask_usec =
+			s->now + (is_first && !state->is_aligned ? 0 : ROSTER_SYNC_ASK_USEC);
+	state->differs = is_first || memcmp(&state->repaired, digest, sizeof(*digest)) != 0;
+	return is_member(from) ? repair(y, s, from) : ERR_OK;
+}
 
-	while (equal && roster_record(y->roster, state->sent, &record))
-		state->sent++;
-	state->differs =
-		!equal && (is_first || memcmp(&state->repaired, digest, sizeof(mine)) != 0);
-	return repair(y->roster, s, from);
+enum err roster_sync_on_heads(const struct roster_sync *y, struct step *s, uint64_t session,
+			      struct bytes message)
+{
+	struct peer *from = spread_find(y->spread, session);
+	const uint32_t count = roster_records(y->roster);
+	struct wire_message m;
+	uint32_t first = 0;
+	bool all_held;
+
+	if (!from || !is_member(from) || !message.len || message.at[0] != WIRE_HEADS ||
+	    wire_decode(message, &m))
+		return fail(ERR_MALFORMED);
+	if (!count)
+		return ERR_OK;
+	struct peer_roster *state = &from->roster;
+	const bool *has = roster_ancestors(y->roster, m.heads.hashes, &all_held);
+
+	while (first < count && has[first])
+		first++;
+	state->is_aligned = true;
+	state->sent = count;
+	if (first == count || (!all_held && count < m.heads.records))
+		return all_held || state->is_asked ? ERR_OK : ask(y, s, from);
+	if (answer_due(state) > s->now) {
+		state->is_owed = true;
+		state->owed_from = first;
+		return ERR_OK;
+	}
+	const enum err e = answer(y, s, from, first, has);
+
+	if (e || all_held || (count == m.heads.records && state->is_asked))
+		return e; /* in a tie, the peer answers our earlier request */
+	return ask(y, s, from);
+}
+
+/* ---- time ---- */
+
+static enum err pump_peer(const struct roster_sync *y, struct step *s, struct peer *p)
+{
+	struct peer_roster *state = &p->roster;
+	enum err e = ERR_OK;
+
+	state->is_aligned |= p->joining; /* a joiner has no records */
+	if (!is_member(p))
+		return ERR_OK;
+	if (state->is_owed && answer_due(state) <= s->now)
+		e = answer(y, s, p, state->owed_from, NULL);
+	else if (state->push_usec && state->push_usec <= s->now)
+		e = send_records(y->roster, s, p, NULL);
+	return e ? e : repair(y, s, p);
 }
 
 enum err roster_sync_pump(const struct roster_sync *y, struct step *s)
 {
 	for (uint32_t k = 0; k < spread_count(y->spread); k++) {
-		const enum err e = repair(y->roster, s, spread_at(y->spread, k));
+		const enum err e = pump_peer(y, s, spread_at(y->spread, k));
 
 		if (e)
 			return e;
@@ -122,7 +275,16 @@ uint64_t roster_sync_deadline(const struct roster_sync *y)
 {
 	uint64_t due = UINT64_MAX;
 
-	for (uint32_t k = 0; k < spread_count(y->spread); k++)
-		due = MIN(due, repair_due(spread_at(y->spread, k)));
+	for (uint32_t k = 0; k < spread_count(y->spread); k++) {
+		const struct peer *p = spread_at(y->spread, k);
+
+		if (!is_member(p))
+			continue;
+		due = MIN(due, repair_due(y, p));
+		if (p->roster.is_owed)
+			due = MIN(due, answer_due(&p->roster));
+		if (p->roster.push_usec)
+			due = MIN(due, p->roster.push_usec);
+	}
 	return due;
 }

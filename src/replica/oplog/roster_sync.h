@@ -9,13 +9,19 @@
 
 #include "replica/oplog/spread.h"
 
-/* A peer gets the whole roster this many times at once, and then once per interval. */
+/* A peer gets this many answers, or whole rosters, at once, and then one per interval. */
 #define ROSTER_SYNC_BURST 3
 #define ROSTER_SYNC_INTERVAL_USEC (UINT64_C(5) * 1000 * 1000)
+/* With more sessions than this, records of others are passed on only after a delay. */
+#define ROSTER_SYNC_EAGER_SESSIONS 4
+#define ROSTER_SYNC_PUSH_USEC (UINT64_C(300) * 1000)
+/* Digests that differ for less time are put down to records in flight. */
+#define ROSTER_SYNC_ASK_USEC (UINT64_C(1000) * 1000)
 
 struct roster_sync {
 	struct roster *roster;
 	struct spread *spread;
+	bool uses_heads; /* false in tests that imitate the first release */
 };
 
 /* Send the new records to every member except from, which may be NULL. */
@@ -26,7 +32,14 @@ enum err roster_sync_push(const struct roster_sync *y, struct step *s,
 enum err roster_sync_on_digest(const struct roster_sync *y, struct step *s, struct peer *from,
 			       const struct hash *digest) MUST_USE;
 
-/* Send what the rate limit has delayed.  Call this at the end of a step. */
+/* Answer a WIRE_HEADS message.  Returns ERR_MALFORMED unless it is valid and from a member. */
+enum err roster_sync_on_heads(const struct roster_sync *y, struct step *s, uint64_t session,
+			      struct bytes message) MUST_USE;
+
+/* Note that a peer has sent records.  The roster had before records until then. */
+void roster_sync_on_records(const struct roster_sync *y, struct peer *from, uint32_t before);
+
+/* Send what was delayed and is now due.  Call this at the end of a step. */
 enum err roster_sync_pump(const struct roster_sync *y, struct step *s) MUST_USE;
 
 /* Return when roster_sync_pump() has work, or UINT64_MAX. */

@@ -25,11 +25,25 @@
 
 struct spread;
 struct peer_roster { /* roster_sync.c */
+	bool is_reported; /* for exceeding its quota */
 	bool has_digest;
-	bool differs; /* the whole roster is to be sent, unless the digests agree by then */
+	bool differs; /* a repair is to follow, unless the digests agree by then */
+	bool is_aligned; /* sent is known to be right */
+	bool is_asked; /* it was sent our heads, and no records have come since */
+	bool is_owed; /* the rate limit has delayed an answer, which starts at owed_from */
 	struct hash digest; /* the last that it sent */
-	struct hash repaired; /* its digest when the whole roster was last sent */
+	struct hash repaired; /* its digest at the last repair */
 	uint32_t sent; /* it has, or was sent, this many of our roster's first records */
+	uint32_t owed_from;
+	uint64_t push_usec; /* when to pass on records of others; 0: there are none */
+	uint64_t ask_usec; /* when to send our heads, if differs */
+	uint64_t spent_usec; /* the rate limit is used up until then */
+};
+struct peer_cards { /* node_cards.c */
+	bool is_greeted, has_digest;
+	bool has_dropped; /* it sent the card of an unknown device */
+	uint32_t dropped_at; /* the roster's size then */
+	uint64_t sent; /* it has, or was sent, the cards up to this serial */
 	uint64_t spent_usec; /* the rate limit is used up until then */
 };
 struct peer {
@@ -48,6 +62,7 @@ struct peer {
 	uint8_t hash[64], secret[32];
 	const struct vector *theirs; /* owned */
 	struct peer_roster roster;
+	struct peer_cards cards;
 	uint64_t cursor; /* the next arrival to look at for it */
 	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
 	struct hash paged; /* the last name that it was offered so */

@@ -100,6 +100,8 @@ enum event_kind {
 	EV_FEATURES, /* features: those of a session, before its first message; without it, none */
 	EV_DOWN, /* peer */
 	EV_ROSTER, /* message.bytes: a roster message, decoded here */
+	EV_HEADS, /* message */
+	EV_CARDS, /* message: WIRE_CARDS, WIRE_CARD_DIGEST or WIRE_CARD_INDEX */
 	EV_VECTOR, /* vector: takes vec */
 	EV_ACK, /* message.bytes: an acknowledgement, decoded here */
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
@@ -121,6 +123,7 @@ enum event_kind {
 	EV_INVITE, /* invite: remember a token */
 	EV_ADMIT, /* member: change a role, remove, retire (roster records by this device) */
 	EV_ADDR, /* addr: announce this device's addresses if they changed */
+	EV_LOAD_CARDS, /* message: from node_cards_save() */
 	EV_FETCH, /* hold.inode: all contents of that file or below that directory, once; by_daemon:
 		     whatever the limits */
 	EV_PIN, /* hold.{inode, yes}: and from now on, and they stay; or no longer */

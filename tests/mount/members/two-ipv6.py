@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Devices announce their stable IPv6 addresses, without filling the roster."""
+"""Devices announce their stable IPv6 addresses."""
 
 from devices import eventually, helper, same, skip, write
 from network import Machine, ReleasedMachine, has_six, switch
@@ -57,20 +57,21 @@ def only_stable_ipv6_is_listed(make):
     assert listed[:1] + listed[3:] == ["192.168.1.2", "[fd00::1]", "127.0.0.1"], listed
 
 
-def ipv6_adds_no_roster_records(make):
-    """A new prefix, going offline and a restart announce nothing.  A new IPv4 address does."""
-    alpha, _, net = dual_stack(make, Machine)
-    first = ["192.168.1.2", "[2001:db8::1]", "127.0.0.1"]
-    assert announced(alpha) == first
+def new_ipv6_prefix_is_announced(make):
+    """Members learn of a new prefix and of a new IPv4 address, but not of going offline."""
+    alpha, beta, net = dual_stack(make, Machine)
+    assert announced(alpha) == ["192.168.1.2", "[2001:db8::1]", "127.0.0.1"]
+    beta.ip("addr add 2001:db8:7::2/64 dev eth0 nodad")
     alpha.ip("addr del 2001:db8::1/64 dev eth0")
     alpha.ip("addr add 2001:db8:7::1/64 dev eth0 nodad")
-    eventually(lambda: "[2001:db8:7::1]" in own(alpha), what="the new prefix")
-    alpha.run("daemon", "restart")
-    assert announced(alpha) == first
+    alpha.ip("route add 2001:db8::/64 dev eth0")
+    second = ["192.168.1.2", "[2001:db8:7::1]", "127.0.0.1"]
+    eventually(lambda: second in [hosts(p["addresses"]) for p in beta.json("peers")["peers"]],
+               what="the new prefix")
     alpha.unplug()
     eventually(lambda: own(alpha) == ["127.0.0.1"], what="being offline")
     alpha.run("daemon", "restart")
-    assert announced(alpha) == first
+    assert announced(alpha) == second
     alpha.plug(net, "192.168.3.2")
     eventually(lambda: announced(alpha) == ["192.168.3.2", "127.0.0.1"], what="the IPv4 address")
     alpha.ip("addr add 2001:db8:8::1/64 dev eth0 nodad")

@@ -402,6 +402,47 @@ static void test_forward_and_routes(void **state)
 	wr_fini(&w);
 }
 
+/* Check a message whose last field is a list of the greatest length, with its count before it. */
+static void check_longest_list(const struct wire_message *m, size_t count_at, size_t entry)
+{
+	struct wr w = {0};
+
+	round_trip(m, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(m, &w);
+	w.at[count_at]++;
+	wr_raw(&w, names, entry);
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	wr_fini(&w);
+}
+
+static void test_heads_and_cards(void **state)
+{
+	static const uint8_t zeros[WIRE_CARDS_MAX * WIRE_CARD_ENTRY];
+	static const uint8_t entry[] = {1, 1, 1, 1, 1, 1, 1, 1, 7, 0, 0, 0, 0, 0, 0, 0};
+	static const uint8_t no_heads[] = {WIRE_HEADS, 5, 0, 0, 0, 0, 0, 0, 0};
+	struct wire_message m = {.type = WIRE_CARD_DIGEST};
+	struct hash hash;
+	struct wr w = {0};
+
+	(void)state;
+	memset(hash.b, 0x44, HASH_LEN);
+	m.card_digest = hash;
+	hex_same("wire-card-digest", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	m = (struct wire_message){.type = WIRE_HEADS, .heads = {5, BYTES_OF(hash.b)}};
+	hex_same("wire-heads", &m);
+	m.heads.hashes = (struct bytes){zeros, (size_t)WIRE_HEADS_MAX * HASH_LEN};
+	check_longest_list(&m, 5, HASH_LEN);
+	assert_int_equal(decode_exact(BYTES_OF(no_heads)), ERR_MALFORMED);
+	m = (struct wire_message){.type = WIRE_CARD_INDEX, .card_index = BYTES_OF(entry)};
+	hex_same("wire-card-index", &m);
+	m.card_index = BYTES_OF(zeros);
+	check_longest_list(&m, 1, WIRE_CARD_ENTRY);
+	wr_fini(&w);
+}
+
 static void test_list_ask_and_collect(void **state)
 {
 	static const struct {
@@ -650,6 +691,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_need),
+		cmocka_unit_test(test_heads_and_cards),
 		cmocka_unit_test(test_list_ask_and_collect),
 		cmocka_unit_test(test_forward_and_routes),
 		cmocka_unit_test(test_list),

@@ -33,9 +33,9 @@ static void test_worth_announcing(void **state)
 		{SIX LOOP, SIX LOOP, false},
 		{FOUR LOOP, FOUR LOOP, false},
 		{FOUR SIX LOOP, LOOP, false},
-		{FOUR SIX LOOP, FOUR LOOP, false},
-		{FOUR SIX LOOP, FOUR OTHER_SIX LOOP, false},
-		{FOUR SIX LOOP, FOUR SIX OTHER_SIX LOOP, false},
+		{FOUR SIX LOOP, FOUR LOOP, true},
+		{FOUR SIX LOOP, FOUR OTHER_SIX LOOP, true},
+		{FOUR SIX LOOP, FOUR SIX OTHER_SIX LOOP, true},
 	};
 
 	(void)state;

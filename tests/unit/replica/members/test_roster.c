@@ -513,51 +513,6 @@ static void test_keys_reach_the_invited(void **state)
 	set_fini(&s);
 }
 
-/* A member that floods the roster is stopped while there is room left for admins. */
-static void test_flood_leaves_room_for_admins(void **state)
-{
-	const struct act acts[] = {{MEMBER_FOUND, 0, 0, 0, 0}, {MEMBER_ADD, 0, 1, ROLE_READER, 1}};
-	struct set s;
-	struct bytes record;
-	uint32_t taken = 0, seen = 0;
-	enum err e = ERR_OK;
-	struct wr w = {0};
-	bool fresh;
-
-	(void)state;
-	seal_use_fake(true);
-	set_init(&s, acts, ARRAY_LEN(acts));
-	struct held a = held_new(&s, 0), b = held_new(&s, 1);
-	add_all(&a, &s);
-	add_all(&b, &s);
-	while (!e) {
-		struct member_record m = {
-			.kind = MEMBER_ADDR, .subject = s.device[1].pub, .text = bytes_text("x:1")};
-		wr_reset(&w);
-		assert_int_equal(roster_write(b.r, &m, (int64_t)++taken, &w), ERR_OK);
-		e = roster_add(b.r, wr_view(&w), &fresh);
-	}
-	assert_int_equal(e, ERR_FULL);
-	for (; roster_record(b.r, seen, &record); seen++)
-		assert_int_equal(roster_add(a.r, record, &fresh), ERR_OK);
-	assert_int_equal(seen, taken + 1);
-	assert_int_equal(seen, 16384 - 16384 / 4);
-	struct member_record out = {.kind = MEMBER_REMOVE, .subject = s.device[1].pub};
-	act_by(&a, &out);
-	assert_int_equal(roster_role(a.r, &s.device[1].pub), ROLE_NONE);
-	struct member_record more = {.kind = MEMBER_ADDR, .subject = s.device[0].pub};
-	for (seen++; seen < 16384; seen++) /* an admin may fill it */
-		act_by(&a, &more);
-	wr_reset(&w);
-	assert_int_equal(roster_write(a.r, &more, 5, &w), ERR_OK);
-	assert_int_equal(roster_add(a.r, wr_view(&w), &fresh), ERR_FULL);
-	seal_use_fake(false);
-	wr_fini(&w);
-	held_free(&a);
-	held_free(&b);
-	set_fini(&s);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -569,7 +524,6 @@ int main(void)
 		cmocka_unit_test(test_garbled_records),
 		cmocka_unit_test(test_head_shows_own_role),
 		cmocka_unit_test(test_keys_reach_the_invited),
-		cmocka_unit_test(test_flood_leaves_room_for_admins),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -265,8 +265,9 @@ static void test_joiners_hear_nothing(void **state)
 	says(&b, p, 0);
 	says(&b, q, 0);
 	spread_owe(b.spread);
-	assert_int_equal(roster_sync_push(&(struct roster_sync){b.roster, b.spread}, &b.step, NULL),
-			 ERR_OK);
+	assert_int_equal(
+		roster_sync_push(&(struct roster_sync){b.roster, b.spread, false}, &b.step, NULL),
+		ERR_OK);
 	assert_int_equal(b.acts.count, 0);
 	assert_int_equal(pump(&b, 1, &first) + pump(&b, 2, &first), 0);
 	assert_int_equal(b.acts.count, 0);
@@ -303,7 +304,7 @@ static void test_rosters(void **state)
 
 	(void)state;
 	bench_init(&b);
-	const struct roster_sync y = {b.roster, b.spread};
+	const struct roster_sync y = {b.roster, b.spread, false};
 	struct peer *p = connect(&b, 1), *q = connect(&b, 2);
 	roster_digest(b.roster, &mine);
 	assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &mine), ERR_OK);

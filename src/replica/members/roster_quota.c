@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: MIT
+/*
+ * roster_quota.c - how many records a device may write
+ *
+ * The roster has no size limit: roster_add() takes every valid record.  Any limit on the records
+ * that a device holds would depend on their order of arrival.  Two members would keep different
+ * records, and each would then refuse all that descend from the other's, revocations included.
+ *
+ * A quota on the ancestors of a record would not stop a flood either, because a hostile member can
+ * give all its records the same parent.  So the limits apply only where a record enters the folder:
+ *
+ *  1. A device that is not an admin has a quota.  It stops writing before it has used it up.
+ *  2. Once it is used up, members refuse that device's records in their sessions with that device.
+ *     They still take them from any other member, so they all end up with the same records.
+ *  3. The first release refuses records beyond a fixed size.  While the folder has to work with it,
+ *     devices stop at that size, except for the records that revoke, give keys or state features.
+ */
+#include "replica/members/roster_impl.h"
+
+static bool is_essential(uint8_t kind)
+{
+	return kind != MEMBER_ADD && kind != MEMBER_ACCEPT && kind != MEMBER_KEEP &&
+	       kind != MEMBER_COPIES && kind != MEMBER_RENAME;
+}
+
+static uint32_t left(uint64_t limit, uint64_t used)
+{
+	return (uint32_t)MIN(limit - MIN(limit, used), UINT32_MAX);
+}
+
+static uint32_t quota_left(const struct roster *r, uint32_t device)
+{
+	const struct seat *seat = &r->now.at[device];
+
+	if (seat->role == ROLE_ADMIN)
+		return UINT32_MAX;
+	return left((uint64_t)seat->quotas * ROSTER_QUOTA, seat->quota_used);
+}
+
+bool roster_has_old_member(const struct roster *r)
+{
+	for (uint32_t k = 0; k < r->now.members; k++) {
+		const struct roster_member *m = &r->members[k];
+
+		if (m->role != ROLE_NONE && !m->sheet && !(m->rules & RULE_LARGE_ROSTER))
+			return true;
+	}
+	return false;
+}
+
+bool roster_keeps_old_limits(const struct roster *r)
+{
+	if (r->now.needed & RULE_LARGE_ROSTER)
+		return false;
+	return (r->now.forbidden & RULE_LARGE_ROSTER) || roster_has_old_member(r);
+}
+
+bool roster_is_large(const struct roster *r)
+{
+	return r->count >= ROSTER_OLD_MAX || r->now.members >= MEMBERS_MAX;
+}
+
+uint32_t roster_spare(const struct roster *r)
+{
+	const uint32_t own = left(quota_left(r, ROSTER_SELF), ROSTER_QUOTA_RESERVE);
+
+	return roster_keeps_old_limits(r) ? MIN(own, left(ROSTER_OLD_MAX, r->count)) : own;
+}
+
+bool roster_has_room_for(const struct roster *r, uint8_t kind)
+{
+	if (is_essential(kind))
+		return quota_left(r, ROSTER_SELF) > 0;
+	if (r->now.at[ROSTER_SELF].role == ROLE_ADMIN)
+		return r->count < ROSTER_OLD_ADMIN_MAX || !roster_keeps_old_limits(r);
+	return roster_spare(r) > 0;
+}
+
+static bool has_used_quota(const struct roster *r, const struct device_id *d)
+{
+	const uint32_t device = roster_device(r, d);
+
+	return device != SEATS_NONE && r->now.at[device].ever && !quota_left(r, device);
+}
+
+bool roster_exceeds_quota(const struct roster *r, struct bytes record,
+			  const struct device_id *sender)
+{
+	struct member_record m;
+	struct hash hash;
+
+	if ((sender && !has_used_quota(r, sender)) || member_decode(record, &m))
+		return false;
+	vector_unref(m.vec);
+	if (sender && memcmp(sender, &m.author, sizeof(m.author)) != 0)
+		return false;
+	hash_blake(record, &hash);
+	return has_used_quota(r, &m.author) && !roster_has(r, &hash);
+}
