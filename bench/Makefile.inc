@@ -43,6 +43,7 @@ EXTRA_DIST += bench/sync/journal.py bench/sync/live.py bench/sync/twodevices.py
 noinst_PROGRAMS += bench/network/delay
 bench_network_delay_LDADD = libbench.a
 EXTRA_DIST += bench/network/nearby.py bench/network/trust.py bench/network/hosts.py
+EXTRA_DIST += bench/network/gossip.py
 
 noinst_PROGRAMS += bench/space/fill
 bench_space_fill_LDADD = $(SYS_LIBS)

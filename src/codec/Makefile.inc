@@ -10,6 +10,7 @@ libcore_a_SOURCES += \
 	src/codec/cut.c src/codec/cut.h \
 	src/codec/features.h \
 	src/codec/gitref.c src/codec/gitref.h \
+	src/codec/gossip.c src/codec/gossip.h \
 	src/codec/hlc.h \
 	src/codec/decision.c src/codec/decision.h \
 	src/codec/manifest.c src/codec/manifest.h \

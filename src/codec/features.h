@@ -36,11 +36,14 @@
 /* The device sends and understands WIRE_CARDS, WIRE_CARD_DIGEST and WIRE_CARD_INDEX. */
 #define FEATURE_CARDS 0x00100000u
 
+/* The device sends and understands WIRE_DELTA, WIRE_PULL, WIRE_CONTACTS and WIRE_ACK_INDEX. */
+#define FEATURE_GOSSIP 0x00200000u
+
 /* The device sends and understands WIRE_FORWARD and WIRE_ROUTES. */
 #define FEATURE_RELAY 0x00800000u
 
 #define FEATURES_SUPPORTED                                                                         \
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
-	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_RELAY)
+	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY)
 
 #endif

@@ -19,6 +19,8 @@
  *	LIST_ASK	salt u64, order u8, thorough u8, membership 32, vector
  *	LIST	salt u64, more u8, count u32 (0..WIRE_UNREAD_MAX), count times 32, the filter
  *	COLLECT	urgent u8
+ *	DELTA, CONTACTS, ACK_INDEX	see gossip.h
+ *	PULL	0 u8
  *	FORWARD, ROUTES	flag u8, then as WANT
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
@@ -247,6 +249,14 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_COLLECT:
 		m->urgent = flag_decode(r);
 		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	case WIRE_DELTA:
+		return gossip_decode_delta(r, &m->gossip);
+	case WIRE_PULL:
+		return rd_u8(r) || r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	case WIRE_CONTACTS:
+		return gossip_decode_contacts(r, &m->gossip);
+	case WIRE_ACK_INDEX:
+		return gossip_decode_index(r, &m->gossip);
 	case WIRE_PING:
 	case WIRE_PONG:
 		m->number = rd_u64(r);
@@ -330,17 +340,22 @@ static void members_encode(struct wr *w, const struct wire_message *m)
 	}
 }
 
+static void join_encode(struct wr *w, const struct wire_join *join)
+{
+	assert(member_name_ok(join->name));
+	wr_raw(w, join->device.b, sizeof(join->device.b));
+	wr_u8(w, (uint8_t)join->name.len);
+	wr_bytes(w, join->name);
+	wr_raw(w, join->proof.b, HASH_LEN);
+	wr_raw(w, join->token.b, HASH_LEN);
+}
+
 void wire_encode(struct wr *w, const struct wire_message *m)
 {
 	wr_u8(w, m->type);
 	switch (m->type) {
 	case WIRE_JOIN:
-		assert(member_name_ok(m->join.name));
-		wr_raw(w, m->join.device.b, sizeof(m->join.device.b));
-		wr_u8(w, (uint8_t)m->join.name.len);
-		wr_bytes(w, m->join.name);
-		wr_raw(w, m->join.proof.b, HASH_LEN);
-		wr_raw(w, m->join.token.b, HASH_LEN);
+		join_encode(w, &m->join);
 		break;
 	case WIRE_REFUSE:
 		assert(m->refuse.code && m->refuse.text.len <= WIRE_TEXT_MAX);
@@ -388,6 +403,12 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_LIST:
 	case WIRE_COLLECT:
 		lists_encode(w, m);
+		break;
+	case WIRE_DELTA:
+	case WIRE_PULL: /* it has no flags and no entries */
+	case WIRE_CONTACTS:
+	case WIRE_ACK_INDEX:
+		gossip_encode(w, &m->gossip, m->type == WIRE_DELTA);
 		break;
 	case WIRE_PING:
 	case WIRE_PONG:

@@ -9,6 +9,7 @@
 #define WIRE_H
 
 #include "base/vector.h"
+#include "codec/gossip.h"
 #include "codec/member.h"
 
 #define WIRE_VERSION 2
@@ -51,6 +52,11 @@ enum wire_type {
 	WIRE_LIST_ASK = 17, /* a helper asks for a list of live blocks */
 	WIRE_LIST = 18, /* the answer */
 	WIRE_COLLECT = 19, /* a writer suggests that a helper collect garbage */
+	/* Only with FEATURE_GOSSIP: */
+	WIRE_DELTA = 25, /* a VECTOR, as its difference from the previous one */
+	WIRE_PULL = 26, /* a request for all bundles that the sender lacks */
+	WIRE_CONTACTS = 27, /* the members with which the sender has sessions */
+	WIRE_ACK_INDEX = 28, /* which acknowledgements the sender has, or wants */
 	/* Only with FEATURE_RELAY; both use names: */
 	WIRE_FORWARD = 30, /* blocks to fetch from others; the number is 1 if a program waits */
 	WIRE_ROUTES = 31, /* devices that the sender now reaches (number 1), or no longer (0) */
@@ -132,6 +138,7 @@ struct wire_message {
 		} clock;
 		struct wire_list_ask list_ask;
 		struct wire_list list;
+		struct gossip gossip; /* DELTA, CONTACTS, ACK_INDEX */
 		bool urgent; /* COLLECT: a user waits for it */
 		struct bytes data;
 		struct bytes ack;

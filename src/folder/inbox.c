@@ -315,6 +315,13 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev.kind = EV_ROSTER;
 		ev.message.bytes = whole;
 		break;
+	case WIRE_DELTA:
+	case WIRE_PULL:
+	case WIRE_CONTACTS:
+	case WIRE_ACK_INDEX:
+		ev.kind = EV_GOSSIP;
+		ev.gossip = m;
+		break;
 	case WIRE_VECTOR:
 		ev.kind = EV_VECTOR;
 		ev.vector.take_applied = m->vector.applied;
@@ -369,6 +376,16 @@ static uint32_t unasked(struct host *h, uint64_t session)
 	return (uint32_t)MIN(bytes, UINT32_MAX);
 }
 
+/* A DELTA is expanded before it is handled, so it costs as much as the whole vector. */
+static uint32_t vector_entries(struct host *h, uint64_t session, const struct wire_message *delta)
+{
+	host_lock(h);
+	const uint32_t known = node_peer_incarnations(host_node(h), session);
+
+	host_unlock(h);
+	return known + (uint32_t)(delta->gossip.entries.len / GOSSIP_DELTA_ENTRY);
+}
+
 static struct conduct_bill bill_of(struct host *h, uint64_t session, const struct wire_message *m,
 				   size_t len)
 {
@@ -388,6 +405,10 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
 	else if (m->type == WIRE_VECTOR)
 		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
+	else if (m->type == WIRE_DELTA)
+		b.requests += vector_entries(h, session, m) / VECTOR_ENTRIES;
+	else if (m->type == WIRE_CONTACTS || m->type == WIRE_ACK_INDEX)
+		b.requests += CONDUCT_SIGNATURE + (uint32_t)(len / sizeof(uint64_t));
 	return b;
 }
 

@@ -160,6 +160,8 @@ enum err node_known(struct node *n, const struct entry *e, struct bytes plain,
  * has, and does not know it. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
 uint64_t node_take_unasked(struct node *n, uint64_t peer); /* bytes of EV_WRONG_PIECE, once */
+/* Return the number of entries in a peer's vector. */
+uint32_t node_peer_incarnations(struct node *n, uint64_t peer);
 uint64_t node_unsealed(const struct node *n); /* bytes in the data log */
 /* The offset of the first payload of the journal that may tell of them; UINT64_MAX: none does. */
 uint64_t node_unsealed_since(const struct node *n);

@@ -317,6 +317,7 @@ static const struct event_type types[] = {
 	[EV_CARDS] = {node_cards_on_message, .room = NEVER_WRITES},
 	/* node_room() has the one case in which a vector does write. */
 	[EV_VECTOR] = {node_net_on_vector, .room = NEVER_WRITES, .drop = drop_vector},
+	[EV_GOSSIP] = {node_net_on_gossip, .room = NEVER_WRITES},
 	[EV_ACK] = {node_tidy_ack, .room = NEVER_WRITES},
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
 	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
@@ -389,10 +390,9 @@ enum err node_events_handle(struct node *n, struct event *ev)
 size_t node_room(const struct node *n, const struct event *ev)
 {
 	const struct event_type *type = type_of(ev);
-	const struct vector *theirs = ev->kind == EV_VECTOR ? ev->vector.take_applied : NULL;
 
 	/* A vector writes only if it shows that this store is outdated: an incarnation begins. */
-	if (node_accept_outlived(n, vector_get(theirs, log_current(n->log))))
+	if (node_accept_outlived(n, node_net_own_bundles_claimed(n, ev)))
 		return ROOM_STEP;
 	if (!node_events_writes(ev))
 		return 0;

@@ -240,6 +240,10 @@ enum err node_net_on_up(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_down(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_roster(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_vector(struct node *n, struct event *ev) MUST_USE;
+enum err node_net_on_gossip(struct node *n, struct event *ev) MUST_USE;
+/* Return how many bundles of the current incarnation a vector or delta names; 0 for other events.
+ */
+uint64_t node_net_own_bundles_claimed(const struct node *n, const struct event *ev);
 enum err node_net_on_bundle(struct node *n, struct event *ev) MUST_USE;
 /* Handle EV_JOIN.  Returns ERR_VERSION if the joiner was refused because it lacks a needed rule. */
 enum err node_net_join(struct node *n, struct event *ev, uint32_t needed_rules) MUST_USE;

@@ -389,14 +389,14 @@ static bool differs(struct node *n, struct where last, const uint8_t *head)
 
 /* Then one of a fork is missing on either side: each is asked for once.  Who holds less of that log
  * cannot tell, but the other can. */
-static enum err look_at_heads(struct node *n, struct peer *p, const struct event *ev)
+static enum err look_at_heads(struct node *n, struct peer *p, const struct advert *theirs)
 {
-	const struct vector *v = ev->vector.take_applied;
+	const struct vector *v = theirs->vector;
 	enum err e = ERR_OK;
 
-	for (uint32_t k = 0; k < v->count && ev->vector.heads.len && !e; k++) {
+	for (uint32_t k = 0; k < v->count && !e; k++) {
 		struct where at = v->at[k];
-		if (!differs(n, at, ev->vector.heads.at + (size_t)k * WIRE_HEAD) ||
+		if (!differs(n, at, theirs->heads.at + (size_t)k * WIRE_HEAD) ||
 		    vector_get(p->asked, at.inc) == at.seq)
 			continue;
 		const struct vector *asked = vector_with(p->asked, at.inc, at.seq);
@@ -411,26 +411,82 @@ static enum err look_at_heads(struct node *n, struct peer *p, const struct event
 	return e;
 }
 
+/* Handle a member's vector, and keep it as the base of its next delta. */
+static enum err take_advert(struct node *n, struct peer *p, const struct advert *take)
+{
+	const struct advert *theirs = &p->received;
+	const bool roster_changed =
+		memcmp(&theirs->roster, &take->roster, sizeof(take->roster)) != 0;
+
+	advert_fini(&p->received);
+	p->received = *take;
+	outbox_stir(n->outbox);
+	enum err e = node_accept_told(n, vector_get(theirs->vector, log_current(n->log)));
+	if (!e)
+		e = look_at_heads(n, p, theirs);
+	if (e)
+		return e;
+	if (!p->greeted || (roster_changed && spread_gossips(p)))
+		stable_stir(n->stable, &n->step, true);
+	e = spread_vector(n->spread, &n->step, p, vector_ref(theirs->vector), &theirs->roster);
+	return e ? e : roster_sync_on_digest(&n->roster_sync, &n->step, p, &theirs->roster);
+}
+
 enum err node_net_on_vector(struct node *n, struct event *ev)
 {
 	struct peer *p = member_of(n, ev);
+	struct advert theirs;
+	enum err e = p ? advert_of_message(ev->vector.take_applied, ev->vector.heads,
+					   &ev->vector.roster, &theirs)
+		       : fail(ERR_MALFORMED);
 
-	if (!p) {
-		vector_unref(ev->vector.take_applied);
+	vector_unref(ev->vector.take_applied);
+	return e ? e : take_advert(n, p, &theirs);
+}
+
+static enum err on_delta(struct node *n, struct peer *p, const struct gossip *delta)
+{
+	struct advert theirs;
+
+	if (!p->received
+		     .vector) /* a full disk refused the greeting; the session is renewed later */
+		return ERR_OK;
+	const enum err e = advert_apply(&p->received, delta, &theirs);
+
+	return e ? e : take_advert(n, p, &theirs);
+}
+
+enum err node_net_on_gossip(struct node *n, struct event *ev)
+{
+	const struct wire_message *m = ev->gossip;
+	struct peer *p = member_of(n, ev);
+
+	if (!p)
 		return fail(ERR_MALFORMED);
+	switch (m->type) {
+	case WIRE_DELTA:
+		return on_delta(n, p, &m->gossip);
+	case WIRE_PULL:
+		spread_on_pull(n->spread, p);
+		return ERR_OK;
+	case WIRE_CONTACTS:
+		if (m->gossip.flags & GOSSIP_CONTACTS_GONE)
+			stable_stir(n->stable, &n->step, true);
+		return spread_on_contacts(n->spread, &n->step, p, &m->gossip);
+	default:
+		return stable_on_index(n->stable, &n->step, p, &m->gossip);
 	}
-	outbox_stir(n->outbox);
-	enum err e = node_accept_told(n, vector_get(ev->vector.take_applied, log_current(n->log)));
-	if (!e)
-		e = look_at_heads(n, p, ev);
-	if (e) {
-		vector_unref(ev->vector.take_applied);
-		return e;
-	}
-	if (!p->greeted)
-		stable_stir(n->stable, &n->step, true);
-	e = spread_vector(n->spread, &n->step, p, ev->vector.take_applied, &ev->vector.roster);
-	return e ? e : roster_sync_on_digest(&n->roster_sync, &n->step, p, &ev->vector.roster);
+}
+
+uint64_t node_net_own_bundles_claimed(const struct node *n, const struct event *ev)
+{
+	if (ev->kind == EV_VECTOR)
+		return vector_get(ev->vector.take_applied, log_current(n->log));
+	if (ev->kind != EV_GOSSIP || ev->gossip->type != WIRE_DELTA)
+		return 0;
+	const struct peer *p = spread_find(n->spread, ev->peer);
+
+	return p ? advert_peek(&p->received, &ev->gossip->gossip, log_current(n->log)) : 0;
 }
 
 /* What is ready, but no more in one step than its journal entry may hold, or programs wait for. */
@@ -516,7 +572,10 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 		e = node_net_apply_waiting(n);
 	if (verdict != LOG_APPLIED || log_unapplied(n->log) || log_stray(n->log))
 		node_accept_look(n);
-	spread_owe(n->spread);
+	if (verdict == LOG_KNOWN) /* a duplicate is news to nobody but its sender */
+		p->owes = true;
+	else
+		spread_owe(n->spread);
 	return e;
 }
 

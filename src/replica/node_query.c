@@ -150,6 +150,13 @@ uint64_t node_take_unasked(struct node *n, uint64_t peer)
 	return before;
 }
 
+uint32_t node_peer_incarnations(struct node *n, uint64_t peer)
+{
+	const struct peer *p = spread_find(n->spread, peer);
+
+	return p && p->theirs ? p->theirs->count : 0;
+}
+
 uint64_t node_unsealed(const struct node *n)
 {
 	return content_bytes(n->content);

@@ -331,6 +331,13 @@ static void as_event(const struct wire_message *m, struct bytes whole, struct ev
 		ev->kind = EV_ACK;
 		ev->message.bytes = whole;
 		break;
+	case WIRE_DELTA:
+	case WIRE_PULL:
+	case WIRE_CONTACTS:
+	case WIRE_ACK_INDEX:
+		ev->kind = EV_GOSSIP;
+		ev->gossip = m;
+		break;
 	case WIRE_VECTOR:
 		ev->kind = EV_VECTOR;
 		ev->vector.take_applied = m->vector.applied;
@@ -374,6 +381,11 @@ static void do_wire(struct world *w)
 		return;
 	}
 	as_event(&m, message, &ev);
+	if (ev.kind == EV_GOSSIP)
+		(void)hostile_step(w, &w->a,
+				   &(struct event){.kind = EV_FEATURES,
+						   .peer = ev.peer,
+						   .features = FEATURE_GOSSIP});
 	if (ev.kind)
 		(void)hostile_step(w, &w->a, &ev);
 }

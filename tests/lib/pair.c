@@ -647,6 +647,13 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 		ev.kind = EV_ACK;
 		ev.message.bytes = message;
 		break;
+	case WIRE_DELTA:
+	case WIRE_PULL:
+	case WIRE_CONTACTS:
+	case WIRE_ACK_INDEX:
+		ev.kind = EV_GOSSIP;
+		ev.gossip = &m;
+		break;
 	case WIRE_VECTOR:
 		ev.kind = EV_VECTOR;
 		ev.vector.take_applied = m.vector.applied;

@@ -32,6 +32,8 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	if (!other->config.rules || !n->node)
 		return;
 	ev = (struct event){.kind = EV_FEATURES, .peer = peer, .features = FEATURES_SUPPORTED};
+	if (!n->config.rules) /* the first release sends whole vectors and pushes everything */
+		ev.features &= ~FEATURE_GOSSIP;
 	(void)simnode_step(n, &ev);
 }
 
@@ -124,6 +126,13 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 	case WIRE_COLLECT:
 		ev->kind = EV_BLOCK_LIST;
 		ev->block_list = m;
+		return true;
+	case WIRE_DELTA:
+	case WIRE_PULL:
+	case WIRE_CONTACTS:
+	case WIRE_ACK_INDEX:
+		ev->kind = EV_GOSSIP;
+		ev->gossip = m;
 		return true;
 	case WIRE_VECTOR:
 		ev->kind = EV_VECTOR;

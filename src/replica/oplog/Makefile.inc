@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/oplog/brake.c src/replica/oplog/brake.h \
+	src/replica/oplog/contacts.c src/replica/oplog/contacts.h \
 	src/replica/oplog/log.c src/replica/oplog/log.h \
 	src/replica/oplog/log_accept.c \
 	src/replica/oplog/log_arrivals.c \
@@ -13,6 +14,7 @@ libcore_a_SOURCES += \
 	src/replica/oplog/outbox.c src/replica/oplog/outbox.h \
 	src/replica/oplog/outbox_cut.c \
 	src/replica/oplog/outbox_impl.h \
+	src/replica/oplog/advert.c src/replica/oplog/advert.h \
 	src/replica/oplog/roster_sync.c src/replica/oplog/roster_sync.h \
 	src/replica/oplog/spread.c src/replica/oplog/spread.h \
 	src/replica/oplog/stable.c src/replica/oplog/stable.h

@@ -2,9 +2,10 @@
 /*
  * spread.c - see spread.h
  *
- * I1  flight holds, in order, the arrivals sent to the peer and not covered by its vector
+ * I1  flight holds the arrivals sent to the peer and not covered by its vector
  * I2  every arrival below cursor is in flight, or covered by theirs, or was when the cursor passed;
  *     or its log rests
+ * I3  every arrival below lazy.seen has been pushed or announced, or its delta is scheduled
  */
 #include "replica/oplog/spread.h"
 #include "base/room.h"
@@ -12,6 +13,24 @@
 struct sent {
 	struct where in;
 	uint32_t len;
+};
+struct lazy { /* the sending side of a session with FEATURE_GOSSIP; a time of 0 means never */
+	uint64_t seen; /* I3 */
+	uint64_t pulled; /* the arrivals below this one are sent without delay */
+	const struct vector *launched; /* the last bundle of each log in flight; owned */
+	struct where awaited; /* the bundle at the cursor, which the peer should get elsewhere */
+	uint64_t push_usec; /* when to stop waiting for that */
+	uint64_t delta_usec;
+	bool wants_push; /* GOSSIP_CONTACTS_PUSH */
+};
+struct pull { /* the receiving side of such a session */
+	bool introduced; /* it has been sent this device's contacts */
+	bool pushes; /* it is one of the SPREAD_PUSHERS */
+	bool awaits_delta; /* it has sent a bundle since the last delta */
+	struct where came; /* the last bundle that it sent */
+	uint64_t check_usec; /* when to look for news in its vector; 0: never */
+	const struct vector *requested; /* its vector at the last PULL; owned */
+	uint64_t expires_usec; /* of that request */
 };
 struct line { /* a peer and what is in flight to it */
 	struct peer peer;
@@ -29,12 +48,18 @@ struct line { /* a peer and what is in flight to it */
 		*resting; /* logs, and the first bundle that it lacks; owned; NULL: none */
 	uint64_t rest_usec; /* until when */
 	struct hash roster; /* its digest, as it told last */
+	struct advert sent; /* the last VECTOR, with the deltas since */
+	struct lazy lazy;
+	struct pull pull;
 };
 struct spread {
 	struct log *log;
 	struct roster *roster;
 	struct line *lines[NODE_PEERS_MAX];
 	uint32_t count;
+	struct contacts contacts; /* as the introduced peers know them */
+	bool contacts_changed;
+	uint64_t contacts_usec; /* the earliest time of the next update */
 };
 
 struct spread *spread_new(struct log *l, struct roster *r)
@@ -55,6 +80,11 @@ static void line_free(struct line *l)
 	vector_unref(l->told);
 	vector_unref(l->less);
 	vector_unref(l->resting);
+	vector_unref(l->lazy.launched);
+	vector_unref(l->pull.requested);
+	advert_fini(&l->sent);
+	advert_fini(&l->peer.received);
+	contacts_fini(&l->peer.contacts);
 	free(l->flight);
 	free(l);
 }
@@ -63,6 +93,8 @@ void spread_free(struct spread *p)
 {
 	for (uint32_t k = 0; p && k < p->count; k++)
 		line_free(p->lines[k]);
+	if (p)
+		contacts_fini(&p->contacts);
 	free(p);
 }
 
@@ -94,6 +126,7 @@ void spread_down(struct spread *p, uint64_t session)
 			continue;
 		line_free(p->lines[k]);
 		p->lines[k] = p->lines[--p->count];
+		p->contacts_changed = true;
 		return;
 	}
 }
@@ -117,20 +150,52 @@ struct peer *spread_at(struct spread *p, uint32_t i)
 
 /* ---- telling ---- */
 
+/* Make a timer expire by the given time. */
+static void schedule(uint64_t *timer, uint64_t usec)
+{
+	*timer = *timer ? MIN(*timer, MAX(usec, 1)) : MAX(usec, 1);
+}
+
+static bool is_due(uint64_t timer, const struct step *s)
+{
+	return timer && timer <= s->now;
+}
+
+/* An empty delta is sent only as the answer to a bundle, which may have been a duplicate. */
+static enum err send_delta(struct step *s, struct line *l, const struct advert *now)
+{
+	struct wr entries = {0};
+	const struct wire_message m = {.type = WIRE_DELTA,
+				       .gossip = advert_diff(&l->sent, now, &entries)};
+	enum err e = entries.bad ? fail(ERR_NOMEM) : ERR_OK;
+
+	if (!e && (entries.len || m.gossip.flags || l->pull.awaits_delta))
+		e = step_send(s, l->peer.session, &m);
+	wr_fini(&entries);
+	return e;
+}
+
 static enum err send_vector(struct spread *p, struct step *s, const struct peer *to,
 			    struct vector *v)
 {
+	struct line *l = line_of(p, to->session);
 	struct wire_message m = {.type = WIRE_VECTOR, .vector.applied = v};
-	struct wr heads = {0};
+	struct advert now;
 
-	for (uint32_t k = 0; k < v->count; k++) {
-		struct bundle_tag t = log_tag(p->log, v->at[k]);
-		wr_raw(&heads, t.b, WIRE_HEAD);
-	}
-	m.vector.heads = wr_view(&heads);
+	assert(l);
 	roster_digest(p->roster, &m.vector.roster);
-	enum err e = heads.bad ? fail(ERR_NOMEM) : step_send(s, to->session, &m);
-	wr_fini(&heads);
+	enum err e = advert_of_log(p->log, v, &m.vector.roster, &now);
+	if (e)
+		return e;
+	m.vector.heads = wr_view(&now.heads);
+	e = spread_gossips(to) && l->sent.vector ? send_delta(s, l, &now)
+						 : step_send(s, to->session, &m);
+	advert_fini(&l->sent);
+	l->sent = now;
+	l->lazy.delta_usec = 0;
+	if (l->pull.awaits_delta && l->pull.expires_usec > s->now) /* the request is being served */
+		l->pull.expires_usec = s->now + SPREAD_PULL_USEC;
+	l->pull.awaits_delta = false;
 	return e;
 }
 
@@ -162,6 +227,8 @@ enum err spread_again(struct spread *p, struct step *s, const struct peer *from,
 		e = v ? send_vector(p, s, to, v) : fail(ERR_NOMEM);
 		vector_unref(v);
 		to->owes = true; /* what is held indeed, behind what is asked for */
+		if (spread_gossips(to))
+			schedule(&p->lines[k]->lazy.delta_usec, s->now);
 	}
 	return e;
 }
@@ -235,7 +302,13 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 	if (!from->greeted) {
 		from->greeted = true;
 		e = log_first_lacking(p->log, from->theirs, &from->cursor);
+		l->lazy.seen = log_lacks(p->log, from->theirs) <= SPREAD_BACKLOG
+				       ? from->cursor
+				       : log_arrivals(p->log);
+		p->contacts_changed = true;
 	}
+	if (spread_gossips(from))
+		schedule(&l->pull.check_usec, s->now);
 	if (land(l)) {
 		l->moved_usec = s->now;
 		l->stalls = 0;
@@ -250,6 +323,9 @@ enum err spread_came(struct spread *p, struct peer *from, struct where in)
 {
 	struct line *l = line_of(p, from->session);
 
+	assert(l);
+	l->pull.awaits_delta = true;
+	l->pull.came = in;
 	if (vector_get(from->theirs, in.inc) >= in.seq)
 		return ERR_OK;
 	if (from->theirs && from->theirs->count >= VECTOR_MAX)
@@ -261,6 +337,138 @@ enum err spread_came(struct spread *p, struct peer *from, struct where in)
 	from->theirs = v;
 	(void)land(l);
 	return ERR_OK;
+}
+
+void spread_on_pull(struct spread *p, struct peer *from)
+{
+	struct line *l = line_of(p, from->session);
+
+	assert(l);
+	l->lazy.pulled = log_arrivals(p->log);
+}
+
+enum err spread_on_contacts(struct spread *p, const struct step *s, struct peer *from,
+			    const struct gossip *message)
+{
+	struct line *l = line_of(p, from->session);
+
+	assert(l);
+	struct lazy *lazy = &l->lazy;
+
+	lazy->wants_push = message->flags & GOSSIP_CONTACTS_PUSH;
+	if ((message->flags & GOSSIP_CONTACTS_GONE) && lazy->delta_usec)
+		schedule(&lazy->delta_usec, s->now); /* the author may not have reached it */
+	return contacts_apply(&from->contacts, message);
+}
+
+/* ---- this device's contacts ---- */
+
+static bool listens(const struct line *l)
+{
+	return l->peer.greeted && !l->peer.joining && !l->peer.we_join;
+}
+
+/* A helper is connected to all members.  Among equals, the current choice stays. */
+static unsigned pusher_rank(const struct spread *p, const struct line *l)
+{
+	if (!listens(l) || !spread_gossips(&l->peer))
+		return 0;
+	const bool is_helper = roster_role(p->roster, &l->peer.device) == ROLE_HELPER;
+
+	return (is_helper ? 3u : 1u) + l->pull.pushes;
+}
+
+static void choose_pushers(const struct spread *p, bool chosen[NODE_PEERS_MAX])
+{
+	for (unsigned round = 0; round < SPREAD_PUSHERS; round++) {
+		uint32_t best = 0;
+		unsigned best_rank = 0;
+
+		for (uint32_t k = 0; k < p->count; k++) {
+			const unsigned rank = chosen[k] ? 0 : pusher_rank(p, p->lines[k]);
+
+			best = rank > best_rank ? k : best;
+			best_rank = MAX(best_rank, rank);
+		}
+		chosen[best] |= best_rank > 0;
+	}
+}
+
+static enum err update_contacts(struct spread *p, struct step *s)
+{
+	static const struct contacts none;
+	struct contacts now = {.ids = NULL};
+	bool pushers[NODE_PEERS_MAX] = {false};
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < p->count && !e; k++)
+		if (listens(p->lines[k]))
+			e = contacts_add(&now, gossip_id(&p->lines[k]->peer.device));
+	choose_pushers(p, pushers);
+	for (uint32_t k = 0; k < p->count && !e; k++) {
+		struct line *l = p->lines[k];
+		const struct contacts_news news = {
+			l->peer.session, gossip_id(&l->peer.device), pushers[k],
+			!l->pull.introduced || l->pull.pushes != pushers[k]};
+
+		if (!listens(l) || !spread_gossips(&l->peer))
+			continue;
+		e = contacts_send(s, &news, l->pull.introduced ? &p->contacts : &none, &now);
+		l->pull.introduced = true;
+		l->pull.pushes = pushers[k];
+		p->contacts_usec = s->now + SPREAD_CONTACTS_USEC;
+	}
+	contacts_fini(&p->contacts);
+	p->contacts = now;
+	p->contacts_changed = false;
+	return e;
+}
+
+/* ---- pulling ---- */
+
+/* Return when the last request for a bundle expires, or 0 if it was not requested. */
+static uint64_t requested_until(const struct spread *p, struct where in)
+{
+	uint64_t until = 0;
+
+	for (uint32_t k = 0; k < p->count; k++)
+		if (vector_get(p->lines[k]->pull.requested, in.inc) >= in.seq)
+			until = MAX(until, p->lines[k]->pull.expires_usec);
+	return until;
+}
+
+/* Return when to pull from a peer, or UINT64_MAX if it has announced nothing new. */
+static uint64_t pull_time(const struct spread *p, const struct line *l)
+{
+	struct vector *held = log_told(p->log);
+	uint64_t time = UINT64_MAX;
+
+	for (uint32_t k = 0; k < l->told->count; k++) {
+		const struct where in = l->told->at[k];
+
+		if (vector_get(held, in.inc) < in.seq &&
+		    vector_get(l->pull.requested, in.inc) < in.seq)
+			time = MIN(time, requested_until(p, in));
+	}
+	vector_unref(held);
+	return time;
+}
+
+static enum err pull_news(struct spread *p, struct step *s, struct line *l)
+{
+	if (!is_due(l->pull.check_usec, s))
+		return ERR_OK;
+	const uint64_t time = pull_time(p, l);
+
+	l->pull.check_usec = time > s->now && time != UINT64_MAX ? time : 0;
+	if (time > s->now)
+		return ERR_OK;
+	vector_unref(l->pull.requested);
+	l->pull.requested = vector_ref(l->told);
+	l->pull.expires_usec = s->now + SPREAD_PULL_USEC;
+	const enum err e = spread_greet(p, s, &l->peer); /* or it sends what has come meanwhile */
+
+	return e ? e : step_send(s, l->peer.session, &(struct wire_message){.type = WIRE_PULL});
 }
 
 /* ---- sending ---- */
@@ -281,7 +489,23 @@ static enum err launch(struct line *l, struct step *s, const struct arrival *a)
 		l->moved_usec = s->now;
 	l->flight[l->count++] = (struct sent){a->in, a->len};
 	l->bytes += a->len;
+	if (!spread_gossips(&l->peer))
+		return ERR_OK;
+	const struct vector *launched = vector_with(l->lazy.launched, a->in.inc, a->in.seq);
+	if (!launched)
+		return fail(ERR_NOMEM);
+	vector_unref(l->lazy.launched);
+	l->lazy.launched = launched;
 	return ERR_OK;
+}
+
+/* Send everything that the peer lacks without waiting, even if it was sent before. */
+static void stop_being_lazy(const struct spread *p, struct line *l)
+{
+	vector_unref(l->lazy.launched);
+	l->lazy.launched = NULL;
+	l->lazy.seen = l->lazy.pulled = log_arrivals(p->log);
+	l->lazy.push_usec = 0;
 }
 
 /* A few times at once, then once in a while, however often it asks. */
@@ -309,9 +533,91 @@ static enum err go_back(struct spread *p, struct line *l)
 	}
 	vector_unref(l->less);
 	l->less = NULL;
+	stop_being_lazy(p, l);
 	enum err e = log_first_lacking(p->log, l->peer.theirs, &first);
 	if (!e)
 		l->peer.cursor = MIN(l->peer.cursor, first);
+	return e;
+}
+
+static bool has_room(const struct line *l)
+{
+	return l->bytes < SPREAD_WINDOW_BYTES && l->count < SPREAD_WINDOW_COUNT;
+}
+
+/* Return how many bundles of a log the peer has or is about to get. */
+static uint64_t supplied(const struct line *l, uint64_t inc)
+{
+	return MAX(vector_get(l->peer.theirs, inc), vector_get(l->lazy.launched, inc));
+}
+
+static bool needs(const struct line *l, struct where in)
+{
+	return supplied(l, in.inc) < in.seq && !vector_get(l->resting, in.inc);
+}
+
+/* Send, in order of arrival, the bundles that are not left to other members. */
+static enum err send_in_order(struct spread *p, struct step *s, struct line *l)
+{
+	struct lazy *lazy = &l->lazy;
+
+	if (is_due(lazy->push_usec, s) && needs(l, lazy->awaited))
+		lazy->pulled = log_arrivals(p->log);
+	if (lazy->push_usec && l->peer.cursor >= lazy->pulled && needs(l, lazy->awaited))
+		return ERR_OK;
+	lazy->push_usec = 0;
+	for (; l->peer.cursor < log_arrivals(p->log) && has_room(l); l->peer.cursor++) {
+		struct arrival a;
+		enum err e = log_arrival(p->log, l->peer.cursor, &a);
+
+		if (!e && !needs(l, a.in))
+			continue;
+		if (!e && spread_gossips(&l->peer) && l->peer.cursor >= lazy->pulled) {
+			lazy->awaited = a.in;
+			lazy->push_usec = s->now + SPREAD_LAZY_USEC;
+			return ERR_OK;
+		}
+		if (!e)
+			e = launch(l, s, &a);
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static uint64_t slow_delta_time(const struct spread *p, const struct step *s)
+{
+	return s->now + MIN(p->count * SPREAD_SLOW_USEC, SPREAD_SLOW_MAX_USEC);
+}
+
+/* Apply the four rules of spread.h to a new bundle that the peer needs. */
+static enum err offer(struct spread *p, struct step *s, struct line *l, const struct arrival *a)
+{
+	const struct log_inc *log = log_find(p->log, a->in.inc);
+	const bool is_own = a->in.inc == log_current(p->log);
+
+	if (!is_own && log && contacts_has(&l->peer.contacts, gossip_id(&log->device))) {
+		schedule(&l->lazy.delta_usec, slow_delta_time(p, s));
+		return ERR_OK;
+	}
+	if ((is_own || l->lazy.wants_push) && supplied(l, a->in.inc) + 1 == a->in.seq)
+		return launch(l, s, a);
+	schedule(&l->lazy.delta_usec, s->now + p->count * SPREAD_QUICK_USEC);
+	return ERR_OK;
+}
+
+static enum err offer_new(struct spread *p, struct step *s, struct line *l)
+{
+	enum err e = ERR_OK;
+
+	l->lazy.seen = MAX(l->lazy.seen, l->peer.cursor);
+	while (!e && l->lazy.seen < log_arrivals(p->log) && has_room(l)) {
+		struct arrival a;
+
+		e = log_arrival(p->log, l->lazy.seen++, &a);
+		if (!e && needs(l, a.in))
+			e = offer(p, s, l, &a);
+	}
 	return e;
 }
 
@@ -323,17 +629,36 @@ static enum err pump_line(struct spread *p, struct step *s, struct line *l)
 		e = go_back(p, l);
 		l->again_usec = MAX(l->again_usec, s->now) + SPREAD_AGAIN_USEC;
 	}
+	if (!e)
+		e = send_in_order(p, s, l);
+	if (e || !spread_gossips(&l->peer))
+		return e;
+	e = offer_new(p, s, l);
+	if (!e) /* the cursor may be waiting at a bundle that has just been pushed */
+		e = send_in_order(p, s, l);
+	return e ? e : pull_news(p, s, l);
+}
 
-	while (!e && l->peer.cursor < log_arrivals(p->log) && l->bytes < SPREAD_WINDOW_BYTES &&
-	       l->count < SPREAD_WINDOW_COUNT) {
-		struct arrival a;
-		e = log_arrival(p->log, l->peer.cursor, &a);
-		if (!e && vector_get(l->peer.theirs, a.in.inc) < a.in.seq &&
-		    !vector_get(l->resting, a.in.inc))
-			e = launch(l, s, &a);
-		l->peer.cursor++;
-	}
-	return e;
+/* Return true if a peer waits for the next vector: to send more bundles, or to compare rosters. */
+static bool is_urgent(struct spread *p, const struct line *l)
+{
+	struct hash roster;
+
+	if (!spread_gossips(&l->peer) || !l->peer.greeted || l->pull.awaits_delta ||
+	    vector_get(l->sent.vector, l->pull.came.inc) < l->pull.came.seq)
+		return true;
+	roster_digest(p->roster, &roster);
+	return memcmp(&roster, &l->sent.roster, sizeof(roster)) != 0;
+}
+
+static enum err announce(struct spread *p, struct step *s, struct line *l)
+{
+	if (is_due(l->lazy.delta_usec, s) || (l->peer.owes && is_urgent(p, l)))
+		return spread_greet(p, s, &l->peer);
+	if (l->peer.owes)
+		schedule(&l->lazy.delta_usec, slow_delta_time(p, s));
+	l->peer.owes = false;
+	return ERR_OK;
 }
 
 enum err spread_pump(struct spread *p, struct step *s)
@@ -345,12 +670,12 @@ enum err spread_pump(struct spread *p, struct step *s)
 			continue;
 		if (l->peer.greeted)
 			e = pump_line(p, s, l);
-		if (!e && l->peer.owes)
-			e = spread_greet(p, s, &l->peer);
+		if (!e)
+			e = announce(p, s, l);
 		if (e)
 			return e;
 	}
-	return ERR_OK;
+	return p->contacts_changed && p->contacts_usec <= s->now ? update_contacts(p, s) : ERR_OK;
 }
 
 static bool stuck(const struct line *l, uint64_t now)
@@ -363,6 +688,7 @@ static enum err afresh(struct spread *p, struct line *l)
 {
 	l->count = 0;
 	l->bytes = 0;
+	stop_being_lazy(p, l);
 	return log_first_lacking(p->log, l->peer.theirs, &l->peer.cursor);
 }
 
@@ -411,11 +737,22 @@ void spread_tick(struct spread *p, struct step *s)
 	}
 }
 
-uint64_t spread_deadline(const struct spread *p)
+static uint64_t gossip_deadline(const struct line *l)
 {
+	const uint64_t times[] = {l->lazy.push_usec, l->lazy.delta_usec, l->pull.check_usec};
 	uint64_t due = UINT64_MAX;
 
+	for (size_t k = 0; k < ARRAY_LEN(times) && listens(l); k++)
+		due = times[k] ? MIN(due, times[k]) : due;
+	return due;
+}
+
+uint64_t spread_deadline(const struct spread *p)
+{
+	uint64_t due = p->contacts_changed && p->contacts_usec ? p->contacts_usec : UINT64_MAX;
+
 	for (uint32_t k = 0; k < p->count; k++) {
+		due = MIN(due, gossip_deadline(p->lines[k]));
 		if (p->lines[k]->count)
 			due = MIN(due, p->lines[k]->moved_usec + SPREAD_AGAIN_USEC);
 		if (p->lines[k]->less)

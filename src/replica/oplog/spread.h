@@ -2,17 +2,30 @@
 /*
  * spread.h - the connected members: what each has, what is on its way to it, what it is owed
  *
- * Two members that meet tell each other what they have applied and which roster they hold.  From
- * then on each sends what the other lacks, in order of arrival, new bundles at once, with at most
- * SPREAD_WINDOW_BYTES unacknowledged; everybody passes on everybody's.  A bundle that the other
- * had to drop is sent again when its vector stands still for SPREAD_AGAIN_USEC.
+ * Two members that meet tell each other which bundles and which roster they hold.  Each then sends
+ * what the other lacks, in order of arrival, with at most SPREAD_WINDOW_BYTES unacknowledged.  A
+ * bundle that the other had to drop is sent again when its vector stands still for
+ * SPREAD_AGAIN_USEC.
+ *
+ * A peer without FEATURE_GOSSIP gets every bundle and every new vector at once.  For other peers,
+ * the first rule that applies to a new bundle decides:
+ *
+ * 1. Its author pushes it at once.
+ * 2. The peer has a session with the author (contacts.h): it is announced with the next slow delta.
+ * 3. The peer has chosen this device as one of its SPREAD_PUSHERS: it is pushed at once.
+ * 4. It is announced with a quick delta, and the peer pulls it from one of the announcers.
+ *
+ * Whatever a peer still lacks after SPREAD_LAZY_USEC is pushed.  These rules therefore affect only
+ * speed and traffic, never whether a bundle arrives.
  */
 #ifndef SPREAD_H
 #define SPREAD_H
 
 #include "base/ratelimit.h"
+#include "codec/features.h"
 #include "replica/members/roster.h"
-#include "replica/oplog/log.h"
+#include "replica/oplog/advert.h"
+#include "replica/oplog/contacts.h"
 
 #define SPREAD_WINDOW_BYTES (4u << 20)
 #define SPREAD_WINDOW_COUNT 1024
@@ -22,6 +35,17 @@
 #define SPREAD_REST_USEC (60u * 1000 * 1000)
 /* So often somebody is sent again what it asks for, before it waits. */
 #define SPREAD_AGAIN_AHEAD 8
+
+#define SPREAD_PUSHERS 2
+#define SPREAD_QUICK_USEC                                                                          \
+	UINT64_C(2000) /* the delay of a delta, for each session of this device                    \
+			*/
+#define SPREAD_SLOW_USEC UINT64_C(100000) /* the same for a slow one */
+#define SPREAD_SLOW_MAX_USEC UINT64_C(3000000)
+#define SPREAD_LAZY_USEC (SPREAD_SLOW_MAX_USEC + 2000000)
+#define SPREAD_PULL_USEC UINT64_C(500000) /* without a bundle, before another peer is asked */
+#define SPREAD_CONTACTS_USEC UINT64_C(100000) /* between two updates of this device's contacts */
+#define SPREAD_BACKLOG 16 /* bundles; a new peer that lacks more must pull them */
 
 struct spread;
 struct peer_roster { /* roster_sync.c */
@@ -61,6 +85,8 @@ struct peer {
 				       them; owned */
 	uint8_t hash[64], secret[32];
 	const struct vector *theirs; /* owned */
+	struct advert received; /* its last VECTOR, with the deltas since */
+	struct contacts contacts;
 	struct peer_roster roster;
 	struct peer_cards cards;
 	uint64_t cursor; /* the next arrival to look at for it */
@@ -79,6 +105,11 @@ struct peer {
 	uint32_t wrong; /* pieces that were not what was asked for */
 	uint64_t fetched, served; /* bytes of pieces */
 };
+
+static inline bool spread_gossips(const struct peer *p)
+{
+	return p->features & FEATURE_GOSSIP;
+}
 
 struct spread *spread_new(struct log *l, struct roster *r);
 void spread_free(struct spread *p); /* accepts NULL */
@@ -99,9 +130,13 @@ enum err spread_again(struct spread *p, struct step *s, const struct peer *from,
 		      struct where held) MUST_USE;
 /* A bundle came from that peer, so it has it. */
 enum err spread_came(struct spread *p, struct peer *from, struct where in) MUST_USE;
+/* Handle a member's PULL and CONTACTS messages.  The latter may be ERR_MALFORMED. */
+void spread_on_pull(struct spread *p, struct peer *from);
+enum err spread_on_contacts(struct spread *p, const struct step *s, struct peer *from,
+			    const struct gossip *message) MUST_USE;
 /* The log was made again: arrivals, and bundles of logs that forked, have other numbers. */
 enum err spread_renumbered(struct spread *p) MUST_USE;
-/* What we have applied has changed: everybody is told at the end of the step. */
+/* What we have applied has changed: everybody is told, at the end of the step or in a delta. */
 void spread_owe(struct spread *p);
 /* At the end of a step: send what may be sent, and what is owed. */
 enum err spread_pump(struct spread *p, struct step *s) MUST_USE;

@@ -21,14 +21,17 @@
  * never come: a device can leave before it has sent them.  They are given up once all members know
  * of the departure and hold the same bundles, because a former member cannot connect.
  *
- * I1  one entry per device; entries are never moved, so that their numbers are good for `told`
+ * I1  one entry per device; entries are never moved, so that their numbers are good for `relays`
  * I2  known is what an acknowledgement that counted said last
  */
 #include "replica/oplog/stable.h"
+#include "base/map.h"
 #include "base/room.h"
 #include "codec/hlc.h"
 #include "replica/db/schema.h"
 #include <stdlib.h>
+
+#define STAGGER_USEC UINT64_C(60000000) /* the interval above which members take turns */
 
 struct said { /* by one device */
 	struct device_id device;
@@ -36,23 +39,34 @@ struct said { /* by one device */
 	uint8_t *raw; /* the latest; owned */
 	size_t len;
 	uint64_t t, came_usec; /* of the latest; came: when it may be passed on at the earliest */
+	uint64_t requested_usec; /* a later one was requested, and may come until then */
 	struct ack_promise promise; /* of the latest; owned */
 	struct ack oldest, latest; /* that do not count yet; held NULL: none */
 	const struct vector *counted_held; /* of the last one that counted; owned */
 	struct hash counted_roster;
 };
-struct talk { /* what a session has been told: the t of each entry's */
+struct relay { /* of one entry in one session; the numbers are values of t */
+	uint64_t told; /* the peer has it, or was sent it */
+	uint64_t announced; /* to the peer */
+	uint64_t offered; /* by the peer, and not requested from it yet */
+	bool differed; /* the checksums did at the start, so it is announced in any case */
+	bool wanted; /* by the peer */
+};
+struct talk { /* what a session has been told */
 	uint64_t session;
-	uint64_t *told; /* owned */
+	struct relay *relays; /* for each entry; owned */
 	uint32_t count;
+	bool sent_sums, has_sums;
 };
 struct stable {
 	struct stable_config c;
 	struct said *said;
 	uint32_t count, room;
+	struct map *by_device; /* -> the number of its entry */
 	struct talk talks[NODE_PEERS_MAX];
 	uint32_t talks_count;
 	uint64_t due, said_usec; /* said: when this device did last */
+	uint64_t turn_usec; /* in a large folder: when it will next; 0: not planned */
 	bool spoke; /* it did since the start */
 	bool flushes_blocks; /* stable_flush_blocks() */
 	bool hurried; /* stable_hurry() */
@@ -71,7 +85,11 @@ struct stable *stable_new(const struct stable_config *c)
 		return NULL;
 	st->c = *c;
 	st->due = UINT64_MAX;
-	return st;
+	st->by_device = map_new();
+	if (st->by_device)
+		return st;
+	free(st);
+	return NULL;
 }
 
 void stable_free(struct stable *st)
@@ -87,7 +105,8 @@ void stable_free(struct stable *st)
 		free(st->said[k].raw);
 	}
 	for (uint32_t k = 0; k < st->talks_count; k++)
-		free(st->talks[k].told);
+		free(st->talks[k].relays);
+	map_free(st->by_device);
 	vector_unref(st->promise.through);
 	free(st->said);
 	free(st);
@@ -100,10 +119,11 @@ static bool is_self(const struct stable *st, const struct device_id *d)
 
 static struct said *find(const struct stable *st, const struct device_id *d)
 {
-	for (uint32_t k = 0; k < st->count; k++)
-		if (memcmp(&st->said[k].device, d, sizeof(*d)) == 0)
-			return &st->said[k];
-	return NULL;
+	struct bytes number;
+
+	if (!map_get(st->by_device, BYTES_OF(d->b), &number))
+		return NULL;
+	return &st->said[bytes_get_u32(number.at)];
 }
 
 static struct said *entry(struct stable *st, const struct device_id *d)
@@ -116,6 +136,10 @@ static struct said *entry(struct stable *st, const struct device_id *d)
 	if (!p)
 		return NULL;
 	st->said = p;
+	uint8_t number[sizeof(st->count)];
+	bytes_put_u32(number, st->count);
+	if (map_put(st->by_device, BYTES_OF(d->b), BYTES_OF(number)))
+		return NULL;
 	s = &st->said[st->count++];
 	*s = (struct said){.device = *d};
 	return s;
@@ -243,18 +267,48 @@ static struct talk *talk_of(struct stable *st, uint64_t session)
 	return NULL;
 }
 
-static enum err told(struct talk *t, uint32_t number, uint64_t at)
+static void drop_talks(struct stable *st)
 {
-	if (number >= t->count) {
-		uint32_t count = number + 8;
-		uint64_t *p = realloc(t->told, count * sizeof(*p));
-		if (!p)
-			return fail(ERR_NOMEM);
-		memset(p + t->count, 0, (count - t->count) * sizeof(*p));
-		t->told = p;
-		t->count = count;
+	for (uint32_t k = 0; k < st->talks_count;) {
+		if (spread_find(st->c.spread, st->talks[k].session)) {
+			k++;
+			continue;
+		}
+		free(st->talks[k].relays);
+		st->talks[k] = st->talks[--st->talks_count];
 	}
-	t->told[number] = MAX(t->told[number], at);
+}
+
+/* Return the state of a session, with a relay for every entry, or NULL without memory. */
+static struct talk *talk_with(struct stable *st, const struct peer *p)
+{
+	struct talk *t = talk_of(st, p->session);
+
+	if (!t) {
+		drop_talks(st);
+		t = &st->talks[st->talks_count++]; /* as many as spread has peers */
+		*t = (struct talk){.session = p->session};
+	}
+	if (t->count >= st->count)
+		return t;
+	struct relay *relays = realloc(t->relays, st->room * sizeof(*relays));
+	if (!relays)
+		return NULL;
+	memset(relays + t->count, 0, (st->room - t->count) * sizeof(*relays));
+	t->relays = relays;
+	t->count = st->room;
+	return t;
+}
+
+/* Note that a peer has an entry's acknowledgement with that clock. */
+static enum err told(struct stable *st, const struct peer *p, const struct said *s, uint64_t at)
+{
+	struct talk *t = talk_with(st, p);
+
+	if (!t)
+		return fail(ERR_NOMEM);
+	struct relay *r = &t->relays[s - st->said];
+	r->told = MAX(r->told, at);
 	return ERR_OK;
 }
 
@@ -273,7 +327,7 @@ enum err stable_take(struct stable *st, const struct step *s, const struct peer 
 	bool stale = same || (old && (mine ? old->t > a.t : old->t >= a.t));
 	/* What differs from ours and is no later goes back: its author has lost what it said. */
 	if (old && t && (same || a.t < old->t))
-		e = told(t, (uint32_t)(old - st->said), a.t);
+		e = told(st, from, old, a.t);
 	if (!same)
 		st->due = MIN(st->due, s->now);
 	if (memcmp(&a.folder, &st->c.folder, sizeof(a.folder)) != 0)
@@ -300,9 +354,84 @@ enum err stable_take(struct stable *st, const struct step *s, const struct peer 
 	uint64_t at = a.t;
 	e = keep(st, old, raw, &a);
 	old->came_usec = s->now;
+	old->requested_usec = 0;
 	if (!e && t)
-		e = told(t, (uint32_t)(old - st->said), at);
+		e = told(st, from, old, at);
 	return e ? e : store(st, old);
+}
+
+/* ---- indexes of acknowledgements ---- */
+
+/* Return the entry of the member with that gossip_id(), which may be a new one, or NULL. */
+static struct said *entry_by_id(struct stable *st, uint64_t id)
+{
+	uint8_t prefix[sizeof(id)];
+	struct bytes key, number;
+
+	bytes_put_u64(prefix, id);
+	if (map_next(st->by_device, BYTES_OF(prefix), false, &key, &number) &&
+	    bytes_prefix(key, BYTES_OF(prefix)))
+		return &st->said[bytes_get_u32(number.at)];
+	for (uint32_t k = 0; k < roster_count(st->c.roster); k++) {
+		const struct roster_member *m = roster_at(st->c.roster, k);
+
+		if (gossip_id(&m->device) == id && m->role != ROLE_NONE && !is_self(st, &m->device))
+			return entry(st, &m->device);
+	}
+	return NULL;
+}
+
+/* Add up the starts of the signatures in each bucket. */
+static void sum_up(const struct stable *st, uint64_t sums[GOSSIP_BUCKETS_MAX], size_t buckets)
+{
+	memset(sums, 0, buckets * sizeof(*sums));
+	for (const struct said *x = st->said; x < st->said + st->count; x++)
+		if (x->raw && roster_role(st->c.roster, &x->device) != ROLE_NONE)
+			sums[gossip_id(&x->device) % buckets] +=
+				bytes_get_u64(x->raw + x->len - SIG_LEN);
+}
+
+static void compare_sums(const struct stable *st, struct talk *t, struct bytes theirs)
+{
+	const size_t buckets = theirs.len / sizeof(uint64_t);
+	uint64_t sums[GOSSIP_BUCKETS_MAX];
+
+	assert(buckets > 0 && buckets <= GOSSIP_BUCKETS_MAX);
+	sum_up(st, sums, buckets);
+	for (uint32_t k = 0; k < st->count; k++) {
+		const size_t bucket = gossip_id(&st->said[k].device) % buckets;
+		struct relay *r = &t->relays[k];
+
+		r->differed = sums[bucket] != bytes_get_u64(theirs.at + bucket * sizeof(uint64_t));
+		if (!r->differed)
+			r->told = MAX(r->told, st->said[k].t);
+	}
+	t->has_sums = true;
+}
+
+enum err stable_on_index(struct stable *st, const struct step *s, const struct peer *from,
+			 const struct gossip *index)
+{
+	struct talk *t = talk_with(st, from);
+
+	st->due = MIN(st->due, s->now);
+	if (t && index->flags == GOSSIP_INDEX_SUMS && !t->has_sums)
+		compare_sums(st, t, index->entries);
+	for (struct rd r = rd_of(index->entries);
+	     t && index->flags != GOSSIP_INDEX_SUMS && rd_left(&r);) {
+		const struct said *x = entry_by_id(st, rd_u64(&r));
+		const uint64_t clock = index->flags == GOSSIP_INDEX_HAVE ? rd_u64(&r) : 0;
+
+		t = talk_with(st, from);
+		if (!t || !x || is_self(st, &x->device))
+			continue;
+		struct relay *relay = &t->relays[x - st->said];
+
+		relay->wanted |= index->flags == GOSSIP_INDEX_WANT;
+		relay->offered = MAX(relay->offered, clock);
+		relay->told = MAX(relay->told, clock);
+	}
+	return t ? ERR_OK : fail(ERR_NOMEM);
 }
 
 void stable_stir(struct stable *st, const struct step *s, bool now)
@@ -474,6 +603,47 @@ static bool any_listens(const struct stable *st)
 	return false;
 }
 
+/* Return the time between two routine acknowledgements in a large folder, or 0 in a small one. */
+static uint64_t long_interval(const struct stable *st)
+{
+	const struct vector *held = log_held(st->c.log);
+	const uint64_t bytes =
+		ACK_HEAD_BYTES + SIG_LEN + (held ? held->count : 0) * sizeof(held->at[0]);
+	uint64_t members = 0;
+
+	for (uint32_t k = 0; k < roster_count(st->c.roster); k++)
+		members += roster_at(st->c.roster, k)->role != ROLE_NONE;
+	const uint64_t usec = members * bytes * 1000000 / STABLE_BYTES_PER_SECOND;
+
+	return members > STABLE_SMALL_FOLDER && usec > STABLE_SAY_USEC ? usec : 0;
+}
+
+/*
+ * Return when this device may acknowledge again.  If the interval is long, each member waits for
+ * its own part of the interval, so that one change does not make all of them answer at once.  A
+ * device that never runs for that long acknowledges when it starts.
+ */
+static uint64_t earliest_turn(struct stable *st, const struct step *s, const struct said *mine,
+			      bool urgent)
+{
+	if (urgent || !mine)
+		return st->spoke ? st->said_usec + STABLE_PROMISE_USEC : 0;
+	if (st->turn_usec)
+		return st->turn_usec;
+	const uint64_t interval = long_interval(st);
+	const int64_t age_ms = s->wall_ms - hlc_ms(mine->t);
+
+	if (!interval)
+		return st->spoke ? st->said_usec + STABLE_SAY_USEC : 0;
+	if (!st->spoke && (age_ms < 0 || (uint64_t)age_ms > interval / 1000))
+		return 0;
+	st->turn_usec =
+		s->now + (interval > STAGGER_USEC ? gossip_id(&mine->device) % interval : 0);
+	if (st->spoke)
+		st->turn_usec = MAX(st->turn_usec, st->said_usec + interval);
+	return st->turn_usec;
+}
+
 static enum err say(struct stable *st, const struct step *s, const struct vector *acked)
 {
 	struct said *mine = find(st, &st->c.device->pub);
@@ -482,14 +652,13 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	struct wr w = {0};
 
 	const bool same = mine ? promise_equal(&mine->promise, &st->promise) : !st->promise.through;
-	const uint64_t soonest =
-		st->said_usec + (same && !st->hurried ? STABLE_SAY_USEC : STABLE_PROMISE_USEC);
 
 	if (mine && same && mine->t > st->past_t && vector_equal(mine->latest.acked, acked) &&
 	    short_logs(mine->latest.held, acked) == short_logs(held, acked) &&
 	    memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) == 0)
 		return ERR_OK;
-	if (st->spoke && s->now < soonest) {
+	const uint64_t soonest = earliest_turn(st, s, mine, !same || st->hurried);
+	if (s->now < soonest) {
 		st->due = MIN(st->due, soonest);
 		return ERR_OK;
 	}
@@ -512,6 +681,7 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	wr_fini(&w);
 	st->spoke = true;
 	st->hurried = false;
+	st->turn_usec = 0;
 	st->said_usec = s->now;
 	return e ? e : store(st, mine);
 }
@@ -533,61 +703,144 @@ static enum err send(const struct stable *st, struct step *s, uint64_t session,
 	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
 }
 
-/* What a session has not been told, and may be. */
-static enum err tell(struct stable *st, struct step *s, struct talk *t)
+/* Return true if the time has come.  Otherwise, ask for a tick at that time. */
+static bool has_come(struct stable *st, const struct step *s, uint64_t usec)
+{
+	if (usec > s->now)
+		st->due = MIN(st->due, usec);
+	return usec <= s->now;
+}
+
+static bool is_by(const struct said *x, const struct peer *p)
+{
+	return memcmp(&x->device, &p->device, sizeof(p->device)) == 0;
+}
+
+/* Send the acknowledgements that a peer wants, or gets without a request. */
+static enum err tell(struct stable *st, struct step *s, const struct peer *p, struct talk *t)
 {
 	uint32_t sent = 0;
 
 	for (uint32_t k = 0; k < st->count; k++) {
 		const struct said *x = &st->said[k];
-		bool own = is_self(st, &x->device);
-		uint64_t at = own ? 0 : x->came_usec + (x->came_usec ? STABLE_RELAY_USEC : 0);
-		if (!x->raw || (k < t->count && t->told[k] >= x->t) ||
-		    roster_role(st->c.roster, &x->device) == ROLE_NONE)
+		struct relay *r = &t->relays[k];
+
+		r->wanted &= r->told < x->t;
+		if (!x->raw || r->told >= x->t)
 			continue;
-		if (at > s->now || sent == STABLE_SENDS_MAX) {
-			st->due = MIN(st->due, MAX(at, s->now + 1));
+		const bool own = is_self(st, &x->device), now = own || r->wanted || !x->came_usec;
+		if ((spread_gossips(p) && !own && !r->wanted && !is_by(x, p)) ||
+		    roster_role(st->c.roster, &x->device) == ROLE_NONE ||
+		    !has_come(st, s, now ? 0 : x->came_usec + STABLE_RELAY_USEC) ||
+		    !has_come(st, s, s->now + (sent == STABLE_SENDS_MAX)))
 			continue;
-		}
 		sent++;
-		enum err e = told(t, k, x->t);
-		if (!e)
-			e = send(st, s, t->session, x, own);
+		r->told = x->t;
+		r->wanted = false;
+		const enum err e = send(st, s, t->session, x, own);
 		if (e)
 			return e;
 	}
 	return ERR_OK;
 }
 
-static void drop_talks(struct stable *st)
+/* Send the entries in w, if there are any, and free them. */
+static enum err send_index(struct step *s, const struct talk *t, enum gossip_index kind,
+			   struct wr *w)
 {
-	for (uint32_t k = 0; k < st->talks_count;) {
-		if (spread_find(st->c.spread, st->talks[k].session)) {
-			k++;
+	const struct wire_message m = {.type = WIRE_ACK_INDEX,
+				       .gossip = {.flags = (uint8_t)kind, .entries = wr_view(w)}};
+	enum err e = w->bad ? fail(ERR_NOMEM) : ERR_OK;
+
+	if (!e && w->len)
+		e = step_send(s, t->session, &m);
+	wr_fini(w);
+	return e;
+}
+
+/* With about the square root of the entries as buckets, sums and announcements cost the least. */
+static enum err send_sums(const struct stable *st, struct step *s, struct talk *t)
+{
+	uint64_t sums[GOSSIP_BUCKETS_MAX];
+	struct wr w = {0};
+	size_t buckets = 1;
+
+	while (buckets < GOSSIP_BUCKETS_MAX && buckets * buckets < 2 * (size_t)st->count)
+		buckets++;
+	sum_up(st, sums, buckets);
+	for (size_t k = 0; k < buckets; k++)
+		wr_u64(&w, sums[k]);
+	t->sent_sums = true;
+	return send_index(s, t, GOSSIP_INDEX_SUMS, &w);
+}
+
+/* A peer with another roster might not know the author, and would ignore the announcement. */
+static enum err announce(struct stable *st, struct step *s, const struct peer *p, struct talk *t)
+{
+	struct wr w = {0};
+	uint32_t count = 0;
+
+	if (!t->has_sums || memcmp(&p->received.roster, &st->roster, sizeof(st->roster)) != 0)
+		return ERR_OK;
+	for (uint32_t k = 0; k < st->count; k++) {
+		const struct said *x = &st->said[k];
+		struct relay *r = &t->relays[k];
+
+		if (MAX(r->told, r->announced) >= x->t || is_by(x, p) || is_self(st, &x->device) ||
+		    (!r->differed && contacts_has(&p->contacts, gossip_id(&x->device))) ||
+		    roster_role(st->c.roster, &x->device) == ROLE_NONE ||
+		    !has_come(st, s, x->came_usec + STABLE_ANNOUNCE_USEC) ||
+		    !has_come(st, s, s->now + (count == GOSSIP_ACKS_MAX)))
 			continue;
-		}
-		free(st->talks[k].told);
-		st->talks[k] = st->talks[--st->talks_count];
+		count++;
+		r->announced = x->t;
+		r->differed = false;
+		wr_u64(&w, gossip_id(&x->device));
+		wr_u64(&w, x->t);
 	}
+	return send_index(s, t, GOSSIP_INDEX_HAVE, &w);
+}
+
+/* Each announcement leads to at most one request, so a silent peer delays an entry only once. */
+static enum err request(struct stable *st, struct step *s, struct talk *t)
+{
+	struct wr w = {0};
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < st->count; k++) {
+		struct said *x = &st->said[k];
+
+		if (t->relays[k].offered <= x->t || !has_come(st, s, x->requested_usec) ||
+		    !has_come(st, s, s->now + (count == GOSSIP_ACKS_MAX)))
+			continue;
+		count++;
+		t->relays[k].offered = 0;
+		x->requested_usec = s->now + STABLE_REQUEST_USEC;
+		wr_u64(&w, gossip_id(&x->device));
+	}
+	return send_index(s, t, GOSSIP_INDEX_WANT, &w);
 }
 
 static enum err tell_all(struct stable *st, struct step *s)
 {
+	enum err e = ERR_OK;
+
 	drop_talks(st);
-	for (uint32_t k = 0; k < spread_count(st->c.spread); k++) {
+	for (uint32_t k = 0; k < spread_count(st->c.spread) && !e; k++) {
 		const struct peer *p = spread_at(st->c.spread, k);
 		if (!listens(p))
 			continue;
-		struct talk *t = talk_of(st, p->session);
-		if (!t) {
-			t = &st->talks[st->talks_count++]; /* as many as spread has peers */
-			*t = (struct talk){.session = p->session};
-		}
-		enum err e = tell(st, s, t);
-		if (e)
-			return e;
+		struct talk *t = talk_with(st, p);
+		e = t ? tell(st, s, p, t) : fail(ERR_NOMEM);
+		if (e || !spread_gossips(p))
+			continue;
+		e = t->sent_sums ? ERR_OK : send_sums(st, s, t);
+		if (!e)
+			e = announce(st, s, p, t);
+		if (!e)
+			e = request(st, s, t);
 	}
-	return ERR_OK;
+	return e;
 }
 
 enum err stable_tick(struct stable *st, struct step *s, const struct vector *acked, bool *news)

@@ -103,6 +103,7 @@ enum event_kind {
 	EV_HEADS, /* message */
 	EV_CARDS, /* message: WIRE_CARDS, WIRE_CARD_DIGEST or WIRE_CARD_INDEX */
 	EV_VECTOR, /* vector: takes vec */
+	EV_GOSSIP, /* gossip: a message of FEATURE_GOSSIP */
 	EV_ACK, /* message.bytes: an acknowledgement, decoded here */
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
 	EV_BLOCK_LIST, /* block_list: a WIRE_LIST_ASK, WIRE_LIST or WIRE_COLLECT */
@@ -338,6 +339,7 @@ struct event {
 		struct {
 			struct bundle *take;
 		} bundle;
+		const struct wire_message *gossip; /* borrowed */
 		struct wire_join join;
 		const struct wire_message *block_list; /* borrowed */
 		struct {

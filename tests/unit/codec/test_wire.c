@@ -373,6 +373,70 @@ static void test_worked_messages(void **state)
 	hex_same("wire-refuse", &m);
 }
 
+static void test_worked_gossip(void **state)
+{
+	struct wire_message m = {.type = WIRE_DELTA};
+	struct wr w = {0};
+
+	(void)state;
+	wr_u64(&w, 0x1122334455667788);
+	wr_u64(&w, 13);
+	wr_u64(&w, 0x7777777777777777);
+	m.gossip.entries = wr_view(&w);
+	hex_same("wire-delta", &m);
+	hex_same("wire-pull", &(struct wire_message){.type = WIRE_PULL});
+	wr_reset(&w);
+	wr_u64(&w, 0x0101010101010101);
+	m = (struct wire_message){WIRE_CONTACTS,
+				  .gossip = {GOSSIP_CONTACTS_PUSH, .entries = wr_view(&w)}};
+	hex_same("wire-contacts", &m);
+	wr_u64(&w, UINT64_C(1767225600000) << 16);
+	m = (struct wire_message){WIRE_ACK_INDEX,
+				  .gossip = {GOSSIP_INDEX_HAVE, .entries = wr_view(&w)}};
+	hex_same("wire-ack-index", &m);
+	wr_fini(&w);
+}
+
+static void test_gossip_limits(void **state)
+{
+	static const struct {
+		uint8_t type, flags;
+		size_t head, entry, least, most;
+	} forms[] = {{WIRE_DELTA, 0, 2, 24, 0, 8192},   {WIRE_DELTA, 1, 34, 24, 0, 8192},
+		     {WIRE_PULL, 0, 2, 8, 0, 0},        {WIRE_CONTACTS, 3, 2, 8, 0, 256},
+		     {WIRE_ACK_INDEX, 0, 2, 8, 1, 64},  {WIRE_ACK_INDEX, 1, 2, 16, 1, 1024},
+		     {WIRE_ACK_INDEX, 2, 2, 8, 1, 1024}};
+	static const uint8_t bad_flags[][10] = {
+		{WIRE_DELTA, 2}, {WIRE_PULL, 1}, {WIRE_CONTACTS, 4}, {WIRE_ACK_INDEX, 3}};
+	static const uint8_t unsorted[2 + 2 * 24] = {WIRE_DELTA};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(forms); k++) {
+		const size_t head = forms[k].head, entry = forms[k].entry;
+		const size_t most = head + forms[k].most * entry;
+		uint8_t *bytes = calloc(1, most + entry);
+
+		assert_non_null(bytes);
+		bytes[0] = forms[k].type;
+		bytes[1] = forms[k].flags;
+		for (size_t at = head; at <= most; at += entry)
+			bytes_put_u64(bytes + at, at);
+		for (size_t len = 0; len <= most + entry;
+		     len = len == 100 ? most - entry : len + 1) {
+			const bool valid = len >= head + forms[k].least * entry && len <= most &&
+					   (len - head) % entry == 0;
+
+			assert_int_equal(decode_exact((struct bytes){bytes, len}),
+					 valid ? ERR_OK : ERR_MALFORMED);
+		}
+		free(bytes);
+	}
+	for (size_t k = 0; k < ARRAY_LEN(bad_flags); k++)
+		assert_int_equal(decode_exact((struct bytes){bad_flags[k], k < 2 ? 2 : 10}),
+				 ERR_MALFORMED);
+	assert_int_equal(decode_exact(BYTES_OF(unsorted)), ERR_MALFORMED);
+}
+
 static void test_forward_and_routes(void **state)
 {
 	static const char *const examples[] = {"wire-forward", "wire-routes"};
@@ -704,6 +768,8 @@ int main(void)
 		cmocka_unit_test(test_names),
 		cmocka_unit_test(test_bundle_and_data),
 		cmocka_unit_test(test_clock),
+		cmocka_unit_test(test_worked_gossip),
+		cmocka_unit_test(test_gossip_limits),
 		cmocka_unit_test(test_ping_and_types),
 		cmocka_unit_test(test_worked_messages),
 		cmocka_unit_test(test_invitation_worked),

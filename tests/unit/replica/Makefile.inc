@@ -40,6 +40,7 @@ UNIT_TESTS += \
 	tests/unit/replica/oplog/test_forgers \
 	tests/unit/replica/oplog/test_fork \
 	tests/unit/replica/oplog/test_fork_said \
+	tests/unit/replica/oplog/test_gossip \
 	tests/unit/replica/oplog/test_incarnations \
 	tests/unit/replica/oplog/test_log \
 	tests/unit/replica/oplog/test_log_hostile \

@@ -250,6 +250,31 @@ static void test_not_sent_back(void **state)
 	bench_fini(&b);
 }
 
+/* A peer that neither gets a backlog elsewhere nor pulls it is sent it in the end. */
+static void test_lazy_push(void **state)
+{
+	struct bench b;
+	uint64_t first = 0;
+
+	(void)state;
+	bench_init(&b);
+	publish(&b, SPREAD_BACKLOG + 2, 100);
+	struct peer *p = connect(&b, 1);
+	p->features = FEATURE_GOSSIP;
+	says(&b, p, 0);
+	assert_int_equal(pump(&b, 1, &first), 0);
+	b.step.now += SPREAD_LAZY_USEC - 1;
+	says(&b, p, 1); /* another member is serving it */
+	assert_int_equal(pump(&b, 1, &first), 0);
+	assert_int_equal(spread_deadline(b.spread), b.step.now + SPREAD_LAZY_USEC);
+	b.step.now += SPREAD_LAZY_USEC - 1;
+	assert_int_equal(pump(&b, 1, &first), 0);
+	b.step.now++;
+	assert_int_equal(pump(&b, 1, &first), SPREAD_BACKLOG + 1);
+	assert_int_equal(first, 2);
+	bench_fini(&b);
+}
+
 /* Who asks to join is told nothing. */
 static void test_joiners_hear_nothing(void **state)
 {
@@ -363,6 +388,7 @@ int main(void)
 		cmocka_unit_test(test_sent_again),
 		cmocka_unit_test(test_one_slow_peer),
 		cmocka_unit_test(test_not_sent_back),
+		cmocka_unit_test(test_lazy_push),
 		cmocka_unit_test(test_joiners_hear_nothing),
 		cmocka_unit_test(test_owed),
 		cmocka_unit_test(test_rosters),

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * advert.h - the contents of a VECTOR message, and the DELTA between two of them
+ *
+ * Both ends of a session remember the last one in each direction.  A DELTA only saves bytes: its
+ * receiver rebuilds the whole message and handles that.
+ */
+#ifndef PEERFS_ADVERT_H
+#define PEERFS_ADVERT_H
+
+#include "replica/oplog/log.h"
+
+struct advert { /* a zeroed struct has no vector yet */
+	const struct vector *vector; /* owned */
+	struct wr heads; /* WIRE_HEAD bytes for each entry */
+	struct hash roster;
+};
+
+/* Free the contents and leave a zeroed struct. */
+void advert_fini(struct advert *p);
+
+/* Describe a vector of this device's bundles.  Returns ERR_NOMEM. */
+enum err advert_of_log(struct log *log, const struct vector *vector, const struct hash *roster,
+		       struct advert *ret) MUST_USE;
+
+/* Copy a received VECTOR.  Empty heads count as zeros.  Returns ERR_NOMEM. */
+enum err advert_of_message(const struct vector *vector, struct bytes heads,
+			   const struct hash *roster, struct advert *ret) MUST_USE;
+
+/* Return the DELTA that turns old into new.  Its entries are stored in buffer. */
+struct gossip advert_diff(const struct advert *old, const struct advert *new, struct wr *buffer);
+
+/* Apply a DELTA.  Returns ERR_MALFORMED if the result has too many entries, or ERR_NOMEM. */
+enum err advert_apply(const struct advert *old, const struct gossip *delta,
+		      struct advert *ret) MUST_USE;
+
+/* Return the sequence number that an incarnation would have after advert_apply(). */
+uint64_t advert_peek(const struct advert *old, const struct gossip *delta, uint64_t inc);
+
+#endif
