@@ -4,6 +4,7 @@ libcore_a_SOURCES += \
 	src/replica/clocks.c src/replica/clocks.h \
 	src/replica/node_compact.c src/replica/node_compact.h \
 	src/replica/expiry.c src/replica/expiry.h \
+	src/replica/neighbours.c src/replica/neighbours.h \
 	src/replica/node.c src/replica/node.h \
 	src/replica/node_absent.c src/replica/node_absent.h \
 	src/replica/node_accept.c \
@@ -12,6 +13,7 @@ libcore_a_SOURCES += \
 	src/replica/node_clock.c src/replica/node_clock.h \
 	src/replica/node_collect.c src/replica/node_collect.h \
 	src/replica/node_copies.c src/replica/node_copies.h \
+	src/replica/node_dial.c src/replica/node_dial.h \
 	src/replica/node_events.c src/replica/node_events.h \
 	src/replica/node_git.c src/replica/node_git.h \
 	src/replica/node_guard.c src/replica/node_guard.h \

@@ -78,6 +78,8 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 {
 	struct node *n = arg;
 
+	if (err == ERR_UNREACHABLE && node_dial_on_unreachable(n, w))
+		return;
 	if (w.kind == WAITER_READ)
 		reads_settled(n->reads, s, w.id, err);
 	else if (w.kind == WAITER_PEER)
@@ -173,6 +175,7 @@ void node_free(struct node *n)
 	vector_unref(n->borrowing.safe);
 	node_keep_fini(n);
 	node_guard_fini(n);
+	node_dial_fini(&n->dial);
 	relay_free(n->relay);
 	supply_free(n->supply);
 	stable_free(n->stable);
@@ -564,6 +567,8 @@ static enum err finish(struct node *n, const struct event *ev)
 	if (!e)
 		e = fetch_pump(n->fetch, &n->step);
 	if (!e)
+		e = node_dial_end_step(n, ev);
+	if (!e)
 		e = supply_pump(n->supply, &n->step);
 	if (!e)
 		e = node_lists_end_step(n);
@@ -619,7 +624,7 @@ uint64_t node_deadline(const struct node *n)
 		due = MIN(due, n->sweep.due_usec);
 	due = MIN(due, MIN(node_git_deadline(n), node_lists_deadline(n)));
 	due = MIN(due, MIN(node_tidy_deadline(n), supply_deadline(n->supply)));
-	due = MIN(due, relay_deadline(n->relay));
+	due = MIN(due, MIN(relay_deadline(n->relay), node_dial_deadline(n)));
 	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
 	due = MIN(due, MIN(roster_sync_deadline(&n->roster_sync), node_cards_deadline(n)));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));

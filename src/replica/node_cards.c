@@ -260,7 +260,7 @@ static enum err add_cards(struct node *n, struct peer *from, struct bytes list)
 		e = e == ERR_AGAIN ? ERR_OK : e;
 	}
 	if (node_cards_serial(n) != before)
-		node_net_keep_all(n);
+		node_dial_all(n);
 	return e;
 }
 

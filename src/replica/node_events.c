@@ -144,7 +144,7 @@ static enum err on_start(struct node *n, struct event *ev)
 	if (!e)
 		e = node_thin_start(n);
 	write_state_set_moved(&n->write, ev->start.moved);
-	node_net_keep_all(n);
+	node_dial_all(n);
 	return e ? e : node_begin(n);
 }
 

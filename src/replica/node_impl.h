@@ -17,6 +17,7 @@
 #include "replica/node_cards.h"
 #include "replica/node_clock.h"
 #include "replica/node_compact.h"
+#include "replica/node_dial.h"
 #include "replica/oplog/roster_sync.h"
 #include "replica/oplog/spread.h"
 #include "replica/oplog/stable.h"
@@ -104,6 +105,7 @@ struct node {
 	struct notes notes;
 	struct node_keep keep;
 	struct node_cache cache;
+	struct node_dial dial;
 	struct node_collect *collect;
 	struct node_lists *lists;
 	struct node_borrowing borrowing;
@@ -251,7 +253,6 @@ enum err node_net_on_refuse(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_names(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_admit(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_give_keys(struct node *n) MUST_USE; /* in a tick, with keys_due */
-void node_net_keep_all(struct node *n); /* ACT_KEEP for all who have an address, or are out */
 /* A record of this device with all heads as its parents. */
 enum err node_net_join_heads(struct node *n) MUST_USE;
 enum err node_net_apply_waiting(struct node *n) MUST_USE;

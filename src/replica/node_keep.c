@@ -736,7 +736,7 @@ enum err node_keep_on_policy(struct node *n, struct event *ev)
 	node_cache_configure(n, &ev->policy.cache);
 	working_set_configure(n->keep.working_set, &ev->policy.working_set);
 	if (ev->policy.dial)
-		node_net_keep_all(n);
+		node_dial_all(n);
 	return ERR_OK;
 }
 

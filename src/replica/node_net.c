@@ -10,22 +10,6 @@
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
 
-void node_net_keep_all(struct node *n)
-{
-	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
-		const struct roster_member *m = roster_at(n->roster, k);
-		bool self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
-		if (self || (m->role != ROLE_NONE && !m->addr[0]))
-			continue;
-		struct action *a = step_act(&n->step, ACT_KEEP);
-		if (!a)
-			return;
-		a->keep.device = m->device;
-		if (m->role != ROLE_NONE)
-			memcpy(a->keep.addr, m->addr, MIN(sizeof(a->keep.addr), sizeof(m->addr)));
-	}
-}
-
 /* ---- roster ---- */
 
 /* No invitation is used in silence. */
@@ -128,7 +112,7 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	enum err e = node_begin(n);
 	if (!e && !had && n->admitted && !step_act(&n->step, ACT_JOINED))
 		e = fail(ERR_NOMEM);
-	node_net_keep_all(n);
+	node_dial_all(n);
 	for (uint32_t k = 0; k < spread_count(n->spread) && !e; k++) {
 		struct peer *p = spread_at(n->spread, k);
 		if (p->we_join && n->admitted) {

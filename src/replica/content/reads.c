@@ -324,6 +324,15 @@ enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 	return e ? e : e2;
 }
 
+bool reads_file(const struct reads *r, uint64_t tag, struct inode_id *ret)
+{
+	const struct parked *p = find(r, tag);
+
+	if (p)
+		*ret = p->inode;
+	return p;
+}
+
 void reads_cancel(struct reads *r, uint64_t tag)
 {
 	struct parked *p = find(r, tag);

@@ -32,6 +32,8 @@ void reads_limit_ahead(struct reads *r, uint64_t bytes);
 /* Return the size of the file whose blocks were last requested, if it is read sequentially; else 0.
  */
 uint64_t reads_scanned_size(const struct reads *r);
+/* Return true if a read is parked under that tag, and set *ret to its file. */
+bool reads_file(const struct reads *r, uint64_t tag, struct inode_id *ret);
 void reads_cancel(struct reads *r, uint64_t tag);
 void reads_settled(struct reads *r, struct step *s, uint64_t tag,
 		   enum err err); /* of WAITER_READ */

@@ -81,6 +81,7 @@ UNIT_TESTS += \
 	tests/unit/replica/test_expiry \
 	tests/unit/replica/test_keep \
 	tests/unit/replica/test_load \
+	tests/unit/replica/test_neighbours \
 	tests/unit/replica/test_node \
 	tests/unit/replica/test_thin \
 	tests/unit/replica/test_tidy \
