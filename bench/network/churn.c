@@ -8,7 +8,7 @@
  * the members leave each minute, half of them silently, and each returns a minute later.  Every
  * second, one of the writers creates a tiny file.  The measurement starts after a minute of this.
  * A change's delay is that of the last member that was online from the change until it arrived.
- * 1,000 members need about 6 GB of memory.
+ * 1,000 members need over 6 GB of memory and several minutes.
  */
 #include "crowd.h"
 #include "figure.h"
