@@ -43,6 +43,7 @@ static enum exits run_wait(const struct call *call)
 
 	request.pushed = command_flag(call, "pushed");
 	request.pulled = command_flag(call, "pulled");
+	request.helper = command_flag(call, "helper");
 	request.copies = command_value(call, "copies");
 	request.timeout = command_value(call, "timeout");
 	return nearby_wait(&request);
@@ -59,6 +60,7 @@ static const struct command_option wait_options[] = {
 	 "Wait until this device has the others' changes, and all that it pins or "
 	 "keeps"},
 	{"copies", "N", "Wait until N other keepers have the contents on disk"},
+	{"helper", NULL, "Wait until a helper has the contents on disk"},
 	{"timeout", "DURATION", "Give up after this time, such as 90s or 1h30m, with exit code 7"},
 	{0},
 };

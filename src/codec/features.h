@@ -42,8 +42,12 @@
 /* The device sends and understands WIRE_FORWARD and WIRE_ROUTES. */
 #define FEATURE_RELAY 0x00800000u
 
+/* The device understands WIRE_FULL. */
+#define FEATURE_HELPER_FULL 0x01000000u
+
 #define FEATURES_SUPPORTED                                                                         \
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
-	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY)
+	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY |                   \
+	 FEATURE_HELPER_FULL)
 
 #endif

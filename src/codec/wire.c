@@ -11,7 +11,7 @@
  *		bundle's hash 8 (zeros: not told), hash of the roster 32
  *	BUNDLE	the bundle to the end
  *	WANT, NO, CANCEL	count u32 (1..WIRE_NAMES_MAX), count times 32
- *	OFFER, LACK	number u64, then likewise; the count of a LACK may be 0
+ *	OFFER, LACK, FULL	number u64, then likewise; the count of a LACK may be 0
  *	NEED	offset u64, length u32 (0, and so is the offset; or of one name), then as WANT
  *	DATA	the sealed piece to the end
  *	PING, PONG	number u64
@@ -137,7 +137,7 @@ static bool flag_decode(struct rd *r)
 
 static enum err names_decode(struct rd *r, struct wire_message *m)
 {
-	if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
+	if (m->type == WIRE_OFFER || m->type == WIRE_LACK || m->type == WIRE_FULL)
 		m->names.number = rd_u64(r);
 	if (m->type == WIRE_FORWARD || m->type == WIRE_ROUTES)
 		m->names.number = flag_decode(r);
@@ -235,6 +235,7 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_NEED:
 	case WIRE_FORWARD:
 	case WIRE_ROUTES:
+	case WIRE_FULL:
 		return names_decode(r, m);
 	case WIRE_DATA:
 		return rest_decode(r, &m->data);
@@ -307,7 +308,7 @@ static void lists_encode(struct wr *w, const struct wire_message *m)
 static void names_encode(struct wr *w, const struct wire_message *m)
 {
 	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
-	if (m->type == WIRE_OFFER || m->type == WIRE_LACK)
+	if (m->type == WIRE_OFFER || m->type == WIRE_LACK || m->type == WIRE_FULL)
 		wr_u64(w, m->names.number);
 	if (m->type == WIRE_FORWARD || m->type == WIRE_ROUTES)
 		wr_u8(w, m->names.number != 0);
@@ -386,6 +387,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_NEED:
 	case WIRE_FORWARD:
 	case WIRE_ROUTES:
+	case WIRE_FULL:
 		names_encode(w, m);
 		break;
 	case WIRE_DATA:

@@ -59,6 +59,7 @@ struct conf {
 	char peers[CONF_TEXT]; /* likewise */
 	uint32_t beacons; /* enum conf_yes */
 	uint32_t confine; /* enum conf_yes */
+	char total_cache_size[CONF_TEXT]; /* values_size(), or "" */
 	uint32_t log_level; /* enum report_level */
 	struct conf_folder *folders; /* owned */
 	size_t folder_count;

@@ -119,6 +119,48 @@ static struct host_policy policy_of(const struct conf_folder *c)
 	return p;
 }
 
+static uint32_t count_folders(const struct daemon *d)
+{
+	uint32_t count = 0;
+
+	for (struct folder *f; (f = loop_at(d->loop, count)); count++)
+		loop_put(d->loop, f);
+	return count;
+}
+
+/* Return the cache_size of one of so many folders.  Each has an equal share of total_cache_size, so
+ * that none can take the space of another. */
+static uint64_t cache_size_of(const struct conf *conf, const char *name, uint32_t folders)
+{
+	const uint64_t own = policy_of(conf_folder(conf, name)).cache_size;
+	uint64_t total = 0;
+
+	(void)values_size(conf->total_cache_size, &total, NULL);
+	const uint64_t share = MAX(total / MAX(folders, 1U), (uint64_t)1);
+
+	return total && (!own || own > share) ? share : own;
+}
+
+/* Divide total_cache_size again, after the number of folders has changed. */
+static void share_cache(const struct daemon *d)
+{
+	const uint32_t count = count_folders(d);
+	struct conf now = {0};
+	char why[CONF_WHY];
+	struct folder *f;
+
+	if (conf_load(d->paths.config, &now, why, sizeof(why)))
+		return;
+	for (uint32_t k = 0; now.total_cache_size[0] && (f = loop_at(d->loop, k)); k++) {
+		struct host_policy p = host_policy(f->host);
+
+		p.cache_size = cache_size_of(&now, f->name, count);
+		host_set_policy(f->host, &p);
+		loop_put(d->loop, f);
+	}
+	conf_free(&now);
+}
+
 enum exits folders_reload(struct daemon *d, struct folders_say *s)
 {
 	struct conf now = {0};
@@ -131,8 +173,9 @@ enum exits folders_reload(struct daemon *d, struct folders_say *s)
 	(void)snprintf(d->name, sizeof(d->name), "%.*s", MEMBER_NAME_MAX, now.name);
 	loop_rename(d->loop, d->name);
 	for (uint32_t k = 0; !e && (f = loop_at(d->loop, k)); k++) {
-		const struct host_policy p = policy_of(conf_folder(&now, f->name));
+		struct host_policy p = policy_of(conf_folder(&now, f->name));
 
+		p.cache_size = cache_size_of(&now, f->name, count_folders(d));
 		e = loop_set_policy(d->loop, f, &p);
 		loop_put(d->loop, f);
 	}
@@ -170,6 +213,7 @@ static void settings(const struct daemon *d, const char *name, bool is_new, stru
 
 	set_brake(current, name, is_new, ret);
 	ret->policy = policy_of(conf_folder(current, name));
+	ret->policy.cache_size = cache_size_of(current, name, count_folders(d) + 1);
 	ret->policy.paused &= !ret->join;
 	conf_free(&now);
 }
@@ -251,6 +295,7 @@ void folders_open_all(struct daemon *d, struct handover *from)
 	for (size_t i = 0; i < d->conf.folder_count; i++)
 		if (d->conf.folders[i].store[0])
 			open_one(d, d->conf.folders[i].name, from);
+	share_cache(d);
 }
 
 void folders_close_all(struct daemon *d)
@@ -374,6 +419,7 @@ static enum exits create(struct daemon *d, const char *name, bool compatible, st
 	unopened_remember(&d->paths, name, store);
 	unopened_drop(d->unopened, name);
 	loop_put(d->loop, f);
+	share_cache(d);
 	return EXIT_DONE;
 }
 
@@ -401,6 +447,7 @@ enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folder
 	}
 	loop_leave(d->loop, take_f);
 	undo(d, name, store);
+	share_cache(d);
 	return EXIT_DONE;
 }
 
@@ -532,6 +579,7 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 		unopened_remember(&d->paths, name, store);
 		unopened_drop(d->unopened, name);
 		loop_put(d->loop, f);
+		share_cache(d);
 	}
 	free(j); /* on_joined() comes once, or not at all after loop_leave() */
 	return x;

@@ -740,9 +740,8 @@ bool host_is_leaving(struct host *h)
 	return h->leaving;
 }
 
-enum err host_offer(struct host *h, uint64_t session, struct wr *names)
+enum err host_offer(struct host *h, uint64_t session, struct wr *names, bool *ret_full)
 {
-	const struct timespec until = clock_in_ms(HOST_OFFER_MS);
 	struct wire_message m = {
 		.type = WIRE_OFFER,
 		.names = {.count = (uint32_t)(names->len / HASH_LEN), .at = names->at}};
@@ -750,6 +749,13 @@ enum err host_offer(struct host *h, uint64_t session, struct wr *names)
 	size_t len;
 
 	host_lock(h);
+	h->settling++;
+	while (h->offer.busy)
+		(void)pthread_cond_wait(&h->stepped, &h->lock);
+	const struct timespec until = clock_in_ms(HOST_OFFER_MS);
+
+	h->offer.busy = true;
+	h->offer.full = false;
 	m.names.number = h->offer.number = MAX(h->offer.number, WIRE_OFFER_PAGE) + 1;
 	wire_encode(&w, &m);
 	uint8_t *message = wr_take(&w, &len);
@@ -758,12 +764,14 @@ enum err host_offer(struct host *h, uint64_t session, struct wr *names)
 
 	h->offer.session = session;
 	h->offer.answer = names;
-	h->settling++;
 	while (!e && h->offer.answer)
 		if (pthread_cond_timedwait(&h->stepped, &h->lock, &until) && h->offer.answer)
 			e = fail(ERR_TIMEDOUT);
 	h->settling--;
 	h->offer.answer = NULL;
+	h->offer.busy = false;
+	if (ret_full)
+		*ret_full = h->offer.full;
 	host_unlock(h);
 	return !e && names->bad ? fail(ERR_NOMEM) : e;
 }
@@ -773,6 +781,7 @@ void host_lacks(struct host *h, const struct event *ev)
 	host_lock(h);
 	if (h->offer.answer && h->offer.session == ev->peer &&
 	    h->offer.number == ev->names.number) {
+		h->offer.full = ev->names.full;
 		wr_reset(h->offer.answer);
 		wr_raw(h->offer.answer, ev->names.at, (size_t)ev->names.count * HASH_LEN);
 		h->offer.answer = NULL;

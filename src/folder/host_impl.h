@@ -114,6 +114,7 @@ struct host {
 	struct {
 		uint64_t session, number;
 		struct wr *answer; /* NULL: none is waited for, or it has come */
+		bool busy, full;
 	} offer; /* host_offer() */
 	struct host_care care;
 	struct host_cards cards;

@@ -359,6 +359,7 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_NEED:
 	case WIRE_FORWARD:
 	case WIRE_ROUTES:
+	case WIRE_FULL:
 	case WIRE_PING: /* the link's own */
 	case WIRE_PONG:
 		return true;

@@ -278,6 +278,7 @@ uint32_t node_missed(struct node *n, const struct device_id *d, struct inode_id 
 void node_holders(struct node *n, struct inode_id id, char *buf, size_t size);
 /* Whether a member that is connected knows of a file as it is here. */
 bool node_is_pushed(struct node *n, struct inode_id file);
+bool node_is_pushed_to(struct node *n, struct inode_id file, uint64_t session);
 /* ERR_DAMAGED: a piece of a version was found so.  ERR_AGAIN: ask again; *off is 0 at first. */
 #define NODE_DAMAGE_LOOKS 4096
 enum err node_damaged(struct node *n, struct bytes manifest, uint64_t *off) MUST_USE;

@@ -4,7 +4,9 @@
  *
  * retention/cache.c says how much room is needed.  A round gets it first from the garbage
  * collector, which drops superseded versions, and then by evicting the files that were used
- * longest ago.
+ * longest ago.  A helper evicts its oldest blocks instead (retention/helper_cache.c).  It makes
+ *room for new blocks only.  Members list all their blocks in every session, so making room for
+ *those would fetch the same blocks again and again.
  *
  *	IDLE --> COLLECTS --> EVICTS --> IDLE, and the usage is measured again
  */
@@ -45,19 +47,36 @@ static enum fetch_use use_of(void *node, struct waiter waiter)
 		return use_of_duty(waiter.id & 0xff);
 	if (waiter.kind == WAITER_PEER)
 		return FETCH_TO_FORWARD;
+	if (waiter.kind == WAITER_PAGE)
+		return FETCH_TO_REFRESH;
 	if (waiter.kind == WAITER_NONE && mirror_is_helper(&n->mirror))
-		return FETCH_TO_HOLD;
+		return FETCH_TO_CACHE;
 	if (waiter.kind == WAITER_RESTORE)
 		return FETCH_TO_HOLD;
 	return fetch_takes_streamed(waiter) ? FETCH_TO_READ : FETCH_REQUIRED;
 }
 
+/* The headroom is left to new blocks, so that the others never cause a round. */
+static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, uint32_t bytes,
+					  uint64_t in_flight)
+{
+	const struct cache *limits = &n->cache.limits;
+	const uint32_t margin =
+		use > FETCH_TO_REFRESH ? 0 : (uint32_t)cache_headroom(&limits->policy);
+	const enum fetch_verdict verdict = cache_admit(limits, use, bytes + margin, in_flight);
+
+	n->cache.has_skipped |= verdict == FETCH_NO_SPACE;
+	return verdict;
+}
+
 static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, uint64_t in_flight)
 {
-	const struct node *n = node;
+	struct node *n = node;
 
+	if (mirror_is_helper(&n->mirror))
+		return admit_on_helper(n, use, bytes, in_flight);
 	/* Their duties ask again when there is space.  Until then they would block the queue. */
-	if (use == FETCH_TO_HOLD && n->keep.no_room && !mirror_is_helper(&n->mirror))
+	if (use == FETCH_TO_HOLD && n->keep.no_room)
 		return FETCH_CANCEL;
 	return cache_admit(&n->cache.limits, use, bytes, in_flight);
 }
@@ -80,15 +99,73 @@ bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
 {
 	struct cache *limits = &n->cache.limits;
 	const struct cache_demand demand = demand_of(n);
-	const enum fetch_use use =
-		mirror_is_helper(&n->mirror) ? FETCH_TO_HOLD : fetch_use_of(n->fetch, name);
+	const enum fetch_use use = fetch_use_of(n->fetch, name);
 
 	if (usage) {
 		/* The measurement may be older than the EV_POLICY that reported the end. */
 		limits->is_stale |= usage->freeing && !limits->policy.usage.freeing;
 		limits->policy.usage = *usage;
 	}
+	if (mirror_is_helper(&n->mirror))
+		return admit_on_helper(n, use, bytes, 0) == FETCH_NOW;
 	return use != FETCH_TO_FORWARD && cache_place(limits, &demand, use, bytes);
+}
+
+/* ---- helpers ---- */
+
+void node_cache_hold(struct node *n, const struct device_id *by, const struct event *offer)
+{
+	struct holding_rule rule;
+	struct hash block;
+
+	for (uint32_t k = 0; k < offer->names.count; k++) {
+		memcpy(block.b, offer->names.at + (size_t)k * HASH_LEN, HASH_LEN);
+		helper_cache_hold(&n->cache.helper, &block, log_held(n->log));
+	}
+	if (keepers_rule(n->keep.keepers, by, &rule))
+		n->cache.helper.grace_usec = n->now + HELPER_CACHE_GRACE_USEC;
+}
+
+enum cache_streaming node_cache_streaming(const struct node *n)
+{
+	const struct cache *limits = &n->cache.limits;
+	const struct cache_policy *policy = &limits->policy;
+
+	if (!mirror_is_helper(&n->mirror))
+		return cache_streaming(limits);
+	if (cache_admit(limits, FETCH_TO_CACHE, FETCH_GUESSED_BYTES, 0) != FETCH_NO_SPACE)
+		return CACHE_STORES;
+	return policy->size && policy->usage.stored + FETCH_GUESSED_BYTES > policy->size
+		       ? CACHE_STREAMS_SIZE
+		       : CACHE_STREAMS_DISK;
+}
+
+/* The blocks from before a start may have been acknowledged.  Those of a device that has had keys
+ * may be its own. */
+static void begin_helper_step(struct node *n, const struct event *ev)
+{
+	struct node_cache *c = &n->cache;
+
+	if (ev->kind == EV_START || n->have_keys)
+		helper_cache_hold_all(&c->helper, n->have_keys ? NULL : log_held(n->log));
+	else if (ev->kind == EV_PIECE)
+		c->limits.fell_short &= !helper_cache_stored(&c->helper, &ev->piece.name);
+	else if (!n->unsettled && helper_cache_release(&c->helper, n->keep.keepers, n->log, n->now))
+		c->limits.fell_short = false;
+}
+
+/* Fetch the blocks that were skipped, once there is much more room than a round leaves. */
+static void refill_helper(struct node *n)
+{
+	const struct cache *limits = &n->cache.limits;
+	const uint64_t enough =
+		4 * cache_headroom(&limits->policy) + 2 * (uint64_t)CACHE_BLOCK_BYTES;
+
+	if (!n->cache.has_skipped || fetch_count(n->fetch) || cache_disk_is_low(limits) ||
+	    cache_room(&limits->policy) < enough)
+		return;
+	n->cache.has_skipped = false;
+	mirror_ask_again(&n->mirror);
 }
 
 /* ---- rounds ---- */
@@ -130,7 +207,7 @@ static uint64_t freed_total(const struct node *n)
 	struct collect_report report;
 
 	node_collect_report(n, &report);
-	return evict_freed(n->keep.evict) + report.freed_bytes;
+	return evict_freed(n->keep.evict) + report.freed_bytes + n->cache.helper.freed;
 }
 
 /* Return false if the collector is known to find nothing. */
@@ -168,9 +245,8 @@ static uint64_t round_due(const struct node *n)
 	    !n->cache.unused_bytes)
 		return UINT64_MAX;
 	const struct cache_demand demand = demand_of(n);
-	const uint64_t due = n->cache.unused_bytes ? 0 : cache_deadline(&n->cache.limits, &demand);
 
-	return due == UINT64_MAX || mirror_is_helper(&n->mirror) ? UINT64_MAX : due;
+	return n->cache.unused_bytes ? 0 : cache_deadline(&n->cache.limits, &demand);
 }
 
 static void begin_round(struct node *n)
@@ -185,6 +261,11 @@ static void begin_round(struct node *n)
 		c->unused_bytes = 0;
 	else
 		cache_round_began(&c->limits, n->now);
+	if (mirror_is_helper(&n->mirror)) {
+		helper_cache_begin(&c->helper, c->goal);
+		c->round = ROUND_EVICTS;
+		return;
+	}
 	if (may_have_superseded(n))
 		node_collect_reclaim(n, c->goal);
 	c->is_collected = true;
@@ -230,7 +311,9 @@ enum err node_cache_tick(struct node *n)
 		e = begin_eviction(n);
 	if (!e)
 		e = evict_work(evict, &n->step);
-	if (c->round == ROUND_EVICTS && !evict_is_busy(evict))
+	if (!e)
+		e = helper_cache_work(&c->helper, &n->step);
+	if (c->round == ROUND_EVICTS && !evict_is_busy(evict) && !c->helper.goal)
 		end_round(n);
 	return e;
 }
@@ -288,6 +371,7 @@ void node_cache_begin_step(struct node *n, const struct event *ev)
 {
 	struct node_cache *c = &n->cache;
 
+	begin_helper_step(n, ev);
 	c->limits.changed |= may_release(ev->kind);
 	c->is_collected &= !may_supersede(ev);
 	if (ev->kind == EV_PIECE)
@@ -308,6 +392,7 @@ void node_cache_end_step(struct node *n)
 	struct cache *limits = &n->cache.limits;
 	const bool no_room = cache_disk_is_low(limits);
 
+	refill_helper(n);
 	n->cache.evict_collects = n->cache.evict_collects && node_collect_is_busy(n);
 	reads_limit_ahead(n->reads, MAX(cache_room(&limits->policy), (uint64_t)STREAMBUF_WINDOW));
 	/* Two windows of files must survive a round, which may free half of the cache. */

@@ -10,6 +10,7 @@
 #define NODE_CACHE_H
 
 #include "replica/retention/cache.h"
+#include "replica/retention/helper_cache.h"
 
 struct node;
 
@@ -37,11 +38,19 @@ struct node_cache {
 	uint64_t collects_usec; /* when the round asked it */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	struct bytes relayed; /* the block of the running EV_STREAMED */
+	struct helper_cache helper;
+	bool has_skipped; /* this helper had no room for a block that it was offered */
 };
 
 /* Returns false if there is no memory. */
 bool node_cache_init(struct node *n);
 void node_cache_configure(struct node *n, const struct cache_policy *policy);
+
+/* On a helper, hold the blocks of an EV_OFFER until enough keepers have them. */
+void node_cache_hold(struct node *n, const struct device_id *by, const struct event *offer);
+
+/* Tell which limit keeps reads from being stored, or on a helper new blocks. */
+enum cache_streaming node_cache_streaming(const struct node *n);
 
 /* Report that a file of "peerfs fetch" is examined.  Returns true.  For struct duty_config. */
 bool node_cache_fetches(void *node, struct inode_id id);

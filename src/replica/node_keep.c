@@ -366,6 +366,7 @@ void node_keep_fini(struct node *n)
 		duty_free(n->keep.duties[k]);
 	working_set_free(n->keep.working_set);
 	evict_free(n->keep.evict);
+	helper_cache_fini(&n->cache.helper);
 	keepers_free(n->keep.keepers);
 	vector_unref(n->keep.promised);
 }
@@ -858,11 +859,18 @@ void node_holders(struct node *n, struct inode_id id, char *buf, size_t size)
 	}
 }
 
+bool node_is_pushed_to(struct node *n, struct inode_id file, uint64_t session)
+{
+	const struct peer *p = spread_find(n->spread, session);
+
+	return p && !node_is_written(n, file) &&
+	       holding_was_under(n->view, file, &(struct holding_rule){NULL, NULL}, p->theirs);
+}
+
 bool node_is_pushed(struct node *n, struct inode_id file)
 {
-	for (uint32_t k = 0; k < spread_count(n->spread) && !node_is_written(n, file); k++)
-		if (holding_was_under(n->view, file, &(struct holding_rule){NULL, NULL},
-				      spread_at(n->spread, k)->theirs))
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (node_is_pushed_to(n, file, spread_at(n->spread, k)->session))
 			return true;
 	return false;
 }
@@ -909,7 +917,7 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .current = calm ? keepers_current(k->keepers, false) : 0,
 				     .keeps = k->keeps,
 				     .no_room = k->no_room,
-				     .streaming = cache_streaming(&n->cache.limits),
+				     .streaming = node_cache_streaming(n),
 				     .fetching = pins.busy || keeps.busy || used.fetching ||
 						 awaits_space,
 				     .used_unavailable = used.unavailable,
@@ -919,6 +927,6 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .pins = k->pins,
 				     .wants = fetch_count(n->fetch),
 				     .lacking = pins.failed + keeps.failed,
-				     .evicted = evict_freed(k->evict),
+				     .evicted = evict_freed(k->evict) + n->cache.helper.freed,
 				     .damaged = k->damaged};
 }

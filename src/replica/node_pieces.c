@@ -29,6 +29,15 @@ static enum err on_want(struct node *n, struct peer *from, const struct event *e
 	return supply_add(n->supply, &n->step, from, name, urgent, ev->names.below);
 }
 
+static enum err on_offer(struct node *n, struct peer *from, struct event ev)
+{
+	if (ev.names.number > WIRE_OFFER_PAGE && mirror_is_helper(&n->mirror)) {
+		node_cache_hold(n, &from->device, &ev);
+		ev.names.full = node_cache_streaming(n) != CACHE_STORES;
+	}
+	return mirror_offered(&n->mirror, &n->step, from, &ev);
+}
+
 static enum err on_routes(struct node *n, const struct event *ev)
 {
 	bool news;
@@ -44,7 +53,7 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 	enum err e = ERR_OK;
 
 	if (ev->kind == EV_OFFER)
-		return mirror_offered(&n->mirror, &n->step, from, ev);
+		return on_offer(n, from, *ev);
 	if (ev->kind == EV_ROUTES)
 		return on_routes(n, ev);
 	if (ev->kind == EV_LACK)
@@ -143,12 +152,12 @@ enum err node_pieces_streamed(struct node *n, struct event *ev)
 	const struct hash *name = &ev->piece.name;
 	struct peer *from = spread_find(n->spread, ev->peer);
 	const bool is_helper = mirror_is_helper(&n->mirror);
+	const enum fetch_use use = fetch_use_of(n->fetch, name);
 
 	if (ev->piece.refused)
 		cache_refused(&n->cache.limits, n->now);
 	/* The block's key has not arrived. */
-	if (!is_helper && !ev->piece.plain.len &&
-	    fetch_use_of(n->fetch, name) != FETCH_TO_FORWARD) {
+	if (!is_helper && !ev->piece.plain.len && use != FETCH_TO_FORWARD) {
 		fetch_no(n->fetch, &n->step, ev->peer, name);
 		return ERR_OK;
 	}
@@ -168,9 +177,9 @@ enum err node_pieces_streamed(struct node *n, struct event *ev)
 	n->cache.relayed = ev->piece.sealed;
 	fetch_streamed(n->fetch, &n->step, ev->peer, name);
 	n->cache.relayed = (struct bytes){NULL, 0};
-	if (!is_helper)
+	if (!is_helper || use != FETCH_TO_CACHE)
 		return ERR_OK;
-	/* Nobody offers the block again, so the request waits until there is space. */
+	/* Nobody offers the block again, so the request waits for an eviction. */
 	const struct missing block = {.name = *name, .stored = ev->piece.stored};
 	const enum err e = fetch_want(n->fetch, &block, FETCH_AHEAD, (struct waiter){0});
 

@@ -26,7 +26,7 @@ static const struct {
 } goals[] = {
 	[WAITING_FETCHED] = {"fetched", "Fetching"}, [WAITING_EVICTED] = {"evicted", NULL},
 	[WAITING_PUSHED] = {"pushed", "Sending"},    [WAITING_PULLED] = {"pulled", "Receiving"},
-	[WAITING_COPIES] = {"copies", "Copying"},
+	[WAITING_COPIES] = {"copies", "Copying"},    [WAITING_HELPER] = {"helper", NULL},
 };
 
 struct waiting {

@@ -12,6 +12,7 @@ enum waiting_goal {
 	WAITING_PUSHED,
 	WAITING_PULLED,
 	WAITING_COPIES,
+	WAITING_HELPER,
 };
 
 /*

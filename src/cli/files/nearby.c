@@ -292,10 +292,11 @@ static enum exits wait_for_goals(const struct nearby *a, const char *path, unsig
 		enum waiting_goal goal;
 		const char *unmet;
 	} goals[] = {
-		{a->pushed || (!a->pulled && !a->copies), WAITING_PUSHED,
+		{a->pushed || (!a->pulled && !a->copies && !a->helper), WAITING_PUSHED,
 		 "no other member has all of this device's changes yet"},
 		{a->pulled, WAITING_PULLED, "this device is not known to be up to date yet"},
 		{a->copies != NULL, WAITING_COPIES, "too few keepers have the contents yet"},
+		{a->helper, WAITING_HELPER, "no helper has the contents yet"},
 	};
 
 	for (size_t k = 0; k < ARRAY_LEN(goals); k++) {

@@ -9,7 +9,7 @@
 struct nearby { /* as typed; NULL, false: not given */
 	char **paths;
 	int count;
-	bool local, pushed, pulled;
+	bool local, pushed, pulled, helper;
 	const char *copies, *timeout;
 };
 /* pin, unpin, fetch, evict, du, holders, why: that for each path. */

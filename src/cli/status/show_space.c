@@ -167,9 +167,23 @@ void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cac
 	problem_fix(problem, "To see what must stay", "peerfs du %s", output_quote(folder));
 }
 
+static void report_full_helper(json_t *problems, const json_t *folder, bool by_size)
+{
+	json_t *p =
+		problem_add(problems, PROBLEM_CACHE_FULL,
+			    "this helper is full: it forwards new contents, but cannot store them");
+
+	problem_explain(p, "It holds its contents until a keeper of the whole folder has them.");
+	problem_fix(p,
+		    by_size ? "Raise total_cache_size if that is set, or run"
+			    : "Free some space, or run",
+		    "peerfs config set folder.%s.%s SIZE", field_text(folder, "name"),
+		    by_size ? "cache_size" : "keep_free");
+}
+
 void show_space_check_cache(json_t *problems, const json_t *folder)
 {
-	if (!field_flag(folder, "cache_full"))
+	if (!field_flag(folder, "cache_full") || field_is(folder, "role", "helper"))
 		return;
 	show_space_explain_cache(
 		problem_add(problems, PROBLEM_CACHE_FULL, "the store is larger than cache_size"),
@@ -185,6 +199,10 @@ static void check_streaming(json_t *problems, const json_t *folder)
 
 	if (!field_text(folder, "streaming")[0])
 		return;
+	if (field_is(folder, "role", "helper")) {
+		report_full_helper(problems, folder, by_size);
+		return;
+	}
 	json_t *p = problem_add(problems, PROBLEM_STREAMING,
 				"files from other devices are read without being stored");
 

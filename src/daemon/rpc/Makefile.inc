@@ -6,6 +6,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/databases.c src/daemon/rpc/databases.h \
 	src/daemon/rpc/decide.c src/daemon/rpc/decide.h \
 	src/daemon/rpc/depart.c src/daemon/rpc/depart.h \
+	src/daemon/rpc/deposit.c src/daemon/rpc/deposit.h \
 	src/daemon/rpc/guard.c src/daemon/rpc/guard.h \
 	src/daemon/rpc/gitconflict.c src/daemon/rpc/gitconflict.h \
 	src/daemon/rpc/health.c src/daemon/rpc/health.h \

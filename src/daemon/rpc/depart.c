@@ -115,7 +115,7 @@ static void offer(struct departing *p)
 		p->err = fail(ERR_NOMEM);
 	for (uint32_t k = 0; k < p->count && lacking.len && !p->err; k++)
 		if (p->members[k].connected && p->members[k].role != ROLE_NONE)
-			p->err = host_offer(p->f->host, p->members[k].peer, &lacking);
+			p->err = host_offer(p->f->host, p->members[k].peer, &lacking, NULL);
 	for (size_t at = 0; at < p->names.len && lacking.len && !p->err; at += HASH_LEN)
 		if (memmem(lacking.at, lacking.len, p->names.at + at, HASH_LEN))
 			note_alone(p, p->paths[p->file_of[at / HASH_LEN]]);
@@ -195,7 +195,7 @@ static enum err find_who_stays(struct departing *p)
 			continue;
 		wr_reset(&lacking);
 		wr_raw(&lacking, WIRE_STAYS.b, HASH_LEN);
-		e = lacking.bad ? fail(ERR_NOMEM) : host_offer(p->f->host, m->peer, &lacking);
+		e = lacking.bad ? fail(ERR_NOMEM) : host_offer(p->f->host, m->peer, &lacking, NULL);
 		if (lacking.len) /* also if it has not answered: another may do */
 			m->role = ROLE_NONE;
 		if (e == ERR_TIMEDOUT && others(p, is_connected))

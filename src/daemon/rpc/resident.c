@@ -4,6 +4,7 @@
 #include "base/format.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/databases.h"
+#include "daemon/rpc/deposit.h"
 #include "daemon/rpc/guard.h"
 #include "daemon/rpc/health.h"
 #include "daemon/rpc/space.h"
@@ -516,6 +517,25 @@ static enum exits has_copies(struct spot_of *p, uint32_t copies, struct folders_
 		       : EXIT_TIME;
 }
 
+/* Return EXIT_DONE once a helper has this device's changes, and can be asked about the contents. */
+static enum exits has_helper(const struct spot_of *p, struct folders_say *say)
+{
+	bool any = false;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		if (m->role != ROLE_HELPER || m->self)
+			continue;
+		if (m->connected && !m->lacks && (p->idle || p->s.type == TYPE_FILE))
+			return EXIT_DONE;
+		any = true;
+	}
+	return any ? EXIT_TIME
+		   : folders_failed(say, EXIT_FALSE,
+				    "cannot wait for a helper: \"%s\" has none. Run: peerfs invite "
+				    "%s --role helper --print",
+				    p->f->name, p->f->name);
+}
+
 #define HOLE_EDGES_BYTES (64U << 10) /* what only a rewrite of the pack can free */
 
 static enum exits is_evicted(struct folder *f, struct folders_say *say)
@@ -532,6 +552,11 @@ static enum exits is_evicted(struct folder *f, struct folders_say *say)
 			      "cannot free all the space of the evicted contents: %s. The daemon "
 			      "keeps trying. To see the result, run: peerfs status %s",
 			      err_text(e), f->name);
+}
+
+static bool is_for_helper(const struct resident_wait *w)
+{
+	return strcmp(w->what, "helper") == 0;
 }
 
 static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
@@ -552,8 +577,9 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 
 	if (strcmp(w->what, "pulled") != 0 && databases_are_stuck(p->f->host, file, "wait", say))
 		return EXIT_FALSE;
-	if (strcmp(w->what, "copies") == 0) {
-		const enum exits x = has_copies(p, w->copies, say);
+	if (strcmp(w->what, "copies") == 0 || is_for_helper(w)) {
+		const enum exits x =
+			is_for_helper(w) ? has_helper(p, say) : has_copies(p, w->copies, say);
 		if (x != EXIT_TIME)
 			return x;
 		is = false;
@@ -595,16 +621,35 @@ static bool wait_is_over(void *arg)
 	return s->result != EXIT_TIME;
 }
 
+static bool is_never_over(void *arg)
+{
+	(void)arg;
+	return false;
+}
+
+/* A pass is expensive for both devices, so a pause follows one that finds blocks missing. */
+static enum exits ask_helpers(struct spot_of *p, struct folders_say *say)
+{
+	const struct eventcount_limits pause = {.timeout_ms = RESIDENT_WAIT_MS / 2,
+						.rest_ms = RESIDENT_WAIT_MS / 2};
+	const enum exits x = deposit_check(p->f, &p->s, p->members, p->count, say);
+
+	if (x == EXIT_TIME)
+		(void)host_wait(p->f->host, pause, is_never_over, NULL);
+	return x;
+}
+
 static enum exits wait_in(struct spot_of *p, const struct resident_wait *w, struct folders_say *say)
 {
 	const struct eventcount_limits limits = {
 		.timeout_ms = RESIDENT_WAIT_MS, .rest_ms = REST_MS, .expensive = true};
 	struct wait_state s = {.spot = p, .request = w, .say = say};
 
-	if (!p->idle && (strcmp(w->what, "pushed") == 0 || strcmp(w->what, "copies") == 0))
+	if (!p->idle &&
+	    (strcmp(w->what, "pushed") == 0 || strcmp(w->what, "copies") == 0 || is_for_helper(w)))
 		(void)host_settle(p->f->host, 0);
 	if (host_wait(p->f->host, limits, wait_is_over, &s))
-		return s.result;
+		return !s.result && is_for_helper(w) ? ask_helpers(p, say) : s.result;
 	/* A folder that has stopped makes no progress. */
 	return health_require(p->f, say) ? EXIT_FALSE : EXIT_TIME;
 }

@@ -25,7 +25,7 @@ enum exits resident_survey(struct daemon *d, const char *path, bool with_space, 
 enum exits resident_why(struct daemon *d, const char *path, json_t **ret, struct folders_say *say);
 struct resident_wait {
 	const char *path; /* NULL: all folders */
-	const char *what; /* "pushed", "pulled", "copies", "fetched", "evicted" */
+	const char *what; /* "pushed", "pulled", "copies", "helper", "fetched", "evicted" */
 	uint32_t copies;
 };
 /* "done": whether it is so by now.  EXIT_FALSE: it is pointless to wait. */

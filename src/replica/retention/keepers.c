@@ -302,6 +302,20 @@ uint32_t keepers_current(struct keepers *k, bool of_all)
 	return count;
 }
 
+uint32_t keepers_with_all(struct keepers *k, const struct vector *bundles)
+{
+	uint32_t count = 0;
+
+	for (uint32_t n = 0; n < k->count; n++) {
+		struct keeper *one = &k->at[n];
+		const struct ack_promise *p = rule_of(one).of ? NULL : promised(k, one);
+
+		count += p && one->through->count == p->through->count &&
+			 vector_covers(one->through, bundles);
+	}
+	return count;
+}
+
 bool keepers_misses(struct keepers *k, const struct device_id *d, struct inode_id file)
 {
 	struct keeper *one = find(k, d);

@@ -47,6 +47,8 @@ enum keepers_hold keepers_holds(struct keepers *k, const struct device_id *d, st
 uint32_t keepers_count(struct keepers *k, struct inode_id id, enum keepers_hold least); /* others */
 /* Others whose promise reaches as far as is applied here; of_all: and who have everything. */
 uint32_t keepers_current(struct keepers *k, bool of_all);
+/* Count the others that have promised the whole folder through these bundles, excluding nothing. */
+uint32_t keepers_with_all(struct keepers *k, const struct vector *bundles);
 
 /* Return true if another keeper reports that it cannot fetch the file as it is here. */
 bool keepers_misses(struct keepers *k, const struct device_id *d, struct inode_id file);

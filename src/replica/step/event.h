@@ -352,6 +352,8 @@ struct event {
 			uint64_t number; /* of OFFER and LACK */
 			bool leaving; /* OFFER: this device is; nobody may count on what it stores
 				       */
+			bool full; /* the helper has no room: its sender if LACK, this device if
+				      OFFER */
 			struct span below; /* of NEED */
 		} names;
 		struct {

@@ -338,7 +338,7 @@ static bool anybody(const struct fetch *f, const struct want *w, const struct so
 
 static enum err add_waiter(struct want *w, struct waiter waiter)
 {
-	if (waiter.kind == WAITER_NONE || waiter.kind == WAITER_AHEAD)
+	if (waiter.kind == WAITER_NONE || waiter.kind == WAITER_AHEAD || waiter.kind == WAITER_PAGE)
 		return ERR_OK;
 	for (uint32_t k = 0; k < w->waiters_count; k++)
 		if (w->waiters[k].kind == waiter.kind && w->waiters[k].id == waiter.id)

@@ -37,6 +37,7 @@ enum waiter_kind {
 	WAITER_FOLLOW,
 	WAITER_DUTY,
 	WAITER_AHEAD, /* like WAITER_NONE, but it is for a read that will come */
+	WAITER_PAGE, /* like WAITER_NONE, but a helper takes the block only if it has free room */
 	WAITER_RESTORE, /* this and the next are not told; they poll fetch_is_wanted() */
 	WAITER_COLLECT
 };
@@ -56,7 +57,7 @@ enum fetch_use { /* why a block is wanted, which decides the space that it may t
 		 FETCH_TO_REFRESH, /* the working set: only room that is free */
 		 FETCH_TO_READ, /* the cache, or else the stream buffer */
 		 FETCH_TO_CACHE, /* "peerfs fetch": it waits for an eviction */
-		 FETCH_TO_HOLD, /* pins, keepers and helpers: limited by keep_free alone */
+		 FETCH_TO_HOLD, /* pins and keepers: limited by keep_free alone */
 		 FETCH_REQUIRED, /* such as the base of an edit: limited by the disk alone */
 		 FETCH_USES
 };

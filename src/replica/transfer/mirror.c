@@ -29,11 +29,13 @@ static enum err tell(struct step *s, const struct peer *to, enum wire_type type,
 }
 
 /* Neither its kind nor its length is known before it is here. */
-static enum err want(const struct mirror *m, const struct hash *name)
+static enum err want(const struct mirror *m, const struct hash *name, uint64_t number)
 {
+	const struct waiter waiter = {.kind = number == WIRE_OFFER_PAGE ? WAITER_PAGE
+									: WAITER_NONE};
 	const struct missing piece = {.name = *name, .stored = FETCH_GUESSED_BYTES};
 
-	return fetch_want(m->fetch, &piece, FETCH_AHEAD, (struct waiter){0});
+	return fetch_want(m->fetch, &piece, FETCH_AHEAD, waiter);
 }
 
 static enum err has(const struct mirror *m, const struct hash *name)
@@ -58,6 +60,23 @@ static bool is_garbage(const struct mirror *m, const struct peer *from, const st
 {
 	return ev->names.number <= WIRE_OFFER_PAGE && prune_has_dropped(m->prune, name) &&
 	       !writes(m, from);
+}
+
+/* The sender relies on a helper for the blocks that are not listed, so those are flushed first. */
+static enum err answer(const struct mirror *m, struct step *s, const struct peer *to,
+		       const struct event *offer, struct bytes lacking)
+{
+	const bool is_full =
+		offer->names.full && lacking.len && (to->features & FEATURE_HELPER_FULL);
+	const enum err e =
+		tell(s, to, is_full ? WIRE_FULL : WIRE_LACK, offer->names.number, lacking);
+
+	if (e)
+		return e;
+	struct action *sent = &s->acts->at[s->acts->count - 1];
+
+	sent->send.durable = sent->send.promise = mirror_is_helper(m);
+	return ERR_OK;
 }
 
 enum err mirror_offered(const struct mirror *m, struct step *s, struct peer *from,
@@ -90,14 +109,14 @@ enum err mirror_offered(const struct mirror *m, struct step *s, struct peer *fro
 		if (helper && fetch_count(m->fetch) >= MIRROR_WANTS_MAX)
 			from->overflowed = true;
 		else if (helper && !ev->names.leaving)
-			e = want(m, &name);
+			e = want(m, &name, ev->names.number);
 	}
 	if (!e && lacking.bad)
 		e = fail(ERR_NOMEM);
 	if (!e && ev->names.number == WIRE_OFFER_PAGE)
 		from->page_came = true;
 	else if (!e && ev->names.number != WIRE_OFFER_NEWS)
-		e = tell(s, from, WIRE_LACK, ev->names.number, wr_view(&lacking));
+		e = answer(m, s, from, ev, wr_view(&lacking));
 	wr_fini(&lacking);
 	return e;
 }
@@ -138,6 +157,12 @@ enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer
 				 (struct bytes){names.at + at, MIN(most, names.len - at)});
 	}
 	return e;
+}
+
+void mirror_ask_again(const struct mirror *m)
+{
+	for (uint32_t k = 0; k < spread_count(m->spread); k++)
+		spread_at(m->spread, k)->overflowed = true;
 }
 
 static enum err next_page(const struct mirror *m, struct step *s, struct peer *to)

@@ -6,7 +6,8 @@
  * on those of new pieces.  The helper fetches what it lacks as anybody does, and answers a page
  * when it has room for the next.  relay.c fetches what it is asked for and lacks.
  *
- * Any member answers an offer with what it lacks: so one that leaves finds out whether it may.
+ * Any member answers an offer with what it lacks: so one that leaves finds out whether it may, and
+ * "peerfs wait --helper" whether it is done.
  */
 #ifndef MIRROR_H
 #define MIRROR_H
@@ -38,6 +39,8 @@ enum err mirror_stored(const struct mirror *m, struct step *s, const struct peer
 		       struct bytes names, bool shared) MUST_USE;
 /* A member has asked for a block or offered it.  A helper keeps it if that member may write. */
 void mirror_used(const struct mirror *m, const struct peer *by, const struct hash *name);
+/* Make the connected members offer all their blocks again. */
+void mirror_ask_again(const struct mirror *m);
 /* Call this at the end of a step.  With has_garbage, pages wait for a collection here. */
 enum err mirror_pump(const struct mirror *m, struct step *s, bool has_garbage) MUST_USE;
 

@@ -136,7 +136,8 @@ def a_helper_stops_at_keep_free(make):
     server.run("join", a.invite("--role", "helper"))
     write(a.path("f"), random.randbytes(2 * MIB))
     a.run("wait", "--pushed")
-    eventually(lambda: server.status()["pieces_awaited"], what="the offer")
+    a.run("wait", "--helper", code=4)
+    assert server.status()["streaming"] == "keep_free"
     assert keep.on_disk(server) == 0
     server.run("config", "set", "folder.docs.keep_free", "1M")
     eventually(lambda: keep.on_disk(server) > 2 * MIB, what="the download")

@@ -437,6 +437,25 @@ static void test_gossip_limits(void **state)
 	assert_int_equal(decode_exact(BYTES_OF(unsorted)), ERR_MALFORMED);
 }
 
+static void test_full(void **state)
+{
+	uint8_t hash[HASH_LEN];
+	struct wr w = {0};
+
+	(void)state;
+	memset(hash, 0xaa, sizeof(hash));
+	struct wire_message m = {.type = WIRE_FULL, .names = {.count = 1, .at = hash, .number = 2}};
+
+	hex_same("wire-full", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(&m, &w);
+	w.at[9] = 0;
+	w.len -= HASH_LEN;
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	wr_fini(&w);
+}
+
 static void test_forward_and_routes(void **state)
 {
 	static const char *const examples[] = {"wire-forward", "wire-routes"};
@@ -758,6 +777,7 @@ int main(void)
 		cmocka_unit_test(test_heads_and_cards),
 		cmocka_unit_test(test_list_ask_and_collect),
 		cmocka_unit_test(test_forward_and_routes),
+		cmocka_unit_test(test_full),
 		cmocka_unit_test(test_list),
 		cmocka_unit_test(test_block_filter),
 		cmocka_unit_test(test_join),

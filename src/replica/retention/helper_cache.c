@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: MIT
+/*
+ * helper_cache.c - which blocks a helper must hold, and the eviction of the others
+ *
+ * A helper has no tree, so it evicts single blocks, roughly the oldest first.  Nobody relies on its
+ * copy of a block, unless it has acknowledged the block to "peerfs wait --helper" or "peerfs
+ * leave". Such a block is *held*.  The member has sent its bundles before, so a keeper that
+ * promises those bundles has the block, or has a version that replaced it.
+ *
+ * Nothing here is stored on disk.  After a start, all blocks are held instead, until the keepers
+ * have promised the bundles that were here at the start.
+ *
+ * I1  An acknowledged block is not evicted until enough keepers of the whole folder have promised,
+ *     without exclusions, the bundles that the helper had when it acknowledged the block.
+ * I2  Whenever memory is short, more blocks are held, never fewer.
+ */
+#include "replica/retention/helper_cache.h"
+#include "base/map.h"
+#include "replica/transfer/mapping.h"
+
+#define NAME_BYTES 8
+#define SAMPLE_BLOCKS                                                                              \
+	1024 /* examined in one step; hashes are random, so they are a fair sample                 \
+	      */
+#define SAMPLE_SHARE 8 /* the oldest eighth of a sample may be evicted */
+
+static struct bytes name_of(const struct hash *block)
+{
+	return (struct bytes){block->b, NAME_BYTES};
+}
+
+static bool add_name(struct helper_cache *c, const struct hash *block)
+{
+	if (!c->names)
+		c->names = map_new();
+	return c->names && map_count(c->names) < HELPER_CACHE_NAMES_MAX &&
+	       !map_put(c->names, name_of(block), (struct bytes){block->b, 0});
+}
+
+static void remove_name(struct helper_cache *c, const struct hash *block)
+{
+	if (c->names)
+		(void)map_del(c->names, name_of(block));
+}
+
+static bool is_held(const struct helper_cache *c, const struct hash *block)
+{
+	struct bytes value;
+
+	return c->holds_all != (c->names && map_get(c->names, name_of(block), &value));
+}
+
+static void set_through(struct helper_cache *c, const struct vector *bundles)
+{
+	vector_ref(bundles);
+	vector_unref(c->through);
+	c->through = bundles;
+}
+
+static void reset(struct helper_cache *c, bool holds_all, const struct vector *bundles)
+{
+	map_free(c->names);
+	c->names = NULL;
+	c->holds_all = holds_all;
+	set_through(c, bundles);
+}
+
+void helper_cache_fini(struct helper_cache *c)
+{
+	reset(c, false, NULL);
+}
+
+/* ---- held blocks ---- */
+
+void helper_cache_hold_all(struct helper_cache *c, const struct vector *bundles)
+{
+	reset(c, true, bundles);
+}
+
+void helper_cache_hold(struct helper_cache *c, const struct hash *block,
+		       const struct vector *bundles)
+{
+	set_through(c, bundles);
+	if (c->holds_all)
+		remove_name(c, block);
+	else if (!is_held(c, block) && !add_name(c, block))
+		reset(c, true, bundles); /* I2 */
+}
+
+bool helper_cache_stored(struct helper_cache *c, const struct hash *block)
+{
+	return c->holds_all ? add_name(c, block) : !is_held(c, block);
+}
+
+static bool is_kept(struct keepers *keepers, const struct vector *bundles)
+{
+	return keepers_with_all(keepers, bundles) >= keepers_wanted(keepers);
+}
+
+/* A fork renumbers bundles, and no keeper promises a rejected one.  All bundles that are applied
+ * now take their place. */
+bool helper_cache_release(struct helper_cache *c, struct keepers *keepers, const struct log *log,
+			  uint64_t now)
+{
+	if ((!c->holds_all && !c->names) || now < c->grace_usec)
+		return false;
+	const bool is_exact = c->through && !log_fork_since(log, c->through);
+
+	if (!(is_exact && is_kept(keepers, c->through)) &&
+	    (log_waiting(log) || !is_kept(keepers, log_applied(log))))
+		return false; /* I1 */
+	reset(c, false, NULL);
+	return true;
+}
+
+/* ---- eviction ---- */
+
+struct candidate {
+	uint64_t addr;
+	struct hash name;
+};
+
+/* Packs are numbered in the order of their creation. */
+static int by_age(const void *a, const void *b)
+{
+	return u64_compare(((const struct candidate *)a)->addr,
+			   ((const struct candidate *)b)->addr);
+}
+
+static enum err take_sample(struct helper_cache *c, struct kv *kv, struct candidate *ret,
+			    size_t *count)
+{
+	for (uint32_t k = 0; k < SAMPLE_BLOCKS; k++) {
+		uint64_t addr;
+		uint32_t stored;
+		uint8_t kind;
+		const enum err e = mapping_next_piece(kv, &c->cursor, &addr, &kind, &stored);
+
+		if (e == ERR_NOENT) {
+			c->cursor = (struct hash){{0}};
+			c->empty_laps++;
+			return ERR_OK;
+		}
+		if (e)
+			return e;
+		if (!is_held(c, &c->cursor))
+			ret[(*count)++] = (struct candidate){addr, c->cursor};
+	}
+	return ERR_OK;
+}
+
+void helper_cache_begin(struct helper_cache *c, uint64_t bytes)
+{
+	c->goal = c->holds_all && !(c->names && map_count(c->names)) ? 0 : bytes;
+	c->empty_laps = 0;
+}
+
+enum err helper_cache_work(struct helper_cache *c, struct step *s)
+{
+	size_t count = 0;
+
+	if (!c->goal)
+		return ERR_OK;
+	struct candidate *sample = malloc(SAMPLE_BLOCKS * sizeof(*sample));
+	enum err e = sample ? take_sample(c, s->kv, sample, &count) : fail(ERR_NOMEM);
+
+	if (count)
+		qsort(sample, count, sizeof(*sample), by_age);
+	for (size_t k = 0; !e && c->goal && k * SAMPLE_SHARE < count; k++) {
+		uint32_t stored = 0;
+
+		e = mapping_drop_piece(s->kv, s, &sample[k].name, &stored);
+		remove_name(c, &sample[k].name);
+		c->goal -= MIN(c->goal, (uint64_t)stored);
+		c->freed += stored;
+		c->empty_laps = 0;
+	}
+	if (e || c->empty_laps > 1) /* the first lap may have begun in the middle */
+		c->goal = 0;
+	free(sample);
+	return e;
+}
