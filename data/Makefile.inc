@@ -28,6 +28,14 @@ data/peerfs@.service: data/peerfs.service
 		-e 's/^WantedBy=.*/WantedBy=multi-user.target/' data/peerfs.service >$@.tmp && \
 		mv $@.tmp $@
 
+systemdsystemunit_DATA += data/peerfs-helper.service
+EXTRA_DIST += data/peerfs-helper.service.in
+CLEANFILES += data/peerfs-helper.service
+data/peerfs-helper.service: data/peerfs-helper.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) data && \
+		sed 's|[@]sbindir@|$(sbindir)|g; s|[@]bindir@|$(bindir)|g' \
+		$(srcdir)/data/peerfs-helper.service.in >$@.tmp && mv $@.tmp $@
+
 bashcompletiondir = $(datadir)/bash-completion/completions
 zshcompletiondir = $(datadir)/zsh/site-functions
 fishcompletiondir = $(datadir)/fish/vendor_completions.d

@@ -81,11 +81,12 @@ def write_units():
     for name in ("default", "sysinit", "basic", "shutdown"):
         write(f"{UNITS}/{name}.target", b"[Unit]\nDefaultDependencies=no\n")
     write(UNITS + "/user@.service", USER_MANAGER.encode())
-    with open(BUILD + "/data/peerfs@.service", encoding="utf-8") as f:
-        text = re.sub(r'"[^"]*/peerfs"', '"/usr/local/bin/peerfs"', f.read())
-    text = re.sub(r'"[^"]*/peerfsd"', '"/usr/local/sbin/peerfsd"', text)
-    text = text.replace("[Service]", f"[Service]\nEnvironment=ASAN_OPTIONS={SANITIZERS}")
-    write(UNITS + "/peerfs@.service", text.encode())
+    for unit in ("peerfs@.service", "peerfs-helper.service"):
+        with open(f"{BUILD}/data/{unit}", encoding="utf-8") as f:
+            text = re.sub(r'"[^"]*/peerfs"', '"/usr/local/bin/peerfs"', f.read())
+        text = re.sub(r'"[^"]*/peerfsd"', '"/usr/local/sbin/peerfsd"', text)
+        text = text.replace("[Service]", f"[Service]\nEnvironment=ASAN_OPTIONS={SANITIZERS}")
+        write(f"{UNITS}/{unit}", text.encode())
 
 
 def boot(systemd):

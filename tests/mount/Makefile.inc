@@ -23,6 +23,7 @@ tests_mount_shim_so_LDFLAGS = -shared
 tests_mount_shim_so_LDADD = -ldl
 
 # Everything that the Python tests run.
-mount-programs: peerfs peerfsd peerfs-poke data/peerfs@.service tests/mount/onenode \
+mount-programs: peerfs peerfsd peerfs-poke data/peerfs@.service data/peerfs-helper.service \
+	tests/mount/onenode \
 	tests/mount/rogue tests/mount/shim.so
 .PHONY: mount-programs

@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: MIT
+"""The system unit of a helper, under a real systemd."""
+
+import os
+import stat
+
+import pytest
+
+from devices import eventually, read
+from machine import User, sh, tmpfs
+
+pytestmark = pytest.mark.machine(systemd=True)
+
+
+class Service(User):
+    """The account "peerfs", with its home in /var/lib."""
+
+    def __init__(self, top, name):
+        super().__init__(top, name)
+        tmpfs("/var/lib")
+        tmpfs("/var/tmp", "1777")
+        tmpfs("/tmp", "1777")
+        for name, major, minor in ("full", 1, 7), ("tty", 5, 0), ("ptmx", 5, 2):
+            os.mknod("/dev/" + name, stat.S_IFCHR, os.makedev(major, minor))  # for PrivateDevices
+        self.home = self.environ["HOME"] = "/var/lib/peerfs"
+        os.mkdir(self.home, 0o700)
+        os.chown(self.home, self.uid, self.uid)
+        entry = f"peerfs:x:{self.uid}:{self.uid}::{self.home}:/bin/false"
+        sh("sed", "-i", f"s|^{self.name}:.*|{entry}|", "/etc/passwd")
+
+
+def helper_runs_confined(make):
+    laptop, server = make("laptop", User), make("server", Service)
+    laptop.create()
+    server.run("init", "--name", "server")
+    sh("systemctl", "start", "peerfs-helper")
+    server.run("join", laptop.invite("--role", "helper"), "--at", "127.0.0.1")
+    laptop.shell("head -c 1M /dev/urandom >docs/file")
+    laptop.run("wait", "docs", "--helper")
+
+    pid = sh("systemctl", "show", "--value", "-p", "MainPID", "peerfs-helper")
+    assert int(pid) == server.pid()
+    status = read(f"/proc/{pid}/status").decode()
+    assert f"Uid:\t{server.uid}\t" in status and "CapBnd:\t0000000000000000" in status
+    top = os.path.join("/proc", pid, "root")
+    assert not os.path.exists(top + "/dev/fuse")
+    assert not os.path.exists(top + laptop.home)
+    assert os.statvfs(top + "/etc").f_flag & os.ST_RDONLY
+
+    for verb in "reload", "restart":
+        sh("systemctl", verb, "peerfs-helper")
+        eventually(lambda: server.connected() == 1, what="the session")
+    assert server.status()["pack_bytes"] >= 1 << 20
+    sh("systemctl", "stop", "peerfs-helper")
