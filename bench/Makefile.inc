@@ -47,6 +47,7 @@ EXTRA_DIST += bench/network/gossip.py
 noinst_PROGRAMS += bench/network/churn
 bench_network_churn_SOURCES = bench/network/churn.c tests/lib/crowd.c tests/lib/crowd.h
 bench_network_churn_LDADD = libbench.a $(CORE_LIBS)
+EXTRA_DIST += bench/network/punch.py
 
 noinst_PROGRAMS += bench/space/fill
 bench_space_fill_LDADD = $(SYS_LIBS)

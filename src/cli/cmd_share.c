@@ -148,6 +148,7 @@ static enum exits join(const struct call *call, const struct join_input *input)
 				      .dir = input->dir,
 				      .name = command_value(call, "name"),
 				      .at = command_value(call, "at"),
+				      .wait = command_flag(call, "wait"),
 				      .adopt = command_flag(call, "adopt"),
 				      .move = command_flag(call, "move")};
 
@@ -200,7 +201,9 @@ static const struct command_option invite_options[] = {
 static const struct command_option join_options[] = {
 	{"file", "FILE", "Read the invitation from FILE, or from standard input for -"},
 	{"name", "NAME", "Give the folder another name on this device"},
-	{"at", "HOST[:PORT]", "The address of the inviting device, if it is not found"},
+	{"at", "HOST[:PORT]",
+	 "The address of the inviting device or of a helper, if neither is found"},
+	{"wait", NULL, "If the inviting device does not answer, wait until the invitation expires"},
 	{"adopt", NULL,
 	 "Add the files that are already in DIR to the folder. The originals are kept in "
 	 "DIR.before-peerfs."},
@@ -226,7 +229,11 @@ const struct command cmd_share_commands[] = {
 		.summary = "Let another device join a folder",
 		.details =
 			"Shows a short code, waits for a device on the same network to enter it, "
-			"and asks before admitting that device.",
+			"and asks before admitting that device. A device on another network needs "
+			"a "
+			"printed invitation. If both are behind routers, first add a server with a "
+			"public address: run \"peerfs peers add SERVER\" here, and let the server "
+			"join as a helper.",
 		.example = "peerfs invite docs\n"
 			   "peerfs invite docs --print --role reader --expires 1w",
 		.options = invite_options,

@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/codec/block_filter.c src/codec/block_filter.h \
 	src/codec/bundle.c src/codec/bundle.h \
 	src/codec/card.c src/codec/card.h \
+	src/codec/circuit_wire.c src/codec/circuit_wire.h \
 	src/codec/cpace.c src/codec/cpace.h \
 	src/codec/cut.c src/codec/cut.h \
 	src/codec/features.h \

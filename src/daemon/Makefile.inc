@@ -4,6 +4,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/folders_impl.h \
 	src/daemon/folders_mounts.c \
 	src/daemon/handover.c src/daemon/handover.h \
+	src/daemon/join_wait.c src/daemon/join_wait.h \
 	src/daemon/manager.c src/daemon/manager.h \
 	src/daemon/port.c src/daemon/port.h \
 	src/daemon/transfer.c src/daemon/transfer.h \

@@ -10,7 +10,9 @@
  */
 #include "base/values.h"
 #include "daemon/folders_impl.h"
+#include "daemon/join_wait.h"
 #include "daemon/unopened.h"
+#include "net/circuit.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "store/storefs.h"
@@ -21,7 +23,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define JOIN_MS 20000
 #define CLOSE_MS 5000
 #define READ_TIMEOUT_S 20 /* as in conf.c, for folders without a section */
 #define KEEP_VERSIONS_DAYS 30
@@ -453,56 +454,11 @@ enum exits folders_remove(struct daemon *d, struct folder *take_f, struct folder
 
 /* ---- join ---- */
 
-struct joining {
-	pthread_mutex_t mutex;
-	pthread_cond_t changed;
-	bool done;
-	enum err err;
-	char text[128];
-};
-
-static void on_joined(void *arg, enum err err, const char *text)
-{
-	struct joining *j = arg;
-
-	(void)pthread_mutex_lock(&j->mutex);
-	if (!j->done) {
-		j->done = true;
-		j->err = err;
-		(void)snprintf(j->text, sizeof(j->text), "%s", text);
-		(void)pthread_cond_broadcast(&j->changed);
-	}
-	(void)pthread_mutex_unlock(&j->mutex);
-}
-
-static void joining_init(struct joining *j)
-{
-	memset(j, 0, sizeof(*j));
-	(void)pthread_mutex_init(&j->mutex, NULL);
-	clock_cond_init(&j->changed);
-}
-
-/* ERR_TIMEDOUT, or what came of it. */
-static enum err joining_wait(struct joining *j)
-{
-	struct timespec until;
-	int r = 0;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += JOIN_MS / 1000;
-	(void)pthread_mutex_lock(&j->mutex);
-	while (!j->done && r == 0)
-		r = pthread_cond_timedwait(&j->changed, &j->mutex, &until);
-	enum err e = j->done ? j->err : fail(ERR_TIMEDOUT);
-
-	(void)pthread_mutex_unlock(&j->mutex);
-	return e;
-}
-
 struct keeping {
 	struct loop *l;
 	struct folder *f;
 	const struct invitation *by;
+	bool used_relays; /* result */
 };
 
 /* From now on as a member. */
@@ -510,18 +466,45 @@ static enum err keep_job(void *arg)
 {
 	struct keeping *k = arg;
 
+	k->f->on_relay = NULL;
+	k->f->on_joined = NULL;
+	k->used_relays = circuit_joined(host_link(k->f->host), k->f->no);
 	return link_keep(host_link(k->f->host), k->f->no, &k->by->admin, k->by->addr, false);
 }
 
-static enum exits join_failed(const struct invitation *i, const struct joining *j, enum err e,
-			      struct folders_say *s)
+static bool is_connected(void *host)
 {
-	if (e == ERR_TIMEDOUT)
-		return folders_failed(s, EXIT_TIME,
-				      "cannot join: no answer from the inviting device at %s. "
-				      "Check that its daemon is running and reachable, and join "
-				      "again. If it has another address, add --at HOST.",
-				      i->addr);
+	host_lock(host);
+	const bool connected = node_has_member_session(host_node(host));
+
+	host_unlock(host);
+	return connected;
+}
+
+/* A joiner's circuit ends here, so wait a moment for the session that takes its place. */
+static enum err become_member(struct daemon *d, struct folder *f, const struct invitation *by)
+{
+	struct keeping k = {d->loop, f, by, false};
+	const enum err e = loop_call(d->loop, keep_job, &k);
+
+	loop_announce(d->loop, f);
+	if (!e && k.used_relays)
+		(void)host_wait(f->host,
+				(struct eventcount_limits){.timeout_ms = LINK_HALF_OPEN_MS},
+				is_connected, f->host);
+	return e;
+}
+
+static enum exits join_failed(struct daemon *d, const struct invitation *i,
+			      const struct join_wait *j, enum err e, struct folders_say *s)
+{
+	char own[LOOP_ADDRS_MAX];
+
+	if (e == ERR_TIMEDOUT) {
+		loop_addrs(d->loop, own);
+		join_wait_explain(j, i, own, s->text, sizeof(s->text));
+		return EXIT_TIME;
+	}
 	if (e == ERR_VERSION && j->text[0])
 		return folders_failed(s, EXIT_VERSION, "cannot join \"%s\": %s.", i->folder_name,
 				      j->text);
@@ -533,25 +516,26 @@ static enum exits join_failed(const struct invitation *i, const struct joining *
 			      err_text(e));
 }
 
-static enum exits join(struct daemon *d, const struct invitation *i, const char *name,
+static enum exits join(struct daemon *d, const struct invitation *i, const char *name, bool patient,
 		       struct folders_say *s)
 {
 	struct host_join hj = {.joining = true};
 	char store[PATHS_MAX];
-	struct joining *j = malloc(sizeof(*j));
+	struct join_wait *j = malloc(sizeof(*j));
 	struct folder *f = NULL;
 
 	if (!j || store_path(d, name, store)) {
 		free(j);
 		return folders_failed(s, EXIT_FAILED, "out of memory");
 	}
-	joining_init(j);
+	join_wait_init(j, patient);
 	memcpy(hj.secret, i->secret, sizeof(hj.secret));
 	struct loop_folder lf = {.name = name,
 				 .store = store,
 				 .join = &hj,
 				 .by = i,
-				 .on_joined = on_joined,
+				 .on_joined = join_wait_on_joined,
+				 .on_relay = join_wait_on_relay,
 				 .arg = j};
 
 	settings(d, name, true, &lf);
@@ -560,20 +544,16 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 	if (!e)
 		e = loop_open(d->loop, &lf, &f);
 	if (!e)
-		e = joining_wait(j);
-	if (!e) {
-		struct keeping k = {d->loop, f, i};
-
-		e = loop_call(d->loop, keep_job, &k);
-		loop_announce(d->loop, f);
-	}
+		e = join_wait_run(j);
+	if (!e)
+		e = become_member(d, f, i);
 	enum exits x = EXIT_DONE;
 
 	if (e) {
 		if (f)
 			loop_leave(d->loop, f);
 		undo(d, name, store);
-		x = join_failed(i, j, e, s);
+		x = join_failed(d, i, j, e, s);
 	} else {
 		marker_remove(d, name);
 		unopened_remember(&d->paths, name, store);
@@ -601,12 +581,12 @@ static bool folder_of(struct daemon *d, const struct folder_id *id, char name[LO
 	return false;
 }
 
-static enum exits join_checked(struct daemon *d, const char *text, const char *local,
+static enum exits join_checked(struct daemon *d, const struct folders_joining *how,
 			       char name[MEMBER_NAME_MAX + 1], struct folders_say *s)
 {
 	char had[LOCAL_TEXT_MAX + 1];
 	struct invitation i;
-	enum err e = invitation_parse(text, &i);
+	enum err e = invitation_parse(how->invitation, &i);
 
 	if (e == ERR_VERSION)
 		return folders_failed(s, EXIT_VERSION,
@@ -625,7 +605,7 @@ static enum exits join_checked(struct daemon *d, const char *text, const char *l
 				      "this device is already a member of that folder, as \"%s\". "
 				      "Run: peerfs mount %s",
 				      had, had);
-	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", local ? local : i.folder_name);
+	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", how->local ? how->local : i.folder_name);
 	enum exits x = name_free(d, name, s);
 
 	if (x) {
@@ -638,14 +618,14 @@ static enum exits join_checked(struct daemon *d, const char *text, const char *l
 	x = check_file_system(d, name, s);
 	if (!x)
 		x = marker_make(d, name, s);
-	return x ? x : join(d, &i, name, s);
+	return x ? x : join(d, &i, name, how->patient, s);
 }
 
-enum exits folders_join(struct daemon *d, const char *invitation, const char *local,
+enum exits folders_join(struct daemon *d, const struct folders_joining *how,
 			char name[MEMBER_NAME_MAX + 1], struct folders_say *s)
 {
 	(void)pthread_mutex_lock(&d->mutex);
-	enum exits x = join_checked(d, invitation, local, name, s);
+	enum exits x = join_checked(d, how, name, s);
 
 	(void)pthread_mutex_unlock(&d->mutex);
 	return x;

@@ -57,8 +57,13 @@ void folders_hand_over(struct daemon *d, int to);
 enum exits folders_reload(struct daemon *d, struct folders_say *say);
 enum exits folders_create(struct daemon *d, const char *name, bool compatible,
 			  struct folders_say *say);
-/* local: the name on this device, or NULL for the folder's own, which is put into name. */
-enum exits folders_join(struct daemon *d, const char *invitation, const char *local,
+struct folders_joining {
+	const char *invitation;
+	const char *local; /* the name on this device, or NULL for the folder's own */
+	bool patient; /* wait the full time, even if the inviter is known to be offline */
+};
+/* Join a folder, and put its name on this device into name. */
+enum exits folders_join(struct daemon *d, const struct folders_joining *how,
 			char name[MEMBER_NAME_MAX + 1], struct folders_say *say);
 enum exits folders_invite(struct daemon *d, const char *name, const struct loop_terms *t,
 			  char text[INVITATION_TEXT_MAX], struct folders_say *say);

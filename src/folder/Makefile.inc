@@ -16,6 +16,7 @@ libsys_a_SOURCES += \
 	src/folder/inbox.c src/folder/inbox.h \
 	src/folder/loop.c src/folder/loop.h \
 	src/folder/loop_impl.h \
+	src/folder/loop_invite.c \
 	src/folder/loop_link.c \
 	src/folder/loop_members.c \
 	src/folder/presence.c src/folder/presence.h \

@@ -8,9 +8,9 @@
 #include "folder/loop.h"
 #include "folder/loop_impl.h"
 #include "folder/presence.h"
+#include "net/circuit.h"
 #include "os/addresses.h"
 #include "os/clock.h"
-#include "os/rand.h"
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -234,32 +234,6 @@ void loop_announce(struct loop *l, struct folder *f)
 		       f->name, err_text(e));
 }
 
-enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
-		     char text[INVITATION_TEXT_MAX])
-{
-	struct invitation i = {.folder = f->id,
-			       .admin = l->c.device->pub,
-			       .expires_ms = host_wall_ms(f->host) + t->seconds * 1000,
-			       .role = (uint8_t)t->role};
-	struct event ev = {.kind = EV_INVITE,
-			   .invite = {.role = t->role,
-				      .expires_ms = i.expires_ms,
-				      .more = (uint16_t)(t->uses - 1)}};
-
-	rand_seed(i.secret);
-	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
-	loop_addrs(l, i.addr);
-	host_lock(f->host);
-	const bool named = node_folder_name(host_node(f->host), i.folder_name);
-
-	host_unlock(f->host);
-	enum err e = !named      ? fail(ERR_REFUSED)
-		     : i.addr[0] ? host_step(f->host, &ev)
-				 : fail(ERR_UNREACHABLE);
-
-	return e ? e : invitation_print(&i, text);
-}
-
 struct serving {
 	struct loop *l;
 	struct folder *f;
@@ -273,7 +247,19 @@ static enum err serve_job(void *arg)
 
 	if (!e && s->by)
 		e = link_keep(s->l->link, s->f->no, &s->by->admin, s->by->addr, true);
+	circuit_review(s->l->link);
 	return e;
+}
+
+static enum err review_job(void *link)
+{
+	circuit_review(link);
+	return ERR_OK;
+}
+
+enum err loop_review_circuits(struct loop *l)
+{
+	return loop_call(l, review_job, l->link);
 }
 
 static enum err unserve_job(void *arg)
@@ -303,6 +289,9 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	f->opened_usec = clock_usec();
 	if (c->by)
 		f->admin = c->by->admin;
+	f->on_relay = c->on_relay;
+	f->on_joined = c->on_joined;
+	f->join_arg = c->arg;
 	f->conducts = map_new();
 	f->presence = presence_load(c->store);
 	loop_device_name(l, f->device_name);
@@ -362,7 +351,7 @@ enum err loop_set_policy(struct loop *l, struct folder *f, const struct host_pol
 	if (e)
 		return e;
 	host_set_policy(f->host, p);
-	return p->paused && !was ? loop_call(l, unserve_job, &s) : ERR_OK;
+	return p->paused && !was ? loop_call(l, unserve_job, &s) : loop_review_circuits(l);
 }
 
 static void leave(struct loop *l, struct folder *take_f, struct wr *files)
@@ -459,8 +448,10 @@ struct trying {
 static enum err try_job(void *arg)
 {
 	const struct trying *t = arg;
+	const enum err e = link_try_also(t->l->link, t->addrs);
 
-	return link_try_also(t->l->link, t->addrs);
+	circuit_review(t->l->link);
+	return e;
 }
 
 enum err loop_try_also(struct loop *l, const char *addrs)
@@ -596,6 +587,8 @@ enum err loop_new(const struct loop_config *c, struct loop **ret)
 
 	if (!e)
 		e = link_new(&l->uv, c->device, &ops, &l->link);
+	if (!e)
+		e = loop_link_enable_circuits(l);
 	if (e)
 		return e; /* the program ends; half a loop cannot be taken down without running */
 	*ret = l;

@@ -9,6 +9,7 @@
 #define LOOP_H
 
 #include "base/map.h"
+#include "codec/circuit_wire.h"
 #include "folder/duplicates.h"
 #include "folder/host.h"
 #include "net/conduct.h"
@@ -25,6 +26,10 @@ struct folder {
 	struct folder_id id;
 	struct host *host;
 	struct device_id admin; /* while we join: who invited */
+	/* While this device joins: see struct loop_folder.  For the loop's thread. */
+	void (*on_relay)(void *arg, const char *addr, enum circuit_reason reason);
+	void (*on_joined)(void *arg, enum err err, const char *text);
+	void *join_arg;
 	void *mount; /* for the mounts' owner; under loop_lock() */
 	struct map *conducts; /* device -> struct conduct, of members; loop_conduct() */
 	struct presence *presence; /* loop_members.c */
@@ -74,6 +79,9 @@ struct loop_folder { /* what to open */
 	const struct host_join *join; /* NULL: we are a member */
 	const struct invitation *by; /* with join: whom to ask, and where */
 	void (*on_joined)(void *arg, enum err err, const char *text);
+	/* With join: what a relay has answered.  It is called until the folder's copy is cleared.
+	 */
+	void (*on_relay)(void *arg, const char *addr, enum circuit_reason reason);
 	void *arg;
 };
 /* Open a folder and serve it; one user more.  ERR_EXIST: the name is taken; ERR_FULL; and those of
@@ -97,7 +105,7 @@ struct loop_terms {
 	uint32_t uses; /* 1..MEMBERS_MAX */
 };
 /* Give out an invitation.  ERR_REFUSED: this device is no admin; ERR_UNREACHABLE: it does not
- * listen; and those of host_step(). */
+ * listen and knows no relay; and those of host_step(). */
 enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
 		     char text[INVITATION_TEXT_MAX]) MUST_USE;
 
@@ -110,6 +118,8 @@ struct loop_session {
 	uint64_t sent, received, rtt_usec;
 	char addr[WIRE_ADDR_MAX];
 	bool dialled;
+	enum link_path path;
+	struct device_id relay; /* as in struct link_up */
 };
 struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d);
 /* Of a session that a node names; false: gone. */

@@ -47,7 +47,9 @@ struct loop {
 };
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
+enum err loop_review_circuits(struct loop *l) MUST_USE; /* circuit_review(), from any thread */
 struct link_ops loop_link_ops(struct loop *l);
+enum err loop_link_enable_circuits(struct loop *l) MUST_USE;
 /* Catch up with the peers of a folder whose disk was full, if it has space again. */
 void loop_link_catch_up(struct loop *l, const struct folder *f);
 

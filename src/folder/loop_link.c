@@ -6,6 +6,7 @@
  */
 #include "folder/inbox.h"
 #include "folder/loop_impl.h"
+#include "net/circuit.h"
 #include "os/clock.h"
 #include "replica/oplog/spread.h"
 
@@ -82,6 +83,42 @@ static struct session *session_of(struct loop *l, uint64_t id)
 	return NULL;
 }
 
+static void set_other_version(struct loop *l, struct folder *f, const struct device_id *d,
+			      uint8_t version)
+{
+	struct conduct c = loop_conduct(l, f, d);
+	char id[2 * 8 + 1], name[MEMBER_NAME_MAX + 1] = "";
+
+	if (c.other_version == version || !is_member(f, d))
+		return;
+	c.other_version = version;
+	conduct_keep(l, f, d, &c);
+	if (!version)
+		return;
+	host_lock(f->host);
+	node_display_name(host_node(f->host), d, name);
+	host_unlock(f->host);
+	ids_hex((struct bytes){d->b, 8}, id);
+	report(REPORT_WARN,
+	       "%s: cannot connect with \"%s\" (%s): it uses protocol version %u, and this device "
+	       "uses version %u. Upgrade peerfs on %s device",
+	       f->name, name, id, version, WIRE_VERSION, version > WIRE_VERSION ? "this" : "that");
+}
+
+static void on_other_version(void *arg, uint32_t no, const struct device_id *who, uint8_t version)
+{
+	struct folder *f = loop_folder_no(arg, no);
+
+	if (!f)
+		return;
+	if (f->on_joined && memcmp(&f->admin, who, sizeof(*who)) == 0)
+		f->on_joined(f->join_arg, ERR_VERSION,
+			     "the inviting device uses another protocol version. Install the same "
+			     "version of peerfs on both");
+	set_other_version(arg, f, who, version);
+	loop_put(arg, f);
+}
+
 static void on_up(void *arg, const struct link_up *up)
 {
 	struct loop *l = arg;
@@ -107,10 +144,17 @@ static void on_up(void *arg, const struct link_up *up)
 		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
 	s->log_level = removed ? REPORT_DEBUG : REPORT_INFO;
 	s->shown.dialled = up->dialled;
+	s->shown.path = up->path;
+	s->shown.relay = up->relay;
 	(void)snprintf(s->shown.addr, sizeof(s->shown.addr), "%s", up->addr ? up->addr : "");
 	loop_unlock(l);
-	report(s->log_level, "%s: connected %s %s", f->name, up->dialled ? "to" : "from",
-	       s->shown.addr);
+	const char *how = up->path == LINK_RELAYED   ? "through the relay at"
+			  : up->path == LINK_PUNCHED ? "by hole punching to"
+			  : up->dialled              ? "to"
+						     : "from";
+
+	report(s->log_level, "%s: connected %s %s", f->name, how, s->shown.addr);
+	set_other_version(l, f, &up->who, 0);
 	inbox_up(f->host, up);
 }
 
@@ -282,5 +326,71 @@ struct link_ops loop_link_ops(struct loop *l)
 				 .down = on_down,
 				 .dial_failed = on_dial_failed,
 				 .instance = on_instance,
-				 .features = on_features};
+				 .features = on_features,
+				 .other_version = on_other_version};
+}
+
+/* ---- circuits ---- */
+
+static enum role on_role(void *arg, uint32_t no, const struct device_id *who)
+{
+	struct folder *f = loop_folder_no(arg, no);
+
+	if (!f)
+		return ROLE_NONE;
+	host_lock(f->host);
+	const enum role role = node_role(host_node(f->host), who);
+
+	host_unlock(f->host);
+	loop_put(arg, f);
+	return role;
+}
+
+static bool on_relays(void *arg, uint32_t no, uint64_t *rate)
+{
+	struct folder *f = loop_folder_no(arg, no);
+
+	if (!f)
+		return false;
+	const struct host_policy policy = host_policy(f->host);
+
+	loop_put(arg, f);
+	*rate = policy.relay_rate;
+	return !policy.no_relay;
+}
+
+static bool on_invites(void *arg, uint32_t no)
+{
+	struct folder *f = loop_folder_no(arg, no);
+
+	if (!f)
+		return false;
+	const int64_t now = host_wall_ms(f->host);
+
+	host_lock(f->host);
+	const bool invites = node_invites(host_node(f->host), now);
+
+	host_unlock(f->host);
+	loop_put(arg, f);
+	return invites;
+}
+
+static void on_answered(void *arg, uint32_t no, const char *addr, enum circuit_reason reason)
+{
+	struct folder *f = loop_folder_no(arg, no);
+
+	if (!f)
+		return;
+	if (f->on_relay)
+		f->on_relay(f->join_arg, addr, reason);
+	loop_put(arg, f);
+}
+
+enum err loop_link_enable_circuits(struct loop *l)
+{
+	const struct circuit_ops ops = {.relay = {.arg = l, .role = on_role, .relays = on_relays},
+					.invites = on_invites,
+					.answered = on_answered};
+
+	return circuit_enable(l->link, &ops);
 }

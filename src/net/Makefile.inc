@@ -2,6 +2,9 @@
 libsys_a_SOURCES += \
 	src/net/budget.c src/net/budget.h \
 	src/net/bulk.c \
+	src/net/circuit.c src/net/circuit.h \
+	src/net/circuit_claim.c src/net/circuit_claim.h \
+	src/net/circuit_relay.c src/net/circuit_relay.h \
 	src/net/conduct.c src/net/conduct.h \
 	src/net/conn.c \
 	src/net/dial.c \

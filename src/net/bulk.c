@@ -36,7 +36,8 @@ static struct conn **vacancy(struct conn *s)
 {
 	const struct link *l = s->link;
 
-	if (s->state != CONN_UP || s->stranger || l->count > LINK_SESSIONS_MAX / 2)
+	if (s->state != CONN_UP || s->stranger || s->relay_only || s->route.path != LINK_DIRECT ||
+	    l->count > LINK_SESSIONS_MAX / 2)
 		return NULL;
 	for (unsigned k = 0; k < l->bulk_max; k++)
 		if (!s->bulks.at[k])

@@ -20,6 +20,7 @@
 #include "os/clock.h"
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define SAY_EVERY_MS 60000
 #define BATCHES_MAX 8 /* written in one go before others have their turn */
@@ -156,6 +157,8 @@ static void tell_down(struct conn *c, enum err why)
 {
 	struct link *l = c->link;
 
+	if (l->hooks && (c->announced || c->relay_only))
+		l->hooks->ended(c);
 	if (!c->announced)
 		return;
 	c->announced = false;
@@ -181,6 +184,11 @@ static void say_nonsense(struct conn *c, enum err why)
 		       "declined a connection from %s: it asks for a folder that is paused, still "
 		       "being opened, or not on this device",
 		       c->addr);
+		return;
+	}
+	if (why == ERR_VERSION) {
+		report(REPORT_INFO,
+		       "declined a connection from %s: it uses another protocol version", c->addr);
 		return;
 	}
 	report(REPORT_WARN,
@@ -262,10 +270,19 @@ struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *
 	return NULL;
 }
 
+struct keep *conn_find_keep(struct link *l, uint32_t folder, const struct device_id *who)
+{
+	for (struct keep *k = l->keeps; k; k = k->next)
+		if (k->folder == folder && memcmp(k->who.b, who->b, sizeof(who->b)) == 0)
+			return k;
+	return NULL;
+}
+
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who)
 {
 	for (struct conn *c = l->conns; c; c = c->next)
-		if (((c->state == CONN_UP && !c->probe.stalled) || c->state == CONN_DRAINING) &&
+		if (((c->state == CONN_UP && !c->probe.stalled && c->route.path != LINK_RELAYED) ||
+		     c->state == CONN_DRAINING) &&
 		    conn_is_with(c, folder, who))
 			return true;
 	return false;
@@ -462,10 +479,13 @@ static void report_features(struct conn *c, uint32_t features)
 {
 	const struct link_ops *ops = &c->link->ops;
 
-	if (!c->announced || c->features_reported)
+	if ((!c->announced && !c->relay_only) || c->features_reported)
 		return;
 	c->features_reported = true;
-	if (ops->features)
+	c->features = features;
+	if (c->link->hooks)
+		c->link->hooks->greeted(c);
+	if (c->announced && ops->features)
 		ops->features(ops->arg, c->id, features);
 }
 
@@ -527,9 +547,13 @@ static enum err frame_came(struct conn *c, uint8_t *sealed, size_t len)
 	} else if (c->session) {
 		return fail(ERR_MALFORMED); /* control has an order, so it has one way */
 	}
-	if (message.len && s->state == CONN_UP)
+	if (!message.len || s->state != CONN_UP)
+		return ERR_OK;
+	if (l->hooks && circuit_wire_is_type(message.at[0]))
+		e = l->hooks->message(s, message);
+	if (!e && !s->relay_only) /* the owner skips a circuit's messages, but charges for them */
 		l->ops.message(l->ops.arg, s->id, message);
-	return ERR_OK;
+	return e;
 }
 
 static bool is_paused(struct conn *c)
@@ -742,6 +766,32 @@ void conn_accept(struct listener *from)
 		conn_end(c, e);
 }
 
+void conn_adopt(struct link *l, int take_fd, const struct conn_route *route, bool initiator)
+{
+	struct keep *k = initiator ? conn_find_keep(l, route->folder, &route->peer) : NULL;
+	struct conn *c = k || !initiator ? conn_new(l, k, NULL, "") : NULL;
+
+	if (!c || uv_tcp_open(&c->tcp, take_fd)) {
+		(void)close(take_fd);
+		if (c)
+			conn_end(c, ERR_NOMEM);
+		return;
+	}
+	c->route = *route;
+	name_peer(c);
+	enum err e = start(c);
+
+	c->state = CONN_HELLO;
+	if (!e && initiator) {
+		c->joining = route->joining;
+		e = meet_write(c);
+	} else if (!e && !admit(c)) {
+		e = ERR_FULL;
+	}
+	if (e)
+		conn_end(c, e);
+}
+
 /* ---- what others left to do, and time ---- */
 
 void conn_dirty(struct conn *c)
@@ -792,6 +842,8 @@ static uint64_t dead_at(const struct conn *c)
 	const uint64_t since =
 		MIN(c->asked_ms ? c->asked_ms : UINT64_MAX, c->writing ? c->wrote_ms : UINT64_MAX);
 
+	if (c->dialled && c->stranger) /* an invited device asks to join at once */
+		return c->born_ms + c->link->times.half_open_ms;
 	if (c->expires_ms)
 		return c->expires_ms;
 	return since == UINT64_MAX ? since : since + c->link->times.dead_ms;

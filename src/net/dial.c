@@ -12,7 +12,7 @@
  * dialled at once, beside the rounds.
  *
  * I1  tries counts the dials and look-ups under way; no round begins while there are any
- * I2  no round begins while there is a session, unless it is stalled (probe.c)
+ * I2  no round begins while there is a session, unless it is stalled (probe.c) or relayed
  *
  * Loop thread only; called by link.c and conn.c.
  */
@@ -58,10 +58,11 @@ static struct keep *find(struct link *l, uint32_t folder, const struct device_id
 static void back_off(struct link *l, struct keep *k)
 {
 	const struct link_times *t = &l->times;
+	const struct conn *s = conn_find(l, k->folder, &k->who);
 	uint64_t half = k->wait_ms / 2;
 
 	k->next_ms = uv_now(l->loop) + half + rng_below(&l->rng, half + 1);
-	if (!conn_find(l, k->folder, &k->who)) /* reads may be waiting on a stalled session */
+	if (!s || !s->probe.stalled) /* reads may be waiting on a stalled session */
 		k->wait_ms = MIN(k->wait_ms * 2, (uint64_t)t->retry_max_ms);
 	link_arm(l, k->next_ms);
 }
@@ -227,7 +228,8 @@ static void dial_list(struct link *l, struct keep *k, const char *at, bool its_o
 {
 	unsigned count = 0;
 
-	while (*at && count < LINK_ADDRS_MAX) {
+	/* An invitation is short, and names its relays near the end. */
+	while (*at && (count < LINK_ADDRS_MAX || (its_own && k->joining))) {
 		char addr[LINK_ADDR_TEXT];
 		at += strspn(at, " ");
 		size_t len = strcspn(at, ",");
@@ -248,6 +250,8 @@ static void dial_list(struct link *l, struct keep *k, const char *at, bool its_o
 static void round_start(struct link *l, struct keep *k)
 {
 	k->again = false;
+	if (l->hooks)
+		l->hooks->round(l, k);
 	k->tries++; /* of this loop, lest a dial that fails at once ends the round */
 	dial_list(l, k, k->addrs, true);
 	if (l->also)

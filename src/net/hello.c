@@ -8,7 +8,8 @@
  *
  *	1  initiator	knock 16: MAC under the folder id over context and ephemeral key
  *	2  responder	device 32, certificate 64
- *	3  initiator	device 32, certificate 64, tag 32, flags u8 (1: joining, 2: bulk)
+ *	3  initiator	device 32, certificate 64, tag 32, flags u8 (1: joining, 2: bulk,
+ *			128 + n: no session, because the initiator speaks version n)
  *
  * The tag is a MAC under the folder id over context and the transcript so far, so it is bound to
  * this session and tells a stranger nothing.  That of a bulk connection is also over the hash of
@@ -22,6 +23,7 @@
 
 #define FLAG_JOINING 1
 #define FLAG_BULK 2
+#define FLAG_VERSION 0x80 /* the other bits are a version */
 #define SUITE 1
 
 static const char knock_context[] = "peerfs knock";
@@ -45,18 +47,25 @@ enum err hello_self_init(struct hello_self *s, const struct sign_pair *device)
 	if (e)
 		return e;
 	s->device = device->pub;
+	s->version = WIRE_VERSION;
 	cert_bytes(s->noise.pub, text);
 	sign_make(device, BYTES_OF(text), s->cert);
 	return ERR_OK;
 }
 
-void hello_init(struct hello *h, const struct hello_self *self, bool initiator,
-		const uint8_t e_secret[32])
+static void init_version(struct hello *h, const struct hello_self *self, bool initiator,
+			 const uint8_t e_secret[32], uint8_t version)
 {
-	static const uint8_t prologue[] = {'p', 'e', 'e', 'r', 'f', 's', WIRE_VERSION, SUITE};
+	const uint8_t prologue[] = {'p', 'e', 'e', 'r', 'f', 's', version, SUITE};
 
 	*h = (struct hello){.self = self};
 	noise_init(&h->noise, initiator, BYTES_OF(prologue), &self->noise, e_secret);
+}
+
+void hello_init(struct hello *h, const struct hello_self *self, bool initiator,
+		const uint8_t e_secret[32])
+{
+	init_version(h, self, initiator, e_secret, self->version);
 }
 
 void hello_attach(struct hello *h, const uint8_t session[NOISE_HASH])
@@ -152,6 +161,8 @@ enum err hello_write(struct hello *h, const struct folder_id *folder, bool joini
 		tag_of(h, folder, h->bulk ? h->session : NULL, &tag);
 		memcpy(payload + len, tag.b, HASH_LEN);
 		payload[len + HASH_LEN] = (joining ? FLAG_JOINING : 0) | (h->bulk ? FLAG_BULK : 0);
+		if (h->other_version)
+			payload[len + HASH_LEN] = FLAG_VERSION | h->self->version;
 		len += HASH_LEN + 1;
 	}
 	size_t sealed = length_of(step);
@@ -185,6 +196,10 @@ static enum err payload_read(struct hello *h, int step, struct bytes payload)
 	if (step == 2) {
 		rd_copy(&r, h->tag.b, HASH_LEN);
 		uint8_t flags = rd_u8(&r);
+		if (flags > FLAG_VERSION && flags - FLAG_VERSION != h->self->version) {
+			h->other_version = (uint8_t)(flags - FLAG_VERSION);
+			flags = 0;
+		}
 		if (flags && flags != FLAG_JOINING && flags != FLAG_BULK)
 			return fail(ERR_MALFORMED);
 		h->joining = flags & FLAG_JOINING;
@@ -210,6 +225,28 @@ enum err hello_read(struct hello *h, struct bytes message)
 		memcpy(h->bound, h->noise.h, NOISE_HASH);
 	wr_fini(&payload);
 	return e;
+}
+
+/* The first message does not depend on the prologue, so the handshake can be replayed with others.
+ */
+uint8_t hello_find_version(struct hello *h, const struct folder_id *folder, struct bytes second)
+{
+	uint8_t e_secret[sizeof(h->noise.e_secret)], found = 0;
+	struct wr first = {0};
+
+	memcpy(e_secret, h->noise.e_secret, sizeof(e_secret));
+	for (uint8_t version = 1; !found && version <= HELLO_VERSIONS_TRIED; version++) {
+		if (version == h->self->version)
+			continue;
+		init_version(h, h->self, true, e_secret, version);
+		wr_reset(&first);
+		if (!hello_write(h, folder, false, &first) && !hello_read(h, second))
+			found = version;
+	}
+	explicit_bzero(e_secret, sizeof(e_secret));
+	wr_fini(&first);
+	h->other_version = found;
+	return found;
 }
 
 struct hello *hello_free(struct hello *h)

@@ -18,11 +18,13 @@
 #define HELLO_SECOND (32 + 32 + NOISE_TAG + 32 + SIG_LEN + NOISE_TAG)
 #define HELLO_THIRD (32 + NOISE_TAG + 32 + SIG_LEN + HASH_LEN + 1 + NOISE_TAG)
 #define HELLO_MAX 256
+#define HELLO_VERSIONS_TRIED 16
 
 struct hello_self { /* made once for a device */
 	struct device_id device;
 	struct noise_key noise;
 	uint8_t cert[SIG_LEN];
+	uint8_t version; /* WIRE_VERSION, except in tests */
 };
 enum err hello_self_init(struct hello_self *s, const struct sign_pair *device) MUST_USE;
 
@@ -33,6 +35,7 @@ struct hello {
 	struct device_id peer; /* set by reading the second or third message */
 	struct hash tag; /* the folder the initiator names */
 	bool joining, bulk; /* the flags of the third message; never both */
+	uint8_t other_version; /* the peer's, if the third message only reports it; or 0 */
 	uint8_t session[NOISE_HASH]; /* of hello_attach() */
 };
 /* e_secret: 32 fresh random bytes. */
@@ -49,6 +52,12 @@ enum err hello_write(struct hello *h, const struct folder_id *folder, bool joini
 bool hello_knocks(struct bytes first, const struct folder_id *folder);
 /* ERR_MALFORMED, ERR_FORGED: the peer is not who it says it is, or speaks another version. */
 enum err hello_read(struct hello *h, struct bytes message) MUST_USE;
+/*
+ * Find the version of a responder whose second message hello_read() has refused.  Returns 0 if none
+ * up to HELLO_VERSIONS_TRIED fits.  Otherwise h->peer is set, and the next hello_write() tells the
+ * responder this device's version.  No session may follow.
+ */
+uint8_t hello_find_version(struct hello *h, const struct folder_id *folder, struct bytes second);
 /* Whether the initiator named this folder; after the third message. */
 bool hello_names(const struct hello *h, const struct folder_id *folder);
 /* Whether it asked for a bulk connection of that folder's session of that hash; likewise. */

@@ -272,6 +272,8 @@ void link_free(struct link *l, void (*done)(void *arg), void *arg)
 	l->freed_arg = arg;
 	while (l->conns)
 		conn_end(l->conns, ERR_CLOSED);
+	if (l->hooks)
+		l->hooks->free(l);
 	dial_free(l);
 	discover_free(l->discover);
 	l->discover = NULL;
@@ -340,6 +342,8 @@ static enum err listen_on(struct link *l, const struct sockaddr *to, uint16_t *p
 	enum err e = bind_and_listen(s, to, port);
 	if (e)
 		uv_close((uv_handle_t *)&s->tcp, on_listener_closed);
+	else
+		l->port = *port;
 	return e;
 }
 
@@ -538,7 +542,7 @@ enum err link_send(struct link *l, uint64_t session, enum link_class class, uint
 	struct conn *c = session_of(l, session);
 	enum err e = has_room(l, c, len, &wake);
 	if (!e) {
-		if (take_message[0] != WIRE_REFUSE)
+		if (take_message[0] != WIRE_REFUSE && !circuit_wire_is_type(take_message[0]))
 			c->stranger = false;
 		atomic_fetch_add_explicit(&c->queued, len, memory_order_relaxed);
 		flow_push(&c->inbox[class], i);

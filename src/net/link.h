@@ -53,6 +53,11 @@
 #define LINK_ADDRS_MAX 8 /* tried at once for one device */
 
 enum link_class { LINK_CONTROL = 0, LINK_BULK = 1 };
+enum link_path {
+	LINK_DIRECT, /* one device has dialled the other */
+	LINK_PUNCHED, /* both have dialled at once, through their routers */
+	LINK_RELAYED, /* a third device copies the bytes: circuit.h */
+};
 struct link;
 struct link_up { /* a session that has come up; borrowed for the call */
 	uint64_t session;
@@ -61,6 +66,8 @@ struct link_up { /* a session that has come up; borrowed for the call */
 	bool dialled, joining;
 	uint8_t hash[NOISE_HASH]; /* the session's, the same on both sides */
 	const char *addr;
+	enum link_path path;
+	struct device_id relay; /* unless the path is LINK_DIRECT */
 };
 struct link_ops {
 	void *arg;
@@ -82,6 +89,10 @@ struct link_ops {
 	/* Report the peer's features (codec/features.h) once for a session, after up() and before
 	 * its first CONTROL message.  The first release has none.  May be NULL. */
 	void (*features)(void *arg, uint64_t session, uint32_t features);
+	/* Report a device that has proved its identity but speaks another version of the protocol.
+	 * It need not be a member.  May be NULL. */
+	void (*other_version)(void *arg, uint32_t folder, const struct device_id *who,
+			      uint8_t version);
 };
 enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct link_ops *ops,
 		  struct link **ret) MUST_USE;
@@ -106,7 +117,8 @@ void link_folder_gone(struct link *l, uint32_t no); /* ends its sessions and dia
 /* Keep a session with that device of that folder: dial its addresses (comma list), retrying with
  * jittered back-off from LINK_RETRY_MIN_MS to LINK_RETRY_MAX_MS until link_forget().  Called again:
  * the addresses and the flag are replaced, and dialled at once if they differ.  who may
- * be LINK_ANYBODY: whoever answers there and knows the folder. */
+ * be LINK_ANYBODY: whoever answers there and knows the folder.  With circuits, LINK_ANYBODY and
+ * joining together invite the device that answers to join. */
 #define LINK_ANYBODY ((struct device_id){{0}})
 enum err link_keep(struct link *l, uint32_t folder, const struct device_id *who, const char *addrs,
 		   bool joining) MUST_USE;

@@ -9,6 +9,7 @@
 #define LINK_IMPL_H
 
 #include "base/rng.h"
+#include "codec/circuit_wire.h"
 #include "net/budget.h"
 #include "net/flow.h"
 #include "net/hello.h"
@@ -55,6 +56,28 @@ struct probe { /* of a session; a time of 0 means never */
 	bool stalled;
 };
 
+struct conn_route { /* how a connection came about; zeroed for LINK_DIRECT */
+	enum link_path path;
+	uint32_t folder;
+	struct device_id relay, peer; /* the handshake must prove the peer that the relay named */
+	bool joining; /* the circuit is a joiner's */
+};
+
+struct conn_circuits { /* of a session; it belongs to the circuit modules */
+	bool is_relay, is_helper; /* the peer may be asked for circuits; its role */
+	uint64_t calls_ms, tickets_ms; /* rate limits of these messages from the peer */
+	uint64_t punch_ms; /* when to try hole punching next, or 0 */
+	unsigned punches; /* attempts so far */
+};
+
+struct keep_call { /* it belongs to circuit.c */
+	uint64_t due_ms; /* when to ask the next relay, or 0 */
+	uint64_t rest_ms; /* ordinary rounds start no calls until then */
+	uint64_t asked; /* the session of the relay that was asked last, or 0 */
+	unsigned turn; /* relays asked so far */
+	bool postponed; /* once, for a handshake */
+};
+
 struct keep;
 struct conn { /* a session's control connection, which stands for it, or one for its bulk */
 	struct conn *next, *prev; /* link.conns, oldest first */
@@ -70,6 +93,11 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	struct bulk bulk;
 	struct bulks bulks;
 	struct probe probe;
+	struct conn_route route;
+	struct conn_circuits circuits;
+	bool relay_only; /* a joiner's session with another device than its inviter; not announced
+			  */
+	uint32_t features; /* of the peer */
 	uint8_t hash[NOISE_HASH]; /* of its handshake, once it is up */
 	char addr[LINK_ADDR_TEXT];
 	struct budget_source from;
@@ -118,6 +146,7 @@ struct keep { /* a device we want a session with */
 	unsigned tries; /* dials and look-ups under way */
 	uint64_t next_ms, wait_ms; /* when to dial next; the back-off */
 	uint64_t found_ms; /* a bucket, for dials because of beacons */
+	struct keep_call call;
 };
 
 struct resolve { /* a host name being looked up */
@@ -143,6 +172,16 @@ struct command { /* a call from any thread, carried out on the loop's */
 	bool joining;
 };
 
+struct link_hooks { /* calls from the transport into circuit.c; none ends a connection */
+	void (*round)(struct link *l, struct keep *k); /* a round of dials begins */
+	bool (*is_member)(const struct conn *c);
+	void (*greeted)(struct conn *c); /* the features of a session are known */
+	void (*ended)(struct conn *c); /* a session is closed or gone; it may be repeated */
+	enum err (*message)(struct conn *c, struct bytes message); /* of a circuit type */
+	void (*claim)(struct conn *c, const uint8_t *ticket); /* in place of a handshake */
+	void (*free)(struct link *l); /* after the last connection has ended */
+};
+
 struct link {
 	uv_loop_t *loop;
 	pthread_t thread;
@@ -163,6 +202,9 @@ struct link {
 	struct resolve *resolving;
 	char *also; /* link_try_also(); owned; NULL: none */
 	struct discover *discover; /* NULL: no beacons */
+	const struct link_hooks *hooks; /* NULL without circuit_enable() */
+	struct circuits *circuits;
+	uint16_t port; /* of the last listener */
 	unsigned count, half_open, handles; /* conns in slots; of those; of libuv */
 	unsigned corked; /* > 0: flush at the end of the batch */
 	uint8_t *spare; /* one batch buffer that no conn uses */
@@ -207,6 +249,8 @@ static inline struct conn *conn_session(struct conn *c)
 }
 void conn_accept(struct listener *from);
 void conn_dial(struct conn *c, const struct sockaddr *to);
+/* Start a handshake on a connected socket, which is taken.  An initiator needs a keep. */
+void conn_adopt(struct link *l, int take_fd, const struct conn_route *route, bool initiator);
 /* Loop's thread, not inside a call of the owner's: end it, telling the owner what it must know. */
 void conn_end(struct conn *c, enum err why);
 /* Where no callback may be made: the loop ends it as soon as it is back at its top. */
@@ -227,7 +271,9 @@ void conn_report_instance(struct conn *c);
 /* Whether it is, or is to be, the control connection with that device about that folder. */
 bool conn_is_with(const struct conn *c, uint32_t folder, const struct device_id *who);
 struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *who); /* up */
-/* Up and not stalled, or still delivering: a dial would make the peer give that session up. */
+struct keep *conn_find_keep(struct link *l, uint32_t folder, const struct device_id *who);
+/* Return true if there is no reason to dial: a session is up, not stalled and not relayed, or is
+ * still delivering.  A dial would make the peer give that session up. */
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who);
 
 /* ---- bulk.c: but for bulk_tick(), none makes a callback ---- */

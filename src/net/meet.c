@@ -11,6 +11,7 @@
  *  - the lower one refuses a connection that it accepted before a session it dialled itself came
  *    up, since the third message may then be of a dial that its sender has given up;
  *  - any other session that was there is replaced: its other end would not dial if it still had it.
+ * A relayed connection loses against any other, both as a session and in a simultaneous open.
  * A bulk connection has the same handshake and none of these rules: bulk.c says if it may stay.
  *
  * Loop thread; called by conn.c.
@@ -61,7 +62,14 @@ enum err meet_write(struct conn *c)
 	return e;
 }
 
-/* A session is there: our own dials to that device are superfluous. */
+/* A joiner's circuit does not count: it is short-lived, and a second session would not join again.
+ */
+static bool is_relayed(const struct conn *c)
+{
+	return c->route.path == LINK_RELAYED && !c->route.joining;
+}
+
+/* A session is there: our own dials to that device are superfluous, unless they are better. */
 static void give_up_dials(struct conn *c)
 {
 	struct link *l = c->link;
@@ -70,7 +78,7 @@ static void give_up_dials(struct conn *c)
 	for (struct conn *o = l->conns; o; o = next) {
 		next = o->next;
 		bool dial = o->dialled && o->state < CONN_UP && conn_is_with(o, c->folder, &c->who);
-		if (dial && o != c)
+		if (dial && o != c && (is_relayed(o) || !is_relayed(c)))
 			conn_end(o, ERR_OK);
 	}
 }
@@ -137,7 +145,7 @@ static enum err come_up(struct conn *c)
 	if (c->session)
 		return come_up_bulk(c);
 	c->out.features = l->features;
-	c->announced = true;
+	c->announced = !c->relay_only;
 	pthread_mutex_lock(&l->lock);
 	c->open = true;
 	pthread_mutex_unlock(&l->lock);
@@ -147,13 +155,19 @@ static enum err come_up(struct conn *c)
 		dial_over(l, k, c->addr, ERR_OK);
 	give_up_dials(c);
 	link_arm(l, c->born_ms + MIN(l->times.keepalive_ms, l->times.dead_ms));
+	if (c->dialled && c->stranger)
+		link_arm(l, c->born_ms + l->times.half_open_ms);
 	conn_flush(c);
+	if (c->relay_only)
+		return ERR_OK;
 	struct link_up up = {.session = c->id,
 			     .folder = c->folder,
 			     .who = c->who,
 			     .dialled = c->dialled,
 			     .joining = c->joining,
-			     .addr = c->addr};
+			     .addr = c->addr,
+			     .path = c->route.path,
+			     .relay = c->route.relay};
 	memcpy(up.hash, c->hash, sizeof(up.hash));
 	l->ops.up(l->ops.arg, &up);
 	return ERR_OK;
@@ -164,22 +178,48 @@ static bool lower(const struct link *l, const struct device_id *than)
 	return memcmp(l->self.device.b, than->b, sizeof(than->b)) < 0;
 }
 
+/* Return true if a connection wins against an accepted one that began at about the same time. */
+static bool outranks(const struct conn *own, const struct conn *accepted)
+{
+	if (is_relayed(own) != is_relayed(accepted))
+		return is_relayed(accepted);
+	return own->dialled && lower(own->link, &accepted->who);
+}
+
 /* The accepting side's decision, see above: whether to go on with c. */
 static bool settle(struct conn *c)
 {
 	struct link *l = c->link;
 	struct conn *old = conn_find(l, c->folder, &c->who);
 
-	if (old && old->dialled && lower(l, &c->who) && c->born_ms <= old->born_ms)
+	if (old && c->born_ms <= old->born_ms && outranks(old, c))
 		return false;
 	for (struct conn *o = l->conns; o; o = o->next) {
 		bool crossing = o->state == CONN_WAITING && conn_is_with(o, c->folder, &c->who);
-		if (crossing && lower(l, &c->who))
+		if (crossing && outranks(o, c))
 			return false;
 	}
 	if (old)
 		conn_end(old, ERR_CLOSED);
 	return true;
+}
+
+/* Return true if a circuit carries the session that its relay announced and limits it for. */
+static bool fits_route(const struct conn *c)
+{
+	const struct conn_route *r = &c->route;
+
+	return r->path == LINK_DIRECT ||
+	       (conn_is_with(c, r->folder, &r->peer) && c->joining == r->joining);
+}
+
+static enum err report_version(const struct conn *c, uint8_t version)
+{
+	const struct link_ops *ops = &c->link->ops;
+
+	if (ops->other_version)
+		ops->other_version(ops->arg, c->folder, &c->hello->peer, version);
+	return fail(ERR_VERSION);
 }
 
 /* Whether the device that has dialled gets a session. */
@@ -201,6 +241,10 @@ static enum err let_in(struct conn *c)
 	pthread_mutex_unlock(&l->lock);
 	if (!found)
 		return fail(ERR_REFUSED);
+	if (c->hello->other_version)
+		return report_version(c, c->hello->other_version);
+	if (!fits_route(c))
+		return fail(ERR_REFUSED);
 	uint32_t folder = c->folder;
 	if (!l->ops.authorise(l->ops.arg, folder, &c->who, c->joining))
 		return fail(ERR_REFUSED);
@@ -212,11 +256,51 @@ static enum err third_came(struct conn *c)
 	uint8_t hash[NOISE_HASH];
 
 	c->who = c->hello->peer;
-	enum err e = c->hello->bulk ? bulk_attach(c) : let_in(c);
+	enum err e = c->hello->bulk && c->route.path == LINK_DIRECT ? bulk_attach(c) : let_in(c);
 	if (e)
 		return e;
 	noise_split(&c->hello->noise, &c->out.cipher, &c->in.cipher, hash);
 	return come_up(c);
+}
+
+/* Decide what a dial is for, now that it is known which device has answered. */
+static enum err identify(struct conn *c)
+{
+	const struct link *l = c->link;
+	const struct device_id *peer = &c->hello->peer;
+	const bool anybody = memcmp(&c->who, &LINK_ANYBODY, sizeof(c->who)) == 0;
+	const bool any_will_do = l->hooks && c->joining && c->route.path == LINK_DIRECT &&
+				 memcmp(peer, &l->self.device, sizeof(*peer)) != 0;
+
+	if (c->joining && c->keep && !c->keep->joining)
+		return fail(ERR_CANCELED); /* this device has joined meanwhile */
+	if (memcmp(peer, &c->who, sizeof(*peer)) == 0)
+		return ERR_OK;
+	if (c->joining ? !any_will_do : !anybody)
+		return fail(ERR_FORGED); /* not the device we want */
+	c->who = *peer;
+	if (c->joining && anybody) {
+		c->joining = !l->hooks->is_member(c);
+		c->stranger = c->joining;
+	} else {
+		c->relay_only = c->joining;
+	}
+	return ERR_OK;
+}
+
+/* After a second message that did not decrypt: if the reason is the version, tell both sides. */
+static enum err check_version(struct conn *c, struct bytes message)
+{
+	struct folder_id id;
+
+	if (!link_folder_id(c->link, c->folder, &id))
+		return fail(ERR_CANCELED);
+	const uint8_t version = hello_find_version(c->hello, &id, message);
+
+	if (!version)
+		return fail(ERR_FORGED);
+	(void)!meet_write(c);
+	return report_version(c, version);
 }
 
 static enum err second_came(struct conn *c)
@@ -224,15 +308,16 @@ static enum err second_came(struct conn *c)
 	struct link *l = c->link;
 	uint8_t hash[NOISE_HASH];
 
-	if (memcmp(c->who.b, LINK_ANYBODY.b, sizeof(c->who.b)) == 0)
-		c->who = c->hello->peer;
-	if (memcmp(c->hello->peer.b, c->who.b, sizeof(c->who.b)) != 0)
-		return fail(ERR_FORGED); /* not the device we want */
+	enum err e = identify(c);
+
+	if (e)
+		return e;
 	for (struct conn *o = l->conns; o && !c->session; o = o->next)
 		if (o != c && (o->state == CONN_UP || o->state == CONN_WAITING) &&
-		    conn_is_with(o, c->folder, &c->who) && !probe_confirm_stall(o))
+		    conn_is_with(o, c->folder, &c->who) && (is_relayed(c) || !is_relayed(o)) &&
+		    !probe_confirm_stall(o))
 			return fail(ERR_EXIST); /* another way to it was faster */
-	enum err e = meet_write(c);
+	e = meet_write(c);
 	if (e)
 		return e;
 	noise_split(&c->hello->noise, &c->out.cipher, &c->in.cipher, hash);
@@ -254,6 +339,12 @@ static bool knocks(struct conn *c, struct bytes message)
 /* A knock can be overheard and played again, and a device that was removed can make more. */
 static enum err first_came(struct conn *c, struct bytes message)
 {
+	const uint8_t *ticket = circuit_wire_get_claim(message);
+
+	if (ticket && c->link->hooks && c->route.path == LINK_DIRECT) {
+		c->link->hooks->claim(c, ticket);
+		return ERR_CANCELED; /* the relay has its own descriptor, if the ticket is valid */
+	}
 	if (!knocks(c, message))
 		return fail(ERR_REFUSED); /* a stranger: not even an answer */
 	if (!budget_take(&c->link->handshakes, &c->from, uv_now(c->link->loop)))
@@ -266,6 +357,8 @@ enum err meet_came(struct conn *c, struct bytes message)
 	enum err e = c->hello ? ERR_OK : first_came(c, message);
 	if (!e)
 		e = hello_read(c->hello, message);
+	if (e == ERR_FORGED && c->dialled && !c->session)
+		return check_version(c, message);
 	if (e)
 		return e;
 	if (c->dialled)
@@ -292,9 +385,9 @@ enum err meet_first_frame(struct conn *c, size_t at, size_t len)
 		e = fail(ERR_MALFORMED);
 	if (e)
 		return e;
-	struct conn *stalled = c->session ? NULL : conn_find(c->link, c->folder, &c->who);
-	if (stalled)
-		conn_end(stalled, ERR_CLOSED);
+	struct conn *old = c->session ? NULL : conn_find(c->link, c->folder, &c->who);
+	if (old) /* stalled or relayed */
+		conn_end(old, ERR_CLOSED);
 	e = come_up(c);
 	if (!e && c->pings)
 		conn_report_instance(c);

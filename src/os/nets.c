@@ -132,3 +132,14 @@ void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT])
 		(void)snprintf(ret, NETS_ADDR_TEXT, "%s:%u", host, ntohs(four.sin_port));
 	}
 }
+
+bool nets_first_public(const char *list, char *ret, size_t size)
+{
+	for (const char *at = list; *(at += strspn(at, ", ")); at += strcspn(at, ", ")) {
+		const int len = snprintf(ret, size, "%.*s", (int)strcspn(at, ", "), at);
+
+		if ((size_t)len < size && !nets_is_private(ret))
+			return true;
+	}
+	return false;
+}

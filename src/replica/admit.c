@@ -113,6 +113,33 @@ enum err admit_invite(struct step *s, struct roster *r, const struct device_id *
 	return roster_role(r, self) == ROLE_ADMIN ? token_keep(s, &t) : fail(ERR_REFUSED);
 }
 
+struct searching {
+	const struct roster *r;
+	int64_t wall_ms;
+};
+
+static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
+{
+	const struct searching *s = arg;
+	struct hash token;
+	struct token t;
+	bool gone = false;
+
+	(void)key;
+	if (token_decode(row, &t) || t.role == ROLE_NONE || s->wall_ms > t.expires_ms)
+		return ERR_OK;
+	hash_blake(BYTES_OF(t.secret), &token);
+	return roster_token_uses(s->r, &token, &gone) < t.uses && !gone ? ERR_EXIST : ERR_OK;
+}
+
+bool admit_has_open_invitation(struct kv *kv, const struct roster *r, int64_t wall_ms)
+{
+	static const uint8_t tokens[] = {TABLE_STATE, STATE_INVITATION};
+
+	return kv_each(kv, BYTES_OF(tokens), stop_if_open, &(struct searching){r, wall_ms}) ==
+	       ERR_EXIST;
+}
+
 static enum err refuse(struct step *s, const struct peer *to, enum refuse_code code,
 		       const char *text)
 {

@@ -13,6 +13,8 @@
 /* Remember an invitation, or revoke all (EV_INVITE).  ERR_REFUSED: only admins invite. */
 enum err admit_invite(struct step *s, struct roster *r, const struct device_id *self,
 		      struct event *ev) MUST_USE;
+/* Return true if an invitation of this device is not used up, revoked or expired. */
+bool admit_has_open_invitation(struct kv *kv, const struct roster *r, int64_t wall_ms);
 /* The record that makes the key of a recovery sheet an admin, to be added by the caller.
  * ERR_REFUSED; ERR_EXIST: that key is or was a member's; ERR_FULL; those of seal_box(). */
 enum err admit_sheet(struct step *s, struct roster *r, const struct device_id *sheet,

@@ -183,8 +183,13 @@ void node_secrets(struct node *n, void (*show)(const void *at, size_t len));
 bool node_key_exposed(struct node *n);
 
 enum role node_role(struct node *n, const struct device_id *d); /* ROLE_NONE: no member */
+/* Copy the current name of a device that is or was a member, or else "". */
+void node_display_name(struct node *n, const struct device_id *d, char name[MEMBER_NAME_MAX + 1]);
+bool node_has_member_session(struct node *n); /* one that has been greeted */
 bool node_knows(struct node *n, const struct device_id *d); /* it is or was a member */
 bool node_is_member(struct node *n); /* this device is in the roster, with keys or as a helper */
+/* Return true if this device is an admin and one of its invitations can still be used. */
+bool node_invites(struct node *n, int64_t wall_ms);
 bool node_may_write(struct node *n); /* else operations get ERR_ROFS */
 bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);
 

@@ -265,6 +265,24 @@ uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max)
 	return count;
 }
 
+void node_display_name(struct node *n, const struct device_id *d, char name[MEMBER_NAME_MAX + 1])
+{
+	const struct roster_member *m = roster_find(n->roster, d);
+
+	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", m ? m->name : "");
+}
+
+bool node_has_member_session(struct node *n)
+{
+	return spread_listening(n->spread);
+}
+
+bool node_invites(struct node *n, int64_t wall_ms)
+{
+	return roster_role(n->roster, &n->config.device.pub) == ROLE_ADMIN &&
+	       admit_has_open_invitation(n->kv, n->roster, wall_ms);
+}
+
 bool node_is_written(struct node *n, struct inode_id inode)
 {
 	return content_is_written(n->content, inode);

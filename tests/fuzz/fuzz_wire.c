@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_wire.c - any bytes are a message or are refused; a message re-encodes to the same bytes */
 #include "codec/block_filter.h"
+#include "codec/circuit_wire.h"
 #include "codec/wire.h"
 #include <stdlib.h>
 
@@ -20,11 +21,36 @@ static void use_list(const struct wire_list *list)
 	block_filter_fini(&f);
 }
 
+/* Try the input as each format of a circuit. */
+static void try_circuit(struct bytes input)
+{
+	const uint8_t *ticket = circuit_wire_get_claim(input);
+	uint8_t again[CIRCUIT_CLAIM_LEN];
+	struct circuit_message m;
+	struct circuit_ready ready;
+	struct wr w = {0};
+
+	if (ticket) {
+		circuit_wire_put_claim(ticket, again);
+		assert(memcmp(again + 2, input.at, input.len) == 0);
+	}
+	if (input.len == CIRCUIT_READY_LEN && !circuit_wire_get_ready(input.at, &ready)) {
+		circuit_wire_put_ready(&ready, again);
+		assert(memcmp(again, input.at, input.len) == 0);
+	}
+	if (circuit_wire_decode(input, &m))
+		return;
+	circuit_wire_encode(&w, &m);
+	assert(bytes_equal(wr_view(&w), input));
+	wr_fini(&w);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct wire_message m;
 	struct wr w = {0};
 
+	try_circuit((struct bytes){data, size});
 	if (wire_decode((struct bytes){data, size}, &m))
 		return 0;
 	wire_encode(&w, &m);

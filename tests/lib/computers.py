@@ -9,13 +9,17 @@ import shlex
 import machine
 from devices import write
 from machine import sh
+from network import Router, switch
 from terminal import Terminal
 
 UID = 41000
 HOME = "/home/alice"
 ADDRESSES = {"desktop": "192.168.1.10", "laptop": "192.168.1.11", "nas": "192.168.1.12",
              "server": "192.168.1.13", "spare": "192.168.1.14"}
+# The team has a public server, and two users who are each behind a router.
+TEAM = {"vps": "198.51.100.10", "ann": "192.168.1.2", "bob": "192.168.2.2"}
 HOSTS = f"""{ADDRESSES["desktop"]} home.example.org
+{TEAM["vps"]} vps.example.org
 {ADDRESSES["server"]} server.example.org
 {ADDRESSES["nas"]} nas"""
 # /mnt is on a real disk, because "store move" refuses tmpfs.
@@ -25,38 +29,41 @@ ip link set eth0 addrgenmode none
 ip address add $2/24 broadcast + dev eth0
 ip link set eth0 up
 echo '{HOSTS}' >>/etc/hosts
-echo alice:x:{UID}:{UID}::{HOME}:/bin/sh >>/etc/passwd
-echo alice:x:{UID}: >>/etc/group
+echo $4:x:{UID}:{UID}::/home/$4:/bin/sh >>/etc/passwd
+echo $4:x:{UID}: >>/etc/group
 mknod -m 666 /dev/tty c 5 0
 cp {machine.UNITS}/default.target {machine.UNITS}/multi-user.target
 mount --bind "$3" /mnt
 mount -o remount,bind,rw /mnt
 chmod 755 /mnt
-install -d -o alice -g alice {HOME} /mnt/big /mnt/usb /mnt/backup
+install -d -o $4 -g $4 /home/$4 /mnt/big /mnt/usb /mnt/backup
 mount -t tmpfs tmpfs /mnt/backup
 mount -t tmpfs tmpfs /var/tmp
 """
 
 
 class Computer:
-    """A running machine with the user alice.  All computers have the same disk on /mnt."""
+    """A running machine with one user.  All computers have the same disk on /mnt."""
 
-    def __init__(self, name, init, disk):
+    def __init__(self, name, init, disk, lan="lan"):
+        user = name if name in TEAM else "alice"
         self.root = f"/proc/{init}/root"
         self.enter = ["nsenter", "-t", str(init), "-m", "-n", "-p", "-u", "-i"]
-        self.environ = {"HOME": HOME, "PATH": machine.PATH, "LANG": "C.UTF-8", "TZ": "UTC",
+        self.environ = {"HOME": f"/home/{user}", "PATH": machine.PATH, "LANG": "C.UTF-8",
+                        "TZ": "UTC",
                         "XDG_RUNTIME_DIR": f"/run/user/{UID}", "ASAN_OPTIONS": machine.SANITIZERS}
         sh(*f"ip link add {name} type veth peer name eth0 netns {init}".split())
-        sh(*f"ip link set {name} master lan up".split())
-        sh(*self.enter, "sh", "-ec", SETUP, "setup", name, ADDRESSES[name], disk)
+        sh(*f"ip link set {name} master {lan} up".split())
+        address = (ADDRESSES | TEAM)[name]
+        sh(*self.enter, "sh", "-ec", SETUP, "setup", name, address, disk, user)
         sh(*self.enter, "systemctl", "start", f"user@{UID}")
 
     def command(self, *words):
-        """Return the command that runs these words as alice, or as root if the first is "sudo"."""
+        """Return the command that runs these words as the user, or as root after "sudo"."""
         if words[0] == "sudo":
             return [*self.enter, *words[1:]]
         return [*self.enter, "setpriv", f"--reuid={UID}", f"--regid={UID}", "--clear-groups",
-                "env", "-C", HOME, *words]
+                "env", "-C", self.environ["HOME"], *words]
 
     def start(self, line):
         """Start a command line on a terminal."""
@@ -83,3 +90,17 @@ def network(disk):
     with contextlib.ExitStack() as stack:
         yield {name: Computer(name, stack.enter_context(machine.booted(systemd=True)), disk)
                for name in ADDRESSES}
+
+
+@contextlib.contextmanager
+def internet(disk):
+    """Boot the team's computers, and yield them by name."""
+    public = switch()
+    routers = {"ann": Router("192.168.1.1"), "bob": Router("192.168.2.1")}
+    with contextlib.ExitStack() as stack:
+        team = {name: Computer(name, stack.enter_context(machine.booted(systemd=True)), disk,
+                               routers[name].lan if name in routers else public) for name in TEAM}
+        for number, (name, router) in enumerate(routers.items(), 1):
+            router.plug(public, f"198.51.100.{number}")
+            sh(*team[name].enter, *f"ip route add default via 192.168.{number}.1".split())
+        yield team

@@ -89,6 +89,16 @@ static void on_features(void *arg, uint64_t session, uint32_t features)
 	s->messages_before_features = s->messages;
 }
 
+static void on_other_version(void *arg, uint32_t folder, const struct device_id *who,
+			     uint8_t version)
+{
+	struct side *s = arg;
+
+	assert_int_equal(folder, s->folder);
+	s->other_who = *who;
+	s->other_version = version;
+}
+
 static void on_down(void *arg, uint64_t session, enum err why)
 {
 	struct side *s = arg;
@@ -121,8 +131,14 @@ static void on_beat(uv_timer_t *t)
 void world_start(struct world *w, struct side *s, uint8_t seed_byte, uint32_t folder)
 {
 	uint8_t seed[32];
-	const struct link_ops ops = {s,       on_authorise, on_up, on_message,
-				     on_down, on_failed,    NULL,  on_features};
+	const struct link_ops ops = {.arg = s,
+				     .authorise = on_authorise,
+				     .up = on_up,
+				     .message = on_message,
+				     .down = on_down,
+				     .dial_failed = on_failed,
+				     .features = on_features,
+				     .other_version = on_other_version};
 
 	memset(seed, seed_byte, sizeof(seed));
 	sign_pair_init(&s->pair, seed);

@@ -38,6 +38,8 @@ struct side { /* one device: what its owner has been told */
 	int feature_reports;
 	uint32_t features; /* of the peer, as last reported */
 	uint64_t messages_before_features;
+	struct device_id other_who; /* of other_version(), like the next */
+	uint8_t other_version;
 };
 
 struct world {

@@ -98,3 +98,18 @@ class Router(Host):
         self.ip("link set lan up")
         self.call("sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward")
         self.call("nft", self.RULES)
+
+
+class RandomRouter(Router):
+    """A router that gives each connection a random public port, which defeats hole punching."""
+
+    RULES = Router.RULES.replace("masquerade", "masquerade fully-random")
+
+
+def put_at_home(machine, kind, internet, number):
+    """Put a machine on 192.168.NUMBER.0/24, behind a new router at 198.51.100.NUMBER."""
+    machine.router = kind(f"192.168.{number}.1")
+    machine.router.plug(internet, f"198.51.100.{number}")
+    machine.plug(machine.router.lan, f"192.168.{number}.2")
+    machine.ip(f"route add default via 192.168.{number}.1")
+    return machine

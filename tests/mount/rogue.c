@@ -10,6 +10,7 @@
  *	unreadable	sign a bundle that holds no records
  *	log N EACH	sign N records, EACH in a bundle: empty files in directories of a thousand
  *	deep N EACH	likewise a chain of N directories, and then EACH moves at its end
+ *	version N	speak that version of the protocol, and tell the daemon so
  *	greedy		ask and ask for the piece whose name is on standard input; read nothing
  *
  * As strangers, from many addresses:
@@ -391,6 +392,25 @@ static void time_curves(uint64_t count)
 	(void)printf("%f\n", (double)(clock() - begun) / CLOCKS_PER_SEC);
 }
 
+static void speak_version(uint8_t version)
+{
+	static uint8_t in[NOISE_MESSAGE_MAX];
+	static struct hello h;
+	const int fd = dial(0);
+	struct wr first = {0}, third = {0};
+
+	r.self.version = version;
+	hello_init(&h, &r.self, true, r.folder.b);
+	must(!hello_write(&h, &r.folder, false, &first) && write(fd, first.at, first.len) > 0,
+	     "no handshake");
+	const struct bytes second = {in, read_frame(fd, in)};
+
+	must(hello_find_version(&h, &r.folder, second) == WIRE_VERSION &&
+		     !hello_write(&h, &r.folder, false, &third) &&
+		     write(fd, third.at, third.len) > 0 && !read_frame(fd, in),
+	     "the version was not refused");
+}
+
 int main(int argc, char **argv)
 {
 	const uint64_t count = argc > 5 ? strtoull(argv[5], NULL, 10) : 0;
@@ -409,6 +429,8 @@ int main(int argc, char **argv)
 		as_strangers(count, argv[4][0] == 'g');
 	else if (strcmp(argv[4], "slow") == 0)
 		be_slow((uint32_t)count);
+	else if (strcmp(argv[4], "version") == 0)
+		speak_version((uint8_t)count);
 	else if (strcmp(argv[4], "bare") == 0)
 		be_bare();
 	else if (strcmp(argv[4], "curve") == 0)

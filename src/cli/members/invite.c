@@ -112,6 +112,28 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 	return x;
 }
 
+/* Ask the daemon to join.  With --wait, a request that times out is repeated. */
+static enum exits request(const struct joining *j, struct ctl *c, json_t **ret)
+{
+	for (bool warned = false;; warned = true) {
+		json_t *answer = NULL;
+		const enum err e =
+			ctl_ask(c, "join",
+				json_pack("{s:s, s:s*, s:b}", "invitation", j->text, "name",
+					  j->given->name, "wait", j->given->wait),
+				-1, &answer);
+		const json_t *failure = json_object_get(answer, "parameters");
+
+		if (e || !j->given->wait || field_number(failure, "exit") != EXIT_TIME)
+			return client_result(e, answer, ret);
+		if (!warned) {
+			output_warn("%s", field_text(failure, "text"));
+			output_warn("waiting for the inviting device until the invitation expires");
+		}
+		json_decref(answer);
+	}
+}
+
 static enum exits enter(struct joining *j, enum exits no_place)
 {
 	struct paths p;
@@ -134,10 +156,7 @@ static enum exits enter(struct joining *j, enum exits no_place)
 	if (j->adoption.has_files)
 		x = adopt_start_plan(&j->adoption, &c, local_name(j));
 	if (!x)
-		x = client_ask(
-			&c, "join",
-			json_pack("{s:s, s:s*}", "invitation", j->text, "name", j->given->name), -1,
-			&joined);
+		x = request(j, &c, &joined);
 	if (!x) {
 		settings_new_folder(&p, field_text(joined, "name"), joined);
 		/* The invitation's addresses were of no use.  An adoption may be interrupted. */

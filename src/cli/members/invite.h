@@ -12,6 +12,7 @@ struct invite_join {
 	const char *dir, *name;
 	const char *at; /* HOST or HOST:PORT of the device that invites */
 	bool adopt; /* the files in dir, which is given then */
+	bool wait; /* for an inviter that does not answer */
 	bool move; /* with adopt: remove the originals */
 };
 enum exits invite_join(const struct invite_join *j);

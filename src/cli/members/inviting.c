@@ -8,8 +8,10 @@
 #include "cli/members/pair.h"
 #include "cli/members/qr.h"
 #include "cli/term/output.h"
+#include "config/conf.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/nets.h"
 #include <fcntl.h>
 #include <poll.h>
 
@@ -103,6 +105,27 @@ static enum exits issue_to_output(const struct terms *terms, char text[INVITATIO
 	return EXIT_DONE;
 }
 
+/* Warn if a device on another network has no way to use an invitation. */
+static void warn_if_local(const char *text)
+{
+	char address[WIRE_ADDR_MAX], peers[CONF_TEXT] = "", why[CONF_WHY];
+	struct invitation i;
+	static struct paths p; /* too large for the stack */
+
+	if (invitation_parse(text, &i))
+		return;
+	explicit_bzero(i.secret, sizeof(i.secret));
+	/* Loopback comes last in a list, so a list that starts with it is meant for one machine. */
+	if (strncmp(i.addr, "127.", 4) == 0 || nets_first_public(i.addr, address, sizeof(address)))
+		return;
+	if (!paths_find(&p, why, sizeof(why)) &&
+	    !conf_get(p.config, "device.peers", peers, sizeof(peers), why, sizeof(why)) &&
+	    nets_first_public(peers, address, sizeof(address)))
+		return; /* the daemon dials that address, where the joiner may be */
+	output_warn("this invitation works only on the local network, because this device has no "
+		    "public address and no helper. For other networks, see: peerfs help invite");
+}
+
 enum exits inviting_issue(const struct inviting *options)
 {
 	char text[INVITATION_TEXT_MAX];
@@ -123,6 +146,8 @@ enum exits inviting_issue(const struct inviting *options)
 			 : issue_to_output(&terms, text);
 	if (!x && draws)
 		x = qr_draw(text);
+	if (!x)
+		warn_if_local(text);
 	explicit_bzero(text, sizeof(text));
 	if (x)
 		return x;

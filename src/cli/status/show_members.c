@@ -5,6 +5,7 @@
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "codec/wire.h"
 
 static struct phrase whole_seconds(uint64_t ms)
 {
@@ -15,7 +16,12 @@ static void print_conduct(const json_t *member)
 {
 	const uint64_t violations = field_number(member, "lies");
 	const bool unreadable = field_flag(member, "unreadable");
+	const unsigned version = (unsigned)field_number(member, "other_wire_version");
 
+	if (version)
+		output_say("    it uses protocol version %u, and this device uses version %u. "
+			   "Upgrade peerfs on %s device",
+			   version, WIRE_VERSION, version > WIRE_VERSION ? "this" : "that");
 	if (violations)
 		output_say("    disconnected %s for sending invalid data",
 			   format_count(violations, "time", "times").text);

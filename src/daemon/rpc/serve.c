@@ -459,12 +459,13 @@ static enum exits on_retire(struct asked *a)
 
 static enum exits on_join(struct asked *a)
 {
-	const char *invitation = text_in(a, "invitation");
+	const struct folders_joining how = {text_in(a, "invitation"), text_in(a, "name"),
+					    json_is_true(json_object_get(a->parameters, "wait"))};
 	char name[MEMBER_NAME_MAX + 1] = "";
 
-	if (!invitation)
+	if (!how.invitation)
 		return lacking(a, "invitation");
-	enum exits x = folders_join(a->d, invitation, text_in(a, "name"), name, &a->say);
+	enum exits x = folders_join(a->d, &how, name, &a->say);
 
 	if (!x)
 		a->result = json_pack("{s:s, s:b}", "name", name, "can_warn", true);

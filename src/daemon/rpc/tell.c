@@ -443,6 +443,19 @@ static void add_conduct(json_t *o, struct conduct c)
 		number(conduct_is_barred(&c, now) ? (c.barred_usec - now) / 1000 : 0));
 	(void)json_object_set_new(o, "slowed_ms", number(c.slowed_usec / 1000));
 	(void)json_object_set_new(o, "unreadable", json_boolean(c.unreadable));
+	(void)json_object_set_new(o, "other_wire_version", number(c.other_version));
+}
+
+/* Name the relay of a session, in place of the route that the replica knows. */
+static void add_circuit(json_t *o, const struct folder *f, const struct device_id *relay)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	host_lock(f->host);
+	node_display_name(host_node(f->host), relay, name);
+	host_unlock(f->host);
+	tell_put(o, "route", "relayed");
+	tell_put(o, "through", name);
 }
 
 /* Say whether a member is reached directly, or name the member in the middle. */
@@ -485,6 +498,8 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	add_route(o, p, m);
 	add_conduct(o, loop_conduct(d->loop, f, &m->device));
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
+		if (s.path == LINK_RELAYED)
+			add_circuit(o, f, &s.relay);
 		(void)json_object_set_new(o, "address", tell_text(s.addr));
 		(void)json_object_set_new(o, "sent_bytes", number(s.sent));
 		(void)json_object_set_new(o, "received_bytes", number(s.received));

@@ -10,6 +10,7 @@ import difflib
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 
@@ -17,7 +18,7 @@ import pytest
 
 import computers
 import transcript
-from devices import PEERFS, SOURCE, eventually
+from devices import PEERFS, SOURCE, eventually, skip
 
 GUIDE, README, PERFORMANCE = (pathlib.Path(SOURCE, name).read_text(encoding="utf-8")
                               for name in ("docs/guide.md", "README.md", "docs/performance.md"))
@@ -27,7 +28,8 @@ NOT_RUN = {
         "a build takes minutes; scripts/check builds, and make distcheck installs",
     "sudo make uninstall": "it needs that build; make distcheck uninstalls",
 }
-EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1}
+EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
+               "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team": 7}
 ONLY_READS = re.compile(r"(cat|ls|peerfs (conflicts|devices|du|status|versions|why))\b")
 WAITS_FOR_NEXT_COMMAND = "peerfs invite docs"
 QUESTION = re.compile(r"\[y/N\] (.+)")
@@ -93,10 +95,11 @@ def answer_questions(step, terminal):
 
 @pytest.mark.slow(15)
 def sessions():
-    """Every command of the guide, except those in NOT_RUN, gives the output that is shown."""
+    """Every command of alice's, except those in NOT_RUN, gives the output that is shown."""
     steps = transcript.read_steps(GUIDE)
     assert set(NOT_RUN) | set(EXIT_STATUS) <= {step.command for step in steps}
-    remaining = (step for step in steps if step.command not in NOT_RUN)
+    remaining = (step for step in steps
+                 if step.command not in NOT_RUN and step.computer not in computers.TEAM)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
         machines["desktop"].add_documents()
         reader = Reader(machines)
@@ -105,6 +108,18 @@ def sessions():
                 reader.pair(step, next(remaining))
             else:
                 reader.run(step)
+
+
+def team_sessions():
+    """The team's commands work with two masquerading routers and a public server."""
+    if not shutil.which("nft"):
+        skip("needs nft")
+    steps = [step for step in transcript.read_steps(GUIDE) if step.computer in computers.TEAM]
+    assert steps
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.internet(disk) as machines:
+        reader = Reader(machines)
+        for step in steps:
+            reader.run(step)
 
 
 @pytest.mark.no_mount

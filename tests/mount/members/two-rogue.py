@@ -39,6 +39,19 @@ def threat_14_a_liar_is_kept_out(make):
     goes_on(a, b)
 
 
+def other_version_is_named(make):
+    """The log names the member once, and peers shows it until it connects again."""
+    a = make("alpha")
+    a.create()
+    rogue = Rogue(make, a)
+    assert rogue.does("version", 3) and rogue.does("version", 3)
+    assert seen(a, rogue)["other_wire_version"] == 3
+    assert "protocol version 3, and this device uses version 2" in a.run("peers")
+    assert a.log_text().count(f'cannot connect with "{rogue.name}"') == 1
+    assert rogue.does("unknown", 1, 1)
+    assert seen(a, rogue)["other_wire_version"] == 0
+
+
 def unknown_messages_are_skipped(make):
     """A later version may send them.  The session goes on, and nobody is banned."""
     a = make("alpha")

@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/codec/test_ack \
 	tests/unit/codec/test_base64 \
 	tests/unit/codec/test_bundle \
+	tests/unit/codec/test_circuit_wire \
 	tests/unit/codec/test_cut \
 	tests/unit/codec/test_hlc \
 	tests/unit/codec/test_manifest \
@@ -16,6 +17,7 @@ UNIT_TESTS += \
 	tests/unit/codec/test_vectors \
 	tests/unit/codec/test_wire
 
+tests_unit_codec_test_circuit_wire_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_noise_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_vectors_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_wire_CPPFLAGS = $(VECTORS_CPPFLAGS)

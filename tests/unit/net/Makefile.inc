@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/net/test_bulk \
+	tests/unit/net/test_circuit \
 	tests/unit/net/test_hello \
 	tests/unit/net/test_liars \
 	tests/unit/net/test_link \
+	tests/unit/net/test_other_version \
 	tests/unit/net/test_probe
 
 tests_unit_net_test_bulk_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_circuit_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_hello_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_net_test_hello_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_liars_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_link_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_other_version_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_probe_LDADD = $(TEST_SYS_LIBS)

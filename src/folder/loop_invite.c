@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: MIT
+/*
+ * loop_invite.c - issue an invitation, with the addresses at which a joiner should try
+ *
+ * The addresses of relays go into the same list as this device's own.  A joiner learns from the
+ * handshake which device has answered, and the first release ignores any but the inviter.  The
+ * format therefore stays the same, and a relay needs no key in it: it is not trusted anyway.
+ */
+#include "folder/loop_impl.h"
+#include "os/nets.h"
+#include "os/rand.h"
+
+#define RELAYS_MAX 3
+#define RELAYS_TEXT (WIRE_ADDR_MAX / 2)
+
+struct relays {
+	char list[RELAYS_TEXT]; /* each address is followed by a comma */
+	unsigned count;
+};
+
+/* Find a member's public address: the one that was dialled, or else one that a helper announces. */
+static bool find_address(struct loop *l, const struct node_member *m, char ret[WIRE_ADDR_MAX])
+{
+	struct loop_session s;
+
+	if (m->self || m->role == ROLE_NONE)
+		return false;
+	if (m->connected && loop_session(l, m->peer, &s) && s.dialled && s.path == LINK_DIRECT &&
+	    nets_first_public(s.addr, ret, WIRE_ADDR_MAX))
+		return true;
+	return m->role == ROLE_HELPER && nets_first_public(m->addr, ret, WIRE_ADDR_MAX);
+}
+
+static void add_relay(struct relays *r, const char *address)
+{
+	const size_t len = strlen(r->list);
+
+	for (const char *at = address; *at; at++)
+		if (*at <= ' ' || *at > '~') /* an invitation cannot hold it */
+			return;
+	if (r->count == RELAYS_MAX || len + strlen(address) + 1 >= sizeof(r->list))
+		return;
+	(void)snprintf(r->list + len, sizeof(r->list) - len, "%s,", address);
+	r->count++;
+}
+
+static enum err find_relays(struct loop *l, struct folder *f, struct relays *ret)
+{
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	char address[WIRE_ADDR_MAX];
+
+	if (!members)
+		return fail(ERR_NOMEM);
+	host_lock(f->host);
+	const uint32_t count = node_members(host_node(f->host), members, MEMBERS_MAX);
+
+	host_unlock(f->host);
+	/* Connected helpers come first, then other connected members, then absent helpers. */
+	for (int rank = 0; rank < 3; rank++)
+		for (const struct node_member *m = members; m < members + count; m++)
+			if ((m->connected ? m->role != ROLE_HELPER : 2) == rank &&
+			    find_address(l, m, address))
+				add_relay(ret, address);
+	free(members);
+	return ERR_OK;
+}
+
+/* Put the relays before this device's last address, from which "join --at" takes its port.  The
+ * addresses before that one make room if they must. */
+static void insert_relays(char list[WIRE_ADDR_MAX], const struct relays *r)
+{
+	const char *comma = strrchr(list, ',');
+	size_t kept = comma ? (size_t)(comma - list) + 1 : 0;
+	const size_t last = strlen(list + kept), added = strlen(r->list);
+	const char *from = list + kept;
+
+	if (!added || added + last >= WIRE_ADDR_MAX)
+		return;
+	while (kept && (kept + added + last >= WIRE_ADDR_MAX || list[kept - 1] != ','))
+		kept--;
+	memmove(list + kept + added, from, last + 1);
+	memcpy(list + kept, r->list, added);
+	if (!last) /* this device does not listen */
+		list[kept + added - 1] = '\0';
+}
+
+enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
+		     char text[INVITATION_TEXT_MAX])
+{
+	struct invitation i = {.folder = f->id,
+			       .admin = l->c.device->pub,
+			       .expires_ms = host_wall_ms(f->host) + t->seconds * 1000,
+			       .role = (uint8_t)t->role};
+	struct event ev = {.kind = EV_INVITE,
+			   .invite = {.role = t->role,
+				      .expires_ms = i.expires_ms,
+				      .more = (uint16_t)(t->uses - 1)}};
+	struct relays relays = {.count = 0};
+
+	host_lock(f->host);
+	const bool named = node_folder_name(host_node(f->host), i.folder_name);
+
+	host_unlock(f->host);
+	enum err e = named ? find_relays(l, f, &relays) : fail(ERR_REFUSED);
+
+	if (e)
+		return e;
+	loop_addrs(l, i.addr);
+	insert_relays(i.addr, &relays);
+	if (!i.addr[0])
+		return fail(ERR_UNREACHABLE);
+	rand_seed(i.secret);
+	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
+	e = host_step(f->host, &ev);
+	if (!e)
+		e = loop_review_circuits(l);
+	return e ? e : invitation_print(&i, text);
+}
