@@ -137,7 +137,7 @@ static struct side *receiver(struct side *from, uint64_t session)
 		return pair_other(from);
 	const struct pair_extra *x = extra_of(from->pair, session);
 
-	assert_true(session && x);
+	assert(session && x);
 	return x->ends[x->ends[0] == from];
 }
 
@@ -541,7 +541,7 @@ uint64_t pair_connect(struct side *x, struct side *y)
 {
 	struct pair_extra *extra = extra_of(x->pair, 0);
 
-	assert_non_null(extra);
+	assert(extra);
 	*extra = (struct pair_extra){++x->pair->sessions, {x, y}};
 	for (size_t k = 0; k < ARRAY_LEN(extra->ends); k++) {
 		const struct side *other = extra->ends[!k];
@@ -563,7 +563,7 @@ void pair_disconnect(struct pair *p, uint64_t session)
 	struct pair_extra *extra = extra_of(p, session);
 	struct event ev = {.kind = EV_DOWN, .peer = session};
 
-	assert_non_null(extra);
+	assert(extra);
 	for (size_t k = 0; k < ARRAY_LEN(extra->ends); k++)
 		assert_int_equal(pair_step(extra->ends[k], &ev), ERR_OK);
 	extra->session = 0;
