@@ -552,6 +552,10 @@ enum err collect_work(struct collect *c, struct step *s)
 {
 	const uint64_t until = view_work(c->view) + STEP_VIEW_WORK;
 
+	/* The machine may have slept since the round began.  A row that was written after it woke
+	 * must not be taken for one with a wrong date. */
+	c->config.today_ms = MAX(c->config.today_ms, s->wall_ms);
+	c->config.lifetime.wall_ms = MAX(c->config.lifetime.wall_ms, s->wall_ms);
 	collect_end_step(c);
 	enum err e = c->failure;
 

@@ -40,7 +40,7 @@ struct lifetime {
 	struct roster *roster;
 	struct keepers *keepers;
 	const struct device_id *self;
-	int64_t wall_ms; /* the folder's time */
+	int64_t wall_ms; /* the folder's time; unlike the others, it advances in a collection */
 	int64_t now_ms; /* the time that expiry may trust */
 	int64_t cutoff_ms; /* versions that ended before this time have expired */
 	int64_t wall_cutoff_ms; /* the same by the local clock */
