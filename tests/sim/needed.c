@@ -14,7 +14,7 @@
  * 5. a version that the device wrote, within that device's own retention time, if there are no
  *    keepers;
  * 6. a version that an undecided mass change has replaced, unless it had expired before the change
- *    passed the limits.
+ *    passed the limits, or another device has replaced or removed it too.
  *
  * Rule 4 also applies to every block that a helper drops.
  *
@@ -173,17 +173,24 @@ static bool was_just_dropped(const struct world *w, const struct block *block)
 	return block->dropped_at == w->steps;
 }
 
+/* Nobody can tell which chunks belong to a manifest node that no member has. */
+static bool lacks_manifest_node(struct simnode *n, const struct block_list *list)
+{
+	for (uint32_t k = 0; k < list->count; k++)
+		if (list->at[k]->plain && !was_just_dropped(n->w, list->at[k]) &&
+		    (list->at[k]->excused || !list->at[k]->lost) &&
+		    !blocks_has_copy(n, list->at[k]))
+			return true;
+	return false;
+}
+
 /* Return a block of a version that a node needs and cannot get, or NULL. */
 static const struct block *find_lost(struct simnode *n, struct bytes manifest, bool shared)
 {
 	const struct block_list *list = blocks_of(n->w, manifest);
 
-	/* Nobody can tell which chunks belong to a manifest node that no member has. */
-	for (uint32_t k = 0; k < list->count; k++)
-		if (list->at[k]->plain && !was_just_dropped(n->w, list->at[k]) &&
-		    (list->at[k]->excused || !list->at[k]->lost) &&
-		    !blocks_has_copy(n, list->at[k]))
-			return NULL;
+	if (lacks_manifest_node(n, list))
+		return NULL;
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct block *block = list->at[k];
 		const bool own = was_just_dropped(n->w, block) && block->dropped_by == n->no;
@@ -223,6 +230,9 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 
 	/* An edit through an old handle can make a conflict after its base has expired. */
 	if (!block || !was_just_dropped(w, block))
+		return;
+	/* When a part of its history expires, an edited copy may get another base. */
+	if (inode_derived(c->s.file) && w->p->collects)
 		return;
 	/* The conflict may be resolved by a change that has not been applied here. */
 	if (!vector_covers(node_vector(n->node), node_vector(w->nodes[block->dropped_by].node)))
@@ -425,6 +435,7 @@ struct ending { /* of a version */
 	int64_t written_ms, ended_ms; /* true times; ended_ms is INT64_MAX if nothing ends it */
 	bool replaced; /* by another version or file, so it may be thinned */
 	bool in_alert;
+	bool has_rival; /* another device has also ended it, so a rejection leaves the file */
 };
 
 /* A fork changes the first half of an id, so only the counters are compared. */
@@ -493,6 +504,7 @@ static struct ending ending_of(struct simnode *n, const struct seen *in,
 	/* A draft that a start has recovered keeps its timestamp, but is dated by that start. */
 	struct ending end = {.written_ms = began_ms + MAX(version->wall_ms - hlc_ms(version->t), 0),
 			     .ended_ms = INT64_MAX};
+	const struct seen *first = NULL;
 
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
@@ -501,6 +513,8 @@ static struct ending ending_of(struct simnode *n, const struct seen *in,
 			if (!in_place && !may_remove(x, version))
 				continue;
 			end.ended_ms = MIN(end.ended_ms, MAX(written_ms(w, s, x), began_ms));
+			first = first ? first : s;
+			end.has_rival |= s->node != first->node;
 			end.replaced |= in_place || name_is_taken_over(o, x);
 			end.in_alert |= in_place && inode_equal(x->inode, version->inode) &&
 					dot_compare(x->content.bases[0], version->dot) == 0 &&
@@ -555,7 +569,8 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 	struct world *w = n->w;
 	const struct block *block = find_just_dropped(w, contents_of(version));
 
-	if (!block || version->kind != REC_CONTENT || !oracle_holds(n, in))
+	if (!block || version->kind != REC_CONTENT || !oracle_holds(n, in) ||
+	    (n->role != ROLE_HELPER && lacks_manifest_node(n, blocks_of(w, contents_of(version)))))
 		return;
 	const struct ending end = ending_of(n, in, version);
 	/* An author that evicts a chunk which a keeper has promised relies on that keeper. */
@@ -563,7 +578,7 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 			 !plan_has(w->p, ITEM_KEEP, ITEM_KEEP);
 	const char *why = NULL;
 
-	if (end.in_alert && !(block->expired_on >> n->no & 1))
+	if (end.in_alert && !end.has_rival && !(block->expired_on >> n->no & 1))
 		why = "an undecided mass change has replaced";
 	else if (is_retained(w, &end, own ? n->config.keep_ms : needed_shortest_retention_ms(w)))
 		why = end.ended_ms == INT64_MAX ? "has not ended" : "is within its retention time";

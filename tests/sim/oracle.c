@@ -597,6 +597,18 @@ void oracle_upgraded(struct simnode *n)
 	n->w->oracle->before[n->no].upgraded = true;
 }
 
+/* All bundles of a rebuild share one limit of work, so it may hold one that was applied before. */
+static bool holds_slow_bundle(struct simnode *n)
+{
+	struct node_aside at[SIM_NODES_MAX];
+	const uint32_t count = MIN(node_aside(n->node, at, SIM_NODES_MAX), (uint32_t)SIM_NODES_MAX);
+
+	for (uint32_t k = 0; k < count; k++)
+		if (at[k].brake == BRAKE_SLOW)
+			return n->config.brake.work != 0;
+	return false;
+}
+
 void oracle_started(struct simnode *n, bool last)
 {
 	struct before *b = &n->w->oracle->before[n->no];
@@ -612,7 +624,7 @@ void oracle_started(struct simnode *n, bool last)
 		return;
 	/* An old device that joined during a dispute shows the file until it is removed again. */
 	const bool disputed = b->upgraded && view_depends_on_discards(node_view(n->node));
-	if (b->known && !same && !disputed)
+	if (b->known && !same && !disputed && !holds_slow_bundle(n))
 		world_fail(n->w, "node %u: %s changed the view", n->no,
 			   b->upgraded ? "an upgrade" : "a restart that lost nothing");
 	b->known = b->upgraded = false;

@@ -196,11 +196,15 @@ static void tell_difference(struct world *w, uint32_t other, const char *what)
 	tree_drop(b);
 }
 
-/* A device dates the changes from before its admission by their records.  If a clock has jumped, it
+/* A device dates the changes from before its admission by their records.  If a clock is wrong, it
  * may therefore take their history for expired. */
 static bool may_lack_history(const struct world *w, uint32_t node)
 {
-	return w->p->collects || (w->p->nodes[node].late && plan_has(w->p, ITEM_CLOCK, ITEM_CLOCK));
+	bool wrong = plan_has(w->p, ITEM_CLOCK, ITEM_CLOCK);
+
+	for (uint32_t k = 0; k < w->p->count; k++)
+		wrong |= llabs(w->p->nodes[k].skew_ms) > INT64_C(86400000);
+	return w->p->collects || (w->p->nodes[node].late && wrong);
 }
 
 static void check_same(struct world *w)
