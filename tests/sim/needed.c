@@ -372,15 +372,28 @@ void needed_roster_changed(struct simnode *by)
 		excuse(blocks_all(by->w));
 }
 
+/* Return true if a version is gone from a node's history, or is there only to await collection. */
+static bool has_expired(struct simnode *n, const struct record *version)
+{
+	struct view *view = node_view(n->node);
+	struct past_version found;
+
+	if (past_content(view, version->inode, version->dot, &found))
+		return true;
+	const int64_t ended_ms = found.until_ms;
+
+	past_version_fini(&found);
+	return ended_ms && n->config.keep_ms &&
+	       n->node->step.wall_ms - ended_ms > n->config.keep_ms + (int64_t)ALERTS_WINDOW_MS &&
+	       !alert_rows_protects(view, version->inode, (struct stamp){0, 0});
+}
+
 static void note_if_expired(struct simnode *n, const struct record *version)
 {
 	const struct block_list *list = blocks_of(n->w, contents_of(version));
-	struct past_version found;
 
-	if (past_content(node_view(n->node), version->inode, version->dot, &found) == ERR_OK) {
-		past_version_fini(&found);
+	if (!has_expired(n, version))
 		return;
-	}
 	for (uint32_t k = 0; k < list->count; k++)
 		list->at[k]->expired_on |= UINT64_C(1) << n->no;
 }
