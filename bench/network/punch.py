@@ -71,19 +71,19 @@ def measure(build: pathlib.Path, top: pathlib.Path, kind: str, trials: int) -> N
     network.Machine.program = str(build / "peerfs")
     network.Router.RULES = RULES[kind]
     internet = network.switch()
-    ann, bob, server = (network.Machine(str(top), f"{kind}-{name}")
-                        for name in ("ann", "bob", "server"))
+    north, south, server = (network.Machine(str(top), f"{kind}-{name}")
+                            for name in ("north", "south", "server"))
     server.plug(internet, SERVER)
-    network.put_at_home(ann, network.Router, long_cable(build, internet, 5), 1)
-    network.put_at_home(bob, network.Router, long_cable(build, internet, 20), 2)
-    ann.create()
-    ann.run("peers", "add", SERVER)
-    server.run("join", ann.invite("--role", "helper"))
-    bob.join(ann.invite())
-    routes = [trial(bob) for _ in range(trials)]
+    network.put_at_home(north, network.Router, long_cable(build, internet, 5), 1)
+    network.put_at_home(south, network.Router, long_cable(build, internet, 20), 2)
+    north.create()
+    north.run("peers", "add", SERVER)
+    server.run("join", north.invite("--role", "helper"))
+    south.join(north.invite())
+    routes = [trial(south) for _ in range(trials)]
     for outcome in "direct", "relayed":
         show(f"{kind}-{outcome}", 100 * routes.count(outcome) / trials, "%")
-    for device in ann, bob, server:
+    for device in north, south, server:
         device.close()
 
 

@@ -16,8 +16,8 @@ UID = 41000
 HOME = "/home/alice"
 ADDRESSES = {"desktop": "192.168.1.10", "laptop": "192.168.1.11", "nas": "192.168.1.12",
              "server": "192.168.1.13", "spare": "192.168.1.14"}
-# The team has a public server, and two users who are each behind a router.
-TEAM = {"vps": "198.51.100.10", "ann": "192.168.1.2", "bob": "192.168.2.2"}
+# The team has a public server, and two computers that are each behind a router.
+TEAM = {"vps": "198.51.100.10", "north": "192.168.1.2", "south": "192.168.2.2"}
 HOSTS = f"""{ADDRESSES["desktop"]} home.example.org
 {TEAM["vps"]} vps.example.org
 {ADDRESSES["server"]} server.example.org
@@ -29,14 +29,14 @@ ip link set eth0 addrgenmode none
 ip address add $2/24 broadcast + dev eth0
 ip link set eth0 up
 echo '{HOSTS}' >>/etc/hosts
-echo $4:x:{UID}:{UID}::/home/$4:/bin/sh >>/etc/passwd
-echo $4:x:{UID}: >>/etc/group
+echo alice:x:{UID}:{UID}::{HOME}:/bin/sh >>/etc/passwd
+echo alice:x:{UID}: >>/etc/group
 mknod -m 666 /dev/tty c 5 0
 cp {machine.UNITS}/default.target {machine.UNITS}/multi-user.target
 mount --bind "$3" /mnt
 mount -o remount,bind,rw /mnt
 chmod 755 /mnt
-install -d -o $4 -g $4 /home/$4 /mnt/big /mnt/usb /mnt/backup
+install -d -o alice -g alice {HOME} /mnt/big /mnt/usb /mnt/backup
 mount -t tmpfs tmpfs /mnt/backup
 mount -t tmpfs tmpfs /var/tmp
 """
@@ -46,16 +46,14 @@ class Computer:
     """A running machine with one user.  All computers have the same disk on /mnt."""
 
     def __init__(self, name, init, disk, lan="lan"):
-        user = name if name in TEAM else "alice"
         self.root = f"/proc/{init}/root"
         self.enter = ["nsenter", "-t", str(init), "-m", "-n", "-p", "-u", "-i"]
-        self.environ = {"HOME": f"/home/{user}", "PATH": machine.PATH, "LANG": "C.UTF-8",
-                        "TZ": "UTC",
+        self.environ = {"HOME": HOME, "PATH": machine.PATH, "LANG": "C.UTF-8", "TZ": "UTC",
                         "XDG_RUNTIME_DIR": f"/run/user/{UID}", "ASAN_OPTIONS": machine.SANITIZERS}
         sh(*f"ip link add {name} type veth peer name eth0 netns {init}".split())
         sh(*f"ip link set {name} master {lan} up".split())
         address = (ADDRESSES | TEAM)[name]
-        sh(*self.enter, "sh", "-ec", SETUP, "setup", name, address, disk, user)
+        sh(*self.enter, "sh", "-ec", SETUP, "setup", name, address, disk)
         sh(*self.enter, "systemctl", "start", f"user@{UID}")
 
     def command(self, *words):
@@ -63,7 +61,7 @@ class Computer:
         if words[0] == "sudo":
             return [*self.enter, *words[1:]]
         return [*self.enter, "setpriv", f"--reuid={UID}", f"--regid={UID}", "--clear-groups",
-                "env", "-C", self.environ["HOME"], *words]
+                "env", "-C", HOME, *words]
 
     def start(self, line):
         """Start a command line on a terminal."""
@@ -96,7 +94,7 @@ def network(disk):
 def internet(disk):
     """Boot the team's computers, and yield them by name."""
     public = switch()
-    routers = {"ann": Router("192.168.1.1"), "bob": Router("192.168.2.1")}
+    routers = {"north": Router("192.168.1.1"), "south": Router("192.168.2.1")}
     with contextlib.ExitStack() as stack:
         team = {name: Computer(name, stack.enter_context(machine.booted(systemd=True)), disk,
                                routers[name].lan if name in routers else public) for name in TEAM}

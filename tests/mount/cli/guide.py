@@ -95,7 +95,7 @@ def answer_questions(step, terminal):
 
 @pytest.mark.slow(15)
 def sessions():
-    """Every command of alice's, except those in NOT_RUN, gives the output that is shown."""
+    """Every command but the team's and those in NOT_RUN gives the output that is shown."""
     steps = transcript.read_steps(GUIDE)
     assert set(NOT_RUN) | set(EXIT_STATUS) <= {step.command for step in steps}
     remaining = (step for step in steps

@@ -21,7 +21,7 @@ class Team:
         if not shutil.which("nft"):
             skip("needs nft")
         self.make, self.router, self.internet, self.homes = make, router, switch(), 0
-        self.admin, self.server = self.at_home("ann"), make("server", server)
+        self.admin, self.server = self.at_home("north"), make("server", server)
         self.server.plug(self.internet, SERVER)
         self.admin.create()
 
@@ -59,83 +59,83 @@ def share_file(source, reader, name):
 
 def hole_punching_replaces_the_relay(make):
     team = Team(make).add_helper()
-    bob = team.add_member("bob")
-    await_route(team.admin, bob, "direct")
-    assert "connected by hole punching to 198.51.100.1:" in bob.log_text()
+    south = team.add_member("south")
+    await_route(team.admin, south, "direct")
+    assert "connected by hole punching to 198.51.100.1:" in south.log_text()
     team.server.stop()
-    share_file(team.admin, bob, "direct")
+    share_file(team.admin, south, "direct")
 
 
 def relay_carries_on_with_random_ports(make):
     team = Team(make, RandomRouter).add_helper()
-    ann, bob = team.admin, team.add_member("bob")
-    await_route(ann, bob, "server")
-    assert "connected through server" in ann.run("peers")
-    share_file(ann, bob, "there")
-    share_file(bob, ann, "back")
-    assert not any(" warn " in device.log_text() for device in (ann, bob, team.server))
+    north, south = team.admin, team.add_member("south")
+    await_route(north, south, "server")
+    assert "connected through server" in north.run("peers")
+    share_file(north, south, "there")
+    share_file(south, north, "back")
+    assert not any(" warn " in device.log_text() for device in (north, south, team.server))
 
-    bob.unplug()  # the circuit follows a change of address
-    bob.plug(bob.router.lan, "192.168.2.3")
-    bob.ip("route add default via 192.168.2.1")
-    eventually(lambda: bob.log_text().count("connected through the relay") >= 3, 10, "a circuit")
+    south.unplug()  # the circuit follows a change of address
+    south.plug(south.router.lan, "192.168.2.3")
+    south.ip("route add default via 192.168.2.1")
+    eventually(lambda: south.log_text().count("connected through the relay") >= 3, 10, "a circuit")
 
     team.server.run("config", "set", "folder.docs.relay", "no")
-    await_route(ann, bob, None)
+    await_route(north, south, None)
 
 
 def revocation_ends_circuits(make):
-    """Carol's daemon is stopped, so only the relay can end her session with bob."""
+    """One daemon is stopped, so only the relay can end its session with south."""
     team = Team(make, RandomRouter).add_helper()
-    bob, carol = team.add_member("bob"), team.add_member("carol")
-    await_route(bob, carol, "server")
-    pid = carol.pid()
+    south, west = team.add_member("south"), team.add_member("west")
+    await_route(south, west, "server")
+    pid = west.pid()
     os.kill(pid, signal.SIGSTOP)
     try:
-        team.admin.run("revoke", "bob")
-        eventually(lambda: not bob.connected(), 10, "the end of all of bob's sessions")
+        team.admin.run("revoke", "south")
+        eventually(lambda: not south.connected(), 10, "the end of all of south's sessions")
     finally:
         os.kill(pid, signal.SIGCONT)
 
 
 def inviter_is_offline(make):
     team = Team(make).add_helper()
-    ann, bob, carol = team.admin, team.at_home("bob"), team.at_home("carol")
-    invitation = ann.invite()
-    ann.unmount()
-    ann.stop()
-    bob.run("join", invitation, bob.dir, code=TIMED_OUT, timeout=15)
-    assert f"relay at {SERVER}:27182 reports that it is offline" in bob.error, bob.error
-    assert "--wait" in bob.error and not bob.json("status")["folders"]
+    north, south, west = team.admin, team.at_home("south"), team.at_home("west")
+    invitation = north.invite()
+    north.unmount()
+    north.stop()
+    south.run("join", invitation, south.dir, code=TIMED_OUT, timeout=15)
+    assert f"relay at {SERVER}:27182 reports that it is offline" in south.error, south.error
+    assert "--wait" in south.error and not south.json("status")["folders"]
 
     def calls():
         return team.server.log_text().count("connected from 198.51.100.2:")
 
     before = calls()
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        joining = pool.submit(bob.run, "join", invitation, bob.dir, "--wait")
+        joining = pool.submit(south.run, "join", invitation, south.dir, "--wait")
         eventually(lambda: calls() > before, what="the joiner at the relay")
-        ann.start()
+        north.start()
         joining.result()
-    carol.run("join", invitation, carol.dir, "--wait", code=REFUSED)
-    assert "has been used" in carol.error
+    west.run("join", invitation, west.dir, "--wait", code=REFUSED)
+    assert "has been used" in west.error
 
 
 @pytest.mark.slow(20)
 def commands_explain_a_missing_path(make):
     """The joins time out together.  The server's one waits on, and succeeds after its advice."""
     team = Team(make)
-    ann, bob = team.admin, team.at_home("bob")
-    invitation = ann.invite()
-    assert "works only on the local network" in ann.error
+    north, south = team.admin, team.at_home("south")
+    invitation = north.invite()
+    assert "works only on the local network" in north.error
     team.server.run("daemon", "start")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        joining = pool.submit(team.server.run, "join", ann.invite("--role", "helper"), "--wait")
+        joining = pool.submit(team.server.run, "join", north.invite("--role", "helper"), "--wait")
         eventually(lambda: team.server.json("status")["folders"], what="the server's join")
-        bob.run("join", invitation, bob.dir, code=TIMED_OUT)
-        ann.run("peers", "add", SERVER)
+        south.run("join", invitation, south.dir, code=TIMED_OUT)
+        north.run("peers", "add", SERVER)
         joining.result()
-    assert "needs a running helper with a public address" in bob.error
+    assert "needs a running helper with a public address" in south.error
     assert f"Run there: peerfs peers add {SERVER}:27182" in team.server.error
 
 
