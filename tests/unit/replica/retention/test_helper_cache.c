@@ -104,7 +104,8 @@ static void keeper_catches_up(struct team *t)
 	struct pair *p = &t->pair;
 
 	pair_meet(&p->a, &p->b);
-	OK(pair_step(&p->b, &(struct event){.kind = EV_KEEP, .hold = {INODE_ROOT, true}}));
+	OK(pair_step(&p->b,
+		     &(struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}}));
 	rest(t);
 	pair_meet(&p->a, t->helper);
 	rest(t);

@@ -138,7 +138,8 @@ static void test_routes_follow_sessions_and_the_setting(void **state)
 	assert_true(has_route(&c));
 	OK(pair_step(c.author,
 		     &(struct event){.kind = EV_ADMIT,
-				     .member = {MEMBER_REMOVE, c.reader->config.device.pub}}));
+				     .member = {.what = MEMBER_REMOVE,
+						.subject = c.reader->config.device.pub}}));
 	pair_run(&c.pair);
 	assert_int_not_equal(read_file(&c, c.reader), ERR_OK);
 	assert_int_equal(c.author->did[ACT_SEND_PIECE], 0);
@@ -184,7 +185,8 @@ static void test_a_keeper_fetches_through_a_new_route(void **state)
 	(void)state;
 	chain_init(&c, ROLE_READER, FEATURE_RELAY);
 	configure(c.middle, true, 0);
-	OK(pair_step(c.reader, &(struct event){.kind = EV_KEEP, .hold = {INODE_ROOT, true}}));
+	OK(pair_step(c.reader,
+		     &(struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}}));
 	pair_run(&c.pair);
 	assert_int_equal(c.reader->pieces_count, 0);
 	configure(c.middle, false, 0);
@@ -283,7 +285,8 @@ static void test_only_members_are_heard(void **state)
 	(void)state;
 	pair_init(&p, ROLE_NONE);
 	pair_link_to_join(&p, (const uint8_t[32]){0});
-	struct event ev = {.kind = EV_FORWARD, .peer = p.session, .names = {name.b, 1}};
+	struct event ev = {
+		.kind = EV_FORWARD, .peer = p.session, .names = {.at = name.b, .count = 1}};
 
 	assert_int_equal(pair_step(&p.a, &ev), ERR_MALFORMED);
 	ev.kind = EV_ROUTES;
