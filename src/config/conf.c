@@ -278,12 +278,13 @@ static void say_unknown_key(struct parse *p, const char *section, const char *na
 		if (strcmp(conf_keys[n].section, section) != 0)
 			continue;
 		guess(&g, conf_keys[n].name);
+		if (len >= sizeof(known))
+			continue;
 		int w = snprintf(known + len, sizeof(known) - len, "%s%s", len ? ", " : "",
 				 conf_keys[n].name);
 		len += w > 0 ? (size_t)w : 0;
-		assert(len < sizeof(known));
 	}
-	say_guess(p, "key", &g, known);
+	say_guess(p, "key", &g, len < sizeof(known) ? known : "the keys in peerfs.conf(5)");
 }
 
 static void read_key(struct parse *p, const struct conf_line *line)

@@ -128,6 +128,8 @@ static void test_refused(void **state)
 	refuses("[device] name = x\n", "1: unexpected text after the section header\n");
 	refuses("[device]\n\nnaem = x\n", "3: unknown key \"naem\": did you mean \"name\"?\n");
 	refuses("[log]\ncolour = x\n", "2: unknown key \"colour\": expected one of level\n");
+	refuses("[folder a]\ncolour = x\n",
+		"2: unknown key \"colour\": expected one of the keys in peerfs.conf(5)\n");
 	refuses("[device]\nname = x\nname = y\n",
 		"3: the key \"name\" appears twice in this section\n");
 	refuses("name = x\n", "1: the key \"name\" comes before the first [section]\n");
