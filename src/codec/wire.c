@@ -11,7 +11,7 @@
  *		bundle's hash 8 (zeros: not told), hash of the roster 32
  *	BUNDLE	the bundle to the end
  *	WANT, NO, CANCEL	count u32 (1..WIRE_NAMES_MAX), count times 32
- *	OFFER, LACK, FULL	number u64, then likewise; the count of a LACK may be 0
+ *	OFFER, LACK, FULL	number u64, then as WANT; the count of a LACK may be 0
  *	NEED	offset u64, length u32 (0, and so is the offset; or of one name), then as WANT
  *	DATA	the sealed piece to the end
  *	PING, PONG	number u64

@@ -60,7 +60,7 @@ enum wire_type {
 	/* Only with FEATURE_RELAY; both use names: */
 	WIRE_FORWARD = 30, /* blocks to fetch from others; the number is 1 if a program waits */
 	WIRE_ROUTES = 31, /* devices that the sender now reaches (number 1), or no longer (0) */
-	WIRE_FULL = 32, /* a LACK of a helper that has no room; only with FEATURE_HELPER_FULL */
+	WIRE_FULL = 32, /* replaces LACK if a helper is full; only with FEATURE_HELPER_FULL */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */

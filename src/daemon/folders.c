@@ -129,8 +129,8 @@ static uint32_t count_folders(const struct daemon *d)
 	return count;
 }
 
-/* Return the cache_size of one of so many folders.  Each has an equal share of total_cache_size, so
- * that none can take the space of another. */
+/* Return the cache size of a folder.  The device's folders have equal shares of total_cache_size,
+ * so that none can take the space of another. */
 static uint64_t cache_size_of(const struct conf *conf, const char *name, uint32_t folders)
 {
 	const uint64_t own = policy_of(conf_folder(conf, name)).cache_size;

@@ -251,8 +251,8 @@ void host_keep_memory(void);
  * neither counts on the other. */
 void host_set_leaving(struct host *h, bool is);
 /* Keep of names (1..WIRE_NAMES_MAX, HASH_LEN bytes each) those that the member of that session does
- * not store.  Not on the loop's thread.  *ret_full, if not NULL, says that a helper has no room for
- * them.  ERR_TIMEDOUT, ERR_CLOSED, ERR_NOMEM.
+ * not store.  Not on the loop's thread.  If ret_full is not NULL, it is set to whether the member
+ * is a helper without space for them.  ERR_TIMEDOUT, ERR_CLOSED, ERR_NOMEM.
  */
 #define HOST_OFFER_MS 20000
 enum err host_offer(struct host *h, uint64_t session, struct wr *names, bool *ret_full) MUST_USE;

@@ -117,8 +117,8 @@ void link_folder_gone(struct link *l, uint32_t no); /* ends its sessions and dia
 /* Keep a session with that device of that folder: dial its addresses (comma list), retrying with
  * jittered back-off from LINK_RETRY_MIN_MS to LINK_RETRY_MAX_MS until link_forget().  Called again:
  * the addresses and the flag are replaced, and dialled at once if they differ.  who may
- * be LINK_ANYBODY: whoever answers there and knows the folder.  With circuits, LINK_ANYBODY and
- * joining together invite the device that answers to join. */
+ * be LINK_ANYBODY: whoever answers there and knows the folder.  If circuits are enabled, who is
+ * LINK_ANYBODY and joining is set, this device is the inviter: it asks the other one to join. */
 #define LINK_ANYBODY ((struct device_id){{0}})
 enum err link_keep(struct link *l, uint32_t folder, const struct device_id *who, const char *addrs,
 		   bool joining) MUST_USE;

@@ -40,7 +40,7 @@ void nets_name(const struct sockaddr *of, char ret[NETS_ADDR_TEXT]);
  */
 bool nets_is_private(const char *name);
 /* Copy the first host name or address in a comma-separated list that is not private.  Returns false
- * if there is none. */
+ * if all are private. */
 bool nets_first_public(const char *list, char *ret, size_t size);
 
 #endif
