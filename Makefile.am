@@ -3,8 +3,10 @@
 ACLOCAL_AMFLAGS = -I m4
 AUTOMAKE_OPTIONS = parallel-tests
 
-AM_CPPFLAGS = -I$(srcdir)/src -include $(srcdir)/src/base/banned.h -D_FILE_OFFSET_BITS=64 \
-	-DPEERFS_VERSION='"$(PACKAGE_VERSION)"'
+# Autoconf's list would put the version on every command line. It is in <peerfs_version.h> instead, so
+# that a new version rebuilds exactly the files that use it.
+DEFS = -D_GNU_SOURCE=1
+AM_CPPFLAGS = -I$(srcdir)/src -include $(srcdir)/src/base/banned.h -D_FILE_OFFSET_BITS=64
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) -pthread $(SODIUM_CFLAGS) $(XXHASH_CFLAGS) \
 	$(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(JANSSON_CFLAGS) $(UV_CFLAGS) $(SECCOMP_CFLAGS) \
 	$(FUSE_CFLAGS) $(QRENCODE_CFLAGS) $(CMOCKA_CFLAGS)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 AC_PREREQ([2.71])
-AC_INIT([peerfs], [0.1.0])
+AC_INIT([peerfs], [0.2.0])
 AC_CONFIG_SRCDIR([src/base/err.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip])
@@ -116,5 +116,5 @@ AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir
 	[where the system unit goes])], [], [with_systemdsystemunitdir='${prefix}/lib/systemd/system'])
 AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 
-AC_CONFIG_FILES([Makefile])
+AC_CONFIG_FILES([Makefile peerfs_version.h:data/peerfs_version.h.in])
 AC_OUTPUT

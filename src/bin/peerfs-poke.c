@@ -25,6 +25,7 @@
 #include <fcntl.h>
 #include <linux/landlock.h>
 #include <linux/openat2.h>
+#include <peerfs_version.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>

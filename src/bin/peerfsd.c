@@ -26,6 +26,7 @@
 #include <getopt.h>
 #include <libgen.h>
 #include <limits.h>
+#include <peerfs_version.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -11,6 +11,7 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
+#include <peerfs_version.h>
 
 /* A folder that cannot be mounted does not fail the start: scripts go on to mount it elsewhere. */
 static enum exits start_and_mount(const struct paths *p)

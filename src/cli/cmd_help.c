@@ -3,6 +3,7 @@
 #include "cli/families.h"
 #include "cli/help.h"
 #include "cli/term/output.h"
+#include <peerfs_version.h>
 
 static enum exits run_help(const struct call *call)
 {

@@ -16,6 +16,7 @@
 #include "daemon/rpc/space.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
+#include <peerfs_version.h>
 #include <stdlib.h>
 #include <unistd.h>
 

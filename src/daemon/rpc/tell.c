@@ -12,6 +12,7 @@
 #include "os/clock.h"
 #include "replica/node_clock.h"
 #include "replica/tree/gitdir.h"
+#include <peerfs_version.h>
 #include <stdlib.h>
 #include <unistd.h>
 
