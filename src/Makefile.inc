@@ -6,7 +6,7 @@ CORE_LIBS = libcore.a $(SODIUM_LIBS) $(XXHASH_LIBS)
 SYS_LIBS = libsys.a $(CORE_LIBS) $(LMDB_LIBS) $(ZSTD_LIBS) $(JANSSON_LIBS) $(UV_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
 DAEMON_LIBS = libdaemon.a $(FRONT_LIBS)
-CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS)
+CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(MICROHTTPD_LIBS)
 libcore_a_SOURCES =
 libsys_a_SOURCES =
 libfront_a_SOURCES =
@@ -38,6 +38,7 @@ include src/daemon/Makefile.inc
 include src/daemon/rpc/Makefile.inc
 include src/cli/term/Makefile.inc
 include src/cli/client/Makefile.inc
+include src/cli/http/Makefile.inc
 include src/cli/status/Makefile.inc
 include src/cli/adopt/Makefile.inc
 include src/cli/mounts/Makefile.inc

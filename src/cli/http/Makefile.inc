@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: MIT
+libcli_a_SOURCES += \
+	src/cli/http/http.c src/cli/http/http.h

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: MIT
+/*
+ * http.c - a small HTTP server; the only user of libmicrohttpd
+ *
+ * The library calls on_http_request() once for the headers, once for each part of the body, and
+ * once more at the end.  The first call decides whether the request is admitted, and the last one
+ * runs its handler.  The module opens the listening socket itself, so that it can explain a
+ * failure.
+ */
+#include "cli/http/http.h"
+#include "base/wr.h"
+#include "cli/client/client.h"
+#include <microhttpd.h>
+#include <netdb.h>
+#include <signal.h>
+#include <unistd.h>
+
+#define CONNECTIONS_MAX 128U
+#define IDLE_SECONDS 30U
+
+struct http_server {
+	struct MHD_Daemon *daemon;
+	const struct http_service *service;
+	unsigned port;
+};
+
+/* A request whose body is arriving. */
+struct upload {
+	const struct http_route *route;
+	struct wr body;
+	bool too_long;
+};
+
+/* ---- replies ---- */
+
+struct http_reply http_text(unsigned status, const char *line)
+{
+	struct http_reply reply = {.status = status, .type = "text/plain; charset=utf-8"};
+	const int len = asprintf(&reply.body, "%s\n", line);
+
+	if (len < 0)
+		return (struct http_reply){.body = NULL};
+	reply.len = (size_t)len;
+	return reply;
+}
+
+static enum MHD_Result send_reply(const struct http_service *service,
+				  struct MHD_Connection *connection, struct http_reply reply)
+{
+	if (!reply.body)
+		reply = http_text(MHD_HTTP_INTERNAL_SERVER_ERROR, "out of memory");
+	struct MHD_Response *response =
+		MHD_create_response_from_buffer(reply.len, reply.body, MHD_RESPMEM_MUST_FREE);
+
+	if (!response) {
+		free(reply.body);
+		return MHD_NO;
+	}
+	enum MHD_Result ok = MHD_add_response_header(response, "Content-Type", reply.type);
+
+	for (const char *const *h = service->headers; ok == MHD_YES && h && *h; h += 2)
+		ok = MHD_add_response_header(response, h[0], h[1]);
+	if (ok == MHD_YES)
+		ok = MHD_queue_response(connection, reply.status, response);
+	MHD_destroy_response(response);
+	return ok;
+}
+
+/* ---- requests ---- */
+
+const char *http_header(const struct http_request *request, const char *name)
+{
+	return MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
+}
+
+static bool matches(const char *pattern, const char *path)
+{
+	const size_t fixed = strcspn(pattern, "*");
+
+	return strncmp(pattern, path, fixed) == 0 && (pattern[fixed] || !path[fixed]);
+}
+
+/* Return the route of a request.  If there is none, return NULL and set *ret to the reply. */
+static const struct http_route *find_route(const struct http_service *service,
+					   const struct http_request *request,
+					   struct http_reply *ret)
+{
+	const char *refusal = service->refuse ? service->refuse(service->arg, request) : NULL;
+	bool has_path = false;
+
+	if (refusal) {
+		*ret = http_text(MHD_HTTP_FORBIDDEN, refusal);
+		return NULL;
+	}
+	for (const struct http_route *route = service->routes; route->method; route++) {
+		if (!matches(route->path, request->path))
+			continue;
+		if (strcmp(route->method, request->method) == 0)
+			return route;
+		has_path = true;
+	}
+	*ret = has_path ? http_text(MHD_HTTP_METHOD_NOT_ALLOWED, "method not allowed")
+			: http_text(MHD_HTTP_NOT_FOUND, "not found");
+	return NULL;
+}
+
+static enum MHD_Result begin(const struct http_service *service, const struct http_request *request,
+			     void **state)
+{
+	struct http_reply refusal = {.body = NULL};
+	const struct http_route *route = find_route(service, request, &refusal);
+
+	if (!route)
+		return send_reply(service, request->connection, refusal);
+	struct upload *upload = calloc(1, sizeof(*upload));
+
+	if (!upload)
+		return MHD_NO;
+	upload->route = route;
+	*state = upload;
+	return MHD_YES;
+}
+
+static void append(struct upload *upload, const char *part, size_t len)
+{
+	upload->too_long |= len > HTTP_BODY_MAX - upload->body.len;
+	if (!upload->too_long)
+		wr_bytes(&upload->body, (struct bytes){(const uint8_t *)part, len});
+}
+
+static struct http_reply finish(const struct http_service *service, const struct upload *upload,
+				struct http_request request)
+{
+	if (upload->too_long || upload->body.bad)
+		return http_text(MHD_HTTP_CONTENT_TOO_LARGE, "the request is too long");
+	request.body = (struct bytes){upload->body.at, upload->body.len};
+	return upload->route->handle(service->arg, &request);
+}
+
+static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *connection,
+				       const char *path, const char *method, const char *version,
+				       const char *part, size_t *part_len, void **state)
+{
+	const struct http_server *server = arg;
+	const struct http_request request = {.method = strcmp(method, "HEAD") == 0 ? "GET" : method,
+					     .path = path,
+					     .connection = connection};
+
+	(void)version;
+	if (!*state)
+		return begin(server->service, &request, state);
+	if (!*part_len)
+		return send_reply(server->service, connection,
+				  finish(server->service, *state, request));
+	append(*state, part, *part_len);
+	*part_len = 0;
+	return MHD_YES;
+}
+
+static void on_completed(void *arg, struct MHD_Connection *connection, void **state,
+			 enum MHD_RequestTerminationCode reason)
+{
+	struct upload *upload = *state;
+
+	(void)arg, (void)connection, (void)reason;
+	if (upload)
+		wr_fini(&upload->body);
+	free(upload);
+	*state = NULL;
+}
+
+/* Leave percent signs alone, so that a path cannot contain a hidden NUL or slash. */
+static size_t keep_escapes(void *arg, struct MHD_Connection *connection, char *text)
+{
+	(void)arg, (void)connection;
+	return strlen(text);
+}
+
+/* ---- the server ---- */
+
+/* Return a listening socket and its port, or -1 with errno set. */
+static int listen_at(const struct addrinfo *address, unsigned *ret_port)
+{
+	const int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	union {
+		struct sockaddr any;
+		struct sockaddr_in v4;
+		struct sockaddr_in6 v6;
+	} bound = {.v6 = {.sin6_port = 0}};
+	socklen_t len = sizeof(bound);
+
+	if (fd < 0)
+		return -1;
+	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) < 0 ||
+	    bind(fd, address->ai_addr, address->ai_addrlen) < 0 || listen(fd, SOMAXCONN) < 0 ||
+	    getsockname(fd, &bound.any, &len) < 0) {
+		const int saved_errno = errno;
+
+		(void)close(fd);
+		errno = saved_errno;
+		return -1;
+	}
+	*ret_port = ntohs(address->ai_family == AF_INET ? bound.v4.sin_port : bound.v6.sin6_port);
+	return fd;
+}
+
+static enum exits open_listener(const char *host, unsigned port, int *ret_fd, unsigned *ret_port)
+{
+	const struct addrinfo hints = {.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
+	struct addrinfo *addresses;
+	char digits[16];
+
+	(void)snprintf(digits, sizeof(digits), "%u", port);
+	const int error = getaddrinfo(host, digits, &hints, &addresses);
+
+	if (error)
+		return client_fail(EXIT_USAGE, "cannot listen on \"%s\": %s", host,
+				   gai_strerror(error));
+	*ret_fd = listen_at(addresses, ret_port);
+	const int cause = errno;
+
+	freeaddrinfo(addresses);
+	if (*ret_fd >= 0)
+		return EXIT_DONE;
+	return client_fail(EXIT_FAILED, "cannot listen on %s, port %u: %s%s", host, port,
+			   strerror(cause),
+			   cause == EADDRINUSE || cause == EACCES ? ". Choose another port." : "");
+}
+
+static sigset_t stop_signals(void)
+{
+	sigset_t set;
+
+	(void)sigemptyset(&set);
+	(void)sigaddset(&set, SIGINT);
+	(void)sigaddset(&set, SIGTERM);
+	(void)sigaddset(&set, SIGHUP);
+	return set;
+}
+
+enum exits http_start(const char *host, unsigned port, const struct http_service *service,
+		      struct http_server **ret)
+{
+	const unsigned flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC |
+			       (service->concurrent ? MHD_USE_THREAD_PER_CONNECTION : 0U);
+	const sigset_t signals = stop_signals();
+	int fd = -1;
+	const enum exits x = open_listener(host, port, &fd, &port);
+
+	if (x)
+		return x;
+	struct http_server *server = malloc(sizeof(*server));
+
+	if (!server) {
+		(void)close(fd);
+		return client_fail(EXIT_FAILED, "out of memory");
+	}
+	*server = (struct http_server){.service = service, .port = port};
+	(void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
+	server->daemon = MHD_start_daemon(
+		flags, 0, NULL, NULL, on_http_request, server, MHD_OPTION_LISTEN_SOCKET, fd,
+		MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
+		IDLE_SECONDS, MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
+		MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL, MHD_OPTION_END);
+	if (!server->daemon) { /* the library may have closed fd */
+		free(server);
+		return client_fail(EXIT_FAILED, "cannot start the HTTP server: %s",
+				   strerror(errno));
+	}
+	*ret = server;
+	return EXIT_DONE;
+}
+
+unsigned http_port(const struct http_server *server)
+{
+	return server->port;
+}
+
+void http_wait_for_signal(void)
+{
+	const sigset_t signals = stop_signals();
+	int number;
+
+	(void)sigwait(&signals, &number);
+	(void)pthread_sigmask(SIG_UNBLOCK, &signals, NULL);
+}
+
+void http_stop(struct http_server *server)
+{
+	MHD_stop_daemon(server->daemon);
+	free(server);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+/* http.h - a small HTTP server: listen on an address, route requests, and reply */
+#ifndef HTTP_H
+#define HTTP_H
+
+#include "base/bytes.h"
+#include "config/exits.h"
+
+#define HTTP_BODY_MAX (256U << 10) /* of a request; a longer one gets status 413 */
+
+struct http_request {
+	const char *method; /* "GET" also for a HEAD request */
+	const char *path; /* as it was sent: not percent-decoded, and without the query */
+	struct bytes body;
+	void *connection; /* private */
+};
+
+struct http_reply {
+	unsigned status;
+	const char *type; /* of the content; a static string */
+	char *body; /* from malloc(); the server frees it.  NULL gives status 500. */
+	size_t len;
+};
+
+struct http_route {
+	const char *method; /* NULL ends a table */
+	const char *path; /* a final "*" matches the rest of a path */
+	struct http_reply (*handle)(void *arg, const struct http_request *request);
+};
+
+struct http_service {
+	void *arg;
+	const struct http_route *routes; /* the first match is used; none gives 404 or 405 */
+	/* Return NULL to admit a request, or the reason for status 403.  This is called before the
+	 * body is read, and may be NULL. */
+	const char *(*refuse)(void *arg, const struct http_request *request);
+	const char *const *headers; /* names and values for every reply, up to a NULL; or NULL */
+	bool concurrent; /* one thread for each connection, instead of one for all */
+};
+
+struct http_server;
+
+/*
+ * Listen on a host name or numeric address, and serve requests on other threads.  Port 0 selects a
+ * free port.  service must stay valid until http_stop().  Errors are reported.
+ *
+ * This blocks SIGINT, SIGTERM and SIGHUP in the calling thread, for http_wait_for_signal().
+ */
+enum exits http_start(const char *host, unsigned port, const struct http_service *service,
+		      struct http_server **ret);
+
+/* Return the port on which the server listens. */
+unsigned http_port(const struct http_server *server);
+
+/* Wait for SIGINT, SIGTERM or SIGHUP.  A second signal then ends the program at once. */
+void http_wait_for_signal(void);
+
+/* Close all connections, wait for the running handlers, and free the server. */
+void http_stop(struct http_server *server);
+
+/* Return the value of a request's header, or NULL if it has none. */
+const char *http_header(const struct http_request *request, const char *name);
+
+/* Make a reply with a copy of one line of plain text. */
+struct http_reply http_text(unsigned status, const char *line);
+
+#endif
