@@ -123,6 +123,10 @@ TRIALS = (
       ("B", "unlink", "/f"), ("B", "cut"), ("C", "rename", "/w", "/g"), ("C", "cut"), ("C", "pull", "A"), ("A", "pull", "B"),
       ("A", "pull", "C"), ("A", "write", "?", "a"), ("C", "rename", "/g", "/h"), "sync"],
      {"/h": "w", "/g~A": "a"}, [("a copy", "/g~A")]),
+    ("a discarded version keeps nothing after a pin has replaced its removal; the copy that was pinned with it stays",
+     [("A", "create", "/f", "0"), "sync", ("A", "write", "/f", "a"), ("B", "tick", 5000), ("B", "write", "/f", "b"),
+      ("B", "unlink", "/f"), ("B", "mkdir", "/f"), ("B", "pull", "A"), ("A", "unlink", "/f"), ("B", "rmdir", "/f"), "sync"],
+     {"/f~A": "a"}, [("a copy", "/f~A")]),
 )
 
 

@@ -120,7 +120,7 @@ class Replica:
         self.firm = False                       # the pins written now
         self.knows_discards = True              # False: skips discard records, as the first release does
         self.writes_discards = True             # the rule is active
-        self.discarding = set()                 # dots of the removals that a discard record has seen
+        self.discards = defaultdict(list)       # inode -> discard records
         self.looked_at = None                      # by a program, as it was shown then
         self.last_t, self.now, self.ops = 0, 0, 0
         self.inodes = {ROOT: Inode("dir", None, None, None, (0, ""))}
@@ -217,7 +217,7 @@ class Replica:
                 self.content[r.key][dot(r)] = Version(*r[:5], r.val.content)
         elif r.kind == "discard":
             if self.knows_discards:
-                self.discarding |= {dot(h) for h in self.removed(r.key) if saw(r, h)}
+                self.discards[r.key].append(r)
         else:
             self.apply_attr(r.key, stamp(r), r.val)
 
@@ -264,8 +264,7 @@ class Replica:
 
         Discarded versions decide only whether the file is kept, never where."""
         versions = list(self.content.get(i, {}).values())
-        discarding = [r for r in self.last_removals(i) if dot(r) in self.discarding]
-        wanted = [v for v in versions if not any(saw(r, v) for r in discarding)]
+        wanted = [v for v in versions if not any(saw(r, v) for r in self.discards.get(i, ()))]
         return self.overruled_removal(i, wanted) and self.overruled_removal(i, versions)
 
     def disputed(self):
@@ -956,6 +955,7 @@ class Replica:
         self.inodes.pop(i, None)
         self.links.pop(i, None)
         self.content.pop(i, None)
+        self.discards.pop(i, None)
         for k in [k for k in self.attrs if k[0] == i]:
             del self.attrs[k]
 

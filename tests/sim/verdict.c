@@ -555,15 +555,14 @@ static bool was_set_aside(const struct simnode *n, const struct told *x,
 	return true;
 }
 
-/* Return true if a discard record of a version's file has seen the version, and no removal of that
- * file has seen the discard record.  If its author's disk lost it, that device may have committed
- * the version again, in a line of its life that the record has not seen. */
+/* Return true if a discard record of a version's file has seen the version.  If its author's disk
+ * lost it, that device may have committed the version again, in a line of its life that the record
+ * has not seen. */
 static bool is_discarded(const struct simnode *n, const struct record *version)
 {
 	for (struct told x = {0}; next_told(n, &x);)
 		if (x.r->kind == REC_DISCARD && inode_equal(x.r->inode, version->inode) &&
-		    !x.in->may_be_lost && knew(n, &x, version) && !was_set_aside(n, &x, version) &&
-		    !removed_again(n, version, x.r))
+		    !x.in->may_be_lost && knew(n, &x, version) && !was_set_aside(n, &x, version))
 			return true;
 	return false;
 }

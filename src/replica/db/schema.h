@@ -26,8 +26,9 @@
  * 8  Inodes, directories and the history hold wall-clock times beside their timestamps.
  * 9  The history records the bundle that ended a version, and the versions of held bundles.
  *    The bundles that were held at a change of custody are recorded.
+ * 10 An inode holds its discard records.
  */
-#define SCHEMA_VERSION 9
+#define SCHEMA_VERSION 10
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the

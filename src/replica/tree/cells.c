@@ -9,7 +9,7 @@
  *	origin		dot inc op, t, time, in inc seq, vector key[16]
  *	'I' inode	type rdev target born birth made wall changed, stamped mode owner mtime,
  *			listed tidied,
- *			heads: origin mtime content; gone: origin
+ *			heads: origin mtime content; gone: origin; discards: origin, to the end
  *	'L' inode n	heads: origin wall flags [place] [prev]
  *	'D' directory	flags level at born candidates contested subdirs named mtime
  *			touched late
@@ -145,11 +145,27 @@ static bool get_heads(struct view *v, struct rd *r, struct inode_row *i)
 	return true;
 }
 
+static bool get_discards(struct view *v, struct rd *r, struct inode_row *i)
+{
+	const uint32_t count = (uint32_t)(rd_left(r) / ORIGIN_LEN);
+
+	if (count == 0)
+		return true;
+	struct origin *discards = row_array(v, i->discards, count, sizeof(*discards));
+
+	if (!discards)
+		return false;
+	i->discards = discards;
+	while (i->discards_count < count)
+		discards[i->discards_count++] = cells_get_origin(r);
+	return true;
+}
+
 bool cells_inode(struct view *v, struct inode_id id, struct inode_row *i)
 {
 	struct rkey k = inode_key(id);
 
-	i->heads_count = i->gone_count = 0;
+	i->heads_count = i->gone_count = i->discards_count = 0;
 	return rows_get(v, &k, &i->raw) && cells_read_inode(v, id, wr_view(&i->raw), i);
 }
 
@@ -178,7 +194,8 @@ bool cells_read_inode(struct view *v, struct inode_id id, struct bytes row, stru
 	i->mtime_ns = (int64_t)rd_u64(&r);
 	i->listed = rd_u64(&r);
 	i->tidied = rd_u8(&r);
-	return get_heads(v, &r, i) && row_done(v, &r);
+	i->discards_count = 0;
+	return get_heads(v, &r, i) && get_discards(v, &r, i) && row_done(v, &r);
 }
 
 void cells_put_inode(struct view *v, const struct inode_row *i)
@@ -222,12 +239,15 @@ void cells_write_inode(struct wr *w, const struct inode_row *i)
 	}
 	for (uint32_t n = 0; n < i->gone_count; n++)
 		cells_put_origin(w, &i->gone[n]);
+	for (uint32_t n = 0; n < i->discards_count; n++)
+		cells_put_origin(w, &i->discards[n]);
 }
 
 void cells_inode_fini(struct inode_row *i)
 {
 	free(i->heads);
 	free(i->gone);
+	free(i->discards);
 	wr_fini(&i->raw);
 	*i = (struct inode_row){0};
 }
@@ -242,7 +262,7 @@ static struct rkey link_key(struct inode_id id)
 	return k;
 }
 
-enum { LINK_PLACE = 1, LINK_PREV = 2, LINK_PINNED = 4, LINK_DISCARDS = 8 };
+enum { LINK_PLACE = 1, LINK_PREV = 2, LINK_PINNED = 4 };
 
 static bool get_link(struct view *v, struct link_row *l)
 {
@@ -267,7 +287,6 @@ static bool get_link(struct view *v, struct link_row *l)
 		h[k].has_place = flags & LINK_PLACE;
 		h[k].has_prev = flags & LINK_PREV;
 		h[k].pinned = flags & LINK_PINNED;
-		h[k].discards = flags & LINK_DISCARDS;
 		h[k].place = h[k].prev = (struct place){0};
 		if (h[k].has_place)
 			h[k].place = get_place(&r);
@@ -300,9 +319,8 @@ void cells_put_link(struct view *v, const struct link_row *l)
 		const struct link_head *h = &l->heads[n];
 		cells_put_origin(w, &h->o);
 		wr_u64(w, (uint64_t)h->wall_ms);
-		wr_u8(w,
-		      (uint8_t)((h->has_place ? LINK_PLACE : 0) | (h->has_prev ? LINK_PREV : 0) |
-				(h->pinned ? LINK_PINNED : 0) | (h->discards ? LINK_DISCARDS : 0)));
+		wr_u8(w, (uint8_t)((h->has_place ? LINK_PLACE : 0) | (h->has_prev ? LINK_PREV : 0) |
+				   (h->pinned ? LINK_PINNED : 0)));
 		if (h->has_place)
 			put_place(w, &h->place);
 		if (h->has_prev)

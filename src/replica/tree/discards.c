@@ -2,10 +2,10 @@
 /*
  * discards.c - discard records, and the files on which old and new devices disagree
  *
- * A discard record follows the removal of a file's last name.  The versions that this removal has
- * seen then keep the file alive against no other removal (peerfs-merge(7), rule 3).  The record is
- * stored as a flag of the removal, not of the versions, because a device applies its own removal
- * before a version that it is still ingesting.
+ * A discard record follows the removal of a file's last name.  The versions that it has seen then
+ * keep the file alive against no other removal (peerfs-merge(7), rule 3).  The record is stored in
+ * the file's inode row.  A flag of the removal would be lost when a pin replaces that removal.  A
+ * flag of the versions would miss one that the record's author is still ingesting.
  *
  * The first release skips discard records.  A file is disputed if it is gone here and such a device
  * would keep it.  That is the only way in which their trees can differ.
@@ -17,32 +17,32 @@
  * I2  The row 'X' exists if a disputed file was garbage-collected since the last rebuild.
  */
 #include "replica/tree/discards.h"
+#include <stdlib.h>
 
-bool discards_apply(struct view *v, const struct record *r, bool *done)
+bool discards_apply(struct view *v, struct inode_row *file, const struct record *r)
 {
 	struct origin discard = {.dot = r->dot, .t = r->t, .in = r->in};
-	struct walk w = cells_links(r->inode);
-	auto_link l = {0};
-	uint32_t removals = 0;
+	uint32_t left = 0;
 
-	*done = true;
 	rows_vector_key(v, r->vec, discard.vec);
-	while (cells_links_next(v, &w, &l)) {
-		bool changed = false;
+	for (uint32_t k = 0; k < file->discards_count; k++)
+		if (dot_compare(file->discards[k].dot, r->dot) == 0 ||
+		    reg_saw(v, &file->discards[k], &discard))
+			return false;
+	struct origin *all = realloc(file->discards, (file->discards_count + 1ul) * sizeof(*all));
 
-		for (uint32_t k = 0; k < l.count; k++) {
-			struct link_head *h = &l.heads[k];
-
-			removals += !h->has_place;
-			if (h->has_place || h->discards || !reg_saw(v, &discard, &h->o))
-				continue;
-			h->discards = changed = true;
-		}
-		if (changed)
-			cells_put_link(v, &l);
-		*done &= !changed;
+	if (!all) {
+		rows_fail(v, fail(ERR_NOMEM));
+		return false;
 	}
-	return !*done && removals > 1;
+	for (uint32_t k = 0; k < file->discards_count; k++)
+		if (!reg_saw(v, &discard, &all[k]))
+			all[left++] = all[k];
+	all[left] = discard;
+	file->discards = all;
+	file->discards_count = left + 1;
+	cells_put_inode(v, file);
+	return true;
 }
 
 static struct rkey disputed_key(struct inode_id file)

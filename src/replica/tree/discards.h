@@ -5,11 +5,8 @@
 
 #include "replica/tree/reg.h"
 
-/*
- * Flag the removals of the record's file that the discard record has seen.  Set *done if no row
- * changed.  Return true if the file's visibility may have changed.
- */
-bool discards_apply(struct view *v, const struct record *r, bool *done);
+/* Add a discard record to its file's row and store the row.  Return false if nothing changed. */
+bool discards_apply(struct view *v, struct inode_row *file, const struct record *r);
 
 /* Record whether a file is disputed now. */
 void discards_set_disputed(struct view *v, struct inode_id file, bool disputed);

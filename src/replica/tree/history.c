@@ -324,7 +324,7 @@ void history_forget(struct view *v, const struct inode_row *i)
 		last.h = i->heads[n];
 		put_version(v, &last);
 	}
-	bare.heads_count = bare.gone_count = 0;
+	bare.heads_count = bare.gone_count = bare.discards_count = 0;
 	wr_u64(&w, (uint64_t)MAX(last.since_ms, last.until_ms));
 	cells_write_inode(&w, &bare);
 	put(v, &k, &w);

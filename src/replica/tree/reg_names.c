@@ -5,7 +5,7 @@
  * Part of reg.c.  A name stands where its latest head puts it.  A pin is nobody's wish: it gives
  * way to any head beside it.  A file that has no name by that is kept where a removal had not seen
  * an edit, or where what it stood beside was removed meanwhile, for each removal had counted on the
- * other file.  An edit that a discarding removal has seen keeps nothing (discards.c).
+ * other file.  An edit that a discard record has seen keeps nothing (discards.c).
  */
 #include "replica/tree/reg.h"
 #include <stdlib.h>
@@ -103,7 +103,7 @@ static bool live_row(struct view *v, const struct link_row *l, const struct inod
 struct removal {
 	struct origin o;
 	struct name_id n;
-	bool has_prev, discards;
+	bool has_prev;
 	bool firm; /* a firm pin is beside it */
 	struct place_row at;
 };
@@ -138,7 +138,6 @@ static struct removal *removals(struct view *v, const struct inode_row *i, uint3
 			struct removal *r = &all[(*count)++];
 			*r = (struct removal){.o = l.heads[k].o, .n = l.n, .firm = firm};
 			r->has_prev = l.heads[k].has_prev;
-			r->discards = l.heads[k].discards;
 			if (r->has_prev)
 				place_fill(&r->at, &l.heads[k].prev, l.n, i);
 		}
@@ -155,21 +154,16 @@ static bool seen_by_any(struct view *v, const struct removal *all, uint32_t coun
 	return false;
 }
 
-/* Return true if a discarding removal has seen a version.  One that another removal has seen does
- * not count, because it may have been garbage-collected on other devices. */
-static bool is_discarded(struct view *v, const struct removal *all, uint32_t count,
-			 const struct origin *version)
+static bool is_discarded(struct view *v, const struct inode_row *i, const struct origin *version)
 {
-	for (uint32_t k = 0; k < count; k++)
-		if (all[k].discards && reg_saw(v, &all[k].o, version) &&
-		    !seen_by_any(v, all, count, &all[k].o))
+	for (uint32_t k = 0; k < i->discards_count; k++)
+		if (reg_saw(v, &i->discards[k], version))
 			return true;
 	return false;
 }
 
 /* Return what the versions that are concurrent with one removal make of the file. */
 static enum fate fate_by_versions(struct view *v, const struct inode_row *i,
-				  const struct removal *all, uint32_t count,
 				  const struct origin *removal)
 {
 	enum fate fate = FATE_GONE;
@@ -177,7 +171,7 @@ static enum fate fate_by_versions(struct view *v, const struct inode_row *i,
 	for (uint32_t n = 0; n < i->heads_count; n++) {
 		if (!reg_concurrent(v, removal, &i->heads[n].o))
 			continue;
-		if (!is_discarded(v, all, count, &i->heads[n].o))
+		if (!is_discarded(v, i, &i->heads[n].o))
 			return FATE_KEPT;
 		fate = FATE_DISPUTED;
 	}
@@ -220,9 +214,8 @@ static enum fate kept_at(struct view *v, const struct inode_row *i, bool anyway,
 	for (uint32_t k = 0; k < count; k++) {
 		if (!all[k].has_prev)
 			continue;
-		const enum fate fate = anyway || all[k].firm
-					       ? FATE_KEPT
-					       : fate_by_versions(v, i, all, count, &all[k].o);
+		const enum fate fate =
+			anyway || all[k].firm ? FATE_KEPT : fate_by_versions(v, i, &all[k].o);
 		if (fate == FATE_GONE || seen_by_any(v, all, count, &all[k].o))
 			continue;
 		kept |= fate == FATE_KEPT;

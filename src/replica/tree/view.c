@@ -239,13 +239,12 @@ static enum err apply_discard(struct view *v, const struct record *r, bool *done
 	struct place_row before, after;
 
 	*done = true;
-	if (v->skips_discards || !discards_apply(v, r, done) || !cells_inode(v, r->inode, &i) ||
-	    i.type != TYPE_FILE || reg_live_name(v, i.id, NULL))
+	if (v->skips_discards || !cells_inode(v, r->inode, &i) || i.type != TYPE_FILE)
 		return v->bad;
-	v->old = true;
-	const bool was_kept = reg_kept(v, &i, &before);
-	v->old = false;
-	if (!was_kept || reg_kept(v, &i, &after))
+	const bool was_kept = reg_kept(v, &i, &before) && !reg_live_name(v, i.id, NULL);
+
+	*done = !discards_apply(v, &i, r);
+	if (*done || !was_kept || reg_kept(v, &i, &after))
 		return v->bad;
 	stands_move(v, &before, NULL, r);
 	rows_news(v, CHANGE_LINKS, i.id);

@@ -60,7 +60,6 @@ struct link_head {
 	struct origin o;
 	int64_t wall_ms;
 	bool has_place, has_prev, pinned;
-	bool discards; /* a removal that a discard record has seen */
 	struct place place, prev;
 };
 struct inode_row {
@@ -78,9 +77,10 @@ struct inode_row {
 	int64_t mtime_ns;
 	uint64_t listed; /* the batch that ROW_LISTED has it in; 0: none */
 	bool tidied; /* heads of it were forgotten while it had a name */
-	uint32_t heads_count, gone_count;
+	uint32_t heads_count, gone_count, discards_count;
 	struct head *heads; /* stamp falling */
 	struct origin *gone; /* versions dropped or promoted away, which no head has seen */
+	struct origin *discards; /* the discard records that no other one has seen */
 	struct wr raw; /* what the bytes above are borrowed from */
 };
 struct link_row {
