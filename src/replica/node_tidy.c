@@ -48,6 +48,8 @@ static struct vector *acked(struct node *n, const struct oldest *h)
  * A file that is open for writing on a replaced version can still publish a version that refers to
  * the old blocks.  If they are not all here, the others must not learn that this device has seen
  * the replacement.  It therefore repeats its last acknowledgement until that version is published.
+ * It does the same for a record that gives a removed file its name back, because that record has
+ * seen the removal and yet needs its tombstone.
  */
 static enum err hold_for_borrowers(struct node *n, const struct oldest *h, struct vector **mine)
 {
@@ -233,8 +235,8 @@ void node_tidy_note(struct node *n, const struct event *ev)
 			    roster_rules_active(n->roster) & n->config.rules & RULE_SEEN_REMOVAL);
 	note_disputes(n, ev);
 	/* Such a version may be complete, and wait in the outbox, before the next look. */
-	n->borrowing.suspected |= ev->kind == EV_START || ev->kind == EV_COPY ||
-				  ev->kind == EV_RESTORE ||
+	n->borrowing.suspected |= content_take_relinked(n->content) || ev->kind == EV_START ||
+				  ev->kind == EV_COPY || ev->kind == EV_RESTORE ||
 				  (ev->kind == EV_SEALED && !n->sealing_shown);
 	bool some = n->step.acts->journal.len || ev->kind == EV_START;
 	if (some || ((n->tidy_busy || n->tidy_unaware) && ev->kind == EV_RELEASE))

@@ -154,6 +154,8 @@ bool content_busy(struct content *c, struct inode_id inode); /* open, or being w
 enum err content_each_manifest(struct content *c, uint64_t file,
 			       enum err (*show)(void *arg, struct bytes manifest),
 			       void *arg) MUST_USE;
+/* Return true if an edit has given a removed file its name back since the previous call. */
+bool content_take_relinked(struct content *c);
 /* Return true if a version is open for writing, or is the base of a draft. */
 bool content_is_edited(struct content *c, struct inode_id inode, struct dot version);
 /* Return true if an attempt to seal a version is under way that began at usec or before. */

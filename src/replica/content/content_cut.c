@@ -469,8 +469,10 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 	enum err e = gone ? ERR_OK : local_edit(c->k.view, &em, f->inode);
 	/* The version has seen an earlier removal, which is all that counts if the last is
 	 * rejected. */
-	if (!e && f->robbed && f->kept && content_is_unnamed(c, f->inode))
+	if (!e && f->robbed && f->kept && content_is_unnamed(c, f->inode)) {
 		e = local_put_back(c->k.view, &em, f->inode);
+		c->relinked = true;
+	}
 	enum err e2 = outbox_end(c->k.outbox);
 	e = e ? e : e2;
 	if (!e)
@@ -499,6 +501,14 @@ enum err content_cut_delayed(struct content *c, struct step *s, struct file *f)
 {
 	return content_is_delayed(f) && !content_is_gone(c, f->inode) ? content_cut(c, s, f)
 								      : ERR_OK;
+}
+
+bool content_take_relinked(struct content *c)
+{
+	const bool relinked = c->relinked;
+
+	c->relinked = false;
+	return relinked;
 }
 
 enum err content_cut_robbed(struct content *c, struct step *s, struct file *f)

@@ -67,6 +67,7 @@ struct content {
 	uint64_t due; /* no work is due before */
 	uint64_t rested; /* nor is any looked at before */
 	bool ended; /* content_ends() */
+	bool relinked; /* see content_take_relinked() */
 	bool removing; /* some files have lost a name since content_cut_before() */
 };
 
