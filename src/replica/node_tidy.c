@@ -178,7 +178,8 @@ static enum err tidy(struct node *n, const struct oldest *h, const struct vector
 		n->tidy_due = UINT64_MAX;
 	if (again)
 		n->tidy_due = n->step.now;
-	n->tidy_busy = done.busy > 0;
+	/* A file that was in use waits in the open batch, until a look that dates it. */
+	n->tidy_busy = done.busy > 0 || (n->tidy_busy && !b.date);
 	if (done.inodes)
 		node_collect_history_grew(n);
 	return ERR_OK;
