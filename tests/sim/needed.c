@@ -485,6 +485,18 @@ static bool knows_all_of(const struct simnode *n, const struct simnode *other)
 			      vector_covers(node_vector(n->node), node_vector(other->node)));
 }
 
+/* Return how far drift has moved the fastest clock from the slowest. */
+static int64_t drifted_ms(const struct world *w)
+{
+	int32_t slowest = INT32_MAX, fastest = INT32_MIN;
+
+	for (uint32_t k = 0; k < w->count; k++) {
+		slowest = MIN(slowest, w->p->nodes[k].drift_ppm);
+		fastest = MAX(fastest, w->p->nodes[k].drift_ppm);
+	}
+	return true_ms(w) * ((int64_t)fastest - slowest) / 1000000;
+}
+
 /* Return true if a member has an alert about a record, and has the same limits as the collector. */
 static bool is_in_alert(const struct simnode *collector, struct seen *in, const struct record *x)
 {
@@ -492,7 +504,8 @@ static bool is_in_alert(const struct simnode *collector, struct seen *in, const 
 	const struct device_id *author = &w->nodes[in->node].config.device.pub;
 	const uint32_t limits = w->p->nodes[collector->no].brake;
 	/* Devices whose clocks differ also differ about where a change begins and ends. */
-	const bool agree = !w->needed->jumpers && w->needed->skew_ms <= AUTHOR_CLOCK_SLACK_MS;
+	const bool agree =
+		!w->needed->jumpers && w->needed->skew_ms + drifted_ms(w) <= AUTHOR_CLOCK_SLACK_MS;
 	struct alert alert;
 
 	/* An author does not count its own young files, so it may have no alert when others do. */
