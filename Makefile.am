@@ -17,8 +17,11 @@ check_LIBRARIES =
 noinst_PROGRAMS =
 TESTS =
 EXTRA_DIST = LICENSE HACKING.md README.md .clang-format .clang-tidy .ci/run
+EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.postinst \
+	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
+	tests/install/clean_debian.py tests/install/run.py
 CLEANFILES =
-dist_doc_DATA = docs/architecture.md docs/fuzzing.md docs/guide.md docs/performance.md
+dist_doc_DATA = NEWS docs/architecture.md docs/fuzzing.md docs/guide.md docs/performance.md
 
 include src/Makefile.inc
 include data/Makefile.inc

@@ -100,12 +100,17 @@ def boot(systemd):
             signal.pause()
     sh("mount", "-t", "cgroup2", "cgroup2", "/sys/fs/cgroup")
     write_units()
+    become_systemd("default.target",
+                   {"SYSTEMD_UNIT_PATH": UNITS, "SYSTEMD_GENERATOR_PATH": "/run/empty"})
+
+
+def become_systemd(target, environment):
+    """Replace process 1 by systemd, without the capabilities that reach the host's hardware."""
     os.symlink("systemd/private", "/run/booted")
     os.execve("/usr/bin/setpriv",
               ["setpriv", "--bounding-set=-sys_module,-sys_time,-sys_boot,-sys_rawio", SYSTEMD,
-               "--system", "--unit=default.target", "--log-target=null"],
-              {"container": "peerfs-test", "SYSTEMD_UNIT_PATH": UNITS,
-               "SYSTEMD_GENERATOR_PATH": "/run/empty"})
+               "--system", "--unit=" + target, "--log-target=null"],
+              {"container": "peerfs-test", **environment})
 
 
 def make_cgroup():
@@ -139,8 +144,11 @@ def join(init, body):
 
 
 @contextlib.contextmanager
-def boot_in(cgroup):
-    """Boot a machine, with systemd if it gets a control group.  Yield the id of its process 1."""
+def boot_in(cgroup, script):
+    """Run a Python script and its arguments as process 1 of a machine, and yield that process's id.
+
+    The control group is needed only for systemd.
+    """
     def enter_cgroup():
         if cgroup:
             write(cgroup + "/cgroup.procs", b"0")
@@ -152,8 +160,8 @@ def boot_in(cgroup):
     def has_booted():
         return init() and os.path.exists(os.path.join("/proc", init(), "root", "run/booted"))
 
-    words = ["unshare", "-mnpuiC", "--kill-child", "--mount-proc", sys.executable, "-B", __file__]
-    with subprocess.Popen(words + ["systemd"] * bool(cgroup), preexec_fn=enter_cgroup) as host:
+    words = ["unshare", "-mnpuiC", "--kill-child", "--mount-proc", sys.executable, "-B"]
+    with subprocess.Popen(words + script, preexec_fn=enter_cgroup) as host:
         try:
             eventually(lambda: host.poll() is not None or has_booted(), what="the boot")
             if host.poll() is not None:
@@ -175,7 +183,7 @@ def booted(systemd=False):
         skip("python is in a directory that the machine replaces")
     cgroup = make_cgroup() if systemd else None
     try:
-        with boot_in(cgroup) as init:
+        with boot_in(cgroup, [__file__] + ["systemd"] * systemd) as init:
             yield init
     finally:
         if cgroup:

@@ -24,9 +24,8 @@ GUIDE, README, PERFORMANCE = (pathlib.Path(SOURCE, name).read_text(encoding="utf
                               for name in ("docs/guide.md", "README.md", "docs/performance.md"))
 
 NOT_RUN = {
-    "autoreconf -fi && ./configure && make && sudo make install":
-        "a build takes minutes; scripts/check builds, and make distcheck installs",
-    "sudo make uninstall": "it needs that build; make distcheck uninstalls",
+    "scripts/install": "a build takes minutes; tests/install/run.py runs it",
+    "sudo apt-get remove peerfs": "it needs that build; tests/install/run.py runs it",
 }
 EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
                "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team": 7}

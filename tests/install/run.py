@@ -1,0 +1,257 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Install peerfs on clean Debian systems by the documented commands, and use it there.
+
+    tests/install/run.py [--suite bookworm] DIR [PART...]
+
+The parts run in this order.  Each has a new system, and leaves its products in DIR.
+
+    clone     Clones these sources from a git URL and runs the README's command.  Then makes the
+              tarball, builds the package from it, runs lintian, and upgrades to a later version.
+    tarball   Builds, installs and uninstalls the tarball as HACKING.md says.
+    package   Installs the package without a compiler.  Then upgrades, removes and purges it.
+
+Needs root and mmdebstrap.  The exit status is 77 if this machine cannot run such a system.
+"""
+
+import argparse
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+os.environ.update(PYTHONPATH=sys.path[0], PYTHONDONTWRITEBYTECODE="1")  # for process 1
+
+from clean_debian import EXCHANGE, booted  # noqa: E402
+from devices import PATIENCE, SOURCE, eventually, skip  # noqa: E402
+from machine import sh  # noqa: E402
+
+TOP = pathlib.Path(SOURCE)
+VERSION = re.search(r"AC_INIT\(\[peerfs\], \[(.*?)\]", (TOP / "configure.ac").read_text())[1]
+LATER = VERSION + ".1"
+AS_HELPER = "sudo -Hu peerfs "
+
+
+def documented(page, heading):
+    """Return the indented blocks of a section of a page, as shell scripts."""
+    section = (TOP / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return [re.sub(r"(?m)^    ", "", block).strip()
+            for block in re.findall(r"(?m)(?:^    .*\n)+", section)]
+
+
+def publish_sources(repository):
+    """Commit the working tree to a new repository, so that uncommitted changes are tested too."""
+    shutil.rmtree(repository, ignore_errors=True)
+    sh("git", "init", "--quiet", "--bare", "--initial-branch=main", repository)
+    git = ["git", "-C", SOURCE, "--git-dir", repository, "--work-tree", SOURCE,
+           "-c", "user.name=check", "-c", "user.email=check@localhost"]
+    sh(*git, "add", "--all")
+    sh(*git, "commit", "--quiet", "--no-gpg-sign", "--message", "Sources under test")
+    sh("chown", "-R", "--reference", os.path.dirname(repository), repository)
+
+
+def expect_text(system, user, name, text):
+    eventually(lambda: system.succeeds(user, f'test "$(cat Documents/{name})" = "{text}"'),
+               what=f'"{text}" in {name} of {user}')
+
+
+def share(system):
+    """Make the two users devices of one folder, and pass a file in each direction."""
+    assert system.run("alice", "peerfs version") == "peerfs " + VERSION
+    system.run("alice", "mkdir Documents; echo from alice >Documents/first; "
+                        "peerfs create docs ~/Documents --adopt")
+    invitation = system.run("alice", "peerfs invite docs --print 2>/dev/null")
+    system.run("bob", "peerfs init --name bob; "
+                      f"peerfs join {invitation} ~/Documents --at 127.0.0.1")
+    expect_text(system, "bob", "first", "from alice")
+    system.run("bob", "echo from bob >Documents/second")
+    expect_text(system, "alice", "second", "from bob")
+
+
+def daemon_version(system, user, prefix=""):
+    return re.search(r", version (\S+),", system.run(user, prefix + "peerfs daemon status"))[1]
+
+
+def is_mounted(system, user):
+    return system.succeeds("root", f"grep -q ' /home/{user}/Documents ' /proc/mounts")
+
+
+def clone(system, exchange):
+    install = documented("README.md", "Install")[0]
+    publish_sources(exchange + "/peerfs.git")
+    system.run("alice", "sudo apt-get update; sudo apt-get install git", online=True)
+    system.run("alice", f"git clone file://{EXCHANGE}/peerfs.git; cd peerfs; {install}",
+               online=True)
+    assert system.run("alice", "git -C peerfs status --short") == ""
+    share(system)
+
+    system.run("alice", "sudo apt-get install lintian", online=True)
+    system.run("alice", f"rm -f {EXCHANGE}/peerfs[-_]*; git clone peerfs dist; cd dist; "
+                        f"autoreconf -fi; ./configure -q; make -s dist; cp *.tar.xz {EXCHANGE}")
+    system.run("alice", f"tar -xf {EXCHANGE}/peerfs-{VERSION}.tar.xz; cd peerfs-{VERSION}; "
+                        "diff -r debian ../peerfs/debian; dpkg-buildpackage --no-sign")
+    system.run("alice", f"cp peerfs_{VERSION}_*.deb {EXCHANGE}; "
+                        "lintian --no-override --display-info --fail-on error,warning *.changes")
+
+    system.run("alice", f"cd peerfs; sed -i '/^AC_INIT/s/{VERSION}/{LATER}/' configure.ac; "
+                        f"sed -i '1s/{VERSION}/{LATER}/' debian/changelog; {install}; "
+                        f"cp peerfs_{LATER}_*.deb {EXCHANGE}", online=True)
+    system.run("alice", "peerfs daemon restart")
+    assert daemon_version(system, "alice") == LATER
+
+
+def tarball(system, _exchange):
+    dependencies, build = documented("HACKING.md", "Installing without the package")
+    enter = f"cd peerfs-{VERSION}; "
+    system.run("alice", "sudo apt-get update; " + dependencies, online=True)
+    assert not system.succeeds("alice", "command -v autoconf"), "a tarball must not need autoconf"
+    system.run("alice", f"tar -xf {EXCHANGE}/peerfs-{VERSION}.tar.xz; {enter}{build}")
+    share(system)
+    system.run("alice", "peerfs autostart on; systemctl --user is-active peerfs")
+    assert "make uninstall" in system.run("alice", enter + "scripts/install && exit 1; :")
+
+    for user in "alice", "bob":
+        system.run(user, "peerfs daemon stop")
+    system.run("alice", enter + "sudo make -s uninstall")
+    assert system.run("root", "find /usr/local -type f") == ""
+
+    # NEWS says that the package can then take the place of this installation.
+    system.run("alice", f"cd {EXCHANGE}; " + package_command(VERSION), online=True)
+    system.run("alice", "systemctl --user daemon-reload; peerfs autostart on; "
+                        "systemctl --user is-active peerfs")
+    expect_text(system, "alice", "first", "from alice")
+
+
+def package_command(version):
+    """Return the README's command that installs a package file, for one of the two in DIR."""
+    readme = (TOP / "README.md").read_text()
+    command = re.search(r"`(sudo apt-get install \./peerfs_)\*\.deb`", readme)
+    return f"{command[1]}{version}_*.deb"
+
+
+def check_contents(system):
+    pages = [f"/usr/share/man/man{page.name[-1]}/{page.name}.gz"
+             for page in TOP.glob("man/*.[1-8]")]
+    guides = [f"/usr/share/doc/peerfs/{name}" for name in ("NEWS", "guide.md")]
+    completions = ["/usr/share/bash-completion/completions/peerfs",
+                   "/usr/share/zsh/vendor-completions/_peerfs",
+                   "/usr/share/fish/vendor_completions.d/peerfs.fish"]
+    system.run("root", "ls " + " ".join(pages + guides + completions))
+    system.run("root", "systemd-analyze verify --man=no peerfs@bob.service peerfs-helper.service")
+    for query in "peerfs-helper", "peerfs@bob", "--global peerfs":
+        assert system.run("root", f"systemctl is-enabled {query} || :") == "disabled"
+
+
+def add_helper(system):
+    """Set up the helper's unit as peerfsd(8) does."""
+    invitation = system.run("alice", "peerfs invite docs --print --role helper 2>/dev/null")
+    system.run("root", "useradd --system -m -d /var/lib/peerfs peerfs; cd /; "
+                       f"{AS_HELPER}peerfs init --name server; "
+                       "systemctl enable --now peerfs-helper; "
+                       f"{AS_HELPER}peerfs join {invitation} --at 127.0.0.1")
+
+
+def check_upgrade(system):
+    """Upgrade while each user writes to an open file.  bob's daemon is in a system unit."""
+    script = "exec 3>Documents/log-{}; printf before >&3; echo; read; echo ' after' >&3"
+    writers = {user: system.start(user, script.format(user), stdin=subprocess.PIPE,
+                                  stdout=subprocess.PIPE) for user in ("alice", "bob")}
+    assert all(writer.stdout.readline() for writer in writers.values())
+    mounts = system.run("root", "grep fuse.peerfs /proc/self/mountinfo")
+
+    output = system.run("alice", f"cd {EXCHANGE}; " + package_command(LATER))
+    assert re.findall(r"run as (\w+): peerfs daemon restart", output) == ["alice"]
+    assert daemon_version(system, "bob") == LATER
+    assert daemon_version(system, "root", "cd /; " + AS_HELPER) == LATER
+    assert "Run: peerfs daemon restart" in system.run("alice", "peerfs daemon status")
+    system.run("alice", "peerfs daemon restart")
+    assert daemon_version(system, "alice") == LATER
+
+    assert system.run("root", "grep fuse.peerfs /proc/self/mountinfo") == mounts
+    for writer in writers.values():
+        writer.communicate("\n", timeout=PATIENCE)
+        assert writer.returncode == 0
+    expect_text(system, "alice", "log-bob", "before after")
+    expect_text(system, "bob", "log-alice", "before after")
+
+
+def check_removal(system):
+    """Removing stops the units and unmounts.  After a purge, a new installation has every file."""
+    checksums = "find /home /var/lib/peerfs -type f -exec sha256sum {} + | sort | sha256sum"
+    assert "keeps running" not in system.run("alice", "sudo apt-get remove peerfs")
+    assert not is_mounted(system, "alice") and not is_mounted(system, "bob")
+    assert not system.succeeds("root", "grep -sqx peerfsd /proc/[0-9]*/comm")
+    before = system.run("root", checksums)
+    system.run("alice", "sudo dpkg --purge peerfs")
+    assert system.run("root", checksums) == before
+    assert system.run("root", "find /usr -name '*peerfs*'") == ""
+
+    system.run("alice", f"cd {EXCHANGE}; " + package_command(LATER))
+    for user in "bob", "alice":
+        system.run(user, "peerfs daemon start")
+        assert system.run(user, "cat Documents/{first,second}") == "from alice\nfrom bob"
+    system.run("root", "cd /; systemctl start peerfs-helper; "
+                       f"{AS_HELPER}peerfs daemon status | grep docs")
+
+
+def check_own_daemon(system):
+    """bob has started a daemon without systemd.  It survives a purge, and the advice stops it."""
+    advice = re.findall(r"run as (\w+): .*then: (kill \d+)",
+                        system.run("alice", "sudo apt-get purge peerfs"))
+    assert [user for user, _ in advice] == ["bob"]
+    expect_text(system, "bob", "second", "from bob")
+    system.run("bob", "fusermount3 -u Documents; " + advice[0][1])
+    eventually(lambda: not system.succeeds("root", "grep -sqx peerfsd /proc/[0-9]*/comm"),
+               what="the end of the daemon")
+
+
+def package(system, _exchange):
+    system.run("alice", f"sudo apt-get update; cd {EXCHANGE}; " + package_command(VERSION),
+               online=True)
+    assert not system.succeeds("alice", "command -v gcc")
+    check_contents(system)
+    share(system)
+    system.run("alice", "peerfs autostart on; test ! -e .config/peerfs/peerfs.service")
+    system.run("root", "systemctl enable --now peerfs@bob")
+    add_helper(system)
+    check_upgrade(system)
+    check_removal(system)
+    check_own_daemon(system)
+
+
+PARTS = {"clone": clone, "tarball": tarball, "package": package}
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, usage=argparse.SUPPRESS,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--suite", default="bookworm", help="the Debian release")
+    parser.add_argument("directory", metavar="DIR", type=os.path.abspath)
+    parser.add_argument("parts", metavar="PART", nargs="*", default=list(PARTS))
+    arguments = parser.parse_args()
+    exchange = arguments.directory + "/exchange"
+    if not set(arguments.parts) <= set(PARTS):
+        parser.error("the parts are: " + ", ".join(PARTS))
+    if os.geteuid() != 0 or not os.path.exists("/dev/fuse") or not shutil.which("mmdebstrap"):
+        skip("needs root, /dev/fuse and mmdebstrap")
+    if "clone" not in arguments.parts and not list(pathlib.Path(exchange).glob(f"*_{LATER}_*.deb")):
+        parser.error(f"there is no package in {exchange}. Run the part clone first.")
+    os.umask(0o022)
+    os.makedirs(exchange, exist_ok=True)
+    for name in filter(arguments.parts.__contains__, PARTS):
+        with booted(arguments.suite, f"{arguments.directory}/{name}", exchange) as system:
+            PARTS[name](system, exchange)
+        print("PASS:", name, flush=True)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except unittest.SkipTest as reason:
+        print("SKIP:", reason)
+        sys.exit(77)
