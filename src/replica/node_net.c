@@ -345,11 +345,18 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	return spread_greet(n->spread, &n->step, p);
 }
 
+static bool names_unknown_record(void *roster, const struct bundle *b)
+{
+	return !roster_has(roster, &b->head.roster);
+}
+
 enum err node_net_on_down(struct node *n, struct event *ev)
 {
 	fetch_down(n->fetch, ev->peer);
 	reads_peer_gone(n->reads, &n->step);
 	spread_down(n->spread, ev->peer);
+	/* The record may have been lost with that peer, and the bundle would wait for ever. */
+	log_drop_waiting(n->log, names_unknown_record, n->roster);
 	return ERR_OK;
 }
 

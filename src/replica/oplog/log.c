@@ -693,6 +693,20 @@ enum err log_ready(struct log *l, struct step *s, const struct log_judge *j, boo
 	return ERR_OK;
 }
 
+void log_drop_waiting(struct log *l, bool (*drops)(void *arg, const struct bundle *b), void *arg)
+{
+	for (uint32_t k = l->waiting_count; k-- > 0;) {
+		struct bundle *b = l->waiting[k];
+
+		if (!drops(arg, b))
+			continue;
+		l->waiting[k] = l->waiting[--l->waiting_count];
+		l->waiting_bytes -= wait_bytes(b);
+		bundle_free(b);
+	}
+	l->crowded &= l->waiting_count > 0;
+}
+
 /* ---- after a start ---- */
 
 static enum err load_inc(void *arg, struct bytes key, struct bytes value)

@@ -129,6 +129,8 @@ enum err log_lives(struct log *l, bool (*show)(void *arg, uint64_t life), void *
 bool log_is_own(struct log *l, uint64_t inc, const struct device_id *self);
 uint64_t log_records(const struct log *l); /* of bundles applied since the start */
 uint64_t log_waiting(const struct log *l); /* bundles that wait for their causes */
+/* Drop the waiting bundles for which drops() is true.  A member that has them sends them again. */
+void log_drop_waiting(struct log *l, bool (*drops)(void *arg, const struct bundle *b), void *arg);
 /* How many bundles of an incarnation may be applied, if their causes are; UINT64_MAX: all. */
 uint64_t log_allowed(struct log *l, const struct log_inc *i);
 /* Whether the current incarnation is limited: what is written in it is not accepted any more. */
