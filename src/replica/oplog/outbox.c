@@ -536,7 +536,7 @@ enum err outbox_bound(const struct outbox *o, const struct vector *oldest, struc
 {
 	const struct vector *last = oldest;
 
-	for (const struct item *i = o->items; i < o->items + o->count; last = i++->vec) {
+	for (const struct item *i = o->items; i && i < o->items + o->count; last = i++->vec) {
 		if (i->vec == last || vector_covers(i->vec, oldest))
 			continue;
 		const uint64_t own = log_home(o->log, i->dot.inc);

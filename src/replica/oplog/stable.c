@@ -385,7 +385,7 @@ static struct said *entry_by_id(struct stable *st, uint64_t id)
 static void sum_up(const struct stable *st, uint64_t sums[GOSSIP_BUCKETS_MAX], size_t buckets)
 {
 	memset(sums, 0, buckets * sizeof(*sums));
-	for (const struct said *x = st->said; x < st->said + st->count; x++)
+	for (const struct said *x = st->said; x && x < st->said + st->count; x++)
 		if (x->raw && roster_role(st->c.roster, &x->device) != ROLE_NONE)
 			sums[gossip_id(&x->device) % buckets] +=
 				bytes_get_u64(x->raw + x->len - SIG_LEN);
