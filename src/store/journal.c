@@ -79,7 +79,7 @@ static enum err window_at(struct window *w, uint64_t at, size_t len, const uint8
 {
 	assert(at + len <= w->size);
 	if (!w->b || at < w->off || at + len > w->off + w->len) {
-		size_t want = MAX(len, (size_t)WINDOW);
+		size_t want = MAX(len, (size_t)MIN(w->size - at, (uint64_t)WINDOW));
 		if (want > w->room) {
 			free(w->b);
 			w->len = w->room = 0;
