@@ -36,6 +36,12 @@ FUZZ_MAIN = $(FUZZ_LDFLAGS)
 FUZZ_MAIN_SLOW = $(FUZZ_LDFLAGS)
 FUZZ_MAIN_SLOWER = $(FUZZ_LDFLAGS)
 noinst_PROGRAMS += $(FUZZ_TARGETS)
+# Tracing comparisons helps to pass a parser's checks.  Elsewhere it takes half of the time.
+src/replica/%.o src/store/index.o src/store/shelf.o src/base/map.o src/base/hash.o \
+	src/base/vector.o: \
+	AM_CFLAGS += -fno-sanitize-coverage=trace-cmp \
+	-fsanitize-ignorelist=$(srcdir)/tests/fuzz/ignorelist
+tests/fuzz/fuzz_node.o: AM_CFLAGS += -DFUZZING
 else
 # Targets that take a millisecond or ten for one input replay fewer variants.
 FUZZ_MAIN = libreplay.a
@@ -51,9 +57,14 @@ libreplay_slow_a_SOURCES = tests/fuzz/replay_main.c
 libreplay_slow_a_CPPFLAGS = $(FUZZ_CPPFLAGS) -DVARIANTS_MAX=128
 libreplay_slower_a_SOURCES = tests/fuzz/replay_main.c
 libreplay_slower_a_CPPFLAGS = $(FUZZ_CPPFLAGS) -DVARIANTS_MAX=8
-EXTRA_DIST += tests/fuzz/corpus
+EXTRA_DIST += tests/fuzz/corpus tests/fuzz/ignorelist
 
 FUZZ_SITE = tests/fuzz/site.c tests/fuzz/site.h
+FUZZ_COMPOSE = tests/fuzz/compose.c tests/fuzz/compose.h
+FUZZ_SERIAL_WRAPS = -Wl,--wrap=clock_usec,--wrap=clock_wall_ms,--wrap=clock_slept_usec \
+	-Wl,--wrap=rand_seed,--wrap=pool_new,--wrap=pool_submit,--wrap=pool_submit_first \
+	-Wl,--wrap=pool_free,--wrap=host_settle,--wrap=pthread_create,--wrap=pthread_join \
+	-Wl,--wrap=index_flush,--wrap=shelf_open,--wrap=shelf_close,--wrap=fallocate64
 tests_fuzz_fuzz_adopt_log_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_beacon_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_bundle_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
@@ -70,13 +81,15 @@ tests_fuzz_fuzz_ignore_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_invitation_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_manifest_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_member_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
-tests_fuzz_fuzz_node_SOURCES = tests/fuzz/fuzz_node.c tests/fuzz/hostile.c tests/fuzz/hostile.h
+tests_fuzz_fuzz_node_SOURCES = tests/fuzz/fuzz_node.c tests/fuzz/hostile.c tests/fuzz/hostile.h \
+	$(FUZZ_COMPOSE)
 tests_fuzz_fuzz_node_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_noise_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_pairing_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
-tests_fuzz_fuzz_peer_SOURCES = tests/fuzz/fuzz_peer.c $(FUZZ_SITE)
-tests_fuzz_fuzz_peer_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=link_send,--wrap=link_promise,--wrap=link_close
+tests_fuzz_fuzz_peer_SOURCES = tests/fuzz/fuzz_peer.c $(FUZZ_SITE) $(FUZZ_COMPOSE) \
+	tests/fuzz/serial.c tests/fuzz/serial.h tests/fuzz/snapshot.c tests/fuzz/snapshot.h
+tests_fuzz_fuzz_peer_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_SERIAL_WRAPS) \
+	-Wl,--wrap=link_send,--wrap=link_promise,--wrap=link_close,--wrap=link_keep,--wrap=link_forget
 tests_fuzz_fuzz_peer_LDADD = $(FUZZ_MAIN_SLOWER) $(SYS_LIBS)
 tests_fuzz_fuzz_presence_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_record_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
@@ -88,3 +101,7 @@ tests_fuzz_fuzz_text_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_typed_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_values_LDADD = $(FUZZ_MAIN) libcli.a $(CORE_LIBS)
 tests_fuzz_fuzz_wire_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
+if FUZZ
+tests_fuzz_fuzz_node_SOURCES += tests/fuzz/mutator.c
+tests_fuzz_fuzz_peer_SOURCES += tests/fuzz/mutator.c
+endif

@@ -9,16 +9,30 @@
  * Whatever they send, the first node must stay sound.  As long as the members name only what they
  * have seen (HONEST), a second node that gets the same bundles in another order must come to the
  * same tree (invariant I2 of the design), as must one that replays the first one's journal.
+ *
+ * With NETWORK, some instructions send composed messages or let time pass instead.  A member that
+ * has signed an acknowledgement may write against it, so the trees are not compared after one.
  */
 #include "hostile.h"
+#include "replica/node_cache.h"
 #include <assert.h>
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+#define INSTRUCTIONS_MAX 200
+#define TICKS_MAX 4
+#ifdef FUZZING
+#define THOROUGH_ONE_IN 8 /* inputs, chosen by their hash */
+#else
+#define THOROUGH_ONE_IN 1
+#endif
+
 enum behaviour {
 	HONEST = 1, /* refers to what it has seen, clocks rise */
-	LOCAL = 2 /* the first node works too, so the second cannot be compared */
+	LOCAL = 2, /* the first node works too, so the second cannot be compared */
+	CURRENT = 4, /* the nodes support all tree rules, unlike the first release */
+	NETWORK = 8 /* implies CURRENT; see struct world */
 };
 
 /* ---- records ---- */
@@ -362,32 +376,85 @@ static void send_piece(struct world *w, struct bytes plain)
 	(void)hostile_step(w, &w->a, &ev);
 }
 
-static void do_wire(struct world *w)
+/* Deliver a block without opening it.  The node only stores it or passes it on. */
+static void send_block(struct world *w, uint64_t session, struct bytes sealed)
 {
-	struct event ev = {.peer = rd_u8(&w->in) & 1 ? SESSION : SESSION + 1};
-	struct bytes message = rd_bytes(&w->in, rd_u8(&w->in));
+	struct event ev = {.kind = EV_WRONG_PIECE,
+			   .peer = session,
+			   .piece = {.stored = (uint32_t)sealed.len, .sealed = sealed}};
+
+	hash_blake(sealed, &ev.piece.name);
+	if (node_expects(w->a.node, session, &ev.piece.name, &ev.piece.kind)) {
+		const bool fits =
+			node_cache_place(w->a.node, &ev.piece.name, ev.piece.stored, NULL);
+
+		ev.kind = fits ? EV_PIECE : EV_STREAMED;
+		ev.piece.kind = SEAL_CHUNK;
+	}
+	(void)hostile_step(w, &w->a, &ev);
+}
+
+static void deliver(struct world *w, uint64_t session, struct bytes message)
+{
+	struct event ev = {.peer = session};
 	struct wire_message m;
 
-	if (message.len == 0)
-		return;
-	if (message.at[0] == 0) {
-		send_piece(w, (struct bytes){message.at + 1, message.len - 1});
-		return;
-	}
 	if (wire_decode(message, &m))
 		return;
-	if (m.type == WIRE_BUNDLE) {
+	if (m.type == WIRE_BUNDLE)
 		(void)hostile_feed(w, &w->a, m.bundle);
-		return;
-	}
+	if (m.type == WIRE_DATA)
+		send_block(w, session, m.data);
+	w->acknowledged |= m.type == WIRE_ACK && w->network;
 	as_event(&m, message, &ev);
-	if (ev.kind == EV_GOSSIP)
+	if (ev.kind == EV_GOSSIP && !w->network)
 		(void)hostile_step(w, &w->a,
 				   &(struct event){.kind = EV_FEATURES,
 						   .peer = ev.peer,
 						   .features = FEATURE_GOSSIP});
 	if (ev.kind)
 		(void)hostile_step(w, &w->a, &ev);
+}
+
+static void do_wire(struct world *w)
+{
+	const uint64_t session = rd_u8(&w->in) & 1 ? SESSION : SESSION + 1;
+	struct bytes message = rd_bytes(&w->in, rd_u8(&w->in));
+
+	if (message.len && message.at[0] == 0)
+		send_piece(w, (struct bytes){message.at + 1, message.len - 1});
+	else
+		deliver(w, session, message);
+}
+
+static void do_compose(struct world *w, const struct member *m)
+{
+	struct wr message = {0};
+
+	compose_message(&w->composer, &m->pair, &message);
+	deliver(w, SESSION + (uint64_t)(m - w->members), wr_view(&message));
+	wr_fini(&message);
+}
+
+static void do_wait(struct world *w)
+{
+	w->a.now += UINT64_C(1000) << rd_u8(&w->in) % 32;
+	for (int k = 0; k < TICKS_MAX && node_deadline(w->a.node) <= w->a.now; k++)
+		(void)hostile_step(w, &w->a, &(struct event){.kind = EV_TICK});
+}
+
+/* Take over the operation codes that have a duplicate.  Returns false for the others. */
+static bool network_instruction(struct world *w, const struct member *m, uint8_t op)
+{
+	if (op == 1 || op == 4 || op == 6)
+		do_compose(w, m);
+	else if (op == 13)
+		do_wait(w);
+	else if (op == 15)
+		hostile_connect(w, m);
+	else
+		return false;
+	return true;
 }
 
 /* ---- the mount of the first node ---- */
@@ -480,7 +547,7 @@ static void do_local(struct world *w)
 		break;
 	}
 	(void)hostile_step(w, &w->a, &ev);
-	view_check(node_view(w->a.node));
+	hostile_check(w, &w->a);
 }
 
 /* ---- the program ---- */
@@ -490,6 +557,8 @@ static void instruction(struct world *w)
 	uint8_t op = rd_u8(&w->in);
 	struct member *m = &w->members[(op >> 4) % MEMBERS];
 
+	if (w->network && network_instruction(w, m, op & 15))
+		return;
 	switch (op & 15) {
 	case 0:
 	case 1:
@@ -545,6 +614,7 @@ static void compare_orders(struct world *w, const struct hash *want)
 			enum err e = hostile_feed(w, &b, wr_view(&w->members[k].bundles[n]));
 			assert(!e);
 		}
+	hostile_check(w, &b);
 	struct hash got = hostile_digest_of(&b);
 	assert(memcmp(&got, want, sizeof(got)) == 0); /* I2 */
 	hostile_close(&b);
@@ -565,37 +635,63 @@ static void compare_replay(struct world *w, const struct hash *want)
 		enum err e = node_replay(b.node, f->at, payload, hostile_open_bundle, w);
 		assert(!e);
 	}
+	hostile_check(w, &b);
 	struct hash got = hostile_digest_of(&b);
 	assert(memcmp(&got, want, sizeof(got)) == 0); /* I7 */
 	hostile_close(&b);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void start(struct world *w, uint8_t behaviour)
 {
-	struct world *w = calloc(1, sizeof(*w));
-
-	assert(w);
-	seal_use_fake(true);
-	w->in = rd_of((struct bytes){data, size});
-	uint8_t behaviour = rd_u8(&w->in);
 	w->honest = (behaviour & HONEST) != 0;
 	w->local = (behaviour & LOCAL) != 0;
-	hostile_found(w);
-	for (uint32_t k = 0; k < 200 && rd_left(&w->in) && w->a.frames_count < JOURNAL_MAX / 2; k++)
+	w->network = (behaviour & NETWORK) != 0;
+	w->config.rules = behaviour & (CURRENT | NETWORK) ? RULES_SUPPORTED : 0;
+	hostile_open(w, &w->a);
+	w->composer = (struct composer){.in = &w->in,
+					.node = w->a.node,
+					.devices = {&w->members[0].pair, &w->members[1].pair,
+						    &w->members[2].pair, &w->config.device},
+					.block = bytes_text("block")};
+	hostile_start(w, &w->a);
+	for (int k = 0; k < MEMBERS && w->network; k++)
+		hostile_connect(w, &w->members[k]);
+}
+
+static bool may_continue(const struct world *w)
+{
+	return rd_left(&w->in) && !w->in.bad && w->a.frames_count < JOURNAL_MAX / 2;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	static struct world founded, world;
+	struct world *w = &world;
+
+	if (!founded.founding.len) {
+		seal_use_fake(true);
+		hostile_found(&founded);
+	}
+	world = founded;
+	w->in = rd_of((struct bytes){data, size});
+	w->is_thorough = hash_xxh((struct bytes){data, size}, 0) % THOROUGH_ONE_IN == 0;
+	start(w, rd_u8(&w->in));
+	for (uint32_t k = 0; k < INSTRUCTIONS_MAX && may_continue(w); k++)
 		instruction(w);
 	for (int k = 0; k < MEMBERS; k++)
 		hostile_publish(w, &w->members[k]);
+	view_check(node_view(w->a.node));
 	struct hash digest = hostile_digest_of(&w->a);
-	if (w->honest && !w->local)
+	if (w->honest && !w->local && !w->acknowledged)
 		compare_orders(w, &digest);
-	compare_replay(w, &digest);
+	if (w->is_thorough && !w->acknowledged)
+		compare_replay(w, &digest);
 	hostile_close(&w->a);
 	for (int k = 0; k < MEMBERS; k++) {
 		for (uint64_t n = 0; n < w->members[k].seq; n++)
 			wr_fini(&w->members[k].bundles[n]);
 		wr_fini(&w->members[k].body);
 	}
-	wr_fini(&w->founding);
-	free(w);
+	compose_fini(&w->composer);
 	return 0;
 }

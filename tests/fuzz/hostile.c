@@ -55,9 +55,15 @@ enum err hostile_step(struct world *w, struct replica *r, struct event *ev)
 		r->frames[r->frames_count++] = (struct frame){r->journal.len, acts.journal.len};
 		wr_bytes(&r->journal, wr_view(&acts.journal));
 	}
-	for (uint32_t k = 0; k < acts.count; k++)
-		if (acts.at[k].kind == ACT_BUNDLE)
-			sealed_bundle(w, r, &acts.at[k]);
+	for (uint32_t k = 0; k < acts.count; k++) {
+		struct action *a = &acts.at[k];
+
+		if (a->kind == ACT_BUNDLE)
+			sealed_bundle(w, r, a);
+		if (a->kind == ACT_SEND && w->network && r == &w->a)
+			(void)compose_hear(&w->composer,
+					   (struct bytes){a->send.message, a->send.len});
+	}
 	actions_fini(&acts);
 	return e;
 }
@@ -104,6 +110,23 @@ void hostile_start(struct world *w, struct replica *r)
 	assert(!e);
 }
 
+/* Start a new session between a member and the first node, with all features. */
+void hostile_connect(struct world *w, const struct member *m)
+{
+	const uint64_t session = SESSION + (uint64_t)(m - w->members);
+	struct event events[] = {
+		{.kind = EV_DOWN, .peer = session},
+		{.kind = EV_UP, .peer = session, .up.device = m->pair.pub},
+		{.kind = EV_FEATURES, .peer = session, .features = FEATURES_SUPPORTED},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(events); k++) {
+		const enum err e = hostile_step(w, &w->a, &events[k]);
+
+		assert(!e);
+	}
+}
+
 void hostile_close(struct replica *r)
 {
 	node_free(r->node);
@@ -111,11 +134,16 @@ void hostile_close(struct replica *r)
 	wr_fini(&r->journal);
 }
 
+void hostile_check(const struct world *w, struct replica *r)
+{
+	if (w->is_thorough)
+		view_check(node_view(r->node));
+}
+
 struct hash hostile_digest_of(struct replica *r)
 {
 	struct hash h;
 
-	view_check(node_view(r->node));
 	enum err e = view_digest(node_view(r->node), &h);
 	assert(!e);
 	return h;
@@ -156,6 +184,7 @@ static void admit(struct world *w, uint8_t n, struct hash *head)
 	wr_fini(&record);
 }
 
+/* Set the keys and the first journal frame, which are the same for every input. */
 void hostile_found(struct world *w)
 {
 	uint8_t seed[32] = {99};
@@ -178,7 +207,7 @@ void hostile_found(struct world *w)
 	node_keys(w->a.node, &keys);
 	assert(keys.have);
 	w->keys = keys.newest;
-	hostile_start(w, &w->a);
+	hostile_close(&w->a);
 }
 
 /* ---- members ---- */
@@ -253,7 +282,7 @@ void hostile_publish(struct world *w, struct member *m)
 	flush(w, m);
 	enum err e = hostile_feed(w, &w->a, wr_view(&m->bundles[m->seq - 1]));
 	assert(!e || !w->honest);
-	view_check(node_view(w->a.node));
+	hostile_check(w, &w->a);
 }
 
 /* A member has seen all of another's log, and so whatever that one had seen. */

@@ -8,6 +8,7 @@
 #ifndef HOSTILE_H
 #define HOSTILE_H
 
+#include "compose.h"
 #include "replica/node.h"
 #include "replica/step/step.h"
 
@@ -15,7 +16,7 @@
 #define BUNDLES_MAX 64 /* of one member */
 #define THINGS_MAX 128
 #define JOURNAL_MAX 512
-#define SESSION 7
+#define SESSION 7 /* of the first member; the others follow */
 
 struct thing { /* something that a record may refer to */
 	struct inode_id inode;
@@ -57,6 +58,10 @@ struct world {
 	uint32_t count;
 	struct replica a;
 	bool honest, local;
+	bool is_thorough; /* hostile_check() is active, and the journal is replayed */
+	bool network; /* all members have sessions with features, and time passes */
+	bool acknowledged; /* a member has signed an acknowledgement, which may be false */
+	struct composer composer;
 	struct rd in;
 };
 
@@ -64,7 +69,9 @@ enum err hostile_open_bundle(void *arg, struct bytes raw, struct bundle **ret);
 enum err hostile_step(struct world *w, struct replica *r, struct event *ev);
 void hostile_open(struct world *w, struct replica *r);
 void hostile_start(struct world *w, struct replica *r);
+void hostile_connect(struct world *w, const struct member *m);
 void hostile_close(struct replica *r);
+void hostile_check(const struct world *w, struct replica *r);
 struct hash hostile_digest_of(struct replica *r);
 void hostile_found(struct world *w);
 bool hostile_sees(const struct world *w, const struct member *m, struct where in);
