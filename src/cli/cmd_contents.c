@@ -25,8 +25,9 @@ static enum exits run_du(const struct call *call)
 
 static enum exits run_keep(const struct call *call)
 {
-	const struct nearby request = request_of(call);
+	struct nearby request = request_of(call);
 
+	request.device = command_value(call, "helper");
 	return nearby_keep(&request);
 }
 
@@ -51,6 +52,11 @@ static enum exits run_wait(const struct call *call)
 
 static const struct command_option du_options[] = {
 	{"local", NULL, "Show how much is on this device"},
+	{0},
+};
+
+static const struct command_option keep_options[] = {
+	{"helper", "DEVICE", "Make that helper a keeper of the whole folder instead (admins only)"},
 	{0},
 };
 
@@ -117,6 +123,7 @@ const struct command cmd_contents_commands[] = {
 			"A keeper downloads everything below PATH. Other devices rely on its copy "
 			"when they evict their own.",
 		.example = "peerfs keep docs all",
+		.options = keep_options,
 		.accepts_bytes = true,
 		.run = run_keep,
 	},

@@ -70,7 +70,9 @@ static void print_copies(const json_t *folder)
 	}
 	if (!field_flag(folder, "keeps") && !field_flag(folder, "pins"))
 		return;
-	if (field_number(folder, "files_lacking"))
+	if (field_is(folder, "role", "helper") && !field_flag(folder, "has_promise"))
+		progress = "no writer has confirmed that all are here";
+	else if (field_number(folder, "files_lacking"))
 		progress = "some are missing";
 	else if (field_flag(folder, "fetching"))
 		progress = field_flag(folder, "no_room") ? "some are missing" : "fetching";

@@ -47,10 +47,66 @@ bool ack_withdraws(const struct ack_promise *p, const struct ack_promise *previo
 		return previous->through != NULL;
 	for (uint32_t k = 0; k < p->through->count; k++) {
 		const struct where at = p->through->at[k];
-		if ((at.seq & ACK_EXCLUDES) && vector_get(previous->through, at.inc) != at.seq)
+		if (ack_is_exclusion(at) && vector_get(previous->through, at.inc) != at.seq)
 			return true;
 	}
 	return false;
+}
+
+uint64_t ack_promise_tag(const struct ack_promise *p)
+{
+	return p && p->through ? bytes_get_u64(p->terms.b) | 1 : 0;
+}
+
+void ack_promise_get_signature(const struct ack_promise *p, uint8_t ret[SIG_LEN])
+{
+	memcpy(ret, p->terms.b, HASH_LEN);
+	memcpy(ret + HASH_LEN, p->bundles.b, HASH_LEN);
+}
+
+void ack_promise_set_signature(struct ack_promise *p, const uint8_t signature[SIG_LEN])
+{
+	memcpy(p->terms.b, signature, HASH_LEN);
+	memcpy(p->bundles.b, signature + HASH_LEN, HASH_LEN);
+}
+
+/* The terms include a roster record about the helper, so they name it and the folder. */
+static void signed_text(struct wr *w, const struct ack_promise *p)
+{
+	wr_bytes(w, bytes_text("PFSK"));
+	wr_raw(w, p->terms.b, HASH_LEN);
+	wr_raw(w, p->bundles.b, HASH_LEN);
+	vector_encode(w, p->through);
+}
+
+enum err ack_promise_sign(struct ack_promise *p, const struct sign_pair *by)
+{
+	uint8_t signature[SIG_LEN];
+	struct wr text = {0};
+
+	signed_text(&text, p);
+	const enum err e = text.bad ? fail(ERR_NOMEM) : ERR_OK;
+
+	if (!e) {
+		sign_make(by, wr_view(&text), signature);
+		ack_promise_set_signature(p, signature);
+	}
+	wr_fini(&text);
+	return e;
+}
+
+bool ack_promise_verify(const struct ack_promise *p, const struct hash *terms,
+			const struct hash *bundles, const struct device_id *by)
+{
+	uint8_t signature[SIG_LEN];
+	struct wr text = {0};
+
+	signed_text(&text, &(struct ack_promise){*terms, *bundles, p->through});
+	ack_promise_get_signature(p, signature);
+	const bool is_valid = !text.bad && sign_ok(by, wr_view(&text), signature);
+
+	wr_fini(&text);
+	return is_valid;
 }
 
 /* The entries of held that acked does not reach. */

@@ -41,6 +41,39 @@ bool ack_excludes(const struct ack_promise *p, struct inode_id file);
 /* Return true if a promise takes back part of the previous one: it is none, or excludes more. */
 bool ack_withdraws(const struct ack_promise *p, const struct ack_promise *previous);
 
+/*
+ * A writer signs the promise of a helper.  The signature takes the place of the two hashes, which
+ * every member computes for itself.  Two entries of `through` with ACK_EXCLUDES have the starts of
+ * the writer's id and of the terms.
+ */
+#define ACK_SIGNER UINT64_MAX /* the inc of such an entry */
+#define ACK_TERMS (UINT64_MAX - 1)
+
+/* Return the seq of such an entry. */
+static inline uint64_t ack_mark(const uint8_t id_or_terms[HASH_LEN])
+{
+	return bytes_get_u64(id_or_terms) | ACK_EXCLUDES;
+}
+
+static inline bool ack_is_exclusion(struct where entry)
+{
+	return (entry.seq & ACK_EXCLUDES) && entry.inc < ACK_TERMS;
+}
+
+/* Return a number that identifies a signed promise, or 0 if p is NULL or has no vector. */
+uint64_t ack_promise_tag(const struct ack_promise *p);
+
+/* Replace the two hashes of a promise with a signature over it.  Returns ERR_NOMEM. */
+enum err ack_promise_sign(struct ack_promise *p, const struct sign_pair *by) MUST_USE;
+
+/* Return true if a device has signed p, and the promise had these hashes. */
+bool ack_promise_verify(const struct ack_promise *p, const struct hash *terms,
+			const struct hash *bundles, const struct device_id *by);
+
+/* Copy the signature out of a promise, or into it. */
+void ack_promise_get_signature(const struct ack_promise *p, uint8_t ret[SIG_LEN]);
+void ack_promise_set_signature(struct ack_promise *p, const uint8_t signature[SIG_LEN]);
+
 struct ack {
 	struct folder_id folder;
 	struct device_id device; /* whose it is */

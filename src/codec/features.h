@@ -45,12 +45,15 @@
 /* The device understands WIRE_FULL. */
 #define FEATURE_HELPER_FULL 0x01000000u
 
+/* The device sends and understands WIRE_KEEP_CHECK, WIRE_KEEP_STATE and WIRE_KEEP_PROMISE. */
+#define FEATURE_HELPER_KEEPS 0x02000000u
+
 /* The device sends and understands the messages of codec/circuit_wire.h. */
 #define FEATURE_CIRCUITS 0x04000000u
 
 #define FEATURES_SUPPORTED                                                                         \
 	(RULES_SUPPORTED | FEATURE_SKIPS_UNKNOWN | FEATURE_CLOCKS | FEATURE_BLOCK_LISTS |          \
 	 FEATURE_ROSTER_HEADS | FEATURE_CARDS | FEATURE_GOSSIP | FEATURE_RELAY |                   \
-	 FEATURE_HELPER_FULL | FEATURE_CIRCUITS)
+	 FEATURE_HELPER_FULL | FEATURE_HELPER_KEEPS | FEATURE_CIRCUITS)
 
 #endif

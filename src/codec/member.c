@@ -183,6 +183,11 @@ static void body_encode(struct wr *w, const struct member_record *m)
 		wr_u16(w, (uint16_t)m->rules);
 		return;
 	}
+	if (m->kind == MEMBER_HELPER_KEEP && !m->unknown.at) {
+		wr_bytes(w, BYTES_OF(m->subject.b));
+		wr_u8(w, m->keeps);
+		return;
+	}
 	if (m->kind < MEMBER_FOUND || m->kind > MEMBER_COPIES) {
 		wr_bytes(w, m->kind == MEMBER_RENAME && m->name.len ? m->name : m->unknown);
 		return;
@@ -269,6 +274,17 @@ static void rules_read(struct member_record *m)
 	m->has_rules = true;
 }
 
+/* Read a HELPER_KEEP body.  Further bytes are left for later versions. */
+static void helper_keep_read(struct member_record *m)
+{
+	const size_t len = sizeof(m->subject.b);
+
+	if (m->unknown.len <= len || m->unknown.at[len] > 1)
+		return;
+	memcpy(m->subject.b, m->unknown.at, len);
+	m->keeps = m->unknown.at[len];
+}
+
 /*
  * The bodies, by kind; each begins with the subject, 32 bytes, but for unknown ones.
  *	FOUND		name's length 1, name, folder's name's length 1, folder's name
@@ -283,6 +299,7 @@ static void rules_read(struct member_record *m)
  *	RENAME		name, without a subject or a length
  *	RULES, ALLOW,
  *	NEEDS		rules 2
+ *	HELPER_KEEP	all or none 1
  */
 static enum err body_read(struct rd *r, struct member_record *m)
 {
@@ -294,6 +311,8 @@ static enum err body_read(struct rd *r, struct member_record *m)
 		}
 		if (carries_rules(m))
 			rules_read(m);
+		if (m->kind == MEMBER_HELPER_KEEP)
+			helper_keep_read(m);
 		return ERR_OK;
 	}
 	rd_copy(r, m->subject.b, sizeof(m->subject.b));

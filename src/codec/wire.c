@@ -22,6 +22,9 @@
  *	DELTA, CONTACTS, ACK_INDEX	see gossip.h
  *	PULL	0 u8
  *	FORWARD, ROUTES	flag u8, then as WANT
+ *	KEEP_CHECK	generation u64, number u64 (not 0), then as WANT
+ *	KEEP_STATE	generation u64, number u64, promise u64, full u8, missing 32
+ *	KEEP_PROMISE	generation u64, signature 64, vector
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
  * Pure.  Called by net/link (PING, PONG) and whoever hands messages to the core.
@@ -175,21 +178,27 @@ static enum err clock_decode(struct rd *r, struct wire_message *m)
 	return ERR_OK;
 }
 
+/* Check the vector that ends a message, and return its bytes. */
+static enum err last_vector_decode(struct rd *r, struct bytes *ret)
+{
+	struct vector *vector;
+
+	*ret = (struct bytes){r->at, rd_left(r)};
+	const enum err e = vector_decode(r, &vector);
+	if (!e)
+		vector_unref(vector);
+	return e;
+}
+
 static enum err list_ask_decode(struct rd *r, struct wire_list_ask *m)
 {
-	struct vector *held;
-
 	m->salt = rd_u64(r);
 	m->order = rd_u8(r);
 	m->thorough = flag_decode(r);
 	rd_copy(r, m->membership.b, HASH_LEN);
 	if (r->bad || m->order < BLOCK_FILTER_ORDER_MIN || m->order > BLOCK_FILTER_ORDER_MAX)
 		return fail(ERR_MALFORMED);
-	m->held = (struct bytes){r->at, rd_left(r)};
-	const enum err e = vector_decode(r, &held);
-	if (!e)
-		vector_unref(held);
-	return e;
+	return last_vector_decode(r, &m->held);
 }
 
 static enum err list_decode(struct rd *r, struct wire_list *m)
@@ -206,6 +215,28 @@ static enum err list_decode(struct rd *r, struct wire_list *m)
 	if (r->bad || len < 1u << BLOCK_FILTER_ORDER_MIN || len > 1u << BLOCK_FILTER_ORDER_MAX)
 		return fail(ERR_MALFORMED);
 	return len & (len - 1) ? fail(ERR_MALFORMED) : ERR_OK;
+}
+
+static enum err keep_decode(struct rd *r, uint8_t type, struct wire_keep *m)
+{
+	m->generation = rd_u64(r);
+	if (type == WIRE_KEEP_PROMISE) {
+		m->signature = rd_bytes(r, SIG_LEN);
+		return last_vector_decode(r, &m->through);
+	}
+	m->number = rd_u64(r);
+	if (type == WIRE_KEEP_STATE) {
+		m->promise = rd_u64(r);
+		m->full = flag_decode(r);
+		m->missing = rd_bytes(r, WIRE_NAMES_MAX / 8);
+		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	}
+	const uint32_t count = rd_u32(r);
+
+	if (!m->number || !count || count > WIRE_NAMES_MAX)
+		return fail(ERR_MALFORMED);
+	m->names = rd_bytes(r, (size_t)count * HASH_LEN);
+	return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
 }
 
 static enum err body_decode(struct rd *r, struct wire_message *m)
@@ -250,6 +281,10 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_COLLECT:
 		m->urgent = flag_decode(r);
 		return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		return keep_decode(r, m->type, &m->keep);
 	case WIRE_DELTA:
 		return gossip_decode_delta(r, &m->gossip);
 	case WIRE_PULL:
@@ -305,6 +340,28 @@ static void lists_encode(struct wr *w, const struct wire_message *m)
 	}
 }
 
+static void keep_encode(struct wr *w, uint8_t type, const struct wire_keep *m)
+{
+	wr_u64(w, m->generation);
+	if (type == WIRE_KEEP_PROMISE) {
+		assert(m->signature.len == SIG_LEN);
+		wr_bytes(w, m->signature);
+		wr_bytes(w, m->through);
+	} else if (type == WIRE_KEEP_STATE) {
+		assert(m->missing.len == WIRE_NAMES_MAX / 8);
+		wr_u64(w, m->number);
+		wr_u64(w, m->promise);
+		wr_u8(w, m->full);
+		wr_bytes(w, m->missing);
+	} else {
+		assert(m->number && m->names.len &&
+		       m->names.len <= (size_t)WIRE_NAMES_MAX * HASH_LEN);
+		wr_u64(w, m->number);
+		wr_u32(w, (uint32_t)(m->names.len / HASH_LEN));
+		wr_bytes(w, m->names);
+	}
+}
+
 static void names_encode(struct wr *w, const struct wire_message *m)
 {
 	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
@@ -351,6 +408,21 @@ static void join_encode(struct wr *w, const struct wire_join *join)
 	wr_raw(w, join->token.b, HASH_LEN);
 }
 
+static void refuse_encode(struct wr *w, const struct wire_message *m)
+{
+	assert(m->refuse.code && m->refuse.text.len <= WIRE_TEXT_MAX);
+	wr_u8(w, m->refuse.code);
+	wr_bytes(w, m->refuse.text);
+}
+
+static void vector_message_encode(struct wr *w, const struct wire_message *m)
+{
+	vector_encode(w, m->vector.applied);
+	assert(m->vector.heads.len == m->vector.applied->count * WIRE_HEAD);
+	wr_bytes(w, m->vector.heads);
+	wr_raw(w, m->vector.roster.b, HASH_LEN);
+}
+
 void wire_encode(struct wr *w, const struct wire_message *m)
 {
 	wr_u8(w, m->type);
@@ -359,9 +431,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 		join_encode(w, &m->join);
 		break;
 	case WIRE_REFUSE:
-		assert(m->refuse.code && m->refuse.text.len <= WIRE_TEXT_MAX);
-		wr_u8(w, m->refuse.code);
-		wr_bytes(w, m->refuse.text);
+		refuse_encode(w, m);
 		break;
 	case WIRE_ROSTER:
 	case WIRE_HEADS:
@@ -371,10 +441,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 		members_encode(w, m);
 		break;
 	case WIRE_VECTOR:
-		vector_encode(w, m->vector.applied);
-		assert(m->vector.heads.len == m->vector.applied->count * WIRE_HEAD);
-		wr_bytes(w, m->vector.heads);
-		wr_raw(w, m->vector.roster.b, HASH_LEN);
+		vector_message_encode(w, m);
 		break;
 	case WIRE_BUNDLE:
 		wr_bytes(w, m->bundle);
@@ -405,6 +472,11 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_LIST:
 	case WIRE_COLLECT:
 		lists_encode(w, m);
+		break;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		keep_encode(w, m->type, &m->keep);
 		break;
 	case WIRE_DELTA:
 	case WIRE_PULL: /* it has no flags and no entries */

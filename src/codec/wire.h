@@ -61,6 +61,10 @@ enum wire_type {
 	WIRE_FORWARD = 30, /* blocks to fetch from others; the number is 1 if a program waits */
 	WIRE_ROUTES = 31, /* devices that the sender now reaches (number 1), or no longer (0) */
 	WIRE_FULL = 32, /* replaces LACK if a helper is full; only with FEATURE_HELPER_FULL */
+	/* Only with FEATURE_HELPER_KEEPS: */
+	WIRE_KEEP_CHECK = 33, /* a writer asks a helper that is a keeper whether it has blocks */
+	WIRE_KEEP_STATE = 34, /* the helper's state, which may also answer a check */
+	WIRE_KEEP_PROMISE = 35, /* the promise that the writer has signed for the helper */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */
@@ -99,6 +103,15 @@ struct wire_list {
 	struct bytes unread; /* ids of manifest nodes whose children are not in the filter */
 	bool more_unread; /* there are other such nodes */
 	struct bytes filter;
+};
+struct wire_keep {
+	uint64_t generation; /* it changes whenever the helper may have lost a block */
+	uint64_t number; /* of a CHECK, and of the STATE that answers it; otherwise 0 */
+	struct bytes names; /* CHECK: 1 to WIRE_NAMES_MAX block ids */
+	uint64_t promise; /* STATE: ack_promise_tag() of the helper's promise */
+	bool full; /* STATE: the helper has no space for more blocks */
+	struct bytes missing; /* STATE: WIRE_NAMES_MAX bits, one for each block of the check */
+	struct bytes signature, through; /* PROMISE: SIG_LEN bytes, and a valid encoded vector */
 };
 struct wire_message {
 	uint8_t type;
@@ -139,6 +152,7 @@ struct wire_message {
 		} clock;
 		struct wire_list_ask list_ask;
 		struct wire_list list;
+		struct wire_keep keep;
 		struct gossip gossip; /* DELTA, CONTACTS, ACK_INDEX */
 		bool urgent; /* COLLECT: a user waits for it */
 		struct bytes data;

@@ -55,7 +55,7 @@ static bool must_last(const struct event *ev, const struct actions *a)
 		joined = joined || a->at[i].kind == ACT_JOINED;
 	return joined || (ev->kind == EV_START && ev->start.moved) || ev->kind == EV_JOIN ||
 	       ev->kind == EV_ADMIT || ev->kind == EV_INVITE || ev->kind == EV_KEEP ||
-	       ev->kind == EV_COPIES || ev->kind == EV_PIN;
+	       ev->kind == EV_KEEP_HELPER || ev->kind == EV_COPIES || ev->kind == EV_PIN;
 }
 
 /* The step has happened, but its frame waits in memory (I1).  Returns the result for the caller. */

@@ -296,6 +296,12 @@ static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
 		step(h, ev);
 }
 
+/* The events that carry a message as bytes. */
+static const enum event_kind undecoded_kinds[] = {
+	[WIRE_ROSTER] = EV_ROSTER,   [WIRE_ACK] = EV_ACK,     [WIRE_CLOCK] = EV_CLOCK,
+	[WIRE_HEADS] = EV_HEADS,     [WIRE_CARDS] = EV_CARDS, [WIRE_CARD_DIGEST] = EV_CARDS,
+	[WIRE_CARD_INDEX] = EV_CARDS};
+
 static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		       const struct wire_message *m)
 {
@@ -311,10 +317,6 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev.refuse.code = m->refuse.code;
 		ev.refuse.text = m->refuse.text;
 		break;
-	case WIRE_ROSTER:
-		ev.kind = EV_ROSTER;
-		ev.message.bytes = whole;
-		break;
 	case WIRE_DELTA:
 	case WIRE_PULL:
 	case WIRE_CONTACTS:
@@ -328,11 +330,14 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev.vector.heads = m->vector.heads;
 		ev.vector.roster = m->vector.roster;
 		break;
+	case WIRE_ROSTER:
+	case WIRE_ACK:
+	case WIRE_CLOCK:
 	case WIRE_HEADS:
 	case WIRE_CARDS:
 	case WIRE_CARD_DIGEST:
 	case WIRE_CARD_INDEX:
-		ev.kind = m->type == WIRE_HEADS ? EV_HEADS : EV_CARDS;
+		ev.kind = undecoded_kinds[m->type];
 		ev.message.bytes = whole;
 		break;
 	case WIRE_LIST_ASK:
@@ -341,13 +346,11 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev.kind = EV_BLOCK_LIST;
 		ev.block_list = m;
 		break;
-	case WIRE_CLOCK:
-		ev.kind = EV_CLOCK;
-		ev.message.bytes = whole;
-		break;
-	case WIRE_ACK:
-		ev.kind = EV_ACK;
-		ev.message.bytes = whole;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		ev.kind = EV_KEEP_MESSAGE;
+		ev.keep_message = m;
 		break;
 	case WIRE_BUNDLE:
 	case WIRE_WANT:
@@ -394,7 +397,7 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 
 	if (m->type == WIRE_DATA)
 		b.bytes = unasked(h, session);
-	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK)
+	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK || m->type == WIRE_KEEP_PROMISE)
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */
 		b.requests += m->roster.count;
@@ -404,6 +407,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += MEMBERS_MAX + m->roster.count * CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_LIST)
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
+	else if (m->type == WIRE_KEEP_CHECK)
+		b.requests += (uint32_t)(m->keep.names.len / HASH_LEN);
 	else if (m->type == WIRE_VECTOR)
 		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
 	else if (m->type == WIRE_DELTA)

@@ -17,6 +17,7 @@ libcore_a_SOURCES += \
 	src/replica/node_events.c src/replica/node_events.h \
 	src/replica/node_git.c src/replica/node_git.h \
 	src/replica/node_guard.c src/replica/node_guard.h \
+	src/replica/node_helpers.c src/replica/node_helpers.h \
 	src/replica/node_identity.c \
 	src/replica/node_impl.h \
 	src/replica/node_keep.c \

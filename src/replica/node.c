@@ -17,6 +17,7 @@
 #include "replica/node_events.h"
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
+#include "replica/node_helpers.h"
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
 #include "replica/tree/thin.h"
@@ -142,7 +143,7 @@ static bool build(struct node *n)
 	if (n->log)
 		node_accept_rules(n);
 	return n->roster && n->reads && n->stable && n->brake && n->supply && n->relay &&
-	       n->lists && node_keep_build(n) && node_guard_init(n);
+	       n->lists && node_keep_build(n) && node_helpers_init(n) && node_guard_init(n);
 }
 
 struct node *node_new(struct kv *kv, const struct node_config *c)
@@ -173,6 +174,7 @@ void node_free(struct node *n)
 	node_collect_free(n->collect);
 	node_lists_free(n->lists);
 	vector_unref(n->borrowing.safe);
+	node_helpers_free(n->helpers);
 	node_keep_fini(n);
 	node_guard_fini(n);
 	node_dial_fini(&n->dial);
@@ -569,6 +571,8 @@ static enum err finish(struct node *n, const struct event *ev)
 	if (!e)
 		e = node_dial_end_step(n, ev);
 	if (!e)
+		e = node_helpers_end_step(n);
+	if (!e)
 		e = supply_pump(n->supply, &n->step);
 	if (!e)
 		e = node_lists_end_step(n);
@@ -627,5 +631,6 @@ uint64_t node_deadline(const struct node *n)
 	due = MIN(due, MIN(relay_deadline(n->relay), node_dial_deadline(n)));
 	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
 	due = MIN(due, MIN(roster_sync_deadline(&n->roster_sync), node_cards_deadline(n)));
+	due = MIN(due, node_helpers_deadline(n));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));
 }

@@ -213,6 +213,9 @@ struct node_member {
 	uint32_t wrong; /* of them, not what was asked for */
 	bool far; /* connected, and not on the local network */
 	bool relayed; /* its contents arrive through another member */
+	bool keeps; /* it is a keeper of something */
+	bool is_full; /* a connected helper that is a keeper has no space for some files */
+	bool is_first_release;
 	struct device_id through;
 };
 uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max);
@@ -296,6 +299,8 @@ struct node_keeping { /* of the folder */
 	uint32_t keepers, complete; /* other devices that keep something; that have everything */
 	uint32_t current; /* keepers that know the tree as it is here, and have their part of it */
 	bool keeps, no_room; /* this device */
+	bool has_promise; /* this helper is a keeper, and a writer has signed for all its changes */
+	bool was_keeping_helper; /* this device is one, or has been */
 	enum cache_streaming streaming; /* why reads are not stored */
 	bool fetching, errands, evicting; /* in the background; for EV_FETCH */
 	uint64_t pins;

@@ -141,16 +141,19 @@ enum cache_streaming node_cache_streaming(const struct node *n)
 }
 
 /* The blocks from before a start may have been acknowledged.  Those of a device that has had keys
- * may be its own. */
+ * may be its own.  A former keeper may have the last copies of old versions, which no other
+ * keeper's promise covers. */
 static void begin_helper_step(struct node *n, const struct event *ev)
 {
 	struct node_cache *c = &n->cache;
 
-	if (ev->kind == EV_START || n->have_keys)
+	if (ev->kind == EV_START || n->have_keys ||
+	    keepers_is_helper(n->keep.keepers, &n->config.device.pub))
 		helper_cache_hold_all(&c->helper, n->have_keys ? NULL : log_held(n->log));
 	else if (ev->kind == EV_PIECE)
 		c->limits.fell_short &= !helper_cache_stored(&c->helper, &ev->piece.name);
-	else if (!n->unsettled && helper_cache_release(&c->helper, n->keep.keepers, n->log, n->now))
+	else if (!n->unsettled && !keepers_was_helper(n->keep.keepers) &&
+		 helper_cache_release(&c->helper, n->keep.keepers, n->log, n->now))
 		c->limits.fell_short = false;
 }
 

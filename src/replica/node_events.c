@@ -18,6 +18,7 @@
 #include "replica/node_collect.h"
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
+#include "replica/node_helpers.h"
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
 #include "replica/node_thin.h"
@@ -155,6 +156,8 @@ static enum err on_tick(struct node *n, struct event *ev)
 	enum err collected = node_lists_tick(n);
 	if (!collected)
 		collected = node_collect_tick(n, !ev->tick.full);
+	if (!collected)
+		collected = node_helpers_tick(n);
 	if (collected)
 		return collected;
 	if (ev->tick.full) {
@@ -321,6 +324,7 @@ static const struct event_type types[] = {
 	[EV_ACK] = {node_tidy_ack, .room = NEVER_WRITES},
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
 	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
+	[EV_KEEP_MESSAGE] = {node_helpers_on_message, .room = NEVER_WRITES},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,
 		       .drop = drop_bundle},
 	[EV_JOIN] = {node_rules_on_join, .room = ROOM_ROSTER},
@@ -344,6 +348,7 @@ static const struct event_type types[] = {
 	[EV_PIN] = {node_keep_on_hold, .room = ROOM_STEP},
 	[EV_KEEP] = {node_keep_on_hold, .room = ROOM_KEEP},
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
+	[EV_KEEP_HELPER] = {node_keep_on_helper, .room = ROOM_ROSTER},
 	[EV_EVICT] = {node_keep_on_evict, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},
 	[EV_EXPIRE_DRAFTS] = {on_expire_drafts, .room = NEVER_WRITES},

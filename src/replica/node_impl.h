@@ -108,6 +108,7 @@ struct node {
 	struct node_dial dial;
 	struct node_collect *collect;
 	struct node_lists *lists;
+	struct node_helpers *helpers;
 	struct node_borrowing borrowing;
 	struct node_guard guard;
 	struct node_rules rules;
@@ -273,6 +274,7 @@ enum err node_keep_roster_record(struct node *n, struct bytes record) MUST_USE; 
 enum err node_keep_ending(void *node, struct inode_id file) MUST_USE; /* struct outbox_hooks */
 enum err node_keep_on_hold(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_copies(struct node *n, struct event *ev) MUST_USE;
+enum err node_keep_on_helper(struct node *n, struct event *ev) MUST_USE; /* EV_KEEP_HELPER */
 enum err node_keep_on_evict(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_damaged(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_on_heal(struct node *n, struct event *ev) MUST_USE;

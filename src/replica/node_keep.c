@@ -15,6 +15,7 @@
  * I2  a piece that is known to be damaged has no row of TABLE_PIECE
  */
 #include "replica/node_collect.h"
+#include "replica/node_helpers.h"
 #include "replica/node_impl.h"
 #include "replica/retention/custody.h"
 #include <stdio.h>
@@ -380,6 +381,7 @@ void node_keep_touched(void *node, struct inode_id id)
 		return;
 	node_collect_touched(n, id);
 	evict_touched(k->evict, id);
+	node_helpers_touched(n, id);
 	if ((k->pins && duty_add(k->duties[DUTY_PINS], id)) ||
 	    (k->keeps && duty_add(k->duties[DUTY_KEEPS], id)) ||
 	    (!k->is_local_step && working_set_touched(k->working_set, id)))
@@ -401,7 +403,7 @@ static enum err look_at_kept(struct node *n)
 	promise_anew(n);
 	k->kept_united = true;
 	for (k->keeps = false; !e && keepers_own_next(k->keepers, true, &id); k->keeps = true)
-		e = duty_add(k->duties[DUTY_KEEPS], id);
+		e = mirror_is_helper(&n->mirror) ? ERR_OK : duty_add(k->duties[DUTY_KEEPS], id);
 	if (!k->keeps)
 		stable_promise(n->stable, &n->step, NULL);
 	return e;
@@ -430,6 +432,7 @@ enum err node_keep_begin(struct node *n)
 	enum keepers_news news;
 
 	working_set_rescan(n->keep.working_set);
+	node_helpers_restart(n);
 	n->keep.damaged = 0;
 	enum err e = keepers_read(n->keep.keepers, &news);
 	if (!e)
@@ -467,7 +470,7 @@ static bool promise_is_due(const struct node *n)
 {
 	const struct node_keep *k = &n->keep;
 
-	if (!k->keeps || !log_applied(n->log))
+	if (!k->keeps || !log_applied(n->log) || mirror_is_helper(&n->mirror))
 		return false;
 	const struct duty_state d = duty_state(k->duties[DUTY_KEEPS]);
 	if (k->promised == log_applied(n->log) && k->promised_failed == d.failed_changes)
@@ -480,7 +483,7 @@ static enum err promise(struct node *n)
 {
 	struct node_keep *k = &n->keep;
 	struct ack_promise p;
-	const enum err e = keepers_promise(k->keepers, k->duties[DUTY_KEEPS], &p);
+	const enum err e = keepers_promise(k->keepers, duty_failed(k->duties[DUTY_KEEPS]), &p);
 
 	if (e && e != ERR_FULL)
 		return e;
@@ -626,6 +629,7 @@ void node_keep_met(struct node *n)
 {
 	for (size_t d = 0; d <= DUTIES; d++)
 		duty_retry(duty_at(n, d));
+	node_helpers_met(n);
 	heal_all(n);
 }
 
@@ -656,6 +660,7 @@ enum err node_keep_on_damaged(struct node *n, struct event *ev)
 		    "stored data is damaged (pack %08x) and is being fetched again from other "
 		    "devices. To list the affected files, run: peerfs scrub",
 		    (unsigned)(addr >> 32));
+	node_helpers_lost_block(n);
 	stable_promise(n->stable, &n->step, NULL);
 	return look_at_kept(n);
 }
@@ -769,6 +774,19 @@ enum err node_keep_on_copies(struct node *n, struct event *ev)
 	struct member_record m = {.kind = MEMBER_COPIES, .copies = ev->hold.copies};
 
 	return node_net_say(n, &m);
+}
+
+enum err node_keep_on_helper(struct node *n, struct event *ev)
+{
+	const struct member_record record = {
+		.kind = MEMBER_HELPER_KEEP, .subject = ev->hold.helper, .keeps = ev->hold.yes};
+
+	if (roster_role(n->roster, &n->config.device.pub) != ROLE_ADMIN ||
+	    roster_role(n->roster, &record.subject) != ROLE_HELPER)
+		return fail(ERR_REFUSED);
+	if (keepers_is_helper(n->keep.keepers, &record.subject) == ev->hold.yes)
+		return ERR_OK;
+	return node_net_write(n, &record);
 }
 
 enum err node_keep_on_use(struct node *n, struct event *ev)
@@ -916,6 +934,8 @@ void node_keeping(struct node *n, struct node_keeping *ret)
 				     .complete = calm ? keepers_current(k->keepers, true) : 0,
 				     .current = calm ? keepers_current(k->keepers, false) : 0,
 				     .keeps = k->keeps,
+				     .has_promise = node_helpers_has_promise(n),
+				     .was_keeping_helper = keepers_was_helper(k->keepers),
 				     .no_room = k->no_room,
 				     .streaming = node_cache_streaming(n),
 				     .fetching = pins.busy || keeps.busy || used.fetching ||

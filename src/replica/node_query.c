@@ -231,6 +231,8 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	memcpy(ret->joined_as, m->joined_as, sizeof(ret->joined_as));
 	memcpy(ret->addr, m->addr, MIN(sizeof(ret->addr), sizeof(m->addr)));
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
+	ret->keeps = keepers_rule(n->keep.keepers, &m->device, &(struct holding_rule){NULL, NULL});
+	ret->is_first_release = !m->rules;
 	ret->rejected = roster_rejected(n->roster, &m->device);
 	ret->self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
@@ -245,6 +247,9 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->served = p->served;
 		ret->wrong = p->wrong;
 		ret->far = p->class == RATELIMIT_WAN;
+		ret->is_full =
+			p->keep.full && keepers_is_helper(n->keep.keepers, &m->device) &&
+			keepers_progress(n->keep.keepers, &m->device, p->theirs) == KEEPERS_PARTIAL;
 	}
 	if (!ret->connected)
 		ret->relayed = relay_route(n->relay, &m->device, &ret->through);

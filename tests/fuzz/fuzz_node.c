@@ -337,6 +337,12 @@ static void as_event(const struct wire_message *m, struct bytes whole, struct ev
 		ev->kind = EV_BLOCK_LIST;
 		ev->block_list = m;
 		break;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		ev->kind = EV_KEEP_MESSAGE;
+		ev->keep_message = m;
+		break;
 	case WIRE_CLOCK:
 		ev->kind = EV_CLOCK;
 		ev->message.bytes = whole;

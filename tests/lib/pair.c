@@ -584,7 +584,8 @@ static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 	if (!ev->piece.kind) { /* a helper's */
 		assert_int_equal(seal_peek(sealed, &info), ERR_OK);
 		ev->piece.kind = info.kind;
-	} else if (ev->piece.kind == SEAL_NODE) {
+	} else if (ev->piece.kind == SEAL_NODE &&
+		   node_role(s->node, &s->config.device.pub) != ROLE_HELPER) {
 		assert_int_equal(pair_open_piece(s, sealed, SEAL_NODE, &plain), ERR_OK);
 	}
 	ev->piece.sealed = sealed;
@@ -622,10 +623,6 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 		ev.refuse.code = m.refuse.code;
 		ev.refuse.text = m.refuse.text;
 		break;
-	case WIRE_ROSTER:
-		ev.kind = EV_ROSTER;
-		ev.message.bytes = message;
-		break;
 	case WIRE_HEADS:
 	case WIRE_CARDS:
 	case WIRE_CARD_DIGEST:
@@ -639,12 +636,19 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 		ev.kind = EV_BLOCK_LIST;
 		ev.block_list = &m;
 		break;
-	case WIRE_CLOCK:
-		ev.kind = EV_CLOCK;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		ev.kind = EV_KEEP_MESSAGE;
+		ev.keep_message = &m;
+		break;
+	case WIRE_ROSTER:
+	case WIRE_ACK:
+		ev.kind = m.type == WIRE_ROSTER ? EV_ROSTER : EV_ACK;
 		ev.message.bytes = message;
 		break;
-	case WIRE_ACK:
-		ev.kind = EV_ACK;
+	case WIRE_CLOCK:
+		ev.kind = EV_CLOCK;
 		ev.message.bytes = message;
 		break;
 	case WIRE_DELTA:

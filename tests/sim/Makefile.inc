@@ -9,6 +9,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/dice.h \
 	tests/sim/faults.c tests/sim/faults.h \
+	tests/sim/helping.c tests/sim/helping.h \
 	tests/sim/keeping.c tests/sim/keeping.h tests/sim/liar.c tests/sim/liar.h \
 	tests/sim/long.c tests/sim/long.h \
 	tests/sim/needed.c tests/sim/needed.h \

@@ -167,6 +167,11 @@ static bool has_durable_copy(const struct simnode *n, const struct hash *name)
 	return false;
 }
 
+bool blocks_is_durable_on(const struct simnode *n, const struct block *block)
+{
+	return has_durable_copy(n, &block->name);
+}
+
 bool blocks_has_copy(struct simnode *asker, const struct block *block)
 {
 	const struct world *w = asker->w;
@@ -175,7 +180,7 @@ bool blocks_has_copy(struct simnode *asker, const struct block *block)
 		const bool removed =
 			n->removed && node_role(asker->node, &n->config.device.pub) == ROLE_NONE;
 
-		if (!n->liar && n->role != ROLE_HELPER && !removed &&
+		if (!n->liar && (n->role != ROLE_HELPER || block->promised) && !removed &&
 		    has_durable_copy(n, &block->name))
 			return true;
 	}

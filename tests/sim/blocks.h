@@ -17,6 +17,10 @@ struct block {
 	uint64_t expired_on; /* the nodes where its version had expired when an alert arose */
 	bool lost; /* a member has dropped the last copy at some time */
 	bool excused; /* no collector could know that it is needed */
+	bool promised; /* the helper stored it while it had a promise, and still does */
+	bool vanished; /* with the helper's store, so members may evict it before they hear of that
+			*/
+	bool deposited; /* the helper has acknowledged it to "peerfs wait --helper", and has it */
 	bool live; /* for aging.c */
 };
 struct block_list {
@@ -35,9 +39,11 @@ const struct block_list *blocks_all(struct world *w);
 /* List the chunks and manifest nodes of a version.  The list lives as long as the world. */
 const struct block_list *blocks_of(struct world *w, struct bytes manifest);
 
-/* Return true if a block is on the disk of a device that asker takes for a member.  Helpers and
- * liars do not count, and neither does a copy that a power failure would destroy. */
+/* Return true if a block is on the disk of a device that asker takes for a member.  Liars do
+ * not count, a helper only after a promise, and no copy that a power failure would destroy. */
 bool blocks_has_copy(struct simnode *asker, const struct block *block);
+
+bool blocks_is_durable_on(const struct simnode *n, const struct block *block);
 
 /* With --verbose, print which devices store the blocks of a version. */
 void blocks_say_holders(struct world *w, struct bytes manifest);

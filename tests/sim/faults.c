@@ -8,6 +8,7 @@
 #include "faults.h"
 #include "aging.h"
 #include "deciding.h"
+#include "helping.h"
 #include "keeping.h"
 #include "liar.h"
 #include "needed.h"
@@ -287,7 +288,9 @@ void faults_item(struct world *w, uint32_t k)
 		oracle_audit(n);
 		break;
 	default:
-		if (i->kind >= ITEM_SKIP)
+		if (i->kind >= ITEM_KEEP_HELPER)
+			helping_item(n, i);
+		else if (i->kind >= ITEM_SKIP)
 			aging_item(n, i);
 		else
 			stop_or_start(n, i);

@@ -3,6 +3,7 @@
  * keeping.c - see keeping.h
  */
 #include "keeping.h"
+#include "helping.h"
 #include "replica/node_cache.h"
 #include "replica/node_impl.h"
 #include "world.h"
@@ -43,6 +44,8 @@ void keeping_item(struct simnode *n, enum item_kind kind)
 	ev.hold.inode = somewhere(n);
 	ev.hold.yes = kind == ITEM_KEEP ? !world_chance(w, 3) : world_chance(w, 2);
 	ev.hold.bytes = UINT64_MAX;
+	n->has_kept |= kind == ITEM_KEEP && ev.hold.yes;
+	helping_check_promise(n);
 	const enum err e = simnode_step(n, &ev);
 	world_say(w, "node %u: %s %llx.%llu %s: %s", n->no, plan_kind_text(kind),
 		  (unsigned long long)ev.hold.inode.inc, (unsigned long long)ev.hold.inode.op,

@@ -16,7 +16,9 @@
  * 6. a version that an undecided mass change has replaced, unless it had expired before the change
  *    passed the limits, or another device has replaced or removed it too.
  *
- * Rule 4 also applies to every block that a helper drops.
+ * Rule 4 also applies to every block that a helper collects.  A helper counts as a member for the
+ * blocks that it has stored under a keeper's promise, and must never evict those.  It may evict a
+ * block of a current file that it has acknowledged to "wait --helper" only if a keeper has it.
  *
  * A collector cannot wait for a device that it knows nothing of.  Such a device is *stale*: it was
  * restored from an image, has just joined, or was removed by an admin who had no right to.  It may
@@ -641,6 +643,87 @@ static void check_history(struct simnode *n)
 
 /* ---- steps ---- */
 
+static bool shows_block(struct simnode *n, const struct block *block)
+{
+	char why[256];
+	struct tree *t = is_judged(n) ? tree_of(n, why, sizeof(why)) : NULL;
+	bool shows = false;
+
+	for (uint32_t k = 0; t && k < t->count; k++) {
+		const struct block_list *list =
+			blocks_of(n->w, (struct bytes){t->at[k].content, t->at[k].content_len});
+
+		for (uint32_t j = 0; j < list->count; j++)
+			shows |= list->at[j] == block;
+	}
+	tree_drop(t);
+	return shows;
+}
+
+/* Return true if all members show a file with the block, and no keeper has it. */
+static bool awaits_keeper(struct world *w, const struct block *block)
+{
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (n->role != ROLE_HELPER &&
+		    ((n->has_kept && blocks_is_durable_on(n, block)) || !shows_block(n, block)))
+			return false;
+	return true;
+}
+
+/* Judge a block that a helper has freed.  Returns false if it was not collected, but evicted. */
+static bool judge_on_helper(struct simnode *n, struct block *block)
+{
+	struct world *w = n->w;
+	const bool promised = block->promised, deposited = block->deposited;
+
+	block->promised = block->deposited = false;
+	if (w->p->nodes[n->no].cache && !prune_has_dropped(n->node->mirror.prune, &block->name)) {
+		world_say(w, "node %u: evicts block %02x%02x", n->no, block->name.b[0],
+			  block->name.b[1]);
+		if (promised || (deposited && awaits_keeper(w, block)))
+			world_fail(w, "node %u: evicts block %02x%02x, which it has %s", n->no,
+				   block->name.b[0], block->name.b[1],
+				   promised ? "promised" : "acknowledged");
+		return false;
+	}
+	if (promised && !blocks_has_copy(n, block)) {
+		block->dropped_by = n->no;
+		block->lost = w->needed->any_lost = true;
+	}
+	return true;
+}
+
+/* Mark the blocks that a helper stores when it gets a new promise. */
+static void note_promise(struct simnode *n)
+{
+	const uint64_t promise = ack_promise_tag(stable_own_promise(n->node->stable));
+	const struct block_list *all = blocks_all(n->w);
+
+	for (uint32_t k = 0; k < all->count && promise && promise != n->promise; k++) {
+		struct block *block = all->at[k];
+
+		block->promised |= !mapping_has(n->node->kv, &block->name);
+		block->vanished &= !block->promised;
+	}
+	n->promise = promise;
+}
+
+void needed_store_lost(struct simnode *n)
+{
+	const struct block_list *all = blocks_all(n->w);
+
+	for (uint32_t k = 0; k < all->count; k++) {
+		struct block *block = all->at[k];
+
+		block->deposited = false;
+		if (!block->promised)
+			continue;
+		block->promised = false;
+		block->vanished = block->excused = block->lost = n->w->needed->any_lost = true;
+	}
+	n->promise = 0;
+}
+
 void needed_freed(struct simnode *n, const struct action *a)
 {
 	struct world *w = n->w;
@@ -648,11 +731,11 @@ void needed_freed(struct simnode *n, const struct action *a)
 	const bool is_duplicate = !mapping_has(n->node->kv, &a->stored.name);
 
 	simdisk_free(&n->disk, a->stored.addr, is_duplicate ? NULL : &a->stored.name);
-	if (!block || is_duplicate || n->liar)
+	if (!block || is_duplicate || n->liar || (block->vanished && n->role != ROLE_HELPER))
 		return;
 	/* The simulator lets a disk keep the blocks that belong to a lost part of its journal. */
 	block->excused |= n->role != ROLE_HELPER && (n->restored || n->removed);
-	if (n->role != ROLE_HELPER && blocks_has_copy(n, block))
+	if (n->role == ROLE_HELPER ? !judge_on_helper(n, block) : blocks_has_copy(n, block))
 		return;
 	world_say(w, "node %u: drops %s of block %02x%02x", n->no,
 		  n->role == ROLE_HELPER ? "its copy" : "the last copy", block->name.b[0],
@@ -671,12 +754,14 @@ void needed_step(struct simnode *n)
 
 	if (w->p->collects)
 		read_clock(n);
+	if (n->role == ROLE_HELPER && !n->liar)
+		note_promise(n);
 	if (!w->needed->dropped)
 		return;
 	w->needed->dropped = false;
 	if (n->dying)
 		return;
 	check_history(n);
-	for (uint32_t k = 0; k < w->count && n->role != ROLE_HELPER; k++)
+	for (uint32_t k = 0; k < w->count && (n->role != ROLE_HELPER || n->has_kept); k++)
 		needed_check(&w->nodes[k]);
 }

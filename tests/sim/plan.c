@@ -4,6 +4,7 @@
 #include "codec/features.h"
 #include "deciding.h"
 #include "liar.h"
+#include "replica/transfer/fetch.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -12,29 +13,53 @@
 #define DAY_MS (MINUTE_MS * 60 * 24)
 #define YEAR_MS (INT64_C(365) * 24 * 3600 * 1000)
 
-static const char *const kinds[ITEM_KINDS] = {
-	[ITEM_MAKE] = "make",       [ITEM_MKDIR] = "mkdir",
-	[ITEM_SYMLINK] = "symlink", [ITEM_WRITE] = "write",
-	[ITEM_REMOVE] = "remove",   [ITEM_RENAME] = "rename",
-	[ITEM_LINK] = "link",       [ITEM_CHMOD] = "chmod",
-	[ITEM_XATTR] = "xattr",     [ITEM_RESOLVE] = "resolve",
-	[ITEM_READ] = "read",       [ITEM_GO_ON] = "go-on",
-	[ITEM_FSYNC] = "fsync",     [ITEM_ROLE] = "role",
-	[ITEM_EXPEL] = "expel",     [ITEM_RETIRE] = "retire",
-	[ITEM_CUT] = "cut",         [ITEM_BREAK] = "break",
-	[ITEM_HALF] = "half",       [ITEM_POWER] = "power",
-	[ITEM_KILL] = "kill",       [ITEM_CRASH] = "crash",
-	[ITEM_STOP] = "stop",       [ITEM_COMMIT] = "commit",
-	[ITEM_CLOCK] = "clock",     [ITEM_FULL] = "full",
-	[ITEM_IMAGE] = "image",     [ITEM_RESTORE] = "restore",
-	[ITEM_ROT] = "rot",         [ITEM_LIE] = "lie",
-	[ITEM_AUDIT] = "audit",     [ITEM_ACCEPT] = "accept",
-	[ITEM_REJECT] = "reject",   [ITEM_KEEP] = "keep",
-	[ITEM_PIN] = "pin",         [ITEM_EVICT] = "evict",
-	[ITEM_UPGRADE] = "upgrade", [ITEM_JOIN] = "join",
-	[ITEM_AWAY] = "away",       [ITEM_SKIP] = "skip",
-	[ITEM_COLLECT] = "collect", [ITEM_UNDO] = "undo",
-	[ITEM_HOLD] = "hold",       [ITEM_EDIT_HELD] = "edit-held"};
+static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
+					      [ITEM_MKDIR] = "mkdir",
+					      [ITEM_SYMLINK] = "symlink",
+					      [ITEM_WRITE] = "write",
+					      [ITEM_REMOVE] = "remove",
+					      [ITEM_RENAME] = "rename",
+					      [ITEM_LINK] = "link",
+					      [ITEM_CHMOD] = "chmod",
+					      [ITEM_XATTR] = "xattr",
+					      [ITEM_RESOLVE] = "resolve",
+					      [ITEM_READ] = "read",
+					      [ITEM_GO_ON] = "go-on",
+					      [ITEM_FSYNC] = "fsync",
+					      [ITEM_ROLE] = "role",
+					      [ITEM_EXPEL] = "expel",
+					      [ITEM_RETIRE] = "retire",
+					      [ITEM_CUT] = "cut",
+					      [ITEM_BREAK] = "break",
+					      [ITEM_HALF] = "half",
+					      [ITEM_POWER] = "power",
+					      [ITEM_KILL] = "kill",
+					      [ITEM_CRASH] = "crash",
+					      [ITEM_STOP] = "stop",
+					      [ITEM_COMMIT] = "commit",
+					      [ITEM_CLOCK] = "clock",
+					      [ITEM_FULL] = "full",
+					      [ITEM_IMAGE] = "image",
+					      [ITEM_RESTORE] = "restore",
+					      [ITEM_ROT] = "rot",
+					      [ITEM_LIE] = "lie",
+					      [ITEM_AUDIT] = "audit",
+					      [ITEM_ACCEPT] = "accept",
+					      [ITEM_REJECT] = "reject",
+					      [ITEM_KEEP] = "keep",
+					      [ITEM_PIN] = "pin",
+					      [ITEM_EVICT] = "evict",
+					      [ITEM_UPGRADE] = "upgrade",
+					      [ITEM_JOIN] = "join",
+					      [ITEM_AWAY] = "away",
+					      [ITEM_SKIP] = "skip",
+					      [ITEM_COLLECT] = "collect",
+					      [ITEM_UNDO] = "undo",
+					      [ITEM_HOLD] = "hold",
+					      [ITEM_EDIT_HELD] = "edit-held",
+					      [ITEM_KEEP_HELPER] = "keep-helper",
+					      [ITEM_DEPOSIT] = "deposit",
+					      [ITEM_LOSE_STORE] = "lose-store"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -153,7 +178,7 @@ static void draw_liars(struct draw *d)
 {
 	struct plan *p = d->p;
 
-	if (p->count < 3 || p->count > SIM_MESH_MAX || !chance(d, 5))
+	if (d->o->helper || p->count < 3 || p->count > SIM_MESH_MAX || !chance(d, 5))
 		return;
 	d->on[ITEM_LIE] = true;
 	uint32_t count = 1 + (uint32_t)dice_below(&d->d, (p->count - 1) / 2);
@@ -189,6 +214,8 @@ static void draw_faults(struct draw *d)
 	p->bandwidth = chance(d, 6) ? 20000 + dice_below(&d->d, 2000000) : 0;
 	for (size_t k = 0; k < ARRAY_LEN(faults); k++)
 		d->on[faults[k].kind] = chance(d, faults[k].one_in);
+	d->on[ITEM_IMAGE] &= !d->o->helper; /* see draw_keepers() */
+	d->on[ITEM_ROT] &= !d->o->helper;
 	d->on[ITEM_RESTORE] = d->on[ITEM_IMAGE];
 	d->flap = chance(d, 3);
 	for (enum item_kind k = ITEM_ROLE; k <= ITEM_RETIRE; k++)
@@ -538,6 +565,58 @@ static void draw_helper(struct draw *d)
 	}
 }
 
+/* Make the last device, a helper, a keeper.  Sometimes it is the only one. */
+static void draw_keeping_helper(struct draw *d)
+{
+	struct plan *p = d->p;
+	const uint32_t helper = p->count - 1;
+	const bool is_alone = chance(d, 2);
+
+	for (struct item *i = p->items; is_alone && i < p->items + p->items_count; i++)
+		i->kind = i->kind == ITEM_KEEP ? ITEM_EVICT : i->kind;
+	draw_at(d, dice_below(&d->d, d->end / 4 + 1), ITEM_KEEP_HELPER, 0)->len = 1;
+	for (uint64_t k = chance(d, 2) ? dice_below(&d->d, 5) : 0; k > 0; k--) {
+		const uint32_t admin = any_node(d) % helper;
+
+		draw_at(d, dice_below(&d->d, d->last + 1), ITEM_KEEP_HELPER, admin)->len = k % 2;
+	}
+	if (!chance(d, 6))
+		return;
+	const uint64_t at = dice_below(&d->d, d->last + 1), len = about(d, SIM_SECOND);
+
+	draw_at(d, dice_below(&d->d, at + 1), ITEM_IMAGE, helper);
+	draw_at(d, at, ITEM_LOSE_STORE, helper)->len = len;
+}
+
+/* Members write and evict while the helper restarts or runs out of space. */
+static void draw_helper_duties(struct draw *d)
+{
+	static const enum item_kind acts[] = {ITEM_EVICT,   ITEM_EVICT, ITEM_EVICT, ITEM_DEPOSIT,
+					      ITEM_DEPOSIT, ITEM_MAKE,  ITEM_WRITE, ITEM_READ};
+	static const enum item_kind faults[] = {ITEM_FULL, ITEM_KILL, ITEM_STOP, ITEM_COMMIT};
+	struct plan *p = d->p;
+	const uint32_t helper = p->count - 1;
+	const bool keeps = !chance(d, 4);
+
+	/* A helper requests a block only if it has room for one of the guessed size. */
+	if (!keeps || chance(d, 2))
+		p->nodes[helper].cache = FETCH_GUESSED_BYTES + (4096u << dice_below(&d->d, 6));
+	if (keeps)
+		draw_keeping_helper(d);
+	for (uint64_t k = 10 + dice_below(&d->d, 30); k > 0; k--) {
+		const enum item_kind kind = acts[dice_below(&d->d, ARRAY_LEN(acts))];
+		const uint32_t member = any_node(d) % helper;
+
+		draw_at(d, dice_below(&d->d, d->last + 1), kind, member);
+	}
+	for (uint64_t k = dice_below(&d->d, 4); k > 0; k--) {
+		const enum item_kind kind = faults[dice_below(&d->d, ARRAY_LEN(faults))];
+		const uint64_t len = about(d, 2 * SIM_SECOND);
+
+		draw_at(d, dice_below(&d->d, d->last + 1), kind, helper)->len = len;
+	}
+}
+
 /* Small chunks give small files many blocks to share, and manifest nodes. */
 static void draw_collection(struct draw *d)
 {
@@ -566,8 +645,11 @@ static void draw_collection(struct draw *d)
 	}
 	for (uint64_t at = d->end; at < d->last; at += about(d, 4 * d->pause_usec))
 		draw_fault(d, at, false);
-	if (p->count < SIM_MESH_MAX && chance(d, 4))
-		draw_helper(d);
+	if (p->count == SIM_MESH_MAX || (!chance(d, 4) && !d->o->helper))
+		return;
+	draw_helper(d);
+	if (d->o->helper)
+		draw_helper_duties(d);
 }
 
 static int by_time(const void *a, const void *b)
@@ -610,8 +692,8 @@ void plan_draw(struct plan *p, const struct options *order)
 	p->tiny |= d.on[ITEM_EXPEL] || d.on[ITEM_RETIRE]; /* who goes takes contents along */
 	draw_nodes(&d);
 	draw_liars(&d);
-	p->collects = (o->collects || dice_mix(o->seed ^ 0x6763) % 4 == 0) && !plan_lies(p) &&
-		      p->count <= SIM_MESH_MAX;
+	p->collects = (o->collects || o->helper || dice_mix(o->seed ^ 0x6763) % 4 == 0) &&
+		      !plan_lies(p) && p->count <= SIM_MESH_MAX;
 	p->tiny &= !p->collects;
 	draw_acts(&d);
 	for (uint64_t at = 0; at < d.end; at += about(&d, d.pause_usec) / 4)

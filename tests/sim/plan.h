@@ -27,6 +27,8 @@ struct options {
 	bool unsynced; /* own bundles leave before they are synced */
 	bool mixed; /* which of these three the seed says */
 	bool collects; /* history expires in every world without liars, not only in a quarter */
+	bool helper; /* every world collects, and has a helper that is a keeper or has a size limit
+		      */
 };
 
 enum item_kind {
@@ -81,6 +83,10 @@ enum item_kind {
 	ITEM_UNDO, /* peerfs restore, of an old version of a file */
 	ITEM_HOLD, /* a file is opened for writing and stays open */
 	ITEM_EDIT_HELD, /* a part of such a file is written */
+	/* worlds with a helper */
+	ITEM_KEEP_HELPER, /* an admin makes it a keeper if len is not 0, and otherwise ends that */
+	ITEM_DEPOSIT, /* peerfs wait --helper */
+	ITEM_LOSE_STORE, /* the helper goes back to its image, and is down for len */
 	ITEM_KINDS
 };
 struct item {

@@ -98,10 +98,10 @@ static void tell_again(const struct order *r, uint64_t seed)
 		printf(" --nodes %u", r->o.nodes);
 	if (r->o.steps)
 		printf(" --steps %u", r->o.steps);
-	printf("%s%s%s%s%s%s --verbose\n", r->o.small ? " --small" : "",
+	printf("%s%s%s%s%s%s%s --verbose\n", r->o.small ? " --small" : "",
 	       r->o.mixed ? " --mixed" : "", r->o.roles ? " --roles" : "",
 	       r->o.forks ? " --forks" : "", r->o.unsynced ? " --unsynced" : "",
-	       r->o.collects ? " --collect" : "");
+	       r->o.collects ? " --collect" : "", r->o.helper ? " --helper" : "");
 }
 
 static void shrink_seed(const struct order *r, uint64_t seed)

@@ -16,6 +16,7 @@ done
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --twice || exit 1
 "$sim" --seed 1 --runs $((seeds * 8 / 25)) --small --mixed || exit 1
 "$sim" --seed 1 --runs $((seeds / 25)) --small --mixed --collect --twice || exit 1
+"$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --helper || exit 1
 log=$(mktemp) # a long run goes on behind what its file tells
 trap 'rm -f "$log"' EXIT
 for runs in 1 600; do

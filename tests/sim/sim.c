@@ -11,6 +11,7 @@
  * --jobs N processes at once, and again from where the file ends (long.h).  Every kind includes
  * skewed clocks, devices with the old merge rules, upgrades and late joins.  In a quarter of the
  * worlds, or in all with --collect, days pass and old versions are collected (aging.h, needed.c).
+ * With --helper, each of them has a helper that is a keeper or has a size limit (helping.h).
  */
 #include "long.h"
 #include "runs.h"
@@ -24,7 +25,8 @@ static int usage(const char *name)
 	fprintf(stderr,
 		"usage: %s [--seed N] [--runs N] [--nodes N] [--steps N] [--seconds N]\n"
 		"          [--small] [--twice] [--here] [--unsynced] [--roles] [--forks]\n"
-		"          [--mixed] [--collect] [--script FILE] [--shrink] [--verbose]\n"
+		"          [--mixed] [--collect] [--helper] [--script FILE] [--shrink] "
+		"[--verbose]\n"
 		"       %s --long FILE [--jobs N] [--seed N] [--runs N] [--seconds N]\n",
 		name, name);
 	return 2;
@@ -32,29 +34,21 @@ static int usage(const char *name)
 
 static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 {
-	static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-						{"runs", required_argument, NULL, 'r'},
-						{"nodes", required_argument, NULL, 'n'},
-						{"steps", required_argument, NULL, 't'},
-						{"seconds", required_argument, NULL, 'S'},
-						{"twice", no_argument, NULL, '2'},
-						{"here", no_argument, NULL, 'h'},
-						{"unsynced", no_argument, NULL, 'u'},
-						{"roles", no_argument, NULL, 'R'},
-						{"small", no_argument, NULL, 'm'},
-						{"forks", no_argument, NULL, 'f'},
-						{"script", required_argument, NULL, 'c'},
-						{"mixed", no_argument, NULL, 'M'},
-						{"long", required_argument, NULL, 'l'},
-						{"jobs", required_argument, NULL, 'j'},
-						{"shrink", no_argument, NULL, 'k'},
-						{"verbose", no_argument, NULL, 'v'},
-						{"collect", no_argument, NULL, 'g'},
-						{NULL, 0, NULL, 0}};
-	bool *const flags[] = {['2'] = &p->twice,     ['h'] = &p->here,    ['u'] = &p->o.unsynced,
-			       ['R'] = &p->o.roles,   ['m'] = &p->o.small, ['f'] = &p->o.forks,
-			       ['M'] = &p->o.mixed,   ['k'] = &p->shrink,  ['v'] = &p->o.verbose,
-			       ['g'] = &p->o.collects};
+	static const struct option options[] = {
+		{"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
+		{"nodes", required_argument, NULL, 'n'},   {"steps", required_argument, NULL, 't'},
+		{"seconds", required_argument, NULL, 'S'}, {"twice", no_argument, NULL, '2'},
+		{"here", no_argument, NULL, 'h'},          {"unsynced", no_argument, NULL, 'u'},
+		{"roles", no_argument, NULL, 'R'},         {"small", no_argument, NULL, 'm'},
+		{"forks", no_argument, NULL, 'f'},         {"script", required_argument, NULL, 'c'},
+		{"mixed", no_argument, NULL, 'M'},         {"long", required_argument, NULL, 'l'},
+		{"jobs", required_argument, NULL, 'j'},    {"shrink", no_argument, NULL, 'k'},
+		{"verbose", no_argument, NULL, 'v'},       {"collect", no_argument, NULL, 'g'},
+		{"helper", no_argument, NULL, 'H'},        {NULL, 0, NULL, 0}};
+	bool *const flags[] = {['2'] = &p->twice,      ['h'] = &p->here,    ['u'] = &p->o.unsynced,
+			       ['R'] = &p->o.roles,    ['m'] = &p->o.small, ['f'] = &p->o.forks,
+			       ['M'] = &p->o.mixed,    ['k'] = &p->shrink,  ['v'] = &p->o.verbose,
+			       ['g'] = &p->o.collects, ['H'] = &p->o.helper};
 	int c;
 
 	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {

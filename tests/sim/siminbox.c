@@ -88,7 +88,8 @@ static void on_data(struct simnode *n, uint64_t peer, struct blob *message)
 	} else {
 		ev.kind = EV_STREAMED;
 		ev.piece.sealed = sealed;
-		if (ev.piece.kind == SEAL_CHUNK && simpool_chunk(n, sealed, &plain))
+		if (ev.piece.kind == SEAL_CHUNK && n->role != ROLE_HELPER &&
+		    simpool_chunk(n, sealed, &plain))
 			world_fail(n->w, "node %u: a streamed chunk does not open", n->no);
 	}
 	ev.piece.plain = wr_view(&plain);
@@ -126,6 +127,12 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 	case WIRE_COLLECT:
 		ev->kind = EV_BLOCK_LIST;
 		ev->block_list = m;
+		return true;
+	case WIRE_KEEP_CHECK:
+	case WIRE_KEEP_STATE:
+	case WIRE_KEEP_PROMISE:
+		ev->kind = EV_KEEP_MESSAGE;
+		ev->keep_message = m;
 		return true;
 	case WIRE_DELTA:
 	case WIRE_PULL:

@@ -15,6 +15,7 @@
 #include "blocks.h"
 #include "deciding.h"
 #include "faults.h"
+#include "helping.h"
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
@@ -685,6 +686,7 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 		forgetting(w);
 	if (!w->failed && p->collects) {
 		expire_all(w);
+		helping_check_end(w);
 		read_everything(w);
 	}
 	if (!w->failed && !plan_lies(w->p))

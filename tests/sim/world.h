@@ -94,6 +94,8 @@ struct simnode {
 	bool left; /* by its own word, which nobody may have heard */
 	bool limited; /* an admin changed its role, or sent it away, at some time */
 	bool rejected; /* some of what it did was, by a member */
+	bool has_kept; /* it was made a keeper at some time */
+	uint64_t promise; /* of a helper: the tag of the last one that needed.c has seen */
 	bool measures; /* a TIMER_MEASURE is set */
 	bool removed; /* an admin has removed or retired it, perhaps without the right to */
 	bool stale; /* it may show versions that others have collected: see needed.c */

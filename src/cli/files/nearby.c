@@ -265,6 +265,33 @@ static enum exits say(const struct nearby *a, const char *command, unsigned long
 	return x;
 }
 
+static enum exits keep_on_helper(const struct nearby *a, bool all)
+{
+	enum exits x;
+	char *path = client_entry(a->paths[0], &x);
+
+	if (!path)
+		return x;
+	json_t *request = json_pack("{s:s, s:i, s:s}", "what", "keep_helper", "value", all,
+				    "device", a->device);
+
+	x = request ? client_once(false, "hold", with_path(path, request), NULL)
+		    : client_fail(EXIT_USAGE, "invalid device name: it is not UTF-8");
+	if (!x && output_is_json())
+		x = one("keep", path, a);
+	else if (!x && all)
+		output_say("%s is a keeper. To wait until it has everything, run: peerfs wait %s "
+			   "--copies 1",
+			   a->device, output_quote(a->paths[0]));
+	else if (!x)
+		output_say(
+			"%s is not a keeper. It may still have the only copy of evicted files. To "
+			"check, run: peerfs status",
+			a->device);
+	free(path);
+	return x;
+}
+
 enum exits nearby_keep(const struct nearby *a)
 {
 	const bool all = strcmp(a->paths[1], "all") == 0;
@@ -273,7 +300,7 @@ enum exits nearby_keep(const struct nearby *a)
 		return client_fail(EXIT_USAGE,
 				   "invalid argument \"%s\": it must be \"all\" or \"none\"",
 				   a->paths[1]);
-	return say(a, "keep", all);
+	return a->device ? keep_on_helper(a, all) : say(a, "keep", all);
 }
 
 enum exits nearby_copies(const struct nearby *a)

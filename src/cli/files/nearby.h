@@ -10,7 +10,7 @@ struct nearby { /* as typed; NULL, false: not given */
 	char **paths;
 	int count;
 	bool local, pushed, pulled, helper;
-	const char *copies, *timeout;
+	const char *copies, *timeout, *device;
 };
 /* pin, unpin, fetch, evict, du, holders, why: that for each path. */
 enum exits nearby_each(const char *command, const struct nearby *a);

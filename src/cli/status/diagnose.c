@@ -245,6 +245,15 @@ static void check_adoption(json_t *problems, const json_t *adoption)
 	problem_fix(p, "To finish it", "%s", field_text(adoption, "command"));
 }
 
+static void report_full_keeper(json_t *problems, const json_t *file)
+{
+	json_t *p =
+		problem_add(problems, PROBLEM_UNAVAILABLE, "keeper %s cannot store %s: it is full",
+			    field_text(file, "device"), field_text(file, "path"));
+
+	problem_fix(p, "To see its limits, run on that device", "peerfs status");
+}
+
 void diagnose_unavailable(json_t *problems, const json_t *answer)
 {
 	const json_t *file;
@@ -253,6 +262,11 @@ void diagnose_unavailable(json_t *problems, const json_t *answer)
 	json_array_foreach(json_object_get(answer, "unavailable_files"), i, file)
 	{
 		const bool self = field_flag(file, "self");
+
+		if (field_flag(file, "full")) {
+			report_full_keeper(problems, file);
+			continue;
+		}
 		json_t *p = problem_add(
 			problems, PROBLEM_UNAVAILABLE,
 			"%s%s cannot fetch %s: no device connected to it has the file",

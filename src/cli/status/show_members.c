@@ -74,6 +74,9 @@ static void print_peer(const json_t *member)
 		output_say("%s, connected at %s, direct", role, field_text(member, "address"));
 	else
 		output_say("%s, %s", role, wording_presence(member).text);
+	if (field_flag(member, "keeper") && field_is(member, "role", "helper"))
+		output_say("    it is a keeper%s",
+			   field_flag(member, "full") ? ", but has no space for some files" : "");
 	if (connected)
 		print_session(member);
 	else if (!field_flag(member, "self") && !field_is(member, "role", "none") &&

@@ -173,7 +173,11 @@ static void report_full_helper(json_t *problems, const json_t *folder, bool by_s
 		problem_add(problems, PROBLEM_CACHE_FULL,
 			    "this helper is full: it forwards new contents, but cannot store them");
 
-	problem_explain(p, "It holds its contents until a keeper of the whole folder has them.");
+	if (field_flag(folder, "was_keeping_helper"))
+		problem_explain(p, "It is or was a keeper, so it frees only expired versions.");
+	else
+		problem_explain(
+			p, "It holds its contents until a keeper of the whole folder has them.");
 	problem_fix(p,
 		    by_size ? "Raise total_cache_size if that is set, or run"
 			    : "Free some space, or run",

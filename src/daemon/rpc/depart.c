@@ -236,6 +236,12 @@ static enum exits check(struct departing *p, struct folders_say *s)
 	host_lock(p->f->host);
 	node_keeping(host_node(p->f->host), &keeping);
 	host_unlock(p->f->host);
+	if (keeping.keeps && p->role == ROLE_HELPER && others(p, is_any))
+		return folders_failed(s, EXIT_LAST_COPY,
+				      "cannot leave \"%s\": this helper is a keeper. When another "
+				      "keeper has everything, run on an admin: peerfs keep %s none "
+				      "--helper DEVICE",
+				      name, name);
 	if (keeping.keeps &&
 	    others(p, is_any)) /* others may be evicting on its promise right now */
 		return folders_failed(s, EXIT_LAST_COPY,

@@ -3,6 +3,7 @@
 #include "daemon/rpc/resident.h"
 #include "base/format.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/candidates.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/deposit.h"
 #include "daemon/rpc/guard.h"
@@ -128,6 +129,12 @@ static enum exits refusal(const struct spot_of *p, const struct event *ev, enum 
 {
 	if (health_require(p->f, say))
 		return exits_of(e);
+	if (e == ERR_REFUSED && ev->kind == EV_KEEP_HELPER)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot change what a helper keeps: only an admin of \"%s\" can "
+			"do that. On an admin, run: peerfs keep %s %s --helper DEVICE",
+			p->f->name, p->f->name, ev->hold.yes ? "all" : "none");
 	if (e == ERR_REFUSED)
 		return folders_failed(
 			say, EXIT_REFUSED,
@@ -196,6 +203,53 @@ enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
 			say, EXIT_FALSE,
 			"%s is still pinned through a parent directory. Unpin that directory.",
 			path);
+	spot_free(d, p);
+	return x;
+}
+
+static enum exits keep_on_helper(const struct spot_of *p, const char *device, bool yes,
+				 struct folders_say *say)
+{
+	struct candidates found = {.argument = device};
+	const struct candidate *chosen = NULL;
+	const char *folder = p->f->name;
+
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		candidates_add(&found, p->f, m, m->role == ROLE_HELPER);
+	const enum exits x = candidates_choose(&found, &chosen, say);
+
+	if (x)
+		return x;
+	if (!chosen)
+		return folders_failed(say, EXIT_NO_SUCH,
+				      "\"%s\" is not a helper of \"%s\". To list the members, run: "
+				      "peerfs devices",
+				      device, folder);
+	if (yes && chosen->member.is_first_release)
+		return folders_failed(say, EXIT_FALSE,
+				      "cannot make %s a keeper: its version of peerfs is too old. "
+				      "Upgrade it, and let it connect.",
+				      chosen->member.name);
+	struct event ev = {.kind = EV_KEEP_HELPER,
+			   .hold = {.helper = chosen->member.device, .yes = yes}};
+	const enum err e = host_step(p->f->host, &ev);
+
+	return e ? refusal(p, &ev, e, say) : EXIT_DONE;
+}
+
+enum exits resident_keep_helper(struct daemon *d, const char *path, const char *device, bool yes,
+				struct folders_say *say)
+{
+	struct spot_of *p = NULL;
+	enum exits x = spot_at(d, path, &p, say);
+
+	if (p && !inode_equal(p->s.id, INODE_ROOT))
+		x = folders_failed(say, EXIT_USAGE,
+				   "a helper cannot see paths, so it keeps the whole folder or "
+				   "nothing. Run: peerfs keep %s %s --helper DEVICE",
+				   p->f->name, yes ? "all" : "none");
+	else if (p)
+		x = keep_on_helper(p, device, yes, say);
 	spot_free(d, p);
 	return x;
 }
@@ -512,9 +566,17 @@ static enum exits has_copies(struct spot_of *p, uint32_t copies, struct folders_
 				      "another device, run: peerfs keep %s all",
 				      format_count(copies, "copy", "copies").text, p->f->name,
 				      p->f->name);
-	return s.copies >= copies && (p->s.type == TYPE_FILE || p->keeping.current >= copies)
-		       ? EXIT_DONE
-		       : EXIT_TIME;
+	if (s.copies >= copies)
+		return p->s.type == TYPE_FILE || p->keeping.current >= copies ? EXIT_DONE
+									      : EXIT_TIME;
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
+		if (m->is_full && --s.keepers < copies)
+			return folders_failed(
+				say, EXIT_FALSE,
+				"cannot wait for %s: the keeper %s is full. To see its "
+				"limits, run on %s: peerfs status",
+				format_count(copies, "copy", "copies").text, m->name, m->name);
+	return EXIT_TIME;
 }
 
 /* Return EXIT_DONE once a helper has this device's changes, and can be asked about the contents. */
@@ -761,6 +823,8 @@ static void add_safety(struct spot_of *p, json_t *o)
 			  survey_unkept_json(&s), "needs_keeper", unassigned));
 	(void)json_object_set_new(o, "databases", databases_json(p->f->host));
 	put_flag(o, "keeps", k->keeps);
+	put_flag(o, "has_promise", k->has_promise);
+	put_flag(o, "was_keeping_helper", k->was_keeping_helper);
 	put_flag(o, "no_room", k->no_room);
 	tell_put(o, "streaming",
 		 k->streaming == CACHE_STREAMS_SIZE   ? "cache_size"

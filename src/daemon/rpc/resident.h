@@ -15,6 +15,10 @@
 #define RESIDENT_WAIT_MS 500 /* of one request */
 #define RESIDENT_STATUS_MS 200 /* that status spends on finding what is not safe */
 
+/* Make a helper a keeper of the folder whose root is at path, or end that.  The device is named as
+ * candidates.h describes. */
+enum exits resident_keep_helper(struct daemon *d, const char *path, const char *device, bool yes,
+				struct folders_say *say);
 /* EV_FETCH, EV_PIN, EV_KEEP, EV_COPIES or EV_EVICT, whose inode is filled in here. */
 enum exits resident_hold(struct daemon *d, const char *path, struct event *ev,
 			 struct folders_say *say);

@@ -181,6 +181,10 @@ static enum exits on_hold(struct asked *a)
 	const json_int_t value = json_integer_value(json_object_get(a->parameters, "value"));
 	struct event ev = {.hold = {.yes = value, .copies = (uint8_t)value, .bytes = UINT64_MAX}};
 
+	if (path && what && strcmp(what, "keep_helper") == 0)
+		return text_in(a, "device") ? resident_keep_helper(a->d, path, text_in(a, "device"),
+								   value, &a->say)
+					    : lacking(a, "device");
 	for (size_t k = 0; what && k < ARRAY_LEN(all); k++)
 		ev.kind = strcmp(what, all[k].what) == 0 ? all[k].kind : ev.kind;
 	if (!path || !ev.kind || value < (ev.kind == EV_COPIES) || value > UINT8_MAX)

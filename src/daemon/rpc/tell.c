@@ -484,6 +484,8 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	(void)json_object_set_new(o, "role", json_string(role_text(m->role)));
 	(void)json_object_set_new(o, "sheet", json_boolean(m->sheet));
 	(void)json_object_set_new(o, "self", json_boolean(m->self));
+	(void)json_object_set_new(o, "keeper", json_boolean(m->keeps));
+	(void)json_object_set_new(o, "full", json_boolean(m->is_full));
 	(void)json_object_set_new(o, "connected", json_boolean(m->connected));
 	(void)json_object_set_new(o, "addresses", tell_text(m->addr));
 	(void)json_object_set_new(o, "lacks_bundles", number(m->lacks));

@@ -180,6 +180,18 @@ bool roster_rejected(const struct roster *r, const struct device_id *d)
 	return device != SEATS_NONE && r->now.at[device].rejected;
 }
 
+bool roster_was_keeping_helper(struct roster *r)
+{
+	for (uint32_t k = 0; k < r->count; k++) {
+		const struct record_held *h = &r->at[k];
+
+		if (h->m.kind == MEMBER_HELPER_KEEP && h->m.keeps && h->subject == ROSTER_SELF &&
+		    (h->counts || role_at(r, k, h->author) == ROLE_ADMIN))
+			return true;
+	}
+	return false;
+}
+
 bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1])
 {
 	if (r->count == 0)

@@ -20,7 +20,7 @@
 static bool is_essential(uint8_t kind)
 {
 	return kind != MEMBER_ADD && kind != MEMBER_ACCEPT && kind != MEMBER_KEEP &&
-	       kind != MEMBER_COPIES && kind != MEMBER_RENAME;
+	       kind != MEMBER_COPIES && kind != MEMBER_HELPER_KEEP && kind != MEMBER_RENAME;
 }
 
 static uint32_t left(uint64_t limit, uint64_t used)

@@ -69,6 +69,8 @@ bool seats_allowed(const struct seats *s, const struct seats_act *a)
 		return seat->role >= ROLE_WRITER;
 	case MEMBER_COPIES:
 		return by_admin(s, a);
+	case MEMBER_HELPER_KEEP:
+		return by_admin(s, a) && seat->role == ROLE_HELPER;
 	case MEMBER_ACCEPT: /* also what one had written who is no member any more */
 	case MEMBER_REJECT: /* whoever made a mass change must not be the one to wave it through */
 		return s->at[a->author].role >= ROLE_WRITER && a->author != a->subject &&

@@ -70,6 +70,12 @@ struct peer_cards { /* node_cards.c */
 	uint64_t sent; /* it has, or was sent, the cards up to this serial */
 	uint64_t spent_usec; /* the rate limit is used up until then */
 };
+struct peer_keep { /* node_helpers.c */
+	/* The last WIRE_KEEP_STATE of a helper.  The generation is 0 until one has come. */
+	uint64_t generation, promise;
+	bool full;
+	uint64_t told; /* on a helper: the serial of the last state that the peer was sent */
+};
 struct peer {
 	uint64_t session;
 	struct device_id device;
@@ -89,6 +95,7 @@ struct peer {
 	struct contacts contacts;
 	struct peer_roster roster;
 	struct peer_cards cards;
+	struct peer_keep keep;
 	uint64_t cursor; /* the next arrival to look at for it */
 	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
 	struct hash paged; /* the last name that it was offered so */

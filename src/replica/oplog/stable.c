@@ -41,6 +41,7 @@ struct said { /* by one device */
 	uint64_t t, came_usec; /* of the latest; came: when it may be passed on at the earliest */
 	uint64_t requested_usec; /* a later one was requested, and may come until then */
 	struct ack_promise promise; /* of the latest; owned */
+	struct hash roster; /* of the latest */
 	struct ack oldest, latest; /* that do not count yet; held NULL: none */
 	const struct vector *counted_held; /* of the last one that counted; owned */
 	struct hash counted_roster;
@@ -180,6 +181,20 @@ const struct ack_promise *stable_promise_of(const struct stable *st, const struc
 	return s && s->promise.through ? &s->promise : NULL;
 }
 
+const struct ack_promise *stable_own_promise(const struct stable *st)
+{
+	return &st->promise;
+}
+
+bool stable_has_same_roster(const struct stable *st, const struct device_id *by)
+{
+	const struct said *s = find(st, by);
+	struct hash roster;
+
+	roster_digest(st->c.roster, &roster);
+	return s && memcmp(&s->roster, &roster, sizeof(roster)) == 0;
+}
+
 /* ---- rows ---- */
 
 static enum err store(struct stable *st, const struct said *s)
@@ -211,6 +226,7 @@ static enum err keep(struct stable *st, struct said *s, struct bytes raw, struct
 	s->raw = copy;
 	s->len = raw.len;
 	s->t = take->t;
+	s->roster = take->roster;
 	st->withdrawals += ack_withdraws(&take->promise, &s->promise);
 	promise_set(&s->promise, &take->promise);
 	if (is_self(st, &s->device)) {

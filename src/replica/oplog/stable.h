@@ -71,6 +71,10 @@ enum err stable_tick(struct stable *st, struct step *s, const struct vector *ack
 void stable_promise(struct stable *st, const struct step *s, const struct ack_promise *p);
 /* The last that a member has made; NULL: none.  Borrowed until the next step. */
 const struct ack_promise *stable_promise_of(const struct stable *st, const struct device_id *by);
+/* Return the promise of this device's next acknowledgement.  Without one, its vector is NULL. */
+const struct ack_promise *stable_own_promise(const struct stable *st);
+/* Return true if a member had this device's roster when it made its latest acknowledgement. */
+bool stable_has_same_roster(const struct stable *st, const struct device_id *by);
 /* Return the changes that a member is known to have applied, or NULL.  The vector is borrowed. */
 const struct vector *stable_known(const struct stable *st, const struct device_id *by);
 uint64_t stable_withdrawals(const struct stable *st); /* of promises, since the start */

@@ -8,5 +8,7 @@ libcore_a_SOURCES += \
 	src/replica/retention/duty.c src/replica/retention/duty.h \
 	src/replica/retention/evict.c src/replica/retention/evict.h \
 	src/replica/retention/helper_cache.c src/replica/retention/helper_cache.h \
+	src/replica/retention/helper_check.c src/replica/retention/helper_check.h \
+	src/replica/retention/helper_keeper.c src/replica/retention/helper_keeper.h \
 	src/replica/retention/keepers.c src/replica/retention/keepers.h \
 	src/replica/retention/working_set.c src/replica/retention/working_set.h

@@ -11,7 +11,6 @@
  * I1  a slot is in use while pieces are awaited for it, or its file is the one in hand
  */
 #include "replica/retention/duty.h"
-#include "base/map.h"
 #include "base/room.h"
 #include "replica/transfer/mapping.h"
 
@@ -123,6 +122,11 @@ bool duty_next_failed(const struct duty *d, struct inode_id *id)
 	struct rd r = rd_of(at);
 	*id = ids_rd_key_inode(&r);
 	return true;
+}
+
+const struct map *duty_failed(const struct duty *d)
+{
+	return d->failed;
 }
 
 enum err duty_add(struct duty *d, struct inode_id id)

@@ -10,6 +10,7 @@
 #ifndef DUTY_H
 #define DUTY_H
 
+#include "base/map.h"
 #include "replica/transfer/fetch.h"
 #include "replica/tree/holding.h"
 
@@ -40,6 +41,7 @@ enum err duty_add_below(struct duty *d,
 bool duty_has_failed(const struct duty *d, struct inode_id id);
 /* Advance *id, which is {0, 0} at first, to the next such file.  Returns false after the last. */
 bool duty_next_failed(const struct duty *d, struct inode_id *id);
+const struct map *duty_failed(const struct duty *d); /* all such files, by ids_key() */
 void duty_forget(struct duty *d, struct inode_id id); /* Do not retry the file if it has failed. */
 void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err); /* WAITER_DUTY */
 void duty_retry(struct duty *d); /* somebody new may have what nobody had */

@@ -2,7 +2,8 @@
 /*
  * keepers.c - see keepers.h
  *
- * I1  each entry is a member that can write, and has said yes of something
+ * I1  each entry is a member that can write and has said yes of something, or a helper that an
+ *     admin has made a keeper
  * I2  what a device said before it was put out, made a reader or let in again, is void
  */
 #include "replica/retention/keepers.h"
@@ -19,12 +20,16 @@ struct keeper {
 	const struct vector *through; /* its bundles, without the exclusions */
 	struct hash bundles; /* which those are here */
 	bool applied; /* they are applied here */
+	bool excludes; /* it has exclusions */
+	bool is_helper;
+	bool is_verified, is_signed; /* of a helper: the signature was examined; it is valid */
 };
 struct keepers {
 	struct keepers_config c;
 	struct keeper *at;
 	uint32_t count, room, wanted;
 	struct hash own, all; /* of what has been said */
+	bool was_helper; /* keepers_was_helper() */
 };
 
 struct keepers *keepers_new(const struct keepers_config *c)
@@ -115,9 +120,39 @@ static enum err take_word(struct keepers *k, const struct member_record *m, cons
 	return map_put(one->words, ids_key(key, m->inode), (struct bytes){&word, 1});
 }
 
+/* Apply a record to the helpers that are keepers. */
+static enum err read_for_helpers(struct keepers *k, const struct member_record *m,
+				 const struct hash *hash)
+{
+	const struct member_record all = {.subject = m->subject, .inode = INODE_ROOT, .keeps = 1};
+	const bool ends = m->kind == MEMBER_ADD || m->kind == MEMBER_REMOVE ||
+			  m->kind == MEMBER_RETIRE || m->kind == MEMBER_HELPER_KEEP ||
+			  (m->kind == MEMBER_ROLE && m->role != ROLE_HELPER);
+	struct keeper *one = ends ? find(k, &m->subject) : NULL;
+
+	if (one && one->is_helper)
+		drop(k, one);
+	if (m->kind != MEMBER_HELPER_KEEP || !m->keeps)
+		return ERR_OK;
+	const enum err e = take_word(k, &all, hash);
+
+	one = find(k, &m->subject);
+	if (one)
+		one->is_helper = true;
+	return e;
+}
+
+/* Return true if a record ends the trust in a writer or its bundles.  A promise for a helper builds
+ * on those of other writers, so all blocks are then checked again. */
+static bool ends_trust(const struct member_record *m)
+{
+	return m->kind == MEMBER_REMOVE || m->kind == MEMBER_RETIRE || m->kind == MEMBER_REJECT ||
+	       (m->kind == MEMBER_ROLE && m->role < ROLE_WRITER);
+}
+
 enum err keepers_read(struct keepers *k, enum keepers_news *ret)
 {
-	struct hash stops = {{0}}, all = {{0}}, own = {{0}}, hash;
+	struct hash stops = {{0}}, distrust = {{0}}, all = {{0}}, own = {{0}}, hash;
 	const struct member_record *m;
 	enum err e = ERR_OK;
 
@@ -129,12 +164,15 @@ enum err keepers_read(struct keepers *k, enum keepers_news *ret)
 				  m->kind == MEMBER_RETIRE ||
 				  (m->kind == MEMBER_ROLE && m->role < ROLE_WRITER);
 		struct keeper *gone = ends ? find(k, &m->subject) : NULL;
+		if (gone && gone->is_helper)
+			gone = NULL;
 		if (gone) /* I2 */
 			drop(k, gone);
 		if (m->kind == MEMBER_COPIES)
 			k->wanted = m->copies;
-		if (m->kind == MEMBER_KEEP)
-			e = take_word(k, m, &hash);
+		e = m->kind == MEMBER_KEEP ? take_word(k, m, &hash) : read_for_helpers(k, m, &hash);
+		if (ends_trust(m))
+			mix(&distrust, &hash);
 		if (gone || (m->kind == MEMBER_KEEP && !m->keeps))
 			mix(&stops, &hash);
 		if (gone || m->kind == MEMBER_KEEP || m->kind == MEMBER_COPIES)
@@ -143,8 +181,12 @@ enum err keepers_read(struct keepers *k, enum keepers_news *ret)
 	for (uint32_t n = k->count; n-- > 0;) {
 		struct keeper *one = &k->at[n];
 		one->terms = one->said;
-		mix(&one->terms, &stops);
-		if (!one->yes || roster_role(k->c.roster, &one->device) < ROLE_WRITER) /* I1 */
+		mix(&one->terms, one->is_helper ? &distrust : &stops);
+		if (one->is_helper)
+			mix(&all, &one->terms);
+		const enum role role = roster_role(k->c.roster, &one->device);
+		if (!one->yes ||
+		    (one->is_helper ? role != ROLE_HELPER : role < ROLE_WRITER)) /* I1 */
 			drop(k, one);
 		else if (memcmp(&one->device, k->c.self, sizeof(one->device)) == 0)
 			own = one->said;
@@ -154,6 +196,7 @@ enum err keepers_read(struct keepers *k, enum keepers_news *ret)
 							 : KEEPERS_SAME;
 	k->own = own;
 	k->all = all;
+	k->was_helper = roster_was_keeping_helper(k->c.roster);
 	return e;
 }
 
@@ -230,9 +273,13 @@ static bool check_promise(struct keepers *k, struct keeper *one, const struct ac
 	if (!through)
 		return false;
 	through->count = 0;
-	for (uint32_t n = 0; n < p->through->count; n++)
+	one->excludes = false;
+	for (uint32_t n = 0; n < p->through->count; n++) {
+		one->excludes |= ack_is_exclusion(p->through->at[n]);
 		if (!(p->through->at[n].seq & ACK_EXCLUDES))
 			through->at[through->count++] = p->through->at[n];
+	}
+	one->is_verified &= one->checked == p->through;
 	vector_unref(one->checked);
 	vector_unref(one->checked_at);
 	vector_unref(one->through);
@@ -240,9 +287,37 @@ static bool check_promise(struct keepers *k, struct keeper *one, const struct ac
 	one->checked_at = vector_ref(applied);
 	one->through = through;
 	one->applied = vector_covers(applied, through);
-	if (one->applied)
-		one->bundles = bundles_of(k->c.log, p->through);
+	if (!one->applied)
+		return true;
+	const struct hash bundles = bundles_of(k->c.log, p->through);
+
+	one->is_verified &= memcmp(&bundles, &one->bundles, sizeof(bundles)) == 0;
+	one->bundles = bundles;
 	return true;
+}
+
+/* Return true if a present writer has signed a helper's promise for the bundles that are here. */
+static bool is_signed(struct keepers *k, struct keeper *one, const struct ack_promise *p)
+{
+	if (one->is_verified)
+		return one->is_signed;
+	one->is_verified = true;
+	one->is_signed = false;
+	for (uint32_t n = 0; n < roster_count(k->c.roster) && !one->is_signed; n++) {
+		const struct roster_member *m = roster_at(k->c.roster, n);
+
+		one->is_signed = m->role >= ROLE_WRITER &&
+				 ack_mark(m->device.b) == vector_get(p->through, ACK_SIGNER) &&
+				 ack_promise_verify(p, &one->terms, &one->bundles, &m->device);
+	}
+	return one->is_signed;
+}
+
+static bool has_terms(const struct keeper *one, const struct ack_promise *p)
+{
+	if (one->is_helper)
+		return vector_get(p->through, ACK_TERMS) == ack_mark(one->terms.b);
+	return memcmp(&p->terms, &one->terms, sizeof(p->terms)) == 0;
 }
 
 /* Return another keeper's promise if it counts, or NULL.  one->through then has its bundles. */
@@ -250,10 +325,13 @@ static const struct ack_promise *promised(struct keepers *k, struct keeper *one)
 {
 	const struct ack_promise *p = stable_promise_of(k->c.stable, &one->device);
 
-	if (!p || memcmp(&p->terms, &one->terms, sizeof(p->terms)) != 0 ||
+	if (!p || !has_terms(one, p) ||
+	    (k->was_helper && !stable_has_same_roster(k->c.stable, &one->device)) ||
 	    memcmp(&one->device, k->c.self, sizeof(one->device)) == 0 ||
 	    !check_promise(k, one, p) || !one->applied)
 		return NULL;
+	if (one->is_helper)
+		return is_signed(k, one, p) ? p : NULL;
 	return memcmp(&one->bundles, &p->bundles, sizeof(p->bundles)) == 0 ? p : NULL;
 }
 
@@ -296,8 +374,8 @@ uint32_t keepers_current(struct keepers *k, bool of_all)
 		if ((of_all && rule_of(one).of) || one == find(k, k->c.self))
 			continue;
 		const struct ack_promise *p = promised(k, one);
-		count += !applied || (p && vector_covers(one->through, applied) &&
-				      (!of_all || one->through->count == p->through->count));
+		count += !applied ||
+			 (p && vector_covers(one->through, applied) && (!of_all || !one->excludes));
 	}
 	return count;
 }
@@ -310,8 +388,7 @@ uint32_t keepers_with_all(struct keepers *k, const struct vector *bundles)
 		struct keeper *one = &k->at[n];
 		const struct ack_promise *p = rule_of(one).of ? NULL : promised(k, one);
 
-		count += p && one->through->count == p->through->count &&
-			 vector_covers(one->through, bundles);
+		count += p && !one->excludes && vector_covers(one->through, bundles);
 	}
 	return count;
 }
@@ -335,7 +412,7 @@ bool keepers_next_missed(struct keepers *k, const struct device_id *d, uint32_t 
 
 	while (p && *position < p->through->count) {
 		const struct where entry = p->through->at[(*position)++];
-		if (!(entry.seq & ACK_EXCLUDES))
+		if (!ack_is_exclusion(entry))
 			continue;
 		/* The flag hides the top bit of op, which only a derived id can have. */
 		const uint64_t ops[] = {entry.seq & ~ACK_EXCLUDES, entry.seq};
@@ -353,14 +430,20 @@ static int entry_compare(const void *a, const void *b)
 	return u64_compare(((const struct where *)a)->inc, ((const struct where *)b)->inc);
 }
 
-/* Append an exclusion for each failed file, or for each writer id if they are too many. */
-static enum err add_exclusions(struct wr *entries, const struct duty *download, uint32_t room)
+/* Append an exclusion for each missing file, or for each writer id if they are too many. */
+static enum err add_exclusions(struct wr *entries, const struct map *missing, uint32_t room)
 {
-	const bool by_writer = duty_state(download).failed > room;
+	const bool by_writer = map_count(missing) > room;
+	uint8_t key[INODE_ID_LEN];
+	struct bytes at, value;
 
-	for (struct inode_id id = {0, 0}; duty_next_failed(download, &id); room--) {
+	for (struct inode_id id = {0, 0}; map_next(missing, ids_key(key, id), true, &at, &value);
+	     room--) {
 		if (!room)
 			return ERR_FULL;
+		struct rd r = rd_of(at);
+
+		id = ids_rd_key_inode(&r);
 		const struct where entry =
 			ack_exclusion((struct inode_id){id.inc, by_writer ? 0 : id.op});
 		wr_raw(entries, &entry, sizeof(entry));
@@ -385,23 +468,94 @@ static enum err vector_of(struct wr *entries, const struct vector **ret)
 	return *ret ? ERR_OK : fail(ERR_NOMEM);
 }
 
-enum err keepers_promise(struct keepers *k, const struct duty *download, struct ack_promise *ret)
+/* Make an unsigned promise.  signer is NULL, unless the keeper is a helper. */
+static enum err make_promise(struct keepers *k, const struct keeper *one, const struct map *missing,
+			     const struct device_id *signer, struct ack_promise *ret)
 {
-	const struct keeper *own = find(k, k->c.self);
 	const struct vector *applied = log_applied(k->c.log), *through = NULL;
 	struct wr entries = {0};
 
-	assert(own && applied);
+	assert(one && applied && one->is_helper == (signer != NULL));
 	wr_raw(&entries, applied->at, applied->count * sizeof(applied->at[0]));
-	enum err e =
-		add_exclusions(&entries, download,
-			       MIN((uint32_t)KEEPERS_EXCLUSIONS_MAX, VECTOR_MAX - applied->count));
+	if (signer) {
+		const struct where marks[] = {{ACK_TERMS, ack_mark(one->terms.b)},
+					      {ACK_SIGNER, ack_mark(signer->b)}};
+
+		wr_raw(&entries, marks, sizeof(marks));
+	}
+	const uint32_t count = (uint32_t)(entries.len / sizeof(struct where));
+	const uint32_t room = MIN((uint32_t)KEEPERS_EXCLUSIONS_MAX, VECTOR_MAX - count);
+	enum err e = count > VECTOR_MAX ? ERR_FULL : add_exclusions(&entries, missing, room);
+
 	if (!e)
 		e = vector_of(&entries, &through);
 	wr_fini(&entries);
 	if (e)
 		return e;
 	*ret = (struct ack_promise){
-		.terms = own->terms, .bundles = bundles_of(k->c.log, through), .through = through};
+		.terms = one->terms, .bundles = bundles_of(k->c.log, through), .through = through};
 	return ERR_OK;
+}
+
+enum err keepers_promise(struct keepers *k, const struct map *missing, struct ack_promise *ret)
+{
+	return make_promise(k, find(k, k->c.self), missing, NULL, ret);
+}
+
+/* ---- helpers that are keepers ---- */
+
+bool keepers_is_helper(const struct keepers *k, const struct device_id *d)
+{
+	const struct keeper *one = find(k, d);
+
+	return one && one->is_helper;
+}
+
+bool keepers_was_helper(const struct keepers *k)
+{
+	return k->was_helper;
+}
+
+uint64_t keepers_helper_terms(const struct keepers *k, const struct device_id *helper)
+{
+	const struct keeper *one = find(k, helper);
+
+	return one && one->is_helper ? ack_mark(one->terms.b) : 0;
+}
+
+enum keepers_progress keepers_progress(struct keepers *k, const struct device_id *helper,
+				       const struct vector *helper_holds)
+{
+	struct keeper *one = find(k, helper);
+	const struct ack_promise *p = stable_promise_of(k->c.stable, helper);
+
+	if (!one || !p || !has_terms(one, p) || !check_promise(k, one, p))
+		return KEEPERS_VOID;
+	if (!one->applied)
+		return vector_covers(helper_holds, one->through) &&
+				       !log_fork_since(k->c.log, one->through)
+			       ? KEEPERS_AHEAD
+			       : KEEPERS_VOID;
+	if (!is_signed(k, one, p))
+		return KEEPERS_VOID;
+	if (!vector_covers(one->through, log_applied(k->c.log)))
+		return KEEPERS_BEHIND;
+	return one->excludes ? KEEPERS_PARTIAL : KEEPERS_COMPLETE;
+}
+
+enum err keepers_sign_for(struct keepers *k, const struct device_id *helper,
+			  const struct map *missing, const struct sign_pair *by,
+			  struct ack_promise *ret)
+{
+	struct ack_promise p;
+	enum err e = make_promise(k, find(k, helper), missing, &by->pub, &p);
+
+	if (e)
+		return e;
+	e = ack_promise_sign(&p, by);
+	if (e)
+		vector_unref(p.through);
+	else
+		*ret = p;
+	return e;
 }

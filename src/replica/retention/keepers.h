@@ -9,6 +9,11 @@
  * Nor can two keepers that stop at once.  A promise names its terms: all that its author has said
  * about keeping, and every "none" of anybody.  It counts where these are the same; so one that has
  * stopped counts only on those who have heard of it, and who will therefore not count on it.
+ *
+ * An admin can make a helper a keeper of the whole folder (MEMBER_HELPER_KEEP).  A writer signs its
+ * promise (helper_check.h).  Such a helper never relies on other keepers, so the terms of the
+ * others leave it out, and stay the same as in the first release.  If it gets another role, it
+ * counts only the promises that were made under its own roster.
  */
 #ifndef KEEPERS_H
 #define KEEPERS_H
@@ -57,11 +62,35 @@ bool keepers_next_missed(struct keepers *k, const struct device_id *d, uint32_t 
 			 struct inode_id *ret);
 
 /*
- * Make this device's promise.  The download of kept files must be idle, and the files that have
- * failed in it are excluded.  The caller owns ret->through.  Returns ERR_FULL if the exclusions do
- * not fit, or ERR_NOMEM.
+ * Make this device's promise for the applied bundles.  It excludes the files in missing, whose keys
+ * are from ids_key().  The caller owns ret->through.  Returns ERR_FULL if the exclusions do not
+ * fit, or ERR_NOMEM.
  */
-enum err keepers_promise(struct keepers *k, const struct duty *download,
+enum err keepers_promise(struct keepers *k, const struct map *missing,
 			 struct ack_promise *ret) MUST_USE;
+
+/* ---- helpers that are keepers ---- */
+
+bool keepers_is_helper(const struct keepers *k, const struct device_id *d);
+/* Return true if this device is such a helper, or has ever been one. */
+bool keepers_was_helper(const struct keepers *k);
+/* Return the ACK_TERMS entry that a promise for a helper must have, or 0 if it is not a keeper. */
+uint64_t keepers_helper_terms(const struct keepers *k, const struct device_id *helper);
+
+enum keepers_progress {
+	KEEPERS_VOID, /* there is no promise, or it will never count here */
+	KEEPERS_AHEAD, /* it names bundles that the helper holds, and that are not applied here */
+	KEEPERS_BEHIND, /* it counts, and more is applied here */
+	KEEPERS_PARTIAL, /* it covers the applied bundles, but excludes files */
+	KEEPERS_COMPLETE
+};
+/* Compare a helper's promise with the bundles that are applied here. */
+enum keepers_progress keepers_progress(struct keepers *k, const struct device_id *helper,
+				       const struct vector *helper_holds);
+
+/* Make and sign the promise of a helper.  The rest is as in keepers_promise(). */
+enum err keepers_sign_for(struct keepers *k, const struct device_id *helper,
+			  const struct map *missing, const struct sign_pair *by,
+			  struct ack_promise *ret) MUST_USE;
 
 #endif

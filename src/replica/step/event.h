@@ -107,6 +107,7 @@ enum event_kind {
 	EV_ACK, /* message.bytes: an acknowledgement, decoded here */
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
 	EV_BLOCK_LIST, /* block_list: a WIRE_LIST_ASK, WIRE_LIST or WIRE_COLLECT */
+	EV_KEEP_MESSAGE, /* keep_message: a WIRE_KEEP_CHECK, WIRE_KEEP_STATE or WIRE_KEEP_PROMISE */
 	EV_BUNDLE, /* bundle: takes it; signature verified, opened if we hold the key */
 	EV_JOIN, /* join: somebody asks to join */
 	EV_REFUSE, /* refuse: our wish to join was refused */
@@ -131,6 +132,7 @@ enum event_kind {
 	EV_KEEP, /* hold.{inode, yes}: likewise, and others may count on it; ERR_REFUSED, ERR_FULL
 		  */
 	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
+	EV_KEEP_HELPER, /* hold.{helper, yes}: make it a keeper, or not; ERR_REFUSED, ERR_FULL */
 	EV_EVICT, /* hold.{inode, bytes}: evict_begin(); ERR_NODATA: no other device keeps anything
 		   */
 	EV_COLLECT, /* collect.request -> collect.ticket: node_collect.h */
@@ -342,6 +344,7 @@ struct event {
 		const struct wire_message *gossip; /* borrowed */
 		struct wire_join join;
 		const struct wire_message *block_list; /* borrowed */
+		const struct wire_message *keep_message; /* borrowed */
 		struct {
 			uint8_t code;
 			struct bytes text;
@@ -392,6 +395,7 @@ struct event {
 			bool yes;
 			uint8_t copies; /* 1 or more */
 			uint64_t bytes;
+			struct device_id helper;
 		} hold;
 		struct {
 			uint64_t up[RATELIMIT_CLASSES],

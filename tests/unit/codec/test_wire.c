@@ -456,6 +456,65 @@ static void test_full(void **state)
 	wr_fini(&w);
 }
 
+static void test_keep_check(void **state)
+{
+	struct wire_message m = {
+		.type = WIRE_KEEP_CHECK,
+		.keep = {.generation = 7, .number = 5, .names = {names, HASH_LEN}}};
+	struct wr w = {0};
+
+	(void)state;
+	memset(names, 0xaa, HASH_LEN);
+	hex_same("wire-keep-check", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(&m, &w);
+	w.at[9] = 0; /* the number */
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	m.keep.names.len = (size_t)WIRE_NAMES_MAX * HASH_LEN;
+	round_trip(&m, &w);
+	w.at[17]++; /* the count */
+	wr_raw(&w, names, HASH_LEN);
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	w.at[17] = w.at[18] = 0;
+	assert_int_equal(decode_exact((struct bytes){w.at, 21}), ERR_MALFORMED);
+	wr_fini(&w);
+}
+
+static void test_keep_state_and_promise(void **state)
+{
+	const struct where at[] = {{0x0102030405060708, 3},
+				   {UINT64_MAX - 1, 0xc444444444444444},
+				   {UINT64_MAX, 0x8101010101010101}};
+	struct vector *through = vector_new(at, ARRAY_LEN(at));
+	const uint8_t missing[WIRE_NAMES_MAX / 8] = {1};
+	struct wire_message m = {
+		.type = WIRE_KEEP_STATE,
+		.keep = {.generation = 7, .number = 5, .full = true, .missing = BYTES_OF(missing)}};
+	struct wr w = {0}, encoded = {0};
+	uint8_t signature[SIG_LEN];
+
+	(void)state;
+	hex_same("wire-keep-state", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(&m, &w);
+	w.at[25] = 2; /* full */
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+
+	memset(signature, 0x55, sizeof(signature));
+	vector_encode(&encoded, through);
+	m.type = WIRE_KEEP_PROMISE;
+	m.keep.signature = BYTES_OF(signature);
+	m.keep.through = wr_view(&encoded);
+	hex_same("wire-keep-promise", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	vector_unref(through);
+	wr_fini(&encoded);
+	wr_fini(&w);
+}
+
 static void test_forward_and_routes(void **state)
 {
 	static const char *const examples[] = {"wire-forward", "wire-routes"};
@@ -778,6 +837,8 @@ int main(void)
 		cmocka_unit_test(test_list_ask_and_collect),
 		cmocka_unit_test(test_forward_and_routes),
 		cmocka_unit_test(test_full),
+		cmocka_unit_test(test_keep_check),
+		cmocka_unit_test(test_keep_state_and_promise),
 		cmocka_unit_test(test_list),
 		cmocka_unit_test(test_block_filter),
 		cmocka_unit_test(test_join),

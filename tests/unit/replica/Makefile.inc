@@ -73,6 +73,7 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_collect \
 	tests/unit/replica/retention/test_cache \
 	tests/unit/replica/retention/test_helper_cache \
+	tests/unit/replica/retention/test_helper_keeper \
 	tests/unit/replica/retention/test_keepers \
 	tests/unit/replica/retention/test_working_set \
 	tests/unit/replica/test_admit \

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: MIT
+"""A helper that is a keeper: "peerfs keep PATH all --helper DEVICE"."""
+
+import os
+
+from devices import eventually, helper, read, same, write
+from released import Released
+
+MIB = 1 << 20
+
+
+@helper
+def team(make):
+    laptop, server = make("laptop"), make("server")
+    laptop.create()
+    server.run("join", laptop.invite("--role", "helper"))
+    eventually(lambda: server.connected() == 1, what="the session")
+    laptop.run("keep", "docs", "all", "--helper", "server")
+    return laptop, server
+
+
+def put(device, name, size):
+    contents = os.urandom(size)
+    write(device.path(name), contents)
+    return contents
+
+
+def local(device, name):
+    return device.json("du", device.path(name))["local"]
+
+
+def a_small_laptop_relies_on_the_server(make):
+    laptop, server = team(make)
+    laptop.run("config", "set", "folder.docs.cache_size", "8M")
+    files = {f"film{k}": put(laptop, f"film{k}", 6 * MIB) for k in range(4)}
+    laptop.run("wait", "docs", "--copies", "1")
+    eventually(lambda: local(laptop, "") < 12 * MIB, what="the eviction")
+    assert "server: keeper" in laptop.run("why", laptop.path("film0"))
+    assert "it is a keeper" in laptop.run("peers")
+    assert laptop.status()["safety"]["copies"] == 1
+    assert "all are here" in server.run("status", "docs", code=None)
+    laptop.run("evict", "docs")
+    assert local(laptop, "") == 0
+
+    server.run("leave", "docs", code=13)
+    assert "this helper is a keeper" in server.error
+    server.run("config", "set", "folder.docs.cache_size", "4M")
+    server.kill()
+    laptop.stop()
+    server.run("daemon", "start")
+    laptop.start()
+    eventually(lambda: laptop.connected() == 1, what="the session")
+    put(laptop, "more", 2 * MIB)
+    laptop.run("wait", "docs", "--copies", "1", code=4)
+    assert "the keeper server is full" in laptop.error
+    assert "keeper server cannot store more" in laptop.run("status", code=None)
+    laptop.run("evict", laptop.path("more"), code=None)
+    assert local(laptop, "more") == 2 * MIB
+    server.run("config", "set", "folder.docs.cache_size", "1G")
+    eventually(lambda: laptop.status()["safety"]["copies"] == 1, what="the promise")
+
+    laptop.run("keep", "docs", "none", "--helper", "server")
+    laptop.run("evict", "docs", code=13)
+    eventually(lambda: not server.status()["keeps"], what="the withdrawal")
+    server.run("leave", "docs", code=13)
+    assert "no connected member has" in server.error
+    assert all(read(laptop.path(name)) == contents for name, contents in files.items())
+
+
+def a_reset_server_is_filled_again(make):
+    laptop, server = team(make)
+    put(laptop, "kept", MIB)
+    put(laptop, "evicted", MIB)
+    laptop.run("wait", "docs", "--copies", "1")
+    laptop.run("evict", laptop.path("evicted"))
+    invitation = laptop.invite("--role", "helper")
+    laptop.run("pause")
+    server.run("leave", "docs", "--force")
+    laptop.run("resume")
+    server.run("join", invitation)
+    eventually(lambda: [f["path"] for f in laptop.status()["unavailable_files"]] == ["evicted"],
+               what="the new promise")
+    assert laptop.json("du", laptop.path("kept"))["copies"] == 1
+    assert server.status()["pack_bytes"] >= MIB
+
+
+def bad_requests_are_explained(make):
+    laptop, server = team(make)
+    os.mkdir(laptop.path("dir"))
+    laptop.run("keep", laptop.path("dir"), "all", "--helper", "server", code=2)
+    assert "whole folder" in laptop.error
+    laptop.run("keep", "docs", "all", "--helper", "laptop", code=10)
+    assert "not a helper" in laptop.error
+    old = make("old", Released)
+    old.run("join", laptop.invite("--role", "helper"))
+    laptop.run("keep", "docs", "all", "--helper", "old", code=4)
+    assert "too old" in laptop.error
+
+
+def the_first_release_does_not_count_it(make):
+    laptop, server = team(make)
+    old = make("old", Released)
+    old.join(laptop.invite())
+    eventually(lambda: old.connected() == 2, what="all sessions")
+    ours, theirs = put(laptop, "ours", MIB), put(old, "theirs", MIB)
+    old.run("wait", old.path(), "--pushed")
+    eventually(lambda: os.path.exists(laptop.path("theirs")), what="the change")
+    laptop.run("wait", "docs", "--copies", "1")
+    laptop.run("evict", "docs")
+    assert local(laptop, "") == 0
+    assert old.json("du", old.path("theirs"))["copies"] == 0
+    old.run("evict", old.path(), code=13)
+    assert read(old.path("ours")) == ours and read(laptop.path("theirs")) == theirs
+
+    # Both versions still agree about ordinary keepers after a withdrawal.
+    laptop.run("keep", "docs", "none", "--helper", "server")
+    laptop.run("keep", "docs", "all")
+    eventually(lambda: old.json("du", old.path("theirs"))["copies"] == 1, what="the promise")
+    same(laptop, old)
+    assert old.connected() == 2
