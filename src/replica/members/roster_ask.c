@@ -180,13 +180,14 @@ bool roster_rejected(const struct roster *r, const struct device_id *d)
 	return device != SEATS_NONE && r->now.at[device].rejected;
 }
 
+/* A helper does not examine the right of the author, because a mistake only makes it evict less. */
 bool roster_was_keeping_helper(struct roster *r)
 {
 	for (uint32_t k = 0; k < r->count; k++) {
 		const struct record_held *h = &r->at[k];
 
 		if (h->m.kind == MEMBER_HELPER_KEEP && h->m.keeps && h->subject == ROSTER_SELF &&
-		    (h->counts || role_at(r, k, h->author) == ROLE_ADMIN))
+		    (h->counts || r->now.at[ROSTER_SELF].role == ROLE_HELPER))
 			return true;
 	}
 	return false;

@@ -117,7 +117,9 @@ static enum err take_promise(struct helper_keeper *h, const struct step *s,
 enum err helper_keeper_on_message(struct helper_keeper *h, struct step *s, struct peer *from,
 				  const struct wire_message *m)
 {
-	if (!h->terms || roster_role(h->c.mirror->roster, &from->device) < ROLE_WRITER) /* I2 */
+	/* Any member may send a check, because a new writer's role may not be known here yet. */
+	if (!h->terms || (m->type == WIRE_KEEP_PROMISE &&
+			  roster_role(h->c.mirror->roster, &from->device) < ROLE_WRITER)) /* I2 */
 		return ERR_OK;
 	if (m->keep.generation != h->generation) {
 		from->keep.told = 0;

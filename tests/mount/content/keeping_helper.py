@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: MIT
 """A helper that is a keeper: "peerfs keep PATH all --helper DEVICE"."""
 
+import glob
 import os
+import subprocess
 
 from devices import eventually, helper, read, same, write
 from released import Released
@@ -10,12 +12,17 @@ MIB = 1 << 20
 
 
 @helper
-def team(make):
-    laptop, server = make("laptop"), make("server")
+def enlist(laptop, server):
     laptop.create()
     server.run("join", laptop.invite("--role", "helper"))
     eventually(lambda: server.connected() == 1, what="the session")
     laptop.run("keep", "docs", "all", "--helper", "server")
+
+
+@helper
+def team(make):
+    laptop, server = make("laptop"), make("server")
+    enlist(laptop, server)
     return laptop, server
 
 
@@ -82,6 +89,43 @@ def a_reset_server_is_filled_again(make):
                what="the new promise")
     assert laptop.json("du", laptop.path("kept"))["copies"] == 1
     assert server.status()["pack_bytes"] >= MIB
+
+
+def lost_packs_end_the_promise(make):
+    laptop, server = team(make)
+    put(laptop, "evicted", MIB)
+    laptop.run("wait", "docs", "--copies", "1")
+    laptop.run("evict", "docs")
+    store = server.status()["store"]
+    server.stop()
+    packs = glob.glob(os.path.join(store, "packs", "*"))
+    assert packs
+    for pack in packs:
+        os.unlink(pack)
+    server.run("daemon", "start")
+    eventually(lambda: laptop.json("du", laptop.path("evicted"))["copies"] == 0,
+               what="the withdrawal")
+
+
+def a_full_disk_excludes_files(make):
+    laptop, server = make("laptop"), make("server")
+    stores = os.path.join(server.home, "data", "folders")
+    os.makedirs(stores, exist_ok=True)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=48M,mode=700", "tmpfs", stores])
+    try:
+        server.run("config", "set", "folder.docs.keep_free", "20M")
+        enlist(laptop, server)
+        contents = put(laptop, "report", 2 * MIB)
+        laptop.run("wait", "docs", "--copies", "1")
+        laptop.run("evict", "docs")
+        put(laptop, "film", 30 * MIB)
+        laptop.run("wait", "docs", "--copies", "1", code=4)
+        laptop.run("evict", "docs", code=None)
+        assert local(laptop, "film") == 30 * MIB and local(laptop, "report") == 0
+        assert read(laptop.path("report")) == contents
+    finally:
+        server.stop()
+        subprocess.call(["umount", "-l", stores])
 
 
 def bad_requests_are_explained(make):

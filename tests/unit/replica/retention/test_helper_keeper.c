@@ -179,6 +179,30 @@ static void test_only_a_writer_can_sign(void **state)
 	pair_fini(&t.pair);
 }
 
+/* A reader that has just become a writer would otherwise wait for the answer for ever. */
+static void test_any_member_gets_an_answer(void **state)
+{
+	static const uint8_t unknown[HASH_LEN] = {1};
+	struct wire_message m = {.type = WIRE_KEEP_CHECK,
+				 .keep = {.number = 5, .names = BYTES_OF(unknown)}};
+	struct wr encoded = {0};
+	struct team t;
+
+	(void)state;
+	team_init(&t, ROLE_READER);
+	meet(&t, t.b, t.helper);
+	m.keep.generation = spread_at(t.b->node->spread, 0)->keep.generation;
+	wire_encode(&encoded, &m);
+	pair_send(t.helper, wr_view(&encoded));
+	while (m.type != WIRE_KEEP_STATE) {
+		assert_true(pair_run_one(&t.pair) && t.pair.queue_count > 0);
+		OK(wire_decode((struct bytes){t.pair.queue[0].at, t.pair.queue[0].len}, &m));
+	}
+	assert_true(m.keep.number == 5 && m.keep.missing.at[0] == 1);
+	wr_fini(&encoded);
+	pair_fini(&t.pair);
+}
+
 /* A's later promise would otherwise build on B's false one. */
 static void test_a_revocation_has_everything_checked_again(void **state)
 {
@@ -241,6 +265,7 @@ int main(void)
 		cmocka_unit_test(test_every_chunk_and_node_is_checked),
 		cmocka_unit_test(test_a_promise_does_not_outlive_the_store),
 		cmocka_unit_test(test_only_a_writer_can_sign),
+		cmocka_unit_test(test_any_member_gets_an_answer),
 		cmocka_unit_test(test_a_revocation_has_everything_checked_again),
 		cmocka_unit_test(test_a_former_keeper_evicts_nothing_that_it_had),
 	};
