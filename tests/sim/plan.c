@@ -4,7 +4,7 @@
 #include "codec/features.h"
 #include "deciding.h"
 #include "liar.h"
-#include "replica/transfer/fetch.h"
+#include "replica/retention/cache.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -597,10 +597,13 @@ static void draw_helper_duties(struct draw *d)
 	struct plan *p = d->p;
 	const uint32_t helper = p->count - 1;
 	const bool keeps = !chance(d, 4);
+	/* A helper requests a block only if it has room for one of the guessed size.  With an even
+	 * number, its limit is the disk's (keeping.c), where it also leaves a gap of three blocks.
+	 */
+	const uint32_t unused = FETCH_GUESSED_BYTES + (helper % 2 ? 0 : 3 * CACHE_BLOCK_BYTES);
 
-	/* A helper requests a block only if it has room for one of the guessed size. */
 	if (!keeps || chance(d, 2))
-		p->nodes[helper].cache = FETCH_GUESSED_BYTES + (4096u << dice_below(&d->d, 6));
+		p->nodes[helper].cache = unused + (4096u << dice_below(&d->d, 5));
 	if (keeps)
 		draw_keeping_helper(d);
 	for (uint64_t k = 10 + dice_below(&d->d, 30); k > 0; k--) {
