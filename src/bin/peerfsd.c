@@ -14,6 +14,7 @@
 #include "config/device.h"
 #include "daemon/folders.h"
 #include "daemon/port.h"
+#include "daemon/rpc/events.h"
 #include "daemon/rpc/serve.h"
 #include "daemon/transfer.h"
 #include "daemon/unopened.h"
@@ -517,7 +518,7 @@ static enum exits start(struct serving *s)
 				 .announce = s->d.conf.announce,
 				 .signalled = on_signal,
 				 .arg = s};
-	struct ctl_ops ops = {.arg = &s->d, .answer = serve_answer};
+	struct ctl_ops ops = {.arg = &s->d, .answer = serve_answer, .stream = events_stream};
 	enum err e = loop_new(&lc, &s->d.loop);
 
 	if (e)

@@ -370,6 +370,17 @@ enum exits folders_poke(struct daemon *d, const char *name, int take_fd,
 	return x;
 }
 
+void folders_waiting_reads(struct daemon *d, struct folder *f, struct caller_reads *ret)
+{
+	*ret = (struct caller_reads){0};
+	loop_lock(d->loop);
+	const struct mounted *m = f->mount;
+
+	if (m && m->m)
+		mount_waiting_reads(m->m, ret);
+	loop_unlock(d->loop);
+}
+
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret)
 {
 	char key[LOCAL_TEXT_MAX + 32], why[CONF_WHY];

@@ -19,6 +19,7 @@ libsys_a_SOURCES += \
 	src/folder/loop_invite.c \
 	src/folder/loop_link.c \
 	src/folder/loop_members.c \
+	src/folder/loop_traffic.c \
 	src/folder/presence.c src/folder/presence.h \
 	src/folder/residency.c src/folder/residency.h \
 	src/folder/tour.c src/folder/tour.h

@@ -52,6 +52,7 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 };
 struct host_config {
 	const char *store;
+	const char *name; /* of the folder, for the log; may be NULL */
 	const struct sign_pair *device;
 	const char *device_name;
 	uint32_t read_timeout_ms;

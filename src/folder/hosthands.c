@@ -571,6 +571,18 @@ static void joined(struct host *h, enum err e, const char *text)
 		h->c.on_joined(h->c.on_joined_arg, e, text);
 }
 
+static void log_report(struct host *h, const struct action *a)
+{
+	char text[LOCAL_TEXT_MAX + sizeof(": ") + sizeof(a->report.text)];
+
+	(void)snprintf(text, sizeof(text), "%s%s%s", h->c.name ? h->c.name : "",
+		       h->c.name ? ": " : "", a->report.text);
+	if (a->report.is_alert)
+		report_alert("%s", text);
+	else if (!hostcare_report_older(h, a->report.unreadable, text))
+		report(a->report.warn ? REPORT_WARN : REPORT_INFO, "%s", text);
+}
+
 static void carry_one(struct host *h, struct action *a)
 {
 	switch (a->kind) {
@@ -605,8 +617,7 @@ static void carry_one(struct host *h, struct action *a)
 		       a->refused.text);
 		break;
 	case ACT_REPORT:
-		if (!hostcare_report_older(h, a->report.unreadable, a->report.text))
-			report(a->report.warn ? REPORT_WARN : REPORT_INFO, "%s", a->report.text);
+		log_report(h, a);
 		break;
 	case ACT_NOTIFY: /* hosthands_queue() */
 	case ACT_FREE: /* hostcare_stepped() */

@@ -53,6 +53,7 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 	enum err e = make && !host_has_private(of) ? found(of) : ERR_OK;
 
 	use.store = path_in(of, FILES_PRIVATE, path);
+	use.name = of->c.name;
 	use.device = of->c.device;
 	use.device_name = of->c.device_name;
 	use.read_timeout_ms = of->c.read_timeout_ms;

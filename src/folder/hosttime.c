@@ -16,6 +16,7 @@
 #include "folder/host_impl.h"
 #include "folder/hostjournal.h"
 #include "os/clock.h"
+#include "os/watchers.h"
 #include "replica/content/content.h"
 #include "replica/node_clock.h"
 #include "replica/node_collect.h"
@@ -73,6 +74,7 @@ void hosttime_stepped(struct host *h, uint64_t now, bool writes)
 	if (h->health.no_space && !h->space_usec)
 		h->space_usec = now + RETRY_USEC;
 	atomic_store_explicit(&h->unsealed, node_unsealed(h->node), memory_order_relaxed);
+	watchers_signal();
 	host_schedule_tick(h, next_due(h));
 }
 
@@ -250,6 +252,7 @@ static void look_for_space(void *host)
 		h->retry_usec = h->care.usec = 0;
 		h->chores_usec = now;
 		eventcount_signal(&h->changes);
+		watchers_signal();
 	}
 	host_schedule_tick(h, next_due(h));
 	host_unlock(h);

@@ -11,6 +11,7 @@
 #include "net/circuit.h"
 #include "os/addresses.h"
 #include "os/clock.h"
+#include "os/watchers.h"
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -161,6 +162,7 @@ static enum err folder_enter(struct loop *l, struct folder *f)
 static void folder_free(struct folder *f)
 {
 	map_free(f->conducts);
+	map_free(f->traffic);
 	presence_free(f->presence);
 	free(f->store);
 	free(f);
@@ -293,15 +295,18 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	f->on_joined = c->on_joined;
 	f->join_arg = c->arg;
 	f->conducts = map_new();
+	f->traffic = map_new();
 	f->presence = presence_load(c->store);
 	loop_device_name(l, f->device_name);
-	enum err e = f->store && f->conducts && f->presence ? folder_enter(l, f) : fail(ERR_NOMEM);
+	enum err e = f->store && f->conducts && f->traffic && f->presence ? folder_enter(l, f)
+									  : fail(ERR_NOMEM);
 
 	if (e) {
 		folder_free(f);
 		return e;
 	}
 	struct host_config hc = {.store = c->store,
+				 .name = f->name,
 				 .device = l->c.device,
 				 .device_name = f->device_name,
 				 .read_timeout_ms = c->read_timeout_ms,
@@ -330,6 +335,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	loop_lock(l);
 	f->host = host;
 	loop_unlock(l);
+	watchers_signal();
 	struct serving s = {l, f, c->by};
 
 	e = loop_call(l, c->policy.paused ? unserve_job : serve_job, &s);
@@ -361,6 +367,7 @@ static void leave(struct loop *l, struct folder *take_f, struct wr *files)
 	loop_lock(l);
 	take_f->leaving = true;
 	loop_unlock(l);
+	watchers_signal();
 	if (loop_call(l, unserve_job, &s))
 		report(REPORT_WARN, "%s: cannot close its connections", take_f->name);
 	loop_lock(l);

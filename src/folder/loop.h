@@ -33,6 +33,7 @@ struct folder {
 	void *mount; /* for the mounts' owner; under loop_lock() */
 	struct map *conducts; /* device -> struct conduct, of members; loop_conduct() */
 	struct presence *presence; /* loop_members.c */
+	struct map *traffic; /* device -> struct loop_traffic of its ended sessions */
 	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
 	uint64_t opened_usec; /* tells one opening of the folder from another */
 	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/space.c */
@@ -124,6 +125,13 @@ struct loop_session {
 struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d);
 /* Of a session that a node names; false: gone. */
 bool loop_session(struct loop *l, uint64_t session, struct loop_session *ret);
+
+struct loop_traffic {
+	uint64_t sent, received; /* bytes on the wire */
+};
+/* Count the bytes exchanged with a member since the folder was opened.  Any thread. */
+struct loop_traffic loop_traffic_of(struct loop *l, const struct folder *f,
+				    const struct device_id *d);
 
 /* ---- loop_members.c; any thread ---- */
 

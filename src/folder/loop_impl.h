@@ -14,9 +14,11 @@ struct session {
 	struct device_id who;
 	bool member; /* it was seen to be one */
 	bool joining;
+	bool is_unnamed; /* at its start, because one of the two devices was joining */
 	enum report_level log_level; /* for its start and end */
 	uint64_t slept; /* clock_slept_usec() at its last message */
 	struct loop_session shown;
+	struct loop_traffic traffic; /* when it was last asked for; under the lock */
 	struct wr refused; /* the first bundle that the full disk did not take */
 	uint64_t refused_usec; /* the last one */
 	uint64_t burst_count,
@@ -52,6 +54,9 @@ struct link_ops loop_link_ops(struct loop *l);
 enum err loop_link_enable_circuits(struct loop *l) MUST_USE;
 /* Catch up with the peers of a folder whose disk was full, if it has space again. */
 void loop_link_catch_up(struct loop *l, const struct folder *f);
+
+/* Add a session that is being removed to its member's totals.  Call it under the lock. */
+void loop_traffic_end(struct loop *l, struct session *s);
 
 /* ---- loop_members.c ---- */
 void loop_announce_name(struct loop *l, struct folder *f);

@@ -43,6 +43,23 @@ static bool is_or_was_member(struct folder *f, const struct device_id *d)
 	return known;
 }
 
+struct device_name {
+	char text[MEMBER_NAME_MAX + 1];
+};
+
+/* Name a device for the log. */
+static struct device_name name_of(const struct folder *f, const struct device_id *d)
+{
+	struct device_name name;
+
+	host_lock(f->host);
+	node_display_name(host_node(f->host), d, name.text);
+	host_unlock(f->host);
+	if (!name.text[0])
+		ids_hex((struct bytes){d->b, 8}, name.text);
+	return name;
+}
+
 /* Of members alone: anybody can make up more devices. */
 static void conduct_keep(struct loop *l, struct folder *f, const struct device_id *d,
 			 const struct conduct *c)
@@ -136,6 +153,7 @@ static void on_up(void *arg, const struct link_up *up)
 	}
 	/* A removed device is dismissed at every dial, which would fill its log. */
 	const bool removed = loop_own_removal(l, f) != REMOVAL_NONE;
+	const bool is_unnamed = !is_or_was_member(f, &up->who);
 
 	loop_lock(l);
 	struct session *s = &l->sessions[l->session_count++];
@@ -143,6 +161,7 @@ static void on_up(void *arg, const struct link_up *up)
 	*s = (struct session){
 		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
 	s->log_level = removed ? REPORT_DEBUG : REPORT_INFO;
+	s->is_unnamed = is_unnamed;
 	s->shown.dialled = up->dialled;
 	s->shown.path = up->path;
 	s->shown.relay = up->relay;
@@ -153,7 +172,8 @@ static void on_up(void *arg, const struct link_up *up)
 			  : up->dialled              ? "to"
 						     : "from";
 
-	report(s->log_level, "%s: connected %s %s", f->name, how, s->shown.addr);
+	report(s->log_level, "%s: connected %s %s (%s)", f->name, how, s->shown.addr,
+	       name_of(f, &up->who).text);
 	set_other_version(l, f, &up->who, 0);
 	inbox_up(f->host, up);
 }
@@ -165,9 +185,9 @@ static void note_unreadable(struct loop *l, struct folder *f, const struct devic
 	if (c.unreadable || !is_member(f, author))
 		return;
 	report(REPORT_WARN,
-	       "%s: a device has sent changes that cannot be read, so its later changes are "
-	       "ignored. To see which device, run: peerfs peers",
-	       f->name);
+	       "%s: %s has sent changes that cannot be read, so its later changes are "
+	       "ignored. For what to do, run: peerfs status",
+	       f->name, name_of(f, author).text);
 	c.unreadable = true;
 	conduct_keep(l, f, author, &c);
 }
@@ -234,6 +254,9 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 	s->slept = clock_slept_usec();
 	if (!s->member && is_member(s->folder, &s->who)) {
 		s->member = true;
+		if (s->is_unnamed)
+			report(s->log_level, "%s: the device at %s is %s", s->folder->name,
+			       s->shown.addr, name_of(s->folder, &s->who).text);
 		loop_note_seen(l, s, 0);
 	}
 	if (!s->member)
@@ -256,8 +279,8 @@ static void on_down(void *arg, uint64_t id, enum err why)
 		return;
 	struct folder *f = s->folder;
 
-	report(s->log_level, "%s: connection with %s ended: %s", f->name, s->shown.addr,
-	       err_text(why));
+	report(s->log_level, "%s: connection with %s (%s) ended: %s", f->name, s->shown.addr,
+	       name_of(f, &s->who).text, err_text(why));
 	if (why == ERR_MALFORMED && is_member(f, &s->who)) {
 		struct conduct c = loop_conduct(l, f, &s->who);
 
@@ -269,6 +292,7 @@ static void on_down(void *arg, uint64_t id, enum err why)
 	inbox_down(f->host, id);
 	wr_fini(&s->refused);
 	loop_lock(l);
+	loop_traffic_end(l, s);
 	*s = l->sessions[--l->session_count];
 	loop_unlock(l);
 	loop_put(l, f);

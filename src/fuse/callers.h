@@ -8,6 +8,7 @@
 #ifndef CALLERS_H
 #define CALLERS_H
 
+#include "base/ids.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -22,6 +23,19 @@ struct caller {
 	char name[CALLERS_NAME];
 	bool polite; /* its reads of absent bytes fail at once instead of fetching */
 	uint64_t files; /* callers_slowed(): since the minute began in which it read too many */
+};
+
+/* The reads that wait for other devices. */
+#define CALLERS_READS_MAX 10
+struct caller_read {
+	struct inode_id file;
+	struct caller who;
+	uint64_t since_usec;
+};
+struct caller_reads {
+	uint64_t total; /* requests of the kernel, including its read-ahead */
+	uint32_t count;
+	struct caller_read at[CALLERS_READS_MAX]; /* one for each file and process, oldest first */
 };
 
 struct callers;

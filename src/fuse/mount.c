@@ -723,6 +723,11 @@ void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
 	rules_judge_path(m->rules, path, ret->entry.is_dir, &ret->ruling);
 }
 
+void mount_waiting_reads(struct mount *m, struct caller_reads *ret)
+{
+	parked_list(m->parked, ret);
+}
+
 void mount_counts(struct mount *m, struct mount_counts *ret)
 {
 	struct nodes_counts c;

@@ -61,6 +61,8 @@ struct mount_counts {
 	uint64_t events_told, events_missed;
 };
 void mount_counts(struct mount *m, struct mount_counts *ret);
+/* List the reads that wait for other devices. */
+void mount_waiting_reads(struct mount *m, struct caller_reads *ret);
 /*
  * peerfs-poke's end of a SOCK_SEQPACKET socket that it made (taken, also on error): it is given
  * orders (pokewire.h) once it has looked nonce up in the root of the mount.  ERR_NOTSUP: no events

@@ -26,7 +26,6 @@
 #include "fuse/parked.h"
 #include "base/hashtable.h"
 #include "fuse/answer.h"
-#include "fuse/callers.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "replica/node_absent.h"
@@ -47,6 +46,7 @@ struct row {
 	struct row *next; /* READY, FAILED: queue */
 	uint64_t tag, nodeid;
 	uint64_t failed_at;
+	struct caller_read shown;
 	fuse_req_t req;
 	struct parked_read r;
 	uint8_t request[PARKED_REQUEST];
@@ -272,14 +272,12 @@ static void interrupted(fuse_req_t req, void *data)
 }
 
 /* Whether the caller is polite; if not, the file counts against it, once. */
-static bool note_caller(struct parked *p, fuse_req_t req, struct handle *h)
+static bool note_caller(struct parked *p, fuse_req_t req, struct handle *h, struct caller *who)
 {
-	struct caller who;
-
-	callers_find(p->m->callers, fuse_req_ctx(req)->pid, &who);
-	if (!who.polite && !__atomic_exchange_n(&h->absent, true, __ATOMIC_RELAXED))
-		callers_count(p->m->callers, &who, clock_usec());
-	return who.polite;
+	callers_find(p->m->callers, fuse_req_ctx(req)->pid, who);
+	if (!who->polite && !__atomic_exchange_n(&h->absent, true, __ATOMIC_RELAXED))
+		callers_count(p->m->callers, who, clock_usec());
+	return who->polite;
 }
 
 static void park(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
@@ -295,7 +293,9 @@ static void park(struct parked *p, fuse_req_t req, struct handle *h, const struc
 	w->nodeid = h->is.nodeid;
 	memcpy(w->request, context_request(), sizeof(w->request));
 	w->state = BUSY;
-	bool polite = note_caller(p, req, h);
+	w->shown.file = h->is.inode;
+	w->shown.since_usec = clock_usec();
+	bool polite = note_caller(p, req, h, &w->shown.who);
 	pthread_mutex_lock(&p->lock);
 	w->tag = ++p->tag;
 	hashtable_insert(&p->rows, w, w->tag);
@@ -480,6 +480,36 @@ void parked_free(struct parked *p)
 	pthread_cond_destroy(&p->cond);
 	pthread_mutex_destroy(&p->lock);
 	free(p);
+}
+
+/* Add a read to a list that has the oldest read of each file and process, oldest first. */
+static void list_read(struct caller_reads *list, const struct caller_read *read)
+{
+	uint32_t at = 0;
+
+	while (at < list->count && !(inode_equal(list->at[at].file, read->file) &&
+				     list->at[at].who.pid == read->who.pid))
+		at++;
+	at = MIN(at,
+		 (uint32_t)CALLERS_READS_MAX - 1); /* in a full list, it may replace the newest */
+	if (at == list->count)
+		list->count++;
+	else if (list->at[at].since_usec <= read->since_usec)
+		return;
+	for (; at > 0 && list->at[at - 1].since_usec > read->since_usec; at--)
+		list->at[at] = list->at[at - 1];
+	list->at[at] = *read;
+}
+
+void parked_list(struct parked *p, struct caller_reads *ret)
+{
+	struct hashtable_cursor cursor = {0};
+
+	pthread_mutex_lock(&p->lock);
+	*ret = (struct caller_reads){.total = p->rows.count};
+	for (const struct row *w; (w = hashtable_next(&p->rows, &cursor));)
+		list_read(ret, &w->shown);
+	pthread_mutex_unlock(&p->lock);
 }
 
 uint64_t parked_count(struct parked *p)

@@ -8,6 +8,7 @@
 #ifndef PARKED_H
 #define PARKED_H
 
+#include "fuse/callers.h"
 #include "fuse/mount_impl.h"
 
 enum err parked_new(struct mount *m, struct parked **ret) MUST_USE; /* starts its thread */
@@ -29,6 +30,7 @@ void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struc
 void parked_again(struct parked *p, uint64_t tag, enum err err); /* the host's read_again() */
 void parked_rest(struct parked *p); /* the buffers that it keeps at hand go */
 uint64_t parked_count(struct parked *p);
+void parked_list(struct parked *p, struct caller_reads *ret);
 
 /*
  * Finish a successful EV_OPEN of the request in progress.  Record the use of the file, unless the

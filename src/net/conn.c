@@ -152,6 +152,13 @@ static void on_closed(uv_handle_t *h)
 	link_handle_closed(l);
 }
 
+static void set_ending(struct link *l, struct conn *c)
+{
+	pthread_mutex_lock(&l->lock);
+	l->ending = c;
+	pthread_mutex_unlock(&l->lock);
+}
+
 /* The owner hears of it once (I1). */
 static void tell_down(struct conn *c, enum err why)
 {
@@ -162,8 +169,11 @@ static void tell_down(struct conn *c, enum err why)
 	if (!c->announced)
 		return;
 	c->announced = false;
-	if (!l->freeing)
-		l->ops.down(l->ops.arg, c->id, why);
+	if (l->freeing)
+		return;
+	set_ending(l, c);
+	l->ops.down(l->ops.arg, c->id, why);
+	set_ending(l, NULL);
 }
 
 /* A stranger that talks nonsense is told of, but cannot fill the log: once a minute. */

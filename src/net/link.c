@@ -579,7 +579,7 @@ void link_close(struct link *l, uint64_t session, enum err why)
 bool link_stats(struct link *l, uint64_t session, struct link_stats *ret)
 {
 	pthread_mutex_lock(&l->lock);
-	struct conn *c = session_of(l, session);
+	struct conn *c = l->ending && l->ending->id == session ? l->ending : session_of(l, session);
 	if (c)
 		*ret = (struct link_stats){
 			atomic_load_explicit(&c->sent, memory_order_relaxed),

@@ -218,6 +218,7 @@ struct link {
 	/* lock */
 	pthread_mutex_t lock;
 	struct conn *slots[LINK_SESSIONS_MAX];
+	struct conn *ending; /* during its down(), for link_stats(); under the lock */
 	uint32_t slot_hint;
 	struct conn *dirty;
 	struct command *commands, **commands_end;

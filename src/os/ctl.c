@@ -20,6 +20,8 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 
+#define LAST_SEND_MS 2000 /* that a stopping server waits for a client to read */
+
 static enum err address_of(const char *path, struct sockaddr_un *ret)
 {
 	size_t len = strlen(path);
@@ -39,6 +41,12 @@ static void ctl_init(struct ctl *c, int fd)
 
 enum err ctl_connect(const char *path, struct ctl *ret)
 {
+	return ctl_connect_within(path, 0, ret);
+}
+
+enum err ctl_connect_within(const char *path, int timeout_ms, struct ctl *ret)
+{
+	const struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000L};
 	struct sockaddr_un a;
 	enum err e = address_of(path, &a);
 
@@ -48,6 +56,8 @@ enum err ctl_connect(const char *path, struct ctl *ret)
 
 	if (fd < 0)
 		return fail(ERR_IO);
+	if (timeout_ms)
+		(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
 	if (connect(fd, (struct sockaddr *)&a, sizeof(a)) < 0) {
 		int why = errno;
 
@@ -69,26 +79,63 @@ void ctl_close(struct ctl *c)
 	ctl_init(c, -1);
 }
 
+/* Wait until a client has read some of its messages.  Returns false if the server is stopping, or
+ * the client has shut down its sending side, and nothing is read for LAST_SEND_MS. */
+static bool await_reader(const struct ctl *c)
+{
+	struct pollfd p = {.fd = c->fd, .events = POLLOUT | POLLRDHUP};
+
+	if (poll(&p, 1, -1) < 0)
+		return errno == EINTR;
+	p.events = POLLOUT;
+	return poll(&p, 1, LAST_SEND_MS) != 0;
+}
+
+static enum err send_bytes(struct ctl *c, const char *text, size_t len, int pass)
+{
+	size_t at = 0;
+
+	while (at < len) {
+		ssize_t n = fdio_send(c->fd, text + at, len - at, pass);
+
+		if (n < 0 &&
+		    (errno == EINTR || (errno == EAGAIN && c->is_server && await_reader(c))))
+			continue;
+		if (n <= 0)
+			return fail(ERR_CLOSED);
+		pass = -1;
+		at += (size_t)n;
+	}
+	return ERR_OK;
+}
+
 enum err ctl_send(struct ctl *c, const json_t *message, int pass)
 {
 	char *text = json_dumps(message, JSON_COMPACT);
 
 	if (!text)
 		return fail(ERR_NOMEM);
-	size_t len = strlen(text) + 1, at = 0; /* the NUL ends it */
+	const enum err e = send_bytes(c, text, strlen(text) + 1, pass); /* the NUL ends it */
 
-	while (at < len) {
-		ssize_t n = fdio_send(c->fd, text + at, len - at, pass);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			break;
-		pass = -1;
-		at += (size_t)n;
-	}
 	free(text);
-	return at == len ? ERR_OK : fail(ERR_CLOSED);
+	return e;
+}
+
+void ctl_append(struct wr *batch, json_t *take_message)
+{
+	char *text = json_dumps(take_message, JSON_COMPACT);
+
+	if (text)
+		wr_raw(batch, text, strlen(text) + 1);
+	else
+		batch->bad = true;
+	free(text);
+	json_decref(take_message);
+}
+
+enum err ctl_send_all(struct ctl *c, struct bytes batch)
+{
+	return send_bytes(c, (const char *)batch.at, batch.len, -1);
 }
 
 static void take_passed(struct ctl *c, struct msghdr *m)
@@ -139,7 +186,7 @@ static enum err receive_some(struct ctl *c, int timeout_ms)
 	ssize_t n = recvmsg(c->fd, &m, MSG_CMSG_CLOEXEC);
 
 	if (n < 0)
-		return errno == EINTR ? ERR_OK : ERR_CLOSED;
+		return errno == EINTR || errno == EAGAIN ? ERR_OK : ERR_CLOSED;
 	if (n == 0)
 		return ERR_CLOSED;
 	take_passed(c, &m);
@@ -227,6 +274,8 @@ static enum err client_answer(struct client *k, json_t *request)
 
 	if (!method)
 		return fail(ERR_MALFORMED);
+	if (k->s->ops.stream && k->s->ops.stream(k->s->ops.arg, method, parameters, &k->c))
+		return ERR_CLOSED;
 	k->c.passed = -1;
 	json_t *answer = k->s->ops.answer(k->s->ops.arg, method, parameters, passed);
 
@@ -278,6 +327,7 @@ static bool client_start(struct ctl_server *s, int fd)
 	}
 	k->s = s;
 	ctl_init(&k->c, fd);
+	k->c.is_server = true;
 	(void)pthread_mutex_lock(&s->mutex);
 	while (slot < CTL_CLIENTS_MAX && s->clients[slot] >= 0)
 		slot++;
@@ -306,7 +356,7 @@ static void *accept_thread(void *arg)
 
 		if (p[1].revents || (n < 0 && errno != EINTR))
 			return NULL;
-		int fd = accept4(s->fd, NULL, NULL, SOCK_CLOEXEC);
+		int fd = accept4(s->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 		if (fd >= 0 && !client_start(s, fd))
 			(void)close(fd);

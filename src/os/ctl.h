@@ -10,7 +10,9 @@
 #define CTL_H
 
 #include "base/err.h"
+#include "base/wr.h"
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 #define CTL_BYTES_MAX (8u << 20) /* of a message */
@@ -22,12 +24,20 @@ struct ctl {
 	char *buf;
 	size_t len, room;
 	int passed; /* a descriptor that came, or -1 */
+	bool is_server;
 };
 /* ERR_CLOSED: nobody listens there. */
 enum err ctl_connect(const char *path, struct ctl *ret) MUST_USE;
+/* The same, but give up after timeout_ms on a server that has stopped accepting. */
+enum err ctl_connect_within(const char *path, int timeout_ms, struct ctl *ret) MUST_USE;
 void ctl_close(struct ctl *c);
-/* pass: a descriptor to send along, or -1. */
+/* pass: a descriptor to send along, or -1.  On the server's side, this waits for a client that does
+ * not read until ctl_stop() is called, and then fails with ERR_CLOSED. */
 enum err ctl_send(struct ctl *c, const json_t *message, int pass) MUST_USE;
+/* Append a message to a batch.  If it is NULL or memory runs out, batch->bad is set. */
+void ctl_append(struct wr *batch, json_t *take_message);
+/* Send a batch, as ctl_send() sends one message. */
+enum err ctl_send_all(struct ctl *c, struct bytes batch) MUST_USE;
 /* The next message; the caller owns *ret.  ERR_CLOSED at the end, ERR_TIMEDOUT (timeout_ms; -1:
  * none), ERR_MALFORMED. */
 enum err ctl_receive(struct ctl *c, int timeout_ms, json_t **ret) MUST_USE;
@@ -44,6 +54,10 @@ struct ctl_ops {
 	/* The answer to a request; fd: passed along (taken), or -1.  The server sends it and frees
 	 * it.  On a thread of the client. */
 	json_t *(*answer)(void *arg, const char *method, json_t *parameters, int take_fd);
+	/* Serve a method that sends any number of messages, and return true; the connection is then
+	 * closed.  Return false for other methods.  It must end when c->fd becomes readable.  This
+	 * may be NULL. */
+	bool (*stream)(void *arg, const char *method, const json_t *parameters, struct ctl *c);
 };
 /* ERR_BUSY: somebody listens there. */
 enum err ctl_serve(const char *path, const struct ctl_ops *ops, struct ctl_server **ret) MUST_USE;

@@ -16,6 +16,7 @@
 #include "base/hash.h"
 #include "base/ratelimit.h"
 #include "os/clock.h"
+#include "os/warnings.h"
 #include <ctype.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -90,18 +91,17 @@ static bool is_too_many(enum report_level level, const char *text, size_t len, u
 	return !may;
 }
 
-void report(enum report_level level, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static void
+report_line(enum report_level level, bool for_events, const char *format, va_list ap)
 {
+	const bool for_log = (int)level <= atomic_load_explicit(&most, memory_order_relaxed);
 	char text[LINE_MAX_BYTES], line[LINE_MAX_BYTES];
 	int saved = errno;
-	va_list ap;
 
-	if ((int)level > atomic_load_explicit(&most, memory_order_relaxed))
+	if (!for_log && !for_events)
 		return;
 	size_t start = line_start(level, line, sizeof(line));
-	va_start(ap, format);
 	int n = vsnprintf(text, sizeof(text), format, ap);
-	va_end(ap);
 	const struct bytes raw = {(const uint8_t *)text,
 				  n < 0 ? 0 : MIN((size_t)n, sizeof(text) - 1)};
 	size_t len = start + escape_text(raw, line + start, sizeof(line) - start - NOTE_BYTES);
@@ -119,10 +119,30 @@ void report(enum report_level level, const char *format, ...)
 		len += (size_t)snprintf(
 			line + len, NOTE_BYTES, " (%.50s omitted)",
 			format_count(missed, "similar line was", "similar lines were").text);
+	if (for_events)
+		warnings_add(level == REPORT_ERROR, line + start);
 	line[len++] = '\n';
-	ssize_t ignored = write(STDERR_FILENO, line, len); /* there is nobody left to tell */
-	(void)ignored;
+	if (for_log)
+		(void)!write(STDERR_FILENO, line, len); /* there is nobody left to tell */
 	errno = saved;
+}
+
+void report(enum report_level level, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	report_line(level, level <= REPORT_WARN, format, ap);
+	va_end(ap);
+}
+
+void report_alert(const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	report_line(REPORT_WARN, false, format, ap);
+	va_end(ap);
 }
 
 enum err report_sys(const char *what, const char *path)

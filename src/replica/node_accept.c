@@ -193,10 +193,10 @@ static void tell_held(struct node *n, struct step *s, const struct bundle *b, en
 	const struct roster_member *m = roster_find(n->roster, &b->head.device);
 
 	if (m)
-		step_report(s, true,
-			    "%s %s, so its changes are held back. To decide, run: peerfs accept "
-			    "DEVICE, or peerfs reject DEVICE",
-			    m->name, brake_text(why));
+		step_alert(s,
+			   "%s %s, so its changes are held back. To decide, run: peerfs accept "
+			   "DEVICE, or peerfs reject DEVICE",
+			   m->name, brake_text(why));
 }
 
 static enum err brakes(struct node *n, struct step *s, const struct bundle *b, bool *hold)

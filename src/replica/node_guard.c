@@ -378,10 +378,10 @@ static enum err report_alert(struct node *n, const struct device_id *d)
 
 	if (map_get(n->guard.reported, key, &reported) && bytes_equal(reported, first))
 		return ERR_OK;
-	step_report(&n->step, true,
-		    "alert: mass change by %s, which removed or rewrote at least %s. To keep it, "
-		    "run: peerfs accept DEVICE. To undo it, run: peerfs reject DEVICE",
-		    log_name(n, d).text, format_count(alert.latest.files, "file", "files").text);
+	step_alert(&n->step,
+		   "alert: mass change by %s, which removed or rewrote at least %s. To keep it, "
+		   "run: peerfs accept DEVICE. To undo it, run: peerfs reject DEVICE",
+		   log_name(n, d).text, format_count(alert.latest.files, "file", "files").text);
 	return map_put(n->guard.reported, key, first);
 }
 
@@ -397,10 +397,10 @@ static enum err report_holder(struct node *n, const struct device_id *member)
 			    log_name(n, member).text);
 	if (!peer.holds || map_get(n->guard.holders, key, &none))
 		return ERR_OK;
-	step_report(&n->step, true,
-		    "changes of this device are held back by %s, and so is all later work. For the "
-		    "command that releases them, run: peerfs status",
-		    log_name(n, member).text);
+	step_alert(&n->step,
+		   "changes of this device are held back by %s, and so is all later work. For the "
+		   "command that releases them, run: peerfs status",
+		   log_name(n, member).text);
 	return map_put(n->guard.holders, key, bytes_text(""));
 }
 

@@ -10,6 +10,13 @@
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
 
+static const char *name_of(struct node *n, const struct device_id *d)
+{
+	const struct roster_member *m = roster_find(n->roster, d);
+
+	return m ? m->name : "an unknown device";
+}
+
 /* ---- roster ---- */
 
 /* No invitation is used in silence. */
@@ -544,21 +551,24 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 		e = e2 ? e2 : e;
 	}
 	if (e == ERR_REFUSED) {
-		step_report(&n->step, true, "ignored changes from a device that may not write");
+		step_report(&n->step, true, "ignored changes from %s, which may not write",
+			    name_of(n, &author));
 		return ERR_OK; /* who passes it on need not know */
 	}
 	if ((e == ERR_FORGED || e == ERR_MALFORMED) &&
 	    (doubted || memcmp(&author, &p->device, sizeof(author)) != 0)) {
 		step_report(&n->step, true,
-			    "ignored changes that do not fit their author's history");
+			    "ignored changes from %s that do not fit their author's history",
+			    name_of(n, &author));
 		return ERR_OK; /* its author signed it; who passes it on may not know better, nor
 				  may an author who was put back, and whose log has forked */
 	}
 	if (log_refuses(n->log))
-		step_report(
-			&n->step, true,
-			"a device's store was copied or restored too often, so its changes are "
-			"held back. To decide, run: peerfs accept DEVICE, or peerfs reject DEVICE");
+		step_alert(
+			&n->step,
+			"the store of %s was copied or restored too often, so its changes are "
+			"held back. To decide, run: peerfs accept DEVICE, or peerfs reject DEVICE",
+			name_of(n, &author));
 	if (!e && verdict != LOG_KNOWN)
 		e = node_net_apply_waiting(n);
 	if (verdict != LOG_APPLIED || log_unapplied(n->log) || log_stray(n->log))

@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
+	src/daemon/rpc/activity.c src/daemon/rpc/activity.h \
 	src/daemon/rpc/backlog.c src/daemon/rpc/backlog.h \
 	src/daemon/rpc/candidates.c src/daemon/rpc/candidates.h \
+	src/daemon/rpc/conditions.c src/daemon/rpc/conditions.h \
 	src/daemon/rpc/contend.c src/daemon/rpc/contend.h \
 	src/daemon/rpc/databases.c src/daemon/rpc/databases.h \
 	src/daemon/rpc/decide.c src/daemon/rpc/decide.h \
 	src/daemon/rpc/depart.c src/daemon/rpc/depart.h \
 	src/daemon/rpc/deposit.c src/daemon/rpc/deposit.h \
+	src/daemon/rpc/events.c src/daemon/rpc/events.h \
 	src/daemon/rpc/guard.c src/daemon/rpc/guard.h \
 	src/daemon/rpc/gitconflict.c src/daemon/rpc/gitconflict.h \
 	src/daemon/rpc/health.c src/daemon/rpc/health.h \
 	src/daemon/rpc/held_files.c src/daemon/rpc/held_files.h \
 	src/daemon/rpc/meter.c src/daemon/rpc/meter.h \
+	src/daemon/rpc/metrics.c src/daemon/rpc/metrics.h \
 	src/daemon/rpc/recall.c src/daemon/rpc/recall.h \
 	src/daemon/rpc/regain.c src/daemon/rpc/regain.h \
 	src/daemon/rpc/resident.c src/daemon/rpc/resident.h \

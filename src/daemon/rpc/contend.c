@@ -42,6 +42,11 @@ static const struct {
 	     [CONFLICT_SURVIVORS] = {"survivors", "folder removed while it was filled"},
 	     [CONFLICT_RENAMED] = {"renamed", "edited there by the name that another file got"}};
 
+const char *contend_kind_text(enum conflict_kind kind)
+{
+	return kinds[kind].text;
+}
+
 /* ---- listing ---- */
 
 static void add_version(json_t *o, struct node *n, const struct past_version *v)

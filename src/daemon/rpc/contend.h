@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 json_t *contend_list(struct daemon *d); /* NULL: no memory */
+const char *contend_kind_text(enum conflict_kind kind); /* such as "edited twice" */
 /*
  * End the conflicts at absolute paths, with all also those below; of each what keep says stays:
  * "mine", "theirs", "both", "base", or the name of one.  The folder's conflicts are gone through

@@ -7,10 +7,12 @@
  */
 #include "daemon/rpc/serve.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/activity.h"
 #include "daemon/rpc/backlog.h"
 #include "daemon/rpc/contend.h"
 #include "daemon/rpc/decide.h"
 #include "daemon/rpc/depart.h"
+#include "daemon/rpc/metrics.h"
 #include "daemon/rpc/regain.h"
 #include "daemon/rpc/resident.h"
 #include "daemon/rpc/space.h"
@@ -93,6 +95,18 @@ static enum exits on_status(struct asked *a)
 	resident_add_safety(a->d, a->result);
 	(void)json_object_set_new(a->result, "unopened", unopened_json(a->d->unopened));
 	(void)json_object_set_new(a->result, "systemd", json_boolean(manager_is_there()));
+	return EXIT_DONE;
+}
+
+static enum exits on_activity(struct asked *a)
+{
+	a->result = activity_json(a->d);
+	return EXIT_DONE;
+}
+
+static enum exits on_metrics(struct asked *a)
+{
+	a->result = metrics_json(a->d);
 	return EXIT_DONE;
 }
 
@@ -600,6 +614,8 @@ static const struct {
 	{"status", on_status},
 	{"peers", on_peers},
 	{"conflicts", on_conflicts},
+	{"activity", on_activity},
+	{"metrics", on_metrics},
 	{"folder", on_folder},
 	{"create", on_create},
 	{"invite", on_invite},

@@ -20,6 +20,7 @@
 
 struct slot { /* a file that lacks something */
 	struct inode_id id;
+	uint64_t serial; /* in the order in which the slots were taken, from 1 */
 	uint32_t users; /* I1 */
 	uint32_t next_free;
 	bool failed;
@@ -37,6 +38,7 @@ struct duty {
 	struct slot *slots;
 	uint32_t slots_count, slots_room, first_free;
 	uint32_t awaited, slots_used;
+	uint64_t slots_taken;
 	bool rests; /* too much is awaited */
 	enum err lost; /* memory ran out where nobody could be told */
 	uint64_t retry_at, retry_usec;
@@ -104,6 +106,24 @@ bool duty_has_failed(const struct duty *d, struct inode_id id)
 	return map_get(d->failed, ids_key(key, id), &value);
 }
 
+bool duty_next_awaited(const struct duty *d, uint64_t *position, struct inode_id *ret)
+{
+	const struct slot *next = NULL;
+
+	for (uint32_t i = 0; i < d->slots_count; i++) {
+		const struct slot *slot = &d->slots[i];
+
+		if (slot->users && slot->serial > *position &&
+		    (!next || slot->serial < next->serial))
+			next = slot;
+	}
+	if (!next)
+		return false;
+	*position = next->serial;
+	*ret = next->id;
+	return true;
+}
+
 void duty_forget(struct duty *d, struct inode_id id)
 {
 	uint8_t key[INODE_ID_LEN];
@@ -153,7 +173,7 @@ static enum err slot_take(struct duty *d)
 	d->slots_used++;
 	d->slot = d->first_free;
 	d->first_free = d->slots[d->slot].next_free;
-	d->slots[d->slot] = (struct slot){.id = d->file.id, .users = 1};
+	d->slots[d->slot] = (struct slot){.id = d->file.id, .serial = ++d->slots_taken, .users = 1};
 	return ERR_OK;
 }
 

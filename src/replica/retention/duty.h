@@ -42,6 +42,9 @@ bool duty_has_failed(const struct duty *d, struct inode_id id);
 /* Advance *id, which is {0, 0} at first, to the next such file.  Returns false after the last. */
 bool duty_next_failed(const struct duty *d, struct inode_id *id);
 const struct map *duty_failed(const struct duty *d); /* all such files, by ids_key() */
+/* Find the next file for which blocks are awaited, oldest first.  *position is 0 at first.  Returns
+ * false after the last. */
+bool duty_next_awaited(const struct duty *d, uint64_t *position, struct inode_id *ret);
 void duty_forget(struct duty *d, struct inode_id id); /* Do not retry the file if it has failed. */
 void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err); /* WAITER_DUTY */
 void duty_retry(struct duty *d); /* somebody new may have what nobody had */

@@ -497,6 +497,7 @@ struct action {
 		} refused;
 		struct {
 			bool warn;
+			bool is_alert; /* about a mass change or held changes */
 			char text[256];
 			struct inode_id unreadable; /* the file whose read failed, or {0, 0} */
 		} report;

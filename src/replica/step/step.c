@@ -79,6 +79,19 @@ void step_report(struct step *s, bool warn, const char *format, ...)
 	va_end(args);
 }
 
+void step_alert(struct step *s, const char *format, ...)
+{
+	struct action *act = step_act(s, ACT_REPORT);
+	va_list args;
+
+	if (!act)
+		return;
+	act->report.warn = act->report.is_alert = true;
+	va_start(args, format);
+	(void)vsnprintf(act->report.text, sizeof(act->report.text), format, args);
+	va_end(args);
+}
+
 struct wr *step_entry(struct step *s, enum journal_kind kind, size_t *mark)
 {
 	if (s->replaying)

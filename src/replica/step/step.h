@@ -73,6 +73,8 @@ enum err step_free(struct step *s, const struct hash *name, uint64_t addr,
 /* ACT_REPORT, printf-like. */
 void step_report(struct step *s, bool warn, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* The same for a warning about a mass change or held changes. */
+void step_alert(struct step *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Open an entry, write its body to acts->journal, close it.  While replaying, NULL. */
 struct wr *step_entry(struct step *s, enum journal_kind kind, size_t *mark);
 void step_entry_end(struct step *s, size_t mark);
