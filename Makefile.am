@@ -21,7 +21,7 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
 	tests/install/clean_debian.py tests/install/run.py
 CLEANFILES =
-dist_doc_DATA = NEWS docs/architecture.md docs/fuzzing.md docs/guide.md docs/performance.md
+dist_doc_DATA = NEWS docs/architecture.md docs/fuzzing.md docs/guide.md docs/monitoring.md docs/performance.md
 
 include src/Makefile.inc
 include data/Makefile.inc

@@ -7,6 +7,7 @@ const struct command_family commands_families[] = {
 	{"Start sharing", cmd_share_commands},
 	{"Mount", cmd_mount_commands},
 	{"See the state", cmd_status_commands},
+	{"Watch", cmd_watch_commands},
 	{"Choose what is on this device", cmd_contents_commands},
 	{"Conflicts and earlier versions", cmd_history_commands},
 	{"Members", cmd_members_commands},

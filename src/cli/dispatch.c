@@ -15,6 +15,7 @@ enum { OPTION_ARGUMENT = 1, OPTION_HELP = 'h', OPTION_JSON = 256, OPTION_FIRST }
 
 /* Arguments are returned in order.  The digits make getopt_long() take "-30d" as one word. */
 static const char short_options[] = "-:h0::1::2::3::4::5::6::7::8::9::";
+#define SHORT_OPTIONS_MAX (sizeof(short_options) + (size_t)2 * COMMAND_OPTIONS_MAX)
 
 /* Return true for --json and for the abbreviations that getopt_long() accepts. */
 static bool is_json_option(const char *word)
@@ -89,14 +90,36 @@ static bool is_value(const struct command *command, int index)
 	return bytes_equal(command_arg_kind(command, index), bytes_text("VALUE"));
 }
 
+/* Return the index of the option that a letter stands for, or -1. */
+static int option_of_letter(const struct command *command, int letter)
+{
+	for (int i = 0; command->letters && command->letters[i]; i++)
+		if (command->letters[i] == letter)
+			return i;
+	return -1;
+}
+
+/* Write the short options of a command as getopt_long() takes them. */
+static void list_letters(const struct command *command, char ret[SHORT_OPTIONS_MAX])
+{
+	char *end = stpcpy(ret, short_options);
+
+	for (int i = 0; command->letters && command->letters[i]; i++) {
+		*end++ = command->letters[i];
+		end = stpcpy(end, command->options[i].value ? ":" : "");
+	}
+}
+
 /* Parse the options in words[1] and after.  The remaining words become the arguments. */
 static enum exits parse_options(int count, char **words, struct call *call, bool *wants_help)
 {
 	struct option table[COMMAND_OPTIONS_MAX + 3] = {{"help", no_argument, NULL, OPTION_HELP},
 							{"json", no_argument, NULL, OPTION_JSON}};
 	const struct command_option *options = call->command->options;
+	char letters[SHORT_OPTIONS_MAX];
 	int result;
 
+	list_letters(call->command, letters);
 	for (int i = 0; options && options[i].name; i++) {
 		assert(i < COMMAND_OPTIONS_MAX);
 		table[i + 2] = (struct option){options[i].name,
@@ -105,7 +128,7 @@ static enum exits parse_options(int count, char **words, struct call *call, bool
 	}
 	optind = 0;
 	call->args = words + 1;
-	while ((result = getopt_long(count, words, short_options, table, NULL)) != -1) {
+	while ((result = getopt_long(count, words, letters, table, NULL)) != -1) {
 		const bool is_negative = result >= '0' && result <= '9';
 
 		if (is_negative && !is_value(call->command, call->count))
@@ -116,9 +139,11 @@ static enum exits parse_options(int count, char **words, struct call *call, bool
 			return report_option(call->command, result, words[optind - 1]);
 		if (result == OPTION_HELP)
 			*wants_help = true;
-		if (result < OPTION_FIRST)
-			continue;
-		call->values[result - OPTION_FIRST] = optarg ? optarg : "";
+		const int index = result >= OPTION_FIRST ? result - OPTION_FIRST
+							 : option_of_letter(call->command, result);
+
+		if (index >= 0)
+			call->values[index] = optarg ? optarg : "";
 	}
 	while (optind < count) /* after "--" */
 		call->args[call->count++] = words[optind++];

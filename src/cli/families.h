@@ -16,5 +16,6 @@ extern const struct command cmd_mount_commands[];
 extern const struct command cmd_share_commands[];
 extern const struct command cmd_status_commands[];
 extern const struct command cmd_store_commands[];
+extern const struct command cmd_watch_commands[];
 
 #endif

@@ -40,6 +40,7 @@ struct command {
 	const char *details; /* paragraphs, which the help wraps; may be NULL */
 	const char *example; /* one command on each line */
 	const struct command_option *options; /* besides --json and --help; may be NULL */
+	const char *letters; /* short forms of the first options, in their order; may be NULL */
 	bool accepts_bytes; /* arguments need not be UTF-8 */
 	bool checks_count; /* it may get more arguments than "arguments" describes */
 	bool paths_may_be_gone; /* a PATH that does not exist is not taken for a folder's name */

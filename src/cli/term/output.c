@@ -12,6 +12,7 @@
 static struct {
 	bool json;
 	bool printed; /* an object has gone to standard output */
+	bool is_stream; /* every further object is printed on one line */
 	json_t *document; /* the command's own answer, or NULL */
 	json_t *additions; /* keys to add to it, or NULL */
 } out;
@@ -79,7 +80,8 @@ static void append(const char *key, const char *line)
 static void print_object(const json_t *object)
 {
 	terminal_erase_line();
-	(void)json_dumpf(object, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+	(void)json_dumpf(object, stdout,
+			 (out.is_stream ? JSON_COMPACT : JSON_INDENT(2)) | JSON_PRESERVE_ORDER);
 	(void)putchar('\n');
 	out.printed = true;
 }
@@ -90,6 +92,12 @@ void output_document(const json_t *object)
 		print_object(out.document);
 	json_decref(out.document);
 	out.document = json_deep_copy(object);
+}
+
+void output_json_line(const json_t *object)
+{
+	out.is_stream = true;
+	print_object(object);
 }
 
 void output_flush(void)

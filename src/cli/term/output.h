@@ -44,6 +44,9 @@ void output_set_text(const char *key, const char *text);
 /* Make a copy of object the current JSON object, after printing the previous one. */
 void output_document(const json_t *object);
 
+/* Print one object of a stream on a line of its own.  The caller flushes standard output. */
+void output_json_line(const json_t *object);
+
 /* Print the current JSON object now, for a command that goes on to wait. */
 void output_flush(void);
 

@@ -159,9 +159,11 @@ def json_everywhere(make):
         ask(a, command, a.path("f"))
     for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub", "gc",
                   "copies docs 1", "keep docs none", "role beta reader", "compatible docs no",
+                  "top --interval 0.1s", "log --lines 1", "metrics",
                   "daemon restart", "umount docs", "mount docs"]:
         ask(a, *words.split())
     assert len(ask(a, "recovery", "--print", "docs")["words"]) == 68
+    ask(a, "events", "nothing", code=10)
     ask(a, "evict", "docs", code=13)
     ask(a, "resolve", a.path("missing"), "--keep", "mine", code=10)
     for words, code in [("accept beta", 4), ("reject beta", 4), ("retire nobody", 10),

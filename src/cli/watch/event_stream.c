@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: MIT
+/*
+ * event_stream.c - see event_stream.h
+ *
+ * On each connection, the daemon first sends all current conditions.  Those of the first connection
+ * are only counted.  Those of a later one are compared with the known ones, so a restart neither
+ * repeats an event nor loses a condition that arose before this command had reconnected.
+ */
+#include "cli/watch/event_stream.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/client/locate.h"
+#include "cli/status/wording.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+#include "cli/watch/dir_watch.h"
+#include "cli/watch/event_text.h"
+#include "cli/watch/notifier.h"
+#include <poll.h>
+#include <unistd.h>
+
+#define RETRY_MS 1000 /* after a daemon has hung up without a round */
+
+struct stream {
+	const struct event_options *options;
+	struct paths paths;
+	struct ctl daemon; /* fd -1: not connected */
+	int changes; /* of the socket's directory */
+	struct notifier notifier;
+	json_t *known; /* key -> condition */
+	json_t *ended; /* the same, for those that end with this round */
+	json_t *folders; /* of the previous round; NULL before the first */
+	bool is_synced; /* this connection has had a round */
+	bool was_down; /* "disconnected" was the last word about the daemon */
+};
+
+/* ---- output ---- */
+
+static void print_text(const json_t *event)
+{
+	const json_t *commands = json_object_get(event, "commands");
+	const char *type = field_text(event, "type"), *folder = field_text(event, "folder");
+	const char *first = json_string_value(json_array_get(commands, 0));
+	const char *second = json_string_value(json_array_get(commands, 1));
+	const enum colour colour = strcmp(type, "error") == 0              ? COLOUR_RED
+				   : first || strcmp(type, "warning") == 0 ? COLOUR_YELLOW
+									   : COLOUR_DIM;
+
+	(void)printf("%s%.19s %-12s%s ", terminal_colour(stdout, colour),
+		     wording_time(field_number(event, "time_ms")).text, type,
+		     terminal_colour(stdout, COLOUR_NONE));
+	output_say("%s%s%s%s%s%s%s", folder, folder[0] ? ": " : "", field_text(event, "text"),
+		   first ? ". Run: " : "", first ? first : "", second ? ", or: " : "",
+		   second ? second : "");
+}
+
+static bool is_wanted(const struct stream *s, const json_t *about)
+{
+	return !s->options->folder || !json_object_get(about, "folder") ||
+	       field_is(about, "folder", s->options->folder);
+}
+
+static void emit(struct stream *s, json_t *take_event)
+{
+	if (take_event && is_wanted(s, take_event)) {
+		if (output_is_json())
+			output_json_line(take_event);
+		else
+			print_text(take_event);
+		if (s->options->notify)
+			notifier_add(&s->notifier, take_event);
+	}
+	json_decref(take_event);
+}
+
+/* ---- messages ---- */
+
+static bool lists_folder(const json_t *folders, const json_t *condition)
+{
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		if (json_equal(json_array_get(folders, i), json_object_get(condition, "folder")))
+			return true;
+	return false;
+}
+
+static void on_began(struct stream *s, json_t *condition)
+{
+	const char *key = field_text(condition, "key");
+	const json_t *old = json_object_get(s->known, key);
+	const bool is_news =
+		!old || field_number(condition, "changes") > field_number(old, "changes");
+	/* The members of a folder that is new here have not just joined. */
+	const bool is_baseline = !s->folders || (field_is(condition, "condition", "member") &&
+						 !lists_folder(s->folders, condition));
+
+	(void)json_object_set(s->known, key, condition);
+	(void)json_object_del(s->ended, key);
+	if (is_news && !is_baseline)
+		emit(s, event_text_began(condition, s->known));
+}
+
+static void emit_watching(struct stream *s, bool is_first)
+{
+	const json_t *condition;
+	uint64_t unresolved = 0;
+	const char *key;
+
+	json_object_foreach(s->known, key, condition)
+	{
+		unresolved += is_first && is_wanted(s, condition) &&
+			      !field_is(condition, "condition", "member");
+	}
+	json_t *event =
+		unresolved
+			? event_text_plain("watching", "%s unresolved. Run: peerfs status",
+					   format_count(unresolved, "conflict, alert or error is",
+							"conflicts, alerts or errors are")
+						   .text)
+			: event_text_plain("watching", "connected to the daemon");
+
+	if (is_first)
+		(void)json_object_set_new(event, "unresolved",
+					  json_integer((json_int_t)unresolved));
+	emit(s, event);
+}
+
+static void on_round(struct stream *s, json_t *folders)
+{
+	const json_t *condition;
+	const char *key;
+
+	json_object_foreach(s->ended, key, condition)
+	{
+		if (lists_folder(folders, condition)) /* otherwise the whole folder is gone */
+			emit(s, event_text_ended(condition));
+		(void)json_object_del(s->known, key);
+	}
+	(void)json_object_clear(s->ended);
+	if (!s->is_synced)
+		emit_watching(s, !s->folders);
+	json_decref(s->folders);
+	s->folders = json_incref(folders);
+	s->is_synced = true;
+	s->was_down = false;
+}
+
+static void on_gap(struct stream *s, uint64_t missed)
+{
+	json_t *event = event_text_plain(
+		"gap", "events were not read in time, and some may be missing. Run: peerfs log");
+
+	(void)json_object_set_new(event, "missed_warnings", json_integer((json_int_t)missed));
+	emit(s, event);
+}
+
+static void on_message(struct stream *s, const json_t *message)
+{
+	const char *ended = field_text(message, "ended");
+
+	if (json_object_get(message, "began"))
+		on_began(s, json_object_get(message, "began"));
+	else if (ended[0])
+		(void)json_object_set(s->ended, ended, json_object_get(s->known, ended));
+	else if (json_object_get(message, "logged"))
+		emit(s, event_text_logged(json_object_get(message, "logged")));
+	else if (json_object_get(message, "gap"))
+		on_gap(s, field_number(message, "gap"));
+	else if (json_object_get(message, "folders"))
+		on_round(s, json_object_get(message, "folders"));
+}
+
+/* ---- the connection ---- */
+
+static void note_down(struct stream *s, const char *text)
+{
+	if (!s->was_down)
+		emit(s, event_text_plain("disconnected", "%s; waiting for it", text));
+	s->was_down = true;
+	(void)fflush(stdout);
+}
+
+static void try_connect(struct stream *s)
+{
+	dir_watch_arm(s->changes, s->paths.run, 0);
+	if (client_connect_soon(&s->paths, &s->daemon)) {
+		note_down(s, "the daemon is not running");
+		return;
+	}
+	s->is_synced = false;
+	(void)json_object_update(s->ended, s->known); /* unless the daemon sends them again */
+	/* All warnings of a daemon that has started since are news.  receive() notices a failure.
+	 */
+	(void)!ctl_request(&s->daemon, "events", json_pack("{s:b}", "replay", s->was_down), -1);
+}
+
+/* Handle the messages that have arrived.  Fails if the daemon refuses the stream. */
+static enum exits receive(struct stream *s)
+{
+	json_t *message;
+	enum err e;
+
+	while (!(e = ctl_receive(&s->daemon, 0, &message))) {
+		if (json_object_get(message, "error"))
+			return client_result(ERR_OK, message, NULL);
+		on_message(s, message);
+		json_decref(message);
+	}
+	if (e == ERR_TIMEDOUT)
+		return EXIT_DONE;
+	ctl_close(&s->daemon);
+	note_down(s, "the daemon has stopped");
+	if (!s->is_synced)
+		(void)poll(NULL, 0, RETRY_MS);
+	return EXIT_DONE;
+}
+
+static enum exits follow(struct stream *s)
+{
+	for (;;) {
+		const enum exits x = s->daemon.fd >= 0 ? receive(s) : EXIT_DONE;
+
+		if (x || fflush(stdout))
+			return x;
+		if (s->daemon.fd < 0)
+			try_connect(s);
+		const int timeout_ms = s->options->notify ? notifier_work(&s->notifier) : -1;
+		struct pollfd p[] = {
+			{.fd = STDOUT_FILENO},
+			{.fd = s->daemon.fd >= 0 ? s->daemon.fd : s->changes, .events = POLLIN},
+			{.fd = s->notifier.child_fd, .events = POLLIN}};
+
+		if (poll(p, ARRAY_LEN(p), timeout_ms) > 0 && p[0].revents)
+			return EXIT_DONE;
+	}
+}
+
+static enum exits prepare(struct stream *s)
+{
+	struct located folder;
+	enum exits x = client_paths(&s->paths);
+
+	if (!x && s->options->folder && !locate_by_name(s->options->folder, &folder))
+		x = client_fail(EXIT_NO_SUCH, "there is no folder \"%s\". Run: peerfs status",
+				s->options->folder);
+	if (!x && s->options->notify)
+		x = notifier_init(&s->notifier);
+	if (!x && !(s->known && s->ended))
+		x = client_fail(EXIT_FAILED, "out of memory");
+	return x ? x : dir_watch_open(&s->changes);
+}
+
+enum exits event_stream_run(const struct event_options *options)
+{
+	static struct stream s; /* too large for the stack */
+
+	s.options = options;
+	s.daemon.fd = s.daemon.passed = s.notifier.child_fd = -1;
+	s.known = json_object();
+	s.ended = json_object();
+	enum exits x = prepare(&s);
+
+	if (!x) {
+		x = follow(&s);
+		(void)close(s.changes);
+	}
+	ctl_close(&s.daemon);
+	notifier_fini(&s.notifier);
+	json_decref(s.known);
+	json_decref(s.ended);
+	json_decref(s.folders);
+	return x;
+}

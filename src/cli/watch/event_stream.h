@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+/* event_stream.h - peerfs events: print what the daemon pushes, across its restarts */
+#ifndef EVENT_STREAM_H
+#define EVENT_STREAM_H
+
+#include "config/exits.h"
+#include <stdbool.h>
+
+struct event_options {
+	const char *folder; /* NULL: all */
+	bool notify;
+};
+
+/* Print events until standard output is closed.  While no daemon is running, wait for one. */
+enum exits event_stream_run(const struct event_options *options);
+
+#endif

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: MIT
+/* event_text.c - see event_text.h */
+#include "cli/watch/event_text.h"
+#include "cli/client/field.h"
+#include "cli/client/locate.h"
+#include "cli/status/wording.h"
+#include "cli/term/output.h"
+#include "os/clock.h"
+
+enum fix { FIX_NONE, FIX_CONFLICTS, FIX_DECIDE, FIX_STATUS };
+
+/* A text follows the condition's subject: its path, its device, or nothing. */
+static const struct kind {
+	const char *condition;
+	const char *began_type, *began_text;
+	const char *ended_type, *ended_text;
+	enum fix fix;
+} kinds[] = {
+	{"conflict", "conflict", ":", "resolved", ": the conflict has ended", FIX_CONFLICTS},
+	{"member", "joined", " has joined", "left", " is no longer a member", FIX_NONE},
+	{"mass_change", "alert", " has removed or rewritten", "alert_ended",
+	 " has no undecided mass change any more", FIX_DECIDE},
+	{"held", "alert", " has made changes that are held back", "alert_ended",
+	 " has no undecided changes any more", FIX_DECIDE},
+	{"held_there", "alert", " holds back changes of this device", "alert_ended",
+	 " no longer holds back changes of this device", FIX_STATUS},
+	{"disk_full", "error", "the store's disk is full", "recovered",
+	 "the store's disk has free space again", FIX_STATUS},
+	{"damaged", "error", "stored data is damaged", "recovered",
+	 "the damaged data has been replaced", FIX_STATUS},
+	{"removed", "error", "this device was removed from the folder", "recovered",
+	 "this device is a member again", FIX_STATUS},
+};
+
+/* Returns NULL for a condition that only a newer daemon knows. */
+static const struct kind *kind_of(const json_t *condition)
+{
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (field_is(condition, "condition", kinds[i].condition))
+			return &kinds[i];
+	return NULL;
+}
+
+json_t *event_text_plain(const char *type, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	json_t *event = json_pack("{s:I, s:s, s:o}", "time_ms", (json_int_t)clock_wall_ms(), "type",
+				  type, "text", json_vsprintf(format, args));
+
+	va_end(args);
+	return event;
+}
+
+static json_t *describe(const json_t *condition, const char *type, const char *text,
+			const char *detail)
+{
+	static const char *const keys[] = {"folder", "condition", "path", "path_hex",
+					   "name",   "device",    "role", "files"};
+	const char *path = field_text(condition, "path");
+	const char *subject = path[0] ? path : wording_member(condition);
+	json_t *event = event_text_plain(type, "%s%s%s", subject, text, detail);
+
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+		(void)json_object_set(event, keys[i], json_object_get(condition, keys[i]));
+	return event;
+}
+
+static struct phrase device_word(const json_t *condition, json_t *known)
+{
+	json_t *members = json_array(), *other;
+	const char *key;
+
+	json_object_foreach(known, key, other)
+	{
+		if (field_is(other, "condition", "member") &&
+		    field_is(other, "folder", field_text(condition, "folder")))
+			(void)json_array_append(members, other);
+	}
+	const struct phrase word = wording_member_word(condition, members);
+
+	json_decref(members);
+	return word;
+}
+
+static json_t *commands_for(const json_t *condition, enum fix fix, json_t *known)
+{
+	const char *folder = output_quote(field_text(condition, "folder"));
+
+	if (fix == FIX_CONFLICTS)
+		return json_pack("[s]", "peerfs conflicts");
+	if (fix == FIX_STATUS)
+		return json_pack("[o]", json_sprintf("peerfs status %s", folder));
+	if (fix == FIX_NONE)
+		return NULL;
+	const char *device = output_quote(device_word(condition, known).text);
+
+	return json_pack("[o, o]", json_sprintf("peerfs accept %s %s", device, folder),
+			 json_sprintf("peerfs reject %s %s", device, folder));
+}
+
+json_t *event_text_began(const json_t *condition, json_t *known)
+{
+	const struct kind *kind = kind_of(condition);
+	char detail[256] = "";
+
+	if (!kind)
+		return NULL;
+	if (json_object_get(condition, "role"))
+		(void)snprintf(detail, sizeof(detail), " as %s",
+			       wording_role(field_text(condition, "role")));
+	else if (json_object_get(condition, "files"))
+		(void)snprintf(
+			detail, sizeof(detail), " at least %s",
+			format_count(field_number(condition, "files"), "file", "files").text);
+	else if (json_object_get(condition, "what"))
+		(void)snprintf(detail, sizeof(detail), "%s%s",
+			       kind->fix == FIX_DECIDE ? ": it " : " ",
+			       field_text(condition, "what"));
+	json_t *event = describe(condition, kind->began_type, kind->began_text, detail);
+
+	(void)json_object_set_new(event, "commands", commands_for(condition, kind->fix, known));
+	return event;
+}
+
+json_t *event_text_ended(const json_t *condition)
+{
+	const struct kind *kind = kind_of(condition);
+
+	return kind ? describe(condition, kind->ended_type, kind->ended_text, "") : NULL;
+}
+
+json_t *event_text_logged(const json_t *logged)
+{
+	const char *text = field_text(logged, "text"), *colon = strstr(text, ": ");
+	char name[CONF_FOLDER_NAME_MAX + 2];
+	struct located folder;
+
+	/* A line about a folder starts with its name. */
+	(void)snprintf(name, sizeof(name), "%.*s", colon ? (int)(colon - text) : 0, text);
+	const bool has_folder = colon && locate_by_name(name, &folder);
+	json_t *event = event_text_plain(field_flag(logged, "error") ? "error" : "warning", "%s",
+					 has_folder ? colon + 2 : text);
+
+	(void)json_object_set(event, "time_ms", json_object_get(logged, "time_ms"));
+	if (has_folder)
+		(void)json_object_set_new(event, "folder", json_string(name));
+	return event;
+}

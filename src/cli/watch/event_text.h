@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT */
+/* event_text.h - turn the daemon's messages into events, as peerfs(1) describes them */
+#ifndef EVENT_TEXT_H
+#define EVENT_TEXT_H
+
+#include <jansson.h>
+
+/* Each function returns a new event, or NULL if there is nothing to report. */
+
+/* Make an event that concerns no folder. */
+json_t *event_text_plain(const char *type, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* Describe a condition that has begun.  The values of known are all current conditions, which tell
+ * whether a device's name is ambiguous. */
+json_t *event_text_began(const json_t *condition, json_t *known);
+
+json_t *event_text_ended(const json_t *condition);
+
+/* Describe a warning or an error from the daemon's log. */
+json_t *event_text_logged(const json_t *logged);
+
+#endif

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: MIT
+/*
+ * notifier.c - see notifier.h
+ *
+ * A burst ends after QUIET_MS without an event, or after BURST_MS.  The summary is made of our own
+ * words.  Names from other devices appear only in the body, which follows "--".  notify-send
+ * interprets backslash escapes in the body and the desktop interprets markup, so both are escaped.
+ */
+#include "cli/watch/notifier.h"
+#include "base/escape.h"
+#include "base/format.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/term/output.h"
+#include "os/clock.h"
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define QUIET_MS 2000
+#define BURST_MS 30000
+#define SPACING_MS 10000 /* at least, between two notifications */
+#define LINES_MAX 4
+#define LINE_BYTES 300
+
+static const struct {
+	const char *type, *singular, *plural;
+} types[NOTIFIER_TYPES] = {
+	{"error", "error", "errors"},
+	{"alert", "alert", "alerts"},
+	{"conflict", "conflict", "conflicts"},
+	{"joined", "new device", "new devices"},
+	{"watching", NULL, NULL}, /* only if something is unresolved */
+};
+
+enum exits notifier_init(struct notifier *n)
+{
+	*n = (struct notifier){.child_fd = -1};
+	if (client_find_program("notify-send", n->program))
+		return EXIT_DONE;
+	return client_fail(EXIT_FAILED,
+			   "cannot send notifications: notify-send is not installed. On Debian, "
+			   "run: apt install libnotify-bin");
+}
+
+static void append_escaped(struct wr *body, const char *text)
+{
+	char safe[LINE_BYTES];
+
+	(void)escape_text(bytes_text(text), safe, sizeof(safe));
+	for (const char *at = safe; *at; at++) {
+		const char *replacement = *at == '&'    ? "&amp;"
+					  : *at == '<'  ? "&lt;"
+					  : *at == '>'  ? "&gt;"
+					  : *at == '\\' ? "\\\\"
+							: (char[]){*at, 0};
+
+		wr_bytes(body, bytes_text(replacement));
+	}
+}
+
+void notifier_add(struct notifier *n, const json_t *event)
+{
+	size_t i = 0;
+
+	while (i < NOTIFIER_TYPES && !field_is(event, "type", types[i].type))
+		i++;
+	if (i == NOTIFIER_TYPES || (!types[i].singular && !field_number(event, "unresolved")))
+		return;
+	n->last_ms = clock_usec() / 1000;
+	n->first_ms = n->total ? n->first_ms : n->last_ms;
+	n->counts[i]++;
+	if (++n->total > LINES_MAX)
+		return;
+	wr_bytes(&n->body, bytes_text(n->total > 1 ? "\n" : ""));
+	if (field_text(event, "folder")[0]) {
+		append_escaped(&n->body, field_text(event, "folder"));
+		wr_bytes(&n->body, bytes_text(": "));
+	}
+	append_escaped(&n->body, field_text(event, "text"));
+}
+
+static void summarize(const struct notifier *n, struct wr *summary)
+{
+	const char *separator = ": ";
+
+	wr_bytes(summary, bytes_text("peerfs"));
+	for (size_t i = 0; i < NOTIFIER_TYPES; i++) {
+		if (!n->counts[i] || !types[i].singular)
+			continue;
+		wr_bytes(summary, bytes_text(separator));
+		wr_bytes(summary,
+			 bytes_text(format_count(n->counts[i], types[i].singular, types[i].plural)
+					    .text));
+		separator = ", ";
+	}
+	wr_u8(summary, 0);
+}
+
+static void run_child(struct notifier *n, char *summary)
+{
+	char name[] = "--app-name=peerfs", end[] = "--";
+	char *argv[] = {n->program, name, end, summary, (char *)n->body.at, NULL};
+
+	(void)dup2(STDERR_FILENO, STDOUT_FILENO);
+	(void)setenv("LC_ALL", "C.UTF-8", 1); /* the encoding of the arguments */
+	(void)execv(n->program, argv);
+	_exit(EXIT_FAILED);
+}
+
+static void send_burst(struct notifier *n)
+{
+	struct wr summary = {0};
+
+	summarize(n, &summary);
+	if (n->total > LINES_MAX) {
+		wr_bytes(&n->body, bytes_text("\nand "));
+		wr_bytes(&n->body, bytes_text(format_number(n->total - LINES_MAX).text));
+		wr_bytes(&n->body, bytes_text(" more"));
+	}
+	wr_u8(&n->body, 0);
+	n->child = summary.bad || n->body.bad ? -1 : fork();
+	if (n->child == 0)
+		run_child(n, (char *)summary.at);
+	if (n->child < 0)
+		output_warn("cannot run notify-send: %s", strerror(errno));
+	else
+		n->child_fd = (int)syscall(SYS_pidfd_open, n->child, 0);
+	wr_fini(&summary);
+	wr_fini(&n->body);
+	memset(n->counts, 0, sizeof(n->counts));
+	n->total = 0;
+}
+
+/* Collect notify-send if it has ended.  Returns false if it is still running. */
+static bool reap(struct notifier *n)
+{
+	int status = 0;
+
+	if (n->child > 0 && waitpid(n->child, &status, n->child_fd >= 0 ? WNOHANG : 0) == 0)
+		return false;
+	if (status)
+		output_warn("notify-send has failed. Run this command in a desktop session.");
+	if (n->child_fd >= 0)
+		(void)close(n->child_fd);
+	n->child = n->child_fd = -1;
+	return true;
+}
+
+int notifier_work(struct notifier *n)
+{
+	const uint64_t now_ms = clock_usec() / 1000;
+	const uint64_t end_ms = MIN(n->last_ms + QUIET_MS, n->first_ms + BURST_MS);
+	const uint64_t due_ms = MAX(end_ms, n->sent_ms ? n->sent_ms + SPACING_MS : 0);
+
+	if (!reap(n) || !n->total)
+		return -1;
+	if (now_ms < due_ms)
+		return (int)(due_ms - now_ms);
+	send_burst(n);
+	n->sent_ms = now_ms;
+	return -1;
+}
+
+void notifier_fini(struct notifier *n)
+{
+	if (n->child_fd >= 0)
+		(void)close(n->child_fd);
+	wr_fini(&n->body);
+}
