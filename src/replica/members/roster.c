@@ -20,8 +20,16 @@
  *
  * Rows: TABLE_ROSTER number u64 -> record.
  */
+#include "base/hash.h"
 #include "replica/members/roster_impl.h"
 #include <stdlib.h>
+
+struct numbered_device {
+	struct hashtable_link link;
+	uint64_t hash;
+	struct device_id id;
+	uint32_t number;
+};
 
 static void held_fini(struct record_held *h)
 {
@@ -37,7 +45,11 @@ void roster_free(struct roster *r)
 		held_fini(&r->at[k]);
 	free(r->at);
 	map_free(r->by_hash);
-	map_free(r->by_device);
+	struct hashtable_cursor cursor = {0};
+
+	for (void *device; (device = hashtable_next(&r->by_device, &cursor));)
+		free(device);
+	hashtable_free(&r->by_device);
 	map_free(r->by_epoch);
 	map_free(r->cards.by_device);
 	free(r->epochs);
@@ -45,7 +57,8 @@ void roster_free(struct roster *r)
 	free(r->now.at);
 	free(r->other.at);
 	free(r->order);
-	free(r->vecs);
+	free(r->decisions);
+	free(r->admissions);
 	free(r->missing);
 	free(r->ready);
 	free(r->part);
@@ -76,9 +89,24 @@ static enum err number_set(struct map *m, const uint8_t id[32], uint32_t n)
 	return map_put(m, (struct bytes){id, 32}, (struct bytes){(uint8_t *)&n, sizeof(n)});
 }
 
+/* Members choose the subjects of their records, so the hash depends on a secret. */
+static uint64_t device_hash(const struct roster *r, const struct device_id *d)
+{
+	return hash_xxh(BYTES_OF(d->b), r->hash_seed);
+}
+
+static uint64_t stored_hash(const void *device)
+{
+	return ((const struct numbered_device *)device)->hash;
+}
+
 uint32_t roster_device(const struct roster *r, const struct device_id *d)
 {
-	return roster_number(r->by_device, d->b);
+	const struct numbered_device *found = hashtable_chain(&r->by_device, device_hash(r, d));
+
+	while (found && memcmp(&found->id, d, sizeof(*d)) != 0)
+		found = found->link.next;
+	return found ? found->number : SEATS_NONE;
 }
 
 struct epoch_records *roster_find_epoch(const struct roster *r, uint32_t epoch)
@@ -114,7 +142,8 @@ static bool room_for_record(struct roster *r)
 	uint32_t room = r->room ? r->room * 2 : 16;
 	if (!grow(&r->at, room, sizeof(*r->at)) || !grow(&r->order, room, sizeof(*r->order)) ||
 	    !grow(&r->epochs, room, sizeof(*r->epochs)) ||
-	    !grow(&r->vecs, room, sizeof(*r->vecs)) ||
+	    !grow(&r->decisions, room, sizeof(*r->decisions)) ||
+	    !grow(&r->admissions, room, sizeof(*r->admissions)) ||
 	    !grow(&r->missing, room, sizeof(*r->missing)) ||
 	    !grow(&r->ready, room, sizeof(*r->ready)) || !grow(&r->part, room, sizeof(*r->part)))
 		return false;
@@ -131,7 +160,8 @@ static bool room_for_device(struct roster *r)
 	    !grow(&r->other.at, room, sizeof(*r->other.at)) ||
 	    !grow(&r->holds, room, sizeof(*r->holds)) ||
 	    !grow(&r->member_of, room, sizeof(*r->member_of)) ||
-	    !grow(&r->members, room, sizeof(*r->members)))
+	    !grow(&r->members, room, sizeof(*r->members)) ||
+	    hashtable_resize(&r->by_device, room, stored_hash))
 		return false;
 	r->devices_room = room;
 	return true;
@@ -143,12 +173,12 @@ enum err roster_number_device(struct roster *r, const struct device_id *d, uint3
 	uint32_t n = roster_device(r, d);
 
 	if (n == SEATS_NONE) {
-		if (!room_for_device(r))
+		struct numbered_device *new = room_for_device(r) ? malloc(sizeof(*new)) : NULL;
+		if (!new)
 			return fail(ERR_NOMEM);
 		n = r->devices;
-		enum err e = number_set(r->by_device, d->b, n);
-		if (e)
-			return e;
+		*new = (struct numbered_device){.hash = device_hash(r, d), .id = *d, .number = n};
+		hashtable_insert(&r->by_device, new, new->hash);
 		r->now.at[n] = r->other.at[n] = SEAT_EMPTY;
 		r->member_of[n] = SEATS_NONE;
 		r->holds[n] = 0;
@@ -170,11 +200,15 @@ struct roster *roster_new(struct kv *kv, const struct folder_id *folder,
 	r->device = *device;
 	r->other_of = SEATS_NONE;
 	r->by_hash = map_new();
-	r->by_device = map_new();
+	struct hash seed;
+
+	hash_keyed(device->secret, bytes_text("peerfs device table"), &seed);
+	r->hash_seed = bytes_get_u64(seed.b);
 	r->by_epoch = map_new();
 	r->cards.by_device = map_new();
 	uint32_t self;
-	if (r->by_hash && r->by_epoch && r->cards.by_device && r->by_device &&
+	if (r->by_hash && r->by_epoch && r->cards.by_device &&
+	    !hashtable_init(&r->by_device, 1, offsetof(struct numbered_device, link)) &&
 	    !roster_number_device(r, &device->pub, &self))
 		return r; /* as ROSTER_SELF */
 	roster_free(r);
@@ -215,6 +249,28 @@ static uint32_t heap_take(struct roster *r, uint32_t *count)
 	return least;
 }
 
+static bool has_marks(const struct vector *v)
+{
+	return v->count && member_is_mark(v->at[v->count - 1].inc);
+}
+
+/* Add a record that counts to the decisions or the admissions. */
+static void list_vector(struct roster *r, uint32_t n)
+{
+	const struct vector *vec = r->at[n].m.vec;
+
+	if (r->at[n].m.kind != MEMBER_ADD) {
+		r->decisions[r->decisions_count++] = n;
+		return;
+	}
+	const struct vector *last =
+		r->admissions_count ? r->at[r->admissions[r->admissions_count - 1]].m.vec : NULL;
+
+	if (last && !has_marks(last) && !has_marks(vec) && vector_covers(vec, last))
+		r->admissions_count--;
+	r->admissions[r->admissions_count++] = n;
+}
+
 /* for_good: s is the state of all records, and what this one does in it is noted. */
 static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 {
@@ -230,6 +286,8 @@ static void take(struct roster *r, struct seats *s, uint32_t n, bool for_good)
 	h->counts = counts;
 	h->limits = counts && limits;
 	h->vouches = h->limits && vouches;
+	if (counts && h->m.vec)
+		list_vector(r, n);
 	if (h->limits || (counts && h->m.kind == MEMBER_REJECT))
 		s->at[h->subject].rejected = h->m.kind == MEMBER_REJECT;
 	s->at[h->subject].quotas += counts && (h->m.kind == MEMBER_ADD || h->m.kind == MEMBER_ROLE);
@@ -280,6 +338,7 @@ static void work_out_whole(struct roster *r)
 {
 	for (uint32_t k = 0; k < r->count; k++)
 		r->part[k] = true;
+	r->decisions_count = r->admissions_count = 0;
 	roster_work_out(r, &r->now, true);
 }
 
@@ -446,7 +505,7 @@ static enum err link_in(struct roster *r, struct record_held *h, bool *last)
 		(void)map_del(r->by_hash, BYTES_OF(h->hash.b));
 		return e;
 	}
-	h->child = SEATS_NONE;
+	h->child = h->role_of = SEATS_NONE;
 	for (uint32_t k = 0; k < h->m.parents_count; k++) {
 		struct record_held *parent = &r->at[h->parents[k]];
 		r->heads -= parent->child == SEATS_NONE;
@@ -454,8 +513,6 @@ static enum err link_in(struct roster *r, struct record_held *h, bool *last)
 		parent->child = r->count * MEMBER_PARENTS_MAX + k;
 	}
 	r->heads++;
-	if (h->m.vec)
-		r->vecs[r->vecs_count++] = r->count;
 	r->at[r->count++] = *h;
 	r->head = r->head_writing = SEATS_NONE;
 	r->digest_known = r->lacking_known = false;

@@ -98,8 +98,14 @@ enum role roster_role_at(struct roster *r, const struct hash *head, const struct
 {
 	uint32_t record = roster_number(r->by_hash, head->b), device = roster_device(r, d);
 
-	return record == SEATS_NONE || device == SEATS_NONE ? ROLE_NONE
-							    : role_at(r, record, device);
+	if (record == SEATS_NONE || device == SEATS_NONE)
+		return ROLE_NONE;
+	struct record_held *h = &r->at[record];
+
+	if (h->role_of != device)
+		h->role = role_at(r, record, device);
+	h->role_of = device;
+	return h->role;
 }
 
 /* Whether record n knows of all that limits this device: an incarnation born under it has none. */
@@ -234,11 +240,11 @@ static uint64_t limit_of(struct roster *r, const struct device_id *d, const stru
 	uint32_t device = roster_device(r, d);
 	uint64_t limit = UINT64_MAX;
 
-	for (uint32_t k = 0; k < r->vecs_count; k++) {
-		const struct record_held *h = &r->at[r->vecs[k]];
+	for (uint32_t k = 0; k < r->decisions_count; k++) {
+		const struct record_held *h = &r->at[r->decisions[k]];
 		uint64_t seq = vector_get(h->m.vec, inc);
 		if (h->limits && h->subject == device && (own_too || h->author != device) &&
-		    !knew(r, roster_number(r->by_hash, born->b), r->vecs[k]))
+		    !knew(r, roster_number(r->by_hash, born->b), r->decisions[k]))
 			limit = MIN(limit, seq);
 	}
 	return limit;
@@ -261,15 +267,14 @@ const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welc
 {
 	const uint32_t device = of ? roster_device(r, of) : SEATS_NONE;
 
-	while (*k < r->vecs_count) {
-		const struct record_held *h = &r->at[r->vecs[(*k)++]];
-		if (h->author == device && h->m.kind != MEMBER_ADD)
-			continue;
-		if (h->vouches || (h->counts && h->m.kind == MEMBER_ACCEPT) ||
-		    (welcome && h->counts && h->m.kind == MEMBER_ADD))
+	while (*k < r->decisions_count) {
+		const struct record_held *h = &r->at[r->decisions[(*k)++]];
+		if (h->author != device && (h->vouches || h->m.kind == MEMBER_ACCEPT))
 			return h->m.vec;
 	}
-	return NULL;
+	if (!welcome || *k - r->decisions_count == r->admissions_count)
+		return NULL;
+	return r->at[r->admissions[(*k)++ - r->decisions_count]].m.vec;
 }
 
 /* Whether held has all bundles that vec counts. */
@@ -283,8 +288,8 @@ static bool covers(const struct vector *held, const struct vector *vec)
 
 bool roster_covered(const struct roster *r, const struct vector *held)
 {
-	for (uint32_t k = 0; k < r->vecs_count; k++) {
-		const struct record_held *h = &r->at[r->vecs[k]];
+	for (uint32_t k = 0; k < r->decisions_count; k++) {
+		const struct record_held *h = &r->at[r->decisions[k]];
 		if (h->limits && !covers(held, h->m.vec))
 			return false;
 	}

@@ -3,6 +3,7 @@
 #ifndef ROSTER_IMPL_H
 #define ROSTER_IMPL_H
 
+#include "base/hashtable.h"
 #include "base/map.h"
 #include "replica/db/schema.h"
 #include "replica/members/roster.h"
@@ -25,6 +26,10 @@ struct record_held {
 	bool counts; /* its author had the right to say it */
 	bool limits; /* and it limits what is accepted of its subject */
 	bool vouches; /* and its vector counts for the bundles of others */
+	uint32_t role_of; /* the last device for which roster_role_at() was asked; or SEATS_NONE */
+	enum role role; /* the answer, which depends only on the ancestors */
+	uint32_t own_key; /* of an epoch's first record: the one by which an admin gave this device
+			     the key; 0: not known */
 	/* Of one with a box, worked out when it is asked for. */
 	bool judged, by_admin;
 	bool traced;
@@ -47,12 +52,18 @@ struct roster {
 	struct sign_pair device;
 	struct record_held *at;
 	uint32_t count, room, heads;
-	struct map *by_hash, *by_device; /* -> number u32 */
+	struct map *by_hash; /* -> number u32 */
+	struct hashtable by_device; /* of struct numbered_device */
+	uint64_t hash_seed;
 	uint32_t devices, devices_room;
 	struct seats now, other; /* other: of a part, for one question */
 	uint32_t other_of; /* if that was a record with its ancestors; else SEATS_NONE */
 	uint32_t *order; /* of all records, the one order */
-	uint32_t *vecs, vecs_count; /* records that carry a vector */
+	/* The records that count and carry a vector, in the one order.  An admission is left out if
+	 * the next one's vector covers its own, so neither list grows with the number of members.
+	 */
+	uint32_t *decisions, decisions_count;
+	uint32_t *admissions, admissions_count;
 	uint32_t *missing, *ready; /* while ordering: parents not yet taken; a heap */
 	bool *part; /* while ordering: the records that take part */
 	struct roster_member *members; /* by first appearance in the one order; room: of devices */

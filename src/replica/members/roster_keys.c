@@ -101,12 +101,14 @@ static bool key_in(struct roster *r, uint32_t n)
 /* Return the record from the list that starts at first which gives this device the key, or 0. */
 static uint32_t own_record(struct roster *r, uint32_t first)
 {
-	uint32_t found = 0;
+	uint32_t found = first == SEATS_NONE ? 0 : r->at[first].own_key;
 
 	for (uint32_t n = first; n != SEATS_NONE && !r->at[found].by_admin;
 	     n = r->at[n].next_of_epoch)
 		if (key_in(r, n))
 			found = n;
+	if (r->at[found].by_admin)
+		r->at[first].own_key = found;
 	return found;
 }
 

@@ -98,6 +98,7 @@ struct peer {
 	struct peer_keep keep;
 	uint64_t cursor; /* the next arrival to look at for it */
 	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
+	uint32_t no_helper_at; /* the roster's size when it was last found to be no helper */
 	struct hash paged; /* the last name that it was offered so */
 	uint32_t list_request; /* the last that this helper has sent it: transfer/prune.c */
 	uint64_t collections_told; /* of this device, to a helper: node_lists.c */

@@ -177,6 +177,17 @@ static enum err next_page(const struct mirror *m, struct step *s, struct peer *t
 	return e;
 }
 
+/* Every step asks this of every peer, so the answer no is kept until the roster grows. */
+static bool peer_helps(const struct mirror *m, struct peer *p)
+{
+	const uint32_t records = roster_records(m->roster);
+
+	if (p->no_helper_at != records && helps(m, &p->device))
+		return true;
+	p->no_helper_at = records;
+	return false;
+}
+
 enum err mirror_pump(const struct mirror *m, struct step *s, bool has_garbage)
 {
 	enum err e = ERR_OK;
@@ -186,7 +197,7 @@ enum err mirror_pump(const struct mirror *m, struct step *s, bool has_garbage)
 
 		if (!p->greeted || p->joining)
 			continue;
-		if (p->paging == PAGING_DUE && !has_garbage && helps(m, &p->device))
+		if (p->paging == PAGING_DUE && !has_garbage && peer_helps(m, p))
 			e = next_page(m, s, p);
 		if (fetch_count(m->fetch) >= MIRROR_WANTS)
 			continue;
