@@ -45,6 +45,9 @@ void inbox_up(struct host *h, const struct link_up *up)
 
 	ev.up.device = up->who;
 	ev.up.far = up->addr && !nets_is_private(up->addr);
+	ev.up.accepted = !up->dialled && !up->joining;
+	ev.up.indirect = up->path != LINK_DIRECT;
+	ev.up.relay = up->relay;
 	ev.up.we_join = up->joining && host_joining(h, ev.up.secret);
 	ev.up.joining = up->joining && !ev.up.we_join;
 	memcpy(ev.up.hash, up->hash, sizeof(ev.up.hash));

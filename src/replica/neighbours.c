@@ -222,12 +222,14 @@ static uint64_t conclude(struct neighbour *m, uint64_t now)
 uint64_t neighbours_choose(struct neighbours *set, uint64_t now)
 {
 	uint64_t due = UINT64_MAX;
-	uint32_t helpers = 0;
+	uint32_t helpers = 0, relays = 0;
 
 	for (uint32_t k = 0; k < set->count; k++) {
 		struct neighbour *m = set->ranked[k];
 
+		m->was_relay |= m->is_relay;
 		m->picked = (m->is_helper && helpers++ < NEIGHBOURS_HELPERS) ||
+			    (m->was_relay && relays++ < NEIGHBOURS_RELAYS) || m->is_relay ||
 			    m->requested_usec > now || neighbours_is_mesh(set);
 	}
 	if (!neighbours_is_mesh(set)) {

@@ -5,6 +5,8 @@
  * Up to NEIGHBOURS_MESH_MAX members, every device dials every other.  In a larger folder it dials:
  *
  * - the first NEIGHBOURS_HELPERS helpers, because they store contents and are usually reachable;
+ * - the relays through which its current sessions began, because a circuit ends with the session to
+ *   its relay, and NEIGHBOURS_RELAYS earlier ones, so that it soon finds one that has restarted;
  * - the next NEIGHBOURS_RING reachable members in the circular order of device ids.  These
  *   sessions keep the graph connected, whichever members are offline;
  * - the first NEIGHBOURS_RANDOM reachable members in an order that is a hash of both ids.  These
@@ -23,6 +25,7 @@
 
 #define NEIGHBOURS_MESH_MAX 32
 #define NEIGHBOURS_HELPERS 4
+#define NEIGHBOURS_RELAYS 3
 #define NEIGHBOURS_RING 2
 #define NEIGHBOURS_RANDOM 4
 #define NEIGHBOURS_UNREACHABLE 4 /* that are still dialled, in each of the two orders */
@@ -35,6 +38,7 @@
 struct neighbour {
 	struct device_id device;
 	bool is_helper;
+	bool is_relay; /* set by the caller: a current session began in a circuit through it */
 	bool connected;
 	bool chosen; /* the result of neighbours_choose() */
 	bool dialled; /* for the caller: the value of chosen on which it has acted */
@@ -44,6 +48,7 @@ struct neighbour {
 	uint64_t rank;
 	uint64_t attempt_usec; /* the end of the current or last attempt to connect; 0: none */
 	uint64_t requested_usec; /* the end of the request */
+	bool was_relay;
 	bool picked;
 };
 

@@ -7,7 +7,7 @@
  * dialled too, and after them any other members.  The read fails only when those attempts are over.
  * Background downloads are retried at every new session anyway.
  *
- * A device closes only sessions that it had chosen.  If the peer has chosen it too, the peer dials
+ * A device closes only sessions that it has dialled.  If the peer has chosen it too, the peer dials
  * again, and that session stays.
  */
 #include "replica/node_dial.h"
@@ -47,17 +47,21 @@ static void keep(struct node *n, const struct roster_member *m, bool dial)
 static void note_sessions(struct node *n)
 {
 	struct neighbours *set = &n->dial.neighbours;
-	struct contacts present = {.ids = NULL};
+	struct contacts present = {.ids = NULL}, relays = {.ids = NULL};
 
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
-		if (!p->joining && contacts_add(&present, gossip_id(&p->device)))
+		if ((!p->joining && contacts_add(&present, gossip_id(&p->device))) ||
+		    (p->indirect && contacts_add(&relays, gossip_id(&p->relay))))
 			n->step.acts->bad = true;
 	}
-	for (struct neighbour *m = set->ring; m < set->ring + set->count; m++)
+	for (struct neighbour *m = set->ring; m < set->ring + set->count; m++) {
 		neighbours_set_connected(m, contacts_has(&present, gossip_id(&m->device)), n->now);
+		m->is_relay = contacts_has(&relays, gossip_id(&m->device));
+	}
 	contacts_fini(&present);
+	contacts_fini(&relays);
 }
 
 /* The peer is still a member, so its messages are handled until the session has ended. */
@@ -79,7 +83,8 @@ static enum err close_surplus(struct node *n, struct neighbour *m)
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		struct peer *p = spread_at(n->spread, k);
 
-		if (p->joining || memcmp(&p->device, &m->device, sizeof(m->device)) != 0)
+		if (p->joining || p->accepted ||
+		    memcmp(&p->device, &m->device, sizeof(m->device)) != 0)
 			continue;
 		if (p->fetched + p->served == m->traffic)
 			return drop(n, p);

@@ -333,6 +333,9 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	struct peer new = {.session = ev->peer,
 			   .device = ev->up.device,
 			   .class = ev->up.far ? RATELIMIT_WAN : RATELIMIT_LAN,
+			   .accepted = ev->up.accepted,
+			   .indirect = ev->up.indirect,
+			   .relay = ev->up.relay,
 			   .joining = ev->up.joining,
 			   .we_join = ev->up.we_join};
 	struct peer *p;

@@ -4,13 +4,16 @@
  *
  * The roster is written once and loaded into every replica, because a thousand joins would take
  * most of the time.  Everything after that happens through node_step().  Dials follow net/dial.c:
- * a handshake takes two round trips, and the delay after a failure doubles.
+ * a handshake takes two round trips, and the delay after a failure doubles.  A circuit has twice
+ * the delay and the bytes of a direct session, and hole punching always fails.
  */
 #include "crowd.h"
 #include "base/hash.h"
+#include "base/map.h"
 #include "base/room.h"
 #include "replica/members/seats.h"
 #include "replica/node_impl.h"
+#include "replica/transfer/mapping.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -21,6 +24,7 @@
 #define RETRY_MIN_USEC (CROWD_SECOND / 2)
 #define RETRY_MAX_USEC (60 * CROWD_SECOND)
 #define DEAD_USEC (45 * CROWD_SECOND)
+#define RELAYS_MAX 3 /* that are asked for one circuit */
 #define CHUNK_BYTES 4096
 
 #define MUST(call)                                                                                 \
@@ -41,6 +45,8 @@ struct member {
 struct link { /* from one member to another */
 	uint32_t session; /* in which the first member believes; 0: none */
 	uint32_t dial; /* the number of the timer that may dial; 0: the member is not dialled */
+	uint16_t relay; /* of a session in a circuit */
+	bool is_relayed, is_accepted;
 };
 
 struct timer {
@@ -56,6 +62,7 @@ struct timer {
 struct crowd {
 	struct crowd_config config;
 	struct member *members;
+	struct map *numbers_by_device;
 	struct link *links;
 	struct timer *heap;
 	uint32_t timers, heap_room;
@@ -131,8 +138,10 @@ static void transmit(struct crowd *c, uint32_t from, uint64_t peer, struct wr *t
 
 	t.bytes = wr_take(take, &t.len);
 	assert(t.bytes);
-	count(c, t.bytes[0], FRAME_BYTES + t.len);
-	schedule(c, CROWD_HOP_USEC, t);
+	const unsigned hops = link_of(c, from, t.member)->is_relayed ? 2 : 1;
+
+	count(c, t.bytes[0], hops * (FRAME_BYTES + t.len));
+	schedule(c, hops * CROWD_HOP_USEC, t);
 }
 
 static void send_message(struct crowd *c, uint32_t from, const struct action *a)
@@ -184,11 +193,12 @@ static void dial(struct crowd *c, uint32_t from, uint32_t to, uint64_t delay)
 
 static void keep(struct crowd *c, uint32_t from, const struct action *a)
 {
-	uint32_t to = 0;
+	struct bytes number;
+	const bool is_member = map_get(c->numbers_by_device, BYTES_OF(a->keep.device.b), &number);
 
-	while (memcmp(&c->members[to].config.device.pub, &a->keep.device, sizeof(a->keep.device)) !=
-	       0)
-		to++;
+	assert(is_member);
+	const uint32_t to = bytes_get_u32(number.at);
+
 	if (!a->keep.addr[0])
 		link_of(c, from, to)->dial = 0;
 	else if (!link_of(c, from, to)->dial)
@@ -267,7 +277,8 @@ static struct bundle *open_bundle(const struct member *m, struct bytes raw)
 	b->raw_len = raw.len;
 	MUST(bundle_decode((struct bytes){b->raw, raw.len}, &b->head));
 	bundle_hash(raw, &b->hash);
-	MUST(node_keys_of(m->node, b->head.epoch, &keys));
+	if (node_keys_of(m->node, b->head.epoch, &keys)) /* a helper */
+		return b;
 	b->plain = malloc(b->head.body.len);
 	assert(b->plain);
 	MUST(seal_open(b->head.body, &keys, &m->config.folder, SEAL_BUNDLE, b->plain, &info));
@@ -298,6 +309,9 @@ static void make_event(const struct member *to, const struct wire_message *m, st
 		ev->kind = m->type == WIRE_ACK ? EV_ACK : EV_CLOCK;
 	} else if (m->type == WIRE_ROSTER || m->type == WIRE_HEADS) {
 		ev->kind = m->type == WIRE_ROSTER ? EV_ROSTER : EV_HEADS;
+	} else if (m->type == WIRE_LIST_ASK || m->type == WIRE_LIST || m->type == WIRE_COLLECT) {
+		ev->kind = EV_BLOCK_LIST;
+		ev->block_list = m;
 	} else if (m->type >= WIRE_CARDS && m->type <= WIRE_CARD_INDEX) {
 		ev->kind = EV_CARDS;
 	} else {
@@ -309,6 +323,11 @@ static void make_event(const struct member *to, const struct wire_message *m, st
 static bool is_old(const struct crowd *c, uint32_t member)
 {
 	return c->config.is_old && c->config.is_old(member);
+}
+
+static bool is_helper(const struct crowd *c, uint32_t member)
+{
+	return c->config.is_helper && c->config.is_helper(member);
 }
 
 static void deliver(struct crowd *c, const struct timer *t)
@@ -325,6 +344,20 @@ static void deliver(struct crowd *c, const struct timer *t)
 	(void)crowd_step(c, t->member, &ev); /* a session that was just dropped refuses messages */
 }
 
+/* A circuit ends with the session between its relay and either of its ends. */
+static void end_circuits(struct crowd *c, uint32_t member, uint32_t relay)
+{
+	for (uint32_t other = 0; other < c->config.members; other++) {
+		const struct link *link = link_of(c, member, other);
+
+		if (!link->session || !link->is_relayed || link->relay != relay)
+			continue;
+		end_later(c, member, other, 0);
+		if (link_of(c, other, member)->session == link->session)
+			end_later(c, other, member, CROWD_HOP_USEC);
+	}
+}
+
 static void end_session(struct crowd *c, uint32_t member, uint32_t other)
 {
 	struct link *link = link_of(c, member, other);
@@ -333,18 +366,24 @@ static void end_session(struct crowd *c, uint32_t member, uint32_t other)
 	if (!link->session)
 		return;
 	link->session = 0;
+	if (c->config.has_circuits)
+		end_circuits(c, member, other);
 	if (link->dial)
 		dial(c, member, other, RETRY_MIN_USEC);
 	MUST(crowd_step(c, member, &ev));
 }
 
-static void begin_session(struct crowd *c, uint32_t member, uint32_t other, uint32_t session)
+static void begin_session(struct crowd *c, uint32_t member, uint32_t other, struct link new)
 {
-	struct event ev = {.kind = EV_UP, .peer = peer_number(session, other)};
+	struct event ev = {.kind = EV_UP, .peer = peer_number(new.session, other)};
 
 	end_session(c, member, other);
-	link_of(c, member, other)->session = session;
+	new.dial = link_of(c, member, other)->dial;
+	*link_of(c, member, other) = new;
 	ev.up.device = c->members[other].config.device.pub;
+	ev.up.accepted = new.is_accepted;
+	ev.up.indirect = new.is_relayed;
+	ev.up.relay = c->members[new.relay].config.device.pub;
 	MUST(crowd_step(c, member, &ev));
 	if (is_old(c, member) || is_old(c, other))
 		return;
@@ -359,21 +398,48 @@ static bool may_connect(const struct crowd *c, uint32_t from, uint32_t to)
 	       (!c->config.may_connect || c->config.may_connect(from, to));
 }
 
+static bool is_direct(const struct crowd *c, uint32_t from, uint32_t to)
+{
+	const struct link *link = link_of(c, from, to);
+
+	return link->session && !link->is_relayed && c->members[from].online &&
+	       c->members[to].online;
+}
+
+/* Ask the first few members that the caller has dialled, helpers first. */
+static bool find_circuit(const struct crowd *c, uint32_t from, uint32_t to, struct link *ret)
+{
+	unsigned asked = 0;
+
+	for (int helpers = 1; helpers >= 0 && c->config.has_circuits; helpers--) {
+		for (uint32_t relay = 0; relay < c->config.members; relay++) {
+			if (!is_direct(c, from, relay) || link_of(c, from, relay)->is_accepted ||
+			    is_helper(c, relay) != helpers || asked++ >= RELAYS_MAX ||
+			    !is_direct(c, to, relay))
+				continue;
+			*ret = (struct link){.relay = (uint16_t)relay, .is_relayed = true};
+			return true;
+		}
+	}
+	return false;
+}
+
 static void on_dial(struct crowd *c, const struct timer *t)
 {
 	const struct link *link = link_of(c, t->member, t->other);
+	struct link new = {.is_relayed = false};
 
 	if (link->dial != t->number || link->session)
 		return;
-	if (!may_connect(c, t->member, t->other)) {
+	if (!may_connect(c, t->member, t->other) && !find_circuit(c, t->member, t->other, &new)) {
 		dial(c, t->member, t->other, t->value);
 		return;
 	}
-	const uint32_t session = ++c->numbers;
-
+	new.session = ++c->numbers;
 	count(c, 0, HANDSHAKE_BYTES);
-	begin_session(c, t->member, t->other, session);
-	begin_session(c, t->other, t->member, session);
+	begin_session(c, t->member, t->other, new);
+	new.is_accepted = true;
+	begin_session(c, t->other, t->member, new);
 }
 
 static void fire(struct crowd *c, struct timer *t)
@@ -440,20 +506,23 @@ void crowd_apply_network(struct crowd *c)
 
 /* ---- the beginning ---- */
 
-static void add_record(struct crowd *c, struct bytes record)
-{
-	bool fresh;
-
-	for (uint32_t k = 0; k < c->config.members; k++)
-		MUST(roster_add(c->members[k].node->roster, record, &fresh));
-}
-
+/* Add a record by any member to the admin's roster. */
 static void write_record(struct crowd *c, uint32_t author, const struct member_record *m)
 {
+	struct roster *roster = c->members[0].node->roster;
+	struct member_record full = *m;
 	struct wr record = {0};
+	struct bytes last;
+	bool fresh = roster_record(roster, roster_records(roster) - 1, &last);
 
-	MUST(roster_write(c->members[author].node->roster, m, WALL_MS, &record));
-	add_record(c, wr_view(&record));
+	assert(fresh);
+	full.folder = c->members[0].config.folder;
+	full.author = c->members[author].config.device.pub;
+	full.wall_ms = WALL_MS;
+	full.parents_count = 1;
+	hash_blake(last, &full.parents[0]);
+	member_encode(&record, &full, &c->members[author].config.device);
+	MUST(roster_add(roster, wr_view(&record), &fresh));
 	wr_fini(&record);
 }
 
@@ -462,14 +531,15 @@ static void admit(struct crowd *c, uint32_t member)
 	const struct node_config *config = &c->members[member].config;
 	struct member_record m = {.kind = MEMBER_ADD,
 				  .subject = config->device.pub,
-				  .role = ROLE_WRITER,
+				  .role = is_helper(c, member) ? ROLE_HELPER : ROLE_WRITER,
 				  .name = bytes_text(config->device_name)};
 	uint8_t key[KEY_LEN];
 	struct wr box = {0};
 	const bool has_key = roster_key(c->members[0].node->roster, ROSTER_FIRST_EPOCH, key);
 
 	assert(has_key);
-	MUST(seats_key_box(ROSTER_FIRST_EPOCH, key, &m.subject, config->seed, &box));
+	if (m.role != ROLE_HELPER)
+		MUST(seats_key_box(ROSTER_FIRST_EPOCH, key, &m.subject, config->seed, &box));
 	m.box = wr_view(&box);
 	write_record(c, 0, &m);
 	wr_fini(&box);
@@ -477,9 +547,13 @@ static void admit(struct crowd *c, uint32_t member)
 
 static void write_roster(struct crowd *c, struct bytes founding)
 {
+	struct roster *roster = c->members[0].node->roster;
+	struct bytes record;
+	bool fresh;
+
 	for (struct rd r = rd_of(founding); rd_left(&r);) {
 		(void)rd_u8(&r);
-		add_record(c, rd_bytes(&r, rd_u32(&r)));
+		MUST(roster_add(roster, rd_bytes(&r, rd_u32(&r)), &fresh));
 	}
 	for (uint32_t k = 0; k < c->config.members; k++) {
 		const struct member_record address = {.kind = MEMBER_ADDR,
@@ -490,6 +564,9 @@ static void write_roster(struct crowd *c, struct bytes founding)
 			admit(c, k);
 		write_record(c, k, &address);
 	}
+	for (uint32_t k = 1; k < c->config.members; k++)
+		for (uint32_t number = 0; roster_record(roster, number, &record); number++)
+			MUST(roster_add(c->members[k].node->roster, record, &fresh));
 }
 
 struct crowd *crowd_new(const struct crowd_config *config)
@@ -501,13 +578,19 @@ struct crowd *crowd_new(const struct crowd_config *config)
 	*c = (struct crowd){.config = *config, .now = CROWD_SECOND};
 	c->members = calloc(config->members, sizeof(*c->members));
 	c->links = calloc((size_t)config->members * config->members, sizeof(*c->links));
-	assert(c->members && c->links);
+	c->numbers_by_device = map_new();
+	assert(c->members && c->links && c->numbers_by_device);
 	for (uint32_t k = 0; k < config->members; k++) {
 		struct member *m = &c->members[k];
 
 		*m = (struct member){.kv = kv_new_map(), .online = true, .tick_usec = UINT64_MAX};
 		bytes_put_u32(m->config.seed, k + 1);
 		sign_pair_init(&m->config.device, m->config.seed);
+		uint8_t number[sizeof(k)];
+
+		bytes_put_u32(number, k);
+		MUST(map_put(c->numbers_by_device, BYTES_OF(m->config.device.pub.b),
+			     BYTES_OF(number)));
 		(void)snprintf(m->config.device_name, sizeof(m->config.device_name), "d%u", k);
 		m->config.read_timeout_ms = 20000;
 		if (!k)
@@ -536,6 +619,7 @@ void crowd_free(struct crowd *c)
 		free(c->heap[k].bytes);
 	wr_fini(&c->chunk);
 	free(c->heap);
+	map_free(c->numbers_by_device);
 	free(c->links);
 	free(c->members);
 	free(c);
@@ -589,6 +673,14 @@ bool crowd_has(const struct crowd *c, uint32_t member, const char *name)
 	struct shown entry;
 
 	return !node_lookup(c->members[member].node, INODE_ROOT, bytes_text(name), &entry);
+}
+
+bool crowd_has_chunk(const struct crowd *c, uint32_t member)
+{
+	struct hash name;
+
+	hash_blake(wr_view(&c->chunk), &name);
+	return mapping_has(c->members[member].kv, &name) == ERR_OK;
 }
 
 enum err crowd_read(struct crowd *c, uint32_t member, const char *name)

@@ -22,11 +22,15 @@ struct crowd_traffic { /* since the start, by message type; type 0 stands for ha
 };
 
 struct crowd_config {
-	uint32_t members; /* member 0 is the admin, and all others are writers */
+	uint32_t members; /* member 0 is the admin, and all others are writers or helpers */
 	/* Optional: return true if a member behaves as the first release. */
 	bool (*is_old)(uint32_t member);
 	/* Optional: return true if the network lets two members connect. */
 	bool (*may_connect)(uint32_t from, uint32_t to);
+	/* Optional: return true if a member is a helper. */
+	bool (*is_helper)(uint32_t member);
+	/* A member that cannot be dialled is called through a relay, as net/circuit.c does. */
+	bool has_circuits;
 	/* Optional: called when a name appears in a member's root directory. */
 	void (*on_name)(uint32_t member, struct bytes name, uint64_t now);
 };
@@ -58,6 +62,9 @@ void crowd_write(struct crowd *c, uint32_t member, const char *name);
 void crowd_write_chunk(struct crowd *c, uint32_t member, const char *name, uint32_t holder);
 
 bool crowd_has(const struct crowd *c, uint32_t member, const char *name);
+
+/* Return true if a member stores the chunk of the last crowd_write_chunk(). */
+bool crowd_has_chunk(const struct crowd *c, uint32_t member);
 
 /* Read the start of a file, and let time pass until the read is over.  Returns its result. */
 enum err crowd_read(struct crowd *c, uint32_t member, const char *name);

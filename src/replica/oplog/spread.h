@@ -81,6 +81,8 @@ struct peer {
 	struct device_id device;
 	uint32_t clock_told; /* struct node_clock: the version that it was sent */
 	uint64_t ack_t; /* of the last acknowledgement of its own that it sent: node_clock.c */
+	bool accepted, indirect; /* as in EV_UP */
+	struct device_id relay;
 	bool joining; /* it asks to join: nothing is told */
 	bool we_join; /* it is asked to let us in */
 	uint32_t features; /* codec/features.h; 0 until EV_FEATURES */

@@ -323,6 +323,9 @@ struct event {
 		struct {
 			struct device_id device;
 			bool far; /* not on the local network */
+			bool accepted; /* a member has dialled this device */
+			bool indirect; /* the session began in a circuit through relay */
+			struct device_id relay;
 			bool joining; /* it is not in the roster and asks to join */
 			bool we_join; /* we are not in the roster yet and ask */
 			uint8_t hash[64]; /* the session's */

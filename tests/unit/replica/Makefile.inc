@@ -85,6 +85,7 @@ UNIT_TESTS += \
 	tests/unit/replica/test_load \
 	tests/unit/replica/test_neighbours \
 	tests/unit/replica/test_node \
+	tests/unit/replica/test_team \
 	tests/unit/replica/test_thin \
 	tests/unit/replica/test_tidy \
 	tests/unit/replica/test_write_state
