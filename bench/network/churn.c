@@ -8,7 +8,7 @@
  * the members leave each minute, half of them silently, and each returns a minute later.  Every
  * second, one of the writers creates a tiny file.  The measurement starts after a minute of this.
  * A change's delay is that of the last member that was online from the change until it arrived.
- * 1,000 members need over 6 GB of memory and several minutes.
+ * Each replica holds the whole roster, so 1,000 members need 7 GB of memory and about four minutes.
  */
 #include "crowd.h"
 #include "figure.h"
@@ -120,10 +120,14 @@ static void measure(uint32_t members, uint32_t writers, uint32_t seconds)
 	const uint8_t seed[32] = {1};
 	struct crowd_traffic before = {.total = 0};
 	struct rng rng;
-	char name[16];
+	char name[24];
 
 	memset(&run, 0, sizeof(run));
 	rng_init(&rng, seed);
+	for (uint32_t k = 0; k < MIN(writers, members); k++) { /* vectors have their full size */
+		(void)snprintf(name, sizeof(name), "first-%u", k);
+		crowd_write(c, k, name);
+	}
 	crowd_run(c, DRAIN * CROWD_SECOND);
 	for (uint32_t second = 0; second < MINUTE + seconds; second++) {
 		if (second == MINUTE)

@@ -21,6 +21,8 @@
 
 #define ACK_VERSION 1
 #define ACK_PROMISE 2 /* as that: it has one */
+#define ACK_SHORT 'S' /* the first byte of the short form: then device, t and signature */
+#define DEVICE_AT (4 + 1 + 32)
 
 static const uint8_t magic[4] = {'P', 'F', 'S', 'A'};
 
@@ -127,13 +129,8 @@ static void less_encode(struct wr *w, const struct ack *a)
 	}
 }
 
-void ack_encode(struct wr *w, const struct ack *a, const struct sign_pair *by)
+static void body_encode(struct wr *w, const struct ack *a)
 {
-	size_t start = w->len;
-	uint8_t sig[SIG_LEN];
-
-	assert(memcmp(&a->device, &by->pub, sizeof(a->device)) == 0);
-	assert(vector_covers(a->held, a->acked));
 	wr_raw(w, magic, sizeof(magic));
 	wr_u8(w, a->promise.through ? ACK_PROMISE : ACK_VERSION);
 	wr_raw(w, a->folder.b, sizeof(a->folder.b));
@@ -147,6 +144,16 @@ void ack_encode(struct wr *w, const struct ack *a, const struct sign_pair *by)
 	}
 	vector_encode(w, a->held);
 	less_encode(w, a);
+}
+
+void ack_encode(struct wr *w, const struct ack *a, const struct sign_pair *by)
+{
+	size_t start = w->len;
+	uint8_t sig[SIG_LEN];
+
+	assert(memcmp(&a->device, &by->pub, sizeof(a->device)) == 0);
+	assert(vector_covers(a->held, a->acked));
+	body_encode(w, a);
 	if (w->bad)
 		return;
 	sign_make(by, (struct bytes){w->at + start, w->len - start}, sig);
@@ -232,4 +239,62 @@ bool ack_verify(struct bytes whole, const struct ack *a)
 		return false;
 	return sign_ok(&a->device, (struct bytes){whole.at, whole.len - SIG_LEN},
 		       whole.at + whole.len - SIG_LEN);
+}
+
+/* ---- the short form ---- */
+
+void ack_expand(struct wr *w, const struct ack_short *a, const struct ack_context *context)
+{
+	struct ack whole = {.folder = *context->folder,
+			    .device = a->device,
+			    .t = a->t,
+			    .roster = *context->roster,
+			    .held = vector_ref(context->held),
+			    .acked = vector_ref(context->held)};
+
+	body_encode(w, &whole);
+	wr_raw(w, a->sig, SIG_LEN);
+	ack_fini(&whole);
+}
+
+bool ack_abridge(struct wr *w, struct bytes whole, const struct ack_context *context)
+{
+	struct ack_short a;
+	struct wr again = {0};
+
+	assert(whole.len >= ACK_HEAD_BYTES + SIG_LEN);
+	memcpy(a.device.b, whole.at + DEVICE_AT, sizeof(a.device.b));
+	a.t = bytes_get_u64(whole.at + DEVICE_AT + sizeof(a.device.b));
+	memcpy(a.sig, whole.at + whole.len - SIG_LEN, SIG_LEN);
+	ack_expand(&again, &a, context);
+	const bool fits = !again.bad && bytes_equal(wr_view(&again), whole);
+
+	wr_fini(&again);
+	if (!fits)
+		return false;
+	wr_u8(w, ACK_SHORT);
+	wr_raw(w, a.device.b, sizeof(a.device.b));
+	wr_u64(w, a.t);
+	wr_raw(w, a.sig, SIG_LEN);
+	return !w->bad;
+}
+
+bool ack_decode_short(struct bytes from, struct ack_short *ret)
+{
+	struct rd r = rd_of(from);
+
+	if (from.len != ACK_SHORT_BYTES || rd_u8(&r) != ACK_SHORT)
+		return false;
+	rd_copy(&r, ret->device.b, sizeof(ret->device.b));
+	ret->t = rd_u64(&r);
+	rd_copy(&r, ret->sig, SIG_LEN);
+	return true;
+}
+
+bool ack_author(struct bytes from, struct device_id *ret)
+{
+	if (from.len < ACK_SHORT_BYTES)
+		return false;
+	memcpy(ret->b, from.at + (from.at[0] == ACK_SHORT ? 1 : DEVICE_AT), sizeof(ret->b));
+	return true;
 }

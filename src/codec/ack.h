@@ -90,4 +90,35 @@ enum err ack_decode(struct bytes from, struct ack *ret) MUST_USE;
 bool ack_verify(struct bytes whole, const struct ack *a);
 void ack_fini(struct ack *a); /* drops its vectors */
 
+/*
+ * The short form of an acknowledgement without a promise and without exceptions leaves out the
+ * fields of a context.  The signature is that of the whole form, which the receiver rebuilds.
+ */
+#define ACK_SHORT_BYTES (1 + 32 + 8 + SIG_LEN)
+
+struct ack_short {
+	struct device_id device;
+	uint64_t t;
+	uint8_t sig[SIG_LEN];
+};
+
+struct ack_context { /* all borrowed */
+	const struct folder_id *folder;
+	const struct hash *roster;
+	const struct vector *held; /* NULL: empty */
+};
+
+/* Append the short form of a valid acknowledgement.  Returns false if the context cannot restore
+ * it, or if there is no memory. */
+bool ack_abridge(struct wr *w, struct bytes whole, const struct ack_context *context);
+
+/* Returns false unless the bytes are a short form. */
+bool ack_decode_short(struct bytes from, struct ack_short *ret);
+
+/* Append the whole form.  Its signature is valid only if the context is the right one. */
+void ack_expand(struct wr *w, const struct ack_short *a, const struct ack_context *context);
+
+/* Find the author of either form, without checking the rest.  Returns false if it is too short. */
+bool ack_author(struct bytes from, struct device_id *ret);
+
 #endif

@@ -400,6 +400,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 
 	if (m->type == WIRE_DATA)
 		b.bytes = unasked(h, session);
+	else if (m->type == WIRE_ACK && m->ack.len == ACK_SHORT_BYTES) /* two vectors are tried */
+		b.requests += 2 * CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_BUNDLE || m->type == WIRE_ACK || m->type == WIRE_KEEP_PROMISE)
 		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_ROSTER) /* a record that is new is verified once */

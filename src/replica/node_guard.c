@@ -407,13 +407,10 @@ static enum err report_holder(struct node *n, const struct device_id *member)
 static enum err report_ack(struct node *n, struct bytes message)
 {
 	struct wire_message m;
-	struct ack ack;
+	struct device_id member;
 
-	if (wire_decode(message, &m) || m.type != WIRE_ACK || ack_decode(m.ack, &ack))
+	if (wire_decode(message, &m) || m.type != WIRE_ACK || !ack_author(m.ack, &member))
 		return ERR_OK;
-	const struct device_id member = ack.device;
-
-	ack_fini(&ack);
 	return report_holder(n, &member);
 }
 

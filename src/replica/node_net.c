@@ -472,7 +472,7 @@ enum err node_net_on_gossip(struct node *n, struct event *ev)
 		return ERR_OK;
 	case WIRE_CONTACTS:
 		if (m->gossip.flags & GOSSIP_CONTACTS_GONE)
-			stable_stir(n->stable, &n->step, true);
+			stable_contacts_lost(n->stable, &n->step, p);
 		return spread_on_contacts(n->spread, &n->step, p, &m->gossip);
 	default:
 		return stable_on_index(n->stable, &n->step, p, &m->gossip);

@@ -12,6 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	recode_alike(recode_member, b);
 	recode_alike(recode_keys, b);
 	recode_alike(recode_ack, b);
+	recode_alike(recode_short_ack, b);
 	recode_alike(recode_card, b);
 	return 0;
 }

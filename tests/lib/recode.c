@@ -237,6 +237,21 @@ enum err recode_ack(struct bytes from, struct wr *w)
 	return ERR_OK;
 }
 
+enum err recode_short_ack(struct bytes from, struct wr *w)
+{
+	const struct ack_context context = {&(struct folder_id){{1}}, &(struct hash){{2}}, NULL};
+	struct wr whole = {0};
+	struct ack_short a;
+
+	if (!ack_decode_short(from, &a))
+		return ERR_MALFORMED;
+	ack_expand(&whole, &a, &context);
+	const bool fits = ack_abridge(w, wr_view(&whole), &context);
+
+	wr_fini(&whole);
+	return fits ? ERR_OK : ERR_INVAL;
+}
+
 void recode_alike(enum err (*recode)(struct bytes from, struct wr *w), struct bytes b)
 {
 	struct wr w = {0};

@@ -24,6 +24,7 @@ enum err recode_bundle(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_body(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_member(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_card(struct bytes from, struct wr *w) MUST_USE;
+enum err recode_short_ack(struct bytes from, struct wr *w);
 enum err recode_ack(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_keys(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_journal(struct bytes from, struct wr *w) MUST_USE; /* nothing behind the frame */

@@ -439,6 +439,23 @@ static void make_ack(struct wr *w)
 	ack_fini(&a);
 }
 
+static void make_short_ack(struct wr *w)
+{
+	static const struct where at[] = {{0x0102030405060708, 3}, {0x1122334455667788, 12}};
+	struct ack a = {.t = SAMPLE_T, .held = vector_new(at, 2), .acked = vector_new(at, 2)};
+	struct wr whole = {0};
+	struct sign_pair p;
+
+	sample_device(&p, 1);
+	sample_folder(&a.folder);
+	a.device = p.pub;
+	memset(a.roster.b, 0x44, HASH_LEN);
+	ack_encode(&whole, &a, &p);
+	(void)ack_abridge(w, wr_view(&whole), &(struct ack_context){&a.folder, &a.roster, a.held});
+	wr_fini(&whole);
+	ack_fini(&a);
+}
+
 static void put_beacon(struct wr *w, const struct beacon *b)
 {
 	uint8_t nonce[SEAL_NONCE], bytes[BEACON_LEN];
@@ -491,6 +508,7 @@ const struct sample samples[] = {
 	{"member-keys", make_keys, recode_keys},
 	{"card", make_card, recode_card},
 	{"ack", make_ack, recode_ack},
+	{"ack-short", make_short_ack, recode_short_ack},
 	{"beacon", make_beacon, recode_beacon},
 	{"journal-frame", make_journal, recode_journal},
 	{"pack-piece", make_pack, recode_pack},

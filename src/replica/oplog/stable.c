@@ -21,8 +21,8 @@
  * never come: a device can leave before it has sent them.  They are given up once all members know
  * of the departure and hold the same bundles, because a former member cannot connect.
  *
- * I1  one entry per device; entries are never moved, so that their numbers are good for `relays`
- * I2  known is what an acknowledgement that counted said last
+ * I1  one entry per device; entries are never reordered, so that their numbers are good for
+ * `waiting` I2  known is what an acknowledgement that counted said last
  */
 #include "replica/oplog/stable.h"
 #include "base/map.h"
@@ -36,38 +36,24 @@
 struct said { /* by one device */
 	struct device_id device;
 	const struct vector *known; /* I2; owned */
-	uint8_t *raw; /* the latest; owned */
-	size_t len;
-	uint64_t t, came_usec; /* of the latest; came: when it may be passed on at the earliest */
-	uint64_t requested_usec; /* a later one was requested, and may come until then */
+	uint64_t t; /* of the latest */
 	struct ack_promise promise; /* of the latest; owned */
 	struct hash roster; /* of the latest */
 	struct ack oldest, latest; /* that do not count yet; held NULL: none */
 	const struct vector *counted_held; /* of the last one that counted; owned */
 	struct hash counted_roster;
 };
-struct relay { /* of one entry in one session; the numbers are values of t */
-	uint64_t told; /* the peer has it, or was sent it */
-	uint64_t announced; /* to the peer */
-	uint64_t offered; /* by the peer, and not requested from it yet */
-	bool differed; /* the checksums did at the start, so it is announced in any case */
-	bool wanted; /* by the peer */
-};
-struct talk { /* what a session has been told */
-	uint64_t session;
-	struct relay *relays; /* for each entry; owned */
-	uint32_t count;
-	bool sent_sums, has_sums;
-};
 struct stable {
 	struct stable_config c;
 	struct said *said;
 	uint32_t count, room;
 	struct map *by_device; /* -> the number of its entry */
-	struct talk talks[NODE_PEERS_MAX];
-	uint32_t talks_count;
+	uint32_t *waiting; /* the numbers of the entries that have an `oldest` */
+	uint32_t waiting_count, waiting_room;
+	struct ack_gossip *gossip;
 	uint64_t due, said_usec; /* said: when this device did last */
 	uint64_t turn_usec; /* in a large folder: when it will next; 0: not planned */
+	uint64_t routine_usec; /* its last planned turn; 0: none since the start */
 	bool spoke; /* it did since the start */
 	bool flushes_blocks; /* stable_flush_blocks() */
 	bool hurried; /* stable_hurry() */
@@ -87,9 +73,11 @@ struct stable *stable_new(const struct stable_config *c)
 	st->c = *c;
 	st->due = UINT64_MAX;
 	st->by_device = map_new();
-	if (st->by_device)
+	st->gossip = ack_gossip_new(&(struct ack_gossip_config){c->log, c->roster, c->spread,
+								&st->c.folder, &c->device->pub});
+	if (st->by_device && st->gossip)
 		return st;
-	free(st);
+	stable_free(st);
 	return NULL;
 }
 
@@ -103,10 +91,9 @@ void stable_free(struct stable *st)
 		vector_unref(st->said[k].promise.through);
 		ack_fini(&st->said[k].oldest);
 		ack_fini(&st->said[k].latest);
-		free(st->said[k].raw);
 	}
-	for (uint32_t k = 0; k < st->talks_count; k++)
-		free(st->talks[k].relays);
+	ack_gossip_free(st->gossip);
+	free(st->waiting);
 	map_free(st->by_device);
 	vector_unref(st->promise.through);
 	free(st->said);
@@ -206,25 +193,25 @@ static enum err store(struct stable *st, const struct said *s)
 	step_key_u8(&k, STATE_ACK);
 	step_key_raw(&k, s->device.b, sizeof(s->device.b));
 	vector_encode(&w, s->known);
-	wr_raw(&w, s->raw, s->len);
+	wr_bytes(&w, ack_gossip_latest(st->gossip, &s->device));
 	enum err e = w.bad ? fail(ERR_NOMEM) : kv_put(st->c.kv, step_key_view(&k), wr_view(&w));
 	wr_fini(&w);
 	return e;
 }
 
 /* It becomes the one to pass on, and one that may come to count. */
-static enum err keep(struct stable *st, struct said *s, struct bytes raw, struct ack *take)
+static enum err keep(struct stable *st, struct said *s, struct bytes raw, struct ack *take,
+		     uint64_t came_usec)
 {
-	uint8_t *copy = malloc(raw.len);
+	uint32_t *waiting =
+		room_for_one(st->waiting, st->waiting_count, &st->waiting_room, sizeof(*waiting));
 
-	if (!copy) {
+	if (waiting)
+		st->waiting = waiting;
+	if (!waiting || ack_gossip_put(st->gossip, take, raw, came_usec)) {
 		ack_fini(take);
 		return fail(ERR_NOMEM);
 	}
-	memcpy(copy, raw.at, raw.len);
-	free(s->raw);
-	s->raw = copy;
-	s->len = raw.len;
 	s->t = take->t;
 	s->roster = take->roster;
 	st->withdrawals += ack_withdraws(&take->promise, &s->promise);
@@ -234,6 +221,8 @@ static enum err keep(struct stable *st, struct said *s, struct bytes raw, struct
 		s->latest = *take;
 		return ERR_OK;
 	}
+	if (!s->oldest.held)
+		st->waiting[st->waiting_count++] = (uint32_t)(s - st->said);
 	struct ack *to = s->oldest.held ? &s->latest : &s->oldest;
 	ack_fini(to);
 	*to = *take;
@@ -262,7 +251,7 @@ static enum err load(void *arg, struct bytes key, struct bytes value)
 	s->known = known;
 	if (is_self(st, &d))
 		promise_set(&st->promise, &a.promise);
-	return keep(st, s, raw, &a);
+	return keep(st, s, raw, &a, 0);
 }
 
 enum err stable_load(struct stable *st)
@@ -275,61 +264,8 @@ enum err stable_load(struct stable *st)
 
 /* ---- heard ---- */
 
-static struct talk *talk_of(struct stable *st, uint64_t session)
-{
-	for (uint32_t k = 0; k < st->talks_count; k++)
-		if (st->talks[k].session == session)
-			return &st->talks[k];
-	return NULL;
-}
-
-static void drop_talks(struct stable *st)
-{
-	for (uint32_t k = 0; k < st->talks_count;) {
-		if (spread_find(st->c.spread, st->talks[k].session)) {
-			k++;
-			continue;
-		}
-		free(st->talks[k].relays);
-		st->talks[k] = st->talks[--st->talks_count];
-	}
-}
-
-/* Return the state of a session, with a relay for every entry, or NULL without memory. */
-static struct talk *talk_with(struct stable *st, const struct peer *p)
-{
-	struct talk *t = talk_of(st, p->session);
-
-	if (!t) {
-		drop_talks(st);
-		t = &st->talks[st->talks_count++]; /* as many as spread has peers */
-		*t = (struct talk){.session = p->session};
-	}
-	if (t->count >= st->count)
-		return t;
-	struct relay *relays = realloc(t->relays, st->room * sizeof(*relays));
-	if (!relays)
-		return NULL;
-	memset(relays + t->count, 0, (st->room - t->count) * sizeof(*relays));
-	t->relays = relays;
-	t->count = st->room;
-	return t;
-}
-
-/* Note that a peer has an entry's acknowledgement with that clock. */
-static enum err told(struct stable *st, const struct peer *p, const struct said *s, uint64_t at)
-{
-	struct talk *t = talk_with(st, p);
-
-	if (!t)
-		return fail(ERR_NOMEM);
-	struct relay *r = &t->relays[s - st->said];
-	r->told = MAX(r->told, at);
-	return ERR_OK;
-}
-
-enum err stable_take(struct stable *st, const struct step *s, const struct peer *from,
-		     struct bytes raw)
+static enum err take_whole(struct stable *st, const struct step *s, const struct peer *from,
+			   struct bytes raw)
 {
 	struct ack a;
 	enum err e = ack_decode(raw, &a);
@@ -337,13 +273,12 @@ enum err stable_take(struct stable *st, const struct step *s, const struct peer 
 	if (e)
 		return e;
 	struct said *old = find(st, &a.device);
-	struct talk *t = talk_of(st, from->session);
 	bool mine = is_self(st, &a.device);
-	bool same = old && bytes_equal(raw, (struct bytes){old->raw, old->len});
+	bool same = old && bytes_equal(raw, ack_gossip_latest(st->gossip, &a.device));
 	bool stale = same || (old && (mine ? old->t > a.t : old->t >= a.t));
 	/* What differs from ours and is no later goes back: its author has lost what it said. */
-	if (old && t && (same || a.t < old->t))
-		e = told(st, from, old, a.t);
+	if (old && (same || a.t < old->t))
+		e = ack_gossip_peer_has(st->gossip, from, &a.device, a.t);
 	if (!same)
 		st->due = MIN(st->due, s->now);
 	if (memcmp(&a.folder, &st->c.folder, sizeof(a.folder)) != 0)
@@ -368,86 +303,69 @@ enum err stable_take(struct stable *st, const struct step *s, const struct peer 
 		return fail(ERR_NOMEM);
 	}
 	uint64_t at = a.t;
-	e = keep(st, old, raw, &a);
-	old->came_usec = s->now;
-	old->requested_usec = 0;
-	if (!e && t)
-		e = told(st, from, old, at);
+	e = keep(st, old, raw, &a, s->now);
+	if (!e)
+		e = ack_gossip_peer_has(st->gossip, from, &old->device, at);
 	return e ? e : store(st, old);
 }
 
-/* ---- indexes of acknowledgements ---- */
-
-/* Return the entry of the member with that gossip_id(), which may be a new one, or NULL. */
-static struct said *entry_by_id(struct stable *st, uint64_t id)
+/*
+ * Expand a short form with the sender's vector or, if that has moved on or lags, with this
+ * device's.  The signature shows whether a vector was the right one.
+ */
+static enum err take_short(struct stable *st, const struct step *s, const struct peer *from,
+			   const struct ack_short *a)
 {
-	uint8_t prefix[sizeof(id)];
-	struct bytes key, number;
+	const struct said *old = find(st, &a->device);
+	struct hash roster;
+	struct wr w = {0};
+	enum err e = ERR_FORGED;
 
-	bytes_put_u64(prefix, id);
-	if (map_next(st->by_device, BYTES_OF(prefix), false, &key, &number) &&
-	    bytes_prefix(key, BYTES_OF(prefix)))
-		return &st->said[bytes_get_u32(number.at)];
-	for (uint32_t k = 0; k < roster_count(st->c.roster); k++) {
-		const struct roster_member *m = roster_at(st->c.roster, k);
+	if (is_self(st, &a->device) || roster_role(st->c.roster, &a->device) == ROLE_NONE)
+		return ERR_OK;
+	if (old && old->t >= a->t) {
+		const struct bytes raw = ack_gossip_latest(st->gossip, &a->device);
 
-		if (gossip_id(&m->device) == id && m->role != ROLE_NONE && !is_self(st, &m->device))
-			return entry(st, &m->device);
+		if (old->t > a->t || memcmp(raw.at + raw.len - SIG_LEN, a->sig, SIG_LEN) == 0)
+			return ack_gossip_peer_has(st->gossip, from, &a->device, a->t);
+		return ERR_OK;
 	}
-	return NULL;
+	roster_digest(st->c.roster, &roster);
+	const struct ack_context contexts[] = {
+		{&st->c.folder, &from->received.roster, from->received.vector},
+		{&st->c.folder, &roster, log_held(st->c.log)}};
+
+	for (size_t k = 0; k < ARRAY_LEN(contexts) && e == ERR_FORGED; k++) {
+		wr_reset(&w);
+		ack_expand(&w, a, &contexts[k]);
+		e = w.bad ? fail(ERR_NOMEM) : take_whole(st, s, from, wr_view(&w));
+	}
+	wr_fini(&w);
+	return e == ERR_FORGED ? ack_gossip_request_whole(st->gossip, from, a) : e;
 }
 
-/* Add up the starts of the signatures in each bucket. */
-static void sum_up(const struct stable *st, uint64_t sums[GOSSIP_BUCKETS_MAX], size_t buckets)
+enum err stable_take(struct stable *st, const struct step *s, const struct peer *from,
+		     struct bytes raw)
 {
-	memset(sums, 0, buckets * sizeof(*sums));
-	for (const struct said *x = st->said; x && x < st->said + st->count; x++)
-		if (x->raw && roster_role(st->c.roster, &x->device) != ROLE_NONE)
-			sums[gossip_id(&x->device) % buckets] +=
-				bytes_get_u64(x->raw + x->len - SIG_LEN);
-}
+	struct ack_short a;
 
-static void compare_sums(const struct stable *st, struct talk *t, struct bytes theirs)
-{
-	const size_t buckets = theirs.len / sizeof(uint64_t);
-	uint64_t sums[GOSSIP_BUCKETS_MAX];
-
-	assert(buckets > 0 && buckets <= GOSSIP_BUCKETS_MAX);
-	sum_up(st, sums, buckets);
-	for (uint32_t k = 0; k < st->count; k++) {
-		const size_t bucket = gossip_id(&st->said[k].device) % buckets;
-		struct relay *r = &t->relays[k];
-
-		r->differed = sums[bucket] != bytes_get_u64(theirs.at + bucket * sizeof(uint64_t));
-		if (!r->differed)
-			r->told = MAX(r->told, st->said[k].t);
-	}
-	t->has_sums = true;
+	if (!ack_decode_short(raw, &a))
+		return take_whole(st, s, from, raw);
+	st->due = MIN(st->due, s->now);
+	return spread_gossips(from) ? take_short(st, s, from, &a) : fail(ERR_MALFORMED);
 }
 
 enum err stable_on_index(struct stable *st, const struct step *s, const struct peer *from,
 			 const struct gossip *index)
 {
-	struct talk *t = talk_with(st, from);
-
 	st->due = MIN(st->due, s->now);
-	if (t && index->flags == GOSSIP_INDEX_SUMS && !t->has_sums)
-		compare_sums(st, t, index->entries);
-	for (struct rd r = rd_of(index->entries);
-	     t && index->flags != GOSSIP_INDEX_SUMS && rd_left(&r);) {
-		const struct said *x = entry_by_id(st, rd_u64(&r));
-		const uint64_t clock = index->flags == GOSSIP_INDEX_HAVE ? rd_u64(&r) : 0;
+	return ack_gossip_on_index(st->gossip, from, index);
+}
 
-		t = talk_with(st, from);
-		if (!t || !x || is_self(st, &x->device))
-			continue;
-		struct relay *relay = &t->relays[x - st->said];
-
-		relay->wanted |= index->flags == GOSSIP_INDEX_WANT;
-		relay->offered = MAX(relay->offered, clock);
-		relay->told = MAX(relay->told, clock);
-	}
-	return t ? ERR_OK : fail(ERR_NOMEM);
+void stable_contacts_lost(struct stable *st, const struct step *s, const struct peer *from)
+{
+	st->due = MIN(st->due, s->now);
+	ack_gossip_contacts_lost(st->gossip, from);
 }
 
 void stable_stir(struct stable *st, const struct step *s, bool now)
@@ -506,6 +424,23 @@ static enum err settle(struct stable *st, struct said *s, bool *news)
 	return some ? store(st, s) : ERR_OK;
 }
 
+static enum err settle_waiting(struct stable *st, bool *news)
+{
+	enum err e = ERR_OK;
+	uint32_t kept = 0;
+
+	for (uint32_t k = 0; k < st->waiting_count; k++) {
+		struct said *s = &st->said[st->waiting[k]];
+
+		if (!e)
+			e = settle(st, s, news);
+		if (s->oldest.held)
+			st->waiting[kept++] = st->waiting[k];
+	}
+	st->waiting_count = kept;
+	return e;
+}
+
 bool stable_awaits_former_members(const struct stable *st)
 {
 	struct vector *held = log_held_as_one(st->c.log);
@@ -540,7 +475,7 @@ struct vector *stable_vector(const struct stable *st, const struct vector *acked
 	const bool all = !stable_awaits_former_members(st);
 	struct vector *v = acked && all ? vector_ref(acked) : vector_new(NULL, 0);
 
-	for (uint32_t k = 0; v && k < roster_count(st->c.roster); k++) {
+	for (uint32_t k = 0; v && v->count && k < roster_count(st->c.roster); k++) {
 		const struct roster_member *m = roster_at(st->c.roster, k);
 		const struct said *s = find(st, &m->device);
 		if (is_self(st, &m->device) || m->role == ROLE_NONE || m->sheet)
@@ -561,9 +496,9 @@ const struct vector *stable_known(const struct stable *st, const struct device_i
 
 bool stable_latest(const struct stable *st, const struct device_id *by, struct ack *ret)
 {
-	const struct said *s = find(st, by);
+	const struct bytes raw = ack_gossip_latest(st->gossip, by);
 
-	return s && s->raw && !ack_decode((struct bytes){s->raw, s->len}, ret);
+	return raw.len && !ack_decode(raw, ret);
 }
 
 /* Bundles of a device that are applied here, and held but not acknowledged by who said that. */
@@ -582,11 +517,10 @@ static uint64_t unacked(const struct log *l, const struct device_id *d, const st
 
 uint64_t stable_aside(const struct stable *st, const struct device_id *by)
 {
-	const struct said *s = find(st, by);
 	uint64_t count = 0;
 	struct ack a;
 
-	if (!s || !s->raw || is_self(st, by) || ack_decode((struct bytes){s->raw, s->len}, &a))
+	if (is_self(st, by) || !stable_latest(st, by, &a))
 		return 0;
 	if (!unacked(st->c.log, by, &a)) /* else it holds back records of its own: node_tidy.c */
 		count = unacked(st->c.log, &st->c.device->pub, &a);
@@ -656,7 +590,9 @@ static uint64_t earliest_turn(struct stable *st, const struct step *s, const str
 	st->turn_usec =
 		s->now + (interval > STAGGER_USEC ? gossip_id(&mine->device) % interval : 0);
 	if (st->spoke)
-		st->turn_usec = MAX(st->turn_usec, st->said_usec + interval);
+		st->turn_usec = MAX(st->turn_usec, st->said_usec + STABLE_SAY_USEC);
+	if (st->routine_usec)
+		st->turn_usec = MAX(st->turn_usec, st->routine_usec + interval);
 	return st->turn_usec;
 }
 
@@ -691,193 +627,37 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 		return fail(ERR_NOMEM);
 	}
 	ack_encode(&w, &a, st->c.device);
-	enum err e = w.bad ? fail(ERR_NOMEM) : keep(st, mine, wr_view(&w), &a);
+	enum err e = w.bad ? fail(ERR_NOMEM) : keep(st, mine, wr_view(&w), &a, 0);
 	if (w.bad)
 		ack_fini(&a);
 	wr_fini(&w);
 	st->spoke = true;
 	st->hurried = false;
+	if (st->turn_usec && st->turn_usec <= s->now)
+		st->routine_usec = s->now;
 	st->turn_usec = 0;
 	st->said_usec = s->now;
 	return e ? e : store(st, mine);
 }
 
-static enum err send(const struct stable *st, struct step *s, uint64_t session,
-		     const struct said *what, bool own)
-{
-	struct action *a = step_act(s, ACT_SEND);
-	struct wire_message m = {.type = WIRE_ACK, .ack = {what->raw, what->len}};
-	struct wr w = {0};
-
-	if (!a)
-		return fail(ERR_NOMEM);
-	wire_encode(&w, &m);
-	a->send.peer = session;
-	a->send.durable = own;
-	a->send.promise = own && (what->promise.through || st->flushes_blocks);
-	a->send.message = wr_take(&w, &a->send.len);
-	return a->send.message ? ERR_OK : fail(ERR_NOMEM);
-}
-
-/* Return true if the time has come.  Otherwise, ask for a tick at that time. */
-static bool has_come(struct stable *st, const struct step *s, uint64_t usec)
-{
-	if (usec > s->now)
-		st->due = MIN(st->due, usec);
-	return usec <= s->now;
-}
-
-static bool is_by(const struct said *x, const struct peer *p)
-{
-	return memcmp(&x->device, &p->device, sizeof(p->device)) == 0;
-}
-
-/* Send the acknowledgements that a peer wants, or gets without a request. */
-static enum err tell(struct stable *st, struct step *s, const struct peer *p, struct talk *t)
-{
-	uint32_t sent = 0;
-
-	for (uint32_t k = 0; k < st->count; k++) {
-		const struct said *x = &st->said[k];
-		struct relay *r = &t->relays[k];
-
-		r->wanted &= r->told < x->t;
-		if (!x->raw || r->told >= x->t)
-			continue;
-		const bool own = is_self(st, &x->device), now = own || r->wanted || !x->came_usec;
-		if ((spread_gossips(p) && !own && !r->wanted && !is_by(x, p)) ||
-		    roster_role(st->c.roster, &x->device) == ROLE_NONE ||
-		    !has_come(st, s, now ? 0 : x->came_usec + STABLE_RELAY_USEC) ||
-		    !has_come(st, s, s->now + (sent == STABLE_SENDS_MAX)))
-			continue;
-		sent++;
-		r->told = x->t;
-		r->wanted = false;
-		const enum err e = send(st, s, t->session, x, own);
-		if (e)
-			return e;
-	}
-	return ERR_OK;
-}
-
-/* Send the entries in w, if there are any, and free them. */
-static enum err send_index(struct step *s, const struct talk *t, enum gossip_index kind,
-			   struct wr *w)
-{
-	const struct wire_message m = {.type = WIRE_ACK_INDEX,
-				       .gossip = {.flags = (uint8_t)kind, .entries = wr_view(w)}};
-	enum err e = w->bad ? fail(ERR_NOMEM) : ERR_OK;
-
-	if (!e && w->len)
-		e = step_send(s, t->session, &m);
-	wr_fini(w);
-	return e;
-}
-
-/* With about the square root of the entries as buckets, sums and announcements cost the least. */
-static enum err send_sums(const struct stable *st, struct step *s, struct talk *t)
-{
-	uint64_t sums[GOSSIP_BUCKETS_MAX];
-	struct wr w = {0};
-	size_t buckets = 1;
-
-	while (buckets < GOSSIP_BUCKETS_MAX && buckets * buckets < 2 * (size_t)st->count)
-		buckets++;
-	sum_up(st, sums, buckets);
-	for (size_t k = 0; k < buckets; k++)
-		wr_u64(&w, sums[k]);
-	t->sent_sums = true;
-	return send_index(s, t, GOSSIP_INDEX_SUMS, &w);
-}
-
-/* A peer with another roster might not know the author, and would ignore the announcement. */
-static enum err announce(struct stable *st, struct step *s, const struct peer *p, struct talk *t)
-{
-	struct wr w = {0};
-	uint32_t count = 0;
-
-	if (!t->has_sums || memcmp(&p->received.roster, &st->roster, sizeof(st->roster)) != 0)
-		return ERR_OK;
-	for (uint32_t k = 0; k < st->count; k++) {
-		const struct said *x = &st->said[k];
-		struct relay *r = &t->relays[k];
-
-		if (MAX(r->told, r->announced) >= x->t || is_by(x, p) || is_self(st, &x->device) ||
-		    (!r->differed && contacts_has(&p->contacts, gossip_id(&x->device))) ||
-		    roster_role(st->c.roster, &x->device) == ROLE_NONE ||
-		    !has_come(st, s, x->came_usec + STABLE_ANNOUNCE_USEC) ||
-		    !has_come(st, s, s->now + (count == GOSSIP_ACKS_MAX)))
-			continue;
-		count++;
-		r->announced = x->t;
-		r->differed = false;
-		wr_u64(&w, gossip_id(&x->device));
-		wr_u64(&w, x->t);
-	}
-	return send_index(s, t, GOSSIP_INDEX_HAVE, &w);
-}
-
-/* Each announcement leads to at most one request, so a silent peer delays an entry only once. */
-static enum err request(struct stable *st, struct step *s, struct talk *t)
-{
-	struct wr w = {0};
-	uint32_t count = 0;
-
-	for (uint32_t k = 0; k < st->count; k++) {
-		struct said *x = &st->said[k];
-
-		if (t->relays[k].offered <= x->t || !has_come(st, s, x->requested_usec) ||
-		    !has_come(st, s, s->now + (count == GOSSIP_ACKS_MAX)))
-			continue;
-		count++;
-		t->relays[k].offered = 0;
-		x->requested_usec = s->now + STABLE_REQUEST_USEC;
-		wr_u64(&w, gossip_id(&x->device));
-	}
-	return send_index(s, t, GOSSIP_INDEX_WANT, &w);
-}
-
-static enum err tell_all(struct stable *st, struct step *s)
-{
-	enum err e = ERR_OK;
-
-	drop_talks(st);
-	for (uint32_t k = 0; k < spread_count(st->c.spread) && !e; k++) {
-		const struct peer *p = spread_at(st->c.spread, k);
-		if (!listens(p))
-			continue;
-		struct talk *t = talk_with(st, p);
-		e = t ? tell(st, s, p, t) : fail(ERR_NOMEM);
-		if (e || !spread_gossips(p))
-			continue;
-		e = t->sent_sums ? ERR_OK : send_sums(st, s, t);
-		if (!e)
-			e = announce(st, s, p, t);
-		if (!e)
-			e = request(st, s, t);
-	}
-	return e;
-}
-
 enum err stable_tick(struct stable *st, struct step *s, const struct vector *acked, bool *news)
 {
-	enum err e = ERR_OK;
-
 	*news = false;
 	if (s->now < st->due)
 		return ERR_OK;
 	st->due = UINT64_MAX;
 	roster_digest(st->c.roster, &st->roster);
-	for (uint32_t k = 0; k < st->count && !e; k++)
-		if (!is_self(st, &st->said[k].device))
-			e = settle(st, &st->said[k], news);
+	enum err e = settle_waiting(st, news);
+
 	if (stable_awaits_former_members(st) && all_hold_the_same(st)) {
 		st->given_up_under = st->roster;
 		*news = true;
 	}
 	if (!e && any_listens(st))
 		e = say(st, s, acked);
-	return e ? e : tell_all(st, s);
+	const bool flush_blocks = st->flushes_blocks || stable_promise_of(st, &st->c.device->pub);
+
+	return e ? e : ack_gossip_pump(st->gossip, s, flush_blocks, &st->due);
 }
 
 uint64_t stable_deadline(const struct stable *st)

@@ -6,32 +6,21 @@
  * was never heard of holds everything back, and so does one that stays away: that is what retiring
  * is for.
  *
- * A device sends its own acknowledgement to all its peers.  A peer without FEATURE_GOSSIP also gets
- * all others, after STABLE_RELAY_USEC.  Any other peer is only told of those whose authors are not
- * among its contacts, and requests each from one device.  Checksums at the start of a session
- * exclude the acknowledgements that both sides have.
- *
  * Every member needs every acknowledgement.  In a large folder they are therefore made so rarely
- * that all of them together cost a member about STABLE_BYTES_PER_SECOND.
+ * that all of them together cost a member at most about STABLE_BYTES_PER_SECOND.  ack_gossip.c
+ * exchanges them.
  *
  * Rows: STATE_ACK device -> known vector, the last acknowledgement
  */
 #ifndef STABLE_H
 #define STABLE_H
 
-#include "codec/ack.h"
-#include "replica/oplog/spread.h"
+#include "replica/oplog/ack_gossip.h"
 
 #define STABLE_SAY_USEC (15u * 1000 * 1000) /* between two of our own, while it changes */
-#define STABLE_RELAY_USEC                                                                          \
-	(20u * 1000 * 1000) /* after which one is passed on: as a rule its author                  \
-			       has told by then itself */
 #define STABLE_PROMISE_USEC (500u * 1000) /* between two with other promises */
-#define STABLE_ANNOUNCE_USEC UINT64_C(100000) /* from its arrival until one is announced */
-#define STABLE_REQUEST_USEC UINT64_C(2000000) /* until a request goes to another peer */
 #define STABLE_BYTES_PER_SECOND 200
 #define STABLE_SMALL_FOLDER 8 /* members, for which that limit never applies */
-#define STABLE_SENDS_MAX 16 /* to one peer in one tick */
 
 struct stable;
 struct stable_config {
@@ -53,6 +42,8 @@ enum err stable_take(struct stable *st, const struct step *s, const struct peer 
 /* Handle a member's ACK_INDEX.  Returns ERR_NOMEM. */
 enum err stable_on_index(struct stable *st, const struct step *s, const struct peer *from,
 			 const struct gossip *index) MUST_USE;
+/* Look again at what a member lacks, because it has lost sessions. */
+void stable_contacts_lost(struct stable *st, const struct step *s, const struct peer *from);
 /* What is applied or who is a member has changed: look soon; or now, as somebody new listens. */
 void stable_stir(struct stable *st, const struct step *s, bool now);
 /* A member waits for the next acknowledgement, so send it within STABLE_PROMISE_USEC. */

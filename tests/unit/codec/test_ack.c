@@ -77,6 +77,53 @@ static void test_promise_comes_back(void **state)
 	wr_fini(&w);
 }
 
+/* Return true if an acknowledgement has a short form, and check that it expands to the same. */
+static bool survives_abridging(const struct ack *a, const struct ack_context *context)
+{
+	struct wr whole = {0}, brief = {0}, again = {0};
+	struct device_id by[2];
+	struct ack_short decoded;
+
+	ack_encode(&whole, a, &author);
+	const bool fits = ack_abridge(&brief, wr_view(&whole), context);
+
+	assert_false(ack_decode_short(wr_view(&whole), &decoded));
+	assert_int_equal(ack_decode_short(wr_view(&brief), &decoded), fits);
+	if (fits) {
+		ack_expand(&again, &decoded, context);
+		assert_true(bytes_equal(wr_view(&again), wr_view(&whole)));
+		assert_true(ack_author(wr_view(&whole), &by[0]) &&
+			    ack_author(wr_view(&brief), &by[1]));
+		assert_memory_equal(&by[0], &a->device, sizeof(a->device));
+		assert_memory_equal(&by[1], &a->device, sizeof(a->device));
+	}
+	wr_fini(&whole);
+	wr_fini(&brief);
+	wr_fini(&again);
+	return fits;
+}
+
+static void test_only_the_context_is_left_out(void **state)
+{
+	struct vector *held = vector_new(&(struct where){1, 5}, 1), *less = vector_with(held, 1, 4);
+	const struct hash other_roster = {{7}};
+	struct ack a;
+
+	(void)state;
+	make(&a, held, held);
+	const struct ack_context same = {&a.folder, &a.roster, held};
+
+	assert_true(survives_abridging(&a, &same));
+	assert_false(survives_abridging(&a, &(struct ack_context){&a.folder, &a.roster, less}));
+	assert_false(survives_abridging(&a, &(struct ack_context){&a.folder, &other_roster, held}));
+	a.acked = less;
+	assert_false(survives_abridging(&a, &same));
+	a.promise.through = a.acked = held;
+	assert_false(survives_abridging(&a, &same));
+	vector_unref(held);
+	vector_unref(less);
+}
+
 static void sample_bytes(struct wr *w)
 {
 	for (size_t k = 0; k < samples_count; k++)
@@ -197,6 +244,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_what_is_acked_comes_back),
 		cmocka_unit_test(test_promise_comes_back),
+		cmocka_unit_test(test_only_the_context_is_left_out),
 		cmocka_unit_test(test_every_byte_is_signed),
 		cmocka_unit_test(test_what_is_less_is_judged),
 		cmocka_unit_test(test_order_is_strict),

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #define QUIET (300 * CROWD_SECOND) /* after which nothing is left to send */
+#define SHORT_FRAME (20 + 1 + ACK_SHORT_BYTES) /* bytes */
 #define INSTANT 1000 /* usec: more than the steps that follow each other at once */
 
 static void write_numbered(struct crowd *c, uint32_t member, uint32_t number)
@@ -71,6 +72,8 @@ static void test_a_mesh_carries_everything_once(void **state)
 		crowd_run(c, QUIET);
 		assert_int_equal(sent_since(c, &before, WIRE_BUNDLE), members - 1);
 		assert_int_equal(sent_since(c, &before, WIRE_ACK), members * (members - 1));
+		assert_int_equal(after->bytes[WIRE_ACK] - before.bytes[WIRE_ACK],
+				 members * (members - 1) * SHORT_FRAME);
 		assert_int_equal(sent_since(c, &before, WIRE_ACK_INDEX), 0);
 		assert_int_equal(sent_since(c, &before, WIRE_VECTOR), 0);
 		assert_in_range(after->total - before.total -
@@ -85,15 +88,36 @@ static void test_acknowledgements_are_rare_in_a_large_folder(void **state)
 {
 	enum { MEMBERS = 24, SECONDS = 300 };
 	struct crowd *c = settled(&(struct crowd_config){.members = MEMBERS});
-	const uint64_t before = crowd_traffic(c)->bytes[WIRE_ACK];
+	const struct crowd_traffic before = *crowd_traffic(c);
+	const uint64_t whole = ACK_HEAD_BYTES + MEMBERS * sizeof(struct where) + SIG_LEN;
 
 	(void)state;
 	for (uint32_t second = 0; second < SECONDS; second += 10) {
 		write_numbered(c, 0, MEMBERS + second);
 		crowd_run(c, 10 * CROWD_SECOND);
 	}
-	assert_in_range((crowd_traffic(c)->bytes[WIRE_ACK] - before) / MEMBERS / SECONDS,
+	assert_in_range(sent_since(c, &before, WIRE_ACK) * whole / MEMBERS / SECONDS,
 			STABLE_BYTES_PER_SECOND / 2, STABLE_BYTES_PER_SECOND * 5 / 4);
+	crowd_free(c);
+}
+
+/* They all acknowledge at the start, which must not keep them in step for ever. */
+static void test_members_that_start_together_take_turns(void **state)
+{
+	enum { MEMBERS = 28, INTERVAL = 87 };
+	struct crowd *c = crowd_new(&(struct crowd_config){.members = MEMBERS});
+
+	(void)state;
+	for (uint32_t k = 0; k < MEMBERS; k++)
+		write_numbered(c, k, k);
+	crowd_run(c, 10 * CROWD_SECOND);
+	for (uint32_t second = 0; second < INTERVAL + 10; second += 3) {
+		const struct crowd_traffic before = *crowd_traffic(c);
+
+		write_numbered(c, 0, MEMBERS + second);
+		crowd_run(c, 3 * CROWD_SECOND);
+		assert_in_range(sent_since(c, &before, WIRE_ACK), 0, MEMBERS / 3 * MEMBERS);
+	}
 	crowd_free(c);
 }
 
@@ -226,7 +250,7 @@ static void test_requests_are_answered_once(void **state)
 	const struct bytes author = {crowd_node(c, 0)->config.device.pub.b, sizeof(uint64_t)};
 	const struct wire_message want = {WIRE_ACK_INDEX,
 					  .gossip = {GOSSIP_INDEX_WANT, .entries = author}};
-	const uint64_t before = crowd_traffic(c)->total;
+	const struct crowd_traffic before = *crowd_traffic(c);
 
 	(void)state;
 	for (int k = 0; k < 10; k++) {
@@ -235,7 +259,51 @@ static void test_requests_are_answered_once(void **state)
 		assert_int_equal(receive(c, 1, 2, want), ERR_OK);
 		crowd_run(c, CROWD_SECOND);
 	}
-	assert_int_equal(crowd_traffic(c)->total, before);
+	assert_int_equal(sent_since(c, &before, WIRE_ACK), 1); /* whole, after the short form */
+	assert_int_equal(crowd_traffic(c)->total - before.total,
+			 crowd_traffic(c)->bytes[WIRE_ACK] - before.bytes[WIRE_ACK]);
+	crowd_free(c);
+}
+
+/* Give member 1 a short form in the name of member 0, with a later clock and a false signature. */
+static void forge_short_form(struct crowd *c, uint64_t clock)
+{
+	uint8_t message[1 + ACK_SHORT_BYTES] = {WIRE_ACK, 'S'};
+	const struct device_id *author = &crowd_node(c, 0)->config.device.pub;
+	struct event ev = {
+		.kind = EV_ACK, .peer = session_with(c, 1, 0), .message.bytes = BYTES_OF(message)};
+
+	memcpy(message + 2, author->b, sizeof(author->b));
+	bytes_put_u64(message + 2 + sizeof(author->b), clock);
+	assert_int_equal(crowd_step(c, 1, &ev), ERR_OK);
+}
+
+static uint64_t clock_of_member_0(struct crowd *c, uint32_t at)
+{
+	struct ack a;
+
+	assert_true(
+		stable_latest(crowd_node(c, at)->stable, &crowd_node(c, 0)->config.device.pub, &a));
+	ack_fini(&a);
+	return a.t;
+}
+
+static void test_a_short_form_that_does_not_fit_is_requested_whole(void **state)
+{
+	struct crowd *c = settled(&(struct crowd_config){.members = 2});
+	const struct crowd_traffic before = *crowd_traffic(c);
+	const uint64_t clock = clock_of_member_0(c, 0);
+
+	(void)state;
+	forge_short_form(c, clock + 1);
+	crowd_run(c, 2 * CROWD_HOP_USEC + INSTANT);
+	assert_int_equal(clock_of_member_0(c, 1), clock);
+	assert_int_equal(sent_since(c, &before, WIRE_ACK_INDEX), 1);
+	assert_int_equal(sent_since(c, &before, WIRE_ACK), 1);
+	assert_true(crowd_traffic(c)->bytes[WIRE_ACK] - before.bytes[WIRE_ACK] > SHORT_FRAME);
+	crowd_write(c, 1, "new");
+	crowd_run(c, QUIET);
+	assert_all_acknowledged(c, 2);
 	crowd_free(c);
 }
 
@@ -314,12 +382,14 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_mesh_carries_everything_once),
 		cmocka_unit_test(test_acknowledgements_are_rare_in_a_large_folder),
+		cmocka_unit_test(test_members_that_start_together_take_turns),
 		cmocka_unit_test(test_a_chain_adds_no_delay),
 		cmocka_unit_test(test_many_relays_send_few_copies),
 		cmocka_unit_test(test_a_backlog_comes_from_one_peer),
 		cmocka_unit_test(test_the_first_release_is_served),
 		cmocka_unit_test(test_a_wrong_contact_only_delays_a_bundle),
 		cmocka_unit_test(test_requests_are_answered_once),
+		cmocka_unit_test(test_a_short_form_that_does_not_fit_is_requested_whole),
 		cmocka_unit_test(test_messages_cannot_add_up_beyond_the_limits),
 		cmocka_unit_test(test_a_delta_rebuilds_any_vector),
 	};

@@ -220,8 +220,8 @@ static void test_what_is_told(void **state)
 	assert_int_equal(hear(&t, &t.p.b, &(struct said){.acked = 8}, 0), ERR_OK);
 	const uint64_t came = t.s.now;
 	assert_int_equal(look(&t, &news), 0);
-	assert_int_equal(stable_deadline(t.st), came + STABLE_RELAY_USEC);
-	t.s.now = came + STABLE_RELAY_USEC;
+	assert_int_equal(stable_deadline(t.st), came + ACK_GOSSIP_RELAY_USEC);
+	t.s.now = came + ACK_GOSSIP_RELAY_USEC;
 	assert_int_equal(look(&t, &news), 1);
 	assert_false(t.acts.at[0].send.durable);
 	assert_int_equal(stable_deadline(t.st), UINT64_MAX);
@@ -246,7 +246,7 @@ static void admit(struct trial *t, const struct member_record *m)
 /* Of many only so many are passed on at a time, and the rest next. */
 static void test_many_are_told(void **state)
 {
-	enum { MANY = STABLE_SENDS_MAX + 3 };
+	enum { MANY = ACK_GOSSIP_SENDS_MAX + 3 };
 	struct sign_pair who;
 	struct trial t;
 	bool news;
@@ -263,11 +263,11 @@ static void test_many_are_told(void **state)
 		assert_int_equal(hear_from(&t, &who, &(struct said){.acked = 1}, 0), ERR_OK);
 	}
 	(void)look(&t, &news);
-	t.s.now += STABLE_RELAY_USEC;
-	assert_int_equal(look(&t, &news), STABLE_SENDS_MAX);
+	t.s.now += ACK_GOSSIP_RELAY_USEC;
+	assert_int_equal(look(&t, &news), ACK_GOSSIP_SENDS_MAX);
 	assert_int_equal(stable_deadline(t.st), t.s.now + 1);
 	t.s.now++;
-	assert_int_equal(look(&t, &news), MANY - STABLE_SENDS_MAX);
+	assert_int_equal(look(&t, &news), MANY - ACK_GOSSIP_SENDS_MAX);
 	assert_int_equal(stable_deadline(t.st), UINT64_MAX);
 	end(&t);
 }
@@ -287,7 +287,7 @@ static void test_of_the_removed_nothing_is_told(void **state)
 		assert_int_equal(hear(&t, &t.p.b, &(struct said){.acked = 8}, 0), ERR_OK);
 		if (removed)
 			admit(&t, &out);
-		t.s.now += STABLE_RELAY_USEC;
+		t.s.now += ACK_GOSSIP_RELAY_USEC;
 		(void)look(&t, &news);
 		for (uint32_t k = 0; k < t.acts.count; k++)
 			relayed += t.acts.at[k].kind == ACT_SEND &&

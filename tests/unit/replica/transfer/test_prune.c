@@ -154,7 +154,7 @@ static void test_a_deleted_file_goes_when_nobody_retains_it(void **state)
 	assert_int_equal(pair_unlink_name(w.a, "goes"), ERR_OK);
 	for (int k = 0; k < 6; k++) {
 		meet(k & 1 ? w.b : w.a, w.helper);
-		pair_wait(&w.p, STABLE_RELAY_USEC);
+		pair_wait(&w.p, ACK_GOSSIP_RELAY_USEC);
 		rest(&w.p);
 	}
 	pair_unlink(&w.p);
