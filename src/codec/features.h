@@ -39,7 +39,7 @@
 /* The device sends and understands WIRE_DELTA, WIRE_PULL, WIRE_CONTACTS and WIRE_ACK_INDEX. */
 #define FEATURE_GOSSIP 0x00200000u
 
-/* The device sends and understands WIRE_FORWARD and WIRE_ROUTES. */
+/* The device sends and understands WIRE_FORWARD. */
 #define FEATURE_RELAY 0x00800000u
 
 /* The device understands WIRE_FULL. */

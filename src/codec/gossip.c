@@ -36,7 +36,7 @@ enum err gossip_decode_contacts(struct rd *r, struct gossip *ret)
 {
 	struct gossip g = {.flags = rd_u8(r)};
 
-	if (g.flags > (GOSSIP_CONTACTS_PUSH | GOSSIP_CONTACTS_GONE) ||
+	if (g.flags > (GOSSIP_CONTACTS_PUSH | GOSSIP_CONTACTS_GONE | GOSSIP_CONTACTS_FORWARDS) ||
 	    !take_entries(r, &g, sizeof(uint64_t), GOSSIP_CONTACTS_MAX))
 		return fail(ERR_MALFORMED);
 	*ret = g;

@@ -19,7 +19,8 @@
 enum gossip_flags {
 	GOSSIP_DELTA_ROSTER = 1, /* DELTA: the roster hash comes before the entries */
 	GOSSIP_CONTACTS_PUSH = 1, /* CONTACTS: push the bundles of all other authors at once */
-	GOSSIP_CONTACTS_GONE = 2 /* CONTACTS: the listed sessions have ended */
+	GOSSIP_CONTACTS_GONE = 2, /* CONTACTS: the listed sessions have ended */
+	GOSSIP_CONTACTS_FORWARDS = 4 /* CONTACTS: the sender forwards its contacts' blocks */
 };
 
 /* The flags byte of an ACK_INDEX. */

@@ -21,7 +21,7 @@
  *	COLLECT	urgent u8
  *	DELTA, CONTACTS, ACK_INDEX	see gossip.h
  *	PULL	0 u8
- *	FORWARD, ROUTES	flag u8, then as WANT
+ *	FORWARD	flag u8, then as WANT
  *	KEEP_CHECK	generation u64, number u64 (not 0), then as WANT
  *	KEEP_STATE	generation u64, number u64, promise u64, full u8, missing 32
  *	KEEP_PROMISE	generation u64, signature 64, vector
@@ -142,7 +142,7 @@ static enum err names_decode(struct rd *r, struct wire_message *m)
 {
 	if (m->type == WIRE_OFFER || m->type == WIRE_LACK || m->type == WIRE_FULL)
 		m->names.number = rd_u64(r);
-	if (m->type == WIRE_FORWARD || m->type == WIRE_ROUTES)
+	if (m->type == WIRE_FORWARD)
 		m->names.number = flag_decode(r);
 	if (m->type == WIRE_NEED) {
 		m->names.below.off = rd_u64(r);
@@ -265,7 +265,6 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
-	case WIRE_ROUTES:
 	case WIRE_FULL:
 		return names_decode(r, m);
 	case WIRE_DATA:
@@ -367,7 +366,7 @@ static void names_encode(struct wr *w, const struct wire_message *m)
 	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
 	if (m->type == WIRE_OFFER || m->type == WIRE_LACK || m->type == WIRE_FULL)
 		wr_u64(w, m->names.number);
-	if (m->type == WIRE_FORWARD || m->type == WIRE_ROUTES)
+	if (m->type == WIRE_FORWARD)
 		wr_u8(w, m->names.number != 0);
 	if (m->type == WIRE_NEED) {
 		wr_u64(w, m->names.below.off);
@@ -453,7 +452,6 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
-	case WIRE_ROUTES:
 	case WIRE_FULL:
 		names_encode(w, m);
 		break;

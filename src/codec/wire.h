@@ -57,9 +57,8 @@ enum wire_type {
 	WIRE_PULL = 26, /* a request for all bundles that the sender lacks */
 	WIRE_CONTACTS = 27, /* the members with which the sender has sessions */
 	WIRE_ACK_INDEX = 28, /* which acknowledgements the sender has, or wants */
-	/* Only with FEATURE_RELAY; both use names: */
+	/* Only with FEATURE_RELAY; it uses names: */
 	WIRE_FORWARD = 30, /* blocks to fetch from others; the number is 1 if a program waits */
-	WIRE_ROUTES = 31, /* devices that the sender now reaches (number 1), or no longer (0) */
 	WIRE_FULL = 32, /* replaces LACK if a helper is full; only with FEATURE_HELPER_FULL */
 	/* Only with FEATURE_HELPER_KEEPS: */
 	WIRE_KEEP_CHECK = 33, /* a writer asks a helper that is a keeper whether it has blocks */

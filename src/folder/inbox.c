@@ -364,7 +364,6 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
-	case WIRE_ROUTES:
 	case WIRE_FULL:
 	case WIRE_PING: /* the link's own */
 	case WIRE_PONG:

@@ -336,7 +336,6 @@ static const struct event_type types[] = {
 	[EV_OFFER] = {node_net_on_names, .room = NEVER_WRITES},
 	[EV_LACK] = {node_net_on_names, .room = NEVER_WRITES},
 	[EV_FORWARD] = {node_net_on_names, .room = NEVER_WRITES},
-	[EV_ROUTES] = {node_net_on_names, .room = NEVER_WRITES},
 	/* requests of the daemon */
 	[EV_START] = {on_start, .room = ROOM_COMMIT},
 	[EV_CUT] = {on_cut, .room = ROOM_COMMIT},

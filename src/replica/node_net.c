@@ -457,6 +457,15 @@ static enum err on_delta(struct node *n, struct peer *p, const struct gossip *de
 	return e ? e : take_advert(n, p, &theirs);
 }
 
+static enum err on_contacts(struct node *n, struct peer *p, const struct gossip *contacts)
+{
+	if (contacts->flags & GOSSIP_CONTACTS_GONE)
+		stable_contacts_lost(n->stable, &n->step, p);
+	if (relay_on_contacts(n->relay, p, contacts))
+		node_keep_met(n);
+	return spread_on_contacts(n->spread, &n->step, p, contacts);
+}
+
 enum err node_net_on_gossip(struct node *n, struct event *ev)
 {
 	const struct wire_message *m = ev->gossip;
@@ -471,9 +480,7 @@ enum err node_net_on_gossip(struct node *n, struct event *ev)
 		spread_on_pull(n->spread, p);
 		return ERR_OK;
 	case WIRE_CONTACTS:
-		if (m->gossip.flags & GOSSIP_CONTACTS_GONE)
-			stable_contacts_lost(n->stable, &n->step, p);
-		return spread_on_contacts(n->spread, &n->step, p, &m->gossip);
+		return on_contacts(n, p, &m->gossip);
 	default:
 		return stable_on_index(n->stable, &n->step, p, &m->gossip);
 	}

@@ -8,7 +8,7 @@ void node_pieces_up(struct node *n, const struct peer *p)
 	const struct source s = source_of(p->session, p->class, blind, n->now);
 
 	fetch_up(n->fetch, &s);
-	relay_up(n->relay, p);
+	relay_up(n->relay);
 	node_keep_met(n);
 }
 
@@ -38,24 +38,12 @@ static enum err on_offer(struct node *n, struct peer *from, struct event ev)
 	return mirror_offered(&n->mirror, &n->step, from, &ev);
 }
 
-static enum err on_routes(struct node *n, const struct event *ev)
-{
-	bool news;
-	const enum err e = relay_take_routes(n->relay, ev, &news);
-
-	if (!e && news)
-		node_keep_met(n);
-	return e;
-}
-
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev)
 {
 	enum err e = ERR_OK;
 
 	if (ev->kind == EV_OFFER)
 		return on_offer(n, from, *ev);
-	if (ev->kind == EV_ROUTES)
-		return on_routes(n, ev);
 	if (ev->kind == EV_LACK)
 		mirror_answered(from, ev);
 	if (ev->kind == EV_LACK || ev->kind == EV_CANCEL) /* that is on its way already */

@@ -28,7 +28,7 @@ uint8_t compose_hear(struct composer *c, struct bytes message)
 	assert(!e && m.type < COMPOSE_TYPES);
 	if (m.type == WIRE_VECTOR)
 		vector_unref(m.vector.applied);
-	if (m.type != WIRE_ROUTES && event_of_names(&m, &ev) && m.names.count)
+	if (event_of_names(&m, &ev) && m.names.count)
 		memcpy(c->named.b, m.names.at, HASH_LEN);
 	wr_reset(&c->heard[m.type]);
 	wr_bytes(&c->heard[m.type], message);
@@ -146,7 +146,7 @@ static void append_item(struct draft *d, struct wr *item)
 static void make_names(struct draft *d)
 {
 	static const uint8_t types[] = {WIRE_WANT, WIRE_NO,      WIRE_CANCEL, WIRE_OFFER, WIRE_LACK,
-					WIRE_NEED, WIRE_FORWARD, WIRE_ROUTES, WIRE_FULL};
+					WIRE_NEED, WIRE_FORWARD, WIRE_WANT,   WIRE_FULL};
 
 	d->m.type = types[(d->how & 15) % ARRAY_LEN(types)];
 	d->m.names.number = d->how >> 4 & 3;
@@ -154,9 +154,8 @@ static void make_names(struct draft *d)
 	for (uint32_t k = 0; k < d->m.names.count; k++) {
 		const uint8_t which = next(d);
 		const struct hash block = block_id(d, which % 8);
-		const struct device_id *device = &d->c->devices[which % COMPOSE_DEVICES]->pub;
 
-		wr_raw(&d->buffer, d->m.type == WIRE_ROUTES ? device->b : block.b, HASH_LEN);
+		wr_raw(&d->buffer, block.b, HASH_LEN);
 	}
 	d->m.names.at = d->buffer.at;
 }
@@ -258,7 +257,7 @@ static void make_id_list(struct draft *d, enum wire_type type, uint8_t flags, bo
 
 static void make_contacts(struct draft *d)
 {
-	make_id_list(d, WIRE_CONTACTS, d->how & 3, false);
+	make_id_list(d, WIRE_CONTACTS, d->how & 7, false);
 }
 
 static void make_ack_index(struct draft *d)

@@ -89,8 +89,7 @@ static enum err send_difference(struct step *s, const struct contacts_news *news
 			wr_u64(&w, all->ids[k]);
 	if (!w.len && (gone || !news->always))
 		return ERR_OK;
-	m.gossip.flags =
-		(news->push ? GOSSIP_CONTACTS_PUSH : 0) | (gone ? GOSSIP_CONTACTS_GONE : 0);
+	m.gossip.flags = news->flags | (gone ? GOSSIP_CONTACTS_GONE : 0);
 	m.gossip.entries = wr_view(&w);
 	return step_send(s, news->session, &m);
 }

@@ -3,7 +3,8 @@
  * contacts.h - the set of members with which a device has sessions
  *
  * An author sends its own bundles and acknowledgements to all its peers.  A device that knows a
- * peer's contacts therefore knows which ones it need not relay to that peer.
+ * peer's contacts therefore knows which ones it need not relay to that peer.  It also knows
+ * whose blocks the peer can forward (transfer/relay.c).
  */
 #ifndef PEERFS_CONTACTS_H
 #define PEERFS_CONTACTS_H
@@ -27,7 +28,7 @@ enum err contacts_apply(struct contacts *c, const struct gossip *message) MUST_U
 struct contacts_news {
 	uint64_t session;
 	uint64_t receiver; /* its id, which is left out */
-	bool push; /* GOSSIP_CONTACTS_PUSH */
+	uint8_t flags; /* GOSSIP_CONTACTS_PUSH and GOSSIP_CONTACTS_FORWARDS */
 	bool always; /* send a message even if the sets are equal */
 };
 

@@ -25,7 +25,7 @@ struct lazy { /* the sending side of a session with FEATURE_GOSSIP; a time of 0 
 };
 struct pull { /* the receiving side of such a session */
 	bool introduced; /* it has been sent this device's contacts */
-	bool pushes; /* it is one of the SPREAD_PUSHERS */
+	uint8_t flags; /* of the last CONTACTS that it was sent */
 	bool awaits_delta; /* it has sent a bundle since the last delta */
 	struct where came; /* the last bundle that it sent */
 	uint64_t check_usec; /* when to look for news in its vector; 0: never */
@@ -59,7 +59,8 @@ struct spread {
 	uint32_t count;
 	struct contacts contacts; /* as the introduced peers know them */
 	bool contacts_changed;
-	uint64_t contacts_usec; /* the earliest time of the next update */
+	bool refuses_forwarding;
+	uint64_t contacts_usec; /* the rate limit of their updates is used up until then */
 };
 
 struct spread *spread_new(struct log *l, struct roster *r)
@@ -375,7 +376,7 @@ static unsigned pusher_rank(const struct spread *p, const struct line *l)
 		return 0;
 	const bool is_helper = roster_role(p->roster, &l->peer.device) == ROLE_HELPER;
 
-	return (is_helper ? 3u : 1u) + l->pull.pushes;
+	return (is_helper ? 3u : 1u) + (l->pull.flags & GOSSIP_CONTACTS_PUSH ? 1 : 0);
 }
 
 static void choose_pushers(const struct spread *p, bool chosen[NODE_PEERS_MAX])
@@ -394,11 +395,25 @@ static void choose_pushers(const struct spread *p, bool chosen[NODE_PEERS_MAX])
 	}
 }
 
+void spread_set_forwards(struct spread *p, bool forwards)
+{
+	p->contacts_changed |= p->refuses_forwarding == forwards;
+	p->refuses_forwarding = !forwards;
+}
+
+/* Return when to send the next update, or UINT64_MAX. */
+static uint64_t contacts_due(const struct spread *p)
+{
+	const uint64_t ahead = (SPREAD_CONTACTS_BURST - 1) * SPREAD_CONTACTS_USEC;
+
+	return p->contacts_changed ? p->contacts_usec - MIN(p->contacts_usec, ahead) : UINT64_MAX;
+}
+
 static enum err update_contacts(struct spread *p, struct step *s)
 {
 	static const struct contacts none;
 	struct contacts now = {.ids = NULL};
-	bool pushers[NODE_PEERS_MAX] = {false};
+	bool pushers[NODE_PEERS_MAX] = {false}, is_told = false;
 	enum err e = ERR_OK;
 
 	for (uint32_t k = 0; k < p->count && !e; k++)
@@ -407,17 +422,21 @@ static enum err update_contacts(struct spread *p, struct step *s)
 	choose_pushers(p, pushers);
 	for (uint32_t k = 0; k < p->count && !e; k++) {
 		struct line *l = p->lines[k];
-		const struct contacts_news news = {
-			l->peer.session, gossip_id(&l->peer.device), pushers[k],
-			!l->pull.introduced || l->pull.pushes != pushers[k]};
+		const uint8_t flags = (pushers[k] ? GOSSIP_CONTACTS_PUSH : 0) |
+				      (p->refuses_forwarding ? 0 : GOSSIP_CONTACTS_FORWARDS);
+		const struct contacts_news news = {l->peer.session, gossip_id(&l->peer.device),
+						   flags,
+						   !l->pull.introduced || l->pull.flags != flags};
 
 		if (!listens(l) || !spread_gossips(&l->peer))
 			continue;
 		e = contacts_send(s, &news, l->pull.introduced ? &p->contacts : &none, &now);
 		l->pull.introduced = true;
-		l->pull.pushes = pushers[k];
-		p->contacts_usec = s->now + SPREAD_CONTACTS_USEC;
+		l->pull.flags = flags;
+		is_told = true;
 	}
+	if (is_told)
+		p->contacts_usec = MAX(p->contacts_usec, s->now) + SPREAD_CONTACTS_USEC;
 	contacts_fini(&p->contacts);
 	p->contacts = now;
 	p->contacts_changed = false;
@@ -675,7 +694,7 @@ enum err spread_pump(struct spread *p, struct step *s)
 		if (e)
 			return e;
 	}
-	return p->contacts_changed && p->contacts_usec <= s->now ? update_contacts(p, s) : ERR_OK;
+	return contacts_due(p) <= s->now ? update_contacts(p, s) : ERR_OK;
 }
 
 static bool stuck(const struct line *l, uint64_t now)
@@ -749,7 +768,7 @@ static uint64_t gossip_deadline(const struct line *l)
 
 uint64_t spread_deadline(const struct spread *p)
 {
-	uint64_t due = p->contacts_changed && p->contacts_usec ? p->contacts_usec : UINT64_MAX;
+	uint64_t due = p->contacts_usec ? contacts_due(p) : UINT64_MAX;
 
 	for (uint32_t k = 0; k < p->count; k++) {
 		due = MIN(due, gossip_deadline(p->lines[k]));

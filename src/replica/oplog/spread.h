@@ -37,14 +37,13 @@
 #define SPREAD_AGAIN_AHEAD 8
 
 #define SPREAD_PUSHERS 2
-#define SPREAD_QUICK_USEC                                                                          \
-	UINT64_C(2000) /* the delay of a delta, for each session of this device                    \
-			*/
+#define SPREAD_QUICK_USEC UINT64_C(2000) /* a delta's delay, for each session of this device */
 #define SPREAD_SLOW_USEC UINT64_C(100000) /* the same for a slow one */
 #define SPREAD_SLOW_MAX_USEC UINT64_C(3000000)
 #define SPREAD_LAZY_USEC (SPREAD_SLOW_MAX_USEC + 2000000)
 #define SPREAD_PULL_USEC UINT64_C(500000) /* without a bundle, before another peer is asked */
 #define SPREAD_CONTACTS_USEC UINT64_C(100000) /* between two updates of this device's contacts */
+#define SPREAD_CONTACTS_BURST 16 /* updates that need not wait for that */
 #define SPREAD_BACKLOG 16 /* bundles; a new peer that lacks more must pull them */
 
 struct spread;
@@ -95,6 +94,7 @@ struct peer {
 	const struct vector *theirs; /* owned */
 	struct advert received; /* its last VECTOR, with the deltas since */
 	struct contacts contacts;
+	bool offers_forwarding; /* GOSSIP_CONTACTS_FORWARDS: transfer/relay */
 	struct peer_roster roster;
 	struct peer_cards cards;
 	struct peer_keep keep;
@@ -144,6 +144,8 @@ enum err spread_came(struct spread *p, struct peer *from, struct where in) MUST_
 void spread_on_pull(struct spread *p, struct peer *from);
 enum err spread_on_contacts(struct spread *p, const struct step *s, struct peer *from,
 			    const struct gossip *message) MUST_USE;
+/* Tell the peers whether this device forwards blocks.  At first it does. */
+void spread_set_forwards(struct spread *p, bool forwards);
 /* The log was made again: arrivals, and bundles of logs that forked, have other numbers. */
 enum err spread_renumbered(struct spread *p) MUST_USE;
 /* What we have applied has changed: everybody is told, at the end of the step or in a delta. */

@@ -118,7 +118,6 @@ enum event_kind {
 	EV_OFFER, /* names; ERR_FULL: the session is to end */
 	EV_LACK, /* names */
 	EV_FORWARD, /* names */
-	EV_ROUTES, /* names, which are device ids */
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */

@@ -9,7 +9,6 @@
 #define RELAY_QUEUED_MAX 16384 /* blocks that wait for one session; further ones get NO */
 #define RELAY_IN_FLIGHT_MAX 1024 /* blocks that are being fetched, for all sessions */
 #define RELAY_RATE_PER_BLOCK (256u << 10) /* a rate limit allows one more in flight for each */
-#define RELAY_ROUTES_MAX NODE_PEERS_MAX /* of one session; further ones are ignored */
 
 struct relay;
 struct relay_config { /* all borrowed */
@@ -30,12 +29,12 @@ struct relay *relay_new(const struct relay_config *c);
 void relay_free(struct relay *r); /* accepts NULL */
 void relay_configure(struct relay *r, struct relay_policy policy);
 
-/* Add a member's session after fetch_up().  It is removed when it has had fetch_down(). */
-void relay_up(struct relay *r, const struct peer *p);
+/* Note that a member's session has had fetch_up(). */
+void relay_up(struct relay *r);
 
-/* Take an EV_ROUTES.  *ret_news is set if it names a member that has no session with this device.
- * Returns ERR_NOMEM. */
-enum err relay_take_routes(struct relay *r, const struct event *ev, bool *ret_news) MUST_USE;
+/* Look at a CONTACTS before it is applied to the peer's contacts.  Returns true if it opens a route
+ * to a member that has no session with this device. */
+bool relay_on_contacts(struct relay *r, struct peer *from, const struct gossip *message);
 
 /* Find a connected member that forwards the blocks of a device.  Returns false if there is none. */
 bool relay_route(const struct relay *r, const struct device_id *to, struct device_id *ret_through);
@@ -49,8 +48,7 @@ bool relay_request(struct relay *r, struct peer *from, const struct hash *name, 
 void relay_settled(struct relay *r, struct step *s, uint64_t waiter, const struct hash *name,
 		   struct bytes sealed);
 
-/* Announce routes and start to fetch for others.  Call it before fetch_pump().  ERR_NOMEM, ERR_IO.
- */
+/* Start to fetch for others.  Call it before fetch_pump().  Returns ERR_NOMEM or ERR_IO. */
 enum err relay_pump(struct relay *r, struct step *s) MUST_USE;
 uint64_t relay_deadline(const struct relay *r);
 

@@ -403,11 +403,11 @@ static void test_gossip_limits(void **state)
 		uint8_t type, flags;
 		size_t head, entry, least, most;
 	} forms[] = {{WIRE_DELTA, 0, 2, 24, 0, 8192},   {WIRE_DELTA, 1, 34, 24, 0, 8192},
-		     {WIRE_PULL, 0, 2, 8, 0, 0},        {WIRE_CONTACTS, 3, 2, 8, 0, 256},
+		     {WIRE_PULL, 0, 2, 8, 0, 0},        {WIRE_CONTACTS, 7, 2, 8, 0, 256},
 		     {WIRE_ACK_INDEX, 0, 2, 8, 1, 64},  {WIRE_ACK_INDEX, 1, 2, 16, 1, 1024},
 		     {WIRE_ACK_INDEX, 2, 2, 8, 1, 1024}};
 	static const uint8_t bad_flags[][10] = {
-		{WIRE_DELTA, 2}, {WIRE_PULL, 1}, {WIRE_CONTACTS, 4}, {WIRE_ACK_INDEX, 3}};
+		{WIRE_DELTA, 2}, {WIRE_PULL, 1}, {WIRE_CONTACTS, 8}, {WIRE_ACK_INDEX, 3}};
 	static const uint8_t unsorted[2 + 2 * 24] = {WIRE_DELTA};
 
 	(void)state;
@@ -515,32 +515,29 @@ static void test_keep_state_and_promise(void **state)
 	wr_fini(&w);
 }
 
-static void test_forward_and_routes(void **state)
+static void test_forward(void **state)
 {
-	static const char *const examples[] = {"wire-forward", "wire-routes"};
 	uint8_t hash[HASH_LEN];
 	struct wr w = {0};
 
 	(void)state;
 	memset(hash, 0xaa, sizeof(hash));
-	for (uint8_t type = WIRE_FORWARD; type <= WIRE_ROUTES; type++) {
-		struct wire_message m = {.type = type,
-					 .names = {.count = 1, .at = hash, .number = 1}};
+	struct wire_message m = {.type = WIRE_FORWARD,
+				 .names = {.count = 1, .at = hash, .number = 1}};
 
-		hex_same(examples[type - WIRE_FORWARD], &m);
-		round_trip(&m, &w);
-		refuses_other_lengths(&w, 0, false);
-		round_trip(&m, &w);
-		w.at[1] = 2;
-		assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
-		m.names.number = 0;
-		m.names.at = names;
-		m.names.count = WIRE_NAMES_MAX;
-		round_trip(&m, &w);
-		w.at[2]++;
-		wr_raw(&w, hash, sizeof(hash));
-		assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
-	}
+	hex_same("wire-forward", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	round_trip(&m, &w);
+	w.at[1] = 2;
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	m.names.number = 0;
+	m.names.at = names;
+	m.names.count = WIRE_NAMES_MAX;
+	round_trip(&m, &w);
+	w.at[2]++;
+	wr_raw(&w, hash, sizeof(hash));
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
 	wr_fini(&w);
 }
 
@@ -835,7 +832,7 @@ int main(void)
 		cmocka_unit_test(test_need),
 		cmocka_unit_test(test_heads_and_cards),
 		cmocka_unit_test(test_list_ask_and_collect),
-		cmocka_unit_test(test_forward_and_routes),
+		cmocka_unit_test(test_forward),
 		cmocka_unit_test(test_full),
 		cmocka_unit_test(test_keep_check),
 		cmocka_unit_test(test_keep_state_and_promise),

@@ -11,6 +11,7 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define CHUNKS 40 /* enough for manifest nodes */
+#define FEATURES (FEATURE_GOSSIP | FEATURE_RELAY)
 #define SECOND UINT64_C(1000000)
 
 struct chain { /* author - middle - reader */
@@ -36,8 +37,8 @@ static void chain_init(struct chain *c, enum role middle, uint32_t reader_featur
 
 	*c = (struct chain){.author = &p->a};
 	pair_init(p, ROLE_NONE);
-	p->a.features = FEATURE_RELAY;
-	c->middle = add_member(p, "middle", middle, FEATURE_RELAY);
+	p->a.features = FEATURES;
+	c->middle = add_member(p, "middle", middle, FEATURES);
 	c->reader = add_member(p, "reader", ROLE_WRITER, reader_features);
 	pair_meet(c->author, c->middle);
 	pair_run(p);
@@ -45,6 +46,8 @@ static void chain_init(struct chain *c, enum role middle, uint32_t reader_featur
 	for (uint32_t k = 0; k < CHUNKS * (PAIR_CHUNK / 4); k++)
 		wr_u32(&c->contents, k);
 	c->file = pair_put(c->author, "file", wr_view(&c->contents));
+	pair_run(p);
+	pair_wait(p, SECOND / 10); /* for the announcement of the file */
 	pair_run(p);
 }
 
@@ -98,7 +101,7 @@ static void test_every_role_forwards(void **state)
 	for (enum role role = ROLE_HELPER; role <= ROLE_ADMIN; role++) {
 		struct chain c;
 
-		chain_init(&c, role, FEATURE_RELAY);
+		chain_init(&c, role, FEATURES);
 		const uint64_t began = c.pair.now;
 
 		assert_true(has_route(&c));
@@ -125,7 +128,7 @@ static void test_routes_follow_sessions_and_the_setting(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_READER, FEATURE_RELAY);
+	chain_init(&c, ROLE_READER, FEATURES);
 	configure(c.middle, true, 0);
 	assert_false(has_route(&c));
 	assert_int_equal(read_file(&c, c.reader), ERR_UNREACHABLE);
@@ -151,7 +154,7 @@ static void test_a_refusing_member_ignores_requests(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_READER, FEATURE_RELAY);
+	chain_init(&c, ROLE_READER, FEATURES);
 	configure(c.middle, true, 0);
 	OK(pair_step(c.middle,
 		     &(struct event){.kind = EV_FORWARD,
@@ -168,7 +171,7 @@ static void test_the_rate_is_limited(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURE_RELAY);
+	chain_init(&c, ROLE_WRITER, FEATURES);
 	configure(c.middle, false, rate);
 	const uint64_t began = c.pair.now, expected = c.contents.len * SECOND / rate;
 
@@ -183,7 +186,7 @@ static void test_a_keeper_fetches_through_a_new_route(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_READER, FEATURE_RELAY);
+	chain_init(&c, ROLE_READER, FEATURES);
 	configure(c.middle, true, 0);
 	OK(pair_step(c.reader,
 		     &(struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}}));
@@ -200,8 +203,8 @@ static void test_a_request_is_forwarded_once(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURE_RELAY);
-	struct side *far = add_member(&c.pair, "far", ROLE_WRITER, FEATURE_RELAY);
+	chain_init(&c, ROLE_WRITER, FEATURES);
+	struct side *far = add_member(&c.pair, "far", ROLE_WRITER, FEATURES);
 
 	pair_meet(c.author, c.middle);
 	pair_disconnect(&c.pair, c.to_reader);
@@ -234,7 +237,7 @@ static void test_a_mesh_forwards_nothing(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURE_RELAY);
+	chain_init(&c, ROLE_WRITER, FEATURES);
 	(void)pair_connect(c.author, c.reader);
 	pair_run(&c.pair);
 	OK(fetch_want(c.reader->node->fetch, &lost, FETCH_AHEAD, (struct waiter){0}));
@@ -247,14 +250,13 @@ static void test_a_mesh_forwards_nothing(void **state)
 	chain_fini(&c);
 }
 
-static void test_requests_and_routes_are_bounded(void **state)
+static void test_requests_are_bounded(void **state)
 {
 	static struct hash names[WIRE_NAMES_MAX];
-	struct device_id through;
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURE_RELAY);
+	chain_init(&c, ROLE_WRITER, FEATURES);
 	struct event ev = {.kind = EV_FORWARD,
 			   .peer = c.to_reader,
 			   .names = {.at = names[0].b, .count = WIRE_NAMES_MAX}};
@@ -267,13 +269,6 @@ static void test_requests_and_routes_are_bounded(void **state)
 	assert_int_equal(fetch_count(c.middle->node->fetch), RELAY_IN_FLIGHT_MAX);
 	assert_int_equal(spread_find(c.middle->node->spread, c.to_reader)->forwards,
 			 RELAY_QUEUED_MAX);
-	ev.kind = EV_ROUTES;
-	ev.names.number = 1;
-	OK(pair_step(c.middle, &ev));
-	memcpy(names[0].b, c.author->config.device.pub.b, HASH_LEN);
-	OK(pair_step(c.middle, &ev));
-	pair_unlink(&c.pair);
-	assert_false(relay_route(c.middle->node->relay, &c.author->config.device.pub, &through));
 	chain_fini(&c);
 }
 
@@ -289,7 +284,8 @@ static void test_only_members_are_heard(void **state)
 		.kind = EV_FORWARD, .peer = p.session, .names = {.at = name.b, .count = 1}};
 
 	assert_int_equal(pair_step(&p.a, &ev), ERR_MALFORMED);
-	ev.kind = EV_ROUTES;
+	ev.kind = EV_GOSSIP;
+	ev.gossip = &(struct wire_message){.type = WIRE_CONTACTS};
 	assert_int_equal(pair_step(&p.a, &ev), ERR_MALFORMED);
 	pair_fini(&p);
 }
@@ -305,7 +301,7 @@ int main(void)
 		cmocka_unit_test(test_a_keeper_fetches_through_a_new_route),
 		cmocka_unit_test(test_a_request_is_forwarded_once),
 		cmocka_unit_test(test_a_mesh_forwards_nothing),
-		cmocka_unit_test(test_requests_and_routes_are_bounded),
+		cmocka_unit_test(test_requests_are_bounded),
 		cmocka_unit_test(test_only_members_are_heard),
 	};
 
