@@ -390,7 +390,8 @@ static bool differs(struct node *n, struct where last, const uint8_t *head)
 
 /* Then one of a fork is missing on either side: each is asked for once.  Who holds less of that log
  * cannot tell, but the other can. */
-static enum err look_at_heads(struct node *n, struct peer *p, const struct advert *theirs)
+static enum err look_at_heads(struct node *n, struct peer *p,
+			      const struct vector_delta_base *theirs)
 {
 	const struct vector *v = theirs->vector;
 	enum err e = ERR_OK;
@@ -413,13 +414,13 @@ static enum err look_at_heads(struct node *n, struct peer *p, const struct adver
 }
 
 /* Handle a member's vector, and keep it as the base of its next delta. */
-static enum err take_advert(struct node *n, struct peer *p, const struct advert *take)
+static enum err take_vector(struct node *n, struct peer *p, const struct vector_delta_base *take)
 {
-	const struct advert *theirs = &p->received;
+	const struct vector_delta_base *theirs = &p->received;
 	const bool roster_changed =
 		memcmp(&theirs->roster, &take->roster, sizeof(take->roster)) != 0;
 
-	advert_fini(&p->received);
+	vector_delta_base_fini(&p->received);
 	p->received = *take;
 	outbox_stir(n->outbox);
 	enum err e = node_accept_told(n, vector_get(theirs->vector, log_current(n->log)));
@@ -436,25 +437,25 @@ static enum err take_advert(struct node *n, struct peer *p, const struct advert 
 enum err node_net_on_vector(struct node *n, struct event *ev)
 {
 	struct peer *p = member_of(n, ev);
-	struct advert theirs;
-	enum err e = p ? advert_of_message(ev->vector.take_applied, ev->vector.heads,
-					   &ev->vector.roster, &theirs)
+	struct vector_delta_base theirs;
+	enum err e = p ? vector_delta_base_of_message(ev->vector.take_applied, ev->vector.heads,
+						      &ev->vector.roster, &theirs)
 		       : fail(ERR_MALFORMED);
 
 	vector_unref(ev->vector.take_applied);
-	return e ? e : take_advert(n, p, &theirs);
+	return e ? e : take_vector(n, p, &theirs);
 }
 
 static enum err on_delta(struct node *n, struct peer *p, const struct gossip *delta)
 {
-	struct advert theirs;
+	struct vector_delta_base theirs;
 
 	if (!p->received
 		     .vector) /* a full disk refused the greeting; the session is renewed later */
 		return ERR_OK;
-	const enum err e = advert_apply(&p->received, delta, &theirs);
+	const enum err e = vector_delta_apply(&p->received, delta, &theirs);
 
-	return e ? e : take_advert(n, p, &theirs);
+	return e ? e : take_vector(n, p, &theirs);
 }
 
 static enum err on_contacts(struct node *n, struct peer *p, const struct gossip *contacts)
@@ -494,7 +495,7 @@ uint64_t node_net_own_bundles_claimed(const struct node *n, const struct event *
 		return 0;
 	const struct peer *p = spread_find(n->spread, ev->peer);
 
-	return p ? advert_peek(&p->received, &ev->gossip->gossip, log_current(n->log)) : 0;
+	return p ? vector_delta_peek(&p->received, &ev->gossip->gossip, log_current(n->log)) : 0;
 }
 
 /* What is ready, but no more in one step than its journal entry may hold, or programs wait for. */

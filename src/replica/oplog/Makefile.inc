@@ -14,7 +14,7 @@ libcore_a_SOURCES += \
 	src/replica/oplog/outbox.c src/replica/oplog/outbox.h \
 	src/replica/oplog/outbox_cut.c \
 	src/replica/oplog/outbox_impl.h \
-	src/replica/oplog/advert.c src/replica/oplog/advert.h \
+	src/replica/oplog/vector_delta.c src/replica/oplog/vector_delta.h \
 	src/replica/oplog/roster_sync.c src/replica/oplog/roster_sync.h \
 	src/replica/oplog/spread.c src/replica/oplog/spread.h \
 	src/replica/oplog/ack_gossip.c src/replica/oplog/ack_gossip.h \

@@ -48,7 +48,7 @@ struct line { /* a peer and what is in flight to it */
 		*resting; /* logs, and the first bundle that it lacks; owned; NULL: none */
 	uint64_t rest_usec; /* until when */
 	struct hash roster; /* its digest, as it told last */
-	struct advert sent; /* the last VECTOR, with the deltas since */
+	struct vector_delta_base sent; /* the last VECTOR, with the deltas since */
 	struct lazy lazy;
 	struct pull pull;
 };
@@ -83,8 +83,8 @@ static void line_free(struct line *l)
 	vector_unref(l->resting);
 	vector_unref(l->lazy.launched);
 	vector_unref(l->pull.requested);
-	advert_fini(&l->sent);
-	advert_fini(&l->peer.received);
+	vector_delta_base_fini(&l->sent);
+	vector_delta_base_fini(&l->peer.received);
 	contacts_fini(&l->peer.contacts);
 	free(l->flight);
 	free(l);
@@ -163,11 +163,11 @@ static bool is_due(uint64_t timer, const struct step *s)
 }
 
 /* An empty delta is sent only as the answer to a bundle, which may have been a duplicate. */
-static enum err send_delta(struct step *s, struct line *l, const struct advert *now)
+static enum err send_delta(struct step *s, struct line *l, const struct vector_delta_base *now)
 {
 	struct wr entries = {0};
 	const struct wire_message m = {.type = WIRE_DELTA,
-				       .gossip = advert_diff(&l->sent, now, &entries)};
+				       .gossip = vector_delta_diff(&l->sent, now, &entries)};
 	enum err e = entries.bad ? fail(ERR_NOMEM) : ERR_OK;
 
 	if (!e && (entries.len || m.gossip.flags || l->pull.awaits_delta))
@@ -181,17 +181,17 @@ static enum err send_vector(struct spread *p, struct step *s, const struct peer 
 {
 	struct line *l = line_of(p, to->session);
 	struct wire_message m = {.type = WIRE_VECTOR, .vector.applied = v};
-	struct advert now;
+	struct vector_delta_base now;
 
 	assert(l);
 	roster_digest(p->roster, &m.vector.roster);
-	enum err e = advert_of_log(p->log, v, &m.vector.roster, &now);
+	enum err e = vector_delta_base_of_log(p->log, v, &m.vector.roster, &now);
 	if (e)
 		return e;
 	m.vector.heads = wr_view(&now.heads);
 	e = spread_gossips(to) && l->sent.vector ? send_delta(s, l, &now)
 						 : step_send(s, to->session, &m);
-	advert_fini(&l->sent);
+	vector_delta_base_fini(&l->sent);
 	l->sent = now;
 	l->lazy.delta_usec = 0;
 	if (l->pull.awaits_delta && l->pull.expires_usec > s->now) /* the request is being served */

@@ -24,8 +24,8 @@
 #include "base/ratelimit.h"
 #include "codec/features.h"
 #include "replica/members/roster.h"
-#include "replica/oplog/advert.h"
 #include "replica/oplog/contacts.h"
+#include "replica/oplog/vector_delta.h"
 
 #define SPREAD_WINDOW_BYTES (4u << 20)
 #define SPREAD_WINDOW_COUNT 1024
@@ -92,7 +92,7 @@ struct peer {
 				       them; owned */
 	uint8_t hash[64], secret[32];
 	const struct vector *theirs; /* owned */
-	struct advert received; /* its last VECTOR, with the deltas since */
+	struct vector_delta_base received; /* its last VECTOR, with the deltas since */
 	struct contacts contacts;
 	bool offers_forwarding; /* GOSSIP_CONTACTS_FORWARDS: transfer/relay */
 	struct peer_roster roster;

@@ -335,11 +335,11 @@ static void test_messages_cannot_add_up_beyond_the_limits(void **state)
 }
 
 /* Each of three entries is absent or has one of two numbers and two heads.  Two rosters. */
-enum { ENTRY_STATES = 5, ADVERT_STATES = 2 * ENTRY_STATES * ENTRY_STATES * ENTRY_STATES };
+enum { ENTRY_STATES = 5, BASE_STATES = 2 * ENTRY_STATES * ENTRY_STATES * ENTRY_STATES };
 
-static struct advert advert_number(unsigned number)
+static struct vector_delta_base base_number(unsigned number)
 {
-	struct advert p = {.roster = {{number % 2}}};
+	struct vector_delta_base p = {.roster = {{number % 2}}};
 	struct where at[3];
 	uint32_t count = 0;
 
@@ -357,22 +357,22 @@ static struct advert advert_number(unsigned number)
 static void test_a_delta_rebuilds_any_vector(void **state)
 {
 	(void)state;
-	for (unsigned k = 0; k < ADVERT_STATES * ADVERT_STATES; k++) {
-		struct advert old = advert_number(k / ADVERT_STATES);
-		struct advert new = advert_number(k % ADVERT_STATES), result;
+	for (unsigned k = 0; k < BASE_STATES * BASE_STATES; k++) {
+		struct vector_delta_base old = base_number(k / BASE_STATES);
+		struct vector_delta_base new = base_number(k % BASE_STATES), result;
 		struct wr buffer = {0};
-		const struct gossip delta = advert_diff(&old, &new, &buffer);
+		const struct gossip delta = vector_delta_diff(&old, &new, &buffer);
 
 		assert_int_equal(!delta.flags && !delta.entries.len,
-				 k / ADVERT_STATES == k % ADVERT_STATES);
-		assert_int_equal(advert_apply(&old, &delta, &result), ERR_OK);
+				 k / BASE_STATES == k % BASE_STATES);
+		assert_int_equal(vector_delta_apply(&old, &delta, &result), ERR_OK);
 		assert_true(vector_equal(result.vector, new.vector));
 		assert_true(bytes_equal(wr_view(&result.heads), wr_view(&new.heads)));
 		assert_memory_equal(&result.roster, &new.roster, sizeof(new.roster));
-		assert_int_equal(advert_peek(&old, &delta, 2), vector_get(new.vector, 2));
-		advert_fini(&old);
-		advert_fini(&new);
-		advert_fini(&result);
+		assert_int_equal(vector_delta_peek(&old, &delta, 2), vector_get(new.vector, 2));
+		vector_delta_base_fini(&old);
+		vector_delta_base_fini(&new);
+		vector_delta_base_fini(&result);
 		wr_fini(&buffer);
 	}
 }

@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: MIT
-/* advert.c - compute and apply vector deltas.  Both are one merge of two sorted lists. */
-#include "replica/oplog/advert.h"
+/* vector_delta.c - compute and apply vector deltas.  Both are one merge of two sorted lists. */
+#include "replica/oplog/vector_delta.h"
 
 static const uint8_t no_head[WIRE_HEAD];
 
-void advert_fini(struct advert *p)
+void vector_delta_base_fini(struct vector_delta_base *p)
 {
 	vector_unref(p->vector);
 	wr_fini(&p->heads);
-	*p = (struct advert){.vector = NULL};
+	*p = (struct vector_delta_base){.vector = NULL};
 }
 
 /* Move p to ret, or free it if memory ran out while it was built. */
-static enum err finish(struct advert *p, struct advert *ret)
+static enum err finish(struct vector_delta_base *p, struct vector_delta_base *ret)
 {
 	if (!p->vector || p->heads.bad) {
-		advert_fini(p);
+		vector_delta_base_fini(p);
 		return fail(ERR_NOMEM);
 	}
 	*ret = *p;
 	return ERR_OK;
 }
 
-enum err advert_of_log(struct log *log, const struct vector *vector, const struct hash *roster,
-		       struct advert *ret)
+enum err vector_delta_base_of_log(struct log *log, const struct vector *vector,
+				  const struct hash *roster, struct vector_delta_base *ret)
 {
-	struct advert p = {.vector = vector_ref(vector), .roster = *roster};
+	struct vector_delta_base p = {.vector = vector_ref(vector), .roster = *roster};
 
 	for (uint32_t k = 0; vector && k < vector->count; k++) {
 		const struct bundle_tag tag = log_tag(log, vector->at[k]);
@@ -35,10 +35,10 @@ enum err advert_of_log(struct log *log, const struct vector *vector, const struc
 	return finish(&p, ret);
 }
 
-enum err advert_of_message(const struct vector *vector, struct bytes heads,
-			   const struct hash *roster, struct advert *ret)
+enum err vector_delta_base_of_message(const struct vector *vector, struct bytes heads,
+				      const struct hash *roster, struct vector_delta_base *ret)
 {
-	struct advert p = {.vector = vector_ref(vector), .roster = *roster};
+	struct vector_delta_base p = {.vector = vector_ref(vector), .roster = *roster};
 
 	wr_bytes(&p.heads, heads);
 	for (uint32_t k = 0; !heads.len && k < vector->count; k++)
@@ -46,7 +46,7 @@ enum err advert_of_message(const struct vector *vector, struct bytes heads,
 	return finish(&p, ret);
 }
 
-static const uint8_t *head_at(const struct advert *p, uint32_t k)
+static const uint8_t *head_at(const struct vector_delta_base *p, uint32_t k)
 {
 	return p->heads.at + (size_t)k * WIRE_HEAD;
 }
@@ -58,7 +58,8 @@ static void put_entry(struct wr *w, struct where at, const uint8_t *head)
 	wr_raw(w, head, WIRE_HEAD);
 }
 
-struct gossip advert_diff(const struct advert *old, const struct advert *new, struct wr *buffer)
+struct gossip vector_delta_diff(const struct vector_delta_base *old,
+				const struct vector_delta_base *new, struct wr *buffer)
 {
 	const struct vector *from = old->vector, *to = new->vector;
 	const bool same_roster = memcmp(&old->roster, &new->roster, sizeof(new->roster)) == 0;
@@ -85,7 +86,7 @@ static struct where entry_at(const uint8_t *entry)
 }
 
 /* Write the merged entries to "to" and their heads to "heads", and return their number. */
-static uint32_t merge(const struct advert *old, struct bytes entries, struct where *to,
+static uint32_t merge(const struct vector_delta_base *old, struct bytes entries, struct where *to,
 		      struct wr *heads)
 {
 	const struct vector *from = old->vector;
@@ -110,11 +111,12 @@ static uint32_t merge(const struct advert *old, struct bytes entries, struct whe
 	return count;
 }
 
-enum err advert_apply(const struct advert *old, const struct gossip *delta, struct advert *ret)
+enum err vector_delta_apply(const struct vector_delta_base *old, const struct gossip *delta,
+			    struct vector_delta_base *ret)
 {
 	const size_t most = old->vector->count + delta->entries.len / GOSSIP_DELTA_ENTRY;
 	struct where *at = malloc((most + 1) * sizeof(*at));
-	struct advert p = {.roster = delta->flags ? delta->roster : old->roster};
+	struct vector_delta_base p = {.roster = delta->flags ? delta->roster : old->roster};
 
 	if (!at)
 		return fail(ERR_NOMEM);
@@ -124,11 +126,12 @@ enum err advert_apply(const struct advert *old, const struct gossip *delta, stru
 	free(at);
 	if (count <= VECTOR_MAX)
 		return finish(&p, ret);
-	advert_fini(&p);
+	vector_delta_base_fini(&p);
 	return fail(ERR_MALFORMED);
 }
 
-uint64_t advert_peek(const struct advert *old, const struct gossip *delta, uint64_t inc)
+uint64_t vector_delta_peek(const struct vector_delta_base *old, const struct gossip *delta,
+			   uint64_t inc)
 {
 	for (size_t at = 0; at < delta->entries.len; at += GOSSIP_DELTA_ENTRY)
 		if (entry_at(delta->entries.at + at).inc == inc)
