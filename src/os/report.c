@@ -2,7 +2,7 @@
 /*
  * report.c - one line on stderr for each thing the owner of the machine should know
  *
- * Under systemd (JOURNAL_STREAM is set) a line starts with "<level>", which journald takes for
+ * Under systemd (report_uses_journal()) a line starts with "<level>", which journald takes for
  * its priority and adds the time itself; on a terminal we print both.  A line is one write(2), so
  * that lines of several threads never mix.  The level is the process's: there is one stderr.
  * Control and invisible characters, which names from peers may hold, are escaped as the commands
@@ -23,6 +23,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -48,7 +49,21 @@ void report_level(enum report_level level)
 	atomic_store_explicit(&most, (int)level, memory_order_relaxed);
 }
 
-/* getenv() is safe here: this program never changes its environment. */
+/* A desktop session passes the variable on to every program, so it must be compared with standard
+ * error.  getenv() is safe here: this program never changes its environment. */
+bool report_uses_journal(void)
+{
+	const char *stream = getenv("JOURNAL_STREAM");
+	char own[48];
+	struct stat st;
+
+	if (!stream || fstat(STDERR_FILENO, &st) < 0)
+		return false;
+	(void)snprintf(own, sizeof(own), "%llu:%llu", (unsigned long long)st.st_dev,
+		       (unsigned long long)st.st_ino);
+	return strcmp(stream, own) == 0;
+}
+
 static size_t line_start(enum report_level level, char *line, size_t room)
 {
 	struct timespec now;
@@ -56,7 +71,7 @@ static size_t line_start(enum report_level level, char *line, size_t room)
 	char when[32] = "";
 	int n;
 
-	if (getenv("JOURNAL_STREAM")) {
+	if (report_uses_journal()) {
 		n = snprintf(line, room, "<%d>", levels[level].priority);
 		return (size_t)n;
 	}

@@ -11,7 +11,9 @@
 
 enum report_level { REPORT_ERROR = 0, REPORT_WARN, REPORT_INFO, REPORT_DEBUG };
 void report_level(enum report_level most);
-/* One line, prefixed "<3>".. for journald when JOURNAL_STREAM is set, else with time and level. */
+/* Return true if standard error is connected to the systemd journal. */
+bool report_uses_journal(void);
+/* One line, prefixed "<3>".. for journald if report_uses_journal(), else with time and level. */
 void report(enum report_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Log a warning about a mass change or held changes.  Unlike other warnings, it is not kept in
  * os/warnings.h, because peerfs events reports the alert itself. */

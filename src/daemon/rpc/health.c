@@ -3,7 +3,6 @@
 #include "daemon/rpc/health.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/tell.h"
-#include <stdlib.h>
 
 static void put_flag(json_t *object, const char *key, bool value)
 {
@@ -39,7 +38,7 @@ static void add_store(struct host *host, json_t *object)
 	put_error(object, "seal_error",
 		  health.seal_error == ERR_AGAIN ? ERR_OK : health.seal_error);
 	put_flag(object, "seal_waiting", health.seal_error == ERR_AGAIN);
-	put_flag(object, "logs_to_journal", getenv("JOURNAL_STREAM"));
+	put_flag(object, "logs_to_journal", report_uses_journal());
 }
 
 static void add_policy(struct host *host, json_t *object)

@@ -37,6 +37,15 @@ def file_names_devices(make):
         a.run("log", *words, code=2)
 
 
+def started_from_a_desktop(make):
+    """A terminal inherits JOURNAL_STREAM from its session, but the daemon logs to its file."""
+    a = make("alpha")
+    a.environ["JOURNAL_STREAM"] = "8:12345"
+    a.create()
+    assert json.loads(a.run("log", "-n", "1", "--json"))["level"] == "info"
+    assert not a.status()["logs_to_journal"]
+
+
 def follows_rotation(make):
     a = make("alpha")
     with Follower(a, "log", "-f") as log:  # there is no file yet
