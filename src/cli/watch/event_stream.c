@@ -88,7 +88,7 @@ static void on_began(struct stream *s, json_t *condition)
 	const char *key = field_text(condition, "key");
 	const json_t *old = json_object_get(s->known, key);
 	const bool is_news =
-		!old || field_number(condition, "changes") > field_number(old, "changes");
+		!old || field_number(condition, "began_ms") != field_number(old, "began_ms");
 	/* The members of a folder that is new here have not just joined. */
 	const bool is_baseline = !s->folders || (field_is(condition, "condition", "member") &&
 						 !lists_folder(s->folders, condition));

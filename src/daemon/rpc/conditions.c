@@ -92,9 +92,20 @@ static bool note_conflict(void *scan, struct node *n, const struct conflict *c)
 	return true;
 }
 
+/* If the tree cannot be read, the folder's known conflicts have not ended. */
 static void scan_conflicts(struct scan *s)
 {
-	(void)!host_conflicts(s->folder->host, note_conflict, s); /* status reports a failure */
+	char prefix[LOCAL_TEXT_MAX + 2];
+	struct bytes key, value;
+
+	if (!host_conflicts(s->folder->host, note_conflict, s) || !s->before)
+		return;
+	(void)snprintf(prefix, sizeof(prefix), "%s/", s->folder->name);
+	key = bytes_text(prefix);
+	while (map_next(s->before, key, true, &key, &value) &&
+	       bytes_prefix(key, bytes_text(prefix)))
+		if (map_put(s->now, key, value))
+			s->out->bad = true;
 }
 
 /* ---- other conditions ---- */
@@ -124,14 +135,15 @@ static void note_alerts(struct scan *s, struct view *v)
 
 	for (enum err e = alerts_next(v, NULL, &alert); !e;) {
 		const struct device_id d = alert.device;
-		json_t *details = note(s, "mass_change", BYTES_OF(d.b), alert.changes);
+		json_t *details =
+			note(s, "mass_change", BYTES_OF(d.b), (uint64_t)alert.latest.first_ms);
 
 		if (details) {
 			put_device(s, details, &d);
-			(void)json_object_update_new(details,
-						     json_pack("{s:I, s:I}", "changes",
-							       (json_int_t)alert.changes, "files",
-							       (json_int_t)alert.latest.files));
+			(void)json_object_update_new(
+				details, json_pack("{s:I, s:I}", "began_ms",
+						   (json_int_t)alert.latest.first_ms, "files",
+						   (json_int_t)alert.latest.files));
 			announce(s, details);
 		}
 		e = alerts_next(v, &d, &alert);
