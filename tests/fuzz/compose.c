@@ -6,6 +6,7 @@
  * an honest member would send that agrees with the replica.
  */
 #include "compose.h"
+#include "base/map.h"
 #include "codec/card.h"
 #include "codec/hlc.h"
 #include "replica/node_impl.h"
@@ -207,6 +208,92 @@ static void make_collect(struct draft *d)
 	d->m.urgent = d->how & 1;
 }
 
+/* ---- helpers that are keepers ---- */
+
+/* Return the replica's last such message, or zeros. */
+static struct wire_keep heard_keep(const struct draft *d, enum wire_type type)
+{
+	struct wire_message m;
+
+	if (wire_decode(wr_view(&d->c->heard[type]), &m))
+		return (struct wire_keep){.generation = 0};
+	return m.keep;
+}
+
+/* Return the last promise that the replica has signed for a helper.  The caller owns its vector. */
+static struct ack_promise heard_promise(const struct draft *d)
+{
+	const struct wire_keep m = heard_keep(d, WIRE_KEEP_PROMISE);
+	struct ack_promise promise = {.through = NULL};
+	struct rd encoded = rd_of(m.through);
+	struct vector *through;
+
+	if (!m.signature.len || vector_decode(&encoded, &through))
+		return promise;
+	promise.through = through;
+	ack_promise_set_signature(&promise, m.signature.at);
+	return promise;
+}
+
+static void make_keep_check(struct draft *d)
+{
+	for (int k = 0; k <= (d->how & 3); k++) {
+		const struct hash block = block_id(d, next(d) % 8);
+
+		wr_raw(&d->buffer, block.b, HASH_LEN);
+	}
+	d->m.type = WIRE_KEEP_CHECK;
+	d->m.keep.generation = heard_keep(d, WIRE_KEEP_STATE).generation + (d->how >> 2 & 1);
+	d->m.keep.number = 1U + (d->how >> 3);
+	d->m.keep.names = wr_view(&d->buffer);
+}
+
+static void make_keep_state(struct draft *d)
+{
+	const uint8_t missing[WIRE_NAMES_MAX / 8] = {d->how >> 5};
+	const struct ack_promise promise = heard_promise(d);
+
+	wr_bytes(&d->buffer, BYTES_OF(missing));
+	d->m.type = WIRE_KEEP_STATE;
+	d->m.keep =
+		(struct wire_keep){.generation = (1U + d->how) & 3,
+				   .number = d->how & 4 ? 0 : heard_keep(d, WIRE_KEEP_CHECK).number,
+				   .promise = ack_promise_tag(&promise) + (d->how >> 3 & 1),
+				   .full = d->how & 16,
+				   .missing = wr_view(&d->buffer)};
+	vector_unref(promise.through);
+}
+
+/* If the replica is such a helper, the promise has its terms. */
+static void make_keep_promise(struct draft *d)
+{
+	struct node *n = d->c->node;
+	struct ack_promise promise = {.through = NULL};
+	struct map *no_files = map_new();
+	uint8_t signature[SIG_LEN];
+
+	assert(no_files);
+	if (keepers_is_helper(n->keep.keepers, &n->config.device.pub) && node_vector(n))
+		(void)!keepers_sign_for(n->keep.keepers, &n->config.device.pub, no_files, d->sender,
+					&promise);
+	map_free(no_files);
+	ack_promise_get_signature(&promise, signature);
+	signature[0] ^= d->how & 1;
+	wr_bytes(&d->buffer, BYTES_OF(signature));
+	const uint64_t inc = d->how & 2 ? near(d, ACK_TERMS) : 0;
+	const struct vector *through =
+		inc ? vector_with(promise.through, inc, near(d, ACK_EXCLUDES))
+		    : vector_ref(promise.through);
+
+	vector_encode(&d->buffer, through);
+	vector_unref(through);
+	vector_unref(promise.through);
+	d->m.type = WIRE_KEEP_PROMISE;
+	d->m.keep.generation = heard_keep(d, WIRE_KEEP_STATE).generation + (d->how >> 2 & 1);
+	d->m.keep.signature = (struct bytes){d->buffer.at, SIG_LEN};
+	d->m.keep.through = (struct bytes){d->buffer.at + SIG_LEN, d->buffer.len - SIG_LEN};
+}
+
 /* ---- vectors and acknowledgements ---- */
 
 static void make_vector(struct draft *d)
@@ -276,7 +363,9 @@ static void make_ack(struct draft *d)
 	a.roster = roster_hash(d, d->how & 4);
 	a.held = vector_of(d, d->how & 8);
 	a.acked = d->how & 16 ? vector_meet(a.held, node_vector(d->c->node)) : vector_ref(a.held);
-	if (d->how & 32)
+	if (d->how & 128)
+		a.promise = heard_promise(d);
+	else if (d->how & 32)
 		a.promise.through = vector_of(d, d->how & 64);
 	ack_encode(&d->buffer, &a, author);
 	ack_fini(&a);
@@ -302,8 +391,8 @@ static void make_heads(struct draft *d)
 /* Make a roster record that changes no role. */
 static void make_statement(struct draft *d)
 {
-	static const uint8_t kinds[] = {MEMBER_RULES, MEMBER_ALLOW, MEMBER_NEEDS, MEMBER_RENAME,
-					MEMBER_ADDR};
+	static const uint8_t kinds[] = {MEMBER_RULES,  MEMBER_ALLOW, MEMBER_NEEDS,
+					MEMBER_RENAME, MEMBER_ADDR,  MEMBER_HELPER_KEEP};
 	const uint8_t value = next(d);
 	struct member_record m = {.folder = d->c->node->config.folder,
 				  .kind = kinds[(d->how & 7) % ARRAY_LEN(kinds)],
@@ -314,13 +403,19 @@ static void make_statement(struct draft *d)
 				  .wall_ms = wall_ms(d),
 				  .rules = value,
 				  .name = bytes_text(value & 1 ? "own" : "renamed")};
+	const struct sign_pair *author = d->sender;
 	struct wr record = {0};
 
+	if (m.kind == MEMBER_HELPER_KEEP) {
+		author = d->c->devices[(value >> 1) % COMPOSE_DEVICES];
+		m.author = author->pub;
+		m.keeps = !(value & 1);
+	}
 	if (m.kind == MEMBER_ADDR)
 		m.text = bytes_text(value & 1 ? "" : "192.0.2.1:1");
-	if (m.kind == MEMBER_RULES)
+	if (m.kind == MEMBER_RULES || m.kind == MEMBER_HELPER_KEEP)
 		m.subject = d->c->devices[(d->how >> 3) % COMPOSE_DEVICES]->pub;
-	member_encode(&record, &m, d->sender);
+	member_encode(&record, &m, author);
 	d->m.type = WIRE_ROSTER;
 	append_item(d, &record);
 }
@@ -386,14 +481,25 @@ static void echo(const struct draft *d, struct wr *ret)
 void compose_message(struct composer *c, const struct sign_pair *sender, struct wr *ret)
 {
 	static void (*const makers[COMPOSE_KINDS])(struct draft * d) = {
-		[COMPOSE_NAMES] = make_names,   [COMPOSE_DATA] = make_data,
-		[COMPOSE_VECTOR] = make_vector, [COMPOSE_DELTA] = make_delta,
-		[COMPOSE_PULL] = make_pull,     [COMPOSE_CONTACTS] = make_contacts,
-		[COMPOSE_ACK] = make_ack,       [COMPOSE_ACK_INDEX] = make_ack_index,
-		[COMPOSE_HEADS] = make_heads,   [COMPOSE_STATEMENT] = make_statement,
-		[COMPOSE_CARDS] = make_cards,   [COMPOSE_CARD_SUMMARY] = make_card_summary,
-		[COMPOSE_CLOCK] = make_clock,   [COMPOSE_LIST_ASK] = make_list_ask,
-		[COMPOSE_LIST] = make_list,     [COMPOSE_COLLECT] = make_collect,
+		[COMPOSE_NAMES] = make_names,
+		[COMPOSE_DATA] = make_data,
+		[COMPOSE_VECTOR] = make_vector,
+		[COMPOSE_DELTA] = make_delta,
+		[COMPOSE_PULL] = make_pull,
+		[COMPOSE_CONTACTS] = make_contacts,
+		[COMPOSE_ACK] = make_ack,
+		[COMPOSE_ACK_INDEX] = make_ack_index,
+		[COMPOSE_HEADS] = make_heads,
+		[COMPOSE_STATEMENT] = make_statement,
+		[COMPOSE_CARDS] = make_cards,
+		[COMPOSE_CARD_SUMMARY] = make_card_summary,
+		[COMPOSE_CLOCK] = make_clock,
+		[COMPOSE_LIST_ASK] = make_list_ask,
+		[COMPOSE_LIST] = make_list,
+		[COMPOSE_COLLECT] = make_collect,
+		[COMPOSE_KEEP_CHECK] = make_keep_check,
+		[COMPOSE_KEEP_STATE] = make_keep_state,
+		[COMPOSE_KEEP_PROMISE] = make_keep_promise,
 	};
 	const uint8_t kind = rd_u8(c->in) % COMPOSE_KINDS;
 	struct draft d = {.c = c, .sender = sender, .how = rd_u8(c->in)};
