@@ -58,6 +58,8 @@ static void add_version(json_t *o, struct node *n, const struct past_version *v)
 	(void)json_object_set_new(o, "time_ms", json_integer(v->written_ms));
 	(void)json_object_set_new(o, "size",
 				  json_integer((json_int_t)manifest_size(past_bytes(v))));
+	(void)json_object_set_new(o, "inode", recall_id(v->inode.inc, v->inode.op));
+	(void)json_object_set_new(o, "version", recall_id(v->dot.inc, v->dot.op));
 }
 
 /* A side that is no entry: who removed the file. */
@@ -96,10 +98,6 @@ static enum err add_versions(json_t *o, struct node *n, const struct shown *s, c
 		json_t *base = json_object();
 
 		add_version(base, n, &c.base);
-		(void)json_object_set_new(base, "inode",
-					  recall_id(c.base.inode.inc, c.base.inode.op));
-		(void)json_object_set_new(base, "version",
-					  recall_id(c.base.dot.inc, c.base.dot.op));
 		(void)json_object_set_new(o, "base", base);
 	}
 	past_conflict_fini(&c);

@@ -793,14 +793,15 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 	return EXIT_DONE;
 }
 
-static void add_safety(struct spot_of *p, json_t *o)
+static void add_safety(struct spot_of *p, json_t *o, bool quick)
 {
 	const struct node_keeping *k = &p->keeping;
 	struct survey s = {.until_usec = clock_usec() + RESIDENT_STATUS_MS * UINT64_C(1000)};
 
 	const bool all_kept = k->complete && k->complete == k->keepers;
 
-	if ((!all_kept || p->counts.files <= SMALL_FOLDER_FILES) && !health_index_is_damaged(p->f))
+	if (!quick && (!all_kept || p->counts.files <= SMALL_FOLDER_FILES) &&
+	    !health_index_is_damaged(p->f))
 		(void)!survey(p->f->host, &p->s, &s);
 	if (s.whole) {
 		put(o, "size", s.all.bytes);
@@ -879,7 +880,7 @@ enum exits resident_status(struct daemon *d, const char *path, json_t **ret,
 	return x;
 }
 
-void resident_add_safety(struct daemon *d, json_t *status)
+void resident_add_safety(struct daemon *d, json_t *status, bool quick)
 {
 	struct folders_say *say = malloc(sizeof(*say));
 	json_t *o;
@@ -891,10 +892,11 @@ void resident_add_safety(struct daemon *d, json_t *status)
 		struct spot_of *p = NULL;
 
 		if (say && name && !spot_in(d, loop_get(d->loop, name), "", &p, say) && p) {
-			add_safety(p, o);
+			add_safety(p, o, quick);
 			health_add(d, p->f, o);
 			guard_add_status(p->f, o);
-			(void)json_object_set_new(o, "space", space_json(d, p->f));
+			(void)json_object_set_new(
+				o, "space", quick ? space_last_json(d, p->f) : space_json(d, p->f));
 		}
 		spot_free(d, p);
 	}

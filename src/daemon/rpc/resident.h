@@ -41,7 +41,8 @@ enum exits resident_scrub(struct daemon *d, const char *folder, const char *afte
 /* Answer "status" for a path: tell_path() with a directory's residency, copies and health. */
 enum exits resident_status(struct daemon *d, const char *path, json_t **ret,
 			   struct folders_say *say);
-/* To the answer of "status": how safe each folder is. */
-void resident_add_safety(struct daemon *d, json_t *status);
+/* To the answer of "status": how safe each folder is.  With quick, no file is examined and the
+ * space is not measured again. */
+void resident_add_safety(struct daemon *d, json_t *status, bool quick);
 
 #endif

@@ -9,6 +9,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/activity.h"
 #include "daemon/rpc/backlog.h"
+#include "daemon/rpc/browse.h"
 #include "daemon/rpc/contend.h"
 #include "daemon/rpc/decide.h"
 #include "daemon/rpc/depart.h"
@@ -28,7 +29,7 @@ struct asked {
 	int fd; /* passed along, or -1 */
 	json_t *result; /* set on EXIT_DONE; NULL: {} */
 	struct folders_say say;
-	char *bytes[2]; /* paths that are not UTF-8 */
+	char *bytes[3]; /* paths that are not UTF-8 */
 };
 
 static const char *text_in(const struct asked *a, const char *key)
@@ -69,7 +70,7 @@ static const char *path_of(const json_t *o, const char *key, char **bytes)
 	return path && strlen(path) < PATHS_ENTRY_MAX ? path : NULL;
 }
 
-/* which: a request has two at most. */
+/* which: a request has three at most. */
 static const char *path_in(struct asked *a, const char *key, uint32_t which)
 {
 	return path_of(a->parameters, key, &a->bytes[which]);
@@ -92,7 +93,7 @@ static enum exits on_status(struct asked *a)
 	if (json_object_get(a->parameters, "path") || json_object_get(a->parameters, "path_hex"))
 		return lacking(a, "path");
 	a->result = tell_status(a->d);
-	resident_add_safety(a->d, a->result);
+	resident_add_safety(a->d, a->result, json_is_true(json_object_get(a->parameters, "quick")));
 	(void)json_object_set_new(a->result, "unopened", unopened_json(a->d->unopened));
 	(void)json_object_set_new(a->result, "systemd", json_boolean(manager_is_there()));
 	return EXIT_DONE;
@@ -214,6 +215,14 @@ static enum exits on_survey(struct asked *a)
 				      json_is_true(json_object_get(a->parameters, "space")),
 				      &a->result, &a->say)
 		    : lacking(a, "path");
+}
+
+static enum exits on_list(struct asked *a)
+{
+	const struct browse_request request = {path_in(a, "path", 0), path_in(a, "after", 1),
+					       path_in(a, "prefix", 2)};
+
+	return request.path ? browse_list(a->d, &request, &a->result, &a->say) : lacking(a, "path");
 }
 
 static enum exits on_why(struct asked *a)
@@ -639,6 +648,7 @@ static const struct {
 	{"leave", on_leave},
 	{"hold", on_hold},
 	{"survey", on_survey},
+	{"list", on_list},
 	{"why", on_why},
 	{"wait", on_wait},
 	{"scrub", on_scrub},
@@ -673,8 +683,8 @@ json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take
 		x = explain_unopened(&a);
 	if (a.fd >= 0)
 		(void)close(a.fd);
-	free(a.bytes[0]);
-	free(a.bytes[1]);
+	for (size_t i = 0; i < ARRAY_LEN(a.bytes); i++)
+		free(a.bytes[i]);
 	if (!x)
 		return json_pack("{s:o}", "parameters", a.result ? a.result : json_object());
 	return json_pack("{s:s, s:{s:i, s:o}}", "error", "peerfs.Failed", "parameters", "exit",

@@ -27,6 +27,7 @@
 #define MEASURE_MS 300 /* the longest wait of status for a measurement */
 #define SMALL_STORE_ROWS 50000 /* blocks and inodes that status measures each time */
 #define MEASURE_AGE_MS 600000 /* after which status starts to measure a larger store */
+#define MEASURE_AGE_ROW_MS 2 /* or this long for each row, so that polling stays cheap */
 #define CLAIM_USEC 3000000 /* that a client may take for its next call */
 #define ACKS_USEC 30000000 /* that gc waits for connected members to acknowledge */
 #define REST_MS 5
@@ -178,7 +179,7 @@ static void put_packs(json_t *object, const uint64_t *bytes, uint64_t stored, ui
 	put(object, "only_copy", bytes[COLLECT_UNCOPIED]);
 }
 
-static json_t *describe(const struct daemon *d, struct folder *f)
+json_t *space_last_json(const struct daemon *d, struct folder *f)
 {
 	const struct footprint files = footprint_of_store(f->store);
 	struct node *n = host_node(f->host);
@@ -283,10 +284,12 @@ static json_t *measure(struct folder *f)
 	node_collect_report(host_node(f->host), &report);
 	node_counts(host_node(f->host), &counts);
 	host_unlock(f->host);
-	const bool is_small = report.last.blocks + counts.inodes <= SMALL_STORE_ROWS;
+	const uint64_t rows = report.last.blocks + counts.inodes;
+	const bool is_small = rows <= SMALL_STORE_ROWS;
+	const int64_t age_ms = MAX(MEASURE_AGE_MS, (int64_t)rows * MEASURE_AGE_ROW_MS);
 
-	if ((!is_small && llabs(now_ms - report.ended_ms) < MEASURE_AGE_MS) ||
-	    health_index_is_damaged(f) || !claim_collector(f))
+	if ((!is_small && llabs(now_ms - report.ended_ms) < age_ms) || health_index_is_damaged(f) ||
+	    !claim_collector(f))
 		return NULL;
 	json_t *erasure = run_dry_round(f, -1) && is_small && is_short_of_space(f)
 				  ? measure_erasure(f)
@@ -299,7 +302,7 @@ static json_t *measure(struct folder *f)
 json_t *space_json(const struct daemon *d, struct folder *f)
 {
 	json_t *erasure = measure(f);
-	json_t *space = describe(d, f);
+	json_t *space = space_last_json(d, f);
 
 	if (erasure)
 		(void)json_object_set_new(space, "retained_if_erased", erasure);

@@ -9,6 +9,9 @@
 /* Return the "space" object of peerfs(1) for a folder.  A small store is measured again first. */
 json_t *space_json(const struct daemon *d, struct folder *f);
 
+/* Return the same object from the last measurement, without starting one. */
+json_t *space_last_json(const struct daemon *d, struct folder *f);
+
 struct space_request {
 	const char *folder;
 	int64_t older_than_ms; /* -1: keep_versions */

@@ -94,7 +94,8 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 		add(stays, local);
 	if (v->folder.damaged && is_damaged(v->h, shown))
 		note_damaged(s, path);
-	v->stop = (s->stops_below && h.copies < s->enough) || is_late(s);
+	v->stop = (s->stops_below && h.copies < s->enough) || is_late(s) ||
+		  (s->files_max && s->all.files > s->files_max);
 }
 
 static void on_entry(void *arg, const struct tour_item *e)

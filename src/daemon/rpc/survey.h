@@ -23,6 +23,7 @@ enum survey_unkept {
 };
 struct survey { /* zeroed, but for what is asked */
 	uint64_t until_usec; /* asked: monotonic; 0: however long it takes */
+	uint64_t files_max; /* asked: stop after more files than this; 0: no limit */
 	bool stops_below; /* asked: at the first file with fewer copies than the next */
 	uint32_t enough;
 	bool whole; /* all files were looked at */
