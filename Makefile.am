@@ -21,10 +21,12 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
 	tests/install/clean_debian.py tests/install/run.py
 CLEANFILES =
-dist_doc_DATA = NEWS docs/architecture.md docs/fuzzing.md docs/guide.md docs/monitoring.md docs/performance.md
+dist_doc_DATA = NEWS docs/architecture.md docs/fuzzing.md docs/guide.md docs/monitoring.md docs/performance.md \
+	docs/web.png
 
 include src/Makefile.inc
 include data/Makefile.inc
+include data/web/Makefile.inc
 include tests/lib/Makefile.inc
 include tests/unit/Makefile.inc
 include tests/fuzz/Makefile.inc

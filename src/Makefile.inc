@@ -45,6 +45,7 @@ include src/cli/mounts/Makefile.inc
 include src/cli/members/Makefile.inc
 include src/cli/files/Makefile.inc
 include src/cli/watch/Makefile.inc
+include src/cli/web/Makefile.inc
 include src/cli/Makefile.inc
 include src/bin/Makefile.inc
 

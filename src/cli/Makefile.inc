@@ -12,6 +12,7 @@ libcli_a_SOURCES += \
 	src/cli/cmd_status.c \
 	src/cli/cmd_store.c \
 	src/cli/cmd_watch.c \
+	src/cli/cmd_web.c \
 	src/cli/commands.c src/cli/commands.h \
 	src/cli/complete.c src/cli/complete.h \
 	src/cli/config_edit.c src/cli/config_edit.h \

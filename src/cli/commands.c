@@ -11,6 +11,7 @@ const struct command_family commands_families[] = {
 	{"Choose what is on this device", cmd_contents_commands},
 	{"Conflicts and earlier versions", cmd_history_commands},
 	{"Members", cmd_members_commands},
+	{"In a browser", cmd_web_commands},
 	{"Settings", cmd_config_commands},
 	{"This device", cmd_device_commands},
 	{"The daemon", cmd_daemon_commands},

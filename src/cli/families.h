@@ -17,5 +17,6 @@ extern const struct command cmd_share_commands[];
 extern const struct command cmd_status_commands[];
 extern const struct command cmd_store_commands[];
 extern const struct command cmd_watch_commands[];
+extern const struct command cmd_web_commands[];
 
 #endif

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* overview.c - the state of whole folders: a verdict, the problems and a few facts for each */
 #include "cli/overview.h"
-#include "cli/adopt/adoption.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/client/request.h"
-#include "cli/status/diagnose.h"
+#include "cli/files/assess.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
@@ -177,29 +176,11 @@ static size_t keep_only(json_t *folders, const char *name)
 	return json_array_size(folders);
 }
 
-static void complete_folder(json_t *folder, const json_t *peers)
-{
-	const char *name = field_text(folder, "name");
-	json_t *members = json_array(), *member;
-	size_t i;
-
-	json_array_foreach(json_object_get(peers, "peers"), i, member)
-	{
-		if (field_is(member, "folder", name) && !field_flag(member, "self") &&
-		    !field_flag(member, "sheet") && !field_is(member, "role", "none"))
-			(void)json_array_append(members, member);
-	}
-	(void)json_object_set_new(folder, "adoptions", adoption_status(name));
-	diagnose_folder(folder, members);
-	(void)json_object_set_new(folder, "other_members", members);
-}
-
 static enum exits complete_and_print(json_t *status, const char *name)
 {
 	json_t *folders = json_object_get(status, "folders");
 	json_t *unopened = json_object_get(status, "unopened");
-	json_t *peers, *folder;
-	size_t i;
+	json_t *peers;
 
 	if (name && keep_only(folders, name) + keep_only(unopened, name) == 0)
 		return client_fail(EXIT_NO_SUCH,
@@ -209,13 +190,7 @@ static enum exits complete_and_print(json_t *status, const char *name)
 
 	if (x)
 		return x;
-	json_array_foreach(folders, i, folder) complete_folder(folder, peers);
-	json_array_foreach(unopened, i, folder)
-	{
-		(void)json_object_set(folder, "logs_to_journal",
-				      json_object_get(status, "systemd"));
-		diagnose_unopened(folder);
-	}
+	assess_status(status, peers);
 	json_decref(peers);
 	request_print(status, name ? print_folders : print_everything);
 	return EXIT_DONE;

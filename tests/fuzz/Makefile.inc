@@ -18,6 +18,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_pairing \
 	tests/fuzz/fuzz_typed \
 	tests/fuzz/fuzz_values \
+	tests/fuzz/fuzz_web \
 	tests/fuzz/fuzz_text \
 	tests/fuzz/fuzz_adopt_log \
 	tests/fuzz/fuzz_presence \
@@ -100,6 +101,7 @@ tests_fuzz_fuzz_store_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_text_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_typed_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_values_LDADD = $(FUZZ_MAIN) libcli.a $(CORE_LIBS)
+tests_fuzz_fuzz_web_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_wire_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 if FUZZ
 tests_fuzz_fuzz_node_SOURCES += tests/fuzz/mutator.c

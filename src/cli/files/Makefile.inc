@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
+	src/cli/files/assess.c src/cli/files/assess.h \
 	src/cli/files/file_bar.c src/cli/files/file_bar.h \
 	src/cli/files/gc.c src/cli/files/gc.h \
 	src/cli/files/nearby.c src/cli/files/nearby.h \

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #define MARGIN 4 /* modules: the standard's quiet zone */
+#define WIDTH_MAX 177 /* modules of the largest code */
 
 enum exits qr_check(void)
 {
@@ -36,4 +37,23 @@ enum exits qr_draw(const char *text)
 	}
 	QRcode_free(q);
 	return EXIT_DONE;
+}
+
+json_t *qr_rows(const char *text)
+{
+	QRcode *q = QRcode_encodeString8bit(text, 0, QR_ECLEVEL_L);
+
+	if (!q)
+		return NULL;
+	json_t *rows = json_array();
+
+	for (int y = 0; y < q->width; y++) {
+		char row[WIDTH_MAX];
+
+		for (int x = 0; x < q->width; x++)
+			row[x] = is_dark(q, x, y) ? '1' : '0';
+		(void)json_array_append_new(rows, json_stringn(row, (size_t)q->width));
+	}
+	QRcode_free(q);
+	return rows;
 }

@@ -15,3 +15,9 @@ enum exits qr_draw(const char *text)
 	(void)text;
 	return qr_check();
 }
+
+json_t *qr_rows(const char *text)
+{
+	(void)text;
+	return NULL;
+}

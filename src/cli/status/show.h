@@ -20,6 +20,9 @@ void show_devices(const json_t *answer);
 /* Print the answer of "role", "revoke" or "retire". */
 void show_membership_change(const json_t *answer);
 
+/* Describe the kind of a conflict: "edited twice, on different devices". */
+const char *show_conflict_text(const json_t *conflict);
+
 void show_conflicts(const json_t *answer);
 void show_resolved(const json_t *answer);
 void show_versions(const json_t *answer);

@@ -21,7 +21,7 @@ static const char *quote_path(const char *mount, const char *path)
 
 /* ---- conflicts ---- */
 
-static const char *conflict_text(const json_t *conflict)
+const char *show_conflict_text(const json_t *conflict)
 {
 	static const char *const texts[][2] = {
 		{"content", "edited twice, on different devices"},
@@ -91,7 +91,7 @@ static void print_conflict(const json_t *conflict, const json_t *mounts)
 	const char *folder = field_text(conflict, "folder"), *mount = field_text(mounts, folder);
 
 	output_say("%s%s%s: %s", mount[0] ? "" : folder, mount[0] ? "" : ", not mounted: ",
-		   quote_path(mount, field_text(conflict, "path")), conflict_text(conflict));
+		   quote_path(mount, field_text(conflict, "path")), show_conflict_text(conflict));
 	if (field_is(conflict, "kind", "git")) {
 		print_repository(conflict, mount);
 		return;

@@ -2,8 +2,12 @@
 UNIT_TESTS += \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_output \
+	tests/unit/cli/test_web_overview \
 	tests/unit/cli/test_when
 
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_web_overview_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_web_overview_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=web_backend_ask,--wrap=clock_usec,--wrap=adoption_status
 tests_unit_cli_test_when_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: MIT
+// The conflicts of a folder, and the mass changes that wait for a decision.
+
+import { act, confirmAct } from "./actions.js";
+import { comparison } from "./compare.js";
+import { el } from "./dom.js";
+import { notMounted } from "./files.js";
+import { bytes, capital, number, time } from "./format.js";
+import { baseName, hex } from "./paths.js";
+import { link } from "./route.js";
+import { query, redraw } from "./store.js";
+import { button, empty, failure, forScreenReaders, loading, muted, name, problem } from "./widgets.js";
+
+const PAGE = 50; // as in the server
+// In the other kinds of conflict, only the location of one entry is in question.
+const KINDS_WITH_SIDES = ["content", "name", "copy", "kept", "renamed"];
+
+let opened; // the path of the expanded conflict; undefined for the first, and null for none
+let chosenPair = 0;
+
+function decision(folder, { device, name: author, problem: alert }) {
+  const target = { device: hex(device), folder: hex(folder.name) };
+  const accept = () => act(["Accept the changes of ", name(author)], "accept", target);
+  const reject = () => confirmAct({
+    label: ["Reject the changes of ", name(author)],
+    effect: "Rejecting undoes the device's latest mass change, on every member. If its changes " +
+      "are held back, all of them are set aside, including later work.",
+    verb: "Reject",
+    dangerous: true,
+  }, "reject", target);
+  return el("ul", { class: "problems decision", "data-key": `${device} ${alert.id}` },
+    problem(alert, el("div", { class: "buttons" },
+      button("Accept", accept), button("Reject", reject, { class: "danger" }))));
+}
+
+// List the versions in a conflict. "keep" is the argument of "resolve --keep", if there is one.
+function sidesOf(conflict, ownName) {
+  const { with: other, base } = conflict;
+  const hasChoice = KINDS_WITH_SIDES.includes(conflict.kind) && other?.type !== "dir";
+  const titleOfSide = (side) => {
+    if (conflict.kind === "renamed-twice") return side === other ? "Other name" : "Present name";
+    if (side.type === "dir") return "A directory";
+    return name(side.device ?? (side === other ? "The other entry" : "This entry"));
+  };
+  const byName = (side) => ({ ...side, title: () => titleOfSide(side), keep: hasChoice && side.path_hex });
+  // Only the two devices that took part can choose a removal.
+  const removal = (side) => ({
+    ...byName(side),
+    keep: (side.device === ownName) !== (conflict.device === ownName) &&
+      hex(side.device === ownName ? "mine" : "theirs"),
+  });
+  return [
+    other && (other.state ? removal(other) : byName(other)),
+    byName(conflict),
+    base && { ...base, title: () => "Base", keep: hex("base"), isBase: true },
+  ].filter(Boolean);
+}
+
+function sideCard(side, resolve) {
+  const what = side.isBase ? "the base" : side.state ? "the removal" : "this version";
+  const keep = () => resolve(side.keep, side.isBase ? what : [what, " from ", side.title()]);
+  return el("div", { class: "side" },
+    el("strong", {}, side.title()),
+    side.time_ms !== undefined &&
+      muted(`${time(side.time_ms, true)}, ${side.state ?? bytes(side.size)}`),
+    muted(side.isBase ? "Both sides started from this." : name(side.path?.slice(1))),
+    side.keep && button([`Keep ${what}`, !side.isBase && forScreenReaders([" from ", side.title()])],
+      keep, { class: "small" }));
+}
+
+function differences(folder, sides) {
+  const [first, second, third] = sides.filter((side) => side.version);
+  const candidates = third ? [[first, second], [third, first], [third, second]] : [[first, second]];
+  const pairs = candidates.map((pair) => (pair[1]?.isBase ? pair.reverse() : pair));
+  const choose = (i) => () => {
+    chosenPair = i;
+    redraw();
+  };
+  return second && [
+    third && el("div", { class: "buttons", role: "group", "aria-label": "Versions to compare" },
+      muted("Compare"),
+      pairs.map(([left, right], i) => button([left.title(), " and ", right.title()], choose(i),
+        { class: "small", "aria-pressed": String(i === chosenPair) }))),
+    comparison(folder, ...(pairs[chosenPair] ?? pairs[0])),
+  ];
+}
+
+const repository = ({ tips = [] }, resolve) => [
+  el("div", { class: "sides" }, tips.map((tip) => el("div", { class: "side" },
+    el("strong", {}, name(tip.device)), muted(name(tip.ref)), el("code", {}, tip.commit)))),
+  el("div", { class: "buttons" },
+    button("Keep every tip as a branch", () => resolve(hex("both"), "every tip"), { class: "primary" }),
+    button("Keep this device's", () => resolve(hex("mine"), "this device's tips")),
+    button("Keep the other device's", () => resolve(hex("theirs"), "the other device's tips"))),
+];
+
+const titleOf = (conflict) =>
+  ((conflict.kind === "content" || conflict.kind === "name") && conflict.with?.path) || conflict.path;
+
+function conflictBody(folder, conflict, ownName) {
+  const resolve = (keep, what) => confirmAct({
+    label: ["Resolve ", name(baseName(titleOf(conflict)))],
+    effect: ["This keeps ", what, " on every device. Replaced versions stay in the history."],
+    verb: "Resolve",
+  }, "resolve", { path: folder.mount_hex + conflict.path_hex, keep });
+  if (conflict.kind === "git") return repository(conflict, resolve);
+  const sides = sidesOf(conflict, ownName);
+  const isTwoEntries = KINDS_WITH_SIDES.includes(conflict.kind) && conflict.with?.path;
+  return [
+    el("div", { class: "sides" }, sides.map((side) => sideCard(side, resolve))),
+    (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
+      button(isTwoEntries ? "Keep both" : "Keep as it is",
+        () => resolve(hex("both"), "everything under its present name"), { class: "small" }),
+      isTwoEntries && muted("Each stays under its present name.")),
+    differences(folder, sides),
+  ];
+}
+
+function conflictCard(folder, conflict, isOpen, ownName) {
+  const toggle = () => {
+    opened = isOpen ? null : conflict.path_hex;
+    chosenPair = 0;
+    redraw();
+  };
+  return el("article", { class: "card conflict", "data-key": conflict.path_hex },
+    el("h2", {}, button(
+      [el("strong", {}, name(titleOf(conflict).slice(1))), muted(capital(conflict.what))],
+      toggle, { class: "plain", "aria-expanded": String(isOpen) })),
+    isOpen && conflictBody(folder, conflict, ownName));
+}
+
+function pager(folder, skip, total) {
+  const step = (label, to) => el("a", {
+    class: "button small",
+    href: to >= 0 && to < total && link("conflicts", { folder: folder.name, skip: to }),
+  }, label);
+  return total > PAGE && el("nav", { class: "buttons end", "aria-label": "Pages" },
+    muted(`${number(skip + 1)} to ${number(Math.min(skip + PAGE, total))} of ${number(total)}`),
+    step("Previous", skip - PAGE), step("Next", skip + PAGE));
+}
+
+function conflictList({ overview, folder, route }) {
+  if (!folder.conflicts) return el("div", { class: "card" }, empty("good", "No conflicts",
+    muted("If two devices change the same file at once, both versions appear here.")));
+  if (!folder.mount) return notMounted(folder);
+  const skip = Number(route.skip) < folder.conflicts ? Number(route.skip) : 0;
+  // The count is a parameter only so that the list is requested again as soon as it changes.
+  const answer = query("conflicts", { folder: folder.name, skip, count: folder.conflicts });
+  if (!answer) return loading();
+  if (answer.error) return failure(answer.error);
+  const ownName = overview.peers.find((peer) => peer.self && peer.folder === folder.name)?.name;
+  const open = opened !== null &&
+    (answer.conflicts.find((conflict) => conflict.path_hex === opened) ?? answer.conflicts[0]);
+  return [
+    answer.conflicts.map((conflict) => conflictCard(folder, conflict, conflict === open, ownName)),
+    pager(folder, skip, answer.total),
+  ];
+}
+
+export const conflictsView = (context) => [
+  context.folder.decisions.map((one) => decision(context.folder, one)),
+  conflictList(context),
+];

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+// The dialog about one file or directory: who has it, its versions, and restoring them.
+
+import { confirmAct } from "./actions.js";
+import { call } from "./api.js";
+import { openDialog } from "./dialog.js";
+import { el } from "./dom.js";
+import { bytes, count, number, time } from "./format.js";
+import { baseName, childOf, hex } from "./paths.js";
+import { copiesOf, residencyButtons, sizeOf, whereOf } from "./residency.js";
+import { query } from "./store.js";
+import { badge, button, failure, forScreenReaders, loading, muted, name, table } from "./widgets.js";
+
+const ROWS_MAX = 200;
+const ACTIONS = [forScreenReaders("Actions"), "actions"];
+const HOLDERS = {
+  keeper: "keeps it",
+  "keeper to be": "will keep it",
+  author: "wrote it",
+  helper: "may have it",
+};
+
+function holders(path) {
+  const list = query("why", { path_hex: path.hex })?.holders ?? [];
+  return el("ul", { class: "holders" }, list.map((holder) =>
+    el("li", {}, el("strong", {}, name(holder.name)), ` ${HOLDERS[holder.as] ?? holder.as}`,
+      !holder.connected && muted(" (not connected)"))));
+}
+
+function summary(entry, path) {
+  const files = entry.type === "dir" && entry.whole && muted(count(entry.files, "file"));
+  return [
+    el("p", { class: "tags" },
+      [sizeOf(entry), files, whereOf(entry), copiesOf(entry)].map((tag) => tag && el("span", {}, tag))),
+    entry.type === "file" && holders(path),
+    el("div", { class: "buttons" }, residencyButtons(entry, path)),
+  ];
+}
+
+function versionRow(version, path) {
+  const when = time(version.time_ms, true);
+  const restore = () => confirmAct({
+    label: ["Restore ", name(baseName(path.text))],
+    effect: `The version of ${when} becomes the current one on every device. ` +
+      "The version that it replaces stays in the history.",
+    verb: "Restore",
+  }, "restore", { path: path.hex, at: hex(new Date(version.time_ms).toISOString()) });
+  // Restoring goes by time, and finds only the versions that had the file's name at some time.
+  const action = ["replaced", "removed", "moved"].includes(version.state)
+    ? button("Restore", restore, { class: "small", "aria-label": `Restore the version of ${when}` })
+    : badge(version.state, version.state === "current" ? "good" : "");
+  return { key: version.version, cells: [when, name(version.device), bytes(version.size), action] };
+}
+
+function removedRow(entry, dir) {
+  const path = childOf(dir, entry);
+  async function restore() {
+    // If the name is in use again, the user has to choose among its versions.
+    if (!(await call("versions", { path_hex: path.hex })).until_ms) return openDetails(path);
+    return confirmAct({
+      label: ["Restore ", name(entry.name)],
+      effect: "It comes back on every device, as it was when it was removed.",
+      verb: "Restore",
+    }, "undelete", { path: path.hex });
+  }
+  return {
+    key: entry.name_hex,
+    cells: [
+      name(entry.name), time(entry.until_ms), name(entry.by),
+      entry.state === "removed"
+        ? button("Restore", restore, { class: "small", "aria-label": `Restore ${entry.name}` })
+        : badge(entry.state),
+    ],
+  };
+}
+
+function section(title, kind, columns, items, row) {
+  return [
+    el("h3", {}, title),
+    items.length ? table(kind, columns, items.slice(0, ROWS_MAX).map(row)) : el("p", {}, muted("None")),
+    items.length > ROWS_MAX &&
+      el("p", {}, muted(`For the ${number(items.length - ROWS_MAX)} older ones, run peerfs versions.`)),
+  ];
+}
+
+function history(path) {
+  const answer = query("versions", { path_hex: path.hex });
+  if (!answer) return loading();
+  if (answer.error) return failure(answer.error);
+  if (answer.type !== "dir") {
+    return section("Versions", "versions", [["Saved", "title"], ["By"], ["Size", "number"], ACTIONS],
+      answer.versions ?? [], (version) => versionRow(version, path));
+  }
+  return section("Removed or moved away", "removed", [["Name", "title"], ["When"], ["By"], ACTIONS],
+    answer.ended.sort((a, b) => b.until_ms - a.until_ms), (entry) => removedRow(entry, path));
+}
+
+// Open the dialog. entry is from a listing; without it, only the history is shown.
+export function openDetails(path, entry) {
+  openDialog(name(baseName(path.text)), () => [entry && summary(entry, path), history(path)]);
+}

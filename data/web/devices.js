@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: MIT
+// The members of a folder: their map, their roles, and revoking them.
+
+import { act, confirmAct } from "./actions.js";
+import { openDialog } from "./dialog.js";
+import { el } from "./dom.js";
+import { capital } from "./format.js";
+import { openInvite } from "./invite.js";
+import { connectionOf, deviceMap, lastSeenOf } from "./map.js";
+import { hex } from "./paths.js";
+import { badge, button, forScreenReaders, muted, name, table } from "./widgets.js";
+
+const SHORT_ID = 16;
+const ROLES = {
+  reader: "only reads files",
+  writer: "reads and changes files",
+  admin: "also invites and revokes devices",
+};
+const COLUMNS = [
+  ["Device", "title"], ["Role"], ["Connection"], ["Last seen"],
+  [forScreenReaders("Actions"), "actions"],
+];
+
+const target = (member) => ({ device: hex(member.device), folder: hex(member.folder) });
+
+function revoke(member) {
+  confirmAct({
+    label: ["Revoke ", name(member.name)],
+    effect: "A revoked device keeps the files that it has, but can neither read nor make later " +
+      "changes. It needs a new invitation to come back.",
+    verb: "Revoke",
+    dangerous: true,
+  }, "revoke", target(member));
+}
+
+function chooseRole(member) {
+  const title = ["Change the role of ", name(member.name)];
+  openDialog(title, () => Object.entries(ROLES).map(([role, meaning]) =>
+    el("p", { class: "choice" },
+      button(capital(role), () => act(title, "role", { ...target(member), role: hex(role) }),
+        { disabled: role === member.role }),
+      muted(meaning))));
+}
+
+function actions(member) {
+  const labelled = (verb) => ({ "aria-label": `${verb} ${member.name}` });
+  return el("div", { class: "buttons end" },
+    member.role !== "helper" && !member.sheet &&
+      button("Role", () => chooseRole(member), { class: "small", ...labelled("Role of") }),
+    button("Revoke", () => revoke(member), { class: "small danger", ...labelled("Revoke") }));
+}
+
+function row(member, isAdmin) {
+  const isFormer = member.role === "none";
+  const isDevice = !isFormer && !member.sheet;
+  return {
+    key: member.device,
+    cells: [
+      [el("strong", {}, name(member.name)), el("code", { class: "id" }, member.device.slice(0, SHORT_ID))],
+      badge(isFormer ? "former member" : member.role, member.role === "admin" ? "accent" : ""),
+      isDevice ? connectionOf(member) : muted(member.sheet ? "A recovery key" : ""),
+      !member.sheet && el("span", { class: "seen muted" }, lastSeenOf(member)),
+      isAdmin && !member.self && !isFormer && actions(member),
+    ],
+  };
+}
+
+export function devicesView({ overview, folder }) {
+  const rank = (member) => (member.self ? 0 : 1 + (member.role === "none"));
+  const members = overview.peers
+    .filter((member) => member.folder === folder.name)
+    .sort((a, b) => rank(a) - rank(b) || (a.name > b.name) - (a.name < b.name));
+  const self = members.find((member) => member.self);
+  const others = members.filter((member) => rank(member) === 1 && !member.sheet);
+  const isAdmin = folder.role === "admin";
+
+  return [
+    el("section", { class: "card" },
+      el("div", { class: "card-head" },
+        el("h2", {}, "Connections"),
+        isAdmin
+          ? button("Invite a device", () => openInvite(folder), { class: "primary" })
+          : muted("Only an admin can invite and revoke.")),
+      self && deviceMap(self, others),
+      !others.length && el("p", { class: "muted centred" }, "No other device shares this folder.")),
+    el("section", { class: "card flush" },
+      table("devices", COLUMNS, members.map((member) => row(member, isAdmin)))),
+  ];
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: MIT
+// Numbers, sizes and times as text, in the forms that the peerfs command uses.
+
+const SIZE_UNITS = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+const TIME_UNITS = [[86400, "day"], [3600, "hour"], [60, "minute"]];
+
+export const number = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
+
+export const count = (n, singular, plural = `${singular}s`) =>
+  `${number(n)} ${n === 1 ? singular : plural}`;
+
+export function bytes(n) {
+  if (n < 1024) return `${Math.floor(n)} ${n === 1 ? "byte" : "bytes"}`;
+  let unit = 0;
+  for (n /= 1024; n >= 1024; n /= 1024) unit++;
+  return `${n < 100 ? (Math.floor(n * 10) / 10).toFixed(1) : Math.floor(n)} ${SIZE_UNITS[unit]}`;
+}
+
+export const rate = (n) => (n < 1024 ? `${Math.round(n)} B/s` : `${bytes(n)}/s`);
+
+// Format a time in the local zone, to the minute or the second.
+export function time(ms, withSeconds = false) {
+  const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60000);
+  return local.toISOString().replace("T", " ").slice(0, withSeconds ? 19 : 16);
+}
+
+export function age(ms) {
+  const seconds = (Date.now() - ms) / 1000;
+  const [length, unit] = TIME_UNITS.find(([least]) => seconds >= least) ?? [];
+  return unit ? `${count(Math.floor(seconds / length), unit)} ago` : "just now";
+}
+
+// Capitalize a sentence of our own. Do not use it on one that may start with a name.
+export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: MIT
+// Navigation, and drawing the current view.
+
+import { clearNotice } from "./actions.js";
+import { takeToken } from "./api.js";
+import { conflictsView } from "./conflicts.js";
+import { devicesView } from "./devices.js";
+import { closeDialog, drawDialog } from "./dialog.js";
+import { el, patch } from "./dom.js";
+import { filesView } from "./files.js";
+import { number } from "./format.js";
+import { overviewView } from "./overview.js";
+import { recordRates } from "./rates.js";
+import { currentRoute, link } from "./route.js";
+import { query, redraw, refresh, startDrawing } from "./store.js";
+import { badge, failure, icon, loading, name } from "./widgets.js";
+
+const POLL_MS = 1000;
+const VIEWS = new Map([
+  ["overview", { title: "Overview", render: overviewView }],
+  ["devices", { title: "Devices", render: devicesView }],
+  ["files", { title: "Files", render: filesView }],
+  ["conflicts", { title: "Conflicts", render: conflictsView }],
+]);
+
+const header = document.getElementById("header");
+const main = document.getElementById("main");
+
+// The first answer examines no files, so it comes at once even for a very large folder.
+function latestOverview() {
+  const first = query("overview", { first_paint: true }, { once: true });
+  return first && (query("overview", {}, { everyMs: POLL_MS }) ?? first);
+}
+
+const undecided = (folder) => (folder.conflicts ?? 0) + folder.decisions.length;
+
+function navigation(overview, route) {
+  const waiting = (overview?.folders ?? []).reduce((sum, folder) => sum + undecided(folder), 0);
+  const tab = ([view, { title }]) =>
+    el("a", { href: link(view, { folder: route.folder }), "aria-current": view === route.view && "page" },
+      title, view === "conflicts" && waiting > 0 && badge(number(waiting), "warning"));
+  return el("div", { class: "top" },
+    el("span", { class: "brand" }, el("img", { src: "icon.svg", alt: "" }), "peerfs"),
+    el("nav", { "aria-label": "Views" }, [...VIEWS].map(tab)),
+    overview?.name && el("span", { class: "this-device muted" }, icon("device"), name(overview.name)));
+}
+
+function folderChoice(folders, route) {
+  const choice = (folder) => el("a", {
+    class: "button small",
+    href: link(route.view, { folder: folder.name }),
+    "aria-current": folder.name === route.folder && "true",
+  }, folder.name, route.view === "conflicts" && undecided(folder) > 0 &&
+    badge(number(undecided(folder)), "warning"));
+  return folders.length > 1 &&
+    el("nav", { class: "buttons", "aria-label": "Folders" }, folders.map(choice));
+}
+
+function body(overview, route) {
+  if (!overview) return loading();
+  if (overview.error) return failure(overview.error);
+  recordRates(overview);
+  const { folders } = overview;
+  if (route.view === "overview" || !folders.length) return overviewView({ overview });
+  const folder = folders.find((one) => one.name === route.folder) ??
+    (route.view === "conflicts" ? folders.find(undecided) : undefined) ?? folders[0];
+  const context = { overview, folder, route: { ...route, folder: folder.name } };
+  return [folderChoice(folders, context.route), VIEWS.get(route.view).render(context)];
+}
+
+function draw() {
+  const route = currentRoute();
+  if (!VIEWS.has(route.view)) route.view = "overview";
+  const overview = latestOverview();
+  const { title } = VIEWS.get(route.view);
+  const focused = document.activeElement;
+
+  document.title = `${title} – peerfs`;
+  patch(header, navigation(overview, route));
+  patch(main, el("h1", { class: "unseen" }, title),
+    el("div", { class: "view", "data-key": route.view }, body(overview, route)));
+  drawDialog();
+  if (focused && !focused.isConnected) {
+    (document.querySelector("dialog[open] button") ?? main).focus({ preventScroll: true });
+  }
+}
+
+window.addEventListener("hashchange", () => {
+  if (takeToken()) refresh();
+  closeDialog();
+  clearNotice();
+  redraw();
+  window.scrollTo(0, 0);
+});
+takeToken();
+startDrawing(draw);

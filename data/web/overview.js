@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// The overview: for each folder, whether it is safe, its problems, its space and its transfers.
+
+import { el } from "./dom.js";
+import { bytes, capital, count, number } from "./format.js";
+import { ratesPanel } from "./rates.js";
+import { link } from "./route.js";
+import { spacePanel } from "./space.js";
+import { copyable, empty, fixes, icon, muted, name, problem } from "./widgets.js";
+
+// The problems that can be fixed in this page.
+const DECIDED_HERE = { conflicts: "Show the conflicts", mass_change: "Decide", quarantine: "Decide" };
+
+function verdict(folder) {
+  const worst = folder.problems[0]?.severity ?? "note";
+  const tone = worst === "note" && folder.safety?.copies ? "good" : worst;
+  return el("p", { class: `verdict ${tone}` }, icon(tone), capital(folder.verdict_text));
+}
+
+function problems(folder) {
+  const list = folder.problems;
+  const fixesOf = (i) => JSON.stringify(list[i]?.fixes);
+  const href = link("conflicts", { folder: folder.name });
+  // As in "peerfs status", fixes that several problems share follow the last of them.
+  const controls = ({ id, fixes: commands }, i) => el("div", { class: "fixes" },
+    DECIDED_HERE[id] && el("a", { class: "button small", href }, DECIDED_HERE[id]),
+    fixesOf(i) !== fixesOf(i + 1) && fixes(commands));
+  return list.length > 0 &&
+    el("ul", { class: "problems" }, list.map((one, i) => problem(one, controls(one, i))));
+}
+
+const fact = (label, value, remark) =>
+  el("div", {}, el("dt", {}, label), el("dd", {}, el("strong", {}, value), muted(remark)));
+
+function filesFact({ role, files, size, local }) {
+  if (role === "helper") return fact("Files", "Encrypted", "this device cannot read them");
+  return fact("Files", number(files), size ? `${bytes(size)}; ${bytes(local)} here` : "");
+}
+
+function safetyFact({ role, checking, safety, files, problems: list }) {
+  const has = (...ids) => list.some(({ id }) => ids.includes(id));
+  const say = (tone, text, remark) => fact("Your data", el("span", { class: tone }, text), remark);
+  if (role === "helper" || role === "none" || !files) return undefined;
+  if (checking || !safety) return say("note", "Checking…", "");
+  if (has("this_device_only", "no_keeper", "no_holder")) {
+    return say("warning", "Not safe", "some of it is not known to be on a keeper");
+  }
+  if (!safety.copies) return say("note", "Kept here", "no other device keeps everything");
+  const keepers = `${count(safety.copies, "other device keeps", "other devices keep")} everything`;
+  return has("few_keepers") ? say("warning", "Too few keepers", keepers) : say("good", "Safe", keepers);
+}
+
+function devicesFact({ other_members: others }) {
+  const connected = others.filter((member) => member.connected).length;
+  return others.length
+    ? fact("Other devices", `${connected} of ${others.length}`, "connected")
+    : fact("Other devices", "None", "");
+}
+
+const heading = (folder) =>
+  el("div", { class: "folder-head" },
+    el("div", {}, el("h2", {}, folder.name), el("p", { class: "muted" }, name(folder.mount))),
+    verdict(folder));
+
+const folderCard = (folder, isOpen) =>
+  el("article", { class: "card folder", "data-key": folder.name },
+    heading(folder),
+    problems(folder),
+    isOpen && [
+      el("dl", { class: "facts" }, safetyFact(folder), filesFact(folder), devicesFact(folder)),
+      el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder)),
+    ]);
+
+const noFolders = () =>
+  el("div", { class: "card" }, empty("dir", "No folders yet",
+    el("p", { class: "fix" }, muted("To share a directory:"), copyable("peerfs create NAME DIR")),
+    el("p", { class: "fix" }, muted("To join a folder:"), copyable("peerfs join INVITATION DIR"))));
+
+export function overviewView({ overview: { folders, unopened = [] } }) {
+  if (!folders.length && !unopened.length) return noFolders();
+  return [
+    unopened.map((folder) => folderCard(folder, false)),
+    folders.map((folder) => folderCard(folder, true)),
+  ];
+}

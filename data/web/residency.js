@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MIT
+// Where the contents of a file or directory are, and the buttons that change that.
+
+import { act } from "./actions.js";
+import { el } from "./dom.js";
+import { bytes, count, number } from "./format.js";
+import { baseName } from "./paths.js";
+import { badge, button, muted, name } from "./widgets.js";
+
+const hasContents = ({ type }) => type === "file" || type === "dir";
+
+const state = (kind, text) => el("span", { class: `state ${kind}` }, text);
+
+export function sizeOf(entry) {
+  if (!hasContents(entry)) return muted(entry.type);
+  if (entry.type === "file") return bytes(entry.size);
+  return entry.whole ? bytes(entry.size) : entry.size > 0 && `over ${bytes(entry.size)}`;
+}
+
+function localPart({ whole, files, local, size }) {
+  if (!whole) return muted(`${number(files)}+ files`);
+  if (!files) return muted("No files");
+  if (local >= size) return state("here", "Here");
+  if (local === 0) return state("elsewhere", "Elsewhere");
+  return state("partly", `${Math.max(1, Math.floor((100 * local) / size))} % here`);
+}
+
+export function whereOf(entry) {
+  if (!hasContents(entry)) return undefined;
+  return [
+    localPart(entry),
+    entry.pin !== "auto" && badge("pinned", "accent"),
+    entry.kept_here && badge("kept", "accent"),
+  ];
+}
+
+// Count the known copies. Only keepers report theirs, so there may be more.
+export function copiesOf(entry) {
+  const { whole, files, copies, local, size, unkept } = entry;
+  if (!hasContents(entry) || !whole || !files) return undefined;
+  const isHere = local >= size;
+  if (copies) {
+    const keepers = count(copies + (isHere && entry.kept_here), "keeper");
+    return [count(copies + isHere, "copy", "copies"), muted(` (${keepers})`)];
+  }
+  if (unkept.no_holder.files) return badge("no known copy", "error");
+  if (unkept.this_device_only.files) return badge("only here", "warning");
+  if (unkept.kept_here.files === files) return muted("kept here only");
+  return unkept.also_elsewhere.files === files
+    ? ["2+ copies", muted(" (no keeper)")]
+    : muted("no keeper");
+}
+
+export function residencyButtons(entry, path, style) {
+  if (!hasContents(entry)) return undefined;
+  const title = baseName(path.text);
+  const action = (verb, disabled) =>
+    button(verb, () => act([`${verb} `, name(title)], verb.toLowerCase(), { path: path.hex }),
+      { class: style, disabled, "aria-label": `${verb} ${title}` });
+  return [
+    action(entry.pin === "keep" ? "Unpin" : "Pin", entry.pin === "inherited"),
+    action("Evict", entry.whole && entry.local === 0),
+  ];
+}

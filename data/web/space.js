@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MIT
+// The bar of where the space of a folder's store goes.
+
+import { el, svg } from "./dom.js";
+import { bytes } from "./format.js";
+import { muted } from "./widgets.js";
+
+const PARTS = {
+  current: "Current files",
+  history: "History",
+  cache: "Cache",
+  garbage: "Garbage",
+  metadata: "Metadata",
+  recent_writes: "Recent writes",
+  ignored: "Ignored files",
+  reserve: "Reserve",
+  unclassified: "Not measured yet",
+};
+
+function partsOf(space) {
+  const labels = space.helper ? { ...PARTS, unclassified: "Encrypted contents" } : PARTS;
+  return Object.entries(labels)
+    .map(([key, label]) => ({ key, label, size: space[key] }))
+    .filter((part) => part.size > 0);
+}
+
+function bar(parts) {
+  const total = parts.reduce((sum, part) => sum + part.size, 0);
+  let start = 0;
+  return svg("svg", { class: "bar", "aria-hidden": "true" }, parts.map(({ key, size }) => {
+    const x = start;
+    start += (100 * size) / total;
+    return svg("rect", { class: `part-${key}`, x: `${x}%`, width: `${start - x}%`, height: "100%" });
+  }));
+}
+
+export function spacePanel({ space, store_free: free }) {
+  if (!space) return undefined;
+  const parts = partsOf(space);
+  return el("section", { class: "space" },
+    el("div", { class: "panel-head" },
+      el("h3", {}, "Space on this device"),
+      el("span", {}, bytes(space.total), muted(` used, ${bytes(free ?? 0)} free`))),
+    bar(parts),
+    el("ul", { class: "legend" }, parts.map(({ key, label, size }) =>
+      el("li", {}, el("span", { class: `swatch part-${key}` }), label, muted(bytes(size))))));
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Small parts that several views share.
+
+import { el, svg } from "./dom.js";
+import { capital } from "./format.js";
+
+const ICONS = {
+  dir: "M2 4.5h4l1.5 1.5H14v7H2z",
+  file: "M4 2h5l3 3v9H4zM9 2v3h3",
+  symlink: "M3 13V9a3 3 0 0 1 3-3h7M10 3l3 3-3 3",
+  device: "M3 3.5h10v7H3zM1.5 13h13",
+  helper: "M2.5 3h11v4h-11zM2.5 9h11v4h-11zM5 5h.1M5 11h.1",
+  good: "M8 1.5 13.5 3.5V8c0 3-2.5 5.5-5.5 6.5C5 13.5 2.5 11 2.5 8V3.5zM5.5 8l2 2 3-4",
+  warning: "M8 2l6.5 11.5h-13zM8 6.5v3M8 11.5v.1",
+  error: "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M6 6l4 4M10 6l-4 4",
+  note: "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 7.5V11M8 5.2v.1",
+};
+
+export const icon = (kind) =>
+  svg("svg", { class: `icon ${kind}`, viewBox: "0 0 16 16", "aria-hidden": "true" },
+    svg("path", { d: ICONS[kind] ?? ICONS.file }));
+
+// Isolate a name, so that a right-to-left one cannot reorder the text around it.
+export const name = (text) => el("bdi", {}, text);
+
+export const button = (label, onclick, attributes = {}) =>
+  el("button", { type: "button", onclick, ...attributes }, label);
+
+export const muted = (...children) => el("span", { class: "muted" }, children);
+
+export const badge = (text, tone = "") => el("span", { class: `badge ${tone}` }, text);
+
+export const forScreenReaders = (text) => el("span", { class: "unseen" }, text);
+
+export const loading = () => el("p", { class: "loading muted" }, "Loading…");
+
+export const empty = (kind, title, ...children) =>
+  el("div", { class: "empty" }, icon(kind), el("h2", {}, title), children);
+
+export const failure = (text) =>
+  el("p", { class: "failure", role: "alert" }, icon("error"), el("span", {}, capital(text)));
+
+// Show a command or an invitation with a button that copies it.
+export function copyable(text) {
+  const copy = async ({ target }) => {
+    await navigator.clipboard.writeText(text);
+    target.textContent = "Copied";
+  };
+  return el("span", { class: "copyable" },
+    el("code", {}, text), button("Copy", copy, { class: "small", "aria-label": `Copy: ${text}` }));
+}
+
+// Show a problem as "peerfs status" has diagnosed it, followed by any controls.
+export const problem = ({ severity, text, detail }, ...controls) =>
+  el("li", { class: `problem ${severity}` },
+    icon(severity),
+    el("div", {},
+      el("p", { class: "summary" }, forScreenReaders(`${severity}: `), text),
+      detail && el("p", { class: "muted" }, detail),
+      controls));
+
+export const fixes = (list) =>
+  list.map((fix) => el("p", { class: "fix" }, muted(`${fix.text}:`), copyable(fix.command)));
+
+// Make a table. A column is [heading, class]; a row is {key, cells}.
+export const table = (kind, columns, rows) =>
+  el("table", { class: `list ${kind}` },
+    el("thead", {}, el("tr", {},
+      columns.map(([heading, style]) => el("th", { scope: "col", class: style }, heading)))),
+    el("tbody", {}, rows.map(({ key, cells }) => el("tr", { "data-key": key },
+      cells.map((cell, i) => el("td", { class: columns[i][1] }, cell))))));

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MIT */
+/* assess.h - complete the daemon's status with what only the command knows */
+#ifndef ASSESS_H
+#define ASSESS_H
+
+#include <jansson.h>
+
+/* Add the problems, verdict, adoptions and other members to each folder in an answer of "status".
+ * peers is the answer of "peers". */
+void assess_status(json_t *status, const json_t *peers);
+
+#endif

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: MIT
+libcli_a_SOURCES += \
+	src/cli/web/web_access.c src/cli/web/web_access.h \
+	src/cli/web/web_action.c src/cli/web/web_action.h \
+	src/cli/web/web_backend.c src/cli/web/web_backend.h \
+	src/cli/web/web_browser.c src/cli/web/web_browser.h \
+	src/cli/web/web_files.c src/cli/web/web_files.h \
+	src/cli/web/web_overview.c src/cli/web/web_overview.h \
+	src/cli/web/web_query.c src/cli/web/web_query.h \
+	src/cli/web/web_server.c src/cli/web/web_server.h \
+	src/cli/web/web_text.c src/cli/web/web_text.h

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+/*
+ * web_action.c - the operations of the page that change something
+ *
+ * An action runs the peerfs command that a user would type.  The page therefore has the command's
+ * checks and messages, and reports success only if the command does.  No shell is involved, and a
+ * parameter can become only the value of a fixed option, or an argument after "--".
+ */
+#include "cli/web/web_action.h"
+#include "cli/members/qr.h"
+#include "cli/web/web_overview.h"
+#include "cli/web/web_text.h"
+
+#define WORDS_MAX 7
+
+/* A word may end in "$NAME", which stands for that parameter.  Its value is in hexadecimal. */
+static const struct action {
+	const char *name;
+	const char *words[WORDS_MAX + 1];
+} actions[] = {
+	{"pin", {"pin", "--", "$path"}},
+	{"unpin", {"unpin", "--", "$path"}},
+	{"evict", {"evict", "--", "$path"}},
+	{"restore", {"restore", "--at=$at", "--", "$path"}},
+	{"undelete", {"restore", "--", "$path"}},
+	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}},
+	{"accept", {"accept", "--", "$device", "$folder"}},
+	{"reject", {"reject", "--yes", "--", "$device", "$folder"}},
+	{"invite", {"invite", "--print", "--role=$role", "--", "$folder"}},
+	{"uninvite", {"invite", "--revoke", "--", "$folder"}},
+	{"role", {"role", "--", "$device", "$role", "$folder"}},
+	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}},
+};
+
+static const struct action *find(const char *name)
+{
+	for (size_t i = 0; i < ARRAY_LEN(actions); i++)
+		if (strcmp(actions[i].name, name) == 0)
+			return &actions[i];
+	return NULL;
+}
+
+bool web_action_exists(const char *name)
+{
+	return find(name);
+}
+
+/* Return a word with its parameter filled in, or NULL if the request has no valid one. */
+static json_t *expand(const char *word, const json_t *request)
+{
+	const char *mark = strchr(word, '$');
+	json_t *result = NULL;
+	char *text;
+
+	if (!mark)
+		return json_string(word);
+	char *value = web_text_from_hex(json_object_get(request, mark + 1));
+	const bool is_valid =
+		value && (strcmp(mark, "$path") == 0 ? value[0] == '/' : value[0] != 0);
+
+	if (is_valid && asprintf(&text, "%.*s%s", (int)(mark - word), word, value) >= 0) {
+		result = json_string_nocheck(text);
+		free(text);
+	}
+	free(value);
+	return result;
+}
+
+json_t *web_action_arguments(const char *name, const json_t *request)
+{
+	const struct action *action = find(name);
+
+	if (!action)
+		return NULL;
+	json_t *arguments = json_array();
+
+	for (const char *const *word = action->words; *word; word++) {
+		if (json_array_append_new(arguments, expand(*word, request)) < 0) {
+			json_decref(arguments);
+			return NULL;
+		}
+	}
+	return arguments;
+}
+
+json_t *web_action_run(const struct web_backend *backend, const char *name, const json_t *request)
+{
+	json_t *arguments = web_action_arguments(name, request);
+
+	if (!arguments)
+		return web_backend_error(EXIT_USAGE, "a parameter of \"%s\" is missing or invalid",
+					 name);
+	json_t *result = web_backend_run(backend, arguments);
+	const char *line = json_string_value(json_array_get(json_object_get(result, "output"), 0));
+
+	json_decref(arguments);
+	web_overview_invalidate();
+	if (line && strcmp(name, "invite") == 0)
+		(void)json_object_set_new(result, "qr", qr_rows(line));
+	return result;
+}

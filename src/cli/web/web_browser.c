@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: MIT
+/*
+ * web_browser.c - open the page without showing the token to other users
+ *
+ * Every user can read the arguments of a process.  The browser therefore gets the path of a file
+ * that only this user can read, and that file redirects it to the link.
+ */
+#include "cli/web/web_browser.h"
+#include "cli/client/client.h"
+#include "cli/web/web_backend.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+
+/* Returns false with errno set, and leaves no file then. */
+static bool write_redirect(const char *path, const char *link)
+{
+	(void)unlink(path); /* left by a server that was killed */
+	auto_fd fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return false;
+	if (dprintf(fd,
+		    "<!doctype html>\n<meta charset=\"utf-8\">\n<title>peerfs</title>\n"
+		    "<meta http-equiv=\"refresh\" content=\"0; url=%s\">\n"
+		    "<a href=\"%s\">Open peerfs</a>\n",
+		    link, link) > 0)
+		return true;
+	const int saved_errno = errno;
+
+	(void)unlink(path);
+	errno = saved_errno;
+	return false;
+}
+
+char *web_browser_write_redirect(const char *link, unsigned port)
+{
+	struct paths paths;
+	char *path;
+
+	if (client_paths(&paths) || asprintf(&path, "%s/web-%u.html", paths.run, port) < 0)
+		return NULL;
+	if (write_redirect(path, link))
+		return path;
+	output_warn("cannot open a browser, because %s cannot be written: %s", path,
+		    strerror(errno));
+	free(path);
+	return NULL;
+}
+
+static bool is_set(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	return value && value[0];
+}
+
+bool web_browser_open(char *path)
+{
+	char fallback[] = "xdg-open";
+	char *argv[] = {is_set("BROWSER") ? getenv("BROWSER") : fallback, path, NULL};
+	pid_t child;
+
+	if (!is_set("BROWSER") && !is_set("DISPLAY") && !is_set("WAYLAND_DISPLAY"))
+		return false;
+	/* A browser's own messages could contain the link. */
+	auto_fd null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	const int error = null < 0 ? errno : web_backend_spawn(argv, null, null, &child);
+
+	if (error)
+		output_warn("cannot start the browser %s: %s. Set BROWSER to another program.",
+			    argv[0], strerror(error));
+	return !error;
+}

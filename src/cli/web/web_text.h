@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* web_text.h - names as hexadecimal from the page, and as safe text to it */
+#ifndef WEB_TEXT_H
+#define WEB_TEXT_H
+
+#include <jansson.h>
+
+/* Decode a string in hexadecimal.  Returns it, to be freed, or NULL if value is anything else, is
+ * longer than a path, or contains a NUL. */
+char *web_text_from_hex(const json_t *value);
+
+/*
+ * Make every string in an object safe to show, in place, with base/escape.h.  The strings need not
+ * be UTF-8.  The string "lines" keeps its tabs and line ends.  A "name", "path" or "mount" gets a
+ * sibling with the suffix "_hex", by which the page refers to it.
+ */
+void web_text_escape(json_t *object);
+
+#endif

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: MIT
+"""The server of "peerfs web", and headless Chromium driven through chromedriver.
+
+Both listen on loopback, so callers provide a network namespace.  This module does not need pytest.
+"""
+
+import base64
+import http.client
+import json
+import os
+import shutil
+import socket
+import subprocess
+import tempfile
+import urllib.parse
+
+from devices import PATIENCE, eventually, free_port, skip
+
+TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
+CHROMIUM_FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
+                  "--disable-background-networking", "--disable-component-update", "--disable-sync"]
+
+
+def hexed(name):
+    return os.fsencode(name).hex()
+
+
+def request(port, method, path, body=None, headers=None):
+    """Return the status, the headers and the body of a reply."""
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
+    try:
+        connection.request(method, path, body, headers or {})
+        reply = connection.getresponse()
+        return reply.status, reply.headers, reply.read()
+    finally:
+        connection.close()
+
+
+class Server:
+    """A running "peerfs web".  At the end of a "with" block it must stop cleanly."""
+
+    def __init__(self, device):
+        self.process = subprocess.Popen(device.command(device.program, "web", "--print"),
+                                        env=device.environ, stdout=subprocess.PIPE, text=True)
+        self.url = self.process.stdout.readline().strip()
+        assert self.url, "peerfs web printed no link"
+        link = urllib.parse.urlsplit(self.url)
+        self.port, self.token = link.port, link.fragment.removeprefix("token=")
+        self.authorization = {"Authorization": f"Bearer {self.token}"}
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
+
+    def stop(self):
+        self.process.terminate()
+        self.process.stdout.close()
+        assert self.process.wait(PATIENCE) == 0
+
+    def call(self, operation, **parameters):
+        status, _, body = request(self.port, "POST", f"/api/{operation}", json.dumps(parameters),
+                                  self.authorization)
+        assert status == 200, (status, body)
+        return json.loads(body)
+
+    def act(self, action, **parameters):
+        """Run an action, whose parameters are sent in hexadecimal."""
+        return self.call(action, **{key: hexed(value) for key, value in parameters.items()})
+
+
+class Browser:
+    """One tab, with the few WebDriver commands that the tests need."""
+
+    def __init__(self):
+        chromium, driver = shutil.which("chromium"), shutil.which("chromedriver")
+        if not chromium or not driver:
+            skip("no chromium or chromedriver")
+        self.port, self.prefix = free_port(), ""
+        self.home = tempfile.mkdtemp()
+        self.driver = subprocess.Popen(
+            [driver, f"--port={self.port}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+            env=dict(os.environ, HOME=self.home, TMPDIR=self.home))
+        eventually(lambda: not socket.create_connection(("127.0.0.1", self.port)).close(),
+                   what="chromedriver")
+        flags = [*CHROMIUM_FLAGS, f"--user-data-dir={self.home}/profile"]
+        if os.geteuid() == 0:
+            flags.append("--no-sandbox")
+        session = self.send("/session", capabilities={"alwaysMatch": {
+            "goog:chromeOptions": {"binary": chromium, "args": flags},
+            "goog:loggingPrefs": {"browser": "WARNING"}}})
+        self.prefix = f"/session/{session['sessionId']}"
+        self.resize(1200, 800)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        try:
+            request(self.port, "DELETE", self.prefix)
+        finally:
+            self.driver.terminate()
+            self.driver.wait()
+            shutil.rmtree(self.home, ignore_errors=True)
+
+    def send(self, path, **parameters):
+        status, _, body = request(self.port, "POST", self.prefix + path, json.dumps(parameters))
+        value = json.loads(body)["value"]
+        assert status == 200, value["message"]
+        return value
+
+    def devtools(self, command, **parameters):
+        return self.send("/goog/cdp/execute", cmd=command, params=parameters)
+
+    def open(self, url):
+        self.send("/url", url=url)
+
+    def run(self, script, *arguments):
+        """Run the body of a JavaScript function, and return its result."""
+        return self.send("/execute/sync", script=script, args=arguments)
+
+    def resize(self, width, height):
+        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height,
+                      deviceScaleFactor=1, mobile=False)
+
+    def prefer(self, scheme):
+        self.devtools("Emulation.setEmulatedMedia",
+                      features=[{"name": "prefers-color-scheme", "value": scheme}])
+
+    def press(self, keys):
+        strokes = [{"type": kind, "value": key} for key in keys for kind in ("keyDown", "keyUp")]
+        self.send("/actions", actions=[{"type": "key", "id": "keyboard", "actions": strokes}])
+
+    def texts(self, selector):
+        return self.run("return [...document.querySelectorAll(arguments[0])]"
+                        ".map((element) => element.innerText ?? element.textContent)", selector)
+
+    def wait_for(self, text, selector="main"):
+        """Wait until an element that matches the selector shows the text."""
+        try:
+            eventually(lambda: any(text in shown for shown in self.texts(selector)))
+        except AssertionError:
+            raise AssertionError(f"no {text!r} in {selector}: {self.texts('body')}, "
+                                 f"{self.complaints()}") from None
+
+    def activate(self, label):
+        """Give the focus to the link or button whose name starts with label, and press Enter."""
+        script = """
+            const scope = document.querySelector("dialog[open]") ?? document;
+            const control = [...scope.querySelectorAll("a[href], button:enabled")].find(
+                (one) => (one.ariaLabel ?? one.textContent).startsWith(arguments[0]));
+            control?.focus();
+            return control === document.activeElement;"""
+        eventually(lambda: self.run(script, label), what=f"the control {label!r}")
+        self.press(ENTER)
+
+    def complaints(self):
+        """Return the new errors and warnings in the console, such as violations of the policy."""
+        return [entry["message"] for entry in self.send("/se/log", type="browser")]
+
+    def screenshot(self):
+        return base64.b64decode(self.devtools("Page.captureScreenshot")["data"])

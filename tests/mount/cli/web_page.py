@@ -1,0 +1,203 @@
+# SPDX-License-Identifier: MIT
+"""The page of "peerfs web" in Chromium, operated by keyboard, with hostile names from a peer.
+
+Starting the browser is expensive, so one case goes through all views.
+"""
+
+import os
+import shutil
+
+import pytest
+
+from devices import eventually, helper, pair, read, write
+from network import Machine, ip, switch
+from webpage import ENTER, ESCAPE, TAB, Browser, Server
+
+MARKUP = "<img src=x onerror=alert(1)>"
+DEVICE = "<i>\"x\" &amp;"
+FILE = os.fsdecode(b"<b>\xff\xe2\x80\xaetxt.exe")
+FILE_SHOWN = r"<b>\xff\u202etxt.exe"
+BASE = b"one\n<script>alert(1)</script>\nthree\n"
+
+CHECK_DIFF = """
+    const { diffRows } = await import("/diff.js");
+    const texts = [[]];
+    for (const text of texts) {
+        if (text.length < 4) texts.push(...[..."abc"].map((line) => [...text, line]));
+    }
+    const longest = ([x, ...a], [y, ...b]) => !x || !y ? 0 : x === y ? 1 + longest(a, b)
+        : Math.max(longest([x, ...a], b), longest(a, [y, ...b]));
+    const isComplete = (a, b, rows) => [[a, "left"], [b, "right"]].every(([lines, side]) =>
+        String(rows.flatMap((row) => row[side] ?? [])) === String([...lines.keys()]));
+    const many = (tag) => Array.from({ length: 3000 }, (_, i) => tag + i);
+    return isComplete(many("a"), many("b"), diffRows(many("a"), many("b"))) &&
+        texts.every((a) => texts.every((b) => {
+            const rows = diffRows(a, b), same = rows.filter((row) => !row.changed);
+            return isComplete(a, b, rows) && same.length === longest(a, b) &&
+                same.every((row) => a[row.left] === b[row.right]);
+        }));"""
+
+
+@helper
+def check_layout(browser):
+    """No name has become an element, and nothing sticks out at the width of a phone."""
+    assert not browser.texts("main :is(img, b, i, script), dialog :is(img, b, i, script)")
+    assert "\u202e" not in browser.texts("body")[0]
+    browser.resize(360, 700)
+    assert browser.run("const page = document.documentElement;"
+                       "return page.scrollWidth <= page.clientWidth")
+    browser.resize(1200, 800)
+
+
+@helper
+def finish(browser, *labels):
+    """Activate controls in turn, and wait for the success of the action that they start."""
+    for label in labels:
+        browser.activate(label)
+    browser.wait_for(": done", "#notice")
+    browser.press(ESCAPE)
+    assert browser.texts("#notice") == [""]
+
+
+@helper
+def overview(browser, server):
+    browser.open(f"http://127.0.0.1:{server.port}/")
+    browser.wait_for("Wrong or missing token")
+    assert all("403" in complaint for complaint in browser.complaints())
+    browser.open("about:blank")
+    browser.open(server.url)
+    browser.wait_for("Safe", ".facts")
+    assert server.token not in browser.run("return location.href + document.cookie")
+    browser.wait_for("Metadata", ".legend")
+    check_layout(browser)
+    colours = set()
+    for scheme in ("dark", "light"):
+        browser.prefer(scheme)
+        colours.add(browser.run("return getComputedStyle(document.body).backgroundColor"))
+    assert len(colours) == 2
+
+
+@helper
+def files(browser, a, b):
+    browser.press(TAB * 3 + ENTER)
+    browser.activate(MARKUP)
+    browser.wait_for(FILE_SHOWN, ".files")
+    assert browser.texts(".crumbs a") == ["docs", MARKUP]
+    assert browser.texts(".state") == ["Elsewhere"]
+    finish(browser, f"Pin {FILE_SHOWN}")
+    browser.wait_for("pinned", ".files")
+    eventually(lambda: a.about(os.path.join(MARKUP, FILE))["state"] == "local")
+    finish(browser, "Unpin")
+    browser.wait_for("2 copies", ".files")
+    finish(browser, "Evict")
+    browser.wait_for("Elsewhere", ".files")
+    browser.activate("Details")
+    browser.wait_for(DEVICE, ".versions")
+    check_layout(browser)
+    finish(browser, "Restore the version", "Restore")
+    eventually(lambda: read(b.path(MARKUP, FILE)) == b"first")
+    os.unlink(a.path(MARKUP, FILE))
+    finish(browser, "Removed files", f"Restore {FILE_SHOWN}", "Restore")
+    assert read(a.path(MARKUP, FILE)) == b"first"
+
+    browser.activate("docs")
+    browser.activate("many")
+    browser.activate("Next")
+    eventually(lambda: browser.texts(".entry")[:1] not in ([], ["0000"]), what="the second page")
+    assert len(browser.texts(".entry")) <= 100
+    browser.run("document.querySelector('input').focus()")
+    browser.press("104")
+    eventually(lambda: browser.texts(".entry") == [f"104{k}" for k in range(10)], what="a search")
+    check_layout(browser)
+
+
+@helper
+def conflicts(browser, a, b):
+    browser.activate("Conflicts")
+    browser.wait_for("No conflicts")
+    b.run("pause")
+    write(b.path(FILE), BASE.replace(b"one", b"<i>1</i>"))
+    write(a.path(FILE), BASE + b"four\n")
+    shutil.rmtree(b.path("many"))
+    b.run("resume")
+    browser.wait_for("<script>alert(1)</script>", ".diff")
+    assert sorted(browser.texts(".side strong")) == sorted(["alpha", DEVICE, "Base"])
+    assert sorted(browser.texts(".diff mark")) == ["<i>1</i>", "four", "one"]
+    browser.activate("Base and alpha")
+    eventually(lambda: browser.texts(".diff mark") == ["four"], what="the diff with the base")
+    check_layout(browser)
+    finish(browser, f"Keep this version from {DEVICE}", "Resolve")
+    assert read(a.path(FILE)).startswith(b"<i>1") and not a.status()["conflicts"]
+
+    browser.wait_for(f"mass change: {DEVICE} removed", ".decision")
+    eventually(lambda: not os.path.exists(a.path("many")), what="the whole removal")
+    finish(browser, "Reject", "Reject")
+    assert len(os.listdir(a.path("many"))) == 1100
+    assert browser.run(CHECK_DIFF)
+
+
+@helper
+def devices(browser, a, c):
+    browser.activate("Devices")
+    browser.wait_for(DEVICE, ".map .direct")
+    browser.activate("Invite")
+    browser.activate("Create")
+    browser.wait_for("peerfs join", "dialog code")
+    assert len(browser.texts(".qr")) == 1
+    check_layout(browser)
+    c.join(browser.texts("dialog code")[0].split()[2])
+    browser.press(ESCAPE)
+    finish(browser, "Role of gamma", "Reader")
+    eventually(lambda: c.status()["role"] == "reader")
+    finish(browser, f"Revoke {DEVICE}", "Revoke")
+    browser.wait_for("former member", ".devices")
+    assert {p["name"]: p["role"] for p in a.json("peers")["peers"]}[DEVICE] == "none"
+
+
+@pytest.mark.slow(20)
+def every_view(make):
+    a, b = pair(make)
+    b.run("rename", DEVICE)
+    b.run("keep", "docs", "all")
+    os.mkdir(b.path(MARKUP))
+    for contents in (b"first", os.urandom(300000)):
+        write(b.path(MARKUP, FILE), contents)
+        b.run("wait", "--pushed")
+    write(a.path(FILE), BASE)
+    os.mkdir(a.path("many"))
+    for k in range(1100):  # removing them is a mass change
+        write(a.path("many", f"{k:04}"), b"x")
+    a.run("wait", "docs", "--copies", "1")
+    with Server(a) as server, Browser() as browser:
+        overview(browser, server)
+        files(browser, a, b)
+        conflicts(browser, a, b)
+        devices(browser, a, make("gamma"))
+        assert not browser.complaints()
+        a.stop()
+        browser.wait_for("The daemon is not running")
+
+
+@pytest.mark.full
+def relayed_member_and_rates(make):
+    lan = switch()
+    ip(f"addr add 10.0.0.1/24 dev {lan}")
+    ip("route add blackhole 10.0.0.3")
+    a = make("alpha", listen="10.0.0.1:27182")
+    middle, far = make("middle", Machine), make("far", Machine)
+    middle.plug(lan, "10.0.0.2")
+    far.plug(lan, "10.0.0.3")
+    far.ip("route add blackhole 10.0.0.1")
+    middle.create()
+    for device in (a, far):
+        device.join(middle.invite())
+    write(middle.path("large"), os.urandom(20 << 20))
+    a.run("config", "set", "folder.docs.lan_down", "100K")
+    with Server(a) as server, Browser() as browser:
+        browser.open(server.url)
+        eventually(lambda: os.path.exists(a.path("large")))
+        a.run("pin", a.path("large"))
+        browser.wait_for("KiB/s in", ".rates .now")
+        browser.activate("Devices")
+        browser.wait_for("through middle", ".map .direct .relayed")
+        browser.wait_for("Only an admin can invite")

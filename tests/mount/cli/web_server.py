@@ -1,0 +1,198 @@
+# SPDX-License-Identifier: MIT
+"""The server of "peerfs web": who may use it, what it exposes, and names that are not text."""
+
+import json
+import os
+import re
+import socket
+import stat
+import subprocess
+
+import pytest
+
+from devices import PATIENCE, SOURCE, eventually, free_port, helper, pair, read, same, write
+from webpage import Server, hexed, request
+
+NOT_UTF8 = os.fsdecode(b"caf\xe9 \xff\xe2\x80\xae\n")
+NOT_UTF8_SHOWN = r"caf\xe9 \xff\u202e\u000a"
+
+
+@helper
+def status_of(server, path="/api/overview", method="POST", body="{}", **headers):
+    return request(server.port, method, path, body, {**server.authorization, **headers})[0]
+
+
+@helper
+def entries(server, path, **parameters):
+    """Return all entries of a directory by their names, and the number of pages."""
+    found, pages, after = [], 0, ""
+    while True:
+        page = server.call("list", path_hex=hexed(path), after_hex=after, **parameters)
+        found += page["entries"]
+        pages += 1
+        if not page["more"]:
+            assert len({entry["name_hex"] for entry in found}) == len(found)
+            return {entry["name"]: entry for entry in found}, pages
+        assert 0 < len(page["entries"]) <= 100
+        after = found[-1]["name_hex"]
+
+
+def token_host_and_origin(make):
+    a = make("alpha")
+    a.create()
+    with Server(a) as server, Server(a) as other:
+        own = f"127.0.0.1:{server.port}"
+        assert len(server.token) == 64 and server.token != other.token
+        assert status_of(server) == 200
+        assert status_of(server, Origin=f"http://{own}") == 200
+        assert status_of(server, Host=f"localhost:{server.port}") == 200
+        for token in ("", server.token[:-1], server.token + "0", other.token):
+            assert status_of(server, Authorization=f"Bearer {token}") == 403, token
+        assert request(server.port, "POST", f"/api/overview?token={server.token}", "{}",
+                       {"Cookie": f"token={server.token}"})[0] == 403
+        for host in ("", "127.0.0.1", f"127.0.0.1:{other.port}", f"{own}.example.org",
+                     f"example.org:{server.port}"):
+            assert status_of(server, Host=host) == 403, host
+            assert status_of(server, "/", "GET", None, Host=host) == 403, host
+        for origin in ("null", "", f"https://{own}", f"http://{own}0", "http://example.org",
+                       f"http://127.0.0.1:{other.port}"):
+            assert status_of(server, Origin=origin) == 403, origin
+        with pytest.raises(ConnectionRefusedError):
+            socket.create_connection(("127.0.0.2", server.port))
+
+
+def only_the_page_and_its_operations(make):
+    a = make("alpha")
+    a.create()
+    write(a.path("page.html"), b"<script></script>")
+    directory = os.path.join(SOURCE, "data", "web")
+    with Server(a) as server:
+        for name in set(os.listdir(directory)) - {"README.md", "Makefile.inc"}:
+            status, _, body = request(server.port, "GET", f"/{name}")
+            assert (status, body) == (200, read(os.path.join(directory, name))), name
+        for method, path, expected in [("GET", "/", 200), ("GET", "/README.md", 404),
+                                       ("GET", "/../index.html", 404), ("POST", "/", 405),
+                                       ("GET", a.path("page.html"), 404), ("POST", "/api/x", 403)]:
+            status, headers, _ = request(server.port, method, path)
+            policy = headers["Content-Security-Policy"]
+            assert status == expected, path
+            assert "default-src 'none'" in policy and "frame-ancestors 'none'" in policy
+            assert "unsafe" not in policy and "*" not in policy
+            assert headers["X-Content-Type-Options"] == "nosniff" and "Set-Cookie" not in headers
+        assert status_of(server, method="GET", body=None) == 404
+        for operation in ("stop", "restart", "leave", "status", "past_read", ""):
+            assert status_of(server, f"/api/{operation}") == 404, operation
+        for body in ("", "[]", "{", "[" * 100000):
+            assert status_of(server, body=body) == 400
+        for path in (None, 7, "", "2f0", "zz", "2f00", hexed("--help"), "2f" * 5000):
+            assert server.call("pin", path=path)["exit"] == 2, path
+        assert server.act("revoke", device="--help", folder="docs")["exit"] == 10
+        assert server.act("invite", role="admin", folder="docs")["exit"] == 2
+        assert server.act("pin", path=a.home)["exit"] == 10
+        assert server.call("list", path_hex=hexed(a.home))["exit"] == 10
+
+
+def token_stays_out_of_arguments_and_logs(make):
+    a = make("alpha")
+    a.run("web", code=5)
+    a.create()
+    a.run("web", "--port", "65536", code=2)
+    browser, port = os.path.join(a.home, "browser"), free_port()
+    write(browser, b'#!/bin/sh\necho "$@" >"$0.tmp" && mv "$0.tmp" "$0.arguments"\n')
+    os.chmod(browser, 0o700)
+    with subprocess.Popen([a.program, "web", "--port", str(port)], stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, env=dict(a.environ, BROWSER=browser)) as web:
+        try:
+            eventually(lambda: read(browser + ".arguments"), what="the browser")
+            redirect = read(browser + ".arguments").strip()
+            assert stat.S_IMODE(os.stat(redirect).st_mode) == 0o600
+            token = re.search(rb"url=http://127.0.0.1:%d/#token=(\w+)" % port, read(redirect))[1]
+            assert request(port, "POST", "/api/overview", "{}",
+                           {"Authorization": b"Bearer " + token})[0] == 200
+            answer = json.loads(a.run("web", "--port", str(port), "--json", code=1))
+            assert "Choose another port" in answer["error"]
+        finally:
+            web.terminate()
+        output = web.communicate(timeout=PATIENCE)[0]
+    assert web.returncode == 0 and not os.path.exists(redirect)
+    assert redirect in output and token not in output + redirect + read(a.log)
+
+
+def overview_agrees_with_status(make):
+    """It has the problems of the command, and recovers when the daemon comes back."""
+    a = make("alpha")
+    a.create()
+    write(a.path("file"), bytes(range(256)) * 100)
+    eventually(lambda: not a.status()["files_unsealed"])
+    with Server(a) as server:
+        first, = server.call("overview", first_paint=True)["folders"]
+        assert first["checking"] and "safe" not in first["verdict_text"]
+        folder, = server.call("overview")["folders"]
+        assert folder["problems"] == a.status()["problems"] and folder["problems"]
+        assert folder["verdict_text"] == "not shared yet, and not safe"
+        a.stop()
+        eventually(lambda: server.call("overview").get("exit") == 5)
+        assert "peerfs daemon start" in server.act("pin", path=a.dir)["errors"][0]
+        a.start()
+        assert server.call("overview")["pid"] == a.pid()
+
+
+def listing_is_paged(make):
+    a = make("alpha")
+    a.create()
+    names = sorted([f"f{k}" for k in range(230)] + ["f", "g", NOT_UTF8], key=os.fsencode)
+    for name in names:
+        write(a.path(name), b"x")
+    with Server(a) as server:
+        listed, pages = entries(server, a.dir)
+        assert [entry["name_hex"] for entry in listed.values()] == list(map(hexed, names))
+        assert pages >= 3 and listed[NOT_UTF8_SHOWN]["size"] == 1
+        for prefix in ("f", "f1", "f229", "e", "h"):
+            assert list(entries(server, a.dir, prefix_hex=hexed(prefix))[0]) == \
+                [name for name in names if name.startswith(prefix)], prefix
+        assert server.call("list", path_hex=hexed(a.path("f")))["exit"] == 10
+        assert server.call("list", path_hex=hexed(a.dir), prefix_hex="61" * 256)["exit"] == 2
+        # One hundred directories have a share of one hundred files each.
+        for k in range(100):
+            os.makedirs(a.path("dirs", str(k)))
+        for name in names[:100]:
+            os.rename(a.path(name), a.path("dirs", "0", name))
+        for name in names[100:]:
+            os.rename(a.path(name), a.path("dirs", "1", name))
+        listed = entries(server, a.path("dirs"))[0]
+        assert [(listed[k]["whole"], listed[k]["files"]) for k in "01"] == \
+            [(True, 100), (False, 101)]
+
+
+def names_that_are_not_text(make):
+    """Such a file, in such a directory, can be pinned, evicted, compared and restored."""
+    a, b = pair(make)
+    directory, path = b.path(NOT_UTF8), b.path(NOT_UTF8, NOT_UTF8)
+    os.mkdir(a.path(NOT_UTF8))
+    a.run("keep", "docs", "all")
+    text = b"\t<b>\xff\xe2\x80\xae\x1b\r\n"
+    for contents in (text, b"\0", b"x" * (1 << 20) + b"x", os.urandom(50000)):
+        write(a.path(NOT_UTF8, NOT_UTF8), contents)
+        a.run("wait", "--pushed")
+    with Server(b) as server:
+        def state():
+            entry = entries(server, directory)[0][NOT_UTF8_SHOWN]
+            return entry["local"], entry["copies"], entry["pin"]
+
+        eventually(lambda: os.path.getsize(path) == 50000 and state() == (0, 1, "auto"))
+        assert server.act("pin", path=path)["exit"] == 0
+        eventually(lambda: state() == (50000, 1, "keep"))
+        assert "1 file is pinned" in server.act("evict", path=path)["errors"][0]
+        assert server.act("unpin", path=path)["exit"] == 0
+        assert server.act("evict", path=path)["exit"] == 0 and state() == (0, 1, "auto")
+
+        versions = server.call("versions", path_hex=hexed(path))["versions"]
+        large, binary, first = (
+            server.call("contents", path_hex=hexed(b.dir), inode=v["inode"], version=v["version"])
+            for v in versions[1:])
+        assert "too large" in large["error"] and "not text" in binary["error"]
+        assert first == {"lines": "\t<b>\\xff\\u202e\\u001b\r\n"}
+        os.unlink(path)
+        assert server.act("undelete", path=path)["exit"] == 0
+        assert read(path) == contents
+        same(a, b)
