@@ -334,7 +334,7 @@ static void make_id_list(struct draft *d, enum wire_type type, uint8_t flags, bo
 	for (unsigned k = 0; k < COMPOSE_DEVICES; k++) {
 		if (!(d->how & 16u << k))
 			continue;
-		wr_u64(&d->buffer, gossip_id(&d->c->devices[k]->pub) ^ (d->how >> 2 & 1));
+		wr_u64(&d->buffer, gossip_id(&d->c->devices[k]->pub) ^ (d->how >> 3 & 1));
 		if (has_clocks)
 			wr_u64(&d->buffer, near(d, hlc_from_ms(wall_ms(d))));
 	}
