@@ -466,8 +466,7 @@ static enum err keep_job(void *arg)
 {
 	struct keeping *k = arg;
 
-	k->f->on_relay = NULL;
-	k->f->on_joined = NULL;
+	k->f->join_ops = NULL;
 	k->used_relays = circuit_joined(host_link(k->f->host), k->f->no);
 	return link_keep(host_link(k->f->host), k->f->no, &k->by->admin, k->by->addr, false);
 }
@@ -495,14 +494,11 @@ static enum err become_member(struct daemon *d, struct folder *f, const struct i
 	return e;
 }
 
-static enum exits join_failed(struct daemon *d, const struct invitation *i,
-			      const struct join_wait *j, enum err e, struct folders_say *s)
+static enum exits join_failed(const struct invitation *i, const struct join_wait *j, enum err e,
+			      struct folders_say *s)
 {
-	char own[LOOP_ADDRS_MAX];
-
 	if (e == ERR_TIMEDOUT) {
-		loop_addrs(d->loop, own);
-		join_wait_explain(j, i, own, s->text, sizeof(s->text));
+		join_wait_explain(j, i, s->text, sizeof(s->text));
 		return EXIT_TIME;
 	}
 	if (e == ERR_VERSION && j->text[0])
@@ -528,14 +524,14 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 		free(j);
 		return folders_failed(s, EXIT_FAILED, "out of memory");
 	}
-	join_wait_init(j, patient);
+	join_wait_init(j, d->loop, i, patient);
 	memcpy(hj.secret, i->secret, sizeof(hj.secret));
 	struct loop_folder lf = {.name = name,
 				 .store = store,
 				 .join = &hj,
 				 .by = i,
 				 .on_joined = join_wait_on_joined,
-				 .on_relay = join_wait_on_relay,
+				 .join_ops = &join_wait_ops,
 				 .arg = j};
 
 	settings(d, name, true, &lf);
@@ -544,7 +540,7 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 	if (!e)
 		e = loop_open(d->loop, &lf, &f);
 	if (!e)
-		e = join_wait_run(j);
+		e = join_wait_run(j, f);
 	if (!e)
 		e = become_member(d, f, i);
 	enum exits x = EXIT_DONE;
@@ -553,7 +549,7 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 		if (f)
 			loop_leave(d->loop, f);
 		undo(d, name, store);
-		x = join_failed(d, i, j, e, s);
+		x = join_failed(i, j, e, s);
 	} else {
 		marker_remove(d, name);
 		unopened_remember(&d->paths, name, store);

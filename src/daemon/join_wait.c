@@ -2,9 +2,10 @@
 /*
  * join_wait.c - wait for the outcome of a join, and explain why no inviter has answered
  *
- * Failed dials never end the wait, because the inviter may be about to dial this device.  Only a
- * relay can tell that the inviter is offline.  Even then, other relays and direct paths get a
- * moment.
+ * The wait ends early if a relay reports that the inviter is offline, or if the dials to all
+ * addresses have failed.  Other paths then get a moment: other relays, or an address that a beacon
+ * reveals.  Failed dials do not count while any device is answering, or if the inviter is likely to
+ * dial this device.
  */
 #include "daemon/join_wait.h"
 #include "os/clock.h"
@@ -12,10 +13,24 @@
 
 #define JOIN_USEC UINT64_C(20000000)
 #define OTHER_PATHS_USEC UINT64_C(1500000)
+#define BEACON_USEC UINT64_C(1000000)
 
-void join_wait_init(struct join_wait *w, bool patient)
+/* A public IPv6 address does not count: most laptops have one, behind a firewall. */
+static bool has_public_ipv4(const char *list)
 {
-	*w = (struct join_wait){.patient = patient};
+	char address[WIRE_ADDR_MAX];
+
+	return nets_first_public(list, address, sizeof(address)) && address[0] != '[';
+}
+
+void join_wait_init(struct join_wait *w, struct loop *loop, const struct invitation *i,
+		    bool patient)
+{
+	*w = (struct join_wait){.loop = loop, .patient = patient};
+	loop_addrs(loop, w->own);
+	/* A rented server may not know its public address. */
+	w->awaits_dial =
+		i->role == ROLE_HELPER || (has_public_ipv4(w->own) && !has_public_ipv4(i->addr));
 	(void)pthread_mutex_init(&w->mutex, NULL);
 	clock_cond_init(&w->changed);
 }
@@ -34,7 +49,7 @@ void join_wait_on_joined(void *arg, enum err err, const char *text)
 	(void)pthread_mutex_unlock(&w->mutex);
 }
 
-void join_wait_on_relay(void *arg, const char *addr, enum circuit_reason reason)
+static void on_relay_answered(void *arg, const char *addr, enum circuit_reason reason)
 {
 	struct join_wait *w = arg;
 	const bool offline = reason == CIRCUIT_ABSENT || reason == CIRCUIT_UNANSWERED;
@@ -51,21 +66,89 @@ void join_wait_on_relay(void *arg, const char *addr, enum circuit_reason reason)
 	(void)pthread_mutex_unlock(&w->mutex);
 }
 
-enum err join_wait_run(struct join_wait *w)
+static void on_inviter_missed(void *arg)
+{
+	struct join_wait *w = arg;
+
+	(void)pthread_mutex_lock(&w->mutex);
+	if (!w->missed_usec && !w->awaits_dial)
+		w->missed_usec = clock_usec();
+	(void)pthread_cond_broadcast(&w->changed);
+	(void)pthread_mutex_unlock(&w->mutex);
+}
+
+static void describe_version(const char *who, uint8_t version, char *text, size_t size)
+{
+	(void)snprintf(text, size,
+		       "%s uses protocol version %u, and this device uses version %u. Upgrade "
+		       "peerfs on %s device",
+		       who, version, WIRE_VERSION, version > WIRE_VERSION ? "this" : "that");
+}
+
+static void on_other_version(void *arg, bool is_inviter, uint8_t version)
+{
+	struct join_wait *w = arg;
+	char text[sizeof(w->text)];
+
+	if (is_inviter) {
+		describe_version("the inviting device", version, text, sizeof(text));
+		join_wait_on_joined(w, ERR_VERSION, text);
+		return;
+	}
+	(void)pthread_mutex_lock(&w->mutex);
+	w->relay_version = version;
+	(void)pthread_mutex_unlock(&w->mutex);
+}
+
+const struct loop_join_ops join_wait_ops = {.relay_answered = on_relay_answered,
+					    .inviter_missed = on_inviter_missed,
+					    .other_version = on_other_version};
+
+/* Returns ERR_AGAIN if a device is answering. */
+static enum err check_contact(void *folder)
+{
+	const struct folder *f = folder;
+
+	return link_has_contact(host_link(f->host), f->no) ? ERR_AGAIN : ERR_OK;
+}
+
+/* Return true if the failed dials end the wait.  The mutex is released meanwhile. */
+static bool confirm_miss(struct join_wait *w, struct folder *f)
+{
+	w->missed_usec = 0; /* the next round sets it again */
+	(void)pthread_mutex_unlock(&w->mutex);
+	const enum err e = loop_call(w->loop, check_contact, f);
+
+	(void)pthread_mutex_lock(&w->mutex);
+	return e != ERR_AGAIN;
+}
+
+/* Return the time at which evidence from since_usec takes effect, or UINT64_MAX. */
+static uint64_t due(const struct join_wait *w, uint64_t since_usec, uint64_t delay_usec)
+{
+	return since_usec && !w->patient ? since_usec + delay_usec : UINT64_MAX;
+}
+
+enum err join_wait_run(struct join_wait *w, struct folder *f)
 {
 	const uint64_t end_usec = clock_usec() + JOIN_USEC;
 
 	(void)pthread_mutex_lock(&w->mutex);
 	while (!w->done) {
-		const uint64_t until = w->offline_usec && !w->patient
-					       ? MIN(end_usec, w->offline_usec + OTHER_PATHS_USEC)
-					       : end_usec;
+		const uint64_t last = MIN(end_usec, due(w, w->offline_usec, OTHER_PATHS_USEC));
+		const uint64_t until = MIN(last, due(w, w->missed_usec, BEACON_USEC));
 		const struct timespec deadline = {(time_t)(until / 1000000),
 						  (long)(until % 1000000) * 1000};
 
-		if (clock_usec() >= until)
+		if (clock_usec() < until)
+			(void)pthread_cond_timedwait(&w->changed, &w->mutex, &deadline);
+		else if (until == last || confirm_miss(w, f))
 			break;
-		(void)pthread_cond_timedwait(&w->changed, &w->mutex, &deadline);
+	}
+	if (!w->done && w->relay_version && w->reason == CIRCUIT_GRANTED) {
+		w->done = true;
+		w->err = ERR_VERSION;
+		describe_version("the relay", w->relay_version, w->text, sizeof(w->text));
 	}
 	const enum err e = w->done ? w->err : fail(ERR_TIMEDOUT);
 
@@ -99,8 +182,8 @@ static const char *describe(enum circuit_reason reason, bool patient)
 	return NULL;
 }
 
-void join_wait_explain(const struct join_wait *w, const struct invitation *i, const char *own,
-		       char *text, size_t size)
+void join_wait_explain(const struct join_wait *w, const struct invitation *i, char *text,
+		       size_t size)
 {
 	const char *answer = describe(w->reason, w->patient);
 	char address[WIRE_ADDR_MAX], advice[2 * WIRE_ADDR_MAX];
@@ -112,9 +195,10 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, co
 			w->relay, answer);
 		return;
 	}
-	if (nets_first_public(own, address, sizeof(address)))
+	if (nets_first_public(w->own, address, sizeof(address)))
 		(void)snprintf(advice, sizeof(advice),
-			       "let it connect to this device. Run there: peerfs peers add %s",
+			       "let it connect to this device%s. Run there: peerfs peers add %s",
+			       w->patient || w->awaits_dial ? "" : " while you join with --wait",
 			       address);
 	else
 		(void)snprintf(
@@ -123,7 +207,7 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, co
 			"new invitation. Run there: peerfs help invite");
 	(void)snprintf(text, size,
 		       "cannot join: no answer from the inviting device at %s. Check that its "
-		       "daemon is running, and join again. If it has another address, add --at "
+		       "daemon is running%s. If it has another address, add --at "
 		       "HOST. If it is behind a router on another network, %s",
-		       i->addr, advice);
+		       i->addr, w->patient ? "" : " and join again, or add --wait", advice);
 }

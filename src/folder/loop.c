@@ -291,8 +291,7 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	f->opened_usec = clock_usec();
 	if (c->by)
 		f->admin = c->by->admin;
-	f->on_relay = c->on_relay;
-	f->on_joined = c->on_joined;
+	f->join_ops = c->join_ops;
 	f->join_arg = c->arg;
 	f->conducts = map_new();
 	f->traffic = map_new();

@@ -18,6 +18,15 @@
 #define LOOP_FOLDERS_MAX 256
 #define LOOP_ADDRS_MAX 256
 
+/* What the network learns while this device joins a folder.  Called on the loop's thread. */
+struct loop_join_ops {
+	void (*relay_answered)(void *arg, const char *addr, enum circuit_reason reason);
+	void (*inviter_missed)(void *arg); /* see struct link_ops */
+	/* A device has answered with another protocol version.  If not the inviter, it is a relay.
+	 */
+	void (*other_version)(void *arg, bool is_inviter, uint8_t version);
+};
+
 struct loop;
 struct folder {
 	char name[LOCAL_TEXT_MAX + 1]; /* on this device */
@@ -26,9 +35,7 @@ struct folder {
 	struct folder_id id;
 	struct host *host;
 	struct device_id admin; /* while we join: who invited */
-	/* While this device joins: see struct loop_folder.  For the loop's thread. */
-	void (*on_relay)(void *arg, const char *addr, enum circuit_reason reason);
-	void (*on_joined)(void *arg, enum err err, const char *text);
+	const struct loop_join_ops *join_ops; /* NULL unless joining; for the loop's thread */
 	void *join_arg;
 	void *mount; /* for the mounts' owner; under loop_lock() */
 	struct map *conducts; /* device -> struct conduct, of members; loop_conduct() */
@@ -80,9 +87,7 @@ struct loop_folder { /* what to open */
 	const struct host_join *join; /* NULL: we are a member */
 	const struct invitation *by; /* with join: whom to ask, and where */
 	void (*on_joined)(void *arg, enum err err, const char *text);
-	/* With join: what a relay has answered.  It is called until the folder's copy is cleared.
-	 */
-	void (*on_relay)(void *arg, const char *addr, enum circuit_reason reason);
+	const struct loop_join_ops *join_ops; /* with join: used until the folder's is cleared */
 	void *arg;
 };
 /* Open a folder and serve it; one user more.  ERR_EXIST: the name is taken; ERR_FULL; and those of

@@ -128,10 +128,9 @@ static void on_other_version(void *arg, uint32_t no, const struct device_id *who
 
 	if (!f)
 		return;
-	if (f->on_joined && memcmp(&f->admin, who, sizeof(*who)) == 0)
-		f->on_joined(f->join_arg, ERR_VERSION,
-			     "the inviting device uses another protocol version. Install the same "
-			     "version of peerfs on both");
+	if (f->join_ops)
+		f->join_ops->other_version(f->join_arg, memcmp(&f->admin, who, sizeof(*who)) == 0,
+					   version);
 	set_other_version(arg, f, who, version);
 	loop_put(arg, f);
 }
@@ -321,6 +320,17 @@ static void on_dial_failed(void *arg, uint32_t no, const char *addr, enum err wh
 	report(REPORT_DEBUG, "no connection to %s: %s", addr, err_text(why));
 }
 
+static void on_inviter_missed(void *arg, uint32_t no)
+{
+	struct folder *f = loop_folder_no(arg, no);
+
+	if (!f)
+		return;
+	if (f->join_ops)
+		f->join_ops->inviter_missed(f->join_arg);
+	loop_put(arg, f);
+}
+
 bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
 {
 	struct link_stats stats;
@@ -349,6 +359,7 @@ struct link_ops loop_link_ops(struct loop *l)
 				 .message = on_message,
 				 .down = on_down,
 				 .dial_failed = on_dial_failed,
+				 .inviter_missed = on_inviter_missed,
 				 .instance = on_instance,
 				 .features = on_features,
 				 .other_version = on_other_version};
@@ -405,8 +416,8 @@ static void on_answered(void *arg, uint32_t no, const char *addr, enum circuit_r
 
 	if (!f)
 		return;
-	if (f->on_relay)
-		f->on_relay(f->join_arg, addr, reason);
+	if (f->join_ops)
+		f->join_ops->relay_answered(f->join_arg, addr, reason);
 	loop_put(arg, f);
 }
 

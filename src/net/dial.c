@@ -73,6 +73,8 @@ static void one_over(struct link *l, struct keep *k)
 	assert(k->tries);
 	if (--k->tries || conn_busy(l, k->folder, &k->who))
 		return;
+	if (k->joining && l->ops.inviter_missed)
+		l->ops.inviter_missed(l->ops.arg, k->folder);
 	if (k->next_ms > uv_now(l->loop) ||
 	    k->again) /* it was no round, or not the one that is due */
 		link_arm(l, k->next_ms);

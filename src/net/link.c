@@ -369,6 +369,15 @@ enum err link_listen(struct link *l, const char *addr, uint16_t *port)
 	return e;
 }
 
+bool link_has_contact(const struct link *l, uint32_t folder)
+{
+	for (const struct conn *c = l->conns; c; c = c->next)
+		if (c->folder == folder && c->state != CONN_DIALLING && c->state != CONN_DEAD &&
+		    (c->dialled || c->state == CONN_UP))
+			return true;
+	return false;
+}
+
 /* Most notifications change nothing, such as that of a renewed lease.  They cause no traffic. */
 void link_look_around(struct link *l, bool routes_changed)
 {

@@ -83,6 +83,9 @@ struct link_ops {
 	 * ERR_FORGED: another device answered; ERR_REFUSED: it would not speak with us;
 	 * ERR_TIMEDOUT, ERR_UNREACHABLE, ERR_INVAL (address). */
 	void (*dial_failed)(void *arg, uint32_t folder, const char *addr, enum err why);
+	/* Report that a round of dials has ended at all addresses without a session with the
+	 * inviter of a folder that this device is joining.  May be NULL. */
+	void (*inviter_missed)(void *arg, uint32_t folder);
 	/* Report once for a session, after up(), which run of its daemon the peer is: a random
 	 * number that changes at each start, or 0 from an older version.  May be NULL. */
 	void (*instance)(void *arg, uint64_t session, uint32_t instance);
@@ -123,6 +126,9 @@ void link_folder_gone(struct link *l, uint32_t no); /* ends its sessions and dia
 enum err link_keep(struct link *l, uint32_t folder, const struct device_id *who, const char *addrs,
 		   bool joining) MUST_USE;
 void link_forget(struct link *l, uint32_t folder, const struct device_id *who); /* session stays */
+/* Return true if a connection for the folder has been accepted by its other end.  Its handshake may
+ * be incomplete.  Loop thread only. */
+bool link_has_contact(const struct link *l, uint32_t folder);
 /* Queue a message of 1..WIRE_BYTES_MAX bytes, never a PING or PONG; consumes take_message
  * (malloc'd), also on failure. On the loop's thread it is written before this returns, or at the
  * end of the current batch of received messages.  ERR_CLOSED: no such session; ERR_FULL: the

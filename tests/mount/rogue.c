@@ -11,6 +11,8 @@
  *	log N EACH	sign N records, EACH in a bundle: empty files in directories of a thousand
  *	deep N EACH	likewise a chain of N directories, and then EACH moves at its end
  *	version N	speak that version of the protocol, and tell the daemon so
+ *	answer N	listen on PORT, say "answer", and answer in that version; until killed
+ *	roster N	sign N roster records that change nothing
  *	greedy		ask and ask for the piece whose name is on standard input; read nothing
  *
  * As strangers, from many addresses:
@@ -46,6 +48,7 @@ static struct {
 	struct flow_out out;
 	struct flow_in in;
 	struct seal_keys keys;
+	struct roster *roster;
 	struct bundle_head head; /* of the last bundle */
 	uint64_t taken; /* bundles, as the daemon says */
 	struct wr body;
@@ -175,6 +178,7 @@ static void be_member(void)
 				      .delta = vector_new(NULL, 0)};
 	r.head.inc = hash_incarnation(&r.folder, &r.pair.pub, r.head.nonce);
 	roster_head(roster, &r.head.roster);
+	r.roster = roster;
 	must(roster_key(roster, r.head.epoch, key), "no key");
 	seal_keys_init(&r.keys, key, r.head.epoch);
 }
@@ -278,11 +282,19 @@ static void be_greedy(void)
 		continue;
 }
 
-/* The answer to the last message shows that the session has outlived the others. */
-static void send_unknown(uint64_t count, uint64_t each)
+/* An answer shows that the daemon has read all earlier messages, and has kept the session. */
+static void await_answer(void)
 {
 	static const uint8_t name[HASH_LEN] = {1};
 
+	must(say(&(struct wire_message){.type = WIRE_WANT, .names = {.count = 1, .at = name}}),
+	     "dropped");
+	while (hear().type != WIRE_NO)
+		continue;
+}
+
+static void send_unknown(uint64_t count, uint64_t each)
+{
 	for (uint64_t k = 0; k < count; k++) {
 		struct wr w = {0};
 
@@ -290,10 +302,32 @@ static void send_unknown(uint64_t count, uint64_t each)
 			wr_u8(&w, UINT8_MAX);
 		must(say_bytes(&w), "dropped");
 	}
-	must(say(&(struct wire_message){.type = WIRE_WANT, .names = {.count = 1, .at = name}}),
-	     "dropped");
-	while (hear().type != WIRE_NO)
-		continue;
+	await_answer();
+}
+
+static void extend_roster(uint64_t count)
+{
+	struct member_record m = {
+		.kind = UINT8_MAX, .folder = r.folder, .author = r.pair.pub, .parents_count = 1};
+	struct wr record = {0}, list = {0};
+	uint32_t listed = 0;
+
+	roster_head(r.roster, &m.parents[0]);
+	for (uint64_t k = 1; k <= count; k++) {
+		wr_reset(&record);
+		member_encode(&record, &m, &r.pair);
+		hash_blake(wr_view(&record), &m.parents[0]);
+		wr_u32(&list, (uint32_t)record.len);
+		wr_bytes(&list, wr_view(&record));
+		if (++listed < WIRE_ROSTER_MAX && k < count)
+			continue;
+		must(say(&(struct wire_message){.type = WIRE_ROSTER,
+						.roster = {listed, wr_view(&list)}}),
+		     "dropped");
+		await_answer();
+		wr_reset(&list);
+		listed = 0;
+	}
 }
 
 static void as_member(const char *what, uint64_t count, uint64_t each)
@@ -307,6 +341,10 @@ static void as_member(const char *what, uint64_t count, uint64_t each)
 	}
 	if (strcmp(what, "unknown") == 0) {
 		send_unknown(count, each);
+		return;
+	}
+	if (strcmp(what, "roster") == 0) {
+		extend_roster(count);
 		return;
 	}
 	if (strcmp(what, "lie") == 0)
@@ -364,16 +402,46 @@ static void be_slow(uint32_t count)
 
 /* ---- yardsticks ---- */
 
-static void be_bare(void)
+/* Listen, and then print a word. */
+static int listen_and_say(const char *word)
 {
 	const struct sockaddr_in at = {AF_INET, htons(r.port), {htonl(INADDR_LOOPBACK)}, {0}};
 	const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	must(bind(fd, (const struct sockaddr *)&at, sizeof(at)) == 0 &&
-		     listen(fd, SOMAXCONN) == 0 && puts("bare") > 0 && fflush(stdout) == 0,
+	must(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
+		     bind(fd, (const struct sockaddr *)&at, sizeof(at)) == 0 &&
+		     listen(fd, SOMAXCONN) == 0 && puts(word) > 0 && fflush(stdout) == 0,
 	     "cannot listen");
+	return fd;
+}
+
+static void be_bare(void)
+{
+	const int fd = listen_and_say("bare");
+
 	for (;;)
 		(void)close(accept(fd, NULL, NULL));
+}
+
+static void answer_in_version(uint8_t version)
+{
+	static uint8_t in[NOISE_MESSAGE_MAX];
+	static struct hello h;
+	const int listener = listen_and_say("answer");
+	struct wr second = {0};
+
+	r.self.version = version;
+	for (;;) {
+		const int fd = accept(listener, NULL, NULL);
+		const struct bytes first = {in, read_frame(fd, in)};
+
+		hello_init(&h, &r.self, false, r.folder.b);
+		wr_reset(&second);
+		if (!hello_read(&h, first) && !hello_write(&h, &r.folder, false, &second) &&
+		    write(fd, second.at, second.len) > 0)
+			(void)read_frame(fd, in);
+		(void)close(fd);
+	}
 }
 
 /* Who accepts makes a key, agrees three times, and verifies a certificate. */
@@ -431,6 +499,8 @@ int main(int argc, char **argv)
 		be_slow((uint32_t)count);
 	else if (strcmp(argv[4], "version") == 0)
 		speak_version((uint8_t)count);
+	else if (strcmp(argv[4], "answer") == 0)
+		answer_in_version((uint8_t)count);
 	else if (strcmp(argv[4], "bare") == 0)
 		be_bare();
 	else if (strcmp(argv[4], "curve") == 0)

@@ -19,6 +19,8 @@
 #include "os/fdio.h"
 #include <fcntl.h>
 
+#define QUIET_MS 1500 /* before a join shows that it is waiting */
+
 struct joining {
 	const struct invite_join *given;
 	struct address at;
@@ -112,16 +114,31 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 	return x;
 }
 
+/* Send the request.  If the answer takes a while, say so on a terminal. */
+static enum err ask_to_join(const struct joining *j, struct ctl *c, json_t **answer)
+{
+	enum err e = ctl_request(c, "join",
+				 json_pack("{s:s, s:s*, s:b}", "invitation", j->text, "name",
+					   j->given->name, "wait", j->given->wait),
+				 -1);
+
+	if (e)
+		return e;
+	e = ctl_receive(c, terminal_is_smart(stderr) ? QUIET_MS : -1, answer);
+	if (e != ERR_TIMEDOUT)
+		return e;
+	terminal_show_line("Waiting for the inviting device...");
+	e = ctl_receive(c, -1, answer);
+	terminal_erase_line();
+	return e;
+}
+
 /* Ask the daemon to join.  With --wait, a request that times out is repeated. */
 static enum exits request(const struct joining *j, struct ctl *c, json_t **ret)
 {
 	for (bool warned = false;; warned = true) {
 		json_t *answer = NULL;
-		const enum err e =
-			ctl_ask(c, "join",
-				json_pack("{s:s, s:s*, s:b}", "invitation", j->text, "name",
-					  j->given->name, "wait", j->given->wait),
-				-1, &answer);
+		const enum err e = ask_to_join(j, c, &answer);
 		const json_t *failure = json_object_get(answer, "parameters");
 
 		if (e || !j->given->wait || field_number(failure, "exit") != EXIT_TIME)

@@ -9,6 +9,7 @@ import signal
 import pytest
 from devices import eventually, read, skip, write
 from network import Machine, RandomRouter, ReleasedMachine, Router, put_at_home, switch
+from terminal import Terminal
 
 SERVER = "198.51.100.10"
 TIMED_OUT, REFUSED = 7, 9
@@ -123,20 +124,26 @@ def inviter_is_offline(make):
 
 @pytest.mark.slow(20)
 def commands_explain_a_missing_path(make):
-    """The joins time out together.  The server's one waits on, and succeeds after its advice."""
+    """The server's join waits on, and succeeds after its advice."""
     team = Team(make)
     north, south = team.admin, team.at_home("south")
     invitation = north.invite()
     assert "works only on the local network" in north.error
-    team.server.run("daemon", "start")
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        joining = pool.submit(team.server.run, "join", north.invite("--role", "helper"), "--wait")
-        eventually(lambda: team.server.json("status")["folders"], what="the server's join")
-        south.run("join", invitation, south.dir, code=TIMED_OUT)
-        north.run("peers", "add", SERVER)
-        joining.result()
+    joining = Terminal(team.server, "join", north.invite("--role", "helper"), "--wait")
+    south.run("join", invitation, south.dir, code=TIMED_OUT)
     assert "needs a running helper with a public address" in south.error
-    assert f"Run there: peerfs peers add {SERVER}:27182" in team.server.error
+    joining.expect(f"Run there: peerfs peers add {SERVER}:27182")
+    north.run("peers", "add", SERVER)
+    joining.finish()
+
+
+def public_writer_waits_to_be_dialled(make):
+    """Its own dials fail at once, which does not mean that the inviter is offline."""
+    team = Team(make)
+    joining = Terminal(team.server, "join", team.admin.invite(), team.server.dir)
+    joining.expect("Waiting for the inviting device")
+    team.admin.run("peers", "add", SERVER)
+    joining.finish()
 
 
 def first_release_joins_as_helper(make):

@@ -52,6 +52,23 @@ def other_version_is_named(make):
     assert seen(a, rogue)["other_wire_version"] == 0
 
 
+def join_names_another_version(make):
+    """The version may be that of the inviter, or of a relay in front of it."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    invitation, rogue = a.invite(), Rogue(make, a, None)
+    a.stop()
+    with rogue.meanwhile("answer", 1):
+        b.run("join", invitation, b.dir, code=12)
+    assert "the relay uses protocol version 1" in b.error and "on that device" in b.error
+    rogue.known[1] = os.path.join(a.home, "data", "device.key")
+    with rogue.meanwhile("answer", 3):
+        b.run("join", invitation, b.dir, "--wait", code=12)
+    assert ("the inviting device uses protocol version 3, and this device uses version 2. Upgrade "
+            "peerfs on this device.") in b.error, b.error
+    assert not b.json("status")["folders"]
+
+
 def unknown_messages_are_skipped(make):
     """A later version may send them.  The session goes on, and nobody is banned."""
     a = make("alpha")

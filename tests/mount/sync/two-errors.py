@@ -5,13 +5,15 @@ import errno
 import json
 import os
 import random
+import shutil
 import socket
 import subprocess
 import time
 
 import pytest
 
-from devices import eventually, free_port, pair, read, same, soon, write
+from devices import eventually, free_port, pair, read, same, skip, soon, write
+from terminal import Terminal
 
 
 def said(device, *words):
@@ -56,7 +58,6 @@ def invitations(make):
     assert c.status()["members"] == 3
 
 
-@pytest.mark.slow(20)
 def nobody_answers(make):
     """An invitation of a device that is away ends in time: exit 7, and nothing is left behind."""
     a, b = make("alpha"), make("beta")
@@ -64,13 +65,29 @@ def nobody_answers(make):
     good = a.invite()
     a.unmount()
     a.stop()
-    begun = time.monotonic()
-    b.run("join", good, b.dir, code=7)
-    assert time.monotonic() - begun < 60
-    said(b, "no answer", f"127.0.0.1:{a.port}")
+    b.run("daemon", "start")
+    b.run("join", good, b.dir, code=7, timeout=15)  # the full wait is 20 s
+    said(b, "no answer", f"127.0.0.1:{a.port}", "--wait")
     nothing_left(b)
     a.start()
     b.join(good)
+
+
+@pytest.mark.slow(7)
+def packets_to_the_inviter_are_dropped(make):
+    """A terminal shows that join is waiting, until one round of dials has timed out."""
+    if not shutil.which("nft"):
+        skip("needs nft")
+    a, b = make("alpha"), make("beta")
+    a.create()
+    b.run("daemon", "start")
+    subprocess.check_call(["nft", "table inet t { chain c { type filter hook input priority 0; "
+                           f"tcp dport {a.port} drop; }}; }}"])
+    joining = Terminal(b, "join", a.invite(), b.dir)
+    joining.process.wait(18)  # the full wait is 20 s
+    text = joining.finish(7)
+    assert text.index("Waiting for the inviting device") < text.index("no answer")
+    nothing_left(b)
 
 
 def roles(make):
