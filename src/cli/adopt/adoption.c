@@ -65,16 +65,19 @@ static enum exits explain_stop(const struct adopt_record *r, int error)
 				   "folder, then run: peerfs mount %s --adopt",
 				   r->source, r->folder);
 	const bool full = error == ENOSPC || error == EDQUOT;
-	const char *reason = error == EINTR                               ? "it was interrupted"
-			     : full                                       ? "the disk is full"
-			     : error == ENOTCONN || error == ECONNABORTED ? "the daemon has ended"
-									  : strerror(error);
+	const bool ended = error == ENOTCONN || error == ECONNABORTED;
+	const char *reason = error == EINTR ? "it was interrupted"
+			     : full         ? "the disk is full"
+			     : ended        ? "the daemon has ended"
+					    : strerror(error);
+	const char *advice = full                      ? "Free some space, then run"
+			     : ended || error == EINTR ? "To continue, run"
+						       : "Remove the cause, then run";
 
 	return client_fail(EXIT_PARTLY,
 			   "the adoption is not finished: %s. The remaining files are in %s. %s: "
 			   "peerfs mount %s --adopt",
-			   reason, r->source,
-			   full ? "Free some space, then run" : "To continue, run", r->folder);
+			   reason, r->source, advice, r->folder);
 }
 
 static enum exits conclude(const struct setting *s, const struct adopt_job *job)

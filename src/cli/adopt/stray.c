@@ -144,7 +144,7 @@ static bool is_inside_folder(const char *dir)
 	return mountinfo_find(outer, &mount) && mount.ours;
 }
 
-enum exits stray_move_aside(const char *folder, const char *dir)
+enum exits stray_move_aside(const char *folder, const char *dir, bool adopting)
 {
 	struct adopt_record r = {0};
 	struct located last;
@@ -178,9 +178,15 @@ enum exits stray_move_aside(const char *folder, const char *dir)
 	x = move_aside(&r, r.state == ADOPT_STRAY ? ADOPT_STRAY_SUFFIX : ADOPT_SUFFIX);
 	if (x)
 		return x;
-	output_warn("%s had files that are not in the folder. They are in %s until \"peerfs mount "
-		    "%s --adopt\" has added them.",
-		    r.dir, r.source, folder);
+	if (adopting)
+		output_warn("%s had files that are not in the folder. They were moved to %s, and "
+			    "are added from there.",
+			    r.dir, r.source);
+	else
+		output_warn(
+			"%s had files that are not in the folder. They are in %s until \"peerfs "
+			"mount %s --adopt\" has added them.",
+			r.dir, r.source, folder);
 	output_set_text("moved_to", r.source);
 	adopt_aside_warn_cwd(&r);
 	return EXIT_DONE;

@@ -22,6 +22,7 @@ struct job {
 	const char *name;
 	char dir[PATHS_MAX]; /* where to mount it */
 	bool clear_dir; /* files in dir are moved aside */
+	bool adopt; /* and this command adds them to the folder */
 	struct mount_state state; /* to save */
 	bool by_mount; /* mount(8) is running this command */
 };
@@ -70,7 +71,7 @@ static enum exits clear_mount_point(const struct job *job)
 		return client_fail(EXIT_FAILED, "%s", text);
 	if (mount_check_dir(job->dir, text, sizeof(text)) != ERR_NOTEMPTY)
 		return EXIT_DONE;
-	return stray_move_aside(job->name, job->dir);
+	return stray_move_aside(job->name, job->dir, job->adopt);
 }
 
 /* Take down the folder's mount on old_dir, if it has one, and wait for the daemon to notice. */
@@ -229,6 +230,7 @@ enum exits mounting_mount(const struct paths *p, const struct mount_request *req
 	struct job job = {.paths = p,
 			  .ctl = &ctl,
 			  .name = request->name,
+			  .adopt = request->adopt,
 			  .by_mount = request->options != NULL};
 
 	if (request->options && strlen(request->options) >= sizeof(job.state.options))
@@ -330,7 +332,8 @@ static void restore_open_folders(const struct paths *p, struct ctl *ctl, json_t 
 		drop_reserved(folders);
 	for (json_t *folder; (folder = take_next(p, folders)); json_decref(folder)) {
 		const char *name = field_text(folder, "name");
-		struct job job = {p, ctl, name, .state = mount_state_load(p, name)};
+		struct job job = {p, ctl, name, .adopt = s->adopt,
+				  .state = mount_state_load(p, name)};
 
 		/* Without a record, the user may have unmounted it and reused the directory. */
 		job.clear_dir = job.state.is_recorded || s->unmounted_too;

@@ -289,6 +289,7 @@ def stray_files(make):
     p = subprocess.run([PEERFS, "mount", "docs", "--adopt"], env=a.environ, cwd=a.dir, check=True,
                        capture_output=True, text=True, timeout=PATIENCE)
     assert f"cd {a.dir}\n" in p.stderr and read(a.path("third")) == b"3"
+    assert "--adopt" not in p.stderr, p.stderr
 
 
 def stray_files_without_a_sibling(make):
