@@ -46,6 +46,7 @@ include src/cli/members/Makefile.inc
 include src/cli/files/Makefile.inc
 include src/cli/watch/Makefile.inc
 include src/cli/web/Makefile.inc
+include src/cli/doctor/Makefile.inc
 include src/cli/Makefile.inc
 include src/bin/Makefile.inc
 

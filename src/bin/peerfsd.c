@@ -537,13 +537,9 @@ static enum exits start(struct serving *s)
 	if (e)
 		return give_up(s, EXIT_FAILED,
 			       "cannot listen on %s (%s). Correct device.listen in %s",
-			       s->d.conf.listen,
-			       e == ERR_UNREACHABLE ? "this host does not have that address"
-			       : e == ERR_INVAL     ? "there is no such address"
-						    : err_text(e),
-			       s->d.paths.config);
+			       s->d.conf.listen, port_error_text(e), s->d.paths.config);
 	if (s->d.conf.beacons == CONF_YES)
-		loop_discover(s->d.loop, CONF_PORT);
+		s->d.discovery_error = loop_discover(s->d.loop, CONF_PORT);
 	e = loop_try_also(s->d.loop, s->d.conf.peers);
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot start: %s", err_text(e));

@@ -4,6 +4,7 @@ libcli_a_SOURCES += \
 	src/cli/cmd_contents.c \
 	src/cli/cmd_daemon.c \
 	src/cli/cmd_device.c \
+	src/cli/cmd_doctor.c \
 	src/cli/cmd_help.c \
 	src/cli/cmd_history.c \
 	src/cli/cmd_members.c \

@@ -11,7 +11,6 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
-#include <peerfs_version.h>
 
 /* A folder that cannot be mounted does not fail the start: scripts go on to mount it elsewhere. */
 static enum exits start_and_mount(const struct paths *p)
@@ -72,8 +71,7 @@ static void show_daemon(const json_t *status)
 		   (long long)json_integer_value(json_object_get(status, "pid")),
 		   field_text(status, "version"),
 		   (long long)json_integer_value(json_object_get(status, "port")));
-	if (!json_object_get(status, "unopened") ||
-	    strcmp(field_text(status, "version"), PEERFS_VERSION) != 0)
+	if (client_is_other_version(status))
 		output_say("it is another version than this command. Run: peerfs daemon restart");
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{

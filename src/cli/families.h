@@ -9,6 +9,7 @@ extern const struct command cmd_config_commands[];
 extern const struct command cmd_contents_commands[];
 extern const struct command cmd_daemon_commands[];
 extern const struct command cmd_device_commands[];
+extern const struct command cmd_doctor_commands[];
 extern const struct command cmd_help_commands[];
 extern const struct command cmd_history_commands[];
 extern const struct command cmd_members_commands[];

@@ -123,10 +123,10 @@ void device_lock(const struct paths *p)
 
 /* ---- the file ---- */
 
-static enum err key_read(const char *path, struct sign_pair *ret, char *why, size_t why_len)
+enum err device_read(const struct paths *p, struct sign_pair *ret, char *why, size_t why_len)
 {
 	struct key_file f;
-	enum err e = file_read(path, &f, why, why_len);
+	enum err e = file_read(p->key, &f, why, why_len);
 
 	if (!e && f.len == SEALED_LEN &&
 	    syscall(SYS_keyctl, KEYCTL_READ, keyring_find(&f), f.at, DEVICE_SEED) != DEVICE_SEED) {
@@ -255,7 +255,7 @@ static enum err key_make(const char *path, char *why, size_t why_len)
 enum err device_load(const struct paths *p, struct sign_pair *ret, bool *made, char *why,
 		     size_t why_len)
 {
-	enum err e = key_read(p->key, ret, why, why_len);
+	enum err e = device_read(p, ret, why, why_len);
 
 	*made = e == ERR_NOENT;
 	if (e != ERR_NOENT)
@@ -266,7 +266,7 @@ enum err device_load(const struct paths *p, struct sign_pair *ret, bool *made, c
 		return e;
 	}
 	e = key_make(p->key, why, why_len);
-	return e ? e : key_read(p->key, ret, why, why_len);
+	return e ? e : device_read(p, ret, why, why_len);
 }
 
 void device_places(const struct paths *p, const struct conf *c,

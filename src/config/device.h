@@ -19,6 +19,10 @@
 enum err device_load(const struct paths *p, struct sign_pair *ret, bool *made, char *why,
 		     size_t why_len) MUST_USE;
 
+/* Read the key like device_load(), but return ERR_NOENT if there is none. */
+enum err device_read(const struct paths *p, struct sign_pair *ret, char *why,
+		     size_t why_len) MUST_USE;
+
 bool device_has_passphrase(const struct paths *p);
 /* The seed in the file.  ERR_NOENT: there is none; ERR_FORGED: the passphrase is another. */
 enum err device_open(const struct paths *p, const char *passphrase, uint8_t ret[DEVICE_SEED],

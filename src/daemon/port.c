@@ -3,6 +3,7 @@
 #include "daemon/port.h"
 #include "os/fdio.h"
 #include <fcntl.h>
+#include <netdb.h>
 
 #define CHOSEN_FILE "port" /* for device.listen with port 0 */
 #define FALLBACK_FILE "fallback-port" /* in place of the default port */
@@ -71,4 +72,45 @@ enum err port_listen(struct loop *loop, const struct conf *conf, const struct pa
 		       loop_port(loop));
 	save_port(data, file, loop_port(loop));
 	return ERR_OK;
+}
+
+/* With SO_REUSEADDR, a socket that does not listen cannot keep a starting daemon from the port. */
+static enum err try_bind(const struct addrinfo *at)
+{
+	auto_fd fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
+	    bind(fd, at->ai_addr, at->ai_addrlen) == 0)
+		return ERR_OK;
+	return errno == EADDRINUSE ? ERR_BUSY : errno == EACCES ? ERR_PERM : ERR_UNREACHABLE;
+}
+
+enum err port_try(const struct conf *conf)
+{
+	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+				       .ai_socktype = SOCK_STREAM};
+	const char *colon = strrchr(conf->listen, ':');
+	const int brackets = conf->listen[0] == '[';
+	char host[CONF_TEXT];
+	struct addrinfo *at;
+
+	if (!colon || !is_configured(conf))
+		return ERR_OK;
+	(void)snprintf(host, sizeof(host), "%.*s", (int)(colon - conf->listen) - 2 * brackets,
+		       conf->listen + brackets);
+	if (getaddrinfo(strcmp(host, "*") == 0 ? "0.0.0.0" : host, colon + 1, &hints, &at))
+		return ERR_OK;
+	const enum err e = try_bind(at);
+
+	freeaddrinfo(at);
+	return e;
+}
+
+const char *port_error_text(enum err e)
+{
+	if (e == ERR_BUSY)
+		return "the port is in use";
+	if (e == ERR_UNREACHABLE)
+		return "this host does not have that address";
+	return e == ERR_INVAL ? "there is no such address" : err_text(e);
 }

@@ -14,4 +14,11 @@
  */
 enum err port_listen(struct loop *loop, const struct conf *conf, const struct paths *p) MUST_USE;
 
+/* Return the error that port_listen() would have, without listening.  A host name is not looked up,
+ * and counts as usable. */
+enum err port_try(const struct conf *conf) MUST_USE;
+
+/* Describe an error of these functions. */
+const char *port_error_text(enum err e);
+
 #endif

@@ -434,7 +434,7 @@ enum err loop_listen(struct loop *l, const char *addr)
 	return ERR_OK;
 }
 
-void loop_discover(struct loop *l, uint16_t udp_port)
+enum err loop_discover(struct loop *l, uint16_t udp_port)
 {
 	enum err e =
 		listens_on_all(l) ? link_discover(l->link, l->c.device, udp_port, l->port) : ERR_OK;
@@ -444,6 +444,7 @@ void loop_discover(struct loop *l, uint16_t udp_port)
 		       "cannot use UDP port %u: %s. Devices on the local network may not be found "
 		       "automatically. To add one, run: peerfs peers add HOST",
 		       udp_port, err_text(e));
+	return e;
 }
 
 struct trying {

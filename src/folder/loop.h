@@ -58,8 +58,8 @@ enum err loop_new(const struct loop_config *c, struct loop **ret) MUST_USE;
 /* Before loop_run().  "HOST:PORT"; ERR_BUSY: the port is in use. */
 enum err loop_listen(struct loop *l, const char *addr) MUST_USE;
 /* After loop_listen(), before loop_run(): find peers on this machine's links and be found, if it
- * listens on all addresses.  What goes wrong is reported. */
-void loop_discover(struct loop *l, uint16_t udp_port);
+ * listens on all addresses.  An error is logged and returned. */
+enum err loop_discover(struct loop *l, uint16_t udp_port);
 enum err loop_try_also(struct loop *l,
 		       const char *addrs) MUST_USE; /* link_try_also(); any thread */
 uint16_t loop_port(const struct loop *l);

@@ -98,6 +98,25 @@ bool node_rules_next_outdated(struct node *n, uint32_t *cursor, struct node_outd
 	return false;
 }
 
+bool node_rules_next_first_release(struct node *n, uint32_t *cursor, struct node_first_release *ret)
+{
+	const struct roster_member *self = find_self(n);
+
+	while (*cursor < roster_count(n->roster)) {
+		const struct roster_member *m = roster_at(n->roster, (*cursor)++);
+
+		if (m == self || m->role == ROLE_NONE || m->sheet || (m->rules & RULE_LARGE_ROSTER))
+			continue;
+		*ret = (struct node_first_release){.device = m->device,
+						   .is_helper = m->role == ROLE_HELPER,
+						   .is_cut_off = roster_records(n->roster) >=
+								 ROSTER_OLD_MAX};
+		memcpy(ret->name, m->name, sizeof(ret->name));
+		return true;
+	}
+	return false;
+}
+
 /* ---- statements ---- */
 
 enum err node_rules_on_compatible(struct node *n, struct event *ev)

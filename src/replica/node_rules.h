@@ -28,4 +28,16 @@ struct node_outdated {
 /* Find the next member that lacks rules.  *cursor starts at 0.  Returns false at the end. */
 bool node_rules_next_outdated(struct node *n, uint32_t *cursor, struct node_outdated *ret);
 
+struct node_first_release {
+	struct device_id device;
+	char name[MEMBER_NAME_MAX + 1];
+	bool is_helper;
+	bool is_cut_off; /* the roster is so long that it refuses new records */
+};
+
+/* Find the next other member, possibly a helper, that runs the first release.  *cursor starts at 0.
+ * Returns false at the end. */
+bool node_rules_next_first_release(struct node *n, uint32_t *cursor,
+				   struct node_first_release *ret);
+
 #endif

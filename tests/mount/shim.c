@@ -15,6 +15,7 @@
  * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
  * SHIM_MOUNTS        setmntent() reads this file
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
+ * SHIM_CLOCK_COMMAND so is that of the command
  */
 #define FUSE_USE_VERSION 314
 #include <dlfcn.h>
@@ -98,7 +99,9 @@ int clock_gettime(clockid_t clock, struct timespec *ret)
 	const char *link = clock == CLOCK_REALTIME ? getenv("SHIM_CLOCK") : NULL;
 	char seconds[32] = {0};
 
-	if (!failed && link && strcmp(program_invocation_short_name, "peerfs") != 0 &&
+	if (!failed && link &&
+	    (strcmp(program_invocation_short_name, "peerfs") != 0 ||
+	     getenv("SHIM_CLOCK_COMMAND")) &&
 	    readlink(link, seconds, sizeof(seconds) - 1) > 0)
 		ret->tv_sec += strtol(seconds, NULL, 10);
 	errno = saved;

@@ -241,7 +241,7 @@ static json_t *resume_command(const struct adopt_record *r)
 	return json_sprintf("peerfs mount %s %s --adopt", r->folder, output_quote(r->dir));
 }
 
-json_t *adoption_status(const char *folder)
+static json_t *list_adoptions(const char *folder, bool prune)
 {
 	struct adopt_record r = {0};
 	json_t *list = NULL;
@@ -251,7 +251,7 @@ json_t *adoption_status(const char *folder)
 		const bool waiting = !moved && r.state == ADOPT_PLANNED &&
 				     adopt_aside_inspect(r.dir) == ADOPT_DIR_HAS_FILES;
 
-		if (r.state == ADOPT_DONE && !moved && !r.move &&
+		if (prune && r.state == ADOPT_DONE && !moved && !r.move &&
 		    adopt_aside_inspect(r.dir) == ADOPT_DIR_FOLDER)
 			adopt_record_delete(&r); /* the user has removed the originals */
 		if (r.state == ADOPT_DONE || (!moved && !waiting))
@@ -267,4 +267,14 @@ json_t *adoption_status(const char *folder)
 							    "command", resume_command(&r)));
 	}
 	return list;
+}
+
+json_t *adoption_status(const char *folder)
+{
+	return list_adoptions(folder, true);
+}
+
+json_t *adoption_peek(const char *folder)
+{
+	return list_adoptions(folder, false);
 }

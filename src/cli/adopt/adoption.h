@@ -18,4 +18,7 @@ enum exits adoption_run(struct adopt_record *r, const char *dir, const struct ad
  */
 json_t *adoption_status(const char *folder);
 
+/* Return the same list, but delete nothing. */
+json_t *adoption_peek(const char *folder);
+
 #endif

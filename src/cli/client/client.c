@@ -15,6 +15,7 @@
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <limits.h>
+#include <peerfs_version.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -279,18 +280,30 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 	return EXIT_DONE;
 }
 
+void client_describe_absence(const struct paths *p, long process, char *text, size_t size)
+{
+	if (process)
+		(void)snprintf(text, size,
+			       "the daemon (process %ld) is not answering. It may still be "
+			       "starting: see %s/daemon.log",
+			       process, p->data);
+	else
+		(void)snprintf(text, size, "the daemon is not running");
+}
+
 enum exits client_not_running(const struct paths *p)
 {
 	const long process = letgo_process(p);
+	char text[PATHS_MAX + 256];
 
-	if (!process)
-		return client_fail(EXIT_NO_DAEMON,
-				   "the daemon is not running. Run: peerfs daemon start");
-	return client_fail(
-		EXIT_NO_DAEMON,
-		"the daemon (process %ld) is not answering. It may still be starting: see "
-		"%s/daemon.log. Otherwise run: peerfs daemon stop; peerfs daemon start",
-		process, p->data);
+	client_describe_absence(p, process, text, sizeof(text));
+	return client_fail(EXIT_NO_DAEMON, "%s. %s peerfs daemon start", text,
+			   process ? "Otherwise run: peerfs daemon stop;" : "Run:");
+}
+
+bool client_is_other_version(const json_t *status)
+{
+	return !json_object_get(status, "unopened") || !field_is(status, "version", PEERFS_VERSION);
 }
 
 json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters)

@@ -38,6 +38,10 @@ enum exits client_start(const struct paths *p, bool replace);
 void client_set_starter(enum exits (*start)(const struct paths *p));
 /* Report that no daemon answers.  Returns EXIT_NO_DAEMON. */
 enum exits client_not_running(const struct paths *p);
+/* Write the first part of that report, without the fix.  process is that of letgo_process(). */
+void client_describe_absence(const struct paths *p, long process, char *text, size_t size);
+/* Return true if an answer to "status" comes from another version than this command. */
+bool client_is_other_version(const json_t *status);
 /* Ask like client_ask(), but print nothing.  Returns NULL on any error. */
 json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters);
 /* Return the daemon's answer to "status", or NULL if there is none.  Prints nothing. */

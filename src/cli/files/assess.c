@@ -8,15 +8,8 @@
 static void complete_folder(json_t *folder, const json_t *peers)
 {
 	const char *name = field_text(folder, "name");
-	json_t *members = json_array(), *member;
-	size_t i;
+	json_t *members = diagnose_other_members(peers, name);
 
-	json_array_foreach(json_object_get(peers, "peers"), i, member)
-	{
-		if (field_is(member, "folder", name) && !field_flag(member, "self") &&
-		    !field_flag(member, "sheet") && !field_is(member, "role", "none"))
-			(void)json_array_append(members, member);
-	}
 	(void)json_object_set_new(folder, "adoptions", adoption_status(name));
 	diagnose_folder(folder, members);
 	(void)json_object_set_new(folder, "other_members", members);

@@ -16,8 +16,10 @@
 #include "cli/client/locate.h"
 #include "cli/files/store_copy.h"
 #include "cli/mounts/service.h"
+#include "cli/mounts/system_unit.h"
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
+#include "mount/letgo.h"
 #include "os/fdio.h"
 #include "store/files.h"
 #include "store/storefs.h"
@@ -214,6 +216,26 @@ static enum exits transfer(struct move *m)
 	return EXIT_DONE;
 }
 
+/* This command could stop a system unit's daemon, but would start the next one outside the unit. */
+static enum exits check_unit(const struct move *m)
+{
+	char unit[SYSTEM_UNIT_MAX];
+
+	if (!system_unit_of(letgo_process(&m->paths), unit))
+		return EXIT_DONE;
+	const bool is_helper = strcmp(unit, SYSTEM_UNIT_HELPER) == 0;
+
+	return client_fail(EXIT_REFUSED,
+			   "cannot move the store while the system unit %s runs the daemon. %sRun "
+			   "\"systemctl stop %s\" as root, repeat this command, and then run "
+			   "\"systemctl start %s\" as root.",
+			   unit,
+			   is_helper ? "Outside /var/lib/peerfs, that unit also needs the new "
+				       "directory in ReadWritePaths=. "
+				     : "",
+			   unit, unit);
+}
+
 static enum exits stop_and_transfer(struct move *m)
 {
 	const bool was_running = service_is_running(&m->paths);
@@ -262,5 +284,7 @@ enum exits store_move(const char *folder, const char *dir)
 	x = check_place(&m);
 	if (!x)
 		x = check_space(&m);
+	if (!x)
+		x = check_unit(&m);
 	return x ? x : stop_and_transfer(&m);
 }

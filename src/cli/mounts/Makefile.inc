@@ -8,6 +8,7 @@ libcli_a_SOURCES += \
 	src/cli/mounts/late_disk.c src/cli/mounts/late_disk.h \
 	src/cli/mounts/mounting.c src/cli/mounts/mounting.h \
 	src/cli/mounts/service.c src/cli/mounts/service.h \
+	src/cli/mounts/system_unit.c src/cli/mounts/system_unit.h \
 	src/cli/mounts/systemctl.c src/cli/mounts/systemctl.h \
 	src/cli/mounts/unit_file.c src/cli/mounts/unit_file.h \
 	src/cli/mounts/unmounting.c src/cli/mounts/unmounting.h \

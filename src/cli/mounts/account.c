@@ -7,6 +7,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+const char *account_name(void)
+{
+	const struct passwd *user = getpwuid(geteuid());
+
+	return user ? user->pw_name : "USER";
+}
+
 /* Replace the variables that describe another user. */
 static void set_environment(const struct passwd *user)
 {

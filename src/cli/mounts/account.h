@@ -6,6 +6,9 @@
 #include "config/exits.h"
 #include <sys/types.h>
 
+/* Return the name of the current user, or "USER" if it has none. */
+const char *account_name(void);
+
 /* Take on a user's ids, groups and home directory for good.  Only root can become another user. */
 enum exits account_become(uid_t uid);
 enum exits account_become_named(const char *name);

@@ -2,11 +2,11 @@
 /* autostart.c - run the daemon from the systemd user unit peerfs.service */
 #include "cli/mounts/autostart.h"
 #include "cli/client/client.h"
+#include "cli/mounts/account.h"
 #include "cli/mounts/systemctl.h"
 #include "cli/mounts/unit_file.h"
 #include "cli/term/output.h"
 #include "config/device.h"
-#include <pwd.h>
 #include <unistd.h>
 
 struct unit {
@@ -69,19 +69,33 @@ bool autostart_start_unit(const struct paths *p)
 	return is_on(p) && start_unit(p);
 }
 
-static const char *user_name(void)
+static bool is_lingering(void)
 {
-	const struct passwd *user = getpwuid(geteuid());
+	char path[PATHS_MAX];
 
-	return user ? user->pw_name : "USER";
+	(void)snprintf(path, sizeof(path), "/var/lib/systemd/linger/%s", account_name());
+	return access(path, F_OK) == 0;
+}
+
+static bool is_taken(const struct unit *unit)
+{
+	return unit->enabled && !unit->ours && access(unit->file.text, F_OK) == 0;
+}
+
+void autostart_query(const struct paths *p, struct autostart_state *ret)
+{
+	struct unit unit;
+
+	ret->has_manager = query_unit(p, &unit);
+	ret->on = unit.enabled && unit.ours;
+	ret->taken = is_taken(&unit);
+	ret->lingering = is_lingering();
+	unit_file_program(ret->on ? unit.file.text : "", ret->program);
 }
 
 static void explain_on(const struct paths *p)
 {
-	char path[PATHS_MAX];
-
-	(void)snprintf(path, sizeof(path), "/var/lib/systemd/linger/%s", user_name());
-	const bool lingering = access(path, F_OK) == 0;
+	const bool lingering = is_lingering();
 
 	output_set("autostart", json_true());
 	output_set("lingering", json_boolean(lingering));
@@ -92,7 +106,7 @@ static void explain_on(const struct paths *p)
 			   "out");
 		output_say("To start it at boot and keep it running, enable lingering. Run: "
 			   "loginctl enable-linger %s",
-			   user_name());
+			   account_name());
 	}
 	if (device_has_passphrase(p))
 		output_say(
@@ -156,8 +170,8 @@ enum exits autostart_enable(const struct paths *p)
 			EXIT_FAILED,
 			"cannot turn autostart on: no systemd user manager answers (%s). Log in as "
 			"this user and try again, or run as root: systemctl enable --now peerfs@%s",
-			unit.file.text, user_name());
-	if (unit.enabled && !unit.ours && access(unit.file.text, F_OK) == 0)
+			unit.file.text, account_name());
+	if (is_taken(&unit))
 		return client_fail(EXIT_REFUSED,
 				   "cannot turn autostart on: %s already starts a device with "
 				   "another PEERFS_HOME or configuration directory. First run for "

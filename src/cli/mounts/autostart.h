@@ -12,6 +12,17 @@ enum exits autostart_enable(const struct paths *p);
 /* Disable the unit.  A running daemon moves out of it and keeps its mounts. */
 enum exits autostart_disable(const struct paths *p);
 
+struct autostart_state {
+	bool has_manager; /* the user's service manager answers */
+	bool on;
+	bool taken; /* the unit starts another device of this user */
+	bool lingering;
+	char program[PATHS_MAX]; /* the daemon that the unit runs, or "" */
+};
+
+/* Ask systemd about the unit.  Prints nothing. */
+void autostart_query(const struct paths *p, struct autostart_state *ret);
+
 /* Print whether autostart is on. */
 void autostart_show(const struct paths *p);
 

@@ -170,5 +170,21 @@ bool unit_file_serves(const struct paths *p, const char *path)
 	const bool usual = text && !bytes_prefix(bytes_text(text), bytes_text(GENERATED));
 
 	free(text);
-	return usual && !special_value("PEERFS_HOME") && !special_value("HOME");
+	return usual && unit_file_is_usual_device();
+}
+
+bool unit_file_is_usual_device(void)
+{
+	return !special_value("PEERFS_HOME") && !special_value("HOME");
+}
+
+void unit_file_program(const char *path, char ret[PATHS_MAX])
+{
+	static const char key[] = "\nExecStart=\"";
+	char *text = read_unit(path);
+	const char *line = text ? strstr(text, key) : NULL;
+	const char *program = line ? line + strlen(key) : "";
+
+	(void)snprintf(ret, PATHS_MAX, "%.*s", (int)strcspn(program, "\"\n"), program);
+	free(text);
 }

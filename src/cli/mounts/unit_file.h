@@ -25,4 +25,10 @@ enum exits unit_file_provide(const struct paths *p, const char *installed, bool 
 /* Return true if the unit file at path runs the daemon of this device. */
 bool unit_file_serves(const struct paths *p, const char *path);
 
+/* Return true if the environment selects the device that a unit would run without it. */
+bool unit_file_is_usual_device(void);
+
+/* Write the program that the unit file at path starts, or "" if that is not known. */
+void unit_file_program(const char *path, char ret[PATHS_MAX]);
+
 #endif

@@ -540,6 +540,20 @@ static void set_verdict(json_t *folder, json_t *take_problems, const json_t *mem
 	(void)json_object_set_new(folder, "problems", take_problems);
 }
 
+json_t *diagnose_other_members(const json_t *peers, const char *folder)
+{
+	json_t *members = json_array(), *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(peers, "peers"), i, member)
+	{
+		if (field_is(member, "folder", folder) && !field_flag(member, "self") &&
+		    !field_flag(member, "sheet") && !field_is(member, "role", "none"))
+			(void)json_array_append(members, member);
+	}
+	return members;
+}
+
 void diagnose_folder(json_t *folder, const json_t *members)
 {
 	const char *name = field_text(folder, "name");
@@ -566,6 +580,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		check_own_changes(problems, folder);
 		check_connections(problems, folder, members);
 		versions_check_folder(problems, folder);
+		versions_check_protocols(problems, members);
 		skew_diagnose(problems, folder);
 		show_space_diagnose(problems, folder);
 		safety_check_folder(problems, folder);

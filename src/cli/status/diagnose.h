@@ -5,6 +5,9 @@
 
 #include <jansson.h>
 
+/* Return a new list of a folder's other current members, given the answer of "peers". */
+json_t *diagnose_other_members(const json_t *peers, const char *folder);
+
 /*
  * Add "problems", "verdict" and "verdict_text" to a folder from the answer of "status".  members
  * lists the folder's other current members, from the answer of "peers".

@@ -48,7 +48,9 @@ static const struct {
 	[PROBLEM_QUARANTINE] = {"quarantine", WARNING, attention},
 	[PROBLEM_QUARANTINED_THERE] = {"quarantined_there", WARNING, attention},
 	[PROBLEM_MASS_CHANGE] = {"mass_change", WARNING, attention},
+	[PROBLEM_CUT_OFF] = {"cut_off", WARNING, attention},
 	[PROBLEM_FAULTY_MEMBER] = {"faulty_member", WARNING, attention},
+	[PROBLEM_PROTOCOL] = {"other_protocol", WARNING, attention},
 	[PROBLEM_TREE_MAY_DIFFER] = {"tree_may_differ", WARNING, attention},
 	[PROBLEM_CLOCK] = {"clock", WARNING, attention},
 	[PROBLEM_LOW_SPACE] = {"low_space", WARNING, "low on disk space"},
@@ -73,6 +75,30 @@ static const struct {
 	[PROBLEM_ROLE] = {"role", NOTE, NULL},
 	[PROBLEM_REJECTED] = {"rejected", NOTE, NULL},
 	[PROBLEM_FORK] = {"fork", NOTE, NULL},
+	[PROBLEM_CONFIGURATION] = {"configuration", ERROR, NULL},
+	[PROBLEM_DEVICE_KEY] = {"device_key", ERROR, NULL},
+	[PROBLEM_FUSE] = {"fuse", ERROR, NULL},
+	[PROBLEM_APPARMOR] = {"apparmor", ERROR, NULL},
+	[PROBLEM_PORT] = {"port", ERROR, NULL},
+	[PROBLEM_NO_DAEMON] = {"no_daemon", ERROR, NULL},
+	[PROBLEM_DAEMON_HANGS] = {"daemon_hangs", ERROR, NULL},
+	[PROBLEM_STORE_ACCESS] = {"store_access", ERROR, NULL},
+	[PROBLEM_DEAD_MOUNT] = {"dead_mount", ERROR, NULL},
+	[PROBLEM_UNCHECKED] = {"unchecked", ERROR, NULL},
+	[PROBLEM_STORE_FILE_SYSTEM] = {"store_file_system", WARNING, NULL},
+	[PROBLEM_HIDDEN_MOUNT] = {"hidden_mount", WARNING, NULL},
+	[PROBLEM_DAEMON_VERSION] = {"daemon_version", WARNING, NULL},
+	[PROBLEM_UNIT_BROKEN] = {"unit_broken", WARNING, NULL},
+	[PROBLEM_PORT_BLOCKED] = {"port_blocked", WARNING, NULL},
+	[PROBLEM_DISCOVERY] = {"discovery", WARNING, NULL},
+	[PROBLEM_NO_FOLDERS] = {"no_folders", NOTE, NULL},
+	[PROBLEM_SANDBOX] = {"sandbox", NOTE, NULL},
+	[PROBLEM_AUTOSTART_OFF] = {"autostart_off", NOTE, NULL},
+	[PROBLEM_OUTSIDE_UNIT] = {"outside_unit", NOTE, NULL},
+	[PROBLEM_NO_LINGERING] = {"no_lingering", NOTE, NULL},
+	[PROBLEM_LOOPBACK] = {"loopback_only", NOTE, NULL},
+	[PROBLEM_FIREWALL] = {"firewall", NOTE, NULL},
+	[PROBLEM_MEMBER_ABSENT] = {"member_absent", NOTE, NULL},
 	[PROBLEM_OTHER] = {"other", NOTE, NULL},
 };
 
@@ -89,9 +115,26 @@ const char *problem_verdict(const json_t *problem)
 	return kinds[problem_kind_of(problem)].verdict;
 }
 
+static enum severity severity_of(const json_t *problem)
+{
+	if (field_is(problem, "severity", severities[ERROR].name))
+		return ERROR;
+	return field_is(problem, "severity", severities[WARNING].name) ? WARNING : NOTE;
+}
+
 enum colour problem_colour(const json_t *problem)
 {
-	return severities[kinds[problem_kind_of(problem)].severity].colour;
+	return severities[severity_of(problem)].colour;
+}
+
+static unsigned rank(enum severity severity, enum problem_kind kind)
+{
+	return (unsigned)severity * PROBLEM_KINDS + kind;
+}
+
+static unsigned rank_of(const json_t *problem)
+{
+	return rank(severity_of(problem), problem_kind_of(problem));
 }
 
 json_t *problem_add(json_t *list, enum problem_kind kind, const char *format, ...)
@@ -102,11 +145,49 @@ json_t *problem_add(json_t *list, enum problem_kind kind, const char *format, ..
 	va_start(args, format);
 	json_t *problem = json_pack("{s:s, s:s, s:o?, s:[]}", "id", kinds[kind].id, "severity",
 				    severities[kinds[kind].severity].name, "text",
-				    json_vsprintf(format, args), "fixes");
+				    output_vtext(format, args), "fixes");
 	va_end(args);
-	while (at > 0 && problem_kind_of(json_array_get(list, at - 1)) > kind)
+	while (at > 0 && rank_of(json_array_get(list, at - 1)) > rank(kinds[kind].severity, kind))
 		at--;
 	return json_array_insert_new(list, at, problem) == 0 ? problem : NULL;
+}
+
+/* Return the end of the words that introduce a command, or NULL. */
+static const char *find_command(const char *sentence)
+{
+	const char *colon = strstr(sentence, ": "), *stop = strstr(sentence, ". ");
+	const char *run = strcasestr(sentence, "run");
+
+	return colon && run && run < colon && (!stop || colon < stop) ? colon : NULL;
+}
+
+json_t *problem_add_message(json_t *list, enum problem_kind kind, const char *message)
+{
+	const char *first = strstr(message, ". "), *last = first;
+
+	if (!first)
+		return problem_add(list, kind, "%s", message);
+	json_t *problem = problem_add(list, kind, "%.*s", (int)(first - message), message);
+
+	while (last && !find_command(last + 2))
+		last = strstr(last + 2, ". ");
+	if (!last) {
+		problem_explain(problem, "%s", first + 2);
+		return problem;
+	}
+	const char *colon = find_command(last + 2);
+	char label[128];
+
+	if (last > first)
+		problem_explain(problem, "%.*s", (int)(last - first - 1), first + 2);
+	(void)snprintf(label, sizeof(label), "%.*s", (int)(colon - last - 2), last + 2);
+	problem_fix(problem, label, "%s", colon + 2);
+	return problem;
+}
+
+void problem_make_note(json_t *problem)
+{
+	(void)json_object_set_new(problem, "severity", json_string(severities[NOTE].name));
 }
 
 void problem_explain(json_t *problem, const char *format, ...)
@@ -114,7 +195,7 @@ void problem_explain(json_t *problem, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	(void)json_object_set_new(problem, "detail", json_vsprintf(format, args));
+	(void)json_object_set_new(problem, "detail", output_vtext(format, args));
 	va_end(args);
 }
 
@@ -125,7 +206,7 @@ void problem_fix(json_t *problem, const char *label, const char *format, ...)
 	va_start(args, format);
 	(void)json_array_append_new(
 		json_object_get(problem, "fixes"),
-		json_pack("{s:s, s:o}", "text", label, "command", json_vsprintf(format, args)));
+		json_pack("{s:s, s:o}", "text", label, "command", output_vtext(format, args)));
 	va_end(args);
 }
 
@@ -150,16 +231,21 @@ static void print_wrapped(const char *text)
 	output_say("%s", text);
 }
 
+void problem_print_line(const char *label, enum colour colour, const char *text)
+{
+	(void)printf("  %s%s:%s%*s", terminal_colour(stdout, colour), label,
+		     terminal_colour(stdout, COLOUR_NONE), INDENT - 3 - (int)strlen(label), "");
+	print_wrapped(text);
+}
+
 static void print_problem(const json_t *problem, const json_t *next)
 {
 	const char *plain = terminal_colour(stdout, COLOUR_NONE);
-	const char *severity = field_text(problem, "severity");
 	const json_t *fixes = json_object_get(problem, "fixes"), *fix;
 	size_t i;
 
-	(void)printf("  %s%s:%s%*s", terminal_colour(stdout, problem_colour(problem)), severity,
-		     plain, INDENT - 3 - (int)strlen(severity), "");
-	print_wrapped(field_text(problem, "text"));
+	problem_print_line(field_text(problem, "severity"), problem_colour(problem),
+			   field_text(problem, "text"));
 	if (field_text(problem, "detail")[0]) {
 		(void)printf("%*s", INDENT, "");
 		print_wrapped(field_text(problem, "detail"));

@@ -11,7 +11,7 @@
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 
-/* The kinds of problem, worst first. */
+/* The kinds of problem.  Those of one severity are listed worst first. */
 enum problem_kind {
 	PROBLEM_CANNOT_OPEN,
 	PROBLEM_STOPPED,
@@ -36,7 +36,9 @@ enum problem_kind {
 	PROBLEM_QUARANTINE,
 	PROBLEM_QUARANTINED_THERE,
 	PROBLEM_MASS_CHANGE,
+	PROBLEM_CUT_OFF,
 	PROBLEM_FAULTY_MEMBER,
+	PROBLEM_PROTOCOL,
 	PROBLEM_TREE_MAY_DIFFER,
 	PROBLEM_CLOCK,
 	PROBLEM_LOW_SPACE,
@@ -61,6 +63,31 @@ enum problem_kind {
 	PROBLEM_ROLE,
 	PROBLEM_REJECTED,
 	PROBLEM_FORK,
+	/* Only "doctor" finds these. */
+	PROBLEM_CONFIGURATION,
+	PROBLEM_DEVICE_KEY,
+	PROBLEM_FUSE,
+	PROBLEM_APPARMOR,
+	PROBLEM_PORT,
+	PROBLEM_NO_DAEMON,
+	PROBLEM_DAEMON_HANGS,
+	PROBLEM_STORE_ACCESS,
+	PROBLEM_DEAD_MOUNT,
+	PROBLEM_UNCHECKED,
+	PROBLEM_STORE_FILE_SYSTEM,
+	PROBLEM_HIDDEN_MOUNT,
+	PROBLEM_DAEMON_VERSION,
+	PROBLEM_UNIT_BROKEN,
+	PROBLEM_PORT_BLOCKED,
+	PROBLEM_DISCOVERY,
+	PROBLEM_NO_FOLDERS,
+	PROBLEM_SANDBOX,
+	PROBLEM_AUTOSTART_OFF,
+	PROBLEM_OUTSIDE_UNIT,
+	PROBLEM_NO_LINGERING,
+	PROBLEM_LOOPBACK,
+	PROBLEM_FIREWALL,
+	PROBLEM_MEMBER_ABSENT,
 	PROBLEM_OTHER,
 	PROBLEM_KINDS
 };
@@ -68,6 +95,16 @@ enum problem_kind {
 /* Insert a problem into the list by its rank.  Returns the problem, which the list owns. */
 json_t *problem_add(json_t *list, enum problem_kind kind, const char *format, ...)
 	OUTPUT_PRINTF(3, 4);
+
+/*
+ * Insert a problem that another module has worded as an error message.  The first sentence becomes
+ * the text.  If the message ends like "Run as root: COMMAND", that becomes the fix.  Any sentences
+ * between the two become the detail.
+ */
+json_t *problem_add_message(json_t *list, enum problem_kind kind, const char *message);
+
+/* Lower the severity of a problem to "note". */
+void problem_make_note(json_t *problem);
 
 /* Give the cause or the consequence of a problem, in full sentences. */
 void problem_explain(json_t *problem, const char *format, ...) OUTPUT_PRINTF(2, 3);
@@ -82,6 +119,9 @@ const char *problem_verdict(const json_t *problem);
 
 /* Return the colour of a problem's severity. */
 enum colour problem_colour(const json_t *problem);
+
+/* Print a line that is laid out like a problem, with label in place of the severity. */
+void problem_print_line(const char *label, enum colour colour, const char *text);
 
 /* Print the problems of a list on standard output. */
 void problem_print_all(const json_t *list);

@@ -4,20 +4,70 @@
 #include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "codec/wire.h"
+
+static void offer_upgrade(json_t *problem, bool here)
+{
+	problem_fix(problem,
+		    here ? "Upgrade peerfs on this device, then run"
+			 : "Upgrade peerfs on that device, then run there",
+		    "peerfs daemon restart");
+}
+
+static json_t *add_outdated(json_t *problems, enum problem_kind kind, const json_t *member)
+{
+	json_t *p = problem_add(problems, kind,
+				"%s runs an older version of peerfs and needs an upgrade",
+				wording_member(member));
+
+	offer_upgrade(p, false);
+	return p;
+}
 
 static void check_outdated(json_t *problems, const json_t *member, bool compatible)
 {
 	const bool differs = field_flag(member, "tree_may_differ");
-	json_t *p = problem_add(problems, differs ? PROBLEM_TREE_MAY_DIFFER : PROBLEM_NEEDS_UPGRADE,
-				"%s runs an older version of peerfs and needs an upgrade",
-				wording_member(member));
+	json_t *p = add_outdated(problems,
+				 differs ? PROBLEM_TREE_MAY_DIFFER : PROBLEM_NEEDS_UPGRADE, member);
 
 	if (differs)
 		problem_explain(p, "The folder's history depends on merge rules that it lacks, so "
 				   "it may show files that were removed.");
 	else if (!compatible)
 		problem_explain(p, "Until then, all devices use the older merge rules.");
-	problem_fix(p, "Upgrade peerfs on that device, then run there", "peerfs daemon restart");
+}
+
+static void check_cut_off(json_t *problems, const json_t *folder)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "first_release"), i, member)
+	{
+		if (!field_flag(member, "cut_off"))
+			continue;
+		json_t *p = add_outdated(problems, PROBLEM_CUT_OFF, member);
+
+		problem_explain(p,
+				"The member list has become too long for that version, so it may "
+				"miss changes and revocations.");
+		problem_fix(p, "If it is no longer used, an admin can run",
+			    "peerfs revoke %.16s %s", field_text(member, "device"),
+			    output_quote(field_text(folder, "name")));
+	}
+}
+
+static bool is_cut_off(const json_t *folder, const char *device)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "first_release"), i, member)
+	{
+		if (field_is(member, "device", device))
+			return field_flag(member, "cut_off");
+	}
+	return false;
 }
 
 void versions_check_folder(json_t *problems, const json_t *folder)
@@ -27,9 +77,11 @@ void versions_check_folder(json_t *problems, const json_t *folder)
 	json_t *p;
 	size_t i;
 
+	check_cut_off(problems, folder);
 	json_array_foreach(json_object_get(folder, "needs_upgrade"), i, member)
 	{
-		check_outdated(problems, member, compatible);
+		if (!is_cut_off(folder, field_text(member, "device")))
+			check_outdated(problems, member, compatible);
 	}
 	if (field_text(folder, "refused_device")[0]) {
 		p = problem_add(problems, PROBLEM_JOIN_REFUSED,
@@ -45,4 +97,38 @@ void versions_check_folder(json_t *problems, const json_t *folder)
 			"the folder is in compatible mode: it starts no newer merge rules");
 	problem_fix(p, "When no device with an older version needs to join, an admin can run",
 		    "peerfs compatible %s no", output_quote(field_text(folder, "name")));
+}
+
+void versions_check_protocols(json_t *problems, const json_t *members)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		const unsigned version = (unsigned)field_number(member, "other_wire_version");
+
+		if (!version)
+			continue;
+		json_t *p =
+			problem_add(problems, PROBLEM_PROTOCOL,
+				    "%s uses protocol version %u, and this device uses version %u",
+				    wording_member(member), version, WIRE_VERSION);
+
+		problem_explain(p, "The two devices cannot connect.");
+		offer_upgrade(p, version > WIRE_VERSION);
+	}
+}
+
+void versions_check_helpers(json_t *problems, const json_t *folder)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "first_release"), i, member)
+	{
+		if (field_flag(member, "helper") && !field_flag(member, "cut_off"))
+			problem_explain(add_outdated(problems, PROBLEM_NEEDS_UPGRADE, member),
+					"Until then, it cannot connect devices behind routers.");
+	}
 }

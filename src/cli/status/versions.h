@@ -8,4 +8,10 @@
 /* Add a problem for each device to upgrade, and a note if the folder is compatible. */
 void versions_check_folder(json_t *problems, const json_t *folder);
 
+/* Add a problem for each of the members whose protocol version prevents a connection. */
+void versions_check_protocols(json_t *problems, const json_t *members);
+
+/* Add a note for each helper that runs the first release.  It works, so "status" leaves it out. */
+void versions_check_helpers(json_t *problems, const json_t *folder);
+
 #endif

@@ -61,6 +61,11 @@ const char *wording_member(const json_t *member)
 	return field_text(member, field_text(member, "name")[0] ? "name" : "device");
 }
 
+bool wording_is_reachable(const json_t *member)
+{
+	return field_flag(member, "connected") || field_is(member, "route", "relayed");
+}
+
 struct phrase wording_presence(const json_t *member)
 {
 	const uint64_t seen_ms = field_number(member, "last_seen_ms");

@@ -5,6 +5,7 @@
 
 #include "base/format.h"
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Format a time in the local zone, as "peerfs restore --at" accepts it. */
 struct phrase wording_time(uint64_t wall_ms);
@@ -24,6 +25,9 @@ const char *wording_member(const json_t *member);
 /* Return the word by which a command finds a member: its name, or its ID if the name is ambiguous
  * among the members or cannot be typed as it is shown. */
 struct phrase wording_member_word(const json_t *member, const json_t *members);
+
+/* Return true if a member from the answer of "peers" is connected, directly or through another. */
+bool wording_is_reachable(const json_t *member);
 
 /* Describe whether a member from the answer of "peers" is connected, or when it was last seen. */
 struct phrase wording_presence(const json_t *member);

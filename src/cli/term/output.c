@@ -39,7 +39,7 @@ void output_escaped(FILE *to, struct bytes text)
 
 /* ---- JSON ---- */
 
-static json_t *json_text(const char *text)
+json_t *output_text(const char *text)
 {
 	json_t *string = json_string(text);
 
@@ -55,6 +55,18 @@ static json_t *json_text(const char *text)
 	return string;
 }
 
+json_t *output_vtext(const char *format, va_list args)
+{
+	char *text;
+
+	if (vasprintf(&text, format, args) < 0)
+		return NULL;
+	json_t *string = output_text(text);
+
+	free(text);
+	return string;
+}
+
 void output_set(const char *key, json_t *take_value)
 {
 	if (out.json && !out.additions)
@@ -64,7 +76,7 @@ void output_set(const char *key, json_t *take_value)
 
 void output_set_text(const char *key, const char *text)
 {
-	output_set(key, json_text(text));
+	output_set(key, output_text(text));
 }
 
 static void append(const char *key, const char *line)
@@ -74,7 +86,7 @@ static void append(const char *key, const char *line)
 	json_t *list = json_object_get(out.additions, key);
 
 	if (list && json_array_size(list) < LIST_MAX)
-		(void)json_array_append_new(list, json_text(line));
+		(void)json_array_append_new(list, output_text(line));
 }
 
 static void print_object(const json_t *object)

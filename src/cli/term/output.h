@@ -35,6 +35,10 @@ void output_warn(const char *format, ...) OUTPUT_PRINTF(1, 2);
 /* Print an error on standard error.  A code of EXIT_DONE makes it a warning. */
 void output_verror(enum exits code, const char *format, va_list args) OUTPUT_PRINTF(2, 0);
 
+/* Return text as a new JSON string.  Bytes that are not UTF-8 are escaped. */
+json_t *output_text(const char *text);
+json_t *output_vtext(const char *format, va_list args) OUTPUT_PRINTF(1, 0);
+
 /* Add a key to the current JSON object.  It takes the value, and does nothing in text mode. */
 void output_set(const char *key, json_t *take_value);
 

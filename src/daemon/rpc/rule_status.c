@@ -30,6 +30,21 @@ static json_t *outdated_json(const struct node_outdated *member, uint32_t needed
 			 (member->lacks & needed & ~RULE_LARGE_ROSTER) != 0);
 }
 
+static json_t *first_release_json(struct node *n)
+{
+	struct node_first_release member;
+	char id[2 * sizeof(member.device.b) + 1];
+	json_t *list = json_array();
+
+	for (uint32_t cursor = 0; node_rules_next_first_release(n, &cursor, &member);) {
+		ids_hex(BYTES_OF(member.device.b), id);
+		(void)json_array_append_new(
+			list, json_pack("{s:s, s:s, s:b, s:b}", "name", member.name, "device", id,
+					"helper", member.is_helper, "cut_off", member.is_cut_off));
+	}
+	return list;
+}
+
 void rule_status_add(struct folder *f, json_t *object)
 {
 	struct node *n = host_node(f->host);
@@ -42,6 +57,7 @@ void rule_status_add(struct folder *f, json_t *object)
 	node_rules_report(n, clock_usec(), &rules);
 	while (node_rules_next_outdated(n, &cursor, &member))
 		(void)json_array_append_new(outdated, outdated_json(&member, rules.needed));
+	(void)json_object_set_new(object, "first_release", first_release_json(n));
 	host_unlock(f->host);
 	(void)json_object_set_new(object, "compatible", json_boolean(rules.compatible));
 	(void)json_object_set_new(object, "rules", rule_names(rules.active));

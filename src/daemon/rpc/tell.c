@@ -7,6 +7,7 @@
  */
 #include "daemon/rpc/tell.h"
 #include "base/map.h"
+#include "daemon/port.h"
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
 #include "os/clock.h"
@@ -428,6 +429,8 @@ json_t *tell_status(struct daemon *d)
 	(void)json_object_set_new(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
 	(void)json_object_set_new(o, "folders", list);
 	(void)json_object_set_new(o, "folders_unopened", number(unopened_count(d->unopened)));
+	if (d->discovery_error)
+		tell_put(o, "discovery_error", port_error_text(d->discovery_error));
 	(void)json_object_set_new(o, "handover", number(HANDOVER_FORMAT));
 	return o;
 }

@@ -172,6 +172,7 @@ def json_everywhere(make):
                         ("fsck docs", 0), (f"export docs {a.home}/out", 0),
                         (f"store move docs {a.home}/moved", 0)]:
         ask(a, *words.split(), code=code)
+    assert ask(a, "doctor", code=4)["checks"]  # the daemon is not running
     ask(a, "passphrase", typed="\n\n")
     assert ask(b, "leave", "docs", "--force")["name"] == "docs"
     left = {c["name"] for c in commands(a)} - used

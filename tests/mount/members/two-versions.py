@@ -6,8 +6,11 @@ import re
 import shutil
 import subprocess
 
+import pytest
+
 from devices import PATIENCE, eventually, pair, same, tree, write
 from released import RELEASED, Released
+from rogues import Rogue
 
 RULE = ["seen_removal"]
 
@@ -223,3 +226,22 @@ def a_device_that_returns_to_the_old_version_is_noticed(make):
     old.start()
     eventually(lambda: outdated(new) == ["old"], what="the downgrade in status")
     assert not remove_on_both(new, old, "f")
+
+
+@pytest.mark.full
+def a_long_roster_cuts_off_the_first_release(make):
+    """status names the device, although it is only a helper."""
+    new, old = make("new"), make("old", Released)
+    new.create()
+    old.run("join", new.invite("--role", "helper"))
+    old.stop()
+    assert "cut_off" not in problems(new)
+    rogue = Rogue(make, new)
+    assert rogue.does("roster", 12288)
+    new.run("revoke", rogue.name)
+    found = next(p for p in new.status()["problems"] if p["id"] == "cut_off")
+    assert found["text"] == "old runs an older version of peerfs and needs an upgrade"
+    assert "too long" in found["detail"] and "Upgrade peerfs" in found["fixes"][0]["text"]
+    assert "too long" in new.run("doctor", code=4)
+    new.run(*found["fixes"][1]["command"].split()[1:])
+    assert "cut_off" not in problems(new)

@@ -4,6 +4,7 @@
 import os
 import re
 import signal
+import tempfile
 
 import pytest
 
@@ -160,3 +161,23 @@ def system_template(make):
     assert user.shell("find . -user root") == ""
     sh("systemctl", "stop", unit)
     assert not mounted(user.dir) and not mounted(user.home + "/notes")
+
+
+def store_move_leaves_the_template_alone(make):
+    """The command could not start the unit again, so it refuses before it stops anything."""
+    user = with_folder(make, User)
+    unit, target = "peerfs@" + user.name, user.home + "/disk"
+    user.shell("mkdir disk")
+    sh("mount", "--bind", "/var/tmp", target)
+    sh("mount", "-o", "remount,bind,rw", target)
+    with tempfile.TemporaryDirectory(dir=target) as disk:
+        os.chown(disk, user.uid, user.uid)
+        sh("systemctl", "start", unit)
+        user.run("store", "move", "docs", disk, code=9)
+        assert f'"systemctl stop {unit}"' in user.error and has_folder(user)
+        assert sh("systemctl", "show", "--value", "-p", "MainPID", unit) == str(user.pid())
+        sh("systemctl", "stop", unit)
+        user.run("store", "move", "docs", disk)
+        sh("systemctl", "start", unit)
+        assert user.status()["store"] == disk and has_folder(user)
+        sh("systemctl", "stop", unit)

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: MIT
+/* check_daemon.c - check the configuration, the key, the daemon and autostart */
+#include "cli/doctor/check_daemon.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/mounts/account.h"
+#include "cli/mounts/autostart.h"
+#include "cli/mounts/system_unit.h"
+#include "config/device.h"
+#include "mount/letgo.h"
+#include <unistd.h>
+
+static void check_key(struct check *c)
+{
+	const struct paths *p = &c->inputs->paths;
+	char why[2 * PATHS_MAX + 256];
+	struct sign_pair key;
+	const enum err e = device_read(p, &key, why, sizeof(why));
+
+	explicit_bzero(&key, sizeof(key));
+	/* A running daemon has the key already. */
+	if (!e || e == ERR_NOENT || (e == ERR_AGAIN && c->inputs->status))
+		return;
+	json_t *problem = problem_add_message(c->problems, PROBLEM_DEVICE_KEY, why);
+
+	if (e == ERR_DAMAGED)
+		problem_fix(problem, "If there is no backup", "mv %s %s.damaged",
+			    output_quote(p->key), output_quote(p->key));
+	else if (e == ERR_IO)
+		problem_fix(problem, "If it belongs to another user, run as root",
+			    "chown -R %s: %s", account_name(), output_quote(p->data));
+}
+
+void check_daemon_setup(struct check *c)
+{
+	const struct inputs *in = c->inputs;
+
+	check_ok(c, "the configuration is valid");
+	if (in->conf_error[0]) {
+		json_t *p = problem_add(c->problems, PROBLEM_CONFIGURATION, "%s", in->conf_error);
+
+		problem_explain(p, "The daemon cannot start until this is corrected.");
+		problem_fix(p, "Correct the file, then check it with", "peerfs config check");
+	}
+	check_key(c);
+	if (json_array_size(in->folders) || in->conf_error[0])
+		return;
+	json_t *p = problem_add(c->problems, PROBLEM_NO_FOLDERS, "this device has no folders yet");
+
+	problem_fix(p, "To share a directory", "peerfs create NAME DIR");
+	problem_fix(p, "To join a folder", "peerfs join INVITATION DIR");
+}
+
+static void report_absence(struct check *c)
+{
+	const struct paths *p = &c->inputs->paths;
+	const long process = letgo_process(p);
+	char text[PATHS_MAX + 256], unit[SYSTEM_UNIT_MAX];
+
+	client_describe_absence(p, process, text, sizeof(text));
+	json_t *problem = problem_add_message(
+		c->problems, process ? PROBLEM_DAEMON_HANGS : PROBLEM_NO_DAEMON, text);
+
+	/* "peerfs daemon stop" would wait for an answer too. */
+	if (process)
+		problem_fix(problem, "If it does not recover, end it", "kill -KILL %ld", process);
+	if (system_unit_enabled(unit))
+		problem_fix(problem, process ? "Then run as root" : "Run as root",
+			    "systemctl restart %s", output_quote(unit));
+	else
+		problem_fix(problem, process ? "Then run" : "Run", "peerfs daemon start");
+}
+
+void check_daemon_running(struct check *c)
+{
+	const struct inputs *in = c->inputs;
+
+	if (!in->status && !in->daemon_hangs && !json_array_size(in->folders)) {
+		check_ok(c, "the daemon starts when you create or join a folder");
+		return;
+	}
+	if (!in->status) {
+		report_absence(c);
+		return;
+	}
+	check_ok(c, "the daemon is running: version %s, process %llu",
+		 field_text(in->status, "version"),
+		 (unsigned long long)field_number(in->status, "pid"));
+	if (client_is_other_version(in->status))
+		problem_fix(problem_add(c->problems, PROBLEM_DAEMON_VERSION,
+					"the daemon is another version than this command"),
+			    "Run", "peerfs daemon restart");
+}
+
+/* ---- autostart ---- */
+
+static json_t *report_outside(struct check *c, const char *unit)
+{
+	json_t *p = problem_add(c->problems, PROBLEM_OUTSIDE_UNIT,
+				"the daemon was not started by the unit %s", unit);
+
+	problem_explain(p, "If it crashes, systemd does not start it again.");
+	return p;
+}
+
+static void check_system_unit(struct check *c, const char *unit)
+{
+	const json_t *status = c->inputs->status;
+
+	check_ok(c, "the system unit %s starts peerfs at boot", unit);
+	if (!status || field_flag(status, "systemd"))
+		return;
+	json_t *p = report_outside(c, unit);
+	const bool takes_over = strcmp(unit, SYSTEM_UNIT_HELPER) != 0;
+
+	if (!takes_over)
+		problem_fix(p, "Run", "peerfs daemon stop");
+	problem_fix(p, takes_over ? "Run as root" : "Then run as root", "systemctl start %s",
+		    output_quote(unit));
+}
+
+/* Return true if other devices rely on this one to be running. */
+static bool serves_others(const struct inputs *in)
+{
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(in->folders, i, folder)
+	{
+		if (field_flag(folder, "keeps") || field_is(folder, "role", "helper"))
+			return true;
+	}
+	return false;
+}
+
+static void check_user_unit(struct check *c, const struct autostart_state *state)
+{
+	const json_t *status = c->inputs->status;
+	json_t *p;
+
+	check_ok(c, "autostart is on: peerfs starts %s",
+		 state->lingering ? "at boot" : "when you log in");
+	if (state->program[0] && access(state->program, X_OK) < 0) {
+		p = problem_add(c->problems, PROBLEM_UNIT_BROKEN,
+				"autostart cannot work: its unit runs %s, which is missing",
+				state->program);
+		problem_fix(p, "Run", "peerfs autostart on");
+	} else if (status && !field_flag(status, "systemd")) {
+		problem_fix(report_outside(c, "peerfs"), "Run", "peerfs autostart on");
+	}
+	if (state->lingering || !serves_others(c->inputs))
+		return;
+	p = problem_add(c->problems, PROBLEM_NO_LINGERING,
+			"other devices rely on this one, but peerfs stops when you log out");
+	problem_fix(p, "To keep it running", "loginctl enable-linger %s", account_name());
+}
+
+void check_daemon_autostart(struct check *c)
+{
+	static struct autostart_state state; /* too large for the stack */
+	char unit[SYSTEM_UNIT_MAX];
+
+	if (system_unit_enabled(unit)) {
+		check_system_unit(c, unit);
+		return;
+	}
+	if (access("/run/systemd/system", F_OK) < 0) {
+		check_skip(c, "autostart needs systemd. After a boot, run: peerfs daemon start");
+		return;
+	}
+	autostart_query(&c->inputs->paths, &state);
+	if (state.on) {
+		check_user_unit(c, &state);
+		return;
+	}
+	if (state.taken) {
+		check_skip(c, "autostart is used by a device with another PEERFS_HOME");
+		return;
+	}
+	json_t *p = problem_add(c->problems, PROBLEM_AUTOSTART_OFF, "autostart is off");
+
+	problem_explain(p, "After a reboot, nothing is mounted or synced until the daemon starts.");
+	if (!state.has_manager && system_unit_name(unit))
+		problem_fix(p, "To start it at boot, run as root", "systemctl enable --now %s",
+			    output_quote(unit));
+	else
+		problem_fix(p, state.has_manager ? "Run" : "Log in as this user, then run",
+			    "peerfs autostart on");
+}

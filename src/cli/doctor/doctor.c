@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MIT
+/*
+ * doctor.c - run all checks and print the report
+ *
+ * The checks are ordered so that the fixes work when they are applied from the top.
+ */
+#include "cli/doctor/doctor.h"
+#include "base/format.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/doctor/check_daemon.h"
+#include "cli/doctor/check_folder.h"
+#include "cli/doctor/check_fuse.h"
+#include "cli/doctor/check_ports.h"
+#include "cli/doctor/check_store.h"
+#include "cli/doctor/isolate.h"
+
+struct check_type {
+	const char *id; /* part of the JSON interface */
+	void (*run)(struct check *c);
+	bool needs_open_folder;
+	void (*timed_out)(struct check *c); /* may be NULL */
+};
+
+static const struct check_type device_checks[] = {
+	{.id = "setup", .run = check_daemon_setup},
+	{.id = "fuse", .run = check_fuse_system},
+	{.id = "apparmor", .run = check_fuse_apparmor},
+	{.id = "store", .run = check_store_default},
+	{.id = "ports", .run = check_ports},
+	{.id = "daemon", .run = check_daemon_running},
+	{.id = "autostart", .run = check_daemon_autostart},
+	{0},
+};
+
+static const struct check_type folder_checks[] = {
+	{.id = "store", .run = check_store},
+	{.id = "mount", .run = check_folder_mount, .timed_out = check_folder_mount_hangs},
+	{.id = "sync", .run = check_folder_sync},
+	{.id = "members", .run = check_folder_members, .needs_open_folder = true},
+	{.id = "clocks", .run = check_folder_clocks, .needs_open_folder = true},
+	{.id = "keepers", .run = check_folder_keepers, .needs_open_folder = true},
+	{0},
+};
+
+struct report {
+	struct inputs inputs;
+	int timeout_ms;
+	json_t *results;
+	size_t failures;
+};
+
+struct job {
+	const struct check_type *type;
+	const struct inputs *inputs;
+	json_t *folder;
+};
+
+static json_t *run_job(const void *arg)
+{
+	const struct job *job = arg;
+	struct check c = {.inputs = job->inputs, .folder = job->folder, .problems = json_array()};
+
+	job->type->run(&c);
+	return check_finish(&c, job->type->id);
+}
+
+static json_t *explain_failure(const struct job *job, enum err e, int timeout_ms)
+{
+	struct check c = {.inputs = job->inputs, .folder = job->folder, .problems = json_array()};
+
+	if (e == ERR_TIMEDOUT && job->type->timed_out) {
+		job->type->timed_out(&c);
+		return check_finish(&c, job->type->id);
+	}
+	json_t *p = problem_add(c.problems, PROBLEM_UNCHECKED,
+				"the check \"%s\" did not finish: %s", job->type->id, err_text(e));
+
+	if (e == ERR_TIMEDOUT)
+		problem_explain(p, "A disk, a mount or a service that it uses is not answering.");
+	problem_fix(p, "To try again with more time", "peerfs doctor --timeout %ds",
+		    MAX(timeout_ms / 1000, 10) * 6);
+	return check_finish(&c, job->type->id);
+}
+
+static void run_checks(struct report *r, const struct check_type *types, json_t *folder)
+{
+	for (const struct check_type *type = types; type->id; type++) {
+		const struct job job = {type, &r->inputs, folder};
+		json_t *result;
+
+		if (type->needs_open_folder && !inputs_is_open(folder))
+			continue;
+		const enum err e = isolate_run(run_job, &job, r->timeout_ms, &result);
+
+		if (e)
+			result = explain_failure(&job, e, r->timeout_ms);
+		const json_t *problems = json_object_get(result, "problems");
+
+		r->failures += check_count_failures(problems);
+		if (!output_is_json())
+			check_print(result);
+		if (json_array_size(problems) || field_text(result, "text")[0])
+			(void)json_array_append(r->results, result);
+		json_decref(result);
+		(void)fflush(stdout); /* the next check may be slow */
+	}
+}
+
+static void print_heading(const char *before, const char *name)
+{
+	if (output_is_json())
+		return;
+	(void)printf("%s%s", terminal_colour(stdout, COLOUR_BOLD), before);
+	output_escaped(stdout, bytes_text(name));
+	(void)puts(terminal_colour(stdout, COLOUR_NONE));
+}
+
+enum exits doctor_run(int timeout_ms)
+{
+	static struct report r; /* too large for the stack */
+	const enum exits x = client_paths(&r.inputs.paths);
+	json_t *folder;
+	size_t i;
+
+	if (x)
+		return x;
+	r.timeout_ms = timeout_ms;
+	r.results = json_array();
+	inputs_gather(&r.inputs, timeout_ms);
+	print_heading("", "This device");
+	run_checks(&r, device_checks, NULL);
+	json_array_foreach(r.inputs.folders, i, folder)
+	{
+		print_heading("\nFolder ", field_text(folder, "name"));
+		run_checks(&r, folder_checks, folder);
+	}
+	inputs_free(&r.inputs);
+	output_set("checks", r.results);
+	if (!output_is_json())
+		(void)putchar('\n');
+	if (r.failures)
+		return client_fail(EXIT_FALSE, "found %s",
+				   format_count(r.failures, "problem", "problems").text);
+	output_say("found no problems");
+	return EXIT_DONE;
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: MIT */
+/* doctor.h - run all checks and print the report */
+#ifndef DOCTOR_H
+#define DOCTOR_H
+
+#include "config/exits.h"
+
+/* Give each check timeout_ms.  Returns EXIT_FALSE if one finds an error or a warning. */
+enum exits doctor_run(int timeout_ms);
+
+#endif

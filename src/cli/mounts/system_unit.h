@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * system_unit.h - the system units peerfs@USER and peerfs-helper, which only root can control
+ *
+ * These functions read files, so they work without D-Bus.  They print nothing.
+ */
+#ifndef SYSTEM_UNIT_H
+#define SYSTEM_UNIT_H
+
+#include <stdbool.h>
+
+#define SYSTEM_UNIT_MAX 256 /* bytes of a name without ".service", including the NUL */
+#define SYSTEM_UNIT_HELPER "peerfs-helper"
+
+/* Write the name of the system unit that could run this device.  Returns false if there is none,
+ * because the environment selects another device than the user's usual one. */
+bool system_unit_name(char ret[SYSTEM_UNIT_MAX]);
+
+/* Find a system unit that starts this device's daemon at boot. */
+bool system_unit_enabled(char ret[SYSTEM_UNIT_MAX]);
+
+/* Find the system unit in which a process runs. */
+bool system_unit_of(long process, char ret[SYSTEM_UNIT_MAX]);
+
+#endif

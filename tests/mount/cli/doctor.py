@@ -1,0 +1,284 @@
+# SPDX-License-Identifier: MIT
+"""Each finding of "peerfs doctor" about the daemon and the folders appears, and its fix ends it.
+
+system/doctor_system.py has the findings that need an ordinary user or systemd.
+"""
+
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+
+import clocks
+import pytest
+from devices import Device, eventually, pair, read, skip, write
+from findings import FOUND, apply_fix, await_problem, cure, examine, failures
+from platforms import NFS, beside, imitate, mounted
+from released import Released
+from rogues import Rogue
+
+ALL = slice(None)
+BEACON_PORT = 27182
+
+
+@pytest.fixture(autouse=True)
+def on_a_disk():
+    """Put the devices on a real disk, because a store in memory is a finding."""
+    disk = tempfile.mkdtemp(dir="/var/tmp")
+    tempfile.tempdir = disk
+    yield
+    shutil.rmtree(disk, ignore_errors=True)
+
+
+def snapshot(top):
+    paths = [os.path.join(d, name) for d, dirs, files in os.walk(top) for name in dirs + files]
+    return {path: os.lstat(path).st_ctime_ns for path in paths}
+
+
+def nothing_is_set_up(make):
+    a = make("alpha")
+    shutil.rmtree(a.home)
+    assert "peerfs create NAME DIR" in examine(a)["no_folders"]["fixes"][0]["command"]
+    assert a.run("doctor").endswith("\nfound no problems\n") and not os.path.exists(a.home)
+    for timeout in ("0", "soon", "2d"):
+        a.run("doctor", "--timeout", timeout, code=2)
+
+
+def a_new_folder_passes(make):
+    """Also with files before it is shared, and when the other member is switched off."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    assert not failures(a)
+    write(a.path("file"), os.urandom(100_000))
+    await_problem(a, "this_device_only", "note")
+    assert not failures(a)
+    b.join(a.invite())
+    b.run("keep", "docs", "all")
+    a.run("wait", "--copies", "1")
+    assert not failures(a) and not failures(b)
+    assert "ok:      1 of 1 other member is reachable" in a.run("doctor")
+    b.stop()
+    assert "the keeper beta is not connected, last seen" in await_problem(
+        a, "member_absent", "note")["text"]
+    write(a.path("later"), os.urandom(100_000))
+    await_problem(a, "this_device_only", "note")
+    assert not failures(a)
+
+
+def keeper_coverage(make):
+    a, b = pair(make)
+    write(a.path("file"), os.urandom(100_000))
+    apply_fix(b, await_problem(a, "this_device_only", "warning")["fixes"][-1])
+    a.run("wait", "--copies", "1")
+    assert not failures(a)
+    a.run("copies", "docs", "2")
+    cure(a, "few_keepers", "warning")
+
+    a.run("copies", "docs", "1")
+    a.run("keep", "docs", "none")
+    b.stop()
+    write(a.path("later"), os.urandom(100_000))
+    await_problem(a, "this_device_only", "note")
+    clocks.boot(a, 8 * 24 * clocks.HOUR)  # the keeper has been away for more than a week
+    a.environ["SHIM_CLOCK_COMMAND"] = "1"
+    assert "keep docs" in await_problem(a, "this_device_only", "warning")["fixes"][-1]["command"]
+
+
+def no_daemon(make):
+    """The command starts no daemon and writes nothing."""
+    a = make("alpha")
+    a.create()
+    a.stop()
+    before = snapshot(a.home)
+    assert failures(a) == {"no_daemon"} and snapshot(a.home) == before
+    text = a.run("doctor", code=FOUND)
+    assert "error:   the daemon is not running\n           Run: peerfs daemon start" in text
+    assert "the store is in" in text and a.error == "peerfs: found 1 problem\n"
+    cure(a, "no_daemon", "error")
+    assert not failures(a)
+
+
+def configuration_and_key(make):
+    a = make("alpha")
+    a.create()
+    a.stop()
+    path, key = a.home + "/peerfs.conf", a.home + "/data/device.key"
+    good = read(path)
+    write(path, good + b"nonsense = 1\n")
+    assert "nonsense" in examine(a)["configuration"]["text"]
+    write(path, good)
+    os.chmod(key, 0o644)
+    assert "other users" in cure(a, "device_key", "error")["text"]
+    write(key, b"PFSK\1".ljust(133, b"\0"))  # encrypted with a passphrase
+    assert examine(a)["device_key"]["fixes"][0]["command"] == "peerfs unlock"
+    write(key, b"short")
+    assert "damaged" in cure(a, "device_key", "error")["text"]
+
+
+def dead_and_hidden_mounts(make):
+    a = make("alpha")
+    a.create()
+    a.kill()
+    assert failures(a) == {"no_daemon", "dead_mount"}
+    cure(a, "dead_mount", "error")
+    in_use = os.open(a.dir, os.O_PATH)
+    a.unmount()
+    cure(a, "hidden_mount", "warning")
+    os.close(in_use)
+    subprocess.check_call(["umount", a.dir])
+    cure(a, "not_mounted", "warning")
+    a.run("umount", "docs")
+    assert examine(a)["not_mounted"]["severity"] == "note" and not failures(a)
+
+
+def a_frozen_daemon(make):
+    a = make("alpha")
+    a.create()
+    os.kill(a.pid(), signal.SIGSTOP)
+    for fix in examine(a, "--timeout", "1")["daemon_hangs"]["fixes"]:
+        apply_fix(a, fix)
+    assert not failures(a)
+
+
+def a_frozen_mount(make):
+    """It covers the mount point of one folder and the store of another."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    b.create()
+    b.stop()
+    b.run("config", "set", "folder.docs.mount", a.dir)
+    os.mkdir(a.path("store"))
+    b.run("config", "set", "folder.other.store", a.path("store"))
+    pid = a.pid()
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        found = examine(b, "--timeout", "1")
+        assert "did not finish" in found["unchecked"]["text"]
+        assert "does not answer" in found["dead_mount"]["text"]
+        apply_fix(b, found["dead_mount"]["fixes"][0])
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    assert b.status()["mount"] == a.dir and not failures(b)
+
+
+def store_file_system(make):
+    a = make("alpha")
+    with mounted("tmpfs", beside(a, "memory")):
+        a.run("config", "set", "folder.docs.store", os.path.dirname(a.home) + "/memory/store")
+        a.create()
+        problem = cure(a, "store_file_system", "warning", DIR=beside(a, "foreign"))
+    assert "erased when the machine restarts" in problem["text"]
+    assert "it is on NFS" in examine(imitate(a, fs_type=NFS))["store_file_system"]["text"]
+    new = imitate(make("foreign"), fs_type=NFS)
+    assert "folder.NAME.store" in examine(new)["store_file_system"]["fixes"][0]["command"]
+
+
+def store_space_and_access(make):
+    a = make("alpha")
+    disk = beside(a, "disk")
+    with mounted("tmpfs", disk, "size=32m,nr_inodes=200"):
+        a.run("config", "set", "folder.docs.store", disk + "/store")
+        a.create()
+        a.run("config", "set", "folder.docs.keep_free", "1G")
+        cure(a, "low_space", "warning", SIZE="1M")
+        a.stop()
+        with pytest.raises(OSError):
+            write(disk + "/filler", bytes(32 << 20))
+        assert "no free space" in examine(a)["disk_full"]["text"]
+        os.unlink(disk + "/filler")
+        for number in range(os.statvfs(disk).f_favail):
+            write(f"{disk}/{number}", b"")
+        assert "no free inodes" in examine(a)["disk_full"]["text"]
+        subprocess.check_call(["mount", "-o", "remount,ro", disk])
+        cure(a, "store_access", "error")
+    assert "the store is not there" in a.run("doctor", code=FOUND)
+    a.run("daemon", "start")
+    assert "disk that is not mounted" in examine(a)["cannot_open"]["text"]
+
+
+def the_port_is_unusable(make):
+    a = make("alpha")
+    with socket.create_server(("127.0.0.1", a.port)):
+        assert "the port is in use" in cure(a, "port", "error")["text"]
+        a.create()
+    a.stop()
+    a.run("config", "set", "device.listen", f"192.0.2.1:{a.port}")
+    assert "does not have that address" in cure(a, "port", "error")["text"]
+    a.start()
+    a.run("config", "set", "device.listen", f"192.0.2.1:{a.port}")
+    a.run("daemon", "restart")  # it keeps its mounts, but cannot listen
+    cure(a, "port", "error", ALL)
+    assert not failures(a)
+
+
+def the_ports_are_taken_or_blocked(make):
+    if not shutil.which("nft"):
+        skip("needs nft")
+    a = make("alpha", Device, listen="*:27182")
+    with socket.socket(type=socket.SOCK_DGRAM) as other:
+        other.bind(("", BEACON_PORT))
+        a.create()
+    cure(a, "discovery", "warning", ALL)
+    subprocess.check_call(["nft", "table inet t { chain c { type filter hook input priority 0; "
+                           "tcp dport 27182 drop; }; }"])
+    assert failures(a) == {"port_blocked"}
+
+
+def an_absent_member(make):
+    """It may be unable to connect because of this device's address or firewall."""
+    a, b = pair(make)
+    b.stop()
+    cure(a, "loopback_only", "note")
+    with mounted("tmpfs", "/run"):
+        os.mkdir("/run/firewalld")
+        assert f"--add-port={a.port}/tcp" in examine(a)["firewall"]["fixes"][0]["command"]
+        b.start()
+        eventually(lambda: not {"firewall", "member_absent"} & set(examine(a)), what="beta")
+
+
+def a_wrong_clock(make):
+    a, b = pair(make)
+    clocks.boot(b, 2 * clocks.HOUR)
+    assert "the clock of beta is 2 hours ahead" in await_problem(a, "clock", "warning")["text"]
+
+
+def other_problems_of_status(make):
+    a = make("alpha")
+    a.create()
+    a.run("pause")
+    cure(a, "paused", "warning")
+
+
+def another_protocol(make):
+    a = make("alpha")
+    a.create()
+    assert Rogue(make, a).does("version", 3)
+    problem = examine(a)["other_protocol"]
+    assert problem["text"].startswith("rogue-writer uses protocol version 3")
+    assert "on this device" in problem["fixes"][0]["text"] and problem["text"] in a.run("status")
+
+
+def the_first_release(make):
+    """An old member is a note, also if it is a helper.  An old daemon on this device is not."""
+    a, old = make("alpha"), make("old", Released)
+    a.create()
+    old.run("join", a.invite("--role", "helper"))
+    assert await_problem(a, "needs_upgrade", "note")["text"].startswith("old runs an older")
+    old.install(os.path.dirname(a.program))
+    cure(old, "daemon_version", "warning")
+    eventually(lambda: "needs_upgrade" not in examine(a), what="the upgrade")
+
+
+def a_helper_needs_no_fuse(make):
+    a, server = make("alpha"), make("server")
+    a.create()
+    server.run("join", a.invite("--role", "helper"))
+    with mounted("tmpfs", "/dev"):
+        os.mknod("/dev/null", 0o20666, os.makedev(1, 3))
+        os.mknod("/dev/urandom", 0o20666, os.makedev(1, 9))
+        assert not failures(server) and failures(a) == {"fuse"}
+        server.stop()
+        assert failures(server) == {"no_daemon"}
+        assert "FUSE is not needed" in server.run("doctor", code=FOUND)
