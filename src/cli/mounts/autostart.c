@@ -3,6 +3,7 @@
 #include "cli/mounts/autostart.h"
 #include "cli/client/client.h"
 #include "cli/mounts/account.h"
+#include "cli/mounts/system_unit.h"
 #include "cli/mounts/systemctl.h"
 #include "cli/mounts/unit_file.h"
 #include "cli/term/output.h"
@@ -115,11 +116,19 @@ static void explain_on(const struct paths *p)
 
 void autostart_show(const struct paths *p)
 {
+	char unit[SYSTEM_UNIT_MAX];
+
 	if (is_on(p)) {
 		explain_on(p);
 		return;
 	}
 	output_set("autostart", json_false());
+	if (system_unit_enabled(unit)) {
+		output_set_text("system_unit", unit);
+		output_say("autostart is not needed: the system unit %s starts peerfs at boot",
+			   unit);
+		return;
+	}
 	output_say("autostart is off. To start peerfs at every login, run: peerfs autostart on");
 }
 

@@ -139,6 +139,7 @@ def the_system_unit(make):
     user = with_folder(make)
     shutil.copy(UNITS + "/default.target", UNITS + "/multi-user.target")
     cure(user, "autostart_off", "note")
+    assert user.json("autostart")["system_unit"] == "peerfs@" + user.name
     user.run("daemon", "stop")
     cure(user, "no_daemon", "error")
     assert user.json("status")["systemd"]
