@@ -15,6 +15,7 @@ import clocks
 import pytest
 from devices import Device, eventually, pair, read, skip, write
 from findings import FOUND, apply_fix, await_problem, cure, examine, failures
+from keeping_helper import enlist
 from platforms import NFS, beside, imitate, mounted
 from released import Released
 from rogues import Rogue
@@ -84,6 +85,18 @@ def keeper_coverage(make):
     clocks.boot(a, 8 * 24 * clocks.HOUR)  # the keeper has been away for more than a week
     a.environ["SHIM_CLOCK_COMMAND"] = "1"
     assert "keep docs" in await_problem(a, "this_device_only", "warning")["fixes"][-1]["command"]
+
+
+def a_helper_as_keeper(make):
+    """It counts only while it has space."""
+    a, server = make("alpha"), make("server")
+    server.run("config", "set", "folder.docs.cache_size", "4M")
+    enlist(a, server)
+    write(a.path("file"), os.urandom(100_000))
+    a.run("wait", "--copies", "1")
+    assert not failures(a) and not failures(server)
+    write(a.path("large"), os.urandom(6 << 20))
+    await_problem(a, "no_keeper", "warning")
 
 
 def no_daemon(make):
@@ -183,8 +196,11 @@ def store_space_and_access(make):
         a.create()
         a.run("config", "set", "folder.docs.keep_free", "1G")
         cure(a, "low_space", "warning", SIZE="1M")
-        a.stop()
         with pytest.raises(OSError):
+            write(disk + "/filler", bytes(32 << 20))
+        await_problem(a, "disk_full", "error")
+        a.stop()
+        with pytest.raises(OSError):  # the daemon may have freed some space
             write(disk + "/filler", bytes(32 << 20))
         assert "no free space" in examine(a)["disk_full"]["text"]
         os.unlink(disk + "/filler")
