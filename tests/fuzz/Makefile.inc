@@ -100,8 +100,8 @@ tests_fuzz_fuzz_sqlite_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_store_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_text_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_typed_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
-tests_fuzz_fuzz_values_LDADD = $(FUZZ_MAIN) libcli.a $(CORE_LIBS)
 tests_fuzz_fuzz_web_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
+tests_fuzz_fuzz_values_LDADD = $(FUZZ_MAIN) libsys.a $(CORE_LIBS)
 tests_fuzz_fuzz_wire_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 if FUZZ
 tests_fuzz_fuzz_node_SOURCES += tests/fuzz/mutator.c

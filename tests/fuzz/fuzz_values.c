@@ -2,7 +2,7 @@
 /* fuzz_values.c - any text is a value or is refused with a reason, and a value survives printing */
 #include "base/format.h"
 #include "base/values.h"
-#include "cli/term/when.h"
+#include "os/when.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

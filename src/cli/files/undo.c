@@ -17,10 +17,10 @@
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
-#include "cli/term/when.h"
 #include "codec/hlc.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/when.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

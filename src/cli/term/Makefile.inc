@@ -4,5 +4,4 @@ libcli_a_SOURCES += \
 	src/cli/term/output.c src/cli/term/output.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
 	src/cli/term/suggest.c src/cli/term/suggest.h \
-	src/cli/term/terminal.c src/cli/term/terminal.h \
-	src/cli/term/when.c src/cli/term/when.h
+	src/cli/term/terminal.c src/cli/term/terminal.h

@@ -2,7 +2,7 @@
 /* test_when.c - what users type for a time */
 #include "base/bytes.h"
 #include "base/rng.h"
-#include "cli/term/when.h"
+#include "os/when.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -160,12 +160,41 @@ static void test_when_round_trip(void **state)
 	zone("UTC");
 }
 
+static void starts_at(const char *text, int64_t want)
+{
+	int64_t ms = 77;
+
+	assert_null(when_parse_start(text, NOW, &ms));
+	assert_int_equal(ms, want);
+}
+
+static void test_when_start_of_period(void **state)
+{
+	const int64_t hour = 3600000;
+	int64_t ms;
+
+	(void)state;
+	zone("UTC");
+	starts_at("today", NOW - 14 * hour);
+	starts_at("yesterday", NOW - 38 * hour);
+	starts_at("2026-11-25 13:00", NOW - hour);
+	starts_at("1pm", NOW - hour);
+	starts_at("13:00:00.250", NOW - hour + 250);
+	starts_at("@1795615200", NOW);
+	starts_at("2h", NOW - 2 * hour);
+	assert_non_null(when_parse_start("some day", NOW, &ms));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_when_ago),       cmocka_unit_test(test_when_dates),
-		cmocka_unit_test(test_when_zones),     cmocka_unit_test(test_when_recent_days),
-		cmocka_unit_test(test_when_ambiguous), cmocka_unit_test(test_when_round_trip),
+		cmocka_unit_test(test_when_ago),
+		cmocka_unit_test(test_when_dates),
+		cmocka_unit_test(test_when_zones),
+		cmocka_unit_test(test_when_recent_days),
+		cmocka_unit_test(test_when_ambiguous),
+		cmocka_unit_test(test_when_round_trip),
+		cmocka_unit_test(test_when_start_of_period),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,7 +5,7 @@
  * The static functions that return a string return NULL on success and otherwise the reason for the
  * refusal.
  */
-#include "cli/term/when.h"
+#include "os/when.h"
 #include "base/text.h"
 #include "base/values.h"
 #include <stdio.h>
@@ -21,6 +21,11 @@ struct moment {
 	bool has_clock, has_zone;
 	int offset_s; /* east of UTC */
 };
+
+/* The values of the fields that a text leaves out. */
+static const struct moment period_end = {.tm = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59},
+					 .ms = 999};
+static const struct moment period_start = {.ms = 0};
 
 /* ---- parts ---- */
 
@@ -188,9 +193,10 @@ static const char *to_ms(const struct moment *m, int64_t *ret_ms)
 
 /* ---- the forms ---- */
 
-static const char *parse_calendar(struct bytes rest, int64_t now_ms, int64_t *ret_ms)
+static const char *parse_calendar(struct bytes rest, int64_t now_ms, const struct moment *defaults,
+				  int64_t *ret_ms)
 {
-	struct moment m = {.tm = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59}, .ms = 999};
+	struct moment m = *defaults;
 	const bool has_date = take_date(&rest, &m.tm);
 	const bool yesterday = !has_date && text_take_one_of(&rest, "yesterday");
 	const bool has_day = has_date || yesterday || text_take_one_of(&rest, "today");
@@ -225,13 +231,13 @@ static const char *parse_ago(struct bytes text, int64_t now_ms, int64_t *ret_ms)
 	return *ret_ms > 0 ? NULL : too_early;
 }
 
-static const char *parse_epoch(const char *text, int64_t *ret_ms)
+static const char *parse_epoch(const char *text, const struct moment *defaults, int64_t *ret_ms)
 {
 	uint64_t ms = 0;
 
 	if (!values_duration(text, VALUES_SECOND, &ms, NULL))
 		return "expected the seconds since 1970 after the @";
-	*ret_ms = (int64_t)ms + (strchr(text, '.') ? 0 : 999);
+	*ret_ms = (int64_t)ms + (strchr(text, '.') ? 0 : defaults->ms);
 	return NULL;
 }
 
@@ -257,7 +263,8 @@ static bool is_calendar_form(struct bytes text)
 	return text_take_one_of(&text, "today yesterday");
 }
 
-static const char *parse(const char *typed, int64_t now_ms, int64_t *ret_ms)
+static const char *parse(const char *typed, int64_t now_ms, const struct moment *defaults,
+			 int64_t *ret_ms)
 {
 	struct bytes text = text_trim(bytes_text(typed));
 
@@ -267,11 +274,11 @@ static const char *parse(const char *typed, int64_t now_ms, int64_t *ret_ms)
 		return NULL;
 	}
 	if (text_take(&text, '@'))
-		return parse_epoch((const char *)text.at, ret_ms);
+		return parse_epoch((const char *)text.at, defaults, ret_ms);
 	if (has_year_last(text))
 		return "the order of day and month differs between countries. Write the year "
 		       "first, as in 2026-11-25";
-	return is_calendar_form(text) ? parse_calendar(text, now_ms, ret_ms)
+	return is_calendar_form(text) ? parse_calendar(text, now_ms, defaults, ret_ms)
 				      : parse_ago(text, now_ms, ret_ms);
 }
 
@@ -279,7 +286,7 @@ bool when_parse(const char *text, int64_t now_ms, int64_t *ret_ms)
 {
 	int64_t ms = 0;
 
-	if (parse(text, now_ms, &ms))
+	if (parse(text, now_ms, &period_end, &ms))
 		return false;
 	*ret_ms = ms;
 	return true;
@@ -289,5 +296,10 @@ const char *when_refusal(const char *text, int64_t now_ms)
 {
 	int64_t ms = 0;
 
-	return parse(text, now_ms, &ms);
+	return parse(text, now_ms, &period_end, &ms);
+}
+
+const char *when_parse_start(const char *text, int64_t now_ms, int64_t *ret_ms)
+{
+	return parse(text, now_ms, &period_start, ret_ms);
 }

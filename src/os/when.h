@@ -23,4 +23,8 @@ bool when_parse(const char *text, int64_t now_ms, int64_t *ret_ms);
 /* Return the reason why when_parse() refuses text, in the style of base/values.h, or NULL. */
 const char *when_refusal(const char *text, int64_t now_ms);
 
+/* Parse a time as when_parse() does, but take an incomplete one for the start of that day, minute
+ * or second.  Returns NULL, or the reason for the refusal. */
+const char *when_parse_start(const char *text, int64_t now_ms, int64_t *ret_ms);
+
 #endif
