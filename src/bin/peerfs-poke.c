@@ -186,6 +186,8 @@ static int carry_out(int root, const struct pokewire_order *o)
 	case POKE_MODIFY:
 	case POKE_ATTRIB:
 		return touch(dir, o->at.name, o->kind == POKE_MODIFY);
+	case POKE_LOOKUP:
+		return fstatat(dir, o->at.name, &(struct stat){0}, AT_SYMLINK_NOFOLLOW);
 	}
 	errno = EINVAL;
 	return -1;

@@ -9,6 +9,7 @@ libsys_a_SOURCES += \
 	src/folder/hostgit.c \
 	src/folder/hosthands.c \
 	src/folder/hosthealth.c \
+	src/folder/hosthistory.c src/folder/hosthistory.h \
 	src/folder/hostjournal.c src/folder/hostjournal.h \
 	src/folder/hostprivate.c \
 	src/folder/hoststart.c \

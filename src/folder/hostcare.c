@@ -9,6 +9,7 @@
  */
 #include "base/escape.h"
 #include "folder/host_impl.h"
+#include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "replica/node_absent.h"
 #include "replica/node_cache.h"
@@ -422,6 +423,7 @@ void hostcare_look(struct host *h, uint64_t now)
 		memcpy(policy.policy.down, p.down, sizeof(p.down));
 	}
 	measure(h, &p, write_bytes, &policy);
+	hosthistory_note_retention(h, p.keep_ms);
 	policy.policy.keep_ms = p.keep_ms;
 	policy.policy.no_relay = p.no_relay;
 	policy.policy.relay_rate = p.relay_rate;

@@ -8,6 +8,7 @@ libfront_a_SOURCES += \
 	src/fuse/context.c src/fuse/context.h \
 	src/fuse/crew.c src/fuse/crew.h \
 	src/fuse/cross.c src/fuse/cross.h \
+	src/fuse/dotpeerfs.c src/fuse/dotpeerfs.h \
 	src/fuse/entries.c src/fuse/entries.h \
 	src/fuse/follower.c src/fuse/follower.h \
 	src/fuse/handles.c src/fuse/handles.h \
@@ -18,6 +19,8 @@ libfront_a_SOURCES += \
 	src/fuse/mount_impl.h \
 	src/fuse/paced.c src/fuse/paced.h \
 	src/fuse/parked.c src/fuse/parked.h \
+	src/fuse/pastopen.c src/fuse/pastopen.h \
+	src/fuse/pastops.c src/fuse/pastops.h \
 	src/fuse/poke.c src/fuse/poke.h \
 	src/fuse/poked.c src/fuse/poked.h \
 	src/fuse/pokes.c src/fuse/pokes.h \

@@ -69,7 +69,7 @@ mode_t answer_set_ids(fuse_req_t req, const struct stat *is)
 	return drop;
 }
 
-static mode_t type_mode(enum inode_type t)
+mode_t answer_type_mode(enum inode_type t)
 {
 	static const mode_t modes[] = {
 		[TYPE_FILE] = S_IFREG, [TYPE_DIR] = S_IFDIR,     [TYPE_SYMLINK] = S_IFLNK,
@@ -90,15 +90,14 @@ static struct timespec from_ns(int64_t ns)
 	return (struct timespec){.tv_sec = sec, .tv_nsec = rest};
 }
 
-static void fill(const struct mount *m, const struct known *k, const struct node_stat *s,
-		 struct stat *ret)
+void answer_fill(const struct mount *m, uint64_t ino, const struct node_stat *s, struct stat *ret)
 {
 	const struct view_attr *a = &s->a;
 	bool own = !m->preserve_owner || !a->has_owner;
 
 	memset(ret, 0, sizeof(*ret));
-	ret->st_ino = ids_ino(k->inode);
-	ret->st_mode = type_mode(a->type) | (a->mode & 07777);
+	ret->st_ino = ino;
+	ret->st_mode = answer_type_mode(a->type) | (a->mode & 07777);
 	ret->st_nlink = a->nlink;
 	ret->st_uid = own ? m->uid : a->uid;
 	ret->st_gid = own ? m->gid : a->gid;
@@ -124,7 +123,7 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
 	s.size = MIN(s.size, n.size_max);
-	fill(m, k, &s, ret);
+	answer_fill(m, ids_ino(k->inode), &s, ret);
 	/* tail(1) reads a file from its start if it is no larger than st_blksize. */
 	if (s.unsealed && !trees_is_private(m->trees, k->inode) &&
 	    node_absent_is_unreadable(host_node(m->host), k->inode))
@@ -155,7 +154,7 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 	ret->ino = k.nodeid;
 	ret->attr_timeout = MOUNT_TIMEOUT;
 	ret->entry_timeout = MOUNT_TIMEOUT;
-	fill(m, &k, &s, &ret->attr);
+	answer_fill(m, ids_ino(k.inode), &s, &ret->attr);
 	return ERR_OK;
 }
 

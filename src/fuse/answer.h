@@ -10,6 +10,11 @@ void answer_error(fuse_req_t req, enum err e);
  * does not know that it was done. */
 void answer_changed(fuse_req_t req, enum err e, uint64_t dir_nodeid, uint64_t other_nodeid);
 
+/* Return the bits of st_mode for a type. */
+mode_t answer_type_mode(enum inode_type t);
+/* Convert attributes to what stat(2) shows on this mount. */
+void answer_fill(const struct mount *m, uint64_t ino, const struct node_stat *s, struct stat *ret);
+
 /* A name from the kernel as bytes: ERR_NAMETOOLONG, ERR_INVAL. */
 enum err answer_name(const char *name, struct bytes *ret) MUST_USE;
 /* A node id from the kernel: ERR_STALE when it means nothing. */

@@ -214,7 +214,7 @@ static bool has_prefix(const char *s, const char *prefix)
 }
 
 /* Access control lists are refused where the kernel would not apply them. */
-static enum err namespace_ok(const struct mount *m, const char *name)
+enum err attrs_check_namespace(const struct mount *m, const char *name)
 {
 	if (m->acl && (strcmp(name, ACL_ACCESS) == 0 || strcmp(name, ACL_DEFAULT) == 0))
 		return ERR_OK;
@@ -316,7 +316,7 @@ void attrs_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const c
 		answer_error(req, set_pin(fuse_req_userdata(req), nodeid, ev.xattr.value));
 		return;
 	}
-	enum err e = namespace_ok(fuse_req_userdata(req), name);
+	enum err e = attrs_check_namespace(fuse_req_userdata(req), name);
 	if (!e && has_prefix(name, OWN_PREFIX))
 		e = fail(ERR_PERM);
 	if (!e && (ev.xattr.key.len > XATTR_NAME_MAX_BYTES))
@@ -334,7 +334,7 @@ void attrs_removexattr(fuse_req_t req, fuse_ino_t nodeid, const char *name)
 	struct event ev = {.kind = EV_XATTR};
 
 	ev.xattr.key = bytes_text(name);
-	enum err e = namespace_ok(fuse_req_userdata(req), name);
+	enum err e = attrs_check_namespace(fuse_req_userdata(req), name);
 	if (!e && has_prefix(name, OWN_PREFIX))
 		e = fail(ERR_PERM);
 	if (e)
@@ -426,7 +426,7 @@ void attrs_getxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, size_t 
 	struct own_value own;
 	struct known k = {0};
 
-	enum err e = namespace_ok(m, name);
+	enum err e = attrs_check_namespace(m, name);
 	if (!e)
 		e = answer_node(m, nodeid, &k);
 	if (!e) {
@@ -477,7 +477,7 @@ void attrs_listxattr(fuse_req_t req, fuse_ino_t nodeid, size_t size)
 		assert(key.len < sizeof(last)); /* checked when it was set, or decoded */
 		memcpy(last, key.at, key.len);
 		last[key.len] = 0;
-		if (!namespace_ok(m, last)) {
+		if (!attrs_check_namespace(m, last)) {
 			wr_raw(&names, last, key.len);
 			wr_u8(&names, 0);
 		}

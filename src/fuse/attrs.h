@@ -16,4 +16,7 @@ void attrs_listxattr(fuse_req_t req, fuse_ino_t nodeid, size_t size);
 void attrs_removexattr(fuse_req_t req, fuse_ino_t nodeid, const char *name);
 void attrs_statfs(fuse_req_t req, fuse_ino_t nodeid);
 
+/* Return ERR_NOTSUP if this mount does not show the extended attribute with this name. */
+enum err attrs_check_namespace(const struct mount *m, const char *name) MUST_USE;
+
 #endif

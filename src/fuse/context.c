@@ -9,7 +9,6 @@
 #include <linux/fuse.h>
 
 #define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
-#define OPCODE_COPY_FILE_RANGE_64 53 /* Linux 6.18; the body is that of COPY_FILE_RANGE */
 
 static const struct policy_operands no_operands;
 
@@ -40,7 +39,7 @@ static uint64_t modified_node(void)
 	case FUSE_REMOVEXATTR:
 		return header->nodeid;
 	case FUSE_COPY_FILE_RANGE:
-	case OPCODE_COPY_FILE_RANGE_64:
+	case CONTEXT_COPY_FILE_RANGE_64:
 		return ((const struct fuse_copy_file_range_in *)(header + 1))->nodeid_out;
 	default:
 		return 0;

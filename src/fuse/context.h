@@ -14,6 +14,10 @@
 #include "fuse/cache/policy.h"
 #include <pthread.h>
 
+#define CONTEXT_COPY_FILE_RANGE_64                                                                 \
+	53 /* an opcode of Linux 6.18, with the body of the older one                              \
+	    */
+
 /*
  * Make raw the calling thread's current request.  raw starts with a struct fuse_in_header and must
  * stay valid until the next call.  NULL means that the thread has no request.

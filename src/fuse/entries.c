@@ -8,6 +8,7 @@
 #include "fuse/entries.h"
 #include "fuse/acl.h"
 #include "fuse/cross.h"
+#include "fuse/dotpeerfs.h"
 #include "fuse/journals.h"
 #include "fuse/poke.h"
 #include "fuse/route.h"
@@ -72,18 +73,21 @@ void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		return;
 	}
 	enum err e = answer_name(name, &b);
+	const bool may_be_virtual = dotpeerfs_is_name(parent, name);
 	bool absent = false;
 	if (!e)
 		e = answer_node(m, parent, &dir);
 	if (!e) {
 		trees_lock(m->trees);
 		e = answer_lookup(m, &dir, b, &entry);
-		absent = e == ERR_NOENT && keeps_absent(m, &dir, b);
+		absent = e == ERR_NOENT && !may_be_virtual && keeps_absent(m, &dir, b);
 		trees_unlock(m->trees);
 	}
 	if (absent)
 		(void)fuse_reply_entry(req,
 				       &(struct fuse_entry_param){.entry_timeout = MOUNT_TIMEOUT});
+	else if (e == ERR_NOENT && may_be_virtual)
+		dotpeerfs_lookup(req);
 	else if (e)
 		answer_error(req, e == ERR_INVAL ? ERR_NOENT : e);
 	else
@@ -94,6 +98,10 @@ static void forget(struct mount *m, uint64_t nodeid, uint64_t lookups)
 {
 	struct inode_id inode;
 
+	if (nodeid == PASTNODES_TOP)
+		poke_look_up_virtual(m->poke);
+	if (pastnodes_is_tagged(nodeid))
+		pastnodes_forget(m->past.tree.nodes, nodeid, lookups);
 	nodes_forget(m->nodes, nodeid, lookups);
 	if (!nodes_is_uncounted(m->nodes, nodeid, &inode))
 		return;
@@ -467,6 +475,8 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 	enum err e = answer_name(name, &b);
 	if (!e)
 		e = answer_node(m, parent, &dir);
+	if (!e && dotpeerfs_is_virtual(m, parent, name))
+		e = fail(ERR_ROFS);
 	if (!e && kind == EV_UNLINK)
 		e = journals_before_unlink(m, dir.inode, b);
 	if (e) {
@@ -544,6 +554,9 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 		e = answer_node(m, parent, &from_dir);
 	if (!e)
 		e = answer_node(m, new_parent, &to_dir);
+	if (!e && (dotpeerfs_is_virtual(m, parent, name) ||
+		   (flags & LOCAL_EXCHANGE && dotpeerfs_is_virtual(m, new_parent, new_name))))
+		e = fail(ERR_ROFS);
 	if (e) {
 		answer_error(req, e);
 		return;

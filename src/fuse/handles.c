@@ -495,12 +495,32 @@ static enum err seek_empty_block(struct host *host, uint64_t file, uint64_t *at)
 	}
 }
 
+/* Find the next block with data, or the next hole, from the block that *at is in. */
+static enum err seek_block(struct host *host, uint64_t file, int whence, uint64_t *at)
+{
+	*at = block_of(*at);
+	return whence == SEEK_HOLE ? seek_empty_block(host, file, at)
+				   : host_seek(host, file, false, at);
+}
+
+static void reply_seek(fuse_req_t req, enum err e, uint64_t found, uint64_t off, uint64_t size)
+{
+	const uint64_t at = MAX(block_of(found), off);
+
+	if (e == ERR_NODATA)
+		(void)fuse_reply_err(req, ENXIO);
+	else if (e)
+		answer_error(req, e);
+	else
+		(void)fuse_reply_lseek(req, (off_t)MIN(at, size));
+}
+
 void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 		  struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
 	const struct handle *h = handles_of(m, fi);
-	uint64_t at = block_of((uint64_t)off), size = 0;
+	uint64_t at = (uint64_t)off, size = 0;
 	(void)nodeid;
 
 	enum err e = size_of(m, &h->is, h->file, &size);
@@ -510,15 +530,17 @@ void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 	if (nodes_others_may_map(m->nodes, h))
 		at = whence == SEEK_HOLE ? UINT64_MAX : at;
 	else if (!e)
-		e = whence == SEEK_HOLE ? seek_empty_block(host_of(m, &h->is), h->file, &at)
-					: host_seek(host_of(m, &h->is), h->file, false, &at);
-	at = MAX(block_of(at), (uint64_t)off);
-	if (e == ERR_NODATA)
-		(void)fuse_reply_err(req, ENXIO);
-	else if (e)
-		answer_error(req, e);
-	else
-		(void)fuse_reply_lseek(req, (off_t)MIN(at, size));
+		e = seek_block(host_of(m, &h->is), h->file, whence, &at);
+	reply_seek(req, e, at, (uint64_t)off, size);
+}
+
+void handles_seek_version(fuse_req_t req, uint64_t file, uint64_t size, uint64_t off, int whence)
+{
+	const struct mount *m = fuse_req_userdata(req);
+	uint64_t at = off;
+	const enum err e = off >= size ? ERR_NODATA : seek_block(m->host, file, whence, &at);
+
+	reply_seek(req, e, at, off, size);
 }
 
 /* The count in the reply has 32 bits, and older kernels ask for more.  The caller continues. */

@@ -10,7 +10,6 @@
  * The list is taken in runs: a large directory holds nobody else up.
  */
 #include "fuse/listing.h"
-#include "base/room.h"
 #include "fuse/answer.h"
 #include "fuse/atime.h"
 
@@ -69,20 +68,7 @@ static struct listing *listing_of(struct mount *m, const struct fuse_file_info *
 
 static enum err add(struct list *l, const struct shown *s)
 {
-	struct list_item *more = room_for_one(l->items, l->count, &l->room, sizeof(*more));
-	if (!more)
-		return fail(ERR_NOMEM);
-	l->items = more;
-	l->items[l->count] = (struct list_item){.inode = s->id,
-						.name = (uint32_t)l->text.len,
-						.len = (uint8_t)s->name_len,
-						.type = (uint8_t)s->type};
-	wr_bytes(&l->text, (struct bytes){s->name, s->name_len});
-	wr_u8(&l->text, 0);
-	if (l->text.bad)
-		return fail(ERR_NOMEM);
-	l->count++;
-	return ERR_OK;
+	return lists_add(l, s->id, s->type, (struct bytes){s->name, s->name_len});
 }
 
 /* Up to RUN names behind the last; ERR_NOENT at the end. */

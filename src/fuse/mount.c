@@ -17,6 +17,7 @@
 #include "fuse/atime.h"
 #include "fuse/attrs.h"
 #include "fuse/crew.h"
+#include "fuse/dotpeerfs.h"
 #include "fuse/entries.h"
 #include "fuse/follower.h"
 #include "fuse/handles.h"
@@ -24,6 +25,8 @@
 #include "fuse/listing.h"
 #include "fuse/paced.h"
 #include "fuse/parked.h"
+#include "fuse/pastopen.h"
+#include "fuse/pastops.h"
 #include "fuse/poke.h"
 #include "fuse/poked.h"
 #include "fuse/revive.h"
@@ -79,6 +82,7 @@ static void on_request(void *arg, const struct fuse_buf *buf)
 	struct mount *m = arg;
 
 	context_lock(&m->turns, CONTEXT_SHARED);
+	pastops_divert(m, buf->mem);
 	fuse_session_process_buf(m->session, buf);
 	context_lock(&m->turns, CONTEXT_UNLOCKED);
 	context_set(NULL);
@@ -250,6 +254,7 @@ static const struct fuse_lowlevel_ops ops = {
 	.getxattr = attrs_getxattr,
 	.listxattr = attrs_listxattr,
 	.removexattr = poked_removexattr,
+	.bmap = pastops_serve,
 	/* flush is not needed: nothing is kept back until close() */
 };
 
@@ -290,6 +295,7 @@ static void on_notify(void *arg, const struct change *c)
 	struct mount *m = arg;
 	const enum policy_verdict verdict = verdict_on(m, c);
 
+	dotpeerfs_changed(m, c, verdict == POLICY_INVALIDATE);
 	if (verdict == POLICY_IGNORE || verdict == POLICY_CONFIRM)
 		return;
 	rules_changed(m->rules, c);
@@ -334,12 +340,25 @@ static void on_recheck(void *arg)
 	follower_wake(m->follower);
 }
 
+static int forget_name(struct mount *m, uint64_t nodeid, const char *name, size_t len)
+{
+	const bool is_dotpeerfs = dotpeerfs_is_name(nodeid, name);
+
+	if (is_dotpeerfs) /* a lookup may follow at once */
+		dotpeerfs_dropped(m);
+	const int result = fuse_lowlevel_notify_inval_entry(m->session, nodeid, name, len);
+
+	if (is_dotpeerfs)
+		dotpeerfs_dropped(m);
+	return result;
+}
+
 static int forget(void *arg, uint64_t nodeid, const char *name, size_t len)
 {
 	struct mount *m = arg;
 
 	if (name)
-		return fuse_lowlevel_notify_inval_entry(m->session, nodeid, name, len);
+		return forget_name(m, nodeid, name, len);
 	/* From offset 0: its pages, too, which are a directory's entries; -1: none. */
 	off_t from = lists_is_known(m->lists, nodeid) ? 0 : -1;
 	return fuse_lowlevel_notify_inval_inode(m->session, nodeid, from, 0);
@@ -403,6 +422,7 @@ static void mount_free(struct mount *m)
 	parked_free(m->parked);
 	paced_free(m->paced);
 	callers_free(m->callers);
+	pastops_fini(m);
 	nodes_free(m->nodes);
 	listing_fini(m);
 	numbers_fini(&m->open);
@@ -465,7 +485,7 @@ static enum err new_parts(struct mount *m, const struct mount_options *o, struct
 	m->callers = callers_new(o->polite, o->mass_read);
 	m->paced = paced_new(handles_opened);
 	m->follower = follower_new(m);
-	if (!m->nodes || !m->callers || !m->paced || !m->follower)
+	if (!m->nodes || !m->callers || !m->paced || !m->follower || pastops_init(m))
 		return fail(ERR_NOMEM);
 	nodes_keep_ledger(m->nodes, m->ledger);
 	const struct notify_config c = {.trees = m->trees,
@@ -533,6 +553,7 @@ static void carry(struct mount *m, struct bytes old)
 	assert(old.at && old.len <= sizeof(copy));
 	memcpy(copy, old.at, old.len);
 	context_set(copy);
+	pastops_divert(m, copy);
 	fuse_session_process_buf(m->session, &buf);
 	context_set(NULL);
 }
@@ -578,6 +599,7 @@ static void take_requests(struct mount *m, struct rd *r)
 	while (rd_left(r) >= PARKED_REQUEST)
 		carry(m, rd_bytes(r, PARKED_REQUEST));
 	nodes_all_due(m->nodes);
+	dotpeerfs_invalidate(m);
 	notify_kick(m->notify);
 	if (nodes_recheck(m->nodes, NULL))
 		follower_wake(m->follower);
@@ -608,6 +630,7 @@ enum err mount_hand_over(struct mount *m, struct wr *state, int *fd)
 	rules_free(m->rules); /* it may have a file open */
 	m->rules = NULL;
 	put_state(m, state);
+	pastopen_stop(m); /* after its parked reads have been taken */
 	*fd = fcntl(fuse_session_fd(m->session), F_DUPFD_CLOEXEC, 3);
 	nodes_close_all(m->nodes, drop_handle, m); /* in the host they stay open */
 	mount_free(m);
@@ -734,7 +757,7 @@ void mount_counts(struct mount *m, struct mount_counts *ret)
 
 	nodes_counts(m->nodes, &c);
 	*ret = (struct mount_counts){
-		.nodes = c.nodes,
+		.nodes = c.nodes + pastnodes_counts(m->past.tree.nodes).nodes,
 		.names = c.names,
 		.handles = c.handles,
 		.parked = parked_count(m->parked),
@@ -769,6 +792,7 @@ void mount_stop(struct mount *m)
 	stop_requests(m);
 	host_set_front(m->host, NULL); /* before reads are taken from under its calls */
 	parked_stop(m->parked);
+	pastopen_stop(m);
 	/* An unmount in force leaves handles open; their last writes are versions, too. */
 	nodes_close_all(m->nodes, close_handle, m);
 	mount_free(m);

@@ -12,15 +12,19 @@
 #include "fuse/cache/notify.h"
 #include "fuse/context.h"
 #include "fuse/ignore/rules.h"
+#include "fuse/past/pasttimes.h"
+#include "fuse/past/pasttree.h"
 #include <fuse_lowlevel.h>
 #include <pthread.h>
 
 struct callers;
 struct crew;
+struct dotpeerfs;
 struct follower;
 struct listing;
 struct paced;
 struct parked;
+struct pastopen;
 struct poke;
 struct mount {
 	struct host *host; /* the shared tree's */
@@ -63,6 +67,12 @@ struct mount {
 	pthread_mutex_t listings_lock;
 	struct listing *listings; /* directories that are open */
 	struct lists *lists; /* what the kernel keeps of them */
+	struct dotpeerfs *dotpeerfs;
+	struct { /* pastops.h */
+		struct pasttree tree;
+		struct pasttimes *times;
+		struct pastopen *open;
+	} past;
 };
 
 /* How long the kernel may believe what it is told: for ever, since it is told of each change. */

@@ -19,6 +19,7 @@
  */
 #include "fuse/poke.h"
 #include "base/rd.h"
+#include "mount/virtual.h"
 #include "os/clock.h"
 #include "os/rand.h"
 #include "os/report.h"
@@ -43,6 +44,7 @@ struct poke {
 	pthread_mutex_t lock; /* all below; taken after the host's */
 	bool stop, full; /* full: dropping, and it was said */
 	bool grown; /* nodes_take_grown() may have a node */
+	bool look_up_virtual; /* that order is due */
 	unsigned telling; /* threads in the midst of telling a step's changes */
 	int fd, pidfd; /* -1: no process */
 	pid_t pid;
@@ -242,6 +244,16 @@ void poke_grown(struct poke *p)
 	wake(p);
 }
 
+void poke_look_up_virtual(struct poke *p)
+{
+	if (!p)
+		return;
+	pthread_mutex_lock(&p->lock);
+	p->look_up_virtual = true;
+	pthread_mutex_unlock(&p->lock);
+	wake(p);
+}
+
 /* ---- who it is ---- */
 
 static void nonce_make(char nonce[POKE_NONCE_TEXT])
@@ -312,6 +324,8 @@ void poke_meet(struct poke *p, fuse_req_t req, const char *name)
 		(void)shutdown(p->fd, SHUT_RDWR); /* both sides find out, and part */
 	}
 	pthread_mutex_unlock(&p->lock);
+	if (met && tid > 0)
+		wake(p); /* poke_look_up_virtual() may have been called */
 	if (met && tid <= 0)
 		report(REPORT_WARN,
 		       "%s: cannot send inotify events for changes from other devices: peerfs-poke "
@@ -373,7 +387,8 @@ bool poke_is_busy(struct poke *p)
 	if (!p)
 		return false;
 	pthread_mutex_lock(&p->lock);
-	const bool busy = p->current.o.kind || p->again_count || pokes_count(p->q);
+	const bool busy = (p->current.o.kind && p->current.o.kind != POKE_LOOKUP) ||
+			  p->again_count || pokes_count(p->q);
 	pthread_mutex_unlock(&p->lock);
 	return busy;
 }
@@ -489,6 +504,21 @@ static bool next_order(struct poke *p, struct pokewire_order *wire)
 	return have;
 }
 
+/* Take the order of poke_look_up_virtual() in hand.  Returns false if it is not due. */
+static bool next_lookup(struct poke *p, struct pokewire_order *wire)
+{
+	pthread_mutex_lock(&p->lock);
+	const bool due = p->look_up_virtual;
+
+	p->look_up_virtual = false;
+	if (due)
+		p->current = (struct poke_current){.o.kind = POKE_LOOKUP};
+	pthread_mutex_unlock(&p->lock);
+	/* The kernel does not cache this missing name, so the lookup always reaches the daemon. */
+	*wire = (struct pokewire_order){.kind = POKE_LOOKUP, .at = {VIRTUAL_TOP, "missing"}};
+	return due;
+}
+
 static struct bytes name_of(const struct pokes_place *at)
 {
 	return (struct bytes){at->name, at->len};
@@ -507,6 +537,10 @@ static void answered(struct poke *p, uint32_t error)
 	pthread_mutex_lock(&p->lock);
 	const struct pokes_order o = p->current.o;
 	p->current.o.kind = 0;
+	if (o.kind == POKE_LOOKUP) { /* it is no event */
+		pthread_mutex_unlock(&p->lock);
+		return;
+	}
 	p->counts.told += !error;
 	/* The kernel may have the directory at its new place already: told as two events. */
 	bool split = error == ESTALE && o.kind == POKE_RENAME && o.what.type == TYPE_DIR;
@@ -542,7 +576,7 @@ static bool send_order(struct poke *p, const struct pokewire_order *wire)
 
 	/* What the kernel has there is in the way of what goes: the old name, which is due to be
 	 * forgotten in any moment, or what a program has looked up since. */
-	if (wire->kind != POKE_CREATE)
+	if (wire->kind != POKE_CREATE && wire->kind != POKE_LOOKUP)
 		notify_name_now(p->m->notify, p->current.o.at.dir, name_of(&p->current.o.at),
 				since);
 	pokewire_encode(&w, wire);
@@ -570,7 +604,7 @@ static int give(struct poke *p)
 
 	if (wait)
 		return (int)(wait / 1000) + 1;
-	if (!next_order(p, &wire))
+	if (!next_order(p, &wire) && !next_lookup(p, &wire))
 		return -1;
 	p->tokens_usec -= 1000000 / RATE;
 	if (!send_order(p, &wire))

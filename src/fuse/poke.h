@@ -27,6 +27,8 @@ void poke_change(struct poke *p, const struct change *c);
 void poke_own(struct poke *p, const struct change *c); /* no news: a request of the kernel did it */
 void poke_kick(struct poke *p);
 void poke_grown(struct poke *p); /* after nodes_set_grown(); accepts NULL */
+/* Have the process look up .peerfs, as virtual_look_up() does.  Accepts NULL. */
+void poke_look_up_virtual(struct poke *p);
 
 /*
  * A process offers itself over a SOCK_SEQPACKET socket (taken, also on error) that it made.  It is

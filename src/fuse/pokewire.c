@@ -66,8 +66,8 @@ enum err pokewire_decode(struct bytes b, struct pokewire_order *ret)
 	struct pokewire_order o = {.type = 0};
 	struct rd r = rd_of(b);
 	uint8_t kind = rd_u8(&r), type = rd_u8(&r);
-	bool typeless = kind == POKE_MODIFY || kind == POKE_ATTRIB;
-	if (kind < POKE_CREATE || kind > POKE_ATTRIB || type > TYPE_BLOCK ||
+	bool typeless = kind >= POKE_MODIFY;
+	if (kind < POKE_CREATE || kind > POKE_LOOKUP || type > TYPE_BLOCK ||
 	    (type == 0) != typeless)
 		return fail(ERR_MALFORMED);
 	o.kind = (enum poke_kind)kind;

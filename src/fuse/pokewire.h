@@ -27,7 +27,8 @@ enum poke_kind {
 	POKE_RENAME,
 	POKE_EXCHANGE,
 	POKE_MODIFY,
-	POKE_ATTRIB
+	POKE_ATTRIB,
+	POKE_LOOKUP /* changes nothing, and has the type 0 */
 };
 struct pokewire_place { /* borrowed: from who encodes, or from the bytes decoded */
 	const char *path, *name;

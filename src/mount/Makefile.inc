@@ -4,4 +4,5 @@ libfront_a_SOURCES += \
 	src/mount/attach.c src/mount/attach.h \
 	src/mount/letgo.c src/mount/letgo.h \
 	src/mount/refusal.c src/mount/refusal.h \
-	src/mount/remount.c src/mount/remount.h
+	src/mount/remount.c src/mount/remount.h \
+	src/mount/virtual.c src/mount/virtual.h

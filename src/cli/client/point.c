@@ -9,6 +9,7 @@
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
+#include "mount/virtual.h"
 #include "os/mountinfo.h"
 #include <errno.h>
 #include <libgen.h>
@@ -147,6 +148,8 @@ enum exits point_attach_as(struct ctl *c, const struct paths *p, const char *nam
 		remember(p, name, dir);
 	if (!x)
 		save_state(p, name, dir, *state);
+	if (!x)
+		virtual_look_up(dir);
 	if (!x && !is_set(p, name, "inotify", "no"))
 		client_poke(name, dir);
 	if (x && mount_detach(dir, true, text, sizeof(text)))

@@ -65,7 +65,7 @@ static void count_tree(struct meter *m, const struct recall_choice *choice, uint
 	struct totals_walk t = {m, choice->folder->host, moment};
 	struct treewalk walk;
 
-	if (treewalk_init(&walk, sizeof(struct past_dir), RECALL_DEPTH_MAX))
+	if (treewalk_init(&walk, sizeof(struct past_dir), HOSTHISTORY_DEPTH_MAX))
 		return;
 	(void)treewalk_enter(&walk, &choice->entry.dir);
 	(void)!treewalk_run(&walk, &(struct treewalk_visitor){.arg = &t, .next = count_next});

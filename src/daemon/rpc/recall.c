@@ -2,9 +2,10 @@
 /*
  * recall.c - which version a path and a moment mean, and JSON about what was
  *
- * A path is followed as it is today as far as it goes, and through what was removed from the same
- * names before; where a part of it is gone, what stood there at the moment asked for, or last, is
- * followed instead.  If that leads to nothing, the path is followed as it was at the moment.
+ * With a time, a path is followed as it was then, as in the past tree.  Otherwise, or if that leads
+ * to nothing, it is followed as it is today as far as it goes, and through what was removed from
+ * the same names before; where a part of it is gone, what stood there at the moment asked for, or
+ * last, is followed instead.
  *
  * If a version that is needed was thinned, the whole restore goes back to the previous full hour or
  * UTC midnight.  All versions of those instants are kept, so the result is a state that existed.
@@ -16,7 +17,6 @@
 #include "codec/manifest.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
-#include "replica/tree/thin.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -61,6 +61,11 @@ static enum err find_parent(struct view *v, const char *rest, struct way way, st
 	return ERR_OK;
 }
 
+enum err recall_parent(struct view *v, const char *rest, struct past_dir *dir, struct bytes *name)
+{
+	return find_parent(v, rest, (struct way){.at = 0}, dir, name);
+}
+
 /* ---- choosing ---- */
 
 /* Of the versions at a name: at 0: the one before what is shown, or the last; else that of then. */
@@ -95,6 +100,9 @@ static enum err choose_version(struct view *v, struct bytes name, uint64_t at,
 {
 	if (at && past_is_thinned(v, c->entry.inode, at))
 		return past_version(v, c->entry.inode, at, &c->version);
+	/* A restore of the directory and the past tree use this version too. */
+	if (past_is_time(at) && !past_version(v, c->entry.inode, at, &c->version))
+		return ERR_OK;
 	struct past_versions l = {0};
 	enum err e = past_versions(v, &c->parent, name, &l);
 	const struct past_version *p = e ? NULL : pick(&l, at);
@@ -149,7 +157,8 @@ static bool went_along(struct view *v, const struct recall_choice *c)
 /* Under the lock.  ERR_AGAIN: what is there now is no version yet. */
 static enum err choose(struct node *n, uint64_t at, struct recall_choice *c)
 {
-	enum err e = choose_way(n, (struct way){.at = at}, c);
+	const bool is_time = past_is_time(at);
+	enum err e = choose_way(n, (struct way){.at = at, .then = is_time}, c);
 
 	if (!at && went_along(node_view(n), c)) { /* nothing is at the path: as it is by now */
 		past_version_fini(&c->version);
@@ -157,7 +166,7 @@ static enum err choose(struct node *n, uint64_t at, struct recall_choice *c)
 		e = choose_way(n, (struct way){.at = at}, c);
 	}
 	if (at && (e == ERR_NOENT || e == ERR_NOTDIR))
-		e = choose_way(n, (struct way){.at = at, .then = true}, c);
+		e = choose_way(n, (struct way){.at = at, .then = !is_time}, c);
 	return e;
 }
 
@@ -188,49 +197,6 @@ static enum err choose_settled(struct host *h, uint64_t at, struct recall_choice
 
 /* ---- thinned history ---- */
 
-struct gap_search {
-	struct host *host;
-	uint64_t at;
-};
-
-/* Look at the next entry of a directory.  Returns ERR_NODATA if its version was thinned. */
-static enum err gap_next(void *arg, struct treewalk *walk, void *dir)
-{
-	const struct gap_search *s = arg;
-	struct past_entry x;
-
-	host_yield(s->host);
-	struct view *v = node_view(host_node(s->host));
-	const enum err e = past_next(v, dir, treewalk_position(walk), s->at, &x, NULL);
-
-	if (e)
-		return e;
-	treewalk_advance(walk, (struct bytes){x.name, x.name_len});
-	if (x.type == TYPE_DIR)
-		(void)treewalk_enter(walk, &x.dir);
-	return x.type == TYPE_FILE && past_is_thinned(v, x.inode, s->at) ? ERR_NODATA : ERR_OK;
-}
-
-/* Return ERR_NODATA if a version that a choice needs was thinned. */
-static enum err find_gap(const struct recall_choice *c)
-{
-	struct gap_search s = {c->folder->host, c->at};
-	struct treewalk walk;
-
-	if (c->entry.type != TYPE_DIR)
-		return ERR_OK;
-	enum err e = treewalk_init(&walk, sizeof(struct past_dir), RECALL_DEPTH_MAX);
-	if (e)
-		return e;
-	(void)treewalk_enter(&walk, &c->entry.dir);
-	host_lock(s.host);
-	if (thin_may_affect(node_view(host_node(s.host)), hlc_ms(c->at)))
-		e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &s, .next = gap_next});
-	host_unlock(s.host);
-	treewalk_free(&walk);
-	return e;
-}
-
 static bool is_thinned_file(const struct recall_choice *c)
 {
 	host_lock(c->folder->host);
@@ -244,18 +210,19 @@ static bool is_thinned_file(const struct recall_choice *c)
 /* Choose at the given time, or else at the last instant before it whose versions are all kept. */
 static enum err choose_complete(uint64_t at, struct recall_choice *c)
 {
-	static const int64_t periods_ms[] = {1, THIN_HOUR_MS, THIN_DAY_MS};
+	uint64_t instant;
 
-	for (size_t k = 0; k < ARRAY_LEN(periods_ms); k++) {
-		const uint64_t instant = hlc_last_of_ms(thin_round_down(hlc_ms(at), periods_ms[k]));
-
+	for (unsigned failures = 0; hosthistory_fallback(at, failures, &instant); failures++) {
 		past_version_fini(&c->version);
 		c->entry.type = 0;
 		c->thinned = instant != at;
 		enum err e = choose_settled(c->folder->host, instant, c);
 		if (e && !is_thinned_file(c))
 			return e;
-		e = e ? ERR_NODATA : find_gap(c);
+		if (e)
+			continue;
+		if (c->entry.type == TYPE_DIR)
+			e = hosthistory_find_gap(c->folder->host, &c->entry.dir, c->at);
 		if (e != ERR_NODATA)
 			return e;
 	}
@@ -330,7 +297,7 @@ static enum err before_removal(struct folder *f, struct recall_choice *c)
 {
 	struct run r = {.top = &c->entry, .host = f->host};
 	struct treewalk walk;
-	enum err e = treewalk_init(&walk, sizeof(struct past_dir), RECALL_DEPTH_MAX);
+	enum err e = treewalk_init(&walk, sizeof(struct past_dir), HOSTHISTORY_DEPTH_MAX);
 
 	if (e)
 		return e;
@@ -570,7 +537,7 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	struct past_entry x = {.type = TYPE_DIR}, in;
 	struct past_dir parent;
 	struct bytes name;
-	enum err e = find_parent(node_view(n), rest, (struct way){.at = 0}, &parent, &name);
+	enum err e = recall_parent(node_view(n), rest, &parent, &name);
 
 	past_root(dir);
 	if (!e && name.len)
@@ -702,8 +669,7 @@ enum exits recall_entry(struct daemon *d, const struct recall_page *p, json_t **
 		e = add_children(v, &c, p, o);
 	host_unlock(h);
 	if (!e) {
-		bool last = dot_compare(a.version, c.version.dot) == 0;
-		int64_t ns = last ? a.mtime_ns : c.version.mtime_ns;
+		const int64_t ns = past_file_mtime(&a, &c.version);
 
 		if (c.entry.type != TYPE_DIR)
 			(void)json_object_set_new(o, "mtime_ns", json_integer(ns));

@@ -9,11 +9,10 @@
 #define RECALL_H
 
 #include "daemon/folders.h"
-#include "replica/tree/past.h"
+#include "folder/hosthistory.h"
 #include <jansson.h>
 
 #define RECALL_PAGE 256 /* names looked at under one lock */
-#define RECALL_DEPTH_MAX 2048 /* levels of a walk through the history */
 #define RECALL_LISTED_MAX 10000 /* names told of a directory */
 /* The wait for a file that is being written to become a version. */
 #define RECALL_WRITTEN_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
@@ -30,6 +29,10 @@ struct recall_choice { /* what a path and a moment mean; recall_choice_fini() */
 };
 /* One part of a path: to the next slash. */
 struct bytes recall_part(const char **rest);
+/* Find the directory that has or had the last part of rest, and that part, which is empty for the
+ * root.  The caller holds the lock. */
+enum err recall_parent(struct view *v, const char *rest, struct past_dir *dir,
+		       struct bytes *name) MUST_USE;
 /* Without a moment: of a file the version before the one that is shown, or the last one of what
  * was removed; of a directory that was removed, what went with it. */
 enum exits recall_choose(struct daemon *d, const char *path, uint64_t at, struct recall_choice *ret,

@@ -96,8 +96,7 @@ static enum err describe(struct view *v, const struct past_entry *x, uint64_t at
 	else
 		manifest_inline(&t->content, (struct bytes){NULL, 0}); /* nothing was sealed */
 	t->what.content = wr_view(&t->content);
-	t->what.mtime_ns =
-		dot_compare(a.version, version->dot) == 0 ? a.mtime_ns : version->mtime_ns;
+	t->what.mtime_ns = past_file_mtime(&a, version);
 	if (version->content && !is_current(v, version)) {
 		t->file = version->inode;
 		t->version = version->dot;
@@ -337,7 +336,7 @@ static enum err restore_tree(struct job *j, const struct past_entry *x, struct i
 {
 	const struct level root = {.was = x->dir, .from = x->inode, .dir = to, .made = made};
 	struct treewalk walk;
-	enum err e = treewalk_init(&walk, sizeof(root), RECALL_DEPTH_MAX);
+	enum err e = treewalk_init(&walk, sizeof(root), HOSTHISTORY_DEPTH_MAX);
 
 	if (e)
 		return e;

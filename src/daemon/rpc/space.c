@@ -15,6 +15,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/health.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "folder/hostjournal.h"
 #include "os/clock.h"
 #include "replica/node_collect.h"
@@ -385,6 +386,13 @@ static uint64_t free_data_log(struct host *h, const struct space_request *reques
 	return space.data_bytes - MIN(space.data_bytes, unsealed);
 }
 
+/* Call this before and after a round, which reads the clock when it begins. */
+static void note_erased(struct host *h, const struct space_request *request)
+{
+	if (!request->dry_run && request->older_than_ms >= 0)
+		hosthistory_note_erased(h, host_wall_ms(h) - request->older_than_ms);
+}
+
 static enum err start(struct run *run, const struct space_request *request)
 {
 	struct host *h = run->folder->host;
@@ -401,6 +409,7 @@ static enum err start(struct run *run, const struct space_request *request)
 					  json_integer(reclaim_usage(host_reclaimer(h)).returned));
 	if (!run->has_waited)
 		put(run->answer, "data_log_freed", free_data_log(h, request));
+	note_erased(h, request);
 	const enum err e = host_step(h, &ev);
 
 	if (!e) {
@@ -439,6 +448,7 @@ static enum err finish_round(struct run *run, const struct space_request *reques
 	run->folder->collector_claimed_usec = clock_usec() + CLAIM_USEC;
 	if (!wait_for(run, CALL_MS, is_collected))
 		return ERR_OK;
+	note_erased(run->folder->host, request);
 	const enum err e = put_round(run);
 
 	run->folder->collector_claimed_usec = 0;

@@ -19,6 +19,7 @@
  */
 #include "fuse/cache/lists.h"
 #include "base/hash.h"
+#include "base/room.h"
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -62,6 +63,24 @@ void lists_unref(struct list *l)
 	free(l->items);
 	wr_fini(&l->text);
 	free(l);
+}
+
+enum err lists_add(struct list *l, struct inode_id inode, unsigned type, struct bytes name)
+{
+	struct list_item *more = room_for_one(l->items, l->count, &l->room, sizeof(*more));
+	if (!more)
+		return fail(ERR_NOMEM);
+	l->items = more;
+	l->items[l->count] = (struct list_item){.inode = inode,
+						.name = (uint32_t)l->text.len,
+						.len = (uint8_t)name.len,
+						.type = (uint8_t)type};
+	wr_bytes(&l->text, name);
+	wr_u8(&l->text, 0);
+	if (l->text.bad)
+		return fail(ERR_NOMEM);
+	l->count++;
+	return ERR_OK;
 }
 
 /* ---- cookies ---- */

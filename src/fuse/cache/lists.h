@@ -24,6 +24,9 @@ struct list { /* changed by nobody once it is taken */
 struct list *lists_list(void); /* an empty one, with one reference; NULL: no memory */
 struct list *lists_ref(struct list *l);
 void lists_unref(struct list *l); /* accepts NULL */
+/* Append an item.  type is an enum inode_type.  Fails with ERR_NOMEM. */
+enum err lists_add(struct list *l, struct inode_id inode, unsigned type,
+		   struct bytes name) MUST_USE;
 /* Once all items are there: they get their cookies, and stand in that order.  Of two that would
  * have the same (links of one file: 1 in 2^28) the later gets the next. */
 void lists_order(struct list *l);

@@ -192,6 +192,8 @@ bool nodes_retire(struct nodes *t, struct inode_id inode);
  * knows them at all.  Return whether anything was queued.  vacant: nothing was there before. */
 bool nodes_attr_due(struct nodes *t, struct inode_id inode);
 bool nodes_name_due(struct nodes *t, struct inode_id dir, struct bytes name, bool vacant);
+/* Queue a name that the kernel may have although the table does not, such as a virtual one. */
+void nodes_unlisted_name_due(struct nodes *t, const struct nodes_place *at);
 /* Names are normally taken first.  Put the attributes that are due now ahead of them. */
 void nodes_attrs_first(struct nodes *t);
 bool nodes_absent_due(struct nodes *t); /* all that it was told are not there */

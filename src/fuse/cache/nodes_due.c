@@ -65,6 +65,16 @@ bool nodes_name_due(struct nodes *t, struct inode_id dir, struct bytes name, boo
 	return any;
 }
 
+void nodes_unlisted_name_due(struct nodes *t, const struct nodes_place *at)
+{
+	pthread_mutex_lock(&t->lock);
+	struct knode *parent = nodes_find_nodeid(t, at->parent);
+
+	if (parent && !nodes_name_find(t, at->parent, at->name))
+		nodes_name_doubt(t, parent, at->name);
+	pthread_mutex_unlock(&t->lock);
+}
+
 /* Under the lock. */
 static bool sweep(struct nodes *t)
 {

@@ -11,7 +11,7 @@
 
 #define NS_PER_MS 1000000
 
-static int64_t ns_of(int64_t ms)
+int64_t facts_ns(int64_t ms)
 {
 	const int64_t most = INT64_MAX / NS_PER_MS - 1;
 
@@ -63,9 +63,9 @@ static void stat_dir(struct view *v, struct view_attr *a, struct inode_row *i)
 	bool one = dirs_parts(v, i->id, &parts) && parts.count == 1;
 	a->nlink = one ? 2 + d.subdirs : 1;
 	if (d.touched_t > i->times_at.t)
-		a->mtime_ns = ns_of(d.mtime_ms) + d.late % NS_PER_MS;
+		a->mtime_ns = facts_ns(d.mtime_ms) + d.late % NS_PER_MS;
 	times_touch(i, d.touched_t, d.mtime_ms);
-	a->ctime_ns = ns_of(i->wall_ms) + d.late % NS_PER_MS;
+	a->ctime_ns = facts_ns(i->wall_ms) + d.late % NS_PER_MS;
 }
 
 /* Return true if a live name is hidden behind another name of its file, or behind an equal file. */
@@ -106,7 +106,7 @@ static void stat_names(struct view *v, struct view_attr *a, struct inode_row *i)
 		for (uint32_t k = 0; k < l.count; k++)
 			times_touch(i, l.heads[k].o.t, l.heads[k].wall_ms);
 	}
-	a->ctime_ns = ns_of(i->wall_ms);
+	a->ctime_ns = facts_ns(i->wall_ms);
 	if (a->nlink < 2)
 		return;
 	/* A file whose names are all hidden may still be open, and it has not been removed. */
@@ -139,8 +139,8 @@ enum err facts_stat(struct view *v, struct inode_id id, struct view_attr *ret)
 	a.has_owner = stamp_compare(i->owner_at, never) != 0;
 	a.uid = i->uid;
 	a.gid = i->gid;
-	a.ctime_ns = ns_of(i->wall_ms);
-	a.mtime_ns = a.made_ns = ns_of(i->made_ms);
+	a.ctime_ns = facts_ns(i->wall_ms);
+	a.mtime_ns = a.made_ns = facts_ns(i->made_ms);
 	struct stamp at = {0, 0};
 	if (head < i->heads_count) {
 		const struct head *h = &i->heads[head];

@@ -18,6 +18,8 @@ enum err facts_version(struct view *v, struct inode_id id, struct dot dot,
 		       struct version *ret) MUST_USE;
 /* A head as records tell of it; borrows from h, and the vector until the next call. */
 enum err facts_told(struct view *v, const struct head *h, struct version *ret) MUST_USE;
+/* Convert a wall time to nanoseconds, limited to what fits. */
+int64_t facts_ns(int64_t ms);
 /* Permission bits: what was set, or what a type has otherwise. */
 uint32_t facts_mode(const struct inode_row *i);
 /* The inode whose registers hold id (itself, unless a copy), with the head it shows. */

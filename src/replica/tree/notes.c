@@ -9,6 +9,7 @@
  *      TABLE_NOTE, 'r', inode -> the file's size then u64; for each range from u64, to u64
  *      TABLE_NOTE, 'u', inode -> last opened i64
  *      TABLE_NOTE, 's', the root -> last scrubbed i64, name up to which the next scrub has come
+ *      TABLE_NOTE, 'h', the root -> start of the history i64, retention time i64
  */
 #include "replica/tree/notes.h"
 #include "base/rd.h"
@@ -16,7 +17,7 @@
 #include "replica/db/schema.h"
 
 #define NOTE_KEY 18
-enum { TIMES = 'a', ROOM = 'r', USED = 'u', SCRUB = 's' };
+enum { TIMES = 'a', ROOM = 'r', USED = 'u', SCRUB = 's', HISTORY = 'h' };
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): it is written through w */
 static struct bytes key_of(uint8_t key[NOTE_KEY], uint8_t kind, struct inode_id i)
@@ -119,6 +120,30 @@ enum err notes_set_scrub(struct kv *kv, const struct notes_scrub *s)
 	wr_u64(&w, (uint64_t)s->ended_ms);
 	wr_raw(&w, s->after.b, HASH_LEN);
 	return kv_put(kv, key_of(key, SCRUB, INODE_ROOT), wr_view(&w));
+}
+
+enum err notes_history(struct kv *kv, struct notes_history *ret)
+{
+	uint8_t key[NOTE_KEY];
+	struct bytes value;
+
+	enum err e = kv_get(kv, key_of(key, HISTORY, INODE_ROOT), &value);
+	if (e)
+		return e;
+	struct rd r = rd_of(value);
+	ret->start_ms = (int64_t)rd_u64(&r);
+	ret->keep_ms = (int64_t)rd_u64(&r);
+	return ERR_OK;
+}
+
+enum err notes_set_history(struct kv *kv, const struct notes_history *h)
+{
+	uint8_t key[NOTE_KEY], value[16];
+	struct wr w = {.at = value, .room = sizeof(value)};
+
+	wr_u64(&w, (uint64_t)h->start_ms);
+	wr_u64(&w, (uint64_t)h->keep_ms);
+	return kv_put(kv, key_of(key, HISTORY, INODE_ROOT), wr_view(&w));
 }
 
 /* ---- room ---- */

@@ -42,6 +42,13 @@ struct notes_scrub { /* of the folder */
 enum err notes_scrub(struct kv *kv, struct notes_scrub *ret) MUST_USE; /* ERR_NOENT */
 enum err notes_set_scrub(struct kv *kv, const struct notes_scrub *s) MUST_USE;
 
+struct notes_history { /* of the folder: see folder/hosthistory.h */
+	int64_t start_ms; /* the history before this time may be incomplete */
+	int64_t keep_ms; /* the retention time since the note was written; 0: unlimited */
+};
+enum err notes_history(struct kv *kv, struct notes_history *ret) MUST_USE; /* ERR_NOENT */
+enum err notes_set_history(struct kv *kv, const struct notes_history *h) MUST_USE;
+
 struct notes_file { /* as it is now, in bytes */
 	struct inode_id inode;
 	uint64_t size, allocated;

@@ -324,31 +324,61 @@ static void note_changes(struct view *v, const struct past_dir *dir, struct byte
 	}
 }
 
+enum err past_step(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t t,
+		   struct past_entry *ret, uint64_t *changed)
+{
+	uint8_t buffer[NAME_BYTES_MAX];
+	struct bytes name = {buffer, 0};
+
+	begin(v);
+	if (!next_name(v, dir, after, buffer, &name.len))
+		return absent(v);
+	if (changed)
+		note_changes(v, dir, name, t, changed);
+	const enum err e = lookup(v, dir, name, t, ret);
+
+	if (e != ERR_NOENT)
+		return e;
+	*ret = (struct past_entry){.name_len = (uint16_t)name.len};
+	memcpy(ret->name, name.at, name.len);
+	return ERR_OK;
+}
+
 enum err past_next(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t t,
 		   struct past_entry *ret, uint64_t *changed)
 {
-	uint8_t name[2][NAME_BYTES_MAX];
-	struct bytes at = after;
-	size_t len;
+	struct past_entry entry;
+	enum err e = past_step(v, dir, after, t, &entry, changed);
+
+	while (!e && !entry.type)
+		e = past_step(v, dir, past_name(&entry), t, &entry, changed);
+	if (!e)
+		*ret = entry;
+	return e;
+}
+
+bool past_dir_is_unchanged(struct view *v, struct inode_id id, uint64_t t, int64_t *ret_mtime_ns)
+{
+	auto_parts parts = {0};
+	auto_dir d = {0};
+	struct view_attr a;
 
 	begin(v);
-	for (unsigned n = 0; next_name(v, dir, at, name[n % 2], &len); n++) {
-		at = (struct bytes){name[n % 2], len};
-		if (changed)
-			note_changes(v, dir, at, t, changed);
-		enum err e = lookup(v, dir, at, t, ret);
-
-		if (e != ERR_NOENT)
-			return e;
-	}
-	return absent(v);
+	if (!past_is_time(t) || !dirs_parts(v, id, &parts) || parts.count != 1 ||
+	    !cells_dir(v, id, &d) || hlc_ms(d.touched_t) > hlc_ms(t) || facts_stat(v, id, &a) ||
+	    a.ctime_ns / 1000000 > hlc_ms(t))
+		return false;
+	*ret_mtime_ns = a.mtime_ns;
+	return true;
 }
 
 int64_t past_dir_mtime(struct view *v, struct inode_id id, uint64_t t, uint64_t changed)
 {
 	auto_inode i = {0};
+	int64_t mtime_ns;
 
-	begin(v);
+	if (past_dir_is_unchanged(v, id, t, &mtime_ns))
+		return mtime_ns;
 	if (!cells_inode(v, id, &i) && !history_inode(v, id, &i))
 		return 0;
 	/* The time of an attribute record is known only while it is the inode's last change. */
@@ -431,7 +461,8 @@ enum err past_stat(struct view *v, struct inode_id id, struct view_attr *ret)
 				  .uid = i->uid,
 				  .gid = i->gid,
 				  .rdev = i->rdev,
-				  .mtime_ns = i->mtime_ns,
+				  .mtime_ns = i->times_at.t ? i->mtime_ns : facts_ns(i->made_ms),
+				  .made_ns = facts_ns(i->made_ms),
 				  .target = i->target};
 	if (history_versions_next(v, &w, &last) && last.end == HISTORY_GONE) {
 		ret->version = last.h.o.dot;
@@ -518,6 +549,13 @@ static enum err give(struct view *v, const struct history_version *h, struct pas
 				     .content = content,
 				     .content_len = h->h.content.len};
 	return ERR_OK;
+}
+
+int64_t past_file_mtime(const struct view_attr *file, const struct past_version *version)
+{
+	if (dot_compare(file->version, version->dot) == 0)
+		return file->mtime_ns;
+	return version->content ? version->mtime_ns : file->made_ns;
 }
 
 void past_version_fini(struct past_version *v)

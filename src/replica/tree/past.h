@@ -44,6 +44,10 @@ struct past_entry {
 	uint16_t name_len;
 	uint8_t name[NAME_BYTES_MAX];
 };
+static inline struct bytes past_name(const struct past_entry *e)
+{
+	return (struct bytes){e->name, e->name_len};
+}
 void past_root(struct past_dir *ret);
 /* ERR_NOENT: nothing stood there that is remembered. */
 enum err past_lookup(struct view *v, const struct past_dir *dir, struct bytes name, uint64_t t,
@@ -58,6 +62,12 @@ enum err past_enter(struct view *v, const struct past_dir *dir, struct bytes nam
  * names looked at or went from it: over all of them, when dir was changed. */
 enum err past_next(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t t,
 		   struct past_entry *ret, uint64_t *changed) MUST_USE;
+/* Like past_next(), but look at only one name, so that the caller can release the lock in between.
+ * If nothing had that name at t, *ret has the name and the type 0.  after may point into *ret. */
+enum err past_step(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t t,
+		   struct past_entry *ret, uint64_t *changed) MUST_USE;
+/* Return true, and the directory's present time of change, if it has not changed since t. */
+bool past_dir_is_unchanged(struct view *v, struct inode_id id, uint64_t t, int64_t *ret_mtime_ns);
 /* The time of change that a directory had at t, changed being what past_next() found. */
 int64_t past_dir_mtime(struct view *v, struct inode_id id, uint64_t t, uint64_t changed);
 /* What ended at a name last before that moment. */
@@ -100,6 +110,8 @@ static inline struct bytes past_bytes(const struct past_version *v)
 {
 	return (struct bytes){v->content, v->content_len};
 }
+/* Return the modification time of a file with these attributes at a version, which may be none. */
+int64_t past_file_mtime(const struct view_attr *file, const struct past_version *version);
 void past_version_fini(struct past_version *v);
 struct past_versions { /* shown_t falling; past_versions_fini() */
 	uint32_t count, room;

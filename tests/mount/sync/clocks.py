@@ -6,6 +6,7 @@ import shutil
 import time
 
 from devices import PEERFS, eventually, helper, pair, read, same, write
+from moments import past
 from released import Released
 
 SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
@@ -181,6 +182,9 @@ def a_thinned_history_restores_to_a_full_hour(make):
     answer = a.json("restore", a.path("d"), "--at", at(85), "--to", outside)
     assert answer["thinned"] and answer["at_ms"] == (day + HOUR) * 1000
     assert state(outside, "d") == saved(50, 50, 50)
+    assert state(past(a, at(85), "d")) == saved(50, 50, 50)
+    assert os.getxattr(past(a, at(85)), "user.peerfs.time") == b"@%d.000" % (day + HOUR)
+    assert state(past(a, at(105), "d")) == saved(100, 100, 70)
     answer = a.json("restore", a.path("d", "renamed"), "--at", at(85))
     assert answer["thinned"] and answer["at_ms"] == (day + HOUR) * 1000
     assert state(a.path("d")) == saved(100, 50, 70)

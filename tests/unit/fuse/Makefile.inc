@@ -4,6 +4,7 @@ UNIT_TESTS += \
 	tests/unit/fuse/test_lists \
 	tests/unit/fuse/test_nodes \
 	tests/unit/fuse/test_notify \
+	tests/unit/fuse/test_past \
 	tests/unit/fuse/test_pokes \
 	tests/unit/fuse/test_policy
 
@@ -11,5 +12,6 @@ tests_unit_fuse_test_context_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_lists_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_nodes_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_notify_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
+tests_unit_fuse_test_past_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_pokes_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)
 tests_unit_fuse_test_policy_LDADD = $(FRONT_LIBS) $(CMOCKA_LIBS)

@@ -516,6 +516,7 @@ static void listen(struct tree *t, const struct pokes_order *o)
 		break;
 	case POKE_MODIFY:
 	case POKE_ATTRIB:
+	case POKE_LOOKUP:
 		break;
 	}
 }
@@ -673,13 +674,14 @@ static void test_wire_refuses(void **state)
 	for (unsigned kind = 0; kind < 256; kind++) {
 		for (unsigned type = 0; type < 256; type++) {
 			struct pokewire_order one = samples[0];
-			bool typeless = kind == POKE_MODIFY || kind == POKE_ATTRIB;
+			bool typeless =
+				kind == POKE_MODIFY || kind == POKE_ATTRIB || kind == POKE_LOOKUP;
 			bool two = kind == POKE_RENAME || kind == POKE_EXCHANGE;
 			wr_reset(&w);
 			pokewire_encode(&w, &one);
 			w.at[0] = (uint8_t)kind;
 			w.at[1] = (uint8_t)type;
-			bool good = kind >= POKE_CREATE && kind <= POKE_ATTRIB && !two &&
+			bool good = kind >= POKE_CREATE && kind <= POKE_LOOKUP && !two &&
 				    (typeless ? type == 0 : type >= 1 && type <= TYPE_BLOCK);
 			assert_int_equal(pokewire_decode(wr_view(&w), &o),
 					 good ? ERR_OK : ERR_MALFORMED);

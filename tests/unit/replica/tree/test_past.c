@@ -772,6 +772,29 @@ static void test_settle_keeps_one(void **state)
 	}
 }
 
+/* An entry without versions keeps the time of its creation after its registers are collected. */
+static void test_past_time_of_forgotten_fifo(void **state)
+{
+	(void)state;
+	struct fix *f = fix_new();
+	const struct inode_id i = fix_make(f, TYPE_FIFO, INODE_ROOT, "f", NULL);
+	struct rkey k = rows_key(TABLE_INODE);
+	struct view_attr a;
+	auto_inode row = {0};
+
+	assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT, bytes_text("f")), ERR_OK);
+	assert_true(cells_inode(f->v, i, &row));
+	history_forget(f->v, &row);
+	rows_key_inode(&k, i);
+	rows_del(f->v, &k);
+	rows_flush(f->v);
+	assert_int_equal(past_stat(f->v, i, &a), ERR_OK);
+	assert_int_equal(a.mtime_ns, 1000000000);
+	cells_put_inode(f->v, &row); /* for the checks of fix_free() */
+	rows_flush(f->v);
+	fix_free(f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -782,6 +805,7 @@ int main(void)
 		cmocka_unit_test(test_past_version_at),
 		cmocka_unit_test(test_restore_over),
 		cmocka_unit_test(test_past_of_forgotten),
+		cmocka_unit_test(test_past_time_of_forgotten_fifo),
 		cmocka_unit_test(test_base_of_edits),
 		cmocka_unit_test(test_base_none),
 		cmocka_unit_test(test_base_of_safe_saves),

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hosthistory.c - the instants for which a folder's history is complete: see hosthistory.h
+ *
+ * The start of the history is a note in the index.  If the index is deleted, the note is lost, but
+ * the journal then brings back the rows of all names and versions.
+ */
+#include "folder/hosthistory.h"
+#include "base/treewalk.h"
+#include "codec/hlc.h"
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "replica/node_clock.h"
+#include "replica/tree/notes.h"
+#include "replica/tree/thin.h"
+
+/* ---- expiry ---- */
+
+/* Read the note, and move its start to the present retention limit.  The caller holds the lock. */
+static struct notes_history read_note(struct host *h)
+{
+	const int64_t now_ms = clock_wall_ms() + (h->dead ? 0 : node_clock_correction_ms(h->node));
+	struct notes_history note = {.keep_ms = h->care.policy.keep_ms};
+
+	(void)!notes_history(index_kv(h->index), &note);
+	if (note.start_ms > now_ms + HISTORY_AHEAD_MS) /* the clock was wrong */
+		note.start_ms = 0;
+	if (note.keep_ms)
+		note.start_ms = MAX(note.start_ms, now_ms - note.keep_ms);
+	return note;
+}
+
+int64_t hosthistory_start_ms(struct host *h)
+{
+	host_lock(h);
+	const int64_t start_ms = read_note(h).start_ms;
+
+	host_unlock(h);
+	return start_ms;
+}
+
+void hosthistory_note_erased(struct host *h, int64_t before_ms)
+{
+	host_lock(h);
+	struct notes_history note = read_note(h);
+
+	note.start_ms = MAX(note.start_ms, before_ms);
+	(void)!notes_set_history(index_kv(h->index),
+				 &note); /* the index reports its own failures */
+	host_unlock(h);
+}
+
+void hosthistory_note_retention(struct host *h, int64_t keep_ms)
+{
+	struct notes_history note = {0};
+
+	host_lock(h);
+	(void)!notes_history(index_kv(h->index), &note);
+	if (note.keep_ms != keep_ms) {
+		note = read_note(h);
+		note.keep_ms = keep_ms;
+		(void)!notes_set_history(index_kv(h->index), &note);
+	}
+	host_unlock(h);
+}
+
+/* ---- thinning ---- */
+
+bool hosthistory_fallback(uint64_t asked, unsigned failures, uint64_t *ret)
+{
+	static const int64_t periods_ms[] = {1, THIN_HOUR_MS, THIN_DAY_MS};
+
+	if (failures >= ARRAY_LEN(periods_ms))
+		return false;
+	*ret = hlc_last_of_ms(thin_round_down(hlc_ms(asked), periods_ms[failures]));
+	return true;
+}
+
+struct gap_search {
+	struct host *host;
+	uint64_t moment;
+};
+
+/* Look at the next name of a directory.  Returns ERR_NODATA if its version was thinned. */
+static enum err gap_next(void *arg, struct treewalk *walk, void *dir)
+{
+	const struct gap_search *s = arg;
+	struct past_entry entry;
+
+	host_yield(s->host);
+	struct view *v = node_view(host_node(s->host));
+	const enum err e = past_step(v, dir, treewalk_position(walk), s->moment, &entry, NULL);
+
+	if (e)
+		return e;
+	treewalk_advance(walk, past_name(&entry));
+	if (entry.type == TYPE_DIR)
+		(void)treewalk_enter(walk, &entry.dir);
+	return entry.type == TYPE_FILE && past_is_thinned(v, entry.inode, s->moment) ? ERR_NODATA
+										     : ERR_OK;
+}
+
+enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64_t moment)
+{
+	struct gap_search s = {h, moment};
+	struct treewalk walk;
+
+	host_lock(h);
+	const bool may_have_gaps = thin_may_affect(node_view(host_node(h)), hlc_ms(moment));
+
+	host_unlock(h);
+	if (!may_have_gaps)
+		return ERR_OK;
+	enum err e = treewalk_init(&walk, sizeof(*dir), HOSTHISTORY_DEPTH_MAX);
+
+	if (e)
+		return e;
+	(void)treewalk_enter(&walk, dir);
+	host_lock(h);
+	e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &s, .next = gap_next});
+	host_unlock(h);
+	treewalk_free(&walk);
+	return e;
+}

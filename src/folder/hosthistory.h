@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * hosthistory.h - the instants for which a folder's history is complete
+ *
+ * History is lost in two ways.  Expiry removes everything that ended before some time, and leaves
+ * no trace, so this module keeps track of that time.  Thinning removes single versions, and leaves
+ * a gap that a search can find.
+ *
+ * Moments are those of replica/tree/past.h.  Call all functions without the folder lock.
+ */
+#ifndef HOSTHISTORY_H
+#define HOSTHISTORY_H
+
+#include "folder/host.h"
+#include "replica/tree/past.h"
+
+#define HOSTHISTORY_DEPTH_MAX 2048 /* levels of a walk through the history */
+
+/* Return the earliest time, in ms since 1970, from which nothing has expired. */
+int64_t hosthistory_start_ms(struct host *h);
+
+/* Record that the history before a time is being erased ahead of its expiry. */
+void hosthistory_note_erased(struct host *h, int64_t before_ms);
+
+/* Record the retention time.  A longer one does not bring back what a shorter one has removed. */
+void hosthistory_note_retention(struct host *h, int64_t keep_ms);
+
+/* Get the moment to try after this many moments had gaps: the time asked for, then the full hour
+ * before it, then the UTC midnight before it.  Returns false if none is left. */
+bool hosthistory_fallback(uint64_t asked, unsigned failures, uint64_t *ret);
+
+/* Return ERR_NODATA if a version that was current below a directory at a moment has been thinned.
+ * This walks the whole tree below it, unless thinning cannot have affected the moment. */
+enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64_t moment) MUST_USE;
+
+#endif

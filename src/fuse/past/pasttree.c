@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: MIT
+/* pasttree.c - lookups and listings in the history: see pasttree.h */
+#include "fuse/past/pasttree.h"
+#include "codec/hlc.h"
+#include "codec/manifest.h"
+#include "folder/hosthistory.h"
+
+static enum err check_retained(const struct pasttree *t, uint64_t moment)
+{
+	return hlc_ms(moment) < hosthistory_start_ms(t->host) ? fail(ERR_NODATA) : ERR_OK;
+}
+
+/*
+ * Walk the names of a directory, under the lock.  Add its entries to list, and raise *changed as
+ * past_step() does.  Either may be NULL.
+ */
+static enum err walk_dir(struct host *h, const struct pastnode *dir, struct list *list,
+			 uint64_t *changed)
+{
+	struct past_entry entry = {.name_len = 0};
+
+	for (;;) {
+		enum err e = past_step(node_view(host_node(h)), &dir->dir, past_name(&entry),
+				       dir->moment, &entry, changed);
+
+		if (e)
+			return e == ERR_NOENT ? ERR_OK : e;
+		if (list && entry.type)
+			e = lists_add(list, entry.inode, entry.type, past_name(&entry));
+		if (e)
+			return e;
+		host_yield(h);
+	}
+}
+
+/* Find the time of a directory's last change, under the lock.  If it has changed since the moment,
+ * that takes a walk of its names, whose result stays with the node. */
+static enum err find_dir_mtime(const struct pasttree *t, struct pastnode *dir)
+{
+	struct pastnode known;
+	uint64_t changed = 0;
+
+	if (past_dir_is_unchanged(node_view(host_node(t->host)), dir->inode, dir->moment,
+				  &dir->mtime_ns))
+		return ERR_OK;
+	if (pastnodes_get_dir(t->nodes, dir->ino, &known)) {
+		dir->mtime_ns = known.mtime_ns;
+		return ERR_OK;
+	}
+	const enum err e = walk_dir(t->host, dir, NULL, &changed);
+
+	dir->mtime_ns =
+		past_dir_mtime(node_view(host_node(t->host)), dir->inode, dir->moment, changed);
+	return e;
+}
+
+static enum err find_version(struct view *v, const struct view_attr *attr, struct pastnode *file)
+{
+	struct past_version version = {0};
+	struct manifest manifest = {0};
+	const enum err e = past_version(v, file->inode, file->moment, &version);
+
+	if (e && e != ERR_NOENT) /* a file is empty until its first version */
+		return e;
+	file->file = version.inode;
+	file->version = version.dot;
+	file->mtime_ns = past_file_mtime(attr, &version);
+	const bool is_damaged = !e && manifest_decode(past_bytes(&version), &manifest);
+
+	past_version_fini(&version);
+	file->size = manifest.size;
+	file->blocks = (manifest.size - MIN(manifest.holes, manifest.size) + 511) / 512;
+	return is_damaged ? fail(ERR_DAMAGED) : ERR_OK;
+}
+
+/* Fill in the type and attributes of a node, under the lock. */
+static enum err describe(const struct pasttree *t, struct pastnode *node)
+{
+	struct view *v = node_view(host_node(t->host));
+	struct view_attr attr;
+	const enum err e = past_stat(v, node->inode, &attr);
+
+	if (e)
+		return e == ERR_NOENT ? fail(ERR_NODATA) : e;
+	node->type = attr.type;
+	node->mode = attr.mode;
+	node->has_owner = attr.has_owner;
+	node->uid = attr.uid;
+	node->gid = attr.gid;
+	node->rdev = attr.rdev;
+	node->size = attr.target.len;
+	node->mtime_ns = attr.mtime_ns;
+	if (attr.type == TYPE_DIR)
+		return find_dir_mtime(t, node);
+	return attr.type == TYPE_FILE ? find_version(v, &attr, node) : ERR_OK;
+}
+
+/* Set the moment of a root to the latest one, up to the time asked for, that has no gap. */
+static enum err choose_moment(const struct pasttree *t, struct pastnode *root)
+{
+	enum err e = ERR_NODATA;
+
+	for (unsigned failures = 0;
+	     e == ERR_NODATA &&
+	     hosthistory_fallback(hlc_last_of_ms(root->asked_ms), failures, &root->moment);
+	     failures++) {
+		e = check_retained(t, root->moment);
+		if (!e)
+			e = hosthistory_find_gap(t->host, &root->dir, root->moment);
+	}
+	return e;
+}
+
+enum err pasttree_root(const struct pasttree *t, struct bytes name, int64_t time_ms,
+		       struct pastnode *ret)
+{
+	const uint64_t ino = pastnodes_ino(PASTNODES_AT, name, (uint64_t)time_ms);
+
+	if (pastnodes_get_dir(t->nodes, ino, ret))
+		return check_retained(t, ret->moment);
+	*ret = (struct pastnode){
+		.ino = ino, .parent_ino = PASTNODES_AT, .asked_ms = time_ms, .inode = INODE_ROOT};
+	past_root(&ret->dir);
+	enum err e = choose_moment(t, ret);
+
+	if (e)
+		return e;
+	host_lock(t->host);
+	e = describe(t, ret);
+	host_unlock(t->host);
+	return e;
+}
+
+enum err pasttree_lookup(const struct pasttree *t, const struct pastnode *dir, struct bytes name,
+			 struct pastnode *ret)
+{
+	struct past_entry entry;
+
+	host_lock(t->host);
+	enum err e =
+		past_lookup(node_view(host_node(t->host)), &dir->dir, name, dir->moment, &entry);
+
+	if (!e) {
+		*ret = (struct pastnode){.ino = pastnodes_ino(dir->ino, name, 0),
+					 .parent_ino = dir->ino,
+					 .asked_ms = dir->asked_ms,
+					 .moment = dir->moment,
+					 .inode = entry.inode,
+					 .dir = entry.dir};
+		e = describe(t, ret);
+	}
+	host_unlock(t->host);
+	/* Check afterwards, because rows may have expired during the query. */
+	return check_retained(t, dir->moment) ? ERR_NODATA : e;
+}
+
+enum err pasttree_list(const struct pasttree *t, const struct pastnode *dir, struct list **ret)
+{
+	struct list *list = lists_list();
+
+	if (!list)
+		return fail(ERR_NOMEM);
+	host_lock(t->host);
+	enum err e = walk_dir(t->host, dir, list, NULL);
+
+	host_unlock(t->host);
+	if (!e)
+		e = check_retained(t, dir->moment);
+	if (e) {
+		lists_unref(list);
+		return e;
+	}
+	lists_order(list);
+	*ret = list;
+	return ERR_OK;
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MIT */
+/* virtual.h - the virtual directories in the root of a mount */
+#ifndef VIRTUAL_H
+#define VIRTUAL_H
+
+#define VIRTUAL_TOP ".peerfs"
+#define VIRTUAL_AT "at" /* in that directory */
+
+/* Make the kernel cache the name VIRTUAL_TOP in the mount on dir.  Only then can a user create an
+ * entry of that name at the first attempt (fuse/dotpeerfs.c).  The daemon must not call this. */
+void virtual_look_up(const char *dir);
+
+#endif
