@@ -19,6 +19,7 @@ struct outgoing { /* a message that waits to be handed to the link */
 	struct hash name; /* of a block */
 	uint64_t end; /* it leaves when the journal is durable up to there */
 	bool promise; /* and all packs are */
+	bool indexed; /* and the index has committed its rows */
 	bool bulk;
 	uint8_t *message;
 	size_t len;

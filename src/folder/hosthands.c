@@ -42,6 +42,7 @@ static struct outgoing *outgoing_of(struct action *a)
 	if (a->kind == ACT_SEND) {
 		o->peer = a->send.peer;
 		o->promise = a->send.promise;
+		o->indexed = a->send.indexed;
 		o->bulk = a->send.bulk;
 		o->message = a->send.message;
 		o->len = a->send.len;
@@ -257,10 +258,22 @@ static bool has_promise(const struct outgoing *list)
 	return list;
 }
 
+/* Make sure that no start finds rows from before a message that relies on the present ones. */
+static enum err commit_for(struct host *h, const struct outgoing *list)
+{
+	while (list && !list->indexed)
+		list = list->next;
+	const enum err e = list ? index_flush(h->index) : ERR_OK;
+
+	return e == ERR_NOSPC ? index_mark_outdated(h->index) : e;
+}
+
 static enum err sync_for(struct host *h, const struct outgoing *list)
 {
 	enum err e = has_promise(list) ? files_pack_sync(h->files) : ERR_OK;
 
+	if (!e)
+		e = commit_for(h, list);
 	return e ? e : files_sync(h->files);
 }
 

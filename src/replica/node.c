@@ -565,6 +565,8 @@ static enum err finish(struct node *n, const struct event *ev)
 		e = publish(n);
 	node_cache_end_step(n);
 	if (!e)
+		e = node_cache_save(n);
+	if (!e)
 		e = relay_pump(n->relay, &n->step);
 	if (!e)
 		e = fetch_pump(n->fetch, &n->step);

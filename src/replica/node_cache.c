@@ -113,17 +113,37 @@ bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
 
 /* ---- helpers ---- */
 
-void node_cache_hold(struct node *n, const struct device_id *by, const struct event *offer)
+enum err node_cache_hold(struct node *n, const struct device_id *by, const struct event *offer)
 {
 	struct holding_rule rule;
 	struct hash block;
 
 	for (uint32_t k = 0; k < offer->names.count; k++) {
 		memcpy(block.b, offer->names.at + (size_t)k * HASH_LEN, HASH_LEN);
-		helper_cache_hold(&n->cache.helper, &block, log_held(n->log));
+		const enum err e =
+			helper_cache_hold(&n->cache.helper, n->kv, &block, log_held(n->log));
+
+		if (e)
+			return e;
 	}
 	if (keepers_rule(n->keep.keepers, by, &rule))
 		n->cache.helper.grace_usec = n->now + HELPER_CACHE_GRACE_USEC;
+	return ERR_OK;
+}
+
+enum err node_cache_load(struct node *n)
+{
+	return helper_cache_load(&n->cache.helper, n->kv, log_held(n->log),
+				 n->have_keys || keepers_was_helper(n->keep.keepers));
+}
+
+enum err node_cache_save(struct node *n)
+{
+	struct helper_cache *helper = &n->cache.helper;
+
+	if (!helper->is_saved && !mirror_is_helper(&n->mirror))
+		return ERR_OK;
+	return helper_cache_save(helper, n->kv);
 }
 
 enum cache_streaming node_cache_streaming(const struct node *n)
@@ -140,8 +160,8 @@ enum cache_streaming node_cache_streaming(const struct node *n)
 		       : CACHE_STREAMS_DISK;
 }
 
-/* The blocks from before a start may have been acknowledged.  Those of a device that has had keys
- * may be its own.  A former keeper may have the last copies of old versions, which no other
+/* Until node_cache_load(), any block may have been acknowledged.  Those of a device that has had
+ * keys may be its own.  A former keeper may have the last copies of old versions, which no other
  * keeper's promise covers. */
 static void begin_helper_step(struct node *n, const struct event *ev)
 {

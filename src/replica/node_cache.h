@@ -47,7 +47,12 @@ bool node_cache_init(struct node *n);
 void node_cache_configure(struct node *n, const struct cache_policy *policy);
 
 /* On a helper, hold the blocks of an EV_OFFER until enough keepers have them. */
-void node_cache_hold(struct node *n, const struct device_id *by, const struct event *offer);
+enum err node_cache_hold(struct node *n, const struct device_id *by,
+			 const struct event *offer) MUST_USE;
+
+/* Load the held blocks at a start, once the keepers are known; save them at the end of a step. */
+enum err node_cache_load(struct node *n) MUST_USE;
+enum err node_cache_save(struct node *n) MUST_USE;
 
 /* Tell which limit keeps reads from being stored, or on a helper new blocks. */
 enum cache_streaming node_cache_streaming(const struct node *n);

@@ -143,6 +143,8 @@ static enum err on_start(struct node *n, struct event *ev)
 	if (!e)
 		e = node_keep_begin(n);
 	if (!e)
+		e = node_cache_load(n);
+	if (!e)
 		e = node_thin_start(n);
 	write_state_set_moved(&n->write, ev->start.moved);
 	node_dial_all(n);

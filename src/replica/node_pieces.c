@@ -32,7 +32,10 @@ static enum err on_want(struct node *n, struct peer *from, const struct event *e
 static enum err on_offer(struct node *n, struct peer *from, struct event ev)
 {
 	if (ev.names.number > WIRE_OFFER_PAGE && mirror_is_helper(&n->mirror)) {
-		node_cache_hold(n, &from->device, &ev);
+		const enum err e = node_cache_hold(n, &from->device, &ev);
+
+		if (e)
+			return e;
 		ev.names.full = node_cache_streaming(n) != CACHE_STORES;
 	}
 	return mirror_offered(&n->mirror, &n->step, from, &ev);

@@ -194,6 +194,8 @@ static void carry(struct simnode *n, struct action *a)
 			simdisk_sync_packs(&n->disk);
 		if (a->send.durable)
 			simdisk_sync_journal(&n->disk);
+		if (a->send.indexed)
+			simnode_commit(n);
 		simnet_send(n, a->send.peer,
 			    &(struct simmsg){blob_take(a->send.message, a->send.len), a->send.bulk,
 					     false});

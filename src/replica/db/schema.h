@@ -27,8 +27,9 @@
  * 9  The history records the bundle that ended a version, and the versions of held bundles.
  *    The bundles that were held at a change of custody are recorded.
  * 10 An inode holds its discard records.
+ * 11 A helper records the blocks that it has acknowledged.
  */
-#define SCHEMA_VERSION 10
+#define SCHEMA_VERSION 11
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the
@@ -83,6 +84,7 @@
 	X(STATE_PIN,        'p') /* node_keep: pinned files and directories */ \
 	X(STATE_CONFIRMED,  'v') /* custody: ended versions that keepers had confirmed */ \
 	X(STATE_CUSTODY,    'o') /* custody: the bundles held when custody last changed */ \
+	X(STATE_HELD,       'h') /* helper_cache: blocks that this helper has acknowledged */ \
 	X(STATE_DAMAGED,    'd') /* node_keep: blocks that were found damaged */ \
 	X(STATE_INVITATION, 't') /* admit: invitations that this device gave out */ \
 	X(STATE_FORK,       'f') /* log_fork: known forks */ \

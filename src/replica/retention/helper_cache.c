@@ -7,8 +7,12 @@
  * leave". Such a block is *held*.  The member has sent its bundles before, so a keeper that
  * promises those bundles has the block, or has a version that replaced it.
  *
- * Nothing here is stored on disk.  After a start, all blocks are held instead, until the keepers
- * have promised the bundles that were here at the start.
+ * The held blocks are listed in the index, which is committed before an acknowledgement is sent.
+ * The journal does not have them.  After a rebuild of the index, all blocks are held instead, until
+ * the keepers have promised the bundles that were here at that start.
+ *
+ * Rows: STATE_HELD -> nothing: the following rows list every held block, and perhaps others
+ *       STATE_HELD, the first 8 bytes of a block's id -> nothing
  *
  * I1  An acknowledged block is not evicted until enough keepers of the whole folder have promised,
  *     without exclusions, the bundles that the helper had when it acknowledged the block.
@@ -16,6 +20,7 @@
  */
 #include "replica/retention/helper_cache.h"
 #include "base/map.h"
+#include "replica/db/schema.h"
 #include "replica/transfer/mapping.h"
 
 #define NAME_BYTES 8
@@ -23,6 +28,7 @@
 	1024 /* examined in one step; hashes are random, so they are a fair sample                 \
 	      */
 #define SAMPLE_SHARE 8 /* the oldest eighth of a sample may be evicted */
+#define SWEEP_ROWS 256 /* examined in one step */
 
 static struct bytes name_of(const struct hash *block)
 {
@@ -62,12 +68,125 @@ static void reset(struct helper_cache *c, bool holds_all, const struct vector *b
 	map_free(c->names);
 	c->names = NULL;
 	c->holds_all = holds_all;
+	c->is_sweeping = true;
+	c->swept = 0;
 	set_through(c, bundles);
 }
 
 void helper_cache_fini(struct helper_cache *c)
 {
 	reset(c, false, NULL);
+}
+
+/* ---- rows ---- */
+
+static const uint8_t complete_row[] = {TABLE_STATE, STATE_HELD};
+
+static struct step_key row_of(uint64_t name)
+{
+	struct step_key key;
+
+	step_key_init(&key, TABLE_STATE);
+	step_key_u8(&key, STATE_HELD);
+	step_key_u64(&key, name);
+	return key;
+}
+
+/* Find the first listed block from *name on.  Only the start of ret is set.  ERR_NOENT. */
+static enum err next_row(struct kv *kv, uint64_t *name, struct hash *ret)
+{
+	const struct step_key from = row_of(*name);
+	struct bytes key, value;
+	const enum err e =
+		kv_next_in(kv, step_key_view(&from), sizeof(complete_row), false, &key, &value);
+
+	if (e)
+		return e;
+	if (key.len != from.len)
+		return fail(ERR_DAMAGED);
+	*name = bytes_get_be64(key.at + sizeof(complete_row));
+	bytes_put_be64(ret->b, *name);
+	return ERR_OK;
+}
+
+/* Return ERR_OK if the id of a stored block begins with prefix, and otherwise ERR_NOENT. */
+static enum err find_stored(struct kv *kv, struct bytes prefix)
+{
+	struct step_key from;
+	struct bytes key, value;
+
+	step_key_init(&from, TABLE_PIECE);
+	step_key_raw(&from, prefix.at, prefix.len);
+	return kv_next_in(kv, step_key_view(&from), from.len, false, &key, &value);
+}
+
+/* A listed block that is not stored was never acknowledged, or has been collected. */
+static enum err load_names(struct helper_cache *c, struct kv *kv)
+{
+	struct hash block = {{0}};
+	uint64_t name = 0;
+
+	do {
+		enum err e = next_row(kv, &name, &block);
+
+		if (e)
+			return e == ERR_NOENT ? ERR_OK : e;
+		e = find_stored(kv, name_of(&block));
+		if (!e && !add_name(c, &block))
+			return ERR_FULL;
+		if (e && e != ERR_NOENT)
+			return e;
+	} while (++name);
+	return ERR_OK;
+}
+
+enum err helper_cache_load(struct helper_cache *c, struct kv *kv, const struct vector *bundles,
+			   bool holds_all)
+{
+	struct bytes value;
+	enum err e = kv_get(kv, BYTES_OF(complete_row), &value);
+
+	if (e && e != ERR_NOENT)
+		return e;
+	c->is_saved = !e;
+	if (holds_all || (!c->is_saved && find_stored(kv, bytes_text("")) != ERR_NOENT))
+		return ERR_OK;
+	reset(c, false, bundles);
+	e = load_names(c, kv);
+	if (e)
+		reset(c, true, bundles); /* I2 */
+	return e == ERR_FULL ? ERR_OK : e;
+}
+
+static enum err sweep_rows(struct helper_cache *c, struct kv *kv)
+{
+	struct hash block = {{0}};
+
+	for (uint32_t k = 0; k < SWEEP_ROWS && c->is_sweeping; k++) {
+		enum err e = next_row(kv, &c->swept, &block);
+		const struct step_key row = row_of(c->swept);
+
+		c->is_sweeping = !e && ++c->swept;
+		if (!e && !is_held(c, &block))
+			e = kv_del(kv, step_key_view(&row));
+		if (e && e != ERR_NOENT)
+			return e;
+	}
+	return ERR_OK;
+}
+
+enum err helper_cache_save(struct helper_cache *c, struct kv *kv)
+{
+	enum err e = ERR_OK;
+
+	if (c->holds_all && c->is_saved)
+		e = kv_del(kv, BYTES_OF(complete_row));
+	if (!c->holds_all && !c->is_saved)
+		e = kv_put(kv, BYTES_OF(complete_row), bytes_text(""));
+	if (e)
+		return e;
+	c->is_saved = !c->holds_all;
+	return c->holds_all ? ERR_OK : sweep_rows(c, kv);
 }
 
 /* ---- held blocks ---- */
@@ -77,14 +196,20 @@ void helper_cache_hold_all(struct helper_cache *c, const struct vector *bundles)
 	reset(c, true, bundles);
 }
 
-void helper_cache_hold(struct helper_cache *c, const struct hash *block,
-		       const struct vector *bundles)
+enum err helper_cache_hold(struct helper_cache *c, struct kv *kv, const struct hash *block,
+			   const struct vector *bundles)
 {
+	const struct step_key row = row_of(bytes_get_be64(block->b));
+
 	set_through(c, bundles);
 	if (c->holds_all)
 		remove_name(c, block);
-	else if (!is_held(c, block) && !add_name(c, block))
-		reset(c, true, bundles); /* I2 */
+	if (is_held(c, block))
+		return ERR_OK;
+	if (add_name(c, block))
+		return kv_put(kv, step_key_view(&row), bytes_text(""));
+	reset(c, true, bundles); /* I2 */
+	return ERR_OK;
 }
 
 bool helper_cache_stored(struct helper_cache *c, const struct hash *block)

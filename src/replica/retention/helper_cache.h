@@ -15,6 +15,10 @@ struct helper_cache { /* zeroed: it holds nothing */
 	struct map *names; /* the first 8 bytes of each; may be NULL */
 	const struct vector *through; /* the bundles that name the held blocks; owned, or NULL */
 	uint64_t grace_usec; /* nothing is released before */
+	bool is_saved; /* the index has the row that says that its list of held blocks is complete
+			*/
+	bool is_sweeping; /* the index may list blocks after `swept` that are no longer held */
+	uint64_t swept;
 	/* The running eviction: */
 	uint64_t goal; /* bytes that are still to be freed; 0: none is running */
 	struct hash cursor;
@@ -26,9 +30,18 @@ void helper_cache_fini(struct helper_cache *c);
 /* Hold every stored block.  bundles may be NULL: all bundles that exist when it is released. */
 void helper_cache_hold_all(struct helper_cache *c, const struct vector *bundles);
 
-/* Hold a block, which need not be stored yet.  It belongs to a version in these bundles. */
-void helper_cache_hold(struct helper_cache *c, const struct hash *block,
-		       const struct vector *bundles);
+/* Hold a block, which need not be stored yet.  It belongs to a version in these bundles.  Returns
+ * ERR_NOMEM or ERR_IO. */
+enum err helper_cache_hold(struct helper_cache *c, struct kv *kv, const struct hash *block,
+			   const struct vector *bundles) MUST_USE;
+
+/* At a start, hold only the blocks that the index lists, if its list is complete.  With holds_all,
+ * hold all of them anyway.  Returns ERR_NOMEM or ERR_IO. */
+enum err helper_cache_load(struct helper_cache *c, struct kv *kv, const struct vector *bundles,
+			   bool holds_all) MUST_USE;
+
+/* Bring the index up to date.  Call it at the end of each step.  Returns ERR_NOMEM or ERR_IO. */
+enum err helper_cache_save(struct helper_cache *c, struct kv *kv) MUST_USE;
 
 /* Record that a block was stored.  Returns true if it may be evicted. */
 bool helper_cache_stored(struct helper_cache *c, const struct hash *block);

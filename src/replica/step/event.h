@@ -465,6 +465,7 @@ struct action {
 			bool urgent; /* in order with the pieces that are */
 			bool durable; /* once the journal is, up to this step */
 			bool promise; /* and the packs */
+			bool indexed; /* and the rows of the index */
 			bool bulk; /* a block that nobody waits for, so its order does not matter */
 			uint8_t *message; /* owned by the action */
 			size_t len;

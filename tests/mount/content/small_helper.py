@@ -46,6 +46,30 @@ def the_laptop_can_be_closed(make):
     eventually(lambda: read(desktop.path("report")) == contents, what="the contents")
 
 
+def a_restart_holds_only_what_was_acknowledged(make):
+    laptop, server = make("laptop"), make("server")
+    server.run("config", "set", "folder.docs.cache_size", "8M")
+    laptop.create()
+    enlist(laptop, server)
+    put(laptop, "draft", 4 * MIB)
+    eventually(lambda: server.status()["pack_bytes"] >= 4 * MIB, what="the draft")
+    contents = put(laptop, "report", 2 * MIB)
+    laptop.run("wait", laptop.path("report"), "--helper")
+    server.kill()
+    server.run("daemon", "start")
+    put(laptop, "film", 4 * MIB)
+    laptop.run("wait", laptop.path("film"), "--helper")
+    put(laptop, "more", 4 * MIB)
+    laptop.run("wait", laptop.path("more"), "--helper", code=4)
+
+    desktop = make("desktop")
+    desktop.join(laptop.invite())
+    eventually(lambda: desktop.connected() == 2 and os.path.exists(desktop.path("report")),
+               what="the desktop")
+    laptop.stop()
+    assert read(desktop.path("report")) == contents
+
+
 def a_full_disk_keeps_its_members(make):
     laptop, server = make("laptop"), make("server")
     stores = os.path.join(server.home, "data", "folders")
