@@ -670,6 +670,14 @@ static bool awaits_keeper(struct world *w, const struct block *block)
 	return true;
 }
 
+/* The filter alone has false positives. */
+static bool was_collected(const struct simnode *helper, const struct block *block)
+{
+	const struct prune *prune = helper->node->mirror.prune;
+
+	return prune->freed_blocks != helper->collected && prune_has_dropped(prune, &block->name);
+}
+
 /* Judge a block that a helper has freed.  Returns false if it was not collected, but evicted. */
 static bool judge_on_helper(struct simnode *n, struct block *block)
 {
@@ -677,7 +685,7 @@ static bool judge_on_helper(struct simnode *n, struct block *block)
 	const bool promised = block->promised, deposited = block->deposited;
 
 	block->promised = block->deposited = false;
-	if (w->p->nodes[n->no].cache && !prune_has_dropped(n->node->mirror.prune, &block->name)) {
+	if (w->p->nodes[n->no].cache && !was_collected(n, block)) {
 		world_say(w, "node %u: evicts block %02x%02x", n->no, block->name.b[0],
 			  block->name.b[1]);
 		if (promised || (deposited && awaits_keeper(w, block)))
@@ -756,6 +764,7 @@ void needed_step(struct simnode *n)
 		read_clock(n);
 	if (n->role == ROLE_HELPER && !n->liar)
 		note_promise(n);
+	n->collected = n->node->mirror.prune->freed_blocks;
 	if (!w->needed->dropped)
 		return;
 	w->needed->dropped = false;
