@@ -4,6 +4,7 @@
 #include "cli/client/client.h"
 #include "cli/client/request.h"
 #include "cli/families.h"
+#include "cli/files/list_changes.h"
 #include "cli/files/undo.h"
 #include "cli/status/show.h"
 
@@ -54,6 +55,12 @@ static enum exits run_versions(const struct call *call)
 	return undo_versions(call->args[0]);
 }
 
+static enum exits run_changes(const struct call *call)
+{
+	return list_changes_run(command_arg(call, 0), command_value(call, "since"),
+				command_value(call, "device"));
+}
+
 static enum exits run_restore(const struct call *call)
 {
 	return undo_restore(call->args[0], command_value(call, "at"), command_value(call, "to"));
@@ -64,6 +71,12 @@ static const struct command_option resolve_options[] = {
 	 "What to keep: one side, both under their present names, the version that "
 	 "both sides started from, or the conflict copy NAME"},
 	{"all", NULL, "Also resolve all conflicts below PATH"},
+	{0},
+};
+
+static const struct command_option changes_options[] = {
+	{"since", "TIME", "Start at this time, such as 2h or yesterday, instead of 24 hours ago"},
+	{"device", "DEVICE", "List only the changes of this device"},
 	{0},
 };
 
@@ -93,6 +106,19 @@ const struct command cmd_history_commands[] = {
 		.run = run_resolve,
 	},
 	{
+		.name = "changes",
+		.arguments = "[PATH]",
+		.summary = "List who changed what",
+		.details = "Without PATH, list the changes in all mounted folders. To see a folder "
+			   "as it was, look into .peerfs/at/TIME in its root.",
+		.example = "peerfs changes\n"
+			   "peerfs changes thesis --since yesterday --device laptop",
+		.options = changes_options,
+		.accepts_bytes = true,
+		.paths_may_be_gone = true,
+		.run = run_changes,
+	},
+	{
 		.name = "versions",
 		.arguments = "PATH",
 		.summary = "List the earlier versions of a file",
@@ -108,7 +134,8 @@ const struct command cmd_history_commands[] = {
 		.summary = "Bring back an earlier version or a removed file",
 		.details =
 			"Without --at, the previous version is restored. A directory is restored "
-			"with everything below it.",
+			"with everything below it. To look before you restore, open "
+			".peerfs/at/TIME in the root of the folder.",
 		.example = "peerfs restore notes.txt\n"
 			   "peerfs restore thesis --at yesterday --to /tmp",
 		.options = restore_options,

@@ -5,6 +5,8 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/browse.c src/daemon/rpc/browse.h \
 	src/daemon/rpc/candidates.c src/daemon/rpc/candidates.h \
 	src/daemon/rpc/conditions.c src/daemon/rpc/conditions.h \
+	src/daemon/rpc/change_list.c src/daemon/rpc/change_list.h \
+	src/daemon/rpc/change_walk.c src/daemon/rpc/change_walk.h \
 	src/daemon/rpc/contend.c src/daemon/rpc/contend.h \
 	src/daemon/rpc/databases.c src/daemon/rpc/databases.h \
 	src/daemon/rpc/decide.c src/daemon/rpc/decide.h \

@@ -10,6 +10,7 @@
 #include "daemon/rpc/activity.h"
 #include "daemon/rpc/backlog.h"
 #include "daemon/rpc/browse.h"
+#include "daemon/rpc/change_walk.h"
 #include "daemon/rpc/contend.h"
 #include "daemon/rpc/decide.h"
 #include "daemon/rpc/depart.h"
@@ -148,6 +149,20 @@ static enum exits on_versions(struct asked *a)
 	const char *path = path_in(a, "path", 0);
 
 	return path ? recall_versions(a->d, path, &a->result, &a->say) : lacking(a, "path");
+}
+
+static enum exits on_changes(struct asked *a)
+{
+	const json_t *since = json_object_get(a->parameters, "since_ms");
+	const struct change_walk_request request = {path_in(a, "path", 0), text_in(a, "device"),
+						    json_integer_value(since)};
+
+	if (!json_is_integer(since))
+		return lacking(a, "since_ms");
+	if (!request.path &&
+	    (json_object_get(a->parameters, "path") || json_object_get(a->parameters, "path_hex")))
+		return lacking(a, "path");
+	return change_walk_list(a->d, &request, &a->result, &a->say);
 }
 
 static enum exits on_past(struct asked *a)
@@ -604,8 +619,8 @@ static enum exits explain_unopened(struct asked *a)
 /* Name the unopened folders in the answer to a request that was meant for all folders. */
 static void add_skipped(struct asked *a, const char *method)
 {
-	static const char *const for_all[] = {"peers", "conflicts", "wait",  "decide",
-					      "role",  "revoke",    "retire"};
+	static const char *const for_all[] = {"peers", "conflicts", "wait",   "decide",
+					      "role",  "revoke",    "retire", "changes"};
 
 	if (!unopened_count(a->d->unopened) || text_in(a, "folder") || text_in(a, "path") ||
 	    text_in(a, "path_hex"))
@@ -633,6 +648,7 @@ static const struct {
 	{"mount", on_mount},
 	{"stop", on_stop},
 	{"versions", on_versions},
+	{"changes", on_changes},
 	{"past", on_past},
 	{"past_read", on_past_read},
 	{"restore", on_restore},

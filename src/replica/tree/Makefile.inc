@@ -5,6 +5,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/ancestor.c src/replica/tree/ancestor.h \
 	src/replica/tree/author_clock.c src/replica/tree/author_clock.h \
 	src/replica/tree/cells.c src/replica/tree/cells.h \
+	src/replica/tree/changes.c src/replica/tree/changes.h \
 	src/replica/tree/conflicts.c src/replica/tree/conflicts.h \
 	src/replica/tree/dirs.c src/replica/tree/dirs.h \
 	src/replica/tree/discards.c src/replica/tree/discards.h \

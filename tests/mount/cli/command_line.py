@@ -156,7 +156,7 @@ def json_everywhere(make):
     for contents in (b"one", b"two"):
         write(a.path("f"), contents)
         assert ask(a, "wait", "docs")["done"]
-    for command in "status why holders du fetch pin unpin versions restore".split():
+    for command in "status why holders du fetch pin unpin changes versions restore".split():
         ask(a, command, a.path("f"))
     for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub", "gc",
                   "copies docs 1", "keep docs none", "role beta reader", "compatible docs no",

@@ -29,7 +29,8 @@ NOT_RUN = {
 }
 EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
                "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team": 7}
-ONLY_READS = re.compile(r"(cat|ls|peerfs (conflicts|devices|doctor|du|status|versions|why))\b")
+ONLY_READS = re.compile(
+    r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|status|versions|why))\b")
 WAITS_FOR_NEXT_COMMAND = "peerfs invite docs"
 QUESTION = re.compile(r"\[y/N\] (.+)")
 
