@@ -48,7 +48,7 @@ def fill(device: Device, count: int) -> None:
     large = count // 10
     for k in range(count):
         directory = device.path("large" if k < large else f"d{k // PER_DIRECTORY:04}")
-        if k % PER_DIRECTORY == 0:
+        if k % PER_DIRECTORY == 0 or k == large:
             os.makedirs(directory, exist_ok=True)
         os.mknod(f"{directory}/{k:07}", 0o644)
 

@@ -3,11 +3,8 @@
 
 import { clearNotice } from "./actions.js";
 import { takeToken } from "./api.js";
-import { conflictsView } from "./conflicts.js";
-import { devicesView } from "./devices.js";
 import { closeDialog, drawDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
-import { filesView } from "./files.js";
 import { number } from "./format.js";
 import { overviewView } from "./overview.js";
 import { recordRates } from "./rates.js";
@@ -16,11 +13,12 @@ import { query, redraw, refresh, startDrawing } from "./store.js";
 import { badge, failure, icon, loading, name } from "./widgets.js";
 
 const POLL_MS = 1000;
+// The other views are loaded when they are first shown, so that the overview appears sooner.
 const VIEWS = new Map([
   ["overview", { title: "Overview", render: overviewView }],
-  ["devices", { title: "Devices", render: devicesView }],
-  ["files", { title: "Files", render: filesView }],
-  ["conflicts", { title: "Conflicts", render: conflictsView }],
+  ["devices", { title: "Devices", load: async () => (await import("./devices.js")).devicesView }],
+  ["files", { title: "Files", load: async () => (await import("./files.js")).filesView }],
+  ["conflicts", { title: "Conflicts", load: async () => (await import("./conflicts.js")).conflictsView }],
 ]);
 
 const header = document.getElementById("header");
@@ -56,6 +54,15 @@ function folderChoice(folders, route) {
     el("nav", { class: "buttons", "aria-label": "Folders" }, folders.map(choice));
 }
 
+function renderView(view, context) {
+  if (view.render) return view.render(context);
+  view.loaded ??= view.load().then((render) => {
+    view.render = render;
+    redraw();
+  });
+  return loading();
+}
+
 function body(overview, route) {
   if (!overview) return loading();
   if (overview.error) return failure(overview.error);
@@ -65,7 +72,7 @@ function body(overview, route) {
   const folder = folders.find((one) => one.name === route.folder) ??
     (route.view === "conflicts" ? folders.find(undecided) : undefined) ?? folders[0];
   const context = { overview, folder, route: { ...route, folder: folder.name } };
-  return [folderChoice(folders, context.route), VIEWS.get(route.view).render(context)];
+  return [folderChoice(folders, context.route), renderView(VIEWS.get(route.view), context)];
 }
 
 function draw() {
