@@ -11,6 +11,8 @@ import subprocess
 import pytest
 
 from devices import PATIENCE, SOURCE, eventually, free_port, helper, pair, read, same, write
+from full_disk import small_disk
+from machine import User
 from webpage import Server, hexed, request
 
 NOT_UTF8 = os.fsdecode(b"caf\xe9 \xff\xe2\x80\xae\n")
@@ -196,3 +198,32 @@ def names_that_are_not_text(make):
         assert server.act("undelete", path=path)["exit"] == 0
         assert read(path) == contents
         same(a, b)
+
+
+@pytest.mark.machine
+def as_an_ordinary_user(make):
+    user = make("user", User)
+    user.create()
+    user.shell("echo text >docs/f")
+    eventually(lambda: not user.status()["files_unsealed"])
+    user.shell("rm docs/f")
+    with Server(user) as server:
+        assert server.act("undelete", path=user.path("f"))["exit"] == 0
+        assert list(entries(server, user.dir)[0]) == ["f"]
+    assert user.shell("cat docs/f") == "text"
+
+
+def on_a_full_disk(make):
+    """The page needs no disk space.  Only the file that leads a browser to it does."""
+    a = make("alpha")
+    with small_disk(a, "tmpfs") as disk:
+        a.create()
+        disk.fill(greedy=True)
+        with Server(a) as server:
+            assert server.call("overview")["folders"][0]["store_free"] < 1 << 20
+            assert server.act("revoke", device="nobody", folder="docs")["errors"]
+        with subprocess.Popen([a.program, "web"], env=a.environ, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True) as web:
+            lines = web.stdout.readline() + web.stdout.readline()
+            web.terminate()
+        assert "No space left" in lines and "peerfs web --print" in lines, lines
