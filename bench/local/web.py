@@ -28,11 +28,12 @@ ROUNDS = 5
 WATCH = """
     window.drawn = {};
     new MutationObserver(() => {
-        for (const selector of [".verdict", ".facts .warning", ".files tbody tr"]) {
+        for (const selector of [".verdict", ".facts .warning", ".files tbody tr", "pre"]) {
             if (!document.querySelector(selector)) continue;
             requestAnimationFrame(() => setTimeout(() => drawn[selector] ??= performance.now()));
         }
     }).observe(document, { childList: true, subtree: true });"""
+FIRST_ANSWER = "return performance.getEntriesByName(`${origin}/api/overview`)[0].duration"
 
 
 def cpu_seconds(pid: int) -> float:
@@ -75,10 +76,14 @@ def opening(device: Device, browser: Browser) -> None:
         with Server(device) as server:
             browser.open(server.url)
             show("overview", drawn_after(browser, ".verdict"), "s")
+            show("overview-answer", browser.run(FIRST_ANSWER) / 1000, "s")
             show("safety", drawn_after(browser, ".facts .warning"), "s")
             browser.open("about:blank")
             browser.open(f"http://127.0.0.1:{server.port}/#files?dir={hexed('/large')}")
             show("directory", drawn_after(browser, ".files tbody tr"), "s")
+            browser.open("about:blank")
+            browser.open(f"http://127.0.0.1:{server.port}/missing")
+            show("plain-text", drawn_after(browser, "pre"), "s")
             browser.open("about:blank")
 
 
