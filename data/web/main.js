@@ -38,7 +38,7 @@ function navigation(overview, route) {
     el("a", { href: link(view, { folder: route.folder }), "aria-current": view === route.view && "page" },
       title, view === "conflicts" && waiting > 0 && badge(number(waiting), "warning"));
   return el("div", { class: "top" },
-    el("span", { class: "brand" }, el("img", { src: "icon.svg", alt: "" }), "peerfs"),
+    el("span", { class: "brand" }, "peerfs"),
     el("nav", { "aria-label": "Views" }, [...VIEWS].map(tab)),
     overview?.name && el("span", { class: "this-device muted" }, icon("device"), name(overview.name)));
 }
