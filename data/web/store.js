@@ -5,7 +5,8 @@
 import { call } from "./api.js";
 
 const EXIT_FALSE = 4; // asking again would give the same error
-const PAUSE_MS = 2000;
+const PAUSE_MIN_MS = 2000;
+const PAUSE_MAX_MS = 60000;
 const PAUSE_FACTOR = 200; // times the duration of a request, which limits the daemon's load
 const FOLLOW_UPS = 5; // requests without that limit after an action, to show its progress
 
@@ -38,7 +39,8 @@ async function load(entry) {
   entry.value = value;
   if (!entry.once || (value.error && value.exit !== EXIT_FALSE)) {
     const duration = value.error || entry.followUps-- > 0 ? 0 : performance.now() - began;
-    const pause = entry.everyMs ?? Math.max(PAUSE_MS, PAUSE_FACTOR * duration);
+    const pause = entry.everyMs ??
+      Math.min(Math.max(PAUSE_MIN_MS, PAUSE_FACTOR * duration), PAUSE_MAX_MS);
     entry.timer = setTimeout(() => document.hidden || load(entry), pause);
   }
   redraw();

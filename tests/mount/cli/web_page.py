@@ -50,10 +50,13 @@ def check_layout(browser):
 
 
 @helper
-def finish(browser, *labels):
+def finish(browser, *labels, confirm=None):
     """Activate controls in turn, and wait for the success of the action that they start."""
     for label in labels:
         browser.activate(label)
+    if confirm:
+        browser.wait_for(confirm, "dialog[open] .primary")
+        browser.activate(confirm)
     browser.wait_for(": done", "#notice")
     browser.press(ESCAPE)
     assert browser.texts("#notice") == [""]
@@ -94,10 +97,10 @@ def files(browser, a, b):
     browser.activate("Details")
     browser.wait_for(DEVICE, ".versions")
     check_layout(browser)
-    finish(browser, "Restore the version", "Restore")
+    finish(browser, "Restore the version", confirm="Restore")
     eventually(lambda: read(b.path(MARKUP, FILE)) == b"first")
     os.unlink(a.path(MARKUP, FILE))
-    finish(browser, "Removed files", f"Restore {FILE_SHOWN}", "Restore")
+    finish(browser, "Removed files", f"Restore {FILE_SHOWN}", confirm="Restore")
     assert read(a.path(MARKUP, FILE)) == b"first"
 
     browser.activate("docs")
@@ -126,12 +129,12 @@ def conflicts(browser, a, b):
     browser.activate("Base and alpha")
     eventually(lambda: browser.texts(".diff mark") == ["four"], what="the diff with the base")
     check_layout(browser)
-    finish(browser, f"Keep this version from {DEVICE}", "Resolve")
+    finish(browser, f"Keep this version from {DEVICE}", confirm="Resolve")
     assert read(a.path(FILE)).startswith(b"<i>1") and not a.status()["conflicts"]
 
     browser.wait_for(f"mass change: {DEVICE} removed", ".decision")
     eventually(lambda: not os.path.exists(a.path("many")), what="the whole removal")
-    finish(browser, "Reject", "Reject")
+    finish(browser, "Reject", confirm="Reject")
     assert len(os.listdir(a.path("many"))) == 1100
     assert browser.run(CHECK_DIFF)
 
@@ -149,7 +152,7 @@ def devices(browser, a, c):
     browser.press(ESCAPE)
     finish(browser, "Role of gamma", "Reader")
     eventually(lambda: c.status()["role"] == "reader")
-    finish(browser, f"Revoke {DEVICE}", "Revoke")
+    finish(browser, f"Revoke {DEVICE}", confirm="Revoke")
     browser.wait_for("former member", ".devices")
     assert {p["name"]: p["role"] for p in a.json("peers")["peers"]}[DEVICE] == "none"
 

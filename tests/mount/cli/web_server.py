@@ -161,9 +161,12 @@ def listing_is_paged(make):
             os.rename(a.path(name), a.path("dirs", "0", name))
         for name in names[100:]:
             os.rename(a.path(name), a.path("dirs", "1", name))
-        listed = entries(server, a.path("dirs"))[0]
-        assert [(listed[k]["whole"], listed[k]["files"]) for k in "01"] == \
-            [(True, 100), (False, 101)]
+
+        def sums():  # they also have a time limit, which a busy machine can reach
+            listed = entries(server, a.path("dirs"))[0]
+            return [(listed[k]["whole"], listed[k]["files"]) for k in "01"]
+
+        eventually(lambda: sums() == [(True, 100), (False, 101)], what="the sums")
 
 
 def names_that_are_not_text(make):
