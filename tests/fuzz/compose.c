@@ -344,7 +344,7 @@ static void make_id_list(struct draft *d, enum wire_type type, uint8_t flags, bo
 
 static void make_contacts(struct draft *d)
 {
-	make_id_list(d, WIRE_CONTACTS, d->how & 7, false);
+	make_id_list(d, WIRE_CONTACTS, (uint8_t)((d->how & 3) | (d->how >> 1 & 4)), false);
 }
 
 static void make_ack_index(struct draft *d)
