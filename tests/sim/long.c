@@ -28,12 +28,14 @@ struct kind {
 	uint32_t share; /* of a hundred seeds */
 	uint32_t batch;
 };
-static const struct kind kinds[] = {{"small", {.small = true}, 60, 512},
-				    {"roles", {.small = true, .roles = true}, 9, 256},
-				    {"forks", {.small = true, .forks = true}, 9, 256},
-				    {"unsynced", {.small = true, .unsynced = true}, 9, 256},
-				    {"mixed", {.small = true, .mixed = true}, 9, 256},
-				    {"large", {.mixed = true}, 4, 16}};
+static const struct kind kinds[] = {
+	{"small", {.small = true}, 55, 512},
+	{"roles", {.small = true, .roles = true}, 9, 256},
+	{"forks", {.small = true, .forks = true}, 9, 256},
+	{"unsynced", {.small = true, .unsynced = true}, 9, 256},
+	{"mixed", {.small = true, .mixed = true}, 9, 256},
+	{"helper", {.small = true, .mixed = true, .helper = true}, 5, 256},
+	{"large", {.mixed = true}, 4, 16}};
 #define KINDS ARRAY_LEN(kinds)
 
 struct tally { /* of a kind */
