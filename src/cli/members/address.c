@@ -2,6 +2,7 @@
 /* address.c - network addresses as users type them, and the list in the key device.peers */
 #include "cli/members/address.h"
 #include "cli/client/client.h"
+#include <arpa/inet.h>
 #include <strings.h>
 
 #define PEERS_KEY "device.peers"
@@ -52,11 +53,24 @@ void address_format(const struct address *address, unsigned default_port, char r
 enum exits address_normalize(const char *text, char ret[WIRE_ADDR_MAX])
 {
 	struct address address = {.host = ""};
+	struct in_addr number;
 	const enum exits x = address_parse(text, &address);
+	const char *host = address.host;
 
-	if (!x)
-		address_format(&address, CONF_PORT, ret);
-	return x;
+	if (x)
+		return x;
+	if (strpbrk(host, "@/"))
+		return client_fail(
+			EXIT_USAGE,
+			"invalid address \"%s\": give the host without a user name or a path",
+			text);
+	if (!host[strspn(host, "0123456789.")] && !inet_aton(host, &number))
+		return client_fail(
+			EXIT_USAGE,
+			"invalid address \"%s\": an IPv4 address has four numbers from 0 to 255",
+			text);
+	address_format(&address, CONF_PORT, ret);
+	return EXIT_DONE;
 }
 
 static bool matches(const char *entry, const struct address *pattern)

@@ -116,7 +116,8 @@ def typed_addresses(make):
     eventually(lambda: b.connected() == 1, what="the address that was typed")
     a.plug(net, "192.0.2.3")
     b.run("daemon", "restart")
-    b.run("peers", "add", "192.0.2.3:x", code=2)
+    for mistyped in ("192.0.2.3:x", "192.0.2.310", "root@192.0.2.3"):
+        b.run("peers", "add", mistyped, code=2)
     b.run("peers", "add", "192.0.2.3")
     eventually(lambda: b.connected() == 1, what="the one that was added")
     assert b.run("config", "get", "device.peers").strip() == "192.0.2.3:27182,192.0.2.1:27182"
