@@ -87,8 +87,9 @@ static enum exits change_member(const struct call *call, const char *role, const
 	json_t *answer, *result;
 	size_t i;
 	enum exits x = client_once(false, call->command->name,
-				   json_pack("{s:s, s:s*, s:s*}", "device", call->args[0], "role",
-					     role, "folder", folder),
+				   json_pack("{s:s, s:s*, s:s*, s:b}", "device", call->args[0],
+					     "role", role, "folder", folder, "force",
+					     !role && command_flag(call, "force")),
 				   &answer);
 
 	if (x)
@@ -220,6 +221,19 @@ static const struct command_option confirm_options[] = {
 	{0},
 };
 
+#define FORCE_REMOVAL "Remove a helper even if it may have the only copy of files"
+
+static const struct command_option revoke_options[] = {
+	{"force", NULL, FORCE_REMOVAL},
+	{"yes", NULL, "Do not ask for confirmation on a terminal"},
+	{0},
+};
+
+static const struct command_option retire_options[] = {
+	{"force", NULL, FORCE_REMOVAL},
+	{0},
+};
+
 static const struct command_option leave_options[] = {
 	{"force", NULL, "Leave even if that loses files or changes"},
 	{"yes", NULL, "With --force: do not ask for confirmation on a terminal"},
@@ -250,7 +264,7 @@ const struct command cmd_members_commands[] = {
 		.details = "The folder gets a new key, so the device cannot read later changes. "
 			   "Without FOLDER, the device is revoked from all folders.",
 		.example = "peerfs revoke old-laptop",
-		.options = confirm_options,
+		.options = revoke_options,
 		.run = run_revoke,
 	},
 	{
@@ -259,6 +273,7 @@ const struct command cmd_members_commands[] = {
 		.summary = "Stop waiting for a device that will not return",
 		.details = "Without FOLDER, the device is retired from all folders.",
 		.example = "peerfs retire old-laptop docs",
+		.options = retire_options,
 		.run = run_retire,
 	},
 	{

@@ -75,6 +75,11 @@ bool node_knows(struct node *n, const struct device_id *d)
 	return roster_find(n->roster, d) != NULL;
 }
 
+bool node_was_keeping_helper(struct node *n, const struct device_id *d)
+{
+	return roster_was_keeping_helper(n->roster, d);
+}
+
 bool node_was_named(struct node *n, const struct device_id *d, const char *name)
 {
 	return roster_was_named(n->roster, d, name);

@@ -51,7 +51,9 @@ static void check_store(json_t *problems, const json_t *facts)
 			   "continues by itself when there is free space. A file takes twice its "
 			   "size while it is being written. Removed files keep their space until "
 			   "their history expires.");
-		problem_fix(p, "To free contents that keepers have, run", "peerfs evict PATH");
+		if (!field_is(facts, "role", "helper"))
+			problem_fix(p, "To free contents that keepers have, run",
+				    "peerfs evict PATH");
 		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
 		problem_fix(p, "Or free other space on the disk shown by", "df -h %s",
 			    output_quote(field_text(facts, "store")));
@@ -93,6 +95,13 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 				"this device is no longer a member of the folder");
 	else
 		return;
+	if (field_flag(facts, "was_keeping_helper")) {
+		problem_explain(p, "It was a keeper, so it may have the only copy of some files. "
+				   "They are encrypted, and it has no key.");
+		problem_fix(p, "If the members can read all their files, run",
+			    "peerfs leave --force %s", output_quote(folder));
+		return;
+	}
 	problem_explain(p, "It no longer sends or receives changes. Only the contents that are "
 			   "already on this device can be read. Changes that it had not sent, and "
 			   "those made since, exist only here.");

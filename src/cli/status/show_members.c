@@ -127,9 +127,21 @@ void show_devices(const json_t *answer)
 
 static void print_exposure(const json_t *folder)
 {
-	output_say("  It could read everything until now: %s, with all earlier versions.",
-		   format_count(field_number(folder, "files"), "file", "files").text);
-	output_say("  Its copies cannot be taken back, so change any secrets that they contain.");
+	const uint64_t stranded = field_number(folder, "stranded_files");
+	const bool was_helper = field_is(folder, "former_role", "helper");
+
+	if (stranded)
+		output_say("  It was a keeper, and may have the only copy of %s.%s",
+			   format_count(stranded, "file", "files").text,
+			   was_helper ? "" : " Copy them from it if you can.");
+	if (was_helper) {
+		output_say("  It had only encrypted data.");
+	} else {
+		output_say("  It could read everything until now: %s, with all earlier versions.",
+			   format_count(field_number(folder, "files"), "file", "files").text);
+		output_say("  Its copies cannot be taken back, so change any secrets that they "
+			   "contain.");
+	}
 	if (field_flag(folder, "new_key"))
 		output_say("  Changes from now on are encrypted with a new key.");
 	else

@@ -169,9 +169,8 @@ void show_space_explain_cache(json_t *problem, const json_t *space, uint64_t cac
 
 static void report_full_helper(json_t *problems, const json_t *folder, bool by_size)
 {
-	json_t *p =
-		problem_add(problems, PROBLEM_CACHE_FULL,
-			    "this helper is full: it forwards new contents, but cannot store them");
+	json_t *p = problem_add(problems, PROBLEM_CACHE_FULL,
+				"this helper is full, and cannot store new contents");
 
 	if (field_flag(folder, "was_keeping_helper"))
 		problem_explain(p, "It is or was a keeper, so it frees only expired versions.");

@@ -25,6 +25,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/rule_status.c src/daemon/rpc/rule_status.h \
 	src/daemon/rpc/serve.c src/daemon/rpc/serve.h \
 	src/daemon/rpc/space.c src/daemon/rpc/space.h \
+	src/daemon/rpc/stranded.c src/daemon/rpc/stranded.h \
 	src/daemon/rpc/survey.c src/daemon/rpc/survey.h \
 	src/daemon/rpc/tell.c src/daemon/rpc/tell.h \
 	src/daemon/rpc/unavailable.c src/daemon/rpc/unavailable.h

@@ -6,9 +6,11 @@
  * the log (rpc/guard.h).  Either holds on every device.
  */
 #include "daemon/rpc/decide.h"
+#include "base/format.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/guard.h"
 #include "daemon/rpc/held_files.h"
+#include "daemon/rpc/stranded.h"
 #include "daemon/rpc/tell.h"
 #include <stdarg.h>
 #include <stdlib.h>
@@ -350,15 +352,60 @@ static bool has_left(struct folder *f, const struct device_id *device)
 	return has;
 }
 
+static bool is_keeper(struct folder *f, const struct device_id *device)
+{
+	struct found *r = look(f);
+	bool is = false;
+
+	for (uint32_t k = 0; r && k < r->members_count; k++)
+		is |= r->members[k].keeps &&
+		      memcmp(&r->members[k].device, device, sizeof(*device)) == 0;
+	free(r);
+	return is;
+}
+
+/* Refuse to remove a helper on whose promise members may have evicted the other copies. */
+static enum exits check_helper(struct folder *f, const struct device_id *helper,
+			       struct folders_say *s)
+{
+	uint64_t files = 0;
+	const enum err e = stranded_count(f->host, helper, &files);
+
+	if (e)
+		return say(s, exits_of(e), "cannot check the files of \"%s\": %s", f->name,
+			   err_text(e));
+	if (!files)
+		return EXIT_DONE;
+	return say(s, EXIT_LAST_COPY,
+		   "cannot remove the helper from \"%s\": it may have the only copy of %s, and its "
+		   "store cannot be read afterwards. Adding --force gives them up. To save them "
+		   "first, run: peerfs keep %s all && peerfs wait %s --pulled",
+		   f->name, format_count(files, "file", "files").text, f->name, f->name);
+}
+
+/* Tell what a removed member was.  The files are counted last, so that a revocation never waits. */
+static void add_former(struct folder *f, const struct device_id *device, enum role role, bool kept,
+		       json_t *result)
+{
+	uint64_t files = 0;
+
+	tell_put(result, "former_role", role_text(role));
+	if (kept && !stranded_count(f->host, device, &files))
+		(void)json_object_set_new(result, "stranded_files",
+					  json_integer((json_int_t)files));
+}
+
 /* *ret stays if the device is no member there. */
-static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, json_t **ret,
-			  struct folders_say *s)
+static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, bool force,
+			  json_t **ret, struct folders_say *s)
 {
 	const bool self = memcmp(&ev->member.subject, &d->device.pub, sizeof(d->device.pub)) == 0;
 
 	host_lock(f->host);
 	bool admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
 	const enum role was = node_role(host_node(f->host), &ev->member.subject);
+	const bool helper_kept = was == ROLE_HELPER &&
+				 node_was_keeping_helper(host_node(f->host), &ev->member.subject);
 
 	host_unlock(f->host);
 	if (was == ROLE_NONE &&
@@ -380,6 +427,12 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 			   "cannot change the role of a helper in \"%s\": it has only encrypted "
 			   "data. Run peerfs leave on it, then invite it with the new role",
 			   f->name);
+	const enum exits x =
+		helper_kept && !force ? check_helper(f, &ev->member.subject, s) : EXIT_DONE;
+
+	if (x)
+		return x;
+	const bool kept = helper_kept || is_keeper(f, &ev->member.subject);
 	const bool last = self && ev->member.role != ROLE_ADMIN && !has_other_admin(f);
 	enum err e = last ? fail(ERR_REFUSED) : host_step(f->host, ev);
 
@@ -392,6 +445,8 @@ static enum exits seat_in(struct daemon *d, struct folder *f, struct event *ev, 
 		return say(s, exits_of(e), "cannot change the members of \"%s\": %s", f->name,
 			   err_text(e));
 	*ret = seated(f, ev);
+	if (ev->member.what != MEMBER_ROLE)
+		add_former(f, &ev->member.subject, was, kept, *ret);
 	return EXIT_DONE;
 }
 
@@ -412,7 +467,7 @@ enum exits decide_seat(struct daemon *d, const struct decide_seat *a, json_t **r
 		struct event ev = {.kind = EV_ADMIT, .member = {a->what, member.device, a->role}};
 		json_t *o = NULL;
 		enum exits x = !a->folder || strcmp(f->name, a->folder) == 0
-				       ? seat_in(d, f, &ev, &o, s)
+				       ? seat_in(d, f, &ev, a->force, &o, s)
 				       : EXIT_DONE;
 
 		any |= o != NULL;

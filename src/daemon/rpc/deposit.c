@@ -143,8 +143,7 @@ enum exits deposit_check(struct folder *f, const struct shown *top,
 	if (!full || has_hope)
 		return EXIT_TIME;
 	return folders_failed(say, EXIT_FALSE,
-			      "cannot store the contents on %s: that helper is full. It makes room "
-			      "when a keeper of the whole folder has caught up. To see its limits, "
-			      "run on %s: peerfs status",
+			      "cannot store the contents on %s: that helper is full. To see how to "
+			      "make room, run on %s: peerfs status",
 			      full->name, full->name);
 }

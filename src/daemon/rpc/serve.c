@@ -471,7 +471,8 @@ static enum exits on_decide(struct asked *a)
 
 static enum exits seat(struct asked *a, enum member_kind what)
 {
-	struct decide_seat ask = {text_in(a, "device"), text_in(a, "folder"), what, ROLE_NONE};
+	struct decide_seat ask = {text_in(a, "device"), text_in(a, "folder"), what, ROLE_NONE,
+				  json_is_true(json_object_get(a->parameters, "force"))};
 	const char *role = text_in(a, "role");
 
 	if (!ask.device)

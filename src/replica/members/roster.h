@@ -92,9 +92,9 @@ const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welc
 bool roster_covered(const struct roster *r, const struct vector *held);
 /* Whether the last record that limits a device is a rejection: somebody has decided. */
 bool roster_rejected(const struct roster *r, const struct device_id *d);
-/* Return true if an admin has ever made this device a keeper as a helper, even in a record that a
+/* Return true if an admin has ever made a device a keeper as a helper, even in a record that a
  * concurrent one has invalidated since. */
-bool roster_was_keeping_helper(struct roster *r);
+bool roster_was_keeping_helper(struct roster *r, const struct device_id *d);
 bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1]); /* the folder's */
 /* How many ADD records used an invitation's token (hash of its secret); *gone (may be NULL): one
  * who came in by it is a member no more. */

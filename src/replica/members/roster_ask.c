@@ -187,13 +187,15 @@ bool roster_rejected(const struct roster *r, const struct device_id *d)
 }
 
 /* A helper does not examine the right of the author, because a mistake only makes it evict less. */
-bool roster_was_keeping_helper(struct roster *r)
+bool roster_was_keeping_helper(struct roster *r, const struct device_id *d)
 {
-	for (uint32_t k = 0; k < r->count; k++) {
+	const uint32_t device = roster_device(r, d);
+
+	for (uint32_t k = 0; k < r->count && device != SEATS_NONE; k++) {
 		const struct record_held *h = &r->at[k];
 
-		if (h->m.kind == MEMBER_HELPER_KEEP && h->m.keeps && h->subject == ROSTER_SELF &&
-		    (h->counts || r->now.at[ROSTER_SELF].role == ROLE_HELPER))
+		if (h->m.kind == MEMBER_HELPER_KEEP && h->m.keeps && h->subject == device &&
+		    (h->counts || r->now.at[device].role == ROLE_HELPER))
 			return true;
 	}
 	return false;

@@ -196,7 +196,7 @@ enum err keepers_read(struct keepers *k, enum keepers_news *ret)
 							 : KEEPERS_SAME;
 	k->own = own;
 	k->all = all;
-	k->was_helper = roster_was_keeping_helper(k->c.roster);
+	k->was_helper = roster_was_keeping_helper(k->c.roster, k->c.self);
 	return e;
 }
 

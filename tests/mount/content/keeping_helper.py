@@ -74,6 +74,34 @@ def a_small_laptop_relies_on_the_server(make):
     assert all(read(laptop.path(name)) == contents for name, contents in files.items())
 
 
+def removing_the_server_needs_another_copy(make):
+    laptop, server = team(make)
+    contents = put(laptop, "evicted", MIB)
+    put(laptop, "here", MIB)
+    laptop.run("wait", "docs", "--copies", "1")
+    laptop.run("evict", laptop.path("evicted"))
+    for command in ("retire", "revoke"):
+        laptop.run(command, "server", code=13)
+        assert "the only copy of 1 file," in laptop.error
+    laptop.run("keep", "docs", "none", "--helper", "server")
+    laptop.run("retire", "server", code=13)
+    assert "peerfs keep docs all && peerfs wait docs --pulled" in laptop.error
+    laptop.run("keep", "docs", "all")
+    laptop.run("wait", "docs", "--pulled")
+    said = laptop.run("retire", "server")
+    assert "only encrypted data" in said and "secrets" not in said and "only copy" not in said
+    assert read(laptop.path("evicted")) == contents
+
+
+def a_forced_removal_counts_the_files(make):
+    laptop, server = team(make)
+    put(laptop, "evicted", MIB)
+    laptop.run("wait", "docs", "--copies", "1")
+    laptop.run("evict", "docs")
+    assert "may have the only copy of 1 file." in laptop.run("retire", "server", "--force")
+    eventually(lambda: "It was a keeper" in server.run("status", code=None), what="the notice")
+
+
 def a_reset_server_is_filled_again(make):
     laptop, server = team(make)
     put(laptop, "kept", MIB)

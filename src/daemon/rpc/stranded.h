@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* stranded.h - the files that may be lost when a keeper is removed */
+#ifndef PEERFS_STRANDED_H
+#define PEERFS_STRANDED_H
+
+#include "folder/host.h"
+
+/*
+ * Count the files that are not completely on this device, and that no keeper except `leaving` has
+ * confirmed.  A file that cannot be examined counts too.  Call it without the lock.  The errors are
+ * those of tour().
+ */
+enum err stranded_count(struct host *h, const struct device_id *leaving, uint64_t *ret) MUST_USE;
+
+#endif
