@@ -23,7 +23,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 pair: Any = importlib.import_module("pair")  # it has no type annotations
 show, wait_for = pair.show, pair.wait_for
 
-PER_DIRECTORY, SECONDS, SCRAPES = 1000, 20, 50
+PER_DIRECTORY, SECONDS, SCRAPES = 1000, 10, 50
 
 
 def cpu_seconds(pid: int) -> float:
@@ -95,11 +95,15 @@ def measure_large(device: Any, count: int) -> None:
 
 def measure_downloading(source: Any, device: Any) -> None:
     """Time the samples of top while its list is full of large files, which arrive very slowly."""
-    source.cli("limit", "--lan-up", "64K")
     device.join(source.invite())
     for number in range(10):
         pathlib.Path(source.path(str(number))).write_bytes(os.urandom(32 << 20))
     source.cli("wait", "--pushed")
+    for number in range(10):  # fetch the lists of chunks, without which a sample has less to do
+        with open(device.path(str(number)), "rb", buffering=0) as file:
+            for offset in random.Random(number).sample(range(1, 32, 2), 16):
+                os.pread(file.fileno(), 1, offset << 20)
+    source.cli("limit", "--lan-up", "64K")
     device.cli("pin", device.dir)
     wait_for("the downloads", lambda: len(device.json("top")["folders"][0]["downloads"]) == 10)
     pid = device.pid()
