@@ -36,9 +36,10 @@ static bool add_file(struct search *s, const struct node_member *m, struct inode
 
 	if (view_path(node_view(s->node), file, path, sizeof(path)))
 		return false;
-	json_t *o = json_pack("{s:o, s:b, s:b}", "device", tell_text(m->name), "self", m->self,
-			      "full", m->is_full);
+	json_t *o = json_pack("{s:o, s:b}", "device", tell_text(m->name), "self", m->self);
 
+	if (m->is_full)
+		(void)json_object_set_new(o, "full", json_true());
 	tell_put(o, "path", path + (path[0] == '/'));
 	(void)json_array_append_new(s->files, o);
 	return true;
