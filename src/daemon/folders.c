@@ -267,7 +267,7 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 		e = loop_open(d->loop, &lf, &f);
 	}
 	if (e) {
-		unopened_add_error(d->unopened, name, store, e);
+		unopened_add_error(d->unopened, name, store, &d->device.pub, e);
 		return;
 	}
 	unopened_remember(&d->paths, name, store);

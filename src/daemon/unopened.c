@@ -19,6 +19,7 @@
 #include <sys/stat.h>
 
 #define RECORD_PATH_MAX (PATHS_MAX + 300)
+#define LOCAL_DB_MAX 65536
 
 /* ---- records ---- */
 
@@ -70,6 +71,19 @@ void unopened_forget(const struct paths *p, const char *name)
 
 	record_path(p, name, path);
 	(void)unlink(path);
+}
+
+bool unopened_may_have_store(const struct paths *p, const char *name)
+{
+	char path[RECORD_PATH_MAX];
+
+	record_path(p, name, path);
+	if (access(path, F_OK) == 0)
+		return true;
+	/* An earlier version has had folders here, and kept no records. */
+	record_path(p, "", path);
+	return access(path, F_OK) < 0 && !paths_store(p, "", path, sizeof(path)) &&
+	       access(path, F_OK) == 0;
 }
 
 /* ---- the list ---- */
@@ -132,9 +146,36 @@ static struct unopened missing(const char *store, const char *disk, enum unopene
 		.why = UNOPENED_MISSING, .loss = loss, .store = store, .disk = disk};
 }
 
-void unopened_add_error(struct map *list, const char *name, const char *store, enum err e)
+bool unopened_store_owner(const char *store, struct device_id *ret)
 {
-	if (e == ERR_VERSION)
+	auto_fd dir = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct local_db local;
+	char *content;
+	size_t len;
+
+	if (dir < 0 || fdio_slurp(dir, "local.db", LOCAL_DB_MAX, &content, &len))
+		return false;
+	const enum err e = local_db_decode((struct bytes){(const uint8_t *)content, len}, &local);
+
+	free(content);
+	if (!e)
+		*ret = local.device;
+	return !e;
+}
+
+void unopened_add_error(struct map *list, const char *name, const char *store,
+			const struct device_id *device, enum err e)
+{
+	struct device_id owner;
+
+	if (e == ERR_REFUSED && unopened_store_owner(store, &owner) &&
+	    memcmp(&owner, device, sizeof(owner)) != 0)
+		add(list, name,
+		    (struct unopened){.why = UNOPENED_ERROR, .store = store, .disk = ""},
+		    "cannot open \"%s\": its store %s was created with another device key. To see "
+		    "how to restore that key, run: peerfs doctor",
+		    name, store);
+	else if (e == ERR_VERSION)
 		add(list, name,
 		    (struct unopened){.why = UNOPENED_NEWER, .store = store, .disk = ""},
 		    "cannot open \"%s\": a newer version of peerfs wrote its store. Upgrade "
@@ -166,9 +207,10 @@ static void add_missing(struct map *list, const char *name, const char *store, c
 		    name, store, disk);
 	else
 		add(list, name, missing(store, "", disk[0] ? UNOPENED_LOST : UNOPENED_MAYBE_LOST),
-		    "cannot open \"%s\": its store %s is missing. If its disk is not mounted yet, "
-		    "the folder comes up when it is. If it is gone for good, run: peerfs leave %s "
-		    "--force",
+		    "cannot open \"%s\": its store %s is missing. The folder comes up when the "
+		    "store "
+		    "is moved back or its disk is mounted. If it is gone for good, run: peerfs "
+		    "leave %s --force",
 		    name, store, name);
 }
 
@@ -214,10 +256,11 @@ static void check_folder(struct map *list, const struct paths *p, const char *na
 		add_misplaced(list, name, store, usual, true);
 	else if (last[0] && !same_place && files_are_in(last))
 		add_misplaced(list, name, store, last, false);
-	else if (unmounted || (same_place && (configured[0] || is_link(store))))
+	/* A record without a disk is only a guess of start_records(). */
+	else if (same_place && (disk[0] || configured[0] || is_link(store)))
 		add_missing(list, name, store, disk, unmounted);
 	else
-		unopened_forget(p, name); /* it was deleted, or is yet to be created */
+		unopened_forget(p, name); /* it was left, or is yet to be created */
 	json_decref(record);
 }
 

@@ -9,6 +9,7 @@
 #define UNOPENED_H
 
 #include "base/map.h"
+#include "codec/store.h"
 #include "config/conf.h"
 #include "config/exits.h"
 #include "os/paths.h"
@@ -36,14 +37,21 @@ void unopened_remember(const struct paths *p, const char *name, const char *stor
 /* Remove that record, because the folder has been removed from this device. */
 void unopened_forget(const struct paths *p, const char *name);
 
+/* Return false if the records show that the folder has never been opened here, or was removed. */
+bool unopened_may_have_store(const struct paths *p, const char *name);
+
 /* Add the folders whose stores are missing.  Call it before confining the daemon. */
 void unopened_find_missing(struct map *list, const struct paths *p, const struct conf *conf);
 
 /* Add a folder whose store is there, but outside the confinement that this daemon inherited. */
 void unopened_add_unreachable(struct map *list, const char *name, const char *store);
 
-/* Add a folder whose store failed to open. */
-void unopened_add_error(struct map *list, const char *name, const char *store, enum err e);
+/* Read the ID of the device that created a store.  Returns false if that cannot be read. */
+bool unopened_store_owner(const char *store, struct device_id *ret);
+
+/* Add a folder whose store failed to open with the key of this device. */
+void unopened_add_error(struct map *list, const char *name, const char *store,
+			const struct device_id *device, enum err e);
 
 /* Take a folder off the list, because it has a new store or has been given up. */
 void unopened_drop(struct map *list, const char *name);

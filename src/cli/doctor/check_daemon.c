@@ -1,35 +1,13 @@
 // SPDX-License-Identifier: MIT
-/* check_daemon.c - check the configuration, the key, the daemon and autostart */
+/* check_daemon.c - check the configuration, the daemon and autostart */
 #include "cli/doctor/check_daemon.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/system_unit.h"
-#include "config/device.h"
 #include "mount/letgo.h"
 #include <unistd.h>
-
-static void check_key(struct check *c)
-{
-	const struct paths *p = &c->inputs->paths;
-	char why[2 * PATHS_MAX + 256];
-	struct sign_pair key;
-	const enum err e = device_read(p, &key, why, sizeof(why));
-
-	explicit_bzero(&key, sizeof(key));
-	/* A running daemon has the key already. */
-	if (!e || e == ERR_NOENT || (e == ERR_AGAIN && c->inputs->status))
-		return;
-	json_t *problem = problem_add_message(c->problems, PROBLEM_DEVICE_KEY, why);
-
-	if (e == ERR_DAMAGED)
-		problem_fix(problem, "If there is no backup", "mv %s %s.damaged",
-			    output_quote(p->key), output_quote(p->key));
-	else if (e == ERR_IO)
-		problem_fix(problem, "If it belongs to another user, run as root",
-			    "chown -R %s: %s", account_name(), output_quote(p->data));
-}
 
 void check_daemon_setup(struct check *c)
 {
@@ -42,7 +20,6 @@ void check_daemon_setup(struct check *c)
 		problem_explain(p, "The daemon cannot start until this is corrected.");
 		problem_fix(p, "Correct the file, then check it with", "peerfs config check");
 	}
-	check_key(c);
 	if (json_array_size(in->folders) || in->conf_error[0])
 		return;
 	json_t *p = problem_add(c->problems, PROBLEM_NO_FOLDERS, "this device has no folders yet");

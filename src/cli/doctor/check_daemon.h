@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* check_daemon.h - check the configuration, the key, the daemon and autostart */
+/* check_daemon.h - check the configuration, the daemon and autostart */
 #ifndef CHECK_DAEMON_H
 #define CHECK_DAEMON_H
 
 #include "cli/doctor/check.h"
 
-/* Check that the configuration file is valid, and that the device key can be read. */
+/* Check that the configuration file is valid. */
 void check_daemon_setup(struct check *c);
 
 /* Check that the daemon answers, and has the version of this command. */

@@ -11,6 +11,7 @@
 #include "cli/doctor/check_daemon.h"
 #include "cli/doctor/check_folder.h"
 #include "cli/doctor/check_fuse.h"
+#include "cli/doctor/check_key.h"
 #include "cli/doctor/check_ports.h"
 #include "cli/doctor/check_store.h"
 #include "cli/doctor/isolate.h"
@@ -24,6 +25,7 @@ struct check_type {
 
 static const struct check_type device_checks[] = {
 	{.id = "setup", .run = check_daemon_setup},
+	{.id = "key", .run = check_key},
 	{.id = "fuse", .run = check_fuse_system},
 	{.id = "apparmor", .run = check_fuse_apparmor},
 	{.id = "store", .run = check_store_default},
@@ -45,7 +47,6 @@ static const struct check_type folder_checks[] = {
 
 struct report {
 	struct inputs inputs;
-	int timeout_ms;
 	json_t *results;
 	size_t failures;
 };
@@ -91,10 +92,10 @@ static void run_checks(struct report *r, const struct check_type *types, json_t 
 
 		if (type->needs_open_folder && !inputs_is_open(folder))
 			continue;
-		const enum err e = isolate_run(run_job, &job, r->timeout_ms, &result);
+		const enum err e = isolate_run(run_job, &job, r->inputs.timeout_ms, &result);
 
 		if (e)
-			result = explain_failure(&job, e, r->timeout_ms);
+			result = explain_failure(&job, e, r->inputs.timeout_ms);
 		const json_t *problems = json_object_get(result, "problems");
 
 		r->failures += check_count_failures(problems);
@@ -125,9 +126,9 @@ enum exits doctor_run(int timeout_ms)
 
 	if (x)
 		return x;
-	r.timeout_ms = timeout_ms;
+	r.inputs.timeout_ms = timeout_ms;
 	r.results = json_array();
-	inputs_gather(&r.inputs, timeout_ms);
+	inputs_gather(&r.inputs);
 	print_heading("", "This device");
 	run_checks(&r, device_checks, NULL);
 	json_array_foreach(r.inputs.folders, i, folder)

@@ -8,6 +8,7 @@
 #include "cli/doctor/isolate.h"
 #include "cli/status/diagnose.h"
 #include "cli/term/output.h"
+#include "daemon/unopened.h"
 #include "mount/letgo.h"
 
 static json_t *ask_daemon(const void *paths)
@@ -21,6 +22,25 @@ static json_t *ask_daemon(const void *paths)
 
 	ctl_close(&c);
 	return json_pack("{s:o*, s:o*}", "status", status, "peers", peers);
+}
+
+static json_t *look_for_store(const void *store)
+{
+	return json_pack("{s:b}", "absent", paths_is_vacant(store));
+}
+
+/* Return true if the configuration names a folder that is yet to be created, or was left. */
+static bool has_only_settings(const struct inputs *in, const char *name, const char *store)
+{
+	json_t *answer;
+
+	if (unopened_may_have_store(&in->paths, name) ||
+	    isolate_run(look_for_store, store, in->timeout_ms, &answer))
+		return false;
+	const bool absent = field_flag(answer, "absent");
+
+	json_decref(answer);
+	return absent;
 }
 
 /* Add a folder that the daemon has not listed as open. */
@@ -40,6 +60,8 @@ static bool add_closed(void *inputs, const struct located *located)
 	if (configured && configured->store[0])
 		(void)snprintf(store, sizeof(store), "%s", configured->store);
 	else if (paths_store(&in->paths, located->name, store, sizeof(store)))
+		return false;
+	if (has_only_settings(in, located->name, store))
 		return false;
 	(void)json_array_append_new(in->folders,
 				    json_pack("{s:s, s:o, s:o}", "name", located->name, "store",
@@ -76,7 +98,7 @@ static void list_folders(struct inputs *in, const json_t *peers)
 	}
 }
 
-void inputs_gather(struct inputs *in, int timeout_ms)
+void inputs_gather(struct inputs *in)
 {
 	json_t *answers = NULL;
 
@@ -84,7 +106,7 @@ void inputs_gather(struct inputs *in, int timeout_ms)
 		in->conf = (struct conf){0};
 	else
 		in->conf_error[0] = 0;
-	if (isolate_run(ask_daemon, &in->paths, timeout_ms, &answers))
+	if (isolate_run(ask_daemon, &in->paths, in->timeout_ms, &answers))
 		answers = NULL;
 	const json_t *peers = json_object_get(answers, "peers");
 

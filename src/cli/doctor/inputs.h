@@ -8,6 +8,7 @@
 
 struct inputs {
 	struct paths paths;
+	int timeout_ms; /* for each step that may block */
 	struct conf conf; /* zeroed if the file is invalid */
 	char conf_error[CONF_WHY]; /* or "" */
 	json_t *status; /* the daemon's answer to "status", or NULL */
@@ -19,8 +20,8 @@ struct inputs {
 	json_t *folders;
 };
 
-/* Fill in everything except the paths, which the caller sets.  Prints and changes nothing. */
-void inputs_gather(struct inputs *in, int timeout_ms);
+/* Fill in the rest after the caller has set paths and timeout_ms.  Prints and changes nothing. */
+void inputs_gather(struct inputs *in);
 
 void inputs_free(struct inputs *in);
 

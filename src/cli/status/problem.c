@@ -77,6 +77,7 @@ static const struct {
 	[PROBLEM_FORK] = {"fork", NOTE, NULL},
 	[PROBLEM_CONFIGURATION] = {"configuration", ERROR, NULL},
 	[PROBLEM_DEVICE_KEY] = {"device_key", ERROR, NULL},
+	[PROBLEM_STORE_KEY] = {"store_key", ERROR, NULL},
 	[PROBLEM_FUSE] = {"fuse", ERROR, NULL},
 	[PROBLEM_APPARMOR] = {"apparmor", ERROR, NULL},
 	[PROBLEM_PORT] = {"port", ERROR, NULL},

@@ -66,6 +66,7 @@ enum problem_kind {
 	/* Only "doctor" finds these. */
 	PROBLEM_CONFIGURATION,
 	PROBLEM_DEVICE_KEY,
+	PROBLEM_STORE_KEY,
 	PROBLEM_FUSE,
 	PROBLEM_APPARMOR,
 	PROBLEM_PORT,

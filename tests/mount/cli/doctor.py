@@ -130,6 +130,59 @@ def configuration_and_key(make):
     assert "damaged" in cure(a, "device_key", "error")["text"]
 
 
+def the_key_is_lost(make):
+    """It is named before and after a start, which creates another key."""
+    a = make("alpha")
+    a.create()
+    write(a.path("file"), b"kept")
+    a.stop()
+    key, backup = a.home + "/data/device.key", a.home + "/backup"
+    os.rename(key, backup)
+    assert list(examine(a))[:2] == ["store_key", "no_daemon"] and not os.path.exists(key)
+    assert f"{key} is missing" in examine(a)["store_key"]["text"]
+    cure(a, "store_key", "error", BACKUP=backup)
+    assert failures(a) == {"no_daemon"}
+
+    os.unlink(key)
+    a.run("daemon", "start")
+    assert "another device key" in a.error and "permission denied" not in a.error
+    assert f"{key} does not open \"docs\"" in examine(a)["store_key"]["text"]
+    new_key = read(key)
+    cure(a, "store_key", "error", slice(0, 2), BACKUP=backup)
+    a.run("mount", "docs")
+    assert not failures(a) and read(a.path("file")) == b"kept" and read(key + "~") == new_key
+
+
+def the_store_is_lost(make):
+    """Settings alone are no fault, before a folder is created or after it is left."""
+    a = make("alpha")
+    store = a.home + "/data/folders/docs"
+    a.run("config", "set", "folder.docs.mount", a.dir)
+    a.run("config", "set", "folder.later.store", a.home + "/later")
+    assert not failures(a)
+    a.create()
+    assert not failures(a)
+    a.stop()
+    os.rename(store, a.home + "/away")
+    assert failures(a) == {"no_daemon"}
+    a.run("daemon", "start")
+    found = examine(a)
+    assert f"{store} is missing" in found["cannot_open"]["text"] and "no_folders" not in found
+    os.rename(a.home + "/away", store)
+    eventually(lambda: os.path.ismount(a.dir) and not failures(a), what="the folder")
+
+    a.run("daemon", "stop")
+    shutil.rmtree(store)
+    a.run("daemon", "start")
+    cure(a, "cannot_open", "error")
+    a.run("create", "docs", a.dir)
+    a.run("leave", "docs", "--force", "--yes")
+    a.run("daemon", "stop")
+    assert not failures(a)
+    a.run("daemon", "start")
+    assert not failures(a)
+
+
 def dead_and_hidden_mounts(make):
     a = make("alpha")
     a.create()

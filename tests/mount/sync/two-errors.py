@@ -339,7 +339,7 @@ def another_key(make):
     a.run("daemon", "start")
     status = a.json("status")
     assert not status["folders"] and status["folders_unopened"] == 1, status
-    assert "log says why" in a.run("status")
+    assert "another device key" in a.run("status")
     assert "another device key" in read(a.log).decode()
 
 
