@@ -137,7 +137,7 @@ static json_t *folder_json(struct sample *s)
 	const uint32_t count = node_members(host_node(host), s->members, MEMBERS_MAX);
 
 	host_unlock(host);
-	(void)json_object_set_new(folder, "disk_full", json_boolean(host_lacks_space(host)));
+	(void)json_object_set_new(folder, "disk_full", json_boolean(host_health(host).disk_full));
 	put(folder, "files_unsealed", counts.works);
 	put(folder, "bytes_unsealed", counts.bytes_unsealed);
 	add_members(s, count, folder);

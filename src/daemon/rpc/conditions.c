@@ -21,6 +21,7 @@ struct scan {
 	struct map *now;
 	struct wr *out;
 	json_t *folders;
+	bool any_disk_full;
 	struct node_member members[MEMBERS_MAX];
 	char path[PATHS_ENTRY_MAX];
 };
@@ -193,7 +194,10 @@ static void scan_others(struct scan *s)
 		(void)json_array_append_new(s->folders, tell_text(s->folder->name));
 	if (counts.set_aside)
 		note_quarantine(s);
-	note_flag(s, "disk_full", host_lacks_space(host));
+	const bool disk_full = host_health(host).disk_full;
+
+	s->any_disk_full |= disk_full;
+	note_flag(s, "disk_full", disk_full);
 	note_flag(s, "damaged", keeping.damaged);
 	note_flag(s, "removed", loop_own_removal(s->daemon->loop, s->folder) != REMOVAL_NONE);
 }
@@ -256,7 +260,9 @@ void conditions_update(struct conditions *known, struct daemon *d, struct wr *ou
 	s->daemon = d;
 	s->out = out;
 	s->folders = folders;
+	s->any_disk_full = false;
 	compare(s, &known->others, scan_others);
+	known->needs_polling = s->any_disk_full;
 	if (stamp != known->stamp)
 		compare(s, &known->conflicts, scan_conflicts);
 	known->stamp = stamp;

@@ -15,6 +15,7 @@
 struct conditions {
 	struct map *conflicts, *others; /* key -> serial number of its details */
 	uint64_t stamp; /* of the folders' trees when the conflicts were listed */
+	bool needs_polling; /* a disk is full, and that can end without a step of the daemon */
 };
 
 /*

@@ -20,6 +20,7 @@
 #include <sys/resource.h>
 
 #define SETTLE_MS 100 /* after a change, so that one round covers the changes that follow it */
+#define POLL_MS 1000 /* between rounds while a disk is full */
 #define REST_FACTOR 100
 #define REST_MAX_MS 30000
 #define STALL_USEC 1000000 /* a client that blocks a round this long may miss conditions */
@@ -101,9 +102,10 @@ static void serve(struct subscriber *s)
 		if (run_round(s))
 			return;
 		const uint64_t rest_ms = (thread_cpu_usec() - began) * REST_FACTOR / 1000; /* I2 */
+		const int idle_ms = s->known.needs_polling ? POLL_MS : -1;
 
 		if (!await(s, -1, (int)MIN(rest_ms, (uint64_t)REST_MAX_MS)) ||
-		    (!s->stalled && !await(s, s->watcher.fd, -1)) || !await(s, -1, SETTLE_MS))
+		    (!s->stalled && !await(s, s->watcher.fd, idle_ms)) || !await(s, -1, SETTLE_MS))
 			return;
 	}
 }

@@ -3,6 +3,7 @@
 #include "daemon/rpc/health.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/tell.h"
+#include "os/watchers.h"
 
 static void put_flag(json_t *object, const char *key, bool value)
 {
@@ -32,6 +33,8 @@ static void add_store(struct host *host, json_t *object)
 
 	if (health.stop)
 		(void)json_object_set_new(object, "stopped", stop_json(&health));
+	if (health.disk_full) /* another program may have filled it while the folder was idle */
+		watchers_signal();
 	put_flag(object, "disk_full", health.disk_full);
 	put_error(object, "ignored_error", health.private_error);
 	put_error(object, "index_error", health.index_error);

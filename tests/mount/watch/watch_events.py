@@ -106,14 +106,22 @@ def mass_changes(make):
         assert holder.events("warning") == []
 
 
-def full_disk(make):
-    a = make("alpha")
+@contextlib.contextmanager
+def small_disk(a):
+    """Create the folder with its store on a disk of 24 MiB."""
     disk = os.path.join(a.home, "data")
     shutil.copytree(disk, a.home + "/copy")
-    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=24m", "tmpfs", disk])
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=24m,nr_inodes=200", "tmpfs", disk])
     shutil.copytree(a.home + "/copy", disk, dirs_exist_ok=True)
     a.create()
-    with Follower(a, "events", "--json") as stream:
+    yield disk
+    a.stop()
+    subprocess.check_call(["umount", "-l", disk])
+
+
+def full_disk(make):
+    a = make("alpha")
+    with small_disk(a) as disk, Follower(a, "events", "--json") as stream:
         stream.wait("watching")
         fails(errno.ENOSPC, write, disk + "/filler", bytes(24 << 20))
         fails(errno.ENOSPC, write, a.path("f"), bytes(4 << 20))
@@ -122,8 +130,39 @@ def full_disk(make):
         assert "disk full" in a.run("top", "--interval", "0.1s") and "mounted on" in a.run("log")
         os.unlink(disk + "/filler")
         assert stream.wait("recovered")["condition"] == "disk_full"
-    a.stop()
-    subprocess.check_call(["umount", "-l", disk])
+
+
+def full_disk_agrees_with_status(make):
+    """Also if no write was refused, and on an idle folder."""
+    a = make("alpha")
+    with small_disk(a) as disk, Follower(a, "events", "--json") as stream:
+        stream.wait("watching")
+        fails(errno.ENOSPC, write, disk + "/filler", bytes(24 << 20))
+        os.truncate(disk + "/filler", os.path.getsize(disk + "/filler") - (1 << 20))
+        assert a.status()["disk_full"]
+        assert "disk full" in a.run("top", "--interval", "0.1s")
+        stream.expect("the store's disk is full")
+        os.unlink(disk + "/filler")
+        stream.wait("recovered")
+        assert not a.status()["disk_full"]
+
+
+def a_refused_write_agrees_with_status(make):
+    """The disk has free bytes, but no inodes.  It is full until a write succeeds."""
+    a = make("alpha")
+    with small_disk(a) as disk, Follower(a, "events", "--json") as stream:
+        stream.wait("watching")
+        os.mkdir(disk + "/filler")
+        for number in range(os.statvfs(disk).f_favail):
+            write(f"{disk}/filler/{number}", b"")
+        fails(errno.ENOSPC, write, a.path("f"), os.urandom(4 << 20))
+        stream.expect("the store's disk is full")
+        # The daemon looks for free bytes each second, and finds some during this sample.
+        sample = a.run("top", "--interval", "2s")
+        assert a.status()["disk_full"] and not stream.events("recovered") and "disk full" in sample
+        shutil.rmtree(disk + "/filler")
+        write(a.path("f"), b"text")
+        stream.wait("recovered")
 
 
 def unread(client):
