@@ -29,11 +29,19 @@ static void drop(struct host *h, uint64_t session, enum err e)
 	link_close(host_link(h), session, e == ERR_FORGED ? ERR_MALFORMED : e);
 }
 
+static bool is_closing(struct host *h, uint64_t session)
+{
+	return link_promise(host_link(h), session, 0) == ERR_CLOSED;
+}
+
 /* Returns false if the disk is full. */
 static bool step(struct host *h, struct event *ev)
 {
 	enum err e = host_step(h, ev);
 
+	/* The replica rejects the messages that were in flight when it ended a session. */
+	if (e == ERR_MALFORMED && is_closing(h, ev->peer))
+		return true;
 	if (e == ERR_MALFORMED || e == ERR_FORGED || (e == ERR_FULL && ev->kind == EV_UP))
 		drop(h, ev->peer, e);
 	return e != ERR_NOSPC;

@@ -165,6 +165,25 @@ def a_refused_write_agrees_with_status(make):
         stream.wait("recovered")
 
 
+def a_departure_is_no_error(make):
+    """Messages that follow the departure on the same connection are not malformed."""
+    a, b = pair(make)
+    c = make("gamma")
+    with Follower(a, "events", "--json") as stream, Follower(b, "events", "--json") as other:
+        stream.wait("watching")
+        other.wait("watching")
+        c.join(a.invite())
+        eventually(lambda: c.status()["connected"] == 2, what="both sessions")
+        c.run("leave", "docs", "--yes")
+        for events in stream, other:
+            assert events.wait("left")["name"] == "gamma"
+        eventually(lambda: a.status()["connected"] == b.status()["connected"] == 1, what="the end")
+        for device in a, b:
+            assert "malformed" not in device.log_text(), device.log_text()
+        for events in stream, other:
+            assert events.events("warning") == events.events("error") == []
+
+
 def unread(client):
     return struct.unpack("i", fcntl.ioctl(client, termios.FIONREAD, bytes(4)))[0]
 
