@@ -23,7 +23,7 @@ static char *collect(struct sample_failure *failure)
 		return NULL;
 	FILE *to = open_memstream(&text, &len);
 
-	*failure = (struct sample_failure){EXIT_FAILED, "out of memory"};
+	*failure = (struct sample_failure){.code = EXIT_FAILED, .text = "out of memory"};
 	if (to) {
 		prometheus_write(to, facts);
 		(void)fclose(to);

@@ -18,7 +18,7 @@ json_t *sample_take(const char *method, int timeout_ms, struct sample_failure *r
 	struct paths p;
 	struct ctl c;
 
-	ret_failure->code = EXIT_USAGE;
+	*ret_failure = (struct sample_failure){.code = EXIT_USAGE};
 	if (paths_find(&p, ret_failure->text, sizeof(ret_failure->text)))
 		return NULL;
 	enum err e = ctl_connect_within(p.socket, timeout_ms, &c);
@@ -31,9 +31,10 @@ json_t *sample_take(const char *method, int timeout_ms, struct sample_failure *r
 		e = e ? e : ctl_receive(&c, timeout_ms, &answer);
 		ctl_close(&c);
 	}
+	ret_failure->timed_out = e == ERR_TIMEDOUT;
 	if (e)
 		return failed(ret_failure, EXIT_NO_DAEMON,
-			      "the daemon is not answering. Run: peerfs log");
+			      "the daemon is not answering. Run: peerfs doctor");
 	json_t *result = json_object_get(answer, "parameters");
 
 	if (json_object_get(answer, "error") || !result)

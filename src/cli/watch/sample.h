@@ -5,10 +5,12 @@
 
 #include "config/exits.h"
 #include <jansson.h>
+#include <stdbool.h>
 
 struct sample_failure {
 	enum exits code; /* EXIT_NO_DAEMON if it is not running or does not answer */
 	char text[600];
+	bool timed_out; /* it has accepted the connection, but has not answered */
 };
 
 /* Call a control method without parameters on a new connection.  Returns the answer, or NULL and

@@ -18,7 +18,7 @@
 #include <sys/signalfd.h>
 
 #define LIVE_TIMEOUT_MS 2000 /* keys wait this long while the daemon is stuck */
-#define ONCE_TIMEOUT_MS 30000
+#define PATIENT_TIMEOUT_MS 30000
 #define FIRST_INTERVAL_MS 250 /* so that a live screen has rates at once */
 
 struct top {
@@ -102,6 +102,22 @@ static void take_sample(struct top *t, int timeout_ms)
 	t->sample = now;
 }
 
+/* Take a sample outside the live screen.  A daemon that is slow may only be busy. */
+static void await_sample(struct top *t)
+{
+	json_t *before = json_incref(t->sample);
+
+	take_sample(t, LIVE_TIMEOUT_MS);
+	if (!t->failure.timed_out) {
+		json_decref(before);
+		return;
+	}
+	output_warn("the daemon is not answering; waiting up to %d seconds",
+		    PATIENT_TIMEOUT_MS / 1000);
+	t->sample = before;
+	take_sample(t, PATIENT_TIMEOUT_MS);
+}
+
 /* Report why there is no sample of the folder that was asked for. */
 static enum exits check_sample(const struct top *t)
 {
@@ -127,7 +143,7 @@ static void draw(struct top *t)
 static enum exits print_once(struct top *t)
 {
 	(void)poll(NULL, 0, t->options->interval_ms);
-	take_sample(t, ONCE_TIMEOUT_MS);
+	await_sample(t);
 	const enum exits x = check_sample(t);
 
 	(void)json_object_del(t->sample, "clock_usec");
@@ -211,7 +227,7 @@ enum exits top_run(const struct top_options *options)
 	const bool is_live = !options->once && !output_is_json() && terminal_is_smart(stdout);
 	struct top t = {.options = options};
 
-	take_sample(&t, ONCE_TIMEOUT_MS);
+	await_sample(&t);
 	enum exits x = check_sample(&t);
 
 	if (!x)

@@ -101,3 +101,17 @@ def resize_suspend_and_restart(make):
     a.start()
     top.expect(lambda text: any(row.startswith("docs ") for row in last_frame(text)))
     assert top.type("q").finish().count(ENTER) == 2
+
+
+def frozen_daemon(make):
+    """The command says why it waits, and prints the sample if the daemon continues."""
+    a = make("alpha")
+    a.create()
+    pid = a.pid()
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        top = Terminal(a, "top", "--once", "--interval", "0.1s")
+        top.expect("the daemon is not answering")
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    assert "RECEIVED" in top.finish()
