@@ -32,10 +32,10 @@ const struct command cmd_web_commands[] = {
 			"The page is served on 127.0.0.1 until you press Ctrl-C. Its link contains "
 			"a secret token, which is new each time.\n"
 			"For a computer without a browser, log in with \"ssh -L "
-			"27183:127.0.0.1:27183 HOST\", run the second example there, and open its "
+			"27184:127.0.0.1:27184 HOST\", run the second example there, and open its "
 			"link here.",
 		.example = "peerfs web\n"
-			   "peerfs web --print --port 27183",
+			   "peerfs web --print --port 27184",
 		.options = web_options,
 		.run = run_web,
 	},
