@@ -25,7 +25,7 @@ const char *show_conflict_text(const json_t *conflict)
 {
 	static const char *const texts[][2] = {
 		{"content", "edited twice, on different devices"},
-		{"name", "created twice under the same name"},
+		{"name", "two devices put different contents under the same name"},
 		{"kept", "removed on one device and edited on another, so it was kept"},
 		{"renamed-twice", "renamed differently on two devices"},
 		{"move-skipped", "not moved, because the directory would contain itself"},
@@ -181,7 +181,7 @@ static void print_version(const json_t *version)
 {
 	const uint64_t size = field_number(version, "size");
 	const uint64_t until_ms = field_number(version, "until_ms");
-	const char *by = field_text(version, "by");
+	const char *by = field_text(version, "by"), *name = field_text(version, "name");
 
 	output_say("%s  %s, %s%s, %s%s%s%s%s", wording_time(field_number(version, "time_ms")).text,
 		   field_text(version, "device"), format_bytes(size).text,
@@ -190,6 +190,8 @@ static void print_version(const json_t *version)
 						      : field_text(version, "state"),
 		   until_ms ? " " : "", until_ms ? wording_time(until_ms).text : "",
 		   by[0] ? " by " : "", by);
+	if (name[0])
+		output_say("    under the name %s", output_quote(name));
 }
 
 /* Print an entry that was removed or moved away. */

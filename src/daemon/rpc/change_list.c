@@ -2,6 +2,7 @@
 /* change_list.c - the newest changes of a walk, as a user thinks of them: see change_list.h */
 #include "daemon/rpc/change_list.h"
 #include "base/room.h"
+#include "replica/tree/names.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -90,7 +91,10 @@ static void join_save(struct change_list *l)
 {
 	struct change_item save = l->items[l->count - 1];
 	uint32_t first = l->count - 1;
+	const char *slash = strrchr(save.path, '/');
 
+	if (names_is_dated(bytes_text(slash ? slash + 1 : save.path))) /* it resolves a conflict */
+		return;
 	while (first > 0 && l->items[first].event.kind != CHANGES_CREATED) {
 		const struct change_item *earlier = &l->items[--first];
 

@@ -44,6 +44,11 @@ static const struct {
 
 const char *contend_kind_text(enum conflict_kind kind)
 {
+	/* The released texts of these two say "here" and "there", which is true on one device. */
+	if (kind == CONFLICT_KEPT)
+		return "removed on one device and edited on another, so it was kept";
+	if (kind == CONFLICT_RENAMED)
+		return "edited on one device while another gave its name to a different file";
 	return kinds[kind].text;
 }
 

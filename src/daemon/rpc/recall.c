@@ -529,6 +529,56 @@ static json_t *list_others(struct node *n, const struct past_dir *parent, struct
 	return list;
 }
 
+/* Put a version of a conflict name into the list of its file, unless it is there already. */
+static void add_conflict_version(struct node *n, json_t *list, struct past_version p,
+				 struct bytes name)
+{
+	if (p.state == PAST_CURRENT)
+		p.state = PAST_COPY;
+	if (p.state == PAST_REMOVED)
+		p.state = PAST_DROPPED;
+	json_t *new = version_json(n, &p), *old;
+	size_t i, position = 0;
+
+	json_array_foreach(list, i, old)
+	{
+		if (json_equal(json_object_get(old, "version"), json_object_get(new, "version"))) {
+			json_decref(new);
+			return;
+		}
+		if (json_integer_value(json_object_get(old, "time_ms")) >= p.shown_ms)
+			position = i + 1;
+	}
+	add_name(new, name);
+	(void)json_array_insert_new(list, position, new);
+}
+
+/* Add the versions of the other files that have competed for a name.  Call it under the lock. */
+static enum err add_conflict_versions(struct node *n, const struct past_dir *parent,
+				      struct bytes name, json_t *list)
+{
+	uint8_t buffer[NAME_BYTES_MAX];
+	struct bytes other = {buffer, 0};
+	enum err e = ERR_OK;
+
+	for (uint32_t names = 0; !e && names < PAST_VERSIONS_MAX; names++) {
+		struct past_versions l = {0};
+
+		e = past_next_conflict_name(node_view(n), parent, name, buffer, &other.len);
+		if (e)
+			break;
+		e = past_versions(node_view(n), parent, other, &l);
+		for (uint32_t i = 0; !e && i < l.count; i++)
+			add_conflict_version(n, list, l.at[i], other);
+		past_versions_fini(&l);
+		while (json_array_size(list) > PAST_VERSIONS_MAX)
+			(void)json_array_remove(list, PAST_VERSIONS_MAX);
+		if (e == ERR_NOENT) /* it is not a file */
+			e = ERR_OK;
+	}
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
 /* Under the lock: what is or was last at a path goes into o, and the versions of a file; dir: where
  * to list what ended in it. */
 static enum err add_versions(struct node *n, const char *rest, json_t *o, struct past_dir *dir)
@@ -560,6 +610,8 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	for (uint32_t i = 0; i < l.count && !e; i++)
 		(void)json_array_append_new(list, version_json(n, &l.at[i]));
 	past_versions_fini(&l);
+	if (!e)
+		e = add_conflict_versions(n, &parent, name, list);
 	(void)json_object_set_new(o, "versions", list);
 	(void)json_object_set_new(o, "ended", list_others(n, &parent, name));
 	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;

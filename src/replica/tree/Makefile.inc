@@ -3,6 +3,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/alert_rows.c src/replica/tree/alert_rows.h \
 	src/replica/tree/alerts.c src/replica/tree/alerts.h \
 	src/replica/tree/ancestor.c src/replica/tree/ancestor.h \
+	src/replica/tree/arrival.c src/replica/tree/arrival.h \
 	src/replica/tree/author_clock.c src/replica/tree/author_clock.h \
 	src/replica/tree/cells.c src/replica/tree/cells.h \
 	src/replica/tree/changes.c src/replica/tree/changes.h \

@@ -8,6 +8,7 @@
  */
 #include "replica/tree/changes.h"
 #include "codec/hlc.h"
+#include "replica/tree/arrival.h"
 #include "replica/tree/dirs.h"
 #include "replica/tree/place.h"
 #include "replica/tree/thin.h"
@@ -94,6 +95,22 @@ static bool was_named_unwritten(struct view *v, const struct inode_row *inode,
 	return !history_versions_next(v, &walk, &old);
 }
 
+/* Return true if an entry has a conflict name because of a version.  Nobody gave it that name, so
+ * only the version is a change. */
+static bool starts_with_version(struct view *v, const struct inode_row *inode,
+				const struct changes_event *start)
+{
+	struct walk walk = history_versions(inode->id, start->stamp.t);
+	auto_past old = {0};
+
+	if (start->kind == CHANGES_CREATED)
+		return inode_derived(inode->id);
+	for (uint32_t i = 0; i < inode->heads_count; i++)
+		if (inode->heads[i].o.t == start->stamp.t)
+			return true;
+	return history_versions_next(v, &walk, &old) && old.h.o.t == start->stamp.t;
+}
+
 /* Report the start of a stay and its versions. */
 static void report_stay(struct view *v, const struct changes_query *q, struct stay *s)
 {
@@ -109,7 +126,8 @@ static void report_stay(struct view *v, const struct changes_query *q, struct st
 		s->start.kind = CHANGES_CREATED;
 		s->start.stamp.inc = inode.born.inc;
 	}
-	report(q, &s->start);
+	if (!starts_with_version(v, &inode, &s->start))
+		report(q, &s->start);
 	if (s->start.type == TYPE_FILE)
 		report_versions(v, q, s, &inode);
 }
@@ -138,6 +156,15 @@ static uint64_t author_of_row(const struct history_name *row)
 	return changes_is_same_instant(row->n.t, row->from_t) ? row->n.inc : 0;
 }
 
+static void report_end(const struct changes_query *q, const struct history_name *row)
+{
+	report(q, &(struct changes_event){.kind = row->moved ? CHANGES_MOVED : CHANGES_REMOVED,
+					  .type = row->type,
+					  .inode = row->inode,
+					  .stamp = row->until,
+					  .time_ms = row->until_ms});
+}
+
 /* Report the stays that ended in one part of a directory.  *later is the stay that followed them,
  * which is reported once it is known whether it replaced another. */
 static void report_ended(struct view *v, const struct changes_query *q, struct walk walk,
@@ -158,18 +185,19 @@ static void report_ended(struct view *v, const struct changes_query *q, struct w
 			later->start.time_ms = row.from_ms;
 			continue;
 		}
+		/* The entry outlasted this removal, because another device had changed it. */
+		if (inode_equal(later->start.inode, row.inode) &&
+		    later->start.stamp.t < row.until.t) {
+			report_end(q, &row);
+			continue;
+		}
 		later->start.replaces = !row.moved && later->start.type == row.type &&
 					row.type != TYPE_DIR &&
 					changes_is_same_instant(row.until.t, later->start.stamp.t);
 		if (later->start.replaces)
 			later->start.stamp.inc = row.until.inc;
 		else
-			report(q, &(struct changes_event){.kind = row.moved ? CHANGES_MOVED
-									    : CHANGES_REMOVED,
-							  .type = row.type,
-							  .inode = row.inode,
-							  .stamp = row.until,
-							  .time_ms = row.until_ms});
+			report_end(q, &row);
 		report_stay(v, q, later);
 		*later = (struct stay){.start = {.type = row.type,
 						 .inode = row.inode,
@@ -187,8 +215,10 @@ static uint64_t author_of_name(struct view *v, const struct past_dir *dir,
 	auto_dir row = {0};
 
 	if (entry->type == TYPE_DIR)
-		return cells_dir(v, entry->inode, &row) ? row.at.inc : 0;
-	return place_lookup(v, dir->at[0], past_name(entry), &showing) ? 0 : showing.at.inc;
+		return cells_dir(v, entry->inode, &row) ? arrival_of_dir(v, &row).stamp.inc : 0;
+	if (place_lookup(v, dir->at[0], past_name(entry), &showing))
+		return 0;
+	return arrival_of_entry(v, &showing).stamp.inc;
 }
 
 enum err changes_of_name(struct view *v, const struct past_dir *dir, const struct past_entry *entry,

@@ -5,10 +5,17 @@
  * Part of history.c.  Where the record itself does not tell under which name a file was shown, the
  * tree of before does.
  */
+#include "replica/tree/arrival.h"
 #include "replica/tree/history.h"
 #include "replica/tree/names.h"
 #include "replica/tree/place.h"
 #include "replica/tree/times.h"
+
+static void set_arrival(struct history_name *h, struct arrival arrival)
+{
+	h->from_t = arrival.stamp.t;
+	h->from_ms = arrival.time_ms;
+}
 
 /* Fill in what stood at a place whose row goes, as things were before; false: nothing did. */
 static bool stood(struct view *v, const struct rkey *k, struct history_name *h)
@@ -27,6 +34,7 @@ static bool stood(struct view *v, const struct rkey *k, struct history_name *h)
 	h->from_t = rd_u64(&r);
 	if (inode_derived(h->inode) && (flags & PLACE_ODD))
 		h->from_t = h->n.t; /* a copy was pinned where it had been since its version */
+	h->from_ms = times_of_stamp(v, h->inode, h->n, h->from_t);
 	h->name_len = (uint16_t)name.len;
 	memcpy(h->name, name.at, name.len);
 	return true;
@@ -49,7 +57,7 @@ static bool dir_stood(struct view *v, const struct rkey *k, struct history_name 
 		return false;
 	h->n = (struct name_id){0, 0, 0};
 	h->type = TYPE_DIR;
-	h->from_t = d.at.t;
+	set_arrival(h, arrival_of_dir(v, &d));
 	h->name_len = (uint16_t)name.len;
 	memcpy(h->name, name.at, name.len);
 	return true;
@@ -57,25 +65,37 @@ static bool dir_stood(struct view *v, const struct rkey *k, struct history_name 
 
 /* Since when the name in a record had stood where it says: since the latest record that it replaces
  * and that put the name somewhere.  One that pins it leaves it where it was shown. */
-static uint64_t placed_since(struct view *v, const struct record *r, const struct inode_row *i)
+static struct arrival placed_since(struct view *v, const struct record *r,
+				   const struct inode_row *i)
 {
-	uint64_t t = MAX(r->link.name.t, i->born.t);
+	struct arrival latest = {.stamp.t = MAX(r->link.name.t, i->born.t)};
 	auto_link before = {0}, after = {0};
+	struct place_row kept;
 
+	(void)cells_link(v, r->inode, r->link.name, &after);
 	v->old = true;
 	(void)cells_link(v, r->inode, r->link.name, &before);
-	v->old = false;
-	(void)cells_link(v, r->inode, r->link.name, &after);
+	latest.time_ms = times_of_stamp(v, r->inode, r->link.name, latest.stamp.t);
 	for (uint32_t k = 0; k < before.count; k++) {
 		const struct link_head *h = &before.heads[k];
+		struct arrival one = {reg_stamp(&h->o), h->o.time_ms};
 		uint32_t n = 0;
 
 		while (n < after.count && dot_compare(after.heads[n].o.dot, h->o.dot) != 0)
 			n++;
-		if (n == after.count && h->has_place && !h->pinned)
-			t = MAX(t, h->o.t);
+		if (n < after.count)
+			continue;
+		if (!h->has_place && reg_placed(&before) < 0 && reg_kept(v, i, &kept))
+			one = arrival_of_name(
+				v, &kept, !bytes_equal(stands_row_name(&kept), r->link.prev.name));
+		else if (!h->has_place ||
+			 (!arrival_before(v, r->inode, one.stamp, &one) && h->pinned))
+			continue;
+		if (one.stamp.t > latest.stamp.t)
+			latest = one;
 	}
-	return t;
+	v->old = false;
+	return latest;
 }
 
 /* A file's name that a record takes from somewhere was shown there to its author, whatever stands
@@ -95,12 +115,9 @@ static void put_told(struct view *v, const struct record *r)
 				 .n = r->link.name,
 				 .type = i.type,
 				 .moved = r->link.has_place,
-				 .from_t = placed_since(v, r, &i),
 				 .name_len = (uint16_t)name.len};
 	memcpy(h.name, name.at, name.len);
-	v->old = true;
-	h.from_ms = times_of_stamp(v, h.inode, h.n, h.from_t);
-	v->old = false;
+	set_arrival(&h, placed_since(v, r, &i));
 	history_name_ended(v, &h, r);
 }
 
@@ -131,6 +148,7 @@ static void find_shown(struct view *v, struct history_name *h)
 	memcpy(at.name, h->name, h->name_len);
 	if (h->type == TYPE_DIR || place_of_name(v, &at, &s) != ERR_OK)
 		return;
+	set_arrival(h, arrival_of_entry(v, &s));
 	h->name_len = s.s.name_len;
 	memcpy(h->name, s.s.name, s.s.name_len);
 }
@@ -139,6 +157,7 @@ void history_left(struct view *v, const struct record *r)
 {
 	const uint32_t count = v->ws_count; /* rows of ours come behind them */
 
+	arrival_note(v, r);
 	if (r->kind == REC_LINK && r->link.has_prev && !r->link.pinned)
 		put_told(v, r);
 	for (uint32_t n = 0; n < count && !v->bad; n++) {
@@ -154,10 +173,8 @@ void history_left(struct view *v, const struct record *r)
 		v->old = true;
 		bool left = table == TABLE_PLACE ? stood(v, &k, &h) : dir_stood(v, &k, &h);
 		left = left && !is_told(r, &h);
-		if (left) {
+		if (left)
 			find_shown(v, &h);
-			h.from_ms = times_of_stamp(v, h.inode, h.n, h.from_t);
-		}
 		v->old = false;
 		if (!left)
 			continue;

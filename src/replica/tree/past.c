@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "codec/hlc.h"
 #include "replica/tree/ancestor.h"
+#include "replica/tree/arrival.h"
 #include "replica/tree/facts.h"
 #include "replica/tree/history.h"
 #include "replica/tree/names.h"
@@ -98,19 +99,6 @@ static void dir_add(struct past_dir *d, struct inode_id id)
 		d->at[d->count++] = id;
 }
 
-/* Since when a shown entry stands where it does. */
-static uint64_t stands_since(struct view *v, const struct showing *s)
-{
-	auto_inode i = {0};
-	auto_dir d = {0};
-
-	if (s->s.kind == SHOWN_DIR)
-		return cells_dir(v, s->s.id, &d) ? d.at.t : 0;
-	if (s->s.kept) /* its place is older than the edit that keeps it */
-		return cells_inode(v, s->s.id, &i) ? i.born.t : 0;
-	return s->at.t;
-}
-
 /* What is shown there now. */
 static bool shown_at(struct view *v, const struct past_dir *dir, struct bytes name,
 		     struct past_entry *ret)
@@ -123,11 +111,12 @@ static bool shown_at(struct view *v, const struct past_dir *dir, struct bytes na
 		e = place_lookup(v, dir->at[k], name, &s);
 	if (e || v->bad)
 		return false;
+	const struct arrival arrival = arrival_of_entry(v, &s);
+
 	ret->type = s.s.type;
 	ret->inode = s.s.id;
-	ret->from_t = stands_since(v, &s);
-	ret->from_ms =
-		times_of_stamp(v, s.s.kind == SHOWN_COPY ? s.s.file : s.s.id, s.s.n, ret->from_t);
+	ret->from_t = arrival.stamp.t;
+	ret->from_ms = arrival.time_ms;
 	if (s.s.kind == SHOWN_DIR && dirs_parts(v, s.s.id, &parts))
 		for (uint32_t k = 0; k < parts.count; k++)
 			dir_add(&ret->dir, parts.at[k]);
@@ -278,6 +267,36 @@ static bool next_name(struct view *v, const struct past_dir *dir, struct bytes a
 		}
 	}
 	return *len > 0 && !v->bad;
+}
+
+enum err past_next_conflict_name(struct view *v, const struct past_dir *dir, struct bytes name,
+				 uint8_t found[NAME_BYTES_MAX], size_t *len)
+{
+	uint8_t prefix[NAME_BYTES_MAX + 1], after[NAME_BYTES_MAX], original[NAME_BYTES_MAX];
+	size_t original_len;
+
+	begin(v);
+	if (name.len > NAME_BYTES_MAX)
+		return ERR_NOENT;
+	/* All of these names are equal up to the device, so two samples give their prefix. */
+	struct bytes start = {prefix, 0};
+
+	(void)names_conflict(name, 0, "a", prefix);
+	(void)names_conflict(name, 0, "b", after);
+	while (prefix[start.len] == after[start.len])
+		start.len++;
+	if (!*len) {
+		*len = start.len;
+		memcpy(found, start.at, start.len);
+	}
+	do {
+		memcpy(after, found, *len);
+		if (!next_name(v, dir, (struct bytes){after, *len}, found, len) ||
+		    !bytes_prefix((struct bytes){found, *len}, start))
+			return absent(v);
+	} while (!names_original((struct bytes){found, *len}, original, &original_len) ||
+		 !bytes_equal((struct bytes){original, original_len}, name));
+	return ERR_OK;
 }
 
 enum err past_before(struct view *v, const struct past_dir *dir, struct bytes name,

@@ -70,6 +70,10 @@ enum err past_step(struct view *v, const struct past_dir *dir, struct bytes afte
 bool past_dir_is_unchanged(struct view *v, struct inode_id id, uint64_t t, int64_t *ret_mtime_ns);
 /* The time of change that a directory had at t, changed being what past_next() found. */
 int64_t past_dir_mtime(struct view *v, struct inode_id id, uint64_t t, uint64_t changed);
+/* Find the next conflict name that was derived from a name, and that an entry has or had.  *len
+ * starts as 0.  Returns ERR_NOENT after the last one.  Names that were shortened are not found. */
+enum err past_next_conflict_name(struct view *v, const struct past_dir *dir, struct bytes name,
+				 uint8_t found[NAME_BYTES_MAX], size_t *len) MUST_USE;
 /* What ended at a name last before that moment. */
 enum err past_before(struct view *v, const struct past_dir *dir, struct bytes name,
 		     struct stamp before, struct past_entry *ret) MUST_USE;

@@ -13,6 +13,7 @@
  */
 #include "replica/tree/thin.h"
 #include "replica/tree/alert_rows.h"
+#include "replica/tree/names.h"
 #include "replica/tree/reg.h"
 #include "replica/tree/times.h"
 
@@ -224,9 +225,23 @@ static void note_name_ended(struct view *v, const struct record *r)
 		mark_last_seen(v, r, o);
 }
 
+/* Return true if a file was removed from a conflict name. */
+static bool had_conflict_name(struct view *v, struct inode_id file)
+{
+	struct walk w = cells_links(file);
+	auto_link l = {0};
+
+	while (cells_links_next(v, &w, &l))
+		for (uint32_t k = 0; k < l.count; k++)
+			if (l.heads[k].has_prev && names_is_dated(l.heads[k].prev.name))
+				return true;
+	return false;
+}
+
 /*
  * A rename over a file removes that file's name and then gives its name id to the renamed file.
- * That is a save if the renamed file is the newer one.  Otherwise it counts as a deletion.
+ * That is a save if the renamed file is the newer one.  Otherwise it counts as a deletion, and so
+ * it does if it resolves a conflict.
  */
 static void note_name_taken(struct view *v, const struct record *r)
 {
@@ -244,7 +259,7 @@ static void note_name_taken(struct view *v, const struct record *r)
 	} while (old.until.inc != r->dot.inc);
 	if (old.moved || old.type != TYPE_FILE || name_id_compare(old.n, r->link.name) != 0 ||
 	    inode_equal(old.inode, r->inode) || !cells_inode(v, r->inode, &i) ||
-	    i.born.t < old.from_t)
+	    i.born.t < old.from_t || had_conflict_name(v, r->inode))
 		return;
 	if (get_save(v, old.inode, &other)) { /* two devices replaced the same file */
 		mark_conflict(v, r, other.successor, ALL_VERSIONS);

@@ -266,6 +266,31 @@ static void test_conflict_bases_stay(void **state)
 	}
 }
 
+/* To keep the loser, a resolution renames it over the winner.  That is not a save. */
+static void test_a_version_that_a_resolution_replaced_stays(void **state)
+{
+	(void)state;
+	struct shown loser;
+	struct pair p;
+
+	begin(&p, ROLE_WRITER, 30 * DAY);
+	wait_until(&p, MIDNIGHT + MINUTE);
+	pair_unlink(&p);
+	const int64_t first = now(&p);
+	save_often(&p.a, "f", edit, 1);
+	save_often(&p.b, "f", edit, 1);
+	pair_link(&p);
+	pair_run(&p);
+	assert_int_equal(view_next(node_view(p.a.node), INODE_ROOT, bytes_text("f"), &loser),
+			 ERR_OK);
+	assert_true(loser.suffixed);
+	assert_int_equal(pair_rename(&p.a, (const char *)loser.name, "f"), ERR_OK);
+	wait_until(&p, MIDNIGHT + 3 * DAY);
+	assert_int_equal(version_at(&p.a, "f", first + MINUTE), first);
+	assert_int_equal(version_at(&p.b, "f", first + MINUTE), first);
+	pair_fini(&p);
+}
+
 /* Such a member lists every version, and restores one without checking that its blocks exist. */
 static void test_a_member_of_the_first_release_stops_thinning(void **state)
 {
@@ -296,6 +321,7 @@ int main(void)
 		cmocka_unit_test(test_older_versions_and_deletions_stay),
 		cmocka_unit_test(test_a_wrong_clock_thins_nothing),
 		cmocka_unit_test(test_conflict_bases_stay),
+		cmocka_unit_test(test_a_version_that_a_resolution_replaced_stays),
 		cmocka_unit_test(test_a_member_of_the_first_release_stops_thinning),
 	};
 
