@@ -28,7 +28,7 @@ export function errorsOf(result) {
   return result.exit ? result.errors : undefined;
 }
 
-// Run an action. Its parameters are in hexadecimal. label names it in the notice.
+// Run an action. Its names and paths are in hexadecimal. label names it in the notice.
 export async function act(label, operation, parameters) {
   closeDialog();
   showNotice("note", [label, "…"]);

@@ -18,17 +18,18 @@ const KINDS_WITH_SIDES = ["content", "name", "copy", "kept", "renamed"];
 let opened; // the path of the expanded conflict; undefined for the first, and null for none
 let chosenPair = 0;
 
-function decision(folder, { device, name: author, problem: alert }) {
-  const target = { device: hex(device), folder: hex(folder.name) };
-  const accept = () => act(["Accept the changes of ", name(author)], "accept", target);
+function decision(folder, { device, name: author, problem: alert, fingerprints }) {
+  const target = (verb) =>
+    ({ device: hex(device), folder: hex(folder.name), fingerprint: fingerprints[verb] });
+  const accept = () => act(["Accept the changes of ", name(author)], "accept", target("accept"));
   const reject = () => confirmAct({
     label: ["Reject the changes of ", name(author)],
     effect: "Rejecting undoes the device's latest mass change, on every member. If its changes " +
       "are held back, all of them are set aside, including later work.",
     verb: "Reject",
     dangerous: true,
-  }, "reject", target);
-  return el("ul", { class: "problems decision", "data-key": `${device} ${alert.id}` },
+  }, "reject", target("reject"));
+  return el("ul", { class: "problems decision", "data-key": `${device} ${alert.id} ${fingerprints.reject}` },
     problem(alert, el("div", { class: "buttons" },
       button("Accept", accept), button("Reject", reject, { class: "danger" }))));
 }
@@ -40,6 +41,9 @@ function sidesOf(conflict, ownName) {
   const titleOfSide = (side) => {
     if (conflict.kind === "renamed-twice") return side === other ? "Other name" : "Present name";
     if (side.type === "dir") return "A directory";
+    if (side.path && other?.path && other.device && other.device === conflict.device) {
+      return el("span", {}, name(side.device), " (", name(baseName(side.path)), ")");
+    }
     return name(side.device ?? (side === other ? "The other entry" : "This entry"));
   };
   const byName = (side) => ({ ...side, title: () => titleOfSide(side), keep: hasChoice && side.path_hex });
@@ -102,7 +106,7 @@ function conflictBody(folder, conflict, ownName) {
     label: ["Resolve ", name(baseName(titleOf(conflict)))],
     effect: ["This keeps ", what, " on every device. Replaced versions stay in the history."],
     verb: "Resolve",
-  }, "resolve", { path: folder.mount_hex + conflict.path_hex, keep });
+  }, "resolve", { path: folder.mount_hex + conflict.path_hex, keep, fingerprint: conflict.fingerprint });
   if (conflict.kind === "git") return repository(conflict, resolve);
   const sides = sidesOf(conflict, ownName);
   const isTwoEntries = KINDS_WITH_SIDES.includes(conflict.kind) && conflict.with?.path;
@@ -144,8 +148,9 @@ function conflictList({ overview, folder, route }) {
     muted("If two devices change the same file at once, both versions appear here.")));
   if (!folder.mount) return notMounted(folder);
   const skip = Number(route.skip) < folder.conflicts ? Number(route.skip) : 0;
-  // The count is a parameter only so that the list is requested again as soon as it changes.
-  const answer = query("conflicts", { folder: folder.name, skip, count: folder.conflicts });
+  // Any change in the folder may be one to a side.
+  const stamp = [folder.conflicts, folder.bundles, folder.records_held].join();
+  const answer = query("conflicts", { folder: folder.name, skip }, { stamp });
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
   const ownName = overview.peers.find((peer) => peer.self && peer.folder === folder.name)?.name;

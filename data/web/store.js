@@ -8,6 +8,7 @@ const EXIT_FALSE = 4; // asking again would give the same error
 const PAUSE_MIN_MS = 2000;
 const PAUSE_MAX_MS = 60000;
 const PAUSE_FACTOR = 200; // times the duration of a request, which limits the daemon's load
+const OUTDATED_FACTOR = 20; // the same, once the answer is known to be outdated
 const FOLLOW_UPS = 5; // requests without that limit after an action, to show its progress
 
 const entries = new Map();
@@ -29,33 +30,48 @@ export function startDrawing(draw) {
   redraw();
 }
 
+function loadAfter(entry, pause) {
+  clearTimeout(entry.timer);
+  entry.timer = setTimeout(() => document.hidden || load(entry), pause);
+}
+
 async function load(entry) {
   const began = performance.now();
   const request = ++entry.requests;
+  const { stamp } = entry;
   clearTimeout(entry.timer);
+  entry.answered = undefined;
   const value = await call(entry.name, entry.parameters);
   if (!entry.used || request !== entry.requests) return;
 
+  const now = performance.now();
   entry.value = value;
+  entry.answered = { stamp, nextAt: now + Math.min(OUTDATED_FACTOR * (now - began), PAUSE_MAX_MS) };
   if (!entry.once || (value.error && value.exit !== EXIT_FALSE)) {
-    const duration = value.error || entry.followUps-- > 0 ? 0 : performance.now() - began;
+    const duration = value.error || entry.followUps-- > 0 ? 0 : now - began;
     const pause = entry.everyMs ??
       Math.min(Math.max(PAUSE_MIN_MS, PAUSE_FACTOR * duration), PAUSE_MAX_MS);
-    entry.timer = setTimeout(() => document.hidden || load(entry), pause);
+    loadAfter(entry, pause);
   }
   redraw();
 }
 
 // Return the latest answer to a query, or undefined until the first one arrives. With once, the
-// answer never changes. everyMs fixes the pause, for a query whose cost the server limits.
-export function query(name, parameters = {}, { once, everyMs } = {}) {
+// answer never changes. everyMs fixes the pause, for a query whose cost the server limits. When
+// stamp changes, the answer is outdated, and is requested again sooner.
+export function query(name, parameters = {}, { once, everyMs, stamp } = {}) {
   const key = JSON.stringify([name, parameters]);
   if (!entries.has(key)) {
-    entries.set(key, { name, parameters, once, everyMs, requests: 0, followUps: 0 });
+    entries.set(key, { name, parameters, once, everyMs, stamp, requests: 0, followUps: 0 });
     load(entries.get(key));
   }
-  entries.get(key).used = true;
-  return entries.get(key).value;
+  const entry = entries.get(key);
+  Object.assign(entry, { used: true, stamp });
+  if (entry.answered && entry.answered.stamp !== stamp) {
+    loadAfter(entry, entry.answered.nextAt - performance.now());
+    entry.answered = undefined;
+  }
+  return entry.value;
 }
 
 export function refresh({ afterAction } = {}) {

@@ -207,7 +207,8 @@ static enum exits evictable_now(const char *path, json_int_t *ret)
 
 static enum exits one(const char *command, const char *path, const struct nearby *a)
 {
-	const bool why = strcmp(command, "why") == 0 || strcmp(command, "holders") == 0;
+	const bool why = strcmp(command, "why") == 0 || strcmp(command, "holders") == 0 ||
+			 (strcmp(command, "pin") == 0 && !output_is_json());
 	json_t *o;
 	json_int_t before = 0;
 	enum exits x = strcmp(command, "evict") == 0 ? evictable_now(path, &before) : EXIT_DONE;

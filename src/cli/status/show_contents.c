@@ -259,6 +259,38 @@ static void print_sum(const json_t *answer, const char *key, const char *text, c
 		output_say("  %s %s", wording_files(sum, "is", "are").text, text);
 }
 
+static bool has_block(const json_t *answer, const char *what)
+{
+	const json_t *blocks = json_object_get(answer, "blocks");
+
+	for (size_t i = 0; i < json_array_size(blocks); i++)
+		if (field_is(json_array_get(blocks, i), "what", what))
+			return true;
+	return false;
+}
+
+/* Say that the absent files of a pinned path are being fetched, or why they are not. */
+static void print_fetching(const json_t *answer)
+{
+	static const char *const reasons[][2] = {
+		{"paused", "the folder is paused. Run: peerfs resume"},
+		{"offline", "no other member is connected. Run: peerfs peers"},
+		{"offline holder",
+		 "no device that is known to have it is connected. Run: peerfs peers"},
+		{"no space", "there is not enough free space. Run: peerfs status"},
+	};
+	const json_t *absent = json_object_get(answer, "absent");
+
+	for (size_t i = 0; i < ARRAY_LEN(reasons) && field_number(absent, "files"); i++) {
+		if (!has_block(answer, reasons[i][0]))
+			continue;
+		output_say("  %s pinned, but cannot be fetched yet: %s",
+			   wording_files(absent, "is", "are").text, reasons[i][1]);
+		return;
+	}
+	print_sum(answer, "absent", "being fetched", "wait", " --pulled");
+}
+
 static void print_usage(const json_t *answer, bool local)
 {
 	(void)printf("%s\t", format_bytes(field_number(answer, local ? "local" : "size")).text);
@@ -292,7 +324,7 @@ void show_nearby(const json_t *answer, const char *command, bool local)
 	if (strcmp(command, "holders") == 0)
 		print_holders(answer);
 	if (strcmp(command, "pin") == 0)
-		print_sum(answer, "absent", "being fetched", "wait", " --pulled");
+		print_fetching(answer);
 	if (evicts || strcmp(command, "keep") == 0)
 		print_sum(answer, "held", "not evicted until enough keepers have a copy", "holders",
 			  "");

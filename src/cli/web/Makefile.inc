@@ -8,4 +8,5 @@ libcli_a_SOURCES += \
 	src/cli/web/web_overview.c src/cli/web/web_overview.h \
 	src/cli/web/web_query.c src/cli/web/web_query.h \
 	src/cli/web/web_server.c src/cli/web/web_server.h \
+	src/cli/web/web_stale.c src/cli/web/web_stale.h \
 	src/cli/web/web_text.c src/cli/web/web_text.h

@@ -9,6 +9,7 @@
 #include "cli/web/web_action.h"
 #include "cli/members/qr.h"
 #include "cli/web/web_overview.h"
+#include "cli/web/web_stale.h"
 #include "cli/web/web_text.h"
 
 #define WORDS_MAX 7
@@ -17,19 +18,20 @@
 static const struct action {
 	const char *name;
 	const char *words[WORDS_MAX + 1];
+	json_t *(*check)(const struct web_backend *backend, const json_t *request); /* or NULL */
 } actions[] = {
-	{"pin", {"pin", "--", "$path"}},
-	{"unpin", {"unpin", "--", "$path"}},
-	{"evict", {"evict", "--", "$path"}},
-	{"restore", {"restore", "--at=$at", "--", "$path"}},
-	{"undelete", {"restore", "--", "$path"}},
-	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}},
-	{"accept", {"accept", "--", "$device", "$folder"}},
-	{"reject", {"reject", "--yes", "--", "$device", "$folder"}},
-	{"invite", {"invite", "--print", "--role=$role", "--", "$folder"}},
-	{"uninvite", {"invite", "--revoke", "--", "$folder"}},
-	{"role", {"role", "--", "$device", "$role", "$folder"}},
-	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}},
+	{"pin", {"pin", "--", "$path"}, NULL},
+	{"unpin", {"unpin", "--", "$path"}, NULL},
+	{"evict", {"evict", "--", "$path"}, NULL},
+	{"restore", {"restore", "--at=$at", "--", "$path"}, NULL},
+	{"undelete", {"restore", "--", "$path"}, web_stale_check_undelete},
+	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}, web_stale_check_resolve},
+	{"accept", {"accept", "--", "$device", "$folder"}, web_stale_check_accept},
+	{"reject", {"reject", "--yes", "--", "$device", "$folder"}, web_stale_check_reject},
+	{"invite", {"invite", "--print", "--role=$role", "--", "$folder"}, NULL},
+	{"uninvite", {"invite", "--revoke", "--", "$folder"}, NULL},
+	{"role", {"role", "--", "$device", "$role", "$folder"}, NULL},
+	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}, NULL},
 };
 
 static const struct action *find(const char *name)
@@ -90,7 +92,11 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	if (!arguments)
 		return web_backend_error(EXIT_USAGE, "a parameter of \"%s\" is missing or invalid",
 					 name);
-	json_t *result = web_backend_run(backend, arguments);
+	const struct action *action = find(name);
+	json_t *result = action->check ? action->check(backend, request) : NULL;
+
+	if (!result)
+		result = web_backend_run(backend, arguments);
 	const char *line = json_string_value(json_array_get(json_object_get(result, "output"), 0));
 
 	json_decref(arguments);

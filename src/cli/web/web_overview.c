@@ -16,6 +16,7 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/wording.h"
+#include "cli/web/web_stale.h"
 #include "os/clock.h"
 #include <pthread.h>
 
@@ -40,6 +41,7 @@ struct budget {
 static struct state {
 	struct budget quick_budget, survey_budget;
 	json_t *quick; /* the last quick status, with "peers" */
+	int64_t quick_asked_ms; /* the wall time at which it was requested */
 	json_t *survey; /* the last complete status */
 	json_t *surveyed; /* the quick status that preceded it */
 	uint64_t survey_expires_usec;
@@ -109,6 +111,7 @@ static json_t *refresh_quick(const struct web_backend *backend)
 	if (state.quick && began < state.quick_budget.ready_usec)
 		return NULL;
 	replace(&state.quick, NULL);
+	state.quick_asked_ms = clock_wall_ms();
 	json_t *status = web_backend_ask(backend, "status", json_pack("{s:b}", "quick", true));
 
 	if (json_object_get(status, "error"))
@@ -179,12 +182,17 @@ static void add_survey(json_t *folder)
 	(void)json_object_set_new(folder, "checking", json_true());
 }
 
-static void add_decision(json_t *decisions, const json_t *about, json_t *take_problems)
+static void add_decision(json_t *decisions, const json_t *folder, const json_t *about,
+			 json_t *take_problems)
 {
-	(void)json_array_append_new(decisions, json_pack("{s:s, s:s, s:O}", "device",
-							 field_text(about, "device"), "name",
-							 wording_member(about), "problem",
-							 json_array_get(take_problems, 0)));
+	const char *device = field_text(about, "device");
+	json_t *fingerprints =
+		web_stale_decision_fingerprints(folder, device, state.quick_asked_ms);
+
+	(void)json_array_append_new(decisions, json_pack("{s:s, s:s, s:O, s:o}", "device", device,
+							 "name", wording_member(about), "problem",
+							 json_array_get(take_problems, 0),
+							 "fingerprints", fingerprints));
 	json_decref(take_problems);
 }
 
@@ -201,7 +209,7 @@ static json_t *decisions_of(const json_t *folder)
 
 		show_alerts_problem(problems, entry, folder,
 				    wording_member_word(entry, members).text);
-		add_decision(decisions, entry, problems);
+		add_decision(decisions, folder, entry, problems);
 	}
 	json_array_foreach(json_object_get(folder, "set_aside"), i, entry)
 	{
@@ -210,7 +218,7 @@ static json_t *decisions_of(const json_t *folder)
 		json_t *problems = json_array(), *list = json_pack("[O]", entry);
 
 		diagnose_quarantine(problems, list, field_text(folder, "name"), members);
-		add_decision(decisions, entry, problems);
+		add_decision(decisions, folder, entry, problems);
 		json_decref(list);
 	}
 	return decisions;

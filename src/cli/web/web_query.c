@@ -9,6 +9,7 @@
 #include "cli/client/field.h"
 #include "cli/status/show.h"
 #include "cli/web/web_overview.h"
+#include "cli/web/web_stale.h"
 
 #define CONFLICTS_MAX 50 /* in one answer */
 
@@ -29,7 +30,7 @@ static json_t *overview(const struct web_backend *backend, const char *name, jso
 	return web_overview_get(backend, field_flag(parameters, "first_paint"));
 }
 
-/* List a page of the conflicts of one folder, with their descriptions. */
+/* List a page of the conflicts of one folder, with their descriptions and fingerprints. */
 static json_t *conflicts(const struct web_backend *backend, const char *name, json_t *parameters)
 {
 	json_t *answer = web_backend_ask(backend, name, NULL), *conflict;
@@ -39,16 +40,20 @@ static json_t *conflicts(const struct web_backend *backend, const char *name, js
 
 	if (json_object_get(answer, "error"))
 		return answer;
+	const json_t *list = json_object_get(answer, "conflicts");
 	json_t *page = json_array();
 
-	json_array_foreach(json_object_get(answer, "conflicts"), i, conflict)
+	json_array_foreach(list, i, conflict)
 	{
 		if (!field_is(conflict, "folder", field_text(parameters, "folder")) ||
 		    (uint64_t)total++ < skip || json_array_size(page) == CONFLICTS_MAX)
 			continue;
-		(void)json_object_set_new(conflict, "what",
-					  json_string(show_conflict_text(conflict)));
-		(void)json_array_append(page, conflict);
+		json_t *copy = json_copy(conflict); /* later fingerprints need the original */
+
+		(void)json_object_set_new(copy, "what", json_string(show_conflict_text(conflict)));
+		(void)json_object_set_new(copy, "fingerprint",
+					  web_stale_conflict_fingerprint(list, conflict));
+		(void)json_array_append_new(page, copy);
 	}
 	json_decref(answer);
 	return json_pack("{s:o, s:I}", "conflicts", page, "total", total);

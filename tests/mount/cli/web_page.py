@@ -129,8 +129,23 @@ def conflicts(browser, a, b):
     browser.activate("Base and alpha")
     eventually(lambda: browser.texts(".diff mark") == ["four"], what="the diff with the base")
     check_layout(browser)
-    finish(browser, f"Keep this version from {DEVICE}", confirm="Resolve")
-    assert read(a.path(FILE)).startswith(b"<i>1") and not a.status()["conflicts"]
+
+    # The sides change while the question is open, and both are then from one device.
+    browser.activate("Keep the base")
+    for name in set(os.listdir(b.dir)) - {MARKUP}:
+        write(b.path(name), read(b.path(name)) + b"FRESH\n")
+    eventually(lambda: [DEVICE in title for title in browser.texts(".side strong")] ==
+               [True, True, False], what="the new sides")
+    browser.wait_for("FRESH", ".diff")
+    browser.activate("Resolve")
+    browser.wait_for("has changed since the page showed it", "#notice")
+    browser.press(ESCAPE)
+    assert len(set(browser.texts(".side strong"))) == 3
+    assert len(set(browser.texts("[aria-pressed]"))) == 3
+    check_layout(browser)
+    kept = read(a.path(FILE))
+    finish(browser, f"Keep this version from {DEVICE} ({FILE_SHOWN})", confirm="Resolve")
+    assert read(a.path(FILE)) == kept and not a.status()["conflicts"]
 
     browser.wait_for(f"mass change: {DEVICE} removed", ".decision")
     eventually(lambda: not os.path.exists(a.path("many")), what="the whole removal")
@@ -176,7 +191,7 @@ def every_view(make):
         files(browser, a, b)
         conflicts(browser, a, b)
         devices(browser, a, make("gamma"))
-        assert not browser.complaints()
+        assert not (complaints := browser.complaints()), complaints
         a.stop()
         browser.wait_for("The daemon is not running")
 

@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shutil
 import socket
 import stat
 import subprocess
@@ -201,6 +202,148 @@ def names_that_are_not_text(make):
         assert server.act("undelete", path=path)["exit"] == 0
         assert read(path) == contents
         same(a, b)
+
+
+@helper
+def conflicts_of(server):
+    return server.call("conflicts", folder="docs")["conflicts"]
+
+
+@helper
+def resolve(server, device, conflict, keep):
+    return server.call("resolve", path=hexed(device.dir) + conflict["path_hex"], keep=hexed(keep),
+                       fingerprint=conflict["fingerprint"])
+
+
+@helper
+def assert_outdated(answer):
+    assert answer["exit"] == 8 and "since the page showed" in answer["error"], answer
+
+
+@helper
+def append(path, text):
+    with open(path, "ab") as file:
+        file.write(text)
+
+
+def resolving_needs_the_versions_shown(make):
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    write(a.path(NOT_UTF8), b"base\n")
+    same(a, b, c)
+    for device in (b, c):
+        device.run("pause")
+    for device, text in ((a, b"a\n"), (b, b"b\n"), (c, b"c\n")):
+        append(device.path(NOT_UTF8), text)
+    b.run("resume")
+    same(a, b)
+    with Server(a) as server:
+        for name in os.listdir(b.dir):  # each side in turn
+            shown, = conflicts_of(server)
+            append(b.path(name), b"FRESH\n")
+            same(a, b)
+            assert_outdated(resolve(server, a, shown, "base"))
+            assert read(a.path(name)).endswith(b"FRESH\n")
+
+        shown, = conflicts_of(server)
+        with open(a.path(NOT_UTF8), "ab", buffering=0) as file:
+            file.write(b"not a version yet\n")
+            assert "is being written" in resolve(server, a, shown, "base")["error"]
+        same(a, b)
+
+        shown, = conflicts_of(server)
+        c.run("resume")  # a third side
+        same(a, b, c)
+        assert_outdated(resolve(server, a, shown, "base"))
+
+        shown, _ = conflicts_of(server)
+        assert resolve(server, a, {**shown, "fingerprint": None}, "base")["exit"] == 2
+        write(b.path("unrelated"), b"")
+        same(a, b, c)
+        assert resolve(server, a, shown, "both")["exit"] == 0
+        assert not conflicts_of(server)
+        assert_outdated(resolve(server, a, shown, "base"))
+
+
+@helper
+def fill(owner, other, *directories):
+    """Create directories whose removal by the other device is a mass change."""
+    for directory in directories:
+        os.mkdir(owner.path(directory))
+        for k in range(1050):
+            write(owner.path(directory, str(k)), b"x")
+    eventually(lambda: other.status()["files"] == 1050 * len(directories))
+
+
+@helper
+def present_decision(server, device):
+    eventually(lambda: device.status()["alerts"] or device.status()["set_aside"])
+    server.act("unpin", path=device.dir)  # after an action, the overview is a new one
+    return server.call("overview")["folders"][0]["decisions"][0]
+
+
+@helper
+def decide(server, verb, decision):
+    return server.call(verb, device=hexed(decision["device"]), folder=hexed("docs"),
+                       fingerprint=decision["fingerprints"][verb])
+
+
+@pytest.mark.slow(10)
+def deciding_needs_the_alert_shown(make):
+    a, b = pair(make, brake="warn")
+    fill(b, a, "first", "second")
+    with Server(b) as server:
+        def alert_after_removing(directory):
+            shutil.rmtree(a.path(directory))
+            eventually(lambda: not os.path.exists(b.path(directory)))
+            return present_decision(server, b)
+
+        first = alert_after_removing("first")
+        assert decide(server, "accept", first)["exit"] == 0
+        eventually(lambda: not a.status()["alerts"])
+        second = alert_after_removing("second")
+        for verb in ("accept", "reject"):
+            assert_outdated(decide(server, verb, first))
+        assert decide(server, "reject", second)["exit"] == 0
+        eventually(lambda: len(os.listdir(b.path("second"))) == 1050)
+
+
+@pytest.mark.full
+def accepting_does_not_undo_a_rejection(make):
+    a, b = pair(make, brake="yes")
+    fill(b, a, "many")
+    shutil.rmtree(a.path("many"))
+    with Server(b) as server:
+        held = present_decision(server, b)
+        assert decide(server, "reject", held)["exit"] == 0
+        assert_outdated(decide(server, "accept", held))
+
+
+def undelete_leaves_a_new_file_alone(make):
+    a = make("alpha")
+    a.create()
+    for contents in (b"old", b"new"):
+        write(a.path("f"), contents)
+        eventually(lambda: not a.status()["files_unsealed"])
+    with Server(a) as server:
+        assert_outdated(server.act("undelete", path=a.path("f")))
+    assert read(a.path("f")) == b"new"
+
+
+def pin_says_why_nothing_is_fetched(make):
+    a, b = pair(make)
+    os.mkdir(a.path("dir"))
+    write(a.path("dir", "f"), os.urandom(300000))
+    eventually(lambda: os.path.getsize(b.path("dir", "f")) == 300000)
+    a.stop()
+    eventually(lambda: not b.connected())
+    with Server(b) as server:
+        for path in (b.path("dir", "f"), b.path("dir")):
+            line = server.act("pin", path=path)["output"][-1]
+            assert "cannot be fetched yet: no other member is connected" in line, line
+        b.run("pause")
+        assert "the folder is paused" in server.act("pin", path=path)["output"][-1]
 
 
 @pytest.mark.machine
