@@ -181,7 +181,9 @@ static bool lacks_manifest_node(struct simnode *n, const struct block_list *list
 	for (uint32_t k = 0; k < list->count; k++)
 		if (list->at[k]->plain && !was_just_dropped(n->w, list->at[k]) &&
 		    (list->at[k]->excused || !list->at[k]->lost) &&
-		    !blocks_has_copy(n, list->at[k]))
+		    !blocks_has_copy(n, list->at[k]) &&
+		    (n->role != ROLE_HELPER ||
+		     mapping_has(n->node->kv, &list->at[k]->name) == ERR_NOENT))
 			return true;
 	return false;
 }
@@ -351,6 +353,24 @@ static bool is_out_of_reach(struct simnode *n, const struct block *block)
 	return !block->lost || block->excused || n->stale;
 }
 
+/* Excuse the chunks that were dropped while no member had a manifest node of their version. */
+static void excuse_dropped_below(struct world *w, const struct block *node)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
+			const struct block_list *list = blocks_of(w, contents_of(x));
+			bool has_node = false;
+
+			for (uint32_t k = 0; k < list->count; k++)
+				has_node |= list->at[k] == node;
+			for (uint32_t k = 0; k < list->count && has_node; k++)
+				list->at[k]->excused |= list->at[k]->lost;
+		}
+	}
+}
+
 void needed_supply(struct simnode *n, const struct timer *t)
 {
 	struct hash name;
@@ -365,6 +385,8 @@ void needed_supply(struct simnode *n, const struct timer *t)
 		return;
 	}
 	world_say(n->w, "node %u: gets a block from a backup", n->no);
+	if (block->plain)
+		excuse_dropped_below(n->w, block);
 	blocks_supply(n, block);
 }
 
@@ -598,7 +620,7 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 	const struct block *block = find_just_dropped(w, contents_of(version));
 
 	if (!block || version->kind != REC_CONTENT || !oracle_holds(n, in) ||
-	    (n->role != ROLE_HELPER && lacks_manifest_node(n, blocks_of(w, contents_of(version)))))
+	    lacks_manifest_node(n, blocks_of(w, contents_of(version))))
 		return;
 	const struct ending end = ending_of(n, in, version);
 	/* An author that evicts a chunk which a keeper has promised relies on that keeper. */
