@@ -187,7 +187,6 @@ void aging_pass_retention(struct world *w, uint32_t round)
 	const int64_t ms =
 		round ? TIMING_KEEP_MS + DAY_MS : needed_shortest_retention_ms(w) / 8 * 7;
 
-	timing_set_right(w);
 	world_skip(w, 1000 * (uint64_t)ms);
 }
 

@@ -9,8 +9,8 @@ void aging_item(struct simnode *n, const struct item *item); /* ITEM_SKIP and la
 void aging_undo_again(struct simnode *n, const struct timer *t); /* TIMER_UNDO */
 void aging_step(struct simnode *n); /* Call it after every step. */
 
-/* Set all clocks right, and let more than the longest retention time pass.  In round 0, only a
- * little less than the shortest one passes, after which nothing recent may be gone. */
+/* Let more than the longest retention time pass.  In round 0, only a little less than the shortest
+ * one passes, after which nothing recent may be gone. */
 void aging_pass_retention(struct world *w, uint32_t round);
 /* Return true if no member stores a block that no file needs, and helpers have all the others. */
 bool aging_is_clean(struct world *w, char *why, size_t size);

@@ -59,10 +59,15 @@ static void set_clock(struct simnode *n, int64_t skew_ms)
 		(void)simnode_step(n, &(struct event){.kind = EV_CLOCK});
 }
 
-void timing_set_right(struct world *w)
+bool timing_set_right(struct world *w)
 {
-	for (uint32_t k = 0; k < w->count; k++)
+	bool any = false;
+
+	for (uint32_t k = 0; k < w->count; k++) {
+		any |= w->nodes[k].skew_ms != 0;
 		set_clock(&w->nodes[k], 0);
+	}
+	return any;
 }
 
 static bool hears(struct simnode *n, const struct simnode *other)
@@ -150,7 +155,7 @@ void timing_finale(struct world *w, void (*settle)(struct world *w))
 {
 	struct simnode *n = &w->nodes[w->p->seed % w->count];
 
-	timing_set_right(w);
+	(void)timing_set_right(w);
 	settle(w);
 	check_reports(w);
 	if (!hears_all(n))

@@ -643,6 +643,9 @@ static void expire_all(struct world *w)
 	char why[256];
 
 	for (uint32_t round = 0; round < EXPIRY_ROUNDS && !w->failed; round++) {
+		/* A report of the new time that is in flight would be wrong after the skip. */
+		if (timing_set_right(w))
+			meet(w);
 		aging_pass_retention(w, round);
 		(void)run(w, EXPIRY_WORK, NULL);
 		if (aging_is_clean(w, why, sizeof(why)))
