@@ -349,7 +349,7 @@ static void make_contacts(struct draft *d)
 
 static void make_ack_index(struct draft *d)
 {
-	const uint8_t kind = (d->how & 3) % (GOSSIP_INDEX_WANT + 1);
+	const uint8_t kind = (uint8_t)((d->how & 3) % (GOSSIP_INDEX_WANT + 1));
 
 	make_id_list(d, WIRE_ACK_INDEX, kind, kind == GOSSIP_INDEX_HAVE);
 }
