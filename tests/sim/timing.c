@@ -64,7 +64,7 @@ bool timing_set_right(struct world *w)
 	bool any = false;
 
 	for (uint32_t k = 0; k < w->count; k++) {
-		any |= w->nodes[k].skew_ms != 0;
+		any |= w->nodes[k].skew_ms || w->nodes[k].drift_ppm;
 		set_clock(&w->nodes[k], 0);
 	}
 	return any;

@@ -9,7 +9,7 @@
 
 /* Run node_step(), and check that the node adopts no jump that all its peers contradict. */
 enum err timing_step(struct simnode *n, struct event *ev);
-/* Set all clocks right.  Return true if one had been set wrong. */
+/* Set all clocks right.  Return true if one was wrong or drifted. */
 bool timing_set_right(struct world *w);
 /* In a world that has converged, set the clocks right and wrong again, and check what the nodes
  * report and how they date changes.  settle() lets time pass until all messages have arrived. */
