@@ -357,7 +357,8 @@ void content_note_name(struct content *c, struct file *f)
 
 	f->named = !content_is_unnamed(c, f->inode);
 	if (f->named)
-		f->kept = view_find(c->k.view, f->inode, &s) == ERR_OK && s.kept;
+		f->kept = view_find(c->k.view, f->inode, &s) == ERR_OK &&
+			  (s.kept || s.kind == SHOWN_COPY);
 }
 
 /* The dot, clock and vector that a version was given, for good. */
@@ -468,7 +469,8 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 	outbox_begin(c->k.outbox, s);
 	enum err e = gone ? ERR_OK : local_edit(c->k.view, &em, f->inode);
 	/* The version has seen an earlier removal, which is all that counts if the last is
-	 * rejected. */
+	 * rejected.  A conflict copy became a file only with its removal, so its version must not
+	 * claim to precede that. */
 	if (!e && f->robbed && f->kept && content_is_unnamed(c, f->inode)) {
 		e = local_put_back(c->k.view, &em, f->inode);
 		c->relinked = true;

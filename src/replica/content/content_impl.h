@@ -32,7 +32,7 @@ struct file {
 	/* Of it then, while somebody could write to it: what is written has not seen the removal.
 	 * Until a version gives the name back, or a program here takes it away itself. */
 	bool robbed;
-	bool kept; /* it had its name by an edit alone, when it last had one then */
+	bool kept; /* when it last had a name, that was by an edit alone, or as a conflict copy */
 	bool owed; /* it lost its last name by that alone, or was closed when it had one */
 	struct sidecar *sidecar; /* it is a SQLite journal file; owned */
 	struct image *image; /* it only gives the sealer an image of a database; owned */
