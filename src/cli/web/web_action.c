@@ -93,7 +93,7 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 		return web_backend_error(EXIT_USAGE, "a parameter of \"%s\" is missing or invalid",
 					 name);
 	const struct action *action = find(name);
-	json_t *result = action->check ? action->check(backend, request) : NULL;
+	json_t *result = action && action->check ? action->check(backend, request) : NULL;
 
 	if (!result)
 		result = web_backend_run(backend, arguments);
