@@ -362,9 +362,10 @@ enum err local_put_back(struct view *v, const struct emitter *e, struct inode_id
 	auto_inode i = {0};
 	struct place_row was;
 
+	/* A former conflict copy gets a pin, so that it is still listed as a conflict. */
 	if (cells_inode(v, inode, &i) && reg_last_name(v, &i, &was))
 		pin_put(&op, was.n, inode, &(struct place){was.parent, {was.name, was.name_len}},
-			NULL, false);
+			NULL, inode_derived(inode));
 	return done(&op);
 }
 
