@@ -80,7 +80,7 @@ static bool matches(const char *pattern, const char *path)
 	return strncmp(pattern, path, fixed) == 0 && (pattern[fixed] || !path[fixed]);
 }
 
-/* Return the route of a request.  If there is none, return NULL and set *ret to the reply. */
+/* Return the route of a request.  If no route fits, return NULL and put the error in *ret. */
 static const struct http_route *find_route(const struct http_service *service,
 					   const struct http_request *request,
 					   struct http_reply *ret)

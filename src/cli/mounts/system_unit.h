@@ -12,8 +12,8 @@
 #define SYSTEM_UNIT_MAX 256 /* bytes of a name without ".service", including the NUL */
 #define SYSTEM_UNIT_HELPER "peerfs-helper"
 
-/* Write the name of the system unit that could run this device.  Returns false if there is none,
- * because the environment selects another device than the user's usual one. */
+/* Write the name of the system unit that could run this device.  Returns false if the
+ * environment selects a device other than the user's default one, which no unit runs. */
 bool system_unit_name(char ret[SYSTEM_UNIT_MAX]);
 
 /* Find a system unit that starts this device's daemon at boot. */

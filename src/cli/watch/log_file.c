@@ -49,7 +49,7 @@ static void parse_line(void *parser, struct bytes line)
 		      level ? text_after(line, STAMP_LEN + LEVEL_LEN) : line);
 }
 
-/* Seek to the start of the last so many complete lines.  Returns how many of them are missing. */
+/* Seek back `lines` complete lines from the end.  Returns the number that the file lacks. */
 static uint64_t seek_tail(int fd, uint64_t lines)
 {
 	uint8_t chunk[4096];

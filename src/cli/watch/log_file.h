@@ -13,8 +13,8 @@ struct log_file {
 	int64_t time_ms; /* of the last line that had one */
 };
 
-/* Open the files, positioned at the last so many lines.  Missing files count as empty.  Other
- * errors are reported.  Call log_file_close() in either case. */
+/* Open the files, positioned `lines` lines before the end.  Missing files count as empty.
+ * Other errors are reported.  Call log_file_close() in either case. */
 enum exits log_file_open(struct log_file *f, const struct paths *p, uint64_t lines);
 
 /* Append the lines that have not been read yet to a list. */

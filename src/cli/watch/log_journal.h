@@ -14,8 +14,8 @@ struct log_journal {
 	char cursor[512]; /* of the last entry that was read; "": none */
 };
 
-/* Append the last so many entries to a list.  There are none if journalctl is missing, or if this
- * user may not read the journal. */
+/* Append the last `lines` entries to a list.  Nothing is appended if journalctl is missing, or if
+ * this user may not read the journal. */
 void log_journal_tail(struct log_journal *j, uint64_t lines, struct log_lines *list);
 
 /* After log_journal_tail(), start to follow.  j->output.fd is readable when there are entries. */

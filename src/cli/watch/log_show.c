@@ -62,7 +62,7 @@ static void print_entry(const struct log_entry *entry)
 	output_say("%s", entry->text);
 }
 
-/* Print the last so many entries of two lists in the order of their times, and empty the lists. */
+/* Merge two lists by time, print the last `lines` entries, and empty both lists. */
 static void print_merged(struct log_lines *a, struct log_lines *b, uint64_t lines)
 {
 	uint32_t i = 0, k = 0;
@@ -90,7 +90,7 @@ static bool may_use_journal(const struct log *log)
 	return !getenv("PEERFS_HOME") || access(unit, F_OK) == 0 || log->file.current.fd < 0;
 }
 
-/* Find the peerfs unit in which the daemon is running.  Returns false if there is none. */
+/* Find the systemd unit in which the daemon runs.  Returns false if it runs in no peerfs unit. */
 static bool find_unit(const struct paths *p, char ret[256])
 {
 	char path[64], groups[2048] = "";
