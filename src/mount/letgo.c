@@ -13,6 +13,7 @@
 #include "os/report.h"
 #include <ctype.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -60,6 +61,22 @@ static struct holder holder(const struct paths *p)
 	return h;
 }
 
+/* Return true if a process was sent SIGKILL.  It becomes a zombie only after it has run again. */
+static bool is_killed(long process)
+{
+	static const char field[] = "\nShdPnd:";
+	char path[64], text[4096] = "";
+
+	(void)snprintf(path, sizeof(path), "/proc/%ld/status", process);
+	auto_fd fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0 || read(fd, text, sizeof(text) - 1) <= 0)
+		return false;
+	const char *pending = strstr(text, field);
+
+	return pending && strtoull(pending + strlen(field), NULL, 16) >> (SIGKILL - 1) & 1;
+}
+
 static bool dead(long process)
 {
 	char path[64], text[512] = "";
@@ -70,14 +87,17 @@ static bool dead(long process)
 	if (fd < 0 || read(fd, text, sizeof(text) - 1) <= 0)
 		return false;
 	const char *state = strrchr(text, ')');
-	return state && state[1] == ' ' && (state[2] == 'Z' || state[2] == 'X');
+	return state && state[1] == ' ' &&
+	       (state[2] == 'Z' || state[2] == 'X' || is_killed(process));
 }
 
 long letgo_process(const struct paths *p)
 {
 	const long process = holder(p).process;
 
-	return process && !dead(process) ? process : 0;
+	/* A process that has ended since is not listed, which dead() cannot tell from a live one.
+	 */
+	return process && !dead(process) ? holder(p).process : 0;
 }
 
 bool letgo_is_held(const struct paths *p)

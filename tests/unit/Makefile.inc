@@ -14,5 +14,6 @@ include tests/unit/store/Makefile.inc
 include tests/unit/config/Makefile.inc
 include tests/unit/net/Makefile.inc
 include tests/unit/folder/Makefile.inc
+include tests/unit/mount/Makefile.inc
 include tests/unit/fuse/Makefile.inc
 include tests/unit/cli/Makefile.inc
