@@ -5,13 +5,15 @@
  * Two kinds of history rows record facts that are easy to see when a record is applied and hard to
  * find later.  They start with a date and expire like all history rows.
  *
- *	'H' 'b' inode dot	since: this version is a side or the base of a conflict
+ *	'H' 'b' inode dot	since: this version is a side or the base of a conflict, or an
+ *				older version was put back over it
  *	'H' 's' inode		since, struct save: another file was renamed over this one
  *
  * A dot of zeros stands for all versions of the inode.  Neither row depends on whether a conflict
  * is still open, so a replay of the journal leads to the same decisions.
  */
 #include "replica/tree/thin.h"
+#include "codec/manifest.h"
 #include "replica/tree/alert_rows.h"
 #include "replica/tree/names.h"
 #include "replica/tree/reg.h"
@@ -201,6 +203,22 @@ static void mark_last_seen(struct view *v, const struct record *r, const struct 
 	}
 }
 
+/*
+ * Putting back an older version, as a restore or "resolve --keep base" does, is not a save.  Mark
+ * the versions that it has replaced.  An empty one is left out: tar and cp -p replace one for each
+ * file.
+ */
+static void note_older_version(struct view *v, const struct record *r)
+{
+	struct walk w = history_versions(r->inode, r->t);
+	auto_past h = {0};
+
+	for (uint32_t n = 0; n < HISTORY_FOLLOWS_MAX && history_versions_next(v, &w, &h); n++)
+		if (dot_compare(h.ender, r->dot) == 0 && h.h.mtime_ns > r->content.mtime_ns &&
+		    manifest_size(h.h.content))
+			mark_conflict(v, r, r->inode, h.h.o.dot);
+}
+
 /* A removal or a rename conflicts with an edit, or with another change of the same name. */
 static void note_name_ended(struct view *v, const struct record *r)
 {
@@ -272,8 +290,11 @@ static void note_name_taken(struct view *v, const struct record *r)
 
 void thin_note(struct view *v, const struct record *r)
 {
-	if (r->kind == REC_CONTENT && r->content.bases_count && !r->content.dropped)
+	if (r->kind == REC_CONTENT && r->content.bases_count && !r->content.dropped) {
 		note_version(v, r);
+		if (r->content.mtime_ns / 1000000 < r->wall_ms)
+			note_older_version(v, r);
+	}
 	if (r->kind != REC_LINK || r->link.pinned)
 		return;
 	if (r->link.has_prev)

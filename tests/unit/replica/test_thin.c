@@ -215,8 +215,8 @@ static void remove_file(struct side *s, const char *name)
 	assert_int_equal(pair_unlink_name(s, name), ERR_OK);
 }
 
-/* Return the base of the only conflict. */
-static int64_t base_on(struct side *s)
+/* Describe the only conflict. */
+static struct past_conflict sides_on(struct side *s)
 {
 	struct view *v = node_view(s->node);
 	struct conflicts *all = conflicts_new();
@@ -230,6 +230,12 @@ static int64_t base_on(struct side *s)
 	conflicts_free(all);
 	assert_int_equal(e, ERR_OK);
 	assert_int_equal(past_conflict(v, &found.s, &sides), ERR_OK);
+	return sides;
+}
+
+static int64_t base_on(struct side *s)
+{
+	struct past_conflict sides = sides_on(s);
 	const int64_t base = sides.base.content ? time_in(&sides.base) : GONE;
 	past_conflict_fini(&sides);
 	return base;
@@ -291,6 +297,59 @@ static void test_a_version_that_a_resolution_replaced_stays(void **state)
 	pair_fini(&p);
 }
 
+static void keep_copy(struct side *s, const struct shown *copy)
+{
+	assert_int_equal(pair_rename(s, (const char *)copy->name, "f"), ERR_OK);
+}
+
+static void keep_base(struct side *s, const struct past_version *base, const struct shown *copy)
+{
+	const struct bytes names[] = {bytes_text("f"), bytes_text((const char *)copy->name)};
+	const struct make what = {.type = TYPE_FILE,
+				  .mode = 0644,
+				  .content = past_bytes(base),
+				  .mtime_ns = base->mtime_ns};
+	struct event settle = {
+		.kind = EV_SETTLE,
+		.settle = {INODE_ROOT, names[0], names, ARRAY_LEN(names), .base = &what}};
+
+	assert_int_equal(pair_step(s, &settle), ERR_OK);
+}
+
+/* The save is concurrent with nothing, and it is current at no full hour. */
+static void test_a_save_during_a_conflict_outlasts_its_resolution(void **state)
+{
+	(void)state;
+	for (size_t k = 0; k < 2 * ARRAY_LEN(ways); k++) {
+		struct shown copy;
+		struct pair p;
+
+		begin(&p, ROLE_WRITER, 30 * DAY);
+		wait_until(&p, MIDNIGHT + MINUTE);
+		save_often(&p.a, "f", ways[k / 2], 1);
+		pair_unlink(&p);
+		save_often(&p.a, "f", ways[k / 2], 1);
+		save_often(&p.b, "f", ways[k / 2], 1);
+		pair_link(&p);
+		pair_run(&p);
+		struct past_conflict sides = sides_on(&p.a);
+		const int64_t saved = now(&p);
+
+		save_often(&p.a, "f", ways[k / 2], 1);
+		assert_int_equal(view_next(node_view(p.a.node), INODE_ROOT, bytes_text("f"), &copy),
+				 ERR_OK);
+		if (k % 2)
+			keep_base(&p.a, &sides.base, &copy);
+		else
+			keep_copy(&p.a, &copy);
+		past_conflict_fini(&sides);
+		wait_until(&p, MIDNIGHT + 3 * DAY);
+		assert_int_equal(version_at(&p.a, "f", saved + MINUTE), saved);
+		assert_int_equal(version_at(&p.b, "f", saved + MINUTE), saved);
+		pair_fini(&p);
+	}
+}
+
 /* Such a member lists every version, and restores one without checking that its blocks exist. */
 static void test_a_member_of_the_first_release_stops_thinning(void **state)
 {
@@ -322,6 +381,7 @@ int main(void)
 		cmocka_unit_test(test_a_wrong_clock_thins_nothing),
 		cmocka_unit_test(test_conflict_bases_stay),
 		cmocka_unit_test(test_a_version_that_a_resolution_replaced_stays),
+		cmocka_unit_test(test_a_save_during_a_conflict_outlasts_its_resolution),
 		cmocka_unit_test(test_a_member_of_the_first_release_stops_thinning),
 	};
 
