@@ -13,6 +13,7 @@ struct block {
 	struct blob *plain; /* of a manifest node; otherwise NULL */
 	/* For needed.c: */
 	uint64_t dropped_at; /* w->steps when it was last dropped without another copy */
+	uint64_t lost_at; /* the same, but not counting copies that a helper had not promised */
 	uint32_t dropped_by;
 	uint64_t expired_on; /* the nodes where its version had expired when an alert arose */
 	bool lost; /* a member has dropped the last copy at some time */

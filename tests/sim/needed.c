@@ -175,6 +175,18 @@ static bool was_just_dropped(const struct world *w, const struct block *block)
 	return block->dropped_at == w->steps;
 }
 
+static bool was_just_lost(const struct world *w, const struct block *block)
+{
+	return block->lost_at == w->steps;
+}
+
+static void note_loss(struct simnode *n, struct block *block)
+{
+	block->dropped_by = n->no;
+	block->lost_at = n->w->steps;
+	block->lost = n->w->needed->any_lost = true;
+}
+
 /* Nobody can tell which chunks belong to a manifest node that no member has. */
 static bool lacks_manifest_node(struct simnode *n, const struct block_list *list)
 {
@@ -188,6 +200,20 @@ static bool lacks_manifest_node(struct simnode *n, const struct block_list *list
 	return false;
 }
 
+/* A cache may drop the chunks of a replaced version before it has read the manifest of the next.
+ * It relies on their author, which breaks that trust if it is restored from an image. */
+static bool has_relied_on_author(struct simnode *n, const struct block_list *list,
+				 const struct block *block)
+{
+	if (!block->excused || block->author == n->no || n->has_kept)
+		return false;
+	for (uint32_t k = 0; k < list->count; k++)
+		if (list->at[k]->plain && !was_just_dropped(n->w, list->at[k]) &&
+		    mapping_has(n->node->kv, &list->at[k]->name) == ERR_NOENT)
+			return true;
+	return false;
+}
+
 /* Return a block of a version that a node needs and cannot get, or NULL. */
 static const struct block *find_lost(struct simnode *n, struct bytes manifest, bool shared)
 {
@@ -197,7 +223,8 @@ static const struct block *find_lost(struct simnode *n, struct bytes manifest, b
 		return NULL;
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct block *block = list->at[k];
-		const bool own = was_just_dropped(n->w, block) && block->dropped_by == n->no;
+		const bool own = was_just_lost(n->w, block) && block->dropped_by == n->no &&
+				 !has_relied_on_author(n, list, block);
 
 		if (block->lost && (own || (shared && !block->excused && !n->stale)) &&
 		    !blocks_has_copy(n, block))
@@ -233,7 +260,7 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 	const struct block *block = find_lost(n, past_bytes(base), shared);
 
 	/* An edit through an old handle can make a conflict after its base has expired. */
-	if (!block || !was_just_dropped(w, block))
+	if (!block || !was_just_lost(w, block))
 		return;
 	/* When a part of its history expires, an edited copy may get another base. */
 	if (inode_derived(c->s.file) && w->p->collects)
@@ -716,10 +743,8 @@ static bool judge_on_helper(struct simnode *n, struct block *block)
 				   promised ? "promised" : "acknowledged");
 		return false;
 	}
-	if (promised && !blocks_has_copy(n, block)) {
-		block->dropped_by = n->no;
-		block->lost = w->needed->any_lost = true;
-	}
+	if (promised && !blocks_has_copy(n, block))
+		note_loss(n, block);
 	return true;
 }
 
@@ -772,10 +797,8 @@ void needed_freed(struct simnode *n, const struct action *a)
 		  block->name.b[1]);
 	block->dropped_at = w->steps;
 	w->needed->dropped = true;
-	if (n->role == ROLE_HELPER)
-		return;
-	block->dropped_by = n->no;
-	block->lost = w->needed->any_lost = true;
+	if (n->role != ROLE_HELPER)
+		note_loss(n, block);
 }
 
 void needed_step(struct simnode *n)
