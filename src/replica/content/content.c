@@ -631,7 +631,10 @@ enum err content_changed(struct content *c, struct step *s, struct inode_id inod
 	if (e)
 		return e;
 	*news = true;
-	if (!f->active && !f->sealing && manifest_equal(a.content, wr_view(&f->manifest))) {
+	/* If a removal came with the new version, later writes need f->seen to count as
+	 * concurrent with that removal. */
+	if (!f->active && !f->sealing && manifest_equal(a.content, wr_view(&f->manifest)) &&
+	    !(f->robbed && content_is_unnamed(c, inode))) {
 		vector_unref(f->seen);
 		f->seen = NULL;
 		f->seen_known = false;

@@ -669,6 +669,39 @@ static void test_beside_or_gone(void **state)
 	}
 }
 
+/* Another device saves a file with the same contents and then removes it.  A later write through
+ * an open handle brings it back, whether the two changes arrive together or one after the other. */
+static void test_write_after_equal_rewrite_and_removal(void **state)
+{
+	(void)state;
+	for (int together = 0; together < 2; together++) {
+		struct shown entry;
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		const struct inode_id inode = pair_put(&p.a, "f", TEXT("base"));
+		pair_run(&p);
+		const uint64_t handle = pair_open(&p.a, inode, true);
+		if (together)
+			pair_unlink(&p);
+		write_over(&p.b, inode, "base");
+		pair_run(&p);
+		assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+		if (together)
+			pair_link(&p);
+		pair_run(&p);
+		assert_int_equal(pair_entries(&p.a), 0);
+
+		assert_int_equal(pair_write(&p.a, handle, 0, TEXT("mine")), ERR_OK);
+		assert_int_equal(pair_close(&p.a, handle, true), ERR_OK);
+		pair_run(&p);
+		assert_int_equal(pair_lookup(&p.b, "f", &entry), ERR_OK);
+		reads(&p.b, pair_open(&p.b, entry.id, false), "mine");
+		pair_same(&p);
+		pair_fini(&p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -691,6 +724,7 @@ int main(void)
 		cmocka_unit_test(test_places_in_the_journal),
 		cmocka_unit_test(test_beside_or_gone),
 		cmocka_unit_test(test_opened_before_its_bytes_go),
+		cmocka_unit_test(test_write_after_equal_rewrite_and_removal),
 	};
 
 	seal_use_fake(true);
