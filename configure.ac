@@ -41,6 +41,14 @@ AS_IF([test "$with_qrencode" != no], [PKG_CHECK_MODULES([QRENCODE], [libqrencode
 	[AS_IF([test "$with_qrencode" = yes], [AC_MSG_ERROR([apt-get install libqrencode-dev])])])])
 AM_CONDITIONAL([QRENCODE], [test "$with_qrencode" = yes])
 
+AC_ARG_WITH([gcrypt], [AS_HELP_STRING([--without-gcrypt],
+	[encrypt with libsodium only, which is slower])], [], [with_gcrypt=check])
+AS_IF([test "$with_gcrypt" != no], [PKG_CHECK_MODULES([GCRYPT], [libgcrypt >= 1.9], [with_gcrypt=yes],
+	[AS_IF([test "$with_gcrypt" = yes], [AC_MSG_ERROR([apt-get install libgcrypt20-dev])],
+		[AC_MSG_WARN([no libgcrypt, so reading will be slower: apt-get install libgcrypt20-dev])])])])
+AS_IF([test "$with_gcrypt" = yes], [have_gcrypt=1], [have_gcrypt=0])
+AC_SUBST([have_gcrypt])
+
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefined|thread@:>@],
 	[build with sanitizers])], [], [enable_sanitize=no])
@@ -117,5 +125,6 @@ AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir
 	[where the system unit goes])], [], [with_systemdsystemunitdir='${prefix}/lib/systemd/system'])
 AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 
-AC_CONFIG_FILES([Makefile peerfs_version.h:data/peerfs_version.h.in])
+AC_CONFIG_FILES([Makefile peerfs_version.h:data/peerfs_version.h.in
+	peerfs_options.h:data/peerfs_options.h.in])
 AC_OUTPUT

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/codec/ack.c src/codec/ack.h \
+	src/codec/aead.c src/codec/aead.h \
 	src/codec/base64.c src/codec/base64.h \
 	src/codec/beacon.c src/codec/beacon.h \
 	src/codec/block_filter.c src/codec/block_filter.h \

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * noise.c - the Noise handshake XX and its transport ciphers, over libsodium's pure calls
+ * noise.c - the Noise handshake XX and its transport ciphers
  *
  *	-> e
  *	<- e, ee, s, es
@@ -16,34 +16,34 @@
  * Pure: the ephemeral secret is an argument.  Called by net/hello.c and net/flow.c.
  */
 #include "codec/noise.h"
+#include "codec/aead.h"
 #include <sodium.h>
 
 #define FAILED 100
 #define BLOCK 128 /* of BLAKE2b, for HMAC */
 #define KEY 32
 
-static_assert(crypto_aead_chacha20poly1305_IETF_ABYTES == NOISE_TAG, "tag length");
+static_assert(AEAD_TAG == NOISE_TAG, "tag length");
 static_assert(crypto_generichash_BYTES_MAX == NOISE_HASH, "BLAKE2b-512");
 
 /* ---- cipher ---- */
 
-static void nonce_bytes(uint64_t nonce, uint8_t to[12])
+static void set_key_and_nonce(struct aead *a, const uint8_t key[KEY], uint64_t nonce)
 {
-	memset(to, 0, 4);
-	for (size_t k = 0; k < 8; k++)
-		to[4 + k] = (uint8_t)(nonce >> (8 * k));
+	memcpy(a->key, key, KEY);
+	memset(a->nonce, 0, 4);
+	bytes_put_u64(a->nonce + 4, nonce);
 }
 
 static enum err cipher_seal(struct noise_cipher *c, struct bytes ad, struct bytes plain,
 			    uint8_t *out)
 {
-	uint8_t nonce[12];
+	auto_aead a = {.ad = ad};
 
 	if (c->nonce == UINT64_MAX) /* reserved by section 5.1 */
 		return fail(ERR_FULL);
-	nonce_bytes(c->nonce, nonce);
-	crypto_aead_chacha20poly1305_ietf_encrypt(out, NULL, plain.at, plain.len, ad.at, ad.len,
-						  NULL, nonce, c->key);
+	set_key_and_nonce(&a, c->key, c->nonce);
+	aead_encrypt(&a, plain, out);
 	c->nonce++;
 	return ERR_OK;
 }
@@ -51,15 +51,14 @@ static enum err cipher_seal(struct noise_cipher *c, struct bytes ad, struct byte
 static enum err cipher_open(struct noise_cipher *c, struct bytes ad, struct bytes sealed,
 			    uint8_t *out)
 {
-	uint8_t nonce[12];
+	auto_aead a = {.ad = ad};
 
 	if (sealed.len < NOISE_TAG)
 		return fail(ERR_FORGED);
 	if (c->nonce == UINT64_MAX)
 		return fail(ERR_FULL);
-	nonce_bytes(c->nonce, nonce);
-	if (crypto_aead_chacha20poly1305_ietf_decrypt(out, NULL, NULL, sealed.at, sealed.len, ad.at,
-						      ad.len, nonce, c->key))
+	set_key_and_nonce(&a, c->key, c->nonce);
+	if (!aead_decrypt(&a, sealed, (struct aead_output){.rest = out}))
 		return fail(ERR_FORGED);
 	c->nonce++; /* I1 */
 	return ERR_OK;
@@ -69,13 +68,14 @@ static enum err cipher_open(struct noise_cipher *c, struct bytes ad, struct byte
 static void rekey_if_due(struct noise_cipher *c)
 {
 	static const uint8_t zeros[KEY];
-	uint8_t nonce[12], next[KEY + NOISE_TAG];
+	uint8_t next[KEY + NOISE_TAG];
 
 	if (c->nonce % NOISE_REKEY_EVERY)
 		return;
-	nonce_bytes(UINT64_MAX, nonce);
-	crypto_aead_chacha20poly1305_ietf_encrypt(next, NULL, zeros, sizeof(zeros), NULL, 0, NULL,
-						  nonce, c->key);
+	auto_aead a = {0};
+
+	set_key_and_nonce(&a, c->key, UINT64_MAX);
+	aead_encrypt(&a, BYTES_OF(zeros), next);
 	memcpy(c->key, next, KEY);
 	sodium_memzero(next, sizeof(next)); /* I3 */
 }

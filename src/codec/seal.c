@@ -12,6 +12,7 @@
  * Key conversions are the same under both suites: they are rare.
  */
 #include "codec/seal.h"
+#include "codec/aead.h"
 #include "codec/manifest.h"
 #include <sodium.h>
 #include <stdatomic.h>
@@ -150,9 +151,10 @@ void seal_piece(struct wr *w, const struct seal_keys *k, const struct folder_id 
 	memcpy(p + SEAL_BOUND, nonce, SEAL_NONCE);
 	ad_make(ad, p, folder);
 	if (p[5] == SUITE_XCHACHA) {
-		crypto_aead_xchacha20poly1305_ietf_encrypt(p + SEAL_HEAD, NULL, body.at, body.len,
-							   ad, AD_LEN, NULL, nonce,
-							   key_of(k, kind));
+		auto_aead a = {.ad = BYTES_OF(ad)};
+
+		aead_set_xchacha(&a, key_of(k, kind), nonce);
+		aead_encrypt(&a, body, p + SEAL_HEAD);
 		return;
 	}
 	if (body.len)
@@ -187,7 +189,7 @@ enum err seal_peek(struct bytes sealed, struct seal_info *ret)
 }
 
 static bool fake_open(const uint8_t *key, const uint8_t ad[AD_LEN], struct bytes sealed,
-		      uint8_t *out)
+		      const struct aead_output *out)
 {
 	struct bytes body = {sealed.at + SEAL_HEAD, sealed.len - SEAL_OVERHEAD};
 	uint8_t tag[SEAL_TAG];
@@ -195,13 +197,32 @@ static bool fake_open(const uint8_t *key, const uint8_t ad[AD_LEN], struct bytes
 	fake_tag(key, ad, sealed.at + SEAL_BOUND, body, tag);
 	if (memcmp(tag, body.at + body.len, SEAL_TAG) != 0)
 		return false;
-	if (body.len)
-		memcpy(out, body.at, body.len);
+	if (out->head_len)
+		memcpy(out->head, body.at, out->head_len);
+	if (body.len > out->head_len)
+		memcpy(out->rest, body.at + out->head_len, body.len - out->head_len);
 	return true;
+}
+
+static bool real_open(const uint8_t *key, const uint8_t ad[AD_LEN], struct bytes sealed,
+		      const struct aead_output *out)
+{
+	auto_aead a = {.ad = {ad, AD_LEN}};
+
+	aead_set_xchacha(&a, key, sealed.at + SEAL_BOUND);
+	return aead_decrypt(&a, (struct bytes){sealed.at + SEAL_HEAD, sealed.len - SEAL_HEAD},
+			    *out);
 }
 
 enum err seal_open(struct bytes sealed, const struct seal_keys *k, const struct folder_id *folder,
 		   enum seal_kind kind, uint8_t *out, struct seal_info *ret)
+{
+	return seal_open_split(sealed, k, folder, kind, &(struct aead_output){.rest = out}, ret);
+}
+
+enum err seal_open_split(struct bytes sealed, const struct seal_keys *k,
+			 const struct folder_id *folder, enum seal_kind kind,
+			 const struct aead_output *out, struct seal_info *ret)
 {
 	struct seal_info i;
 	uint8_t ad[AD_LEN];
@@ -216,9 +237,7 @@ enum err seal_open(struct bytes sealed, const struct seal_keys *k, const struct 
 	if (is_fake())
 		ok = fake_open(key_of(k, kind), ad, sealed, out);
 	else
-		ok = crypto_aead_xchacha20poly1305_ietf_decrypt(
-			     out, NULL, NULL, sealed.at + SEAL_HEAD, sealed.len - SEAL_HEAD, ad,
-			     AD_LEN, sealed.at + SEAL_BOUND, key_of(k, kind)) == 0;
+		ok = real_open(key_of(k, kind), ad, sealed, out);
 	if (!ok)
 		return fail(ERR_FORGED);
 	*ret = i;
@@ -228,15 +247,19 @@ enum err seal_open(struct bytes sealed, const struct seal_keys *k, const struct 
 void seal_plain(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE], struct bytes plain,
 		uint8_t *out)
 {
-	crypto_aead_xchacha20poly1305_ietf_encrypt(out, NULL, plain.at, plain.len, NULL, 0, NULL,
-						   nonce, key);
+	auto_aead a = {0};
+
+	aead_set_xchacha(&a, key, nonce);
+	aead_encrypt(&a, plain, out);
 }
 
 bool seal_plain_open(const uint8_t key[KEY_LEN], const uint8_t nonce[SEAL_NONCE],
 		     struct bytes sealed, uint8_t *out)
 {
-	return crypto_aead_xchacha20poly1305_ietf_decrypt(out, NULL, NULL, sealed.at, sealed.len,
-							  NULL, 0, nonce, key) == 0;
+	auto_aead a = {0};
+
+	aead_set_xchacha(&a, key, nonce);
+	return aead_decrypt(&a, sealed, (struct aead_output){.rest = out});
 }
 
 enum err seal_stretch(struct bytes passphrase, const uint8_t salt[SEAL_SALT], uint32_t passes,

@@ -54,6 +54,11 @@ enum err seal_peek(struct bytes sealed, struct seal_info *ret) MUST_USE;
  * ERR_FORGED when the tag, kind or epoch do not fit, ERR_MALFORMED. */
 enum err seal_open(struct bytes sealed, const struct seal_keys *k, const struct folder_id *folder,
 		   enum seal_kind kind, uint8_t *out, struct seal_info *ret) MUST_USE;
+/* Like seal_open(), but divide the body between two buffers. */
+struct aead_output;
+enum err seal_open_split(struct bytes sealed, const struct seal_keys *k,
+			 const struct folder_id *folder, enum seal_kind kind,
+			 const struct aead_output *out, struct seal_info *ret) MUST_USE;
 
 /* The same cipher without a header, for what has its own; never the fake.  out: plain.len +
  * SEAL_TAG bytes, or so many less; false: the tag does not fit. */

@@ -5,6 +5,7 @@
  * There is no fallback: a daemon with guessable keys is worse than one that stops.
  */
 #include "os/rand.h"
+#include "codec/aead.h"
 #include "os/report.h"
 #include <assert.h>
 #include <errno.h>
@@ -19,6 +20,7 @@ void rand_init(void)
 	int e = sodium_init();
 
 	assert(e >= 0); /* it fails only where the kernel has no random numbers */
+	(void)aead_use_gcrypt(true);
 }
 
 void rand_seed(uint8_t seed[32])

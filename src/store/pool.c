@@ -13,6 +13,7 @@
  * I2  jobs start in the order of their submission; pool_free() runs all of them
  */
 #include "store/pool.h"
+#include "codec/aead.h"
 #include <pthread.h>
 #include <zstd.h>
 
@@ -199,6 +200,17 @@ struct opened {
 	size_t len; /* at first: the room there */
 };
 
+/*
+ * Return how many bytes of a body can be decrypted straight into a destination of room bytes.  The
+ * remainder, which includes the lengths after the padding, goes to its offset in a scratch buffer.
+ */
+static size_t direct_bytes(const struct seal_info *info, size_t body_len, size_t room)
+{
+	if (info->flags & SEAL_ZSTD || body_len < POOL_PAD_TAIL)
+		return 0;
+	return MIN(room, body_len - POOL_PAD_TAIL) / AEAD_SPLIT_UNIT * AEAD_SPLIT_UNIT;
+}
+
 static enum err open_into(struct bytes sealed, const struct seal_keys *k,
 			  const struct folder_id *folder, enum seal_kind kind, struct opened *out)
 {
@@ -219,7 +231,10 @@ static enum err open_into(struct bytes sealed, const struct seal_keys *k,
 	if (!s)
 		return fail(ERR_NOMEM);
 	struct bytes body = {s->buf, sealed.len - SEAL_OVERHEAD};
-	e = seal_open(sealed, k, folder, kind, s->buf, &info);
+	const size_t direct = direct_bytes(&info, body.len, out->len);
+
+	e = seal_open_split(sealed, k, folder, kind,
+			    &(struct aead_output){out->at, direct, s->buf + direct}, &info);
 	if (!e && info.flags & SEAL_PADDED)
 		e = unpad(&body, &len);
 	if (e)
@@ -229,7 +244,8 @@ static enum err open_into(struct bytes sealed, const struct seal_keys *k,
 	out->len = len;
 	if (info.flags & SEAL_ZSTD)
 		return inflate(s, body, out->at, len);
-	memcpy(out->at, body.at, len);
+	if (len > direct)
+		memcpy(out->at + direct, body.at + direct, len - direct);
 	return ERR_OK;
 }
 

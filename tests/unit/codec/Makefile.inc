@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/codec/test_ack \
+	tests/unit/codec/test_aead \
 	tests/unit/codec/test_base64 \
 	tests/unit/codec/test_bundle \
 	tests/unit/codec/test_circuit_wire \

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_noise.c - the published vectors byte for byte, then every way to disturb a handshake */
+#include "ciphers.h"
 #include "codec/noise.h"
 #include <setjmp.h>
 #include <sodium.h>
@@ -350,5 +351,5 @@ int main(void)
 		cmocka_unit_test(test_limits),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return RUN_WITH_EACH_CIPHER(tests);
 }

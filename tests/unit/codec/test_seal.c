@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_seal.c - seals, signatures, boxes, and keys: what opens, and all that must not */
 #include "base/rng.h"
+#include "ciphers.h"
 #include "sample.h"
 #include <setjmp.h>
 #include <sodium.h>
@@ -314,5 +315,5 @@ int main(void)
 		cmocka_unit_test(test_keys_differ),
 	};
 
-	return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+	return sodium_init() < 0 ? 1 : RUN_WITH_EACH_CIPHER(tests);
 }

@@ -6,6 +6,7 @@
  * before the page is changed too (scripts/check-vectors compares them).
  */
 #include "base/rng.h"
+#include "ciphers.h"
 #include "sample.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -172,5 +173,5 @@ int main(int argc, char **argv)
 
 	if (argc == 3 && strcmp(argv[1], "--write") == 0)
 		return write_all(argv[2]);
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return RUN_WITH_EACH_CIPHER(tests);
 }

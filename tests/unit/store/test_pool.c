@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_pool.c - sealing and opening, their limits, jobs; and how far the packs are accounted for */
+#include "ciphers.h"
 #include "store/marks.h"
 #include "store/pool.h"
 #include <setjmp.h>
@@ -163,6 +164,38 @@ static void test_false_padding(void **state)
 	}
 }
 
+/* Most of an uncompressed chunk is decrypted in its destination, and the rest is copied there. */
+static void test_open_into_fills_exactly_the_destination(void **state)
+{
+	static uint8_t plain[4200], out[2 * sizeof(plain)];
+	struct seal_keys k;
+	struct rng rng;
+
+	(void)state;
+	keys_make(&k);
+	rng_init_number(&rng, 7);
+	rng_bytes(&rng, plain, sizeof(plain));
+	for (size_t len = 1; len <= sizeof(plain); len++) {
+		struct wr w = sealed((struct bytes){plain, len}, SEAL_CHUNK);
+
+		memset(out, 0xa5, sizeof(out));
+		assert_int_equal(pool_open_into(wr_view(&w), &k, &folder, SEAL_CHUNK, out, len - 1),
+				 ERR_MALFORMED);
+		assert_int_equal(out[len - 1], 0xa5);
+		assert_int_equal(pool_open_into(wr_view(&w), &k, &folder, SEAL_CHUNK, out, len),
+				 ERR_OK);
+		assert_memory_equal(out, plain, len);
+		assert_int_equal(out[len], 0xa5);
+
+		memset(out, 0, sizeof(out));
+		w.at[w.len - 1] ^= 1;
+		assert_int_equal(pool_open_into(wr_view(&w), &k, &folder, SEAL_CHUNK, out, len),
+				 ERR_FORGED);
+		assert_memory_equal(out, out + sizeof(plain), len); /* no plaintext is left */
+		wr_fini(&w);
+	}
+}
+
 static void test_refusals(void **state)
 {
 	uint8_t plain[5000] = {0}, *back;
@@ -257,11 +290,15 @@ static void test_marks(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_round_trip),    cmocka_unit_test(test_refusals),
-		cmocka_unit_test(threat_20_bombs),    cmocka_unit_test(test_jobs),
-		cmocka_unit_test(test_marks),         cmocka_unit_test(threat_06_sizes_are_classes),
+		cmocka_unit_test(test_round_trip),
+		cmocka_unit_test(test_open_into_fills_exactly_the_destination),
+		cmocka_unit_test(test_refusals),
+		cmocka_unit_test(threat_20_bombs),
+		cmocka_unit_test(test_jobs),
+		cmocka_unit_test(test_marks),
+		cmocka_unit_test(threat_06_sizes_are_classes),
 		cmocka_unit_test(test_false_padding),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return RUN_WITH_EACH_CIPHER(tests);
 }
