@@ -9,6 +9,10 @@ EXTRA_DIST += bench/report.py bench/lib/pair.py
 EXTRA_DIST += bench/figures.py bench/figures.json bench/tables.toml
 LINT += tests/bench/test_figures.py
 
+EXTRA_DIST += bench/compare/compare.py bench/compare/filesystems.py bench/compare/large_files.py
+EXTRA_DIST += bench/compare/meter.py bench/compare/openssh.py bench/compare/results.py
+EXTRA_DIST += bench/compare/small_files.py bench/compare/transfers.py
+
 noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits
 bench_machine_machine_calls_LDADD = libbench.a $(SODIUM_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS)
 bench_machine_machine_waits_LDADD = libbench.a

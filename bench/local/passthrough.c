@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -463,5 +464,8 @@ int main(int argc, char **argv)
 	root.fd = open(argv[1], O_PATH | O_CLOEXEC);
 	if (root.fd < 0)
 		figure_die(argv[1]);
+	/* Grow the descriptor table now.  With threads, each later doubling waits for the kernel.
+	 */
+	close(fcntl(root.fd, F_DUPFD, (int)MIN(files.rlim_cur, BUCKETS) - 1));
 	return daemon_serve(&ops, sizeof(ops), argv[2], threads);
 }

@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Compare peerfsd with a FUSE passthrough, gocryptfs, rclone mount, sshfs, Syncthing and rsync.
+
+The parts are:
+
+  files          create, write, rename and unlink small files, against four other file systems
+  peer           the same with a connected device, against peerfs alone; the receiver's cost
+  ignore         the same in a deep directory, with and without an ignored directory
+  tenfold        ten times as many files, against the passthrough and gocryptfs
+  local-read     a cold read of a large local file, against the passthrough
+  ignored-file   a write and a cold read of a large ignored file, against the passthrough
+  remote-read    a large file from another device, against sshfs, Syncthing and rsync over ssh
+
+It prints lines "name value unit" for bench/figures.py, and then a summary.  docs/performance.md
+describes the method.  It needs root and /dev/fuse.  Everything runs in private mount, network and
+PID namespaces, and is removed at the end.
+"""
+
+import argparse
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+BENCH = Path(__file__).resolve().parents[1]
+sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH.parent / "tests/lib")]
+
+import large_files  # noqa: E402
+import sandbox  # noqa: E402
+import small_files  # noqa: E402
+import transfers  # noqa: E402
+from results import Results  # noqa: E402
+
+SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"),
+               "peer": ("peerfs", "connected", "listed"),
+               "ignore": ("deep", "ignoring")}
+TENFOLD = ("peerfs", "passthrough", "gocryptfs")
+LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
+               "remote-read": transfers.remote_read}
+PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS]
+# The programs that each part needs, and their Debian packages.
+SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
+PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
+            "tenfold": {"gocryptfs": "gocryptfs"},
+            "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
+
+
+def measure_small_files(options: argparse.Namespace, home: Path, results: Results) -> None:
+    def series(names: list[str], count: int, rounds: int, suffix: str) -> small_files.Series:
+        contenders = [small_files.make_contender(name, options.build, home / f"files{suffix}")
+                      for name in dict.fromkeys(names)]
+        return small_files.Series(contenders, count, options.rounds or rounds, suffix)
+
+    all_series = []
+    if names := [name for part in options.parts for name in SMALL_PARTS.get(part, ())]:
+        all_series.append(series(names, options.files, 5, ""))
+    if "tenfold" in options.parts:
+        all_series.append(series(list(TENFOLD), 10 * options.files, 3, "-tenfold"))
+    if all_series:
+        small_files.measure(all_series, results)
+
+
+def measure(options: argparse.Namespace, scratch: Path) -> None:
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    # This makes ext4 put the run into unused block groups, away from recently removed inodes.
+    subprocess.run(["chattr", "+T", scratch], stderr=subprocess.DEVNULL, check=False)
+    home, results, started = Path(tempfile.mkdtemp(dir=scratch)), Results(), time.monotonic()
+    measure_small_files(options, home, results)
+    for part, function in LARGE_PARTS.items():
+        if part in options.parts:
+            print(f"# {part} starts after {time.monotonic() - started:.0f} s")
+            (home / part).mkdir()
+            mib = options.mib or (1024 if part == "remote-read" else 512)
+            function(options.build, home / part, mib, options.rounds or 3, results)
+    results.summarize()
+    print(f"# the run took {time.monotonic() - started:.0f} s")
+
+
+def check_requirements(options: argparse.Namespace) -> None:
+    if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
+        sys.exit("compare: this benchmark needs root and /dev/fuse")
+    for program in "peerfs", "peerfsd", "peerfs-poke", "bench/local/passthrough":
+        if not (options.build / program).exists():
+            sys.exit(f"compare: {options.build} has no {program}. Run make there.")
+    missing = {package for part in options.parts
+               for program, package in PACKAGES.get(part, {}).items() if not shutil.which(program)}
+    if missing:
+        sys.exit(f"compare: programs are missing. Run: apt-get install {' '.join(sorted(missing))}")
+
+
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise ValueError(text)
+    return int(text)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("build", type=lambda text: Path(text).resolve(),
+                        help="the directory in which peerfs was built")
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS, metavar="PART",
+                        help="run only these parts")
+    parser.add_argument("--files", type=positive, default=1000,
+                        help="the number of small files in a turn (default: 1000)")
+    parser.add_argument("--mib", type=positive,
+                        help="the size of a large file (default: 1024 for remote-read, else 512)")
+    parser.add_argument("--rounds", type=positive,
+                        help="(default: 5 for files, peer and ignore, else 3)")
+    parser.add_argument("--dir", help="where all files are stored (default: $TMPDIR)")
+    options = parser.parse_args()
+    check_requirements(options)
+    tempfile.tempdir = options.dir and os.path.abspath(options.dir)
+
+    def inside(scratch: str) -> int:
+        try:
+            measure(options, Path(scratch))
+        except SystemExit as error:
+            print(f"compare: {error}", file=sys.stderr)
+            return 1
+        return 0
+
+    sandbox.enter(inside, "compare.")  # type: ignore[no-untyped-call]
+
+
+if __name__ == "__main__":
+    main()

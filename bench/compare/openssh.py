@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: MIT
+"""An OpenSSH server on loopback, with a key of its own and the default ciphers."""
+
+import os
+import shutil
+import socket
+import subprocess
+from pathlib import Path
+
+import devices
+from meter import wait_until
+
+
+class Server:
+    """Create it inside Daemons.starting(), so that its CPU time counts."""
+
+    host = "root@127.0.0.1"
+
+    def __init__(self, home: Path) -> None:
+        self.port, key = next(devices.ports), home / "key"
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+        (home / "sshd_config").write_text(
+            f"ListenAddress 127.0.0.1:{self.port}\nHostKey {key}\nAuthorizedKeysFile {key}.pub\n"
+            "StrictModes no\nPidFile none\nPasswordAuthentication no\nPermitUserRC no\n"
+            "LogLevel QUIET\nSubsystem sftp internal-sftp\n")
+        self.client_config = home / "ssh_config"
+        self.client_config.write_text(
+            f"Port {self.port}\nIdentityFile {key}\nIdentityAgent none\nBatchMode yes\n"
+            "StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel ERROR\n")
+        os.makedirs("/run/sshd", exist_ok=True)
+        subprocess.run([shutil.which("sshd") or "sshd", "-f", home / "sshd_config"], check=True)
+        wait_until("sshd", self.listens)
+
+    def listens(self) -> bool:
+        with socket.socket() as client:
+            return client.connect_ex(("127.0.0.1", self.port)) == 0
