@@ -25,13 +25,14 @@ static struct host *host_of(struct mount *m, bool private)
 	return private ? trees_private(m->trees) : m->host;
 }
 
-static enum err look(struct mount *m, struct inode_id dir, struct bytes name, struct entry_at *ret)
+/* Find what a name shows.  The caller holds the lock of the trees. */
+static enum err look_locked(struct mount *m, struct inode_id dir, struct bytes name,
+			    struct entry_at *ret)
 {
 	struct twins own = {.private = {0, 0}};
 	struct shown s;
 
 	*ret = (struct entry_at){.is = false};
-	trees_lock(m->trees);
 	enum err e = trees_twins(m->trees, dir, &ret->in);
 	if (!e)
 		e = trees_lookup(m->trees, dir, name, &s);
@@ -39,11 +40,35 @@ static enum err look(struct mount *m, struct inode_id dir, struct bytes name, st
 	ret->white = e == ERR_NOENT && trees_is_white(m->trees, dir, name);
 	ret->private = ret->is && trees_is_private(m->trees, s.id);
 	ret->dir = ret->is && s.type == TYPE_DIR;
-	if (ret->dir && !ret->private)
+	if (ret->dir && !ret->private && !inode_none(ret->in.private))
 		e = trees_twins(m->trees, s.id, &own);
-	trees_unlock(m->trees);
 	ret->twinned = !inode_none(own.private);
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static enum err look(struct mount *m, struct inode_id dir, struct bytes name, struct entry_at *ret)
+{
+	trees_lock(m->trees);
+	const enum err e = look_locked(m, dir, name, ret);
+
+	trees_unlock(m->trees);
+	return e;
+}
+
+/* Return true if a directory is shared, and no ignored entry or whiteout hides a name in it.  The
+ * kernel has locked the directory, so only twins of its subdirectories can appear meanwhile. */
+static bool is_only_shared(struct mount *m, struct inode_id dir)
+{
+	struct twins in;
+
+	if (!trees_private(m->trees))
+		return true;
+	trees_lock(m->trees);
+	const bool is = !trees_twins(m->trees, dir, &in) && inode_none(in.private) &&
+			!trees_has_whiteouts(m->trees);
+
+	trees_unlock(m->trees);
+	return is;
 }
 
 /* ---- twins ---- */
@@ -137,6 +162,8 @@ static void leave(struct mount *m, struct inode_id dir, struct bytes name)
 	trees_lock(m->trees);
 	(void)!trees_twins(m->trees, dir, &in);
 	trees_unlock(m->trees);
+	if (inode_none(in.private))
+		return;
 	if (inode_equal(in.shared, dir)) {
 		while (prune(m, &dir))
 			continue;
@@ -200,7 +227,7 @@ static enum err put(struct mount *m, struct event *ev, struct inode_id *dir, str
 	const struct inode_id asked = *dir;
 	struct entry_at at;
 
-	if (!private && !trees_private(m->trees))
+	if (!private && is_only_shared(m, asked))
 		return host_step(m->host, ev);
 	enum err e = look(m, asked, name, &at);
 	if (e || at.is)
@@ -287,11 +314,14 @@ struct renaming {
 
 static enum err look_at_both(struct mount *m, const struct event *ev, struct renaming *r)
 {
-	const enum err e = look(m, ev->rename.from_dir, ev->rename.from, &r->from);
+	trees_lock(m->trees);
+	enum err e = look_locked(m, ev->rename.from_dir, ev->rename.from, &r->from);
 
-	if (e || !r->from.is)
-		return e ? e : fail(ERR_NOENT);
-	return look(m, ev->rename.to_dir, ev->rename.to, &r->to);
+	if (!e)
+		e = r->from.is ? look_locked(m, ev->rename.to_dir, ev->rename.to, &r->to)
+			       : fail(ERR_NOENT);
+	trees_unlock(m->trees);
+	return e;
 }
 
 /* What editors call the version before. */
@@ -325,8 +355,10 @@ static enum err check_rename(const struct event *ev, const struct renaming *r)
 static enum err move(struct mount *m, const struct event *asked, const struct renaming *r)
 {
 	struct event ev = *asked, twin = *asked;
-	enum err e = route_dir(m, asked->rename.to_dir, r->from.private, &ev.rename.to_dir);
+	enum err e = ERR_OK;
 
+	if (r->from.private || !inode_equal(r->to.in.shared, asked->rename.to_dir))
+		e = route_dir(m, asked->rename.to_dir, r->from.private, &ev.rename.to_dir);
 	ev.rename.from_dir = r->from.private ? r->from.in.private : r->from.in.shared;
 	twin.rename.from_dir = r->from.in.private;
 	if (!e && r->from.twinned)
@@ -343,36 +375,69 @@ static enum err move(struct mount *m, const struct event *asked, const struct re
 	return ERR_OK;
 }
 
+static enum err judge_both(struct mount *m, const struct event *ev, bool is_dir, struct renaming *r)
+{
+	const enum err e =
+		rules_judge(m->rules, ev->rename.to_dir, ev->rename.to, is_dir, &r->there);
+
+	r->here.ignored = false;
+	if (e || !r->there.ignored)
+		return e;
+	return rules_judge(m->rules, ev->rename.from_dir, ev->rename.from, is_dir, &r->here);
+}
+
+/* Check and execute a rename, after route_begin() and look_at_both(). */
+static enum err rename_entry(struct mount *m, const struct event *ev, const struct renaming *r)
+{
+	enum err e = check_rename(ev, r);
+
+	if (e)
+		return e;
+	if (!(ev->rename.flags & LOCAL_EXCHANGE))
+		vacate(m, ev->rename.from_dir, ev->rename.from, &r->from);
+	e = move(m, ev, r);
+	if (r->from.private || r->from.twinned || !inode_none(r->to.in.private))
+		leave(m, ev->rename.to_dir, ev->rename.to);
+	return e;
+}
+
+/* Rename a directory, or exchange a file with one, while no other request runs (I1). */
+static enum err rename_alone(struct mount *m, const struct event *ev, struct renaming *r)
+{
+	enum err e = r->from.dir ? judge_both(m, ev, true, r) : ERR_OK;
+
+	if (e)
+		return e;
+	const enum context_lock_mode had = context_lock(&m->turns, CONTEXT_EXCLUSIVE);
+
+	route_begin(m);
+	e = look_at_both(m, ev, r);
+	if (!e)
+		e = rename_entry(m, ev, r);
+	route_end(m, ev->rename.from_dir, ev->rename.from);
+	context_lock(&m->turns, had);
+	return e;
+}
+
+/* Most renames are of files, so ask the rules about a file before looking at the names. */
 static enum err rename_name(struct mount *m, struct event *ev)
 {
 	struct renaming r;
-	enum err e = look_at_both(m, ev, &r);
+	enum err e = judge_both(m, ev, false, &r);
 
-	if (!e)
-		e = rules_judge(m->rules, ev->rename.to_dir, ev->rename.to, r.from.dir, &r.there);
-	if (!e && !r.there.any && !r.there.ignored && !trees_private(m->trees))
-		return host_step(m->host, ev);
-	r.here.ignored = false;
-	if (!e && r.there.ignored)
-		e = rules_judge(m->rules, ev->rename.from_dir, ev->rename.from, r.from.dir,
-				&r.here);
 	if (e)
 		return e;
-	const bool alone = r.from.dir || r.to.dir; /* I1 */
-	const enum context_lock_mode had =
-		alone ? context_lock(&m->turns, CONTEXT_EXCLUSIVE) : CONTEXT_UNLOCKED;
+	if (!r.there.any && !r.there.ignored && !trees_private(m->trees))
+		return host_step(m->host, ev);
 	route_begin(m);
 	e = look_at_both(m, ev, &r);
+	if (!e && (r.from.dir || r.to.dir)) {
+		pthread_mutex_unlock(&m->twins_lock);
+		return rename_alone(m, ev, &r);
+	}
 	if (!e)
-		e = check_rename(ev, &r);
-	if (!e && !(ev->rename.flags & LOCAL_EXCHANGE))
-		vacate(m, ev->rename.from_dir, ev->rename.from, &r.from);
-	if (!e)
-		e = move(m, ev, &r);
-	leave(m, ev->rename.to_dir, ev->rename.to);
+		e = rename_entry(m, ev, &r);
 	route_end(m, ev->rename.from_dir, ev->rename.from);
-	if (alone)
-		context_lock(&m->turns, had);
 	return e;
 }
 

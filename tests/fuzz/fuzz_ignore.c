@@ -24,6 +24,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(is == (m.line && m.pattern.at[0] != '!'));
 	if (text_detect((struct bytes){data + rules, size - rules}).unit_size == 1)
 		assert(!m.line || memmem(data, size, m.pattern.at, m.pattern.len));
+	assert(ignore_match_after(&list, 1, (struct bytes){path, len}, m.name_at, true, &below) ==
+		       is &&
+	       below.line == m.line);
 	if (is) /* nothing takes back what is below it */
 		assert(ignore_match(&list, 1, (struct bytes){path, len + 2}, false, &below) &&
 		       below.line == m.line);

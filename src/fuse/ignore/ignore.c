@@ -228,13 +228,13 @@ static const struct pattern_line *last_match(const struct ignore *l, const char 
 	return NULL;
 }
 
-bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path, bool is_dir,
-		  struct ignore_match *ret)
+bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct bytes path, size_t skip,
+			bool is_dir, struct ignore_match *ret)
 {
 	const char *first = (const char *)path.at;
 
 	*ret = (struct ignore_match){.line = 0};
-	for (size_t at = 0; at < path.len;) {
+	for (size_t at = skip; at < path.len;) {
 		const char *name = first + at;
 		const struct pattern_line *p = NULL;
 		uint32_t k = count;
@@ -242,10 +242,17 @@ bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path
 		at += strlen(name) + 1;
 		while (!p && k)
 			p = last_match(lists[--k], first, name, is_dir || at < path.len);
-		*ret = p ? (struct ignore_match){k, p->line, p->written}
+		*ret = p ? (struct ignore_match){.list = k, .line = p->line, .pattern = p->written}
 			 : (struct ignore_match){.line = 0};
+		ret->name_at = (size_t)(name - first);
 		if (p && !p->negated)
 			return true;
 	}
 	return false;
+}
+
+bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path, bool is_dir,
+		  struct ignore_match *ret)
+{
+	return ignore_match_after(lists, count, path, 0, is_dir, ret);
 }

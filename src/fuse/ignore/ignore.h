@@ -20,6 +20,7 @@ bool ignore_is_empty(const struct ignore *l); /* accepts NULL */
 struct ignore_match { /* the line that decides */
 	uint32_t list, line; /* from 0; from 1, and 0 if none does */
 	struct bytes pattern; /* as written; borrowed from its list */
+	size_t name_at; /* where the last tested name starts; no directory above it is ignored */
 };
 /*
  * Whether a path is ignored: by the last line that matches it, of the last list that has one, or
@@ -28,5 +29,9 @@ struct ignore_match { /* the line that decides */
  */
 bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path, bool is_dir,
 		  struct ignore_match *ret);
+/* The same, if the directories in the first skip bytes of the path are known not to be ignored.  At
+ * least one name must follow them. */
+bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct bytes path, size_t skip,
+			bool is_dir, struct ignore_match *ret);
 
 #endif

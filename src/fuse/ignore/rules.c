@@ -38,6 +38,7 @@ struct rules {
 	pthread_mutex_t lock; /* taken before the hosts' */
 	struct ignore *lists[LISTS];
 	struct edition read[LISTS];
+	struct wr clear; /* the path of a directory that these lists do not ignore */
 	uint64_t kept; /* hash of what the store has */
 	struct edition absent; /* a version that cannot be read, and until when it is waited for */
 	uint64_t absent_until;
@@ -103,6 +104,7 @@ static enum err load(struct rules *r, int k, const struct edition *is)
 		ignore_free(r->lists[k]);
 		r->lists[k] = list;
 		r->read[k] = *is;
+		wr_reset(&r->clear);
 	}
 	if (list && k == SHARED && !is->unsealed)
 		keep(r, (struct bytes){buf, len});
@@ -247,6 +249,18 @@ static bool is_list(struct bytes path, int k)
 	return bytes_equal(path, (struct bytes){(const uint8_t *)names[k], strlen(names[k]) + 1});
 }
 
+/* Return the length of the directories that a path has in common with r->clear. */
+static size_t clear_prefix(const struct rules *r, struct bytes path)
+{
+	size_t len = 0;
+
+	for (size_t i = 0; i < r->clear.len && i + 1 < path.len && r->clear.at[i] == path.at[i];
+	     i++)
+		if (!path.at[i])
+			len = i + 1;
+	return len;
+}
+
 static void match(struct rules *r, struct bytes path, bool is_dir, struct ruling *ret)
 {
 	struct ignore_match m;
@@ -255,7 +269,9 @@ static void match(struct rules *r, struct bytes path, bool is_dir, struct ruling
 	ret->fixed = ret->ignored || is_list(path, SHARED);
 	if (ret->fixed)
 		return;
-	ret->ignored = ignore_match(r->lists, LISTS, path, is_dir, &m);
+	ret->ignored = ignore_match_after(r->lists, LISTS, path, clear_prefix(r, path), is_dir, &m);
+	wr_reset(&r->clear);
+	wr_raw(&r->clear, path.at, m.name_at); /* without memory it stays empty */
 	if (!m.line)
 		return;
 	ret->file = names[m.list];
@@ -354,6 +370,7 @@ static void free_parts(struct rules *r)
 	fdio_cleanup(&r->store);
 	ignore_free(r->lists[SHARED]);
 	ignore_free(r->lists[LOCAL]);
+	wr_fini(&r->clear);
 	pthread_cond_destroy(&r->wake);
 	pthread_mutex_destroy(&r->wake_lock);
 	pthread_mutex_destroy(&r->lock);

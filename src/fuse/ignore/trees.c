@@ -2,28 +2,43 @@
 /*
  * trees.c - see trees.h
  *
- * Twins are found by their path each time, so nothing must follow when others rename, remove or
- * unite directories: what is ignored stays at its path, as with git.
+ * Twins are found by their path, so nothing must follow when others rename, remove or unite
+ * directories: what is ignored stays at its path, as with git.  The path and the twin of recently
+ * used directories are cached.
  *
  * I1  private is set once, under the lock of the shared host, which is taken first
+ * I2  a cached location is used only while its path leads to the same directories in both trees
+ * I3  an incarnation that has made an inode never changes its tree
  */
 #include "fuse/ignore/trees.h"
 #include "os/clock.h"
+#include "replica/tree/generation.h"
 #include "store/suspect.h"
 #include <pthread.h>
 #include <signal.h>
 
 #define WHITEOUTS 64
+#define LOCATIONS 128
+#define INCARNATIONS 16
+#define NO_GENERATION UINT64_MAX /* there was no private tree */
 
 struct whiteout {
 	uint64_t place; /* a hash of directory and name */
 	uint64_t until_usec;
 };
+struct location { /* of a directory */
+	struct inode_id dir; /* {0, 0}: the slot is empty */
+	uint64_t shared_generation, private_generation; /* in which it was right */
+	bool is_shown;
+	struct wr path; /* if it is shown */
+	struct twins twins;
+};
 struct trees {
 	struct host *shared;
 	struct host *_Atomic private; /* I1 */
-	struct inode_id asked; /* last, since the lock was taken; and its */
-	struct twins twins;
+	struct location locations[LOCATIONS]; /* by the remainder of the inode number */
+	/* Incarnations whose tree is known (I3), by their remainder.  They need no lock. */
+	_Atomic uint64_t shared_incs[INCARNATIONS], private_incs[INCARNATIONS];
 	struct whiteout whiteouts[WHITEOUTS]; /* a ring */
 	uint32_t whiteouts_count; /* ever */
 
@@ -151,6 +166,8 @@ void trees_free(struct trees *t)
 	if (h)
 		host_close_private(t->shared, h);
 	if (t) {
+		for (size_t i = 0; i < LOCATIONS; i++)
+			wr_fini(&t->locations[i].path);
 		pthread_cond_destroy(&t->cond);
 		pthread_mutex_destroy(&t->lock);
 	}
@@ -164,24 +181,37 @@ struct host *trees_private(struct trees *t)
 	return t->private;
 }
 
-static bool has_made(struct host *private, struct inode_id inode)
+/* Return the host of an inode if that can be told without asking the private one, or NULL. */
+static struct host *known_host(struct trees *t, struct inode_id inode)
+{
+	struct host *private = t->private;
+	const size_t slot = inode.inc % INCARNATIONS;
+
+	if (!private || !inode.inc || inode_derived(inode) || t->shared_incs[slot] == inode.inc)
+		return t->shared;
+	return t->private_incs[slot] == inode.inc ? private : NULL;
+}
+
+/* Ask the private host, whose lock the caller holds, and remember the answer. */
+static struct host *find_host(struct trees *t, struct inode_id inode)
 {
 	char name[MEMBER_NAME_MAX + 1];
+	const bool private = node_author(host_node(t->private), inode.inc, name);
 
-	return private && inode.inc && !inode_derived(inode) &&
-	       node_author(host_node(private), inode.inc, name);
+	(private ? t->private_incs : t->shared_incs)[inode.inc % INCARNATIONS] = inode.inc;
+	return private ? t->private : t->shared;
 }
 
 struct host *trees_host(struct trees *t, struct inode_id inode)
 {
-	struct host *h = t->private;
+	struct host *h = known_host(t, inode);
 
-	if (!h)
-		return t->shared;
-	host_lock(h);
-	const bool is = has_made(h, inode);
-	host_unlock(h);
-	return is ? h : t->shared;
+	if (h)
+		return h;
+	host_lock(t->private);
+	h = find_host(t, inode);
+	host_unlock(t->private);
+	return h;
 }
 
 void trees_count(struct trees *t, uint64_t *files, uint64_t *bytes)
@@ -204,7 +234,6 @@ void trees_lock(struct trees *t)
 	host_lock(t->shared);
 	if (t->private)
 		host_lock(t->private);
-	t->asked = (struct inode_id){0, 0};
 }
 
 void trees_unlock(struct trees *t)
@@ -216,7 +245,9 @@ void trees_unlock(struct trees *t)
 
 bool trees_is_private(struct trees *t, struct inode_id inode)
 {
-	return has_made(t->private, inode);
+	const struct host *h = known_host(t, inode);
+
+	return (h ? h : find_host(t, inode)) != t->shared;
 }
 
 struct node *trees_node(struct trees *t, struct inode_id inode)
@@ -241,10 +272,8 @@ static struct bytes name_of(const struct shown *s)
 
 /* ---- twins ---- */
 
-enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to)
+static enum err write_path(struct view *v, struct inode_id dir, struct wr *to)
 {
-	struct view *v = trees_view(t, dir);
-	const size_t from = to->len;
 	struct shown s;
 	enum err e;
 
@@ -256,7 +285,7 @@ enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to)
 	}
 	if (e || to->bad)
 		return e ? e : fail(ERR_NOMEM);
-	for (size_t a = from, b = to->len; a + 1 < b; a++, b--) {
+	for (size_t a = 0, b = to->len; a + 1 < b; a++, b--) {
 		const uint8_t byte = to->at[a];
 		to->at[a] = to->at[b - 1];
 		to->at[b - 1] = byte;
@@ -264,12 +293,14 @@ enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to)
 	return ERR_OK;
 }
 
-/* *ret stays if there is none. */
-static enum err dir_at(struct view *v, struct bytes path, struct inode_id *ret)
+/* Follow a path from start, where its first known bytes lead.  *ret stays if no directory is there.
+ */
+static enum err dir_at(struct view *v, struct inode_id start, struct bytes path, size_t known,
+		       struct inode_id *ret)
 {
-	struct shown s = {.id = INODE_ROOT};
+	struct shown s = {.id = start};
 
-	for (size_t at = 0; at < path.len;) {
+	for (size_t at = known; at < path.len;) {
 		const struct bytes name = bytes_text((const char *)path.at + at);
 		const enum err e = view_lookup(v, s.id, name, &s);
 		if (e || s.type != TYPE_DIR)
@@ -280,28 +311,117 @@ static enum err dir_at(struct view *v, struct bytes path, struct inode_id *ret)
 	return ERR_OK;
 }
 
-enum err trees_twins(struct trees *t, struct inode_id dir, struct twins *ret)
+static void stamp(struct trees *t, struct location *l)
 {
-	struct twins found = {.shared = dir};
-	struct wr path = {0};
+	l->shared_generation = generation_now(view_of(t->shared));
+	l->private_generation = t->private ? generation_now(view_of(t->private)) : NO_GENERATION;
+}
 
-	if (!t->private || inode_equal(dir, t->asked)) {
-		*ret = t->private ? t->twins : found;
-		return ERR_OK;
-	}
+static bool is_unchanged(struct host *h, uint64_t since, const struct location *l)
+{
+	if (!h || since == NO_GENERATION)
+		return !h;
+	const struct view *v = view_of(h);
+
+	return generation_now(v) == since ||
+	       (l->is_shown && generation_keeps_path(v, since, wr_view(&l->path)));
+}
+
+static struct location *slot_of(struct trees *t, struct inode_id dir)
+{
+	return &t->locations[ids_ino(dir) % LOCATIONS];
+}
+
+/* Return the cached location of a directory if it is still right (I2), or NULL. */
+static const struct location *cached(struct trees *t, struct inode_id dir)
+{
+	struct location *l = slot_of(t, dir);
+
+	if (inode_none(dir) || !inode_equal(l->dir, dir) ||
+	    !is_unchanged(t->shared, l->shared_generation, l) ||
+	    !is_unchanged(t->private, l->private_generation, l))
+		return NULL;
+	stamp(t, l);
+	return l;
+}
+
+/* Find the path and the twin of a directory, starting at its parent if that is cached.  l must be
+ * empty.  Returns ERR_NOENT if the directory is not shown. */
+static enum err fill_location(struct trees *t, struct inode_id dir, struct location *l)
+{
 	const bool private = trees_is_private(t, dir);
-	if (private)
-		found = (struct twins){.private = dir};
-	enum err e = trees_path(t, dir, &path);
-	if (!e)
-		e = dir_at(view_of(private ? t->shared : t->private), wr_view(&path),
-			   private ? &found.shared : &found.private);
-	wr_fini(&path);
+	struct inode_id *twin = private ? &l->twins.shared : &l->twins.private;
+	struct inode_id start = INODE_ROOT;
+	size_t known = 0;
+	struct shown s;
+
+	l->twins = private ? (struct twins){.private = dir} : (struct twins){.shared = dir};
+	enum err e = view_find(trees_view(t, dir), dir, &s);
+
+	if (e)
+		return e;
+	const struct location *parent = s.kind == SHOWN_ROOT ? NULL : cached(t, s.at);
+
+	if (parent) {
+		start = private ? parent->twins.shared : parent->twins.private;
+		known = parent->path.len;
+		wr_bytes(&l->path, wr_view(&parent->path));
+		wr_bytes(&l->path, name_of(&s));
+		wr_u8(&l->path, 0);
+		e = l->path.bad ? fail(ERR_NOMEM) : ERR_OK;
+	} else {
+		e = write_path(trees_view(t, dir), dir, &l->path);
+	}
+	if (e || !t->private || inode_none(start))
+		return e;
+	return dir_at(view_of(private ? t->shared : t->private), start, wr_view(&l->path), known,
+		      twin);
+}
+
+/* Get the location of a directory.  *ret is valid until the next call. */
+static enum err locate(struct trees *t, struct inode_id dir, const struct location **ret)
+{
+	struct location *l = slot_of(t, dir);
+
+	*ret = l;
+	if (cached(t, dir))
+		return ERR_OK;
+	l->dir = (struct inode_id){0, 0};
+	wr_reset(&l->path);
+	const enum err e = fill_location(t, dir, l);
+
 	if (e && e != ERR_NOENT)
 		return e;
-	t->asked = dir;
-	*ret = t->twins = found;
+	l->dir = dir;
+	l->is_shown = !e;
+	stamp(t, l);
 	return ERR_OK;
+}
+
+enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to)
+{
+	const struct location *l;
+	const enum err e = locate(t, dir, &l);
+
+	if (e || !l->is_shown)
+		return e ? e : ERR_NOENT;
+	wr_bytes(to, wr_view(&l->path));
+	return to->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+enum err trees_twins(struct trees *t, struct inode_id dir, struct twins *ret)
+{
+	const struct location *l;
+
+	if (!t->private) {
+		*ret = (struct twins){.shared = dir};
+		return ERR_OK;
+	}
+	const enum err e = locate(t, dir, &l);
+
+	if (!e)
+		*ret = l->twins;
+	return e;
 }
 
 /* ---- whiteouts ---- */

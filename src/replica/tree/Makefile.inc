@@ -12,6 +12,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/discards.c src/replica/tree/discards.h \
 	src/replica/tree/facts.c src/replica/tree/facts.h \
 	src/replica/tree/forget.c src/replica/tree/forget.h \
+	src/replica/tree/generation.c src/replica/tree/generation.h \
 	src/replica/tree/gitdir.c src/replica/tree/gitdir.h \
 	src/replica/tree/gitmerge.c src/replica/tree/gitmerge.h \
 	src/replica/tree/gitobjects.c src/replica/tree/gitobjects.h \

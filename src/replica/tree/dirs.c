@@ -19,6 +19,7 @@
  */
 #include "replica/tree/dirs.h"
 #include "codec/hlc.h"
+#include "replica/tree/generation.h"
 #include "replica/tree/reg.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
@@ -105,6 +106,7 @@ static void mark_union(struct view *v, const struct spot *s)
 		count++;
 	set_row(v, &k, count > 1);
 	v->dirs_touched = true;
+	generation_note_name(v, spot_name(s));
 	rows_touch(v, s->parent, spot_name(s));
 	rows_news(v, CHANGE_LINKS, s->parent);
 }

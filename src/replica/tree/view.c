@@ -11,6 +11,7 @@
 #include "replica/tree/discards.h"
 #include "replica/tree/facts.h"
 #include "replica/tree/forget.h"
+#include "replica/tree/generation.h"
 #include "replica/tree/history.h"
 #include "replica/tree/notice.h"
 #include "replica/tree/place.h"
@@ -51,6 +52,7 @@ static void forget_caches(struct view *v)
 	v->vec_last = NULL;
 	rows_cache_clear(v);
 	dirs_forget_cache(v);
+	generation_note_all(v);
 	overlay_forget_all(v);
 }
 

@@ -217,6 +217,9 @@ struct view {
 		uint64_t at;
 		struct dir_glance dir;
 	} glanced;
+	struct { /* tree/generation */
+		uint64_t now, of_all, of_names[256];
+	} generation;
 	/* what borrowed results point into */
 	struct inode_row result;
 	struct wr result_bytes;

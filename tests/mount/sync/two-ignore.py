@@ -350,6 +350,91 @@ def rules_are_contents(make):
     assert "ignore_error" not in b.status()
 
 
+def entries_of(device, name):
+    """List a directory, or return None if there is none."""
+    try:
+        return sorted(os.listdir(device.path(name)))
+    except FileNotFoundError:
+        return None
+
+
+def paths_follow_local_changes(make):
+    """A directory that was just used gets the rules and the ignored entries of its new path."""
+    one = alone(make, b"*.o\n/new/sub/*.c\n")
+    put(one, "old/sub/first.c")  # before there is an ignored tree
+    put(one, "old/sub/x.o")
+    os.rename(one.path("old"), one.path("new"))
+    put(one, "new/sub/second.c", "old/sub/third.c")
+    assert ignored(one, "new/sub/second.c") and not ignored(one, "old/sub/third.c")
+    assert entries_of(one, "new/sub") == ["first.c", "second.c", "x.o"]
+    assert entries_of(one, "old/sub") == ["third.c"]
+    for name in "second.c", "x.o":  # the ignored directory goes with its last entry
+        os.unlink(one.path("new/sub", name))
+    put(one, "new/sub/y.o")
+    assert entries_of(one, "new/sub") == ["first.c", "y.o"]
+
+
+def paths_follow_remote_changes(make):
+    """Ignored files stay at their path when another device moves the directory away and back."""
+    a, b = pair(make)
+    write(a.path(RULES), b"*.o\n/new/sub/*.c\n")
+    put(a, "old/sub/first.c")
+    arrive(a, b)
+    put(b, "old/sub/x.o")
+    assert entries_of(b, "old/sub") == ["first.c", "x.o"]
+    os.rename(a.path("old"), a.path("new"))
+    eventually(lambda: entries_of(b, "new/sub") == ["first.c"], what="the move")
+    eventually(lambda: entries_of(b, "old/sub") == ["x.o"], what="the ignored file alone")
+    put(b, "new/sub/second.c")
+    assert ignored(b, "new/sub/second.c")
+    os.rename(a.path("new"), a.path("old"))
+    eventually(lambda: entries_of(b, "old/sub") == ["first.c", "x.o"], what="the move back")
+    eventually(lambda: entries_of(b, "new/sub") == ["second.c"], what="the other ignored file alone")
+
+
+def paths_follow_a_rebuild(make):
+    """A revocation undoes a move without any record about the directory."""
+    a, b = pair(make)
+    stolen = make("stolen")
+    stolen.join(a.invite())
+    write(a.path(RULES), b"*.o\n/old/sub/*.c\n")
+    put(a, "old/sub/first.h")
+    arrive(a, b)
+    arrive(a, stolen)
+    put(b, "old/sub/x.o")
+    eventually(lambda: b.connected() == 2, what="the sessions")
+    a.run("pause")
+    eventually(lambda: b.connected() == 1 and stolen.connected() == 1, what="the end of the sessions")
+    os.rename(stolen.path("old"), stolen.path("new"))
+    eventually(lambda: entries_of(b, "new/sub") == ["first.h"], what="the move")
+    a.run("revoke", "stolen")
+    a.run("resume")
+    eventually(lambda: entries_of(b, "new") is None, what="the revocation")
+    assert "rebuilding the tree" in b.log_text()
+    eventually(lambda: entries_of(b, "old/sub") == ["first.h", "x.o"], what="both files")
+    put(b, "old/sub/second.c")
+    assert ignored(b, "old/sub/second.c")
+
+
+def new_rules_apply_to_used_directories(make):
+    """A rule about a directory applies to the next name below it, and ends as soon."""
+    a, b = pair(make)
+    write(a.path(RULES), b"*.o\n")
+    put(a, "top/sub/first")
+    arrive(a, b)
+    for k, (device, name) in enumerate(((b, RULES), (b, LOCAL), (a, RULES))):
+        for rules, expected in (b"*.o\ntop/\n", True), (b"*.o\n", False):
+            put(b, f"top/sub/before{k}{expected}")
+            write(device.path(name), rules)
+            eventually(lambda n=name, r=rules: read(b.path(n)) == r, what="the rules")
+            put(b, f"top/sub/after{k}{expected}")
+            assert ignored(b, f"top/sub/after{k}{expected}") == expected
+        arrive(b, a)
+    write(b.path(RULES), b"/top/su/\n/top/sub/dir/\n")
+    put(b, "top/sub/last", "top/su/x", "top/sub/dir/x")
+    assert [ignored(b, "top/" + name) for name in ("sub/last", "su/x", "sub/dir/x")] == [False, True, True]
+
+
 def room_comes_back(make):
     """Ignored files have no history: what none of them has any more goes, and nothing else."""
     one = alone(make, b"*\n")

@@ -2,6 +2,7 @@
 /* test_view_trial.c - records that are made to take long are stopped in time, and leave no trace */
 #include "base/hash.h"
 #include "replica/oplog/brake.h"
+#include "replica/tree/generation.h"
 #include "viewfix.h"
 
 #define LIAR 2
@@ -299,6 +300,51 @@ static void test_two_trees_unite(void **state)
 	fix_free(l.f);
 }
 
+/* A path counts as changed after records about a directory on it, an undone trial, and a reset. */
+static void test_paths_that_change(void **state)
+{
+	const struct bytes path = {(const uint8_t *)"a\0b", 4};
+	struct liar l = {.f = fix_new()};
+	struct view *v = l.f->v;
+	const struct inode_id a = dir(&l, INODE_ROOT, "a");
+	uint64_t since = generation_now(v);
+	bool undone;
+
+	(void)state;
+	(void)file(&l, a, "file");
+	assert_int_equal(generation_now(v), since);
+	(void)dir(&l, a, "other");
+	assert_true(generation_keeps_path(v, since, path));
+	const struct inode_id b = dir(&l, a, "b");
+
+	assert_false(generation_keeps_path(v, since, path));
+	since = generation_now(v);
+	put(&l, a, 0, INODE_ROOT, "moved");
+	assert_false(generation_keeps_path(v, since, path));
+	since = generation_now(v);
+	put(&l, b, 0, a, NULL);
+	assert_false(
+		generation_keeps_path(v, since, (struct bytes){(const uint8_t *)"moved\0b", 8}));
+	assert_int_equal(l.e, ERR_OK);
+
+	since = generation_now(v);
+	view_try(v, 1);
+	(void)file(&l, a, "too much");
+	assert_int_equal(view_tried(v, &undone), ERR_OK);
+	assert_true(undone);
+	assert_false(generation_keeps_path(v, since, path));
+	since = generation_now(v);
+	assert_true(generation_keeps_path(v, since, path));
+	fix_free(l.f);
+
+	struct fix *empty = fix_new(); /* a reset needs a view without rows */
+
+	since = generation_now(empty->v);
+	assert_int_equal(view_reset(empty->v), ERR_OK);
+	assert_false(generation_keeps_path(empty->v, since, path));
+	fix_free(empty);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -306,6 +352,7 @@ int main(void)
 		cmocka_unit_test(test_undone_at_every_point),
 		cmocka_unit_test(test_honest_work),
 		cmocka_unit_test(test_two_trees_unite),
+		cmocka_unit_test(test_paths_that_change),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
