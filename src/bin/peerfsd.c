@@ -511,12 +511,20 @@ static enum err serve_socket(struct serving *s, const struct ctl_ops *ops)
 	return e;
 }
 
+static bool has_passphrase(void *arg)
+{
+	const struct serving *s = arg;
+
+	return device_has_passphrase(&s->d.paths);
+}
+
 static enum exits start(struct serving *s)
 {
 	struct loop_config lc = {.device = &s->d.device,
 				 .device_name = s->d.name,
 				 .announce = s->d.conf.announce,
 				 .signalled = on_signal,
+				 .has_passphrase = has_passphrase,
 				 .arg = s};
 	struct ctl_ops ops = {.arg = &s->d, .answer = serve_answer, .stream = events_stream};
 	enum err e = loop_new(&lc, &s->d.loop);

@@ -293,3 +293,11 @@ enum err sqlite_recover(const struct sqlite_source *from, struct sqlite_recovery
 	*ret = s.result;
 	return ERR_OK;
 }
+
+bool sqlite_has_magic(struct bytes head)
+{
+	return head.len >= sizeof(SQLITE_MAGIC) &&
+	       (memcmp(head.at, SQLITE_MAGIC, sizeof(SQLITE_MAGIC)) == 0 ||
+		(be32(head.at) & ~1U) == WAL_MAGIC ||
+		memcmp(head.at, journal_magic, sizeof(journal_magic)) == 0);
+}

@@ -18,6 +18,9 @@ enum sqlite_kind sqlite_kind_of(struct bytes name, struct bytes *database);
 /* Return the suffix of a kind other than SQLITE_NONE, such as "-wal". */
 struct bytes sqlite_suffix(enum sqlite_kind kind);
 
+/* Return true if these first bytes of a file are those of a database, a WAL or a journal. */
+bool sqlite_has_magic(struct bytes head);
+
 struct sqlite_page {
 	uint64_t in_database, in_journal; /* byte offsets */
 };

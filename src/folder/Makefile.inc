@@ -11,6 +11,7 @@ libsys_a_SOURCES += \
 	src/folder/hosthealth.c \
 	src/folder/hosthistory.c src/folder/hosthistory.h \
 	src/folder/hostjournal.c src/folder/hostjournal.h \
+	src/folder/hostplain.c src/folder/hostplain.h \
 	src/folder/hostprivate.c \
 	src/folder/hoststart.c \
 	src/folder/hosttime.c \
@@ -21,6 +22,7 @@ libsys_a_SOURCES += \
 	src/folder/loop_link.c \
 	src/folder/loop_members.c \
 	src/folder/loop_traffic.c \
+	src/folder/plain.c src/folder/plain.h \
 	src/folder/presence.c src/folder/presence.h \
 	src/folder/residency.c src/folder/residency.h \
 	src/folder/tour.c src/folder/tour.h

@@ -19,6 +19,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"
+#include "replica/node_plain.h"
 #include "replica/transfer/mapping.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -30,6 +31,7 @@
 #define SEGMENTS_IN_FREE_SPACE 16
 #define SEGMENT_BYTES_MIN (1u << 20)
 #define CREDIT_MAX (1u << 20)
+#define RESERVE_HOLES_MAX 32 /* of a plain file; the rest of the range counts as one hole */
 
 /* ---- steps ---- */
 
@@ -81,6 +83,7 @@ static bool rebuild_is_due(struct host *h)
 
 enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 {
+	struct plain_id at_risk = {.number = 0};
 	enum err e = ERR_OK;
 
 	memset(a, 0, sizeof(*a));
@@ -88,6 +91,8 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	h->staging -= ev->kind == EV_WRITE;
 	if (h->dead)
 		e = fail(ERR_IO);
+	else if (h->plain)
+		e = plain_before_step(h->plain, ev, &at_risk);
 	size_t room = e || h->looking ? 0 : node_room(h->node, ev);
 	if (room)
 		e = admission_check(h->files, h->index, ev->kind, room);
@@ -123,6 +128,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		return j;
 	}
 	index_at(h->index, files_journal_end(h->files), marks_low(&h->marks));
+	plain_after_step(h->plain, at_risk);
 	for (int k = 0; k < NODE_REBUILDS_MAX && rebuild_is_due(h); k++) {
 		enum err r = hoststart_rebuild(h, a);
 
@@ -201,7 +207,10 @@ void host_end(struct host *h, struct actions *a)
 enum err host_step(struct host *h, struct event *ev)
 {
 	struct actions a;
-	enum err e = host_begin(h, ev, &a);
+
+	if (h->plain)
+		return plain_step(h->plain, ev);
+	const enum err e = host_begin(h, ev, &a);
 
 	host_end(h, &a);
 	return e;
@@ -290,6 +299,20 @@ enum err host_conflicts(struct host *h,
 	host_unlock(h);
 	conflicts_free(all);
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+enum err host_stat(struct host *h, struct inode_id inode, uint64_t file, struct node_stat *ret)
+{
+	const enum err e = node_stat(h->node, inode, file, ret);
+
+	if (!e && h->plain)
+		plain_stat(h->plain, ret);
+	return e;
+}
+
+bool host_is_own_xattr(struct bytes key)
+{
+	return bytes_equal(key, bytes_text(NODE_PLAIN_KEY));
 }
 
 struct node *host_node(struct host *h)
@@ -430,19 +453,55 @@ static enum err reserve(struct host *h, struct event *ev)
 	return e;
 }
 
+/* Find the plain file of an open file, without the lock.  Its number is 0 if there is none. */
+static enum err find_plain(struct host *h, uint64_t file, struct plain_id *ret)
+{
+	ret->number = 0;
+	if (!h->plain)
+		return ERR_OK;
+	host_lock(h);
+	const enum err e = plain_of_file(h->plain, file, ret);
+
+	host_unlock(h);
+	return e;
+}
+
+/* The replica takes all of a plain file for a hole, so tell it which parts need room. */
+static enum err reserve_holes(struct host *h, struct plain_id id, struct event *ev)
+{
+	const uint64_t end = ev->reserve.off + ev->reserve.len;
+	uint64_t at = ev->reserve.off;
+	enum err e = ERR_OK;
+
+	for (unsigned k = 1; !e && at < end; k++) {
+		e = plain_seek(h->plain, id, true, &at);
+		if (at >= end || (e && e != ERR_NODATA))
+			break;
+		ev->reserve.off = at;
+		if (k == RESERVE_HOLES_MAX || plain_seek(h->plain, id, false, &at))
+			at = end;
+		ev->reserve.len = MIN(at, end) - ev->reserve.off;
+		e = reserve(h, ev);
+	}
+	return e;
+}
+
 enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 {
 	struct event ev = {.kind = EV_RESERVE, .reserve = {.file = file, .off = off, .len = len}};
 	struct files_space s;
+	struct plain_id id;
 
-	enum err e = files_space(h->files, &s);
+	enum err e = find_plain(h, file, &id);
+	if (!e)
+		e = files_space(h->files, &s);
 	if (!e && len <= s.pack_bytes && hostcare_make_room(h, &s, h->unsealed + room_for(len)))
 		e = files_space(h->files, &s);
 	if (e)
 		return e;
 	h->credit = 0;
 	ev.reserve.most = reservable(h, &s);
-	return reserve(h, &ev);
+	return id.number ? reserve_holes(h, id, &ev) : reserve(h, &ev);
 }
 
 static uint64_t reserved_now(struct host *h)
@@ -548,6 +607,24 @@ enum err host_data(struct host *h, struct bytes data, struct event *ev)
 	return e;
 }
 
+enum err host_write(struct host *h, struct inode_id inode, struct bytes data, struct event *ev)
+{
+	if (!h->plain) {
+		const enum err e = host_data(h, data, ev);
+
+		return e ? e : host_step(h, ev);
+	}
+	enum err e = plain_write(h->plain, inode, data, ev);
+
+	if (e == ERR_NOSPC && plaindir_has_discarded(files_plain(h->files)) &&
+	    !files_journal_is_deferred(h->files) && !files_sync(h->files))
+		e = plain_write(h->plain, inode, data, ev);
+	hosthealth_wrote(h, e);
+	if (e == ERR_NOSPC)
+		hosttime_refused(h);
+	return e;
+}
+
 enum err host_fsync(struct host *h)
 {
 	if (files_journal_is_deferred(h->files)) {
@@ -583,12 +660,14 @@ static void room_give(struct host *h, struct read_room *r)
 }
 
 /* Map, and copy what is only valid under the lock. */
-static enum err read_map(struct host *h, struct event *ev, uint8_t *buf)
+static enum err read_map(struct host *h, struct event *ev, uint8_t *buf, struct plain_id *plain)
 {
 	struct actions a;
 	enum err e = host_begin(h, ev, &a);
 	uint32_t at = 0;
 
+	if (!e && h->plain)
+		e = plain_of_file(h->plain, ev->read.file, plain);
 	for (uint32_t i = 0; !e && i < ev->read.count; i++) {
 		const struct piece *p = &ev->read.pieces[i];
 		uint32_t n = (uint32_t)MIN(p->len, (uint64_t)(ev->read.len - at));
@@ -630,21 +709,34 @@ static enum err read_copy(struct host *h, const struct event *ev, uint8_t *buf, 
 	return e;
 }
 
+/* Read the mapped range from a plain file.  ERR_NOENT: that is shorter, or gone. */
+static enum err read_plain(struct host *h, const struct event *ev, struct plain_id id, uint8_t *buf,
+			   uint32_t *done)
+{
+	const enum err e = plain_read(h->plain, id, ev->read.off, ev->read.len, buf);
+
+	if (!e)
+		*done = ev->read.len;
+	return e == ERR_DAMAGED ? ERR_NOENT : e;
+}
+
 /* As much of a read as there are pieces for; *more: there is more of it. */
 static enum err read_part(struct host *h, struct event *ev, uint8_t *buf, uint32_t *done)
 {
 	const struct event asked = *ev;
+	struct plain_id plain = {.number = 0};
 	enum err e = ERR_NOENT;
 
 	/* between map and copy what was there may have been sealed or evicted, or is damaged */
 	for (int i = 0; e == ERR_NOENT && i < READ_TRIES; i++) {
 		*ev = asked;
-		e = read_map(h, ev, buf);
+		e = read_map(h, ev, buf, &plain);
 		if (e)
 			break;
-		e = read_copy(h, ev, buf, done);
+		e = plain.number ? read_plain(h, ev, plain, buf, done)
+				 : read_copy(h, ev, buf, done);
 	}
-	return e;
+	return e == ERR_NOENT && plain.number ? fail(ERR_DAMAGED) : e;
 }
 
 enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, uint64_t tag,
@@ -680,8 +772,11 @@ enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, ui
 
 enum err host_seek(struct host *h, uint64_t file, bool hole, uint64_t *at)
 {
-	enum err e;
+	struct plain_id id;
+	enum err e = find_plain(h, file, &id);
 
+	if (e || id.number)
+		return e ? e : plain_seek(h->plain, id, hole, at);
 	do {
 		host_lock(h);
 		e = node_seek(h->node, file, *at, hole, at);

@@ -58,6 +58,10 @@ struct host_config {
 	uint32_t read_timeout_ms;
 	int64_t keep_ms; /* as in struct node_config */
 	bool is_private; /* as in struct node_config */
+	/* Return true if the device key has a passphrase, so that ignored files must be encrypted.
+	 * Any thread; may be NULL. */
+	bool (*has_passphrase)(void *arg);
+	void *has_passphrase_arg;
 	bool brake;
 	bool brake_warns; /* with brake: mass changes are applied, and raise an alert */
 	struct host_policy policy;
@@ -136,6 +140,11 @@ enum err host_conflicts(struct host *h,
 			void *arg) MUST_USE;
 /* Under the lock: open the bundle at this place of the journal.  The caller frees it. */
 enum err host_read_bundle(struct host *h, uint64_t at, uint32_t len, struct bundle **ret) MUST_USE;
+/* Under the lock: node_stat(), with the blocks of an ignored file's plain file. */
+enum err host_stat(struct host *h, struct inode_id inode, uint64_t file,
+		   struct node_stat *ret) MUST_USE;
+/* Return true if an extended attribute is the store's own, and must not be copied with a file. */
+bool host_is_own_xattr(struct bytes key);
 struct node *host_node(struct host *h);
 const char *host_store(const struct host *h); /* its path */
 void host_set_front(struct host *h, const struct host_front *f); /* NULL: none */
@@ -157,8 +166,11 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len) MUST_USE;
 enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len) MUST_USE;
 /* host_space() as programs see it: available is what could be reserved now. */
 enum err host_space_left(struct host *h, struct files_space *ret) MUST_USE;
+/* Write to an open file as the fields file, off and append of an EV_WRITE say; without the lock. */
+enum err host_write(struct host *h, struct inode_id inode, struct bytes data,
+		    struct event *ev) MUST_USE;
 /* Write bytes to the data log for an EV_WRITE, and fill in address, sum and length; any thread, no
- * lock. */
+ * lock.  An ignored file needs host_write() instead. */
 enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;
 /*
  * EV_READ and the bytes: reads at most len into buf.  ERR_AGAIN: parked under tag, read_again()

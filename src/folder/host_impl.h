@@ -4,6 +4,7 @@
 #define HOST_IMPL_H
 
 #include "folder/host.h"
+#include "folder/plain.h"
 #include "store/index.h"
 #include "store/pool.h"
 #include "store/reader.h"
@@ -100,6 +101,9 @@ struct host {
 	struct reclaim *reclaim;
 	struct pool *pool; /* serves peers: pieces in and out */
 	struct marks marks;
+	struct plain *_Atomic plain; /* only in the store of ignored files */
+	atomic_bool plain_job; /* hostplain.c: a job is waiting or running */
+	_Atomic uint64_t plain_retry_usec; /* no encryption starts before this time */
 
 	pthread_mutex_t lock; /* the node's */
 	_Atomic uint64_t came; /* how often somebody asked for the lock in host_lock() */

@@ -57,6 +57,8 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 	use.device = of->c.device;
 	use.device_name = of->c.device_name;
 	use.read_timeout_ms = of->c.read_timeout_ms;
+	use.has_passphrase = of->c.has_passphrase;
+	use.has_passphrase_arg = of->c.has_passphrase_arg;
 	use.keep_ms = 1;
 	use.is_private = true;
 	use.policy = (struct host_policy){.cache_size = 0};

@@ -15,6 +15,7 @@
  */
 #include "base/format.h"
 #include "folder/host_impl.h"
+#include "folder/hostplain.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"
@@ -218,6 +219,8 @@ static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint6
 	struct host *h = w->h;
 	enum err e = w->doubted ? content_written(payload, look_at_data, h) : ERR_OK;
 
+	if (!e)
+		e = plain_replay(files_plain(h->files), at, payload, w->doubted);
 	if (e)
 		return e;
 	host_lock(h);
@@ -608,6 +611,7 @@ static void host_free(struct host *h)
 	sealer_free(h->sealer);
 	pool_free(h->pool);
 	reclaim_free(h->reclaim);
+	plain_free(h->plain);
 	index_close(h->index);
 	node_free(h->node);
 	reader_free(h->reader);
@@ -695,6 +699,8 @@ enum err host_look(const struct host_config *c, const char *scratch, bool from_i
 	if (!e)
 		e = start_reader(h);
 	if (!e)
+		e = hostplain_start(h);
+	if (!e)
 		e = host_step(h,
 			      &ev); /* what is accepted may have changed since the journal's days */
 	if (e) {
@@ -743,6 +749,8 @@ enum err host_open(const struct host_config *c, struct host **ret)
 		e = take_over(h, c);
 	h->c.files = (struct bytes){NULL, 0};
 	if (!e)
+		e = hostplain_start(h);
+	if (!e)
 		e = start_hands(h);
 	if (!e)
 		e = host_step(h, &ev);
@@ -760,6 +768,8 @@ enum err host_open(const struct host_config *c, struct host **ret)
 
 static void close_all(struct host *h, struct wr *files)
 {
+	if (h->plain)
+		plain_stop(h->plain);
 	reclaim_stop(h->reclaim);
 	h->journal.stopping = true;
 	sealer_free(h->sealer); /* jobs end first: what they step is to be stored, too */
@@ -789,6 +799,8 @@ void host_close(struct host *h)
 		host_free(h);
 		return;
 	}
+	if (h->plain)
+		plain_stop(h->plain);
 	(void)host_settle(h, SETTLE_MS);
 	close_all(h, NULL);
 }

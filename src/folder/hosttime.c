@@ -15,6 +15,7 @@
  */
 #include "folder/host_impl.h"
 #include "folder/hostjournal.h"
+#include "folder/hostplain.h"
 #include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/content/content.h"
@@ -226,8 +227,16 @@ uint64_t host_erase_unsealed(struct host *h)
 	return before - MIN(before, after);
 }
 
+/* A sync removes the plain files that were discarded. */
+static void remove_plain_files(struct host *h)
+{
+	if (plaindir_has_discarded(files_plain(h->files)) && !files_sync(h->files))
+		files_update_space(h->files);
+}
+
 void hosttime_await_data_log(struct host *h)
 {
+	remove_plain_files(h);
 	if (!h->health.no_space) /* only the first refusal is slow */
 		(void)sealer_wait(h->sealer, SEALING_WAIT_MS);
 	if (data_log_bytes(h) > h->unsealed)
@@ -239,6 +248,7 @@ static void look_for_space(void *host)
 {
 	struct host *h = host;
 
+	remove_plain_files(h);
 	if (!host_trim_data_log(h))
 		files_update_space(h->files);
 	const bool full = !hosthealth_refill(h);
@@ -391,8 +401,10 @@ void host_tick(struct host *h)
 		host_check_clocks(h);
 	if (node_due)
 		tick_node(h, now);
-	if (care_due || chores_due)
+	if (care_due || chores_due) {
 		hostcare_look(h, now);
+		hostplain_look(h, now);
+	}
 	if (journal_due || chores_due)
 		hostjournal_look(h, now);
 	if (chores_due)

@@ -310,6 +310,8 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 				 .device_name = f->device_name,
 				 .read_timeout_ms = c->read_timeout_ms,
 				 .keep_ms = c->policy.keep_ms,
+				 .has_passphrase = l->c.has_passphrase,
+				 .has_passphrase_arg = l->c.arg,
 				 .brake = c->brake,
 				 .brake_warns = c->brake_warns,
 				 .policy = c->policy,

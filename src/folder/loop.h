@@ -52,6 +52,7 @@ struct loop_config {
 	const char *device_name; /* until loop_rename() */
 	const char *announce; /* comma list of addresses, or "": the listener's own */
 	void (*signalled)(void *arg, int signal); /* SIGTERM, SIGINT, SIGHUP; the loop's thread */
+	bool (*has_passphrase)(void *arg); /* as in struct host_config */
 	void *arg;
 };
 enum err loop_new(const struct loop_config *c, struct loop **ret) MUST_USE;

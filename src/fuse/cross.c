@@ -170,12 +170,10 @@ static enum err copy_part(const struct crossing *c, uint8_t *buf, uint64_t *off)
 			(void)host_pace(c->to.host, len);
 		if (!e)
 			e = host_room(c->to.host, c->to.inode, len);
-		if (!e)
-			e = host_data(c->to.host, (struct bytes){buf, len}, &ev);
 		ev.write.file = c->to.file;
 		ev.write.off = *off;
 		if (!e)
-			e = host_step(c->to.host, &ev);
+			e = host_write(c->to.host, c->to.inode, (struct bytes){buf, len}, &ev);
 	}
 	return e;
 }
@@ -214,7 +212,7 @@ static enum err copy_xattr(const struct crossing *c, struct wr *key)
 	ev.xattr.value = value.len ? wr_view(&value) : bytes_text("");
 	if (key->bad || value.bad)
 		e = fail(ERR_NOMEM);
-	if (!e)
+	if (!e && !host_is_own_xattr(ev.xattr.key))
 		e = host_step(c->to.host, &ev);
 	wr_fini(&value);
 	return e;

@@ -385,15 +385,13 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 	enum err e = fi->writepage ? ERR_OK : host_room(host, h->is.inode, size);
 	if (!e)
 		e = drop_privileges(req, h);
-	if (!e)
-		e = host_data(host, (struct bytes){(const uint8_t *)buf, size}, &ev);
 	if (!e) {
 		ev.write.file = h->file;
 		ev.write.off = (uint64_t)off;
 		/* A page written back has its place; only write(2) appends. */
 		ev.write.append = (fi->flags & O_APPEND) && !fi->writepage &&
 				  !was_appended(m, h, ev.write.off + size);
-		e = host_step(host, &ev);
+		e = host_write(host, h->is.inode, (struct bytes){(const uint8_t *)buf, size}, &ev);
 	}
 	if (fi->writepage)
 		cross_paged(m, h->is.inode);

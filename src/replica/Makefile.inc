@@ -26,6 +26,7 @@ libcore_a_SOURCES += \
 	src/replica/node_local.c \
 	src/replica/node_net.c \
 	src/replica/node_notes.c \
+	src/replica/node_plain.c src/replica/node_plain.h \
 	src/replica/node_pieces.c \
 	src/replica/node_query.c \
 	src/replica/node_rules.c src/replica/node_rules.h \

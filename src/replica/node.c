@@ -423,6 +423,7 @@ static enum err replay_entry(struct node *n, const struct compact_entry *j, cons
 	case J_IMAGE:
 	case J_CLOSED:
 		return content_replay(n->content, &n->step, (uint8_t)j->kind, body);
+	case J_PLAIN: /* node_compact_translate() skips it */
 	default:
 		return fail(ERR_DAMAGED);
 	}

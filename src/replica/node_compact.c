@@ -61,6 +61,7 @@ static const struct {
 	[J_CLOSED] = {.rule = IN_SNAPSHOT},
 	[J_SNAPSHOT] = {.rule = IN_SNAPSHOT},
 	[J_DRAFT] = {.rule = IN_SNAPSHOT},
+	[J_PLAIN] = {.rule = IN_SNAPSHOT},
 	[J_WRITE] = {.rule = UNTIL_INGESTED},
 	[J_PIECES] = {.rule = UNTIL_COLLECTED},
 	[J_NODE] = {.rule = UNTIL_COLLECTED},
@@ -219,6 +220,8 @@ static enum err translate(const struct node *n, struct compact_entry *entry)
 
 enum err node_compact_translate(const struct node *n, struct compact_entry *entry)
 {
+	if (entry->kind == J_PLAIN) /* it changes nothing in the replica */
+		return ERR_NOENT;
 	if (entry->at >= n->compact.horizon)
 		return entry->kind == J_OWN && n->config.is_private ? ERR_NOENT : ERR_OK;
 	return entry->kind == J_WRITE ? ERR_NOENT : translate(n, entry);

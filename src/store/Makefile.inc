@@ -9,6 +9,7 @@ libsys_a_SOURCES += \
 	src/store/journal.c src/store/journal.h \
 	src/store/marks.c src/store/marks.h \
 	src/store/packs.c src/store/packs.h \
+	src/store/plaindir.c src/store/plaindir.h \
 	src/store/pool.c src/store/pool.h \
 	src/store/reader.c src/store/reader.h \
 	src/store/reserve.c src/store/reserve.h \

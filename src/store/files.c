@@ -17,6 +17,7 @@
 #include "store/datalog.h"
 #include "store/journal.h"
 #include "store/packs.h"
+#include "store/plaindir.h"
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <pthread.h>
@@ -38,6 +39,7 @@ struct files {
 	struct journal *journal;
 	struct datalog *data;
 	struct packs *packs;
+	struct plaindir *plain;
 	struct reserve *reserve;
 	struct wr deferred; /* under the node's lock: frames to be written, each behind a length u32
 			     */
@@ -122,7 +124,7 @@ static const char *const entries[] = {"local.db",  "local.db.new", "journal",   
 				      "packs",     "index",        "reserve",     "lock",
 				      FILES_RULES, "rules.new",    FILES_PRIVATE, FILES_PRIVATE_NEW,
 				      "seen",      "removal",      "removal.new", "cards",
-				      "cards.new", JOURNAL_NEW,    SEGMENTS_DIR};
+				      "cards.new", JOURNAL_NEW,    SEGMENTS_DIR,  PLAINDIR_NAME};
 
 bool files_is_entry(const char *name)
 {
@@ -194,7 +196,7 @@ static enum err open_parts(struct files *f)
 		e = open_dir(f->dirfd, "packs", &fd);
 	if (!e)
 		e = packs_open(fd, PACK_SEGMENT_BYTES, f->look, &f->broken, &f->packs);
-	return e;
+	return e ? e : plaindir_open(f->dirfd, &f->broken, &f->plain);
 }
 
 static bool is_btrfs(int fd)
@@ -253,6 +255,7 @@ void files_close(struct files *f)
 		return;
 	wr_fini(&f->deferred);
 	reserve_close(f->reserve);
+	plaindir_close(f->plain);
 	packs_close(f->packs);
 	datalog_close(f->data);
 	journal_close(f->journal);
@@ -437,7 +440,11 @@ enum err files_sync(struct files *f)
 	const uint64_t end = journal_end(f->journal);
 	enum err e = datalog_sync(f->data);
 	if (!e)
+		e = plaindir_flush(f->plain, end);
+	if (!e)
 		e = journal_sync(f->journal, end);
+	if (!e)
+		e = plaindir_commit(f->plain, end);
 	(void)pthread_mutex_unlock(&f->sync_lock);
 	return !e && deferred ? fail(ERR_NOSPC) : e;
 }
@@ -492,6 +499,11 @@ enum err files_pack_read(struct files *f, uint64_t addr, void *to, size_t len)
 	return packs_read(f->packs, addr, to, len);
 }
 
+struct plaindir *files_plain(struct files *f)
+{
+	return f->plain;
+}
+
 struct packs *files_packs(struct files *f)
 {
 	return f->packs;
@@ -537,6 +549,7 @@ enum err files_space(struct files *f, struct files_space *ret)
 		.journal_bytes = journal_bytes(f->journal),
 		.data_bytes = datalog_bytes(f->data),
 		.pack_bytes = packs_bytes(f->packs),
+		.plain_bytes = plaindir_bytes(f->plain),
 	};
 	return ERR_OK;
 }

@@ -8,6 +8,7 @@
  *	STORE/segments/		the compacted, older part of the journal (store/segments)
  *	STORE/data/NNNNNNNN	data log segments: raw bytes of writes not yet sealed
  *	STORE/packs/NNNNNNNN	sealed pieces, each behind a header
+ *	STORE/plain/		in a store of ignored files: the large ones (store/plaindir)
  *	STORE/reserve		space for work that frees space on a full disk (store/reserve)
  *	STORE/index/		LMDB: derived (store/index)
  *	STORE/rules		the folder's ignore rules as they were read last (ignore/rules)
@@ -96,7 +97,8 @@ enum err files_journal_read(struct files *f, uint64_t at, void *to,
 			    size_t len) MUST_USE; /* any thread */
 struct journal *files_journal(struct files *f); /* for compaction: store/journal.h */
 uint64_t files_journal_end(const struct files *f);
-/* fdatasync data log then journal; concurrent callers share one (group commit).  Any thread. */
+/* fdatasync data log and plain files, then the journal; concurrent callers share one (group
+ * commit).  It also removes the plain files that were discarded.  Any thread. */
 enum err files_sync(struct files *f) MUST_USE;
 /* Whether the journal is durable up to offset end, and the data that it refers to.  Any thread. */
 bool files_is_synced(const struct files *f, uint64_t end);
@@ -115,6 +117,9 @@ void files_data_trim(struct files *f, uint64_t limit_segment,
 uint64_t files_data_segment(const struct files *f); /* the one being written */
 /* Begin the next if that one has so many bytes, so that it can be trimmed. */
 void files_data_end_segment(struct files *f, uint32_t bytes_min);
+
+/* ---- plain files ---- */
+struct plaindir *files_plain(struct files *f);
 
 /* ---- packs ---- addresses are (pack number << 32 | offset of the sealed bytes), never 0 */
 struct packs *files_packs(struct files *f);
@@ -140,7 +145,7 @@ enum err files_pack_verify(struct files *f, const struct pack_watch *watch, uint
 
 struct files_space {
 	uint64_t block, blocks, free, avail; /* statvfs of the store */
-	uint64_t journal_bytes, data_bytes, pack_bytes;
+	uint64_t journal_bytes, data_bytes, pack_bytes, plain_bytes;
 };
 enum err files_space(struct files *f, struct files_space *ret) MUST_USE;
 /* Make recently freed space show in files_space().  btrfs shows it only after its next commit,

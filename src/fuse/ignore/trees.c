@@ -226,7 +226,7 @@ void trees_count(struct trees *t, uint64_t *files, uint64_t *bytes)
 	*files = view_names(node_view(host_node(h)));
 	host_unlock(h);
 	if (!host_space(h, &s))
-		*bytes = s.journal_bytes + s.data_bytes + s.pack_bytes;
+		*bytes = s.journal_bytes + s.data_bytes + s.pack_bytes + s.plain_bytes;
 }
 
 void trees_lock(struct trees *t)
@@ -554,7 +554,8 @@ enum err trees_stat(struct trees *t, struct inode_id inode, uint64_t file, struc
 {
 	struct node_stat twin;
 	struct twins in;
-	enum err e = node_stat(trees_node(t, inode), inode, file, ret);
+	enum err e =
+		host_stat(trees_is_private(t, inode) ? t->private : t->shared, inode, file, ret);
 
 	if (e || !t->private || ret->a.type != TYPE_DIR)
 		return e;

@@ -819,6 +819,14 @@ enum err content_unaware(struct content *c, uint64_t own, struct vector **acked,
 	return e;
 }
 
+bool content_is_open(struct content *c, struct inode_id inode)
+{
+	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if (f->opens && inode_equal(f->inode, inode))
+			return true;
+	return false;
+}
+
 bool content_busy(struct content *c, struct inode_id inode)
 {
 	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)

@@ -48,6 +48,7 @@ enum journal_kind {
 	J_PUBLISHED = 52, /* compacted J_OWN: only the bundle */
 	J_KNOWN = 53, /* compacted block lists: fingerprints of the blocks that were stored */
 	J_APPLIED = 54, /* compacted J_RECORDS of a private replica */
+	J_PLAIN = 55, /* the checksum of a write to a plain file; only folder/plain.c uses it */
 	J_PIN = 23 /* a file or directory is pinned, or no longer */
 };
 

@@ -438,7 +438,8 @@ def new_rules_apply_to_used_directories(make):
 def room_comes_back(make):
     """Ignored files have no history: what none of them has any more goes, and nothing else."""
     one = alone(make, b"*\n")
-    data = {name: random.randbytes(4 * MIB) for name in ("stays", "open", "copied", "replaced", "removed")}
+    in_blocks = b"SQLite format 3\0"  # other large files become plain files: plain_files.py
+    data = {name: in_blocks + random.randbytes(4 * MIB) for name in ("stays", "open", "copied", "replaced", "removed")}
     for name, contents in data.items():
         write(one.path(name), contents)
     eventually(lambda: sum(map(os.path.getsize, glob.glob(one.status()["store"] + "/private/packs/*"))) > 20 * MIB,
