@@ -22,7 +22,7 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 	tests/install/clean_debian.py tests/install/run.py
 CLEANFILES =
 dist_doc_DATA = NEWS docs/architecture.md docs/fuzzing.md docs/guide.md docs/monitoring.md docs/performance.md \
-	docs/web.png
+	docs/performance.svg docs/web.png
 
 include src/Makefile.inc
 include data/Makefile.inc

@@ -6,7 +6,7 @@ libbench_a_SOURCES = bench/lib/figure.c bench/lib/figure.h
 EXTRA_DIST += bench/report.py bench/lib/pair.py
 
 # The recorded figures, and the test that the tables in docs/ match them.
-EXTRA_DIST += bench/figures.py bench/figures.json bench/tables.toml
+EXTRA_DIST += bench/chart.py bench/figures.py bench/figures.json bench/tables.toml
 LINT += tests/bench/test_figures.py
 
 EXTRA_DIST += bench/compare/compare.py bench/compare/filesystems.py bench/compare/large_files.py
@@ -17,10 +17,8 @@ noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits
 bench_machine_machine_calls_LDADD = libbench.a $(SODIUM_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS)
 bench_machine_machine_waits_LDADD = libbench.a
 
-noinst_PROGRAMS += bench/local/fileops bench/local/nullfs bench/local/passthrough
+noinst_PROGRAMS += bench/local/fileops bench/local/passthrough
 bench_local_fileops_LDADD = libbench.a
-bench_local_nullfs_SOURCES = bench/local/nullfs.c bench/local/daemon.c bench/local/daemon.h
-bench_local_nullfs_LDADD = libbench.a $(FUSE_LIBS)
 bench_local_passthrough_SOURCES = bench/local/passthrough.c bench/local/daemon.c bench/local/daemon.h
 bench_local_passthrough_LDADD = libbench.a $(FUSE_LIBS)
 EXTRA_DIST += bench/local/local.py bench/local/localrows.py bench/local/places.py

@@ -5,10 +5,11 @@
 Benchmarks print lines of the form "name value unit".  bench/tables.toml gives the command of each
 benchmark, and defines each figure in terms of those names.  bench/figures.json holds the latest
 measurement of each figure, with its command, machine and commit.  A table replaces the text between
-the lines "<!-- table NAME -->" and "<!-- end -->" of its page.
+the lines "<!-- table NAME -->" and "<!-- end -->" of its page.  The README's headline figures and
+the chart repeat rows of those tables.
 
-  record NAME [-- ARG...]   in a build directory: run a benchmark and replace its figures
-  render                    rewrite the tables in the pages
+  record NAME [-- ARG...]   in a build directory: run a benchmark, replace its figures, and render
+  render                    rewrite the tables in the pages, and the chart
   check                     fail if a page differs from the data
   list                      list the benchmarks and their commands
 """
@@ -28,8 +29,12 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import chart
+
 TOP = Path(__file__).resolve().parent.parent
 TABLES, DATA = Path("bench/tables.toml"), Path("bench/figures.json")
+README, CHART = "README.md", "docs/performance.svg"
+HEADLINE = "headline"  # the name of the README's table
 SECONDS = {"s": 1.0, "ms": 1e-3, "us": 1e-6}
 RESULT_LINE = re.compile(r"(?P<name>[^#\s]\S*)\s+(?P<value>-?\d[\d.]*(e[-+]?\d+)?)\s+(?P<unit>\S+)")
 MARKED_TABLE = re.compile(r"^(<!-- table (\S+) -->\n).*?^(<!-- end -->)$", re.M | re.S)
@@ -70,6 +75,7 @@ class Figure:
     cells: dict[str, str]  # column -> expression
     against: str = ""  # what the reference is
     target: str = ""
+    headline: bool = False  # the README repeats the row
 
     @property
     def key(self) -> str:
@@ -82,6 +88,7 @@ class Table:
     figures: list[Figure]
     heading: str = "Figure"
     columns: tuple[str, ...] = ()  # empty for the usual columns: value, reference and ratio
+    chart: bool = False  # the chart shows the ratios of the rows
 
 
 @dataclass
@@ -104,9 +111,10 @@ def parse_table(spec: dict[str, Any]) -> Table:
         return Table(spec["page"], figures, spec["heading"], tuple(spec["columns"]))
     figures = [Figure(row.get("benchmark") or spec["benchmark"], row["label"],
                       {column: row[column] for column in ("value", "reference") if column in row},
-                      row.get("against", spec.get("against", "")), row.get("target", ""))
+                      row.get("against", spec.get("against", "")), row.get("target", ""),
+                      row.get("headline", False))
                for row in spec["rows"]]
-    return Table(spec["page"], figures)
+    return Table(spec["page"], figures, chart=spec.get("chart", False))
 
 
 def load_definitions(top: Path) -> tuple[dict[str, Benchmark], dict[str, Table]]:
@@ -208,7 +216,8 @@ def describe_commit(top: Path) -> str:
                               check=True).stdout.strip()
 
     try:
-        changes = git("status", "--porcelain", "-uno", "--", ".", f":!{DATA}", ":!docs")
+        changes = git("status", "--porcelain", "-uno", "--", ".", f":!{DATA}", ":!docs",
+                      f":!{README}")
         return git("rev-parse", "--short", "HEAD") + ("-dirty" if changes else "")
     except (OSError, subprocess.CalledProcessError):
         return "unknown"
@@ -295,9 +304,6 @@ def render_table(table: Table, data: Data) -> str:
     rows.append(["---"] * len(rows[0]))
     runs: dict[Run, int] = {}
     for figure in table.figures:
-        if figure.key not in data:
-            raise Error(f"{DATA} has no figure {figure.key}. "
-                        f"Run: bench/figures.py record {figure.benchmark}")
         measurement = data[figure.key]
         number = runs.setdefault(measurement.run, len(runs) + 1)
         rows.append([figure.label, *format_cells(table, figure, measurement), str(number)])
@@ -307,25 +313,55 @@ def render_table(table: Table, data: Data) -> str:
     return "\n".join(lines) + "\n"
 
 
-def render_page(page: str, text: str, tables: dict[str, Table], data: Data) -> str:
-    marked = sorted(match[2] for match in MARKED_TABLE.finditer(text))
-    defined = sorted(name for name, table in tables.items() if table.page == page)
+def render_headline(tables: dict[str, Table], data: Data) -> str:
+    """Return the headline rows without their ratios, targets and runs."""
+    rows = [["Figure", "peerfs", "Reference"], ["---"] * 3]
+    rows += [[figure.label, *format_cells(table, figure, data[figure.key])[:2]]
+             for table in tables.values() for figure in table.figures if figure.headline]
+    return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+
+
+def chart_bar(figure: Figure, measurement: Measurement) -> chart.Bar:
+    if not measurement.ratio or not measurement.cells["value"].unit.endswith("/s"):
+        raise Error(f"the chart cannot show {figure.key}, which is not a ratio of two rates")
+    target = re.fullmatch(r"≥ ([\d.]+)", figure.target)
+    return chart.Bar(figure.label.replace("`", ""), figure.against, measurement.ratio,
+                     float(target[1]) if target else None)
+
+
+def render_page(page: str, text: str, rendered: dict[str, str]) -> str:
+    """Put the rendered tables, given by name, between their markers."""
+    marked, defined = sorted(match[2] for match in MARKED_TABLE.finditer(text)), sorted(rendered)
     if marked != defined:
         raise Error(f"{page} has markers for the tables {marked}, but {TABLES} defines {defined}")
-    return MARKED_TABLE.sub(lambda m: f"{m[1]}{render_table(tables[m[2]], data)}\n{m[3]}", text)
+    return MARKED_TABLE.sub(lambda m: f"{m[1]}{rendered[m[2]]}\n{m[3]}", text)
+
+
+def check_correspondence(figures: list[Figure], data: Data) -> None:
+    for figure in figures:
+        if figure.key not in data:
+            raise Error(f"{DATA} has no figure {figure.key}. "
+                        f"Run: bench/figures.py record {figure.benchmark}")
+    if unused := sorted(data.keys() - {figure.key for figure in figures}):
+        raise Error(f"no table shows the figure {unused[0]}. Remove its line from {DATA}.")
 
 
 def outdated_pages(top: Path) -> dict[str, str]:
-    """Return the new text of each page whose tables differ from the data."""
+    """Return the new text of each page or chart that differs from the data."""
     tables, data = load_definitions(top)[1], load_data(top / DATA)
-    if unused := sorted(data.keys() - {figure.key for figure in all_figures(tables)}):
-        raise Error(f"no table shows the figure {unused[0]}. Remove its line from {DATA}.")
-    outdated = {}
-    for page in sorted({table.page for table in tables.values()}):
-        old = (top / page).read_text(encoding="utf-8")
-        if (new := render_page(page, old, tables, data)) != old:
-            outdated[page] = new
-    return outdated
+    check_correspondence(all_figures(tables), data)
+    pages: dict[str, dict[str, str]] = {}
+    for name, table in tables.items():
+        pages.setdefault(table.page, {})[name] = render_table(table, data)
+    if any(figure.headline for figure in all_figures(tables)):
+        pages[README] = {HEADLINE: render_headline(tables, data)}
+    texts = {page: render_page(page, (top / page).read_text(encoding="utf-8"), rendered)
+             for page, rendered in sorted(pages.items())}
+    if bars := [chart_bar(figure, data[figure.key])
+                for table in tables.values() if table.chart for figure in table.figures]:
+        texts[CHART] = chart.draw(bars)
+    return {page: text for page, text in texts.items()
+            if not (top / page).exists() or (top / page).read_text(encoding="utf-8") != text}
 
 
 def render(top: Path) -> None:
@@ -336,7 +372,7 @@ def render(top: Path) -> None:
 
 def check(top: Path) -> None:
     if pages := outdated_pages(top):
-        raise Error(f"the tables in {' and '.join(pages)} differ from {DATA}. "
+        raise Error(f"the figures in {' and '.join(pages)} differ from {DATA}. "
                     "Run: bench/figures.py render")
 
 
@@ -356,6 +392,8 @@ def main(argv: list[str]) -> None:
     options = parser.parse_args(argv[:split])
     if options.command == "record":
         record(TOP, options.name, argv[split + 1:], options.data, options.note)
+        if options.data == TOP / DATA:
+            render(TOP)
     elif options.command == "render":
         render(TOP)
     elif options.command == "check":

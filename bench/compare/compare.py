@@ -57,9 +57,9 @@ def measure_small_files(options: argparse.Namespace, home: Path, results: Result
 
     all_series = []
     if names := [name for part in options.parts for name in SMALL_PARTS.get(part, ())]:
-        all_series.append(series(names, options.files, 5, ""))
+        all_series.append(series(names, options.files, 3, ""))
     if "tenfold" in options.parts:
-        all_series.append(series(list(TENFOLD), 10 * options.files, 3, "-tenfold"))
+        all_series.append(series(list(TENFOLD), 10 * options.files, 1, "-tenfold"))
     if all_series:
         small_files.measure(all_series, results)
 
@@ -109,8 +109,7 @@ def main() -> None:
                         help="the number of small files in a turn (default: 1000)")
     parser.add_argument("--mib", type=positive,
                         help="the size of a large file (default: 1024 for remote-read, else 512)")
-    parser.add_argument("--rounds", type=positive,
-                        help="(default: 5 for files, peer and ignore, else 3)")
+    parser.add_argument("--rounds", type=positive, help="(default: 1 for tenfold, else 3)")
     parser.add_argument("--dir", help="where all files are stored (default: $TMPDIR)")
     options = parser.parse_args()
     check_requirements(options)

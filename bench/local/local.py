@@ -4,9 +4,9 @@
 
 	local.py FIGURE BUILD [options]        local.py FIGURE --help
 
-Beside peerfs stand the file system below it (native), a passthrough through FUSE that does as
-little as one can (splicing: by pipe), and a FUSE daemon that answers at once and stores nothing
-(null), which no FUSE daemon can surpass.  They take turns, where it can be of some milliseconds.
+It compares the test program onenode with the underlying file system (native) and with a minimal
+FUSE passthrough (splicing: through a pipe).  They take short turns.  bench/compare measures the
+real daemon.
 Prints lines "name value unit" for bench/report.py, then lines "# " with the ratios of the medians.
 
 Stores lie on tmpfs, and programs and daemons share one CPU, unless told otherwise.  On a machine

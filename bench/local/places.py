@@ -83,7 +83,7 @@ def places(options, names=NAMES):
     """The places of these names, each with an empty directory "dir"; ended afterwards."""
     build, threads = options.build, ["threads"] if options.threads else []
     with scratch("local.", options.dir) as top:
-        commands = {"native": None, "null": [build / "bench/local/nullfs", top / "null", *threads],
+        commands = {"native": None,
                     "peerfs": [build / "tests/mount/onenode", top / "store", top / "peerfs"]}
         for name, words in ("passthrough", threads), ("splicing", [*threads, "splice"]):
             commands[name] = [build / "bench/local/passthrough", top / f"{name}.source", top / name,

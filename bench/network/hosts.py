@@ -286,31 +286,13 @@ class Tcp:
             thread.join()
 
 
-class Rsync:
-    """Its daemon, which serves a directory.  Like the two below: copy() is a cold read, in s."""
-
-    name, programs, package = "rsync", ["rsync"], "rsync"
-
-    def __init__(self, top, plain, server, client):
-        self.client, self.url, self.to = client, f"rsync://{server.address}/plain", top / "rsynced"
-        config = top / "rsyncd.conf"
-        config.write_text("use chroot = no\nuid = 0\ngid = 0\nreverse lookup = no\n"
-                          f"log file = /dev/null\n[plain]\npath = {plain}\n")
-        server.serve(873, "rsync", "--daemon", "--no-detach", f"--config={config}")
-
-    def copy(self, name):
-        seconds = timed(self.client.run, "rsync", f"{self.url}/{name}", self.to)
-        self.to.unlink()
-        return seconds
-
-
 class Sshfs:
     """As installed, from an sshd of its own."""
 
     name, programs, package = "sshfs", ["sshfs", "sshd", "ssh-keygen"], "sshfs openssh-server"
 
     def __init__(self, top, plain, server, client):
-        self.client, self.plain, self.remote = client, plain, f"root@{server.address}:{plain}"
+        self.client, self.remote = client, f"root@{server.address}:{plain}"
         self.home = top / f"ssh{next(SERIAL)}"
         self.mount, self.key = self.home / "mount", self.home / "key"
         self.mount.mkdir(parents=True)
@@ -329,10 +311,6 @@ class Sshfs:
                         "UserKnownHostsFile=/dev/null,LogLevel=ERROR")
         yield self.mount
         run("umount", str(self.mount))
-
-    def copy(self, name):
-        with self.mounted() as mount:
-            return timed(read_all, mount / name, (self.plain / name).stat().st_size)
 
 
 class SyncthingOn(beside.Syncthing):
@@ -362,31 +340,17 @@ class Syncthing:
                                                "addresses": [f"tcp://{other.host.address}:22000"]})
 
     def share(self, name):
-        """A new folder with this file, and the seconds from when the peer may take it, hashed and
-        announced, until it stands there."""
+        """A new folder with this file, which both devices have."""
         shared = beside.Shared((self.a, self.b), self.top, f"s{next(SERIAL)}", True, watched=False)
-        query = f"?folder={shared.name}"
-        self.b.ask("POST", "db/ignores" + query, {"ignore": ["*"]})
         shared.rest()
         os.link(self.plain / name, shared.here / name)
         self.scan(shared)
-        wait_for("Syncthing's index", lambda: self.a.connected(self.b) and
-                 self.b.ask("GET", "db/status" + query)["globalFiles"], PATIENCE, 0.1)
+        wait_for("Syncthing's copy", (shared.there / name).exists, PATIENCE, 0.1)
         shared.rest()
-        begun = time.monotonic()
-        self.b.ask("POST", "db/ignores" + query, {"ignore": []})
-        wait_for("Syncthing's copy", (shared.there / name).exists, PATIENCE)
-        return shared, time.monotonic() - begun
+        return shared
 
     def scan(self, shared):
         self.a.ask("POST", f"db/scan?folder={shared.name}")
-
-    def copy(self, name):
-        shared, seconds = self.share(name)
-        for device, path in (self.b, shared.there), (self.a, shared.here):
-            device.ask("DELETE", f"config/folders/{shared.name}")
-            shutil.rmtree(path)
-        return seconds
 
 
 class Lab:

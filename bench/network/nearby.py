@@ -26,14 +26,13 @@ import time
 BENCH = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(BENCH / d) for d in (".", "lib", "sync")]
 import hosts
-from hosts import MIB, PATIENCE, PAYLOAD, Rsync, Sshfs, Syncthing, Tcp, stamp, timed
+from hosts import MIB, PATIENCE, PAYLOAD, Sshfs, Syncthing, Tcp, stamp, timed
 from pair import show, wait_for
 from report import gather, median, quantile
 from trust import processor
 
 CHUNK, FRAME, SMALL, EDIT = 96 << 10, 64 << 10, 16 << 10, 4 << 10
 VERIFYING = "blake2b-256-96K", "xchacha20poly1305-open-96K"
-FRAMING = "chacha20poly1305-seal-64K", "chacha20poly1305-open-64K"
 VALUES = collections.defaultdict(list)
 
 
@@ -65,7 +64,7 @@ def costs(lab):
     done = subprocess.run([lab.build / "bench/machine/machine_calls"], check=True, text=True,
                           stdout=subprocess.PIPE)
     found = gather(done.stdout.splitlines())
-    for name in VERIFYING + FRAMING:
+    for name in VERIFYING:
         note(name, found[name][1][0], "ns/B")
 
 
@@ -109,38 +108,6 @@ def first(o, lab):
         ratio(f"peerfs-{at}", f"allowed-{at}", "at most 1")
         ratio(f"peerfs-{at}", f"tcp-chunk-{at}")
         ratio(f"peerfs-{at}", f"sshfs-{at}")
-
-
-def cold(o, lab):
-    """a large absent file read through the mount, at loopback, beside rsync, Syncthing and sshfs"""
-    costs(lab)
-    size, server, client = o.mib * MIB, lab.host(), lab.host()
-    name = lab.file("large", size)
-    folder, tcp = lab.folder(server), Tcp(server, client)
-    tools = [lab.tool(kind, server, client) for kind in (Rsync, Syncthing, Sshfs)]
-    for _ in range(o.rounds):
-        rate("tcp", size, tcp.transfer(size))
-        with folder.readers(client) as (reader,):
-            pids = folder.source.status()["pid"], reader.status()["pid"], os.getpid()
-            before = list(map(processor, pids))
-            seconds = timed(reader.read, name)
-            used = [processor(pid) - then for pid, then in zip(pids, before)]
-        rate("peerfs", size, seconds)
-        note("cores-used", sum(used) / seconds, "cores")
-        for who, spent in zip(("source", "reader", "program"), used):
-            note(f"{who}-processor", spent * 1e9 / size, "ns/B")
-        for tool in filter(None, tools):
-            os.sync()
-            rate(tool.name, size, tool.copy(name))
-    total, cores = sum(map(mid, VERIFYING + FRAMING)), len(os.sched_getaffinity(0))
-    tell("sum of per-byte costs, ns/B", total)
-    note("crypto-limit", cores * 8000 / total, "Mbit/s")
-    share = mid("peerfs") / 8000 * total
-    tell(f"peerfs / ({mid('cores-used'):.2f} cores used / sum)", share / mid("cores-used"),
-         "at least 0.7")
-    tell(f"peerfs / (all {cores} cores / sum)", share / cores)
-    for other, aim in ("rsync", 1.1), ("syncthing", 2), ("sshfs", 4):
-        ratio("peerfs", other, f"at least {aim}")
 
 
 @contextlib.contextmanager
@@ -382,7 +349,7 @@ def edit(o, lab):
     folder.rest()
     reader.fetch(name)
     syncthing = lab.tool(Syncthing, server, client)
-    shared = syncthing.share(name)[0] if syncthing else None
+    shared = syncthing.share(name) if syncthing else None
     for host in server, client:
         host.limit(o.rate, o.queue)
 
@@ -645,14 +612,13 @@ OPTIONS = {
     "receivers": (int, "how many"),
     "peers": (int, "how many devices"),
     "by": (among("read", "fetch"), "read (through the mount), fetch (the command), or both"),
-    "without": (among("rsync", "syncthing", "sshfs"), "tools to leave out, with commas"),
+    "without": (among("syncthing", "sshfs"), "tools to leave out, with commas"),
     "project": (pathlib.Path, "sources with a configure, instead of made-up ones"),
     "settle": (float, "seconds before the measurement"),
     "seconds": (float, "of the measurement"),
 }
 FIGURES = {
     first: dict(samples=50, kib=1024, delays="0,20,100", without=()),
-    cold: dict(rounds=3, mib=2048, without=()),
     link: dict(rounds=3, mib=2048, rate=1000, queue=20, delays="0.2,20,100", by="read,fetch"),
     relay: dict(rounds=3, mib=512, rate=200, queue=20, delay=20, by="read,fetch"),
     sources: dict(rounds=3, mib=512, rate=200, slow=10, queue=20, sources="2,4", by="read,fetch"),

@@ -10,6 +10,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from xml.etree import ElementTree
 
 TOP = Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
@@ -38,6 +39,17 @@ benchmark = "demo"
 heading = "Target"
 columns = ["inputs"]
 rows = ["wire"]
+"""
+RATES = """
+[tables.rates]
+page = "rates.md"
+benchmark = "demo"
+against = "a & b"
+chart = true
+rows = [
+  { label = "`read`", value = "read", reference = "other", target = "≥ 2", headline = true },
+  { label = "Copy", value = "copy", reference = "other" },
+]
 """
 PAGE = "before\n<!-- table main -->\n<!-- end -->\nbetween\n<!-- table grid -->\n<!-- end -->\n"
 OUTPUT = """# a comment
@@ -147,6 +159,42 @@ class Tool(unittest.TestCase):
     def test_an_edited_table_fails_the_check(self):
         self.page.write_bytes(self.page.read_bytes().replace(b"3 ms", b"2 ms"))
         self.assert_fails("page.md differ", figures.check, self.top)
+
+    def add_rates(self):
+        (self.top / figures.TABLES).write_text(TABLES + RATES, encoding="utf-8")
+        (self.top / "rates.md").write_text("<!-- table rates -->\n<!-- end -->\n")
+        (self.top / figures.README).write_text("<!-- table headline -->\n<!-- end -->\n")
+        (self.top / figures.CHART).parent.mkdir()
+        self.record("read 200 MiB/s\ncopy 50 MiB/s\nother 100 MiB/s")
+        figures.render(self.top)
+
+    def test_the_readme_repeats_the_headline_rows(self):
+        self.add_rates()
+        self.assertEqual((self.top / figures.README).read_text().splitlines()[3:],
+                         ["| `read` | 200 MiB/s | a & b: 100 MiB/s |", "", "<!-- end -->"])
+
+    def test_the_chart_shows_ratios_and_targets_on_a_logarithmic_axis(self):
+        self.add_rates()
+        svg = ElementTree.parse(self.top / figures.CHART).getroot()
+        self.assertEqual([text.text for text in svg.findall("{*}text")][2:],
+                         ["1/2", "1", "2", "read", "a & b", "2.00", "Copy", "a & b", "0.50"])
+        faster, slower = (svg.find(f"*[@class='{name}']") for name in ("faster", "slower"))
+        one, width = int(faster.get("x")), int(faster.get("width"))
+        self.assertEqual(int(slower.get("x")) + int(slower.get("width")), one)
+        self.assertAlmostEqual(int(slower.get("width")), width, delta=1)
+        target, = svg.findall("*[@class='target']")
+        self.assertEqual(target.get("d").split()[0], f"M{one + width}")
+
+    def test_an_outdated_readme_and_chart_fail_the_check(self):
+        self.add_rates()
+        self.record("read 300 MiB/s\nother 100 MiB/s")
+        self.assert_fails("README.md and .* and docs/performance.svg differ", figures.check,
+                          self.top)
+
+    def test_the_chart_refuses_a_ratio_of_times(self):
+        self.add_rates()
+        self.record("read 3 s\nother 1 s")
+        self.assert_fails("not a ratio of two rates", figures.render, self.top)
 
     def test_a_missing_marker_fails_the_check(self):
         self.page.write_text(PAGE.replace("table grid", "grid"))
