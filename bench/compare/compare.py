@@ -74,7 +74,7 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
         if part in options.parts:
             print(f"# {part} starts after {time.monotonic() - started:.0f} s")
             (home / part).mkdir()
-            mib = options.mib or (1024 if part == "remote-read" else 512)
+            mib = options.mib or (1024 if part == "remote-read" else 256)
             function(options.build, home / part, mib, options.rounds or 3, results)
     results.summarize()
     print(f"# the run took {time.monotonic() - started:.0f} s")
@@ -108,7 +108,7 @@ def main() -> None:
     parser.add_argument("--files", type=positive, default=1000,
                         help="the number of small files in a turn (default: 1000)")
     parser.add_argument("--mib", type=positive,
-                        help="the size of a large file (default: 1024 for remote-read, else 512)")
+                        help="the size of a large file (default: 1024 for remote-read, else 256)")
     parser.add_argument("--rounds", type=positive, help="(default: 1 for tenfold, else 3)")
     parser.add_argument("--dir", help="where all files are stored (default: $TMPDIR)")
     options = parser.parse_args()
