@@ -124,6 +124,18 @@ def hot_database(a):
     os.unlink(a.path("app.db-shm"))  # its contents do not outlast the last close
 
 
+def ignored(a):
+    """Write ignored files in both of their forms.  older.py knows them by their suffix."""
+    write(a.path(".peerfsignore"), b"*" + older.IGNORED.encode() + b"\n")
+    write(a.path("small" + older.IGNORED), b"in blocks " * 1000)
+    write(a.path("large" + older.IGNORED), b"".join(b"%0999d\n" % n for n in range(1000)))
+    os.link(a.path("large" + older.IGNORED), a.path("link" + older.IGNORED))
+    with open(a.path("sparse" + older.IGNORED), "wb", buffering=0) as f:
+        f.write(b"the start of a file with holes")
+        os.pwrite(f.fileno(), b"middle", 2_000_000)
+        f.truncate(5_000_000)
+
+
 def compacted(a):
     """Wait for the compaction at rest.  Its snapshot has the drafts of the hot database."""
     def snapshot_has_sidecar():
@@ -148,6 +160,7 @@ def store(make, to):
     mended(a)
     hot_database(a)
     compacted(a)
+    ignored(a)
     with open(a.path("d", "unsealed"), "wb", buffering=0) as f, \
             open(a.path("many"), "r+b", buffering=0) as g:
         f.write(b"in the data log " * 1000)

@@ -22,6 +22,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 STORES = sorted(path[:-len(".json")] for path in glob.glob(HERE + "/*.json"))
 each_store = pytest.mark.parametrize("path", STORES, ids=os.path.basename)
 assert STORES
+IGNORED = ".ignored"  # the suffix of the ignored files, which have a store of their own
 
 
 def entries(top):
@@ -100,7 +101,12 @@ def read_alone(make, path):
         out = f"{device.home}/out{n}"
         device.run("fsck", *fsck)
         device.run("export", store(device), out)
-        equal(entries(out), want["entries"], path)
+        got = entries(out)
+        if any(name.endswith(IGNORED) for name in want["entries"]):
+            device.run("fsck", store(device) + "/private", *fsck[1:])
+            device.run("export", store(device) + "/private", out + IGNORED)
+            got.update(entries(out + IGNORED))
+        equal(got, want["entries"], path)
 
 
 @each_store
