@@ -33,6 +33,7 @@ include src/folder/Makefile.inc
 include src/mount/Makefile.inc
 include src/fuse/ignore/Makefile.inc
 include src/fuse/cache/Makefile.inc
+include src/fuse/union/Makefile.inc
 include src/fuse/past/Makefile.inc
 include src/fuse/Makefile.inc
 include src/daemon/Makefile.inc

@@ -5,9 +5,7 @@ libfront_a_SOURCES += \
 	src/fuse/atime.c src/fuse/atime.h \
 	src/fuse/attrs.c src/fuse/attrs.h \
 	src/fuse/callers.c src/fuse/callers.h \
-	src/fuse/context.c src/fuse/context.h \
 	src/fuse/crew.c src/fuse/crew.h \
-	src/fuse/cross.c src/fuse/cross.h \
 	src/fuse/dotpeerfs.c src/fuse/dotpeerfs.h \
 	src/fuse/entries.c src/fuse/entries.h \
 	src/fuse/follower.c src/fuse/follower.h \
@@ -25,5 +23,4 @@ libfront_a_SOURCES += \
 	src/fuse/poked.c src/fuse/poked.h \
 	src/fuse/pokes.c src/fuse/pokes.h \
 	src/fuse/pokewire.c src/fuse/pokewire.h \
-	src/fuse/revive.c src/fuse/revive.h \
-	src/fuse/route.c src/fuse/route.h
+	src/fuse/revive.c src/fuse/revive.h

@@ -8,7 +8,6 @@
  * host's report.
  */
 #include "fuse/answer.h"
-#include "replica/node_absent.h"
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -119,14 +118,13 @@ enum err answer_stat(struct mount *m, const struct known *k, struct stat *ret)
 	/* Nobody has the old version open any more: what remains of the node leads nowhere. */
 	if (!n.file && n.detached && !n.retired)
 		return fail(ERR_STALE);
-	enum err e = trees_stat(m->trees, k->inode, n.file, &s);
+	enum err e = unionfs_stat(m->fs, k->inode, n.file, &s);
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
 	s.size = MIN(s.size, n.size_max);
 	answer_fill(m, ids_ino(k->inode), &s, ret);
 	/* tail(1) reads a file from its start if it is no larger than st_blksize. */
-	if (s.unsealed && !trees_is_private(m->trees, k->inode) &&
-	    node_absent_is_unreadable(host_node(m->host), k->inode))
+	if (s.unsealed && unionfs_is_partly_absent(m->fs, k->inode))
 		ret->st_blksize = MOUNT_BLOCK_MIXED;
 	if (n.retired)
 		ret->st_nlink = 0;
@@ -141,10 +139,10 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 	struct node_stat s;
 	struct known k;
 
-	enum err e = trees_stat(m->trees, inode, file, &s);
+	enum err e = unionfs_stat(m->fs, inode, file, &s);
 	if (!e && file && s.stale) {
 		notify_stale(m->notify, inode, file);
-		e = trees_stat(m->trees, inode, 0, &s);
+		e = unionfs_stat(m->fs, inode, 0, &s);
 	}
 	if (!e)
 		e = nodes_tell(m->nodes, &at, inode, s.a.type == TYPE_DIR, &k);
@@ -160,10 +158,7 @@ enum err answer_tell(struct mount *m, uint64_t dir_nodeid, struct bytes name, st
 
 enum err answer_dir_error(struct mount *m, const struct known *dir, enum err e)
 {
-	struct view *v = trees_view(m->trees, dir->inode);
-
-	if ((e == ERR_NOENT || e == ERR_NOTDIR) && !view_is_itself(v, dir->inode) &&
-	    !view_is_shown(v, dir->inode))
+	if ((e == ERR_NOENT || e == ERR_NOTDIR) && !unionfs_is_shown(m->fs, dir->inode))
 		return fail(ERR_STALE);
 	return e;
 }
@@ -181,7 +176,7 @@ enum err answer_lookup(struct mount *m, const struct known *dir, struct bytes na
 {
 	struct shown s;
 
-	enum err e = trees_lookup(m->trees, dir->inode, name, &s);
+	enum err e = unionfs_lookup(m->fs, dir->inode, name, &s);
 	if (e)
 		return answer_dir_error(m, dir, e);
 	e = answer_tell(m, dir->nodeid, name, s.id, ret);
@@ -206,13 +201,13 @@ enum err answer_tell_made(struct mount *m, struct answer_made *made, struct fuse
 {
 	struct shown s;
 
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	enum err e = answer_tell(m, made->dir_nodeid, made->name, made->inode, ret);
-	made->undone = trees_lookup(m->trees, made->dir, made->name, &s) ||
-		       !inode_equal(s.id, made->inode);
+	made->undone =
+		unionfs_lookup(m->fs, made->dir, made->name, &s) || !inode_equal(s.id, made->inode);
 	if (!e && !made->undone)
 		mind_union(made->dir, &s, ret);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (e && nodes_name_due(m->nodes, made->dir, made->name, false)) /* it may keep "absent" */
 		notify_kick(m->notify);
 	return e;

@@ -54,10 +54,10 @@ bool atime_read(struct mount *m, struct inode_id inode)
 	struct event ev = {.kind = EV_ACCESS, .access = {.inode = inode}};
 	struct node_stat s;
 
-	trees_lock(m->trees); /* also for the options: only one thread hears of a change */
+	unionfs_lock(m->fs); /* also for the options: only one thread hears of a change */
 	if (poll(&table, 1, 0) > 0)
 		mountinfo_each(take_options, m);
-	const bool due = !trees_stat(m->trees, inode, 0, &s) && is_due(m, &s);
-	trees_unlock(m->trees);
-	return due && !host_step(trees_host(m->trees, inode), &ev);
+	const bool due = !unionfs_stat(m->fs, inode, 0, &s) && is_due(m, &s);
+	unionfs_unlock(m->fs);
+	return due && !unionfs_step(m->fs, inode, &ev);
 }

@@ -9,15 +9,12 @@
  * of the file does not carry them along.
  */
 #include "fuse/attrs.h"
-#include "folder/residency.h"
 #include "fuse/acl.h"
 #include "fuse/answer.h"
 #include "fuse/handles.h"
-#include <inttypes.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
-#define OWN_TEXT 1024 /* bytes of a value of ours, its NUL included */
 #define OWN_PREFIX "user.peerfs."
 
 void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -29,9 +26,9 @@ void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		e = answer_stat(m, &k, &st);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	}
 	if (e)
 		answer_error(req, e);
@@ -47,12 +44,6 @@ static int64_t to_ns(struct timespec t)
 	    __builtin_add_overflow(ns, (int64_t)t.tv_nsec, &ns))
 		return t.tv_sec < 0 ? INT64_MIN : INT64_MAX; /* the years 1677 and 2262 */
 	return ns;
-}
-
-/* To the millisecond, as a write sets it: a finer clock here would order the two wrongly. */
-static int64_t now_ns(struct mount *m, const struct known *k)
-{
-	return host_wall_ms(trees_host(m->trees, k->inode)) * 1000000;
 }
 
 /* Owner and mode of the event, from what is asked and what is. */
@@ -83,11 +74,11 @@ static enum err get_list(struct mount *m, struct inode_id inode, struct wr *ret)
 {
 	struct bytes list;
 
-	trees_lock(m->trees);
-	enum err e = view_xattr(trees_view(m->trees, inode), inode, bytes_text(ACL_ACCESS), &list);
+	unionfs_lock(m->fs);
+	enum err e = unionfs_xattr(m->fs, inode, bytes_text(ACL_ACCESS), &list);
 	if (!e && acl_sound(list))
 		wr_bytes(ret, list);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return e == ERR_NODATA || e == ERR_NOENT ? ERR_OK : e ? e : ret->bad ? fail(ERR_NOMEM) : e;
 }
 
@@ -103,7 +94,7 @@ static enum err chmod_list(struct mount *m, struct inode_id inode, uint32_t mode
 		ev.xattr.inode = inode;
 		ev.xattr.key = bytes_text(ACL_ACCESS);
 		ev.xattr.value = wr_view(&list);
-		e = host_step(trees_host(m->trees, inode), &ev);
+		e = unionfs_step(m->fs, inode, &ev);
 	}
 	wr_fini(&list);
 	return e;
@@ -113,7 +104,7 @@ static enum err set_atime(struct mount *m, const struct known *k, int64_t ns)
 {
 	struct event ev = {.kind = EV_ACCESS, .access = {k->inode, true, ns}};
 
-	return host_step(trees_host(m->trees, k->inode), &ev);
+	return unionfs_step(m->fs, k->inode, &ev);
 }
 
 static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
@@ -133,9 +124,9 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 	}
 	/* Nothing at all is what the kernel sends for chown(path, -1, -1): set-id bits go. */
 	if (!to_set || to_set & (FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID)) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		e = answer_stat(m, k, &is);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 		if (!e)
 			e = set_owner(req, &is, attr, to_set, &ev);
 		/* Nobody else may take them, which the kernel has not seen to.  But it sends the
@@ -146,14 +137,14 @@ static enum err set_rest(fuse_req_t req, const struct known *k, uint64_t file,
 	if (to_set & (FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_MTIME_NOW)) {
 		bool now = to_set & FUSE_SET_ATTR_MTIME_NOW;
 		ev.setattr.set_mtime = true;
-		ev.setattr.mtime_ns = now ? now_ns(m, k) : to_ns(attr->st_mtim);
+		ev.setattr.mtime_ns = now ? unionfs_now_ns(m->fs, k->inode) : to_ns(attr->st_mtim);
 	}
 	if (e || (!ev.setattr.set_mode && !ev.setattr.set_owner && !ev.setattr.set_mtime))
 		return e;
 	nodes_not_plain(m->nodes, k);
 	if (to_set & FUSE_SET_ATTR_MODE)
 		e = chmod_list(m, k->inode, ev.setattr.mode);
-	return e ? e : host_step(trees_host(m->trees, k->inode), &ev);
+	return e ? e : unionfs_step(m->fs, k->inode, &ev);
 }
 
 /* The kernel knows what was set through k.  If that is an old version, the file has another node.
@@ -191,13 +182,13 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 		e = set_rest(req, &k, file, attr, to_set);
 	if (!e && to_set & (FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_ATIME_NOW))
 		e = set_atime(m, &k,
-			      to_set & FUSE_SET_ATTR_ATIME_NOW ? now_ns(m, &k)
+			      to_set & FUSE_SET_ATTR_ATIME_NOW ? unionfs_now_ns(m->fs, k.inode)
 							       : to_ns(attr->st_atim));
 	tell_newer(m, &k);
 	if (!e) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		e = answer_stat(m, &k, &st);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	}
 	/* The kernel takes these over whatever came meanwhile: it must ask again. */
 	if (e)
@@ -233,9 +224,9 @@ static enum err set_list(struct mount *m, const struct known *k, struct event *e
 
 	if (!acl_sound(ev->xattr.value))
 		return fail(ERR_INVAL);
-	trees_lock(m->trees);
-	enum err e = trees_stat(m->trees, k->inode, 0, &s);
-	trees_unlock(m->trees);
+	unionfs_lock(m->fs);
+	enum err e = unionfs_stat(m->fs, k->inode, 0, &s);
+	unionfs_unlock(m->fs);
 	if (e)
 		return e;
 	mode.setattr.inode = k->inode;
@@ -243,11 +234,10 @@ static enum err set_list(struct mount *m, const struct known *k, struct event *e
 	mode.setattr.mode = s.a.mode & ~(kill_sgid ? S_ISGID : 0u);
 	if (acl_to_mode(ev->xattr.value, &mode.setattr.mode))
 		ev->xattr.value = (struct bytes){NULL, 0};
-	struct host *host = trees_host(m->trees, k->inode);
-	e = host_step(host, ev);
+	e = unionfs_step(m->fs, k->inode, ev);
 	if (e && !(e == ERR_NODATA && !ev->xattr.value.at))
 		return e;
-	return mode.setattr.mode == s.a.mode ? ERR_OK : host_step(host, &mode);
+	return mode.setattr.mode == s.a.mode ? ERR_OK : unionfs_step(m->fs, k->inode, &mode);
 }
 
 static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int flags)
@@ -265,41 +255,17 @@ static void set_xattr(fuse_req_t req, fuse_ino_t nodeid, struct event *ev, int f
 	if (ev->xattr.value.at && bytes_equal(ev->xattr.key, bytes_text(ACL_ACCESS)))
 		e = set_list(m, &k, ev, flags & ATTRS_KILL_SGID);
 	else
-		e = host_step(trees_host(m->trees, k.inode), ev);
+		e = unionfs_step(m->fs, k.inode, ev);
 	tell_newer(m, &k);
 	answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
 }
 
-/* Under the host's lock: what holds the contents that are shown under that id. */
-static struct inode_id file_of(struct node *n, struct inode_id id)
-{
-	struct shown s;
-
-	return !view_find(node_view(n), id, &s) && s.kind == SHOWN_COPY ? s.file : id;
-}
-
-/* Neither a pin nor an eviction is waited for. */
 static enum err set_pin(struct mount *m, fuse_ino_t nodeid, struct bytes value)
 {
-	const bool evicts = bytes_equal(value, bytes_text("evict"));
-	struct event ev = {
-		.kind = EV_PIN,
-		.hold = {.yes = bytes_equal(value, bytes_text("keep")), .bytes = UINT64_MAX}};
 	struct known k;
+	const enum err e = answer_node(m, nodeid, &k);
 
-	if (!evicts && !ev.hold.yes && !bytes_equal(value, bytes_text("auto")))
-		return fail(ERR_INVAL);
-	enum err e = answer_node(m, nodeid, &k);
-	if (e || trees_host(m->trees, k.inode) != m->host) /* what is ignored stays anyway */
-		return e || !evicts ? e : fail(ERR_PERM);
-	trees_lock(m->trees);
-	ev.hold.inode = file_of(host_node(m->host), k.inode);
-	trees_unlock(m->trees);
-	e = host_step(m->host, &ev);
-	ev.kind = EV_EVICT;
-	if (!e && evicts)
-		e = host_step(m->host, &ev);
-	return e == ERR_NODATA ? fail(ERR_PERM) : e;
+	return e ? e : unionfs_pin(m->fs, k.inode, value);
 }
 
 void attrs_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const char *value,
@@ -343,118 +309,47 @@ void attrs_removexattr(fuse_req_t req, fuse_ino_t nodeid, const char *name)
 		set_xattr(req, nodeid, &ev, 0);
 }
 
-static const char *state_of(struct node *n, const struct known *k, const struct node_stat *s,
-			    const struct host_residency *here)
+/* Copy the value of an attribute into the empty *ret. */
+static enum err get_xattr(struct mount *m, struct inode_id inode, const char *name, struct wr *ret)
 {
-	struct shown shown;
+	char text[UNIONFS_STATE_TEXT];
+	struct bytes value;
+	enum err e;
 
-	if (!view_find(node_view(n), k->inode, &shown) &&
-	    (shown.kind == SHOWN_COPY || shown.kept || shown.suffixed))
-		return "conflict";
-	if (s->a.type != TYPE_FILE)
-		return s->a.type == TYPE_DIR ? residency_state(*here) : "local";
-	if (s->unsealed || !s->a.version.op)
-		return "pending";
-	uint64_t off = 0;
-	struct node_stat now; /* what s borrows has gone */
-	if (!node_stat(n, k->inode, 0, &now) && node_damaged(n, now.a.content, &off) == ERR_DAMAGED)
-		return "damaged";
-	return residency_state(*here);
-}
-
-struct own_value {
-	struct host_residency here; /* for the names that need it */
-	char text[OWN_TEXT];
-};
-
-static void count_here(struct mount *m, const struct known *k, const char *name,
-		       struct host_residency *ret)
-{
-	const bool state = strcmp(name, OWN_PREFIX "state") == 0;
-	const bool needed = state || strcmp(name, OWN_PREFIX "progress") == 0 ||
-			    strcmp(name, OWN_PREFIX "local_bytes") == 0;
-
-	if (!needed || residency_of(trees_host(m->trees, k->inode), k->inode, state, ret))
-		*ret = (struct host_residency){0, 0};
-}
-
-/* The text of a name of ours; under the host's lock. */
-static enum err own_xattr(struct mount *m, const struct known *k, const char *name,
-			  struct bytes *ret, struct own_value *v)
-{
-	struct node *n = trees_node(m->trees, k->inode);
-	char *buf = v->text;
-	struct node_stat s;
-
-	enum err e = node_stat(n, k->inode, 0, &s);
-	if (e)
-		return e;
-	if (strcmp(name, OWN_PREFIX "state") == 0) {
-		(void)snprintf(buf, OWN_TEXT, "%s",
-			       trees_is_private(m->trees, k->inode) ? "ignored"
-								    : state_of(n, k, &s, &v->here));
-	} else if (strcmp(name, OWN_PREFIX "local_bytes") == 0) {
-		(void)snprintf(buf, OWN_TEXT, "%" PRIu64, v->here.local);
-	} else if (strcmp(name, OWN_PREFIX "version") == 0) {
-		(void)snprintf(buf, OWN_TEXT, "%016" PRIx64 "-%" PRIu64, s.a.version.inc,
-			       s.a.version.op);
-	} else if (strcmp(name, OWN_PREFIX "progress") == 0) {
-		(void)snprintf(buf, OWN_TEXT, "%" PRIu64 "/%" PRIu64, v->here.local, v->here.size);
-	} else if (strcmp(name, OWN_PREFIX "author") == 0 && s.a.version.inc) {
-		(void)node_author(n, s.a.version.inc, buf);
-	} else if (strcmp(name, OWN_PREFIX "holders") == 0) {
-		node_holders(n, file_of(n, k->inode), buf, OWN_TEXT);
-	} else if (strcmp(name, OWN_PREFIX "pin") == 0) {
-		struct node_holding h;
-		node_holding(n, file_of(n, k->inode), &h);
-		(void)snprintf(buf, OWN_TEXT, "%s",
-			       h.pinned_itself ? "keep"
-			       : h.pinned      ? "inherited"
-					       : "auto");
+	if (has_prefix(name, OWN_PREFIX)) {
+		e = unionfs_state(m->fs, inode, name + strlen(OWN_PREFIX), text);
+		if (!e)
+			wr_bytes(ret, bytes_text(text));
 	} else {
-		return fail(ERR_NODATA);
+		unionfs_lock(m->fs);
+		e = unionfs_xattr(m->fs, inode, bytes_text(name), &value);
+		if (!e)
+			wr_bytes(ret, value);
+		unionfs_unlock(m->fs);
 	}
-	*ret = bytes_text(buf);
-	return ERR_OK;
+	return ret->bad ? fail(ERR_NOMEM) : e;
 }
 
 void attrs_getxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, size_t size)
 {
 	struct mount *m = fuse_req_userdata(req);
-	struct bytes value = {NULL, 0};
-	uint8_t *copy = NULL;
-	struct own_value own;
+	struct wr value = {0};
 	struct known k = {0};
 
 	enum err e = attrs_check_namespace(m, name);
 	if (!e)
 		e = answer_node(m, nodeid, &k);
-	if (!e) {
-		count_here(m, &k, name, &own.here);
-		trees_lock(m->trees);
-		if (has_prefix(name, OWN_PREFIX))
-			e = own_xattr(m, &k, name, &value, &own);
-		else
-			e = view_xattr(trees_view(m->trees, k.inode), k.inode, bytes_text(name),
-				       &value);
-		if (!e && size && value.len > size)
-			e = fail(ERR_RANGE);
-		if (!e && size && value.len) {
-			copy = malloc(value.len);
-			if (copy)
-				memcpy(copy, value.at, value.len);
-			else
-				e = fail(ERR_NOMEM);
-		}
-		trees_unlock(m->trees);
-	}
+	if (!e)
+		e = get_xattr(m, k.inode, name, &value);
+	if (!e && size && value.len > size)
+		e = fail(ERR_RANGE);
 	if (e)
 		answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
 	else if (size == 0)
 		(void)fuse_reply_xattr(req, value.len);
 	else
-		(void)fuse_reply_buf(req, (const char *)copy, value.len);
-	free(copy);
+		(void)fuse_reply_buf(req, (const char *)value.at, value.len);
+	wr_fini(&value);
 }
 
 void attrs_listxattr(fuse_req_t req, fuse_ino_t nodeid, size_t size)
@@ -467,11 +362,11 @@ void attrs_listxattr(fuse_req_t req, fuse_ino_t nodeid, size_t size)
 
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e)
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 	bool locked = !e;
 	while (!e) {
 		struct bytes after = {(const uint8_t *)last, key.len};
-		e = view_xattr_next(trees_view(m->trees, k.inode), k.inode, after, &key);
+		e = unionfs_xattr_next(m->fs, k.inode, after, &key);
 		if (e)
 			break;
 		assert(key.len < sizeof(last)); /* checked when it was set, or decoded */
@@ -483,7 +378,7 @@ void attrs_listxattr(fuse_req_t req, fuse_ino_t nodeid, size_t size)
 		}
 	}
 	if (locked)
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	if (e == ERR_NODATA)
 		e = names.bad ? fail(ERR_NOMEM) : ERR_OK;
 	if (!e && size && names.len > size)
@@ -502,16 +397,15 @@ void attrs_statfs(fuse_req_t req, fuse_ino_t nodeid)
 	struct mount *m = fuse_req_userdata(req);
 	struct files_space space;
 	struct statvfs st = {0};
+	uint64_t inodes = 0;
 	(void)nodeid;
 
-	enum err e = host_space_left(m->host, &space);
+	enum err e = unionfs_space(m->fs, &space, &inodes);
 	if (e) {
 		answer_error(req, e);
 		return;
 	}
-	trees_lock(m->trees);
-	st.f_files = view_inodes(node_view(host_node(m->host)));
-	trees_unlock(m->trees);
+	st.f_files = inodes;
 	st.f_bsize = st.f_frsize = space.block;
 	st.f_blocks = space.blocks;
 	st.f_bfree = space.free;

@@ -62,10 +62,10 @@ bool dotpeerfs_is_virtual(struct mount *m, uint64_t parent, const char *name)
 
 	if (!dotpeerfs_is_name(parent, name) || context_is_resent())
 		return false;
-	trees_lock(m->trees);
-	const enum err e = trees_lookup(m->trees, INODE_ROOT, bytes_text(name), &entry);
+	unionfs_lock(m->fs);
+	const enum err e = unionfs_lookup(m->fs, INODE_ROOT, bytes_text(name), &entry);
 
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return e == ERR_NOENT;
 }
 

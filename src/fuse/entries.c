@@ -7,11 +7,9 @@
  */
 #include "fuse/entries.h"
 #include "fuse/acl.h"
-#include "fuse/cross.h"
 #include "fuse/dotpeerfs.h"
 #include "fuse/journals.h"
 #include "fuse/poke.h"
-#include "fuse/route.h"
 #include "replica/content/sidecars.h"
 #include <sys/stat.h>
 
@@ -28,9 +26,9 @@ static enum err lookup_handle(struct mount *m, fuse_ino_t nodeid, bool up,
 
 	enum err e = nodes_inode(m->nodes, nodeid, &inode, &open)
 			     ? ERR_OK
-			     : trees_by_ino(m->trees, nodeid, &inode);
+			     : unionfs_by_ino(m->fs, nodeid, &inode);
 	if (!e && (up || !open)) /* what is open may have no name */
-		e = trees_find(m->trees, inode, 0, &s);
+		e = unionfs_find(m->fs, inode, &s);
 	if (!e && up && s.kind != SHOWN_ROOT)
 		inode = s.at;
 	return e ? e : answer_tell(m, 0, (struct bytes){NULL, 0}, inode, ret);
@@ -45,8 +43,8 @@ static bool keeps_absent(struct mount *m, const struct known *dir, struct bytes 
 {
 	bool due = false;
 	const bool kept =
-		m->expires && trees_is_itself(m->trees, dir->inode) &&
-		!trees_has_whiteouts(m->trees) && !poke_is_busy(m->poke) &&
+		m->expires && unionfs_is_itself(m->fs, dir->inode) &&
+		!unionfs_has_hidden_names(m->fs) && !poke_is_busy(m->poke) &&
 		nodes_tell_absent(m->nodes, &(struct nodes_place){dir->nodeid, name}, &due);
 
 	if (due)
@@ -63,9 +61,9 @@ void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	struct bytes b;
 
 	if (up || strcmp(name, ".") == 0) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		enum err found = lookup_handle(m, parent, up, &entry);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 		if (found)
 			answer_error(req, found == ERR_NOENT ? ERR_STALE : found);
 		else
@@ -78,10 +76,10 @@ void entries_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (!e)
 		e = answer_node(m, parent, &dir);
 	if (!e) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		e = answer_lookup(m, &dir, b, &entry);
 		absent = e == ERR_NOENT && !may_be_virtual && keeps_absent(m, &dir, b);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	}
 	if (absent)
 		(void)fuse_reply_entry(req,
@@ -105,10 +103,10 @@ static void forget(struct mount *m, uint64_t nodeid, uint64_t lookups)
 	nodes_forget(m->nodes, nodeid, lookups);
 	if (!nodes_is_uncounted(m->nodes, nodeid, &inode))
 		return;
-	trees_lock(m->trees);
-	if (inode_none(inode) || !view_is_shown(trees_view(m->trees, inode), inode))
+	unionfs_lock(m->fs);
+	if (inode_none(inode) || !unionfs_is_shown(m->fs, inode))
 		nodes_let_go(m->nodes, nodeid);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 }
 
 void entries_forget(fuse_req_t req, fuse_ino_t nodeid, uint64_t lookups)
@@ -137,8 +135,8 @@ void entries_readlink(fuse_req_t req, fuse_ino_t nodeid)
 
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e) {
-		trees_lock(m->trees);
-		e = trees_stat(m->trees, k.inode, 0, &s);
+		unionfs_lock(m->fs);
+		e = unionfs_stat(m->fs, k.inode, 0, &s);
 		if (!e && s.a.type != TYPE_SYMLINK)
 			e = fail(ERR_INVAL);
 		if (!e) {
@@ -146,7 +144,7 @@ void entries_readlink(fuse_req_t req, fuse_ino_t nodeid)
 			memcpy(target, s.a.target.at, s.a.target.len);
 			target[s.a.target.len] = 0;
 		}
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	}
 	if (e)
 		answer_error(req, e == ERR_NOENT ? ERR_STALE : e);
@@ -166,14 +164,14 @@ static enum err inherit_lists(fuse_req_t req, const struct known *dir, struct ma
 	struct mount *m = fuse_req_userdata(req);
 	struct bytes key = bytes_text(ACL_DEFAULT), list = {NULL, 0};
 
-	trees_lock(m->trees);
-	enum err e = view_xattr(trees_view(m->trees, dir->inode), dir->inode, key, &list);
+	unionfs_lock(m->fs);
+	enum err e = unionfs_xattr(m->fs, dir->inode, key, &list);
 	bool has = !e && acl_sound(list);
 	if (has) {
 		wr_bytes(&ret->access, list);
 		wr_bytes(&ret->deflt, list);
 	}
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (ret->access.bad || ret->deflt.bad)
 		return fail(ERR_NOMEM);
 	if (!has) {
@@ -196,21 +194,21 @@ static enum err inherit(fuse_req_t req, const struct known *dir, struct make *wh
 {
 	struct mount *m = fuse_req_userdata(req);
 	const struct fuse_ctx *c = fuse_req_ctx(req);
-	struct node_stat s;
+	struct view_attr a;
 
-	trees_lock(m->trees);
-	enum err e = trees_stat(m->trees, dir->inode, 0, &s);
+	unionfs_lock(m->fs);
+	enum err e = unionfs_attr(m->fs, dir->inode, &a);
 	e = e ? answer_dir_error(m, dir, e) : e;
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (e)
 		return e;
-	bool setgid = s.a.mode & S_ISGID;
+	bool setgid = a.mode & S_ISGID;
 	if (setgid && what->type == TYPE_DIR)
 		what->mode |= S_ISGID;
 	if (m->preserve_owner) {
 		what->has_owner = true;
 		what->uid = c->uid;
-		what->gid = !setgid ? c->gid : s.a.has_owner ? s.a.gid : m->gid;
+		what->gid = !setgid ? c->gid : a.has_owner ? a.gid : m->gid;
 	}
 	return ERR_OK;
 }
@@ -220,25 +218,19 @@ static struct inode_id shown_at(struct mount *m, struct inode_id dir, struct byt
 {
 	struct shown s;
 
-	trees_lock(m->trees);
-	const bool is = !trees_lookup(m->trees, dir, name, &s);
-	trees_unlock(m->trees);
+	unionfs_lock(m->fs);
+	const bool is = !unionfs_lookup(m->fs, dir, name, &s);
+	unionfs_unlock(m->fs);
 	return is ? s.id : (struct inode_id){0, 0};
 }
 
 static bool was_made(struct mount *m, struct event *ev)
 {
-	char author[MEMBER_NAME_MAX + 1];
-	struct view_attr a;
-
 	ev->make.inode = shown_at(m, ev->make.dir, ev->make.name);
-	trees_lock(m->trees);
-	struct node *n = trees_node(m->trees, ev->make.inode);
-	const bool is =
-		sidecars_is_id(ev->make.inode) ||
-		(!view_stat(node_view(n), ev->make.inode, &a) && a.type == ev->make.what.type &&
-		 node_author(n, ev->make.inode.inc, author));
-	trees_unlock(m->trees);
+	unionfs_lock(m->fs);
+	const bool is = sidecars_is_id(ev->make.inode) ||
+			unionfs_is_made_here(m->fs, ev->make.inode, ev->make.what.type);
+	unionfs_unlock(m->fs);
 	return is;
 }
 
@@ -280,15 +272,17 @@ static struct ledger_entry *note_before(struct mount *m, struct inode_id dir, st
 {
 	struct ledger_entry e = {.kind = LEDGER_SWAP, .request = context_request_number()}, *had;
 
-	if (!m->ledger || (!exchange && !trees_private(m->trees)))
+	if (!m->ledger)
 		return NULL;
 	had = context_recovered(m->ledger, LEDGER_SWAP);
+	if (had || (!exchange && !unionfs_may_uncover(m->fs, dir)))
+		return had;
 	e.inode = shown_at(m, dir, name);
-	return had ? had : ledger_add(m->ledger, &e);
+	return ledger_add(m->ledger, &e);
 }
 
 /* One step for an operation in dir; "not there" becomes ERR_STALE if dir itself is gone.  copy: as
- * for cross_step(), or NULL if there can be none.  named: the inodes that the kernel has under
+ * for unionfs_change_name().  named: the inodes that the kernel has under
  * the event's names, or links to them; {0, 0} for none. */
 static enum err step_in(struct mount *m, const struct known *dir, struct event *ev,
 			const struct inode_id named[2], struct inode_id *copy)
@@ -297,18 +291,15 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 
 	if (context_is_resent() && was_done(m, ev))
 		return ERR_OK;
-	(void)host_pace(m->host, 0);
 	lists_touched(m->lists, dir->nodeid);
 	memcpy(operands.inodes, named, sizeof(operands.inodes));
 	context_set_operands(&operands);
-	enum err e = route_step(m, ev);
-	if (e == ERR_XDEV && copy)
-		e = cross_step(m, ev, copy);
+	enum err e = unionfs_change_name(m->fs, ev, copy);
 	context_set_operands(NULL);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		e = answer_dir_error(m, dir, e);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	}
 	return e;
 }
@@ -318,10 +309,7 @@ static enum err make_in(struct mount *m, const struct known *dir, struct event *
 {
 	ev->make.dir = dir->inode;
 	ev->make.name = name;
-	enum err e = step_in(m, dir, ev, (struct inode_id[2]){0}, NULL);
-	if (!e && !ev->make.sidecar && trees_host(m->trees, ev->make.inode) == m->host)
-		__atomic_store_n(&m->own, ev->make.inode.inc, __ATOMIC_RELAXED);
-	return e;
+	return step_in(m, dir, ev, (struct inode_id[2]){0}, NULL);
 }
 
 enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, struct event *ev,
@@ -440,11 +428,11 @@ static void bury(struct mount *m, struct inode_id inode)
 {
 	struct view_attr a;
 
-	trees_lock(m->trees);
-	bool file = sidecars_is_id(inode) ||
-		    (!view_stat(trees_view(m->trees, inode), inode, &a) && a.type != TYPE_DIR);
+	unionfs_lock(m->fs);
+	bool file =
+		sidecars_is_id(inode) || (!unionfs_attr(m->fs, inode, &a) && a.type != TYPE_DIR);
 	bool due = !file && nodes_retire(m->nodes, inode);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (due)
 		notify_kick(m->notify);
 }
@@ -456,12 +444,12 @@ static bool has_there(struct mount *m, const struct known *dir, struct bytes nam
 	struct shown s;
 
 	*ret = (struct inode_id){0, 0};
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	if (!nodes_name_inode(m->nodes, dir->nodeid, name, ret) &&
 	    !notify_is_forgetting(m->notify, &(struct nodes_place){dir->nodeid, name}, ret) &&
-	    !trees_lookup(m->trees, dir->inode, name, &s))
+	    !unionfs_lookup(m->fs, dir->inode, name, &s))
 		*ret = s.id;
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return !inode_none(*ret);
 }
 
@@ -519,10 +507,10 @@ static bool moved_right(struct mount *m, const struct nodes_place *from, const s
 	struct shown s;
 
 	nodes_state(m->nodes, &(struct known){ids_ino(inode), inode}, &n);
-	trees_lock(m->trees);
-	bool right = !trees_lookup(m->trees, dir->inode, name, &s) && inode_equal(inode, s.id) &&
+	unionfs_lock(m->fs);
+	bool right = !unionfs_lookup(m->fs, dir->inode, name, &s) && inode_equal(inode, s.id) &&
 		     inode_equal(dir->inode, s.at) && !notify_is_forgetting(m->notify, from, NULL);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return right && !n.detached;
 }
 
@@ -573,9 +561,9 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 	lists_touched(m->lists, new_parent);
 	e = step_in(m, &from_dir, &ev, (struct inode_id[2]){moved, over}, &moved);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		e = answer_dir_error(m, &to_dir, e);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	}
 	if (!e) {
 		struct nodes_place a = {parent, from}, b = {new_parent, to};

@@ -115,7 +115,7 @@ static void *follower_thread(void *arg)
 			}
 			continue;
 		}
-		if (trees_is_private(f->m->trees, file.inode))
+		if (!unionfs_is_shared(f->m->fs, file.inode))
 			continue;
 		const enum err e = follow(f->m, &file);
 		if (e && e != ERR_STALE && !retry) {

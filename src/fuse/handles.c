@@ -6,14 +6,12 @@
  * while old handles are open, gets ESTALE: the kernel then looks the name up again, finds the new
  * node, and opens that.
  *
- * A write puts its bytes in the data log without any lock, then steps the core with where they
- * are.  Nothing here waits for the network; reads of absent bytes are parked.
+ * Nothing here waits for the network; reads of absent bytes are parked.
  */
 #include "fuse/handles.h"
 #include "fuse/answer.h"
 #include "fuse/atime.h"
 #include "fuse/callers.h"
-#include "fuse/cross.h"
 #include "fuse/entries.h"
 #include "fuse/journals.h"
 #include "fuse/paced.h"
@@ -31,25 +29,18 @@ struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi)
 	return numbers_get(&m->open, fi->fh);
 }
 
-static struct host *host_of(struct mount *m, const struct known *k)
+static struct nodes_file file_of(const struct handle *h)
 {
-	return trees_host(m->trees, k->inode);
-}
-
-static void release_file(struct host *host, uint64_t file, bool write)
-{
-	/* The answer to a failed step would go to nobody; the host has reported it. */
-	(void)!host_release(host, file, write);
+	return (struct nodes_file){h->is.inode, h->file};
 }
 
 static void close_file(struct mount *m, struct handle *h)
 {
-	struct host *host = host_of(m, &h->is);
-	uint64_t file = h->file;
+	const struct nodes_file file = file_of(h);
 	bool write = h->write;
 
 	nodes_close_handle(m->nodes, h); /* first: nobody may look at a released file */
-	release_file(host, file, write);
+	unionfs_release(m->fs, file, write);
 }
 
 void handles_close(struct mount *m, struct handle *h)
@@ -68,23 +59,22 @@ static enum err join_version(struct mount *m, const struct known *k, uint64_t fi
 	struct node_stat s, now;
 	struct nodes_state n;
 
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	nodes_state(m->nodes, k, &n);
 	if (n.detached) {
 		e = fail(ERR_STALE);
-	} else if (n.file && n.file != file && !trees_stat(m->trees, k->inode, n.file, &s) &&
+	} else if (n.file && n.file != file && !unionfs_stat(m->fs, k->inode, n.file, &s) &&
 		   s.stale) {
 		notify_stale(m->notify, k->inode, n.file);
 		e = fail(ERR_STALE);
 	} else {
-		e = trees_stat(m->trees, k->inode, file, &now);
+		e = unionfs_stat(m->fs, k->inode, file, &now);
 		opened->version = now.a.version;
-		if (trees_is_private(m->trees, k->inode))
-			opened->own = opened->version.inc;
+		opened->own = unionfs_own_incarnation(m->fs, k->inode, opened->version);
 		if (!e)
 			*keep_pages = nodes_keep_pages(m->nodes, k, opened);
 	}
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	/* The report of another version may be on its way still; its size must not come later. */
 	if (!e && !*keep_pages && !opened->first)
 		notify_attr_now(m->notify, k->nodeid);
@@ -110,17 +100,15 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 			  struct fuse_file_info *fi, struct handle **ret)
 {
 	const bool write = writes(fi);
-	struct host *host = host_of(m, k);
 	struct event ev = {.kind = EV_OPEN};
 	struct handle *h = NULL;
 	bool keep = false;
-	struct nodes_opened opened = {.write = write,
-				      .own = __atomic_load_n(&m->own, __ATOMIC_RELAXED)};
+	struct nodes_opened opened = {.write = write};
 
 	ev.open.inode = k->inode;
 	ev.open.write = write;
 	ev.open.file = take_file;
-	enum err e = take_file ? ERR_OK : host_step(host, &ev);
+	enum err e = take_file ? ERR_OK : unionfs_step(m->fs, k->inode, &ev);
 	close_untold(m); /* only now: the last close would cut a version */
 	if (e)
 		return e == ERR_NOENT ? fail(ERR_STALE) : e;
@@ -133,7 +121,7 @@ static enum err open_file(struct mount *m, const struct known *k, uint64_t take_
 			nodes_close_handle(m->nodes, h);
 	}
 	if (e) {
-		release_file(host, ev.open.file, write);
+		unionfs_release(m->fs, (struct nodes_file){k->inode, ev.open.file}, write);
 		return e;
 	}
 	nodes_note_handle(m->nodes, h, opened.version, context_request_number());
@@ -158,9 +146,9 @@ static enum err size_of(struct mount *m, const struct known *k, uint64_t file, u
 {
 	struct node_stat s;
 
-	trees_lock(m->trees);
-	enum err e = trees_stat(m->trees, k->inode, file, &s);
-	trees_unlock(m->trees);
+	unionfs_lock(m->fs);
+	enum err e = unionfs_stat(m->fs, k->inode, file, &s);
+	unionfs_unlock(m->fs);
 	if (!e)
 		*ret = s.size;
 	return e == ERR_NOENT ? fail(ERR_STALE) : e;
@@ -178,8 +166,8 @@ static enum err touch(struct mount *m, const struct known *k, uint64_t file)
 	ev.setattr.inode = k->inode;
 	ev.setattr.file = file;
 	ev.setattr.set_mtime = true;
-	ev.setattr.mtime_ns = host_wall_ms(host_of(m, k)) * 1000000;
-	return host_step(host_of(m, k), &ev);
+	ev.setattr.mtime_ns = unionfs_now_ns(m->fs, k->inode);
+	return unionfs_step(m->fs, k->inode, &ev);
 }
 
 enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, uint64_t size)
@@ -195,7 +183,7 @@ enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, 
 	if (!e)
 		e = size_of(m, k, file, &was);
 	if (!e)
-		e = host_step(host_of(m, k), &ev);
+		e = unionfs_step(m->fs, k->inode, &ev);
 	return e || was != size ? e : touch(m, k, file);
 }
 
@@ -270,13 +258,13 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 				  .unnamed = strcmp(name, "/") == 0}; /* O_TMPFILE: mount.c */
 	struct event ev = {.kind = EV_MAKE,
 			   .make = {.what = what, .open = true, .write = writes(fi)}};
-	char unseen[CROSS_NAME_TEXT];
+	char unseen[UNIONFS_UNUSED_NAME_TEXT];
 	struct fuse_entry_param entry;
 	struct answer_made made;
 	struct handle *h = NULL;
 
 	if (what.unnamed)
-		cross_any_name(unseen);
+		unionfs_unused_name(unseen);
 	struct journals_use use = {.flags = fi->flags};
 	enum err e = journals_before_create(m, parent, name, &ev, &use);
 	if (!e)
@@ -287,8 +275,8 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 		e = answer_tell_made(m, &made, &entry);
 	if (e) {
 		if (ev.make.file)
-			release_file(trees_host(m->trees, ev.make.inode), ev.make.file,
-				     ev.make.write);
+			unionfs_release(m->fs, (struct nodes_file){ev.make.inode, ev.make.file},
+					ev.make.write);
 		answer_error(req, e);
 		return;
 	}
@@ -332,29 +320,28 @@ enum err handles_drop_privileges(fuse_req_t req, const struct known *k, uint64_t
 
 	if (plain && __atomic_load_n(plain, __ATOMIC_RELAXED))
 		return ERR_OK;
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	enum err e = answer_stat(m, k, &is);
 	bool has_bits = !e && S_ISREG(is.st_mode) && is.st_mode & (S_ISUID | S_ISGID);
 	if (!e)
-		has_caps =
-			!view_xattr(trees_view(m->trees, k->inode), k->inode, capability, &value);
+		has_caps = !unionfs_xattr(m->fs, k->inode, capability, &value);
 	if (!e && !has_bits && !has_caps && plain)
 		__atomic_store_n(plain, true, __ATOMIC_RELAXED);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	mode_t drop = has_bits && fuse_req_ctx(req)->uid != 0 ? answer_set_ids(req, &is) : 0;
 	if (drop) {
 		mode.setattr.inode = k->inode;
 		mode.setattr.file = file;
 		mode.setattr.set_mode = true;
 		mode.setattr.mode = is.st_mode & 07777 & ~drop;
-		e = host_step(host_of(m, k), &mode);
+		e = unionfs_step(m->fs, k->inode, &mode);
 		if (!e)
 			notify_attr_now(m->notify, k->nodeid);
 	}
 	if (!e && has_caps) {
 		caps.xattr.inode = k->inode;
 		caps.xattr.key = capability;
-		e = host_step(host_of(m, k), &caps);
+		e = unionfs_step(m->fs, k->inode, &caps);
 	}
 	return e;
 }
@@ -372,29 +359,25 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct handle *h = handles_of(m, fi);
-	struct host *host = host_of(m, &h->is);
-	struct event ev = {.kind = EV_WRITE};
+	struct unionfs_write w = {.to = file_of(h),
+				  .off = (uint64_t)off,
+				  .data = {(const uint8_t *)buf, size},
+				  .is_page = fi->writepage};
 	(void)nodeid;
 
 	if (size == 0) {
 		(void)fuse_reply_write(req, 0);
 		return;
 	}
-	(void)host_pace(host, size);
-	/* A page that is refused is lost: it may take the last of the disk. */
-	enum err e = fi->writepage ? ERR_OK : host_room(host, h->is.inode, size);
+	enum err e = unionfs_admit_write(m->fs, &w);
 	if (!e)
 		e = drop_privileges(req, h);
 	if (!e) {
-		ev.write.file = h->file;
-		ev.write.off = (uint64_t)off;
 		/* A page written back has its place; only write(2) appends. */
-		ev.write.append = (fi->flags & O_APPEND) && !fi->writepage &&
-				  !was_appended(m, h, ev.write.off + size);
-		e = host_write(host, h->is.inode, (struct bytes){(const uint8_t *)buf, size}, &ev);
+		w.append =
+			(fi->flags & O_APPEND) && !w.is_page && !was_appended(m, h, w.off + size);
+		e = unionfs_write(m->fs, &w);
 	}
-	if (fi->writepage)
-		cross_paged(m, h->is.inode);
 	if (e)
 		answer_error(req, e);
 	else
@@ -426,9 +409,7 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	struct mount *m = fuse_req_userdata(req);
 	(void)nodeid;
 	(void)datasync;
-	if (host_of(m, &handles_of(m, fi)->is) != m->host)
-		cross_synced(m, handles_of(m, fi)->is.inode);
-	answer_error(req, host_fsync(host_of(m, &handles_of(m, fi)->is)));
+	answer_error(req, unionfs_sync(m->fs, handles_of(m, fi)->is.inode));
 }
 
 /* What fallocate(2) does to size and contents. */
@@ -446,7 +427,7 @@ static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off
 		return e;
 	if (!zeros && grows && off + len > size)
 		return handles_truncate(req, &h->is, h->file, off + len);
-	e = zeros ? host_step(host_of(m, &h->is), &ev) : ERR_OK;
+	e = zeros ? unionfs_step(m->fs, h->is.inode, &ev) : ERR_OK;
 	return e || (zeros && (grows || off < size)) ? e : touch(m, &h->is, h->file);
 }
 
@@ -455,12 +436,13 @@ static enum err reshape(fuse_req_t req, struct handle *h, int mode, uint64_t off
 static enum err allocate(fuse_req_t req, struct handle *h, int mode, uint64_t off, uint64_t len)
 {
 	struct mount *m = fuse_req_userdata(req);
-	struct host *host = host_of(m, &h->is);
 
-	enum err e = mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : host_reserve(host, h->file, off, len);
+	enum err e =
+		mode & FALLOC_FL_PUNCH_HOLE ? ERR_OK : unionfs_reserve(m->fs, file_of(h), off, len);
 	if (!e)
 		e = reshape(req, h, mode, off, len);
-	return e || !(mode & FALLOC_FL_ZERO_RANGE) ? e : host_reserve(host, h->file, off, len);
+	return e || !(mode & FALLOC_FL_ZERO_RANGE) ? e
+						   : unionfs_reserve(m->fs, file_of(h), off, len);
 }
 
 void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, off_t len,
@@ -481,24 +463,24 @@ static uint64_t block_of(uint64_t off)
 }
 
 /* The first block from *at on without a byte of data; it may lie behind the end. */
-static enum err seek_empty_block(struct host *host, uint64_t file, uint64_t *at)
+static enum err seek_empty_block(struct unionfs *fs, struct nodes_file file, uint64_t *at)
 {
 	for (;; *at += HOLE_BLOCK) {
-		enum err e = host_seek(host, file, true, at);
+		enum err e = unionfs_seek(fs, file, true, at);
 		uint64_t data = *at = block_of(*at + HOLE_BLOCK - 1);
 		if (!e)
-			e = host_seek(host, file, false, &data);
+			e = unionfs_seek(fs, file, false, &data);
 		if (e || block_of(data) != *at)
 			return e == ERR_NODATA ? ERR_OK : e;
 	}
 }
 
 /* Find the next block with data, or the next hole, from the block that *at is in. */
-static enum err seek_block(struct host *host, uint64_t file, int whence, uint64_t *at)
+static enum err seek_block(struct unionfs *fs, struct nodes_file file, int whence, uint64_t *at)
 {
 	*at = block_of(*at);
-	return whence == SEEK_HOLE ? seek_empty_block(host, file, at)
-				   : host_seek(host, file, false, at);
+	return whence == SEEK_HOLE ? seek_empty_block(fs, file, at)
+				   : unionfs_seek(fs, file, false, at);
 }
 
 static void reply_seek(fuse_req_t req, enum err e, uint64_t found, uint64_t off, uint64_t size)
@@ -528,15 +510,16 @@ void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 	if (nodes_others_may_map(m->nodes, h))
 		at = whence == SEEK_HOLE ? UINT64_MAX : at;
 	else if (!e)
-		e = seek_block(host_of(m, &h->is), h->file, whence, &at);
+		e = seek_block(m->fs, file_of(h), whence, &at);
 	reply_seek(req, e, at, (uint64_t)off, size);
 }
 
-void handles_seek_version(fuse_req_t req, uint64_t file, uint64_t size, uint64_t off, int whence)
+void handles_seek_version(fuse_req_t req, struct nodes_file file, uint64_t size, uint64_t off,
+			  int whence)
 {
 	const struct mount *m = fuse_req_userdata(req);
 	uint64_t at = off;
-	const enum err e = off >= size ? ERR_NODATA : seek_block(m->host, file, whence, &at);
+	const enum err e = off >= size ? ERR_NODATA : seek_block(m->fs, file, whence, &at);
 
 	reply_seek(req, e, at, off, size);
 }
@@ -559,10 +542,8 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 	ev.copy.off = (uint64_t)to_off;
 	ev.copy.len = MIN(len, COPY_MAX);
 	enum err e = flags ? fail(ERR_INVAL) : drop_privileges(req, h);
-	if (!e && host_of(m, &h->is) != host_of(m, &handles_of(m, from_fi)->is))
-		e = fail(ERR_NOTSUP);
 	if (!e)
-		e = host_step(host_of(m, &h->is), &ev);
+		e = unionfs_copy(m->fs, handles_of(m, from_fi)->is.inode, h->is.inode, &ev);
 	if (e)
 		answer_error(req, e); /* ERR_NOTSUP: the kernel copies the bytes */
 	else

@@ -20,8 +20,9 @@ void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, o
 		       struct fuse_file_info *fi);
 void handles_seek(fuse_req_t req, fuse_ino_t nodeid, off_t off, int whence,
 		  struct fuse_file_info *fi);
-/* Answer the same request for an open version of the shared tree, which has this size. */
-void handles_seek_version(fuse_req_t req, uint64_t file, uint64_t size, uint64_t off, int whence);
+/* Answer the same request for an open past version, which has this size. */
+void handles_seek_version(fuse_req_t req, struct nodes_file file, uint64_t size, uint64_t off,
+			  int whence);
 void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_file_info *from_fi,
 		  fuse_ino_t to, off_t to_off, struct fuse_file_info *to_fi, size_t len, int flags);
 

@@ -25,7 +25,6 @@
  */
 #include "fuse/journals.h"
 #include "fuse/callers.h"
-#include "fuse/route.h"
 #include "os/report.h"
 #include "replica/content/sidecars.h"
 #include "replica/tree/past.h"
@@ -182,10 +181,10 @@ static enum err switch_version(struct mount *m, struct event *ev)
 	const enum err e = host_step(m->host, ev);
 
 	if (!e) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		nodes_attach(m->nodes,
 			     &(struct nodes_file){ev->sidecar.database, ev->sidecar.file});
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 		notify_kick(m->notify);
 	}
 	(void)context_lock(&m->turns, had);
@@ -233,10 +232,10 @@ static bool find_neighbour(struct mount *m, const struct place *at, struct inode
 	struct shown s;
 
 	(void)sqlite_kind_of(at->name, &name);
-	trees_lock(m->trees);
-	const bool found = !trees_lookup(m->trees, at->parent, name, &s) && s.type == TYPE_FILE &&
-			   !sidecars_is_id(s.id) && !trees_stat(m->trees, s.id, 0, &st);
-	trees_unlock(m->trees);
+	unionfs_lock(m->fs);
+	const bool found = !unionfs_lookup(m->fs, at->parent, name, &s) && s.type == TYPE_FILE &&
+			   !sidecars_is_id(s.id) && !unionfs_stat(m->fs, s.id, 0, &st);
+	unionfs_unlock(m->fs);
 	if (found) {
 		*inode = s.id;
 		*size = st.size;
@@ -247,16 +246,18 @@ static bool find_neighbour(struct mount *m, const struct place *at, struct inode
 /* Return false also if the bytes are not on this device.  A request must not wait for them. */
 static bool has_magic(struct mount *m, struct inode_id inode)
 {
-	struct host *host = trees_host(m->trees, inode);
 	struct event ev = {.kind = EV_OPEN, .open.inode = inode};
 	uint8_t start[sizeof(SQLITE_MAGIC)];
 	uint32_t len = 0;
 
-	if (host_step(host, &ev))
+	if (unionfs_step(m->fs, inode, &ev))
 		return false;
-	const enum err e = host_read(host, ev.open.file, 0, sizeof(start), 0, true, start, &len);
+	const struct nodes_file file = {inode, ev.open.file};
+	const enum err e = unionfs_read(m->fs, file,
+					(struct unionfs_read){.len = sizeof(start), .polite = true},
+					start, &len);
 
-	(void)!host_release(host, ev.open.file, false);
+	unionfs_release(m->fs, file, false);
 	return !e && len == sizeof(start) && memcmp(start, SQLITE_MAGIC, len) == 0;
 }
 
@@ -280,7 +281,7 @@ static enum err check_new_name(struct mount *m, const struct place *at, struct e
 	}
 	ev->make.database = database;
 	ev->make.sidecar = v.count ? MAKE_NATIVE_SIDECAR : MAKE_COPIED_SIDECAR;
-	return trees_host(m->trees, database) == m->host ? enter(m, database, v, use) : ERR_OK;
+	return unionfs_is_shared(m->fs, database) ? enter(m, database, v, use) : ERR_OK;
 }
 
 /* ---- adopting ---- */
@@ -311,116 +312,24 @@ static bool adopt_shared(struct mount *m, const struct place *at)
 	return a.result == ERR_OK;
 }
 
-/* Copy an ignored file into an open sidecar, durably. */
-static enum err copy_ignored(struct mount *m, struct inode_id from, const struct event *made)
-{
-	struct host *private = trees_private(m->trees);
-	struct event open = {.kind = EV_OPEN, .open.inode = from};
-	uint8_t *buf = malloc(MOUNT_WRITE_MAX);
-	enum err e = buf ? host_step(private, &open) : fail(ERR_NOMEM);
-
-	for (uint64_t off = 0; !e;) {
-		struct event write = {.kind = EV_WRITE,
-				      .write = {.file = made->make.file, .off = off}};
-		uint32_t len = 0;
-
-		e = host_read(private, open.open.file, off, MOUNT_WRITE_MAX, 0, false, buf, &len);
-		if (e || !len)
-			break;
-		e = host_room(m->host, made->make.inode, len);
-		if (!e)
-			e = host_data(m->host, (struct bytes){buf, len}, &write);
-		if (!e)
-			e = host_step(m->host, &write);
-		off += len;
-	}
-	if (open.open.file)
-		(void)!host_release(private, open.open.file, false);
-	free(buf);
-	return e ? e : host_fsync(m->host);
-}
-
-/* The ignored file hides the sidecar until that is complete.  No other request is running. */
-static enum err replace_ignored(struct mount *m, const struct place *at, struct inode_id database)
-{
-	struct event make = {.kind = EV_MAKE,
-			     .by_daemon = true,
-			     .make = {.dir = at->parent,
-				      .name = at->name,
-				      .open = true,
-				      .write = true,
-				      .sidecar = MAKE_COPIED_SIDECAR,
-				      .database = database}};
-	struct event unlink = {
-		.kind = EV_UNLINK, .by_daemon = true, .name = {at->parent, at->name}};
-	struct node_stat st;
-	struct shown ignored;
-	struct shown below;
-
-	trees_lock(m->trees);
-	const bool unused = !trees_lookup(m->trees, at->parent, at->name, &ignored) &&
-			    trees_is_private(m->trees, ignored.id) && ignored.type == TYPE_FILE &&
-			    !nodes_open_file(m->nodes, ignored.id) &&
-			    !trees_stat(m->trees, ignored.id, 0, &st);
-	const bool was_interrupted =
-		!node_lookup(host_node(m->host), at->parent, at->name, &below) &&
-		sidecars_is_id(below.id);
-
-	trees_unlock(m->trees);
-	if (!unused)
-		return ERR_BUSY;
-	make.make.what = (struct make){.type = TYPE_FILE,
-				       .mode = st.a.mode,
-				       .has_owner = st.a.has_owner,
-				       .uid = st.a.uid,
-				       .gid = st.a.gid};
-	enum err e = was_interrupted ? host_step(m->host, &unlink) : ERR_OK;
-
-	if (!e)
-		e = host_step(m->host, &make);
-	if (e)
-		return e;
-	e = copy_ignored(m, ignored.id, &make);
-	if (!e)
-		e = route_step(m, &unlink);
-	if (e)
-		(void)!host_step(m->host, &unlink);
-	(void)!host_release(m->host, make.make.file, true);
-	return e ? e : host_fsync(trees_private(m->trees));
-}
-
-static bool adopt_ignored(struct mount *m, const struct place *at, struct inode_id database)
-{
-	const enum context_lock_mode had = context_lock(&m->turns, CONTEXT_EXCLUSIVE);
-	const enum err e = replace_ignored(m, at, database);
-
-	(void)context_lock(&m->turns, had);
-	if (e)
-		return false;
-	(void)nodes_name_due(m->nodes, at->parent, at->name, false);
-	lists_changed(m->lists, nodes_nodeid(m->nodes, at->parent));
-	notify_kick(m->notify);
-	return true;
-}
-
 /* Turn the ordinary file journal into a sidecar of a shared database.  Return whether that worked.
  */
 static bool adopt(struct mount *m, const struct shown *journal, struct inode_id database)
 {
 	const struct place at = {journal->at, {journal->name, journal->name_len}};
 
-	if (trees_host(m->trees, database) != m->host)
+	if (!unionfs_is_shared(m->fs, database))
 		return false;
-	return trees_host(m->trees, journal->id) == m->host ? adopt_shared(m, &at)
-							    : adopt_ignored(m, &at, database);
+	return unionfs_is_shared(m->fs, journal->id) ? adopt_shared(m, &at)
+						     : !unionfs_share_journal(m->fs, &at, database);
 }
 
 static bool find_name(struct mount *m, struct inode_id inode, struct shown *ret)
 {
-	trees_lock(m->trees);
-	const bool found = !trees_find(m->trees, inode, 0, ret);
+	unionfs_lock(m->fs);
+	const bool found = !unionfs_find(m->fs, inode, ret);
 
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return found;
 }
 
@@ -446,11 +355,11 @@ static void adopt_if_paired(struct mount *m, const struct place *at)
 	struct shown s;
 	uint64_t size = 0;
 
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	const bool ordinary =
-		!trees_lookup(m->trees, at->parent, at->name, &s) && !sidecars_is_id(s.id);
+		!unionfs_lookup(m->fs, at->parent, at->name, &s) && !sidecars_is_id(s.id);
 
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (ordinary && find_neighbour(m, at, &database, &size) && has_magic(m, database))
 		(void)adopt(m, &s, database);
 }
@@ -559,21 +468,21 @@ enum err journals_before_unlink(struct mount *m, struct inode_id dir, struct byt
 
 	if (!sqlite_kind_of(name, NULL))
 		return ERR_OK;
-	trees_lock(m->trees);
-	if (!trees_lookup(m->trees, dir, name, &s))
+	unionfs_lock(m->fs);
+	if (!unionfs_lookup(m->fs, dir, name, &s))
 		database = node_database_of(host_node(m->host), s.id);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (inode_none(database))
 		return ERR_OK;
 	const struct versions v = settled_versions(m, database);
 
 	if (!v.certain && has_former_database(m, &(struct place){dir, name}, database))
 		return fail(ERR_BUSY);
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	const bool is_current =
-		v.count == 1 && v.file && !trees_stat(m->trees, database, v.file, &st) && !st.stale;
+		v.count == 1 && v.file && !unionfs_stat(m->fs, database, v.file, &st) && !st.stale;
 	const bool is_hot = node_database(host_node(m->host), database) != DATABASE_FREE;
 
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return !v.count || is_current || (!v.certain && !is_hot) ? ERR_OK : fail(ERR_BUSY);
 }

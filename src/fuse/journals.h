@@ -3,7 +3,7 @@
  * journals.h - recognise SQLite's journal files, and tie them to the version that their user has
  * open
  *
- * Call all functions from a request's thread, without the lock of the trees.
+ * Call all functions from a request's thread, without unionfs_lock().
  */
 #ifndef JOURNALS_H
 #define JOURNALS_H

@@ -77,18 +77,18 @@ static enum err take_run(struct mount *m, const struct known *dir, struct list *
 	enum err e = ERR_OK;
 	struct shown s;
 
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	for (unsigned k = 0; k < RUN && !e; k++) {
 		struct bytes after = {NULL, 0};
 		if (l->count) {
 			const struct list_item *last = &l->items[l->count - 1];
 			after = (struct bytes){l->text.at + last->name, last->len};
 		}
-		e = trees_next(m->trees, dir->inode, after, &s);
+		e = unionfs_next(m->fs, dir->inode, after, &s);
 		if (!e)
 			e = add(l, &s);
 	}
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return e;
 }
 
@@ -128,10 +128,10 @@ static bool find_dir(struct mount *m, const struct known *dir, struct inode_id *
 {
 	struct shown s;
 
-	trees_lock(m->trees);
-	bool found = !trees_find(m->trees, dir->inode, 0, &s);
-	const bool lasts = !trees_has_whiteouts(m->trees);
-	trees_unlock(m->trees);
+	unionfs_lock(m->fs);
+	bool found = !unionfs_find(m->fs, dir->inode, &s);
+	const bool lasts = !unionfs_has_hidden_names(m->fs);
+	unionfs_unlock(m->fs);
 	*parent = !found || s.kind == SHOWN_ROOT ? dir->inode : s.at;
 	return found && lasts && inode_equal(s.id, dir->inode) &&
 	       nodes_nodeid(m->nodes, dir->inode) == dir->nodeid;
@@ -278,9 +278,7 @@ void listing_sync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_f
 	(void)nodeid;
 	(void)datasync;
 	(void)fi;
-	struct host *private = trees_private(m->trees);
-	const enum err e = private ? host_fsync(private) : ERR_OK;
-	answer_error(req, e ? e : host_fsync(m->host));
+	answer_error(req, unionfs_sync_names(m->fs));
 }
 
 /* One answer in the making. */
@@ -362,13 +360,13 @@ static void fill(struct page *p, uint64_t off)
 	uint32_t at = lists_behind(p->list, off);
 	bool room = at < p->list->count;
 	while (room) {
-		trees_lock(p->m->trees);
+		unionfs_lock(p->m->fs);
 		for (unsigned k = 0; k < RUN && room; k++) {
 			room = put_item(p, at);
 			at += room;
 			room = room && at < p->list->count;
 		}
-		trees_unlock(p->m->trees);
+		unionfs_unlock(p->m->fs);
 	}
 }
 

@@ -298,7 +298,7 @@ static void on_notify(void *arg, const struct change *c)
 	dotpeerfs_changed(m, c, verdict == POLICY_INVALIDATE);
 	if (verdict == POLICY_IGNORE || verdict == POLICY_CONFIRM)
 		return;
-	rules_changed(m->rules, c);
+	unionfs_changed(m->fs, c);
 	listing_changed(m, c);
 	if (c->kind == CHANGE_DATA)
 		nodes_data_changed(m->nodes, c->inode);
@@ -327,10 +327,10 @@ static void on_stale(void *arg, struct inode_id inode, uint64_t file)
 	struct node_stat s;
 
 	/* A database may have returned to this version since the step (journals.c). */
-	trees_lock(m->trees);
-	if (trees_stat(m->trees, inode, file, &s) || s.stale)
+	unionfs_lock(m->fs);
+	if (unionfs_stat(m->fs, inode, file, &s) || s.stale)
 		notify_stale(m->notify, inode, file);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 }
 
 static void on_recheck(void *arg)
@@ -415,8 +415,7 @@ static void mount_free(struct mount *m)
 	if (m->notify)
 		notify_free(m->notify);
 	follower_free(m->follower);
-	rules_free(m->rules);
-	trees_free(m->trees);
+	unionfs_free(m->fs);
 	if (m->session)
 		fuse_session_destroy(m->session);
 	parked_free(m->parked);
@@ -427,7 +426,6 @@ static void mount_free(struct mount *m)
 	listing_fini(m);
 	numbers_fini(&m->open);
 	atime_fini(m);
-	pthread_mutex_destroy(&m->twins_lock);
 	pthread_rwlock_destroy(&m->turns);
 	free(m->link);
 	free(m->dir);
@@ -473,28 +471,30 @@ enum err mount_reopen(void *ledger, struct node *n)
 /* private: its files, of a daemon before. */
 static enum err new_parts(struct mount *m, const struct mount_options *o, struct bytes private)
 {
-	const struct host_config before = {
-		.files = private, .reopen = reopen_rest, .reopen_arg = m->ledger};
-	enum err e = trees_new(m->host, &before, &m->trees);
+	m->nodes = nodes_new();
+	const struct unionfs_config files = {
+		.folder = m->host,
+		.nodes = m->nodes,
+		.lists = m->lists,
+		.ledger = m->ledger,
+		.turns = &m->turns,
+		.resume = {.files = private, .reopen = reopen_rest, .reopen_arg = m->ledger}};
+	enum err e = m->nodes ? unionfs_new(&files, &m->fs) : fail(ERR_NOMEM);
 
-	if (!e)
-		e = rules_new(m->trees, m->host, &m->rules);
 	if (e)
 		return e;
-	m->nodes = nodes_new();
 	m->callers = callers_new(o->polite, o->mass_read);
 	m->paced = paced_new(handles_opened);
 	m->follower = follower_new(m);
-	if (!m->nodes || !m->callers || !m->paced || !m->follower || pastops_init(m))
+	if (!m->callers || !m->paced || !m->follower || pastops_init(m))
 		return fail(ERR_NOMEM);
 	nodes_keep_ledger(m->nodes, m->ledger);
-	const struct notify_config c = {.trees = m->trees,
-					.nodes = m->nodes,
+	const struct notify_config c = {.nodes = m->nodes,
 					.forget = forget,
 					.expire = expire,
 					.recheck = on_recheck,
 					.arg = m};
-	e = notify_new(&c, &m->notify);
+	e = unionfs_new_notify(m->fs, c, &m->notify);
 	if (!e && o->events)
 		e = poke_new(m, &m->poke);
 	return e ? e : parked_new(m, &m->parked);
@@ -512,7 +512,7 @@ static void put_state(struct mount *m, struct wr *to)
 {
 	struct wr files = {0};
 
-	trees_hand_over(m->trees, &files);
+	unionfs_hand_over(m->fs, &files);
 	put_begin(m, files.len > 0, to);
 	if (files.len)
 		wr_u32(to, (uint32_t)files.len);
@@ -627,8 +627,6 @@ enum err mount_hand_over(struct mount *m, struct wr *state, int *fd)
 {
 	stop_requests(m);
 	host_leave_front(m->host); /* before reads are taken from under its calls */
-	rules_free(m->rules); /* it may have a file open */
-	m->rules = NULL;
 	put_state(m, state);
 	pastopen_stop(m); /* after its parked reads have been taken */
 	*fd = fcntl(fuse_session_fd(m->session), F_DUPFD_CLOEXEC, 3);
@@ -650,7 +648,6 @@ static struct mount *new_mount(struct host *h, const char *dir, const struct mou
 	pthread_rwlockattr_setkind_np(&fair, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
 	pthread_rwlock_init(&m->turns, &fair);
 	pthread_rwlockattr_destroy(&fair);
-	pthread_mutex_init(&m->twins_lock, NULL);
 	m->host = h;
 	m->ledger = o->ledger;
 	enum err e = listing_init(m);
@@ -739,11 +736,7 @@ const char *mount_dir(const struct mount *m)
 
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
 {
-	trees_lock(m->trees);
-	const enum err e = trees_walk(m->trees, path, &ret->entry);
-	trees_unlock(m->trees);
-	ret->exists = !e;
-	rules_judge_path(m->rules, path, ret->entry.is_dir, &ret->ruling);
+	ret->exists = unionfs_explain(m->fs, path, &ret->entry, &ret->ruling);
 }
 
 void mount_waiting_reads(struct mount *m, struct caller_reads *ret)
@@ -764,8 +757,7 @@ void mount_counts(struct mount *m, struct mount_counts *ret)
 		.paced = paced_count(m->paced),
 	};
 	ret->slowed_count = callers_slowed(m->callers, clock_usec(), ret->slowed, MOUNT_SLOWED_MAX);
-	trees_count(m->trees, &ret->ignored_files, &ret->ignored_bytes);
-	rules_error(m->rules, ret->ignore_error);
+	unionfs_count_ignored(m->fs, &ret->ignored_files, &ret->ignored_bytes, ret->ignore_error);
 	struct poke_counts p;
 	poke_counts(m->poke, &p);
 	ret->events = p.connected;

@@ -8,12 +8,12 @@
 #define MOUNT_IMPL_H
 
 #define FUSE_USE_VERSION 314
+#include "fuse/cache/context.h"
 #include "fuse/cache/lists.h"
 #include "fuse/cache/notify.h"
-#include "fuse/context.h"
-#include "fuse/ignore/rules.h"
 #include "fuse/past/pasttimes.h"
 #include "fuse/past/pasttree.h"
+#include "fuse/union/unionfs.h"
 #include <fuse_lowlevel.h>
 #include <pthread.h>
 
@@ -27,18 +27,9 @@ struct parked;
 struct pastopen;
 struct poke;
 struct mount {
-	struct host *host; /* the shared tree's */
-	struct trees *trees;
-	struct rules *rules;
+	struct host *host; /* the folder: its history, transfers and SQLite sidecars */
+	struct unionfs *fs; /* the files that programs see */
 	pthread_rwlock_t turns; /* context_lock() */
-	pthread_mutex_t twins_lock; /* route.c; taken after that, and before the trees' */
-	_Atomic uint32_t paged[64]; /* cross.c: pages written back, by inode */
-	_Atomic uint64_t
-		synced[64]; /* cross.c: the highest op of a synced ignored file, by inode */
-	struct vacated { /* route.c, under twins_lock: the name that a thread gave up last */
-		uint64_t place, until_usec;
-		bool private;
-	} vacated[64];
 	_Atomic bool stray_journals; /* journals.c: an ordinary file was given the name of one */
 	_Atomic uint32_t refused_threads[256]; /* journals.c: each id plus 1, by its remainder */
 	struct nodes *nodes;
@@ -54,7 +45,6 @@ struct mount {
 	bool expires; /* the kernel can be told to look up an absent name again */
 	bool direct_writes_are_coherent; /* a write with direct_io drops the cached pages */
 	uint32_t uid, gid;
-	uint64_t own; /* atomic: this device's incarnation, as seen in ids of its inodes; 0 */
 	char *dir;
 	struct { /* under the host's lock */
 		int table; /* of mounts, to hear of its changes; or -1 */

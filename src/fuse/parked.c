@@ -306,19 +306,16 @@ static void park(struct parked *p, fuse_req_t req, struct handle *h, const struc
 
 void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
 {
-	struct host *host = trees_host(p->m->trees, h->is.inode);
 	uint32_t done = 0;
 	void *buf = buffer_take(p, r->len);
-	/* tag 0: do not park */
-	enum err e = buf ? host_read(host, r->file, r->off, r->len, 0, false, buf, &done)
+	enum err e = buf ? unionfs_read(p->m->fs, (struct nodes_file){h->is.inode, r->file},
+					(struct unionfs_read){r->off, r->len, false}, buf, &done)
 			 : fail(ERR_NOMEM);
 
 	if (!e)
 		(void)fuse_reply_buf(req, buf, done);
 	if (buf)
 		buffer_give(p, buf, r->len);
-	if (e == ERR_AGAIN && host != p->m->host)
-		e = fail(ERR_DAMAGED); /* nobody else has it */
 	const enum err refused = e == ERR_AGAIN ? refusal(p, h, r) : e;
 	if (refused)
 		answer_error(req, refused);
@@ -340,7 +337,7 @@ static bool needs_exact_reads(const struct mount *m, const struct event *open, i
 		return false;
 	if (!open->open.is_written && !(writes && (flags & O_APPEND)))
 		return false;
-	if (trees_is_private(m->trees, open->open.inode))
+	if (!unionfs_is_shared(m->fs, open->open.inode))
 		return false;
 	host_lock(m->host);
 	const bool mixed = node_absent_is_unreadable(host_node(m->host), open->open.inode);

@@ -181,8 +181,8 @@ void pastopen_seek(fuse_req_t req, const struct fuse_lseek_in *in)
 	const struct open_node *o = require(req, in->fh);
 
 	if (o)
-		handles_seek_version(req, o->handle.file, o->node.size, in->offset,
-				     (int)in->whence);
+		handles_seek_version(req, (struct nodes_file){o->node.inode, o->handle.file},
+				     o->node.size, in->offset, (int)in->whence);
 }
 
 void pastopen_release(fuse_req_t req, uint64_t fh)

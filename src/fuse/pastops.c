@@ -14,7 +14,6 @@
 #include "fuse/dotpeerfs.h"
 #include "fuse/entries.h"
 #include "fuse/pastopen.h"
-#include "fuse/route.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/when.h"
@@ -373,13 +372,13 @@ static enum err make_real_top(fuse_req_t req, mode_t mode, struct fuse_entry_par
 					     .has_owner = m->preserve_owner,
 					     .uid = fuse_req_ctx(req)->uid,
 					     .gid = fuse_req_ctx(req)->gid}}};
-	enum err e = route_step(m, &ev);
+	enum err e = unionfs_change_name(m->fs, &ev, NULL);
 
 	if (e)
 		return e == ERR_EXIST ? fail(ERR_STALE) : e;
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	e = answer_tell(m, 0, (struct bytes){NULL, 0}, ev.make.inode, ret);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	return e;
 }
 

@@ -66,7 +66,7 @@ static struct pokes_thing shown_at(struct mount *m, const struct pokes_place *at
 {
 	struct shown s;
 
-	if (trees_lookup(m->trees, at->dir, name_of(at), &s))
+	if (unionfs_lookup(m->fs, at->dir, name_of(at), &s))
 		return (struct pokes_thing){0};
 	return (struct pokes_thing){(uint8_t)s.type, s.id};
 }
@@ -120,7 +120,7 @@ static void tell_was(fuse_req_t req, fuse_ino_t parent, const struct pokes_place
 	struct fuse_entry_param e;
 	struct known k;
 
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	enum err err = nodes_tell_was(m->nodes, &place, was.id, was.type == TYPE_DIR, &k);
 	if (!err) {
 		memset(&e, 0, sizeof(e));
@@ -130,7 +130,7 @@ static void tell_was(fuse_req_t req, fuse_ino_t parent, const struct pokes_place
 		else if (goes && was.type != TYPE_DIR)
 			e.attr.st_nlink++;
 	}
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (err)
 		answer_error(req, err);
 	else
@@ -161,11 +161,11 @@ static void tell_grown(fuse_req_t req, fuse_ino_t parent, const struct poke_curr
 	const struct nodes_place place = {parent, name_of(&c->o.at)};
 	struct fuse_entry_param e = {.ino = c->grown.nodeid};
 
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	enum err err = answer_stat(m, &c->grown, &e.attr);
 	if (!err)
 		err = nodes_tell_old(m->nodes, &place, e.ino);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (err)
 		refuse(req);
 	else
@@ -229,11 +229,11 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t typ
 		refuse(req);
 		return;
 	}
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	enum err err = same_thing(shown_at(m, &c.o.at), c.o.what)
 			       ? answer_tell(m, parent, name_of(&c.o.at), c.o.what.id, &e)
 			       : fail(ERR_STALE);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (err) {
 		refuse(req);
 		return;
@@ -279,16 +279,16 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, boo
 	struct inode_id id = {0}, has;
 	if (!c.stub)
 		id = c.o.what.id;
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	bool ok = same_thing(shown_at(m, &c.o.at), c.o.now) &&
 		  nodes_name_inode(m->nodes, parent, name_of(&c.o.at), &has) &&
 		  inode_equal(has, id);
 	if (dir && !c.stub)
-		ok = ok && !view_is_shown(trees_view(m->trees, id), id);
+		ok = ok && !unionfs_is_shown(m->fs, id);
 	if (ok)
 		nodes_name_gone(m->nodes, parent, name_of(&c.o.at));
 	bool due = ok && dir && !c.stub && nodes_retire(m->nodes, id); /* I2 */
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (due)
 		notify_kick(m->notify);
 	if (!ok)
@@ -329,7 +329,7 @@ static void rename_names(fuse_req_t req, const struct poke_current *c, fuse_ino_
 				 to = {new_parent, name_of(&o->to)};
 	bool exchange = o->kind == POKE_EXCHANGE, due = false;
 
-	trees_lock(m->trees);
+	unionfs_lock(m->fs);
 	bool ok = same_thing(shown_at(m, &o->to), o->what) &&
 		  kernel_has(m, parent, &o->at, o->what.id) &&
 		  (kernel_has(m, new_parent, &o->to, o->over.id) ||
@@ -338,7 +338,7 @@ static void rename_names(fuse_req_t req, const struct poke_current *c, fuse_ino_
 		ok = ok && same_thing(shown_at(m, &o->at), o->over);
 	if (ok)
 		due = nodes_name_moved(m->nodes, &from, &to, exchange);
-	trees_unlock(m->trees);
+	unionfs_unlock(m->fs);
 	if (!ok) {
 		refuse(req);
 		return;
@@ -390,9 +390,9 @@ void poked_setattr(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_
 	}
 	enum err e = answer_node(m, nodeid, &k);
 	if (!e) {
-		trees_lock(m->trees);
+		unionfs_lock(m->fs);
 		e = answer_stat(m, &k, &st);
-		trees_unlock(m->trees);
+		unionfs_unlock(m->fs);
 	}
 	if (e)
 		refuse(req);

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
+	src/fuse/cache/context.c src/fuse/cache/context.h \
 	src/fuse/cache/ledger.c src/fuse/cache/ledger.h \
 	src/fuse/cache/lists.c src/fuse/cache/lists.h \
 	src/fuse/cache/nodes.c src/fuse/cache/nodes.h \

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_context.c - the current request of a thread, and the request lock */
-#include "fuse/context.h"
+#include "fuse/cache/context.h"
 #include <linux/fuse.h>
 #include <setjmp.h>
 #include <stdarg.h>

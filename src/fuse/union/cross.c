@@ -13,15 +13,15 @@
  * I1  the old name goes only when the copy is durable: a crash leaves one of them, or both.  A lock
  *     file that was never synced is exempt: git renames several for each commit.
  */
-#include "fuse/cross.h"
+#include "fuse/union/cross.h"
 #include "fuse/ignore/builtin.h"
-#include "fuse/route.h"
+#include "fuse/union/route.h"
 #include "os/rand.h"
 #include "replica/content/sidecars.h"
 #include <inttypes.h>
 #include <stdatomic.h>
 
-#define PART MOUNT_WRITE_MAX
+#define PART UNIONFS_COPY_BYTES
 
 struct end { /* the file, or its copy */
 	struct host *host;
@@ -29,7 +29,7 @@ struct end { /* the file, or its copy */
 	uint64_t file; /* opened here; 0: it has no contents */
 };
 struct crossing {
-	struct mount *m;
+	struct unionfs *u;
 	struct end from, to;
 	struct place at, old; /* the new name; the old one, of which name.len may be 0 */
 	unsigned flags; /* of the rename */
@@ -58,24 +58,24 @@ void cross_any_name(char ret[CROSS_NAME_TEXT])
 	(void)snprintf(ret, CROSS_NAME_TEXT, NAME_UNNAMED_PREFIX "%016" PRIx64, number);
 }
 
-static _Atomic uint32_t *pages_of(struct mount *m, struct inode_id inode)
+static _Atomic uint32_t *pages_of(struct unionfs *u, struct inode_id inode)
 {
-	return &m->paged[inode.op % ARRAY_LEN(m->paged)];
+	return &u->paged[inode.op % ARRAY_LEN(u->paged)];
 }
 
-void cross_paged(struct mount *m, struct inode_id inode)
+void cross_paged(struct unionfs *u, struct inode_id inode)
 {
-	++*pages_of(m, inode);
+	++*pages_of(u, inode);
 }
 
-static _Atomic uint64_t *synced_of(struct mount *m, struct inode_id inode)
+static _Atomic uint64_t *synced_of(struct unionfs *u, struct inode_id inode)
 {
-	return &m->synced[inode.op % ARRAY_LEN(m->synced)];
+	return &u->synced[inode.op % ARRAY_LEN(u->synced)];
 }
 
-void cross_synced(struct mount *m, struct inode_id inode)
+void cross_synced(struct unionfs *u, struct inode_id inode)
 {
-	_Atomic uint64_t *slot = synced_of(m, inode);
+	_Atomic uint64_t *slot = synced_of(u, inode);
 	uint64_t op = *slot;
 
 	while (op < inode.op && !atomic_compare_exchange_weak(slot, &op, inode.op))
@@ -86,20 +86,20 @@ void cross_synced(struct mount *m, struct inode_id inode)
 
 static enum err look(struct crossing *c)
 {
-	struct mount *m = c->m;
+	struct unionfs *u = c->u;
 	struct shown s = {.id = c->from.inode};
 
-	trees_lock(m->trees);
+	trees_lock(u->trees);
 	enum err e =
-		c->old.name.len ? trees_lookup(m->trees, c->old.parent, c->old.name, &s) : ERR_OK;
+		c->old.name.len ? trees_lookup(u->trees, c->old.parent, c->old.name, &s) : ERR_OK;
 	if (!e)
-		e = trees_stat(m->trees, s.id, 0, &c->is);
+		e = trees_stat(u->trees, s.id, 0, &c->is);
 	if (!e && c->is.a.target.len)
 		memcpy(c->target, c->is.a.target.at, c->is.a.target.len);
-	const bool private = !e && trees_is_private(m->trees, s.id);
-	if (!e && !node_may_write(host_node(m->host)))
+	const bool private = !e && trees_is_private(u->trees, s.id);
+	if (!e && !node_may_write(host_node(u->host)))
 		e = fail(ERR_ROFS);
-	trees_unlock(m->trees);
+	trees_unlock(u->trees);
 	/* The kernel finds who listens at a socket by its number.  A sidecar that gets an ordinary
 	 * name must not become an ignored file, nor an ignored SQLite journal a shared one. */
 	const bool journal =
@@ -108,15 +108,15 @@ static enum err look(struct crossing *c)
 	    (c->is.a.type != TYPE_DIR && c->is.a.nlink > (c->old.name.len > 0)))
 		return e ? e : fail(ERR_XDEV);
 	c->is.a.target.at = c->target;
-	c->from = (struct end){private ? trees_private(m->trees) : m->host, s.id, 0};
-	c->paged = *pages_of(m, s.id);
+	c->from = (struct end){private ? trees_private(u->trees) : u->host, s.id, 0};
+	c->paged = *pages_of(u, s.id);
 	cross_any_name(c->interim);
 	return ERR_OK;
 }
 
 static bool to_private(const struct crossing *c)
 {
-	return c->from.host == c->m->host;
+	return c->from.host == c->u->host;
 }
 
 /* It has no name afterwards; but for what is no file, which has the interim one. */
@@ -140,12 +140,12 @@ static enum err begin_copy(struct crossing *c)
 				     .gid = a->gid,
 				     .target = a->target,
 				     .unnamed = file};
-	route_begin(c->m);
-	e = route_dir(c->m, c->at.parent, to_private(c), &ev.make.dir);
-	c->to.host = to_private(c) ? trees_private(c->m->trees) : c->m->host;
+	route_begin(c->u);
+	e = route_dir(c->u, c->at.parent, to_private(c), &ev.make.dir);
+	c->to.host = to_private(c) ? trees_private(c->u->trees) : c->u->host;
 	if (!e)
 		e = host_step(c->to.host, &ev);
-	route_end(c->m, c->at.parent, c->at.name);
+	route_end(c->u, c->at.parent, c->at.name);
 	if (!e)
 		c->to = (struct end){c->to.host, ev.make.inode, ev.make.file};
 	return e;
@@ -239,7 +239,7 @@ static enum err copy_attrs(const struct crossing *c)
 /* Whether the old name still leads to what was copied. */
 static bool is_as_it_was(const struct crossing *c)
 {
-	struct trees *t = c->m->trees;
+	struct trees *t = c->u->trees;
 	struct shown s = {.id = c->from.inode};
 	struct node_stat now;
 
@@ -256,8 +256,8 @@ static enum err give_name(struct crossing *c)
 	const struct bytes interim = bytes_text(c->interim);
 	struct inode_id dir = {0, 0};
 
-	route_begin(c->m);
-	enum err e = route_dir(c->m, c->at.parent, to_private(c), &dir);
+	route_begin(c->u);
+	enum err e = route_dir(c->u, c->at.parent, to_private(c), &dir);
 	struct event link = {.kind = EV_LINK, .link = {c->to.inode, dir, c->at.name}};
 	struct event over = {.kind = EV_RENAME,
 			     .rename = {dir, dir, interim, c->at.name, c->flags}};
@@ -269,7 +269,7 @@ static enum err give_name(struct crossing *c)
 		e = c->to.file ? host_step(c->to.host, &link) : ERR_OK;
 		e = e ? e : host_step(c->to.host, &over);
 	}
-	route_end(c->m, c->at.parent, c->at.name);
+	route_end(c->u, c->at.parent, c->at.name);
 	return e;
 }
 
@@ -278,18 +278,18 @@ static void note_switch(struct crossing *top)
 {
 	const struct ledger_entry e = {.kind = LEDGER_CROSS, .request = context_request_number()};
 
-	top->noted = ledger_add(top->m->ledger, &e);
+	top->noted = ledger_add(top->u->ledger, &e);
 }
 
 /* While no other request is in hand.  Each handle is opened anew first, as that can fail. */
 static enum err take_place(struct crossing *c)
 {
-	enum err e = nodes_hold_for_copy(c->m->nodes, c->from.inode);
+	enum err e = nodes_hold_for_copy(c->u->nodes, c->from.inode);
 	size_t opened = 0;
 
-	if (!e && (!nodes_handles(c->m->nodes, &(struct nodes_file){c->from.inode, c->from.file},
+	if (!e && (!nodes_handles(c->u->nodes, &(struct nodes_file){c->from.inode, c->from.file},
 				  &c->left) ||
-		   c->paged != *pages_of(c->m, c->from.inode) || !is_as_it_was(c)))
+		   c->paged != *pages_of(c->u, c->from.inode) || !is_as_it_was(c)))
 		e = fail(ERR_XDEV);
 	e = c->left.bad ? fail(ERR_NOMEM) : e;
 	for (; !e && opened < c->left.len; opened += !e) {
@@ -314,7 +314,7 @@ static void switch_nodes(struct crossing *top)
 	note_switch(top);
 	for (const struct crossing *c = top; c; c = c->next)
 		if (c->done)
-			nodes_replace(c->m->nodes, c->from.inode,
+			nodes_replace(c->u->nodes, c->from.inode,
 				      &(struct nodes_file){c->to.inode, c->to.file});
 }
 
@@ -323,24 +323,24 @@ static enum err cross_file(struct crossing *c)
 	enum err e = begin_copy(c);
 
 	if (!c->up)
-		context_lock(&c->m->turns, CONTEXT_UNLOCKED);
+		context_lock(c->u->turns, CONTEXT_UNLOCKED);
 	if (!e && c->to.file)
 		e = copy_contents(c);
 	if (!e)
 		e = copy_attrs(c);
-	context_lock(&c->m->turns, CONTEXT_EXCLUSIVE);
+	context_lock(c->u->turns, CONTEXT_EXCLUSIVE);
 	return e ? e : take_place(c);
 }
 
 /* ---- directories ---- */
 
-static enum err next_entry(struct mount *m, struct inode_id dir, struct shown *s)
+static enum err next_entry(struct unionfs *u, struct inode_id dir, struct shown *s)
 {
 	const struct shown after = *s;
 
-	trees_lock(m->trees);
-	const enum err e = trees_next(m->trees, dir, (struct bytes){after.name, after.name_len}, s);
-	trees_unlock(m->trees);
+	trees_lock(u->trees);
+	const enum err e = trees_next(u->trees, dir, (struct bytes){after.name, after.name_len}, s);
+	trees_unlock(u->trees);
 	return e;
 }
 
@@ -349,11 +349,11 @@ static enum err look_below(struct crossing *c, struct inode_id inode, bool is_di
 {
 	const struct crossing *top = c->top;
 	struct ruling above, own = {.ignored = false};
-	const bool private = trees_host(c->m->trees, inode) != c->m->host;
-	enum err e = rules_judge(c->m->rules, top->old.parent, top->old.name, true, &above);
+	const bool private = trees_host(c->u->trees, inode) != c->u->host;
+	enum err e = rules_judge(c->u->rules, top->old.parent, top->old.name, true, &above);
 
 	if (!e && !above.ignored)
-		e = rules_judge(c->m->rules, c->old.parent, c->old.name, is_dir, &own);
+		e = rules_judge(c->u->rules, c->old.parent, c->old.name, is_dir, &own);
 	c->stays = private && (to_private(top) || own.ignored);
 	return e || c->stays ? e : look(c);
 }
@@ -364,11 +364,11 @@ static enum err list_entries(const struct crossing *c, struct crossing **last, u
 	struct shown s = {.name_len = 0};
 	enum err e;
 
-	while (!(e = next_entry(c->m, c->from.inode, &s))) {
+	while (!(e = next_entry(c->u, c->from.inode, &s))) {
 		struct crossing *in = ++*count > CROSS_ENTRIES_MAX ? NULL : malloc(sizeof(*in));
 		if (!in)
 			return fail(*count > CROSS_ENTRIES_MAX ? ERR_XDEV : ERR_NOMEM);
-		*in = (struct crossing){.m = c->m,
+		*in = (struct crossing){.u = c->u,
 					.top = c->top,
 					.up = c,
 					.before = *last,
@@ -415,7 +415,7 @@ static enum err make_dir(struct crossing *c)
 	const struct view_attr *a = &c->is.a;
 	struct event over = {.kind = EV_RMDIR, .name = {c->at.parent, c->at.name}};
 	struct event ev = {.kind = EV_MAKE, .make = {.dir = c->at.parent, .name = c->at.name}};
-	enum err e = c->flags & LOCAL_NOREPLACE ? ERR_OK : route_step(c->m, &over);
+	enum err e = c->flags & LOCAL_NOREPLACE ? ERR_OK : route_step(c->u, &over);
 
 	ev.make.what = (struct make){.type = TYPE_DIR,
 				     .mode = a->mode,
@@ -423,25 +423,25 @@ static enum err make_dir(struct crossing *c)
 				     .uid = a->uid,
 				     .gid = a->gid};
 	if (!e || e == ERR_NOENT)
-		e = route_step(c->m, &ev);
+		e = route_step(c->u, &ev);
 	if (!e)
-		c->to = (struct end){trees_host(c->m->trees, ev.make.inode), ev.make.inode, 0};
+		c->to = (struct end){trees_host(c->u->trees, ev.make.inode), ev.make.inode, 0};
 	c->done = !e;
 	return e;
 }
 
-static enum err rename_privately(struct mount *m, struct place from, struct place to)
+static enum err rename_privately(struct unionfs *u, struct place from, struct place to)
 {
 	struct event ev = {.kind = EV_RENAME,
 			   .rename = {.from = from.name, .to = to.name, .flags = LOCAL_NOREPLACE}};
 
-	route_begin(m);
-	enum err e = route_dir(m, from.parent, true, &ev.rename.from_dir);
+	route_begin(u);
+	enum err e = route_dir(u, from.parent, true, &ev.rename.from_dir);
 	if (!e)
-		e = route_dir(m, to.parent, true, &ev.rename.to_dir);
+		e = route_dir(u, to.parent, true, &ev.rename.to_dir);
 	if (!e)
-		e = host_step(trees_private(m->trees), &ev);
-	route_end(m, from.parent, from.name);
+		e = host_step(trees_private(u->trees), &ev);
+	route_end(u, from.parent, from.name);
 	return e;
 }
 
@@ -454,10 +454,10 @@ static enum err move_entry(struct crossing *c)
 	if (c->is.a.type == TYPE_DIR)
 		return make_dir(c);
 	enum err e =
-		c->stays ? ERR_OK : rules_judge(c->m->rules, c->at.parent, c->at.name, false, &r);
+		c->stays ? ERR_OK : rules_judge(c->u->rules, c->at.parent, c->at.name, false, &r);
 	if (e || (!c->stays && r.ignored == to_private(c)))
 		return e ? e : cross_file(c);
-	e = c->stays || r.ignored ? rename_privately(c->m, c->old, c->at) : fail(ERR_XDEV);
+	e = c->stays || r.ignored ? rename_privately(c->u, c->old, c->at) : fail(ERR_XDEV);
 	c->moved = !e;
 	return e;
 }
@@ -466,7 +466,7 @@ static enum err cross_dir(struct crossing *top)
 {
 	struct crossing *c;
 
-	context_lock(&top->m->turns, CONTEXT_EXCLUSIVE);
+	context_lock(top->u->turns, CONTEXT_EXCLUSIVE);
 	enum err e = list_all(top);
 	for (c = top; c && !e; c = c->next)
 		e = move_entry(c);
@@ -479,7 +479,7 @@ static enum err cross_dir(struct crossing *top)
 
 static bool remove_name(const struct crossing *c, struct inode_id dir, struct bytes name)
 {
-	return !route_step(c->m,
+	return !route_step(c->u,
 			   &(struct event){.kind = c->is.a.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
 					   .name = {dir, name}});
 }
@@ -488,8 +488,8 @@ static bool remove_name(const struct crossing *c, struct inode_id dir, struct by
  * were. */
 static void take_back(struct crossing *c)
 {
-	if (c->moved && rename_privately(c->m, c->at, c->old))
-		(void)nodes_name_due(c->m->nodes, c->old.parent, c->old.name, false);
+	if (c->moved && rename_privately(c->u, c->at, c->old))
+		(void)nodes_name_due(c->u->nodes, c->old.parent, c->old.name, false);
 	if (!inode_none(c->to.inode))
 		(void)remove_name(c, c->at.parent, c->done ? c->at.name : bytes_text(c->interim));
 	for (size_t k = 0; k < c->left.len; k++)
@@ -501,16 +501,16 @@ static void take_back(struct crossing *c)
 /* The file is closed after its name has gone: what was written to it is not published then. */
 static void end_crossing(struct crossing *c, bool durable)
 {
-	struct mount *m = c->m;
+	struct unionfs *u = c->u;
 	const bool gone = c->done && durable && c->old.name.len && is_as_it_was(c) &&
 			  remove_name(c, c->old.parent, c->old.name);
 
 	if (c->done && !gone && c->old.name.len) /* the kernel thinks that it has */
-		(void)nodes_name_due(m->nodes, c->old.parent, c->old.name, false);
+		(void)nodes_name_due(u->nodes, c->old.parent, c->old.name, false);
 	const uint64_t nodeid =
-		c->done && c->is.a.type == TYPE_DIR ? nodes_nodeid(m->nodes, c->to.inode) : 0;
+		c->done && c->is.a.type == TYPE_DIR ? nodes_nodeid(u->nodes, c->to.inode) : 0;
 	if (nodeid)
-		lists_changed(m->lists, nodeid);
+		lists_changed(u->lists, nodeid);
 	for (size_t k = 0; k < c->left.len; k++)
 		(void)!host_release(c->from.host, c->from.file, c->left.at[k]);
 	if (c->from.file)
@@ -531,17 +531,17 @@ static struct crossing *last_of(struct crossing *c)
 static bool is_unsynced_lock(const struct crossing *c)
 {
 	return c->is.a.type == TYPE_FILE && !to_private(c) &&
-	       *synced_of(c->m, c->from.inode) < c->from.inode.op &&
-	       builtin_rule(c->m->trees, c->old.parent, c->old.name);
+	       *synced_of(c->u, c->from.inode) < c->from.inode.op &&
+	       builtin_rule(c->u->trees, c->old.parent, c->old.name);
 }
 
 static void end_all(struct crossing *top)
 {
-	struct host *private = trees_private(top->m->trees);
+	struct host *private = trees_private(top->u->trees);
 	const bool durable =
 		top->done &&
 		(is_unsynced_lock(top) ||
-		 (!host_fsync(top->m->host) && (!private || !host_fsync(private)))); /* I1 */
+		 (!host_fsync(top->u->host) && (!private || !host_fsync(private)))); /* I1 */
 
 	for (struct crossing *c = last_of(top), *before; c != top; c = before) {
 		before = c->before;
@@ -549,13 +549,13 @@ static void end_all(struct crossing *top)
 		free(c);
 	}
 	end_crossing(top, durable);
-	notify_kick(top->m->notify);
+	notify_kick(top->u->notify);
 }
 
-enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *copy)
+enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *copy)
 {
-	struct crossing c = {.m = m, .top = &c, .flags = LOCAL_NOREPLACE};
-	struct ledger_entry *left = context_recovered(m->ledger, LEDGER_CROSS);
+	struct crossing c = {.u = u, .top = &c, .flags = LOCAL_NOREPLACE};
+	struct ledger_entry *left = context_recovered(u->ledger, LEDGER_CROSS);
 
 	if (ev->kind == EV_LINK) {
 		c.from.inode = ev->link.inode;
@@ -566,9 +566,9 @@ enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *co
 		c.flags = ev->rename.flags;
 	}
 	if (left) { /* another copy would take the name from those who have this one open */
-		ledger_strike(m->ledger, left);
-		nodes_all_due(m->nodes);
-		notify_kick(m->notify);
+		ledger_strike(u->ledger, left);
+		nodes_all_due(u->nodes);
+		notify_kick(u->notify);
 		return ERR_OK;
 	}
 	enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : look(&c);
@@ -580,13 +580,13 @@ enum err cross_step(struct mount *m, const struct event *ev, struct inode_id *co
 	for (struct crossing *one = e ? last_of(&c) : NULL; one; one = one->before)
 		take_back(one);
 	if (e && c.old.name.len) /* an empty directory may have gone */
-		(void)nodes_name_due(m->nodes, c.at.parent, c.at.name, false);
-	context_lock(&m->turns, CONTEXT_SHARED);
+		(void)nodes_name_due(u->nodes, c.at.parent, c.at.name, false);
+	context_lock(u->turns, CONTEXT_SHARED);
 	if (!e) {
 		*copy = c.to.inode;
-		notify_attr_now(m->notify, nodes_nodeid(m->nodes, *copy));
+		notify_attr_now(u->notify, nodes_nodeid(u->nodes, *copy));
 	}
 	end_all(&c);
-	ledger_strike(m->ledger, c.noted);
+	ledger_strike(u->ledger, c.noted);
 	return e;
 }

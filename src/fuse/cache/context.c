@@ -5,7 +5,7 @@
  * A thread reads a request and runs its handler before it reads the next one, so all state is
  * thread-local.  A thread serves one mount, and therefore holds at most one request lock.
  */
-#include "fuse/context.h"
+#include "fuse/cache/context.h"
 #include <linux/fuse.h>
 
 #define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */

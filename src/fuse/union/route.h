@@ -3,21 +3,24 @@
 #ifndef ROUTE_H
 #define ROUTE_H
 
-#include "fuse/mount_impl.h"
+#include "fuse/union/unionfs_impl.h"
 
 /*
  * host_step() of EV_MAKE, EV_LINK, EV_UNLINK, EV_RMDIR or EV_RENAME, in directories as the kernel
  * has them.  ERR_XDEV: an entry would have to go to the other tree, and nothing was done.  From a
  * request's thread, without the lock.
  */
-enum err route_step(struct mount *m, struct event *ev) MUST_USE;
+enum err route_step(struct unionfs *u, struct event *ev) MUST_USE;
+
+/* Return true if a directory is shared, and no ignored entry or whiteout hides a name in it. */
+bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
 
 /* Until route_end(), twins are neither made nor removed by others. */
-void route_begin(struct mount *m);
+void route_begin(struct unionfs *u);
 /* dir, or its twin in the tree asked for, which is made if need be.  The errors of EV_MAKE. */
-enum err route_dir(struct mount *m, struct inode_id dir, bool private,
+enum err route_dir(struct unionfs *u, struct inode_id dir, bool private,
 		   struct inode_id *ret) MUST_USE;
 /* Name in dir has changed, or has not: twins that hold nothing any more go. */
-void route_end(struct mount *m, struct inode_id dir, struct bytes name);
+void route_end(struct unionfs *u, struct inode_id dir, struct bytes name);
 
 #endif

@@ -1,0 +1,472 @@
+// SPDX-License-Identifier: MIT
+/*
+ * route.c - see route.h
+ *
+ * The rules say in which tree a new name is made, and nothing else: to change them moves no file.
+ * Else whoever may write the shared list could have every device hand out its secrets, or throw
+ * away what others need.  A file that is saved stays in its tree, too, whether that is done by
+ * renaming another over it, or by giving up the name and making it again at once.
+ *
+ * I1  a directory and its twin are renamed while no other request is carried
+ * I2  a private directory with a shared twin has entries, but for a moment, or after a crash
+ */
+#include "fuse/union/route.h"
+#include "os/clock.h"
+
+struct entry_at { /* what a name shows */
+	bool is, private, dir;
+	struct twins in; /* its directory */
+	bool white; /* nothing, for a moment: trees_white_out() */
+	bool twinned; /* it is a shared directory, and has a twin */
+};
+
+static struct host *host_of(struct unionfs *u, bool private)
+{
+	return private ? trees_private(u->trees) : u->host;
+}
+
+/* Find what a name shows.  The caller holds the lock of the trees. */
+static enum err look_locked(struct unionfs *u, struct inode_id dir, struct bytes name,
+			    struct entry_at *ret)
+{
+	struct twins own = {.private = {0, 0}};
+	struct shown s;
+
+	*ret = (struct entry_at){.is = false};
+	enum err e = trees_twins(u->trees, dir, &ret->in);
+	if (!e)
+		e = trees_lookup(u->trees, dir, name, &s);
+	ret->is = !e;
+	ret->white = e == ERR_NOENT && trees_is_white(u->trees, dir, name);
+	ret->private = ret->is && trees_is_private(u->trees, s.id);
+	ret->dir = ret->is && s.type == TYPE_DIR;
+	if (ret->dir && !ret->private && !inode_none(ret->in.private))
+		e = trees_twins(u->trees, s.id, &own);
+	ret->twinned = !inode_none(own.private);
+	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static enum err look(struct unionfs *u, struct inode_id dir, struct bytes name,
+		     struct entry_at *ret)
+{
+	trees_lock(u->trees);
+	const enum err e = look_locked(u, dir, name, ret);
+
+	trees_unlock(u->trees);
+	return e;
+}
+
+/* The kernel has locked the directory, so only twins of its subdirectories can appear meanwhile. */
+bool route_is_only_shared(struct unionfs *u, struct inode_id dir)
+{
+	struct twins in;
+
+	if (!trees_private(u->trees))
+		return true;
+	trees_lock(u->trees);
+	const bool is = !trees_twins(u->trees, dir, &in) && inode_none(in.private) &&
+			!trees_has_whiteouts(u->trees);
+
+	trees_unlock(u->trees);
+	return is;
+}
+
+/* ---- twins ---- */
+
+void route_begin(struct unionfs *u)
+{
+	pthread_mutex_lock(&u->twins_lock);
+}
+
+/* From in down to name, which is made in one tree as the other has it. */
+static enum err descend(struct unionfs *u, struct twins *in, struct bytes name, bool private)
+{
+	struct inode_id *dir = private ? &in->private : &in->shared;
+	struct inode_id *other = private ? &in->shared : &in->private;
+	struct view *model = node_view(host_node(host_of(u, !private)));
+	struct event ev = {.kind = EV_MAKE, .by_daemon = true, .make = {.dir = *dir, .name = name}};
+	struct view_attr a;
+	struct shown s;
+
+	trees_lock(u->trees);
+	enum err e = view_lookup(model, *other, name, &s);
+	if (!e) {
+		*other = s.id;
+		e = view_stat(model, s.id, &a);
+	}
+	const bool is =
+		!e && !view_lookup(node_view(host_node(host_of(u, private))), *dir, name, &s);
+	trees_unlock(u->trees);
+	if (e || is) {
+		*dir = is ? s.id : *dir;
+		return e || s.type == TYPE_DIR ? e : fail(ERR_NOTDIR);
+	}
+	ev.make.what = (struct make){.type = TYPE_DIR,
+				     .mode = a.mode,
+				     .has_owner = a.has_owner,
+				     .uid = a.uid,
+				     .gid = a.gid};
+	e = host_step(host_of(u, private), &ev);
+	*dir = ev.make.inode;
+	return e;
+}
+
+enum err route_dir(struct unionfs *u, struct inode_id dir, bool private, struct inode_id *ret)
+{
+	struct twins in = {.shared = dir};
+	const struct inode_id *wanted = private ? &in.private : &in.shared;
+	struct wr path = {0};
+	enum err e = private ? trees_make_private(u->trees) : ERR_OK;
+
+	trees_lock(u->trees);
+	if (!e)
+		e = trees_twins(u->trees, dir, &in);
+	if (!e && inode_none(*wanted)) {
+		e = trees_path(u->trees, dir, &path);
+		in = (struct twins){INODE_ROOT, INODE_ROOT};
+	}
+	trees_unlock(u->trees);
+	for (size_t at = 0; !e && at < path.len; at += strlen((const char *)path.at + at) + 1)
+		e = descend(u, &in, bytes_text((const char *)path.at + at), private);
+	wr_fini(&path);
+	if (!e)
+		*ret = *wanted;
+	return e;
+}
+
+/* I2.  Whether it went; *dir is its parent then. */
+static bool prune(struct unionfs *u, struct inode_id *dir)
+{
+	struct host *h = trees_private(u->trees);
+	struct twins in;
+	struct shown s;
+
+	trees_lock(u->trees);
+	struct view *v = node_view(host_node(h));
+	const bool spare = !trees_twins(u->trees, *dir, &in) && !inode_none(in.shared) &&
+			   !inode_none(in.private) && !inode_equal(in.private, INODE_ROOT) &&
+			   view_next(v, in.private, (struct bytes){NULL, 0}, &s) == ERR_NOENT &&
+			   !view_find(v, in.private, &s);
+	const bool up = spare && view_parent(node_view(host_node(u->host)), in.shared, dir);
+	trees_unlock(u->trees);
+	return up && !host_step(h, &(struct event){.kind = EV_RMDIR,
+						   .name = {s.at, {s.name, s.name_len}}});
+}
+
+static void leave(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	struct twins in = {.shared = dir};
+
+	if (!trees_private(u->trees))
+		return;
+	trees_lock(u->trees);
+	(void)!trees_twins(u->trees, dir, &in);
+	trees_unlock(u->trees);
+	if (inode_none(in.private))
+		return;
+	if (inode_equal(in.shared, dir)) {
+		while (prune(u, &dir))
+			continue;
+	} else if (!inode_none(in.shared) && nodes_name_due(u->nodes, in.shared, name, false)) {
+		/* A program is still in a private directory that has got a twin. */
+		lists_changed(u->lists, nodes_nodeid(u->nodes, in.shared));
+		notify_kick(u->notify);
+	}
+}
+
+void route_end(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	leave(u, dir, name);
+	pthread_mutex_unlock(&u->twins_lock);
+}
+
+/* ---- names that are made again ---- */
+
+static struct vacated *vacated_by_asker(struct unionfs *u, struct inode_id dir, struct bytes name,
+					uint64_t *place)
+{
+	*place = hash_xxh(name, ids_ino(dir) ^ context_thread());
+	return &u->vacated[context_thread() % ARRAY_LEN(u->vacated)];
+}
+
+/* Between route_begin() and its end: what is there is about to leave. */
+static void vacate(struct unionfs *u, struct inode_id dir, struct bytes name,
+		   const struct entry_at *at)
+{
+	uint64_t place;
+	struct vacated *v = vacated_by_asker(u, dir, name, &place);
+
+	if (!at->dir)
+		*v = (struct vacated){place, clock_usec() + TREES_WHITEOUT_MS * UINT64_C(1000),
+				      at->private};
+	if (!at->private)
+		return;
+	trees_lock(u->trees);
+	trees_white_out(u->trees, dir, name);
+	trees_unlock(u->trees);
+}
+
+/* *private stays if the name was not given up a moment ago. */
+static void as_it_was(struct unionfs *u, struct inode_id dir, struct bytes name, bool *private)
+{
+	uint64_t place;
+	const struct vacated *v = vacated_by_asker(u, dir, name, &place);
+
+	pthread_mutex_lock(&u->twins_lock);
+	if (v->place == place && clock_usec() < v->until_usec)
+		*private = v->private;
+	pthread_mutex_unlock(&u->twins_lock);
+}
+
+/* ---- operations ---- */
+
+/* One that puts name into *dir, which is a field of ev. */
+static enum err put(struct unionfs *u, struct event *ev, struct inode_id *dir, struct bytes name,
+		    bool private)
+{
+	const struct inode_id asked = *dir;
+	struct entry_at at;
+
+	if (!private && route_is_only_shared(u, asked))
+		return host_step(u->host, ev);
+	enum err e = look(u, asked, name, &at);
+	if (e || at.is)
+		return e ? e : fail(ERR_EXIST);
+	if (at.white && !private && ev->kind == EV_LINK)
+		return fail(ERR_XDEV);
+	private |= at.white;
+	if (!private && inode_equal(at.in.shared, asked))
+		return host_step(u->host, ev);
+	route_begin(u);
+	e = route_dir(u, asked, private, dir);
+	if (!e)
+		e = host_step(host_of(u, private), ev);
+	*dir = asked;
+	route_end(u, asked, name);
+	return e;
+}
+
+/* A SQLite journal is in the tree of its database.  In the private tree it is an ordinary file. */
+static enum err make_journal(struct unionfs *u, struct event *ev)
+{
+	const bool private = trees_host(u->trees, ev->make.database) != u->host;
+
+	if (private)
+		ev->make.sidecar = MAKE_NO_SIDECAR;
+	return put(u, ev, &ev->make.dir, ev->make.name, private);
+}
+
+static enum err make(struct unionfs *u, struct event *ev)
+{
+	const struct bytes name = ev->make.what.unnamed ? (struct bytes){NULL, 0} : ev->make.name;
+	struct ruling v;
+	const enum err e =
+		rules_judge(u->rules, ev->make.dir, name, ev->make.what.type == TYPE_DIR, &v);
+
+	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed)
+		as_it_was(u, ev->make.dir, name, &v.ignored);
+	return e ? e : put(u, ev, &ev->make.dir, ev->make.name, v.ignored);
+}
+
+static enum err link_name(struct unionfs *u, struct event *ev)
+{
+	struct ruling v;
+	const enum err e = rules_judge(u->rules, ev->link.dir, ev->link.name, false, &v);
+
+	if (e || v.ignored != (trees_host(u->trees, ev->link.inode) != u->host))
+		return e ? e : fail(ERR_XDEV);
+	return put(u, ev, &ev->link.dir, ev->link.name, v.ignored);
+}
+
+static enum err remove_twin(struct unionfs *u, const struct entry_at *at, struct bytes name)
+{
+	struct event ev = {.kind = EV_RMDIR, .name = {at->in.private, name}};
+
+	return at->twinned ? host_step(trees_private(u->trees), &ev) : ERR_OK;
+}
+
+/* Unlink a name that can only be shared, without looking it up first. */
+static enum err unlink_shared(struct unionfs *u, struct event *ev)
+{
+	const enum err e = host_step(u->host, ev);
+
+	if (e)
+		return e;
+	pthread_mutex_lock(&u->twins_lock);
+	vacate(u, ev->name.dir, ev->name.name, &(struct entry_at){.is = true});
+	pthread_mutex_unlock(&u->twins_lock);
+	return ERR_OK;
+}
+
+static enum err remove_name(struct unionfs *u, const struct event *asked)
+{
+	struct event ev = *asked;
+	struct entry_at at;
+
+	if (!trees_private(u->trees) && !rules_are_there(u->rules))
+		return host_step(u->host, &ev);
+	if (ev.kind == EV_UNLINK && route_is_only_shared(u, ev.name.dir))
+		return unlink_shared(u, &ev);
+	route_begin(u);
+	enum err e = look(u, ev.name.dir, ev.name.name, &at);
+	if (!e && !at.is)
+		e = fail(ERR_NOENT);
+	if (!e && ev.kind == EV_RMDIR)
+		e = remove_twin(u, &at, ev.name.name);
+	if (!e)
+		vacate(u, ev.name.dir, ev.name.name, &at);
+	ev.name.dir = at.private ? at.in.private : at.in.shared;
+	if (!e)
+		e = host_step(host_of(u, at.private), &ev);
+	route_end(u, asked->name.dir, ev.name.name);
+	return e;
+}
+
+struct renaming {
+	struct entry_at from, to;
+	struct ruling here, there;
+};
+
+static enum err look_at_both(struct unionfs *u, const struct event *ev, struct renaming *r)
+{
+	trees_lock(u->trees);
+	enum err e = look_locked(u, ev->rename.from_dir, ev->rename.from, &r->from);
+
+	if (!e)
+		e = r->from.is ? look_locked(u, ev->rename.to_dir, ev->rename.to, &r->to)
+			       : fail(ERR_NOENT);
+	trees_unlock(u->trees);
+	return e;
+}
+
+/* What editors call the version before. */
+static bool is_backup(struct bytes name, struct bytes of)
+{
+	return name.len == of.len + 1 && name.at[of.len] == '~' && !memcmp(name.at, of.at, of.len);
+}
+
+/* What is shared although a rule matches it stays so, as with git mv. */
+static enum err check_rename(const struct event *ev, const struct renaming *r)
+{
+	const unsigned flags = ev->rename.flags;
+	const bool follows =
+		r->from.private && !r->from.dir && is_backup(ev->rename.to, ev->rename.from);
+	const bool stays = !r->from.private && r->here.ignored && !r->there.fixed &&
+			   !inode_none(r->to.in.shared);
+	const bool private =
+		r->to.is ? r->to.private : follows || r->to.white || (r->there.ignored && !stays);
+
+	if (flags & (r->to.is ? LOCAL_NOREPLACE : LOCAL_EXCHANGE))
+		return fail(r->to.is ? ERR_EXIST : ERR_NOENT);
+	if (!(flags & LOCAL_EXCHANGE) && r->to.is && r->from.dir != r->to.dir)
+		return fail(r->to.dir ? ERR_ISDIR : ERR_NOTDIR);
+	if (private != r->from.private ||
+	    (flags & LOCAL_EXCHANGE && (r->from.twinned || r->to.twinned)))
+		return fail(ERR_XDEV);
+	return ERR_OK;
+}
+
+/* If the twin cannot follow, it stays at its path as after a rename by another device. */
+static enum err move(struct unionfs *u, const struct event *asked, const struct renaming *r)
+{
+	struct event ev = *asked, twin = *asked;
+	enum err e = ERR_OK;
+
+	if (r->from.private || !inode_equal(r->to.in.shared, asked->rename.to_dir))
+		e = route_dir(u, asked->rename.to_dir, r->from.private, &ev.rename.to_dir);
+	ev.rename.from_dir = r->from.private ? r->from.in.private : r->from.in.shared;
+	twin.rename.from_dir = r->from.in.private;
+	if (!e && r->from.twinned)
+		e = route_dir(u, asked->rename.to_dir, true, &twin.rename.to_dir);
+	if (!e)
+		e = remove_twin(u, &r->to, ev.rename.to);
+	if (!e)
+		e = host_step(host_of(u, r->from.private), &ev);
+	if (e || !r->from.twinned || !host_step(trees_private(u->trees), &twin))
+		return e;
+	nodes_all_due(u->nodes);
+	lists_changed(u->lists, 0);
+	notify_kick(u->notify);
+	return ERR_OK;
+}
+
+static enum err judge_both(struct unionfs *u, const struct event *ev, bool is_dir,
+			   struct renaming *r)
+{
+	const enum err e =
+		rules_judge(u->rules, ev->rename.to_dir, ev->rename.to, is_dir, &r->there);
+
+	r->here.ignored = false;
+	if (e || !r->there.ignored)
+		return e;
+	return rules_judge(u->rules, ev->rename.from_dir, ev->rename.from, is_dir, &r->here);
+}
+
+/* Check and execute a rename, after route_begin() and look_at_both(). */
+static enum err rename_entry(struct unionfs *u, const struct event *ev, const struct renaming *r)
+{
+	enum err e = check_rename(ev, r);
+
+	if (e)
+		return e;
+	if (!(ev->rename.flags & LOCAL_EXCHANGE))
+		vacate(u, ev->rename.from_dir, ev->rename.from, &r->from);
+	e = move(u, ev, r);
+	if (r->from.private || r->from.twinned || !inode_none(r->to.in.private))
+		leave(u, ev->rename.to_dir, ev->rename.to);
+	return e;
+}
+
+/* Rename a directory, or exchange a file with one, while no other request runs (I1). */
+static enum err rename_alone(struct unionfs *u, const struct event *ev, struct renaming *r)
+{
+	enum err e = r->from.dir ? judge_both(u, ev, true, r) : ERR_OK;
+
+	if (e)
+		return e;
+	const enum context_lock_mode had = context_lock(u->turns, CONTEXT_EXCLUSIVE);
+
+	route_begin(u);
+	e = look_at_both(u, ev, r);
+	if (!e)
+		e = rename_entry(u, ev, r);
+	route_end(u, ev->rename.from_dir, ev->rename.from);
+	context_lock(u->turns, had);
+	return e;
+}
+
+/* Most renames are of files, so ask the rules about a file before looking at the names. */
+static enum err rename_name(struct unionfs *u, struct event *ev)
+{
+	struct renaming r;
+	enum err e = judge_both(u, ev, false, &r);
+
+	if (e)
+		return e;
+	if (!r.there.any && !r.there.ignored && !trees_private(u->trees))
+		return host_step(u->host, ev);
+	route_begin(u);
+	e = look_at_both(u, ev, &r);
+	if (!e && (r.from.dir || r.to.dir)) {
+		pthread_mutex_unlock(&u->twins_lock);
+		return rename_alone(u, ev, &r);
+	}
+	if (!e)
+		e = rename_entry(u, ev, &r);
+	route_end(u, ev->rename.from_dir, ev->rename.from);
+	return e;
+}
+
+enum err route_step(struct unionfs *u, struct event *ev)
+{
+	switch ((int)ev->kind) {
+	case EV_MAKE:
+		return ev->make.sidecar ? make_journal(u, ev) : make(u, ev);
+	case EV_LINK:
+		return link_name(u, ev);
+	case EV_RENAME:
+		return rename_name(u, ev);
+	default:
+		return remove_name(u, ev);
+	}
+}

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: MIT
+/*
+ * unionfs.c - pass each operation to the tree that it concerns
+ *
+ * The id of an inode tells its tree.  Queries that merge both trees are in ignore/trees.c, and
+ * operations on names in route.c and cross.c.
+ */
+#include "fuse/union/unionfs.h"
+#include "fuse/union/cross.h"
+#include "fuse/union/route.h"
+#include "replica/node_absent.h"
+
+/* ---- life cycle ---- */
+
+enum err unionfs_new(const struct unionfs_config *c, struct unionfs **ret)
+{
+	struct unionfs *u = calloc(1, sizeof(*u));
+
+	if (!u)
+		return fail(ERR_NOMEM);
+	u->host = c->folder;
+	u->nodes = c->nodes;
+	u->lists = c->lists;
+	u->ledger = c->ledger;
+	u->turns = c->turns;
+	pthread_mutex_init(&u->twins_lock, NULL);
+	enum err e = trees_new(u->host, &c->resume, &u->trees);
+
+	if (!e)
+		e = rules_new(u->trees, u->host, &u->rules);
+	if (e) {
+		unionfs_free(u);
+		return e;
+	}
+	*ret = u;
+	return ERR_OK;
+}
+
+enum err unionfs_new_notify(struct unionfs *u, struct notify_config c, struct notify **ret)
+{
+	c.trees = u->trees;
+	const enum err e = notify_new(&c, ret);
+
+	if (!e)
+		u->notify = *ret;
+	return e;
+}
+
+void unionfs_hand_over(struct unionfs *u, struct wr *to)
+{
+	rules_free(u->rules); /* it may have a file open */
+	u->rules = NULL;
+	trees_hand_over(u->trees, to);
+}
+
+void unionfs_free(struct unionfs *u)
+{
+	if (!u)
+		return;
+	rules_free(u->rules);
+	trees_free(u->trees);
+	pthread_mutex_destroy(&u->twins_lock);
+	free(u);
+}
+
+void unionfs_changed(struct unionfs *u, const struct change *c)
+{
+	rules_changed(u->rules, c);
+}
+
+/* ---- queries ---- */
+
+void unionfs_lock(struct unionfs *u)
+{
+	trees_lock(u->trees);
+}
+
+void unionfs_unlock(struct unionfs *u)
+{
+	trees_unlock(u->trees);
+}
+
+enum err unionfs_lookup(struct unionfs *u, struct inode_id dir, struct bytes name,
+			struct shown *ret)
+{
+	return trees_lookup(u->trees, dir, name, ret);
+}
+
+enum err unionfs_next(struct unionfs *u, struct inode_id dir, struct bytes after, struct shown *ret)
+{
+	return trees_next(u->trees, dir, after, ret);
+}
+
+enum err unionfs_find(struct unionfs *u, struct inode_id inode, struct shown *ret)
+{
+	return trees_find(u->trees, inode, 0, ret);
+}
+
+enum err unionfs_by_ino(struct unionfs *u, uint64_t ino, struct inode_id *ret)
+{
+	return trees_by_ino(u->trees, ino, ret);
+}
+
+enum err unionfs_stat(struct unionfs *u, struct inode_id inode, uint64_t file,
+		      struct node_stat *ret)
+{
+	return trees_stat(u->trees, inode, file, ret);
+}
+
+enum err unionfs_attr(struct unionfs *u, struct inode_id inode, struct view_attr *ret)
+{
+	return view_stat(trees_view(u->trees, inode), inode, ret);
+}
+
+enum err unionfs_xattr(struct unionfs *u, struct inode_id inode, struct bytes key,
+		       struct bytes *ret)
+{
+	return view_xattr(trees_view(u->trees, inode), inode, key, ret);
+}
+
+enum err unionfs_xattr_next(struct unionfs *u, struct inode_id inode, struct bytes after,
+			    struct bytes *ret)
+{
+	return view_xattr_next(trees_view(u->trees, inode), inode, after, ret);
+}
+
+bool unionfs_is_shown(struct unionfs *u, struct inode_id inode)
+{
+	struct view *v = trees_view(u->trees, inode);
+
+	return view_is_itself(v, inode) || view_is_shown(v, inode); /* the first is cheaper */
+}
+
+bool unionfs_is_itself(struct unionfs *u, struct inode_id dir)
+{
+	return trees_is_itself(u->trees, dir);
+}
+
+bool unionfs_has_hidden_names(struct unionfs *u)
+{
+	return trees_has_whiteouts(u->trees);
+}
+
+bool unionfs_is_made_here(struct unionfs *u, struct inode_id inode, enum inode_type type)
+{
+	char author[MEMBER_NAME_MAX + 1];
+	struct view_attr a;
+
+	return !unionfs_attr(u, inode, &a) && a.type == type &&
+	       node_author(trees_node(u->trees, inode), inode.inc, author);
+}
+
+bool unionfs_is_partly_absent(struct unionfs *u, struct inode_id inode)
+{
+	return !trees_is_private(u->trees, inode) &&
+	       node_absent_is_unreadable(host_node(u->host), inode);
+}
+
+uint64_t unionfs_own_incarnation(struct unionfs *u, struct inode_id inode, struct dot version)
+{
+	return trees_is_private(u->trees, inode) ? version.inc : u->own;
+}
+
+/* ---- names ---- */
+
+enum err unionfs_change_name(struct unionfs *u, struct event *ev, struct inode_id *copy)
+{
+	(void)host_pace(u->host, 0);
+	const enum err e = route_step(u, ev);
+
+	if (!e && ev->kind == EV_MAKE && !ev->make.sidecar && unionfs_is_shared(u, ev->make.inode))
+		u->own = ev->make.inode.inc;
+	return e == ERR_XDEV && copy ? cross_step(u, ev, copy) : e;
+}
+
+bool unionfs_may_uncover(struct unionfs *u, struct inode_id dir)
+{
+	return !route_is_only_shared(u, dir);
+}
+
+void unionfs_unused_name(char ret[UNIONFS_UNUSED_NAME_TEXT])
+{
+	static_assert(UNIONFS_UNUSED_NAME_TEXT == CROSS_NAME_TEXT, "one length");
+	cross_any_name(ret);
+}
+
+enum err unionfs_sync_names(struct unionfs *u)
+{
+	struct host *private = trees_private(u->trees);
+	const enum err e = private ? host_fsync(private) : ERR_OK;
+
+	return e ? e : host_fsync(u->host);
+}
+
+/* ---- inodes and contents ---- */
+
+enum err unionfs_step(struct unionfs *u, struct inode_id inode, struct event *ev)
+{
+	return host_step(trees_host(u->trees, inode), ev);
+}
+
+void unionfs_release(struct unionfs *u, struct nodes_file f, bool write)
+{
+	(void)!host_release(trees_host(u->trees, f.inode), f.file, write);
+}
+
+enum err unionfs_read(struct unionfs *u, struct nodes_file f, struct unionfs_read r, uint8_t *buf,
+		      uint32_t *done)
+{
+	struct host *host = trees_host(u->trees, f.inode);
+	const enum err e = host_read(host, f.file, r.off, r.len, 0, r.polite, buf, done);
+
+	/* No other device has the contents of an ignored file. */
+	return e == ERR_AGAIN && host != u->host ? fail(ERR_DAMAGED) : e;
+}
+
+enum err unionfs_admit_write(struct unionfs *u, const struct unionfs_write *w)
+{
+	struct host *host = trees_host(u->trees, w->to.inode);
+
+	(void)host_pace(host, w->data.len);
+	/* A page that is refused is lost, so it may take the last of the disk. */
+	return w->is_page ? ERR_OK : host_room(host, w->to.inode, w->data.len);
+}
+
+enum err unionfs_write(struct unionfs *u, const struct unionfs_write *w)
+{
+	struct host *host = trees_host(u->trees, w->to.inode);
+	struct event ev = {.kind = EV_WRITE,
+			   .write = {.file = w->to.file, .off = w->off, .append = w->append}};
+	const enum err e = host_write(host, w->to.inode, w->data, &ev);
+
+	if (w->is_page)
+		cross_paged(u, w->to.inode);
+	return e;
+}
+
+enum err unionfs_copy(struct unionfs *u, struct inode_id from, struct inode_id to, struct event *ev)
+{
+	struct host *host = trees_host(u->trees, to);
+
+	return host == trees_host(u->trees, from) ? host_step(host, ev) : fail(ERR_NOTSUP);
+}
+
+enum err unionfs_reserve(struct unionfs *u, struct nodes_file f, uint64_t off, uint64_t len)
+{
+	return host_reserve(trees_host(u->trees, f.inode), f.file, off, len);
+}
+
+enum err unionfs_seek(struct unionfs *u, struct nodes_file f, bool hole, uint64_t *at)
+{
+	return host_seek(trees_host(u->trees, f.inode), f.file, hole, at);
+}
+
+enum err unionfs_sync(struct unionfs *u, struct inode_id inode)
+{
+	struct host *host = trees_host(u->trees, inode);
+
+	if (host != u->host)
+		cross_synced(u, inode);
+	return host_fsync(host);
+}
+
+int64_t unionfs_now_ns(struct unionfs *u, struct inode_id inode)
+{
+	return host_wall_ms(trees_host(u->trees, inode)) * 1000000;
+}
+
+/* ---- state ---- */
+
+bool unionfs_is_shared(struct unionfs *u, struct inode_id inode)
+{
+	return trees_host(u->trees, inode) == u->host;
+}
+
+enum err unionfs_space(struct unionfs *u, struct files_space *ret, uint64_t *inodes)
+{
+	host_lock(u->host);
+	*inodes = view_inodes(node_view(host_node(u->host)));
+	host_unlock(u->host);
+	return host_space_left(u->host, ret);
+}
+
+bool unionfs_explain(struct unionfs *u, struct bytes path, struct trees_entry *entry,
+		     struct ruling *ruling)
+{
+	trees_lock(u->trees);
+	const enum err e = trees_walk(u->trees, path, entry);
+
+	trees_unlock(u->trees);
+	rules_judge_path(u->rules, path, entry->is_dir, ruling);
+	return !e;
+}
+
+void unionfs_count_ignored(struct unionfs *u, uint64_t *files, uint64_t *bytes,
+			   char error[RULES_ERROR_MAX])
+{
+	trees_count(u->trees, files, bytes);
+	rules_error(u->rules, error);
+}

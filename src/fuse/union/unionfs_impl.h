@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT */
+/* unionfs_impl.h - the state that the modules behind unionfs.h share */
+#ifndef UNIONFS_IMPL_H
+#define UNIONFS_IMPL_H
+
+#include "fuse/cache/context.h"
+#include "fuse/cache/lists.h"
+#include "fuse/cache/notify.h"
+#include "fuse/ignore/rules.h"
+
+#define UNIONFS_COPY_BYTES (1u << 20) /* of a file that is copied to the other tree, at a time */
+
+struct unionfs {
+	struct host *host; /* the shared tree's */
+	struct trees *trees;
+	struct rules *rules;
+	_Atomic uint64_t own; /* this device's incarnation in the shared tree; 0: not known yet */
+
+	/* Borrowed from the mount. */
+	struct nodes *nodes;
+	struct lists *lists;
+	struct notify *notify;
+	struct ledger *ledger;
+	pthread_rwlock_t *turns;
+
+	/* route.c.  The lock is taken after turns, and before the lock of the trees. */
+	pthread_mutex_t twins_lock;
+	struct vacated { /* the name that a thread gave up last */
+		uint64_t place, until_usec;
+		bool private;
+	} vacated[64];
+
+	/* cross.c, by inode: pages written back, and the highest op of a synced ignored file. */
+	_Atomic uint32_t paged[64];
+	_Atomic uint64_t synced[64];
+};
+
+#endif
