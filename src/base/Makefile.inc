@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/base/banned.h \
+	src/base/burst.c src/base/burst.h \
 	src/base/bytes.h \
 	src/base/err.c src/base/err.h \
 	src/base/escape.c src/base/escape.h \

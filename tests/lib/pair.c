@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* pair.c - see pair.h */
 #include "pair.h"
+#include "base/burst.h"
 #include "replica/node_cache.h"
+#include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -699,11 +701,25 @@ static bool tick_now(struct pair *p)
 	return false;
 }
 
+/* Let the time pass that ends a burst.  Return false if no side holds records back for one. */
+static bool end_burst(struct pair *p)
+{
+	struct side *s;
+
+	for (uint32_t k = 0; (s = side_at(p, k)); k++) {
+		if (s->node && outbox_deadline(s->node->outbox) == p->now + BURST_QUIET_USEC) {
+			pair_wait(p, BURST_QUIET_USEC);
+			return true;
+		}
+	}
+	return false;
+}
+
 void pair_run(struct pair *p)
 {
 	uint32_t turns = 0;
 
-	while (pair_run_one(p) || tick_now(p))
+	while (pair_run_one(p) || tick_now(p) || end_burst(p))
 		assert_true(turns++ < 100000); /* else they talk for ever */
 }
 

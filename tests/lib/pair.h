@@ -108,7 +108,8 @@ void pair_unlink(struct pair *p);
 uint64_t pair_connect(struct side *x, struct side *y);
 void pair_disconnect(struct pair *p, uint64_t session);
 bool pair_run_one(struct pair *p); /* deliver the oldest message; false: none is on its way */
-/* Deliver until nothing is on its way and nothing is to be done at once. */
+/* Deliver until nothing is on its way and nothing is to be done at once.  If a side holds records
+ * back in a burst, the clock advances to the end of the burst. */
 void pair_run(struct pair *p);
 void pair_wait(struct pair *p, uint64_t usec); /* time passes; what is due is ticked; no delivery */
 void pair_forget(struct pair *p); /* what is on its way is lost */

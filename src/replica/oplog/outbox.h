@@ -25,6 +25,7 @@
 #define OUTBOX_CUT_RECORDS 512
 #define OUTBOX_CLOCK_TOP (UINT64_MAX - (UINT64_C(1) << 40)) /* others' clocks followed below */
 #define OUTBOX_RETRY_USEC (5u * 1000 * 1000)
+#define OUTBOX_HOLD_USEC 20000 /* between two bundles of a burst, unless one is full */
 #define OUTBOX_LOOK 2048 /* items looked through in one step */
 
 struct outbox;
@@ -115,7 +116,8 @@ enum err outbox_replay_own(struct outbox *o, struct bytes body, uint64_t body_at
 /* The same while the view is made again: they went out.  *raw, the bundle, lies in body. */
 enum err outbox_went_out(struct outbox *o, struct bytes body, struct bytes *raw) MUST_USE;
 
-/* A bundle that could not be stored is tried again after OUTBOX_RETRY_USEC. */
+/* A bundle that could not be stored is tried again after OUTBOX_RETRY_USEC.  The deadline also
+ * covers records that a burst holds back. */
 void outbox_tick(struct outbox *o, const struct step *s);
 uint64_t outbox_deadline(const struct outbox *o);
 

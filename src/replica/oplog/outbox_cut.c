@@ -7,6 +7,10 @@
  * that concerns the same inodes.  Where thousands wait, the next look goes on behind them, so that
  * a pass over all costs what is there once, and no step much.  A pass ends at the barrier.  Its
  * limit never rises, because it does not look again at the items that it has passed.
+ *
+ * A bundle costs a signature and a flush of the journal, which is more than most operations cost.
+ * In a burst (base/burst.h), a bundle that is not full therefore waits until OUTBOX_HOLD_USEC after
+ * the previous one, or until the burst ends.
  */
 #include "base/map.h"
 #include "replica/oplog/outbox_impl.h"
@@ -220,8 +224,33 @@ static enum err start_bundle(struct outbox *o, struct step *s, const struct outb
 	return e ? e : h->delta && a->bundle.body ? ERR_OK : fail(ERR_NOMEM);
 }
 
+/* Return whether a bundle that is not full may start now.  If only a burst forbids it, set the
+ * time at which to ask again. */
+static bool may_send_partial(struct outbox *o, const struct step *s, const struct outbox_policy *p)
+{
+	if (o->burst_op != o->next_op)
+		burst_arrive(&o->burst, s->now);
+	o->burst_op = o->next_op;
+	o->hold_usec = 0;
+	if (p->all)
+		return true;
+	if (!p->listening || !o->count || o->busy)
+		return false;
+	if (p->unacked) {
+		o->queued = true;
+		return false;
+	}
+	const uint64_t until = burst_deadline(&o->burst, o->cut_usec + OUTBOX_HOLD_USEC);
+
+	if (s->now >= until)
+		return true;
+	o->hold_usec = until;
+	return false;
+}
+
 enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_policy *p)
 {
+	const bool partial = may_send_partial(o, s, p);
 	uint32_t count;
 	size_t bytes;
 	bool more;
@@ -233,8 +262,7 @@ enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_po
 		return ERR_OK;
 	if (o->busy || !o->count || !o->stirred || s->now < o->retry_usec)
 		return ERR_OK;
-	if (!o->passed && !p->all && (!p->listening || p->unacked) &&
-	    o->news < OUTBOX_CUT_RECORDS / 4)
+	if (!o->passed && !partial && o->news < OUTBOX_CUT_RECORDS / 4)
 		return ERR_OK; /* it would have to be a full one */
 	o->news = 0;
 	enum err e = choose(o, &count, &bytes, &more);
@@ -244,8 +272,13 @@ enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_po
 		o->news = OUTBOX_CUT_RECORDS / 4;
 	if (o->passed < OUTBOX_LOOK)
 		outbox_end_pass(o);
-	if (!e && count && (p->all || full || (p->listening && !p->unacked)))
+	if (!e && count && (full || partial)) {
+		burst_queued(&o->burst, o->queued ? count : 0);
+		o->queued = false;
+		o->cut_usec = s->now;
 		return start_bundle(o, s, p);
+	}
+	o->queued = o->queued && count; /* otherwise they wait for their contents anyway */
 	if (!e && more) {
 		o->retry_usec = s->now; /* by a tick, if no other step comes */
 		return ERR_OK;
@@ -415,6 +448,8 @@ enum err outbox_sealed(struct outbox *o, struct step *s, enum err err, struct by
 
 void outbox_tick(struct outbox *o, const struct step *s)
 {
+	if (s->now >= o->hold_usec)
+		o->hold_usec = 0;
 	if (!o->retry_usec || s->now < o->retry_usec)
 		return;
 	o->retry_usec = 0;
@@ -423,5 +458,6 @@ void outbox_tick(struct outbox *o, const struct step *s)
 
 uint64_t outbox_deadline(const struct outbox *o)
 {
-	return o->retry_usec ? o->retry_usec : UINT64_MAX;
+	return MIN(o->retry_usec ? o->retry_usec : UINT64_MAX,
+		   o->hold_usec ? o->hold_usec : UINT64_MAX);
 }

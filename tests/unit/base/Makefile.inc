@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/base/test_base \
+	tests/unit/base/test_burst \
 	tests/unit/base/test_hashtable \
 	tests/unit/base/test_map \
 	tests/unit/base/test_ratelimit \

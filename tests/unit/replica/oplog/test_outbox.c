@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_outbox.c - own records: what goes into a bundle, in which order, and what waits */
+#include "base/burst.h"
 #include "codec/manifest.h"
 #include "logfix.h"
 #include "pair.h"
@@ -519,6 +520,106 @@ static void test_policy(void **state)
 	held_fini(&h);
 }
 
+/* Make one change after a pause, and return the number of records that are published then. */
+static uint32_t change_after(struct held *h, uint64_t pause_usec)
+{
+	static const uint32_t inode = 1;
+	static struct cut c;
+
+	h->step.now += pause_usec;
+	change(h, &inode, 1);
+	if (!publish(h, &c))
+		return 0;
+	const uint32_t count = c.count;
+
+	for (uint32_t k = 1; k < count; k++)
+		assert_int_equal(c.at[k].dot.op, c.at[k - 1].dot.op + 1);
+	sealed(h, &c, ERR_OK);
+	return count;
+}
+
+/* Publish a bundle of that many records, which had to wait for an acknowledgement. */
+static void publish_backlog(struct held *h, uint32_t records)
+{
+	h->policy.unacked = true;
+	for (uint32_t k = 1; k < records; k++)
+		assert_int_equal(change_after(h, 1), 0);
+	h->policy.unacked = false;
+	assert_int_equal(change_after(h, 1), records);
+}
+
+static void init_with_peer(struct held *h)
+{
+	held_init(h);
+	publish_all(h);
+	h->policy.all = false;
+	h->policy.listening = true;
+}
+
+/* However fast the changes come, none waits unless enough have queued in a row. */
+static void test_no_burst_without_a_backlog(void **state)
+{
+	struct held h;
+
+	(void)state;
+	init_with_peer(&h);
+	for (int k = 0; k < 100; k++) {
+		publish_backlog(&h, BURST_BACKLOG - 1);
+		assert_int_equal(change_after(&h, 1), 1);
+		assert_int_equal(outbox_deadline(h.outbox), UINT64_MAX);
+	}
+	held_fini(&h);
+}
+
+/* A burst makes one bundle per OUTBOX_HOLD_USEC, unless a bundle is full or is asked for. */
+static void test_burst_is_batched(void **state)
+{
+	const uint32_t changes = 100;
+	uint32_t count;
+	struct held h;
+
+	(void)state;
+	init_with_peer(&h);
+	publish_backlog(&h, BURST_BACKLOG);
+	for (uint32_t k = 1; k <= 3 * changes; k++)
+		assert_int_equal(change_after(&h, OUTBOX_HOLD_USEC / changes),
+				 k % changes ? 0 : changes);
+	assert_int_equal(change_after(&h, 1), 0);
+	h.policy.all = true;
+	assert_int_equal(change_after(&h, 1), 2);
+	h.policy.all = false;
+	while (!(count = change_after(&h, 0)))
+		assert_true(outbox_count(h.outbox) < 2 * OUTBOX_CUT_RECORDS);
+	assert_int_equal(count, OUTBOX_CUT_RECORDS);
+	held_fini(&h);
+}
+
+/* The last change of a burst leaves after a short pause, and the next change leaves at once. */
+static void test_burst_ends(void **state)
+{
+	static struct cut c;
+	struct held h;
+
+	(void)state;
+	init_with_peer(&h);
+	publish_backlog(&h, BURST_BACKLOG);
+	assert_int_equal(change_after(&h, 1), 0);
+	const uint64_t due = h.step.now + BURST_QUIET_USEC;
+
+	for (h.step.now = due - 2; h.step.now < due; h.step.now++) {
+		outbox_tick(h.outbox, &h.step);
+		assert_int_equal(outbox_deadline(h.outbox), due);
+		assert_false(publish(&h, &c));
+	}
+	outbox_tick(h.outbox, &h.step);
+	assert_int_equal(outbox_deadline(h.outbox), UINT64_MAX);
+	assert_true(publish(&h, &c));
+	assert_int_equal(c.count, 1);
+	sealed(&h, &c, ERR_OK);
+	assert_int_equal(change_after(&h, 0), 1);
+	held_fini(&h);
+}
+
 /* A full bundle goes into the journal whoever listens, and one that lacks a record does not. */
 static void test_full_without_a_listener(void **state)
 {
@@ -653,6 +754,9 @@ int main(void)
 		cmocka_unit_test(test_bundles_are_cut_by_size),
 		cmocka_unit_test(test_a_failed_bundle),
 		cmocka_unit_test(test_policy),
+		cmocka_unit_test(test_no_burst_without_a_backlog),
+		cmocka_unit_test(test_burst_is_batched),
+		cmocka_unit_test(test_burst_ends),
 		cmocka_unit_test(test_full_without_a_listener),
 		cmocka_unit_test(test_one_vector_a_bundle),
 		cmocka_unit_test(test_load),
