@@ -899,6 +899,7 @@ bool host_settle(struct host *h, unsigned timeout_ms)
 
 	if (host_step(h, &ev))
 		return false;
+	sealer_hurry(h->sealer);
 	host_lock(h);
 	h->settling++;
 	bool idle = node_idle(h->node);

@@ -13,6 +13,10 @@
  * A file may be of any size: its entries become nodes, and new pieces are told, part by part.  So
  * neither memory nor a step grows with it, and a job that fails has not worked in vain.
  *
+ * Submitted files are collected in a round, which one thread takes.  It ingests the small files one
+ * after the other and flushes them together.  Each large file goes back to the pool, so that it
+ * delays no small one.  In a burst (base/burst.h), the thread first waits for the round to fill.
+ *
  * I1  the entries below the nodes, then the others, cover [0, off) without gaps, and neighbouring
  *     holes are one entry
  * I2  buf[start, end) are the bytes of the file from off on
@@ -20,9 +24,11 @@
  * I4  EV_SEALED without an error comes after the sync that covers its pieces
  */
 #include "store/sealer.h"
+#include "base/burst.h"
 #include "base/map.h"
 #include "base/room.h"
 #include "codec/cut.h"
+#include "os/clock.h"
 #include "os/eventcount.h"
 #include "os/rand.h"
 #include "store/pool.h"
@@ -37,6 +43,7 @@
 #define FILL_TRIES 3
 #define MAP_START (512u << 10)
 #define MAP_ZEROS_MAX (UINT64_C(1) << 62) /* mapping a hole costs nothing for its length */
+#define ROUND_USEC 10000 /* the longest wait for more files */
 
 struct level { /* entries of one depth of the tree */
 	struct entry *at;
@@ -50,8 +57,16 @@ struct desk { /* what a job needs only while it runs */
 	} batch[BATCH_MAX];
 	struct piece pieces[PIECES_MAX];
 };
+struct round {
+	struct sealer *s;
+	uint64_t begun_usec;
+	struct seal_job *unflushed, **unflushed_last; /* ingested jobs, in order */
+	uint32_t count;
+	uint64_t works[];
+};
 struct seal_job {
 	struct sealer *s;
+	struct round *round; /* valid while the job is being ingested */
 	struct seal_job *next;
 	uint64_t work, size;
 	struct node_keys keys;
@@ -75,10 +90,6 @@ struct seal_job {
 	enum sqlite_kind journal; /* the work is one, which is read and not stored */
 	struct sqlite_recovery recovery;
 };
-struct order { /* what waits for a thread */
-	struct sealer *s;
-	uint64_t work;
-};
 struct sealer {
 	struct sealer_config c;
 	struct pool *pool;
@@ -88,6 +99,10 @@ struct sealer {
 	_Atomic int64_t lead; /* of writers, in bytes; about CREDIT_MAX at most, either way */
 	_Atomic uint64_t written; /* sealer_is_outrun() */
 	pthread_mutex_t mutex; /* all below */
+	struct round *open; /* the round that new files join; or NULL */
+	pthread_cond_t closed; /* that round takes no more files */
+	struct burst burst;
+	uint32_t rounds; /* that are unfinished and may have small files */
 	bool have_cutter;
 	struct cutter cutter;
 	size_t zero_cut; /* the length at which zeros are cut */
@@ -216,6 +231,20 @@ static bool known(struct seal_job *j, struct entry *e, struct bytes plain)
 	return true;
 }
 
+static void round_flush(struct round *r);
+
+/* Return whether an unflushed job of the round has stored a chunk of the batch. */
+static bool batch_repeats_round(const struct seal_job *j)
+{
+	for (const struct seal_job *other = j->round->unflushed; other; other = other->next)
+		for (uint32_t k = 0; k < other->fresh_count; k++)
+			for (uint32_t i = 0; i < j->batch_count; i++)
+				if (!memcmp(&other->fresh[k].entry.id,
+					    &j->level.at[j->desk->batch[i].entry].id, HASH_LEN))
+					return true;
+	return false;
+}
+
 /* Store the chunks of the batch that nobody has. */
 static enum err batch_flush(struct seal_job *j)
 {
@@ -224,6 +253,8 @@ static enum err batch_flush(struct seal_job *j)
 
 	if (j->batch_count == 0)
 		return ERR_OK;
+	if (batch_repeats_round(j))
+		round_flush(j->round); /* the core finds only duplicates that it was told of */
 	c->lock(c->arg);
 	for (uint32_t i = 0; i < j->batch_count; i++)
 		(void)known(j, &j->level.at[j->desk->batch[i].entry], (struct bytes){NULL, 0});
@@ -647,18 +678,17 @@ static void job_give(struct seal_job *j)
 }
 
 /* Sync and tell; what is finished meanwhile by other threads shares the next sync. */
-static void job_finish(struct seal_job *j)
+static void round_flush(struct round *r)
 {
-	struct sealer *s = j->s;
+	struct sealer *s = r->s;
 
-	if (j->fresh_count == 0) {
-		job_give(j);
+	if (!r->unflushed)
 		return;
-	}
 	(void)pthread_mutex_lock(&s->mutex);
-	j->next = NULL;
-	*s->done_last = j;
-	s->done_last = &j->next;
+	*s->done_last = r->unflushed;
+	s->done_last = r->unflushed_last;
+	r->unflushed = NULL;
+	r->unflushed_last = &r->unflushed;
 	while (!s->syncing && s->done) {
 		struct seal_job *list = s->done;
 
@@ -714,23 +744,23 @@ static enum err job_begin(struct seal_job *j)
 	return ready && j->desk ? ERR_OK : fail(ERR_NOMEM);
 }
 
-static void job_run(void *arg)
+/* Ingest one file.  If it has stored new pieces, it then waits for round_flush(). */
+static void job_run(struct round *r, uint64_t work)
 {
-	struct order o = *(struct order *)arg;
 	struct seal_job *j = calloc(1, sizeof(*j));
 
-	free(arg);
 	if (!j) {
 		struct event ev = {.kind = EV_SEALED};
 
-		ev.sealed.work = o.work;
+		ev.sealed.work = work;
 		ev.sealed.err = fail(ERR_NOMEM);
-		(void)o.s->c.step(o.s->c.arg, &ev);
-		o.s->jobs--;
+		(void)r->s->c.step(r->s->c.arg, &ev);
+		r->s->jobs--;
 		return;
 	}
-	j->s = o.s;
-	j->work = o.work;
+	j->s = r->s;
+	j->round = r;
+	j->work = work;
 	marks_begin(j->s->c.marks, &j->mark);
 	j->err = job_begin(j);
 	if (!j->err && j->journal) {
@@ -747,24 +777,128 @@ static void job_run(void *arg)
 	free(j->buf);
 	free(j->desk);
 	wr_fini(&j->scratch);
-	job_finish(j);
+	if (j->fresh_count == 0) {
+		job_give(j);
+		return;
+	}
+	*r->unflushed_last = j;
+	r->unflushed_last = &j->next;
+}
+
+/* ---- rounds ---- */
+
+/* Submit a round with one file and room for that many.  run() frees it. */
+static enum err round_submit(struct sealer *s, uint64_t work, uint32_t room, void (*run)(void *arg),
+			     struct round **ret)
+{
+	struct round *r = malloc(sizeof(*r) + room * sizeof(r->works[0]));
+
+	if (!r)
+		return fail(ERR_NOMEM);
+	*r = (struct round){
+		.s = s, .begun_usec = clock_usec(), .unflushed_last = &r->unflushed, .count = 1};
+	r->works[0] = work;
+	const enum err e = pool_submit(s->pool, run, r);
+
+	if (e)
+		free(r);
+	else if (ret)
+		*ret = r;
+	return e;
+}
+
+static void round_ingest(struct round *r)
+{
+	for (uint32_t k = 0; k < r->count; k++)
+		job_run(r, r->works[k]);
+	round_flush(r);
+}
+
+static void run_large(void *round)
+{
+	round_ingest(round);
+	free(round);
+}
+
+/* Let no more files join the open round.  Call it under the mutex. */
+static void close_round(struct sealer *s)
+{
+	s->open = NULL;
+	(void)pthread_cond_broadcast(&s->closed);
+}
+
+static void round_await_files(struct round *r)
+{
+	struct sealer *s = r->s;
+
+	(void)pthread_mutex_lock(&s->mutex);
+	while (s->open == r) {
+		const uint64_t until = burst_deadline(&s->burst, r->begun_usec + ROUND_USEC);
+		const struct timespec at = clock_at(until);
+
+		if (clock_usec() >= until)
+			close_round(s);
+		else
+			(void)pthread_cond_timedwait(&s->closed, &s->mutex, &at);
+	}
+	(void)pthread_mutex_unlock(&s->mutex);
+}
+
+/* Give each large file a round of its own.  If that fails, the file stays in this one. */
+static void round_pass_on_large(struct round *r)
+{
+	const struct sealer_config *c = &r->s->c;
+	uint32_t kept = 0;
+
+	c->lock(c->arg);
+	for (uint32_t k = 0; k < r->count; k++)
+		if (node_work_size(c->node, r->works[k]) <= SEALER_SMALL ||
+		    round_submit(r->s, r->works[k], 1, run_large, NULL))
+			r->works[kept++] = r->works[k];
+	c->unlock(c->arg);
+	r->count = kept;
+}
+
+static void run_round(void *round)
+{
+	struct round *r = round;
+	struct sealer *s = r->s;
+
+	round_await_files(r);
+	round_pass_on_large(r);
+	round_ingest(r);
+	free(r);
+	(void)pthread_mutex_lock(&s->mutex);
+	s->rounds--;
+	(void)pthread_mutex_unlock(&s->mutex);
 }
 
 enum err sealer_submit(struct sealer *s, uint64_t work)
 {
-	struct order *o = malloc(sizeof(*o));
+	enum err e = ERR_OK;
 
-	if (!o)
-		return fail(ERR_NOMEM);
-	*o = (struct order){s, work};
-	s->jobs++;
-	enum err e = pool_submit(s->pool, job_run, o);
-
-	if (e) {
-		s->jobs--;
-		free(o);
+	(void)pthread_mutex_lock(&s->mutex);
+	burst_arrive(&s->burst, clock_usec());
+	burst_queued(&s->burst, s->rounds > 0);
+	if (s->open) {
+		s->open->works[s->open->count++] = work;
+		if (s->open->count == SEALER_ROUND)
+			close_round(s);
+	} else {
+		e = round_submit(s, work, SEALER_ROUND, run_round, &s->open);
+		s->rounds += !e;
 	}
+	s->jobs += !e;
+	(void)pthread_mutex_unlock(&s->mutex);
 	return e;
+}
+
+void sealer_hurry(struct sealer *s)
+{
+	(void)pthread_mutex_lock(&s->mutex);
+	s->burst = (struct burst){0};
+	close_round(s);
+	(void)pthread_mutex_unlock(&s->mutex);
 }
 
 static bool is_idle(void *sealer)
@@ -822,6 +956,7 @@ enum err sealer_new(const struct sealer_config *c, struct sealer **ret)
 	s->c = *c;
 	s->done_last = &s->done;
 	(void)pthread_mutex_init(&s->mutex, NULL);
+	clock_cond_init(&s->closed);
 	eventcount_init(&s->ended);
 	enum err e = pool_new(SEALER_THREADS, &s->pool);
 
@@ -838,6 +973,7 @@ void sealer_free(struct sealer *s)
 	if (!s)
 		return;
 	atomic_store(&s->ending, true);
+	sealer_hurry(s);
 	pool_free(s->pool);
 	while (s->held) { /* never told: the journal has the writes, the next start seals again */
 		struct seal_job *j = s->held;
@@ -847,6 +983,7 @@ void sealer_free(struct sealer *s)
 		job_free(j);
 	}
 	eventcount_destroy(&s->ended);
+	(void)pthread_cond_destroy(&s->closed);
 	(void)pthread_mutex_destroy(&s->mutex);
 	free(s);
 }

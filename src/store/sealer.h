@@ -3,7 +3,8 @@
  * sealer.h - ACT_SEAL: a file's unsealed content becomes chunks in packs and a manifest
  *
  * Jobs run on threads of the sealer's own; each ends with EV_SEALED, after what it wrote is
- * durable.  Jobs that finish together share one sync.
+ * durable.  Jobs that finish together share one sync.  In a burst, a job waits up to 10 ms for
+ * others.
  */
 #ifndef SEALER_H
 #define SEALER_H
@@ -15,6 +16,8 @@
 #define SEALER_THREADS 2
 #define SEALER_WINDOW (4u << 20) /* bytes of a file in memory at once, for each thread */
 #define SEALER_BEHIND 1024 /* files */
+#define SEALER_ROUND 256 /* small files that one thread ingests before it flushes */
+#define SEALER_SMALL (64u << 10) /* bytes of such a file, at most */
 #define SEALER_LEAD (1 << 20)
 #define SEALER_PART 512 /* pieces of a large file that are told at once; up to a batch more */
 
@@ -35,6 +38,8 @@ enum err sealer_new(const struct sealer_config *c, struct sealer **ret) MUST_USE
 void sealer_free(struct sealer *s); /* ends what was submitted, long files unsealed; accepts NULL */
 enum err sealer_submit(struct sealer *s,
 		       uint64_t work) MUST_USE; /* any thread; ERR_NOMEM, ERR_CLOSED */
+/* Start the submitted jobs without waiting for more.  Any thread may call this. */
+void sealer_hurry(struct sealer *s);
 bool sealer_is_behind(const struct sealer *s); /* so many are not done; any thread */
 /* So many bytes more are written.  True once for each SEALER_LEAD of them, as long as it is at work
  * and the writers who said so are that much ahead of it.  Any thread. */

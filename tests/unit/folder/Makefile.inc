@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
 	tests/unit/folder/test_host \
+	tests/unit/folder/test_ingest \
 	tests/unit/folder/test_journal_crashes \
 	tests/unit/folder/test_outgoing \
 	tests/unit/folder/test_pack_crashes \
@@ -16,6 +17,9 @@ CRASH_WRAP = -Wl,--wrap=pwritev64,--wrap=ftruncate64,--wrap=fallocate64,--wrap=f
 tests_unit_folder_test_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_ingest_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_ingest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=burst_deadline \
+	-Wl,--wrap=files_pack_sync,--wrap=files_pack_write
 tests_unit_folder_test_outgoing_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_outgoing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pool_submit,--wrap=link_send \
 	-Wl,--wrap=files_journal_end,--wrap=files_is_synced,--wrap=files_sync

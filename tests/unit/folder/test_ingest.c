@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: MIT
+/* test_ingest.c - which files the sealer flushes together, and when it waits for more */
+#include "base/burst.h"
+#include "folder/host_impl.h"
+#include "os/clock.h"
+#include "os/rand.h"
+#include <ftw.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+// cmocka wants the headers above
+#include <cmocka.h>
+#undef fail
+
+#define PATIENCE_MS 120000
+#define SMALL 4096
+
+static char top[] = "/tmp/peerfs-ingest-XXXXXX";
+static struct host *host;
+static atomic_bool endless_burst;
+static atomic_uint flushes, chunks, waits;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
+__typeof__(burst_deadline) __real_burst_deadline, __wrap_burst_deadline;
+__typeof__(files_pack_sync) __real_files_pack_sync, __wrap_files_pack_sync;
+__typeof__(files_pack_write) __real_files_pack_write, __wrap_files_pack_write;
+
+uint64_t __wrap_burst_deadline(const struct burst *b, uint64_t limit_usec)
+{
+	const uint64_t until = endless_burst ? clock_usec() + UINT64_C(2000) * PATIENCE_MS
+					     : __real_burst_deadline(b, limit_usec);
+
+	waits += until != 0;
+	return until;
+}
+
+enum err __wrap_files_pack_sync(struct files *f)
+{
+	flushes++;
+	return __real_files_pack_sync(f);
+}
+
+enum err __wrap_files_pack_write(struct files *f, uint8_t kind, const struct hash *name,
+				 struct bytes sealed, uint64_t *addr)
+{
+	chunks++;
+	return __real_files_pack_write(f, kind, name, sealed, addr);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static int open_folder(void **state)
+{
+	static const uint8_t seed[32] = {1};
+	static struct sign_pair pair;
+	static char store[sizeof(top) + 8];
+	struct host_config c = {.store = store, .device = &pair, .device_name = "tester"};
+
+	(void)state;
+	rand_init();
+	sign_pair_init(&pair, seed);
+	if (!mkdtemp(top))
+		return -1;
+	(void)snprintf(store, sizeof(store), "%s/store", top);
+	return host_found(store, &pair, "tester", "test") || host_open(&c, &host) ? -1 : 0;
+}
+
+static int remove_entry(const char *path, const struct stat *st, int flag, struct FTW *at)
+{
+	(void)st;
+	(void)flag;
+	(void)at;
+	return remove(path);
+}
+
+static int remove_folder(void **state)
+{
+	(void)state;
+	host_close(host);
+	return nftw(top, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+}
+
+static void begin(bool burst)
+{
+	endless_burst = burst;
+	flushes = chunks = waits = 0;
+}
+
+/* Write and close a new file.  Unless it is a copy of the previous one, its bytes are unique. */
+static void put_file(size_t size, bool copy)
+{
+	static uint8_t data[SEALER_SMALL + 1];
+	static unsigned number;
+	char name[16];
+
+	(void)snprintf(name, sizeof(name), "%u", ++number);
+	if (!copy)
+		memcpy(data, &number, sizeof(number));
+	struct event make = {.kind = EV_MAKE,
+			     .make = {.dir = INODE_ROOT,
+				      .name = bytes_text(name),
+				      .what.type = TYPE_FILE,
+				      .open = true,
+				      .write = true}};
+	struct event write = {.kind = EV_WRITE};
+
+	assert_int_equal(host_step(host, &make), ERR_OK);
+	assert_int_equal(host_data(host, (struct bytes){data, size}, &write), ERR_OK);
+	write.write.file = make.make.file;
+	assert_int_equal(host_step(host, &write), ERR_OK);
+	assert_int_equal(host_release(host, make.make.file, true), ERR_OK);
+}
+
+static void test_a_lone_file_does_not_wait(void **state)
+{
+	(void)state;
+	begin(false);
+	for (unsigned k = 1; k < BURST_BACKLOG; k++) {
+		put_file(SMALL, false);
+		assert_true(sealer_wait(host->sealer, PATIENCE_MS));
+		assert_int_equal(flushes, k);
+	}
+	assert_int_equal(waits, 0);
+}
+
+/* host_settle() also has to end the wait. */
+static void test_a_burst_is_flushed_once(void **state)
+{
+	(void)state;
+	begin(true);
+	for (unsigned k = 0; k < 50; k++)
+		put_file(SMALL, false);
+	assert_int_equal(chunks, 0);
+	assert_true(host_settle(host, PATIENCE_MS));
+	assert_int_equal(chunks, 50);
+	assert_int_equal(flushes, 1);
+}
+
+static void test_a_full_round_does_not_wait(void **state)
+{
+	(void)state;
+	begin(true);
+	for (unsigned k = 0; k < SEALER_ROUND; k++)
+		put_file(SMALL, false);
+	assert_true(sealer_wait(host->sealer, PATIENCE_MS));
+	assert_int_equal(chunks, SEALER_ROUND);
+	assert_int_equal(flushes, 1);
+}
+
+static void test_copies_in_a_burst_are_stored_once(void **state)
+{
+	(void)state;
+	begin(true);
+	for (unsigned k = 0; k < 20; k++)
+		put_file(SMALL, k % 10 != 0);
+	assert_true(host_settle(host, PATIENCE_MS));
+	assert_int_equal(chunks, 2);
+}
+
+static void test_a_large_file_is_flushed_separately(void **state)
+{
+	(void)state;
+	begin(true);
+	put_file(SEALER_SMALL + 1, false);
+	put_file(SEALER_SMALL, false);
+	put_file(SMALL, false);
+	assert_true(host_settle(host, PATIENCE_MS));
+	assert_int_equal(flushes, 2);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_a_lone_file_does_not_wait),
+		cmocka_unit_test(test_a_burst_is_flushed_once),
+		cmocka_unit_test(test_a_full_round_does_not_wait),
+		cmocka_unit_test(test_copies_in_a_burst_are_stored_once),
+		cmocka_unit_test(test_a_large_file_is_flushed_separately),
+	};
+
+	return cmocka_run_group_tests(tests, open_folder, remove_folder);
+}
