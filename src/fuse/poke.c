@@ -10,6 +10,9 @@
  * cannot be killed.  And nobody waits for the process but this thread: if it hangs or is stopped,
  * events are late, then dropped; nothing else is.
  *
+ * An order costs several requests, so a change that no program can be watching gets none
+ * (nodes_may_be_watched()).  A step with only such changes does not wake the thread.
+ *
  * A stopped flood: at most POKES_MAX places wait (more are dropped, and the log says so once), and
  * at most RATE orders a second are given, BURST at once.
  *
@@ -80,23 +83,24 @@ static struct pokes_thing shows(void *arg, const struct pokes_place *at)
 	return (struct pokes_thing){(uint8_t)s.type, s.id};
 }
 
-static bool place_of(struct view *v, struct inode_id id, struct pokes_place *ret)
+/* Find a place of the inode, and return its entry there.  The type is 0 if it has no place. */
+static struct pokes_thing place_of(struct view *v, struct inode_id id, struct pokes_place *ret)
 {
 	struct shown s;
 
 	if (view_find(v, id, &s) || s.kind == SHOWN_ROOT)
-		return false;
+		return (struct pokes_thing){0};
 	ret->dir = s.at;
 	ret->len = (uint8_t)s.name_len;
 	memcpy(ret->name, s.name, s.name_len);
-	return true;
+	return (struct pokes_thing){(uint8_t)s.type, id};
 }
 
 static bool where(void *arg, struct inode_id id, struct pokes_place *ret)
 {
 	struct poke *p = arg;
 
-	return place_of(node_view(host_node(p->m->host)), id, ret);
+	return place_of(node_view(host_node(p->m->host)), id, ret).type != 0;
 }
 
 static bool stands(void *arg, struct inode_id dir)
@@ -150,27 +154,37 @@ static void begin_telling(struct poke *p)
 	pthread_mutex_unlock(&p->lock);
 }
 
+/* Return whether a program may be watching the directory, or that entry of it. */
+static bool may_be_watched(struct poke *p, struct inode_id dir, struct pokes_thing entry)
+{
+	return nodes_may_be_watched(p->m->nodes, dir, true) ||
+	       (entry.type && nodes_may_be_watched(p->m->nodes, entry.id, entry.type == TYPE_DIR));
+}
+
 static void entry_changed(struct poke *p, const struct change *c)
 {
 	struct pokes_place at = {.dir = c->inode, .len = c->name_len};
 	struct pokes_thing before = {c->was_type, c->was};
 
-	if (!nodes_nodeid(p->m->nodes, c->inode))
-		return; /* nobody has looked at it */
 	memcpy(at.name, c->name, c->name_len);
 	if (!c->was_known)
 		before = kernel_has(p, &at);
+	const bool watched = may_be_watched(p, at.dir, before);
+
 	pthread_mutex_lock(&p->lock);
-	count_dropped(p, pokes_entry(p->q, &at, &before));
+	if (watched)
+		count_dropped(p, pokes_entry(p->q, &at, &before));
+	else
+		pokes_entry_unwatched(p->q, &at, &before);
 	pthread_mutex_unlock(&p->lock);
 }
 
 static void thing_changed(struct poke *p, const struct change *c)
 {
 	struct pokes_place at;
+	const struct pokes_thing entry = place_of(node_view(host_node(p->m->host)), c->inode, &at);
 
-	if (!place_of(node_view(host_node(p->m->host)), c->inode, &at) ||
-	    (!nodes_nodeid(p->m->nodes, at.dir) && !nodes_nodeid(p->m->nodes, c->inode)))
+	if (!entry.type || !may_be_watched(p, at.dir, entry))
 		return;
 	pthread_mutex_lock(&p->lock);
 	count_dropped(p, pokes_touch(p->q, &at, c->kind == CHANGE_DATA));
@@ -228,6 +242,8 @@ void poke_kick(struct poke *p)
 	telling = NULL;
 	pthread_mutex_lock(&p->lock);
 	p->telling -= p->telling > 0;
+	if (p->telling == 0 && !pokes_any_watched(p->q))
+		pokes_clear(p->q);
 	bool due = (pokes_count(p->q) > 0 || p->grown) && p->telling == 0;
 	pthread_mutex_unlock(&p->lock);
 	if (due)
@@ -457,7 +473,7 @@ static bool next_grown(struct poke *p, struct view *v, struct poke_current *ret)
 {
 	while (nodes_take_grown(p->m->nodes, &ret->grown, &ret->tries_left)) {
 		ret->o = (struct pokes_order){.kind = POKE_MODIFY};
-		if (place_of(v, ret->grown.inode, &ret->o.at))
+		if (place_of(v, ret->grown.inode, &ret->o.at).type)
 			return true;
 	}
 	p->grown = false;

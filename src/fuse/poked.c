@@ -13,6 +13,9 @@
  * change of the same name comes between the lookup and the answer; what comes from elsewhere
  * meanwhile is told to the kernel as ever.
  *
+ * A directory that only this process has seen is also answered without a lifetime.  Any other
+ * program must then look it up before it can watch it, and until then its changes need no replay.
+ *
  * I1  nothing here steps the core: no record is written
  * I2  a directory that went is no node's any more: the kernel never lets it live again
  */
@@ -181,6 +184,19 @@ static void tell_thing(fuse_req_t req, fuse_ino_t parent, const struct pokes_pla
 		answer_error(req, ERR_NOENT);
 }
 
+/* Return whether the order concerns a directory that is still at its place, and that no program can
+ * be watching. */
+static bool is_unwatched_dir(struct mount *m, const struct pokes_order *o)
+{
+	if (o->what.type != TYPE_DIR || nodes_may_be_watched(m->nodes, o->what.id, true))
+		return false;
+	unionfs_lock(m->fs);
+	const bool there = same_thing(shown_at(m, &o->at), o->what);
+
+	unionfs_unlock(m->fs);
+	return there;
+}
+
 void poked_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct mount *m = mount_of(req);
@@ -203,6 +219,8 @@ void poked_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		tell_stub(req, parent, &c.o.at);
 	else if (at && (c.o.kind == POKE_DELETE || two_places(c.o.kind)))
 		tell_was(req, parent, &c.o.at, c.o.what, c.o.kind == POKE_DELETE);
+	else if (at && is_unwatched_dir(m, &c.o))
+		tell_was(req, parent, &c.o.at, c.o.what, false);
 	else if (to)
 		tell_thing(req, parent, &c.o.to, c.o.over, c.o.kind == POKE_RENAME);
 	else
@@ -227,6 +245,10 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t typ
 	if (!in_hand(m, POKE_CREATE, &c) || !is_place(m, parent, name, &c.o.at) ||
 	    type_mode(c.o.what.type) != (type & S_IFMT)) {
 		refuse(req);
+		return;
+	}
+	if (is_unwatched_dir(m, &c.o)) {
+		tell_was(req, parent, &c.o.at, c.o.what, false);
 		return;
 	}
 	unionfs_lock(m->fs);

@@ -17,10 +17,13 @@
  * Of what programs here change at a place that waits, the kernel tells at once.  From then on that
  * is what stood there when it was last told, whatever came from elsewhere before.
  *
+ * An item is unwatched if no program can be watching its place.  It causes no order by itself, but
+ * it can be one end of a rename whose other end is watched.
+ *
  * I1  one item a place; every item is in the list of turns and in the table of places
  * I2  an item is in the table of ids if, and only if, something left its place: what stood there
  *     when it was last told or, if that was nothing, what stood there since
- * I3  count items are there, at most max
+ * I3  count items are there: at most max watched ones, and at most max unwatched ones
  */
 #include "fuse/pokes.h"
 #include "base/hash.h"
@@ -35,12 +38,13 @@ struct item {
 	struct pokes_thing left; /* I2; type 0: not in the table of ids */
 	unsigned tries; /* to tell of it, in vain */
 	bool entry, data, attr;
+	bool watched;
 	bool anew; /* the entry changed since an order about it was given */
 };
 struct pokes {
 	struct item *first, *last;
 	struct hashtable places, lefts;
-	uint32_t count, max;
+	uint32_t count, watched, max;
 };
 
 static bool same_thing(struct pokes_thing a, struct pokes_thing b)
@@ -90,7 +94,7 @@ static void set_left(struct pokes *q, struct item *i, struct pokes_thing left)
 
 static struct item *add(struct pokes *q, const struct pokes_place *at)
 {
-	struct item *i = q->count < q->max ? calloc(1, sizeof(*i)) : NULL;
+	struct item *i = calloc(1, sizeof(*i));
 
 	if (!i)
 		return NULL;
@@ -109,24 +113,36 @@ static void drop(struct pokes *q, struct item *i)
 	hashtable_remove(&q->places, i, hash_place(&i->at));
 	*(i->prev ? &i->prev->next : &q->first) = i->next;
 	*(i->next ? &i->next->prev : &q->last) = i->prev;
+	q->watched -= i->watched;
 	free(i);
 	q->count--;
 }
 
-static enum err no_item(const struct pokes *q)
-{
-	return fail(q->count == q->max ? ERR_FULL : ERR_NOMEM);
-}
-
-enum err pokes_entry(struct pokes *q, const struct pokes_place *at,
-		     const struct pokes_thing *before)
+/* Find or add the item of a place, and mark it as watched.  Return NULL if there is no room. */
+static struct item *watch(struct pokes *q, const struct pokes_place *at)
 {
 	struct item *i = find(q, at);
 
+	if (i && i->watched)
+		return i;
+	if (q->watched == q->max)
+		return NULL;
 	if (!i)
 		i = add(q, at);
 	if (!i)
-		return no_item(q);
+		return NULL;
+	i->watched = true;
+	q->watched++;
+	return i;
+}
+
+static enum err no_item(const struct pokes *q)
+{
+	return fail(q->watched == q->max ? ERR_FULL : ERR_NOMEM);
+}
+
+static void note_entry(struct pokes *q, struct item *i, const struct pokes_thing *before)
+{
 	i->anew = true;
 	if (!i->entry) {
 		i->entry = true;
@@ -135,15 +151,37 @@ enum err pokes_entry(struct pokes *q, const struct pokes_place *at,
 	} else if (!i->was.type && before->type) {
 		set_left(q, i, *before);
 	}
+}
+
+enum err pokes_entry(struct pokes *q, const struct pokes_place *at,
+		     const struct pokes_thing *before)
+{
+	struct item *i = find(q, at);
+
+	if (i && !i->watched)
+		drop(q, i); /* a new watcher has seen the result of the earlier changes */
+	i = watch(q, at);
+	if (!i)
+		return no_item(q);
+	note_entry(q, i, before);
 	return ERR_OK;
+}
+
+void pokes_entry_unwatched(struct pokes *q, const struct pokes_place *at,
+			   const struct pokes_thing *before)
+{
+	struct item *i = find(q, at);
+
+	if (!i && q->count - q->watched < q->max)
+		i = add(q, at);
+	if (i)
+		note_entry(q, i, before);
 }
 
 enum err pokes_touch(struct pokes *q, const struct pokes_place *at, bool data)
 {
-	struct item *i = find(q, at);
+	struct item *i = watch(q, at);
 
-	if (!i)
-		i = add(q, at);
 	if (!i)
 		return no_item(q);
 	i->data |= data;
@@ -165,10 +203,8 @@ void pokes_heard(struct pokes *q, const struct pokes_place *at, const struct pok
 static void believed(struct pokes *q, const struct pokes_place *at, struct pokes_thing thing,
 		     unsigned tries)
 {
-	struct item *i = find(q, at);
+	struct item *i = watch(q, at);
 
-	if (!i)
-		i = add(q, at);
 	if (!i)
 		return; /* full: one more of those that are not told */
 	i->entry = true;
@@ -370,18 +406,30 @@ static bool turn(struct pokes *q, const struct pokes_view *v, struct item *i,
 	return ret->what.type != 0;
 }
 
+static bool is_watched(const struct pokes *q, const struct pokes_place *at)
+{
+	const struct item *i = find(q, at);
+
+	return i && i->watched;
+}
+
 bool pokes_next(struct pokes *q, const struct pokes_view *v, struct pokes_order *ret)
 {
-	while (q->first) {
+	while (q->watched) {
 		struct item *i = q->first;
 		/* drop() takes it out of q.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
-		if (turn(q, v, i, ret)) {
-			if (!i->entry && !i->data && !i->attr)
-				drop(q, i);
-			return true;
+		if (!turn(q, v, i, ret)) {
+			drop(q, i);
+			continue;
 		}
-		drop(q, i);
+		const bool wanted = is_watched(q, &ret->at) || is_watched(q, &ret->to);
+
+		if (!i->entry && !i->data && !i->attr)
+			drop(q, i);
+		if (wanted)
+			return true;
 	}
+	pokes_clear(q);
 	return false;
 }
 
@@ -425,17 +473,24 @@ uint32_t pokes_count(const struct pokes *q)
 	return q->count;
 }
 
+bool pokes_any_watched(const struct pokes *q)
+{
+	return q->watched > 0;
+}
+
 void pokes_check(const struct pokes *q)
 {
-	uint32_t count = 0, lefts = 0;
+	uint32_t count = 0, watched = 0, lefts = 0;
 
 	for (const struct item *i = q->first; i; i = i->next) {
 		assert(find(q, &i->at) == i); /* I1 */
 		assert(!i->left.type || i->entry); /* I2 */
 		assert(!i->entry || !i->was.type || same_thing(i->was, i->left));
 		lefts += i->left.type != 0;
+		watched += i->watched;
 		count++;
 	}
 	assert(lefts == q->lefts.count);
-	assert(count == q->count && count <= q->max); /* I3 */
+	assert(count == q->count && watched == q->watched);
+	assert(watched <= q->max && count - watched <= q->max); /* I3 */
 }

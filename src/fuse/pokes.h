@@ -52,6 +52,10 @@ void pokes_free(struct pokes *q); /* accepts NULL */
  */
 enum err pokes_entry(struct pokes *q, const struct pokes_place *at,
 		     const struct pokes_thing *before) MUST_USE;
+/* Note such a change at a place that no program can be watching.  It leads to an order only as one
+ * end of a rename whose other end is watched.  Without room, the change is ignored. */
+void pokes_entry_unwatched(struct pokes *q, const struct pokes_place *at,
+			   const struct pokes_thing *before);
 /* Contents (data) or attributes of what stands there have changed; errors as above. */
 enum err pokes_touch(struct pokes *q, const struct pokes_place *at, bool data) MUST_USE;
 /* A program here changed what a place shows, to now: the kernel has told whoever watches. */
@@ -64,6 +68,7 @@ bool pokes_next(struct pokes *q, const struct pokes_view *v, struct pokes_order 
 #define POKES_TRIES 3
 bool pokes_failed(struct pokes *q, const struct pokes_order *o);
 uint32_t pokes_count(const struct pokes *q); /* places that wait */
+bool pokes_any_watched(const struct pokes *q); /* false: they lead to no order */
 void pokes_clear(struct pokes *q);
 void pokes_check(const struct pokes *q); /* asserts I1 to I3 of pokes.c */
 

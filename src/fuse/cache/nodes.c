@@ -525,6 +525,23 @@ static struct knode *told_node(struct nodes *t, const struct telling *what, enum
 	return k;
 }
 
+/* Call it under the lock. */
+static bool may_be_watched(struct nodes *t, struct inode_id inode, bool dir)
+{
+	const struct knode *k = nodes_find(t, inode);
+
+	return k ? !k->replay_only : !dir && nodes_is_marked(t, inode);
+}
+
+bool nodes_may_be_watched(struct nodes *t, struct inode_id inode, bool dir)
+{
+	pthread_mutex_lock(&t->lock);
+	const bool watched = may_be_watched(t, inode, dir);
+
+	pthread_mutex_unlock(&t->lock);
+	return watched;
+}
+
 static enum err tell(struct nodes *t, const struct telling *what, struct known *ret)
 {
 	const struct nodes_place *at = what->at;
@@ -532,12 +549,16 @@ static enum err tell(struct nodes *t, const struct telling *what, struct known *
 
 	pthread_mutex_lock(&t->lock);
 	struct knode *p = at->parent ? nodes_find_nodeid(t, at->parent) : NULL;
+	const bool replay_only =
+		what->made_up && what->dir && !may_be_watched(t, what->inode, true);
 	struct knode *k = told_node(t, what, &e);
 	const bool keep = k && (k->counted || what->made_up);
 	if (!e) {
 		*ret = (struct known){k ? k->nodeid : ids_ino(what->inode), what->inode};
-		if (k)
+		if (k) {
 			k->forgotten = false;
+			k->replay_only = replay_only;
+		}
 		if (p && keep)
 			e = nodes_name_set(t, p, at->name, k, what->made_up);
 		if (!e && k && k->counted) {

@@ -216,6 +216,12 @@ bool nodes_name_wrong(struct nodes *t, uint64_t parent, struct bytes name, struc
 uint64_t nodes_nodeid(struct nodes *t, struct inode_id inode);
 enum err nodes_tell_was(struct nodes *t, const struct nodes_place *at, struct inode_id inode,
 			bool dir, struct known *ret) MUST_USE;
+/*
+ * Return whether a program may have an inotify watch on the inode.  A watch needs a lookup, and
+ * makes the kernel keep the inode.  A lookup by nodes_tell_was() alone does not count.  For a file,
+ * and after a restart, the result may be true although no program has looked it up.
+ */
+bool nodes_may_be_watched(struct nodes *t, struct inode_id inode, bool dir);
 enum err nodes_tell_stub(struct nodes *t, uint64_t parent, struct bytes name,
 			 uint64_t *nodeid) MUST_USE;
 

@@ -35,6 +35,7 @@ struct knode {
 	bool forgotten; /* not counted: by the kernel, which has not looked it up since */
 	bool detached, retired; /* struct nodes_state */
 	bool has_plain; /* a directory: the kernel was told names in it of which nothing is kept */
+	bool replay_only; /* only peerfs-poke was told of it, and without a lifetime */
 	struct memo memo;
 	struct { /* if detached: nodes_old.c */
 		struct knode *next, *prev;

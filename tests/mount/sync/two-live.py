@@ -195,6 +195,66 @@ def watched_themselves(make):
     same(a, b)
 
 
+def no_replay_without_a_lookup(make):
+    """Changes in a directory that no program has looked up are not replayed; later ones are."""
+    a, b = pair(make)
+    live(b)
+    w = Watched(a, b)
+    w.told(lambda: os.mkdir(a.path("new")), ("CREATE", "new/"))
+    w.told(lambda: os.chmod(a.path("new"), 0o700), ("ATTRIB", "new/"))
+    w.told(lambda: os.rename(a.path("new"), a.path("d")), ("MOVED_FROM", "new/"), ("MOVED_TO", "d/"))
+    for change in (lambda: write(a.path("d", "f"), b"1"), lambda: write(a.path("d", "f"), b"22"),
+                   lambda: os.mkdir(a.path("d", "below")), lambda: write(a.path("d", "below", "f"), b"1"),
+                   lambda: os.rename(a.path("d", "f"), a.path("d", "g")),
+                   lambda: os.unlink(a.path("d", "below", "f"))):
+        w.told(change)
+    markers, others = 10, 3
+    eventually(lambda: b.status()["inotify_told"] >= markers + others, what="the last event")
+    assert b.status()["inotify_told"] == markers + others
+    inside = Watch(b.path("d"))
+    assert sorted(os.listdir(b.path("d"))) == ["below", "g"]
+    os.unlink(a.path("d", "g"))
+    assert inside.until([("DELETE", b.path("d"), "g")]) == [("DELETE", b.path("d"), "g")]
+
+
+def renames_with_an_unwatched_end(make):
+    """A move to or from a directory that no program has looked up is reported as a move.  A watch on
+    a file follows the file there."""
+    a, b = pair(make)
+    live(b)
+    w = Watched(a, b)
+    for top in "from", "to", "linked":
+        w.told(lambda t=top: os.makedirs(a.path(t, "below")), ("CREATE", top + "/"))
+    w.told(lambda: write(a.path("from", "below", "f"), b"1"))
+    w.told(lambda: os.rename(a.path("from", "below", "f"), a.path("f")), ("MOVED_TO", "f"))
+    itself = Watch(b.path("f"))
+    w.told(lambda: os.rename(a.path("f"), a.path("to", "below", "f")), ("MOVED_FROM", "f"))
+    itself.until([("MOVE_SELF", b.path("f"), "")])
+    w.told(lambda: os.link(a.path("to", "below", "f"), a.path("linked", "below", "f")))
+    w.told(lambda: os.unlink(a.path("to", "below", "f")))
+    w.told(lambda: write(a.path("linked", "below", "f"), b"22"))
+    itself.until([("MODIFY", b.path("f"), "")])
+    os.unlink(a.path("linked", "below", "f"))
+    itself.until([("DELETE_SELF", b.path("f"), "")])
+    assert b.status()["inotify_missed"] == 0
+
+
+def watches_around_a_restart(make):
+    """A watch gets its events after a live restart, whether it was set before or after."""
+    a, b = pair(make)
+    live(b)
+    w = Watched(a, b)
+    for name in "before", "after":
+        w.told(lambda n=name: os.mkdir(a.path(n)), ("CREATE", name + "/"))
+    watch = Watch(b.path("before"))
+    b.run("daemon", "restart")
+    live(b)
+    watch.add(b.path("after"))
+    for name in "before", "after":
+        os.mknod(a.path(name, "f"))
+        watch.until([("CREATE", b.path(name), "f")])
+
+
 def no_echo(make):
     """What is told makes no record: nothing goes back, and a reader is told as a writer is."""
     a, b, c = *pair(make), make("gamma")

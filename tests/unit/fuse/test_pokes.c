@@ -20,6 +20,7 @@ struct tree {
 	struct pokes *q;
 	uint64_t next; /* id */
 	uint64_t gone; /* a folder with all that was in it; 0: none */
+	bool unwatched[PLACES];
 	struct pokes_order *hand; /* given, and not carried out yet */
 };
 
@@ -89,7 +90,10 @@ static void put(struct tree *t, unsigned k, struct pokes_thing what)
 	struct pokes_place p = place(k);
 
 	t->at[k] = what;
-	assert_int_equal(pokes_entry(t->q, &p, &before), ERR_OK);
+	if (t->unwatched[k])
+		pokes_entry_unwatched(t->q, &p, &before);
+	else
+		assert_int_equal(pokes_entry(t->q, &p, &before), ERR_OK);
 	pokes_check(t->q);
 }
 
@@ -163,6 +167,72 @@ static void test_come_and_go(void **state)
 	expect_none(&t);
 	put(&t, 0, nothing);
 	expect(&t, POKE_DELETE, 0, 0);
+	expect_none(&t);
+	pokes_free(t.q);
+}
+
+/* Make the places of the second and third directory unwatched. */
+static void tree_init_unwatched(struct tree *t, uint32_t max)
+{
+	tree_init(t, max);
+	for (unsigned k = NAMES; k < PLACES; k++)
+		t->unwatched[k] = true;
+}
+
+/* Changes of unwatched places cause no order, and take no room from watched ones. */
+static void test_unwatched(void **state)
+{
+	struct tree t;
+	(void)state;
+
+	tree_init_unwatched(&t, 4);
+	put_told(&t, NAMES, fresh(&t, TYPE_FILE));
+	put(&t, NAMES + 1, t.at[NAMES]);
+	put(&t, NAMES, nothing);
+	for (unsigned k = NAMES + 2; k < PLACES; k++)
+		put(&t, k, fresh(&t, TYPE_DIR));
+	assert_int_equal(pokes_count(t.q), 4);
+	assert_false(pokes_any_watched(t.q));
+	for (unsigned k = 0; k < 4; k++)
+		put(&t, k, fresh(&t, TYPE_FILE));
+	for (unsigned k = 0; k < 4; k++)
+		expect(&t, POKE_CREATE, k, 0);
+	expect_none(&t);
+	pokes_free(t.q);
+}
+
+/* A rename with one watched end is a rename, in either direction and order. */
+static void test_renamed_with_an_unwatched_end(void **state)
+{
+	(void)state;
+
+	for (unsigned k = 0; k < 4; k++) {
+		const unsigned from = k % 2 ? NAMES : 0, to = NAMES - from;
+		struct tree t;
+
+		tree_init_unwatched(&t, 100);
+		const struct pokes_thing file = fresh(&t, TYPE_FILE);
+
+		put_told(&t, from, file);
+		put(&t, k < 2 ? from : to, k < 2 ? nothing : file);
+		put(&t, k < 2 ? to : from, k < 2 ? file : nothing);
+		expect(&t, POKE_RENAME, from, to);
+		expect_none(&t);
+		pokes_free(t.q);
+	}
+}
+
+/* A program that starts to watch has seen the new entry, so it must hear of its removal. */
+static void test_watched_later(void **state)
+{
+	struct tree t;
+	(void)state;
+
+	tree_init_unwatched(&t, 100);
+	put(&t, NAMES, fresh(&t, TYPE_FILE));
+	t.unwatched[NAMES] = false;
+	put(&t, NAMES, nothing);
+	expect(&t, POKE_DELETE, NAMES, 0);
 	expect_none(&t);
 	pokes_free(t.q);
 }
@@ -705,6 +775,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_come_and_go),
+		cmocka_unit_test(test_unwatched),
+		cmocka_unit_test(test_renamed_with_an_unwatched_end),
+		cmocka_unit_test(test_watched_later),
 		cmocka_unit_test(test_came_to_nothing),
 		cmocka_unit_test(test_touched),
 		cmocka_unit_test(test_renamed),
