@@ -12,11 +12,14 @@ uint8_t *wr_grow(struct wr *w, size_t len)
 		return NULL;
 	if (w->room - w->len < len || !w->at) {
 		size_t room = MAX(MAX(w->room * 2, w->len + len), (size_t)ROOM_MIN);
-		uint8_t *p = realloc(w->at, room);
+		uint8_t *p = realloc(w->is_borrowed ? NULL : w->at, room);
 		if (!p) {
 			w->bad = true;
 			return NULL;
 		}
+		if (w->is_borrowed && w->at)
+			memcpy(p, w->at, w->len);
+		w->is_borrowed = false;
 		w->at = p;
 		w->room = room;
 	}
@@ -41,7 +44,8 @@ void wr_reset(struct wr *w)
 
 void wr_fini(struct wr *w)
 {
-	free(w->at);
+	if (!w->is_borrowed)
+		free(w->at);
 	*w = (struct wr){0};
 }
 
@@ -49,6 +53,7 @@ uint8_t *wr_take(struct wr *w, size_t *len)
 {
 	uint8_t *p = w->at;
 
+	assert(!w->is_borrowed);
 	*len = w->len;
 	*w = (struct wr){0};
 	return p;

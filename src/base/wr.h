@@ -16,7 +16,15 @@ struct wr {
 	uint8_t *at;
 	size_t len, room;
 	bool bad;
+	bool is_borrowed; /* see wr_start_in() */
 };
+
+/* Return an empty buffer that uses the caller's storage until it outgrows it, and then the heap.
+ * Do not pass it to wr_take(). */
+static inline struct wr wr_start_in(uint8_t *storage, size_t size)
+{
+	return (struct wr){.at = storage, .room = size, .is_borrowed = true};
+}
 
 uint8_t *wr_grow(struct wr *w, size_t len); /* wr_span() when there is no room */
 

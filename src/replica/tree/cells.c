@@ -19,6 +19,18 @@
 #include <stdlib.h>
 
 #define ORIGIN_LEN 64
+#define INODE_ATTRS_LEN 101 /* from made to tidied */
+#define DIR_FIXED_LEN 67 /* all but the candidates */
+
+/* Return a cursor over the next len bytes, or over zeros if r has fewer.  Its length is a constant,
+ * so the compiler drops the bounds check of each field. */
+static inline struct rd fixed_part(struct rd *r, size_t len)
+{
+	static const uint8_t zeros[MAX(INODE_ATTRS_LEN, MAX(ORIGIN_LEN, DIR_FIXED_LEN))];
+	const uint8_t *at = rd_span(r, len);
+
+	return rd_of((struct bytes){at ? at : zeros, len});
+}
 
 static void put_inode(struct wr *w, struct inode_id i)
 {
@@ -39,7 +51,7 @@ static void put_stamp(struct wr *w, struct stamp s)
 	wr_u64(w, s.inc);
 }
 
-static struct stamp get_stamp(struct rd *r)
+static inline struct stamp get_stamp(struct rd *r)
 {
 	uint64_t t = rd_u64(r);
 
@@ -74,15 +86,16 @@ void cells_put_origin(struct wr *w, const struct origin *o)
 
 struct origin cells_get_origin(struct rd *r)
 {
+	struct rd f = fixed_part(r, ORIGIN_LEN);
 	struct origin o;
 
-	o.dot.inc = rd_u64(r);
-	o.dot.op = rd_u64(r);
-	o.t = rd_u64(r);
-	o.time_ms = (int64_t)rd_u64(r);
-	o.in.inc = rd_u64(r);
-	o.in.seq = rd_u64(r);
-	rd_copy(r, o.vec, VEC_KEY_LEN);
+	o.dot.inc = rd_u64(&f);
+	o.dot.op = rd_u64(&f);
+	o.t = rd_u64(&f);
+	o.time_ms = (int64_t)rd_u64(&f);
+	o.in.inc = rd_u64(&f);
+	o.in.seq = rd_u64(&f);
+	memcpy(o.vec, f.at, VEC_KEY_LEN);
 	return o;
 }
 
@@ -101,6 +114,21 @@ static void *row_array(struct view *v, void *old, uint32_t count, size_t size)
 	if (!p)
 		rows_fail(v, fail(ERR_NOMEM));
 	return p;
+}
+
+/* Like row_array(), but use the row's inline_heads while they suffice. */
+static void *heads_array(struct view *v, void *old, void *inline_heads, uint32_t count, size_t size)
+{
+	if (old && old != inline_heads)
+		return row_array(v, old, count, size);
+	return count <= INLINE_HEADS ? inline_heads : row_array(v, NULL, count, size);
+}
+
+static struct wr *raw_buffer(struct wr *raw, uint8_t inline_raw[INLINE_BYTES])
+{
+	if (!raw->at)
+		*raw = wr_start_in(inline_raw, INLINE_BYTES);
+	return raw;
 }
 
 /* ---- inodes ---- */
@@ -124,7 +152,7 @@ static bool get_heads(struct view *v, struct rd *r, struct inode_row *i)
 		return false;
 	}
 	/* Room for one more, as a record adds one at most. */
-	struct head *h = row_array(v, i->heads, i->heads_count + 1, sizeof(i->heads[0]));
+	struct head *h = heads_array(v, i->heads, i->inline_heads, i->heads_count + 1, sizeof(*h));
 	i->heads = h ? h : i->heads;
 	struct origin *g = i->gone;
 	if (i->gone_count) /* most have none */
@@ -166,7 +194,8 @@ bool cells_inode(struct view *v, struct inode_id id, struct inode_row *i)
 	struct rkey k = inode_key(id);
 
 	i->heads_count = i->gone_count = i->discards_count = 0;
-	return rows_get(v, &k, &i->raw) && cells_read_inode(v, id, wr_view(&i->raw), i);
+	return rows_get(v, &k, raw_buffer(&i->raw, i->inline_raw)) &&
+	       cells_read_inode(v, id, wr_view(&i->raw), i);
 }
 
 bool cells_read_inode(struct view *v, struct inode_id id, struct bytes row, struct inode_row *i)
@@ -182,18 +211,20 @@ bool cells_read_inode(struct view *v, struct inode_id id, struct bytes row, stru
 	i->has_birth = rd_u8(&r);
 	if (i->has_birth)
 		i->birth = get_place(&r);
-	i->made_ms = (int64_t)rd_u64(&r);
-	i->wall_ms = (int64_t)rd_u64(&r);
-	i->changed_t = rd_u64(&r);
-	i->mode_at = get_stamp(&r);
-	i->owner_at = get_stamp(&r);
-	i->times_at = get_stamp(&r);
-	i->mode = rd_u32(&r);
-	i->uid = rd_u32(&r);
-	i->gid = rd_u32(&r);
-	i->mtime_ns = (int64_t)rd_u64(&r);
-	i->listed = rd_u64(&r);
-	i->tidied = rd_u8(&r);
+	struct rd f = fixed_part(&r, INODE_ATTRS_LEN);
+	i->made_ms = (int64_t)rd_u64(&f);
+	i->wall_ms = (int64_t)rd_u64(&f);
+	i->changed_t = rd_u64(&f);
+	i->mode_at = get_stamp(&f);
+	i->owner_at = get_stamp(&f);
+	i->times_at = get_stamp(&f);
+	i->mode = rd_u32(&f);
+	i->uid = rd_u32(&f);
+	i->gid = rd_u32(&f);
+	i->mtime_ns = (int64_t)rd_u64(&f);
+	i->listed = rd_u64(&f);
+	i->tidied = rd_u8(&f);
+	assert(rd_done(&f));
 	i->discards_count = 0;
 	return get_heads(v, &r, i) && get_discards(v, &r, i) && row_done(v, &r);
 }
@@ -245,11 +276,12 @@ void cells_write_inode(struct wr *w, const struct inode_row *i)
 
 void cells_inode_fini(struct inode_row *i)
 {
-	free(i->heads);
+	if (i->heads != i->inline_heads)
+		free(i->heads);
 	free(i->gone);
 	free(i->discards);
 	wr_fini(&i->raw);
-	*i = (struct inode_row){0};
+	memset(i, 0, offsetof(struct inode_row, inline_heads));
 }
 
 /* ---- links ---- */
@@ -274,7 +306,7 @@ static bool get_link(struct view *v, struct link_row *l)
 		rows_fail(v, fail(ERR_DAMAGED));
 		return false;
 	}
-	struct link_head *h = row_array(v, l->heads, l->count + 1, sizeof(l->heads[0]));
+	struct link_head *h = heads_array(v, l->heads, l->inline_heads, l->count + 1, sizeof(*h));
 	if (!h) {
 		l->count = 0;
 		return false;
@@ -304,7 +336,7 @@ bool cells_link(struct view *v, struct inode_id id, struct name_id n, struct lin
 	l->id = id;
 	l->n = n;
 	l->count = 0;
-	return rows_get(v, &k, &l->raw) && get_link(v, l);
+	return rows_get(v, &k, raw_buffer(&l->raw, l->inline_raw)) && get_link(v, l);
 }
 
 void cells_put_link(struct view *v, const struct link_row *l)
@@ -331,9 +363,10 @@ void cells_put_link(struct view *v, const struct link_row *l)
 
 void cells_link_fini(struct link_row *l)
 {
-	free(l->heads);
+	if (l->heads != l->inline_heads)
+		free(l->heads);
 	wr_fini(&l->raw);
-	*l = (struct link_row){0};
+	memset(l, 0, offsetof(struct link_row, inline_heads));
 }
 
 struct walk cells_links(struct inode_id id)
@@ -349,7 +382,7 @@ struct walk cells_links(struct inode_id id)
 
 bool cells_links_next(struct view *v, struct walk *w, struct link_row *l)
 {
-	if (!rows_each(v, w, &l->raw))
+	if (!rows_each(v, w, raw_buffer(&l->raw, l->inline_raw)))
 		return false;
 	struct rd r = {.at = w->at.b + 1, .end = w->at.b + w->at.len};
 	l->id = ids_rd_key_inode(&r);
@@ -371,23 +404,25 @@ bool cells_dir(struct view *v, struct inode_id id, struct dir_row *d)
 {
 	struct rkey k = dir_key(id);
 
-	if (!rows_get(v, &k, &d->raw))
+	if (!rows_get(v, &k, raw_buffer(&d->raw, d->inline_raw)))
 		return false;
 	struct rd r = rd_of(wr_view(&d->raw));
+	struct rd f = fixed_part(&r, DIR_FIXED_LEN);
 	d->id = id;
-	uint8_t flags = rd_u8(&r);
+	uint8_t flags = rd_u8(&f);
 	d->own = flags & 1;
 	d->live = flags & 2;
-	d->level = rd_u8(&r);
-	d->at = get_stamp(&r);
-	d->born = get_stamp(&r);
-	d->contested = rd_u32(&r);
-	d->subdirs = rd_u32(&r);
-	d->named = rd_u32(&r);
-	d->mtime_ms = (int64_t)rd_u64(&r);
-	d->touched_t = rd_u64(&r);
-	d->late = rd_u32(&r);
-	d->count = rd_u8(&r);
+	d->level = rd_u8(&f);
+	d->at = get_stamp(&f);
+	d->born = get_stamp(&f);
+	d->contested = rd_u32(&f);
+	d->subdirs = rd_u32(&f);
+	d->named = rd_u32(&f);
+	d->mtime_ms = (int64_t)rd_u64(&f);
+	d->touched_t = rd_u64(&f);
+	d->late = rd_u32(&f);
+	d->count = rd_u8(&f);
+	assert(rd_done(&f));
 	if (d->count > CANDIDATES_MAX)
 		r.bad = true;
 	for (uint8_t n = 0; n < d->count && !r.bad; n++)
@@ -447,7 +482,7 @@ void cells_put_dir(struct view *v, const struct dir_row *d)
 void cells_dir_fini(struct dir_row *d)
 {
 	wr_fini(&d->raw);
-	*d = (struct dir_row){0};
+	memset(d, 0, offsetof(struct dir_row, inline_raw));
 }
 
 void cells_name(struct view *v, const struct place *p, int32_t by)

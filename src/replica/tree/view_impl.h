@@ -62,6 +62,10 @@ struct link_head {
 	bool has_place, has_prev, pinned;
 	struct place place, prev;
 };
+/* A typical row is decoded without an allocation, into the inline members of its struct.  Such a
+ * struct therefore must not move, and a copy of it borrows from the original. */
+#define INLINE_HEADS 2
+#define INLINE_BYTES 320
 struct inode_row {
 	struct inode_id id;
 	enum inode_type type;
@@ -82,6 +86,8 @@ struct inode_row {
 	struct origin *gone; /* versions dropped or promoted away, which no head has seen */
 	struct origin *discards; /* the discard records that no other one has seen */
 	struct wr raw; /* what the bytes above are borrowed from */
+	struct head inline_heads[INLINE_HEADS];
+	uint8_t inline_raw[INLINE_BYTES];
 };
 struct link_row {
 	struct inode_id id;
@@ -89,6 +95,8 @@ struct link_row {
 	uint32_t count;
 	struct link_head *heads;
 	struct wr raw;
+	struct link_head inline_heads[INLINE_HEADS];
+	uint8_t inline_raw[INLINE_BYTES];
 };
 struct dir_row {
 	struct inode_id id;
@@ -103,6 +111,7 @@ struct dir_row {
 	uint64_t touched_t;
 	uint32_t late; /* changes whose timestamps were ahead of their time: dirs_note_link() */
 	struct wr raw;
+	uint8_t inline_raw[INLINE_BYTES];
 };
 /* A row of TABLE_PLACE: name id n of inode i stands at (parent, name). */
 enum place_flags {

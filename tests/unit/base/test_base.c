@@ -58,6 +58,23 @@ static void test_wr_and_rd_agree(void **state)
 }
 
 /* A buffer that is bad keeps what it has, drops the rest, and is usable after a reset. */
+static void test_wr_outgrows_borrowed_storage(void **state)
+{
+	uint8_t storage[4];
+	struct wr w = wr_start_in(storage, sizeof(storage));
+
+	(void)state;
+	wr_bytes(&w, bytes_text("abcd"));
+	assert_ptr_equal(w.at, storage);
+	wr_fini(&w); /* it must not free the storage */
+	w = wr_start_in(storage, sizeof(storage));
+	wr_bytes(&w, bytes_text("efgh"));
+	wr_u8(&w, 'i');
+	assert_ptr_not_equal(w.at, storage);
+	assert_true(bytes_equal(wr_view(&w), bytes_text("efghi")));
+	wr_fini(&w);
+}
+
 static void test_wr_when_bad(void **state)
 {
 	struct wr w = {0};
@@ -417,6 +434,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_rd_past_the_end_is_zero_and_sticks),
 		cmocka_unit_test(test_wr_and_rd_agree),
+		cmocka_unit_test(test_wr_outgrows_borrowed_storage),
 		cmocka_unit_test(test_wr_when_bad),
 		cmocka_unit_test(test_wr_grows_by_many_small_writes),
 		cmocka_unit_test(test_bytes_order),
