@@ -3,7 +3,7 @@
  * facts.c - attributes, xattrs and versions of one inode or copy
  *
  * A copy that nobody promoted has the attributes of the inode it is of, and a version of its own.
- * What is handed out points into v->result and v->result_bytes.
+ * Results point into v->result, v->result_bytes and v->last_stat.
  */
 #include "replica/tree/facts.h"
 #include "replica/tree/names.h"
@@ -95,23 +95,26 @@ static uint32_t count_visible_names(struct view *v, struct inode_id file)
 	return count;
 }
 
-/* Its visible names, and when its names last changed. */
-static void stat_names(struct view *v, struct view_attr *a, struct inode_row *i)
+/* Set the link count and the ctime.  Return the number of live names, hidden ones included. */
+static uint32_t stat_names(struct view *v, struct view_attr *a, struct inode_row *i)
 {
 	struct walk w = cells_links(i->id);
 	auto_link l = {0};
+	uint32_t live = 0;
 
 	while (cells_links_next(v, &w, &l)) {
-		a->nlink += reg_placed(&l) >= 0;
+		live += reg_placed(&l) >= 0;
 		for (uint32_t k = 0; k < l.count; k++)
 			times_touch(i, l.heads[k].o.t, l.heads[k].wall_ms);
 	}
 	a->ctime_ns = facts_ns(i->wall_ms);
-	if (a->nlink < 2)
-		return;
+	a->nlink = live;
+	if (live < 2)
+		return live;
 	/* A file whose names are all hidden may still be open, and it has not been removed. */
 	const uint32_t visible = count_visible_names(v, i->id);
 	a->nlink = MAX(visible, 1u);
+	return live;
 }
 
 enum err facts_born(struct view *v, struct inode_id id, struct stamp *ret)
@@ -125,9 +128,10 @@ enum err facts_born(struct view *v, struct inode_id id, struct stamp *ret)
 	return ERR_OK;
 }
 
-enum err facts_stat(struct view *v, struct inode_id id, struct view_attr *ret)
+/* Compute v->last_stat.attr.  Set *by_rows_alone if it depends on nothing but the view's rows. */
+static enum err compute_stat(struct view *v, struct inode_id id, bool *by_rows_alone)
 {
-	struct inode_row *i = &v->result;
+	struct inode_row *i = &v->last_stat.row;
 	static const struct stamp never;
 	struct place_row kept = {0};
 	uint32_t head;
@@ -154,13 +158,36 @@ enum err facts_stat(struct view *v, struct inode_id id, struct view_attr *ret)
 	if (i->type == TYPE_DIR)
 		stat_dir(v, &a, i);
 	else if (inode_equal(id, i->id))
-		stat_names(v, &a, i);
+		*by_rows_alone = stat_names(v, &a, i) == 1; /* other counts depend on the log */
 	if (a.nlink == 0 && (!inode_equal(id, i->id) || reg_kept(v, i, &kept)))
 		a.nlink = 1; /* a copy, or a file kept though removed: the name it is shown under */
-	if (v->bad)
-		return v->bad;
-	*ret = a;
-	return ERR_OK;
+	v->last_stat.attr = a;
+	return v->bad;
+}
+
+/*
+ * One request asks for the attributes of its file about ten times, so the last result is reused
+ * until a row changes.  It counts as the same work again, so that limits do not depend on reuse.
+ */
+enum err facts_stat(struct view *v, struct inode_id id, struct view_attr *ret)
+{
+	struct last_stat *last = &v->last_stat;
+	const bool is_flushed = v->ws_count == 0;
+	const uint64_t work_before = v->work;
+	bool by_rows_alone = false;
+	enum err e;
+
+	if (is_flushed && last->changes == v->changes && inode_equal(last->attr.id, id)) {
+		rows_spend(v, last->work);
+		e = v->bad;
+	} else {
+		e = compute_stat(v, id, &by_rows_alone);
+		last->changes = !e && is_flushed && by_rows_alone ? v->changes : 0;
+		last->work = v->work - work_before;
+	}
+	if (!e)
+		*ret = last->attr;
+	return e;
 }
 
 enum err facts_xattr(struct view *v, struct inode_id id, struct bytes key, struct bytes *value)

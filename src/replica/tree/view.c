@@ -78,6 +78,7 @@ void view_free(struct view *v)
 	wr_fini(&v->ws_bytes);
 	wr_fini(&v->undo);
 	cells_inode_fini(&v->result);
+	cells_inode_fini(&v->last_stat.row);
 	wr_fini(&v->result_bytes);
 	free(v);
 }

@@ -180,6 +180,12 @@ struct dir_glance { /* what is asked of directories most of the time, without ta
 	bool live;
 	uint32_t contested, subdirs;
 };
+struct last_stat { /* the last result of facts_stat() */
+	uint64_t changes; /* it can be reused while the view's counter has this value */
+	uint64_t work; /* that it took */
+	struct view_attr attr;
+	struct inode_row row; /* attr borrows from it */
+};
 struct view {
 	struct kv *kv;
 	struct view_hooks hooks;
@@ -229,6 +235,7 @@ struct view {
 	struct { /* tree/generation */
 		uint64_t now, of_all, of_names[256];
 	} generation;
+	struct last_stat last_stat;
 	/* what borrowed results point into */
 	struct inode_row result;
 	struct wr result_bytes;

@@ -265,6 +265,33 @@ static void test_defaults(void **state)
 	fix_free(f);
 }
 
+/* A reused result costs the same work, and ends with the next change or trial that is undone. */
+static void test_repeated_stat(void **state)
+{
+	struct fix *f = fix_new();
+	const struct inode_id a = fix_make(f, TYPE_FILE, INODE_ROOT, "a", "first");
+	const struct inode_id b = fix_make(f, TYPE_FILE, INODE_ROOT, "b", "second");
+	const uint64_t start = view_work(f->v);
+	bool undone;
+
+	(void)state;
+	assert_int_equal(manifest_size(stat_of(f, a).content), 5);
+	const uint64_t work = view_work(f->v) - start;
+	assert_int_equal(manifest_size(stat_of(f, a).content), 5);
+	assert_int_equal(view_work(f->v) - start, 2 * work);
+	assert_int_equal(manifest_size(stat_of(f, b).content), 6);
+	assert_int_equal(fix_content(f, b, "new"), ERR_OK);
+	assert_int_equal(manifest_size(stat_of(f, b).content), 3);
+	view_try(f->v, 1000000);
+	assert_int_equal(fix_content(f, b, "temporary"), ERR_OK);
+	assert_int_equal(manifest_size(stat_of(f, b).content), 9);
+	view_spend(f->v, 1000000);
+	assert_int_equal(view_tried(f->v, &undone), ERR_OK);
+	assert_true(undone);
+	assert_int_equal(manifest_size(stat_of(f, b).content), 3);
+	fix_free(f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -275,6 +302,7 @@ int main(void)
 		cmocka_unit_test(test_where_versions_are),
 		cmocka_unit_test(test_xattrs),
 		cmocka_unit_test(test_defaults),
+		cmocka_unit_test(test_repeated_stat),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
