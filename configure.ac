@@ -73,6 +73,9 @@ PEERFS_TRY([-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-pr
 # clang counts assert(!"what cannot be") as a conversion
 PEERFS_TRY([-Wstring-conversion])
 WARN_CFLAGS=$(AS_ECHO(["$WARN_CFLAGS"]) | sed 's/-Wstring-conversion/-Wno-string-conversion/')
+# On x86, gcc copies and clears structs with "rep" instructions, which are slow to start.  The core
+# has many structs of a few hundred bytes, and the C library handles those faster.
+PEERFS_TRY([-mstringop-strategy=libcall])
 HARDEN_CFLAGS=
 HARDEN_LDFLAGS=
 AS_IF([test "$enable_sanitize" = no], [
