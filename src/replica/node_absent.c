@@ -16,6 +16,7 @@
  */
 #include "replica/node_absent.h"
 #include "replica/node_impl.h"
+#include "replica/tree/gitdir.h"
 #include "replica/tree/move.h"
 #include "replica/tree/names.h"
 
@@ -154,7 +155,7 @@ static bool is_unread(struct node *n, struct inode_id file, const struct place *
 	struct inode_id repository;
 
 	if (!node_absent_is_unreadable(n, file) ||
-	    working_set_repository(n->view, at->parent, &repository))
+	    gitdir_enclosing(n->view, at->parent, &repository))
 		return false;
 	/* Every device has an empty version, whether or not anybody here has opened it. */
 	return find_older(n, file, at, working_set_contains(n->keep.working_set, file), ret);

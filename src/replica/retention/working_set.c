@@ -321,22 +321,6 @@ static bool is_fresh(const struct working_set *set, const struct use *use)
 	return use->ms && use->ms <= now && now - use->ms < HOUR_MS;
 }
 
-bool working_set_repository(struct view *view, struct inode_id dir, struct inode_id *ret)
-{
-	struct gitdir_place place;
-	struct shown entry;
-
-	for (*ret = dir; !view_find(view, *ret, &entry); *ret = entry.at) {
-		if (bytes_equal((struct bytes){entry.name, entry.name_len}, bytes_text(".git")))
-			return true;
-		if (gitdir_is_repo(view, *ret)) /* a bare repository may contain a work tree */
-			return gitdir_locate(view, dir, &place);
-		if (entry.kind == SHOWN_ROOT)
-			break;
-	}
-	return false;
-}
-
 /* Return true if it matters that the visible version is being opened: see is_worth_fetching(). */
 static bool is_new_and_large(struct working_set *set, const struct use *use, struct inode_id file)
 {
@@ -388,7 +372,7 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 	if (set->has_rows && !set->scan.len && set->scan_day != now / DAY_MS)
 		working_set_rescan(set);
 	set->scan_day = now / DAY_MS;
-	if (working_set_repository(set->view, file.entry.at, &repository))
+	if (gitdir_enclosing(set->view, file.entry.at, &repository))
 		return use_repository(set, repository);
 	read_rows(set, &file);
 	/* A download that is pending must stay so: the program may be unable to read the file. */
@@ -409,7 +393,7 @@ enum err working_set_replay_change(struct working_set *set, struct inode_id id, 
 	struct shown entry;
 
 	if ((ms <= 0 && !use.ms) || view_find(set->view, id, &entry) ||
-	    working_set_repository(set->view, entry.at, &repository))
+	    gitdir_enclosing(set->view, entry.at, &repository))
 		return ERR_OK;
 	if (ms > 0)
 		use = (struct use){

@@ -33,9 +33,6 @@ void working_set_configure(struct working_set *set, const struct working_set_pol
 /* Examine all files of the set again, because the tree was rebuilt. */
 void working_set_rescan(struct working_set *set);
 
-/* Find the git repository that is or contains a directory.  Returns false if there is none. */
-bool working_set_repository(struct view *view, struct inode_id dir, struct inode_id *ret);
-
 /* Return true if a use of the file would have to be recorded.  Most uses do not. */
 bool working_set_needs_use(struct working_set *set, struct inode_id file);
 

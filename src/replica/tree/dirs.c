@@ -570,6 +570,7 @@ void dirs_forget_cache(struct view *v)
 	}
 	v->parts_count = 0;
 	v->has_unions = -1;
+	v->has_outside_git = false;
 }
 
 static struct parts_cached **bucket(struct view *v, struct inode_id id)

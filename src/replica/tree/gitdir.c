@@ -25,10 +25,14 @@ static bool has(struct view *v, struct inode_id dir, const char *name, bool is_d
 	return !place_lookup(v, dir, bytes_text(name), &s) && (s.s.type == TYPE_DIR) == is_dir;
 }
 
+static bool has_repo_directories(struct view *v, struct inode_id dir)
+{
+	return has(v, dir, "objects", true) && has(v, dir, "refs", true);
+}
+
 static bool is_repo(struct view *v, struct inode_id dir)
 {
-	return has(v, dir, "HEAD", false) && has(v, dir, "objects", true) &&
-	       has(v, dir, "refs", true);
+	return has(v, dir, "HEAD", false) && has_repo_directories(v, dir);
 }
 
 bool gitdir_is_repo(struct view *v, struct inode_id dir)
@@ -75,6 +79,36 @@ bool gitdir_locate(struct view *v, struct inode_id dir, struct gitdir_place *ret
 		return false;
 	*ret = (struct gitdir_place){s.s.id, area};
 	return true;
+}
+
+/*
+ * Every new file asks this, and the walk to the root is expensive.  So the view remembers the last
+ * directory for which the answer is no whatever files exist, until dirs_forget_cache().
+ */
+bool gitdir_enclosing(struct view *v, struct inode_id dir, struct inode_id *ret)
+{
+	auto_showing s = {0};
+	struct gitdir_place place;
+	bool depends_on_files = false;
+
+	v->bad = ERR_OK;
+	if (v->has_outside_git && inode_equal(v->outside_git, dir))
+		return false;
+	for (*ret = dir; !place_find(v, *ret, &s); *ret = s.s.at) {
+		if (bytes_equal(stands_shown_name(&s), bytes_text(".git")))
+			return true;
+		if (has_repo_directories(v, *ret)) {
+			if (has(v, *ret, "HEAD", false)) /* it may contain a work tree */
+				return gitdir_locate(v, dir, &place);
+			depends_on_files = true;
+		}
+		if (s.s.kind == SHOWN_ROOT) {
+			v->outside_git = dir;
+			v->has_outside_git = !depends_on_files && !v->bad;
+			break;
+		}
+	}
+	return false;
 }
 
 enum err gitdir_list(struct view *v, struct ids *ret)

@@ -33,6 +33,10 @@ bool gitdir_is_repo(struct view *v, struct inode_id dir);
  */
 bool gitdir_locate(struct view *v, struct inode_id dir, struct gitdir_place *ret);
 
+/* Find the git directory that is or contains dir, which may be an incomplete one named ".git".
+ * Return false if there is none. */
+bool gitdir_enclosing(struct view *v, struct inode_id dir, struct inode_id *ret);
+
 /* Add every git directory to *ret.  This walks over all directories.  ERR_NOMEM, ERR_IO. */
 enum err gitdir_list(struct view *v, struct ids *ret) MUST_USE;
 

@@ -236,6 +236,8 @@ struct view {
 		uint64_t now, of_all, of_names[256];
 	} generation;
 	struct last_stat last_stat;
+	struct inode_id outside_git; /* see gitdir_enclosing() */
+	bool has_outside_git;
 	/* what borrowed results point into */
 	struct inode_row result;
 	struct wr result_bytes;

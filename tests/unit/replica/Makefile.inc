@@ -7,6 +7,7 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_discards \
 	tests/unit/replica/tree/test_facts \
 	tests/unit/replica/tree/test_forget \
+	tests/unit/replica/tree/test_gitdir \
 	tests/unit/replica/tree/test_history \
 	tests/unit/replica/tree/test_history_sweep \
 	tests/unit/replica/tree/test_local \
