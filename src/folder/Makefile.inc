@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
 	src/folder/admission.c src/folder/admission.h \
+	src/folder/arrivals.c src/folder/arrivals.h \
 	src/folder/duplicates.c src/folder/duplicates.h \
 	src/folder/host.c src/folder/host.h \
 	src/folder/host_impl.h \

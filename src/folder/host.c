@@ -355,9 +355,9 @@ bool host_joining(struct host *h, uint8_t secret[32])
 	return joining;
 }
 
-int64_t host_arriving(struct host *h, int64_t more)
+struct arrivals *host_arrivals(struct host *h)
 {
-	return atomic_fetch_add(&h->arriving, more) + more;
+	return &h->arrivals;
 }
 
 enum err host_submit(struct host *h, void (*job)(void *arg), void *arg)

@@ -3,6 +3,7 @@
 #ifndef HOST_IMPL_H
 #define HOST_IMPL_H
 
+#include "folder/arrivals.h"
 #include "folder/host.h"
 #include "folder/plain.h"
 #include "store/index.h"
@@ -138,7 +139,7 @@ struct host {
 	atomic_bool reserved_known;
 	_Atomic int64_t credit; /* bytes that they may write before the disk is looked at again */
 	_Atomic int64_t staging; /* writes between host_data() and their step */
-	_Atomic int64_t arriving; /* host_arriving() */
+	struct arrivals arrivals;
 	pthread_mutex_t out_mutex;
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */
 	struct queue urgent; /* likewise: pieces that readers wait for, which the pool reads */

@@ -592,6 +592,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	h->urgent.last = &h->urgent.first;
 	(void)pthread_mutex_init(&h->lock, NULL);
 	(void)pthread_mutex_init(&h->out_mutex, NULL);
+	arrivals_init(&h->arrivals);
 	(void)pthread_mutex_init(&h->small, NULL);
 	(void)pthread_mutex_init(&h->journal.mutex, NULL);
 	(void)pthread_mutex_init(&h->trim_lock, NULL);
@@ -616,6 +617,7 @@ static void host_free(struct host *h)
 	node_free(h->node);
 	reader_free(h->reader);
 	hosthands_fini(h);
+	arrivals_fini(&h->arrivals);
 	files_close(h->files);
 	if (marked)
 		marks_fini(&h->marks);

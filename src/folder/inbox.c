@@ -4,7 +4,7 @@
  *
  * Bundles are opened by the thread they arrive on: they come in order and stay so, and a small one
  * costs less than waking another thread.  Pieces have no order; the larger ones are hashed and
- * stored by the pool.
+ * stored by the pool, in batches.
  *
  * I1  a piece is stored only if it was asked of that session, under the name that is its hash
  * I2  a node (of a manifest) is opened and decoded before the core hears of it
@@ -12,13 +12,13 @@
  *     Nor for a piece that is what its name says
  */
 #include "folder/inbox.h"
+#include "folder/arrivals.h"
 #include "os/nets.h"
 #include "replica/node_cache.h"
 #include "replica/transfer/mapping.h"
 #include "store/pool.h"
 #include <stdlib.h>
 
-#define ARRIVING_BYTES_MAX (64u << 20) /* pieces that wait for the pool, of all peers */
 #define VECTOR_ENTRIES 16 /* that cost as much as a request */
 #define PIECE_INLINE_MAX (8u << 10) /* smaller pieces are stored by the loop's thread */
 
@@ -134,13 +134,6 @@ static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct
 
 /* ---- pieces ---- */
 
-struct arrived {
-	struct host *h;
-	uint64_t session;
-	size_t len;
-	uint8_t sealed[];
-};
-
 /* Decrypt a block.  *plain stays NULL if this device has no key for it. */
 static enum err decrypt(struct host *h, struct bytes sealed, uint8_t kind, uint8_t **plain,
 			size_t *len)
@@ -225,15 +218,16 @@ static enum err take_block(struct host *h, struct event *ev, bool fits, uint8_t 
 	return host_step(h, ev);
 }
 
-static enum err piece_store(struct host *h, uint64_t session, struct bytes sealed)
+static enum err piece_store(struct host *h, uint64_t session, struct bytes sealed,
+			    const struct hash *name)
 {
-	struct event ev = {.kind = EV_PIECE,
-			   .peer = session,
-			   .piece = {.stored = (uint32_t)sealed.len, .sealed = sealed}};
+	struct event ev = {
+		.kind = EV_PIECE,
+		.peer = session,
+		.piece = {.name = *name, .stored = (uint32_t)sealed.len, .sealed = sealed}};
 	struct cache_usage usage;
 	uint8_t *plain = NULL;
 
-	hash_blake(sealed, &ev.piece.name);
 	const bool measured = host_cache_usage(h, &usage);
 
 	host_lock(h);
@@ -253,15 +247,33 @@ static enum err piece_store(struct host *h, uint64_t session, struct bytes seale
 	return e;
 }
 
-static void piece_job(void *arg)
+/* Hash and store one batch.  Return true if the job must take another. */
+static bool store_batch(struct host *h)
 {
-	struct arrived *a = arg;
-	enum err e = piece_store(a->h, a->session, (struct bytes){a->sealed, a->len});
+	struct arrivals_batch batch;
+	struct bytes blocks[ARRIVALS_BATCH] = {0};
+	struct hash names[ARRIVALS_BATCH];
 
-	if (e)
-		drop(a->h, a->session, e);
-	(void)host_arriving(a->h, -(int64_t)a->len);
-	free(a);
+	arrivals_take(host_arrivals(h), &batch);
+	for (size_t k = 0; k < batch.count; k++)
+		blocks[k] = (struct bytes){batch.at[k]->sealed, batch.at[k]->len};
+	multihash_blake(blocks, batch.count, names);
+	for (size_t k = 0; k < batch.count; k++) {
+		const enum err e = piece_store(h, batch.at[k]->session, blocks[k], &names[k]);
+
+		if (e)
+			drop(h, batch.at[k]->session, e);
+	}
+	return arrivals_finish(host_arrivals(h), &batch);
+}
+
+/* Between two batches, the job queues itself again, so that other jobs have their turn. */
+static void arrivals_job(void *arg)
+{
+	struct host *h = arg;
+
+	while (store_batch(h) && host_submit(h, arrivals_job, h) != ERR_OK)
+		continue;
 }
 
 static void on_data(struct host *h, uint64_t session, struct bytes sealed)
@@ -273,22 +285,18 @@ static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 	/* When the pool is behind, this thread helps it, and reads nothing meanwhile.  A node must
 	 * be known before what follows it. */
 	uint8_t kind = 0;
-	const bool later = sealed.len > PIECE_INLINE_MAX && !kind_of(sealed, &kind) &&
-			   kind != SEAL_NODE && host_arriving(h, 0) <= ARRIVING_BYTES_MAX;
-	struct arrived *a = later ? malloc(sizeof(*a) + sealed.len) : NULL;
+	const bool later =
+		sealed.len > PIECE_INLINE_MAX && !kind_of(sealed, &kind) && kind != SEAL_NODE;
+	const enum arrivals_result queued =
+		later ? arrivals_add(host_arrivals(h), session, sealed) : ARRIVALS_REFUSED;
+	struct hash name;
 
-	if (a) {
-		a->h = h;
-		a->session = session;
-		a->len = sealed.len;
-		memcpy(a->sealed, sealed.at, sealed.len);
-		(void)host_arriving(h, (int64_t)sealed.len);
-		if (!host_submit(h, piece_job, a))
-			return;
-		(void)host_arriving(h, -(int64_t)sealed.len);
-		free(a);
-	}
-	enum err e = piece_store(h, session, sealed);
+	if (queued == ARRIVALS_NEEDS_JOB && host_submit(h, arrivals_job, h))
+		arrivals_job(h);
+	if (queued != ARRIVALS_REFUSED)
+		return;
+	hash_blake(sealed, &name);
+	enum err e = piece_store(h, session, sealed, &name);
 
 	if (e)
 		drop(h, session, e);

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
+	tests/unit/folder/test_arrivals \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
 	tests/unit/folder/test_host \
@@ -31,3 +32,4 @@ tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_compaction_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_journal_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_journal_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
+tests_unit_folder_test_arrivals_LDADD = $(TEST_SYS_LIBS)
