@@ -720,6 +720,17 @@ static enum err read_plain(struct host *h, const struct event *ev, struct plain_
 	return e == ERR_DAMAGED ? ERR_NOENT : e;
 }
 
+/* Log once that a plain file is missing or too short.  fsck and export name the file themselves. */
+static enum err plain_is_lost(struct host *h)
+{
+	if (!h->looking && !atomic_exchange(&h->plain_loss_logged, true))
+		report(REPORT_ERROR,
+		       "cannot read an ignored file: its contents are missing from the store. To "
+		       "list such files, stop the daemon and run: peerfs fsck %s",
+		       h->store);
+	return fail(ERR_DAMAGED);
+}
+
 /* As much of a read as there are pieces for; *more: there is more of it. */
 static enum err read_part(struct host *h, struct event *ev, uint8_t *buf, uint32_t *done)
 {
@@ -736,7 +747,7 @@ static enum err read_part(struct host *h, struct event *ev, uint8_t *buf, uint32
 		e = plain.number ? read_plain(h, ev, plain, buf, done)
 				 : read_copy(h, ev, buf, done);
 	}
-	return e == ERR_NOENT && plain.number ? fail(ERR_DAMAGED) : e;
+	return e == ERR_NOENT && plain.number ? plain_is_lost(h) : e;
 }
 
 enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, uint64_t tag,

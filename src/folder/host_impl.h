@@ -104,6 +104,7 @@ struct host {
 	struct marks marks;
 	struct plain *_Atomic plain; /* only in the store of ignored files */
 	atomic_bool plain_job; /* hostplain.c: a job is waiting or running */
+	atomic_bool plain_loss_logged;
 	_Atomic uint64_t plain_retry_usec; /* no encryption starts before this time */
 
 	pthread_mutex_t lock; /* the node's */

@@ -99,9 +99,11 @@ static enum err describe(struct plain *p, struct plain_id id, uint64_t off, stru
 	wr_u32(&w, (uint32_t)data.len);
 	wr_u64(&w, data.len ? hash_xxh(data, 0) : 0);
 	p->c.lock(p->c.arg);
-	plaindir_described(p->dir, id, files_journal_end(p->c.files));
-	const enum err e = p->c.append(p->c.arg, wr_view(&w));
+	enum err e = plaindir_described(p->dir, id, off, (uint32_t)data.len,
+					files_journal_end(p->c.files));
 
+	if (!e)
+		e = p->c.append(p->c.arg, wr_view(&w));
 	p->c.unlock(p->c.arg);
 	return e;
 }
@@ -142,9 +144,8 @@ enum err plain_replay(struct plaindir *dir, uint64_t at, struct bytes payload, b
 		return fail(ERR_DAMAGED);
 	const enum err e = rebooted ? verify(dir, id, off, len, sum) : ERR_OK;
 
-	if (!e) /* a killed daemon has not flushed it */
-		plaindir_described(dir, id, at - JOURNAL_HEAD);
-	return e;
+	/* A killed daemon has not flushed it. */
+	return e ? e : plaindir_described(dir, id, off, len, at - JOURNAL_HEAD);
 }
 
 /* ---- the life of a plain file ---- */
@@ -178,13 +179,27 @@ void plain_stat(struct plain *p, struct node_stat *st)
 		st->blocks = (bytes + st->reserved) / 512;
 }
 
-/* Return refusal if the inode's plain file was discarded when its last user went. */
-static enum err check_not_discarded(struct plain *p, struct inode_id inode, enum err refusal)
+/* Return ERR_NOENT if the inode's plain file was discarded when its last user went. */
+static enum err check_not_discarded(struct plain *p, struct inode_id inode)
 {
 	uint64_t number;
 	const enum err e = node_plain_number(p->c.node, inode, &number);
 
-	return !e && number && node_plain_is_orphan(p->c.node, inode) ? fail(refusal) : e;
+	return !e && number && node_plain_is_orphan(p->c.node, inode) ? fail(ERR_NOENT) : e;
+}
+
+/* A file can be replaced between the kernel's lookup and its open.  Keep its plain file then. */
+static enum err keep_for_open(struct plain *p, struct inode_id inode, struct plain_id *ret)
+{
+	struct plain_id id = {.inode = inode};
+	const enum err e = node_plain_number(p->c.node, inode, &id.number);
+
+	if (e || !id.number || !node_plain_is_orphan(p->c.node, inode))
+		return e;
+	if (!plaindir_revive(p->dir, id))
+		return fail(ERR_STALE);
+	*ret = id; /* it is discarded again if the open fails */
+	return ERR_OK;
 }
 
 /* A copy by reference would copy the hole that the replica has. */
@@ -214,9 +229,9 @@ enum err plain_before_step(struct plain *p, const struct event *ev, struct plain
 
 	switch ((int)ev->kind) {
 	case EV_OPEN:
-		return check_not_discarded(p, ev->open.inode, ERR_STALE);
+		return keep_for_open(p, ev->open.inode, ret);
 	case EV_LINK:
-		return check_not_discarded(p, ev->link.inode, ERR_NOENT);
+		return check_not_discarded(p, ev->link.inode);
 	case EV_COPY:
 		return check_copy(p, ev);
 	case EV_UNLINK:
@@ -294,11 +309,19 @@ static enum err write_hole(struct plain *p, uint64_t file, uint64_t off, uint32_
 	return p->c.step(p->c.arg, &ev);
 }
 
+/* Sync the store if the journal has an unsynced checksum of bytes that are about to change. */
+static enum err prepare_change(struct plain *p, struct plain_id id, uint64_t off, uint64_t len)
+{
+	return plaindir_has_unsynced(p->dir, id, off, len) ? files_sync(p->c.files) : ERR_OK;
+}
+
 static enum err write_plain(struct plain *p, const struct target *t, uint64_t off,
 			    struct bytes data)
 {
-	const enum err e = plaindir_write(p->dir, t->id, t->size, off, data);
+	enum err e = prepare_change(p, t->id, off, data.len);
 
+	if (!e)
+		e = plaindir_write(p->dir, t->id, t->size, off, data);
 	return e ? e : describe(p, t->id, off, data);
 }
 
@@ -455,6 +478,8 @@ static enum err zero_plain(struct plain *p, const struct target *t, struct event
 		return fail(ERR_FBIG);
 	enum err e = ev->zero.keep_size ? ERR_OK : grow(p, t, off + len);
 
+	if (!e)
+		e = prepare_change(p, t->id, off, len);
 	if (!e && off < t->size)
 		e = plaindir_punch(p->dir, t->id, off, MIN(len, t->size - off));
 	return e ? e : p->c.step(p->c.arg, ev);

@@ -14,6 +14,8 @@
  * I3  only a sync frees an entry, and it does not free one that is in the dirty list
  * I4  bytes beyond the replica's size are left by a crash or a failed write.  They are durably cut
  *     off before the file grows over them
+ * I5  bytes that have a checksum at or after "synced" are not changed, because a recovery would cut
+ *     the journal there.  The table of unsynced ranges lists them, so these never overlap
  */
 #include "store/plaindir.h"
 #include "base/hash.h"
@@ -50,6 +52,7 @@ struct plaindir {
 	atomic_bool *broken;
 	pthread_mutex_t lock; /* protects the rest */
 	struct map *entries; /* key_of() -> pointer to the entry */
+	struct map *unsynced; /* range_key_of() -> struct range */
 	struct entry *dirty, *discarded;
 	uint64_t bytes;
 	bool has_new_names; /* the directory must be flushed */
@@ -173,6 +176,24 @@ uint64_t plaindir_bytes(struct plaindir *d)
 	return bytes;
 }
 
+bool plaindir_revive(struct plaindir *d, struct plain_id id)
+{
+	(void)pthread_mutex_lock(&d->lock);
+	struct entry *entry = find(d, id);
+	struct entry **link = &d->discarded;
+
+	while (*link && *link != entry)
+		link = &(*link)->next_discarded;
+	if (entry && *link) { /* otherwise a sync may be removing it */
+		*link = entry->next_discarded;
+		entry->discarded_at = 0;
+	}
+	const bool is_in_use = entry && !entry->discarded_at;
+
+	(void)pthread_mutex_unlock(&d->lock);
+	return is_in_use;
+}
+
 void plaindir_discard(struct plaindir *d, struct plain_id id, uint64_t journal_end)
 {
 	(void)pthread_mutex_lock(&d->lock);
@@ -288,8 +309,9 @@ enum err plaindir_open(int store_fd, atomic_bool *broken, struct plaindir **ret)
 	d->broken = broken;
 	d->synced = UINT64_MAX;
 	d->entries = map_new();
+	d->unsynced = map_new();
 	d->fd = openat(store_fd, PLAINDIR_NAME, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	enum err e = d->entries ? ERR_OK : fail(ERR_NOMEM);
+	enum err e = d->entries && d->unsynced ? ERR_OK : fail(ERR_NOMEM);
 
 	if (!e && d->fd < 0 && errno != ENOENT)
 		e = report_sys("open the directory", PLAINDIR_NAME);
@@ -313,6 +335,7 @@ void plaindir_close(struct plaindir *d)
 	for (struct entry *entry; d->entries && (entry = find_after(d, (struct plain_id){0}));)
 		drop(d, entry);
 	map_free(d->entries);
+	map_free(d->unsynced);
 	if (d->fd >= 0)
 		(void)close(d->fd);
 	(void)pthread_mutex_destroy(&d->lock);
@@ -517,12 +540,74 @@ enum err plaindir_seek(struct plaindir *d, struct plain_id id, uint64_t size, bo
 
 /* ---- durability ---- */
 
-void plaindir_described(struct plaindir *d, struct plain_id id, uint64_t journal_at)
+struct range {
+	uint64_t start;
+	uint64_t journal_at; /* of the frame with its checksum */
+};
+
+struct range_key {
+	uint8_t at[KEY_BYTES + sizeof(uint64_t)];
+};
+
+static struct range_key range_key_of(struct plain_id id, uint64_t end)
 {
+	const struct key file = key_of(id);
+	struct range_key key;
+
+	memcpy(key.at, file.at, KEY_BYTES);
+	bytes_put_be64(key.at + KEY_BYTES, end);
+	return key;
+}
+
+static struct range range_in(struct bytes value)
+{
+	struct range range;
+
+	memcpy(&range, value.at, sizeof(range));
+	return range;
+}
+
+/* Delete the ranges whose frames lie before journal_end.  Call it under the lock. */
+static void forget_ranges(struct plaindir *d, uint64_t journal_end)
+{
+	struct range_key at = {{0}};
+	struct bytes key, value;
+
+	while (map_next(d->unsynced, BYTES_OF(at.at), true, &key, &value)) {
+		memcpy(at.at, key.at, sizeof(at.at));
+		if (range_in(value).journal_at < journal_end)
+			(void)map_del(d->unsynced, BYTES_OF(at.at));
+	}
+}
+
+enum err plaindir_described(struct plaindir *d, struct plain_id id, uint64_t off, uint32_t len,
+			    uint64_t journal_at)
+{
+	const struct range_key key = range_key_of(id, off + len);
+	const struct range range = {off, journal_at};
+	const struct bytes value = {(const uint8_t *)&range, sizeof(range)};
+
 	(void)pthread_mutex_lock(&d->lock);
 	mark_dirty(d, find(d, id));
 	d->described = journal_at;
+	const enum err e = len ? map_put(d->unsynced, BYTES_OF(key.at), value) : ERR_OK;
+
 	(void)pthread_mutex_unlock(&d->lock);
+	return e;
+}
+
+bool plaindir_has_unsynced(struct plaindir *d, struct plain_id id, uint64_t off, uint64_t len)
+{
+	const struct range_key from = range_key_of(id, off);
+	struct bytes key, value;
+
+	(void)pthread_mutex_lock(&d->lock);
+	const bool has = map_next(d->unsynced, BYTES_OF(from.at), true, &key, &value) &&
+			 memcmp(key.at, from.at, KEY_BYTES) == 0 &&
+			 range_in(value).start < off + len;
+
+	(void)pthread_mutex_unlock(&d->lock);
+	return has;
 }
 
 bool plaindir_is_synced(struct plaindir *d, uint64_t journal_at)
@@ -626,6 +711,7 @@ enum err plaindir_commit(struct plaindir *d, uint64_t journal_end)
 	if (is_due) {
 		(void)pthread_mutex_lock(&d->lock);
 		d->synced = journal_end;
+		forget_ranges(d, journal_end);
 		d->described = d->described < journal_end ? 0 : d->described;
 		(void)pthread_mutex_unlock(&d->lock);
 	}

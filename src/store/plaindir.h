@@ -39,6 +39,8 @@ uint64_t plaindir_bytes(struct plaindir *d); /* allocated by all files */
 enum err plaindir_create(struct plaindir *d, struct plain_id id, uint64_t size) MUST_USE;
 /* Have the file removed by the first sync that covers the journal up to journal_end. */
 void plaindir_discard(struct plaindir *d, struct plain_id id, uint64_t journal_end);
+/* Take back plaindir_discard().  Returns false if the file has been removed already. */
+bool plaindir_revive(struct plaindir *d, struct plain_id id);
 bool plaindir_has_discarded(struct plaindir *d);
 
 /* ---- contents ---- */
@@ -60,8 +62,13 @@ enum err plaindir_seek(struct plaindir *d, struct plain_id id, uint64_t size, bo
 
 /* ---- durability ---- */
 
-/* Note that the journal has, or is about to get, a frame at this offset that describes a file. */
-void plaindir_described(struct plaindir *d, struct plain_id id, uint64_t journal_at);
+/* Note that the journal has, or is about to get, a frame at this offset that describes a file.
+ * The frame has the checksum of len bytes at off. */
+enum err plaindir_described(struct plaindir *d, struct plain_id id, uint64_t off, uint32_t len,
+			    uint64_t journal_at) MUST_USE;
+/* Return true if a recovery could compare a byte of this range with a checksum.  The store must
+ * then be synced before the range is changed. */
+bool plaindir_has_unsynced(struct plaindir *d, struct plain_id id, uint64_t off, uint64_t len);
 /* Return true if the file that such a frame describes is known to have been flushed since. */
 bool plaindir_is_synced(struct plaindir *d, uint64_t journal_at);
 /* Call the first before the journal is synced up to journal_end, and the second after that.  One

@@ -22,6 +22,7 @@ from power import NO_LOG_FLUSH, SHUTDOWN
 from released import Released
 from revive import pytestmark as needs_resending
 from sqlite_workload import sql
+from upgrade import Work
 
 KIB, MIB = 1 << 10, 1 << 20
 LARGEST_IN_BLOCKS = 256 * KIB
@@ -165,6 +166,60 @@ def like_any_file(make):
         assert read(paths[0]) == read(paths[1])
 
 
+def readers_during_changes_of_form(make):
+    """A reader gets only bytes that were written, while a file is rewritten or replaced."""
+    one = alone(make)
+    data = random.randbytes(600 * KIB)
+    write(one.path("replaced.o"), data)
+    write(one.path("rewritten.o"), data)
+
+    def rewrite(_):
+        with open(one.path("rewritten.o"), "wb", buffering=0) as f:
+            for off in range(0, len(data), 100 * KIB):
+                f.write(data[off:off + 100 * KIB])
+
+    def replace(_):
+        write(one.path("new.o"), data)
+        os.rename(one.path("new.o"), one.path("replaced.o"))
+
+    def read_rewritten(_):
+        fd = os.open(one.path("rewritten.o"), os.O_RDONLY | os.O_DIRECT)
+        got = os.read(fd, 4 * KIB)
+        os.close(fd)
+        assert data.startswith(got)
+
+    def read_replaced(_):
+        assert read(one.path("replaced.o")) == data
+
+    works = [Work(act) for act in (rewrite, replace, read_rewritten, read_replaced)]
+    rounds = 3000 if FULL else 100
+    eventually(lambda: any(work.error for work in works)
+               or all(work.rounds > rounds for work in works), what="the rounds")
+    for work in works:
+        work.end()
+    expect_plain(one, data, data)
+
+
+def an_unlinked_file_survives_a_compaction(make):
+    one = alone(make)
+    data = random.randbytes(MIB)
+    with open(one.path("f.o"), "w+b", buffering=0) as f:
+        f.write(data)
+        os.unlink(f.name)
+        write(one.path("filler.o"), b"")
+
+        def is_compacted():
+            for _ in range(20):
+                os.setxattr(one.path("filler.o"), "user.filler", random.randbytes(20000))
+            return glob.glob(private(one) + "/segments/*")
+
+        eventually(is_compacted, what="a compaction")
+        shutil.rmtree(private(one) + "/index")
+        one.run("daemon", "restart")
+        assert uncached(f.fileno()) == data
+    expect_plain(one)
+
+
 def holes_and_reservations(make):
     one = alone(make)
     data = random.randbytes(MIB)
@@ -254,6 +309,7 @@ def lost_contents_are_an_error(make, damage):
     with open(one.path("f.o"), "r+b", buffering=0) as f:
         assert error_of(os.pread, f.fileno(), 1, MIB - 1) == errno.EIO
         assert error_of(os.pwrite, f.fileno(), b"x", MIB) == errno.EIO
+    assert one.log_text().count("its contents are missing from the store") == 1
     write(one.path("f.o"), data)
     assert read_uncached(one.path("f.o")) == data
 
@@ -420,5 +476,14 @@ def power_failures(make, kind):
         one.kill()
         machine.reboot()
         assert read(path) == new[::-1]
+
+        with open(path, "wb", buffering=0) as f:  # nor after an overwrite of unsynced bytes
+            f.write(new)
+            os.pwrite(f.fileno(), old, 0)
+        write(one.path("later.o"), b"later")
+        one.kill()
+        machine.reboot()
+        assert read(path) == old + new[MIB:]
+        assert read(one.path("later.o")) == b"later"
     finally:
         machine.close()
