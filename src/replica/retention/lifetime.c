@@ -96,7 +96,7 @@ static enum collect_class by_age(const struct lifetime *l, const struct history_
 
 	if (alert_rows_protects(l->view, version->inode, replaced ? ended : (struct stamp){0, 0}))
 		return COLLECT_ALERT;
-	/* A held edit or rename keeps a removed file on other members, with all its heads. */
+	/* A held change may keep a removed file on other members, with all its heads. */
 	if (!replaced && history_has_held(l->view, version->inode))
 		return COLLECT_HELD;
 	if (version->since_ms >= l->cutoff_ms && !thinned)

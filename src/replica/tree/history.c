@@ -245,7 +245,8 @@ enum err history_hold(struct view *v, const struct record *r)
 		content = r->content.content;
 	if (r->kind == REC_INODE && r->ino.has_origin)
 		content = r->ino.origin.content;
-	if (!content.len && (r->kind != REC_LINK || !r->link.has_place))
+	/* Even a removal can bring a file back: where an edit that it has not seen was removed. */
+	if (!content.len && r->kind != REC_LINK)
 		return ERR_OK;
 	v->bad = ERR_OK;
 	for (uint32_t n = 0; r->kind == REC_CONTENT && n < r->content.bases_count; n++) {

@@ -78,7 +78,8 @@ void history_forget(struct view *v, const struct inode_row *i);
 
 /* ---- asked ---- */
 
-/* Return true if a bundle that is held or quarantined has a version or a name of a file. */
+/* Return true if a bundle that is held or quarantined has a version of a file, or changes
+ * one of its names. */
 bool history_has_held(struct view *v, struct inode_id file);
 
 /* Versions of inode, stamps falling, those with a clock <= t; begun by history_versions(). */
