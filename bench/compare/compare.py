@@ -27,7 +27,8 @@ import time
 from pathlib import Path
 
 BENCH = Path(__file__).resolve().parents[1]
-sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH.parent / "tests/lib")]
+sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
+                                    BENCH.parent / "tests/lib")]
 
 import large_files  # noqa: E402
 import sandbox  # noqa: E402

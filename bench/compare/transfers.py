@@ -14,12 +14,12 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
+import beside
 import openssh
 from filesystems import MIB, Peerfs, Sshfs, load_into_memory, read_file, run
 from large_files import random_blocks, read_exactly, run_alone, write_file
 from meter import Cost, Daemons, Turn, rotated, wait_until
 from results import Results
-from sync import beside
 
 NAME = "large"
 
