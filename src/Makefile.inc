@@ -26,6 +26,7 @@ include src/replica/content/Makefile.inc
 include src/replica/retention/Makefile.inc
 include src/replica/Makefile.inc
 include src/os/Makefile.inc
+include src/bucket/Makefile.inc
 include src/store/Makefile.inc
 include src/config/Makefile.inc
 include src/net/Makefile.inc

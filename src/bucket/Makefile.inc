@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: MIT
+libsys_a_SOURCES += \
+	src/bucket/objects.h

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * objects.h - the objects below one prefix of a bucket
+ *
+ * This is all that the daemon knows about object storage.  An implementation embeds struct objects
+ * as its first member.  Any number of threads may call it at once, but none with the folder lock.
+ * A call blocks until it has a result, and retries by itself until its timeout has passed.
+ *
+ * A name is relative to the prefix.  It consists of lower-case letters, digits, '-' and '/'.
+ *
+ * Every call can fail in these ways.  objects_problem() then has the details.
+ *
+ *	ERR_UNREACHABLE  the server, or the program that talks to it, does not answer or keeps
+ *failing ERR_TIMEDOUT     the timeout has passed ERR_REFUSED      the credentials, the certificate,
+ *the region or the bucket's name are wrong ERR_NOSPC        the bucket has reached its quota
+ *	ERR_CLOSED       objects_cancel() was called
+ *	ERR_NOMEM
+ */
+#ifndef OBJECTS_H
+#define OBJECTS_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+#define OBJECTS_NAME_MAX 128 /* with the terminating zero */
+#define OBJECTS_PROBLEM_MAX 256
+
+struct objects_entry {
+	const char *name;
+	uint64_t size;
+};
+/* Receive one object of a listing.  An error ends the listing, and becomes its result. */
+typedef enum err objects_show(void *arg, const struct objects_entry *entry);
+
+struct objects_range {
+	uint64_t offset;
+	size_t len; /* at least 1 */
+	void *to;
+};
+
+struct objects;
+struct objects_ops {
+	enum err (*put)(struct objects *o, const char *name, struct bytes data,
+			uint32_t timeout_ms);
+	enum err (*get)(struct objects *o, const char *name, const struct objects_range *range,
+			uint32_t timeout_ms);
+	enum err (*list)(struct objects *o, const char *start, objects_show *show, void *arg,
+			 uint32_t timeout_ms);
+	enum err (*remove)(struct objects *o, const char *name, uint32_t timeout_ms);
+	void (*problem)(struct objects *o, char ret[OBJECTS_PROBLEM_MAX]);
+	uint64_t (*requests)(struct objects *o);
+	void (*cancel)(struct objects *o);
+	void (*free)(struct objects *o);
+};
+struct objects {
+	const struct objects_ops *ops;
+};
+
+/* Write an object of at most 1 GiB.  On success it is durable, and the server has been given a
+ * checksum to verify. */
+MUST_USE static inline enum err objects_put(struct objects *o, const char *name, struct bytes data,
+					    uint32_t timeout_ms)
+{
+	return o->ops->put(o, name, data, timeout_ms);
+}
+
+/* Read a range with one request.  ERR_NOENT: there is no such object.  ERR_DAMAGED: it ends before
+ * the range does. */
+MUST_USE static inline enum err objects_get(struct objects *o, const char *name,
+					    const struct objects_range *range, uint32_t timeout_ms)
+{
+	return o->ops->get(o, name, range, timeout_ms);
+}
+
+/* Show the objects whose names begin with start, in the order of their names.  Objects with invalid
+ * names are left out.  The timeout applies to each page.  show() may call the other functions. */
+MUST_USE static inline enum err objects_list(struct objects *o, const char *start,
+					     objects_show *show, void *arg, uint32_t timeout_ms)
+{
+	return o->ops->list(o, start, show, arg, timeout_ms);
+}
+
+/* Delete an object.  It is no error if there is none. */
+MUST_USE static inline enum err objects_remove(struct objects *o, const char *name,
+					       uint32_t timeout_ms)
+{
+	return o->ops->remove(o, name, timeout_ms);
+}
+
+/* Describe the last failure for the user, in printable ASCII.  ERR_NOENT and ERR_DAMAGED do not
+ * count. */
+static inline void objects_problem(struct objects *o, char ret[OBJECTS_PROBLEM_MAX])
+{
+	o->ops->problem(o, ret);
+}
+
+/* Return the number of requests that were sent to the server, including retries. */
+static inline uint64_t objects_requests(struct objects *o)
+{
+	return o->ops->requests(o);
+}
+
+/* Make all present and future calls fail at once. */
+static inline void objects_cancel(struct objects *o)
+{
+	o->ops->cancel(o);
+}
+
+/* No call may be running.  Accepts NULL. */
+static inline void objects_free(struct objects *o)
+{
+	if (o)
+		o->ops->free(o);
+}
+
+#endif
