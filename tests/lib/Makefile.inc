@@ -8,6 +8,7 @@ TEST_SYS_LIBS = libtest.a $(SYS_LIBS) $(CMOCKA_LIBS)
 libtest_a_SOURCES = tests/lib/acceptfix.h tests/lib/brakefix.h tests/lib/contested.h \
 	tests/lib/ciphers.h tests/lib/crowd.c tests/lib/crowd.h \
 	tests/lib/crashfix.c tests/lib/crashfix.h tests/lib/failing.h tests/lib/hearfix.h \
+	tests/lib/fake_objects.c tests/lib/fake_objects.h \
 	tests/lib/historyfix.h tests/lib/linkworld.c tests/lib/linkworld.h tests/lib/logfix.h \
 	tests/lib/members.c tests/lib/members.h \
 	tests/lib/pair.c tests/lib/pair.h tests/lib/pairhands.c tests/lib/recode.c \

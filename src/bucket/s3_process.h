@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * s3_process.h - start and stop peerfs-s3
+ *
+ * These functions are for commands.  The daemon runs no other program.  A function that fails
+ * writes a message for the user to why.
+ */
+#ifndef S3_PROCESS_H
+#define S3_PROCESS_H
+
+#include "base/err.h"
+#include <stdbool.h>
+
+#define S3_PROCESS_WHY 512
+
+/*
+ * The running peerfs-s3 holds a write lock (fcntl) on the byte S3_LOCK_RUNNING of this file.  It
+ * holds S3_LOCK_CHANGING while it starts or ends, so that another one waits for the outcome.
+ */
+#define S3_PROCESS_LOCK_FILE "lock"
+enum s3_lock { S3_LOCK_RUNNING, S3_LOCK_CHANGING };
+
+/* Check that peerfs-s3 is beside this program, in ../sbin or in the PATH.  ERR_NOENT: it is not. */
+MUST_USE enum err s3_process_check_installed(char why[S3_PROCESS_WHY]);
+
+/* Start peerfs-s3 for dir unless it is running, and wait until it listens.  dir/settings must
+ * exist.  ERR_NOENT: the program is not installed. */
+MUST_USE enum err s3_process_start(const char *dir, char why[S3_PROCESS_WHY]);
+
+/* End the peerfs-s3 of dir, and wait until it has gone.  It is no error if none is running. */
+MUST_USE enum err s3_process_stop(const char *dir, char why[S3_PROCESS_WHY]);
+
+bool s3_process_is_running(const char *dir);
+
+#endif
