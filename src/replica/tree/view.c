@@ -235,7 +235,11 @@ static enum err apply_inode(struct view *v, const struct record *r, bool *done)
 	return v->bad;
 }
 
-/* A discard record can only make a kept file disappear. */
+/*
+ * A discard record normally makes a kept file disappear.  It can also bring one back: a record that
+ * was published twice has seen more in its second bundle, and a discard record that replaces it may
+ * know only the first.
+ */
 static enum err apply_discard(struct view *v, const struct record *r, bool *done)
 {
 	auto_inode i = {0};
@@ -244,12 +248,12 @@ static enum err apply_discard(struct view *v, const struct record *r, bool *done
 	*done = true;
 	if (v->skips_discards || !cells_inode(v, r->inode, &i) || i.type != TYPE_FILE)
 		return v->bad;
-	const bool was_kept = reg_kept(v, &i, &before) && !reg_live_name(v, i.id, NULL);
+	const bool was_kept = reg_kept(v, &i, &before);
 
 	*done = !discards_apply(v, &i, r);
-	if (*done || !was_kept || reg_kept(v, &i, &after))
+	if (*done || reg_live_name(v, i.id, NULL) || reg_kept(v, &i, &after) == was_kept)
 		return v->bad;
-	stands_move(v, &before, NULL, r);
+	stands_move(v, was_kept ? &before : NULL, was_kept ? NULL : &after, r);
 	rows_news(v, CHANGE_LINKS, i.id);
 	if (v->hooks.touched)
 		v->hooks.touched(v->hooks.arg, i.id);
