@@ -156,15 +156,19 @@ static bool is_in_change(struct view *v, const struct device_id *d, uint64_t pos
 }
 
 /* A version that took long to seal is published after later records.  Its entry then has a later
- * position than its timestamp, and the removal of its file may have a still later one. */
+ * position than its timestamp.  A removal or rename of its file may have a still later one. */
 static uint64_t position_of(struct view *v, const struct device_id *d, struct inode_id file,
 			    const struct origin *version)
 {
 	struct alert_latest latest;
 	struct alert_entry e;
 
-	if (alert_rows_latest(v, d, file, &latest) && alert_rows_entry(v, d, latest.position, &e) &&
-	    (dot_compare(e.dot, version->dot) == 0 || e.kind == ALERT_REMOVED))
+	if (!alert_rows_latest(v, d, file, &latest) || !alert_rows_entry(v, d, latest.position, &e))
+		return version->t;
+	const bool renamed = e.kind == ALERT_MOVED && latest.counted &&
+			     dot_compare(e.version, version->dot) == 0;
+
+	if (renamed || e.kind == ALERT_REMOVED || dot_compare(e.dot, version->dot) == 0)
 		return e.position;
 	return version->t;
 }
