@@ -80,8 +80,11 @@ enum err node_reopen(struct node *n, struct inode_id inode, struct dot version, 
 /* So many one after another (forks of branches show one by one), then one in that time: whoever
  * forks its log again and again must not keep the others busy.  What members decide is counted
  * apart. */
-#define NODE_REBUILDS_MAX 16
+#define NODE_REBUILD_BURST 16
 #define NODE_REBUILD_USEC (UINT64_C(30) * 1000 * 1000)
+/* The most rebuilds that one step can need.  A new index finds the forks of its journal one pass
+ * at a time.  Its tree is incomplete until it has found all, so these passes never wait. */
+#define NODE_REBUILDS_MAX (NODE_REBUILD_BURST + VECTOR_MAX)
 /*
  * Whether what is applied is no longer what is accepted (a member was removed, say): asked after
  * each step and, if so, the view is made again before the next: node_rebuild_begin(), then all

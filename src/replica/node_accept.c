@@ -493,7 +493,7 @@ bool node_settled(const struct node *n)
 /* Each rebuild is worth its time: some may go ahead of it. */
 uint64_t node_rebuild_due(const struct node *n)
 {
-	const uint64_t ahead = (NODE_REBUILDS_MAX - 1) * NODE_REBUILD_USEC;
+	const uint64_t ahead = (NODE_REBUILD_BURST - 1) * NODE_REBUILD_USEC;
 	const uint64_t worth = n->rebuilt_usec[n->decided];
 
 	if (!write_state_is_started(&n->write) || !n->unsettled || outbox_busy(n->outbox))

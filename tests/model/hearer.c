@@ -395,7 +395,7 @@ static void step(struct hearer *h, struct event *ev)
 	for (int k = 0; node_wants_rebuild(h->node); k++) {
 		struct node_fork f;
 		must(k == 0 || node_forks(h->node, &f, 1), "one rebuild is enough");
-		must(k < NODE_REBUILDS_MAX, "rebuilds come to an end");
+		must(k < NODE_REBUILD_BURST, "rebuilds come to an end");
 		rebuild(h, &acts);
 	}
 	note(h, &acts);

@@ -17,6 +17,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_compact.h"
+#include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/view_impl.h"
 #include "roaming.h"
@@ -265,11 +266,15 @@ static void rebuild_once(struct simnode *n)
 /* Branches of a fork, and how much of them is accepted, may be known only when that was done. */
 static void rebuild(struct simnode *n)
 {
-	int times = 0;
+	int times = 0; /* without the passes that ended at a fork which they found */
 
-	for (; times < NODE_REBUILDS_MAX && node_wants_rebuild(n->node); times++)
+	while (times < NODE_REBUILD_BURST && !n->w->failed && node_wants_rebuild(n->node)) {
+		const uint32_t forks = log_forks(n->node->log);
+
 		rebuild_once(n);
-	if (times == NODE_REBUILDS_MAX)
+		times += log_forks(n->node->log) == forks;
+	}
+	if (times == NODE_REBUILD_BURST)
 		world_fail(n->w, "node %u: the tree made again is not what is accepted", n->no);
 }
 
@@ -446,7 +451,7 @@ void simnode_commit(struct simnode *n)
 }
 
 /* Rows from the snapshot if there is one and chance will have it, else none. */
-static void rows_begin(struct simnode *n, size_t *journal, uint32_t *piece)
+static void load_index(struct simnode *n, size_t *journal, uint32_t *piece)
 {
 	*journal = 0;
 	*piece = 0;
@@ -508,7 +513,7 @@ void simnode_start(struct simnode *n)
 	n->stopping = false;
 	n->joining = n->no > 0 && !n->admitted; /* until it shows that it is a member */
 	dice_bytes(&n->w->dice, n->config.seed, sizeof(n->config.seed));
-	rows_begin(n, &journal, &piece);
+	load_index(n, &journal, &piece);
 	n->node = node_new(n->kv, &n->config);
 	assert(n->node);
 	node_compact_set_horizon(n->node, n->disk.horizon);

@@ -288,12 +288,12 @@ static void test_forks_without_end(void **state)
 		tell(&p, &p.a, &other);
 		wr_fini(&other);
 	}
-	assert_int_equal(p.a.rebuilt - before, NODE_REBUILDS_MAX);
+	assert_int_equal(p.a.rebuilt - before, NODE_REBUILD_BURST);
 	assert_int_equal(pair_mkdir(&p.a, "meanwhile", &d), ERR_OK);
 	pair_wait(&p, NODE_REBUILD_USEC - 1);
-	assert_int_equal(p.a.rebuilt - before, NODE_REBUILDS_MAX);
+	assert_int_equal(p.a.rebuilt - before, NODE_REBUILD_BURST);
 	pair_wait(&p, 1);
-	assert_int_equal(p.a.rebuilt - before, NODE_REBUILDS_MAX + 1);
+	assert_int_equal(p.a.rebuilt - before, NODE_REBUILD_BURST + 1);
 	for (int k = 0; k < 3 * LONG; k++) {
 		pair_wait(&p, NODE_REBUILD_USEC);
 		pair_run(&p);
@@ -303,6 +303,35 @@ static void test_forks_without_end(void **state)
 	pair_same(&p);
 	for (int k = 0; k < LONG; k++)
 		wr_fini(&line[k]);
+	pair_fini(&p);
+}
+
+/* A new index needs one pass for each fork of a branch, and must not stop with half a tree. */
+static void test_new_index_finds_all_forks(void **state)
+{
+	enum { FORKS = NODE_REBUILD_BURST + 4 };
+	struct branch line;
+	char name[16];
+	struct pair p;
+
+	(void)state;
+	begin(&p, &line);
+	for (int k = 0; k < 2 * FORKS; k++) {
+		struct branch side = line;
+
+		snprintf(name, sizeof(name), "file %d", k);
+		line.op += k % 2 ? 2 : 0; /* the branches use different dots */
+		struct wr message = bundle(&p, k % 2 ? &line : &side, name);
+
+		tell(&p, &p.a, &message);
+		wr_fini(&message);
+		pair_wait(&p, NODE_REBUILD_USEC);
+	}
+	assert_int_equal(pair_entries(&p.a), 2 * FORKS);
+	pair_unlink(&p);
+	pair_stop(&p.a);
+	pair_start(&p.a);
+	assert_int_equal(pair_entries(&p.a), 2 * FORKS);
 	pair_fini(&p);
 }
 
@@ -720,6 +749,7 @@ int main(void)
 		cmocka_unit_test(test_what_was_built_on_a_branch_stays_there),
 		cmocka_unit_test(test_forks_of_forks),
 		cmocka_unit_test(test_forks_without_end),
+		cmocka_unit_test(test_new_index_finds_all_forks),
 		cmocka_unit_test(test_done_behind_a_branch),
 		cmocka_unit_test(test_expelled_before_the_fork_is_known),
 		cmocka_unit_test(test_held_in_a_branch),

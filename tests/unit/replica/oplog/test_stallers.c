@@ -201,7 +201,7 @@ static void test_a_rebuild_is_no_way_round(void **state)
 	w->config.brake.work = 20 * VIEW_WORK_MS;
 	replayed_alike(w);
 	meet(w);
-	for (int k = 0; k < NODE_REBUILDS_MAX + 2; k++) { /* until a rebuild has to wait */
+	for (int k = 0; k < NODE_REBUILD_BURST + 2; k++) { /* until a rebuild has to wait */
 		const struct author before = w->who[M];
 		(void)make(p, TYPE_FIFO, d);
 		(void)send(p);
