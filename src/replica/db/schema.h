@@ -28,8 +28,9 @@
  *    The bundles that were held at a change of custody are recorded.
  * 10 An inode holds its discard records.
  * 11 A helper records the blocks that it has acknowledged.
+ * 12 The history records the removals of held bundles.
  */
-#define SCHEMA_VERSION 11
+#define SCHEMA_VERSION 12
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the

@@ -514,6 +514,18 @@ struct taken {
 	uint64_t raw_at;
 };
 
+static enum err hold_records(struct log *l, struct bundle *b, const struct passed *p)
+{
+	enum err e = ERR_OK;
+
+	for (struct record *r = b->records; r < b->records + b->count && !e; r++) {
+		r->in = p->in;
+		r->vec = p->vec;
+		e = history_hold(l->view, r);
+	}
+	return e;
+}
+
 static enum err hold(struct log *l, struct step *s, struct bundle *b, const struct taken *t)
 {
 	const struct passed p = {t->placed->in, b->hash, t->vec};
@@ -560,8 +572,8 @@ static enum err hold(struct log *l, struct step *s, struct bundle *b, const stru
 		e = apply_records(l, s, b, p.vec, &undone);
 	if (undone && w)
 		step_entry_is(s, mark, J_HELD);
-	for (uint32_t k = 0; k < b->count && !e && (!go || undone); k++)
-		e = history_hold(l->view, &b->records[k]);
+	if (!e && (!go || undone))
+		e = hold_records(l, b, &p);
 	if (!e && (!go || undone))
 		return log_set_aside(
 			l, &(struct log_unapplied){p.in, number, (uint32_t)b->raw_len, p.vec});

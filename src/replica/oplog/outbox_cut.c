@@ -337,6 +337,7 @@ static enum err hold_contents(struct outbox *o, const struct item *i)
 	struct record r;
 	enum err e = arena ? record_decode(&bytes, arena, &r) : fail(ERR_NOMEM);
 
+	r.vec = i->vec;
 	if (!e)
 		e = history_hold(o->view, &r);
 	record_arena_free(arena);

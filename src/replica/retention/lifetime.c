@@ -8,10 +8,12 @@
  * that are inline in their record cannot be referred to, so they only have to expire.
  */
 #include "replica/retention/lifetime.h"
+#include "codec/features.h"
 #include "codec/manifest.h"
 #include "replica/retention/custody.h"
 #include "replica/tree/alerts.h"
 #include "replica/tree/reg.h"
+#include "replica/tree/revival.h"
 #include "replica/tree/times.h"
 
 static bool is_self(const struct lifetime *l, const struct device_id *device)
@@ -87,17 +89,16 @@ static bool is_thinned(const struct lifetime *l, const struct history_version *v
 	       l->is_thinned(l->arg, version, l->now_ms);
 }
 
-/* Judge by everything except stability. */
+/* Judge by everything except stability.  revivable: a held change would bring its file back. */
 static enum collect_class by_age(const struct lifetime *l, const struct history_version *version,
-				 bool thinned)
+				 bool thinned, bool revivable)
 {
 	const struct stamp ended = {version->until_t, version->by};
 	const bool replaced = version->end != HISTORY_GONE;
 
 	if (alert_rows_protects(l->view, version->inode, replaced ? ended : (struct stamp){0, 0}))
 		return COLLECT_ALERT;
-	/* A held change may keep a removed file on other members, with all its heads. */
-	if (!replaced && history_has_held(l->view, version->inode))
+	if (revivable)
 		return COLLECT_HELD;
 	if (version->since_ms >= l->cutoff_ms && !thinned)
 		return version->since_ms < l->wall_cutoff_ms ? COLLECT_CLOCK : COLLECT_RETAINED;
@@ -111,7 +112,9 @@ enum collect_class lifetime_of_version(const struct lifetime *l,
 				       const struct history_version *version)
 {
 	const bool thinned = is_thinned(l, version);
-	const enum collect_class class = by_age(l, version, thinned);
+	const bool revivable =
+		version->end == HISTORY_GONE && revival_was_possible(l->view, version->inode);
+	const enum collect_class class = by_age(l, version, thinned, revivable);
 
 	/* Until its end is stable, a thinned version may turn out to be the base of a conflict. */
 	if (class != COLLECT_GARBAGE || (is_inline(version) && !thinned))
@@ -157,8 +160,10 @@ enum collect_class lifetime_of_removed(const struct lifetime *l, const struct in
 	struct history_version last = *ret_removal;
 	if (file->heads_count == 1)
 		last.h = file->heads[0];
+	const bool has_old_member = roster_rules_lacking(l->roster) & RULE_SEEN_REMOVAL;
 	const enum collect_class class =
-		by_age(l, ret_removal, file->heads_count == 1 && is_thinned(l, &last));
+		by_age(l, ret_removal, file->heads_count == 1 && is_thinned(l, &last),
+		       revival_is_possible(l->view, file, has_old_member));
 
 	if (class != COLLECT_GARBAGE)
 		return class;

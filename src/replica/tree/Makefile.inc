@@ -34,6 +34,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/reg_names.c \
 	src/replica/tree/revert.c src/replica/tree/revert.h \
 	src/replica/tree/revert_scope.c src/replica/tree/revert_scope.h \
+	src/replica/tree/revival.c src/replica/tree/revival.h \
 	src/replica/tree/rows.c src/replica/tree/rows.h \
 	src/replica/tree/rows_cache.c \
 	src/replica/tree/rows_trial.c \

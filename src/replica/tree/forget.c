@@ -30,6 +30,7 @@
 #include "replica/tree/discards.h"
 #include "replica/tree/history.h"
 #include "replica/tree/notes.h"
+#include "replica/tree/revival.h"
 #include "replica/tree/times.h"
 #include <stdlib.h>
 
@@ -303,6 +304,7 @@ static bool forget_inode(struct view *v, struct job *j, struct inode_row *i)
 {
 	history_forget(v, i);
 	if (i->heads_count || i->gone_count) {
+		revival_prune(v, i, j->b->keep_disputed);
 		reg_drop_copies(v, i);
 		i->heads_count = i->gone_count = 0;
 		cells_put_inode(v, i);

@@ -18,6 +18,7 @@
  *	'H' 'n' parent name 0 ~t inc op		since flags type inode n from, two times
  *	'H' 'q' inode ~t inc op			since, content of a version in a held bundle;
  *						no content for a name
+ *	'H' 'p' inode ~t inc op			since, origin of a removal in a held bundle
  *	'H' 'Q' inc op				since; such a version replaces this one
  *	'H' 'r' n inode				since
  *	'H' 'i' inode				since, row of 'I' without heads
@@ -38,6 +39,7 @@ enum history_row {
 	ROW_NAME = 'n',
 	ROW_HELD = 'q',
 	ROW_HELD_BASE = 'Q',
+	ROW_HELD_REMOVAL = 'p',
 	ROW_REMOVED = 'r',
 	ROW_INODE = 'i',
 	ROW_XATTR = 'x',
@@ -235,17 +237,33 @@ bool history_is_held_base(struct view *v, struct dot version)
 	return rows_has(v, &k);
 }
 
+static enum err hold_removal(struct view *v, const struct record *r)
+{
+	struct origin removal = {.dot = r->dot, .t = r->t, .in = r->in};
+	const struct rkey k = key_version(ROW_HELD_REMOVAL, r->inode, &removal);
+	auto_wr w = {0};
+
+	v->bad = ERR_OK;
+	rows_vector_key(v, r->vec, removal.vec);
+	wr_u64(&w, (uint64_t)news_ms(v));
+	cells_put_origin(&w, &removal);
+	put(v, &k, &w);
+	rows_flush(v);
+	return v->bad;
+}
+
 enum err history_hold(struct view *v, const struct record *r)
 {
 	const struct origin o = {.dot = r->dot, .t = r->t};
 	const struct rkey k = key_version(ROW_HELD, r->inode, &o);
 	struct bytes content = {NULL, 0};
 
+	if (r->kind == REC_LINK && !r->link.has_place)
+		return hold_removal(v, r);
 	if (r->kind == REC_CONTENT && !r->content.dropped)
 		content = r->content.content;
 	if (r->kind == REC_INODE && r->ino.has_origin)
 		content = r->ino.origin.content;
-	/* Even a removal can bring a file back: where an edit that it has not seen was removed. */
 	if (!content.len && r->kind != REC_LINK)
 		return ERR_OK;
 	v->bad = ERR_OK;
@@ -351,6 +369,24 @@ static bool damaged(struct view *v, const struct rd *r)
 	if (r->bad)
 		rows_fail(v, fail(ERR_DAMAGED));
 	return v->bad;
+}
+
+struct walk history_held_removals(struct inode_id file)
+{
+	return (struct walk){.prefix = key_inode(ROW_HELD_REMOVAL, file)};
+}
+
+bool history_held_removals_next(struct view *v, struct walk *w, struct origin *ret)
+{
+	auto_wr value = {0};
+
+	if (!rows_each(v, w, &value))
+		return false;
+	struct rd r = rd_of(wr_view(&value));
+
+	(void)rd_u64(&r);
+	*ret = cells_get_origin(&r);
+	return !damaged(v, &r);
 }
 
 struct walk history_versions(struct inode_id inode, uint64_t t)
@@ -628,7 +664,7 @@ static void sweep_row(struct view *v, const struct rkey *k, struct bytes value,
 	const int64_t end_ms = (int64_t)rd_u64(&r);
 	const bool expired = end_ms < expiry->cutoff_ms;
 
-	if (k->b[1] == ROW_HELD || k->b[1] == ROW_HELD_BASE)
+	if (k->b[1] == ROW_HELD || k->b[1] == ROW_HELD_BASE || k->b[1] == ROW_HELD_REMOVAL)
 		return;
 	const bool lasts = is_contested(v, k) || (expired && is_protected(v, k, value));
 

@@ -67,8 +67,9 @@ void history_name_ended(struct view *v, struct history_name *h, const struct rec
 void history_removed(struct view *v, const struct record *r);
 /* What the write set of record r is about to take out of places. */
 void history_left(struct view *v, const struct record *r);
-/* Remember the version in a record whose bundle is held and not applied, until the next rebuild.
- * Other records are ignored.  ERR_IO, ERR_NOMEM. */
+/* Remember the version, name or removal in a record whose bundle is held and not applied, until the
+ * next rebuild.  Other records are ignored.  A removal needs r->in and r->vec.  ERR_IO, ERR_NOMEM.
+ */
 enum err history_hold(struct view *v, const struct record *r) MUST_USE;
 /* Before the registers of an inode are forgotten: its heads and attributes; and each row of its
  * xattrs. */
@@ -78,9 +79,11 @@ void history_forget(struct view *v, const struct inode_row *i);
 
 /* ---- asked ---- */
 
-/* Return true if a bundle that is held or quarantined has a version of a file, or changes
- * one of its names. */
+/* Return true if a bundle that is held or quarantined has a version or a name of a file. */
 bool history_has_held(struct view *v, struct inode_id file);
+/* Walk over the removals of a file that are in such bundles. */
+struct walk history_held_removals(struct inode_id file);
+bool history_held_removals_next(struct view *v, struct walk *w, struct origin *ret);
 
 /* Versions of inode, stamps falling, those with a clock <= t; begun by history_versions(). */
 struct walk history_versions(struct inode_id inode, uint64_t t);

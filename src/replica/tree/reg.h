@@ -43,6 +43,8 @@ bool reg_current(struct view *v, const struct inode_row *i, struct name_id n,
  */
 enum fate { FATE_GONE, FATE_KEPT, FATE_DISPUTED };
 enum fate reg_fate(struct view *v, const struct inode_row *i, struct place_row *ret);
+/* Return the most that one more removal, which no other has seen, can make of such an inode. */
+enum fate reg_fate_with(struct view *v, const struct inode_row *i, const struct origin *removal);
 /* For an inode without live names: the place at which it is kept; false: gone. */
 bool reg_kept(struct view *v, const struct inode_row *i, struct place_row *ret);
 /* Likewise: where it would be kept by a version that no removal has seen; false: nowhere. */

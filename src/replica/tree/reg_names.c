@@ -178,6 +178,17 @@ static enum fate fate_by_versions(struct view *v, const struct inode_row *i,
 	return fate;
 }
 
+enum fate reg_fate_with(struct view *v, const struct inode_row *i, const struct origin *removal)
+{
+	struct walk w = cells_links(i->id);
+	auto_link l = {0};
+
+	while (cells_links_next(v, &w, &l))
+		if (has_firm_pin(&l))
+			return FATE_KEPT;
+	return fate_by_versions(v, i, removal);
+}
+
 bool reg_overtaken(struct view *v, const struct inode_row *i, const struct origin *removal)
 {
 	uint32_t count;

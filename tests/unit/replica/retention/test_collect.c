@@ -756,6 +756,43 @@ static void a_quarantined_change_keeps_its_base(void **state)
 	assert_int_equal(measure(&p.b, COLLECT_HELD), 1);
 }
 
+/* Let A reject B's removal of a file, optionally edit the file, and then remove it.  Return the
+ * chunks that A still stores after the retention time. */
+static uint32_t left_after_rejected_removal(uint32_t rules, bool edits)
+{
+	auto_pair p;
+
+	start(&p, false, KEEP_MS);
+	p.a.config.rules = p.b.config.rules = rules;
+	restart(&p.a, KEEP_MS);
+	restart(&p.b, KEEP_MS);
+	pair_link(&p);
+	(void)pair_put(&p.a, "f", chunks(0, 3));
+	settle(&p);
+	pair_unlink(&p);
+	assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+	assert_int_equal(decide(&p.a, MEMBER_REJECT), ERR_OK);
+	pair_link(&p);
+	settle(&p);
+	assert_int_equal(log_unapplied(p.a.node->log), 1);
+	if (edits)
+		pair_edit(&p.a, "f", chunks(10, 3));
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	expire(&p);
+	expire(&p);
+	return blocks(&p.a);
+}
+
+static void a_rejected_removal_keeps_only_a_file_that_it_would_bring_back(void **state)
+{
+	(void)state;
+	assert_int_equal(left_after_rejected_removal(RULES_SUPPORTED, false), 0);
+	assert_int_equal(left_after_rejected_removal(RULES_SUPPORTED, true), 0);
+	assert_int_equal(left_after_rejected_removal(0, false), 0);
+	/* Without a discard record, the edit wins if a member accepts the removal after all. */
+	assert_int_equal(left_after_rejected_removal(0, true), 3);
+}
+
 /* ---- changes during a round ---- */
 
 /* Store blocks that nothing refers to, so that a round takes many steps. */
@@ -923,6 +960,7 @@ int main(void)
 		cmocka_unit_test(a_few_removals_wait_only_for_the_window),
 		cmocka_unit_test(a_promoted_copy_keeps_its_base),
 		cmocka_unit_test(a_quarantined_change_keeps_its_base),
+		cmocka_unit_test(a_rejected_removal_keeps_only_a_file_that_it_would_bring_back),
 		cmocka_unit_test(old_contents_may_be_written_again_at_any_step),
 		cmocka_unit_test(a_block_that_the_sealer_has_found_stays),
 		cmocka_unit_test(a_folder_that_is_never_quiet_is_collected),
