@@ -544,12 +544,13 @@ bool oracle_honest(const struct world *w, uint64_t inc)
 	return false;
 }
 
-uint32_t oracle_bundles(const struct world *w)
+uint32_t oracle_bundles(const struct world *w, uint64_t except)
 {
 	uint32_t count = 0;
 
 	for (uint32_t k = 0; k < w->oracle->bundles_count; k++)
-		count += !w->nodes[w->oracle->bundles[k].node].liar;
+		count += !w->nodes[w->oracle->bundles[k].node].liar &&
+			 !(except >> w->oracle->bundles[k].node & 1);
 	return count;
 }
 

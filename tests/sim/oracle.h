@@ -41,7 +41,8 @@ void oracle_closed(struct simnode *n, struct inode_id inode, struct bytes conten
 void oracle_removed(struct simnode *n);
 void oracle_bundle(struct simnode *n, struct bytes raw); /* an own one, before the node knows */
 bool oracle_honest(const struct world *w, uint64_t inc); /* made by an honest device */
-uint32_t oracle_bundles(const struct world *w); /* that honest devices have made */
+/* Count the bundles that honest devices have made, without the nodes in the bit mask except. */
+uint32_t oracle_bundles(const struct world *w, uint64_t except);
 /* A bundle that a liar made up.  Any record of others that it holds, for it to refer to, or also of
  * those that it does not (forks): these have views differ, which is known.  False: none. */
 void oracle_lie(struct simnode *n, struct bytes raw);

@@ -576,16 +576,30 @@ static void still_converged(struct world *w)
 	world_fail(w, "no longer converged: %s", why);
 }
 
+/* Return the bit mask of former members with an unfinished edit.  Convergence does not wait for it.
+ */
+static uint64_t unfinished_leavers(const struct world *w)
+{
+	uint64_t mask = 0;
+
+	for (uint32_t k = 0; k < w->count; k++)
+		if (w->nodes[k].left && w->nodes[k].node &&
+		    content_works(w->nodes[k].node->content))
+			mask |= UINT64_C(1) << k;
+	return mask;
+}
+
 /* Once converged, nobody writes any more, whatever time passes.  What liars say does not count. */
 static void silence(struct world *w)
 {
 	if (w->failed)
 		return;
-	uint32_t before = oracle_bundles(w);
+	const uint64_t leavers = unfinished_leavers(w);
+	const uint32_t before = oracle_bundles(w, leavers);
 	(void)run(w, SILENCE, NULL);
 	/* One that is alone with liars publishes when one of them listens. */
 	/* A removal that a liar kept back may have to be repeated for an old member. */
-	if (!w->failed && oracle_bundles(w) != before && !alone(w) &&
+	if (!w->failed && oracle_bundles(w, leavers) != before && !alone(w) &&
 	    !(plan_lies(w->p) && w->nodes[0].node && node_has_old_member(w->nodes[0].node)))
 		world_fail(w, "somebody wrote though all was quiet");
 	if (!plan_lies(w->p))
