@@ -386,15 +386,23 @@ void oracle_synced(struct simnode *n)
 {
 	struct oracle *o = n->w->oracle;
 
-	for (uint32_t k = 0; k < o->closed_count; k++)
-		if (o->closed[k].node == n->no)
-			o->closed[k].synced = true;
+	for (struct closed *c = o->closed; c && c < o->closed + o->closed_count; c++) {
+		if (c->node != n->no)
+			continue;
+		c->synced = true;
+		c->seal_synced = c->sealed;
+	}
 }
 
 void oracle_power_cut(struct simnode *n)
 {
+	struct oracle *o = n->w->oracle;
+
 	closed_drop(n, unsynced);
-	n->w->oracle->before[n->no].known = false;
+	for (uint32_t k = 0; k < o->closed_count; k++)
+		if (o->closed[k].node == n->no)
+			o->closed[k].sealed = o->closed[k].seal_synced;
+	o->before[n->no].known = false;
 }
 
 void oracle_gone(struct simnode *n)

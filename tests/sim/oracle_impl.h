@@ -24,6 +24,7 @@ struct closed {
 	size_t len;
 	uint32_t node;
 	bool synced, sealed;
+	bool seal_synced; /* otherwise a power failure can turn it into a draft again */
 };
 struct before { /* how a node ended */
 	bool known;
