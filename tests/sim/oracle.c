@@ -591,22 +591,8 @@ bool oracle_any_record(const struct simnode *n, struct dot *dot, struct inode_id
 
 /* ---- restarts ---- */
 
-void oracle_ends(struct simnode *n, bool clean)
-{
-	struct before *b = &n->w->oracle->before[n->no];
-
-	if (clean && !node_idle(n->node))
-		world_fail(n->w, "node %u: stops though it is not idle", n->no);
-	/* If the tree is still to be made again, the start does that. */
-	b->known = node_settled(n->node) && oracle_digest(n, &b->digest);
-}
-
-void oracle_upgraded(struct simnode *n)
-{
-	n->w->oracle->before[n->no].upgraded = true;
-}
-
-/* All bundles of a rebuild share one limit of work, so it may hold one that was applied before. */
+/* All bundles of a rebuild share one limit of work.  It may therefore hold one that was applied
+ * before, and the next rebuild may apply that one again. */
 static bool holds_slow_bundle(struct simnode *n)
 {
 	struct node_aside at[SIM_NODES_MAX];
@@ -616,6 +602,22 @@ static bool holds_slow_bundle(struct simnode *n)
 		if (at[k].brake == BRAKE_SLOW)
 			return n->config.brake.work != 0;
 	return false;
+}
+
+void oracle_ends(struct simnode *n, bool clean)
+{
+	struct before *b = &n->w->oracle->before[n->no];
+
+	if (clean && !node_idle(n->node))
+		world_fail(n->w, "node %u: stops though it is not idle", n->no);
+	/* If the tree is still to be made again, the start does that. */
+	b->known = node_settled(n->node) && oracle_digest(n, &b->digest);
+	b->held_slow = holds_slow_bundle(n);
+}
+
+void oracle_upgraded(struct simnode *n)
+{
+	n->w->oracle->before[n->no].upgraded = true;
 }
 
 void oracle_started(struct simnode *n, bool last)
@@ -633,7 +635,7 @@ void oracle_started(struct simnode *n, bool last)
 		return;
 	/* An old device that joined during a dispute shows the file until it is removed again. */
 	const bool disputed = b->upgraded && view_depends_on_discards(node_view(n->node));
-	if (b->known && !same && !disputed && !holds_slow_bundle(n))
+	if (b->known && !same && !disputed && !b->held_slow && !holds_slow_bundle(n))
 		world_fail(n->w, "node %u: %s changed the view", n->no,
 			   b->upgraded ? "an upgrade" : "a restart that lost nothing");
 	b->known = b->upgraded = false;

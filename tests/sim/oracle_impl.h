@@ -29,6 +29,7 @@ struct closed {
 struct before { /* how a node ended */
 	bool known;
 	bool upgraded; /* since then */
+	bool held_slow; /* it held a bundle that took too long to merge */
 	struct hash digest;
 };
 /* A restored device goes on from its image: what it made in between is of another line of its life,
