@@ -248,6 +248,19 @@ static void require(struct simnode *n, struct bytes manifest, bool shared, const
 		report_loss(n, user, block);
 }
 
+/* Return true if a manifest node of a version was lost in an earlier step, which was judged then.
+ */
+static bool lost_manifest_node_earlier(struct simnode *n, struct bytes manifest)
+{
+	const struct block_list *list = blocks_of(n->w, manifest);
+
+	for (uint32_t k = 0; k < list->count; k++)
+		if (list->at[k]->plain && list->at[k]->lost && !was_just_lost(n->w, list->at[k]) &&
+		    !blocks_has_copy(n, list->at[k]))
+			return true;
+	return false;
+}
+
 static void require_base(void *arg, const struct conflict *c, const struct past_version *base)
 {
 	struct simnode *n = arg;
@@ -261,6 +274,9 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 
 	/* An edit through an old handle can make a conflict after its base has expired. */
 	if (!block || !was_just_lost(w, block))
+		return;
+	/* Devices that have forgotten different parts of the history choose different bases. */
+	if (!shared && lost_manifest_node_earlier(n, past_bytes(base)))
 		return;
 	/* When a part of its history expires, an edited copy may get another base. */
 	if (inode_derived(c->s.file) && w->p->collects)
