@@ -339,13 +339,33 @@ static struct bytes contents_of(const struct record *r)
 	return (struct bytes){NULL, 0};
 }
 
-/* Excuse what a stale device writes, and the versions of a file to which it gives a name. */
-static void excuse_record(struct world *w, const struct record *r)
+/* Return true if a file was removed by a bundle that another bundle has not seen. */
+static bool missed_removal(const struct oracle *o, const struct seen *in, struct inode_id file)
+{
+	for (const struct seen *s = o->bundles; s < in; s++) {
+		if (s->b->head.inc == in->b->head.inc ||
+		    vector_get(in->vec, s->b->head.inc) >= s->b->head.seq)
+			continue;
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (x->kind == REC_LINK && !x->link.has_place &&
+			    inode_equal(x->inode, file))
+				return true;
+	}
+	return false;
+}
+
+/* Excuse what a stale device writes, and the versions of a file that it may bring back: by giving
+ * it a name, or by an edit that has not seen its removal. */
+static void excuse_record(struct world *w, const struct seen *in, const struct record *r)
 {
 	const struct oracle *o = w->oracle;
 
 	excuse(blocks_of(w, contents_of(r)));
-	if (r->kind != REC_LINK || !r->link.has_place)
+	const bool names = r->kind == REC_LINK && r->link.has_place;
+	const bool revives =
+		r->kind == REC_CONTENT && !r->content.dropped && missed_removal(o, in, r->inode);
+
+	if (!names && !revives)
 		return;
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
@@ -353,10 +373,10 @@ static void excuse_record(struct world *w, const struct record *r)
 				excuse(blocks_of(w, contents_of(x)));
 }
 
-void needed_published(struct simnode *n, const struct bundle *bundle)
+void needed_published(struct simnode *n, const struct seen *bundle)
 {
-	for (uint32_t k = 0; k < bundle->count && n->stale; k++)
-		excuse_record(n->w, &bundle->records[k]);
+	for (uint32_t k = 0; k < bundle->b->count && n->stale; k++)
+		excuse_record(n->w, bundle, &bundle->b->records[k]);
 	needed_check(n);
 }
 

@@ -5,6 +5,8 @@
 
 #include "world.h"
 
+struct seen;
+
 void needed_init(struct world *w);
 void needed_fini(struct world *w);
 
@@ -14,7 +16,7 @@ void needed_freed(struct simnode *n, const struct action *a); /* ACT_FREE */
 /* Judge the blocks that a step has freed.  Call it after every step. */
 void needed_step(struct simnode *n);
 /* A node has sealed a bundle or a version, which must not refer to a lost block. */
-void needed_published(struct simnode *n, const struct bundle *bundle);
+void needed_published(struct simnode *n, const struct seen *bundle);
 void needed_sealed(struct simnode *n, struct bytes manifest);
 /* A node cannot seal a version without this block.  needed_supply() follows in a TIMER_SUPPLY. */
 void needed_missing(struct simnode *n, const struct hash *name);

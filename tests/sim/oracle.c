@@ -541,7 +541,7 @@ void oracle_bundle(struct simnode *n, struct bytes raw)
 		return;
 	}
 	add_bundle(n, b, false);
-	needed_published(n, b);
+	needed_published(n, &n->w->oracle->bundles[n->w->oracle->bundles_count - 1]);
 }
 
 bool oracle_honest(const struct world *w, uint64_t inc)
