@@ -5,6 +5,7 @@ libcore_a_SOURCES += \
 	src/codec/base64.c src/codec/base64.h \
 	src/codec/beacon.c src/codec/beacon.h \
 	src/codec/block_filter.c src/codec/block_filter.h \
+	src/codec/bucket_format.c src/codec/bucket_format.h \
 	src/codec/bundle.c src/codec/bundle.h \
 	src/codec/card.c src/codec/card.h \
 	src/codec/circuit_wire.c src/codec/circuit_wire.h \

@@ -2,6 +2,8 @@
 libsys_a_SOURCES += \
 	src/folder/admission.c src/folder/admission.h \
 	src/folder/arrivals.c src/folder/arrivals.h \
+	src/folder/bucket_claim.c src/folder/bucket_claim.h \
+	src/folder/bucket_log.c src/folder/bucket_log.h \
 	src/folder/duplicates.c src/folder/duplicates.h \
 	src/folder/host.c src/folder/host.h \
 	src/folder/host_impl.h \
@@ -16,7 +18,9 @@ libsys_a_SOURCES += \
 	src/folder/hostprivate.c \
 	src/folder/hoststart.c \
 	src/folder/hosttime.c \
+	src/folder/import.c src/folder/import.h \
 	src/folder/inbox.c src/folder/inbox.h \
+	src/folder/log_objects.c src/folder/log_objects.h \
 	src/folder/loop.c src/folder/loop.h \
 	src/folder/loop_impl.h \
 	src/folder/loop_invite.c \

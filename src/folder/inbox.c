@@ -132,6 +132,20 @@ static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct
 	t->no_space = !step(h, &ev);
 }
 
+enum err inbox_bundle(struct host *h, uint64_t peer, struct bytes raw)
+{
+	struct event ev = {.kind = EV_BUNDLE, .peer = peer};
+	struct bundle *b = calloc(1, sizeof(*b));
+	const enum err e = b ? bundle_open(h, raw, b) : fail(ERR_NOMEM);
+
+	if (e) {
+		bundle_free(b);
+		return e;
+	}
+	ev.bundle.take = b;
+	return host_step(h, &ev);
+}
+
 /* ---- pieces ---- */
 
 /* Decrypt a block.  *plain stays NULL if this device has no key for it. */

@@ -21,6 +21,8 @@ struct inbox_told { /* of a message */
 	bool no_space; /* it was refused because the disk is full, and may be given again */
 };
 struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message);
+/* Verify, decrypt and step a bundle that did not come in a message.  Any thread. */
+enum err inbox_bundle(struct host *h, uint64_t peer, struct bytes raw) MUST_USE;
 void inbox_down(struct host *h, uint64_t session);
 
 #endif

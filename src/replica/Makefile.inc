@@ -21,6 +21,7 @@ libcore_a_SOURCES += \
 	src/replica/node_helpers.c src/replica/node_helpers.h \
 	src/replica/node_identity.c \
 	src/replica/node_impl.h \
+	src/replica/node_import.c src/replica/node_import.h \
 	src/replica/node_keep.c \
 	src/replica/node_lists.c src/replica/node_lists.h \
 	src/replica/node_local.c \

@@ -195,6 +195,16 @@ static void skip_vector(struct rd *r)
 	(void)rd_span(r, (size_t)rd_u32(r) * 2 * sizeof(uint64_t));
 }
 
+enum err node_compact_publish(struct compact_entry *entry)
+{
+	struct rd r = rd_of(entry->body);
+
+	skip_vector(&r);
+	(void)rd_span(&r, (size_t)rd_u32(&r) * sizeof(uint64_t)); /* clocks */
+	r.bad |= rd_u32(&r) == 0;
+	return reduce(entry, J_PUBLISHED, &r);
+}
+
 /* Translate an entry below the horizon. */
 static enum err translate(const struct node *n, struct compact_entry *entry)
 {
@@ -204,12 +214,8 @@ static enum err translate(const struct node *n, struct compact_entry *entry)
 		return ERR_NOENT;
 	if (entry->kind == J_RECORDS && n->config.is_private)
 		return reduce(entry, J_APPLIED, &r);
-	if (entry->kind == J_OWN) {
-		skip_vector(&r);
-		(void)rd_span(&r, (size_t)rd_u32(&r) * sizeof(uint64_t)); /* clocks */
-		r.bad |= rd_u32(&r) == 0;
-		return reduce(entry, J_PUBLISHED, &r);
-	}
+	if (entry->kind == J_OWN)
+		return node_compact_publish(entry);
 	if (entry->kind == J_SEALED || entry->kind == J_STAGED) {
 		(void)rd_u64(&r); /* draft */
 		(void)rd_span(&r, rd_u32(&r)); /* manifest */

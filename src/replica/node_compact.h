@@ -62,6 +62,8 @@ enum err node_compact_flush(struct compact *c, compact_sink *sink, void *arg) MU
 /* Read the next entry of a payload that ends at journal offset end.  Returns ERR_DAMAGED. */
 enum err node_compact_next_entry(struct rd *payload, uint64_t end,
 				 struct compact_entry *ret) MUST_USE;
+/* Reduce a J_OWN entry to the J_PUBLISHED entry with its bundle.  Returns ERR_DAMAGED. */
+enum err node_compact_publish(struct compact_entry *entry) MUST_USE;
 /*
  * Turn an entry into what a replay must apply in its place, given the horizon.  Returns ERR_NOENT
  * if that is nothing, and ERR_DAMAGED.

@@ -6,6 +6,7 @@
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
  */
 #include "replica/node_impl.h"
+#include "replica/node_import.h"
 #include "replica/node_lists.h"
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
@@ -163,6 +164,21 @@ static bool exceeds_quota(struct node *n, struct peer *from, struct bytes record
 	return true;
 }
 
+/* Take the records that are valid.  Nobody is to blame for the others. */
+static enum err import_records(struct node *n, struct bytes rest)
+{
+	struct bytes record;
+	bool any = false;
+
+	while (wire_roster_next(&rest, &record)) {
+		const enum err e = take_record(n, record, &any);
+
+		if (e == ERR_NOMEM || e == ERR_IO)
+			return e;
+	}
+	return any ? roster_grew(n, NULL) : ERR_OK;
+}
+
 enum err node_net_on_roster(struct node *n, struct event *ev)
 {
 	struct peer *from = spread_find(n->spread, ev->peer);
@@ -172,6 +188,8 @@ enum err node_net_on_roster(struct node *n, struct event *ev)
 	bool any = false;
 	enum err e = wire_decode(ev->message.bytes, &m);
 
+	if (!e && m.type == WIRE_ROSTER && ev->peer == NODE_IMPORT_PEER)
+		return import_records(n, m.roster.rest);
 	if (e || !from || m.type != WIRE_ROSTER)
 		return e ? e : fail(ERR_MALFORMED);
 	while (!e && wire_roster_next(&m.roster.rest, &record) && !exceeds_quota(n, from, record))
@@ -544,11 +562,12 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 	struct device_id author = b->head.device;
 	enum log_verdict verdict = LOG_KNOWN;
 
-	if (!p || memcmp(&b->head.folder, &n->config.folder, sizeof(b->head.folder)) != 0) {
+	if ((!p && ev->peer != NODE_IMPORT_PEER) ||
+	    memcmp(&b->head.folder, &n->config.folder, sizeof(b->head.folder)) != 0) {
 		bundle_free(b);
 		return fail(ERR_MALFORMED);
 	}
-	enum err e = spread_came(n->spread, p, in);
+	enum err e = p ? spread_came(n->spread, p, in) : ERR_OK;
 	if (!e && in.inc == log_current(n->log)) /* also from one whose vector does not say so */
 		e = node_accept_told(n, in.seq);
 	if (e || !readable(n, b)) { /* it is sent again; by then an admin may have given the key */
@@ -567,7 +586,7 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 		return ERR_OK; /* who passes it on need not know */
 	}
 	if ((e == ERR_FORGED || e == ERR_MALFORMED) &&
-	    (doubted || memcmp(&author, &p->device, sizeof(author)) != 0)) {
+	    (doubted || !p || memcmp(&author, &p->device, sizeof(author)) != 0)) {
 		step_report(&n->step, true,
 			    "ignored changes from %s that do not fit their author's history",
 			    name_of(n, &author));
@@ -584,10 +603,10 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 		e = node_net_apply_waiting(n);
 	if (verdict != LOG_APPLIED || log_unapplied(n->log) || log_stray(n->log))
 		node_accept_look(n);
-	if (verdict == LOG_KNOWN) /* a duplicate is news to nobody but its sender */
-		p->owes = true;
-	else
+	if (verdict != LOG_KNOWN)
 		spread_owe(n->spread);
+	else if (p) /* a duplicate is news to nobody but its sender */
+		p->owes = true;
 	return e;
 }
 

@@ -1,0 +1,505 @@
+// SPDX-License-Identifier: MIT
+/*
+ * bucket_log.c - keep a copy of a folder's bundles and roster in its bucket: see bucket_log.h
+ *
+ * An object holds the roster records, bundles and dates of a range of the journal.  Compaction
+ * keeps these entries at their offsets, so the journal can reproduce each object at any time, and
+ * the object's name has a hash of its contents.  No state is saved.  After a start, the module
+ * lists the log, and finds the objects that the journal reproduces and that cover it from offset 0:
+ * the chain.
+ *
+ * All other objects are strays.  They are left from an interrupted merge, a previous owner of the
+ * prefix, or a later state of a store that was restored from a backup.  Their entries are imported
+ * into the replica, and so become part of the chain.
+ *
+ * An upload absorbs the last objects of the chain while they are less than twice its size, up to a
+ * full one.  There are therefore few small objects, and a byte is uploaded a logarithmic number of
+ * times.  Merging reads the journal, not the bucket.
+ *
+ * I1  only the durable part of the journal is uploaded
+ * I2  an object is deleted only when the chain in the bucket has all its entries, or if it is
+ * damaged I3  strays are deleted from the last to the first, so that an interruption leaves no gap
+ */
+#include "folder/bucket_log.h"
+#include "base/format.h"
+#include "base/values.h"
+#include "folder/host_impl.h"
+#include "folder/import.h"
+#include "folder/log_objects.h"
+#include "replica/node_compact.h"
+#include "replica/node_import.h"
+#include "store/journal.h"
+#include <stdlib.h>
+
+#define FULL_BYTES (16u << 20) /* an object ends with the first frame that reaches this size */
+#define NOT_UPLOADED UINT64_MAX
+
+static_assert(FULL_BYTES + JOURNAL_PAYLOAD_MAX + BUCKET_FORMAT_LOG_OVERHEAD <=
+		      BUCKET_FORMAT_LOG_MAX,
+	      "a full object is valid");
+
+struct bucket_log {
+	struct host *host;
+	struct objects *objects;
+	bool is_listed; /* the next three fields describe the bucket */
+	struct log_objects chain;
+	struct log_objects obsolete; /* to be deleted when the chain is complete */
+	struct log_retention retention;
+	struct wr entries; /* of one object, during a call */
+	_Atomic uint64_t uploaded; /* the count of the last complete upload, or NOT_UPLOADED */
+	_Atomic uint32_t uploaded_days;
+	bool failed_locally;
+};
+
+struct snapshot { /* of the replica */
+	uint64_t end; /* of the journal */
+	uint64_t count; /* node_import_count() */
+	uint32_t days; /* of retention */
+};
+
+struct bucket_log *bucket_log_new(struct host *h, struct objects *o)
+{
+	struct bucket_log *l = calloc(1, sizeof(*l));
+
+	if (!l)
+		return NULL;
+	l->host = h;
+	l->objects = o;
+	l->uploaded = NOT_UPLOADED;
+	return l;
+}
+
+void bucket_log_free(struct bucket_log *l)
+{
+	if (!l)
+		return;
+	log_objects_fini(&l->chain);
+	log_objects_fini(&l->obsolete);
+	free(l);
+}
+
+static enum err locally(struct bucket_log *l, enum err e)
+{
+	l->failed_locally = e != ERR_OK;
+	return e;
+}
+
+static struct snapshot take_snapshot(struct host *h)
+{
+	host_lock(h);
+	const struct snapshot s = {
+		.end = files_journal_end(h->files),
+		.count = node_import_count(h->node),
+		.days = (uint32_t)(h->care.policy.keep_ms / (int64_t)VALUES_DAY)};
+
+	host_unlock(h);
+	return s;
+}
+
+/* I1 */
+static enum err take_durable_snapshot(struct bucket_log *l, struct snapshot *ret)
+{
+	*ret = take_snapshot(l->host);
+	if (files_is_synced(l->host->files, ret->end))
+		return ERR_OK;
+	return locally(l, files_sync(l->host->files));
+}
+
+static uint64_t chain_end(const struct bucket_log *l)
+{
+	return l->chain.count ? l->chain.at[l->chain.count - 1].id.to : 0;
+}
+
+/* ---- reading the journal ---- */
+
+struct scan {
+	struct wr *entries;
+	uint64_t next; /* the offset after the last payload */
+};
+
+static enum err copy_entries(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	struct scan *scan = arg;
+
+	for (struct rd r = rd_of(payload); rd_left(&r);) {
+		struct compact_entry entry;
+		struct bucket_entry copy;
+		enum err e = node_compact_next_entry(&r, at + payload.len, &entry);
+
+		if (!e && entry.kind == J_OWN)
+			e = node_compact_publish(&entry);
+		if (e)
+			return e;
+		if (entry.kind == J_ROSTER)
+			copy = (struct bucket_entry){BUCKET_ENTRY_ROSTER, entry.body};
+		else if (entry.kind == J_PUBLISHED || entry.kind == J_BUNDLE ||
+			 entry.kind == J_HELD)
+			copy = (struct bucket_entry){BUCKET_ENTRY_BUNDLE, entry.body};
+		else if (entry.kind == J_DATE && entry.body.len >= sizeof(int64_t))
+			copy = (struct bucket_entry){BUCKET_ENTRY_DATE,
+						     {entry.body.at, sizeof(int64_t)}};
+		else
+			continue;
+		bucket_format_add_entry(scan->entries, &copy);
+	}
+	scan->next = next;
+	return scan->entries->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static enum err copy_until_full(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	const struct scan *scan = arg;
+	const enum err e = copy_entries(arg, at, payload, next);
+
+	return !e && scan->entries->len >= FULL_BYTES ? ERR_FULL : e;
+}
+
+/* The range may be another journal's, and have many more entries in this one. */
+static enum err copy_if_possible(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	const struct scan *scan = arg;
+	const enum err e = copy_entries(arg, at, payload, next);
+
+	return !e && scan->entries->len > BUCKET_FORMAT_LOG_MAX ? ERR_FULL : e;
+}
+
+/*
+ * Read the entries of the range of *object into l->entries, and complete *object.  If the visitor
+ * returns ERR_FULL or a frame crosses the end, the end of the range moves.
+ */
+static enum err read_journal(struct bucket_log *l, segments_visitor *visit,
+			     struct log_object *object)
+{
+	struct host *h = l->host;
+	struct journal *journal = files_journal(h->files);
+	struct bucket_log_id *id = &object->id;
+	struct scan scan = {.entries = &l->entries};
+
+	wr_reset(&l->entries);
+	(void)pthread_mutex_lock(&h->journal.mutex);
+	const enum err e = journal_scan(journal, id->from, id->to, visit, &scan);
+	const bool ends_in_frames = id->to > segments_state(journal_segments(journal)).end;
+
+	(void)pthread_mutex_unlock(&h->journal.mutex);
+	if (e && e != ERR_FULL)
+		return locally(l, e);
+	if (e || ends_in_frames)
+		id->to = scan.next;
+	bucket_format_log_digest(&h->folder, wr_view(&l->entries), id);
+	object->size = l->entries.len + BUCKET_FORMAT_LOG_OVERHEAD;
+	return ERR_OK;
+}
+
+/* Read an object's entries from the journal.  ERR_STALE: the journal has other entries there. */
+static enum err reproduce(struct bucket_log *l, const struct log_object *object)
+{
+	struct log_object local = *object;
+	const enum err e = read_journal(l, copy_if_possible, &local);
+
+	if (e)
+		return e;
+	return log_objects_compare(&local, object) == 0 && local.size == object->size ? ERR_OK
+										      : ERR_STALE;
+}
+
+/* ---- comparing the bucket with the journal ---- */
+
+/* Cut the chain at its first object that is not listed, and extend it as far as possible. */
+static enum err find_chain(struct bucket_log *l, const struct log_objects *listed)
+{
+	struct snapshot now;
+	uint32_t kept = 0;
+
+	while (kept < l->chain.count && log_objects_has(listed, &l->chain.at[kept]))
+		kept++;
+	l->chain.count = kept;
+	enum err e = take_durable_snapshot(l, &now);
+
+	for (uint32_t k = 0; !e && k < listed->count; k++) {
+		const struct log_object *object = &listed->at[k];
+
+		if (object->id.from != chain_end(l) || object->id.to > now.end)
+			continue;
+		e = reproduce(l, object);
+		if (!e)
+			e = log_objects_add(&l->chain, object);
+		else if (e == ERR_STALE)
+			e = ERR_OK;
+	}
+	return e;
+}
+
+/* Import a stray, and mark it as obsolete unless it has entries that the replica did not take. */
+static enum err import_stray(struct bucket_log *l, const struct log_object *stray,
+			     uint64_t *ret_missing)
+{
+	struct host *h = l->host;
+	enum err e = log_objects_read(l->objects, &h->folder, stray, &l->entries);
+
+	*ret_missing = 0;
+	if (e == ERR_NOENT || e == ERR_VERSION)
+		return ERR_OK;
+	if (e == ERR_DAMAGED) {
+		report(REPORT_WARN,
+		       "%s: a list of changes in the bucket is damaged. It is replaced by the "
+		       "changes that this device has.",
+		       h->store);
+		return log_objects_add(&l->obsolete, stray);
+	}
+	if (e)
+		return e;
+	e = import_roster(h, wr_view(&l->entries), ret_missing);
+	if (!e)
+		e = import_bundles(h, wr_view(&l->entries), ret_missing);
+	if (e || *ret_missing)
+		return locally(l, e);
+	return log_objects_add(&l->obsolete, stray);
+}
+
+/* Import each stray, and leave those in the list that the replica did not take completely. */
+static enum err import_once(struct bucket_log *l, struct log_objects *strays)
+{
+	uint32_t left = 0;
+
+	for (uint32_t k = 0; k < strays->count; k++) {
+		uint64_t missing;
+
+		if (log_objects_has(&l->chain, &strays->at[k]))
+			continue;
+		const enum err e = import_stray(l, &strays->at[k], &missing);
+
+		if (e)
+			return e;
+		if (missing)
+			strays->at[left++] = strays->at[k];
+	}
+	strays->count = left;
+	return ERR_OK;
+}
+
+/* A bundle may need a key or a cause from a later object, so repeat while that helps. */
+static enum err import_strays(struct bucket_log *l, struct log_objects *strays)
+{
+	uint64_t before;
+
+	do {
+		before = import_progress(l->host);
+		const enum err e = import_once(l, strays);
+
+		if (e)
+			return e;
+	} while (strays->count && import_progress(l->host) != before);
+	if (strays->count)
+		report(REPORT_WARN,
+		       "%s: %s changes that this device cannot accept yet. They stay in the "
+		       "bucket.",
+		       l->host->store,
+		       format_count(strays->count, "object in the bucket has",
+				    "objects in the bucket have")
+			       .text);
+	return ERR_OK;
+}
+
+static enum err compare_with_bucket(struct bucket_log *l)
+{
+	struct log_objects listed = {0};
+
+	if (l->is_listed)
+		return ERR_OK;
+	l->obsolete.count = 0;
+	enum err e = log_objects_list(l->objects, &listed, &l->retention);
+
+	if (!e)
+		e = find_chain(l, &listed);
+	if (!e)
+		e = import_strays(l, &listed);
+	log_objects_fini(&listed);
+	l->is_listed = !e;
+	return e;
+}
+
+/* ---- uploading ---- */
+
+/* Return how many objects of the chain stay when one of this size is added. */
+static uint32_t count_unabsorbed(const struct log_objects *chain, uint64_t size)
+{
+	uint32_t count = chain->count;
+
+	for (; count > 0; count--) {
+		const uint64_t last = chain->at[count - 1].size;
+
+		if (last >= FULL_BYTES || last >= 2 * size)
+			break;
+		size += last;
+	}
+	return count;
+}
+
+/* Upload the next object of the chain, which ends at offset end unless it is full before. */
+static enum err upload_object(struct bucket_log *l, uint64_t end)
+{
+	struct log_object object = {.id = {.from = chain_end(l), .to = end}};
+	enum err e = read_journal(l, copy_until_full, &object);
+
+	if (e || !l->entries.len)
+		return e ? e : ERR_NODATA;
+	for (const uint32_t count = count_unabsorbed(&l->chain, object.size);
+	     l->chain.count > count; l->chain.count--) {
+		e = log_objects_add(&l->obsolete, &l->chain.at[l->chain.count - 1]);
+		if (e)
+			return e;
+	}
+	if (chain_end(l) < object.id.from) {
+		object.id = (struct bucket_log_id){.from = chain_end(l), .to = end};
+		e = read_journal(l, copy_until_full, &object);
+	}
+	if (!e)
+		e = log_objects_write(l->objects, &l->host->folder, &object.id,
+				      wr_view(&l->entries));
+	return e ? e : log_objects_add(&l->chain, &object);
+}
+
+static bool is_in_chain(const struct bucket_log *l, const struct log_object *object)
+{
+	return l->chain.count &&
+	       bsearch(object, l->chain.at, l->chain.count, sizeof(*object), log_objects_compare);
+}
+
+/* I2, I3 */
+static enum err delete_obsolete(struct bucket_log *l)
+{
+	struct log_objects *obsolete = &l->obsolete;
+
+	if (obsolete->count)
+		qsort(obsolete->at, obsolete->count, sizeof(*obsolete->at), log_objects_compare);
+	for (; obsolete->count; obsolete->count--) {
+		const struct log_object *object = &obsolete->at[obsolete->count - 1];
+		const enum err e = is_in_chain(l, object)
+					   ? ERR_OK
+					   : log_objects_remove(l->objects, &object->id);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static enum err upload_retention(struct bucket_log *l, uint32_t days)
+{
+	if (l->retention.count <= 1 && l->retention.days == days)
+		return ERR_OK;
+	const enum err e = log_objects_set_retention(l->objects, days, l->retention.count > 0);
+
+	if (!e)
+		l->retention = (struct log_retention){.count = 1, .days = days};
+	return e;
+}
+
+static enum err upload(struct bucket_log *l)
+{
+	struct snapshot now;
+	enum err e = compare_with_bucket(l);
+
+	if (!e)
+		e = take_durable_snapshot(l, &now);
+	if (e)
+		return e;
+	while (!e && chain_end(l) < now.end)
+		e = upload_object(l, now.end);
+	if (e && e != ERR_NODATA)
+		return e;
+	e = upload_retention(l, now.days);
+	if (!e)
+		e = delete_obsolete(l);
+	if (e)
+		return e;
+	l->uploaded_days = now.days;
+	l->uploaded = now.count;
+	return ERR_OK;
+}
+
+/* ---- verifying and erasing ---- */
+
+static enum err verify_object(struct bucket_log *l, const struct log_object *object,
+			      uint64_t *repaired)
+{
+	const struct folder_id *folder = &l->host->folder;
+	enum err e = log_objects_read(l->objects, folder, object, &l->entries);
+
+	if (e != ERR_NOENT && e != ERR_DAMAGED && e != ERR_VERSION)
+		return e;
+	e = reproduce(l, object);
+	if (e)
+		return locally(l, e == ERR_STALE ? fail(ERR_DAMAGED) : e);
+	e = log_objects_write(l->objects, folder, &object->id, wr_view(&l->entries));
+	*repaired += !e;
+	return e;
+}
+
+static enum err verify(struct bucket_log *l, uint64_t *repaired)
+{
+	enum err e = l->chain.count ? ERR_OK : compare_with_bucket(l);
+
+	for (uint32_t k = 0; !e && k < l->chain.count; k++)
+		e = verify_object(l, &l->chain.at[k], repaired);
+	l->is_listed = false; /* look at the strays again */
+	return e ? e : upload(l);
+}
+
+static enum err erase_object(void *objects, const struct objects_entry *entry)
+{
+	return objects_remove(objects, entry->name, LOG_OBJECTS_TIMEOUT_MS);
+}
+
+/* ---- entry points ---- */
+
+/* End a call.  A request that has failed may still have had its effect. */
+static enum err finish(struct bucket_log *l, enum err e)
+{
+	wr_fini(&l->entries);
+	if (e) {
+		l->is_listed = false;
+		l->uploaded = NOT_UPLOADED;
+	}
+	return e;
+}
+
+bool bucket_log_pending(struct bucket_log *l)
+{
+	const struct snapshot now = take_snapshot(l->host);
+
+	return now.count != l->uploaded || now.days != l->uploaded_days;
+}
+
+enum err bucket_log_adopt(struct bucket_log *l)
+{
+	l->failed_locally = l->is_listed = false;
+	l->uploaded = NOT_UPLOADED;
+	return finish(l, compare_with_bucket(l));
+}
+
+enum err bucket_log_upload(struct bucket_log *l)
+{
+	l->failed_locally = false;
+	return bucket_log_pending(l) ? finish(l, upload(l)) : ERR_OK;
+}
+
+enum err bucket_log_verify(struct bucket_log *l, uint64_t *repaired)
+{
+	l->failed_locally = false;
+	return finish(l, verify(l, repaired));
+}
+
+enum err bucket_log_erase(struct bucket_log *l)
+{
+	l->failed_locally = l->is_listed = false;
+	l->uploaded = NOT_UPLOADED;
+	l->chain.count = 0;
+	return objects_list(l->objects, BUCKET_FORMAT_LOG_DIR, erase_object, l->objects,
+			    LOG_OBJECTS_TIMEOUT_MS);
+}
+
+bool bucket_log_failed_locally(const struct bucket_log *l)
+{
+	return l->failed_locally;
+}
