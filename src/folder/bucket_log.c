@@ -23,12 +23,11 @@
 #include "folder/bucket_log.h"
 #include "base/format.h"
 #include "base/values.h"
-#include "folder/host_impl.h"
+#include "folder/hostjournal.h"
 #include "folder/import.h"
 #include "folder/log_objects.h"
 #include "replica/node_compact.h"
 #include "replica/node_import.h"
-#include "store/journal.h"
 #include <stdlib.h>
 
 #define FULL_BYTES (16u << 20) /* an object ends with the first frame that reaches this size */
@@ -86,12 +85,11 @@ static enum err locally(struct bucket_log *l, enum err e)
 
 static struct snapshot take_snapshot(struct host *h)
 {
-	host_lock(h);
-	const struct snapshot s = {
-		.end = files_journal_end(h->files),
-		.count = node_import_count(h->node),
-		.days = (uint32_t)(h->care.policy.keep_ms / (int64_t)VALUES_DAY)};
+	struct snapshot s = {.days = (uint32_t)(host_policy(h).keep_ms / (int64_t)VALUES_DAY)};
 
+	host_lock(h);
+	s.end = files_journal_end(host_files(h));
+	s.count = node_import_count(host_node(h));
 	host_unlock(h);
 	return s;
 }
@@ -99,10 +97,10 @@ static struct snapshot take_snapshot(struct host *h)
 /* I1 */
 static enum err take_durable_snapshot(struct bucket_log *l, struct snapshot *ret)
 {
+	struct files *files = host_files(l->host);
+
 	*ret = take_snapshot(l->host);
-	if (files_is_synced(l->host->files, ret->end))
-		return ERR_OK;
-	return locally(l, files_sync(l->host->files));
+	return files_is_synced(files, ret->end) ? ERR_OK : locally(l, files_sync(files));
 }
 
 static uint64_t chain_end(const struct bucket_log *l)
@@ -170,22 +168,18 @@ static enum err copy_if_possible(void *arg, uint64_t at, struct bytes payload, u
 static enum err read_journal(struct bucket_log *l, segments_visitor *visit,
 			     struct log_object *object)
 {
-	struct host *h = l->host;
-	struct journal *journal = files_journal(h->files);
 	struct bucket_log_id *id = &object->id;
 	struct scan scan = {.entries = &l->entries};
+	struct hostjournal_range range = {.from = id->from, .to = id->to};
 
 	wr_reset(&l->entries);
-	(void)pthread_mutex_lock(&h->journal.mutex);
-	const enum err e = journal_scan(journal, id->from, id->to, visit, &scan);
-	const bool ends_in_frames = id->to > segments_state(journal_segments(journal)).end;
+	const enum err e = hostjournal_scan(l->host, &range, visit, &scan);
 
-	(void)pthread_mutex_unlock(&h->journal.mutex);
 	if (e && e != ERR_FULL)
 		return locally(l, e);
-	if (e || ends_in_frames)
+	if (e || range.ends_in_frames)
 		id->to = scan.next;
-	bucket_format_log_digest(&h->folder, wr_view(&l->entries), id);
+	bucket_format_log_digest(host_folder(l->host), wr_view(&l->entries), id);
 	object->size = l->entries.len + BUCKET_FORMAT_LOG_OVERHEAD;
 	return ERR_OK;
 }
@@ -234,7 +228,7 @@ static enum err import_stray(struct bucket_log *l, const struct log_object *stra
 			     uint64_t *ret_missing)
 {
 	struct host *h = l->host;
-	enum err e = log_objects_read(l->objects, &h->folder, stray, &l->entries);
+	enum err e = log_objects_read(l->objects, host_folder(h), stray, &l->entries);
 
 	*ret_missing = 0;
 	if (e == ERR_NOENT || e == ERR_VERSION)
@@ -243,7 +237,7 @@ static enum err import_stray(struct bucket_log *l, const struct log_object *stra
 		report(REPORT_WARN,
 		       "%s: a list of changes in the bucket is damaged. It is replaced by the "
 		       "changes that this device has.",
-		       h->store);
+		       host_store(h));
 		return log_objects_add(&l->obsolete, stray);
 	}
 	if (e)
@@ -293,7 +287,7 @@ static enum err import_strays(struct bucket_log *l, struct log_objects *strays)
 		report(REPORT_WARN,
 		       "%s: %s changes that this device cannot accept yet. They stay in the "
 		       "bucket.",
-		       l->host->store,
+		       host_store(l->host),
 		       format_count(strays->count, "object in the bucket has",
 				    "objects in the bucket have")
 			       .text);
@@ -354,7 +348,7 @@ static enum err upload_object(struct bucket_log *l, uint64_t end)
 		e = read_journal(l, copy_until_full, &object);
 	}
 	if (!e)
-		e = log_objects_write(l->objects, &l->host->folder, &object.id,
+		e = log_objects_write(l->objects, host_folder(l->host), &object.id,
 				      wr_view(&l->entries));
 	return e ? e : log_objects_add(&l->chain, &object);
 }
@@ -423,7 +417,7 @@ static enum err upload(struct bucket_log *l)
 static enum err verify_object(struct bucket_log *l, const struct log_object *object,
 			      uint64_t *repaired)
 {
-	const struct folder_id *folder = &l->host->folder;
+	const struct folder_id *folder = host_folder(l->host);
 	enum err e = log_objects_read(l->objects, folder, object, &l->entries);
 
 	if (e != ERR_NOENT && e != ERR_DAMAGED && e != ERR_VERSION)

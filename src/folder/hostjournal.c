@@ -263,6 +263,19 @@ enum err hostjournal_compact(struct host *h, uint64_t *freed)
 	return e;
 }
 
+enum err hostjournal_scan(struct host *h, struct hostjournal_range *range, segments_visitor *visit,
+			  void *arg)
+{
+	struct journal *journal = files_journal(h->files);
+
+	(void)pthread_mutex_lock(&h->journal.mutex);
+	const enum err e = journal_scan(journal, range->from, range->to, visit, arg);
+
+	range->ends_in_frames = range->to > segments_state(journal_segments(journal)).end;
+	(void)pthread_mutex_unlock(&h->journal.mutex);
+	return e;
+}
+
 static void job(void *arg)
 {
 	struct host *h = arg;

@@ -3,7 +3,7 @@
 #ifndef HOSTJOURNAL_H
 #define HOSTJOURNAL_H
 
-#include "base/err.h"
+#include "store/segments.h"
 #include <stdint.h>
 
 struct host;
@@ -16,5 +16,13 @@ struct host;
 enum err hostjournal_compact(struct host *h, uint64_t *freed) MUST_USE;
 /* Start a compaction in the background if one is due.  Call it without the folder lock. */
 void hostjournal_look(struct host *h, uint64_t now);
+
+struct hostjournal_range {
+	uint64_t from, to;
+	bool ends_in_frames; /* result: to is after the compacted part */
+};
+/* Call journal_scan() while no compaction runs.  Call it without the folder lock. */
+enum err hostjournal_scan(struct host *h, struct hostjournal_range *range, segments_visitor *visit,
+			  void *arg) MUST_USE;
 
 #endif
