@@ -8,10 +8,12 @@
  * I1  a store with a ".new-" file is nobody's: no other device has accepted anything of it, or
  *     (a join that was cut short) what it accepted was only our key, or this device has left
  */
+#include "base/format.h"
 #include "base/values.h"
 #include "daemon/folders_impl.h"
 #include "daemon/join_wait.h"
 #include "daemon/unopened.h"
+#include "folder/recovery_build.h"
 #include "net/circuit.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -622,6 +624,78 @@ enum exits folders_join(struct daemon *d, const struct folders_joining *how,
 {
 	(void)pthread_mutex_lock(&d->mutex);
 	enum exits x = join_checked(d, how, name, s);
+
+	(void)pthread_mutex_unlock(&d->mutex);
+	return x;
+}
+
+/* ---- recover ---- */
+
+static enum exits build_recovered(struct daemon *d, const struct folders_recovery *how,
+				  const char *store, uint64_t *ret_missing, struct folders_say *s)
+{
+	const struct host_config c = {.store = store, .device = &d->device, .device_name = d->name};
+	enum err e = host_prepare(store, &d->device, &how->id, how->name);
+
+	if (!e)
+		e = recovery_build_store(&c, how->spool_fd, ret_missing);
+	if (e)
+		return folders_failed(s, exits_of(e), "cannot recover \"%s\" in %s: %s", how->name,
+				      store, err_text(e));
+	if (*ret_missing && !how->force)
+		return folders_failed(
+			s, EXIT_FAILED,
+			"cannot recover all of \"%s\": %s in the bucket cannot be "
+			"verified or decrypted. To recover the rest, add --force",
+			how->name,
+			format_count(*ret_missing, "batch of changes", "batches of changes").text);
+	return EXIT_DONE;
+}
+
+static enum exits recover(struct daemon *d, const struct folders_recovery *how,
+			  uint64_t *ret_missing, struct folders_say *s)
+{
+	char store[PATHS_MAX], had[LOCAL_TEXT_MAX + 1];
+	struct loop_folder lf = {.name = how->name, .store = store};
+	struct folder *f;
+
+	if (folder_of(d, &how->id, had))
+		return folders_failed(s, EXIT_FAILED,
+				      "this device has just recovered or joined that folder, as "
+				      "\"%s\". Run the command again.",
+				      had);
+	enum exits x = name_free(d, how->name, s);
+
+	if (x || store_path(d, how->name, store))
+		return x;
+	x = check_file_system(d, how->name, s);
+	if (!x)
+		x = marker_make(d, how->name, s);
+	if (x)
+		return x;
+	x = build_recovered(d, how, store, ret_missing, s);
+	settings(d, how->name, true, &lf);
+	const enum err e = x ? ERR_OK : loop_open(d->loop, &lf, &f);
+
+	if (x || e) {
+		undo(d, how->name, store);
+		return x ? x
+			 : folders_failed(s, exits_of(e), "cannot open \"%s\" in %s: %s", how->name,
+					  store, err_text(e));
+	}
+	marker_remove(d, how->name);
+	unopened_remember(&d->paths, how->name, store);
+	unopened_drop(d->unopened, how->name);
+	loop_put(d->loop, f);
+	share_cache(d);
+	return EXIT_DONE;
+}
+
+enum exits folders_recover(struct daemon *d, const struct folders_recovery *how,
+			   uint64_t *ret_missing, struct folders_say *s)
+{
+	(void)pthread_mutex_lock(&d->mutex);
+	const enum exits x = recover(d, how, ret_missing, s);
 
 	(void)pthread_mutex_unlock(&d->mutex);
 	return x;

@@ -66,6 +66,15 @@ struct folders_joining {
 /* Join a folder, and put its name on this device into name. */
 enum exits folders_join(struct daemon *d, const struct folders_joining *how,
 			char name[MEMBER_NAME_MAX + 1], struct folders_say *say);
+struct folders_recovery {
+	const char *name;
+	struct folder_id id;
+	int spool_fd; /* of folder/recovery_fetch.h */
+	bool force; /* go on if some changes are not accepted */
+};
+/* Create a folder from a bucket's log.  *ret_missing is that of recovery_build_store(). */
+enum exits folders_recover(struct daemon *d, const struct folders_recovery *how,
+			   uint64_t *ret_missing, struct folders_say *say);
 enum exits folders_invite(struct daemon *d, const char *name, const struct loop_terms *t,
 			  char text[INVITATION_TEXT_MAX], struct folders_say *say);
 /* host_step() of an admin's event; *id: the folder's. */

@@ -29,5 +29,7 @@ libsys_a_SOURCES += \
 	src/folder/loop_traffic.c \
 	src/folder/plain.c src/folder/plain.h \
 	src/folder/presence.c src/folder/presence.h \
+	src/folder/recovery_build.c src/folder/recovery_build.h \
+	src/folder/recovery_fetch.c src/folder/recovery_fetch.h \
 	src/folder/residency.c src/folder/residency.h \
 	src/folder/tour.c src/folder/tour.h

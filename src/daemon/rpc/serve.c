@@ -516,6 +516,27 @@ static enum exits on_join(struct asked *a)
 	return x;
 }
 
+static enum exits on_recover(struct asked *a)
+{
+	struct folders_recovery how = {
+		.name = text_in(a, "name"),
+		.spool_fd = a->fd,
+		.force = json_is_true(json_object_get(a->parameters, "force"))};
+	const char *id = text_in(a, "id");
+	uint64_t missing = 0;
+
+	if (!how.name || a->fd < 0)
+		return lacking(a, !how.name ? "name" : "descriptor");
+	if (!id || !ids_unhex(id, how.id.b, sizeof(how.id.b)))
+		return lacking(a, "id");
+	const enum exits x = folders_recover(a->d, &how, &missing, &a->say);
+
+	if (!x)
+		a->result =
+			json_pack("{s:I, s:b}", "missing", (json_int_t)missing, "can_warn", true);
+	return x;
+}
+
 static enum exits on_mount(struct asked *a)
 {
 	const char *name = text_in(a, "name"), *dir = text_in(a, "dir");
@@ -662,6 +683,7 @@ static const struct {
 	{"look", on_look},
 	{"uninvite", on_uninvite},
 	{"sheet", on_sheet},
+	{"recover", on_recover},
 	{"leave", on_leave},
 	{"hold", on_hold},
 	{"survey", on_survey},
