@@ -311,27 +311,35 @@ static void test_new_index_finds_all_forks(void **state)
 {
 	enum { FORKS = NODE_REBUILD_BURST + 4 };
 	struct branch line;
-	char name[16];
+	struct inode_id dir;
+	char name[32];
 	struct pair p;
 
 	(void)state;
 	begin(&p, &line);
-	for (int k = 0; k < 2 * FORKS; k++) {
+	for (int k = 0; k < FORKS; k++) {
 		struct branch side = line;
 
-		snprintf(name, sizeof(name), "file %d", k);
-		line.op += k % 2 ? 2 : 0; /* the branches use different dots */
-		struct wr message = bundle(&p, k % 2 ? &line : &side, name);
+		side.op += 1000 * (uint64_t)(k + 1); /* the branches use different dots */
+		for (int j = 0; j < 2; j++) {
+			(void)snprintf(name, sizeof(name), "file %d.%d", k, j);
+			struct wr message = bundle(&p, j ? &side : &line, name);
 
-		tell(&p, &p.a, &message);
-		wr_fini(&message);
-		pair_wait(&p, NODE_REBUILD_USEC);
+			tell(&p, &p.a, &message);
+			wr_fini(&message);
+		}
+		/* This change names both branches, so a replay cannot pass it before they part. */
+		(void)snprintf(name, sizeof(name), "dir %d", k);
+		assert_int_equal(pair_mkdir(&p.a, name, &dir), ERR_OK);
+		assert_int_equal(pair_step(&p.a, &(struct event){.kind = EV_CUT}), ERR_OK);
+		pair_wait(&p, 2 * NODE_REBUILD_USEC);
+		pair_run(&p);
 	}
-	assert_int_equal(pair_entries(&p.a), 2 * FORKS);
+	assert_int_equal(pair_entries(&p.a), 3 * FORKS);
 	pair_unlink(&p);
 	pair_stop(&p.a);
 	pair_start(&p.a);
-	assert_int_equal(pair_entries(&p.a), 2 * FORKS);
+	assert_int_equal(pair_entries(&p.a), 3 * FORKS);
 	pair_fini(&p);
 }
 
