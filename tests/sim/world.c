@@ -535,6 +535,14 @@ static bool any_down(const struct world *w)
 	return false;
 }
 
+static bool any_former_member(const struct world *w)
+{
+	for (uint32_t k = 0; k < w->count; k++)
+		if (w->nodes[k].removed)
+			return true;
+	return false;
+}
+
 static void liveness(struct world *w)
 {
 	char why[256];
@@ -553,6 +561,10 @@ static void liveness(struct world *w)
 	/* A crash that was to come at some step may have come only now. */
 	if (!w->failed && any_down(w) && !settles(w))
 		world_fail(w, "has not converged again after a late crash");
+	/* Convergence does not wait for the last bundles of a former member.  A helper may just
+	 * have passed them on, and they may need a decision. */
+	if (!w->failed && any_former_member(w) && undecided(w) && !settles(w))
+		world_fail(w, "has not converged again after the bundles of a former member");
 	needed_converged(w);
 }
 
