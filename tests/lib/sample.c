@@ -2,6 +2,7 @@
 /* sample.c - the worked examples of the format pages: see sample.h */
 #include "sample.h"
 #include "codec/beacon.h"
+#include "codec/bucket_format.h"
 #include "codec/card.h"
 #include "codec/seen.h"
 #include "recode.h"
@@ -487,6 +488,100 @@ static enum err recode_beacon(struct bytes from, struct wr *w)
 	return ERR_OK;
 }
 
+/* ---- buckets ---- */
+
+static struct folder_id bucket_folder(void)
+{
+	struct folder_id folder;
+
+	memset(folder.b, 0x42, sizeof(folder.b));
+	return folder;
+}
+
+static void make_bucket_marker(struct wr *w)
+{
+	const struct folder_id folder = bucket_folder();
+	uint8_t marker[BUCKET_FORMAT_MARKER_LEN];
+
+	bucket_format_marker(&folder, marker);
+	wr_bytes(w, BYTES_OF(marker));
+}
+
+enum err sample_recode_bucket_marker(struct bytes from, struct wr *w)
+{
+	const struct folder_id folder = bucket_folder();
+	const enum err e = bucket_format_check_marker(&folder, from);
+
+	if (!e)
+		make_bucket_marker(w);
+	return e;
+}
+
+static void encode_bucket_owner(struct wr *w, const struct bucket_owner *owner)
+{
+	const struct folder_id folder = bucket_folder();
+	uint8_t object[BUCKET_FORMAT_OWNER_LEN];
+
+	bucket_format_encode_owner(&folder, owner, object);
+	wr_bytes(w, BYTES_OF(object));
+}
+
+static void make_bucket_owner(struct wr *w)
+{
+	struct bucket_owner owner = {.since_ms = SAMPLE_WALL_MS};
+
+	memset(owner.device.b, 1, sizeof(owner.device.b));
+	encode_bucket_owner(w, &owner);
+}
+
+enum err sample_recode_bucket_owner(struct bytes from, struct wr *w)
+{
+	const struct folder_id folder = bucket_folder();
+	struct bucket_owner owner;
+	const enum err e = bucket_format_decode_owner(&folder, from, &owner);
+
+	if (!e)
+		encode_bucket_owner(w, &owner);
+	return e;
+}
+
+/* Append the one entry of the example, and return the name of its object. */
+static struct bucket_log_id make_bucket_entries(struct wr *entries)
+{
+	const struct folder_id folder = bucket_folder();
+	struct bucket_log_id id = {.from = 0x1000, .to = 0x2000};
+	uint8_t date[sizeof(int64_t)];
+
+	bytes_put_u64(date, SAMPLE_WALL_MS);
+	bucket_format_add_entry(entries, &(struct bucket_entry){BUCKET_ENTRY_DATE, BYTES_OF(date)});
+	bucket_format_log_digest(&folder, wr_view(entries), &id);
+	return id;
+}
+
+static void make_bucket_log(struct wr *w)
+{
+	const struct folder_id folder = bucket_folder();
+	struct wr entries = {0};
+	const struct bucket_log_id id = make_bucket_entries(&entries);
+
+	bucket_format_seal_log(&folder, &id, wr_view(&entries), w);
+	wr_fini(&entries);
+}
+
+/* An object has no length of its own, so one of another length fails by its tag. */
+enum err sample_recode_bucket_log(struct bytes from, struct wr *w)
+{
+	const struct folder_id folder = bucket_folder();
+	struct wr entries = {0};
+	const struct bucket_log_id id = make_bucket_entries(&entries);
+	const enum err e = bucket_format_open_log(&folder, &id, from, &entries);
+
+	if (!e)
+		bucket_format_seal_log(&folder, &id, wr_view(&entries), w);
+	wr_fini(&entries);
+	return e == ERR_FORGED ? ERR_MALFORMED : e;
+}
+
 const struct sample samples[] = {
 	{"manifest-inline", make_manifest_inline, recode_manifest},
 	{"manifest-tree", make_manifest_tree, recode_manifest},
@@ -514,5 +609,8 @@ const struct sample samples[] = {
 	{"pack-piece", make_pack, recode_pack},
 	{"local-db", make_local, recode_local},
 	{"seen", make_seen, recode_seen},
+	{"bucket-marker", make_bucket_marker, sample_recode_bucket_marker},
+	{"bucket-owner", make_bucket_owner, sample_recode_bucket_owner},
+	{"bucket-log", make_bucket_log, sample_recode_bucket_log},
 };
 const size_t samples_count = ARRAY_LEN(samples);

@@ -36,4 +36,9 @@ void sample_attr(struct record *r); /* xattr user.k = "v" */
 /* A promoted copy, with a mode and a removed xattr; the caller drops ino.origin.vec. */
 void sample_copy(struct record *r);
 
+/* As in recode.h, for the folder and the object name of the examples in peerfs-bucket(5). */
+enum err sample_recode_bucket_marker(struct bytes from, struct wr *w) MUST_USE;
+enum err sample_recode_bucket_owner(struct bytes from, struct wr *w) MUST_USE;
+enum err sample_recode_bucket_log(struct bytes from, struct wr *w) MUST_USE;
+
 #endif

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/folder/test_arrivals \
+	tests/unit/folder/test_bucket_claim \
+	tests/unit/folder/test_bucket_log \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
 	tests/unit/folder/test_host \
@@ -29,6 +31,8 @@ tests_unit_folder_test_pack_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
+tests_unit_folder_test_bucket_claim_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_bucket_log_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_compaction_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_journal_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_journal_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
