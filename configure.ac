@@ -49,6 +49,13 @@ AS_IF([test "$with_gcrypt" != no], [PKG_CHECK_MODULES([GCRYPT], [libgcrypt >= 1.
 AS_IF([test "$with_gcrypt" = yes], [have_gcrypt=1], [have_gcrypt=0])
 AC_SUBST([have_gcrypt])
 
+AC_ARG_WITH([curl], [AS_HELP_STRING([--without-curl],
+	[do not build peerfs-s3, which S3 buckets need])], [], [with_curl=check])
+AS_IF([test "$with_curl" != no], [PKG_CHECK_MODULES([CURL], [libcurl >= 7.88], [with_curl=yes],
+	[AS_IF([test "$with_curl" = yes], [AC_MSG_ERROR([apt-get install libcurl4-openssl-dev])],
+		[AC_MSG_WARN([no libcurl, so S3 buckets cannot be used: apt-get install libcurl4-openssl-dev])])])])
+AM_CONDITIONAL([CURL], [test "$with_curl" = yes])
+
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefined|thread@:>@],
 	[build with sanitizers])], [], [enable_sanitize=no])

@@ -3,7 +3,7 @@ LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-
 	scripts/check-vectors scripts/check-lint
 TESTS += $(LINT)
 EXTRA_DIST += $(LINT) scripts/check scripts/check-stages scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
-	scripts/build-released scripts/distro-tree scripts/fetch-promtool scripts/install scripts/lint-exempt scripts/quickstart
+	scripts/build-released scripts/distro-tree scripts/fetch-garage scripts/fetch-promtool scripts/install scripts/lint-exempt scripts/quickstart
 
 # What reads the sources alone (and, for check-pure and check-man, what was built from them).
 lint: libcore.a

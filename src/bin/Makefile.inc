@@ -8,3 +8,9 @@ peerfsd_SOURCES = src/bin/peerfsd.c
 peerfsd_LDADD = $(DAEMON_LIBS) $(SECCOMP_LIBS)
 peerfs_poke_SOURCES = src/bin/peerfs-poke.c
 peerfs_poke_LDADD = libfront.a $(SYS_LIBS)
+
+if CURL
+sbin_PROGRAMS += peerfs-s3
+endif
+peerfs_s3_SOURCES = src/bin/peerfs-s3.c
+peerfs_s3_LDADD = $(S3_LIBS) $(CURL_LIBS) $(SECCOMP_LIBS)

@@ -8,10 +8,10 @@
 #ifndef S3_PROCESS_H
 #define S3_PROCESS_H
 
-#include "base/err.h"
+#include "bucket/s3_why.h"
 #include <stdbool.h>
 
-#define S3_PROCESS_WHY 512
+#define S3_PROCESS_WHY S3_WHY_MAX
 
 /*
  * The running peerfs-s3 holds a write lock (fcntl) on the byte S3_LOCK_RUNNING of this file.  It

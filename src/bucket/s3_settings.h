@@ -11,24 +11,18 @@
 #ifndef S3_SETTINGS_H
 #define S3_SETTINGS_H
 
-#include "base/bytes.h"
-#include "base/err.h"
+#include "bucket/s3_values.h"
+#include "bucket/s3_why.h"
 
 #define S3_SETTINGS_FILE "settings"
-#define S3_SETTINGS_WHY 512
+#define S3_SETTINGS_WHY S3_WHY_MAX
 #define S3_SETTINGS_URL_MAX 672
 
-enum s3_addressing {
-	S3_ADDRESSING_AUTO, /* virtual-host for AWS, path-style for other servers */
-	S3_ADDRESSING_PATH,
-	S3_ADDRESSING_VIRTUAL,
-};
-
 struct s3_settings {
-	char bucket[128];
-	char prefix[512]; /* may be empty; no slash at either end */
-	char endpoint[320]; /* "https://HOST[:PORT]" or "http://..."; empty for AWS */
-	char region[64]; /* never empty; the server may correct it */
+	char bucket[S3_BUCKET_MAX];
+	char prefix[S3_PREFIX_MAX]; /* may be empty; no slash at either end */
+	char endpoint[S3_ENDPOINT_MAX]; /* "https://HOST[:PORT]" or "http://..."; empty for AWS */
+	char region[S3_REGION_MAX]; /* never empty; the server may correct it */
 	enum s3_addressing addressing;
 	char access_key[256];
 	char secret_key[256];
@@ -50,8 +44,9 @@ struct s3_options {
  * Build settings from the options, the AWS environment variables, and the AWS credentials and
  * config files, in that order of precedence.  This uses no network.
  *
- * saved may be NULL.  If it names the same bucket, it supplies the endpoint, region, certificates
- * and addressing that the options do not give, and the credentials if no others are found.
+ * saved may be NULL.  If it names the same bucket, it supplies the credentials if no others are
+ * found.  Unless the options give another endpoint, it also supplies the endpoint, region,
+ * certificates and addressing that they do not give.
  *
  * ERR_INVAL: a value is invalid.  ERR_NOENT: there are no credentials.  After success, call
  * s3_settings_fini().

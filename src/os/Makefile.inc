@@ -11,6 +11,7 @@ libsys_a_SOURCES += \
 	src/os/nets.c src/os/nets.h \
 	src/os/old_socket.c src/os/old_socket.h \
 	src/os/paths.c src/os/paths.h \
+	src/os/program.c src/os/program.h \
 	src/os/rand.c src/os/rand.h \
 	src/os/readers.c src/os/readers.h \
 	src/os/report.c src/os/report.h \

@@ -230,6 +230,19 @@ enum err confine_calls(void)
 	return done ? ERR_OK : fail(ERR_NOTSUP);
 }
 
+enum err confine_unix_sockets(void)
+{
+	scmp_filter_ctx f = seccomp_init(SCMP_ACT_ALLOW);
+	const bool done = f &&
+			  !refuse_when(f, SCMP_SYS(socket),
+				       SCMP_A0(SCMP_CMP_MASKED_EQ, UINT32_MAX, AF_UNIX)) &&
+			  !seccomp_load(f);
+
+	if (f)
+		seccomp_release(f);
+	return done ? ERR_OK : fail(ERR_NOTSUP);
+}
+
 bool confine_is_done(void)
 {
 	return syscall(SYS_process_vm_readv, getpid(), NULL, 0, NULL, 0, 0) < 0 && errno == EPERM;

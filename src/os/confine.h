@@ -28,4 +28,8 @@ enum err confine_end(struct confine *take) MUST_USE; /* ERR_NOTSUP: NULL; ERR_IO
 enum err confine_calls(void) MUST_USE;
 bool confine_is_done(void); /* that, by the program that this process was before */
 
+/* Refuse new Unix sockets with EPERM, because Landlock lets a process connect to any.
+ * ERR_NOTSUP: the kernel has no seccomp. */
+enum err confine_unix_sockets(void) MUST_USE;
+
 #endif

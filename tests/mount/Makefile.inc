@@ -14,6 +14,11 @@ check_PROGRAMS += tests/mount/rogue
 tests_mount_rogue_SOURCES = tests/mount/rogue.c
 tests_mount_rogue_LDADD = $(SYS_LIBS)
 
+# The client of peerfs-s3, without a daemon.
+check_PROGRAMS += tests/mount/s3_driver
+tests_mount_s3_driver_SOURCES = tests/mount/s3_driver.c
+tests_mount_s3_driver_LDADD = libsys.a $(CORE_LIBS)
+
 # The shim is preloaded into other programs too, so it is built without sanitizers.
 check_PROGRAMS += tests/mount/shim.so
 tests_mount_shim_so_SOURCES = tests/mount/shim.c
@@ -23,7 +28,7 @@ tests_mount_shim_so_LDFLAGS = -shared
 tests_mount_shim_so_LDADD = -ldl
 
 # Everything that the Python tests run.
-mount-programs: peerfs peerfsd peerfs-poke data/peerfs@.service data/peerfs-helper.service \
-	tests/mount/onenode \
+mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
+	tests/mount/onenode tests/mount/s3_driver \
 	tests/mount/rogue tests/mount/shim.so
 .PHONY: mount-programs

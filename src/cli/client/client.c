@@ -13,6 +13,7 @@
 #include "mount/letgo.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/program.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <peerfs_version.h>
@@ -56,42 +57,11 @@ enum exits client_paths(struct paths *ret)
 
 /* ---- starting ---- */
 
-/* A program that belongs to this one: beside it (a build), in ../sbin, or in the PATH. */
-bool client_find_program(const char *name, char ret[PATHS_MAX])
-{
-	static const char *const places[] = {"", "../sbin/"};
-	const char *path = getenv("PATH");
-	char self[PATHS_MAX];
-	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	int len = PATHS_MAX;
-
-	self[n > 0 ? n : 0] = 0;
-	char *slash = strrchr(self, '/');
-
-	if (slash)
-		slash[1] = 0;
-	for (size_t i = 0; slash && i < ARRAY_LEN(places); i++) {
-		len = snprintf(ret, PATHS_MAX, "%s%s%s", self, places[i], name);
-		if (len < PATHS_MAX && access(ret, X_OK) == 0)
-			return true;
-	}
-	for (const char *at = path ? path : "/usr/sbin:/usr/bin"; *at;) {
-		size_t part = strcspn(at, ":");
-
-		len = snprintf(ret, PATHS_MAX, "%.*s/%s", (int)part, at, name);
-		if (part && len < PATHS_MAX && access(ret, X_OK) == 0)
-			return true;
-		at += part + (at[part] == ':');
-	}
-	errno = ENOENT;
-	return false;
-}
-
 static void exec_ours(char *const argv[])
 {
 	char path[PATHS_MAX];
 
-	if (client_find_program(argv[0], path))
+	if (program_find(argv[0], path))
 		(void)execv(path, argv);
 }
 
@@ -447,7 +417,7 @@ enum exits client_restart(const struct paths *p)
 		x = client_fail(EXIT_VERSION,
 				"the running daemon is too old to hand over its mounts. Run: "
 				"peerfs daemon stop; peerfs daemon start");
-	if (!x && !client_find_program("peerfsd", program))
+	if (!x && !program_find("peerfsd", program))
 		x = client_fail(EXIT_FAILED, "cannot find peerfsd. Check that it is installed.");
 	if (!x && !takes(program, format))
 		x = client_fail(EXIT_VERSION,

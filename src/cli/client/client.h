@@ -46,8 +46,6 @@ bool client_is_other_version(const json_t *status);
 json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters);
 /* Return the daemon's answer to "status", or NULL if there is none.  Prints nothing. */
 json_t *client_status(const struct paths *p);
-/* Find one of our programs: beside this one, in ../sbin, or in the PATH. */
-bool client_find_program(const char *name, char ret[PATHS_MAX]);
 /* Run one of our programs in the background, with its messages going to the daemon's log. */
 void client_detach(const struct paths *p, char *const argv[]);
 /* ctl_connect(), but waits for a daemon that begins, ends, becomes another, or is about to be

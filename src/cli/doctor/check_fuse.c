@@ -6,6 +6,7 @@
 #include "mount/attach.h"
 #include "mount/refusal.h"
 #include "os/fdio.h"
+#include "os/program.h"
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -58,8 +59,8 @@ static void check_setuid(struct check *c)
 	char path[PATHS_MAX] = "/usr/bin/fusermount3";
 	struct stat st;
 
-	if ((access(path, X_OK) < 0 && !client_find_program("fusermount3", path)) ||
-	    stat(path, &st) < 0 || (st.st_uid == 0 && (st.st_mode & S_ISUID)) ||
+	if ((access(path, X_OK) < 0 && !program_find("fusermount3", path)) || stat(path, &st) < 0 ||
+	    (st.st_uid == 0 && (st.st_mode & S_ISUID)) ||
 	    getxattr(path, "security.capability", NULL, 0) > 0)
 		return;
 	json_t *p =

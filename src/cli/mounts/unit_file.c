@@ -3,6 +3,7 @@
 #include "cli/mounts/unit_file.h"
 #include "cli/client/client.h"
 #include "os/fdio.h"
+#include "os/program.h"
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
@@ -63,7 +64,7 @@ static enum exits find_directory_of(const char *program, char ret[PATH_MAX])
 {
 	char path[PATHS_MAX];
 
-	if (!client_find_program(program, path) || !realpath(dirname(path), ret))
+	if (!program_find(program, path) || !realpath(dirname(path), ret))
 		return client_fail(EXIT_FAILED, "cannot find %s. Check that it is installed.",
 				   program);
 	return check_value(ret);

@@ -13,6 +13,7 @@
 #include "cli/client/field.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
+#include "os/program.h"
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -36,7 +37,7 @@ static const struct {
 enum exits notifier_init(struct notifier *n)
 {
 	*n = (struct notifier){.child_fd = -1};
-	if (client_find_program("notify-send", n->program))
+	if (program_find("notify-send", n->program))
 		return EXIT_DONE;
 	return client_fail(EXIT_FAILED,
 			   "cannot send notifications: notify-send is not installed. On Debian, "

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: MIT
+/* s3_process.c - see s3_process.h */
+#include "bucket/s3_process.h"
+#include "os/fdio.h"
+#include "os/program.h"
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#define PROGRAM "peerfs-s3"
+#define STOP_WAIT_MS 10000
+#define ENVIRONMENT_MAX 32
+
+static enum err find_program(char ret[PATHS_MAX], char *why)
+{
+	if (program_find(PROGRAM, ret))
+		return ERR_OK;
+	return s3_why_fail(why, ERR_NOENT,
+			   "a bucket needs the program " PROGRAM
+			   ", which is not installed. Install the "
+			   "package " PROGRAM ", or build peerfs with libcurl.");
+}
+
+enum err s3_process_check_installed(char why[S3_PROCESS_WHY])
+{
+	char path[PATHS_MAX];
+
+	return find_program(path, why);
+}
+
+/* Select the variables that the program needs.  The others may hold the user's secrets. */
+static void select_environment(char *ret[ENVIRONMENT_MAX])
+{
+	static const char *const wanted[] = {"http_proxy=",      "https_proxy=",
+					     "all_proxy=",       "no_proxy=",
+					     "LD_LIBRARY_PATH=", "ASAN_OPTIONS=",
+					     "UBSAN_OPTIONS=",   "LSAN_OPTIONS=",
+					     "TSAN_OPTIONS=",    "TZ="};
+	size_t count = 0;
+
+	for (char **variable = environ; *variable; variable++)
+		for (size_t i = 0; i < ARRAY_LEN(wanted) && count + 1 < ENVIRONMENT_MAX; i++)
+			if (strncasecmp(*variable, wanted[i], strlen(wanted[i])) == 0)
+				ret[count++] = *variable;
+	ret[count] = NULL;
+}
+
+/* Run the program with its standard error on error_fd.  Returns an errno value. */
+static int spawn(char *path, const char *dir, int error_fd, pid_t *ret)
+{
+	char end_of_options[] = "--", *argument = strdup(dir), *environment[ENVIRONMENT_MAX];
+	posix_spawn_file_actions_t files;
+	int error = ENOMEM;
+
+	select_environment(environment);
+	(void)posix_spawn_file_actions_init(&files);
+	if (argument && !posix_spawn_file_actions_adddup2(&files, error_fd, STDERR_FILENO))
+		error = posix_spawn(ret, path, &files, NULL,
+				    (char *[]){path, end_of_options, argument, NULL}, environment);
+	(void)posix_spawn_file_actions_destroy(&files);
+	free(argument);
+	return error;
+}
+
+/* Read to the end, and keep the first line. */
+static void read_message(int fd, char ret[S3_WHY_MAX])
+{
+	char rest[256];
+	size_t len = 0;
+	ssize_t n;
+
+	while (len + 1 < S3_WHY_MAX &&
+	       (n = TEMP_FAILURE_RETRY(read(fd, ret + len, S3_WHY_MAX - 1 - len))) > 0)
+		len += (size_t)n;
+	while (TEMP_FAILURE_RETRY(read(fd, rest, sizeof(rest))) > 0)
+		continue;
+	ret[len] = 0;
+	ret[strcspn(ret, "\n")] = 0;
+}
+
+enum err s3_process_start(const char *dir, char why[S3_PROCESS_WHY])
+{
+	char path[PATHS_MAX], message[S3_WHY_MAX];
+	int ends[2], status = 0;
+	pid_t pid = 0;
+
+	if (find_program(path, why))
+		return ERR_NOENT;
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return s3_why_fail(why, ERR_IO, "cannot run %s: %s", path, strerror(errno));
+	auto_fd errors = ends[0];
+	const int error = spawn(path, dir, ends[1], &pid);
+
+	(void)close(ends[1]);
+	if (error)
+		return s3_why_fail(why, ERR_IO, "cannot run %s: %s", path, strerror(error));
+	read_message(errors, message);
+	/* There is no status if the caller ignores SIGCHLD. */
+	if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) == pid ? status == 0 : !message[0])
+		return ERR_OK;
+	return s3_why_fail(why, ERR_IO, "%s",
+			   message[0] ? message : PROGRAM " crashed at its start");
+}
+
+static int open_lock(const char *dir)
+{
+	auto_fd dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	return dir_fd < 0 ? -1 : openat(dir_fd, S3_PROCESS_LOCK_FILE, O_RDONLY | O_CLOEXEC);
+}
+
+/* Return the running process, 0 if it is in another PID namespace, or -1 if there is none. */
+static pid_t find_holder(int lock_fd)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_start = S3_LOCK_RUNNING, .l_len = 1};
+
+	if (lock_fd < 0 || fcntl(lock_fd, F_GETLK, &lock) < 0 || lock.l_type == F_UNLCK)
+		return -1;
+	return MAX(lock.l_pid, 0);
+}
+
+bool s3_process_is_running(const char *dir)
+{
+	auto_fd lock_fd = open_lock(dir);
+
+	return find_holder(lock_fd) >= 0;
+}
+
+/* Send a signal, and return true when the process has ended.  Otherwise errno is set. */
+static bool end_with(int pid_fd, int signal_number)
+{
+	struct pollfd ended = {.fd = pid_fd, .events = POLLIN};
+
+	if (syscall(SYS_pidfd_send_signal, pid_fd, signal_number, NULL, 0) < 0)
+		return errno == ESRCH;
+	if (TEMP_FAILURE_RETRY(poll(&ended, 1, STOP_WAIT_MS)) > 0)
+		return true;
+	errno = ETIMEDOUT;
+	return false;
+}
+
+enum err s3_process_stop(const char *dir, char why[S3_PROCESS_WHY])
+{
+	auto_fd lock_fd = open_lock(dir);
+
+	if (lock_fd < 0 && errno != ENOENT)
+		return s3_why_fail(why, fdio_errno(errno), "cannot stop " PROGRAM " in %s: %s", dir,
+				   strerror(errno));
+	const pid_t pid = find_holder(lock_fd);
+
+	if (pid < 0)
+		return ERR_OK;
+	if (!pid)
+		return s3_why_fail(why, ERR_REFUSED,
+				   "cannot stop " PROGRAM
+				   ": it runs in another container. Stop it there.");
+	auto_fd pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
+
+	/* If the lock has been released meanwhile, the number may belong to another process. */
+	if (find_holder(lock_fd) != pid)
+		return ERR_OK;
+	if (pid_fd >= 0 && (end_with(pid_fd, SIGTERM) || end_with(pid_fd, SIGKILL)))
+		return ERR_OK;
+	return s3_why_fail(why, ERR_IO, "cannot stop " PROGRAM " (process %d): %s", (int)pid,
+			   strerror(errno));
+}

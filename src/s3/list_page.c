@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: MIT
+/* list_page.c - see list_page.h */
+#include "s3/list_page.h"
+#include "base/text.h"
+#include "bucket/s3_protocol.h"
+#include "s3/response.h"
+#include "s3/xml.h"
+
+_Static_assert(XML_TEXT_MAX <= S3_TOKEN_MAX, "any token fits in a page");
+
+struct page {
+	struct bytes prefix;
+	struct wr entries, token;
+	bool says_if_truncated, is_truncated;
+	struct wr key; /* of the current object */
+	uint64_t size;
+};
+
+static bool end_object(struct page *p)
+{
+	const struct bytes key = wr_view(&p->key);
+
+	if (!key.len || p->size == RESPONSE_UNKNOWN || !bytes_prefix(key, p->prefix))
+		return false;
+	const struct bytes name = text_after(key, p->prefix.len);
+
+	if (name.len && s3_protocol_is_name(name))
+		s3_protocol_put_entry(&p->entries, name, p->size);
+	p->key.len = 0;
+	p->size = RESPONSE_UNKNOWN;
+	return true;
+}
+
+static bool set_once(struct wr *value, struct bytes text)
+{
+	if (value->len)
+		return false;
+	wr_bytes(value, text);
+	return true;
+}
+
+static bool visit(void *arg, const struct xml_element *element)
+{
+	struct page *p = arg;
+	const struct bytes name = element->name, text = text_trim(element->text);
+
+	if (element->depth == 2 && xml_is(element->parent, "Contents")) {
+		if (xml_is(name, "Size"))
+			p->size = response_number(text);
+		return !xml_is(name, "Key") || set_once(&p->key, element->text);
+	}
+	if (element->depth != 1)
+		return true;
+	if (xml_is(name, "Contents"))
+		return end_object(p);
+	if (xml_is(name, "NextContinuationToken"))
+		return set_once(&p->token, text);
+	if (xml_is(name, "IsTruncated")) {
+		p->says_if_truncated = true;
+		p->is_truncated |= text_is_one_of(text, "true");
+		return text_is_one_of(text, "true false");
+	}
+	/* We ask for neither.  They would hide objects, or change their names. */
+	return !xml_is(name, "CommonPrefixes") &&
+	       !(xml_is(name, "EncodingType") && text_is_one_of(text, "url"));
+}
+
+static enum err convert(struct page *p, struct bytes document, struct wr *out)
+{
+	const bool is_valid = xml_read(document, "ListBucketResult", visit, p);
+
+	if (p->entries.bad || p->token.bad || p->key.bad)
+		return fail(ERR_NOMEM);
+	if (!is_valid || !p->says_if_truncated || (p->is_truncated && !p->token.len))
+		return fail(ERR_MALFORMED);
+	s3_protocol_put_token(out, p->is_truncated ? wr_view(&p->token) : (struct bytes){0});
+	wr_bytes(out, wr_view(&p->entries));
+	return out->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+enum err list_page_convert(struct bytes document, struct bytes prefix, struct wr *out)
+{
+	struct page p = {.prefix = prefix, .size = RESPONSE_UNKNOWN};
+	const enum err e = convert(&p, document, out);
+
+	wr_fini(&p.entries);
+	wr_fini(&p.token);
+	wr_fini(&p.key);
+	return e;
+}
