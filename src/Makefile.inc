@@ -31,6 +31,7 @@ include src/os/Makefile.inc
 include src/bucket/Makefile.inc
 include src/s3/Makefile.inc
 include src/store/Makefile.inc
+include src/store/remote/Makefile.inc
 include src/config/Makefile.inc
 include src/net/Makefile.inc
 include src/folder/Makefile.inc

@@ -19,6 +19,7 @@ libcore_a_SOURCES += \
 	src/codec/manifest.c src/codec/manifest.h \
 	src/codec/member.c src/codec/member.h \
 	src/codec/noise.c src/codec/noise.h \
+	src/codec/pack_table.c src/codec/pack_table.h \
 	src/codec/pairing.c src/codec/pairing.h \
 	src/codec/pasted.c src/codec/pasted.h \
 	src/codec/record.c src/codec/record.h \

@@ -5,6 +5,8 @@ libsys_a_SOURCES += \
 	src/folder/bucket_claim.c src/folder/bucket_claim.h \
 	src/folder/bucket_log.c src/folder/bucket_log.h \
 	src/folder/duplicates.c src/folder/duplicates.h \
+	src/folder/bucket_mover.c src/folder/bucket_mover.h \
+	src/folder/hostbucket.c src/folder/hostbucket.h \
 	src/folder/host.c src/folder/host.h \
 	src/folder/host_impl.h \
 	src/folder/hostcards.c \

@@ -640,6 +640,26 @@ enum err host_space(struct host *h, struct files_space *ret)
 	return files_space(h->files, ret);
 }
 
+struct cache_usage host_usage_of(struct host *h, const struct files_space *s)
+{
+	const uint64_t cached = usage_totals(packs_usage(files_packs(h->files))).cached;
+
+	return (struct cache_usage){
+		.stored = s->pack_bytes - MIN(s->pack_bytes, cached),
+		.freeing = reclaim_is_busy(h->reclaim) ? reclaim_usage(h->reclaim).dead : 0,
+		.available = disk_free(s)};
+}
+
+bool host_cache_usage(struct host *h, struct cache_usage *ret)
+{
+	struct files_space s;
+
+	if (files_space(h->files, &s))
+		return false;
+	*ret = host_usage_of(h, &s);
+	return true;
+}
+
 static struct read_room *room_take(struct host *h)
 {
 	(void)pthread_mutex_lock(&h->small);
@@ -689,6 +709,22 @@ static bool is_in_data_log(struct host *h, uint64_t addr)
 	return used;
 }
 
+/* Copy the start of a piece.  If that is in the bucket, treat it like a block of another device. */
+static enum err copy_piece(struct host *h, const struct event *ev, const struct piece *p,
+			   uint8_t *to, uint32_t len)
+{
+	if (h->looking)
+		return reader_copy_waiting(h->reader, p, 0, to, len);
+	enum err e = reader_copy(h->reader, p, 0, to, len);
+
+	if (e == ERR_AGAIN && ev->read.polite)
+		return fail(ERR_UNREACHABLE);
+	if (e != ERR_AGAIN || !ev->read.tag)
+		return e;
+	e = downloads_request(h->downloads, p->addr, ev->read.tag);
+	return e ? e : ERR_AGAIN;
+}
+
 static enum err read_copy(struct host *h, const struct event *ev, uint8_t *buf, uint32_t *done)
 {
 	uint32_t at = 0;
@@ -699,7 +735,7 @@ static enum err read_copy(struct host *h, const struct event *ev, uint8_t *buf, 
 		uint32_t n = (uint32_t)MIN(p->len, (uint64_t)(ev->read.len - at));
 
 		if (p->kind != PIECE_INLINE)
-			e = reader_copy(h->reader, p, 0, buf + at, n);
+			e = copy_piece(h, ev, p, buf + at, n);
 		if (e == ERR_DAMAGED && p->kind == PIECE_DATA && !is_in_data_log(h, p->addr))
 			e = ERR_NOENT;
 		at += n;
@@ -741,7 +777,9 @@ static enum err read_part(struct host *h, struct event *ev, uint8_t *buf, uint32
 	/* between map and copy what was there may have been sealed or evicted, or is damaged */
 	for (int i = 0; e == ERR_NOENT && i < READ_TRIES; i++) {
 		*ev = asked;
+		ev->read.tag = asked.read.tag == HOST_TAG_DAEMON ? 0 : asked.read.tag;
 		e = read_map(h, ev, buf, &plain);
+		ev->read.tag = asked.read.tag;
 		if (e)
 			break;
 		e = plain.number ? read_plain(h, ev, plain, buf, done)

@@ -78,6 +78,9 @@ struct host_config {
 	 * be NULL. */
 	void (*sooner)(void *arg);
 	void *sooner_arg;
+	/* Return the folder's bucket.  NULL: the one that peerfs-s3 serves in the store. */
+	struct objects *(*connect_bucket)(void *arg);
+	void *connect_bucket_arg;
 	/* Called with the bytes of packs and journal that opening has read so far; may be NULL. */
 	void (*on_replay)(void *arg, uint64_t bytes, uint64_t total);
 	void *on_replay_arg;
@@ -174,8 +177,10 @@ enum err host_write(struct host *h, struct inode_id inode, struct bytes data,
 enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;
 /*
  * EV_READ and the bytes: reads at most len into buf.  ERR_AGAIN: parked under tag, read_again()
- * will come.  *done: bytes read (short only at the end of file).
+ * will come.  *done: bytes read (short only at the end of file).  HOST_TAG_DAEMON is like 0, but
+ * starts the download of bytes that are in this device's bucket.
  */
+#define HOST_TAG_DAEMON UINT64_MAX
 enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, uint64_t tag,
 		   bool polite, uint8_t *buf, uint32_t *done) MUST_USE;
 /* Read a whole version into the empty *ret, without the lock.  ERR_AGAIN: some of it is not on this
@@ -221,6 +226,7 @@ struct host_scrub { /* zeroed at first */
 	struct hash after;
 	uint64_t pieces, bytes, damaged; /* so far */
 	bool done;
+	bool samples; /* of a bucket, read only a sample, and later */
 };
 /* Verify about so many bytes more; what is damaged is asked of peers.  Not on the loop's thread.
  * ERR_NOMEM, ERR_IO. */

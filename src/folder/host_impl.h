@@ -10,6 +10,7 @@
 #include "store/pool.h"
 #include "store/reader.h"
 #include "store/reclaim.h"
+#include "store/remote/downloads.h"
 #include "store/sealer.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -102,6 +103,11 @@ struct host {
 	struct reclaim *reclaim;
 	struct pool *pool; /* serves peers: pieces in and out */
 	struct marks marks;
+	struct rewrite_folder parts; /* for the modules that move blocks */
+	struct hostbucket *_Atomic bucket; /* this and the next are NULL without one */
+	struct downloads *_Atomic downloads;
+	uint8_t bucket_mode; /* enum bucket_mode, when the store was opened */
+	void (*on_download)(void *host, const uint64_t *tags, size_t count, enum err e);
 	struct plain *_Atomic plain; /* only in the store of ignored files */
 	atomic_bool plain_job; /* hostplain.c: a job is waiting or running */
 	atomic_bool plain_loss_logged;
@@ -144,6 +150,8 @@ struct host {
 	pthread_mutex_t out_mutex;
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */
 	struct queue urgent; /* likewise: pieces that readers wait for, which the pool reads */
+	struct queue stalled; /* taken from urgent, until a download from the bucket ends */
+	bool has_downloaded; /* since they were last tried */
 
 	pthread_mutex_t small; /* keys, kept, rooms */
 	struct seal_keys keys[HOST_KEYS_KEPT];
@@ -179,6 +187,8 @@ enum err hosthands_take_missed(struct host *h, struct rd *r) MUST_USE;
 void hosthands_tell_missed(struct host *h);
 /* Read a block, without the lock, also if a rewrite has moved it.  ERR_NOENT: it was dropped. */
 enum err hosthands_read_block(struct host *h, struct pack_piece block, uint8_t *to) MUST_USE;
+/* Continue the reads and the messages that have waited for a download from the bucket. */
+void hosthands_downloaded(void *host, const uint64_t *tags, size_t count, enum err e);
 /* Seal and sign; the completion event, to be stepped. */
 void hosthands_bundle(struct host *h, struct action *a, struct event *ret);
 
@@ -206,6 +216,9 @@ bool hosthealth_refill(struct host *h);
 
 /* Ask for host_tick() at usec at the latest.  Call it under the lock. */
 void host_schedule_tick(struct host *h, uint64_t usec);
+
+/* Return the usage that the replica's limits apply to.  Copies of remote packs do not count. */
+struct cache_usage host_usage_of(struct host *h, const struct files_space *s);
 
 /* Return the free space that a write of len bytes needs, apart from reservations. */
 uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len);

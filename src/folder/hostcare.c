@@ -9,6 +9,7 @@
  */
 #include "base/escape.h"
 #include "folder/host_impl.h"
+#include "folder/hostbucket.h"
 #include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "replica/node_absent.h"
@@ -63,6 +64,7 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 
 	hostgit_stepped(h, ev);
 	hostcards_stepped(h, ev);
+	hostbucket_stepped(h, ev, a);
 	for (uint32_t k = 0; k < a->count; k++) {
 		const struct action *act = &a->at[k];
 		if (act->kind != ACT_FREE)
@@ -89,6 +91,7 @@ void hostcare_reclaimed(void *host)
 {
 	struct host *h = host;
 
+	hostbucket_reclaimed(h);
 	host_lock(h);
 	eventcount_signal(&h->changes);
 	due_at(h, 0);
@@ -207,21 +210,49 @@ static enum err next_pieces(struct host *h, struct hash *after, uint64_t bytes,
 	return e;
 }
 
+/* After the blocks on the disk, the position is the greatest hash, ending in a pack's number. */
+static enum err scrub_bucket(struct host *h, struct host_scrub *s)
+{
+	const size_t at = HASH_LEN - sizeof(uint64_t);
+	struct hash first;
+
+	memset(first.b, 0xff, at);
+	uint32_t pack = memcmp(s->after.b, first.b, at) ? 0 : bytes_get_u32(s->after.b + at);
+
+	s->done = s->samples;
+	if (s->samples) {
+		hostbucket_scrub_sample(h);
+		return ERR_OK;
+	}
+	const enum err e = hostbucket_scrub(h, &pack, s);
+
+	if (!s->done) {
+		memcpy(s->after.b, first.b, at);
+		bytes_put_u64(s->after.b + at, pack);
+	}
+	return e;
+}
+
 enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes)
 {
+	struct offload *offload = packs_offload(files_packs(h->files));
 	struct pack_piece *at = malloc(SCRUB_PIECES * sizeof(*at));
 	size_t count = 0;
 	enum err e = at ? next_pieces(h, &s->after, bytes, at, &count) : fail(ERR_NOMEM);
 
-	s->done = !e && !count;
+	s->done = false;
+	if (!e && !count)
+		e = scrub_bucket(h, s);
 	if (count)
 		qsort(at, count, sizeof(*at), packs_compare);
 	for (size_t k = 0; k < count && !e; k++) {
+		if (offload_is_remote(offload, (uint32_t)(at[k].addr >> 32)))
+			continue;
 		e = verify(h, &at[k]);
 		s->pieces += e != ERR_NOENT;
 		s->bytes += e != ERR_NOENT ? at[k].len : 0;
 		s->damaged += e == ERR_DAMAGED;
-		e = e == ERR_NOENT || e == ERR_DAMAGED ? ERR_OK : e;
+		e = e == ERR_NOENT || e == ERR_DAMAGED || e == ERR_AGAIN ? ERR_OK : e;
 	}
 	free(at);
 	if (!s->done)
@@ -259,7 +290,7 @@ static void scrub_job(void *arg)
 	struct notes_scrub state = scrub_state(h);
 
 	host_unlock(h);
-	struct host_scrub s = {.after = state.after};
+	struct host_scrub s = {.after = state.after, .samples = true};
 	enum err e = host_scrub(h, &s, HOST_SCRUB_RATE / 4);
 
 	if (!e && s.done)
@@ -295,24 +326,6 @@ static uint64_t available(const struct files_space *s)
 	return s->blocks ? s->avail * s->block : UINT64_MAX; /* some file systems have no size */
 }
 
-static struct cache_usage usage_of(struct host *h, const struct files_space *s)
-{
-	return (struct cache_usage){
-		.stored = s->pack_bytes,
-		.freeing = reclaim_is_busy(h->reclaim) ? reclaim_usage(h->reclaim).dead : 0,
-		.available = available(s)};
-}
-
-bool host_cache_usage(struct host *h, struct cache_usage *ret)
-{
-	struct files_space s;
-
-	if (files_space(h->files, &s))
-		return false;
-	*ret = usage_of(h, &s);
-	return true;
-}
-
 /* Put the limits and the usage into an EV_POLICY.  The store of ignored files has no cache. */
 static void measure(struct host *h, const struct host_policy *p, uint64_t write_bytes,
 		    struct event *ev)
@@ -333,7 +346,8 @@ static void measure(struct host *h, const struct host_policy *p, uint64_t write_
 	h->care.keep_free = MAX(keep_free, KEEP_FREE_MIN);
 	cache->size = p->cache_size;
 	cache->keep_free = s.blocks ? h->care.keep_free + MAX(h->unsealed, write_bytes) : 0;
-	cache->usage = usage_of(h, &s);
+	cache->usage = host_usage_of(h, &s);
+	hostbucket_apply_policy(h, ev);
 	ev->policy.working_set.free_bytes = cache_room(cache);
 	ev->policy.working_set.total_bytes = cache_capacity(cache);
 	/* Dead space must come back before the limit is reached, or live files would go instead. */

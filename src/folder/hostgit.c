@@ -21,7 +21,8 @@ enum err host_read_version(struct host *h, struct inode_id inode, struct dot ver
 	const bool opened = !e;
 
 	for (uint32_t len = 1; !e && len > 0;) {
-		e = host_read(h, open.open.file, ret->len, READ_BYTES, 0, false, buf, &len);
+		e = host_read(h, open.open.file, ret->len, READ_BYTES, HOST_TAG_DAEMON, false, buf,
+			      &len);
 		if (!e)
 			wr_bytes(ret, (struct bytes){buf, len});
 		if (ret->bad || ret->len > max)

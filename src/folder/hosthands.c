@@ -14,6 +14,10 @@
  * cut take what the device has acknowledged: that waits likewise.  The sync is a job of the pool,
  * so neither a program nor the network waits for it; other messages need not wait.
  *
+ * A block that must first be downloaded from the bucket is set aside, together with the later
+ * urgent messages of its session.  They all return to the front of their queue when a download
+ * ends.
+ *
  * I1  each queue holds messages in the order of their steps; only the thread that set sending
  *     takes from it
  */
@@ -136,14 +140,26 @@ void hosthands_queue(struct host *h, struct actions *a)
 	}
 }
 
+/* Turn the result of reading a block of a remote pack into that of hosthands_read_block(). */
+static enum err from_bucket(struct host *h, uint64_t addr, enum err e)
+{
+	if (!e || !offload_is_remote(packs_offload(files_packs(h->files)), (uint32_t)(addr >> 32)))
+		return e;
+	return e == ERR_AGAIN && !downloads_request(h->downloads, addr, 0) ? ERR_AGAIN : ERR_NOENT;
+}
+
 enum err hosthands_read_block(struct host *h, struct pack_piece block, uint8_t *to)
 {
 	for (;;) {
+		const bool was_remote = offload_is_remote(packs_offload(files_packs(h->files)),
+							  (uint32_t)(block.addr >> 32));
 		const enum err e = files_pack_read(h->files, block.addr, to, block.len);
 		const uint64_t tried = block.addr;
 		uint32_t len;
 		uint8_t kind;
 
+		if (was_remote && e != ERR_DAMAGED)
+			return from_bucket(h, tried, e);
 		if (!e && packs_has(files_packs(h->files), &block))
 			return ERR_OK;
 		host_lock(h);
@@ -152,13 +168,14 @@ enum err hosthands_read_block(struct host *h, struct pack_piece block, uint8_t *
 
 		host_unlock(h);
 		if (row || block.addr == tried)
-			return row ? row : e;
+			return row ? row : from_bucket(h, tried, e);
 	}
 }
 
 /*
  * Make the message for *len stored bytes, and set *len to its length.  The bytes are the block with
- * this name, or a bundle if name is NULL.  A block that has been dropped meanwhile gives WIRE_NO.
+ * this name, or a bundle if name is NULL.  A block that has been dropped meanwhile gives WIRE_NO,
+ * and so does one that the bucket cannot supply.  ERR_AGAIN: its download has been started.
  */
 static enum err framed(struct host *h, uint64_t addr, const struct hash *name, uint8_t **ret,
 		       size_t *len)
@@ -188,7 +205,8 @@ static enum err framed(struct host *h, uint64_t addr, const struct hash *name, u
 	return *ret ? ERR_OK : fail(ERR_NOMEM);
 }
 
-static void outgoing_send(struct host *h, struct outgoing *o)
+/* Return false if the block is being downloaded, and the call must be repeated. */
+static bool outgoing_send(struct host *h, struct outgoing *o)
 {
 	enum err e = ERR_OK;
 
@@ -197,15 +215,20 @@ static void outgoing_send(struct host *h, struct outgoing *o)
 	if (!e && o->kind != ACT_SEND)
 		e = framed(h, o->addr, o->kind == ACT_SEND_PIECE ? &o->name : NULL, &o->message,
 			   &o->len);
+	if (e == ERR_AGAIN && !(e = link_promise(h->c.link, o->peer, (int64_t)o->len)))
+		return false;
 	if (!e) {
-		e = link_send(h->c.link, o->peer, o->bulk ? LINK_BULK : LINK_CONTROL, o->message,
-			      o->len);
+		const bool is_refusal = o->kind == ACT_SEND_PIECE && o->message[0] != WIRE_DATA;
+
+		e = link_send(h->c.link, o->peer, o->bulk && !is_refusal ? LINK_BULK : LINK_CONTROL,
+			      o->message, o->len);
 		o->message = NULL; /* taken, also on error */
 	}
 	if (e && e != ERR_CLOSED) {
 		report(REPORT_WARN, "cannot send to another device: %s; reconnecting", err_text(e));
 		link_close(h->c.link, o->peer, e); /* it comes again and asks for what it lacks */
 	}
+	return true;
 }
 
 static void send_list(struct host *h, struct outgoing *list)
@@ -213,7 +236,7 @@ static void send_list(struct host *h, struct outgoing *list)
 	while (list) {
 		struct outgoing *next = list->next;
 
-		outgoing_send(h, list);
+		(void)outgoing_send(h, list); /* these queues have no blocks */
 		outgoing_free(list);
 		list = next;
 	}
@@ -347,13 +370,52 @@ static void bundles_flush(struct host *h)
 	}
 }
 
+/* Only the thread that is sending from the urgent queue uses the stalled one. */
+static bool is_behind_stalled(const struct host *h, const struct outgoing *o)
+{
+	for (const struct outgoing *s = h->stalled.first; s && !o->bulk; s = s->next)
+		if (s->peer == o->peer && !s->bulk)
+			return true;
+	return false;
+}
+
+static void send_or_stall(struct host *h, struct outgoing *list)
+{
+	for (struct outgoing *o = list, *next; o; o = next) {
+		next = o->next;
+		if (!is_behind_stalled(h, o) && outgoing_send(h, o)) {
+			outgoing_free(o);
+			continue;
+		}
+		o->next = NULL;
+		*h->stalled.last = o;
+		h->stalled.last = &o->next;
+	}
+}
+
+static struct outgoing *take_urgent(struct host *h)
+{
+	struct queue *q = &h->urgent;
+
+	(void)pthread_mutex_lock(&h->out_mutex);
+	if (!q->sending && h->has_downloaded && h->stalled.first) {
+		*h->stalled.last = q->first;
+		q->last = q->first ? q->last : h->stalled.last;
+		q->first = h->stalled.first;
+		h->stalled = (struct queue){.last = &h->stalled.first};
+	}
+	h->has_downloaded &= q->sending;
+	(void)pthread_mutex_unlock(&h->out_mutex);
+	return take(h, q);
+}
+
 static void urgent_job(void *arg)
 {
 	struct host *h = arg;
 	struct outgoing *list;
 
-	while ((list = take(h, &h->urgent))) {
-		send_list(h, list);
+	while ((list = take_urgent(h))) {
+		send_or_stall(h, list);
 		done(h, &h->urgent);
 	}
 }
@@ -361,7 +423,7 @@ static void urgent_job(void *arg)
 static void urgent_flush(struct host *h)
 {
 	(void)pthread_mutex_lock(&h->out_mutex);
-	const bool due = h->urgent.first && !h->urgent.sending;
+	const bool due = (h->urgent.first || h->has_downloaded) && !h->urgent.sending;
 
 	(void)pthread_mutex_unlock(&h->out_mutex);
 	if (due && (!h->pool || pool_submit_first(h->pool, urgent_job, h)))
@@ -395,6 +457,7 @@ void hosthands_fini(struct host *h)
 	queue_fini(&h->messages);
 	queue_fini(&h->bundles);
 	queue_fini(&h->urgent);
+	queue_fini(&h->stalled);
 	while (h->kept) {
 		struct kept *k = h->kept;
 
@@ -408,44 +471,42 @@ void hosthands_fini(struct host *h)
 
 struct piece_job {
 	struct host *h;
-	uint64_t peer;
-	struct pack_piece block;
+	struct outgoing *piece;
 };
 
 static void piece_send(void *arg)
 {
 	struct piece_job *j = arg;
-	uint8_t *m = NULL;
-	size_t len = j->block.len;
-	enum err e = link_promise(j->h->c.link, j->peer, -(int64_t)len);
+	struct host *h = j->h;
+	struct outgoing *o = j->piece;
 
-	if (!e)
-		e = framed(j->h, j->block.addr, &j->block.name, &m, &len);
-	if (!e)
-		e = link_send(j->h->c.link, j->peer, m[0] == WIRE_DATA ? LINK_BULK : LINK_CONTROL,
-			      m, len);
-	if (e && e != ERR_CLOSED) {
-		report(REPORT_WARN, "cannot send contents to another device: %s; reconnecting",
-		       err_text(e));
-		link_close(j->h->c.link, j->peer, e);
-	}
 	free(j);
-}
-
-static void piece_queue(struct host *h, const struct action *a)
-{
-	struct piece_job *j = malloc(sizeof(*j));
-
-	/* Or one who asks faster than the disk reads would fill the memory with jobs. */
-	if (!j || !h->c.link || link_promise(h->c.link, a->stored.peer, a->stored.len)) {
-		free(j);
+	if (outgoing_send(h, o)) {
+		outgoing_free(o);
 		return;
 	}
-	*j = (struct piece_job){h, a->stored.peer, {a->stored.addr, a->stored.len, a->stored.name}};
-	if (pool_submit(h->pool, piece_send, j)) {
-		(void)!link_promise(h->c.link, j->peer, -(int64_t)j->block.len);
-		free(j);
+	(void)pthread_mutex_lock(&h->out_mutex);
+	*h->urgent.last = o;
+	h->urgent.last = &o->next;
+	(void)pthread_mutex_unlock(&h->out_mutex);
+	urgent_flush(h);
+}
+
+static void piece_queue(struct host *h, struct action *a)
+{
+	struct piece_job *j = malloc(sizeof(*j));
+	struct outgoing *o = outgoing_of(a);
+
+	/* Or one who asks faster than the disk reads would fill the memory with jobs. */
+	if (j && o && h->c.link && !link_promise(h->c.link, a->stored.peer, a->stored.len)) {
+		o->bulk = true;
+		*j = (struct piece_job){h, o};
+		if (!pool_submit(h->pool, piece_send, j))
+			return;
+		(void)!link_promise(h->c.link, a->stored.peer, -(int64_t)a->stored.len);
 	}
+	free(o);
+	free(j);
 }
 
 /* ---- bundles ---- */
@@ -507,6 +568,24 @@ static void to_front(struct host *h, const struct action *a)
 	(void)pthread_rwlock_rdlock(&h->front_lock);
 	tell_front(h, a);
 	(void)pthread_rwlock_unlock(&h->front_lock);
+}
+
+void hosthands_downloaded(void *host, const uint64_t *tags, size_t count, enum err e)
+{
+	struct host *h = host;
+
+	if (h->looking)
+		return;
+	for (size_t k = 0; k < count; k++)
+		to_front(h, &(struct action){.kind = ACT_READ_AGAIN, .read = {tags[k], e}});
+	eventcount_signal(&h->changes);
+	(void)pthread_mutex_lock(&h->out_mutex);
+	h->has_downloaded = true;
+	(void)pthread_mutex_unlock(&h->out_mutex);
+	urgent_flush(h);
+	host_lock(h);
+	hostgit_stepped(h, &(struct event){.kind = EV_PIECE});
+	host_unlock(h);
 }
 
 static void front_notified(struct host *h)

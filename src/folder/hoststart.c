@@ -15,6 +15,7 @@
  */
 #include "base/format.h"
 #include "folder/host_impl.h"
+#include "folder/hostbucket.h"
 #include "folder/hostplain.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -371,6 +372,7 @@ static enum err start_node(struct host *h)
 		.device = *h->c.device,
 		.read_timeout_ms = h->c.read_timeout_ms,
 		.keep_ms = h->c.keep_ms,
+		.has_bucket = h->bucket_mode != 0,
 		.is_private = h->c.is_private,
 		.rules = RULES_SUPPORTED,
 		.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0, h->c.brake_warns}};
@@ -433,8 +435,10 @@ static enum err replay(struct host *h)
 
 static enum err rows(struct host *h, bool afresh)
 {
-	enum err e = start_index(h, afresh);
+	enum err e = hostbucket_load(h);
 
+	if (!e)
+		e = start_index(h, afresh);
 	if (!e)
 		e = start_node(h);
 	if (!e)
@@ -512,13 +516,6 @@ static enum err settle_here(struct host *h)
 	return e == ERR_NOSPC ? ERR_OK : e; /* the next start then begins anew once more */
 }
 
-static enum err start_reader(struct host *h)
-{
-	struct reader_ops ops = {.arg = h, .keys = keys_cb, .gone = hostcare_unreadable};
-
-	return reader_new(h->files, &h->folder, &ops, &h->reader);
-}
-
 static enum err lock_for_reclaim(void *arg)
 {
 	struct host *h = arg;
@@ -531,18 +528,32 @@ static enum err lock_for_reclaim(void *arg)
 	return ERR_CLOSED;
 }
 
+static enum err download_cb(void *arg, const struct piece *p)
+{
+	return downloads_wait(((struct host *)arg)->downloads, p->addr);
+}
+
+static enum err start_reader(struct host *h)
+{
+	struct reader_ops ops = {
+		.arg = h, .keys = keys_cb, .gone = hostcare_unreadable, .download = download_cb};
+
+	h->parts = (struct rewrite_folder){.files = h->files,
+					   .index = h->index,
+					   .marks = &h->marks,
+					   .node = h->node,
+					   .arg = h,
+					   .lock = lock_for_reclaim,
+					   .unlock = unlock_cb,
+					   .step = step_cb};
+	h->on_download = hosthands_downloaded;
+	return reader_new(h->files, &h->folder, &ops, &h->reader);
+}
+
 static enum err start_reclaim(struct host *h)
 {
-	const struct reclaim_config c = {.folder = {.files = h->files,
-						    .index = h->index,
-						    .marks = &h->marks,
-						    .node = h->node,
-						    .arg = h,
-						    .lock = lock_for_reclaim,
-						    .unlock = unlock_cb,
-						    .step = step_cb},
-					 .store = h->store,
-					 .changed = hostcare_reclaimed};
+	const struct reclaim_config c = {
+		.folder = h->parts, .store = h->store, .changed = hostcare_reclaimed};
 
 	return reclaim_new(&c, &h->reclaim);
 }
@@ -562,6 +573,8 @@ static enum err start_hands(struct host *h)
 
 	if (!e)
 		e = start_reclaim(h);
+	if (!e)
+		e = hostbucket_open(h);
 	if (!e)
 		e = sealer_new(&sc, &h->sealer);
 	return e ? e : pool_new(POOL_THREADS, &h->pool);
@@ -590,6 +603,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	h->messages.last = &h->messages.first;
 	h->bundles.last = &h->bundles.first;
 	h->urgent.last = &h->urgent.first;
+	h->stalled.last = &h->stalled.first;
 	(void)pthread_mutex_init(&h->lock, NULL);
 	(void)pthread_mutex_init(&h->out_mutex, NULL);
 	arrivals_init(&h->arrivals);
@@ -608,9 +622,11 @@ static void host_free(struct host *h)
 {
 	bool marked = h->index != NULL;
 
+	hostbucket_stop(h);
 	reclaim_stop(h->reclaim);
 	sealer_free(h->sealer);
 	pool_free(h->pool);
+	hostbucket_free(h);
 	reclaim_free(h->reclaim);
 	plain_free(h->plain);
 	index_close(h->index);
@@ -701,6 +717,8 @@ enum err host_look(const struct host_config *c, const char *scratch, bool from_i
 	if (!e)
 		e = start_reader(h);
 	if (!e)
+		e = hostbucket_open(h);
+	if (!e)
 		e = hostplain_start(h);
 	if (!e)
 		e = host_step(h,
@@ -758,6 +776,8 @@ enum err host_open(const struct host_config *c, struct host **ret)
 		e = host_step(h, &ev);
 	if (!e && ev.start.moved)
 		e = settle_here(h);
+	if (!e)
+		e = hostbucket_start(h);
 	if (e) {
 		host_free(h);
 		return e;
@@ -772,6 +792,7 @@ static void close_all(struct host *h, struct wr *files)
 {
 	if (h->plain)
 		plain_stop(h->plain);
+	hostbucket_stop(h);
 	reclaim_stop(h->reclaim);
 	h->journal.stopping = true;
 	sealer_free(h->sealer); /* jobs end first: what they step is to be stored, too */

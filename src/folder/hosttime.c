@@ -14,6 +14,7 @@
  *     the index has committed that: so neither memory nor a replay refers to it
  */
 #include "folder/host_impl.h"
+#include "folder/hostbucket.h"
 #include "folder/hostjournal.h"
 #include "folder/hostplain.h"
 #include "os/clock.h"
@@ -96,7 +97,7 @@ bool host_pace(struct host *h, size_t bytes)
 
 	if (behind)
 		(void)nanosleep(&(struct timespec){.tv_nsec = HOST_PACE_MS * 1000000L}, NULL);
-	return behind;
+	return (bytes && hostbucket_pace(h)) || behind;
 }
 
 static void keep_told(struct host *h)
@@ -309,6 +310,8 @@ static void chores(struct host *h, uint64_t now, bool busy)
 	host_unlock(h);
 	if (quiet) {
 		reader_forget(h->reader);
+		if (h->downloads)
+			downloads_forget(h->downloads);
 		pool_forget();
 	}
 	if (give_back)

@@ -26,8 +26,8 @@ static enum err compare(struct host *host, struct event *ev)
 
 	for (size_t k = 0; k < ARRAY_LEN(files) && !e; k++) {
 		uint32_t done = 0;
-		e = host_read(host, files[k], ev->follow.from, len, 0, false, bytes + k * len,
-			      &done);
+		e = host_read(host, files[k], ev->follow.from, len, HOST_TAG_DAEMON, false,
+			      bytes + k * len, &done);
 		if (!e && done != len)
 			e = fail(ERR_AGAIN); /* a program has truncated the file */
 	}

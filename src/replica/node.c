@@ -131,8 +131,13 @@ static bool build(struct node *n)
 	n->roster_sync = (struct roster_sync){.roster = n->roster,
 					      .spread = n->spread,
 					      .uses_heads = n->config.rules & RULE_LARGE_ROSTER};
-	const struct stable_config stable = {n->kv,     n->log,           n->roster,
-					     n->spread, n->config.folder, &n->config.device};
+	const struct stable_config stable = {n->kv,
+					     n->log,
+					     n->roster,
+					     n->spread,
+					     n->config.folder,
+					     &n->config.device,
+					     n->config.has_bucket};
 	n->stable = n->spread ? stable_new(&stable) : NULL;
 	n->supply = supply_new(n->kv, n->spread);
 	n->relay = relay_new(&(struct relay_config){n->kv, n->roster, n->spread, n->fetch,

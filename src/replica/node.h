@@ -38,6 +38,7 @@ struct node_config {
 	struct brake_limits brake; /* percent 0: none */
 	uint64_t inodes; /* the most, if that is not to be VIEW_INODES_MAX; or 0 */
 	int64_t keep_ms; /* superseded versions and removed names are remembered; 0: for ever */
+	bool has_bucket; /* struct bucket_policy's is_used, until the first EV_POLICY */
 	bool is_private; /* it never has other members, so it makes no bundles */
 	uint32_t rules; /* the tree rules that this replica supports; 0: as the first release */
 };
@@ -298,6 +299,14 @@ struct mapping_count;
 bool node_is_healing(struct node *n); /* a damaged piece is still being asked for */
 /* Return ERR_DAMAGED if a block of this pack was found damaged and has not been replaced yet. */
 enum err node_damage_in_pack(struct node *n, uint32_t pack) MUST_USE;
+/* List up to max of those packs, and return their number.  With very much damage it finds fewer. */
+size_t node_damaged_packs(struct node *n, uint32_t *ret, size_t max);
+/* Return the address at which a block was found damaged, or 0 if it has been replaced. */
+uint64_t node_damaged_at(struct node *n, const struct hash *name);
+/* Return true if this device has keys, but has not read this manifest node. */
+bool node_lacks_plaintext(struct node *n, const struct hash *name);
+/* Return a number that rises whenever a promise begins to wait for the bucket. */
+uint64_t node_bucket_ticket(const struct node *n);
 struct node_keeping { /* of the folder */
 	uint32_t wanted; /* copies */
 	uint32_t keepers, complete; /* other devices that keep something; that have everything */

@@ -72,7 +72,10 @@ static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, ui
 static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, uint64_t in_flight)
 {
 	struct node *n = node;
+	const struct cache_policy *policy = &n->cache.limits.policy;
 
+	if (policy->backlog && use != FETCH_REQUIRED && policy->usage.stored >= policy->backlog)
+		return FETCH_LATER;
 	if (mirror_is_helper(&n->mirror))
 		return admit_on_helper(n, use, bytes, in_flight);
 	/* Their duties ask again when there is space.  Until then they would block the queue. */

@@ -21,6 +21,7 @@
 #include <stdio.h>
 
 #define PIN_NAMES_MAX 8 /* of one file */
+#define DAMAGED_ROWS_MAX 16384 /* that node_damaged_packs() reads */
 #define HEAL_WANTS_MAX (FETCH_WANTS_MAX - 4096) /* the rest is for readers */
 
 /* ---- pins ---- */
@@ -625,6 +626,63 @@ enum err node_damage_in_pack(struct node *n, uint32_t pack)
 	return kv_each(n->kv, BYTES_OF(rows), is_in_pack, &pack);
 }
 
+struct damaged_packs {
+	uint32_t *at;
+	size_t count, max, rows;
+};
+
+static enum err add_damaged_pack(void *arg, struct bytes key, struct bytes row)
+{
+	struct damaged_packs *packs = arg;
+	uint64_t addr;
+	size_t k = 0;
+
+	(void)damage_of(key.at + 2, row, &addr);
+	while (k < packs->count && packs->at[k] != addr >> 32)
+		k++;
+	if (k == packs->count)
+		packs->at[packs->count++] = (uint32_t)(addr >> 32);
+	return packs->count < packs->max && ++packs->rows < DAMAGED_ROWS_MAX ? ERR_OK : ERR_FULL;
+}
+
+size_t node_damaged_packs(struct node *n, uint32_t *ret, size_t max)
+{
+	static const uint8_t rows[] = {TABLE_STATE, STATE_DAMAGED};
+	struct damaged_packs packs = {.max = max};
+
+	packs.at = ret;
+	if (n->keep.damaged)
+		(void)!kv_each(n->kv, BYTES_OF(rows), add_damaged_pack, &packs);
+	return packs.count;
+}
+
+uint64_t node_damaged_at(struct node *n, const struct hash *name)
+{
+	const struct step_key k = damage_key(name);
+	struct bytes row;
+	uint64_t addr = 0;
+
+	if (n->keep.damaged && !kv_get(n->kv, step_key_view(&k), &row))
+		(void)damage_of(name->b, row, &addr);
+	return addr;
+}
+
+bool node_lacks_plaintext(struct node *n, const struct hash *name)
+{
+	struct step_key k;
+	struct bytes plain;
+
+	step_key_init(&k, TABLE_NODE);
+	step_key_raw(&k, name->b, HASH_LEN);
+	return !mirror_is_helper(&n->mirror) &&
+	       kv_get(n->kv, step_key_view(&k), &plain) == ERR_NOENT;
+}
+
+uint64_t node_bucket_ticket(const struct node *n)
+{
+	return stable_bucket_ticket(n->stable);
+}
+
 void node_keep_met(struct node *n)
 {
 	for (size_t d = 0; d <= DUTIES; d++)
@@ -740,6 +798,7 @@ enum err node_keep_on_policy(struct node *n, struct event *ev)
 			(struct relay_policy){ev->policy.no_relay, ev->policy.relay_rate});
 	node_collect_set_retention(n, ev->policy.keep_ms);
 	node_cache_configure(n, &ev->policy.cache);
+	stable_set_bucket(n->stable, &n->step, &ev->policy.bucket);
 	working_set_configure(n->keep.working_set, &ev->policy.working_set);
 	if (ev->policy.dial)
 		node_dial_all(n);

@@ -8,6 +8,7 @@ libsys_a_SOURCES += \
 	src/store/index.c src/store/index.h \
 	src/store/journal.c src/store/journal.h \
 	src/store/marks.c src/store/marks.h \
+	src/store/offload.c src/store/offload.h \
 	src/store/packs.c src/store/packs.h \
 	src/store/plaindir.c src/store/plaindir.h \
 	src/store/pool.c src/store/pool.h \
@@ -20,4 +21,5 @@ libsys_a_SOURCES += \
 	src/store/shelf.c src/store/shelf.h \
 	src/store/storefs.c src/store/storefs.h \
 	src/store/suspect.c src/store/suspect.h \
+	src/store/tablefile.c src/store/tablefile.h \
 	src/store/usage.c src/store/usage.h

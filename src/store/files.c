@@ -120,11 +120,12 @@ enum err files_create(const char *store, const struct local_db *l)
 	return e ? e : sync_parent(dirfd, store);
 }
 
-static const char *const entries[] = {"local.db",  "local.db.new", "journal",     "data",
-				      "packs",     "index",        "reserve",     "lock",
-				      FILES_RULES, "rules.new",    FILES_PRIVATE, FILES_PRIVATE_NEW,
-				      "seen",      "removal",      "removal.new", "cards",
-				      "cards.new", JOURNAL_NEW,    SEGMENTS_DIR,  PLAINDIR_NAME};
+static const char *const entries[] = {
+	"local.db",    "local.db.new",      "journal",   "data",       "packs",
+	"index",       "reserve",           "lock",      FILES_RULES,  "rules.new",
+	FILES_PRIVATE, FILES_PRIVATE_NEW,   "seen",      "removal",    "removal.new",
+	"cards",       "cards.new",         JOURNAL_NEW, SEGMENTS_DIR, PLAINDIR_NAME,
+	FILES_BUCKET,  FILES_BUCKET ".new", FILES_S3};
 
 bool files_is_entry(const char *name)
 {

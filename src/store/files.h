@@ -8,6 +8,8 @@
  *	STORE/segments/		the compacted, older part of the journal (store/segments)
  *	STORE/data/NNNNNNNN	data log segments: raw bytes of writes not yet sealed
  *	STORE/packs/NNNNNNNN	sealed pieces, each behind a header
+ *	STORE/bucket		whether the packs are kept in a bucket (folder/hostbucket)
+ *	STORE/s3/		the settings and the socket of peerfs-s3 (bucket/s3_settings)
  *	STORE/plain/		in a store of ignored files: the large ones (store/plaindir)
  *	STORE/reserve		space for work that frees space on a full disk (store/reserve)
  *	STORE/index/		LMDB: derived (store/index)
@@ -30,6 +32,8 @@
 
 struct files;
 #define FILES_RULES "rules"
+#define FILES_BUCKET "bucket"
+#define FILES_S3 "s3"
 #define FILES_PRIVATE "private"
 #define FILES_PRIVATE_NEW "private.new" /* being made, or removed */
 #define DATA_SEGMENT_BYTES (64u << 20)

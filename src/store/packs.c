@@ -19,6 +19,9 @@
  * pack is never removed, so no number is used twice.  A pack is ended after 256 KiB at the
  * earliest, or for a rewrite, so the 2^32 numbers last for about a petabyte of writes even then.
  *
+ * A pack other than the last may be in a bucket instead (store/offload).  Reads and walks of such a
+ * pack are passed on, and its blocks are not given up singly.
+ *
  * I1  all packs but the last are durable
  * I2  the last pack is used bytes long
  */
@@ -49,6 +52,8 @@ struct packs {
 	uint64_t used;
 	bool dirty, dir_dirty, look;
 	struct usage *usage;
+	struct offload *offload;
+	_Atomic uint32_t limit; /* packs_limit() */
 	_Atomic uint64_t small_min; /* packs_keep_small(); 0: not called */
 	atomic_bool no_holes; /* the file system has refused one */
 };
@@ -88,6 +93,17 @@ static enum err adopt(struct packs *p)
 	return p->fd < 0 ? report_sys("open pack file", name) : ERR_OK;
 }
 
+/* If the last pack was lost, begin the next one after all remote packs. */
+static void pass_remote(struct packs *p)
+{
+	for (struct usage_pack pack = {.no = p->no ? p->no - 1 : 0};
+	     usage_next_remote(p->usage, pack.no, &pack);) {
+		fdio_cleanup(&p->fd);
+		p->fd = -1;
+		p->no = pack.no;
+	}
+}
+
 enum err packs_open(int dirfd, uint32_t pack_bytes, bool look, atomic_bool *broken,
 		    struct packs **ret)
 {
@@ -109,10 +125,13 @@ enum err packs_open(int dirfd, uint32_t pack_bytes, bool look, atomic_bool *brok
 	enum err e = p->usage ? fdcache_new(dirfd, &p->readers) : fail(ERR_NOMEM);
 	if (!e)
 		e = adopt(p);
+	if (!e)
+		e = offload_open(dirfd, p->readers, p->usage, look, &p->offload);
 	if (e) {
 		packs_close(p);
 		return e;
 	}
+	pass_remote(p);
 	*ret = p;
 	return ERR_OK;
 }
@@ -123,6 +142,7 @@ void packs_close(struct packs *p)
 		return;
 	if (p->fd >= 0)
 		(void)close(p->fd);
+	offload_close(p->offload);
 	fdcache_free(p->readers);
 	usage_free(p->usage);
 	(void)close(p->dirfd);
@@ -132,32 +152,34 @@ void packs_close(struct packs *p)
 }
 
 /* Leave the last pack, durable (I1), and begin the next; under the lock. */
-static enum err roll(struct packs *p)
+static enum err roll(struct packs *p, uint32_t skipped)
 {
 	char name[FDIO_NUMBER_LEN];
 
-	if (p->no == UINT32_MAX)
+	if (UINT32_MAX - p->no <= skipped)
 		return fail(ERR_FULL);
+	const uint32_t next = p->no + 1 + skipped;
+
 	if (p->fd >= 0) { /* also if it is not dirty: another thread's sync may be under way */
 		enum err e = fdio_sync(p->fd, "pack file", p->broken);
 		if (e)
 			return e;
 		p->dirty = false;
 	}
-	fdio_number(name, p->no + 1);
-	if (usage_add(p->usage, p->no + 1, 0, 0))
+	fdio_number(name, next);
+	if (usage_add(p->usage, next, 0, 0))
 		return fail(ERR_NOMEM);
 	int fd = openat(p->dirfd, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0) {
 		const enum err e = fdio_errno(errno);
 
-		usage_remove(p->usage, p->no + 1);
+		usage_remove(p->usage, next);
 		return fail(e);
 	}
 	if (p->fd >= 0)
 		(void)close(p->fd);
 	p->fd = fd;
-	p->no++;
+	p->no = next;
 	p->used = 0;
 	p->dir_dirty = true;
 	return ERR_OK;
@@ -212,6 +234,8 @@ static bool is_full(struct packs *p, size_t len)
 {
 	if (p->fd < 0 || p->used + PACK_HEAD + len > p->pack_bytes)
 		return true;
+	if (p->limit)
+		return p->used && p->used + PACK_HEAD + len > p->limit;
 	return p->small_min && p->used >= MAX(packs_bytes(p) / SMALL_PACKS, p->small_min);
 }
 
@@ -229,7 +253,7 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 	if (atomic_load(p->broken))
 		e = fail(ERR_IO);
 	else if (is_full(p, sealed.len))
-		e = roll(p);
+		e = roll(p, 0);
 	if (!e)
 		e = append(p, head, sealed, addr);
 	/* Or all would wait in roll() for a whole pack to be written. */
@@ -242,7 +266,7 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 	return e;
 }
 
-enum err packs_read(struct packs *p, uint64_t addr, void *to, size_t len)
+static enum err read_local(struct packs *p, uint64_t addr, void *to, size_t len)
 {
 	int fd;
 	enum err e = fdcache_borrow(p->readers, (uint32_t)(addr >> 32), &fd);
@@ -252,6 +276,19 @@ enum err packs_read(struct packs *p, uint64_t addr, void *to, size_t len)
 	e = fdio_read(fd, to, len, addr & UINT32_MAX);
 	fdcache_back(p->readers, fd);
 	return e;
+}
+
+enum err packs_read(struct packs *p, uint64_t addr, void *to, size_t len)
+{
+	const uint32_t no = (uint32_t)(addr >> 32);
+
+	if (!offload_is_remote(p->offload, no)) {
+		const enum err e = read_local(p, addr, to, len);
+
+		if (!offload_is_remote(p->offload, no)) /* or it may have read a sparse copy */
+			return e;
+	}
+	return offload_read(p->offload, addr, to, len);
 }
 
 enum err packs_sync(struct packs *p)
@@ -289,6 +326,11 @@ static struct hash void_name(uint64_t at, uint32_t len)
 	bytes_put_be64(place + 8, len);
 	hash_blake(BYTES_OF(place), &name);
 	return name;
+}
+
+void packs_encode_void(uint8_t head[PACK_HEAD], uint64_t at, uint32_t len)
+{
+	pack_head_encode(head, &(struct pack_head){PACK_VOID, len, void_name(at, len)});
 }
 
 int packs_compare(const void *a, const void *b)
@@ -331,8 +373,7 @@ static enum err mark_voids(int fd, struct pack_piece *at, size_t count, uint64_t
 		uint8_t head[PACK_HEAD];
 		if (!p->len)
 			continue;
-		pack_head_encode(head,
-				 &(struct pack_head){PACK_VOID, p->len, void_name(off, p->len)});
+		packs_encode_void(head, off, p->len);
 		if (!e)
 			e = fdio_write(fd, &(struct iovec){head, PACK_HEAD}, 1, off);
 		if (e)
@@ -399,7 +440,8 @@ enum err packs_free(struct packs *p, struct pack_piece *at, size_t count, uint64
 	for (size_t from = 0, to = 0; from < count && !e; from = to) {
 		while (to < count && at[to].addr >> 32 == at[from].addr >> 32)
 			to++;
-		e = free_in(p, at + from, to - from, walked);
+		if (!offload_is_remote(p->offload, (uint32_t)(at[from].addr >> 32)))
+			e = free_in(p, at + from, to - from, walked);
 	}
 	return e;
 }
@@ -415,13 +457,26 @@ uint32_t packs_last(struct packs *p)
 	return no;
 }
 
-enum err packs_roll(struct packs *p)
+enum err packs_skip(struct packs *p, uint32_t count, uint32_t *first)
 {
 	(void)pthread_mutex_lock(&p->lock);
-	const enum err e = p->look ? fail(ERR_ROFS) : roll(p);
+	*first = p->no + 1;
+	const enum err e = p->look ? fail(ERR_ROFS) : roll(p, count);
 
 	(void)pthread_mutex_unlock(&p->lock);
 	return e;
+}
+
+enum err packs_roll(struct packs *p)
+{
+	uint32_t first;
+
+	return packs_skip(p, 0, &first);
+}
+
+void packs_limit(struct packs *p, uint32_t bytes)
+{
+	p->limit = bytes;
 }
 
 bool packs_can_punch(const struct packs *p)
@@ -441,6 +496,8 @@ enum err packs_truncate(struct packs *p, uint64_t end)
 	struct stat st;
 
 	assert(!p->look && no < packs_last(p));
+	if (offload_is_remote(p->offload, no))
+		return ERR_OK;
 	fdio_number(name, no);
 	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
 	if (fd < 0 || ftruncate(fd, (off_t)(end & UINT32_MAX)) < 0 || fstat(fd, &st) < 0)
@@ -455,6 +512,8 @@ enum err packs_remove(struct packs *p, uint32_t no)
 	char name[FDIO_NUMBER_LEN];
 
 	assert(!p->look && no < packs_last(p));
+	if (offload_is_remote(p->offload, no))
+		return offload_retire(p->offload, no);
 	fdio_number(name, no);
 	if (unlinkat(p->dirfd, name, 0) < 0 && errno != ENOENT)
 		return fail(fdio_errno(errno));
@@ -587,14 +646,45 @@ struct visit { /* of each piece */
 	enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h);
 	void *arg;
 	bool verify; /* also those that no crash can have torn */
+	bool only_local;
 	uint64_t damaged; /* result: bytes */
 };
+
+static enum err walk_table(struct packs *p, uint32_t no, uint64_t from, struct visit *v,
+			   uint64_t *end)
+{
+	const uint64_t start = (uint64_t)no << 32;
+	auto_tablefile f = {0};
+	enum err e = offload_table(p->offload, no, &f);
+
+	*end = start | from;
+	if (e == ERR_DAMAGED) {
+		v->damaged++;
+		report(REPORT_ERROR,
+		       "the table of pack %08x, which is in the bucket, is damaged. To read it "
+		       "from "
+		       "there again, repeat peerfs bucket set with --take-over",
+		       no);
+		return ERR_OK;
+	}
+	if (e)
+		return e;
+	for (uint32_t k = pack_table_find(&f.table, (uint32_t)from); k < f.table.count && !e; k++) {
+		const struct pack_table_entry entry = pack_table_at(&f.table, k);
+
+		e = v->show(v->arg, start | (entry.offset + PACK_HEAD), &entry.head);
+	}
+	*end = start | f.table.pack_bytes;
+	return e;
+}
 
 static enum err walk_pack(struct packs *p, uint32_t no, uint64_t from, struct visit *v,
 			  uint64_t *end)
 {
 	struct walk w = {0};
 
+	if (offload_is_remote(p->offload, no))
+		return v->only_local ? ERR_OK : walk_table(p, no, from, v, end);
 	(void)pthread_mutex_lock(&p->lock);
 	w.last = no == p->no;
 	w.size = p->used;
@@ -629,19 +719,13 @@ static enum err walk_pack(struct packs *p, uint32_t no, uint64_t from, struct vi
 
 static enum err walk_all(struct packs *p, uint64_t from, struct visit *v, uint64_t *end)
 {
-	uint32_t *no, first = (uint32_t)(from >> 32);
+	const uint32_t first = (uint32_t)(from >> 32);
+	struct usage_pack pack = {.no = first ? first - 1 : 0};
 	uint64_t at = from;
-	size_t count;
-	enum err e = fdio_numbers(p->dirfd, &no, &count);
+	enum err e = from && packs_last(p) < MAX(first, 1u) ? fail(ERR_DAMAGED) : ERR_OK;
 
-	if (e)
-		return e;
-	if (from && (count == 0 || no[count - 1] < first))
-		e = fail(ERR_DAMAGED);
-	for (size_t k = 0; !e && k < count; k++)
-		if (no[k] >= first)
-			e = walk_pack(p, no[k], no[k] == first ? from & UINT32_MAX : 0, v, &at);
-	free(no);
+	while (!e && usage_next_any(p->usage, pack.no, &pack))
+		e = walk_pack(p, pack.no, pack.no == first ? from & UINT32_MAX : 0, v, &at);
 	if (e)
 		return e;
 	*end = at;
@@ -659,11 +743,8 @@ enum err packs_walk(struct packs *p, uint64_t from,
 	return walk_all(p, from, &v, end);
 }
 
-enum err packs_walk_one(struct packs *p, uint32_t no,
-			enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
-			void *arg, uint64_t *damaged)
+static enum err visit_one(struct packs *p, uint32_t no, struct visit v, uint64_t *damaged)
 {
-	struct visit v = {.show = show, .arg = arg, .verify = true};
 	uint64_t end;
 
 	assert(no < packs_last(p)); /* the end of the last one may be cut off */
@@ -671,6 +752,20 @@ enum err packs_walk_one(struct packs *p, uint32_t no,
 
 	*damaged = v.damaged;
 	return e;
+}
+
+enum err packs_walk_one(struct packs *p, uint32_t no,
+			enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
+			void *arg, uint64_t *damaged)
+{
+	return visit_one(p, no, (struct visit){.show = show, .arg = arg, .verify = true}, damaged);
+}
+
+enum err packs_list_one(struct packs *p, uint32_t no,
+			enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
+			void *arg, uint64_t *damaged)
+{
+	return visit_one(p, no, (struct visit){.show = show, .arg = arg}, damaged);
 }
 
 struct counting {
@@ -693,7 +788,8 @@ enum err packs_verify(struct packs *p, const struct pack_watch *watch, uint64_t 
 		      uint64_t *damaged)
 {
 	struct counting counting = {sound, watch};
-	struct visit v = {.show = count_piece, .arg = &counting, .verify = true};
+	struct visit v = {
+		.show = count_piece, .arg = &counting, .verify = true, .only_local = true};
 	uint64_t end;
 
 	*sound = 0;
@@ -706,8 +802,14 @@ enum err packs_verify(struct packs *p, const struct pack_watch *watch, uint64_t 
 uint64_t packs_bytes(struct packs *p)
 {
 	const struct usage_totals t = usage_totals(p->usage);
+	const uint32_t local = t.packs - t.remote_packs;
 
-	return t.allocated + (t.packs ? t.packs - 1 : 0) * (uint64_t)BLOCK;
+	return t.allocated + t.cached + (local ? local - 1 : 0) * (uint64_t)BLOCK;
+}
+
+struct offload *packs_offload(struct packs *p)
+{
+	return p->offload;
 }
 
 struct usage *packs_usage(struct packs *p)

@@ -246,3 +246,14 @@ enum err reader_copy(struct reader *r, const struct piece *p, uint64_t skip, uin
 	assert(false); /* inline bytes are copied under the lock */
 	return fail(ERR_INVAL);
 }
+
+enum err reader_copy_waiting(struct reader *r, const struct piece *p, uint64_t skip, uint8_t *to,
+			     size_t len)
+{
+	enum err e;
+
+	while ((e = reader_copy(r, p, skip, to, len)) == ERR_AGAIN)
+		if ((e = r->ops.download(r->ops.arg, p)))
+			break;
+	return e;
+}

@@ -62,6 +62,9 @@ struct reclaim {
 	_Atomic uint64_t cache_size, keep_free;
 	atomic_bool low_disk; /* when the thread looked last */
 
+	pthread_mutex_t rewriting; /* held during a rewrite; taken before the folder lock */
+	atomic_bool no_rewrites;
+
 	struct hash counted_to; /* the last row that a count has seen; under the folder lock */
 
 	/* the thread's own */
@@ -167,7 +170,8 @@ static bool is_count_due(struct reclaim *r)
 {
 	const struct usage_totals t = usage_totals(r->usage);
 
-	return !r->counted || t.written - r->written_at_count > MAX(t.allocated, RECOUNT_BYTES_MIN);
+	return !r->counted || t.written - r->written_at_count >
+				      MAX(t.allocated + t.remote_size, RECOUNT_BYTES_MIN);
 }
 
 static enum err count_live(struct reclaim *r)
@@ -313,7 +317,7 @@ static enum err rewrite_packs(struct reclaim *r, bool requested)
 		struct usage_pack p;
 
 		(void)look_at_disk(r);
-		enum err e = next_pack(r, requested, &p);
+		enum err e = r->no_rewrites ? ERR_NOENT : next_pack(r, requested, &p);
 
 		if (e || p.no > last)
 			return e == ERR_NOENT ? ERR_OK : e ? e : ERR_AGAIN;
@@ -348,7 +352,9 @@ static enum err run_pass(struct reclaim *r, bool holes_only, bool requested)
 	if (e)
 		return e;
 	files_reserve_begin(r->c.folder.files);
+	(void)pthread_mutex_lock(&r->rewriting);
 	e = rewrite_packs(r, requested);
+	(void)pthread_mutex_unlock(&r->rewriting);
 	files_reserve_end(r->c.folder.files);
 	return e ? e : punching;
 }
@@ -396,7 +402,7 @@ static void work(struct reclaim *r, bool holes_only)
 {
 	const uint64_t requests = holes_only ? r->answered : r->requests;
 	const bool requested = requests != r->answered;
-	const uint64_t live = usage_totals(r->usage).live;
+	const struct usage_totals before = usage_totals(r->usage);
 
 	r->working = r->hurry || r->last_drop_usec || r->retry_usec || requested;
 	if (!holes_only) {
@@ -411,7 +417,9 @@ static void work(struct reclaim *r, bool holes_only)
 		       r->c.store, err_text(e));
 	r->reported = e;
 	(void)pthread_mutex_lock(&r->mutex);
-	const bool changed = r->working || live != usage_totals(r->usage).live;
+	const struct usage_totals after = usage_totals(r->usage);
+	const bool changed =
+		r->working || before.live != after.live || before.remote_live != after.remote_live;
 
 	end_pass(r, e, requests);
 	(void)pthread_mutex_unlock(&r->mutex);
@@ -480,6 +488,13 @@ void reclaim_set_limits(struct reclaim *r, uint64_t cache_size, uint64_t keep_fr
 	(void)pthread_mutex_unlock(&r->mutex);
 }
 
+void reclaim_allow_rewrites(struct reclaim *r, bool allowed)
+{
+	r->no_rewrites = !allowed;
+	(void)pthread_mutex_lock(&r->rewriting);
+	(void)pthread_mutex_unlock(&r->rewriting);
+}
+
 void reclaim_hurry(struct reclaim *r)
 {
 	(void)pthread_mutex_lock(&r->mutex);
@@ -540,6 +555,7 @@ static void destroy(struct reclaim *r)
 	(void)pthread_cond_destroy(&r->wake);
 	(void)pthread_cond_destroy(&r->finished);
 	(void)pthread_mutex_destroy(&r->mutex);
+	(void)pthread_mutex_destroy(&r->rewriting);
 	wr_fini(&r->dropped);
 	free(r);
 }
@@ -555,6 +571,7 @@ enum err reclaim_new(const struct reclaim_config *c, struct reclaim **ret)
 	r->usage = packs_usage(r->packs);
 	r->returned = (int64_t)usage_totals(r->usage).released;
 	(void)pthread_mutex_init(&r->mutex, NULL);
+	(void)pthread_mutex_init(&r->rewriting, NULL);
 	clock_cond_init(&r->wake);
 	clock_cond_init(&r->finished);
 	if (pthread_create(&r->thread, NULL, run, r) != 0) {

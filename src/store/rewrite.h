@@ -44,7 +44,7 @@ enum err rewrite_begin(const struct rewrite_folder *f, uint32_t pack, const atom
  * block is moved, and further ones up to max_bytes.  With 0, only the dead end of the pack is cut
  * off. *copied is increased by the bytes written.  Returns ERR_AGAIN if blocks are left, and ERR_OK
  * when the pack has been removed.  The call may be repeated after ERR_NOSPC, but after no other
- * error.
+ * error.  A remote pack also gives ERR_AGAIN if a block must be downloaded first.
  */
 enum err rewrite_step(struct rewrite *w, uint64_t max_bytes, uint64_t *copied) MUST_USE;
 

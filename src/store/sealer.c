@@ -334,7 +334,7 @@ static enum err job_copy(struct seal_job *j, uint32_t count)
 		}
 		j->base |= p->kind == PIECE_CHUNK;
 		if (p->kind != PIECE_INLINE)
-			e = reader_copy(j->s->c.reader, p, 0, j->buf + j->end, n);
+			e = reader_copy_waiting(j->s->c.reader, p, 0, j->buf + j->end, n);
 		if (e)
 			break;
 		j->end += n;

@@ -6,7 +6,7 @@
  * rows; appends and drops keep both current.  Live bytes only decide which pack is worth a rewrite.
  * They never decide whether a block is kept, so an error here cannot lose data.
  *
- * I1  the totals of allocated and live bytes are the sums over the table
+ * I1  the totals of allocated, live, remote and cached bytes are the sums over the table
  */
 #include "store/usage.h"
 #include "base/room.h"
@@ -72,7 +72,9 @@ static struct row *lock_row(struct usage *u, uint32_t no)
 
 static void set_live(struct usage *u, struct usage_pack *pack, uint64_t live)
 {
-	u->totals.live = u->totals.live - pack->live + live; /* I1 */
+	uint64_t *total = pack->remote ? &u->totals.remote_live : &u->totals.live;
+
+	*total = *total - pack->live + live; /* I1 */
 	pack->live = live;
 }
 
@@ -83,6 +85,23 @@ static void release(struct usage *u, struct usage_pack *pack, uint64_t bytes)
 	pack->allocated -= released;
 	u->totals.allocated -= released; /* I1 */
 	u->totals.released += released;
+}
+
+/* Replace what a row says about a pack.  I1 */
+static void replace(struct usage *u, struct usage_pack *pack, struct usage_pack with)
+{
+	struct usage_totals *t = &u->totals;
+	const uint64_t live = with.live;
+
+	set_live(u, pack, 0);
+	t->allocated = t->allocated - pack->allocated + with.allocated;
+	t->cached = t->cached - pack->cached + with.cached;
+	t->remote_packs = t->remote_packs - pack->remote + with.remote;
+	t->remote_size =
+		t->remote_size - (pack->remote ? pack->size : 0) + (with.remote ? with.size : 0);
+	with.live = 0;
+	*pack = with;
+	set_live(u, pack, live);
 }
 
 enum err usage_add(struct usage *u, uint32_t no, uint64_t size, uint64_t allocated)
@@ -108,7 +127,7 @@ void usage_remove(struct usage *u, uint32_t no)
 
 	if (row) {
 		release(u, &row->pack, row->pack.allocated);
-		set_live(u, &row->pack, 0);
+		replace(u, &row->pack, (struct usage_pack){0});
 		u->count--;
 		memmove(row, row + 1, (size_t)(u->rows + u->count - row) * sizeof(*row));
 	}
@@ -143,7 +162,7 @@ void usage_truncate(struct usage *u, uint32_t no, uint64_t size, uint64_t alloca
 {
 	struct row *row = lock_row(u, no);
 
-	if (row) {
+	if (row && !row->pack.remote) {
 		row->pack.size = size;
 		release(u, &row->pack, row->pack.allocated - MIN(row->pack.allocated, allocated));
 		set_live(u, &row->pack, MIN(row->pack.live, size));
@@ -234,14 +253,125 @@ struct usage_totals usage_totals(struct usage *u)
 	return totals;
 }
 
-bool usage_next(struct usage *u, uint32_t after, struct usage_pack *ret)
+enum location { LOCAL, REMOTE, ANYWHERE };
+
+static bool next(struct usage *u, uint32_t after, enum location location, struct usage_pack *ret)
 {
 	(void)pthread_mutex_lock(&u->lock);
-	const uint32_t at = position_of(u, (uint64_t)after + 1);
+	uint32_t at = position_of(u, (uint64_t)after + 1);
+
+	while (location != ANYWHERE && at < u->count &&
+	       u->rows[at].pack.remote != (location == REMOTE))
+		at++;
 	const bool found = at < u->count;
 
 	if (found)
 		*ret = u->rows[at].pack;
 	(void)pthread_mutex_unlock(&u->lock);
 	return found;
+}
+
+bool usage_next(struct usage *u, uint32_t after, struct usage_pack *ret)
+{
+	return next(u, after, LOCAL, ret);
+}
+
+bool usage_next_remote(struct usage *u, uint32_t after, struct usage_pack *ret)
+{
+	return next(u, after, REMOTE, ret);
+}
+
+bool usage_next_any(struct usage *u, uint32_t after, struct usage_pack *ret)
+{
+	return next(u, after, ANYWHERE, ret);
+}
+
+bool usage_get(struct usage *u, uint32_t no, struct usage_pack *ret)
+{
+	const struct row *row = lock_row(u, no);
+
+	if (row)
+		*ret = row->pack;
+	(void)pthread_mutex_unlock(&u->lock);
+	return row;
+}
+
+/* ---- remote packs ---- */
+
+static struct row *insert_row(struct usage *u, uint32_t no)
+{
+	const uint32_t at = position_of(u, no);
+	struct row *grown = room_for_one(u->rows, u->count, &u->room, sizeof(*grown));
+
+	if (!grown)
+		return NULL;
+	u->rows = grown;
+	memmove(grown + at + 1, grown + at, (size_t)(u->count++ - at) * sizeof(*grown));
+	grown[at] = (struct row){.pack.no = no};
+	return &grown[at];
+}
+
+enum err usage_set_remote(struct usage *u, uint32_t no, uint64_t size, uint64_t live)
+{
+	struct row *row = lock_row(u, no);
+	const struct usage_pack remote = {.no = no,
+					  .size = size,
+					  .live = live,
+					  .remote = true,
+					  .cached =
+						  row ? MAX(row->pack.allocated, UINT64_C(1)) : 0};
+
+	if (!row && (row = insert_row(u, no)))
+		row->counted = size;
+	if (row)
+		replace(u, &row->pack, remote);
+	(void)pthread_mutex_unlock(&u->lock);
+	return row ? ERR_OK : fail(ERR_NOMEM);
+}
+
+void usage_set_local(struct usage *u, uint32_t no, uint64_t size)
+{
+	struct row *row = lock_row(u, no);
+
+	if (row)
+		replace(u, &row->pack,
+			(struct usage_pack){.no = no,
+					    .size = size,
+					    .allocated = size,
+					    .live = MIN(row->pack.live, size)});
+	(void)pthread_mutex_unlock(&u->lock);
+}
+
+void usage_set_cached(struct usage *u, uint32_t no, uint64_t bytes)
+{
+	struct row *row = lock_row(u, no);
+
+	if (row && row->pack.remote) {
+		u->totals.cached = u->totals.cached - row->pack.cached + bytes; /* I1 */
+		row->pack.cached = bytes;
+	}
+	(void)pthread_mutex_unlock(&u->lock);
+}
+
+void usage_touch(struct usage *u, uint32_t no, int64_t wall_ms)
+{
+	struct row *row = lock_row(u, no);
+
+	if (row)
+		row->pack.used_ms = wall_ms;
+	(void)pthread_mutex_unlock(&u->lock);
+}
+
+bool usage_least_recent(struct usage *u, struct usage_pack *ret)
+{
+	const struct usage_pack *oldest = NULL;
+
+	(void)pthread_mutex_lock(&u->lock);
+	for (const struct row *row = u->rows; row < u->rows + u->count; row++)
+		if (row->pack.cached && (!oldest || row->pack.used_ms < oldest->used_ms))
+			oldest = &row->pack;
+	if (oldest)
+		*ret = *oldest;
+	(void)pthread_mutex_unlock(&u->lock);
+	return oldest;
 }

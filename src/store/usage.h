@@ -19,12 +19,17 @@ struct usage_pack {
 	uint64_t live; /* blocks that the index refers to, with their headers */
 	uint64_t expected; /* see usage_expect_hole() */
 	bool skipped; /* see usage_skip() */
+	bool remote; /* it is in a bucket (store/offload.h), and allocated is 0 */
+	uint64_t cached; /* the disk space of a remote pack's cached copy */
+	int64_t used_ms; /* see usage_touch() */
 };
 
 struct usage_totals {
-	uint32_t packs;
-	uint64_t allocated, live;
+	uint32_t packs; /* local and remote */
+	uint64_t allocated, live; /* of the local packs */
 	uint64_t written, released; /* since the packs were opened */
+	uint32_t remote_packs;
+	uint64_t remote_size, remote_live, cached;
 };
 
 struct usage;
@@ -61,7 +66,23 @@ void usage_skip(struct usage *u, uint32_t no);
 
 struct usage_totals usage_totals(struct usage *u);
 
-/* Copy the first pack with a number above after to *ret.  Returns false if there is none. */
+/* Copy the first local pack with a number above after to *ret.  Returns false if there is none. */
 bool usage_next(struct usage *u, uint32_t after, struct usage_pack *ret);
+bool usage_get(struct usage *u, uint32_t no, struct usage_pack *ret); /* local or remote */
+
+/* ---- remote packs ---- */
+
+/* Make a pack remote, or add a remote one.  Its file becomes the cached copy. */
+enum err usage_set_remote(struct usage *u, uint32_t no, uint64_t size, uint64_t live) MUST_USE;
+void usage_set_local(struct usage *u, uint32_t no, uint64_t size);
+void usage_set_cached(struct usage *u, uint32_t no, uint64_t bytes);
+
+/* Record a use of the cached copy, or find the copy that was used longest ago. */
+void usage_touch(struct usage *u, uint32_t no, int64_t wall_ms);
+bool usage_least_recent(struct usage *u, struct usage_pack *ret);
+
+/* These are like usage_next(), for remote packs and for all packs. */
+bool usage_next_remote(struct usage *u, uint32_t after, struct usage_pack *ret);
+bool usage_next_any(struct usage *u, uint32_t after, struct usage_pack *ret);
 
 #endif

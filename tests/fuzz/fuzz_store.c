@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* fuzz_store.c - what stands on disk: frames, pieces, local.db */
+#include "codec/pack_table.h"
 #include "recode.h"
 #include <stdlib.h>
 
@@ -21,6 +22,22 @@ static void try_with_sum(struct bytes b)
 	free(copy);
 }
 
+/* The same for the two checksums at the end of a pack's table. */
+static void try_table_with_sums(struct bytes b)
+{
+	uint8_t *copy = b.len < PACK_TABLE_FOOTER ? NULL : malloc(b.len);
+
+	if (!copy)
+		return;
+	uint8_t *footer = copy + b.len - PACK_TABLE_FOOTER, *end = copy + b.len;
+
+	memcpy(copy, b.at, b.len);
+	bytes_put_u64(end - 16, hash_xxh((struct bytes){copy, b.len - PACK_TABLE_FOOTER}, 0));
+	bytes_put_u64(end - 8, hash_xxh((struct bytes){footer, PACK_TABLE_FOOTER - 8}, 0));
+	recode_alike(recode_pack_table, (struct bytes){copy, b.len});
+	free(copy);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes b = {data, size};
@@ -29,6 +46,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	recode_alike(recode_pack, b);
 	recode_alike(recode_local, b);
 	recode_alike(recode_sealed, b);
+	recode_alike(recode_pack_table, b);
 	try_with_sum(b);
+	try_table_with_sums(b);
 	return 0;
 }

@@ -31,11 +31,17 @@ static void must(enum err e, const char *what)
 	abort();
 }
 
+enum err crashfix_open_with(struct host_config c, struct host **ret)
+{
+	c.store = store;
+	c.device = &device;
+	c.device_name = "tester";
+	return host_open(&c, ret);
+}
+
 enum err crashfix_open(struct host **ret)
 {
-	const struct host_config c = {.store = store, .device = &device, .device_name = "tester"};
-
-	return host_open(&c, ret);
+	return crashfix_open_with((struct host_config){0}, ret);
 }
 
 const char *crashfix_store(void)

@@ -13,6 +13,8 @@ void crashfix_make(void);
 void crashfix_remove(void);
 const char *crashfix_store(void);
 enum err crashfix_open(struct host **ret);
+enum err crashfix_open_with(struct host_config c,
+			    struct host **ret); /* fills in store and device */
 
 enum operation {
 	DO_CREATE,

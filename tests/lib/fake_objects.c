@@ -19,6 +19,7 @@ struct fake_objects {
 	size_t count;
 	uint64_t requests[CALL_KINDS];
 	unsigned outage_calls, hang_calls, hanging;
+	bool ignores_removals;
 	enum err outage_error;
 	struct {
 		unsigned calls;
@@ -249,7 +250,8 @@ static enum err remove_object(struct objects *o, const char *name, uint32_t time
 
 	if (e)
 		return e;
-	erase(c->bucket, find(c->bucket, name));
+	if (!c->bucket->ignores_removals)
+		erase(c->bucket, find(c->bucket, name));
 	return after;
 }
 
@@ -323,6 +325,12 @@ void fake_objects_outage(struct fake_objects *f, unsigned calls, enum err e)
 	LOCKED(f);
 	f->outage_calls = calls;
 	f->outage_error = e;
+}
+
+void fake_objects_ignore_removals(struct fake_objects *f)
+{
+	LOCKED(f);
+	f->ignores_removals = true;
 }
 
 void fake_objects_fail_nth(struct fake_objects *f, unsigned calls, uint64_t n, enum fake_when when,

@@ -26,6 +26,8 @@ struct objects *fake_objects_connect(struct fake_objects *f);
 
 /* Make these calls fail with e and have no effect.  ERR_OK ends the outage. */
 void fake_objects_outage(struct fake_objects *f, unsigned calls, enum err e);
+/* From now on, let removals succeed and have no effect. */
+void fake_objects_ignore_removals(struct fake_objects *f);
 /* Make the n-th of these requests from now fail with e, once.  1 is the next, and 0 is none. */
 void fake_objects_fail_nth(struct fake_objects *f, unsigned calls, uint64_t n, enum fake_when when,
 			   enum err e);

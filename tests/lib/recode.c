@@ -6,6 +6,7 @@
  */
 #include "recode.h"
 #include "codec/card.h"
+#include "codec/pack_table.h"
 #include "codec/seen.h"
 #include <stdlib.h>
 
@@ -157,6 +158,26 @@ enum err recode_pack(struct bytes from, struct wr *w)
 	pack_head_encode(head, &h);
 	wr_bytes(w, BYTES_OF(head));
 	wr_raw(w, from.at + PACK_HEAD, h.len);
+	return ERR_OK;
+}
+
+enum err recode_pack_table(struct bytes from, struct wr *w)
+{
+	struct pack_table t;
+	struct wr table = {0};
+
+	if (pack_table_decode(from, &t) || pack_table_bytes(&t) != from.len)
+		return fail(ERR_MALFORMED);
+	for (uint32_t k = 0; k < t.count; k++) {
+		const struct pack_table_entry entry = pack_table_at(&t, k);
+
+		assert(pack_table_find(&t, entry.offset) == k);
+		assert(pack_table_end(&entry) <= t.pack_bytes);
+		pack_table_put_entry(&table, &entry);
+	}
+	pack_table_put_footer(&table, &t.id, t.pack_bytes);
+	wr_bytes(w, wr_view(&table));
+	wr_fini(&table);
 	return ERR_OK;
 }
 

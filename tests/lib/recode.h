@@ -29,6 +29,7 @@ enum err recode_ack(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_keys(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_journal(struct bytes from, struct wr *w) MUST_USE; /* nothing behind the frame */
 enum err recode_pack(struct bytes from, struct wr *w) MUST_USE; /* head and piece */
+enum err recode_pack_table(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_local(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_seen(struct bytes from, struct wr *w) MUST_USE;
 enum err recode_sealed(struct bytes from, struct wr *w) MUST_USE; /* header only, body as it is */

@@ -4,6 +4,7 @@
 #include "codec/beacon.h"
 #include "codec/bucket_format.h"
 #include "codec/card.h"
+#include "codec/pack_table.h"
 #include "codec/seen.h"
 #include "recode.h"
 #include <stdlib.h>
@@ -410,6 +411,21 @@ static void make_pack(struct wr *w)
 	wr_fini(&sealed);
 }
 
+static void make_pack_table(struct wr *w)
+{
+	struct pack_table_entry entry = {.offset = 0};
+	struct pack_id id = {{0, 0, 0, 1}};
+	struct wr pack = {0};
+
+	make_pack(&pack);
+	if (pack_head_decode(pack.at, &entry.head))
+		abort();
+	memset(id.b + 4, 0x77, sizeof(id.b) - 4);
+	pack_table_put_entry(w, &entry);
+	pack_table_put_footer(w, &id, (uint32_t)pack.len);
+	wr_fini(&pack);
+}
+
 static void make_local(struct wr *w)
 {
 	struct local_db l = {.version = STORE_VERSION, .name = "papers"};
@@ -607,6 +623,7 @@ const struct sample samples[] = {
 	{"beacon", make_beacon, recode_beacon},
 	{"journal-frame", make_journal, recode_journal},
 	{"pack-piece", make_pack, recode_pack},
+	{"pack-table", make_pack_table, recode_pack_table},
 	{"local-db", make_local, recode_local},
 	{"seen", make_seen, recode_seen},
 	{"bucket-marker", make_bucket_marker, sample_recode_bucket_marker},

@@ -15,6 +15,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/health.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hostbucket.h"
 #include "folder/hosthistory.h"
 #include "folder/hostjournal.h"
 #include "os/clock.h"
@@ -487,8 +488,10 @@ static enum err finish_rewrite(struct run *run)
 	struct host *h = run->folder->host;
 	uint64_t journal_freed = 0;
 	const enum err packs = reclaim_wait(host_reclaimer(h), run->ticket, CALL_MS);
+	const enum err bucket =
+		packs == ERR_TIMEDOUT ? packs : hostbucket_collect(h, run->ticket, CALL_MS);
 
-	if (packs == ERR_TIMEDOUT)
+	if (bucket == ERR_TIMEDOUT)
 		return ERR_OK;
 	const enum err journal = hostjournal_compact(h, &journal_freed);
 
@@ -496,6 +499,8 @@ static enum err finish_rewrite(struct run *run)
 	put(run->answer, "journal_freed", journal_freed);
 	if (packs && packs != ERR_NOSPC)
 		return packs;
+	if (bucket)
+		return bucket;
 	return journal == ERR_NOSPC || journal == ERR_AGAIN ? ERR_OK : journal;
 }
 
@@ -565,6 +570,10 @@ static enum exits explain(struct folder *f, enum err e, struct folders_say *say)
 				      "cannot collect garbage in \"%s\" now: its tree is being "
 				      "rebuilt. Try again later.",
 				      f->name);
+	if (e == ERR_UNREACHABLE)
+		return folders_failed(say, exits_of(e),
+				      "cannot free space in the bucket of \"%s\": %s", f->name,
+				      hostbucket_status(f->host).problem);
 	return folders_failed(say, exits_of(e), "cannot collect garbage in \"%s\": %s", f->name,
 			      err_text(e));
 }

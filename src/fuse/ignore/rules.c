@@ -76,7 +76,7 @@ static enum err read_text(struct host *h, struct inode_id inode, uint8_t *buf, u
 
 	if (e)
 		return e;
-	e = host_read(h, ev.open.file, 0, READ_BYTES, 0, false, buf, len);
+	e = host_read(h, ev.open.file, 0, READ_BYTES, HOST_TAG_DAEMON, false, buf, len);
 	(void)!host_release(h, ev.open.file, false);
 	return e;
 }

@@ -18,4 +18,5 @@ libcore_a_SOURCES += \
 	src/replica/oplog/roster_sync.c src/replica/oplog/roster_sync.h \
 	src/replica/oplog/spread.c src/replica/oplog/spread.h \
 	src/replica/oplog/ack_gossip.c src/replica/oplog/ack_gossip.h \
+	src/replica/oplog/promise_gate.c src/replica/oplog/promise_gate.h \
 	src/replica/oplog/stable.c src/replica/oplog/stable.h

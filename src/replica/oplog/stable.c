@@ -29,6 +29,7 @@
 #include "base/room.h"
 #include "codec/hlc.h"
 #include "replica/db/schema.h"
+#include "replica/oplog/promise_gate.h"
 #include <stdlib.h>
 
 #define STAGGER_USEC UINT64_C(60000000) /* the interval above which members take turns */
@@ -61,6 +62,7 @@ struct stable {
 	struct hash roster; /* digest, of the tick */
 	struct hash given_up_under; /* the roster whose missing bundles no member has */
 	struct ack_promise promise; /* of this device, from now on; owned */
+	struct promise_gate gate;
 	uint64_t withdrawals;
 };
 
@@ -71,6 +73,7 @@ struct stable *stable_new(const struct stable_config *c)
 	if (!st)
 		return NULL;
 	st->c = *c;
+	st->gate.bucket.is_used = c->has_bucket;
 	st->due = UINT64_MAX;
 	st->by_device = map_new();
 	st->gossip = ack_gossip_new(&(struct ack_gossip_config){c->log, c->roster, c->spread,
@@ -96,6 +99,7 @@ void stable_free(struct stable *st)
 	free(st->waiting);
 	map_free(st->by_device);
 	vector_unref(st->promise.through);
+	promise_gate_clear(&st->gate);
 	free(st->said);
 	free(st);
 }
@@ -148,12 +152,41 @@ static bool promise_equal(const struct ack_promise *a, const struct ack_promise 
 	       memcmp(&a->bundles, &b->bundles, sizeof(a->bundles)) == 0;
 }
 
-void stable_promise(struct stable *st, const struct step *s, const struct ack_promise *p)
+static void publish(struct stable *st, const struct step *s, const struct ack_promise *p)
 {
 	if (!p && !st->promise.through)
 		return;
 	promise_set(&st->promise, p);
 	st->due = MIN(st->due, s->now);
+}
+
+void stable_promise(struct stable *st, const struct step *s, const struct ack_promise *p)
+{
+	if (!p)
+		promise_gate_clear(&st->gate);
+	if (!p || !promise_gate_hold(&st->gate, p))
+		publish(st, s, p);
+}
+
+void stable_set_bucket(struct stable *st, const struct step *s, const struct bucket_policy *bucket)
+{
+	struct ack_promise passed;
+
+	st->gate.bucket = *bucket;
+	if (bucket->is_lost && st->promise.through) {
+		if (!st->gate.waiting.through)
+			(void)promise_gate_hold(&st->gate, &st->promise);
+		publish(st, s, NULL);
+	}
+	while (promise_gate_pass(&st->gate, &passed)) {
+		publish(st, s, &passed);
+		vector_unref(passed.through);
+	}
+}
+
+uint64_t stable_bucket_ticket(const struct stable *st)
+{
+	return st->gate.ticket;
 }
 
 uint64_t stable_withdrawals(const struct stable *st)

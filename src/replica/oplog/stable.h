@@ -30,6 +30,7 @@ struct stable_config {
 	struct spread *spread;
 	struct folder_id folder;
 	const struct sign_pair *device; /* outlives it */
+	bool has_bucket; /* until the first stable_set_bucket() */
 };
 struct stable *stable_new(const struct stable_config *c); /* NULL: no memory */
 void stable_free(struct stable *st); /* accepts NULL */
@@ -60,6 +61,9 @@ enum err stable_tick(struct stable *st, struct step *s, const struct vector *ack
 		     bool *news) MUST_USE;
 /* What this device promises from now on, as a keeper; NULL: nothing.  It is told soon. */
 void stable_promise(struct stable *st, const struct step *s, const struct ack_promise *p);
+/* With a bucket, promises pass through oplog/promise_gate.h first. */
+void stable_set_bucket(struct stable *st, const struct step *s, const struct bucket_policy *bucket);
+uint64_t stable_bucket_ticket(const struct stable *st);
 /* The last that a member has made; NULL: none.  Borrowed until the next step. */
 const struct ack_promise *stable_promise_of(const struct stable *st, const struct device_id *by);
 /* Return the promise of this device's next acknowledgement.  Without one, its vector is NULL. */

@@ -155,6 +155,8 @@ uint64_t cache_excess(const struct cache *cache, const struct cache_demand *dema
 	const bool is_over = size < 0 || disk < CACHE_BLOCK_BYTES;
 	const bool is_filling = wanted || demand->held || cache->overflowed;
 
+	if (policy->backlog)
+		return 0;
 	if (!is_over && !(is_filling && left < headroom / 2))
 		return 0;
 	return (uint64_t)(headroom - left);

@@ -44,7 +44,15 @@ struct cache_usage { /* bytes */
 };
 struct cache_policy {
 	uint64_t size, keep_free; /* 0: no limit */
+	/* Not 0 if the packs move on to a bucket.  Nothing is evicted then, and background
+	 * downloads wait while usage.stored has reached this. */
+	uint64_t backlog;
 	struct cache_usage usage;
+};
+struct bucket_policy {
+	bool is_used; /* a promise must wait until its blocks and bundles are in the bucket */
+	bool is_lost; /* another device has the prefix, so nothing is promised */
+	uint64_t ticket; /* from node_bucket_ticket(); all that was stored then is in the bucket */
 };
 struct working_set_policy {
 	int64_t window_ms; /* how long a file stays in the working set after a use; 0: off */
@@ -407,6 +415,7 @@ struct event {
 			uint64_t relay_rate; /* bytes a second; 0: no limit */
 			int64_t keep_ms; /* replaces that of struct node_config, unless it is 0 */
 			struct cache_policy cache;
+			struct bucket_policy bucket;
 			struct working_set_policy working_set;
 		} policy;
 		struct {

@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_arrivals \
 	tests/unit/folder/test_bucket_claim \
 	tests/unit/folder/test_bucket_log \
+	tests/unit/folder/test_bucket_packs \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
 	tests/unit/folder/test_host \
@@ -17,6 +18,8 @@ UNIT_TESTS += \
 CRASH_WRAP = -Wl,--wrap=pwritev64,--wrap=ftruncate64,--wrap=fallocate64,--wrap=fdatasync,--wrap=fsync \
 	-Wl,--wrap=openat64,--wrap=mdb_txn_commit,--wrap=malloc,--wrap=calloc,--wrap=realloc \
 	-Wl,--wrap=unlinkat,--wrap=renameat,--wrap=mkdirat
+tests_unit_folder_test_bucket_packs_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_bucket_packs_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)

@@ -259,12 +259,33 @@ static void test_a_former_keeper_evicts_nothing_that_it_had(void **state)
 	pair_fini(&t.pair);
 }
 
+static void test_the_promise_waits_for_the_bucket(void **state)
+{
+	struct event policy = {.kind = EV_POLICY, .policy.bucket.is_used = true};
+	struct team t;
+
+	(void)state;
+	team_init(&t, ROLE_WRITER);
+	OK(pair_step(t.helper, &policy));
+	const struct inode_id file = put(t.a, "file", 3);
+
+	rest(&t);
+	assert_true(has_all_blocks_of(t.helper, t.a));
+	assert_false(counts(&t, t.a, file));
+	policy.policy.bucket.ticket = node_bucket_ticket(t.helper->node);
+	OK(pair_step(t.helper, &policy));
+	rest(&t);
+	assert_true(counts(&t, t.a, file));
+	pair_fini(&t.pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_chunk_and_node_is_checked),
 		cmocka_unit_test(test_a_promise_does_not_outlive_the_store),
 		cmocka_unit_test(test_only_a_writer_can_sign),
+		cmocka_unit_test(test_the_promise_waits_for_the_bucket),
 		cmocka_unit_test(test_any_member_gets_an_answer),
 		cmocka_unit_test(test_a_revocation_has_everything_checked_again),
 		cmocka_unit_test(test_a_former_keeper_evicts_nothing_that_it_had),

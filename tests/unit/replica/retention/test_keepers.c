@@ -597,6 +597,118 @@ static void test_an_errand_outlives_an_unpin(void **state)
 	pair_fini(&p);
 }
 
+static void set_bucket(struct side *s, struct bucket_policy bucket)
+{
+	assert_int_equal(pair_step(s, &(struct event){.kind = EV_POLICY, .policy.bucket = bucket}),
+			 ERR_OK);
+}
+
+static void upload(struct side *s, uint64_t ticket)
+{
+	set_bucket(s, (struct bucket_policy){.is_used = true, .ticket = ticket});
+	calm(s->pair);
+}
+
+static bool is_promised(struct pair *p, struct inode_id file)
+{
+	return node_holds(p->a.node, file, &p->b.config.device.pub) == HOLDS_COMPLETE;
+}
+
+static void test_a_promise_waits_for_the_bucket(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	upload(&p.b, 0);
+	const struct inode_id first = put(&p.a, "first", 1, 2);
+
+	hold(&p.b, EV_KEEP, INODE_ROOT, true);
+	calm(&p);
+	assert_int_equal(chunks_here(&p.b, first), 2);
+	assert_int_equal(after_eviction(&p.a, first), 2);
+	const uint64_t ticket = node_bucket_ticket(p.b.node);
+	const struct inode_id second = put(&p.a, "second", 3, 4);
+
+	calm(&p);
+	upload(&p.b, ticket);
+	assert_int_equal(after_eviction(&p.a, first), 0);
+	assert_int_equal(after_eviction(&p.a, second), 2);
+	upload(&p.b, node_bucket_ticket(p.b.node));
+	assert_int_equal(after_eviction(&p.a, second), 0);
+	pair_fini(&p);
+}
+
+static void test_a_lost_prefix_withdraws_the_promise(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	const struct inode_id f = put(&p.a, "f", 1, 2);
+
+	hold(&p.b, EV_KEEP, INODE_ROOT, true);
+	calm(&p);
+	assert_true(is_promised(&p, f));
+	set_bucket(&p.b, (struct bucket_policy){.is_used = true, .is_lost = true, .ticket = 99});
+	calm(&p);
+	assert_false(is_promised(&p, f));
+	upload(&p.b, node_bucket_ticket(p.b.node) - 1);
+	assert_false(is_promised(&p, f));
+	upload(&p.b, node_bucket_ticket(p.b.node));
+	assert_true(is_promised(&p, f));
+	pair_fini(&p);
+}
+
+static void test_damage_ends_a_waiting_promise(void **state)
+{
+	struct event damaged = {.kind = EV_DAMAGED};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	upload(&p.b, 0);
+	const struct inode_id f = put(&p.a, "f", 1, 2);
+
+	hold(&p.b, EV_KEEP, INODE_ROOT, true);
+	calm(&p);
+	const uint64_t ticket = node_bucket_ticket(p.b.node);
+
+	pair_unlink(&p);
+	damaged.piece.name = p.b.pieces[0].name;
+	damaged.piece.addr = p.b.pieces[0].addr;
+	assert_int_equal(pair_step(&p.b, &damaged), ERR_OK);
+	upload(&p.b, ticket);
+	pair_link(&p);
+	calm(&p);
+	assert_false(is_promised(&p, f));
+	upload(&p.b, node_bucket_ticket(p.b.node));
+	upload(&p.b, node_bucket_ticket(p.b.node));
+	assert_true(is_promised(&p, f));
+	pair_fini(&p);
+}
+
+static void test_downloads_wait_for_the_uploads(void **state)
+{
+	struct event policy = {.kind = EV_POLICY,
+			       .policy.cache = {.backlog = 1000, .usage.stored = 1000}};
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	assert_int_equal(pair_step(&p.b, &policy), ERR_OK);
+	const struct inode_id f = put(&p.a, "f", 1, 2);
+
+	hold(&p.b, EV_KEEP, INODE_ROOT, true);
+	calm(&p);
+	assert_int_equal(chunks_here(&p.b, f), 0);
+	policy.policy.cache.usage.stored = 0;
+	assert_int_equal(pair_step(&p.b, &policy), ERR_OK);
+	calm(&p);
+	assert_int_equal(chunks_here(&p.b, f), 2);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -619,6 +731,10 @@ int main(void)
 		cmocka_unit_test(test_a_word_ends_those_below),
 		cmocka_unit_test(test_a_pin_outlives_a_save),
 		cmocka_unit_test(test_an_errand_outlives_an_unpin),
+		cmocka_unit_test(test_a_promise_waits_for_the_bucket),
+		cmocka_unit_test(test_a_lost_prefix_withdraws_the_promise),
+		cmocka_unit_test(test_damage_ends_a_waiting_promise),
+		cmocka_unit_test(test_downloads_wait_for_the_uploads),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

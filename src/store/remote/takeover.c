@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: MIT
+/*
+ * takeover.c - add the objects of another store to this one
+ *
+ * Each object gets a new pack number.  Its table says which blocks it has, and they are verified
+ * only when they are read.
+ *
+ * I1  The replica gets all manifest nodes before any chunk.  Otherwise garbage collection could
+ * find no version that refers to a chunk.
+ */
+#include "store/remote/takeover.h"
+#include "replica/transfer/mapping.h"
+
+#define TAIL_BYTES (64u << 10) /* holds the nodes and the table of most objects */
+
+struct tail { /* the end of an object */
+	uint8_t *bytes;
+	uint64_t len;
+};
+
+static void tail_fini(struct tail *tail)
+{
+	free(tail->bytes);
+}
+
+#define auto_tail __attribute__((cleanup(tail_fini))) struct tail
+
+/* Make the tail at least len bytes long. */
+static enum err read_tail(struct remote *r, const struct inventory_object *object, uint64_t len,
+			  struct tail *tail)
+{
+	if (tail->len >= len)
+		return ERR_OK;
+	free(tail->bytes);
+	*tail = (struct tail){.bytes = malloc(len)};
+	if (!tail->bytes)
+		return fail(ERR_NOMEM);
+	const struct objects_range range = {object->size - len, len, tail->bytes};
+	const enum err e = remote_get(r, &object->id, &range, remote_timeout_ms(len));
+
+	tail->len = e ? 0 : len;
+	return e;
+}
+
+/* Return true if the replica needs to be told about a block. */
+static bool is_wanted(struct remote *r, const struct pack_piece *block, uint8_t kind)
+{
+	const struct rewrite_folder *f = &r->folder;
+	uint64_t addr = 0;
+	uint32_t len;
+
+	if (f->lock(f->arg))
+		return true; /* the step fails */
+	struct kv *kv = index_kv(f->index);
+	const bool is_missing = mapping_piece(kv, &block->name, &addr, &kind, &len) == ERR_NOENT;
+	/* A crash may have left the row of a node without its plaintext. */
+	const bool is_unread = addr == block->addr && kind == SEAL_NODE &&
+			       node_lacks_plaintext(f->node, &block->name);
+	const bool is_bad = node_damaged_at(f->node, &block->name) == block->addr;
+
+	f->unlock(f->arg);
+	return (is_missing && !is_bad) || is_unread;
+}
+
+static bool matches(struct bytes sealed, const struct hash *name)
+{
+	struct hash is;
+
+	hash_blake(sealed, &is);
+	return memcmp(&is, name, sizeof(is)) == 0;
+}
+
+/* Give the replica a node from its copy, or from the pack if the copy is damaged. */
+static enum err add_node(struct remote *r, const struct pack_id *id, const struct pack_piece *block,
+			 uint8_t *copy)
+{
+	const struct bytes sealed = {copy, block->len};
+	const struct objects_range original = {(uint32_t)block->addr, block->len, copy};
+	enum err e = matches(sealed, &block->name)
+			     ? ERR_OK
+			     : remote_get(r, id, &original, REMOTE_REQUEST_MS);
+
+	if (!e)
+		e = matches(sealed, &block->name) ? remote_report_block(r, block, SEAL_NODE, sealed)
+						  : ERR_DAMAGED;
+	/* A node that cannot be used stays missing, and is fetched from another member. */
+	return e == ERR_DAMAGED || e == ERR_MALFORMED || e == ERR_FORGED || e == ERR_VERSION
+		       ? ERR_OK
+		       : e;
+}
+
+static enum err add_nodes(struct remote *r, uint32_t no, const struct pack_table *t,
+			  struct tail *tail)
+{
+	const struct inventory_object object = {t->id, pack_table_object_bytes(t)};
+	uint64_t from_end = object.size - t->pack_bytes;
+
+	for (uint32_t k = 0; k < t->count; k++) {
+		const struct pack_table_entry entry = pack_table_at(t, k);
+		const struct pack_piece block = remote_piece(no, &entry);
+		enum err e = ERR_OK;
+
+		if (entry.head.kind != SEAL_NODE)
+			continue;
+		if (is_wanted(r, &block, SEAL_NODE) && !(e = read_tail(r, &object, from_end, tail)))
+			e = add_node(r, &t->id, &block, tail->bytes + tail->len - from_end);
+		if (e)
+			return e;
+		from_end -= block.len;
+	}
+	return ERR_OK;
+}
+
+static enum err add_chunks(struct remote *r, uint32_t no, const struct pack_table *t)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < t->count && !e; k++) {
+		const struct pack_table_entry entry = pack_table_at(t, k);
+		const struct pack_piece block = remote_piece(no, &entry);
+
+		if (entry.head.kind == SEAL_CHUNK && is_wanted(r, &block, SEAL_CHUNK))
+			e = remote_report_block(r, &block, SEAL_CHUNK, (struct bytes){NULL, 0});
+	}
+	return e;
+}
+
+static enum err add_object(struct remote *r, const struct inventory_object *object, uint32_t no)
+{
+	auto_tail tail = {0};
+	struct pack_table t;
+
+	if (object->size < PACK_TABLE_FOOTER)
+		return fail(ERR_DAMAGED);
+	enum err e = read_tail(r, object, MIN(object->size, (uint64_t)TAIL_BYTES), &tail);
+
+	if (e)
+		return e;
+	if (pack_table_decode_footer((struct bytes){tail.bytes, tail.len}, &t) ||
+	    pack_table_object_bytes(&t) != object->size)
+		return fail(ERR_DAMAGED);
+	const uint64_t trailer = object->size - t.pack_bytes;
+
+	e = read_tail(r, object, trailer, &tail);
+	if (e)
+		return e;
+	if (pack_table_decode((struct bytes){tail.bytes, tail.len}, &t) ||
+	    object->size - t.pack_bytes != trailer || pack_table_object_bytes(&t) != object->size ||
+	    memcmp(&t.id, &object->id, sizeof(t.id)) != 0)
+		return fail(ERR_DAMAGED);
+	e = remote_prepare(r, &t);
+	if (!e)
+		e = offload_commit(remote_offload(r), &t, no);
+	return e ? e : add_nodes(r, no, &t, &tail);
+}
+
+/* Give the replica the blocks of one kind from all remote packs. */
+static enum err add_blocks(struct remote *r, uint8_t kind)
+{
+	for (struct usage_pack p = {0}; usage_next_remote(remote_usage(r), p.no, &p);) {
+		auto_tablefile f = {0};
+		auto_tail tail = {0};
+		enum err e = r->stopping ? ERR_CLOSED : offload_table(remote_offload(r), p.no, &f);
+
+		if (!e)
+			e = kind == SEAL_NODE ? add_nodes(r, p.no, &f.table, &tail)
+					      : add_chunks(r, p.no, &f.table);
+		if (!e && index_is_behind(r->folder.index))
+			e = index_flush(r->folder.index);
+		if (e && e != ERR_DAMAGED)
+			return e;
+	}
+	return ERR_OK;
+}
+
+enum err takeover_run(struct remote *r, const struct inventory *inventory, uint64_t *unreadable)
+{
+	const struct inventory_object *objects = (void *)inventory->unknown.at;
+	const uint32_t count = (uint32_t)(inventory->unknown.len / sizeof(*objects));
+	uint32_t first = 0;
+	enum err e = add_blocks(r, SEAL_NODE);
+
+	if (!e && count)
+		e = packs_skip(remote_packs(r), count, &first);
+	for (uint32_t k = 0; k < count && !e; k++) {
+		e = add_object(r, &objects[k], first + k);
+		*unreadable += e == ERR_DAMAGED;
+		e = e == ERR_DAMAGED ? ERR_OK : e;
+	}
+	if (!e)
+		e = add_blocks(r, SEAL_CHUNK); /* I1 */
+	return e ? e : index_flush(r->folder.index);
+}
