@@ -315,6 +315,15 @@ bool host_is_own_xattr(struct bytes key)
 	return bytes_equal(key, bytes_text(NODE_PLAIN_KEY));
 }
 
+struct host_policy host_policy(struct host *h)
+{
+	host_lock(h);
+	const struct host_policy p = h->care.policy;
+
+	host_unlock(h);
+	return p;
+}
+
 struct node *host_node(struct host *h)
 {
 	return h->node;

@@ -47,15 +47,6 @@ void host_set_policy(struct host *h, const struct host_policy *p)
 	host_unlock(h);
 }
 
-struct host_policy host_policy(struct host *h)
-{
-	host_lock(h);
-	const struct host_policy p = h->care.policy;
-
-	host_unlock(h);
-	return p;
-}
-
 /* ---- giving up bytes ---- */
 
 void hostcare_stepped(struct host *h, const struct event *ev, const struct actions *a)
