@@ -98,6 +98,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		e = admission_check(h->files, h->index, ev->kind, room);
 	ev->now_usec = clock_usec();
 	if (e) {
+		plain_after_step(h->plain, at_risk); /* a refused open may have revived it */
 		hosthealth_wrote(h, e);
 		node_drop_event(ev);
 		hosttime_stepped(h, ev->now_usec, true);

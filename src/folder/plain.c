@@ -15,8 +15,8 @@
  *     when the other form is complete
  * I2  a plain file is at least as long as the replica says.  It grows before the step, and it
  *     shrinks or is removed only when the step is durable
- * I3  whoever changes contents, form or modification time holds the inode's mutex, which is taken
- *     before the node's lock.  Readers do not take it, and try again if their file has gone
+ * I3  a thread that changes contents, form or modification time holds the inode's mutex, which is
+ *     taken before the node's lock.  Readers do not take it, and try again if their file has gone
  */
 #include "folder/plain.h"
 #include "replica/content/extents.h"
@@ -562,7 +562,7 @@ static enum err clear_blocks(struct plain *p, const struct target *t)
 	return e ? e : restore_mtime(p, t);
 }
 
-/* Copy the next part from *off on that is no hole.  Returns ERR_NODATA if there is none. */
+/* Copy the next range of data at or after *off.  Returns ERR_NODATA if only holes remain. */
 static enum err copy_to_blocks(struct plain *p, const struct target *t, uint8_t *b, uint64_t *off)
 {
 	enum err e = p->stopping ? ERR_CANCELED : plaindir_seek(p->dir, t->id, t->size, false, off);

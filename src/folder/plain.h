@@ -59,7 +59,7 @@ enum err plain_of_file(struct plain *p, uint64_t file, struct plain_id *ret) MUS
 /* Correct the allocated blocks in the result of node_stat(). */
 void plain_stat(struct plain *p, struct node_stat *st);
 /* Refuse a step that cannot work on a plain file, or find the plain file that the step may leave
- * without a user.  After the step, pass that to the second function. */
+ * without a user.  Pass that to the second function after the step, even if that is refused. */
 enum err plain_before_step(struct plain *p, const struct event *ev, struct plain_id *ret) MUST_USE;
 void plain_after_step(struct plain *p, struct plain_id id);
 

@@ -10,6 +10,8 @@ libtest_a_SOURCES = tests/lib/acceptfix.h tests/lib/brakefix.h tests/lib/contest
 	tests/lib/crashfix.c tests/lib/crashfix.h tests/lib/failing.h tests/lib/hearfix.h \
 	tests/lib/fake_objects.c tests/lib/fake_objects.h \
 	tests/lib/historyfix.h tests/lib/linkworld.c tests/lib/linkworld.h tests/lib/logfix.h \
+	tests/lib/historyfix.h tests/lib/hostfix.h \
+	tests/lib/linkworld.c tests/lib/linkworld.h tests/lib/logfix.h \
 	tests/lib/members.c tests/lib/members.h \
 	tests/lib/pair.c tests/lib/pair.h tests/lib/pairhands.c tests/lib/recode.c \
 	tests/lib/recode.h tests/lib/sample.c tests/lib/sample.h tests/lib/scratch.h \

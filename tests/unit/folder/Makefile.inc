@@ -11,6 +11,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_journal_crashes \
 	tests/unit/folder/test_outgoing \
 	tests/unit/folder/test_pack_crashes \
+	tests/unit/folder/test_plain \
 	tests/unit/folder/test_presence \
 	tests/unit/folder/test_troubles
 
@@ -31,6 +32,8 @@ tests_unit_folder_test_outgoing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pool_submit,-
 	-Wl,--wrap=files_journal_end,--wrap=files_is_synced,--wrap=files_sync
 tests_unit_folder_test_pack_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_pack_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
+tests_unit_folder_test_plain_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_plain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admission_check
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)

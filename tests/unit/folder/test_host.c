@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* test_host.c - who waits for a folder's lock, and what is told under it */
 #include "codec/manifest.h"
-#include "folder/host_impl.h"
 #include "folder/inbox.h"
+#include "hostfix.h"
 #include "os/clock.h"
 #include "os/nets.h"
 #include "os/rand.h"
 #include "replica/content/content.h"
 #include "replica/tree/notes.h"
-#include <ftw.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,9 +18,6 @@
 #undef fail
 
 #define CONFLICTS 200u
-
-static char top[] = "/tmp/peerfs-host-XXXXXX";
-static struct host *host;
 
 /* ---- a folder with conflicts ---- */
 
@@ -62,38 +58,12 @@ static void contend(void)
 
 static int setup(void **state)
 {
-	static const uint8_t seed[32] = {1, 2, 3};
-	static struct sign_pair pair;
-	static char store[sizeof(top) + 8];
-	struct host_config c = {.store = store, .device = &pair, .device_name = "tester"};
-
-	(void)state;
-	rand_init();
-	sign_pair_init(&pair, seed);
-	if (!mkdtemp(top))
-		return -1;
-	(void)snprintf(store, sizeof(store), "%s/store", top);
-	if (host_found(store, &pair, "tester", "test") || host_open(&c, &host))
+	if (hostfix_open(state))
 		return -1;
 	host_lock(host);
 	contend();
 	host_unlock(host);
 	return 0;
-}
-
-static int drop(const char *path, const struct stat *st, int flag, struct FTW *at)
-{
-	(void)st;
-	(void)flag;
-	(void)at;
-	return remove(path);
-}
-
-static int teardown(void **state)
-{
-	(void)state;
-	host_close(host);
-	return nftw(top, drop, 16, FTW_DEPTH | FTW_PHYS);
 }
 
 /* ---- others ---- */
@@ -460,5 +430,5 @@ int main(void)
 		cmocka_unit_test(test_an_unknown_message_is_charged_for),
 	};
 
-	return cmocka_run_group_tests(tests, setup, teardown);
+	return cmocka_run_group_tests(tests, setup, hostfix_close);
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* test_ingest.c - which files the sealer flushes together, and when it waits for more */
 #include "base/burst.h"
-#include "folder/host_impl.h"
+#include "hostfix.h"
 #include "os/clock.h"
-#include "os/rand.h"
-#include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -15,8 +13,6 @@
 #define PATIENCE_MS 120000
 #define SMALL 4096
 
-static char top[] = "/tmp/peerfs-ingest-XXXXXX";
-static struct host *host;
 static atomic_bool endless_burst;
 static atomic_uint flushes, chunks, waits;
 
@@ -47,37 +43,6 @@ enum err __wrap_files_pack_write(struct files *f, uint8_t kind, const struct has
 	return __real_files_pack_write(f, kind, name, sealed, addr);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-
-static int open_folder(void **state)
-{
-	static const uint8_t seed[32] = {1};
-	static struct sign_pair pair;
-	static char store[sizeof(top) + 8];
-	struct host_config c = {.store = store, .device = &pair, .device_name = "tester"};
-
-	(void)state;
-	rand_init();
-	sign_pair_init(&pair, seed);
-	if (!mkdtemp(top))
-		return -1;
-	(void)snprintf(store, sizeof(store), "%s/store", top);
-	return host_found(store, &pair, "tester", "test") || host_open(&c, &host) ? -1 : 0;
-}
-
-static int remove_entry(const char *path, const struct stat *st, int flag, struct FTW *at)
-{
-	(void)st;
-	(void)flag;
-	(void)at;
-	return remove(path);
-}
-
-static int remove_folder(void **state)
-{
-	(void)state;
-	host_close(host);
-	return nftw(top, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
-}
 
 static void begin(bool burst)
 {
@@ -177,5 +142,5 @@ int main(void)
 		cmocka_unit_test(test_a_large_file_is_flushed_separately),
 	};
 
-	return cmocka_run_group_tests(tests, open_folder, remove_folder);
+	return cmocka_run_group_tests(tests, hostfix_open, hostfix_close);
 }
