@@ -14,6 +14,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -461,6 +462,10 @@ int main(int argc, char **argv)
 	files.rlim_cur = files.rlim_max; /* a descriptor for each node */
 	setrlimit(RLIMIT_NOFILE, &files);
 	umask(0);
+	/* libfuse allocates a buffer for each read.  If free() gave it back to the kernel, the page
+	 * faults would double the cost of a large read. */
+	mallopt(M_MMAP_THRESHOLD, 32 << 20);
+	mallopt(M_TRIM_THRESHOLD, 256 << 20);
 	root.fd = open(argv[1], O_PATH | O_CLOEXEC);
 	if (root.fd < 0)
 		figure_die(argv[1]);
