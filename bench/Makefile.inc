@@ -14,7 +14,7 @@ EXTRA_DIST += bench/compare/meter.py bench/compare/openssh.py bench/compare/resu
 EXTRA_DIST += bench/compare/small_files.py bench/compare/transfers.py
 
 noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits
-bench_machine_machine_calls_LDADD = libbench.a $(SODIUM_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS)
+bench_machine_machine_calls_LDADD = libbench.a $(CORE_LIBS) $(ZSTD_LIBS)
 bench_machine_machine_waits_LDADD = libbench.a
 
 noinst_PROGRAMS += bench/local/fileops bench/local/passthrough

@@ -65,38 +65,15 @@ static uint64_t cpu_of(clockid_t clock)
 
 /* ---- what one operation is ---- */
 
-static void make(struct place *p, char letter, unsigned k, bool fill)
+static void op_write(struct place *p, unsigned k)
 {
-	int fd = openat(p->dir, name_of(letter, k), O_CREAT | O_EXCL | O_WRONLY, 0644);
+	int fd = openat(p->dir, name_of('f', k), O_CREAT | O_EXCL | O_WRONLY, 0644);
 
 	must(fd, "create");
 	memcpy(block, &k, sizeof(k)); /* no two alike */
-	if (fill && write(fd, block, BLOCK) != BLOCK)
+	if (write(fd, block, BLOCK) != BLOCK)
 		figure_die("write");
 	must(close(fd), "close");
-}
-
-static void op_create(struct place *p, unsigned k)
-{
-	make(p, 'e', k, false);
-}
-
-static void op_write(struct place *p, unsigned k)
-{
-	make(p, 'f', k, true);
-}
-
-static void op_rename(struct place *p, unsigned k)
-{
-	char old[16];
-
-	(void)snprintf(old, sizeof(old), "%s", name_of('e', k));
-	must(renameat(p->dir, old, p->dir, name_of('r', k)), "rename");
-}
-
-static void op_unlink(struct place *p, unsigned k)
-{
-	must(unlinkat(p->dir, name_of('r', k), 0), "unlink");
 }
 
 static void op_mkdir(struct place *p, unsigned k)
@@ -217,21 +194,12 @@ static const struct work {
 	unsigned turn; /* operations before the next one's turn */
 	bool large; /* in the large file "large" */
 } works[] = {
-	{"create", op_create, 50, false},
-	{"write", op_write, 50, false},
-	{"rename", op_rename, 50, false},
-	{"unlink", op_unlink, 50, false},
-	{"mkdir", op_mkdir, 50, false},
-	{"rmdir", op_rmdir, 50, false},
-	{"stat", op_stat, 100, false},
-	{"read", op_read, 50, false},
-	{"readdir", op_readdir, 1, false},
-	{"list", op_list, 1, false},
-	{"fill", op_fill, 32, true},
-	{"scan", op_scan, 32, true},
-	{"copy", op_copy, 1, true},
-	{"overwrite", op_overwrite, 50, true},
-	{"overwrite-sync", op_oversync, 10, true},
+	{"write", op_write, 50, false},        {"mkdir", op_mkdir, 50, false},
+	{"rmdir", op_rmdir, 50, false},        {"stat", op_stat, 100, false},
+	{"read", op_read, 50, false},          {"readdir", op_readdir, 1, false},
+	{"list", op_list, 1, false},           {"fill", op_fill, 32, true},
+	{"scan", op_scan, 32, true},           {"copy", op_copy, 1, true},
+	{"overwrite", op_overwrite, 50, true}, {"overwrite-sync", op_oversync, 10, true},
 };
 
 /* ---- turns ---- */

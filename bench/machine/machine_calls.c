@@ -8,6 +8,8 @@
  * opened from its frame, named, opened and inflated.  The sum of these figures (ns per byte, one
  * core) is the floor of a path, and our throughput is told as a multiple of it.  The inputs
  * walk through 8 MiB, so that they come from where fresh data comes from, not from the first cache.
+ *
+ * Encryption goes through codec/aead.c, so it uses the same library as the daemon.
  */
 #include <sodium.h>
 #include <stdbool.h>
@@ -17,6 +19,7 @@
 #include <xxhash.h>
 #include <zstd.h>
 
+#include "codec/aead.h"
 #include "figure.h"
 
 #define ARENA (8u << 20)
@@ -39,7 +42,8 @@ struct lab {
 	ZSTD_CCtx *deflate;
 	ZSTD_DCtx *inflate;
 	uint64_t gear[256];
-	uint8_t key[32], nonce[24], pub[32], secret[64], scalar[32], point[32];
+	struct aead session;
+	uint8_t nonce[AEAD_LONG_NONCE], pub[32], secret[64], scalar[32], point[32];
 };
 
 static const uint8_t *in_at(const struct lab *l, size_t k)
@@ -70,36 +74,44 @@ static uint64_t call_xxh3(struct lab *l, size_t k)
 	return XXH3_64bits(in_at(l, k), l->size);
 }
 
+static uint64_t seal_with(struct lab *l, size_t k, const struct aead *a)
+{
+	aead_encrypt(a, (struct bytes){in_at(l, k), l->size}, made_at(l, k));
+	return l->made_len[k] = l->size + AEAD_TAG;
+}
+
+static uint64_t open_with(struct lab *l, size_t k, const struct aead *a)
+{
+	if (!aead_decrypt(a, (struct bytes){made_at(l, k), l->made_len[k]},
+			  (struct aead_output){.rest = l->out}))
+		figure_die("aead_decrypt");
+	return l->out[0];
+}
+
 static uint64_t call_xchacha_seal(struct lab *l, size_t k)
 {
-	unsigned long long len;
+	struct aead a = {0};
 
-	crypto_aead_xchacha20poly1305_ietf_encrypt(made_at(l, k), &len, in_at(l, k), l->size, NULL,
-						   0, NULL, l->nonce, l->key);
-	l->made_len[k] = (size_t)len;
-	return len;
+	aead_set_xchacha(&a, l->session.key, l->nonce);
+	return seal_with(l, k, &a);
 }
 
 static uint64_t call_xchacha_open(struct lab *l, size_t k)
 {
-	return (uint64_t)crypto_aead_xchacha20poly1305_ietf_decrypt(
-		l->out, NULL, NULL, made_at(l, k), l->made_len[k], NULL, 0, l->nonce, l->key);
+	struct aead a = {0};
+
+	aead_set_xchacha(&a, l->session.key, l->nonce);
+	return open_with(l, k, &a);
 }
 
 static uint64_t call_chacha_seal(struct lab *l, size_t k)
 {
-	unsigned long long len;
-
-	crypto_aead_chacha20poly1305_ietf_encrypt(made_at(l, k), &len, in_at(l, k), l->size, NULL,
-						  0, NULL, l->nonce, l->key);
-	l->made_len[k] = (size_t)len;
-	return len;
+	return seal_with(l, k, &l->session);
 }
 
 static uint64_t call_chacha_open(struct lab *l, size_t k)
 {
-	return (uint64_t)crypto_aead_chacha20poly1305_ietf_decrypt(
-		l->out, NULL, NULL, made_at(l, k), l->made_len[k], NULL, 0, l->nonce, l->key);
+	return open_with(l, k, &l->session);
 }
 
 static uint64_t call_deflate(struct lab *l, size_t k)
@@ -256,12 +268,12 @@ static void lab_init(struct lab *l, const char *text)
 		write_words(l->words, ARENA);
 	randombytes_buf_deterministic(l->noise, ARENA, seed);
 	randombytes_buf_deterministic(l->gear, sizeof(l->gear), seed);
-	randombytes_buf_deterministic(l->key, sizeof(l->key), seed);
+	randombytes_buf_deterministic(l->session.key, sizeof(l->session.key), seed);
 	randombytes_buf_deterministic(l->scalar, sizeof(l->scalar), seed);
 	memset(l->made, 1,
 	       ARENA + PIECES_MAX * SLACK); /* first touch is slow: before the clock runs */
 	crypto_sign_seed_keypair(l->pub, l->secret, seed);
-	crypto_scalarmult_base(l->point, l->key);
+	crypto_scalarmult_base(l->point, l->session.key);
 }
 
 int main(int argc, char **argv)
@@ -274,6 +286,8 @@ int main(int argc, char **argv)
 	}
 	if (sodium_init() < 0)
 		figure_die("sodium_init");
+	printf("# ChaCha20-Poly1305 is from %s\n",
+	       aead_use_gcrypt(true) ? "libgcrypt" : "libsodium");
 	lab_init(&lab, argc == 2 ? argv[1] : NULL);
 	for (size_t k = 0; k < sizeof(calls) / sizeof(calls[0]); k++)
 		measure(&lab, &calls[k]);
