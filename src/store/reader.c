@@ -7,6 +7,10 @@
  * heap, their odd sizes left gaps as large as the cache itself; and fresh pages for each would be
  * dear.
  *
+ * A sequential reader uses each byte once.  An entry therefore leaves when as many bytes were
+ * copied from it as it has, and a nearly empty ring starts again at its beginning.  Such a reader
+ * then stays in memory that is mapped already and in the CPU's cache.
+ *
  * I1  an entry with users is not overwritten; a thread that waits for room uses none
  * I2  from the oldest entry to the end of the newest it is at most once round the ring
  */
@@ -18,6 +22,7 @@
 
 #define BUCKETS 1024
 #define ALIGN 64
+#define HOT_BYTES (1u << 20) /* the part of the ring that a sequential reader uses */
 
 enum state { LOADING, READY, FAILED };
 struct cached {
@@ -30,6 +35,7 @@ struct cached {
 	enum err err; /* FAILED: why */
 	unsigned users;
 	size_t len;
+	size_t copied; /* bytes, by all users */
 	uint8_t at[];
 };
 struct reader {
@@ -103,13 +109,24 @@ void reader_free(struct reader *r)
 	free(r);
 }
 
+/* Choose the place of a new entry: after the newest, or at the beginning of the ring. */
+static uint64_t next_place(struct reader *r, size_t size)
+{
+	const size_t offset = r->end % READER_CACHE_BYTES, left = READER_CACHE_BYTES - offset;
+
+	while (r->oldest && r->oldest->copied >= r->oldest->len && drop_oldest(r))
+		continue;
+	const uint64_t used = r->oldest ? r->end - r->oldest->place : 0;
+
+	return size > left || offset >= used + MAX(size, HOT_BYTES) ? r->end + left : r->end;
+}
+
 /* A new entry, LOADING, with one user.  ERR_AGAIN: one that is in use is in its way. */
 static enum err cached_make(struct reader *r, const struct hash *name, size_t len,
 			    struct cached **ret)
 {
 	const size_t size = (sizeof(struct cached) + len + ALIGN - 1) / ALIGN * ALIGN;
-	const size_t left = READER_CACHE_BYTES - r->end % READER_CACHE_BYTES;
-	const uint64_t place = size <= left ? r->end : r->end + left;
+	const uint64_t place = next_place(r, size);
 
 	while (r->oldest && r->oldest->place + READER_CACHE_BYTES < place + size) /* I2 */
 		if (!drop_oldest(r))
@@ -222,8 +239,10 @@ static enum err chunk_copy(struct reader *r, const struct piece *p, uint64_t fro
 	if (c && !e)
 		memcpy(to, c->at + from, len); /* I1 */
 	(void)pthread_mutex_lock(&r->mutex);
-	if (c)
+	if (c) {
+		c->copied += len;
 		cached_leave(r, c);
+	}
 	(void)pthread_mutex_unlock(&r->mutex);
 	return e;
 }

@@ -120,6 +120,46 @@ static void test_one_in_the_way(void **state)
 	assert_int_equal(opened, CHUNKS);
 }
 
+/* Read a chunk in two parts, as a sequential reader does. */
+static void read_in_halves(uint32_t k)
+{
+	static uint32_t got[CHUNK_BYTES_MAX / 4];
+	const size_t len = pieces[k].len, half = len / 2;
+
+	OK(reader_copy(reader, &pieces[k], 0, (uint8_t *)got, half));
+	OK(reader_copy(reader, &pieces[k], half, (uint8_t *)got + half, len - half));
+	for (size_t n = 0; n < len / 4; n++)
+		wrong += got[n] != k;
+}
+
+static void test_a_chunk_leaves_once_it_has_been_read(void **state)
+{
+	(void)state;
+	reader_forget(reader);
+	opened = 0;
+	for (uint32_t k = 0; k < CHUNKS; k++)
+		read_in_halves(k);
+	assert_int_equal(wrong, 0);
+	assert_int_equal(opened, CHUNKS);
+	OK(look(CHUNKS - 2, false));
+	assert_int_equal(opened, CHUNKS + 1);
+}
+
+static void test_a_chunk_that_is_partly_read_stays(void **state)
+{
+	(void)state;
+	reader_forget(reader);
+	opened = 0;
+	for (uint32_t k = 0; k < 20; k++)
+		if (k == 10)
+			OK(look(k, false));
+		else
+			read_in_halves(k);
+	OK(look(10, true));
+	assert_int_equal(wrong, 0);
+	assert_int_equal(opened, 20);
+}
+
 static void test_a_failure_is_not_kept(void **state)
 {
 	(void)state;
@@ -159,6 +199,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_threads),
 		cmocka_unit_test(test_one_in_the_way),
+		cmocka_unit_test(test_a_chunk_leaves_once_it_has_been_read),
+		cmocka_unit_test(test_a_chunk_that_is_partly_read_stays),
 		cmocka_unit_test(test_a_failure_is_not_kept),
 	};
 
