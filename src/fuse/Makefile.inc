@@ -4,6 +4,7 @@ libfront_a_SOURCES += \
 	src/fuse/answer.c src/fuse/answer.h \
 	src/fuse/atime.c src/fuse/atime.h \
 	src/fuse/attrs.c src/fuse/attrs.h \
+	src/fuse/busypoll.c src/fuse/busypoll.h \
 	src/fuse/callers.c src/fuse/callers.h \
 	src/fuse/crew.c src/fuse/crew.h \
 	src/fuse/dotpeerfs.c src/fuse/dotpeerfs.h \

@@ -14,6 +14,8 @@
  * One program alone waits for each answer but those to RELEASE and FORGET, which are soon given: to
  * look for more, and wake somebody for them, would make a create take a quarter longer.
  *
+ * After a short request of one program alone, the thread polls before it sleeps (busypoll.h).
+ *
  * Whoever comes back from such a long request waits beside one other, so that a stream of them does
  * not put threads to sleep and wake them all the time.
  *
@@ -31,6 +33,7 @@
  * I2  only a thread that is marked is called: no other call of the kernel is interrupted
  */
 #include "fuse/crew.h"
+#include "fuse/busypoll.h"
 #include "os/clock.h"
 #include "store/suspect.h"
 #include <fcntl.h>
@@ -111,8 +114,9 @@ static bool only_reads(const struct fuse_in_header *h)
 	       h->opcode == FUSE_INTERRUPT;
 }
 
-static bool more_are_there(const struct crew *c)
+static bool more_are_there(void *crew)
 {
+	const struct crew *c = crew;
 	struct pollfd p = {.fd = fuse_session_fd(c->c.session), .events = POLLIN};
 
 	return poll(&p, 1, 0) > 0;
@@ -191,9 +195,13 @@ static void carry_in_order(struct hand *h, const struct fuse_buf *buf)
 static void serve(struct hand *h, struct fuse_buf *buf)
 {
 	struct crew *c = h->c;
+	struct busypoll polling = {0};
+	bool may_poll = false;
 	unsigned most = 1;
 
 	while (wait_turn(h, most, buf)) {
+		if (may_poll)
+			busypoll_wait(&polling, more_are_there, c);
 		int n = fuse_session_receive_buf(c->c.session, buf);
 		const struct fuse_in_header *in = buf->mem;
 		bool alone;
@@ -208,6 +216,7 @@ static void serve(struct hand *h, struct fuse_buf *buf)
 			takes_long(buf) && (!alone || in->opcode == FUSE_READ || more_are_there(c));
 		if (none && (slow || (!alone && more_are_there(c))))
 			pthread_cond_signal(&c->needed); /* not under the lock that it needs */
+		may_poll = alone && none && !slow;
 		carry_in_order(h, buf);
 		most = slow && !c->c.has_writers(c->c.arg) ? 2 : 1;
 	}
