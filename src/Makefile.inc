@@ -47,6 +47,7 @@ include src/cli/term/Makefile.inc
 include src/cli/client/Makefile.inc
 include src/cli/http/Makefile.inc
 include src/cli/status/Makefile.inc
+include src/cli/bucket/Makefile.inc
 include src/cli/adopt/Makefile.inc
 include src/cli/mounts/Makefile.inc
 include src/cli/members/Makefile.inc

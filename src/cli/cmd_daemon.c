@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_daemon.c - the commands that start and stop the daemon */
+#include "cli/bucket/bucket_programs.h"
+#include "cli/bucket/bucket_supervisor.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/client/unlock.h"
@@ -11,6 +13,8 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
+#include <stdlib.h>
+#include <unistd.h>
 
 /* A folder that cannot be mounted does not fail the start: scripts go on to mount it elsewhere. */
 static enum exits start_and_mount(const struct paths *p)
@@ -52,10 +56,14 @@ static enum exits run_stop(const struct call *call)
 static enum exits run_restart(const struct call *call)
 {
 	struct paths p;
-	const enum exits x = client_paths(&p);
+	enum exits x = client_paths(&p);
 
 	(void)call;
-	return x ? x : client_restart(&p);
+	if (!x)
+		x = client_restart(&p);
+	if (!x)
+		bucket_programs_restart(&p);
+	return x;
 }
 
 static void show_daemon(const json_t *status)
@@ -111,6 +119,17 @@ static enum exits run_status(const struct call *call)
 	return running ? EXIT_DONE : client_not_running(&p);
 }
 
+/* This process is about to become the daemon, so it starts the other programs beforehand. */
+static void start_bucket_programs(const struct paths *p)
+{
+	char process[24];
+
+	(void)snprintf(process, sizeof(process), "%ld", (long)getpid());
+	(void)setenv(BUCKET_SUPERVISOR_DAEMON, process, 1);
+	bucket_programs_start(p);
+	(void)unsetenv(BUCKET_SUPERVISOR_DAEMON);
+}
+
 static enum exits run_foreground(const struct call *call)
 {
 	struct paths p;
@@ -120,6 +139,7 @@ static enum exits run_foreground(const struct call *call)
 	if (x)
 		return x;
 	(void)service_stop_marked(&p);
+	start_bucket_programs(&p);
 	return client_become();
 }
 
@@ -239,9 +259,10 @@ const struct command cmd_daemon_commands[] = {
 	},
 	{
 		.name = "daemon hook",
-		.arguments = "started|stopping|stopped|disks",
-		.summary = "Mount or unmount on behalf of the systemd units",
-		.details = "The confined daemon cannot mount, so its units run this command. See "
+		.arguments = "started|stopping|stopped|disks|buckets",
+		.summary = "Do the work that the confined daemon cannot do",
+		.details = "The daemon cannot mount or run programs, so its units run this "
+			   "command. See "
 			   "peerfsd(8).",
 		.example = "peerfs daemon hook started",
 		.options = hook_options,

@@ -16,6 +16,7 @@ const struct command_family commands_families[] = {
 	{"This device", cmd_device_commands},
 	{"The daemon", cmd_daemon_commands},
 	{"Maintain a store", cmd_store_commands},
+	{"Object storage", cmd_bucket_commands},
 	{"Troubleshoot", cmd_doctor_commands},
 	{"Help", cmd_help_commands},
 	{NULL, NULL},

@@ -5,6 +5,7 @@
 #include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/files/assess.h"
+#include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
@@ -60,7 +61,8 @@ static void print_files(const json_t *folder)
 static void print_copies(const json_t *folder)
 {
 	const uint64_t copies = field_number(json_object_get(folder, "safety"), "copies");
-	const char *progress = "all are here";
+	const char *progress = json_object_get(folder, "bucket") ? "all are here or in the bucket"
+								 : "all are here";
 
 	if (copies && !field_is(folder, "role", "helper")) {
 		print_label("Copies");
@@ -96,6 +98,19 @@ static void print_store(const json_t *folder)
 	show_space_parts(space, "           ");
 }
 
+static void print_bucket(const json_t *bucket)
+{
+	json_t *progress = bucket ? bucket_facts_progress(bucket) : NULL;
+
+	if (!progress)
+		return;
+	print_label("Bucket");
+	output_say("%s in %s; %s", format_bytes(field_number(bucket, "bucket_bytes")).text,
+		   field_text(bucket, "url")[0] ? field_text(bucket, "url") : "an unknown place",
+		   json_string_value(progress));
+	json_decref(progress);
+}
+
 static void print_facts(const json_t *folder)
 {
 	const json_t *member;
@@ -108,6 +123,7 @@ static void print_facts(const json_t *folder)
 	print_files(folder);
 	print_copies(folder);
 	print_store(folder);
+	print_bucket(json_object_get(folder, "bucket"));
 	print_label("Members");
 	output_say(
 		"this device, %s",

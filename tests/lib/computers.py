@@ -18,6 +18,7 @@ ADDRESSES = {"desktop": "192.168.1.10", "laptop": "192.168.1.11", "nas": "192.16
              "server": "192.168.1.13", "spare": "192.168.1.14"}
 # The team has a public server, and two computers that are each behind a router.
 TEAM = {"vps": "198.51.100.10", "north": "192.168.1.2", "south": "192.168.2.2"}
+VAULT = "vault"  # the keeper with a bucket; tests/mount/bucket/bucket_guide.py plays it
 HOSTS = f"""{ADDRESSES["desktop"]} home.example.org
 {TEAM["vps"]} vps.example.org
 {ADDRESSES["server"]} server.example.org

@@ -52,6 +52,8 @@ def install(prefix, source):
         os.makedirs(f"{prefix}/{directory}")
         for program in programs:
             shutil.copy(shutil.which(program, path=source), f"{prefix}/{directory}")
+    if optional := shutil.which("peerfs-s3", path=source):
+        shutil.copy(optional, f"{prefix}/sbin")
 
 
 def make_files():

@@ -68,6 +68,25 @@ bool locate_each(visitor *visit, void *arg)
 	return found;
 }
 
+bool locate_store(const char *name, char ret[PATHS_MAX])
+{
+	char why[CONF_WHY];
+	struct conf conf;
+	static struct paths p; /* too large for the stack */
+
+	if (paths_find(&p, why, sizeof(why)))
+		return false;
+	if (conf_load(p.config, &conf, why, sizeof(why)))
+		conf = (struct conf){0};
+	const struct conf_folder *f = conf_folder(&conf, name);
+	const bool is_configured = f && f->store[0];
+
+	if (is_configured)
+		(void)snprintf(ret, PATHS_MAX, "%s", f->store);
+	conf_free(&conf);
+	return is_configured || !paths_store(&p, name, ret, PATHS_MAX);
+}
+
 json_t *locate_ask_daemon(const char *method)
 {
 	char why[CONF_WHY];

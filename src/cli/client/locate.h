@@ -27,6 +27,9 @@ bool locate_each(bool (*visit)(void *arg, const struct located *folder), void *a
 /* Find the folder with this name. */
 bool locate_by_name(const char *name, struct located *ret);
 
+/* Find where the store of a folder belongs.  It need not exist. */
+bool locate_store(const char *name, char ret[PATHS_MAX]);
+
 /* Find the folder that is mounted on path or above it, or else the only one that last was.  The
  * path need not exist. */
 bool locate_by_path(const char *path, struct located *ret);

@@ -33,6 +33,13 @@ static enum check_topic topic_of(enum problem_kind kind)
 		{PROBLEM_CACHE_FULL, TOPIC_STORE},
 		{PROBLEM_STREAMING, TOPIC_STORE},
 		{PROBLEM_COLLECTION_BLOCKED, TOPIC_STORE},
+		{PROBLEM_BUCKET_SETTINGS, TOPIC_BUCKET},
+		{PROBLEM_BUCKET_PROGRAM, TOPIC_BUCKET},
+		{PROBLEM_BUCKET_REFUSED, TOPIC_BUCKET},
+		{PROBLEM_BUCKET_TAKEN, TOPIC_BUCKET},
+		{PROBLEM_BUCKET_FULL, TOPIC_BUCKET},
+		{PROBLEM_BUCKET_UNREACHABLE, TOPIC_BUCKET},
+		{PROBLEM_BUCKET_DAMAGED, TOPIC_BUCKET},
 		{PROBLEM_NOT_MOUNTED, TOPIC_MOUNT},
 		{PROBLEM_DUPLICATE_KEY, TOPIC_MEMBERS},
 		{PROBLEM_FAULTY_MEMBER, TOPIC_MEMBERS},
@@ -140,6 +147,16 @@ void check_folder_diagnose(struct check *c, enum check_topic topic)
 		    json_array_size(json_object_get(problem, "fixes")))
 			(void)json_array_append(c->problems, problem);
 	}
+}
+
+void check_folder_bucket(struct check *c)
+{
+	const json_t *bucket = json_object_get(c->folder, "bucket");
+
+	if (!bucket)
+		return;
+	check_folder_diagnose(c, TOPIC_BUCKET);
+	check_ok(c, "the last request to %s succeeded", field_text(bucket, "url"));
 }
 
 /* ---- the mount ---- */

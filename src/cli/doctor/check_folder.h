@@ -7,6 +7,7 @@
 
 enum check_topic {
 	TOPIC_STORE,
+	TOPIC_BUCKET,
 	TOPIC_MOUNT,
 	TOPIC_MEMBERS,
 	TOPIC_CLOCKS,
@@ -23,7 +24,8 @@ void check_folder_mount(struct check *c);
 /* Report that check_folder_mount() has not returned in time. */
 void check_folder_mount_hangs(struct check *c);
 
-/* These three checks need an open folder. */
+/* These four checks need an open folder. */
+void check_folder_bucket(struct check *c);
 void check_folder_members(struct check *c);
 void check_folder_clocks(struct check *c);
 void check_folder_keepers(struct check *c);

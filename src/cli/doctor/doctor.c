@@ -37,6 +37,7 @@ static const struct check_type device_checks[] = {
 
 static const struct check_type folder_checks[] = {
 	{.id = "store", .run = check_store},
+	{.id = "bucket", .run = check_folder_bucket, .needs_open_folder = true},
 	{.id = "mount", .run = check_folder_mount, .timed_out = check_folder_mount_hangs},
 	{.id = "sync", .run = check_folder_sync},
 	{.id = "members", .run = check_folder_members, .needs_open_folder = true},

@@ -12,6 +12,7 @@
 #include "cli/client/field.h"
 #include "cli/client/request.h"
 #include "cli/client/waiting.h"
+#include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
 #include "cli/status/show_space.h"
 #include "cli/term/output.h"
@@ -79,6 +80,13 @@ static struct phrase count_of(const json_t *o, const char *key, const char *one,
 	return format_count((uint64_t)files(o, key), one, many);
 }
 
+static bool has_bucket(const char *folder)
+{
+	char dir[PATHS_MAX];
+
+	return bucket_facts_locate(folder, dir);
+}
+
 /* Report the most important reason why contents stayed on this device. */
 static enum exits evict_outcome(const char *path, const json_t *o)
 {
@@ -88,6 +96,13 @@ static enum exits evict_outcome(const char *path, const json_t *o)
 				   "peerfs holders %s",
 				   count_of(o, "held", "file", "files").text, path,
 				   output_quote(path));
+	if (files(o, "kept") && has_bucket(field_text(o, "folder")))
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot evict %s in %s: this device is a keeper with a bucket. To "
+			"limit the copies on this disk, run: peerfs config set "
+			"folder.%s.cache_size SIZE",
+			count_of(o, "kept", "file", "files").text, path, field_text(o, "folder"));
 	if (files(o, "kept"))
 		return client_fail(
 			EXIT_PARTLY,
@@ -178,10 +193,25 @@ static enum exits fetch_failure(const char *path, const json_t *o)
 	return x;
 }
 
+/* No command decides which contents of a bucket are cached on the local disk. */
+static enum exits in_bucket_failure(const char *command, const char *path, const json_t *o)
+{
+	const char *folder = field_text(o, "folder");
+
+	return client_fail(
+		strcmp(command, "fetch") == 0 ? EXIT_NOT_HERE : EXIT_PARTLY,
+		"cannot %s all of %s on this disk: %s in this device's bucket, and the disk is "
+		"only a cache. To have all contents here, run: peerfs bucket unset %s",
+		strcmp(command, "fetch") == 0 ? "put" : "hold", path,
+		count_of(o, "in_bucket", "file is", "files are").text, output_quote(folder));
+}
+
 static enum exits outcome(const char *command, const char *path, const json_t *o)
 {
 	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
 		return fetch_failure(path, o);
+	if ((strcmp(command, "fetch") == 0 || strcmp(command, "pin") == 0) && files(o, "in_bucket"))
+		return in_bucket_failure(command, path, o);
 	return strcmp(command, "evict") == 0 ? evict_outcome(path, o) : EXIT_DONE;
 }
 

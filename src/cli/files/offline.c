@@ -9,9 +9,11 @@
 #include "cli/files/offline.h"
 #include "base/format.h"
 #include "base/map.h"
+#include "bucket/s3_process.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/files/file_bar.h"
+#include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "cli/term/terminal.h"
@@ -29,6 +31,7 @@
 #include <sys/xattr.h>
 
 #define READ_BYTES (1u << 20)
+#define BUCKET_READ_MS 20000
 #define HOLE_BYTES 4096 /* zeros of that length are not written */
 
 /* ---- the store ---- */
@@ -36,6 +39,7 @@
 struct store {
 	struct host *host;
 	char path[PATHS_MAX], scratch[PATHS_MAX];
+	char bucket[PATHS_MAX]; /* the directory of a peerfs-s3 that this command started, or "" */
 	struct sign_pair device;
 	struct progress bar; /* of the step that is running */
 };
@@ -129,8 +133,10 @@ static enum exits cannot_open(const struct store *s, enum err e)
 
 static struct host_config config_of(const struct store *s)
 {
-	return (struct host_config){
-		.store = s->path, .device = &s->device, .device_name = "", .read_timeout_ms = 1000};
+	return (struct host_config){.store = s->path,
+				    .device = &s->device,
+				    .device_name = "",
+				    .read_timeout_ms = s->bucket[0] ? BUCKET_READ_MS : 1000};
 }
 
 static void on_replay(void *arg, uint64_t bytes, uint64_t total)
@@ -153,13 +159,38 @@ static struct host_config config_with_bar(struct store *s, const char *label)
 	return c;
 }
 
-static enum exits open_store(const char *name, struct store *s)
+/* If the store has a bucket, start the program through which its contents are read. */
+static enum exits start_bucket_program(struct store *s)
+{
+	char why[S3_PROCESS_WHY], dir[PATHS_MAX];
+
+	if (!bucket_facts_find(s->path, dir) || s3_process_is_running(dir))
+		return EXIT_DONE;
+	if (s3_process_start(dir, why))
+		return client_fail(EXIT_FAILED, "cannot read the store's bucket: %s", why);
+	memcpy(s->bucket, dir, sizeof(dir));
+	return EXIT_DONE;
+}
+
+static void stop_bucket_program(const struct store *s)
+{
+	char why[S3_PROCESS_WHY];
+
+	if (s->bucket[0] && s3_process_stop(s->bucket, why))
+		output_warn("%s", why);
+}
+
+static enum exits prepare_store(const char *name, struct store *s)
+{
+	const enum exits x = find_store(name, s);
+
+	return x ? x : start_bucket_program(s);
+}
+
+static enum exits open_store(struct store *s)
 {
 	const struct host_config c = config_with_bar(s, "Opening");
-	enum exits x = find_store(name, s);
-
-	if (!x)
-		x = make_scratch(s);
+	const enum exits x = make_scratch(s);
 	const enum err e = x ? ERR_OK : host_look(&c, s->scratch, false, &s->host);
 	progress_end(&s->bar);
 	if (!e)
@@ -467,33 +498,41 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 	return skipped ? EXIT_PARTLY : EXIT_DONE;
 }
 
-enum exits offline_fsck(const char *name, bool rebuild)
+static enum exits check_store(struct store *s, bool rebuild)
 {
-	struct store s = {0};
 	struct summary shown = {0};
 	bool usable = false;
-	enum exits x = find_store(name, &s);
+	enum exits x = rebuild ? rebuild_index(s) : EXIT_DONE;
 
-	if (!x && rebuild)
-		x = rebuild_index(&s);
 	if (!x)
-		x = read_index(&s, &usable, &shown);
+		x = read_index(s, &usable, &shown);
 	if (!x)
-		x = open_store(name, &s);
+		x = open_store(s);
 	if (x)
 		return x;
-	const uint64_t bytes = journal_bytes(files_journal(host_files(s.host)));
+	const uint64_t bytes = journal_bytes(files_journal(host_files(s->host)));
 
-	output_set_text("store", s.path);
+	output_set_text("store", s->path);
 	output_set("rebuilt", json_boolean(rebuild));
 	set_number("journal_bytes", bytes);
 	output_say("journal: intact, %s", format_bytes(bytes).text);
-	x = check_index(&s, usable, &shown.tree); /* first: reading files goes on from there */
-	enum exits contents = check_contents(&s, shown.space.pack_bytes);
-	close_store(&s);
+	x = check_index(s, usable, &shown.tree); /* first: reading files goes on from there */
+	enum exits contents = check_contents(s, shown.space.pack_bytes);
+	close_store(s);
 	x = x ? x : contents;
 	if (!x)
 		output_say("no problems found");
+	return x;
+}
+
+enum exits offline_fsck(const char *name, bool rebuild)
+{
+	struct store s = {0};
+	enum exits x = prepare_store(name, &s);
+
+	if (!x)
+		x = check_store(&s, rebuild);
+	stop_bucket_program(&s);
 	return x;
 }
 
@@ -769,15 +808,14 @@ static enum exits export_tree(struct export *x, const char *dir)
 				     : "");
 }
 
-enum exits offline_export(const char *name, const char *dir)
+static enum exits export_store(struct store *s, const char *dir)
 {
-	struct store s = {0};
-	struct export x = {.store = &s, .dir = -1};
-	enum exits done = open_store(name, &s);
+	struct export x = {.store = s, .dir = -1};
+	enum exits done = open_store(s);
 
 	if (done)
 		return done;
-	x.host = s.host;
+	x.host = s->host;
 	x.buf = malloc(READ_BYTES);
 	x.links = map_new();
 	done = empty_dir(dir, &x.dir);
@@ -787,6 +825,17 @@ enum exits offline_export(const char *name, const char *dir)
 		(void)close(x.dir);
 	map_free(x.links);
 	free(x.buf);
-	close_store(&s);
+	close_store(s);
 	return done;
+}
+
+enum exits offline_export(const char *name, const char *dir)
+{
+	struct store s = {0};
+	enum exits x = prepare_store(name, &s);
+
+	if (!x)
+		x = export_store(&s, dir);
+	stop_bucket_program(&s);
+	return x;
 }

@@ -13,6 +13,12 @@
 
 typedef enum exits entry_visitor(void *arg, const FTSENT *entry, const char *relative);
 
+/* peerfs-s3 listens in the store, and creates its socket at each start. */
+static bool is_socket(const FTSENT *entry)
+{
+	return entry->fts_info == FTS_DEFAULT && S_ISSOCK(entry->fts_statp->st_mode);
+}
+
 /* Visit the directories and files of a store, each directory before its entries.  Other files in
  * its top directory, such as lost+found, are skipped.  Symbolic links are followed. */
 static enum exits walk_store(const char *store, entry_visitor *visit, void *arg)
@@ -23,7 +29,7 @@ static enum exits walk_store(const char *store, entry_visitor *visit, void *arg)
 	FTSENT *e;
 
 	while (walk && !x && (e = fts_read(walk))) {
-		if (e->fts_level == 1 && !files_is_entry(e->fts_name))
+		if ((e->fts_level == 1 && !files_is_entry(e->fts_name)) || is_socket(e))
 			(void)fts_set(walk, e, FTS_SKIP);
 		else if (e->fts_info != FTS_D && e->fts_info != FTS_DP && e->fts_info != FTS_F)
 			x = client_fail(EXIT_FAILED, "cannot read %s: %s", e->fts_path,

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* leaving.c - leave a folder and remove it from this device */
 #include "cli/members/leaving.h"
+#include "bucket/s3_process.h"
+#include "bucket/s3_settings.h"
+#include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
+#include "cli/client/mount_state.h"
+#include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "mount/attach.h"
@@ -36,6 +41,48 @@ static enum exits forget_mount_point(const char *folder)
 	return EXIT_DONE;
 }
 
+static enum exits ask_to_leave(const char *folder, bool force, json_t **ret)
+{
+	return client_once(false, "leave", json_pack("{s:s, s:b}", "name", folder, "force", force),
+			   ret);
+}
+
+/* Leave the folder.  Its peerfs-s3 is stopped first, because it is found through the store. */
+static enum exits leave_with_bucket(const char *folder, const char *dir, bool force, json_t **ret)
+{
+	char why[S3_SETTINGS_WHY], url[S3_SETTINGS_URL_MAX] = "the bucket";
+	struct s3_settings settings;
+	static struct paths p; /* too large for the stack */
+	enum exits x = client_paths(&p);
+
+	if (x)
+		return x;
+	auto_lock lock = bucket_programs_lock(&p);
+
+	if (!s3_settings_load(dir, &settings, why)) {
+		s3_settings_url(&settings, url);
+		s3_settings_fini(&settings);
+	}
+	if (s3_process_stop(dir, why))
+		return client_fail(EXIT_FAILED, "%s", why);
+	x = ask_to_leave(folder, force, ret);
+	bucket_programs_supervise(&p); /* after a refusal, it starts the program again */
+	if (!x)
+		output_warn("the objects in %s were not deleted. If no other device takes them "
+			    "over, delete them with an S3 client.",
+			    url);
+	return x;
+}
+
+static enum exits leave(const char *folder, bool force, json_t **ret)
+{
+	char dir[PATHS_MAX];
+
+	if (bucket_facts_locate(folder, dir))
+		return leave_with_bucket(folder, dir, force, ret);
+	return ask_to_leave(folder, force, ret);
+}
+
 /* The daemon checks twice: first so that a refusal leaves the mount alone, and again because
  * programs can write until the mount is gone. */
 enum exits leaving_leave(const char *folder, bool force)
@@ -54,8 +101,7 @@ enum exits leaving_leave(const char *folder, bool force)
 	if (!store_missing)
 		x = unmount(folder, force);
 	if (!x)
-		x = client_once(false, "leave",
-				json_pack("{s:s, s:b}", "name", folder, "force", force), &answer);
+		x = leave(folder, force, &answer);
 	if (x)
 		return x;
 	const bool heard = field_flag(answer, "heard");

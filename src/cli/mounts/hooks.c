@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* hooks.c - the work that the confined daemon cannot do, at the events of its life */
 #include "cli/mounts/hooks.h"
+#include "cli/bucket/bucket_programs.h"
+#include "cli/bucket/bucket_supervisor.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
 #include "cli/mounts/late_disk.h"
@@ -11,6 +13,7 @@
 static enum exits on_started(const struct paths *p)
 {
 	client_poke_all(p);
+	bucket_programs_start(p);
 	return mounting_restore(p, &(struct mount_selection){0});
 }
 
@@ -51,6 +54,12 @@ static enum exits on_disks(const struct paths *p)
 	return EXIT_DONE;
 }
 
+static enum exits on_buckets(const struct paths *p)
+{
+	bucket_supervisor_run(p);
+	return EXIT_DONE;
+}
+
 hook *hooks_find(const char *event)
 {
 	static const struct {
@@ -59,7 +68,8 @@ hook *hooks_find(const char *event)
 	} hooks[] = {{"started", on_started},
 		     {"stopping", on_stopping},
 		     {"stopped", on_stopped},
-		     {"disks", on_disks}};
+		     {"disks", on_disks},
+		     {"buckets", on_buckets}};
 
 	for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
 		if (strcmp(hooks[i].event, event) == 0)

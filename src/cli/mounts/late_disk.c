@@ -8,6 +8,7 @@
  * one (daemon/transfer.h).
  */
 #include "cli/mounts/late_disk.h"
+#include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/client/mount_state.h"
@@ -71,6 +72,7 @@ enum exits late_disk_open_stores(const struct paths *p)
 		x = json_is_true(json_object_get(status, "systemd")) ? renew_in_unit(p, status)
 								     : client_start(p, true);
 		client_poke_all(p);
+		bucket_programs_start(p);
 	}
 	json_decref(status);
 	return x;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* service.c - start and stop the daemon together with its mounts */
 #include "cli/mounts/service.h"
+#include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/client/mount_state.h"
@@ -43,7 +44,10 @@ enum exits service_start_with(const struct paths *p, const struct mount_selectio
 		client_poke_all(p);
 	else
 		x = start_daemon(p);
-	return x ? x : mounting_restore(p, selection);
+	if (x)
+		return x;
+	bucket_programs_start(p);
+	return mounting_restore(p, selection);
 }
 
 enum exits service_start(const struct paths *p)
@@ -159,6 +163,8 @@ enum exits service_stop(const struct paths *p, enum service_busy busy)
 	json_decref(remount);
 	if (!x)
 		unmounting_dead();
+	if (!letgo_process(p))
+		bucket_programs_stop(p);
 	return x;
 }
 

@@ -2,6 +2,7 @@
 /* diagnose.c - work out the problems and the verdict of a folder from the daemon's facts */
 #include "cli/status/diagnose.h"
 #include "cli/client/field.h"
+#include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
@@ -197,6 +198,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	json_t *p;
 
 	check_store(problems, facts);
+	bucket_facts_diagnose(problems, facts, folder);
 	check_membership(problems, facts, folder);
 	check_keys(problems, facts, folder);
 	check_hindrances(problems, facts);
@@ -510,7 +512,8 @@ static bool is_syncing(const json_t *folder, const json_t *members)
 		if (field_flag(member, "connected") && field_number(member, "lacks_bundles"))
 			return true;
 	}
-	return field_flag(folder, "fetching");
+	return field_flag(folder, "fetching") ||
+	       bucket_facts_is_busy(json_object_get(folder, "bucket"));
 }
 
 /* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether

@@ -18,6 +18,7 @@ static const struct {
 };
 
 static const char attention[] = "needs attention";
+static const char no_bucket[] = "cannot reach its bucket";
 
 /* The IDs are part of the JSON interface. */
 static const struct {
@@ -34,6 +35,13 @@ static const struct {
 	[PROBLEM_DUPLICATE_KEY] = {"duplicate_key", ERROR, "two machines use the same key"},
 	[PROBLEM_IGNORED_STOPPED] = {"ignored_stopped", ERROR, attention},
 	[PROBLEM_INDEX] = {"index", ERROR, "the index is broken"},
+	[PROBLEM_BUCKET_SETTINGS] = {"bucket_settings", ERROR, no_bucket},
+	[PROBLEM_BUCKET_PROGRAM] = {"bucket_program", ERROR, no_bucket},
+	[PROBLEM_BUCKET_REFUSED] = {"bucket_refused", ERROR, no_bucket},
+	[PROBLEM_BUCKET_TAKEN] = {"bucket_taken", ERROR, "has lost its bucket"},
+	[PROBLEM_BUCKET_FULL] = {"bucket_full", ERROR, attention},
+	[PROBLEM_BUCKET_UNREACHABLE] = {"bucket_unreachable", ERROR, no_bucket},
+	[PROBLEM_BUCKET_DAMAGED] = {"bucket_damaged", ERROR, "some data is damaged"},
 	[PROBLEM_DAMAGED] = {"damaged", ERROR, "some data is damaged"},
 	[PROBLEM_CANNOT_SEAL] = {"cannot_seal", ERROR, attention},
 	[PROBLEM_READ_ONLY] = {"read_only", ERROR, "read-only"},

@@ -210,6 +210,11 @@ static void print_residency(const json_t *answer)
 	else
 		output_say("%s: partial (%s%s, %s on this device)", path, files,
 			   format_bytes(size).text, format_bytes(local).text);
+	if (json_object_get(answer, "in_bucket"))
+		output_say("  %s%s in this device's bucket",
+			   format_bytes(field_number(json_object_get(answer, "in_bucket"), "bytes"))
+				   .text,
+			   local ? " more is" : " is");
 }
 
 void show_path(const json_t *answer)

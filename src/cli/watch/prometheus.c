@@ -49,6 +49,13 @@ static const struct metric folder_metrics[] = {
 	{"store_limit_bytes", "cache_size", "The setting cache_size, or 0 for no limit.", 0},
 };
 
+static const struct metric bucket_metrics[] = {
+	{"bucket_objects", "objects", "Objects with contents in the folder's bucket.", 0},
+	{"bucket_bytes", "bucket_bytes", "Size of those objects.", 0},
+	{"bucket_pending_bytes", "pending_bytes", "Contents that have yet to be transferred.", 0},
+	{"bucket_requests_total", "requests", "Requests to the bucket.", 0},
+};
+
 static const struct metric member_metrics[] = {
 	{"member_connected", "connected", "Whether the member is connected.", 0},
 	{"member_last_seen_timestamp_seconds", "last_seen_ms",
@@ -131,6 +138,24 @@ static void write_members(FILE *to, const struct metric *m, const json_t *folder
 	}
 }
 
+/* A device without a bucket gets no header either. */
+static void write_buckets(FILE *to, const struct metric *m, const json_t *folders)
+{
+	const json_t *folder;
+	size_t i, count = 0;
+
+	json_array_foreach(folders, i, folder)
+	{
+		if (!json_object_get(folder, "bucket"))
+			continue;
+		if (!count++)
+			write_header(to, m->name, m->help);
+		open_sample(to, m->name, folder, NULL);
+		(void)fputc('}', to);
+		write_value(to, m, json_object_get(folder, "bucket"));
+	}
+}
+
 /* Write one sample for each kind of problem.  The list has those of one kind together. */
 static void write_problems(FILE *to, const json_t *folder)
 {
@@ -191,6 +216,8 @@ void prometheus_write(FILE *to, json_t *facts)
 		for (size_t k = 0; k < json_array_size(folders); k++)
 			write_sample(to, &folder_metrics[i], json_array_get(folders, k), NULL);
 	}
+	for (size_t i = 0; i < ARRAY_LEN(bucket_metrics); i++)
+		write_buckets(to, &bucket_metrics[i], folders);
 	for (size_t i = 0; i < ARRAY_LEN(member_metrics); i++)
 		write_members(to, &member_metrics[i], folders);
 }

@@ -3,6 +3,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/activity.c src/daemon/rpc/activity.h \
 	src/daemon/rpc/backlog.c src/daemon/rpc/backlog.h \
 	src/daemon/rpc/browse.c src/daemon/rpc/browse.h \
+	src/daemon/rpc/bucket_methods.c src/daemon/rpc/bucket_methods.h \
 	src/daemon/rpc/candidates.c src/daemon/rpc/candidates.h \
 	src/daemon/rpc/conditions.c src/daemon/rpc/conditions.h \
 	src/daemon/rpc/change_list.c src/daemon/rpc/change_list.h \

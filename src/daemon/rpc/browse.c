@@ -89,8 +89,7 @@ static json_t *entry_json(struct host *h, const struct shown *entry, uint64_t fi
 						    : "auto",
 			      "kept_here", holding.kept, "conflict_copy", entry->kind == SHOWN_COPY,
 			      "whole", sums.whole, "files", (json_int_t)sums.all.files, "size",
-			      (json_int_t)sums.all.bytes, "local",
-			      (json_int_t)(sums.all.bytes - MIN(sums.all.bytes, sums.absent.bytes)),
+			      (json_int_t)sums.all.bytes, "local", (json_int_t)survey_local(&sums),
 			      "copies", (int)sums.copies, "unkept", survey_unkept_json(&sums));
 
 	(void)snprintf(name, sizeof(name), "%.*s", (int)entry->name_len, (const char *)entry->name);

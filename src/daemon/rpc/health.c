@@ -2,6 +2,7 @@
 /* health.c - the conditions that stop a whole folder, as JSON for status and why */
 #include "daemon/rpc/health.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/bucket_methods.h"
 #include "daemon/rpc/tell.h"
 #include "os/watchers.h"
 
@@ -67,6 +68,7 @@ void health_add(struct daemon *d, struct folder *f, json_t *object)
 
 	add_store(f->host, object);
 	add_policy(f->host, object);
+	bucket_methods_add_facts(f->host, object);
 	host_lock(f->host);
 	const bool read_only = node_role(n, &d->device.pub) >= ROLE_WRITER && !node_may_write(n);
 	const bool missing_key = node_lacks_key(n);

@@ -805,7 +805,7 @@ static void add_safety(struct spot_of *p, json_t *o, bool quick)
 		(void)!survey(p->f->host, &p->s, &s);
 	if (s.whole) {
 		put(o, "size", s.all.bytes);
-		put(o, "local", s.all.bytes - MIN(s.all.bytes, s.absent.bytes));
+		put(o, "local", survey_local(&s));
 	}
 	if (all_kept) {
 		json_decref(s.damaged_paths);
@@ -850,12 +850,14 @@ static void add_sums(const struct spot_of *p, const json_t *sums, json_t *answer
 		.size = (uint64_t)json_integer_value(json_object_get(sums, "size"))};
 
 	(void)json_object_set(answer, "unkept", json_object_get(sums, "unkept"));
-	if (p->s.type != TYPE_DIR)
+	(void)json_object_set(answer, "in_bucket", json_object_get(sums, "in_bucket"));
+	if (p->s.type != TYPE_DIR && !json_object_get(sums, "in_bucket"))
 		return;
 	tell_put(answer, "state", residency_state(r));
 	put(answer, "size", r.size);
 	put(answer, "local", r.local);
-	(void)json_object_set(answer, "files", json_object_get(sums, "files"));
+	if (p->s.type == TYPE_DIR)
+		(void)json_object_set(answer, "files", json_object_get(sums, "files"));
 }
 
 enum exits resident_status(struct daemon *d, const char *path, json_t **ret,

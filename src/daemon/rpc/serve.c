@@ -10,6 +10,7 @@
 #include "daemon/rpc/activity.h"
 #include "daemon/rpc/backlog.h"
 #include "daemon/rpc/browse.h"
+#include "daemon/rpc/bucket_methods.h"
 #include "daemon/rpc/change_walk.h"
 #include "daemon/rpc/contend.h"
 #include "daemon/rpc/decide.h"
@@ -291,6 +292,44 @@ static enum exits on_gc(struct asked *a)
 static enum exits on_reload(struct asked *a)
 {
 	return folders_reload(a->d, &a->say);
+}
+
+/* ---- buckets ---- */
+
+static enum exits on_bucket_status(struct asked *a)
+{
+	return bucket_methods_status(a->d, text_in(a, "name"), &a->result, &a->say);
+}
+
+static enum exits on_bucket_set(struct asked *a)
+{
+	const struct bucket_methods_request request = {
+		.folder = text_in(a, "name"),
+		.check = json_is_true(json_object_get(a->parameters, "check")),
+		.take_over = json_is_true(json_object_get(a->parameters, "take_over"))};
+
+	return request.folder ? bucket_methods_set(a->d, &request, &a->result, &a->say)
+			      : lacking(a, "name");
+}
+
+static enum exits on_bucket_unset(struct asked *a)
+{
+	const char *name = text_in(a, "name");
+
+	return name ? bucket_methods_unset(a->d, name, &a->result, &a->say) : lacking(a, "name");
+}
+
+static enum exits on_bucket_wait(struct asked *a)
+{
+	const char *name = text_in(a, "name");
+
+	return name ? bucket_methods_wait(a->d, name, &a->result, &a->say) : lacking(a, "name");
+}
+
+static enum exits on_bucket_retry(struct asked *a)
+{
+	bucket_methods_retry(a->d);
+	return EXIT_DONE;
 }
 
 /* ---- folders and members ---- */
@@ -641,11 +680,12 @@ static enum exits explain_unopened(struct asked *a)
 /* Name the unopened folders in the answer to a request that was meant for all folders. */
 static void add_skipped(struct asked *a, const char *method)
 {
-	static const char *const for_all[] = {"peers", "conflicts", "wait",   "decide",
-					      "role",  "revoke",    "retire", "changes"};
+	static const char *const for_all[] = {"peers",  "conflicts", "wait",
+					      "decide", "role",      "revoke",
+					      "retire", "changes",   "bucket_status"};
 
-	if (!unopened_count(a->d->unopened) || text_in(a, "folder") || text_in(a, "path") ||
-	    text_in(a, "path_hex"))
+	if (!unopened_count(a->d->unopened) || text_in(a, "folder") || text_in(a, "name") ||
+	    text_in(a, "path") || text_in(a, "path_hex"))
 		return;
 	for (size_t i = 0; i < ARRAY_LEN(for_all); i++)
 		if (strcmp(for_all[i], method) == 0)
@@ -700,6 +740,12 @@ static const struct {
 	/* merge rules */
 	{"compatible", on_compatible},
 	{"create_compatible", on_create_compatible},
+	/* buckets */
+	{"bucket_status", on_bucket_status},
+	{"bucket_set", on_bucket_set},
+	{"bucket_unset", on_bucket_unset},
+	{"bucket_wait", on_bucket_wait},
+	{"bucket_retry", on_bucket_retry},
 };
 
 json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)

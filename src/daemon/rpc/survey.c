@@ -2,6 +2,7 @@
 /* survey.c - see survey.h */
 #include "daemon/rpc/survey.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hostbucket.h"
 #include "os/clock.h"
 #include "replica/node_copies.h"
 
@@ -9,7 +10,7 @@ struct surveying {
 	struct host *h;
 	struct survey *s;
 	struct node_keeping folder;
-	bool keeper_has_stopped, stop;
+	bool keeper_has_stopped, has_bucket, stop;
 };
 
 static void add(struct survey_sum *sum, uint64_t bytes)
@@ -60,6 +61,14 @@ static enum survey_unkept classify(enum node_copies copies, bool is_local, bool 
 	return copies == NODE_COPIES_ELSEWHERE ? UNKEPT_ALSO_ELSEWHERE : UNKEPT_UNKNOWN;
 }
 
+static void add_in_bucket(struct surveying *v, struct inode_id file, uint64_t stored)
+{
+	uint64_t bytes;
+
+	if (v->has_bucket && stored && !hostbucket_remote_bytes(v->h, file, &bytes) && bytes)
+		add(&v->s->in_bucket, MIN(bytes, stored));
+}
+
 static void look(struct surveying *v, struct inode_id shown, struct inode_id file, const char *path)
 {
 	struct survey *s = v->s;
@@ -79,6 +88,7 @@ static void look(struct surveying *v, struct inode_id shown, struct inode_id fil
 	if (!h.copies && !is_late(s)) /* a late count of its local bytes may be incomplete */
 		add(&s->unkept[classify(others, local >= size, h.kept)], size);
 	add(&s->all, size);
+	add_in_bucket(v, shown, local);
 	s->copies = MIN(s->copies, h.copies);
 	s->keepers = MIN(s->keepers, h.keepers);
 	if (local < size)
@@ -111,7 +121,8 @@ static void on_skipped(void *arg, const char *path)
 
 enum err survey(struct host *h, const struct shown *from, struct survey *s)
 {
-	struct surveying v = {.h = h, .s = s};
+	struct surveying v = {
+		.h = h, .s = s, .has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE};
 	const struct tour_visitor visitor = {.arg = &v,
 					     .entry = on_entry,
 					     .skipped = on_skipped,
@@ -133,6 +144,13 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 	s->copies = MIN(s->copies, v.folder.keepers);
 	s->keepers = MIN(s->keepers, v.folder.keepers);
 	return e;
+}
+
+uint64_t survey_local(const struct survey *s)
+{
+	const uint64_t stored = s->all.bytes - MIN(s->all.bytes, s->absent.bytes);
+
+	return stored - MIN(stored, s->in_bucket.bytes);
 }
 
 static json_t *sum_json(struct survey_sum s)
@@ -159,15 +177,18 @@ json_t *survey_unkept_json(const struct survey *s)
 
 json_t *survey_json(struct survey *s)
 {
-	return json_pack(
+	json_t *o = json_pack(
 		"{s:b, s:I, s:I, s:I, s:i, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:o}",
 		"whole", s->whole, "files", (json_int_t)s->all.files, "size",
-		(json_int_t)s->all.bytes, "local",
-		(json_int_t)(s->all.bytes - MIN(s->all.bytes, s->absent.bytes)), "copies",
+		(json_int_t)s->all.bytes, "local", (json_int_t)survey_local(s), "copies",
 		(int)s->copies, "keepers", (int)s->keepers, "absent", sum_json(s->absent),
 		"only_here", sum_json(s->only_here), "held", sum_json(s->held), "pinned",
 		sum_json(s->pinned), "kept", sum_json(s->kept), "open", sum_json(s->open),
 		"damaged", (json_int_t)s->damaged, "damaged_paths",
 		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
 		survey_unkept_json(s));
+
+	if (s->in_bucket.files)
+		(void)json_object_set_new(o, "in_bucket", sum_json(s->in_bucket));
+	return o;
 }

@@ -30,6 +30,7 @@ struct survey { /* zeroed, but for what is asked */
 	uint32_t copies, keepers; /* the fewest of any file, as in struct node_holding */
 	struct survey_sum all;
 	struct survey_sum absent; /* not all here; the bytes that are not */
+	struct survey_sum in_bucket; /* stored by this device, but not on its disk; those bytes */
 	struct survey_sum
 		only_here; /* some is here, and no keeper has promised it; the bytes here */
 	struct survey_sum held; /* some is here and may not go, for too few have; likewise */
@@ -42,6 +43,9 @@ struct survey { /* zeroed, but for what is asked */
 /* from: an entry that is shown.  Errors of tour(). */
 enum err survey(struct host *h, const struct shown *from, struct survey *s) MUST_USE;
 json_t *survey_json(struct survey *take_s);
+
+/* Return the bytes that are on this device's own disk. */
+uint64_t survey_local(const struct survey *s);
 
 /* Return the classes of files that no other keeper has. */
 json_t *survey_unkept_json(const struct survey *s);

@@ -164,6 +164,9 @@ def json_everywhere(make):
                   "daemon restart", "umount docs", "mount docs"]:
         ask(a, *words.split())
     assert len(ask(a, "recovery", "--print", "docs")["words"]) == 68
+    assert ask(a, "bucket", "status")["folders"] == []
+    for words, code in [("set docs s3://bucket/docs", 9), ("wait", 4), ("unset docs", 4)]:
+        ask(a, "bucket", *words.split(), code=code)
     ask(a, "events", "nothing", code=10)
     ask(a, "evict", "docs", code=13)
     ask(a, "resolve", a.path("missing"), "--keep", "mine", code=10)

@@ -95,11 +95,13 @@ def answer_questions(step, terminal):
 
 @pytest.mark.slow(15)
 def sessions():
-    """Every command but the team's and those in NOT_RUN gives the output that is shown."""
+    """The commands on alice's computers, except those in NOT_RUN, give the output that is shown."""
     steps = transcript.read_steps(GUIDE)
     assert set(NOT_RUN) | set(EXIT_STATUS) <= {step.command for step in steps}
+    assert {step.computer for step in steps} <= {*computers.ADDRESSES, *computers.TEAM,
+                                                 computers.VAULT}
     remaining = (step for step in steps
-                 if step.command not in NOT_RUN and step.computer not in computers.TEAM)
+                 if step.command not in NOT_RUN and step.computer in computers.ADDRESSES)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
         machines["desktop"].add_documents()
         reader = Reader(machines)

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: MIT
+libcli_a_SOURCES += \
+	src/cli/bucket/bucket_options.h \
+	src/cli/bucket/bucket_programs.c src/cli/bucket/bucket_programs.h \
+	src/cli/bucket/bucket_progress.c src/cli/bucket/bucket_progress.h \
+	src/cli/bucket/bucket_set.c src/cli/bucket/bucket_set.h \
+	src/cli/bucket/bucket_supervisor.c src/cli/bucket/bucket_supervisor.h \
+	src/cli/bucket/bucket_unset.c src/cli/bucket/bucket_unset.h
