@@ -802,7 +802,7 @@ enum err host_read(struct host *h, uint64_t file, uint64_t off, uint32_t len, ui
 		   bool polite, uint8_t *buf, uint32_t *done)
 {
 	struct read_room *room = room_take(h);
-	uint32_t at = 0, n;
+	uint32_t at = 0, n = 0;
 	bool more = true;
 	enum err e = ERR_OK;
 

@@ -95,7 +95,7 @@ enum err hostbucket_load(struct host *h)
 		return e;
 	if (e != ERR_NOENT || usage_totals(packs_usage(files_packs(h->files))).remote_packs)
 		h->bucket_mode = BUCKET_ON;
-	for (size_t mode = BUCKET_TAKING_OVER; !e && mode < ARRAY_LEN(mode_lines); mode++)
+	for (size_t mode = BUCKET_TAKING_OVER; line && mode < ARRAY_LEN(mode_lines); mode++)
 		if (strcmp(line, mode_lines[mode]) == 0)
 			h->bucket_mode = (uint8_t)mode;
 	return ERR_OK;

@@ -191,7 +191,6 @@ static void run(void *arg)
 	w->ended_usec = clock_usec();
 	w->waiters++; /* for writing it to the cache */
 	make_newest(d, w);
-	prune(d, MEMORY_BYTES);
 	(void)pthread_cond_broadcast(&d->ended);
 	(void)pthread_mutex_unlock(&d->mutex);
 	/* The reader finds damage by reading again, and then has the block repaired. */
@@ -203,6 +202,7 @@ static void run(void *arg)
 			      (struct bytes){span.bytes, span.len});
 	(void)pthread_mutex_lock(&d->mutex);
 	w->waiters--;
+	prune(d, MEMORY_BYTES);
 	(void)pthread_mutex_unlock(&d->mutex);
 }
 

@@ -132,7 +132,7 @@ static enum err download(struct inspection *i)
 
 enum err inspect_pack(struct remote *r, uint32_t no, struct inspect_counts *counts)
 {
-	__attribute__((cleanup(inspection_fini))) struct inspection i = {.r = r, .no = no};
+	struct inspection i = {.r = r, .no = no};
 	enum err e = begin(&i);
 
 	if (!e)
@@ -140,6 +140,7 @@ enum err inspect_pack(struct remote *r, uint32_t no, struct inspect_counts *coun
 	counts->blocks += i.counts.blocks;
 	counts->bytes += i.counts.bytes;
 	counts->damaged += i.counts.damaged;
+	inspection_fini(&i);
 	return e;
 }
 
@@ -177,12 +178,14 @@ static uint32_t fill_gaps(const struct inspection *i)
 
 enum err inspect_bring_back(struct remote *r, uint32_t no)
 {
-	__attribute__((cleanup(inspection_fini))) struct inspection i = {.r = r, .no = no};
+	struct inspection i = {.r = r, .no = no};
 	enum err e = begin(&i);
 
 	if (!e && !read_cache(&i))
 		e = download(&i);
-	if (e)
-		return e;
-	return offload_restore(remote_offload(r), no, (struct bytes){i.span.bytes, fill_gaps(&i)});
+	if (!e)
+		e = offload_restore(remote_offload(r), no,
+				    (struct bytes){i.span.bytes, fill_gaps(&i)});
+	inspection_fini(&i);
+	return e;
 }

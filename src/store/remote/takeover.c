@@ -72,7 +72,7 @@ static bool matches(struct bytes sealed, const struct hash *name)
 
 /* Give the replica a node from its copy, or from the pack if the copy is damaged. */
 static enum err add_node(struct remote *r, const struct pack_id *id, const struct pack_piece *block,
-			 uint8_t *copy)
+			 void *copy)
 {
 	const struct bytes sealed = {copy, block->len};
 	const struct objects_range original = {(uint32_t)block->addr, block->len, copy};
