@@ -10,9 +10,10 @@
  *
  * Every call can fail in these ways.  objects_problem() then has the details.
  *
- *	ERR_UNREACHABLE  the server, or the program that talks to it, does not answer or keeps
- *failing ERR_TIMEDOUT     the timeout has passed ERR_REFUSED      the credentials, the certificate,
- *the region or the bucket's name are wrong ERR_NOSPC        the bucket has reached its quota
+ *	ERR_UNREACHABLE  the server or peerfs-s3 does not answer, or keeps failing
+ *	ERR_TIMEDOUT     the timeout has passed
+ *	ERR_REFUSED      the credentials, certificate, region or bucket are wrong
+ *	ERR_NOSPC        the bucket has reached its quota
  *	ERR_CLOSED       objects_cancel() was called
  *	ERR_NOMEM
  */

@@ -18,7 +18,8 @@
  *
  * I1  only the durable part of the journal is uploaded
  * I2  an object is deleted only when the chain in the bucket has all its entries, or if it is
- * damaged I3  strays are deleted from the last to the first, so that an interruption leaves no gap
+ *     damaged
+ * I3  strays are deleted from the last to the first, so that an interruption leaves no gap
  */
 #include "folder/bucket_log.h"
 #include "base/format.h"

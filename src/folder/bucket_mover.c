@@ -8,11 +8,13 @@
  * pass (replica/oplog/promise_gate.h).  After a failure, each round begins with a check of the
  * claim, which is the cheapest way to learn whether the bucket works again.
  *
- * I1  A ticket is returned only after a flush that began after it was read, and a later check of
- * the claim. I2  While packs are uploaded, only this thread moves blocks between packs.  A block
- * therefore cannot escape a flush. I3  An object is deleted only right after a flush, or when no
- * pack is remote any more. I4  After the claim was lost, nothing is promised until a listing has
- * been compared with the store.
+ * I1  A ticket is returned only after a flush that began after it was read, and a later check
+ *     of the claim.
+ * I2  While packs are uploaded, only this thread moves blocks between packs.  A block therefore
+ *     cannot escape a flush.
+ * I3  An object is deleted only right after a flush, or when no pack is remote any more.
+ * I4  After the claim was lost, nothing is promised until a listing has been compared with the
+ *     store.
  */
 #include "folder/bucket_mover.h"
 #include "base/ratelimit.h"

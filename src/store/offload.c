@@ -7,8 +7,8 @@
  * matches, so a hole, a torn write and corruption all mean only that it is downloaded again.  An
  * uploaded pack stays as its own cached copy.  Eviction removes whole files.
  *
- * I1  A pack's file is written or removed as a cache only under the mutex, and only while the pack
- * is remote.
+ * I1  A pack's file is written or removed as a cache only under the mutex, and only while the
+ *     pack is remote.
  */
 #include "store/offload.h"
 #include "os/clock.h"

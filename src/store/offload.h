@@ -53,8 +53,7 @@ void offload_set_limits(struct offload *o, uint64_t cache_size, uint64_t keep_fr
  * false if that is impossible. */
 bool offload_make_room(struct offload *o, uint64_t bytes);
 
-/* Cache a range of a remote pack, if it fits.  It must consist of whole blocks with their headers.
- */
+/* Cache a range of a remote pack, if it fits.  It must hold whole blocks with their headers. */
 void offload_cache(struct offload *o, uint32_t no, uint32_t offset, struct bytes range);
 
 /* ---- moving packs ---- each is durable on success */

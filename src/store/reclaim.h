@@ -36,8 +36,7 @@ void reclaim_add(struct reclaim *r, const struct pack_piece *block);
  */
 void reclaim_set_limits(struct reclaim *r, uint64_t cache_size, uint64_t keep_free);
 
-/* Allow or forbid rewrites.  When this returns, none is running.  Call it without the folder lock.
- */
+/* Allow or forbid rewrites, and wait for a running one.  Call it without the folder lock. */
 void reclaim_allow_rewrites(struct reclaim *r, bool allowed);
 
 /* Start on the blocks that were added so far, without waiting for more. */

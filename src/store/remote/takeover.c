@@ -6,7 +6,7 @@
  * only when they are read.
  *
  * I1  The replica gets all manifest nodes before any chunk.  Otherwise garbage collection could
- * find no version that refers to a chunk.
+ *     find no version that refers to a chunk.
  */
 #include "store/remote/takeover.h"
 #include "replica/transfer/mapping.h"

@@ -7,7 +7,8 @@
  *
  * I1  Every block in the table has been verified in the bytes that were sent.
  * I2  A block of the pack that the index refers to is in the table, or has been reported as
- * damaged. I3  A pack becomes remote only after the server has returned the end of its object.
+ *     damaged.
+ * I3  A pack becomes remote only after the server has returned the end of its object.
  */
 #include "store/remote/upload.h"
 #include "os/fdio.h"

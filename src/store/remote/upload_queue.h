@@ -27,8 +27,7 @@ struct upload_queue;
 enum err upload_queue_new(const struct upload_queue_config *c, struct upload_queue **ret) MUST_USE;
 void upload_queue_free(struct upload_queue *q); /* accepts NULL */
 
-/* Upload some or all of the packs that are finished, including those that are finished meanwhile.
- */
+/* Upload some or all of the packs that are finished now or meanwhile. */
 enum err upload_queue_finished(struct upload_queue *q) MUST_USE;
 
 /* End the pack that is being written, and upload every block that is stored now. */
