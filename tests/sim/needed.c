@@ -584,6 +584,19 @@ static int64_t drifted_ms(const struct world *w)
 	return true_ms(w) * ((int64_t)fastest - slowest) / 1000000;
 }
 
+/* Return true if a record changes a file that its device created just before, under another writer
+ * id.  Only a device that gets the record soon can confirm that the file is young. */
+static bool is_young_across_restart(const struct oracle *o, const struct seen *in,
+				    const struct record *x)
+{
+	for (const struct seen *s = o->bundles; s <= in; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (r->kind == REC_INODE && inode_equal(r->inode, x->inode))
+				return s->node == in->node && r->dot.inc != x->dot.inc &&
+				       author_clock_within(r->wall_ms, x->wall_ms, ALERTS_YOUNG_MS);
+	return false;
+}
+
 /* Return true if a member has an alert about a record, and has the same limits as the collector. */
 static bool is_in_alert(const struct simnode *collector, struct seen *in, const struct record *x)
 {
@@ -591,8 +604,9 @@ static bool is_in_alert(const struct simnode *collector, struct seen *in, const 
 	const struct device_id *author = &w->nodes[in->node].config.device.pub;
 	const uint32_t limits = w->p->nodes[collector->no].brake;
 	/* Devices whose clocks differ also differ about where a change begins and ends. */
-	const bool agree =
-		!w->needed->jumpers && w->needed->skew_ms + drifted_ms(w) <= AUTHOR_CLOCK_SLACK_MS;
+	const bool agree = !w->needed->jumpers &&
+			   w->needed->skew_ms + drifted_ms(w) <= AUTHOR_CLOCK_SLACK_MS &&
+			   !is_young_across_restart(w->oracle, in, x);
 	struct alert alert;
 
 	/* An author does not count its own young files, so it may have no alert when others do. */
