@@ -16,6 +16,7 @@ struct block {
 	uint64_t lost_at; /* the same, but not counting copies that a helper had not promised */
 	uint32_t dropped_by;
 	uint64_t expired_on; /* the nodes where its version had expired when an alert arose */
+	uint64_t restored_on; /* the nodes that showed it after they had undone a mass change */
 	bool lost; /* a member has dropped the last copy at some time */
 	bool excused; /* no collector could know that it is needed */
 	bool promised; /* the helper stored it while it had a promise, and still does */

@@ -61,6 +61,7 @@ static enum err reject(struct simnode *n, const struct alert *alert)
 		if (!e && n->node && !n->dying && own_files(n) > before)
 			world_fail(n->w, "node %u: counts its restoring changes as damage", n->no);
 	}
+	needed_reverted(n);
 	world_say(n->w, "node %u restores %llu and leaves %llu", n->no,
 		  (unsigned long long)revert_result(revert)->restored.count,
 		  (unsigned long long)revert_result(revert)->left.count);

@@ -57,6 +57,7 @@ struct needed {
 	int64_t skew_ms; /* the most by which two clocks can have differed, without drift */
 	uint64_t jumpers; /* bit mask of the nodes whose clocks have jumped */
 	bool clocks_mislead; /* a jump may look like time that has passed */
+	uint64_t unheard[SIM_NODES_MAX]; /* bit mask of the nodes whose rejection a node lacks */
 };
 
 static int64_t true_ms(const struct world *w)
@@ -512,6 +513,24 @@ void needed_reverts(struct simnode *by)
 		all->at[k]->excused |= limits_differ || all->at[k]->lost;
 }
 
+void needed_reverted(struct simnode *by)
+{
+	struct world *w = by->w;
+	char why[256];
+	struct tree *t = w->p->collects && is_judged(by) ? tree_of(by, why, sizeof(why)) : NULL;
+
+	for (uint32_t k = 0; t && k < t->count; k++) {
+		const struct block_list *list =
+			blocks_of(w, (struct bytes){t->at[k].content, t->at[k].content_len});
+
+		for (uint32_t j = 0; j < list->count; j++)
+			list->at[j]->restored_on |= UINT64_C(1) << by->no;
+	}
+	for (uint32_t k = 0; t && k < w->count; k++)
+		w->needed->unheard[k] |= (uint64_t)(k != by->no) << by->no;
+	tree_drop(t);
+}
+
 void needed_converged(struct world *w)
 {
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
@@ -829,6 +848,25 @@ void needed_store_lost(struct simnode *n)
 	n->promise = 0;
 }
 
+static void note_heard_rejections(struct simnode *n)
+{
+	uint64_t *unheard = &n->w->needed->unheard[n->no];
+
+	for (const struct simnode *m = n->w->nodes; *unheard && m < n->w->nodes + n->w->count; m++)
+		if (m->node && knows_all_of(n, m))
+			*unheard &= ~(UINT64_C(1) << m->no);
+}
+
+/* Return true if another decision has ended a node's alerts, and the rejection that restored a
+ * block has not arrived there. */
+static bool precedes_rejection(struct simnode *n, const struct block *block)
+{
+	struct alert alert;
+
+	return n->role != ROLE_HELPER && (block->restored_on & n->w->needed->unheard[n->no]) &&
+	       alerts_next(node_view(n->node), NULL, &alert) == ERR_NOENT;
+}
+
 void needed_freed(struct simnode *n, const struct action *a)
 {
 	struct world *w = n->w;
@@ -842,6 +880,7 @@ void needed_freed(struct simnode *n, const struct action *a)
 	block->excused |= n->role != ROLE_HELPER && (n->restored || n->removed);
 	if (n->role == ROLE_HELPER ? !judge_on_helper(n, block) : blocks_has_copy(n, block))
 		return;
+	block->excused |= precedes_rejection(n, block);
 	world_say(w, "node %u: drops %s of block %02x%02x", n->no,
 		  n->role == ROLE_HELPER ? "its copy" : "the last copy", block->name.b[0],
 		  block->name.b[1]);
@@ -857,6 +896,7 @@ void needed_step(struct simnode *n)
 
 	if (w->p->collects)
 		read_clock(n);
+	note_heard_rejections(n);
 	if (n->role == ROLE_HELPER && !n->liar)
 		note_promise(n);
 	n->collected = n->node->mirror.prune->freed_blocks;

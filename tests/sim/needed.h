@@ -33,6 +33,7 @@ void needed_roster_changed(struct simnode *by);
 void needed_store_lost(struct simnode *helper); /* with the blocks that were promised for it */
 void needed_alert_arose(struct simnode *n);
 void needed_reverts(struct simnode *by); /* a mass change that it has an alert about */
+void needed_reverted(struct simnode *by); /* that change; the others do not know it yet */
 /* All members have the same tree, and nothing is unpublished. */
 void needed_converged(struct world *w);
 
