@@ -254,6 +254,11 @@ void node_tidy_note(struct node *n, const struct event *ev)
 	n->tidy_seen = applied;
 }
 
+void node_tidy_rebuilt(struct node *n)
+{
+	n->tidy_due = MIN(n->tidy_due, n->now + TIDY_USEC);
+}
+
 uint64_t node_tidy_deadline(const struct node *n)
 {
 	uint64_t due = stable_deadline(n->stable);
