@@ -44,6 +44,13 @@ def processes(matches):
     return found
 
 
+def parent_of(pid):
+    try:
+        return int(read(f"/proc/{pid}/stat").rsplit(b")", 1)[1].split()[1])
+    except OSError:
+        return None
+
+
 class WithBucket:
     """The bucket commands, for a subclass of Device."""
 
@@ -92,7 +99,11 @@ class WithBucket:
             self.run("mount", self.folder_name)
 
     def programs(self):
-        """Return the IDs of this device's peerfs-s3 processes."""
+        """Return the IDs of this device's peerfs-s3 processes, without their workers."""
+        found = self.programs_and_workers()
+        return [pid for pid in found if parent_of(pid) not in (None, *found)]
+
+    def programs_and_workers(self):
         return processes(lambda words, _: os.path.basename(words[0]) == "peerfs-s3"
                          and any(word.startswith(self.home + "/") for word in words[1:]))
 
@@ -140,8 +151,11 @@ def put(device, **sizes):
 
 
 def check_files(device, files):
+    """Read files from the daemon, not from the kernel's cache, and compare them."""
     for name, contents in files.items():
-        assert read(device.path(name)) == contents, f"{name} differs on {device.name}"
+        with open(device.path(name), "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            assert file.read() == contents, f"{name} differs on {device.name}"
 
 
 def disk_usage(directory):
