@@ -10,3 +10,6 @@ dist_man_MANS = \
 	man/peerfs-store.5 \
 	man/peerfs-wire.5 \
 	man/peerfs.conf.5
+if CURL
+dist_man_MANS += man/peerfs-s3.8
+endif

@@ -3,7 +3,7 @@
 libs3_a_SOURCES += \
 	src/s3/list_page.c src/s3/list_page.h \
 	src/s3/response.c src/s3/response.h \
-	src/s3/route.c src/s3/route.h \
+	src/s3/s3_route.c src/s3/s3_route.h \
 	src/s3/sha256.c src/s3/sha256.h \
 	src/s3/sigv4.c src/s3/sigv4.h \
 	src/s3/verdict.c src/s3/verdict.h \

@@ -29,7 +29,7 @@
 
 struct attempts {
 	const struct operation *op;
-	struct route route;
+	struct s3_route route;
 	int64_t clock_offset;
 	bool is_confirmed;
 	bool route_is_temporary;
@@ -41,7 +41,7 @@ struct attempts {
 
 void operation_target_init(struct operation_target *t, const struct s3_settings *settings)
 {
-	*t = (struct operation_target){.settings = settings, .route = route_of(settings)};
+	*t = (struct operation_target){.settings = settings, .route = s3_route_of(settings)};
 	(void)pthread_mutex_init(&t->mutex, NULL);
 }
 
@@ -99,10 +99,10 @@ static bool compose(const struct attempts *a, const char *method, struct wr *url
 	const struct operation *op = a->op;
 	const struct s3_settings *s = op->target->settings;
 	auto_wr path = {0}, query = {0};
-	char host[ROUTE_HOST_MAX];
+	char host[S3_ROUTE_HOST_MAX];
 
-	route_host(&a->route, s, host);
-	route_path(&a->route, s, object_name(op->call), &path);
+	s3_route_host(&a->route, s, host);
+	s3_route_path(&a->route, s, object_name(op->call), &path);
 	if (op->call->kind == S3_CALL_LIST)
 		put_list_query(op, &query);
 	wr_bytes(url, bytes_text(a->route.uses_tls ? "https://" : "http://"));
@@ -191,8 +191,8 @@ static bool is_redirect(unsigned status)
 static bool follow_redirect(struct attempts *a, struct verdict *v)
 {
 	const struct response *r = a->response;
-	const char *refusal = route_follow(&a->route, a->op->target->settings,
-					   object_name(a->op->call), r->location);
+	const char *refusal = s3_route_follow(&a->route, a->op->target->settings,
+					      object_name(a->op->call), r->location);
 
 	*v = verdict_final(
 		ERR_REFUSED,
@@ -216,7 +216,7 @@ static bool correct(struct attempts *a, struct verdict *v)
 	if (is_skewed)
 		a->clock_offset = offset;
 	if (is_elsewhere)
-		route_set_region(&a->route, r->region);
+		s3_route_set_region(&a->route, r->region);
 	if (is_redirect(r->status) && r->location[0])
 		return follow_redirect(a, v);
 	return is_skewed || is_elsewhere;
@@ -307,7 +307,7 @@ struct verdict operation_run(const struct operation *op)
 	if (t->is_confirmed && a.corrections)
 		t->route = a.route;
 	else if (v.result == ERR_UNREACHABLE || v.result == ERR_REFUSED)
-		t->route = route_of(t->settings); /* a learned address may be out of date */
+		t->route = s3_route_of(t->settings); /* a learned address may be out of date */
 	(void)pthread_mutex_unlock(&t->mutex);
 	response_fini(a.response);
 	free(a.response);

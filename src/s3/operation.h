@@ -10,7 +10,7 @@
 struct operation_target {
 	const struct s3_settings *settings;
 	pthread_mutex_t mutex;
-	struct route route;
+	struct s3_route route;
 	int64_t clock_offset; /* seconds by which the server's clock is ahead */
 	bool is_confirmed; /* the last request succeeded */
 };

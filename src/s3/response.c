@@ -14,7 +14,7 @@
 static void forget_headers(struct response *r)
 {
 	r->status = 0;
-	r->has_etag = r->is_encoded = r->has_invalid_range = false;
+	r->has_all_headers = r->has_etag = r->is_encoded = r->has_invalid_range = false;
 	r->content_length = r->first_byte = r->object_size = RESPONSE_UNKNOWN;
 	r->date = r->retry_at = 0;
 	r->retry_after = 0;
@@ -111,6 +111,7 @@ void response_header(struct response *r, struct bytes line)
 	if (r->received) /* a trailer */
 		return;
 	line = text_trim(line);
+	r->has_all_headers = !line.len;
 	if (bytes_prefix(line, bytes_text("HTTP/"))) {
 		(void)take_field(&line, ' ');
 		const uint64_t status = response_number(take_field(&line, ' '));
@@ -198,6 +199,8 @@ static bool visit_error(void *arg, const struct xml_element *element)
 
 void response_finish(struct response *r)
 {
+	if (!r->has_all_headers)
+		forget_headers(r);
 	/* A document that is cut off or too long still gives the elements before that point. */
 	(void)xml_read(wr_view(&r->body), "Error", visit_error, r);
 	if (r->date && r->retry_at > r->date)

@@ -24,6 +24,7 @@ struct response {
 
 	/* The headers. */
 	unsigned status; /* 0 if there is no response */
+	bool has_all_headers;
 	bool has_etag; /* a web server or login page that is not S3 usually has none */
 	bool is_encoded;
 	bool has_invalid_range;
@@ -52,7 +53,7 @@ void response_header(struct response *r, struct bytes line);
 /* Process a part of the body.  Returns false if the rest is not wanted. */
 bool response_body(struct response *r, struct bytes data);
 
-/* Read the error document, if the body is one. */
+/* Read the error document, if the body is one.  Incomplete headers count as no response. */
 void response_finish(struct response *r);
 
 /* Return true if the headers announce the object's bytes, from the start of the range or earlier.

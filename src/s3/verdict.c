@@ -80,6 +80,8 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 		return verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory");
 	case EXCHANGE_COMPLETE:
 	case EXCHANGE_DECLINED:
+		return RETRY(SERVER " sent an incomplete answer. Check the server and the network.",
+			     server);
 	case EXCHANGE_BROKEN:
 		break;
 	}
@@ -90,6 +92,15 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 
 static struct verdict not_s3(const struct outcome *o)
 {
+	const struct bytes body = wr_view(&o->response->body);
+
+	/* Go and nginx say so in the body. */
+	if (!o->route->uses_tls && o->response->status == 400 && body.len &&
+	    memmem(body.at, body.len, "HTTPS", 5))
+		return REFUSE(
+			SERVER
+			" needs TLS. Run peerfs bucket set again with --endpoint https://" SERVER,
+			o->route->server, o->route->server);
 	return REFUSE(SERVER " does not answer like an S3 server (HTTP status %u). Check that the "
 			     "endpoint has the host and port of the S3 API, not of a web console.",
 		      o->route->server, o->response->status);
@@ -209,6 +220,9 @@ static struct verdict of_refusal(const struct outcome *o)
 		return REFUSE(
 			"the session token for the bucket has expired or is invalid. Create an "
 			"access key that does not expire, and " SET_AGAIN ".");
+	if (HAS_CODE(r, "InvalidAccessKeyId") && !o->settings->endpoint[0])
+		return REFUSE("AWS does not know the access key. Check the key, and " SET_AGAIN
+			      ". If the bucket is on another server, add --endpoint.");
 	if (HAS_CODE(r, "InvalidAccessKeyId") || strstr(r->message, "No such key"))
 		return REFUSE(SERVER " does not know the access key. Set AWS_ACCESS_KEY_ID and "
 				     "AWS_SECRET_ACCESS_KEY, and " SET_AGAIN ".",
@@ -254,7 +268,7 @@ static struct verdict of_error(const struct outcome *o)
 	if (r->status == 416 && o->kind == S3_CALL_GET) /* V3 */
 		return (struct verdict){.result = ERR_DAMAGED};
 	if (is_throttled(r))
-		return RETRY(SERVER " limits the rate of requests (%s). peerfs will try again.",
+		return RETRY(SERVER " limits the rate of requests (%s). Wait, or raise the limit.",
 			     o->route->server, quote(o).text);
 	if (o->kind == S3_CALL_PUT && is_full(r))
 		return verdict_final(ERR_NOSPC,

@@ -5,11 +5,11 @@
 
 #include "bucket/s3_protocol.h"
 #include "s3/exchange.h"
-#include "s3/route.h"
+#include "s3/s3_route.h"
 
 struct outcome {
 	const struct s3_settings *settings;
-	const struct route *route;
+	const struct s3_route *route;
 	enum s3_call_kind kind;
 	enum exchange_end end;
 	const char *detail;

@@ -72,7 +72,11 @@ static bool needs_unix_sockets(void)
 
 static void confine(void)
 {
-	const bool files = !confine_end(confine_begin());
+	struct confine *c = confine_begin();
+
+	confine_allow(c, "/var/lib/ca-certificates",
+		      false); /* openSUSE links /etc/ssl/certs there */
+	const bool files = !confine_end(c);
 	/* The daemon's control socket would give access to the folder. */
 	const bool calls = !confine_calls() && (needs_unix_sockets() || !confine_unix_sockets());
 
@@ -100,7 +104,7 @@ static void accept_one(int listener)
 	const int error =
 		fd < 0 ? errno : pthread_create(&thread, NULL, serve, (void *)(intptr_t)fd);
 
-	if (error) {
+	if (fd < 0 || error) {
 		report(REPORT_ERROR, "cannot accept a connection: %s", strerror(error));
 		_exit(EXIT_FAILURE);
 	}

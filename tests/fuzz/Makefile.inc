@@ -24,6 +24,8 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_adopt_log \
 	tests/fuzz/fuzz_presence \
 	tests/fuzz/fuzz_command \
+	tests/fuzz/fuzz_s3_response \
+	tests/fuzz/fuzz_s3_settings \
 	tests/fuzz/fuzz_sqlite \
 	tests/fuzz/fuzz_gitref \
 	tests/fuzz/fuzz_ignore \
@@ -96,6 +98,8 @@ tests_fuzz_fuzz_peer_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_SERIAL_WRAPS) \
 tests_fuzz_fuzz_peer_LDADD = $(FUZZ_MAIN_SLOWER) $(SYS_LIBS)
 tests_fuzz_fuzz_presence_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_record_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
+tests_fuzz_fuzz_s3_response_LDADD = $(FUZZ_MAIN) $(S3_LIBS)
+tests_fuzz_fuzz_s3_settings_LDADD = $(FUZZ_MAIN) $(S3_LIBS)
 tests_fuzz_fuzz_scan_SOURCES = tests/fuzz/fuzz_scan.c $(FUZZ_SITE)
 tests_fuzz_fuzz_scan_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_sqlite_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)

@@ -95,7 +95,7 @@ def clone(system, exchange):
                         f"autoreconf -fi; ./configure -q; make -s dist; cp *.tar.xz {EXCHANGE}")
     system.run("alice", f"tar -xf {EXCHANGE}/peerfs-{VERSION}.tar.xz; cd peerfs-{VERSION}; "
                         "diff -r debian ../peerfs/debian; dpkg-buildpackage --no-sign")
-    system.run("alice", f"cp peerfs_{VERSION}_*.deb {EXCHANGE}; "
+    system.run("alice", f"cp peerfs{{,-s3}}_{VERSION}_*.deb {EXCHANGE}; "
                         "lintian --no-override --display-info --fail-on error,warning *.changes")
 
     system.run("alice", f"cd peerfs; sed -i '/^AC_INIT/s/{VERSION}/{LATER}/' configure.ac; "
@@ -136,7 +136,7 @@ def package_command(version):
 
 def check_contents(system):
     pages = [f"/usr/share/man/man{page.name[-1]}/{page.name}.gz"
-             for page in TOP.glob("man/*.[1-8]")]
+             for page in TOP.glob("man/*.[1-8]") if page.stem != "peerfs-s3"]
     guides = [f"/usr/share/doc/peerfs/{name}" for name in ("NEWS", "guide.md")]
     completions = ["/usr/share/bash-completion/completions/peerfs",
                    "/usr/share/zsh/vendor-completions/_peerfs",
@@ -145,6 +145,15 @@ def check_contents(system):
     system.run("root", "systemd-analyze verify --man=no peerfs@bob.service peerfs-helper.service")
     for query in "peerfs-helper", "peerfs@bob", "--global peerfs":
         assert system.run("root", f"systemctl is-enabled {query} || :") == "disabled"
+
+
+def check_s3_package(system):
+    """The optional package has the program that links libcurl, and its manual page."""
+    assert not system.succeeds("root", "command -v peerfs-s3")
+    assert "curl" not in system.run("root", "dpkg-query -W -f '${Depends}' peerfs")
+    system.run("alice", f"sudo apt-get install {EXCHANGE}/peerfs-s3_{VERSION}_*.deb", online=True)
+    assert system.run("root", "peerfs-s3 --version") == "peerfs-s3 " + VERSION
+    system.run("root", "ls /usr/share/man/man8/peerfs-s3.8.gz; dpkg --purge peerfs-s3")
 
 
 def add_helper(system):
@@ -215,6 +224,7 @@ def package(system, _exchange):
                online=True)
     assert not system.succeeds("alice", "command -v gcc")
     check_contents(system)
+    check_s3_package(system)
     share(system)
     system.run("alice", "peerfs autostart on; test ! -e .config/peerfs/peerfs.service")
     system.run("root", "systemctl enable --now peerfs@bob")

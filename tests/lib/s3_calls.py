@@ -62,7 +62,8 @@ class Client:
         assert done.returncode == 0, done.stderr
 
     def send(self, verb, name, seconds=PATIENCE, offset=0, length=0, data=b""):
-        self.process.stdin.write(f"{verb} /{name} {int(seconds * 1000)} {offset} {length}\n".encode())
+        line = f"{verb} /{name} {int(seconds * 1000)} {offset} {length}\n"
+        self.process.stdin.write(line.encode())
         self.process.stdin.write(data)
         self.process.stdin.flush()
 

@@ -48,7 +48,7 @@ def check_refusals(server, client):
     """Each change of the settings applies to the very next call."""
     for options, words in (({"bucket": "no-such-bucket"}, "there is no bucket no-such-bucket"),
                            ({"env": {"AWS_SECRET_ACCESS_KEY": "f" * 64}}, "secret key is wrong"),
-                           ({"env": {"AWS_ACCESS_KEY_ID": "GK" + "f" * 24}}, "know the access key")):
+                           ({"env": {"AWS_ACCESS_KEY_ID": "GK" + "f" * 24}}, "not know the")):
         client.set(server, **options)
         for answer in (client.get("a", 0, 1), client.put("a", bytes(8 * MIB)), client.list(),
                        client.remove("a")):

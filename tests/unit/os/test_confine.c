@@ -99,6 +99,15 @@ static int calls(void)
 	return 0;
 }
 
+static int unix_sockets(void)
+{
+	if (confine_unix_sockets())
+		return SKIPPED;
+	if (socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0) >= 0 || errno != EPERM)
+		return 1;
+	return socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0) >= 0 ? 0 : 2;
+}
+
 static void apart(int (*what)(void))
 {
 	int status;
@@ -134,6 +143,7 @@ static void test_calls(void **state)
 {
 	(void)state;
 	apart(calls);
+	apart(unix_sockets);
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* route.c - see route.h */
-#include "s3/route.h"
+/* s3_route.c - see s3_route.h */
+#include "s3/s3_route.h"
 #include "s3/sigv4.h"
 
 #define AWS_DOMAIN ".amazonaws.com"
@@ -29,7 +29,7 @@ static bool is_aws(const char *server)
 	return strcmp(server, AWS_DOMAIN) == 0 || strcmp(server, AWS_DOMAIN ".cn") == 0;
 }
 
-static void set_aws_server(struct route *r)
+static void set_aws_server(struct s3_route *r)
 {
 	const char *dualstack = strstr(r->server, ".dualstack.") ? "dualstack." : "";
 
@@ -37,16 +37,16 @@ static void set_aws_server(struct route *r)
 		       r->region, strncmp(r->region, "cn-", 3) == 0 ? ".cn" : "");
 }
 
-static void set_endpoint(struct route *r, const char *endpoint)
+static void set_endpoint(struct s3_route *r, const char *endpoint)
 {
 	r->uses_tls = !take(&endpoint, "http://");
 	(void)take(&endpoint, "https://");
 	(void)snprintf(r->server, sizeof(r->server), "%s", endpoint);
 }
 
-struct route route_of(const struct s3_settings *s)
+struct s3_route s3_route_of(const struct s3_settings *s)
 {
-	struct route r = {0};
+	struct s3_route r = {0};
 
 	memcpy(r.region, s->region, sizeof(r.region));
 	set_endpoint(&r, s->endpoint);
@@ -61,14 +61,15 @@ struct route route_of(const struct s3_settings *s)
 	return r;
 }
 
-void route_host(const struct route *r, const struct s3_settings *s, char ret[ROUTE_HOST_MAX])
+void s3_route_host(const struct s3_route *r, const struct s3_settings *s,
+		   char ret[S3_ROUTE_HOST_MAX])
 {
-	(void)snprintf(ret, ROUTE_HOST_MAX, "%s%s%s", r->is_virtual ? s->bucket : "",
+	(void)snprintf(ret, S3_ROUTE_HOST_MAX, "%s%s%s", r->is_virtual ? s->bucket : "",
 		       r->is_virtual ? "." : "", r->server);
 }
 
-void route_path(const struct route *r, const struct s3_settings *s, const char *name,
-		struct wr *out)
+void s3_route_path(const struct s3_route *r, const struct s3_settings *s, const char *name,
+		   struct wr *out)
 {
 	if (!r->is_virtual) {
 		wr_u8(out, '/');
@@ -84,7 +85,7 @@ void route_path(const struct route *r, const struct s3_settings *s, const char *
 	wr_bytes(out, bytes_text(name));
 }
 
-void route_set_region(struct route *r, const char *region)
+void s3_route_set_region(struct s3_route *r, const char *region)
 {
 	(void)snprintf(r->region, sizeof(r->region), "%s", region);
 	if (is_aws(r->server))
@@ -111,12 +112,12 @@ static bool is_related(const char *server, const char *configured)
 	return suffix[-1] == '.' && bytes_equal((struct bytes){suffix, domain.len}, domain);
 }
 
-static bool has_path(const struct route *r, const struct s3_settings *s, const char *name,
+static bool has_path(const struct s3_route *r, const struct s3_settings *s, const char *name,
 		     struct bytes path)
 {
 	__attribute__((cleanup(wr_fini))) struct wr expected = {0};
 
-	route_path(r, s, name, &expected);
+	s3_route_path(r, s, name, &expected);
 	/* The path of a bucket may be written with or without a final slash. */
 	if (!name && path.len && path.at[path.len - 1] == '/')
 		path.len--;
@@ -126,7 +127,7 @@ static bool has_path(const struct route *r, const struct s3_settings *s, const c
 }
 
 /* Move the bucket's name out of r->server.  Returns false if the name is not there. */
-static bool make_virtual(struct route *r, const char *bucket)
+static bool make_virtual(struct s3_route *r, const char *bucket)
 {
 	const char *rest = r->server;
 
@@ -137,12 +138,12 @@ static bool make_virtual(struct route *r, const char *bucket)
 	return true;
 }
 
-const char *route_follow(struct route *r, const struct s3_settings *s, const char *name,
-			 const char *location)
+const char *s3_route_follow(struct s3_route *r, const struct s3_settings *s, const char *name,
+			    const char *location)
 {
 	const char *host = strstr(location, "://");
 	char endpoint[S3_ENDPOINT_MAX];
-	struct route next = *r;
+	struct s3_route next = *r;
 
 	if (!host)
 		return "another path";
@@ -160,7 +161,7 @@ const char *route_follow(struct route *r, const struct s3_settings *s, const cha
 		has_path(&next, s, name, path) ||
 		(make_virtual(&next, s->bucket) && has_path(&next, s, name, path));
 
-	if (!is_related(next.server, route_of(s).server))
+	if (!is_related(next.server, s3_route_of(s).server))
 		return "an unrelated host";
 	if (!is_same_object)
 		return "another path";
