@@ -306,6 +306,42 @@ static void test_forks_without_end(void **state)
 	pair_fini(&p);
 }
 
+/* A rebuild brings collected tombstones back.  If it had to wait, no change follows it. */
+static void test_tombstones_go_after_a_late_rebuild(void **state)
+{
+	enum { LONG = NODE_REBUILD_BURST + 1 };
+	struct branch at[LONG + 1];
+	struct forgetting left;
+	char name[32];
+	struct pair p;
+
+	(void)state;
+	begin(&p, &at[0]);
+	(void)pair_put(&p.a, "f", bytes_text("removed"));
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	for (int k = 0; k < 2 * LONG; k++) { /* the log, and then a fork before each bundle */
+		struct branch from = at[k < LONG ? k : 2 * LONG - 1 - k];
+
+		(void)snprintf(name, sizeof(name), "file %d", k);
+		from.op += k < LONG ? 0 : 1000 * (uint64_t)k;
+		struct wr message = bundle(&p, &from, name);
+
+		if (k < LONG)
+			at[k + 1] = from;
+		tell(&p, &p.a, &message);
+		wr_fini(&message);
+	}
+	pair_unlink(&p);
+	assert_false(node_settled(p.a.node));
+	for (int k = 0; k < 10; k++)
+		pair_wait(&p, NODE_REBUILD_USEC);
+	assert_true(node_settled(p.a.node));
+	assert_int_equal(view_forgetting(node_view(p.a.node), &left), ERR_OK);
+	assert_true(left.listed);
+	assert_false(left.ready); /* they only wait for the other member's acknowledgement */
+	pair_fini(&p);
+}
+
 /* A new index needs one pass for each fork of a branch, and must not stop with half a tree. */
 static void test_new_index_finds_all_forks(void **state)
 {
@@ -757,6 +793,7 @@ int main(void)
 		cmocka_unit_test(test_what_was_built_on_a_branch_stays_there),
 		cmocka_unit_test(test_forks_of_forks),
 		cmocka_unit_test(test_forks_without_end),
+		cmocka_unit_test(test_tombstones_go_after_a_late_rebuild),
 		cmocka_unit_test(test_new_index_finds_all_forks),
 		cmocka_unit_test(test_done_behind_a_branch),
 		cmocka_unit_test(test_expelled_before_the_fork_is_known),
