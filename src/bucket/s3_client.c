@@ -103,8 +103,7 @@ static void release_slot(struct client *c, struct slot *slot)
 static void set_connection(struct client *c, struct slot *slot, int fd)
 {
 	(void)pthread_mutex_lock(&c->mutex);
-	auto_fd old = slot->fd;
-
+	fdio_cleanup(&slot->fd);
 	slot->fd = fd;
 	if (fd >= 0 && c->is_cancelled)
 		(void)shutdown(fd, SHUT_RDWR);
