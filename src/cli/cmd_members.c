@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* cmd_members.c - the commands that manage the members of a folder */
+#include "cli/bucket/bucket_options.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
 #include "cli/families.h"
 #include "cli/members/address.h"
+#include "cli/members/bucket_recovery.h"
 #include "cli/members/leaving.h"
 #include "cli/members/sheet.h"
 #include "cli/status/show.h"
@@ -198,6 +200,30 @@ static enum exits run_peers_remove(const struct call *call)
 	return EXIT_DONE;
 }
 
+static enum exits run_bucket_recovery(const struct call *call)
+{
+	const struct bucket_recovery given = {
+		.bucket = bucket_options_of(call, command_value(call, "bucket")),
+		.file = command_value(call, "file"),
+		.dir = command_arg(call, 0),
+		.name = command_value(call, "name"),
+		.take_over = command_flag(call, "take-over"),
+		.force = command_flag(call, "force")};
+
+	if (command_flag(call, "print") || command_value(call, "at"))
+		return command_misuse(call->command,
+				      "--bucket cannot be used with --print or --at");
+	return bucket_recovery_run(&given);
+}
+
+static bool has_bucket_options(const struct call *call)
+{
+	const struct s3_options o = bucket_options_of(call, NULL);
+
+	return o.endpoint || o.region || o.ca_file || o.addressing || o.profile ||
+	       command_flag(call, "take-over") || command_flag(call, "force");
+}
+
 static enum exits run_recovery(const struct call *call)
 {
 	const struct invite_join j = {.file = command_value(call, "file"),
@@ -208,9 +234,13 @@ static enum exits run_recovery(const struct call *call)
 
 	if (command_flag(call, "print") == command_flag(call, "restore"))
 		return command_misuse(call->command, "give either --print or --restore");
+	if (command_value(call, "bucket"))
+		return run_bucket_recovery(call);
+	if (has_bucket_options(call))
+		return command_misuse(call->command, "these options need --bucket");
 	if (command_flag(call, "restore"))
 		return j.at ? sheet_restore(&j)
-			    : command_misuse(call->command, "--restore needs --at");
+			    : command_misuse(call->command, "--restore needs --at or --bucket");
 	if (call->count == 0)
 		return command_misuse(call->command, "--print needs a folder");
 	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0]);
@@ -246,6 +276,10 @@ static const struct command_option recovery_options[] = {
 	{"at", "HOST[:PORT]", "With --restore: the address of a member or helper"},
 	{"file", "FILE", "With --restore: read the key from FILE instead of standard input"},
 	{"name", "NAME", "With --restore: give the folder another name on this device"},
+	{"bucket", "s3://BUCKET/PREFIX", "With --restore: the bucket of a lost keeper or helper"},
+	{"take-over", NULL, "With --bucket: confirm that its previous device must stop using it"},
+	{"force", NULL, "With --bucket: go on if some changes are missing or damaged"},
+	BUCKET_OPTIONS,
 	{0},
 };
 
@@ -324,9 +358,13 @@ const struct command cmd_members_commands[] = {
 		.arguments = "[FOLDER|DIR]",
 		.summary = "Print or use a recovery key",
 		.details = "A recovery key is a list of words. It makes a new device an admin when "
-			   "all admins' devices are lost.",
+			   "all admins' devices are lost. With a bucket, it restores the folder "
+			   "even if "
+			   "no device is left.",
 		.example = "peerfs recovery --print docs\n"
-			   "peerfs recovery --restore ~/Documents --at nas.example.org",
+			   "peerfs recovery --restore ~/Documents --at nas.example.org\n"
+			   "peerfs recovery --restore ~/Documents --bucket s3://files/docs "
+			   "--take-over",
 		.options = recovery_options,
 		.run = run_recovery,
 	},

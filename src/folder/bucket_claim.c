@@ -290,5 +290,6 @@ enum err bucket_claim_identify(struct objects *o, const struct folder_id *folder
 {
 	const struct claiming c = {.objects = o, .folder = folder, .problem = problem};
 
+	problem[0] = '\0';
 	return identify(&c);
 }

@@ -96,7 +96,7 @@ enum exits sheet_print(const char *folder)
 
 /* ---- reading ---- */
 
-static enum exits read_sheet(const char *path, uint8_t sheet[SHEET_BYTES])
+static enum exits read_words(const char *path, uint8_t sheet[SHEET_BYTES])
 {
 	uint8_t sum[SHEET_BYTES - SUMMED];
 	const enum exits x = sheet_words_read(path, sheet, SHEET_BYTES);
@@ -108,6 +108,19 @@ static enum exits read_sheet(const char *path, uint8_t sheet[SHEET_BYTES])
 		       ? EXIT_DONE
 		       : client_fail(EXIT_USAGE, "invalid recovery key: checksum mismatch. Check "
 						 "the spelling and order of the words.");
+}
+
+enum exits sheet_read(const char *path, struct folder_id *ret_folder, struct sign_pair *ret_key)
+{
+	uint8_t sheet[SHEET_BYTES];
+	const enum exits x = read_words(path, sheet);
+
+	if (!x) {
+		memcpy(ret_folder->b, sheet, HASH_LEN);
+		sign_pair_init(ret_key, sheet + HASH_LEN);
+	}
+	explicit_bzero(sheet, sizeof(sheet));
+	return x;
 }
 
 /* ---- restoring ---- */
@@ -137,7 +150,7 @@ static bool is_admin(struct restoring *r)
 struct standing { /* of the daemon in the sheet's folder */
 	struct device_id device;
 	bool admin;
-	json_int_t connected;
+	json_int_t connected, members;
 };
 
 static struct standing standing(struct restoring *r)
@@ -161,6 +174,7 @@ static struct standing standing(struct restoring *r)
 			continue;
 		is.admin = strcmp(role, role_text(ROLE_ADMIN)) == 0;
 		is.connected = json_integer_value(json_object_get(f, "connected"));
+		is.members = json_integer_value(json_object_get(f, "members"));
 	}
 	json_decref(status);
 	return is;
@@ -175,6 +189,21 @@ static bool is_known(struct restoring *r)
 static bool is_promoted(struct restoring *r)
 {
 	return standing(r).admin;
+}
+
+/* The daemon has heard of as many members as the survivor has. */
+static bool is_informed(struct restoring *r)
+{
+	static struct node_member members[MEMBERS_MAX];
+	json_int_t count = 0;
+
+	host_lock(r->f->host);
+	const uint32_t listed = node_members(host_node(r->f->host), members, MEMBERS_MAX);
+
+	host_unlock(r->f->host);
+	for (uint32_t k = 0; k < listed; k++)
+		count += members[k].role != ROLE_NONE && !members[k].sheet;
+	return standing(r).members >= count;
 }
 
 static bool await(struct restoring *r, bool (*is_so)(struct restoring *r))
@@ -211,6 +240,8 @@ static enum exits promote(struct restoring *r, const struct device_id *device, e
 	if (e)
 		return client_fail(exits_of(e), "cannot make this device an admin: %s",
 				   err_text(e));
+	if (role == ROLE_ADMIN) /* it may not know a device that was recovered from a bucket */
+		(void)await(r, is_informed);
 	return await(r, is_promoted) ? succeeded()
 				     : client_fail(EXIT_TIME,
 						   "this device has not received its new role from "
@@ -304,12 +335,11 @@ static enum err be_the_sheet(struct restoring *r)
 enum exits sheet_restore(const struct invite_join *j)
 {
 	static struct restoring r;
-	uint8_t sheet[SHEET_BYTES];
 	struct paths p;
 	enum exits x = address_normalize(j->at, r.at);
 
 	if (!x)
-		x = read_sheet(j->file, sheet);
+		x = sheet_read(j->file, &r.id, &r.pair);
 	if (!x)
 		x = client_paths(&p);
 	if (!x) /* before there are threads */
@@ -317,9 +347,6 @@ enum exits sheet_restore(const struct invite_join *j)
 	if (x)
 		return x;
 	r.given = j;
-	memcpy(r.id.b, sheet, HASH_LEN);
-	sign_pair_init(&r.pair, sheet + HASH_LEN);
-	explicit_bzero(sheet, sizeof(sheet));
 	(void)snprintf(r.scratch, sizeof(r.scratch), "%s/sheet-XXXXXX", p.data);
 	if (!mkdtemp(r.scratch))
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", r.scratch, strerror(errno));

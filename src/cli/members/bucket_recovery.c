@@ -1,0 +1,449 @@
+// SPDX-License-Identifier: MIT
+/*
+ * bucket_recovery.c - restore a folder from a bucket and a recovery key
+ *
+ * 1. The command downloads the log through a peerfs-s3 of its own, and signs this device's
+ * admission (folder/recovery_fetch.h).
+ * 2. The daemon builds the store from that, completely or not at all.
+ * 3. The device takes the prefix over, as "peerfs bucket set --take-over" does, and so gets the
+ * packs.
+ * 4. The folder is mounted.
+ *
+ * Nothing in the bucket changes before step 3.  If the store exists, a repeated command starts
+ * there.
+ */
+#include "cli/members/bucket_recovery.h"
+#include "base/format.h"
+#include "bucket/s3_client.h"
+#include "bucket/s3_process.h"
+#include "cli/bucket/bucket_set.h"
+#include "cli/client/field.h"
+#include "cli/client/point.h"
+#include "cli/client/settings.h"
+#include "cli/members/sheet.h"
+#include "cli/term/output.h"
+#include "cli/term/progress.h"
+#include "config/conf.h"
+#include "folder/bucket_claim.h"
+#include "folder/recovery_fetch.h"
+#include "os/fdio.h"
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <time.h>
+
+#define SCRATCH_DIR "recovery" /* in the device's data directory */
+
+static_assert(S3_PROCESS_WHY <= S3_SETTINGS_WHY, "one buffer takes both kinds of message");
+
+struct recovering {
+	const struct bucket_recovery *given;
+	struct s3_settings settings;
+	char url[S3_SETTINGS_URL_MAX];
+	struct folder_id folder;
+	char id[2 * HASH_LEN + 1];
+	struct sign_pair key;
+	struct paths paths;
+	json_t *status; /* the daemon's, at the start */
+	struct recovery_found found;
+	char name[MEMBER_NAME_MAX + 1]; /* on this device */
+	char dir[PATHS_MAX]; /* the mount point; empty until it is prepared */
+	bool made_dir, is_mounted;
+};
+
+static char settings_path[PATHS_MAX + 32]; /* for the signal handler */
+static struct progress bar;
+
+static const json_t *find_folder(const struct recovering *r, const char *key, const char *value)
+{
+	const json_t *folder;
+	size_t k;
+
+	json_array_foreach(json_object_get(r->status, "folders"), k, folder)
+	{
+		if (field_is(folder, key, value))
+			return folder;
+	}
+	return NULL;
+}
+
+static enum exits prepare_dir(struct recovering *r)
+{
+	if (r->dir[0] || r->is_mounted)
+		return EXIT_DONE;
+	return point_prepare(r->given->dir ? r->given->dir : r->name, r->dir, &r->made_dir);
+}
+
+/* ---- reading the bucket ---- */
+
+static void show_progress(uint64_t bytes, uint64_t total)
+{
+	bar.bytes = bytes;
+	bar.total_bytes = total;
+	progress_draw(&bar);
+}
+
+static enum exits cannot_read(const struct recovering *r, struct objects *o, enum err e)
+{
+	char problem[OBJECTS_PROBLEM_MAX];
+
+	if (r->found.spool_failed || e == ERR_NOMEM || e == ERR_FULL)
+		return client_fail(exits_of(e), "cannot download the changes from %s into %s: %s",
+				   r->url, r->paths.data, err_text(e));
+	if (e == ERR_VERSION)
+		return client_fail(EXIT_VERSION,
+				   "cannot recover from %s: a newer version of peerfs has written "
+				   "it. Upgrade peerfs on this device.",
+				   r->url);
+	if (e == ERR_AGAIN)
+		return client_fail(
+			EXIT_FAILED,
+			"cannot recover from %s: a device is still writing to it. To "
+			"recover from that device, run: peerfs recovery --restore --at HOST",
+			r->url);
+	objects_problem(o, problem);
+	return client_fail(e == ERR_REFUSED ? EXIT_REFUSED : EXIT_FAILED, "cannot read %s: %s",
+			   r->url, problem);
+}
+
+static enum exits check_complete(const struct recovering *r)
+{
+	const struct recovery_found *found = &r->found;
+
+	if (!found->objects && !found->damaged)
+		return client_fail(
+			EXIT_NO_SUCH,
+			"cannot recover from %s: it holds no folder. Check the bucket and "
+			"the prefix.",
+			r->url);
+	if (!found->folder_name[0])
+		return client_fail(
+			EXIT_FAILED,
+			"cannot recover from %s: the start of its list of changes is "
+			"missing or damaged. Restore the objects below log/ from a backup.",
+			r->url);
+	if ((found->damaged || found->gaps) && !r->given->force)
+		return client_fail(
+			EXIT_FAILED,
+			"cannot recover everything from %s: its list of changes is damaged "
+			"or missing in %s. Restore the objects below log/ from a backup. Or "
+			"copy the bucket, and add --force to recover the older changes "
+			"and give up the rest.",
+			r->url, format_count(found->damaged + found->gaps, "place", "places").text);
+	return EXIT_DONE;
+}
+
+static enum exits admit(const struct recovering *r, struct recovery_fetch *fetch)
+{
+	const char *name = field_text(r->status, "name");
+	struct device_id device;
+
+	if (!member_name_ok(bytes_text(name)) ||
+	    !ids_unhex(field_text(r->status, "device"), device.b, sizeof(device.b)))
+		return client_fail(EXIT_USAGE, "cannot recover: this device has no name. Run: "
+					       "peerfs init --name NAME");
+	const enum err e = recovery_fetch_admit(fetch, &device, name);
+
+	if (!e)
+		return EXIT_DONE;
+	if (e == ERR_NOENT)
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot recover from %s: this recovery key is newer than its last "
+			"change. Use an earlier key.",
+			r->url);
+	if (e == ERR_REFUSED)
+		return client_fail(EXIT_REFUSED, "cannot recover: this recovery key was revoked or "
+						 "is no longer an admin. Use another key.");
+	if (e == ERR_PERM)
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot make this device an admin: it is a helper. Use the recovery "
+			"key on another device or with another PEERFS_HOME.");
+	if (e == ERR_VERSION)
+		return client_fail(EXIT_VERSION, "cannot recover: the folder needs a newer version "
+						 "of peerfs. Upgrade peerfs on this device.");
+	return client_fail(exits_of(e), "cannot admit this device with the recovery key: %s",
+			   err_text(e));
+}
+
+static enum exits download(struct recovering *r, struct objects *o, int spool_fd)
+{
+	const struct recovery_fetch_config c = {.objects = o,
+						.folder = r->folder,
+						.key = &r->key,
+						.spool_fd = spool_fd,
+						.progress = show_progress};
+	char problem[OBJECTS_PROBLEM_MAX];
+	enum err e = bucket_claim_identify(o, &r->folder, problem);
+
+	if (e == ERR_EXIST)
+		return client_fail(EXIT_REFUSED,
+				   "cannot recover from %s: it holds another folder than that of "
+				   "this recovery key. Check the prefix and the key.",
+				   r->url);
+	if (e && e != ERR_NOENT)
+		return cannot_read(r, o, e);
+	struct recovery_fetch *fetch = recovery_fetch_new(&c);
+
+	bar = progress_start("Downloading changes");
+	e = fetch ? recovery_fetch_download(fetch, &r->found) : fail(ERR_NOMEM);
+	progress_end(&bar);
+	enum exits x = e ? cannot_read(r, o, e) : check_complete(r);
+
+	if (!x)
+		x = admit(r, fetch);
+	recovery_fetch_free(fetch);
+	return x;
+}
+
+/* Deleting the credentials also ends peerfs-s3. */
+static void on_signal(int number)
+{
+	(void)unlink(settings_path);
+	(void)raise(number);
+}
+
+static enum exits start_client(const struct recovering *r, const char *scratch)
+{
+	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
+	const struct sigaction once = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
+	char why[S3_SETTINGS_WHY];
+
+	(void)snprintf(settings_path, sizeof(settings_path), "%s/" S3_SETTINGS_FILE, scratch);
+	for (size_t k = 0; k < ARRAY_LEN(signals); k++) {
+		struct sigaction old;
+
+		if (sigaction(signals[k], NULL, &old) == 0 && old.sa_handler != SIG_IGN)
+			(void)sigaction(signals[k], &once, NULL);
+	}
+	if (s3_settings_save(scratch, &r->settings, why) || s3_process_start(scratch, why))
+		return client_fail(EXIT_FAILED, "%s", why);
+	return EXIT_DONE;
+}
+
+/* Download through the directory scratch, into a file without a name. */
+static enum exits download_in(struct recovering *r, const char *scratch, int scratch_fd,
+			      int *ret_spool_fd)
+{
+	*ret_spool_fd = openat(scratch_fd, "spool", O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (*ret_spool_fd < 0 || unlinkat(scratch_fd, "spool", 0) < 0)
+		return client_fail(EXIT_FAILED, "cannot create a file in %s: %s", scratch,
+				   strerror(errno));
+	enum exits x = start_client(r, scratch);
+
+	if (x)
+		return x;
+	struct objects *o = s3_client_new(scratch);
+
+	x = o ? download(r, o, *ret_spool_fd) : client_fail(EXIT_FAILED, "out of memory");
+	objects_free(o);
+	return x;
+}
+
+/* The directory has a fixed name, so that the next recovery removes what a killed one has left. */
+static enum exits fill_spool(struct recovering *r, int *ret_spool_fd)
+{
+	char scratch[PATHS_MAX + sizeof(SCRATCH_DIR)], why[S3_PROCESS_WHY];
+
+	(void)snprintf(scratch, sizeof(scratch), "%s/" SCRATCH_DIR, r->paths.data);
+	auto_fd fd = paths_make(scratch) ? -1 : open(scratch, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0)
+		return client_fail(EXIT_FAILED, "cannot create %s: %s", scratch, strerror(errno));
+	if (flock(fd, LOCK_EX | LOCK_NB) < 0)
+		return client_fail(EXIT_FAILED, "another recovery is running on this device. Wait "
+						"until it has ended.");
+	const enum exits x = download_in(r, scratch, fd, ret_spool_fd);
+
+	if (s3_process_stop(scratch, why))
+		output_warn("%s", why);
+	paths_remove(scratch);
+	return x;
+}
+
+/* ---- creating the folder ---- */
+
+static enum exits choose_name(struct recovering *r)
+{
+	const char *name = r->given->name ? r->given->name : r->found.folder_name;
+
+	if (!conf_folder_name_ok(name))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot recover: \"%s\" is not a valid folder name on this device. "
+			"Add --name NAME.",
+			name);
+	if (find_folder(r, "name", name))
+		return client_fail(
+			EXIT_FAILED,
+			"cannot recover: this device has another folder \"%s\". Add --name "
+			"NAME.",
+			name);
+	(void)snprintf(r->name, sizeof(r->name), "%s", name);
+	return EXIT_DONE;
+}
+
+/* Set keep_versions before the folder opens, because the older history would expire at once. */
+static enum exits keep_retention(const struct recovering *r)
+{
+	char key[2 * CONF_TEXT], why[CONF_WHY], days[16];
+	struct conf_setting setting;
+	struct conf conf = {0};
+
+	(void)snprintf(key, sizeof(key), "folder.%s.keep_versions", r->name);
+	const bool is_default = !conf_load(r->paths.config, &conf, why, sizeof(why)) &&
+				conf_lookup(&conf, key, &setting, why, sizeof(why)) &&
+				!setting.is_given;
+
+	conf_free(&conf);
+	(void)snprintf(days, sizeof(days), "%u", r->found.retention_days);
+	if (!is_default || r->found.retention_days <= strtoul(setting.value, NULL, 10) ||
+	    conf_validate(key, days, setting.value, why, sizeof(why)))
+		return EXIT_DONE;
+	const enum exits x = settings_set(&r->paths, key, days);
+
+	if (!x)
+		output_say("earlier versions are kept for %s days, as on the lost device", days);
+	return x;
+}
+
+static void tell_found(const struct recovering *r, uint64_t missing)
+{
+	const time_t seconds = (time_t)(r->found.newest_ms / 1000);
+	struct tm local;
+	char date[32];
+
+	output_set("last_change_ms", json_integer(r->found.newest_ms));
+	output_set("complete", json_boolean(!missing && !r->found.damaged && !r->found.gaps));
+	if (seconds && localtime_r(&seconds, &local) &&
+	    strftime(date, sizeof(date), "%F %R", &local))
+		output_say("the last change in the bucket is from %s", date);
+	if (missing || r->found.damaged || r->found.gaps)
+		output_warn("some changes could not be recovered, so files may be missing or "
+			    "outdated");
+}
+
+static enum exits build_store(const struct recovering *r, int spool_fd)
+{
+	json_t *answer = NULL;
+	struct ctl c;
+	enum exits x = client_connect(&r->paths, true, &c);
+
+	if (x)
+		return x;
+	x = client_ask(&c, "recover",
+		       json_pack("{s:s, s:s, s:b}", "name", r->name, "id", r->id, "force",
+				 r->given->force),
+		       spool_fd, &answer);
+	ctl_close(&c);
+	if (x)
+		return x;
+	settings_new_folder(&r->paths, r->name, answer);
+	tell_found(r, field_number(answer, "missing"));
+	json_decref(answer);
+	return EXIT_DONE;
+}
+
+static enum exits create_folder(struct recovering *r)
+{
+	auto_fd spool_fd = -1;
+	enum exits x = r->given->dir ? prepare_dir(r) : EXIT_DONE;
+
+	if (!x)
+		x = fill_spool(r, &spool_fd);
+	if (!x)
+		x = choose_name(r);
+	if (!x)
+		x = prepare_dir(r);
+	if (!x)
+		x = keep_retention(r);
+	return x ? x : build_store(r, spool_fd);
+}
+
+/* An earlier run has made this device an admin and a keeper. */
+static enum exits resume(struct recovering *r, const json_t *folder)
+{
+	(void)snprintf(r->name, sizeof(r->name), "%s", field_text(folder, "name"));
+	if (!field_is(folder, "role", role_text(ROLE_ADMIN)) || !field_flag(folder, "keeps"))
+		return client_fail(
+			EXIT_FAILED,
+			"cannot recover: this device already has that folder, as \"%s\". "
+			"To give it the bucket, run: peerfs bucket set %s %s --take-over",
+			r->name, r->name, output_quote(r->url));
+	(void)snprintf(r->dir, sizeof(r->dir), "%s", field_text(folder, "mount"));
+	r->is_mounted = r->dir[0];
+	return prepare_dir(r);
+}
+
+/* ---- the command ---- */
+
+static enum exits mount_folder(struct recovering *r)
+{
+	struct ctl c;
+	enum exits x = r->is_mounted ? EXIT_DONE : client_connect(&r->paths, true, &c);
+
+	r->made_dir = false;
+	if (!x && !r->is_mounted) {
+		x = point_attach(&c, &r->paths, r->name, r->dir);
+		ctl_close(&c);
+	}
+	x = point_tell(x, "recovered", r->name, r->dir);
+	output_say("this device is now an admin and a keeper. Old versions are not deleted until "
+		   "you remove the lost devices. List them with \"peerfs devices\", and remove "
+		   "them with \"peerfs revoke\".");
+	return x;
+}
+
+static enum exits recover(struct recovering *r)
+{
+	enum exits x = sheet_read(r->given->file, &r->folder, &r->key);
+
+	if (!x)
+		x = client_paths(&r->paths);
+	if (!x)
+		x = client_once(true, "status", json_pack("{s:b}", "quick", true), &r->status);
+	if (x)
+		return x;
+	ids_hex(BYTES_OF(r->folder.b), r->id);
+	const json_t *folder = find_folder(r, "id", r->id);
+
+	x = folder ? resume(r, folder) : create_folder(r);
+	explicit_bzero(&r->key, sizeof(r->key));
+	if (x)
+		return x;
+	if (bucket_set_attach(r->name, &r->settings, true))
+		return client_fail(EXIT_PARTLY,
+				   "recovered the names in \"%s\", but not their contents yet. Run "
+				   "this command again.",
+				   r->name);
+	return mount_folder(r);
+}
+
+enum exits bucket_recovery_run(const struct bucket_recovery *given)
+{
+	static struct recovering r;
+	char why[S3_SETTINGS_WHY];
+
+	if (!given->take_over)
+		return client_fail(EXIT_REFUSED,
+				   "cannot recover without taking the bucket over: the device that "
+				   "has used it can then no longer write to it. If that device is "
+				   "lost, add --take-over.");
+	if (s3_process_check_installed(why))
+		return client_fail(EXIT_FAILED, "%s", why);
+	const enum err e = s3_settings_gather(&given->bucket, NULL, &r.settings, why);
+
+	if (e)
+		return client_fail(e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
+	r.given = given;
+	s3_settings_url(&r.settings, r.url);
+	const enum exits x = recover(&r);
+
+	point_unmake(r.dir, r.made_dir);
+	json_decref(r.status);
+	s3_settings_fini(&r.settings);
+	explicit_bzero(&r, sizeof(r));
+	return x;
+}

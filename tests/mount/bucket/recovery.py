@@ -1,0 +1,338 @@
+# SPDX-License-Identifier: MIT
+"""With every device lost, a bucket and a recovery key restore the folder and its history."""
+
+import json
+import os
+import random
+import shutil
+import signal
+import subprocess
+
+import pytest
+
+from buckets import (MIB, Keeper, check_files, disk_usage, keeper_and_laptop, lone_keeper, put,
+                     start_server)
+from devices import PATIENCE, eventually, helper, read, same, tree, write
+from moments import mark, past
+from stepped import Stepped
+
+pytestmark = pytest.mark.devices
+
+
+class Spare(Keeper):
+    """A new machine, which has the credentials and a file with the recovery key."""
+
+    def prepare(self, server, key):
+        self.environ |= server.env
+        write(self.home + "/key", key.encode())
+        self.words = ["recovery", "--restore", self.dir, "--file", self.home + "/key",
+                      "--bucket", f"s3://{server.bucket}/docs", "--endpoint", server.endpoint,
+                      "--region", server.region]
+        return self
+
+    def recover(self, *options, code=0):
+        return self.run(*self.words, "--take-over", *options, code=code)
+
+    def data(self, *names):
+        return os.path.join(self.home, "data", *names)
+
+    def check_untouched(self):
+        assert not self.json("status")["folders"] and not os.path.exists(self.dir)
+        assert not os.path.exists(self.data("recovery")) and not self.programs()
+        assert not os.path.exists(self.data("folders", "docs"))
+
+
+@helper
+def spare_for(make, server, key, name="spare"):
+    return make(name, Spare).prepare(server, key)
+
+
+def print_key(admin):
+    return admin.run("recovery", "--print", "docs")
+
+
+def lose(*devices):
+    for device in devices:
+        device.kill()
+        device.unmount()
+        device.stop()  # its other programs
+        os.rename(os.path.join(device.home, "data"), os.path.join(device.home, "lost"))
+
+
+def promised(author):
+    """Wait until a keeper has promised everything."""
+    author.run("wait", author.dir, "--copies", "1", "--timeout", str(PATIENCE - 10))
+
+
+def log_objects(server):
+    return sorted(server.list("docs/log/0"))
+
+
+@pytest.mark.slow(10)
+def the_folder_and_its_history_come_back(make):
+    """What the keeper had promised is there, and no contents are downloaded for that."""
+    server = start_server(make)
+    keeper, laptop = keeper_and_laptop(make, server)
+    key = print_key(keeper)
+    os.mkdir(laptop.path("dir"))
+    os.symlink("dir/large", laptop.path("link"))
+    old = put(laptop, edited=3 * MIB, removed=MIB, tiny=10, **{"dir/large": 30 * MIB})
+    promised(laptop)
+    then = mark(laptop)
+    put(laptop, edited=2 * MIB)
+    os.unlink(laptop.path("removed"))
+    promised(laptop)
+    expected = tree(laptop.dir)
+    lose(keeper, laptop)
+
+    spare = spare_for(make, server, key)
+    answer = json.loads(spare.recover("--json"))
+    assert answer["complete"] and answer["mount"] == spare.dir
+    assert answer["last_change_ms"] >= (float(then[1:]) - 60) * 1000
+    assert spare.status()["role"] == "admin" and spare.status()["keeps"]
+    assert not spare.bucket()["cached_bytes"] and disk_usage(spare.store("packs")) < MIB
+    assert not os.path.exists(spare.data("recovery"))
+    spare.run("gc", "docs")
+    assert tree(spare.dir) == expected
+    assert read(past(spare, then, "edited")) == old["edited"]
+    assert len(spare.json("versions", spare.path("edited"))["versions"]) == 2
+    spare.run("restore", spare.path("removed"))
+    spare.run("restore", spare.path("edited"))
+    check_files(spare, old)
+
+
+@pytest.mark.slow(10)
+def a_recovered_folder_goes_on(make):
+    """The lost devices are revoked, garbage goes, and the bucket survives a second disaster."""
+    server = start_server(make)
+    keeper, laptop = keeper_and_laptop(make, server)
+    key = print_key(keeper)
+    files = put(laptop, kept=20 * MIB)
+    put(laptop, garbage=20 * MIB)
+    promised(laptop)
+    os.unlink(laptop.path("garbage"))
+    promised(laptop)
+    keeper.upload()
+    lose(keeper, laptop)
+
+    spare = spare_for(make, server, key)
+    spare.recover()
+    before = spare.bucket()["live_bytes"]
+    spare.run("revoke", "keeper", "--yes")
+    spare.run("revoke", "laptop", "--yes")
+    spare.run("gc", "docs", "--older-than", "0")
+    eventually(lambda: spare.bucket()["live_bytes"] < before - 19 * MIB, what="the collection")
+    later = make("later", Keeper)
+    later.join(spare.invite())
+    files |= put(later, later=MIB)
+    promised(later)
+    same(spare, later)
+    assert not spare.bucket_problems()
+    lose(spare, later)
+
+    second = spare_for(make, server, key, "second")
+    second.recover()
+    assert sorted(os.listdir(second.dir)) == ["kept", "later"]
+    check_files(second, files)
+
+
+@pytest.mark.slow(10)
+def from_the_bucket_of_a_helper(make):
+    """The helper has no key, the keys have changed twice, and the bucket shows no name."""
+    server = start_server(make)
+    admin, rented = make("marked-admin", Keeper), make("marked-helper", Keeper)
+    admin.create()
+    key = print_key(admin)
+    rented.run("join", admin.invite("--role", "helper"))
+    admin.run("keep", "docs", "all", "--helper", rented.name)
+    rented.use(server)
+    files = {}
+    for epoch in range(3):
+        files |= put(admin, **{f"marked-{epoch}": 5 * MIB})
+        admin.run("revoke", json.loads(admin.run("recovery", "--print", "docs", "--json"))["name"],
+                  "--yes")
+    files |= put(admin, **{"marked-last": 5 * MIB})
+    promised(admin)
+    secrets = [b"marked", b"docs", bytes.fromhex(admin.status()["id"]),
+               bytes.fromhex(admin.json("status")["device"])]
+    lose(admin, rented)
+    for name in server.list("docs/"):
+        contents = server.get(name)
+        assert not any(secret in contents for secret in secrets if len(secret) > 4
+                       or not name.startswith("docs/packs/")), name
+
+    spare = spare_for(make, server, key)
+    spare.recover()
+    check_files(spare, files)
+
+
+def refusals_change_nothing(make):
+    server = start_server(make)
+    keeper, stranger = lone_keeper(make, server), make("stranger", Keeper)
+    key, revoked = print_key(keeper), print_key(keeper)
+    keeper.run("revoke", revoked.split()[3], "--yes")
+    put(keeper, file=MIB)
+    keeper.upload()
+    lose(keeper)
+    stranger.create()
+    objects = server.list()
+    spare = spare_for(make, server, key)
+
+    spare.run(*spare.words, code=9)
+    assert "add --take-over" in spare.error
+    spare.recover("--at", "localhost", code=2)
+    spare.words[spare.words.index("--bucket") + 1] += "-other"
+    spare.recover(code=10)
+    assert "holds no folder" in spare.error
+    spare.prepare(server, print_key(stranger)).recover(code=9)
+    assert "another folder" in spare.error
+    spare.prepare(server, revoked).recover(code=9)
+    assert "revoked" in spare.error
+    spare.prepare(server, key).environ["AWS_SECRET_ACCESS_KEY"] = "0" * 64
+    spare.recover(code=9)
+    spare.check_untouched()
+    assert server.list() == objects
+
+
+def an_incomplete_log_needs_force(make):
+    server = start_server(make)
+    keeper = lone_keeper(make, server)
+    key = print_key(keeper)
+    early = put(keeper, **{f"early-{k}": 1000 for k in range(100)})
+    keeper.upload()
+    start = log_objects(server)
+    put(keeper, late=1000)
+    keeper.upload()
+    lose(keeper)
+    last = log_objects(server)[-1]
+    assert last not in start and start[0] in log_objects(server)
+    server.put(last, server.get(last)[:-1])
+    objects = server.list()
+
+    spare = spare_for(make, server, key)
+    spare.recover(code=1)
+    assert "--force" in spare.error and server.list() == objects
+    spare.check_untouched()
+    assert not json.loads(spare.recover("--force", "--json"))["complete"]
+    assert "could not be recovered" in spare.error
+    names = os.listdir(spare.dir)
+    assert "late" not in names and len(names) > 10
+    check_files(spare, {name: early[name] for name in names})
+
+
+def a_surviving_keeper_stops(make):
+    """The spare also gets the keeper's retention time."""
+    server = start_server(make)
+    keeper = lone_keeper(make, server, keep_versions="400")
+    key = print_key(keeper)
+    files = put(keeper, file=MIB)
+    keeper.upload()
+    keeper.stop()
+    spare = spare_for(make, server, key)
+    assert "400 days" in spare.recover()
+    assert spare.json("config", "get", "folder.docs.keep_versions")["value"] == "400"
+    spare.upload()
+    spare.stop()
+    objects = server.list()
+    keeper.start()
+    put(keeper, unwanted=MIB)
+    keeper.run("bucket", "wait", "docs", "--timeout", str(PATIENCE - 10), code=None)
+    assert keeper.code and "is no longer this device" in keeper.error, keeper.error
+    assert server.list() == objects
+    keeper.stop()
+    spare.start()
+    check_files(spare, files)
+
+
+@helper
+def let_a_member_return(make, role):
+    server = start_server(make)
+    keeper, laptop = keeper_and_laptop(make, server)
+    key = print_key(keeper)
+    if role != "writer":
+        keeper.run("role", "laptop", role)
+    files = put(laptop, early=MIB)
+    promised(laptop)
+    eventually(lambda: laptop.status()["role"] == role, what="the role")
+    keeper.upload()
+    lose(keeper)
+    files |= put(laptop, late=MIB)
+    laptop.stop()
+    spare = spare_for(make, server, key)
+    spare.recover()
+    files |= put(spare, new=MIB)
+    laptop.start()
+    laptop.run("recovery", "--restore", "--at", f"127.0.0.1:{spare.port}", typed=key)
+    same(spare, laptop)
+    check_files(laptop, files)
+    check_files(spare, files)
+
+
+def a_forgotten_writer_returns(make):
+    """The recovery key introduces the spare to it.  It brings the changes that the bucket lacks."""
+    let_a_member_return(make, "writer")
+
+
+def a_forgotten_admin_returns(make):
+    let_a_member_return(make, "admin")
+
+
+def the_device_key_has_survived(make):
+    """A writer whose store is lost becomes an admin."""
+    server = start_server(make)
+    keeper, spare = lone_keeper(make, server), make("spare", Spare)
+    spare.prepare(server, print_key(keeper)).join(keeper.invite())
+    files = put(spare, own=MIB)
+    promised(spare)
+    keeper.upload()
+    spare.recover(code=1)
+    assert "already has that folder" in spare.error
+    lose(keeper)
+    spare.stop()
+    shutil.rmtree(spare.data("folders", "docs"))
+    spare.run("daemon", "start", code=None)
+    spare.run("leave", "docs", "--force", "--yes")
+    spare.recover()
+    assert spare.status()["role"] == "admin"
+    files |= put(spare, more=1000)
+    spare.upload()
+    check_files(spare, files)
+
+
+@pytest.mark.slow(20)
+def an_interrupted_recovery_is_repeated(make):
+    """The command, the daemon or both are killed in each phase."""
+    server = start_server(make)
+    keeper = lone_keeper(make, server)
+    key = print_key(keeper)
+    small = {f"small-{k}": random.randrange(5000) for k in range(300)}
+    files = put(keeper, large=20 * MIB, **small)
+    keeper.upload()
+    lose(keeper)
+    spare = spare_for(make, server, key)
+    words = [*spare.words, "--take-over"]
+    owners = server.list("docs/owner/")
+
+    spare.run("daemon", "start")
+    command = Stepped(spare, *words).until(spare.programs).send(signal.SIGINT)
+    command.finish(-signal.SIGINT)
+    assert not os.path.exists(spare.data("recovery", "settings"))
+    eventually(lambda: not spare.programs(), what="the end of peerfs-s3")
+    Stepped(spare, *words).until(spare.programs).kill()
+    for has_begun in (lambda: os.path.exists(spare.data("folders", "docs", "journal")),
+                      lambda: os.path.exists(spare.data("folders", "docs", "s3", "settings")),
+                      lambda: server.list("docs/owner/") != owners):
+        spare.run("daemon", "start")
+        pid = spare.pid()
+        with subprocess.Popen([spare.program, *words], env=spare.environ,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+            eventually(has_begun, pause=0.001)
+            process.kill()
+            spare.kill(pid)
+    spare.recover()
+    spare.recover()
+    check_files(spare, files)
+    spare.upload()
+    assert len(server.list("docs/owner/")) == 1
+    assert all(b"/folders/docs/" in read(f"/proc/{pid}/cmdline") for pid in spare.programs())
+    assert not os.path.exists(spare.data("recovery"))
