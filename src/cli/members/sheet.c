@@ -55,6 +55,7 @@ static void print(const uint8_t sheet[SHEET_BYTES], const char *folder, const ch
 		"# Anybody who has these words can become an admin. Keep them on paper, in a\n"
 		"# safe place. They hold no files, so a member or helper must still be at HOST:\n"
 		"#     peerfs recovery --restore DIR --at HOST\n"
+		"# If only a bucket is left, replace --at HOST with --bucket URL --take-over\n"
 		"# If they are lost or seen by others, run: peerfs revoke %s\n",
 		name, folder, name);
 	for (size_t k = 0; k < SHEET_BYTES; k++) {
