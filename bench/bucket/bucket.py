@@ -154,11 +154,11 @@ def transfer_with_peerfs(bench: Bench, source: Path) -> None:
     with bench.keeper() as keeper:
         before = keeper.requests()
         show("upload-peerfs", bench.size / MIB / seconds(upload), "MiB/s")
-        show("upload-requests", (keeper.requests() - before) / bench.size * TERABYTE, "per-TB")
+        show("upload-requests", (keeper.requests() - before) / bench.size * TERABYTE, "requests")
         keeper.make_cold()
         before = keeper.requests()
         show("read-peerfs", bench.size / MIB / seconds(read_all, keeper.mount, bench.size), "MiB/s")
-        show("read-requests", (keeper.requests() - before) / bench.size * TERABYTE, "per-TB")
+        show("read-requests", (keeper.requests() - before) / bench.size * TERABYTE, "requests")
         keeper.make_cold()
         for k in range(FILES):
             before = keeper.requests()
@@ -206,8 +206,8 @@ def scale(bench: Bench, _: int) -> None:
     for label, blocks in BLOCKS.items():
         with bench.keeper(blocks) as keeper:
             keeper.make_cold()
-            show(f"memory-{label}", sum(map(anonymous_mib, [keeper.pid(), *keeper.programs()])),
-                 "MiB")
+            processes = [keeper.pid(), *keeper.programs_and_workers()]
+            show(f"memory-{label}", sum(map(anonymous_mib, processes)), "MiB")
             used = buckets.disk_usage(keeper.store()) - keeper.status()["space"]["reserve"]
             show(f"disk-{label}", used / (1 << 30) * TERABYTE / (blocks * BLOCK_BYTES), "GiB")
 

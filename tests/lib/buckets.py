@@ -105,7 +105,7 @@ class WithBucket:
 
     def programs_and_workers(self):
         return processes(lambda words, _: os.path.basename(words[0]) == "peerfs-s3"
-                         and any(word.startswith(self.home + "/") for word in words[1:]))
+                         and any(word.startswith(f"{self.home}/") for word in words[1:]))
 
     def supervisors(self):
         mine = {f"PEERFS_HOME={self.home}", f"HOME={self.home}"}

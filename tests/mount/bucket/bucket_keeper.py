@@ -117,6 +117,31 @@ def gc_shrinks_the_bucket(make):
     check_files(keeper, files)
 
 
+@pytest.mark.full
+def the_request_budget(make):
+    """The guide's table of requests holds."""
+    keeper = lone_keeper(make, start_server(make))
+
+    def requests_of(work):
+        before = keeper.bucket()["requests"]
+        work()
+        keeper.upload()
+        print(keeper.bucket()["requests"] - before, keeper.bucket()["objects"])
+        return keeper.bucket()["requests"] - before
+
+    keeper.upload()
+    assert requests_of(lambda: put(keeper, film=160 * MIB)) <= 2 * 11 + 16
+    objects = keeper.bucket()["objects"]
+    keeper.drop_cache()
+    assert requests_of(lambda: (os.listdir(keeper.dir), keeper.run("status"))) == 0
+    assert requests_of(lambda: read(keeper.path("film"))) <= 3 * objects + 4
+    keeper.drop_cache()
+    assert requests_of(lambda: keeper.run("scrub")) <= objects + 6
+    assert sum(requests_of(lambda: put(keeper, note=5000)) for _ in range(8)) <= 8 * 8
+    os.unlink(keeper.path("film"))
+    assert requests_of(lambda: keeper.run("gc", "--older-than", "0")) <= 3 * (objects + 8) + 8
+
+
 @helper
 def round_trip(make, server):
     keeper, laptop = keeper_and_laptop(make, server, cache_size="8M")
