@@ -604,7 +604,7 @@ enum err node_rebuild_end(struct node *n, struct actions *a)
 	n->guard.report = true;
 	n->changes_count = 0;
 	n->git_rescan = true;
-	node_tidy_rebuilt(n);
+	n->tidy_due = MIN(n->tidy_due, n->now + TIDY_USEC); /* all tombstones are back */
 	node_accept_look(n);
 	struct action *all = e ? NULL : step_act(&n->step, ACT_NOTIFY);
 	if (all)

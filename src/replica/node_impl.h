@@ -300,8 +300,8 @@ enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
 enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
 
 /* node_tidy.c: what may be forgotten, and who must have heard of it */
+#define TIDY_USEC (30u * 1000 * 1000) /* from a change to the look at what it removed */
 void node_tidy_note(struct node *n, const struct event *ev); /* at the end of each step */
-void node_tidy_rebuilt(struct node *n); /* after a rebuild, which brings all tombstones back */
 enum err node_tidy_tick(struct node *n) MUST_USE;
 enum err node_tidy_ack(struct node *n, struct event *ev) MUST_USE; /* EV_ACK */
 /* Return what this device may acknowledge, or NULL without memory.  The caller owns it. */

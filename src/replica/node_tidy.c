@@ -14,7 +14,6 @@
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
 
-#define TIDY_USEC (30u * 1000 * 1000) /* from a change to the look at what it removed */
 #define TIDY_ROWS 256 /* forgotten in one step */
 #define DISPUTES_PER_TICK 32 /* records of at most 400 bytes */
 
@@ -252,11 +251,6 @@ void node_tidy_note(struct node *n, const struct event *ev)
 	vector_ref(applied);
 	vector_unref(n->tidy_seen);
 	n->tidy_seen = applied;
-}
-
-void node_tidy_rebuilt(struct node *n)
-{
-	n->tidy_due = MIN(n->tidy_due, n->now + TIDY_USEC);
 }
 
 uint64_t node_tidy_deadline(const struct node *n)
