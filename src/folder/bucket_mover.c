@@ -34,6 +34,7 @@
 #define FLUSH_EACH_MS 15000 /* after a burst */
 #define RETRY_MIN_USEC SECOND /* doubled after each round that fails */
 #define RETRY_MAX_USEC (30 * SECOND)
+#define START_USEC (3 * SECOND) /* peerfs-s3 is started after the daemon */
 #define AGAIN_USEC (SECOND / 10)
 #define SWEEP_REST_USEC 1000 /* after a pass, for each remote pack */
 #define DELETE_EARLY_MS (SWEEP_DELAY_MS / 24) /* so that one flush serves many deletions */
@@ -54,6 +55,7 @@ struct bucket_mover {
 
 	/* the thread's own */
 	bool is_claim_checked;
+	uint64_t started_usec;
 	struct sweep sweep;
 	bool is_sweeping;
 	uint64_t sweep_usec; /* no pass begins before this time, unless it is requested */
@@ -598,6 +600,9 @@ static enum err run_round(struct bucket_mover *m, enum bucket_mode mode, bool ha
 	if (has_failed || !m->is_claim_checked) {
 		const enum err e = check_claim(m);
 
+		if (e == ERR_UNREACHABLE && !has_failed && !objects_requests(m->r->objects) &&
+		    clock_usec() < m->started_usec + START_USEC)
+			return ERR_AGAIN;
 		if (e)
 			return e;
 		m->is_claim_checked = true;
@@ -761,6 +766,7 @@ enum err bucket_mover_new(const struct bucket_mover_config *c, struct bucket_mov
 	m->r = c->remote;
 	m->status.mode = c->mode;
 	m->wishes = BUCKET_HURRY;
+	m->started_usec = clock_usec();
 	m->sample_after = UINT32_MAX;
 	m->backlog = UINT32_MAX;
 	m->old_backlog = totals(m).allocated;
