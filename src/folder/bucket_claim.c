@@ -33,12 +33,17 @@ struct claiming {
 	char rival[OBJECTS_NAME_MAX]; /* the first other claim, or empty */
 };
 
+void bucket_claim_name(const uint8_t token[BUCKET_CLAIM_TOKEN_LEN], char ret[OBJECTS_NAME_MAX])
+{
+	memcpy(ret, OWNER_DIR, sizeof(OWNER_DIR));
+	ids_hex((struct bytes){token, BUCKET_CLAIM_TOKEN_LEN}, ret + strlen(OWNER_DIR));
+}
+
 static struct claiming begin(struct objects *o, const struct bucket_claim *self, char *problem)
 {
-	struct claiming c = {
-		.objects = o, .folder = &self->folder, .name = OWNER_DIR, .problem = problem};
+	struct claiming c = {.objects = o, .folder = &self->folder, .problem = problem};
 
-	ids_hex(BYTES_OF(self->token), c.name + strlen(OWNER_DIR));
+	bucket_claim_name(self->token, c.name);
 	problem[0] = '\0';
 	return c;
 }

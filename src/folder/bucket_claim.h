@@ -30,6 +30,9 @@ struct bucket_claim {
 enum err bucket_claim_take(struct objects *o, const struct bucket_claim *self, bool take_over,
 			   char problem[OBJECTS_PROBLEM_MAX]) MUST_USE;
 
+/* Write the name of a claim's object. */
+void bucket_claim_name(const uint8_t token[BUCKET_CLAIM_TOKEN_LEN], char ret[OBJECTS_NAME_MAX]);
+
 /* Check with one request that the claim still exists.  ERR_BUSY: it was removed. */
 enum err bucket_claim_check(struct objects *o, const struct bucket_claim *self,
 			    char problem[OBJECTS_PROBLEM_MAX]) MUST_USE;

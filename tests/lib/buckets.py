@@ -12,7 +12,7 @@ from devices import PATIENCE, PEERFS, Device, eventually, read, skip, write
 MIB = 1 << 20
 
 
-def start_server(make, kind=s3.Garage):
+def start_server(make, kind=s3.Garage, name="s3-server"):
     """Start a server that the fixture "make" stops, and whose log it shows after a failure."""
     if not os.access(os.path.join(os.path.dirname(PEERFS), "peerfs-s3"), os.X_OK):
         skip("peerfs-s3 was not built")
@@ -29,7 +29,7 @@ def start_server(make, kind=s3.Garage):
         def crash_report(self):
             return None
 
-    return make("s3-server", Managed)
+    return make(name, Managed)
 
 
 def processes(matches):

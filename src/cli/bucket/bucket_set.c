@@ -20,6 +20,7 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define TRIAL_DIR "bucket-trial" /* in the data directory */
@@ -31,6 +32,7 @@ struct change {
 	struct paths paths;
 	char dir[PATHS_MAX]; /* of the settings */
 	bool is_in_use; /* the daemon already has a bucket for the folder */
+	char claim[OBJECTS_NAME_MAX]; /* the name of this store's claim */
 	bool has_old;
 	struct s3_settings old, gathered;
 	const struct s3_settings *new;
@@ -68,6 +70,7 @@ static enum exits examine_folder(struct change *c)
 	if (x)
 		return x;
 	c->is_in_use = json_object_get(facts, "bucket") != NULL;
+	(void)snprintf(c->claim, sizeof(c->claim), "%s", field_text(facts, "claim"));
 	c->has_old = bucket_facts_find(field_text(facts, "store"), c->dir) &&
 		     !s3_settings_load(c->dir, &c->old, c->why);
 	json_decref(facts);
@@ -111,21 +114,21 @@ static enum exits list_prefix(const struct change *c, const char *dir)
 
 	if (!objects)
 		return client_fail(EXIT_FAILED, "out of memory");
-	const enum err e = objects_list(objects, "", stop_at_first, NULL, TRIAL_MS);
+	const enum err e = objects_list(objects, c->claim, stop_at_first, NULL, TRIAL_MS);
 
 	objects_problem(objects, problem);
 	objects_free(objects);
 	if (e && e != ERR_EXIST)
 		return client_fail(e == ERR_REFUSED ? EXIT_REFUSED : EXIT_FAILED,
 				   "cannot use %s: %s", c->url, problem[0] ? problem : err_text(e));
-	/* A server may get another address, but the folder's objects must be there. */
+	/* A server may get another address, but the daemon must not upload to another server. */
 	if (!e && c->is_in_use && !c->take_over &&
 	    !(c->has_old && s3_settings_same_place(&c->old, c->new)))
-		return client_fail(
-			EXIT_REFUSED,
-			"cannot use %s at %s: it is empty, so the contents of \"%s\" are "
-			"somewhere else. Check the prefix and --endpoint.",
-			c->url, c->new->endpoint[0] ? c->new->endpoint : "AWS", c->folder);
+		return client_fail(EXIT_REFUSED,
+				   "cannot use %s at %s: the contents of \"%s\" are "
+				   "somewhere else. Check the prefix and --endpoint.",
+				   c->url, c->new->endpoint[0] ? c->new->endpoint : "AWS",
+				   c->folder);
 	return EXIT_DONE;
 }
 

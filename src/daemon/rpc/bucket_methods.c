@@ -5,6 +5,7 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/tell.h"
+#include "folder/bucket_claim.h"
 #include "folder/hostbucket.h"
 
 #define WAIT_MS 500 /* the longest wait of one call */
@@ -173,7 +174,13 @@ enum exits bucket_methods_set(struct daemon *d, const struct bucket_methods_requ
 
 	if (!x && !request->check)
 		x = claim(f, request->take_over, say);
-	return reply(d, f, x, ret);
+	char name[OBJECTS_NAME_MAX];
+
+	bucket_claim_name(files_local(host_files(f->host))->store_id, name);
+	x = reply(d, f, x, ret);
+	if (!x && request->check)
+		(void)json_object_set_new(*ret, "claim", json_string(name));
+	return x;
 }
 
 static enum exits start_leaving(struct folder *f, struct folders_say *say)

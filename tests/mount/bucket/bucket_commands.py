@@ -81,6 +81,22 @@ def credentials_are_renewed(make):
 
 
 @pytest.mark.slow(8)
+def another_server_never_gets_the_settings(make):
+    """An upload could go there while the daemon checks its claim, so the command checks first."""
+    server, other = start_server(make), start_server(make, name="other-server")
+    other.put("docs/folder", b"of somebody else")
+    keeper = lone_keeper(make, server)
+    files = put(keeper, film=2 * MIB)
+    keeper.upload()
+    saved = os.stat(keeper.store("s3", "settings")).st_mtime_ns
+    keeper.use(other, code=9)
+    assert "are somewhere else" in keeper.error
+    assert os.stat(keeper.store("s3", "settings")).st_mtime_ns == saved
+    keeper.drop_cache()
+    check_files(keeper, files)
+
+
+@pytest.mark.slow(8)
 def one_device_for_each_prefix(make):
     server = start_server(make)
     keeper, laptop = keeper_and_laptop(make, server)
