@@ -4,20 +4,24 @@
 
 	PEERFS=build/peerfs tests/stores/make.py NAME
 
-writes NAME.tar.xz and NAME.json beside this file; NAME is the commit that was built.
+writes NAME.tar.xz and NAME.json beside this file; NAME is the commit that was built.  It needs
+Garage (tests/lib/s3.py).
 """
 
 import glob
 import json
 import os
 import random
+import shutil
 import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 import older  # noqa: E402
+import s3  # noqa: E402
 import sandbox  # noqa: E402
-from devices import Device, eventually, loopback_up, pair, read, same, write  # noqa: E402
+from buckets import Keeper  # noqa: E402
+from devices import eventually, loopback_up, pair, read, same, write  # noqa: E402
 from sqlite_workload import Connection  # noqa: E402
 
 BASE = b"base"
@@ -145,7 +149,23 @@ def compacted(a):
     eventually(snapshot_has_sidecar, seconds=120, what="a compaction")
 
 
-def store(make, to):
+def in_bucket(a, server):
+    """Move the packs to a bucket, and put a copy of that and a recovery key into the home."""
+    write(os.path.join(a.home, older.RECOVERY_KEY), a.run("recovery", "--print", "docs").encode())
+    a.run("keep", "docs", "all")
+    a.use(server)
+    a.upload()
+
+
+def save_bucket(a, server):
+    shutil.rmtree(older.store(a) + "/s3")  # the server's address and credentials
+    for key in server.list():
+        path = os.path.join(a.home, older.BUCKET, key)
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        write(path, server.get(key))
+
+
+def store(make, server, to):
     """Two devices that exchanged; what alpha has is packed."""
     a, b = pair(make)
     fill(a)
@@ -158,9 +178,11 @@ def store(make, to):
     b.stop()
     a.run("config", "set", "folder.docs.keep_versions", KEPT_DAYS)
     mended(a)
+    in_bucket(a, server)
     hot_database(a)
     compacted(a)
     ignored(a)
+    a.upload()
     with open(a.path("d", "unsealed"), "wb", buffering=0) as f, \
             open(a.path("many"), "r+b", buffering=0) as g:
         f.write(b"in the data log " * 1000)
@@ -168,6 +190,8 @@ def store(make, to):
         shown = older.told(a, ["edited", "held", "gone"])
         a.kill()
     a.unmount()
+    a.stop()
+    save_bucket(a, server)
     for c in shown["conflicts"]:
         c["base"] = len(BASE)  # by the rules, whatever the program told
     with open(to + ".json", "w", encoding="ascii") as f:
@@ -175,13 +199,15 @@ def store(make, to):
         f.write("\n")
     environ = dict(os.environ, XZ_OPT="-9e")
     subprocess.check_call(["tar", "-cJSf", to + ".tar.xz", "-C", a.home, "--owner=0", "--group=0",
-                           "--sort=name", "--exclude=./run", "--exclude=*.log", "--exclude=daemon.lock", "."], env=environ)
+                           "--sort=name", "--exclude=./run", "--exclude=*.log", "--exclude=daemon.lock",
+                           "--exclude=buckets.*", "."], env=environ)
 
 
 def main(scratch):
     loopback_up()
     random.seed(1)
-    store(lambda name: Device(scratch, name), os.path.join(older.HERE, sys.argv[1]))
+    with s3.Garage(os.path.join(scratch, "garage")) as server:
+        store(lambda name: Keeper(scratch, name), server, os.path.join(older.HERE, sys.argv[1]))
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import subprocess
 
 import pytest
 
+from buckets import Keeper, start_server
 from devices import eventually, read
 from sqlite_workload import sql
 
@@ -22,6 +23,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 STORES = sorted(path[:-len(".json")] for path in glob.glob(HERE + "/*.json"))
 each_store = pytest.mark.parametrize("path", STORES, ids=os.path.basename)
 assert STORES
+BUCKET, RECOVERY_KEY = "bucket", "recovery-key"  # in a home whose store has a bucket
+WITH_BUCKET = [path for path in STORES if os.path.basename(path) in ("72a983d",)]
 IGNORED = ".ignored"  # the suffix of the ignored files, which have a store of their own
 
 
@@ -78,7 +81,7 @@ def equal(got, want, where=""):
 
 def unpack(make, path):
     """A device with that home, and what its folder has to show."""
-    device = make(os.path.basename(path))
+    device = make(os.path.basename(path), Keeper)
     shutil.rmtree(device.home)
     os.mkdir(device.home)
     subprocess.check_call(["tar", "-xJf", path + ".tar.xz", "-C", device.home, "--no-same-owner",
@@ -122,6 +125,45 @@ def lived_in(make, path):
         device.run("umount", device.dir)
         device.stop()
     assert "no problems found" in device.run("fsck", "docs")
+
+
+def fill_bucket(make, device):
+    """Start a server that has the objects of a device's bucket."""
+    server, top = start_server(make), os.path.join(device.home, BUCKET)
+    for key in glob.glob("docs/**", root_dir=top, recursive=True):
+        if os.path.isfile(os.path.join(top, key)):
+            server.put(key, read(os.path.join(top, key)))
+    return server
+
+
+@pytest.mark.parametrize("path", WITH_BUCKET, ids=os.path.basename)
+def remote_packs_are_read(make, path):
+    device, want = unpack(make, path)
+    server = fill_bucket(make, device)
+    tables = glob.glob(store(device) + "/packs/*.table")
+    assert tables
+    for table in tables:
+        os.unlink(table.rsplit("-", 1)[0])  # the cached copy
+    device.run("mount", "docs", device.dir)
+    device.use(server)
+    eventually(lambda: not device.status()["files_unsealed"], what="all to be sealed")
+    equal(told(device, want["versions"]), want, path)
+
+
+@pytest.mark.parametrize("path", WITH_BUCKET, ids=os.path.basename)
+def the_bucket_alone_restores_the_folder(make, path):
+    """It lacks the ignored files and the writes that were not published."""
+    lost, want = unpack(make, path)
+    server, spare = fill_bucket(make, lost), make("spare", Keeper)
+    spare.environ |= server.env
+    spare.run("recovery", "--restore", spare.dir, "--file", os.path.join(lost.home, RECOVERY_KEY),
+              "--bucket", f"s3://{server.bucket}/docs", "--endpoint", server.endpoint, "--take-over")
+    unpublished = ("many", "d", "d/unsealed", "app.db", "app.db-wal")
+    got = entries(spare.dir)
+    for name, entry in want["entries"].items():
+        if name not in unpublished and not name.endswith(IGNORED):
+            equal(got.get(name), entry, name)
+    assert len(versions(spare, "gone")) == len(want["versions"]["gone"])
 
 
 def store_version(device):
