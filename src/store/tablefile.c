@@ -178,10 +178,17 @@ enum err tablefile_prepare(int dirfd, const struct pack_table *t)
 	return fsync(fd) < 0 || fsync(dirfd) < 0 ? fail(fdio_errno(errno)) : ERR_OK;
 }
 
-static enum err rename_durably(int dirfd, const char *from, const char *to)
+/* After a failure the file has its old name, as the caller assumes. */
+static enum err rename_durably(int dirfd, const char *name, const char *new_name)
 {
-	return renameat(dirfd, from, dirfd, to) < 0 || fsync(dirfd) < 0 ? fail(fdio_errno(errno))
-									: ERR_OK;
+	if (renameat(dirfd, name, dirfd, new_name) < 0)
+		return fail(fdio_errno(errno));
+	if (fsync(dirfd) == 0)
+		return ERR_OK;
+	const enum err e = fdio_errno(errno);
+
+	(void)renameat(dirfd, new_name, dirfd, name);
+	return fail(e);
 }
 
 enum err tablefile_commit(int dirfd, const struct pack_table *t, uint32_t no)

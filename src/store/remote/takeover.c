@@ -7,6 +7,8 @@
  *
  * I1  The replica gets all manifest nodes before any chunk.  Otherwise garbage collection could
  *     find no version that refers to a chunk.
+ * I2  Of two copies of a block, the newer one is used, because it may have replaced a damaged one.
+ *     The ids of objects rise with time, also across take-overs.
  */
 #include "store/remote/takeover.h"
 #include "replica/transfer/mapping.h"
@@ -56,10 +58,12 @@ static bool is_wanted(struct remote *r, const struct pack_piece *block, uint8_t 
 	/* A crash may have left the row of a node without its plaintext. */
 	const bool is_unread = addr == block->addr && kind == SEAL_NODE &&
 			       node_lacks_plaintext(f->node, &block->name);
+	const bool is_newer = !is_missing && addr < block->addr && /* I2 */
+			      offload_is_remote(remote_offload(r), (uint32_t)(addr >> 32));
 	const bool is_bad = node_damaged_at(f->node, &block->name) == block->addr;
 
 	f->unlock(f->arg);
-	return (is_missing && !is_bad) || is_unread;
+	return (is_missing && !is_bad) || is_unread || is_newer;
 }
 
 static bool matches(struct bytes sealed, const struct hash *name)
@@ -173,6 +177,16 @@ static enum err add_blocks(struct remote *r, uint8_t kind)
 	return ERR_OK;
 }
 
+/* Return how many pack numbers to leave out, so that later ids are greater than these.  I2 */
+static uint32_t numbers_needed(struct remote *r, const struct inventory_object *objects,
+			       uint32_t count)
+{
+	const uint32_t last = packs_last(remote_packs(r));
+	const uint32_t highest = (uint32_t)(bytes_get_be64(objects[count - 1].id.b) >> 32);
+
+	return MAX(count, MIN(highest - MIN(highest, last), (UINT32_MAX - last) / 2));
+}
+
 enum err takeover_run(struct remote *r, const struct inventory *inventory, uint64_t *unreadable)
 {
 	const struct inventory_object *objects = (void *)inventory->unknown.at;
@@ -181,7 +195,7 @@ enum err takeover_run(struct remote *r, const struct inventory *inventory, uint6
 	enum err e = add_blocks(r, SEAL_NODE);
 
 	if (!e && count)
-		e = packs_skip(remote_packs(r), count, &first);
+		e = packs_skip(remote_packs(r), numbers_needed(r, objects, count), &first);
 	for (uint32_t k = 0; k < count && !e; k++) {
 		e = add_object(r, &objects[k], first + k);
 		*unreadable += e == ERR_DAMAGED;

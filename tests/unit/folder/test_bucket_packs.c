@@ -659,6 +659,31 @@ static void test_unset_brings_everything_back(void **state)
 	assert_int_equal(damaged, 0);
 }
 
+static void forget_objects(void)
+{
+	glob_t found = in_packs("*.table");
+
+	for (size_t k = 0; k < found.gl_pathc; k++)
+		assert_int_equal(unlink(found.gl_pathv[k]), 0);
+	globfree(&found);
+	forget_index();
+}
+
+static void test_a_take_over_uses_the_repaired_copy(void **state)
+{
+	(void)state;
+	put(900 * KIB);
+	set();
+	fake_objects_corrupt(bucket, object(0), 100 * KIB);
+	assert_int_equal(scrub(), 1);
+	upload();
+	drop_cache();
+	forget_objects();
+	OK(hostbucket_set(host, true, problem));
+	OK(hostbucket_collect(host, collect_blocks(), PATIENCE_MS));
+	OK(check_all());
+}
+
 static void test_a_take_over_finds_forgotten_objects(void **state)
 {
 	(void)state;
@@ -667,12 +692,8 @@ static void test_a_take_over_finds_forgotten_objects(void **state)
 	upload();
 	drop_cache();
 	const uint64_t objects = status().objects;
-	glob_t found = in_packs("*.table");
 
-	for (size_t k = 0; k < found.gl_pathc; k++)
-		assert_int_equal(unlink(found.gl_pathv[k]), 0);
-	globfree(&found);
-	forget_index();
+	forget_objects();
 	assert_int_equal(scrub(), 0);
 	assert_int_equal(status().unknown_objects, objects);
 	OK(hostbucket_collect(host, collect_blocks(), PATIENCE_MS));
@@ -776,7 +797,7 @@ static void test_a_crash_at_any_moment_loses_nothing(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
-int main(void)
+int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_the_disk_becomes_a_cache),
@@ -796,13 +817,14 @@ int main(void)
 		TEST(test_an_unused_object_stays_for_a_day),
 		TEST(test_small_objects_are_merged),
 		TEST(test_unset_brings_everything_back),
+		TEST(test_a_take_over_uses_the_repaired_copy),
 		TEST(test_a_take_over_finds_forgotten_objects),
 		TEST(test_a_damaged_table_is_replaced_by_a_take_over),
 		cmocka_unit_test(test_any_request_may_fail),
 		TEST(test_a_crash_at_any_moment_loses_nothing),
 	};
 
-	if (getenv("ONLY"))
-		cmocka_set_test_filter(getenv("ONLY"));
+	if (argc > 1)
+		cmocka_set_test_filter(argv[1]);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
