@@ -490,8 +490,10 @@ static void check_connections(json_t *problems, const json_t *folder, const json
 	    field_flag(folder, "paused"))
 		return;
 	p = problem_add(problems, PROBLEM_OFFLINE, "no other member is connected");
-	problem_explain(p, "Changes are exchanged when one connects. Until then, only the contents "
-			   "on this device can be read.");
+	problem_explain(p,
+			"Changes are exchanged when one connects. Until then, only the contents "
+			"on this device%s can be read.",
+			json_object_get(folder, "bucket") ? " and in its bucket" : "");
 	problem_fix(p, "If a member has a new address", "peerfs peers add HOST");
 }
 

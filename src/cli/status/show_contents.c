@@ -142,10 +142,35 @@ static bool print_obstacles(const json_t *answer)
 	return any;
 }
 
+static bool has_failed_read(const json_t *answer)
+{
+	return field_text(answer, "last_failure")[0] &&
+	       field_number(answer, "local") < field_number(answer, "size");
+}
+
+/* Only a keeper itself knows why it could not supply a file.  Returns true if one is named. */
+static bool refer_to_keeper(const json_t *answer)
+{
+	const json_t *holder;
+	size_t i;
+
+	if (!has_failed_read(answer))
+		return false;
+	json_array_foreach(json_object_get(answer, "holders"), i, holder)
+	{
+		if (!field_is(holder, "as", "keeper") || !field_flag(holder, "connected"))
+			continue;
+		output_say("  if that happens again, %s may be unable to read its disk or its "
+			   "bucket. On that device, run: peerfs status",
+			   field_text(holder, "name"));
+		return true;
+	}
+	return false;
+}
+
 static void print_last_failure(const json_t *answer)
 {
-	if (field_text(answer, "last_failure")[0] &&
-	    field_number(answer, "local") < field_number(answer, "size"))
+	if (has_failed_read(answer))
 		output_say("  the last read failed at %s: %s",
 			   wording_time(field_number(answer, "last_failure_ms")).text,
 			   field_text(answer, "last_failure"));
@@ -242,10 +267,12 @@ static void print_why(const json_t *answer)
 	print_ignored(json_object_get(answer, "ignored"));
 	print_holders(answer);
 	print_last_failure(answer);
+	const bool names_keeper = refer_to_keeper(answer);
+
 	if (field_text(answer, "older_version_command")[0])
 		output_say("  an older version is on this device. To open it, run: %s",
 			   field_text(answer, "older_version_command"));
-	if (!print_obstacles(answer))
+	if (!print_obstacles(answer) && !names_keeper)
 		output_say("  nothing blocks it");
 }
 

@@ -29,6 +29,7 @@ def an_outage(make, how):
     keeper, laptop = keeper_and_laptop(make, server, read_timeout="1s")
     files = put(keeper, cold=2 * MIB)
     keeper.drop_cache()
+    laptop.run("wait", laptop.path("cold"), "--copies", "1")
     cached = put(keeper, cached=2 * MIB)
     keeper.upload()
     keeper.run("umount", "docs")
@@ -44,6 +45,9 @@ def an_outage(make, how):
     eventually(lambda: "bucket_unreachable" in keeper.problems(), what="the diagnosis")
     for words, code in (["status"], 0), (["why", keeper.path("cold")], 0), (["doctor"], 4):
         assert f"s3://{server.bucket}/docs cannot be reached" in keeper.run(*words, code=code)
+    check_read_fails(laptop, "cold")
+    why = laptop.run("why", laptop.path("cold"))
+    assert "keeper may be unable to read its disk or its bucket" in why and "nothing blocks" not in why
     assert 'problem="bucket_unreachable"' in keeper.run("metrics")
     keeper.run("bucket", "wait", "--timeout", "0.1", code=7)
     laptop.run("wait", laptop.path("new"), "--copies", "1", "--timeout", "3", code=7)

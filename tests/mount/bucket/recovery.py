@@ -92,6 +92,7 @@ def the_folder_and_its_history_come_back(make):
     assert spare.status()["role"] == "admin" and spare.status()["keeps"]
     assert not spare.bucket()["cached_bytes"] and disk_usage(spare.store("packs")) < MIB
     assert not os.path.exists(spare.data("recovery"))
+    assert "on this device and in its bucket can be read" in " ".join(spare.run("status").split())
     spare.run("gc", "docs")
     assert tree(spare.dir) == expected
     assert read(past(spare, then, "edited")) == old["edited"]
