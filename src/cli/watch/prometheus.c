@@ -138,18 +138,16 @@ static void write_members(FILE *to, const struct metric *m, const json_t *folder
 	}
 }
 
-/* A device without a bucket gets no header either. */
 static void write_buckets(FILE *to, const struct metric *m, const json_t *folders)
 {
 	const json_t *folder;
-	size_t i, count = 0;
+	size_t i;
 
+	write_header(to, m->name, m->help);
 	json_array_foreach(folders, i, folder)
 	{
 		if (!json_object_get(folder, "bucket"))
 			continue;
-		if (!count++)
-			write_header(to, m->name, m->help);
 		open_sample(to, m->name, folder, NULL);
 		(void)fputc('}', to);
 		write_value(to, m, json_object_get(folder, "bucket"));
