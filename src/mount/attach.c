@@ -23,7 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define BUSY_TRIES 10
+#define BUSY_TRIES 50
 #define BUSY_PAUSE_NS 10000000
 
 struct text {
