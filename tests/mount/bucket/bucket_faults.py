@@ -47,7 +47,8 @@ def an_outage(make, how):
         assert f"s3://{server.bucket}/docs cannot be reached" in keeper.run(*words, code=code)
     check_read_fails(laptop, "cold")
     why = laptop.run("why", laptop.path("cold"))
-    assert "keeper may be unable to read its disk or its bucket" in why and "nothing blocks" not in why
+    assert "keeper may be unable to read its disk or its bucket" in why
+    assert "nothing blocks" not in why
     assert 'problem="bucket_unreachable"' in keeper.run("metrics")
     keeper.run("bucket", "wait", "--timeout", "0.1", code=7)
     laptop.run("wait", laptop.path("new"), "--copies", "1", "--timeout", "3", code=7)
