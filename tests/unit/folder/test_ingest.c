@@ -15,6 +15,7 @@
 
 static atomic_bool endless_burst;
 static atomic_uint flushes, chunks, waits;
+static _Thread_local bool is_sealer; /* the index thread also flushes, whenever its timer ends */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
 __typeof__(burst_deadline) __real_burst_deadline, __wrap_burst_deadline;
@@ -32,13 +33,14 @@ uint64_t __wrap_burst_deadline(const struct burst *b, uint64_t limit_usec)
 
 enum err __wrap_files_pack_sync(struct files *f)
 {
-	flushes++;
+	flushes += is_sealer;
 	return __real_files_pack_sync(f);
 }
 
 enum err __wrap_files_pack_write(struct files *f, uint8_t kind, const struct hash *name,
 				 struct bytes sealed, uint64_t *addr)
 {
+	is_sealer = true;
 	chunks++;
 	return __real_files_pack_write(f, kind, name, sealed, addr);
 }
