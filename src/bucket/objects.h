@@ -81,7 +81,7 @@ MUST_USE static inline enum err objects_list(struct objects *o, const char *star
 	return o->ops->list(o, start, show, arg, timeout_ms);
 }
 
-/* Delete an object.  It is no error if there is none. */
+/* Delete an object.  This also succeeds if the object does not exist. */
 MUST_USE static inline enum err objects_remove(struct objects *o, const char *name,
 					       uint32_t timeout_ms)
 {

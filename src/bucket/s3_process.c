@@ -112,7 +112,7 @@ static int open_lock(const char *dir)
 	return dir_fd < 0 ? -1 : openat(dir_fd, S3_PROCESS_LOCK_FILE, O_RDONLY | O_CLOEXEC);
 }
 
-/* Return the running process, 0 if it is in another PID namespace, or -1 if there is none. */
+/* Return the process id, 0 if it is in another PID namespace, or -1 if it is not running. */
 static pid_t find_holder(int lock_fd)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_start = S3_LOCK_RUNNING, .l_len = 1};

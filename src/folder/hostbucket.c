@@ -23,7 +23,7 @@
 
 #define PACK_BYTES_MAX (16u << 20)
 #define PACK_BYTES_MIN (1u << 20)
-#define CACHE_PACKS_MIN 4 /* packs shrink until the cache holds so many */
+#define CACHE_PACKS_MIN 4 /* packs are sized so that the cache holds this many */
 #define READ_TIMEOUT_MS 30000 /* if none is configured */
 #define DAMAGED_PACKS_MAX 256
 #define LOOKS_PER_STEP 256

@@ -44,8 +44,8 @@ enum err recovery_fetch_download(struct recovery_fetch *f, struct recovery_found
  * Add the roster records that make a device an admin and give it all keys.
  *
  * ERR_NOENT: the log does not know the recovery key.  ERR_REFUSED: the key was revoked.  ERR_PERM:
- * the device is a helper.  ERR_VERSION: the folder needs a newer peerfs.  ERR_FULL: the roster has
- * no room.
+ * the device is a helper.  ERR_VERSION: the folder needs a newer peerfs.  ERR_FULL: the roster is
+ * full.
  */
 enum err recovery_fetch_admit(struct recovery_fetch *f, const struct device_id *device,
 			      const char *device_name) MUST_USE;

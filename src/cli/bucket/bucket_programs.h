@@ -38,7 +38,7 @@ int bucket_programs_lock(const struct paths *p);
 /* Make the supervisor look at the stores again, or start it.  Call this with the lock held. */
 void bucket_programs_supervise(const struct paths *p);
 
-/* Wake the supervisor.  Returns false if there is none. */
+/* Wake the supervisor.  Returns false if it is not running. */
 bool bucket_programs_wake(const struct paths *p);
 
 /* Make the daemon repeat its failed requests now.  Prints nothing. */
