@@ -150,6 +150,7 @@ static void destroy(struct hostbucket *b)
 	downloads_free(b->downloads);
 	bucket_log_free(b->log);
 	objects_free(b->remote.objects);
+	(void)pthread_mutex_destroy(&b->remote.inspecting);
 	free(b);
 }
 
@@ -197,6 +198,7 @@ static enum err create(struct host *h)
 
 	if (!b)
 		return fail(ERR_NOMEM);
+	(void)pthread_mutex_init(&b->remote.inspecting, NULL);
 	b->remote.folder = h->parts;
 	b->remote.objects = connect_objects(h);
 	b->remote.store = h->store;

@@ -133,10 +133,13 @@ static enum err download(struct inspection *i)
 enum err inspect_pack(struct remote *r, uint32_t no, struct inspect_counts *counts)
 {
 	struct inspection i = {.r = r, .no = no};
+
+	(void)pthread_mutex_lock(&r->inspecting);
 	enum err e = begin(&i);
 
 	if (!e)
 		e = download(&i);
+	(void)pthread_mutex_unlock(&r->inspecting);
 	counts->blocks += i.counts.blocks;
 	counts->bytes += i.counts.bytes;
 	counts->damaged += i.counts.damaged;

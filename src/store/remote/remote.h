@@ -11,6 +11,7 @@
 
 #include "bucket/objects.h"
 #include "store/rewrite.h"
+#include <pthread.h>
 
 #define REMOTE_PREFIX "packs/"
 #define REMOTE_REQUEST_MS 30000 /* for a request with few bytes */
@@ -20,6 +21,8 @@ struct remote { /* all parts are borrowed */
 	struct objects *objects;
 	const char *store; /* its path, for messages */
 	atomic_bool stopping;
+	/* Otherwise an inspection could report old bytes after a later one has seen new ones. */
+	pthread_mutex_t inspecting;
 	/* These get folder.arg.  Check the claim with one request. */
 	enum err (*check_claim)(void *arg);
 	/* Decrypt a manifest node.  *plain stays NULL on a device without keys. */
