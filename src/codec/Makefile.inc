@@ -8,6 +8,7 @@ libcore_a_SOURCES += \
 	src/codec/bucket_format.c src/codec/bucket_format.h \
 	src/codec/bundle.c src/codec/bundle.h \
 	src/codec/card.c src/codec/card.h \
+	src/codec/checkpoint_format.c src/codec/checkpoint_format.h \
 	src/codec/circuit_wire.c src/codec/circuit_wire.h \
 	src/codec/cpace.c src/codec/cpace.h \
 	src/codec/cut.c src/codec/cut.h \

@@ -18,8 +18,12 @@
  */
 #define RULE_LARGE_ROSTER 0x0002u
 
+/* The device verifies, loads and serves checkpoints, and understands WIRE_CHECKPOINT and
+ * WIRE_HISTORY.  This rule also concerns helpers. */
+#define RULE_CHECKPOINTS 0x0004u
+
 #define RULES_MASK 0xffffu /* every bit that is or may become a tree rule */
-#define RULES_SUPPORTED (RULE_SEEN_REMOVAL | RULE_LARGE_ROSTER) /* by this version */
+#define RULES_SUPPORTED (RULE_SEEN_REMOVAL | RULE_LARGE_ROSTER | RULE_CHECKPOINTS)
 
 /* The device skips messages of unknown types.  The first release bans their sender. */
 #define FEATURE_SKIPS_UNKNOWN 0x00010000u

@@ -268,6 +268,8 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_FULL:
 		return names_decode(r, m);
 	case WIRE_DATA:
+	case WIRE_CHECKPOINT:
+	case WIRE_HISTORY:
 		return rest_decode(r, &m->data);
 	case WIRE_ACK:
 		return rest_decode(r, &m->ack);
@@ -456,6 +458,8 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 		names_encode(w, m);
 		break;
 	case WIRE_DATA:
+	case WIRE_CHECKPOINT:
+	case WIRE_HISTORY:
 		wr_bytes(w, m->data);
 		break;
 	case WIRE_ACK:

@@ -64,6 +64,9 @@ enum wire_type {
 	WIRE_KEEP_CHECK = 33, /* a writer asks a helper that is a keeper whether it has blocks */
 	WIRE_KEEP_STATE = 34, /* the helper's state, which may also answer a check */
 	WIRE_KEEP_PROMISE = 35, /* the promise that the writer has signed for the helper */
+	/* Only with RULE_CHECKPOINTS; both use data: */
+	WIRE_CHECKPOINT = 40, /* codec/checkpoint_format.h */
+	WIRE_HISTORY = 41, /* replica/node_backfill.h */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */

@@ -18,6 +18,8 @@ libsys_a_SOURCES += \
 	src/folder/hostjournal.c src/folder/hostjournal.h \
 	src/folder/hostplain.c src/folder/hostplain.h \
 	src/folder/hostprivate.c \
+	src/folder/hostio.c src/folder/hostio.h \
+	src/folder/hostrebuild.c \
 	src/folder/hoststart.c \
 	src/folder/hosttime.c \
 	src/folder/import.c src/folder/import.h \

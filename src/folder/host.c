@@ -12,7 +12,7 @@
  *     change is not acknowledged
  * I2  after a failed append, or when the node ran out of memory or rows, it is never stepped
  *     again; the next start replays
- * I3  while the view is made again (hoststart_rebuild()) nobody else steps or looks
+ * I3  while the view is made again (hostrebuild_run()) nobody else steps or looks
  */
 #include "folder/admission.h"
 #include "folder/host_impl.h"
@@ -131,7 +131,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	index_at(h->index, files_journal_end(h->files), marks_low(&h->marks));
 	plain_after_step(h->plain, at_risk);
 	for (int k = 0; k < NODE_REBUILDS_MAX && rebuild_is_due(h); k++) {
-		enum err r = hoststart_rebuild(h, a);
+		enum err r = hostrebuild_run(h, a);
 
 		if (r)
 			hosthealth_stop(h, HOST_STOP_INDEX, r);

@@ -192,9 +192,9 @@ void hosthands_downloaded(void *host, const uint64_t *tags, size_t count, enum e
 /* Seal and sign; the completion event, to be stepped. */
 void hosthands_bundle(struct host *h, struct action *a, struct event *ret);
 
-/* hoststart.c: the view once more from the journal (node_rebuild_begin()).  Under the lock, which
+/* hostrebuild.c: the view once more from the journal (node_rebuild_begin()).  Under the lock, which
  * is given up now and then for the index. */
-enum err hoststart_rebuild(struct host *h, struct actions *a) MUST_USE;
+enum err hostrebuild_run(struct host *h, struct actions *a) MUST_USE;
 
 /* hosttime.c, under the lock: a step is over, which has written or wanted to. */
 void hosttime_stepped(struct host *h, uint64_t now, bool writes);

@@ -16,6 +16,7 @@
 #include "base/format.h"
 #include "folder/host_impl.h"
 #include "folder/hostbucket.h"
+#include "folder/hostio.h"
 #include "folder/hostplain.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -109,49 +110,13 @@ enum err host_found(const char *store, const struct sign_pair *device, const cha
 	return e;
 }
 
-/* A raw bundle of the journal, opened if we hold its key.  Under the lock. */
-static enum err replay_open(void *arg, struct bytes raw, struct bundle **ret)
-{
-	struct host *h = arg;
-	struct bundle *b = calloc(1, sizeof(*b));
-	struct seal_keys keys;
-	size_t len;
-
-	if (!b)
-		return fail(ERR_NOMEM);
-	b->raw = malloc(raw.len);
-	b->raw_len = raw.len;
-	enum err e = b->raw ? ERR_OK : fail(ERR_NOMEM);
-
-	if (!e) {
-		memcpy(b->raw, raw.at, raw.len);
-		e = bundle_decode((struct bytes){b->raw, raw.len}, &b->head);
-	}
-	if (!e && h->looking && !bundle_verify(raw, &b->head))
-		e = fail(ERR_DAMAGED);
-	if (!e)
-		bundle_hash((struct bytes){b->raw, raw.len}, &b->hash);
-	if (!e && !node_keys_of(h->node, b->head.epoch, &keys)) {
-		e = pool_open(b->head.body, &keys, &h->folder, SEAL_BUNDLE, BUNDLE_BODY_MAX,
-			      &b->plain, &len);
-		if (!e)
-			e = bundle_records(b, len);
-	}
-	if (e) {
-		bundle_free(b);
-		return e == ERR_NOMEM ? e : fail(ERR_DAMAGED);
-	}
-	*ret = b;
-	return ERR_OK;
-}
-
 enum err host_read_bundle(struct host *h, uint64_t at, uint32_t len, struct bundle **ret)
 {
 	uint8_t *raw = malloc(len);
 	enum err e = raw ? files_journal_read(h->files, at, raw, len) : fail(ERR_NOMEM);
 
 	if (!e)
-		e = replay_open(h, (struct bytes){raw, len}, ret);
+		e = hostio_open_bundle(h, (struct bytes){raw, len}, ret);
 	free(raw);
 	return e;
 }
@@ -225,7 +190,7 @@ static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint6
 	if (e)
 		return e;
 	host_lock(h);
-	e = node_replay(h->node, at, payload, replay_open, h);
+	e = node_replay(h->node, at, payload, hostio_open_bundle, h);
 	if (!e)
 		index_at(h->index, next, marks_low(&h->marks));
 	else
@@ -283,37 +248,6 @@ static void index_unlock_cb(void *arg)
 	struct host *h = arg;
 
 	(void)pthread_mutex_unlock(&h->lock);
-}
-
-static enum err rebuild_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
-{
-	struct host *h = arg;
-	enum err e = node_rebuild_frame(h->node, at, payload, replay_open, h);
-
-	(void)next;
-	(void)pthread_mutex_unlock(&h->lock);
-	(void)pthread_mutex_lock(&h->lock);
-	return e;
-}
-
-enum err hoststart_rebuild(struct host *h, struct actions *a)
-{
-	uint64_t cut;
-
-	report(REPORT_INFO, "%s: rebuilding the tree because other changes are accepted now",
-	       h->store);
-	if (h->front.remaking)
-		h->front.remaking(h->front.arg);
-	h->rebuilding = true;
-	enum err e = node_rebuild_begin(h->node);
-
-	if (!e)
-		e = files_journal_walk(h->files, 0, rebuild_frame, h, &cut);
-	if (!e)
-		e = node_rebuild_end(h->node, a);
-	h->rebuilding = false;
-	(void)pthread_cond_broadcast(&h->rebuilt);
-	return e;
 }
 
 static enum err step_cb(void *arg, struct event *ev)
@@ -375,6 +309,7 @@ static enum err start_node(struct host *h)
 		.has_bucket = h->bucket_mode != 0,
 		.is_private = h->c.is_private,
 		.rules = RULES_SUPPORTED,
+		.io = h->c.is_private ? (struct node_io){.arg = NULL} : hostio_of(h),
 		.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0, h->c.brake_warns}};
 
 	(void)snprintf(c.device_name, sizeof(c.device_name), "%s", h->c.device_name);

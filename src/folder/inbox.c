@@ -379,6 +379,11 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev.kind = EV_BLOCK_LIST;
 		ev.block_list = m;
 		break;
+	case WIRE_CHECKPOINT:
+	case WIRE_HISTORY:
+		ev.kind = m->type == WIRE_HISTORY ? EV_HISTORY : EV_CHECKPOINT;
+		ev.body = m->data;
+		break;
 	case WIRE_KEEP_CHECK:
 	case WIRE_KEEP_STATE:
 	case WIRE_KEEP_PROMISE:
@@ -439,6 +444,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += WIRE_ROSTER_MAX;
 	else if (m->type == WIRE_CARDS) /* a new card makes this device visit every member */
 		b.requests += MEMBERS_MAX + m->roster.count * CONDUCT_SIGNATURE;
+	else if (m->type == WIRE_CHECKPOINT || m->type == WIRE_HISTORY)
+		b.requests += CONDUCT_SIGNATURE;
 	else if (m->type == WIRE_LIST)
 		b.requests += (uint32_t)(m->list.unread.len / HASH_LEN);
 	else if (m->type == WIRE_KEEP_CHECK)

@@ -27,6 +27,12 @@ libcore_a_SOURCES += \
 	src/replica/node_local.c \
 	src/replica/node_net.c \
 	src/replica/node_notes.c \
+	src/replica/node_backfill.c src/replica/node_backfill.h \
+	src/replica/node_checkpoint.c src/replica/node_checkpoint.h \
+	src/replica/node_floor.c src/replica/node_floor.h \
+	src/replica/node_parts.c src/replica/node_parts.h \
+	src/replica/node_purge.c src/replica/node_purge.h \
+	src/replica/node_rescue.c src/replica/node_rescue.h \
 	src/replica/node_plain.c src/replica/node_plain.h \
 	src/replica/node_pieces.c \
 	src/replica/node_query.c \

@@ -20,6 +20,7 @@
 #include "replica/node_helpers.h"
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
+#include "replica/node_parts.h"
 #include "replica/tree/thin.h"
 
 /* ---- hooks ---- */
@@ -148,7 +149,8 @@ static bool build(struct node *n)
 	if (n->log)
 		node_accept_rules(n);
 	return n->roster && n->reads && n->stable && n->brake && n->supply && n->relay &&
-	       n->lists && node_keep_build(n) && node_helpers_init(n) && node_guard_init(n);
+	       n->lists && node_keep_build(n) && node_helpers_init(n) && node_guard_init(n) &&
+	       node_parts_init(n);
 }
 
 struct node *node_new(struct kv *kv, const struct node_config *c)
@@ -157,14 +159,15 @@ struct node *node_new(struct kv *kv, const struct node_config *c)
 
 	if (!n)
 		return NULL;
-	n->kv = kv;
+	n->generations = generations_new(kv);
+	n->kv = n->generations ? generations_live(n->generations) : NULL;
 	n->config = *c;
 	n->tidy_due = UINT64_MAX;
 	rng_init(&n->rng, c->seed);
 	n->git = node_git_new();
 	n->collect = node_collect_new(
 		&(struct node_collect_hooks){node_tidy_acked, node_keep_class, node_keep_stored});
-	if (n->git && n->collect && build(n))
+	if (n->kv && n->git && n->collect && build(n))
 		return n;
 	node_free(n);
 	return NULL;
@@ -175,6 +178,7 @@ void node_free(struct node *n)
 	if (!n)
 		return;
 	node_compact_replay_end(n);
+	node_parts_fini(n);
 	node_git_free(n->git);
 	node_collect_free(n->collect);
 	node_lists_free(n->lists);
@@ -200,6 +204,7 @@ void node_free(struct node *n)
 	roster_free(n->roster);
 	view_free(n->view);
 	node_clock_fini(&n->clock);
+	generations_free(n->generations);
 	free(n->changes);
 	explicit_bzero(n, sizeof(*n));
 	free(n);
@@ -299,6 +304,8 @@ enum err node_load(struct node *n)
 		e = node_git_load(n);
 	if (!e)
 		e = notes_load(&n->notes);
+	if (!e)
+		e = node_parts_load(n);
 	return e ? e : content_load(n->content);
 }
 
@@ -363,13 +370,22 @@ static enum err replay_inc(struct node *n, struct bytes body)
 	return node_replay_life(n, (struct bytes){body.at, MIN(body.len, sizeof(uint64_t))});
 }
 
+static enum err replay_roster(struct node *n, struct bytes body)
+{
+	bool fresh;
+	const enum err e = roster_add(n->roster, body, &fresh);
+
+	node_refresh_keys(n);
+	return e || !fresh ? e : node_keep_roster_record(n, body);
+}
+
 static enum err replay_entry(struct node *n, const struct compact_entry *j, const struct opener *o)
 {
 	struct bytes body = j->body;
-	bool fresh;
-	enum err e;
 
-	switch (j->kind) {
+	if (node_parts_has(j->kind))
+		return node_parts_replay(n, j);
+	switch ((uint8_t)j->kind) {
 	case J_RECORDS:
 		return outbox_replay(n->outbox, body);
 	case J_OWN:
@@ -396,9 +412,7 @@ static enum err replay_entry(struct node *n, const struct compact_entry *j, cons
 	case J_NODE:
 		return replay_node(n, body);
 	case J_ROSTER:
-		e = roster_add(n->roster, body, &fresh);
-		node_refresh_keys(n);
-		return e || !fresh ? e : node_keep_roster_record(n, body);
+		return replay_roster(n, body);
 	case J_TOKEN:
 		return admit_replay(&n->step, body);
 	case J_BRAKE:
@@ -588,6 +602,8 @@ static enum err finish(struct node *n, const struct event *ev)
 		e = mirror_pump(&n->mirror, &n->step, node_lists_holds_pages(n));
 	if (!e)
 		e = node_guard_finish(n, ev);
+	if (!e)
+		e = node_parts_end_step(n, ev);
 	node_tidy_note(n, ev);
 	if (!e && n->step.acts->journal.len)
 		e = store_clock(n);
@@ -639,6 +655,6 @@ uint64_t node_deadline(const struct node *n)
 	due = MIN(due, MIN(relay_deadline(n->relay), node_dial_deadline(n)));
 	due = MIN(due, MIN(node_guard_deadline(n), node_collect_deadline(n)));
 	due = MIN(due, MIN(roster_sync_deadline(&n->roster_sync), node_cards_deadline(n)));
-	due = MIN(due, node_helpers_deadline(n));
+	due = MIN(due, MIN(node_helpers_deadline(n), node_parts_deadline(n)));
 	return MIN(due, MIN(spread_deadline(n->spread), node_keep_deadline(n)));
 }

@@ -26,6 +26,7 @@
 #include "replica/oplog/brake.h"
 #include "replica/retention/cache.h"
 #include "replica/step/event.h"
+#include "replica/step/node_io.h"
 
 struct node;
 
@@ -41,6 +42,9 @@ struct node_config {
 	bool has_bucket; /* struct bucket_policy's is_used, until the first EV_POLICY */
 	bool is_private; /* it never has other members, so it makes no bundles */
 	uint32_t rules; /* the tree rules that this replica supports; 0: as the first release */
+	struct node_io io; /* optional */
+	uint32_t checkpoint_bytes; /* tests: the least log for a checkpoint, and its page size; or 0
+				    */
 };
 
 /* ---- life ---- */

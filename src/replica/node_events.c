@@ -15,12 +15,17 @@
 #include "replica/node_events.h"
 #include "replica/content/barrier.h"
 #include "replica/content/follow.h"
+#include "replica/node_backfill.h"
+#include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
+#include "replica/node_floor.h"
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_helpers.h"
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
+#include "replica/node_parts.h"
+#include "replica/node_purge.h"
 #include "replica/node_thin.h"
 #include <stdlib.h>
 
@@ -184,6 +189,8 @@ static enum err on_tick(struct node *n, struct event *ev)
 	if (!e)
 		e = node_tidy_tick(n);
 	if (!e)
+		e = node_parts_tick(n);
+	if (!e)
 		e = appends_tick(&n->appends, n->content, &n->step);
 	return e ? e : content_tick(n->content, &n->step);
 }
@@ -214,6 +221,12 @@ static size_t roster_room(const struct node *n, const struct event *ev)
 	return 2 * ev->message.bytes.len;
 }
 
+static size_t body_room(const struct node *n, const struct event *ev)
+{
+	(void)n;
+	return 2 * ev->body.len;
+}
+
 static size_t bundle_room(const struct node *n, const struct event *ev)
 {
 	return ev->bundle.take->raw_len + waiting_room(n);
@@ -227,7 +240,8 @@ static size_t bundle_sealed_room(const struct node *n, const struct event *ev)
 static size_t tick_room(const struct node *n, const struct event *ev)
 {
 	(void)ev;
-	return waiting_room(n) + (n->keys_due ? NODE_KEYS_IN_TICK * NODE_KEY_BYTES : 0);
+	return waiting_room(n) + node_parts_room(n) +
+	       (n->keys_due ? NODE_KEYS_IN_TICK * NODE_KEY_BYTES : 0);
 }
 
 static size_t sealed_room(const struct node *n, const struct event *ev)
@@ -327,6 +341,8 @@ static const struct event_type types[] = {
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
 	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
 	[EV_KEEP_MESSAGE] = {node_helpers_on_message, .room = NEVER_WRITES},
+	[EV_CHECKPOINT] = {node_checkpoint_on_message, .room = ROOM_STEP, .extra_room = body_room},
+	[EV_HISTORY] = {node_backfill_on_message, .room = ROOM_STEP, .extra_room = body_room},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,
 		       .drop = drop_bundle},
 	[EV_JOIN] = {node_rules_on_join, .room = ROOM_ROSTER},
@@ -362,6 +378,8 @@ static const struct event_type types[] = {
 	[EV_GIT] = {node_git_on_event, .room = ROOM_WRITE},
 	[EV_DECIDE] = {node_guard_on_decide, .room = ROOM_COMMIT},
 	[EV_DISPLAY_NAME] = {on_display_name, .room = ROOM_ROSTER},
+	[EV_TRUNCATE_LOGS] = {node_floor_on_event, .room = NEVER_WRITES},
+	[EV_PURGE] = {node_purge_on_event, .room = ROOM_COMMIT},
 	[EV_TICK] = {on_tick, .room = ROOM_COMMIT, .extra_room = tick_room,
 		     .skips_journal = tick_on_full_disk},
 };

@@ -11,6 +11,7 @@
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
 #include "replica/content/reads.h"
+#include "replica/db/generations.h"
 #include "replica/db/schema.h"
 #include "replica/node.h"
 #include "replica/node_cache.h"
@@ -82,7 +83,8 @@ struct node_borrowing { /* node_tidy.c */
 	bool suspected; /* since the last look */
 };
 struct node {
-	struct kv *kv;
+	struct generations *generations;
+	struct kv *kv; /* the live tables */
 	struct node_config config;
 	struct rng rng;
 	struct view *view;
@@ -113,6 +115,13 @@ struct node {
 	struct node_guard guard;
 	struct node_rules rules;
 	struct node_cards cards;
+	struct checkpoints *checkpoints;
+	struct node_checkpoint *checkpoint;
+	struct node_floor *floor;
+	struct node_rescue *rescue;
+	struct node_backfill *backfill;
+	struct node_purge *purge;
+	struct node_rebuild *rebuild; /* NULL unless one is under way */
 	struct node_git *git;
 	bool git_rescan; /* the tree was rebuilt, so any repository may have new conflicts */
 	struct write_state write;

@@ -50,8 +50,8 @@ static uint32_t needed_rules(struct node *n)
 	const struct roster_member *self = find_self(n);
 
 	if (self && roster_has_tree(self))
-		return needed_by_tree(n) |
-		       (roster_rules_needed(n->roster) & n->config.rules & RULE_LARGE_ROSTER);
+		return needed_by_tree(n) | (roster_rules_needed(n->roster) & n->config.rules &
+					    (RULE_LARGE_ROSTER | RULE_CHECKPOINTS));
 	return roster_rules_needed(n->roster) & n->config.rules;
 }
 

@@ -14,7 +14,7 @@ static json_t *rule_names(uint32_t rules)
 
 		if (rule == RULE_SEEN_REMOVAL)
 			(void)json_array_append_new(list, json_string("seen_removal"));
-		else if (rule & ~RULE_LARGE_ROSTER) /* that one is no merge rule */
+		else if (rule & ~(RULE_LARGE_ROSTER | RULE_CHECKPOINTS)) /* no merge rules */
 			(void)json_array_append_new(list, json_sprintf("rule_%u", bit));
 	}
 	return list;

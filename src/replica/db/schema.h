@@ -29,8 +29,10 @@
  * 10 An inode holds its discard records.
  * 11 A helper records the blocks that it has acknowledged.
  * 12 The history records the removals of held bundles.
+ * 13 There are checkpoints and spare tables.  Each row of the history names the record that wrote
+ * it.
  */
-#define SCHEMA_VERSION 12
+#define SCHEMA_VERSION 13
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the
@@ -67,6 +69,10 @@
 	X(TABLE_LIFE,    's', true)  /* life with no log, or with a later log -> device */ \
 	X(TABLE_SPLIT,   'p', true)  /* life, trunk, op, branch -> hash of that record */ \
 	X(TABLE_AGAIN,   'a', false) /* life, op, bundle: a record repeated in that bundle */ \
+	X(TABLE_LOADED,  'b', true)  /* the number of the checkpoint that the tree was built from */ \
+	/* checkpoints */ \
+	X(TABLE_CHECKPOINT, 'K', false) /* heads, parts and reports, by their second byte */ \
+	X(TABLE_RESCUE,  'q', false) /* unseen edits that are to become conflict copies */ \
 	/* members and node */ \
 	X(TABLE_ROSTER,  'R', false) /* number -> roster record */ \
 	X(TABLE_STATE,   'S', false) /* small rows, by their second byte: see below */ \
@@ -90,6 +96,11 @@
 	X(STATE_INVITATION, 't') /* admit: invitations that this device gave out */ \
 	X(STATE_FORK,       'f') /* log_fork: known forks */ \
 	X(STATE_BRAKE,      'k') /* brake: incarnations that the mass-change guard holds */ \
+	X(STATE_SWAPPED,    'G') /* generations: the live tables are the second set */ \
+	X(STATE_BASE,       'B') /* log_base: the checkpoint that the logs begin at */ \
+	X(STATE_FLOOR,      'F') /* node_floor: where the journal begins */ \
+	X(STATE_BACKFILL,   'H') /* node_backfill: the history that is still to be fetched */ \
+	X(STATE_PURGE,      'P') /* node_purge: requested and unfinished purges */ \
 	X(STATE_ACK,        's') /* stable: the last acknowledgement of each device */
 /* clang-format on */
 

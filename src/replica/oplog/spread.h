@@ -75,6 +75,11 @@ struct peer_keep { /* node_helpers.c */
 	bool full;
 	uint64_t told; /* on a helper: the serial of the last state that the peer was sent */
 };
+struct peer_checkpoint { /* checkpoint/reports.c */
+	bool is_greeted, has_index, has_answered;
+	uint64_t sent; /* it has, or was sent, the reports up to this change */
+	uint32_t dropped_at; /* the roster's size when it sent a report of a stranger; or 0 */
+};
 struct peer {
 	uint64_t session;
 	struct device_id device;
@@ -98,6 +103,7 @@ struct peer {
 	struct peer_roster roster;
 	struct peer_cards cards;
 	struct peer_keep keep;
+	struct peer_checkpoint checkpoint;
 	uint64_t cursor; /* the next arrival to look at for it */
 	enum { PAGING_DUE, PAGING_WAITS, PAGING_DONE } paging; /* to a helper: transfer/mirror */
 	uint32_t no_helper_at; /* the roster's size when it was last found to be no helper */

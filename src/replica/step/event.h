@@ -68,6 +68,8 @@ struct collect_request {
 	uint64_t reclaim_bytes; /* as for node_collect_reclaim(); or 0 */
 };
 
+struct purge_request;
+
 /* ---- events ---- */
 
 /* Each kind needs a row in the table of node_events.c. */
@@ -116,6 +118,8 @@ enum event_kind {
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
 	EV_BLOCK_LIST, /* block_list: a WIRE_LIST_ASK, WIRE_LIST or WIRE_COLLECT */
 	EV_KEEP_MESSAGE, /* keep_message: a WIRE_KEEP_CHECK, WIRE_KEEP_STATE or WIRE_KEEP_PROMISE */
+	EV_CHECKPOINT, /* body: that of a WIRE_CHECKPOINT */
+	EV_HISTORY, /* body: that of a WIRE_HISTORY */
 	EV_BUNDLE, /* bundle: takes it; signature verified, opened if we hold the key */
 	EV_JOIN, /* join: somebody asks to join */
 	EV_REFUSE, /* refuse: our wish to join was refused */
@@ -154,6 +158,8 @@ enum event_kind {
 	EV_GIT, /* git: repair a repository, or deliver a file for a repair (node_git.h) */
 	EV_DECIDE, /* decide: dismiss an alert, or take one step of undoing it; ERR_ROFS */
 	EV_DISPLAY_NAME, /* display_name: announce it if it changed; ERR_INVAL, ERR_FULL */
+	EV_TRUNCATE_LOGS, /* truncation: make a checkpoint, and truncate now: node_floor.h */
+	EV_PURGE, /* purge: node_purge.h */
 	EV_TICK /* the last kind */
 };
 #define EVENT_KINDS (EV_TICK + 1) /* size of an array that is indexed by kind */
@@ -400,6 +406,9 @@ struct event {
 			struct hash awaited; /* the block at off, which was requested */
 		} load;
 		struct bytes display_name;
+		struct bytes body;
+		struct collect_request truncation;
+		struct purge_request *purge;
 		struct {
 			struct inode_id inode; /* of a conflict copy: that of its file */
 			bool yes;

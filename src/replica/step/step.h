@@ -49,6 +49,17 @@ enum journal_kind {
 	J_KNOWN = 53, /* compacted block lists: fingerprints of the blocks that were stored */
 	J_APPLIED = 54, /* compacted J_RECORDS of a private replica */
 	J_PLAIN = 55, /* the checksum of a write to a plain file; only folder/plain.c uses it */
+	J_CHECKPOINT = 60, /* the head of a checkpoint */
+	J_PART = 61, /* one of its parts */
+	J_REPORT = 62, /* a member's report about checkpoints */
+	J_BASE = 63, /* a checkpoint that this device has verified becomes the base */
+	J_FLOOR = 64, /* a new index starts from this checkpoint */
+	J_LOADED = 65, /* the tree has been rebuilt from the floor */
+	J_HISTORY = 66, /* a page of history that no bundle in the journal gives */
+	J_RESCUE = 67, /* an edit that loading a checkpoint may lose */
+	J_RESCUED = 68, /* such edits are safe */
+	J_BACKFILL = 69, /* the state of fetching the history */
+	J_PURGE = 70, /* the state of purges */
 	J_PIN = 23 /* a file or directory is pinned, or no longer */
 };
 

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* node_backfill.h - fetch the retained history after loading a checkpoint */
+#ifndef NODE_BACKFILL_H
+#define NODE_BACKFILL_H
+
+#include "replica/step/step.h"
+
+struct node;
+struct node_backfill;
+struct compact_entry;
+struct checkpoint;
+
+struct node_backfill *node_backfill_new(void); /* NULL: no memory */
+void node_backfill_free(struct node_backfill *state); /* accepts NULL */
+enum err node_backfill_load(struct node *n) MUST_USE;
+enum err node_backfill_replay(struct node *n, const struct compact_entry *entry) MUST_USE;
+bool node_backfill_needs(struct node *n, const struct compact_entry *entry);
+enum err node_backfill_tick(struct node *n) MUST_USE;
+size_t node_backfill_room(const struct node *n);
+enum err node_backfill_end_step(struct node *n, const struct event *ev) MUST_USE;
+uint64_t node_backfill_deadline(const struct node *n);
+enum err node_backfill_on_message(struct node *n, struct event *ev) MUST_USE;
+/* Call this in the step or replay that adopts a checkpoint in order to load it. */
+enum err node_backfill_begin(struct node *n) MUST_USE;
+
+#endif

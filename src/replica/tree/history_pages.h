@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * history_pages.h - the retained history in a portable format: peerfs-snapshot(5)
+ *
+ * The history cannot be derived from bundles that a device no longer has, or never had.  It is then
+ * copied in pages: into a rebuilt tree, into the journal, and to a device that has joined.
+ */
+#ifndef HISTORY_PAGES_H
+#define HISTORY_PAGES_H
+
+#include "replica/tree/snapshot.h"
+
+struct history_filter {
+	void *arg;
+	/* Optional: return true to export what the record with this dot has ended. */
+	bool (*wants)(void *arg, struct dot ender);
+	int64_t cutoff_ms; /* leave out what has expired by this date, unless it is protected */
+};
+
+/*
+ * Append the next page, of at most about this many bytes; it may be empty.  Returns ERR_AGAIN if
+ * more follow.  The view may change between two calls, and the cursor may come from a peer.
+ * Deleted files that are still in the registers are exported as if they had been collected.
+ */
+enum err history_pages_export(struct view *v, struct snapshot_cursor *at,
+			      const struct history_filter *filter, size_t bytes,
+			      struct wr *page) MUST_USE;
+
+/* Add the rows of a page that the view lacks.  Pages may repeat, overlap or be missing.  The page
+ * is not trusted: ERR_MALFORMED changes nothing.  It never changes the visible tree. */
+enum err history_pages_import(struct view *v, struct bytes page) MUST_USE;
+
+#endif
