@@ -87,3 +87,15 @@ uint64_t node_purge_erased(const struct node *n)
 	(void)n;
 	return 0;
 }
+
+bool node_purge_is_ready(const struct node *n)
+{
+	(void)n;
+	return true;
+}
+
+uint64_t node_purge_floor_wanted(const struct node *n)
+{
+	(void)n;
+	return 0;
+}

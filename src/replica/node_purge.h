@@ -26,5 +26,9 @@ struct bytes node_purge_pending(struct node *n);
 enum err node_purge_adopted(struct node *n, const struct checkpoint *c) MUST_USE;
 /* Return the number of the checkpoint up to which this device has completed all purges. */
 uint64_t node_purge_erased(const struct node *n);
+/* Return false while history_pages_export() would not leave out all that has been purged. */
+bool node_purge_is_ready(const struct node *n);
+/* Return the checkpoint up to which a purge needs the logs truncated, or 0. */
+uint64_t node_purge_floor_wanted(const struct node *n);
 
 #endif
