@@ -80,3 +80,22 @@ enum err node_floor_on_event(struct node *n, struct event *ev)
 	(void)ev;
 	return ERR_OK;
 }
+
+bool node_floor_is_busy(const struct node *n)
+{
+	(void)n;
+	return false;
+}
+
+enum err node_floor_add_history(struct node *n, struct bytes page)
+{
+	(void)n;
+	(void)page;
+	return fail(ERR_NOTSUP);
+}
+
+enum floor_history node_floor_history(const struct node *n)
+{
+	(void)n;
+	return FLOOR_HISTORY_IN_BASE;
+}

@@ -24,5 +24,15 @@ uint64_t node_floor_number(const struct node *n);
 /* Call this when a rebuilt tree has become the live one. */
 enum err node_floor_rebuilt(struct node *n) MUST_USE;
 enum err node_floor_on_event(struct node *n, struct event *ev) MUST_USE; /* EV_TRUNCATE_LOGS */
+/* Return true while a truncation or a load is due or under way, until its tree is the live one.
+ * Waiting for other members or for the retention time does not count. */
+bool node_floor_is_busy(const struct node *n);
+/* Import a page of history_pages.h in a step, and write it to the journal.  ERR_MALFORMED changes
+ * nothing. */
+enum err node_floor_add_history(struct node *n, struct bytes page) MUST_USE;
+
+enum floor_history { FLOOR_HISTORY_IN_BASE, FLOOR_HISTORY_ALL, FLOOR_HISTORY_NONE };
+/* Return which history of the live tree a rebuild must copy. */
+enum floor_history node_floor_history(const struct node *n);
 
 #endif
