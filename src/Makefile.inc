@@ -26,6 +26,7 @@ include src/replica/oplog/Makefile.inc
 include src/replica/transfer/Makefile.inc
 include src/replica/content/Makefile.inc
 include src/replica/checkpoint/Makefile.inc
+include src/replica/rescue/Makefile.inc
 include src/replica/retention/Makefile.inc
 include src/replica/Makefile.inc
 include src/os/Makefile.inc

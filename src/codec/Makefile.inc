@@ -24,6 +24,8 @@ libcore_a_SOURCES += \
 	src/codec/pairing.c src/codec/pairing.h \
 	src/codec/pasted.c src/codec/pasted.h \
 	src/codec/record.c src/codec/record.h \
+	src/codec/history_wire.c src/codec/history_wire.h \
+	src/codec/rescue_entry.c src/codec/rescue_entry.h \
 	src/codec/seal.c src/codec/seal.h \
 	src/codec/seen.c src/codec/seen.h \
 	src/codec/segment.c src/codec/segment.h \

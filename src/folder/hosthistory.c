@@ -3,7 +3,9 @@
  * hosthistory.c - the instants for which a folder's history is complete: see hosthistory.h
  *
  * The start of the history is a note in the index.  If the index is deleted, the note is lost, but
- * the journal then brings back the rows of all names and versions.
+ * the journal then brings back the rows of all names and versions, except those that had expired
+ * when the logs were truncated.  A device that has loaded a checkpoint also lacks the history that
+ * no member has sent it.
  */
 #include "folder/hosthistory.h"
 #include "base/treewalk.h"
@@ -11,6 +13,7 @@
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/node_clock.h"
+#include "replica/retention/history_gap.h"
 #include "replica/tree/notes.h"
 #include "replica/tree/thin.h"
 
@@ -32,11 +35,14 @@ static struct notes_history read_note(struct host *h)
 
 int64_t hosthistory_start_ms(struct host *h)
 {
+	struct history_gap gap = {.start_ms = 0};
+
 	host_lock(h);
 	const int64_t start_ms = read_note(h).start_ms;
 
+	(void)!history_gap_get(index_kv(h->index), &gap); /* the index reports its own failures */
 	host_unlock(h);
-	return start_ms;
+	return MAX(start_ms, gap.start_ms);
 }
 
 void hosthistory_note_erased(struct host *h, int64_t before_ms)

@@ -16,7 +16,7 @@
 
 #define HOSTHISTORY_DEPTH_MAX 2048 /* levels of a walk through the history */
 
-/* Return the earliest time, in ms since 1970, from which nothing has expired. */
+/* Return the earliest time, in ms since 1970, from which nothing has expired or is missing. */
 int64_t hosthistory_start_ms(struct host *h);
 
 /* Record that the history before a time is being erased ahead of its expiry. */

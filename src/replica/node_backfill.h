@@ -10,6 +10,17 @@ struct node_backfill;
 struct compact_entry;
 struct checkpoint;
 
+struct backfill_status {
+	bool is_incomplete; /* a checkpoint was loaded, and its history has not arrived yet */
+	bool is_fetching; /* otherwise it waits for a member that has the history */
+	struct device_id source; /* while fetching */
+	uint64_t bytes; /* that have arrived; the total is unknown */
+	int64_t start_ms; /* older history may be missing on this device; 0: none is */
+};
+void node_backfill_status(const struct node *n, struct backfill_status *ret);
+
+/* ---- for the other parts of the node ---- */
+
 struct node_backfill *node_backfill_new(void); /* NULL: no memory */
 void node_backfill_free(struct node_backfill *state); /* accepts NULL */
 enum err node_backfill_load(struct node *n) MUST_USE;
@@ -20,7 +31,7 @@ size_t node_backfill_room(const struct node *n);
 enum err node_backfill_end_step(struct node *n, const struct event *ev) MUST_USE;
 uint64_t node_backfill_deadline(const struct node *n);
 enum err node_backfill_on_message(struct node *n, struct event *ev) MUST_USE;
-/* Call this in the step or replay that adopts a checkpoint in order to load it. */
+/* Call this in the step that adopts a checkpoint in order to load it.  A replay need not. */
 enum err node_backfill_begin(struct node *n) MUST_USE;
 
 #endif

@@ -13,12 +13,14 @@
  * offering it again.
  *
  * I1  A request waits until this device holds the helper's bundles and has its membership records.
+ *     After loading a checkpoint, it also waits for the history.
  */
 #include "replica/node_lists.h"
 #include "base/map.h"
 #include "base/room.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
+#include "replica/retention/history_gap.h"
 
 #define REQUESTS_MAX 16 /* more helpers are served when they ask again */
 #define STORED_BLOCKS 2048 /* added in one step */
@@ -153,7 +155,8 @@ static bool is_ready(struct node_lists *l, const struct request *r) /* I1 */
 		prune_membership(n->roster, &l->membership);
 	l->knows_membership = true;
 	if (n->unsettled || !n->have_keys || !helper_at(n, r->session) ||
-	    memcmp(&r->membership, &l->membership, sizeof(r->membership)) != 0)
+	    memcmp(&r->membership, &l->membership, sizeof(r->membership)) != 0 ||
+	    history_gap_is_open(n->kv))
 		return false;
 	struct vector *told = log_told(n->log);
 	/* A member that has left cannot list the blocks of its last bundles. */

@@ -10,6 +10,16 @@ struct node_rescue;
 struct compact_entry;
 struct checkpoint;
 
+struct rescue_status {
+	bool is_read_only; /* until a checkpoint has been loaded */
+	uint64_t unwritten; /* saved edits that may still have to become conflict copies */
+	uint64_t unchecked; /* those, and the edits whose missing blocks are still to be fetched */
+	bool needs_write_access; /* the unwritten ones wait until this device may write */
+};
+void node_rescue_status(const struct node *n, struct rescue_status *ret);
+
+/* ---- for the other parts of the node ---- */
+
 struct node_rescue *node_rescue_new(void); /* NULL: no memory */
 void node_rescue_free(struct node_rescue *state); /* accepts NULL */
 enum err node_rescue_load(struct node *n) MUST_USE;

@@ -142,7 +142,8 @@ enum err node_begin_write(struct node *n)
 
 bool node_may_write(struct node *n)
 {
-	return n->have_keys && !n->own_limited && !write_state_is_full(&n->write) &&
+	return n->have_keys && !n->own_limited && !n->write.is_frozen &&
+	       !write_state_is_full(&n->write) &&
 	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
 }
 

@@ -57,3 +57,15 @@ bool node_thin_expires(struct node *n, const struct history_version *h, int64_t 
 	rows_fail(n->view, save_state(n, &s));
 	return !n->view->bad;
 }
+
+enum err node_thin_raise_horizon(struct node *n, int64_t horizon_ms)
+{
+	const int64_t hour_ms = thin_round_down(MIN(horizon_ms, n->step.wall_ms), THIN_HOUR_MS);
+	struct thin_state s;
+
+	n->view->bad = ERR_OK;
+	if (!thin_get_state(n->view, &s) || s.horizon_ms >= hour_ms)
+		return n->view->bad;
+	s.horizon_ms = hour_ms;
+	return save_state(n, &s);
+}

@@ -16,4 +16,7 @@ enum err node_thin_start(struct node *n) MUST_USE;
  */
 bool node_thin_expires(struct node *n, const struct history_version *h, int64_t now_ms);
 
+/* Record that history which was thinned at this time has come from another member. */
+enum err node_thin_raise_horizon(struct node *n, int64_t horizon_ms) MUST_USE;
+
 #endif

@@ -48,11 +48,12 @@ enum write_input {
 };
 #define WRITE_INPUTS (WRITE_NO_SLOT + 1)
 
-/* A zeroed struct is the initial state.  The two flags are independent of the phase. */
+/* A zeroed struct is the initial state.  The flags are independent of the phase. */
 struct write_state {
 	enum write_phase phase;
 	bool moved; /* the store was copied or restored before this run */
 	bool fresh; /* the current incarnation began in this run */
+	bool is_frozen; /* writes are refused until a checkpoint is loaded: node_rescue.c */
 };
 
 /* Return true if the table allows this input in this phase. */

@@ -85,6 +85,7 @@ static void file_free(struct content *c, struct file *f)
 	vector_unref(f->seen);
 	free(f->follow);
 	free(f->copy);
+	free(f->old_place);
 	sidecars_delete(c->sidecars, f->sidecar);
 	image_free(f->image);
 	free(f);
@@ -280,7 +281,9 @@ static enum err work_begin(struct content *c, struct step *s, struct file *f, bo
 		step_entry_end(s, mark);
 	}
 	e = w->base.bad ? fail(ERR_NOMEM) : work_store_static(c->k.kv, w);
-	return e ? e : work_store(c->k.kv, w);
+	if (!e)
+		e = work_store(c->k.kv, w);
+	return e ? e : content_mark_old_place(c, s, f);
 }
 
 enum err content_begin_work(struct content *c, struct step *s, struct file *f)

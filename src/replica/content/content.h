@@ -80,6 +80,14 @@ enum err content_touch(struct content *c, struct step *s, struct inode_id inode,
  */
 enum err content_beside(struct content *c, struct step *s, struct inode_id inode,
 			const struct place *at) MUST_USE;
+/*
+ * Call these before and after the tree is replaced by a checkpoint, which may lack a file that is
+ * being written.  What is written to such a file becomes a new file beside its old place.
+ */
+enum err content_note_places(struct content *c, struct step *s) MUST_USE;
+void content_review_places(struct content *c);
+/* Set whether the sealing of drafts is put off, so that none becomes a version. */
+void content_pause(struct content *c, bool is_paused);
 enum err content_sealed(struct content *c, struct step *s, struct event *ev) MUST_USE;
 /* Declare that the history does not need the versions of removed files that are still in the data
  * log: one of them, or all.  Such a version is dropped if sealing it fails for lack of space.  The

@@ -89,6 +89,58 @@ enum err content_beside(struct content *c, struct step *s, struct inode_id inode
 	return e;
 }
 
+enum err content_mark_old_place(struct content *c, struct step *s, struct file *f)
+{
+	const struct shown *old = f->old_place;
+
+	if (!old)
+		return ERR_OK;
+	const struct place at = {old->at, {old->name, old->name_len}};
+	const enum err e = mark_beside(c, s, f->sealing, &at);
+
+	return e ? e : mark_beside(c, s, f->active, &at);
+}
+
+enum err content_note_places(struct content *c, struct step *s)
+{
+	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		struct shown place;
+
+		if (f->sidecar || f->image || !(f->writers || f->active || f->sealing) ||
+		    view_find(c->k.view, f->inode, &place))
+			continue;
+		if (!f->old_place)
+			f->old_place = malloc(sizeof(place));
+		if (!f->old_place)
+			return fail(ERR_NOMEM);
+		*f->old_place = place;
+		const enum err e = content_mark_old_place(c, s, f);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+void content_review_places(struct content *c)
+{
+	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
+		if (f->old_place && content_is_unnamed(c, f->inode)) {
+			/* The inode may have no name at all, and then no version brings one back.
+			 */
+			f->robbed = f->owed = false;
+			continue;
+		}
+		free(f->old_place);
+		f->old_place = NULL;
+	}
+}
+
+void content_pause(struct content *c, bool is_paused)
+{
+	c->is_paused = is_paused;
+}
+
 /* A file of its own beside the place that is lost, or in the root if the directory is gone, too. */
 static enum err emit_beside(struct content *c, struct step *s, const struct work *w,
 			    struct bytes manifest)
@@ -276,6 +328,11 @@ enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w)
 
 	w->retry_usec = 0;
 	w->begun_usec = s->now;
+	if (c->is_paused) {
+		w->retry_usec = s->now + CONTENT_RETRY_USEC;
+		content_note_due(c, w->retry_usec);
+		return ERR_OK;
+	}
 	if (w->size == 0) {
 		struct file *f = content_file_of_work(c, w->no);
 		manifest_inline(&empty, (struct bytes){0});

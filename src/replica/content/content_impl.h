@@ -22,6 +22,7 @@ struct file {
 	 * that has ended. */
 	struct view_attr was;
 	struct shown *copy; /* how it was shown then, if it was one; owned */
+	struct shown *old_place; /* see content_note_places(); owned; or NULL */
 	/* What that one had, if it was made here, or what was accepted of what was applied when the
 	 * view was about to be made again, or others' removal came; owned; NULL: nothing, if it is
 	 * known. */
@@ -67,6 +68,7 @@ struct content {
 	uint64_t due; /* no work is due before */
 	uint64_t rested; /* nor is any looked at before */
 	bool ended; /* content_ends() */
+	bool is_paused; /* content_pause() */
 	bool relinked; /* see content_take_relinked() */
 	bool removing; /* some files have lost a name since content_cut_before() */
 };
@@ -109,6 +111,8 @@ enum err content_put_sidecar(struct content *c, struct file *f,
 /* Store the active work of a held database or a sidecar in chunks, without making it a version. */
 enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_USE;
 enum err content_discard(struct content *c, struct step *s, struct file *f) MUST_USE; /* active */
+/* Mark the drafts of a file, to become files beside f->old_place if the inode has no name. */
+enum err content_mark_old_place(struct content *c, struct step *s, struct file *f) MUST_USE;
 enum err content_journal_pieces(struct content *c, struct step *s, const struct event *ev) MUST_USE;
 /* Return whether f->version has these contents. */
 bool content_is_version(struct content *c, const struct file *f, struct bytes manifest);

@@ -264,6 +264,23 @@ uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
 	return limit_of(r, d, born, inc, false);
 }
 
+uint64_t roster_limit_without_retirement(struct roster *r, const struct device_id *d,
+					 const struct hash *born, uint64_t inc)
+{
+	const uint32_t device = roster_device(r, d), first = roster_number(r->by_hash, born->b);
+	uint64_t limit = UINT64_MAX;
+
+	for (uint32_t k = 0; k < r->decisions_count; k++) {
+		const struct record_held *h = &r->at[r->decisions[k]];
+		const bool limits =
+			h->m.kind == MEMBER_REJECT || (h->limits && h->m.kind != MEMBER_RETIRE);
+
+		if (limits && h->subject == device && !knew(r, first, r->decisions[k]))
+			limit = MIN(limit, vector_get(h->m.vec, inc));
+	}
+	return limit;
+}
+
 const struct vector *roster_grant(const struct roster *r, uint32_t *k, bool welcome,
 				  const struct device_id *of)
 {

@@ -3,6 +3,8 @@ libcore_a_SOURCES += \
 	src/replica/retention/cache.c src/replica/retention/cache.h \
 	src/replica/retention/collect.c src/replica/retention/collect.h \
 	src/replica/retention/custody.c src/replica/retention/custody.h \
+	src/replica/retention/history_gap.c src/replica/retention/history_gap.h \
+	src/replica/retention/rescue_list.c src/replica/retention/rescue_list.h \
 	src/replica/retention/lifetime.c src/replica/retention/lifetime.h \
 	src/replica/retention/reachable.c src/replica/retention/reachable.h \
 	src/replica/retention/duty.c src/replica/retention/duty.h \

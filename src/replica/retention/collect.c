@@ -7,6 +7,7 @@
  *	CONFLICTS  find the bases of conflicts
  *	FILES      mark the heads of all files, with or without a name
  *	HISTORY    mark the retained versions and those of held changes; delete the expired rows
+ *	RESCUED    mark the edits that wait to be written into a loaded checkpoint
  *	TALLY      add up the classes, and choose the superseded versions that make enough space
  *	DROP       drop the blocks
  *	KNOWN      delete the deduplication rows of blocks that are gone
@@ -18,6 +19,8 @@
  * may have the block's last copy, and only for versions that no keeper has promised.  Such blocks
  * stay as COLLECT_UNREAD, and the caller fetches the nodes for the next round.
  *
+ * The same holds for the versions that a device does not know yet, after loading a checkpoint.
+ *
  * The last copy of a chunk can pass from version to version, so a former keeper, or a device that
  * has outlived a writer, cannot tell it by the version that it belongs to.  Such a device drops
  * nothing while it lacks a node of a current version that no keeper has promised.
@@ -27,6 +30,8 @@
 #include "replica/retention/collect.h"
 #include "base/map.h"
 #include "replica/retention/custody.h"
+#include "replica/retention/history_gap.h"
+#include "replica/retention/rescue_list.h"
 #include "replica/tree/conflicts.h"
 #include "replica/tree/past.h"
 #include "replica/tree/reg.h"
@@ -36,7 +41,7 @@
 #define SLOTS_PER_ROW 64 /* to look at so many marks costs as much as one row */
 #define CHILDREN_PER_ROW 4
 
-enum phase { LIST, SEALERS, CONFLICTS, FILES, HISTORY, TALLY, DROP, KNOWN, ENDED };
+enum phase { LIST, SEALERS, CONFLICTS, FILES, HISTORY, RESCUED, TALLY, DROP, KNOWN, ENDED };
 
 struct collect {
 	struct collect_config config;
@@ -51,6 +56,7 @@ struct collect {
 	/* Where each phase goes on: */
 	struct inode_id file;
 	struct rkey history_row;
+	uint64_t rescued;
 	uint32_t position;
 	struct step_key known_row;
 	bool has_unread; /* a needed manifest node is not here */
@@ -62,6 +68,7 @@ struct collect {
 };
 
 static const struct reach in_use = {.class = COLLECT_OPEN, .relied_on = true};
+static const struct reach held = {.class = COLLECT_HELD, .relied_on = true, .complete = true};
 
 static bool may_have_inherited(const struct collect *c)
 {
@@ -107,6 +114,8 @@ struct collect *collect_new(const struct collect_config *config)
 	c->config = *config;
 	c->view = config->lifetime.view;
 	c->result.oldest_ms = INT64_MAX;
+	c->has_unread = c->result.lacks_history = history_gap_is_open(config->kv);
+	c->spares_all = c->has_unread && may_have_inherited(c);
 	step_key_init(&c->known_row, TABLE_KNOWN);
 	c->reachable = reachable_new(config->kv, &hooks);
 	c->conflicts = conflicts_new();
@@ -404,7 +413,6 @@ static enum err mark_next_in_history(struct collect *c)
 {
 	const struct history_expiry expiry = {.today_ms = c->config.today_ms,
 					      .cutoff_ms = c->config.lifetime.cutoff_ms};
-	const struct reach held = {.class = COLLECT_HELD, .relied_on = true, .complete = true};
 	auto_past version = {0};
 	const enum history_found found = history_scan(c->view, &c->history_row,
 						      c->config.dry_run ? NULL : &expiry, &version);
@@ -412,10 +420,24 @@ static enum err mark_next_in_history(struct collect *c)
 	if (c->view->bad)
 		return c->view->bad;
 	if (found == HISTORY_FOUND_END)
-		c->phase = TALLY;
+		c->phase = RESCUED;
 	if (found == HISTORY_FOUND_HELD)
 		return reachable_mark(c->reachable, version.h.content, held);
 	return found == HISTORY_FOUND_VERSION ? mark_version(c, &version) : ERR_OK;
+}
+
+static enum err mark_next_rescued(struct collect *c)
+{
+	struct rescue_entry entry;
+	auto_wr buffer = {0};
+	const enum err e = rescue_list_next(c->config.kv, &c->rescued, &buffer, &entry);
+
+	if (e == ERR_NOENT)
+		c->phase = TALLY;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	c->rescued++;
+	return entry.type == TYPE_FILE ? reachable_mark(c->reachable, entry.content, held) : ERR_OK;
 }
 
 /* ---- sweeping ---- */
@@ -535,6 +557,8 @@ static enum err advance(struct collect *c, struct step *s)
 		return mark_next_file(c);
 	case HISTORY:
 		return mark_next_in_history(c);
+	case RESCUED:
+		return mark_next_rescued(c);
 	case TALLY:
 		tally(c);
 		break;

@@ -25,6 +25,7 @@
 #include "replica/retention/evict.h"
 #include "base/map.h"
 #include "base/room.h"
+#include "replica/retention/rescue_list.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/history.h"
 #include "replica/tree/notes.h"
@@ -36,7 +37,7 @@
 #define SURVEY_USEC (UINT64_C(600) * 1000 * 1000)
 #define ARRIVAL_MS 60000 /* for so long after a use, a file's chunks may be on their way */
 
-enum part { IDLE, CHOOSE, GATHER, SEALERS, SPARE, SPARE_HELD, DROP };
+enum part { IDLE, CHOOSE, GATHER, SEALERS, SPARE, SPARE_HELD, SPARE_RESCUED, DROP };
 struct victim {
 	int64_t used_ms;
 	struct inode_id id;
@@ -68,6 +69,7 @@ struct evict {
 	size_t version;
 	uint64_t off, file_looks;
 	struct rkey held_row; /* the last one that was read */
+	uint64_t rescued; /* the next entry of that list */
 	struct map *touched; /* inodes; NULL while idle */
 	uint64_t reused_usec; /* when a version that is being sealed last took over a piece */
 	struct map *doomed; /* names; NULL while idle */
@@ -501,8 +503,25 @@ static enum err spare_held(struct evict *x)
 	if (history_next_held(x->c.view, &x->held_row, &manifest))
 		return take_version(x, manifest);
 	if (!x->c.view->bad)
-		x->part = DROP;
+		x->part = SPARE_RESCUED;
+	x->rescued = 0;
 	return x->c.view->bad;
+}
+
+/* So is an edit that waits to be written into a loaded checkpoint. */
+static enum err spare_rescued(struct evict *x)
+{
+	struct rescue_entry entry;
+	auto_wr buffer = {0};
+	const enum err e = rescue_list_next(x->c.kv, &x->rescued, &buffer, &entry);
+
+	empty_hand(x);
+	if (e == ERR_NOENT)
+		x->part = DROP;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	x->rescued++;
+	return entry.type == TYPE_FILE ? take_version(x, entry.content) : ERR_OK;
 }
 
 /* A file that did not fit whole is had again in the next round, as long as that frees something. */
@@ -564,6 +583,8 @@ static enum err advance(struct evict *x, struct step *s, uint32_t *looks)
 		return gather(x);
 	if (x->part == DROP || !map_count(x->doomed))
 		return spare_touched_or_drop(x, s);
+	if (x->part == SPARE_RESCUED)
+		return spare_rescued(x);
 	return x->part == SPARE_HELD ? spare_held(x) : spare(x);
 }
 

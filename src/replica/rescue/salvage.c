@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: MIT
+/*
+ * salvage.c - see salvage.h
+ *
+ * In doubt an edit counts as lost: a conflict copy too many costs the user a deletion, and a copy
+ * too few may cost the only one.
+ */
+#include "replica/rescue/salvage.h"
+#include "base/hash.h"
+#include "codec/gitref.h"
+#include "codec/manifest.h"
+#include "replica/oplog/log_base.h"
+#include "replica/tree/gitdir.h"
+#include "replica/tree/history.h"
+#include "replica/tree/local.h"
+#include "replica/tree/names.h"
+#include "replica/tree/pin.h"
+#include "replica/tree/reg.h"
+
+#define SAME_TIME_MAX 16 /* past versions of one file that are compared with an edit */
+
+/* ---- what has become of an edit ---- */
+
+/*
+ * Return true if a record was written after the edit was saved.  The merge rules can take an older
+ * record for one that has seen the edit: they compare the records of one device by its clock.
+ */
+static bool is_later(const struct salvage *s, const struct rescue_entry *entry, struct dot dot,
+		     uint64_t t)
+{
+	if (log_base_has_dot(s->log, dot))
+		return false;
+	return !log_is_own(s->log, dot.inc, s->self) || t > entry->scanned_t;
+}
+
+/* Return true if a later record has removed the last name.  version is NULL unless it is a file. */
+static bool was_removed(const struct salvage *s, const struct rescue_entry *entry,
+			const struct origin *version)
+{
+	struct walk names = cells_links(entry->self.inode);
+	auto_link link = {0};
+
+	while (cells_links_next(s->view, &names, &link)) {
+		for (uint32_t k = 0; k < link.count; k++) {
+			const struct origin *o = &link.heads[k].o;
+
+			if (!link.heads[k].has_place && is_later(s, entry, o->dot, o->t) &&
+			    (!version || reg_saw(s->view, o, version)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool was_replaced(const struct salvage *s, const struct rescue_entry *entry)
+{
+	struct walk versions = history_versions(entry->self.inode, entry->t);
+	auto_past past = {0};
+
+	for (uint32_t k = 0; k < SAME_TIME_MAX && history_versions_next(s->view, &versions, &past);
+	     k++) {
+		/* The history has no timestamp for the removal of a file that is collected. */
+		const uint64_t t = past.end == HISTORY_GONE ? 0 : past.until_t;
+
+		if (dot_compare(past.h.o.dot, entry->dot) == 0)
+			return is_later(s, entry, past.ender, t);
+	}
+	return false;
+}
+
+static enum salvage_fate fate_of(const struct salvage *s, const struct rescue_entry *entry)
+{
+	const bool is_shown = view_is_shown(s->view, entry->self.inode);
+	auto_inode inode = {0};
+
+	if (entry->type != TYPE_FILE && is_shown)
+		return SALVAGE_SHOWN;
+	if (entry->type != TYPE_FILE)
+		return was_removed(s, entry, NULL) ? SALVAGE_ENDED : SALVAGE_LOST;
+	const bool is_known = cells_inode(s->view, entry->self.inode, &inode);
+
+	for (uint32_t k = 0; is_known && k < inode.heads_count; k++) {
+		if (dot_compare(inode.heads[k].o.dot, entry->dot) != 0)
+			continue;
+		if (is_shown)
+			return SALVAGE_SHOWN;
+		return was_removed(s, entry, &inode.heads[k].o) ? SALVAGE_ENDED : SALVAGE_LOST;
+	}
+	return was_replaced(s, entry) ? SALVAGE_ENDED : SALVAGE_LOST;
+}
+
+enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry,
+		       enum salvage_fate *ret)
+{
+	*ret = fate_of(s, entry);
+	return s->view->bad;
+}
+
+/* ---- directories ---- */
+
+/* Go from *dir into the directory with a name, and create it if it is missing. */
+static enum err enter(struct view *v, const struct emitter *emitter,
+		      const struct rescue_name *wanted, struct inode_id *dir)
+{
+	const struct make what = {.type = TYPE_DIR, .mode = wanted->mode};
+	uint8_t other[NAME_BYTES_MAX];
+	struct bytes name = wanted->name;
+	struct shown taken;
+	enum err e;
+
+	for (uint32_t attempt = 0; !(e = view_lookup(v, *dir, name, &taken)); attempt++) {
+		if (taken.type == TYPE_DIR) {
+			*dir = taken.id;
+			return ERR_OK;
+		}
+		name = (struct bytes){other,
+				      names_further(wanted->name, wanted->inode, attempt, other)};
+	}
+	if (e == ERR_NOENT)
+		e = local_make(v, emitter, *dir, name, &what, dir);
+	return e == ERR_NAMETOOLONG ? ERR_OK : e; /* the tree is too deep, so stay above */
+}
+
+/* Find the nearest directory of an entry that still exists, and recreate the path below it. */
+static enum err make_parent(struct view *v, const struct emitter *emitter,
+			    const struct rescue_entry *entry, struct inode_id *ret)
+{
+	struct rescue_name dir;
+	struct shown s;
+	uint32_t level = 0;
+
+	*ret = INODE_ROOT;
+	for (; rescue_entry_dir(entry, level, &dir); level++) {
+		const enum err e = view_find(v, dir.inode, &s);
+
+		if (e == ERR_NOENT)
+			continue;
+		if (e)
+			return e;
+		*ret = s.id;
+		break;
+	}
+	while (level-- > 0 && rescue_entry_dir(entry, level, &dir)) {
+		const enum err e = enter(v, emitter, &dir, ret);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+/* ---- files and symbolic links ---- */
+
+/* Return ERR_OK if a name has the contents of an entry, ERR_EXIST for others, or ERR_NOENT. */
+static enum err compare_at(struct view *v, const struct place *at, const struct rescue_entry *entry)
+{
+	struct view_attr attr;
+	struct shown s;
+	enum err e = view_lookup(v, at->parent, at->name, &s);
+
+	if (!e)
+		e = view_stat(v, s.id, &attr);
+	if (e)
+		return e;
+	if (attr.type != entry->type)
+		return ERR_EXIST;
+	const bool is_same = attr.type == TYPE_FILE ? manifest_equal(attr.content, entry->content)
+						    : bytes_equal(attr.target, entry->content);
+
+	return is_same ? ERR_OK : ERR_EXIST;
+}
+
+/* Write the attempt-th conflict name for an entry at a place.  git accepts only some names. */
+static size_t conflict_name(const struct salvage *s, const struct rescue_entry *entry,
+			    const struct place *at, uint32_t attempt, uint8_t ret[NAME_BYTES_MAX])
+{
+	const struct inode_id id = {entry->dot.inc, entry->dot.op};
+	uint8_t first[NAME_BYTES_MAX];
+	struct gitdir_place git;
+
+	if (gitdir_locate(s->view, at->parent, &git) && git.area == GITDIR_REFS) {
+		uint8_t number[8];
+		char tag[GITREF_TAG_LEN + 1];
+
+		bytes_put_u64(number, hash_copy_id(id, (struct dot){0, attempt}).op);
+		ids_hex((struct bytes){number, GITREF_TAG_LEN / 2}, tag);
+		return gitref_conflict_name(at->name, s->device_name, tag, ret);
+	}
+	const size_t len =
+		names_conflict(at->name, entry->t, s->device_name, attempt ? first : ret);
+
+	return attempt ? names_further((struct bytes){first, len}, id, attempt - 1, ret) : len;
+}
+
+static enum err create(struct view *v, const struct emitter *emitter,
+		       const struct rescue_entry *entry, const struct place *at,
+		       struct inode_id *ret)
+{
+	struct make what = {.type = entry->type, .mode = entry->self.mode};
+
+	if (entry->type == TYPE_FILE) {
+		what.content = entry->content;
+		what.mtime_ns = entry->mtime_ns;
+	} else {
+		what.target = entry->content;
+	}
+	return local_make(v, emitter, at->parent, at->name, &what, ret);
+}
+
+/* Write a name again as a pin, which is listed as a conflict until somebody resolves it. */
+static enum err mark_as_conflict(struct view *v, const struct emitter *emitter,
+				 const struct place *at)
+{
+	struct shown s;
+	const enum err e = view_lookup(v, at->parent, at->name, &s);
+
+	if (e)
+		return e;
+	struct op op = pin_begin(v, emitter);
+
+	pin_put(&op, s.n, s.id, at, NULL, true);
+	return pin_ok(&op) ? ERR_OK : op.bad;
+}
+
+static enum err write_beside(const struct salvage *s, const struct emitter *emitter,
+			     const struct rescue_entry *entry, const struct place *own,
+			     struct inode_id *ret)
+{
+	uint8_t name[NAME_BYTES_MAX];
+	struct place at = {.parent = own->parent};
+	enum err e = compare_at(s->view, own, entry);
+
+	if (e == ERR_NOENT && entry->is_new)
+		return create(s->view, emitter, entry, own, ret);
+	if (e == ERR_NOENT)
+		e = ERR_EXIST;
+	for (uint32_t attempt = 0; e == ERR_EXIST; attempt++) {
+		at.name = (struct bytes){name, conflict_name(s, entry, own, attempt, name)};
+		e = compare_at(s->view, &at, entry);
+	}
+	if (e != ERR_NOENT)
+		return e;
+	e = create(s->view, emitter, entry, &at, ret);
+	return e ? e : mark_as_conflict(s->view, emitter, &at);
+}
+
+enum err salvage_write(const struct salvage *s, const struct emitter *emitter,
+		       const struct rescue_entry *entry, struct inode_id *ret)
+{
+	struct place own = {.name = entry->self.name};
+	struct shown file;
+	enum err e = view_find(s->view, entry->self.inode, &file);
+
+	*ret = (struct inode_id){0, 0};
+	if (!e) /* the file may have moved since */
+		own = (struct place){file.at, {file.name, file.name_len}};
+	else if (e == ERR_NOENT)
+		e = make_parent(s->view, emitter, entry, &own.parent);
+	if (e)
+		return e;
+	if (entry->type == TYPE_DIR)
+		return enter(s->view, emitter, &entry->self, &own.parent);
+	return write_beside(s, emitter, entry, &own, ret);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/* salvage.h - write a saved edit into the tree that was loaded from a checkpoint */
+#ifndef SALVAGE_H
+#define SALVAGE_H
+
+#include "codec/rescue_entry.h"
+#include "replica/oplog/log.h"
+
+struct salvage { /* everything is borrowed */
+	struct view *view;
+	struct log *log;
+	const struct device_id *self;
+	const char *device_name; /* for conflict names */
+};
+
+enum salvage_fate {
+	SALVAGE_SHOWN, /* the tree has the edit, in its place or as a conflict copy */
+	SALVAGE_ENDED, /* somebody who had seen it has replaced or removed it since */
+	SALVAGE_LOST
+};
+enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry,
+		       enum salvage_fate *ret) MUST_USE;
+
+/*
+ * Write a lost edit with ordinary records, and create the directories that it needs.  A new entry
+ * gets its own name if that is free, and any other a conflict name.  Nothing is written if one of
+ * the two names has the same contents.  *ret is the new inode, or {0, 0}.
+ */
+enum err salvage_write(const struct salvage *s, const struct emitter *emitter,
+		       const struct rescue_entry *entry, struct inode_id *ret) MUST_USE;
+
+#endif

@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: MIT
+/*
+ * unseen.c - see unseen.h
+ *
+ *	READ_DOTS    load the checkpoint's logs into memory, to know which records it has
+ *	SCAN_LIVE    look at each inode of the live tree
+ *	COMPUTE      apply the bundles that only a retirement has quarantined, in the spare tables
+ *	SCAN_SPARE   look at each inode of that tree
+ *
+ * Records are compared by their dots, not by their bundles: a restored store gives its bundles
+ * numbers that the checkpoint may have for others, but it never uses a dot again.
+ */
+#include "replica/rescue/unseen.h"
+#include "base/hash.h"
+#include "replica/tree/cells.h"
+#include "replica/tree/holding.h"
+#include <stdlib.h>
+
+#define STEP_INODES 1024
+#define STEP_VIEW_WORK (2 * VIEW_WORK_MS)
+
+enum phase { READ_DOTS, SCAN_LIVE, COMPUTE, SCAN_SPARE, DONE };
+
+struct unseen {
+	struct unseen_config config;
+	enum phase phase;
+	struct kv *kv; /* of the loader's log and view */
+	struct loader loader;
+	struct scratch *scratch;
+	const struct vector *saved, *saved_after; /* the latter includes the bundles in scratch */
+	enum err quarantine_error;
+	/* The scan: */
+	struct view *view;
+	struct log *log;
+	struct inode_id inode;
+	uint32_t head; /* the next one of that inode; UINT32_MAX: there is none */
+};
+
+struct unseen *unseen_new(const struct unseen_config *config)
+{
+	struct unseen *u = calloc(1, sizeof(*u));
+
+	if (!u)
+		return NULL;
+	u->config = *config;
+	u->saved = vector_ref(config->saved);
+	u->kv = kv_new_map();
+	u->loader.all = config->scratch.checkpoints;
+	u->loader.view = u->kv ? view_new(u->kv, &(struct view_hooks){.arg = NULL}) : NULL;
+	if (u->loader.view)
+		u->loader.log = log_new(u->kv, u->loader.view, config->scratch.folder);
+	if (u->loader.log)
+		return u;
+	unseen_free(u);
+	return NULL;
+}
+
+void unseen_free(struct unseen *u)
+{
+	if (!u)
+		return;
+	scratch_free(u->scratch);
+	vector_unref(u->saved);
+	vector_unref(u->saved_after);
+	log_free(u->loader.log);
+	view_free(u->loader.view);
+	if (u->kv)
+		kv_free_map(u->kv);
+	free(u);
+}
+
+const struct vector *unseen_saved(const struct unseen *u)
+{
+	return u->saved;
+}
+
+enum err unseen_quarantine_error(const struct unseen *u)
+{
+	return u->quarantine_error;
+}
+
+/* ---- scanning a tree ---- */
+
+static void begin_scan(struct unseen *u, enum phase phase, struct view *view, struct log *log)
+{
+	u->phase = phase;
+	u->view = view;
+	u->log = log;
+	u->inode = (struct inode_id){0, 0};
+	u->head = UINT32_MAX;
+}
+
+static bool is_unseen(const struct unseen *u, struct dot dot)
+{
+	return log_is_own(u->log, dot.inc, u->config.self) && !log_base_has_dot(u->loader.log, dot);
+}
+
+static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
+{
+	while (!inode_equal(dir, INODE_ROOT)) {
+		struct view_attr attr;
+		struct shown s;
+		enum err e = view_find(v, dir, &s);
+
+		if (!e)
+			e = view_stat(v, dir, &attr);
+		if (e)
+			return e;
+		if (!rescue_entry_add_dir(
+			    ret, &(struct rescue_name){dir, attr.mode, {s.name, s.name_len}}))
+			break;
+		dir = s.at;
+	}
+	return ret->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+/*
+ * Return true if an inode was created unseen, under a name that did not exist.  A file that an
+ * editor renames over another is a new inode too, but it inherits the name id.
+ */
+static bool is_new(const struct unseen *u, const struct inode_row *inode, const struct shown *s)
+{
+	return !inode_derived(inode->id) && !s->suffixed &&
+	       is_unseen(u, (struct dot){inode->id.inc, inode->id.op}) &&
+	       (s->kind == SHOWN_DIR || s->n.t >= inode->born.t);
+}
+
+/* Complete an entry from the tree, and append it.  An inode without a name is left out. */
+static enum err add_entry(const struct unseen *u, const struct inode_row *inode,
+			  struct rescue_entry *entry, struct wr *found)
+{
+	auto_wr dirs = {0};
+	struct view_attr attr;
+	struct shown s;
+	enum err e = view_find(u->view, inode->id, &s);
+
+	if (!e)
+		e = list_dirs(u->view, s.at, &dirs);
+	if (!e)
+		e = view_stat(u->view, inode->id, &attr);
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	if (dot_compare(attr.version, entry->dot) == 0)
+		entry->mtime_ns = attr.mtime_ns;
+	entry->type = inode->type;
+	entry->is_new = is_new(u, inode, &s);
+	entry->self = (struct rescue_name){inode->id, attr.mode, {s.nominal, s.nominal_len}};
+	if (!s.suffixed)
+		entry->self.name = (struct bytes){s.name, s.name_len};
+	entry->scanned_t = u->config.clock;
+	entry->dirs = wr_view(&dirs);
+	const size_t at = found->len;
+
+	wr_u32(found, 0);
+	rescue_entry_encode(found, entry);
+	if (found->bad)
+		return fail(ERR_NOMEM);
+	wr_patch_u32(found, at, (uint32_t)(found->len - at - 4));
+	return ERR_OK;
+}
+
+/* Look at one version of a file, or at an inode of another type. */
+static enum err scan_next(struct unseen *u, struct wr *found)
+{
+	auto_inode inode = {0};
+
+	if (u->head == UINT32_MAX) {
+		const enum err e = holding_next(u->view, &u->inode);
+
+		if (e)
+			return e;
+		u->head = 0;
+	}
+	const uint32_t k = u->head;
+	struct rescue_entry entry = {.dot = {u->inode.inc, u->inode.op}};
+
+	u->view->bad = ERR_OK;
+	u->head = UINT32_MAX;
+	if (inode_equal(u->inode, INODE_ROOT) || !cells_inode(u->view, u->inode, &inode))
+		return u->view->bad;
+	if (k + 1 < inode.heads_count)
+		u->head = k + 1;
+	if (inode.type == TYPE_FILE && k < inode.heads_count) {
+		entry.dot = inode.heads[k].o.dot;
+		entry.t = inode.heads[k].o.t;
+		entry.mtime_ns = inode.heads[k].mtime_ns;
+		entry.content = inode.heads[k].content;
+	} else if (inode.type == TYPE_DIR || inode.type == TYPE_SYMLINK) {
+		entry.t = inode.born.t;
+		entry.content = inode.target;
+	} else {
+		return ERR_OK;
+	}
+	return is_unseen(u, entry.dot) ? add_entry(u, &inode, &entry, found) : ERR_OK;
+}
+
+/* Returns ERR_AGAIN until the last inode has been looked at. */
+static enum err scan(struct unseen *u, struct wr *found)
+{
+	const uint64_t until = view_work(u->view) + STEP_VIEW_WORK;
+	const size_t limit = found->len + UNSEEN_STEP_BYTES - RESCUE_ENTRY_MAX;
+
+	for (uint32_t k = 0; k < STEP_INODES && view_work(u->view) < until && found->len < limit;
+	     k++) {
+		const enum err e = scan_next(u, found);
+
+		if (e)
+			return e == ERR_NOENT ? ERR_OK : e;
+	}
+	return ERR_AGAIN;
+}
+
+/* ---- the tree before a retirement ---- */
+
+/* Return how many bundles of an own log would be accepted if this device had never been retired. */
+static uint64_t limit_without_retirement(const struct unseen *u, const struct log_inc *own)
+{
+	const struct unseen_config *c = &u->config;
+	const struct log_inc *i = own;
+
+	for (uint32_t k = 0; k < log_incs(c->scratch.live); k++) {
+		const struct log_inc *before = log_find(c->scratch.live, i->follows.inc);
+
+		if (!before || before->applied >= i->follows.seq)
+			break;
+		if (roster_limit_without_retirement(c->roster, c->self, &before->born,
+						    before->inc) < i->follows.seq)
+			return 0;
+		i = before;
+	}
+	return roster_limit_without_retirement(c->roster, c->self, &own->born, own->inc);
+}
+
+static bool raise_to(const struct vector **vec, struct where in)
+{
+	if (vector_get(*vec, in.inc) >= in.seq)
+		return true;
+	const struct vector *more = vector_with(*vec, in.inc, in.seq);
+
+	if (!more)
+		return false;
+	vector_unref(*vec);
+	*vec = more;
+	return true;
+}
+
+/* Add the quarantined causes of its bundles to a cut.  Causes have arrived before their effects. */
+static enum err add_causes(const struct log *l, const struct vector **cut)
+{
+	for (uint32_t k = log_unapplied(l); k-- > 0;) {
+		const struct log_unapplied *held = log_unapplied_at(l, k);
+
+		if (vector_get(*cut, held->in.inc) < held->in.seq)
+			continue;
+		const struct vector *more = vector_join(*cut, held->vec);
+
+		if (!more)
+			return fail(ERR_NOMEM);
+		vector_unref(*cut);
+		*cut = more;
+		if (!raise_to(cut, log_find(l, held->in.inc)->follows))
+			return fail(ERR_NOMEM);
+	}
+	return ERR_OK;
+}
+
+/* Raise a cut, and u->saved_after, to the bundles that only a retirement keeps out of the tree. */
+static enum err add_retired(struct unseen *u, const struct vector **cut)
+{
+	const struct log *l = u->config.scratch.live;
+
+	for (uint32_t k = 0; k < log_incs(l); k++) {
+		const struct log_inc *i = log_inc_at(l, k);
+
+		if (i->applied == i->seq ||
+		    memcmp(&i->device, u->config.self, sizeof(i->device)) != 0)
+			continue;
+		const uint64_t limit = limit_without_retirement(u, i);
+		const struct where last = {i->inc, MIN(i->seq, limit)};
+
+		if (last.seq <= i->applied || last.seq <= vector_get(u->saved, i->inc))
+			continue;
+		if (!raise_to(cut, last) || !raise_to(&u->saved_after, last))
+			return fail(ERR_NOMEM);
+	}
+	return add_causes(l, cut);
+}
+
+static enum err begin_compute(struct unseen *u)
+{
+	struct scratch_config config = u->config.scratch;
+
+	config.from = checkpoints_find(config.checkpoints, &u->config.base);
+	config.cut = vector_ref(log_applied(config.live));
+	u->saved_after = vector_ref(u->saved);
+	enum err e = add_retired(u, &config.cut);
+
+	u->phase = vector_equal(config.cut, log_applied(config.live)) ? DONE : COMPUTE;
+	if (!e && u->phase == COMPUTE) {
+		u->scratch = scratch_new(&config);
+		e = u->scratch ? ERR_OK : fail(ERR_NOMEM);
+	}
+	vector_unref(config.cut);
+	return e;
+}
+
+static enum err compute(struct unseen *u)
+{
+	const enum err e = scratch_step(u->scratch);
+
+	if (!e)
+		begin_scan(u, SCAN_SPARE, scratch_view(u->scratch), scratch_log(u->scratch));
+	if (e != ERR_MALFORMED && e != ERR_DAMAGED && e != ERR_NOENT)
+		return e;
+	/* The bundles stay quarantined, which is better than never to load the checkpoint. */
+	u->quarantine_error = e;
+	u->phase = DONE;
+	return ERR_OK;
+}
+
+static enum err scan_spare(struct unseen *u, struct wr *found)
+{
+	const enum err e = scratch_is_ready(u->scratch) ? scan(u, found) : ERR_STALE;
+
+	if (e)
+		return e;
+	vector_unref(u->saved);
+	u->saved = vector_ref(u->saved_after);
+	u->phase = DONE;
+	return ERR_OK;
+}
+
+/* ---- the search ---- */
+
+static enum err read_dots(struct unseen *u)
+{
+	u->loader.from = checkpoints_find(u->loader.all, &u->config.checkpoint);
+	const enum err e = u->loader.from ? loader_step(&u->loader) : ERR_STALE;
+
+	if (e && (e != ERR_AGAIN || !u->loader.has_logs))
+		return e;
+	begin_scan(u, SCAN_LIVE, u->config.view, u->config.scratch.live);
+	return ERR_OK;
+}
+
+static enum err advance(struct unseen *u, struct wr *found)
+{
+	enum err e;
+
+	switch (u->phase) {
+	case READ_DOTS:
+		return read_dots(u);
+	case SCAN_LIVE:
+		e = scan(u, found);
+		return e ? e : begin_compute(u);
+	case COMPUTE:
+		return compute(u);
+	case SCAN_SPARE:
+		return scan_spare(u, found);
+	case DONE:
+		break;
+	}
+	return ERR_OK;
+}
+
+enum err unseen_step(struct unseen *u, struct wr *found)
+{
+	const enum err e = advance(u, found);
+
+	return e || u->phase == DONE ? e : ERR_AGAIN;
+}
