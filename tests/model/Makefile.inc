@@ -2,6 +2,7 @@
 # The view in C against its model: the same histories through both.
 check_PROGRAMS += tests/model/replay
 tests_model_replay_SOURCES = tests/model/replay.c tests/model/replay.h tests/model/replay_show.c \
+	tests/model/replay_checkpoint.c \
 	tests/model/replica.c tests/model/replay_hear.c tests/model/hearer.c tests/model/hearer.h
 # The same bundles in every order of arrival.
 check_PROGRAMS += tests/model/arrivals

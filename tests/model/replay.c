@@ -10,6 +10,7 @@
  *	-	reset			forget all replicas
  *	A	OPERATION ARGS...	a local operation on device A; prints ok or no
  *	A	pull B [LIMIT]		and cut, tick MS, restart
+ *	A	reload			go on from the import of its own snapshot
  *	A	receive B		the next bundle of B alone
  *	A	hold PATH		what comes later about that file waits; release ends it
  *	A	copy H			H is another life of A from now on, under the same numbers
@@ -63,6 +64,8 @@ static void run(struct turn *s)
 		cut(s->w, s->r);
 		view_free(s->r->view);
 		s->r->view = view_of(s->r);
+	} else if (strcmp(op, "reload") == 0) {
+		checkpoint_reload(s->r);
 	} else if (strcmp(op, "hold") == 0) {
 		hold(s->w, s->r, s->arg[1]);
 	} else if (strcmp(op, "copy") == 0) {

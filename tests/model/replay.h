@@ -102,6 +102,11 @@ void pull(struct world *w, struct replica *r, struct replica *from, uint64_t lim
 void forget(struct replica *r, const char *members);
 void reset(struct world *w); /* forget all replicas and logs */
 
+/* ---- replay_checkpoint.c ---- */
+
+/* Replace the rows of a replica by the import of its own snapshot, which must change nothing. */
+void checkpoint_reload(struct replica *r);
+
 /* ---- replay_hear.c ---- */
 
 void hear_run(struct world *w, char **arg, int args); /* a line that begins with "=" */

@@ -91,8 +91,10 @@ class Script:
         for s in base:
             self.step(s, False)
         self.converge()
-        for s in steps:
+        for k, s in enumerate(steps):
             self.step(s)
+            if k % 4 == 3 and not self.gc:      # an import restarts the wait of the tombstones
+                self.send(s[0], "reload")
         for d in self.devs:
             self.step((d, "release"), False)
         self.converge()

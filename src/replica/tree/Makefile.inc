@@ -27,6 +27,8 @@ libcore_a_SOURCES += \
 	src/replica/tree/notes.c src/replica/tree/notes.h \
 	src/replica/tree/notice.c src/replica/tree/notice.h \
 	src/replica/tree/overlay.c src/replica/tree/overlay.h \
+	src/replica/tree/page.c src/replica/tree/page.h \
+	src/replica/tree/page_registers.c src/replica/tree/page_registers.h \
 	src/replica/tree/past.c src/replica/tree/past.h \
 	src/replica/tree/pin.c src/replica/tree/pin.h \
 	src/replica/tree/place.c src/replica/tree/place.h \
@@ -39,10 +41,14 @@ libcore_a_SOURCES += \
 	src/replica/tree/rows_cache.c \
 	src/replica/tree/rows_trial.c \
 	src/replica/tree/shown.h \
+	src/replica/tree/snapshot.c src/replica/tree/snapshot.h \
+	src/replica/tree/snapshot_import.c \
+	src/replica/tree/snapshot_item.c src/replica/tree/snapshot_item.h \
 	src/replica/tree/stands.c src/replica/tree/stands.h \
 	src/replica/tree/thin.c src/replica/tree/thin.h \
 	src/replica/tree/superseded.c src/replica/tree/superseded.h \
 	src/replica/tree/times.c src/replica/tree/times.h \
+	src/replica/tree/tombstones.c src/replica/tree/tombstones.h \
 	src/replica/tree/view.c src/replica/tree/view.h \
 	src/replica/tree/view_impl.h \
 	src/replica/tree/walk.c src/replica/tree/walk.h

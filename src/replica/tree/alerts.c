@@ -671,6 +671,29 @@ enum err alerts_last_change(struct view *v, const struct device_id *d, struct al
 	return found(v, v->alert_rules && alert_rows_change(v, d, UINT64_MAX, ret));
 }
 
+static bool may_be_under_way(const struct alert_rules *rules, const struct alert_author *a,
+			     int64_t now_ms)
+{
+	const bool is_large = a->growing || (a->files > rules->files / 2 &&
+					     a->files * 200 > a->names * rules->percent);
+
+	return is_large && author_clock_within(a->clock.local_ms - AUTHOR_CLOCK_SLACK_MS, now_ms,
+					       ALERTS_WINDOW_MS + 2 * AUTHOR_CLOCK_SLACK_MS);
+}
+
+bool alerts_are_pending(struct view *v, int64_t now_ms)
+{
+	struct alert_author a;
+	struct alert alert;
+
+	v->bad = ERR_OK;
+	for (bool more = v->alert_rules && alert_rows_next_author(v, NULL, &a); more;
+	     more = alert_rows_next_author(v, &alert.device, &a))
+		if (sum_up(v, &a, &alert) || may_be_under_way(v->alert_rules, &a, now_ms))
+			return true;
+	return v->bad != ERR_OK;
+}
+
 /* ---- garbage collection ---- */
 
 /* Delete the entries that are in no window and no alert.  Returns the budget that is left. */

@@ -70,6 +70,12 @@ enum err alerts_next(struct view *v, const struct device_id *after, struct alert
 enum err alerts_last_change(struct view *v, const struct device_id *d,
 			    struct alert_change *ret) MUST_USE;
 
+/*
+ * Return true if a mass change is undecided, or may be under way because a device has passed half
+ * of both limits within its window.  now_ms is the local time.  A failure also returns true.
+ */
+bool alerts_are_pending(struct view *v, int64_t now_ms);
+
 /* Accept the changes of a device as far as accepted() returns true for their records. */
 typedef bool alerts_accepted(void *arg, const struct device_id *d, struct dot dot, struct where in);
 enum err alerts_accept_where(struct view *v, const struct device_id *d, alerts_accepted *accepted,

@@ -274,6 +274,17 @@ void cells_write_inode(struct wr *w, const struct inode_row *i)
 		cells_put_origin(w, &i->discards[n]);
 }
 
+void cells_detach_heads(struct view *v, struct inode_row *i)
+{
+	if (i->heads != i->inline_heads)
+		return;
+	i->heads = row_array(v, NULL, INLINE_HEADS, sizeof(*i->heads));
+	if (i->heads)
+		memcpy(i->heads, i->inline_heads, sizeof(i->inline_heads));
+	else
+		i->heads_count = 0;
+}
+
 void cells_inode_fini(struct inode_row *i)
 {
 	if (i->heads != i->inline_heads)
@@ -296,9 +307,9 @@ static struct rkey link_key(struct inode_id id)
 
 enum { LINK_PLACE = 1, LINK_PREV = 2, LINK_PINNED = 4 };
 
-static bool get_link(struct view *v, struct link_row *l)
+static bool get_link(struct view *v, struct bytes row, struct link_row *l)
 {
-	struct rd r = rd_of(wr_view(&l->raw));
+	struct rd r = rd_of(row);
 
 	l->count = rd_u32(&r);
 	if (r.bad || l->count > rd_left(&r) / ORIGIN_LEN) {
@@ -336,7 +347,17 @@ bool cells_link(struct view *v, struct inode_id id, struct name_id n, struct lin
 	l->id = id;
 	l->n = n;
 	l->count = 0;
-	return rows_get(v, &k, raw_buffer(&l->raw, l->inline_raw)) && get_link(v, l);
+	return rows_get(v, &k, raw_buffer(&l->raw, l->inline_raw)) &&
+	       get_link(v, wr_view(&l->raw), l);
+}
+
+bool cells_read_link(struct view *v, const struct rkey *key, struct bytes row, struct link_row *l)
+{
+	struct rd r = {.at = key->b + 1, .end = key->b + key->len};
+
+	l->id = ids_rd_key_inode(&r);
+	l->n = ids_rd_key_name(&r);
+	return get_link(v, row, l);
 }
 
 void cells_put_link(struct view *v, const struct link_row *l)
@@ -382,12 +403,8 @@ struct walk cells_links(struct inode_id id)
 
 bool cells_links_next(struct view *v, struct walk *w, struct link_row *l)
 {
-	if (!rows_each(v, w, raw_buffer(&l->raw, l->inline_raw)))
-		return false;
-	struct rd r = {.at = w->at.b + 1, .end = w->at.b + w->at.len};
-	l->id = ids_rd_key_inode(&r);
-	l->n = ids_rd_key_name(&r);
-	return get_link(v, l);
+	return rows_each(v, w, raw_buffer(&l->raw, l->inline_raw)) &&
+	       cells_read_link(v, &w->at, wr_view(&l->raw), l);
 }
 
 /* ---- directories ---- */

@@ -538,6 +538,106 @@ void dirs_add_root(struct view *v)
 	cells_put_dir(v, &d);
 }
 
+/* ---- directories from a snapshot ---- */
+
+void dirs_restore_candidates(struct view *v, const struct inode_row *dir)
+{
+	auto_dir d = {0};
+
+	if (cells_dir(v, dir->id, &d))
+		renew(v, &d, dir);
+}
+
+/* Move *id to its parent of birth or its effective parent.  Return false if it is the root, or is
+ * known to lead there. */
+static bool climb(struct view *v, enum mark_row way, struct inode_id *id)
+{
+	const struct rkey known = rows_key_mark(way, *id);
+	auto_dir d = {0};
+
+	if (inode_equal(*id, INODE_ROOT) || rows_has(v, &known) || !cells_dir(v, *id, &d))
+		return false;
+	*id = d.cands[way == MARK_BORN ? d.count - 1 : d.level].parent;
+	return true;
+}
+
+/* Return true if the way up from *id runs into a cycle, and set *id to a member of it.  This is
+ * Brent's algorithm: a directory is remembered after 1, 2, 4, ... steps. */
+static bool find_cycle(struct view *v, enum mark_row way, struct inode_id *id)
+{
+	struct inode_id remembered = *id;
+
+	for (uint64_t steps = 1; climb(v, way, id); steps++) {
+		if (inode_equal(*id, remembered))
+			return true;
+		if ((steps & (steps - 1)) == 0)
+			remembered = *id;
+	}
+	return false;
+}
+
+/* Mark the ancestors of a directory that leads to the root, so that no way is walked twice. */
+static void mark_ancestors(struct view *v, enum mark_row way, struct inode_id id)
+{
+	if (!climb(v, way, &id))
+		return;
+	for (struct inode_id parent = id; climb(v, way, &parent); id = parent) {
+		const struct rkey known = rows_key_mark(way, id);
+
+		rows_put(v, &known, (struct bytes){NULL, 0});
+		rows_flush(v);
+	}
+}
+
+static void unmark(struct view *v, enum mark_row way, struct inode_id id)
+{
+	const struct rkey known = rows_key_mark(way, id);
+
+	set_row(v, &known, false);
+}
+
+bool dirs_restore_birth(struct view *v, struct inode_id id)
+{
+	struct inode_id member = id;
+
+	if (find_cycle(v, MARK_BORN, &member))
+		return false;
+	mark_ancestors(v, MARK_BORN, id);
+	return true;
+}
+
+void dirs_restore_level(struct view *v, struct inode_id id)
+{
+	unmark(v, MARK_BORN, id);
+	for (struct inode_id member = id; find_cycle(v, MARK_ROOTED, &member); member = id) {
+		struct steps skipped = {0};
+		auto_dir d = {0};
+
+		break_cycle(v, &skipped, member);
+		if (skipped.count && cells_dir(v, skipped.at[0].id, &d)) {
+			d.level = skipped.at[0].level;
+			store(v, &d);
+			rows_flush(v);
+		}
+		free(skipped.at);
+	}
+	mark_ancestors(v, MARK_ROOTED, id);
+}
+
+bool dirs_restore_life(struct view *v, struct inode_id *id)
+{
+	auto_dir d = {0};
+
+	unmark(v, MARK_ROOTED, *id);
+	if (!cells_dir(v, *id, &d) || d.live || !(d.own || has_kids(v, *id)))
+		return false;
+	d.live = true;
+	store(v, &d);
+	put_child(v, &d);
+	*id = dirs_effective(&d)->parent;
+	return true;
+}
+
 /* ---- unions ---- */
 
 bool dirs_any_union(struct view *v)

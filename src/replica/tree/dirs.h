@@ -19,6 +19,18 @@ void dirs_note_link(struct view *v, const struct record *r);
 void dirs_gain(struct view *v, struct inode_id id, int64_t wall_ms, uint64_t t);
 void dirs_lose(struct view *v, struct inode_id id, int64_t wall_ms, uint64_t t);
 
+/*
+ * Compute the derived rows of directories whose registers come from a snapshot.  Each function must
+ * have been called for all directories before the next one is.  They may flush the write set.
+ */
+void dirs_restore_candidates(struct view *v, const struct inode_row *dir);
+/* Return false if the places of birth do not lead to the root. */
+bool dirs_restore_birth(struct view *v, struct inode_id id);
+void dirs_restore_level(struct view *v, struct inode_id id);
+/* Make a directory live if it should be and is not.  Then return true, and set *id to its parent,
+ * which needs the same call. */
+bool dirs_restore_life(struct view *v, struct inode_id *id);
+
 static inline const struct place *dirs_effective(const struct dir_row *d) /* not of the root */
 {
 	return &d->cands[d->level];

@@ -12,9 +12,11 @@
  *
  *	'V' 'x' inode	(empty)
  *	'V' 'X'		(empty)
+ *	'V' 'Z'		(empty)
  *
  * I1  A file has a row 'x' exactly if it is disputed.
  * I2  The row 'X' exists if a disputed file was garbage-collected since the last rebuild.
+ * I3  The row 'Z' exists if the tree rests on a checkpoint that depends on discard records.
  */
 #include "replica/tree/discards.h"
 #include <stdlib.h>
@@ -96,6 +98,20 @@ enum disputes discards_disputes(struct view *v)
 	if (rows_has(v, &collected))
 		return DISPUTES_COLLECTED;
 	return rows_any(v, &stored) ? DISPUTES_STORED : DISPUTES_NONE;
+}
+
+void discards_set_needed(struct view *v)
+{
+	const struct rkey k = rows_key_view(ROW_DISPUTED_PRUNED);
+
+	rows_put(v, &k, (struct bytes){NULL, 0});
+}
+
+bool discards_are_needed(struct view *v)
+{
+	const struct rkey k = rows_key_view(ROW_DISPUTED_PRUNED);
+
+	return rows_has(v, &k) || discards_disputes(v) != DISPUTES_NONE;
 }
 
 void discards_check(struct view *v, uint64_t disputed_count)

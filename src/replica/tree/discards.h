@@ -14,6 +14,11 @@ void discards_set_disputed(struct view *v, struct inode_id file, bool disputed);
 /* Record that a disputed file is being garbage-collected. */
 void discards_collect(struct view *v, struct inode_id file);
 
+/* Record that a checkpoint has left out a disputed file.  No rebuild finds that file again. */
+void discards_set_needed(struct view *v);
+/* Return true if the tree differs from that of a device that skips discard records. */
+bool discards_are_needed(struct view *v);
+
 /* Start a walk over the disputed files that have not been collected. */
 struct walk discards_walk(void);
 

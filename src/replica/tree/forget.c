@@ -182,8 +182,8 @@ static enum use dir_use(struct view *v, struct inode_id id)
 
 /* A file that has a name needs no head that says "removed"; one that an unseen edit keeps needs
  * those that no other had seen. */
-static bool head_idle(struct view *v, const struct inode_row *i, bool named,
-		      const struct link_head *h)
+bool forget_is_idle(struct view *v, const struct inode_row *i, bool named,
+		    const struct link_head *h)
 {
 	return !h->has_place && (named || reg_overtaken(v, i, &h->o));
 }
@@ -203,7 +203,7 @@ static enum use use_of(struct view *v, const struct inode_row *i)
 	bool idle = i->gone_count > 0;
 	while (!idle && cells_links_next(v, &w, &l))
 		for (uint32_t k = 0; k < l.count && !idle; k++)
-			idle = head_idle(v, i, named, &l.heads[k]);
+			idle = forget_is_idle(v, i, named, &l.heads[k]);
 	return idle ? USE_TIDY : USE_LIVE;
 }
 
@@ -319,14 +319,25 @@ static bool forget_inode(struct view *v, struct job *j, struct inode_row *i)
 	rows_key_inode(&row, i->id);
 	rows_key_inode(&listed, i->id);
 	rows_del(v, &row);
-	rows_del(v, &listed);
+	if (i->listed) {
+		rows_del(v, &listed);
+		batch_count(v, i->listed, -1);
+	}
 	const enum err e = notes_forget_times(v->kv, i->id);
 	if (e)
 		rows_fail(v, e);
-	batch_count(v, i->listed, -1);
 	rows_count(v, ROW_COUNT, -1);
 	j->done->inodes++;
 	return true;
+}
+
+void forget_inode_now(struct view *v, struct inode_row *i)
+{
+	struct forgotten done = {0};
+	struct job j = {&(struct forget_below){0}, &done, UINT32_MAX};
+
+	(void)forget_inode(v, &j, i);
+	forget_settle(v);
 }
 
 static bool all_pinned(const struct link_row *l, uint32_t count)
@@ -342,7 +353,7 @@ static uint32_t tidy_name(struct view *v, const struct inode_row *i, bool named,
 	uint32_t left = 0;
 
 	for (uint32_t k = 0; k < l->count; k++) {
-		if (head_idle(v, i, named, &l->heads[k]))
+		if (forget_is_idle(v, i, named, &l->heads[k]))
 			reg_name(v, &l->heads[k], -1);
 		else
 			l->heads[left++] = l->heads[k];

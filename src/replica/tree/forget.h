@@ -11,6 +11,12 @@ void forget_follow(struct view *v, struct inode_id id);
  */
 void forget_settle(struct view *v);
 
+/* Return true for a removal that has no part in where a file is.  named: it has a live name. */
+bool forget_is_idle(struct view *v, const struct inode_row *i, bool named,
+		    const struct link_head *h);
+/* Delete an inode that is gone, with all its registers, whether it is listed or not. */
+void forget_inode_now(struct view *v, struct inode_row *i);
+
 /* As view_forget() and view_forgetting(); other failures are in v->bad. */
 enum err forget_step(struct view *v, const struct forget_below *b, struct forgotten *ret) MUST_USE;
 struct vector *forget_below(struct view *v); /* as view_forgot() */

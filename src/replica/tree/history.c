@@ -66,7 +66,8 @@ static struct rkey key_inode(enum history_row r, struct inode_id i)
 static void put(struct view *v, const struct rkey *k, const struct wr *w)
 {
 	rows_wr(v, w);
-	rows_put(v, k, wr_view(w));
+	if (!v->skips_history)
+		rows_put(v, k, wr_view(w));
 }
 
 /* ---- written ---- */

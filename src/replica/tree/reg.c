@@ -126,7 +126,7 @@ bool reg_copy(struct view *v, struct inode_id copy, struct inode_id *file, struc
 	return true;
 }
 
-static void put_copy(struct view *v, struct inode_id i, struct dot d)
+void reg_put_copy(struct view *v, struct inode_id i, struct dot d)
 {
 	struct rkey k = copy_key(hash_copy_id(i, d));
 	auto_wr w = {0};
@@ -208,7 +208,7 @@ static void sync_copies(struct view *v, const struct inode_row *i, const struct 
 	for (uint32_t k = 0; k < count && count > 1; k++)
 		del_copy(v, i->id, before[k]);
 	for (uint32_t k = 0; k < i->heads_count && i->heads_count > 1; k++)
-		put_copy(v, i->id, i->heads[k].o.dot);
+		reg_put_copy(v, i->id, i->heads[k].o.dot);
 }
 
 void reg_drop_copies(struct view *v, const struct inode_row *i)

@@ -33,6 +33,9 @@ bool reg_live_name(struct view *v, struct inode_id i, const struct name_id *but)
  * author had not seen that; heads_count: none. */
 uint32_t reg_unaware(struct view *v, const struct inode_row *i, const struct link_head *h,
 		     uint32_t from);
+/* Compute the row of a name of inode i.  Return false if the name has no place. */
+bool reg_live_place(struct view *v, const struct link_row *l, const struct inode_row *i,
+		    struct place_row *ret);
 /* What stands at the place of name n: live, or, if i has no live name at all, kept (of any name).
  */
 bool reg_current(struct view *v, const struct inode_row *i, struct name_id n,
@@ -71,6 +74,7 @@ enum err reg_apply_content(struct view *v, const struct record *r, bool *done) M
 enum err reg_apply_attr(struct view *v, const struct record *r, bool *done) MUST_USE;
 /* The places that a head names: v->named follows. */
 void reg_name(struct view *v, const struct link_head *h, int32_t by);
+void reg_put_copy(struct view *v, struct inode_id i, struct dot d); /* I2, for one head */
 void reg_drop_copies(struct view *v, const struct inode_row *i); /* I2, before all heads go */
 /* The inode and dot of the head whose copy has that id. */
 bool reg_copy(struct view *v, struct inode_id copy, struct inode_id *file, struct dot *dot);

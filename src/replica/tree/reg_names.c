@@ -84,8 +84,8 @@ static void place_fill(struct place_row *p, const struct place *at, struct name_
 	p->flags = i->heads_count > 1 ? PLACE_MULTI : 0;
 }
 
-static bool live_row(struct view *v, const struct link_row *l, const struct inode_row *i,
-		     struct place_row *ret)
+bool reg_live_place(struct view *v, const struct link_row *l, const struct inode_row *i,
+		    struct place_row *ret)
 {
 	int32_t k = reg_placed(l);
 
@@ -263,7 +263,7 @@ bool reg_current(struct view *v, const struct inode_row *i, struct name_id n, st
 {
 	auto_link l = {0};
 
-	if (cells_link(v, i->id, n, &l) && live_row(v, &l, i, ret))
+	if (cells_link(v, i->id, n, &l) && reg_live_place(v, &l, i, ret))
 		return true;
 	return !reg_live_name(v, i->id, NULL) && reg_kept(v, i, ret);
 }
@@ -274,7 +274,7 @@ bool reg_next_place(struct view *v, struct walk *w, const struct inode_row *i,
 	auto_link l = {0};
 
 	while (cells_links_next(v, w, &l))
-		if (live_row(v, &l, i, ret))
+		if (reg_live_place(v, &l, i, ret))
 			return true;
 	return false;
 }

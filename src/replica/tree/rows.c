@@ -56,6 +56,31 @@ struct rkey rows_key_view(enum view_row r)
 	return k;
 }
 
+struct rkey rows_key_of_inode(enum table t, struct inode_id i)
+{
+	struct rkey k = rows_key(t);
+
+	rows_key_inode(&k, i);
+	return k;
+}
+
+struct rkey rows_key_mark(enum mark_row r, struct inode_id i)
+{
+	struct rkey k = rows_key_view(ROW_MARK);
+
+	k.b[k.len++] = (uint8_t)r;
+	rows_key_inode(&k, i);
+	return k;
+}
+
+struct inode_id rows_key_inode_at(const struct rkey *k, size_t offset)
+{
+	struct rd r = rd_of(rows_key_bytes(k));
+
+	(void)rd_span(&r, offset);
+	return ids_rd_key_inode(&r);
+}
+
 void rows_key_inode(struct rkey *k, struct inode_id i)
 {
 	key_be64(k, i.inc);
@@ -381,6 +406,31 @@ void rows_drop(struct view *v)
 	wr_reset(&v->ws_bytes);
 }
 
+/* ---- passes ---- */
+
+bool rows_run_pass(struct view *v, struct rows_pass *pass, const struct rows_phase *phases,
+		   size_t count)
+{
+	const uint64_t until = v->work + ROWS_PASS_WORK;
+	auto_wr value = {0};
+
+	while (pass->phase < count && v->work < until && !v->bad) {
+		const struct rows_phase *phase = &phases[pass->phase];
+		const struct bytes prefix = bytes_text(phase->prefix);
+
+		if (!pass->at.len)
+			key_copy(&pass->at, prefix);
+		if (rows_next(v, &pass->at, prefix.len, true, &pass->at, &value)) {
+			phase->visit(v, &pass->at, wr_view(&value));
+			rows_flush(v);
+		} else if (!v->bad) {
+			pass->phase++;
+			pass->at.len = 0;
+		}
+	}
+	return pass->phase >= count;
+}
+
 /* ---- vectors ---- */
 
 uint64_t rows_counted(struct view *v, enum view_row which)
@@ -404,10 +454,25 @@ void rows_count(struct view *v, enum view_row which, int by)
 	rows_put(v, &k, wr_view(&w));
 }
 
-void rows_vector_key(struct view *v, const struct vector *vec, uint8_t key[VEC_KEY_LEN])
+void rows_vector_name(struct bytes encoded, uint8_t key[VEC_KEY_LEN])
 {
 	struct hash h;
 
+	hash_blake(encoded, &h);
+	memcpy(key, h.b, VEC_KEY_LEN);
+}
+
+void rows_vector_put(struct view *v, const uint8_t key[VEC_KEY_LEN], struct bytes encoded)
+{
+	struct rkey k = rows_key(TABLE_VECTOR);
+
+	key_raw(&k, key, VEC_KEY_LEN);
+	if (!rows_has(v, &k))
+		rows_put(v, &k, encoded);
+}
+
+void rows_vector_key(struct view *v, const struct vector *vec, uint8_t key[VEC_KEY_LEN])
+{
 	memset(key, 0, VEC_KEY_LEN);
 	if (!vec || vec->count == 0)
 		return;
@@ -418,12 +483,8 @@ void rows_vector_key(struct view *v, const struct vector *vec, uint8_t key[VEC_K
 	auto_wr w = {0};
 	vector_encode(&w, vec);
 	rows_wr(v, &w);
-	hash_blake(wr_view(&w), &h);
-	memcpy(key, h.b, VEC_KEY_LEN);
-	struct rkey k = rows_key(TABLE_VECTOR);
-	key_raw(&k, key, VEC_KEY_LEN);
-	if (!rows_has(v, &k))
-		rows_put(v, &k, wr_view(&w));
+	rows_vector_name(wr_view(&w), key);
+	rows_vector_put(v, key, wr_view(&w));
 }
 
 static bool key_empty(const uint8_t key[VEC_KEY_LEN])

@@ -8,6 +8,9 @@
 /* keys */
 struct rkey rows_key(enum table t);
 struct rkey rows_key_view(enum view_row r);
+struct rkey rows_key_of_inode(enum table t, struct inode_id i);
+struct rkey rows_key_mark(enum mark_row r, struct inode_id i);
+struct inode_id rows_key_inode_at(const struct rkey *k, size_t offset);
 void rows_key_inode(struct rkey *k, struct inode_id i);
 void rows_key_name(struct rkey *k, struct name_id n);
 void rows_key_u64(struct rkey *k, uint64_t x);
@@ -48,6 +51,21 @@ void rows_fail(struct view *v, enum err e); /* keeps the first */
 void rows_wr(struct view *v, const struct wr *w); /* fails if the buffer ran out of memory */
 void *rows_grow(struct view *v, void *at, uint32_t count, uint32_t *room, size_t size);
 
+/* A pass visits the rows of several prefixes in turn, in slices of work.  It starts zeroed. */
+#define ROWS_PASS_WORK 500000
+struct rows_pass {
+	unsigned phase;
+	struct rkey at; /* the last row that the phase has visited */
+};
+struct rows_phase {
+	char prefix[4]; /* it ends with a NUL */
+	/* The write set is flushed after each call. */
+	void (*visit)(struct view *v, const struct rkey *key, struct bytes value);
+};
+/* Do one slice.  Return true if the first count phases are complete. */
+bool rows_run_pass(struct view *v, struct rows_pass *pass, const struct rows_phase *phases,
+		   size_t count);
+
 /* rows_cache.c: the kv itself, below the write set.  False: absent, or v->bad.  Results are
  * borrowed until the next call. */
 #define ROW_CACHED_MAX 2048 /* bytes of a value that is kept */
@@ -80,6 +98,9 @@ uint64_t rows_counted(struct view *v, enum view_row which);
 
 /* vectors */
 void rows_vector_key(struct view *v, const struct vector *vec, uint8_t key[VEC_KEY_LEN]);
+/* The two halves of that, for an encoded vector that is not empty. */
+void rows_vector_name(struct bytes encoded, uint8_t key[VEC_KEY_LEN]);
+void rows_vector_put(struct view *v, const uint8_t key[VEC_KEY_LEN], struct bytes encoded);
 const struct vector *rows_vector(struct view *v, const uint8_t key[VEC_KEY_LEN]); /* borrowed */
 
 void rows_news(struct view *v, enum change_kind kind, struct inode_id i);

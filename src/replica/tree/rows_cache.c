@@ -122,8 +122,9 @@ static bool kind_absent(struct view *v, struct bytes key)
 {
 	struct bytes at, value;
 
-	/* Listed rows go from the top, by thousands: each look would pass all that went. */
-	if (key.at[0] != TABLE_VIEW || key.at[1] == ROW_LISTED)
+	/* Listed rows and marks go from the top, by thousands: each look would pass all that went.
+	 */
+	if (key.at[0] != TABLE_VIEW || key.at[1] == ROW_LISTED || key.at[1] == ROW_MARK)
 		return false;
 	int8_t *any = &v->kinds[key.at[1]];
 	if (*any >= 0)

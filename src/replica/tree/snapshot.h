@@ -8,8 +8,8 @@
  * Each function does a few milliseconds of work, and returns ERR_AGAIN if it must be called again.
  * Each loop starts with a zeroed cursor.  Nothing else may change the view during a loop.
  */
-#ifndef SNAPSHOT_H
-#define SNAPSHOT_H
+#ifndef PEERFS_SNAPSHOT_H
+#define PEERFS_SNAPSHOT_H
 
 #include "replica/tree/view.h"
 
@@ -19,15 +19,31 @@ struct snapshot_cursor {
 	uint8_t key[KV_KEY_MAX];
 };
 
-/* Make a view keep no history, because it only serves to compute a snapshot. */
+static inline void snapshot_cursor_set(struct snapshot_cursor *at, unsigned phase, struct bytes key)
+{
+	assert(key.len <= sizeof(at->key));
+	at->phase = (uint8_t)phase;
+	at->key_len = (uint16_t)key.len;
+	memcpy(at->key, key.at, key.len);
+}
+
+/* Make a view keep no history and report no changes, because it only serves to compute a tree. */
 void snapshot_skip_history(struct view *v);
 
 /* Note what is deleted now, and would be garbage-collected if all members had seen this state. */
 enum err snapshot_mark(struct view *v, struct snapshot_cursor *at) MUST_USE;
-/* Drop what was marked, unless a record has concerned it since.  Whole directory trees go. */
+/* Drop what was marked, unless a record has concerned it since.  Whole directory trees go.  The
+ * same struct view must have marked it and applied those records. */
 enum err snapshot_prune(struct view *v, struct snapshot_cursor *at) MUST_USE;
 
-/* Append the next page, of about this many bytes.  With ERR_OK it is the last, and may be empty. */
+/*
+ * Return true if, since the last call, a record has used a deleted inode although its author had
+ * seen the deletion.  A view that was imported without that inode would have skipped the record.
+ */
+bool snapshot_take_revival(struct view *v);
+
+/* Append the next page.  It ends with the register that reaches this many bytes.  With ERR_OK it is
+ * the last, and may be empty. */
 enum err snapshot_export(struct view *v, struct snapshot_cursor *at, size_t bytes,
 			 struct wr *page) MUST_USE;
 /*
@@ -36,8 +52,9 @@ enum err snapshot_export(struct view *v, struct snapshot_cursor *at, size_t byte
  */
 enum err snapshot_hash(struct bytes page, struct hash *digest) MUST_USE;
 
-/* Import the next page into a view that was empty.  It never returns ERR_AGAIN.  The page is not
- * trusted: after ERR_MALFORMED the view must be discarded. */
+/* Import the next page into a view that was empty.  It never returns ERR_AGAIN.  The hooks
+ * must already know the logs.  The page is not trusted: after a failure the view must be discarded.
+ */
 enum err snapshot_import(struct view *v, struct snapshot_cursor *at, struct bytes page) MUST_USE;
 /* Complete the view after the last page, with the same cursor.  Returns ERR_MALFORMED. */
 enum err snapshot_import_end(struct view *v, struct snapshot_cursor *at) MUST_USE;

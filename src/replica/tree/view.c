@@ -16,6 +16,7 @@
 #include "replica/tree/notice.h"
 #include "replica/tree/place.h"
 #include "replica/tree/thin.h"
+#include "replica/tree/tombstones.h"
 #include "replica/tree/walk.h"
 #include <stdlib.h>
 
@@ -59,6 +60,7 @@ static void forget_caches(struct view *v)
 enum err view_reset(struct view *v)
 {
 	v->bad = ERR_OK;
+	v->has_marks = v->has_marked_dirs = false;
 	forget_caches(v);
 	dirs_add_root(v);
 	rows_flush(v);
@@ -273,7 +275,7 @@ static enum err apply_kind(struct view *v, const struct record *r, bool *done)
 		return apply_link(v, r, done);
 	case REC_CONTENT:
 		e = reg_apply_content(v, r, done);
-		if (!e && !*done && !r->content.dropped)
+		if (!e && !*done && !r->content.dropped && !v->skips_history)
 			history_followed(v, r);
 		if (!e)
 			follow_versions(v, r, r->inode);
@@ -306,6 +308,24 @@ static void remember_vector(struct view *v, const struct vector *vec)
 		rows_flush(v); /* the row of the vector stays, whatever becomes of the record */
 }
 
+static void note_past(struct view *v, const struct record *r)
+{
+	if (v->skips_history)
+		return;
+	history_left(v, r);
+	thin_note(v, r);
+	alerts_note(v, r);
+}
+
+/* Store the write set of a record without finding out what it has changed. */
+static void flush_silently(struct view *v)
+{
+	rows_flush(v);
+	if (v->dirs_touched)
+		dirs_forget_cache(v);
+	overlay_forget_all(v);
+}
+
 enum err view_apply(struct view *v, const struct record *r)
 {
 	bool done = false;
@@ -321,9 +341,8 @@ enum err view_apply(struct view *v, const struct record *r)
 	if (!e && !done) {
 		forget_settle(v);
 		stands_mark_touched(v);
-		history_left(v, r);
-		thin_note(v, r);
-		alerts_note(v, r);
+		tombstones_note(v, r);
+		note_past(v, r);
 		e = v->bad;
 	}
 	if (e || done) {
@@ -331,7 +350,10 @@ enum err view_apply(struct view *v, const struct record *r)
 		v->has_unions = -1; /* it may have been asked of what is dropped now */
 		return e;
 	}
-	notice_flush(v);
+	if (v->skips_history)
+		flush_silently(v);
+	else
+		notice_flush(v);
 	v->applied += v->bad ? 0 : 1;
 	return v->bad;
 }
@@ -555,7 +577,8 @@ enum disputes view_disputes(struct view *v)
 
 bool view_depends_on_discards(struct view *v)
 {
-	return view_disputes(v) != DISPUTES_NONE;
+	begin(v);
+	return discards_are_needed(v);
 }
 
 enum err view_note_stray(struct view *v)

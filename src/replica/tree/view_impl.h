@@ -28,6 +28,8 @@ enum view_row {
 	ROW_COPY = 'h', /* derived id -> inode, dot of a head, while the inode has several */
 	ROW_DISPUTED = 'x', /* file: gone only because of a discard record: tree/discards */
 	ROW_DISPUTED_COLLECTED = 'X', /* such a file was garbage-collected */
+	ROW_DISPUTED_PRUNED = 'Z', /* a checkpoint has left out such a file */
+	ROW_MARK = 'm', /* enum mark_row, inode: temporary */
 	ROW_FORGOT = 'f', /* -> vector: all that was forgotten lies below it */
 	ROW_COUNT = 'n', /* -> inodes known */
 	ROW_NAMES = 'N', /* -> names of files that stand somewhere */
@@ -37,6 +39,14 @@ enum view_row {
 	ROW_SKIPPED = 's', /* directory: its move is skipped */
 	ROW_TWICE = 't', /* directory: moved to two places at once */
 	ROW_UNION = 'u' /* parent, name: several directories there */
+};
+
+/* third byte of ROW_MARK rows */
+enum mark_row {
+	MARK_DEAD = 'd', /* tree/tombstones */
+	MARK_HEAD = 'h', /* tree/tombstones */
+	MARK_BORN = 'b', /* tree/dirs: the places of birth lead from this directory to the root */
+	MARK_ROOTED = 'r' /* tree/dirs: the effective places do */
 };
 
 struct rkey { /* a row's key */
@@ -192,6 +202,8 @@ struct view {
 	const struct alert_rules *alert_rules; /* NULL: the mass-change guard is off */
 	bool tell_before;
 	bool skips_discards, writes_discards;
+	bool skips_history; /* snapshot_skip_history() */
+	bool has_marks, has_marked_dirs, met_revival; /* tree/tombstones */
 	enum err bad;
 	uint64_t applied; /* records, since it was made */
 	uint64_t work, work_max; /* view_work(); beyond work_max all fails */

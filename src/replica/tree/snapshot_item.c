@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: MIT
+/* snapshot_item.c - the items of a snapshot, and their order: see snapshot_item.h */
+#include "replica/tree/snapshot_item.h"
+
+void snapshot_item_code(struct page *p, struct snapshot_item *item)
+{
+	uint32_t kind = item->kind;
+
+	page_u32(p, &kind, ITEM_DISCARDS_NEEDED);
+	page_require(p, kind >= ITEM_INODE);
+	item->kind = kind;
+	switch (item->kind) {
+	case ITEM_INODE:
+		page_registers_inode(p, &item->inode);
+		if (item->inode.type == TYPE_FILE)
+			page_registers_versions(p, &item->inode);
+		if (item->inode.type == TYPE_DIR)
+			page_registers_dir_times(p, &item->dir);
+		break;
+	case ITEM_LINK:
+		item->link.id = item->inode.id;
+		page_registers_link(p, &item->link);
+		break;
+	case ITEM_XATTR:
+		page_registers_xattr(p, &item->xattr);
+		break;
+	case ITEM_DISCARDS_NEEDED:
+		break;
+	}
+}
+
+void snapshot_item_fini(struct snapshot_item *item)
+{
+	cells_inode_fini(&item->inode);
+	cells_dir_fini(&item->dir);
+	cells_link_fini(&item->link);
+}
+
+struct rkey snapshot_item_position(const struct snapshot_item *item)
+{
+	struct rkey k;
+
+	k.len = 1;
+	k.b[0] = item->inode.type == TYPE_DIR ? SECTION_DIRS : SECTION_FILES;
+	rows_key_inode(&k, item->inode.id);
+	k.b[k.len++] = (uint8_t)item->kind;
+	if (item->kind == ITEM_LINK)
+		rows_key_name(&k, item->link.n);
+	if (item->kind == ITEM_XATTR)
+		rows_key_part(&k, item->xattr.key);
+	return k;
+}
+
+struct inode_id snapshot_item_inode_at(const struct rkey *position)
+{
+	return rows_key_inode_at(position, 1);
+}
