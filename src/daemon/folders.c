@@ -563,6 +563,38 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 	return x;
 }
 
+/* Join a folder again after a removal.  The store stays, so that its unseen edits are not lost. */
+static enum exits rejoin(struct daemon *d, struct folder *f, const struct invitation *i,
+			 bool patient, struct folders_say *s)
+{
+	struct host_join hj = {.joining = true, .inviter = i->admin};
+	struct join_wait j;
+
+	if (host_policy(f->host).paused)
+		return folders_failed(s, EXIT_FAILED,
+				      "cannot join \"%s\" again: the folder is paused. Run: peerfs "
+				      "resume %s",
+				      f->name, f->name);
+	join_wait_init(&j, d->loop, i, patient);
+	memcpy(hj.secret, i->secret, sizeof(hj.secret));
+	enum err e = loop_rejoin(d->loop, f,
+				 &(struct loop_folder){.join = &hj,
+						       .by = i,
+						       .on_joined = join_wait_on_joined,
+						       .join_ops = &join_wait_ops,
+						       .arg = &j});
+
+	if (!e)
+		e = join_wait_run(&j, f);
+	host_rejoin(f->host, &(struct host_join){.joining = false}, NULL, NULL);
+	if (!e)
+		e = become_member(d, f, i);
+	if (!e)
+		return EXIT_DONE;
+	(void)!loop_rejoin(d->loop, f, &(struct loop_folder){.join = NULL});
+	return join_failed(i, &j, e, s);
+}
+
 static bool folder_of(struct daemon *d, const struct folder_id *id, char name[LOCAL_TEXT_MAX + 1])
 {
 	struct folder *f;
@@ -579,7 +611,26 @@ static bool folder_of(struct daemon *d, const struct folder_id *id, char name[LO
 	return false;
 }
 
-static enum exits join_checked(struct daemon *d, const struct folders_joining *how,
+static enum exits join_known(struct daemon *d, const struct invitation *i, const char *name,
+			     struct folders_joining *how, struct folders_say *s)
+{
+	struct folder *f = loop_get(d->loop, name);
+	enum exits x;
+
+	how->has_returned = f && loop_own_removal(d->loop, f) != REMOVAL_NONE;
+	if (how->has_returned)
+		x = rejoin(d, f, i, how->patient, s);
+	else
+		x = folders_failed(s, EXIT_FAILED,
+				   "this device is already a member of that folder, as \"%s\". "
+				   "Run: peerfs mount %s",
+				   name, name);
+	if (f)
+		loop_put(d->loop, f);
+	return x;
+}
+
+static enum exits join_checked(struct daemon *d, struct folders_joining *how,
 			       char name[MEMBER_NAME_MAX + 1], struct folders_say *s)
 {
 	char had[LOCAL_TEXT_MAX + 1];
@@ -598,11 +649,10 @@ static enum exits join_checked(struct daemon *d, const struct folders_joining *h
 		return folders_failed(s, EXIT_REFUSED,
 				      "the invitation has expired. Ask for a new one. If it is "
 				      "recent, check the clocks of both devices.");
-	if (folder_of(d, &i.folder, had))
-		return folders_failed(s, EXIT_FAILED,
-				      "this device is already a member of that folder, as \"%s\". "
-				      "Run: peerfs mount %s",
-				      had, had);
+	if (folder_of(d, &i.folder, had)) {
+		(void)snprintf(name, MEMBER_NAME_MAX + 1, "%.*s", MEMBER_NAME_MAX, had);
+		return join_known(d, &i, had, how, s);
+	}
 	(void)snprintf(name, MEMBER_NAME_MAX + 1, "%s", how->local ? how->local : i.folder_name);
 	enum exits x = name_free(d, name, s);
 
@@ -619,7 +669,7 @@ static enum exits join_checked(struct daemon *d, const struct folders_joining *h
 	return x ? x : join(d, &i, name, how->patient, s);
 }
 
-enum exits folders_join(struct daemon *d, const struct folders_joining *how,
+enum exits folders_join(struct daemon *d, struct folders_joining *how,
 			char name[MEMBER_NAME_MAX + 1], struct folders_say *s)
 {
 	(void)pthread_mutex_lock(&d->mutex);

@@ -62,9 +62,10 @@ struct folders_joining {
 	const char *invitation;
 	const char *local; /* the name on this device, or NULL for the folder's own */
 	bool patient; /* wait the full time, even if the inviter is known to be offline */
+	bool has_returned; /* result: this device had been removed, and has kept its store */
 };
 /* Join a folder, and put its name on this device into name. */
-enum exits folders_join(struct daemon *d, const struct folders_joining *how,
+enum exits folders_join(struct daemon *d, struct folders_joining *how,
 			char name[MEMBER_NAME_MAX + 1], struct folders_say *say);
 struct folders_recovery {
 	const char *name;

@@ -360,9 +360,20 @@ bool host_joining(struct host *h, uint8_t secret[32])
 	host_lock(h);
 	bool joining = h->joining;
 
-	host_unlock(h);
 	memcpy(secret, h->c.join.secret, 32);
+	host_unlock(h);
 	return joining;
+}
+
+void host_rejoin(struct host *h, const struct host_join *join,
+		 void (*on_joined)(void *arg, enum err err, const char *text), void *arg)
+{
+	host_lock(h);
+	h->c.join = *join;
+	h->c.on_joined = on_joined;
+	h->c.on_joined_arg = arg;
+	h->joining = join->joining;
+	host_unlock(h);
 }
 
 struct arrivals *host_arrivals(struct host *h)

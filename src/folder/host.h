@@ -35,6 +35,7 @@ struct host_front { /* the mounts' side; called without the lock, from any threa
 struct host_join {
 	bool joining; /* we ask to join with this secret */
 	uint8_t secret[32];
+	struct device_id inviter; /* only for host_rejoin() */
 };
 
 #define HOST_KEEP_FREE_AUTO UINT64_MAX /* a twentieth of the disk, 2 GiB at most */
@@ -72,7 +73,7 @@ struct host_config {
 	enum err (*reopen)(void *arg, struct node *n); /* when node_reopen() is due; may be NULL */
 	void *reopen_arg;
 	void (*on_joined)(void *arg, enum err err,
-			  const char *text); /* once: ERR_OK, or ERR_REFUSED and why; any thread */
+			  const char *text); /* once: ERR_OK, or ERR_REFUSED and why; locked */
 	void *on_joined_arg;
 	/* host_tick() is due earlier than host_timeout() has said.  Any thread, under the lock; may
 	 * be NULL. */
@@ -281,6 +282,10 @@ bool host_is_leaving(struct host *h);
 void host_lacks(struct host *h, const struct event *ev); /* the answer to host_offer() */
 const struct folder_id *host_folder(const struct host *h);
 struct link *host_link(struct host *h);
+/* Begin or end a join of an open folder, with the callback of struct host_config.  After a call
+ * with a zeroed join, the previous callback is not running and will not be called. */
+void host_rejoin(struct host *h, const struct host_join *join,
+		 void (*on_joined)(void *arg, enum err err, const char *text), void *arg);
 bool host_joining(struct host *h, uint8_t secret[32]);
 enum err host_keys(struct host *h, uint32_t epoch, struct seal_keys *ret) MUST_USE; /* no lock */
 struct files *host_files(struct host *h);

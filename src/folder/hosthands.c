@@ -655,12 +655,10 @@ void hosthands_tell_missed(struct host *h)
 static void joined(struct host *h, enum err e, const char *text)
 {
 	(void)pthread_mutex_lock(&h->lock);
-	bool first = h->joining;
-
+	if (h->joining && h->c.on_joined)
+		h->c.on_joined(h->c.on_joined_arg, e, text);
 	h->joining = false;
 	(void)pthread_mutex_unlock(&h->lock);
-	if (first && h->c.on_joined)
-		h->c.on_joined(h->c.on_joined_arg, e, text);
 }
 
 static void log_report(struct host *h, const struct action *a)

@@ -100,6 +100,16 @@ bool host_pace(struct host *h, size_t bytes)
 	return (bytes && hostbucket_pace(h)) || behind;
 }
 
+/* A former member that joins again dials its inviter as a joiner, whatever the replica says. */
+static bool is_inviter(struct host *h, const struct device_id *device)
+{
+	host_lock(h);
+	const bool is = h->joining && memcmp(device, &h->c.join.inviter, sizeof(*device)) == 0;
+
+	host_unlock(h);
+	return is;
+}
+
 static void keep_told(struct host *h)
 {
 	(void)pthread_mutex_lock(&h->small);
@@ -112,10 +122,11 @@ static void keep_told(struct host *h)
 	while (list) {
 		struct kept *next = list->next;
 		enum err e = ERR_OK;
+		const bool dials = h->c.link && !is_inviter(h, &list->device);
 
-		if (h->c.link && list->addr[0] && !paused)
+		if (dials && list->addr[0] && !paused)
 			e = link_keep(h->c.link, h->c.folder_no, &list->device, list->addr, false);
-		else if (h->c.link)
+		else if (dials)
 			link_forget(h->c.link, h->c.folder_no, &list->device);
 		if (e)
 			report(REPORT_WARN, "cannot connect to %s: %s", list->addr, err_text(e));

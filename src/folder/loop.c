@@ -349,6 +349,31 @@ enum err loop_open(struct loop *l, const struct loop_folder *c, struct folder **
 	return ERR_OK;
 }
 
+struct rejoining {
+	struct serving serving;
+	const struct loop_folder *how;
+};
+
+static enum err rejoin_job(void *arg)
+{
+	static const struct host_join none;
+	struct rejoining *r = arg;
+	struct folder *f = r->serving.f;
+
+	link_folder_gone(r->serving.l->link, f->no);
+	if (r->how->by)
+		f->admin = r->how->by->admin;
+	f->join_ops = r->how->join_ops;
+	f->join_arg = r->how->arg;
+	host_rejoin(f->host, r->how->join ? r->how->join : &none, r->how->on_joined, r->how->arg);
+	return serve_job(&r->serving);
+}
+
+enum err loop_rejoin(struct loop *l, struct folder *f, const struct loop_folder *how)
+{
+	return loop_call(l, rejoin_job, &(struct rejoining){{l, f, how->by}, how});
+}
+
 enum err loop_set_policy(struct loop *l, struct folder *f, const struct host_policy *p)
 {
 	struct serving s = {.l = l, .f = f};

@@ -94,6 +94,9 @@ struct loop_folder { /* what to open */
 /* Open a folder and serve it; one user more.  ERR_EXIST: the name is taken; ERR_FULL; and those of
  * host_open(). */
 enum err loop_open(struct loop *l, const struct loop_folder *f, struct folder **ret) MUST_USE;
+/* End the sessions of an open folder, and begin a join like loop_open().  It uses only the members
+ * of *how from join on.  If join is NULL, it gives up such a join instead. */
+enum err loop_rejoin(struct loop *l, struct folder *f, const struct loop_folder *how) MUST_USE;
 /* No longer served: sessions end, other users are awaited, the host is closed; consumes the user
  * that the caller is. */
 void loop_leave(struct loop *l, struct folder *take_f);

@@ -102,6 +102,19 @@ static bool give_keys(struct node *n, uint32_t most)
 	return any;
 }
 
+/* Turn the session with the inviter into one between members.  A former member has had its keys
+ * all along, and the roster may arrive in parts, so it looks at its role instead. */
+static enum err end_join(struct node *n, struct peer *inviter, bool was_admitted)
+{
+	if (was_admitted && roster_role(n->roster, &n->config.device.pub) == ROLE_NONE)
+		return ERR_OK;
+	if (was_admitted && !step_act(&n->step, ACT_JOINED))
+		return fail(ERR_NOMEM);
+	inviter->we_join = false;
+	node_pieces_up(n, inviter);
+	return spread_greet(n->spread, &n->step, inviter);
+}
+
 /* The roster has grown: keys, sessions and bundles that waited may follow. */
 static enum err roster_grew(struct node *n, const struct peer *from)
 {
@@ -123,11 +136,8 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	node_dial_all(n);
 	for (uint32_t k = 0; k < spread_count(n->spread) && !e; k++) {
 		struct peer *p = spread_at(n->spread, k);
-		if (p->we_join && n->admitted) {
-			p->we_join = false;
-			node_pieces_up(n, p);
-			e = spread_greet(n->spread, &n->step, p);
-		}
+		if (p->we_join && n->admitted)
+			e = end_join(n, p, had);
 	}
 	if (!e)
 		e = roster_sync_push(&n->roster_sync, &n->step, from);

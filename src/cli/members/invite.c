@@ -16,6 +16,7 @@
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "config/conf.h"
+#include "mount/attach.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 
@@ -30,6 +31,7 @@ struct joining {
 	struct invitation i;
 	char dir[PATHS_MAX];
 	bool made;
+	bool has_returned;
 	struct adopt_start adoption;
 };
 
@@ -81,6 +83,42 @@ static const char *local_name(const struct joining *j)
 	return j->given->name ? j->given->name : j->i.folder_name;
 }
 
+/* Find the mount point of a folder, or of a folder from which this device was removed. */
+static bool is_mounted(const char *name, const char *dir, char ret[PATHS_MAX])
+{
+	json_t *status, *folder;
+	bool found = false;
+	size_t k;
+
+	if (client_once(false, "status", NULL, &status))
+		return false;
+	json_array_foreach(json_object_get(status, "folders"), k, folder)
+	{
+		const bool is_removed =
+			field_flag(folder, "retired") || field_flag(folder, "revoked");
+
+		if (!field_text(folder, "mount")[0] ||
+		    !(name ? field_is(folder, "name", name)
+			   : is_removed && field_is(folder, "mount", dir)))
+			continue;
+		(void)snprintf(ret, PATHS_MAX, "%s", field_text(folder, "mount"));
+		found = true;
+	}
+	json_decref(status);
+	return found;
+}
+
+/* A device that joins again may name the directory on which the folder is still mounted. */
+static enum exits prepare_dir(struct joining *j, const char *arg)
+{
+	char dir[PATHS_MAX];
+	const enum exits x = client_absolute(arg, dir);
+
+	if (x || (mount_connection(dir) && !mount_is_dead(dir) && is_mounted(NULL, dir, j->dir)))
+		return x;
+	return point_prepare(arg, j->dir, &j->made);
+}
+
 /* Where nothing was said: the name is the inviter's choice, and must make nothing hidden. */
 static enum exits default_dir(struct joining *j)
 {
@@ -89,13 +127,15 @@ static enum exits default_dir(struct joining *j)
 	if (!conf_folder_name_ok(name))
 		return client_fail(EXIT_USAGE, "cannot join: the folder's name is not valid on "
 					       "this device. Add --name NAME.");
-	return point_prepare(name, j->dir, &j->made);
+	return prepare_dir(j, name);
 }
 
 /* Mount the folder that has been joined. */
 static enum exits mount_joined(struct joining *j, struct ctl *c, const struct paths *p,
 			       const char *name, enum exits no_place)
 {
+	char mounted[PATHS_MAX];
+
 	adopt_start_forget_others(&j->adoption, name);
 	if (j->i.role == ROLE_HELPER) {
 		output_set_text("folder", name);
@@ -104,6 +144,12 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 	}
 	if (j->adoption.has_files)
 		return adopt_start_run(&j->adoption, c, p, "joined");
+	if (j->has_returned && is_mounted(name, NULL, mounted)) {
+		output_set_text("folder", name);
+		output_set_text("mount", mounted);
+		output_say("joined \"%s\" again; it is mounted on %s", name, mounted);
+		return EXIT_DONE;
+	}
 	j->made = false; /* it is named in what is said */
 	if (no_place)
 		return point_tell(no_place, "joined", name, "DIR");
@@ -179,6 +225,9 @@ static enum exits enter(struct joining *j, enum exits no_place)
 		/* The invitation's addresses were of no use.  An adoption may be interrupted. */
 		const bool forgotten = j->given->at && address_add_peer(j->i.addr);
 
+		j->has_returned = field_flag(joined, "returned");
+		if (j->has_returned)
+			output_set("returned", json_true());
 		x = mount_joined(j, &c, &p, field_text(joined, "name"), no_place);
 		json_decref(joined);
 		if (forgotten)
@@ -213,7 +262,7 @@ static enum exits join(struct joining *j)
 	if (given->adopt)
 		x = adopt_start_check(given->dir, given->move, &j->adoption);
 	if (!x && given->dir && !j->adoption.has_files)
-		x = point_prepare(given->dir, j->dir, &j->made);
+		x = prepare_dir(j, given->dir);
 	if (!x && j->by_code)
 		x = pair(j);
 	if (!x && j->adoption.has_files && j->i.role < ROLE_WRITER)

@@ -106,6 +106,9 @@ static void check_membership(json_t *problems, const json_t *facts, const char *
 	problem_explain(p, "It no longer sends or receives changes. Only the contents that are "
 			   "already on this device can be read. Changes that it had not sent, and "
 			   "those made since, exist only here.");
+	if (field_flag(facts, "retired"))
+		problem_fix(p, "To come back, ask an admin for an invitation, then run",
+			    "peerfs join");
 	problem_fix(p, "Copy out the files that you need, then run", "peerfs leave --force %s",
 		    output_quote(folder));
 }

@@ -542,8 +542,10 @@ static enum exits on_retire(struct asked *a)
 
 static enum exits on_join(struct asked *a)
 {
-	const struct folders_joining how = {text_in(a, "invitation"), text_in(a, "name"),
-					    json_is_true(json_object_get(a->parameters, "wait"))};
+	struct folders_joining how = {.invitation = text_in(a, "invitation"),
+				      .local = text_in(a, "name"),
+				      .patient =
+					      json_is_true(json_object_get(a->parameters, "wait"))};
 	char name[MEMBER_NAME_MAX + 1] = "";
 
 	if (!how.invitation)
@@ -551,7 +553,8 @@ static enum exits on_join(struct asked *a)
 	enum exits x = folders_join(a->d, &how, name, &a->say);
 
 	if (!x)
-		a->result = json_pack("{s:s, s:b}", "name", name, "can_warn", true);
+		a->result = json_pack("{s:s, s:b, s:b}", "name", name, "can_warn",
+				      !how.has_returned, "returned", how.has_returned);
 	return x;
 }
 
