@@ -28,6 +28,9 @@
  * change a page each once their table is large: so the map is frozen at as many rows as changed
  * INDEX_DRAIN_BLOCKS the last time, and an index at rest begins with a new environment.
  *
+ * LMDB never shortens its file, and its free pages keep their bytes.  The index thread therefore
+ * copies the rows into a new file between two drains, and renames that over the old one.
+ *
  * The kv calls run under the node's lock; m guards what the index thread and flushers share.
  */
 #include "store/index.h"
@@ -50,6 +53,7 @@
 #define POSITION_LEN 32
 #define SUM_LEN 4
 #define DATA_FILE "/data.mdb"
+#define COPY_FILE DATA_FILE ".new"
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define FULL_BELOW (1u << 20) /* free bytes at which a short write means a full disk */
 #define FILE_MODE 0600
@@ -58,6 +62,10 @@
 #define MARGIN_MIN (UINT64_C(512) << 10) /* see index_room() */
 #define MARGIN_MAX (UINT64_C(16) << 20)
 #define BLOCKS_KEPT 64 /* by LMDB: so few are not worth a new environment */
+#define SPARSE_FACTOR 4 /* a file that is so many times as large as its rows is compacted */
+#define SPARSE_BYTES_MIN (UINT64_C(2) << 20)
+
+enum compaction { COMPACT_IF_SPARSE, COMPACT_IF_HALVED, COMPACT_ALWAYS };
 
 struct position {
 	uint64_t journal, pack;
@@ -66,6 +74,7 @@ struct position {
 struct index {
 	struct kv kv;
 	char dir[PATH_MAX], path[PATH_MAX]; /* the second: of LMDB's data */
+	char copy_path[PATH_MAX];
 	struct shelf db; /* db.env is NULL if reopen() has failed */
 	size_t closed_txn; /* the last transaction before reopen() closed it */
 	uint64_t layout;
@@ -80,6 +89,8 @@ struct index {
 	uint64_t freezes;
 	uint64_t live_bytes; /* of the pages that the last commit uses */
 	uint64_t allocated; /* the file has blocks up to there, also beyond its end */
+	uint64_t failed_copy_bytes; /* the size of the file when a compaction last failed */
+	bool is_copying; /* the index thread reads db without the lock */
 	struct wr scratch;
 	MDB_txn *read;
 	struct shelf_reader shelf;
@@ -95,7 +106,11 @@ struct index {
 	uint64_t outdated_until; /* this round or a later one removes the mark; 0: there is none */
 	enum err last; /* of the last round */
 	bool pending, wanted; /* a round: in INDEX_DRAIN_MS, now */
-	bool stop, running, complained;
+	enum compaction compaction; /* for the next round */
+	uint64_t compacted; /* the last round that has replaced the file */
+	enum err compact_error; /* of the last attempt */
+	atomic_bool stop;
+	bool running, complained;
 	pthread_t thread;
 
 	enum err (*before_commit)(void *arg);
@@ -485,7 +500,8 @@ static enum err freeze(struct index *x)
 	return e;
 }
 
-static int put_position(struct index *x, MDB_txn *txn, const struct position *at)
+static int put_position(struct index *x, MDB_txn *txn, const struct shelf *db,
+			const struct position *at)
 {
 	uint8_t row[POSITION_LEN + SUM_LEN];
 	struct wr w = {.at = row, .room = sizeof(row)};
@@ -496,7 +512,7 @@ static int put_position(struct index *x, MDB_txn *txn, const struct position *at
 	wr_u64(&w, x->layout);
 	wr_u64(&w, at->boot);
 	wr_u32(&w, position_sum(row));
-	return mdb_put(txn, x->db.meta, &k, &(MDB_val){sizeof(row), row}, 0);
+	return mdb_put(txn, db->meta, &k, &(MDB_val){sizeof(row), row}, 0);
 }
 
 /* The map is full: double it.  No transaction may be open then, so readers wait. */
@@ -535,11 +551,11 @@ static enum err drain_err(struct index *x, int r)
 	return e == ERR_DAMAGED ? shelf_err(x, r) : e;
 }
 
-static uint64_t live_bytes(const struct index *x, MDB_txn *txn)
+static uint64_t live_bytes(const struct shelf *db, MDB_txn *txn)
 {
 	MDB_stat s;
 
-	if (mdb_stat(txn, x->db.rows, &s))
+	if (mdb_stat(txn, db->rows, &s))
 		return 0;
 	return (uint64_t)(s.ms_branch_pages + s.ms_leaf_pages + s.ms_overflow_pages) * s.ms_psize;
 }
@@ -562,8 +578,8 @@ static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool
 		return drain_err(x, r);
 	r = shelf_change(txn, x->db.rows, x->frozen, blocks);
 	if (!r)
-		r = put_position(x, txn, &x->frozen_at);
-	*live = live_bytes(x, txn);
+		r = put_position(x, txn, &x->db, &x->frozen_at);
+	*live = live_bytes(&x->db, txn);
 	e = r ? ERR_OK : x->before_commit(x->before_arg);
 	if (r || e)
 		mdb_txn_abort(txn);
@@ -623,6 +639,133 @@ static enum err round_of(struct index *x)
 	return e;
 }
 
+/* ---- compacting: the index thread ---- */
+
+static uint64_t file_bytes(const struct shelf *db)
+{
+	MDB_envinfo info;
+	MDB_stat pages;
+
+	if (!db->env || mdb_env_info(db->env, &info) || mdb_env_stat(db->env, &pages))
+		return 0;
+	return (info.me_last_pgno + 1) * (uint64_t)pages.ms_psize;
+}
+
+/* Call with the node's lock held. */
+static bool is_worth_compacting(const struct index *x, enum compaction when)
+{
+	const uint64_t size = file_bytes(&x->db);
+
+	if (when == COMPACT_IF_SPARSE)
+		return size > SPARSE_FACTOR * x->live_bytes + SPARSE_BYTES_MIN &&
+		       size > 2 * x->failed_copy_bytes && !x->stop;
+	return when == COMPACT_ALWAYS || size > 2 * x->live_bytes + MARGIN_MIN;
+}
+
+/* Commit the position to a copy, and measure the copy. */
+static int finish_copy(struct index *x, const struct shelf *copy, uint64_t *ret_live)
+{
+	MDB_txn *txn;
+	int r = mdb_txn_begin(copy->env, NULL, 0, &txn);
+
+	if (r)
+		return r;
+	r = put_position(x, txn, copy, &x->frozen_at);
+	*ret_live = live_bytes(copy, txn);
+	if (!r)
+		return mdb_txn_commit(txn);
+	mdb_txn_abort(txn);
+	return r;
+}
+
+/* Write the committed rows and their position into a new file.  The caller closes *copy. */
+static enum err write_copy(struct index *x, struct shelf *copy, uint64_t *ret_live)
+{
+	MDB_txn *txn;
+	int r = shelf_create(x->copy_path, copy);
+
+	if (!r)
+		r = mdb_txn_begin(x->db.env, NULL, MDB_RDONLY, &txn);
+	if (r)
+		return lmdb_err(r);
+	r = shelf_copy(txn, x->db.rows, copy, &x->stop);
+	mdb_txn_abort(txn);
+	if (!r)
+		r = finish_copy(x, copy, ret_live);
+	return r == ECANCELED ? ERR_AGAIN : lmdb_err(r);
+}
+
+/* Put the copy in place, and leave the old environment in *copy.  Call with the node's lock held.
+ */
+static enum err swap_in(struct index *x, struct shelf *copy, uint64_t live)
+{
+	const struct shelf old = x->db;
+
+	(void)pthread_mutex_lock(&x->m);
+	const enum err e = x->outdated_until || !is_in_place(x) ? ERR_AGAIN
+			   : rename(x->copy_path, x->path) < 0  ? fail(fdio_errno(errno))
+								: ERR_OK;
+
+	(void)pthread_mutex_unlock(&x->m);
+	if (e)
+		return e;
+	read_close(x);
+	x->db = *copy;
+	*copy = old;
+	x->live_bytes = live;
+	x->allocated = 0;
+	x->blocks_most = BLOCKS_KEPT + 1; /* the copy has had large transactions */
+	return ERR_OK;
+}
+
+/* Return ERR_NOENT if no compaction is due.  Otherwise keep the environment open for one. */
+static enum err begin_compaction(struct index *x, enum compaction when)
+{
+	int fd;
+
+	x->lock(x->lock_arg);
+	enum err e = is_worth_compacting(x, when) ? ensure_open(x) : ERR_NOENT;
+
+	if (!e && (mdb_env_get_fd(x->db.env, &fd) ||
+		   is_nearly_full(fd, 2 * x->live_bytes + MIN(x->live_bytes, MARGIN_MAX))))
+		e = ERR_NOSPC;
+	x->is_copying = !e;
+	x->unlock(x->lock_arg);
+	return e;
+}
+
+static enum err compact(struct index *x, enum compaction when)
+{
+	struct shelf copy = {0};
+	uint64_t live = 0;
+	enum err e = begin_compaction(x, when);
+
+	if (e)
+		return e;
+	(void)unlink(x->copy_path);
+	e = write_copy(x, &copy, &live);
+	x->lock(x->lock_arg);
+	if (!e)
+		e = swap_in(x, &copy, live);
+	x->failed_copy_bytes = e ? file_bytes(&x->db) : 0;
+	x->is_copying = false;
+	x->unlock(x->lock_arg);
+	shelf_close(&copy); /* this frees the old file, which takes a while */
+	if (e)
+		(void)unlink(x->copy_path);
+	return e;
+}
+
+/* After a power failure, the old file must not come back in place of later commits. */
+static enum err sync_directory(const struct index *x)
+{
+	auto_fd dirfd = open(x->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return dirfd >= 0 && fsync(dirfd) == 0 ? ERR_OK : fail(ERR_IO);
+}
+
+/* ---- the thread ---- */
+
 static void complain(struct index *x, enum err e)
 {
 	if (e && !x->complained && !x->abandoned)
@@ -669,10 +812,19 @@ static void *run(void *arg)
 		bool stop = x->stop;
 		uint64_t this = ++x->begun;
 		enum err e = x->last;
+		const enum compaction when = x->compaction;
+		x->compaction = COMPACT_IF_SPARSE;
 		(void)pthread_mutex_unlock(&x->m);
 		if (!hopeless(e))
 			e = round_of(x);
+		const enum err compacting = e ? ERR_NOENT : compact(x, when);
+		if (!compacting)
+			e = sync_directory(x);
 		(void)pthread_mutex_lock(&x->m);
+		if (compacting != ERR_NOENT)
+			x->compact_error = compacting;
+		if (!compacting)
+			x->compacted = this;
 		complain(x, e);
 		if (!e && x->outdated_until && this >= x->outdated_until &&
 		    !chmod(x->path, FILE_MODE))
@@ -688,18 +840,26 @@ static void *run(void *arg)
 	return NULL;
 }
 
-static enum err flush_once(struct index *x)
+static enum err flush_once(struct index *x, enum compaction when)
 {
 	(void)pthread_mutex_lock(&x->m);
 	assert(x->running);
+	x->compaction = MAX(x->compaction, when);
 	uint64_t mine = x->begun + 1; /* one that is under way froze without us */
 	x->wanted = true;
 	(void)pthread_cond_signal(&x->wake);
 	while (x->ended < mine)
 		(void)pthread_cond_wait(&x->done, &x->m);
 	enum err e = x->last;
+	if (!e && when == COMPACT_ALWAYS && x->compacted < mine)
+		e = x->compact_error ? x->compact_error : ERR_AGAIN;
 	(void)pthread_mutex_unlock(&x->m);
 	return e;
+}
+
+enum err index_compact(struct index *x, bool always)
+{
+	return flush_once(x, always ? COMPACT_ALWAYS : COMPACT_IF_HALVED);
 }
 
 static bool is_marked_outdated(const struct index *x)
@@ -715,9 +875,9 @@ enum err index_mark_outdated(struct index *x)
 
 	if (e)
 		return e;
+	(void)pthread_mutex_lock(&x->m); /* or a compaction could replace the file */
 	auto_fd fd = open(x->path, O_RDONLY | O_CLOEXEC);
 
-	(void)pthread_mutex_lock(&x->m);
 	x->outdated_until = x->begun + 1;
 	const bool marked = fd >= 0 && !fchmod(fd, OUTDATED_MODE) && is_marked_outdated(x);
 
@@ -727,13 +887,13 @@ enum err index_mark_outdated(struct index *x)
 
 enum err index_flush(struct index *x)
 {
-	enum err e = flush_once(x);
+	enum err e = flush_once(x, COMPACT_IF_SPARSE);
 
 	if (e != ERR_NOSPC || !x->reserve)
 		return e;
 	reserve_begin(x->reserve);
 	while (e == ERR_NOSPC && reserve_release(x->reserve))
-		e = flush_once(x);
+		e = flush_once(x, COMPACT_IF_SPARSE);
 	reserve_end(x->reserve);
 	return e;
 }
@@ -797,7 +957,7 @@ enum err index_start(struct index *x)
 /* LMDB frees its spare pages only when the environment is closed. */
 bool index_rest(struct index *x)
 {
-	if (x->frozen) /* I6; I2: no transaction without one */
+	if (x->frozen || x->is_copying) /* I6; I2: no transaction without one */
 		return false;
 	read_close(x);
 	if (x->blocks_most <= BLOCKS_KEPT)
@@ -843,7 +1003,7 @@ static enum err find_position(struct index *x)
 		return lmdb_fail("write", r);
 	enum err e = read_position(x, txn);
 
-	x->live_bytes = live_bytes(x, txn);
+	x->live_bytes = live_bytes(&x->db, txn);
 	if (e) {
 		mdb_txn_abort(txn);
 		return e;
@@ -867,7 +1027,7 @@ static uint64_t boot_now(void)
 enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(void *arg),
 		    void *arg, struct index **ret)
 {
-	if (strlen(dir) + sizeof(DATA_FILE) > PATH_MAX)
+	if (strlen(dir) + sizeof(COPY_FILE) > PATH_MAX)
 		return fail(ERR_NAMETOOLONG);
 	if (mkdir(dir, 0700) < 0 && errno != EEXIST)
 		return report_sys("create directory", dir);
@@ -880,6 +1040,8 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 		return fail(ERR_NOMEM);
 	x->kv = (struct kv){.ops = &index_ops, .self = x};
 	(void)snprintf(x->path, sizeof(x->path), "%s" DATA_FILE, dir);
+	(void)snprintf(x->copy_path, sizeof(x->copy_path), "%s" COPY_FILE, dir);
+	(void)unlink(x->copy_path); /* of an interrupted compaction */
 	(void)snprintf(x->dir, sizeof(x->dir), "%s", dir);
 	x->rows_max = INDEX_DRAIN_BLOCKS; /* until it is known how they lie */
 	x->layout = layout;

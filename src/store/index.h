@@ -60,6 +60,13 @@ enum err index_start(struct index *x) MUST_USE;
  * ERR_NOSPC: the disk is full; nothing is lost, the index thread tries again every INDEX_DRAIN_MS.
  * ERR_IO: LMDB failed and is left alone until the next start: memory grows, so stop soon. */
 enum err index_flush(struct index *x) MUST_USE;
+/*
+ * Flush, and replace the file by a compact copy: always, or else only if that halves its size.  The
+ * copy has no trace of deleted rows.  Call it like index_flush().  Rows can be read and written
+ * meanwhile.  After ERR_NOSPC or ERR_AGAIN the index works as before.  The index also does this by
+ * itself when most of its file is unused.
+ */
+enum err index_compact(struct index *x, bool always) MUST_USE;
 /* Make journal and packs durable, and mark the committed rows as outdated, which takes no space.
  * Until all present rows are committed, index_open() returns ERR_DAMAGED, so a start rebuilds them.
  * Call it like index_flush().  ERR_NOSPC: the file system cannot store the mark. */

@@ -11,6 +11,7 @@
  * I2  a block has SHELF_BLOCK_BYTES of rows at most, or one row
  */
 #include "store/shelf.h"
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #define MAP_BYTES (UINT64_C(64) << 30)
@@ -18,6 +19,7 @@
 /* LMDB writes its lock file through a shared mapping, which raises SIGBUS on a full copy-on-write
  * disk.  The store's lock excludes other processes, and store/index keeps the rules for readers. */
 #define OPEN_FLAGS (MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD)
+#define COPY_BYTES (4u << 20) /* of rows, in one transaction of a copy */
 #define END_LEN (KV_KEY_MAX + 1)
 #define THIN_BYTES (SHELF_BLOCK_BYTES / 4) /* what is left of a block joins the next */
 
@@ -76,7 +78,7 @@ void shelf_close(struct shelf *s)
 
 /* A map of MAP_BYTES is only address space; where that is rationed, take less and grow later.
  * Under valgrind(1) the answer is EINVAL. */
-static int open_env(struct shelf *s, const char *dir)
+static int open_env(struct shelf *s, const char *path, unsigned flags)
 {
 	int r = ENOMEM;
 
@@ -90,7 +92,7 @@ static int open_env(struct shelf *s, const char *dir)
 		if (!r)
 			r = mdb_env_set_mapsize(s->env, (size_t)size);
 		if (!r)
-			r = mdb_env_open(s->env, dir, OPEN_FLAGS, 0600);
+			r = mdb_env_open(s->env, path, OPEN_FLAGS | flags, 0600);
 	}
 	return r;
 }
@@ -131,10 +133,10 @@ static int open_tables(struct shelf *s)
 	return r;
 }
 
-int shelf_open(const char *dir, struct shelf *ret)
+static int open_shelf(const char *path, unsigned flags, struct shelf *ret)
 {
 	struct shelf s = {0};
-	int r = open_env(&s, dir);
+	int r = open_env(&s, path, flags);
 
 	if (!r)
 		r = check_size(s.env);
@@ -145,6 +147,16 @@ int shelf_open(const char *dir, struct shelf *ret)
 	else
 		*ret = s;
 	return r;
+}
+
+int shelf_open(const char *dir, struct shelf *ret)
+{
+	return open_shelf(dir, 0, ret);
+}
+
+int shelf_create(const char *path, struct shelf *ret)
+{
+	return open_shelf(path, MDB_NOSUBDIR, ret);
 }
 
 /* ---- reading ---- */
@@ -403,4 +415,83 @@ int shelf_clear(MDB_txn *txn, MDB_dbi table)
 	if (!e)
 		e = mdb_cursor_open(txn, table, &w.cursor);
 	return writer_end(&w, e ? e : store(&w, 0, bound_view(&w.high)));
+}
+
+/* ---- copying ---- */
+
+/* Add the rows after *last to a batch, and advance *last.  Returns MDB_NOTFOUND at the end. */
+static int read_batch(struct shelf_reader *from, struct wr *last, struct map *batch)
+{
+	struct wr change = {0};
+	int e = 0;
+
+	while (!e && map_bytes(batch) < COPY_BYTES) {
+		const struct kv_from at = {.key = last->len ? wr_view(last) : BYTES_OF(""),
+					   .beyond = last->len > 0};
+		struct block_row row;
+
+		e = shelf_next(from, &at, &row);
+		if (e)
+			break;
+		wr_reset(&change);
+		wr_bytes(&change, row.value);
+		wr_u8(&change, SHELF_PUT);
+		wr_reset(last);
+		wr_bytes(last, row.key);
+		if (change.bad || last->bad || map_put(batch, row.key, wr_view(&change)))
+			e = ENOMEM;
+	}
+	wr_fini(&change);
+	return e;
+}
+
+static int write_batch(const struct shelf *to, const struct map *batch, bool is_first)
+{
+	size_t blocks;
+	MDB_txn *txn;
+	int e = mdb_txn_begin(to->env, NULL, 0, &txn);
+
+	if (e)
+		return e;
+	if (is_first)
+		e = shelf_clear(txn, to->rows);
+	if (!e)
+		e = shelf_change(txn, to->rows, batch, &blocks);
+	if (!e)
+		return mdb_txn_commit(txn);
+	mdb_txn_abort(txn);
+	return e;
+}
+
+static int copy_rows(struct shelf_reader *from, const struct shelf *to, const atomic_bool *cancel)
+{
+	struct wr last = {0};
+	int e = 0;
+
+	for (bool more = true; more && !e;) {
+		const bool is_first = !last.len;
+		struct map *batch = map_new();
+
+		e = !batch ? ENOMEM : *cancel ? ECANCELED : read_batch(from, &last, batch);
+		more = e != MDB_NOTFOUND;
+		if (!e || !more)
+			e = write_batch(to, batch, is_first);
+		map_free(batch);
+	}
+	wr_fini(&last);
+	return e;
+}
+
+int shelf_copy(MDB_txn *txn, MDB_dbi table, const struct shelf *to, const atomic_bool *cancel)
+{
+	struct shelf_reader *from = calloc(1, sizeof(*from));
+	int e = from ? mdb_cursor_open(txn, table, &from->cursor) : ENOMEM;
+
+	if (!e) {
+		e = copy_rows(from, to, cancel);
+		mdb_cursor_close(from->cursor);
+		shelf_forget(from);
+	}
+	free(from);
+	return e;
 }

@@ -13,6 +13,7 @@
 #include "replica/db/kv.h"
 #include "store/block.h"
 #include <lmdb.h>
+#include <stdatomic.h>
 
 #define SHELF_BLOCK_BYTES 3800 /* of rows: with its bound it fits a page, however it compresses */
 #define SHELF_OPEN_BYTES (5u << 20) /* of blocks that a reader keeps opened */
@@ -23,6 +24,7 @@ struct shelf {
 };
 /* The one in dir, made if there is none.  ENOMEM, EINVAL: even with the least map. */
 int shelf_open(const char *dir, struct shelf *ret);
+int shelf_create(const char *path, struct shelf *ret); /* the same for a file of any name */
 void shelf_close(struct shelf *s); /* accepts a zeroed one; no transaction is left */
 
 struct shelf_reader { /* of one snapshot; zeroed at first; one thread at a time */
@@ -45,5 +47,12 @@ bool shelf_puts(struct bytes change, struct bytes *value); /* false: it deletes 
 int shelf_clear(MDB_txn *txn, MDB_dbi table); /* before its first use, too */
 /* *blocks: so many that were there are written anew. */
 int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes, size_t *blocks);
+
+/*
+ * Copy the rows of a table into a new shelf, in several transactions.  The blocks are made
+ * anew, because their bounds may be the keys of deleted rows.  Returns ECANCELED once *cancel is
+ * set.
+ */
+int shelf_copy(MDB_txn *txn, MDB_dbi table, const struct shelf *to, const atomic_bool *cancel);
 
 #endif

@@ -2,6 +2,7 @@
 /* test_index.c - rows in front of LMDB behave as a plain map does, whatever drains meanwhile */
 #include "base/rng.h"
 #include "base/wr.h"
+#include "os/fdio.h"
 #include "scratch.h"
 #include "store/index.h"
 #include "store/shelf.h"
@@ -754,6 +755,120 @@ static void test_grow(void **state)
 	free(dir);
 }
 
+#define SECRET "a name that must go"
+
+static uint64_t size_of_file(const char *dir)
+{
+	char path[220];
+	struct stat st;
+
+	(void)snprintf(path, sizeof(path), "%s/data.mdb", dir);
+	assert_int_equal(stat(path, &st), 0);
+	return (uint64_t)st.st_size;
+}
+
+static bool file_has_secret(const char *dir)
+{
+	char path[220], *bytes;
+	size_t len;
+
+	(void)snprintf(path, sizeof(path), "%s/data.mdb", dir);
+	OK(fdio_slurp(AT_FDCWD, path, 1u << 30, &bytes, &len));
+	const bool has = memmem(bytes, len, SECRET, strlen(SECRET)) != NULL;
+
+	free(bytes);
+	return has;
+}
+
+/* Row n of the tests of compaction.  Those whose number is a multiple of step stay. */
+static struct bytes sparse_key(uint64_t n, uint64_t step, uint8_t key[64])
+{
+	bytes_put_be64(key, n + ((uint64_t)'k' << 56));
+	memcpy(key + 8, SECRET, sizeof(SECRET));
+	return (struct bytes){key, n % step ? 8 + sizeof(SECRET) : 8};
+}
+
+static void fill_and_thin(struct index *x, const char *dir, uint64_t rows, uint64_t step)
+{
+	uint8_t key[64], value[400];
+	struct rng rng;
+
+	rng_init(&rng, (uint8_t[32]){1});
+	lock(&node_lock);
+	for (uint64_t n = 0; n < rows; n++) {
+		rng_bytes(&rng, value, sizeof(value));
+		memcpy(value, &n, sizeof(n));
+		OK(kv_put(index_kv(x), sparse_key(n, step, key), BYTES_OF(value)));
+	}
+	unlock(&node_lock);
+	OK(index_flush(x));
+	assert_true(size_of_file(dir) > rows * sizeof(value) && file_has_secret(dir));
+	lock(&node_lock);
+	for (uint64_t n = 0; n < rows; n++)
+		if (n % step)
+			OK(kv_del(index_kv(x), sparse_key(n, step, key)));
+	index_at(x, 77, 88);
+	unlock(&node_lock);
+	OK(index_flush(x));
+}
+
+static void check_thinned(struct index *x, uint64_t rows, uint64_t step)
+{
+	uint64_t journal, pack;
+	struct bytes value;
+	uint8_t key[64];
+
+	lock(&node_lock);
+	for (uint64_t n = 0; n < rows; n++) {
+		assert_int_equal(kv_get(index_kv(x), sparse_key(n, step, key), &value),
+				 n % step ? ERR_NOENT : ERR_OK);
+		assert_true(n % step || memcmp(value.at, &n, sizeof(n)) == 0);
+	}
+	unlock(&node_lock);
+	index_position(x, &journal, &pack);
+	assert_true(journal == 77 && pack == 88);
+}
+
+static void test_a_sparse_file_shrinks(void **state)
+{
+	char *dir = fresh("sparse");
+	struct index *x = open_index(dir, true);
+
+	(void)state;
+	fill_and_thin(x, dir, 40000, 100);
+	assert_true(size_of_file(dir) < 1u << 20);
+	check_thinned(x, 40000, 100);
+	index_close(x);
+	x = open_index(dir, true);
+	check_thinned(x, 40000, 100);
+	index_close(x);
+	free(dir);
+}
+
+/* The rows that stay need several transactions. */
+static void test_a_compacted_file_has_no_deleted_keys(void **state)
+{
+	char *dir = fresh("scrubbed");
+	struct index *x = open_index(dir, true);
+	struct bytes value;
+
+	(void)state;
+	fill_and_thin(x, dir, 50000, 2);
+	assert_true(file_has_secret(dir));
+	OK(index_compact(x, true));
+	assert_false(file_has_secret(dir));
+	check_thinned(x, 50000, 2);
+	lock(&node_lock);
+	OK(kv_put(index_kv(x), bytes_text("later"), bytes_text("row")));
+	unlock(&node_lock);
+	index_close(x);
+	x = open_index(dir, true);
+	check_thinned(x, 50000, 2);
+	OK(kv_get(index_kv(x), bytes_text("later"), &value));
+	index_close(x);
+	free(dir);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -768,6 +883,8 @@ int main(void)
 		cmocka_unit_test(test_many_rows),
 		cmocka_unit_test(test_scattered_rows),
 		cmocka_unit_test(test_rest),
+		cmocka_unit_test(test_a_sparse_file_shrinks),
+		cmocka_unit_test(test_a_compacted_file_has_no_deleted_keys),
 		cmocka_unit_test(test_rotten_keys),
 		cmocka_unit_test(test_another_layout),
 		cmocka_unit_test(test_grow),
