@@ -60,6 +60,7 @@ struct bucket_mover {
 	bool is_sweeping;
 	uint64_t sweep_usec; /* no pass begins before this time, unless it is requested */
 	uint64_t sweep_number; /* the request that the pass serves */
+	uint64_t erase_number; /* the same for an erasure */
 	uint32_t sample_after, sample_part; /* sample_after is UINT32_MAX if none is being read */
 	uint64_t flushes_full_ms; /* for ratelimit_take() */
 	int64_t unused_since_ms;
@@ -75,6 +76,8 @@ struct bucket_mover {
 	uint64_t retry_usec, retry_delay; /* 0: the last round has succeeded */
 	uint64_t collect_wanted, collect_done;
 	enum err collect_error;
+	uint64_t erase_wanted, erase_done;
+	bool is_erased; /* the last erasure has skipped nothing */
 	uint32_t pack_bytes, seen_packs;
 	uint64_t backlog, old_backlog; /* old: it was there before, and slows nobody down */
 };
@@ -405,19 +408,43 @@ static void begin_sweep(struct bucket_mover *m)
 	unlock(m);
 }
 
+/* The local packs may have dead bytes too, so they are uploaded first. */
+static enum err begin_erasure(struct bucket_mover *m)
+{
+	lock(m);
+	const uint64_t wanted = m->erase_wanted > m->erase_done ? m->erase_wanted : 0;
+
+	unlock(m);
+	if (!wanted || m->erase_number)
+		return ERR_OK;
+	const enum err e = flush(m);
+
+	if (e)
+		return e;
+	m->erase_number = wanted;
+	m->sweep_number = 0;
+	m->is_sweeping = true;
+	m->sweep = sweep_begin_erasure(m->r);
+	return ERR_OK;
+}
+
 static enum err sweep_some(struct bucket_mover *m)
 {
-	begin_sweep(m);
-	if (!m->is_sweeping)
-		return ERR_OK;
+	enum err e = begin_erasure(m);
+
+	if (!e && !m->erase_number)
+		begin_sweep(m);
+	if (e || !m->is_sweeping)
+		return e;
 	const uint64_t written = totals(m).written;
-	enum err e = sweep_next(m->r, m->c.downloads, &m->sweep);
+
+	e = sweep_next(m->r, m->c.downloads, &m->sweep);
 
 	if (totals(m).written != written)
 		bucket_mover_stored(m, clock_usec());
 	if (e != ERR_NOENT)
 		return e;
-	if (m->sweep_number)
+	if (m->sweep_number || m->erase_number)
 		e = flush_and_delete(m, INT64_MAX);
 	else
 		e = m->sweep.after ? delete_unused(m, INT64_MIN, false) : ERR_OK;
@@ -429,6 +456,11 @@ static enum err sweep_some(struct bucket_mover *m)
 	if (m->sweep_number > m->collect_done) {
 		m->collect_done = m->sweep_number;
 		m->collect_error = ERR_OK;
+	}
+	if (m->erase_number) {
+		m->erase_done = m->erase_number;
+		m->is_erased = !m->sweep.has_skipped;
+		m->erase_number = 0;
 	}
 	unlock(m);
 	return ERR_OK;
@@ -624,8 +656,8 @@ static uint64_t round_due(struct bucket_mover *m)
 	if (m->retry_usec || m->status.mode != BUCKET_ON)
 		return m->retry_usec;
 	if (t.packs - t.remote_packs > 1 || m->suspects.len || m->is_sweeping ||
-	    m->collect_wanted > m->collect_done || m->sample_after != UINT32_MAX ||
-	    (m->wishes & (BUCKET_AUDIT | BUCKET_SAMPLE)))
+	    m->collect_wanted > m->collect_done || m->erase_wanted > m->erase_done ||
+	    m->sample_after != UINT32_MAX || (m->wishes & (BUCKET_AUDIT | BUCKET_SAMPLE)))
 		return 0;
 	return MIN(MIN(flush_due(m), deletion_due(m)),
 		   m->wishes & BUCKET_SWEEP ? m->sweep_usec : UINT64_MAX);
@@ -713,6 +745,24 @@ enum err bucket_mover_collect(struct bucket_mover *m, uint64_t number, uint32_t 
 	const enum err failure = m->collect_error ? ERR_UNREACHABLE : ERR_OK;
 	const enum err e = m->collect_done >= number ? failure : late ? ERR_TIMEDOUT : ERR_OK;
 
+	unlock(m);
+	return e;
+}
+
+enum err bucket_mover_erase(struct bucket_mover *m, uint64_t *ticket)
+{
+	enum err e = ERR_TIMEDOUT;
+
+	lock(m);
+	if (!*ticket) {
+		*ticket = ++m->erase_wanted;
+		(void)pthread_cond_signal(&m->wake);
+	} else if (m->erase_done >= *ticket) {
+		e = m->is_erased ? ERR_OK : ERR_AGAIN;
+		*ticket = 0;
+	} else if (m->status.error) {
+		e = ERR_UNREACHABLE;
+	}
 	unlock(m);
 	return e;
 }

@@ -64,6 +64,13 @@ void bucket_mover_failed(struct bucket_mover *m, uint32_t pack, enum err e);
 enum err bucket_mover_collect(struct bucket_mover *m, uint64_t number,
 			      uint32_t timeout_ms) MUST_USE;
 
+/*
+ * Rewrite every object that has an unused byte, and delete the unused objects.  This does not wait:
+ * start with *ticket 0, and repeat the call while it returns ERR_TIMEDOUT or ERR_UNREACHABLE. After
+ * ERR_AGAIN, some object could not be rewritten and *ticket is 0.
+ */
+enum err bucket_mover_erase(struct bucket_mover *m, uint64_t *ticket) MUST_USE;
+
 /* Set the size of new packs, and how many bytes may wait for their upload. */
 void bucket_mover_set_limits(struct bucket_mover *m, uint32_t pack_bytes, uint64_t backlog);
 

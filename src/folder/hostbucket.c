@@ -505,6 +505,11 @@ bool hostbucket_pace(struct host *h)
 	return mover_of(h) && bucket_mover_pace(mover_of(h));
 }
 
+enum err hostbucket_erase(struct host *h, uint64_t *ticket)
+{
+	return mover_of(h) ? bucket_mover_erase(mover_of(h), ticket) : ERR_AGAIN;
+}
+
 enum err hostbucket_collect(struct host *h, uint64_t request, uint32_t timeout_ms)
 {
 	return mover_of(h) ? bucket_mover_collect(mover_of(h), request, timeout_ms) : ERR_OK;

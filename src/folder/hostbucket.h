@@ -69,6 +69,9 @@ enum err hostbucket_remote_bytes(struct host *h, struct inode_id inode, uint64_t
  * ERR_TIMEDOUT: call it again.  ERR_UNREACHABLE: the status has the cause. */
 enum err hostbucket_collect(struct host *h, uint64_t request, uint32_t timeout_ms) MUST_USE;
 
+/* Erase the unused bytes in the bucket, as bucket_mover_erase() describes. */
+enum err hostbucket_erase(struct host *h, uint64_t *ticket) MUST_USE;
+
 /* ---- for the other parts of the host ---- all of these do nothing without a bucket */
 
 /* Read whether the store has a bucket, before the replica is made. */

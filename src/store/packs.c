@@ -446,6 +446,64 @@ enum err packs_free(struct packs *p, struct pack_piece *at, size_t count, uint64
 	return e;
 }
 
+/* Find the range before block k of those that stay, or after the last one.  It may be empty. */
+static struct span gap_before(const struct pack_piece *keep, size_t count, size_t k, uint64_t size)
+{
+	const uint64_t from = k ? (keep[k - 1].addr & UINT32_MAX) + keep[k - 1].len : 0;
+	const uint64_t to = k < count ? (keep[k].addr & UINT32_MAX) - PACK_HEAD : size;
+
+	return (struct span){from, to - MIN(from, to)};
+}
+
+/* A hole also clears the parts of the disk blocks at its edges. */
+static enum err clear_range(struct packs *p, uint32_t no, int fd, uint64_t from, uint64_t to)
+{
+	static const uint8_t zeros[16 * BLOCK];
+	enum err e = ERR_OK;
+
+	if (from == to || (!p->no_holes && punch(p, no, fd, from, to)))
+		return ERR_OK;
+	for (; from < to && !e; from += sizeof(zeros)) {
+		const struct iovec part = {(void *)(uintptr_t)zeros, MIN(sizeof(zeros), to - from)};
+
+		e = fdio_write(fd, &part, 1, from);
+	}
+	return e;
+}
+
+enum err packs_wipe(struct packs *p, uint32_t no, const struct pack_piece *keep, size_t count)
+{
+	char name[FDIO_NUMBER_LEN];
+	uint64_t size = 0;
+
+	assert(!p->look && no < packs_last(p));
+	fdio_number(name, no);
+	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
+	enum err e = fd < 0 ? fail(fdio_errno(errno)) : fdio_size(fd, &size);
+
+	if (offload_is_remote(p->offload, no))
+		return ERR_OK;
+	/* The voids are durable first, or a crash could leave a pack that looks damaged. */
+	for (size_t k = 0; k <= count && !e; k++) {
+		const struct span gap = gap_before(keep, count, k, size);
+		uint8_t head[PACK_HEAD];
+
+		if (gap.len <= PACK_HEAD)
+			continue;
+		packs_encode_void(head, gap.off, (uint32_t)(gap.len - PACK_HEAD));
+		e = fdio_write(fd, &(struct iovec){head, PACK_HEAD}, 1, gap.off);
+	}
+	if (!e)
+		e = fdio_sync(fd, "pack file", p->broken);
+	for (size_t k = 0; k <= count && !e; k++) {
+		const struct span gap = gap_before(keep, count, k, size);
+
+		e = clear_range(p, no, fd, gap.off + (gap.len > PACK_HEAD ? PACK_HEAD : 0),
+				gap.off + gap.len);
+	}
+	return e ? e : fdio_sync(fd, "pack file", p->broken);
+}
+
 /* ---- for rewriting ---- */
 
 uint32_t packs_last(struct packs *p)

@@ -65,7 +65,7 @@ bool packs_can_punch(const struct packs *p); /* true until the file system has r
 /* From now on, end each pack when it is a small part of all packs, and has min_bytes. */
 void packs_keep_small(struct packs *p, uint64_t min_bytes);
 
-/* The next four take any pack except the last. */
+/* The next five take any pack except the last. */
 /* Show each block that matches its hash.  *damaged: the bytes that are neither that nor a void. */
 enum err packs_walk_one(struct packs *p, uint32_t no,
 			enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
@@ -74,6 +74,10 @@ enum err packs_walk_one(struct packs *p, uint32_t no,
 enum err packs_list_one(struct packs *p, uint32_t no,
 			enum err (*show)(void *arg, uint64_t addr, const struct pack_head *h),
 			void *arg, uint64_t *damaged) MUST_USE;
+/* Make all bytes of a local pack unreadable except the given blocks, which ascend.  No walk may
+ * begin inside the pack any more.  ERR_IO, ERR_NOSPC. */
+enum err packs_wipe(struct packs *p, uint32_t no, const struct pack_piece *keep,
+		    size_t count) MUST_USE;
 enum err packs_truncate(struct packs *p, uint64_t end) MUST_USE; /* end is an address */
 enum err packs_remove(struct packs *p, uint32_t no) MUST_USE;
 

@@ -11,6 +11,8 @@
  * 3. Rewrite packs (store/rewrite), the sparsest first.  This returns the rest: small blocks, the
  *    edges of holes, and everything on a file system that cannot punch holes.
  *
+ * For a purge, a fourth part overwrites the dead bytes of the packs that were not rewritten.
+ *
  * A rewrite of a pack that is 1/n dead copies n - 1 bytes for each byte that it returns.  enum
  * effort says which n is accepted when.  A pass waits until no block has been dropped for a moment,
  * so that it does not copy blocks that are about to be dropped too.
@@ -81,6 +83,7 @@ struct reclaim {
 	uint64_t retry_usec, retry_delay; /* 0: the last pass has finished its work */
 	enum err error; /* of the last pass */
 	uint64_t requests, answered; /* calls of reclaim_now() */
+	uint64_t erasure, erased; /* the last request for an erasure, and the last that succeeded */
 };
 
 struct reclaim_usage reclaim_usage(struct reclaim *r)
@@ -338,9 +341,41 @@ static enum err rewrite_packs(struct reclaim *r, bool requested)
 	}
 }
 
+/* ---- erasing ---- */
+
+static enum err wipe_pack(struct reclaim *r, uint32_t no)
+{
+	struct marks *marks = r->c.folder.marks;
+	struct rewrite *w = NULL;
+	enum err e = no == packs_last(r->packs) ? end_last_pack(r) : ERR_OK;
+
+	if (e)
+		return e;
+	marks_wrote(marks, (uint64_t)packs_last(r->packs) << 32);
+	if (marks_low(marks) >> 32 <= no)
+		return ERR_AGAIN;
+	e = rewrite_begin(&r->c.folder, no, &r->stopping, &w);
+	if (!e)
+		e = rewrite_wipe(w);
+	rewrite_end(w);
+	return e == ERR_NOENT ? ERR_AGAIN : e; /* it has just moved to a bucket */
+}
+
+static enum err wipe_packs(struct reclaim *r)
+{
+	const uint32_t last = packs_last(r->packs);
+	enum err e = ERR_OK;
+
+	/* Blocks in the last pack may have been counted as live because they had no rows yet. */
+	for (struct usage_pack p = {0}; !e && usage_next(r->usage, p.no, &p) && p.no <= last;)
+		if (p.live < p.size || (p.no == last && p.size))
+			e = wipe_pack(r, p.no);
+	return e;
+}
+
 /* ---- the thread ---- */
 
-static enum err run_pass(struct reclaim *r, bool holes_only, bool requested)
+static enum err run_pass(struct reclaim *r, bool holes_only, bool requested, bool erases)
 {
 	const enum err punching = punch_holes(r);
 
@@ -354,6 +389,8 @@ static enum err run_pass(struct reclaim *r, bool holes_only, bool requested)
 	files_reserve_begin(r->c.folder.files);
 	(void)pthread_mutex_lock(&r->rewriting);
 	e = rewrite_packs(r, requested);
+	if (erases && (!e || e == ERR_AGAIN))
+		e = wipe_packs(r);
 	(void)pthread_mutex_unlock(&r->rewriting);
 	files_reserve_end(r->c.folder.files);
 	return e ? e : punching;
@@ -402,6 +439,7 @@ static void work(struct reclaim *r, bool holes_only)
 {
 	const uint64_t requests = holes_only ? r->answered : r->requests;
 	const bool requested = requests != r->answered;
+	const bool erases = requested && r->erasure > r->answered;
 	const struct usage_totals before = usage_totals(r->usage);
 
 	r->working = r->hurry || r->last_drop_usec || r->retry_usec || requested;
@@ -410,7 +448,7 @@ static void work(struct reclaim *r, bool holes_only)
 		r->first_drop_usec = r->last_drop_usec = 0;
 	}
 	(void)pthread_mutex_unlock(&r->mutex);
-	const enum err e = run_pass(r, holes_only, requested);
+	const enum err e = run_pass(r, holes_only, requested, erases);
 
 	if (e && e != ERR_AGAIN && e != ERR_CLOSED && e != r->reported)
 		report(REPORT_WARN, "%s: cannot free the disk space of unused contents: %s",
@@ -421,6 +459,8 @@ static void work(struct reclaim *r, bool holes_only)
 	const bool changed =
 		r->working || before.live != after.live || before.remote_live != after.remote_live;
 
+	if (erases && !e)
+		r->erased = requests;
 	end_pass(r, e, requests);
 	(void)pthread_mutex_unlock(&r->mutex);
 	if (changed)
@@ -524,15 +564,39 @@ bool reclaim_is_busy(struct reclaim *r)
 	return busy;
 }
 
-uint64_t reclaim_request(struct reclaim *r)
+static uint64_t add_request(struct reclaim *r, bool erases)
 {
 	(void)pthread_mutex_lock(&r->mutex);
 	const uint64_t request = ++r->requests;
 
+	if (erases)
+		r->erasure = request;
 	r->retry_usec = r->retry_delay = 0;
 	(void)pthread_cond_signal(&r->wake);
 	(void)pthread_mutex_unlock(&r->mutex);
 	return request;
+}
+
+uint64_t reclaim_request(struct reclaim *r)
+{
+	return add_request(r, false);
+}
+
+uint64_t reclaim_request_erasure(struct reclaim *r)
+{
+	return add_request(r, true);
+}
+
+enum err reclaim_erasure_result(struct reclaim *r, uint64_t request)
+{
+	(void)pthread_mutex_lock(&r->mutex);
+	const enum err failure = r->error ? r->error : ERR_AGAIN;
+	const enum err e = r->erased >= request    ? ERR_OK
+			   : r->answered < request ? ERR_TIMEDOUT
+						   : failure;
+
+	(void)pthread_mutex_unlock(&r->mutex);
+	return e;
 }
 
 enum err reclaim_wait(struct reclaim *r, uint64_t request, uint32_t timeout_ms)

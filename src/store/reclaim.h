@@ -56,6 +56,13 @@ uint64_t reclaim_request(struct reclaim *r);
  */
 enum err reclaim_wait(struct reclaim *r, uint64_t request, uint32_t timeout_ms) MUST_USE;
 
+/* Make a request that also overwrites every unused byte of the local packs, and return its number.
+ */
+uint64_t reclaim_request_erasure(struct reclaim *r);
+/* Return ERR_OK if such a request has succeeded, and ERR_TIMEDOUT if it goes on.  After any other
+ * error, make a new one. */
+enum err reclaim_erasure_result(struct reclaim *r, uint64_t request) MUST_USE;
+
 /* Make a request and wait for it. */
 static inline enum err reclaim_now(struct reclaim *r)
 {

@@ -315,3 +315,16 @@ enum err rewrite_step(struct rewrite *w, uint64_t max_bytes, uint64_t *copied)
 	e = packs_truncate(w->packs, last->addr + last->len);
 	return e ? e : ERR_AGAIN;
 }
+
+enum err rewrite_wipe(struct rewrite *w)
+{
+	struct pack_piece *keep = calloc((size_t)w->count + 1, sizeof(*keep));
+	enum err e = keep ? commit(w) : fail(ERR_NOMEM);
+
+	for (uint32_t k = 0; k < w->count && !e; k++)
+		keep[k] = w->blocks[k].piece;
+	if (!e)
+		e = packs_wipe(w->packs, w->pack, keep, w->count);
+	free(keep);
+	return e;
+}

@@ -48,6 +48,9 @@ enum err rewrite_begin(const struct rewrite_folder *f, uint32_t pack, const atom
  */
 enum err rewrite_step(struct rewrite *w, uint64_t max_bytes, uint64_t *copied) MUST_USE;
 
+/* Instead of moving the live blocks of a local pack, overwrite all its other bytes. */
+enum err rewrite_wipe(struct rewrite *w) MUST_USE;
+
 void rewrite_end(struct rewrite *w); /* accepts NULL */
 
 #endif

@@ -27,6 +27,14 @@ struct sweep sweep_begin(struct remote *r, uint32_t pack_bytes, bool requested)
 	return s;
 }
 
+struct sweep sweep_begin_erasure(struct remote *r)
+{
+	struct sweep s = sweep_begin(r, 0, true);
+
+	s.sparse = UINT32_MAX;
+	return s;
+}
+
 static enum err rewrite_remote(struct remote *r, struct downloads *d, uint32_t no)
 {
 	struct rewrite *w = NULL;
@@ -49,6 +57,14 @@ static bool is_worth_rewriting(const struct sweep *s, const struct usage_pack *p
 	return dead * s->sparse >= p->size || p->size < s->small;
 }
 
+static bool must_skip(struct remote *r, struct sweep *s, uint32_t no)
+{
+	const bool is_indexed = remote_is_indexed(r, no);
+
+	s->has_skipped |= !is_indexed;
+	return !is_indexed;
+}
+
 enum err sweep_next(struct remote *r, struct downloads *d, struct sweep *s)
 {
 	struct usage_pack p = {.no = s->after};
@@ -56,12 +72,13 @@ enum err sweep_next(struct remote *r, struct downloads *d, struct sweep *s)
 	do
 		if (!usage_next_remote(remote_usage(r), p.no, &p) || p.no > s->last)
 			return ERR_NOENT;
-	while (!is_worth_rewriting(s, &p) || !remote_is_indexed(r, p.no));
+	while (!is_worth_rewriting(s, &p) || must_skip(r, s, p.no));
 	(void)offload_make_room(remote_offload(r), p.live);
 	const enum err e = rewrite_remote(r, d, p.no);
 
 	if (e && e != ERR_DAMAGED && e != ERR_AGAIN && e != ERR_NOENT)
 		return e;
+	s->has_skipped |= e != ERR_OK;
 	s->after = p.no; /* a damaged pack stays until its blocks are repaired */
 	return ERR_OK;
 }

@@ -11,10 +11,14 @@ struct sweep { /* one pass over the remote packs */
 	uint32_t after, last; /* the packs that are still to be considered */
 	uint32_t sparse; /* rewrite a pack if one part in so many is dead */
 	uint64_t small; /* or if it has fewer bytes */
+	bool has_skipped; /* a pack that it could not rewrite */
 };
 
 /* Plan a pass for packs of pack_bytes.  One that the user has requested also takes denser packs. */
 struct sweep sweep_begin(struct remote *r, uint32_t pack_bytes, bool requested);
+
+/* Plan a pass that leaves no dead byte, unless has_skipped is set afterwards. */
+struct sweep sweep_begin_erasure(struct remote *r);
 
 /* Rewrite the next pack, with at most one request.  Its live blocks go to the local packs.
  * ERR_NOENT: the pass is over. */
