@@ -79,6 +79,7 @@ void checkpoint_format_put_head(struct wr *w, const struct checkpoint_head *h,
 	wr_u64(w, h->purged);
 	wr_bytes(w, BYTES_OF(h->roster.b));
 	wr_u64(w, (uint64_t)h->wall_ms);
+	wr_u64(w, h->latest);
 	wr_u64(w, h->inodes);
 	wr_u64(w, h->bytes);
 	vector_encode(w, h->cut);
@@ -132,6 +133,7 @@ enum err checkpoint_format_get_head(struct bytes from, struct checkpoint_head *r
 	h.purged = rd_u64(&r);
 	rd_copy(&r, h.roster.b, HASH_LEN);
 	h.wall_ms = (int64_t)rd_u64(&r);
+	h.latest = rd_u64(&r);
 	h.inodes = rd_u64(&r);
 	h.bytes = rd_u64(&r);
 	if (h.number <= h.parent.number || h.number > CHECKPOINT_NUMBER_MAX || h.purged > h.number)

@@ -32,6 +32,7 @@ struct checkpoint_head {
 	uint64_t purged; /* the number of the last checkpoint with a purge, up to this one; or 0 */
 	struct hash roster; /* a roster record by which the author is an admin */
 	int64_t wall_ms;
+	uint64_t latest; /* the greatest timestamp of its records */
 	uint64_t inodes, bytes; /* in the tree; in all parts */
 	const struct vector *cut; /* the bundles that it replaces */
 	const struct vector *seen; /* within cut; the other bundles normally have seen these */

@@ -7,7 +7,8 @@ static enum err read_journal(void *host, uint64_t at, uint8_t *to, uint32_t len)
 {
 	const struct host *h = host;
 
-	return files_journal_read(h->files, at, to, len);
+	/* ERR_IO from a step would mean that the index has failed. */
+	return files_journal_read(h->files, at, to, len) ? fail(ERR_DAMAGED) : ERR_OK;
 }
 
 static enum err seal(void *host, struct bytes plain, const uint8_t nonce[SEAL_NONCE], struct wr *to)

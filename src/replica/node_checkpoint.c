@@ -1,71 +1,1115 @@
 // SPDX-License-Identifier: MIT
-/* node_checkpoint.c - see node_checkpoint.h */
+/*
+ * node_checkpoint.c - see node_checkpoint.h
+ *
+ * plan() derives the next action from the reports, the roster and the logs, so a restart needs no
+ * other state.  In the order of priority, a device:
+ *
+ *  1. follows a checkpoint that others have adopted;
+ *  2. verifies the newest proposal;
+ *  3. adopts its own proposal, once all members have approved it;
+ *  4. makes a proposal, if it is an admin and one is due.
+ *
+ * I1  a device adopts only a checkpoint that it has approved, unless it has not caught up since its
+ *     admission and therefore has nothing to verify it with
+ * I2  the own report never names an older base than it has named before
+ */
 #include "replica/node_checkpoint.h"
+#include "replica/checkpoint/agreement.h"
+#include "replica/checkpoint/maker.h"
+#include "replica/checkpoint/part_sync.h"
+#include "replica/node_floor.h"
 #include "replica/node_impl.h"
+#include "replica/node_purge.h"
+#include "replica/tree/alerts.h"
+
+#define SECOND UINT64_C(1000000)
+#define DAY_MS INT64_C(86400000)
+#define SLICE_USEC 8000 /* from the start of one slice of work to the next */
+#define RECHECK_USEC SECOND /* after a change, while something is awaited */
+#define RETRY_USEC (60 * SECOND) /* after a failure, and while a mass change may be under way */
+#define REMAKE_USEC (86400 * SECOND) /* after a proposal has been found wrong */
+#define HURRY_USEC (30 * SECOND)
+#define INTERVAL_USEC (30 * SECOND) /* between automatic checkpoints; per member if many */
+#define PAGE_BYTES (256u << 10)
+#define FIRST_LOG_BYTES (256u << 10)
+#define LEAST_LOG_BYTES (8u << 10)
+#define GUESSED_INODE_BYTES 1024 /* before there is a checkpoint to measure */
+#define UNTRIED_BYTES (4u << 20) /* an empty store loads a larger checkpoint without a trial */
+#define SHUNNED_MAX 4
+
+struct shunned {
+	struct checkpoint_id id;
+	uint64_t until_usec;
+};
 
 struct node_checkpoint {
-	bool unused;
+	struct reports *reports;
+	struct agreement agreement;
+	struct part_sync sync;
+	struct maker *job;
+	enum checkpoint_activity activity;
+	struct checkpoint_id target; /* that is being fetched, checked or loaded */
+	struct checkpoint_id tried; /* it can be loaded */
+	bool is_behind;
+	struct shunned shunned[SHUNNED_MAX];
+	uint32_t shunned_next;
+	/* The wish for a new checkpoint: */
+	bool wants, has_request;
+	bool has_waited; /* once already, for a purge */
+	uint64_t wanted_t; /* it must have the own records up to this timestamp */
+	const struct vector *wanted; /* and so these bundles; NULL: not known yet; owned */
+	uint64_t make_usec; /* none is begun without a request before this time */
+	uint64_t rest_usec; /* no job is begun before this time */
+	uint64_t hurry_usec; /* acknowledgements are hurried until then */
+	uint64_t due_usec, clear_usec;
+	uint64_t report_changes; /* that plan() has been scheduled for */
+	uint32_t roster_records;
+	struct checkpoint_id told_mismatch;
 };
+
+static const struct checkpoint_id no_id;
 
 struct node_checkpoint *node_checkpoint_new(struct node *n)
 {
-	(void)n;
-	return calloc(1, sizeof(struct node_checkpoint));
+	struct node_checkpoint *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return NULL;
+	c->reports = reports_new(&(struct reports_config){n->kv, n->roster, n->spread,
+							  &n->config.folder, &n->config.device});
+	c->agreement = (struct agreement){n->roster, c->reports, n->stable, &n->config.device.pub};
+	c->sync = (struct part_sync){.checkpoints = n->checkpoints,
+				     .reports = c->reports,
+				     .roster = n->roster,
+				     .spread = n->spread,
+				     .folder = &n->config.folder};
+	c->due_usec = UINT64_MAX;
+	if (c->reports)
+		return c;
+	free(c);
+	return NULL;
 }
 
-void node_checkpoint_free(struct node_checkpoint *state)
+void node_checkpoint_free(struct node_checkpoint *c)
 {
-	free(state);
+	if (!c)
+		return;
+	maker_free(c->job);
+	reports_free(c->reports);
+	vector_unref(c->wanted);
+	free(c);
 }
 
 enum err node_checkpoint_load(struct node *n)
 {
-	(void)n;
-	return ERR_OK;
+	return reports_load(n->checkpoint->reports);
+}
+
+static bool is_same(const struct checkpoint_id *a, const struct checkpoint_id *b)
+{
+	return checkpoint_format_compare(a, b) == 0;
+}
+
+static void schedule(struct node_checkpoint *c, uint64_t usec)
+{
+	c->due_usec = MIN(c->due_usec, usec);
+}
+
+void node_checkpoint_wake(struct node *n)
+{
+	schedule(n->checkpoint, 0);
+}
+
+static void cancel_job(struct node_checkpoint *c)
+{
+	maker_free(c->job);
+	c->job = NULL;
+}
+
+/* ---- the base ---- */
+
+const struct checkpoint *node_checkpoint_base(const struct node *n)
+{
+	const struct checkpoint *x, *base = NULL;
+
+	for (size_t k = 0; (x = checkpoints_at(n->checkpoints, k)); k++)
+		if (x->is_adopted && x->id.number == log_base_number(n->log))
+			base = x;
+	return base;
+}
+
+static struct checkpoint_id base_id(const struct node *n)
+{
+	const struct checkpoint *base = node_checkpoint_base(n);
+
+	return base ? base->id : no_id;
+}
+
+const struct checkpoint *node_checkpoint_to_load(const struct node *n)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+
+	return c->activity == CHECKPOINT_LOADING ? checkpoints_find(n->checkpoints, &c->target)
+						 : NULL;
+}
+
+bool node_checkpoint_is_behind(const struct node *n)
+{
+	return n->checkpoint->is_behind || log_base_is_ahead(n->log);
+}
+
+enum err node_checkpoint_set_base(struct node *n, const struct checkpoint *c, int64_t date_ms,
+				  bool is_load)
+{
+	struct checkpoint *x = c ? checkpoints_find(n->checkpoints, &c->id) : NULL;
+
+	cancel_job(n->checkpoint);
+	n->checkpoint->activity = CHECKPOINT_IDLE;
+	n->checkpoint->is_behind = false;
+	node_checkpoint_wake(n);
+	if (!x)
+		return log_base_set(n->log, 0, NULL, NULL);
+	enum err e = x->is_adopted ? ERR_OK : checkpoints_set_adopted(n->checkpoints, x, date_ms);
+
+	if (!e)
+		e = log_base_set(n->log, x->id.number, x->head.cut, x->head.seen);
+	if (!e && is_load)
+		e = log_base_expect_load(n->log);
+	outbox_saw(n->outbox, x->head.latest);
+	if (!e && !n->step.replaying)
+		node_accept_look(n);
+	return e ? e : node_purge_adopted(n, x);
+}
+
+/* The entry repeats the vectors, because a replay needs them after the checkpoint is dropped. */
+static enum err adopt(struct node *n, const struct checkpoint *x)
+{
+	const bool rebuilds =
+		x && n->have_keys && !log_base_fits(n->log, x->id.number, x->head.cut);
+	const int64_t date_ms = n->dated_ms ? n->dated_ms : n->step.wall_ms;
+	size_t mark;
+	struct wr *w = step_entry(&n->step, J_BASE, &mark);
+
+	checkpoint_format_put_id(w, x ? &x->id : &no_id);
+	wr_u64(w, (uint64_t)date_ms);
+	wr_u8(w, rebuilds);
+	vector_encode(w, x ? x->head.cut : NULL);
+	vector_encode(w, x ? x->head.seen : NULL);
+	step_entry_end(&n->step, mark);
+	if (rebuilds)
+		log_unsettle(n->log);
+	const enum err e = node_checkpoint_set_base(n, x, date_ms, false);
+
+	node_accept_look(n);
+	n->decided = n->unsettled;
+	n->waiting_due |= log_waiting(n->log) > 0;
+	return e;
+}
+
+static enum err replay_dropped_base(struct node *n, uint64_t number, struct rd *r)
+{
+	struct vector *cut = NULL, *seen = NULL;
+	enum err e = vector_decode(r, &cut);
+
+	if (!e)
+		e = vector_decode(r, &seen);
+	if (!e)
+		e = log_base_set(n->log, number, cut, seen);
+	vector_unref(cut);
+	vector_unref(seen);
+	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+}
+
+static enum err replay_base(struct node *n, struct bytes body)
+{
+	struct rd r = rd_of(body);
+	const struct checkpoint_id id = checkpoint_format_get_id(&r), base = base_id(n);
+	const int64_t date_ms = (int64_t)rd_u64(&r);
+	const bool rebuilds = rd_u8(&r);
+	const struct checkpoint *x = checkpoints_find(n->checkpoints, &id);
+
+	if (r.bad)
+		return fail(ERR_DAMAGED);
+	if (node_floor_number(n) && checkpoint_format_compare(&id, &base) <= 0)
+		return ERR_OK; /* a new index has started from a later one */
+	if (rebuilds)
+		log_unsettle(n->log);
+	if (id.number && (!x || x->stored < x->parts))
+		return replay_dropped_base(n, id.number, &r);
+	return node_checkpoint_set_base(n, x, date_ms, false);
 }
 
 enum err node_checkpoint_replay(struct node *n, const struct compact_entry *entry)
 {
-	(void)n;
-	(void)entry;
-	return ERR_OK;
+	struct checkpoint *x;
+
+	if (entry->kind == J_PART)
+		return checkpoints_replay_part(n->checkpoints, entry->body, entry->at);
+	if (entry->kind == J_REPORT)
+		return reports_replay(n->checkpoint->reports, entry->body);
+	if (entry->kind == J_BASE)
+		return replay_base(n, entry->body);
+	const enum err e = checkpoints_add_head(n->checkpoints, &n->step, entry->body, &x);
+
+	if (e == ERR_MALFORMED || e == ERR_VERSION)
+		return fail(ERR_DAMAGED);
+	return e == ERR_EXIST ? ERR_OK : e;
 }
 
 bool node_checkpoint_needs(struct node *n, const struct compact_entry *entry)
 {
-	(void)n;
-	(void)entry;
+	struct rd r = rd_of(entry->body);
+
+	if (entry->kind == J_REPORT)
+		return reports_needs(n->checkpoint->reports, entry->body);
+	if (entry->kind == J_BASE)
+		return !node_floor_number(n) || rd_u64(&r) >= node_floor_number(n);
+	return checkpoints_needs(n->checkpoints, entry->kind, entry->body, entry->at);
+}
+
+/* Older bases are kept as places to truncate at, a few for each retention time. */
+static bool is_worth_keeping(struct node *n, const struct checkpoint *x, int64_t *kept_ms)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const int64_t spacing_ms =
+		n->config.keep_ms ? MIN(DAY_MS, n->config.keep_ms / 4) : INT64_MAX;
+
+	if (!x->is_adopted) {
+		const struct checkpoint_id base = base_id(n);
+
+		return checkpoint_format_compare(&x->id, &base) > 0 &&
+		       (is_same(&x->id, &c->target) || is_same(&x->id, &c->sync.wanted) ||
+			agreement_vouches(reports_own(c->reports), &x->id));
+	}
+	if (x->id.number < log_base_number(n->log) && x->id.number != node_floor_number(n) &&
+	    x->head.purged != x->id.number && *kept_ms && x->date_ms - *kept_ms < spacing_ms)
+		return false;
+	*kept_ms = x->date_ms;
 	return true;
+}
+
+static enum err drop_unused(struct node *n)
+{
+	struct checkpoint *x;
+	int64_t kept_ms = 0;
+
+	if (n->checkpoint->job || generations_is_claimed(n->generations))
+		return ERR_OK;
+	for (size_t k = 0; (x = checkpoints_at(n->checkpoints, k));) {
+		if (is_worth_keeping(n, x, &kept_ms)) {
+			k++;
+			continue;
+		}
+		const enum err e = checkpoints_drop(n->checkpoints, x);
+
+		if (e)
+			return e;
+	}
+	return checkpoints_drop_orphans(n->checkpoints, 0);
+}
+
+/* ---- the roster ---- */
+
+static bool is_needed(const struct node *n)
+{
+	return roster_rules_needed(n->roster) & RULE_CHECKPOINTS;
+}
+
+/* From then on, devices that cannot load a checkpoint are refused. */
+static enum err state_need(struct node *n)
+{
+	if (is_needed(n) || node_role(n, &n->config.device.pub) < ROLE_WRITER ||
+	    !agreement_is_enabled(&n->checkpoint->agreement))
+		return ERR_OK;
+	const enum err e = node_net_say(
+		n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = RULE_CHECKPOINTS});
+
+	return e == ERR_FULL ? ERR_OK : e;
+}
+
+static bool has_peer_behind(struct node *n)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		if (reports_listens(p) && !vector_covers(p->received.vector, log_base_cut(n->log)))
+			return true;
+	}
+	return false;
+}
+
+bool node_checkpoint_may_truncate(struct node *n)
+{
+	const struct agreement *a = &n->checkpoint->agreement;
+	const struct checkpoint_id base = base_id(n);
+
+	if (!base.number || log_base_is_ahead(n->log) || !agreement_is_enabled(a) ||
+	    !agreement_all(a, agreement_has_adopted, &base))
+		return false;
+	return !state_need(n) && is_needed(n) && agreement_all(a, agreement_has_adopted, &base);
+}
+
+/* Return true if this device lacks changes that the members had when they last admitted it. */
+static bool is_newcomer(struct node *n)
+{
+	const struct member_record *record;
+	const struct vector *admission = NULL;
+	struct hash hash;
+
+	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
+		if (record->kind == MEMBER_ADD &&
+		    memcmp(&record->subject, &n->config.device.pub, sizeof(record->subject)) == 0)
+			admission = record->vec;
+	struct vector *held = log_held_as_one(n->log);
+	const bool lacks = !held || !vector_covers(held, admission);
+
+	vector_unref(held);
+	return lacks;
+}
+
+/* ---- this device's report ---- */
+
+static enum err issue(struct node *n, const struct checkpoint_id *candidate,
+		      enum checkpoint_verdict verdict)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint_id base = base_id(n);
+	struct checkpoint_report r = *reports_own(c->reports);
+
+	if (candidate && !is_same(candidate, &r.candidate) && r.verdict == VERDICT_APPROVED)
+		r.earlier = r.candidate;
+	if (candidate) {
+		r.candidate = *candidate;
+		r.verdict = verdict;
+	}
+	if (checkpoint_format_compare(&base, &r.base) > 0) /* I2 */
+		r.base = base;
+	if (checkpoint_format_compare(&r.earlier, &r.base) <= 0)
+		r.earlier = no_id;
+	if (checkpoint_format_compare(&r.candidate, &r.base) <= 0) {
+		r.candidate = no_id;
+		r.verdict = VERDICT_NONE;
+	}
+	r.floor = node_floor_number(n);
+	r.erased = node_purge_erased(n);
+	r.hurry = c->has_request && c->activity == CHECKPOINT_AWAITS_ACKS;
+	return reports_issue(c->reports, &r,
+			     agreement_members(&c->agreement) <= STABLE_SMALL_FOLDER);
+}
+
+static bool may_speak(const struct node_checkpoint *c)
+{
+	return reports_has_heard(c->reports) || agreement_members(&c->agreement) == 1;
+}
+
+/* ---- jobs ---- */
+
+static void shun(struct node *n, const struct checkpoint_id *id, uint64_t usec)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	c->shunned[c->shunned_next++ % SHUNNED_MAX] = (struct shunned){*id, n->now + usec};
+	node_checkpoint_wake(n);
+}
+
+static bool is_usable(void *node, const struct checkpoint_id *id)
+{
+	struct node *n = node;
+	struct node_checkpoint *c = n->checkpoint;
+
+	for (size_t k = 0; k < SHUNNED_MAX; k++) {
+		if (c->shunned[k].until_usec > n->now && is_same(&c->shunned[k].id, id)) {
+			schedule(c, c->shunned[k].until_usec);
+			return false;
+		}
+	}
+	return part_sync_is_available(&c->sync, id);
+}
+
+static bool may_begin_job(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	if (c->rest_usec > n->now)
+		schedule(c, c->rest_usec);
+	else if (n->rebuild || generations_is_claimed(n->generations))
+		schedule(c, n->now + RECHECK_USEC);
+	else
+		return true;
+	return false;
+}
+
+static struct scratch_config scratch_config(struct node *n)
+{
+	return (struct scratch_config){.generations = n->generations,
+				       .checkpoints = n->checkpoints,
+				       .io = &n->config.io,
+				       .folder = &n->config.folder,
+				       .live = n->log,
+				       .from = node_checkpoint_base(n),
+				       .is_blind = !n->have_keys};
+}
+
+static enum err begin_job(struct node *n, const struct maker_config *config)
+{
+	n->checkpoint->job = maker_new(config);
+	node_checkpoint_wake(n);
+	return n->checkpoint->job ? ERR_OK : fail(ERR_NOMEM);
+}
+
+static enum err begin_check(struct node *n, const struct checkpoint *x, enum maker_job job)
+{
+	n->checkpoint->activity = CHECKPOINT_VERIFYING;
+	if (!may_begin_job(n))
+		return ERR_OK;
+	const enum err e =
+		job == MAKER_VERIFY ? log_base_watch(n->log, x->id.number, x->head.seen) : ERR_OK;
+
+	return e ? e
+		 : begin_job(n, &(struct maker_config){
+					.job = job, .scratch = scratch_config(n), .subject = x});
+}
+
+static enum err object_to(struct node *n, const struct checkpoint *x)
+{
+	const struct roster_member *author = roster_find(n->roster, &x->head.author);
+
+	step_report(
+		&n->step, true,
+		"the checkpoint that %s has made does not match this device's changes, so it is "
+		"not used. Run peerfs fsck on both devices",
+		author ? author->name : "an admin");
+	shun(n, &x->id, REMAKE_USEC);
+	return issue(n, &x->id, VERDICT_MISMATCH);
+}
+
+static enum err on_job_failed(struct node *n, const struct maker_config *job, enum err e)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	if (e == ERR_NOMEM || e == ERR_IO)
+		return e;
+	if (e == ERR_STALE)
+		return ERR_OK;
+	if (e == ERR_MALFORMED && job->job != MAKER_MAKE)
+		return object_to(n, job->subject);
+	c->rest_usec = n->now + (e == ERR_NOENT ? RECHECK_USEC * 10 : RETRY_USEC * 10);
+	if (e == ERR_NOENT) /* a key has not arrived yet */
+		return ERR_OK;
+	step_report(&n->step, true,
+		    "cannot %s a checkpoint: %s. To check the store, run: peerfs fsck",
+		    job->job == MAKER_MAKE ? "make" : "verify", err_text(e));
+	c->has_request = false;
+	return ERR_OK;
+}
+
+static enum err on_job_done(struct node *n, const struct maker_config *job)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	c->tried = job->subject->id;
+	if (job->job == MAKER_TRY)
+		return ERR_OK;
+	const enum err e = maker_found_late(c->job) ? log_base_watch(n->log, 0, NULL) : ERR_OK;
+
+	return e ? e
+		 : issue(n, &job->subject->id,
+			 job->job == MAKER_MAKE ? VERDICT_PROPOSED : VERDICT_APPROVED);
+}
+
+static enum err run_job(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	enum err e = maker_step(c->job, &n->step);
+
+	if (e == ERR_AGAIN) {
+		schedule(c, n->now + SLICE_USEC);
+		return ERR_OK;
+	}
+	e = e ? on_job_failed(n, maker_config(c->job), e) : on_job_done(n, maker_config(c->job));
+	cancel_job(c);
+	return e;
+}
+
+/* ---- other devices' checkpoints ---- */
+
+enum holding { LACKS_SOME, HAS_OTHERS, HOLDS_ALL, APPLIES_ALL };
+
+/* Compare a checkpoint's cut with this device's bundles. */
+static enum holding holding(struct node *n, const struct checkpoint *x)
+{
+	const struct vector *cut = x->head.cut;
+
+	for (uint32_t k = 0; k < cut->count; k++) {
+		const struct bundle_tag tag = log_tag(n->log, cut->at[k]);
+
+		if (!bundle_tag_none(&tag) &&
+		    memcmp(tag.b, x->head.tags.at + (size_t)k * BUNDLE_TAG, BUNDLE_TAG) != 0)
+			return HAS_OTHERS;
+	}
+	if (!vector_covers(cut, log_base_cut(n->log)) || log_fork_since(n->log, cut))
+		return HAS_OTHERS;
+	if (!vector_covers(log_held(n->log), cut))
+		return LACKS_SOME;
+	return vector_covers(log_applied(n->log), cut) ? APPLIES_ALL : HOLDS_ALL;
+}
+
+static bool awaits_decision(struct node *n)
+{
+	if (!alerts_are_pending(n->view, n->step.wall_ms))
+		return false;
+	n->checkpoint->activity = CHECKPOINT_AWAITS_DECISION;
+	schedule(n->checkpoint, n->now + RETRY_USEC);
+	return true;
+}
+
+static enum err verify(struct node *n, const struct checkpoint *x)
+{
+	if (!vector_covers(x->head.seen, log_base_cut(n->log)))
+		return object_to(n, x);
+	if (n->have_keys)
+		return begin_check(n, x, MAKER_VERIFY);
+	if (!is_same(&n->checkpoint->tried, &x->id))
+		return begin_check(n, x, MAKER_TRY);
+	node_checkpoint_wake(n);
+	return issue(n, &x->id, VERDICT_APPROVED);
+}
+
+static enum err offer_load(struct node *n, const struct checkpoint *x)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	c->is_behind = true;
+	if (!is_same(&c->tried, &x->id) && (log_held(n->log) || x->head.bytes < UNTRIED_BYTES))
+		return begin_check(n, x, MAKER_TRY);
+	c->activity = CHECKPOINT_LOADING;
+	return ERR_OK;
+}
+
+static enum err follow(struct node *n, const struct checkpoint *x)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint_id base = base_id(n);
+	const enum holding h = holding(n, x);
+
+	if (agreement_vouches(reports_own(c->reports), &x->id)) {
+		if (h != APPLIES_ALL || !is_same(&x->head.parent, &base))
+			return offer_load(n, x);
+		c->activity = CHECKPOINT_VERIFYING;
+		return n->unsettled ? ERR_OK : adopt(n, x);
+	}
+	if (h >= HOLDS_ALL) {
+		c->activity = CHECKPOINT_VERIFYING;
+		return n->unsettled ? ERR_OK : verify(n, x);
+	}
+	const bool was_asked =
+		roster_role_at(n->roster, &x->head.roster, &n->config.device.pub) != ROLE_NONE;
+
+	if ((is_newcomer(n) || (h == HAS_OTHERS && !was_asked)) && /* I1 */
+	    !agreement_objector(&c->agreement, &x->id, ROLE_WRITER))
+		return offer_load(n, x);
+	c->is_behind = true;
+	shun(n, &x->id, RETRY_USEC);
+	return ERR_OK;
+}
+
+static enum err review(struct node *n, const struct checkpoint *x)
+{
+	const struct checkpoint_id base = base_id(n);
+	const enum holding h = holding(n, x);
+
+	if (!is_same(&x->head.parent, &base))
+		return object_to(n, x);
+	n->checkpoint->activity =
+		h == HOLDS_ALL ? CHECKPOINT_AWAITS_DECISION : CHECKPOINT_VERIFYING;
+	if (n->unsettled || h != APPLIES_ALL || awaits_decision(n))
+		return ERR_OK;
+	return verify(n, x);
+}
+
+static enum err pursue(struct node *n, const struct checkpoint_id *id, bool is_adopted)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	struct checkpoint *x;
+	const enum err e = part_sync_fetch(&c->sync, &n->step, id, &x);
+
+	c->target = *id;
+	if (!e)
+		return is_adopted ? follow(n, x) : review(n, x);
+	c->activity = CHECKPOINT_FETCHING;
+	c->is_behind = is_adopted;
+	if (e == ERR_UNREACHABLE)
+		shun(n, id, RETRY_USEC / 4);
+	else
+		schedule(c, c->sync.due_usec);
+	return e == ERR_AGAIN || e == ERR_UNREACHABLE ? ERR_OK : e;
+}
+
+/* ---- this device's checkpoints ---- */
+
+static void want(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	uint64_t op;
+
+	c->wants = n->cut_all = true;
+	c->has_waited = false;
+	outbox_clock(n->outbox, &op, &c->wanted_t);
+	vector_unref(c->wanted);
+	c->wanted = NULL;
+	node_checkpoint_wake(n);
+}
+
+enum err node_checkpoint_request(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	if (node_role(n, &n->config.device.pub) != ROLE_ADMIN)
+		return ERR_REFUSED;
+	if (!n->config.io.read || !agreement_is_enabled(&c->agreement))
+		return ERR_VERSION;
+	c->has_request = true;
+	c->rest_usec = c->make_usec = 0;
+	want(n);
+	return ERR_OK;
+}
+
+static bool has_outgrown_tree(struct node *n)
+{
+	const struct checkpoint *base = node_checkpoint_base(n);
+	const uint64_t least = n->config.checkpoint_bytes;
+	const uint64_t inodes = view_inodes(n->view) + 1, bytes = log_bytes(n->log);
+
+	if (least)
+		return bytes > least;
+	if (!base)
+		return bytes > FIRST_LOG_BYTES + inodes * GUESSED_INODE_BYTES;
+	const uint64_t per_inode = MIN(base->head.bytes / (base->head.inodes + 1), UINT32_MAX);
+
+	return bytes > LEAST_LOG_BYTES + inodes * per_inode;
+}
+
+static void consider_wanting(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	if (c->wants)
+		return;
+	if (node_purge_pending(n).len) {
+		c->has_request = true;
+		want(n);
+	} else if (agreement_leads(&c->agreement) && has_outgrown_tree(n)) {
+		if (c->make_usec <= n->now)
+			want(n);
+		else
+			schedule(c, c->make_usec);
+	}
+}
+
+/* Fix the wanted bundles once the wanted records are in them, and keep them within the applied. */
+static enum err update_wanted(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	struct oldest held;
+
+	outbox_held(n->outbox, &held);
+	content_held(n->content, &held);
+	if (!c->wanted && held.t <= c->wanted_t)
+		return ERR_OK;
+	const struct vector *applied = log_applied(n->log);
+	struct vector *within = vector_meet(c->wanted ? c->wanted : applied, applied);
+
+	vector_unref(c->wanted);
+	c->wanted = within;
+	return within ? ERR_OK : fail(ERR_NOMEM);
+}
+
+static enum err begin_making(struct node *n, const struct vector *seen)
+{
+	const struct checkpoint *base = node_checkpoint_base(n);
+	struct maker_config config = {
+		.job = MAKER_MAKE,
+		.scratch = scratch_config(n),
+		.head = {.folder = n->config.folder,
+			 .author = n->config.device.pub,
+			 .number = MAX(agreement_next_number(&n->checkpoint->agreement),
+				       log_base_number(n->log) + 1),
+			 .label = rng_u64(&n->rng) | 1,
+			 .parent = base_id(n),
+			 .purged = base ? base->head.purged : 0,
+			 .wall_ms = n->step.wall_ms},
+		.purge = node_purge_pending(n),
+		.author = &n->config.device,
+		.page_bytes = n->config.checkpoint_bytes ? n->config.checkpoint_bytes : PAGE_BYTES};
+
+	config.scratch.cut = log_applied(n->log);
+	config.scratch.seen = seen;
+	if (config.purge.len)
+		config.head.purged = config.head.number;
+	roster_head(n->roster, &config.head.roster);
+	if (roster_role_at(n->roster, &config.head.roster, &config.head.author) != ROLE_ADMIN)
+		return ERR_OK; /* node_accept_go_on() or the next record joins the roster's heads */
+	n->checkpoint->activity = CHECKPOINT_MAKING;
+	const enum err e = log_base_watch(n->log, config.head.number, seen);
+
+	return e ? e : begin_job(n, &config);
+}
+
+static enum err make_when_stable(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	struct vector *acked = node_tidy_acked(n);
+	struct vector *stable = acked ? stable_vector(n->stable, acked) : NULL;
+	enum err e = stable ? ERR_OK : fail(ERR_NOMEM);
+	const bool is_stable = !e && vector_covers(stable, c->wanted) &&
+			       vector_covers(stable, log_base_cut(n->log));
+
+	if (is_stable && node_purge_pending(n).len && !c->has_waited &&
+	    !vector_covers(stable, log_applied(n->log))) {
+		want(n); /* a concurrent removal would keep the tombstone in the checkpoint */
+		c->has_waited = true;
+	} else if (is_stable && !awaits_decision(n) && may_begin_job(n)) {
+		e = begin_making(n, stable);
+	}
+	vector_unref(stable);
+	vector_unref(acked);
+	return e;
+}
+
+static enum err consider_making(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint *base = node_checkpoint_base(n);
+
+	consider_wanting(n);
+	if (!c->wants)
+		return ERR_OK;
+	c->activity = CHECKPOINT_AWAITS_ACKS;
+	const enum err e = n->unsettled ? ERR_OK : update_wanted(n);
+
+	if (e || n->unsettled || !c->wanted)
+		return e;
+	if (!vector_covers(base ? base->head.seen : NULL, c->wanted) ||
+	    (node_purge_pending(n).len && c->wanted->count))
+		return make_when_stable(n);
+	c->wants = c->has_request = false;
+	c->activity = CHECKPOINT_IDLE;
+	return ERR_OK;
+}
+
+static enum err on_objection(struct node *n, const struct checkpoint_id *id,
+			     const struct roster_member *by)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	if (!is_same(&c->told_mismatch, id)) {
+		step_report(&n->step, true,
+			    "%s has computed another tree for this device's checkpoint, so it is "
+			    "not used. Run peerfs fsck on both devices",
+			    by->name);
+		c->told_mismatch = *id;
+		c->wants = c->has_request = false;
+		c->make_usec = n->now + REMAKE_USEC;
+	}
+	schedule(c, c->make_usec);
+	return c->make_usec <= n->now ? issue(n, &no_id, VERDICT_NONE) : ERR_OK;
+}
+
+static enum err await_approval(struct node *n, const struct checkpoint_id *id)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint *x = checkpoints_find(n->checkpoints, id);
+	const struct roster_member *objector = agreement_objector(&c->agreement, id, ROLE_HELPER);
+	const uint64_t members = agreement_members(&c->agreement);
+
+	c->activity = CHECKPOINT_AWAITS_APPROVAL;
+	if (n->unsettled)
+		return ERR_OK;
+	if (!x || x->stored < x->parts || holding(n, x) != APPLIES_ALL)
+		return issue(n, &no_id, VERDICT_NONE);
+	if (objector)
+		return on_objection(n, id, objector);
+	if (!agreement_all(&c->agreement, agreement_has_approved, id))
+		return ERR_OK;
+	c->make_usec = n->now + INTERVAL_USEC * (members > STABLE_SMALL_FOLDER ? members : 1);
+	return adopt(n, x);
+}
+
+/* ---- the plan ---- */
+
+static enum err plan_proposals(struct node *n, const struct agreement_choice *choice)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint_report own = *reports_own(c->reports);
+	const struct checkpoint_id id = agreement_proposed(&c->agreement, choice);
+	const bool is_admin = node_role(n, &n->config.device.pub) == ROLE_ADMIN;
+	const bool proposes = own.verdict == VERDICT_PROPOSED;
+
+	if (proposes && !is_admin)
+		return issue(n, &no_id, VERDICT_NONE);
+	const int order = checkpoint_format_compare(&id, &own.candidate);
+
+	if (id.number && (proposes ? order > 0 : order != 0))
+		return pursue(n, &id, false);
+	part_sync_stop(&c->sync);
+	if (proposes)
+		return await_approval(n, &own.candidate);
+	if (id.number && own.verdict == VERDICT_APPROVED) {
+		c->activity = CHECKPOINT_AWAITS_APPROVAL;
+		return ERR_OK;
+	}
+	if (is_admin && n->have_keys)
+		return consider_making(n);
+	c->wants = c->has_request = false;
+	return ERR_OK;
+}
+
+static enum err plan(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	const bool is_enabled = agreement_is_enabled(&c->agreement);
+
+	c->activity = CHECKPOINT_IDLE;
+	c->is_behind = false;
+	if (!is_enabled)
+		c->wants = c->has_request = false;
+	if (!is_enabled && !is_needed(n) && !node_floor_number(n)) {
+		part_sync_stop(&c->sync);
+		return log_base_number(n->log) ? adopt(n, NULL) : ERR_OK;
+	}
+	if (!may_speak(c) || log_base_is_ahead(n->log))
+		return ERR_OK;
+	enum err e = node_floor_number(n) || has_peer_behind(n) ? state_need(n) : ERR_OK;
+
+	if (!e)
+		e = issue(n, NULL, VERDICT_NONE);
+	if (e)
+		return e;
+	const struct agreement_choice choice = {n, is_usable, base_id(n), is_newcomer(n)};
+	const struct checkpoint_id adopted = agreement_adopted(&c->agreement, &choice);
+
+	if (adopted.number)
+		return pursue(n, &adopted, true);
+	if (is_enabled && is_same(&reports_own(c->reports)->base, &choice.base))
+		return plan_proposals(n, &choice);
+	part_sync_stop(&c->sync);
+	c->is_behind = is_enabled;
+	return ERR_OK;
+}
+
+static bool is_running(const struct node *n)
+{
+	return (n->config.rules & RULE_CHECKPOINTS) && write_state_is_started(&n->write) &&
+	       roster_role(n->roster, &n->config.device.pub) != ROLE_NONE;
+}
+
+static enum err clear_spare(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	if (!generations_has_garbage(n->generations) || c->clear_usec > n->now)
+		return ERR_OK;
+	c->clear_usec = n->now + SLICE_USEC;
+	const enum err e = generations_clear(n->generations);
+
+	return e == ERR_AGAIN ? ERR_OK : e;
+}
+
+static enum err advance(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	c->due_usec = UINT64_MAX;
+	if (!is_running(n)) {
+		cancel_job(c);
+		c->activity = CHECKPOINT_IDLE;
+		return ERR_OK;
+	}
+	enum err e = c->job ? run_job(n) : ERR_OK;
+
+	if (e || c->job)
+		return e;
+	e = plan(n);
+	if (!e && may_speak(c) && !log_base_is_ahead(n->log))
+		e = issue(n, NULL, VERDICT_NONE);
+	return e ? e : drop_unused(n);
 }
 
 enum err node_checkpoint_tick(struct node *n)
 {
-	(void)n;
-	return ERR_OK;
+	struct node_checkpoint *c = n->checkpoint;
+	enum err e = c->due_usec <= n->now ? advance(n) : ERR_OK;
+
+	if (!e)
+		e = reports_save(c->reports, &n->step);
+	return e || c->job ? e : clear_spare(n);
 }
 
 size_t node_checkpoint_room(const struct node *n)
 {
-	(void)n;
-	return 0;
-}
+	const struct node_checkpoint *c = n->checkpoint;
 
-enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
-{
-	(void)n;
-	(void)ev;
-	return ERR_OK;
+	return reports_unsaved_bytes(c->reports) + (c->job ? maker_room(c->job) : 0);
 }
 
 uint64_t node_checkpoint_deadline(const struct node *n)
 {
-	(void)n;
-	return UINT64_MAX;
+	const struct node_checkpoint *c = n->checkpoint;
+
+	if (reports_unsaved_bytes(c->reports))
+		return 0;
+	if (!c->job && generations_has_garbage(n->generations))
+		return MIN(c->due_usec, c->clear_usec);
+	return c->due_usec;
+}
+
+/* ---- events ---- */
+
+static bool has_admin_in_hurry(const struct node_checkpoint *c)
+{
+	const struct roster_member *m;
+
+	for (uint32_t k = 0; (m = agreement_next(&c->agreement, &k));)
+		if (m->role == ROLE_ADMIN && reports_of(c->reports, &m->device)->hurry)
+			return true;
+	return false;
 }
 
 enum err node_checkpoint_on_message(struct node *n, struct event *ev)
 {
-	(void)n;
-	(void)ev;
-	return ERR_OK;
+	struct node_checkpoint *c = n->checkpoint;
+	struct peer *from = spread_find(n->spread, ev->peer);
+	struct checkpoint_message m;
+	const enum err e = checkpoint_format_get_message(ev->body, &m);
+
+	if (e || !from)
+		return e == ERR_VERSION ? ERR_OK : fail(ERR_MALFORMED);
+	if (!n->config.io.read || from->joining || from->we_join)
+		return ERR_OK;
+	if (m.kind == CHECKPOINT_INDEX || m.kind == CHECKPOINT_REPORTS)
+		return reports_on_message(c->reports, &n->step, from, &m);
+	if (m.kind != CHECKPOINT_ASK && !c->job)
+		node_checkpoint_wake(n);
+	return part_sync_on_message(&c->sync, &n->step, from, &m);
+}
+
+/* Return when to plan again after a step, or UINT64_MAX. */
+static uint64_t replan_time(struct node *n, const struct event *ev)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const bool has_written = n->step.acts->journal.len > 0;
+	const bool is_waiting = c->activity != CHECKPOINT_IDLE || c->is_behind;
+
+	if (ev->kind == EV_START || c->report_changes != reports_changes(c->reports) ||
+	    c->roster_records != roster_records(n->roster))
+		return 0;
+	if (ev->kind == EV_VECTOR || ev->kind == EV_DOWN)
+		return reports_changes(c->reports) > 1 ? 0 : UINT64_MAX;
+	if (is_waiting && (ev->kind == EV_ACK || ev->kind == EV_BUNDLE_SEALED) && c->has_request)
+		return 0;
+	if (is_waiting && (has_written || ev->kind == EV_ACK || ev->kind == EV_RELEASE))
+		return n->now + RECHECK_USEC;
+	if (n->unsettled)
+		return n->now + RECHECK_USEC;
+	return has_written && ev->kind != EV_TICK ? n->tidy_due : UINT64_MAX;
+}
+
+enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
+{
+	struct node_checkpoint *c = n->checkpoint;
+
+	if (!(n->config.rules & RULE_CHECKPOINTS))
+		return ERR_OK;
+	if (ev->kind == EV_TICK && ev->tick.full && c->job) {
+		cancel_job(c);
+		c->rest_usec = n->now + RETRY_USEC * 10;
+		node_checkpoint_wake(n);
+	}
+	if (c->report_changes != reports_changes(c->reports) && has_admin_in_hurry(c)) {
+		c->hurry_usec = n->now + HURRY_USEC;
+		stable_hurry(n->stable, &n->step);
+	} else if (c->hurry_usec > n->now && n->step.acts->journal.len) {
+		stable_hurry(n->stable, &n->step);
+	}
+	if (!c->job) {
+		schedule(c, replan_time(n, ev));
+		c->roster_records = roster_records(n->roster);
+	}
+	c->report_changes = reports_changes(c->reports);
+	return reports_pump(c->reports, &n->step);
+}
+
+/* ---- status ---- */
+
+void node_checkpoint_status(struct node *n, struct checkpoint_status *ret)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *x = checkpoints_find(n->checkpoints, &c->target);
+
+	*ret = (struct checkpoint_status){.activity = log_base_is_ahead(n->log) ? CHECKPOINT_LOADING
+										: c->activity,
+					  .is_enabled = agreement_is_enabled(&c->agreement),
+					  .is_behind = node_checkpoint_is_behind(n),
+					  .has_request = c->has_request,
+					  .candidate = reports_own(c->reports)->candidate.number,
+					  .log_bytes = log_bytes(n->log)};
+	if (base) {
+		ret->base = base->id.number;
+		ret->base_ms = base->head.wall_ms;
+		ret->base_bytes = base->head.bytes;
+	}
+	if (x && c->activity == CHECKPOINT_FETCHING) {
+		ret->total = x->head.bytes;
+		ret->done = x->head.bytes / x->parts * x->stored;
+	}
+}
+
+static enum checkpoint_blocker blocker_of(struct node *n, const struct roster_member *m)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const struct agreement *a = &c->agreement;
+	const struct checkpoint_report *r = reports_of(c->reports, &m->device);
+	const struct checkpoint_id base = base_id(n);
+
+	if (!(m->rules & RULE_CHECKPOINTS))
+		return BLOCKER_OLD_VERSION;
+	if (r->verdict == VERDICT_MISMATCH)
+		return BLOCKER_MISMATCH;
+	if (agreement_is_self(a, m))
+		return BLOCKER_NONE;
+	if (c->activity == CHECKPOINT_AWAITS_ACKS && c->wanted &&
+	    !vector_covers(stable_known(n->stable, &m->device), c->wanted))
+		return BLOCKER_NO_ACK;
+	if (c->activity == CHECKPOINT_AWAITS_APPROVAL && r->verdict != VERDICT_PROPOSED &&
+	    !agreement_has_approved(a, m, &reports_own(c->reports)->candidate))
+		return BLOCKER_NO_APPROVAL;
+	return base.number && !agreement_has_adopted(a, m, &base) ? BLOCKER_NOT_ADOPTED
+								  : BLOCKER_NONE;
+}
+
+bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkpoint_member *ret)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const struct roster_member *m = agreement_next(&c->agreement, cursor);
+
+	if (!m)
+		return false;
+	const struct checkpoint_report *r = reports_of(c->reports, &m->device);
+
+	*ret = (struct checkpoint_member){.device = m->device,
+					  .is_self = agreement_is_self(&c->agreement, m),
+					  .blocker = blocker_of(n, m),
+					  .base = r->base.number,
+					  .floor = r->floor,
+					  .erased = r->erased};
+	memcpy(ret->name, m->name, sizeof(ret->name));
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+
+		ret->is_connected |=
+			p->greeted && memcmp(&p->device, &m->device, sizeof(m->device)) == 0;
+	}
+	return true;
 }

@@ -264,6 +264,12 @@ static bool sidecar_only_notes(const struct event *ev)
 	return ev->sidecar.what != SIDECAR_ADOPT;
 }
 
+static bool is_no_checkpoint_data(const struct event *ev)
+{
+	return !ev->body.len ||
+	       (ev->body.at[0] != CHECKPOINT_HEAD && ev->body.at[0] != CHECKPOINT_PART);
+}
+
 static bool tick_on_full_disk(const struct event *ev)
 {
 	return ev->tick.full;
@@ -341,7 +347,8 @@ static const struct event_type types[] = {
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
 	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
 	[EV_KEEP_MESSAGE] = {node_helpers_on_message, .room = NEVER_WRITES},
-	[EV_CHECKPOINT] = {node_checkpoint_on_message, .room = ROOM_STEP, .extra_room = body_room},
+	[EV_CHECKPOINT] = {node_checkpoint_on_message, .room = ROOM_STEP, .extra_room = body_room,
+			   .skips_journal = is_no_checkpoint_data},
 	[EV_HISTORY] = {node_backfill_on_message, .room = ROOM_STEP, .extra_room = body_room},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,
 		       .drop = drop_bundle},

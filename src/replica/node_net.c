@@ -8,6 +8,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_lists.h"
+#include "replica/oplog/log_base.h"
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
 
@@ -577,10 +578,12 @@ enum err node_net_on_bundle(struct node *n, struct event *ev)
 		bundle_free(b);
 		return fail(ERR_MALFORMED);
 	}
-	enum err e = p ? spread_came(n->spread, p, in) : ERR_OK;
+	const bool is_paused = p && !log_base_exchanges(n->log, p->received.vector);
+	enum err e = p && !is_paused ? spread_came(n->spread, p, in) : ERR_OK;
 	if (!e && in.inc == log_current(n->log)) /* also from one whose vector does not say so */
 		e = node_accept_told(n, in.seq);
-	if (e || !readable(n, b)) { /* it is sent again; by then an admin may have given the key */
+	if (e || is_paused ||
+	    !readable(n, b)) { /* it is sent again; by then an admin may have given the key */
 		bundle_free(b);
 		return e;
 	}

@@ -18,8 +18,10 @@ struct scratch_config { /* everything is borrowed, except that the vectors get a
 	const struct folder_id *folder;
 	struct log *live;
 	const struct checkpoint *from; /* the base of the live log, or NULL */
-	const struct vector *cut;
-	const struct vector *seen; /* optional: drop what was deleted within it */
+	const struct vector *cut; /* NULL: only load the checkpoint, which may be any */
+	/* Optional: drop what was deleted within it.  Without it, bundles may fail to fit. */
+	const struct vector *seen;
+	bool is_blind; /* struct loader */
 	/* Optional: struct view_hooks' device.  Without it, conflict copies lack that name. */
 	void (*device)(void *arg, uint64_t inc, char name[65]);
 	void *arg;
@@ -40,5 +42,11 @@ enum err scratch_step(struct scratch *s) MUST_USE;
 bool scratch_is_ready(const struct scratch *s);
 struct view *scratch_view(struct scratch *s);
 struct log *scratch_log(struct scratch *s);
+
+/*
+ * Look at the bundles that the live log has applied after the cut, a few in each call.  Returns
+ * ERR_AGAIN, or ERR_EXIST if one has not seen the seen vector.  The tree is useless afterwards.
+ */
+enum err scratch_check_rest(struct scratch *s) MUST_USE;
 
 #endif

@@ -5,6 +5,8 @@ libcore_a_SOURCES += \
 	src/replica/oplog/log.c src/replica/oplog/log.h \
 	src/replica/oplog/log_accept.c \
 	src/replica/oplog/log_arrivals.c \
+	src/replica/oplog/log_base.c src/replica/oplog/log_base.h \
+	src/replica/oplog/log_pages.c src/replica/oplog/log_pages.h \
 	src/replica/oplog/log_dots.c \
 	src/replica/oplog/log_fork.c \
 	src/replica/oplog/log_impl.h \

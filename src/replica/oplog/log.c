@@ -14,6 +14,7 @@
  *     order would judge otherwise, and wait for ever for what the others have applied
  */
 #include "base/room.h"
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
 #include "replica/tree/history.h"
 
@@ -38,6 +39,7 @@ void log_free(struct log *l)
 		bundle_free(l->waiting[k]);
 	log_accept_fini(l);
 	log_fork_fini(l);
+	log_base_fini(l);
 	vector_unref(l->refused);
 	free(l->waiting);
 	free(l->incs);
@@ -166,6 +168,37 @@ static enum err inc_applied(struct log *l, struct log_inc *i)
 	return e ? e : note_applied(l, (struct where){i->inc, i->applied});
 }
 
+enum err log_inc_import(struct log *l, const struct log_inc *i)
+{
+	const struct where last = {i->inc, i->seq};
+	struct log_inc *added;
+	enum err e = inc_add(l, i, &added);
+
+	if (e)
+		return e;
+	added->applied = i->seq;
+	added->vec = vector_ref(i->vec);
+	added->top = vector_ref(i->vec);
+	e = log_inc_store(l, added);
+	if (!e)
+		e = note_held(l, last);
+	return e ? e : note_applied(l, last);
+}
+
+/* A replay has reached the start of an own incarnation that the base has. */
+static enum err resume(struct log *l, uint64_t inc)
+{
+	const struct vector *seen = vector_with(l->applied, inc, 0);
+
+	if (!seen)
+		return fail(ERR_NOMEM);
+	l->current = inc;
+	l->life = l->life ? l->life : inc;
+	vector_unref(l->seen);
+	l->seen = seen;
+	return ERR_OK;
+}
+
 enum err log_begin(struct log *l, const struct device_id *device, uint64_t nonce,
 		   struct where follows)
 {
@@ -177,7 +210,7 @@ enum err log_begin(struct log *l, const struct device_id *device, uint64_t nonce
 	new.inc = hash_incarnation(&l->folder, device, nonce);
 	new.depth = log_incs_depth(l, device, follows);
 	if (log_inc_of(l, new.inc))
-		return fail(ERR_EXIST);
+		return l->base.was_set ? resume(l, new.inc) : fail(ERR_EXIST);
 	enum err e = inc_add(l, &new, &i);
 	if (!e)
 		e = log_inc_store(l, i);
@@ -335,6 +368,8 @@ static enum err own_placed(struct log *l, const struct log_own *o, const struct 
 		return e;
 	if (allowed && log_causes_applied(l, i, p->in.seq, vec)) {
 		e = note_dots(l, &dots);
+		if (!e)
+			e = log_base_note(l, p->in, vec);
 		return e ? e : inc_applied(l, log_inc_of(l, p->in.inc));
 	}
 	l->stray |= l->own_shown; /* its records are in the view */
@@ -411,8 +446,10 @@ static enum err apply_record(struct log *l, struct bundle *b, struct record *r, 
 
 	if (!log_dots_known(l, b, r))
 		return ERR_MALFORMED;
-	if (log_dots_applied(l, s, r->dot))
+	if (log_dots_applied(l, s, r->dot)) {
+		l->base.is_suspect = true;
 		return log_dots_again(l, r);
+	}
 	/*
 	 * Our own, which is in no bundle here: another life of this device has published it.  It
 	 * goes out in a bundle of ours all the same: what was written over it here had seen it, and
@@ -577,6 +614,8 @@ static enum err hold(struct log *l, struct step *s, struct bundle *b, const stru
 	if (!e && (!go || undone))
 		return log_set_aside(
 			l, &(struct log_unapplied){p.in, number, (uint32_t)b->raw_len, p.vec});
+	if (!e)
+		e = log_base_note(l, p.in, p.vec);
 	return e ? e : inc_applied(l, log_inc_of(l, p.in.inc));
 }
 
@@ -677,6 +716,8 @@ enum err log_replay(struct log *l, struct step *s, struct bundle *take, uint64_t
 		bundle_free(take);
 	if (e != ERR_AGAIN && e != ERR_EXIST && e != ERR_FORGED)
 		return e;
+	if (l->base.was_set && !log_fork_pending(l))
+		return ERR_OK; /* the base has it, or has ended its branch */
 	/* It is fed again when the fork is known from the start. */
 	l->partial = l->rebuilding;
 	return log_fork_pending(l) ? ERR_OK : fail(ERR_DAMAGED);
@@ -792,6 +833,10 @@ enum err log_load(struct log *l, uint64_t current, uint64_t life)
 	for (uint32_t k = 0; k < l->incs_count && !e; k++) /* the last arrival is some log's last */
 		if (l->incs[k].seq)
 			e = load_arrival(l, (struct where){l->incs[k].inc, l->incs[k].seq});
+	if (!e)
+		e = log_arrivals_load(l);
+	if (!e)
+		e = log_base_load(l);
 	if (!e)
 		e = log_dots_load(l);
 	if (!e)

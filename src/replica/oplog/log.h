@@ -84,6 +84,7 @@ struct arrival {
 	struct where in;
 	uint64_t at; /* journal offset of the raw bytes */
 	uint32_t len;
+	uint64_t bytes_before; /* of the earlier arrivals */
 };
 
 struct log *log_new(struct kv *kv, struct view *view, const struct folder_id *folder);
@@ -267,6 +268,8 @@ uint64_t log_arrivals(const struct log *l); /* the number the next bundle gets; 
 enum err log_arrival(struct log *l, uint64_t number, struct arrival *ret) MUST_USE;
 /* The lowest arrival number that a peer with that vector may lack; log_arrivals() if none. */
 enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *ret) MUST_USE;
+/* Return about how many bytes the bundles after the base have. */
+uint64_t log_bytes(struct log *l);
 /* How many applied bundles a vector lacks. */
 uint64_t log_lacks(const struct log *l, const struct vector *peer);
 

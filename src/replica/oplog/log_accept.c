@@ -35,6 +35,7 @@ void log_accept_fini(struct log *l)
 	vector_unref(l->applied);
 	vector_unref(l->seen);
 	vector_unref(l->own_top);
+	log_base_forget_tree(l);
 	free(l->unapplied);
 	free(l->targets);
 }
@@ -161,12 +162,15 @@ static uint64_t granted_to(const struct log *l, const struct log_inc *i)
 {
 	uint64_t limit = i->lost ? 0 : limit_of(l, i);
 
+	limit = MAX(limit, vector_get(l->base.cut, i->inc));
 	return limit == UINT64_MAX ? limit : MAX(limit, vouched(l, i->inc));
 }
 
 static uint64_t braked(const struct log *l, const struct log_inc *i)
 {
-	return l->rules.braked ? l->rules.braked(l->rules.arg, i) : UINT64_MAX;
+	const uint64_t limit = l->rules.braked ? l->rules.braked(l->rules.arg, i) : UINT64_MAX;
+
+	return MAX(limit, vector_get(l->base.cut, i->inc));
 }
 
 static uint64_t work_out(const struct log *l, const struct log_inc *i)
@@ -525,6 +529,7 @@ enum err log_rebuild(struct log *l)
 	l->current = l->life = l->recent.inc = 0;
 	memset(l->runs, 0, sizeof(l->runs));
 	l->arrivals = 1;
+	l->arrived_bytes = 0;
 	l->stray = l->partial = l->own_shown = false;
 	l->rebuilding = true;
 	l->targets = t;

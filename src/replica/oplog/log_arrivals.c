@@ -5,35 +5,49 @@
  * Arrivals are numbered from 1, causes before what they caused: whoever lacks some gets them in
  * that order (spread.c).
  */
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
+
+static enum err put_bundle(struct log *l, struct where in, uint64_t number, struct bundle_tag tag)
+{
+	struct step_key k;
+	uint8_t value[sizeof(number) + BUNDLE_TAG];
+
+	bytes_put_u64(value, number);
+	memcpy(value + sizeof(number), tag.b, BUNDLE_TAG);
+	step_key_init(&k, TABLE_BUNDLE);
+	step_key_u64(&k, in.inc);
+	step_key_u64(&k, in.seq);
+	return kv_put(l->kv, step_key_view(&k), BYTES_OF(value));
+}
+
+enum err log_arrivals_put_tag(struct log *l, struct where in, struct bundle_tag tag)
+{
+	return put_bundle(l, in, 0, tag);
+}
 
 enum err log_arrive(struct log *l, struct where in, const struct hash *hash, uint64_t at,
 		    uint32_t len)
 {
-	const struct bundle_tag tag = bundle_tag_of(hash);
 	struct step_key k;
-	uint8_t value[28];
+	uint8_t value[36];
 	struct wr w = {.at = value, .room = sizeof(value)};
 
 	wr_u64(&w, in.inc);
 	wr_u64(&w, in.seq);
 	wr_u64(&w, at);
 	wr_u32(&w, len);
+	wr_u64(&w, l->arrived_bytes);
 	step_key_init(&k, TABLE_ARRIVAL);
 	step_key_u64(&k, l->arrivals);
 	enum err e = kv_put(l->kv, step_key_view(&k), wr_view(&w));
+	if (!e)
+		e = put_bundle(l, in, l->arrivals, bundle_tag_of(hash));
 	if (e)
 		return e;
-	wr_reset(&w);
-	wr_u64(&w, l->arrivals);
-	wr_raw(&w, tag.b, sizeof(tag.b));
-	step_key_init(&k, TABLE_BUNDLE);
-	step_key_u64(&k, in.inc);
-	step_key_u64(&k, in.seq);
-	e = kv_put(l->kv, step_key_view(&k), wr_view(&w));
-	if (!e)
-		l->arrivals++;
-	return e;
+	l->arrivals++;
+	l->arrived_bytes += len;
+	return ERR_OK;
 }
 
 struct bundle_tag log_tag(struct log *l, struct where in)
@@ -45,6 +59,8 @@ struct bundle_tag log_tag(struct log *l, struct where in)
 
 	if (i && in.seq && in.seq == i->seq) /* what each greeting tells of each incarnation */
 		return bundle_tag_of(&i->last);
+	if (in.seq < vector_get(l->base.seen, in.inc))
+		return t; /* a device that has loaded the base does not have it either */
 	step_key_init(&k, TABLE_BUNDLE);
 	step_key_u64(&k, in.inc);
 	step_key_u64(&k, in.seq);
@@ -72,6 +88,7 @@ void log_doubts(struct log *l, struct where in)
 {
 	l->doubt_back = l->doubt.inc == in.inc && l->doubt_back ? l->doubt_back * 2 : 1;
 	l->doubt = (struct where){in.inc, in.seq - MIN(in.seq, l->doubt_back)};
+	l->doubt.seq = MAX(l->doubt.seq, vector_get(l->base.cut, in.inc));
 	l->doubting = true;
 }
 
@@ -105,10 +122,30 @@ enum err log_arrival(struct log *l, uint64_t number, struct arrival *ret)
 	a.in.seq = rd_u64(&r);
 	a.at = rd_u64(&r);
 	a.len = rd_u32(&r);
+	a.bytes_before = rd_u64(&r);
 	if (!rd_done(&r))
 		return fail(ERR_DAMAGED);
 	*ret = a;
 	return ERR_OK;
+}
+
+enum err log_arrivals_load(struct log *l)
+{
+	struct arrival last = {.len = 0};
+	const enum err e = l->arrivals > 1 ? log_arrival(l, l->arrivals - 1, &last) : ERR_OK;
+
+	l->arrived_bytes = last.bytes_before + last.len;
+	return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
+}
+
+uint64_t log_bytes(struct log *l)
+{
+	struct arrival first;
+	uint64_t number;
+
+	if (log_first_lacking(l, NULL, &number) || log_arrival(l, number, &first))
+		return 0;
+	return l->arrived_bytes - first.bytes_before;
 }
 
 enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *ret)
@@ -117,7 +154,7 @@ enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *r
 
 	for (uint32_t i = 0; l->held && i < l->held->count; i++) {
 		struct where in = l->held->at[i];
-		uint64_t theirs = vector_get(peer, in.inc);
+		uint64_t theirs = MAX(vector_get(peer, in.inc), log_base_start(l, in.inc));
 		struct step_key k;
 		struct bytes value;
 

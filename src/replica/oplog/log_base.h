@@ -10,7 +10,6 @@
 #define LOG_BASE_H
 
 #include "replica/oplog/log.h"
-#include "replica/tree/snapshot.h"
 
 /*
  * Set the base, or remove it if number is 0.  The vectors are borrowed.  The log is unsettled
@@ -29,26 +28,16 @@ bool log_base_is_ahead(const struct log *l);
 bool log_base_has_seen(const struct log *l, const struct vector *seen, uint64_t inc,
 		       const struct vector *vec);
 
-/* ---- the state of the logs in a checkpoint ---- */
+/* Make the tree wait for a rebuild from the base, even if it seems to have applied the cut. */
+enum err log_base_expect_load(struct log *l) MUST_USE;
+/* Return how many bundles of a log this device does not serve. */
+uint64_t log_base_start(const struct log *l, uint64_t inc);
+/* Return true if bundles may flow between this device and a peer with this vector. */
+bool log_base_exchanges(const struct log *l, const struct vector *peer);
 
-/*
- * Append the next page of a PART_LOGS or of a PART_DOTS, of about this many bytes.  Returns
- * ERR_AGAIN if more follow.  The log must have applied all that it holds.
- */
-enum err log_base_export_logs(struct log *l, struct snapshot_cursor *at, const struct vector *seen,
-			      size_t bytes, struct wr *page) MUST_USE;
-enum err log_base_export_dots(struct log *l, struct snapshot_cursor *at, const struct vector *seen,
-			      size_t bytes, struct wr *page) MUST_USE;
-
-/* Begin to import into a log that holds nothing, and whose base has been set. */
-enum err log_base_import_begin(struct log *l) MUST_USE;
-/* Import a page of either kind.  It is not trusted.  Returns ERR_MALFORMED. */
-enum err log_base_import(struct log *l, struct bytes page) MUST_USE;
-/* Check that the log now stands at its base.  Returns ERR_MALFORMED. */
-enum err log_base_import_end(struct log *l) MUST_USE;
-
-/* Tell an empty log of those forks of another log that have a branch within a cut. */
-enum err log_base_copy_forks(struct log *l, const struct log *from,
-			     const struct vector *cut) MUST_USE;
+/* From now on, note the bundles that have not seen the seen vector of a future base. */
+enum err log_base_watch(struct log *l, uint64_t number, const struct vector *seen) MUST_USE;
+/* Return true if the tree equals one that is built from that checkpoint, with this cut. */
+bool log_base_fits(const struct log *l, uint64_t number, const struct vector *cut);
 
 #endif

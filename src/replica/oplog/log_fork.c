@@ -23,6 +23,7 @@
  */
 #include "base/hash.h"
 #include "base/room.h"
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
 
 static bool tag_equal(struct bundle_tag a, struct bundle_tag b)
@@ -205,6 +206,35 @@ enum err log_fork_load(struct log *l)
 	return kv_each(l->kv, BYTES_OF(rows), load, l);
 }
 
+enum err log_fork_set(struct log *l, struct where at)
+{
+	struct log_fork *f = log_fork_of(l, at.inc);
+	const struct log_fork new = {at, f && f->at.seq == at.seq ? f->mine : 0};
+	const enum err e = fork_store(l, &new);
+
+	if (e || !f)
+		return e ? e : fork_add(l, &new);
+	*f = new;
+	return ERR_OK;
+}
+
+enum err log_fork_drop_below(struct log *l, const struct vector *cut)
+{
+	for (uint32_t k = l->forks_count; k-- > 0;) {
+		struct step_key key;
+
+		if (l->forks[k].at.seq >= vector_get(cut, l->forks[k].at.inc))
+			continue;
+		fork_key(&key, l->forks[k].at.inc);
+		l->forks[k] = l->forks[--l->forks_count];
+		const enum err e = kv_del(l->kv, step_key_view(&key));
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
 enum err log_fork_taken(struct log *l, const struct log_placed *p)
 {
 	if (p->finds)
@@ -219,7 +249,8 @@ enum err log_fork_taken(struct log *l, const struct log_placed *p)
 void log_fork_begin(struct log *l)
 {
 	for (uint32_t k = 0; k < l->forks_count; k++)
-		l->forks[k].mine = 0;
+		if (!vector_get(l->base.cut, l->forks[k].mine)) /* else no replay finds it again */
+			l->forks[k].mine = 0;
 }
 
 static void record_fini(struct log *l)
@@ -265,7 +296,7 @@ static enum err named(struct log *l, struct where *in, const struct bundle_tag *
 
 	if (in->seq > have && !f)
 		return ERR_AGAIN;
-	if (in->seq <= have && tag_equal(log_tag(l, *in), *tag))
+	if (in->seq <= have && (log_base_has(l, *in) || tag_equal(log_tag(l, *in), *tag)))
 		return ERR_OK;
 	if (bundle_tag_none(tag)) { /* it means no branch */
 		in->seq = f ? MIN(in->seq, f->at.seq) : in->seq;
@@ -320,7 +351,7 @@ static enum err stand(struct log *l, const struct bundle_head *h, const struct h
 		const struct log_fork *f = log_fork_of(l, in->inc);
 		uint64_t have = i ? i->seq : 0;
 		bool known = in->seq <= have;
-		if (known && tag_equal(log_tag(l, *in), self))
+		if (known && (log_base_has(l, *in) || tag_equal(log_tag(l, *in), self)))
 			return ERR_EXIST;
 		if (known && !(f && in->seq > f->at.seq)) { /* another under its number */
 			if (!tag_equal(parent_tag(l, *in), prev)) {

@@ -24,7 +24,21 @@ struct log_span { /* dots of which all travelled in one bundle, or none; zeroed:
 	bool found;
 	struct where in;
 };
+struct log_base { /* log_base.c; the vectors are owned */
+	uint64_t number;
+	const struct vector *cut, *seen;
+	bool was_set; /* there is or was a base, so bundles of the journal may not fit */
+	bool is_load;
+	/* About the present tree: */
+	uint64_t loaded; /* the number of the checkpoint that it was built from */
+	const struct vector *loaded_cut;
+	uint64_t watched; /* the number of the checkpoint whose seen vector is below */
+	const struct vector *watched_seen;
+	const struct vector *suspects; /* the last such bundle of each log */
+	bool is_suspect; /* the bundle in hand */
+};
 struct log {
+	struct log_base base;
 	struct kv *kv;
 	struct view *view;
 	uint64_t records; /* log_records() */
@@ -35,6 +49,7 @@ struct log {
 	const struct vector *held, *applied, *seen;
 	const struct vector *own_top; /* seen by operations of this device */
 	uint64_t current, life, arrivals;
+	uint64_t arrived_bytes; /* of all arrivals */
 	struct life recent; /* the row read last; inc 0: none */
 	struct log_span runs[2]; /* what log_where() has read of TABLE_OWN */
 	struct bundle **waiting;
@@ -76,6 +91,17 @@ struct log {
 enum err log_inc_store(struct log *l, const struct log_inc *i) MUST_USE; /* its row */
 /* Whether bundle a lies in the past of incarnation inc of the same device. */
 bool log_descends(const struct log *l, uint64_t inc, struct where a);
+/* Add a log whose bundles are all applied.  The vector gets references.  ERR_FULL, ERR_NOMEM. */
+enum err log_inc_import(struct log *l, const struct log_inc *i) MUST_USE;
+/* log_base.c */
+enum err log_base_load(struct log *l) MUST_USE;
+void log_base_forget_tree(struct log *l); /* its rows are about to be deleted */
+void log_base_fini(struct log *l);
+/* A bundle with this vector has been applied. */
+enum err log_base_note(struct log *l, struct where in, const struct vector *vec) MUST_USE;
+/* Set the base of an empty log, whose tree will start from it. */
+enum err log_base_begin_load(struct log *l, uint64_t number, const struct vector *cut,
+			     const struct vector *seen) MUST_USE;
 /* log_meant.c */
 /* The bundles that stand at in.seq of in.inc, in that log, in all its branches and in theirs: one
  * after another, *k from 0; false: no more. */
@@ -104,8 +130,11 @@ enum err log_fork_taken(struct log *l, const struct log_placed *p) MUST_USE;
 enum err log_fork_load(struct log *l) MUST_USE;
 void log_fork_begin(struct log *l); /* all is fed again */
 void log_fork_fini(struct log *l);
+enum err log_fork_set(struct log *l, struct where at) MUST_USE; /* as if it had been found */
+enum err log_fork_drop_below(struct log *l, const struct vector *cut) MUST_USE;
 /* log_split.c */
 enum err log_split_load(struct log *l) MUST_USE;
+enum err log_split_add_rows(struct log *l) MUST_USE; /* as a load, but keep what is known */
 enum err log_split_rebuilt(struct log *l) MUST_USE;
 /* A bundle of inc carries r, which is called dot until now. */
 enum err log_split_note(struct log *l, const struct record *r, struct dot dot,
@@ -116,6 +145,9 @@ uint64_t log_split_at(const struct log *l, uint64_t life);
 /* A bundle is held from now on: at journal offset at. */
 enum err log_arrive(struct log *l, struct where in, const struct hash *hash, uint64_t at,
 		    uint32_t len) MUST_USE;
+/* Store the tag of a bundle within the base.  It has no arrival. */
+enum err log_arrivals_put_tag(struct log *l, struct where in, struct bundle_tag tag) MUST_USE;
+enum err log_arrivals_load(struct log *l) MUST_USE; /* once l->arrivals is known */
 /* log_dots.c */
 struct log_dots { /* of one bundle's records, in its order */
 	const struct dot *at;

@@ -58,7 +58,8 @@ static bool same(const struct device_id *a, const struct device_id *b)
 /* A record of the roster has seen it. */
 static bool granted(const struct log *l, uint64_t inc)
 {
-	return l->rules.granted && l->rules.granted(l->rules.arg, inc) > 0;
+	return vector_get(l->base.cut, inc) ||
+	       (l->rules.granted && l->rules.granted(l->rules.arg, inc) > 0);
 }
 
 static bool limited(const struct log *l, const struct log_inc *i)

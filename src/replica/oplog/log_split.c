@@ -95,12 +95,17 @@ static enum err look_at(struct log *l, struct bytes rows)
 	return e ? e : add(l, &s);
 }
 
-enum err log_split_load(struct log *l)
+enum err log_split_add_rows(struct log *l)
 {
 	static const uint8_t rows[] = {TABLE_SPLIT};
 
-	l->splits_count = 0;
 	return look_at(l, BYTES_OF(rows));
+}
+
+enum err log_split_load(struct log *l)
+{
+	l->splits_count = 0;
+	return log_split_add_rows(l);
 }
 
 enum err log_split_rebuilt(struct log *l)

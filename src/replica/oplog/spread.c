@@ -9,6 +9,7 @@
  */
 #include "replica/oplog/spread.h"
 #include "base/room.h"
+#include "replica/oplog/log_base.h"
 
 struct sent {
 	struct where in;
@@ -49,6 +50,7 @@ struct line { /* a peer and what is in flight to it */
 	uint64_t rest_usec; /* until when */
 	struct hash roster; /* its digest, as it told last */
 	struct vector_delta_base sent; /* the last VECTOR, with the deltas since */
+	bool is_paused; /* one side must load a checkpoint before bundles can flow */
 	struct lazy lazy;
 	struct pull pull;
 };
@@ -288,6 +290,15 @@ static bool has_stirred(const struct line *l, const struct hash *roster)
 	return memcmp(&l->roster, roster, sizeof(*roster)) != 0;
 }
 
+static enum err begin_sending(struct spread *p, struct line *l)
+{
+	const enum err e = log_first_lacking(p->log, l->peer.theirs, &l->peer.cursor);
+
+	l->lazy.seen = log_lacks(p->log, l->peer.theirs) <= SPREAD_BACKLOG ? l->peer.cursor
+									   : log_arrivals(p->log);
+	return e;
+}
+
 enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 		       struct vector *take_applied, const struct hash *roster)
 {
@@ -302,10 +313,7 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 	from->theirs = take_applied;
 	if (!from->greeted) {
 		from->greeted = true;
-		e = log_first_lacking(p->log, from->theirs, &from->cursor);
-		l->lazy.seen = log_lacks(p->log, from->theirs) <= SPREAD_BACKLOG
-				       ? from->cursor
-				       : log_arrivals(p->log);
+		e = begin_sending(p, l);
 		p->contacts_changed = true;
 	}
 	if (spread_gossips(from))
@@ -640,11 +648,40 @@ static enum err offer_new(struct spread *p, struct step *s, struct line *l)
 	return e;
 }
 
+/* Forget all transfers with a peer, so that none has a deadline and all begin again. */
+static void pause_line(struct line *l)
+{
+	const bool wants_push = l->lazy.wants_push;
+	const uint64_t delta_usec = l->lazy.delta_usec;
+
+	l->is_paused = true;
+	l->count = l->stalls = 0;
+	l->bytes = l->pull.check_usec = l->pull.expires_usec = 0;
+	vector_unref(l->lazy.launched);
+	vector_unref(l->less);
+	vector_unref(l->resting);
+	vector_unref(l->pull.requested);
+	l->less = l->resting = l->pull.requested = NULL;
+	l->lazy = (struct lazy){.wants_push = wants_push, .delta_usec = delta_usec};
+}
+
+static enum err resume_line(struct spread *p, const struct step *s, struct line *l)
+{
+	l->is_paused = false;
+	if (spread_gossips(&l->peer))
+		schedule(&l->pull.check_usec, s->now);
+	return begin_sending(p, l);
+}
+
 static enum err pump_line(struct spread *p, struct step *s, struct line *l)
 {
-	enum err e = ERR_OK;
+	if (!log_base_exchanges(p->log, l->told)) {
+		pause_line(l);
+		return ERR_OK;
+	}
+	enum err e = l->is_paused ? resume_line(p, s, l) : ERR_OK;
 
-	if (l->less && again_due(l) <= s->now) {
+	if (!e && l->less && again_due(l) <= s->now) {
 		e = go_back(p, l);
 		l->again_usec = MAX(l->again_usec, s->now) + SPREAD_AGAIN_USEC;
 	}
@@ -716,7 +753,7 @@ enum err spread_renumbered(struct spread *p)
 	enum err e = ERR_OK;
 
 	for (uint32_t k = 0; k < p->count && !e; k++)
-		if (p->lines[k]->peer.greeted)
+		if (p->lines[k]->peer.greeted && !p->lines[k]->is_paused)
 			e = afresh(p, p->lines[k]);
 	return e;
 }

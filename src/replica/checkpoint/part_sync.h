@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * part_sync.h - fetch a checkpoint from one peer at a time, and serve the stored ones
+ *
+ * Parts are requested in order, a few at a time, from a peer whose report names the checkpoint.
+ * Another peer continues where that one fails, so no part is fetched twice.
+ */
+#ifndef PART_SYNC_H
+#define PART_SYNC_H
+
+#include "replica/checkpoint/checkpoints.h"
+#include "replica/checkpoint/reports.h"
+
+struct part_sync { /* set the first five members, which are borrowed, and zero the others */
+	struct checkpoints *checkpoints;
+	struct reports *reports;
+	struct roster *roster;
+	struct spread *spread;
+	const struct folder_id *folder;
+	struct checkpoint_id wanted;
+	uint64_t session; /* that is being asked; 0: none */
+	uint64_t failed; /* the last session that did not deliver */
+	uint32_t asked; /* parts */
+	uint32_t failures; /* since the last progress */
+	uint64_t due_usec; /* of the answer, or of the next attempt */
+};
+
+/* Return true if the checkpoint is complete here, or a connected member says that it has it. */
+bool part_sync_is_available(const struct part_sync *p, const struct checkpoint_id *id);
+/*
+ * Fetch a checkpoint.  Returns ERR_OK with *ret once it is complete, and ERR_AGAIN until then: call
+ * again after each message and at p->due_usec.  Returns ERR_UNREACHABLE if all peers have failed.
+ */
+enum err part_sync_fetch(struct part_sync *p, struct step *s, const struct checkpoint_id *id,
+			 struct checkpoint **ret) MUST_USE;
+void part_sync_stop(struct part_sync *p);
+/* Handle the messages from CHECKPOINT_ASK on.  Returns ERR_MALFORMED if the peer is faulty. */
+enum err part_sync_on_message(struct part_sync *p, struct step *s, const struct peer *from,
+			      const struct checkpoint_message *m) MUST_USE;
+
+#endif

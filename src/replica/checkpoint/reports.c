@@ -1,0 +1,403 @@
+// SPDX-License-Identifier: MIT
+/*
+ * reports.c - see reports.h
+ *
+ *	'K' 'r' device		its report
+ */
+#include "replica/checkpoint/reports.h"
+#include "base/map.h"
+#include "base/room.h"
+#include "replica/db/schema.h"
+#include <stdlib.h>
+
+#define ROW_REPORT 'r'
+#define INDEX_PREFIX (CHECKPOINT_INDEX_ENTRY - sizeof(uint64_t))
+#define SERIAL_HASH_BITS 16 /* so that two copies of a store give no serial twice */
+#define ECHOES_MAX 16 /* two running copies of a store would answer each other for ever */
+#define SAVES_PER_STEP 64
+#define ENTRY_BYTES_MAX (CHECKPOINT_REPORT_BYTES + 8)
+
+struct stored_report {
+	struct checkpoint_report report;
+	uint8_t raw[CHECKPOINT_REPORT_BYTES];
+	uint64_t change, session; /* in which it came; 0: none */
+	bool is_unsaved;
+};
+
+struct reports {
+	struct reports_config c;
+	struct stored_report *at;
+	uint32_t count, room, unsaved, echoes;
+	struct map *by_device; /* -> position */
+	uint64_t changes;
+	bool has_heard;
+};
+
+struct reports *reports_new(const struct reports_config *c)
+{
+	struct reports *r = calloc(1, sizeof(*r));
+
+	if (!r)
+		return NULL;
+	r->c = *c;
+	r->by_device = map_new();
+	if (r->by_device)
+		return r;
+	free(r);
+	return NULL;
+}
+
+void reports_free(struct reports *r)
+{
+	if (!r)
+		return;
+	map_free(r->by_device);
+	free(r->at);
+	free(r);
+}
+
+static struct stored_report *find(const struct reports *r, const struct device_id *d)
+{
+	struct bytes position;
+
+	if (!map_get(r->by_device, BYTES_OF(d->b), &position))
+		return NULL;
+	return &r->at[bytes_get_u32(position.at)];
+}
+
+const struct checkpoint_report *reports_of(const struct reports *r, const struct device_id *d)
+{
+	static const struct checkpoint_report none;
+	const struct stored_report *stored = find(r, d);
+
+	return stored ? &stored->report : &none;
+}
+
+const struct checkpoint_report *reports_own(const struct reports *r)
+{
+	return reports_of(r, &r->c.device->pub);
+}
+
+uint64_t reports_changes(const struct reports *r)
+{
+	return r->changes;
+}
+
+bool reports_has_heard(const struct reports *r)
+{
+	return r->has_heard;
+}
+
+static bool is_own(const struct reports *r, const struct device_id *d)
+{
+	return memcmp(d, &r->c.device->pub, sizeof(*d)) == 0;
+}
+
+/* ---- storing ---- */
+
+static struct stored_report *find_or_add(struct reports *r, const struct device_id *d)
+{
+	struct stored_report *stored = find(r, d);
+	uint8_t position[sizeof(r->count)];
+
+	if (stored)
+		return stored;
+	stored = room_for_one(r->at, r->count, &r->room, sizeof(*stored));
+	if (!stored)
+		return NULL;
+	r->at = stored;
+	bytes_put_u32(position, r->count);
+	if (map_put(r->by_device, BYTES_OF(d->b), BYTES_OF(position)))
+		return NULL;
+	r->at[r->count] = (struct stored_report){.change = 0};
+	return &r->at[r->count++];
+}
+
+static enum err keep(struct reports *r, struct bytes raw, uint64_t session, bool is_unsaved)
+{
+	struct checkpoint_report report;
+
+	if (checkpoint_format_get_report(raw, &report))
+		return fail(ERR_DAMAGED);
+	struct stored_report *stored = find_or_add(r, &report.device);
+
+	if (!stored)
+		return fail(ERR_NOMEM);
+	r->unsaved += (uint32_t)is_unsaved - (uint32_t)stored->is_unsaved;
+	*stored = (struct stored_report){.report = report,
+					 .change = ++r->changes,
+					 .session = session,
+					 .is_unsaved = is_unsaved};
+	memcpy(stored->raw, raw.at, sizeof(stored->raw));
+	return ERR_OK;
+}
+
+static enum err put_row(struct reports *r, const struct stored_report *stored)
+{
+	struct step_key k;
+
+	step_key_init(&k, TABLE_CHECKPOINT);
+	step_key_u8(&k, ROW_REPORT);
+	step_key_raw(&k, stored->report.device.b, sizeof(stored->report.device.b));
+	return kv_put(r->c.kv, step_key_view(&k), BYTES_OF(stored->raw));
+}
+
+static enum err load_row(void *reports, struct bytes key, struct bytes value)
+{
+	(void)key;
+	return keep(reports, value, 0, false);
+}
+
+enum err reports_load(struct reports *r)
+{
+	static const uint8_t rows[] = {TABLE_CHECKPOINT, ROW_REPORT};
+
+	return kv_each(r->c.kv, BYTES_OF(rows), load_row, r);
+}
+
+enum err reports_replay(struct reports *r, struct bytes raw)
+{
+	struct checkpoint_report report;
+
+	if (checkpoint_format_get_report(raw, &report))
+		return fail(ERR_DAMAGED);
+	if (report.serial <= reports_of(r, &report.device)->serial)
+		return ERR_OK;
+	const enum err e = keep(r, raw, 0, false);
+
+	return e ? e : put_row(r, find(r, &report.device));
+}
+
+bool reports_needs(const struct reports *r, struct bytes raw)
+{
+	struct checkpoint_report report;
+	const struct stored_report *stored =
+		checkpoint_format_get_report(raw, &report) ? NULL : find(r, &report.device);
+
+	return !stored || stored->is_unsaved || stored->report.serial <= report.serial;
+}
+
+enum err reports_save(struct reports *r, struct step *s)
+{
+	uint32_t saves = 0;
+
+	for (uint32_t k = 0; k < r->count && r->unsaved && saves < SAVES_PER_STEP; k++) {
+		struct stored_report *stored = &r->at[k];
+		size_t mark;
+
+		if (!stored->is_unsaved)
+			continue;
+		wr_bytes(step_entry(s, J_REPORT, &mark), BYTES_OF(stored->raw));
+		step_entry_end(s, mark);
+		stored->is_unsaved = false;
+		if (is_own(r, &stored->report.device))
+			stored->change = ++r->changes;
+		r->unsaved--;
+		saves++;
+		const enum err e = put_row(r, stored);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+size_t reports_unsaved_bytes(const struct reports *r)
+{
+	return (size_t)MIN(r->unsaved, SAVES_PER_STEP) * ENTRY_BYTES_MAX;
+}
+
+/* ---- this device's report ---- */
+
+static bool says_the_same(const struct checkpoint_report *a, const struct checkpoint_report *b)
+{
+	return !checkpoint_format_compare(&a->base, &b->base) &&
+	       !checkpoint_format_compare(&a->candidate, &b->candidate) &&
+	       !checkpoint_format_compare(&a->earlier, &b->earlier) && a->verdict == b->verdict &&
+	       a->floor == b->floor && a->erased == b->erased && a->hurry == b->hurry;
+}
+
+static uint64_t next_serial(const struct checkpoint_report *old,
+			    const struct checkpoint_report *new)
+{
+	const uint64_t numbers[] = {new->verdict, new->floor, new->erased, new->hurry};
+	struct hash hash;
+
+	hash_blake_all((struct bytes[]){BYTES_OF(new->base.hash.b), BYTES_OF(new->candidate.hash.b),
+					BYTES_OF(new->roster.b), BYTES_OF(numbers)},
+		       4, &hash);
+	return ((old->serial >> SERIAL_HASH_BITS) + 1) << SERIAL_HASH_BITS |
+	       bytes_get_u32(hash.b) >> (32 - SERIAL_HASH_BITS);
+}
+
+enum err reports_issue(struct reports *r, const struct checkpoint_report *content, bool with_roster)
+{
+	const struct checkpoint_report *old = reports_own(r);
+	struct checkpoint_report report = *content;
+	struct wr raw = {0};
+
+	roster_digest(r->c.roster, &report.roster);
+	if (says_the_same(old, content) &&
+	    (!old->serial || !with_roster || memcmp(&old->roster, &report.roster, HASH_LEN) == 0))
+		return ERR_OK;
+	report.folder = *r->c.folder;
+	report.device = r->c.device->pub;
+	report.roster_records = roster_records(r->c.roster);
+	report.serial = next_serial(old, &report);
+	checkpoint_format_put_report(&raw, &report, r->c.device);
+	const enum err e = raw.bad ? fail(ERR_NOMEM) : keep(r, wr_view(&raw), 0, true);
+
+	wr_fini(&raw);
+	return e;
+}
+
+/* ---- exchange ---- */
+
+bool reports_listens(const struct peer *p)
+{
+	return (p->features & RULE_CHECKPOINTS) && p->greeted && !p->joining && !p->we_join;
+}
+
+enum err reports_send(struct step *s, uint64_t session, const struct checkpoint_message *m)
+{
+	struct wr body = {0};
+
+	checkpoint_format_put_message(&body, m);
+	const enum err e = body.bad ? fail(ERR_NOMEM)
+				    : step_send(s, session,
+						&(struct wire_message){.type = WIRE_CHECKPOINT,
+								       .data = wr_view(&body)});
+
+	wr_fini(&body);
+	if (!e &&
+	    m->kind == CHECKPOINT_REPORTS) /* a report promises that its subjects are stored */
+		s->acts->at[s->acts->count - 1].send.durable = true;
+	return e;
+}
+
+static bool may_send(const struct reports *r, const struct stored_report *stored)
+{
+	const struct device_id *d = &stored->report.device;
+
+	return roster_role(r->c.roster, d) != ROLE_NONE && !(stored->is_unsaved && is_own(r, d));
+}
+
+static bool index_has(struct bytes index, const struct checkpoint_report *report)
+{
+	for (size_t at = 0; at < index.len; at += CHECKPOINT_INDEX_ENTRY)
+		if (memcmp(index.at + at, report->device.b, INDEX_PREFIX) == 0)
+			return bytes_get_u64(index.at + at + INDEX_PREFIX) >= report->serial;
+	return false;
+}
+
+/* Answer an index or, without one, send what is new to the peer. */
+static enum err send_reports(struct reports *r, struct step *s, struct peer *to,
+			     const struct bytes *index)
+{
+	struct wr list = {0};
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; k < r->count; k++) {
+		const struct stored_report *stored = &r->at[k];
+		const bool is_new = index ? !index_has(*index, &stored->report)
+					  : stored->change > to->checkpoint.sent &&
+						    stored->session != to->session;
+
+		if (is_new && may_send(r, stored) && list.len < MEMBERS_MAX * sizeof(stored->raw))
+			wr_bytes(&list, BYTES_OF(stored->raw));
+	}
+	to->checkpoint.sent = r->changes;
+	if (list.bad)
+		e = fail(ERR_NOMEM);
+	else if (list.len || index)
+		e = reports_send(s, to->session,
+				 &(struct checkpoint_message){.kind = CHECKPOINT_REPORTS,
+							      .bytes = wr_view(&list)});
+	wr_fini(&list);
+	return e;
+}
+
+static enum err send_index(struct reports *r, struct step *s, const struct peer *to)
+{
+	struct wr index = {0};
+
+	for (uint32_t k = 0; k < r->count; k++) {
+		const struct checkpoint_report *report = &r->at[k].report;
+
+		if (roster_role(r->c.roster, &report->device) == ROLE_NONE ||
+		    index.len == (size_t)MEMBERS_MAX * CHECKPOINT_INDEX_ENTRY)
+			continue;
+		wr_raw(&index, report->device.b, INDEX_PREFIX);
+		wr_u64(&index, report->serial);
+	}
+	const struct checkpoint_message m = {.kind = CHECKPOINT_INDEX, .bytes = wr_view(&index)};
+	const enum err e = index.bad ? fail(ERR_NOMEM) : reports_send(s, to->session, &m);
+
+	wr_fini(&index);
+	return e;
+}
+
+static enum err take(struct reports *r, struct peer *from, struct bytes raw)
+{
+	struct checkpoint_report report;
+	const enum err e = checkpoint_format_get_report(raw, &report);
+
+	if (e || memcmp(&report.folder, r->c.folder, sizeof(report.folder)) != 0)
+		return e == ERR_VERSION ? ERR_OK : fail(ERR_MALFORMED);
+	if (roster_role(r->c.roster, &report.device) == ROLE_NONE) {
+		from->checkpoint.dropped_at = roster_records(r->c.roster);
+		return ERR_OK;
+	}
+	if (report.serial <= reports_of(r, &report.device)->serial)
+		return ERR_OK;
+	if (!checkpoint_format_is_signed(raw, &report.device))
+		return fail(ERR_FORGED);
+	if (is_own(r, &report.device) && r->echoes++ >= ECHOES_MAX)
+		return ERR_OK;
+	return keep(r, raw, from->session, true);
+}
+
+enum err reports_on_message(struct reports *r, struct step *s, struct peer *from,
+			    const struct checkpoint_message *m)
+{
+	enum err e = ERR_OK;
+
+	if (m->kind == CHECKPOINT_INDEX) {
+		from->checkpoint.has_index = true;
+		return send_reports(r, s, from, &m->bytes);
+	}
+	for (size_t at = 0; at < m->bytes.len && !e; at += CHECKPOINT_REPORT_BYTES)
+		e = take(r, from, (struct bytes){m->bytes.at + at, CHECKPOINT_REPORT_BYTES});
+	r->changes += !r->has_heard;
+	r->has_heard = true;
+	return e;
+}
+
+static enum err serve(struct reports *r, struct step *s, struct peer *p)
+{
+	struct peer_checkpoint *state = &p->checkpoint;
+
+	/* A report can overtake the admission of its device. */
+	if (!state->is_greeted ||
+	    (state->dropped_at && state->dropped_at != roster_records(r->c.roster))) {
+		state->is_greeted = true;
+		state->dropped_at = 0;
+		const enum err e = send_index(r, s, p);
+
+		if (e)
+			return e;
+	}
+	return state->has_index && state->sent != r->changes ? send_reports(r, s, p, NULL) : ERR_OK;
+}
+
+enum err reports_pump(struct reports *r, struct step *s)
+{
+	for (uint32_t k = 0; k < spread_count(r->c.spread); k++) {
+		struct peer *p = spread_at(r->c.spread, k);
+		const enum err e = reports_listens(p) ? serve(r, s, p) : ERR_OK;
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
