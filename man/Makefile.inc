@@ -3,6 +3,7 @@ dist_man_MANS = \
 	man/peerfs.1 \
 	man/peerfsd.8 \
 	man/peerfs-bucket.5 \
+	man/peerfs-checkpoint.5 \
 	man/peerfs-merge.7 \
 	man/peerfs-poke.8 \
 	man/peerfs-security.7 \

@@ -20,6 +20,7 @@
 #include "replica/checkpoint/part_sync.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
+#include "replica/node_import.h"
 #include "replica/node_purge.h"
 #include "replica/tree/alerts.h"
 
@@ -51,6 +52,7 @@ struct node_checkpoint {
 	enum checkpoint_activity activity;
 	struct checkpoint_id target; /* that is being fetched, checked or loaded */
 	struct checkpoint_id tried; /* it can be loaded */
+	struct checkpoint_id imported; /* from a bucket, which holds only adopted ones */
 	bool is_behind;
 	struct shunned shunned[SHUNNED_MAX];
 	uint32_t shunned_next;
@@ -280,6 +282,7 @@ static bool is_worth_keeping(struct node *n, const struct checkpoint *x, int64_t
 
 		return checkpoint_format_compare(&x->id, &base) > 0 &&
 		       (is_same(&x->id, &c->target) || is_same(&x->id, &c->sync.wanted) ||
+			is_same(&x->id, &c->imported) ||
 			agreement_vouches(reports_own(c->reports), &x->id));
 	}
 	if (x->id.number < log_base_number(n->log) && x->id.number != node_floor_number(n) &&
@@ -393,7 +396,7 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
 	}
 	r.floor = node_floor_number(n);
 	r.erased = node_purge_erased(n);
-	r.hurry = c->has_request && c->activity == CHECKPOINT_AWAITS_ACKS;
+	r.hurry = c->has_request && r.verdict == VERDICT_NONE;
 	return reports_issue(c->reports, &r,
 			     agreement_members(&c->agreement) <= STABLE_SMALL_FOLDER);
 }
@@ -878,7 +881,16 @@ static enum err plan(struct node *n)
 		part_sync_stop(&c->sync);
 		return log_base_number(n->log) ? adopt(n, NULL) : ERR_OK;
 	}
-	if (!may_speak(c) || log_base_is_ahead(n->log))
+	if (log_base_is_ahead(n->log))
+		return ERR_OK;
+	const struct checkpoint *imported = checkpoints_find(n->checkpoints, &c->imported);
+
+	if (imported && imported->stored == imported->parts &&
+	    imported->id.number > log_base_number(n->log) && is_usable(n, &imported->id)) {
+		c->target = imported->id;
+		return offer_load(n, imported);
+	}
+	if (!may_speak(c))
 		return ERR_OK;
 	enum err e = node_floor_number(n) || has_peer_behind(n) ? state_need(n) : ERR_OK;
 
@@ -983,6 +995,10 @@ enum err node_checkpoint_on_message(struct node *n, struct event *ev)
 	struct checkpoint_message m;
 	const enum err e = checkpoint_format_get_message(ev->body, &m);
 
+	if (!e && ev->peer == NODE_IMPORT_PEER) {
+		node_checkpoint_wake(n);
+		return part_sync_import(&c->sync, &n->step, &m, &c->imported);
+	}
 	if (e || !from)
 		return e == ERR_VERSION ? ERR_OK : fail(ERR_MALFORMED);
 	if (!n->config.io.read || from->joining || from->we_join)

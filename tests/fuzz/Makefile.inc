@@ -11,6 +11,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_bundle \
 	tests/fuzz/fuzz_manifest \
 	tests/fuzz/fuzz_member \
+	tests/fuzz/fuzz_checkpoint \
 	tests/fuzz/fuzz_record \
 	tests/fuzz/fuzz_store \
 	tests/fuzz/fuzz_node \
@@ -86,6 +87,7 @@ tests_fuzz_fuzz_gitref_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_ignore_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_invitation_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_manifest_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
+tests_fuzz_fuzz_checkpoint_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_member_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_node_SOURCES = tests/fuzz/fuzz_node.c tests/fuzz/hostile.c tests/fuzz/hostile.h \
 	$(FUZZ_COMPOSE)

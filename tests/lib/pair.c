@@ -351,6 +351,8 @@ void pair_start(struct side *s)
 
 	uint32_t number = ++s->pair->seeds;
 	memcpy(s->config.seed, &number, sizeof(number));
+	if (s->config.checkpoint_bytes)
+		s->config.io = pair_io(s);
 	s->kv = kv_new_map();
 	assert_non_null(s->kv);
 	s->node = pair_replay(s, 0, s->frames_count, s->kv);
@@ -371,6 +373,8 @@ static void side_init(struct pair *p, struct side *s, const char *name, uint8_t 
 	memcpy(s->config.device_name, name, strlen(name) + 1);
 	s->config.read_timeout_ms = 2000;
 	s->config.seed[31] = seed;
+	s->config.checkpoint_bytes = p->checkpoint_bytes;
+	s->config.rules = p->checkpoint_bytes ? RULES_SUPPORTED : 0;
 }
 
 /* A zeroed one. */
@@ -416,9 +420,14 @@ void pair_let_in(struct side *host, struct side *guest, enum role role)
 
 void pair_init(struct pair *p, enum role role)
 {
+	pair_init_checkpoints(p, role, 0);
+}
+
+void pair_init_checkpoints(struct pair *p, enum role role, uint32_t bytes)
+{
 	struct wr payload = {0};
 
-	*p = (struct pair){.now = 1000000, .ends = {&p->a, &p->b}};
+	*p = (struct pair){.now = 1000000, .ends = {&p->a, &p->b}, .checkpoint_bytes = bytes};
 	side_init(p, &p->a, "first", 1);
 	side_init(p, &p->b, "second", 2);
 	assert_int_equal(node_found(&p->a.config, bytes_text("folder"), WALL_MS_START, &payload),
@@ -631,6 +640,11 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 	case WIRE_CARD_INDEX:
 		ev.kind = m.type == WIRE_HEADS ? EV_HEADS : EV_CARDS;
 		ev.message.bytes = message;
+		break;
+	case WIRE_CHECKPOINT:
+	case WIRE_HISTORY:
+		ev.kind = m.type == WIRE_HISTORY ? EV_HISTORY : EV_CHECKPOINT;
+		ev.body = m.data;
 		break;
 	case WIRE_LIST_ASK:
 	case WIRE_LIST:

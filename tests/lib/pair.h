@@ -85,6 +85,7 @@ struct pair {
 	uint64_t session; /* 0: not linked */
 	uint64_t sessions;
 	struct pair_extra extra[PAIR_EXTRA];
+	uint32_t checkpoint_bytes; /* of pair_init_checkpoints(), or 0 */
 	uint32_t seeds; /* numbers given out, for seeds and nonces */
 	struct pair_message *queue;
 	uint32_t queue_count, queue_room;
@@ -92,6 +93,8 @@ struct pair {
 
 /* A founds a folder and B is let in with that role; ROLE_NONE: it stays outside. */
 void pair_init(struct pair *p, enum role role);
+/* The same with devices that support checkpoints, and make one after so many bytes of log. */
+void pair_init_checkpoints(struct pair *p, enum role role, uint32_t bytes);
 void pair_fini(struct pair *p);
 struct side *pair_other(struct side *s); /* the other end of the link */
 /* A further device, which is no member yet. */
@@ -162,6 +165,7 @@ void *pair_grown(void *at, uint32_t count, uint32_t *room, size_t size); /* room
 uint64_t pair_pack(struct side *s, uint8_t kind, const struct hash *name, struct bytes sealed);
 enum err pair_open_piece(struct side *s, struct bytes sealed, enum seal_kind kind, struct wr *w);
 void pair_read_piece(struct side *s, const struct piece *p, struct wr *w);
+struct node_io pair_io(struct side *s);
 void pair_seal_work(struct side *s, uint64_t work);
 
 #endif

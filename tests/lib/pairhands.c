@@ -51,6 +51,43 @@ enum err pair_open_piece(struct side *s, struct bytes sealed, enum seal_kind kin
 	return seal_open(sealed, &keys, &s->config.folder, kind, to, &info);
 }
 
+static enum err io_read(void *side, uint64_t at, uint8_t *to, uint32_t len)
+{
+	const struct side *s = side;
+
+	assert_true(at + len <= s->journal.len);
+	memcpy(to, s->journal.at + at, len);
+	return ERR_OK;
+}
+
+static enum err io_seal(void *side, struct bytes plain, const uint8_t nonce[SEAL_NONCE],
+			struct wr *to)
+{
+	struct side *s = side;
+	struct node_keys keys;
+
+	node_keys(s->node, &keys);
+	seal_piece(to, &keys.newest, &s->config.folder, SEAL_BUNDLE, 0, (uint32_t)plain.len, plain,
+		   nonce);
+	return ERR_OK;
+}
+
+static enum err io_open(void *side, struct bytes sealed, uint8_t **ret, size_t *len)
+{
+	struct wr plain = {0};
+	const enum err e = pair_open_piece(side, sealed, SEAL_BUNDLE, &plain);
+
+	if (!e)
+		*ret = wr_take(&plain, len);
+	wr_fini(&plain);
+	return e;
+}
+
+struct node_io pair_io(struct side *s)
+{
+	return (struct node_io){s, io_read, pair_replay_open, io_seal, io_open};
+}
+
 void pair_read_piece(struct side *s, const struct piece *p, struct wr *w)
 {
 	struct wr plain = {0};

@@ -6,6 +6,7 @@
  */
 #include "recode.h"
 #include "codec/card.h"
+#include "codec/checkpoint_format.h"
 #include "codec/pack_table.h"
 #include "codec/seen.h"
 #include <stdlib.h>
@@ -236,6 +237,63 @@ enum err recode_card(struct bytes from, struct wr *w)
 	if (!w->bad) /* keep the original signature */
 		memcpy(w->at + w->len - SIG_LEN, from.at + from.len - SIG_LEN, SIG_LEN);
 	return ERR_OK;
+}
+
+static void keep_signature(struct bytes from, struct wr *w)
+{
+	if (!w->bad)
+		memcpy(w->at + w->len - SIG_LEN, from.at + from.len - SIG_LEN, SIG_LEN);
+}
+
+enum err recode_checkpoint_head(struct bytes from, struct wr *w)
+{
+	static const uint8_t seed[32] = {1};
+	struct checkpoint_head h;
+	struct sign_pair by;
+	const enum err e = checkpoint_format_get_head(from, &h);
+
+	if (e)
+		return e;
+	sign_pair_init(&by, seed);
+	checkpoint_format_put_head(w, &h, &by);
+	keep_signature(from, w);
+	checkpoint_format_head_fini(&h);
+	return ERR_OK;
+}
+
+enum err recode_checkpoint_report(struct bytes from, struct wr *w)
+{
+	static const uint8_t seed[32] = {1};
+	struct checkpoint_report r;
+	struct sign_pair by;
+	const enum err e = checkpoint_format_get_report(from, &r);
+
+	if (e)
+		return e;
+	sign_pair_init(&by, seed);
+	checkpoint_format_put_report(w, &r, &by);
+	keep_signature(from, w);
+	return ERR_OK;
+}
+
+enum err recode_checkpoint_part(struct bytes from, struct wr *w)
+{
+	struct checkpoint_part p;
+	const enum err e = checkpoint_format_get_part(from, &p);
+
+	if (!e)
+		checkpoint_format_put_part(w, &p);
+	return e;
+}
+
+enum err recode_checkpoint_message(struct bytes from, struct wr *w)
+{
+	struct checkpoint_message m;
+	const enum err e = checkpoint_format_get_message(from, &m);
+
+	if (!e)
+		checkpoint_format_put_message(w, &m);
+	return e;
 }
 
 enum err recode_ack(struct bytes from, struct wr *w)

@@ -4,6 +4,7 @@
 #include "codec/beacon.h"
 #include "codec/bucket_format.h"
 #include "codec/card.h"
+#include "codec/checkpoint_format.h"
 #include "codec/pack_table.h"
 #include "codec/seen.h"
 #include "recode.h"
@@ -338,6 +339,60 @@ static void make_card(struct wr *w)
 	card_encode(w, &c, &p);
 }
 
+static void make_checkpoint_head(struct wr *w)
+{
+	struct vector *cut = vector_with(NULL, UINT64_C(0x1122334455667788), 9);
+	struct vector *seen = vector_with(NULL, UINT64_C(0x1122334455667788), 7);
+	uint8_t tag[BUNDLE_TAG], part[HASH_LEN];
+	struct sign_pair p;
+	struct checkpoint_head h = {.number = 1,
+				    .label = 0x4d,
+				    .wall_ms = SAMPLE_WALL_MS,
+				    .latest = SAMPLE_T,
+				    .inodes = 3,
+				    .bytes = 512,
+				    .cut = cut,
+				    .seen = seen,
+				    .tags = BYTES_OF(tag),
+				    .hashes = BYTES_OF(part)};
+
+	memset(tag, 0x54, sizeof(tag));
+	memset(part, 0x50, sizeof(part));
+	sample_device(&p, 1);
+	sample_folder(&h.folder);
+	h.author = p.pub;
+	memcpy(h.roster.b, h.folder.b, HASH_LEN);
+	checkpoint_format_put_head(w, &h, &p);
+	vector_unref(cut);
+	vector_unref(seen);
+}
+
+static void make_checkpoint_report(struct wr *w)
+{
+	struct checkpoint_report r = {.serial = 0x30000,
+				      .roster_records = 4,
+				      .base.number = 1,
+				      .candidate.number = 2,
+				      .verdict = VERDICT_APPROVED};
+	struct sign_pair p;
+
+	sample_device(&p, 2);
+	sample_folder(&r.folder);
+	r.device = p.pub;
+	memset(r.roster.b, 0x52, HASH_LEN);
+	memset(r.base.hash.b, 0x42, HASH_LEN);
+	memset(r.candidate.hash.b, 0x43, HASH_LEN);
+	checkpoint_format_put_report(w, &r, &p);
+}
+
+static void make_checkpoint_ask(struct wr *w)
+{
+	struct checkpoint_message m = {.kind = CHECKPOINT_ASK, .id.number = 2, .count = 6};
+
+	memset(m.id.hash.b, 0x43, HASH_LEN);
+	checkpoint_format_put_message(w, &m);
+}
+
 static void make_member_rename(struct wr *w)
 {
 	struct member_record m;
@@ -618,6 +673,9 @@ const struct sample samples[] = {
 	{"member-rules", make_member_rules, recode_newer_kind},
 	{"member-keys", make_keys, recode_keys},
 	{"card", make_card, recode_card},
+	{"checkpoint-head", make_checkpoint_head, recode_checkpoint_head},
+	{"checkpoint-report", make_checkpoint_report, recode_checkpoint_report},
+	{"checkpoint-ask", make_checkpoint_ask, recode_checkpoint_message},
 	{"ack", make_ack, recode_ack},
 	{"ack-short", make_short_ack, recode_short_ack},
 	{"beacon", make_beacon, recode_beacon},

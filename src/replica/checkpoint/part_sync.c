@@ -105,60 +105,86 @@ enum err part_sync_fetch(struct part_sync *p, struct step *s, const struct check
 
 /* ---- receiving ---- */
 
-static enum err check_head(struct part_sync *p, struct bytes raw)
+static enum err store_head(struct part_sync *p, struct step *s, struct bytes raw,
+			   struct checkpoint **ret)
 {
 	struct checkpoint_head h;
-	enum err e = checkpoint_format_get_head(raw, &h);
+	const enum err e = checkpoint_format_get_head(raw, &h);
 
 	if (e)
 		return e;
-	if (h.number != p->wanted.number || memcmp(&h.folder, p->folder, sizeof(h.folder)) != 0 ||
-	    !checkpoint_format_is_signed(raw, &h.author) || !roster_has(p->roster, &h.roster) ||
-	    roster_role_at(p->roster, &h.roster, &h.author) != ROLE_ADMIN)
-		e = ERR_REFUSED;
+	const bool is_valid = memcmp(&h.folder, p->folder, sizeof(h.folder)) == 0 &&
+			      checkpoint_format_is_signed(raw, &h.author) &&
+			      roster_has(p->roster, &h.roster) &&
+			      roster_role_at(p->roster, &h.roster, &h.author) == ROLE_ADMIN;
+
 	checkpoint_format_head_fini(&h);
-	return e;
+	return is_valid ? checkpoints_add_head(p->checkpoints, s, raw, ret) : ERR_REFUSED;
+}
+
+/* Returns ERR_EXIST for a part that is not the next one of c, which may be NULL. */
+static enum err store_part(struct part_sync *p, struct step *s, const struct checkpoint *c,
+			   struct bytes raw)
+{
+	struct checkpoint_part part;
+	struct hash hash;
+	const enum err e = checkpoint_format_get_part(raw, &part);
+
+	if (e)
+		return e;
+	if (!c || part.label != c->head.label || part.index != c->stored || c->stored == c->parts)
+		return ERR_EXIST;
+	hash_blake(raw, &hash);
+	if (memcmp(hash.b, c->head.hashes.at + (size_t)part.index * HASH_LEN, HASH_LEN) != 0)
+		return ERR_FORGED;
+	return checkpoints_add_part(p->checkpoints, s, raw);
+}
+
+static enum err only_own_failure(enum err e)
+{
+	return e == ERR_NOMEM || e == ERR_IO ? e : ERR_OK;
 }
 
 static enum err take_head(struct part_sync *p, struct step *s, struct bytes raw)
 {
-	struct checkpoint *c;
+	struct checkpoint *c = NULL;
 	struct hash hash;
 
 	hash_blake(raw, &hash);
 	if (memcmp(&hash, &p->wanted.hash, HASH_LEN) != 0)
 		return ERR_OK; /* the answer to an earlier request */
-	enum err e = check_head(p, raw);
+	const enum err e = store_head(p, s, raw, &c);
 
-	if (!e)
-		e = checkpoints_add_head(p->checkpoints, s, raw, &c);
-	if (!e)
+	if (!e && c->id.number == p->wanted.number)
 		return ask(p, s, c);
 	give_up_source(p, s);
-	return e == ERR_NOMEM || e == ERR_IO ? e : ERR_OK;
+	return only_own_failure(e);
 }
 
 static enum err take_part(struct part_sync *p, struct step *s, struct bytes raw)
 {
-	struct checkpoint *c = checkpoints_find(p->checkpoints, &p->wanted);
-	struct checkpoint_part part;
-	struct hash hash;
+	const struct checkpoint *c = checkpoints_find(p->checkpoints, &p->wanted);
+	const enum err e = store_part(p, s, c, raw);
 
-	if (checkpoint_format_get_part(raw, &part)) {
-		give_up_source(p, s);
-		return ERR_OK;
+	if (!e) {
+		p->failures = 0;
+		return ask(p, s, c);
 	}
-	if (!c || part.label != c->head.label || part.index != c->stored || c->stored == c->parts)
-		return ERR_OK;
-	hash_blake(raw, &hash);
-	if (memcmp(hash.b, c->head.hashes.at + (size_t)part.index * HASH_LEN, HASH_LEN) != 0) {
+	if (e != ERR_EXIST)
 		give_up_source(p, s);
-		return ERR_OK;
-	}
-	const enum err e = checkpoints_add_part(p->checkpoints, s, raw);
+	return only_own_failure(e);
+}
 
-	p->failures = 0;
-	return e ? e : ask(p, s, c);
+enum err part_sync_import(struct part_sync *p, struct step *s, const struct checkpoint_message *m,
+			  struct checkpoint_id *id)
+{
+	struct checkpoint *c = checkpoints_find(p->checkpoints, id);
+	const enum err e = m->kind == CHECKPOINT_HEAD ? store_head(p, s, m->bytes, &c)
+						      : store_part(p, s, c, m->bytes);
+
+	if (!e)
+		*id = c->id;
+	return only_own_failure(e);
 }
 
 /* ---- serving ---- */

@@ -34,6 +34,10 @@ bool part_sync_is_available(const struct part_sync *p, const struct checkpoint_i
 enum err part_sync_fetch(struct part_sync *p, struct step *s, const struct checkpoint_id *id,
 			 struct checkpoint **ret) MUST_USE;
 void part_sync_stop(struct part_sync *p);
+/* Store a head, or the next part of checkpoint *id, from a bucket.  A head sets *id.  Whatever is
+ * invalid or out of order is ignored. */
+enum err part_sync_import(struct part_sync *p, struct step *s, const struct checkpoint_message *m,
+			  struct checkpoint_id *id) MUST_USE;
 /* Handle the messages from CHECKPOINT_ASK on.  Returns ERR_MALFORMED if the peer is faulty. */
 enum err part_sync_on_message(struct part_sync *p, struct step *s, const struct peer *from,
 			      const struct checkpoint_message *m) MUST_USE;

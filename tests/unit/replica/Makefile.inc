@@ -78,6 +78,7 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_keepers \
 	tests/unit/replica/retention/test_working_set \
 	tests/unit/replica/test_admit \
+	tests/unit/replica/test_checkpoint \
 	tests/unit/replica/test_clocks \
 	tests/unit/replica/test_alerts \
 	tests/unit/replica/test_events \

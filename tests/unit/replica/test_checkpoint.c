@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: MIT
+/* test_checkpoint.c - checkpoints are made, verified by every member, adopted and loaded */
+#include "pair.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_impl.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal((call), ERR_OK)
+#define NEVER UINT32_MAX /* bytes of log after which a checkpoint is made without a request */
+#define TICK_USEC 100000
+#define TICKS 1500
+
+static struct pair p;
+
+static int teardown(void **state)
+{
+	(void)state;
+	pair_fini(&p);
+	return 0;
+}
+
+static void go_on(void)
+{
+	for (unsigned k = 0; k < TICKS; k++) {
+		pair_wait(&p, TICK_USEC);
+		pair_run(&p);
+	}
+}
+
+static void begin(enum role role, uint32_t bytes)
+{
+	pair_init_checkpoints(&p, role, bytes);
+	pair_link(&p);
+	pair_run(&p);
+}
+
+static struct checkpoint_status status(struct side *s)
+{
+	struct checkpoint_status ret;
+
+	node_checkpoint_status(s->node, &ret);
+	return ret;
+}
+
+static enum checkpoint_blocker blocker(struct side *on, const struct side *of)
+{
+	struct checkpoint_member m;
+
+	for (uint32_t k = 0; node_checkpoint_next_member(on->node, &k, &m);)
+		if (memcmp(&m.device, &of->config.device.pub, sizeof(m.device)) == 0)
+			return m.blocker;
+	return BLOCKER_NONE;
+}
+
+static void request(struct side *admin)
+{
+	OK(node_checkpoint_request(admin->node));
+	go_on();
+}
+
+/* Leave the file "kept" behind, and a log of many changes. */
+static void churn(struct side *s, unsigned rounds)
+{
+	struct shown kept;
+
+	if (pair_lookup(s, "kept", &kept))
+		pair_put(s, "kept", bytes_text("start"));
+	for (unsigned k = 0; k < rounds; k++) {
+		char text[16];
+
+		(void)snprintf(text, sizeof(text), "%05u", k);
+		pair_put(s, "passing", bytes_text(text));
+		pair_edit(s, "kept", bytes_text(text));
+		OK(pair_unlink_name(s, "passing"));
+		pair_run(&p);
+	}
+}
+
+static void admit(struct side *admin, enum member_kind what, const struct side *subject)
+{
+	OK(pair_step(admin,
+		     &(struct event){.kind = EV_ADMIT,
+				     .member = {what, subject->config.device.pub, ROLE_NONE}}));
+}
+
+static void assert_same(struct side *x, struct side *y)
+{
+	struct hash first, second;
+
+	pair_digest(x, &first);
+	pair_digest(y, &second);
+	assert_memory_equal(&first, &second, sizeof(first));
+	node_check(x->node);
+	node_check(y->node);
+}
+
+static void test_all_roles_adopt_without_a_rebuild(void **state)
+{
+	(void)state;
+	for (enum role role = ROLE_HELPER; role <= ROLE_ADMIN; role++) {
+		begin(role, NEVER);
+		churn(&p.a, 5);
+		request(&p.a);
+		assert_int_equal(status(&p.a).base, 1);
+		assert_int_equal(status(&p.b).base, 1);
+		assert_int_equal(status(&p.b).log_bytes, 0);
+		assert_false(status(&p.a).has_request);
+		assert_int_equal(p.a.rebuilt + p.b.rebuilt, 0);
+		assert_int_equal(node_checkpoint_base(p.b.node)->head.inodes, 1);
+		request(&p.a);
+		assert_int_equal(status(&p.a).base, 1);
+		if (role < ROLE_ADMIN) {
+			assert_int_equal(node_checkpoint_request(p.b.node), ERR_REFUSED);
+			pair_fini(&p);
+		}
+	}
+}
+
+static void test_a_long_log_causes_one(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER, 8000);
+	churn(&p.b, 1);
+	go_on();
+	assert_int_equal(status(&p.a).base, 0);
+	churn(&p.b, 20);
+	go_on();
+	assert_int_equal(status(&p.a).base, 1);
+	assert_int_equal(status(&p.b).base, 1);
+	assert_int_equal(node_deadline(p.a.node) - p.now > UINT64_C(600000000), true);
+}
+
+static void test_an_absent_member_is_waited_for(void **state)
+{
+	(void)state;
+	begin(ROLE_READER, NEVER);
+	go_on();
+	pair_unlink(&p);
+	churn(&p.a, 3);
+	request(&p.a);
+	assert_int_equal(status(&p.a).base, 0);
+	assert_int_equal(blocker(&p.a, &p.b), BLOCKER_NO_ACK);
+	pair_link(&p);
+	go_on();
+	assert_int_equal(status(&p.b).base, 1);
+	assert_int_equal(blocker(&p.a, &p.b), BLOCKER_NONE);
+}
+
+static void test_a_restart_keeps_the_base(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER, NEVER);
+	for (uint64_t number = 1; number <= 3; number++) {
+		churn(number % 2 ? &p.a : &p.b, 3);
+		request(&p.a);
+		pair_unlink(&p);
+		pair_stop(&p.b);
+		pair_start(&p.b);
+		assert_int_equal(status(&p.b).base, number);
+		pair_link(&p);
+		pair_run(&p);
+		assert_same(&p.a, &p.b);
+	}
+}
+
+static void test_a_joiner_gets_no_old_bundle(void **state)
+{
+	struct node_counts counts;
+
+	(void)state;
+	begin(ROLE_WRITER, NEVER);
+	churn(&p.b, 30);
+	request(&p.a);
+	pair_put(&p.a, "later", bytes_text("after the cut"));
+	pair_run(&p);
+	struct side *c = pair_add(&p, "third");
+
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	go_on();
+	node_counts(c->node, &counts);
+	assert_int_equal(counts.bundles, 1);
+	assert_false(status(c).is_behind);
+	assert_same(&p.a, c);
+	assert_true(roster_rules_needed(p.a.node->roster) & RULE_CHECKPOINTS);
+
+	pair_edit(c, "kept", bytes_text("third"));
+	pair_run(&p);
+	assert_int_equal(pair_conflicts(&p.a), 0);
+	pair_meet(c, &p.b);
+	go_on();
+	assert_same(&p.b, c);
+	pair_unlink(&p);
+	pair_stop(c);
+	pair_start(c);
+	assert_same(&p.b, c);
+}
+
+static void test_two_admins_agree_on_one(void **state)
+{
+	(void)state;
+	begin(ROLE_ADMIN, NEVER);
+	churn(&p.a, 3);
+	go_on();
+	pair_unlink(&p);
+	OK(node_checkpoint_request(p.b.node));
+	request(&p.a);
+	assert_int_equal(status(&p.a).activity, CHECKPOINT_AWAITS_APPROVAL);
+	assert_int_equal(status(&p.b).activity, CHECKPOINT_AWAITS_APPROVAL);
+	pair_link(&p);
+	go_on();
+	assert_non_null(node_checkpoint_base(p.a.node));
+	assert_non_null(node_checkpoint_base(p.b.node));
+	assert_memory_equal(&node_checkpoint_base(p.a.node)->id,
+			    &node_checkpoint_base(p.b.node)->id, sizeof(struct checkpoint_id));
+}
+
+/* The admin's program has a fault: it loses the last record of each bundle that it reads again. */
+static enum err open_wrongly(void *side, struct bytes raw, struct bundle **ret)
+{
+	const enum err e = pair_replay_open(side, raw, ret);
+
+	if (!e && (*ret)->count)
+		(*ret)->count--;
+	return e;
+}
+
+static void test_a_wrong_checkpoint_is_reported_and_not_used(void **state)
+{
+	(void)state;
+	begin(ROLE_READER, NEVER);
+	churn(&p.a, 3);
+	p.a.node->config.io.open_bundle = open_wrongly;
+	request(&p.a);
+	assert_int_equal(blocker(&p.a, &p.b), BLOCKER_MISMATCH);
+	assert_int_equal(blocker(&p.b, &p.b), BLOCKER_MISMATCH);
+	assert_int_equal(status(&p.a).base + status(&p.b).base, 0);
+
+	p.a.node->config.io.open_bundle = pair_replay_open;
+	request(&p.a);
+	assert_int_equal(blocker(&p.a, &p.b), BLOCKER_NONE);
+	assert_int_not_equal(status(&p.b).base, 0);
+}
+
+static void test_an_older_version_suspends_them(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER, NEVER);
+	churn(&p.a, 3);
+	request(&p.a);
+	struct side *old = pair_add(&p, "old");
+
+	pair_stop(old);
+	old->config.rules = old->config.checkpoint_bytes = 0;
+	old->config.io = (struct node_io){.arg = NULL};
+	pair_start(old);
+	pair_let_in(&p.a, old, ROLE_WRITER);
+	go_on();
+	assert_same(&p.a, old);
+	assert_int_equal(status(&p.a).base, 0);
+	assert_int_equal(blocker(&p.a, old), BLOCKER_OLD_VERSION);
+	assert_int_equal(node_checkpoint_request(p.a.node), ERR_VERSION);
+
+	admit(&p.a, MEMBER_RETIRE, old);
+	pair_meet(&p.a, &p.b);
+	go_on();
+	assert_int_equal(status(&p.a).base, 1);
+	assert_same(&p.a, &p.b);
+}
+
+/* The admin is restored from before the checkpoint, and revokes a writer whose changes it has. */
+static void test_a_late_revocation_leaves_the_base(void **state)
+{
+	struct shown kept;
+
+	(void)state;
+	begin(ROLE_WRITER, NEVER);
+	const struct side image = p.a;
+
+	churn(&p.b, 3);
+	request(&p.a);
+	struct side *c = pair_add(&p, "third");
+
+	pair_let_in(&p.a, c, ROLE_READER);
+	go_on();
+	pair_meet(c, &p.b);
+	go_on();
+	pair_unlink(&p);
+	pair_put_back(&p.a, &image);
+	pair_start(&p.a);
+	admit(&p.a, MEMBER_REMOVE, &p.b);
+	pair_meet(&p.a, c);
+	go_on();
+	OK(pair_lookup(c, "kept", &kept));
+	assert_same(&p.a, c);
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_all_roles_adopt_without_a_rebuild),
+		TEST(test_a_long_log_causes_one),
+		TEST(test_an_absent_member_is_waited_for),
+		TEST(test_a_restart_keeps_the_base),
+		TEST(test_a_joiner_gets_no_old_bundle),
+		TEST(test_two_admins_agree_on_one),
+		TEST(test_a_wrong_checkpoint_is_reported_and_not_used),
+		TEST(test_an_older_version_suspends_them),
+		TEST(test_a_late_revocation_leaves_the_base),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
