@@ -333,10 +333,14 @@ static enum err state_need(struct node *n)
 
 static bool has_peer_behind(struct node *n)
 {
+	const struct checkpoint_id base = base_id(n);
+
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
-		if (reports_listens(p) && !vector_covers(p->received.vector, log_base_cut(n->log)))
+		if (reports_listens(p) &&
+		    !vector_covers(p->received.vector, log_base_cut(n->log)) &&
+		    !agreement_vouches(reports_of(n->checkpoint->reports, &p->device), &base))
 			return true;
 	}
 	return false;

@@ -307,9 +307,12 @@ static enum err send_reports(struct reports *r, struct step *s, struct peer *to,
 			wr_bytes(&list, BYTES_OF(stored->raw));
 	}
 	to->checkpoint.sent = r->changes;
+	/* A peer that adopts a checkpoint exchanges no bundles until our vector covers it. */
+	if (list.len && !index && to->greeted)
+		e = spread_greet(r->c.spread, s, to);
 	if (list.bad)
 		e = fail(ERR_NOMEM);
-	else if (list.len || index)
+	if (!e && (list.len || index))
 		e = reports_send(s, to->session,
 				 &(struct checkpoint_message){.kind = CHECKPOINT_REPORTS,
 							      .bytes = wr_view(&list)});

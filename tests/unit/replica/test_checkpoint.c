@@ -35,7 +35,7 @@ static void go_on(void)
 static void begin(enum role role, uint32_t bytes)
 {
 	pair_init_checkpoints(&p, role, bytes);
-	pair_link(&p);
+	pair_meet(&p.a, &p.b);
 	pair_run(&p);
 }
 
@@ -111,7 +111,8 @@ static void test_all_roles_adopt_without_a_rebuild(void **state)
 		assert_int_equal(status(&p.b).log_bytes, 0);
 		assert_false(status(&p.a).has_request);
 		assert_int_equal(p.a.rebuilt + p.b.rebuilt, 0);
-		assert_int_equal(node_checkpoint_base(p.b.node)->head.inodes, 1);
+		assert_int_equal(node_checkpoint_base(p.b.node)->head.inodes,
+				 2); /* with the root */
 		request(&p.a);
 		assert_int_equal(status(&p.a).base, 1);
 		if (role < ROLE_ADMIN) {
