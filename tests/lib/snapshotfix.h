@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * snapshotfix.h - run the loops of tree/snapshot.h to their end
+ * snapshotfix.h - run the loops of tree/snapshot.h and tree/history_pages.h to their end
  *
  * A list of pages is one buffer, in which each page follows its length as a u32.
  */
 #ifndef SNAPSHOTFIX_H
 #define SNAPSHOTFIX_H
 
-#include "replica/tree/snapshot.h"
+#include "replica/tree/history_pages.h"
 
 static inline struct bytes pages_next(struct rd *pages)
 {
@@ -82,6 +82,22 @@ static inline enum err pages_digest(struct view *v, size_t bytes, struct hash *r
 		e = pages_hash(wr_view(&pages), ret);
 	wr_fini(&pages);
 	return e;
+}
+
+static inline enum err pages_copy_history(struct view *from, const struct history_filter *filter,
+					  size_t bytes, struct view *to)
+{
+	struct snapshot_cursor at = {0};
+	struct wr page = {0};
+	enum err e = ERR_AGAIN, imported = ERR_OK;
+
+	while (e == ERR_AGAIN && !imported) {
+		wr_reset(&page);
+		e = history_pages_export(from, &at, filter, bytes, &page);
+		imported = history_pages_import(to, wr_view(&page));
+	}
+	wr_fini(&page);
+	return imported ? imported : e;
 }
 
 #endif

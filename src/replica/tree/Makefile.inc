@@ -19,7 +19,10 @@ libcore_a_SOURCES += \
 	src/replica/tree/gitpacked.c src/replica/tree/gitpacked.h \
 	src/replica/tree/gitscan.c src/replica/tree/gitscan.h \
 	src/replica/tree/history.c src/replica/tree/history.h \
+	src/replica/tree/history_item.c src/replica/tree/history_item.h \
 	src/replica/tree/history_left.c \
+	src/replica/tree/history_pages.c src/replica/tree/history_pages.h \
+	src/replica/tree/history_rows.h \
 	src/replica/tree/holding.c src/replica/tree/holding.h \
 	src/replica/tree/local.c src/replica/tree/local.h \
 	src/replica/tree/move.c src/replica/tree/move.h \

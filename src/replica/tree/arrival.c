@@ -5,18 +5,18 @@
  * A record that leaves an entry in place replaces the register head that had the time of its
  * arrival.  A history row saves that time:
  *
- *	'H' 'a' inode t inc	since, stamp and time of the arrival
+ *	'H' 'a' inode t inc	since, writer, stamp and time of the arrival
  *
  * The key has the stamp of the new head.  The row expires like all history rows.  By then, the
  * times before that record can no longer be asked for.
  */
 #include "replica/tree/arrival.h"
 #include "replica/tree/history.h"
+#include "replica/tree/history_rows.h"
 #include "replica/tree/reg.h"
 #include "replica/tree/stands.h"
 #include "replica/tree/times.h"
 
-#define ROW_ARRIVAL 'a'
 #define REMOVAL_SEARCH_MAX 1000 /* ended names among which the removal of a kept file is sought */
 
 static struct rkey row_key(struct inode_id inode, struct stamp record)
@@ -40,7 +40,7 @@ bool arrival_before(struct view *v, struct inode_id inode, struct stamp record, 
 		return false;
 	struct rd r = rd_of(value);
 
-	(void)rd_u64(&r);
+	(void)rd_span(&r, HISTORY_VALUE_HEAD);
 	found.stamp.t = rd_u64(&r);
 	found.stamp.inc = rd_u64(&r);
 	found.time_ms = (int64_t)rd_u64(&r);
@@ -126,7 +126,7 @@ static void put_row(struct view *v, const struct record *r, struct arrival arriv
 	const int64_t since_ms = MAX(r->wall_ms, v->hooks.now ? v->hooks.now(v->hooks.arg) : 0);
 	struct wr *w = rows_begin(v, &k);
 
-	wr_u64(w, (uint64_t)since_ms);
+	history_rows_put_head(w, since_ms, r->dot);
 	wr_u64(w, arrival.stamp.t);
 	wr_u64(w, arrival.stamp.inc);
 	wr_u64(w, (uint64_t)arrival.time_ms);

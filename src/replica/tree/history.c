@@ -20,32 +20,21 @@
  *						no content for a name
  *	'H' 'p' inode ~t inc op			since, origin of a removal in a held bundle
  *	'H' 'Q' inc op				since; such a version replaces this one
- *	'H' 'r' n inode				since
- *	'H' 'i' inode				since, row of 'I' without heads
- *	'H' 'x' inode key			since, row of 'X'
- *	'H' 'o' copy				since, inode, dot
+ *	'H' 'r' n inode				since, writer
+ *	'H' 'i' inode				since, writer, row of 'I' without heads
+ *	'H' 'x' inode key			since, writer, row of 'X'
+ *	'H' 'o' copy				since, writer, inode, dot
  *	'H' 'f' inode ~t inc op			since, origins of the versions it follows
  *
- * ~t: clocks run backwards in keys, so that the latest comes first.
+ * ~t: clocks run backwards in keys, so that the latest comes first.  writer: the dot of the record
+ * that wrote the row; for a collected inode, its last removal.
  */
 #include "replica/tree/history.h"
 #include "base/hash.h"
 #include "replica/tree/alert_rows.h"
+#include "replica/tree/history_rows.h"
 #include "replica/tree/names.h"
 #include "replica/tree/times.h"
-
-enum history_row {
-	ROW_VERSION = 'v',
-	ROW_NAME = 'n',
-	ROW_HELD = 'q',
-	ROW_HELD_BASE = 'Q',
-	ROW_HELD_REMOVAL = 'p',
-	ROW_REMOVED = 'r',
-	ROW_INODE = 'i',
-	ROW_XATTR = 'x',
-	ROW_ORIGIN = 'o',
-	ROW_FOLLOWS = 'f'
-};
 
 static struct rkey key_of(enum history_row r)
 {
@@ -63,11 +52,25 @@ static struct rkey key_inode(enum history_row r, struct inode_id i)
 	return k;
 }
 
-static void put(struct view *v, const struct rkey *k, const struct wr *w)
+static void store(void *view, const struct rkey *k, struct bytes value)
+{
+	struct view *v = view;
+
+	if (!v->skips_history)
+		rows_put(v, k, value);
+}
+
+static void put_to(struct view *v, const struct history_sink *to, const struct rkey *k,
+		   const struct wr *w)
 {
 	rows_wr(v, w);
-	if (!v->skips_history)
-		rows_put(v, k, wr_view(w));
+	if (!v->bad)
+		to->put(to->arg, k, wr_view(w));
+}
+
+static void put(struct view *v, const struct rkey *k, const struct wr *w)
+{
+	put_to(v, &(struct history_sink){store, v}, k, w);
 }
 
 /* ---- written ---- */
@@ -93,7 +96,8 @@ static struct rkey key_version(enum history_row r, struct inode_id i, const stru
 	return k;
 }
 
-static void put_version(struct view *v, const struct history_version *h)
+static void put_version(struct view *v, const struct history_version *h,
+			const struct history_sink *to)
 {
 	struct rkey k = key_version(ROW_VERSION, h->inode, &h->h.o);
 	auto_wr w = {0};
@@ -110,7 +114,7 @@ static void put_version(struct view *v, const struct history_version *h)
 	cells_put_origin(&w, &h->h.o);
 	wr_u64(&w, (uint64_t)h->h.mtime_ns);
 	wr_bytes(&w, h->h.content);
-	put(v, &k, &w);
+	put_to(v, to, &k, &w);
 }
 
 void history_took(struct view *v, struct inode_id i, const struct head *h, const struct record *r)
@@ -128,7 +132,7 @@ void history_took(struct view *v, struct inode_id i, const struct head *h, const
 		old.end = HISTORY_PROMOTED;
 	else
 		old.end = r->content.dropped ? HISTORY_DROPPED : HISTORY_REPLACED;
-	put_version(v, &old);
+	put_version(v, &old, &(struct history_sink){store, v});
 }
 
 void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r)
@@ -136,7 +140,7 @@ void history_copy(struct view *v, struct inode_id file, struct dot dot, const st
 	struct rkey k = key_inode(ROW_ORIGIN, hash_copy_id(file, dot));
 	auto_wr w = {0};
 
-	wr_u64(&w, (uint64_t)since(v, r));
+	history_rows_put_head(&w, since(v, r), r->dot);
 	ids_key_inode(&w, file);
 	ids_key_inode(&w, (struct inode_id){dot.inc, dot.op});
 	put(v, &k, &w);
@@ -170,6 +174,25 @@ static bool saw_others(struct view *v, const struct record *r)
 	return others;
 }
 
+void history_note_import(struct view *v, uint64_t t)
+{
+	const struct rkey k = rows_key_view(ROW_IMPORTED);
+
+	if (t <= rows_counted(v, ROW_IMPORTED))
+		return;
+	wr_u64(rows_begin(v, &k), t);
+	rows_end(v);
+}
+
+/* A version may have been imported as ended before its own record came. */
+static void drop_imported(struct view *v, struct inode_id file, const struct origin *version)
+{
+	const struct rkey k = key_version(ROW_VERSION, file, version);
+
+	if (version->t <= rows_counted(v, ROW_IMPORTED) && rows_has(v, &k))
+		rows_del(v, &k);
+}
+
 void history_followed(struct view *v, const struct record *r)
 {
 	const struct origin o = {.dot = r->dot, .t = r->t};
@@ -180,6 +203,7 @@ void history_followed(struct view *v, const struct record *r)
 	auto_wr row = {0};
 	uint32_t found = 0;
 
+	drop_imported(v, r->inode, &o);
 	if (!saw_others(v, r))
 		return;
 	wr_u64(&row, (uint64_t)since(v, r));
@@ -222,7 +246,7 @@ void history_removed(struct view *v, const struct record *r)
 
 	rows_key_name(&k, r->link.name);
 	rows_key_inode(&k, r->inode);
-	wr_u64(&w, (uint64_t)since(v, r));
+	history_rows_put_head(&w, since(v, r), r->dot);
 	put(v, &k, &w);
 }
 
@@ -332,35 +356,67 @@ void history_removal(struct view *v, const struct inode_row *i, struct history_v
 					.ender_in = last.in};
 }
 
-void history_forget(struct view *v, const struct inode_row *i)
+void history_rows_of_inode(struct view *v, const struct inode_row *i,
+			   const struct history_version *removal, const struct history_sink *to)
 {
-	struct rkey k = key_inode(ROW_INODE, i->id);
-	struct history_version last;
+	const struct rkey k = key_inode(ROW_INODE, i->id);
+	struct history_version last = *removal;
 	struct inode_row bare = *i;
 	auto_wr w = {0};
 
-	history_removal(v, i, &last);
 	for (uint32_t n = 0; n < i->heads_count; n++) {
 		last.h = i->heads[n];
-		put_version(v, &last);
+		put_version(v, &last, to);
 	}
 	bare.heads_count = bare.gone_count = bare.discards_count = 0;
-	wr_u64(&w, (uint64_t)MAX(last.since_ms, last.until_ms));
+	bare.listed = 0;
+	bare.tidied = false;
+	history_rows_put_head(&w, MAX(last.since_ms, last.until_ms), last.ender);
 	cells_write_inode(&w, &bare);
-	put(v, &k, &w);
+	put_to(v, to, &k, &w);
+}
+
+void history_row_of_xattr(struct view *v, const struct rkey *row, struct bytes value,
+			  const struct history_version *removal, const struct history_sink *to)
+{
+	struct rkey k = key_of(ROW_XATTR);
+	auto_wr w = {0};
+
+	rows_key_part(&k, (struct bytes){row->b + 1, row->len - 1});
+	history_rows_put_head(&w, MAX(removal->since_ms, removal->until_ms), removal->ender);
+	wr_bytes(&w, value);
+	put_to(v, to, &k, &w);
+}
+
+/* An inode is collected in steps.  After its names have gone, its row has the last removal. */
+static void find_removal(struct view *v, const struct inode_row *i, struct history_version *ret)
+{
+	const struct rkey k = key_inode(ROW_INODE, i->id);
+	struct bytes value;
+
+	history_removal(v, i, ret);
+	if (ret->ender.op || !rows_peek(v, &k, &value))
+		return;
+	struct rd r = rd_of(value);
+
+	ret->ender = history_rows_get_head(&r, NULL);
+}
+
+void history_forget(struct view *v, const struct inode_row *i)
+{
+	struct history_version removal;
+
+	find_removal(v, i, &removal);
+	history_rows_of_inode(v, i, &removal, &(struct history_sink){store, v});
 }
 
 void history_forget_xattr(struct view *v, const struct inode_row *i, const struct rkey *row,
 			  struct bytes value)
 {
-	const size_t owner = 1 + INODE_ID_LEN;
-	struct rkey k = key_inode(ROW_XATTR, i->id);
-	auto_wr w = {0};
+	struct history_version removal;
 
-	rows_key_part(&k, (struct bytes){row->b + owner, row->len - owner});
-	wr_u64(&w, (uint64_t)MAX(news_ms(v), i->wall_ms));
-	wr_bytes(&w, value);
-	put(v, &k, &w);
+	find_removal(v, i, &removal);
+	history_row_of_xattr(v, row, value, &removal, &(struct history_sink){store, v});
 }
 
 /* ---- asked ---- */
@@ -399,13 +455,13 @@ struct walk history_versions(struct inode_id inode, uint64_t t)
 	return w;
 }
 
-/* Decode the row with key k that is in h->raw. */
-static bool read_version(struct view *v, const struct rkey *k, struct history_version *h)
+bool history_read_version(struct view *v, const struct rkey *k, struct bytes value,
+			  struct history_version *h)
 {
 	struct rd r = {.at = k->b + 2, .end = k->b + k->len};
 
 	h->inode = ids_rd_key_inode(&r);
-	r = rd_of(wr_view(&h->raw));
+	r = rd_of(value);
 	h->since_ms = (int64_t)rd_u64(&r);
 	h->end = rd_u8(&r);
 	h->by = rd_u64(&r);
@@ -423,7 +479,7 @@ static bool read_version(struct view *v, const struct rkey *k, struct history_ve
 
 bool history_versions_next(struct view *v, struct walk *w, struct history_version *h)
 {
-	return rows_each(v, w, &h->raw) && read_version(v, &w->at, h);
+	return rows_each(v, w, &h->raw) && history_read_version(v, &w->at, wr_view(&h->raw), h);
 }
 
 void history_head(struct view *v, const struct inode_row *i, uint32_t k,
@@ -523,9 +579,12 @@ bool history_inode(struct view *v, struct inode_id id, struct inode_row *ret)
 {
 	struct rkey k = key_inode(ROW_INODE, id);
 
-	if (!rows_get(v, &k, &ret->raw) || ret->raw.len < 8)
+	if (!rows_get(v, &k, &ret->raw))
 		return false;
-	return cells_read_inode(v, id, (struct bytes){ret->raw.at + 8, ret->raw.len - 8}, ret);
+	struct rd r = rd_of(wr_view(&ret->raw));
+
+	(void)rd_span(&r, HISTORY_VALUE_HEAD);
+	return cells_read_inode(v, id, rd_bytes(&r, rd_left(&r)), ret);
 }
 
 bool history_xattr(struct view *v, struct inode_id id, struct bytes after, struct wr *key,
@@ -538,7 +597,7 @@ bool history_xattr(struct view *v, struct inode_id id, struct bytes after, struc
 	while (rows_next(v, &at, prefix.len, true, &at, &row)) {
 		struct rd r = rd_of(wr_view(&row));
 
-		(void)rd_span(&r, 8 + 16); /* its dates */
+		(void)rd_span(&r, HISTORY_VALUE_HEAD + 16); /* and its stamp */
 		if (!rd_u8(&r))
 			continue; /* it was taken away */
 		wr_reset(key);
@@ -560,7 +619,7 @@ bool history_origin(struct view *v, struct inode_id id, struct inode_id *file, s
 	if (!inode_derived(id) || !rows_get(v, &k, &w))
 		return false;
 	struct rd r = rd_of(wr_view(&w));
-	(void)rd_u64(&r);
+	(void)rd_span(&r, HISTORY_VALUE_HEAD);
 	*file = ids_rd_key_inode(&r);
 	struct inode_id d = ids_rd_key_inode(&r);
 	*dot = (struct dot){d.inc, d.op};
@@ -589,6 +648,31 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 	while (count < HISTORY_FOLLOWS_MAX && rd_left(&r))
 		ret[count++] = cells_get_origin(&r);
 	return damaged(v, &r) ? 0 : count;
+}
+
+struct dot history_writer_of(struct view *v, const struct rkey *k, struct bytes value)
+{
+	struct history_version version;
+	struct rd r = rd_of(value);
+
+	switch (k->b[1]) {
+	case ROW_VERSION:
+		return history_read_version(v, k, value, &version) ? version.ender
+								   : (struct dot){0};
+	case ROW_NAME:
+	case ROW_FOLLOWS: {
+		const struct inode_id dot = rows_key_inode_at(k, k->len - DOT_LEN);
+
+		return (struct dot){dot.inc, dot.op};
+	}
+	case ROW_CONFLICT:
+	case ROW_HELD:
+	case ROW_HELD_BASE:
+	case ROW_HELD_REMOVAL:
+		return (struct dot){0};
+	default:
+		return history_rows_get_head(&r, NULL);
+	}
 }
 
 /* ---- expiry ---- */
@@ -657,6 +741,21 @@ static bool is_for_collector(struct view *v, const struct rkey *k)
 	return cells_inode(v, file, &i) ? !has_placed_name(v, file, false) : rows_any(v, &versions);
 }
 
+/* A file that was edited on two devices, or edited and removed, has its base among its versions. */
+static bool may_be_base(struct view *v, const struct rkey *k)
+{
+	auto_inode i = {0};
+
+	return cells_inode(v, rows_key_inode_at(k, HISTORY_KEY_HEAD), &i) &&
+	       (i.heads_count > 1 || (!i.listed && !has_placed_name(v, i.id, false)));
+}
+
+bool history_outlasts_expiry(struct view *v, const struct rkey *k, struct bytes value)
+{
+	return is_contested(v, k) || is_protected(v, k, value) ||
+	       (k->b[1] == ROW_VERSION ? may_be_base(v, k) : is_for_collector(v, k));
+}
+
 /* The row in hand: gone, dated anew, or left. */
 static void sweep_row(struct view *v, const struct rkey *k, struct bytes value,
 		      const struct history_expiry *expiry, bool has_collector)
@@ -690,7 +789,8 @@ enum history_found history_scan(struct view *v, struct rkey *at,
 	if (!rows_next(v, at, 1, true, at, &ret->raw))
 		return HISTORY_FOUND_END;
 	if (at->b[1] == ROW_VERSION)
-		return read_version(v, at, ret) ? HISTORY_FOUND_VERSION : HISTORY_FOUND_END;
+		return history_read_version(v, at, wr_view(&ret->raw), ret) ? HISTORY_FOUND_VERSION
+									    : HISTORY_FOUND_END;
 	if (at->b[1] == ROW_HELD) {
 		struct rd r = rd_of(wr_view(&ret->raw));
 

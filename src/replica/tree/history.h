@@ -77,7 +77,26 @@ void history_forget_xattr(struct view *v, const struct inode_row *i, const struc
 			  struct bytes value);
 void history_forget(struct view *v, const struct inode_row *i);
 
+/* Give the rows that those two functions would store to a sink.  removal is from history_removal().
+ */
+struct history_sink {
+	void (*put)(void *arg, const struct rkey *key, struct bytes value);
+	void *arg;
+};
+void history_rows_of_inode(struct view *v, const struct inode_row *i,
+			   const struct history_version *removal, const struct history_sink *to);
+void history_row_of_xattr(struct view *v, const struct rkey *row, struct bytes value,
+			  const struct history_version *removal, const struct history_sink *to);
+/* Note that a version with this timestamp has been imported.  Its record may still come. */
+void history_note_import(struct view *v, uint64_t t);
+
 /* ---- asked ---- */
+
+/* Decode the row of a version.  The content borrows from value, and ret->raw is not touched. */
+bool history_read_version(struct view *v, const struct rkey *k, struct bytes value,
+			  struct history_version *ret);
+/* Return the dot of the record that wrote a row, or zeros if the row has none. */
+struct dot history_writer_of(struct view *v, const struct rkey *k, struct bytes value);
 
 /* Return true if a bundle that is held or quarantined has a version or a name of a file. */
 bool history_has_held(struct view *v, struct inode_id file);
@@ -120,6 +139,9 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 bool history_was_copy(struct view *v, const struct history_version *h);
 
 /* ---- expiry ---- */
+
+/* Return true if an undecided mass change or an open conflict needs a row after it has expired. */
+bool history_outlasts_expiry(struct view *v, const struct rkey *k, struct bytes value);
 
 struct history_sweep { /* zeroed: at the beginning */
 	uint64_t due_usec; /* of the next step */

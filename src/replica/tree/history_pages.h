@@ -21,6 +21,8 @@ struct history_filter {
  * Append the next page, of at most about this many bytes; it may be empty.  Returns ERR_AGAIN if
  * more follow.  The view may change between two calls, and the cursor may come from a peer.
  * Deleted files that are still in the registers are exported as if they had been collected.
+ * Thinned versions are left out, so a device that imports another's pages must raise its thinning
+ * horizon to that device's.  Returns ERR_MALFORMED for an impossible cursor.
  */
 enum err history_pages_export(struct view *v, struct snapshot_cursor *at,
 			      const struct history_filter *filter, size_t bytes,

@@ -408,6 +408,19 @@ void rows_drop(struct view *v)
 
 /* ---- passes ---- */
 
+bool rows_pass_next(struct view *v, struct rows_pass *pass, const char *prefix, struct wr *value)
+{
+	if (!pass->at.len)
+		key_copy(&pass->at, bytes_text(prefix));
+	if (rows_next(v, &pass->at, strlen(prefix), true, &pass->at, value))
+		return true;
+	if (!v->bad) {
+		pass->phase++;
+		pass->at.len = 0;
+	}
+	return false;
+}
+
 bool rows_run_pass(struct view *v, struct rows_pass *pass, const struct rows_phase *phases,
 		   size_t count)
 {
@@ -415,18 +428,10 @@ bool rows_run_pass(struct view *v, struct rows_pass *pass, const struct rows_pha
 	auto_wr value = {0};
 
 	while (pass->phase < count && v->work < until && !v->bad) {
-		const struct rows_phase *phase = &phases[pass->phase];
-		const struct bytes prefix = bytes_text(phase->prefix);
-
-		if (!pass->at.len)
-			key_copy(&pass->at, prefix);
-		if (rows_next(v, &pass->at, prefix.len, true, &pass->at, &value)) {
-			phase->visit(v, &pass->at, wr_view(&value));
-			rows_flush(v);
-		} else if (!v->bad) {
-			pass->phase++;
-			pass->at.len = 0;
-		}
+		if (!rows_pass_next(v, pass, phases[pass->phase].prefix, &value))
+			continue;
+		phases[pass->phase].visit(v, &pass->at, wr_view(&value));
+		rows_flush(v);
 	}
 	return pass->phase >= count;
 }

@@ -62,6 +62,8 @@ struct rows_phase {
 	/* The write set is flushed after each call. */
 	void (*visit)(struct view *v, const struct rkey *key, struct bytes value);
 };
+/* Read the next row of the current phase.  If it has none, begin the next and return false. */
+bool rows_pass_next(struct view *v, struct rows_pass *pass, const char *prefix, struct wr *value);
 /* Do one slice.  Return true if the first count phases are complete. */
 bool rows_run_pass(struct view *v, struct rows_pass *pass, const struct rows_phase *phases,
 		   size_t count);

@@ -7,7 +7,7 @@
  *
  *	'H' 'b' inode dot	since: this version is a side or the base of a conflict, or an
  *				older version was put back over it
- *	'H' 's' inode		since, struct save: another file was renamed over this one
+ *	'H' 's' inode		since, writer, struct save: another file was renamed over this one
  *
  * A dot of zeros stands for all versions of the inode.  Neither row depends on whether a conflict
  * is still open, so a replay of the journal leads to the same decisions.
@@ -15,12 +15,11 @@
 #include "replica/tree/thin.h"
 #include "codec/manifest.h"
 #include "replica/tree/alert_rows.h"
+#include "replica/tree/history_rows.h"
 #include "replica/tree/names.h"
 #include "replica/tree/reg.h"
 #include "replica/tree/times.h"
 
-#define ROW_CONFLICT 'b'
-#define ROW_SAVE 's'
 #define ALL_VERSIONS ((struct dot){0, 0})
 #define RENAME_RECORDS_MAX 16 /* the records of one operation have consecutive timestamps */
 #define BASE_SEARCH_MAX 1000 /* versions among which the base of a removal is sought */
@@ -115,12 +114,13 @@ static bool has_conflict_mark(struct view *v, const struct history_version *h)
 	return rows_has(v, &one) || rows_has(v, &all);
 }
 
-static void put_save(struct view *v, struct inode_id replaced, const struct save *s)
+static void put_save(struct view *v, const struct record *r, struct inode_id replaced,
+		     const struct save *s)
 {
 	const struct rkey k = row_key(ROW_SAVE, replaced);
 	struct wr *w = rows_begin(v, &k);
 
-	wr_u64(w, (uint64_t)s->end.since_ms);
+	history_rows_put_head(w, s->end.since_ms, r->dot);
 	wr_u64(w, (uint64_t)s->end.time_ms);
 	wr_u64(w, s->end.by.t);
 	wr_u64(w, s->end.by.inc);
@@ -136,7 +136,7 @@ static bool get_save(struct view *v, struct inode_id replaced, struct save *ret)
 	if (!rows_peek(v, &k, &value))
 		return false;
 	struct rd r = rd_of(value);
-	ret->end.since_ms = (int64_t)rd_u64(&r);
+	(void)history_rows_get_head(&r, &ret->end.since_ms);
 	ret->end.time_ms = (int64_t)rd_u64(&r);
 	ret->end.by.t = rd_u64(&r);
 	ret->end.by.inc = rd_u64(&r);
@@ -283,7 +283,7 @@ static void note_name_taken(struct view *v, const struct record *r)
 		mark_conflict(v, r, other.successor, ALL_VERSIONS);
 		mark_conflict(v, r, r->inode, ALL_VERSIONS);
 	}
-	put_save(v, old.inode,
+	put_save(v, r, old.inode,
 		 &(struct save){.end = {old.since_ms, old.until_ms, old.until},
 				.successor = r->inode});
 }

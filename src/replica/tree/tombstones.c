@@ -422,24 +422,31 @@ static void unmark_needed_heads(struct view *v, const struct inode_row *i)
 	}
 }
 
+static void drop_head(struct view *v, struct inode_row *i, const struct link_head *h)
+{
+	times_touch(i, h->o.t, h->wall_ms); /* the ctime stays */
+	reg_name(v, h, -1);
+}
+
 static void drop_heads_of_name(struct view *v, struct inode_row *i, const struct rkey *key,
 			       struct link_row *l)
 {
 	uint32_t left = 0, pins = 0;
 
 	for (uint32_t k = 0; k < l->count; k++) {
-		times_touch(i, l->heads[k].o.t, l->heads[k].wall_ms);
-		reg_name(v, &l->heads[k], -1);
-		if (is_head_marked(v, i->id, &l->heads[k].o))
+		if (is_head_marked(v, i->id, &l->heads[k].o)) {
+			drop_head(v, i, &l->heads[k]);
 			continue;
+		}
 		pins += l->heads[k].pinned;
 		l->heads[left++] = l->heads[k];
 	}
-	l->count = left < l->count && pins == left ? 0 : left;
-	for (uint32_t k = 0; k < l->count; k++) {
-		reg_name(v, &l->heads[k], 1);
+	if (left < l->count && pins == left) /* the dropped removals overruled these pins */
+		while (left)
+			drop_head(v, i, &l->heads[--left]);
+	l->count = left;
+	for (uint32_t k = 0; k < l->count; k++)
 		keep_named(v, &l->heads[k]);
-	}
 	if (l->count)
 		cells_put_link(v, l);
 	else

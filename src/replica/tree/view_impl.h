@@ -29,6 +29,7 @@ enum view_row {
 	ROW_DISPUTED = 'x', /* file: gone only because of a discard record: tree/discards */
 	ROW_DISPUTED_COLLECTED = 'X', /* such a file was garbage-collected */
 	ROW_DISPUTED_PRUNED = 'Z', /* a checkpoint has left out such a file */
+	ROW_IMPORTED = 'i', /* -> the latest timestamp of a version that the history has imported */
 	ROW_MARK = 'm', /* enum mark_row, inode: temporary */
 	ROW_FORGOT = 'f', /* -> vector: all that was forgotten lies below it */
 	ROW_COUNT = 'n', /* -> inodes known */

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: MIT
+/*
+ * history_pages.c - the retained history in a portable format: see history_pages.h
+ *
+ * An export first makes the rows that the tombstones would leave if they were collected now, and
+ * then reads the history itself.  In this order, it misses no inode that is collected meanwhile.
+ *
+ * The registers have precedence over imported rows.  An import leaves out what they hold, because
+ * the view writes those rows itself when the version ends or the inode is collected.
+ *
+ * I1  No version is both a head and a row of the history.  For a version that is imported before
+ *     its record arrives, history_followed() sees to that.
+ */
+#include "replica/tree/history_pages.h"
+#include "replica/tree/alert_rows.h"
+#include "replica/tree/history.h"
+#include "replica/tree/history_item.h"
+#include "replica/tree/history_rows.h"
+#include "replica/tree/reg.h"
+#include "replica/tree/thin.h"
+
+struct exporter {
+	struct view *v;
+	const struct history_filter *filter;
+	struct page *page;
+};
+
+/* ---- export ---- */
+
+static bool wants(const struct exporter *x, struct dot ender)
+{
+	return ender.op != 0 && (!x->filter->wants || x->filter->wants(x->filter->arg, ender));
+}
+
+/* A thinned version can still have a row, but its contents may be gone. */
+static bool is_thinned(struct view *v, const struct rkey *key, struct bytes value)
+{
+	struct history_version version;
+
+	return key->b[1] == ROW_VERSION && history_read_version(v, key, value, &version) &&
+	       thin_is_thinned(v, &version);
+}
+
+/* Every row that is exported passes through here. */
+static void put_row(void *exporter, const struct rkey *key, struct bytes value)
+{
+	struct exporter *x = exporter;
+
+	if (!is_thinned(x->v, key, value))
+		history_item_put(x->page, key, value);
+}
+
+/* A checkpoint may have dropped a file whose removal it covers, whatever else has removed it. */
+static bool wants_a_removal(const struct exporter *x, struct inode_id id)
+{
+	struct walk w = cells_links(id);
+	auto_link l = {0};
+
+	while (cells_links_next(x->v, &w, &l))
+		for (uint32_t k = 0; k < l.count; k++)
+			if (wants(x, l.heads[k].o.dot))
+				return true;
+	return false;
+}
+
+static bool is_deleted(struct view *v, const struct inode_row *i)
+{
+	struct dir_glance dir;
+	struct place_row place;
+
+	if (i->type == TYPE_DIR)
+		return cells_glance(v, i->id, &dir) && !dir.live;
+	return i->listed && !reg_anchor(v, i, &place);
+}
+
+/* Read an inode.  Return true if it is deleted, and the filter wants it. */
+static bool find_tombstone(const struct exporter *x, struct inode_id id, struct inode_row *ret,
+			   struct history_version *ret_removal)
+{
+	if (!cells_inode(x->v, id, ret) || !is_deleted(x->v, ret) || !wants_a_removal(x, id))
+		return false;
+	history_removal(x->v, ret, ret_removal);
+	return ret_removal->since_ms >= x->filter->cutoff_ms ||
+	       alert_rows_protects(x->v, id, (struct stamp){0, 0});
+}
+
+static void put_tombstone(struct exporter *x, struct inode_id id, bool is_dir)
+{
+	const struct history_sink sink = {put_row, x};
+	struct history_version removal;
+	auto_inode i = {0};
+
+	if (find_tombstone(x, id, &i, &removal) && (i.type == TYPE_DIR) == is_dir)
+		history_rows_of_inode(x->v, &i, &removal, &sink);
+}
+
+static void put_deleted_file(struct exporter *x, const struct rkey *key, struct bytes value)
+{
+	(void)value;
+	put_tombstone(x, rows_key_inode_at(key, key->len - INODE_ID_LEN), false);
+}
+
+/* A deleted directory is not listed while a tombstone names it. */
+static void put_deleted_dir(struct exporter *x, const struct rkey *key, struct bytes value)
+{
+	(void)value;
+	put_tombstone(x, rows_key_inode_at(key, 1), true);
+}
+
+static void put_deleted_xattr(struct exporter *x, const struct rkey *key, struct bytes value)
+{
+	const struct history_sink sink = {put_row, x};
+	struct history_version removal;
+	auto_inode i = {0};
+
+	if (find_tombstone(x, rows_key_inode_at(key, 1), &i, &removal))
+		history_row_of_xattr(x->v, key, value, &removal, &sink);
+}
+
+/*
+ * The mark of a conflict only keeps versions from being thinned.  It is always exported, because a
+ * replay that starts between the two sides of the conflict would not find it again.
+ */
+static void put_stored_row(struct exporter *x, const struct rkey *key, struct bytes value)
+{
+	struct rd row = rd_of(value);
+	const int64_t since_ms = (int64_t)rd_u64(&row);
+
+	if ((key->b[1] == ROW_CONFLICT || wants(x, history_writer_of(x->v, key, value))) &&
+	    (since_ms >= x->filter->cutoff_ms || history_outlasts_expiry(x->v, key, value)))
+		put_row(x, key, value);
+}
+
+static const struct {
+	char prefix[3];
+	void (*put)(struct exporter *x, const struct rkey *key, struct bytes value);
+} phases[] = {
+	{{TABLE_VIEW, ROW_LISTED}, put_deleted_file},
+	{{TABLE_DIR}, put_deleted_dir},
+	{{TABLE_XATTR}, put_deleted_xattr},
+	{{TABLE_HISTORY}, put_stored_row},
+};
+
+/* Return false for a cursor that no export can have left. */
+static bool resume(const struct snapshot_cursor *at, struct rows_pass *ret)
+{
+	const struct bytes key = {at->key, at->key_len};
+
+	if (key.len > sizeof(ret->at.b) || at->phase > ARRAY_LEN(phases))
+		return false;
+	*ret = (struct rows_pass){.phase = at->phase};
+	rows_key_part(&ret->at, key);
+	return !key.len || (at->phase < ARRAY_LEN(phases) &&
+			    bytes_prefix(key, bytes_text(phases[at->phase].prefix)));
+}
+
+enum err history_pages_export(struct view *v, struct snapshot_cursor *at,
+			      const struct history_filter *filter, size_t bytes, struct wr *page)
+{
+	const uint64_t until = v->work + ROWS_PASS_WORK;
+	const size_t start = page->len;
+	struct rows_pass pass;
+
+	if (!resume(at, &pass))
+		return fail(ERR_MALFORMED);
+	auto_page p = page_writer(v, PAGE_HISTORY, page);
+	struct exporter x = {v, filter, &p};
+	const size_t items = page->len;
+	auto_wr value = {0};
+
+	v->bad = ERR_OK;
+	while (pass.phase < ARRAY_LEN(phases) && page->len - items < MAX(bytes, 1u) &&
+	       v->work < until && !page_error(&p))
+		if (rows_pass_next(v, &pass, phases[pass.phase].prefix, &value))
+			phases[pass.phase].put(&x, &pass.at, wr_view(&value));
+	const enum err e = page_error(&p);
+
+	if (e || page->len == items)
+		page->len = start;
+	if (e)
+		return e;
+	snapshot_cursor_set(at, pass.phase, rows_key_bytes(&pass.at));
+	return pass.phase < ARRAY_LEN(phases) ? ERR_AGAIN : ERR_OK;
+}
+
+/* ---- import ---- */
+
+static bool has_head(const struct inode_row *i, struct dot dot)
+{
+	for (uint32_t k = 0; k < i->heads_count; k++)
+		if (dot_compare(i->heads[k].o.dot, dot) == 0)
+			return true;
+	return false;
+}
+
+static void add_version(struct view *v, const struct rkey *key, struct bytes value)
+{
+	struct history_version version;
+	auto_inode i = {0};
+
+	if (!history_read_version(v, key, value, &version) ||
+	    (cells_inode(v, version.inode, &i) && has_head(&i, version.h.o.dot)))
+		return; /* I1 */
+	history_note_import(v, version.h.o.t);
+	rows_put(v, key, value);
+}
+
+static void add_row(struct view *v, const struct rkey *key, struct bytes value)
+{
+	const struct rkey inode =
+		rows_key_of_inode(TABLE_INODE, rows_key_inode_at(key, HISTORY_KEY_HEAD));
+
+	if (rows_has(v, key))
+		return;
+	if (key->b[1] == ROW_VERSION)
+		add_version(v, key, value);
+	else if ((key->b[1] != ROW_INODE && key->b[1] != ROW_XATTR) || !rows_has(v, &inode))
+		rows_put(v, key, value);
+	rows_flush(v);
+}
+
+/* Without a view, only check the page. */
+static enum err read_page(struct view *v, struct bytes page)
+{
+	auto_page p = page_reader(v, PAGE_HISTORY, page);
+	auto_wr value = {0};
+	struct rkey key;
+
+	while (page_has_more(&p)) {
+		history_item_get(&p, &key, &value);
+		if (v && !page_error(&p))
+			add_row(v, &key, wr_view(&value));
+	}
+	return page_error(&p);
+}
+
+enum err history_pages_import(struct view *v, struct bytes page)
+{
+	const enum err e = read_page(NULL, page);
+
+	v->bad = ERR_OK;
+	return e ? e : read_page(v, page);
+}
