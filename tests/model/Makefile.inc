@@ -15,7 +15,7 @@ tests_model_members_SOURCES = tests/model/members.c tests/model/replay_show.c te
 TESTS += tests/model/trial.sh tests/model/matrix.py tests/model/members.py
 EXTRA_DIST += tests/model/trial.sh tests/model/compare.py tests/model/check.py \
 	tests/model/peerfs_model.py tests/model/matrix.py tests/model/cases.py tests/model/rows.py \
-	tests/model/directed.py tests/model/members.py \
+	tests/model/checkpoints.py tests/model/directed.py tests/model/members.py \
 	tests/model/script.py tests/model/lives.py tests/model/peerfs_log.py
 # Hours rather than seconds: make model SECONDS=3600 SEED=1
 .PHONY: model
@@ -23,6 +23,8 @@ model: tests/model/replay
 	python3 $(srcdir)/tests/model/compare.py tests/model/replay --watch \
 		--seconds $${SECONDS:-600} --seed $${SEED:-100000}
 	python3 $(srcdir)/tests/model/compare.py tests/model/replay --roles \
+		--seconds $${SECONDS:-600} --seed $${SEED:-100000}
+	python3 $(srcdir)/tests/model/compare.py tests/model/replay --checkpoints \
 		--seconds $${SECONDS:-600} --seed $${SEED:-100000}
 	python3 $(srcdir)/tests/model/compare.py tests/model/replay --forks \
 		--seconds $${SECONDS:-600} --seed $${SEED:-100000}

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 """The view in C against the model: both go through the same histories and must show the same.
 
-    compare.py REPLAY [--random N] [--seed S] [--seconds T] [--exhaustive SLICE/OF] [--watch] [--roles | --forks]
+    compare.py REPLAY [--random N] [--seed S] [--seconds T] [--exhaustive SLICE/OF] [--watch]
+               [--roles | --forks | --checkpoints]
 
 Histories come from check.py: the rows of the matrix, random ones, small ones exhaustively.  After each
 step the acting device's whole view and conflict list are compared, at the end those of all devices, and
@@ -14,6 +15,8 @@ and the tree is compared each time a decision has come, and in two of all orders
 one of these the decisions come last.
 
 With --forks members have several lives that go on under the same numbers, and the node hears all (lives.py).
+
+With --checkpoints replicas make checkpoints of a history and go on from them (checkpoints.py).
 """
 import argparse
 import contextlib
@@ -24,6 +27,7 @@ import sys
 import time
 
 import check
+import checkpoints
 import lives
 import peerfs_log
 import peerfs_model as m
@@ -208,24 +212,23 @@ def run_heard(t, make, seeds, end):
             continue
         t.failed += 1
         print("FAILED", s.want[0], "of", s.told())
-        for k, (g, w) in enumerate(itertools.zip_longest(got, s.want)):
+        for k, (g, w) in enumerate(itertools.zip_longest(got, filled_in(got, s.want))):
             if g != w:
-                print("  line %d\n    C     %s\n    model %s" % (k, g, w))
+                print("  line %d, %s\n    C     %s\n    model %s" % (k, s.want[k:k + 1], g, w))
                 break
 
 
 def same(got, want):
-    """Whether outputs agree; digests only among each other."""
+    """Whether outputs agree; digests only among those with the same label."""
     if len(got) != len(want):
         return False
-    first = None
-    for g, w in zip(got, want):
-        if w == "DIGEST":
-            first = first or g
-            w = first
-        if g != w:
-            return False
-    return True
+    return got == filled_in(got, want)
+
+
+def filled_in(got, want):
+    """Replace each label of a digest by the first output that has it."""
+    first = {}
+    return [first.setdefault(w, g) if w.startswith("DIGEST") else w for g, w in zip(got, want)] + want[len(got):]
 
 
 class Trial:
@@ -352,8 +355,13 @@ def main():
     ap.add_argument("--watch", action="store_true")
     ap.add_argument("--roles", action="store_true")
     ap.add_argument("--forks", action="store_true")
+    ap.add_argument("--checkpoints", action="store_true")
     opt = ap.parse_args()
     t, end = Trial(opt.replay, opt.watch), time.time() + opt.seconds
+    if opt.checkpoints:
+        run_heard(t, checkpoints.judged, range(opt.seed, opt.seed + opt.random), end)
+        print("%d histories with checkpoints alike, %d not" % (t.passed, t.failed))
+        return t.failed > 0 or t.passed == 0
     if opt.roles or opt.forks:
         seeds = range(opt.seed, opt.seed + opt.random)
         all_heard(t, lives.judged if opt.forks else roles, [*(lives.FOUND if opt.forks else FOUND), *seeds], end)

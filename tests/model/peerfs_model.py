@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""Executable model of how peerfs merges: registers, view, local operations, garbage collection.
+"""Executable model of how peerfs merges: registers, view, local operations, garbage collection, checkpoints.
 
 Ids, hashes and derived names are computed as the C does, so that both come to the same text.
 
 One Replica is one device. It holds bundles of records; view() is a pure function of the records held.
 The model recomputes everything; src/replica recomputes what a record touches; peerfs-merge(7) has the rules in words.
 """
+import copy
 import hashlib
 import pickle
 import time
@@ -82,6 +83,27 @@ def concurrent(r, s):
     return dot(r) != dot(s) and not saw(r, s) and not saw(s, r)
 
 
+def covers(big, small):
+    return all(big.get(d, 0) >= seq for d, seq in small.items())
+
+
+def join(*vectors):
+    return {d: max(v.get(d, 0) for v in vectors) for d in set().union(*vectors)}
+
+
+def parents(*places):
+    return {p[0] for p in places if p}
+
+
+def needs(r):
+    """The inodes without which a record is skipped."""
+    if r.kind == "inode":
+        return parents(r.val.birth, r.val.origin)
+    if r.kind == "link":
+        return {r.key[1]} | parents(r.val.place, r.val.prev)
+    return {r.key[0] if r.kind == "attr" else r.key}
+
+
 def blake(*numbers):
     return hashlib.blake2b(b"".join(n.to_bytes(8, "little") for n in numbers), digest_size=32).digest()
 
@@ -128,6 +150,7 @@ class Replica:
         self.content = defaultdict(dict)        # inode -> dot -> head Version
         self.attrs = {}                         # (inode, attribute) -> (stamp, value)
         self.gone_at = {}                       # inode -> vector applied when it was found gone
+        self.skipped = []                       # records that need what a checkpoint has dropped
         self.cache = None
 
     # ---- records -------------------------------------------------------------------------------
@@ -203,7 +226,10 @@ class Replica:
 
     def apply(self, r):
         self.cache = None
-        if r.kind == "inode":
+        if not needs(r) <= self.inodes.keys():
+            if r.kind not in ("attr", "discard"):   # those are ignored without notice
+                self.skipped.append(r)
+        elif r.kind == "inode":
             self.apply_inode(r)
         elif r.kind == "link":
             n, i = r.key
@@ -941,7 +967,12 @@ class Replica:
     def tidy(self, i):
         """Of a file that stays: the heads that say "removed" and do not say where it stands."""
         self.gone_at.pop(i)
-        idle = self.idle(i)
+        self.drop_heads(i, self.idle(i))
+
+    def link_heads(self, i):
+        return [h for hs in self.links[i].values() for h in hs]
+
+    def drop_heads(self, i, idle):
         for n, hs in list(self.links[i].items()):
             left = [h for h in hs if h not in idle]
             if len(left) < len(hs) and all(h.val.pinned for h in left):
@@ -958,6 +989,69 @@ class Replica:
         self.discards.pop(i, None)
         for k in [k for k in self.attrs if k[0] == i]:
             del self.attrs[k]
+
+
+# ---- checkpoints ---------------------------------------------------------------------------------
+
+class Tombstones:
+    """The tombstones that a replica has at a checkpoint's vector "seen", less those that later records concern."""
+
+    def __init__(self, r):
+        shown = {d for s in r.shown() for d in s.parts}
+        self.dead = {i for i, ino in r.inodes.items() if r.link_heads(i) and
+                     (i not in shown if ino.type == "dir" else not r.stays(i))}
+        self.heads = {i: r.link_heads(i) for i in r.inodes}
+        self.idle = {dot(h) for i, ino in r.inodes.items() if ino.type != "dir" for h in r.idle(i)}
+        for hs in (hs for names in r.links.values() for hs in names.values()):
+            if any(dot(h) in self.idle for h in hs) and all(dot(h) in self.idle or h.val.pinned for h in hs):
+                self.idle |= {dot(h) for h in hs}
+
+    def note(self, r, rec):
+        """Replica r has applied a record."""
+        if rec.kind == "inode":
+            self.dead -= needs(rec) | {rec.key}
+        elif rec.kind == "link":
+            self.dead -= needs(rec)
+            self.idle -= {dot(h) for h in self.heads.get(rec.key[1], ()) if not saw(rec, h)}
+        elif rec.kind == "content" and rec.key in self.dead:
+            if r.stays(rec.key) or not all(saw(rec, h) for h in self.heads[rec.key]):
+                self.dead.remove(rec.key)
+
+    def drop(self, r):
+        """Drop the files, then the idle heads, and then the directories that nothing else needs or has needed."""
+        for i, ino in list(r.inodes.items()):
+            if ino.type != "dir" and i in self.dead:
+                r.forget(i)
+            elif ino.type != "dir":
+                r.drop_heads(i, [h for h in r.idle(i) if dot(h) in self.idle])
+        needed = {None}
+        while needed:
+            needed = set()
+            for i in r.inodes.keys() - self.dead:
+                heads = r.link_heads(i) + [h for h in self.heads.get(i, ()) if dot(h) not in self.idle]
+                needed |= parents(r.inodes[i].birth, *(p for h in heads for p in h.val[:2])) & self.dead
+            self.dead -= needed
+        for d in self.dead:
+            r.forget(d)
+        r.cache = None
+
+
+def checkpoint(base, up_to_seen, up_to_cut):
+    """Return the replica that a checkpoint holds.  It follows the checkpoint base by two lists of bundles."""
+    r = copy.deepcopy(base)
+    for b in up_to_seen:
+        r.receive(b)
+    tombstones = Tombstones(r)
+    for b in up_to_cut:
+        for rec in b.recs:
+            fits = needs(rec) <= r.inodes.keys()
+            r.apply(rec)
+            if fits:
+                tombstones.note(r, rec)
+        r.vec[b.dev] = b.seq
+    tombstones.drop(r)
+    r.log.clear()
+    return r
 
 
 # ---- members that come and go --------------------------------------------------------------------

@@ -10,7 +10,6 @@
  *	-	reset			forget all replicas
  *	A	OPERATION ARGS...	a local operation on device A; prints ok or no
  *	A	pull B [LIMIT]		and cut, tick MS, restart
- *	A	reload			go on from the import of its own snapshot
  *	A	receive B		the next bundle of B alone
  *	A	hold PATH		what comes later about that file waits; release ends it
  *	A	copy H			H is another life of A from now on, under the same numbers
@@ -20,6 +19,7 @@
  *	A	view | hash | digest	the whole view and its conflicts
  *	A	stat			of each path its links, owner, time of change
  *	A	ops			how many records it has written
+ *	A	mark | prune | ...	about checkpoints: replay_checkpoint.c
  *	=	WORDS...		of the node that hears: replay_hear.c
  */
 #include "replay.h"
@@ -64,8 +64,6 @@ static void run(struct turn *s)
 		cut(s->w, s->r);
 		view_free(s->r->view);
 		s->r->view = view_of(s->r);
-	} else if (strcmp(op, "reload") == 0) {
-		checkpoint_reload(s->r);
 	} else if (strcmp(op, "hold") == 0) {
 		hold(s->w, s->r, s->arg[1]);
 	} else if (strcmp(op, "copy") == 0) {
@@ -91,7 +89,7 @@ static void run(struct turn *s)
 		else
 			print_stats(s->r, &w);
 		fwrite(w.at, 1, w.len, stdout);
-	} else {
+	} else if (!checkpoint_run(s)) {
 		printf("%s\n", run_operation(s) ? "ok" : "no");
 	}
 	wr_fini(&w);

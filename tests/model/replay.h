@@ -57,6 +57,8 @@ struct replica {
 	uint64_t *bundle_of; /* op -> sequence, 0: not cut */
 	struct vector *known[DEVICES]; /* what each device is known to have applied */
 	uint8_t reads[DEVICES]; /* which life's log it takes for that of each device */
+	bool is_pruned; /* it may have to skip records */
+	uint64_t skipped;
 	struct shown opened; /* by a program, as it was then */
 	struct shadows before;
 	struct told told;
@@ -104,8 +106,8 @@ void reset(struct world *w); /* forget all replicas and logs */
 
 /* ---- replay_checkpoint.c ---- */
 
-/* Replace the rows of a replica by the import of its own snapshot, which must change nothing. */
-void checkpoint_reload(struct replica *r);
+/* Run a step that is about checkpoints.  Return false if it is another. */
+bool checkpoint_run(struct turn *s);
 
 /* ---- replay_hear.c ---- */
 

@@ -326,13 +326,15 @@ bool receive(struct world *w, struct replica *r, size_t device)
 		must(record_decode(&rd, a, &rec) == ERR_OK, "record_decode");
 		rec.in = (struct where){inc, have + 1};
 		rec.vec = b->vec;
-		must(view_apply(r->view, &rec) == ERR_OK, "record refused");
+		const enum err e = view_apply(r->view, &rec);
+		must(!e || (e == ERR_MALFORMED && r->is_pruned), "record refused");
+		r->skipped += e != ERR_OK;
 		r->last_t = MAX(r->last_t, rec.t);
 		record_arena_free(a);
 	}
 	rd = rd_of(wr_view(&b->bytes)); /* every record a second time: nothing happens */
 	size_t told = r->told.count;
-	while (!rd_done(&rd)) {
+	while (!r->skipped && !rd_done(&rd)) {
 		struct record_arena *a = record_arena_new();
 		struct record rec;
 		must(record_decode(&rd, a, &rec) == ERR_OK, "record_decode");
