@@ -1,76 +1,492 @@
 // SPDX-License-Identifier: MIT
-/* node_backfill.c - see node_backfill.h */
+/*
+ * node_backfill.c - fetch the retained history after loading a checkpoint
+ *
+ * A checkpoint has no history.  A device that has loaded one asks a member for the history that
+ * ended within it, a page at a time.  The server keeps no state: each page comes with the cursor
+ * of the next, which is valid at every member.  Pages and the cursor are journaled together, so the
+ * transfer resumes after a restart, or with another member.
+ *
+ * Until the last page has come, the collector spares what unknown versions may need
+ * (retention/history_gap.h).  So that this ends, the device gives up when no other member has a
+ * complete history, or when all that it lacks has expired.
+ *
+ * I1  pages are imported only while the tree is settled, because a rebuild copies the history
+ * I2  a member that has not completed the purges of the base neither serves nor is asked
+ */
 #include "replica/node_backfill.h"
+#include "base/map.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
+#include "replica/node_floor.h"
 #include "replica/node_impl.h"
+#include "replica/node_thin.h"
+#include "replica/oplog/log_base.h"
+#include "replica/retention/history_gap.h"
+#include "replica/tree/history_pages.h"
+
+#define SECOND_USEC UINT64_C(1000000)
+#define PAGE_BYTES (64u << 10)
+#define PAUSE_USEC 5000 /* between two pages, so that programs get the folder lock */
+#define ANSWER_USEC (30 * SECOND_USEC) /* then another member is asked */
+#define RETRY_MIN_USEC (SECOND_USEC / 4) /* after a member's first refusal; it doubles */
+#define RETRY_MAX_USEC (64 * SECOND_USEC)
+#define CATCH_UP_USEC (5 * SECOND_USEC) /* the longest wait for a member's bundles */
+#define PATIENCE_USEC (60 * SECOND_USEC) /* without a page, before a reader is asked */
+#define EXPIRY_CHECK_USEC (3600 * SECOND_USEC)
+#define ROOM_STATE 1024
+
+static_assert(1 + KV_KEY_MAX <= HISTORY_WIRE_CURSOR_MAX, "a cursor is a phase and a key");
+
+struct refusal { /* the last one of a member */
+	uint64_t retry_usec, delay_usec;
+	bool is_incomplete;
+};
 
 struct node_backfill {
-	bool unused;
+	struct history_gap gap;
+	struct map *refusals; /* device -> struct refusal */
+	uint64_t waiting_usec; /* since when the tree is usable and no page has come; or 0 */
+	uint64_t due_usec;
+	struct device_id source; /* the member that was asked last */
+	uint64_t session; /* in which an answer is awaited, or 0 */
+	uint64_t request, asked_base, asked_usec;
 };
 
 struct node_backfill *node_backfill_new(void)
 {
-	return calloc(1, sizeof(struct node_backfill));
+	struct node_backfill *b = calloc(1, sizeof(*b));
+
+	if (!b)
+		return NULL;
+	b->refusals = map_new();
+	if (b->refusals)
+		return b;
+	free(b);
+	return NULL;
 }
 
 void node_backfill_free(struct node_backfill *state)
 {
+	if (!state)
+		return;
+	map_free(state->refusals);
 	free(state);
 }
 
+/* ---- the durable state ---- */
+
 enum err node_backfill_load(struct node *n)
 {
-	(void)n;
-	return ERR_OK;
+	return history_gap_get(n->kv, &n->backfill->gap);
 }
 
 enum err node_backfill_replay(struct node *n, const struct compact_entry *entry)
 {
-	(void)n;
-	(void)entry;
-	return ERR_OK;
+	return history_gap_put(n->kv, entry->body, &n->backfill->gap);
 }
 
 bool node_backfill_needs(struct node *n, const struct compact_entry *entry)
 {
-	(void)n;
-	(void)entry;
-	return true;
+	return history_gap_is_current(n->kv, entry->body);
+}
+
+static enum err save(struct node *n, const struct history_gap *gap)
+{
+	size_t mark;
+	struct wr *w = step_entry(&n->step, J_BACKFILL, &mark);
+	const size_t at = w->len;
+
+	history_gap_encode(w, gap);
+	step_entry_end(&n->step, mark);
+	if (w->bad)
+		return fail(ERR_NOMEM);
+	return history_gap_put(n->kv, (struct bytes){w->at + at, w->len - at}, &n->backfill->gap);
+}
+
+static bool has_tree(const struct node *n, const struct device_id *device)
+{
+	const struct roster_member *member = roster_find(n->roster, device);
+
+	return member && roster_has_tree(member);
+}
+
+enum err node_backfill_begin(struct node *n)
+{
+	struct node_backfill *b = n->backfill;
+	const struct checkpoint *base = node_checkpoint_base(n);
+	const int64_t now_ms = n->step.wall_ms;
+
+	if (n->step.replaying || !has_tree(n, &n->config.device.pub))
+		return ERR_OK;
+	struct map *refusals = map_new();
+
+	if (!refusals)
+		return fail(ERR_NOMEM);
+	map_free(b->refusals);
+	b->refusals = refusals;
+	b->session = b->waiting_usec = 0;
+	return save(n, &(struct history_gap){.is_open = true,
+					     .start_ms = base ? MIN(base->head.wall_ms, now_ms)
+							      : now_ms,
+					     .loaded_ms = now_ms});
+}
+
+/* ---- both sides ---- */
+
+static bool is_usable(const struct node *n) /* I1 */
+{
+	return write_state_is_started(&n->write) && !n->unsettled && node_checkpoint_base(n) &&
+	       !node_checkpoint_is_behind(n);
+}
+
+/* Return true if a member has reported that it rests on this device's base or a later one. */
+static bool is_current(struct node *n, const struct device_id *device)
+{
+	const struct checkpoint *base = node_checkpoint_base(n);
+	struct checkpoint_member member;
+
+	for (uint32_t k = 0; node_checkpoint_next_member(n, &k, &member);)
+		if (memcmp(&member.device, device, sizeof(*device)) == 0)
+			return member.base >= base->id.number &&
+			       member.erased >= base->head.purged; /* I2 */
+	return false;
+}
+
+static int64_t cutoff_ms(const struct node *n, int64_t now_ms)
+{
+	return n->config.keep_ms ? MAX(now_ms - n->config.keep_ms, 0) : 0;
+}
+
+static enum err send_message(struct node *n, uint64_t session, const struct history_wire *m)
+{
+	auto_wr body = {0};
+
+	history_wire_encode(&body, m);
+	if (body.bad)
+		return fail(ERR_NOMEM);
+	return step_send(&n->step, session,
+			 &(struct wire_message){.type = WIRE_HISTORY, .data = wr_view(&body)});
+}
+
+/* ---- serving ---- */
+
+static enum err refuse(struct node *n, const struct peer *to, const struct history_wire *ask,
+		       enum history_wire_reason reason)
+{
+	return send_message(n, to->session,
+			    &(struct history_wire){.kind = HISTORY_WIRE_REFUSAL,
+						   .request = ask->request,
+						   .reason = reason});
+}
+
+static bool ended_within_base(void *log, struct dot ender)
+{
+	return log_base_has_dot(log, ender);
+}
+
+static enum err send_page(struct node *n, const struct peer *to, const struct history_wire *ask)
+{
+	const int64_t expired_ms = cutoff_ms(n, n->step.wall_ms);
+	const struct history_filter filter = {.arg = n->log,
+					      .wants = ended_within_base,
+					      .cutoff_ms = MAX(ask->start_ms, expired_ms)};
+	struct snapshot_cursor at = {.phase = 0};
+	struct notes_history note = {0};
+	struct thin_state thinning = {0};
+	auto_wr page = {0}, next = {0};
+
+	if (ask->cursor.len) {
+		at.phase = ask->cursor.at[0];
+		at.key_len = (uint16_t)(ask->cursor.len - 1);
+		memcpy(at.key, ask->cursor.at + 1, at.key_len);
+	}
+	const enum err e = history_pages_export(n->view, &at, &filter, PAGE_BYTES, &page);
+
+	if (e == ERR_MALFORMED) /* the cursor may be the fault of another member */
+		return refuse(n, to, ask, HISTORY_WIRE_BAD_CURSOR);
+	if (e && e != ERR_AGAIN)
+		return e;
+	if (e) {
+		wr_u8(&next, at.phase);
+		wr_raw(&next, at.key, at.key_len);
+	}
+	if (page.bad || next.bad)
+		return fail(ERR_NOMEM);
+	(void)!notes_history(n->kv, &note); /* without a note, nothing was erased early */
+	(void)thin_get_state(n->view, &thinning);
+	const int64_t start_ms = MAX(note.start_ms, n->backfill->gap.start_ms);
+
+	return send_message(n, to->session,
+			    &(struct history_wire){.kind = HISTORY_WIRE_PAGE,
+						   .request = ask->request,
+						   .start_ms = MAX(start_ms, filter.cutoff_ms),
+						   .thinned_ms = thinning.horizon_ms,
+						   .cursor = wr_view(&next),
+						   .page = wr_view(&page)});
+}
+
+/* A page is not encrypted with the folder key, so a helper must never get one. */
+static enum err serve(struct node *n, const struct peer *to, const struct history_wire *ask)
+{
+	const struct device_id *self = &n->config.device.pub;
+
+	if (!has_tree(n, &to->device) || !has_tree(n, self))
+		return refuse(n, to, ask, HISTORY_WIRE_LATER);
+	if (n->backfill->gap.is_open)
+		return refuse(n, to, ask, HISTORY_WIRE_INCOMPLETE);
+	if (!is_usable(n) || log_base_number(n->log) < ask->base || !is_current(n, self))
+		return refuse(n, to, ask, HISTORY_WIRE_LATER);
+	return send_page(n, to, ask);
+}
+
+/* ---- answers ---- */
+
+static struct refusal refusal_of(const struct node_backfill *b, const struct device_id *device)
+{
+	struct refusal refusal = {0};
+	struct bytes value;
+
+	if (map_get(b->refusals, BYTES_OF(device->b), &value))
+		memcpy(&refusal, value.at, sizeof(refusal));
+	return refusal;
+}
+
+static enum err note_refusal(struct node *n, bool is_incomplete)
+{
+	struct node_backfill *b = n->backfill;
+	struct refusal refusal = refusal_of(b, &b->source);
+
+	refusal.delay_usec = MAX(RETRY_MIN_USEC, MIN(2 * refusal.delay_usec, RETRY_MAX_USEC));
+	refusal.retry_usec = n->now + refusal.delay_usec;
+	refusal.is_incomplete = is_incomplete;
+	b->session = 0;
+	return map_put(b->refusals, BYTES_OF(b->source.b),
+		       (struct bytes){(const uint8_t *)&refusal, sizeof(refusal)});
+}
+
+static enum err take_refusal(struct node *n, enum history_wire_reason reason)
+{
+	if (reason == HISTORY_WIRE_BAD_CURSOR)
+		n->backfill->gap.cursor_len = 0;
+	return note_refusal(n, reason == HISTORY_WIRE_INCOMPLETE);
+}
+
+static enum err close_gap(struct node *n, int64_t start_ms)
+{
+	node_collect_history_grew(n);
+	return save(n, &(struct history_gap){.start_ms = start_ms});
+}
+
+static enum err take_page(struct node *n, const struct history_wire *m)
+{
+	struct node_backfill *b = n->backfill;
+	struct history_gap gap = b->gap;
+	enum err e = m->page.len ? node_floor_add_history(n, m->page) : ERR_OK;
+
+	if (e) {
+		const enum err noted = note_refusal(n, false);
+
+		return noted ? noted : e;
+	}
+	(void)map_del(b->refusals, BYTES_OF(b->source.b));
+	b->session = 0;
+	b->asked_usec = n->now;
+	if (roster_role(n->roster, &b->source) >= ROLE_WRITER)
+		b->waiting_usec = n->now;
+	e = node_thin_raise_horizon(n, m->thinned_ms);
+	if (e)
+		return e;
+	gap.fetched_start_ms = MAX(gap.fetched_start_ms, m->start_ms);
+	if (!m->cursor.len)
+		return close_gap(n, MIN(gap.start_ms, gap.fetched_start_ms));
+	gap.bytes += m->page.len;
+	gap.cursor_len = (uint16_t)m->cursor.len;
+	memcpy(gap.cursor, m->cursor.at, m->cursor.len);
+	if (m->page.len)
+		return save(n, &gap);
+	b->gap = gap;
+	return ERR_OK;
+}
+
+enum err node_backfill_on_message(struct node *n, struct event *ev)
+{
+	struct node_backfill *b = n->backfill;
+	const struct peer *from = spread_find(n->spread, ev->peer);
+	struct history_wire m;
+	const enum err e = history_wire_decode(ev->body, &m);
+
+	if (e)
+		return e == ERR_VERSION ? ERR_OK : e;
+	if (!from || from->joining || from->we_join)
+		return fail(ERR_MALFORMED);
+	if (m.kind == HISTORY_WIRE_ASK)
+		return serve(n, from, &m);
+	if (from->session != b->session || m.request != b->request)
+		return ERR_OK;
+	/* A newer base may have purged what the page has. */
+	if (!is_usable(n) || log_base_number(n->log) != b->asked_base ||
+	    !has_tree(n, &from->device)) {
+		b->session = 0;
+		return ERR_OK;
+	}
+	return m.kind == HISTORY_WIRE_PAGE ? take_page(n, &m) : take_refusal(n, m.reason);
+}
+
+/* ---- asking ---- */
+
+/* Return when a peer may be asked, or UINT64_MAX. */
+static uint64_t may_ask_usec(struct node *n, const struct peer *p)
+{
+	const struct node_backfill *b = n->backfill;
+	uint64_t usec = MAX(refusal_of(b, &p->device).retry_usec, b->asked_usec + PAUSE_USEC);
+
+	if (!p->greeted || !(p->features & RULE_CHECKPOINTS) || !has_tree(n, &p->device) ||
+	    !is_current(n, &p->device))
+		return UINT64_MAX;
+	/* A reader cannot change the tree, so its word about the past is the last resort. */
+	if (roster_role(n->roster, &p->device) < ROLE_WRITER)
+		usec = MAX(usec, b->waiting_usec + PATIENCE_USEC);
+	if (!b->gap.cursor_len && !vector_covers(log_held(n->log), p->theirs))
+		usec = MAX(usec, b->waiting_usec + CATCH_UP_USEC);
+	return usec;
+}
+
+/* Return the peer to ask next, or NULL, and set *ret_usec to the time for it. */
+static const struct peer *choose_peer(struct node *n, uint64_t *ret_usec)
+{
+	const struct peer *best = NULL;
+	unsigned best_rank = 0;
+
+	*ret_usec = UINT64_MAX;
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		const struct peer *p = spread_at(n->spread, k);
+		const uint64_t earliest = may_ask_usec(n, p), usec = MAX(earliest, n->now);
+		const unsigned rank =
+			2u * (roster_role(n->roster, &p->device) >= ROLE_WRITER) +
+			(memcmp(&p->device, &n->backfill->source, sizeof(p->device)) == 0);
+
+		if (usec == UINT64_MAX || usec > *ret_usec ||
+		    (usec == *ret_usec && rank <= best_rank))
+			continue;
+		best = p;
+		best_rank = rank;
+		*ret_usec = usec;
+	}
+	return best;
+}
+
+static enum err ask(struct node *n, const struct peer *p)
+{
+	struct node_backfill *b = n->backfill;
+
+	b->source = p->device;
+	b->session = p->session;
+	b->asked_base = log_base_number(n->log);
+	b->asked_usec = n->now;
+	return send_message(
+		n, p->session,
+		&(struct history_wire){.kind = HISTORY_WIRE_ASK,
+				       .request = ++b->request,
+				       .base = b->asked_base,
+				       .start_ms = cutoff_ms(n, node_clock_expiry_ms(n)),
+				       .cursor = {b->gap.cursor, b->gap.cursor_len}});
+}
+
+/* Return true unless every other member with a tree has said that it lacks the history too. */
+static bool may_have_source(const struct node *n)
+{
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct roster_member *member = roster_at(n->roster, k);
+
+		if (roster_has_tree(member) &&
+		    memcmp(&member->device, &n->config.device.pub, sizeof(member->device)) != 0 &&
+		    !refusal_of(n->backfill, &member->device).is_incomplete)
+			return true;
+	}
+	return false;
+}
+
+/* Return when to stop waiting for the history, as far as that is known now. */
+static uint64_t give_up_usec(const struct node *n)
+{
+	const struct node_backfill *b = n->backfill;
+
+	if (!has_tree(n, &n->config.device.pub) || !may_have_source(n))
+		return 0;
+	if (!n->config.keep_ms)
+		return UINT64_MAX;
+	const int64_t left_ms = b->gap.loaded_ms - cutoff_ms(n, node_clock_expiry_ms(n));
+
+	if (left_ms > 0) /* the device may sleep, so look again every hour */
+		return n->now + MIN((uint64_t)left_ms, EXPIRY_CHECK_USEC / 1000) * 1000;
+	/* The bases of conflicts never expire, so every member gets its chance. */
+	return b->waiting_usec + 2 * PATIENCE_USEC;
 }
 
 enum err node_backfill_tick(struct node *n)
 {
-	(void)n;
-	return ERR_OK;
+	const struct node_backfill *b = n->backfill;
+	uint64_t usec;
+
+	if (!b->gap.is_open || !b->waiting_usec || !is_usable(n))
+		return ERR_OK;
+	if (b->session)
+		return n->now < b->asked_usec + ANSWER_USEC ? ERR_OK : note_refusal(n, false);
+	const struct peer *p = choose_peer(n, &usec);
+	const bool has_answered = p && refusal_of(b, &p->device).delay_usec;
+
+	if (give_up_usec(n) > n->now || (usec <= n->now + PAUSE_USEC && !has_answered))
+		return usec <= n->now ? ask(n, p) : ERR_OK;
+	step_report(&n->step, false,
+		    "no member has supplied the older versions of files, so the history on this "
+		    "device begins at the checkpoint that it has loaded");
+	return close_gap(n, b->gap.start_ms);
 }
 
 size_t node_backfill_room(const struct node *n)
 {
-	(void)n;
-	return 0;
+	return n->backfill->gap.is_open ? ROOM_STATE : 0;
 }
 
 enum err node_backfill_end_step(struct node *n, const struct event *ev)
 {
-	(void)n;
-	(void)ev;
+	struct node_backfill *b = n->backfill;
+
+	b->due_usec = UINT64_MAX;
+	if (!b->gap.is_open || !is_usable(n)) {
+		b->waiting_usec = 0;
+		return ERR_OK;
+	}
+	if (!b->waiting_usec)
+		b->waiting_usec = MAX(n->now, 1u);
+	if (ev->kind == EV_DOWN && ev->peer == b->session)
+		b->session = 0;
+	if (b->session) {
+		b->due_usec = b->asked_usec + ANSWER_USEC;
+		return ERR_OK;
+	}
+	(void)choose_peer(n, &b->due_usec);
+	const uint64_t last_usec = MAX(give_up_usec(n), b->asked_usec + PAUSE_USEC);
+
+	b->due_usec = MIN(b->due_usec, last_usec);
 	return ERR_OK;
 }
 
 uint64_t node_backfill_deadline(const struct node *n)
 {
-	(void)n;
-	return UINT64_MAX;
+	return n->backfill->gap.is_open ? n->backfill->due_usec : UINT64_MAX;
 }
 
-enum err node_backfill_on_message(struct node *n, struct event *ev)
+void node_backfill_status(const struct node *n, struct backfill_status *ret)
 {
-	(void)n;
-	(void)ev;
-	return ERR_OK;
-}
+	const struct node_backfill *b = n->backfill;
 
-enum err node_backfill_begin(struct node *n)
-{
-	(void)n;
-	return ERR_OK;
+	*ret = (struct backfill_status){.is_incomplete = b->gap.is_open,
+					.start_ms = b->gap.start_ms,
+					.bytes = b->gap.bytes};
+	if (!b->gap.is_open || !b->asked_usec || refusal_of(b, &b->source).delay_usec)
+		return;
+	ret->is_fetching = b->session || b->due_usec <= b->asked_usec + PAUSE_USEC;
+	ret->source = b->source;
 }

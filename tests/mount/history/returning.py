@@ -1,9 +1,14 @@
 # SPDX-License-Identifier: MIT
 """Devices that come back after a retirement or from a backup, and the history of a new member."""
 
+import json
 import os
+import random
+import shutil
 
-from devices import eventually, helper, pair, read, same, write
+from devices import eventually, helper, pair, read, same, tree, write
+
+LARGE = random.Random(1).randbytes(700_000)
 
 
 @helper
@@ -55,3 +60,283 @@ def joins_again(make):
     a.run("accept", "beta")
     eventually(lambda: os.path.exists(a.path("offline")), what="the accepted edit")
     assert sorted(same(a, b)) == ["back", "later", "offline", "old"]
+
+
+@helper
+def checkpoint(admin, *others):
+    """Make a checkpoint that has dropped all that was deleted, and wait until all have adopted it."""
+    for _ in range(2):
+        write(admin.path("tick"), os.urandom(8))
+        same(admin, *others)
+        before = admin.status()["checkpoints"]["latest"]
+        admin.run("gc")
+        eventually(lambda n=before: all(d.status()["checkpoints"]["latest"] > n
+                                        for d in (admin, *others)), what="a checkpoint")
+
+
+@helper
+def populate(device):
+    for name in ("gone/deep", "moved", "stays"):
+        os.makedirs(device.path(name))
+    for name in ("both", "deleted", "edited", "untouched", "saved", "gone/deep/f", "gone/other",
+                 "moved/f"):
+        write(device.path(name), b"base of " + name.encode())
+    write(device.path("large"), LARGE)
+
+
+@helper
+def edit_offline(device):
+    for name in ("both", "deleted", "edited", "gone/deep/f", "moved/f", "gone/new", "stays/new",
+                 "scratch", "saved.tmp"):
+        write(device.path(name), b"offline " + name.encode())
+    os.rename(device.path("saved.tmp"), device.path("saved"))
+    os.unlink(device.path("scratch"))
+    os.chmod(device.path("gone/new"), 0o600)
+    os.utime(device.path("gone/new"), (1_600_000_000, 1_600_000_000))
+    os.symlink("new", device.path("gone/link"))
+    os.mkdir(device.path("gone/empty"), 0o700)
+    with open(device.path("large"), "r+b") as f:
+        f.write(b"offline")
+    stored(device)
+
+
+@helper
+def change_meanwhile(device):
+    write(device.path("both"), b"online")
+    for name in ("deleted", "untouched", "saved", "large"):
+        os.unlink(device.path(name))
+    shutil.rmtree(device.path("gone"))
+    os.rename(device.path("moved"), device.path("renamed"))
+
+
+def contents(device, prefix):
+    """Return the contents of the files whose paths begin with a prefix."""
+    return sorted(data for path, (_, data) in tree(device.dir).items() if path.startswith(prefix))
+
+
+@helper
+def check_rescue(a, b):
+    """All offline edits are on both devices, once, and nothing else has come back."""
+    wanted = {"both": [b"offline both", b"online"], "deleted": [b"offline deleted"],
+              "saved": [b"offline saved.tmp"], "gone/deep/f": [b"offline gone/deep/f"],
+              "renamed/f": [b"offline moved/f"], "gone/new": [b"offline gone/new"],
+              "stays/new": [b"offline stays/new"], "gone/link": ["new"], "gone/empty": [None],
+              "large": [b"offline" + LARGE[7:]], "untouched": [], "gone/other": [], "scratch": [],
+              "moved": []}
+    eventually(lambda: all(contents(a, name) for name in wanted if wanted[name])
+               and b"offline both" in contents(a, "both")
+               and b"offline edited" in contents(a, "edited")
+               and b"offline moved/f" in contents(a, "renamed/f"), what="the offline edits")
+    shown = same(a, b)
+    for name, data in wanted.items():
+        assert [d for d in contents(a, name) if d != b"base of moved/f"] == data, (name, list(shown))
+    assert not {"deleted", "large", "gone/deep/f"} & set(shown), list(shown)
+    new = os.stat(a.path("gone/new"))
+    assert (new.st_mode & 0o777, new.st_mtime) == (0o600, 1_600_000_000)
+    assert shown["gone/empty"][0] & 0o777 == 0o700
+    listed = a.run("conflicts", code=None)
+    assert "deleted (conflict beta " in listed and "large (conflict beta " in listed, listed
+    return shown
+
+
+@helper
+def check_stays_resolved(a, b):
+    """Copies that the user has deleted do not return with a restart or a new index."""
+    for name in os.listdir(b.dir):
+        if name.startswith(("deleted", "large")):
+            os.unlink(b.path(name))
+    shown = same(a, b)
+    store = b.status()["store"]
+    halt(b)
+    shutil.rmtree(os.path.join(store, "index"))
+    b.start()
+    write(b.path("tick"), b"after the restart")
+    assert set(same(a, b)) == set(shown)
+
+
+def retired(make):
+    """The edits of a retired device arrive across several checkpoints, and only once."""
+    a, b = pair(make)
+    populate(b)
+    checkpoint(a, b)
+    b.run("pause")
+    edit_offline(b)
+    a.run("retire", "beta", "--force")
+    change_meanwhile(a)
+    checkpoint(a)
+    come_back(a, b)
+    check_rescue(a, b)
+    check_stays_resolved(a, b)
+    shown = set(tree(a.dir))
+    b.run("pause")
+    a.run("retire", "beta", "--force")
+    checkpoint(a)
+    come_back(a, b)
+    eventually(lambda: write(b.path("tick"), b"back again") is None, what="write access")
+    assert set(same(a, b)) == shown
+
+
+def revoked(make):
+    """What a revoked device wrote stays quarantined, also when it loads a checkpoint."""
+    a, b = pair(make)
+    write(b.path("f"), b"base")
+    same(a, b)
+    b.run("pause")
+    write(b.path("f"), b"offline")
+    write(b.path("new"), b"offline")
+    stored(b)
+    a.run("revoke", "beta")
+    checkpoint(a)
+    come_back(a, b)
+    eventually(lambda: os.path.exists(b.path("tick")), what="the checkpoint")
+    eventually(lambda: write(b.path("tick"), b"back") is None, what="write access")
+    assert sorted(same(a, b)) == ["f", "tick"] and read(a.path("f")) == b"base"
+
+
+def as_reader(make):
+    """A reader keeps its saved edits, through gc and a restart, until it may write."""
+    a, b = pair(make, keep_versions="0")
+    write(b.path("f"), b"base")
+    same(a, b)
+    b.run("pause")
+    write(b.path("f"), LARGE)
+    stored(b)
+    a.run("retire", "beta", "--force")
+    os.unlink(a.path("f"))
+    checkpoint(a)
+    come_back(a, b, "--role", "reader")
+    eventually(lambda: os.listdir(b.dir) == ["tick"], what="the checkpoint")
+    b.run("gc")
+    halt(b)
+    b.start()
+    a.run("role", "beta", "writer")
+    eventually(lambda: contents(a, "f (conflict beta ") == [LARGE], what="the conflict copy")
+
+
+@helper
+def back_up(device):
+    """Copy a device's home.  The copy is paused, so that it starts offline."""
+    device.run("pause")
+    halt(device)
+    shutil.copytree(device.home, device.home + ".backup", symlinks=True,
+                    ignore=shutil.ignore_patterns("*.sock"))
+    device.start()
+    device.run("resume")
+
+
+@helper
+def restore(device, in_place):
+    """Put the copy back.  In place, the daemon cannot tell that its store is an old one."""
+    backup = device.home + ".backup"
+    halt(device)
+    if not in_place:
+        os.rename(device.home, device.home + ".broken")
+    for folder, _, files in os.walk(device.home):
+        for path in (os.path.join(folder, name) for name in files):
+            if not os.path.exists(backup + path[len(device.home):]):
+                os.unlink(path)
+    shutil.copytree(backup, device.home, dirs_exist_ok=True)
+    device.start()
+
+
+@helper
+def restored(make, in_place):
+    a, b = pair(make)
+    populate(b)
+    same(a, b)
+    back_up(b)
+    change_meanwhile(b)
+    checkpoint(a, b)
+    restore(b, in_place)
+    edit_offline(b)
+    halt(b)  # the edits are in bundles now
+    b.start()
+    b.run("resume")
+    check_rescue(a, b)
+    check_stays_resolved(a, b)
+
+
+def restored_copy(make):
+    """The edits on a store that was restored from a backup arrive across several checkpoints."""
+    restored(make, in_place=False)
+
+
+def restored_in_place(make):
+    """So do edits whose bundles have numbers that the checkpoint has for others."""
+    restored(make, in_place=True)
+
+
+def open_file(make):
+    """Writes to a file that stays open while the checkpoint drops it are not lost."""
+    a, b = pair(make)
+    write(b.path("f"), b"base,")
+    same(a, b)
+    back_up(b)
+    os.unlink(a.path("f"))
+    checkpoint(a, b)
+    restore(b, in_place=False)
+    with open(b.path("f"), "ab", buffering=0) as f:
+        f.write(b"before,")
+        b.run("resume")
+        eventually(lambda: contents(a, "f") == [b"base,before,"], what="the first copy")
+        f.write(b"after")
+    eventually(lambda: contents(a, "f") == [b"base,before,", b"base,before,after"],
+               what="the second copy")
+    same(a, b)
+
+
+def lost_base(make):
+    """The log names an edited file whose unchanged parts no device has any more."""
+    a, b = pair(make)
+    b.run("config", "set", "folder.docs.working_set", "0")
+    write(a.path("large"), random.Random(2).randbytes(8 << 20))
+    eventually(lambda: os.path.getsize(b.path("large")) == 8 << 20, what="the file")
+    write(b.path("mine"), b"")
+    with open(b.path("large"), "r+b") as f:
+        os.pread(f.fileno(), 1, 0)
+    eventually(lambda: os.path.exists(a.path("mine")), what="the first bundle")
+    b.run("pause")
+    with open(b.path("large"), "r+b") as f:
+        f.write(b"offline")
+    stored(b)
+    a.run("retire", "beta", "--force")
+    os.unlink(a.path("large"))
+    checkpoint(a)
+    a.run("gc", "--older-than", "0")
+    come_back(a, b)
+    eventually(lambda: "large: this device's version is incomplete" in b.log_text(), what="the log")
+    [name] = [name for name in os.listdir(b.dir) if name.startswith("large (conflict beta ")]
+    with open(b.path(name), "rb", buffering=0) as f:
+        assert f.read(7) == b"offline"
+
+
+def version_count(device, name):
+    output = device.run("versions", device.path(name), "--json", code=None)
+    return len(json.loads(output)["versions"]) if device.code == 0 else 0
+
+
+def history(make):
+    """A new member gets the history, and still has it after a restart and with a new index."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    for data in (b"one", b"two", b"three"):
+        write(a.path("f"), data)
+        stored(a)
+    write(a.path("removed"), LARGE)
+    stored(a)
+    os.unlink(a.path("removed"))
+    checkpoint(a)
+    b.join(a.invite())
+    eventually(lambda: version_count(b, "f") == 3, what="the history")
+    assert b.status()["checkpoints"]["truncated"]
+    b.run("restore", b.path("removed"))
+    assert same(a, b)["removed"][1] == LARGE
+    halt(a)
+    store = b.status()["store"]
+    for loses_index in (False, True):
+        b.run("gc")
+        halt(b)
+        if loses_index:
+            shutil.rmtree(os.path.join(store, "index"))
+        b.start()
+        assert version_count(b, "f") == 3
