@@ -86,6 +86,7 @@ UNIT_TESTS += \
 	tests/unit/replica/test_keep \
 	tests/unit/replica/test_load \
 	tests/unit/replica/test_neighbours \
+	tests/unit/replica/test_returning \
 	tests/unit/replica/test_node \
 	tests/unit/replica/test_team \
 	tests/unit/replica/test_thin \

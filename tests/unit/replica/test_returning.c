@@ -1,0 +1,447 @@
+// SPDX-License-Identifier: MIT
+/* test_returning.c - what surrounds loading a checkpoint: unseen edits, and fetching the history */
+#include "codec/history_wire.h"
+#include "pair.h"
+#include "replica/node_backfill.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
+#include "replica/node_impl.h"
+#include "replica/node_rescue.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal((call), ERR_OK)
+#define SECOND UINT64_C(1000000)
+#define DAY_MS INT64_C(86400000)
+#define VERSIONS 200 /* of about a kilobyte, so that they take several pages */
+
+static struct pair p;
+
+static int teardown(void **state)
+{
+	(void)state;
+	pair_fini(&p);
+	return 0;
+}
+
+static void pass(unsigned seconds)
+{
+	for (unsigned k = 0; k < 10 * seconds; k++) {
+		pair_wait(&p, SECOND / 10);
+		pair_run(&p);
+	}
+}
+
+/* Deliver one message, or let a moment pass if there is none. */
+static void creep(void)
+{
+	if (!pair_run_one(&p))
+		pair_wait(&p, 4000);
+}
+
+static void begin(enum role role)
+{
+	pair_init_checkpoints(&p, role, UINT32_MAX);
+	pair_link(&p);
+	pair_run(&p);
+}
+
+static void checkpoint(void)
+{
+	const uint64_t before = log_base_number(p.a.node->log);
+
+	OK(node_checkpoint_request(p.a.node));
+	pass(150);
+	assert_true(log_base_number(p.a.node->log) > before);
+}
+
+static void admit(struct side *admin, enum member_kind what, const struct side *subject)
+{
+	OK(pair_step(admin,
+		     &(struct event){.kind = EV_ADMIT,
+				     .member = {what, subject->config.device.pub, ROLE_NONE}}));
+}
+
+static void restart(struct side *s)
+{
+	pair_unlink(&p);
+	pair_stop(s);
+	pair_start(s);
+}
+
+/* Count the small files in the root whose names begin with a prefix, and that hold a text. */
+static unsigned count(struct side *s, const char *prefix, const char *text)
+{
+	struct shown entry = {.name_len = 0};
+	unsigned found = 0;
+
+	for (struct shown last = entry; !view_next(
+		     s->node->view, INODE_ROOT, (struct bytes){last.name, last.name_len}, &entry);
+	     last = entry) {
+		struct view_attr attr;
+		struct manifest m;
+
+		OK(view_stat(s->node->view, entry.id, &attr));
+		found += !strncmp((const char *)entry.name, prefix, strlen(prefix)) &&
+			 !manifest_decode(attr.content, &m) && m.is_inline &&
+			 bytes_equal(m.data, bytes_text(text));
+	}
+	return found;
+}
+
+static struct rescue_status rescue(struct side *s)
+{
+	struct rescue_status ret;
+
+	node_rescue_status(s->node, &ret);
+	return ret;
+}
+
+static struct backfill_status backfill(struct side *s)
+{
+	struct backfill_status ret;
+
+	node_backfill_status(s->node, &ret);
+	return ret;
+}
+
+/* ---- unseen edits ---- */
+
+static void put_files(void)
+{
+	pair_put(&p.b, "both", bytes_text("base"));
+	pair_put(&p.b, "deleted", bytes_text("base"));
+	pair_put(&p.b, "untouched", bytes_text("base"));
+	pass(1);
+}
+
+static void change_files(struct side *s)
+{
+	pair_edit(s, "both", bytes_text("seen"));
+	OK(pair_unlink_name(s, "deleted"));
+	OK(pair_unlink_name(s, "untouched"));
+}
+
+static void edit_offline(void)
+{
+	pair_edit(&p.b, "both", bytes_text("mine"));
+	pair_edit(&p.b, "deleted", bytes_text("mine"));
+	pair_put(&p.b, "new", bytes_text("mine"));
+}
+
+/* B comes back from an old image, and edits while its clock is behind its later changes. */
+static void restore_and_edit(bool publishes)
+{
+	begin(ROLE_WRITER);
+	put_files();
+	const struct side image = p.b;
+
+	pass(100);
+	change_files(&p.b);
+	checkpoint();
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	p.b.skew_ms = -200000;
+	pair_start(&p.b);
+	edit_offline();
+	if (publishes)
+		OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	p.b.skew_ms = 0;
+	pair_link(&p);
+}
+
+static void assert_rescued(bool has_new)
+{
+	pair_same(&p);
+	assert_int_equal(count(&p.a, "both", "seen"), 1);
+	assert_int_equal(count(&p.a, "both", "mine"), 1);
+	assert_int_equal(count(&p.a, "deleted (conflict second ", "mine"), 1);
+	assert_int_equal(count(&p.a, "new", "mine"), has_new);
+	assert_int_equal(pair_entries(&p.a), 3u + has_new);
+	assert_int_equal(pair_conflicts(&p.a), 2);
+	assert_int_equal(rescue(&p.b).unchecked, 0);
+	assert_true(node_may_write(p.b.node));
+	node_check(p.b.node);
+}
+
+static void test_a_restored_store_keeps_its_edits(void **state)
+{
+	(void)state;
+	for (int publishes = 0; publishes <= 1; publishes++) {
+		if (publishes)
+			pair_fini(&p);
+		restore_and_edit(publishes);
+		pass(30);
+		assert_rescued(true);
+	}
+}
+
+static void test_writes_are_refused_during_the_load(void **state)
+{
+	struct inode_id made;
+
+	(void)state;
+	restore_and_edit(true);
+	for (unsigned k = 0; k < 10000 && !rescue(&p.b).is_read_only; k++)
+		creep();
+	assert_int_equal(pair_mkdir(&p.b, "late", &made), ERR_ROFS);
+	pass(30);
+	OK(pair_mkdir(&p.b, "late", &made));
+}
+
+/* After the crash, the user deletes a file if that is possible.  It must stay deleted. */
+static void test_a_crash_at_any_frame_loses_and_repeats_nothing(void **state)
+{
+	(void)state;
+	for (uint32_t frames = 1;; frames++) {
+		restore_and_edit(true);
+		const uint32_t last = p.b.frames_count + frames;
+
+		for (unsigned k = 0; k < 2000 && p.b.frames_count < last; k++)
+			creep();
+		const bool has_ended = p.b.frames_count < last;
+
+		restart(&p.b);
+		pass(1);
+		const bool is_deleted = !pair_unlink_name(&p.b, "new");
+
+		pair_link(&p);
+		pass(90);
+		assert_rescued(!is_deleted);
+		if (has_ended) {
+			assert_true(frames > 8);
+			return;
+		}
+		pair_fini(&p);
+	}
+}
+
+static void remove_and_invite(enum member_kind how, bool is_rejected)
+{
+	begin(ROLE_WRITER);
+	put_files();
+	pair_unlink(&p);
+	edit_offline();
+	admit(&p.a, how, &p.b);
+	if (is_rejected)
+		admit(&p.a, MEMBER_REJECT, &p.b);
+	change_files(&p.a);
+	checkpoint();
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(90);
+}
+
+static void test_a_retired_device_keeps_its_edits(void **state)
+{
+	(void)state;
+	remove_and_invite(MEMBER_RETIRE, false);
+	assert_int_equal(p.b.did[ACT_JOINED], 2);
+	assert_rescued(true);
+}
+
+static void test_revoked_and_rejected_edits_stay_out(void **state)
+{
+	(void)state;
+	for (int is_rejected = 0; is_rejected <= 1; is_rejected++) {
+		if (is_rejected)
+			pair_fini(&p);
+		remove_and_invite(is_rejected ? MEMBER_RETIRE : MEMBER_REMOVE, is_rejected);
+		pair_same(&p);
+		assert_int_equal(pair_entries(&p.a), 1);
+		assert_int_equal(count(&p.a, "both", "seen"), 1);
+	}
+}
+
+/* Nothing has changed since the retirement, so the device has all that the checkpoint replaces. */
+static void test_a_retired_device_that_has_the_cut_keeps_its_edits(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	put_files();
+	pair_unlink(&p);
+	pair_put(&p.b, "new", bytes_text("mine"));
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	checkpoint();
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(90);
+	assert_int_equal(count(&p.a, "new", "mine"), 1);
+	pair_same(&p);
+}
+
+/* ---- history ---- */
+
+static unsigned versions(struct side *s)
+{
+	struct past_versions list = {0};
+	struct past_dir root;
+
+	past_root(&root);
+	OK(past_versions(s->node->view, &root, bytes_text("file"), &list));
+	const unsigned found = list.count;
+
+	past_versions_fini(&list);
+	return found;
+}
+
+static void write_history(enum role role)
+{
+	char text[INLINE_BYTES_MAX] = "first";
+
+	begin(role);
+	pair_put(&p.a, "file", BYTES_OF(text));
+	for (unsigned k = 1; k < VERSIONS; k++) {
+		(void)snprintf(text, sizeof(text), "%05u", k);
+		pair_edit(&p.a, "file", BYTES_OF(text));
+	}
+	checkpoint();
+}
+
+/* Let a device join, and cut it off when it has the first page of the history. */
+static struct side *join_halfway(const char *name, enum role role)
+{
+	struct side *joiner = pair_add(&p, name);
+
+	pair_let_in(&p.a, joiner, role);
+	for (unsigned k = 0; k < 10000 && !backfill(joiner).bytes; k++)
+		creep();
+	pair_unlink(&p);
+	assert_true(backfill(joiner).is_incomplete);
+	assert_in_range(versions(joiner), 2, VERSIONS - 1);
+	return joiner;
+}
+
+static bool collector_lacks_history(struct side *s)
+{
+	struct collect_report report;
+
+	OK(pair_step(s, &(struct event){.kind = EV_COLLECT, .collect.request.older_than_ms = -1}));
+	pass(1);
+	node_collect_answer(s->node, &report);
+	return report.last.lacks_history;
+}
+
+static void test_history_resumes_after_a_restart_with_another_member(void **state)
+{
+	(void)state;
+	write_history(ROLE_WRITER);
+	struct side *joiner = join_halfway("third", ROLE_WRITER);
+	const uint64_t bytes = backfill(joiner).bytes;
+
+	assert_true(backfill(joiner).start_ms > 0);
+	assert_true(collector_lacks_history(joiner));
+	restart(joiner);
+	assert_int_equal(backfill(joiner).bytes, bytes);
+	pair_meet(&p.a, &p.b);
+	pass(5);
+	pair_meet(joiner, &p.b);
+	pass(10);
+	assert_false(backfill(joiner).is_incomplete);
+	assert_int_equal(backfill(joiner).start_ms, 0);
+	assert_int_equal(versions(joiner), VERSIONS);
+	assert_false(collector_lacks_history(joiner));
+	restart(joiner);
+	assert_int_equal(versions(joiner), VERSIONS);
+}
+
+static void test_a_reader_is_the_last_resort(void **state)
+{
+	(void)state;
+	write_history(ROLE_READER);
+	struct side *joiner = join_halfway("third", ROLE_WRITER);
+
+	pair_meet(&p.a, &p.b);
+	pass(5);
+	pair_meet(joiner, &p.b);
+	pass(30);
+	assert_true(backfill(joiner).is_incomplete);
+	pass(40);
+	assert_int_equal(versions(joiner), VERSIONS);
+}
+
+static void test_expired_history_is_not_sent(void **state)
+{
+	(void)state;
+	write_history(ROLE_NONE);
+	p.a.node->config.keep_ms = 1000;
+	pair_let_in(&p.a, &p.b, ROLE_READER);
+	pass(10);
+	assert_false(backfill(&p.b).is_incomplete);
+	assert_true(backfill(&p.b).start_ms > 0);
+	assert_int_equal(versions(&p.b), 1);
+}
+
+static void test_a_helper_gets_no_page(void **state)
+{
+	struct wr ask = {0};
+
+	(void)state;
+	write_history(ROLE_HELPER);
+	wr_u8(&ask, WIRE_HISTORY);
+	history_wire_encode(&ask, &(struct history_wire){.kind = HISTORY_WIRE_ASK, .base = 1});
+	pair_send(&p.a, wr_view(&ask));
+	wr_fini(&ask);
+	assert_true(pair_run_one(&p));
+	assert_int_equal(p.queue_count, 1);
+	assert_int_equal(p.queue[0].at[0], WIRE_HISTORY);
+	assert_int_equal(p.queue[0].at[1], HISTORY_WIRE_REFUSAL);
+}
+
+static void test_waiting_ends_when_no_member_has_more(void **state)
+{
+	(void)state;
+	write_history(ROLE_NONE);
+	struct side *first = join_halfway("third", ROLE_ADMIN);
+	struct side *second = join_halfway("fourth", ROLE_WRITER);
+
+	pair_meet(second, first);
+	pass(200);
+	assert_true(backfill(first).is_incomplete && backfill(second).is_incomplete);
+	admit(first, MEMBER_RETIRE, &p.a);
+	pass(200);
+	assert_false(backfill(first).is_incomplete || backfill(second).is_incomplete);
+	assert_true(backfill(first).start_ms > 0 && backfill(second).start_ms > 0);
+}
+
+static void test_waiting_ends_when_the_history_has_expired(void **state)
+{
+	(void)state;
+	write_history(ROLE_WRITER);
+	struct side *joiner = join_halfway("third", ROLE_WRITER);
+	const int64_t start_ms = backfill(joiner).start_ms;
+
+	joiner->node->config.keep_ms = DAY_MS;
+	for (unsigned hours = 0; hours < 30; hours++) {
+		if (hours < 23)
+			assert_true(backfill(joiner).is_incomplete);
+		pair_wait(&p, 3600 * SECOND);
+		pass(1);
+	}
+	assert_false(backfill(joiner).is_incomplete);
+	assert_int_equal(backfill(joiner).start_ms, start_ms);
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_a_restored_store_keeps_its_edits),
+		TEST(test_writes_are_refused_during_the_load),
+		TEST(test_a_crash_at_any_frame_loses_and_repeats_nothing),
+		TEST(test_a_retired_device_keeps_its_edits),
+		TEST(test_revoked_and_rejected_edits_stay_out),
+		TEST(test_a_retired_device_that_has_the_cut_keeps_its_edits),
+		TEST(test_history_resumes_after_a_restart_with_another_member),
+		TEST(test_a_reader_is_the_last_resort),
+		TEST(test_expired_history_is_not_sent),
+		TEST(test_a_helper_gets_no_page),
+		TEST(test_waiting_ends_when_no_member_has_more),
+		TEST(test_waiting_ends_when_the_history_has_expired),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
