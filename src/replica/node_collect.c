@@ -453,6 +453,7 @@ static struct lifetime lifetime_of(struct node *n, const struct job *job)
 	struct lifetime lifetime = {.kv = n->kv,
 				    .view = n->view,
 				    .log = n->log,
+				    .outbox = n->outbox,
 				    .roster = n->roster,
 				    .keepers = n->keep.keepers,
 				    .self = &n->config.device.pub,

@@ -10,6 +10,7 @@
 #include "replica/retention/lifetime.h"
 #include "codec/features.h"
 #include "codec/manifest.h"
+#include "replica/oplog/log_base.h"
 #include "replica/retention/custody.h"
 #include "replica/tree/alerts.h"
 #include "replica/tree/reg.h"
@@ -76,6 +77,13 @@ struct where lifetime_ended_in(const struct lifetime *l, const struct history_ve
 	return bundle_of(l, version->ender, version->ender_in);
 }
 
+/* The history outlives the load of a checkpoint, which may lose the record that ended a version. */
+static bool has_lost_ender(const struct lifetime *l, const struct history_version *version)
+{
+	return log_base_number(l->log) && !outbox_count(l->outbox) &&
+	       !log_applied_dot(l->log, version->ender);
+}
+
 static bool is_inline(const struct history_version *version)
 {
 	struct manifest manifest;
@@ -119,7 +127,9 @@ enum collect_class lifetime_of_version(const struct lifetime *l,
 	/* Until its end is stable, a thinned version may turn out to be the base of a conflict. */
 	if (class != COLLECT_GARBAGE || (is_inline(version) && !thinned))
 		return class;
-	return is_stable(l, lifetime_ended_in(l, version)) ? COLLECT_GARBAGE : COLLECT_UNSTABLE;
+	if (is_stable(l, lifetime_ended_in(l, version)) || has_lost_ender(l, version))
+		return COLLECT_GARBAGE;
+	return COLLECT_UNSTABLE;
 }
 
 /* Return true if a record about a removed file is not stable, and make it the one of *removal. */

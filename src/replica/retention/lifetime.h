@@ -9,6 +9,7 @@
 #ifndef LIFETIME_H
 #define LIFETIME_H
 
+#include "replica/oplog/outbox.h"
 #include "replica/retention/keepers.h"
 #include "replica/tree/history.h"
 
@@ -37,6 +38,7 @@ struct lifetime {
 	struct kv *kv;
 	struct view *view;
 	struct log *log;
+	const struct outbox *outbox;
 	struct roster *roster;
 	struct keepers *keepers;
 	const struct device_id *self;
