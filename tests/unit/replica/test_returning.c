@@ -7,6 +7,7 @@
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
 #include "replica/node_rescue.h"
+#include "replica/oplog/log_base.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
