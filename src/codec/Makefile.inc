@@ -23,6 +23,7 @@ libcore_a_SOURCES += \
 	src/codec/pack_table.c src/codec/pack_table.h \
 	src/codec/pairing.c src/codec/pairing.h \
 	src/codec/pasted.c src/codec/pasted.h \
+	src/codec/purge_list.c src/codec/purge_list.h \
 	src/codec/record.c src/codec/record.h \
 	src/codec/history_wire.c src/codec/history_wire.h \
 	src/codec/rescue_entry.c src/codec/rescue_entry.h \

@@ -24,6 +24,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_text \
 	tests/fuzz/fuzz_adopt_log \
 	tests/fuzz/fuzz_presence \
+	tests/fuzz/fuzz_purge \
 	tests/fuzz/fuzz_command \
 	tests/fuzz/fuzz_s3_response \
 	tests/fuzz/fuzz_s3_settings \
@@ -99,6 +100,7 @@ tests_fuzz_fuzz_peer_SOURCES = tests/fuzz/fuzz_peer.c $(FUZZ_SITE) $(FUZZ_COMPOS
 tests_fuzz_fuzz_peer_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_SERIAL_WRAPS) \
 	-Wl,--wrap=link_send,--wrap=link_promise,--wrap=link_close,--wrap=link_keep,--wrap=link_forget
 tests_fuzz_fuzz_peer_LDADD = $(FUZZ_MAIN_SLOWER) $(SYS_LIBS)
+tests_fuzz_fuzz_purge_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_presence_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_record_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_returning_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
