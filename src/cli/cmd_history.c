@@ -5,6 +5,7 @@
 #include "cli/client/request.h"
 #include "cli/families.h"
 #include "cli/files/list_changes.h"
+#include "cli/files/purge.h"
 #include "cli/files/undo.h"
 #include "cli/status/show.h"
 
@@ -65,6 +66,21 @@ static enum exits run_restore(const struct call *call)
 {
 	return undo_restore(call->args[0], command_value(call, "at"), command_value(call, "to"));
 }
+
+static enum exits run_purge(const struct call *call)
+{
+	return purge_run(&(struct purge_options){.path = call->args[0],
+						 .timeout = command_value(call, "timeout"),
+						 .yes = command_flag(call, "yes"),
+						 .dry_run = command_flag(call, "dry-run")});
+}
+
+static const struct command_option purge_options[] = {
+	{"dry-run", NULL, "Only show what would be erased"},
+	{"yes", NULL, "Do not ask"},
+	{"timeout", "DURATION", "Stop waiting for the devices after this time (default: 10m)"},
+	{0},
+};
 
 static const struct command_option resolve_options[] = {
 	{"keep", "mine|theirs|both|base|NAME",
@@ -142,6 +158,21 @@ const struct command cmd_history_commands[] = {
 		.accepts_bytes = true,
 		.paths_may_be_gone = true,
 		.run = run_restore,
+	},
+	{
+		.name = "purge",
+		.arguments = "PATH",
+		.summary = "Erase the history of a file on every device",
+		.details = "Delete or replace the file first: current contents are never purged. "
+			   "For a directory, the history of everything below it is erased. Only an "
+			   "admin can purge, and it cannot be undone. Run the command again to see "
+			   "which devices have finished.",
+		.example = "peerfs purge passwords.txt\n"
+			   "peerfs purge old-project --dry-run",
+		.options = purge_options,
+		.accepts_bytes = true,
+		.paths_may_be_gone = true,
+		.run = run_purge,
 	},
 	{0},
 };

@@ -7,6 +7,7 @@
 #include "cli/files/assess.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_checkpoints.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 
@@ -111,6 +112,17 @@ static void print_bucket(const json_t *bucket)
 	json_decref(progress);
 }
 
+static void print_log(const json_t *folder)
+{
+	json_t *summary = show_checkpoints_summary(folder);
+
+	if (!summary)
+		return;
+	print_label("Log");
+	output_say("%s", json_string_value(summary));
+	json_decref(summary);
+}
+
 static void print_facts(const json_t *folder)
 {
 	const json_t *member;
@@ -124,6 +136,7 @@ static void print_facts(const json_t *folder)
 	print_copies(folder);
 	print_store(folder);
 	print_bucket(json_object_get(folder, "bucket"));
+	print_log(folder);
 	print_label("Members");
 	output_say(
 		"this device, %s",

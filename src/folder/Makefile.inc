@@ -11,6 +11,7 @@ libsys_a_SOURCES += \
 	src/folder/host_impl.h \
 	src/folder/hostcards.c \
 	src/folder/hostcare.c \
+	src/folder/hosterase.c src/folder/hosterase.h \
 	src/folder/hostgit.c \
 	src/folder/hosthands.c \
 	src/folder/hosthealth.c \

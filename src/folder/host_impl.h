@@ -63,6 +63,15 @@ struct host_git { /* hostgit.c; under the lock */
 	uint64_t tried; /* the last request that was tried since a block arrived */
 	bool reading; /* a job is running */
 };
+struct host_erase { /* hosterase.c; under the lock */
+	uint64_t number; /* of the purge's checkpoint */
+	uint64_t ticket; /* of the reclaimer; or the last segment of the data log that must go */
+	uint64_t retry_usec;
+	uint8_t stage;
+	bool is_queued; /* a job of the pool is waiting or running */
+	bool had_bucket; /* when the packs were erased */
+	enum err error; /* of the last attempt */
+};
 struct host_cards { /* hostcards.c; under the lock */
 	uint64_t saved; /* node_cards_serial() of the file */
 	bool is_saving; /* a job is waiting or running */
@@ -130,6 +139,7 @@ struct host {
 		bool busy, full;
 	} offer; /* host_offer() */
 	struct host_care care;
+	struct host_erase erase;
 	struct host_cards cards;
 	struct host_git git;
 	struct host_journal journal;

@@ -10,6 +10,7 @@
 #include "base/escape.h"
 #include "folder/host_impl.h"
 #include "folder/hostbucket.h"
+#include "folder/hosterase.h"
 #include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "replica/node_absent.h"
@@ -63,6 +64,10 @@ void hostcare_stepped(struct host *h, const struct event *ev, const struct actio
 		const struct pack_piece p = {act->stored.addr, act->stored.len, act->stored.name};
 		reclaim_add(h->reclaim, &p);
 	}
+	const uint64_t erase_usec = hosterase_stepped(h, ev->now_usec);
+
+	if (erase_usec != UINT64_MAX)
+		due_at(h, erase_usec);
 	if (c->evicting || ev->kind == EV_EVICT) {
 		struct node_keeping k;
 		node_keeping(h->node, &k);

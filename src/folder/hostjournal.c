@@ -263,6 +263,16 @@ enum err hostjournal_compact(struct host *h, uint64_t *freed)
 	return e;
 }
 
+enum err hostjournal_erase(struct host *h)
+{
+	(void)pthread_mutex_lock(&h->journal.mutex);
+	const enum err e = compact_journal(h, true);
+	const bool has_remains = journal_has_remains(files_journal(h->files));
+
+	(void)pthread_mutex_unlock(&h->journal.mutex);
+	return e ? e : has_remains ? ERR_NOSPC : ERR_OK;
+}
+
 enum err hostjournal_scan(struct host *h, struct hostjournal_range *range, segments_visitor *visit,
 			  void *arg)
 {

@@ -14,6 +14,8 @@ struct host;
  * rebuilt or very many changes are in progress, and ERR_NOSPC, ERR_IO or ERR_DAMAGED.
  */
 enum err hostjournal_compact(struct host *h, uint64_t *freed) MUST_USE;
+/* The same, but leave no dead byte in any file of the journal.  That needs free space. */
+enum err hostjournal_erase(struct host *h) MUST_USE;
 /* Start a compaction in the background if one is due.  Call it without the folder lock. */
 void hostjournal_look(struct host *h, uint64_t now);
 

@@ -3,12 +3,62 @@
 #ifndef NODE_PURGE_H
 #define NODE_PURGE_H
 
+#include "codec/purge_list.h"
 #include "replica/step/step.h"
 
 struct node;
 struct node_purge;
 struct compact_entry;
 struct checkpoint;
+struct purge_plan;
+
+/* ---- for the daemon ---- */
+
+/*
+ * The argument of EV_PURGE.  PURGE_ASK returns ERR_REFUSED if this device is no admin,
+ * ERR_MALFORMED, and ERR_TOOBIG if too many inodes wait for a purge.  The next tick writes it to
+ * the journal.
+ */
+struct purge_request {
+	enum { PURGE_ASK, PURGE_FILES_ERASED } what;
+	struct bytes list; /* ASK: borrowed */
+	uint16_t tag; /* ASK: a checksum of the path, for node_purge_was_asked() */
+	uint64_t number; /* FILES_ERASED: from node_purge_files_due() */
+};
+
+enum purge_phase {
+	PURGE_IDLE,
+	PURGE_TRUNCATING, /* the logs; it waits until all members have adopted the checkpoint */
+	PURGE_FORGETTING, /* rows */
+	PURGE_IN_USE, /* a program has a purged file open */
+	PURGE_COLLECTING,
+	PURGE_UNREAD, /* a manifest is missing without which no block may go */
+	PURGE_AWAITS_MEMBERS, /* on a helper */
+	PURGE_LISTING, /* on a helper */
+	PURGE_ERASING_FILES
+};
+struct purge_status {
+	enum purge_phase phase;
+	bool is_requested; /* this admin has a list for its next checkpoint */
+	bool is_saved; /* the journal has the request */
+	uint64_t number; /* of the last checkpoint with a purge, or 0 */
+};
+void node_purge_status(const struct node *n, struct purge_status *ret);
+/* Return true if one of this device's last requests had this tag. */
+bool node_purge_was_asked(const struct node *n, uint16_t tag);
+/* Append the list of all that this device has requested, or is erasing. */
+void node_purge_put_lists(const struct node *n, struct wr *to);
+/* Call purge_plan_work() on the present tree. */
+enum err node_purge_plan(struct node *n, struct purge_plan *plan) MUST_USE;
+/* Return a timestamp that no record in the tree exceeds. */
+uint64_t node_purge_now(const struct node *n);
+/*
+ * Return the number of a purge whose rows and blocks are gone, or 0.  The owner must then remove
+ * all unused bytes from the store's files, and answer with PURGE_FILES_ERASED.
+ */
+uint64_t node_purge_files_due(const struct node *n);
+
+/* ---- for the other parts of the node ---- */
 
 struct node_purge *node_purge_new(void); /* NULL: no memory */
 void node_purge_free(struct node_purge *state); /* accepts NULL */

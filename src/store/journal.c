@@ -588,6 +588,15 @@ struct segments *journal_segments(struct journal *j)
 	return j->segments;
 }
 
+bool journal_has_remains(struct journal *j)
+{
+	readers_enter(&j->readers);
+	const bool has = j->first - j->shift > SEGMENT_TAIL_HEADER;
+
+	readers_leave(&j->readers);
+	return has;
+}
+
 uint64_t journal_bytes(struct journal *j)
 {
 	readers_enter(&j->readers);

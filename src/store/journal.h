@@ -50,5 +50,7 @@ enum err journal_scan(struct journal *j, uint64_t from, uint64_t to, segments_vi
  * moves to a new file.  Otherwise a hole is punched, where the file system can do that.
  */
 enum err journal_release(struct journal *j, bool copy) MUST_USE;
+/* Return true if the file may still have bytes of frames that were given up. */
+bool journal_has_remains(struct journal *j);
 
 #endif

@@ -3,29 +3,86 @@
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/field.h"
+#include "cli/term/output.h"
 #include "cli/term/progress.h"
+#include "cli/term/terminal.h"
 #include "os/clock.h"
 
 #define PATIENCE_USEC UINT64_C(300000000)
 #define POLL_NS 50000000
 
-void catch_up(struct ctl *c, const char *folder)
+static json_t *ask(struct ctl *c, const char *folder)
 {
-	const uint64_t deadline = clock_usec() + PATIENCE_USEC;
-	struct progress bar = progress_start("Catching up");
+	return client_peek(c, "folder", json_pack("{s:s}", "name", folder));
+}
 
-	while (clock_usec() < deadline) {
-		json_t *answer = client_peek(c, "folder", json_pack("{s:s}", "name", folder));
-		const bool behind = field_number(answer, "behind") > 0;
+static void draw(struct progress *bar, const json_t *folder)
+{
+	static const char fetching[] = "Fetching the list of files";
+	static const char loading[] = "Loading the list of files";
+	static const char changes[] = "Catching up";
+	const json_t *checkpoints = json_object_get(folder, "checkpoints");
+	const char *label = !field_flag(checkpoints, "loading")             ? changes
+			    : field_is(checkpoints, "activity", "fetching") ? fetching
+									    : loading;
 
+	if (label != bar->label)
+		*bar = progress_start(label);
+	if (label == changes) {
 		/* Members do not say how large their changes are, so there are no totals. */
-		bar.bytes = field_number(answer, "journal_bytes");
-		bar.files = field_number(answer, "files");
+		bar->bytes = field_number(folder, "journal_bytes");
+		bar->files = field_number(folder, "files");
+	} else {
+		bar->bytes = MAX(bar->bytes, field_number(checkpoints, "fetched_bytes"));
+		bar->total_bytes = field_number(checkpoints, "total_bytes");
+	}
+	progress_draw(bar);
+}
+
+bool catch_up(struct ctl *c, const char *folder)
+{
+	uint64_t deadline = clock_usec() + PATIENCE_USEC, fetched = 0;
+	struct progress bar = progress_start(NULL);
+	bool is_loading = false, waits = true;
+
+	while (waits && clock_usec() < deadline) {
+		json_t *answer = ask(c, folder);
+		const json_t *checkpoints = json_object_get(answer, "checkpoints");
+
+		is_loading = field_flag(checkpoints, "loading");
+		waits = field_number(answer, "behind") ||
+			field_is(checkpoints, "activity", "loading") ||
+			(is_loading && field_number(answer, "connected"));
+		if (field_number(checkpoints, "fetched_bytes") > fetched) {
+			fetched = field_number(checkpoints, "fetched_bytes");
+			deadline = clock_usec() + PATIENCE_USEC;
+		}
+		draw(&bar, answer);
 		json_decref(answer);
-		progress_draw(&bar);
-		if (!behind)
-			break;
-		(void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
+		if (waits)
+			(void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
 	}
 	progress_end(&bar);
+	return !is_loading;
+}
+
+static bool starts_from_checkpoint(struct ctl *c, const char *folder)
+{
+	json_t *answer = ask(c, folder);
+	const json_t *checkpoints = json_object_get(answer, "checkpoints");
+	const bool starts =
+		field_flag(checkpoints, "required") || field_flag(checkpoints, "loading");
+
+	json_decref(answer);
+	return starts;
+}
+
+void catch_up_after_join(struct ctl *c, const char *folder)
+{
+	if (!terminal_is_smart(stderr) && !starts_from_checkpoint(c, folder))
+		return;
+	if (!catch_up(c, folder))
+		output_warn("the files of \"%s\" have not arrived yet, so it looks empty. To wait "
+			    "for them, run: peerfs wait --pulled %s",
+			    folder, output_quote(folder));
 }

@@ -5,7 +5,13 @@
 
 #include "os/ctl.h"
 
-/* Wait for five minutes at most, with a progress bar.  The daemon catches up in any case. */
-void catch_up(struct ctl *c, const char *folder);
+/*
+ * Wait with a progress bar, for five minutes after a checkpoint has arrived at most.  The daemon
+ * catches up in any case.  Returns false if the folder has yet to be loaded from a checkpoint.
+ */
+bool catch_up(struct ctl *c, const char *folder);
+
+/* Wait on a terminal.  A script waits only if the folder starts from a checkpoint. */
+void catch_up_after_join(struct ctl *c, const char *folder);
 
 #endif

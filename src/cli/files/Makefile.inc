@@ -6,6 +6,7 @@ libcli_a_SOURCES += \
 	src/cli/files/list_changes.c src/cli/files/list_changes.h \
 	src/cli/files/nearby.c src/cli/files/nearby.h \
 	src/cli/files/offline.c src/cli/files/offline.h \
+	src/cli/files/purge.c src/cli/files/purge.h \
 	src/cli/files/store_copy.c src/cli/files/store_copy.h \
 	src/cli/files/store_move.c src/cli/files/store_move.h \
 	src/cli/files/undo.c src/cli/files/undo.h

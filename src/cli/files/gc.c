@@ -32,19 +32,38 @@ static json_int_t awaited_bytes(const json_t *retained)
 	return json_array_size(members) ? signed_field(retained, "unacknowledged") : 0;
 }
 
+/* Add what this run has done to the state of the checkpoints. */
+static void compare_checkpoints(json_t *result)
+{
+	json_t *now = json_object_get(result, "checkpoints");
+	const json_t *before = json_object_get(result, "checkpoints_before");
+
+	(void)json_object_set_new(now, "made",
+				  json_boolean(before && field_number(now, "latest") >
+								 field_number(before, "latest")));
+	(void)json_object_set_new(
+		now, "log_truncated",
+		json_boolean(before &&
+			     field_number(now, "truncated") > field_number(before, "truncated")));
+	(void)json_object_del(result, "checkpoints_before");
+}
+
 /* Replace the daemon's counters by the number of bytes that the file system got back. */
 static void sum_up(json_t *result, bool dry_run)
 {
-	static const char *const counters[] = {"returned_before", "returned", "journal_freed",
-					       "data_log_freed",  "garbage",  "dead"};
+	static const char *const counters[] = {
+		"returned_before", "returned", "journal_freed", "data_log_freed",
+		"index_freed",     "garbage",  "dead"};
 	const json_int_t awaited = dry_run ? awaited_bytes(json_object_get(result, "retained")) : 0;
 	const json_int_t erased = signed_field(result, "garbage") + awaited;
 	const json_int_t packs = dry_run ? erased + signed_field(result, "dead")
 					 : signed_field(result, "returned") -
 						   signed_field(result, "returned_before");
 	const json_int_t freed = MAX(packs, 0) + signed_field(result, "journal_freed") +
-				 signed_field(result, "data_log_freed");
+				 signed_field(result, "data_log_freed") +
+				 signed_field(result, "index_freed");
 
+	compare_checkpoints(result);
 	for (size_t i = 0; i < ARRAY_LEN(counters); i++)
 		(void)json_object_del(result, counters[i]);
 	(void)json_object_set_new(result, "freed", json_integer(freed));
@@ -73,6 +92,10 @@ static void announce_wait(const json_t *result)
 	const json_t *member;
 	size_t i;
 
+	if (field_is(result, "waits_for", "checkpoint")) {
+		(void)fputs("waiting for the members to verify a checkpoint\n", stderr);
+		return;
+	}
 	if (field_is(result, "waits_for", "lists")) {
 		(void)fputs("waiting for the members to list the contents that are in use\n",
 			    stderr);

@@ -17,6 +17,7 @@
 #include "bucket/s3_client.h"
 #include "bucket/s3_process.h"
 #include "cli/bucket/bucket_set.h"
+#include "cli/client/catch_up.h"
 #include "cli/client/field.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
@@ -387,6 +388,8 @@ static enum exits mount_folder(struct recovering *r)
 	r->made_dir = false;
 	if (!x && !r->is_mounted) {
 		x = point_attach(&c, &r->paths, r->name, r->dir);
+		if (!x)
+			catch_up_after_join(&c, r->name);
 		ctl_close(&c);
 	}
 	x = point_tell(x, "recovered", r->name, r->dir);

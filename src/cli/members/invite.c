@@ -155,8 +155,8 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 		return point_tell(no_place, "joined", name, "DIR");
 	const enum exits x = point_tell(point_attach(c, p, name, j->dir), "joined", name, j->dir);
 
-	if (!x && terminal_is_smart(stderr)) /* a script is not made to wait */
-		catch_up(c, name);
+	if (!x)
+		catch_up_after_join(c, name);
 	return x;
 }
 

@@ -6,6 +6,8 @@
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/show_checkpoints.h"
+#include "cli/status/show_purge.h"
 #include "cli/status/show_space.h"
 #include "cli/status/skew.h"
 #include "cli/status/versions.h"
@@ -598,6 +600,8 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		check_connections(problems, folder, members);
 		versions_check_folder(problems, folder);
 		versions_check_protocols(problems, members);
+		show_checkpoints_diagnose(problems, folder);
+		show_purge_diagnose(problems, folder);
 		skew_diagnose(problems, folder);
 		show_space_diagnose(problems, folder);
 		safety_check_folder(problems, folder);

@@ -3,6 +3,7 @@
 #include "cli/status/show_space.h"
 #include "cli/client/field.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_checkpoints.h"
 #include "cli/status/wording.h"
 
 #define HISTORY_SHARE 16 /* history above this fraction of cache_size is named as a cause */
@@ -343,6 +344,7 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 			"  a helper finds its garbage only in a real run, by asking the members");
 	print_retained(retained, name);
 	print_unacknowledged(folder);
+	show_checkpoints_collected(folder);
 	output_say("  the store takes %s",
 		   format_bytes(field_number(json_object_get(folder, "space"), "total")).text);
 }

@@ -56,6 +56,19 @@ static const struct metric bucket_metrics[] = {
 	{"bucket_requests_total", "requests", "Requests to the bucket.", 0},
 };
 
+static const struct metric checkpoint_metrics[] = {
+	{"checkpoint_enabled", "enabled", "Whether all members support checkpoints.", 0},
+	{"checkpoint_loading", "loading", "Whether the folder is being loaded from a checkpoint.",
+	 0},
+	{"checkpoint_timestamp_seconds", "latest_ms", "When the latest checkpoint was made, or 0.",
+	 3},
+	{"checkpoint_bytes", "latest_bytes", "Size of the latest checkpoint.", 0},
+	{"checkpoint_log_bytes", "log_bytes", "Size of the changes since the latest checkpoint.",
+	 0},
+	{"checkpoint_blockers", "blockers", "Members that a checkpoint or a truncation waits for.",
+	 0},
+};
+
 static const struct metric member_metrics[] = {
 	{"member_connected", "connected", "Whether the member is connected.", 0},
 	{"member_last_seen_timestamp_seconds", "last_seen_ms",
@@ -138,7 +151,8 @@ static void write_members(FILE *to, const struct metric *m, const json_t *folder
 	}
 }
 
-static void write_buckets(FILE *to, const struct metric *m, const json_t *folders)
+/* Write a metric whose key is in an object that a folder may have. */
+static void write_parts(FILE *to, const struct metric *m, const json_t *folders, const char *part)
 {
 	const json_t *folder;
 	size_t i;
@@ -146,11 +160,11 @@ static void write_buckets(FILE *to, const struct metric *m, const json_t *folder
 	write_header(to, m->name, m->help);
 	json_array_foreach(folders, i, folder)
 	{
-		if (!json_object_get(folder, "bucket"))
+		if (!json_object_get(folder, part))
 			continue;
 		open_sample(to, m->name, folder, NULL);
 		(void)fputc('}', to);
-		write_value(to, m, json_object_get(folder, "bucket"));
+		write_value(to, m, json_object_get(folder, part));
 	}
 }
 
@@ -215,7 +229,9 @@ void prometheus_write(FILE *to, json_t *facts)
 			write_sample(to, &folder_metrics[i], json_array_get(folders, k), NULL);
 	}
 	for (size_t i = 0; i < ARRAY_LEN(bucket_metrics); i++)
-		write_buckets(to, &bucket_metrics[i], folders);
+		write_parts(to, &bucket_metrics[i], folders, "bucket");
+	for (size_t i = 0; i < ARRAY_LEN(checkpoint_metrics); i++)
+		write_parts(to, &checkpoint_metrics[i], folders, "checkpoints");
 	for (size_t i = 0; i < ARRAY_LEN(member_metrics); i++)
 		write_members(to, &member_metrics[i], folders);
 }

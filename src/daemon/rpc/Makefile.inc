@@ -5,6 +5,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/browse.c src/daemon/rpc/browse.h \
 	src/daemon/rpc/bucket_methods.c src/daemon/rpc/bucket_methods.h \
 	src/daemon/rpc/candidates.c src/daemon/rpc/candidates.h \
+	src/daemon/rpc/checkpoint_status.c src/daemon/rpc/checkpoint_status.h \
 	src/daemon/rpc/conditions.c src/daemon/rpc/conditions.h \
 	src/daemon/rpc/change_list.c src/daemon/rpc/change_list.h \
 	src/daemon/rpc/change_walk.c src/daemon/rpc/change_walk.h \
@@ -20,6 +21,8 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/held_files.c src/daemon/rpc/held_files.h \
 	src/daemon/rpc/meter.c src/daemon/rpc/meter.h \
 	src/daemon/rpc/metrics.c src/daemon/rpc/metrics.h \
+	src/daemon/rpc/purge_methods.c src/daemon/rpc/purge_methods.h \
+	src/daemon/rpc/purge_status.c src/daemon/rpc/purge_status.h \
 	src/daemon/rpc/recall.c src/daemon/rpc/recall.h \
 	src/daemon/rpc/regain.c src/daemon/rpc/regain.h \
 	src/daemon/rpc/resident.c src/daemon/rpc/resident.h \

@@ -14,6 +14,7 @@
 #include "daemon/rpc/unavailable.h"
 #include "folder/residency.h"
 #include "os/clock.h"
+#include "replica/node_checkpoint.h"
 #include "store/reclaim.h"
 #include <limits.h>
 #include <stdlib.h>
@@ -33,6 +34,7 @@ struct spot_of { /* a path, and its folder as it was a moment ago */
 	uint32_t count;
 	uint32_t others, connected, heard, served; /* members; served: it lacks nothing */
 	bool idle, paused;
+	bool loading; /* a checkpoint is going to replace the tree */
 };
 
 static void look(struct spot_of *p)
@@ -45,6 +47,7 @@ static void look(struct spot_of *p)
 	node_counts(n, &p->counts);
 	p->count = node_members(n, p->members, MEMBERS_MAX);
 	p->idle = node_idle(n);
+	p->loading = node_checkpoint_is_behind(n);
 	host_unlock(p->f->host);
 	p->others = p->connected = p->heard = p->served = 0;
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
@@ -639,7 +642,9 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 
 	if (strcmp(w->what, "pulled") != 0 && databases_are_stuck(p->f->host, file, "wait", say))
 		return EXIT_FALSE;
-	if (strcmp(w->what, "copies") == 0 || is_for_helper(w)) {
+	if (p->loading) {
+		is = false;
+	} else if (strcmp(w->what, "copies") == 0 || is_for_helper(w)) {
 		const enum exits x =
 			is_for_helper(w) ? has_helper(p, say) : has_copies(p, w->copies, say);
 		if (x != EXIT_TIME)

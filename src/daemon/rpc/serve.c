@@ -16,6 +16,7 @@
 #include "daemon/rpc/decide.h"
 #include "daemon/rpc/depart.h"
 #include "daemon/rpc/metrics.h"
+#include "daemon/rpc/purge_methods.h"
 #include "daemon/rpc/regain.h"
 #include "daemon/rpc/resident.h"
 #include "daemon/rpc/space.h"
@@ -194,6 +195,24 @@ static enum exits on_restore(struct asked *a)
 
 	folders_wait_told(a->d);
 	return x;
+}
+
+static enum exits on_purge(struct asked *a)
+{
+	const struct purge_methods_request request = {
+		.path = path_in(a, "path", 0),
+		.start = json_is_true(json_object_get(a->parameters, "start")),
+		.expected = text_in(a, "plan")};
+
+	return request.path ? purge_methods_run(a->d, &request, &a->result, &a->say)
+			    : lacking(a, "path");
+}
+
+static enum exits on_purge_wait(struct asked *a)
+{
+	const char *name = text_in(a, "name");
+
+	return name ? purge_methods_wait(a->d, name, &a->result, &a->say) : lacking(a, "name");
 }
 
 /* ---- contents ---- */
@@ -735,6 +754,8 @@ static const struct {
 	{"wait", on_wait},
 	{"scrub", on_scrub},
 	{"gc", on_gc},
+	{"purge", on_purge},
+	{"purge_wait", on_purge_wait},
 	{"reload", on_reload},
 	{"yield", on_yield},
 	{"renew", on_renew},

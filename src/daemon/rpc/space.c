@@ -7,15 +7,18 @@
  * reported as not measured.
  *
  * peerfs gc collects, waits for connected members to acknowledge recent removals and collects again
- * if they had not, and then rewrites packs and the journal.  A helper waits for lists instead, and
- * a dry run waits for neither.  The client carries the phase from call to call, so the daemon can
+ * if they had not.  It then waits for a checkpoint and the truncation of the logs, and rewrites
+ * packs, journal and index.  A helper waits for lists instead of acknowledgements, and a dry run
+ * waits for nothing.  The client carries the phase from call to call, so the daemon can
  * stop at any time, and an interrupted command leaves nothing behind.
  */
 #include "daemon/rpc/space.h"
 #include "daemon/folders_impl.h"
+#include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/health.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostbucket.h"
+#include "folder/hosterase.h"
 #include "folder/hosthistory.h"
 #include "folder/hostjournal.h"
 #include "os/clock.h"
@@ -32,14 +35,25 @@
 #define MEASURE_AGE_ROW_MS 2 /* or this long for each row, so that polling stays cheap */
 #define CLAIM_USEC 3000000 /* that a client may take for its next call */
 #define ACKS_USEC 30000000 /* that gc waits for connected members to acknowledge */
+#define STALL_USEC 15000000 /* that gc waits for a checkpoint that makes no progress */
 #define REST_MS 5
 
-enum phase { PHASE_START, PHASE_COLLECT, PHASE_ACKS, PHASE_LISTS, PHASE_REWRITE, PHASE_DONE };
+enum phase {
+	PHASE_START,
+	PHASE_COLLECT,
+	PHASE_ACKS,
+	PHASE_LISTS,
+	PHASE_CHECKPOINT,
+	PHASE_REWRITE,
+	PHASE_DONE
+};
 
 struct run {
 	struct folder *folder;
 	enum phase phase;
-	uint64_t ticket; /* of the collector or the reclaimer; in PHASE_ACKS, the deadline */
+	uint64_t ticket; /* of the collector or the reclaimer; or the deadline of a wait */
+	uint32_t mark; /* of the checkpoint's progress, when the deadline was set */
+	bool awaits_members; /* for the checkpoint */
 	bool has_waited; /* for acknowledgements */
 	json_t *answer;
 };
@@ -361,14 +375,48 @@ static bool try_start(void *arg)
 	return claim_collector(((struct run *)arg)->folder);
 }
 
-static void begin_rewrite(struct run *run, const struct space_request *request)
+static void begin_rewrite(struct run *run)
 {
+	run->ticket = reclaim_request(host_reclaimer(run->folder->host));
+	run->phase = PHASE_REWRITE;
+}
+
+/* The result says why a checkpoint cannot be made, so a refusal is no error here. */
+static void begin_checkpoint(struct run *run, const struct space_request *request)
+{
+	struct host *h = run->folder->host;
+	struct event ev = {
+		.kind = EV_TRUNCATE_LOGS,
+		.truncation = {.older_than_ms = request->older_than_ms, .trust_clock = true}};
+
 	if (request->dry_run) {
 		run->phase = PHASE_DONE;
 		return;
 	}
-	run->ticket = reclaim_request(host_reclaimer(run->folder->host));
-	run->phase = PHASE_REWRITE;
+	(void)json_object_set_new(run->answer, "checkpoints_before", checkpoint_status_json(h));
+	(void)!host_step(h, &ev);
+	(void)checkpoint_status_progress(h, &run->mark);
+	run->ticket = clock_usec() + STALL_USEC;
+	run->phase = PHASE_CHECKPOINT;
+	/* A full disk needs its space now, and a silent member has been waited for already. */
+	if (host_health(h).disk_full || (run->has_waited && has_connected_blocker(h)))
+		begin_rewrite(run);
+}
+
+static bool is_checkpoint_over(void *arg)
+{
+	struct run *run = arg;
+	uint32_t mark;
+	const enum checkpoint_progress progress =
+		checkpoint_status_progress(run->folder->host, &mark);
+
+	if (mark != run->mark ||
+	    (progress == CHECKPOINT_PROGRESS_WORKING && !host_lacks_space(run->folder->host)))
+		run->ticket = clock_usec() + STALL_USEC;
+	run->mark = mark;
+	run->awaits_members = progress == CHECKPOINT_PROGRESS_WAITING;
+	return progress == CHECKPOINT_PROGRESS_DONE || progress == CHECKPOINT_PROGRESS_BLOCKED ||
+	       clock_usec() >= run->ticket;
 }
 
 /* Free the parts of the data log that are also in packs.  Return their size. */
@@ -460,7 +508,7 @@ static enum err finish_round(struct run *run, const struct space_request *reques
 		run->ticket = clock_usec() + ACKS_USEC;
 		return ERR_OK;
 	}
-	begin_rewrite(run, request);
+	begin_checkpoint(run, request);
 	if (!request->dry_run)
 		(void)!host_step(run->folder->host, &(struct event){.kind = EV_COLLECT_HELPERS});
 	return ERR_OK;
@@ -478,8 +526,19 @@ static enum err finish_lists(struct run *run, const struct space_request *reques
 {
 	if (!request->dry_run && !wait_for(run, CALL_MS, are_lists_done))
 		return ERR_OK;
-	begin_rewrite(run, request);
+	begin_checkpoint(run, request);
 	return put_round(run);
+}
+
+/* Return the number of bytes by which the index has shrunk.  It reports its own failures. */
+static uint64_t compact_index(struct folder *f)
+{
+	const uint64_t before = footprint_of_store(f->store).metadata;
+
+	(void)!hosterase_shrink_index(f->host);
+	const uint64_t after = footprint_of_store(f->store).metadata;
+
+	return before - MIN(before, after);
 }
 
 /* A disk that is too full to continue is no error here: the answer reports it. */
@@ -497,6 +556,7 @@ static enum err finish_rewrite(struct run *run)
 
 	run->phase = PHASE_DONE;
 	put(run->answer, "journal_freed", journal_freed);
+	put(run->answer, "index_freed", compact_index(run->folder));
 	if (packs && packs != ERR_NOSPC)
 		return packs;
 	if (bucket)
@@ -516,6 +576,10 @@ static enum err advance(struct run *run, const struct space_request *request)
 		break;
 	case PHASE_LISTS:
 		return finish_lists(run, request);
+	case PHASE_CHECKPOINT:
+		if (wait_for(run, CALL_MS, is_checkpoint_over))
+			begin_rewrite(run);
+		break;
 	case PHASE_REWRITE:
 		return finish_rewrite(run);
 	case PHASE_DONE:
@@ -532,15 +596,22 @@ static void put_end(const struct daemon *d, struct run *run)
 	(void)json_object_set_new(run->answer, "returned", json_integer(packs.returned));
 	if (run->phase == PHASE_ACKS || run->phase == PHASE_LISTS)
 		tell_put(run->answer, "waits_for", run->phase == PHASE_ACKS ? "acks" : "lists");
+	if (run->phase == PHASE_CHECKPOINT && run->awaits_members)
+		tell_put(run->answer, "waits_for", "checkpoint");
 	if (run->phase != PHASE_DONE) {
 		(void)json_object_set_new(run->answer, "next",
-					  json_pack("{s:i, s:b, s:I, s:I}", "phase",
+					  json_pack("{s:i, s:b, s:I, s:I, s:I}", "phase",
 						    (int)run->phase, "waited", run->has_waited,
-						    "ticket", (json_int_t)run->ticket, "opened",
+						    "ticket", (json_int_t)run->ticket, "mark",
+						    (json_int_t)run->mark, "opened",
 						    (json_int_t)run->folder->opened_usec));
 		return;
 	}
 	put(run->answer, "dead", packs.dead);
+	(void)json_object_set_new(run->answer, "checkpoints", checkpoint_status_json(h));
+	host_lock(h);
+	tell_put(run->answer, "role", role_text(node_role(host_node(h), &d->device.pub)));
+	host_unlock(h);
 	/* host_health() shrinks the reserve to fit the smaller store, so it precedes the sizes. */
 	(void)json_object_set_new(run->answer, "disk_full", json_boolean(host_health(h).disk_full));
 	(void)json_object_set_new(run->answer, "space", space_json(d, run->folder));
@@ -557,6 +628,7 @@ static struct run run_of(struct folder *f, const json_t *next)
 	return (struct run){.folder = f,
 			    .phase = is_valid ? (enum phase)phase : PHASE_START,
 			    .ticket = (uint64_t)json_integer_value(json_object_get(next, "ticket")),
+			    .mark = (uint32_t)json_integer_value(json_object_get(next, "mark")),
 			    .has_waited = is_valid && json_is_true(json_object_get(next, "waited")),
 			    .answer = json_object()};
 }

@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/replica/retention/history_gap.c src/replica/retention/history_gap.h \
 	src/replica/retention/rescue_list.c src/replica/retention/rescue_list.h \
 	src/replica/retention/lifetime.c src/replica/retention/lifetime.h \
+	src/replica/retention/purge_plan.c src/replica/retention/purge_plan.h \
 	src/replica/retention/reachable.c src/replica/retention/reachable.h \
 	src/replica/retention/duty.c src/replica/retention/duty.h \
 	src/replica/retention/evict.c src/replica/retention/evict.h \

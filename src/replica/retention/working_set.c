@@ -404,6 +404,43 @@ enum err working_set_replay_change(struct working_set *set, struct inode_id id, 
 	return e ? e : put_use(set, &location, &use);
 }
 
+/* Return true if a key is that of a location, and nothing has that name. */
+static bool is_name_gone(struct working_set *set, struct bytes key)
+{
+	struct rd r = rd_of(key);
+	struct shown entry;
+
+	(void)rd_u8(&r);
+	if (rd_u8(&r) != ROW_LOCATION)
+		return false;
+	const struct inode_id dir = ids_rd_key_inode(&r);
+	const enum err e = view_lookup(set->view, dir, rd_bytes(&r, rd_left(&r)), &entry);
+
+	return e == ERR_NOENT || e == ERR_NOTDIR;
+}
+
+enum err working_set_forget_names(struct working_set *set, struct working_set_cursor *at)
+{
+	if (!at->len)
+		*at = (struct working_set_cursor){.key = {TABLE_USED, ROW_LOCATION}, .len = 2};
+	for (uint32_t rows = 0; rows < SCAN_ROWS; rows++) {
+		struct bytes key, value;
+		enum err e = kv_next_in(set->kv, (struct bytes){at->key, at->len}, 2, true, &key,
+					&value);
+
+		if (e)
+			return e == ERR_NOENT ? ERR_OK : e;
+		if (key.len > sizeof(at->key))
+			return fail(ERR_DAMAGED);
+		memcpy(at->key, key.at, key.len);
+		at->len = key.len;
+		key.at = at->key;
+		if (is_name_gone(set, key) && (e = kv_del(set->kv, key)))
+			return e;
+	}
+	return ERR_AGAIN;
+}
+
 bool working_set_needs_entry(struct working_set *set, struct bytes body,
 			     bool (*is_published_here)(void *arg, struct dot dot), void *arg)
 {
@@ -413,9 +450,11 @@ bool working_set_needs_entry(struct working_set *set, struct bytes body,
 	struct view_attr attr;
 	struct shown entry;
 
-	if (!use.ms || r.bad || key.len < 2 + INODE_ID_LEN || key.len > KEY_BYTES)
-		return true; /* it ends a use that an own record may imply */
+	if (r.bad || key.len < 2 + INODE_ID_LEN || key.len > KEY_BYTES)
+		return true;
 	memcpy(key.at + 1, r.at, key.len - 1);
+	if (!use.ms) /* it ends a use that an own record may imply */
+		return !is_name_gone(set, key_bytes(&key));
 	if (stored_use(set, &key).ms / DAY_MS != use.ms / DAY_MS)
 		return false;
 	const enum row_kind kind = rd_u8(&r);

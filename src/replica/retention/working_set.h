@@ -55,6 +55,13 @@ bool working_set_contains(struct working_set *set, struct inode_id file);
 enum err working_set_remove(struct working_set *set, struct inode_id file,
 			    bool may_journal) MUST_USE;
 
+struct working_set_cursor { /* len is 0 at first */
+	uint8_t key[2 + INODE_ID_LEN + NAME_BYTES_MAX];
+	size_t len;
+};
+/* Delete some rows of names that no longer exist.  Returns ERR_AGAIN if it must be called again. */
+enum err working_set_forget_names(struct working_set *set, struct working_set_cursor *at) MUST_USE;
+
 /* Replay the use that an own record implies: a write at time ms, or a new name if ms is 0. */
 enum err working_set_replay_change(struct working_set *set, struct inode_id id,
 				   int64_t ms) MUST_USE;

@@ -23,6 +23,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/history_left.c \
 	src/replica/tree/history_pages.c src/replica/tree/history_pages.h \
 	src/replica/tree/history_rows.h \
+	src/replica/tree/history_purge.c src/replica/tree/history_purge.h \
 	src/replica/tree/holding.c src/replica/tree/holding.h \
 	src/replica/tree/local.c src/replica/tree/local.h \
 	src/replica/tree/move.c src/replica/tree/move.h \

@@ -158,6 +158,7 @@ def json_everywhere(make):
         assert ask(a, "wait", "docs")["done"]
     for command in "status why holders du fetch pin unpin changes versions restore".split():
         ask(a, command, a.path("f"))
+    assert ask(a, "purge", a.path("f"), "--dry-run")["versions"] == 2
     for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub", "gc",
                   "copies docs 1", "keep docs none", "role beta reader", "compatible docs no",
                   "top --interval 0.1s", "log --lines 1", "metrics",

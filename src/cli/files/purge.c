@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: MIT
+/* purge.c - peerfs purge: show the plan, ask, start it, and wait for the members */
+#include "cli/files/purge.h"
+#include "base/values.h"
+#include "cli/client/client.h"
+#include "cli/client/field.h"
+#include "cli/status/problem.h"
+#include "cli/status/show_purge.h"
+#include "cli/term/confirm.h"
+#include "os/clock.h"
+#include <stdlib.h>
+
+#define TIMEOUT_MS 600000
+/* An obstacle must last this long.  A member without a session may be reached through others. */
+#define OBSTACLE_USEC UINT64_C(5000000)
+
+static enum exits ask_daemon(const char *path, bool start, const char *expected, json_t **ret)
+{
+	json_t *parameters = json_pack("{s:b, s:s*}", "start", start, "plan", expected);
+
+	return client_once(false, "purge", client_path(parameters, "path", path), ret);
+}
+
+static bool is_done(const json_t *result)
+{
+	return field_flag(json_object_get(result, "purge"), "done");
+}
+
+static bool has_obstacle(const json_t *result)
+{
+	json_t *problems = json_array();
+	const bool has = show_purge_add_obstacles(problems, result, field_text(result, "folder"));
+
+	json_decref(problems);
+	return has;
+}
+
+static void show_progress(const json_t *result)
+{
+	const json_t *devices = json_object_get(json_object_get(result, "purge"), "devices"),
+		     *device;
+	size_t i, done = 0;
+	char line[80];
+
+	json_array_foreach(devices, i, device) done += field_flag(device, "done");
+	(void)snprintf(line, sizeof(line), "Purging: %zu of %zu devices have finished", done,
+		       json_array_size(devices));
+	if (terminal_is_smart(stderr))
+		terminal_show_line(line);
+}
+
+/* Returns EXIT_PARTLY at an obstacle, and EXIT_TIME at the deadline, both without a message. */
+static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
+{
+	uint64_t moved_usec = clock_usec();
+
+	while (!is_done(result)) {
+		json_t *state;
+
+		show_progress(result);
+		const enum exits x = client_once(
+			false, "purge_wait",
+			json_pack("{s:s}", "name", field_text(result, "folder")), &state);
+
+		if (x)
+			return x;
+		if (!has_obstacle(state) ||
+		    !json_equal(json_object_get(state, "purge"), json_object_get(result, "purge")))
+			moved_usec = clock_usec();
+		(void)json_object_del(result, "purge");
+		(void)json_object_update_new(result, state);
+		if (!json_object_get(result, "purge"))
+			return client_fail(EXIT_REFUSED, "the purge was cancelled, because this "
+							 "device is no longer an admin");
+		if (!is_done(result) && clock_usec() >= moved_usec + OBSTACLE_USEC)
+			return EXIT_PARTLY;
+		if (!is_done(result) && clock_usec() >= deadline_usec)
+			return has_obstacle(result) ? EXIT_PARTLY : EXIT_TIME;
+	}
+	return EXIT_DONE;
+}
+
+static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
+{
+	const enum exits x = wait_for_members(result, clock_usec() + timeout_ms * 1000);
+
+	terminal_erase_line();
+	if (x && x != EXIT_PARTLY && x != EXIT_TIME)
+		return x;
+	json_t *problems = json_array();
+
+	if (x)
+		(void)show_purge_add_obstacles(problems, result, field_text(result, "folder"));
+	(void)json_object_set_new(result, "problems", problems);
+	(void)json_object_set_new(result, "done", json_boolean(!x));
+	if (output_is_json()) {
+		output_document(result);
+	} else {
+		output_say(x ? "%s is not purged everywhere yet:" : "%s is purged on all devices:",
+			   path);
+		show_purge_devices(result);
+		problem_print_all(problems);
+	}
+	return x ? client_fail(x,
+			       "the purge is not complete. It continues in the background. To see "
+			       "how far it is, run: peerfs purge %s",
+			       output_quote(path))
+		 : EXIT_DONE;
+}
+
+/* Show the plan, and start it if the user agrees.  Its new state is put into *plan. */
+static enum exits confirm_and_start(json_t *plan, const char *path)
+{
+	json_t *started;
+
+	if (!output_is_json())
+		show_purge_plan(plan);
+	if (output_is_json() || !confirm_is_possible())
+		return client_fail(EXIT_USAGE,
+				   "nothing was purged, because a purge cannot be undone "
+				   "and nobody can be asked. Add --yes.");
+	if (!confirm("This cannot be undone. Purge?"))
+		return client_fail(EXIT_FAILED, "nothing was purged");
+	const enum exits x = ask_daemon(path, true, field_text(plan, "plan"), &started);
+
+	if (x)
+		return x;
+	(void)json_object_set(plan, "purge", json_object_get(started, "purge"));
+	json_decref(started);
+	return EXIT_DONE;
+}
+
+static enum exits show_dry_run(json_t *plan, const char *path)
+{
+	if (output_is_json()) {
+		output_document(plan);
+	} else if (field_flag(plan, "new")) {
+		show_purge_plan(plan);
+	} else {
+		output_say("a purge of %s has been requested:", path);
+		show_purge_devices(plan);
+	}
+	return EXIT_DONE;
+}
+
+static enum exits run_plan(const struct purge_options *options, json_t *plan, const char *path,
+			   uint64_t timeout_ms)
+{
+	const bool is_new = field_flag(plan, "new");
+	const bool is_known = field_flag(plan, "requested") || field_number(plan, "file_count");
+
+	(void)json_object_set_new(plan, "dry_run", json_boolean(options->dry_run));
+	if (!is_new && !(is_known && json_object_get(plan, "purge")))
+		return client_fail(
+			EXIT_NO_SUCH,
+			"cannot purge %s: this device has no earlier version or deleted "
+			"file there. Current contents are never purged, so delete or "
+			"replace the file first. To see the history, run: peerfs versions %s",
+			options->path, output_quote(options->path));
+	if (options->dry_run)
+		return show_dry_run(plan, options->path);
+	if (is_new && options->yes && !output_is_json())
+		show_purge_plan(plan);
+	const enum exits x = is_new && !options->yes ? confirm_and_start(plan, path) : EXIT_DONE;
+
+	return x ? x : finish(plan, options->path, timeout_ms);
+}
+
+enum exits purge_run(const struct purge_options *options)
+{
+	uint64_t ms = TIMEOUT_MS;
+	const char *why;
+	json_t *plan;
+	enum exits x;
+
+	if (options->timeout && !values_duration(options->timeout, VALUES_SECOND, &ms, &why))
+		return client_fail(EXIT_USAGE, "invalid --timeout \"%s\": %s", options->timeout,
+				   why);
+	char *path = client_entry(options->path, &x);
+
+	if (!path)
+		return x;
+	x = ask_daemon(path, options->yes && !options->dry_run, NULL, &plan);
+	if (!x) {
+		x = run_plan(options, plan, path, MIN(ms, UINT64_MAX / 4000));
+		json_decref(plan);
+	}
+	free(path);
+	return x;
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: MIT
+/* show_checkpoints.c - see show_checkpoints.h */
+#include "cli/status/show_checkpoints.h"
+#include "cli/client/field.h"
+#include "cli/status/problem.h"
+#include "cli/status/wording.h"
+
+static const char *device_of(const json_t *member)
+{
+	return field_flag(member, "self") ? "this device" : wording_member(member);
+}
+
+static void add_loading(json_t *problems, const json_t *checkpoints, const char *folder)
+{
+	const uint64_t total = field_number(checkpoints, "total_bytes");
+	json_t *p =
+		field_is(checkpoints, "activity", "fetching") && total
+			? problem_add(problems, PROBLEM_LOADING,
+				      "this device is fetching the list of files: %s of %s",
+				      format_bytes(field_number(checkpoints, "fetched_bytes")).text,
+				      format_bytes(total).text)
+			: problem_add(problems, PROBLEM_LOADING,
+				      "this device is loading the list of files");
+
+	problem_explain(p, "Until it has finished, files are missing or out of date here.");
+	problem_fix(p, "To wait for that, run", "peerfs wait --pulled %s", output_quote(folder));
+}
+
+static void add_mismatch(json_t *problems, const json_t *member, const char *folder)
+{
+	json_t *p = problem_add(problems, PROBLEM_CHECKPOINT_MISMATCH,
+				"%s has computed other files than the admin's checkpoint has",
+				device_of(member));
+
+	problem_explain(p,
+			"One of the two devices is faulty or has a damaged store. The checkpoint "
+			"is not used, so no changes are lost, but the log of changes grows.");
+	problem_fix(p, "Stop the daemon on each of the two, and run there", "peerfs fsck %s",
+		    output_quote(folder));
+	problem_fix(p, "To try again, run on an admin", "peerfs gc %s", output_quote(folder));
+}
+
+void show_checkpoints_diagnose(json_t *problems, const json_t *folder)
+{
+	const json_t *checkpoints = json_object_get(folder, "checkpoints"), *member;
+	size_t i;
+
+	if (field_flag(checkpoints, "loading"))
+		add_loading(problems, checkpoints, field_text(folder, "name"));
+	json_array_foreach(json_object_get(checkpoints, "blockers"), i, member)
+	{
+		if (field_is(member, "why", "mismatch"))
+			add_mismatch(problems, member, field_text(folder, "name"));
+	}
+}
+
+/* Return how a member delays a checkpoint, as words that follow its name. */
+static const char *delay_of(const json_t *member)
+{
+	if (field_is(member, "why", "too_old"))
+		return "runs an older version of peerfs";
+	if (field_is(member, "why", "mismatch"))
+		return "has computed other files for the checkpoint";
+	if (!field_flag(member, "connected") && !field_flag(member, "self"))
+		return "is not connected";
+	if (field_is(member, "why", "no_acknowledgement"))
+		return "has not confirmed the latest changes";
+	return "has not confirmed the checkpoint";
+}
+
+/* Find a member whose delay does not end by itself.  An older version comes first. */
+static const json_t *lasting_blocker(const json_t *checkpoints)
+{
+	const json_t *member, *found = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(checkpoints, "blockers"), i, member)
+	{
+		if (field_is(member, "why", "too_old"))
+			return member;
+		if (!found && (field_is(member, "why", "mismatch") ||
+			       !(field_flag(member, "connected") || field_flag(member, "self"))))
+			found = member;
+	}
+	return found;
+}
+
+json_t *show_checkpoints_summary(const json_t *folder)
+{
+	const json_t *checkpoints = json_object_get(folder, "checkpoints");
+	const json_t *blocker = lasting_blocker(checkpoints);
+	const struct phrase since = format_bytes(field_number(checkpoints, "log_bytes"));
+
+	if (!checkpoints || field_flag(checkpoints, "loading"))
+		return NULL;
+	if (!field_flag(checkpoints, "enabled") && field_flag(folder, "compatible"))
+		return json_string("never truncated, because the folder is in compatible mode");
+	if (blocker)
+		return json_sprintf("not truncated, because %s %s", device_of(blocker),
+				    delay_of(blocker));
+	if (!field_number(checkpoints, "latest"))
+		return NULL;
+	return json_sprintf("%s of changes since the checkpoint of %s", since.text,
+			    wording_time(field_number(checkpoints, "latest_ms")).text);
+}
+
+/* Say why gc has made no checkpoint, or has not truncated the log. */
+static void print_obstacles(const json_t *checkpoints, const char *folder, bool is_admin)
+{
+	const json_t *blockers = json_object_get(checkpoints, "blockers"), *member;
+	size_t i;
+
+	json_array_foreach(blockers, i, member)
+	{
+		output_say("  the log of changes is not truncated: %s %s", device_of(member),
+			   delay_of(member));
+	}
+	if (json_array_size(blockers))
+		return;
+	if (!field_flag(checkpoints, "enabled"))
+		output_say(
+			"  the log of changes is not truncated: the folder is in compatible mode");
+	else if (field_is(checkpoints, "activity", "awaits_decision"))
+		output_say(
+			"  no checkpoint is made during a mass change. To see it: peerfs status %s",
+			output_quote(folder));
+	else if (!is_admin && field_number(checkpoints, "log_bytes"))
+		output_say("  only an admin makes the checkpoints that shorten the log of changes");
+	else if (!field_is(checkpoints, "activity", "idle"))
+		output_say("  the next checkpoint is completed in the background");
+}
+
+void show_checkpoints_collected(const json_t *result)
+{
+	const json_t *checkpoints = json_object_get(result, "checkpoints");
+
+	if (!checkpoints || field_flag(result, "dry_run"))
+		return;
+	if (field_flag(checkpoints, "made"))
+		output_say("  a checkpoint was made, from which new devices start");
+	if (field_flag(checkpoints, "log_truncated"))
+		output_say("  the log of changes was truncated");
+	print_obstacles(checkpoints, field_text(result, "name"), field_is(result, "role", "admin"));
+}

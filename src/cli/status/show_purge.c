@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: MIT
+/* show_purge.c - see show_purge.h */
+#include "cli/status/show_purge.h"
+#include "cli/client/field.h"
+#include "cli/status/problem.h"
+#include "cli/status/wording.h"
+
+#define PRINTED_MAX 30 /* lines of one list */
+
+/* ---- the plan ---- */
+
+static void print_file(const json_t *file)
+{
+	const uint64_t versions = field_number(file, "versions");
+	const char *state = field_is(file, "state", "deleted") ? "deleted"
+			    : field_is(file, "state", "moved") ? "moved away"
+							       : "exists";
+	const struct phrase count =
+		field_is(file, "state", "deleted")
+			? format_count(versions, "version", "versions")
+			: format_count(versions, "earlier version", "earlier versions");
+	const struct phrase names =
+		format_count(field_number(file, "names"), "former name", "former names");
+	const char *slash = field_is(file, "type", "dir") ? "/" : "";
+
+	if (!versions)
+		output_say("  %s%s (%s): %s", field_text(file, "path"), slash, state, names.text);
+	else
+		output_say("  %s (%s): %s, %s%s%s", field_text(file, "path"), state, count.text,
+			   format_bytes(field_number(file, "bytes")).text,
+			   field_number(file, "names") ? "; " : "",
+			   field_number(file, "names") ? names.text : "");
+}
+
+static void print_rest(uint64_t count)
+{
+	if (count > PRINTED_MAX)
+		output_say("  and %s more", format_number(count - PRINTED_MAX).text);
+}
+
+static void print_shared(const json_t *plan)
+{
+	const json_t *shared = json_object_get(plan, "shared"), *file;
+	size_t i;
+
+	if (json_array_size(shared))
+		output_say("Some or all of the same contents stay in these files:");
+	json_array_foreach(shared, i, file)
+	{
+		output_say("  %s (%s)",
+			   field_text(file, "path")[0] ? field_text(file, "path")
+						       : "a deleted file",
+			   field_flag(file, "current") ? "current version" : "history");
+	}
+	if (field_flag(plan, "shared_more"))
+		output_say("  and more");
+	if (field_flag(plan, "shared_unknown"))
+		output_say("Large files that are not on this device were not checked for the same "
+			   "contents.");
+}
+
+static void print_remains(const json_t *plan)
+{
+	const json_t *kept = json_object_get(plan, "kept_names");
+
+	print_shared(plan);
+	if (!json_array_size(kept))
+		return;
+	output_say("A file keeps its first and its previous name while it exists. To erase these, "
+		   "replace the file by a copy and purge it:");
+	for (size_t i = 0; i < MIN(json_array_size(kept), (size_t)PRINTED_MAX); i++) {
+		const json_t *name = json_array_get(kept, i);
+
+		output_say("  %s keeps \"%s\"%s", field_text(name, "path"),
+			   field_text(name, "name"),
+			   field_flag(name, "in_deleted_directory")
+				   ? ", and the name of the deleted directory that it was in"
+				   : "");
+	}
+	print_rest(json_array_size(kept));
+}
+
+void show_purge_plan(const json_t *plan)
+{
+	const json_t *files = json_object_get(plan, "files");
+
+	output_say("To be erased from the history of \"%s\" on every device:",
+		   field_text(plan, "folder"));
+	for (size_t i = 0; i < MIN(json_array_size(files), (size_t)PRINTED_MAX); i++)
+		print_file(json_array_get(files, i));
+	print_rest(field_number(plan, "file_count"));
+	print_remains(plan);
+}
+
+/* ---- progress ---- */
+
+static const char *step_text(const json_t *purge)
+{
+	static const char *const steps[][2] = {
+		{"checkpoint", "waiting for a checkpoint"},
+		{"truncating", "truncating the log of changes"},
+		{"history", "erasing the history"},
+		{"file_open", "waiting until a program closes a purged file"},
+		{"contents", "freeing the contents"},
+		{"unread", "waiting for a member that can describe all files"},
+		{"members", "waiting for the other members"},
+		{"lists", "asking the members which contents are in use"},
+		{"recent_writes", "erasing the recent writes"},
+		{"packs", "overwriting the freed contents"},
+		{"bucket", "rewriting the bucket"},
+		{"journal", "rewriting the journal"},
+		{"index", "rewriting the index"},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(steps); k++)
+		if (field_is(purge, "step", steps[k][0]))
+			return steps[k][1];
+	return "not finished";
+}
+
+static void add_absent(json_t *problems, const json_t *member, const char *folder)
+{
+	json_t *p =
+		problem_add(problems, PROBLEM_PURGE, "a purge waits for %s, which is not connected",
+			    wording_member(member));
+
+	problem_explain(p, "A device that is retired keeps its copy of the files.");
+	problem_fix(p, "Connect it. If it is gone for good, an admin can run",
+		    "peerfs retire %s %s", output_quote(wording_member_word(member, NULL).text),
+		    output_quote(folder));
+}
+
+static void add_blocker(json_t *problems, const json_t *member, const char *folder)
+{
+	const bool is_absent = !field_flag(member, "connected") && !field_flag(member, "self");
+
+	if (field_is(member, "why", "too_old"))
+		problem_fix(
+			problem_add(problems, PROBLEM_PURGE,
+				    "a purge waits for %s, which runs an older version of peerfs",
+				    wording_member(member)),
+			"Upgrade peerfs on that device, then run there", "peerfs daemon restart");
+	else if (field_is(member, "why", "mismatch"))
+		problem_fix(problem_add(problems, PROBLEM_PURGE,
+					"a purge waits for %s, which has rejected the checkpoint",
+					wording_member(member)),
+			    "Run", "peerfs status %s", output_quote(folder));
+	else if (is_absent)
+		add_absent(problems, member, folder);
+}
+
+static void add_checkpoint_obstacles(json_t *problems, const json_t *checkpoints,
+				     const char *folder)
+{
+	const json_t *blockers = json_object_get(checkpoints, "blockers"), *member;
+	size_t i;
+
+	json_array_foreach(blockers, i, member) add_blocker(problems, member, folder);
+	if (!field_flag(checkpoints, "enabled") && !json_array_size(blockers))
+		problem_fix(problem_add(problems, PROBLEM_PURGE,
+					"a purge waits while the folder is in compatible mode"),
+			    "Run", "peerfs compatible %s no", output_quote(folder));
+	if (field_is(checkpoints, "activity", "awaits_decision"))
+		problem_fix(problem_add(problems, PROBLEM_PURGE,
+					"a purge waits for a decision about a mass change"),
+			    "Run", "peerfs status %s", output_quote(folder));
+}
+
+bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char *folder)
+{
+	const json_t *purge = json_object_get(state, "purge"), *member;
+	const size_t before = json_array_size(problems);
+	size_t i;
+
+	if (field_is(purge, "step", "checkpoint") || field_is(purge, "step", "truncating")) {
+		add_checkpoint_obstacles(problems, json_object_get(state, "checkpoints"), folder);
+		return json_array_size(problems) > before;
+	}
+	if (field_text(purge, "error")[0])
+		(void)problem_add(problems, PROBLEM_PURGE, "a purge is delayed here while %s: %s",
+				  step_text(purge), field_text(purge, "error"));
+	else if (field_is(purge, "step", "file_open") || field_is(purge, "step", "unread"))
+		(void)problem_add(problems, PROBLEM_PURGE, "a purge is %s", step_text(purge));
+	json_array_foreach(json_object_get(purge, "devices"), i, member)
+	{
+		if (!field_flag(member, "done") && !field_flag(member, "connected") &&
+		    !field_flag(member, "self"))
+			add_absent(problems, member, folder);
+	}
+	return json_array_size(problems) > before;
+}
+
+void show_purge_diagnose(json_t *problems, const json_t *folder)
+{
+	const json_t *purge = json_object_get(folder, "purge");
+
+	if (!purge || field_flag(purge, "done") ||
+	    show_purge_add_obstacles(problems, folder, field_text(folder, "name")))
+		return;
+	(void)problem_add(problems, PROBLEM_PURGE, "a purge is under way: %s",
+			  field_is(purge, "step", "done") ? "other devices have not finished"
+							  : step_text(purge));
+}
+
+void show_purge_devices(const json_t *state)
+{
+	const json_t *purge = json_object_get(state, "purge"), *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(purge, "devices"), i, member)
+	{
+		output_say("  %s: %s", wording_member(member),
+			   field_flag(member, "done")        ? "erased"
+			   : field_flag(member, "self")      ? step_text(purge)
+			   : field_flag(member, "connected") ? "not finished"
+							     : "not connected");
+	}
+}

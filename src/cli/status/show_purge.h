@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* show_purge.h - text about what a purge erases, and how far it has come */
+#ifndef SHOW_PURGE_H
+#define SHOW_PURGE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Print what a plan erases, and what stays. */
+void show_purge_plan(const json_t *plan);
+
+/* The following functions take an object with the keys "purge" and "checkpoints". */
+
+/* Add a note for each reason why the purge cannot advance by itself.  Returns true if there is one.
+ */
+bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char *folder);
+/* Add a note to the problems of a folder if a purge is not complete. */
+void show_purge_diagnose(json_t *problems, const json_t *folder);
+/* Print which devices have finished. */
+void show_purge_devices(const json_t *state);
+
+#endif

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+/* checkpoint_status.c - see checkpoint_status.h.  The names of states are part of the interface. */
+#include "daemon/rpc/checkpoint_status.h"
+#include "base/hash.h"
+#include "os/clock.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_floor.h"
+#include "replica/node_rules.h"
+
+static json_t *blockers_json(struct node *n)
+{
+	static const char *const reasons[] = {[BLOCKER_OLD_VERSION] = "too_old",
+					      [BLOCKER_NO_ACK] = "no_acknowledgement",
+					      [BLOCKER_NO_APPROVAL] = "not_verified",
+					      [BLOCKER_MISMATCH] = "mismatch",
+					      [BLOCKER_NOT_ADOPTED] = "not_adopted"};
+	struct checkpoint_member m;
+	char id[2 * sizeof(m.device.b) + 1];
+	json_t *list = json_array();
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
+		if (!m.blocker)
+			continue;
+		ids_hex(BYTES_OF(m.device.b), id);
+		(void)json_array_append_new(list,
+					    json_pack("{s:s, s:s, s:b, s:b, s:s}", "name", m.name,
+						      "device", id, "self", m.is_self, "connected",
+						      m.is_connected, "why", reasons[m.blocker]));
+	}
+	return list;
+}
+
+json_t *checkpoint_status_json(struct host *h)
+{
+	static const char *const activities[] = {
+		[CHECKPOINT_IDLE] = "idle",
+		[CHECKPOINT_AWAITS_ACKS] = "awaits_acknowledgements",
+		[CHECKPOINT_MAKING] = "making",
+		[CHECKPOINT_AWAITS_APPROVAL] = "awaits_verification",
+		[CHECKPOINT_FETCHING] = "fetching",
+		[CHECKPOINT_VERIFYING] = "verifying",
+		[CHECKPOINT_AWAITS_DECISION] = "awaits_decision",
+		[CHECKPOINT_LOADING] = "loading"};
+	struct node *n = host_node(h);
+	struct node_rules_report rules;
+	struct checkpoint_status s;
+
+	host_lock(h);
+	node_checkpoint_status(n, &s);
+	node_rules_report(n, clock_usec(), &rules);
+	const uint64_t floor = node_floor_number(n);
+	json_t *blockers = blockers_json(n);
+
+	host_unlock(h);
+	return json_pack("{s:b, s:b, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "enabled",
+			 s.is_enabled, "required", (rules.needed & RULE_CHECKPOINTS) != 0,
+			 "activity", activities[s.activity], "loading", s.is_behind, "latest",
+			 (json_int_t)s.base, "latest_ms", (json_int_t)s.base_ms, "latest_bytes",
+			 (json_int_t)s.base_bytes, "truncated", (json_int_t)floor, "log_bytes",
+			 (json_int_t)s.log_bytes, "fetched_bytes", (json_int_t)s.done,
+			 "total_bytes", (json_int_t)s.total, "blockers", blockers);
+}
+
+struct delays {
+	uint64_t waiting, blocking; /* members */
+};
+
+static struct delays count_delays(struct node *n)
+{
+	struct delays count = {0};
+	struct checkpoint_member m;
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);) {
+		if (m.blocker == BLOCKER_OLD_VERSION || m.blocker == BLOCKER_MISMATCH ||
+		    (m.blocker && !m.is_self && !m.is_connected))
+			count.blocking++;
+		else if (m.blocker)
+			count.waiting++;
+	}
+	return count;
+}
+
+enum checkpoint_progress checkpoint_status_progress(struct host *h, uint32_t *ret_mark)
+{
+	struct node *n = host_node(h);
+	struct checkpoint_status s;
+
+	host_lock(h);
+	node_checkpoint_status(n, &s);
+	const struct delays delays = count_delays(n);
+	const bool is_truncating = node_floor_is_busy(n);
+	const uint64_t floor = node_floor_number(n);
+
+	host_unlock(h);
+	const uint64_t state[] = {s.activity, s.base, s.candidate, s.done, floor, delays.waiting};
+
+	*ret_mark = (uint32_t)hash_xxh((struct bytes){(const uint8_t *)state, sizeof(state)}, 0);
+	if (is_truncating || s.activity == CHECKPOINT_MAKING || s.activity == CHECKPOINT_VERIFYING)
+		return CHECKPOINT_PROGRESS_WORKING;
+	if (!s.is_enabled || delays.blocking || s.activity == CHECKPOINT_AWAITS_DECISION)
+		return CHECKPOINT_PROGRESS_BLOCKED;
+	return s.has_request || (delays.waiting && floor < s.base) ? CHECKPOINT_PROGRESS_WAITING
+								   : CHECKPOINT_PROGRESS_DONE;
+}

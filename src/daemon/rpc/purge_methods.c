@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: MIT
+/* purge_methods.c - see purge_methods.h.  replica/node_purge.c has the design. */
+#include "daemon/rpc/purge_methods.h"
+#include "base/format.h"
+#include "daemon/folders_impl.h"
+#include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/health.h"
+#include "daemon/rpc/purge_status.h"
+#include "daemon/rpc/recall.h"
+#include "daemon/rpc/tell.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_purge.h"
+#include "replica/retention/purge_plan.h"
+#include <inttypes.h>
+
+#define LISTED_MAX 1000 /* files in an answer */
+#define SETTLE_MS 5000
+#define SAVE_MS 30000
+#define CALL_MS 500
+#define REST_MS 50
+#define DIGEST_TEXT 17
+
+struct job {
+	struct folder *folder;
+	const char *path; /* from the root of the folder */
+	struct wr earlier;
+	struct purge_plan *plan; /* NULL if no directory is or was above the path */
+};
+
+static uint16_t tag_of(const char *path)
+{
+	return (uint16_t)hash_xxh(bytes_text(path), 0);
+}
+
+static enum err make_plan(struct job *job, bool finds_sharers)
+{
+	struct host *h = job->folder->host;
+	struct node *n = host_node(h);
+	struct purge_plan_config config = {.path = job->path, .finds_sharers = finds_sharers};
+
+	host_lock(h);
+	node_purge_put_lists(n, &job->earlier);
+	config.earlier = wr_view(&job->earlier);
+	config.now_t = node_purge_now(n);
+	enum err e = recall_parent(node_view(n), job->path, &config.parent, &config.name);
+
+	if (!e)
+		e = purge_plan_new(node_view(n), &config, &job->plan);
+	while (job->plan && (e = node_purge_plan(n, job->plan)) == ERR_AGAIN)
+		host_yield(h);
+	host_unlock(h);
+	return e == ERR_NOENT || e == ERR_NOTDIR ? ERR_OK : e;
+}
+
+/* The bounds of names follow the clock, so they are left out. */
+static void digest_of(const struct purge_result *result, char ret[DIGEST_TEXT])
+{
+	uint64_t digest = 0;
+
+	for (size_t k = 0; k < purge_list_count(result->list); k++) {
+		const struct purge_entry e = purge_list_at(result->list, k);
+		const uint64_t words[] = {e.inode.inc, e.inode.op, e.versions_t};
+
+		digest = hash_xxh((struct bytes){(const uint8_t *)words, sizeof(words)}, digest);
+	}
+	(void)snprintf(ret, DIGEST_TEXT, "%016" PRIx64, digest);
+}
+
+/* ---- the answer ---- */
+
+static json_t *item_json(const struct purge_item *item)
+{
+	static const char *const states[] = {[PURGE_ITEM_MOVED] = "moved",
+					     [PURGE_ITEM_PRESENT] = "present",
+					     [PURGE_ITEM_DELETED] = "deleted"};
+	json_t *o = json_pack("{s:s, s:s, s:I, s:I, s:I}", "type", tell_type(item->type), "state",
+			      states[item->state], "versions", (json_int_t)item->versions, "bytes",
+			      (json_int_t)item->bytes, "names", (json_int_t)item->names);
+
+	tell_put(o, "path", item->path);
+	return o;
+}
+
+static void add_kept_names(struct host *h, const struct purge_item *item, json_t *list)
+{
+	char name[NAME_BYTES_MAX + 1], path[PATHS_ENTRY_MAX];
+	bool in_deleted_dir;
+
+	host_lock(h);
+	struct view *v = node_view(host_node(h));
+
+	for (uint32_t k = 0; json_array_size(list) < LISTED_MAX &&
+			     purge_plan_kept_name(v, item, k, name, &in_deleted_dir) &&
+			     !view_path(v, item->entry.inode, path, sizeof(path));
+	     k++) {
+		json_t *o = json_pack("{s:b}", "in_deleted_directory", in_deleted_dir);
+
+		tell_put(o, "path", path + (path[0] == '/'));
+		tell_put(o, "name", name);
+		(void)json_array_append_new(list, o);
+	}
+	host_unlock(h);
+}
+
+static json_t *sharers_json(const struct purge_result *result)
+{
+	json_t *list = json_array();
+
+	for (uint32_t k = 0; k < result->sharer_count; k++) {
+		const struct purge_sharer *sharer = &result->sharers[k];
+		json_t *o = json_pack("{s:b}", "current", sharer->is_current);
+
+		tell_put(o, "path", sharer->path ? sharer->path : "");
+		(void)json_array_append_new(list, o);
+	}
+	return list;
+}
+
+static json_t *plan_json(struct host *h, const struct purge_result *result)
+{
+	json_t *files = json_array(), *kept = json_array();
+	uint64_t count = 0, versions = 0, bytes = 0;
+	char digest[DIGEST_TEXT];
+
+	for (uint32_t k = 0; k < result->item_count; k++) {
+		const struct purge_item *item = &result->items[k];
+
+		if (!item->versions && !item->names)
+			continue;
+		versions += item->versions;
+		bytes += MIN(item->bytes, INT64_MAX - bytes);
+		if (count++ < LISTED_MAX)
+			(void)json_array_append_new(files, item_json(item));
+		if (item->names && item->state != PURGE_ITEM_DELETED)
+			add_kept_names(h, item, kept);
+	}
+	digest_of(result, digest);
+	return json_pack("{s:o, s:I, s:I, s:I, s:o, s:b, s:b, s:o, s:b, s:s}", "files", files,
+			 "file_count", (json_int_t)count, "versions", (json_int_t)versions, "bytes",
+			 (json_int_t)bytes, "shared", sharers_json(result), "shared_more",
+			 result->has_more_sharers, "shared_unknown", result->is_sharing_unknown,
+			 "kept_names", kept, "new", result->has_news, "plan", digest);
+}
+
+static void add_state(struct folder *f, json_t *answer)
+{
+	tell_put(answer, "folder", f->name);
+	(void)json_object_set_new(answer, "purge", purge_status_json(f->host));
+	(void)json_object_set_new(answer, "checkpoints", checkpoint_status_json(f->host));
+}
+
+/* ---- requests ---- */
+
+static bool is_saved(void *host)
+{
+	struct purge_status status;
+
+	host_lock(host);
+	node_purge_status(host_node(host), &status);
+	host_unlock(host);
+	return status.is_saved;
+}
+
+static enum err start(const struct job *job, const struct purge_result *result)
+{
+	const struct eventcount_limits limits = {.timeout_ms = SAVE_MS, .rest_ms = 1};
+	struct host *h = job->folder->host;
+	struct purge_request ask = {
+		.what = PURGE_ASK, .list = result->list, .tag = tag_of(job->path)};
+	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
+
+	if (e)
+		return e;
+	return host_wait(h, limits, is_saved, h) ? files_sync(host_files(h)) : ERR_NOSPC;
+}
+
+static enum exits check_folder(struct daemon *d, struct folder *f, const char *path,
+			       struct folders_say *say)
+{
+	if (health_require(f, say))
+		return EXIT_FAILED;
+	host_lock(f->host);
+	const bool is_admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
+	const bool is_loading = node_checkpoint_is_behind(host_node(f->host));
+
+	host_unlock(f->host);
+	if (!is_admin)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot purge %s: only an admin of \"%s\" may do that. To see "
+			"who is one, run: peerfs devices",
+			path, f->name);
+	if (is_loading)
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot purge %s: \"%s\" is still being loaded. Run: peerfs "
+				      "wait --pulled %s",
+				      path, f->name, f->name);
+	return EXIT_DONE;
+}
+
+static enum exits explain(const char *path, enum err e, struct folders_say *say)
+{
+	if (e == ERR_TOOBIG)
+		return folders_failed(say, EXIT_FAILED,
+				      "cannot purge %s: at most %s files can be purged at a time. "
+				      "Purge its subdirectories one after another.",
+				      path, format_number(PURGE_ENTRIES_MAX).text);
+	return folders_failed(say, exits_of(e), "cannot purge %s: %s", path, err_text(e));
+}
+
+static enum exits run_job(struct job *job, const struct purge_methods_request *request,
+			  json_t **ret, struct folders_say *say)
+{
+	static const struct purge_result nothing;
+	struct host *h = job->folder->host;
+	char digest[DIGEST_TEXT];
+
+	(void)host_settle(h, SETTLE_MS); /* what was just written must be a version */
+	enum err e = make_plan(job, !request->expected);
+
+	if (e)
+		return explain(request->path, e, say);
+	const struct purge_result *result = job->plan ? purge_plan_result(job->plan) : &nothing;
+
+	digest_of(result, digest);
+	if (request->expected && strcmp(request->expected, digest) != 0)
+		return folders_failed(say, EXIT_FAILED,
+				      "nothing was purged, because %s has changed meanwhile. Run "
+				      "the command again.",
+				      request->path);
+	if (request->start && result->has_news && (e = start(job, result)))
+		return explain(request->path, e, say);
+	*ret = plan_json(h, result);
+	host_lock(h);
+	const bool was_asked = node_purge_was_asked(host_node(h), tag_of(job->path));
+
+	host_unlock(h);
+	(void)json_object_set_new(*ret, "requested", json_boolean(was_asked));
+	tell_put(*ret, "path", request->path);
+	add_state(job->folder, *ret);
+	return EXIT_DONE;
+}
+
+enum exits purge_methods_run(struct daemon *d, const struct purge_methods_request *request,
+			     json_t **ret, struct folders_say *say)
+{
+	struct job job = {0};
+
+	job.folder = tell_folder_at(d, request->path, &job.path, say);
+	if (!job.folder)
+		return EXIT_NO_SUCH;
+	job.path += strspn(job.path, "/");
+	enum exits x = check_folder(d, job.folder, request->path, say);
+
+	if (!x)
+		x = run_job(&job, request, ret, say);
+	purge_plan_free(job.plan);
+	wr_fini(&job.earlier);
+	loop_put(d->loop, job.folder);
+	return x;
+}
+
+static bool is_done(void *host)
+{
+	json_t *status = purge_status_json(host);
+	const bool done = !status || json_is_true(json_object_get(status, "done"));
+
+	json_decref(status);
+	return done;
+}
+
+enum exits purge_methods_wait(struct daemon *d, const char *folder, json_t **ret,
+			      struct folders_say *say)
+{
+	const struct eventcount_limits limits = {.timeout_ms = CALL_MS, .rest_ms = REST_MS};
+	struct folder *f = loop_get(d->loop, folder);
+
+	if (!f)
+		return folders_none(d, folder, say);
+	(void)host_wait(f->host, limits, is_done, f->host);
+	const enum exits x = health_require(f, say);
+
+	if (!x) {
+		*ret = json_object();
+		add_state(f, *ret);
+	}
+	loop_put(d->loop, f);
+	return x;
+}

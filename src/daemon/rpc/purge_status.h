@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MIT */
+/* purge_status.h - how far each member has come with the last purge, as JSON */
+#ifndef PURGE_STATUS_H
+#define PURGE_STATUS_H
+
+#include "folder/host.h"
+#include <jansson.h>
+
+/* Return the object "purge" of peerfs(1), or NULL if the folder has never had a purge.  Call it
+ * without the folder lock. */
+json_t *purge_status_json(struct host *h);
+
+#endif

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hosterase.c - remove the unused bytes from all files of a store, to complete a purge
+ *
+ * The replica has deleted the rows and given up the blocks, but their bytes are still in the files.
+ * Nothing records where, so each kind of file loses all its unused bytes.  A job of the pool runs
+ * one stage after another.  It ends when a stage has to wait, and is started again later.
+ */
+#include "folder/hosterase.h"
+#include "folder/host_impl.h"
+#include "folder/hostbucket.h"
+#include "folder/hostjournal.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+#include "replica/node_purge.h"
+#include <fcntl.h>
+
+#define POLL_USEC UINT64_C(200000) /* while another thread works */
+#define BUSY_USEC UINT64_C(2000000)
+#define RETRY_USEC UINT64_C(30000000)
+
+/* A stage returns ERR_TIMEDOUT while another thread works on it. */
+typedef enum err stage_fn(struct host *h, struct host_erase *state);
+
+static enum err start(struct host *h, struct host_erase *state)
+{
+	files_data_end_segment(h->files, 1);
+	state->ticket = files_data_segment(h->files);
+	return ERR_OK;
+}
+
+static bool note_segment(void *found, uint64_t segment)
+{
+	(void)segment;
+	*(bool *)found = true;
+	return true;
+}
+
+static enum err erase_data_log(struct host *h, struct host_erase *state)
+{
+	bool is_left = false;
+
+	(void)host_trim_data_log(h);
+	files_data_trim(h->files, state->ticket, note_segment, &is_left);
+	if (!is_left)
+		return ERR_OK;
+	(void)host_settle(h, 0);
+	return ERR_BUSY;
+}
+
+/* Packs that come back from a bucket bring their unused bytes with them. */
+static enum err erase_packs(struct host *h, struct host_erase *state)
+{
+	const enum hostbucket_state bucket = hostbucket_status(h).state;
+
+	if (bucket == HOSTBUCKET_LEAVING)
+		return ERR_AGAIN;
+	if (!state->ticket) {
+		state->had_bucket = bucket == HOSTBUCKET_ACTIVE;
+		state->ticket = reclaim_request_erasure(h->reclaim);
+	}
+	const enum err e = reclaim_erasure_result(h->reclaim, state->ticket);
+
+	if (e != ERR_TIMEDOUT)
+		state->ticket = 0;
+	return e;
+}
+
+static enum err erase_bucket(struct host *h, struct host_erase *state)
+{
+	const enum hostbucket_state bucket = hostbucket_status(h).state;
+
+	if (bucket == HOSTBUCKET_ACTIVE)
+		return hostbucket_erase(h, &state->ticket);
+	if (bucket == HOSTBUCKET_NONE && !state->had_bucket)
+		return ERR_OK;
+	state->stage = HOSTERASE_PACKS;
+	state->ticket = 0;
+	return ERR_AGAIN;
+}
+
+static enum err erase_journal(struct host *h, struct host_erase *state)
+{
+	(void)state;
+	return hostjournal_erase(h);
+}
+
+/* A file that was removed must not come back after a power failure. */
+static enum err sync_directories(const struct host *h)
+{
+	static const char *const names[] = {".", "data", "packs", SEGMENTS_DIR};
+	auto_fd store = open(h->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	for (size_t k = 0; k < ARRAY_LEN(names); k++) {
+		auto_fd dir = openat(store, names[k], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+		if (dir < 0 ? errno != ENOENT : fsync(dir) < 0)
+			return fail(fdio_errno(errno));
+	}
+	return ERR_OK;
+}
+
+static enum err erase_index(struct host *h, struct host_erase *state)
+{
+	struct purge_request done = {.what = PURGE_FILES_ERASED, .number = state->number};
+	enum err e = index_compact(h->index, true);
+
+	if (!e)
+		e = sync_directories(h);
+	return e ? e : host_step(h, &(struct event){.kind = EV_PURGE, .purge = &done});
+}
+
+static enum err run_stages(struct host *h, struct host_erase *state)
+{
+	static stage_fn *const stages[] = {
+		[HOSTERASE_START] = start,           [HOSTERASE_DATA_LOG] = erase_data_log,
+		[HOSTERASE_PACKS] = erase_packs,     [HOSTERASE_BUCKET] = erase_bucket,
+		[HOSTERASE_JOURNAL] = erase_journal, [HOSTERASE_INDEX] = erase_index};
+
+	while (!h->journal.stopping) {
+		const enum err e = stages[state->stage](h, state);
+
+		if (e || state->stage == HOSTERASE_INDEX)
+			return e;
+		if (state->stage++ != HOSTERASE_START)
+			state->ticket = 0;
+	}
+	return ERR_AGAIN;
+}
+
+static void job(void *host)
+{
+	struct host *h = host;
+
+	host_lock(h);
+	struct host_erase state = h->erase;
+
+	host_unlock(h);
+	const enum err e = run_stages(h, &state);
+	const bool has_failed = e && e != ERR_TIMEDOUT && e != ERR_AGAIN;
+
+	if (has_failed && e != ERR_BUSY && e != state.error)
+		report(REPORT_WARN, "%s: cannot complete a purge: %s. Run: peerfs status", h->store,
+		       err_text(e));
+	state.error = has_failed ? e : ERR_OK;
+	state.retry_usec = clock_usec() + (!e || e == ERR_TIMEDOUT           ? POLL_USEC
+					   : e == ERR_BUSY || e == ERR_AGAIN ? BUSY_USEC
+									     : RETRY_USEC);
+	state.is_queued = false;
+	host_lock(h);
+	h->erase = state;
+	if (!h->journal.stopping) { /* hostcare_look() runs a step */
+		h->care.usec = MIN(h->care.usec, state.retry_usec);
+		host_schedule_tick(h, state.retry_usec);
+	}
+	host_unlock(h);
+}
+
+uint64_t hosterase_stepped(struct host *h, uint64_t now_usec)
+{
+	const uint64_t number = h->dead ? 0 : node_purge_files_due(h->node);
+
+	if (!number || h->erase.is_queued || h->journal.stopping || !h->pool || !h->reclaim)
+		return UINT64_MAX;
+	if (number != h->erase.number)
+		h->erase = (struct host_erase){.number = number};
+	if (now_usec < h->erase.retry_usec)
+		return h->erase.retry_usec;
+	h->erase.is_queued = !pool_submit(h->pool, job, h);
+	return h->erase.is_queued ? UINT64_MAX : now_usec + BUSY_USEC;
+}
+
+struct hosterase_status hosterase_status(const struct host *h)
+{
+	return (struct hosterase_status){(enum hosterase_stage)h->erase.stage, h->erase.error};
+}
+
+enum err hosterase_shrink_index(struct host *h)
+{
+	return index_compact(h->index, false);
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+/* hosterase.h - remove the unused bytes from all files of a store, to complete a purge */
+#ifndef HOSTERASE_H
+#define HOSTERASE_H
+
+#include "folder/host.h"
+
+enum hosterase_stage {
+	HOSTERASE_START,
+	HOSTERASE_DATA_LOG,
+	HOSTERASE_PACKS,
+	HOSTERASE_BUCKET,
+	HOSTERASE_JOURNAL,
+	HOSTERASE_INDEX
+};
+struct hosterase_status {
+	enum hosterase_stage stage;
+	enum err
+		error; /* why the stage has failed; ERR_BUSY: it waits for a file that is written */
+};
+/* Call it under the folder lock.  The result counts only while node_purge_files_due(). */
+struct hosterase_status hosterase_status(const struct host *h);
+
+/* Start the work if the replica wants it.  Call it under the lock, after each step.  Returns the
+ * time by which another step is needed, or UINT64_MAX. */
+uint64_t hosterase_stepped(struct host *h, uint64_t now_usec);
+
+/* Compact the index if that halves it.  Call it without the folder lock. */
+enum err hosterase_shrink_index(struct host *h) MUST_USE;
+
+#endif

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+/* history_purge.c - see history_purge.h.  history.c describes the rows. */
+#include "replica/tree/history_purge.h"
+#include "base/hash.h"
+
+#define KEY_HEAD 2 /* the table, and the kind of row */
+
+bool history_purge_has_version(struct bytes list, struct inode_id file,
+			       const struct origin *version, struct inode_id *ret_by)
+{
+	struct purge_entry entry;
+	const bool has =
+		(purge_list_find(list, file, &entry) && version->t <= entry.versions_t) ||
+		(list.len && purge_list_find(list, hash_copy_id(file, version->dot), &entry) &&
+		 entry.versions_t == PURGE_DELETED);
+
+	if (has && ret_by)
+		*ret_by = entry.inode;
+	return has;
+}
+
+bool history_purge_has_name(struct bytes list, const struct history_name *name)
+{
+	struct purge_entry entry;
+
+	return purge_list_find(list, name->inode, &entry) && name->until.t <= entry.names_t;
+}
+
+bool history_purge_has_attributes(struct bytes list, struct inode_id inode)
+{
+	struct purge_entry entry;
+
+	return purge_list_find(list, inode, &entry) && entry.versions_t == PURGE_DELETED;
+}
+
+struct walk history_purge_names(const struct inode_id *parent)
+{
+	struct walk w = history_names(parent ? *parent : INODE_ROOT, bytes_text("."));
+
+	w.prefix.len = KEY_HEAD + (parent ? INODE_ID_LEN : 0);
+	return w;
+}
+
+struct purge_state history_purge_state(struct view *v, struct wr *buffer)
+{
+	static const uint8_t key[] = {TABLE_STATE, STATE_PURGE, 'a'};
+	struct purge_state state = {0};
+	struct bytes row;
+	const enum err e = kv_get(v->kv, BYTES_OF(key), &row);
+
+	if (e) {
+		rows_fail(v, e == ERR_NOENT ? ERR_OK : e);
+		return state;
+	}
+	wr_bytes(buffer, row);
+	rows_wr(v, buffer);
+	if (!v->bad && purge_list_get_state(wr_view(buffer), &state))
+		rows_fail(v, fail(ERR_DAMAGED));
+	return state;
+}
+
+/* Judge the row at, which follows the key before. */
+static bool is_purged(struct view *v, struct bytes list, const struct rkey *before,
+		      const struct rkey *at)
+{
+	struct rd key = {.at = at->b + KEY_HEAD, .end = at->b + at->len};
+	const struct inode_id inode = ids_rd_key_inode(&key);
+
+	if (at->b[1] == 'i' || at->b[1] == 'x')
+		return history_purge_has_attributes(list, inode);
+	if (at->b[1] == 'v') {
+		const struct name_id id = ids_rd_key_name(&key);
+
+		return history_purge_has_version(
+			list, inode, &(struct origin){.t = ~id.t, .dot = {id.inc, id.h}}, NULL);
+	}
+	struct walk names = history_purge_names(NULL);
+	struct history_name name;
+
+	names.begun = before->len > KEY_HEAD && before->b[1] == 'n';
+	names.at = *before;
+	return at->b[1] == 'n' && history_names_next(v, &names, &name) &&
+	       history_purge_has_name(list, &name);
+}
+
+enum err history_purge_rows(struct view *v, struct bytes list, struct rkey *at)
+{
+	bool more = list.len > 0;
+
+	v->bad = ERR_OK;
+	if (!at->len)
+		*at = rows_key(TABLE_HISTORY);
+	for (uint32_t rows = 0; more && rows < HISTORY_SWEEP_ROWS; rows++) {
+		const struct rkey before = *at;
+
+		more = rows_next(v, &before, 1, true, at, NULL);
+		if (more && is_purged(v, list, &before, at))
+			rows_del(v, at);
+	}
+	rows_flush(v);
+	return v->bad ? v->bad : more ? ERR_AGAIN : ERR_OK;
+}
