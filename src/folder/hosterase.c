@@ -29,21 +29,32 @@ static enum err start(struct host *h, struct host_erase *state)
 	return ERR_OK;
 }
 
-static bool note_segment(void *found, uint64_t segment)
+struct old_segments {
+	struct host *host;
+	bool exist, are_in_use;
+};
+
+static bool note_segment(void *arg, uint64_t segment)
 {
-	(void)segment;
-	*(bool *)found = true;
+	struct old_segments *old = arg;
+	struct host *h = old->host;
+
+	host_lock(h);
+	old->exist = true;
+	old->are_in_use |= h->dead || node_segment_in_use(h->node, segment);
+	if (!h->space_usec) /* that job of hosttime.c trims the data log without a delay */
+		h->space_usec = clock_usec();
+	host_unlock(h);
 	return true;
 }
 
 static enum err erase_data_log(struct host *h, struct host_erase *state)
 {
-	bool is_left = false;
+	struct old_segments old = {.host = h};
 
-	(void)host_trim_data_log(h);
-	files_data_trim(h->files, state->ticket, note_segment, &is_left);
-	if (!is_left)
-		return ERR_OK;
+	files_data_trim(h->files, state->ticket, note_segment, &old);
+	if (!old.are_in_use)
+		return old.exist ? ERR_TIMEDOUT : ERR_OK;
 	(void)host_settle(h, 0);
 	return ERR_BUSY;
 }

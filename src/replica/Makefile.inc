@@ -31,7 +31,8 @@ libcore_a_SOURCES += \
 	src/replica/node_checkpoint.c src/replica/node_checkpoint.h \
 	src/replica/node_floor.c src/replica/node_floor.h \
 	src/replica/node_parts.c src/replica/node_parts.h \
-	src/replica/node_purge.c src/replica/node_purge.h \
+	src/replica/node_purge.c src/replica/node_purge.h src/replica/node_purge_impl.h \
+	src/replica/node_purge_run.c src/replica/node_purge_run.h \
 	src/replica/node_rescue.c src/replica/node_rescue.h \
 	src/replica/node_plain.c src/replica/node_plain.h \
 	src/replica/node_pieces.c \

@@ -25,7 +25,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
 #include "replica/node_parts.h"
-#include "replica/node_purge.h"
+#include "replica/node_purge_run.h"
 #include "replica/node_thin.h"
 #include <stdlib.h>
 
@@ -386,7 +386,7 @@ static const struct event_type types[] = {
 	[EV_DECIDE] = {node_guard_on_decide, .room = ROOM_COMMIT},
 	[EV_DISPLAY_NAME] = {on_display_name, .room = ROOM_ROSTER},
 	[EV_TRUNCATE_LOGS] = {node_floor_on_event, .room = NEVER_WRITES},
-	[EV_PURGE] = {node_purge_on_event, .room = ROOM_COMMIT},
+	[EV_PURGE] = {node_purge_run_on_event, .room = ROOM_COMMIT},
 	[EV_TICK] = {on_tick, .room = ROOM_COMMIT, .extra_room = tick_room,
 		     .skips_journal = tick_on_full_disk},
 };

@@ -5,7 +5,7 @@
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
-#include "replica/node_purge.h"
+#include "replica/node_purge_run.h"
 #include "replica/node_rescue.h"
 
 struct part {
@@ -29,8 +29,8 @@ static const struct part parts[] = {
 	 node_rescue_tick, node_rescue_room, node_rescue_end_step, node_rescue_deadline},
 	{J_BACKFILL, J_BACKFILL, node_backfill_load, node_backfill_replay, node_backfill_needs,
 	 node_backfill_tick, node_backfill_room, node_backfill_end_step, node_backfill_deadline},
-	{J_PURGE, J_PURGE, node_purge_load, node_purge_replay, node_purge_needs, node_purge_tick,
-	 node_purge_room, node_purge_end_step, node_purge_deadline},
+	{J_PURGE, J_PURGE, node_purge_run_load, node_purge_replay, node_purge_needs,
+	 node_purge_run_tick, node_purge_room, node_purge_run_end_step, node_purge_run_deadline},
 };
 
 /* A replica without struct node_io only replays the entries. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* node_purge.h - erase the history of files on every member */
+/* node_purge.h - the purges that this device has requested, or has yet to complete */
 #ifndef NODE_PURGE_H
 #define NODE_PURGE_H
 
@@ -65,11 +65,7 @@ void node_purge_free(struct node_purge *state); /* accepts NULL */
 enum err node_purge_load(struct node *n) MUST_USE;
 enum err node_purge_replay(struct node *n, const struct compact_entry *entry) MUST_USE;
 bool node_purge_needs(struct node *n, const struct compact_entry *entry);
-enum err node_purge_tick(struct node *n) MUST_USE;
 size_t node_purge_room(const struct node *n);
-enum err node_purge_end_step(struct node *n, const struct event *ev) MUST_USE;
-uint64_t node_purge_deadline(const struct node *n);
-enum err node_purge_on_event(struct node *n, struct event *ev) MUST_USE;
 /* Return the PART_PURGE of this admin's next checkpoint.  It is empty if none is wanted. */
 struct bytes node_purge_pending(struct node *n);
 /* Call this when a checkpoint has become the base, also in a replay. */

@@ -514,15 +514,13 @@ struct walk history_names(struct inode_id parent, struct bytes name)
 	return w;
 }
 
-bool history_names_next(struct view *v, struct walk *w, struct history_name *h)
+bool history_read_name(struct view *v, const struct rkey *k, struct bytes value,
+		       struct history_name *h)
 {
-	auto_wr value = {0};
 	struct bytes name;
 	struct rd r;
 
-	if (!rows_each(v, w, &value))
-		return false;
-	if (!rows_key_place(&w->at, 2, &h->parent, &name, &r)) {
+	if (!rows_key_place(k, 2, &h->parent, &name, &r)) {
 		rows_fail(v, fail(ERR_DAMAGED));
 		return false;
 	}
@@ -530,7 +528,7 @@ bool history_names_next(struct view *v, struct walk *w, struct history_name *h)
 	memcpy(h->name, name.at, name.len);
 	struct name_id until = ids_rd_key_name(&r);
 	h->until = (struct stamp){~until.t, until.inc};
-	r = rd_of(wr_view(&value));
+	r = rd_of(value);
 	h->since_ms = (int64_t)rd_u64(&r);
 	h->moved = rd_u8(&r);
 	h->type = rd_u8(&r);
@@ -540,6 +538,13 @@ bool history_names_next(struct view *v, struct walk *w, struct history_name *h)
 	h->from_ms = (int64_t)rd_u64(&r);
 	h->until_ms = (int64_t)rd_u64(&r);
 	return !damaged(v, &r);
+}
+
+bool history_names_next(struct view *v, struct walk *w, struct history_name *h)
+{
+	auto_wr value = {0};
+
+	return rows_each(v, w, &value) && history_read_name(v, &w->at, wr_view(&value), h);
 }
 
 struct walk history_formers(struct name_id n)

@@ -118,6 +118,9 @@ void history_removal(struct view *v, const struct inode_row *i, struct history_v
 /* Names that ended at a place, the last first. */
 struct walk history_names(struct inode_id parent, struct bytes name);
 bool history_names_next(struct view *v, struct walk *w, struct history_name *ret);
+/* Decode the row of such a name. */
+bool history_read_name(struct view *v, const struct rkey *k, struct bytes value,
+		       struct history_name *h);
 /* Files of which somebody removed name n, wherever that was, and whatever is shown there since. */
 struct walk history_formers(struct name_id n);
 bool history_formers_next(struct view *v, struct walk *w, struct inode_id *ret);

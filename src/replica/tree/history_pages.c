@@ -15,6 +15,7 @@
 #include "replica/tree/alert_rows.h"
 #include "replica/tree/history.h"
 #include "replica/tree/history_item.h"
+#include "replica/tree/history_purge.h"
 #include "replica/tree/history_rows.h"
 #include "replica/tree/reg.h"
 #include "replica/tree/thin.h"
@@ -23,6 +24,7 @@ struct exporter {
 	struct view *v;
 	const struct history_filter *filter;
 	struct page *page;
+	struct purge_state purges;
 };
 
 /* ---- export ---- */
@@ -46,7 +48,8 @@ static void put_row(void *exporter, const struct rkey *key, struct bytes value)
 {
 	struct exporter *x = exporter;
 
-	if (!is_thinned(x->v, key, value))
+	if (!x->purges.has_missed && !history_purge_has_row(x->v, x->purges.list, key, value) &&
+	    !is_thinned(x->v, key, value))
 		history_item_put(x->page, key, value);
 }
 
@@ -164,11 +167,12 @@ enum err history_pages_export(struct view *v, struct snapshot_cursor *at,
 	if (!resume(at, &pass))
 		return fail(ERR_MALFORMED);
 	auto_page p = page_writer(v, PAGE_HISTORY, page);
-	struct exporter x = {v, filter, &p};
+	struct exporter x = {.v = v, .filter = filter, .page = &p};
 	const size_t items = page->len;
-	auto_wr value = {0};
+	auto_wr value = {0}, purges = {0};
 
 	v->bad = ERR_OK;
+	x.purges = history_purge_state(v, &purges);
 	while (pass.phase < ARRAY_LEN(phases) && page->len - items < MAX(bytes, 1u) &&
 	       v->work < until && !page_error(&p))
 		if (rows_pass_next(v, &pass, phases[pass.phase].prefix, &value))

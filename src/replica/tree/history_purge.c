@@ -2,8 +2,7 @@
 /* history_purge.c - see history_purge.h.  history.c describes the rows. */
 #include "replica/tree/history_purge.h"
 #include "base/hash.h"
-
-#define KEY_HEAD 2 /* the table, and the kind of row */
+#include "replica/tree/history_rows.h"
 
 bool history_purge_has_version(struct bytes list, struct inode_id file,
 			       const struct origin *version, struct inode_id *ret_by)
@@ -37,7 +36,7 @@ struct walk history_purge_names(const struct inode_id *parent)
 {
 	struct walk w = history_names(parent ? *parent : INODE_ROOT, bytes_text("."));
 
-	w.prefix.len = KEY_HEAD + (parent ? INODE_ID_LEN : 0);
+	w.prefix.len = HISTORY_KEY_HEAD + (parent ? INODE_ID_LEN : 0);
 	return w;
 }
 
@@ -59,42 +58,34 @@ struct purge_state history_purge_state(struct view *v, struct wr *buffer)
 	return state;
 }
 
-/* Judge the row at, which follows the key before. */
-static bool is_purged(struct view *v, struct bytes list, const struct rkey *before,
-		      const struct rkey *at)
+bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey *key,
+			   struct bytes value)
 {
-	struct rd key = {.at = at->b + KEY_HEAD, .end = at->b + at->len};
-	const struct inode_id inode = ids_rd_key_inode(&key);
-
-	if (at->b[1] == 'i' || at->b[1] == 'x')
-		return history_purge_has_attributes(list, inode);
-	if (at->b[1] == 'v') {
-		const struct name_id id = ids_rd_key_name(&key);
-
-		return history_purge_has_version(
-			list, inode, &(struct origin){.t = ~id.t, .dot = {id.inc, id.h}}, NULL);
-	}
-	struct walk names = history_purge_names(NULL);
+	struct history_version version;
 	struct history_name name;
 
-	names.begun = before->len > KEY_HEAD && before->b[1] == 'n';
-	names.at = *before;
-	return at->b[1] == 'n' && history_names_next(v, &names, &name) &&
+	if (!list.len)
+		return false;
+	if (key->b[1] == ROW_INODE || key->b[1] == ROW_XATTR)
+		return history_purge_has_attributes(list, rows_key_inode_at(key, HISTORY_KEY_HEAD));
+	if (key->b[1] == ROW_VERSION)
+		return history_read_version(v, key, value, &version) &&
+		       history_purge_has_version(list, version.inode, &version.h.o, NULL);
+	return key->b[1] == ROW_NAME && history_read_name(v, key, value, &name) &&
 	       history_purge_has_name(list, &name);
 }
 
 enum err history_purge_rows(struct view *v, struct bytes list, struct rkey *at)
 {
 	bool more = list.len > 0;
+	auto_wr value = {0};
 
 	v->bad = ERR_OK;
 	if (!at->len)
 		*at = rows_key(TABLE_HISTORY);
 	for (uint32_t rows = 0; more && rows < HISTORY_SWEEP_ROWS; rows++) {
-		const struct rkey before = *at;
-
-		more = rows_next(v, &before, 1, true, at, NULL);
-		if (more && is_purged(v, list, &before, at))
+		more = rows_next(v, at, 1, true, at, &value);
+		if (more && history_purge_has_row(v, list, at, wr_view(&value)))
 			rows_del(v, at);
 	}
 	rows_flush(v);

@@ -17,6 +17,9 @@ bool history_purge_has_version(struct bytes list, struct inode_id file,
 			       const struct origin *version, struct inode_id *ret_by);
 bool history_purge_has_name(struct bytes list, const struct history_name *name);
 bool history_purge_has_attributes(struct bytes list, struct inode_id inode);
+/* Apply those three to any row of TABLE_HISTORY. */
+bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey *key,
+			   struct bytes value);
 
 /* Begin a walk for history_names_next(): over the names in a directory, or all if parent is NULL.
  */

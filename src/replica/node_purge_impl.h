@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/* node_purge_impl.h - the state of purges, for node_purge.c and node_purge_run.c */
+#ifndef NODE_PURGE_IMPL_H
+#define NODE_PURGE_IMPL_H
+
+#include "replica/node_purge.h"
+#include "replica/retention/working_set.h"
+#include "replica/tree/rows.h"
+
+#define PURGE_LIST_BYTES_MAX ((size_t)PURGE_ENTRIES_MAX * PURGE_ENTRY_BYTES)
+
+struct node_purge {
+	uint64_t seen, erased; /* as in struct purge_state */
+	bool has_missed;
+	struct wr list;
+	bool is_state_changed; /* since its row was written */
+	uint64_t saved_seen, saved_erased;
+	uint64_t announced; /* the last purge of the base */
+
+	struct wr request, tags;
+	bool is_request_changed;
+
+	enum purge_phase phase;
+	uint64_t due_usec;
+	struct rkey history_at; /* FORGETTING */
+	struct working_set_cursor used_at;
+	bool is_history_done;
+	uint64_t ticket; /* COLLECTING: of the round, or 0 */
+	uint64_t rounds, last_round; /* LISTING: of the helper */
+};
+
+/* Begin a phase, and make it due. */
+void node_purge_enter(struct node_purge *p, enum purge_phase phase);
+/* Add to the request.  Returns ERR_MALFORMED, ERR_TOOBIG or ERR_NOMEM. */
+enum err node_purge_add_request(struct node_purge *p, const struct purge_request *request) MUST_USE;
+/* Add the list of a checkpoint to what is being erased, and take it out of the request. */
+enum err node_purge_add_list(struct node_purge *p, struct bytes list) MUST_USE;
+/* Write the rows that have changed, and their journal entries. */
+enum err node_purge_save(struct node *n) MUST_USE;
+
+#endif

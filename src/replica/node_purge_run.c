@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_purge_run.c - erase the history of files on every member
+ *
+ * An admin keeps a request until a checkpoint has carried it.  A member that adopts that checkpoint
+ * stores its list in a row, which makes every export of the history leave the purged rows out
+ * (tree/history_purge.h).  The truncation and its rebuild therefore drop them, with the bundles and
+ * the tombstones.  The member then goes through these phases:
+ *
+ *	TRUNCATING --> FORGETTING --> COLLECTING <--> IN_USE, UNREAD
+ *	    |                             `-------------------------> ERASING_FILES --> IDLE
+ *	    `--on a helper--> AWAITS_MEMBERS --> LISTING -------------------^
+ *
+ * The phase is not stored.  Each one can be repeated, and a restart begins with the first.
+ *
+ * A device that loads a checkpoint cannot know the lists of all purges before it.  It gives up its
+ * whole history instead, and fetches that of the members.
+ *
+ * I1  A purge is reported as erased only after the owner has erased the files, which it begins
+ *after the last row and block have gone.
+ */
+#include "replica/node_purge_run.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
+#include "replica/node_floor.h"
+#include "replica/node_impl.h"
+#include "replica/node_lists.h"
+#include "replica/node_purge_impl.h"
+#include "replica/tree/history_purge.h"
+
+#define RETRY_USEC UINT64_C(5000000)
+/* A round leaves up to one unused block in 400 (block_filter.h), and the first may have begun
+ * before the members had erased theirs. */
+#define HELPER_ROUNDS 5
+
+static enum role own_role(const struct node *n)
+{
+	return roster_role(n->roster, &n->config.device.pub);
+}
+
+/* ---- adoption ---- */
+
+/* Return a checkpoint with a later purge than this device has seen, or NULL. */
+static const struct checkpoint *find_news(const struct node *n)
+{
+	const struct checkpoint *c = node_checkpoint_to_load(n);
+
+	if (!c)
+		c = node_checkpoint_base(n);
+	return c && c->head.purged > n->purge->seen ? c : NULL;
+}
+
+/* Read the list of a checkpoint.  Returns ERR_NOENT if it has none that can be used. */
+static enum err read_list(struct node *n, const struct checkpoint *c, struct wr *to)
+{
+	for (uint32_t index = 0; index < c->stored; index++) {
+		enum checkpoint_part_kind kind = PART_LOGS;
+
+		wr_reset(to);
+		const enum err e = checkpoints_open(n->checkpoints, c, index, &kind, to);
+
+		if (e == ERR_NOMEM || e == ERR_IO)
+			return e;
+		if (e || kind > PART_PURGE)
+			break;
+		if (kind == PART_PURGE)
+			return to->len > PURGE_LIST_BYTES_MAX || purge_list_check(wr_view(to))
+				       ? ERR_NOENT
+				       : ERR_OK;
+	}
+	return ERR_NOENT;
+}
+
+static enum err take_news(struct node *n, const struct checkpoint *c)
+{
+	struct node_purge *p = n->purge;
+	const bool is_known = c == node_checkpoint_base(n) && c->head.purged == c->id.number &&
+			      p->list.len <= PURGE_LIST_BYTES_MAX;
+	auto_wr list = {0};
+	enum err e = is_known && own_role(n) != ROLE_HELPER ? read_list(n, c, &list) : ERR_NOENT;
+
+	if (!e)
+		e = node_purge_add_list(p, wr_view(&list));
+	if (e && e != ERR_NOENT)
+		return e;
+	p->seen = c->head.purged;
+	p->is_state_changed = true;
+	if (vector_covers(NULL, log_held(n->log)) && !n->pieces && p->phase == PURGE_IDLE) {
+		p->erased = p->seen; /* it has just joined */
+		return ERR_OK;
+	}
+	p->has_missed |= e == ERR_NOENT;
+	node_purge_enter(p, PURGE_TRUNCATING);
+	return ERR_OK;
+}
+
+/* ---- erasing ---- */
+
+static bool is_truncated(const struct node *n)
+{
+	return node_floor_number(n) >= n->purge->seen && !node_floor_is_busy(n) && !n->unsettled &&
+	       !node_checkpoint_is_behind(n) && !generations_is_claimed(n->generations) &&
+	       !generations_has_garbage(n->generations);
+}
+
+static void end_truncation(struct node *n)
+{
+	struct node_purge *p = n->purge;
+
+	p->is_state_changed |= p->has_missed;
+	p->has_missed = false; /* the history that it has now is that of the members */
+	node_purge_enter(p, own_role(n) == ROLE_HELPER ? PURGE_AWAITS_MEMBERS : PURGE_FORGETTING);
+}
+
+/* A new index may have found purged rows in journal entries that were not compacted yet. */
+static enum err forget_rows(struct node *n)
+{
+	struct node_purge *p = n->purge;
+	const enum err e = p->is_history_done
+				   ? working_set_forget_names(n->keep.working_set, &p->used_at)
+				   : history_purge_rows(n->view, wr_view(&p->list), &p->history_at);
+
+	p->due_usec = 0;
+	if (e)
+		return e == ERR_AGAIN ? ERR_OK : e;
+	if (p->is_history_done)
+		node_purge_enter(p, PURGE_COLLECTING);
+	else
+		p->is_history_done = true;
+	return ERR_OK;
+}
+
+/* An open file keeps the blocks of its version.  That of a deleted file may also be inline. */
+static bool is_in_use(struct node *n, bool has_open_blocks)
+{
+	const struct bytes list = wr_view(&n->purge->list);
+
+	for (size_t k = 0; k < purge_list_count(list); k++) {
+		const struct purge_entry entry = purge_list_at(list, k);
+		struct shown shown;
+
+		if (content_busy(n->content, entry.inode) &&
+		    (has_open_blocks || view_find(n->view, entry.inode, &shown) == ERR_NOENT))
+			return true;
+	}
+	return false;
+}
+
+static void retry_later(struct node *n, enum purge_phase phase)
+{
+	node_purge_enter(n->purge, phase);
+	n->purge->due_usec = n->step.now + RETRY_USEC;
+}
+
+static void begin_collection(struct node *n)
+{
+	struct event ev = {.kind = EV_COLLECT, .collect.request.older_than_ms = -1};
+
+	if (node_collect_is_busy(n) || node_collect_on_event(n, &ev))
+		n->purge->due_usec = n->step.now + RETRY_USEC / 50;
+	else
+		n->purge->ticket = ev.collect.ticket;
+}
+
+/* Call this in the step in which the round ends, while the collector still has its answer. */
+static void end_collection(struct node *n)
+{
+	struct collect_report report;
+
+	node_collect_answer(n, &report);
+	if (report.skipped)
+		retry_later(n, PURGE_COLLECTING);
+	else if (is_in_use(n, report.last.bytes[COLLECT_OPEN] > 0))
+		retry_later(n, PURGE_IN_USE);
+	else if (report.last.bytes[COLLECT_UNREAD])
+		retry_later(n, PURGE_UNREAD);
+	else
+		node_purge_enter(n->purge, PURGE_ERASING_FILES);
+}
+
+static bool have_members_erased(struct node *n)
+{
+	struct checkpoint_member m;
+
+	for (uint32_t cursor = 0; node_checkpoint_next_member(n, &cursor, &m);)
+		if (m.erased < n->purge->seen && roster_role(n->roster, &m.device) != ROLE_HELPER)
+			return false;
+	return true;
+}
+
+static uint64_t helper_rounds(const struct node *n)
+{
+	struct node_lists_report report;
+
+	node_lists_report(n, &report);
+	return report.rounds;
+}
+
+static enum err next_helper_round(struct node *n)
+{
+	struct node_purge *p = n->purge;
+
+	p->rounds = helper_rounds(n);
+	if (!p->last_round)
+		p->last_round = p->rounds + HELPER_ROUNDS;
+	if (n->pieces && p->rounds < p->last_round)
+		return node_lists_on_collect(n, &(struct event){.kind = EV_COLLECT_HELPERS});
+	node_purge_enter(p, PURGE_ERASING_FILES);
+	return ERR_OK;
+}
+
+static enum err advance(struct node *n)
+{
+	struct node_purge *p = n->purge;
+
+	p->due_usec = UINT64_MAX;
+	switch (p->phase) {
+	case PURGE_TRUNCATING:
+		if (is_truncated(n))
+			end_truncation(n);
+		break;
+	case PURGE_FORGETTING:
+		return forget_rows(n);
+	case PURGE_IN_USE:
+	case PURGE_UNREAD:
+	case PURGE_COLLECTING:
+		if (!p->ticket)
+			begin_collection(n);
+		break;
+	case PURGE_AWAITS_MEMBERS:
+		if (have_members_erased(n))
+			node_purge_enter(p, PURGE_LISTING);
+		break;
+	case PURGE_LISTING:
+		return next_helper_round(n);
+	case PURGE_IDLE:
+	case PURGE_ERASING_FILES:
+		break;
+	}
+	return ERR_OK;
+}
+
+/* ---- events ---- */
+
+static enum err on_request(struct node *n, const struct purge_request *request)
+{
+	enum err e =
+		own_role(n) == ROLE_ADMIN ? node_purge_add_request(n->purge, request) : ERR_REFUSED;
+
+	if (!e)
+		e = node_checkpoint_request(n);
+	return e == ERR_VERSION ? ERR_OK : e; /* it waits for an upgrade */
+}
+
+enum err node_purge_run_on_event(struct node *n, struct event *ev)
+{
+	struct node_purge *p = n->purge;
+
+	if (ev->purge->what == PURGE_ASK)
+		return on_request(n, ev->purge);
+	if (!ev->purge->number || ev->purge->number != node_purge_files_due(n)) /* I1 */
+		return ERR_OK;
+	p->erased = p->seen;
+	p->is_state_changed = true;
+	wr_fini(&p->list);
+	node_purge_enter(p, PURGE_IDLE);
+	return ERR_OK;
+}
+
+static bool must_cancel(const struct node *n)
+{
+	return n->purge->request.len && own_role(n) != ROLE_ADMIN;
+}
+
+static void cancel(struct node *n)
+{
+	struct node_purge *p = n->purge;
+
+	step_report(&n->step, true,
+		    "a purge is cancelled, because this device is no longer an admin. Run peerfs "
+		    "purge on an admin.");
+	wr_reset(&p->request);
+	wr_reset(&p->tags);
+	p->is_request_changed = true;
+}
+
+/* ---- the schedule ---- */
+
+enum err node_purge_run_load(struct node *n)
+{
+	const struct checkpoint *base = node_checkpoint_base(n);
+	const enum err e = node_purge_load(n);
+
+	return e || !base ? e : node_purge_adopted(n, base);
+}
+
+/* Only changes from before the tick are saved in it, because node_purge_room() has counted those.
+ */
+enum err node_purge_run_tick(struct node *n)
+{
+	struct node_purge *p = n->purge;
+
+	if (p->is_state_changed || p->is_request_changed)
+		node_checkpoint_wake(n);
+	const enum err e = node_purge_save(n);
+
+	if (e)
+		return e;
+	const struct checkpoint *news = find_news(n);
+
+	if (news)
+		return take_news(n, news);
+	p->announced = p->seen; /* the base may have been removed */
+	if (must_cancel(n))
+		cancel(n);
+	return p->due_usec > n->step.now ? ERR_OK : advance(n);
+}
+
+enum err node_purge_run_end_step(struct node *n, const struct event *ev)
+{
+	struct node_purge *p = n->purge;
+
+	/* A rebuild copies rows while it runs, and ends a round of the collector. */
+	if (n->unsettled && p->phase > PURGE_TRUNCATING && p->phase < PURGE_AWAITS_MEMBERS)
+		node_purge_enter(p, PURGE_TRUNCATING);
+	if (p->ticket && node_collect_done(n, p->ticket))
+		end_collection(n);
+	if ((p->phase == PURGE_TRUNCATING && is_truncated(n)) ||
+	    (p->phase == PURGE_AWAITS_MEMBERS && ev->kind != EV_TICK) ||
+	    (p->phase == PURGE_LISTING && (helper_rounds(n) != p->rounds || !n->pieces)))
+		p->due_usec = 0;
+	return ERR_OK;
+}
+
+uint64_t node_purge_run_deadline(const struct node *n)
+{
+	const struct node_purge *p = n->purge;
+
+	if (p->is_state_changed || p->is_request_changed || must_cancel(n) || find_news(n))
+		return 0;
+	return p->due_usec;
+}
