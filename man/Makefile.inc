@@ -8,6 +8,7 @@ dist_man_MANS = \
 	man/peerfs-poke.8 \
 	man/peerfs-security.7 \
 	man/peerfs-semantics.7 \
+	man/peerfs-snapshot.5 \
 	man/peerfs-store.5 \
 	man/peerfs-wire.5 \
 	man/peerfs.conf.5

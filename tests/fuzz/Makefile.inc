@@ -13,6 +13,8 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_member \
 	tests/fuzz/fuzz_checkpoint \
 	tests/fuzz/fuzz_record \
+	tests/fuzz/fuzz_snapshot \
+	tests/fuzz/fuzz_history_pages \
 	tests/fuzz/fuzz_store \
 	tests/fuzz/fuzz_node \
 	tests/fuzz/fuzz_beacon \
@@ -85,6 +87,7 @@ tests_fuzz_fuzz_fuse_SOURCES = tests/fuzz/fuzz_fuse.c $(FUZZ_SITE)
 tests_fuzz_fuzz_fuse_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crew_start
 tests_fuzz_fuzz_fuse_LDADD = $(FUZZ_MAIN_SLOWER) $(FRONT_LIBS)
 tests_fuzz_fuzz_gitref_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
+tests_fuzz_fuzz_history_pages_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_ignore_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_invitation_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_manifest_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
@@ -108,6 +111,8 @@ tests_fuzz_fuzz_s3_response_LDADD = $(FUZZ_MAIN) $(S3_LIBS)
 tests_fuzz_fuzz_s3_settings_LDADD = $(FUZZ_MAIN) $(S3_LIBS)
 tests_fuzz_fuzz_scan_SOURCES = tests/fuzz/fuzz_scan.c $(FUZZ_SITE)
 tests_fuzz_fuzz_scan_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
+tests_fuzz_fuzz_snapshot_SOURCES = tests/fuzz/fuzz_snapshot.c tests/fuzz/lone_view.h
+tests_fuzz_fuzz_snapshot_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_sqlite_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_store_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_text_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)

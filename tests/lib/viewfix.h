@@ -96,13 +96,19 @@ static inline struct fix *fix_new(void)
 	return f;
 }
 
-static inline void fix_free(struct fix *f)
+/* Free a view whose rows need not be consistent. */
+static inline void fix_discard(struct fix *f)
 {
-	view_check(f->v);
 	view_free(f->v);
 	kv_free_map(f->kv);
 	vector_unref(f->vec);
 	free(f);
+}
+
+static inline void fix_free(struct fix *f)
+{
+	view_check(f->v);
+	fix_discard(f);
 }
 
 static inline struct inode_id fix_make(struct fix *f, enum inode_type type, struct inode_id dir,

@@ -9,6 +9,7 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_forget \
 	tests/unit/replica/tree/test_gitdir \
 	tests/unit/replica/tree/test_history \
+	tests/unit/replica/tree/test_history_pages \
 	tests/unit/replica/tree/test_history_sweep \
 	tests/unit/replica/tree/test_local \
 	tests/unit/replica/tree/test_names \
@@ -18,6 +19,7 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_pins \
 	tests/unit/replica/tree/test_reg \
 	tests/unit/replica/tree/test_rows \
+	tests/unit/replica/tree/test_snapshot \
 	tests/unit/replica/tree/test_times \
 	tests/unit/replica/tree/test_view \
 	tests/unit/replica/tree/test_view_failures \
@@ -92,3 +94,5 @@ UNIT_TESTS += \
 	tests/unit/replica/test_thin \
 	tests/unit/replica/test_tidy \
 	tests/unit/replica/test_write_state
+tests_unit_replica_tree_test_history_pages_CPPFLAGS = $(VECTORS_CPPFLAGS)
+tests_unit_replica_tree_test_snapshot_CPPFLAGS = $(VECTORS_CPPFLAGS)

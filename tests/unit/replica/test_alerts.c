@@ -2,6 +2,7 @@
 /* test_alerts.c - alerts about mass changes, decisions on them, and members with other settings */
 #include "brakefix.h"
 #include "replica/node_guard.h"
+#include "replica/node_impl.h"
 #include "replica/tree/past.h"
 
 #define SECOND (UINT64_C(1000) * 1000)
@@ -187,6 +188,34 @@ static void test_limits_and_window(void **state)
 	pair_wait(&p, ALERTS_WINDOW_MS * 1000 - SECOND);
 	damage(&p.b, REWRITE, 2 * most, 2 * most + 1);
 	assert_int_equal(alert_about(&p.a, &p.b).latest.files, most + 1);
+	pair_fini(&p);
+}
+
+static bool is_pending(struct side *on)
+{
+	return alerts_are_pending(node_view(on->node), on->node->step.wall_ms);
+}
+
+/* A checkpoint waits while a mass change may be under way, and until it is decided. */
+static void test_pending(void **state)
+{
+	const unsigned half = FILES * 30 / 100 / 2;
+	struct pair p;
+
+	(void)state;
+	begin_with(&p, true);
+	damage(&p.b, REWRITE, 0, half);
+	assert_false(is_pending(&p.a));
+	damage(&p.b, REWRITE, half, half + 1);
+	assert_true(is_pending(&p.a) && is_pending(&p.b));
+	pass(&p, HOUR);
+	assert_false(is_pending(&p.a) || is_pending(&p.b));
+	damage(&p.b, REWRITE, 0, MASS);
+	pass(&p, DAY);
+	assert_true(is_pending(&p.a) && is_pending(&p.b));
+	accept_alert(&p.a, &p.b);
+	pair_run(&p);
+	assert_false(is_pending(&p.a) || is_pending(&p.b));
 	pair_fini(&p);
 }
 
@@ -886,6 +915,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_damage_is_undone),
 		cmocka_unit_test(test_limits_and_window),
+		cmocka_unit_test(test_pending),
 		cmocka_unit_test(test_young_files),
 		cmocka_unit_test(test_other_work_stays),
 		cmocka_unit_test(test_work_without_a_long_pause_stays),

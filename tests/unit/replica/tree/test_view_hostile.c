@@ -8,6 +8,7 @@
  */
 #include "base/hash.h"
 #include "base/rng.h"
+#include "snapshotfix.h"
 #include "viewfix.h"
 
 #define IDS 24
@@ -238,6 +239,111 @@ static void test_view_survives_hostile_records(void **state)
 		storm(seed + k);
 }
 
+/* Change a random record so that record_decode() would accept it. */
+static void make_valid(struct record *rec)
+{
+	struct rec_inode *i = &rec->ino;
+	struct rec_link *l = &rec->link;
+	struct wr encoded = {0};
+
+	if (rec->kind == REC_INODE) {
+		i->type = i->has_origin ? TYPE_FILE : i->type;
+		i->has_birth = i->type == TYPE_DIR;
+		i->target.len = i->type == TYPE_SYMLINK;
+		i->born.inc = rec->dot.inc;
+		rec->inode = (struct inode_id){rec->dot.inc, rec->dot.op % IDS + 1};
+		rec->dot.op = rec->inode.op;
+	} else if (inode_equal(rec->inode, INODE_ROOT)) {
+		rec->inode.inc++;
+	}
+	if (rec->kind == REC_INODE && i->has_origin) {
+		i->origin_inode.inc += inode_equal(i->origin_inode, INODE_ROOT);
+		i->born = (struct stamp){i->origin.t, i->origin.dot.inc};
+		rec->inode = hash_copy_id(i->origin_inode, i->origin.dot);
+	}
+	if (rec->kind == REC_LINK) {
+		l->name.inc++;
+		l->has_prev |= !l->has_place;
+		l->pinned &= l->has_place;
+	}
+	if (rec->kind == REC_CONTENT)
+		rec->content.dropped &= rec->content.bases_count > 0;
+	if (rec->kind == REC_ATTR)
+		rec->attr.mode &= 07777;
+	rec->in.seq++;
+	record_encode(&encoded, rec);
+	wr_fini(&encoded);
+}
+
+static void assert_same_trees(struct fix *a, struct fix *b)
+{
+	struct hash h[2];
+
+	view_check(b->v);
+	assert_int_equal(view_digest(a->v, &h[0]), ERR_OK);
+	assert_int_equal(view_digest(b->v, &h[1]), ERR_OK);
+	assert_memory_equal(&h[0], &h[1], sizeof(h[0]));
+	assert_int_equal(pages_digest(a->v, 1, &h[0]), ERR_OK);
+	assert_int_equal(pages_digest(b->v, SIZE_MAX, &h[1]), ERR_OK);
+	assert_memory_equal(&h[0], &h[1], sizeof(h[0]));
+}
+
+static struct fix *checkpoint_of(struct fix *f)
+{
+	struct fix *loaded = fix_new();
+	struct wr pages = {0};
+
+	assert_int_equal(pages_prune(f->v), ERR_OK);
+	assert_int_equal(pages_export(f->v, 500, &pages), ERR_OK);
+	assert_int_equal(pages_import(loaded->v, wr_view(&pages)), ERR_OK);
+	assert_int_equal(pages_copy_history(f->v, &(struct history_filter){0}, 500, loaded->v),
+			 ERR_OK);
+	wr_fini(&pages);
+	return loaded;
+}
+
+/* No record can keep a tree from being loaded, or make the loaded tree go another way. */
+static void storm_with_checkpoints(uint64_t seed)
+{
+	struct fix *f = fix_new(), *loaded = fix_new();
+	struct wr text = {0};
+	struct dot bases[4];
+	struct record rec;
+	struct rng r;
+
+	rng_init_number(&r, seed);
+	for (int k = 1; k <= 1500; k++) {
+		struct vector *vec = any_vector(&r);
+
+		any_record(&r, &rec, bases, &text);
+		make_valid(&rec);
+		rec.vec = vec;
+		assert_int_equal(view_apply(f->v, &rec), view_apply(loaded->v, &rec));
+		vector_unref(vec);
+		if (k % 500 == 400)
+			assert_int_equal(pages_mark(f->v), ERR_OK);
+		if (k % 500)
+			continue;
+		assert_same_trees(f, loaded);
+		fix_free(loaded);
+		loaded = checkpoint_of(f);
+		assert_same_trees(loaded, f);
+	}
+	wr_fini(&text);
+	fix_free(loaded);
+	fix_free(f);
+}
+
+static void test_checkpoints_of_hostile_records(void **state)
+{
+	const char *from = getenv("SEED"), *many = getenv("SEEDS");
+	const uint64_t seed = from ? strtoull(from, NULL, 10) : 1;
+
+	(void)state;
+	for (uint64_t k = 0; k < (many ? strtoull(many, NULL, 10) : 50); k++)
+		storm_with_checkpoints(seed + k);
+}
+
 /* A liar moves a directory into another; t: its clock, which may say the same twice. */
 static void moves_into(struct fix *f, struct inode_id dir, const char *name, struct inode_id into,
 		       uint64_t t)
@@ -314,6 +420,7 @@ int main(void)
 		cmocka_unit_test(test_circle),
 		cmocka_unit_test(test_circle_through_a_birth_place),
 		cmocka_unit_test(test_view_survives_hostile_records),
+		cmocka_unit_test(test_checkpoints_of_hostile_records),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

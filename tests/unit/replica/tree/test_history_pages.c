@@ -1,0 +1,341 @@
+// SPDX-License-Identifier: MIT
+/*
+ * test_history_pages.c - the history in pages: filters, expiry, thinning, and the importer's state
+ *
+ * tests/model/checkpoints.py copies the rows of random histories.
+ */
+#include "codec/hlc.h"
+#include "historyfix.h"
+#include "replica/tree/history_rows.h"
+#include "replica/tree/thin.h"
+#include "snapshotfix.h"
+#include "vectorfix.h"
+
+#define START_MS INT64_C(1767225600000)
+#define PAGE_BYTES 64
+
+static const uint8_t all_rows[] = {TABLE_HISTORY};
+static const uint8_t version_rows[] = {TABLE_HISTORY, ROW_VERSION};
+static const struct history_filter everything;
+
+static struct where in_first_bundle(void *arg, struct dot dot)
+{
+	(void)arg;
+	return (struct where){dot.inc, 1};
+}
+
+static void set_time(struct fix *f, int64_t ms)
+{
+	f->now_ms = ms;
+	f->t = hlc_from_ms(ms) - 1;
+}
+
+static struct fix *start(void)
+{
+	struct fix *f = fix_new();
+
+	f->v->hooks.where = in_first_bundle;
+	set_time(f, START_MS);
+	return f;
+}
+
+/* Return a view with the same registers and no history. */
+static struct fix *load(struct fix *from)
+{
+	struct fix *f = start();
+	auto_wr pages = {0};
+
+	assert_int_equal(pages_export(from->v, SIZE_MAX, &pages), ERR_OK);
+	assert_int_equal(pages_import(f->v, wr_view(&pages)), ERR_OK);
+	f->ops = from->ops;
+	f->t = from->t;
+	return f;
+}
+
+static void copy(struct fix *from, const struct history_filter *filter, struct fix *to)
+{
+	assert_int_equal(pages_copy_history(from->v, filter, PAGE_BYTES, to->v), ERR_OK);
+}
+
+static void collect(struct fix *f)
+{
+	assert_int_equal(pages_mark(f->v), ERR_OK);
+	assert_int_equal(pages_prune(f->v), ERR_OK);
+}
+
+/* Assert the versions of /f, the latest first: one letter of contents, and the state. */
+static void assert_versions(struct fix *f, const char *want)
+{
+	struct past_versions all = {0};
+	struct past_dir root;
+	auto_wr got = {0};
+
+	past_root(&root);
+	const enum err e = past_versions(f->v, &root, bytes_text("f"), &all);
+
+	assert_true(!e || e == ERR_NOENT);
+	for (uint32_t k = 0; k < all.count; k++) {
+		wr_u8(&got, all.at[k].content[all.at[k].content_len - 1]);
+		wr_u8(&got, all.at[k].state == PAST_CURRENT   ? '='
+			    : all.at[k].state == PAST_REMOVED ? 'x'
+							      : '-');
+	}
+	wr_u8(&got, 0);
+	assert_string_equal((const char *)got.at, want);
+	past_versions_fini(&all);
+}
+
+/* Write the versions a and b of /f, with an xattr, and delete it a day later. */
+static struct inode_id write_and_delete(struct fix *f)
+{
+	const struct attr_value x = {.field = ATTR_XATTR,
+				     .xattr = {bytes_text("user.k"), bytes_text("v")}};
+	const struct inode_id file = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "a");
+
+	assert_int_equal(fix_content(f, file, "b"), ERR_OK);
+	assert_int_equal(local_set(f->v, &f->e, file, &x), ERR_OK);
+	set_time(f, START_MS + THIN_DAY_MS);
+	assert_int_equal(unlink_name(f, INODE_ROOT, "f"), ERR_OK);
+	return file;
+}
+
+static void assert_has_xattr(struct fix *f, struct inode_id file)
+{
+	auto_wr key = {0}, value = {0};
+
+	assert_int_equal(past_xattr(f->v, file, bytes_text(""), &key, &value), ERR_OK);
+	assert_true(bytes_equal(wr_view(&value), bytes_text("v")));
+}
+
+static void test_example(void **state)
+{
+	struct fix *f = start(), *to = start();
+	struct snapshot_cursor at = {0};
+	auto_wr page = {0};
+
+	(void)state;
+	f->inc = UINT64_C(0x1122334455667788);
+	assert_int_equal(
+		fix_content(f, fix_make(f, TYPE_FILE, INODE_ROOT, "a.txt", "hello"), "bye"),
+		ERR_OK);
+	assert_int_equal(history_pages_export(f->v, &at, &everything, SIZE_MAX, &page), ERR_OK);
+	assert_vector("snapshot-history", wr_view(&page));
+	for (size_t len = 2; len < page.len; len++)
+		assert_int_equal(history_pages_import(to->v, (struct bytes){page.at, len}),
+				 ERR_MALFORMED);
+	wr_u8(&page, 0);
+	assert_int_equal(history_pages_import(to->v, wr_view(&page)), ERR_MALFORMED);
+	assert_int_equal(count_rows(to, BYTES_OF(all_rows)), 0);
+	page.len--;
+	assert_int_equal(history_pages_import(to->v, wr_view(&page)), ERR_OK);
+	assert_int_equal(count_rows(to, BYTES_OF(all_rows)), 1);
+	fix_free(to);
+	fix_free(f);
+}
+
+/* Either side may have collected the file before the pages are copied, or may do so afterwards. */
+static void test_deleted_file(void **state)
+{
+	(void)state;
+	for (unsigned k = 0; k < 4; k++) {
+		struct fix *from = start();
+		const struct inode_id file = write_and_delete(from);
+		struct fix *to = load(from);
+		struct history_version last = {0};
+		struct walk versions = history_versions(file, UINT64_MAX);
+
+		to->now_ms = START_MS + 9 * THIN_DAY_MS;
+		if (k & 1)
+			collect(from);
+		if (k & 2) {
+			struct fix *pruned = to;
+
+			collect(pruned);
+			to = load(pruned);
+			fix_free(pruned);
+		}
+		copy(from, &everything, to);
+		copy(from, &everything, to);
+		assert_versions(to, "bxa-");
+		assert_int_equal(count_rows(to, BYTES_OF(version_rows)), k & 2 ? 2 : 1);
+		collect(to);
+		assert_versions(to, "bxa-");
+		assert_has_xattr(to, file);
+		assert_true(history_versions_next(to->v, &versions, &last));
+		assert_int_equal(last.since_ms, START_MS + THIN_DAY_MS);
+		assert_int_equal(last.ender_in.seq, 1);
+		history_version_fini(&last);
+		fix_free(to);
+		fix_free(from);
+	}
+}
+
+/* The exporter collects the file between two pages. */
+static void test_collection_during_an_export(void **state)
+{
+	enum err e = ERR_AGAIN;
+
+	(void)state;
+	for (unsigned before = 0; e; before++) {
+		struct fix *from = start(), *to = start();
+		const struct inode_id file = write_and_delete(from);
+		struct snapshot_cursor at = {0};
+		enum err more = ERR_AGAIN;
+
+		for (unsigned k = 0; more; k++) {
+			auto_wr page = {0};
+
+			more = history_pages_export(from->v, &at, &everything, 1, &page);
+			assert_int_equal(history_pages_import(to->v, wr_view(&page)), ERR_OK);
+			if (k != before)
+				continue;
+			collect(from);
+			e = more;
+		}
+		assert_versions(to, "bxa-");
+		assert_has_xattr(to, file);
+		fix_free(to);
+		fix_free(from);
+	}
+}
+
+/* The importer has not applied the records yet that ended the versions, or that wrote them. */
+static void test_history_ahead_of_the_registers(void **state)
+{
+	struct fix *from = start(), *to = start();
+	const struct inode_id file = fix_make(from, TYPE_FILE, INODE_ROOT, "f", "a");
+
+	(void)state;
+	assert_int_equal(fix_content(from, file, "b"), ERR_OK);
+	assert_int_equal(fix_content(from, file, "c"), ERR_OK);
+	(void)fix_make(to, TYPE_FILE, INODE_ROOT, "f", "a");
+	copy(from, &everything, to);
+	assert_int_equal(count_rows(to, BYTES_OF(version_rows)), 1);
+	assert_int_equal(fix_content(to, file, "b"), ERR_OK);
+	assert_int_equal(count_rows(to, BYTES_OF(version_rows)), 1);
+	assert_versions(to, "b=a-");
+	assert_int_equal(fix_content(to, file, "c"), ERR_OK);
+	assert_versions(to, "c=b-a-");
+	fix_free(to);
+	fix_free(from);
+}
+
+static bool is_before(void *op, struct dot ender)
+{
+	return ender.op < *(uint64_t *)op;
+}
+
+static void test_filters(void **state)
+{
+	(void)state;
+	for (unsigned is_collected = 0; is_collected < 2; is_collected++) {
+		struct fix *from = start(), *early = start(), *late = start(), *none = start();
+
+		(void)write_and_delete(from);
+		if (is_collected)
+			collect(from);
+		copy(from, &(struct history_filter){.arg = &from->ops, .wants = is_before}, early);
+		assert_int_equal(count_rows(early, BYTES_OF(all_rows)), 1);
+		copy(from, &(struct history_filter){.cutoff_ms = START_MS + THIN_DAY_MS}, late);
+		assert_versions(late, "bx");
+		copy(from, &(struct history_filter){.cutoff_ms = START_MS + THIN_DAY_MS + 1}, none);
+		for (const char *kind = "vnix"; *kind; kind++) /* those with names or contents */
+			assert_int_equal(
+				count_rows(none,
+					   (struct bytes){
+						   (uint8_t[]){TABLE_HISTORY, (uint8_t)*kind}, 2}),
+				0);
+		fix_free(none);
+		fix_free(late);
+		fix_free(early);
+		fix_free(from);
+	}
+}
+
+static void test_an_expired_base_of_a_conflict_stays(void **state)
+{
+	static const uint8_t other[] = {1, 1, 0, 'c'};
+	const struct history_filter expired = {.cutoff_ms = INT64_MAX};
+	struct fix *from = start(), *to = start();
+	struct record r = {.kind = REC_CONTENT, .content = {.content = BYTES_OF(other)}};
+
+	(void)state;
+	r.inode = fix_make(from, TYPE_FILE, INODE_ROOT, "f", "a");
+	assert_int_equal(fix_content(from, r.inode, "b"), ERR_OK);
+	copy(from, &expired, to);
+	assert_int_equal(count_rows(to, BYTES_OF(version_rows)), 0);
+	assert_int_equal(fix_foreign(from, &r, 2, 1, from->t + 1, NULL), ERR_OK);
+	copy(from, &expired, to);
+	assert_int_equal(count_rows(to, BYTES_OF(version_rows)), 1);
+	fix_free(to);
+	fix_free(from);
+}
+
+/* A rebuilt index has rows of thinned versions.  A device that imported one would offer it. */
+static void test_thinned_versions_are_left_out(void **state)
+{
+	const struct thin_state thinned = {0, START_MS + 2 * THIN_DAY_MS, UINT64_MAX};
+	struct fix *from = start();
+	const struct inode_id file = fix_make(from, TYPE_FILE, INODE_ROOT, "f", "a");
+	struct past_version version;
+	auto_wr encoded = {0};
+
+	(void)state;
+	for (int64_t k = 1; k < 3; k++) {
+		set_time(from, START_MS + k * 1000);
+		assert_int_equal(fix_content(from, file, k == 1 ? "b" : "c"), ERR_OK);
+	}
+	thin_encode_state(&encoded, &thinned);
+	assert_int_equal(thin_put_state(from->v, wr_view(&encoded)), ERR_OK);
+	struct fix *to = load(from);
+
+	copy(from, &everything, to);
+	assert_versions(from, "c=a-");
+	assert_versions(to, "c=a-");
+	assert_int_equal(past_version(to->v, file, hlc_last_of_ms(START_MS + 1500), &version),
+			 ERR_NODATA);
+	fix_free(to);
+	fix_free(from);
+}
+
+static void test_held_rows_and_impossible_cursors(void **state)
+{
+	struct fix *f = start();
+	struct record held = {.kind = REC_LINK, .dot = {2, 1}, .inode = {2, 9}};
+	struct snapshot_cursor at = {0};
+	auto_wr page = {0};
+
+	(void)state;
+	assert_int_equal(history_hold(f->v, &held), ERR_OK);
+	held.link.has_place = true;
+	assert_int_equal(history_hold(f->v, &held), ERR_OK);
+	assert_int_equal(history_pages_export(f->v, &at, &everything, SIZE_MAX, &page), ERR_OK);
+	assert_int_equal(page.len, 0);
+	const struct snapshot_cursor impossible[] = {
+		{.phase = 5},
+		{.phase = 3, .key_len = 1, .key = {TABLE_INODE}},
+		{.phase = 3, .key_len = 400, .key = {TABLE_HISTORY}}};
+
+	for (size_t k = 0; k < ARRAY_LEN(impossible); k++) {
+		at = impossible[k];
+		assert_int_equal(history_pages_export(f->v, &at, &everything, 1, &page),
+				 ERR_MALFORMED);
+	}
+	fix_free(f);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_example),
+		cmocka_unit_test(test_deleted_file),
+		cmocka_unit_test(test_collection_during_an_export),
+		cmocka_unit_test(test_history_ahead_of_the_registers),
+		cmocka_unit_test(test_filters),
+		cmocka_unit_test(test_an_expired_base_of_a_conflict_stays),
+		cmocka_unit_test(test_thinned_versions_are_left_out),
+		cmocka_unit_test(test_held_rows_and_impossible_cursors),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
