@@ -52,6 +52,8 @@ struct node_checkpoint {
 	enum checkpoint_activity activity;
 	struct checkpoint_id target; /* that is being fetched, checked or loaded */
 	struct checkpoint_id tried; /* it can be loaded */
+	struct checkpoint_id
+		clean; /* all bundles and own records after it had seen its seen vector */
 	struct checkpoint_id imported; /* from a bucket, which holds only adopted ones */
 	bool is_behind;
 	struct shunned shunned[SHUNNED_MAX];
@@ -511,6 +513,16 @@ static enum err on_job_failed(struct node *n, const struct maker_config *job, en
 	return ERR_OK;
 }
 
+/* Return true if all that this device has still to publish has seen a vector. */
+static bool has_seen(struct node *n, const struct vector *seen)
+{
+	struct vector *acked = node_tidy_acked(n);
+	const bool covers = acked && vector_covers(acked, seen);
+
+	vector_unref(acked);
+	return covers;
+}
+
 static enum err on_job_done(struct node *n, const struct maker_config *job)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -518,6 +530,8 @@ static enum err on_job_done(struct node *n, const struct maker_config *job)
 	c->tried = job->subject->id;
 	if (job->job == MAKER_TRY)
 		return ERR_OK;
+	if (!maker_found_late(c->job) && has_seen(n, job->subject->head.seen))
+		c->clean = job->subject->id;
 	const enum err e = maker_found_late(c->job) ? log_base_watch(n->log, 0, NULL) : ERR_OK;
 
 	return e ? e
@@ -594,6 +608,30 @@ static enum err offer_load(struct node *n, const struct checkpoint *x)
 	return ERR_OK;
 }
 
+static bool was_member_at(struct node *n, const struct checkpoint *x)
+{
+	return roster_role_at(n->roster, &x->head.roster, &n->config.device.pub) != ROLE_NONE;
+}
+
+/* Return true if a tree that is built from a checkpoint may lack an edit of this device.  Only a
+ * load rescues those. */
+static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
+{
+	const bool is_clean = is_same(&n->checkpoint->clean, &x->id) ||
+			      log_base_fits(n->log, x->id.number, x->head.cut);
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+
+		if (memcmp(&i->device, &n->config.device.pub, sizeof(i->device)) != 0 ||
+		    i->seq <= vector_get(x->head.cut, i->inc))
+			continue;
+		if (!is_clean || (i->applied < i->seq && !was_member_at(n, x)))
+			return true;
+	}
+	return !node_idle(n) && !has_seen(n, x->head.seen);
+}
+
 static enum err follow(struct node *n, const struct checkpoint *x)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -601,7 +639,8 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 	const enum holding h = holding(n, x);
 
 	if (agreement_vouches(reports_own(c->reports), &x->id)) {
-		if (h != APPLIES_ALL || !is_same(&x->head.parent, &base))
+		if (h != APPLIES_ALL || !is_same(&x->head.parent, &base) ||
+		    endangers_own_edits(n, x))
 			return offer_load(n, x);
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : adopt(n, x);
@@ -610,10 +649,7 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : verify(n, x);
 	}
-	const bool was_asked =
-		roster_role_at(n->roster, &x->head.roster, &n->config.device.pub) != ROLE_NONE;
-
-	if ((is_newcomer(n) || (h == HAS_OTHERS && !was_asked)) && /* I1 */
+	if ((is_newcomer(n) || (h == HAS_OTHERS && !was_member_at(n, x))) && /* I1 */
 	    !agreement_objector(&c->agreement, &x->id, ROLE_WRITER))
 		return offer_load(n, x);
 	c->is_behind = true;
