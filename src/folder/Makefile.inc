@@ -20,7 +20,8 @@ libsys_a_SOURCES += \
 	src/folder/hostplain.c src/folder/hostplain.h \
 	src/folder/hostprivate.c \
 	src/folder/hostio.c src/folder/hostio.h \
-	src/folder/hostrebuild.c \
+	src/folder/hostrebuild.c src/folder/hostrebuild.h \
+	src/folder/hostrebuild_job.c src/folder/hostrebuild_job.h \
 	src/folder/hoststart.c \
 	src/folder/hosttime.c \
 	src/folder/import.c src/folder/import.h \

@@ -12,7 +12,7 @@
  *     change is not acknowledged
  * I2  after a failed append, or when the node ran out of memory or rows, it is never stepped
  *     again; the next start replays
- * I3  while the view is made again (hostrebuild_run()) nobody else steps or looks
+ * I3  during a rebuild that is not in the background, nobody else steps or looks
  */
 #include "folder/admission.h"
 #include "folder/host_impl.h"
@@ -28,6 +28,7 @@
 #include <unistd.h>
 
 #define READ_TRIES 3
+#define REBUILD_REST_MS 10
 #define SEGMENTS_IN_FREE_SPACE 16
 #define SEGMENT_BYTES_MIN (1u << 20)
 #define CREDIT_MAX (1u << 20)
@@ -72,13 +73,6 @@ static enum err after_deferral(struct host *h, const struct event *ev, struct ac
 			a->at[i].notify.cause =
 				NULL; /* the kernel expects no change after an error */
 	return fail(ERR_NOSPC);
-}
-
-/* Not while no front could write down what the kernel has, nor while the journal lacks a frame. */
-static bool rebuild_is_due(struct host *h)
-{
-	return !h->front_left && node_wants_rebuild(h->node) &&
-	       !files_journal_is_deferred(h->files);
 }
 
 enum err host_begin(struct host *h, struct event *ev, struct actions *a)
@@ -130,12 +124,10 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 	}
 	index_at(h->index, files_journal_end(h->files), marks_low(&h->marks));
 	plain_after_step(h->plain, at_risk);
-	for (int k = 0; k < NODE_REBUILDS_MAX && rebuild_is_due(h); k++) {
-		enum err r = hostrebuild_run(h, a);
+	const enum err rebuilt = hostrebuild_start(h, a);
 
-		if (r)
-			hosthealth_stop(h, HOST_STOP_INDEX, r);
-	}
+	if (rebuilt)
+		hosthealth_stop(h, HOST_STOP_INDEX, rebuilt);
 	if (h->looking)
 		actions_reset(a); /* nothing is sealed or sent */
 	else
@@ -205,6 +197,17 @@ void host_end(struct host *h, struct actions *a)
 	}
 }
 
+static bool has_rebuilt(void *host)
+{
+	struct host *h = host;
+
+	host_lock(h);
+	const bool is_running = h->rebuild.is_running;
+
+	host_unlock(h);
+	return !is_running;
+}
+
 enum err host_step(struct host *h, struct event *ev)
 {
 	struct actions a;
@@ -214,6 +217,10 @@ enum err host_step(struct host *h, struct event *ev)
 	const enum err e = host_begin(h, ev, &a);
 
 	host_end(h, &a);
+	if (!e && ev->kind == EV_ADMIT) /* a decision has taken effect when its command returns */
+		(void)host_wait(
+			h, (struct eventcount_limits){EVENTCOUNT_FOREVER, REBUILD_REST_MS, false},
+			has_rebuilt, h);
 	return e;
 }
 
@@ -234,7 +241,7 @@ enum err host_release(struct host *h, uint64_t file, bool write)
 static void enter(struct host *h)
 {
 	h->went++;
-	while (h->rebuilding) /* I3 */
+	while (h->rebuild.is_blocking) /* I3 */
 		(void)pthread_cond_wait(&h->rebuilt, &h->lock);
 	hosttime_entered(h);
 }

@@ -22,8 +22,11 @@ struct host_front { /* the mounts' side; called without the lock, from any threa
 	/* Under the lock, step by step: of all that the tree shows, changed() has told by now.  May
 	 * be NULL; if not, changes of entries say what was there before. */
 	void (*changed)(void *arg, const struct change *c);
-	/* Under the lock: the tree is about to be made again, which is told as CHANGE_ALL. */
-	void (*remaking)(void *arg);
+	/* Under the lock: a rebuilt tree has replaced the old one.  CHANGE_ALL follows. */
+	void (*rebuilt)(void *arg);
+	/* Under the lock, after that: look at a part of the old tree, and return true to be called
+	 * again.  old is NULL if it is gone. */
+	bool (*compare)(void *arg, struct view *old);
 	/* Each change.  Under the lock, so that no request finds it in the tree before; but for
 	 * what host_set_front() makes up for, which has no cause. */
 	void (*notify)(void *arg, const struct change *c);

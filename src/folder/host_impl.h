@@ -5,6 +5,7 @@
 
 #include "folder/arrivals.h"
 #include "folder/host.h"
+#include "folder/hostrebuild.h"
 #include "folder/plain.h"
 #include "store/index.h"
 #include "store/pool.h"
@@ -126,9 +127,9 @@ struct host {
 	_Atomic uint64_t came; /* how often somebody asked for the lock in host_lock() */
 	uint64_t went; /* and got it */
 	pthread_cond_t stepped; /* signalled after steps while somebody settles, or yields */
-	pthread_cond_t rebuilt; /* signalled when rebuilding ends */
+	pthread_cond_t rebuilt; /* signalled when a blocking rebuild ends */
 	struct eventcount changes; /* for host_wait() */
-	bool rebuilding; /* the view is half made: nobody but who makes it may look */
+	struct host_rebuild rebuild;
 	unsigned settling;
 	bool dead; /* the node must not be stepped any more; why has been reported */
 	bool joining;
@@ -201,10 +202,6 @@ enum err hosthands_read_block(struct host *h, struct pack_piece block, uint8_t *
 void hosthands_downloaded(void *host, const uint64_t *tags, size_t count, enum err e);
 /* Seal and sign; the completion event, to be stepped. */
 void hosthands_bundle(struct host *h, struct action *a, struct event *ret);
-
-/* hostrebuild.c: the view once more from the journal (node_rebuild_begin()).  Under the lock, which
- * is given up now and then for the index. */
-enum err hostrebuild_run(struct host *h, struct actions *a) MUST_USE;
 
 /* hosttime.c, under the lock: a step is over, which has written or wanted to. */
 void hosttime_stepped(struct host *h, uint64_t now, bool writes);

@@ -1,35 +1,102 @@
 // SPDX-License-Identifier: MIT
-/* hostrebuild.c - feed the journal to a replica that rebuilds its tree */
+/* hostrebuild.c - see hostrebuild.h */
+#include "folder/hostrebuild.h"
 #include "folder/host_impl.h"
 #include "folder/hostio.h"
+#include "replica/node_rebuild.h"
+#include "store/journal.h"
 
-static enum err rebuild_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+/* Below both limits a rebuild takes some tens of milliseconds. */
+#define SHORT_JOURNAL_BYTES (512u << 10)
+#define SHORT_INODES 2000
+
+/* Without a front, nobody could tell the kernel.  A deferred frame is not in the journal yet. */
+bool hostrebuild_may_swap(struct host *h)
+{
+	return !h->dead && !h->rebuild.is_stopped && !h->front_left &&
+	       !files_journal_is_deferred(h->files);
+}
+
+enum err hostrebuild_swap(struct host *h, struct actions *a)
+{
+	const enum err e = node_rebuild_swap(h->node, a);
+
+	if (e)
+		return e;
+	h->rebuild.restarts = 0;
+	if (h->front.rebuilt)
+		h->front.rebuilt(h->front.arg);
+	return ERR_OK;
+}
+
+bool hostrebuild_compare(struct host *h)
+{
+	if (h->front.compare && h->front.compare(h->front.arg, node_rebuild_old_view(h->node)))
+		return true;
+	node_rebuild_close(h->node);
+	return false;
+}
+
+static enum err feed_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
 {
 	struct host *h = arg;
-	enum err e = node_rebuild_frame(h->node, at, payload, hostio_open_bundle, h);
+	const enum err e = node_rebuild_frame(h->node, at, payload, hostio_open_bundle, h);
 
 	(void)next;
-	(void)pthread_mutex_unlock(&h->lock);
+	(void)pthread_mutex_unlock(&h->lock); /* for the index's thread */
 	(void)pthread_mutex_lock(&h->lock);
 	return e;
 }
 
-enum err hostrebuild_run(struct host *h, struct actions *a)
+static enum err run_blocking(struct host *h, struct actions *a)
 {
 	uint64_t cut;
 
-	report(REPORT_INFO, "%s: rebuilding the tree because other changes are accepted now",
-	       h->store);
-	if (h->front.remaking)
-		h->front.remaking(h->front.arg);
-	h->rebuilding = true;
-	enum err e = node_rebuild_begin(h->node);
+	h->rebuild.is_blocking = true;
+	enum err e = files_journal_walk(h->files, 0, feed_frame, h, &cut);
 
 	if (!e)
-		e = files_journal_walk(h->files, 0, rebuild_frame, h, &cut);
-	if (!e)
-		e = node_rebuild_end(h->node, a);
-	h->rebuilding = false;
+		e = hostrebuild_swap(h, a);
+	for (bool more = !e; more;)
+		more = hostrebuild_compare(h);
+	node_rebuild_close(h->node);
+	h->rebuild.is_blocking = false;
 	(void)pthread_cond_broadcast(&h->rebuilt);
 	return e;
+}
+
+static bool is_short(struct host *h)
+{
+	return journal_bytes(files_journal(h->files)) <= SHORT_JOURNAL_BYTES &&
+	       view_inodes(node_view(h->node)) <= SHORT_INODES;
+}
+
+static bool start_job(struct host *h)
+{
+	struct host_rebuild *r = &h->rebuild;
+
+	if (!r->job || !r->may_serve || r->restarts >= NODE_REBUILD_RESTARTS || is_short(h) ||
+	    !node_rebuild_may_interleave(h->node))
+		return false;
+	if (!r->thread && pool_new(1, &r->thread))
+		return false;
+	r->is_running = !pool_submit(r->thread, r->job, h);
+	return r->is_running;
+}
+
+enum err hostrebuild_start(struct host *h, struct actions *a)
+{
+	for (int k = 0;
+	     k < NODE_REBUILDS_MAX && node_wants_rebuild(h->node) && hostrebuild_may_swap(h); k++) {
+		report(REPORT_INFO,
+		       "%s: rebuilding the tree because other changes are accepted now", h->store);
+		enum err e = node_rebuild_begin(h->node);
+
+		if (!e && !start_job(h))
+			e = run_blocking(h, a);
+		if (e)
+			return e;
+	}
+	h->rebuild.may_serve |= node_settled(h->node);
+	return ERR_OK;
 }

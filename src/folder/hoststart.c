@@ -18,6 +18,7 @@
 #include "folder/hostbucket.h"
 #include "folder/hostio.h"
 #include "folder/hostplain.h"
+#include "folder/hostrebuild_job.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"
@@ -340,6 +341,7 @@ static enum err replay(struct host *h)
 	if (w.journal && w.journal <= horizon)
 		return fail(ERR_DAMAGED); /* entries that the index needs are gone */
 	node_compact_set_horizon(h->node, horizon ? horizon + JOURNAL_HEAD : 0);
+	h->rebuild.may_serve = h->c.files.len && w.journal == files_journal_end(h->files);
 	w.doubted = index_rebooted(h->index);
 	if (w.doubted)
 		files_journal_doubt(h->files, w.journal);
@@ -557,6 +559,7 @@ static void host_free(struct host *h)
 {
 	bool marked = h->index != NULL;
 
+	hostrebuild_job_stop(h);
 	hostbucket_stop(h);
 	reclaim_stop(h->reclaim);
 	sealer_free(h->sealer);
@@ -708,6 +711,8 @@ enum err host_open(const struct host_config *c, struct host **ret)
 	if (!e)
 		e = start_hands(h);
 	if (!e)
+		hostrebuild_job_enable(h);
+	if (!e)
 		e = host_step(h, &ev);
 	if (!e && ev.start.moved)
 		e = settle_here(h);
@@ -725,6 +730,7 @@ enum err host_open(const struct host_config *c, struct host **ret)
 
 static void close_all(struct host *h, struct wr *files)
 {
+	hostrebuild_job_stop(h);
 	if (h->plain)
 		plain_stop(h->plain);
 	hostbucket_stop(h);

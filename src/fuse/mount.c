@@ -306,11 +306,18 @@ static void on_notify(void *arg, const struct change *c)
 		notify_change(m->notify, c);
 }
 
-static void on_remaking(void *arg)
+static void on_rebuilt(void *arg)
 {
 	struct mount *m = arg;
 
-	notify_before(m->notify);
+	notify_rebuilt(m->notify);
+}
+
+static bool on_compare(void *arg, struct view *old)
+{
+	struct mount *m = arg;
+
+	return notify_list_old(m->notify, old);
 }
 
 static void on_notified(void *arg)
@@ -673,7 +680,8 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct beg
 					 .dir = m->dir,
 					 .read_again = on_read_again,
 					 .notify = on_notify,
-					 .remaking = on_remaking,
+					 .rebuilt = on_rebuilt,
+					 .compare = on_compare,
 					 .notified = on_notified,
 					 .stale = on_stale,
 					 .changed = o->events ? on_changed : NULL};

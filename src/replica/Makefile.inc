@@ -37,6 +37,8 @@ libcore_a_SOURCES += \
 	src/replica/node_plain.c src/replica/node_plain.h \
 	src/replica/node_pieces.c \
 	src/replica/node_query.c \
+	src/replica/node_rebuild.c src/replica/node_rebuild.h \
+	src/replica/node_tree.c src/replica/node_tree.h \
 	src/replica/node_rules.c src/replica/node_rules.h \
 	src/replica/node_start.c \
 	src/replica/node_thin.c src/replica/node_thin.h \

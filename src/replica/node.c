@@ -10,7 +10,6 @@
  *     time lets go, which a rebuild brings back until the next sweep
  * I2  every change of the visible tree is reported, with the event that caused it
  */
-#include "base/room.h"
 #include "replica/content/barrier.h"
 #include "replica/content/follow.h"
 #include "replica/node_collect.h"
@@ -21,59 +20,10 @@
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
 #include "replica/node_parts.h"
+#include "replica/node_rebuild.h"
 #include "replica/tree/thin.h"
 
 /* ---- hooks ---- */
-
-static void on_changed(void *arg, const struct change *c)
-{
-	struct node *n = arg;
-
-	if (n->step.replaying)
-		return;
-	struct change *p = room_for_one(n->changes, n->changes_count, &n->changes_room, sizeof(*p));
-	if (!p) {
-		n->changes_lost = true;
-		return;
-	}
-	n->changes = p;
-	n->changes[n->changes_count++] = *c;
-}
-
-static struct where on_where(void *arg, struct dot dot)
-{
-	struct node *n = arg;
-
-	return log_where(n->log, dot);
-}
-
-static bool on_also(void *arg, struct dot dot, uint32_t k, struct where *ret)
-{
-	struct node *n = arg;
-
-	return log_also(n->log, dot, k, ret);
-}
-
-static bool on_line(void *arg, struct where a, struct where b)
-{
-	struct node *n = arg;
-
-	return log_line(n->log, a, b);
-}
-
-static int64_t on_wall(void *arg)
-{
-	const struct node *n = arg;
-
-	return n->step.wall_ms;
-}
-
-static bool on_unsealed(void *arg, struct inode_id inode, uint64_t t)
-{
-	struct node *n = arg;
-
-	return content_unsealed(n->content, inode, t);
-}
 
 static void on_settled(void *arg, struct step *s, struct waiter w, const struct hash *name,
 		       enum err err)
@@ -98,29 +48,19 @@ static void on_settled(void *arg, struct step *s, struct waiter w, const struct 
 
 static bool build(struct node *n)
 {
-	const struct view_hooks view = {n,           on_where,           on_line,
-					node_device, on_changed,         node_clock_history_date,
-					on_also,     node_keep_touched,  node_clock_arrival,
-					on_wall,     node_clock_preceded};
-	const struct outbox_hooks outbox = {n, on_unsealed, node_keep_ending};
 	const struct fetch_hooks fetch = {n, on_settled};
 
-	n->view = view_new(n->kv, &view);
-	if (n->view && !(n->config.rules & RULE_SEEN_REMOVAL))
-		view_skip_discards(n->view);
 	n->roster = roster_new(n->kv, &n->config.folder, &n->config.device);
-	n->log = n->view ? log_new(n->kv, n->view, &n->config.folder) : NULL;
 	n->brake = brake_new(n->kv, &n->config.brake);
-	n->outbox = n->log ? outbox_new(n->kv, n->view, n->log, &outbox) : NULL;
-	if (n->outbox && n->config.is_private)
-		outbox_make_private(n->outbox);
+	if (!node_tree_init(n))
+		return false;
 	n->fetch = fetch_new(&fetch);
 	n->notes.kv = n->kv;
 	const struct content_config content = {
-		n->kv, n->view, n->outbox, n->fetch, n->config.device_name, on_changed, n};
-	n->content = n->outbox && n->fetch ? content_new(&content) : NULL;
+		n->kv, n->view, n->outbox, n->fetch, n->config.device_name, node_tree_changed, n};
+	n->content = n->fetch ? content_new(&content) : NULL;
 	n->databases = n->content ? content_database_new(n->content) : NULL;
-	n->ahead = n->view && n->fetch ? ahead_new(n->kv, n->view, n->fetch) : NULL;
+	n->ahead = n->fetch ? ahead_new(n->kv, n->view, n->fetch) : NULL;
 	n->reads = n->databases && n->ahead
 			   ? reads_new(n->content, n->fetch, n->ahead, n->config.read_timeout_ms)
 			   : NULL;
@@ -128,7 +68,7 @@ static bool build(struct node *n)
 		content_set_base_hook(n->content, node_absent_spares_base, n);
 	if (n->reads)
 		reads_names(n->reads, n->view, node_keep_is_damaged, n);
-	n->spread = n->log && n->roster ? spread_new(n->log, n->roster) : NULL;
+	n->spread = n->roster ? spread_new(n->log, n->roster) : NULL;
 	n->roster_sync = (struct roster_sync){.roster = n->roster,
 					      .spread = n->spread,
 					      .uses_heads = n->config.rules & RULE_LARGE_ROSTER};
@@ -146,8 +86,6 @@ static bool build(struct node *n)
 	n->mirror =
 		(struct mirror){n->kv, n->roster, n->spread, n->fetch, &n->config.device.pub, NULL};
 	n->lists = node_lists_new(n);
-	if (n->log)
-		node_accept_rules(n);
 	return n->roster && n->reads && n->stable && n->brake && n->supply && n->relay &&
 	       n->lists && node_keep_build(n) && node_helpers_init(n) && node_guard_init(n) &&
 	       node_parts_init(n);
@@ -177,6 +115,7 @@ void node_free(struct node *n)
 {
 	if (!n)
 		return;
+	node_rebuild_close(n);
 	node_compact_replay_end(n);
 	node_parts_fini(n);
 	node_git_free(n->git);
@@ -198,11 +137,9 @@ void node_free(struct node *n)
 	content_database_free(n->databases);
 	content_free(n->content);
 	fetch_free(n->fetch);
-	outbox_free(n->outbox);
+	node_tree_fini(n);
 	brake_free(n->brake);
-	log_free(n->log);
 	roster_free(n->roster);
-	view_free(n->view);
 	node_clock_fini(&n->clock);
 	generations_free(n->generations);
 	free(n->changes);
@@ -321,55 +258,6 @@ static enum err replay_node(struct node *n, struct bytes body)
 		     : mapping_put_node(n->kv, &name, (struct bytes){r.at, rd_left(&r)});
 }
 
-struct opener {
-	enum err (*open)(void *arg, struct bytes raw, struct bundle **ret);
-	void *arg;
-};
-struct node_frame { /* of the journal */
-	uint64_t at;
-	struct bytes payload;
-	bool view_only; /* only what the view is made of */
-};
-
-static enum err replay_bundle(struct node *n, const struct compact_entry *j, const struct opener *o)
-{
-	struct bundle *b;
-	enum err e = o->open(o->arg, j->body, &b);
-
-	return e ? e : node_compact_replay_bundle(n, j, b);
-}
-
-static enum err replay_own(struct node *n, const struct compact_entry *j, const struct opener *o)
-{
-	struct bytes raw;
-	struct bundle *b;
-
-	if (!log_rebuilding(n->log))
-		return outbox_replay_own(n->outbox, j->body, j->at);
-	enum err e = outbox_went_out(n->outbox, j->body, &raw);
-	if (!e)
-		e = o->open(o->arg, raw, &b);
-	return e ? e
-		 : log_replay(n->log, &n->step, b, j->at + (size_t)(raw.at - j->body.at),
-			      LOG_CAME_OWN);
-}
-
-/* Return true for the journal entries that a rebuild of the tree replays. */
-static bool builds_view(enum journal_kind kind)
-{
-	return kind == J_RECORDS || kind == J_OWN || kind == J_BUNDLE || kind == J_HELD ||
-	       kind == J_INC || kind == J_LIFE || kind == J_DATE || kind == J_PUBLISHED ||
-	       kind == J_APPLIED || kind == J_SNAPSHOT;
-}
-
-/* The bundles that older versions made in a private replica are ignored, so it has only one log. */
-static enum err replay_inc(struct node *n, struct bytes body)
-{
-	if (!n->config.is_private || !log_current(n->log))
-		return node_replay_inc(n, body);
-	return node_replay_life(n, (struct bytes){body.at, MIN(body.len, sizeof(uint64_t))});
-}
-
 static enum err replay_roster(struct node *n, struct bytes body)
 {
 	bool fresh;
@@ -379,32 +267,19 @@ static enum err replay_roster(struct node *n, struct bytes body)
 	return e || !fresh ? e : node_keep_roster_record(n, body);
 }
 
-static enum err replay_entry(struct node *n, const struct compact_entry *j, const struct opener *o)
+static enum err replay_entry(struct node *n, const struct compact_entry *j,
+			     const struct bundle_opener *opener)
 {
 	struct bytes body = j->body;
 
+	if (node_tree_has(j->kind))
+		return node_tree_replay(n, j, opener);
 	if (node_parts_has(j->kind))
 		return node_parts_replay(n, j);
 	switch ((uint8_t)j->kind) {
-	case J_RECORDS:
-		return outbox_replay(n->outbox, body);
-	case J_OWN:
-		return replay_own(n, j, o);
-	case J_SNAPSHOT:
 	case J_DRAFT:
 	case J_KNOWN:
-	case J_APPLIED:
 		return node_compact_replay(n, j);
-	case J_PUBLISHED:
-	case J_BUNDLE:
-	case J_HELD:
-		return replay_bundle(n, j, o);
-	case J_INC:
-		return replay_inc(n, body);
-	case J_LIFE:
-		return node_replay_life(n, body);
-	case J_DATE:
-		return node_clock_replay_date(n, body);
 	case J_CLOCKS:
 		return node_clock_replay_expiry(n, body);
 	case J_THIN:
@@ -448,28 +323,26 @@ static enum err replay_entry(struct node *n, const struct compact_entry *j, cons
 	}
 }
 
-static enum err replay_frame(struct node *n, const struct node_frame *f,
-			     enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
-			     void *arg)
+static enum err replay_frame(struct node *n, uint64_t at, struct bytes payload,
+			     const struct bundle_opener *opener)
 {
-	const struct opener o = {open, arg};
 	struct actions none = {0};
-	struct rd r = rd_of(f->payload);
+	struct rd r = rd_of(payload);
 	enum err e = ERR_OK;
 
 	n->step = (struct step){
-		.kv = n->kv, .rng = &n->rng, .acts = &none, .journal_at = f->at, .replaying = true};
+		.kv = n->kv, .rng = &n->rng, .acts = &none, .journal_at = at, .replaying = true};
 	while (rd_left(&r) && !e) {
 		struct compact_entry j;
-		e = node_compact_next_entry(&r, f->at + f->payload.len, &j);
-		if (!e && j.kind == J_SNAPSHOT && f->at != n->compact.horizon)
+		e = node_compact_next_entry(&r, at + payload.len, &j);
+		if (!e && j.kind == J_SNAPSHOT && at != n->compact.horizon)
 			break; /* it repeats what the earlier entries have said */
 		if (!e)
 			e = node_compact_translate(n, &j);
-		if (e == ERR_NOENT || (!e && f->view_only && !builds_view(j.kind)))
+		if (e == ERR_NOENT)
 			e = ERR_OK;
 		else if (!e && !(e = node_compact_match(n, &j)))
-			e = replay_entry(n, &j, &o);
+			e = replay_entry(n, &j, opener);
 	}
 	if (!e)
 		e = node_guard_review(n);
@@ -480,18 +353,11 @@ static enum err replay_frame(struct node *n, const struct node_frame *f,
 enum err node_replay(struct node *n, uint64_t at, struct bytes payload,
 		     enum err (*open)(void *arg, struct bytes raw, struct bundle **ret), void *arg)
 {
-	enum err e = replay_frame(n, &(struct node_frame){at, payload, false}, open, arg);
+	enum err e = replay_frame(n, at, payload, &(struct bundle_opener){open, arg});
 
 	if (node_idle(n))
 		(void)log_own_done(n->log);
 	return e ? e : store_clock(n);
-}
-
-enum err node_rebuild_frame(struct node *n, uint64_t at, struct bytes payload,
-			    enum err (*open)(void *arg, struct bytes raw, struct bundle **ret),
-			    void *arg)
-{
-	return replay_frame(n, &(struct node_frame){at, payload, true}, open, arg);
 }
 
 enum err node_replay_piece(struct node *n, const struct hash *name, uint8_t kind, uint64_t addr,
@@ -634,6 +500,7 @@ enum err node_step(struct node *n, struct event *ev, struct actions *a)
 	enum err e = node_events_handle(n, ev);
 	enum err e2 = finish(n, ev);
 	node_collect_end_step(n, ev);
+	node_rebuild_end_step(n);
 	return left ? left : e ? e : e2;
 }
 

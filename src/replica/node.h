@@ -92,9 +92,9 @@ enum err node_reopen(struct node *n, struct inode_id inode, struct dot version, 
 #define NODE_REBUILDS_MAX (NODE_REBUILD_BURST + VECTOR_MAX)
 /*
  * Whether what is applied is no longer what is accepted (a member was removed, say): asked after
- * each step and, if so, the view is made again before the next: node_rebuild_begin(), then all
- * frames of the journal from its beginning, then node_rebuild_end(), which fills in actions (and
- * writes nothing into the journal).  Queries see half a tree meanwhile.  Errors as node_replay().
+ * each step.  If so, call node_rebuild_begin(), then node_rebuild_frame() with all frames of the
+ * journal, then node_rebuild_end(), which fills in actions and writes nothing to the journal.
+ * node_rebuild.h does the same in slices, with steps between them.  Errors as node_replay().
  */
 bool node_wants_rebuild(const struct node *n);
 /* Whether the view stands where it should; if not it will be made again. */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /*
- * node_accept.c - what is accepted of whose bundles, and the view made again when that changes
+ * node_accept.c - what is accepted of whose bundles, and when the tree must be rebuilt
  *
  * Part of node.c (node_impl.h).  The rule stands in oplog/log.h; here the roster answers for it.
- * When what is applied is no longer what is accepted the owner is told (node_wants_rebuild()): it
- * feeds the journal once more, and only what is accepted is applied.  Contents, pieces, works and
+ * When what is applied is no longer what is accepted the owner is told (node_wants_rebuild()), and
+ * has the tree rebuilt from the accepted bundles (node_rebuild.c).  Contents, pieces, works and
  * open files stay as they are: an open file whose inode is gone goes on as one that was unlinked.
  *
  * A device that learns that its own incarnation is limited writes nothing more in it: what it has
@@ -15,8 +15,6 @@
  * the current incarnation, or sends a bundle of it that is not here, what is written and not yet in
  * a bundle goes into a new one, for it has not seen that; when both lives have sent bundles, the
  * log has forked (log_fork.c).
- *
- * I1  while a rebuild is under way a row says so: rows that a crash leaves half made are not used
  */
 #include "replica/node_impl.h"
 #include "replica/tree/alerts.h"
@@ -367,7 +365,7 @@ enum err node_accept_replay_released(struct node *n, struct bytes body)
 	return rd_done(&r) ? note_released(n, (struct where){inc, seq}) : fail(ERR_DAMAGED);
 }
 
-static enum err load_released(struct node *n)
+enum err node_accept_load(struct node *n)
 {
 	struct vector *vec;
 	struct bytes row;
@@ -496,7 +494,8 @@ uint64_t node_rebuild_due(const struct node *n)
 	const uint64_t ahead = (NODE_REBUILD_BURST - 1) * NODE_REBUILD_USEC;
 	const uint64_t worth = n->rebuilt_usec[n->decided];
 
-	if (!write_state_is_started(&n->write) || !n->unsettled || outbox_busy(n->outbox))
+	if (!write_state_is_started(&n->write) || !n->unsettled || n->rebuild ||
+	    outbox_busy(n->outbox))
 		return UINT64_MAX;
 	return worth > ahead && !log_partial(n->log) ? worth - ahead : 0;
 }
@@ -506,47 +505,9 @@ bool node_wants_rebuild(const struct node *n)
 	return node_rebuild_due(n) <= n->now;
 }
 
-/* ---- making the view again ---- */
-
-static enum err clear_row(void *kv, struct bytes key, struct bytes value)
-{
-	(void)value;
-	return kv_del(kv, key);
-}
-
-static enum err drop_derived_tables(struct kv *kv)
-{
-	const struct schema_table *table;
-
-	for (size_t k = 0; (table = schema_table_at(k)); k++) {
-		if (!table->dropped)
-			continue;
-		enum err e = kv_each(kv, (struct bytes){&table->letter, 1}, clear_row, kv);
-		if (e)
-			return e;
-	}
-	return ERR_OK;
-}
-
-static void half_made_key(struct step_key *k)
-{
-	step_key_init(k, TABLE_STATE);
-	step_key_u8(k, STATE_REBUILDING);
-}
-
-enum err node_accept_load(struct node *n)
-{
-	struct step_key k;
-	struct bytes value;
-
-	half_made_key(&k);
-	enum err e = kv_get(n->kv, step_key_view(&k), &value);
-	return e == ERR_NOENT ? load_released(n) : e ? e : fail(ERR_DAMAGED); /* I1 */
-}
-
 /* An acceptance names a branch by its last bundle, so a rebuild recognizes it only after it has
  * held the branch's first one again.  Remember which held bundles are known to be accepted. */
-static enum err remember_acceptances(struct node *n)
+enum err node_accept_remember(struct node *n)
 {
 	for (uint32_t k = 0; k < brake_count(n->brake); k++) {
 		const struct where in = stands(n, brake_at(n->brake, k));
@@ -560,72 +521,6 @@ static enum err remember_acceptances(struct node *n)
 			return e;
 	}
 	return ERR_OK;
-}
-
-enum err node_rebuild_begin(struct node *n)
-{
-	struct step_key k;
-
-	assert(node_wants_rebuild(n));
-	uint64_t *worth = &n->rebuilt_usec[n->decided];
-	*worth = MAX(*worth, n->now) + NODE_REBUILD_USEC;
-	n->decided = n->own_ended = false;
-	half_made_key(&k);
-	enum err e = remember_acceptances(n);
-	if (!e)
-		e = content_before(n->content);
-	if (!e)
-		e = kv_put(n->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
-	if (!e)
-		e = log_rebuild(n->log);
-	if (!e)
-		e = drop_derived_tables(n->kv);
-	outbox_clock(n->outbox, &n->clock_op, &n->clock_t);
-	n->dated_ms = 0;
-	n->clock.date_flags = 0;
-	n->work_spent = 0;
-	outbox_reset(n->outbox);
-	return e ? e : view_reset(n->view);
-}
-
-enum err node_rebuild_end(struct node *n, struct actions *a)
-{
-	struct step_key k;
-
-	enum err e = outbox_rebuilt(n->outbox);
-	if (!e)
-		e = log_rebuilt(n->log);
-	outbox_set_clock(n->outbox, n->clock_op, n->clock_t);
-	half_made_key(&k);
-	if (!e)
-		e = kv_del(n->kv, step_key_view(&k));
-	n->step.acts = a;
-	n->step.replaying = false;
-	n->guard.report = true;
-	n->changes_count = 0;
-	n->git_rescan = true;
-	n->tidy_due = MIN(n->tidy_due, n->now + TIDY_USEC); /* all tombstones are back */
-	node_accept_look(n);
-	struct action *all = e ? NULL : step_act(&n->step, ACT_NOTIFY);
-	if (all)
-		all->notify = (struct change){.kind = CHANGE_ALL};
-	if (!e)
-		e = content_recheck(n->content, &n->step);
-	if (!e)
-		e = content_database_start(n->databases, &n->step);
-	if (!e)
-		e = node_keep_begin(n);
-	step_report(&n->step, false,
-		    "rebuilt the file tree from the accepted changes; batches of changes that are "
-		    "held back: %u",
-		    log_unapplied(n->log));
-	spread_owe(n->spread);
-	if (!e)
-		e = spread_renumbered(n->spread);
-	/* Bundles may wait for a branch that was not known; and what was not published meanwhile,
-	 * or is owed now, leaves at the end of a step. */
-	n->waiting_due = true;
-	return e ? e : step_sound(&n->step);
 }
 
 /* ---- what is set aside ---- */

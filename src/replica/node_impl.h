@@ -142,7 +142,6 @@ struct node {
 	bool own_ended; /* it was so, forks aside, since the tree was last made or settled */
 	bool apart; /* no record of the roster alone lets it write, all together do */
 	bool cuts_due; /* what a crash left unsealed is still to be cut, once the tree is settled */
-	uint64_t clock_op, clock_t; /* while the view is made again */
 	struct inode_id sealing; /* of the EV_SEALED or EV_RELEASE being stepped */
 	bool sealing_shown; /* what is sealed was written over the version that is shown */
 	struct step step; /* of the running step */
@@ -216,7 +215,8 @@ bool node_accept_outlived(const struct node *n, uint64_t seq);
 enum err node_accept_told(struct node *n, uint64_t seq) MUST_USE;
 uint64_t node_rebuild_due(const struct node *n); /* usec; UINT64_MAX: it is settled, or busy */
 void node_accept_look(struct node *n); /* the roster, or what is held, has changed */
-enum err node_accept_load(struct node *n) MUST_USE; /* ERR_DAMAGED: the rows are half made */
+enum err node_accept_load(struct node *n) MUST_USE;
+enum err node_accept_remember(struct node *n) MUST_USE; /* before a rebuild */
 bool node_accept_due(const struct node *n); /* a tick is wanted, for node_accept_go_on() */
 enum err node_accept_go_on(struct node *n, bool may_write) MUST_USE; /* at the end of a step */
 /* node_local.c: what programs on the mount do */

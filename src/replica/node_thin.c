@@ -13,7 +13,7 @@ static uint64_t latest_timestamp(const struct node *n)
 	uint64_t op, t;
 
 	outbox_clock(n->outbox, &op, &t);
-	return MAX(t, n->clock_t);
+	return t;
 }
 
 static enum err save_state(struct node *n, const struct thin_state *s)

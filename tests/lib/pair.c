@@ -249,6 +249,8 @@ static void rebuild(struct side *s, struct actions *acts)
 {
 	s->rebuilt++;
 	assert_int_equal(node_rebuild_begin(s->node), ERR_OK);
+	if (s->hold_rebuilds)
+		return;
 	for (uint32_t k = 0; k < s->frames_count; k++) {
 		const struct pair_frame *f = &s->frames[k];
 		struct bytes payload = {s->journal.at + f->at, f->len};

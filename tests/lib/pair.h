@@ -50,6 +50,7 @@ struct side {
 	uint64_t slept_usec;
 	uint32_t features; /* of its sessions, besides its rules */
 	bool watch; /* keep digest and rows of each frame */
+	bool hold_rebuilds; /* they are begun, and the test does the rest */
 	bool moved; /* the next start finds its store in another place */
 	struct bytes files; /* that the next start takes over */
 	bool hold_seals, hold_bundles, deaf; /* deaf: messages to it are lost */

@@ -33,7 +33,7 @@ struct spot_of { /* a path, and its folder as it was a moment ago */
 	struct node_member members[MEMBERS_MAX];
 	uint32_t count;
 	uint32_t others, connected, heard, served; /* members; served: it lacks nothing */
-	bool idle, paused;
+	bool idle, paused, settled;
 	bool loading; /* a checkpoint is going to replace the tree */
 };
 
@@ -48,6 +48,7 @@ static void look(struct spot_of *p)
 	p->count = node_members(n, p->members, MEMBERS_MAX);
 	p->idle = node_idle(n);
 	p->loading = node_checkpoint_is_behind(n);
+	p->settled = node_settled(n);
 	host_unlock(p->f->host);
 	p->others = p->connected = p->heard = p->served = 0;
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
@@ -657,7 +658,7 @@ static enum exits is_so(struct spot_of *p, const struct resident_wait *w, struct
 		is = !x && is_pushed(p);
 	} else {
 		is = p->connected && p->heard == p->connected && !p->counts.waiting_bundles &&
-		     !k->fetching && !k->lacking;
+		     p->settled && !k->fetching && !k->lacking;
 		if (!is && k->no_room && (k->fetching || k->lacking))
 			return folders_failed(say, EXIT_FALSE,
 					      "cannot fetch pinned or kept files: the disk of "

@@ -22,8 +22,8 @@
  * So the thread takes nothing for granted when it comes to a name: it compares what the kernel was
  * told last, if that is kept, with what is shown now, and calls the kernel only if they differ.
  *
- * When the tree is made again nobody can say what changed.  So all that the kernel may know is
- * written down before, and looked at after.
+ * After a rebuild nobody can say what changed.  So all entries that the kernel may know are listed
+ * from the old tree, a few at a time, and compared with the new one.
  */
 #include "fuse/cache/notify.h"
 #include "os/clock.h"
@@ -33,12 +33,19 @@
 #define AGAIN_MS 5
 #define AGAIN_MAX 256 /* nodes told again in one round; more wait for the next change */
 #define TRIES_MAX 20
+#define OLD_ENTRIES_MAX 256 /* listed in one call */
 
 struct errand { /* a name that is struck from the table, and not yet forgotten by the kernel */
 	struct errand *next;
 	struct nodes_place at;
 	struct inode_id had; /* what the table said; none: nothing */
 	bool absent; /* it said that the name is not there */
+};
+struct old_tree { /* under the host's lock */
+	struct known
+		*dirs; /* that the kernel knew at the rebuild, and that are still to be listed */
+	ssize_t count;
+	struct shown last; /* the entry of dirs[count - 1] that was listed last */
 };
 struct notify {
 	struct notify_config c;
@@ -48,7 +55,9 @@ struct notify {
 	uint64_t begun, over; /* under lock: the thread's rounds */
 	bool kicked, stop; /* under lock */
 	bool stopped; /* the thread was joined */
-	struct wr before; /* under lock: notify_before(), until the thread takes it */
+	struct old_tree old;
+	bool is_listing; /* under lock: the old tree */
+	struct wr before; /* under lock: its entries, until the thread takes them */
 	struct errand *errands; /* under the host's lock; on the stacks of their threads */
 	struct again { /* the thread's */
 		uint64_t nodeid;
@@ -219,42 +228,63 @@ static void forget_names(struct notify *n, struct inode_id inode)
 
 /*
  * Layout of what is written down: node id u64 of a directory, its inode, then names: length u8,
- * name, inode of what it shows; 0 at their end.
+ * name, inode of what it shows; 0 at their end.  Returns false if the budget ends first.
  */
-static void write_dir(struct notify *n, const struct known *dir, struct wr *to)
+static bool write_dir(struct notify *n, struct view *old, unsigned *budget, struct wr *to)
 {
-	struct view *v = node_view(trees_node(n->c.trees, INODE_ROOT));
-	struct shown s = {.name_len = 0};
+	const struct known *dir = &n->old.dirs[n->old.count - 1];
+	struct shown *s = &n->old.last;
 
 	wr_u64(to, dir->nodeid);
 	wr_u64(to, dir->inode.inc);
 	wr_u64(to, dir->inode.op);
-	while (!view_next(v, dir->inode, (struct bytes){s.name, s.name_len}, &s)) {
-		const struct bytes name = {s.name, s.name_len};
+	while (--*budget && !view_next(old, dir->inode, (struct bytes){s->name, s->name_len}, s)) {
+		const struct bytes name = {s->name, s->name_len};
 		struct inode_id has;
 		if (nodes_name_inode(n->c.nodes, dir->nodeid, name, &has))
 			continue; /* that is due by itself */
 		wr_u8(to, (uint8_t)name.len);
 		wr_bytes(to, name);
-		wr_u64(to, s.id.inc);
-		wr_u64(to, s.id.op);
+		wr_u64(to, s->id.inc);
+		wr_u64(to, s->id.op);
 	}
 	wr_u8(to, 0);
+	return *budget > 0;
 }
 
-void notify_before(struct notify *n)
+void notify_rebuilt(struct notify *n)
 {
-	struct wr w = {0};
-	struct known *dirs;
-	const ssize_t count = nodes_dirs(n->c.nodes, &dirs);
+	free(n->old.dirs);
+	n->old.count = nodes_dirs(n->c.nodes, &n->old.dirs);
+	n->old.last.name_len = 0;
+	pthread_mutex_lock(&n->lock);
+	n->is_listing = true;
+	pthread_mutex_unlock(&n->lock);
+}
 
-	for (ssize_t k = 0; k < count; k++)
-		write_dir(n, &dirs[k], &w);
-	free(dirs);
+bool notify_list_old(struct notify *n, struct view *old)
+{
+	unsigned budget = OLD_ENTRIES_MAX;
+	struct wr w = {0};
+
+	while (old && n->old.count > 0 && write_dir(n, old, &budget, &w)) {
+		n->old.count--;
+		n->old.last.name_len = 0;
+	}
+	const bool more = budget == 0;
+
+	if (!more) {
+		free(n->old.dirs);
+		n->old = (struct old_tree){0};
+	}
 	pthread_mutex_lock(&n->lock);
 	wr_bytes(&n->before, wr_view(&w)); /* the thread may not have come to the last yet */
+	n->is_listing = more;
+	n->kicked = true;
+	pthread_cond_signal(&n->cond);
 	pthread_mutex_unlock(&n->lock);
 	wr_fini(&w);
+	return more;
 }
 
 static struct inode_id rd_inode(struct rd *r)
@@ -358,6 +388,10 @@ static void *notify_thread(void *arg)
 		forget_before(n);
 		soon = n->again_count > 0;
 	}
+	pthread_mutex_lock(&n->lock);
+	while (n->is_listing)
+		pthread_cond_wait(&n->cond, &n->lock);
+	pthread_mutex_unlock(&n->lock);
 	forget_before(n); /* nobody else has it */
 	return NULL;
 }
@@ -404,5 +438,6 @@ void notify_free(struct notify *n)
 	pthread_cond_destroy(&n->cond);
 	pthread_mutex_destroy(&n->lock);
 	wr_fini(&n->before);
+	free(n->old.dirs);
 	free(n);
 }

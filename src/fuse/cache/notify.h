@@ -32,8 +32,11 @@ void notify_free(struct notify *n); /* accepts NULL */
 
 /* Any thread, with or without the host's lock. */
 void notify_change(struct notify *n, const struct change *c);
-/* Under the host's lock: the tree is about to be made again; CHANGE_ALL comes after it. */
-void notify_before(struct notify *n);
+/* Under the host's lock: the tree has been rebuilt.  CHANGE_ALL comes after this call. */
+void notify_rebuilt(struct notify *n);
+/* Under the host's lock, after that: note some entries that the kernel may know from the old tree.
+ * Call it until it returns false, because notify_stop() waits for that.  old may be NULL. */
+bool notify_list_old(struct notify *n, struct view *old);
 void notify_stale(struct notify *n, struct inode_id inode, uint64_t file);
 void notify_kick(struct notify *n); /* something became due in nodes otherwise */
 /* Wait until the kernel has forgotten what is due now, for NOTIFY_WAIT_MS at most.  Not from a

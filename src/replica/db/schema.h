@@ -36,7 +36,7 @@
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the
- * set of accepted bundles changes, node_rebuild_begin() empties it and the replay fills it again.
+ * set of accepted bundles changes, a rebuild fills its spare copy, which then replaces it.
  */
 /* clang-format off */
 #define SCHEMA_TABLES(X) \
@@ -68,7 +68,7 @@
 	X(TABLE_ALIAS,   'f', true)  /* branch, id of a conflict copy -> its id by branches */ \
 	X(TABLE_LIFE,    's', true)  /* life with no log, or with a later log -> device */ \
 	X(TABLE_SPLIT,   'p', true)  /* life, trunk, op, branch -> hash of that record */ \
-	X(TABLE_AGAIN,   'a', false) /* life, op, bundle: a record repeated in that bundle */ \
+	X(TABLE_AGAIN,   'a', true)  /* life, op, bundle: a record repeated in that bundle */ \
 	X(TABLE_LOADED,  'b', true)  /* the number of the checkpoint that the tree was built from */ \
 	/* checkpoints */ \
 	X(TABLE_CHECKPOINT, 'K', false) /* heads, parts and reports, by their second byte */ \
@@ -84,7 +84,6 @@
 #define SCHEMA_STATE_KEYS(X) \
 	X(STATE_CLOCK,      'c') /* node: the clock and the current incarnation */ \
 	X(STATE_GIT,        'g') /* node_git: repositories that are queued for repair */ \
-	X(STATE_REBUILDING, 'r') /* node_accept: present while a rebuild is incomplete */ \
 	X(STATE_RELEASED,   'e') /* node_accept: vector of bundles accepted only here */ \
 	X(STATE_EXPIRY,     'w') /* node_clock: the expiry clock */ \
 	X(STATE_THIN,       'T') /* thin: since when and how far the history is thinned */ \

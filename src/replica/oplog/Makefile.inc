@@ -12,6 +12,7 @@ libcore_a_SOURCES += \
 	src/replica/oplog/log_impl.h \
 	src/replica/oplog/log_incs.c \
 	src/replica/oplog/log_meant.c \
+	src/replica/oplog/log_rebuild.c src/replica/oplog/log_rebuild.h \
 	src/replica/oplog/log_split.c \
 	src/replica/oplog/outbox.c src/replica/oplog/outbox.h \
 	src/replica/oplog/outbox_cut.c \

@@ -11,7 +11,7 @@
  * A held bundle is *applied* if it is accepted (struct log_rules) and so are its causes: the tree
  * always stands at a causally closed prefix of what is accepted.  Which bundles those are is a
  * function of the bundles held and of the roster.  When it turns out that one more is, or one less,
- * log_settled() says no, and the owner has the view made again from the journal: log_rebuild().
+ * log_settled() says no, and the owner has the tree rebuilt: log_rebuild.h.
  *
  * Rows:
  *       TABLE_LOG incarnation -> device, nonce, follows, seq, applied, hash of the last,
@@ -170,14 +170,7 @@ bool log_settled(struct log *l);
 bool log_stray(const struct log *l); /* it is not, for what a bundle told */
 /* The view lacks own records: it must be made again, after the replay if there is one. */
 void log_unsettle(struct log *l);
-/*
- * Begin to apply all again: what is accepted is fixed now, all else is forgotten but for what
- * waits, and what travelled in several bundles.  The owner has
- * deleted the rows of TABLE_LOG, ARRIVAL, BUNDLE and HELD, and feeds what the journal has, in
- * order; then log_rebuilt().  ERR_NOMEM: nothing has changed.
- */
-enum err log_rebuild(struct log *l) MUST_USE;
-enum err log_rebuilt(struct log *l) MUST_USE;
+/* Return true for the second log that a rebuild fills. */
 bool log_rebuilding(const struct log *l);
 /* Whether a fork was found while rebuilding: until the next one what is held is not complete. */
 bool log_partial(const struct log *l);

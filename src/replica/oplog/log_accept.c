@@ -35,9 +35,8 @@ void log_accept_fini(struct log *l)
 	vector_unref(l->applied);
 	vector_unref(l->seen);
 	vector_unref(l->own_top);
-	log_base_forget_tree(l);
 	free(l->unapplied);
-	free(l->targets);
+	free(l->targets.at);
 }
 
 void log_set_rules(struct log *l, const struct log_rules *r)
@@ -218,32 +217,30 @@ static void weigh_all(struct log *l)
 	}
 }
 
-/* A branch that was not known when the targets were set has none: NULL. */
-static struct target *target_at(const struct log *l, uint64_t inc)
+struct target *log_accept_target(const struct targets *all, uint64_t inc)
 {
-	uint32_t low = 0, high = l->targets_count;
+	uint32_t low = 0, high = all->count;
 
 	while (low < high) {
 		uint32_t mid = low + (high - low) / 2;
-		if (l->targets[mid].inc < inc)
+		if (all->at[mid].inc < inc)
 			low = mid + 1;
 		else
 			high = mid;
 	}
-	bool found = low < l->targets_count && l->targets[low].inc == inc;
-	return found ? &l->targets[low] : NULL;
+	return low < all->count && all->at[low].inc == inc ? &all->at[low] : NULL;
 }
 
-static uint64_t target_of(const struct log *l, uint64_t inc)
+static uint64_t target_of(const struct targets *all, uint64_t inc)
 {
-	const struct target *t = target_at(l, inc);
+	const struct target *t = log_accept_target(all, inc);
 
 	return t ? t->seq : UINT64_MAX;
 }
 
 uint64_t log_allowed(struct log *l, const struct log_inc *i)
 {
-	const struct target *t = target_at(l, i->inc); /* there are some while rebuilding */
+	const struct target *t = log_accept_target(&l->targets, i->inc); /* while rebuilding */
 
 	/* In which branch it stands what the brake holds shows while that is fed again. */
 	return t ? MIN(t->seq, braked(l, i)) : work_out(l, i);
@@ -251,7 +248,7 @@ uint64_t log_allowed(struct log *l, const struct log_inc *i)
 
 uint64_t log_allowance(struct log *l, const struct bundle *b)
 {
-	const struct target *t = target_at(l, b->head.inc);
+	const struct target *t = log_accept_target(&l->targets, b->head.inc);
 	const bool first =
 		!l->replaying || (l->came == LOG_CAME_HELD && (!t || t->applied < b->head.seq));
 
@@ -467,31 +464,31 @@ void log_unsettle(struct log *l)
 }
 
 /* Whether all that vec counts is accepted. */
-static bool within(const struct log *l, const struct vector *vec)
+static bool within(const struct targets *all, const struct vector *vec)
 {
 	for (uint32_t k = 0; vec && k < vec->count; k++)
-		if (target_of(l, vec->at[k].inc) < vec->at[k].seq)
+		if (target_of(all, vec->at[k].inc) < vec->at[k].seq)
 			return false;
 	return true;
 }
 
 /* A bundle is accepted with its causes or not at all.  Of those that are applied this turns out
  * when they are fed again. */
-static void with_causes(struct log *l)
+static void with_causes(const struct log *l, struct targets *all)
 {
 	for (bool less = true; less;) {
 		less = false;
 		for (uint32_t k = 0; k < l->unapplied_count; k++) {
 			const struct log_unapplied *u = &l->unapplied[k];
-			struct target *t = target_at(l, u->in.inc);
-			if (!t || t->seq < u->in.seq || within(l, u->vec))
+			struct target *t = log_accept_target(all, u->in.inc);
+			if (!t || t->seq < u->in.seq || within(all, u->vec))
 				continue;
 			t->seq = u->in.seq - 1;
 			less = true;
 		}
-		for (uint32_t k = 0; k < l->targets_count; k++) {
-			struct target *t = &l->targets[k];
-			if (!t->seq || target_of(l, t->follows.inc) >= t->follows.seq)
+		for (uint32_t k = 0; k < all->count; k++) {
+			struct target *t = &all->at[k];
+			if (!t->seq || target_of(all, t->follows.inc) >= t->follows.seq)
 				continue;
 			t->seq = 0;
 			less = true;
@@ -499,52 +496,23 @@ static void with_causes(struct log *l)
 	}
 }
 
-enum err log_rebuild(struct log *l)
+enum err log_accept_targets(const struct log *l, struct targets *ret)
 {
-	struct target *t = calloc(MAX(l->incs_count, 1u), sizeof(*t));
-
-	if (!t)
-		return fail(ERR_NOMEM);
-	for (uint32_t k = 0; k < l->incs_count; k++)
-		t[k] = (struct target){l->incs[k].inc, work_out(l, &l->incs[k]), l->incs[k].follows,
-				       l->incs[k].applied};
-	uint32_t count = l->incs_count;
-	l->targets = t;
-	l->targets_count = count;
-	with_causes(l);
+	struct targets all = {calloc(MAX(l->incs_count, 1u), sizeof(*all.at)), l->incs_count,
+			      false};
 	const struct log_inc *own = log_inc_of(l, l->current);
-	const struct target *end = own ? target_at(l, own->inc) : NULL;
-	l->own_ended = own && (!counts(l, own) || end->seq < MAX(own->seq, 1u));
-	l->targets = NULL;
-	l->targets_count = 0;
-	const struct vector *own_top = vector_ref(l->own_top);
-	log_fork_begin(l);
-	log_accept_fini(l);
-	l->incs_count = l->unapplied_count = l->unapplied_room = 0;
-	l->held = l->applied = l->seen = NULL;
-	l->unapplied = NULL;
-	l->unapplied_bytes = 0;
-	l->own_top = own_top;
-	l->last_life = l->life;
-	l->current = l->life = l->recent.inc = 0;
-	memset(l->runs, 0, sizeof(l->runs));
-	l->arrivals = 1;
-	l->arrived_bytes = 0;
-	l->stray = l->partial = l->own_shown = false;
-	l->rebuilding = true;
-	l->targets = t;
-	l->targets_count = count;
-	return log_dots_begin(l);
-}
 
-enum err log_rebuilt(struct log *l)
-{
-	l->rebuilding = false;
-	free(l->targets);
-	l->targets = NULL;
-	l->targets_count = 0;
-	l->life = l->last_life;
-	return log_split_rebuilt(l);
+	if (!all.at)
+		return fail(ERR_NOMEM);
+	for (uint32_t k = 0; k < l->incs_count; k++) {
+		const struct log_inc *i = &l->incs[k];
+
+		all.at[k] = (struct target){i->inc, work_out(l, i), i->follows, i->applied};
+	}
+	with_causes(l, &all);
+	all.own_ended = own && (!counts(l, own) || target_of(&all, own->inc) < MAX(own->seq, 1u));
+	*ret = all;
+	return ERR_OK;
 }
 
 bool log_rebuilding(const struct log *l)
@@ -559,12 +527,12 @@ bool log_partial(const struct log *l)
 
 bool log_accepts(const struct log *l, struct where in)
 {
-	return in.seq <= target_of(l, in.inc);
+	return in.seq <= target_of(&l->targets, in.inc);
 }
 
 bool log_shows_own(struct log *l)
 {
-	bool shown = !l->rebuilding || !l->own_ended;
+	bool shown = !l->rebuilding || !l->targets.own_ended;
 
 	l->own_shown |= shown;
 	return shown;

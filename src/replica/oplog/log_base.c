@@ -34,17 +34,11 @@ static void set_vector(const struct vector **to, const struct vector *from)
 	vector_unref(old);
 }
 
-void log_base_forget_tree(struct log *l)
-{
-	l->base.loaded = l->base.watched = 0;
-	set_vector(&l->base.loaded_cut, NULL);
-	set_vector(&l->base.watched_seen, NULL);
-	set_vector(&l->base.suspects, NULL);
-}
-
 void log_base_fini(struct log *l)
 {
-	log_base_forget_tree(l);
+	vector_unref(l->base.loaded_cut);
+	vector_unref(l->base.watched_seen);
+	vector_unref(l->base.suspects);
 	vector_unref(l->base.cut);
 	vector_unref(l->base.seen);
 	l->base = (struct log_base){.number = 0};

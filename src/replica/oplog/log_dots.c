@@ -340,25 +340,6 @@ enum err log_dots_undone(struct log *l, const struct bundle *b)
 	return e;
 }
 
-static enum err drop_if_set_aside(void *arg, struct bytes key, struct bytes value)
-{
-	struct log *l = arg;
-	struct rd r = {.at = key.at + 17, .end = key.at + key.len};
-	struct where in = {rd_be64(&r), 0};
-
-	(void)value;
-	in.seq = rd_be64(&r);
-	return log_accepts(l, in) ? ERR_OK : kv_del(l->kv, key);
-}
-
-enum err log_dots_begin(struct log *l)
-{
-	static const uint8_t rows[] = {TABLE_AGAIN};
-	enum err e = kv_each(l->kv, BYTES_OF(rows), drop_if_set_aside, l);
-
-	return e ? e : log_dots_load(l);
-}
-
 /*
  * Where own records travel: in this life's bundles, for that tells what it had seen of itself, also
  * while the view is made again.  A bundle that one came in before is a further one.

@@ -246,13 +246,6 @@ enum err log_fork_taken(struct log *l, const struct log_placed *p)
 	return fork_store(l, f);
 }
 
-void log_fork_begin(struct log *l)
-{
-	for (uint32_t k = 0; k < l->forks_count; k++)
-		if (!vector_get(l->base.cut, l->forks[k].mine)) /* else no replay finds it again */
-			l->forks[k].mine = 0;
-}
-
 static void record_fini(struct log *l)
 {
 	free(l->bases);

@@ -11,6 +11,11 @@ struct target { /* while rebuilding: how much of an incarnation is accepted */
 	struct where follows;
 	uint64_t applied; /* before */
 };
+struct targets {
+	struct target *at; /* ascending */
+	uint32_t count;
+	bool own_ended; /* the current incarnation is not accepted any more */
+};
 struct life { /* a row of TABLE_LIFE */
 	uint64_t inc, nonce;
 	struct device_id device;
@@ -66,7 +71,6 @@ struct log {
 	bool limited; /* some incarnation has a limit, when it was last asked */
 	bool settled; /* the view stood where it should, when it was last asked */
 	bool own_shown; /* own records that are in no bundle yet are in the view */
-	bool own_ended; /* while rebuilding: the current incarnation is not accepted any more */
 	struct log_fork *forks;
 	uint32_t forks_count;
 	struct split *splits;
@@ -81,10 +85,8 @@ struct log {
 	bool refused_news, incs_news; /* to be told; to be counted */
 	bool again; /* there are records that travelled twice */
 	bool rebuilding;
-	uint64_t last_life; /* while rebuilding: life when it is done */
 	bool partial; /* a bundle of the journal had no place yet when all was fed again */
-	struct target *targets; /* ascending */
-	uint32_t targets_count;
+	struct targets targets;
 };
 
 /* log.c */
@@ -95,7 +97,6 @@ bool log_descends(const struct log *l, uint64_t inc, struct where a);
 enum err log_inc_import(struct log *l, const struct log_inc *i) MUST_USE;
 /* log_base.c */
 enum err log_base_load(struct log *l) MUST_USE;
-void log_base_forget_tree(struct log *l); /* its rows are about to be deleted */
 void log_base_fini(struct log *l);
 /* A bundle with this vector has been applied. */
 enum err log_base_note(struct log *l, struct where in, const struct vector *vec) MUST_USE;
@@ -128,7 +129,6 @@ bool log_fork_open(const struct log *l, const struct log_inc *i);
 /* A bundle that begins a branch is held from now on. */
 enum err log_fork_taken(struct log *l, const struct log_placed *p) MUST_USE;
 enum err log_fork_load(struct log *l) MUST_USE;
-void log_fork_begin(struct log *l); /* all is fed again */
 void log_fork_fini(struct log *l);
 enum err log_fork_set(struct log *l, struct where at) MUST_USE; /* as if it had been found */
 enum err log_fork_drop_below(struct log *l, const struct vector *cut) MUST_USE;
@@ -170,8 +170,6 @@ enum err log_dots_note(struct log *l, enum table t, const struct log_dots *d) MU
 enum err log_dots_own(struct log *l, const struct log_dots *d) MUST_USE;
 /* A record that was applied comes in a further bundle. */
 enum err log_dots_again(struct log *l, const struct record *r) MUST_USE;
-/* A rebuild begins: which records travelled again stays known, as far as that is accepted. */
-enum err log_dots_begin(struct log *l) MUST_USE;
 /* Whether the author of a bundle with that vector can have known of all that the record refers to.
  */
 bool log_dots_known(struct log *l, const struct bundle *b, const struct record *r);
@@ -194,6 +192,10 @@ enum err log_incs_want(struct log *l, const struct vector *delta) MUST_USE;
 /* What i follows is known, or another: is that accepted? */
 void log_weigh(struct log *l, struct log_inc *i);
 void log_accept_fini(struct log *l);
+/* Work out how much of each incarnation is accepted now.  The caller frees ret->at. */
+enum err log_accept_targets(const struct log *l, struct targets *ret) MUST_USE;
+/* Return NULL for an incarnation that was not known when the targets were set. */
+struct target *log_accept_target(const struct targets *all, uint64_t inc);
 bool log_accepts(const struct log *l, struct where in); /* while rebuilding */
 /* Whether bundle seq of i, with that vector, is the next to apply and its causes are applied. */
 bool log_causes_applied(const struct log *l, const struct log_inc *i, uint64_t seq,

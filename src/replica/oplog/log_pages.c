@@ -489,7 +489,9 @@ enum err log_pages_begin_pass(struct log *l, const struct log *live, const struc
 enum err log_pages_end_pass(struct log *l, struct wr *hints)
 {
 	struct snapshot_cursor at = {0};
-	enum err e = log_rebuilt(l);
+
+	l->rebuilding = false;
+	enum err e = log_split_rebuilt(l);
 
 	if (e || !l->stray)
 		return e;

@@ -9,6 +9,7 @@
 #include "base/room.h"
 #include "codec/hlc.h"
 #include "replica/db/schema.h"
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/outbox_impl.h"
 
 struct outbox *outbox_new(struct kv *kv, struct view *view, struct log *log,
@@ -53,12 +54,19 @@ void outbox_free(struct outbox *o)
 	free(o);
 }
 
-void outbox_reset(struct outbox *o)
+void outbox_take_over(struct outbox *o, struct outbox *from)
 {
-	assert(!o->busy && !o->step);
-	for (uint32_t k = 0; k < o->count; k++)
-		item_fini(&o->items[k]);
-	o->count = o->early = 0;
+	const struct outbox old = *o;
+
+	assert(!o->busy && !o->step && from->applied == from->count);
+	o->items = from->items;
+	o->count = from->count;
+	o->room = from->room;
+	o->early = from->early;
+	o->news += from->news;
+	from->items = old.items;
+	from->count = old.count;
+	from->room = old.room;
 	outbox_end_pass(o);
 	outbox_stir(o);
 }
@@ -179,6 +187,7 @@ static enum err item_add(struct outbox *o, struct item *take, bool store)
 	memmove(o->items + at + 1, o->items + at, (o->count - at) * sizeof(*o->items));
 	o->items[at] = *take;
 	o->count++;
+	o->applied = MIN(o->applied, at);
 	o->early += take->span.closed != 0;
 	tie_to_version(o, at);
 	outbox_stir(o);
@@ -197,8 +206,8 @@ static struct inode_id parent_of(const struct record *r)
 							: (struct inode_id){0, 0};
 }
 
-static enum err item_of(struct outbox *o, const struct record *r, uint64_t group, uint64_t own_seq,
-			struct outbox_span span)
+/* Complete an item whose group, own_seq and span are set. */
+static enum err item_fill(struct item *i, const struct record *r)
 {
 	struct wr w = {0};
 	size_t len;
@@ -208,19 +217,16 @@ static enum err item_of(struct outbox *o, const struct record *r, uint64_t group
 		wr_fini(&w);
 		return fail(ERR_NOMEM);
 	}
-	struct item i = {.dot = r->dot,
-			 .t = r->t,
-			 .group = group,
-			 .own_seq = own_seq,
-			 .span = span,
-			 .kind = r->kind,
-			 .inode = r->inode,
-			 .origin = origin_of(r),
-			 .parent = parent_of(r)};
-	i.vec = vector_ref(r->vec);
-	i.at = wr_take(&w, &len);
-	i.len = (uint32_t)len;
-	return item_add(o, &i, true);
+	i->dot = r->dot;
+	i->t = r->t;
+	i->kind = r->kind;
+	i->inode = r->inode;
+	i->origin = origin_of(r);
+	i->parent = parent_of(r);
+	i->vec = vector_ref(r->vec);
+	i->at = wr_take(&w, &len);
+	i->len = (uint32_t)len;
+	return ERR_OK;
 }
 
 enum err outbox_item_drop(struct outbox *o, struct item *i)
@@ -260,60 +266,96 @@ void outbox_make_private(struct outbox *o)
 /* A compacted journal may have records about a file whose earlier ones were dropped. */
 static enum err apply_private(struct outbox *o, struct record *r)
 {
+	r->in = (struct where){log_current(o->log), 0};
 	r->vec = log_seen(o->log);
 	const enum err e = view_apply(o->view, r);
 
 	return e == ERR_MALFORMED && o->replaying ? ERR_OK : e;
 }
 
-static enum err put_out(struct outbox *o, struct record *r, uint64_t group, uint64_t seq,
-			struct outbox_span span)
+/* Apply a record, unless its incarnation has ended.  A fork may change its ids. */
+static enum err apply(struct outbox *o, struct record *r)
 {
 	r->in = (struct where){log_current(o->log), 0};
-	if (o->is_private)
-		return apply_private(o, r);
 	enum err e = log_fork_own(o->log, r);
 	if (e)
 		return e;
 	if (log_shows_own(o->log))
 		e = view_apply(o->view, r);
-	/* Of an incarnation whose end is not accepted, what it refers to may be gone: it goes out
-	 * all the same, to be set aside by everybody. */
-	bool later = o->replaying && (log_unapplied(o->log) > 0 || log_stray(o->log));
-	if (e && (e != ERR_MALFORMED || (!later && !log_own_limited(o->log))))
+	if (e != ERR_MALFORMED)
 		return e;
-	/* Or it was made when the tree had been made again, as it will be. */
-	if (e && later)
+	/* It was made when the tree had been rebuilt, as it will be. */
+	if (o->replaying && (log_unapplied(o->log) > 0 || log_stray(o->log))) {
 		log_unsettle(o->log);
-	if (!log_rebuilding(o->log)) /* else what is under way is known, and all else in bundles */
-		log_note_own(o->log, r->vec);
-	return item_of(o, r, group, seq, span);
+		return ERR_OK;
+	}
+	/* What it refers to may be gone: from a checkpoint that was loaded since, or because the
+	 * end of its incarnation is not accepted.  It goes out all the same. */
+	return (o->replaying && log_base_number(o->log)) || log_own_limited(o->log) ? ERR_OK : e;
 }
 
-enum err outbox_rebuilt(struct outbox *o)
+static enum err put_out(struct outbox *o, struct record *r, uint64_t group, uint64_t seq,
+			struct outbox_span span)
 {
-	struct item *all = o->items;
-	const uint32_t count = o->count;
-	struct record_arena *arena = count ? record_arena_new() : NULL;
-	enum err e = count && !arena ? fail(ERR_NOMEM) : ERR_OK;
+	struct item i = {
+		.group = group, .own_seq = seq, .span = span, .is_staged = log_rebuilding(o->log)};
 
-	o->items = NULL;
-	o->count = o->room = o->early = 0;
+	if (o->is_private)
+		return apply_private(o, r);
+	enum err e = i.is_staged ? ERR_OK : apply(o, r);
+
+	if (e)
+		return e;
+	if (!i.is_staged) /* a rebuild knows what is under way, and all else is in bundles */
+		log_note_own(o->log, r->vec);
+	e = item_fill(&i, r);
+	return e ? e : item_add(o, &i, true);
+}
+
+static enum err apply_item(struct outbox *o, uint32_t at, struct record_arena *arena)
+{
+	struct item *staged = &o->items[at];
+	struct item applied = {
+		.group = staged->group, .own_seq = staged->own_seq, .span = staged->span};
+	struct rd encoded = rd_of((struct bytes){staged->at, staged->len});
+	struct record r;
+	enum err e = record_decode(&encoded, arena, &r);
+
+	r.vec = staged->vec;
+	if (!e)
+		e = apply(o, &r);
+	if (!e)
+		e = item_fill(&applied, &r);
+	if (e)
+		return e;
+	item_fini(staged);
+	*staged = applied;
+	tie_to_version(o, at);
+	outbox_stir(o);
+	return item_store(o, &applied);
+}
+
+enum err outbox_apply_staged(struct outbox *o)
+{
+	if (o->applied == o->count)
+		return ERR_OK;
+	const uint64_t work_limit = view_work(o->view) + VIEW_WORK_MS;
+	struct record_arena *arena = record_arena_new();
+	enum err e = arena ? ERR_OK : fail(ERR_NOMEM);
+
 	o->replaying = true;
-	for (uint32_t k = 0; k < count; k++) {
-		struct rd r = {.at = all[k].at, .end = all[k].at + all[k].len};
-		struct record rec;
-		if (!e)
-			e = record_decode(&r, arena, &rec);
-		rec.vec = all[k].vec;
-		if (!e)
-			e = put_out(o, &rec, all[k].group, all[k].own_seq, all[k].span);
-		item_fini(&all[k]);
+	for (uint32_t left = OUTBOX_CUT_RECORDS; !e && o->applied < o->count; o->applied++) {
+		if (!o->items[o->applied].is_staged)
+			continue;
+		if (!left-- || view_work(o->view) > work_limit)
+			break;
+		e = apply_item(o, o->applied, arena);
 	}
 	o->replaying = false;
 	record_arena_free(arena);
-	free(all);
-	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+	if (e)
+		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+	return o->applied < o->count ? ERR_AGAIN : ERR_OK;
 }
 
 static enum err announce(struct outbox *o, const struct record *r)
@@ -490,8 +532,7 @@ enum err outbox_replay(struct outbox *o, struct bytes body)
 		const uint64_t seq = next ? own_seq(o) : 0;
 		const struct outbox_span span =
 			count == 1 ? span_read(&r, &rec) : (struct outbox_span){rec.t, 0};
-		e = log_rebuilding(o->log) ? item_of(o, &rec, group, seq, span)
-					   : put_out(o, &rec, group, seq, span);
+		e = put_out(o, &rec, group, seq, span);
 	}
 	o->replaying = false;
 	record_arena_free(arena);

@@ -42,7 +42,7 @@ struct outbox *outbox_new(struct kv *kv, struct view *view, struct log *log,
 void outbox_free(struct outbox *o); /* accepts NULL */
 enum err outbox_load(struct outbox *o) MUST_USE;
 bool outbox_has(const struct outbox *o, struct dot dot); /* a record that is in no bundle yet */
-void outbox_reset(struct outbox *o); /* forget the items; their rows are gone; the clock stays */
+void outbox_take_over(struct outbox *o, struct outbox *from); /* the records of a rebuilt outbox */
 /* The clock: op the next record gets, t the last given out or seen.  Set after a start. */
 void outbox_clock(const struct outbox *o, uint64_t *op, uint64_t *t);
 void outbox_set_clock(struct outbox *o, uint64_t op, uint64_t t);
@@ -91,9 +91,10 @@ void outbox_make_private(struct outbox *o);
  */
 enum err outbox_snapshot(struct outbox *o, struct step *s, size_t max_bytes) MUST_USE;
 /* Replay of J_RECORDS.  While the view is made again they come into it with their bundles, as
- * others' do; and what is in none yet, at the end. */
+ * others' do.  Until then they are staged. */
 enum err outbox_replay(struct outbox *o, struct bytes body) MUST_USE;
-enum err outbox_rebuilt(struct outbox *o) MUST_USE;
+/* Apply some staged records, after the last J_OWN.  Returns ERR_AGAIN if more are left. */
+enum err outbox_apply_staged(struct outbox *o) MUST_USE;
 
 /* Something was sealed or acknowledged: a look may be worth while. */
 void outbox_stir(struct outbox *o);

@@ -26,6 +26,7 @@ struct item {
 	uint8_t *at; /* encoded record; owned */
 	uint32_t len;
 	bool taken;
+	bool is_staged; /* in a rebuild: its record is not in the view yet */
 };
 struct outbox {
 	struct kv *kv;
@@ -34,6 +35,7 @@ struct outbox {
 	struct outbox_hooks hooks;
 	struct item *items;
 	uint32_t count, room;
+	uint32_t applied; /* in a rebuild: no item before this one is staged */
 	uint64_t next_op, last_t;
 	struct step *step; /* of the open group */
 	struct wr gathered; /* its records: others may write entries meanwhile */

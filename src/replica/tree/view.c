@@ -67,6 +67,14 @@ enum err view_reset(struct view *v)
 	return v->bad;
 }
 
+void view_reload(struct view *v)
+{
+	v->bad = ERR_OK;
+	forget_caches(v);
+	v->batch = 0;
+	v->doubtful = false;
+}
+
 void view_free(struct view *v)
 {
 	if (!v)

@@ -33,6 +33,7 @@ void view_skip_discards(struct view *v);
 /* Set whether local operations write discard records.  At first they do not. */
 void view_write_discards(struct view *v, bool yes);
 enum err view_reset(struct view *v) MUST_USE; /* its rows have been deleted: begin again */
+void view_reload(struct view *v); /* other rows have replaced its own: forget what is cached */
 
 /*
  * Apply one record: r->in (own records not yet cut: {incarnation, 0}) and r->vec are set.

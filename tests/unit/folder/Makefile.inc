@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/folder/test_arrivals \
+	tests/unit/folder/test_background_rebuild \
 	tests/unit/folder/test_bucket_claim \
 	tests/unit/folder/test_bucket_log \
 	tests/unit/folder/test_bucket_packs \
@@ -37,6 +38,7 @@ tests_unit_folder_test_plain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admission_check
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_troubles_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
+tests_unit_folder_test_background_rebuild_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_claim_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_log_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_compaction_LDADD = $(TEST_SYS_LIBS)

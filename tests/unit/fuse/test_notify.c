@@ -160,7 +160,8 @@ static void test_tree_made_again(void **state)
 	assert_int_equal(nodes_tell(c.nodes, &file, t.gone, false, &k), ERR_OK);
 	assert_int_equal(nodes_tell(c.nodes, &stays, t.stays, false, &k), ERR_OK);
 	host_lock(host);
-	notify_before(n);
+	notify_rebuilt(n);
+	assert_false(notify_list_old(n, node_view(host_node(host))));
 	host_unlock(host);
 	ev.name.dir = INODE_ROOT;
 	ev.name.name = file.name;

@@ -23,19 +23,19 @@ static void a_rebuild_drops_only_derived_tables(void **state)
 
 	(void)state;
 	collect_letters(true, letters);
-	assert_string_equal(letters, "ILPDCVXvHGOABolhdfsp");
+	assert_string_equal(letters, "ILPDCVXvHGOABolhdfspab");
 	collect_letters(false, letters);
-	assert_string_equal(letters, "tuWENaRSck");
+	assert_string_equal(letters, "tuWENKqRSck");
 }
 
 static void state_keys_keep_their_stored_letters(void **state)
 {
-	const char letters[] = {STATE_CLOCK,      STATE_REBUILDING, STATE_PIN,    STATE_DAMAGED,
-				STATE_INVITATION, STATE_FORK,       STATE_BRAKE,  STATE_ACK,
-				STATE_GIT,        STATE_RELEASED,   STATE_EXPIRY, 0};
+	const char letters[] = {
+		STATE_CLOCK, STATE_PIN, STATE_DAMAGED,  STATE_INVITATION, STATE_FORK, STATE_BRAKE,
+		STATE_ACK,   STATE_GIT, STATE_RELEASED, STATE_EXPIRY,     0};
 
 	(void)state;
-	assert_string_equal(letters, "crpdtfksgew");
+	assert_string_equal(letters, "cpdtfksgew");
 }
 
 int main(void)

@@ -2,6 +2,7 @@
 /* test_accepted.c - how much of a log is accepted that the roster or a brake limits: what those
  * have built on whose word counts */
 #include "acceptfix.h"
+#include "replica/oplog/log_rebuild.h"
 #include "replica/tree/rows.h"
 
 /* B's log is limited to its first bundle, and has five. */
@@ -172,16 +173,29 @@ static void test_fixed_for_a_rebuild(void **state)
 	assert_int_equal(comes(&w, D, false, 2, saw(&w, B, 1)), LOG_APPLIED);
 	assert_int_equal(comes(&w, D, false, 3, nothing), LOG_HELD);
 	w.limit[B] = 1; /* C's word does not count */
-	assert_int_equal(log_rebuild(w.log), ERR_OK);
-	assert_true(log_rebuilding(w.log));
+	struct kv *spare = kv_new_map();
+	struct view *view;
+	struct log *next;
+
+	logfix_new(spare, &w.log->folder, &view, &next);
+	log_set_rules(next, &w.log->rules);
+	assert_int_equal(log_rebuild_begin(next, w.log), ERR_OK);
+	assert_true(log_rebuilding(next));
+	assert_int_equal(log_rebuild_check(next, w.log), ERR_OK);
 	for (size_t k = 0; k < ARRAY_LEN(row); k++) {
 		struct where in = {(row[k].next ? w.next : w.inc)[row[k].who], row[k].seq};
-		assert_true(log_accepts(w.log, in));
+		assert_true(log_accepts(next, in));
 		in.seq++;
-		assert_true(!in.seq || !log_accepts(w.log, in));
+		assert_true(!in.seq || !log_accepts(next, in));
 	}
 	w.braked[A] = 3; /* a brake may turn out then to hold some of it */
-	assert_int_equal(log_allowed(w.log, &(struct log_inc){.inc = w.inc[A]}), 3);
+	assert_int_equal(log_allowed(next, &(struct log_inc){.inc = w.inc[A]}), 3);
+	assert_int_equal(log_rebuild_check(next, w.log), ERR_OK); /* A has only one bundle */
+	w.limit[D] = 1;
+	assert_int_equal(log_rebuild_check(next, w.log), ERR_STALE);
+	log_free(next);
+	view_free(view);
+	kv_free_map(spare);
 	end(&w);
 }
 

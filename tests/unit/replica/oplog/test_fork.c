@@ -271,7 +271,7 @@ static void test_forks_without_end(void **state)
 	struct wr line[LONG];
 	struct inode_id d;
 	char name[16];
-	struct pair p;
+	static struct pair p;
 
 	(void)state;
 	begin(&p, &at[0]);

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: MIT
+/*
+ * log_rebuild.c - see log_rebuild.h
+ *
+ * Forks, split lives and repeated records change the meaning of bundles that came before they were
+ * found.  The second log therefore starts with those that the live log knows.  If it finds more, it
+ * is unsettled at the end, and another rebuild follows.
+ */
+#include "replica/oplog/log_rebuild.h"
+#include "replica/oplog/log_impl.h"
+
+#define AGAIN_KEY_BUNDLE 17 /* offset of the bundle in a key of TABLE_AGAIN */
+
+#define EXCHANGE(a, b)                                                                             \
+	do {                                                                                       \
+		const __typeof__(a) former = (a);                                                  \
+		(a) = (b);                                                                         \
+		(b) = former;                                                                      \
+	} while (0)
+
+static const uint8_t fork_rows[] = {TABLE_STATE, STATE_FORK};
+
+static enum err delete_row(void *from, struct bytes key, struct bytes value)
+{
+	(void)value;
+	return kv_del(from, key);
+}
+
+static enum err copy_row(void *to, struct bytes key, struct bytes value)
+{
+	struct wr copy = {0}; /* both sets of tables are in one kv, which has lent the value */
+
+	wr_bytes(&copy, value);
+	const enum err e = copy.bad ? fail(ERR_NOMEM) : kv_put(to, key, wr_view(&copy));
+
+	wr_fini(&copy);
+	return e;
+}
+
+static enum err copy_repetition(void *log, struct bytes key, struct bytes value)
+{
+	struct log *next = log;
+	struct rd r = {.at = key.at + AGAIN_KEY_BUNDLE, .end = key.at + key.len};
+	const uint64_t inc = rd_be64(&r), seq = rd_be64(&r);
+
+	(void)value;
+	if (!log_accepts(next, (struct where){inc, seq}))
+		return ERR_OK;
+	next->again = true;
+	return kv_put(next->kv, key, bytes_text(""));
+}
+
+static enum err copy_forks(struct log *next, const struct log *live)
+{
+	next->forks = calloc(MAX(live->forks_count, 1u), sizeof(*next->forks));
+	next->splits = calloc(MAX(live->splits_count, 1u), sizeof(*next->splits));
+	if (!next->forks || !next->splits)
+		return fail(ERR_NOMEM);
+	for (; next->forks_count < live->forks_count; next->forks_count++) {
+		struct log_fork *f = &next->forks[next->forks_count];
+
+		*f = live->forks[next->forks_count];
+		if (!vector_get(live->base.cut, f->mine))
+			f->mine = 0; /* the replay finds it again */
+	}
+	for (; next->splits_count < live->splits_count; next->splits_count++)
+		next->splits[next->splits_count] = live->splits[next->splits_count];
+	return kv_each(live->kv, BYTES_OF(fork_rows), copy_row, next->kv);
+}
+
+enum err log_rebuild_begin(struct log *next, const struct log *live)
+{
+	static const uint8_t repetitions[] = {TABLE_AGAIN};
+
+	next->rebuilding = true;
+	next->base.was_set = live->base.was_set;
+	next->limited = live->limited;
+	next->settled = live->settled;
+	next->own_top = vector_ref(live->own_top);
+	next->doubt = live->doubt;
+	next->doubt_back = live->doubt_back;
+	enum err e = log_accept_targets(live, &next->targets);
+
+	if (!e)
+		e = copy_forks(next, live);
+	return e ? e : kv_each(live->kv, BYTES_OF(repetitions), copy_repetition, next);
+}
+
+/* Return true if two sets of targets accept the same of the bundles that a log holds. */
+static bool targets_agree(const struct targets *then, const struct targets *now,
+			  const struct log_inc *i)
+{
+	const uint64_t seq = log_accept_target(now, i->inc)->seq;
+	const struct target *former = log_accept_target(then, i->inc);
+
+	/* A limit on a later incarnation would be applied with what is known halfway through. */
+	if (!former)
+		return seq == UINT64_MAX;
+	return MIN(former->seq, i->seq) == MIN(seq, i->seq);
+}
+
+enum err log_rebuild_check(const struct log *next, const struct log *live)
+{
+	struct targets now;
+	const enum err e = log_accept_targets(live, &now);
+
+	if (e)
+		return e;
+	bool agree = now.own_ended == next->targets.own_ended;
+
+	for (uint32_t k = 0; agree && k < live->incs_count; k++)
+		agree = targets_agree(&next->targets, &now, &live->incs[k]);
+	free(now.at);
+	return agree ? ERR_OK : ERR_STALE;
+}
+
+enum err log_rebuild_end(struct log *next, struct log *live)
+{
+	next->rebuilding = false;
+	free(next->targets.at);
+	next->targets = (struct targets){0};
+	enum err e = log_split_rebuilt(next);
+
+	if (!e)
+		e = kv_each(live->kv, BYTES_OF(fork_rows), delete_row, live->kv);
+	return e ? e : kv_each(next->kv, BYTES_OF(fork_rows), copy_row, live->kv);
+}
+
+/* Exchange the members that do not follow from the journal. */
+static void exchange_own_state(struct log *a, struct log *b)
+{
+	EXCHANGE(a->kv, b->kv);
+	EXCHANGE(a->view, b->view);
+	EXCHANGE(a->rules, b->rules);
+	EXCHANGE(a->life, b->life);
+	EXCHANGE(a->own_top, b->own_top);
+	EXCHANGE(a->waiting, b->waiting);
+	EXCHANGE(a->waiting_count, b->waiting_count);
+	EXCHANGE(a->waiting_room, b->waiting_room);
+	EXCHANGE(a->waiting_bytes, b->waiting_bytes);
+	EXCHANGE(a->crowded, b->crowded);
+	EXCHANGE(a->refused, b->refused);
+	EXCHANGE(a->refused_news, b->refused_news);
+}
+
+void log_rebuild_swap(struct log *next, struct log *live)
+{
+	next->records += live->records;
+	if (!next->doubting) {
+		next->doubting = live->doubting;
+		next->doubt = live->doubt;
+		next->doubt_back = live->doubt_back;
+	}
+	EXCHANGE(*next, *live);
+	exchange_own_state(next, live);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * log_rebuild.h - fill a second log from the journal, and put it in the place of the live one
+ *
+ * The second log applies the bundles that the live log accepted when the rebuild began, whether
+ * they were applied before or not.  The live log stays in use meanwhile.
+ */
+#ifndef LOG_REBUILD_H
+#define LOG_REBUILD_H
+
+#include "replica/oplog/log.h"
+
+/* Prepare a new log over empty tables.  Then load the base, and call log_replay() with it. */
+enum err log_rebuild_begin(struct log *next, const struct log *live) MUST_USE;
+/* Return ERR_STALE if the live log now accepts other bundles than next does. */
+enum err log_rebuild_check(const struct log *next, const struct log *live) MUST_USE;
+/* Complete next after the last bundle, and store its forks beside the live tables. */
+enum err log_rebuild_end(struct log *next, struct log *live) MUST_USE;
+/* Exchange what the logs know about their rows, after their tables have been exchanged. */
+void log_rebuild_swap(struct log *next, struct log *live);
+
+#endif
