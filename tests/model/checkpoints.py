@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: MIT
 """Random histories with checkpoints, for compare.py --checkpoints.
 
-The devices write a history without checkpoints.  Other replicas then apply its bundles, and make checkpoints on the way.
+The devices write a history without checkpoints.  Other replicas then apply its bundles, and make
+checkpoints on the way.
 
-- At arbitrary cuts, later records may not have seen what was dropped.  The C code must drop and skip what the model does.
-- At cuts that members would choose, all later bundles have seen the dropped tombstones.  Nothing may then differ from a
-  replica without checkpoints: not the tree, not the history, and not the next checkpoint.
+- At arbitrary cuts, later records may not have seen what was dropped.  The C code must drop and
+  skip what the model does.
+- At cuts that members would choose, all later bundles have seen the dropped tombstones.  Nothing
+  may then differ from a replica without checkpoints: not the tree, not the history, and not the
+  next checkpoint.
 """
 import copy
 import random
@@ -27,7 +30,7 @@ class Checkpoints(Script):
     def __init__(self, seed):
         self.rng = random.Random(seed)
         super().__init__("ABCD"[:self.rng.randint(2, 4)], "history checkpoints %d" % seed)
-        self.vectors = [{}]                     # each is causally closed, and covers those before it
+        self.vectors = [{}]  # each is causally closed, and covers those before it
 
     def told(self):
         return self.devs
@@ -45,7 +48,8 @@ class Checkpoints(Script):
             self.step(check.random_op(rng, self.w.r[d], d, k, ops), False)
             if rng.random() < 0.1:
                 self.step((d, "hold", rng.choice([*self.w.r[d].view(), "/none"])), False)
-            self.step(rng.choice([(d, "cut"), (d, "cut"), (d, "release"), (d, "pull", other)]), False)
+            then = [(d, "cut"), (d, "cut"), (d, "release"), (d, "pull", other)]
+            self.step(rng.choice(then), False)
         for d in self.devs:
             self.step((d, "release"), False)
         self.converge()
@@ -126,7 +130,7 @@ class Checkpoints(Script):
         self.send("W", "revival", "ignore")
         self.receive("W", parts[2] + parts[3] + parts[4])
         self.send("W", "copy_history")
-        if any(r.kind in ("inode", "link") for r in later.skipped):     # a program had a deleted file open
+        if any(r.kind in ("inode", "link") for r in later.skipped):  # a deleted file was still open
             self.expect("W", "revival", "1")
             return
         self.make("X", {}, first_seen, first_cut)

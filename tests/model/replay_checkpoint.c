@@ -34,8 +34,8 @@ static void must_equal(const struct wr *a, const struct wr *b, const char *what)
 static void print_times(struct replica *r, bool of_copies, struct wr *w)
 {
 	struct paths all = {0};
-	struct view_attr a;
-	struct shown s;
+	struct view_attr a = {0};
+	struct shown s = {0};
 	char line[128];
 
 	list_paths(r, "", &all);
@@ -43,8 +43,8 @@ static void print_times(struct replica *r, bool of_copies, struct wr *w)
 		must(!find(r, all.at[k], &s) && !view_stat(r->view, s.id, &a), "view_stat");
 		if (s.kind == SHOWN_COPY && !of_copies)
 			continue;
-		snprintf(line, sizeof(line), "%lld %lld %lld\n", (long long)a.made_ns,
-			 (long long)a.mtime_ns, (long long)a.ctime_ns);
+		(void)snprintf(line, sizeof(line), "%lld %lld %lld\n", (long long)a.made_ns,
+			       (long long)a.mtime_ns, (long long)a.ctime_ns);
 		wr_bytes(w, bytes_text(line));
 	}
 	paths_fini(&all);
@@ -58,9 +58,9 @@ static void print_all(struct replica *r, struct wr *w)
 	print_view(r, w);
 	print_stats(r, w);
 	print_times(r, true, w);
-	snprintf(line, sizeof(line), "%llu inodes, %llu names, discards %d\n",
-		 (unsigned long long)view_inodes(r->view), (unsigned long long)view_names(r->view),
-		 view_depends_on_discards(r->view));
+	(void)snprintf(line, sizeof(line), "%llu inodes, %llu names, discards %d\n",
+		       (unsigned long long)view_inodes(r->view),
+		       (unsigned long long)view_names(r->view), view_depends_on_discards(r->view));
 	wr_bytes(w, bytes_text(line));
 }
 

@@ -135,6 +135,15 @@ void history_took(struct view *v, struct inode_id i, const struct head *h, const
 	put_version(v, &old, &(struct history_sink){store, v});
 }
 
+/* A version may have been imported as ended before its own record came. */
+static void drop_imported(struct view *v, struct inode_id file, const struct origin *version)
+{
+	const struct rkey k = key_version(ROW_VERSION, file, version);
+
+	if (version->t <= rows_counted(v, ROW_IMPORTED) && rows_has(v, &k))
+		rows_del(v, &k);
+}
+
 void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r)
 {
 	struct rkey k = key_inode(ROW_ORIGIN, hash_copy_id(file, dot));
@@ -144,6 +153,8 @@ void history_copy(struct view *v, struct inode_id file, struct dot dot, const st
 	ids_key_inode(&w, file);
 	ids_key_inode(&w, (struct inode_id){dot.inc, dot.op});
 	put(v, &k, &w);
+	if (r->kind == REC_INODE)
+		drop_imported(v, r->inode, &(struct origin){.dot = dot, .t = r->ino.origin.t});
 }
 
 static bool is_base(const struct record *r, struct dot dot)
@@ -182,15 +193,6 @@ void history_note_import(struct view *v, uint64_t t)
 		return;
 	wr_u64(rows_begin(v, &k), t);
 	rows_end(v);
-}
-
-/* A version may have been imported as ended before its own record came. */
-static void drop_imported(struct view *v, struct inode_id file, const struct origin *version)
-{
-	const struct rkey k = key_version(ROW_VERSION, file, version);
-
-	if (version->t <= rows_counted(v, ROW_IMPORTED) && rows_has(v, &k))
-		rows_del(v, &k);
 }
 
 void history_followed(struct view *v, const struct record *r)

@@ -9,7 +9,7 @@
  * the view writes those rows itself when the version ends or the inode is collected.
  *
  * I1  No version is both a head and a row of the history.  For a version that is imported before
- *     its record arrives, history_followed() sees to that.
+ *     its record arrives, history.c deletes the row then.
  */
 #include "replica/tree/history_pages.h"
 #include "replica/tree/alert_rows.h"
@@ -120,6 +120,63 @@ static void put_deleted_xattr(struct exporter *x, const struct rkey *key, struct
 		history_row_of_xattr(x->v, key, value, &removal, &sink);
 }
 
+/* Return true if the base has dropped an inode, although it covers a record about that inode. */
+static bool is_dropped(const struct exporter *x, struct inode_id id, struct dot record)
+{
+	const struct rkey k = rows_key_of_inode(TABLE_INODE, id);
+	struct view *base = x->filter->base;
+
+	if (!base || !wants(x, record))
+		return false;
+	base->bad = ERR_OK;
+	const bool has = rows_has(base, &k);
+
+	rows_fail(x->v, base->bad);
+	return !has;
+}
+
+/* Export an inode that the base has dropped after this removal, and that is alive here. */
+static void put_revived(struct exporter *x, const struct history_name *name, struct dot remover)
+{
+	const struct history_sink sink = {put_row, x};
+	struct history_version removal = {.inode = name->inode,
+					  .since_ms = name->since_ms,
+					  .until_t = UINT64_MAX,
+					  .until_ms = name->until_ms,
+					  .end = HISTORY_GONE,
+					  .ender = remover};
+	struct walk xattrs = {.prefix = reg_xattr_key(name->inode, (struct bytes){NULL, 0})};
+	auto_inode i = {0};
+	auto_wr value = {0};
+	uint32_t covered = 0;
+
+	if (!cells_inode(x->v, name->inode, &i) ||
+	    (is_deleted(x->v, &i) && wants_a_removal(x, i.id)))
+		return;
+	for (uint32_t k = 0; k < i.heads_count; k++)
+		if (wants(x, i.heads[k].o.dot))
+			i.heads[covered++] = i.heads[k];
+	i.heads_count = covered;
+	/* The removal's bundle is not known.  It only has to be stable, as all of the base is. */
+	if (covered)
+		removal.ender_in = reg_bundle_of(x->v, &i.heads[0].o);
+	history_rows_of_inode(x->v, &i, &removal, &sink);
+	while (rows_each(x->v, &xattrs, &value))
+		history_row_of_xattr(x->v, &xattrs.at, wr_view(&value), &removal, &sink);
+}
+
+/* Return true if a later record wrote a row, but the base will skip that record. */
+static bool is_orphan(const struct exporter *x, const struct rkey *key)
+{
+	const struct inode_id id = rows_key_inode_at(key, HISTORY_KEY_HEAD);
+	const struct inode_id version = rows_key_inode_at(key, key->len - DOT_LEN);
+
+	if (key->b[1] == ROW_VERSION)
+		return is_dropped(x, id, (struct dot){version.inc, version.op});
+	return (key->b[1] == ROW_INODE || key->b[1] == ROW_XATTR) &&
+	       is_dropped(x, id, (struct dot){id.inc, id.op});
+}
+
 /*
  * The mark of a conflict only keeps versions from being thinned.  It is always exported, because a
  * replay that starts between the two sides of the conflict would not find it again.
@@ -128,10 +185,16 @@ static void put_stored_row(struct exporter *x, const struct rkey *key, struct by
 {
 	struct rd row = rd_of(value);
 	const int64_t since_ms = (int64_t)rd_u64(&row);
+	const struct dot writer = history_writer_of(x->v, key, value);
+	struct history_name name;
 
-	if ((key->b[1] == ROW_CONFLICT || wants(x, history_writer_of(x->v, key, value))) &&
-	    (since_ms >= x->filter->cutoff_ms || history_outlasts_expiry(x->v, key, value)))
-		put_row(x, key, value);
+	if (!(key->b[1] == ROW_CONFLICT || wants(x, writer) || is_orphan(x, key)) ||
+	    (since_ms < x->filter->cutoff_ms && !history_outlasts_expiry(x->v, key, value)))
+		return;
+	put_row(x, key, value);
+	if (key->b[1] == ROW_NAME && history_read_name(x->v, key, value, &name) && !name.moved &&
+	    is_dropped(x, name.inode, writer))
+		put_revived(x, &name, writer);
 }
 
 static const struct {

@@ -14,6 +14,11 @@ struct history_filter {
 	void *arg;
 	/* Optional: return true to export what the record with this dot has ended. */
 	bool (*wants)(void *arg, struct dot ender);
+	/*
+	 * Optional: a view that holds exactly the records that wants() accepts.  If it lacks an
+	 * inode that a later record has brought back here, the inode is exported as deleted.
+	 */
+	struct view *base;
 	int64_t cutoff_ms; /* leave out what has expired by this date, unless it is protected */
 };
 

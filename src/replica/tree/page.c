@@ -325,7 +325,7 @@ static void get_vector(struct page *p, uint8_t key[VEC_KEY_LEN])
 	page_u32(p, &count, VECTOR_MAX);
 	wr_u32(&encoded, count);
 	for (uint32_t k = 0; k < count && !p->r.bad; k++) {
-		uint64_t log;
+		uint64_t log = 0;
 
 		page_id(p, &log);
 		wr_u64(&encoded, log);

@@ -34,8 +34,7 @@ static void code_origin(struct page *p, struct origin *o, bool is_quoted)
 		const struct view_hooks *hooks = &p->view->hooks;
 
 		is_repeated = hooks->also && hooks->also(hooks->arg, o->dot, 0, &other);
-		if (!o->in.seq)
-			o->in = hooks->where(hooks->arg, o->dot);
+		o->in = reg_bundle_of(p->view, o);
 	}
 	page_dot(p, &o->dot);
 	page_series(p, SERIES_STAMP, &o->t);

@@ -20,7 +20,7 @@
 
 /* ---- who saw whom ---- */
 
-static struct where where_of(struct view *v, const struct origin *o)
+struct where reg_bundle_of(struct view *v, const struct origin *o)
 {
 	return o->in.seq ? o->in : v->hooks.where(v->hooks.arg, o->dot);
 }
@@ -49,14 +49,14 @@ static bool also(struct view *v, const struct origin *o, uint32_t k, struct wher
 /* Each may have travelled in several bundles: whoever had seen one of them has seen the record. */
 bool reg_saw(struct view *v, const struct origin *r, const struct origin *s)
 {
-	struct where at[2] = {where_of(v, r), where_of(v, s)};
+	struct where at[2] = {reg_bundle_of(v, r), reg_bundle_of(v, s)};
 	rows_spend(v, WORK_ROW / 4);
 	if (r->dot.inc == s->dot.inc && at[0].inc == at[1].inc)
 		return r->dot.op > s->dot.op;
 	uint32_t i = 0;
 	do {
 		uint32_t k = 0;
-		at[1] = where_of(v, s);
+		at[1] = reg_bundle_of(v, s);
 		do {
 			if (saw_as(v, r, s, at))
 				return true;

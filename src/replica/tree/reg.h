@@ -5,6 +5,8 @@
 
 #include "replica/tree/cells.h"
 
+/* Return the bundle of a record.  Its seq is 0 for a local record that is in none yet. */
+struct where reg_bundle_of(struct view *v, const struct origin *o);
 bool reg_saw(struct view *v, const struct origin *r, const struct origin *s);
 bool reg_concurrent(struct view *v, const struct origin *r, const struct origin *s);
 static inline struct stamp reg_stamp(const struct origin *o)

@@ -252,6 +252,68 @@ static void test_filters(void **state)
 	}
 }
 
+static bool is_own(void *fix, struct dot dot)
+{
+	return dot.inc == ((struct fix *)fix)->inc;
+}
+
+enum late { LATE_EDIT, LATE_RENAME, LATE_EDIT_AND_REMOVAL, LATE_COUNT };
+
+static void apply_late(struct fix *f, struct inode_id file, enum late late)
+{
+	static const uint8_t text[] = {1, 1, 0, 'c'};
+	struct vector *seen = vector_new(&(struct where){f->inc, 1}, 1);
+	struct record link = {.kind = REC_LINK, .inode = file};
+	struct record edit = {.kind = REC_CONTENT, .inode = file};
+	struct view_attr a;
+
+	assert_int_equal(view_stat(f->v, file, &a), ERR_OK);
+	link.link = (struct rec_link){.name = {hlc_from_ms(START_MS), f->inc, 0},
+				      .has_place = true,
+				      .has_prev = true,
+				      .place = {INODE_ROOT, bytes_text("g")},
+				      .prev = {INODE_ROOT, bytes_text("g")}};
+	edit.content = (struct rec_content){&a.version, 1, .content = BYTES_OF(text)};
+	assert_int_equal(fix_foreign(f, &link, 2, 1, f->t + 1, seen), ERR_OK);
+	if (late != LATE_RENAME)
+		assert_int_equal(fix_foreign(f, &edit, 2, 2, f->t + 2, seen), ERR_OK);
+	link.link.has_place = false;
+	if (late == LATE_EDIT_AND_REMOVAL)
+		assert_int_equal(fix_foreign(f, &link, 2, 3, f->t + 3, seen), ERR_OK);
+	collect(f);
+	vector_unref(seen);
+}
+
+/* A returning device brings a file back that the checkpoint has dropped.  The rebuilt tree skips
+ * its records, so the file is deleted there, and its last version must be in the history. */
+static void test_a_late_record_takes_no_version_away(void **state)
+{
+	(void)state;
+	for (enum late late = LATE_EDIT; late < LATE_COUNT; late++) {
+		struct fix *live = start();
+		const struct inode_id file = write_and_delete(live);
+		struct fix *pruned = load(live);
+		struct past_version last = {0};
+		struct view_attr a;
+
+		collect(pruned);
+		struct fix *rebuilt = load(pruned);
+
+		apply_late(live, file, late);
+		copy(live, &(struct history_filter){live, is_own, .base = rebuilt->v}, rebuilt);
+		assert_versions(rebuilt, late == LATE_RENAME ? "bxa-" : "b-a-");
+		assert_int_equal(past_stat(rebuilt->v, file, &a), ERR_OK);
+		assert_has_xattr(rebuilt, file);
+		assert_int_equal(past_version(rebuilt->v, file, hlc_last_of_ms(START_MS), &last),
+				 ERR_OK);
+		assert_int_equal(last.content[last.content_len - 1], 'b');
+		past_version_fini(&last);
+		fix_free(rebuilt);
+		fix_free(pruned);
+		fix_free(live);
+	}
+}
+
 static void test_an_expired_base_of_a_conflict_stays(void **state)
 {
 	static const uint8_t other[] = {1, 1, 0, 'c'};
@@ -332,6 +394,7 @@ int main(void)
 		cmocka_unit_test(test_collection_during_an_export),
 		cmocka_unit_test(test_history_ahead_of_the_registers),
 		cmocka_unit_test(test_filters),
+		cmocka_unit_test(test_a_late_record_takes_no_version_away),
 		cmocka_unit_test(test_an_expired_base_of_a_conflict_stays),
 		cmocka_unit_test(test_thinned_versions_are_left_out),
 		cmocka_unit_test(test_held_rows_and_impossible_cursors),

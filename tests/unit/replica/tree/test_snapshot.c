@@ -421,7 +421,7 @@ static struct deleted delete_tree(void)
 	return d;
 }
 
-enum late { LATE_CHMOD, LATE_WRITE, LATE_REMOVAL, LATE_MKDIR, LATES };
+enum late { LATE_CHMOD, LATE_WRITE, LATE_REMOVAL, LATE_MKDIR };
 
 static void apply_late(const struct deleted *d, enum late late, bool has_seen)
 {
