@@ -10,6 +10,11 @@
 #define SHORT_JOURNAL_BYTES (512u << 10)
 #define SHORT_INODES 2000
 
+bool hostrebuild_is_over(struct host *h)
+{
+	return node_settled(h->node) && !h->rebuild.is_running;
+}
+
 /* Without a front, nobody could tell the kernel.  A deferred frame is not in the journal yet. */
 bool hostrebuild_may_swap(struct host *h)
 {

@@ -25,6 +25,9 @@ struct host_rebuild {
  * former are added to a.  Only the index's thread gets the lock meanwhile. */
 enum err hostrebuild_start(struct host *h, struct actions *a) MUST_USE;
 
+/* Return true if no rebuild is due, and the front has seen all that the last one has changed. */
+bool hostrebuild_is_over(struct host *h);
+
 /* Return true if a rebuild may swap the trees now. */
 bool hostrebuild_may_swap(struct host *h);
 /* Swap the trees.  Then call hostrebuild_compare() until it returns false. */

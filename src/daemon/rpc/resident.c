@@ -12,6 +12,7 @@
 #include "daemon/rpc/survey.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/unavailable.h"
+#include "folder/hostrebuild.h"
 #include "folder/residency.h"
 #include "os/clock.h"
 #include "replica/node_checkpoint.h"
@@ -48,7 +49,7 @@ static void look(struct spot_of *p)
 	p->count = node_members(n, p->members, MEMBERS_MAX);
 	p->idle = node_idle(n);
 	p->loading = node_checkpoint_is_behind(n);
-	p->settled = node_settled(n);
+	p->settled = hostrebuild_is_over(p->f->host);
 	host_unlock(p->f->host);
 	p->others = p->connected = p->heard = p->served = 0;
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {

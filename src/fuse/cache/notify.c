@@ -224,32 +224,32 @@ static void forget_names(struct notify *n, struct inode_id inode)
 	}
 }
 
-/* ---- the tree is made again ---- */
+/* ---- after a rebuild ---- */
 
 /*
- * Layout of what is written down: node id u64 of a directory, its inode, then names: length u8,
- * name, inode of what it shows; 0 at their end.  Returns false if the budget ends first.
+ * Append an entry of the old tree: the inode number of what it showed, and the length of its name.
+ * That is 0 if the name shows the same now.  Otherwise the name and its directory follow.
  */
-static bool write_dir(struct notify *n, struct view *old, unsigned *budget, struct wr *to)
+static void write_entry(struct notify *n, const struct known *dir, const struct shown *was,
+			struct wr *to)
 {
-	const struct known *dir = &n->old.dirs[n->old.count - 1];
-	struct shown *s = &n->old.last;
+	struct view *tree = node_view(trees_node(n->c.trees, INODE_ROOT));
+	const struct bytes name = {was->name, was->name_len};
+	struct inode_id kept;
+	struct shown is;
 
+	if (nodes_name_inode(n->c.nodes, dir->nodeid, name, &kept))
+		return; /* that is due by itself */
+	const bool is_same =
+		!view_lookup(tree, dir->inode, name, &is) && inode_equal(is.id, was->id);
+
+	wr_u64(to, ids_ino(was->id));
+	wr_u8(to, is_same ? 0 : (uint8_t)name.len);
+	if (is_same)
+		return;
+	wr_bytes(to, name);
 	wr_u64(to, dir->nodeid);
-	wr_u64(to, dir->inode.inc);
-	wr_u64(to, dir->inode.op);
-	while (--*budget && !view_next(old, dir->inode, (struct bytes){s->name, s->name_len}, s)) {
-		const struct bytes name = {s->name, s->name_len};
-		struct inode_id has;
-		if (nodes_name_inode(n->c.nodes, dir->nodeid, name, &has))
-			continue; /* that is due by itself */
-		wr_u8(to, (uint8_t)name.len);
-		wr_bytes(to, name);
-		wr_u64(to, s->id.inc);
-		wr_u64(to, s->id.op);
-	}
-	wr_u8(to, 0);
-	return *budget > 0;
+	ids_key_inode(to, dir->inode);
 }
 
 void notify_rebuilt(struct notify *n)
@@ -264,14 +264,20 @@ void notify_rebuilt(struct notify *n)
 
 bool notify_list_old(struct notify *n, struct view *old)
 {
-	unsigned budget = OLD_ENTRIES_MAX;
+	struct shown *last = &n->old.last;
 	struct wr w = {0};
 
-	while (old && n->old.count > 0 && write_dir(n, old, &budget, &w)) {
+	for (unsigned k = 0; old && n->old.count > 0 && k < OLD_ENTRIES_MAX; k++) {
+		const struct known *dir = &n->old.dirs[n->old.count - 1];
+
+		if (!view_next(old, dir->inode, (struct bytes){last->name, last->name_len}, last)) {
+			write_entry(n, dir, last, &w);
+			continue;
+		}
 		n->old.count--;
-		n->old.last.name_len = 0;
+		last->name_len = 0;
 	}
-	const bool more = budget == 0;
+	const bool more = old && n->old.count > 0;
 
 	if (!more) {
 		free(n->old.dirs);
@@ -287,19 +293,11 @@ bool notify_list_old(struct notify *n, struct view *old)
 	return more;
 }
 
-static struct inode_id rd_inode(struct rd *r)
-{
-	const uint64_t inc = rd_u64(r);
-
-	return (struct inode_id){inc, rd_u64(r)};
-}
-
 /* What the kernel may have had before, and is kept nowhere: attributes, and names that show
  * something else now. */
 static void forget_before(struct notify *n)
 {
 	struct nodes_due d = {.is_name = true};
-	struct shown s;
 
 	pthread_mutex_lock(&n->lock);
 	struct wr w = n->before;
@@ -307,21 +305,17 @@ static void forget_before(struct notify *n)
 	pthread_mutex_unlock(&n->lock);
 	struct rd r = rd_of(wr_view(&w));
 	while (rd_left(&r) && !r.bad) { /* memory may have run out in the midst of it */
-		d.nodeid = rd_u64(&r);
-		d.inode = rd_inode(&r);
-		while ((d.name_len = rd_u8(&r))) {
-			const struct bytes name = {(const uint8_t *)d.name, d.name_len};
-			rd_copy(&r, d.name, name.len);
-			const struct inode_id was = rd_inode(&r);
-			d.name[name.len] = 0;
-			trees_lock(n->c.trees);
-			bool same = !trees_lookup(n->c.trees, d.inode, name, &s) &&
-				    inode_equal(s.id, was);
-			trees_unlock(n->c.trees);
-			if (!same)
-				forget_name(n, &d, true);
-			(void)n->c.forget(n->c.arg, ids_ino(was), NULL, 0);
+		const uint64_t ino = rd_u64(&r);
+
+		d.name_len = rd_u8(&r);
+		if (d.name_len) {
+			rd_copy(&r, d.name, d.name_len);
+			d.name[d.name_len] = 0;
+			d.nodeid = rd_u64(&r);
+			d.inode = ids_rd_key_inode(&r);
+			forget_name(n, &d, true);
 		}
+		(void)n->c.forget(n->c.arg, ino, NULL, 0);
 	}
 	wr_fini(&w);
 }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* test_notify.c - the kernel forgets a name in time, although two threads tell it to */
+#include "folder/hostio.h"
 #include "fuse/cache/notify.h"
 #include "os/rand.h"
+#include "replica/node_impl.h"
+#include "replica/node_rebuild.h"
 #include <ftw.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -143,6 +146,25 @@ static struct inode_id make(const char *name)
 	return ev.make.inode;
 }
 
+static enum err feed_frame(void *node, uint64_t at, struct bytes payload, uint64_t next)
+{
+	(void)next;
+	return node_rebuild_frame(node, at, payload, hostio_open_bundle, host);
+}
+
+/* Swap in an equal tree, and keep the old one. */
+static void rebuild(struct node *node)
+{
+	struct actions actions = {0};
+	uint64_t cut;
+
+	node->unsettled = true;
+	assert_int_equal(node_rebuild_begin(node), ERR_OK);
+	assert_int_equal(files_journal_walk(host_files(host), 0, feed_frame, node, &cut), ERR_OK);
+	assert_int_equal(node_rebuild_swap(node, &actions), ERR_OK);
+	actions_fini(&actions);
+}
+
 /* Of files nothing is kept, and yet the kernel forgets what a tree made again shows no more. */
 static void test_tree_made_again(void **state)
 {
@@ -153,20 +175,32 @@ static void test_tree_made_again(void **state)
 	struct event ev = {.kind = EV_UNLINK};
 	struct notify *n;
 	struct known k;
+	unsigned calls = 0;
 	(void)state;
 
-	(void)make("never looked up");
+	for (unsigned number = 0; number < 1000; number++) {
+		char name[32];
+
+		(void)snprintf(name, sizeof(name), "a file never looked up, %u", number);
+		(void)make(name);
+	}
 	assert_int_equal(notify_new(&c, &n), ERR_OK);
 	assert_int_equal(nodes_tell(c.nodes, &file, t.gone, false, &k), ERR_OK);
 	assert_int_equal(nodes_tell(c.nodes, &stays, t.stays, false, &k), ERR_OK);
 	host_lock(host);
+	rebuild(host_node(host));
 	notify_rebuilt(n);
-	assert_false(notify_list_old(n, node_view(host_node(host))));
 	host_unlock(host);
 	ev.name.dir = INODE_ROOT;
 	ev.name.name = file.name;
 	assert_int_equal(host_step(host, &ev), ERR_OK);
 	notify_change(n, &(struct change){.kind = CHANGE_ALL});
+	host_lock(host);
+	while (notify_list_old(n, node_rebuild_old_view(host_node(host))))
+		calls++;
+	node_rebuild_close(host_node(host));
+	host_unlock(host);
+	assert_true(calls > 1);
 	notify_stop(n); /* which does what is left */
 	assert_int_equal(t.names, 1);
 	assert_int_equal(t.attrs, 1);
