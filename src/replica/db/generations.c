@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #define SECOND_SET 0x80
-#define CLEAR_ROWS 4096
+#define CLEAR_ROWS 2048
 
 struct table_set {
 	struct kv kv;
@@ -19,8 +19,16 @@ struct table_set {
 	uint8_t found[KV_KEY_MAX]; /* the key that the last search returned */
 };
 
+/* Where the clearing goes on.  A search from the start would pass over all deleted rows again. */
+struct cleared {
+	size_t tables; /* of the schema that are empty */
+	size_t key_len; /* 0: no row of the next table has been deleted */
+	uint8_t key[KV_KEY_MAX];
+};
+
 struct generations {
 	struct table_set live, spare;
+	struct cleared cleared;
 	bool is_swapped, is_empty;
 	uint64_t claims, holder;
 };
@@ -171,29 +179,39 @@ bool generations_has_garbage(const struct generations *g)
 	return !g->holder && !g->is_empty;
 }
 
-struct clearing {
-	struct kv *kv;
-	uint32_t rows;
-};
-
-static enum err clear_row(void *arg, struct bytes key, struct bytes value)
+/* Delete the next row of a spare table.  Returns ERR_NOENT if there is none. */
+static enum err clear_row(struct generations *g, uint8_t letter)
 {
-	struct clearing *c = arg;
+	struct cleared *c = &g->cleared;
+	struct bytes key, value;
 
-	(void)value;
-	return c->rows++ < CLEAR_ROWS ? kv_del(c->kv, key) : ERR_AGAIN;
+	c->key[0] = letter;
+	const enum err e = kv_next_in(&g->spare.kv, (struct bytes){c->key, MAX(c->key_len, 1)}, 1,
+				      false, &key, &value);
+
+	if (e)
+		return e;
+	memcpy(c->key, key.at, key.len);
+	c->key_len = key.len;
+	return kv_del(&g->spare.kv, (struct bytes){c->key, c->key_len});
 }
 
 enum err generations_clear(struct generations *g)
 {
-	struct clearing c = {.kv = &g->spare.kv};
 	const struct schema_table *table;
-	enum err e = ERR_OK;
 
-	for (size_t k = 0; !e && (table = schema_table_at(k)); k++)
-		e = kv_each(c.kv, (struct bytes){&table->letter, 1}, clear_row, &c);
-	g->is_empty = !e && !g->holder;
-	return e;
+	for (uint32_t rows = 0; (table = schema_table_at(g->cleared.tables)); rows++) {
+		const enum err e = rows < CLEAR_ROWS ? clear_row(g, table->letter) : ERR_AGAIN;
+
+		if (e && e != ERR_NOENT)
+			return e;
+		if (e)
+			g->cleared = (struct cleared){.tables = g->cleared.tables + 1};
+	}
+	g->is_empty = !g->holder;
+	if (g->holder) /* it is going to write rows */
+		g->cleared = (struct cleared){.tables = 0};
+	return ERR_OK;
 }
 
 enum err generations_swap(struct generations *g)
@@ -206,6 +224,7 @@ enum err generations_swap(struct generations *g)
 		return e;
 	g->is_swapped = !g->is_swapped;
 	g->is_empty = false;
+	g->cleared = (struct cleared){.tables = 0};
 	assign_tables(g);
 	return ERR_OK;
 }
