@@ -6,6 +6,7 @@
  * repeated write changes nothing.
  */
 #include "codec/bucket_format.h"
+#include "codec/checkpoint_format.h"
 #include "codec/member.h"
 
 #define MAGIC_LEN 4
@@ -191,10 +192,19 @@ bool bucket_format_parse_retention_name(const char *name, uint32_t *ret_days)
 
 /* ---- the log ---- */
 
+static bool has_floor(uint8_t kind)
+{
+	return kind >= BUCKET_ENTRY_PART;
+}
+
 void bucket_format_add_entry(struct wr *entries, const struct bucket_entry *entry)
 {
+	const size_t prefix = has_floor((uint8_t)entry->kind) ? sizeof(entry->floor) : 0;
+
 	wr_u8(entries, (uint8_t)entry->kind);
-	wr_u32(entries, (uint32_t)entry->body.len);
+	wr_u32(entries, (uint32_t)(prefix + entry->body.len));
+	if (prefix)
+		wr_u64(entries, entry->floor);
 	wr_bytes(entries, entry->body);
 }
 
@@ -207,6 +217,10 @@ static bool is_valid_entry(uint8_t kind, size_t len)
 		return len > 0 && len <= BUNDLE_BYTES_MAX;
 	case BUCKET_ENTRY_DATE:
 		return len == sizeof(int64_t);
+	case BUCKET_ENTRY_PART:
+	case BUCKET_ENTRY_HISTORY:
+	case BUCKET_ENTRY_FLOOR:
+		return len > 0 && len <= CHECKPOINT_PART_MAX;
 	default:
 		return false;
 	}
@@ -217,12 +231,14 @@ bool bucket_format_next_entry(struct rd *r, struct bucket_entry *ret)
 	if (!rd_left(r))
 		return false;
 	const uint8_t kind = rd_u8(r);
-	const struct bytes body = rd_bytes(r, rd_u32(r));
+	struct rd all = rd_of(rd_bytes(r, rd_u32(r)));
+	const uint64_t floor = has_floor(kind) ? rd_u64(&all) : 0;
+	const struct bytes body = rd_bytes(&all, rd_left(&all));
 
-	r->bad |= !is_valid_entry(kind, body.len);
+	r->bad |= all.bad || !is_valid_entry(kind, body.len) || (has_floor(kind) && !floor);
 	if (r->bad)
 		return false;
-	*ret = (struct bucket_entry){.kind = (enum bucket_entry_kind)kind, .body = body};
+	*ret = (struct bucket_entry){(enum bucket_entry_kind)kind, body, floor};
 	return true;
 }
 

@@ -68,10 +68,15 @@ enum bucket_entry_kind {
 	BUCKET_ENTRY_ROSTER = 1, /* a roster record */
 	BUCKET_ENTRY_BUNDLE = 2,
 	BUCKET_ENTRY_DATE = 3, /* a time in ms: the later entries were stored then, or after it */
+	/* The next three start with the number of the checkpoint at which the log begins. */
+	BUCKET_ENTRY_PART = 4, /* a part of that checkpoint */
+	BUCKET_ENTRY_HISTORY = 5, /* an encrypted page of the history */
+	BUCKET_ENTRY_FLOOR = 6, /* its head; all its parts come before it */
 };
 struct bucket_entry {
 	enum bucket_entry_kind kind;
 	struct bytes body; /* borrowed; its length is valid, but it is not decoded */
+	uint64_t floor; /* that number, which is not in body; 0 for the first three kinds */
 };
 
 void bucket_format_add_entry(struct wr *entries, const struct bucket_entry *entry);

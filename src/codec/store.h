@@ -15,7 +15,7 @@
 #include "base/err.h"
 #include "base/hash.h"
 
-#define STORE_VERSION 5
+#define STORE_VERSION 6
 #define JOURNAL_HEAD 12
 #define JOURNAL_PAYLOAD_MAX (24u << 20)
 #define PACK_HEAD 40

@@ -16,10 +16,14 @@
  * full one.  There are therefore few small objects, and a byte is uploaded a logarithmic number of
  * times.  Merging reads the journal, not the bucket.
  *
+ * The objects leave out what the journal's floor replaces (replica/floor.h), and have its
+ * checkpoint and its history instead.  When the floor moves, the whole chain is uploaded again.
+ *
  * I1  only the durable part of the journal is uploaded
  * I2  an object is deleted only when the chain in the bucket has all its entries, or if it is
  *     damaged
  * I3  strays are deleted from the last to the first, so that an interruption leaves no gap
+ * I4  an object is made with the floor that the journal had while it was read
  */
 #include "folder/bucket_log.h"
 #include "base/format.h"
@@ -28,6 +32,7 @@
 #include "folder/import.h"
 #include "folder/log_objects.h"
 #include "replica/node_compact.h"
+#include "replica/node_floor.h"
 #include "replica/node_import.h"
 #include <stdlib.h>
 
@@ -45,8 +50,12 @@ struct bucket_log {
 	struct log_objects chain;
 	struct log_objects obsolete; /* to be deleted when the chain is complete */
 	struct log_retention retention;
+	struct floor floor; /* that the chain was made with */
+	struct wr floor_head;
 	struct wr entries; /* of one object, during a call */
+	uint64_t repaired; /* objects, during a call */
 	_Atomic uint64_t uploaded; /* the count of the last complete upload, or NOT_UPLOADED */
+	_Atomic uint64_t uploaded_floor;
 	_Atomic uint32_t uploaded_days;
 	bool failed_locally;
 };
@@ -54,6 +63,7 @@ struct bucket_log {
 struct snapshot { /* of the replica */
 	uint64_t end; /* of the journal */
 	uint64_t count; /* node_import_count() */
+	uint64_t floor_at;
 	uint32_t days; /* of retention */
 };
 
@@ -75,6 +85,8 @@ void bucket_log_free(struct bucket_log *l)
 		return;
 	log_objects_fini(&l->chain);
 	log_objects_fini(&l->obsolete);
+	floor_fini(&l->floor);
+	wr_fini(&l->floor_head);
 	free(l);
 }
 
@@ -91,6 +103,7 @@ static struct snapshot take_snapshot(struct host *h)
 	host_lock(h);
 	s.end = files_journal_end(host_files(h));
 	s.count = node_import_count(host_node(h));
+	s.floor_at = node_floor_get(host_node(h))->at;
 	host_unlock(h);
 	return s;
 }
@@ -109,12 +122,96 @@ static uint64_t chain_end(const struct bucket_log *l)
 	return l->chain.count ? l->chain.at[l->chain.count - 1].id.to : 0;
 }
 
+static bool has_floor_moved(struct bucket_log *l)
+{
+	return take_snapshot(l->host).floor_at != l->floor.at;
+}
+
+/* Copy the replica's floor.  If it has moved, the chain becomes obsolete. */
+static enum err follow_floor(struct bucket_log *l)
+{
+	struct node *n = host_node(l->host);
+	struct floor floor;
+
+	if (!has_floor_moved(l))
+		return ERR_OK;
+	for (; l->chain.count; l->chain.count--) {
+		const enum err e = log_objects_add(&l->obsolete, &l->chain.at[l->chain.count - 1]);
+
+		if (e)
+			return e;
+	}
+	wr_fini(&l->floor_head);
+	host_lock(l->host);
+	wr_bytes(&l->floor_head, node_import_floor_head(n));
+	const enum err e =
+		l->floor_head.bad ? fail(ERR_NOMEM) : floor_copy(node_floor_get(n), &floor);
+
+	host_unlock(l->host);
+	if (e)
+		return e;
+	floor_fini(&l->floor);
+	l->floor = floor;
+	return ERR_OK;
+}
+
 /* ---- reading the journal ---- */
 
 struct scan {
+	struct bucket_log *log;
 	struct wr *entries;
 	uint64_t next; /* the offset after the last payload */
+	bool has_date; /* before the floor, a date waits for a bundle, as in a compaction */
+	uint8_t date[sizeof(int64_t)];
 };
+
+static void add_entry(struct scan *scan, enum bucket_entry_kind kind, struct bytes body)
+{
+	bucket_format_add_entry(scan->entries,
+				&(struct bucket_entry){kind, body, scan->log->floor.id.number});
+}
+
+static void add_date(struct scan *scan)
+{
+	if (scan->has_date)
+		add_entry(scan, BUCKET_ENTRY_DATE, BYTES_OF(scan->date));
+	scan->has_date = false;
+}
+
+static bool is_floor_part(struct host *h, const struct compact_entry *entry)
+{
+	host_lock(h);
+	const bool is = node_import_is_floor_part(host_node(h), entry->body, entry->at);
+
+	host_unlock(h);
+	return is;
+}
+
+static void copy_entry(struct scan *scan, const struct compact_entry *entry)
+{
+	const struct bucket_log *l = scan->log;
+	const enum journal_kind kind = entry->kind;
+
+	if (floor_replaces(&l->floor, kind, entry->body, entry->at))
+		return;
+	if (kind == J_DATE && entry->body.len >= sizeof(scan->date)) {
+		memcpy(scan->date, entry->body.at, sizeof(scan->date));
+		scan->has_date = true;
+		if (entry->at > l->floor.at)
+			add_date(scan);
+	} else if (kind == J_PUBLISHED || kind == J_BUNDLE || kind == J_HELD) {
+		add_date(scan);
+		add_entry(scan, BUCKET_ENTRY_BUNDLE, entry->body);
+	} else if (kind == J_ROSTER) {
+		add_entry(scan, BUCKET_ENTRY_ROSTER, entry->body);
+	} else if (kind == J_PART && is_floor_part(l->host, entry)) {
+		add_entry(scan, BUCKET_ENTRY_PART, entry->body);
+	} else if (kind == J_HISTORY && l->floor.at) {
+		add_entry(scan, BUCKET_ENTRY_HISTORY, entry->body);
+	} else if (entry->at == l->floor.at) {
+		add_entry(scan, BUCKET_ENTRY_FLOOR, wr_view(&l->floor_head));
+	}
+}
 
 static enum err copy_entries(void *arg, uint64_t at, struct bytes payload, uint64_t next)
 {
@@ -122,24 +219,13 @@ static enum err copy_entries(void *arg, uint64_t at, struct bytes payload, uint6
 
 	for (struct rd r = rd_of(payload); rd_left(&r);) {
 		struct compact_entry entry;
-		struct bucket_entry copy;
 		enum err e = node_compact_next_entry(&r, at + payload.len, &entry);
 
 		if (!e && entry.kind == J_OWN)
 			e = node_compact_publish(&entry);
 		if (e)
 			return e;
-		if (entry.kind == J_ROSTER)
-			copy = (struct bucket_entry){BUCKET_ENTRY_ROSTER, entry.body};
-		else if (entry.kind == J_PUBLISHED || entry.kind == J_BUNDLE ||
-			 entry.kind == J_HELD)
-			copy = (struct bucket_entry){BUCKET_ENTRY_BUNDLE, entry.body};
-		else if (entry.kind == J_DATE && entry.body.len >= sizeof(int64_t))
-			copy = (struct bucket_entry){BUCKET_ENTRY_DATE,
-						     {entry.body.at, sizeof(int64_t)}};
-		else
-			continue;
-		bucket_format_add_entry(scan->entries, &copy);
+		copy_entry(scan, &entry);
 	}
 	scan->next = next;
 	return scan->entries->bad ? fail(ERR_NOMEM) : ERR_OK;
@@ -164,13 +250,14 @@ static enum err copy_if_possible(void *arg, uint64_t at, struct bytes payload, u
 
 /*
  * Read the entries of the range of *object into l->entries, and complete *object.  If the visitor
- * returns ERR_FULL or a frame crosses the end, the end of the range moves.
+ * returns ERR_FULL or a frame crosses the end, the end of the range moves.  Returns ERR_AGAIN if
+ * the floor has moved.
  */
 static enum err read_journal(struct bucket_log *l, segments_visitor *visit,
 			     struct log_object *object)
 {
 	struct bucket_log_id *id = &object->id;
-	struct scan scan = {.entries = &l->entries};
+	struct scan scan = {.log = l, .entries = &l->entries};
 	struct hostjournal_range range = {.from = id->from, .to = id->to};
 
 	wr_reset(&l->entries);
@@ -178,6 +265,8 @@ static enum err read_journal(struct bucket_log *l, segments_visitor *visit,
 
 	if (e && e != ERR_FULL)
 		return locally(l, e);
+	if (has_floor_moved(l)) /* I4 */
+		return ERR_AGAIN;
 	if (e || range.ends_in_frames)
 		id->to = scan.next;
 	bucket_format_log_digest(host_folder(l->host), wr_view(&l->entries), id);
@@ -224,66 +313,120 @@ static enum err find_chain(struct bucket_log *l, const struct log_objects *liste
 	return e;
 }
 
-/* Import a stray, and mark it as obsolete unless it has entries that the replica did not take. */
-static enum err import_stray(struct bucket_log *l, const struct log_object *stray,
-			     uint64_t *ret_missing)
+/* Read a stray into l->entries.  Returns ERR_NODATA if there is nothing to import. */
+static enum err read_stray(struct bucket_log *l, const struct log_object *stray)
 {
 	struct host *h = l->host;
 	enum err e = log_objects_read(l->objects, host_folder(h), stray, &l->entries);
 
-	*ret_missing = 0;
-	if (e == ERR_NOENT || e == ERR_VERSION)
-		return ERR_OK;
-	if (e == ERR_DAMAGED) {
-		report(REPORT_WARN,
-		       "%s: a list of changes in the bucket is damaged. It is replaced by the "
-		       "changes that this device has.",
-		       host_store(h));
-		return log_objects_add(&l->obsolete, stray);
-	}
-	if (e)
-		return e;
-	e = import_roster(h, wr_view(&l->entries), ret_missing);
-	if (!e)
-		e = import_bundles(h, wr_view(&l->entries), ret_missing);
-	if (e || *ret_missing)
-		return locally(l, e);
-	return log_objects_add(&l->obsolete, stray);
+	if (e != ERR_DAMAGED)
+		return e == ERR_NOENT || e == ERR_VERSION ? ERR_NODATA : e;
+	report(REPORT_WARN,
+	       "%s: a list of changes in the bucket is damaged. It is replaced by the changes that "
+	       "this device has.",
+	       host_store(h));
+	e = log_objects_add(&l->obsolete, stray);
+	return e ? e : ERR_NODATA;
 }
 
-/* Import each stray, and leave those in the list that the replica did not take completely. */
-static enum err import_once(struct bucket_log *l, struct log_objects *strays)
+struct strays {
+	struct log_objects *list; /* those that the replica has not taken completely */
+	enum { FIND_FLOOR, IMPORT_PARTS, IMPORT_HISTORY, IMPORT_REST } stage;
+	struct import_floor floor;
+	uint64_t base; /* of the replica, when the stage began */
+};
+
+/* Return true if entries belong to a checkpoint that may still have to be loaded. */
+static bool has_newer_floor(struct bytes entries, const struct strays *s)
+{
+	struct rd r = rd_of(entries);
+	struct bucket_entry entry;
+
+	while (bucket_format_next_entry(&r, &entry))
+		if (entry.floor > s->base &&
+		    (s->stage == FIND_FLOOR || entry.floor == s->floor.number))
+			return true;
+	return false;
+}
+
+static enum err import_entries(struct bucket_log *l, struct strays *s, uint64_t *missing)
+{
+	const struct bytes entries = wr_view(&l->entries);
+	struct host *h = l->host;
+	enum err e = import_roster(h, entries, missing);
+
+	if (!e)
+		e = import_find_floor(h, entries, &s->floor, missing);
+	if (!e && s->stage == IMPORT_PARTS)
+		e = import_parts(h, entries, &s->floor);
+	if (!e && s->stage == IMPORT_HISTORY)
+		e = import_history(h, entries, &s->floor, missing);
+	if (!e)
+		e = import_bundles(h, entries, missing);
+	*missing += has_newer_floor(entries, s);
+	return locally(l, e);
+}
+
+/* Import each stray, and mark those as obsolete that the replica has taken completely. */
+static enum err import_once(struct bucket_log *l, struct strays *s)
 {
 	uint32_t left = 0;
 
-	for (uint32_t k = 0; k < strays->count; k++) {
-		uint64_t missing;
+	s->base = import_base(l->host);
+	for (uint32_t k = 0; k < s->list->count; k++) {
+		const struct log_object stray = s->list->at[k];
+		uint64_t missing = 0;
+		enum err e =
+			log_objects_has(&l->chain, &stray) ? ERR_NODATA : read_stray(l, &stray);
 
-		if (log_objects_has(&l->chain, &strays->at[k]))
+		if (e == ERR_NODATA)
 			continue;
-		const enum err e = import_stray(l, &strays->at[k], &missing);
-
+		if (!e)
+			e = import_entries(l, s, &missing);
+		if (!e && !missing)
+			e = log_objects_add(&l->obsolete, &stray);
 		if (e)
 			return e;
 		if (missing)
-			strays->at[left++] = strays->at[k];
+			s->list->at[left++] = stray;
 	}
-	strays->count = left;
+	s->list->count = left;
 	return ERR_OK;
+}
+
+/* Import the strays until their newest checkpoint is loaded, if the replica needs it. */
+static enum err import_checkpoint(struct bucket_log *l, struct strays *s)
+{
+	enum err e = import_once(l, s);
+
+	if (e || s->floor.number <= import_base(l->host))
+		return e;
+	s->stage = IMPORT_PARTS;
+	e = import_once(l, s);
+	if (e)
+		return e;
+	e = import_load(l->host, &s->floor);
+	if (e)
+		return e == ERR_NODATA ? ERR_OK : locally(l, e);
+	s->stage = IMPORT_HISTORY;
+	return import_once(l, s);
 }
 
 /* A bundle may need a key or a cause from a later object, so repeat while that helps. */
 static enum err import_strays(struct bucket_log *l, struct log_objects *strays)
 {
-	uint64_t before;
+	struct strays s = {.list = strays, .stage = FIND_FLOOR};
+	uint64_t before = UINT64_MAX;
+	enum err e = import_checkpoint(l, &s);
 
-	do {
+	s.stage = IMPORT_REST;
+	while (!e && strays->count && import_progress(l->host) != before) {
 		before = import_progress(l->host);
-		const enum err e = import_once(l, strays);
-
-		if (e)
-			return e;
-	} while (strays->count && import_progress(l->host) != before);
+		e = import_once(l, &s);
+	}
+	wr_fini(&s.floor.head);
+	if (e)
+		return e;
 	if (strays->count)
 		report(REPORT_WARN,
 		       "%s: %s changes that this device cannot accept yet. They stay in the "
@@ -298,19 +441,19 @@ static enum err import_strays(struct bucket_log *l, struct log_objects *strays)
 static enum err compare_with_bucket(struct bucket_log *l)
 {
 	struct log_objects listed = {0};
+	enum err e = follow_floor(l);
 
-	if (l->is_listed)
-		return ERR_OK;
+	if (e || l->is_listed)
+		return e;
 	l->obsolete.count = 0;
-	enum err e = log_objects_list(l->objects, &listed, &l->retention);
-
+	e = log_objects_list(l->objects, &listed, &l->retention);
 	if (!e)
 		e = find_chain(l, &listed);
 	if (!e)
 		e = import_strays(l, &listed);
 	log_objects_fini(&listed);
 	l->is_listed = !e;
-	return e;
+	return e ? e : follow_floor(l); /* a stray may have had a newer one */
 }
 
 /* ---- uploading ---- */
@@ -408,6 +551,7 @@ static enum err upload(struct bucket_log *l)
 		e = delete_obsolete(l);
 	if (e)
 		return e;
+	l->uploaded_floor = l->floor.at;
 	l->uploaded_days = now.days;
 	l->uploaded = now.count;
 	return ERR_OK;
@@ -415,8 +559,7 @@ static enum err upload(struct bucket_log *l)
 
 /* ---- verifying and erasing ---- */
 
-static enum err verify_object(struct bucket_log *l, const struct log_object *object,
-			      uint64_t *repaired)
+static enum err verify_object(struct bucket_log *l, const struct log_object *object)
 {
 	const struct folder_id *folder = host_folder(l->host);
 	enum err e = log_objects_read(l->objects, folder, object, &l->entries);
@@ -427,16 +570,18 @@ static enum err verify_object(struct bucket_log *l, const struct log_object *obj
 	if (e)
 		return locally(l, e == ERR_STALE ? fail(ERR_DAMAGED) : e);
 	e = log_objects_write(l->objects, folder, &object->id, wr_view(&l->entries));
-	*repaired += !e;
+	l->repaired += !e;
 	return e;
 }
 
-static enum err verify(struct bucket_log *l, uint64_t *repaired)
+static enum err verify(struct bucket_log *l)
 {
-	enum err e = l->chain.count ? ERR_OK : compare_with_bucket(l);
+	enum err e = follow_floor(l);
 
+	if (!e && !l->chain.count)
+		e = compare_with_bucket(l);
 	for (uint32_t k = 0; !e && k < l->chain.count; k++)
-		e = verify_object(l, &l->chain.at[k], repaired);
+		e = verify_object(l, &l->chain.at[k]);
 	l->is_listed = false; /* look at the strays again */
 	return e ? e : upload(l);
 }
@@ -448,9 +593,14 @@ static enum err erase_object(void *objects, const struct objects_entry *entry)
 
 /* ---- entry points ---- */
 
-/* End a call.  A request that has failed may still have had its effect. */
-static enum err finish(struct bucket_log *l, enum err e)
+/* Do the work of a call.  A request that has failed may still have had its effect. */
+static enum err run(struct bucket_log *l, enum err (*work)(struct bucket_log *l))
 {
+	enum err e;
+
+	do
+		e = work(l);
+	while (e == ERR_AGAIN && has_floor_moved(l));
 	wr_fini(&l->entries);
 	if (e) {
 		l->is_listed = false;
@@ -463,26 +613,31 @@ bool bucket_log_pending(struct bucket_log *l)
 {
 	const struct snapshot now = take_snapshot(l->host);
 
-	return now.count != l->uploaded || now.days != l->uploaded_days;
+	return now.count != l->uploaded || now.days != l->uploaded_days ||
+	       now.floor_at != l->uploaded_floor;
 }
 
 enum err bucket_log_adopt(struct bucket_log *l)
 {
 	l->failed_locally = l->is_listed = false;
 	l->uploaded = NOT_UPLOADED;
-	return finish(l, compare_with_bucket(l));
+	return run(l, compare_with_bucket);
 }
 
 enum err bucket_log_upload(struct bucket_log *l)
 {
 	l->failed_locally = false;
-	return bucket_log_pending(l) ? finish(l, upload(l)) : ERR_OK;
+	return bucket_log_pending(l) ? run(l, upload) : ERR_OK;
 }
 
 enum err bucket_log_verify(struct bucket_log *l, uint64_t *repaired)
 {
 	l->failed_locally = false;
-	return finish(l, verify(l, repaired));
+	l->repaired = 0;
+	const enum err e = run(l, verify);
+
+	*repaired += l->repaired;
+	return e;
 }
 
 enum err bucket_log_erase(struct bucket_log *l)

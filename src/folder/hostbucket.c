@@ -67,11 +67,7 @@ static enum err write_mode(struct host *h, enum bucket_mode mode)
 static enum err save_mode(void *host, enum bucket_mode mode)
 {
 	struct host *h = host;
-	struct local_db local = *files_local(h->files);
-	const bool is_older = local.version < STORE_VERSION; /* the disk was full at the start */
-
-	local.version = STORE_VERSION;
-	enum err e = is_older ? files_set_local(h->files, &local) : ERR_OK;
+	enum err e = files_raise_version(h->files); /* the disk may have been full at the start */
 
 	if (e)
 		return e;

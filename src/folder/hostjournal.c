@@ -11,6 +11,7 @@
  * logarithmic number of times until its segment is full.  Entries also die later, when blocks are
  * collected.  All segments are therefore examined whenever the journal has grown by about their
  * size.  A private replica has one segment, which is rewritten when as much has been appended.
+ * After the floor has moved (replica/floor.h), every segment with a dead entry is rewritten.
  *
  * I1  a segment is committed only after the index, and with it the journal up to the snapshot
  */
@@ -18,11 +19,13 @@
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/node_compact.h"
+#include "replica/node_floor.h"
 #include "store/journal.h"
 
 #define SECOND UINT64_C(1000000)
 #define REST_USEC (20 * SECOND) /* without a write, before a small journal is compacted */
 #define RETRY_USEC (30 * SECOND) /* doubled by each failure, because each leaves a snapshot */
+#define UNSETTLED_USEC SECOND /* between two looks, while a new floor waits for a rebuild */
 #define FAILURES_MAX 8u
 #define BUSY_BYTES (UINT64_C(2) << 20) /* appended, before a busy journal is compacted */
 #define REST_BYTES 512
@@ -39,6 +42,7 @@ struct run { /* one compaction */
 	struct segments *segments;
 	struct compact *compact;
 	uint64_t horizon; /* offset of the snapshot's frame */
+	uint64_t floor_at; /* offset of a floor that no compaction has completed, or 0 */
 	struct segments_writer *writer; /* NULL while only counting */
 	struct wr kept; /* entries from the filter: offset, kind, length, body */
 	uint64_t next; /* offset after the last payload that was filtered */
@@ -60,6 +64,7 @@ static enum err append_snapshot(struct run *run, struct wr *snapshot)
 		return e;
 	node_compact_set_horizon(h->node, at);
 	run->horizon = at - JOURNAL_HEAD;
+	run->floor_at = node_floor_wants_compaction(h->node) ? node_floor_get(h->node)->at : 0;
 	h->journal.done_end = h->journal.seen_end = files_journal_end(h->files);
 	h->journal.done_inodes = view_inodes(node_view(h->node));
 	index_at(h->index, files_journal_end(h->files), marks_low(&h->marks));
@@ -70,11 +75,7 @@ static enum err begin(struct run *run)
 {
 	struct host *h = run->host;
 	struct wr snapshot = {0};
-	struct local_db local = *files_local(h->files);
-	const bool is_older = local.version < STORE_VERSION; /* the disk was full at the start */
-
-	local.version = STORE_VERSION;
-	enum err e = is_older ? files_set_local(h->files, &local) : ERR_OK;
+	enum err e = files_raise_version(h->files); /* the disk may have been full at the start */
 
 	if (e)
 		return e;
@@ -158,7 +159,7 @@ static enum err rewrite(struct run *run, uint64_t from, uint64_t to)
 	return e;
 }
 
-/* Return the start of the segments that a new one for the frames [from, to) absorbs. */
+/* Return the start of the segments that a new one with the bytes [from, to) absorbs. */
 static uint64_t absorb_from(const struct run *run, uint64_t from, uint64_t to)
 {
 	uint64_t absorbed = 0;
@@ -204,7 +205,7 @@ static enum err review_segments(struct run *run, uint64_t before, uint64_t share
 		to = segment->end;
 		e = filter(run, from, to);
 		if (!e && run->bytes_in - run->bytes_out > run->bytes_in / share)
-			e = rewrite(run, from, to);
+			e = rewrite(run, absorb_from(run, from, from + run->bytes_out), to);
 	}
 	return e;
 }
@@ -229,9 +230,13 @@ static enum err compact_journal(struct host *h, bool thorough)
 
 	if (!e)
 		e = compact_frames(&run);
-	if (!e && (thorough || is_review_due(&run, &before)))
+	if (!e && run.floor_at)
+		e = review_segments(&run, before.end, UINT64_MAX);
+	else if (!e && (thorough || is_review_due(&run, &before)))
 		e = review_segments(&run, before.end, thorough ? 8 * DEAD_SHARE : DEAD_SHARE);
 	host_lock(h);
+	if (!e)
+		e = node_floor_compacted(h->node, run.floor_at);
 	node_compact_end(run.compact);
 	host_unlock(h);
 	wr_fini(&run.kept);
@@ -312,7 +317,7 @@ static void job(void *arg)
 }
 
 /* Return when the next compaction is due, or UINT64_MAX.  Call it under the folder lock. */
-static uint64_t next_compaction(struct host *h)
+static uint64_t next_compaction(struct host *h, uint64_t now)
 {
 	const struct host_journal *state = &h->journal;
 	const struct segments_state compacted =
@@ -326,6 +331,8 @@ static uint64_t next_compaction(struct host *h)
 		h->c.is_private &&
 		view_inodes(node_view(h->node)) < state->done_inodes - state->done_inodes / share;
 
+	if (node_floor_wants_compaction(h->node))
+		return MAX(state->retry_usec, node_settled(h->node) ? 0 : now + UNSETTLED_USEC);
 	if (appended >= MAX(BUSY_BYTES, rewritten))
 		return state->retry_usec;
 	if (has_shrunk || appended >= MAX(REST_BYTES, (compacted.bytes + snapshot) / share))
@@ -342,7 +349,7 @@ void hostjournal_look(struct host *h, uint64_t now)
 		state->seen_end = files_journal_end(h->files);
 		state->seen_usec = now;
 	}
-	const uint64_t due = h->dead || state->queued ? UINT64_MAX : next_compaction(h);
+	const uint64_t due = h->dead || state->queued ? UINT64_MAX : next_compaction(h, now);
 
 	state->due_usec = due > now && due != UINT64_MAX ? due : 0;
 	if (due <= now)

@@ -4,7 +4,7 @@
  *
  * Opening is recovery, always: rows up to the position that the index committed, then pieces and
  * journal frames behind it, then EV_START.  An index that cannot be used is made again from the
- * beginning of the journal.
+ * beginning of the journal, and from the checkpoint that is its floor (replica/floor.h).
  *
  * I1  where the store stands is noted when what begins anew there, if it was moved, is durable
  * I2  a power cut takes what was not synced, from its first loss on: the journal ends before the
@@ -24,7 +24,7 @@
 #include "os/rand.h"
 #include "replica/content/content.h"
 #include "replica/db/schema.h"
-#include "replica/node_compact.h"
+#include "replica/node_floor_start.h"
 #include "store/journal.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -126,6 +126,7 @@ struct walking {
 	struct host *h;
 	uint64_t journal; /* where the replay begins */
 	bool doubted; /* a power cut may have taken what is behind */
+	bool is_refused; /* the replica cannot go on from the index's rows */
 	uint64_t bytes, total; /* for on_replay() */
 };
 
@@ -180,15 +181,20 @@ static enum err review(struct host *h)
 }
 
 /* I2 */
+static enum err check_frame(const struct walking *w, uint64_t at, struct bytes payload)
+{
+	const enum err e = w->doubted ? content_written(payload, look_at_data, w->h) : ERR_OK;
+
+	return e ? e : plain_replay(files_plain(w->h->files), at, payload, w->doubted);
+}
+
 static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
 {
 	struct walking *w = arg;
 	struct host *h = w->h;
-	enum err e = w->doubted ? content_written(payload, look_at_data, h) : ERR_OK;
+	enum err e = check_frame(w, at, payload);
 
-	if (!e)
-		e = plain_replay(files_plain(h->files), at, payload, w->doubted);
-	if (e)
+	if (e || w->is_refused)
 		return e;
 	host_lock(h);
 	e = node_replay(h->node, at, payload, hostio_open_bundle, h);
@@ -198,7 +204,57 @@ static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint6
 		index_abandon(h->index);
 	host_unlock(h);
 	count_replayed(w, JOURNAL_HEAD + payload.len);
+	/* A new index does not know what was durable, so find the end of the journal now (I2). */
+	w->is_refused = e == ERR_DAMAGED && w->doubted;
+	if (w->is_refused)
+		return ERR_OK;
 	return e == ERR_NODATA ? fail(ERR_DAMAGED) : e;
+}
+
+static enum err survey_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
+{
+	const struct walking *w = arg;
+	const enum err e = w->doubted ? check_frame(w, at, payload) : ERR_OK;
+
+	(void)next;
+	return e ? e : node_floor_start_survey(w->h->node, at, payload);
+}
+
+/* Load the floor into a new index. */
+static enum err start_at_floor(struct walking *w, uint64_t *cut)
+{
+	struct host *h = w->h;
+	enum err e =
+		h->c.is_private ? ERR_OK : files_journal_walk(h->files, 0, survey_frame, w, cut);
+
+	if (e)
+		return e;
+	do {
+		host_lock(h);
+		e = node_floor_start_load(h->node);
+		if (e && e != ERR_AGAIN)
+			index_abandon(h->index);
+		host_unlock(h);
+		if (index_is_behind(h->index) && index_flush(h->index))
+			report(REPORT_DEBUG, "%s: the index grows in memory", h->store);
+	} while (e == ERR_AGAIN);
+	return e;
+}
+
+static enum err replay_journal(struct walking *w)
+{
+	struct host *h = w->h;
+	uint64_t surveyed_cut = 0, cut = 0;
+	enum err e = w->journal ? ERR_OK : start_at_floor(w, &surveyed_cut);
+
+	if (!e)
+		e = files_journal_walk(h->files, w->journal, replay_frame, w, &cut);
+	if (e)
+		return e;
+	if (surveyed_cut + cut)
+		report(REPORT_WARN, "%s: cut off %s of the journal that a crash left unfinished",
+		       h->store, format_bytes(surveyed_cut + cut).text);
+	return w->is_refused ? fail(ERR_DAMAGED) : ERR_OK;
 }
 
 static enum err replay_piece(void *arg, uint64_t addr, const struct pack_head *p)
@@ -300,6 +356,12 @@ static enum err start_index(struct host *h, bool afresh)
 	return ERR_OK;
 }
 
+/* A full disk may have kept the store at a version that has no checkpoints. */
+static bool has_checkpoints(const struct host *h)
+{
+	return !h->c.is_private && files_local(h->files)->version == STORE_VERSION;
+}
+
 static enum err start_node(struct host *h)
 {
 	struct node_config c = {
@@ -310,7 +372,7 @@ static enum err start_node(struct host *h)
 		.has_bucket = h->bucket_mode != 0,
 		.is_private = h->c.is_private,
 		.rules = RULES_SUPPORTED,
-		.io = h->c.is_private ? (struct node_io){.arg = NULL} : hostio_of(h),
+		.io = has_checkpoints(h) ? hostio_of(h) : (struct node_io){.arg = NULL},
 		.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0, h->c.brake_warns}};
 
 	(void)snprintf(c.device_name, sizeof(c.device_name), "%s", h->c.device_name);
@@ -328,7 +390,7 @@ static enum err start_node(struct host *h)
 static enum err replay(struct host *h)
 {
 	struct walking w = {.h = h};
-	uint64_t pack, end = 0, cut = 0;
+	uint64_t pack, end = 0;
 	struct files_space space;
 
 	if (h->c.on_replay && !files_space(h->files, &space))
@@ -355,12 +417,9 @@ static enum err replay(struct host *h)
 	if (e)
 		return e;
 	marks_wrote(&h->marks, end);
-	e = files_journal_walk(h->files, w.journal, replay_frame, &w, &cut);
+	e = replay_journal(&w);
 	if (e)
 		return e;
-	if (cut)
-		report(REPORT_WARN, "%s: cut off %s of the journal that a crash left unfinished",
-		       h->store, format_bytes(cut).text);
 	host_lock(h);
 	const bool is_new = index_end_replay(h->index);
 
@@ -425,12 +484,7 @@ static enum err look_where(struct host *h, bool *moved)
  */
 static enum err raise_version(struct host *h)
 {
-	if (files_local(h->files)->version == STORE_VERSION)
-		return ERR_OK;
-	struct local_db l = *files_local(h->files);
-
-	l.version = STORE_VERSION;
-	const enum err e = files_set_local(h->files, &l);
+	const enum err e = files_raise_version(h->files);
 
 	return e == ERR_NOSPC ? ERR_OK : e;
 }
@@ -696,9 +750,9 @@ enum err host_open(const struct host_config *c, struct host **ret)
 	if (!e)
 		e = look_where(h, &ev.start.moved);
 	if (!e)
-		e = start_rows(h);
-	if (!e)
 		e = raise_version(h);
+	if (!e)
+		e = start_rows(h);
 	/* What a killed daemon left in the page cache is acted on from now on, membership above
 	 * all, and must not be lost to a power cut. */
 	if (!e)

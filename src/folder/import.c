@@ -8,9 +8,13 @@
 #include "folder/import.h"
 #include "codec/bucket_format.h"
 #include "folder/inbox.h"
+#include "os/clock.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_floor.h"
 #include "replica/node_import.h"
 
 #define BATCH_BYTES_MAX (WIRE_BYTES_MAX / 2)
+#define LOOK_MS 100 /* at a load that waits for its next tick */
 
 struct batch {
 	struct wr records;
@@ -88,6 +92,15 @@ static bool has_bundle(struct host *h, const struct bundle_head *head, const str
 	return has;
 }
 
+static bool may_have_bundle(struct host *h, const struct bundle_head *head)
+{
+	host_lock(h);
+	const bool may = node_import_may_have_bundle(host_node(h), head);
+
+	host_unlock(h);
+	return may;
+}
+
 static enum err import_bundle(struct host *h, struct bytes raw, uint64_t *missing)
 {
 	struct bundle_head head;
@@ -101,7 +114,7 @@ static enum err import_bundle(struct host *h, struct bytes raw, uint64_t *missin
 	bundle_hash(raw, &hash);
 	if (!has_bundle(h, &head, &hash)) {
 		e = store_error(inbox_bundle(h, NODE_IMPORT_PEER, raw));
-		*missing += !has_bundle(h, &head, &hash);
+		*missing += !has_bundle(h, &head, &hash) && !may_have_bundle(h, &head);
 	}
 	bundle_head_fini(&head);
 	return e;
@@ -119,6 +132,135 @@ enum err import_bundles(struct host *h, struct bytes entries, uint64_t *missing)
 
 		if (e)
 			return e;
+	}
+	return r.bad ? fail(ERR_MALFORMED) : ERR_OK;
+}
+
+/* ---- checkpoints ---- */
+
+uint64_t import_base(struct host *h)
+{
+	host_lock(h);
+	const uint64_t base = node_import_base(host_node(h));
+
+	host_unlock(h);
+	return base;
+}
+
+static bool is_trusted(struct host *h, const struct bucket_entry *entry)
+{
+	struct checkpoint_head head;
+
+	if (checkpoint_format_get_head(entry->body, &head))
+		return false;
+	host_lock(h);
+	const bool is =
+		head.number == entry->floor && node_import_trusts(host_node(h), entry->body, &head);
+
+	host_unlock(h);
+	checkpoint_format_head_fini(&head);
+	return is;
+}
+
+enum err import_find_floor(struct host *h, struct bytes entries, struct import_floor *floor,
+			   uint64_t *missing)
+{
+	const uint64_t base = import_base(h);
+	struct rd r = rd_of(entries);
+	struct bucket_entry entry;
+
+	while (bucket_format_next_entry(&r, &entry)) {
+		if (entry.kind != BUCKET_ENTRY_FLOOR || entry.floor <= base)
+			continue;
+		++*missing;
+		if (entry.floor <= floor->number || !is_trusted(h, &entry))
+			continue;
+		floor->number = entry.floor;
+		wr_reset(&floor->head);
+		wr_bytes(&floor->head, entry.body);
+	}
+	if (floor->head.bad)
+		return fail(ERR_NOMEM);
+	return r.bad ? fail(ERR_MALFORMED) : ERR_OK;
+}
+
+static enum err step_message(struct host *h, enum checkpoint_message_kind kind, struct bytes bytes)
+{
+	struct event ev = {.kind = EV_CHECKPOINT, .peer = NODE_IMPORT_PEER};
+	struct wr body = {0};
+
+	checkpoint_format_put_message(&body,
+				      &(struct checkpoint_message){.kind = kind, .bytes = bytes});
+	ev.body = wr_view(&body);
+	const enum err e = body.bad ? fail(ERR_NOMEM) : store_error(host_step(h, &ev));
+
+	wr_fini(&body);
+	return e;
+}
+
+enum err import_parts(struct host *h, struct bytes entries, const struct import_floor *floor)
+{
+	struct rd r = rd_of(entries);
+	struct bucket_entry entry;
+	enum err e = step_message(h, CHECKPOINT_HEAD, wr_view(&floor->head));
+
+	while (!e && bucket_format_next_entry(&r, &entry))
+		if (entry.kind == BUCKET_ENTRY_PART && entry.floor == floor->number)
+			e = step_message(h, CHECKPOINT_PART, entry.body);
+	return e || !r.bad ? e : fail(ERR_MALFORMED);
+}
+
+static bool is_loading(struct node *n)
+{
+	struct checkpoint_status status;
+
+	node_checkpoint_status(n, &status);
+	return status.activity == CHECKPOINT_VERIFYING || node_checkpoint_to_load(n) ||
+	       node_floor_is_busy(n) || !node_settled(n);
+}
+
+static bool has_work(void *host)
+{
+	host_lock(host);
+	const bool has =
+		node_deadline(host_node(host)) <= clock_usec() || !is_loading(host_node(host));
+
+	host_unlock(host);
+	return has;
+}
+
+/* During a recovery nothing else gives the replica its ticks. */
+enum err import_load(struct host *h, const struct import_floor *floor)
+{
+	for (bool goes_on = true; goes_on;) {
+		const enum err e = store_error(host_step(h, &(struct event){.kind = EV_TICK}));
+
+		if (e)
+			return e;
+		(void)host_wait(h, (struct eventcount_limits){.timeout_ms = LOOK_MS}, has_work, h);
+		host_lock(h);
+		goes_on = is_loading(host_node(h));
+		host_unlock(h);
+	}
+	return import_base(h) >= floor->number ? ERR_OK : ERR_NODATA;
+}
+
+enum err import_history(struct host *h, struct bytes entries, const struct import_floor *floor,
+			uint64_t *missing)
+{
+	struct rd r = rd_of(entries);
+	struct bucket_entry entry;
+
+	while (bucket_format_next_entry(&r, &entry)) {
+		if (entry.kind != BUCKET_ENTRY_HISTORY || entry.floor != floor->number)
+			continue;
+		struct event ev = {
+			.kind = EV_HISTORY, .peer = NODE_IMPORT_PEER, .body = entry.body};
+		const enum err e = host_step(h, &ev);
+
+		if (store_error(e))
+			return e;
+		*missing += e != ERR_OK;
 	}
 	return r.bad ? fail(ERR_MALFORMED) : ERR_OK;
 }

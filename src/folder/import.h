@@ -14,10 +14,32 @@
 
 #include "folder/host.h"
 
+struct import_floor { /* the newest checkpoint at which a log begins; a zeroed struct has none */
+	uint64_t number;
+	struct wr head;
+};
+
 enum err import_roster(struct host *h, struct bytes entries, uint64_t *missing) MUST_USE;
 enum err import_bundles(struct host *h, struct bytes entries, uint64_t *missing) MUST_USE;
 
+/*
+ * A checkpoint is imported in this order: import_find_floor() for all entries, import_parts() for
+ * all entries, import_load(), and import_history() for all entries.  The bundles follow.
+ */
+
+/* Replace *floor if the entries have a newer one that the replica trusts and does not have.
+ * Every floor that is newer than the replica's base counts as missing. */
+enum err import_find_floor(struct host *h, struct bytes entries, struct import_floor *floor,
+			   uint64_t *missing) MUST_USE;
+enum err import_parts(struct host *h, struct bytes entries,
+		      const struct import_floor *floor) MUST_USE;
+/* Wait until the replica has made the checkpoint its base.  Returns ERR_NODATA if it will not. */
+enum err import_load(struct host *h, const struct import_floor *floor) MUST_USE;
+enum err import_history(struct host *h, struct bytes entries, const struct import_floor *floor,
+			uint64_t *missing) MUST_USE;
+
 /* Return the number of roster records and bundles that the replica holds. */
 uint64_t import_progress(struct host *h);
+uint64_t import_base(struct host *h); /* the number of its checkpoint, or 0 */
 
 #endif

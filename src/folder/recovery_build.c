@@ -3,6 +3,7 @@
  * recovery_build.c - fill a new store from a spool file: see recovery_build.h
  *
  * The whole roster comes first, as for a device that joins, so the keys are there for all bundles.
+ * Then comes the checkpoint at which the log begins, if it has one, with its history.
  * One pass over the bundles is normally enough.  After many forks, the replica postpones its next
  * rebuild and bundles have to wait.  Each further pass therefore opens the store again.
  */
@@ -11,7 +12,32 @@
 #include "folder/import.h"
 #include "os/fdio.h"
 
-typedef enum err importer(struct host *h, struct bytes entries, uint64_t *missing);
+enum stage { ROSTER, FLOOR, PARTS, HISTORY, BUNDLES };
+
+struct pass {
+	struct host *host;
+	int fd;
+	struct import_floor floor;
+	uint64_t missing;
+	uint64_t floors; /* that are newer than the store's base */
+};
+
+static enum err import_block(struct pass *p, enum stage stage, struct bytes entries)
+{
+	switch (stage) {
+	case ROSTER:
+		return import_roster(p->host, entries, &p->missing);
+	case FLOOR:
+		return import_find_floor(p->host, entries, &p->floor, &p->floors);
+	case PARTS:
+		return import_parts(p->host, entries, &p->floor);
+	case HISTORY:
+		return import_history(p->host, entries, &p->floor, &p->missing);
+	case BUNDLES:
+	default:
+		return import_bundles(p->host, entries, &p->missing);
+	}
+}
 
 static enum err read_block(int fd, uint64_t at, struct wr *ret)
 {
@@ -30,19 +56,34 @@ static enum err read_block(int fd, uint64_t at, struct wr *ret)
 	return to ? fdio_read(fd, to, len, at + sizeof(head)) : fail(ERR_NOMEM);
 }
 
-static enum err import_spool(struct host *h, int fd, importer *import, uint64_t *missing)
+static enum err import_spool(struct pass *p, enum stage stage)
 {
 	struct wr block = {0};
 	uint64_t size = 0;
-	enum err e = fdio_size(fd, &size);
+	enum err e = fdio_size(p->fd, &size);
 
 	for (uint64_t at = 0; !e && at < size; at += sizeof(uint32_t) + block.len) {
-		e = read_block(fd, at, &block);
+		e = read_block(p->fd, at, &block);
 		if (!e)
-			e = import(h, wr_view(&block), missing);
+			e = import_block(p, stage, wr_view(&block));
 	}
 	wr_fini(&block);
 	return e == ERR_DAMAGED ? ERR_MALFORMED : e;
+}
+
+static enum err import_checkpoint(struct pass *p)
+{
+	enum err e = import_spool(p, FLOOR);
+
+	if (!e && p->floor.number)
+		e = import_spool(p, PARTS);
+	if (e)
+		return e;
+	e = p->floor.number ? import_load(p->host, &p->floor) : ERR_NODATA;
+	if (e != ERR_NODATA)
+		return e ? e : import_spool(p, HISTORY);
+	p->missing += p->floors;
+	return ERR_OK;
 }
 
 static bool is_admin(struct host *h, const struct device_id *device)
@@ -65,33 +106,34 @@ static enum err become_keeper(struct host *h)
 }
 
 /* Returns ERR_AGAIN if another pass may import more. */
-static enum err run_pass(struct host *h, const struct device_id *device, int fd, uint64_t *missing)
+static enum err run_pass(struct pass *p, const struct device_id *device)
 {
-	const uint64_t before = import_progress(h);
-	enum err e = import_spool(h, fd, import_roster, missing);
+	const uint64_t before = import_progress(p->host);
+	enum err e = import_spool(p, ROSTER);
 
+	if (!e && is_admin(p->host, device))
+		e = import_checkpoint(p);
+	if (!e && is_admin(p->host, device))
+		e = import_spool(p, BUNDLES);
 	if (e)
 		return e;
-	if (is_admin(h, device))
-		e = import_spool(h, fd, import_bundles, missing);
-	if (e)
-		return e;
-	if (*missing && import_progress(h) > before)
+	if (p->missing && import_progress(p->host) > before)
 		return ERR_AGAIN;
-	return is_admin(h, device) ? become_keeper(h) : fail(ERR_REFUSED);
+	return is_admin(p->host, device) ? become_keeper(p->host) : fail(ERR_REFUSED);
 }
 
 enum err recovery_build_store(const struct host_config *c, int spool_fd, uint64_t *ret_missing)
 {
 	for (;;) {
-		struct host *h;
-		enum err e = host_open(c, &h);
+		struct pass p = {.fd = spool_fd};
+		enum err e = host_open(c, &p.host);
 
 		if (e)
 			return e;
-		*ret_missing = 0;
-		e = run_pass(h, &c->device->pub, spool_fd, ret_missing);
-		host_close(h);
+		e = run_pass(&p, &c->device->pub);
+		*ret_missing = p.missing;
+		wr_fini(&p.floor.head);
+		host_close(p.host);
 		if (e != ERR_AGAIN)
 			return e;
 	}

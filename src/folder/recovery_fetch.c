@@ -8,6 +8,7 @@
  * change.
  */
 #include "folder/recovery_fetch.h"
+#include "codec/checkpoint_format.h"
 #include "folder/log_objects.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -20,6 +21,8 @@ struct recovery_fetch {
 	struct kv *kv;
 	struct roster *roster;
 	struct vector *bundles; /* those with a valid signature by a writer; NULL: none */
+	struct vector *latest; /* the same, without regard to the bundles before them */
+	bool has_floor; /* the logs do not begin with their first bundles */
 	struct wr entries; /* of the next block of the spool */
 	uint64_t spool_bytes;
 	struct rng rng;
@@ -53,6 +56,7 @@ void recovery_fetch_free(struct recovery_fetch *f)
 	if (f->kv)
 		kv_free_map(f->kv);
 	vector_unref(f->bundles);
+	vector_unref(f->latest);
 	wr_fini(&f->entries);
 	explicit_bzero(f, sizeof(*f));
 	free(f);
@@ -75,36 +79,55 @@ static enum err spool_entries(struct recovery_fetch *f)
 
 /* ---- downloading ---- */
 
-static bool is_next_bundle(struct recovery_fetch *f, struct bytes raw,
-			   const struct bundle_head *head)
+static bool is_valid_bundle(struct recovery_fetch *f, struct bytes raw,
+			    const struct bundle_head *head)
 {
-	if (head->seq != vector_get(f->bundles, head->inc) + 1)
-		return false;
-	if (head->seq == 1 && f->bundles && f->bundles->count == VECTOR_MAX)
+	if (!vector_get(f->latest, head->inc) && f->latest && f->latest->count == VECTOR_MAX)
 		return false;
 	return roster_has(f->roster, &head->roster) &&
 	       roster_role_at(f->roster, &head->roster, &head->device) >= ROLE_WRITER &&
 	       bundle_verify(raw, head);
 }
 
-static enum err note_bundle(struct recovery_fetch *f, struct bytes raw)
+static enum err raise_to(struct vector **v, struct where in)
 {
-	struct bundle_head head;
-	const enum err e = bundle_decode(raw, &head);
-
-	if (e)
-		return e;
-	const bool is_next = is_next_bundle(f, raw, &head);
-
-	bundle_head_fini(&head);
-	if (!is_next)
-		return ERR_OK;
-	struct vector *more = vector_with(f->bundles, head.inc, head.seq);
+	struct vector *more = vector_with(*v, in.inc, MAX(in.seq, vector_get(*v, in.inc)));
 
 	if (!more)
 		return fail(ERR_NOMEM);
-	vector_unref(f->bundles);
-	f->bundles = more;
+	vector_unref(*v);
+	*v = more;
+	return ERR_OK;
+}
+
+static enum err note_bundle(struct recovery_fetch *f, struct bytes raw)
+{
+	struct bundle_head head;
+	enum err e = bundle_decode(raw, &head);
+
+	if (e)
+		return e;
+	const struct where in = {head.inc, head.seq};
+	const bool is_next = in.seq == vector_get(f->bundles, in.inc) + 1;
+	const bool counts = (is_next || in.seq > vector_get(f->latest, in.inc)) &&
+			    is_valid_bundle(f, raw, &head);
+
+	bundle_head_fini(&head);
+	if (counts)
+		e = raise_to(&f->latest, in);
+	return e || !counts || !is_next ? e : raise_to(&f->bundles, in);
+}
+
+static enum err note_floor(struct recovery_fetch *f, struct bytes raw)
+{
+	struct checkpoint_head head;
+	const enum err e = checkpoint_format_get_head(raw, &head);
+
+	if (e)
+		return e;
+	f->has_floor = true;
+	f->found.newest_ms = MAX(f->found.newest_ms, head.wall_ms);
+	checkpoint_format_head_fini(&head);
 	return ERR_OK;
 }
 
@@ -121,7 +144,9 @@ static enum err note_entries(struct recovery_fetch *f)
 			e = roster_add(f->roster, entry.body, &fresh);
 		else if (entry.kind == BUCKET_ENTRY_BUNDLE)
 			e = note_bundle(f, entry.body);
-		else
+		else if (entry.kind == BUCKET_ENTRY_FLOOR)
+			e = note_floor(f, entry.body);
+		else if (entry.kind == BUCKET_ENTRY_DATE)
 			f->found.newest_ms =
 				MAX(f->found.newest_ms, (int64_t)bytes_get_u64(entry.body.at));
 	}
@@ -189,11 +214,16 @@ static enum err add_record(struct recovery_fetch *f, struct wr *record)
 	if (record->bad)
 		return fail(ERR_NOMEM);
 	bucket_format_add_entry(&f->entries,
-				&(struct bucket_entry){BUCKET_ENTRY_ROSTER, wr_view(record)});
+				&(struct bucket_entry){BUCKET_ENTRY_ROSTER, wr_view(record), 0});
 	const enum err e = roster_add(f->roster, wr_view(record), &fresh);
 
 	wr_reset(record);
 	return e;
+}
+
+static struct vector *known_bundles(const struct recovery_fetch *f)
+{
+	return f->has_floor ? f->latest : f->bundles;
 }
 
 static enum err write_admission(struct recovery_fetch *f, const struct device_id *device,
@@ -203,7 +233,7 @@ static enum err write_admission(struct recovery_fetch *f, const struct device_id
 				  .subject = *device,
 				  .role = ROLE_ADMIN,
 				  .name = bytes_text(name),
-				  .vec = f->bundles};
+				  .vec = known_bundles(f)};
 	struct wr box = {0};
 	uint8_t seed[32];
 
@@ -223,8 +253,10 @@ static enum err write_admission(struct recovery_fetch *f, const struct device_id
 static enum err make_admin(struct recovery_fetch *f, const struct device_id *device,
 			   const char *name, struct wr *record)
 {
-	const struct member_record promotion = {
-		.kind = MEMBER_ROLE, .subject = *device, .role = ROLE_ADMIN, .vec = f->bundles};
+	const struct member_record promotion = {.kind = MEMBER_ROLE,
+						.subject = *device,
+						.role = ROLE_ADMIN,
+						.vec = known_bundles(f)};
 	const enum role role = roster_role(f->roster, device);
 
 	if (role == ROLE_ADMIN)

@@ -29,7 +29,10 @@ libcore_a_SOURCES += \
 	src/replica/node_notes.c \
 	src/replica/node_backfill.c src/replica/node_backfill.h \
 	src/replica/node_checkpoint.c src/replica/node_checkpoint.h \
-	src/replica/node_floor.c src/replica/node_floor.h \
+	src/replica/floor.c src/replica/floor.h \
+	src/replica/node_floor.c src/replica/node_floor.h src/replica/node_floor_impl.h \
+	src/replica/node_floor_raise.c src/replica/node_floor_raise.h \
+	src/replica/node_floor_start.c src/replica/node_floor_start.h \
 	src/replica/node_parts.c src/replica/node_parts.h \
 	src/replica/node_purge.c src/replica/node_purge.h src/replica/node_purge_impl.h \
 	src/replica/node_purge_run.c src/replica/node_purge_run.h \

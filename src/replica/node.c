@@ -14,6 +14,7 @@
 #include "replica/content/follow.h"
 #include "replica/node_collect.h"
 #include "replica/node_events.h"
+#include "replica/node_floor_start.h"
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_helpers.h"
@@ -339,6 +340,8 @@ static enum err replay_frame(struct node *n, uint64_t at, struct bytes payload,
 			break; /* it repeats what the earlier entries have said */
 		if (!e)
 			e = node_compact_translate(n, &j);
+		if (!e)
+			e = node_floor_start_translate(n, &j);
 		if (e == ERR_NOENT)
 			e = ERR_OK;
 		else if (!e && !(e = node_compact_match(n, &j)))

@@ -11,6 +11,8 @@
  * journal has anyway.  A fingerprint says which of a manifest's entries they are.  It covers the
  * whole entry, so that a base version from another device cannot add a false one.
  *
+ * The floor (floor.h) replaces further entries.  Before it, only the last of several dates stays.
+ *
  * A private replica has no bundles.  It keeps the records that are not superseded instead.
  *
  * I1  an entry is dropped only if the snapshot or the current rows make it unnecessary, never
@@ -22,7 +24,11 @@
 #include "base/map.h"
 #include "codec/segment.h"
 #include "replica/content/content_replay.h"
+#include "replica/node_floor.h"
 #include "replica/node_impl.h"
+#include "replica/node_parts.h"
+#include "replica/oplog/log_base.h"
+#include "replica/tree/holding.h"
 #include "replica/tree/superseded.h"
 
 #define ID_PREFIX_LEN 4 /* finds the block's row */
@@ -73,11 +79,16 @@ static const struct {
 	[J_APPLIED] = {.rule = UNTIL_SUPERSEDED},
 };
 
+struct postponed { /* an entry that has not been passed on yet */
+	struct wr body; /* empty: there is none */
+	uint64_t at;
+};
+
 struct compact {
 	struct node *node;
 	struct map *ranges; /* of the data log that the snapshot's drafts use */
-	struct wr fingerprints; /* that have not been passed on yet */
-	uint64_t fingerprints_at;
+	struct postponed earlier, date,
+		fingerprints; /* J_KNOWN, J_DATE and J_KNOWN, in this order */
 	struct wr body; /* of an entry that is rewritten */
 	compact_sink *sink;
 	void *arg;
@@ -132,7 +143,7 @@ static enum err touch_index(struct kv *kv)
 enum err node_compact_begin(struct node *n, struct wr *snapshot, struct compact **ret)
 {
 	assert(!n->compact.running);
-	if (n->unsettled || (n->own_limited && outbox_count(n->outbox)))
+	if (n->unsettled || node_floor_is_loaded(n) || (n->own_limited && outbox_count(n->outbox)))
 		return ERR_AGAIN; /* it is not decided yet which records the tree has */
 	struct compact *c = calloc(1, sizeof(*c));
 
@@ -161,7 +172,9 @@ void node_compact_end(struct compact *c)
 	if (c->node->config.is_private && c->node->tidy_busy)
 		c->node->tidy_due = c->node->now; /* I2 may have held tombstones back */
 	map_free(c->ranges);
-	wr_fini(&c->fingerprints);
+	wr_fini(&c->earlier.body);
+	wr_fini(&c->date.body);
+	wr_fini(&c->fingerprints.body);
 	wr_fini(&c->body);
 	free(c);
 }
@@ -377,17 +390,60 @@ enum err node_compact_match(struct node *n, const struct compact_entry *entry)
 	return e ? e : match_block_list(n, &r);
 }
 
+static enum err match_inode(struct node *n, struct inode_id id)
+{
+	auto_inode row = {0};
+	enum err e = ERR_OK;
+
+	if (!cells_inode(n->view, id, &row))
+		return n->view->bad;
+	for (uint32_t k = 0; !e && row.type == TYPE_FILE && k < row.heads_count; k++)
+		e = match_manifest(n, row.heads[k].content);
+	return e;
+}
+
+static enum err match_history(struct node *n)
+{
+	auto_past version = {0};
+	struct rkey at = {0};
+	enum err e = ERR_OK;
+
+	while (!e && has_fingerprints(n)) {
+		const enum history_found found = history_scan(n->view, &at, NULL, &version);
+
+		if (found == HISTORY_FOUND_END)
+			return n->view->bad;
+		if (found == HISTORY_FOUND_VERSION)
+			e = match_manifest(n, version.h.content);
+	}
+	return e;
+}
+
+enum err node_compact_match_tree(struct node *n)
+{
+	struct inode_id id = {0, 0};
+	enum err e = ERR_OK;
+
+	while (!e && has_fingerprints(n)) {
+		e = holding_next(n->view, &id);
+		if (!e)
+			e = match_inode(n, id);
+	}
+	return e == ERR_NOENT ? match_history(n) : e;
+}
+
 /* ---- replay ---- */
 
-static enum err replay_snapshot(struct node *n, struct bytes body)
+static enum err replay_snapshot(struct node *n, const struct compact_entry *entry)
 {
-	struct rd r = rd_of(body);
+	const uint64_t floor_at = has_fingerprints(n) ? node_floor_get(n)->at : 0;
+	struct rd r = rd_of(entry->body);
 	const uint64_t op = rd_u64(&r), t = rd_u64(&r);
 
 	if (!rd_done(&r))
 		return fail(ERR_DAMAGED);
 	outbox_set_clock(n->outbox, op, t);
-	return ERR_OK;
+	return floor_at && floor_at < entry->at ? node_compact_match_tree(n) : ERR_OK;
 }
 
 enum err node_compact_replay(struct node *n, const struct compact_entry *entry)
@@ -395,7 +451,7 @@ enum err node_compact_replay(struct node *n, const struct compact_entry *entry)
 	struct bytes base;
 
 	if (entry->kind == J_SNAPSHOT)
-		return replay_snapshot(n, entry->body);
+		return replay_snapshot(n, entry);
 	if (entry->kind == J_APPLIED) {
 		outbox_make_private(n->outbox); /* fsck does not know it in advance */
 		return outbox_replay(n->outbox, entry->body);
@@ -457,16 +513,44 @@ void node_compact_replay_end(struct node *n)
 
 /* ---- the filter ---- */
 
+static enum err pass_on(struct postponed *p, enum journal_kind kind, compact_sink *sink, void *arg)
+{
+	const struct compact_entry entry = {.kind = kind, .body = wr_view(&p->body), .at = p->at};
+
+	if (p->body.bad)
+		return fail(ERR_NOMEM);
+	const enum err e = entry.body.len ? sink(arg, &entry) : ERR_OK;
+
+	wr_reset(&p->body);
+	return e;
+}
+
 enum err node_compact_flush(struct compact *c, compact_sink *sink, void *arg)
 {
-	const struct compact_entry known = {
-		.kind = J_KNOWN, .body = wr_view(&c->fingerprints), .at = c->fingerprints_at};
-	const enum err e = c->fingerprints.bad ? fail(ERR_NOMEM)
-			   : known.body.len    ? sink(arg, &known)
-					       : ERR_OK;
+	enum err e = pass_on(&c->earlier, J_KNOWN, sink, arg);
 
-	wr_reset(&c->fingerprints);
-	return e;
+	if (!e)
+		e = pass_on(&c->date, J_DATE, sink, arg);
+	return e ? e : pass_on(&c->fingerprints, J_KNOWN, sink, arg);
+}
+
+static void postpone(struct postponed *p, struct bytes more, uint64_t at)
+{
+	if (!p->body.len)
+		p->at = at;
+	wr_bytes(&p->body, more);
+}
+
+/* Replace the postponed date.  It keeps its offset, so the fingerprints before it stay apart. */
+static enum err postpone_date(struct compact *c, const struct compact_entry *entry)
+{
+	if (c->fingerprints.body.bad)
+		return fail(ERR_NOMEM);
+	postpone(&c->earlier, wr_view(&c->fingerprints.body), c->fingerprints.at);
+	wr_reset(&c->fingerprints.body);
+	wr_reset(&c->date.body);
+	postpone(&c->date, entry->body, entry->at);
+	return ERR_OK;
 }
 
 static enum err keep(struct compact *c, const struct compact_entry *entry)
@@ -493,9 +577,7 @@ static enum err filter_fingerprint(struct compact *c, const uint8_t *fingerprint
 
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
-	if (!c->fingerprints.len)
-		c->fingerprints_at = at;
-	wr_raw(&c->fingerprints, fingerprint, FINGERPRINT_LEN);
+	postpone(&c->fingerprints, (struct bytes){fingerprint, FINGERPRINT_LEN}, at);
 	return ERR_OK;
 }
 
@@ -593,12 +675,13 @@ static enum err filter_repair(struct compact *c, const struct compact_entry *ent
 	return keep_if_found(c, entry, kv_get(c->node->kv, step_key_view(&key), &row));
 }
 
+/* Return true if the journal has, and will keep, an own bundle with this version. */
 static bool is_published_here(void *node, struct dot version)
 {
 	struct node *n = node;
 
 	return log_is_own(n->log, version.inc, &n->config.device.pub) &&
-	       log_applied_dot(n->log, version);
+	       log_applied_dot(n->log, version) && !log_base_has_dot(n->log, version);
 }
 
 struct kept_records {
@@ -644,7 +727,13 @@ static enum err filter_records(struct compact *c, const struct compact_entry *en
 static enum err filter_entry(struct compact *c, const struct compact_entry *entry)
 {
 	struct node *n = c->node;
+	const struct floor *floor = node_floor_get(n);
 
+	if (floor_replaces(floor, entry->kind, entry->body, entry->at) ||
+	    !node_parts_needs(n, entry))
+		return ERR_OK;
+	if (entry->kind == J_DATE && entry->at < floor->at)
+		return postpone_date(c, entry);
 	switch (rules[entry->kind].rule) {
 	case UNTIL_INGESTED:
 		return is_write_in_use(c, entry->body) ? keep(c, entry) : ERR_OK;
@@ -687,6 +776,7 @@ enum err node_compact_filter(struct compact *c, uint64_t at, struct bytes payloa
 		else if (!e)
 			e = filter_entry(c, &entry);
 	}
-	return e || c->fingerprints.len < FINGERPRINTS_BYTES_MAX ? e
-								 : node_compact_flush(c, sink, arg);
+	if (e || c->earlier.body.len + c->fingerprints.body.len < FINGERPRINTS_BYTES_MAX)
+		return e;
+	return node_compact_flush(c, sink, arg);
 }

@@ -76,6 +76,8 @@ enum err node_compact_replay_bundle(struct node *n, const struct compact_entry *
 				    struct bundle *take) MUST_USE;
 /* Restore the rows of the fingerprinted blocks that any other entry lists. */
 enum err node_compact_match(struct node *n, const struct compact_entry *entry) MUST_USE;
+/* Do the same for the versions in the tree and its history, whose bundles may be gone. */
+enum err node_compact_match_tree(struct node *n) MUST_USE;
 /* Forget the fingerprints that nothing has matched. */
 void node_compact_replay_end(struct node *n);
 

@@ -18,11 +18,12 @@
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
-#include "replica/node_floor.h"
+#include "replica/node_floor_raise.h"
 #include "replica/node_git.h"
 #include "replica/node_guard.h"
 #include "replica/node_helpers.h"
 #include "replica/node_impl.h"
+#include "replica/node_import.h"
 #include "replica/node_lists.h"
 #include "replica/node_parts.h"
 #include "replica/node_purge_run.h"
@@ -99,6 +100,12 @@ static enum err on_invite(struct node *n, struct event *ev)
 static enum err on_heads(struct node *n, struct event *ev)
 {
 	return roster_sync_on_heads(&n->roster_sync, &n->step, ev->peer, ev->message.bytes);
+}
+
+static enum err on_history(struct node *n, struct event *ev)
+{
+	return ev->peer == NODE_IMPORT_PEER ? node_import_history(n, ev->body)
+					    : node_backfill_on_message(n, ev);
 }
 
 static enum err on_display_name(struct node *n, struct event *ev)
@@ -349,7 +356,7 @@ static const struct event_type types[] = {
 	[EV_KEEP_MESSAGE] = {node_helpers_on_message, .room = NEVER_WRITES},
 	[EV_CHECKPOINT] = {node_checkpoint_on_message, .room = ROOM_STEP, .extra_room = body_room,
 			   .skips_journal = is_no_checkpoint_data},
-	[EV_HISTORY] = {node_backfill_on_message, .room = ROOM_STEP, .extra_room = body_room},
+	[EV_HISTORY] = {on_history, .room = ROOM_STEP, .extra_room = body_room},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,
 		       .drop = drop_bundle},
 	[EV_JOIN] = {node_rules_on_join, .room = ROOM_ROSTER},
@@ -385,7 +392,7 @@ static const struct event_type types[] = {
 	[EV_GIT] = {node_git_on_event, .room = ROOM_WRITE},
 	[EV_DECIDE] = {node_guard_on_decide, .room = ROOM_COMMIT},
 	[EV_DISPLAY_NAME] = {on_display_name, .room = ROOM_ROSTER},
-	[EV_TRUNCATE_LOGS] = {node_floor_on_event, .room = NEVER_WRITES},
+	[EV_TRUNCATE_LOGS] = {node_floor_raise_on_event, .room = NEVER_WRITES},
 	[EV_PURGE] = {node_purge_run_on_event, .room = ROOM_COMMIT},
 	[EV_TICK] = {on_tick, .room = ROOM_COMMIT, .extra_room = tick_room,
 		     .skips_journal = tick_on_full_disk},

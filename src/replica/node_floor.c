@@ -1,11 +1,27 @@
 // SPDX-License-Identifier: MIT
-/* node_floor.c - see node_floor.h */
-#include "replica/node_floor.h"
+/*
+ * node_floor.c - see node_floor.h
+ *
+ * A floor comes about in two ways.  A truncation writes J_FLOOR.  A load first writes a pending
+ * J_FLOOR, which only changes the base, and J_LOADED after the rebuild.  Until then a new index
+ * starts from the previous floor and repeats the load, so the entries that were written on the old
+ * tree are replayed on it.
+ *
+ * Rows: STATE_FLOOR     -> phase, the other stored members of struct node_floor, offset, the floor
+ *       STATE_FLOOR 's' -> nothing; present while a new index has not reached its floor
+ *
+ * I1  the journal has the floor's checkpoint, all bundles after it, and the history before it
+ * I2  no entry that depends on a loaded tree comes before J_LOADED
+ */
+#include "base/map.h"
+#include "replica/checkpoint/checkpoints.h"
+#include "replica/node_floor_impl.h"
 #include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
+#include "replica/tree/history_pages.h"
 
-struct node_floor {
-	bool unused;
-};
+static const uint8_t state_key[] = {TABLE_STATE, STATE_FLOOR};
+static const uint8_t start_key[] = {TABLE_STATE, STATE_FLOOR, 's'};
 
 struct node_floor *node_floor_new(void)
 {
@@ -14,88 +30,299 @@ struct node_floor *node_floor_new(void)
 
 void node_floor_free(struct node_floor *state)
 {
+	if (!state)
+		return;
+	floor_fini(&state->floor);
+	free(state->entries.at);
+	map_free(state->unpublished);
 	free(state);
+}
+
+/* ---- rows ---- */
+
+enum err node_floor_store(struct node *n)
+{
+	const struct node_floor *state = n->floor;
+	struct wr row = {0};
+
+	wr_u8(&row, (uint8_t)state->phase);
+	wr_u64(&row, state->compacted);
+	wr_u64(&row, state->load_from);
+	wr_u8(&row, state->load_is_purged);
+	wr_u64(&row, state->floor.at);
+	if (state->floor.at)
+		floor_encode(&row, &state->floor);
+	const enum err e =
+		row.bad ? fail(ERR_NOMEM) : kv_put(n->kv, BYTES_OF(state_key), wr_view(&row));
+
+	wr_fini(&row);
+	return e;
+}
+
+enum err node_floor_mark_start(struct node *n, bool is_starting)
+{
+	return is_starting ? kv_put(n->kv, BYTES_OF(start_key), bytes_text(""))
+			   : kv_del(n->kv, BYTES_OF(start_key));
+}
+
+enum err node_floor_check_start(struct node *n)
+{
+	struct bytes row;
+	const enum err e = kv_get(n->kv, BYTES_OF(start_key), &row);
+
+	if (e == ERR_NOENT)
+		return ERR_OK;
+	return e ? e : fail(ERR_DAMAGED);
 }
 
 enum err node_floor_load(struct node *n)
 {
-	(void)n;
-	return ERR_OK;
+	struct node_floor *state = n->floor;
+	struct bytes row;
+	enum err e = node_floor_check_start(n);
+
+	if (!e)
+		e = kv_get(n->kv, BYTES_OF(state_key), &row);
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	struct rd r = rd_of(row);
+
+	state->phase = (enum floor_phase)rd_u8(&r);
+	state->compacted = rd_u64(&r);
+	state->load_from = rd_u64(&r);
+	state->load_is_purged = rd_u8(&r);
+	const uint64_t at = rd_u64(&r);
+
+	if (r.bad || state->phase > PHASE_LOADED)
+		return fail(ERR_DAMAGED);
+	return at ? floor_decode(rd_bytes(&r, rd_left(&r)), at, &state->floor) : ERR_OK;
 }
 
-enum err node_floor_replay(struct node *n, const struct compact_entry *entry)
-{
-	(void)n;
-	(void)entry;
-	return ERR_OK;
-}
-
-bool node_floor_needs(struct node *n, const struct compact_entry *entry)
-{
-	(void)n;
-	(void)entry;
-	return true;
-}
-
-enum err node_floor_tick(struct node *n)
-{
-	(void)n;
-	return ERR_OK;
-}
-
-size_t node_floor_room(const struct node *n)
-{
-	(void)n;
-	return 0;
-}
-
-enum err node_floor_end_step(struct node *n, const struct event *ev)
-{
-	(void)n;
-	(void)ev;
-	return ERR_OK;
-}
-
-uint64_t node_floor_deadline(const struct node *n)
-{
-	(void)n;
-	return UINT64_MAX;
-}
+/* ---- queries ---- */
 
 uint64_t node_floor_number(const struct node *n)
 {
-	(void)n;
-	return 0;
+	return n->floor->floor.id.number;
 }
 
-enum err node_floor_rebuilt(struct node *n)
+const struct floor *node_floor_get(const struct node *n)
 {
-	(void)n;
-	return ERR_OK;
-}
-
-enum err node_floor_on_event(struct node *n, struct event *ev)
-{
-	(void)n;
-	(void)ev;
-	return ERR_OK;
+	return &n->floor->floor;
 }
 
 bool node_floor_is_busy(const struct node *n)
 {
-	(void)n;
-	return false;
+	const struct node_floor *state = n->floor;
+
+	return state->is_due || state->export.target.number || state->phase != PHASE_SETTLED;
+}
+
+bool node_floor_wants_compaction(const struct node *n)
+{
+	return n->floor->compacted < n->floor->floor.at;
+}
+
+enum err node_floor_compacted(struct node *n, uint64_t at)
+{
+	if (at <= n->floor->compacted)
+		return ERR_OK;
+	n->floor->compacted = at;
+	return node_floor_store(n);
+}
+
+/* ---- history ---- */
+
+/* Encrypted, a page can be copied to a bucket as it is. */
+enum err node_floor_write_history(struct node *n, struct bytes page)
+{
+	uint8_t nonce[SEAL_NONCE];
+	struct wr sealed = {0};
+	size_t mark;
+
+	rng_bytes(&n->rng, nonce, sizeof(nonce));
+	const enum err e = n->config.io.seal(n->config.io.arg, page, nonce, &sealed);
+
+	if (!e) {
+		wr_bytes(step_entry(&n->step, J_HISTORY, &mark), wr_view(&sealed));
+		step_entry_end(&n->step, mark);
+	}
+	wr_fini(&sealed);
+	return e;
 }
 
 enum err node_floor_add_history(struct node *n, struct bytes page)
 {
-	(void)n;
-	(void)page;
-	return fail(ERR_NOTSUP);
+	const enum err e = history_pages_import(n->view, page);
+
+	return e || !page.len ? e : node_floor_write_history(n, page);
+}
+
+enum err node_floor_import_history(struct node *n, struct bytes sealed)
+{
+	uint8_t *page;
+	size_t len;
+	enum err e = n->config.io.open(n->config.io.arg, sealed, &page, &len);
+
+	if (e)
+		return e == ERR_NOENT || e == ERR_FORGED ? fail(ERR_MALFORMED) : e;
+	e = history_pages_import(n->view, (struct bytes){page, len});
+	free(page);
+	return e;
 }
 
 enum floor_history node_floor_history(const struct node *n)
 {
-	(void)n;
-	return FLOOR_HISTORY_IN_BASE;
+	if (n->floor->phase != PHASE_LOADING)
+		return FLOOR_HISTORY_IN_BASE;
+	return n->floor->load_is_purged ? FLOOR_HISTORY_NONE : FLOOR_HISTORY_ALL;
+}
+
+/* ---- which bundles a checkpoint replaces ---- */
+
+static enum err set_entry(struct vector **v, uint64_t inc, uint64_t seq)
+{
+	if (vector_get(*v, inc) == seq)
+		return ERR_OK;
+	struct vector *changed = vector_with(*v, inc, seq);
+
+	if (!changed)
+		return fail(ERR_NOMEM);
+	vector_unref(*v);
+	*v = changed;
+	return ERR_OK;
+}
+
+static enum err find_held(const struct log *log, struct floor *f)
+{
+	for (uint32_t k = 0; k < log_incs(log); k++) {
+		const struct log_inc *i = log_inc_at(log, k);
+		const struct where root = floor_root(log, i);
+		const uint64_t seq = MAX(vector_get(f->held, root.inc), root.seq + i->seq);
+		const enum err e = set_entry(&f->held, root.inc, seq);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+/* A head does not tell its branch, so a number is dropped only if no branch needs it. */
+static enum err find_dropped(const struct log *log, const struct vector *cut, struct floor *f)
+{
+	f->dropped = vector_ref(f->held);
+	for (uint32_t k = 0; k < log_incs(log); k++) {
+		const struct log_inc *i = log_inc_at(log, k);
+		const struct where root = floor_root(log, i);
+		const uint64_t within = vector_get(cut, i->inc);
+		const uint64_t seq = MIN(vector_get(f->dropped, root.inc), root.seq + within);
+		const enum err e = i->seq > within ? set_entry(&f->dropped, root.inc, seq) : ERR_OK;
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static enum err find_bundles(const struct log *log, const struct vector *cut, struct floor *f)
+{
+	if (log_partial(log) || log_fork_pending(log)) { /* the journal may have more branches */
+		f->dropped = vector_ref(cut);
+		return ERR_OK;
+	}
+	const enum err e = find_held(log, f);
+
+	return e ? e : find_dropped(log, cut, f);
+}
+
+/* ---- moving the floor ---- */
+
+enum err node_floor_set(struct node *n, struct floor *take, enum floor_phase phase)
+{
+	struct node_floor *state = n->floor;
+	const struct floor floor = *take;
+
+	*take = (struct floor){0};
+	floor_fini(&state->floor);
+	state->floor = floor;
+	state->phase = phase;
+	for (struct checkpoint *c; (c = checkpoints_at(n->checkpoints, 0)) &&
+				   checkpoint_format_compare(&c->id, &floor.id) < 0;) {
+		const enum err e = checkpoints_drop(n->checkpoints, c);
+
+		if (e)
+			return e;
+	}
+	return node_floor_store(n);
+}
+
+/* Let the floor replace the entries whose state is of no further use. */
+static void end_unused_state(struct node *n, struct floor *f)
+{
+	const struct floor *old = &n->floor->floor;
+	const bool has_changes = outbox_count(n->outbox) || content_works(n->content);
+
+	f->lives_from = has_changes ? old->lives_from : f->at;
+	f->brakes_from = brake_count(n->brake) ? old->brakes_from : f->at;
+	if (!has_changes)
+		log_end_life(n->log);
+}
+
+enum err node_floor_write(struct node *n, enum journal_kind kind, const struct checkpoint_id *id,
+			  uint64_t history_from)
+{
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, id);
+	/* A bundle that does not fit a loaded tree may still be needed for a rescue. */
+	struct floor f = {.id = *id,
+			  .date_ms = c->date_ms,
+			  .history_from = history_from,
+			  .flags = kind == J_FLOOR ? FLOOR_BOUNDED : 0};
+	const enum err e = find_bundles(n->log, c->head.cut, &f);
+	size_t mark;
+
+	if (e) {
+		floor_fini(&f);
+		return e;
+	}
+	struct wr *w = step_entry(&n->step, kind, &mark);
+
+	f.at = n->step.journal_at + w->len;
+	outbox_clock(n->outbox, &f.op, &f.t);
+	end_unused_state(n, &f);
+	floor_encode(w, &f);
+	step_entry_end(&n->step, mark);
+	return node_floor_set(n, &f, kind == J_FLOOR ? PHASE_TRUNCATED : PHASE_SETTLED);
+}
+
+/* ---- the end of a load ---- */
+
+enum err node_floor_rebuilt(struct node *n)
+{
+	struct node_floor *state = n->floor;
+
+	state->export.target.number = 0; /* its cursors are of the old rows */
+	if (state->phase == PHASE_SETTLED || state->phase == PHASE_LOADED ||
+	    log_base_is_ahead(n->log))
+		return ERR_OK;
+	state->phase = state->phase == PHASE_LOADING && log_base_number(n->log) ? PHASE_LOADED
+										: PHASE_SETTLED;
+	for (uint32_t k = 0; k < log_incs(n->log); k++)
+		outbox_saw(n->outbox, log_inc_at(n->log, k)->most_t);
+	return node_floor_store(n);
+}
+
+bool node_floor_is_loaded(const struct node *n)
+{
+	return n->floor->phase == PHASE_LOADED;
+}
+
+enum err node_floor_end_load(struct node *n)
+{
+	const struct checkpoint *c, *base = NULL;
+
+	for (size_t k = 0; (c = checkpoints_at(n->checkpoints, k)); k++)
+		if (c->is_adopted && c->id.number == log_base_number(n->log))
+			base = c;
+	if (base)
+		return node_floor_write(n, J_LOADED, &base->id, n->floor->load_from);
+	return fail(ERR_DAMAGED);
 }

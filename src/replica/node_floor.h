@@ -1,38 +1,53 @@
 /* SPDX-License-Identifier: MIT */
-/* node_floor.h - where the journal begins: truncating the logs, and loading a checkpoint */
+/*
+ * node_floor.h - where the journal begins
+ *
+ * This module holds the floor (floor.h).  node_floor_raise.h decides when it moves, and
+ * node_floor_start.h starts a new index from it.
+ */
 #ifndef NODE_FLOOR_H
 #define NODE_FLOOR_H
 
-#include "replica/step/step.h"
+#include "replica/floor.h"
 
 struct node;
 struct node_floor;
-struct compact_entry;
-struct checkpoint;
 
 struct node_floor *node_floor_new(void); /* NULL: no memory */
 void node_floor_free(struct node_floor *state); /* accepts NULL */
+/* Returns ERR_DAMAGED also for an index whose start from the floor was interrupted. */
 enum err node_floor_load(struct node *n) MUST_USE;
-enum err node_floor_replay(struct node *n, const struct compact_entry *entry) MUST_USE;
-bool node_floor_needs(struct node *n, const struct compact_entry *entry);
-enum err node_floor_tick(struct node *n) MUST_USE;
-size_t node_floor_room(const struct node *n);
-enum err node_floor_end_step(struct node *n, const struct event *ev) MUST_USE;
-uint64_t node_floor_deadline(const struct node *n);
+
 /* Return the number of the checkpoint from which a new index starts, or 0. */
 uint64_t node_floor_number(const struct node *n);
-/* Call this when a rebuilt tree has become the live one. */
-enum err node_floor_rebuilt(struct node *n) MUST_USE;
-enum err node_floor_on_event(struct node *n, struct event *ev) MUST_USE; /* EV_TRUNCATE_LOGS */
+const struct floor *node_floor_get(const struct node *n); /* valid until the next step */
 /* Return true while a truncation or a load is due or under way, until its tree is the live one.
  * Waiting for other members or for the retention time does not count. */
 bool node_floor_is_busy(const struct node *n);
+
+/* Return true until a compaction has dropped all that the floor replaces. */
+bool node_floor_wants_compaction(const struct node *n);
+/* Record that a compaction has dropped all that the floor at this offset replaces. */
+enum err node_floor_compacted(struct node *n, uint64_t at) MUST_USE;
+
+/* ---- history ---- */
+
 /* Import a page of history_pages.h in a step, and write it to the journal.  ERR_MALFORMED changes
  * nothing. */
 enum err node_floor_add_history(struct node *n, struct bytes page) MUST_USE;
+/* Import the body of a J_HISTORY entry.  Returns ERR_MALFORMED, also without its key. */
+enum err node_floor_import_history(struct node *n, struct bytes sealed) MUST_USE;
 
 enum floor_history { FLOOR_HISTORY_IN_BASE, FLOOR_HISTORY_ALL, FLOOR_HISTORY_NONE };
 /* Return which history of the live tree a rebuild must copy. */
 enum floor_history node_floor_history(const struct node *n);
+
+/* ---- the end of a load ---- */
+
+/* Call this when a rebuilt tree has become the live one.  It writes nothing to the journal. */
+enum err node_floor_rebuilt(struct node *n) MUST_USE;
+/* Return true if node_floor_end_load() must come before any other entry is written. */
+bool node_floor_is_loaded(const struct node *n);
+enum err node_floor_end_load(struct node *n) MUST_USE;
 
 #endif

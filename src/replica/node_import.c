@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* node_import.c - which roster records and bundles the replica holds: see node_import.h */
 #include "replica/node_import.h"
+#include "replica/checkpoint/checkpoints.h"
+#include "replica/node_floor.h"
 #include "replica/node_impl.h"
+#include "replica/node_thin.h"
+#include "replica/oplog/log_base.h"
 
 bool node_import_has_record(const struct node *n, const struct hash *record)
 {
@@ -15,31 +19,40 @@ static bool is_held_at(struct log *log, struct where in, const struct bundle_tag
 	return memcmp(&held, tag, sizeof(held)) == 0;
 }
 
-/* Return the number of bundles before a branch, which numbers its own from 1. */
-static uint64_t bundles_before(const struct log *log, const struct log_inc *branch)
+/* Return the number that a bundle would have in a branch.  Its seq is 0 if it cannot be there. */
+static struct where in_branch(const struct log *log, const struct log_inc *branch, struct where in)
 {
-	uint64_t count = 0;
+	const struct where root = floor_root(log, branch);
 
-	for (uint32_t hops = 0; branch && branch->trunk.inc && hops < log_incs(log); hops++) {
-		count += branch->trunk.seq;
-		branch = log_find(log, branch->trunk.inc);
-	}
-	return count;
+	return (struct where){branch->inc,
+			      root.inc == in.inc && in.seq > root.seq ? in.seq - root.seq : 0};
 }
 
 bool node_import_has_bundle(const struct node *n, const struct bundle_head *head,
 			    const struct hash *hash)
 {
 	const struct bundle_tag tag = bundle_tag_of(hash);
+	const struct where in = {head->inc, head->seq};
 
-	if (is_held_at(n->log, (struct where){head->inc, head->seq}, &tag))
+	if (log_base_has(n->log, in) || is_held_at(n->log, in, &tag))
 		return true;
 	for (uint32_t k = 0; log_forks(n->log) && k < log_incs(n->log); k++) {
-		const struct log_inc *branch = log_inc_at(n->log, k);
-		const uint64_t before = bundles_before(n->log, branch);
+		const struct where there = in_branch(n->log, log_inc_at(n->log, k), in);
 
-		if (branch->trunk.inc && head->seq > before &&
-		    is_held_at(n->log, (struct where){branch->inc, head->seq - before}, &tag))
+		if (there.seq && is_held_at(n->log, there, &tag))
+			return true;
+	}
+	return false;
+}
+
+bool node_import_may_have_bundle(const struct node *n, const struct bundle_head *head)
+{
+	const struct where in = {head->inc, head->seq};
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct where there = in_branch(n->log, log_inc_at(n->log, k), in);
+
+		if (there.seq && log_base_has(n->log, there))
 			return true;
 	}
 	return false;
@@ -47,5 +60,54 @@ bool node_import_has_bundle(const struct node *n, const struct bundle_head *head
 
 uint64_t node_import_count(const struct node *n)
 {
-	return roster_records(n->roster) + log_arrivals(n->log) - 1;
+	uint64_t count = roster_records(n->roster);
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++)
+		count += log_inc_at(n->log, k)->seq;
+	return count;
+}
+
+uint64_t node_import_base(const struct node *n)
+{
+	return log_base_number(n->log);
+}
+
+bool node_import_trusts(const struct node *n, struct bytes raw, const struct checkpoint_head *head)
+{
+	return memcmp(&head->folder, &n->config.folder, sizeof(head->folder)) == 0 &&
+	       roster_has(n->roster, &head->roster) &&
+	       roster_role_at(n->roster, &head->roster, &head->author) == ROLE_ADMIN &&
+	       checkpoint_format_is_signed(raw, &head->author);
+}
+
+enum err node_import_history(struct node *n, struct bytes sealed)
+{
+	size_t mark;
+
+	if (n->unsettled) /* the rebuild would lose the rows */
+		return ERR_AGAIN;
+	/* A helper cannot read the page, and only keeps it for its bucket. */
+	const enum err e = n->have_keys ? node_floor_import_history(n, sealed) : ERR_OK;
+
+	if (e)
+		return e;
+	wr_bytes(step_entry(&n->step, J_HISTORY, &mark), sealed);
+	step_entry_end(&n->step, mark);
+	return node_thin_raise_horizon(n, n->step.wall_ms);
+}
+
+struct bytes node_import_floor_head(const struct node *n)
+{
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, &node_floor_get(n)->id);
+
+	return c ? wr_view(&c->raw) : bytes_text("");
+}
+
+bool node_import_is_floor_part(const struct node *n, struct bytes body, uint64_t at)
+{
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, &node_floor_get(n)->id);
+	struct checkpoint_part part;
+
+	return c && !checkpoint_format_get_part(body, &part) && part.label == c->head.label &&
+	       checkpoints_needs(n->checkpoints, J_PART, body, at);
 }

@@ -4,6 +4,7 @@
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
+#include "replica/node_floor_raise.h"
 #include "replica/node_impl.h"
 #include "replica/node_purge_run.h"
 #include "replica/node_rescue.h"
@@ -23,8 +24,9 @@ static const struct part parts[] = {
 	{J_CHECKPOINT, J_BASE, node_checkpoint_load, node_checkpoint_replay, node_checkpoint_needs,
 	 node_checkpoint_tick, node_checkpoint_room, node_checkpoint_end_step,
 	 node_checkpoint_deadline},
-	{J_FLOOR, J_HISTORY, node_floor_load, node_floor_replay, node_floor_needs, node_floor_tick,
-	 node_floor_room, node_floor_end_step, node_floor_deadline},
+	{J_FLOOR, J_HISTORY, node_floor_load, node_floor_raise_replay, node_floor_raise_needs,
+	 node_floor_raise_tick, node_floor_raise_room, node_floor_raise_end_step,
+	 node_floor_raise_deadline},
 	{J_RESCUE, J_RESCUED, node_rescue_load, node_rescue_replay, node_rescue_needs,
 	 node_rescue_tick, node_rescue_room, node_rescue_end_step, node_rescue_deadline},
 	{J_BACKFILL, J_BACKFILL, node_backfill_load, node_backfill_replay, node_backfill_needs,

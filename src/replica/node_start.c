@@ -14,6 +14,7 @@
  * under the number of a life, which costs nothing.  It does so, too, when the clock has leapt, as
  * it is set right when a machine's memory was put back.
  */
+#include "replica/node_floor.h"
 #include "replica/node_impl.h"
 
 #define LEAP_MS 1000
@@ -57,12 +58,13 @@ static uint64_t unused(struct node *n)
  * come to an end and left something behind, which may refer to what is not accepted, it goes on
  * from all: so it is set aside like that, and the next one begins when all has left.
  */
-static struct where goes_on_from(struct node *n)
+static struct where goes_on_from(struct node *n, bool has_loaded)
 {
 	struct where in = {log_tip(n->log, log_current(n->log)), UINT64_MAX};
 	const struct log_inc *i = log_find(n->log, in.inc);
-	bool all =
-		log_own_limited(n->log) && (outbox_count(n->outbox) || content_works(n->content));
+	/* After a load, a draft may wait for ever for the blocks of its base. */
+	const bool all = log_own_limited(n->log) &&
+			 (outbox_count(n->outbox) || (content_works(n->content) && !has_loaded));
 
 	/* One of which there is nothing is none to go on from. */
 	while (i && (all ? i->seq : i->applied) == 0) {
@@ -74,10 +76,10 @@ static struct where goes_on_from(struct node *n)
 	return (struct where){in.inc, MIN(in.seq, all ? i->seq : i->applied)};
 }
 
-enum err node_begin_incarnation(struct node *n)
+static enum err begin_incarnation(struct node *n, bool has_loaded)
 {
 	struct step *s = &n->step;
-	const struct where follows = goes_on_from(n);
+	const struct where follows = goes_on_from(n, has_loaded);
 	const uint64_t ends = unused(n);
 	const bool hidden = outbox_count(n->outbox) && log_own_limited(n->log);
 	size_t mark;
@@ -103,6 +105,11 @@ enum err node_begin_incarnation(struct node *n)
 	if (!e && hidden && !log_own_limited(n->log))
 		log_unsettle(n->log); /* nothing but what had not left was not accepted */
 	return e;
+}
+
+enum err node_begin_incarnation(struct node *n)
+{
+	return begin_incarnation(n, false);
 }
 
 /* Whether the clock went another way than time did, since it was last asked. */
@@ -147,16 +154,27 @@ bool node_may_write(struct node *n)
 	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
 }
 
+/* The checkpoint may have another end of this device's log than the journal had. */
+static enum err end_load(struct node *n)
+{
+	enum err e = node_floor_end_load(n);
+
+	if (!e)
+		e = begin_incarnation(n, true);
+	node_accept_look(n);
+	return e;
+}
+
 /*
  * When the tree stands where it stood: an incarnation, for that says what it goes on from, and what
  * a crash left unsealed, for a version says what it had seen.
  */
 enum err node_start_over(struct node *n)
 {
-	enum err e = ERR_OK;
+	enum err e = node_floor_is_loaded(n) ? end_load(n) : ERR_OK;
 
-	if (n->unsettled)
-		return ERR_OK;
+	if (e || n->unsettled)
+		return e;
 	if (write_state_is_pending(&n->write)) {
 		e = node_begin_incarnation(n);
 		node_accept_look(n);

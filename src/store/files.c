@@ -292,6 +292,16 @@ enum err files_set_local(struct files *f, const struct local_db *l)
 	return e;
 }
 
+enum err files_raise_version(struct files *f)
+{
+	struct local_db l = *files_local(f);
+
+	if (l.version == STORE_VERSION)
+		return ERR_OK;
+	l.version = STORE_VERSION;
+	return files_set_local(f, &l);
+}
+
 bool files_broken(const struct files *f)
 {
 	return atomic_load(&f->broken);

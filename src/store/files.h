@@ -55,6 +55,8 @@ void files_close(struct files *f); /* accepts NULL */
 const struct local_db *files_local(const struct files *f);
 enum err files_set_local(struct files *f,
 			 const struct local_db *l) MUST_USE; /* durable on return */
+/* Raise an older store to STORE_VERSION, before writing what its programs cannot read. */
+enum err files_raise_version(struct files *f) MUST_USE;
 bool files_broken(const struct files *f);
 
 /* ---- the reserve ---- store/reserve.h describes its use; any thread */

@@ -3,6 +3,7 @@
 #include "pair.h"
 #include "base/burst.h"
 #include "replica/node_cache.h"
+#include "replica/node_floor_start.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -303,6 +304,21 @@ enum err pair_replay_open(void *arg, struct bytes raw, struct bundle **ret)
 	return bundle_of(arg, raw, ret);
 }
 
+static void start_at_floor(struct side *s, uint32_t frames)
+{
+	enum err e;
+
+	for (const struct pair_frame *f = s->frames; frames--; f++) {
+		const struct bytes payload = {s->journal.at + f->at, f->len};
+
+		assert_int_equal(node_floor_start_survey(s->node, f->at, payload), ERR_OK);
+	}
+	do
+		e = node_floor_start_load(s->node);
+	while (e == ERR_AGAIN);
+	assert_int_equal(e, ERR_OK);
+}
+
 struct node *pair_replay(struct side *s, uint32_t from, uint32_t to, struct kv *kv)
 {
 	struct node *was = s->node;
@@ -316,6 +332,8 @@ struct node *pair_replay(struct side *s, uint32_t from, uint32_t to, struct kv *
 		const struct pair_piece *p = &s->pieces[k];
 		assert_int_equal(node_replay_piece(n, &p->name, p->kind, p->addr, p->len), ERR_OK);
 	}
+	if (!from)
+		start_at_floor(s, to);
 	for (uint32_t k = from; k < to; k++) {
 		const struct pair_frame *f = &s->frames[k];
 		assert_int_equal(node_replay(n, f->at,

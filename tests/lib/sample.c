@@ -624,7 +624,8 @@ static struct bucket_log_id make_bucket_entries(struct wr *entries)
 	uint8_t date[sizeof(int64_t)];
 
 	bytes_put_u64(date, SAMPLE_WALL_MS);
-	bucket_format_add_entry(entries, &(struct bucket_entry){BUCKET_ENTRY_DATE, BYTES_OF(date)});
+	bucket_format_add_entry(entries,
+				&(struct bucket_entry){BUCKET_ENTRY_DATE, BYTES_OF(date), 0});
 	bucket_format_log_digest(&folder, wr_view(entries), &id);
 	return id;
 }

@@ -176,7 +176,7 @@ def the_version_rises_when_the_daemon_opens_a_store(make):
     device.run("export", store(device), device.home + "/out")
     assert store_version(device) == 1
     device.run("mount", "docs", device.dir)
-    assert store_version(device) == 5
+    assert store_version(device) == 6
 
 
 def commits_in_a_wal_survive(make):

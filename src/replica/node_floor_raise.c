@@ -1,0 +1,409 @@
+// SPDX-License-Identifier: MIT
+/*
+ * node_floor_raise.c - see node_floor_raise.h
+ *
+ * Both ways begin with an export, one page in each tick.  It writes to the journal what only the
+ * bundles within the checkpoint could tell a new index: the history, and the working set.  An
+ * interrupted export leaves pages that do no harm, and that the next floor replaces.
+ *
+ * A truncation therefore loses nothing, whenever it happens.  It waits for the retention time only
+ * because most of the history has expired by then.
+ */
+#include "replica/node_floor_raise.h"
+#include "replica/node_backfill.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_floor_impl.h"
+#include "replica/node_impl.h"
+#include "replica/node_purge.h"
+#include "replica/node_rescue.h"
+#include "replica/oplog/log_base.h"
+#include "replica/tree/history_pages.h"
+
+#define PAGE_BYTES (256u << 10)
+#define ROOM_BYTES (4 * PAGE_BYTES) /* a page, the uses and the floor */
+#define USES_IN_TICK 512
+#define SECOND_USEC UINT64_C(1000000)
+#define DAY_USEC (86400 * SECOND_USEC)
+
+/* ---- the export ---- */
+
+static bool has_ended_in_base(void *log, struct dot ender)
+{
+	return log_base_has_dot(log, ender);
+}
+
+static enum err export_history(struct node *n, struct floor_export *x)
+{
+	const struct history_filter filter = {.arg = n->log,
+					      .wants = x->is_load ? NULL : has_ended_in_base,
+					      .cutoff_ms = x->cutoff_ms};
+	const size_t bytes = n->config.checkpoint_bytes ? n->config.checkpoint_bytes : PAGE_BYTES;
+	struct wr page = {0};
+	enum err e = history_pages_export(n->view, &x->history, &filter, bytes, &page);
+
+	x->has_history = e == ERR_OK;
+	if (e == ERR_OK || e == ERR_AGAIN)
+		e = page.len ? node_floor_write_history(n, wr_view(&page)) : ERR_OK;
+	wr_fini(&page);
+	return e;
+}
+
+static bool is_never_implied(void *arg, struct dot version)
+{
+	(void)arg, (void)version;
+	return false;
+}
+
+/* Write a row of the working set as J_USED, whose body is the value and then the key. */
+static enum err export_use(struct node *n, struct bytes key, struct bytes value)
+{
+	struct rd r = rd_of(value);
+	struct wr body = {0};
+	size_t mark;
+
+	if (!rd_u64(&r)) /* the file has left the set */
+		return ERR_OK;
+	wr_bytes(&body, value);
+	wr_raw(&body, key.at + 1, key.len - 1);
+	const enum err e = body.bad ? fail(ERR_NOMEM) : ERR_OK;
+
+	if (!e &&
+	    working_set_needs_entry(n->keep.working_set, wr_view(&body), is_never_implied, NULL)) {
+		wr_bytes(step_entry(&n->step, J_USED, &mark), wr_view(&body));
+		step_entry_end(&n->step, mark);
+	}
+	wr_fini(&body);
+	return e;
+}
+
+static enum err export_uses(struct node *n, struct floor_export *x)
+{
+	struct snapshot_cursor *at = &x->uses;
+
+	for (uint32_t k = 0; k < USES_IN_TICK; k++) {
+		struct bytes key, value;
+		enum err e = kv_next_in(n->kv, (struct bytes){at->key, at->key_len}, 1, true, &key,
+					&value);
+
+		x->has_uses = e == ERR_NOENT;
+		if (e)
+			return x->has_uses ? ERR_OK : e;
+		memmove(at->key, key.at, key.len);
+		at->key_len = (uint16_t)key.len;
+		e = export_use(n, (struct bytes){at->key, at->key_len}, value);
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static uint64_t purged_in_base(const struct node *n)
+{
+	const struct checkpoint *base = node_checkpoint_base(n);
+
+	return base ? base->head.purged : 0;
+}
+
+/* Return true if the tree may have history that was purged before a checkpoint. */
+static bool has_missed_purge(const struct node *n, const struct checkpoint *c)
+{
+	return c->head.purged > log_base_number(n->log) ||
+	       node_floor_history(n) == FLOOR_HISTORY_NONE;
+}
+
+static void begin_export(struct node *n, const struct checkpoint *c, bool is_load)
+{
+	const int64_t keep_ms = n->config.keep_ms;
+
+	n->floor->export = (struct floor_export){
+		.target = c->id,
+		.is_load = is_load,
+		.has_history = !n->have_keys || (is_load && has_missed_purge(n, c)),
+		.purged = purged_in_base(n),
+		.from = n->step.journal_at,
+		.cutoff_ms = keep_ms ? node_clock_expiry_ms(n) - keep_ms : 0,
+		.uses = {.key_len = 1, .key = {TABLE_USED}}};
+}
+
+/* Export the next page for a checkpoint.  Returns ERR_AGAIN until the export is complete. */
+static enum err export_some(struct node *n, const struct checkpoint *c, bool is_load)
+{
+	struct floor_export *x = &n->floor->export;
+
+	if (checkpoint_format_compare(&x->target, &c->id) != 0 || x->is_load != is_load ||
+	    x->purged != purged_in_base(n))
+		begin_export(n, c, is_load);
+	enum err e = x->has_history ? ERR_OK : export_history(n, x);
+
+	if (!e && x->has_history)
+		e = export_uses(n, x);
+	if (!e && !x->has_uses)
+		return ERR_AGAIN;
+	x->target.number = 0;
+	return e;
+}
+
+/* ---- loading ---- */
+
+/* Return the checkpoint that is to be loaded, if the export for it may run. */
+static const struct checkpoint *load_target(const struct node *n)
+{
+	const struct checkpoint *c = node_checkpoint_to_load(n);
+
+	return c && node_rescue_is_prepared(n, c) && node_purge_is_ready(n) ? c : NULL;
+}
+
+static enum err begin_load(struct node *n, const struct floor *pending)
+{
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, &pending->id);
+
+	if (!c || c->stored < c->parts) /* a later load has replaced it */
+		return ERR_OK;
+	n->floor->phase = PHASE_LOADING;
+	n->floor->load_from = pending->history_from;
+	n->floor->load_is_purged = pending->flags & FLOOR_PURGED;
+	enum err e = node_floor_store(n);
+
+	if (!e)
+		e = node_checkpoint_set_base(n, c, pending->date_ms, true);
+	return e ? e : node_backfill_begin(n);
+}
+
+static enum err load(struct node *n, const struct checkpoint *c)
+{
+	enum err e = export_some(n, c, true);
+	size_t mark;
+
+	if (e)
+		return e;
+	const struct floor pending = {.id = c->id,
+				      .date_ms = node_clock_wall_ms(n),
+				      .history_from = n->floor->export.from,
+				      .flags = FLOOR_PENDING |
+					       (has_missed_purge(n, c) ? FLOOR_PURGED : 0)};
+
+	floor_encode(step_entry(&n->step, J_FLOOR, &mark), &pending);
+	step_entry_end(&n->step, mark);
+	e = begin_load(n, &pending);
+	node_accept_look(n);
+	return e;
+}
+
+/* ---- truncating ---- */
+
+/* Return the newest checkpoint above the floor that this device had adopted by a date, or NULL. */
+static const struct checkpoint *adopted_by(const struct node *n, int64_t date_ms)
+{
+	const struct checkpoint *newest = NULL, *c;
+
+	for (size_t k = 0; (c = checkpoints_at(n->checkpoints, k)); k++)
+		if (c->is_adopted && c->date_ms <= date_ms && c->id.number > node_floor_number(n) &&
+		    c->id.number <= log_base_number(n->log))
+			newest = c;
+	return newest;
+}
+
+static const struct checkpoint *requested(const struct node *n)
+{
+	const struct collect_request *request = &n->floor->request;
+	const bool is_default = request->older_than_ms < 0;
+
+	if (!n->floor->has_request || (is_default && !n->config.keep_ms))
+		return NULL;
+	return adopted_by(n, (request->trust_clock ? n->step.wall_ms : node_clock_expiry_ms(n)) -
+				     (is_default ? n->config.keep_ms : request->older_than_ms));
+}
+
+/* A truncation costs an export and a rebuild, so it waits a day unless all of the log can go. */
+static const struct checkpoint *expired(const struct node *n)
+{
+	const struct checkpoint *c =
+		n->config.keep_ms ? adopted_by(n, node_clock_expiry_ms(n) - n->config.keep_ms)
+				  : NULL;
+
+	return c == node_checkpoint_base(n) || n->now >= n->floor->rest_usec ? c : NULL;
+}
+
+static const struct checkpoint *truncation_target(const struct node *n)
+{
+	const struct floor_export *x = &n->floor->export;
+	const uint64_t purged = purged_in_base(n);
+
+	if (node_floor_number(n) < MAX(purged, node_purge_floor_wanted(n)))
+		return adopted_by(n, INT64_MAX);
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, &x->target);
+
+	if (c && !x->is_load)
+		return c;
+	c = requested(n);
+	return c ? c : expired(n);
+}
+
+static bool can_truncate(const struct node *n)
+{
+	return n->floor->phase == PHASE_SETTLED && !n->unsettled && !log_partial(n->log) &&
+	       !log_fork_pending(n->log) && !(n->own_limited && outbox_count(n->outbox)) &&
+	       !node_checkpoint_is_behind(n) && node_purge_is_ready(n);
+}
+
+static enum err truncate_at(struct node *n, const struct checkpoint *c)
+{
+	enum err e = export_some(n, c, false);
+
+	if (!e)
+		e = node_floor_write(n, J_FLOOR, &c->id, n->floor->export.from);
+	if (e)
+		return e;
+	n->floor->rest_usec = n->now + DAY_USEC;
+	log_unsettle(n->log); /* the rebuild drops the rows of the bundles */
+	node_accept_look(n);
+	node_checkpoint_wake(n);
+	return ERR_OK;
+}
+
+/* Set the time at which the next checkpoint will have expired. */
+static void schedule(struct node *n)
+{
+	const int64_t cutoff_ms = node_clock_expiry_ms(n) - n->config.keep_ms;
+	uint64_t due = n->now < n->floor->rest_usec ? n->floor->rest_usec : UINT64_MAX;
+	const struct checkpoint *c;
+
+	n->floor->due_usec = 0;
+	if (!n->config.keep_ms || !adopted_by(n, INT64_MAX))
+		return;
+	for (size_t k = 0; (c = checkpoints_at(n->checkpoints, k)); k++) {
+		if (!c->is_adopted || c->date_ms <= cutoff_ms)
+			continue;
+		const uint64_t wait_ms = MIN((uint64_t)(c->date_ms - cutoff_ms), DAY_USEC / 1000);
+
+		due = MIN(due, n->now + wait_ms * 1000 + SECOND_USEC);
+	}
+	n->floor->due_usec = due == UINT64_MAX ? 0 : due;
+}
+
+/* A request ends when its checkpoint has been made, and nothing is left to truncate. */
+static void review_request(struct node *n)
+{
+	struct checkpoint_status status;
+
+	if (!n->floor->has_request || requested(n))
+		return;
+	node_checkpoint_status(n, &status);
+	n->floor->has_request = status.has_request || status.activity != CHECKPOINT_IDLE;
+}
+
+enum err node_floor_raise_on_event(struct node *n, struct event *ev)
+{
+	if (!n->config.io.read)
+		return ERR_VERSION;
+	n->floor->request = ev->truncation;
+	n->floor->has_request = n->floor->is_due = true;
+	return node_checkpoint_request(n);
+}
+
+/* ---- hooks ---- */
+
+static enum err raise_some(struct node *n)
+{
+	const struct checkpoint *c = load_target(n);
+
+	if (c)
+		return load(n, c);
+	c = can_truncate(n) ? truncation_target(n) : NULL;
+	if (c && node_checkpoint_may_truncate(n))
+		return truncate_at(n, c);
+	n->floor->export.target.number = 0;
+	return ERR_OK;
+}
+
+enum err node_floor_raise_tick(struct node *n)
+{
+	const enum err e = write_state_is_started(&n->write) ? raise_some(n) : ERR_OK;
+
+	n->floor->is_due = false;
+	review_request(n);
+	schedule(n);
+	return e == ERR_AGAIN ? ERR_OK : e;
+}
+
+size_t node_floor_raise_room(const struct node *n)
+{
+	return load_target(n) || adopted_by(n, INT64_MAX) ? ROOM_BYTES : 0;
+}
+
+/* Return true if the members may have come to agree on a truncation in this step. */
+static bool may_change_agreement(const struct event *ev)
+{
+	return ev->kind == EV_START || ev->kind == EV_CHECKPOINT || ev->kind == EV_ROSTER ||
+	       ev->kind == EV_ADMIT;
+}
+
+enum err node_floor_raise_end_step(struct node *n, const struct event *ev)
+{
+	struct node_floor *state = n->floor;
+	const struct floor_news news = {.base = log_base_number(n->log),
+					.floor = node_floor_number(n),
+					.purge = node_purge_floor_wanted(n),
+					.can_truncate = can_truncate(n)};
+	const struct floor_news *old = &state->news;
+
+	if (news.floor != old->floor)
+		node_checkpoint_wake(n);
+	if (news.base != old->base || news.purge != old->purge ||
+	    news.can_truncate != old->can_truncate || may_change_agreement(ev)) {
+		state->is_due |= news.can_truncate && truncation_target(n);
+		schedule(n);
+	}
+	state->news = news;
+	return ERR_OK;
+}
+
+uint64_t node_floor_raise_deadline(const struct node *n)
+{
+	const struct node_floor *state = n->floor;
+
+	if (!write_state_is_started(&n->write))
+		return UINT64_MAX;
+	if (state->is_due || state->export.target.number || state->phase == PHASE_LOADED ||
+	    load_target(n))
+		return 0;
+	return state->due_usec ? state->due_usec : UINT64_MAX;
+}
+
+/* ---- the journal ---- */
+
+static enum err replay_floor(struct node *n, enum journal_kind kind, struct floor *f)
+{
+	if (f->flags & FLOOR_PENDING)
+		return begin_load(n, f);
+	if (n->floor->phase == PHASE_LOADING || !checkpoints_find(n->checkpoints, &f->id))
+		return fail(ERR_DAMAGED);
+	if (kind == J_LOADED)
+		return node_floor_set(n, f, PHASE_SETTLED);
+	log_unsettle(n->log);
+	return node_floor_set(n, f, PHASE_TRUNCATED);
+}
+
+enum err node_floor_raise_replay(struct node *n, const struct compact_entry *entry)
+{
+	struct floor f;
+	enum err e;
+
+	if (!n->config.io.read)
+		return fail(ERR_DAMAGED);
+	if (entry->kind == J_HISTORY) {
+		e = n->have_keys ? node_floor_import_history(n, entry->body) : ERR_OK;
+		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+	}
+	e = floor_decode(entry->body, entry->at, &f);
+	if (e)
+		return e;
+	e = replay_floor(n, entry->kind, &f);
+	floor_fini(&f);
+	return e;
+}
+
+bool node_floor_raise_needs(struct node *n, const struct compact_entry *entry)
+{
+	return !floor_replaces(&n->floor->floor, entry->kind, entry->body, entry->at);
+}
