@@ -127,7 +127,7 @@ static bool is_new(const struct unseen *u, const struct inode_row *inode, const 
 
 /* Complete an entry from the tree, and append it.  An inode without a name is left out. */
 static enum err add_entry(const struct unseen *u, const struct inode_row *inode,
-			  struct rescue_entry *entry, struct wr *found)
+			  struct rescue_entry entry, struct wr *found)
 {
 	auto_wr dirs = {0};
 	struct view_attr attr;
@@ -140,19 +140,19 @@ static enum err add_entry(const struct unseen *u, const struct inode_row *inode,
 		e = view_stat(u->view, inode->id, &attr);
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
-	if (dot_compare(attr.version, entry->dot) == 0)
-		entry->mtime_ns = attr.mtime_ns;
-	entry->type = inode->type;
-	entry->is_new = is_new(u, inode, &s);
-	entry->self = (struct rescue_name){inode->id, attr.mode, {s.nominal, s.nominal_len}};
+	if (dot_compare(attr.version, entry.dot) == 0)
+		entry.mtime_ns = attr.mtime_ns;
+	entry.type = inode->type;
+	entry.is_new = is_new(u, inode, &s);
+	entry.self = (struct rescue_name){inode->id, attr.mode, {s.nominal, s.nominal_len}};
 	if (!s.suffixed)
-		entry->self.name = (struct bytes){s.name, s.name_len};
-	entry->scanned_t = u->config.clock;
-	entry->dirs = wr_view(&dirs);
+		entry.self.name = (struct bytes){s.name, s.name_len};
+	entry.scanned_t = u->config.clock;
+	entry.dirs = wr_view(&dirs);
 	const size_t at = found->len;
 
 	wr_u32(found, 0);
-	rescue_entry_encode(found, entry);
+	rescue_entry_encode(found, &entry);
 	if (found->bad)
 		return fail(ERR_NOMEM);
 	wr_patch_u32(found, at, (uint32_t)(found->len - at - 4));
@@ -191,7 +191,7 @@ static enum err scan_next(struct unseen *u, struct wr *found)
 	} else {
 		return ERR_OK;
 	}
-	return is_unseen(u, entry.dot) ? add_entry(u, &inode, &entry, found) : ERR_OK;
+	return is_unseen(u, entry.dot) ? add_entry(u, &inode, entry, found) : ERR_OK;
 }
 
 /* Returns ERR_AGAIN until the last inode has been looked at. */
