@@ -12,7 +12,8 @@
  * complete history, or when all that it lacks has expired.
  *
  * I1  pages are imported only while the tree is settled, because a rebuild copies the history
- * I2  a member that has not completed the purges of the base neither serves nor is asked
+ * I2  a member that has not completed the purges of the base is asked for no page, but only
+ *     whether it has a complete history
  */
 #include "replica/node_backfill.h"
 #include "base/map.h"
@@ -20,6 +21,7 @@
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
+#include "replica/node_purge.h"
 #include "replica/node_thin.h"
 #include "replica/oplog/log_base.h"
 #include "replica/retention/history_gap.h"
@@ -51,6 +53,7 @@ struct node_backfill {
 	struct device_id source; /* the member that was asked last */
 	uint64_t session; /* in which an answer is awaited, or 0 */
 	uint64_t request, asked_base, asked_usec;
+	bool wants_page; /* otherwise the request names a base that no member has */
 };
 
 struct node_backfill *node_backfill_new(void)
@@ -140,19 +143,6 @@ static bool is_usable(const struct node *n) /* I1 */
 	       !node_checkpoint_is_behind(n);
 }
 
-/* Return true if a member has reported that it rests on this device's base or a later one. */
-static bool is_current(struct node *n, const struct device_id *device)
-{
-	const struct checkpoint *base = node_checkpoint_base(n);
-	struct checkpoint_member member;
-
-	for (uint32_t k = 0; node_checkpoint_next_member(n, &k, &member);)
-		if (memcmp(&member.device, device, sizeof(*device)) == 0)
-			return member.base >= base->id.number &&
-			       member.erased >= base->head.purged; /* I2 */
-	return false;
-}
-
 static int64_t cutoff_ms(const struct node *n, int64_t now_ms)
 {
 	return n->config.keep_ms ? MAX(now_ms - n->config.keep_ms, 0) : 0;
@@ -235,7 +225,7 @@ static enum err serve(struct node *n, const struct peer *to, const struct histor
 		return refuse(n, to, ask, HISTORY_WIRE_LATER);
 	if (n->backfill->gap.is_open)
 		return refuse(n, to, ask, HISTORY_WIRE_INCOMPLETE);
-	if (!is_usable(n) || log_base_number(n->log) < ask->base || !is_current(n, self))
+	if (!is_usable(n) || log_base_number(n->log) < ask->base || !node_purge_is_ready(n))
 		return refuse(n, to, ask, HISTORY_WIRE_LATER);
 	return send_page(n, to, ask);
 }
@@ -330,10 +320,23 @@ enum err node_backfill_on_message(struct node *n, struct event *ev)
 		b->session = 0;
 		return ERR_OK;
 	}
-	return m.kind == HISTORY_WIRE_PAGE ? take_page(n, &m) : take_refusal(n, m.reason);
+	if (m.kind == HISTORY_WIRE_REFUSAL)
+		return take_refusal(n, m.reason);
+	return b->wants_page ? take_page(n, &m) : fail(ERR_MALFORMED);
 }
 
 /* ---- asking ---- */
+
+/* Return what a member has last reported. */
+static struct checkpoint_member report_of(struct node *n, const struct device_id *device)
+{
+	struct checkpoint_member member;
+
+	for (uint32_t k = 0; node_checkpoint_next_member(n, &k, &member);)
+		if (memcmp(&member.device, device, sizeof(*device)) == 0)
+			return member;
+	return (struct checkpoint_member){.base = 0};
+}
 
 /* Return when a peer may be asked, or UINT64_MAX. */
 static uint64_t may_ask_usec(struct node *n, const struct peer *p)
@@ -342,7 +345,7 @@ static uint64_t may_ask_usec(struct node *n, const struct peer *p)
 	uint64_t usec = MAX(refusal_of(b, &p->device).retry_usec, b->asked_usec + PAUSE_USEC);
 
 	if (!p->greeted || !(p->features & RULE_CHECKPOINTS) || !has_tree(n, &p->device) ||
-	    !is_current(n, &p->device))
+	    report_of(n, &p->device).base < log_base_number(n->log))
 		return UINT64_MAX;
 	/* A reader cannot change the tree, so its word about the past is the last resort. */
 	if (roster_role(n->roster, &p->device) < ROLE_WRITER)
@@ -384,11 +387,12 @@ static enum err ask(struct node *n, const struct peer *p)
 	b->session = p->session;
 	b->asked_base = log_base_number(n->log);
 	b->asked_usec = n->now;
+	b->wants_page = report_of(n, &p->device).erased >= node_checkpoint_base(n)->head.purged;
 	return send_message(
 		n, p->session,
 		&(struct history_wire){.kind = HISTORY_WIRE_ASK,
 				       .request = ++b->request,
-				       .base = b->asked_base,
+				       .base = b->wants_page ? b->asked_base : UINT64_MAX, /* I2 */
 				       .start_ms = cutoff_ms(n, node_clock_expiry_ms(n)),
 				       .cursor = {b->gap.cursor, b->gap.cursor_len}});
 }

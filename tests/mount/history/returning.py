@@ -64,7 +64,7 @@ def joins_again(make):
 
 @helper
 def checkpoint(admin, *others):
-    """Make a checkpoint that has dropped all that was deleted, and wait until all have adopted it."""
+    """Make two checkpoints, and wait until all members have adopted them."""
     for _ in range(2):
         write(admin.path("tick"), os.urandom(8))
         same(admin, *others)
@@ -129,7 +129,8 @@ def check_rescue(a, b):
                and b"offline moved/f" in contents(a, "renamed/f"), what="the offline edits")
     shown = same(a, b)
     for name, data in wanted.items():
-        assert [d for d in contents(a, name) if d != b"base of moved/f"] == data, (name, list(shown))
+        found = [d for d in contents(a, name) if d != b"base of moved/f"]
+        assert found == data, (name, list(shown))
     assert not {"deleted", "large", "gone/deep/f"} & set(shown), list(shown)
     new = os.stat(a.path("gone/new"))
     assert (new.st_mode & 0o777, new.st_mtime) == (0o600, 1_600_000_000)
