@@ -18,6 +18,7 @@ import peerfs_model as m
 from script import Script, digest, text_of
 
 ROUNDS = 5
+FOUND = (2837,)  # resolves a file that was renamed while it was edited
 
 
 def registers_of(r):

@@ -359,7 +359,7 @@ def main():
     opt = ap.parse_args()
     t, end = Trial(opt.replay, opt.watch), time.time() + opt.seconds
     if opt.checkpoints:
-        run_heard(t, checkpoints.judged, range(opt.seed, opt.seed + opt.random), end)
+        run_heard(t, checkpoints.judged, [*checkpoints.FOUND, *range(opt.seed, opt.seed + opt.random)], end)
         print("%d histories with checkpoints alike, %d not" % (t.passed, t.failed))
         return t.failed > 0 or t.passed == 0
     if opt.roles or opt.forks:

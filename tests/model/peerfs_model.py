@@ -881,7 +881,7 @@ class Replica:
         s = self.find(path)
         asked = [h.val for h in self.links[s.ino][s.n] if h.val.place] if s.kind == "link" else []
         h = self.place_of(s.ino, s.n) if asked else None
-        if (s.kind == "copy" or s.name != s.nominal or s.kept or h and h.val.pinned
+        if (s.kind == "copy" or s.name != s.nominal or s.kept or h and (h.val.pinned or self.renamed_while_edited(s, h))
                 or len({x.place for x in asked if not x.pinned}) > 1):
             self.pin(s, (), False)
 
