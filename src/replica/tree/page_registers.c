@@ -53,34 +53,24 @@ void page_registers_origin(struct page *p, struct origin *o)
 	code_origin(p, o, false);
 }
 
-static int compare_origins(const struct origin *a, const struct origin *b)
+static int compare_stamps(const struct origin *a, const struct origin *b)
 {
-	const int order = stamp_compare(reg_stamp(a), reg_stamp(b));
-
-	return order ? order : u64_compare(a->dot.op, b->dot.op);
+	return stamp_compare(reg_stamp(a), reg_stamp(b));
 }
 
-/* The next two compare any structs that start with an origin. */
-static int oldest_first(const void *a, const void *b)
+static int compare_origins(const void *a, const void *b)
 {
-	return compare_origins(a, b);
+	const struct origin *x = a, *y = b;
+	const int order = compare_stamps(x, y);
+
+	return order ? order : u64_compare(x->dot.op, y->dot.op);
 }
 
-static int latest_first(const void *a, const void *b)
-{
-	return compare_origins(b, a);
-}
-
-/*
- * Code the length of an array of structs that start with an origin, and return the array.  A writer
- * sorts it.  A reader reallocates it, or sets *count to 0 if it cannot.
- */
-static void *code_array(struct page *p, void *array, uint32_t *count, size_t size,
-			int (*compare)(const void *, const void *))
+/* Code the length of an array, and return the array.  A reader reallocates and zeroes it, or sets
+ * *count to 0 if it cannot. */
+static void *code_array(struct page *p, void *array, uint32_t *count, size_t size)
 {
 	page_u32(p, count, (uint32_t)MIN(rd_left(&p->r) / ORIGIN_BYTES_MIN, KV_VALUE_MAX / size));
-	if (p->w && *count > 1)
-		qsort(array, *count, size, compare);
 	if (p->w || *count == 0)
 		return array;
 	void *grown = realloc(array, *count * size);
@@ -95,7 +85,9 @@ static void *code_array(struct page *p, void *array, uint32_t *count, size_t siz
 
 static struct origin *code_origins(struct page *p, struct origin *all, uint32_t *count)
 {
-	all = code_array(p, all, count, sizeof(*all), oldest_first);
+	if (p->w && *count > 1)
+		qsort(all, *count, sizeof(*all), compare_origins);
+	all = code_array(p, all, count, sizeof(*all));
 	for (uint32_t k = 0; k < *count; k++)
 		code_origin(p, &all[k], false);
 	return all;
@@ -143,14 +135,14 @@ static void require_distinct_heads(struct page *p, const struct inode_row *i)
 
 void page_registers_versions(struct page *p, struct inode_row *i)
 {
-	i->heads = code_array(p, i->heads, &i->heads_count, sizeof(*i->heads), latest_first);
+	i->heads = code_array(p, i->heads, &i->heads_count, sizeof(*i->heads));
 	for (uint32_t k = 0; k < i->heads_count; k++) {
 		struct head *h = &i->heads[k];
 		bool is_quoted = p->w && inode_derived(i->id) && h->o.dot.inc == i->born.inc;
 
 		page_flag(p, &is_quoted);
 		code_version(p, h, is_quoted);
-		page_require(p, k == 0 || latest_first(h - 1, h) < 0);
+		page_require(p, k == 0 || compare_stamps(&h[-1].o, &h->o) >= 0);
 	}
 	if (!p->w && i->heads_count > 1)
 		require_distinct_heads(p, i);
@@ -264,14 +256,29 @@ static void code_link_head(struct page *p, struct link_head *h)
 		page_place(p, &h->prev);
 }
 
+/* The sort is stable, because the first head wins if a liar has given two the same stamp. */
+static void sort_link_heads(struct link_row *l)
+{
+	for (uint32_t k = 1; k < l->count; k++) {
+		const struct link_head head = l->heads[k];
+		uint32_t to = k;
+
+		for (; to > 0 && compare_stamps(&l->heads[to - 1].o, &head.o) > 0; to--)
+			l->heads[to] = l->heads[to - 1];
+		l->heads[to] = head;
+	}
+}
+
 void page_registers_link(struct page *p, struct link_row *l)
 {
+	if (p->w)
+		sort_link_heads(l);
 	page_name_id(p, &l->n);
-	l->heads = code_array(p, l->heads, &l->count, sizeof(*l->heads), oldest_first);
+	l->heads = code_array(p, l->heads, &l->count, sizeof(*l->heads));
 	page_require(p, l->count > 0);
 	for (uint32_t k = 0; k < l->count; k++) {
 		code_link_head(p, &l->heads[k]);
-		page_require(p, k == 0 || oldest_first(&l->heads[k - 1], &l->heads[k]) < 0);
+		page_require(p, k == 0 || compare_stamps(&l->heads[k - 1].o, &l->heads[k].o) <= 0);
 	}
 }
 

@@ -222,6 +222,7 @@ enum flaw {
 	FLAW_DIR_AFTER_FILE,
 	FLAW_FILE_AND_DIR,
 	FLAW_TWO_HEADS_ONE_DOT,
+	FLAW_OLDEST_HEAD_FIRST,
 	FLAW_BAD_MANIFEST,
 	FLAW_BAD_MODE,
 	FLAW_NO_WRITER,
@@ -272,8 +273,8 @@ static void put_dir(struct page *p, enum flaw flaw)
 static void put_file(struct page *p, enum flaw flaw)
 {
 	static const uint8_t empty[] = {1, 0, 0};
-	struct head heads[] = {{origin_at(5), 0, BYTES_OF(empty)},
-			       {origin_at(6), 0, BYTES_OF(empty)}};
+	struct head heads[] = {{origin_at(6), 0, BYTES_OF(empty)},
+			       {origin_at(5), 0, BYTES_OF(empty)}};
 	struct snapshot_item item = {.kind = ITEM_INODE};
 
 	item.inode = (struct inode_row){.id = flaw == FLAW_FILE_AND_DIR ? dir_id : file_id,
@@ -283,7 +284,8 @@ static void put_file(struct page *p, enum flaw flaw)
 					.mode = 07777 + (flaw == FLAW_BAD_MODE),
 					.heads_count = 2,
 					.heads = heads};
-	heads[0].o.dot.op += flaw == FLAW_TWO_HEADS_ONE_DOT;
+	heads[1].o.t += flaw == FLAW_OLDEST_HEAD_FIRST ? 2 : 0;
+	heads[1].o.dot.op += flaw == FLAW_TWO_HEADS_ONE_DOT;
 	heads[0].content.len -= flaw == FLAW_BAD_MANIFEST;
 	snapshot_item_code(p, &item);
 }

@@ -342,6 +342,8 @@ static void test_checkpoints_of_hostile_records(void **state)
 	(void)state;
 	for (uint64_t k = 0; k < (many ? strtoull(many, NULL, 10) : 50); k++)
 		storm_with_checkpoints(seed + k);
+	storm_with_checkpoints(1336); /* two heads have the same stamp */
+	storm_with_checkpoints(1401);
 }
 
 /* A liar moves a directory into another; t: its clock, which may say the same twice. */
