@@ -5,10 +5,12 @@ tests_sim_sim_SOURCES = \
 	tests/sim/aging.c tests/sim/aging.h \
 	tests/sim/blob.h \
 	tests/sim/blocks.c tests/sim/blocks.h \
+	tests/sim/checkpointing.c tests/sim/checkpointing.h \
 	tests/sim/compacting.c tests/sim/compacting.h \
 	tests/sim/deciding.c tests/sim/deciding.h \
 	tests/sim/dice.h \
 	tests/sim/faults.c tests/sim/faults.h \
+	tests/sim/forging.c tests/sim/forging.h \
 	tests/sim/helping.c tests/sim/helping.h \
 	tests/sim/keeping.c tests/sim/keeping.h tests/sim/liar.c tests/sim/liar.h \
 	tests/sim/long.c tests/sim/long.h \
@@ -16,6 +18,10 @@ tests_sim_sim_SOURCES = \
 	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_impl.h \
 	tests/sim/order.c tests/sim/order.h \
 	tests/sim/plan.c tests/sim/plan.h \
+	tests/sim/plan_checkpoints.c tests/sim/plan_checkpoints.h \
+	tests/sim/purging.c tests/sim/purging.h \
+	tests/sim/rebuilding.c tests/sim/rebuilding.h \
+	tests/sim/returning.c tests/sim/returning.h \
 	tests/sim/roaming.c tests/sim/roaming.h \
 	tests/sim/runs.c tests/sim/runs.h \
 	tests/sim/shrink.c tests/sim/shrink.h \
@@ -23,6 +29,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/simfile.c tests/sim/simfile.h \
 	tests/sim/simheap.c \
 	tests/sim/siminbox.c tests/sim/siminbox.h \
+	tests/sim/simio.c tests/sim/simio.h \
 	tests/sim/simnet.c tests/sim/simnet.h \
 	tests/sim/simnode.c tests/sim/simnode.h \
 	tests/sim/simpool.c tests/sim/simpool.h \

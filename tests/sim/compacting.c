@@ -9,6 +9,8 @@
 #include "compacting.h"
 #include "base/hash.h"
 #include "replica/node_compact.h"
+#include "replica/node_floor.h"
+#include "simnode.h"
 
 #define ENTRY_HEAD 5
 #define IN_COMPACTED (SIZE_MAX / 2 + 1) /* marks a cursor as a position in simdisk.compacted */
@@ -39,6 +41,22 @@ bool compacting_next(const struct simdisk *d, size_t *at, uint64_t *payload_at,
 	}
 	*at = d->compacted_end;
 	return simdisk_frame(d, at, payload_at, payload);
+}
+
+const uint8_t *compacting_find(const struct simdisk *d, uint64_t at, uint32_t len)
+{
+	if (at > d->journal.len || len > d->journal.len - at)
+		return NULL;
+	if (at >= d->compacted_end)
+		return d->journal.at + at;
+	for (struct rd r = rd_of(wr_view(&d->compacted)); rd_left(&r);) {
+		uint64_t entry_at;
+		const struct bytes entry = read_item(&r, &entry_at);
+
+		if (entry_at <= at && at + len <= entry_at + entry.len)
+			return entry.at + (at - entry_at);
+	}
+	return NULL;
 }
 
 struct output {
@@ -83,27 +101,48 @@ static enum err filter(struct compact *c, struct simdisk *d, size_t until)
 	return e;
 }
 
-void compacting_run(struct simnode *n)
+/* Filter the journal up to an offset.  Returns false if the node cannot begin a compaction now. */
+static bool compact(struct simnode *n, size_t until)
 {
 	struct simdisk *d = &n->disk;
-	const size_t end = d->journal.len;
-	const uint64_t luck = hash_xxh(BYTES_OF(n->config.seed), end); /* leaves the dice alone */
 	struct wr snapshot = {0};
 	struct compact *c;
 
-	if (luck % 3 || end <= d->compacted_end || node_compact_begin(n->node, &snapshot, &c)) {
+	if (node_compact_begin(n->node, &snapshot, &c)) {
 		wr_fini(&snapshot);
-		return;
+		return false;
 	}
 	d->horizon = simdisk_payload_at(d);
 	simdisk_append(d, wr_view(&snapshot));
 	node_compact_set_horizon(n->node, d->horizon);
-	const size_t rest = end - d->compacted_end;
-	const enum err e = filter(c, d, end - (luck & 8 ? 0 : (luck >> 8) % rest));
+	const enum err e = filter(c, d, until);
 
 	node_compact_end(c);
 	wr_fini(&snapshot);
 	world_say(n->w, "node %u compacts its journal", n->no);
 	if (e)
 		world_fail(n->w, "node %u: compaction: %s", n->no, err_text(e));
+	return true;
+}
+
+void compacting_run(struct simnode *n)
+{
+	const size_t end = n->disk.journal.len;
+	const uint64_t luck = hash_xxh(BYTES_OF(n->config.seed), end); /* leaves the dice alone */
+
+	if (luck % 3 || end <= n->disk.compacted_end)
+		return;
+	(void)compact(n, end - (luck & 8 ? 0 : (luck >> 8) % (end - n->disk.compacted_end)));
+}
+
+bool compacting_run_fully(struct simnode *n)
+{
+	const uint64_t floor_at = node_floor_get(n->node)->at;
+
+	if (!compact(n, n->disk.journal.len))
+		return false;
+	simnode_commit(n);
+	if (node_floor_compacted(n->node, floor_at))
+		world_fail(n->w, "node %u: cannot note its compaction", n->no);
+	return true;
 }

@@ -7,6 +7,7 @@
  */
 #include "faults.h"
 #include "aging.h"
+#include "checkpointing.h"
 #include "deciding.h"
 #include "helping.h"
 #include "keeping.h"
@@ -75,11 +76,13 @@ static void admit(struct world *w, struct simnode *by, enum item_kind kind)
 	ev.member.role = ROLE_READER + (enum role)world_below(w, 3);
 	enum err e = simnode_step(by, &ev);
 	of->limited |= e == ERR_OK;
+	of->was_only_retired &= e != ERR_OK;
 	of->left |= e == ERR_OK && by == of;
 	if (e == ERR_OK) {
 		needed_roster_changed(by);
 		of->removed |= kind != ITEM_ROLE;
 		of->stale |= of->removed;
+		of->returning &= kind == ITEM_ROLE;
 	}
 	world_say(w, "node %u makes node %u %s: %s", by->no, of->no,
 		  kind == ITEM_ROLE ? role_text(ev.member.role) : plan_kind_text(kind),
@@ -288,7 +291,9 @@ void faults_item(struct world *w, uint32_t k)
 		oracle_audit(n);
 		break;
 	default:
-		if (i->kind >= ITEM_KEEP_HELPER)
+		if (i->kind >= ITEM_TRUNCATE)
+			checkpointing_item(n, i);
+		else if (i->kind >= ITEM_KEEP_HELPER)
 			helping_item(n, i);
 		else if (i->kind >= ITEM_SKIP)
 			aging_item(n, i);
@@ -330,6 +335,7 @@ void faults_heal(struct world *w)
 			simnode_start(n);
 		else if (!n->stopping)
 			simfile_close_all(n);
+		checkpointing_heal(n);
 	}
 	world_say(w, "healed");
 }

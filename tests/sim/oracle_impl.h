@@ -13,6 +13,7 @@ struct seen { /* a bundle that left the sealer of its author */
 	uint32_t node;
 	uint64_t at; /* journal offset */
 	bool may_be_lost, lie;
+	bool precedes_load; /* its author has loaded a checkpoint since */
 	/* Whether a node held it, and which one when: verdict.c. */
 	bool held;
 	uint32_t asked_of;
@@ -59,8 +60,14 @@ struct oracle {
 
 /* The sum of the bytes that a manifest stands for; false: nobody ever sealed such pieces. */
 bool oracle_content_sum(struct world *w, struct bytes manifest, struct hash *ret);
+/* Return true if a record is a version whose contents have this sum. */
+bool oracle_has_contents(struct world *w, const struct record *r, const struct hash *sum);
+/* Return true if record x replaces a version, or takes a name from its file. */
+bool oracle_replaces(const struct record *x, const struct record *version);
 /* Return true if a node has applied a bundle. */
 bool oracle_holds(const struct simnode *n, struct seen *s);
+/* Return true if a node has applied a bundle, still has its tag, and a vector counts it. */
+bool oracle_holds_within(const struct simnode *n, const struct seen *s, const struct vector *cut);
 /* With --verbose, print all records about an inode. */
 void oracle_say_records(struct world *w, struct inode_id id);
 

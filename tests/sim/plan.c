@@ -4,6 +4,7 @@
 #include "codec/features.h"
 #include "deciding.h"
 #include "liar.h"
+#include "plan_checkpoints.h"
 #include "replica/retention/cache.h"
 #include <inttypes.h>
 #include <stdlib.h>
@@ -59,7 +60,14 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_EDIT_HELD] = "edit-held",
 					      [ITEM_KEEP_HELPER] = "keep-helper",
 					      [ITEM_DEPOSIT] = "deposit",
-					      [ITEM_LOSE_STORE] = "lose-store"};
+					      [ITEM_LOSE_STORE] = "lose-store",
+					      [ITEM_TRUNCATE] = "truncate",
+					      [ITEM_DISMISS] = "dismiss",
+					      [ITEM_INVITE_AGAIN] = "invite-again",
+					      [ITEM_FORGE] = "forge",
+					      [ITEM_MISREPORT] = "misreport",
+					      [ITEM_SECRET] = "secret",
+					      [ITEM_PURGE] = "purge"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -82,7 +90,7 @@ void plan_copy(struct plan *to, const struct plan *from)
 		memcpy(to->items, from->items, from->items_count * sizeof(*to->items));
 }
 
-static struct item *add(struct plan *p)
+struct item *plan_add(struct plan *p)
 {
 	if (p->items_count == p->items_room) {
 		p->items_room = p->items_room ? p->items_room * 2 : 64;
@@ -247,7 +255,7 @@ static void draw_acts(struct draw *d)
 	if (d->o->steps)
 		count = d->o->steps;
 	for (uint32_t k = 0; k < count; k++) {
-		struct item *i = add(d->p);
+		struct item *i = plan_add(d->p);
 		uint64_t dice = dice_below(&d->d, 100);
 		size_t j = 0;
 		while (acts[j].below <= dice)
@@ -270,7 +278,7 @@ static void draw_cuts(struct draw *d, const struct item *first)
 	for (uint32_t k = 0; k < more; k++) {
 		uint64_t len = about(d, SIM_SECOND / 2);
 		at += len + about(d, SIM_SECOND / 2);
-		*add(d->p) = (struct item){
+		*plan_add(d->p) = (struct item){
 			.at = at, .kind = ITEM_CUT, .arg = arg, .len = len, .early = early};
 	}
 }
@@ -309,7 +317,7 @@ static void draw_fault(struct draw *d, uint64_t at, bool early)
 		i.len = about(d, 20 * second);
 	else if (kind >= ITEM_POWER && kind <= ITEM_RESTORE)
 		i.len = about(d, 5 * second);
-	*add(d->p) = i;
+	*plan_add(d->p) = i;
 	if (kind == ITEM_CUT && d->flap)
 		draw_cuts(d, &i);
 }
@@ -323,10 +331,10 @@ struct series { /* of one node */
 static void draw_next(struct draw *d, struct series *s, const enum item_kind *kinds_of,
 		      uint32_t kinds_count)
 {
-	*add(d->p) = (struct item){.at = s->at += about(d, s->pause),
-				   .kind = kinds_of[dice_below(&d->d, kinds_count)],
-				   .node = s->node,
-				   .arg = dice_u64(&d->d)};
+	*plan_add(d->p) = (struct item){.at = s->at += about(d, s->pause),
+					.kind = kinds_of[dice_below(&d->d, kinds_count)],
+					.node = s->node,
+					.arg = dice_u64(&d->d)};
 }
 
 /* It goes on with what it has made since then while nobody hears of it, and dies. */
@@ -379,10 +387,10 @@ static void draw_brakes(struct draw *d)
 	for (uint32_t k = (uint32_t)dice_below(&d->d, 4); k < 5; k++)
 		draw_burst(d);
 	for (uint32_t k = (uint32_t)dice_below(&d->d, 8); k > 0; k--)
-		*add(p) = (struct item){.at = dice_below(&d->d, d->end + 1),
-					.kind = chance(d, 3) ? ITEM_REJECT : ITEM_ACCEPT,
-					.node = (uint32_t)dice_below(&d->d, p->count),
-					.arg = dice_u64(&d->d)};
+		*plan_add(p) = (struct item){.at = dice_below(&d->d, d->end + 1),
+					     .kind = chance(d, 3) ? ITEM_REJECT : ITEM_ACCEPT,
+					     .node = (uint32_t)dice_below(&d->d, p->count),
+					     .arg = dice_u64(&d->d)};
 }
 
 /* A liar, a disk that rots and one that is put back all break promises: nothing can help that. */
@@ -395,7 +403,7 @@ static void draw_keepers(struct draw *d)
 	if (p->tiny || plan_lies(p) || plan_has(p, ITEM_RESTORE, ITEM_ROT))
 		return;
 	for (uint32_t k = (uint32_t)dice_below(&d->d, 80); k > 0; k--) {
-		struct item *i = add(p);
+		struct item *i = plan_add(p);
 		i->at = dice_below(&d->d, d->end + 1);
 		i->kind = all[dice_below(&d->d, ARRAY_LEN(all))];
 		i->node = (uint32_t)dice_below(&d->d, p->count);
@@ -412,10 +420,11 @@ static uint64_t draw_dispute(struct draw *d)
 		(one + 1 + (uint32_t)dice_below(&d->d, d->p->count - 1)) % d->p->count;
 	const uint64_t at = dice_below(&d->d, d->end + 1), arg = dice_u64(&d->d);
 
-	*add(d->p) = (struct item){.at = at, .kind = ITEM_BREAK, .node = one};
-	*add(d->p) = (struct item){.at = at + 1, .kind = ITEM_WRITE, .node = one, .arg = arg};
-	*add(d->p) = (struct item){.at = at + 2, .kind = ITEM_REMOVE, .node = other, .arg = arg};
-	*add(d->p) = (struct item){
+	*plan_add(d->p) = (struct item){.at = at, .kind = ITEM_BREAK, .node = one};
+	*plan_add(d->p) = (struct item){.at = at + 1, .kind = ITEM_WRITE, .node = one, .arg = arg};
+	*plan_add(d->p) =
+		(struct item){.at = at + 2, .kind = ITEM_REMOVE, .node = other, .arg = arg};
+	*plan_add(d->p) = (struct item){
 		.at = at + about(d, SIM_SECOND / 20), .kind = ITEM_REMOVE, .node = one, .arg = arg};
 	return at;
 }
@@ -425,7 +434,7 @@ static void draw_upgrade(struct draw *d, uint32_t node, uint64_t after)
 	const uint64_t at = after + dice_below(&d->d, d->end / 2 + 1);
 	const uint64_t arg = dice_u64(&d->d), len = about(d, SIM_SECOND);
 
-	*add(d->p) =
+	*plan_add(d->p) =
 		(struct item){.at = at, .kind = ITEM_UPGRADE, .node = node, .arg = arg, .len = len};
 }
 
@@ -443,7 +452,7 @@ static void draw_late_join(struct draw *d, uint64_t dispute_at)
 		return;
 	n->late = true;
 	n->rules = chance(d, 6) ? RULES_SUPPORTED : 0;
-	*add(d->p) = (struct item){.at = at, .kind = ITEM_JOIN, .node = last};
+	*plan_add(d->p) = (struct item){.at = at, .kind = ITEM_JOIN, .node = last};
 	if (!n->rules && chance(d, 3))
 		draw_upgrade(d, last, at);
 }
@@ -472,7 +481,7 @@ static void draw_versions(struct draw *d)
 
 static struct item *draw_at(struct draw *d, uint64_t at, enum item_kind kind, uint32_t node)
 {
-	struct item *i = add(d->p);
+	struct item *i = plan_add(d->p);
 
 	*i = (struct item){.at = at, .kind = kind, .node = node, .arg = dice_u64(&d->d)};
 	return i;
@@ -709,6 +718,8 @@ void plan_draw(struct plan *p, const struct options *order)
 	draw_versions(&d);
 	if (p->collects)
 		draw_collection(&d);
+	if (o->checkpoints)
+		plan_checkpoints_draw(p, o);
 	qsort(p->items, p->items_count, sizeof(*p->items), by_time);
 }
 
@@ -726,19 +737,24 @@ void plan_write(const struct plan *p, FILE *to)
 		p->delay_usec, p->bandwidth, p->loss, p->stray, p->big);
 	if (p->collects)
 		fprintf(to, "collects\nchunk %u\n%s", p->chunk, p->erases ? "erases\n" : "");
+	if (p->checkpoint_bytes)
+		fprintf(to, "checkpoints %u\n", p->checkpoint_bytes);
 	fprintf(to, "%s%s%s%s", p->tiny ? "tiny\n" : "", p->real ? "real\n" : "",
 		p->unsynced ? "unsynced\n" : "", p->forks ? "forks\n" : "");
 	for (uint32_t k = 0; k < p->items_count; k++) {
 		const struct item *i = &p->items[k];
 		fprintf(to, "%s %" PRIu64 " %s %u %" PRIx64 " %" PRIu64 "\n",
-			i->early ? "early" : "at", i->at, kinds[i->kind], i->node, i->arg, i->len);
+			i->early   ? "early"
+			: i->waits ? "after"
+				   : "at",
+			i->at, kinds[i->kind], i->node, i->arg, i->len);
 	}
 }
 
-static bool read_item(struct plan *p, const char *text, bool early)
+static bool read_item(struct plan *p, const char *when, const char *text)
 {
 	char name[16];
-	struct item i = {.early = early};
+	struct item i = {.early = strcmp(when, "early") == 0, .waits = strcmp(when, "after") == 0};
 
 	if (sscanf(text, "%" SCNu64 " %15s %u %" SCNx64 " %" SCNu64, &i.at, name, &i.node, &i.arg,
 		   &i.len) != 5)
@@ -748,7 +764,7 @@ static bool read_item(struct plan *p, const char *text, bool early)
 			i.kind = k;
 	if (!i.kind)
 		return false;
-	*add(p) = i;
+	*plan_add(p) = i;
 	return true;
 }
 
@@ -790,8 +806,8 @@ static bool read_line(struct plan *p, const char *line)
 	if (sscanf(line, "%15s %n", word, &at) < 1 || word[0] == '#')
 		return true;
 	const char *rest = line + at;
-	if (strcmp(word, "at") == 0 || strcmp(word, "early") == 0)
-		return read_item(p, rest, word[0] == 'e');
+	if (strcmp(word, "at") == 0 || strcmp(word, "early") == 0 || strcmp(word, "after") == 0)
+		return read_item(p, word, rest);
 	if (strcmp(word, "node") == 0)
 		return read_node(p, rest);
 	if (strcmp(word, "seed") == 0)
@@ -806,6 +822,8 @@ static bool read_line(struct plan *p, const char *line)
 		return sscanf(rest, "%u", &p->stray) == 1;
 	if (strcmp(word, "chunk") == 0)
 		return sscanf(rest, "%u", &p->chunk) == 1;
+	if (strcmp(word, "checkpoints") == 0)
+		return sscanf(rest, "%u", &p->checkpoint_bytes) == 1;
 	if (strcmp(word, "big") == 0)
 		return sscanf(rest, "%u", &p->big) == 1;
 	return read_flag(p, word);

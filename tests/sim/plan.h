@@ -29,6 +29,7 @@ struct options {
 	bool collects; /* history expires in every world without liars, not only in a quarter */
 	bool helper; /* every world collects, and has a helper that is a keeper or has a size limit
 		      */
+	bool checkpoints; /* devices make checkpoints and truncate their logs */
 };
 
 enum item_kind {
@@ -87,6 +88,14 @@ enum item_kind {
 	ITEM_KEEP_HELPER, /* an admin makes it a keeper if len is not 0, and otherwise ends that */
 	ITEM_DEPOSIT, /* peerfs wait --helper */
 	ITEM_LOSE_STORE, /* the helper goes back to its image, and is down for len */
+	/* worlds with checkpoints */
+	ITEM_TRUNCATE, /* peerfs gc asks for a checkpoint, and truncates the logs */
+	ITEM_DISMISS, /* the first device retires or revokes this one */
+	ITEM_INVITE_AGAIN, /* and invites it again; otherwise it does so when the faults are over */
+	ITEM_FORGE, /* an admin signs a wrong checkpoint */
+	ITEM_MISREPORT, /* a liar sends a false report */
+	ITEM_SECRET, /* a file with a marked name and marked contents is written */
+	ITEM_PURGE, /* peerfs purge, of any file */
 	ITEM_KINDS
 };
 struct item {
@@ -96,6 +105,7 @@ struct item {
 	uint64_t arg; /* what it draws from */
 	uint64_t len; /* usec, of what lasts */
 	bool early;
+	bool waits; /* from that time on, for its device to work on a checkpoint */
 };
 struct plan_node {
 	enum role role;
@@ -118,6 +128,7 @@ struct plan {
 	uint32_t stray; /* one in so many comes twice, or overtakes the one before; 0: none */
 	uint32_t big; /* one write in so many is large */
 	uint32_t chunk; /* files are cut into chunks of this size; 0: as in the daemon */
+	uint32_t checkpoint_bytes; /* of struct node_config; 0: there are no checkpoints */
 	bool collects; /* history may expire */
 	bool erases; /* freed pieces leave the disk when the index commits */
 	bool tiny; /* contents that ride in the record: nobody need meet the author */
@@ -131,6 +142,7 @@ struct plan {
 void plan_draw(struct plan *ret, const struct options *o);
 void plan_fini(struct plan *p);
 void plan_copy(struct plan *to, const struct plan *from); /* to: zeroed or finished */
+struct item *plan_add(struct plan *p); /* a zeroed item, which is valid until the next call */
 const char *plan_kind_text(enum item_kind k);
 bool plan_has(const struct plan *p, enum item_kind from, enum item_kind to);
 bool plan_lies(const struct plan *p); /* some devices are liars */

@@ -61,6 +61,8 @@ static int once(const struct order *r, uint64_t seed, uint64_t *trace)
 	plan_of(r, seed, &p);
 	enum world_answer a = world_run(&p, r->o.verbose, &sum, why);
 	r->shared->applied += sum.applied;
+	for (unsigned k = 0; k < WORLD_COUNTS; k++)
+		r->shared->counts[k] += sum.counts[k];
 	*trace = sum.trace;
 	if (r->o.verbose)
 		printf("trace %016llx\n", (unsigned long long)*trace);
@@ -98,10 +100,11 @@ static void tell_again(const struct order *r, uint64_t seed)
 		printf(" --nodes %u", r->o.nodes);
 	if (r->o.steps)
 		printf(" --steps %u", r->o.steps);
-	printf("%s%s%s%s%s%s%s --verbose\n", r->o.small ? " --small" : "",
+	printf("%s%s%s%s%s%s%s%s --verbose\n", r->o.small ? " --small" : "",
 	       r->o.mixed ? " --mixed" : "", r->o.roles ? " --roles" : "",
 	       r->o.forks ? " --forks" : "", r->o.unsynced ? " --unsynced" : "",
-	       r->o.collects ? " --collect" : "", r->o.helper ? " --helper" : "");
+	       r->o.collects ? " --collect" : "", r->o.helper ? " --helper" : "",
+	       r->o.checkpoints ? " --checkpoints" : "");
 }
 
 static void shrink_seed(const struct order *r, uint64_t seed)
@@ -122,6 +125,7 @@ static _Noreturn void child(const struct order *r, struct shared *s, uint64_t ru
 		int bad = run_seed(r, s->seed);
 		if (bad)
 			tell_again(r, s->seed);
+		fflush(stdout); /* the next seed may crash */
 		seed_done(s, bad);
 	}
 	fflush(NULL);

@@ -12,6 +12,8 @@
  * skewed clocks, devices with the old merge rules, upgrades and late joins.  In a quarter of the
  * worlds, or in all with --collect, days pass and old versions are collected (aging.h, needed.c).
  * With --helper, each of them has a helper that is a keeper or has a size limit (helping.h).
+ * With --checkpoints, devices make checkpoints, truncate their logs and join late
+ * (checkpointing.h).
  */
 #include "long.h"
 #include "runs.h"
@@ -20,13 +22,15 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
+#define COVERING_RUNS 100 /* so many worlds with checkpoints must exercise everything */
+
 static int usage(const char *name)
 {
 	fprintf(stderr,
 		"usage: %s [--seed N] [--runs N] [--nodes N] [--steps N] [--seconds N]\n"
 		"          [--small] [--twice] [--here] [--unsynced] [--roles] [--forks]\n"
-		"          [--mixed] [--collect] [--helper] [--script FILE] [--shrink] "
-		"[--verbose]\n"
+		"          [--mixed] [--collect] [--helper] [--checkpoints]\n"
+		"          [--script FILE] [--shrink] [--verbose]\n"
 		"       %s --long FILE [--jobs N] [--seed N] [--runs N] [--seconds N]\n",
 		name, name);
 	return 2;
@@ -34,21 +38,32 @@ static int usage(const char *name)
 
 static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 {
-	static const struct option options[] = {
-		{"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
-		{"nodes", required_argument, NULL, 'n'},   {"steps", required_argument, NULL, 't'},
-		{"seconds", required_argument, NULL, 'S'}, {"twice", no_argument, NULL, '2'},
-		{"here", no_argument, NULL, 'h'},          {"unsynced", no_argument, NULL, 'u'},
-		{"roles", no_argument, NULL, 'R'},         {"small", no_argument, NULL, 'm'},
-		{"forks", no_argument, NULL, 'f'},         {"script", required_argument, NULL, 'c'},
-		{"mixed", no_argument, NULL, 'M'},         {"long", required_argument, NULL, 'l'},
-		{"jobs", required_argument, NULL, 'j'},    {"shrink", no_argument, NULL, 'k'},
-		{"verbose", no_argument, NULL, 'v'},       {"collect", no_argument, NULL, 'g'},
-		{"helper", no_argument, NULL, 'H'},        {NULL, 0, NULL, 0}};
-	bool *const flags[] = {['2'] = &p->twice,      ['h'] = &p->here,    ['u'] = &p->o.unsynced,
-			       ['R'] = &p->o.roles,    ['m'] = &p->o.small, ['f'] = &p->o.forks,
-			       ['M'] = &p->o.mixed,    ['k'] = &p->shrink,  ['v'] = &p->o.verbose,
-			       ['g'] = &p->o.collects, ['H'] = &p->o.helper};
+	static const struct option options[] = {{"seed", required_argument, NULL, 's'},
+						{"runs", required_argument, NULL, 'r'},
+						{"nodes", required_argument, NULL, 'n'},
+						{"steps", required_argument, NULL, 't'},
+						{"seconds", required_argument, NULL, 'S'},
+						{"twice", no_argument, NULL, '2'},
+						{"here", no_argument, NULL, 'h'},
+						{"unsynced", no_argument, NULL, 'u'},
+						{"roles", no_argument, NULL, 'R'},
+						{"small", no_argument, NULL, 'm'},
+						{"forks", no_argument, NULL, 'f'},
+						{"script", required_argument, NULL, 'c'},
+						{"mixed", no_argument, NULL, 'M'},
+						{"long", required_argument, NULL, 'l'},
+						{"jobs", required_argument, NULL, 'j'},
+						{"shrink", no_argument, NULL, 'k'},
+						{"verbose", no_argument, NULL, 'v'},
+						{"collect", no_argument, NULL, 'g'},
+						{"helper", no_argument, NULL, 'H'},
+						{"checkpoints", no_argument, NULL, 'C'},
+						{NULL, 0, NULL, 0}};
+	bool *const flags[] = {
+		['2'] = &p->twice,      ['h'] = &p->here,     ['u'] = &p->o.unsynced,
+		['R'] = &p->o.roles,    ['m'] = &p->o.small,  ['f'] = &p->o.forks,
+		['M'] = &p->o.mixed,    ['k'] = &p->shrink,   ['v'] = &p->o.verbose,
+		['g'] = &p->o.collects, ['H'] = &p->o.helper, ['C'] = &p->o.checkpoints};
 	int c;
 
 	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -102,6 +117,24 @@ static void tell_rate(const struct shared *s, int whose)
 	       (unsigned long long)s->applied, took, (double)s->applied / MAX(took, 0.001));
 }
 
+/* Print what the worlds have done with checkpoints.  Returns false if something never happened. */
+static bool tell_counts(const struct shared *s)
+{
+	static const char *const names[WORLD_COUNTS] = {
+		[COUNT_MADE] = "checkpoints made", [COUNT_FORGED] = "forged",
+		[COUNT_ADOPTED] = "adopted",       [COUNT_LOADED] = "loaded",
+		[COUNT_FLOORS] = "floors",         [COUNT_TRUNCATED] = "truncations verified",
+		[COUNT_RESCUES] = "rescues",       [COUNT_PURGES] = "purges verified"};
+	bool has_all = true;
+
+	for (unsigned k = 0; k < WORLD_COUNTS; k++) {
+		printf("%llu %s%s", (unsigned long long)s->counts[k], names[k],
+		       k + 1 < WORLD_COUNTS ? ", " : "\n");
+		has_all &= s->counts[k] > 0;
+	}
+	return has_all;
+}
+
 int main(int argc, char **argv)
 {
 	struct order r = {.runs = 1, .o.seed = 1};
@@ -124,5 +157,9 @@ int main(int argc, char **argv)
 	printf("%llu of %llu seeds failed\n", (unsigned long long)s->bad,
 	       (unsigned long long)s->done);
 	tell_rate(s, r.here ? RUSAGE_SELF : RUSAGE_CHILDREN);
+	if (r.o.checkpoints && !tell_counts(s) && s->done >= COVERING_RUNS) {
+		printf("these worlds do not exercise every part of checkpoints\n");
+		return 1;
+	}
 	return s->bad ? 1 : 0;
 }

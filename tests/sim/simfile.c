@@ -495,6 +495,23 @@ void simfile_write(struct simnode *n, struct inode_id inode)
 		close_written(n, file); /* else it stays open */
 }
 
+void simfile_put(struct simnode *n, struct inode_id inode, struct bytes contents)
+{
+	const struct shadow *s = open_file(n, inode, OPEN_WRITE);
+	struct event ev = {.kind = EV_WRITE};
+
+	if (!s)
+		return;
+	const uint64_t file = s->file;
+
+	ev.write.file = file;
+	ev.write.len = (uint32_t)contents.len;
+	ev.write.addr = simdisk_write(&n->disk, contents);
+	if (simnode_step(n, &ev) == ERR_OK)
+		shadow_write(n, shadow_of(n, file), 0, contents);
+	close_written(n, file);
+}
+
 /* As cp does: the whole, in one piece or a few; what cannot be named once more is left out. */
 static void copy_all(struct simnode *n, uint64_t from, uint64_t to)
 {

@@ -9,6 +9,7 @@
 #include "world.h"
 
 void simfile_write(struct simnode *n, struct inode_id inode); /* open, write, perhaps close */
+void simfile_put(struct simnode *n, struct inode_id inode, struct bytes contents); /* and close */
 void simfile_copy(struct simnode *n, struct inode_id from, struct inode_id to);
 /* Open a file for writing and leave it untouched, as an editor or a virtual machine does. */
 void simfile_hold(struct simnode *n, struct inode_id inode);

@@ -22,7 +22,7 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	uint64_t no = peer / 2;
 
 	ev.up.device = other->config.device.pub;
-	ev.up.we_join = joining && n->joining;
+	ev.up.we_join = joining && (n->joining || n->returning);
 	ev.up.joining = joining && !ev.up.we_join;
 	hash_blake((struct bytes){(const uint8_t *)&no, sizeof(no)}, &h);
 	memcpy(ev.up.hash, h.b, HASH_LEN);
@@ -140,6 +140,11 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 	case WIRE_ACK_INDEX:
 		ev->kind = EV_GOSSIP;
 		ev->gossip = m;
+		return true;
+	case WIRE_CHECKPOINT:
+	case WIRE_HISTORY:
+		ev->kind = m->type == WIRE_CHECKPOINT ? EV_CHECKPOINT : EV_HISTORY;
+		ev->body = m->data;
 		return true;
 	case WIRE_VECTOR:
 		ev->kind = EV_VECTOR;

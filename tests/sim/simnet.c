@@ -383,6 +383,7 @@ static bool may_connect(struct world *w, struct simnode *a, struct simnode *b, b
 	if (!a->node || !b->node || w->cut[a->no][b->no] || w->cut[b->no][a->no])
 		return false;
 	*joining = a->no == 0 && b->joining && !node_is_member(b->node) && node_is_member(a->node);
+	*joining |= a->no == 0 && b->returning && !(knows(a, b) && node_is_member(b->node));
 	return *joining ||
 	       (node_is_member(a->node) && node_is_member(b->node) && knows(a, b) && knows(b, a));
 }

@@ -11,17 +11,23 @@
  */
 #include "simnode.h"
 #include "aging.h"
+#include "checkpointing.h"
 #include "compacting.h"
 #include "keeping.h"
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
+#include "purging.h"
+#include "rebuilding.h"
 #include "replica/node_compact.h"
+#include "replica/node_floor_start.h"
 #include "replica/node_impl.h"
+#include "replica/node_parts.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/view_impl.h"
 #include "roaming.h"
 #include "simfile.h"
+#include "simio.h"
 #include "simnet.h"
 #include "simpool.h"
 #include "timing.h"
@@ -29,6 +35,7 @@
 #include <stdlib.h>
 
 #define WALL_MS_START INT64_C(1793000000000)
+#define TICKS_MAX 20000 /* of one node, while no time passes */
 #define ROOM_LEFT (64u << 10) /* what removals still find on a full disk */
 
 /* ---- steps ---- */
@@ -41,7 +48,7 @@ static bool grave(const struct event *ev, enum err e)
 	return ev->kind >= EV_SEALED && (e == ERR_MALFORMED || e == ERR_FORGED);
 }
 
-static void tick_later(struct simnode *n)
+void simnode_wake(struct simnode *n)
 {
 	uint64_t due = node_deadline(n->node), now = n->w->now;
 
@@ -107,11 +114,11 @@ static void send_rotting(struct simnode *n, const struct action *a, struct blob 
 
 static void send_bundle(struct simnode *n, const struct action *a)
 {
-	const struct wr *from = &n->disk.journal;
+	const uint8_t *from = compacting_find(&n->disk, a->stored.addr, a->stored.len);
 	uint8_t *m = malloc(1 + (size_t)a->stored.len);
 
 	assert(m);
-	if (a->stored.addr > from->len || a->stored.len > from->len - a->stored.addr) {
+	if (!from) {
 		world_fail(n->w, "node %u: sends bytes that its disk does not hold", n->no);
 		free(m);
 		return;
@@ -119,7 +126,7 @@ static void send_bundle(struct simnode *n, const struct action *a)
 	if (!n->w->p->unsynced)
 		simdisk_sync_journal(&n->disk); /* what was sent is never made again */
 	m[0] = WIRE_BUNDLE;
-	memcpy(m + 1, from->at + a->stored.addr, a->stored.len);
+	memcpy(m + 1, from, a->stored.len);
 	send_rotting(n, a, blob_take(m, 1 + (size_t)a->stored.len));
 }
 
@@ -171,9 +178,11 @@ static void reports(struct simnode *n, const char *text)
 static void refused(struct simnode *n, const struct action *a)
 {
 	world_say(n->w, "node %u is refused: %s", n->no, a->refused.text);
-	if (n->removed)
+	if (n->removed && (n->config.rules || !n->returning)) {
+		n->returning = false;
 		return;
-	if (n->config.rules || !n->w->inviter_had_disputes)
+	}
+	if (n->config.rules || !(n->w->inviter_had_disputes || n->w->counts[COUNT_ADOPTED]))
 		world_fail(n->w, "node %u: was refused: %s", n->no, a->refused.text);
 	(void)world_timer_of(n, TIMER_UPGRADE, world_about(n->w, SIM_SECOND));
 }
@@ -239,45 +248,6 @@ static void carry(struct simnode *n, struct action *a)
 	}
 }
 
-static enum err replay_open(void *arg, struct bytes raw, struct bundle **ret)
-{
-	enum err e = simpool_open(arg, raw, false, ret);
-
-	return e ? ERR_DAMAGED : ERR_OK;
-}
-
-/* What is accepted has changed: the view once more, from the journal. */
-static void rebuild_once(struct simnode *n)
-{
-	size_t journal = 0;
-	uint64_t at;
-	struct bytes payload;
-	enum err e = node_rebuild_begin(n->node);
-
-	world_say(n->w, "node %u makes its tree again", n->no);
-	while (!e && compacting_next(&n->disk, &journal, &at, &payload))
-		e = node_rebuild_frame(n->node, at, payload, replay_open, n);
-	if (!e)
-		e = node_rebuild_end(n->node, &n->acts);
-	if (e)
-		world_fail(n->w, "node %u: the tree cannot be made again: %s", n->no, err_text(e));
-}
-
-/* Branches of a fork, and how much of them is accepted, may be known only when that was done. */
-static void rebuild(struct simnode *n)
-{
-	int times = 0; /* without the passes that ended at a fork which they found */
-
-	while (times < NODE_REBUILD_BURST && !n->w->failed && node_wants_rebuild(n->node)) {
-		const uint32_t forks = log_forks(n->node->log);
-
-		rebuild_once(n);
-		times += log_forks(n->node->log) == forks;
-	}
-	if (times == NODE_REBUILD_BURST)
-		world_fail(n->w, "node %u: the tree made again is not what is accepted", n->no);
-}
-
 static void wall_clock(const struct simnode *n, struct event *ev)
 {
 	int64_t ms = (int64_t)(n->w->now / 1000);
@@ -320,6 +290,7 @@ static void conclude(struct simnode *n, const struct event *ev, bool dies)
 	}
 	if (n->acts.journal.len)
 		simdisk_append(&n->disk, wr_view(&n->acts.journal));
+	checkpointing_journaled(n);
 	if (dies && n->crash_done > 1 && must_last(n, ev))
 		simdisk_sync(&n->disk);
 	else if (!dies && must_last(n, ev))
@@ -328,8 +299,8 @@ static void conclude(struct simnode *n, const struct event *ev, bool dies)
 		oracle_ends(n, false);
 		done = MIN(done, n->crash_done - 1);
 	}
-	if (!dies && node_wants_rebuild(n->node)) {
-		rebuild(n);
+	if (!dies) {
+		rebuilding_start(n, ev->kind == EV_START);
 		done = n->acts.count;
 	}
 	for (uint32_t k = 0; k < done && !w->failed; k++) {
@@ -354,7 +325,8 @@ static void after(struct simnode *n)
 	keeping_step(n);
 	aging_step(n);
 	needed_step(n);
-	tick_later(n);
+	purging_step(n);
+	simnode_wake(n);
 	if (n->joining && !n->dying && node_is_member(n->node)) {
 		n->joining = false;
 		if (!n->admitted)
@@ -391,8 +363,9 @@ enum err simnode_step(struct simnode *n, struct event *ev)
 	if (n->acts.journal.len > room)
 		world_fail(w, "node %u: event %d writes %zu bytes of journal, not %zu", n->no,
 			   (int)ev->kind, n->acts.journal.len, room);
-	if (grave(ev, e) && !n->liar && !simnet_lies(n, ev->peer))
+	if (grave(ev, e) && !(dying && e == ERR_IO) && !n->liar && !simnet_lies(n, ev->peer))
 		world_fail(w, "node %u: event %d: %s", n->no, (int)ev->kind, err_text(e));
+	checkpointing_stepped(n, ev);
 	if (!dying)
 		conclude(n, ev, strikes(n));
 	if (!n->dying && !n->liar && !order_step(&n->order, n->node, ev, &n->acts, n->full_until))
@@ -415,7 +388,8 @@ bool simnode_may_lack(const struct simnode *n)
 {
 	bool closes = n->rejected && !n->w->healed; /* what it had under way goes out first */
 
-	return n->role < ROLE_WRITER || closes || plan_has(n->w->p, ITEM_ROLE, ITEM_RETIRE);
+	return n->role < ROLE_WRITER || closes || n->removed || checkpointing_is_behind(n) ||
+	       plan_has(n->w->p, ITEM_ROLE, ITEM_RETIRE);
 }
 
 /* ---- life ---- */
@@ -465,10 +439,30 @@ static void load_index(struct simnode *n, size_t *journal, uint32_t *piece)
 	assert(n->kv);
 }
 
+static enum err start_at_floor(struct simnode *n)
+{
+	struct bytes payload;
+	uint64_t payload_at;
+	enum err e = ERR_OK;
+
+	for (size_t at = 0; !e && compacting_next(&n->disk, &at, &payload_at, &payload);)
+		e = node_floor_start_survey(n->node, payload_at, payload);
+	if (e)
+		return e;
+	do
+		e = node_floor_start_load(n->node);
+	while (e == ERR_AGAIN);
+	return e;
+}
+
 static enum err replay(struct simnode *n, size_t journal, uint32_t piece)
 {
 	uint64_t at;
 	struct bytes payload;
+
+	n->node = node_new(n->kv, &n->config);
+	assert(n->node);
+	node_compact_set_horizon(n->node, n->disk.horizon);
 	enum err e = journal ? node_load(n->node) : ERR_OK;
 
 	for (; !e && piece < n->disk.pieces_count; piece++) {
@@ -476,9 +470,21 @@ static enum err replay(struct simnode *n, size_t journal, uint32_t piece)
 		if (p->state != SIMPIECE_ERASED)
 			e = node_replay_piece(n->node, &p->name, p->kind, p->addr, p->len);
 	}
+	if (!e && !journal && n->w->checkpointing)
+		e = start_at_floor(n);
 	while (!e && compacting_next(&n->disk, &journal, &at, &payload))
-		e = node_replay(n->node, at, payload, replay_open, n);
+		e = node_replay(n->node, at, payload, simio_open_bundle, n);
 	return e;
+}
+
+static enum err replay_into_new_index(struct simnode *n)
+{
+	world_say(n->w, "node %u: its index is refused", n->no);
+	node_free(n->node);
+	kv_free_map(n->kv);
+	n->kv = kv_new_map();
+	assert(n->kv);
+	return replay(n, 0, 0);
 }
 
 /* A piece that was freed after the last commit of the index is stored again. */
@@ -514,10 +520,10 @@ void simnode_start(struct simnode *n)
 	n->joining = n->no > 0 && !n->admitted; /* until it shows that it is a member */
 	dice_bytes(&n->w->dice, n->config.seed, sizeof(n->config.seed));
 	load_index(n, &journal, &piece);
-	n->node = node_new(n->kv, &n->config);
-	assert(n->node);
-	node_compact_set_horizon(n->node, n->disk.horizon);
+	n->config.io = simio_of(n);
 	enum err e = replay(n, journal, piece);
+	if (e == ERR_DAMAGED && journal && n->w->checkpointing) /* it may precede a load */
+		e = replay_into_new_index(n);
 	if (e) {
 		world_fail(n->w, "node %u: replay: %s", n->no, err_text(e));
 		return;
@@ -571,6 +577,8 @@ static void free_node(struct simnode *n)
 	n->node = NULL;
 	n->keys_count = 0;
 	n->collecting.ticket = 0;
+	n->has_forged = n->erases = false;
+	n->rebuilding = (struct rebuilding){0};
 	simpool_forget(n);
 	tree_drop(n->tree);
 	n->tree = NULL;
@@ -608,6 +616,13 @@ static void snapshot_drop(struct snapshot *snap)
 {
 	kv_free_map(snap->kv);
 	*snap = (struct snapshot){0};
+}
+
+void simnode_lose_index(struct simnode *n)
+{
+	simnode_end(n, SIMNODE_KILL);
+	snapshot_drop(&n->snap);
+	simnode_start(n);
 }
 
 void simnode_upgrade(struct simnode *n, uint64_t len)
@@ -735,6 +750,8 @@ void simnode_free(struct simnode *n)
 	image_fini(&n->image);
 	simdisk_fini(&n->disk);
 	actions_fini(&n->acts);
+	wr_fini(&n->true_page);
+	wr_fini(&n->forged_page);
 	simfile_forget(n);
 	free(n->shadows);
 	free(n->late);
@@ -744,15 +761,25 @@ void simnode_free(struct simnode *n)
 
 /* ---- timers ---- */
 
+static void report_spin(struct simnode *n)
+{
+	world_fail(n->w, "node %u: ticks without end%s", n->no,
+		   node_parts_deadline(n->node) <= n->w->now ? ", for checkpoints" : "");
+}
+
 static void on_tick(struct simnode *n)
 {
 	struct event ev = {.kind = EV_TICK};
 
 	n->tick_at = UINT64_MAX;
 	if (node_deadline(n->node) > n->w->now) {
-		tick_later(n);
+		simnode_wake(n);
 		return;
 	}
+	n->ticks = n->ticked_at == n->w->now ? n->ticks + 1 : 0;
+	n->ticked_at = n->w->now;
+	if (n->ticks == TICKS_MAX)
+		report_spin(n);
 	if (simnode_step(n, &ev) != ERR_NOSPC)
 		return;
 	ev = (struct event){.kind = EV_TICK}; /* reads that waited long enough end all the same */
@@ -781,6 +808,21 @@ static void on_bundle_sealed(struct simnode *n, struct timer *t)
 		world_fail(n->w, "node %u: its own bundle: %s", n->no, err_text(e));
 }
 
+static void on_rebuild(struct simnode *n)
+{
+	checkpointing_sliced(n);
+	if (!rebuilding_go_on(n) || n->w->failed)
+		return;
+	for (uint32_t k = 0; k < n->acts.count && !n->w->failed; k++) {
+		trace_action(n->w, &n->acts.at[k]);
+		carry(n, &n->acts.at[k]);
+	}
+	actions_reset(&n->acts);
+	n->w->steps++;
+	purging_step(n);
+	simnode_wake(n);
+}
+
 void simnode_timer(struct simnode *n, struct timer *t)
 {
 	if (t->kind == TIMER_START) {
@@ -807,6 +849,12 @@ void simnode_timer(struct simnode *n, struct timer *t)
 		break;
 	case TIMER_UNDO:
 		aging_undo_again(n, t);
+		break;
+	case TIMER_ERASE:
+		purging_erase(n);
+		break;
+	case TIMER_REBUILD:
+		on_rebuild(n);
 		break;
 	case TIMER_BUNDLE:
 		on_bundle_sealed(n, t);

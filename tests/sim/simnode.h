@@ -11,6 +11,7 @@ void simnode_found(struct simnode *n); /* the first device of a new folder */
 void simnode_start(struct simnode *n); /* from disk, as after any stop */
 enum simnode_end { SIMNODE_KILL, SIMNODE_POWER, SIMNODE_CLEAN };
 void simnode_end(struct simnode *n, enum simnode_end how);
+void simnode_lose_index(struct simnode *n); /* it is killed, and starts with a new index */
 /* Give a device all rules.  If it runs, it is killed and starts again after len. */
 void simnode_upgrade(struct simnode *n, uint64_t len);
 void simnode_stop(struct simnode *n); /* ask for a clean stop; it ends when the node is idle */
@@ -28,6 +29,7 @@ enum err simnode_step(struct simnode *n, struct event *ev);
 /* Whether ERR_ROFS is an answer that may be: it is, or may have become, a reader, or what it does
  * has just been rejected. */
 bool simnode_may_lack(const struct simnode *n);
+void simnode_wake(struct simnode *n); /* its deadline may have changed outside a step */
 void simnode_timer(struct simnode *n, struct timer *t);
 
 #endif

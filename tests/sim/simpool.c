@@ -468,6 +468,11 @@ enum err simpool_chunk(struct simnode *n, struct bytes sealed, struct wr *w)
 	return open_piece(n, sealed, SEAL_CHUNK, w);
 }
 
+enum err simpool_body(struct simnode *n, struct bytes sealed, struct wr *w)
+{
+	return open_piece(n, sealed, SEAL_BUNDLE, w);
+}
+
 /* Its name and its seal, which stay what they are: so each piece is looked at once. */
 static enum err check_piece(struct simnode *n, struct simpiece *s, const struct hash *want)
 {

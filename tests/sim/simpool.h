@@ -22,6 +22,7 @@ void simpool_pair(struct sign_pair *p, uint8_t number); /* the device key of tha
 /* Plaintext of a manifest node that has come (key known), appended to w. */
 enum err simpool_node(struct simnode *n, struct bytes sealed, struct wr *w);
 enum err simpool_chunk(struct simnode *n, struct bytes sealed, struct wr *w); /* of a chunk */
+enum err simpool_body(struct simnode *n, struct bytes sealed, struct wr *w); /* as of a bundle */
 /* The bytes of pieces, appended to w. */
 enum err simpool_read(struct simnode *n, const struct piece *p, uint32_t count, struct wr *w);
 

@@ -6,12 +6,15 @@
  * no writing when quiet.  "Not lost" is judged as the model's checker does, from the records seen:
  * a version is shown somewhere, or a later one or a removal had seen it.
  */
+#include "checkpointing.h"
 #include "codec/manifest.h"
 #include "needed.h"
 #include "oracle_impl.h"
+#include "purging.h"
 #include "replica/node_impl.h"
 #include "replica/tree/conflicts.h"
 #include "replica/tree/past.h"
+#include "returning.h"
 #include "tree.h"
 #include <stdlib.h>
 
@@ -214,7 +217,8 @@ static void check_same(struct world *w)
 	for (uint32_t k = 0; k < w->count && !w->failed; k++) {
 		if (!world_counts(w, k))
 			continue;
-		struct conflict_sum conflicts = {.with_bases = !may_lack_history(w, w->count - 1)};
+		struct conflict_sum conflicts = {.with_bases = !may_lack_history(w, w->count - 1) &&
+							       !w->purged.len};
 		struct hash digest;
 		oracle_check(&w->nodes[k]);
 		needed_check(&w->nodes[k]);
@@ -266,10 +270,18 @@ bool oracle_holds(const struct simnode *n, struct seen *s)
 
 	/* Asked for each record with each other: until a node takes a step it stays so. */
 	if (s->asked != n->w->steps || s->asked_of != n->no)
-		s->held = stands(n, &in, &tag, 0);
+		s->held = checkpointing_base_has(n, s) || stands(n, &in, &tag, 0);
 	s->asked = n->w->steps;
 	s->asked_of = n->no;
 	return s->held;
+}
+
+bool oracle_holds_within(const struct simnode *n, const struct seen *s, const struct vector *cut)
+{
+	const struct bundle_tag tag = bundle_tag_of(&s->b->hash);
+	struct where in = {s->b->head.inc, s->b->head.seq};
+
+	return stands(n, &in, &tag, 0) && in.seq <= vector_get(cut, in.inc);
 }
 
 struct told { /* a record, and the bundle it came in */
@@ -358,7 +370,7 @@ static bool removes(const struct record *x, const struct record *y)
 	       inode_equal(x->inode, hash_copy_id(copy, y->dot));
 }
 
-static bool replaces(const struct record *x, const struct record *y)
+bool oracle_replaces(const struct record *x, const struct record *y)
 {
 	for (uint32_t k = 0; x->kind == REC_CONTENT && k < x->content.bases_count; k++)
 		if (dot_compare(x->content.bases[k], y->dot) == 0)
@@ -376,7 +388,8 @@ static bool promotes(const struct record *x, const struct record *y)
 static bool superseded(const struct simnode *n, const struct told *y)
 {
 	for (struct told x = {0}; next_told(n, &x);)
-		if ((replaces(x.r, y->r) || (x.in->lie && promotes(x.r, y->r))) && saw(n, &x, y))
+		if ((oracle_replaces(x.r, y->r) || (x.in->lie && promotes(x.r, y->r))) &&
+		    saw(n, &x, y))
 			return true;
 	return false;
 }
@@ -450,7 +463,8 @@ static bool remembered(const struct simnode *n, const struct record *r)
 	struct past_version v;
 
 	if (past_content(node_view(n->node), r->inode, r->dot, &v) != ERR_OK)
-		return may_lack_history(n->w, n->no);
+		return may_lack_history(n->w, n->no) || returning_lacks_history(n) ||
+		       purging_concerns(n->w, r->inode);
 	bool same = bytes_equal(past_bytes(&v), r->content.content);
 	past_version_fini(&v);
 	return same;
@@ -682,6 +696,8 @@ static void check_bundles(struct world *w)
 		else if (oracle_holds(&w->nodes[0], &o->bundles[k]))
 			check_dots(w, &o->bundles[k]);
 		else if (!o->bundles[k].may_be_lost && !w->nodes[o->bundles[k].node].limited &&
+			 !o->bundles[k].precedes_load && /* oracle_end() looks for its contents */
+
 			 !set_aside(w, &o->bundles[k]))
 			world_fail(w, "bundle %llu of node %u is lost",
 				   (unsigned long long)o->bundles[k].b->head.seq,
@@ -692,7 +708,7 @@ void oracle_audit(struct simnode *n)
 {
 	char why[256];
 
-	if (!n->node || n->dying)
+	if (!n->node || n->dying || checkpointing_is_behind(n))
 		return;
 	oracle_check(n);
 	needed_check(n);
@@ -707,6 +723,15 @@ void oracle_audit(struct simnode *n)
 	tree_drop(t);
 }
 
+bool oracle_has_contents(struct world *w, const struct record *r, const struct hash *sum)
+{
+	struct hash own;
+
+	return r->kind == REC_CONTENT && !r->content.dropped &&
+	       oracle_content_sum(w, r->content.content, &own) &&
+	       memcmp(&own, sum, sizeof(own)) == 0;
+}
+
 /* What was rejected has been told to the others all the same. */
 static bool published(struct world *w, const struct closed *c)
 {
@@ -716,14 +741,9 @@ static bool published(struct world *w, const struct closed *c)
 		const struct bundle *b = o->bundles[k].b;
 		bool counts =
 			oracle_holds(&w->nodes[0], &o->bundles[k]) || w->nodes[c->node].rejected;
-		for (uint32_t j = 0; counts && j < b->count; j++) {
-			const struct record *r = &b->records[j];
-			struct hash sum;
-			if (r->kind == REC_CONTENT && !r->content.dropped &&
-			    oracle_content_sum(w, r->content.content, &sum) &&
-			    memcmp(&sum, &c->sum, sizeof(sum)) == 0)
+		for (uint32_t j = 0; counts && j < b->count; j++)
+			if (oracle_has_contents(w, &b->records[j], &c->sum))
 				return true;
-		}
 	}
 	return false;
 }
@@ -736,7 +756,7 @@ static bool must_publish(const struct world *w, uint32_t node)
 
 	for (uint32_t k = 0; k < w->count; k++)
 		members += world_counts(w, k);
-	return !w->nodes[node].limited && members > 1;
+	return (!w->nodes[node].limited || w->nodes[node].was_only_retired) && members > 1;
 }
 
 void oracle_end(struct world *w)
@@ -758,8 +778,12 @@ void oracle_end(struct world *w)
 		check_versions(&w->nodes[0], t);
 		check_kept(&w->nodes[0], t);
 	}
+	for (uint32_t k = 1; k < w->count && w->checkpointing; k++) /* each has its own history */
+		if (world_counts(w, k))
+			oracle_audit(&w->nodes[k]);
 	for (uint32_t k = 0; k < o->closed_count && !w->failed; k++)
-		if (must_publish(w, o->closed[k].node) && !published(w, &o->closed[k]))
+		if (must_publish(w, o->closed[k].node) && !published(w, &o->closed[k]) &&
+		    !returning_explains(w, &o->closed[k]))
 			world_fail(w,
 				   "node %u: a file of %zu bytes was closed and its content "
 				   "never published (%s), inode %llx.%llu",

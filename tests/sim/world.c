@@ -13,6 +13,7 @@
 #include "world.h"
 #include "aging.h"
 #include "blocks.h"
+#include "checkpointing.h"
 #include "deciding.h"
 #include "faults.h"
 #include "helping.h"
@@ -20,6 +21,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
+#include "returning.h"
 #include "roaming.h"
 #include "simfile.h"
 #include "simnet.h"
@@ -204,13 +206,15 @@ static void settle(struct world *w)
 	}
 }
 
-static void on_item(struct world *w, uint64_t k)
+static void on_item(struct world *w, uint64_t k, bool was_awaited)
 {
 	const struct item *i = &w->p->items[k];
 
-	w->items--;
+	w->items -= !was_awaited;
 	w->dice.s = i->arg;
-	if (i->kind < ITEM_ROLE)
+	if (i->waits && !was_awaited)
+		checkpointing_await(w, (uint32_t)k);
+	else if (i->kind < ITEM_ROLE)
 		users_act(&w->nodes[i->node], i->kind);
 	else if (!w->healed)
 		faults_item(w, (uint32_t)k);
@@ -234,6 +238,8 @@ static void next(struct world *w)
 	case TIMER_SEALED:
 	case TIMER_SUPPLY:
 	case TIMER_UNDO:
+	case TIMER_REBUILD:
+	case TIMER_ERASE:
 		simnode_timer(&w->nodes[t.node], &t);
 		break;
 	case TIMER_DELIVER:
@@ -243,7 +249,8 @@ static void next(struct world *w)
 		simnet_timer(w, &t);
 		break;
 	case TIMER_ITEM:
-		on_item(w, t.a);
+	case TIMER_AWAITED:
+		on_item(w, t.a, t.kind == TIMER_AWAITED);
 		break;
 	case TIMER_HEAL:
 		faults_over(w, &t);
@@ -292,7 +299,8 @@ static bool all_members(struct world *w)
 static bool late_ones_joined(struct world *w)
 {
 	for (uint32_t k = 0; k < w->count; k++)
-		if (w->p->nodes[k].late && !w->nodes[k].admitted && !w->nodes[k].limited)
+		if ((w->p->nodes[k].late && !w->nodes[k].admitted && !w->nodes[k].limited) ||
+		    (w->nodes[k].returning && !w->nodes[k].left && !world_counts(w, k)))
 			return false;
 	return true;
 }
@@ -303,6 +311,11 @@ bool world_counts(const struct world *w, uint32_t k)
 
 	return !w->nodes[k].liar && !w->nodes[k].left && w->nodes[k].role != ROLE_HELPER &&
 	       (!first || node_role(first, &w->nodes[k].config.device.pub) != ROLE_NONE);
+}
+
+bool world_is_member(const struct simnode *n)
+{
+	return node_role(n->w->nodes[0].node, &n->config.device.pub) != ROLE_NONE;
 }
 
 /* What is done waits until somebody listens. */
@@ -332,6 +345,8 @@ bool world_converged(struct world *w, char *why, size_t size)
 			snprintf(why, size, "node %u is not idle: %llu works, %llu records held", k,
 				 (unsigned long long)content_works(n->node->content),
 				 (unsigned long long)outbox_count(n->node->outbox));
+		else if (!returning_is_settled(n))
+			snprintf(why, size, "node %u is still loading or truncating", k);
 		else if (!node_settled(n->node))
 			snprintf(why, size, "node %u has yet to make its tree again", k);
 		else if (log_waiting(n->node->log) && !plan_lies(w->p))
@@ -394,6 +409,7 @@ static void node_setup(struct world *w, uint32_t k)
 	n->config.read_timeout_ms = 20000;
 	n->config.keep_ms = p->keep_ms ? p->keep_ms : TIMING_KEEP_MS;
 	n->config.rules = p->rules;
+	n->config.checkpoint_bytes = w->p->checkpoint_bytes;
 	const bool warns = p->brake > DECIDING_WARNS;
 	const uint32_t limit = warns ? p->brake - DECIDING_WARNS : p->brake;
 	if (limit)
@@ -445,6 +461,7 @@ static void begin(struct world *w)
 	oracle_init(w);
 	blocks_init(w);
 	needed_init(w);
+	checkpointing_init(w);
 	for (uint32_t k = 0; k < w->count; k++)
 		node_setup(w, k);
 	simnode_found(&w->nodes[0]);
@@ -472,9 +489,11 @@ static void end(struct world *w)
 	free(w->heap);
 	free(w->nodes);
 	wr_fini(&w->scratch);
+	wr_fini(&w->purged);
 	oracle_fini(w);
 	blocks_fini(w);
 	needed_fini(w);
+	checkpointing_fini(w);
 }
 
 /* ---- phases ---- */
@@ -510,6 +529,8 @@ static void safety(struct world *w)
 	w->healed = false;
 	items_begin(w, false);
 	(void)run(w, UINT64_MAX / 2, plan_done);
+	if (w->checkpointing) /* items may still wait for a checkpoint */
+		(void)run(w, MEET, NULL);
 }
 
 /* Until all have converged; members decide about what is held meanwhile. */
@@ -680,6 +701,19 @@ static void expire_all(struct world *w)
 	world_fail(w, "%s", why);
 }
 
+static bool run_until(struct world *w, bool (*done)(struct world *w))
+{
+	return run(w, HEAL_LIMIT, done);
+}
+
+/* All members truncate their logs and lose their indexes, and still show the same. */
+static void truncation(struct world *w)
+{
+	checkpointing_finale(w, run_until);
+	liveness(w);
+	judge(w);
+}
+
 static void read_everything(struct world *w)
 {
 	if (w->failed)
@@ -713,6 +747,8 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 	}
 	if (!w->failed && !plan_lies(w->p))
 		forgetting(w);
+	if (!w->failed && !plan_lies(w->p) && p->checkpoint_bytes)
+		truncation(w);
 	if (!w->failed && p->collects) {
 		expire_all(w);
 		helping_check_end(w);
@@ -722,7 +758,8 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 		timing_finale(w, meet);
 	end(w);
 	enum world_answer a = w->failed ? WORLD_FAILED : WORLD_OK;
-	*sum = (struct world_sum){w->trace, w->applied};
+	*sum = (struct world_sum){.trace = w->trace, .applied = w->applied};
+	memcpy(sum->counts, w->counts, sizeof(sum->counts));
 	memcpy(why, w->why, 1024);
 	free(w);
 	return a;

@@ -35,7 +35,10 @@ enum timer_kind {
 	TIMER_MEASURE, /* a node has asked for its disk usage */
 	TIMER_SEALED, /* a: work, whose blocks are stored */
 	TIMER_SUPPLY, /* bytes: the name of a block that a draft waits for */
-	TIMER_UNDO /* bytes: a version that is being restored */
+	TIMER_UNDO, /* bytes: a version that is being restored */
+	TIMER_REBUILD, /* the next slice of a rebuild */
+	TIMER_ERASE, /* the owner compacts the journal and erases unused bytes */
+	TIMER_AWAITED /* a: item of the plan whose device now works on a checkpoint */
 };
 struct timer {
 	uint64_t at, seq;
@@ -101,11 +104,23 @@ struct simnode {
 	bool removed; /* an admin has removed or retired it, perhaps without the right to */
 	bool stale; /* it may show versions that others have collected: see needed.c */
 	bool restored; /* it is stale because its journal went back */
+	bool dismissed; /* the first device has removed it, and is going to invite it again */
+	bool returning; /* it has that invitation */
+	bool was_only_retired; /* it is limited by nothing but such retirements */
+	bool erases; /* a TIMER_ERASE is set */
+	uint32_t forges_in; /* it forges this page of those that it seals next, from 1; or 0 */
+	bool has_forged; /* a page of the checkpoint that it is making */
+	struct wr true_page, forged_page; /* the last forgery, which the forger itself overlooks */
 	struct collecting { /* a user's EV_COLLECT that has not been served */
 		uint64_t ticket;
 		int64_t keep_ms;
 		bool trusts_clock;
 	} collecting;
+	struct rebuilding { /* one that runs in slices */
+		bool is_running, is_prepared;
+		size_t cursor; /* of compacting_next() */
+		uint32_t stale; /* rebuilds in a row that were given up */
+	} rebuilding;
 	struct job *jobs; /* of simpool.c, which wait for TIMER_SEALED */
 	uint8_t secret[32];
 	enum role role; /* at first */
@@ -120,6 +135,8 @@ struct simnode {
 	uint32_t rot_sends; /* so many of the next stored bytes it sends are not what they were */
 	struct simpiece rotten; /* a piece on its disk with a bit that fell over; len 0: none */
 	uint64_t tick_at; /* of its earliest TIMER_TICK */
+	uint64_t ticked_at; /* its last tick, and how many it has had at that time */
+	uint32_t ticks;
 	uint64_t tick_rest; /* its disk was full: no tick before that */
 	uint64_t steps;
 	struct actions acts;
@@ -156,6 +173,18 @@ struct session {
 	} way[4]; /* 2 * side that receives + bulk */
 };
 
+enum world_count {
+	COUNT_MADE, /* checkpoints */
+	COUNT_FORGED,
+	COUNT_ADOPTED,
+	COUNT_LOADED,
+	COUNT_FLOORS,
+	COUNT_TRUNCATED, /* journals that were shown to have no bundle below their floor */
+	COUNT_RESCUES, /* journal entries for edits that a load may lose */
+	COUNT_PURGES, /* after which no member had a trace of the file */
+	WORLD_COUNTS
+};
+
 struct oracle;
 struct world {
 	const struct plan *p;
@@ -183,6 +212,10 @@ struct world {
 	struct oracle *oracle;
 	struct blocks *blocks;
 	struct needed *needed;
+	struct checkpointing *checkpointing; /* NULL in a world without checkpoints */
+	uint64_t counts[WORLD_COUNTS];
+	struct inode_id secret; /* the marked file of purging.h; or {0, 0} */
+	struct wr purged; /* struct inode_id */
 	struct wr scratch; /* what is read, to be compared */
 	struct cutter cutter; /* of the folder */
 	bool cuts; /* it is made */
@@ -195,6 +228,7 @@ enum world_answer { WORLD_OK, WORLD_FAILED };
 struct world_sum {
 	uint64_t trace;
 	uint64_t applied; /* records, by all views together */
+	uint64_t counts[WORLD_COUNTS];
 };
 enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum *sum,
 			    char why[1024]);
@@ -214,6 +248,10 @@ bool world_chance(struct world *w, uint32_t one_in); /* 0: never */
 /* A device whose word and view count: a member, by the first one's roster, honest, and no helper.
  */
 bool world_counts(const struct world *w, uint32_t k);
+/* Return true if a device, which may be a helper, is in the roster of the first, which is up. */
+bool world_is_member(const struct simnode *n);
+/* Let time pass until done() returns true.  Returns false if that takes too long. */
+typedef bool world_run_until(struct world *w, bool (*done)(struct world *w));
 bool world_converged(struct world *w, char *why, size_t size);
 
 #endif

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MIT
+/* forging.c - see forging.h */
+#include "forging.h"
+#include "checkpointing.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_floor.h"
+#include "simnet.h"
+
+void forging_arm(struct simnode *n)
+{
+	if (n->no)
+		n->forges_in = 1 + (uint32_t)world_below(n->w, 3);
+}
+
+static bool is_making(struct simnode *n)
+{
+	struct checkpoint_status status;
+
+	node_checkpoint_status(n->node, &status);
+	return status.activity == CHECKPOINT_MAKING && !node_floor_is_busy(n->node);
+}
+
+struct bytes forging_page(struct simnode *n, struct bytes plain)
+{
+	struct world *w = n->w;
+	struct wr *ret = &n->forged_page;
+
+	if (!n->forges_in || w->healed || plain.len < 2 || !is_making(n) || --n->forges_in)
+		return plain;
+	const size_t at = world_below(w, plain.len);
+
+	wr_reset(&n->true_page);
+	wr_bytes(&n->true_page, plain);
+	wr_reset(ret);
+	wr_bytes(ret, plain);
+	assert(!ret->bad);
+	if (world_chance(w, 6))
+		dice_bytes(&w->dice, ret->at, ret->len);
+	else if (world_chance(w, 6))
+		ret->len = MAX(at, (size_t)1);
+	else
+		ret->at[at] ^= (uint8_t)(1u << world_below(w, 8));
+	n->has_forged = true;
+	world_say(w, "node %u: forges a page of %zu bytes at %zu", n->no, plain.len, at);
+	return wr_view(ret);
+}
+
+void forging_overlook(const struct simnode *n, struct wr *page)
+{
+	if (!n->forged_page.len || !bytes_equal(wr_view(page), wr_view(&n->forged_page)))
+		return;
+	wr_reset(page);
+	wr_bytes(page, wr_view(&n->true_page));
+}
+
+/* Return no checkpoint, one that exists, or one that does not. */
+static struct checkpoint_id any_id(struct world *w)
+{
+	struct checkpoint_id id = checkpointing_any_id(w);
+
+	if (world_chance(w, 4))
+		return (struct checkpoint_id){0};
+	if (id.number && !world_chance(w, 4))
+		return id;
+	id.number = world_chance(w, 2) ? id.number + 1 : CHECKPOINT_NUMBER_MAX - 1;
+	dice_bytes(&w->dice, &id.hash, sizeof(id.hash));
+	return id;
+}
+
+static struct checkpoint_report false_report(struct simnode *n)
+{
+	struct world *w = n->w;
+	struct checkpoint_report r = checkpointing_last_report(n);
+
+	r.folder = n->config.folder;
+	r.device = w->nodes[world_chance(w, 8) ? 0 : n->no].config.device.pub;
+	r.serial += 1 + world_below(w, 3);
+	if (world_chance(w, 2))
+		r.base = any_id(w);
+	r.candidate = any_id(w);
+	r.verdict =
+		r.candidate.number ? VERDICT_PROPOSED + (uint32_t)world_below(w, 3) : VERDICT_NONE;
+	r.floor = world_chance(w, 2) ? r.base.number : 0;
+	r.erased = world_chance(w, 2) ? r.base.number : 0;
+	r.hurry = world_chance(w, 2);
+	return r;
+}
+
+void forging_report(struct simnode *n)
+{
+	struct wr report = {0}, message = {0};
+	uint64_t peer;
+
+	if (!n->liar || !n->node || n->dying || !node_is_member(n->node))
+		return;
+	const struct checkpoint_report r = false_report(n);
+
+	checkpoint_format_put_report(&report, &r, &n->config.device);
+	wr_u8(&message, WIRE_CHECKPOINT);
+	checkpoint_format_put_message(&message,
+				      &(struct checkpoint_message){.kind = CHECKPOINT_REPORTS,
+								   .bytes = wr_view(&report)});
+	world_say(n->w, "node %u: falsely reports base %llu, and verdict %d on %llu", n->no,
+		  (unsigned long long)r.base.number, (int)r.verdict,
+		  (unsigned long long)r.candidate.number);
+	for (uint32_t k = 0; simnet_peer(n, k, &peer); k++)
+		if (!world_chance(n->w, 4))
+			simnet_send(n, peer,
+				    &(struct simmsg){.take = blob_copy(wr_view(&message))});
+	wr_fini(&report);
+	wr_fini(&message);
+}

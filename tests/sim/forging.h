@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * forging.h - members that sign wrong checkpoints and false reports
+ *
+ * A forger is an admin that is honest in all other respects.  The first device never forges, so
+ * there is always a member that can tell.
+ */
+#ifndef FORGING_H
+#define FORGING_H
+
+#include "world.h"
+
+/* Make one of the next pages that this device seals wrong. */
+void forging_arm(struct simnode *n);
+/* Return the bytes that a device seals in place of a page.  They are valid until the next call. */
+struct bytes forging_page(struct simnode *n, struct bytes plain);
+/* Undo a forgery in a page that a device has opened, so that it does not refuse its own work. */
+void forging_overlook(const struct simnode *n, struct wr *page);
+/* Let a liar send a false report. */
+void forging_report(struct simnode *n);
+
+#endif

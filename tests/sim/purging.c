@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: MIT
+/* purging.c - see purging.h */
+#include "purging.h"
+#include "compacting.h"
+#include "oracle_impl.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_floor.h"
+#include "replica/node_impl.h"
+#include "replica/node_purge.h"
+#include "simfile.h"
+#include "simnode.h"
+#include "tree.h"
+
+#define MARK "purge-me-7f3a9c"
+#define MARK_BYTES (sizeof(MARK) - 1)
+
+static bool has_mark(struct bytes b)
+{
+	return b.len && memmem(b.at, b.len, MARK, MARK_BYTES);
+}
+
+static bool is_ready(const struct simnode *n)
+{
+	return n->node && !n->dying && !n->stopping && node_is_member(n->node);
+}
+
+/* ---- users ---- */
+
+static void write_secret(struct simnode *n)
+{
+	struct world *w = n->w;
+	struct event ev = {.kind = EV_MAKE};
+	const uint64_t repeats = w->p->tiny || world_chance(w, 2) ? 2 : 300;
+	struct wr contents = {0};
+
+	ev.make.dir = INODE_ROOT;
+	ev.make.name = bytes_text(MARK);
+	ev.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
+	if (!inode_none(w->secret) || simnode_step(n, &ev))
+		return;
+	w->secret = ev.make.inode;
+	world_say(w, "node %u: writes the marked file, %llx.%llu", n->no,
+		  (unsigned long long)w->secret.inc, (unsigned long long)w->secret.op);
+	for (uint64_t k = 0; k < repeats; k++)
+		wr_raw(&contents, MARK, MARK_BYTES);
+	simfile_put(n, w->secret, wr_view(&contents));
+	wr_fini(&contents);
+}
+
+bool purging_concerns(const struct world *w, struct inode_id inode)
+{
+	const struct inode_id *purged = (const void *)w->purged.at;
+
+	for (size_t k = 0; k < w->purged.len / sizeof(*purged); k++)
+		if (inode_equal(purged[k], inode))
+			return true;
+	return false;
+}
+
+/* Purge all versions and names of an inode that have ended.  Returns false if that is refused. */
+static bool purge(struct simnode *n, struct inode_id inode)
+{
+	const uint64_t now = node_purge_now(n->node);
+	const bool is_deleted = !view_is_shown(node_view(n->node), inode);
+	struct wr list = {0};
+
+	purge_list_put(&list, &(struct purge_entry){inode, is_deleted ? PURGE_DELETED : now, now});
+	struct purge_request request = {.what = PURGE_ASK, .list = wr_view(&list)};
+	const enum err e = simnode_step(n, &(struct event){.kind = EV_PURGE, .purge = &request});
+
+	wr_fini(&list);
+	world_say(n->w, "node %u: purges %s %llx.%llu: %s", n->no, is_deleted ? "deleted" : "live",
+		  (unsigned long long)inode.inc, (unsigned long long)inode.op, err_text(e));
+	if (e && e != ERR_REFUSED && e != ERR_NOSPC && e != ERR_VERSION)
+		world_fail(n->w, "node %u: a purge says %s", n->no, err_text(e));
+	if (!e)
+		wr_raw(&n->w->purged, &inode, sizeof(inode));
+	return !e;
+}
+
+void purging_item(struct simnode *n, enum item_kind kind)
+{
+	struct inode_id inode;
+	struct dot dot;
+
+	if (!is_ready(n) || !n->config.rules)
+		return;
+	if (kind == ITEM_SECRET)
+		write_secret(n);
+	else if (oracle_any_record(n, &dot, &inode) && !inode_equal(inode, INODE_ROOT))
+		(void)purge(n, inode);
+}
+
+/* ---- the owner ---- */
+
+static bool is_due(const struct simnode *n)
+{
+	return node_floor_wants_compaction(n->node) || node_purge_files_due(n->node);
+}
+
+void purging_step(struct simnode *n)
+{
+	if (!n->w->checkpointing || n->erases || !is_due(n))
+		return;
+	n->erases = true;
+	(void)world_timer_of(n, TIMER_ERASE, world_about(n->w, SIM_SECOND));
+}
+
+void purging_erase(struct simnode *n)
+{
+	struct purge_request done = {.what = PURGE_FILES_ERASED,
+				     .number = node_purge_files_due(n->node)};
+
+	n->erases = false;
+	if (!n->full_until && compacting_run_fully(n) && done.number) {
+		if (!n->rotten.len)
+			simdisk_erase_freed(&n->disk);
+		(void)simnode_step(n, &(struct event){.kind = EV_PURGE, .purge = &done});
+	}
+	purging_step(n);
+	simnode_wake(n);
+}
+
+/* ---- the finale ---- */
+
+/* Returns false if the file stays, for example because it is kept for a conflict. */
+static bool remove_secret(struct simnode *n)
+{
+	struct view *v = node_view(n->node);
+	struct shown s;
+
+	for (uint32_t names = 0; names < 16 && !view_find(v, n->w->secret, &s); names++) {
+		struct event ev = {.kind = EV_UNLINK, .name = {s.at, {s.name, s.name_len}}};
+
+		simfile_removed(n);
+		if (simnode_step(n, &ev))
+			break;
+	}
+	return !view_is_shown(v, n->w->secret);
+}
+
+static bool record_has_mark(struct world *w, const struct record *r)
+{
+	const struct blob *contents = r->kind == REC_CONTENT && !r->content.dropped
+					      ? oracle_content(w, r->content.content)
+					      : NULL;
+	struct wr encoded = {0};
+
+	record_encode(&encoded, r);
+	const bool has = has_mark(wr_view(&encoded)) || (contents && has_mark(blob_view(contents)));
+
+	wr_fini(&encoded);
+	return has;
+}
+
+/* Return true if users have copied the mark, or given the name to another file. */
+static bool has_spread(struct world *w)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (r->kind == REC_INODE && r->ino.has_origin
+				    ? inode_equal(r->ino.origin_inode, w->secret)
+				    : !inode_equal(r->inode, w->secret) && record_has_mark(w, r))
+				return true;
+	return false;
+}
+
+static void search_journal(struct simnode *n)
+{
+	struct compact_entry entry;
+	struct bytes payload;
+	uint64_t payload_at;
+
+	for (size_t at = 0; compacting_next(&n->disk, &at, &payload_at, &payload);)
+		for (struct rd r = rd_of(payload);
+		     rd_left(&r) && !node_compact_next_entry(&r, payload_at + payload.len, &entry);)
+			if (has_mark(entry.body))
+				world_fail(n->w,
+					   "node %u: a purged file is in a journal entry: /%d",
+					   n->no, (int)entry.kind);
+}
+
+/* The simulator's ciphers mostly leave the plaintext as it is. */
+static void search_store(struct simnode *n)
+{
+	struct bytes key = {(const uint8_t *)"", 1}, value;
+
+	search_journal(n);
+	for (bool beyond = false; !kv_next(n->kv, key, beyond, &key, &value); beyond = true)
+		if (has_mark(key) || has_mark(value))
+			world_fail(n->w, "node %u: a purged file is in a row: /%02x%02x", n->no,
+				   key.at[0], key.len > 1 ? key.at[1] : 0);
+	for (uint32_t k = 0; k < n->disk.pieces_count; k++)
+		if (n->disk.pieces[k].state != SIMPIECE_ERASED &&
+		    has_mark(blob_view(n->disk.pieces[k].message)))
+			world_fail(n->w, "node %u: a purged file is in a block", n->no);
+}
+
+/* Return a member that has not completed all purges. */
+static struct simnode *find_laggard(struct world *w)
+{
+	struct purge_status status;
+
+	node_purge_status(w->nodes[0].node, &status);
+	if (status.is_requested)
+		return &w->nodes[0];
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (world_is_member(n) && (!n->node || node_purge_erased(n->node) < status.number))
+			return n;
+	return NULL;
+}
+
+static bool all_have_erased(struct world *w)
+{
+	return !find_laggard(w);
+}
+
+static void await_erasure(struct world *w, world_run_until *run_until)
+{
+	struct purge_status status = {0};
+
+	if (run_until(w, all_have_erased) || w->failed)
+		return;
+	const struct simnode *n = find_laggard(w);
+
+	if (n->node)
+		node_purge_status(n->node, &status);
+	world_fail(w, "node %u: does not complete a purge; its phase is %d%s", n->no,
+		   (int)status.phase, status.is_requested ? ", with a request" : "");
+}
+
+void purging_finale(struct world *w, world_run_until *run_until)
+{
+	struct simnode *admin = &w->nodes[0];
+
+	await_erasure(w, run_until);
+	if (w->failed || inode_none(w->secret) || !remove_secret(admin) || !purge(admin, w->secret))
+		return;
+	await_erasure(w, run_until);
+	if (w->failed || has_spread(w))
+		return;
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (world_is_member(n))
+			search_store(n);
+	w->counts[COUNT_PURGES]++;
+}

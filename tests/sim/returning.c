@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MIT
+/*
+ * returning.c - see returning.h
+ *
+ * A load may drop bundles that the checkpoint's author never accepted.  Their contents must still
+ * reach the others, in new bundles, unless their own device has replaced or removed them.
+ *
+ * I1  a version that the checkpoint has is not written again
+ * I2  a file that the checkpoint has deleted does not come back under its own name
+ */
+#include "returning.h"
+#include "checkpointing.h"
+#include "codec/rescue_entry.h"
+#include "replica/node_backfill.h"
+#include "replica/node_floor.h"
+#include "replica/node_impl.h"
+#include "replica/node_rescue.h"
+
+void returning_loaded(struct simnode *n)
+{
+	struct oracle *o = n->w->oracle;
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		s->precedes_load |= s->node == n->no;
+}
+
+static bool has_record(const struct seen *s, struct dot dot)
+{
+	for (uint32_t k = 0; k < s->b->count; k++)
+		if (dot_compare(s->b->records[k].dot, dot) == 0)
+			return true;
+	return false;
+}
+
+void returning_saved(struct simnode *n, const struct compact_entry *entry)
+{
+	struct bytes body = {entry->body.at + sizeof(uint64_t), entry->body.len - sizeof(uint64_t)};
+	const struct oracle *o = n->w->oracle;
+	struct rescue_entry saved;
+
+	if (rescue_entry_decode(body, &saved)) {
+		world_fail(n->w, "node %u: saves an edit that does not decode", n->no);
+		return;
+	}
+	n->w->counts[COUNT_RESCUES]++;
+	world_say(n->w, "node %u: saves %.*s, version %llx.%llu%s", n->no, (int)saved.self.name.len,
+		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
+		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		if (n->liar || !checkpointing_load_has(n, s))
+			continue;
+		if (has_record(s, saved.dot)) /* I1 */
+			world_fail(n->w, "node %u: saves an edit that the checkpoint has", n->no);
+		for (uint32_t k = 0; k < s->b->count && saved.is_new; k++) /* I2 */
+			if (s->b->records[k].kind == REC_CONTENT &&
+			    inode_equal(s->b->records[k].inode, saved.self.inode))
+				world_fail(n->w, "node %u: takes a known file for a new one",
+					   n->no);
+	}
+}
+
+static bool is_ended_by_author(const struct oracle *o, uint32_t author, const struct record *r)
+{
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (uint32_t k = 0; s->node == author && k < s->b->count; k++)
+			if (oracle_replaces(&s->b->records[k], r))
+				return true;
+	return false;
+}
+
+bool returning_explains(struct world *w, const struct closed *c)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (uint32_t k = 0; s->node == c->node && k < s->b->count; k++) {
+			const struct record *r = &s->b->records[k];
+
+			if (!oracle_has_contents(w, r, &c->sum))
+				continue;
+			/* Without a load, a retirement quarantines the version, as it always has.
+			 */
+			if (s->precedes_load ? is_ended_by_author(o, c->node, r)
+					     : w->nodes[c->node].was_only_retired)
+				return true;
+		}
+	}
+	return false;
+}
+
+bool returning_lacks_history(const struct simnode *n)
+{
+	struct backfill_status status = {0};
+
+	if (n->w->checkpointing)
+		node_backfill_status(n->node, &status);
+	return status.is_incomplete;
+}
+
+bool returning_is_settled(const struct simnode *n)
+{
+	struct rescue_status rescue;
+
+	if (!n->w->checkpointing)
+		return true;
+	node_rescue_status(n->node, &rescue);
+	return !checkpointing_is_behind(n) && !node_floor_is_busy(n->node) &&
+	       !rescue.is_read_only && (!rescue.unchecked || rescue.needs_write_access) &&
+	       !returning_lacks_history(n);
+}

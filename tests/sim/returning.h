@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/* returning.h - the oracle for devices whose tree is replaced by a checkpoint */
+#ifndef RETURNING_H
+#define RETURNING_H
+
+#include "oracle_impl.h"
+#include "replica/node_compact.h"
+
+void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
+void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */
+
+/* Return true if a load explains why no member has applied a version with acknowledged contents. */
+bool returning_explains(struct world *w, const struct closed *c);
+/* Return true if a device has yet to fetch the history before its checkpoint. */
+bool returning_lacks_history(const struct simnode *n);
+/* Return true if a device has finished loading, rescuing and fetching history. */
+bool returning_is_settled(const struct simnode *n);
+
+#endif
