@@ -36,6 +36,8 @@
 #define DEAD_SHARE 16 /* an old segment is rewritten if this part of it is dead */
 #define SPARE_BYTES (UINT64_C(2) << 20) /* of journal space that a snapshot leaves to steps */
 
+enum review { REVIEW_IF_DUE, REVIEW_THOROUGH, REVIEW_EVERY_BYTE }; /* of the older segments */
+
 struct run { /* one compaction */
 	struct host *host;
 	struct journal *journal;
@@ -220,17 +222,18 @@ static bool is_review_due(const struct run *run, const struct segments_state *th
 	return then->horizon / stride != run->horizon / stride;
 }
 
-static enum err compact_journal(struct host *h, bool thorough)
+static enum err compact_journal(struct host *h, enum review review)
 {
 	struct run run = {.host = h, .journal = files_journal(h->files)};
 
 	run.segments = journal_segments(run.journal);
 	const struct segments_state before = segments_state(run.segments);
+	const bool thorough = review == REVIEW_THOROUGH;
 	enum err e = begin(&run);
 
 	if (!e)
 		e = compact_frames(&run);
-	if (!e && run.floor_at)
+	if (!e && (run.floor_at || review == REVIEW_EVERY_BYTE))
 		e = review_segments(&run, before.end, UINT64_MAX);
 	else if (!e && (thorough || is_review_due(&run, &before)))
 		e = review_segments(&run, before.end, thorough ? 8 * DEAD_SHARE : DEAD_SHARE);
@@ -257,11 +260,11 @@ enum err hostjournal_compact(struct host *h, uint64_t *freed)
 	const uint64_t before = journal_bytes(files_journal(h->files));
 
 	(void)pthread_mutex_lock(&h->journal.mutex);
-	enum err e = compact_journal(h, true);
+	enum err e = compact_journal(h, REVIEW_THOROUGH);
 
 	files_reserve_begin(h->files);
 	while (e == ERR_NOSPC && is_one_piece(h) && files_reserve_release(h->files))
-		e = compact_journal(h, true);
+		e = compact_journal(h, REVIEW_THOROUGH);
 	files_reserve_end(h->files);
 	(void)pthread_mutex_unlock(&h->journal.mutex);
 	*freed = before - MIN(before, journal_bytes(files_journal(h->files)));
@@ -271,7 +274,7 @@ enum err hostjournal_compact(struct host *h, uint64_t *freed)
 enum err hostjournal_erase(struct host *h)
 {
 	(void)pthread_mutex_lock(&h->journal.mutex);
-	const enum err e = compact_journal(h, true);
+	const enum err e = compact_journal(h, REVIEW_EVERY_BYTE);
 	const bool has_remains = journal_has_remains(files_journal(h->files));
 
 	(void)pthread_mutex_unlock(&h->journal.mutex);
@@ -297,7 +300,7 @@ static void job(void *arg)
 	struct host_journal *state = &h->journal;
 
 	(void)pthread_mutex_lock(&state->mutex);
-	const enum err e = state->stopping ? ERR_AGAIN : compact_journal(h, false);
+	const enum err e = state->stopping ? ERR_AGAIN : compact_journal(h, REVIEW_IF_DUE);
 
 	(void)pthread_mutex_unlock(&state->mutex);
 	host_lock(h);
