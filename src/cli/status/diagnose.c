@@ -162,7 +162,8 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 		problem_explain(p, "The key is replaced when an admin's device learns of this.");
 		problem_fix(p, "To see who is connected", "peerfs peers");
 	}
-	if (field_flag(facts, "read_only")) {
+	if (field_flag(facts, "read_only") &&
+	    !field_flag(json_object_get(facts, "checkpoints"), "loading")) {
 		p = problem_add(problems, PROBLEM_READ_ONLY,
 				"this device cannot write at present, although its role allows it");
 		problem_explain(p, "It lacks the folder's key, or other members have not accepted "

@@ -51,6 +51,7 @@ static const struct {
 	[PROBLEM_ADOPTION] = {"adoption_unfinished", WARNING, "adoption is unfinished"},
 	[PROBLEM_PAUSED] = {"paused", WARNING, "paused"},
 	[PROBLEM_LOADING] = {"loading", WARNING, "loading"},
+	[PROBLEM_SAVED_EDITS] = {"saved_edits", WARNING, attention},
 	[PROBLEM_STRAY_FILES] = {"stray_files", WARNING, attention},
 	[PROBLEM_MISSING_KEY] = {"missing_key", WARNING, attention},
 	[PROBLEM_KEY_EXPOSED] = {"key_exposed", WARNING, attention},

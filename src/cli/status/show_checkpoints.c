@@ -40,6 +40,30 @@ static void add_mismatch(json_t *problems, const json_t *member, const char *fol
 	problem_fix(p, "To try again, run on an admin", "peerfs gc %s", output_quote(folder));
 }
 
+static void add_aftermath(json_t *problems, const json_t *checkpoints, const char *folder)
+{
+	json_t *p;
+
+	if (field_flag(checkpoints, "rebuilding"))
+		(void)problem_add(
+			problems, PROBLEM_WAITING,
+			"the list of files is being rebuilt; changes are sent afterwards");
+	if (field_is(checkpoints, "history", "fetching"))
+		(void)problem_add(problems, PROBLEM_WAITING, "the history is still being fetched");
+	if (field_is(checkpoints, "history", "waiting"))
+		(void)problem_add(problems, PROBLEM_WAITING,
+				  "the history is incomplete until a member that has it connects");
+	if (!field_flag(checkpoints, "saved_edits_blocked"))
+		return;
+	p = problem_add(problems, PROBLEM_SAVED_EDITS, "%s from before this device returned",
+			format_count(field_number(checkpoints, "saved_edits"), "edit is left",
+				     "edits are left")
+				.text);
+	problem_explain(p, "They become conflict copies when this device may write.");
+	problem_fix(p, "On an admin's device, run", "peerfs role DEVICE writer %s",
+		    output_quote(folder));
+}
+
 void show_checkpoints_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *checkpoints = json_object_get(folder, "checkpoints"), *member;
@@ -47,6 +71,8 @@ void show_checkpoints_diagnose(json_t *problems, const json_t *folder)
 
 	if (field_flag(checkpoints, "loading"))
 		add_loading(problems, checkpoints, field_text(folder, "name"));
+	else
+		add_aftermath(problems, checkpoints, field_text(folder, "name"));
 	json_array_foreach(json_object_get(checkpoints, "blockers"), i, member)
 	{
 		if (field_is(member, "why", "mismatch"))

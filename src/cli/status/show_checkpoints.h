@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-/* Add a problem if the folder is being loaded, and one for each device that reports a mismatch. */
+/* Add the problems of loading a checkpoint, and one for each device that reports a mismatch. */
 void show_checkpoints_diagnose(json_t *problems, const json_t *folder);
 
 /* Return a new string that describes the log of changes, or NULL if there is nothing to say. */

@@ -66,8 +66,8 @@ static void print_remains(const json_t *plan)
 	print_shared(plan);
 	if (!json_array_size(kept))
 		return;
-	output_say("A file keeps its first and its previous name while it exists. To erase these, "
-		   "replace the file by a copy and purge it:");
+	output_say("These keep a former name while they exist. To erase it, replace them by copies "
+		   "and purge again:");
 	for (size_t i = 0; i < MIN(json_array_size(kept), (size_t)PRINTED_MAX); i++) {
 		const json_t *name = json_array_get(kept, i);
 

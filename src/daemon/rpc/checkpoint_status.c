@@ -3,8 +3,10 @@
 #include "daemon/rpc/checkpoint_status.h"
 #include "base/hash.h"
 #include "os/clock.h"
+#include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
+#include "replica/node_rescue.h"
 #include "replica/node_rules.h"
 
 static json_t *blockers_json(struct node *n)
@@ -30,6 +32,22 @@ static json_t *blockers_json(struct node *n)
 	return list;
 }
 
+/* Describe what is left to do after a checkpoint has been loaded. */
+static json_t *aftermath_json(struct node *n)
+{
+	struct backfill_status backfill;
+	struct rescue_status rescue;
+
+	node_backfill_status(n, &backfill);
+	node_rescue_status(n, &rescue);
+	return json_pack("{s:b, s:s, s:I, s:b}", "rebuilding", !node_settled(n), "history",
+			 !backfill.is_incomplete ? "complete"
+			 : backfill.is_fetching  ? "fetching"
+						 : "waiting",
+			 "saved_edits", (json_int_t)rescue.unwritten, "saved_edits_blocked",
+			 rescue.unwritten && rescue.needs_write_access);
+}
+
 json_t *checkpoint_status_json(struct host *h)
 {
 	static const char *const activities[] = {
@@ -49,16 +67,20 @@ json_t *checkpoint_status_json(struct host *h)
 	node_checkpoint_status(n, &s);
 	node_rules_report(n, clock_usec(), &rules);
 	const uint64_t floor = node_floor_number(n);
-	json_t *blockers = blockers_json(n);
+	json_t *blockers = blockers_json(n), *aftermath = aftermath_json(n);
 
 	host_unlock(h);
-	return json_pack("{s:b, s:b, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "enabled",
-			 s.is_enabled, "required", (rules.needed & RULE_CHECKPOINTS) != 0,
-			 "activity", activities[s.activity], "loading", s.is_behind, "latest",
-			 (json_int_t)s.base, "latest_ms", (json_int_t)s.base_ms, "latest_bytes",
-			 (json_int_t)s.base_bytes, "truncated", (json_int_t)floor, "log_bytes",
-			 (json_int_t)s.log_bytes, "fetched_bytes", (json_int_t)s.done,
-			 "total_bytes", (json_int_t)s.total, "blockers", blockers);
+	json_t *object =
+		json_pack("{s:b, s:b, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "enabled",
+			  s.is_enabled, "required", (rules.needed & RULE_CHECKPOINTS) != 0,
+			  "activity", activities[s.activity], "loading", s.is_behind, "latest",
+			  (json_int_t)s.base, "latest_ms", (json_int_t)s.base_ms, "latest_bytes",
+			  (json_int_t)s.base_bytes, "truncated", (json_int_t)floor, "log_bytes",
+			  (json_int_t)s.log_bytes, "fetched_bytes", (json_int_t)s.done,
+			  "total_bytes", (json_int_t)s.total, "blockers", blockers);
+
+	(void)json_object_update_new(object, aftermath);
+	return object;
 }
 
 struct delays {

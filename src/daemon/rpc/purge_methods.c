@@ -8,6 +8,7 @@
 #include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/recall.h"
 #include "daemon/rpc/tell.h"
+#include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_purge.h"
 #include "replica/retention/purge_plan.h"
@@ -177,11 +178,15 @@ static enum err start(const struct job *job, const struct purge_result *result)
 static enum exits check_folder(struct daemon *d, struct folder *f, const char *path,
 			       struct folders_say *say)
 {
+	struct backfill_status backfill;
+
 	if (health_require(f, say))
 		return EXIT_FAILED;
 	host_lock(f->host);
 	const bool is_admin = node_role(host_node(f->host), &d->device.pub) == ROLE_ADMIN;
-	const bool is_loading = node_checkpoint_is_behind(host_node(f->host));
+	node_backfill_status(host_node(f->host), &backfill);
+	const bool is_loading =
+		node_checkpoint_is_behind(host_node(f->host)) || backfill.is_fetching;
 
 	host_unlock(f->host);
 	if (!is_admin)
@@ -192,8 +197,8 @@ static enum exits check_folder(struct daemon *d, struct folder *f, const char *p
 			path, f->name);
 	if (is_loading)
 		return folders_failed(say, EXIT_FAILED,
-				      "cannot purge %s: \"%s\" is still being loaded. Run: peerfs "
-				      "wait --pulled %s",
+				      "cannot purge %s: the history of \"%s\" is still arriving. "
+				      "To see when it is complete, run: peerfs status %s",
 				      path, f->name, f->name);
 	return EXIT_DONE;
 }
