@@ -14,6 +14,11 @@ check_PROGRAMS += tests/mount/rogue
 tests_mount_rogue_SOURCES = tests/mount/rogue.c
 tests_mount_rogue_LDADD = $(SYS_LIBS)
 
+# Prints the keys of a store, for the search for traces of purged files.
+check_PROGRAMS += tests/mount/store_keys
+tests_mount_store_keys_SOURCES = tests/mount/store_keys.c
+tests_mount_store_keys_LDADD = $(SYS_LIBS)
+
 # The client of peerfs-s3, without a daemon.
 check_PROGRAMS += tests/mount/s3_driver
 tests_mount_s3_driver_SOURCES = tests/mount/s3_driver.c
@@ -29,6 +34,6 @@ tests_mount_shim_so_LDADD = -ldl
 
 # Everything that the Python tests run.
 mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
-	tests/mount/onenode tests/mount/s3_driver \
+	tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
 	tests/mount/rogue tests/mount/shim.so
 .PHONY: mount-programs

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: MIT
+"""What gc, status, metrics and join say and do about checkpoints."""
+
+import os
+import time
+
+import pytest
+
+from devices import eventually, helper, pair, same, tree, write
+from terminal import Terminal
+
+pytestmark = pytest.mark.devices
+
+
+def gc(device, *options):
+    return device.json("gc", "docs", *options)["folders"][0]["checkpoints"]
+
+
+@helper
+def change(device, count=3):
+    for number in range(count):
+        write(device.path(f"file-{number}"), os.urandom(100))
+    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
+
+
+def gc_makes_a_checkpoint_and_truncates_by_its_retention(make):
+    a, b = pair(make)
+    change(a)
+    same(a, b)
+    assert not gc(a, "--dry-run")["latest"]
+    assert "only an admin makes the checkpoints" in b.run("gc", "docs")
+
+    first = gc(a)
+    assert (first["made"], first["log_truncated"], first["log_bytes"]) == (True, False, 0), first
+    assert "of changes since the checkpoint of" in a.run("status", "docs")
+    assert 'peerfs_checkpoint_log_bytes{folder="docs"} 0\n' in a.run("metrics")
+    began = time.monotonic()
+    assert not gc(a)["made"] and time.monotonic() - began < 10  # a stalled wait takes 15 s
+
+    change(a)
+    text = a.run("gc", "docs", "--older-than", "0")
+    assert "a checkpoint was made" in text and "log of changes was truncated" in text, text
+    latest = a.status()["checkpoints"]["latest"]
+    assert latest > first["latest"] and gc(b, "--older-than", "0")["truncated"] == latest
+    same(a, b)
+
+
+def gc_does_not_wait_for_an_absent_member(make):
+    a, b = pair(make)
+    b.stop()
+    eventually(lambda: not a.connected(), what="the end of the connection")
+    change(a)
+    began = time.monotonic()
+    assert "not truncated: beta is not connected" in a.run("gc", "docs")
+    assert time.monotonic() - began < 10
+    assert "not truncated, because beta is not connected" in a.run("status", "docs")
+    b.start()
+    eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
+
+
+def a_compatible_folder_truncates_nothing(make):
+    a = make("alpha")
+    a.run("create", "docs", a.dir, "--compatible")
+    change(a)
+    assert "not truncated: the folder is in compatible mode" in a.run("gc", "--older-than", "0")
+    assert "never truncated, because the folder is in compatible mode" in a.run("status")
+    assert not a.status()["checkpoints"]["latest"]
+
+
+def join_returns_when_the_checkpoint_is_loaded(make):
+    a, b, c = make("alpha"), make("beta"), make("gamma")
+    a.create()
+    change(a, 2000)
+    assert gc(a, "--older-than", "0")["log_truncated"]
+    b.join(a.invite())
+    assert len(os.listdir(b.dir)) == 2000 and not b.error
+    Terminal(c, "join", a.invite(), c.dir).finish()
+    assert tree(c.dir) == tree(a.dir)

@@ -1,0 +1,425 @@
+# SPDX-License-Identifier: MIT
+"""peerfs purge erases the history of a path on every member, and nothing else."""
+
+import json
+import os
+import random
+import shutil
+
+import pytest
+
+from buckets import Keeper, lone_keeper, start_server
+from devices import PEERFS, eventually, helper, pair, read, same, write
+from released import Released
+from terminal import Terminal
+from traces import Search, files_of, store_of
+
+pytestmark = pytest.mark.devices
+NAME = "hush-5e1c07b9d2"
+MARK = NAME.encode()
+SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
+
+
+def marked(size):
+    return b"".join(MARK + random.randbytes(2000) for _ in range(size // 2000))
+
+
+@helper
+def save(device, name, contents):
+    write(device.path(name), contents)
+    eventually(lambda: not device.status()["files_unsealed"], what="a version")
+    return contents
+
+
+def versions(device, name):
+    return [v["size"] for v in device.json("versions", device.path(name))["versions"]]
+
+
+def purge(device, name, *options, code=0):
+    return json.loads(device.run("purge", device.path(name), "--json", *options, code=code))
+
+
+def finished(result):
+    return sorted(d["name"] for d in result["purge"]["devices"] if d["done"])
+
+
+def write_secrets(device):
+    """Fill a directory whose names, contents and attributes have the mark."""
+    top = NAME + ".d"
+    os.makedirs(device.path(top, NAME + ".sub"))
+    os.symlink(NAME + ".target", device.path(top, NAME + ".link"))
+    for _ in range(2):
+        save(device, f"{top}/{NAME}.tiny", MARK + random.randbytes(8))
+        save(device, f"{top}/{NAME}.small", marked(4000))
+    save(device, f"{top}/{NAME}.sub/{NAME}.large", marked(3 << 20))
+    os.setxattr(device.path(top, NAME + ".tiny"), "user." + NAME, MARK)
+    save(device, NAME + ".first", MARK * 1000)
+    os.rename(device.path(NAME + ".first"), device.path(top, NAME + ".moved"))
+    return top
+
+
+def write_bystanders(device):
+    """Give other files a history, in the same packs as the secrets."""
+    old = {"notes": save(device, "notes", random.randbytes(5000)),
+           "gone": save(device, "gone", random.randbytes(300000)),
+           "tiny": save(device, "tiny", b"tiny")}
+    save(device, "notes", random.randbytes(6000))
+    os.unlink(device.path("gone"))
+    os.unlink(device.path("tiny"))
+    return old
+
+
+def check_history(device, old):
+    for name, contents in old.items():
+        to = os.path.join(device.home, "restored")
+        os.mkdir(to)
+        device.run("restore", device.path(name), "--to", to)
+        assert read(os.path.join(to, name)) == contents, (device.name, name)
+        shutil.rmtree(to)
+
+
+def check_no_traces(search, *devices):
+    for device in devices:
+        assert not search.find(files_of(device)), search.find(files_of(device))
+
+
+def bucket_files(server):
+    return {key: server.get(key) for key in server.list()}
+
+
+@pytest.mark.slow(60)
+def leaves_no_trace_on_any_member(make):
+    server = start_server(make)
+    admin, keeper = make("admin", Keeper), make("keeper", Keeper)
+    writer, reader, vault = make("writer"), make("reader"), make("vault")
+    admin.create()
+    search = Search(admin, MARK)
+    for device, role in (writer, "writer"), (keeper, "writer"), (reader, "reader"):
+        device.join(admin.invite("--role", role))
+    vault.run("join", admin.invite("--role", "helper"))
+    keeper.run("keep", "docs", "all")
+    keeper.use(server)
+    members = [admin, writer, reader, keeper, vault]
+
+    old = write_bystanders(writer)
+    top = write_secrets(writer)
+    writer.run("wait", "docs", "--copies", "1", "--helper")
+    same(admin, writer, reader, keeper)
+    keeper.upload()
+    for device in members:
+        search.sample_blocks(files_of(device))
+        assert "encrypted" in dict.fromkeys(form for _, form in search.find(files_of(device)))
+    assert {form for _, form in search.find(files_of(writer))} == {
+        "plain", "compressed", "encrypted", "fragment"}
+    assert search.find(bucket_files(server))
+
+    shutil.rmtree(writer.path(top))
+    same(admin, writer)
+    result = purge(admin, top, "--yes")
+    assert result["done"] and finished(result) == sorted(d.name for d in members), result
+    assert (result["file_count"], result["versions"], result["shared"]) == (7, 6, []), result
+    check_no_traces(search, *members)
+    assert not search.find(bucket_files(server))
+
+    for device in admin, writer, keeper:
+        device.stop()
+        if device is not admin:
+            shutil.rmtree(os.path.join(store_of(device), "index"))
+        device.start()
+    late = make("late")
+    late.join(admin.invite())
+    same(admin, writer, reader, keeper, late)
+    eventually(lambda: late.run("versions", late.path("gone"), code=None) and not late.code,
+               what="the history")
+    for device in admin, writer, reader, keeper, late:
+        check_history(device, old)
+        device.run("restore", device.path(top), code=10)
+    check_no_traces(search, late, *members)
+    assert purge(admin, top)["done"]
+
+
+def erases_old_versions_and_leaves_the_current_one(make):
+    a = make("alpha")
+    a.create()
+    search = Search(a, MARK)
+    old = write_bystanders(a)
+    save(a, "config", MARK)
+    save(a, "config", marked(100000))
+    save(a, "new", b"saved by a rename " + MARK)
+    os.rename(a.path("new"), a.path("config"))
+    current = save(a, "config", random.randbytes(50000))
+    search.sample_blocks(files_of(a))
+
+    plan = purge(a, "config", "--dry-run")
+    assert plan["versions"] == 3 and len(versions(a, "config")) == 4, plan
+    assert [(kept["path"], kept["name"]) for kept in plan["kept_names"]] == [("config", "new")]
+    text = a.run("purge", a.path("config"), "--yes")
+    assert "is purged on all devices" in text and "alpha: erased" in text, text
+    assert versions(a, "config") == [len(current)] and read(a.path("config")) == current
+    check_no_traces(search, a)
+    check_history(a, old)
+    a.stop()
+    a.run("fsck", "docs")
+
+
+def erases_where_holes_cannot_be_punched(make):
+    a = make("alpha")
+    a.environ |= {"LD_PRELOAD": SHIM, "SHIM_NO_FALLOCATE": "1",
+                  "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    a.create()
+    search = Search(a, MARK)
+    before = save(a, "before", random.randbytes(4 << 20))
+    save(a, NAME, marked(20000))
+    after = save(a, "after", random.randbytes(4 << 20))
+    search.sample_blocks(files_of(a))
+    os.unlink(a.path(NAME))
+    purge(a, NAME, "--yes")
+    check_no_traces(search, a)
+    a.stop()
+    a.run("fsck", "docs")
+    shutil.rmtree(os.path.join(store_of(a), "index"))
+    a.start()
+    assert (read(a.path("before")), read(a.path("after"))) == (before, after)
+
+
+def names_the_files_that_share_contents(make):
+    a = make("alpha")
+    a.create()
+    contents = save(a, "secret", random.randbytes(1 << 20))
+    save(a, "copy", contents + b"and more")
+    save(a, "former copy", contents)
+    save(a, "unrelated", random.randbytes(1 << 20))
+    for name in "secret", "former copy":
+        os.unlink(a.path(name))
+    assert "  copy (current version)\n" in a.run("purge", a.path("secret"), "--dry-run")
+    shared = purge(a, "secret", "--yes")["shared"]
+    assert sorted((s["path"], s["current"]) for s in shared) == [
+        ("copy", True), ("former copy", False)], shared
+    assert read(a.path("copy")) == contents + b"and more"
+    check_history(a, {"former copy": contents})
+
+
+def a_file_that_moved_away_keeps_its_later_history(make):
+    a = make("alpha")
+    a.create()
+    for size in 1, 2:
+        save(a, "old", b"x" * size)
+    os.rename(a.path("old"), a.path("new"))
+    for size in 3, 4:
+        save(a, "new", b"x" * size)
+    purge(a, "old", "--yes")
+    assert versions(a, "new") == [4, 3]
+    a.run("versions", a.path("old"), code=10)
+
+
+def asks_first(make):
+    a = make("alpha")
+    a.create()
+    save(a, "\x1b[2Jsecret", b"password")
+    path = a.path("\x1b[2Jsecret")
+    os.unlink(path)
+    assert "\x1b" not in a.run("purge", path, code=2) and "Add --yes" in a.error
+    for answer, code in ("n", 1), ("y", 0):
+        assert versions(a, path) == [8]
+        terminal = Terminal(a, "purge", path)
+        terminal.expect("1 version, 8 bytes")
+        terminal.expect("[y/N]")
+        terminal.type(answer + "\n")
+        terminal.finish(code)
+    a.run("versions", path, code=10)
+
+
+def refuses_what_it_cannot_do(make):
+    a, b = pair(make)
+    save(a, "current", b"only version")
+    save(a, "removed", b"text")
+    os.unlink(a.path("removed"))
+    same(a, b)
+    b.run("purge", b.path("removed"), "--yes", code=9)
+    assert "only an admin" in b.error
+    for name in "current", "never", "never/there":
+        a.run("purge", a.path(name), "--yes", code=10)
+    a.run("purge", a.path("removed"), "--yes", "--timeout", "soon", code=2)
+    assert "purge" not in a.status() and versions(a, "removed") == [4]
+    purge(a, "removed", "--yes")
+    a.run("purge", a.path("never"), "--yes", code=10)
+
+
+@pytest.mark.slow(20)
+def names_an_absent_member_and_continues_after_a_restart(make):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    save(b, NAME, marked(100000))
+    same(a, b)
+    b.stop()
+    os.unlink(a.path(NAME))
+    text = a.run("purge", a.path(NAME), "--yes", code=3)
+    assert "waits for beta, which is not connected" in text and "retire beta" in text, text
+    a.kill()
+    a.unmount()
+    shutil.rmtree(os.path.join(store_of(a), "index"))
+    a.start()
+    assert "purge" in [problem["id"] for problem in a.status()["problems"]]
+    b.start()
+    eventually(lambda: b.status().get("purge", {}).get("done"), what="the purge")
+    assert finished(purge(a, NAME)) == ["alpha", "beta"]
+    check_no_traces(search, a, b)
+
+
+@pytest.mark.slow(15)
+def waits_for_a_program_that_has_the_file_open(make):
+    a = make("alpha")
+    a.create()
+    search = Search(a, MARK)
+    contents = save(a, NAME, marked(100000))
+    with open(a.path(NAME), "rb") as held:
+        os.unlink(a.path(NAME))
+        assert "closes a purged file" in a.run("purge", a.path(NAME), "--yes", code=3)
+        assert held.read() == contents
+    eventually(lambda: a.status()["purge"]["done"], what="the purge")
+    check_no_traces(search, a)
+
+
+@pytest.mark.slow(20)
+def names_a_member_of_the_first_release(make):
+    a, old = make("alpha"), make("old", Released)
+    a.create()
+    search = Search(a, MARK)
+    old.join(a.invite())
+    save(a, NAME, marked(100000))
+    same(a, old)
+    os.unlink(a.path(NAME))
+    assert "waits for old, which runs an older version" in a.run(
+        "purge", a.path(NAME), "--yes", code=3)
+    assert "not truncated, because old runs an older version" in a.run("status", "docs")
+    assert "not truncated: old runs an older version" in a.run("gc", "docs")
+    old.upgrade()
+    eventually(lambda: a.status()["purge"]["done"], what="the purge")
+    check_no_traces(search, a, old)
+
+
+@pytest.mark.slow(20)
+def a_restored_backup_gives_up_the_purged_history(make):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    old = write_bystanders(a)
+    save(b, NAME, marked(100000))
+    same(a, b)
+    b.stop()
+    backup = shutil.copytree(store_of(b), os.path.join(b.home, "backup"),
+                             ignore=shutil.ignore_patterns("reserve"))
+    b.start()
+    os.unlink(a.path(NAME))
+    purge(a, NAME, "--yes")
+    save(a, "later", b"change")
+    assert a.json("gc", "docs")["folders"][0]["checkpoints"]["made"]
+
+    b.stop()
+    shutil.rmtree(store_of(b))
+    os.rename(backup, store_of(b))
+    b.start()
+    same(a, b)
+    eventually(lambda: b.status().get("purge", {}).get("step") == "done", what="the purge")
+    eventually(lambda: b.run("versions", b.path("gone"), code=None) and not b.code,
+               what="the history")
+    b.run("versions", b.path(NAME), code=10)
+    check_history(b, old)
+    check_no_traces(search, a, b)
+
+
+@pytest.mark.slow(20)
+def two_admins_purge_at_the_same_time(make):
+    a, b = pair(make)
+    a.run("role", "beta", "admin")
+    search = Search(a, MARK)
+    for device in a, b:
+        save(device, NAME + device.name, marked(100000))
+    same(a, b)
+    for device in a, b:
+        os.unlink(a.path(NAME + device.name))
+    same(a, b)
+    a.run("pause")
+    for device in a, b:
+        purge(device, NAME + device.name, "--yes", "--timeout", "0", code=None)
+    a.run("resume")
+    for device in a, b:
+        assert purge(device, NAME + device.name)["done"]
+    check_no_traces(search, a, b)
+
+
+def erases_both_sides_of_a_conflict(make):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    save(a, "file", b"base")
+    same(a, b)
+    a.run("pause")
+    for device in a, b:
+        save(device, "file", MARK + device.name.encode())
+    a.run("resume")
+    eventually(lambda: len(os.listdir(a.dir)) == 2, what="a conflict copy")
+    same(a, b)
+    for name in os.listdir(a.dir):
+        os.unlink(a.path(name))
+    purge(a, "file", "--yes")
+    check_no_traces(search, a, b)
+
+
+@pytest.mark.slow(20)
+def a_mass_removal_must_be_decided_first(make):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    os.mkdir(a.path("many"))
+    for number in range(1500):
+        write(a.path("many", f"{NAME}-{number}"), MARK)
+    same(a, b)
+    shutil.rmtree(b.path("many"))
+    eventually(lambda: a.status()["alerts"] and not os.listdir(a.dir), what="an alert")
+    assert "decision about a mass change" in a.run("purge", a.path("many"), "--yes", code=3)
+    a.run("accept", "beta")
+    assert purge(a, "many")["done"]
+    check_no_traces(search, a, b)
+
+
+@pytest.mark.slow(30)
+def survives_a_crash_in_any_step(make):
+    a = make("alpha")
+    a.create()
+    search = Search(a, MARK)
+    old = write_bystanders(a)
+    save(a, NAME, marked(100000))
+    search.sample_blocks(files_of(a))
+    os.unlink(a.path(NAME))
+    purge(a, NAME, "--yes", "--timeout", "0", code=None)
+    crashed_in = set()
+    while (step := a.status()["purge"]["step"]) != "done":
+        if step in crashed_in:
+            continue
+        crashed_in.add(step)
+        a.kill()
+        a.unmount()
+        if len(crashed_in) % 2:
+            shutil.rmtree(os.path.join(store_of(a), "index"))
+        a.start()
+    assert crashed_in
+    check_no_traces(search, a)
+    check_history(a, old)
+
+
+@pytest.mark.slow(40)
+def is_not_done_while_a_bucket_is_unreachable(make):
+    server = start_server(make)
+    keeper = lone_keeper(make, server)
+    search = Search(keeper, MARK)
+    kept = save(keeper, "kept", random.randbytes(4 << 20))
+    save(keeper, NAME, marked(20000))
+    keeper.upload()
+    search.sample_blocks(files_of(keeper))
+    os.unlink(keeper.path(NAME))
+    server.kill()
+    assert "rewriting the bucket" in keeper.run("purge", keeper.path(NAME), "--yes", code=3)
+    server.restart()
+    eventually(lambda: keeper.status()["purge"]["done"], what="the purge")
+    assert not search.find(bucket_files(server))
+    check_no_traces(search, keeper)
+    keeper.drop_cache()
+    assert read(keeper.path("kept")) == kept
