@@ -399,8 +399,7 @@ enum err log_look_back(struct log *l, struct step *s, const struct bundle *b, bo
 	for (uint32_t k = 0; !e && f && k < f->count && !*stray; k++) {
 		uint64_t seen = vector_get(vec, f->at[k].inc);
 		*stray = f->at[k].inc != b->head.inc && seen < f->at[k].seq &&
-			 !(seen == 0 &&
-			   log_descends(l, b->head.inc, (struct where){f->at[k].inc, 1}));
+			 !(seen == 0 && log_descends(l, b->head.inc, f->at[k]));
 	}
 	vector_unref(f);
 	if (e || !*stray)
