@@ -67,7 +67,9 @@ def checkpoint(admin, *others):
     """Make two checkpoints, and wait until all members have adopted them."""
     for _ in range(2):
         write(admin.path("tick"), os.urandom(8))
-        same(admin, *others)
+        stored(admin)
+        if others:
+            same(admin, *others)
         before = admin.status()["checkpoints"]["latest"]
         admin.run("gc")
         eventually(lambda n=before: all(d.status()["checkpoints"]["latest"] > n
@@ -286,29 +288,45 @@ def open_file(make):
     same(a, b)
 
 
-def lost_base(make):
-    """The log names an edited file whose unchanged parts no device has any more."""
-    a, b = pair(make)
-    b.run("config", "set", "folder.docs.working_set", "0")
-    write(a.path("large"), random.Random(2).randbytes(8 << 20))
-    eventually(lambda: os.path.getsize(b.path("large")) == 8 << 20, what="the file")
+@helper
+def edit_without_base(make, cached):
+    """Edit a large file of which few bytes are cached, and come back when the others are gone."""
+    a, b = pair(make, working_set="0")
+    write(a.path("large"), random.Random(2).randbytes(32 << 20))
+    eventually(lambda: os.path.getsize(b.path("large")) == 32 << 20, what="the file")
     write(b.path("mine"), b"")
-    with open(b.path("large"), "r+b") as f:
-        os.pread(f.fileno(), 1, 0)
+    with open(b.path("large"), "rb", buffering=0) as f:
+        f.read(cached)
     eventually(lambda: os.path.exists(a.path("mine")), what="the first bundle")
     b.run("pause")
-    with open(b.path("large"), "r+b") as f:
+    write(b.path("new"), b"offline")
+    with open(b.path("large"), "r+b", buffering=0) as f:
         f.write(b"offline")
-    stored(b)
+    eventually(lambda: b.status()["files_unsealed"] == int(not cached), what="the versions")
     a.run("retire", "beta", "--force")
     os.unlink(a.path("large"))
     checkpoint(a)
     a.run("gc", "--older-than", "0")
     come_back(a, b)
+    eventually(lambda: read(a.path("new")) == b"offline", what="the other edit")
+    return a, b
+
+
+def lost_base(make):
+    """The log names an edited file whose unchanged parts no device has any more."""
+    _, b = edit_without_base(make, cached=1 << 20)
     eventually(lambda: "large: this device's version is incomplete" in b.log_text(), what="the log")
     [name] = [name for name in os.listdir(b.dir) if name.startswith("large (conflict beta ")]
     with open(b.path(name), "rb", buffering=0) as f:
         assert f.read(7) == b"offline"
+
+
+def stuck_draft(make):
+    """An edit that can never become a version is named too, and holds up nothing else."""
+    a, b = edit_without_base(make, cached=0)
+    assert "large: a version could not be stored" in b.log_text()
+    write(b.path("later"), b"later")
+    eventually(lambda: read(a.path("later")) == b"later", what="a later change")
 
 
 def version_count(device, name):

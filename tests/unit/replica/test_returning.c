@@ -55,6 +55,7 @@ static void checkpoint(void)
 {
 	const uint64_t before = log_base_number(p.a.node->log);
 
+	pass(1);
 	OK(node_checkpoint_request(p.a.node));
 	pass(150);
 	assert_true(log_base_number(p.a.node->log) > before);
