@@ -6,9 +6,12 @@
  * for sealing; when the manifest is known the content record is emitted under that dot, so an
  * unlink or an edit that came in meanwhile counts as unseen.
  */
+#include "base/escape.h"
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
 #include "replica/tree/names.h"
+
+#define NAME_SHOWN 96 /* bytes, in a report */
 
 static void journal_work(struct step *s, enum journal_kind kind, const struct work *w)
 {
@@ -729,6 +732,23 @@ enum err content_sealed(struct content *c, struct step *s, struct event *ev)
 	return finish_live(c, s, f, ev->sealed.manifest, ev);
 }
 
+/* The file has no name any more, so the other devices may have dropped its contents for good. */
+static void report_lost_base(struct content *c, struct step *s, struct work *w)
+{
+	char name[NAME_SHOWN];
+
+	if (!w->beside || w->reported == ERR_UNREACHABLE || !fetch_peers(c->k.fetch) ||
+	    !content_is_unnamed(c, w->inode))
+		return;
+	w->reported = ERR_UNREACHABLE;
+	(void)escape_text((struct bytes){w->beside_name, w->beside_len}, name, sizeof(name));
+	step_report(
+		s, true,
+		"%s: this device's edit cannot be saved as a conflict copy: no connected device "
+		"has the parts of the file that it did not change. It will be retried",
+		name);
+}
+
 void content_settled(struct content *c, struct step *s, uint64_t work, enum err err)
 {
 	struct file *f = content_file_of_work(c, work);
@@ -736,6 +756,8 @@ void content_settled(struct content *c, struct step *s, uint64_t work, enum err 
 
 	if (!w || !w->lacks)
 		return;
+	if (err == ERR_UNREACHABLE)
+		report_lost_base(c, s, w);
 	w->lacks = err ? 0 : w->lacks - 1;
 	if (w->lacks)
 		return;

@@ -176,7 +176,8 @@ def retired(make):
     checkpoint(a)
     come_back(a, b)
     eventually(lambda: write(b.path("tick"), b"back again") is None, what="write access")
-    assert set(same(a, b)) == shown
+    changed = set(same(a, b)) ^ shown
+    assert not changed, changed
 
 
 def revoked(make):
@@ -297,6 +298,8 @@ def edit_without_base(make, cached):
     write(b.path("mine"), b"")
     with open(b.path("large"), "rb", buffering=0) as f:
         f.read(cached)
+        for mib in range(31, 0, -1) if cached else ():  # this brings all manifest nodes
+            os.pread(f.fileno(), 1, mib << 20)
     eventually(lambda: os.path.exists(a.path("mine")), what="the first bundle")
     b.run("pause")
     write(b.path("new"), b"offline")
@@ -324,7 +327,7 @@ def lost_base(make):
 def stuck_draft(make):
     """An edit that can never become a version is named too, and holds up nothing else."""
     a, b = edit_without_base(make, cached=0)
-    assert "large: a version could not be stored" in b.log_text()
+    eventually(lambda: "large: this device's edit cannot be saved" in b.log_text(), what="the log")
     write(b.path("later"), b"later")
     eventually(lambda: read(a.path("later")) == b"later", what="a later change")
 
