@@ -148,6 +148,7 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 		output_set_text("folder", name);
 		output_set_text("mount", mounted);
 		output_say("joined \"%s\" again; it is mounted on %s", name, mounted);
+		catch_up_after_join(c, name);
 		return EXIT_DONE;
 	}
 	j->made = false; /* it is named in what is said */

@@ -175,6 +175,7 @@ def retired(make):
     a.run("retire", "beta", "--force")
     checkpoint(a)
     come_back(a, b)
+    eventually(lambda: read(b.path("tick")) == read(a.path("tick")), what="the checkpoint")
     eventually(lambda: write(b.path("tick"), b"back again") is None, what="write access")
     changed = set(same(a, b)) ^ shown
     assert not changed, changed
