@@ -11,7 +11,7 @@
  * numbers that the checkpoint may have for others, but it never uses a dot again.
  */
 #include "replica/rescue/unseen.h"
-#include "base/hash.h"
+#include "replica/oplog/log_pages.h"
 #include "replica/tree/cells.h"
 #include "replica/tree/holding.h"
 #include <stdlib.h>
@@ -24,8 +24,12 @@ enum phase { READ_DOTS, SCAN_LIVE, COMPUTE, SCAN_SPARE, DONE };
 struct unseen {
 	struct unseen_config config;
 	enum phase phase;
-	struct kv *kv; /* of the loader's log and view */
-	struct loader loader;
+	struct { /* the checkpoint's logs, with an empty tree */
+		struct kv *kv;
+		struct view *view;
+		struct log *log;
+	} dots;
+	uint32_t part; /* the next one to read */
 	struct scratch *scratch;
 	const struct vector *saved, *saved_after; /* the latter includes the bundles in scratch */
 	enum err quarantine_error;
@@ -44,12 +48,11 @@ struct unseen *unseen_new(const struct unseen_config *config)
 		return NULL;
 	u->config = *config;
 	u->saved = vector_ref(config->saved);
-	u->kv = kv_new_map();
-	u->loader.all = config->scratch.checkpoints;
-	u->loader.view = u->kv ? view_new(u->kv, &(struct view_hooks){.arg = NULL}) : NULL;
-	if (u->loader.view)
-		u->loader.log = log_new(u->kv, u->loader.view, config->scratch.folder);
-	if (u->loader.log)
+	u->dots.kv = kv_new_map();
+	u->dots.view = u->dots.kv ? view_new(u->dots.kv, &(struct view_hooks){.arg = NULL}) : NULL;
+	if (u->dots.view)
+		u->dots.log = log_new(u->dots.kv, u->dots.view, config->scratch.folder);
+	if (u->dots.log)
 		return u;
 	unseen_free(u);
 	return NULL;
@@ -62,10 +65,10 @@ void unseen_free(struct unseen *u)
 	scratch_free(u->scratch);
 	vector_unref(u->saved);
 	vector_unref(u->saved_after);
-	log_free(u->loader.log);
-	view_free(u->loader.view);
-	if (u->kv)
-		kv_free_map(u->kv);
+	log_free(u->dots.log);
+	view_free(u->dots.view);
+	if (u->dots.kv)
+		kv_free_map(u->dots.kv);
 	free(u);
 }
 
@@ -92,7 +95,7 @@ static void begin_scan(struct unseen *u, enum phase phase, struct view *view, st
 
 static bool is_unseen(const struct unseen *u, struct dot dot)
 {
-	return log_is_own(u->log, dot.inc, u->config.self) && !log_base_has_dot(u->loader.log, dot);
+	return log_is_own(u->log, dot.inc, u->config.self) && !log_base_has_dot(u->dots.log, dot);
 }
 
 static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
@@ -332,15 +335,39 @@ static enum err scan_spare(struct unseen *u, struct wr *found)
 
 /* ---- the search ---- */
 
+/* Import the next part.  Returns ERR_NODATA after those about the logs. */
+static enum err import_part(struct unseen *u, const struct checkpoint *c)
+{
+	enum checkpoint_part_kind kind;
+	auto_wr page = {0};
+
+	if (u->part == c->parts)
+		return ERR_NODATA;
+	const enum err e =
+		checkpoints_open(u->config.scratch.checkpoints, c, u->part++, &kind, &page);
+
+	if (e)
+		return e;
+	return kind > PART_DOTS ? ERR_NODATA : log_pages_import(u->dots.log, wr_view(&page));
+}
+
 static enum err read_dots(struct unseen *u)
 {
-	u->loader.from = checkpoints_find(u->loader.all, &u->config.checkpoint);
-	const enum err e = u->loader.from ? loader_step(&u->loader) : ERR_STALE;
+	const struct checkpoint *c =
+		checkpoints_find(u->config.scratch.checkpoints, &u->config.checkpoint);
 
-	if (e && (e != ERR_AGAIN || !u->loader.has_logs))
+	if (!c)
+		return ERR_STALE;
+	enum err e = u->part ? ERR_OK
+			     : log_pages_import_begin(u->dots.log, c->id.number, c->head.cut,
+						      c->head.seen);
+
+	if (!e)
+		e = import_part(u, c);
+	if (e != ERR_NODATA)
 		return e;
 	begin_scan(u, SCAN_LIVE, u->config.view, u->config.scratch.live);
-	return ERR_OK;
+	return log_pages_import_end(u->dots.log);
 }
 
 static enum err advance(struct unseen *u, struct wr *found)

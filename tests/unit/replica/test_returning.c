@@ -6,6 +6,7 @@
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
+#include "replica/node_lists.h"
 #include "replica/node_rescue.h"
 #include "replica/oplog/log_base.h"
 #include <setjmp.h>
@@ -180,6 +181,26 @@ static void test_a_restored_store_keeps_its_edits(void **state)
 		pass(30);
 		assert_rescued(true);
 	}
+}
+
+/* There is no checkpoint, but A has collected the tombstone of the file that B edits. */
+static void test_an_edit_meets_its_own_later_removal(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	put_files();
+	const struct side image = p.b;
+
+	change_files(&p.b);
+	pass(150);
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	edit_offline();
+	pair_link(&p);
+	pass(30);
+	pair_same(&p);
+	assert_int_equal(count(&p.a, "deleted", "mine"), 1);
 }
 
 static void test_writes_are_refused_during_the_load(void **state)
@@ -392,6 +413,27 @@ static void test_a_helper_gets_no_page(void **state)
 	assert_int_equal(p.queue[0].at[1], HISTORY_WIRE_REFUSAL);
 }
 
+static void test_a_helper_gets_no_list_while_history_is_missing(void **state)
+{
+	(void)state;
+	write_history(ROLE_HELPER);
+	struct side *joiner = join_halfway("third", ROLE_WRITER);
+
+	joiner->features = p.b.features = FEATURE_BLOCK_LISTS;
+	pair_meet(&p.a, &p.b);
+	pass(5);
+	pair_meet(joiner, &p.b);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_COLLECT_HELPERS}));
+	pass(30);
+	assert_int_equal(node_lists_waits_for(p.b.node, &joiner->config.device.pub),
+			 PRUNE_WAIT_WORKING);
+	(void)pair_connect(joiner, &p.a);
+	pass(30);
+	assert_false(backfill(joiner).is_incomplete);
+	assert_int_equal(node_lists_waits_for(p.b.node, &joiner->config.device.pub),
+			 PRUNE_WAIT_NONE);
+}
+
 static void test_waiting_ends_when_no_member_has_more(void **state)
 {
 	(void)state;
@@ -432,6 +474,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_a_restored_store_keeps_its_edits),
+		TEST(test_an_edit_meets_its_own_later_removal),
 		TEST(test_writes_are_refused_during_the_load),
 		TEST(test_a_crash_at_any_frame_loses_and_repeats_nothing),
 		TEST(test_a_retired_device_keeps_its_edits),
@@ -441,6 +484,7 @@ int main(void)
 		TEST(test_a_reader_is_the_last_resort),
 		TEST(test_expired_history_is_not_sent),
 		TEST(test_a_helper_gets_no_page),
+		TEST(test_a_helper_gets_no_list_while_history_is_missing),
 		TEST(test_waiting_ends_when_no_member_has_more),
 		TEST(test_waiting_ends_when_the_history_has_expired),
 	};

@@ -2,6 +2,7 @@
 /* test_cache.c - the limits of the cache, streamed reads, and what an eviction must spare */
 #include "brakefix.h"
 #include "replica/node_impl.h"
+#include "replica/retention/rescue_list.h"
 #include "replica/tree/history.h"
 
 #define SECOND (UINT64_C(1000) * 1000)
@@ -311,6 +312,40 @@ static void eviction_spares_a_held_change(void **state)
 	pair_fini(&p);
 }
 
+static void eviction_and_collection_spare_a_rescued_edit(void **state)
+{
+	struct event collect = {.kind = EV_COLLECT, .collect.request.trust_clock = true};
+	auto_wr encoded = {0};
+	struct node_stat st;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	hold(&p.a, EV_KEEP, INODE_ROOT);
+	const struct inode_id file = pair_put(&p.b, "file", contents(1));
+
+	rest(&p);
+	assert_int_equal(node_stat(p.b.node, file, 0, &st), ERR_OK);
+	rescue_entry_encode(&encoded, &(struct rescue_entry){.type = TYPE_FILE,
+							     .self.name = bytes_text("file"),
+							     .content = st.a.content});
+	assert_int_equal(rescue_list_put(p.b.node->kv, 7, wr_view(&encoded)), ERR_OK);
+	hold(&p.b, EV_EVICT, INODE_ROOT);
+	rest(&p);
+	assert_int_equal(local_bytes(&p.b, file), FILE_BYTES);
+	assert_int_equal(pair_unlink_name(&p.b, "file"), ERR_OK);
+	for (int is_listed = 1; is_listed >= 0; is_listed--) {
+		rest(&p);
+		assert_int_equal(pair_step(&p.b, &collect), ERR_OK);
+		rest(&p);
+		assert_int_equal(mapping_next_piece(p.b.node->kv, &(struct hash){{0}},
+						    &(uint64_t){0}, &(uint8_t){0}, &(uint32_t){0}),
+				 is_listed ? ERR_OK : ERR_NOENT);
+		assert_int_equal(rescue_list_delete(p.b.node->kv, 0, UINT64_MAX), ERR_OK);
+	}
+	pair_fini(&p);
+}
+
 /* Evict one file on B, and return the work that this took. */
 static uint64_t evict_one(struct pair *p)
 {
@@ -494,6 +529,7 @@ int main(void)
 		cmocka_unit_test(a_file_that_was_edited_here_is_evicted),
 		cmocka_unit_test(eviction_spares_a_version_that_is_written_meanwhile),
 		cmocka_unit_test(eviction_spares_a_held_change),
+		cmocka_unit_test(eviction_and_collection_spare_a_rescued_edit),
 		cmocka_unit_test(later_evictions_do_not_walk_the_tree),
 		cmocka_unit_test(a_queued_file_is_judged_again),
 		cmocka_unit_test(a_waiting_pin_does_not_block_a_fetch),
