@@ -34,7 +34,7 @@ static void logs_fini(struct logs *l)
 
 static void export_all(struct log *log, const struct vector *cut, struct wr *pages)
 {
-	for (int section = LOG_SECTION_LOGS; section <= LOG_SECTION_REST; section++) {
+	for (int section = LOG_SECTION_LOGS; section <= LOG_SECTION_DOTS; section++) {
 		struct log_export x = {
 			.section = (enum log_section)section, .seen = cut, .bytes = 64};
 		enum err e;

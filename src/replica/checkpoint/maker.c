@@ -9,7 +9,7 @@
 
 enum stage { COMPUTE, DIGEST, WRITE, CHECK_REST, READ_BACK, DIGEST_AGAIN, DONE };
 /* The first three are those of enum log_section. */
-enum section { SECTION_PURGE = LOG_SECTION_REST + 1, SECTION_TREE, SECTIONS };
+enum section { SECTION_PURGE = LOG_SECTION_DOTS + 1, SECTION_TREE, SECTIONS };
 
 struct maker {
 	struct maker_config c;
@@ -82,6 +82,7 @@ static enum err export_page(struct maker *m, size_t bytes)
 	wr_reset(&m->page);
 	m->export.seen = m->c.scratch.seen;
 	m->export.bytes = bytes;
+	m->export.is_for_digest = m->stage != WRITE;
 	if (m->section == SECTION_PURGE) {
 		wr_bytes(&m->page, wr_view(&m->purge));
 	} else if (m->section == SECTION_TREE) {
@@ -110,9 +111,9 @@ static uint64_t latest_timestamp(struct log *l)
 
 static bool is_in_digest(struct maker *m)
 {
-	if (m->section == LOG_SECTION_RUNS)
+	if (m->section == LOG_SECTION_DOTS)
 		return !log_pages_has_repeats(scratch_log(m->scratch));
-	return m->section == LOG_SECTION_LOGS || m->section == SECTION_TREE;
+	return m->section != SECTION_PURGE;
 }
 
 static enum err digest_page(struct maker *m, struct hash *digest)

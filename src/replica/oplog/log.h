@@ -261,7 +261,7 @@ uint64_t log_arrivals(const struct log *l); /* the number the next bundle gets; 
 enum err log_arrival(struct log *l, uint64_t number, struct arrival *ret) MUST_USE;
 /* The lowest arrival number that a peer with that vector may lack; log_arrivals() if none. */
 enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *ret) MUST_USE;
-/* Return about how many bytes the bundles after the base have. */
+/* Return about how many bytes the applied bundles after the base have. */
 uint64_t log_bytes(struct log *l);
 /* How many applied bundles a vector lacks. */
 uint64_t log_lacks(const struct log *l, const struct vector *peer);

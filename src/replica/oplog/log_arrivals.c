@@ -138,14 +138,37 @@ enum err log_arrivals_load(struct log *l)
 	return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
 }
 
+static enum err find_number(struct log *l, struct where in, uint64_t *ret)
+{
+	struct step_key k;
+	struct bytes value;
+
+	step_key_init(&k, TABLE_BUNDLE);
+	step_key_u64(&k, in.inc);
+	step_key_u64(&k, in.seq);
+	const enum err e = kv_get(l->kv, step_key_view(&k), &value);
+
+	if (e)
+		return e;
+	struct rd r = rd_of(value);
+
+	*ret = rd_u64(&r);
+	return ERR_OK;
+}
+
 uint64_t log_bytes(struct log *l)
 {
-	struct arrival first;
-	uint64_t number;
+	uint64_t first = l->arrivals, number;
+	struct arrival a;
 
-	if (log_first_lacking(l, NULL, &number) || log_arrival(l, number, &first))
-		return 0;
-	return l->arrived_bytes - first.bytes_before;
+	for (uint32_t k = 0; l->applied && k < l->applied->count; k++) {
+		const struct where last = l->applied->at[k];
+		const struct where next = {last.inc, log_base_start(l, last.inc) + 1};
+
+		if (next.seq <= last.seq && !find_number(l, next, &number))
+			first = MIN(first, number);
+	}
+	return log_arrival(l, first, &a) ? 0 : l->arrived_bytes - a.bytes_before;
 }
 
 enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *ret)
@@ -155,19 +178,13 @@ enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *r
 	for (uint32_t i = 0; l->held && i < l->held->count; i++) {
 		struct where in = l->held->at[i];
 		uint64_t theirs = MAX(vector_get(peer, in.inc), log_base_start(l, in.inc));
-		struct step_key k;
-		struct bytes value;
+		uint64_t number;
 
 		if (theirs >= in.seq)
 			continue;
-		step_key_init(&k, TABLE_BUNDLE);
-		step_key_u64(&k, in.inc);
-		step_key_u64(&k, theirs + 1);
-		enum err e = kv_get(l->kv, step_key_view(&k), &value);
+		enum err e = find_number(l, (struct where){in.inc, theirs + 1}, &number);
 		if (e)
 			return e;
-		struct rd r = rd_of(value);
-		uint64_t number = rd_u64(&r);
 		low = MIN(low, number);
 	}
 	*ret = low;

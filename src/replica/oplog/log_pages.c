@@ -21,9 +21,9 @@ enum item {
 	ITEM_LOG = 1,
 	ITEM_FORK,
 	ITEM_TAG,
-	ITEM_RUN,
 	ITEM_CLOCK,
 	ITEM_LIFE,
+	ITEM_RUN,
 	ITEM_AGAIN,
 	ITEM_ALIAS,
 	ITEM_SPLIT,
@@ -35,10 +35,10 @@ enum item {
 static const struct row_item {
 	enum item item;
 	uint8_t table, key_bytes, value_bytes;
-} row_items[] = {{ITEM_LIFE, TABLE_LIFE, 8, 48},
-		 {ITEM_AGAIN, TABLE_AGAIN, 32, 0},
-		 {ITEM_ALIAS, TABLE_ALIAS, 24, 24},
-		 {ITEM_SPLIT, TABLE_SPLIT, 32, HASH_LEN}};
+} row_items[] = {[ITEM_LIFE] = {ITEM_LIFE, TABLE_LIFE, 8, 48},
+		 [ITEM_AGAIN] = {ITEM_AGAIN, TABLE_AGAIN, 32, 0},
+		 [ITEM_ALIAS] = {ITEM_ALIAS, TABLE_ALIAS, 24, 24},
+		 [ITEM_SPLIT] = {ITEM_SPLIT, TABLE_SPLIT, 32, HASH_LEN}};
 
 static void put_where(struct wr *w, struct where in)
 {
@@ -216,7 +216,6 @@ static enum err export_clock(struct log *l, struct log_export *x, struct wr *pag
 	wr_u8(page, ITEM_CLOCK);
 	wr_u64(page, i->inc);
 	wr_u64(page, i->most_t);
-	wr_u8(page, i->borrowed);
 	return ERR_OK;
 }
 
@@ -237,23 +236,30 @@ static enum err export_row(struct log *l, struct snapshot_cursor *at, const stru
 	return ERR_OK;
 }
 
+/* Which of two concurrent logs is the first to carry a writer id depends on their arrival. */
+static enum err export_life(struct log *l, struct log_export *x, struct wr *page)
+{
+	const enum err e = export_row(l, &x->at, &row_items[ITEM_LIFE], page);
+
+	if (!e && !page->bad && x->is_for_digest)
+		page->len -= sizeof(uint64_t);
+	return e;
+}
+
 static enum err export_item(struct log *l, struct log_export *x, enum item item, struct wr *page)
 {
-	static enum err (*const exporters[])(struct log *, struct log_export *,
-					     struct wr *) = {[ITEM_LOG] = export_log,
-							     [ITEM_FORK] = export_fork,
-							     [ITEM_TAG] = export_tag,
-							     [ITEM_RUN] = export_run,
-							     [ITEM_CLOCK] = export_clock};
+	static enum err (*const exporters[])(struct log *, struct log_export *, struct wr *) = {
+		[ITEM_LOG] = export_log, [ITEM_FORK] = export_fork,   [ITEM_TAG] = export_tag,
+		[ITEM_RUN] = export_run, [ITEM_CLOCK] = export_clock, [ITEM_LIFE] = export_life};
 
-	if (item >= ITEM_LIFE)
-		return export_row(l, &x->at, &row_items[item - ITEM_LIFE], page);
+	if (item >= ITEM_AGAIN)
+		return export_row(l, &x->at, &row_items[item], page);
 	return exporters[item](l, x, page);
 }
 
 enum err log_pages_export(struct log *l, struct log_export *x, struct wr *page)
 {
-	static const uint8_t first_items[] = {ITEM_LOG, ITEM_RUN, ITEM_CLOCK, ITEM_HINT};
+	static const uint8_t first_items[] = {ITEM_LOG, ITEM_CLOCK, ITEM_RUN, ITEM_HINT};
 	const size_t start = page->len;
 
 	assert(!l->unapplied_count);
@@ -361,7 +367,7 @@ static enum err import_clock(struct log *l, struct rd *r)
 	if (!i)
 		return fail(ERR_MALFORMED);
 	i->most_t = rd_u64(r);
-	i->borrowed = rd_u8(r);
+	i->borrowed = true; /* that only disables a shortcut */
 	return r->bad ? fail(ERR_MALFORMED) : log_inc_store(l, i);
 }
 
@@ -378,14 +384,26 @@ static enum err import_row(struct log *l, struct rd *r, const struct row_item *k
 	return kv_put(l->kv, step_key_view(&k), value);
 }
 
+static enum err import_life(struct log *l, struct rd *r)
+{
+	struct rd fields = *r;
+	struct device_id device;
+
+	(void)rd_be64(&fields);
+	rd_copy(&fields, device.b, sizeof(device.b));
+	(void)rd_u64(&fields);
+	const struct log_inc *home = log_inc_of(l, rd_u64(&fields));
+
+	if (!home || memcmp(&home->device, &device, sizeof(device)) != 0)
+		return fail(ERR_MALFORMED);
+	return import_row(l, r, &row_items[ITEM_LIFE]);
+}
+
 enum err log_pages_import(struct log *l, struct bytes page)
 {
-	static enum err (*const importers[])(struct log *,
-					     struct rd *) = {[ITEM_LOG] = import_log,
-							     [ITEM_FORK] = import_fork,
-							     [ITEM_TAG] = import_tag,
-							     [ITEM_RUN] = import_run,
-							     [ITEM_CLOCK] = import_clock};
+	static enum err (*const importers[])(struct log *, struct rd *) = {
+		[ITEM_LOG] = import_log, [ITEM_FORK] = import_fork,   [ITEM_TAG] = import_tag,
+		[ITEM_RUN] = import_run, [ITEM_CLOCK] = import_clock, [ITEM_LIFE] = import_life};
 	enum err e = ERR_OK;
 
 	for (struct rd r = rd_of(page); !e && rd_left(&r);) {
@@ -393,8 +411,8 @@ enum err log_pages_import(struct log *l, struct bytes page)
 
 		if (item < ITEM_LOG || item > ITEM_SPLIT)
 			return fail(ERR_MALFORMED);
-		e = item < ITEM_LIFE ? importers[item](l, &r)
-				     : import_row(l, &r, &row_items[item - ITEM_LIFE]);
+		e = item < ITEM_AGAIN ? importers[item](l, &r)
+				      : import_row(l, &r, &row_items[item]);
 	}
 	return e;
 }
@@ -482,7 +500,7 @@ enum err log_pages_begin_pass(struct log *l, const struct log *live, const struc
 	l->rebuilding = true;
 	for (struct rd r = rd_of(hints); !e && rd_left(&r);)
 		e = rd_u8(&r) == ITEM_HINT ? import_split_hint(l, &r)
-					   : import_row(l, &r, &row_items[ITEM_AGAIN - ITEM_LIFE]);
+					   : import_row(l, &r, &row_items[ITEM_AGAIN]);
 	return e ? e : log_dots_load(l);
 }
 
@@ -501,7 +519,7 @@ enum err log_pages_end_pass(struct log *l, struct wr *hints)
 		put_where(hints, (struct where){l->splits[k].life, l->splits[k].trunk});
 	}
 	while (!e)
-		e = export_row(l, &at, &row_items[ITEM_AGAIN - ITEM_LIFE], hints);
+		e = export_row(l, &at, &row_items[ITEM_AGAIN], hints);
 	if (e != ERR_NOENT)
 		return e;
 	return hints->bad ? fail(ERR_NOMEM) : ERR_AGAIN;

@@ -7,13 +7,14 @@
 #include "replica/tree/snapshot.h"
 
 enum log_section {
-	LOG_SECTION_LOGS, /* nothing in it is secret, and every device computes the same */
-	LOG_SECTION_RUNS, /* every device computes the same, unless log_pages_has_repeats() */
-	LOG_SECTION_REST
+	LOG_SECTION_LOGS, /* nothing in it is secret */
+	LOG_SECTION_WRITERS,
+	LOG_SECTION_DOTS /* it depends on the order of arrival if log_pages_has_repeats() */
 };
 struct log_export {
 	enum log_section section;
 	const struct vector *seen;
+	bool is_for_digest; /* leave out the fields that depend on the order of arrival */
 	size_t bytes; /* about the size of a page */
 	struct snapshot_cursor at; /* zeroed at first */
 };
