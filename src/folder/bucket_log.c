@@ -57,6 +57,7 @@ struct bucket_log {
 	_Atomic uint64_t uploaded; /* the count of the last complete upload, or NOT_UPLOADED */
 	_Atomic uint64_t uploaded_floor;
 	_Atomic uint32_t uploaded_days;
+	atomic_bool is_stopped;
 	bool failed_locally;
 };
 
@@ -88,6 +89,12 @@ void bucket_log_free(struct bucket_log *l)
 	floor_fini(&l->floor);
 	wr_fini(&l->floor_head);
 	free(l);
+}
+
+void bucket_log_stop(struct bucket_log *l)
+{
+	if (l)
+		l->is_stopped = true;
 }
 
 static enum err locally(struct bucket_log *l, enum err e)
@@ -331,7 +338,7 @@ static enum err read_stray(struct bucket_log *l, const struct log_object *stray)
 
 struct strays {
 	struct log_objects *list; /* those that the replica has not taken completely */
-	enum { FIND_FLOOR, IMPORT_PARTS, IMPORT_HISTORY, IMPORT_REST } stage;
+	enum { FIND_FLOOR, IMPORT_PARTS, IMPORT_REST } stage;
 	struct import_floor floor;
 	uint64_t base; /* of the replica, when the stage began */
 };
@@ -359,8 +366,8 @@ static enum err import_entries(struct bucket_log *l, struct strays *s, uint64_t 
 		e = import_find_floor(h, entries, &s->floor, missing);
 	if (!e && s->stage == IMPORT_PARTS)
 		e = import_parts(h, entries, &s->floor);
-	if (!e && s->stage == IMPORT_HISTORY)
-		e = import_history(h, entries, &s->floor, missing);
+	if (!e)
+		e = import_history(h, entries, missing);
 	if (!e)
 		e = import_bundles(h, entries, missing);
 	*missing += has_newer_floor(entries, s);
@@ -405,11 +412,8 @@ static enum err import_checkpoint(struct bucket_log *l, struct strays *s)
 	e = import_once(l, s);
 	if (e)
 		return e;
-	e = import_load(l->host, &s->floor);
-	if (e)
-		return e == ERR_NODATA ? ERR_OK : locally(l, e);
-	s->stage = IMPORT_HISTORY;
-	return import_once(l, s);
+	e = import_load(l->host, &s->floor, &l->is_stopped);
+	return e == ERR_NODATA ? ERR_OK : locally(l, e);
 }
 
 /* A bundle may need a key or a cause from a later object, so repeat while that helps. */

@@ -18,6 +18,8 @@ struct bucket_log;
 /* Create the state, without a request.  h and o must outlive it.  Returns NULL without memory. */
 struct bucket_log *bucket_log_new(struct host *h, struct objects *o);
 void bucket_log_free(struct bucket_log *l); /* accepts NULL */
+/* End any wait for the replica to load a checkpoint with ERR_CLOSED.  Any thread; accepts NULL. */
+void bucket_log_stop(struct bucket_log *l);
 
 /* Return true if bucket_log_upload() has work, as it has before its first success.  This makes no
  * request, and takes the folder lock briefly.  Any thread may call it at any time. */

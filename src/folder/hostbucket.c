@@ -233,6 +233,7 @@ void hostbucket_stop(struct host *h)
 		return;
 	b->remote.stopping = true;
 	objects_cancel(b->remote.objects);
+	bucket_log_stop(b->log);
 	bucket_mover_stop(b->mover);
 	downloads_stop(b->downloads);
 }

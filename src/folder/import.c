@@ -12,9 +12,10 @@
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
 #include "replica/node_import.h"
+#include "replica/node_rescue.h"
 
 #define BATCH_BYTES_MAX (WIRE_BYTES_MAX / 2)
-#define LOOK_MS 100 /* at a load that waits for its next tick */
+#define LOOK_MS 1000 /* the longest time between two ticks during a load */
 
 struct batch {
 	struct wr records;
@@ -213,31 +214,42 @@ enum err import_parts(struct host *h, struct bytes entries, const struct import_
 static bool is_loading(struct node *n)
 {
 	struct checkpoint_status status;
+	struct rescue_status rescue;
 
 	node_checkpoint_status(n, &status);
-	return status.activity == CHECKPOINT_VERIFYING || node_checkpoint_to_load(n) ||
-	       node_floor_is_busy(n) || !node_settled(n);
+	node_rescue_status(n, &rescue);
+	return status.activity == CHECKPOINT_VERIFYING || rescue.is_read_only ||
+	       node_checkpoint_to_load(n) || node_floor_is_busy(n) || !node_settled(n);
 }
 
-static bool has_work(void *host)
+static uint64_t ms_until_tick(struct host *h)
 {
-	host_lock(host);
-	const bool has =
-		node_deadline(host_node(host)) <= clock_usec() || !is_loading(host_node(host));
+	const uint64_t now = clock_usec();
 
-	host_unlock(host);
-	return has;
+	host_lock(h);
+	const uint64_t due = is_loading(host_node(h)) ? node_deadline(host_node(h)) : 0;
+
+	host_unlock(h);
+	return due <= now ? 0 : MIN((due - now) / 1000 + 1, LOOK_MS);
+}
+
+static bool is_tick_due(void *host)
+{
+	return ms_until_tick(host) == 0;
 }
 
 /* During a recovery nothing else gives the replica its ticks. */
-enum err import_load(struct host *h, const struct import_floor *floor)
+enum err import_load(struct host *h, const struct import_floor *floor, const atomic_bool *stop)
 {
 	for (bool goes_on = true; goes_on;) {
+		if (stop && *stop)
+			return ERR_CLOSED;
 		const enum err e = store_error(host_step(h, &(struct event){.kind = EV_TICK}));
 
 		if (e)
 			return e;
-		(void)host_wait(h, (struct eventcount_limits){.timeout_ms = LOOK_MS}, has_work, h);
+		(void)host_wait(h, (struct eventcount_limits){.timeout_ms = ms_until_tick(h)},
+				is_tick_due, h);
 		host_lock(h);
 		goes_on = is_loading(host_node(h));
 		host_unlock(h);
@@ -245,18 +257,30 @@ enum err import_load(struct host *h, const struct import_floor *floor)
 	return import_base(h) >= floor->number ? ERR_OK : ERR_NODATA;
 }
 
-enum err import_history(struct host *h, struct bytes entries, const struct import_floor *floor,
-			uint64_t *missing)
+static enum err step_history(struct host *h, const struct bucket_entry *entry)
 {
+	struct event ev = {.kind = EV_HISTORY, .peer = NODE_IMPORT_PEER};
+	struct wr body = {0};
+
+	wr_u64(&body, entry->floor);
+	wr_bytes(&body, entry->body);
+	ev.body = wr_view(&body);
+	const enum err e = body.bad ? fail(ERR_NOMEM) : host_step(h, &ev);
+
+	wr_fini(&body);
+	return e;
+}
+
+enum err import_history(struct host *h, struct bytes entries, uint64_t *missing)
+{
+	const uint64_t base = import_base(h);
 	struct rd r = rd_of(entries);
 	struct bucket_entry entry;
 
 	while (bucket_format_next_entry(&r, &entry)) {
-		if (entry.kind != BUCKET_ENTRY_HISTORY || entry.floor != floor->number)
+		if (entry.kind != BUCKET_ENTRY_HISTORY || entry.floor > base)
 			continue;
-		struct event ev = {
-			.kind = EV_HISTORY, .peer = NODE_IMPORT_PEER, .body = entry.body};
-		const enum err e = host_step(h, &ev);
+		const enum err e = step_history(h, &entry);
 
 		if (store_error(e))
 			return e;

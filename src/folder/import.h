@@ -13,6 +13,7 @@
 #define IMPORT_H
 
 #include "folder/host.h"
+#include <stdatomic.h>
 
 struct import_floor { /* the newest checkpoint at which a log begins; a zeroed struct has none */
 	uint64_t number;
@@ -33,13 +34,15 @@ enum err import_find_floor(struct host *h, struct bytes entries, struct import_f
 			   uint64_t *missing) MUST_USE;
 enum err import_parts(struct host *h, struct bytes entries,
 		      const struct import_floor *floor) MUST_USE;
-/* Wait until the replica has made the checkpoint its base.  Returns ERR_NODATA if it will not. */
-enum err import_load(struct host *h, const struct import_floor *floor) MUST_USE;
-enum err import_history(struct host *h, struct bytes entries, const struct import_floor *floor,
-			uint64_t *missing) MUST_USE;
+/* Wait until the replica has made the checkpoint its base.  Returns ERR_NODATA if it will not,
+ * and ERR_CLOSED once *stop is set.  stop may be NULL. */
+enum err import_load(struct host *h, const struct import_floor *floor,
+		     const atomic_bool *stop) MUST_USE;
+/* Pages of a floor that is newer than the replica's base are ignored. */
+enum err import_history(struct host *h, struct bytes entries, uint64_t *missing) MUST_USE;
 
 /* Return the number of roster records and bundles that the replica holds. */
 uint64_t import_progress(struct host *h);
-uint64_t import_base(struct host *h); /* the number of its checkpoint, or 0 */
+uint64_t import_base(struct host *h); /* node_import_base() */
 
 #endif

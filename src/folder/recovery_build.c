@@ -32,7 +32,7 @@ static enum err import_block(struct pass *p, enum stage stage, struct bytes entr
 	case PARTS:
 		return import_parts(p->host, entries, &p->floor);
 	case HISTORY:
-		return import_history(p->host, entries, &p->floor, &p->missing);
+		return import_history(p->host, entries, &p->missing);
 	case BUNDLES:
 	default:
 		return import_bundles(p->host, entries, &p->missing);
@@ -79,11 +79,12 @@ static enum err import_checkpoint(struct pass *p)
 		e = import_spool(p, PARTS);
 	if (e)
 		return e;
-	e = p->floor.number ? import_load(p->host, &p->floor) : ERR_NODATA;
-	if (e != ERR_NODATA)
-		return e ? e : import_spool(p, HISTORY);
-	p->missing += p->floors;
-	return ERR_OK;
+	e = p->floor.number ? import_load(p->host, &p->floor, NULL) : ERR_NODATA;
+	if (e == ERR_NODATA)
+		p->missing += p->floors;
+	else if (e)
+		return e;
+	return import_spool(p, HISTORY);
 }
 
 static bool is_admin(struct host *h, const struct device_id *device)

@@ -8,6 +8,7 @@
  * tree are replayed on it.
  *
  * Rows: STATE_FLOOR     -> phase, the other stored members of struct node_floor, offset, the floor
+ *       STATE_FLOOR 'h' start of a hash -> journal offset of that page of history
  *       STATE_FLOOR 's' -> nothing; present while a new index has not reached its floor
  *
  * I1  the journal has the floor's checkpoint, all bundles after it, and the history before it
@@ -20,7 +21,10 @@
 #include "replica/oplog/log_base.h"
 #include "replica/tree/history_pages.h"
 
+#define PAGE_HASH_LEN 16
+
 static const uint8_t state_key[] = {TABLE_STATE, STATE_FLOOR};
+static const uint8_t page_prefix[] = {TABLE_STATE, STATE_FLOOR, 'h'};
 static const uint8_t start_key[] = {TABLE_STATE, STATE_FLOOR, 's'};
 
 struct node_floor *node_floor_new(void)
@@ -132,20 +136,56 @@ enum err node_floor_compacted(struct node *n, uint64_t at)
 
 /* ---- history ---- */
 
+static struct step_key page_key(struct bytes sealed)
+{
+	struct step_key key = {.len = 0};
+	struct hash hash;
+
+	hash_blake(sealed, &hash);
+	step_key_raw(&key, page_prefix, sizeof(page_prefix));
+	step_key_raw(&key, hash.b, PAGE_HASH_LEN);
+	return key;
+}
+
+static enum err note_page(struct node *n, struct bytes sealed, uint64_t at)
+{
+	const struct step_key key = page_key(sealed);
+	uint8_t value[sizeof(at)];
+
+	bytes_put_u64(value, at);
+	return kv_put(n->kv, step_key_view(&key), BYTES_OF(value));
+}
+
+static enum err forget_dead_page(void *node, struct bytes key, struct bytes value)
+{
+	struct node *n = node;
+	struct rd r = rd_of(value);
+
+	return rd_u64(&r) < n->floor->floor.history_from ? kv_del(n->kv, key) : ERR_OK;
+}
+
+static enum err write_page(struct node *n, struct bytes sealed)
+{
+	size_t mark;
+	struct wr *w = step_entry(&n->step, J_HISTORY, &mark);
+	const uint64_t at = n->step.journal_at + w->len;
+
+	wr_bytes(w, sealed);
+	step_entry_end(&n->step, mark);
+	return note_page(n, sealed, at);
+}
+
 /* Encrypted, a page can be copied to a bucket as it is. */
 enum err node_floor_write_history(struct node *n, struct bytes page)
 {
 	uint8_t nonce[SEAL_NONCE];
 	struct wr sealed = {0};
-	size_t mark;
 
 	rng_bytes(&n->rng, nonce, sizeof(nonce));
-	const enum err e = n->config.io.seal(n->config.io.arg, page, nonce, &sealed);
+	enum err e = n->config.io.seal(n->config.io.arg, page, nonce, &sealed);
 
-	if (!e) {
-		wr_bytes(step_entry(&n->step, J_HISTORY, &mark), wr_view(&sealed));
-		step_entry_end(&n->step, mark);
-	}
+	if (!e)
+		e = write_page(n, wr_view(&sealed));
 	wr_fini(&sealed);
 	return e;
 }
@@ -157,10 +197,14 @@ enum err node_floor_add_history(struct node *n, struct bytes page)
 	return e || !page.len ? e : node_floor_write_history(n, page);
 }
 
-enum err node_floor_import_history(struct node *n, struct bytes sealed)
+/* A helper cannot read a page, and only keeps it for its bucket. */
+static enum err import_page(struct node *n, struct bytes sealed)
 {
 	uint8_t *page;
 	size_t len;
+
+	if (!n->have_keys)
+		return ERR_OK;
 	enum err e = n->config.io.open(n->config.io.arg, sealed, &page, &len);
 
 	if (e)
@@ -168,6 +212,27 @@ enum err node_floor_import_history(struct node *n, struct bytes sealed)
 	e = history_pages_import(n->view, (struct bytes){page, len});
 	free(page);
 	return e;
+}
+
+enum err node_floor_replay_history(struct node *n, struct bytes sealed, uint64_t at)
+{
+	const enum err e = import_page(n, sealed);
+
+	if (e)
+		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+	return note_page(n, sealed, at);
+}
+
+enum err node_floor_import_history(struct node *n, struct bytes sealed)
+{
+	const struct step_key key = page_key(sealed);
+	struct bytes row;
+	enum err e = kv_get(n->kv, step_key_view(&key), &row);
+
+	if (e != ERR_NOENT)
+		return e ? e : ERR_EXIST;
+	e = import_page(n, sealed);
+	return e ? e : write_page(n, sealed);
 }
 
 enum floor_history node_floor_history(const struct node *n)
@@ -252,7 +317,9 @@ enum err node_floor_set(struct node *n, struct floor *take, enum floor_phase pha
 		if (e)
 			return e;
 	}
-	return node_floor_store(n);
+	const enum err e = kv_each(n->kv, BYTES_OF(page_prefix), forget_dead_page, n);
+
+	return e ? e : node_floor_store(n);
 }
 
 /* Let the floor replace the entries whose state is of no further use. */

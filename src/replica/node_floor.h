@@ -35,7 +35,8 @@ enum err node_floor_compacted(struct node *n, uint64_t at) MUST_USE;
 /* Import a page of history_pages.h in a step, and write it to the journal.  ERR_MALFORMED changes
  * nothing. */
 enum err node_floor_add_history(struct node *n, struct bytes page) MUST_USE;
-/* Import the body of a J_HISTORY entry.  Returns ERR_MALFORMED, also without its key. */
+/* Do the same with the body of another journal's J_HISTORY entry.  Returns ERR_EXIST if this
+ * journal has it, and ERR_MALFORMED also without its key. */
 enum err node_floor_import_history(struct node *n, struct bytes sealed) MUST_USE;
 
 enum floor_history { FLOOR_HISTORY_IN_BASE, FLOOR_HISTORY_ALL, FLOOR_HISTORY_NONE };

@@ -24,6 +24,7 @@ struct floor_export { /* of what the next floor must not lose */
 
 struct floor_news { /* facts whose change may make a truncation due */
 	uint64_t base, floor, purge;
+	int64_t keep_ms;
 	bool can_truncate;
 };
 
@@ -64,6 +65,7 @@ enum err node_floor_store(struct node *n) MUST_USE;
 enum err node_floor_mark_start(struct node *n, bool is_starting) MUST_USE;
 enum err node_floor_check_start(struct node *n) MUST_USE; /* ERR_DAMAGED: that row exists */
 enum err node_floor_write_history(struct node *n, struct bytes page) MUST_USE;
+enum err node_floor_replay_history(struct node *n, struct bytes sealed, uint64_t at) MUST_USE;
 /* Write a J_FLOOR or J_LOADED entry that makes a checkpoint the floor, and apply it. */
 enum err node_floor_write(struct node *n, enum journal_kind kind, const struct checkpoint_id *id,
 			  uint64_t history_from) MUST_USE;

@@ -344,12 +344,13 @@ enum err node_floor_raise_end_step(struct node *n, const struct event *ev)
 	const struct floor_news news = {.base = log_base_number(n->log),
 					.floor = node_floor_number(n),
 					.purge = node_purge_floor_wanted(n),
+					.keep_ms = n->config.keep_ms,
 					.can_truncate = can_truncate(n)};
 	const struct floor_news *old = &state->news;
 
 	if (news.floor != old->floor)
 		node_checkpoint_wake(n);
-	if (news.base != old->base || news.purge != old->purge ||
+	if (news.base != old->base || news.purge != old->purge || news.keep_ms != old->keep_ms ||
 	    news.can_truncate != old->can_truncate || may_change_agreement(ev)) {
 		state->is_due |= news.can_truncate && truncation_target(n);
 		schedule(n);
@@ -387,15 +388,13 @@ static enum err replay_floor(struct node *n, enum journal_kind kind, struct floo
 enum err node_floor_raise_replay(struct node *n, const struct compact_entry *entry)
 {
 	struct floor f;
-	enum err e;
 
 	if (!n->config.io.read)
 		return fail(ERR_DAMAGED);
-	if (entry->kind == J_HISTORY) {
-		e = n->have_keys ? node_floor_import_history(n, entry->body) : ERR_OK;
-		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
-	}
-	e = floor_decode(entry->body, entry->at, &f);
+	if (entry->kind == J_HISTORY)
+		return node_floor_replay_history(n, entry->body, entry->at);
+	enum err e = floor_decode(entry->body, entry->at, &f);
+
 	if (e)
 		return e;
 	e = replay_floor(n, entry->kind, &f);

@@ -69,7 +69,10 @@ uint64_t node_import_count(const struct node *n)
 
 uint64_t node_import_base(const struct node *n)
 {
-	return log_base_number(n->log);
+	const bool is_loading =
+		node_floor_history(n) != FLOOR_HISTORY_IN_BASE || node_floor_is_loaded(n);
+
+	return is_loading ? node_floor_number(n) : log_base_number(n->log);
 }
 
 bool node_import_trusts(const struct node *n, struct bytes raw, const struct checkpoint_head *head)
@@ -80,19 +83,21 @@ bool node_import_trusts(const struct node *n, struct bytes raw, const struct che
 	       checkpoint_format_is_signed(raw, &head->author);
 }
 
-enum err node_import_history(struct node *n, struct bytes sealed)
+enum err node_import_history(struct node *n, struct bytes body)
 {
-	size_t mark;
+	struct rd r = rd_of(body);
+	const uint64_t floor = rd_u64(&r);
 
-	if (n->unsettled) /* the rebuild would lose the rows */
+	if (n->unsettled || floor > log_base_number(n->log))
 		return ERR_AGAIN;
-	/* A helper cannot read the page, and only keeps it for its bucket. */
-	const enum err e = n->have_keys ? node_floor_import_history(n, sealed) : ERR_OK;
+	/* The history of an older floor has expired or was purged.  Bundles give that of a newer
+	 * one. */
+	if (floor != node_floor_number(n))
+		return ERR_OK;
+	const enum err e = node_floor_import_history(n, rd_bytes(&r, rd_left(&r)));
 
 	if (e)
-		return e;
-	wr_bytes(step_entry(&n->step, J_HISTORY, &mark), sealed);
-	step_entry_end(&n->step, mark);
+		return e == ERR_EXIST ? ERR_OK : e;
 	return node_thin_raise_horizon(n, n->step.wall_ms);
 }
 

@@ -28,12 +28,15 @@ bool node_import_may_have_bundle(const struct node *n, const struct bundle_head 
 /* Return the number of roster records and bundles that the replica holds, with those in the base.
  */
 uint64_t node_import_count(const struct node *n);
-uint64_t node_import_base(const struct node *n); /* its number, or 0 */
+/* Return the number of the newest checkpoint that the journal has or can derive, or 0.  One that is
+ * still being loaded does not count. */
+uint64_t node_import_base(const struct node *n);
 /* Return true if an admin of this folder has signed the head of a checkpoint. */
 bool node_import_trusts(const struct node *n, struct bytes raw, const struct checkpoint_head *head);
 
-/* Handle EV_HISTORY from NODE_IMPORT_PEER, whose body is that of a J_HISTORY entry. */
-enum err node_import_history(struct node *n, struct bytes sealed) MUST_USE;
+/* Handle EV_HISTORY from NODE_IMPORT_PEER.  Its body is the number of a floor and the body of a
+ * J_HISTORY entry.  Returns ERR_AGAIN until that checkpoint is loaded, and ERR_MALFORMED. */
+enum err node_import_history(struct node *n, struct bytes body) MUST_USE;
 
 /* ---- for copying the journal ---- */
 

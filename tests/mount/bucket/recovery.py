@@ -167,6 +167,59 @@ def from_the_bucket_of_a_helper(make):
     check_files(spare, files)
 
 
+def log_bytes(server):
+    return sum(len(server.get(name)) for name in log_objects(server))
+
+
+@pytest.mark.slow(20)
+@pytest.mark.parametrize("role", ["writer", "helper"])
+def from_a_truncated_log(make, role):
+    """The log shrinks.  A writer's bucket keeps the history from before the checkpoint."""
+    server = start_server(make)
+    admin, keeper = make("admin", Keeper), make("keeper", Keeper)
+    admin.create()
+    key = print_key(admin)
+    if role == "helper":
+        keeper.run("join", admin.invite("--role", "helper"))
+        admin.run("keep", "docs", "all", "--helper", keeper.name)
+    else:
+        keeper.join(admin.invite())
+        keeper.run("keep", "docs", "all")
+    keeper.use(server)
+    old = put(admin, edited=MIB, purged=MIB)
+    promised(admin)
+    for _ in range(8):
+        os.setxattr(admin.path("edited"), "user.filler", os.urandom(60000))
+    os.removexattr(admin.path("edited"), "user.filler")
+    os.unlink(admin.path("purged"))
+    files = put(admin, edited=2 * MIB)
+    promised(admin)
+    keeper.upload()
+    assert log_bytes(server) > 8 * 60000
+
+    admin.run("purge", admin.path("purged"), "--yes")  # truncates, and keeps the other history
+    assert keeper.status()["checkpoints"]["truncated"]
+    files |= put(admin, later=MIB)
+    promised(admin)
+    keeper.upload()
+    assert log_bytes(server) < 60000
+    lose(admin, keeper)
+
+    spare = spare_for(make, server, key)
+    assert json.loads(spare.recover("--json"))["complete"]
+    assert sorted(os.listdir(spare.dir)) == ["edited", "later"]
+    check_files(spare, files)
+    write(spare.path("new"), b"the folder is writable")
+    if role == "writer":
+        spare.run("restore", spare.path("edited"))
+        check_files(spare, {"edited": old["edited"]})
+    spare.upload()
+    assert not spare.bucket_problems()
+    spare.unmount()
+    spare.stop()
+    assert "no problems found" in spare.run("fsck", "docs")
+
+
 def refusals_change_nothing(make):
     server = start_server(make)
     keeper, stranger = lone_keeper(make, server), make("stranger", Keeper)

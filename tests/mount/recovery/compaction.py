@@ -5,7 +5,7 @@ import os
 import shutil
 import subprocess
 
-from devices import eventually, helper, pair, read, tree, write
+from devices import eventually, helper, pair, read, same, tree, write
 from released import RELEASED, Released
 
 
@@ -25,6 +25,35 @@ def work(device, rounds):
             write(device.path(f"{n % 20}{suffix}"), os.urandom(3000))
             write(device.path("new" + suffix), b"%d" % n)
             os.rename(device.path("new" + suffix), device.path("replaced" + suffix))
+
+
+def logs_are_truncated_when_the_retention_time_has_passed(make):
+    """The checkpoint comes from gc, but the truncation and the compaction come by themselves."""
+    a, b = pair(make)
+    stores = [d.status()["store"] for d in (a, b)]
+    work(a, 20)
+    for _ in range(8):
+        os.setxattr(a.path("0.txt"), "user.filler", os.urandom(60000))
+    os.removexattr(a.path("0.txt"), "user.filler")
+    same(a, b)
+    a.run("gc")
+    assert a.status()["checkpoints"]["latest"] and not a.status()["checkpoints"]["truncated"]
+    assert all(journal_bytes(store) > 8 * 60000 for store in stores)
+    for d in a, b:
+        d.run("config", "set", "folder.docs.keep_versions", "0")
+    eventually(lambda: all(d.status()["journal_bytes"] < 60000 for d in (a, b)),
+               what="the journals to shrink")
+
+    shown = tree(a.dir)
+    for d, store in zip((a, b), stores):
+        d.unmount()
+        d.stop()
+        assert "index: matches the journal" in d.run("fsck", "docs")
+        shutil.rmtree(store + "/index")
+        d.start()
+        assert tree(d.dir) == shown
+    write(b.path("later"), b"after the floor")
+    same(a, b)
 
 
 def journals_shrink_at_rest(make):

@@ -7,6 +7,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_bucket_packs \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
+	tests/unit/folder/test_floor_crashes \
 	tests/unit/folder/test_host \
 	tests/unit/folder/test_ingest \
 	tests/unit/folder/test_journal_crashes \
@@ -24,6 +25,8 @@ tests_unit_folder_test_bucket_packs_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_packs_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
+tests_unit_folder_test_floor_crashes_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_floor_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=burst_deadline \

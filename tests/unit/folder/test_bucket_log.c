@@ -7,6 +7,7 @@
  */
 #include "base/values.h"
 #include "fake_objects.h"
+#include "floorfix.h"
 #include "folder/bucket_log.h"
 #include "folder/hostjournal.h"
 #include "folder/log_objects.h"
@@ -165,6 +166,7 @@ struct recovered {
 	enum err admitted;
 	uint64_t missing;
 	struct hash digest;
+	uint64_t versions;
 };
 
 static struct recovered recover(void)
@@ -186,6 +188,7 @@ static struct recovered recover(void)
 	OK(recovery_build_store(&new_config, spool, &r.missing));
 	OK(host_open(&new_config, &h));
 	r.digest = digest_of(h);
+	r.versions = floorfix_versions(h);
 	host_close(h);
 	return r;
 }
@@ -492,6 +495,143 @@ static void test_a_new_owner_replaces_the_log_without_a_gap(void **state)
 	assert_true(n > 8);
 }
 
+/* ---- truncated logs ---- */
+
+/* Write a version of one file. */
+static void save(const char *text)
+{
+	struct event make = {.kind = EV_MAKE}, open = {.kind = EV_OPEN}, write = {.kind = EV_WRITE};
+	struct shown file;
+
+	make.make.dir = INODE_ROOT;
+	make.make.name = bytes_text("file");
+	make.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
+	(void)!host_step(host, &make);
+	host_lock(host);
+	OK(view_lookup(node_view(host_node(host)), INODE_ROOT, make.make.name, &file));
+	host_unlock(host);
+	open.open.inode = file.id;
+	open.open.write = true;
+	OK(host_step(host, &open));
+	OK(host_data(host, bytes_text(text), &write));
+	write.write.file = open.open.file;
+	OK(host_step(host, &write));
+	OK(host_release(host, open.open.file, true));
+	assert_true(host_settle(host, 60000));
+}
+
+/* Leave a large log, a small tree, and a version that only the history has. */
+static void churn(void)
+{
+	struct event xattr = {.kind = EV_XATTR};
+	static uint8_t value[VALUE_BYTES];
+
+	xattr.xattr.inode = INODE_ROOT;
+	xattr.xattr.key = bytes_text("user.k");
+	for (size_t bytes = VALUE_BYTES; bytes > 100; bytes /= 8) {
+		rng_bytes(&rng, value, bytes);
+		xattr.xattr.value = (struct bytes){value, bytes};
+		OK(host_step(host, &xattr));
+		save(bytes == VALUE_BYTES ? "secret-version" : "a later version");
+		upload();
+	}
+}
+
+static void assert_history_is_recoverable(void)
+{
+	const struct hash expected = digest_of(host);
+	const struct recovered r = recover();
+
+	OK(r.admitted);
+	assert_int_equal(r.found.damaged + r.found.gaps + r.missing, 0);
+	assert_memory_equal(&r.digest, &expected, sizeof(expected));
+	assert_int_equal(r.versions, floorfix_versions(host));
+}
+
+static void test_the_log_shrinks_with_a_truncation(void **state)
+{
+	uint64_t freed;
+
+	(void)state;
+	for (unsigned round = 0; round < 2; round++) {
+		churn();
+		assert_true(fake_objects_bytes(bucket, "log/") > VALUE_BYTES);
+		assert_true(floorfix_truncate(host, 0));
+		assert_true(bucket_log_pending(uploader));
+		change(10);
+		upload();
+		assert_in_range(fake_objects_bytes(bucket, "log/"), 1, VALUE_BYTES / 8);
+		assert_false(fake_objects_contain(bucket, bytes_text("secret")));
+		assert_history_is_recoverable();
+		const uint64_t before = requests(FAKE_ALL);
+
+		OK(hostjournal_compact(host, &freed));
+		close_store();
+		OK(host_forget_index(store));
+		open_store(&config);
+		upload();
+		assert_int_equal(requests(FAKE_ALL), before + 1); /* the listing */
+	}
+}
+
+/* Returns false if the upload after a truncation has fewer requests. */
+static bool truncate_failing(uint64_t n, bool is_killed)
+{
+	churn();
+	assert_true(floorfix_truncate(host, 0));
+	churn();
+	assert_true(floorfix_truncate(host, 0));
+	if (is_killed)
+		restart_log();
+	fake_objects_fail_nth(bucket, FAKE_ALL, n, n % 2 ? FAKE_AFTER : FAKE_BEFORE,
+			      ERR_UNREACHABLE);
+	const bool has_failed = bucket_log_upload(uploader) != ERR_OK;
+
+	fake_objects_fail_nth(bucket, FAKE_ALL, 0, FAKE_AFTER, ERR_OK);
+	assert_history_is_recoverable();
+	upload();
+	assert_int_equal(count_objects(), 1);
+	assert_history_is_recoverable();
+	return has_failed;
+}
+
+static void test_every_request_may_fail_after_a_truncation(void **state)
+{
+	for (unsigned is_killed = 0; is_killed < 2; is_killed++) {
+		uint64_t n = 0;
+
+		do {
+			(void)tear_down(state);
+			(void)set_up(state);
+		} while (truncate_failing(++n, is_killed));
+		assert_true(n > 3);
+	}
+}
+
+static void test_an_old_backup_loads_the_checkpoint_of_the_bucket(void **state)
+{
+	(void)state;
+	upload_objects(1);
+	back_up();
+	churn();
+	assert_true(floorfix_truncate(host, 0));
+	upload_objects(2);
+	const struct hash newer = digest_of(host);
+	const uint64_t versions = floorfix_versions(host), floor = floorfix_number(host);
+
+	restore_backup();
+	upload();
+	const struct hash adopted = digest_of(host);
+
+	assert_memory_equal(&adopted, &newer, sizeof(newer));
+	assert_int_equal(floorfix_versions(host), versions);
+	assert_int_equal(floorfix_number(host), floor);
+	assert_int_equal(count_objects(), 1);
+	change(10);
+	upload();
+	assert_history_is_recoverable();
+}
+
 /* ---- recovery ---- */
 
 static void test_all_keys_are_recovered_after_rotations(void **state)
@@ -591,6 +731,9 @@ int main(void)
 		TEST(test_an_old_backup_gets_the_newer_changes),
 		TEST(test_both_branches_of_a_fork_are_kept),
 		TEST(test_a_new_owner_replaces_the_log_without_a_gap),
+		TEST(test_the_log_shrinks_with_a_truncation),
+		TEST(test_every_request_may_fail_after_a_truncation),
+		TEST(test_an_old_backup_loads_the_checkpoint_of_the_bucket),
 		TEST(test_all_keys_are_recovered_after_rotations),
 		TEST(test_a_revoked_or_unknown_key_is_refused),
 		TEST(test_damage_and_gaps_are_reported),

@@ -7,6 +7,7 @@
  */
 #include "base/rng.h"
 #include "codec/manifest.h"
+#include "floorfix.h"
 #include "folder/host_impl.h"
 #include "folder/hostjournal.h"
 #include "os/fdio.h"
@@ -15,6 +16,7 @@
 #include "replica/content/work.h"
 #include "replica/db/schema.h"
 #include "store/journal.h"
+#include <dirent.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -354,6 +356,171 @@ static void test_the_state_of_ignored_files_is_the_same(void **state)
 	compare_random_runs(true);
 }
 
+static void operate_times(unsigned count)
+{
+	while (count--)
+		operate();
+	wait_for_ingestion();
+}
+
+static void close_handles(void)
+{
+	for (unsigned k = 0; k < HANDLES; k++)
+		OK(handles[k] ? host_release(host, handles[k], true) : ERR_OK);
+	memset(handles, 0, sizeof(handles));
+}
+
+static bool has_floor_above(void *floor)
+{
+	host_tick(host);
+	host_lock(host);
+	const bool has =
+		node_floor_number(host->node) > *(uint64_t *)floor && !node_floor_is_busy(host->node);
+
+	host_unlock(host);
+	return has;
+}
+
+/* Open files keep drafts and unpublished records across the floor's entry. */
+static void truncate_and_compare(unsigned round, uint64_t *records_held)
+{
+	uint64_t floor = floorfix_number(host);
+	struct node_counts counts;
+
+	operate_times(60);
+	close_handles();
+	assert_true(host_settle(host, 60000) && floorfix_truncate(host, FLOORFIX_NEVER));
+	assert_int_equal(floorfix_number(host), floor);
+	operate_times(30);
+	if (round & 1)
+		(void)compact();
+	operate_times(10);
+	OK(floorfix_request(host, 0));
+	assert_true(floorfix_wait(host, has_floor_above, &floor));
+	host_lock(host);
+	node_counts(host->node, &counts);
+	host_unlock(host);
+	*records_held += counts.records_held;
+	operate_times(round & 2 ? 20 : 0);
+	struct wr live = {0}, replayed = {0};
+
+	describe_tree(&live);
+	restart();
+	describe_tree(&replayed);
+	assert_true(bytes_equal(wr_view(&live), wr_view(&replayed)));
+	wr_fini(&live);
+	wr_fini(&replayed);
+	struct wr before = describe();
+
+	(void)compact();
+	restart();
+	assert_state(&before);
+}
+
+static void test_the_state_is_the_same_after_a_truncation(void **state)
+{
+	uint64_t records_held = 0;
+
+	(void)state;
+	for (uint64_t seed = 1; seed <= (getenv("PEERFS_FULL") ? 100 : 2); seed++) {
+		begin(false, seed);
+		for (unsigned round = 0; round < 4; round++)
+			truncate_and_compare(round, &records_held);
+		close_handles();
+		host_close(host);
+	}
+	assert_true(records_held > 0);
+}
+
+static void test_a_new_index_knows_the_blocks_and_uses_within_the_floor(void **state)
+{
+	(void)state;
+	config.policy.working_set_days = 1;
+	begin(false, 1);
+	host_tick(host);
+	for (unsigned k = 0; k < 2; k++) { /* one version is only in the history */
+		save(INODE_ROOT, "small", 5000);
+		save(INODE_ROOT, "large", FILE_MAX);
+		assert_true(host_settle(host, 60000));
+		(void)compact();
+	}
+	const uint64_t known = count_rows(TABLE_KNOWN), uses = count_rows(TABLE_USED);
+	const uint64_t versions = floorfix_versions(host);
+
+	assert_true(known > 32 && uses == 4);
+	assert_true(floorfix_truncate(host, 0));
+	for (unsigned compactions = 0; compactions < 2; compactions++) {
+		restart();
+		assert_int_equal(count_rows(TABLE_KNOWN), known);
+		assert_int_equal(count_rows(TABLE_USED), uses);
+		assert_int_equal(floorfix_versions(host), versions);
+		(void)compact();
+	}
+	host_close(host);
+	config.policy.working_set_days = 0;
+}
+
+static size_t count_segments(void)
+{
+	DIR *dir = opendir(in_store("segments"));
+	size_t count = 0;
+
+	assert_non_null(dir);
+	for (const struct dirent *entry; (entry = readdir(dir));)
+		count += entry->d_name[0] != '.';
+	(void)closedir(dir);
+	return count;
+}
+
+static uint64_t checkpoint_size(void)
+{
+	struct checkpoint_status status;
+
+	host_lock(host);
+	node_checkpoint_status(host->node, &status);
+	host_unlock(host);
+	return status.base_bytes;
+}
+
+static void set_attribute(size_t len)
+{
+	struct event ev = {.kind = EV_XATTR};
+
+	rng_bytes(&rng, buffer, len);
+	ev.xattr.inode = INODE_ROOT;
+	ev.xattr.key = bytes_text("user.k");
+	ev.xattr.value = (struct bytes){buffer, len};
+	OK(host_step(host, &ev));
+	assert_true(host_settle(host, 60000));
+}
+
+static void test_a_truncated_journal_does_not_grow(void **state)
+{
+	uint64_t size[3];
+
+	(void)state;
+	begin(false, 1);
+	for (unsigned round = 0; round < ARRAY_LEN(size); round++) {
+		for (unsigned k = 0; k < (round == 2 ? 200 : 2); k++) {
+			set_attribute(60000);
+			if (k % 20 == 0) { /* for the entries of a start */
+				host_close(host);
+				OK(host_open(&config, &host));
+			}
+		}
+		set_attribute(1);
+		(void)compact();
+		assert_true(round < 2 || count_segments() > 2);
+		assert_true(floorfix_truncate(host, 0));
+		(void)compact();
+		size[round] = journal_size() - checkpoint_size();
+	}
+	assert_int_equal(size[2], size[1]);
+	assert_in_range(count_segments(), 1, 2);
+	assert_int_equal(count_rows(TABLE_ARRIVAL), 0);
+	host_close(host);
+}
+
 static void test_the_journal_of_ignored_files_follows_them(void **state)
 {
 	uint64_t size[2];
@@ -513,6 +680,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_state_is_the_same),
 		cmocka_unit_test(test_the_state_of_ignored_files_is_the_same),
+		cmocka_unit_test(test_the_state_is_the_same_after_a_truncation),
+		cmocka_unit_test(test_a_new_index_knows_the_blocks_and_uses_within_the_floor),
+		cmocka_unit_test(test_a_truncated_journal_does_not_grow),
 		cmocka_unit_test(test_the_journal_of_ignored_files_follows_them),
 		cmocka_unit_test(test_collected_blocks_do_not_come_back),
 		cmocka_unit_test(test_an_old_draft_is_still_verified),
