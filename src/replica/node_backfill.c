@@ -428,20 +428,33 @@ static uint64_t give_up_usec(const struct node *n)
 	return b->waiting_usec + 2 * PATIENCE_USEC;
 }
 
+/* Return the time of the next action: to ask the peer *ret, or to give up if that is NULL. */
+static uint64_t plan(struct node *n, const struct peer **ret)
+{
+	const uint64_t last_usec = give_up_usec(n);
+	uint64_t usec;
+
+	*ret = choose_peer(n, &usec);
+	if (*ret && (usec < last_usec || (usec <= n->now + PAUSE_USEC &&
+					  !refusal_of(n->backfill, &(*ret)->device).delay_usec)))
+		return usec;
+	*ret = NULL;
+	return last_usec;
+}
+
 enum err node_backfill_tick(struct node *n)
 {
 	const struct node_backfill *b = n->backfill;
-	uint64_t usec;
+	const struct peer *p;
 
 	if (!b->gap.is_open || !b->waiting_usec || !is_usable(n))
 		return ERR_OK;
 	if (b->session)
 		return n->now < b->asked_usec + ANSWER_USEC ? ERR_OK : note_refusal(n, false);
-	const struct peer *p = choose_peer(n, &usec);
-	const bool has_answered = p && refusal_of(b, &p->device).delay_usec;
-
-	if (give_up_usec(n) > n->now || (usec <= n->now + PAUSE_USEC && !has_answered))
-		return usec <= n->now ? ask(n, p) : ERR_OK;
+	if (plan(n, &p) > n->now)
+		return ERR_OK;
+	if (p)
+		return ask(n, p);
 	step_report(&n->step, false,
 		    "no member has supplied the older versions of files, so the history on this "
 		    "device begins at the checkpoint that it has loaded");
@@ -456,6 +469,7 @@ size_t node_backfill_room(const struct node *n)
 enum err node_backfill_end_step(struct node *n, const struct event *ev)
 {
 	struct node_backfill *b = n->backfill;
+	const struct peer *next;
 
 	b->due_usec = UINT64_MAX;
 	if (!b->gap.is_open || !is_usable(n)) {
@@ -466,14 +480,7 @@ enum err node_backfill_end_step(struct node *n, const struct event *ev)
 		b->waiting_usec = MAX(n->now, 1u);
 	if (ev->kind == EV_DOWN && ev->peer == b->session)
 		b->session = 0;
-	if (b->session) {
-		b->due_usec = b->asked_usec + ANSWER_USEC;
-		return ERR_OK;
-	}
-	(void)choose_peer(n, &b->due_usec);
-	const uint64_t last_usec = MAX(give_up_usec(n), b->asked_usec + PAUSE_USEC);
-
-	b->due_usec = MIN(b->due_usec, last_usec);
+	b->due_usec = b->session ? b->asked_usec + ANSWER_USEC : plan(n, &next);
 	return ERR_OK;
 }
 

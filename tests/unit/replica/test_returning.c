@@ -415,13 +415,16 @@ static void test_a_helper_gets_no_page(void **state)
 
 static void test_a_helper_gets_no_list_while_history_is_missing(void **state)
 {
+	static const char large[PAIR_CHUNK] = "a block for the helper";
+
 	(void)state;
 	write_history(ROLE_HELPER);
 	struct side *joiner = join_halfway("third", ROLE_WRITER);
 
 	joiner->features = p.b.features = FEATURE_BLOCK_LISTS;
 	pair_meet(&p.a, &p.b);
-	pass(5);
+	pair_put(&p.a, "large", BYTES_OF(large));
+	pass(100);
 	pair_meet(joiner, &p.b);
 	OK(pair_step(&p.b, &(struct event){.kind = EV_COLLECT_HELPERS}));
 	pass(30);
