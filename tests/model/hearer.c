@@ -2,6 +2,8 @@
 /* hearer.c - a node that only hears, and those who write what it hears */
 #include "hearer.h"
 #include "replay.h"
+#include "replica/node_impl.h"
+#include "replica/node_rebuild.h"
 #include "replica/tree/view_impl.h"
 #include <stdlib.h>
 
@@ -114,7 +116,7 @@ static struct vector *delta_of(uint64_t inc, const struct vector *was, const str
 
 /* ---- what they have written ---- */
 
-struct written { /* a bundle of one of them */
+struct authored { /* a bundle of one of them */
 	struct folder *f;
 	const struct world *w;
 	const struct published *what;
@@ -123,7 +125,7 @@ struct written { /* a bundle of one of them */
 };
 
 /* The life that made the bundle that its author knows under that number. */
-static const struct author *maker_of(const struct written *b, struct where in)
+static const struct author *maker_of(const struct authored *b, struct where in)
 {
 	size_t k = 0;
 
@@ -138,7 +140,7 @@ static const struct author *maker_of(const struct written *b, struct where in)
 }
 
 /* Whether all that it names is made. */
-static bool ready(const struct written *b)
+static bool ready(const struct authored *b)
 {
 	const struct vector *v = b->what->vec;
 	const struct where follows = b->f->who[b->who].follows;
@@ -151,7 +153,7 @@ static bool ready(const struct written *b)
 	return true;
 }
 
-static struct bundle_tag *tags_of(const struct written *b, const struct vector *delta)
+static struct bundle_tag *tags_of(const struct authored *b, const struct vector *delta)
 {
 	struct bundle_tag *t = must_alloc(NULL, (delta->count + 1) * sizeof(*t));
 
@@ -164,7 +166,7 @@ static struct bundle_tag *tags_of(const struct written *b, const struct vector *
 	return t;
 }
 
-static void sign(const struct written *b, struct wr *raw)
+static void sign(const struct authored *b, struct wr *raw)
 {
 	static const uint8_t nonce[SEAL_NONCE];
 	const struct folder *f = b->f;
@@ -231,7 +233,7 @@ static bool publish_next(struct folder *f, const struct world *w, size_t who, st
 	const uint64_t seq = f->who[who].seq;
 	if (seq == l->count)
 		return false;
-	const struct written b = {f, w, &l->at[seq], w->at[who]->reads, who};
+	const struct authored b = {f, w, &l->at[seq], w->at[who]->reads, who};
 	if (!ready(&b))
 		return false;
 	sign(&b, raw);
@@ -349,8 +351,15 @@ static void append(struct hearer *h, struct bytes payload)
 /* The view once more from the journal, as its owner does it when it is told to. */
 static void rebuild(struct hearer *h, struct actions *acts)
 {
+	enum err e;
+
 	h->rebuilt++;
 	must(node_rebuild_begin(h->node) == ERR_OK, "node_rebuild_begin");
+	h->node->config.rules = RULE_SEEN_REMOVAL; /* for the new tree only: see hearer_init() */
+	while ((e = node_rebuild_prepare(h->node)) == ERR_AGAIN)
+		;
+	must(e == ERR_OK, "node_rebuild_prepare");
+	h->node->config.rules = h->config.rules;
 	for (uint32_t k = 0; k < h->frames_count; k++) {
 		size_t at = k ? h->frames[k - 1] : 0;
 		struct bytes payload = {h->journal.at + at, h->frames[k] - at};
