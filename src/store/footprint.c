@@ -66,3 +66,11 @@ struct footprint footprint_of_store(const char *store)
 				  .reserve = file_bytes(dir, RESERVE_FILE),
 				  .metadata = sum_entries(dir, ".", metadata_bytes)};
 }
+
+uint64_t footprint_index_size(const char *store)
+{
+	auto_fd dir = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct stat st;
+
+	return dir >= 0 && fstatat(dir, "index/data.mdb", &st, 0) == 0 ? (uint64_t)st.st_size : 0;
+}

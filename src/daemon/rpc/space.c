@@ -381,6 +381,16 @@ static void begin_rewrite(struct run *run)
 	run->phase = PHASE_REWRITE;
 }
 
+/* Both also shrink in the background after a truncation, and a checkpoint adds to them. */
+static void put_metadata(struct run *run, const char *journal_key, const char *index_key)
+{
+	struct files_space space;
+
+	if (!host_space(run->folder->host, &space))
+		put(run->answer, journal_key, space.journal_bytes);
+	put(run->answer, index_key, footprint_index_size(run->folder->store));
+}
+
 /* The result says why a checkpoint cannot be made, so a refusal is no error here. */
 static void begin_checkpoint(struct run *run, const struct space_request *request)
 {
@@ -393,6 +403,7 @@ static void begin_checkpoint(struct run *run, const struct space_request *reques
 		run->phase = PHASE_DONE;
 		return;
 	}
+	put_metadata(run, "journal_before", "index_before");
 	(void)json_object_set_new(run->answer, "checkpoints_before", checkpoint_status_json(h));
 	(void)!host_step(h, &ev);
 	(void)checkpoint_status_progress(h, &run->mark);
@@ -530,17 +541,6 @@ static enum err finish_lists(struct run *run, const struct space_request *reques
 	return put_round(run);
 }
 
-/* Return the number of bytes by which the index has shrunk.  It reports its own failures. */
-static uint64_t compact_index(struct folder *f)
-{
-	const uint64_t before = footprint_of_store(f->store).metadata;
-
-	(void)!hosterase_shrink_index(f->host);
-	const uint64_t after = footprint_of_store(f->store).metadata;
-
-	return before - MIN(before, after);
-}
-
 /* A disk that is too full to continue is no error here: the answer reports it. */
 static enum err finish_rewrite(struct run *run)
 {
@@ -555,8 +555,8 @@ static enum err finish_rewrite(struct run *run)
 	const enum err journal = hostjournal_compact(h, &journal_freed);
 
 	run->phase = PHASE_DONE;
-	put(run->answer, "journal_freed", journal_freed);
-	put(run->answer, "index_freed", compact_index(run->folder));
+	(void)!hosterase_shrink_index(h); /* the index reports its own failures */
+	put_metadata(run, "journal_after", "index_after");
 	if (packs && packs != ERR_NOSPC)
 		return packs;
 	if (bucket)
