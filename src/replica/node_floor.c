@@ -53,6 +53,7 @@ enum err node_floor_store(struct node *n)
 	wr_u64(&row, state->compacted);
 	wr_u64(&row, state->load_from);
 	wr_u8(&row, state->load_is_purged);
+	wr_u8(&row, state->doubts_history);
 	wr_u64(&row, state->floor.at);
 	if (state->floor.at)
 		floor_encode(&row, &state->floor);
@@ -95,6 +96,7 @@ enum err node_floor_load(struct node *n)
 	state->compacted = rd_u64(&r);
 	state->load_from = rd_u64(&r);
 	state->load_is_purged = rd_u8(&r);
+	state->doubts_history = rd_u8(&r);
 	const uint64_t at = rd_u64(&r);
 
 	if (r.bad || state->phase > PHASE_LOADED)
@@ -242,6 +244,20 @@ enum floor_history node_floor_history(const struct node *n)
 	return n->floor->load_is_purged ? FLOOR_HISTORY_NONE : FLOOR_HISTORY_ALL;
 }
 
+bool node_floor_doubts_history(const struct node *n)
+{
+	return n->floor->doubts_history && n->floor->phase != PHASE_LOADING &&
+	       node_floor_number(n) < log_base_number(n->log);
+}
+
+enum err node_floor_set_doubt(struct node *n, bool doubts)
+{
+	if (n->floor->doubts_history == doubts)
+		return ERR_OK;
+	n->floor->doubts_history = doubts;
+	return node_floor_store(n);
+}
+
 /* ---- which bundles a checkpoint replaces ---- */
 
 static enum err set_entry(struct vector **v, uint64_t inc, uint64_t seq)
@@ -368,7 +384,7 @@ enum err node_floor_rebuilt(struct node *n)
 
 	state->export.target.number = 0; /* its cursors are of the old rows */
 	if (state->phase == PHASE_SETTLED || state->phase == PHASE_LOADED ||
-	    log_base_is_ahead(n->log))
+	    log_base_is_ahead(n->log) || (state->phase == PHASE_TRUNCATED && log_stray(n->log)))
 		return ERR_OK;
 	state->phase = state->phase == PHASE_LOADING && log_base_number(n->log) ? PHASE_LOADED
 										: PHASE_SETTLED;

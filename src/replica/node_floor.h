@@ -43,6 +43,14 @@ enum floor_history { FLOOR_HISTORY_IN_BASE, FLOOR_HISTORY_ALL, FLOOR_HISTORY_NON
 /* Return which history of the live tree a rebuild must copy. */
 enum floor_history node_floor_history(const struct node *n);
 
+/*
+ * Return true if the next rebuild must start from the floor, and another from the base must follow.
+ * A replay applies bundles as the journal has them, and does not repeat the rebuilds in between. If
+ * it raises the base and ends unsettled, the history within the base may be wrong.
+ */
+bool node_floor_doubts_history(const struct node *n);
+enum err node_floor_set_doubt(struct node *n, bool doubts) MUST_USE;
+
 /* ---- the end of a load ---- */
 
 /* Call this when a rebuilt tree has become the live one.  It writes nothing to the journal. */

@@ -45,6 +45,7 @@ struct node_floor {
 	uint64_t compacted; /* the offset of the last floor that a compaction has completed */
 	uint64_t load_from; /* while loading: the next floor's history_from */
 	bool load_is_purged; /* while loading: FLOOR_PURGED */
+	bool doubts_history; /* node_floor_doubts_history() */
 
 	/* node_floor_raise.c */
 	struct floor_export export;

@@ -356,7 +356,9 @@ enum err node_floor_raise_end_step(struct node *n, const struct event *ev)
 		schedule(n);
 	}
 	state->news = news;
-	return ERR_OK;
+	if (n->unsettled || !write_state_is_started(&n->write))
+		return ERR_OK;
+	return node_floor_set_doubt(n, false);
 }
 
 uint64_t node_floor_raise_deadline(const struct node *n)

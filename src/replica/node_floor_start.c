@@ -311,6 +311,8 @@ enum err node_floor_start_translate(struct node *n, struct compact_entry *entry)
 	struct node_floor *state = n->floor;
 	enum err e;
 
+	if (entry->kind == J_BASE)
+		return node_floor_set_doubt(n, true);
 	if (!state->unpublished)
 		return ERR_OK;
 	if (entry->at == state->floor.at)

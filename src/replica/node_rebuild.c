@@ -30,7 +30,8 @@
 enum phase { CLEARING, LOADING, COPYING_HISTORY, REPLAYING, SWAPPED };
 
 struct premises { /* what the shadow was started with, besides the accepted bundles */
-	const struct checkpoint *base;
+	const struct checkpoint *base; /* or the floor, if the history is in doubt */
+	const struct checkpoint *later_base; /* in that case the real one, and otherwise NULL */
 	uint64_t base_number, horizon;
 	uint32_t forks;
 	enum floor_history history;
@@ -54,7 +55,12 @@ struct node_rebuild {
 
 static struct premises premises_of(const struct node *n)
 {
-	return (struct premises){.base = node_checkpoint_base(n),
+	const struct checkpoint *base = node_checkpoint_base(n);
+	const bool from_floor = base && node_floor_doubts_history(n);
+	const struct checkpoint *floor = checkpoints_find(n->checkpoints, &node_floor_get(n)->id);
+
+	return (struct premises){.base = from_floor ? floor : base,
+				 .later_base = from_floor ? base : NULL,
 				 .base_number = log_base_number(n->log),
 				 .horizon = n->compact.horizon,
 				 .forks = log_forks(n->log),
@@ -64,8 +70,9 @@ static struct premises premises_of(const struct node *n)
 
 static bool premises_equal(struct premises a, struct premises b)
 {
-	return a.base == b.base && a.base_number == b.base_number && a.horizon == b.horizon &&
-	       a.forks == b.forks && a.history == b.history && a.has_keys == b.has_keys;
+	return a.base == b.base && a.later_base == b.later_base && a.base_number == b.base_number &&
+	       a.horizon == b.horizon && a.forks == b.forks && a.history == b.history &&
+	       a.has_keys == b.has_keys;
 }
 
 static void free_shadow(struct node *shadow)
@@ -340,6 +347,16 @@ static enum err swap_trees(struct node *n, struct node *shadow)
 	return ERR_OK;
 }
 
+/* Give a tree that was built from the floor its base again, and have it rebuilt from that. */
+static enum err restore_base(struct node *n, const struct checkpoint *base)
+{
+	const bool repeats = log_partial(n->log) || log_fork_pending(n->log) || log_stray(n->log);
+	const enum err e = log_base_set(n->log, base->id.number, base->head.cut, base->head.seen);
+
+	log_unsettle(n->log);
+	return e ? e : node_floor_set_doubt(n, repeats);
+}
+
 /* Tell the other parts of the node that the tree is another. */
 static enum err announce(struct node *n)
 {
@@ -384,6 +401,8 @@ enum err node_rebuild_swap(struct node *n, struct actions *a)
 	n->rebuild->phase = SWAPPED;
 	n->step = (struct step){.kv = n->kv, .rng = &n->rng, .acts = a};
 	e = swap_trees(n, n->rebuild->shadow);
+	if (!e && n->rebuild->premises.later_base)
+		e = restore_base(n, n->rebuild->premises.later_base);
 	return end_slice(n, e ? e : announce(n));
 }
 

@@ -3,13 +3,11 @@
 #ifndef FLOORFIX_H
 #define FLOORFIX_H
 
-#include "base/map.h"
 #include "folder/host.h"
 #include "os/clock.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
-#include "replica/tree/history.h"
-#include "replica/tree/holding.h"
+#include "versionsfix.h"
 
 #define FLOORFIX_NEVER (INT64_C(1) << 40) /* an age that no checkpoint has */
 
@@ -70,41 +68,12 @@ static inline uint64_t floorfix_number(struct host *h)
 	return number;
 }
 
-static inline void floorfix_note(struct map *seen, const struct head *version, uint64_t *sum)
-{
-	const struct bytes key = {(const uint8_t *)&version->o.dot, sizeof(version->o.dot)};
-	struct bytes value;
-
-	if (map_get(seen, key, &value))
-		return;
-	if (map_put(seen, key, bytes_text("")))
-		abort();
-	*sum += hash_xxh(version->content, 0);
-}
-
-/* Return a checksum of the contents of all current and retained versions. */
 static inline uint64_t floorfix_versions(struct host *h)
 {
-	struct view *v = node_view(host_node(h));
-	struct map *seen = map_new();
-	auto_past past = {0};
-	struct rkey at = {0};
-	uint64_t sum = 0;
-
 	host_lock(h);
-	for (struct inode_id id = {0, 0}; !holding_next(v, &id);) {
-		auto_inode row = {0};
+	const uint64_t sum = versionsfix_sum(node_view(host_node(h)));
 
-		if (!cells_inode(v, id, &row) || row.type != TYPE_FILE)
-			continue;
-		for (uint32_t k = 0; k < row.heads_count; k++)
-			floorfix_note(seen, &row.heads[k], &sum);
-	}
-	for (enum history_found found; (found = history_scan(v, &at, NULL, &past));)
-		if (found == HISTORY_FOUND_VERSION)
-			floorfix_note(seen, &past.h, &sum);
 	host_unlock(h);
-	map_free(seen);
 	return sum;
 }
 

@@ -81,6 +81,7 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_working_set \
 	tests/unit/replica/test_admit \
 	tests/unit/replica/test_checkpoint \
+	tests/unit/replica/test_floor \
 	tests/unit/replica/test_clocks \
 	tests/unit/replica/test_alerts \
 	tests/unit/replica/test_events \

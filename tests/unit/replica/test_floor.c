@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: MIT
+/* test_floor.c - when the logs are truncated, and what a new index has afterwards */
+#include "pair.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
+#include "replica/node_floor.h"
+#include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
+#include "versionsfix.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal((call), ERR_OK)
+#define SECOND UINT64_C(1000000)
+#define HOUR_MS INT64_C(3600000)
+
+static struct pair p;
+
+static int teardown(void **state)
+{
+	(void)state;
+	pair_fini(&p);
+	return 0;
+}
+
+static void pass(unsigned seconds)
+{
+	for (unsigned k = 0; k < 10 * seconds; k++) {
+		pair_wait(&p, SECOND / 10);
+		pair_run(&p);
+	}
+}
+
+static void pass_hours(unsigned hours)
+{
+	for (unsigned k = 0; k < 6 * hours; k++) {
+		pair_wait(&p, 600 * SECOND);
+		pass(2);
+	}
+}
+
+static void begin(enum role role)
+{
+	pair_init_checkpoints(&p, role, UINT32_MAX);
+	pair_link(&p);
+	pair_put(&p.a, "file", bytes_text("first"));
+	pass(1);
+}
+
+static void edit(struct side *s, unsigned times)
+{
+	static unsigned edits;
+
+	while (times--) {
+		char text[16];
+
+		(void)snprintf(text, sizeof(text), "%05u", edits++);
+		pair_edit(s, "file", bytes_text(text));
+		OK(pair_step(s, &(struct event){.kind = EV_CUT}));
+		pass(1);
+	}
+}
+
+static void checkpoint(void)
+{
+	const uint64_t before = log_base_number(p.a.node->log);
+
+	OK(node_checkpoint_request(p.a.node));
+	pass(150);
+	assert_true(log_base_number(p.a.node->log) > before);
+}
+
+static void truncate_now(struct side *s)
+{
+	struct event ev = {.kind = EV_TRUNCATE_LOGS, .truncation.trust_clock = true};
+	const enum err e = pair_step(s, &ev);
+
+	assert_true(e == ERR_OK || e == ERR_REFUSED);
+	pass(150);
+	assert_int_equal(node_floor_number(s->node), log_base_number(s->node->log));
+}
+
+static void set_retention(struct side *s, int64_t keep_ms)
+{
+	s->config.keep_ms = keep_ms;
+	node_collect_set_retention(s->node, keep_ms);
+}
+
+static void admit(enum member_kind what)
+{
+	OK(pair_step(&p.a, &(struct event){.kind = EV_ADMIT,
+					   .member = {what, p.b.config.device.pub, ROLE_NONE}}));
+	pass(1);
+}
+
+static void assert_new_index_is_equal(struct side *s)
+{
+	const uint64_t versions = versionsfix_sum(s->node->view);
+	const uint64_t floor = node_floor_number(s->node), base = log_base_number(s->node->log);
+	struct hash before, after;
+
+	pair_digest(s, &before);
+	pair_unlink(&p);
+	pair_stop(s);
+	pair_start(s);
+	pair_digest(s, &after);
+	assert_memory_equal(&before, &after, sizeof(before));
+	assert_int_equal(versionsfix_sum(s->node->view), versions);
+	assert_int_equal(node_floor_number(s->node), floor);
+	assert_int_equal(log_base_number(s->node->log), base);
+	assert_true(node_settled(s->node));
+	node_check(s->node);
+}
+
+/* ---- when ---- */
+
+static void test_each_device_waits_for_its_own_retention_time(void **state)
+{
+	(void)state;
+	for (enum role role = ROLE_HELPER; role <= ROLE_WRITER; role++) {
+		if (role != ROLE_HELPER)
+			pair_fini(&p);
+		begin(role);
+		checkpoint();
+		truncate_now(&p.a); /* only a writer can exclude older versions from the folder */
+		truncate_now(&p.b);
+		set_retention(&p.b, 2 * HOUR_MS);
+		edit(&p.a, 3);
+		checkpoint();
+		pass_hours(1);
+		assert_int_equal(node_floor_number(p.b.node), 1);
+		pass_hours(2);
+		assert_int_equal(node_floor_number(p.b.node), 2);
+		assert_false(node_floor_is_busy(p.b.node));
+		assert_true(node_floor_wants_compaction(p.b.node));
+		assert_int_equal(node_floor_number(p.a.node), 1); /* it keeps all for ever */
+		assert_new_index_is_equal(&p.a);
+		assert_new_index_is_equal(&p.b);
+	}
+}
+
+static void test_the_floor_stays_below_the_retained_changes(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	set_retention(&p.b, 4 * HOUR_MS);
+	checkpoint();
+	pass_hours(3);
+	edit(&p.a, 2);
+	checkpoint();
+	edit(&p.b, 2);
+	pass_hours(2);
+	assert_int_equal(node_floor_number(p.b.node), 1);
+	assert_int_equal(log_base_number(p.b.node->log), 2);
+	assert_new_index_is_equal(&p.b);
+}
+
+/* ---- a new index ---- */
+
+static void test_the_history_outlasts_its_bundles(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	set_retention(&p.a, 1);
+	set_retention(&p.b, 1000 * HOUR_MS);
+	for (unsigned round = 0; round < 3; round++) {
+		edit(&p.a, 2);
+		edit(&p.b, 2);
+		pair_put(&p.a, "deleted", bytes_text(round ? "again" : "once"));
+		pass(1);
+		OK(pair_unlink_name(&p.a, "deleted"));
+		pass(1);
+		const uint64_t versions = versionsfix_sum(p.b.node->view);
+
+		checkpoint();
+		truncate_now(&p.b);
+		assert_int_equal(versionsfix_sum(p.b.node->view), versions);
+		assert_new_index_is_equal(&p.b);
+		pair_link(&p);
+	}
+}
+
+static void test_unpublished_records_cross_the_floor(void **state)
+{
+	struct inode_id dir;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	checkpoint();
+	truncate_now(&p.a); /* the roster now has all that a truncation needs */
+	pair_unlink(&p);
+	OK(pair_mkdir(&p.b, "published", &dir));
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	OK(pair_mkdir(&p.b, "waiting", &dir));
+	pair_edit(&p.b, "file", bytes_text("waiting"));
+	OK(pair_rename(&p.b, "file", "renamed"));
+	truncate_now(&p.b);
+	assert_true(outbox_count(p.b.node->outbox) > 2);
+	assert_new_index_is_equal(&p.b);
+	pair_link(&p);
+	pass(1);
+	assert_new_index_is_equal(&p.b);
+	pair_same(&p);
+	assert_int_equal(pair_entries(&p.a), 3);
+}
+
+/* The journal has such bundles as held, and a replay applies nothing that depends on them. */
+static void accept_late(void)
+{
+	pair_unlink(&p);
+	edit(&p.b, 2);
+	admit(MEMBER_RETIRE);
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(5);
+	assert_true(log_unapplied(p.a.node->log) > 0);
+	admit(MEMBER_ACCEPT);
+	assert_int_equal(log_unapplied(p.a.node->log), 0);
+}
+
+static void fork_log(void)
+{
+	struct side *copy;
+
+	pair_unlink(&p);
+	copy = pair_copy(&p.b);
+	pair_start(copy);
+	edit(copy, 2);
+	edit(&p.b, 2);
+	pair_meet(&p.a, copy);
+	pass(5);
+	pair_unlink(&p);
+	pair_stop(copy);
+	pair_meet(&p.a, &p.b);
+	pass(5);
+	assert_int_equal(log_forks(p.a.node->log), 1);
+}
+
+static void test_the_history_within_the_base_survives_past_rebuilds(void **state)
+{
+	static void (*const troubles[])(void) = {accept_late, fork_log};
+
+	(void)state;
+	for (size_t k = 0; k < 2 * ARRAY_LEN(troubles); k++) {
+		if (k)
+			pair_fini(&p);
+		begin(ROLE_WRITER);
+		edit(&p.b, 2);
+		if (k % 2) {
+			checkpoint();
+			truncate_now(&p.a);
+		}
+		troubles[k / 2]();
+		edit(&p.a, 3);
+		checkpoint();
+		edit(&p.a, 1);
+		assert_new_index_is_equal(&p.a);
+		pair_link(&p);
+		truncate_now(&p.a);
+		assert_new_index_is_equal(&p.a);
+	}
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_each_device_waits_for_its_own_retention_time),
+		TEST(test_the_floor_stays_below_the_retained_changes),
+		TEST(test_the_history_outlasts_its_bundles),
+		TEST(test_unpublished_records_cross_the_floor),
+		TEST(test_the_history_within_the_base_survives_past_rebuilds),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
