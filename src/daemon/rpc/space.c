@@ -23,6 +23,7 @@
 #include "folder/hostjournal.h"
 #include "os/clock.h"
 #include "replica/node_collect.h"
+#include "replica/node_floor.h"
 #include "replica/node_lists.h"
 #include "store/footprint.h"
 #include "store/reclaim.h"
@@ -44,6 +45,8 @@ enum phase {
 	PHASE_ACKS,
 	PHASE_LISTS,
 	PHASE_CHECKPOINT,
+	PHASE_START_AGAIN,
+	PHASE_COLLECT_AGAIN,
 	PHASE_REWRITE,
 	PHASE_DONE
 };
@@ -53,6 +56,7 @@ struct run {
 	enum phase phase;
 	uint64_t ticket; /* of the collector or the reclaimer; or the deadline of a wait */
 	uint32_t mark; /* of the checkpoint's progress, when the deadline was set */
+	uint64_t floor; /* where the log began before the checkpoint was requested */
 	bool awaits_members; /* for the checkpoint */
 	bool has_waited; /* for acknowledgements */
 	json_t *answer;
@@ -375,6 +379,15 @@ static bool try_start(void *arg)
 	return claim_collector(((struct run *)arg)->folder);
 }
 
+static uint64_t floor_of(struct host *h)
+{
+	host_lock(h);
+	const uint64_t floor = node_floor_number(host_node(h));
+
+	host_unlock(h);
+	return floor;
+}
+
 static void begin_rewrite(struct run *run)
 {
 	run->ticket = reclaim_request(host_reclaimer(run->folder->host));
@@ -405,6 +418,7 @@ static void begin_checkpoint(struct run *run, const struct space_request *reques
 	}
 	put_metadata(run, "journal_before", "index_before");
 	(void)json_object_set_new(run->answer, "checkpoints_before", checkpoint_status_json(h));
+	run->floor = floor_of(h);
 	(void)!host_step(h, &ev);
 	(void)checkpoint_status_progress(h, &run->mark);
 	run->ticket = clock_usec() + STALL_USEC;
@@ -428,6 +442,55 @@ static bool is_checkpoint_over(void *arg)
 	run->awaits_members = progress == CHECKPOINT_PROGRESS_WAITING;
 	return progress == CHECKPOINT_PROGRESS_DONE || progress == CHECKPOINT_PROGRESS_BLOCKED ||
 	       clock_usec() >= run->ticket;
+}
+
+static void finish_checkpoint(struct run *run)
+{
+	if (!wait_for(run, CALL_MS, is_checkpoint_over))
+		return;
+	if (floor_of(run->folder->host) > run->floor)
+		run->phase = PHASE_START_AGAIN;
+	else
+		begin_rewrite(run);
+}
+
+static struct event collect_event(const struct space_request *request)
+{
+	return (struct event){.kind = EV_COLLECT,
+			      .collect.request = {.older_than_ms = request->older_than_ms,
+						  .trust_clock = true,
+						  .dry_run = request->dry_run}};
+}
+
+/* The rebuild after a truncation brings back the deleted history of the changes that it replays.
+ * Those versions have been counted already, so the result of this round is not reported. */
+static void start_again(struct run *run, const struct space_request *request)
+{
+	struct event ev = collect_event(request);
+
+	if (!wait_for(run, CALL_MS, try_start))
+		return;
+	const enum err e = host_step(run->folder->host, &ev);
+
+	if (!e) {
+		run->ticket = ev.collect.ticket;
+		run->phase = PHASE_COLLECT_AGAIN;
+		return;
+	}
+	run->folder->collector_claimed_usec = 0;
+	if (e == ERR_BUSY)
+		(void)wait_for(run, CALL_MS, is_collector_idle);
+	else
+		begin_rewrite(run);
+}
+
+static void finish_again(struct run *run)
+{
+	run->folder->collector_claimed_usec = clock_usec() + CLAIM_USEC;
+	if (!wait_for(run, CALL_MS, is_collected))
+		return;
+	run->folder->collector_claimed_usec = 0;
+	begin_rewrite(run);
 }
 
 /* Free the parts of the data log that are also in packs.  Return their size. */
@@ -456,10 +519,7 @@ static void note_erased(struct host *h, const struct space_request *request)
 static enum err start(struct run *run, const struct space_request *request)
 {
 	struct host *h = run->folder->host;
-	struct event ev = {.kind = EV_COLLECT,
-			   .collect.request = {.older_than_ms = request->older_than_ms,
-					       .trust_clock = true,
-					       .dry_run = request->dry_run}};
+	struct event ev = collect_event(request);
 
 	if (!wait_for(run, CALL_MS, try_start))
 		return ERR_OK;
@@ -577,8 +637,13 @@ static enum err advance(struct run *run, const struct space_request *request)
 	case PHASE_LISTS:
 		return finish_lists(run, request);
 	case PHASE_CHECKPOINT:
-		if (wait_for(run, CALL_MS, is_checkpoint_over))
-			begin_rewrite(run);
+		finish_checkpoint(run);
+		break;
+	case PHASE_START_AGAIN:
+		start_again(run, request);
+		break;
+	case PHASE_COLLECT_AGAIN:
+		finish_again(run);
 		break;
 	case PHASE_REWRITE:
 		return finish_rewrite(run);
@@ -599,12 +664,12 @@ static void put_end(const struct daemon *d, struct run *run)
 	if (run->phase == PHASE_CHECKPOINT && run->awaits_members)
 		tell_put(run->answer, "waits_for", "checkpoint");
 	if (run->phase != PHASE_DONE) {
-		(void)json_object_set_new(run->answer, "next",
-					  json_pack("{s:i, s:b, s:I, s:I, s:I}", "phase",
-						    (int)run->phase, "waited", run->has_waited,
-						    "ticket", (json_int_t)run->ticket, "mark",
-						    (json_int_t)run->mark, "opened",
-						    (json_int_t)run->folder->opened_usec));
+		(void)json_object_set_new(
+			run->answer, "next",
+			json_pack("{s:i, s:b, s:I, s:I, s:I, s:I}", "phase", (int)run->phase,
+				  "waited", run->has_waited, "ticket", (json_int_t)run->ticket,
+				  "mark", (json_int_t)run->mark, "floor", (json_int_t)run->floor,
+				  "opened", (json_int_t)run->folder->opened_usec));
 		return;
 	}
 	put(run->answer, "dead", packs.dead);
@@ -629,6 +694,7 @@ static struct run run_of(struct folder *f, const json_t *next)
 			    .phase = is_valid ? (enum phase)phase : PHASE_START,
 			    .ticket = (uint64_t)json_integer_value(json_object_get(next, "ticket")),
 			    .mark = (uint32_t)json_integer_value(json_object_get(next, "mark")),
+			    .floor = (uint64_t)json_integer_value(json_object_get(next, "floor")),
 			    .has_waited = is_valid && json_is_true(json_object_get(next, "waited")),
 			    .answer = json_object()};
 }

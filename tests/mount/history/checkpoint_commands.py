@@ -45,6 +45,17 @@ def gc_makes_a_checkpoint_and_truncates_by_its_retention(make):
     same(a, b)
 
 
+def a_truncation_does_not_bring_back_what_gc_has_deleted(make):
+    a, b = pair(make)
+    change(a)
+    assert gc(a)["made"]
+    change(a)
+    same(a, b)
+    assert len(b.json("versions", b.path("file-0"))["versions"]) == 2
+    assert gc(b, "--older-than", "0")["log_truncated"]
+    assert len(b.json("versions", b.path("file-0"))["versions"]) == 1
+
+
 def gc_does_not_wait_for_an_absent_member(make):
     a, b = pair(make)
     b.stop()
