@@ -300,6 +300,21 @@ static enum err begin_search(struct node *n, const struct checkpoint *c)
 	return fail(ERR_NOMEM);
 }
 
+/* A program may still write to a file that a retirement has taken out of the live tree. */
+static enum err note_place(struct node *n, struct bytes encoded)
+{
+	struct rescue_entry entry;
+	struct rescue_name parent;
+	const enum err e = rescue_entry_decode(encoded, &entry);
+
+	if (e)
+		return e;
+	if (!rescue_entry_dir(&entry, 0, &parent))
+		parent.inode = INODE_ROOT;
+	return content_note_place(n->content, &n->step, entry.self.inode,
+				  &(struct place){parent.inode, entry.self.name});
+}
+
 static enum err add_entries(struct node *n, struct bytes found)
 {
 	struct rd entries = rd_of(found);
@@ -312,8 +327,10 @@ static enum err add_entries(struct node *n, struct bytes found)
 		wr_u64(w, n->rescue->next);
 		wr_bytes(w, entry);
 		step_entry_end(&n->step, mark);
-		const enum err e = rescue_list_put(n->kv, n->rescue->next++, entry);
+		enum err e = rescue_list_put(n->kv, n->rescue->next++, entry);
 
+		if (!e)
+			e = note_place(n, entry);
 		if (e)
 			return e;
 	}
@@ -340,6 +357,12 @@ static enum err end_search(struct node *n)
 	return save_state(n, &state);
 }
 
+static void give_up_search(struct node *n)
+{
+	content_review_places(n->content);
+	set_phase(n, IDLE);
+}
+
 static enum err search(struct node *n)
 {
 	auto_wr found = {0};
@@ -357,7 +380,7 @@ static enum err search(struct node *n)
 		return ERR_OK;
 	}
 	n->rescue->retry_usec = n->now + RETRY_USEC;
-	set_phase(n, IDLE);
+	give_up_search(n);
 	step_report(&n->step, true,
 		    "cannot compare this device's changes with a checkpoint: %s. It will be "
 		    "retried. To check the store, run: peerfs fsck",
@@ -648,8 +671,7 @@ enum err node_rescue_tick(struct node *n)
 	if (r->phase == IDLE)
 		return write_usec(n) <= n->now ? write_some(n) : check_some(n);
 	if (!c) {
-		content_review_places(n->content);
-		set_phase(n, IDLE);
+		give_up_search(n);
 		return ERR_OK;
 	}
 	if (r->phase == DRAINING || checkpoint_format_compare(&c->id, &r->searched) != 0)
@@ -668,6 +690,11 @@ enum err node_rescue_end_step(struct node *n, const struct event *ev)
 
 	if (r->phase == SEARCHING && !is_tree_settled(n))
 		set_phase(n, DRAINING);
+	if (ev->kind == EV_TICK && ev->tick.full &&
+	    (r->phase == DRAINING || r->phase == SEARCHING)) {
+		r->retry_usec = n->now + RETRY_USEC; /* the user must be able to delete files */
+		give_up_search(n);
+	}
 	if (ev->kind == EV_DOWN) /* the request may have failed only for that reason */
 		r->awaited = (struct hash){{0}};
 	r->due_usec = next_due_usec(n);

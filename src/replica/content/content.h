@@ -86,6 +86,9 @@ enum err content_beside(struct content *c, struct step *s, struct inode_id inode
  */
 enum err content_note_places(struct content *c, struct step *s) MUST_USE;
 void content_review_places(struct content *c);
+/* Note the old place of a file that the tree has lost already. */
+enum err content_note_place(struct content *c, struct step *s, struct inode_id inode,
+			    const struct place *at) MUST_USE;
 /* Set whether the sealing of drafts is put off, so that none becomes a version. */
 void content_pause(struct content *c, bool is_paused);
 enum err content_sealed(struct content *c, struct step *s, struct event *ev) MUST_USE;

@@ -82,7 +82,7 @@ enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
 	enum err e = sidecars_is_id(inode) ? stat_sidecar(c, inode, &st.a)
 					   : view_stat(c->k.view, inode, &st.a);
 
-	if (e == ERR_NOENT && f && f->was.version.inc) {
+	if (e == ERR_NOENT && f && (f->was.version.inc || (f->old_place && f->was.type))) {
 		st.a = f->was;
 		e = ERR_OK;
 	}

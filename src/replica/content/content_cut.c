@@ -104,25 +104,46 @@ enum err content_mark_old_place(struct content *c, struct step *s, struct file *
 	return e ? e : mark_beside(c, s, f->active, &at);
 }
 
+static bool may_be_written(const struct file *f)
+{
+	return !f->sidecar && !f->image && (f->writers || f->active || f->sealing);
+}
+
+static enum err set_old_place(struct content *c, struct step *s, struct file *f,
+			      const struct place *at)
+{
+	if (!f->old_place)
+		f->old_place = malloc(sizeof(*f->old_place));
+	if (!f->old_place)
+		return fail(ERR_NOMEM);
+	*f->old_place = (struct shown){.at = at->parent, .name_len = (uint16_t)at->name.len};
+	memcpy(f->old_place->name, at->name.at, at->name.len);
+	return content_mark_old_place(c, s, f);
+}
+
 enum err content_note_places(struct content *c, struct step *s)
 {
-	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
-		struct shown place;
+	enum err e = ERR_OK;
 
-		if (f->sidecar || f->image || !(f->writers || f->active || f->sealing) ||
-		    view_find(c->k.view, f->inode, &place))
-			continue;
-		if (!f->old_place)
-			f->old_place = malloc(sizeof(place));
-		if (!f->old_place)
-			return fail(ERR_NOMEM);
-		*f->old_place = place;
-		const enum err e = content_mark_old_place(c, s, f);
+	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
+		struct shown now;
 
-		if (e)
-			return e;
+		if (may_be_written(f) && !view_find(c->k.view, f->inode, &now))
+			e = set_old_place(c, s, f,
+					  &(struct place){now.at, {now.name, now.name_len}});
 	}
-	return ERR_OK;
+	return e;
+}
+
+enum err content_note_place(struct content *c, struct step *s, struct inode_id inode,
+			    const struct place *at)
+{
+	enum err e = ERR_OK;
+
+	for (struct file *f = *content_bucket(c, inode); f && !e; f = f->next_by_inode)
+		if (inode_equal(f->inode, inode) && may_be_written(f) && !f->old_place)
+			e = set_old_place(c, s, f, at);
+	return e;
 }
 
 void content_review_places(struct content *c)
@@ -145,9 +166,10 @@ void content_pause(struct content *c, bool is_paused)
 }
 
 /* A file of its own beside the place that is lost, or in the root if the directory is gone, too. */
-static enum err emit_beside(struct content *c, struct step *s, const struct work *w,
-			    struct bytes manifest)
+static enum err emit_beside(struct content *c, struct step *s, const struct file *f)
 {
+	const struct work *w = f->sealing;
+	const struct bytes manifest = wr_view(&f->manifest);
 	const struct bytes name = {w->beside_name, w->beside_len};
 	struct emitter em = outbox_emitter(c->k.outbox);
 	struct make what = {.type = TYPE_FILE, .mode = 0644, .content = manifest};
@@ -159,6 +181,8 @@ static enum err emit_beside(struct content *c, struct step *s, const struct work
 	what.mtime_ns = w->mtime_ns;
 	if (!view_stat(c->k.view, w->inode, &a))
 		what.mode = a.mode;
+	else if (f->was.type)
+		what.mode = f->was.mode;
 	struct bytes wanted = {pref, names_conflict(name, w->at.t, c->k.device_name, pref)};
 	outbox_begin(c->k.outbox, s);
 	enum err e = local_make(c->k.view, &em, dir, wanted, &what, &made);
@@ -309,7 +333,7 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 	if (!e && beside)
 		e = content_file_base(f, manifest, f->sealing->at.dot);
 	if (!e && beside)
-		e = emit_beside(c, s, f->sealing, wr_view(&f->manifest));
+		e = emit_beside(c, s, f);
 	else if (!e && staged)
 		e = content_file_base(f, manifest, f->version);
 	else if (!e)

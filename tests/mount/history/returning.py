@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: MIT
 """Devices that come back after a retirement or from a backup, and the history of a new member."""
 
+import errno
 import json
 import os
 import random
 import shutil
+import subprocess
+import time
 
+import pytest
 from devices import eventually, helper, pair, read, same, tree, write
 
 LARGE = random.Random(1).randbytes(700_000)
@@ -275,6 +279,7 @@ def open_file(make):
     """Writes to a file that stays open while the checkpoint drops it are not lost."""
     a, b = pair(make)
     write(b.path("f"), b"base,")
+    os.chmod(b.path("f"), 0o600)
     same(a, b)
     back_up(b)
     os.unlink(a.path("f"))
@@ -287,7 +292,50 @@ def open_file(make):
         f.write(b"after")
     eventually(lambda: contents(a, "f") == [b"base,before,", b"base,before,after"],
                what="the second copy")
+    assert {mode & 0o777 for name, (mode, _) in same(a, b).items() if name != "tick"} == {0o600}
+
+
+def open_while_retired(make):
+    """Nor are writes to a file that was created after the retirement, and is still open."""
+    a, b = pair(make)
+    write(b.path("old"), b"old")
     same(a, b)
+    b.run("pause")
+    a.run("retire", "beta", "--force")
+    checkpoint(a)
+    with open(b.path("log"), "ab", buffering=0) as f:
+        f.write(b"before,")
+        come_back(a, b)
+        eventually(lambda: read(a.path("log")) == b"before,", what="the file")
+        f.write(b"after")
+    eventually(lambda: contents(a, "log") == [b"before,", b"before,after"], what="the copy")
+
+
+def git(device, *args):
+    return subprocess.check_output(
+        ["git", "-C", device.path("repo"), "-c", "user.name=n", "-c", "user.email=n@example.org",
+         *args], text=True, stderr=subprocess.STDOUT)
+
+
+def repository(make):
+    """A commit of a retired device arrives as a branch, in a repository that git finds intact."""
+    a, b = pair(make)
+    os.mkdir(b.path("repo"))
+    git(b, "init", "-b", "main")
+    git(b, "commit", "--allow-empty", "-m", "first")
+    same(a, b)
+    b.run("pause")
+    git(b, "commit", "--allow-empty", "-m", "offline")
+    stored(b)
+    a.run("retire", "beta", "--force")
+    git(a, "commit", "--allow-empty", "-m", "online")
+    checkpoint(a)
+    come_back(a, b)
+    eventually(lambda: len(os.listdir(a.path("repo/.git/refs/heads"))) == 2, what="the branch")
+    same(a, b)
+    subjects = git(a, "log", "--branches", "--format=%s").split()
+    assert sorted(subjects) == ["first", "offline", "online"]
+    git(a, "fsck", "--strict")
 
 
 @helper
@@ -363,3 +411,27 @@ def history(make):
             shutil.rmtree(os.path.join(store, "index"))
         b.start()
         assert version_count(b, "f") == 3
+
+
+def erased_history(make):
+    """A new member shows a past instant only if the member that sent its history could."""
+    a = make("alpha")
+    a.create()
+    write(a.path("f"), b"first")
+    stored(a)
+    instant = int(time.time()) + 1
+    eventually(lambda: time.time() > instant + 0.1, what="the next second")
+    past = time.strftime(".peerfs/at/%Y-%m-%dT%H:%M:%S.000Z/f", time.gmtime(instant))
+    write(a.path("f"), b"second")
+    checkpoint(a)
+    b, c = make("beta"), make("gamma")
+    b.join(a.invite())
+    eventually(lambda: read(b.path(past)) == b"first", what="the history")
+    b.run("leave", "docs", "--force")
+    a.run("gc", "--older-than", "0")
+    c.join(a.invite())
+    eventually(lambda: read(c.path("f")) == b"second", what="the tree")
+    eventually(lambda: c.status()["checkpoints"]["history"] == "complete", what="the history")
+    with pytest.raises(OSError) as refusal:
+        read(c.path(past))
+    assert refusal.value.errno == errno.ENODATA
