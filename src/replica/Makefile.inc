@@ -8,6 +8,8 @@ libcore_a_SOURCES += \
 	src/replica/node.c src/replica/node.h \
 	src/replica/node_absent.c src/replica/node_absent.h \
 	src/replica/node_accept.c \
+	src/replica/node_base.c src/replica/node_base.h \
+	src/replica/node_trigger.c src/replica/node_trigger.h \
 	src/replica/node_cache.c src/replica/node_cache.h \
 	src/replica/node_cards.c src/replica/node_cards.h \
 	src/replica/node_clock.c src/replica/node_clock.h \

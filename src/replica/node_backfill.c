@@ -17,6 +17,7 @@
  */
 #include "replica/node_backfill.h"
 #include "base/map.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
@@ -117,7 +118,7 @@ static bool has_tree(const struct node *n, const struct device_id *device)
 enum err node_backfill_begin(struct node *n)
 {
 	struct node_backfill *b = n->backfill;
-	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *base = node_base_get(n);
 	const int64_t now_ms = n->step.wall_ms;
 
 	if (n->step.replaying || !has_tree(n, &n->config.device.pub))
@@ -139,7 +140,7 @@ enum err node_backfill_begin(struct node *n)
 
 static bool is_usable(const struct node *n) /* I1 */
 {
-	return write_state_is_started(&n->write) && !n->unsettled && node_checkpoint_base(n) &&
+	return write_state_is_started(&n->write) && !n->unsettled && node_base_get(n) &&
 	       !node_checkpoint_is_behind(n);
 }
 
@@ -387,7 +388,7 @@ static enum err ask(struct node *n, const struct peer *p)
 	b->session = p->session;
 	b->asked_base = log_base_number(n->log);
 	b->asked_usec = n->now;
-	b->wants_page = report_of(n, &p->device).erased >= node_checkpoint_base(n)->head.purged;
+	b->wants_page = report_of(n, &p->device).erased >= node_base_get(n)->head.purged;
 	return send_message(
 		n, p->session,
 		&(struct history_wire){.kind = HISTORY_WIRE_ASK,

@@ -18,14 +18,15 @@
 #include "replica/checkpoint/agreement.h"
 #include "replica/checkpoint/maker.h"
 #include "replica/checkpoint/part_sync.h"
+#include "replica/node_base.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_purge.h"
+#include "replica/node_trigger.h"
 #include "replica/tree/alerts.h"
 
 #define SECOND UINT64_C(1000000)
-#define DAY_MS INT64_C(86400000)
 #define SLICE_USEC 8000 /* from the start of one slice of work to the next */
 #define RECHECK_USEC SECOND /* after a change, while something is awaited */
 #define RETRY_USEC (60 * SECOND) /* after a failure, and while a mass change may be under way */
@@ -33,9 +34,6 @@
 #define HURRY_USEC (30 * SECOND)
 #define INTERVAL_USEC (30 * SECOND) /* between automatic checkpoints; per member if many */
 #define PAGE_BYTES (256u << 10)
-#define FIRST_LOG_BYTES (256u << 10)
-#define LEAST_LOG_BYTES (8u << 10)
-#define GUESSED_INODE_BYTES 1024 /* before there is a checkpoint to measure */
 #define UNTRIED_BYTES (4u << 20) /* an empty store loads a larger checkpoint without a trial */
 #define SHUNNED_MAX 4
 
@@ -58,12 +56,8 @@ struct node_checkpoint {
 	bool is_behind;
 	struct shunned shunned[SHUNNED_MAX];
 	uint32_t shunned_next;
-	/* The wish for a new checkpoint: */
-	bool wants, has_request;
-	bool has_waited; /* once already, for a purge */
-	uint64_t wanted_t; /* it must have the own records up to this timestamp */
-	const struct vector *wanted; /* and so these bundles; NULL: not known yet; owned */
-	uint64_t make_usec; /* none is begun without a request before this time */
+	struct node_trigger trigger;
+	struct checkpoint_id base; /* that plan() has seen */
 	uint64_t rest_usec; /* no job is begun before this time */
 	uint64_t hurry_usec; /* acknowledgements are hurried until then */
 	uint64_t due_usec, clear_usec;
@@ -101,7 +95,7 @@ void node_checkpoint_free(struct node_checkpoint *c)
 		return;
 	maker_free(c->job);
 	reports_free(c->reports);
-	vector_unref(c->wanted);
+	node_trigger_cancel(&c->trigger);
 	free(c);
 }
 
@@ -131,118 +125,29 @@ static void cancel_job(struct node_checkpoint *c)
 	c->job = NULL;
 }
 
-/* ---- the base ---- */
-
-const struct checkpoint *node_checkpoint_base(const struct node *n)
+/* Return true if a load has changed the base since plan() last ran. */
+static bool is_outdated(const struct node *n)
 {
-	const struct checkpoint *x, *base = NULL;
+	const struct checkpoint_id base = node_base_id(n);
 
-	for (size_t k = 0; (x = checkpoints_at(n->checkpoints, k)); k++)
-		if (x->is_adopted && x->id.number == log_base_number(n->log))
-			base = x;
-	return base;
-}
-
-static struct checkpoint_id base_id(const struct node *n)
-{
-	const struct checkpoint *base = node_checkpoint_base(n);
-
-	return base ? base->id : no_id;
+	return !is_same(&base, &n->checkpoint->base);
 }
 
 const struct checkpoint *node_checkpoint_to_load(const struct node *n)
 {
 	const struct node_checkpoint *c = n->checkpoint;
 
-	return c->activity == CHECKPOINT_LOADING ? checkpoints_find(n->checkpoints, &c->target)
-						 : NULL;
+	if (c->activity != CHECKPOINT_LOADING || is_outdated(n))
+		return NULL;
+	return checkpoints_find(n->checkpoints, &c->target);
 }
 
 bool node_checkpoint_is_behind(const struct node *n)
 {
-	return n->checkpoint->is_behind || log_base_is_ahead(n->log);
+	return (n->checkpoint->is_behind && !is_outdated(n)) || log_base_is_ahead(n->log);
 }
 
-enum err node_checkpoint_set_base(struct node *n, const struct checkpoint *c, int64_t date_ms,
-				  bool is_load)
-{
-	struct checkpoint *x = c ? checkpoints_find(n->checkpoints, &c->id) : NULL;
-
-	cancel_job(n->checkpoint);
-	n->checkpoint->activity = CHECKPOINT_IDLE;
-	n->checkpoint->is_behind = false;
-	node_checkpoint_wake(n);
-	if (!x)
-		return log_base_set(n->log, 0, NULL, NULL);
-	enum err e = x->is_adopted ? ERR_OK : checkpoints_set_adopted(n->checkpoints, x, date_ms);
-
-	if (!e)
-		e = log_base_set(n->log, x->id.number, x->head.cut, x->head.seen);
-	if (!e && is_load)
-		e = log_base_expect_load(n->log);
-	outbox_saw(n->outbox, x->head.latest);
-	if (!e && !n->step.replaying)
-		node_accept_look(n);
-	return e ? e : node_purge_adopted(n, x);
-}
-
-/* The entry repeats the vectors, because a replay needs them after the checkpoint is dropped. */
-static enum err adopt(struct node *n, const struct checkpoint *x)
-{
-	const bool rebuilds =
-		x && n->have_keys && !log_base_fits(n->log, x->id.number, x->head.cut);
-	const int64_t date_ms = n->dated_ms ? n->dated_ms : n->step.wall_ms;
-	size_t mark;
-	struct wr *w = step_entry(&n->step, J_BASE, &mark);
-
-	checkpoint_format_put_id(w, x ? &x->id : &no_id);
-	wr_u64(w, (uint64_t)date_ms);
-	wr_u8(w, rebuilds);
-	vector_encode(w, x ? x->head.cut : NULL);
-	vector_encode(w, x ? x->head.seen : NULL);
-	step_entry_end(&n->step, mark);
-	if (rebuilds)
-		log_unsettle(n->log);
-	const enum err e = node_checkpoint_set_base(n, x, date_ms, false);
-
-	node_accept_look(n);
-	n->decided = n->unsettled;
-	n->waiting_due |= log_waiting(n->log) > 0;
-	return e;
-}
-
-static enum err replay_dropped_base(struct node *n, uint64_t number, struct rd *r)
-{
-	struct vector *cut = NULL, *seen = NULL;
-	enum err e = vector_decode(r, &cut);
-
-	if (!e)
-		e = vector_decode(r, &seen);
-	if (!e)
-		e = log_base_set(n->log, number, cut, seen);
-	vector_unref(cut);
-	vector_unref(seen);
-	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
-}
-
-static enum err replay_base(struct node *n, struct bytes body)
-{
-	struct rd r = rd_of(body);
-	const struct checkpoint_id id = checkpoint_format_get_id(&r), base = base_id(n);
-	const int64_t date_ms = (int64_t)rd_u64(&r);
-	const bool rebuilds = rd_u8(&r);
-	const struct checkpoint *x = checkpoints_find(n->checkpoints, &id);
-
-	if (r.bad)
-		return fail(ERR_DAMAGED);
-	if (node_floor_number(n) && checkpoint_format_compare(&id, &base) <= 0)
-		return ERR_OK; /* a new index has started from a later one */
-	if (rebuilds)
-		log_unsettle(n->log);
-	if (id.number && (!x || x->stored < x->parts))
-		return replay_dropped_base(n, id.number, &r);
-	return node_checkpoint_set_base(n, x, date_ms, false);
-}
+/* ---- the journal ---- */
 
 enum err node_checkpoint_replay(struct node *n, const struct compact_entry *entry)
 {
@@ -253,7 +158,7 @@ enum err node_checkpoint_replay(struct node *n, const struct compact_entry *entr
 	if (entry->kind == J_REPORT)
 		return reports_replay(n->checkpoint->reports, entry->body);
 	if (entry->kind == J_BASE)
-		return replay_base(n, entry->body);
+		return node_base_replay(n, entry->body);
 	const enum err e = checkpoints_add_head(n->checkpoints, &n->step, entry->body, &x);
 
 	if (e == ERR_MALFORMED || e == ERR_VERSION)
@@ -263,55 +168,19 @@ enum err node_checkpoint_replay(struct node *n, const struct compact_entry *entr
 
 bool node_checkpoint_needs(struct node *n, const struct compact_entry *entry)
 {
-	struct rd r = rd_of(entry->body);
-
 	if (entry->kind == J_REPORT)
 		return reports_needs(n->checkpoint->reports, entry->body);
 	if (entry->kind == J_BASE)
-		return !node_floor_number(n) || rd_u64(&r) >= node_floor_number(n);
+		return node_base_needs(n, entry->body);
 	return checkpoints_needs(n->checkpoints, entry->kind, entry->body, entry->at);
 }
 
-/* Older bases are kept as places to truncate at, a few for each retention time. */
-static bool is_worth_keeping(struct node *n, const struct checkpoint *x, int64_t *kept_ms)
+static bool is_wanted(const struct node *n, const struct checkpoint_id *id)
 {
 	const struct node_checkpoint *c = n->checkpoint;
-	const int64_t spacing_ms =
-		n->config.keep_ms ? MIN(DAY_MS, n->config.keep_ms / 4) : INT64_MAX;
 
-	if (!x->is_adopted) {
-		const struct checkpoint_id base = base_id(n);
-
-		return checkpoint_format_compare(&x->id, &base) > 0 &&
-		       (is_same(&x->id, &c->target) || is_same(&x->id, &c->sync.wanted) ||
-			is_same(&x->id, &c->imported) ||
-			agreement_vouches(reports_own(c->reports), &x->id));
-	}
-	if (x->id.number < log_base_number(n->log) && x->id.number != node_floor_number(n) &&
-	    x->head.purged != x->id.number && *kept_ms && x->date_ms - *kept_ms < spacing_ms)
-		return false;
-	*kept_ms = x->date_ms;
-	return true;
-}
-
-static enum err drop_unused(struct node *n)
-{
-	struct checkpoint *x;
-	int64_t kept_ms = 0;
-
-	if (n->checkpoint->job || generations_is_claimed(n->generations))
-		return ERR_OK;
-	for (size_t k = 0; (x = checkpoints_at(n->checkpoints, k));) {
-		if (is_worth_keeping(n, x, &kept_ms)) {
-			k++;
-			continue;
-		}
-		const enum err e = checkpoints_drop(n->checkpoints, x);
-
-		if (e)
-			return e;
-	}
-	return checkpoints_drop_orphans(n->checkpoints, 0);
+	return is_same(id, &c->target) || is_same(id, &c->imported) ||
+	       agreement_vouches(reports_own(c->reports), id);
 }
 
 /* ---- the roster ---- */
@@ -335,7 +204,7 @@ static enum err state_need(struct node *n)
 
 static bool has_peer_behind(struct node *n)
 {
-	const struct checkpoint_id base = base_id(n);
+	const struct checkpoint_id base = node_base_id(n);
 
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);
@@ -351,7 +220,7 @@ static bool has_peer_behind(struct node *n)
 bool node_checkpoint_may_truncate(struct node *n)
 {
 	const struct agreement *a = &n->checkpoint->agreement;
-	const struct checkpoint_id base = base_id(n);
+	const struct checkpoint_id base = node_base_id(n);
 
 	if (!base.number || log_base_is_ahead(n->log) || !agreement_is_enabled(a) ||
 	    !agreement_all(a, agreement_has_adopted, &base))
@@ -383,7 +252,7 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
 		      enum checkpoint_verdict verdict)
 {
 	struct node_checkpoint *c = n->checkpoint;
-	const struct checkpoint_id base = base_id(n);
+	const struct checkpoint_id base = node_base_id(n);
 	struct checkpoint_report r = *reports_own(c->reports);
 
 	if (candidate && !is_same(candidate, &r.candidate) && r.verdict == VERDICT_APPROVED)
@@ -402,7 +271,7 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
 	}
 	r.floor = node_floor_number(n);
 	r.erased = node_purge_erased(n);
-	r.hurry = c->has_request && r.verdict == VERDICT_NONE;
+	r.hurry = c->trigger.has_request && r.verdict == VERDICT_NONE;
 	return reports_issue(c->reports, &r,
 			     agreement_members(&c->agreement) <= STABLE_SMALL_FOLDER);
 }
@@ -456,7 +325,7 @@ static struct scratch_config scratch_config(struct node *n)
 				       .io = &n->config.io,
 				       .folder = &n->config.folder,
 				       .live = n->log,
-				       .from = node_checkpoint_base(n),
+				       .from = node_base_get(n),
 				       .is_blind = !n->have_keys};
 }
 
@@ -509,7 +378,7 @@ static enum err on_job_failed(struct node *n, const struct maker_config *job, en
 	step_report(&n->step, true,
 		    "cannot %s a checkpoint: %s. To check the store, run: peerfs fsck",
 		    job->job == MAKER_MAKE ? "make" : "verify", err_text(e));
-	c->has_request = false;
+	node_trigger_cancel(&c->trigger);
 	return ERR_OK;
 }
 
@@ -635,7 +504,7 @@ static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
 static enum err follow(struct node *n, const struct checkpoint *x)
 {
 	struct node_checkpoint *c = n->checkpoint;
-	const struct checkpoint_id base = base_id(n);
+	const struct checkpoint_id base = node_base_id(n);
 	const enum holding h = holding(n, x);
 
 	if (agreement_vouches(reports_own(c->reports), &x->id)) {
@@ -643,7 +512,7 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 		    endangers_own_edits(n, x))
 			return offer_load(n, x);
 		c->activity = CHECKPOINT_VERIFYING;
-		return n->unsettled ? ERR_OK : adopt(n, x);
+		return n->unsettled ? ERR_OK : node_base_adopt(n, x);
 	}
 	if (h >= HOLDS_ALL) {
 		c->activity = CHECKPOINT_VERIFYING;
@@ -659,7 +528,7 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 
 static enum err review(struct node *n, const struct checkpoint *x)
 {
-	const struct checkpoint_id base = base_id(n);
+	const struct checkpoint_id base = node_base_id(n);
 	const enum holding h = holding(n, x);
 
 	if (!is_same(&x->head.parent, &base))
@@ -691,19 +560,6 @@ static enum err pursue(struct node *n, const struct checkpoint_id *id, bool is_a
 
 /* ---- this device's checkpoints ---- */
 
-static void want(struct node *n)
-{
-	struct node_checkpoint *c = n->checkpoint;
-	uint64_t op;
-
-	c->wants = n->cut_all = true;
-	c->has_waited = false;
-	outbox_clock(n->outbox, &op, &c->wanted_t);
-	vector_unref(c->wanted);
-	c->wanted = NULL;
-	node_checkpoint_wake(n);
-}
-
 enum err node_checkpoint_request(struct node *n)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -712,65 +568,15 @@ enum err node_checkpoint_request(struct node *n)
 		return ERR_REFUSED;
 	if (!n->config.io.read || !agreement_is_enabled(&c->agreement))
 		return ERR_VERSION;
-	c->has_request = true;
-	c->rest_usec = c->make_usec = 0;
-	want(n);
+	c->rest_usec = 0;
+	node_trigger_request(&c->trigger, n);
+	node_checkpoint_wake(n);
 	return ERR_OK;
-}
-
-static bool has_outgrown_tree(struct node *n)
-{
-	const struct checkpoint *base = node_checkpoint_base(n);
-	const uint64_t least = n->config.checkpoint_bytes;
-	const uint64_t inodes = view_inodes(n->view) + 1, bytes = log_bytes(n->log);
-
-	if (least)
-		return bytes > least;
-	if (!base)
-		return bytes > FIRST_LOG_BYTES + inodes * GUESSED_INODE_BYTES;
-	const uint64_t per_inode = MIN(base->head.bytes / (base->head.inodes + 1), UINT32_MAX);
-
-	return bytes > LEAST_LOG_BYTES + inodes * per_inode;
-}
-
-static void consider_wanting(struct node *n)
-{
-	struct node_checkpoint *c = n->checkpoint;
-
-	if (c->wants)
-		return;
-	if (node_purge_pending(n).len) {
-		c->has_request = true;
-		want(n);
-	} else if (agreement_leads(&c->agreement) && has_outgrown_tree(n)) {
-		if (c->make_usec <= n->now)
-			want(n);
-		else
-			schedule(c, c->make_usec);
-	}
-}
-
-/* Fix the wanted bundles once the wanted records are in them, and keep them within the applied. */
-static enum err update_wanted(struct node *n)
-{
-	struct node_checkpoint *c = n->checkpoint;
-	struct oldest held;
-
-	outbox_held(n->outbox, &held);
-	content_held(n->content, &held);
-	if (!c->wanted && held.t <= c->wanted_t)
-		return ERR_OK;
-	const struct vector *applied = log_applied(n->log);
-	struct vector *within = vector_meet(c->wanted ? c->wanted : applied, applied);
-
-	vector_unref(c->wanted);
-	c->wanted = within;
-	return within ? ERR_OK : fail(ERR_NOMEM);
 }
 
 static enum err begin_making(struct node *n, const struct vector *seen)
 {
-	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *base = node_base_get(n);
 	struct maker_config config = {
 		.job = MAKER_MAKE,
 		.scratch = scratch_config(n),
@@ -779,7 +585,7 @@ static enum err begin_making(struct node *n, const struct vector *seen)
 			 .number = MAX(agreement_next_number(&n->checkpoint->agreement),
 				       log_base_number(n->log) + 1),
 			 .label = rng_u64(&n->rng) | 1,
-			 .parent = base_id(n),
+			 .parent = node_base_id(n),
 			 .purged = base ? base->head.purged : 0,
 			 .wall_ms = n->step.wall_ms},
 		.purge = node_purge_pending(n),
@@ -799,46 +605,19 @@ static enum err begin_making(struct node *n, const struct vector *seen)
 	return e ? e : begin_job(n, &config);
 }
 
-static enum err make_when_stable(struct node *n)
-{
-	struct node_checkpoint *c = n->checkpoint;
-	struct vector *acked = node_tidy_acked(n);
-	struct vector *stable = acked ? stable_vector(n->stable, acked) : NULL;
-	enum err e = stable ? ERR_OK : fail(ERR_NOMEM);
-	const bool is_stable = !e && vector_covers(stable, c->wanted) &&
-			       vector_covers(stable, log_base_cut(n->log));
-
-	if (is_stable && node_purge_pending(n).len && !c->has_waited &&
-	    !vector_covers(stable, log_applied(n->log))) {
-		want(n); /* a concurrent removal would keep the tombstone in the checkpoint */
-		c->has_waited = true;
-	} else if (is_stable && !awaits_decision(n) && may_begin_job(n)) {
-		e = begin_making(n, stable);
-	}
-	vector_unref(stable);
-	vector_unref(acked);
-	return e;
-}
-
 static enum err consider_making(struct node *n)
 {
 	struct node_checkpoint *c = n->checkpoint;
-	const struct checkpoint *base = node_checkpoint_base(n);
+	struct vector *seen;
+	enum err e = node_trigger_check(&c->trigger, n, agreement_leads(&c->agreement), &seen,
+					&c->due_usec);
 
-	consider_wanting(n);
-	if (!c->wants)
-		return ERR_OK;
-	c->activity = CHECKPOINT_AWAITS_ACKS;
-	const enum err e = n->unsettled ? ERR_OK : update_wanted(n);
-
-	if (e || n->unsettled || !c->wanted)
-		return e;
-	if (!vector_covers(base ? base->head.seen : NULL, c->wanted) ||
-	    (node_purge_pending(n).len && c->wanted->count))
-		return make_when_stable(n);
-	c->wants = c->has_request = false;
-	c->activity = CHECKPOINT_IDLE;
-	return ERR_OK;
+	if (c->trigger.wants)
+		c->activity = CHECKPOINT_AWAITS_ACKS;
+	if (seen && !awaits_decision(n) && may_begin_job(n))
+		e = begin_making(n, seen);
+	vector_unref(seen);
+	return e;
 }
 
 static enum err on_objection(struct node *n, const struct checkpoint_id *id,
@@ -852,11 +631,11 @@ static enum err on_objection(struct node *n, const struct checkpoint_id *id,
 			    "not used. Run peerfs fsck on both devices",
 			    by->name);
 		c->told_mismatch = *id;
-		c->wants = c->has_request = false;
-		c->make_usec = n->now + REMAKE_USEC;
+		node_trigger_cancel(&c->trigger);
+		c->trigger.rest_usec = n->now + REMAKE_USEC;
 	}
-	schedule(c, c->make_usec);
-	return c->make_usec <= n->now ? issue(n, &no_id, VERDICT_NONE) : ERR_OK;
+	schedule(c, c->trigger.rest_usec);
+	return c->trigger.rest_usec <= n->now ? issue(n, &no_id, VERDICT_NONE) : ERR_OK;
 }
 
 static enum err await_approval(struct node *n, const struct checkpoint_id *id)
@@ -875,8 +654,9 @@ static enum err await_approval(struct node *n, const struct checkpoint_id *id)
 		return on_objection(n, id, objector);
 	if (!agreement_all(&c->agreement, agreement_has_approved, id))
 		return ERR_OK;
-	c->make_usec = n->now + INTERVAL_USEC * (members > STABLE_SMALL_FOLDER ? members : 1);
-	return adopt(n, x);
+	c->trigger.rest_usec =
+		n->now + INTERVAL_USEC * (members > STABLE_SMALL_FOLDER ? members : 1);
+	return node_base_adopt(n, x);
 }
 
 /* ---- the plan ---- */
@@ -904,7 +684,7 @@ static enum err plan_proposals(struct node *n, const struct agreement_choice *ch
 	}
 	if (is_admin && n->have_keys)
 		return consider_making(n);
-	c->wants = c->has_request = false;
+	node_trigger_cancel(&c->trigger);
 	return ERR_OK;
 }
 
@@ -915,11 +695,12 @@ static enum err plan(struct node *n)
 
 	c->activity = CHECKPOINT_IDLE;
 	c->is_behind = false;
+	c->base = node_base_id(n);
 	if (!is_enabled)
-		c->wants = c->has_request = false;
+		node_trigger_cancel(&c->trigger);
 	if (!is_enabled && !is_needed(n) && !node_floor_number(n)) {
 		part_sync_stop(&c->sync);
-		return log_base_number(n->log) ? adopt(n, NULL) : ERR_OK;
+		return log_base_number(n->log) ? node_base_adopt(n, NULL) : ERR_OK;
 	}
 	if (log_base_is_ahead(n->log))
 		return ERR_OK;
@@ -938,7 +719,7 @@ static enum err plan(struct node *n)
 		e = issue(n, NULL, VERDICT_NONE);
 	if (e)
 		return e;
-	const struct agreement_choice choice = {n, is_usable, base_id(n), is_newcomer(n)};
+	const struct agreement_choice choice = {n, is_usable, node_base_id(n), is_newcomer(n)};
 	const struct checkpoint_id adopted = agreement_adopted(&c->agreement, &choice);
 
 	if (adopted.number)
@@ -973,8 +754,10 @@ static enum err advance(struct node *n)
 	struct node_checkpoint *c = n->checkpoint;
 
 	c->due_usec = UINT64_MAX;
-	if (!is_running(n)) {
+	if (!is_running(n) || is_outdated(n))
 		cancel_job(c);
+	if (!is_running(n)) {
+		c->base = node_base_id(n);
 		c->activity = CHECKPOINT_IDLE;
 		return ERR_OK;
 	}
@@ -985,7 +768,9 @@ static enum err advance(struct node *n)
 	e = plan(n);
 	if (!e && may_speak(c) && !log_base_is_ahead(n->log))
 		e = issue(n, NULL, VERDICT_NONE);
-	return e ? e : drop_unused(n);
+	if (e || c->job || generations_is_claimed(n->generations))
+		return e;
+	return node_base_drop_unused(n, is_wanted);
 }
 
 enum err node_checkpoint_tick(struct node *n)
@@ -1057,12 +842,14 @@ static uint64_t replan_time(struct node *n, const struct event *ev)
 	const bool has_written = n->step.acts->journal.len > 0;
 	const bool is_waiting = c->activity != CHECKPOINT_IDLE || c->is_behind;
 
-	if (ev->kind == EV_START || c->report_changes != reports_changes(c->reports) ||
+	if (ev->kind == EV_START || is_outdated(n) ||
+	    c->report_changes != reports_changes(c->reports) ||
 	    c->roster_records != roster_records(n->roster))
 		return 0;
 	if (ev->kind == EV_VECTOR || ev->kind == EV_DOWN)
 		return reports_changes(c->reports) > 1 ? 0 : UINT64_MAX;
-	if (is_waiting && (ev->kind == EV_ACK || ev->kind == EV_BUNDLE_SEALED) && c->has_request)
+	if (is_waiting && (ev->kind == EV_ACK || ev->kind == EV_BUNDLE_SEALED) &&
+	    c->trigger.has_request)
 		return 0;
 	if (is_waiting && (has_written || ev->kind == EV_ACK || ev->kind == EV_RELEASE))
 		return n->now + RECHECK_USEC;
@@ -1101,14 +888,15 @@ enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
 void node_checkpoint_status(struct node *n, struct checkpoint_status *ret)
 {
 	const struct node_checkpoint *c = n->checkpoint;
-	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *base = node_base_get(n);
 	const struct checkpoint *x = checkpoints_find(n->checkpoints, &c->target);
 
 	*ret = (struct checkpoint_status){.activity = log_base_is_ahead(n->log) ? CHECKPOINT_LOADING
 										: c->activity,
 					  .is_enabled = agreement_is_enabled(&c->agreement),
 					  .is_behind = node_checkpoint_is_behind(n),
-					  .has_request = c->has_request,
+					  .has_request = c->trigger.has_request,
+					  .has_spare_rows = generations_has_garbage(n->generations),
 					  .candidate = reports_own(c->reports)->candidate.number,
 					  .log_bytes = log_bytes(n->log)};
 	if (base) {
@@ -1127,7 +915,7 @@ static enum checkpoint_blocker blocker_of(struct node *n, const struct roster_me
 	const struct node_checkpoint *c = n->checkpoint;
 	const struct agreement *a = &c->agreement;
 	const struct checkpoint_report *r = reports_of(c->reports, &m->device);
-	const struct checkpoint_id base = base_id(n);
+	const struct checkpoint_id base = node_base_id(n);
 
 	if (!(m->rules & RULE_CHECKPOINTS))
 		return BLOCKER_OLD_VERSION;
@@ -1135,8 +923,8 @@ static enum checkpoint_blocker blocker_of(struct node *n, const struct roster_me
 		return BLOCKER_MISMATCH;
 	if (agreement_is_self(a, m))
 		return BLOCKER_NONE;
-	if (c->activity == CHECKPOINT_AWAITS_ACKS && c->wanted &&
-	    !vector_covers(stable_known(n->stable, &m->device), c->wanted))
+	if (c->activity == CHECKPOINT_AWAITS_ACKS && c->trigger.wanted &&
+	    !vector_covers(stable_known(n->stable, &m->device), c->trigger.wanted))
 		return BLOCKER_NO_ACK;
 	if (c->activity == CHECKPOINT_AWAITS_APPROVAL && r->verdict != VERDICT_PROPOSED &&
 	    !agreement_has_approved(a, m, &reports_own(c->reports)->candidate))

@@ -31,6 +31,7 @@ struct checkpoint_status {
 	bool is_enabled; /* false if a member lacks them, or in a compatible folder */
 	bool is_behind; /* the tree is incomplete or outdated until a checkpoint has been loaded */
 	bool has_request; /* node_checkpoint_request() has not been served yet */
+	bool has_spare_rows; /* the rows of a replaced tree are still being deleted */
 	uint64_t base, candidate; /* numbers; 0: none */
 	int64_t base_ms; /* when the base was made */
 	uint64_t base_bytes;
@@ -65,14 +66,9 @@ bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkp
  */
 enum err node_checkpoint_request(struct node *n) MUST_USE;
 
-const struct checkpoint *node_checkpoint_base(const struct node *n); /* or NULL */
 /* Return a checkpoint that must replace the tree, or NULL.  It is trusted, complete and valid.  Its
  * number is above the base's.  node_floor.c adopts it. */
 const struct checkpoint *node_checkpoint_to_load(const struct node *n);
-/* Make a checkpoint the base, without a journal entry.  is_load forces a rebuild.  NULL removes the
- * base.  date_ms becomes its date, unless it has been adopted before. */
-enum err node_checkpoint_set_base(struct node *n, const struct checkpoint *c, int64_t date_ms,
-				  bool is_load) MUST_USE;
 /* Return true if the members agree that the logs may be truncated up to the base.  If they would
  * agree except that the roster lacks the statement that excludes older versions, write it. */
 bool node_checkpoint_may_truncate(struct node *n);

@@ -11,6 +11,7 @@
  */
 #include "replica/node_floor_raise.h"
 #include "replica/node_backfill.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor_impl.h"
 #include "replica/node_impl.h"
@@ -99,7 +100,7 @@ static enum err export_uses(struct node *n, struct floor_export *x)
 
 static uint64_t purged_in_base(const struct node *n)
 {
-	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *base = node_base_get(n);
 
 	return base ? base->head.purged : 0;
 }
@@ -165,7 +166,7 @@ static enum err begin_load(struct node *n, const struct floor *pending)
 	enum err e = node_floor_store(n);
 
 	if (!e)
-		e = node_checkpoint_set_base(n, c, pending->date_ms, true);
+		e = node_base_set(n, c, pending->date_ms, true);
 	return e ? e : node_backfill_begin(n);
 }
 
@@ -221,7 +222,7 @@ static const struct checkpoint *expired(const struct node *n)
 		n->config.keep_ms ? adopted_by(n, node_clock_expiry_ms(n) - n->config.keep_ms)
 				  : NULL;
 
-	return c == node_checkpoint_base(n) || n->now >= n->floor->rest_usec ? c : NULL;
+	return c == node_base_get(n) || n->now >= n->floor->rest_usec ? c : NULL;
 }
 
 static const struct checkpoint *truncation_target(const struct node *n)

@@ -13,7 +13,7 @@
 #include "base/map.h"
 #include "base/room.h"
 #include "replica/checkpoint/loader.h"
-#include "replica/node_checkpoint.h"
+#include "replica/node_base.h"
 #include "replica/node_floor_impl.h"
 #include "replica/node_impl.h"
 
@@ -156,7 +156,7 @@ static enum err load_some(struct node *n)
 	}
 	const enum err e = loader_step(&state->loader);
 
-	return e ? e : node_checkpoint_set_base(n, state->loader.from, state->floor.date_ms, false);
+	return e ? e : node_base_set(n, state->loader.from, state->floor.date_ms, false);
 }
 
 enum err node_floor_start_load(struct node *n)

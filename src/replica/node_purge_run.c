@@ -20,6 +20,7 @@
  *after the last row and block have gone.
  */
 #include "replica/node_purge_run.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
@@ -46,7 +47,7 @@ static const struct checkpoint *find_news(const struct node *n)
 	const struct checkpoint *c = node_checkpoint_to_load(n);
 
 	if (!c)
-		c = node_checkpoint_base(n);
+		c = node_base_get(n);
 	return c && c->head.purged > n->purge->seen ? c : NULL;
 }
 
@@ -74,7 +75,7 @@ static enum err read_list(struct node *n, const struct checkpoint *c, struct wr 
 static enum err take_news(struct node *n, const struct checkpoint *c)
 {
 	struct node_purge *p = n->purge;
-	const bool is_known = c == node_checkpoint_base(n) && c->head.purged == c->id.number &&
+	const bool is_known = c == node_base_get(n) && c->head.purged == c->id.number &&
 			      p->list.len <= PURGE_LIST_BYTES_MAX;
 	auto_wr list = {0};
 	enum err e = is_known && own_role(n) != ROLE_HELPER ? read_list(n, c, &list) : ERR_NOENT;
@@ -288,7 +289,7 @@ static void cancel(struct node *n)
 
 enum err node_purge_run_load(struct node *n)
 {
-	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *base = node_base_get(n);
 	const enum err e = node_purge_load(n);
 
 	return e || !base ? e : node_purge_adopted(n, base);

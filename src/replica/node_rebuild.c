@@ -18,7 +18,7 @@
  */
 #include "replica/node_rebuild.h"
 #include "replica/checkpoint/loader.h"
-#include "replica/node_checkpoint.h"
+#include "replica/node_base.h"
 #include "replica/node_floor.h"
 #include "replica/node_guard.h"
 #include "replica/node_impl.h"
@@ -55,7 +55,7 @@ struct node_rebuild {
 
 static struct premises premises_of(const struct node *n)
 {
-	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *base = node_base_get(n);
 	const bool from_floor = base && node_floor_doubts_history(n);
 	const struct checkpoint *floor = checkpoints_find(n->checkpoints, &node_floor_get(n)->id);
 

@@ -20,6 +20,7 @@
  */
 #include "replica/node_rescue.h"
 #include "base/escape.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
 #include "replica/rescue/salvage.h"
@@ -272,7 +273,7 @@ static enum err begin_drain(struct node *n)
 static enum err begin_search(struct node *n, const struct checkpoint *c)
 {
 	struct node_rescue *r = n->rescue;
-	const struct checkpoint *base = node_checkpoint_base(n);
+	const struct checkpoint *base = node_base_get(n);
 	struct unseen_config config = {.scratch = {.generations = n->generations,
 						   .checkpoints = n->checkpoints,
 						   .io = &n->config.io,

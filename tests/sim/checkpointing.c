@@ -15,6 +15,7 @@
 #include "needed.h"
 #include "oracle_impl.h"
 #include "purging.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
@@ -98,7 +99,7 @@ static bool made_has(const struct world *w, const struct made *m, const struct s
 
 bool checkpointing_base_has(const struct simnode *n, const struct seen *bundle)
 {
-	const struct checkpoint *base = n->w->checkpointing ? node_checkpoint_base(n->node) : NULL;
+	const struct checkpoint *base = n->w->checkpointing ? node_base_get(n->node) : NULL;
 
 	return base && made_has(n->w, find_made(n->w, &base->id), bundle);
 }
@@ -323,7 +324,7 @@ static void note_base(struct simnode *n, enum world_count what)
 	static const char *const verbs[] = {[COUNT_ADOPTED] = "adopts",
 					    [COUNT_LOADED] = "has loaded",
 					    [COUNT_FLOORS] = "sets a floor, with"};
-	const struct checkpoint *base = node_checkpoint_base(n->node);
+	const struct checkpoint *base = node_base_get(n->node);
 	const struct made *m = base ? find_made(n->w, &base->id) : NULL;
 
 	n->w->counts[what]++;
@@ -366,11 +367,10 @@ static struct simnode *find_laggard(struct world *w, bool wants_floor)
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
 		if (!world_is_member(n))
 			continue;
-		const struct checkpoint *base = n->node ? node_checkpoint_base(n->node) : NULL;
+		const struct checkpoint *base = n->node ? node_base_get(n->node) : NULL;
 
 		if (!base || !vector_covers(base->head.cut, w->checkpointing->wanted) ||
-		    checkpoint_format_compare(&base->id,
-					      &node_checkpoint_base(w->nodes[0].node)->id) ||
+		    checkpoint_format_compare(&base->id, &node_base_get(w->nodes[0].node)->id) ||
 		    (wants_floor && node_floor_number(n->node) != base->id.number))
 			return n;
 	}
@@ -406,7 +406,7 @@ static void report_laggard(struct world *w, bool wants_floor)
 
 static void check_truncated(struct simnode *n)
 {
-	const struct vector *cut = node_checkpoint_base(n->node)->head.cut;
+	const struct vector *cut = node_base_get(n->node)->head.cut;
 	struct compact_entry entry;
 	struct bytes payload;
 	uint64_t payload_at;

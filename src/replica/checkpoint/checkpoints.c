@@ -296,7 +296,7 @@ enum err checkpoints_drop(struct checkpoints *all, struct checkpoint *c)
 	return e ? e : kv_each(all->kv, step_key_view(&parts), delete_row, all->kv);
 }
 
-enum err checkpoints_drop_orphans(struct checkpoints *all, uint64_t label)
+enum err checkpoints_drop_orphans(struct checkpoints *all)
 {
 	const size_t prefix = key_of(ROW_PART).len;
 
@@ -309,7 +309,7 @@ enum err checkpoints_drop_orphans(struct checkpoints *all, uint64_t label)
 			return e == ERR_NOENT ? ERR_OK : e;
 		from = bytes_get_be64(key.at + prefix);
 		k = label_key(from);
-		if (from != label && !find_label(all, from))
+		if (!find_label(all, from))
 			e = kv_each(all->kv, step_key_view(&k), delete_row, all->kv);
 		if (e || from == UINT64_MAX)
 			return e;

@@ -42,8 +42,8 @@ enum err checkpoints_set_adopted(struct checkpoints *all, struct checkpoint *c,
 				 int64_t date_ms) MUST_USE;
 /* Forget a checkpoint and its parts, and free it. */
 enum err checkpoints_drop(struct checkpoints *all, struct checkpoint *c) MUST_USE;
-/* Forget the parts that belong to no head, except those with this label. */
-enum err checkpoints_drop_orphans(struct checkpoints *all, uint64_t label) MUST_USE;
+/* Forget the parts that belong to no head. */
+enum err checkpoints_drop_orphans(struct checkpoints *all) MUST_USE;
 
 /* Return true if a J_CHECKPOINT or J_PART entry, with its body at this offset, is still needed. */
 bool checkpoints_needs(struct checkpoints *all, enum journal_kind kind, struct bytes body,

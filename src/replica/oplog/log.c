@@ -17,6 +17,7 @@
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
 #include "replica/tree/history.h"
+#include "replica/tree/snapshot.h"
 
 struct log *log_new(struct kv *kv, struct view *view, const struct folder_id *folder)
 {
@@ -476,6 +477,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 	enum err e = at ? ERR_OK : fail(ERR_NOMEM);
 
 	(void)view_doubtful(l->view);
+	(void)snapshot_take_revival(l->view);
 	l->records += b->count;
 	if (allowance != UINT64_MAX)
 		view_try(l->view, allowance);
@@ -501,6 +503,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 	if (!e && !*undone)
 		e = note_dots(l, &dots);
 	free(at);
+	l->base.is_suspect = (snapshot_take_revival(l->view) || l->base.is_suspect) && !*undone;
 	if (!e && view_doubtful(l->view))
 		e = log_look_back(l, s, b, lost, &stray);
 	if (!e && bad && !stray && !*undone && !s->replaying)

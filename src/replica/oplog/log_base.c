@@ -18,7 +18,6 @@
  */
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
-#include "replica/tree/snapshot.h"
 
 #define ROW_LOADED 'n'
 #define ROW_WATCHED 'w'
@@ -258,8 +257,7 @@ static enum err add_suspect(struct log *l, struct where in)
 enum err log_base_note(struct log *l, struct where in, const struct vector *vec)
 {
 	struct log_base *b = &l->base;
-	const bool revives = snapshot_take_revival(l->view);
-	const bool is_suspect = revives || b->is_suspect || log_inc_of(l, in.inc)->trunk.inc;
+	const bool is_suspect = b->is_suspect || log_inc_of(l, in.inc)->trunk.inc;
 	enum err e = ERR_OK;
 
 	b->is_suspect = false;

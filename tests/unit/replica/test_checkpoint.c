@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_checkpoint.c - checkpoints are made, verified by every member, adopted and loaded */
 #include "pair.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
@@ -111,8 +112,7 @@ static void test_all_roles_adopt_without_a_rebuild(void **state)
 		assert_int_equal(status(&p.b).log_bytes, 0);
 		assert_false(status(&p.a).has_request);
 		assert_int_equal(p.a.rebuilt + p.b.rebuilt, 0);
-		assert_int_equal(node_checkpoint_base(p.b.node)->head.inodes,
-				 2); /* with the root */
+		assert_int_equal(node_base_get(p.b.node)->head.inodes, 2); /* with the root */
 		request(&p.a);
 		assert_int_equal(status(&p.a).base, 1);
 		if (role < ROLE_ADMIN) {
@@ -214,10 +214,10 @@ static void test_two_admins_agree_on_one(void **state)
 	assert_int_equal(status(&p.b).activity, CHECKPOINT_AWAITS_APPROVAL);
 	pair_link(&p);
 	go_on();
-	assert_non_null(node_checkpoint_base(p.a.node));
-	assert_non_null(node_checkpoint_base(p.b.node));
-	assert_memory_equal(&node_checkpoint_base(p.a.node)->id,
-			    &node_checkpoint_base(p.b.node)->id, sizeof(struct checkpoint_id));
+	assert_non_null(node_base_get(p.a.node));
+	assert_non_null(node_base_get(p.b.node));
+	assert_memory_equal(&node_base_get(p.a.node)->id, &node_base_get(p.b.node)->id,
+			    sizeof(struct checkpoint_id));
 }
 
 /* The admin's program has a fault: it loses the last record of each bundle that it reads again. */

@@ -5,6 +5,7 @@
  * The admin A revokes B.  C has applied a file of B that A had not seen, so C must rebuild.
  */
 #include "pair.h"
+#include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
 #include "replica/node_rebuild.h"
@@ -364,8 +365,7 @@ static void edit_often(struct side *s, const char *name)
 static void await_checkpoint(struct pair *p, struct side *c)
 {
 	assert_int_equal(node_checkpoint_request(p->a.node), ERR_OK);
-	for (unsigned k = 0; !node_checkpoint_base(c->node) || !node_checkpoint_base(p->b.node);
-	     k++) {
+	for (unsigned k = 0; !node_base_get(c->node) || !node_base_get(p->b.node); k++) {
 		assert_true(k < TICKS_MAX);
 		pair_wait(p, TICK_USEC);
 		pair_run(p);
