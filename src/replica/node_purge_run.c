@@ -39,6 +39,16 @@ static enum role own_role(const struct node *n)
 	return roster_role(n->roster, &n->config.device.pub);
 }
 
+static bool has_blocks(struct node *n)
+{
+	struct hash name = {{0}};
+	uint64_t addr;
+	uint32_t stored;
+	uint8_t kind;
+
+	return mapping_next_piece(n->kv, &name, &addr, &kind, &stored) != ERR_NOENT;
+}
+
 /* ---- adoption ---- */
 
 /* Return a checkpoint with a later purge than this device has seen, or NULL. */
@@ -86,7 +96,7 @@ static enum err take_news(struct node *n, const struct checkpoint *c)
 		return e;
 	p->seen = c->head.purged;
 	p->is_state_changed = true;
-	if (vector_covers(NULL, log_held(n->log)) && !n->pieces && p->phase == PURGE_IDLE) {
+	if (vector_covers(NULL, log_held(n->log)) && !has_blocks(n) && p->phase == PURGE_IDLE) {
 		p->erased = p->seen; /* it has just joined */
 		return ERR_OK;
 	}
@@ -204,7 +214,7 @@ static enum err next_helper_round(struct node *n)
 	p->rounds = helper_rounds(n);
 	if (!p->last_round)
 		p->last_round = p->rounds + HELPER_ROUNDS;
-	if (n->pieces && p->rounds < p->last_round)
+	if (has_blocks(n) && p->rounds < p->last_round)
 		return node_lists_on_collect(n, &(struct event){.kind = EV_COLLECT_HELPERS});
 	node_purge_enter(p, PURGE_ERASING_FILES);
 	return ERR_OK;
@@ -328,7 +338,7 @@ enum err node_purge_run_end_step(struct node *n, const struct event *ev)
 		end_collection(n);
 	if ((p->phase == PURGE_TRUNCATING && is_truncated(n)) ||
 	    (p->phase == PURGE_AWAITS_MEMBERS && ev->kind != EV_TICK) ||
-	    (p->phase == PURGE_LISTING && (helper_rounds(n) != p->rounds || !n->pieces)))
+	    (p->phase == PURGE_LISTING && (helper_rounds(n) != p->rounds || !has_blocks(n))))
 		p->due_usec = 0;
 	return ERR_OK;
 }

@@ -138,6 +138,23 @@ def leaves_no_trace_on_any_member(make):
     assert purge(admin, top)["done"]
 
 
+@pytest.mark.slow(15)
+def a_helper_erases_what_it_stored_before_its_restart(make):
+    a, vault = make("alpha"), make("vault")
+    a.create()
+    search = Search(a, MARK)
+    vault.run("join", a.invite("--role", "helper"))
+    save(a, NAME, marked(100000))
+    a.run("wait", "docs", "--helper")
+    search.sample_blocks(files_of(vault))
+    assert search.samples
+    vault.run("daemon", "restart")
+    os.unlink(a.path(NAME))
+    eventually(a.connected, what="a connection")
+    purge(a, NAME, "--yes")
+    check_no_traces(search, a, vault)
+
+
 def erases_old_versions_and_leaves_the_current_one(make):
     a = make("alpha")
     a.create()
