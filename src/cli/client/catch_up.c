@@ -19,13 +19,19 @@ static json_t *ask(struct ctl *c, const char *folder)
 static void draw(struct progress *bar, const json_t *folder)
 {
 	static const char fetching[] = "Fetching the list of files";
-	static const char loading[] = "Loading the list of files";
+	static const char loading[] = "Loading the list of files...";
 	static const char changes[] = "Catching up";
 	const json_t *checkpoints = json_object_get(folder, "checkpoints");
 	const char *label = !field_flag(checkpoints, "loading")             ? changes
 			    : field_is(checkpoints, "activity", "fetching") ? fetching
 									    : loading;
 
+	if (label == loading) { /* there are no figures */
+		if (bar->visible && bar->label != loading)
+			terminal_show_line(loading);
+		bar->label = loading;
+		return;
+	}
 	if (label != bar->label)
 		*bar = progress_start(label);
 	if (label == changes) {

@@ -45,12 +45,15 @@ static enum err make_plan(struct job *job, bool finds_sharers)
 	config.now_t = node_purge_now(n);
 	enum err e = recall_parent(node_view(n), job->path, &config.parent, &config.name);
 
-	if (!e)
-		e = purge_plan_new(node_view(n), &config, &job->plan);
+	if (e == ERR_NOENT || e == ERR_NOTDIR)
+		e = ERR_OK;
+	else if (!e)
+		e = job->earlier.bad ? fail(ERR_NOMEM)
+				     : purge_plan_new(node_view(n), &config, &job->plan);
 	while (job->plan && (e = node_purge_plan(n, job->plan)) == ERR_AGAIN)
 		host_yield(h);
 	host_unlock(h);
-	return e == ERR_NOENT || e == ERR_NOTDIR ? ERR_OK : e;
+	return e;
 }
 
 /* The bounds of names follow the clock, so they are left out. */

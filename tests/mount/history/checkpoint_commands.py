@@ -82,7 +82,7 @@ def join_returns_when_the_checkpoint_is_loaded(make):
     a, b, c = make("alpha"), make("beta"), make("gamma")
     a.create()
     change(a, 2000)
-    assert gc(a, "--older-than", "0")["log_truncated"]
+    assert gc(a)["made"]
     b.join(a.invite())
     assert len(os.listdir(b.dir)) == 2000 and not b.error
     Terminal(c, "join", a.invite(), c.dir).finish()
