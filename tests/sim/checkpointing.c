@@ -15,10 +15,14 @@
 #include "needed.h"
 #include "oracle_impl.h"
 #include "purging.h"
+#include "replica/node_backfill.h"
 #include "replica/node_base.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
+#include "replica/node_floor_raise.h"
 #include "replica/node_impl.h"
+#include "replica/node_purge_run.h"
+#include "replica/node_rescue.h"
 #include "returning.h"
 #include "simnode.h"
 
@@ -114,6 +118,23 @@ bool checkpointing_load_has(const struct simnode *n, const struct seen *bundle)
 bool checkpointing_is_behind(const struct simnode *n)
 {
 	return n->w->checkpointing && node_checkpoint_is_behind(n->node);
+}
+
+const char *checkpointing_due_part(const struct simnode *n)
+{
+	static const struct {
+		const char *name;
+		uint64_t (*deadline)(const struct node *n);
+	} parts[] = {{"a checkpoint", node_checkpoint_deadline},
+		     {"its floor", node_floor_raise_deadline},
+		     {"a rescue", node_rescue_deadline},
+		     {"a backfill", node_backfill_deadline},
+		     {"a purge", node_purge_run_deadline}};
+
+	for (size_t k = 0; k < ARRAY_LEN(parts); k++)
+		if (parts[k].deadline(n->node) <= n->w->now)
+			return parts[k].name;
+	return "another reason";
 }
 
 /* ---- items ---- */

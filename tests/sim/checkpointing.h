@@ -31,6 +31,7 @@ bool checkpointing_base_has(const struct simnode *n, const struct seen *bundle);
 bool checkpointing_load_has(const struct simnode *n, const struct seen *bundle);
 /* Return true if a device's tree is about to be replaced by a checkpoint. */
 bool checkpointing_is_behind(const struct simnode *n);
+const char *checkpointing_due_part(const struct simnode *n); /* that wants a tick now */
 struct checkpoint_id checkpointing_any_id(struct world *w); /* mostly the last that was made */
 struct checkpoint_report checkpointing_last_report(const struct simnode *n);
 

@@ -88,6 +88,40 @@ bool returning_explains(struct world *w, const struct closed *c)
 	return false;
 }
 
+bool returning_may_be_outdated(const struct world *w, uint64_t inc)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		if (s->b->head.inc == inc && w->counts[COUNT_ADOPTED])
+			return w->nodes[s->node].was_restored || w->nodes[s->node].removed;
+	return false;
+}
+
+static bool has_copy(struct world *w, const struct record *version)
+{
+	struct oracle *o = w->oracle;
+	struct hash sum;
+
+	if (!oracle_content_sum(w, version->content.content, &sum))
+		return false;
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (!inode_equal(r->inode, version->inode) &&
+			    oracle_has_contents(w, r, &sum) && oracle_holds(&w->nodes[0], s))
+				return true;
+	return false;
+}
+
+bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version)
+{
+	if (!returning_may_be_outdated(w, in->b->head.inc))
+		return false;
+	/* Its author writes the copy after the load, so that may come later than the record. */
+	return !w->healed || is_ended_by_author(w->oracle, in->node, version) ||
+	       has_copy(w, version);
+}
+
 bool returning_lacks_history(const struct simnode *n)
 {
 	struct backfill_status status = {0};

@@ -11,6 +11,11 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J
 
 /* Return true if a load explains why no member has applied a version with acknowledged contents. */
 bool returning_explains(struct world *w, const struct closed *c);
+/* Return true if the author of a log may have missed a checkpoint, which may therefore have dropped
+ * the files that its records concern. */
+bool returning_may_be_outdated(const struct world *w, uint64_t inc);
+/* Return true if a version in such a log is safe although the members have skipped its record. */
+bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version);
 /* Return true if a device has yet to fetch the history before its checkpoint. */
 bool returning_lacks_history(const struct simnode *n);
 /* Return true if a device has finished loading, rescuing and fetching history. */

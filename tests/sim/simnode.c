@@ -22,9 +22,9 @@
 #include "replica/node_compact.h"
 #include "replica/node_floor_start.h"
 #include "replica/node_impl.h"
-#include "replica/node_parts.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/view_impl.h"
+#include "returning.h"
 #include "roaming.h"
 #include "simfile.h"
 #include "simio.h"
@@ -166,11 +166,13 @@ static void reports(struct simnode *n, const char *text)
 	bool skipped = strstr(text, "refer to files that do not exist") != NULL;
 	if (skipped && sscanf(text, "%*[^(](batch %llx", &inc) != 1)
 		world_fail(n->w, "node %u: does not say of which bundle it skips records", n->no);
-	else if (skipped && !plan_lies(n->w->p) && oracle_honest(n->w, inc))
+	else if (skipped && !plan_lies(n->w->p) && oracle_honest(n->w, inc) &&
+		 !returning_may_be_outdated(n->w, inc))
 		world_fail(n->w, "node %u: skips records of an honest device", n->no);
-	/* Only a device that was restored, or is still joining, writes below the stable line. */
+	/* Only a restored, returning or still joining device writes below the stable line. */
 	if (strstr(text, "deleted long ago") && !plan_lies(n->w->p) &&
-	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE) && !oracle_joiner_wrote_early(n->w))
+	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE) &&
+	    !plan_has(n->w->p, ITEM_DISMISS, ITEM_DISMISS) && !oracle_joiner_wrote_early(n->w))
 		world_fail(n->w, "node %u: forgot too early", n->no);
 }
 
@@ -699,7 +701,7 @@ void simnode_restore(struct simnode *n, bool files, uint64_t len)
 	n->disk.moved = files;
 	n->snap = old.snap;
 	n->order.count = 0;
-	n->stale = n->restored = true;
+	n->stale = n->restored = n->was_restored = true;
 	oracle_restored(n);
 	(void)world_timer_of(n, TIMER_START, len);
 	world_say(n->w, "node %u: the image is put back", n->no);
@@ -761,12 +763,6 @@ void simnode_free(struct simnode *n)
 
 /* ---- timers ---- */
 
-static void report_spin(struct simnode *n)
-{
-	world_fail(n->w, "node %u: ticks without end%s", n->no,
-		   node_parts_deadline(n->node) <= n->w->now ? ", for checkpoints" : "");
-}
-
 static void on_tick(struct simnode *n)
 {
 	struct event ev = {.kind = EV_TICK};
@@ -779,7 +775,8 @@ static void on_tick(struct simnode *n)
 	n->ticks = n->ticked_at == n->w->now ? n->ticks + 1 : 0;
 	n->ticked_at = n->w->now;
 	if (n->ticks == TICKS_MAX)
-		report_spin(n);
+		world_fail(n->w, "node %u: ticks without end, for %s", n->no,
+			   checkpointing_due_part(n));
 	if (simnode_step(n, &ev) != ERR_NOSPC)
 		return;
 	ev = (struct event){.kind = EV_TICK}; /* reads that waited long enough end all the same */

@@ -507,8 +507,9 @@ static bool has(const struct simnode *n, const struct tree *t, const struct reco
 	return false;
 }
 
-static void check_version(const struct simnode *n, const struct tree *t, const struct record *r)
+static void check_version(const struct simnode *n, const struct tree *t, const struct told *version)
 {
+	const struct record *r = version->r;
 	struct world *w = n->w;
 	struct hash sum;
 
@@ -516,7 +517,7 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		world_fail(w, "a version has a content that nobody sealed");
 		return;
 	}
-	if (has(n, t, r, &sum, 0))
+	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r))
 		return;
 	oracle_say_records(w, r->inode);
 	oracle_say_records(w, hash_copy_id(r->inode, r->dot));
@@ -551,7 +552,7 @@ static void check_versions(const struct simnode *n, const struct tree *t)
 	for (struct told y = {0}; !n->w->failed && next_told(n, &y);)
 		if (!y.in->lie && y.r->kind == REC_CONTENT && !y.r->content.dropped &&
 		    !(lacks_earlier_name(n, &y) && remembered(n, y.r)))
-			check_version(n, t, y.r);
+			check_version(n, t, &y);
 }
 
 /* ---- nothing comes back ---- */

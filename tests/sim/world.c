@@ -35,6 +35,8 @@
 #define JOIN_LIMIT (20 * 60 * SIM_SECOND)
 #define HEAL_LIMIT (10 * 60 * SIM_SECOND)
 #define READ_LIMIT (10 * 60 * SIM_SECOND)
+#define CHECKPOINT_LIMIT (60 * 60 * SIM_SECOND) /* it waits while a mass change may be under way   \
+						 */
 #define MEET (10 * SIM_SECOND) /* in this time all that may be connected are */
 #define DECIDE (5 * SIM_SECOND) /* members look so often what their brakes hold */
 #define BRAKE_SHARE 10 /* percent */
@@ -703,7 +705,7 @@ static void expire_all(struct world *w)
 
 static bool run_until(struct world *w, bool (*done)(struct world *w))
 {
-	return run(w, HEAL_LIMIT, done);
+	return run(w, plan_brakes(w->p) ? CHECKPOINT_LIMIT : HEAL_LIMIT, done);
 }
 
 /* All members truncate their logs and lose their indexes, and still show the same. */
