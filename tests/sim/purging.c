@@ -153,16 +153,19 @@ static bool record_has_mark(struct world *w, const struct record *r)
 	return has;
 }
 
-/* Return true if users have copied the mark, or given the name to another file. */
+/* Return true if users have copied the mark or given the name to another file, or if it is in a
+ * quarantined change.  peerfs-semantics(7) says that such copies remain. */
 static bool has_spread(struct world *w)
 {
-	const struct oracle *o = w->oracle;
+	struct oracle *o = w->oracle;
 
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
 			if (r->kind == REC_INODE && r->ino.has_origin
 				    ? inode_equal(r->ino.origin_inode, w->secret)
-				    : !inode_equal(r->inode, w->secret) && record_has_mark(w, r))
+				    : (!inode_equal(r->inode, w->secret) ||
+				       !oracle_holds(&w->nodes[0], s)) &&
+					      record_has_mark(w, r))
 				return true;
 	return false;
 }

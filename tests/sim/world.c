@@ -35,8 +35,9 @@
 #define JOIN_LIMIT (20 * 60 * SIM_SECOND)
 #define HEAL_LIMIT (10 * 60 * SIM_SECOND)
 #define READ_LIMIT (10 * 60 * SIM_SECOND)
-#define CHECKPOINT_LIMIT (60 * 60 * SIM_SECOND) /* it waits while a mass change may be under way   \
-						 */
+#define CHECKPOINT_LIMIT                                                                           \
+	(60 * 60 * SIM_SECOND) /* it waits while a mass change may be under way                    \
+				*/
 #define MEET (10 * SIM_SECOND) /* in this time all that may be connected are */
 #define DECIDE (5 * SIM_SECOND) /* members look so often what their brakes hold */
 #define BRAKE_SHARE 10 /* percent */
