@@ -41,7 +41,8 @@ struct bytes forging_page(struct simnode *n, struct bytes plain)
 	else
 		ret->at[at] ^= (uint8_t)(1u << world_below(w, 8));
 	n->has_forged = true;
-	world_say(w, "node %u: forges a page of %zu bytes at %zu", n->no, plain.len, at);
+	world_say(w, "node %u: forges byte %zu of %zu, in a page that starts with %02x", n->no, at,
+		  plain.len, plain.at[0]);
 	return wr_view(ret);
 }
 

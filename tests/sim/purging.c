@@ -7,8 +7,10 @@
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_purge.h"
+#include "replica/transfer/mapping.h"
 #include "simfile.h"
 #include "simnode.h"
+#include "simpool.h"
 #include "tree.h"
 
 #define MARK "purge-me-7f3a9c"
@@ -106,6 +108,18 @@ void purging_step(struct simnode *n)
 	(void)world_timer_of(n, TIMER_ERASE, world_about(n->w, SIM_SECOND));
 }
 
+/* As store/reclaim.c does, also erase the blocks that the index has never had. */
+static void erase_unused_blocks(struct simnode *n)
+{
+	const struct simpiece *end = n->disk.pieces + simpool_indexed_pieces(n);
+
+	for (const struct simpiece *p = n->disk.pieces; p < end; p++)
+		if (mapping_has(n->kv, &p->name) == ERR_NOENT)
+			simdisk_free(&n->disk, p->addr, NULL);
+	if (!n->rotten.len)
+		simdisk_erase_freed(&n->disk);
+}
+
 void purging_erase(struct simnode *n)
 {
 	struct purge_request done = {.what = PURGE_FILES_ERASED,
@@ -113,8 +127,7 @@ void purging_erase(struct simnode *n)
 
 	n->erases = false;
 	if (!n->full_until && compacting_run_fully(n) && done.number) {
-		if (!n->rotten.len)
-			simdisk_erase_freed(&n->disk);
+		erase_unused_blocks(n);
 		(void)simnode_step(n, &(struct event){.kind = EV_PURGE, .purge = &done});
 	}
 	purging_step(n);

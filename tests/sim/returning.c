@@ -20,6 +20,7 @@ void returning_loaded(struct simnode *n)
 {
 	struct oracle *o = n->w->oracle;
 
+	n->has_loaded = true;
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		s->precedes_load |= s->node == n->no;
 }
@@ -88,13 +89,20 @@ bool returning_explains(struct world *w, const struct closed *c)
 	return false;
 }
 
+/* A member whose changes are held back loads the next checkpoint, and saves them like the others.
+ */
+static bool is_outdated(const struct simnode *n)
+{
+	return n->was_restored || n->removed || (n->has_loaded && plan_brakes(n->w->p));
+}
+
 bool returning_may_be_outdated(const struct world *w, uint64_t inc)
 {
 	const struct oracle *o = w->oracle;
 
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		if (s->b->head.inc == inc && w->counts[COUNT_ADOPTED])
-			return w->nodes[s->node].was_restored || w->nodes[s->node].removed;
+			return is_outdated(&w->nodes[s->node]);
 	return false;
 }
 
@@ -129,6 +137,15 @@ bool returning_lacks_history(const struct simnode *n)
 	if (n->w->checkpointing)
 		node_backfill_status(n->node, &status);
 	return status.is_incomplete;
+}
+
+bool returning_is_read_only(const struct simnode *n)
+{
+	struct rescue_status status = {0};
+
+	if (n->w->checkpointing)
+		node_rescue_status(n->node, &status);
+	return status.is_read_only || checkpointing_is_behind(n);
 }
 
 bool returning_is_settled(const struct simnode *n)

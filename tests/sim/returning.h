@@ -18,6 +18,8 @@ bool returning_may_be_outdated(const struct world *w, uint64_t inc);
 bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version);
 /* Return true if a device has yet to fetch the history before its checkpoint. */
 bool returning_lacks_history(const struct simnode *n);
+/* Return true if a device refuses writes until it has loaded a checkpoint. */
+bool returning_is_read_only(const struct simnode *n);
 /* Return true if a device has finished loading, rescuing and fetching history. */
 bool returning_is_settled(const struct simnode *n);
 

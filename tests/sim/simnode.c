@@ -390,7 +390,7 @@ bool simnode_may_lack(const struct simnode *n)
 {
 	bool closes = n->rejected && !n->w->healed; /* what it had under way goes out first */
 
-	return n->role < ROLE_WRITER || closes || n->removed || checkpointing_is_behind(n) ||
+	return n->role < ROLE_WRITER || closes || n->removed || returning_is_read_only(n) ||
 	       plan_has(n->w->p, ITEM_ROLE, ITEM_RETIRE);
 }
 

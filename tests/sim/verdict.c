@@ -200,14 +200,22 @@ static void tell_difference(struct world *w, uint32_t other, const char *what)
 }
 
 /* A device dates the changes from before its admission by their records.  If a clock is wrong, it
- * may therefore take their history for expired. */
+ * may therefore take their history for expired.  So may one that gets the history from a member. */
 static bool may_lack_history(const struct world *w, uint32_t node)
 {
 	bool wrong = plan_has(w->p, ITEM_CLOCK, ITEM_CLOCK);
 
 	for (uint32_t k = 0; k < w->p->count; k++)
 		wrong |= llabs(w->p->nodes[k].skew_ms) > INT64_C(86400000);
-	return w->p->collects || (w->p->nodes[node].late && wrong);
+	return w->p->collects || ((w->p->nodes[node].late || w->nodes[node].has_loaded) && wrong);
+}
+
+static bool all_have_history(const struct world *w)
+{
+	for (uint32_t k = 0; k < w->count; k++)
+		if (may_lack_history(w, k))
+			return false;
+	return !w->purged.len;
 }
 
 static void check_same(struct world *w)
@@ -217,8 +225,7 @@ static void check_same(struct world *w)
 	for (uint32_t k = 0; k < w->count && !w->failed; k++) {
 		if (!world_counts(w, k))
 			continue;
-		struct conflict_sum conflicts = {.with_bases = !may_lack_history(w, w->count - 1) &&
-							       !w->purged.len};
+		struct conflict_sum conflicts = {.with_bases = all_have_history(w)};
 		struct hash digest;
 		oracle_check(&w->nodes[k]);
 		needed_check(&w->nodes[k]);

@@ -106,6 +106,7 @@ struct simnode {
 	bool restored; /* it is stale because its journal went back */
 	bool dismissed; /* the first device has removed it, and is going to invite it again */
 	bool returning; /* it has that invitation */
+	bool has_loaded; /* a checkpoint, at some time */
 	bool was_restored; /* from an image, at some time */
 	bool was_only_retired; /* it is limited by nothing but such retirements */
 	bool erases; /* a TIMER_ERASE is set */
