@@ -32,7 +32,8 @@
 struct made {
 	struct made *older;
 	struct checkpoint_id id;
-	bool is_forged;
+	bool is_forged; /* members must refuse it */
+	bool is_suspect; /* they may */
 	uint32_t bundle_count;
 	bool has[]; /* for each of the oracle's bundles */
 };
@@ -296,13 +297,14 @@ static void add_made(struct simnode *n, const struct checkpoint *c)
 	assert(m);
 	m->id = c->id;
 	m->is_forged = n->has_forged;
+	m->is_suspect = n->has_tampered;
 	m->bundle_count = o->bundles_count;
 	for (uint32_t k = 0; k < o->bundles_count; k++)
 		m->has[k] = made_has(w, parent, &o->bundles[k]) ||
 			    oracle_holds_within(n, &o->bundles[k], c->head.cut);
 	m->older = w->checkpointing->newest;
 	w->checkpointing->newest = m;
-	n->has_forged = false;
+	n->has_forged = n->has_tampered = false;
 	w->counts[COUNT_MADE]++;
 	w->counts[COUNT_FORGED] += m->is_forged;
 	world_say(w, "node %u: makes checkpoint %llu (%02x%02x) of %u parts%s", n->no,
@@ -335,7 +337,7 @@ static void note_report(struct simnode *n, struct bytes body)
 		  (unsigned long long)r.candidate.number, r.candidate.hash.b[0],
 		  r.candidate.hash.b[1]);
 	if (r.verdict == VERDICT_MISMATCH && !n->liar && candidate &&
-	    !candidate->is_forged) /* I1 */
+	    !candidate->is_suspect) /* I1 */
 		world_fail(w, "node %u: reports a mismatch about honest checkpoint %llu", n->no,
 			   (unsigned long long)r.candidate.number);
 }

@@ -4,6 +4,8 @@
 #include "checkpointing.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
+#include "replica/node_purge.h"
+#include "replica/tree/snapshot.h"
 #include "simnet.h"
 
 void forging_arm(struct simnode *n)
@@ -20,12 +22,31 @@ static bool is_making(struct simnode *n)
 	return status.activity == CHECKPOINT_MAKING && !node_floor_is_busy(n->node);
 }
 
+/* An admin may purge whatever it likes. */
+static bool is_purge_list(struct simnode *n, struct bytes page)
+{
+	return node_purge_pending(n->node).len && page.len % PURGE_ENTRY_BYTES == 0;
+}
+
+/*
+ * Return true if a forgery changes only values in which honest devices may differ, such as times:
+ * peerfs-snapshot(5).  Members may adopt it, and their trees must still be equal in the end.
+ */
+static bool is_tolerated(struct bytes page, struct bytes forged)
+{
+	struct hash one = {{0}}, other = {{0}};
+
+	return !snapshot_hash(page, &one) && !snapshot_hash(forged, &other) &&
+	       memcmp(&one, &other, sizeof(one)) == 0;
+}
+
 struct bytes forging_page(struct simnode *n, struct bytes plain)
 {
 	struct world *w = n->w;
 	struct wr *ret = &n->forged_page;
 
-	if (!n->forges_in || w->healed || plain.len < 2 || !is_making(n) || --n->forges_in)
+	if (!n->forges_in || w->healed || plain.len < 2 || !is_making(n) ||
+	    is_purge_list(n, plain) || --n->forges_in)
 		return plain;
 	const size_t at = world_below(w, plain.len);
 
@@ -40,7 +61,8 @@ struct bytes forging_page(struct simnode *n, struct bytes plain)
 		ret->len = MAX(at, (size_t)1);
 	else
 		ret->at[at] ^= (uint8_t)(1u << world_below(w, 8));
-	n->has_forged = true;
+	n->has_tampered = true;
+	n->has_forged = !is_tolerated(plain, wr_view(ret));
 	world_say(w, "node %u: forges byte %zu of %zu, in a page that starts with %02x", n->no, at,
 		  plain.len, plain.at[0]);
 	return wr_view(ret);

@@ -579,7 +579,7 @@ static void free_node(struct simnode *n)
 	n->node = NULL;
 	n->keys_count = 0;
 	n->collecting.ticket = 0;
-	n->has_forged = n->erases = false;
+	n->has_forged = n->has_tampered = n->erases = false;
 	n->rebuilding = (struct rebuilding){0};
 	simpool_forget(n);
 	tree_drop(n->tree);

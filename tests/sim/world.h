@@ -111,7 +111,8 @@ struct simnode {
 	bool was_only_retired; /* it is limited by nothing but such retirements */
 	bool erases; /* a TIMER_ERASE is set */
 	uint32_t forges_in; /* it forges this page of those that it seals next, from 1; or 0 */
-	bool has_forged; /* a page of the checkpoint that it is making */
+	bool has_tampered; /* with a page of the checkpoint that it is making */
+	bool has_forged; /* and members can tell */
 	struct wr true_page, forged_page; /* the last forgery, which the forger itself overlooks */
 	struct collecting { /* a user's EV_COLLECT that has not been served */
 		uint64_t ticket;
