@@ -447,7 +447,7 @@ static enum holding holding(struct node *n, const struct checkpoint *x)
 
 static bool awaits_decision(struct node *n)
 {
-	if (!alerts_are_pending(n->view, n->step.wall_ms))
+	if (!brake_count(n->brake) && !alerts_are_pending(n->view, n->step.wall_ms))
 		return false;
 	n->checkpoint->activity = CHECKPOINT_AWAITS_DECISION;
 	schedule(n->checkpoint, n->now + RETRY_USEC);
@@ -492,10 +492,10 @@ static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
 	for (uint32_t k = 0; k < log_incs(n->log); k++) {
 		const struct log_inc *i = log_inc_at(n->log, k);
 
-		if (memcmp(&i->device, &n->config.device.pub, sizeof(i->device)) != 0 ||
-		    i->seq <= vector_get(x->head.cut, i->inc))
+		if (memcmp(&i->device, &n->config.device.pub, sizeof(i->device)) != 0)
 			continue;
-		if (!is_clean || (i->applied < i->seq && !was_member_at(n, x)))
+		if ((!is_clean && i->applied > vector_get(x->head.cut, i->inc)) ||
+		    (i->applied < i->seq && !was_member_at(n, x)))
 			return true;
 	}
 	return !node_idle(n) && !has_seen(n, x->head.seen);
