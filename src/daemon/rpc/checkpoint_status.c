@@ -110,7 +110,7 @@ enum checkpoint_progress checkpoint_status_progress(struct host *h, uint32_t *re
 	host_lock(h);
 	node_checkpoint_status(n, &s);
 	const struct delays delays = count_delays(n);
-	const bool is_truncating = node_floor_is_busy(n);
+	const bool is_truncating = node_floor_is_busy(n) || s.has_spare_rows;
 	const uint64_t floor = node_floor_number(n);
 
 	host_unlock(h);

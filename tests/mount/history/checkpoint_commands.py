@@ -8,6 +8,7 @@ import pytest
 
 from devices import eventually, helper, pair, same, tree, write
 from terminal import Terminal
+from traces import store_of
 
 pytestmark = pytest.mark.devices
 
@@ -54,6 +55,19 @@ def a_truncation_does_not_bring_back_what_gc_has_deleted(make):
     assert len(b.json("versions", b.path("file-0"))["versions"]) == 2
     assert gc(b, "--older-than", "0")["log_truncated"]
     assert len(b.json("versions", b.path("file-0"))["versions"]) == 1
+
+
+@pytest.mark.slow(15)
+def gc_returns_the_space_of_the_index(make):
+    a = make("alpha")
+    a.create()
+    index = os.path.join(store_of(a), "index", "data.mdb")
+    for _ in range(10):
+        for number in range(500):
+            write(a.path(f"file-{number}"), os.urandom(1000))
+    eventually(lambda: os.path.getsize(index) > 5 << 20, what="a large index")
+    assert gc(a, "--older-than", "0")["log_truncated"]
+    assert os.path.getsize(index) < 3 << 20
 
 
 def gc_does_not_wait_for_an_absent_member(make):
