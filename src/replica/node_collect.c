@@ -503,6 +503,7 @@ static enum err begin_job(struct node *n)
 		.drop_damaged = drop_damaged,
 		.block = job->kind == JOB_LISTING ? on_block : NULL};
 	job->config.lifetime.stable = acked ? stable_vector(n->stable, acked) : NULL;
+	job->config.lifetime.withholds = n->tidy_unaware;
 	vector_unref(acked);
 	roster_digest(n->roster, &job->roster);
 	expire_refusals(n->collect, &job->roster);

@@ -69,7 +69,9 @@ bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
 
 static bool is_stable(const struct lifetime *l, struct where in)
 {
-	return l->alone || (in.seq && vector_get(l->stable, in.inc) >= in.seq);
+	if (l->alone && (!l->withholds || !in.seq))
+		return true;
+	return in.seq && vector_get(l->stable, in.inc) >= in.seq;
 }
 
 struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version)

@@ -48,6 +48,7 @@ struct lifetime {
 	int64_t wall_cutoff_ms; /* the same by the local clock */
 	const struct vector *stable; /* every member has acknowledged this */
 	bool alone; /* there is no other member, so every change is stable */
+	bool withholds; /* except what an open file of this device has not seen */
 	bool patient; /* keep what may still become part of a mass change */
 	/* Optional: return true if a version expires early, because the history is thinned. */
 	bool (*is_thinned)(void *arg, const struct history_version *version, int64_t now_ms);
