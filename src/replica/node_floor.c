@@ -120,7 +120,8 @@ bool node_floor_is_busy(const struct node *n)
 {
 	const struct node_floor *state = n->floor;
 
-	return state->is_due || state->export.target.number || state->phase != PHASE_SETTLED;
+	return state->is_due || state->hold_usec || state->export.target.number ||
+	       state->phase != PHASE_SETTLED;
 }
 
 bool node_floor_wants_compaction(const struct node *n)

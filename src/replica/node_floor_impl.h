@@ -51,6 +51,8 @@ struct node_floor {
 	struct floor_export export;
 	bool has_request, is_due;
 	struct collect_request request;
+	uint64_t request_usec;
+	uint64_t hold_usec; /* until then it waits for its own checkpoint; 0: it does not */
 	uint64_t due_usec; /* when a checkpoint will be old enough; 0: none will */
 	uint64_t rest_usec; /* until then, automatic truncation is only at the base */
 	struct floor_news news; /* at the end of the previous step */

@@ -24,6 +24,8 @@
 #define ROOM_BYTES (4 * PAGE_BYTES) /* a page, the uses and the floor */
 #define USES_IN_TICK 512
 #define SECOND_USEC UINT64_C(1000000)
+#define HOLD_USEC (2 * SECOND_USEC) /* for the acknowledgements that a new checkpoint needs */
+#define HOLD_MAX_USEC (300 * SECOND_USEC) /* for making and verifying it */
 #define DAY_USEC (86400 * SECOND_USEC)
 
 /* ---- the export ---- */
@@ -209,7 +211,7 @@ static const struct checkpoint *requested(const struct node *n)
 	const struct collect_request *request = &n->floor->request;
 	const bool is_default = request->older_than_ms < 0;
 
-	if (!n->floor->has_request || (is_default && !n->config.keep_ms))
+	if (!n->floor->has_request || n->floor->hold_usec || (is_default && !n->config.keep_ms))
 		return NULL;
 	return adopted_by(n, (request->trust_clock ? n->step.wall_ms : node_clock_expiry_ms(n)) -
 				     (is_default ? n->config.keep_ms : request->older_than_ms));
@@ -282,12 +284,37 @@ static void schedule(struct node *n)
 	n->floor->due_usec = due == UINT64_MAX ? 0 : due;
 }
 
+static bool is_progressing(struct node *n, enum checkpoint_activity activity)
+{
+	struct checkpoint_member m;
+
+	for (uint32_t k = 0; node_checkpoint_next_member(n, &k, &m);)
+		if (!m.is_self && !m.is_connected && m.blocker != BLOCKER_NONE)
+			return false;
+	return activity == CHECKPOINT_MAKING || activity == CHECKPOINT_AWAITS_APPROVAL;
+}
+
+/* While the requested checkpoint is on its way, a truncation at an older one would be wasted. */
+static void review_hold(struct node *n)
+{
+	struct node_floor *state = n->floor;
+	struct checkpoint_status status;
+
+	if (!state->hold_usec)
+		return;
+	node_checkpoint_status(n, &status);
+	if (is_progressing(n, status.activity))
+		state->hold_usec = MIN(n->now + HOLD_USEC, state->request_usec + HOLD_MAX_USEC);
+	if (!status.has_request || state->hold_usec <= n->now)
+		state->hold_usec = 0;
+}
+
 /* A request ends when its checkpoint has been made, and nothing is left to truncate. */
 static void review_request(struct node *n)
 {
 	struct checkpoint_status status;
 
-	if (!n->floor->has_request || requested(n))
+	if (!n->floor->has_request || n->floor->hold_usec || requested(n))
 		return;
 	node_checkpoint_status(n, &status);
 	n->floor->has_request = status.has_request || status.activity != CHECKPOINT_IDLE;
@@ -299,6 +326,8 @@ enum err node_floor_raise_on_event(struct node *n, struct event *ev)
 		return ERR_VERSION;
 	n->floor->request = ev->truncation;
 	n->floor->has_request = n->floor->is_due = true;
+	n->floor->request_usec = n->now;
+	n->floor->hold_usec = n->now + HOLD_USEC;
 	return node_checkpoint_request(n);
 }
 
@@ -319,6 +348,7 @@ static enum err raise_some(struct node *n)
 
 enum err node_floor_raise_tick(struct node *n)
 {
+	review_hold(n);
 	const enum err e = write_state_is_started(&n->write) ? raise_some(n) : ERR_OK;
 
 	n->floor->is_due = false;
@@ -371,7 +401,8 @@ uint64_t node_floor_raise_deadline(const struct node *n)
 	if (state->is_due || state->export.target.number || state->phase == PHASE_LOADED ||
 	    load_target(n))
 		return 0;
-	return state->due_usec ? state->due_usec : UINT64_MAX;
+	return MIN(state->due_usec ? state->due_usec : UINT64_MAX,
+		   state->hold_usec ? state->hold_usec : UINT64_MAX);
 }
 
 /* ---- the journal ---- */

@@ -374,8 +374,8 @@ static bool has_floor_above(void *floor)
 {
 	host_tick(host);
 	host_lock(host);
-	const bool has =
-		node_floor_number(host->node) > *(uint64_t *)floor && !node_floor_is_busy(host->node);
+	const bool has = node_floor_number(host->node) > *(uint64_t *)floor &&
+			 !node_floor_is_busy(host->node);
 
 	host_unlock(host);
 	return has;

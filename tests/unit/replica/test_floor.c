@@ -159,6 +159,37 @@ static void test_the_floor_stays_below_the_retained_changes(void **state)
 	assert_new_index_is_equal(&p.b);
 }
 
+static void test_a_request_truncates_once(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	checkpoint();
+	truncate_now(&p.a);
+	edit(&p.a, 1);
+	checkpoint();
+	edit(&p.a, 1);
+	const uint32_t rebuilt = p.a.rebuilt;
+
+	truncate_now(&p.a);
+	assert_int_equal(node_floor_number(p.a.node), 3);
+	assert_int_equal(p.a.rebuilt, rebuilt + 1);
+}
+
+static void test_a_request_does_not_wait_for_an_absent_member(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	checkpoint();
+	truncate_now(&p.a);
+	edit(&p.a, 1);
+	checkpoint();
+	pair_unlink(&p);
+	edit(&p.a, 1);
+	truncate_now(&p.a);
+	assert_int_equal(node_floor_number(p.a.node), 2);
+	assert_false(node_floor_is_busy(p.a.node));
+}
+
 /* ---- a new index ---- */
 
 static void test_the_history_outlasts_its_bundles(void **state)
@@ -271,6 +302,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_each_device_waits_for_its_own_retention_time),
 		TEST(test_the_floor_stays_below_the_retained_changes),
+		TEST(test_a_request_truncates_once),
+		TEST(test_a_request_does_not_wait_for_an_absent_member),
 		TEST(test_the_history_outlasts_its_bundles),
 		TEST(test_unpublished_records_cross_the_floor),
 		TEST(test_the_history_within_the_base_survives_past_rebuilds),
