@@ -165,35 +165,51 @@ static void put_revived(struct exporter *x, const struct history_name *name, str
 		history_row_of_xattr(x->v, &xattrs.at, wr_view(&value), &removal, &sink);
 }
 
-/* Return true if a later record wrote a row, but the base will skip that record. */
-static bool is_orphan(const struct exporter *x, const struct rkey *key)
+static bool wants_id(const struct exporter *x, struct inode_id id)
 {
-	const struct inode_id id = rows_key_inode_at(key, HISTORY_KEY_HEAD);
-	const struct inode_id version = rows_key_inode_at(key, key->len - DOT_LEN);
-
-	if (key->b[1] == ROW_VERSION)
-		return is_dropped(x, id, (struct dot){version.inc, version.op});
-	return (key->b[1] == ROW_INODE || key->b[1] == ROW_XATTR) &&
-	       is_dropped(x, id, (struct dot){id.inc, id.op});
+	return wants(x, (struct dot){id.inc, id.op});
 }
 
 /*
- * The mark of a conflict only keeps versions from being thinned.  It is always exported, because a
- * replay that starts between the two sides of the conflict would not find it again.
+ * Return true if a replay of its writer may not bring a row back.  Of several concurrent records
+ * that end the same thing, only one writes the row, and it may be the one that is not wanted.  The
+ * replay may also skip the writer.  An import leaves such a row out if its subject has not ended.
  */
+static bool may_outlive_writer(const struct exporter *x, const struct rkey *key,
+			       const struct history_name *name)
+{
+	const struct inode_id inode = rows_key_inode_at(key, HISTORY_KEY_HEAD);
+
+	switch (key->b[1]) {
+	case ROW_VERSION:
+		return wants_id(x, rows_key_inode_at(key, key->len - DOT_LEN));
+	case ROW_INODE:
+	case ROW_XATTR:
+		return inode_derived(inode) || wants_id(x, inode);
+	case ROW_NAME: /* each removal of a file writes a row of its own */
+		return name->type == TYPE_DIR && !name->moved && wants_id(x, name->inode);
+	case ROW_CONFLICT: /* these hold only ids, and do no harm if their record never comes */
+	case ROW_ORIGIN:
+	case ROW_REMOVED:
+		return true;
+	default:
+		return false;
+	}
+}
+
 static void put_stored_row(struct exporter *x, const struct rkey *key, struct bytes value)
 {
 	struct rd row = rd_of(value);
 	const int64_t since_ms = (int64_t)rd_u64(&row);
 	const struct dot writer = history_writer_of(x->v, key, value);
-	struct history_name name;
+	struct history_name name = {0};
+	const bool is_name = key->b[1] == ROW_NAME && history_read_name(x->v, key, value, &name);
 
-	if (!(key->b[1] == ROW_CONFLICT || wants(x, writer) || is_orphan(x, key)) ||
+	if (!(wants(x, writer) || may_outlive_writer(x, key, &name)) ||
 	    (since_ms < x->filter->cutoff_ms && !history_outlasts_expiry(x->v, key, value)))
 		return;
 	put_row(x, key, value);
-	if (key->b[1] == ROW_NAME && history_read_name(x->v, key, value, &name) && !name.moved &&
-	    is_dropped(x, name.inode, writer))
+	if (is_name && !name.moved && is_dropped(x, name.inode, writer))
 		put_revived(x, &name, writer);
 }
 
@@ -260,29 +276,62 @@ static bool has_head(const struct inode_row *i, struct dot dot)
 	return false;
 }
 
-static void add_version(struct view *v, const struct rkey *key, struct bytes value)
+static bool is_current_version(struct view *v, const struct history_version *version)
 {
-	struct history_version version;
 	auto_inode i = {0};
 
-	if (!history_read_version(v, key, value, &version) ||
-	    (cells_inode(v, version.inode, &i) && has_head(&i, version.h.o.dot)))
-		return; /* I1 */
-	history_note_import(v, version.h.o.t);
-	rows_put(v, key, value);
+	return cells_inode(v, version->inode, &i) && has_head(&i, version->h.o.dot);
 }
 
-static void add_row(struct view *v, const struct rkey *key, struct bytes value)
+static bool has_link_since(struct view *v, struct inode_id id, uint64_t t)
+{
+	struct walk w = cells_links(id);
+	auto_link l = {0};
+
+	while (cells_links_next(v, &w, &l))
+		for (uint32_t k = 0; k < l.count; k++)
+			if (l.heads[k].o.t >= t)
+				return true;
+	return false;
+}
+
+/* Return true if a row is about the removal of a directory that the view has not applied yet. */
+static bool is_current_dir(struct view *v, const struct rkey *key, struct bytes value)
+{
+	struct history_name name;
+	auto_dir dir = {0};
+
+	if (!history_read_name(v, key, value, &name) || name.type != TYPE_DIR || name.moved ||
+	    !cells_dir(v, name.inode, &dir) || !dir.own || dir.count == 0)
+		return false;
+	const struct place ended = {name.parent, {name.name, name.name_len}};
+
+	return reg_same_place(&dir.cands[dir.level], &ended) &&
+	       !has_link_since(v, dir.id, name.until.t);
+}
+
+static bool is_in_registers(struct view *v, const struct rkey *key, struct bytes value)
 {
 	const struct rkey inode =
 		rows_key_of_inode(TABLE_INODE, rows_key_inode_at(key, HISTORY_KEY_HEAD));
 
-	if (rows_has(v, key))
+	if (key->b[1] == ROW_NAME)
+		return is_current_dir(v, key, value);
+	return (key->b[1] == ROW_INODE || key->b[1] == ROW_XATTR) && rows_has(v, &inode);
+}
+
+static void add_row(struct view *v, const struct rkey *key, struct bytes value)
+{
+	struct history_version version;
+
+	if (rows_has(v, key) || is_in_registers(v, key, value))
 		return;
-	if (key->b[1] == ROW_VERSION)
-		add_version(v, key, value);
-	else if ((key->b[1] != ROW_INODE && key->b[1] != ROW_XATTR) || !rows_has(v, &inode))
-		rows_put(v, key, value);
+	if (key->b[1] == ROW_VERSION && history_read_version(v, key, value, &version)) {
+		if (is_current_version(v, &version))
+			return; /* I1 */
+		history_note_import(v, version.h.o.t);
+	}
+	rows_put(v, key, value);
 	rows_flush(v);
 }
 

@@ -12,7 +12,8 @@
 
 struct history_filter {
 	void *arg;
-	/* Optional: return true to export what the record with this dot has ended. */
+	/* Optional: return true to export what the record with this dot has ended.  What such a
+	 * record has written is exported too, if any record has ended it. */
 	bool (*wants)(void *arg, struct dot ender);
 	/*
 	 * Optional: a view that holds exactly the records that wants() accepts.  If it lacks an

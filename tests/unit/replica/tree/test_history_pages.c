@@ -227,6 +227,8 @@ static bool is_before(void *op, struct dot ender)
 
 static void test_filters(void **state)
 {
+	uint64_t first_version = 3; /* its op */
+
 	(void)state;
 	for (unsigned is_collected = 0; is_collected < 2; is_collected++) {
 		struct fix *from = start(), *early = start(), *late = start(), *none = start();
@@ -234,8 +236,10 @@ static void test_filters(void **state)
 		(void)write_and_delete(from);
 		if (is_collected)
 			collect(from);
-		copy(from, &(struct history_filter){.arg = &from->ops, .wants = is_before}, early);
-		assert_int_equal(count_rows(early, BYTES_OF(all_rows)), 1);
+		copy(from, &(struct history_filter){.arg = &first_version, .wants = is_before},
+		     early);
+		assert_int_equal(count_rows(early, BYTES_OF(version_rows)), 0);
+		assert_versions(early, "");
 		copy(from, &(struct history_filter){.cutoff_ms = START_MS + THIN_DAY_MS}, late);
 		assert_versions(late, "bx");
 		copy(from, &(struct history_filter){.cutoff_ms = START_MS + THIN_DAY_MS + 1}, none);
@@ -310,6 +314,57 @@ static void test_a_late_record_takes_no_version_away(void **state)
 		past_version_fini(&last);
 		fix_free(rebuilt);
 		fix_free(pruned);
+		fix_free(live);
+	}
+}
+
+static bool is_not_third(void *arg, struct dot dot)
+{
+	(void)arg;
+	return dot.inc != 3;
+}
+
+/* Device 3 and then device 2 replace a version and remove a directory.  The base has only device 2,
+ * whose records have written no rows.  If it has neither, both are current. */
+static void test_two_enders(void **state)
+{
+	static const uint8_t text[] = {1, 1, 0, 'b'};
+
+	(void)state;
+	for (uint64_t first = 2; first <= 3; first++) {
+		struct fix *live = start(), *base = start(), *both[] = {live, base};
+		struct vector *seen = vector_new(&(struct where){live->inc, 1}, 1);
+		struct record edit = {.kind = REC_CONTENT}, rmdir = {.kind = REC_LINK};
+		struct past_entry entry;
+		struct past_dir root;
+
+		for (size_t k = 0; k < ARRAY_LEN(both); k++) {
+			rmdir.inode = fix_make(both[k], TYPE_DIR, INODE_ROOT, "d", NULL);
+			edit.inode = fix_make(both[k], TYPE_FILE, INODE_ROOT, "f", "a");
+		}
+		edit.content = (struct rec_content){&(struct dot){live->inc, live->ops}, 1,
+						    .content = BYTES_OF(text)};
+		rmdir.link = (struct rec_link){.name = {hlc_from_ms(START_MS), live->inc, 0},
+					       .has_prev = true,
+					       .prev = {INODE_ROOT, bytes_text("d")}};
+		for (uint64_t device = 3; device >= first; device--) {
+			for (size_t k = 0; k < (device == 3 ? 1 : 2); k++) {
+				assert_false(
+					fix_foreign(both[k], &edit, device, 1, live->t + 1, seen));
+				assert_false(
+					fix_foreign(both[k], &rmdir, device, 2, live->t + 2, seen));
+			}
+		}
+		struct fix *rebuilt = load(base);
+
+		copy(live, &(struct history_filter){.wants = is_not_third}, rebuilt);
+		assert_versions(rebuilt, first == 2 ? "b=a-" : "a=");
+		past_root(&root);
+		assert_int_equal(past_ended(rebuilt->v, &root, bytes_text(""), &entry),
+				 first == 2 ? ERR_OK : ERR_NOENT);
+		vector_unref(seen);
+		fix_free(rebuilt);
+		fix_free(base);
 		fix_free(live);
 	}
 }
@@ -394,6 +449,7 @@ int main(void)
 		cmocka_unit_test(test_collection_during_an_export),
 		cmocka_unit_test(test_history_ahead_of_the_registers),
 		cmocka_unit_test(test_filters),
+		cmocka_unit_test(test_two_enders),
 		cmocka_unit_test(test_a_late_record_takes_no_version_away),
 		cmocka_unit_test(test_an_expired_base_of_a_conflict_stays),
 		cmocka_unit_test(test_thinned_versions_are_left_out),
