@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
+# mypy: allow-untyped-calls
 """Measure how long stat waits while a revocation makes a device rebuild its tree.
 
-Three devices share a folder.  The observer has applied a change that the admin had not seen when it
-revoked the author.  It therefore rebuilds its tree, while this program calls stat on one file after
-another in its mount.  Needs root and /dev/fuse.
+Three devices share a folder that has a checkpoint.  The observer has applied a change that the
+admin had not seen when it revoked the author.  It therefore rebuilds its tree, while this program
+calls stat on one file after another in its mount.  Needs root and /dev/fuse.
 """
 
 import argparse
@@ -35,6 +36,10 @@ def fill(device: pair.Device, files: int) -> None:
         os.mknod(path_of(device, number))
 
 
+def has_checkpoint(device: pair.Device) -> bool:
+    return bool(device.status()["checkpoints"]["latest"])
+
+
 def wait_for_file(path: str) -> None:
     pair.wait_for(path, lambda: os.path.exists(path), SECONDS_MAX, 0.1)
 
@@ -43,11 +48,14 @@ def wait_for_file(path: str) -> None:
 def revoked(build: Path, top: Path, files: int) -> Iterator[pair.Device]:
     """Yield the observer, which is paused and has not heard of the revocation."""
     with contextlib.ExitStack() as stack:
-        admin, author, observer = devices = [pair.Device(build, top, name, None) for name in ("admin", "author", "observer")]
+        devices = [pair.Device(build, top, name, None) for name in ("admin", "author", "observer")]
+        admin, author, observer = devices
         for device in devices:
             stack.callback(device.stop)
         admin.create()
         fill(admin, files)
+        admin.cli("gc")
+        pair.wait_for("a checkpoint", lambda: has_checkpoint(admin), SECONDS_MAX, 1)
         for device in author, observer:
             device.cli("join", admin.invite(), device.dir)
             wait_for_file(path_of(device, files - 1))
@@ -80,24 +88,24 @@ def measure(observer: pair.Device, files: int, seconds_after: float) -> None:
         if time.monotonic() > start + SECONDS_MAX:
             sys.exit("the revocation has had no effect")
         time.sleep(STAT_PAUSE_SECONDS)
-    pair.show("revocation", end - start, "s")
-    pair.show("stat-p99", statistics.quantiles(waits, n=100)[-1] * 1000, "ms")
-    pair.show("stat-longest", max(waits) * 1000, "ms")
+    pair.show(f"revocation-{files}", end - start, "s")
+    pair.show(f"stat-p99-{files}", statistics.quantiles(waits, n=100)[-1] * 1000, "ms")
+    pair.show(f"stat-longest-{files}", max(waits) * 1000, "ms")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path, help="where peerfs and peerfsd were built")
-    parser.add_argument("--files", type=int, default=1_000_000)
-    parser.add_argument("--listed", action="store_true", help="let the kernel cache all files first")
-    parser.add_argument("--after", type=float, default=20, metavar="SECONDS",
+    parser.add_argument("--files", type=int, nargs="+", default=[100_000, 1_000_000])
+    parser.add_argument("--after", type=float, default=30, metavar="SECONDS",
                         help="how long to go on while the old tree is deleted")
     parser.add_argument("--dir", help="where the scratch directory is made")
     options = parser.parse_args()
-    with pair.scratch("revoke-", options.dir) as top, revoked(options.build.resolve(), top, options.files) as observer:
-        for number in range(options.files if options.listed else 0):
-            os.stat(path_of(observer, number))
-        measure(observer, options.files, options.after)
+    for files in options.files:
+        with pair.scratch("revoke-", options.dir) as top:
+            with revoked(options.build.resolve(), top, files) as observer:
+                measure(observer, files, options.after)
 
 
 if __name__ == "__main__":

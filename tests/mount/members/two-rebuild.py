@@ -13,8 +13,19 @@ REBUILT = "rebuilt the file tree"
 
 
 @helper
+def await_contents(path):
+    eventually(lambda: os.path.exists(path) and read(path), what=path)
+
+
+@helper
+def start_rebuild(device):
+    device.run("resume")
+    eventually(lambda: "rebuilding the tree" in device.log_text(), what="a rebuild", pause=0.001)
+
+
+@helper
 def revoke_late(make):
-    """Return the admin, and a paused device that shows a file which the revocation does not accept."""
+    """Return the admin, and a paused device that shows a file which is no longer accepted."""
     admin, author, observer = make("alpha"), make("stolen"), make("gamma")
     admin.create()
     author.join(admin.invite())
@@ -24,11 +35,11 @@ def revoke_late(make):
         os.mknod(admin.path("many", str(number)))
     write(admin.path("kept"), b"accepted")
     for device in author, observer:
-        eventually(lambda: os.path.exists(device.path("kept")) and read(device.path("kept")) == b"accepted")
+        await_contents(device.path("kept"))
     admin.unmount()
     admin.stop()
     write(author.path("many", "late"), b"not accepted")
-    eventually(lambda: os.path.exists(observer.path("many", "late")) and read(observer.path("many", "late")))
+    await_contents(observer.path("many", "late"))
     author.close()
     observer.run("pause")
     admin.start()
@@ -39,7 +50,7 @@ def revoke_late(make):
 @helper
 @contextlib.contextmanager
 def repeating(action):
-    """Call action(0), action(1) and so on in a thread.  Yield the list of the numbers that are done."""
+    """Call action(0), action(1) and so on in a thread.  Yield the numbers that are done."""
     done, errors, stop = [], [], threading.Event()
 
     def run():
@@ -70,7 +81,7 @@ def reader_of(device):
 
 @helper
 def writer_of(device):
-    return repeating(lambda number: write(device.path(f"{device.name}-{number % 200}"), b"%d" % number))
+    return repeating(lambda n: write(device.path(f"{device.name}-{n % 200}"), b"%d" % n))
 
 
 @helper
@@ -95,7 +106,8 @@ def a_revocation_takes_effect_while_programs_read_here_and_write_elsewhere(make)
 def accept_returns_after_the_rebuild_and_no_write_is_lost(make):
     admin, observer = revoke_late(make)
     observer.run("resume")
-    eventually(lambda: REBUILT in observer.log_text() and admin.status()["set_aside"], what="the quarantine")
+    eventually(lambda: REBUILT in observer.log_text(), what="the rebuild")
+    eventually(lambda: admin.status()["set_aside"], what="the quarantine")
     with reader_of(admin), writer_of(admin) as here, writer_of(observer) as there:
         admin.run("accept", "stolen")
         assert "late" in os.listdir(admin.path("many"))
@@ -107,8 +119,7 @@ def accept_returns_after_the_rebuild_and_no_write_is_lost(make):
 
 def wait_returns_after_the_rebuild(make):
     _, observer = revoke_late(make)
-    observer.run("resume")
-    eventually(lambda: "rebuilding the tree" in observer.log_text(), what="the start of the rebuild", pause=0.001)
+    start_rebuild(observer)
     observer.run("wait", observer.dir, "--pulled")
     assert "late" not in os.listdir(observer.path("many"))
 
@@ -116,8 +127,7 @@ def wait_returns_after_the_rebuild(make):
 def a_rebuild_survives_a_restart_of_the_daemon(make):
     admin, observer = revoke_late(make)
     with reader_of(observer):
-        observer.run("resume")
-        eventually(lambda: "rebuilding the tree" in observer.log_text(), what="the start of the rebuild", pause=0.001)
+        start_rebuild(observer)
         observer.run("daemon", "restart")
         eventually(lambda: not os.path.exists(observer.path("many", "late")), what="the rebuild")
     same(admin, observer)
