@@ -368,6 +368,10 @@ static enum err own_placed(struct log *l, const struct log_own *o, const struct 
 	if (e)
 		return e;
 	if (allowed && log_causes_applied(l, i, p->in.seq, vec)) {
+		/* A rebuild leaves out the unpublished records of a limited incarnation.  In a
+		 * restored store, their bundle may still be within the limit. */
+		if (!l->own_shown)
+			log_unsettle(l);
 		e = note_dots(l, &dots);
 		if (!e)
 			e = log_base_note(l, p->in, vec);
