@@ -75,6 +75,16 @@ def past(a, b):
     same(a, b)
 
 
+def truncated(a, b):
+    """Truncate the logs with a purge, so that the history so far is in no bundle."""
+    write(a.path("purged"), b"a password")
+    sealed(a)
+    os.unlink(a.path("purged"))
+    same(a, b)
+    a.run("purge", a.path("purged"), "--yes")
+    assert a.status()["checkpoints"]["truncated"]
+
+
 def apart(a, b):
     """Conflicts; of one file both had BASE, though alpha had seen more when it wrote."""
     for name in ("edited", "held", "removed"):
@@ -171,6 +181,7 @@ def store(make, server, to):
     fill(a)
     same(a, b)
     past(a, b)
+    truncated(a, b)
     b.run("rename", "second")
     apart(a, b)
     assert len(read(b.path("large"))) == 3_000_000
