@@ -167,6 +167,8 @@ static enum err store_state(struct node *n, struct bytes encoded)
 	if (!e)
 		e = kv_put(n->kv, BYTES_OF(state_key), encoded);
 	if (!e)
+		e = rescue_list_set_saved(n->kv, state->saved);
+	if (!e)
 		e = rescue_list_delete(n->kv, first, state->checked);
 	return e ? e : rescue_list_delete(n->kv, state->new_end, UINT64_MAX);
 }

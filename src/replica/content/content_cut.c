@@ -10,6 +10,7 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
 #include "replica/tree/names.h"
+#include "replica/tree/reg.h"
 
 #define NAME_SHOWN 96 /* bytes, in a report */
 
@@ -121,6 +122,18 @@ static enum err set_old_place(struct content *c, struct step *s, struct file *f,
 	return content_mark_old_place(c, s, f);
 }
 
+/* Another device has removed a file, but a write would bring it back. */
+static enum err note_last_name(struct content *c, struct step *s, struct file *f)
+{
+	struct place at = {INODE_ROOT, bytes_text("removed file")};
+	auto_inode inode = {0};
+	struct place_row last;
+
+	if (cells_inode(c->k.view, f->inode, &inode) && reg_last_name(c->k.view, &inode, &last))
+		at = (struct place){last.parent, {last.name, last.name_len}};
+	return set_old_place(c, s, f, &at);
+}
+
 enum err content_note_places(struct content *c, struct step *s)
 {
 	enum err e = ERR_OK;
@@ -128,9 +141,13 @@ enum err content_note_places(struct content *c, struct step *s)
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
 		struct shown now;
 
-		if (may_be_written(f) && !view_find(c->k.view, f->inode, &now))
+		if (!may_be_written(f))
+			continue;
+		if (!view_find(c->k.view, f->inode, &now))
 			e = set_old_place(c, s, f,
 					  &(struct place){now.at, {now.name, now.name_len}});
+		else if (f->robbed)
+			e = note_last_name(c, s, f);
 	}
 	return e;
 }

@@ -216,22 +216,33 @@ static enum err scan(struct unseen *u, struct wr *found)
 /* ---- the tree before a retirement ---- */
 
 /* Return how many bundles of an own log would be accepted if this device had never been retired. */
-static uint64_t limit_without_retirement(const struct unseen *u, const struct log_inc *own)
+static uint64_t limit_without_retirement(const struct log *l, struct roster *roster,
+					 const struct log_inc *own)
 {
-	const struct unseen_config *c = &u->config;
 	const struct log_inc *i = own;
 
-	for (uint32_t k = 0; k < log_incs(c->scratch.live); k++) {
-		const struct log_inc *before = log_find(c->scratch.live, i->follows.inc);
+	for (uint32_t k = 0; k < log_incs(l); k++) {
+		const struct log_inc *before = log_find(l, i->follows.inc);
 
 		if (!before || before->applied >= i->follows.seq)
 			break;
-		if (roster_limit_without_retirement(c->roster, c->self, &before->born,
+		if (roster_limit_without_retirement(roster, &own->device, &before->born,
 						    before->inc) < i->follows.seq)
 			return 0;
 		i = before;
 	}
-	return roster_limit_without_retirement(c->roster, c->self, &own->born, own->inc);
+	return roster_limit_without_retirement(roster, &own->device, &own->born, own->inc);
+}
+
+uint64_t unseen_retired(const struct log *l, struct roster *roster, const struct log_inc *own,
+			const struct vector *saved)
+{
+	if (own->applied == own->seq)
+		return 0;
+	const uint64_t limit = limit_without_retirement(l, roster, own);
+	const uint64_t last = MIN(own->seq, limit);
+
+	return last > own->applied && last > vector_get(saved, own->inc) ? last : 0;
 }
 
 static bool raise_to(const struct vector **vec, struct where in)
@@ -275,14 +286,11 @@ static enum err add_retired(struct unseen *u, const struct vector **cut)
 	for (uint32_t k = 0; k < log_incs(l); k++) {
 		const struct log_inc *i = log_inc_at(l, k);
 
-		if (i->applied == i->seq ||
-		    memcmp(&i->device, u->config.self, sizeof(i->device)) != 0)
+		if (memcmp(&i->device, u->config.self, sizeof(i->device)) != 0)
 			continue;
-		const uint64_t limit = limit_without_retirement(u, i);
-		const struct where last = {i->inc, MIN(i->seq, limit)};
+		const struct where last = {i->inc,
+					   unseen_retired(l, u->config.roster, i, u->saved)};
 
-		if (last.seq <= i->applied || last.seq <= vector_get(u->saved, i->inc))
-			continue;
 		if (!raise_to(cut, last) || !raise_to(&u->saved_after, last))
 			return fail(ERR_NOMEM);
 	}

@@ -42,4 +42,9 @@ const struct vector *unseen_saved(const struct unseen *u);
 /* Return the reason why the quarantined bundles were left out, or ERR_OK. */
 enum err unseen_quarantine_error(const struct unseen *u);
 
+/* Return the last bundle of an own log that only a retirement quarantines, unless it is within
+ * saved.  Otherwise return 0. */
+uint64_t unseen_retired(const struct log *l, struct roster *roster, const struct log_inc *own,
+			const struct vector *saved);
+
 #endif

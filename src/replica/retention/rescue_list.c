@@ -7,6 +7,8 @@
 #define ROW_ENTRY 'e'
 #define PREFIX_LEN 2
 
+static const uint8_t saved_key[] = {TABLE_RESCUE, 'v'};
+
 static struct step_key key_of(uint64_t number)
 {
 	struct step_key key;
@@ -75,4 +77,28 @@ enum err rescue_list_delete(struct kv *kv, uint64_t first, uint64_t end)
 			return e;
 	}
 	return ERR_OK;
+}
+
+enum err rescue_list_set_saved(struct kv *kv, const struct vector *saved)
+{
+	struct wr row = {0};
+
+	vector_encode(&row, saved);
+	const enum err e =
+		row.bad ? fail(ERR_NOMEM) : kv_put(kv, BYTES_OF(saved_key), wr_view(&row));
+
+	wr_fini(&row);
+	return e;
+}
+
+struct vector *rescue_list_saved(struct kv *kv)
+{
+	struct vector *saved;
+	struct bytes row;
+
+	if (kv_get(kv, BYTES_OF(saved_key), &row))
+		return NULL;
+	struct rd r = rd_of(row);
+
+	return vector_decode(&r, &saved) ? NULL : saved;
 }
