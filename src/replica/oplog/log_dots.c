@@ -318,6 +318,13 @@ static enum err again(struct log *l, struct dot dot, struct where in, const stru
 		return e;
 	bool stray = r && view_contested(l->view, r); /* as it was judged until now */
 	e = kv_put(l->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
+	/* A history from another device may name this bundle as the first, and need the other. */
+	struct where first;
+
+	if (!e && log_dots_find(l, dot, &first)) {
+		again_key(&k, dot, first);
+		e = kv_put(l->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
+	}
 	l->again = true;
 	l->stray |= stray;
 	return e || !stray ? e : view_note_stray(l->view);
