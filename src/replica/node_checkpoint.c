@@ -477,9 +477,13 @@ static enum err offer_load(struct node *n, const struct checkpoint *x)
 	return ERR_OK;
 }
 
+/* Return true if a checkpoint's roster has this device, and has every record that limits it. */
 static bool was_member_at(struct node *n, const struct checkpoint *x)
 {
-	return roster_role_at(n->roster, &x->head.roster, &n->config.device.pub) != ROLE_NONE;
+	const struct device_id *self = &n->config.device.pub;
+
+	return roster_role_at(n->roster, &x->head.roster, self) != ROLE_NONE &&
+	       roster_limit(n->roster, self, &x->head.roster, 0) == UINT64_MAX;
 }
 
 /* Return true if a tree that is built from a checkpoint may lack an edit of this device.  Only a
@@ -574,6 +578,19 @@ enum err node_checkpoint_request(struct node *n)
 	return ERR_OK;
 }
 
+/* Prefer an admin's newest record, so that a device can tell whether it was asked to approve. */
+static void choose_roster_record(struct node *n, struct hash *ret)
+{
+	const struct member_record *record;
+	struct hash hash;
+
+	roster_head(n->roster, ret);
+	for (uint32_t k = 0; (record = roster_next_said(n->roster, &k, &hash));)
+		if (roster_role(n->roster, &record->author) == ROLE_ADMIN &&
+		    roster_role_at(n->roster, &hash, &n->config.device.pub) == ROLE_ADMIN)
+			*ret = hash;
+}
+
 static enum err begin_making(struct node *n, const struct vector *seen)
 {
 	const struct checkpoint *base = node_base_get(n);
@@ -596,7 +613,7 @@ static enum err begin_making(struct node *n, const struct vector *seen)
 	config.scratch.seen = seen;
 	if (config.purge.len)
 		config.head.purged = config.head.number;
-	roster_head(n->roster, &config.head.roster);
+	choose_roster_record(n, &config.head.roster);
 	if (roster_role_at(n->roster, &config.head.roster, &config.head.author) != ROLE_ADMIN)
 		return ERR_OK; /* node_accept_go_on() or the next record joins the roster's heads */
 	n->checkpoint->activity = CHECKPOINT_MAKING;
