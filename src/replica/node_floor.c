@@ -32,10 +32,18 @@ struct node_floor *node_floor_new(void)
 	return calloc(1, sizeof(struct node_floor));
 }
 
+void node_floor_end_export(struct node_floor *state)
+{
+	covered_free(state->export.covered);
+	state->export.covered = NULL;
+	state->export.target.number = 0;
+}
+
 void node_floor_free(struct node_floor *state)
 {
 	if (!state)
 		return;
+	node_floor_end_export(state);
 	floor_fini(&state->floor);
 	free(state->entries.at);
 	map_free(state->unpublished);
@@ -383,7 +391,7 @@ enum err node_floor_rebuilt(struct node *n)
 {
 	struct node_floor *state = n->floor;
 
-	state->export.target.number = 0; /* its cursors are of the old rows */
+	node_floor_end_export(state); /* its cursors are of the old rows */
 	if (state->phase == PHASE_SETTLED || state->phase == PHASE_LOADED ||
 	    log_base_is_ahead(n->log) || (state->phase == PHASE_TRUNCATED && log_stray(n->log)))
 		return ERR_OK;

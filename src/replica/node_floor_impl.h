@@ -3,6 +3,7 @@
 #ifndef NODE_FLOOR_IMPL_H
 #define NODE_FLOOR_IMPL_H
 
+#include "replica/checkpoint/covered.h"
 #include "replica/checkpoint/loader.h"
 #include "replica/node_floor.h"
 
@@ -19,6 +20,7 @@ struct floor_export { /* of what the next floor must not lose */
 	uint64_t purged; /* of the base, at the beginning */
 	uint64_t from; /* journal offset of the beginning */
 	int64_t cutoff_ms;
+	struct covered *covered; /* by the target of a truncation; owned */
 	struct snapshot_cursor history, uses;
 };
 
@@ -54,6 +56,7 @@ struct node_floor {
 	uint64_t request_usec;
 	uint64_t hold_usec; /* until then it waits for its own checkpoint; 0: it does not */
 	uint64_t due_usec; /* when a checkpoint will be old enough; 0: none will */
+	uint64_t retry_usec; /* after a failure, nothing begins before; 0: there was none */
 	uint64_t rest_usec; /* until then, automatic truncation is only at the base */
 	struct floor_news news; /* at the end of the previous step */
 
@@ -63,6 +66,7 @@ struct node_floor {
 	struct map *unpublished; /* NULL unless the replay has yet to reach the floor */
 };
 
+void node_floor_end_export(struct node_floor *state);
 enum err node_floor_store(struct node *n) MUST_USE;
 /* Store or delete the row which says that the index has not reached its floor. */
 enum err node_floor_mark_start(struct node *n, bool is_starting) MUST_USE;

@@ -26,19 +26,20 @@
 #define SECOND_USEC UINT64_C(1000000)
 #define HOLD_USEC (2 * SECOND_USEC) /* for the acknowledgements that a new checkpoint needs */
 #define HOLD_MAX_USEC (300 * SECOND_USEC) /* for making and verifying it */
+#define RETRY_USEC (600 * SECOND_USEC)
 #define DAY_USEC (86400 * SECOND_USEC)
 
 /* ---- the export ---- */
 
-static bool has_ended_in_base(void *log, struct dot ender)
+static bool has_ended_within(void *covered, struct dot ender)
 {
-	return log_base_has_dot(log, ender);
+	return covered_has(covered, ender);
 }
 
 static enum err export_history(struct node *n, struct floor_export *x)
 {
-	const struct history_filter filter = {.arg = n->log,
-					      .wants = x->is_load ? NULL : has_ended_in_base,
+	const struct history_filter filter = {.arg = x->covered,
+					      .wants = x->is_load ? NULL : has_ended_within,
 					      .cutoff_ms = x->cutoff_ms};
 	const size_t bytes = n->config.checkpoint_bytes ? n->config.checkpoint_bytes : PAGE_BYTES;
 	struct wr page = {0};
@@ -114,35 +115,38 @@ static bool has_missed_purge(const struct node *n, const struct checkpoint *c)
 	       node_floor_history(n) == FLOOR_HISTORY_NONE;
 }
 
-static void begin_export(struct node *n, const struct checkpoint *c, bool is_load)
+static enum err begin_export(struct node *n, const struct checkpoint *c, bool is_load)
 {
 	const int64_t keep_ms = n->config.keep_ms;
+	struct floor_export *x = &n->floor->export;
 
-	n->floor->export = (struct floor_export){
-		.target = c->id,
-		.is_load = is_load,
-		.has_history = !n->have_keys || (is_load && has_missed_purge(n, c)),
-		.purged = purged_in_base(n),
-		.from = n->step.journal_at,
-		.cutoff_ms = keep_ms ? node_clock_expiry_ms(n) - keep_ms : 0,
-		.uses = {.key_len = 1, .key = {TABLE_USED}}};
+	node_floor_end_export(n->floor);
+	*x = (struct floor_export){.target = c->id,
+				   .is_load = is_load,
+				   .has_history =
+					   !n->have_keys || (is_load && has_missed_purge(n, c)),
+				   .purged = purged_in_base(n),
+				   .from = n->step.journal_at,
+				   .cutoff_ms = keep_ms ? node_clock_expiry_ms(n) - keep_ms : 0,
+				   .uses = {.key_len = 1, .key = {TABLE_USED}}};
+	return x->has_history || is_load ? ERR_OK : covered_new(n->checkpoints, c, &x->covered);
 }
 
 /* Export the next page for a checkpoint.  Returns ERR_AGAIN until the export is complete. */
 static enum err export_some(struct node *n, const struct checkpoint *c, bool is_load)
 {
 	struct floor_export *x = &n->floor->export;
+	const bool goes_on = checkpoint_format_compare(&x->target, &c->id) == 0 &&
+			     x->is_load == is_load && x->purged == purged_in_base(n);
+	enum err e = goes_on ? ERR_OK : begin_export(n, c, is_load);
 
-	if (checkpoint_format_compare(&x->target, &c->id) != 0 || x->is_load != is_load ||
-	    x->purged != purged_in_base(n))
-		begin_export(n, c, is_load);
-	enum err e = x->has_history ? ERR_OK : export_history(n, x);
-
+	if (!e && !x->has_history)
+		e = export_history(n, x);
 	if (!e && x->has_history)
 		e = export_uses(n, x);
 	if (!e && !x->has_uses)
 		return ERR_AGAIN;
-	x->target.number = 0;
+	node_floor_end_export(n->floor);
 	return e;
 }
 
@@ -342,19 +346,39 @@ static enum err raise_some(struct node *n)
 	c = can_truncate(n) ? truncation_target(n) : NULL;
 	if (c && node_checkpoint_may_truncate(n))
 		return truncate_at(n, c);
-	n->floor->export.target.number = 0;
+	node_floor_end_export(n->floor);
+	return ERR_OK;
+}
+
+/* An error must not end the tick, because the later parts of it would never run. */
+static enum err try_raise(struct node *n)
+{
+	if (!write_state_is_started(&n->write) || n->floor->retry_usec > n->now)
+		return ERR_OK;
+	n->floor->retry_usec = 0;
+	const enum err e = raise_some(n);
+
+	if (e == ERR_OK || e == ERR_AGAIN)
+		return ERR_OK;
+	if (e == ERR_NOMEM || e == ERR_IO)
+		return e;
+	n->floor->retry_usec = n->now + RETRY_USEC;
+	step_report(&n->step, true,
+		    "cannot replace old changes by a checkpoint: %s. It will be retried. To check "
+		    "the store, run: peerfs fsck",
+		    err_text(e));
 	return ERR_OK;
 }
 
 enum err node_floor_raise_tick(struct node *n)
 {
 	review_hold(n);
-	const enum err e = write_state_is_started(&n->write) ? raise_some(n) : ERR_OK;
+	const enum err e = try_raise(n);
 
 	n->floor->is_due = false;
 	review_request(n);
 	schedule(n);
-	return e == ERR_AGAIN ? ERR_OK : e;
+	return e;
 }
 
 size_t node_floor_raise_room(const struct node *n)
@@ -392,17 +416,23 @@ enum err node_floor_raise_end_step(struct node *n, const struct event *ev)
 	return node_floor_set_doubt(n, false);
 }
 
+/* Return the earlier of two times, where 0 means never. */
+static uint64_t earlier(uint64_t a, uint64_t b)
+{
+	return MIN(a ? a : UINT64_MAX, b ? b : UINT64_MAX);
+}
+
 uint64_t node_floor_raise_deadline(const struct node *n)
 {
 	const struct node_floor *state = n->floor;
 
 	if (!write_state_is_started(&n->write))
 		return UINT64_MAX;
-	if (state->is_due || state->export.target.number || state->phase == PHASE_LOADED ||
-	    load_target(n))
+	if (state->is_due || state->export.target.number || state->phase == PHASE_LOADED)
 		return 0;
-	return MIN(state->due_usec ? state->due_usec : UINT64_MAX,
-		   state->hold_usec ? state->hold_usec : UINT64_MAX);
+	if (load_target(n))
+		return state->retry_usec;
+	return earlier(state->due_usec, earlier(state->hold_usec, state->retry_usec));
 }
 
 /* ---- the journal ---- */

@@ -15,6 +15,7 @@
 #include "os/rand.h"
 #include "replica/content/work.h"
 #include "replica/db/schema.h"
+#include "replica/node_impl.h"
 #include "store/journal.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -281,7 +282,7 @@ static uint64_t count_rows(uint8_t table)
 	uint64_t count = 0;
 
 	host_lock(host);
-	OK(kv_each(index_kv(host->index), (struct bytes){&table, 1}, count_row, &count));
+	OK(kv_each(host->node->kv, (struct bytes){&table, 1}, count_row, &count));
 	host_unlock(host);
 	return count;
 }

@@ -143,6 +143,20 @@ static void test_each_device_waits_for_its_own_retention_time(void **state)
 	}
 }
 
+static size_t history_bytes(const struct side *s)
+{
+	size_t bytes = 0;
+
+	for (const struct pair_frame *f = s->frames; f < s->frames + s->frames_count; f++) {
+		struct rd r = rd_of((struct bytes){s->journal.at + f->at, f->len});
+		struct compact_entry entry;
+
+		while (rd_left(&r) && !node_compact_next_entry(&r, f->at + f->len, &entry))
+			bytes += entry.kind == J_HISTORY ? entry.body.len : 0;
+	}
+	return bytes;
+}
+
 static void test_the_floor_stays_below_the_retained_changes(void **state)
 {
 	(void)state;
@@ -150,12 +164,13 @@ static void test_the_floor_stays_below_the_retained_changes(void **state)
 	set_retention(&p.b, 4 * HOUR_MS);
 	checkpoint();
 	pass_hours(3);
-	edit(&p.a, 2);
+	edit(&p.a, 30);
 	checkpoint();
 	edit(&p.b, 2);
 	pass_hours(2);
 	assert_int_equal(node_floor_number(p.b.node), 1);
 	assert_int_equal(log_base_number(p.b.node->log), 2);
+	assert_in_range(history_bytes(&p.b), 1, 400); /* the bundles have all but one version */
 	assert_new_index_is_equal(&p.b);
 }
 
@@ -188,6 +203,29 @@ static void test_a_request_does_not_wait_for_an_absent_member(void **state)
 	truncate_now(&p.a);
 	assert_int_equal(node_floor_number(p.a.node), 2);
 	assert_false(node_floor_is_busy(p.a.node));
+}
+
+static enum err refuse_to_open(void *arg, struct bytes sealed, uint8_t **ret, size_t *len)
+{
+	(void)arg, (void)sealed, (void)ret, (void)len;
+	return ERR_NOENT;
+}
+
+static void test_a_failed_truncation_stops_nothing_and_is_retried(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	checkpoint();
+	p.b.node->config.io.open = refuse_to_open;
+	set_retention(&p.b, 1);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_TICK}));
+	edit(&p.b, 1);
+	pair_same(&p);
+	assert_int_equal(node_floor_number(p.b.node), 0);
+	assert_false(node_floor_is_busy(p.b.node));
+	p.b.node->config.io = p.b.config.io;
+	pass_hours(1);
+	assert_int_equal(node_floor_number(p.b.node), 1);
 }
 
 /* ---- a new index ---- */
@@ -304,6 +342,7 @@ int main(void)
 		TEST(test_the_floor_stays_below_the_retained_changes),
 		TEST(test_a_request_truncates_once),
 		TEST(test_a_request_does_not_wait_for_an_absent_member),
+		TEST(test_a_failed_truncation_stops_nothing_and_is_retried),
 		TEST(test_the_history_outlasts_its_bundles),
 		TEST(test_unpublished_records_cross_the_floor),
 		TEST(test_the_history_within_the_base_survives_past_rebuilds),
