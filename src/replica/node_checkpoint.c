@@ -24,6 +24,8 @@
 #include "replica/node_import.h"
 #include "replica/node_purge.h"
 #include "replica/node_trigger.h"
+#include "replica/rescue/unseen.h"
+#include "replica/retention/rescue_list.h"
 #include "replica/tree/alerts.h"
 
 #define SECOND UINT64_C(1000000)
@@ -486,6 +488,23 @@ static bool was_member_at(struct node *n, const struct checkpoint *x)
 	       roster_limit(n->roster, self, &x->head.roster, 0) == UINT64_MAX;
 }
 
+/* Return true if a retirement has quarantined edits of this device that no load has saved.  Their
+ * paths can be found only while the base has their directories. */
+static bool has_retired_edits(struct node *n)
+{
+	struct vector *saved = log_unapplied(n->log) ? rescue_list_saved(n->kv) : NULL;
+	bool found = false;
+
+	for (uint32_t k = 0; n->have_keys && !found && k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+
+		found = memcmp(&i->device, &n->config.device.pub, sizeof(i->device)) == 0 &&
+			unseen_retired(n->log, n->roster, i, saved);
+	}
+	vector_unref(saved);
+	return found;
+}
+
 /* Return true if a tree that is built from a checkpoint may lack an edit of this device.  Only a
  * load rescues those. */
 static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
@@ -513,7 +532,7 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 
 	if (agreement_vouches(reports_own(c->reports), &x->id)) {
 		if (h != APPLIES_ALL || !is_same(&x->head.parent, &base) ||
-		    endangers_own_edits(n, x))
+		    endangers_own_edits(n, x) || has_retired_edits(n))
 			return offer_load(n, x);
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : node_base_adopt(n, x);
@@ -673,7 +692,8 @@ static enum err await_approval(struct node *n, const struct checkpoint_id *id)
 		return ERR_OK;
 	c->trigger.rest_usec =
 		n->now + INTERVAL_USEC * (members > STABLE_SMALL_FOLDER ? members : 1);
-	return node_base_adopt(n, x);
+	c->target = *id;
+	return has_retired_edits(n) ? offer_load(n, x) : node_base_adopt(n, x);
 }
 
 /* ---- the plan ---- */

@@ -295,6 +295,31 @@ static void test_a_retired_device_that_has_the_cut_keeps_its_edits(void **state)
 	pair_same(&p);
 }
 
+/* The device is back before the first checkpoint, which a member or the device itself makes. */
+static void test_quarantined_edits_are_saved_at_the_next_checkpoint(void **state)
+{
+	(void)state;
+	for (enum role role = ROLE_WRITER; role <= ROLE_ADMIN; role++) {
+		if (role > ROLE_WRITER)
+			pair_fini(&p);
+		begin(ROLE_WRITER);
+		put_files();
+		pair_unlink(&p);
+		edit_offline();
+		admit(&p.a, MEMBER_RETIRE, &p.b);
+		change_files(&p.a);
+		pair_let_in(&p.a, &p.b, role);
+		pass(90);
+		assert_int_equal(pair_entries(&p.b), 1);
+		OK(node_checkpoint_request(role == ROLE_ADMIN ? p.b.node : p.a.node));
+		pass(150);
+		assert_rescued(true);
+		OK(pair_unlink_name(&p.a, "new"));
+		checkpoint();
+		assert_rescued(false);
+	}
+}
+
 /* ---- history ---- */
 
 static unsigned versions(struct side *s)
@@ -483,6 +508,7 @@ int main(void)
 		TEST(test_a_retired_device_keeps_its_edits),
 		TEST(test_revoked_and_rejected_edits_stay_out),
 		TEST(test_a_retired_device_that_has_the_cut_keeps_its_edits),
+		TEST(test_quarantined_edits_are_saved_at_the_next_checkpoint),
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
 		TEST(test_expired_history_is_not_sent),
