@@ -534,6 +534,8 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 		if (h != APPLIES_ALL || !is_same(&x->head.parent, &base) ||
 		    endangers_own_edits(n, x) || has_retired_edits(n))
 			return offer_load(n, x);
+		if (!is_same(&c->tried, &x->id)) /* a restored store may lack its key */
+			return begin_check(n, x, MAKER_TRY);
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : node_base_adopt(n, x);
 	}
