@@ -620,6 +620,13 @@ static enum exits join_known(struct daemon *d, const struct invitation *i, const
 	how->has_returned = f && loop_own_removal(d->loop, f) != REMOVAL_NONE;
 	if (how->has_returned)
 		x = rejoin(d, f, i, how->patient, s);
+	else if (f && host_policy(f->host).paused)
+		x = folders_failed(
+			s, EXIT_FAILED,
+			"this device is already a member of that folder, as \"%s\". If it "
+			"was retired, it must learn that before it can join again. Run: peerfs "
+			"resume %s",
+			name, name);
 	else
 		x = folders_failed(s, EXIT_FAILED,
 				   "this device is already a member of that folder, as \"%s\". "

@@ -11,6 +11,7 @@
 #include "cli/term/progress.h"
 #include "os/clock.h"
 
+#define SILENT_WORK_USEC 4000000 /* in addition, for the work of this device */
 #define SILENT_WAIT_USEC 1000000 /* a longer wait for other devices is announced */
 
 static json_int_t signed_field(const json_t *object, const char *key)
@@ -106,6 +107,10 @@ static void announce_wait(const json_t *result)
 		(void)fputs("waiting for the members to verify a checkpoint\n", stderr);
 		return;
 	}
+	if (field_is(result, "waits_for", "truncation")) {
+		(void)fputs("working on the checkpoint and the log of changes\n", stderr);
+		return;
+	}
 	if (field_is(result, "waits_for", "lists")) {
 		(void)fputs("waiting for the members to list the contents that are in use\n",
 			    stderr);
@@ -141,7 +146,11 @@ static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 			break;
 		merge(result, answer, dry_run);
 		json_decref(answer);
-		if (field_text(result, "waits_for")[0] && clock_usec() >= announce_usec) {
+		const uint64_t grace_usec =
+			field_is(result, "waits_for", "truncation") ? SILENT_WORK_USEC : 0;
+
+		if (field_text(result, "waits_for")[0] &&
+		    clock_usec() - grace_usec >= announce_usec) {
 			progress_end(&bar);
 			announce_wait(result);
 			announce_usec = UINT64_MAX;

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #define TIMEOUT_MS 600000
+#define SILENT_USEC UINT64_C(10000000) /* a longer wait is announced */
 /* An obstacle must last this long.  A member without a session may be reached through others. */
 #define OBSTACLE_USEC UINT64_C(5000000)
 
@@ -52,11 +53,18 @@ static void show_progress(const json_t *result)
 /* Returns EXIT_PARTLY at an obstacle, and EXIT_TIME at the deadline, both without a message. */
 static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 {
-	uint64_t moved_usec = clock_usec();
+	uint64_t moved_usec = clock_usec(), announce_usec = moved_usec + SILENT_USEC;
 
 	while (!is_done(result)) {
 		json_t *state;
 
+		if (clock_usec() >= announce_usec) {
+			terminal_erase_line();
+			(void)fputs("waiting for the devices; the purge continues if you interrupt "
+				    "this\n",
+				    stderr);
+			announce_usec = UINT64_MAX;
+		}
 		show_progress(result);
 		const enum exits x = client_once(
 			false, "purge_wait",
@@ -80,6 +88,19 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 	return EXIT_DONE;
 }
 
+static void print_result(const json_t *result, const char *path)
+{
+	const bool exists = field_flag(result, "exists");
+
+	output_say("%s%s is %s:", exists ? "the history of " : "", path,
+		   is_done(result) ? "purged on all devices" : "not purged everywhere yet");
+	show_purge_devices(result);
+	problem_print_all(json_object_get(result, "problems"));
+	if (exists)
+		output_say("Current contents were not changed. Check that they no longer have what "
+			   "you wanted to erase.");
+}
+
 static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 {
 	const enum exits x = wait_for_members(result, clock_usec() + timeout_ms * 1000);
@@ -96,10 +117,7 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	if (output_is_json()) {
 		output_document(result);
 	} else {
-		output_say(x ? "%s is not purged everywhere yet:" : "%s is purged on all devices:",
-			   path);
-		show_purge_devices(result);
-		problem_print_all(problems);
+		print_result(result, path);
 	}
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
@@ -143,6 +161,21 @@ static enum exits show_dry_run(json_t *plan, const char *path)
 	return EXIT_DONE;
 }
 
+static enum exits refuse_empty(const json_t *plan, const char *path)
+{
+	if (field_flag(plan, "exists"))
+		return client_fail(
+			EXIT_NO_SUCH,
+			"cannot purge %s: this device has no history of it. Current "
+			"contents are never purged, so delete or replace the file first.",
+			path);
+	return client_fail(
+		EXIT_NO_SUCH,
+		"cannot purge %s: no such file, now or in this device's history. To list "
+		"what was removed from a directory, run: peerfs versions DIR",
+		path);
+}
+
 static enum exits run_plan(const struct purge_options *options, json_t *plan, const char *path,
 			   uint64_t timeout_ms)
 {
@@ -151,12 +184,7 @@ static enum exits run_plan(const struct purge_options *options, json_t *plan, co
 
 	(void)json_object_set_new(plan, "dry_run", json_boolean(options->dry_run));
 	if (!is_new && !(is_known && json_object_get(plan, "purge")))
-		return client_fail(
-			EXIT_NO_SUCH,
-			"cannot purge %s: this device has no earlier version or deleted "
-			"file there. Current contents are never purged, so delete or "
-			"replace the file first. To see the history, run: peerfs versions %s",
-			options->path, output_quote(options->path));
+		return refuse_empty(plan, options->path);
 	if (options->dry_run)
 		return show_dry_run(plan, options->path);
 	if (is_new && options->yes && !output_is_json())

@@ -388,6 +388,20 @@ static void offer_decision(json_t *problem, const char *device, const char *fold
 		    output_quote(folder));
 }
 
+static bool is_writer(const json_t *members, const char *device)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (field_is(member, "device", device))
+			return field_is(member, "role", "writer") ||
+			       field_is(member, "role", "admin");
+	}
+	return false;
+}
+
 static void check_quarantined(json_t *problems, const json_t *entry, const char *folder,
 			      const json_t *members)
 {
@@ -414,6 +428,11 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 		problem_explain(p,
 				"That device crashed or was restored from a backup too often, or "
 				"it is faulty.");
+	else if (is_writer(members, field_text(entry, "device")))
+		problem_explain(p,
+				"That device was not allowed to write when it made them. If it has "
+				"returned since a checkpoint, its edited files are already saved "
+				"as conflict copies. Rejecting the changes keeps those copies.");
 	else
 		problem_explain(p, "That device was not allowed to write when it made them.");
 	offer_decision(p, word.text, folder);

@@ -126,8 +126,8 @@ json_t *show_checkpoints_summary(const json_t *folder)
 				    delay_of(blocker));
 	if (!field_number(checkpoints, "latest"))
 		return NULL;
-	return json_sprintf("%s of changes since the checkpoint of %s", since.text,
-			    wording_time(field_number(checkpoints, "latest_ms")).text);
+	return json_sprintf("%s of changes since the last checkpoint, %s", since.text,
+			    wording_age(field_number(checkpoints, "latest_ms")).text);
 }
 
 /* Say why gc has made no checkpoint, or has not truncated the log. */
@@ -138,8 +138,11 @@ static void print_obstacles(const json_t *checkpoints, const char *folder, bool 
 
 	json_array_foreach(blockers, i, member)
 	{
-		output_say("  the log of changes is not truncated: %s %s", device_of(member),
-			   delay_of(member));
+		output_say("  %s: %s %s",
+			   field_flag(checkpoints, "log_truncated")
+				   ? "its newest part stays"
+				   : "the log of changes is not truncated",
+			   device_of(member), delay_of(member));
 	}
 	if (json_array_size(blockers))
 		return;

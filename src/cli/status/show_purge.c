@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_purge.c - see show_purge.h */
 #include "cli/status/show_purge.h"
+#include "base/ids.h"
 #include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
@@ -8,6 +9,26 @@
 #define PRINTED_MAX 30 /* lines of one list */
 
 /* ---- the plan ---- */
+
+struct shown_path {
+	char text[1024];
+};
+
+/* Return a path with its own bytes if the JSON has a second key for them, because it is not UTF-8.
+ */
+static struct shown_path bytes_at(const json_t *object, const char *key)
+{
+	struct shown_path path = {""};
+	char hex_key[16];
+
+	(void)snprintf(hex_key, sizeof(hex_key), "%s_hex", key);
+	const char *hex = field_text(object, hex_key);
+	const size_t len = strlen(hex) / 2;
+
+	if (!len || len >= sizeof(path.text) || !ids_unhex(hex, (uint8_t *)path.text, len))
+		(void)snprintf(path.text, sizeof(path.text), "%s", field_text(object, key));
+	return path;
+}
 
 static void print_file(const json_t *file)
 {
@@ -24,9 +45,10 @@ static void print_file(const json_t *file)
 	const char *slash = field_is(file, "type", "dir") ? "/" : "";
 
 	if (!versions)
-		output_say("  %s%s (%s): %s", field_text(file, "path"), slash, state, names.text);
+		output_say("  %s%s (%s): %s", bytes_at(file, "path").text, slash, state,
+			   names.text);
 	else
-		output_say("  %s (%s): %s, %s%s%s", field_text(file, "path"), state, count.text,
+		output_say("  %s (%s): %s, %s%s%s", bytes_at(file, "path").text, state, count.text,
 			   format_bytes(field_number(file, "bytes")).text,
 			   field_number(file, "names") ? "; " : "",
 			   field_number(file, "names") ? names.text : "");
@@ -48,7 +70,7 @@ static void print_shared(const json_t *plan)
 	json_array_foreach(shared, i, file)
 	{
 		output_say("  %s (%s)",
-			   field_text(file, "path")[0] ? field_text(file, "path")
+			   field_text(file, "path")[0] ? bytes_at(file, "path").text
 						       : "a deleted file",
 			   field_flag(file, "current") ? "current version" : "history");
 	}
@@ -71,8 +93,8 @@ static void print_remains(const json_t *plan)
 	for (size_t i = 0; i < MIN(json_array_size(kept), (size_t)PRINTED_MAX); i++) {
 		const json_t *name = json_array_get(kept, i);
 
-		output_say("  %s keeps \"%s\"%s", field_text(name, "path"),
-			   field_text(name, "name"),
+		output_say("  %s keeps \"%s\"%s", bytes_at(name, "path").text,
+			   bytes_at(name, "name").text,
 			   field_flag(name, "in_deleted_directory")
 				   ? ", and the name of the deleted directory that it was in"
 				   : "");
@@ -210,9 +232,10 @@ void show_purge_devices(const json_t *state)
 	json_array_foreach(json_object_get(purge, "devices"), i, member)
 	{
 		output_say("  %s: %s", wording_member(member),
-			   field_flag(member, "done")        ? "erased"
-			   : field_flag(member, "self")      ? step_text(purge)
-			   : field_flag(member, "connected") ? "not finished"
-							     : "not connected");
+			   field_flag(member, "done")   ? "erased"
+			   : field_flag(member, "self") ? step_text(purge)
+			   : field_flag(member, "connected")
+				   ? "not finished. To see why, run there: peerfs status"
+				   : "not connected");
 	}
 }

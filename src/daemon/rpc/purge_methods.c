@@ -72,17 +72,58 @@ static void digest_of(const struct purge_result *result, char ret[DIGEST_TEXT])
 
 /* ---- the answer ---- */
 
-static json_t *item_json(const struct purge_item *item)
+static void add_to(json_t *object, const char *key, uint64_t number)
+{
+	const uint64_t sum = (uint64_t)json_integer_value(json_object_get(object, key));
+
+	(void)json_object_set_new(object, key,
+				  json_integer((json_int_t)(sum + MIN(number, INT64_MAX - sum))));
+}
+
+/* Programs that save by renaming give one path many inodes, which the user knows as one file. */
+static void add_item(json_t *by_path, const struct purge_item *item)
 {
 	static const char *const states[] = {[PURGE_ITEM_MOVED] = "moved",
 					     [PURGE_ITEM_PRESENT] = "present",
 					     [PURGE_ITEM_DELETED] = "deleted"};
-	json_t *o = json_pack("{s:s, s:s, s:I, s:I, s:I}", "type", tell_type(item->type), "state",
-			      states[item->state], "versions", (json_int_t)item->versions, "bytes",
-			      (json_int_t)item->bytes, "names", (json_int_t)item->names);
+	json_t *file = json_object_get(by_path, item->path);
 
-	tell_put(o, "path", item->path);
-	return o;
+	if (!file && !item->versions && !item->names)
+		return;
+	if (!file) {
+		file = json_object();
+		tell_put(file, "path", item->path);
+		if (json_object_set_new_nocheck(by_path, item->path, file))
+			return;
+	}
+	if (!json_object_get(file, "state") || item->state == PURGE_ITEM_PRESENT) {
+		tell_put(file, "type", tell_type(item->type));
+		tell_put(file, "state", states[item->state]);
+	}
+	add_to(file, "versions", item->versions);
+	add_to(file, "bytes", item->bytes);
+	add_to(file, "names", item->names);
+}
+
+static void add_files(json_t *plan, const struct purge_result *result)
+{
+	json_t *by_path = json_object(), *files = json_array(), *file;
+	const char *path;
+
+	for (uint32_t k = 0; k < result->item_count; k++)
+		if (result->items[k].state != PURGE_ITEM_PRESENT)
+			add_item(by_path, &result->items[k]);
+	for (uint32_t k = 0; k < result->item_count; k++)
+		if (result->items[k].state == PURGE_ITEM_PRESENT)
+			add_item(by_path, &result->items[k]);
+	json_object_foreach(by_path, path, file)
+	{
+		if (json_array_size(files) < LISTED_MAX)
+			(void)json_array_append(files, file);
+	}
+	(void)json_object_set_new(plan, "files", files);
+	add_to(plan, "file_count", json_object_size(by_path));
+	json_decref(by_path);
 }
 
 static void add_kept_names(struct host *h, const struct purge_item *item, json_t *list)
@@ -122,28 +163,29 @@ static json_t *sharers_json(const struct purge_result *result)
 
 static json_t *plan_json(struct host *h, const struct purge_result *result)
 {
-	json_t *files = json_array(), *kept = json_array();
-	uint64_t count = 0, versions = 0, bytes = 0;
+	json_t *kept = json_array();
 	char digest[DIGEST_TEXT];
+	bool exists = false;
+
+	digest_of(result, digest);
+	json_t *plan = json_pack(
+		"{s:i, s:i, s:o, s:b, s:b, s:b, s:s}", "versions", 0, "bytes", 0, "shared",
+		sharers_json(result), "shared_more", result->has_more_sharers, "shared_unknown",
+		result->is_sharing_unknown, "new", result->has_news, "plan", digest);
 
 	for (uint32_t k = 0; k < result->item_count; k++) {
 		const struct purge_item *item = &result->items[k];
 
-		if (!item->versions && !item->names)
-			continue;
-		versions += item->versions;
-		bytes += MIN(item->bytes, INT64_MAX - bytes);
-		if (count++ < LISTED_MAX)
-			(void)json_array_append_new(files, item_json(item));
+		add_to(plan, "versions", item->versions);
+		add_to(plan, "bytes", item->bytes);
+		exists |= item->state != PURGE_ITEM_DELETED;
 		if (item->names && item->state != PURGE_ITEM_DELETED)
 			add_kept_names(h, item, kept);
 	}
-	digest_of(result, digest);
-	return json_pack("{s:o, s:I, s:I, s:I, s:o, s:b, s:b, s:o, s:b, s:s}", "files", files,
-			 "file_count", (json_int_t)count, "versions", (json_int_t)versions, "bytes",
-			 (json_int_t)bytes, "shared", sharers_json(result), "shared_more",
-			 result->has_more_sharers, "shared_unknown", result->is_sharing_unknown,
-			 "kept_names", kept, "new", result->has_news, "plan", digest);
+	add_files(plan, result);
+	(void)json_object_set_new(plan, "kept_names", kept);
+	(void)json_object_set_new(plan, "exists", json_boolean(exists));
+	return plan;
 }
 
 static void add_state(struct folder *f, json_t *answer)
@@ -236,9 +278,14 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 				      "nothing was purged, because %s has changed meanwhile. Run "
 				      "the command again.",
 				      request->path);
-	if (request->start && result->has_news && (e = start(job, result)))
+	json_t *plan = plan_json(h, result);
+
+	e = request->start && result->has_news ? start(job, result) : ERR_OK;
+	if (e) {
+		json_decref(plan);
 		return explain(request->path, e, say);
-	*ret = plan_json(h, result);
+	}
+	*ret = plan;
 	host_lock(h);
 	const bool was_asked = node_purge_was_asked(host_node(h), tag_of(job->path));
 

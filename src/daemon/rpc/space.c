@@ -661,8 +661,9 @@ static void put_end(const struct daemon *d, struct run *run)
 	(void)json_object_set_new(run->answer, "returned", json_integer(packs.returned));
 	if (run->phase == PHASE_ACKS || run->phase == PHASE_LISTS)
 		tell_put(run->answer, "waits_for", run->phase == PHASE_ACKS ? "acks" : "lists");
-	if (run->phase == PHASE_CHECKPOINT && run->awaits_members)
-		tell_put(run->answer, "waits_for", "checkpoint");
+	if (run->phase == PHASE_CHECKPOINT)
+		tell_put(run->answer, "waits_for",
+			 run->awaits_members ? "checkpoint" : "truncation");
 	if (run->phase != PHASE_DONE) {
 		(void)json_object_set_new(
 			run->answer, "next",

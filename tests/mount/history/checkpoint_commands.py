@@ -33,7 +33,7 @@ def gc_makes_a_checkpoint_and_truncates_by_its_retention(make):
 
     first = gc(a)
     assert (first["made"], first["log_truncated"], first["log_bytes"]) == (True, False, 0), first
-    assert "of changes since the checkpoint of" in a.run("status", "docs")
+    assert "of changes since the last checkpoint" in a.run("status", "docs")
     assert 'peerfs_checkpoint_log_bytes{folder="docs"} 0\n' in a.run("metrics")
     began = time.monotonic()
     assert not gc(a)["made"] and time.monotonic() - began < 10  # a stalled wait takes 15 s

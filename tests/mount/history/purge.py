@@ -87,7 +87,7 @@ def bucket_files(server):
     return {key: server.get(key) for key in server.list()}
 
 
-@pytest.mark.slow(60)
+@pytest.mark.slow(40)
 def leaves_no_trace_on_any_member(make):
     server = start_server(make)
     admin, keeper = make("admin", Keeper), make("keeper", Keeper)
@@ -172,6 +172,8 @@ def erases_old_versions_and_leaves_the_current_one(make):
     assert [(kept["path"], kept["name"]) for kept in plan["kept_names"]] == [("config", "new")]
     text = a.run("purge", a.path("config"), "--yes")
     assert "is purged on all devices" in text and "alpha: erased" in text, text
+    assert text.count("  config (") == 1 and "config (exists): 3 earlier versions" in text, text
+    assert 'config keeps "new"' in text and "Current contents were not changed" in text, text
     assert versions(a, "config") == [len(current)] and read(a.path("config")) == current
     check_no_traces(search, a)
     check_history(a, old)
@@ -244,6 +246,9 @@ def asks_first(make):
         terminal.type(answer + "\n")
         terminal.finish(code)
     a.run("versions", path, code=10)
+    save(a, "\udcff", b"text")
+    os.unlink(a.path("\udcff"))
+    assert "  \\xff (deleted)" in a.run("purge", a.path("\udcff"), "--dry-run")
 
 
 def refuses_what_it_cannot_do(make):
@@ -256,6 +261,7 @@ def refuses_what_it_cannot_do(make):
     assert "only an admin" in b.error
     for name in "current", "never", "never/there":
         a.run("purge", a.path(name), "--yes", code=10)
+        assert ("delete or replace the file first" in a.error) == (name == "current"), a.error
     a.run("purge", a.path("removed"), "--yes", "--timeout", "soon", code=2)
     assert "purge" not in a.status() and versions(a, "removed") == [4]
     purge(a, "removed", "--yes")
@@ -422,7 +428,8 @@ def survives_a_crash_in_any_step(make):
     check_history(a, old)
 
 
-@pytest.mark.slow(40)
+@pytest.mark.full
+@pytest.mark.slow(45)
 def is_not_done_while_a_bucket_is_unreachable(make):
     server = start_server(make)
     keeper = lone_keeper(make, server)
