@@ -51,7 +51,7 @@ def wait_for_rest(stores: list[Path]) -> None:
 def show(name: str, stores: list[Path]) -> None:
     for who, (journal, index) in zip(("author", "peer"), sizes(stores)):
         for part, size in ("journal", journal), ("index", index), ("both", journal + index):
-            pair.show(f"{name}-{who}-{part}", size / 1e6, "MB")
+            print(f"{name}-{who}-{part} {size / 1e6:.2f} MB", flush=True)
 
 
 def measure(build: Path, saves: int) -> None:

@@ -207,7 +207,9 @@ static void test_a_request_does_not_wait_for_an_absent_member(void **state)
 
 static enum err refuse_to_open(void *arg, struct bytes sealed, uint8_t **ret, size_t *len)
 {
-	(void)arg, (void)sealed, (void)ret, (void)len;
+	(void)arg, (void)sealed;
+	*ret = NULL;
+	*len = 0;
 	return ERR_NOENT;
 }
 
