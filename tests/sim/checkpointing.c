@@ -456,7 +456,7 @@ static bool can_checkpoint(struct world *w)
 	for (const struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (world_is_member(n) && !n->config.rules)
 			return false;
-	return node_vector(w->nodes[0].node)->count > 0;
+	return !vector_covers(NULL, node_vector(w->nodes[0].node));
 }
 
 void checkpointing_finale(struct world *w, world_run_until *run_until)

@@ -5,7 +5,6 @@
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
 #include "replica/node_purge.h"
-#include "replica/tree/snapshot.h"
 #include "simnet.h"
 
 void forging_arm(struct simnode *n)
@@ -29,15 +28,28 @@ static bool is_purge_list(struct simnode *n, struct bytes page)
 }
 
 /*
- * Return true if a forgery changes only values in which honest devices may differ, such as times:
- * peerfs-snapshot(5).  Members may adopt it, and their trees must still be equal in the end.
+ * Change a page.  Returns true if every member must refuse the result.  A random change may hit a
+ * value in which honest devices can differ, such as a time: peerfs-snapshot(5).  Members may adopt
+ * such a checkpoint, and their trees must still be equal in the end.
  */
-static bool is_tolerated(struct bytes page, struct bytes forged)
+static bool tamper(struct world *w, struct wr *page)
 {
-	struct hash one = {{0}}, other = {{0}};
+	const size_t at = world_below(w, page->len);
+	uint8_t *name = memmem(page->at, page->len, ".txt", 4);
 
-	return !snapshot_hash(page, &one) && !snapshot_hash(forged, &other) &&
-	       memcmp(&one, &other, sizeof(one)) == 0;
+	if (name && !world_chance(w, 4)) {
+		name[1] = 'x';
+		return true;
+	}
+	if (world_chance(w, 3)) {
+		dice_bytes(&w->dice, page->at, page->len);
+		return true;
+	}
+	if (world_chance(w, 4))
+		page->len = MAX(at, (size_t)1);
+	else
+		page->at[at] ^= (uint8_t)(1u << world_below(w, 8));
+	return false;
 }
 
 struct bytes forging_page(struct simnode *n, struct bytes plain)
@@ -48,23 +60,14 @@ struct bytes forging_page(struct simnode *n, struct bytes plain)
 	if (!n->forges_in || w->healed || plain.len < 2 || !is_making(n) ||
 	    is_purge_list(n, plain) || --n->forges_in)
 		return plain;
-	const size_t at = world_below(w, plain.len);
-
 	wr_reset(&n->true_page);
 	wr_bytes(&n->true_page, plain);
 	wr_reset(ret);
 	wr_bytes(ret, plain);
 	assert(!ret->bad);
-	if (world_chance(w, 6))
-		dice_bytes(&w->dice, ret->at, ret->len);
-	else if (world_chance(w, 6))
-		ret->len = MAX(at, (size_t)1);
-	else
-		ret->at[at] ^= (uint8_t)(1u << world_below(w, 8));
 	n->has_tampered = true;
-	n->has_forged = !is_tolerated(plain, wr_view(ret));
-	world_say(w, "node %u: forges byte %zu of %zu, in a page that starts with %02x", n->no, at,
-		  plain.len, plain.at[0]);
+	n->has_forged = tamper(w, ret);
+	world_say(w, "node %u: forges a page of %zu bytes", n->no, plain.len);
 	return wr_view(ret);
 }
 
