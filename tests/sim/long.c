@@ -29,12 +29,13 @@ struct kind {
 	uint32_t batch;
 };
 static const struct kind kinds[] = {
-	{"small", {.small = true}, 55, 512},
+	{"small", {.small = true}, 40, 512},
 	{"roles", {.small = true, .roles = true}, 9, 256},
 	{"forks", {.small = true, .forks = true}, 9, 256},
 	{"unsynced", {.small = true, .unsynced = true}, 9, 256},
 	{"mixed", {.small = true, .mixed = true}, 9, 256},
 	{"helper", {.small = true, .mixed = true, .helper = true}, 5, 256},
+	{"checkpoints", {.small = true, .mixed = true, .checkpoints = true}, 15, 128},
 	{"large", {.mixed = true}, 4, 16}};
 #define KINDS ARRAY_LEN(kinds)
 
@@ -199,7 +200,7 @@ static void tell_line(const char *name, const struct tally *t)
 {
 	double s = (double)MAX(t->ms, UINT64_C(1)) / 1000;
 
-	printf("%-10s %10" PRIu64 " %7" PRIu64 " %12" PRIu64 " %9.0f %8.0f %10.0f\n", name,
+	printf("%-11s %10" PRIu64 " %7" PRIu64 " %12" PRIu64 " %9.0f %8.0f %10.0f\n", name,
 	       t->seeds, t->failed, t->records, s, (double)t->seeds / s, (double)t->records / s);
 }
 
@@ -207,7 +208,7 @@ static int tell(const struct campaign *c)
 {
 	struct tally all = {0};
 
-	printf("%-10s %10s %7s %12s %9s %8s %10s\n", "worlds", "seeds", "failed", "records",
+	printf("%-11s %10s %7s %12s %9s %8s %10s\n", "worlds", "seeds", "failed", "records",
 	       "CPU s", "seeds/s", "records/s");
 	for (size_t k = 0; k < KINDS; k++) {
 		const struct tally *t = &c->of[k];

@@ -216,6 +216,13 @@ static bool has_relied_on_author(struct simnode *n, const struct block_list *lis
 	return false;
 }
 
+/* The keepers' promises to a device end when it is removed, but it may not have heard of that. */
+static bool is_dismissed_cache(const struct simnode *n)
+{
+	return n->w->checkpointing && n->removed && n->stale &&
+	       plan_has(n->w->p, ITEM_KEEP, ITEM_EVICT);
+}
+
 /* Return a block of a version that a node needs and cannot get, or NULL. */
 static const struct block *find_lost(struct simnode *n, struct bytes manifest, bool shared)
 {
@@ -226,7 +233,7 @@ static const struct block *find_lost(struct simnode *n, struct bytes manifest, b
 	for (uint32_t k = 0; k < list->count; k++) {
 		const struct block *block = list->at[k];
 		const bool own = was_just_lost(n->w, block) && block->dropped_by == n->no &&
-				 !has_relied_on_author(n, list, block);
+				 !has_relied_on_author(n, list, block) && !is_dismissed_cache(n);
 
 		if (block->lost && (own || (shared && !block->excused && !n->stale)) &&
 		    !blocks_has_copy(n, block))

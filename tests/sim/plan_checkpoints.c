@@ -8,7 +8,6 @@
  */
 #include "plan_checkpoints.h"
 #include "codec/features.h"
-#include "liar.h"
 
 #define PAUSES_MAX 6
 
@@ -215,7 +214,7 @@ static uint32_t add_joiner(struct draft *d)
 	struct plan *p = d->p;
 	const struct plan_node *last = &p->nodes[p->count - 1];
 
-	if (last->role == ROLE_HELPER && !last->lies)
+	if (last->role == ROLE_HELPER)
 		return p->count > 3 && !last[-1].late ? p->count - 2 : 0;
 	if (p->count >= SIM_MESH_MAX)
 		return 0;
@@ -283,6 +282,10 @@ void plan_checkpoints_draw(struct plan *p, const struct options *o)
 	struct draft draft = {.dice = {dice_mix(o->seed ^ 0x6370)}, .p = p}, *d = &draft;
 
 	p->checkpoint_bytes = 256u << below(d, 5);
+	/* A hostile helper is a former reader, but no command gives a helper's role to a member. */
+	for (uint32_t k = 0; k < p->count; k++)
+		if (p->nodes[k].lies && p->nodes[k].role == ROLE_HELPER)
+			p->nodes[k].role = ROLE_READER;
 	insert_pauses(d);
 	if (!chance(d, 3)) {
 		spare_inviter(p);

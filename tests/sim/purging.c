@@ -255,7 +255,8 @@ void purging_finale(struct world *w, world_run_until *run_until)
 	if (w->failed || inode_none(w->secret) || !remove_secret(admin) || !purge(admin, w->secret))
 		return;
 	await_erasure(w, run_until);
-	if (w->failed || has_spread(w))
+	/* A rejection of the removal, as a mass change, has brought the file back. */
+	if (w->failed || view_is_shown(node_view(admin->node), w->secret) || has_spread(w))
 		return;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
 		if (world_is_member(n))

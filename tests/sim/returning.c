@@ -155,7 +155,10 @@ bool returning_is_settled(const struct simnode *n)
 	if (!n->w->checkpointing)
 		return true;
 	node_rescue_status(n->node, &rescue);
+	/* Nobody serves the history during a purge, and a liar can keep that from ending. */
+	const bool is_stalled = plan_lies(n->w->p) && n->w->purged.len;
+
 	return !checkpointing_is_behind(n) && !node_floor_is_busy(n->node) &&
 	       !rescue.is_read_only && (!rescue.unchecked || rescue.needs_write_access) &&
-	       !returning_lacks_history(n);
+	       (!returning_lacks_history(n) || is_stalled);
 }

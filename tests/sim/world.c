@@ -631,8 +631,17 @@ static void silence(struct world *w)
 	if (w->failed)
 		return;
 	const uint64_t leavers = unfinished_leavers(w);
-	const uint32_t before = oracle_bundles(w, leavers);
-	(void)run(w, SILENCE, NULL);
+	uint32_t before, rounds = 0;
+	uint64_t loads;
+
+	/* A device saves its quarantined edits when the next checkpoint comes, which may be now. */
+	do {
+		before = oracle_bundles(w, leavers);
+		loads = w->counts[COUNT_LOADED];
+		(void)run(w, SILENCE, NULL);
+	} while (loads != w->counts[COUNT_LOADED] && ++rounds < 3);
+	if (rounds == 3)
+		world_fail(w, "checkpoints are loaded again and again");
 	/* One that is alone with liars publishes when one of them listens. */
 	/* A removal that a liar kept back may have to be repeated for an old member. */
 	if (!w->failed && oracle_bundles(w, leavers) != before && !alone(w) &&
@@ -706,7 +715,17 @@ static void expire_all(struct world *w)
 
 static bool run_until(struct world *w, bool (*done)(struct world *w))
 {
-	return run(w, plan_brakes(w->p) ? CHECKPOINT_LIMIT : HEAL_LIMIT, done);
+	if (!plan_brakes(w->p))
+		return run(w, HEAL_LIMIT, done);
+	for (const uint64_t end = w->now + CHECKPOINT_LIMIT; !w->failed && w->now < end;) {
+		const uint64_t before = w->now;
+
+		if (run(w, MEET, done))
+			return true;
+		w->now = MAX(w->now, before + MEET);
+		faults_decide(w);
+	}
+	return false;
 }
 
 /* All members truncate their logs and lose their indexes, and still show the same. */
