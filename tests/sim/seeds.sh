@@ -17,6 +17,8 @@ done
 "$sim" --seed 1 --runs $((seeds * 8 / 25)) --small --mixed || exit 1
 "$sim" --seed 1 --runs $((seeds / 25)) --small --mixed --collect --twice || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --helper || exit 1
+"$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --mixed --checkpoints || exit 1
+"$sim" --seed 1 --runs $((seeds / 250)) --small --checkpoints --twice || exit 1
 log=$(mktemp) # a long run goes on behind what its file tells
 trap 'rm -f "$log"' EXIT
 for runs in 1 600; do
@@ -25,6 +27,7 @@ done
 [ "$(cut -d' ' -f1-4 "$log" | tr '\n' ' ')" = "small 1 512 0 roles 1 256 0 " ] || exit 1
 if [ -n "$PEERFS_FULL" ]; then
 	"$sim" --seed 1000000 --runs 40000 --small --shrink || exit 1
+	"$sim" --seed 1000000 --runs 3000 --small --mixed --checkpoints --shrink || exit 1
 	"$sim" --seed 1000 --runs 5000 --shrink
 	exit
 fi
