@@ -217,6 +217,8 @@ static const struct checkpoint *requested(const struct node *n)
 
 	if (!n->floor->has_request || n->floor->hold_usec || (is_default && !n->config.keep_ms))
 		return NULL;
+	if (!request->older_than_ms) /* even if the clock has gone back since */
+		return adopted_by(n, INT64_MAX);
 	return adopted_by(n, (request->trust_clock ? n->step.wall_ms : node_clock_expiry_ms(n)) -
 				     (is_default ? n->config.keep_ms : request->older_than_ms));
 }

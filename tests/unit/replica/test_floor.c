@@ -205,6 +205,15 @@ static void test_a_request_does_not_wait_for_an_absent_member(void **state)
 	assert_false(node_floor_is_busy(p.a.node));
 }
 
+static void test_a_request_for_everything_ignores_the_clock(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	checkpoint();
+	checkpoints_at(p.b.node->checkpoints, 0)->date_ms += HOUR_MS; /* the clock was ahead */
+	truncate_now(&p.b);
+}
+
 static enum err refuse_to_open(void *arg, struct bytes sealed, uint8_t **ret, size_t *len)
 {
 	(void)arg, (void)sealed;
@@ -344,6 +353,7 @@ int main(void)
 		TEST(test_the_floor_stays_below_the_retained_changes),
 		TEST(test_a_request_truncates_once),
 		TEST(test_a_request_does_not_wait_for_an_absent_member),
+		TEST(test_a_request_for_everything_ignores_the_clock),
 		TEST(test_a_failed_truncation_stops_nothing_and_is_retried),
 		TEST(test_the_history_outlasts_its_bundles),
 		TEST(test_unpublished_records_cross_the_floor),
