@@ -354,9 +354,7 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_PULL:
 	case WIRE_CONTACTS:
 	case WIRE_ACK_INDEX:
-		ev.kind = EV_GOSSIP;
-		ev.gossip = m;
-		break;
+		return step(h, &(struct event){.kind = EV_GOSSIP, .peer = session, .gossip = m});
 	case WIRE_VECTOR:
 		ev.kind = EV_VECTOR;
 		ev.vector.take_applied = m->vector.applied;

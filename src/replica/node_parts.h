@@ -3,7 +3,10 @@
 #ifndef NODE_PARTS_H
 #define NODE_PARTS_H
 
-#include "replica/node_compact.h"
+#include "replica/step/step.h"
+
+struct compact_entry;
+struct node;
 
 bool node_parts_init(struct node *n); /* returns false without memory */
 void node_parts_fini(struct node *n);

@@ -632,6 +632,11 @@ static enum err on_data(struct side *s, struct event *ev, struct bytes sealed)
 	return e;
 }
 
+static const enum event_kind undecoded_kinds[] = {
+	[WIRE_ROSTER] = EV_ROSTER,   [WIRE_ACK] = EV_ACK,     [WIRE_CLOCK] = EV_CLOCK,
+	[WIRE_HEADS] = EV_HEADS,     [WIRE_CARDS] = EV_CARDS, [WIRE_CARD_DIGEST] = EV_CARDS,
+	[WIRE_CARD_INDEX] = EV_CARDS};
+
 static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 {
 	struct event ev = {.peer = session};
@@ -654,11 +659,14 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 		ev.refuse.code = m.refuse.code;
 		ev.refuse.text = m.refuse.text;
 		break;
+	case WIRE_ROSTER:
+	case WIRE_ACK:
+	case WIRE_CLOCK:
 	case WIRE_HEADS:
 	case WIRE_CARDS:
 	case WIRE_CARD_DIGEST:
 	case WIRE_CARD_INDEX:
-		ev.kind = m.type == WIRE_HEADS ? EV_HEADS : EV_CARDS;
+		ev.kind = undecoded_kinds[m.type];
 		ev.message.bytes = message;
 		break;
 	case WIRE_CHECKPOINT:
@@ -677,15 +685,6 @@ static enum err deliver(struct side *s, uint64_t session, struct bytes message)
 	case WIRE_KEEP_PROMISE:
 		ev.kind = EV_KEEP_MESSAGE;
 		ev.keep_message = &m;
-		break;
-	case WIRE_ROSTER:
-	case WIRE_ACK:
-		ev.kind = m.type == WIRE_ROSTER ? EV_ROSTER : EV_ACK;
-		ev.message.bytes = message;
-		break;
-	case WIRE_CLOCK:
-		ev.kind = EV_CLOCK;
-		ev.message.bytes = message;
 		break;
 	case WIRE_DELTA:
 	case WIRE_PULL:

@@ -259,17 +259,6 @@ uint64_t log_waiting(const struct log *l)
 
 /* ---- hooks of the view ---- */
 
-bool log_descends(const struct log *l, uint64_t inc, struct where a)
-{
-	const struct log_inc *i = log_inc_of(l, inc);
-
-	for (; i;
-	     i = log_inc_of(l, i->follows.inc)) /* that was held before: there are no circles */
-		if (i->follows.inc == a.inc)
-			return a.seq && a.seq <= i->follows.seq; /* 0: not published by then */
-	return false;
-}
-
 bool log_line(void *arg, struct where a, struct where b)
 {
 	const struct log *l = arg;

@@ -201,16 +201,6 @@ bool log_base_has(const struct log *l, struct where in)
 	return in.seq && in.seq <= vector_get(l->base.cut, in.inc);
 }
 
-bool log_base_has_dot(struct log *l, struct dot dot)
-{
-	struct where in;
-	bool found = log_dots_find(l, dot, &in);
-
-	for (uint32_t k = 0; found && !log_base_has(l, in); k++)
-		found = log_also(l, dot, k, &in);
-	return found;
-}
-
 bool log_base_is_ahead(const struct log *l)
 {
 	if (!l->base.number || is_built_from_base(l))

@@ -9,7 +9,9 @@
 #ifndef LOG_BASE_H
 #define LOG_BASE_H
 
-#include "replica/oplog/log.h"
+#include "replica/step/step.h"
+
+struct log;
 
 /*
  * Set the base, or remove it if number is 0.  The vectors are borrowed.  The log is unsettled

@@ -21,6 +21,7 @@
  * I1  every applied record has its dot in a run of TABLE_DOTS, with the bundle it was applied from
  * I2  only incarnations marked `borrowed` have dots that travelled in another's bundles
  */
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
 
 /* ---- lives ---- */
@@ -475,4 +476,14 @@ enum err log_dots_load(struct log *l)
 
 	l->again = !e;
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+bool log_base_has_dot(struct log *l, struct dot dot)
+{
+	struct where in;
+	bool found = log_dots_find(l, dot, &in);
+
+	for (uint32_t k = 0; found && !log_base_has(l, in); k++)
+		found = log_also(l, dot, k, &in);
+	return found;
 }

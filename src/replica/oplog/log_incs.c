@@ -264,3 +264,14 @@ enum err log_end_unused(struct log *l, uint64_t inc)
 	step_key_u64(&k, inc);
 	return kv_del(l->kv, step_key_view(&k));
 }
+
+bool log_descends(const struct log *l, uint64_t inc, struct where a)
+{
+	const struct log_inc *i = log_inc_of(l, inc);
+
+	for (; i;
+	     i = log_inc_of(l, i->follows.inc)) /* that was held before: there are no circles */
+		if (i->follows.inc == a.inc)
+			return a.seq && a.seq <= i->follows.seq; /* 0: not published by then */
+	return false;
+}

@@ -12,6 +12,7 @@
 #include "codec/rescue_entry.h"
 #include "replica/checkpoint/scratch.h"
 #include "replica/members/roster.h"
+#include "replica/oplog/log.h"
 
 struct unseen_config { /* everything is borrowed */
 	struct scratch_config scratch; /* without from, cut and seen */
