@@ -904,8 +904,10 @@ enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
 	if (!(n->config.rules & RULE_CHECKPOINTS))
 		return ERR_OK;
 	if (ev->kind == EV_TICK && ev->tick.full && c->job) {
+		const bool is_awaited = maker_config(c->job)->job != MAKER_MAKE;
+
 		cancel_job(c);
-		c->rest_usec = n->now + RETRY_USEC * 10;
+		c->rest_usec = n->now + (is_awaited ? RECHECK_USEC : RETRY_USEC) * 10;
 		node_checkpoint_wake(n);
 	}
 	if (c->report_changes != reports_changes(c->reports) && has_admin_in_hurry(c)) {
