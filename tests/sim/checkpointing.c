@@ -46,6 +46,7 @@ struct checkpointing {
 	struct waiting waiting[SIM_NODES_MAX][WAITING_MAX];
 	struct checkpoint_report reports[SIM_NODES_MAX]; /* the last that each device has signed */
 	const struct vector *wanted; /* the finale's base must cover it; owned */
+	uint64_t wanted_floor; /* that base; a later one may follow by itself */
 };
 
 void checkpointing_init(struct world *w)
@@ -394,7 +395,7 @@ static struct simnode *find_laggard(struct world *w, bool wants_floor)
 
 		if (!base || !vector_covers(base->head.cut, w->checkpointing->wanted) ||
 		    checkpoint_format_compare(&base->id, &node_base_get(w->nodes[0].node)->id) ||
-		    (wants_floor && node_floor_number(n->node) != base->id.number))
+		    (wants_floor && node_floor_number(n->node) < w->checkpointing->wanted_floor))
 			return n;
 	}
 	return NULL;
@@ -429,7 +430,8 @@ static void report_laggard(struct world *w, bool wants_floor)
 
 static void check_truncated(struct simnode *n)
 {
-	const struct vector *cut = node_base_get(n->node)->head.cut;
+	const struct vector *cut =
+		checkpoints_find(n->node->checkpoints, &node_floor_get(n->node)->id)->head.cut;
 	struct compact_entry entry;
 	struct bytes payload;
 	uint64_t payload_at;
@@ -470,6 +472,9 @@ void checkpointing_finale(struct world *w, world_run_until *run_until)
 	truncate_logs(&w->nodes[0], 0);
 	if (!run_until(w, all_have_base))
 		report_laggard(w, false);
+	if (w->failed)
+		return;
+	w->checkpointing->wanted_floor = node_base_get(w->nodes[0].node)->id.number;
 	for (uint32_t k = 0; k < w->count && !w->failed; k++)
 		truncate_logs(&w->nodes[k], 0);
 	if (!run_until(w, all_have_floor))

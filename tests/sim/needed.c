@@ -724,7 +724,7 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 	const struct block *block = find_just_dropped(w, contents_of(version));
 
 	if (!block || version->kind != REC_CONTENT || !oracle_holds(n, in) ||
-	    purging_concerns(w, version->inode) ||
+	    purging_concerns(w, version) ||
 	    lacks_manifest_node(n, blocks_of(w, contents_of(version))))
 		return;
 	const struct ending end = ending_of(n, in, version);

@@ -49,12 +49,13 @@ static void write_secret(struct simnode *n)
 	wr_fini(&contents);
 }
 
-bool purging_concerns(const struct world *w, struct inode_id inode)
+bool purging_concerns(const struct world *w, const struct record *version)
 {
+	const struct inode_id copy = hash_copy_id(version->inode, version->dot);
 	const struct inode_id *purged = (const void *)w->purged.at;
 
 	for (size_t k = 0; k < w->purged.len / sizeof(*purged); k++)
-		if (inode_equal(purged[k], inode))
+		if (inode_equal(purged[k], version->inode) || inode_equal(purged[k], copy))
 			return true;
 	return false;
 }

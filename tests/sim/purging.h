@@ -14,8 +14,8 @@ void purging_item(struct simnode *n, enum item_kind kind); /* ITEM_SECRET or ITE
 /* Do the owner's part of a purge or a truncation, after a while: compact, and erase the files. */
 void purging_step(struct simnode *n);
 void purging_erase(struct simnode *n); /* TIMER_ERASE */
-/* Return true if an admin has asked to erase the history of an inode. */
-bool purging_concerns(const struct world *w, struct inode_id inode);
+/* Return true if an admin has asked to erase a version: with its file, or as a conflict copy. */
+bool purging_concerns(const struct world *w, const struct record *version);
 
 /* Purge the marked file, wait for all members, and check that no trace of it is left. */
 void purging_finale(struct world *w, world_run_until *run_until);

@@ -471,7 +471,7 @@ static bool remembered(const struct simnode *n, const struct record *r)
 
 	if (past_content(node_view(n->node), r->inode, r->dot, &v) != ERR_OK)
 		return may_lack_history(n->w, n->no) || returning_lacks_history(n) ||
-		       purging_concerns(n->w, r->inode);
+		       purging_concerns(n->w, r);
 	bool same = bytes_equal(past_bytes(&v), r->content.content);
 	past_version_fini(&v);
 	return same;
