@@ -5,7 +5,7 @@
  * node_purge_run.c does the work, and has the design.  The state is in two rows:
  *
  *	'S' 'P' 'a'	struct purge_state
- *	'S' 'P' 'r'	count u8, so many tags u16, the requested list
+ *	'S' 'P' 'r'	length u8 of the tags, tags (u16, and a time i64), the requested list
  *
  * A J_PURGE entry is the last byte of such a key, and the row.
  *
@@ -17,8 +17,9 @@
 #include "replica/node_purge_impl.h"
 #include "replica/retention/purge_plan.h"
 
-#define TAGS_MAX 64
-#define TAG_BYTES 2
+#define TAGS_MAX 50
+#define TAG_BYTES 10
+#define LENGTH_UNIT 2 /* bytes */
 #define ENTRY_ROOM 256 /* besides its list and tags */
 
 enum row { ROW_ADOPTED = 'a', ROW_REQUEST = 'r' };
@@ -103,12 +104,13 @@ static enum err read_state(struct node_purge *p, struct bytes value)
 static enum err read_request(struct node_purge *p, struct bytes value)
 {
 	struct rd r = rd_of(value);
-	const struct bytes tags = rd_bytes(&r, (size_t)rd_u8(&r) * TAG_BYTES);
+	const struct bytes tags = rd_bytes(&r, (size_t)rd_u8(&r) * LENGTH_UNIT);
 	const struct bytes list = rd_bytes(&r, rd_left(&r));
 
 	if (r.bad || purge_list_check(list))
 		return fail(ERR_DAMAGED);
-	const enum err e = assign(&p->tags, tags);
+	const enum err e =
+		assign(&p->tags, (struct bytes){tags.at, tags.len - tags.len % TAG_BYTES});
 
 	return e ? e : assign(&p->request, list);
 }
@@ -186,7 +188,7 @@ static enum err save_request(struct node *n)
 	struct node_purge *p = n->purge;
 	auto_wr value = {0};
 
-	wr_u8(&value, (uint8_t)(p->tags.len / TAG_BYTES));
+	wr_u8(&value, (uint8_t)(p->tags.len / LENGTH_UNIT));
 	wr_bytes(&value, wr_view(&p->tags));
 	wr_bytes(&value, wr_view(&p->request));
 	p->is_request_changed = false;
@@ -210,30 +212,30 @@ size_t node_purge_room(const struct node *n)
 
 /* ---- the request ---- */
 
-static bool has_tag(const struct node_purge *p, uint16_t tag)
+bool node_purge_was_asked(const struct node *n, uint16_t tag, int64_t since_ms)
 {
-	for (struct rd r = rd_of(wr_view(&p->tags)); rd_left(&r);)
-		if (rd_u16(&r) == tag)
+	for (struct rd r = rd_of(wr_view(&n->purge->tags)); rd_left(&r);) {
+		const uint16_t found = rd_u16(&r);
+
+		if ((int64_t)rd_u64(&r) >= since_ms && found == tag)
 			return true;
+	}
 	return false;
 }
 
-bool node_purge_was_asked(const struct node *n, uint16_t tag)
-{
-	return has_tag(n->purge, tag);
-}
-
-static enum err remember_tag(struct node_purge *p, uint16_t tag)
+static enum err remember_tag(struct node_purge *p, uint16_t tag, int64_t now_ms)
 {
 	struct wr tags = {0};
 
 	wr_u16(&tags, tag);
+	wr_u64(&tags, (uint64_t)now_ms);
 	wr_bytes(&tags,
 		 (struct bytes){p->tags.at, MIN(p->tags.len, (size_t)(TAGS_MAX - 1) * TAG_BYTES)});
 	return replace(&p->tags, &tags);
 }
 
-enum err node_purge_add_request(struct node_purge *p, const struct purge_request *request)
+enum err node_purge_add_request(struct node_purge *p, const struct purge_request *request,
+				int64_t now_ms)
 {
 	struct wr all = {0};
 
@@ -247,7 +249,7 @@ enum err node_purge_add_request(struct node_purge *p, const struct purge_request
 	const enum err e = replace(&p->request, &all);
 
 	p->is_request_changed = true;
-	return e || has_tag(p, request->tag) ? e : remember_tag(p, request->tag);
+	return e ? e : remember_tag(p, request->tag, now_ms);
 }
 
 struct bytes node_purge_pending(struct node *n)

@@ -44,8 +44,9 @@ struct purge_status {
 	uint64_t number; /* of the last checkpoint with a purge, or 0 */
 };
 void node_purge_status(const struct node *n, struct purge_status *ret);
-/* Return true if one of this device's last requests had this tag. */
-bool node_purge_was_asked(const struct node *n, uint16_t tag);
+/* Return true if one of this device's last requests had this tag, and is not older than since_ms.
+ */
+bool node_purge_was_asked(const struct node *n, uint16_t tag, int64_t since_ms);
 /* Append the list of all that this device has requested, or is erasing. */
 void node_purge_put_lists(const struct node *n, struct wr *to);
 /* Call purge_plan_work() on the present tree. */

@@ -32,7 +32,8 @@ struct node_purge {
 /* Begin a phase, and make it due. */
 void node_purge_enter(struct node_purge *p, enum purge_phase phase);
 /* Add to the request.  Returns ERR_MALFORMED, ERR_TOOBIG or ERR_NOMEM. */
-enum err node_purge_add_request(struct node_purge *p, const struct purge_request *request) MUST_USE;
+enum err node_purge_add_request(struct node_purge *p, const struct purge_request *request,
+				int64_t now_ms) MUST_USE;
 /* Add the list of a checkpoint to what is being erased, and take it out of the request. */
 enum err node_purge_add_list(struct node_purge *p, struct bytes list) MUST_USE;
 /* Write the rows that have changed, and their journal entries. */

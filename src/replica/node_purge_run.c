@@ -255,8 +255,9 @@ static enum err advance(struct node *n)
 
 static enum err on_request(struct node *n, const struct purge_request *request)
 {
-	enum err e =
-		own_role(n) == ROLE_ADMIN ? node_purge_add_request(n->purge, request) : ERR_REFUSED;
+	enum err e = own_role(n) == ROLE_ADMIN
+			     ? node_purge_add_request(n->purge, request, n->step.wall_ms)
+			     : ERR_REFUSED;
 
 	if (!e)
 		e = node_checkpoint_request(n);

@@ -184,8 +184,10 @@ static enum exits run_connected(struct setting *s)
 	enum role role = ROLE_NONE;
 
 	/* An entry that arrives after its like has been copied would become a conflict. */
-	if (!r->new_folder && !catch_up(s->daemon, r->folder))
-		return explain_stop(r, EHOSTUNREACH);
+	const enum exits behind = r->new_folder ? EXIT_DONE : catch_up(s->daemon, r->folder);
+
+	if (behind)
+		return explain_stop(r, behind == EXIT_NO_SPACE ? ENOSPC : EHOSTUNREACH);
 	json_t *status = client_peek(s->daemon, "status", NULL);
 	json_t *folder = client_peek(s->daemon, "folder", json_pack("{s:s}", "name", r->folder));
 	enum exits x;

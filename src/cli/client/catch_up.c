@@ -45,17 +45,18 @@ static void draw(struct progress *bar, const json_t *folder)
 	progress_draw(bar);
 }
 
-bool catch_up(struct ctl *c, const char *folder)
+enum exits catch_up(struct ctl *c, const char *folder)
 {
 	uint64_t deadline = clock_usec() + PATIENCE_USEC, fetched = 0;
 	struct progress bar = progress_start(NULL);
-	bool is_loading = false, waits = true;
+	bool is_loading = false, is_full = false, waits = true;
 
-	while (waits && clock_usec() < deadline) {
+	while (waits && !is_full && clock_usec() < deadline) {
 		json_t *answer = ask(c, folder);
 		const json_t *checkpoints = json_object_get(answer, "checkpoints");
 
 		is_loading = field_flag(checkpoints, "loading");
+		is_full = field_flag(checkpoints, "needs_space");
 		waits = field_number(answer, "behind") ||
 			field_is(checkpoints, "activity", "loading") ||
 			(is_loading && field_number(answer, "connected"));
@@ -69,7 +70,7 @@ bool catch_up(struct ctl *c, const char *folder)
 			(void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
 	}
 	progress_end(&bar);
-	return !is_loading;
+	return is_full ? EXIT_NO_SPACE : is_loading ? EXIT_NOT_HERE : EXIT_DONE;
 }
 
 static bool starts_from_checkpoint(struct ctl *c, const char *folder)
@@ -83,12 +84,20 @@ static bool starts_from_checkpoint(struct ctl *c, const char *folder)
 	return starts;
 }
 
-void catch_up_after_join(struct ctl *c, const char *folder)
+enum exits catch_up_after_join(struct ctl *c, const char *folder)
 {
 	if (!terminal_is_smart(stderr) && !starts_from_checkpoint(c, folder))
-		return;
-	if (!catch_up(c, folder))
+		return EXIT_DONE;
+	const enum exits x = catch_up(c, folder);
+
+	if (x == EXIT_NO_SPACE)
+		return client_fail(x,
+				   "cannot load the files of \"%s\": the disk of its store is "
+				   "full. Free some space, then run: peerfs wait --pulled %s",
+				   folder, output_quote(folder));
+	if (x)
 		output_warn("the files of \"%s\" have not arrived yet, so it looks empty. To wait "
 			    "for them, run: peerfs wait --pulled %s",
 			    folder, output_quote(folder));
+	return EXIT_DONE;
 }

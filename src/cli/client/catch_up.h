@@ -3,15 +3,18 @@
 #ifndef CATCH_UP_H
 #define CATCH_UP_H
 
+#include "config/exits.h"
 #include "os/ctl.h"
 
 /*
  * Wait with a progress bar, for five minutes after a checkpoint has arrived at most.  The daemon
- * catches up in any case.  Returns false if the folder has yet to be loaded from a checkpoint.
+ * catches up in any case.  If the folder has yet to be loaded from a checkpoint, it returns
+ * EXIT_NO_SPACE or EXIT_NOT_HERE, without a message.
  */
-bool catch_up(struct ctl *c, const char *folder);
+enum exits catch_up(struct ctl *c, const char *folder);
 
-/* Wait on a terminal.  A script waits only if the folder starts from a checkpoint. */
-void catch_up_after_join(struct ctl *c, const char *folder);
+/* Wait on a terminal.  A script waits only if the folder starts from a checkpoint.  Only a full
+ * disk is an error. */
+enum exits catch_up_after_join(struct ctl *c, const char *folder);
 
 #endif

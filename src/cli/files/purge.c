@@ -9,6 +9,7 @@
 #include "cli/term/confirm.h"
 #include "os/clock.h"
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #define TIMEOUT_MS 600000
 #define SILENT_USEC UINT64_C(10000000) /* a longer wait is announced */
@@ -88,6 +89,27 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 	return EXIT_DONE;
 }
 
+/* Return the first file that was deleted when the purge began and exists now, or NULL.  A member's
+ * unseen edit brings a file back. */
+static const json_t *find_revived(const json_t *result)
+{
+	const json_t *file;
+	size_t i;
+
+	json_array_foreach(json_object_get(result, "files"), i, file)
+	{
+		char *path = show_purge_path(result, file);
+		struct stat st;
+		const bool is_revived =
+			path && field_is(file, "state", "deleted") && lstat(path, &st) == 0;
+
+		free(path);
+		if (is_revived)
+			return file;
+	}
+	return NULL;
+}
+
 static void print_result(const json_t *result, const char *path)
 {
 	const bool exists = field_flag(result, "exists");
@@ -108,17 +130,26 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	terminal_erase_line();
 	if (x && x != EXIT_PARTLY && x != EXIT_TIME)
 		return x;
+	const json_t *revived = x ? NULL : find_revived(result);
 	json_t *problems = json_array();
 
+	if (revived)
+		(void)json_object_set_new(result, "exists", json_true());
 	if (x)
 		(void)show_purge_add_obstacles(problems, result, field_text(result, "folder"));
 	(void)json_object_set_new(result, "problems", problems);
-	(void)json_object_set_new(result, "done", json_boolean(!x));
+	(void)json_object_set_new(result, "done", json_boolean(!x && !revived));
 	if (output_is_json()) {
 		output_document(result);
 	} else {
 		print_result(result, path);
 	}
+	if (revived)
+		return client_fail(
+			EXIT_PARTLY,
+			"%s exists again, perhaps because another device had edited it. Current "
+			"contents are never purged. Delete it, then run: peerfs purge %s",
+			field_text(revived, "path"), output_quote(path));
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
 			       "how far it is, run: peerfs purge %s",

@@ -384,19 +384,20 @@ static enum exits mount_folder(struct recovering *r)
 {
 	struct ctl c;
 	enum exits x = r->is_mounted ? EXIT_DONE : client_connect(&r->paths, true, &c);
+	enum exits loading = EXIT_DONE;
 
 	r->made_dir = false;
 	if (!x && !r->is_mounted) {
 		x = point_attach(&c, &r->paths, r->name, r->dir);
 		if (!x)
-			catch_up_after_join(&c, r->name);
+			loading = catch_up_after_join(&c, r->name);
 		ctl_close(&c);
 	}
 	x = point_tell(x, "recovered", r->name, r->dir);
 	output_say("this device is now an admin and a keeper. Old versions are not deleted until "
 		   "you remove the lost devices. List them with \"peerfs devices\", and remove "
 		   "them with \"peerfs revoke\".");
-	return x;
+	return x ? x : loading;
 }
 
 static enum exits recover(struct recovering *r)

@@ -148,17 +148,14 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 		output_set_text("folder", name);
 		output_set_text("mount", mounted);
 		output_say("joined \"%s\" again; it is mounted on %s", name, mounted);
-		catch_up_after_join(c, name);
-		return EXIT_DONE;
+		return catch_up_after_join(c, name);
 	}
 	j->made = false; /* it is named in what is said */
 	if (no_place)
 		return point_tell(no_place, "joined", name, "DIR");
 	const enum exits x = point_tell(point_attach(c, p, name, j->dir), "joined", name, j->dir);
 
-	if (!x)
-		catch_up_after_join(c, name);
-	return x;
+	return x ? x : catch_up_after_join(c, name);
 }
 
 /* Send the request.  If the answer takes a while, say so on a terminal. */

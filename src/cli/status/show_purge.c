@@ -30,6 +30,15 @@ static struct shown_path bytes_at(const json_t *object, const char *key)
 	return path;
 }
 
+char *show_purge_path(const json_t *plan, const json_t *file)
+{
+	char *path;
+
+	return asprintf(&path, "%s/%s", field_text(plan, "mount"), bytes_at(file, "path").text) < 0
+		       ? NULL
+		       : path;
+}
+
 static void print_file(const json_t *file)
 {
 	const uint64_t versions = field_number(file, "versions");

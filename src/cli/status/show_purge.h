@@ -8,6 +8,9 @@
 
 /* Print what a plan erases, and what stays. */
 void show_purge_plan(const json_t *plan);
+/* Return the absolute path of one of a plan's files, or NULL without memory.  The caller frees it.
+ */
+char *show_purge_path(const json_t *plan, const json_t *file);
 
 /* The following functions take an object with the keys "purge" and "checkpoints". */
 

@@ -80,6 +80,8 @@ json_t *checkpoint_status_json(struct host *h)
 			  "total_bytes", (json_int_t)s.total, "blockers", blockers);
 
 	(void)json_object_update_new(object, aftermath);
+	(void)json_object_set_new(object, "needs_space",
+				  json_boolean(s.is_behind && host_health(h).disk_full));
 	return object;
 }
 

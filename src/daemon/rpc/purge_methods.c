@@ -24,13 +24,35 @@
 struct job {
 	struct folder *folder;
 	const char *path; /* from the root of the folder */
+	size_t mount_len; /* of the part before it */
+	uint16_t tag;
 	struct wr earlier;
 	struct purge_plan *plan; /* NULL if no directory is or was above the path */
 };
 
-static uint16_t tag_of(const char *path)
+/* Identify a request by its path and by what is there now.  Call it under the folder lock. */
+static uint16_t tag_of(struct node *n, const char *path)
 {
-	return (uint16_t)hash_xxh(bytes_text(path), 0);
+	uint8_t key[INODE_ID_LEN];
+	struct shown present;
+
+	if (tell_walk(node_view(n), path, &present))
+		present.id = (struct inode_id){0, 0};
+	return (uint16_t)hash_xxh(bytes_text(path), hash_xxh(ids_key(key, present.id), 0));
+}
+
+/* An earlier request covers the path only if no history has been lost that could show later files.
+ */
+static bool was_asked(const struct job *job)
+{
+	struct host *h = job->folder->host;
+	const int64_t complete_since_ms = hosthistory_start_ms(h);
+
+	host_lock(h);
+	const bool was = node_purge_was_asked(host_node(h), job->tag, complete_since_ms);
+
+	host_unlock(h);
+	return was;
 }
 
 static enum err make_plan(struct job *job, bool finds_sharers)
@@ -40,6 +62,7 @@ static enum err make_plan(struct job *job, bool finds_sharers)
 	struct purge_plan_config config = {.path = job->path, .finds_sharers = finds_sharers};
 
 	host_lock(h);
+	job->tag = tag_of(n, job->path);
 	node_purge_put_lists(n, &job->earlier);
 	config.earlier = wr_view(&job->earlier);
 	config.now_t = node_purge_now(n);
@@ -75,9 +98,9 @@ static void digest_of(const struct purge_result *result, char ret[DIGEST_TEXT])
 static void add_to(json_t *object, const char *key, uint64_t number)
 {
 	const uint64_t sum = (uint64_t)json_integer_value(json_object_get(object, key));
+	const uint64_t total = sum + MIN(number, INT64_MAX - sum);
 
-	(void)json_object_set_new(object, key,
-				  json_integer((json_int_t)(sum + MIN(number, INT64_MAX - sum))));
+	(void)json_object_set_new(object, key, json_integer((json_int_t)total));
 }
 
 /* Programs that save by renaming give one path many inodes, which the user knows as one file. */
@@ -211,8 +234,7 @@ static enum err start(const struct job *job, const struct purge_result *result)
 {
 	const struct eventcount_limits limits = {.timeout_ms = SAVE_MS, .rest_ms = 1};
 	struct host *h = job->folder->host;
-	struct purge_request ask = {
-		.what = PURGE_ASK, .list = result->list, .tag = tag_of(job->path)};
+	struct purge_request ask = {.what = PURGE_ASK, .list = result->list, .tag = job->tag};
 	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = &ask});
 
 	if (e)
@@ -286,11 +308,8 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 		return explain(request->path, e, say);
 	}
 	*ret = plan;
-	host_lock(h);
-	const bool was_asked = node_purge_was_asked(host_node(h), tag_of(job->path));
-
-	host_unlock(h);
-	(void)json_object_set_new(*ret, "requested", json_boolean(was_asked));
+	(void)json_object_set_new(*ret, "requested", json_boolean(was_asked(job)));
+	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
 	tell_put(*ret, "path", request->path);
 	add_state(job->folder, *ret);
 	return EXIT_DONE;
@@ -304,6 +323,7 @@ enum exits purge_methods_run(struct daemon *d, const struct purge_methods_reques
 	job.folder = tell_folder_at(d, request->path, &job.path, say);
 	if (!job.folder)
 		return EXIT_NO_SUCH;
+	job.mount_len = (size_t)(job.path - request->path);
 	job.path += strspn(job.path, "/");
 	enum exits x = check_folder(d, job.folder, request->path, say);
 

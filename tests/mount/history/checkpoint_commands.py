@@ -2,6 +2,7 @@
 """What gc, status, metrics and join say and do about checkpoints."""
 
 import os
+import subprocess
 import time
 
 import pytest
@@ -101,3 +102,25 @@ def join_returns_when_the_checkpoint_is_loaded(make):
     assert len(os.listdir(b.dir)) == 2000 and not b.error
     Terminal(c, "join", a.invite(), c.dir).finish()
     assert tree(c.dir) == tree(a.dir)
+
+
+@pytest.mark.full
+@pytest.mark.slow(20)
+def join_fails_if_the_checkpoint_does_not_fit(make):
+    a = make("alpha")
+    a.create()
+    for number in range(6000):
+        write(a.path(f"file-{number}"), os.urandom(1000))
+    assert gc(a, "--older-than", "0")["log_truncated"]
+    b = make("beta")
+    stores = os.path.dirname(store_of(b))
+    os.makedirs(stores, exist_ok=True)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=7m,mode=700", "small", stores])
+    try:
+        b.run("join", a.invite(), b.dir, code=11)
+        assert "cannot load the files" in b.error, b.error
+        b.run("wait", "--pulled", "--timeout", "1s", code=7)
+        assert "loading" in [problem["id"] for problem in b.status()["problems"]]
+    finally:
+        b.close()
+        subprocess.call(["umount", "-l", stores])

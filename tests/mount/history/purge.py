@@ -447,3 +447,33 @@ def is_not_done_while_a_bucket_is_unreachable(make):
     check_no_traces(search, keeper)
     keeper.drop_cache()
     assert read(keeper.path("kept")) == kept
+
+
+def an_earlier_purge_does_not_cover_a_new_file(make):
+    a = make("alpha")
+    a.create()
+    save(a, "file", b"first")
+    os.unlink(a.path("file"))
+    a.run("gc", "docs")
+    for _ in range(2):
+        assert purge(a, "file", "--yes")["done"]
+    save(a, "file", b"second")
+    purge(a, "file", "--yes", code=10)
+    os.unlink(a.path("file"))
+    a.run("gc", "docs", "--older-than", "0")
+    purge(a, "file", "--yes", code=10)
+
+
+def says_so_if_an_offline_edit_brings_the_file_back(make):
+    a, b = pair(make)
+    save(a, "file", b"secret")
+    same(a, b)
+    b.run("pause")
+    save(b, "file", b"secret, edited")
+    os.unlink(a.path("file"))
+    terminal = Terminal(a, "purge", a.path("file"), "--yes")
+    terminal.expect("1 version")
+    b.run("resume")
+    assert "file exists again" in terminal.finish(3)
+    purge(a, "file", "--yes", code=10)
+    assert read(a.path("file")) == b"secret, edited"
