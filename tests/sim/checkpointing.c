@@ -297,7 +297,7 @@ static void add_made(struct simnode *n, const struct checkpoint *c)
 
 	assert(m);
 	m->id = c->id;
-	m->is_forged = n->has_forged;
+	m->is_forged = forging_has_spoiled(n, c);
 	m->is_suspect = n->has_tampered;
 	m->bundle_count = o->bundles_count;
 	for (uint32_t k = 0; k < o->bundles_count; k++)

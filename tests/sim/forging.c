@@ -4,6 +4,7 @@
 #include "checkpointing.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
+#include "replica/node_impl.h"
 #include "replica/node_purge.h"
 #include "simnet.h"
 
@@ -77,6 +78,21 @@ void forging_overlook(const struct simnode *n, struct wr *page)
 		return;
 	wr_reset(page);
 	wr_bytes(page, wr_view(&n->true_page));
+}
+
+/* The forged page may have belonged to an attempt that was given up. */
+bool forging_has_spoiled(const struct simnode *n, const struct checkpoint *c)
+{
+	struct wr parts = {0};
+
+	for (uint32_t k = 0; n->has_forged && k < c->stored; k++)
+		if (checkpoints_read(n->node->checkpoints, c, k, &parts))
+			break;
+	const bool has =
+		parts.len && memmem(parts.at, parts.len, n->forged_page.at, n->forged_page.len);
+
+	wr_fini(&parts);
+	return has;
 }
 
 /* Return no checkpoint, one that exists, or one that does not. */

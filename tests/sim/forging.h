@@ -8,6 +8,7 @@
 #ifndef FORGING_H
 #define FORGING_H
 
+#include "replica/checkpoint/checkpoints.h"
 #include "world.h"
 
 /* Make one of the next pages that this device seals wrong. */
@@ -16,6 +17,8 @@ void forging_arm(struct simnode *n);
 struct bytes forging_page(struct simnode *n, struct bytes plain);
 /* Undo a forgery in a page that a device has opened, so that it does not refuse its own work. */
 void forging_overlook(const struct simnode *n, struct wr *page);
+/* Return true if a device's checkpoint has a forgery that members must refuse. */
+bool forging_has_spoiled(const struct simnode *n, const struct checkpoint *c);
 /* Let a liar send a false report. */
 void forging_report(struct simnode *n);
 
