@@ -121,7 +121,7 @@ static enum err start_shadow(struct node *n, struct node_rebuild *r)
 
 bool node_rebuild_may_interleave(const struct node *n)
 {
-	return !log_partial(n->log);
+	return log_rebuild_may_serve(n->log);
 }
 
 enum err node_rebuild_begin(struct node *n)

@@ -328,6 +328,7 @@ static enum err again(struct log *l, struct dot dot, struct where in, const stru
 	}
 	l->again = true;
 	l->stray |= stray;
+	l->is_misjudged |= stray;
 	return e || !stray ? e : view_note_stray(l->view);
 }
 

@@ -84,6 +84,7 @@ struct log {
 	const struct vector *refused; /* of incarnations that are too many: not held */
 	bool refused_news, incs_news; /* to be told; to be counted */
 	bool again; /* there are records that travelled twice */
+	bool is_misjudged; /* one of them has changed who had seen whom, after the view had asked */
 	bool rebuilding;
 	bool partial; /* a bundle of the journal had no place yet when all was fed again */
 	struct targets targets;

@@ -68,6 +68,11 @@ static enum err copy_forks(struct log *next, const struct log *live)
 	return kv_each(live->kv, BYTES_OF(fork_rows), copy_row, next->kv);
 }
 
+bool log_rebuild_may_serve(const struct log *live)
+{
+	return !live->partial && !live->is_misjudged;
+}
+
 enum err log_rebuild_begin(struct log *next, const struct log *live)
 {
 	static const uint8_t repetitions[] = {TABLE_AGAIN};

@@ -10,6 +10,9 @@
 
 #include "replica/oplog/log.h"
 
+/* Return true if the tree of a log is complete and consistent, so that it can be used meanwhile. */
+bool log_rebuild_may_serve(const struct log *live);
+
 /* Prepare a new log over empty tables.  Then load the base, and call log_replay() with it. */
 enum err log_rebuild_begin(struct log *next, const struct log *live) MUST_USE;
 /* Return ERR_STALE if the live log now accepts other bundles than next does. */
