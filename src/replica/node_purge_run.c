@@ -39,7 +39,7 @@ static enum role own_role(const struct node *n)
 	return roster_role(n->roster, &n->config.device.pub);
 }
 
-static bool has_blocks(struct node *n)
+static bool has_blocks(const struct node *n)
 {
 	struct hash name = {{0}};
 	uint64_t addr;
@@ -49,14 +49,23 @@ static bool has_blocks(struct node *n)
 	return mapping_next_piece(n->kv, &name, &addr, &kind, &stored) != ERR_NOENT;
 }
 
+/* Return true if this device has just joined. */
+static bool has_nothing(const struct node *n)
+{
+	return n->purge->phase == PURGE_IDLE && vector_covers(NULL, log_held(n->log)) &&
+	       !has_blocks(n);
+}
+
 /* ---- adoption ---- */
 
 /* Return a checkpoint with a later purge than this device has seen, or NULL. */
 static const struct checkpoint *find_news(const struct node *n)
 {
+	/* A load that is only offered may not happen, so it counts only where nothing can be lost.
+	 */
 	const struct checkpoint *c = node_checkpoint_to_load(n);
 
-	if (!c)
+	if (!c || !has_nothing(n))
 		c = node_base_get(n);
 	return c && c->head.purged > n->purge->seen ? c : NULL;
 }
@@ -85,10 +94,11 @@ static enum err read_list(struct node *n, const struct checkpoint *c, struct wr 
 static enum err take_news(struct node *n, const struct checkpoint *c)
 {
 	struct node_purge *p = n->purge;
-	const bool is_known = c == node_base_get(n) && c->head.purged == c->id.number &&
-			      p->list.len <= PURGE_LIST_BYTES_MAX;
+	const bool is_new_here = has_nothing(n);
+	const bool is_known = c->head.purged == c->id.number && p->list.len <= PURGE_LIST_BYTES_MAX;
 	auto_wr list = {0};
-	enum err e = is_known && own_role(n) != ROLE_HELPER ? read_list(n, c, &list) : ERR_NOENT;
+	enum err e = is_known && !is_new_here && own_role(n) != ROLE_HELPER ? read_list(n, c, &list)
+									    : ERR_NOENT;
 
 	if (!e)
 		e = node_purge_add_list(p, wr_view(&list));
@@ -96,11 +106,11 @@ static enum err take_news(struct node *n, const struct checkpoint *c)
 		return e;
 	p->seen = c->head.purged;
 	p->is_state_changed = true;
-	if (vector_covers(NULL, log_held(n->log)) && !has_blocks(n) && p->phase == PURGE_IDLE) {
-		p->erased = p->seen; /* it has just joined */
+	if (is_new_here) {
+		p->erased = p->seen;
 		return ERR_OK;
 	}
-	p->has_missed |= e == ERR_NOENT;
+	p->has_missed |= !is_known;
 	node_purge_enter(p, PURGE_TRUNCATING);
 	return ERR_OK;
 }
