@@ -45,7 +45,8 @@ static void show_progress(const json_t *result)
 	char line[80];
 
 	json_array_foreach(devices, i, device) done += field_flag(device, "done");
-	(void)snprintf(line, sizeof(line), "Purging: %zu of %zu devices have finished", done,
+	(void)snprintf(line, sizeof(line),
+		       "Purging: %zu of %zu devices done (continues after Ctrl-C)", done,
 		       json_array_size(devices));
 	if (terminal_is_smart(stderr))
 		terminal_show_line(line);
@@ -59,8 +60,7 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 	while (!is_done(result)) {
 		json_t *state;
 
-		if (clock_usec() >= announce_usec) {
-			terminal_erase_line();
+		if (clock_usec() >= announce_usec && !terminal_is_smart(stderr)) {
 			(void)fputs("waiting for the devices; the purge continues if you interrupt "
 				    "this\n",
 				    stderr);
@@ -135,8 +135,10 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 
 	if (revived)
 		(void)json_object_set_new(result, "exists", json_true());
-	if (x)
+	if (x) {
 		(void)show_purge_add_obstacles(problems, result, field_text(result, "folder"));
+		show_purge_add_slow_members(problems, result);
+	}
 	(void)json_object_set_new(result, "problems", problems);
 	(void)json_object_set_new(result, "done", json_boolean(!x && !revived));
 	if (output_is_json()) {

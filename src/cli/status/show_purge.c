@@ -221,6 +221,30 @@ bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char 
 	return json_array_size(problems) > before;
 }
 
+void show_purge_add_slow_members(json_t *problems, const json_t *state)
+{
+	const json_t *purge = json_object_get(state, "purge"), *member;
+	size_t i;
+
+	if (!field_is(purge, "step", "checkpoint") && !field_is(purge, "step", "truncating"))
+		return;
+	json_array_foreach(json_object_get(json_object_get(state, "checkpoints"), "blockers"), i,
+			   member)
+	{
+		if (!field_flag(member, "connected") || field_is(member, "why", "too_old") ||
+		    field_is(member, "why", "mismatch"))
+			continue;
+		problem_fix(problem_add(problems, PROBLEM_PURGE,
+					"a purge waits for %s, which is connected but has not "
+					"confirmed the %s",
+					wording_member(member),
+					field_is(member, "why", "no_acknowledgement")
+						? "latest changes"
+						: "checkpoint"),
+			    "If this lasts, run on that device", "peerfs status");
+	}
+}
+
 void show_purge_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *purge = json_object_get(folder, "purge");
@@ -228,6 +252,7 @@ void show_purge_diagnose(json_t *problems, const json_t *folder)
 	if (!purge || field_flag(purge, "done") ||
 	    show_purge_add_obstacles(problems, folder, field_text(folder, "name")))
 		return;
+	show_purge_add_slow_members(problems, folder);
 	(void)problem_add(problems, PROBLEM_PURGE, "a purge is under way: %s",
 			  field_is(purge, "step", "done") ? "other devices have not finished"
 							  : step_text(purge));

@@ -17,6 +17,8 @@ char *show_purge_path(const json_t *plan, const json_t *file);
 /* Add a note for each reason why the purge cannot advance by itself.  Returns true if there is one.
  */
 bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char *folder);
+/* Add a note for each connected member that the checkpoint still waits for. */
+void show_purge_add_slow_members(json_t *problems, const json_t *state);
 /* Add a note to the problems of a folder if a purge is not complete. */
 void show_purge_diagnose(json_t *problems, const json_t *folder);
 /* Print which devices have finished. */

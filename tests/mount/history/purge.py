@@ -5,6 +5,7 @@ import json
 import os
 import random
 import shutil
+import signal
 
 import pytest
 
@@ -477,3 +478,18 @@ def says_so_if_an_offline_edit_brings_the_file_back(make):
     assert "file exists again" in terminal.finish(3)
     purge(a, "file", "--yes", code=10)
     assert read(a.path("file")) == b"secret, edited"
+
+
+def names_a_connected_member_that_does_not_answer(make):
+    a, b = pair(make)
+    save(a, "file", b"secret")
+    same(a, b)
+    pid = b.pid()
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        os.unlink(a.path("file"))
+        text = a.run("purge", a.path("file"), "--yes", "--timeout", "1s", code=7)
+        assert "waits for beta, which is connected but has not confirmed" in text, text
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    assert purge(a, "file")["done"]
