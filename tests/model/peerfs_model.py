@@ -998,8 +998,7 @@ class Tombstones:
 
     def __init__(self, r):
         shown = {d for s in r.shown() for d in s.parts}
-        self.dead = {i for i, ino in r.inodes.items() if r.link_heads(i) and
-                     (i not in shown if ino.type == "dir" else not r.stays(i))}
+        self.dead = {i for i, ino in r.inodes.items() if (i not in shown if ino.type == "dir" else not r.stays(i))}
         self.heads = {i: r.link_heads(i) for i in r.inodes}
         self.idle = {dot(h) for i, ino in r.inodes.items() if ino.type != "dir" for h in r.idle(i)}
         for hs in (hs for names in r.links.values() for hs in names.values()):

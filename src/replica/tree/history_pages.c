@@ -175,7 +175,7 @@ static bool wants_id(const struct exporter *x, struct inode_id id)
  * that end the same thing, only one writes the row, and it may be the one that is not wanted.  The
  * replay may also skip the writer.  An import leaves such a row out if its subject has not ended.
  */
-static bool may_outlive_writer(const struct exporter *x, const struct rkey *key,
+static bool may_outlive_writer(const struct exporter *x, const struct rkey *key, struct dot writer,
 			       const struct history_name *name)
 {
 	const struct inode_id inode = rows_key_inode_at(key, HISTORY_KEY_HEAD);
@@ -184,8 +184,8 @@ static bool may_outlive_writer(const struct exporter *x, const struct rkey *key,
 	case ROW_VERSION:
 		return wants_id(x, rows_key_inode_at(key, key->len - DOT_LEN));
 	case ROW_INODE:
-	case ROW_XATTR:
-		return inode_derived(inode) || wants_id(x, inode);
+	case ROW_XATTR: /* an inode that never had a name or a version has no writer */
+		return writer.op != 0 && (inode_derived(inode) || wants_id(x, inode));
 	case ROW_NAME: /* each removal of a file writes a row of its own */
 		return name->type == TYPE_DIR && !name->moved && wants_id(x, name->inode);
 	case ROW_CONFLICT: /* these hold only ids, and do no harm if their record never comes */
@@ -205,7 +205,7 @@ static void put_stored_row(struct exporter *x, const struct rkey *key, struct by
 	struct history_name name = {0};
 	const bool is_name = key->b[1] == ROW_NAME && history_read_name(x->v, key, value, &name);
 
-	if (!(wants(x, writer) || may_outlive_writer(x, key, &name)) ||
+	if (!(wants(x, writer) || may_outlive_writer(x, key, writer, &name)) ||
 	    (since_ms < x->filter->cutoff_ms && !history_outlasts_expiry(x->v, key, value)))
 		return;
 	put_row(x, key, value);

@@ -69,11 +69,10 @@ static void finish_file(struct importer *im)
 		return;
 	struct view *v = im->v;
 	const struct inode_id id = snapshot_item_inode_at(&im->position);
-	const struct walk links = cells_links(id);
 	auto_inode i = {0};
 	struct place_row kept;
 
-	if (!cells_inode(v, id, &i) || !rows_any(v, &links.prefix))
+	if (!cells_inode(v, id, &i))
 		return;
 	if (!reg_live_name(v, id, NULL) && reg_kept(v, &i, &kept)) {
 		cells_put_place(v, &kept);
@@ -244,13 +243,11 @@ static void mark_touched(struct view *v)
 static void find_life(struct view *v, const struct rkey *key, struct bytes value)
 {
 	const struct inode_id id = rows_key_inode_at(key, 1);
-	const struct walk links = cells_links(id);
 
 	(void)value;
 	for (struct inode_id at = id; dirs_restore_life(v, &at);)
 		mark_touched(v);
-	if (rows_any(v, &links.prefix))
-		forget_follow(v, id);
+	forget_follow(v, id);
 }
 
 static const struct rows_phase directory_phases[] = {

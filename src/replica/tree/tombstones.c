@@ -23,7 +23,6 @@
 #include "replica/tree/times.h"
 
 #define MARK_INODE_AT 3 /* the offset of the inode in the key of a mark */
-#define LISTED_INODE_AT 10 /* and in the key of a ROW_LISTED */
 
 static struct rkey head_key(struct inode_id id, const struct origin *head)
 {
@@ -134,35 +133,33 @@ static void mark_name(struct view *v, const struct inode_row *i, bool is_named,
 			mark_head(v, i->id, &l->heads[k]);
 }
 
-/* An inode without any link record stays, because its first name may still be on the way. */
 static void mark_dead(struct view *v, const struct inode_row *i)
 {
 	const struct rkey key = rows_key_mark(MARK_DEAD, i->id);
 	struct walk w = cells_links(i->id);
 	auto_link l = {0};
 	auto_wr named = {0};
-	bool has_links = false;
 
 	if (i->has_birth)
 		ids_key_inode(&named, i->birth.parent);
-	for (; cells_links_next(v, &w, &l); has_links = true)
+	while (cells_links_next(v, &w, &l))
 		for (uint32_t k = 0; k < l.count; k++)
 			if (!is_head_marked(v, i->id, &l.heads[k].o))
 				list_named(&named, &l.heads[k]);
 	rows_wr(v, &named);
-	if (has_links)
-		rows_put(v, &key, wr_view(&named));
+	rows_put(v, &key, wr_view(&named));
 }
 
+/* A file whose first link record was skipped has no names, and need not be listed. */
 static void mark_file(struct view *v, const struct rkey *key, struct bytes value)
 {
-	const struct inode_id id = rows_key_inode_at(key, LISTED_INODE_AT);
+	const struct inode_id id = rows_key_inode_at(key, 1);
 	struct walk w = cells_links(id);
 	auto_inode i = {0};
 	auto_link l = {0};
 
-	(void)value;
-	if (!cells_inode(v, id, &i) || i.type == TYPE_DIR)
+	if (!cells_read_inode(v, id, value, &i) || i.type == TYPE_DIR ||
+	    (!i.listed && rows_any(v, &w.prefix)))
 		return;
 	const bool is_named = reg_live_name(v, id, NULL);
 
@@ -215,7 +212,7 @@ static void keep_link_places(struct view *v, const struct rkey *key, struct byte
 }
 
 static const struct rows_phase mark_phases[] = {
-	{{TABLE_VIEW, ROW_LISTED}, mark_file},
+	{{TABLE_INODE}, mark_file},
 	{{TABLE_DIR}, mark_dir},
 	{{TABLE_DIR}, keep_birth_place},
 	{{TABLE_LINK}, keep_link_places},
@@ -309,24 +306,27 @@ static void unmark_concerned(struct view *v, const struct record *r, const struc
 	}
 }
 
+static bool is_same_bundle(struct where a, struct where b)
+{
+	return a.inc == b.inc && a.seq == b.seq;
+}
+
 /* Return true if a record has seen all link heads of an inode, and they are in earlier bundles. */
 static bool saw_published_links(struct view *v, struct inode_id id, const struct origin *record)
 {
 	struct walk w = cells_links(id);
 	auto_link l = {0};
-	bool has_links = false;
 
-	for (; cells_links_next(v, &w, &l); has_links = true) {
+	while (cells_links_next(v, &w, &l)) {
 		for (uint32_t k = 0; k < l.count; k++) {
 			const struct origin *head = &l.heads[k].o;
-			const bool is_together = record->in.seq && head->in.seq == record->in.seq &&
-						 head->in.inc == record->in.inc;
 
-			if (is_together || !reg_saw(v, record, head))
+			if ((record->in.seq && is_same_bundle(head->in, record->in)) ||
+			    !reg_saw(v, record, head))
 				return false;
 		}
 	}
-	return has_links;
+	return true;
 }
 
 static bool saw_dead_dir(struct view *v, struct inode_id id, const struct origin *record)
@@ -338,10 +338,11 @@ static bool saw_dead_dir(struct view *v, struct inode_id id, const struct origin
 
 static bool saw_dead(struct view *v, struct inode_id id, const struct origin *record)
 {
-	const struct walk links = cells_links(id);
+	const bool is_new =
+		inode_equal(id, v->created.id) && is_same_bundle(v->created.in, record->in);
 	auto_inode i = {0};
 
-	if (!rows_any(v, &links.prefix) || !cells_inode(v, id, &i))
+	if (is_new || !cells_inode(v, id, &i))
 		return false;
 	if (i.type == TYPE_DIR)
 		return saw_dead_dir(v, id, record);
@@ -370,6 +371,13 @@ static bool is_revival(struct view *v, const struct record *r, const struct orig
 				       (l->has_prev && saw_dead_dir(v, l->prev.parent, record)));
 }
 
+static bool is_promoted_again(struct view *v, const struct record *r)
+{
+	const struct rkey k = rows_key_of_inode(TABLE_INODE, r->inode);
+
+	return r->ino.has_origin && rows_has(v, &k);
+}
+
 void tombstones_note(struct view *v, const struct record *r)
 {
 	struct origin record = {.dot = r->dot, .t = r->t, .in = r->in};
@@ -377,6 +385,10 @@ void tombstones_note(struct view *v, const struct record *r)
 	rows_vector_key(v, r->vec, record.vec);
 	v->old = true;
 	v->met_revival |= is_revival(v, r, &record);
+	if (r->kind == REC_INODE && !is_promoted_again(v, r)) {
+		v->created.id = r->inode;
+		v->created.in = r->in;
+	}
 	v->old = false;
 	if (v->has_marks)
 		unmark_concerned(v, r, &record);

@@ -205,6 +205,10 @@ struct view {
 	bool skips_discards, writes_discards;
 	bool skips_history; /* snapshot_skip_history() */
 	bool has_marks, has_marked_dirs, met_revival; /* tree/tombstones */
+	struct { /* tree/tombstones: the last inode record, which its first link record follows */
+		struct inode_id id;
+		struct where in;
+	} created;
 	enum err bad;
 	uint64_t applied; /* records, since it was made */
 	uint64_t work, work_max; /* view_work(); beyond work_max all fails */

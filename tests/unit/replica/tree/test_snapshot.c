@@ -477,6 +477,39 @@ static void test_records_after_the_mark(void **state)
 	}
 }
 
+/* The first link records were skipped, because their directory had been dropped. */
+static void test_inodes_that_never_had_a_name(void **state)
+{
+	(void)state;
+	for (unsigned is_loaded = 0; is_loaded < 2; is_loaded++) {
+		struct fix *made = fix_new(), *loaded = fix_new(), *f = is_loaded ? loaded : made;
+		struct forgetting listed;
+		auto_wr pages = {0};
+
+		foreign_inode(made, 1, TYPE_FILE, NULL);
+		foreign_content(made, 2, (struct inode_id){B, 1}, "text");
+		foreign_inode(made, 3, TYPE_FIFO, NULL);
+		foreign_inode(made, 4, TYPE_DIR, "d");
+		assert_int_equal(pages_export(made->v, SIZE_MAX, &pages), ERR_OK);
+		assert_int_equal(pages_import(loaded->v, wr_view(&pages)), ERR_OK);
+		assert_int_equal(view_forgetting(loaded->v, &listed), ERR_OK);
+		assert_int_equal(listed.inodes, 3);
+		assert_int_equal(pages_mark(f->v), ERR_OK);
+		assert_int_equal(pages_prune(f->v), ERR_OK);
+		assert_int_equal(view_inodes(f->v), 1);
+		struct fix *other = is_loaded ? made : loaded;
+
+		assert_int_equal(pages_copy_history(f->v, &(struct history_filter){0}, 1, other->v),
+				 ERR_OK);
+		assert_false(snapshot_take_revival(other->v));
+		foreign_place(other, 5, (struct inode_id){B, 3}, (struct name_id){1, B, 0},
+			      in(INODE_ROOT, "p"));
+		assert_true(snapshot_take_revival(other->v));
+		fix_free(loaded);
+		fix_free(made);
+	}
+}
+
 /* The file was edited and deleted here, and deleted on another device that had not seen the edit.
  */
 static void test_a_pruned_dispute_is_remembered(void **state)
@@ -519,6 +552,7 @@ int main(void)
 		cmocka_unit_test(test_each_access_may_fail),
 		cmocka_unit_test(test_dead_directories_that_name_each_other),
 		cmocka_unit_test(test_records_after_the_mark),
+		cmocka_unit_test(test_inodes_that_never_had_a_name),
 		cmocka_unit_test(test_a_pruned_dispute_is_remembered),
 	};
 
