@@ -57,6 +57,7 @@ struct node_floor {
 	uint64_t hold_usec; /* until then it waits for its own checkpoint; 0: it does not */
 	uint64_t due_usec; /* when a checkpoint will be old enough; 0: none will */
 	uint64_t retry_usec; /* after a failure, nothing begins before; 0: there was none */
+	uint64_t pause_usec; /* the disk was full; until then, ticks do nothing and need no room */
 	uint64_t rest_usec; /* until then, automatic truncation is only at the base */
 	struct floor_news news; /* at the end of the previous step */
 

@@ -27,6 +27,7 @@
 #define HOLD_USEC (2 * SECOND_USEC) /* for the acknowledgements that a new checkpoint needs */
 #define HOLD_MAX_USEC (300 * SECOND_USEC) /* for making and verifying it */
 #define RETRY_USEC (600 * SECOND_USEC)
+#define PAUSE_USEC (10 * SECOND_USEC)
 #define DAY_USEC (86400 * SECOND_USEC)
 
 /* ---- the export ---- */
@@ -374,6 +375,12 @@ static enum err try_raise(struct node *n)
 
 enum err node_floor_raise_tick(struct node *n)
 {
+	if (n->floor->pause_usec) {
+		n->floor->is_due = true; /* this tick has not reserved the room */
+		if (n->floor->pause_usec <= n->now)
+			n->floor->pause_usec = 0;
+		return ERR_OK;
+	}
 	review_hold(n);
 	const enum err e = try_raise(n);
 
@@ -385,6 +392,8 @@ enum err node_floor_raise_tick(struct node *n)
 
 size_t node_floor_raise_room(const struct node *n)
 {
+	if (n->floor->pause_usec)
+		return 0;
 	return load_target(n) || adopted_by(n, INT64_MAX) ? ROOM_BYTES : 0;
 }
 
@@ -405,6 +414,8 @@ enum err node_floor_raise_end_step(struct node *n, const struct event *ev)
 					.can_truncate = can_truncate(n)};
 	const struct floor_news *old = &state->news;
 
+	if (ev->kind == EV_TICK && ev->tick.full && node_floor_raise_room(n))
+		state->pause_usec = n->now + PAUSE_USEC;
 	if (news.floor != old->floor)
 		node_checkpoint_wake(n);
 	if (news.base != old->base || news.purge != old->purge || news.keep_ms != old->keep_ms ||
@@ -430,6 +441,8 @@ uint64_t node_floor_raise_deadline(const struct node *n)
 
 	if (!write_state_is_started(&n->write))
 		return UINT64_MAX;
+	if (state->pause_usec)
+		return state->pause_usec;
 	if (state->is_due || state->export.target.number || state->phase == PHASE_LOADED)
 		return 0;
 	if (load_target(n))

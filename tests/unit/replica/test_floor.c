@@ -239,6 +239,25 @@ static void test_a_failed_truncation_stops_nothing_and_is_retried(void **state)
 	assert_int_equal(node_floor_number(p.b.node), 1);
 }
 
+static void test_a_full_disk_pauses_only_the_truncation(void **state)
+{
+	const struct event tick = {.kind = EV_TICK};
+
+	(void)state;
+	begin(ROLE_WRITER);
+	const size_t usual = node_room(p.b.node, &tick);
+
+	checkpoint();
+	assert_true(node_room(p.b.node, &tick) > usual);
+	set_retention(&p.b, 1);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_TICK, .tick.full = true}));
+	pass(1);
+	assert_int_equal(node_room(p.b.node, &tick), usual);
+	assert_int_equal(node_floor_number(p.b.node), 0);
+	pass(20);
+	assert_int_equal(node_floor_number(p.b.node), 1);
+}
+
 /* ---- a new index ---- */
 
 static void test_the_history_outlasts_its_bundles(void **state)
@@ -355,6 +374,8 @@ int main(void)
 		TEST(test_a_request_does_not_wait_for_an_absent_member),
 		TEST(test_a_request_for_everything_ignores_the_clock),
 		TEST(test_a_failed_truncation_stops_nothing_and_is_retried),
+		TEST(test_the_history_outlasts_its_bundles),
+		TEST(test_a_full_disk_pauses_only_the_truncation),
 		TEST(test_the_history_outlasts_its_bundles),
 		TEST(test_unpublished_records_cross_the_floor),
 		TEST(test_the_history_within_the_base_survives_past_rebuilds),
