@@ -718,6 +718,12 @@ static const struct block *find_just_dropped(struct world *w, struct bytes manif
 	return NULL;
 }
 
+/* A restored device gets the history that it has missed from a member, which may keep less. */
+static bool has_others_history(const struct simnode *n)
+{
+	return n->was_restored && n->has_loaded;
+}
+
 static void check_version(struct simnode *n, struct seen *in, const struct record *version)
 {
 	struct world *w = n->w;
@@ -729,7 +735,7 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 		return;
 	const struct ending end = ending_of(n, in, version);
 	/* An author that evicts a chunk which a keeper has promised relies on that keeper. */
-	const bool own = in->node == n->no && block->author == n->no &&
+	const bool own = in->node == n->no && block->author == n->no && !has_others_history(n) &&
 			 !plan_has(w->p, ITEM_KEEP, ITEM_KEEP);
 	const char *why = NULL;
 
