@@ -22,15 +22,16 @@
 #define SLICE_USEC 4000
 #define PAUSE_USEC 2000
 #define IDLE_PAUSE_USEC 100 /* nobody waits, except perhaps the index's thread */
-#define SLICES_PER_REVIEW 256
+#define SLICES_PER_REVIEW 64
+#define BACKLOG_SLACK_BYTES 65536 /* occasional changes do not make the slices longer */
 
 struct job {
 	struct host *host;
 	uint64_t next; /* offset of the first frame that has not been fed completely */
 	uint64_t first_end; /* of the journal, in the first slice */
 	uint64_t slice_usec, slice_end_usec;
-	uint64_t backlog; /* bytes that were left at the last review */
-	uint32_t slices; /* after first_end */
+	uint64_t backlog; /* the fewest bytes left at a review since the slices last grew */
+	uint32_t slices; /* since the base was loaded */
 	struct actions actions;
 };
 
@@ -76,11 +77,14 @@ static void review_backlog(struct job *job)
 {
 	const uint64_t backlog = files_journal_end(job->host->files) - job->next;
 
-	if (job->next < job->first_end || job->slices++ % SLICES_PER_REVIEW)
+	if (job->slices++ % SLICES_PER_REVIEW)
 		return;
-	if (backlog >= job->backlog)
+	if (backlog < job->backlog) {
+		job->backlog = backlog;
+	} else if (backlog - job->backlog > BACKLOG_SLACK_BYTES) {
 		job->slice_usec *= 2;
-	job->backlog = backlog;
+		job->backlog = backlog;
+	}
 }
 
 /* Returns ERR_AGAIN until the trees have been swapped. */
@@ -94,12 +98,13 @@ static enum err run_slice(struct job *job)
 		return ERR_AGAIN; /* its rows wait in memory */
 	if (!job->first_end)
 		job->first_end = files_journal_end(h->files);
-	review_backlog(job);
 	job->slice_end_usec = clock_usec() + job->slice_usec;
 	enum err e = repeat(job, node_rebuild_prepare);
 
-	if (!e)
-		e = catch_up(job);
+	if (e)
+		return e;
+	review_backlog(job);
+	e = catch_up(job);
 	if (!e)
 		e = journal_scan(files_journal(h->files), job->next, UINT64_MAX, feed_frame, job);
 	return e ? e : hostrebuild_swap(h, &job->actions); /* I1 */

@@ -19,6 +19,7 @@
 
 static uint64_t files; /* made so far */
 
+/* FIFOs have no contents, so they do not pile up in the outbox of a host that gets no ticks. */
 static void make_files(uint64_t count)
 {
 	for (const uint64_t end = files + count; files < end; files++) {
@@ -28,7 +29,7 @@ static void make_files(uint64_t count)
 		struct event ev = {.kind = EV_MAKE,
 				   .make = {.dir = INODE_ROOT,
 					    .name = bytes_text(name),
-					    .what = {.type = TYPE_FILE, .mode = 0644}}};
+					    .what = {.type = TYPE_FIFO, .mode = 0644}}};
 
 		assert_int_equal(host_step(host, &ev), ERR_OK);
 	}
