@@ -367,7 +367,7 @@ void roster_describe_member(struct roster *r, uint32_t device, const struct devi
 	const struct member_record *record = s->addr == SEATS_NONE ? NULL : &r->at[s->addr].m;
 	struct stored_card held;
 
-	if (s->role == ROLE_NONE)
+	if (s->role == ROLE_NONE && device != ROSTER_SELF) /* it may be invited again */
 		cards_remove(&r->cards, id);
 	if (cards_find(&r->cards, id, &held) &&
 	    (!record || card_time_ms(held.card.counter) >= record->wall_ms))
