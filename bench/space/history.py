@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
+# mypy: allow-untyped-calls
 """Measure what a long history and a large tree cost a new member, and what history costs the disk.
 
 "history" makes operations on a tree of 100 files of 3,000 bytes: saves, renames, removals and
@@ -28,6 +29,7 @@ FILE_BYTES = 3000
 FILES_PER_DIRECTORY = 1000
 PATIENCE_SECONDS = 900
 QUIET_SECONDS = 70  # in which an idle daemon makes the checkpoint that is due
+LOG_FILES = ["journal*", "segments/*", "index/*"]
 SLOW_LINK = ["root", "tbf", "rate", "1mbit", "burst", "3000", "limit", "4000000"]
 
 
@@ -81,13 +83,14 @@ def measure_history(build: Path, operations: int) -> None:
             with slow_link():
                 before = link_bytes()
                 joiner.join(invitation)
-                pair.wait_for("the tree", lambda: pair.count(joiner.mount) == FILES, PATIENCE_SECONDS)
+                pair.wait_for("the tree", lambda: pair.count(joiner.mount) == FILES,
+                              PATIENCE_SECONDS)
                 pair.show(f"join-{operations}", (link_bytes() - before) / 1024, "KiB")
             for member in (author, joiner, author):
                 member.cli("gc", "--older-than", "0")
             time.sleep(QUIET_SECONDS / 2 if operations else 0)
             store = Path(author.status()["store"])
-            size = sum(disk_bytes(store.glob(pattern)) for pattern in ("journal*", "segments/*", "index/*"))
+            size = sum(disk_bytes(store.glob(pattern)) for pattern in LOG_FILES)
             pair.show(f"store-{operations}", size / 2**20, "MiB")
 
 
@@ -113,7 +116,7 @@ def measure_tree(build: Path, files: int) -> None:
                           PATIENCE_SECONDS, 0.05)
             pair.show(f"join-tree-{files}", time.monotonic() - start, "s")
             pair.show(f"join-memory-{files}", peak_memory(joiner.pid())["VmHWM:"], "MiB")
-            listing = subprocess.run(["ls", "-R", joiner.mount], check=True, capture_output=True).stdout
+            listing = subprocess.check_output(["ls", "-R", joiner.mount])
             if listing.count(b"\nfile-") != files:
                 sys.exit("the listing is incomplete")
             pair.show(f"join-listed-{files}", time.monotonic() - start, "s")
@@ -121,7 +124,8 @@ def measure_tree(build: Path, files: int) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("what", choices=["history", "tree"])
     parser.add_argument("build", type=Path, help="the directory in which peerfs was built")
     parser.add_argument("--counts", type=int, nargs="+", default=[100_000, 1_000_000],

@@ -36,7 +36,8 @@ static bool shows(struct side *s, const char *name)
 
 static void decide(struct side *s, enum member_kind what, const struct side *subject)
 {
-	struct event ev = {.kind = EV_ADMIT, .member = {what, subject->config.device.pub}};
+	struct event ev = {.kind = EV_ADMIT,
+			   .member = {what, subject->config.device.pub, ROLE_NONE}};
 
 	assert_int_equal(pair_step(s, &ev), ERR_OK);
 }
