@@ -34,19 +34,37 @@ void node_trigger_request(struct node_trigger *t, struct node *n)
 	want(t, n);
 }
 
+/* Estimate the inodes of a new checkpoint.  It has none of the tombstones that the view collects.
+ */
+static uint64_t live_inodes(struct view *v)
+{
+	const uint64_t inodes = view_inodes(v);
+	struct forgetting listed;
+
+	return view_forgetting(v, &listed) ? inodes : inodes - MIN(listed.inodes, inodes);
+}
+
+/* Count the tombstones that a base has kept only because some member had not seen them. */
+static uint64_t surplus_inodes(const struct checkpoint_head *base, uint64_t live)
+{
+	return vector_covers(base->seen, base->cut) ? 0 : base->inodes - MIN(live, base->inodes);
+}
+
 static bool has_outgrown_tree(struct node *n)
 {
 	const struct checkpoint *base = node_base_get(n);
-	const uint64_t least = n->config.checkpoint_bytes;
-	const uint64_t inodes = view_inodes(n->view), bytes = log_bytes(n->log);
+	const uint64_t least = n->config.checkpoint_bytes, bytes = log_bytes(n->log);
 
 	if (least)
 		return bytes > least;
+	const uint64_t inodes = live_inodes(n->view);
+
 	if (!base)
 		return bytes > FIRST_LOG_BYTES + inodes * GUESSED_INODE_BYTES;
 	const uint64_t per_inode = MIN(base->head.bytes / MAX(base->head.inodes, 1), UINT32_MAX);
 
-	return bytes > LEAST_LOG_BYTES + inodes * per_inode;
+	return bytes + surplus_inodes(&base->head, inodes) * per_inode >
+	       LEAST_LOG_BYTES + inodes * per_inode;
 }
 
 static void consider(struct node_trigger *t, struct node *n, bool leads, uint64_t *due_usec)

@@ -15,6 +15,7 @@
 #define NEVER UINT32_MAX /* bytes of log after which a checkpoint is made without a request */
 #define TICK_USEC 100000
 #define TICKS 1500
+#define TOMBSTONES 500
 
 static struct pair p;
 
@@ -134,6 +135,59 @@ static void test_a_long_log_causes_one(void **state)
 	assert_int_equal(status(&p.a).base, 1);
 	assert_int_equal(status(&p.b).base, 1);
 	assert_int_equal(node_deadline(p.a.node) - p.now > UINT64_C(600000000), true);
+}
+
+/* Begin with a small tree, and with the rule for checkpoints that the daemon uses. */
+static void begin_with_default_rule(void)
+{
+	begin(ROLE_WRITER, NEVER);
+	p.a.node->config.checkpoint_bytes = p.b.node->config.checkpoint_bytes = 0;
+	churn(&p.a, 1);
+}
+
+static void leave_tombstones(struct side *s)
+{
+	for (unsigned k = 0; k < TOMBSTONES; k++) {
+		struct inode_id passing;
+
+		OK(pair_make(s, "passing", &passing));
+		OK(pair_unlink_name(s, "passing"));
+	}
+}
+
+static void test_tombstones_do_not_count_as_tree(void **state)
+{
+	(void)state;
+	begin_with_default_rule();
+	request(&p.a);
+	leave_tombstones(&p.a);
+	go_on();
+	assert_int_equal(status(&p.a).base, 2);
+	assert_int_equal(status(&p.a).log_bytes, 0);
+	assert_int_equal(node_base_get(p.a.node)->head.inodes, 2);
+}
+
+static void test_a_base_full_of_tombstones_is_replaced(void **state)
+{
+	struct inode_id held;
+
+	(void)state;
+	begin_with_default_rule();
+	p.b.hold_bundles = true; /* b acknowledges nothing that comes later */
+	OK(pair_make(&p.b, "held", &held));
+	OK(node_checkpoint_request(p.a.node));
+	pair_wait(&p, TICK_USEC);
+	leave_tombstones(&p.a);
+	pair_wait(&p, TICK_USEC);
+	go_on();
+	assert_int_equal(status(&p.a).base, 1);
+	assert_true(node_base_get(p.a.node)->head.inodes > TOMBSTONES);
+	p.b.hold_bundles = false;
+	pair_bundle_now(&p.b, ERR_OK);
+	go_on();
+	assert_int_equal(status(&p.a).base, 2);
+	assert_int_equal(node_base_get(p.a.node)->head.inodes, 3);
+	assert_int_equal(status(&p.a).activity, CHECKPOINT_IDLE);
 }
 
 static void test_an_absent_member_is_waited_for(void **state)
@@ -307,6 +361,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_all_roles_adopt_without_a_rebuild),
 		TEST(test_a_long_log_causes_one),
+		TEST(test_tombstones_do_not_count_as_tree),
+		TEST(test_a_base_full_of_tombstones_is_replaced),
 		TEST(test_an_absent_member_is_waited_for),
 		TEST(test_a_restart_keeps_the_base),
 		TEST(test_a_joiner_gets_no_old_bundle),
