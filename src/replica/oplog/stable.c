@@ -427,8 +427,9 @@ static bool counts(const struct stable *st, const struct ack *a)
 	       vector_covers(log_held(st->c.log), a->held);
 }
 
-/* One of the two counts now, or cannot any more and a later one came: it names another roster, or
- * bundles by the numbers that they had before their log forked. */
+/* One of the two counts now, or cannot any more and a later one came: it names another roster,
+ * bundles by the numbers that they had before their log forked, or bundles that its author has
+ * since dropped by loading a checkpoint. */
 static enum err settle(struct stable *st, struct said *s, bool *news)
 {
 	bool some = false;
@@ -436,7 +437,8 @@ static enum err settle(struct stable *st, struct said *s, bool *news)
 	while (s->oldest.held) {
 		bool now = counts(st, &s->oldest);
 		bool other = memcmp(&s->oldest.roster, &st->roster, sizeof(st->roster)) != 0 ||
-			     log_fork_since(st->c.log, s->oldest.held);
+			     log_fork_since(st->c.log, s->oldest.held) ||
+			     !vector_covers(s->latest.held, s->oldest.held);
 		if (!now && !(other && s->latest.held))
 			break;
 		if (now && !vector_equal(s->known, s->oldest.acked)) {
