@@ -91,6 +91,13 @@ struct checkpoint_id checkpointing_any_id(struct world *w)
 	return m ? m->id : (struct checkpoint_id){0};
 }
 
+bool checkpointing_is_tampered(const struct world *w, const struct checkpoint_id *id)
+{
+	const struct made *m = find_made(w, id);
+
+	return m && m->is_suspect;
+}
+
 struct checkpoint_report checkpointing_last_report(const struct simnode *n)
 {
 	return n->w->checkpointing->reports[n->no];

@@ -33,6 +33,7 @@ bool checkpointing_load_has(const struct simnode *n, const struct seen *bundle);
 bool checkpointing_is_behind(const struct simnode *n);
 const char *checkpointing_due_part(const struct simnode *n); /* that wants a tick now */
 struct checkpoint_id checkpointing_any_id(struct world *w); /* mostly the last that was made */
+bool checkpointing_is_tampered(const struct world *w, const struct checkpoint_id *id);
 struct checkpoint_report checkpointing_last_report(const struct simnode *n);
 
 /*

@@ -119,6 +119,9 @@ static struct checkpoint_report false_report(struct simnode *n)
 	r.serial += 1 + world_below(w, 3);
 	if (world_chance(w, 2))
 		r.base = any_id(w);
+	/* Its author would adopt it, as a hostile admin can anyway.  The oracle has no such admin. */
+	if (checkpointing_is_tampered(w, &r.base))
+		r.base.hash.b[0] ^= 1;
 	r.candidate = any_id(w);
 	r.verdict =
 		r.candidate.number ? VERDICT_PROPOSED + (uint32_t)world_below(w, 3) : VERDICT_NONE;

@@ -363,16 +363,26 @@ static bool missed_removal(const struct oracle *o, const struct seen *in, struct
 	return false;
 }
 
+static bool has_old_device(const struct world *w)
+{
+	for (uint32_t k = 0; k < w->count; k++)
+		if (!w->p->nodes[k].rules)
+			return true;
+	return false;
+}
+
 /* Excuse what a stale device writes, and the versions of a file that it may bring back: by giving
- * it a name, or by an edit that has not seen its removal. */
+ * it a name, by an edit that has not seen its removal or, under the rules of the first release, by
+ * a second removal that has not seen an edit. */
 static void excuse_record(struct world *w, const struct seen *in, const struct record *r)
 {
 	const struct oracle *o = w->oracle;
 
 	excuse(blocks_of(w, contents_of(r)));
 	const bool names = r->kind == REC_LINK && r->link.has_place;
-	const bool revives =
-		r->kind == REC_CONTENT && !r->content.dropped && missed_removal(o, in, r->inode);
+	const bool disputes = r->kind == REC_LINK && has_old_device(w);
+	const bool edits = r->kind == REC_CONTENT && !r->content.dropped;
+	const bool revives = (edits || disputes) && missed_removal(o, in, r->inode);
 
 	if (!names && !revives)
 		return;

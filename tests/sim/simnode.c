@@ -830,7 +830,8 @@ void simnode_timer(struct simnode *n, struct timer *t)
 		return;
 	switch ((int)t->kind) {
 	case TIMER_TICK:
-		on_tick(n);
+		if (t->at == n->tick_at) /* otherwise an earlier timer has replaced this one */
+			on_tick(n);
 		break;
 	case TIMER_SEAL:
 		simpool_seal(n, t->a);

@@ -21,6 +21,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
 #include "returning.h"
 #include "roaming.h"
 #include "simfile.h"
@@ -57,6 +58,22 @@ static void tell_birth(void *arg, enum err e, const char *file, int line)
 	printf("    %s:%d: %s\n", file, line, err_text(e));
 }
 
+static void tell_logs(const struct world *w, const struct simnode *n)
+{
+	const struct log *log = n->node->log;
+
+	for (uint32_t k = 0; k < log_incs(log); k++) {
+		const struct log_inc *i = log_inc_at(log, k);
+		const struct roster_member *author = roster_find(n->node->roster, &i->device);
+
+		world_say(w, "node %u: log %016llx of %s: %llu held, %llu applied, %llu in the base%s",
+			  n->no, (unsigned long long)i->inc, author ? author->name : "a stranger",
+			  (unsigned long long)i->seq, (unsigned long long)i->applied,
+			  (unsigned long long)vector_get(log_base_cut(log), i->inc),
+			  i->trunk.inc ? ", a branch" : "");
+	}
+}
+
 void world_fail(struct world *w, const char *format, ...)
 {
 	va_list args;
@@ -70,8 +87,12 @@ void world_fail(struct world *w, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(w->why + n, sizeof(w->why) - (size_t)n, format, args);
 	va_end(args);
-	if (w->verbose)
-		err_trail(tell_birth, NULL);
+	if (!w->verbose)
+		return;
+	err_trail(tell_birth, NULL);
+	for (const struct simnode *m = w->nodes; m < w->nodes + w->count; m++)
+		if (m->node)
+			tell_logs(w, m);
 }
 
 void world_say(const struct world *w, const char *format, ...)
