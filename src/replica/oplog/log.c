@@ -475,10 +475,12 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 	if (allowance != UINT64_MAX)
 		view_try(l->view, allowance);
 	for (uint32_t k = 0; k < b->count && !e; k++) {
-		struct record *r = &b->records[k];
-		r->in = dots.in;
-		r->vec = vec;
+		b->records[k].in = dots.in;
+		b->records[k].vec = vec;
+		/* A translated record points to memory that the next translation frees. */
+		struct record translated = b->records[k], *r = &translated;
 		e = log_dots_may(l, b, inc, r->dot) ? log_fork_record(l, b, r) : ERR_MALFORMED;
+		b->records[k].dot = r->dot; /* for log_dots_undone() */
 		if (!e)
 			e = apply_record(l, b, r, &span);
 		if (!e) /* what is not applied leaves its dot to whose it is */
