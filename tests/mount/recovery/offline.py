@@ -219,6 +219,19 @@ def a_lost_segment(make):
     sealed(a)
 
 
+def frame_lengths(device):
+    """Return the lengths of the frames that no compaction has removed yet, except snapshots."""
+    lengths, snapshot = [], 50
+    with open(store(device) + "/journal", "rb") as journal:
+        header = journal.read(20)
+        journal.seek(int.from_bytes(header[12:], "little") if header[:4] == b"PFSJ" else 0)
+        while head := journal.read(12):
+            payload = journal.read(int.from_bytes(head[:4], "little"))
+            if payload and payload[0] != snapshot:
+                lengths.append(len(payload))
+    return lengths
+
+
 @pytest.mark.slow(16)
 def sealed_in_parts(make):
     """No frame of the journal grows with a file, and a crash in its sealing costs a part at most."""
@@ -233,15 +246,15 @@ def sealed_in_parts(make):
     eventually(lambda: packed() > size * 2 // 3, what="most of it to be sealed")
     os.kill(pid, signal.SIGKILL)
     eventually(lambda: a.ended(pid), what="the daemon's end")
+    lengths = frame_lengths(a)
     a.unmount()
     a.start()
     sealed(a)
+    lengths += frame_lengths(a)
     assert read(a.path("large")) == data and packed() < size * 4 // 3
     stopped(a)
     assert "no problems found" in a.run("fsck", "docs")
-    with open(store(a) + "/journal", "rb") as journal:
-        while head := journal.read(12):
-            assert len(journal.read(int.from_bytes(head[:4], "little"))) < 200_000
+    assert max(lengths + frame_lengths(a)) < 200_000
 
 
 def of_a_newer_version(make):
