@@ -307,6 +307,23 @@ static void again_key(struct step_key *k, struct dot dot, struct where in)
 	step_key_u64(k, in.seq);
 }
 
+/*
+ * List the bundle that a record was applied from, because a row of the history may name the other
+ * one.  Within the base's seen vector, runs may have been joined and name too early a bundle.  The
+ * end of that vector is listed instead: an author who had seen it had certainly seen the record.
+ */
+static enum err list_first_bundle(struct log *l, struct dot dot)
+{
+	struct step_key k;
+	struct where first;
+
+	if (!log_dots_find(l, dot, &first))
+		return ERR_OK;
+	first.seq = MAX(first.seq, vector_get(l->base.seen, first.inc));
+	again_key(&k, dot, first);
+	return kv_put(l->kv, step_key_view(&k), bytes_text(""));
+}
+
 /* r: whom it concerns; NULL: nobody. */
 static enum err again(struct log *l, struct dot dot, struct where in, const struct record *r)
 {
@@ -315,17 +332,12 @@ static enum err again(struct log *l, struct dot dot, struct where in, const stru
 
 	again_key(&k, dot, in);
 	enum err e = kv_get(l->kv, step_key_view(&k), &value);
-	if (e != ERR_NOENT)
-		return e;
+	if (e != ERR_NOENT) /* a rebuild starts without the rows of bundles within the base */
+		return e ? e : list_first_bundle(l, dot);
 	bool stray = r && view_contested(l->view, r); /* as it was judged until now */
 	e = kv_put(l->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
-	/* A history from another device may name this bundle as the first, and need the other. */
-	struct where first;
-
-	if (!e && log_dots_find(l, dot, &first)) {
-		again_key(&k, dot, first);
-		e = kv_put(l->kv, step_key_view(&k), (struct bytes){(const uint8_t *)"", 0});
-	}
+	if (!e)
+		e = list_first_bundle(l, dot);
 	l->again = true;
 	l->stray |= stray;
 	l->is_misjudged |= stray;
