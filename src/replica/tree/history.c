@@ -157,15 +157,6 @@ void history_copy(struct view *v, struct inode_id file, struct dot dot, const st
 		drop_imported(v, r->inode, &(struct origin){.dot = dot, .t = r->ino.origin.t});
 }
 
-static bool is_base(const struct record *r, struct dot dot)
-{
-	uint32_t k = 0;
-
-	while (k < r->content.bases_count && dot_compare(r->content.bases[k], dot) != 0)
-		k++;
-	return k < r->content.bases_count;
-}
-
 /* Whether the author of r may have seen versions that r does not go back to.  That must not hang on
  * what has come here by now: such a version stands beside r, or what replaced it does; or it was
  * taken away before r, which saw it; or the author of what r goes on from had seen it. */
@@ -195,28 +186,48 @@ void history_note_import(struct view *v, uint64_t t)
 	rows_end(v);
 }
 
+/* Complete the origins of which only the dot is known, from the versions that precede time t.  An
+ * origin keeps the timestamp 0 if the history lacks its version. */
+static void complete_origins(struct view *v, struct inode_id inode, uint64_t t,
+			     struct origin *origins, uint32_t count)
+{
+	struct walk w = history_versions(inode, t);
+	auto_past h = {0};
+	uint32_t missing = 0;
+
+	for (uint32_t k = 0; k < count; k++)
+		missing += origins[k].t == 0;
+	for (uint32_t n = 0; missing && n < HISTORY_FOLLOWS_LOOKS; n++) {
+		if (!history_versions_next(v, &w, &h))
+			return;
+		for (uint32_t k = 0; k < count && missing; k++) {
+			if (origins[k].t || dot_compare(origins[k].dot, h.h.o.dot) != 0)
+				continue;
+			origins[k] = h.h.o;
+			missing--;
+		}
+	}
+}
+
+/* A device that has loaded a checkpoint applies records before it has fetched the history.  The row
+ * therefore keeps the dots of bases that the history lacks, and history_follows() looks again. */
 void history_followed(struct view *v, const struct record *r)
 {
 	const struct origin o = {.dot = r->dot, .t = r->t};
-	const uint32_t most = MIN(r->content.bases_count, (uint32_t)HISTORY_FOLLOWS_MAX);
+	const uint32_t count = MIN(r->content.bases_count, (uint32_t)HISTORY_FOLLOWS_MAX);
 	struct rkey k = key_version(ROW_FOLLOWS, r->inode, &o);
-	struct walk w = history_versions(r->inode, r->t);
-	auto_past h = {0};
+	struct origin bases[HISTORY_FOLLOWS_MAX];
 	auto_wr row = {0};
-	uint32_t found = 0;
 
 	drop_imported(v, r->inode, &o);
 	if (!saw_others(v, r))
 		return;
+	for (uint32_t n = 0; n < count; n++)
+		bases[n] = (struct origin){.dot = r->content.bases[n]};
+	complete_origins(v, r->inode, r->t, bases, count);
 	wr_u64(&row, (uint64_t)since(v, r));
-	for (uint32_t n = 0; found < most && n < HISTORY_FOLLOWS_LOOKS; n++) {
-		if (!history_versions_next(v, &w, &h))
-			break;
-		if (!is_base(r, h.h.o.dot))
-			continue;
-		cells_put_origin(&row, &h.h.o);
-		found++;
-	}
+	for (uint32_t n = 0; n < count; n++)
+		cells_put_origin(&row, &bases[n]);
 	put(v, &k, &row);
 }
 
@@ -646,7 +657,7 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 {
 	struct rkey k = key_version(ROW_FOLLOWS, inode, o);
 	auto_wr w = {0};
-	uint32_t count = 0;
+	uint32_t count = 0, known = 0;
 
 	if (!rows_get(v, &k, &w))
 		return 0;
@@ -654,7 +665,13 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 	(void)rd_u64(&r);
 	while (count < HISTORY_FOLLOWS_MAX && rd_left(&r))
 		ret[count++] = cells_get_origin(&r);
-	return damaged(v, &r) ? 0 : count;
+	if (damaged(v, &r))
+		return 0;
+	complete_origins(v, inode, o->t, ret, count);
+	for (uint32_t n = 0; n < count; n++)
+		if (ret[n].t)
+			ret[known++] = ret[n];
+	return known;
 }
 
 struct dot history_writer_of(struct view *v, const struct rkey *k, struct bytes value)
