@@ -432,7 +432,8 @@ enum err reg_apply_content(struct view *v, const struct record *r, bool *done)
 }
 
 /* The version leaves the heads of the inode whose copy was promoted. */
-static void leave_first(struct view *v, const struct record *r, const struct origin *o)
+static void leave_first(struct view *v, const struct record *r, const struct origin *o,
+			bool is_known)
 {
 	auto_inode i = {0};
 
@@ -443,6 +444,8 @@ static void leave_first(struct view *v, const struct record *r, const struct ori
 	uint32_t count = i.heads_count;
 	if (take_head(v, &i, o->dot, r))
 		put_heads(v, &i, r, before, count);
+	else /* an earlier promotion may have made the copy a file that has been collected since */
+		v->doubtful |= !is_known;
 	free(before);
 }
 
@@ -529,7 +532,7 @@ enum err reg_apply_inode(struct view *v, const struct record *r, bool *done)
 	struct origin o = {0};
 	if (n->has_origin) {
 		o = promoted_origin(v, r);
-		leave_first(v, r, &o);
+		leave_first(v, r, &o, known);
 	}
 	struct head first = {o, n->origin.mtime_ns, n->origin.content};
 	if (!known) {
