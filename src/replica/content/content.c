@@ -658,7 +658,8 @@ enum err content_before(struct content *c)
 
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
 		content_note_name(c, f);
-		if (!f->named || (!f->active && !f->writers) || f->seen_known)
+		e = content_place_before_rebuild(c, f);
+		if (e || !f->named || (!f->active && !f->writers) || f->seen_known)
 			continue;
 		e = outbox_seen(c->k.outbox, &f->seen);
 		f->seen_known = !e;
@@ -692,6 +693,7 @@ enum err content_recheck(struct content *c, struct step *s)
 	bool news;
 
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
+		content_place_after_rebuild(c, f);
 		f->owed |= look_for_name(c, f);
 		if (!f->stale)
 			e = content_changed(c, s, f->inode, &news);
@@ -736,6 +738,9 @@ enum err content_tick(struct content *c, struct step *s)
 	c->due = UINT64_MAX;
 	for (struct file *f = content_after(c, NULL), *next; f && !e; f = next) {
 		next = content_after(c, f);
+		e = content_mark_old_place(c, s, f);
+		if (e)
+			break;
 		if (due_at(f) > s->now)
 			content_note_due(c, due_at(f));
 		else

@@ -93,6 +93,11 @@ enum err content_beside(struct content *c, struct step *s, struct inode_id inode
 	return e;
 }
 
+static enum err mark_once(struct content *c, struct step *s, struct work *w, const struct place *at)
+{
+	return w && w->beside ? ERR_OK : mark_beside(c, s, w, at);
+}
+
 enum err content_mark_old_place(struct content *c, struct step *s, struct file *f)
 {
 	const struct shown *old = f->old_place;
@@ -100,9 +105,9 @@ enum err content_mark_old_place(struct content *c, struct step *s, struct file *
 	if (!old)
 		return ERR_OK;
 	const struct place at = {old->at, {old->name, old->name_len}};
-	const enum err e = mark_beside(c, s, f->sealing, &at);
+	const enum err e = mark_once(c, s, f->sealing, &at);
 
-	return e ? e : mark_beside(c, s, f->active, &at);
+	return e ? e : mark_once(c, s, f->active, &at);
 }
 
 static bool may_be_written(const struct file *f)
@@ -110,8 +115,7 @@ static bool may_be_written(const struct file *f)
 	return !f->sidecar && !f->image && (f->writers || f->active || f->sealing);
 }
 
-static enum err set_old_place(struct content *c, struct step *s, struct file *f,
-			      const struct place *at)
+static enum err remember_place(struct file *f, const struct place *at)
 {
 	if (!f->old_place)
 		f->old_place = malloc(sizeof(*f->old_place));
@@ -119,7 +123,42 @@ static enum err set_old_place(struct content *c, struct step *s, struct file *f,
 		return fail(ERR_NOMEM);
 	*f->old_place = (struct shown){.at = at->parent, .name_len = (uint16_t)at->name.len};
 	memcpy(f->old_place->name, at->name.at, at->name.len);
-	return content_mark_old_place(c, s, f);
+	return ERR_OK;
+}
+
+static void forget_place(struct file *f)
+{
+	free(f->old_place);
+	f->old_place = NULL;
+}
+
+static enum err set_old_place(struct content *c, struct step *s, struct file *f,
+			      const struct place *at)
+{
+	const enum err e = remember_place(f, at);
+
+	return e ? e : content_mark_old_place(c, s, f);
+}
+
+enum err content_place_before_rebuild(struct content *c, struct file *f)
+{
+	struct shown now;
+
+	if (f->old_place || f->copy || !may_be_written(f) || view_find(c->k.view, f->inode, &now))
+		return ERR_OK;
+	return remember_place(f, &(struct place){now.at, {now.name, now.name_len}});
+}
+
+void content_place_after_rebuild(struct content *c, struct file *f)
+{
+	struct view_attr attr;
+
+	if (!f->old_place || c->is_paused) /* a load ends with content_review_places() */
+		return;
+	if (view_stat(c->k.view, f->inode, &attr))
+		content_note_due(c, 0); /* a swap cannot write to the journal, but a tick can */
+	else if (f->named || !content_is_unnamed(c, f->inode))
+		forget_place(f);
 }
 
 /* Another device has removed a file, but a write would bring it back. */
@@ -172,8 +211,7 @@ void content_review_places(struct content *c)
 			f->robbed = f->owed = false;
 			continue;
 		}
-		free(f->old_place);
-		f->old_place = NULL;
+		forget_place(f);
 	}
 }
 
@@ -561,6 +599,9 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 		return ERR_OK;
 	}
 	bool gone = content_is_gone(c, f->inode);
+	const enum err marked = content_mark_old_place(c, s, f);
+	if (marked)
+		return marked;
 	if (gone && !w->beside) {
 		enum err e = f->opens ? ERR_OK : content_discard(c, s, f);
 		content_settle(c, f);

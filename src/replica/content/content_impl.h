@@ -113,6 +113,10 @@ enum err content_stage(struct content *c, struct step *s, struct file *f) MUST_U
 enum err content_discard(struct content *c, struct step *s, struct file *f) MUST_USE; /* active */
 /* Mark the drafts of a file, to become files beside f->old_place if the inode has no name. */
 enum err content_mark_old_place(struct content *c, struct step *s, struct file *f) MUST_USE;
+/* A rebuild drops an inode whose creation is quarantined.  These set f->old_place if a program
+ * may still write to such a file.  Call the second while f->named is still that of the old tree. */
+enum err content_place_before_rebuild(struct content *c, struct file *f) MUST_USE;
+void content_place_after_rebuild(struct content *c, struct file *f);
 enum err content_journal_pieces(struct content *c, struct step *s, const struct event *ev) MUST_USE;
 /* Return whether f->version has these contents. */
 bool content_is_version(struct content *c, const struct file *f, struct bytes manifest);
