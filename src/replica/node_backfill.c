@@ -178,7 +178,7 @@ static bool ended_within_base(void *log, struct dot ender)
 
 static enum err send_page(struct node *n, const struct peer *to, const struct history_wire *ask)
 {
-	const int64_t expired_ms = cutoff_ms(n, n->step.wall_ms);
+	const int64_t expired_ms = cutoff_ms(n, node_clock_expiry_ms(n));
 	const struct history_filter filter = {.arg = n->log,
 					      .wants = ended_within_base,
 					      .cutoff_ms = MAX(ask->start_ms, expired_ms)};
