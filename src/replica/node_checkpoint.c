@@ -38,6 +38,7 @@
 #define PAGE_BYTES (256u << 10)
 #define UNTRIED_BYTES (4u << 20) /* an empty store loads a larger checkpoint without a trial */
 #define SHUNNED_MAX 4
+#define WITHDRAWALS_MAX 3 /* in a row, so that no writer can prevent checkpoints */
 
 struct shunned {
 	struct checkpoint_id id;
@@ -52,12 +53,11 @@ struct node_checkpoint {
 	enum checkpoint_activity activity;
 	struct checkpoint_id target; /* that is being fetched, checked or loaded */
 	struct checkpoint_id tried; /* it can be loaded */
-	struct checkpoint_id
-		clean; /* all bundles and own records after it had seen its seen vector */
 	struct checkpoint_id imported; /* from a bucket, which holds only adopted ones */
 	bool is_behind;
 	struct shunned shunned[SHUNNED_MAX];
 	uint32_t shunned_next;
+	uint32_t withdrawals; /* of own proposals, since the base has changed */
 	struct node_trigger trigger;
 	struct checkpoint_id base; /* that plan() has seen */
 	uint64_t rest_usec; /* no job is begun before this time */
@@ -401,8 +401,6 @@ static enum err on_job_done(struct node *n, const struct maker_config *job)
 	c->tried = job->subject->id;
 	if (job->job == MAKER_TRY)
 		return ERR_OK;
-	if (!maker_found_late(c->job) && has_seen(n, job->subject->head.seen))
-		c->clean = job->subject->id;
 	const enum err e = maker_found_late(c->job) ? log_base_watch(n->log, 0, NULL) : ERR_OK;
 
 	return e ? e
@@ -509,8 +507,7 @@ static bool has_retired_edits(struct node *n)
  * load rescues those. */
 static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
 {
-	const bool is_clean = is_same(&n->checkpoint->clean, &x->id) ||
-			      log_base_fits(n->log, x->id.number, x->head.cut);
+	const bool is_clean = log_base_fits(n->log, x->id.number, x->head.cut);
 
 	for (uint32_t k = 0; k < log_incs(n->log); k++) {
 		const struct log_inc *i = log_inc_at(n->log, k);
@@ -692,10 +689,19 @@ static enum err await_approval(struct node *n, const struct checkpoint_id *id)
 		return on_objection(n, id, objector);
 	if (!agreement_all(&c->agreement, agreement_has_approved, id))
 		return ERR_OK;
+	/* A later bundle may need a tombstone that the proposal has dropped.  A new one has both.
+	 */
+	if (!log_base_fits(n->log, x->id.number, x->head.cut) && c->withdrawals < WITHDRAWALS_MAX) {
+		c->withdrawals++;
+		node_checkpoint_wake(n);
+		return issue(n, &no_id, VERDICT_NONE);
+	}
 	c->trigger.rest_usec =
 		n->now + INTERVAL_USEC * (members > STABLE_SMALL_FOLDER ? members : 1);
 	c->target = *id;
-	return has_retired_edits(n) ? offer_load(n, x) : node_base_adopt(n, x);
+	if (endangers_own_edits(n, x) || has_retired_edits(n))
+		return offer_load(n, x);
+	return node_base_adopt(n, x);
 }
 
 /* ---- the plan ---- */
@@ -734,6 +740,8 @@ static enum err plan(struct node *n)
 
 	c->activity = CHECKPOINT_IDLE;
 	c->is_behind = false;
+	if (is_outdated(n))
+		c->withdrawals = 0;
 	c->base = node_base_id(n);
 	if (!is_enabled)
 		node_trigger_cancel(&c->trigger);

@@ -456,7 +456,12 @@ static enum err replay_floor(struct node *n, enum journal_kind kind, struct floo
 {
 	if (f->flags & FLOOR_PENDING)
 		return begin_load(n, f);
-	if (n->floor->phase == PHASE_LOADING || !checkpoints_find(n->checkpoints, &f->id))
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, &f->id);
+
+	/* An index from before a rebuild may lack bundles within the floor.  It has then refused a
+	 * part of the history, so a new index must start from the floor. */
+	if (n->floor->phase == PHASE_LOADING || !c ||
+	    !vector_covers(log_applied(n->log), c->head.cut))
 		return fail(ERR_DAMAGED);
 	if (kind == J_LOADED)
 		return node_floor_set(n, f, PHASE_SETTLED);

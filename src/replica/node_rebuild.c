@@ -121,7 +121,8 @@ static enum err start_shadow(struct node *n, struct node_rebuild *r)
 
 bool node_rebuild_may_interleave(const struct node *n)
 {
-	return log_rebuild_may_serve(n->log);
+	/* After a fork of its own log, a device cannot write until the new tree is there. */
+	return log_rebuild_may_serve(n->log) && !log_own_forked(n->log);
 }
 
 enum err node_rebuild_begin(struct node *n)

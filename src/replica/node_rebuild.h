@@ -17,7 +17,8 @@
 /* After this many ERR_STALE in a row, the owner allows no steps during the next attempt. */
 #define NODE_REBUILD_RESTARTS 3
 
-/* Return false if the live tree is incomplete or inconsistent, so that programs must wait. */
+/* Return false if the live tree is incomplete, inconsistent or read-only, so that programs must
+ * wait. */
 bool node_rebuild_may_interleave(const struct node *n);
 
 /* Load the base and copy the history.  node_rebuild_feed() does this if it has not been done. */

@@ -135,9 +135,28 @@ static enum err begin_life(struct node *n)
 	return node_replay_life(n, (struct bytes){w->at + start, w->len - start});
 }
 
+/* Return true between the rebuild after a fork of the own log and the next incarnation. */
+static bool may_leave_fork(const struct node *n)
+{
+	return n->own_limited && !n->own_ended && !n->unsettled && !outbox_busy(n->outbox) &&
+	       write_state_is_active(&n->write);
+}
+
+static enum err renew_incarnation(struct node *n)
+{
+	if (write_state_is_pending(&n->write))
+		return node_begin_incarnation(n);
+	if (!may_leave_fork(n))
+		return ERR_OK;
+	const enum err e = node_begin_incarnation(n);
+
+	node_accept_look(n);
+	return e;
+}
+
 enum err node_begin_write(struct node *n)
 {
-	enum err e = write_state_is_pending(&n->write) ? node_begin_incarnation(n) : ERR_OK;
+	enum err e = renew_incarnation(n);
 	const uint64_t life = log_life(n->log), current = log_current(n->log);
 	/* What is held back is counted in the log that its life belongs to: node_tidy.c. */
 	const bool over = leapt(n) || life == current || log_home(n->log, life) != current;
@@ -149,7 +168,7 @@ enum err node_begin_write(struct node *n)
 
 bool node_may_write(struct node *n)
 {
-	return n->have_keys && !n->own_limited && !n->write.is_frozen &&
+	return n->have_keys && (!n->own_limited || may_leave_fork(n)) && !n->write.is_frozen &&
 	       !write_state_is_full(&n->write) &&
 	       roster_role(n->roster, &n->config.device.pub) >= ROLE_WRITER;
 }

@@ -48,7 +48,7 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		if (n->liar || !checkpointing_load_has(n, s))
+		if (n->liar || s->lie || !checkpointing_load_has(n, s))
 			continue;
 		if (has_record(s, saved.dot)) /* I1 */
 			world_fail(n->w, "node %u: saves an edit that the checkpoint has", n->no);
@@ -116,7 +116,8 @@ static bool has_copy(struct world *w, const struct record *version)
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
 			if (!inode_equal(r->inode, version->inode) &&
-			    oracle_has_contents(w, r, &sum) && oracle_holds(&w->nodes[0], s))
+			    oracle_has_contents(w, r, &sum) &&
+			    (oracle_holds(&w->nodes[0], s) || w->nodes[s->node].rejected))
 				return true;
 	return false;
 }

@@ -723,8 +723,10 @@ void oracle_audit(struct simnode *n)
 	struct tree *t = tree_of(n, why, sizeof(why));
 	if (!t)
 		world_fail(n->w, "node %u: %s", n->no, why);
-	/* When idle, all it did is in its bundles.  A helper holds some that it has no key to. */
-	else if (node_idle(n->node) && node_role(n->node, &n->config.device.pub) != ROLE_HELPER)
+	/* When idle, all it did is in its bundles.  A helper holds some that it has no key to.
+	 * Until a rebuild ends, the tree does not match the accepted bundles. */
+	else if (node_idle(n->node) && node_settled(n->node) &&
+		 node_role(n->node, &n->config.device.pub) != ROLE_HELPER)
 		check_versions(n, t);
 	if (t && n->config.rules && node_idle(n->node))
 		check_kept(n, t);

@@ -7,6 +7,7 @@
  * is unsettled at the end, and another rebuild follows.
  */
 #include "replica/oplog/log_rebuild.h"
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/log_impl.h"
 
 #define AGAIN_KEY_BUNDLE 17 /* offset of the bundle in a key of TABLE_AGAIN */
@@ -88,6 +89,8 @@ enum err log_rebuild_begin(struct log *next, const struct log *live)
 
 	if (!e)
 		e = copy_forks(next, live);
+	if (!e)
+		e = log_base_watch(next, live->base.watched, live->base.watched_seen);
 	return e ? e : kv_each(live->kv, BYTES_OF(repetitions), copy_repetition, next);
 }
 
