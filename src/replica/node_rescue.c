@@ -233,8 +233,9 @@ static bool is_newcomer(const struct node *n, const struct checkpoint *c)
 	if (log_base_number(n->log) || log_incs(n->log) > (current != 0) ||
 	    vector_get(c->head.cut, current))
 		return false;
-	return n->write.fresh || (!vector_get(held, current) && !outbox_count(n->outbox) &&
-				  !content_works(n->content));
+	if (n->write.fresh && !n->own_limited)
+		return true;
+	return !vector_get(held, current) && !outbox_count(n->outbox) && !content_works(n->content);
 }
 
 static bool is_tree_settled(const struct node *n)
