@@ -259,7 +259,8 @@ enum err content_finish(struct content *c, struct file *f)
 		vector_unref(f->seen);
 		f->seen = vector_ref(w->at.vec);
 		f->seen_known = true;
-		f->robbed = false;
+		/* A version that this device has removed itself brings no name back. */
+		f->robbed = f->robbed && content_is_unnamed(c, f->inode);
 	}
 	f->sealing = NULL;
 	c->works--;
