@@ -285,6 +285,7 @@ static enum err begin_search(struct node *n, const struct checkpoint *c)
 						   .device = node_device,
 						   .arg = n},
 				       .view = n->view,
+				       .outbox = n->outbox,
 				       .roster = n->roster,
 				       .self = &n->config.device.pub,
 				       .checkpoint = c->id,

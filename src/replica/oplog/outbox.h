@@ -95,6 +95,8 @@ enum err outbox_snapshot(struct outbox *o, struct step *s, size_t max_bytes) MUS
 enum err outbox_replay(struct outbox *o, struct bytes body) MUST_USE;
 /* Apply some staged records, after the last J_OWN.  Returns ERR_AGAIN if more are left. */
 enum err outbox_apply_staged(struct outbox *o) MUST_USE;
+/* Apply the unpublished records to a spare tree.  Those that do not fit it are left out. */
+enum err outbox_apply_to(struct outbox *o, struct view *view) MUST_USE;
 
 /* Something was sealed or acknowledged: a look may be worth while. */
 void outbox_stir(struct outbox *o);

@@ -344,6 +344,27 @@ static enum err hold_contents(struct outbox *o, const struct item *i)
 	return e;
 }
 
+enum err outbox_apply_to(struct outbox *o, struct view *view)
+{
+	enum err e = ERR_OK;
+
+	for (const struct item *i = o->items; i < o->items + o->count && !e; i++) {
+		struct record_arena *arena = record_arena_new();
+		struct rd bytes = rd_of((struct bytes){i->at, i->len});
+		struct record r;
+
+		e = arena ? record_decode(&bytes, arena, &r) : fail(ERR_NOMEM);
+		r.vec = i->vec;
+		r.in = (struct where){log_current(o->log), 0};
+		if (!e)
+			e = view_apply(view, &r);
+		if (e == ERR_MALFORMED)
+			e = ERR_OK;
+		record_arena_free(arena);
+	}
+	return e;
+}
+
 /* Drop what went out, and its rows.  No two records of a device share a clock; dots may have become
  * others since the entry was written.  ops: of those records, in order; NULL: not asked. */
 static enum err drop(struct outbox *o, const struct own_entry *x, struct dot *ops)

@@ -4,7 +4,8 @@
  *
  *	READ_DOTS    load the checkpoint's logs into memory, to know which records it has
  *	SCAN_LIVE    look at each inode of the live tree
- *	COMPUTE      apply the bundles that only a retirement has quarantined, in the spare tables
+ *	COMPUTE      apply the bundles that only a retirement has quarantined, in the spare tables,
+ *	             and then the records that are still unpublished
  *	SCAN_SPARE   look at each inode of that tree
  *
  * Records are compared by their dots, not by their bundles: a restored store gives its bundles
@@ -95,7 +96,10 @@ static void begin_scan(struct unseen *u, enum phase phase, struct view *view, st
 
 static bool is_unseen(const struct unseen *u, struct dot dot)
 {
-	return log_is_own(u->log, dot.inc, u->config.self) && !log_base_has_dot(u->dots.log, dot);
+	const bool is_own = log_is_own(u->log, dot.inc, u->config.self) ||
+			    log_is_own(u->config.scratch.live, dot.inc, u->config.self);
+
+	return is_own && !log_base_has_dot(u->dots.log, dot);
 }
 
 static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
@@ -297,6 +301,16 @@ static enum err add_retired(struct unseen *u, const struct vector **cut)
 	return add_causes(l, cut);
 }
 
+/* Return true if only a retirement keeps unpublished records out of the live tree. */
+static bool has_retired_records(const struct unseen *u)
+{
+	struct log *l = u->config.scratch.live;
+
+	return outbox_count(u->config.outbox) && log_own_limited(l) &&
+	       limit_without_retirement(l, u->config.roster, log_find(l, log_current(l))) ==
+		       UINT64_MAX;
+}
+
 static enum err begin_compute(struct unseen *u)
 {
 	struct scratch_config config = u->config.scratch;
@@ -306,7 +320,9 @@ static enum err begin_compute(struct unseen *u)
 	u->saved_after = vector_ref(u->saved);
 	enum err e = add_retired(u, &config.cut);
 
-	u->phase = vector_equal(config.cut, log_applied(config.live)) ? DONE : COMPUTE;
+	const bool has_bundles = !vector_equal(config.cut, log_applied(config.live));
+
+	u->phase = has_bundles || has_retired_records(u) ? COMPUTE : DONE;
 	if (!e && u->phase == COMPUTE) {
 		u->scratch = scratch_new(&config);
 		e = u->scratch ? ERR_OK : fail(ERR_NOMEM);
@@ -317,8 +333,10 @@ static enum err begin_compute(struct unseen *u)
 
 static enum err compute(struct unseen *u)
 {
-	const enum err e = scratch_step(u->scratch);
+	enum err e = scratch_step(u->scratch);
 
+	if (!e && has_retired_records(u))
+		e = outbox_apply_to(u->config.outbox, scratch_view(u->scratch));
 	if (!e)
 		begin_scan(u, SCAN_SPARE, scratch_view(u->scratch), scratch_log(u->scratch));
 	if (e != ERR_MALFORMED && e != ERR_DAMAGED && e != ERR_NOENT)

@@ -13,10 +13,12 @@
 #include "replica/checkpoint/scratch.h"
 #include "replica/members/roster.h"
 #include "replica/oplog/log.h"
+#include "replica/oplog/outbox.h"
 
 struct unseen_config { /* everything is borrowed */
 	struct scratch_config scratch; /* without from, cut and seen */
 	struct view *view; /* the live one */
+	struct outbox *outbox;
 	struct roster *roster;
 	const struct device_id *self;
 	struct checkpoint_id base, checkpoint; /* of the live log, and the one to load */
