@@ -69,6 +69,17 @@ static bool is_ended_by_author(const struct oracle *o, uint32_t author, const st
 	return false;
 }
 
+/* Return true if a device has ended a version, or the edit that another device made of it. */
+static bool is_given_up(const struct oracle *o, uint32_t author, const struct record *r)
+{
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (x->kind == REC_CONTENT && oracle_replaces(x, r) &&
+			    is_ended_by_author(o, author, x))
+				return true;
+	return is_ended_by_author(o, author, r);
+}
+
 bool returning_explains(struct world *w, const struct closed *c)
 {
 	const struct oracle *o = w->oracle;
@@ -81,7 +92,7 @@ bool returning_explains(struct world *w, const struct closed *c)
 				continue;
 			/* Without a load, a retirement quarantines the version, as it always has.
 			 */
-			if (s->precedes_load ? is_ended_by_author(o, c->node, r)
+			if (s->precedes_load ? is_given_up(o, c->node, r)
 					     : w->nodes[c->node].was_only_retired)
 				return true;
 		}
