@@ -357,6 +357,18 @@ static enum err room_for_joiner(struct node *n)
 	return e;
 }
 
+/* A device may have retired itself while no member was connected.  The inviter must learn that
+ * first, because a retirement overrides an admission that was written without knowledge of it. */
+static enum err ask_to_join(struct node *n, const struct peer *inviter)
+{
+	const struct device_id *self = &n->config.device.pub;
+	const enum err e = n->admitted && roster_role(n->roster, self) == ROLE_NONE
+				   ? roster_sync_send_own(&n->roster_sync, &n->step, inviter, self)
+				   : ERR_OK;
+
+	return e ? e : admit_ask(&n->step, inviter, self, n->config.device_name);
+}
+
 enum err node_net_on_up(struct node *n, struct event *ev)
 {
 	struct peer new = {.session = ev->peer,
@@ -377,7 +389,7 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	if (e)
 		return e;
 	if (p->we_join)
-		return admit_ask(&n->step, p, &n->config.device.pub, n->config.device_name);
+		return ask_to_join(n, p);
 	if (p->joining)
 		return ERR_OK;
 	node_pieces_up(n, p);

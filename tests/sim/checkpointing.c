@@ -195,7 +195,7 @@ static void invite_again(struct simnode *n)
 	memcpy(ev.invite.secret, n->secret, sizeof(ev.invite.secret));
 	if (simnode_step(admin, &ev) || admin->dying)
 		return;
-	n->dismissed = false;
+	n->dismissed = n->left = false;
 	n->returning = true;
 	world_say(n->w, "node %u is invited again", n->no);
 }

@@ -127,6 +127,41 @@ void roster_sync_on_records(const struct roster_sync *y, struct peer *from, uint
 	(void)settle_if_equal(y, state);
 }
 
+static bool is_written_by(struct bytes record, const struct device_id *author)
+{
+	struct member_record m;
+
+	if (member_decode(record, &m))
+		return false;
+	vector_unref(m.vec);
+	return memcmp(&m.author, author, sizeof(*author)) == 0;
+}
+
+enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const struct peer *to,
+			      const struct device_id *self)
+{
+	uint32_t first = roster_records(y->roster), count = 0;
+	struct bytes record;
+	struct wr w = {0};
+
+	for (size_t bytes = 0; first && roster_record(y->roster, first - 1, &record); first--) {
+		bytes += is_written_by(record, self) ? sizeof(uint32_t) + record.len : 0;
+		if (bytes > ROSTER_SYNC_JOINER_BYTES)
+			break;
+	}
+	for (uint32_t k = first; roster_record(y->roster, k, &record); k++) {
+		if (!is_written_by(record, self))
+			continue;
+		count++;
+		wr_u32(&w, (uint32_t)record.len);
+		wr_bytes(&w, record);
+	}
+	const enum err e = send_batch(s, to, count, &w);
+
+	wr_fini(&w);
+	return e;
+}
+
 /* ---- repairs ---- */
 
 static uint64_t answer_due(const struct peer_roster *state) /* I1 */

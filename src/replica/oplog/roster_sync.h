@@ -17,6 +17,8 @@
 #define ROSTER_SYNC_PUSH_USEC (UINT64_C(300) * 1000)
 /* Digests that differ for less time are put down to records in flight. */
 #define ROSTER_SYNC_ASK_USEC (UINT64_C(1000) * 1000)
+/* An inviter reads only 4096 bytes from a joiner, including the JOIN. */
+#define ROSTER_SYNC_JOINER_BYTES 3072
 
 struct roster_sync {
 	struct roster *roster;
@@ -27,6 +29,10 @@ struct roster_sync {
 /* Send the new records to every member except from, which may be NULL. */
 enum err roster_sync_push(const struct roster_sync *y, struct step *s,
 			  const struct peer *from) MUST_USE;
+
+/* Send an inviter the newest records that this device has written, as many as a joiner may send. */
+enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const struct peer *to,
+			      const struct device_id *self) MUST_USE;
 
 /* Handle the digest of a member's roster.  Call this for every vector that the member sends. */
 enum err roster_sync_on_digest(const struct roster_sync *y, struct step *s, struct peer *from,
