@@ -103,17 +103,21 @@ static bool give_keys(struct node *n, uint32_t most)
 	return any;
 }
 
-/* Turn the session with the inviter into one between members.  A former member has had its keys
- * all along, and the roster may arrive in parts, so it looks at its role instead. */
-static enum err end_join(struct node *n, struct peer *inviter, bool was_admitted)
+/* Turn the session with the inviter into one between members. */
+static enum err end_join(struct node *n, struct peer *inviter)
 {
-	if (was_admitted && roster_role(n->roster, &n->config.device.pub) == ROLE_NONE)
-		return ERR_OK;
-	if (was_admitted && !step_act(&n->step, ACT_JOINED))
-		return fail(ERR_NOMEM);
 	inviter->we_join = false;
 	node_pieces_up(n, inviter);
 	return spread_greet(n->spread, &n->step, inviter);
+}
+
+/* A former member has had its keys all along, and may not know that it was removed.  It is admitted
+ * when the inviter has sent records, and they leave it a role.  They may arrive in parts. */
+static enum err end_rejoin(struct node *n, struct peer *inviter)
+{
+	if (!n->admitted || roster_role(n->roster, &n->config.device.pub) == ROLE_NONE)
+		return ERR_OK;
+	return step_act(&n->step, ACT_JOINED) ? end_join(n, inviter) : fail(ERR_NOMEM);
 }
 
 /* The roster has grown: keys, sessions and bundles that waited may follow. */
@@ -137,8 +141,8 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 	node_dial_all(n);
 	for (uint32_t k = 0; k < spread_count(n->spread) && !e; k++) {
 		struct peer *p = spread_at(n->spread, k);
-		if (p->we_join && n->admitted)
-			e = end_join(n, p, had);
+		if (p->we_join && !had && n->admitted)
+			e = end_join(n, p);
 	}
 	if (!e)
 		e = roster_sync_push(&n->roster_sync, &n->step, from);
@@ -210,6 +214,8 @@ enum err node_net_on_roster(struct node *n, struct event *ev)
 		enum err e2 = roster_grew(n, from);
 		e = e ? e : e2;
 	}
+	if (!e && from->we_join)
+		e = end_rejoin(n, from);
 	return e == ERR_AGAIN ? ERR_OK : e; /* a parent is missing: it will come */
 }
 
