@@ -354,7 +354,7 @@ static const struct event_type types[] = {
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
 	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
 	[EV_KEEP_MESSAGE] = {node_helpers_on_message, .room = NEVER_WRITES},
-	[EV_CHECKPOINT] = {node_checkpoint_on_message, .room = ROOM_STEP, .extra_room = body_room,
+	[EV_CHECKPOINT] = {node_net_on_checkpoint, .room = ROOM_STEP, .extra_room = body_room,
 			   .skips_journal = is_no_checkpoint_data},
 	[EV_HISTORY] = {on_history, .room = ROOM_STEP, .extra_room = body_room},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,

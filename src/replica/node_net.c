@@ -5,6 +5,7 @@
  * Part of node.c (node_impl.h).  Only a member's session may say anything but "let me in"; what a
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
  */
+#include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_lists.h"
@@ -405,6 +406,23 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 static bool names_unknown_record(void *roster, const struct bundle *b)
 {
 	return !roster_has(roster, &b->head.roster);
+}
+
+static bool is_held_by_no_peer(void *spread, const struct bundle *b)
+{
+	for (uint32_t k = 0; k < spread_count(spread); k++)
+		if (vector_get(spread_at(spread, k)->theirs, b->head.inc) >= b->head.seq)
+			return false;
+	return true;
+}
+
+/* A peer that has loaded a checkpoint may have dropped a bundle that waits here, and the bundles
+ * that it waits for.  A new report tells of the load, and comes after the peer's new vector. */
+enum err node_net_on_checkpoint(struct node *n, struct event *ev)
+{
+	if (log_base_number(n->log) && ev->peer != NODE_IMPORT_PEER)
+		log_drop_waiting(n->log, is_held_by_no_peer, n->spread);
+	return node_checkpoint_on_message(n, ev);
 }
 
 enum err node_net_on_down(struct node *n, struct event *ev)
