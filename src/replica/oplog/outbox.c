@@ -49,6 +49,7 @@ void outbox_free(struct outbox *o)
 		item_fini(&o->items[k]);
 	outbox_end_pass(o);
 	vector_unref(o->bundle_vec);
+	vector_unref(o->limited_vec);
 	wr_fini(&o->gathered);
 	free(o->items);
 	free(o);
@@ -273,11 +274,30 @@ static enum err apply_private(struct outbox *o, struct record *r)
 	return e == ERR_MALFORMED && o->replaying ? ERR_OK : e;
 }
 
+/* A record that is older than a load may have seen bundles that the load has dropped.  A bundle
+ * that named those could never be applied. */
+static enum err limit_to_held(struct outbox *o, struct record *r)
+{
+	const struct vector *held = log_held(o->log);
+
+	if (!log_base_number(o->log) || log_fork_pending(o->log) || vector_covers(held, r->vec))
+		return ERR_OK;
+	const struct vector *limited = vector_meet(r->vec, held);
+
+	if (!limited)
+		return fail(ERR_NOMEM);
+	vector_unref(o->limited_vec);
+	r->vec = o->limited_vec = limited;
+	return ERR_OK;
+}
+
 /* Apply a record, unless its incarnation has ended.  A fork may change its ids. */
 static enum err apply(struct outbox *o, struct record *r)
 {
 	r->in = (struct where){log_current(o->log), 0};
 	enum err e = log_fork_own(o->log, r);
+	if (!e)
+		e = limit_to_held(o, r);
 	if (e)
 		return e;
 	if (log_shows_own(o->log))
