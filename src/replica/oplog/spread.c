@@ -543,6 +543,11 @@ static uint64_t again_due(const struct line *l)
 	return l->again_usec - MIN(l->again_usec, ahead);
 }
 
+static void note_sent_again(const struct step *s, struct line *l)
+{
+	l->again_usec = MAX(l->again_usec, s->now) + SPREAD_AGAIN_USEC;
+}
+
 /* It is sent again what it asked for. */
 static enum err go_back(struct spread *p, struct line *l)
 {
@@ -648,12 +653,15 @@ static enum err offer_new(struct spread *p, struct step *s, struct line *l)
 	return e;
 }
 
-/* Forget all transfers with a peer, so that none has a deadline and all begin again. */
-static void pause_line(struct line *l)
+/* Forget all transfers with a peer, so that none has a deadline and all begin again.  A peer that
+ * asks again for bundles within the base causes a short pause, so that counts as such a request. */
+static void pause_line(const struct step *s, struct line *l)
 {
 	const bool wants_push = l->lazy.wants_push;
 	const uint64_t delta_usec = l->lazy.delta_usec;
 
+	if (l->count)
+		note_sent_again(s, l);
 	l->is_paused = true;
 	l->count = l->stalls = 0;
 	l->bytes = l->pull.check_usec = l->pull.expires_usec = 0;
@@ -676,14 +684,18 @@ static enum err resume_line(struct spread *p, const struct step *s, struct line 
 static enum err pump_line(struct spread *p, struct step *s, struct line *l)
 {
 	if (!log_base_exchanges(p->log, l->told)) {
-		pause_line(l);
+		pause_line(s, l);
+		return ERR_OK;
+	}
+	if (l->is_paused && again_due(l) > s->now) {
+		l->pull.check_usec = 0;
 		return ERR_OK;
 	}
 	enum err e = l->is_paused ? resume_line(p, s, l) : ERR_OK;
 
 	if (!e && l->less && again_due(l) <= s->now) {
 		e = go_back(p, l);
-		l->again_usec = MAX(l->again_usec, s->now) + SPREAD_AGAIN_USEC;
+		note_sent_again(s, l);
 	}
 	if (!e)
 		e = send_in_order(p, s, l);
@@ -803,6 +815,11 @@ static uint64_t gossip_deadline(const struct line *l)
 	return due;
 }
 
+static bool waits_to_resume(const struct spread *p, const struct line *l)
+{
+	return l->is_paused && listens(l) && log_base_exchanges(p->log, l->told);
+}
+
 uint64_t spread_deadline(const struct spread *p)
 {
 	uint64_t due = p->contacts_usec ? contacts_due(p) : UINT64_MAX;
@@ -811,7 +828,7 @@ uint64_t spread_deadline(const struct spread *p)
 		due = MIN(due, gossip_deadline(p->lines[k]));
 		if (p->lines[k]->count)
 			due = MIN(due, p->lines[k]->moved_usec + SPREAD_AGAIN_USEC);
-		if (p->lines[k]->less)
+		if (p->lines[k]->less || waits_to_resume(p, p->lines[k]))
 			due = MIN(due, again_due(p->lines[k]));
 		if (p->lines[k]->resting)
 			due = MIN(due, p->lines[k]->rest_usec);
