@@ -407,6 +407,27 @@ bool node_floor_is_loaded(const struct node *n)
 	return n->floor->phase == PHASE_LOADED;
 }
 
+/* Return true if the bundle from which the guard holds a log is still held and not applied. */
+static bool is_undecided(const struct log *log, const struct braked *hold)
+{
+	struct where in = {hold->inc, hold->from};
+
+	while (log_renamed(log, &in))
+		;
+	return !log_base_has(log, in) && vector_get(log_held(log), in.inc) >= in.seq;
+}
+
+/* Nobody can decide about bundles that a load has made final, or has dropped. */
+static enum err release_decided(struct node *n)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = brake_count(n->brake); k-- > 0 && !e;)
+		if (!is_undecided(n->log, brake_at(n->brake, k)))
+			e = brake_release(n->brake, &n->step, brake_at(n->brake, k)->inc);
+	return e;
+}
+
 enum err node_floor_end_load(struct node *n)
 {
 	const struct checkpoint *c, *base = NULL;
@@ -414,7 +435,9 @@ enum err node_floor_end_load(struct node *n)
 	for (size_t k = 0; (c = checkpoints_at(n->checkpoints, k)); k++)
 		if (c->is_adopted && c->id.number == log_base_number(n->log))
 			base = c;
-	if (base)
-		return node_floor_write(n, J_LOADED, &base->id, n->floor->load_from);
-	return fail(ERR_DAMAGED);
+	if (!base)
+		return fail(ERR_DAMAGED);
+	const enum err e = node_floor_write(n, J_LOADED, &base->id, n->floor->load_from);
+
+	return e ? e : release_decided(n);
 }
