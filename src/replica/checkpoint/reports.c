@@ -13,6 +13,8 @@
 #define ROW_REPORT 'r'
 #define INDEX_PREFIX (CHECKPOINT_INDEX_ENTRY - sizeof(uint64_t))
 #define SERIAL_HASH_BITS 16 /* so that two copies of a store give no serial twice */
+#define SERIAL_COUNT_BITS 24 /* for the reports that name the same checkpoint */
+#define SERIAL_NUMBER_MAX (UINT64_C(1) << 23)
 #define ECHOES_MAX 16 /* two running copies of a store would answer each other for ever */
 #define SAVES_PER_STEP 64
 #define ENTRY_BYTES_MAX (CHECKPOINT_REPORT_BYTES + 8)
@@ -217,6 +219,17 @@ static bool says_the_same(const struct checkpoint_report *a, const struct checkp
 	       a->floor == b->floor && a->erased == b->erased && a->hurry == b->hurry;
 }
 
+/* A restored store may first meet peers that are outdated too.  Its reports must not replace a lost
+ * one that has approved a later checkpoint, because it can load that only as one that it knows. */
+static uint64_t least_counter(const struct checkpoint_report *report)
+{
+	const uint64_t candidate =
+		report->verdict == VERDICT_MISMATCH ? 0 : report->candidate.number;
+	const uint64_t newest = MAX(MAX(report->base.number, report->earlier.number), candidate);
+
+	return MIN(newest, SERIAL_NUMBER_MAX) << SERIAL_COUNT_BITS;
+}
+
 static uint64_t next_serial(const struct checkpoint_report *old,
 			    const struct checkpoint_report *new)
 {
@@ -226,7 +239,7 @@ static uint64_t next_serial(const struct checkpoint_report *old,
 	hash_blake_all((struct bytes[]){BYTES_OF(new->base.hash.b), BYTES_OF(new->candidate.hash.b),
 					BYTES_OF(new->roster.b), BYTES_OF(numbers)},
 		       4, &hash);
-	return ((old->serial >> SERIAL_HASH_BITS) + 1) << SERIAL_HASH_BITS |
+	return MAX((old->serial >> SERIAL_HASH_BITS) + 1, least_counter(new)) << SERIAL_HASH_BITS |
 	       bytes_get_u32(hash.b) >> (32 - SERIAL_HASH_BITS);
 }
 
