@@ -102,8 +102,9 @@ bool agreement_has_approved(const struct agreement *a, const struct roster_membe
 			    const struct checkpoint_id *id)
 {
 	const struct checkpoint_report *r = report_of(a, m);
+	const bool approves = is_same(&r->candidate, id) && r->verdict == VERDICT_APPROVED;
 
-	return is_same(&r->candidate, id) && r->verdict == VERDICT_APPROVED && is_current(a, m);
+	return (approves || is_same(&r->base, id)) && is_current(a, m);
 }
 
 bool agreement_has_adopted(const struct agreement *a, const struct roster_member *m,
@@ -157,8 +158,26 @@ static bool has_admin_with_base(const struct agreement *a)
 	return false;
 }
 
-/* The word of a member that is no admin counts if this device has approved the checkpoint, or if it
- * is a newcomer that has no better source, as after the loss of all admins. */
+static bool is_still_proposed(const struct agreement *a, const struct checkpoint_id *id)
+{
+	const struct roster_member *m;
+
+	for (uint32_t k = 0; (m = agreement_next(a, &k));) {
+		const struct checkpoint_report *r = report_of(a, m);
+
+		if (m->role == ROLE_ADMIN && r->verdict == VERDICT_PROPOSED &&
+		    is_same(&r->candidate, id))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * The word of a member that is no admin counts if this device has approved the checkpoint, or if it
+ * is a newcomer that has no better source, as after the loss of all admins.  It does not count
+ * while the author waits for approvals: nobody sends the bundles within an adopted checkpoint, so a
+ * member that lacked some could never verify it.
+ */
 struct checkpoint_id agreement_adopted(const struct agreement *a, const struct agreement_choice *c)
 {
 	const bool trusts_all = c->is_newcomer && !has_admin_with_base(a);
@@ -167,9 +186,12 @@ struct checkpoint_id agreement_adopted(const struct agreement *a, const struct a
 
 	for (uint32_t k = 0; (m = agreement_next(a, &k));) {
 		const struct checkpoint_id *base = &report_of(a, m)->base;
+		const bool is_credible =
+			trusts_all || agreement_vouches(reports_own(a->reports), base);
 
-		if (m->role == ROLE_ADMIN || trusts_all ||
-		    agreement_vouches(reports_own(a->reports), base))
+		if (checkpoint_format_compare(base, &c->base) <= 0)
+			continue;
+		if (m->role == ROLE_ADMIN || (is_credible && !is_still_proposed(a, base)))
 			consider(c, base, &best);
 	}
 	return best;
