@@ -60,10 +60,10 @@ enum err node_base_adopt(struct node *n, const struct checkpoint *x)
 	vector_encode(w, x ? x->head.cut : NULL);
 	vector_encode(w, x ? x->head.seen : NULL);
 	step_entry_end(&n->step, mark);
-	if (rebuilds)
-		log_unsettle(n->log);
-	const enum err e = node_base_set(n, x, date_ms, false);
+	enum err e = rebuilds ? log_base_reject_tree(n->log) : ERR_OK;
 
+	if (!e)
+		e = node_base_set(n, x, date_ms, false);
 	node_accept_look(n);
 	n->decided = n->unsettled;
 	n->waiting_due |= log_waiting(n->log) > 0;

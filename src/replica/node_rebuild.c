@@ -35,7 +35,7 @@ struct premises { /* what the shadow was started with, besides the accepted bund
 	uint64_t base_number, horizon;
 	uint32_t forks;
 	enum floor_history history;
-	bool has_keys;
+	bool has_keys, may_interleave;
 };
 
 struct node_rebuild {
@@ -65,14 +65,15 @@ static struct premises premises_of(const struct node *n)
 				 .horizon = n->compact.horizon,
 				 .forks = log_forks(n->log),
 				 .history = node_floor_history(n),
-				 .has_keys = n->have_keys};
+				 .has_keys = n->have_keys,
+				 .may_interleave = node_rebuild_may_interleave(n)};
 }
 
 static bool premises_equal(struct premises a, struct premises b)
 {
 	return a.base == b.base && a.later_base == b.later_base && a.base_number == b.base_number &&
 	       a.horizon == b.horizon && a.forks == b.forks && a.history == b.history &&
-	       a.has_keys == b.has_keys;
+	       a.has_keys == b.has_keys && a.may_interleave == b.may_interleave;
 }
 
 static void free_shadow(struct node *shadow)

@@ -165,6 +165,12 @@ enum err log_base_set(struct log *l, uint64_t number, const struct vector *cut,
 	return e || (number && vector_covers(l->applied, cut)) ? e : unsettle(l);
 }
 
+enum err log_base_reject_tree(struct log *l)
+{
+	l->base.is_unfit = true;
+	return unsettle(l);
+}
+
 enum err log_base_expect_load(struct log *l)
 {
 	l->base.is_load = true;
@@ -253,9 +259,11 @@ enum err log_base_note(struct log *l, struct where in, const struct vector *vec)
 	b->is_suspect = false;
 	if (is_suspect || !log_base_has_seen(l, b->watched_seen, in.inc, vec))
 		e = add_suspect(l, in);
-	if (e || !b->number || l->stray || is_built_from_base(l))
+	if (e || !b->number || is_built_from_base(l))
 		return e;
-	return is_suspect || !log_base_has_seen(l, b->seen, in.inc, vec) ? unsettle(l) : ERR_OK;
+	if (!log_base_has_seen(l, b->seen, in.inc, vec))
+		return log_base_reject_tree(l);
+	return is_suspect && !l->stray ? unsettle(l) : ERR_OK;
 }
 
 enum err log_base_watch(struct log *l, uint64_t number, const struct vector *seen)

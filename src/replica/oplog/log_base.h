@@ -32,6 +32,9 @@ bool log_base_has_seen(const struct log *l, const struct vector *seen, uint64_t 
 
 /* Make the tree wait for a rebuild from the base, even if it seems to have applied the cut. */
 enum err log_base_expect_load(struct log *l) MUST_USE;
+/* Have the tree rebuilt, because it may show files that the base has dropped.  Programs must wait,
+ * or their changes to those files would be lost. */
+enum err log_base_reject_tree(struct log *l) MUST_USE;
 /* Return how many bundles of a log this device does not serve. */
 uint64_t log_base_start(const struct log *l, uint64_t inc);
 /* Return true if bundles may flow between this device and a peer with this vector. */

@@ -41,6 +41,7 @@ struct log_base { /* log_base.c; the vectors are owned */
 	const struct vector *watched_seen;
 	const struct vector *suspects; /* the last such bundle of each log */
 	bool is_suspect; /* the bundle in hand */
+	bool is_unfit; /* it may show files that the base has dropped */
 };
 struct log {
 	struct log_base base;

@@ -71,7 +71,7 @@ static enum err copy_forks(struct log *next, const struct log *live)
 
 bool log_rebuild_may_serve(const struct log *live)
 {
-	return !live->partial && !live->is_misjudged;
+	return !live->partial && !live->is_misjudged && !live->base.is_unfit;
 }
 
 enum err log_rebuild_begin(struct log *next, const struct log *live)
