@@ -14,6 +14,7 @@ struct seen { /* a bundle that left the sealer of its author */
 	uint64_t at; /* journal offset */
 	bool may_be_lost, lie;
 	bool precedes_load; /* its author has loaded a checkpoint since */
+	bool may_be_skipped; /* that checkpoint lacked it, and may have dropped its files */
 	/* Whether a node held it, and which one when: verdict.c. */
 	bool held;
 	uint32_t asked_of;

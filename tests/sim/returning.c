@@ -21,8 +21,10 @@ void returning_loaded(struct simnode *n)
 	struct oracle *o = n->w->oracle;
 
 	n->has_loaded = true;
-	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		s->precedes_load |= s->node == n->no;
+		s->may_be_skipped |= s->node == n->no && !checkpointing_base_has(n, s);
+	}
 }
 
 static bool has_record(const struct seen *s, struct dot dot)
@@ -48,7 +50,7 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		if (n->liar || s->lie || !checkpointing_load_has(n, s))
+		if (n->liar || s->lie || s->may_be_skipped || !checkpointing_load_has(n, s))
 			continue;
 		if (has_record(s, saved.dot)) /* I1 */
 			world_fail(n->w, "node %u: saves an edit that the checkpoint has", n->no);
@@ -101,10 +103,13 @@ bool returning_explains(struct world *w, const struct closed *c)
 }
 
 /* A member whose changes are held back loads the next checkpoint, and saves them like the others.
- */
-static bool is_outdated(const struct simnode *n)
+ * So does a joiner that has written to an older tree, which it got from an outdated device. */
+static bool is_outdated(const struct world *w, const struct seen *s)
 {
-	return n->was_restored || n->removed || (n->has_loaded && plan_brakes(n->w->p));
+	const struct simnode *n = &w->nodes[s->node];
+
+	return n->was_restored || n->removed || (n->has_loaded && plan_brakes(w->p)) ||
+	       (s->may_be_skipped && w->p->nodes[s->node].late);
 }
 
 bool returning_may_be_outdated(const struct world *w, uint64_t inc)
@@ -113,7 +118,7 @@ bool returning_may_be_outdated(const struct world *w, uint64_t inc)
 
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		if (s->b->head.inc == inc && w->counts[COUNT_ADOPTED])
-			return is_outdated(&w->nodes[s->node]);
+			return is_outdated(w, s);
 	return false;
 }
 
