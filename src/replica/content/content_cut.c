@@ -13,6 +13,7 @@
 #include "replica/tree/reg.h"
 
 #define NAME_SHOWN 96 /* bytes, in a report */
+#define UNKNOWN_NAME "removed file"
 
 static void journal_work(struct step *s, enum journal_kind kind, const struct work *w)
 {
@@ -161,10 +162,16 @@ void content_place_after_rebuild(struct content *c, struct file *f)
 		forget_place(f);
 }
 
-/* Another device has removed a file, but a write would bring it back. */
+/* Return true if another device has removed a file, and a draft of this one would bring it back. */
+static bool may_come_back(struct content *c, const struct file *f)
+{
+	return f->robbed ||
+	       (f->sealing && !view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox));
+}
+
 static enum err note_last_name(struct content *c, struct step *s, struct file *f)
 {
-	struct place at = {INODE_ROOT, bytes_text("removed file")};
+	struct place at = {INODE_ROOT, bytes_text(UNKNOWN_NAME)};
 	auto_inode inode = {0};
 	struct place_row last;
 
@@ -185,7 +192,7 @@ enum err content_note_places(struct content *c, struct step *s)
 		if (!view_find(c->k.view, f->inode, &now))
 			e = set_old_place(c, s, f,
 					  &(struct place){now.at, {now.name, now.name_len}});
-		else if (f->robbed)
+		else if (may_come_back(c, f))
 			e = note_last_name(c, s, f);
 	}
 	return e;
@@ -225,7 +232,8 @@ static enum err emit_beside(struct content *c, struct step *s, const struct file
 {
 	const struct work *w = f->sealing;
 	const struct bytes manifest = wr_view(&f->manifest);
-	const struct bytes name = {w->beside_name, w->beside_len};
+	const struct bytes name = w->beside ? (struct bytes){w->beside_name, w->beside_len}
+					    : bytes_text(UNKNOWN_NAME);
 	struct emitter em = outbox_emitter(c->k.outbox);
 	struct make what = {.type = TYPE_FILE, .mode = 0644, .content = manifest};
 	struct inode_id dir = view_is_shown(c->k.view, w->beside_dir) ? w->beside_dir : INODE_ROOT;
@@ -375,6 +383,15 @@ bool content_is_version(struct content *c, const struct file *f, struct bytes ma
 	return same;
 }
 
+/* Return true if a checkpoint has dropped an inode, so that no record can refer to it.  The records
+ * of an incarnation that has ended are published anyway, for quarantine. */
+static bool is_dropped(struct content *c, struct inode_id inode)
+{
+	struct view_attr a;
+
+	return !c->ended && view_stat(c->k.view, inode, &a) == ERR_NOENT;
+}
+
 static enum err finish_live(struct content *c, struct step *s, struct file *f,
 			    struct bytes manifest, const struct event *ev)
 {
@@ -385,7 +402,8 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 					 content_is_version(c, f, manifest));
 	enum err e = journal_sealed(c, s, staged ? J_STAGED : J_SEALED, w, manifest, ev);
 
-	bool beside = !staged && w->beside && content_is_gone(c, f->inode);
+	bool beside =
+		!staged && (is_dropped(c, f->inode) || (w->beside && content_is_gone(c, f->inode)));
 	if (!e && beside)
 		e = content_file_base(f, manifest, f->sealing->at.dot);
 	if (!e && beside)
