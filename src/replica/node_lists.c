@@ -30,7 +30,9 @@
 #define NODES_IN_FLIGHT 256
 #define NODES_PER_STEP 32
 #define REST_FACTOR 4 /* times as long as the last list took, before the next one */
-#define REST_MAX_USEC (3600 * PRUNE_SECOND) /* the daemon may have been frozen meanwhile */
+#define REST_MAX_USEC (3600 * PRUNE_SECOND)
+#define STEP_MAX_USEC                                                                              \
+	(PRUNE_SECOND / 10) /* a longer time between two steps was not spent working */
 
 enum phase { IDLE, MARKING, FETCHING, ADDING_STORED };
 
@@ -50,7 +52,8 @@ struct node_lists {
 	bool has_ready; /* one of them may be served (I1) */
 	struct hash membership;
 	bool knows_membership;
-	uint64_t began_usec, rest_usec; /* of the last list; the time at which the next may begin */
+	uint64_t spent_usec, counted_usec; /* the work for this list, up to that time */
+	uint64_t rest_usec; /* the time at which the next list may begin */
 	uint64_t pages_usec; /* until which pages wait; 0: no helper has connected yet */
 	bool pages_wait;
 
@@ -232,7 +235,8 @@ static enum err begin_list(struct node_lists *l)
 		return ERR_OK;
 	l->current = l->requests[k];
 	l->current.held = NULL;
-	l->began_usec = l->node->now;
+	l->spent_usec = 0;
+	l->counted_usec = l->node->now;
 	l->added = (struct hash){{0}};
 	l->phase = MARKING;
 	l->queued = map_new();
@@ -305,6 +309,13 @@ static enum err fetch_nodes(struct node_lists *l)
 	return e;
 }
 
+/* Waiting for the network, or for a suspended machine, earns no rest. */
+static void count_work(struct node_lists *l)
+{
+	l->spent_usec += MIN(l->node->now - l->counted_usec, STEP_MAX_USEC);
+	l->counted_usec = l->node->now;
+}
+
 static enum err send_list(struct node_lists *l)
 {
 	struct node *n = l->node;
@@ -322,8 +333,8 @@ static enum err send_list(struct node_lists *l)
 			remove_request(l, k);
 	}
 	/* Whatever helpers ask, lists take a fifth of the time and a megabyte a second at most. */
-	l->rest_usec = n->now + MIN(REST_FACTOR * (n->now - l->began_usec), REST_MAX_USEC) +
-		       m.list.filter.len;
+	count_work(l);
+	l->rest_usec = n->now + MIN(REST_FACTOR * l->spent_usec, REST_MAX_USEC) + m.list.filter.len;
 	end_list(l);
 	return e;
 }
@@ -469,6 +480,8 @@ enum err node_lists_end_step(struct node *n)
 	for (uint32_t k = l->count; k-- > 0;)
 		if (!spread_find(n->spread, l->requests[k].session))
 			remove_request(l, k);
+	if (l->phase != IDLE)
+		count_work(l);
 	l->has_ready = l->phase == IDLE && first_ready(l) < l->count;
 	node_collect_report(n, &report);
 	hold_pages(l, &report);
