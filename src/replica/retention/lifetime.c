@@ -9,6 +9,7 @@
  */
 #include "replica/retention/lifetime.h"
 #include "codec/features.h"
+#include "codec/hlc.h"
 #include "codec/manifest.h"
 #include "replica/oplog/log_base.h"
 #include "replica/retention/custody.h"
@@ -28,9 +29,10 @@ void lifetime_read_roster(struct lifetime *l)
 	struct hash hash;
 
 	l->doubt_ms = INT64_MIN;
-	l->has_lost_writer = false;
+	l->has_lost_writer = l->has_kept = false;
 	for (uint32_t k = 0; (record = roster_next_said(l->roster, &k, &hash));) {
 		l->has_lost_writer |= custody_removes_writer(l->roster, record);
+		l->has_kept |= record->kind == MEMBER_KEEP && is_self(l, &record->subject);
 		if (custody_may_change(l->roster, record, l->self))
 			l->doubt_ms = MAX(l->doubt_ms, record->wall_ms);
 	}
@@ -49,6 +51,19 @@ static bool precedes_custody_change(const struct lifetime *l, const struct origi
 		custody_was_held_at_change(l->kv, bundle_of(l, version->dot, version->in)));
 }
 
+/* A version may have taken over chunks from any earlier one of its file, and their author may have
+ * evicted them on this device's promise. */
+static bool may_have_kept_file(const struct lifetime *l, struct inode_id file)
+{
+	auto_inode row = {0};
+
+	if (!l->has_kept)
+		return false;
+	if (!keepers_others(l->keepers) || !cells_inode(l->view, file, &row))
+		return true;
+	return hlc_ms(row.born.t) - TIMES_TOLERANCE_MS <= l->doubt_ms;
+}
+
 bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
 			   const struct origin *version, bool confirmed)
 {
@@ -58,7 +73,7 @@ bool lifetime_is_relied_on(const struct lifetime *l, struct inode_id file,
 	if (!log_device(l->log, version->dot.inc, &author) || (is_self(l, &author) && !confirmed) ||
 	    roster_role(l->roster, &author) == ROLE_NONE)
 		return true;
-	if (precedes_custody_change(l, version))
+	if (precedes_custody_change(l, version) || may_have_kept_file(l, file))
 		return true;
 	/* Without keepers, a later version may still use chunks of a writer that has left. */
 	if (l->has_lost_writer && !keepers_others(l->keepers))

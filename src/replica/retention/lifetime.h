@@ -56,6 +56,7 @@ struct lifetime {
 	/* Set by lifetime_read_roster(): */
 	int64_t doubt_ms; /* this device may have the last copy of any version written before */
 	bool has_lost_writer;
+	bool has_kept; /* this device is or was a keeper */
 };
 
 /* Fill in the fields that follow from the roster. */
