@@ -8,6 +8,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_purge.h"
 #include "replica/transfer/mapping.h"
+#include "replica/tree/cells.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "simpool.h"
@@ -60,14 +61,25 @@ bool purging_concerns(const struct world *w, const struct record *version)
 	return false;
 }
 
+/* The command spares the current version, which may be replaced while the purge is under way. */
+static uint64_t before_current_version(struct simnode *n, struct inode_id inode)
+{
+	auto_inode row = {0};
+
+	if (!cells_inode(node_view(n->node), inode, &row) || !row.heads_count || !row.heads[0].o.t)
+		return 0;
+	return row.heads[0].o.t - 1;
+}
+
 /* Purge all versions and names of an inode that have ended.  Returns false if that is refused. */
 static bool purge(struct simnode *n, struct inode_id inode)
 {
 	const uint64_t now = node_purge_now(n->node);
 	const bool is_deleted = !view_is_shown(node_view(n->node), inode);
+	const uint64_t versions_t = is_deleted ? PURGE_DELETED : before_current_version(n, inode);
 	struct wr list = {0};
 
-	purge_list_put(&list, &(struct purge_entry){inode, is_deleted ? PURGE_DELETED : now, now});
+	purge_list_put(&list, &(struct purge_entry){inode, versions_t, now});
 	struct purge_request request = {.what = PURGE_ASK, .list = wr_view(&list)};
 	const enum err e = simnode_step(n, &(struct event){.kind = EV_PURGE, .purge = &request});
 
