@@ -19,7 +19,6 @@ struct floor_export { /* of what the next floor must not lose */
 	bool is_load, has_history, has_uses;
 	uint64_t purged; /* of the base, at the beginning */
 	uint64_t from; /* journal offset of the beginning */
-	int64_t cutoff_ms;
 	struct covered *covered; /* by the target of a truncation; owned */
 	struct snapshot_cursor history, uses;
 };

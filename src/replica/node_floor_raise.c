@@ -37,11 +37,11 @@ static bool has_ended_within(void *covered, struct dot ender)
 	return covered_has(covered, ender);
 }
 
+/* Expired rows are exported too: the collector may still need a version whose end is not stable. */
 static enum err export_history(struct node *n, struct floor_export *x)
 {
 	const struct history_filter filter = {.arg = x->covered,
-					      .wants = x->is_load ? NULL : has_ended_within,
-					      .cutoff_ms = x->cutoff_ms};
+					      .wants = x->is_load ? NULL : has_ended_within};
 	const size_t bytes = n->config.checkpoint_bytes ? n->config.checkpoint_bytes : PAGE_BYTES;
 	struct wr page = {0};
 	enum err e = history_pages_export(n->view, &x->history, &filter, bytes, &page);
@@ -118,7 +118,6 @@ static bool has_missed_purge(const struct node *n, const struct checkpoint *c)
 
 static enum err begin_export(struct node *n, const struct checkpoint *c, bool is_load)
 {
-	const int64_t keep_ms = n->config.keep_ms;
 	struct floor_export *x = &n->floor->export;
 
 	node_floor_end_export(n->floor);
@@ -128,7 +127,6 @@ static enum err begin_export(struct node *n, const struct checkpoint *c, bool is
 					   !n->have_keys || (is_load && has_missed_purge(n, c)),
 				   .purged = purged_in_base(n),
 				   .from = n->step.journal_at,
-				   .cutoff_ms = keep_ms ? node_clock_expiry_ms(n) - keep_ms : 0,
 				   .uses = {.key_len = 1, .key = {TABLE_USED}}};
 	return x->has_history || is_load ? ERR_OK : covered_new(n->checkpoints, c, &x->covered);
 }
