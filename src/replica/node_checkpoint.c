@@ -912,7 +912,8 @@ enum err node_checkpoint_end_step(struct node *n, const struct event *ev)
 	if (!(n->config.rules & RULE_CHECKPOINTS))
 		return ERR_OK;
 	if (ev->kind == EV_TICK && ev->tick.full && c->job) {
-		const bool is_awaited = maker_config(c->job)->job != MAKER_MAKE;
+		const bool is_awaited =
+			maker_config(c->job)->job != MAKER_MAKE || c->trigger.has_request;
 
 		cancel_job(c);
 		c->rest_usec = n->now + (is_awaited ? RECHECK_USEC : RETRY_USEC) * 10;
