@@ -62,8 +62,11 @@ static struct where goes_on_from(struct node *n, bool has_loaded)
 {
 	struct where in = {log_tip(n->log, log_current(n->log)), UINT64_MAX};
 	const struct log_inc *i = log_find(n->log, in.inc);
+	const bool is_limited =
+		log_own_limited(n->log) ||
+		(log_own_forked(n->log) && !n->unsettled && i && i->applied < i->seq);
 	/* After a load, a draft may wait for ever for the blocks of its base. */
-	const bool all = log_own_limited(n->log) &&
+	const bool all = is_limited &&
 			 (outbox_count(n->outbox) || (content_works(n->content) && !has_loaded));
 
 	/* One of which there is nothing is none to go on from. */
