@@ -211,16 +211,16 @@ static bool ended_within_base(void *log, struct dot ender)
 static enum err copy_history(struct node *n, struct node_rebuild *r)
 {
 	const enum floor_history wanted = r->premises.history;
-	const struct history_filter in_base = {
-		.arg = r->shadow->log, .wants = ended_within_base, .base = r->shadow->view};
-	const struct history_filter all = {.wants = NULL};
+	const struct history_filter filter = {.arg = r->shadow->log,
+					      .wants = ended_within_base,
+					      .base = r->shadow->view,
+					      .wants_all = wanted == FLOOR_HISTORY_ALL};
 	struct wr page = {0};
 
 	if (wanted == FLOOR_HISTORY_NONE || !n->have_keys)
 		return ERR_OK;
-	const enum err exported = history_pages_export(
-		n->view, &r->history, wanted == FLOOR_HISTORY_ALL ? &all : &in_base,
-		HISTORY_PAGE_BYTES, &page);
+	const enum err exported =
+		history_pages_export(n->view, &r->history, &filter, HISTORY_PAGE_BYTES, &page);
 	enum err e = page.bad ? fail(ERR_NOMEM) : exported == ERR_AGAIN ? ERR_OK : exported;
 
 	if (!e && page.len)

@@ -29,9 +29,14 @@ struct exporter {
 
 /* ---- export ---- */
 
+static bool is_covered(const struct exporter *x, struct dot record)
+{
+	return record.op != 0 && (!x->filter->wants || x->filter->wants(x->filter->arg, record));
+}
+
 static bool wants(const struct exporter *x, struct dot ender)
 {
-	return ender.op != 0 && (!x->filter->wants || x->filter->wants(x->filter->arg, ender));
+	return x->filter->wants_all ? ender.op != 0 : is_covered(x, ender);
 }
 
 /* A thinned version can still have a row, but its contents may be gone. */
@@ -126,7 +131,7 @@ static bool is_dropped(const struct exporter *x, struct inode_id id, struct dot 
 	const struct rkey k = rows_key_of_inode(TABLE_INODE, id);
 	struct view *base = x->filter->base;
 
-	if (!base || !wants(x, record))
+	if (!base || !is_covered(x, record))
 		return false;
 	base->bad = ERR_OK;
 	const bool has = rows_has(base, &k);

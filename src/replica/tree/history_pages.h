@@ -20,6 +20,7 @@ struct history_filter {
 	 * inode that a later record has brought back here, the inode is exported as deleted.
 	 */
 	struct view *base;
+	bool wants_all; /* export everything; wants() then only describes the base */
 	int64_t cutoff_ms; /* leave out what has expired by this date, unless it is protected */
 };
 
