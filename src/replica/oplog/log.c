@@ -366,7 +366,8 @@ static enum err own_placed(struct log *l, const struct log_own *o, const struct 
 			e = log_base_note(l, p->in, vec);
 		return e ? e : inc_applied(l, log_inc_of(l, p->in.inc));
 	}
-	l->stray |= l->own_shown; /* its records are in the view */
+	if (l->own_shown) /* its records are in the view */
+		log_unsettle(l);
 	return log_set_aside(l, &(struct log_unapplied){p->in, number, o->raw_len, vec});
 }
 
