@@ -604,7 +604,10 @@ enum err node_accept_told(struct node *n, uint64_t seq)
 	step_report(&n->step, true,
 		    "this store is older than what other members have received from it, as after "
 		    "restoring a backup. The newer changes are being fetched from them");
-	return node_begin_incarnation(n);
+	const enum err e = node_begin_incarnation(n);
+
+	node_accept_look(n);
+	return e;
 }
 
 /* ---- an own incarnation that is limited ---- */
