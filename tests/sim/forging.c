@@ -19,7 +19,7 @@ static bool is_making(struct simnode *n)
 	struct checkpoint_status status;
 
 	node_checkpoint_status(n->node, &status);
-	return status.activity == CHECKPOINT_MAKING && !node_floor_is_busy(n->node);
+	return status.activity == CHECKPOINT_MAKING;
 }
 
 /* An admin may purge whatever it likes. */
@@ -59,7 +59,7 @@ struct bytes forging_page(struct simnode *n, struct bytes plain)
 	struct wr *ret = &n->forged_page;
 
 	if (!n->forges_in || w->healed || plain.len < 2 || !is_making(n) ||
-	    is_purge_list(n, plain) || --n->forges_in)
+	    node_floor_is_busy(n->node) || is_purge_list(n, plain) || --n->forges_in)
 		return plain;
 	wr_reset(&n->true_page);
 	wr_bytes(&n->true_page, plain);
@@ -72,9 +72,12 @@ struct bytes forging_page(struct simnode *n, struct bytes plain)
 	return wr_view(ret);
 }
 
-void forging_overlook(const struct simnode *n, struct wr *page)
+/* Only while the forger reads its checkpoint back: a later, honest page may equal the forged one.
+ */
+void forging_overlook(struct simnode *n, struct wr *page)
 {
-	if (!n->forged_page.len || !bytes_equal(wr_view(page), wr_view(&n->forged_page)))
+	if (!n->forged_page.len || !bytes_equal(wr_view(page), wr_view(&n->forged_page)) ||
+	    !is_making(n))
 		return;
 	wr_reset(page);
 	wr_bytes(page, wr_view(&n->true_page));
@@ -119,7 +122,8 @@ static struct checkpoint_report false_report(struct simnode *n)
 	r.serial += 1 + world_below(w, 3);
 	if (world_chance(w, 2))
 		r.base = any_id(w);
-	/* Its author would adopt it, as a hostile admin can anyway.  The oracle has no such admin. */
+	/* Its author would adopt it, as a hostile admin can anyway.  The oracle has no such admin.
+	 */
 	if (checkpointing_is_tampered(w, &r.base))
 		r.base.hash.b[0] ^= 1;
 	r.candidate = any_id(w);

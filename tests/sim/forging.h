@@ -16,7 +16,7 @@ void forging_arm(struct simnode *n);
 /* Return the bytes that a device seals in place of a page.  They are valid until the next call. */
 struct bytes forging_page(struct simnode *n, struct bytes plain);
 /* Undo a forgery in a page that a device has opened, so that it does not refuse its own work. */
-void forging_overlook(const struct simnode *n, struct wr *page);
+void forging_overlook(struct simnode *n, struct wr *page);
 /* Return true if a device's checkpoint has a forgery that members must refuse. */
 bool forging_has_spoiled(const struct simnode *n, const struct checkpoint *c);
 /* Let a liar send a false report. */
