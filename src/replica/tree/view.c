@@ -334,6 +334,17 @@ static void flush_silently(struct view *v)
 	overlay_forget_all(v);
 }
 
+/* An inode whose first link record was skipped is garbage, and no later record may say so. */
+static void list_if_nameless(struct view *v, struct inode_id id)
+{
+	const struct walk links = cells_links(id);
+
+	if (v->bad || rows_any(v, &links.prefix))
+		return;
+	forget_follow(v, id);
+	rows_flush(v);
+}
+
 enum err view_apply(struct view *v, const struct record *r)
 {
 	bool done = false;
@@ -356,7 +367,10 @@ enum err view_apply(struct view *v, const struct record *r)
 	if (e || done) {
 		rows_drop(v);
 		v->has_unions = -1; /* it may have been asked of what is dropped now */
-		return e;
+		if (e != ERR_MALFORMED || r->kind != REC_LINK)
+			return e;
+		list_if_nameless(v, r->inode);
+		return v->bad ? v->bad : e;
 	}
 	if (v->skips_history)
 		flush_silently(v);
