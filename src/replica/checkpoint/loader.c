@@ -17,6 +17,7 @@ static enum err import(struct loader *l, enum checkpoint_part_kind kind, struct 
 		return l->has_logs ? fail(ERR_MALFORMED) : log_pages_import(l->log, page);
 	const enum err e = end_logs(l);
 
+	l->at.latest = l->from->head.latest;
 	return e || kind != PART_TREE ? e : snapshot_import(l->view, &l->at, page);
 }
 

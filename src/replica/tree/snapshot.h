@@ -17,6 +17,7 @@ struct snapshot_cursor {
 	uint8_t phase;
 	uint16_t key_len;
 	uint8_t key[KV_KEY_MAX];
+	uint64_t latest; /* for an import: the greatest timestamp of a record, or 0 if not known */
 };
 
 static inline void snapshot_cursor_set(struct snapshot_cursor *at, unsigned phase, struct bytes key)

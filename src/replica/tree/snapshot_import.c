@@ -28,6 +28,7 @@
 struct importer {
 	struct view *v;
 	struct rkey position; /* of the last item */
+	uint64_t latest; /* no record has a greater timestamp */
 	int inodes, names; /* added by this page */
 	bool has_name; /* the current file has a live name */
 	bool is_odd; /* it has tombstones, or began in an earlier page */
@@ -89,6 +90,9 @@ static void add_inode(struct importer *im, struct snapshot_item *item)
 	struct view *v = im->v;
 	struct dir_row *d = &item->dir;
 
+	/* Members do not compare these two.  A false one must not outrank all later changes. */
+	item->inode.changed_t = MIN(i->changed_t, im->latest);
+	d->touched_t = MIN(d->touched_t, im->latest);
 	finish_file(im);
 	im->has_name = false;
 	im->is_odd = i->gone_count > 0;
@@ -163,7 +167,8 @@ static void add_item(struct importer *im, struct snapshot_item *item)
 
 static struct importer start_importer(struct view *v, const struct snapshot_cursor *at)
 {
-	struct importer im = {.v = v, .is_odd = true};
+	struct importer im = {
+		.v = v, .latest = at->latest ? at->latest : UINT64_MAX, .is_odd = true};
 
 	v->bad = ERR_OK;
 	v->named_count = 0;
