@@ -43,6 +43,13 @@ static bool on_line(void *arg, struct where a, struct where b)
 	return log_line(n->log, a, b);
 }
 
+static bool on_has_record(void *arg, struct dot dot)
+{
+	struct node *n = arg;
+
+	return n->config.is_private || log_applied_dot(n->log, dot) || outbox_has(n->outbox, dot);
+}
+
 static int64_t on_wall(void *arg)
 {
 	const struct node *n = arg;
@@ -69,7 +76,8 @@ bool node_tree_init(struct node *n)
 					.touched = node_keep_touched,
 					.arrived = node_clock_arrival,
 					.wall = on_wall,
-					.preceded = node_clock_preceded};
+					.preceded = node_clock_preceded,
+					.has_record = on_has_record};
 	const struct outbox_hooks outbox = {n, on_unsealed, node_keep_ending};
 
 	n->view = view_new(n->kv, &view);

@@ -30,6 +30,15 @@ bool ancestor_version(struct view *v, struct inode_id inode, struct dot dot,
 	return false;
 }
 
+/* Read the next past version that other members can have too. */
+static bool next_version(struct view *v, struct walk *w, struct history_version *ret)
+{
+	while (history_versions_next(v, w, ret))
+		if (!history_is_lost(v, ret->h.o.dot))
+			return true;
+	return false;
+}
+
 /* How a version of a file, or a record about it, goes back: where it is on each of its lines. */
 struct lines {
 	uint32_t count;
@@ -94,7 +103,7 @@ static bool last_seen(struct view *v, struct inode_id id, const struct origin *a
 	if (cells_inode(v, id, &i) && i.heads_count > 0)
 		history_head(v, &i, 0, ret);
 	else
-		more = history_versions_next(v, &w, ret);
+		more = next_version(v, &w, ret);
 	for (uint32_t n = 0; more && n < ANCESTOR_VERSIONS_MAX; n++) {
 		if (n < 2) { /* behind a head, what is past may be later */
 			one.count = other.count = 0;
@@ -104,7 +113,7 @@ static bool last_seen(struct view *v, struct inode_id id, const struct origin *a
 		if (goes_back(v, id, &one, &ret->h.o) && goes_back(v, id, &other, &ret->h.o) &&
 		    !history_was_copy(v, ret))
 			return true;
-		more = history_versions_next(v, &w, ret);
+		more = next_version(v, &w, ret);
 	}
 	history_version_fini(ret);
 	return false;
@@ -123,7 +132,7 @@ static void first_apart(struct view *v, struct inode_id id, const struct origin 
 		if (reg_concurrent(v, a, &i.heads[k].o) &&
 		    stamp_compare(reg_stamp(&i.heads[k].o), reg_stamp(b)) < 0)
 			*b = i.heads[k].o;
-	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && history_versions_next(v, &w, &one); n++)
+	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && next_version(v, &w, &one); n++)
 		if (reg_concurrent(v, a, &one.h.o) &&
 		    stamp_compare(reg_stamp(&one.h.o), reg_stamp(b)) < 0)
 			*b = one.h.o;
@@ -179,7 +188,7 @@ static bool came(struct view *v, const struct shown *s, struct origin *ret)
 	if (!l.heads[k].pinned || !cells_inode(v, s->id, &i) || !i.heads_count)
 		return true;
 	*ret = i.heads[i.heads_count - 1].o;
-	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && history_versions_next(v, &w, &h); n++)
+	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && next_version(v, &w, &h); n++)
 		*ret = h.h.o;
 	return true;
 }

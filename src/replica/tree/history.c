@@ -560,6 +560,19 @@ bool history_names_next(struct view *v, struct walk *w, struct history_name *h)
 	return rows_each(v, w, &value) && history_read_name(v, &w->at, wr_view(&value), h);
 }
 
+bool history_is_lost(struct view *v, struct dot record)
+{
+	return record.op && v->hooks.has_record && !v->hooks.has_record(v->hooks.arg, record);
+}
+
+/* Return true if a row exists, and the tree has the record that wrote it. */
+static bool has_accepted_writer(struct view *v, const struct rkey *k)
+{
+	struct bytes value;
+
+	return rows_peek(v, k, &value) && !history_is_lost(v, history_writer_of(v, k, value));
+}
+
 struct walk history_formers(struct name_id n)
 {
 	struct walk w = {.prefix = key_of(ROW_REMOVED)};
@@ -570,8 +583,10 @@ struct walk history_formers(struct name_id n)
 
 bool history_formers_next(struct view *v, struct walk *w, struct inode_id *ret)
 {
-	if (!rows_each(v, w, NULL))
-		return false;
+	do {
+		if (!rows_each(v, w, NULL))
+			return false;
+	} while (!has_accepted_writer(v, &w->at));
 	struct rd r = {.at = w->at.b + w->prefix.len, .end = w->at.b + w->at.len};
 	*ret = ids_rd_key_inode(&r);
 	return !damaged(v, &r);
@@ -669,7 +684,7 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 		return 0;
 	complete_origins(v, inode, o->t, ret, count);
 	for (uint32_t n = 0; n < count; n++)
-		if (ret[n].t)
+		if (ret[n].t && !history_is_lost(v, ret[n].dot))
 			ret[known++] = ret[n];
 	return known;
 }

@@ -138,6 +138,9 @@ bool history_origin(struct view *v, struct inode_id id, struct inode_id *file, s
  * author had seen. */
 uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,
 			 struct origin ret[HISTORY_FOLLOWS_MAX]);
+/* Return true if the tree lacks a record, although the history may still have its rows.  It was
+ * quarantined, or was lost when this device loaded a checkpoint. */
+bool history_is_lost(struct view *v, struct dot record);
 /* Whether that was told of a version: h->end is only what was heard first. */
 bool history_was_copy(struct view *v, const struct history_version *h);
 

@@ -54,6 +54,8 @@ struct view_hooks {
 	int64_t (*wall)(void *arg);
 	/* Whether the members had this bundle when they admitted this device.  May be NULL. */
 	bool (*preceded)(void *arg, struct where in);
+	/* Return true if the tree has the record with this dot.  May be NULL. */
+	bool (*has_record)(void *arg, struct dot dot);
 };
 
 enum shown_kind { SHOWN_ROOT = 1, SHOWN_DIR, SHOWN_LINK, SHOWN_COPY };
