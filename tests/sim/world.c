@@ -640,7 +640,7 @@ static uint64_t unfinished_leavers(const struct world *w)
 	uint64_t mask = 0;
 
 	for (uint32_t k = 0; k < w->count; k++)
-		if (w->nodes[k].left && w->nodes[k].node &&
+		if (!world_counts(w, k) && w->nodes[k].node &&
 		    content_works(w->nodes[k].node->content))
 			mask |= UINT64_C(1) << k;
 	return mask;
