@@ -69,6 +69,7 @@ void log_note_own(struct log *l, const struct vector *vec)
 }
 
 static uint64_t work_out(const struct log *l, const struct log_inc *i);
+static void review_limits(struct log *l);
 
 enum err log_seen_accepted(const struct log *l, const struct vector **ret)
 {
@@ -90,6 +91,7 @@ void log_note_own_now(struct log *l)
 {
 	const struct vector *v;
 
+	review_limits(l); /* a replay does not do that when the roster changes */
 	if (log_seen_accepted(l, &v))
 		l->stray = true; /* as in log_note_own() */
 	else
@@ -429,13 +431,19 @@ static bool grown(struct log *l)
 	return false;
 }
 
-static bool settled(struct log *l)
+/* Find out which incarnations are limited or lost, under the present roster. */
+static void review_limits(struct log *l)
 {
 	l->limited = false;
 	log_incs_look(l);
 	for (uint32_t k = 0; k < l->incs_count; k++)
 		l->limited |= limit_of(l, &l->incs[k]) != UINT64_MAX;
 	weigh_all(l);
+}
+
+static bool settled(struct log *l)
+{
+	review_limits(l);
 	if (l->stray || grown(l) || (l->own_shown && log_own_limited(l)))
 		return false;
 	for (uint32_t k = 0; l->limited && k < l->incs_count; k++)
