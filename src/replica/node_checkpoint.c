@@ -263,11 +263,15 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
 		r.candidate = *candidate;
 		r.verdict = verdict;
 	}
-	if (checkpoint_format_compare(&base, &r.base) > 0) /* I2 */
+	const bool has_new_base = checkpoint_format_compare(&base, &r.base) > 0; /* I2 */
+
+	if (has_new_base)
 		r.base = base;
 	if (checkpoint_format_compare(&r.earlier, &r.base) <= 0)
 		r.earlier = no_id;
-	if (checkpoint_format_compare(&r.candidate, &r.base) <= 0) {
+	/* A proposal rests on the base at its time, and would be a mismatch for any other. */
+	if (checkpoint_format_compare(&r.candidate, &r.base) <= 0 ||
+	    (has_new_base && r.verdict == VERDICT_PROPOSED)) {
 		r.candidate = no_id;
 		r.verdict = VERDICT_NONE;
 	}
