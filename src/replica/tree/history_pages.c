@@ -194,6 +194,7 @@ static bool may_outlive_writer(const struct exporter *x, const struct rkey *key,
 	case ROW_NAME: /* each removal of a file writes a row of its own */
 		return name->type == TYPE_DIR && !name->moved && wants_id(x, name->inode);
 	case ROW_CONFLICT: /* these hold only ids, and do no harm if their record never comes */
+	case ROW_FOLLOWS:
 	case ROW_ORIGIN:
 	case ROW_REMOVED:
 		return true;
