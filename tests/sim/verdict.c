@@ -564,12 +564,14 @@ static void check_versions(const struct simnode *n, const struct tree *t)
 
 /* ---- nothing comes back ---- */
 
-/* Return true if a device may have written x while its own earlier version was rejected.  It has
+/* Return true if a device may have written x while its own earlier version was quarantined.  It has
  * then not seen that version, even if a member accepts it later. */
 static bool was_set_aside(const struct simnode *n, const struct told *x,
 			  const struct record *version)
 {
-	if (!n->w->nodes[x->in->node].rejected || x->r->dot.inc == version->dot.inc)
+	const struct simnode *author = &n->w->nodes[x->in->node];
+
+	if (!(author->rejected || author->limited) || x->r->dot.inc == version->dot.inc)
 		return false;
 	for (struct told y = {0}; next_told(n, &y);)
 		if (dot_compare(y.r->dot, version->dot) == 0 && counted(n, x->in, y.in->b))
