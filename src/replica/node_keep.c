@@ -499,13 +499,16 @@ static enum err promise(struct node *n)
 }
 
 /* The working set waits for an eviction, which may take files out of it or free space for it. */
+static bool awaits_eviction(const struct node *n)
+{
+	return n->cache.round || evict_is_busy(n->keep.evict);
+}
+
 static enum err update_working_set(struct node *n)
 {
-	struct node_keep *k = &n->keep;
 	uint64_t bytes = 0;
-	const enum err e = n->cache.round || evict_is_busy(k->evict)
-				   ? ERR_OK
-				   : working_set_work(k->working_set, &bytes);
+	const enum err e =
+		awaits_eviction(n) ? ERR_OK : working_set_work(n->keep.working_set, &bytes);
 
 	n->cache.unused_bytes += bytes;
 	return e;
@@ -540,7 +543,7 @@ uint64_t node_keep_deadline(const struct node *n)
 	for (size_t d = 0; d < DUTIES; d++)
 		if (!k->no_room || d == DUTY_ERRANDS || d == DUTY_DAEMON)
 			due = MIN(due, duty_deadline(k->duties[d]));
-	return n->cache.round ? due : MIN(due, working_set_deadline(k->working_set));
+	return awaits_eviction(n) ? due : MIN(due, working_set_deadline(k->working_set));
 }
 
 /* ---- damage ---- */
