@@ -392,6 +392,17 @@ void checkpointing_journaled(struct simnode *n)
 
 /* ---- the finale ---- */
 
+/* A wanted bundle that another member was holding back may have been rejected since. */
+static bool has_wanted(struct world *w, const struct checkpoint *base)
+{
+	struct vector *accepted =
+		vector_meet(w->checkpointing->wanted, node_vector(w->nodes[0].node));
+	const bool has = vector_covers(base->head.cut, accepted);
+
+	vector_unref(accepted);
+	return has;
+}
+
 /* Return a member that lacks the wanted base, or has not truncated its logs to it. */
 static struct simnode *find_laggard(struct world *w, bool wants_floor)
 {
@@ -400,7 +411,7 @@ static struct simnode *find_laggard(struct world *w, bool wants_floor)
 			continue;
 		const struct checkpoint *base = n->node ? node_base_get(n->node) : NULL;
 
-		if (!base || !vector_covers(base->head.cut, w->checkpointing->wanted) ||
+		if (!base || !has_wanted(w, base) ||
 		    checkpoint_format_compare(&base->id, &node_base_get(w->nodes[0].node)->id) ||
 		    (wants_floor && node_floor_number(n->node) < w->checkpointing->wanted_floor))
 			return n;

@@ -66,7 +66,8 @@ static void tell_logs(const struct world *w, const struct simnode *n)
 		const struct log_inc *i = log_inc_at(log, k);
 		const struct roster_member *author = roster_find(n->node->roster, &i->device);
 
-		world_say(w, "node %u: log %016llx of %s: %llu held, %llu applied, %llu in the base%s",
+		world_say(w,
+			  "node %u: log %016llx of %s: %llu held, %llu applied, %llu in the base%s",
 			  n->no, (unsigned long long)i->inc, author ? author->name : "a stranger",
 			  (unsigned long long)i->seq, (unsigned long long)i->applied,
 			  (unsigned long long)vector_get(log_base_cut(log), i->inc),
@@ -622,12 +623,18 @@ static void judge(struct world *w)
 		oracle_end(w);
 }
 
+/* A device saves its quarantined edits at the next checkpoint, and others may hold that back. */
+static bool settles_after_rescue(struct world *w)
+{
+	return w->counts[COUNT_LOADED] && undecided(w) && settles(w);
+}
+
 /* It still is, but for what devices say to each other now and then. */
 static void still_converged(struct world *w)
 {
 	char why[256];
 
-	if (run(w, MEET, converged) || w->failed)
+	if (run(w, MEET, converged) || w->failed || settles_after_rescue(w))
 		return;
 	(void)world_converged(w, why, sizeof(why));
 	world_fail(w, "no longer converged: %s", why);
