@@ -155,9 +155,12 @@ static void test_what_counts(void **state)
 	assert_int_equal(hear(&t, &t.p.b, &ahead, 0), ERR_OK);
 	(void)look(&t, &news);
 	assert_int_equal(stable_now(&t), 4);
-	assert_int_equal(hear(&t, &t.p.b, &(struct said){.acked = 6}, 0), ERR_OK);
+	assert_int_equal(hear(&t, &t.p.b, &(struct said){.acked = 6, .held = 1000}, 0), ERR_OK);
 	(void)look(&t, &news);
 	assert_int_equal(stable_now(&t), 4); /* that waits for what came before it */
+	assert_int_equal(hear(&t, &t.p.b, &(struct said){.acked = 6}, 0), ERR_OK);
+	(void)look(&t, &news);
+	assert_int_equal(stable_now(&t), 6); /* a load has dropped those bundles */
 	end(&t);
 }
 
