@@ -737,6 +737,18 @@ static enum err plan_proposals(struct node *n, const struct agreement_choice *ch
 	return ERR_OK;
 }
 
+/* A device without the rule can be admitted concurrently with the record that needs the rule.  A
+ * truncation waits until all members have the same roster, so it cannot have happened then. */
+static bool can_do_without_base(const struct node *n)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+
+	if (node_floor_number(n))
+		return false;
+	return !is_needed(n) || (may_speak(c) && agreement_has_old_member(&c->agreement) &&
+				 !agreement_has_floor(&c->agreement));
+}
+
 static enum err plan(struct node *n)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -749,7 +761,7 @@ static enum err plan(struct node *n)
 	c->base = node_base_id(n);
 	if (!is_enabled)
 		node_trigger_cancel(&c->trigger);
-	if (!is_enabled && !is_needed(n) && !node_floor_number(n)) {
+	if (!is_enabled && can_do_without_base(n)) {
 		part_sync_stop(&c->sync);
 		return log_base_number(n->log) ? node_base_adopt(n, NULL) : ERR_OK;
 	}

@@ -40,14 +40,29 @@ bool agreement_is_self(const struct agreement *a, const struct roster_member *m)
 	return memcmp(&m->device, a->self, sizeof(m->device)) == 0;
 }
 
-bool agreement_is_enabled(const struct agreement *a)
+bool agreement_has_old_member(const struct agreement *a)
 {
 	const struct roster_member *m;
 
 	for (uint32_t k = 0; (m = agreement_next(a, &k));)
 		if (!(m->rules & RULE_CHECKPOINTS))
-			return false;
-	return roster_rules_allowed(a->roster) & RULE_CHECKPOINTS;
+			return true;
+	return false;
+}
+
+bool agreement_is_enabled(const struct agreement *a)
+{
+	return !agreement_has_old_member(a) && (roster_rules_allowed(a->roster) & RULE_CHECKPOINTS);
+}
+
+bool agreement_has_floor(const struct agreement *a)
+{
+	const struct roster_member *m;
+
+	for (uint32_t k = 0; (m = agreement_next(a, &k));)
+		if (report_of(a, m)->floor)
+			return true;
+	return false;
 }
 
 bool agreement_leads(const struct agreement *a)

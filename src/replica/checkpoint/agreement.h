@@ -19,6 +19,10 @@ uint32_t agreement_members(const struct agreement *a);
 bool agreement_is_self(const struct agreement *a, const struct roster_member *m);
 /* Return true if the folder allows checkpoints, and all members support them. */
 bool agreement_is_enabled(const struct agreement *a);
+/* Return true if a member does not support checkpoints. */
+bool agreement_has_old_member(const struct agreement *a);
+/* Return true if a member reports that it has truncated its logs or loaded a checkpoint. */
+bool agreement_has_floor(const struct agreement *a);
 /* Return true if this device is the admin that makes checkpoints without being asked. */
 bool agreement_leads(const struct agreement *a);
 /* Return a number above that of every checkpoint which this device or an admin has named. */
