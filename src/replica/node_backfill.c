@@ -443,11 +443,21 @@ static uint64_t plan(struct node *n, const struct peer **ret)
 	return last_usec;
 }
 
+/* Return true if the members have stopped using the base before its load had ended.  The bundles
+ * then bring the whole history. */
+static bool is_load_undone(const struct node *n)
+{
+	return n->backfill->gap.is_open && write_state_is_started(&n->write) && !n->unsettled &&
+	       !log_base_number(n->log);
+}
+
 enum err node_backfill_tick(struct node *n)
 {
 	const struct node_backfill *b = n->backfill;
 	const struct peer *p;
 
+	if (is_load_undone(n))
+		return close_gap(n, 0);
 	if (!b->gap.is_open || !b->waiting_usec || !is_usable(n))
 		return ERR_OK;
 	if (b->session)
@@ -472,7 +482,7 @@ enum err node_backfill_end_step(struct node *n, const struct event *ev)
 	struct node_backfill *b = n->backfill;
 	const struct peer *next;
 
-	b->due_usec = UINT64_MAX;
+	b->due_usec = is_load_undone(n) ? 0 : UINT64_MAX;
 	if (!b->gap.is_open || !is_usable(n)) {
 		b->waiting_usec = 0;
 		return ERR_OK;
