@@ -137,6 +137,8 @@ enum err node_trigger_check(struct node_trigger *t, struct node *n, bool leads,
 	struct vector *acked = node_tidy_acked(n);
 	struct vector *stable = acked ? stable_vector(n->stable, acked) : NULL;
 
+	/* Later records hold back the own acknowledgement, and without a peer they never leave. */
+	n->cut_all |= !vector_covers(acked, t->wanted);
 	vector_unref(acked);
 	if (!stable)
 		return fail(ERR_NOMEM);
