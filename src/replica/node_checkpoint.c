@@ -177,12 +177,20 @@ bool node_checkpoint_needs(struct node *n, const struct compact_entry *entry)
 	return checkpoints_needs(n->checkpoints, entry->kind, entry->body, entry->at);
 }
 
+/* Return true if a checkpoint may have what the base has purged. */
+static bool lacks_purge(const struct node *n, const struct checkpoint_id *id)
+{
+	const struct checkpoint *base = node_base_get(n), *x = checkpoints_find(n->checkpoints, id);
+
+	return base && x && x->head.purged < base->head.purged;
+}
+
 static bool is_wanted(const struct node *n, const struct checkpoint_id *id)
 {
 	const struct node_checkpoint *c = n->checkpoint;
 
 	return is_same(id, &c->target) || is_same(id, &c->imported) ||
-	       agreement_vouches(reports_own(c->reports), id);
+	       (agreement_vouches(reports_own(c->reports), id) && !lacks_purge(n, id));
 }
 
 /* ---- the roster ---- */
