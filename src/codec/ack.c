@@ -117,12 +117,12 @@ static void less_encode(struct wr *w, const struct ack *a)
 	uint32_t count = 0;
 
 	for (uint32_t k = 0; a->held && k < a->held->count; k++)
-		count += vector_get(a->acked, a->held->at[k].inc) != a->held->at[k].seq;
+		count += vector_get(a->acked, a->held->at[k].inc) < a->held->at[k].seq;
 	wr_u32(w, count);
 	for (uint32_t k = 0; a->held && k < a->held->count; k++) {
 		struct where at = a->held->at[k];
 		uint64_t seq = vector_get(a->acked, at.inc);
-		if (seq == at.seq)
+		if (seq >= at.seq)
 			continue;
 		wr_u64(w, at.inc);
 		wr_u64(w, seq);

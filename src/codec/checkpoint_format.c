@@ -87,6 +87,7 @@ void checkpoint_format_put_head(struct wr *w, const struct checkpoint_head *h,
 	wr_bytes(w, h->tags);
 	wr_u32(w, (uint32_t)(h->hashes.len / HASH_LEN));
 	wr_bytes(w, h->hashes);
+	ended_encode(w, h->cut->ended);
 	sign_from(w, start, author);
 }
 
@@ -95,6 +96,21 @@ void checkpoint_format_head_fini(struct checkpoint_head *h)
 	vector_unref(h->cut);
 	vector_unref(h->seen);
 	h->cut = h->seen = NULL;
+}
+
+/* Bind the vectors to the table of ended logs, which must be within seen. */
+static enum err get_ended(struct rd *r, const struct checkpoint_head *h)
+{
+	const struct ended *table;
+	enum err e = ended_decode(r, &table);
+
+	for (uint32_t k = 0; table && k < table->count && !e; k++)
+		if (vector_get(h->seen, table->at[k].inc) < table->at[k].seq)
+			e = fail(ERR_MALFORMED);
+	vector_bind(h->cut, table);
+	vector_bind(h->seen, table);
+	ended_unref(table);
+	return e;
 }
 
 static enum err get_head_lists(struct rd *r, struct checkpoint_head *h)
@@ -111,10 +127,11 @@ static enum err get_head_lists(struct rd *r, struct checkpoint_head *h)
 	h->tags = rd_bytes(r, (size_t)cut->count * BUNDLE_TAG);
 	const uint32_t parts = rd_u32(r);
 
-	if (!parts || parts > CHECKPOINT_PARTS_MAX || !cut->count || !vector_covers(cut, seen))
+	if (!parts || parts > CHECKPOINT_PARTS_MAX || !cut->count || !vector_covers(cut, seen) ||
+	    vector_generation(cut))
 		return fail(ERR_MALFORMED);
 	h->hashes = rd_bytes(r, (size_t)parts * HASH_LEN);
-	return rd_done(r) ? ERR_OK : fail(ERR_MALFORMED);
+	return get_ended(r, h);
 }
 
 enum err checkpoint_format_get_head(struct bytes from, struct checkpoint_head *ret)

@@ -34,7 +34,7 @@ struct checkpoint_head {
 	int64_t wall_ms;
 	uint64_t latest; /* the greatest timestamp of its records */
 	uint64_t inodes, bytes; /* in the tree; in all parts */
-	const struct vector *cut; /* the bundles that it replaces */
+	const struct vector *cut; /* the bundles that it replaces; bound to the ended logs */
 	const struct vector *seen; /* within cut; the other bundles normally have seen these */
 	struct bytes tags; /* BUNDLE_TAG bytes for each entry of cut */
 	struct bytes hashes; /* HASH_LEN bytes for each part */

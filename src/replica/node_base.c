@@ -59,6 +59,7 @@ enum err node_base_adopt(struct node *n, const struct checkpoint *x)
 	wr_u8(w, rebuilds);
 	vector_encode(w, x ? x->head.cut : NULL);
 	vector_encode(w, x ? x->head.seen : NULL);
+	ended_encode(w, x ? x->head.cut->ended : NULL);
 	step_entry_end(&n->step, mark);
 	enum err e = rebuilds ? log_base_reject_tree(n->log) : ERR_OK;
 
@@ -73,12 +74,18 @@ enum err node_base_adopt(struct node *n, const struct checkpoint *x)
 static enum err replay_dropped_base(struct node *n, uint64_t number, struct rd *r)
 {
 	struct vector *cut = NULL, *seen = NULL;
+	const struct ended *table = NULL;
 	enum err e = vector_decode(r, &cut);
 
 	if (!e)
 		e = vector_decode(r, &seen);
 	if (!e)
+		e = ended_decode(r, &table);
+	vector_bind(cut, table);
+	vector_bind(seen, table);
+	if (!e)
 		e = log_base_set(n->log, number, cut, seen);
+	ended_unref(table);
 	vector_unref(cut);
 	vector_unref(seen);
 	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;

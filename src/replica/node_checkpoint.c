@@ -24,6 +24,7 @@
 #include "replica/node_import.h"
 #include "replica/node_purge.h"
 #include "replica/node_trigger.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/rescue/unseen.h"
 #include "replica/retention/rescue_list.h"
 #include "replica/tree/alerts.h"
@@ -468,7 +469,10 @@ static bool awaits_decision(struct node *n)
 
 static enum err verify(struct node *n, const struct checkpoint *x)
 {
-	if (!vector_covers(x->head.seen, log_base_cut(n->log)))
+	const struct vector *cut = log_base_cut(n->log);
+
+	if (!vector_covers(x->head.seen, cut) ||
+	    !ended_extends(x->head.cut->ended, cut ? cut->ended : NULL))
 		return object_to(n, x);
 	if (n->have_keys)
 		return begin_check(n, x, MAKER_VERIFY);
@@ -621,6 +625,25 @@ static void choose_roster_record(struct node *n, struct hash *ret)
 			*ret = hash;
 }
 
+/* Set the cut and the seen vector of a new checkpoint.  The caller frees both, also on failure. */
+static enum err choose_vectors(struct node *n, const struct vector *seen, struct scratch_config *c)
+{
+	const struct ended *table = NULL;
+	struct vector *applied = vector_unfold(log_applied(n->log));
+
+	c->cut = applied ? vector_new(applied->at, applied->count) : NULL;
+	c->seen = vector_unfold(seen);
+	vector_unref(applied);
+	if (!c->cut || !c->seen)
+		return fail(ERR_NOMEM);
+	const enum err e =
+		c->from ? log_ended_next(n->log, n->roster, &c->from->head, &table) : ERR_OK;
+
+	vector_bind(c->cut, table);
+	ended_unref(table);
+	return e;
+}
+
 static enum err begin_making(struct node *n, const struct vector *seen)
 {
 	const struct checkpoint *base = node_base_get(n);
@@ -639,17 +662,21 @@ static enum err begin_making(struct node *n, const struct vector *seen)
 		.author = &n->config.device,
 		.page_bytes = n->config.checkpoint_bytes ? n->config.checkpoint_bytes : PAGE_BYTES};
 
-	config.scratch.cut = log_applied(n->log);
-	config.scratch.seen = seen;
 	if (config.purge.len)
 		config.head.purged = config.head.number;
 	choose_roster_record(n, &config.head.roster);
 	if (roster_role_at(n->roster, &config.head.roster, &config.head.author) != ROLE_ADMIN)
 		return ERR_OK; /* node_accept_go_on() or the next record joins the roster's heads */
 	n->checkpoint->activity = CHECKPOINT_MAKING;
-	const enum err e = log_base_watch(n->log, config.head.number, seen);
+	enum err e = choose_vectors(n, seen, &config.scratch);
 
-	return e ? e : begin_job(n, &config);
+	if (!e)
+		e = log_base_watch(n->log, config.head.number, config.scratch.seen);
+	if (!e)
+		e = begin_job(n, &config);
+	vector_unref(config.scratch.cut);
+	vector_unref(config.scratch.seen);
+	return e;
 }
 
 static enum err consider_making(struct node *n)
@@ -790,6 +817,8 @@ static enum err plan(struct node *n)
 		e = issue(n, NULL, VERDICT_NONE);
 	if (e)
 		return e;
+	if (is_needed(n))
+		log_ended_set_common_floor(n->log, agreement_common_floor(&c->agreement));
 	const struct agreement_choice choice = {n, is_usable, node_base_id(n), is_newcomer(n)};
 	const struct checkpoint_id adopted = agreement_adopted(&c->agreement, &choice);
 

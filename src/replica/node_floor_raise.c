@@ -18,6 +18,7 @@
 #include "replica/node_purge.h"
 #include "replica/node_rescue.h"
 #include "replica/oplog/log_base.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/tree/history_pages.h"
 
 #define PAGE_BYTES (256u << 10)
@@ -237,7 +238,8 @@ static const struct checkpoint *truncation_target(const struct node *n)
 	const struct floor_export *x = &n->floor->export;
 	const uint64_t purged = purged_in_base(n);
 
-	if (node_floor_number(n) < MAX(purged, node_purge_floor_wanted(n)))
+	if (node_floor_number(n) < MAX(purged, node_purge_floor_wanted(n)) ||
+	    node_floor_number(n) < log_ended_floor_needed(n->log))
 		return adopted_by(n, INT64_MAX);
 	const struct checkpoint *c = checkpoints_find(n->checkpoints, &x->target);
 

@@ -315,6 +315,16 @@ enum err node_keep_ending(void *node, struct inode_id file)
 	return custody_note_confirmed(n->kv, n->view, file);
 }
 
+static enum err note_custody_change(struct node *n)
+{
+	struct vector *held = vector_unfold(log_held(n->log));
+	const enum err e =
+		held || !log_held(n->log) ? custody_note_change(n->kv, held) : fail(ERR_NOMEM);
+
+	vector_unref(held);
+	return e;
+}
+
 enum err node_keep_roster_record(struct node *n, struct bytes record)
 {
 	struct member_record decoded;
@@ -323,7 +333,7 @@ enum err node_keep_roster_record(struct node *n, struct bytes record)
 	if (e)
 		return e;
 	if (custody_may_change(n->roster, &decoded, &n->config.device.pub))
-		e = custody_note_change(n->kv, log_held(n->log));
+		e = note_custody_change(n);
 	vector_unref(decoded.vec);
 	return e;
 }

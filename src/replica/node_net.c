@@ -10,6 +10,7 @@
 #include "replica/node_import.h"
 #include "replica/node_lists.h"
 #include "replica/oplog/log_base.h"
+#include "replica/oplog/log_ended.h"
 
 #define JOINERS_MAX 16 /* sessions with devices that are not members */
 
@@ -248,13 +249,16 @@ static enum err add_joiner(struct node *n, const struct peer *joiner, struct wr 
 
 enum err node_net_join(struct node *n, struct event *ev, uint32_t needed_rules)
 {
-	const struct admit_history history = {log_applied(n->log), needed_rules};
 	struct peer *from = spread_find(n->spread, ev->peer);
 	struct wr record = {0};
 
 	if (!from || !from->joining)
 		return fail(ERR_MALFORMED);
+	const struct admit_history history = {vector_unfold(log_applied(n->log)), needed_rules};
+	if (!history.applied && log_applied(n->log))
+		return fail(ERR_NOMEM);
 	enum err e = admit_join(&n->step, n->roster, from, ev, &history, &record);
+	vector_unref(history.applied);
 	bool known = e == ERR_EXIST;
 	if (!e || known) {
 		from->joining = false;
@@ -293,7 +297,9 @@ enum err node_net_on_admit(struct node *n, struct event *ev)
 	enum err e = m.kind == MEMBER_ACCEPT ? node_accept_here(n, &m.subject) : ERR_NODATA;
 	if (e != ERR_NODATA)
 		return e;
-	m.vec = vector_ref(log_applied(n->log));
+	m.vec = vector_unfold(log_applied(n->log)); /* a roster is read without a checkpoint */
+	if (!m.vec && log_applied(n->log))
+		return fail(ERR_NOMEM);
 	e = m.kind == MEMBER_ACCEPT ? node_accept_all(n, &m.subject, &m.vec) : ERR_OK;
 	if (e)
 		return e;
@@ -487,6 +493,7 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 
 	vector_delta_base_fini(&p->received);
 	p->received = *take;
+	log_ended_bind(n->log, theirs->vector);
 	outbox_stir(n->outbox);
 	enum err e = node_accept_told(n, vector_get(theirs->vector, log_current(n->log)));
 	if (!e)
@@ -555,7 +562,7 @@ enum err node_net_on_gossip(struct node *n, struct event *ev)
 uint64_t node_net_own_bundles_claimed(const struct node *n, const struct event *ev)
 {
 	if (ev->kind == EV_VECTOR)
-		return vector_get(ev->vector.take_applied, log_current(n->log));
+		return vector_get(log_ended_bind(n->log, ev->vector.take_applied), log_current(n->log));
 	if (ev->kind != EV_GOSSIP || ev->gossip->type != WIRE_DELTA)
 		return 0;
 	const struct peer *p = spread_find(n->spread, ev->peer);

@@ -23,6 +23,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_purge_run.h"
 #include "replica/node_rescue.h"
+#include "replica/oplog/log_ended.h"
 #include "returning.h"
 #include "simnode.h"
 
@@ -47,6 +48,7 @@ struct checkpointing {
 	struct checkpoint_report reports[SIM_NODES_MAX]; /* the last that each device has signed */
 	const struct vector *wanted; /* the finale's base must cover it; owned */
 	uint64_t wanted_floor; /* that base; a later one may follow by itself */
+	uint64_t wanted_generation; /* of the ended logs in that base */
 };
 
 void checkpointing_init(struct world *w)
@@ -479,28 +481,69 @@ static bool can_checkpoint(struct world *w)
 	return !vector_covers(NULL, node_vector(w->nodes[0].node));
 }
 
-void checkpointing_finale(struct world *w, world_run_until *run_until)
+static void truncate_everywhere(struct world *w, world_run_until *run_until)
 {
-	if (!w->checkpointing || !can_checkpoint(w))
-		return;
-	purging_finale(w, run_until);
-	if (w->failed)
-		return;
+	vector_unref(w->checkpointing->wanted);
 	w->checkpointing->wanted = vector_ref(node_vector(w->nodes[0].node));
 	truncate_logs(&w->nodes[0], 0);
 	if (!run_until(w, all_have_base))
 		report_laggard(w, false);
 	if (w->failed)
 		return;
-	w->checkpointing->wanted_floor = node_base_get(w->nodes[0].node)->id.number;
+	const struct checkpoint *base = node_base_get(w->nodes[0].node);
+	const struct ended *table = base->head.cut->ended;
+
+	w->checkpointing->wanted_floor = base->id.number;
+	w->checkpointing->wanted_generation = table ? table->newest : 0;
 	for (uint32_t k = 0; k < w->count && !w->failed; k++)
 		truncate_logs(&w->nodes[k], 0);
 	if (!run_until(w, all_have_floor))
 		report_laggard(w, true);
+}
+
+void checkpointing_finale(struct world *w, world_run_until *run_until)
+{
+	if (!w->checkpointing || !can_checkpoint(w))
+		return;
+	purging_finale(w, run_until);
+	if (!w->failed)
+		truncate_everywhere(w, run_until);
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count && !w->failed; n++) {
 		if (!world_is_member(n) || !compacting_run_fully(n))
 			continue;
 		check_truncated(n);
 		simnode_lose_index(n);
 	}
+}
+
+bool checkpointing_lists_ended_log(struct world *w)
+{
+	struct node *n = w->nodes[0].node;
+	const struct checkpoint *base = w->checkpointing && n ? node_base_get(n) : NULL;
+	const struct ended *next = NULL;
+
+	if (!base || !can_checkpoint(w) || log_ended_next(n->log, n->roster, &base->head, &next))
+		return false;
+	const bool lists = next && next->newest > vector_generation(node_vector(n));
+
+	ended_unref(next);
+	return lists;
+}
+
+static bool all_have_folded(struct world *w)
+{
+	const uint64_t wanted = w->checkpointing->wanted_generation;
+
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (world_is_member(n) &&
+		    (!n->node || vector_generation(node_vector(n->node)) < wanted))
+			return false;
+	return true;
+}
+
+void checkpointing_fold(struct world *w, world_run_until *run_until)
+{
+	truncate_everywhere(w, run_until);
+	if (!w->failed && !run_until(w, all_have_folded))
+		world_fail(w, "ended logs stay in a vector");
 }

@@ -41,5 +41,9 @@ struct checkpoint_report checkpointing_last_report(const struct simnode *n);
  * they can start from what is left.
  */
 void checkpointing_finale(struct world *w, world_run_until *run_until);
+/* Return true if another checkpoint would take an ended log out of the vectors. */
+bool checkpointing_lists_ended_log(struct world *w);
+/* Make that checkpoint, and show that it does so on every member. */
+void checkpointing_fold(struct world *w, world_run_until *run_until);
 
 #endif

@@ -9,6 +9,7 @@
 #include "needed.h"
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/tree/view_impl.h"
 #include "simpool.h"
 #include "tree.h"
@@ -84,6 +85,7 @@ void oracle_fini(struct world *w)
 	for (uint32_t k = 0; k < o->bundles_count; k++) {
 		bundle_free(o->bundles[k].b);
 		vector_unref(o->bundles[k].vec);
+		vector_unref(o->bundles[k].listed);
 	}
 	free(o->bundles);
 	free(o->closed);
@@ -515,16 +517,20 @@ static void add_bundle(struct simnode *n, struct bundle *b, bool lie)
 			world_fail(n->w, "node %u: bundle %llu of one incarnation made twice",
 				   n->no, (unsigned long long)h->seq);
 		if (memcmp(&o->bundles[k].b->hash, &b->head.prev, sizeof(b->head.prev)) == 0)
-			before = o->bundles[k].vec;
+			before = o->bundles[k].listed;
 	}
 	if (o->bundles_count == o->bundles_room) {
 		o->bundles_room = o->bundles_room ? o->bundles_room * 2 : 64;
 		o->bundles = realloc(o->bundles, o->bundles_room * sizeof(*o->bundles));
 		assert(o->bundles);
 	}
+	struct vector *listed = vector_after(before, b->head.delta);
+
+	n->w->counts[COUNT_FOLDED] += vector_generation(listed) > 0;
 	o->bundles[o->bundles_count++] =
 		(struct seen){.b = b,
-			      .vec = vector_after(before, b->head.delta),
+			      .vec = vector_unfold(log_ended_bind(n->node->log, listed)),
+			      .listed = listed,
 			      .node = n->no,
 			      .lie = lie,
 			      .may_be_lost = n->liar || comes_too_late(n, b),

@@ -9,7 +9,8 @@
 
 struct seen { /* a bundle that left the sealer of its author */
 	struct bundle *b;
-	struct vector *vec;
+	struct vector *vec; /* with every log */
+	struct vector *listed; /* as its author has encoded it */
 	uint32_t node;
 	uint64_t at; /* journal offset */
 	bool may_be_lost, lie;

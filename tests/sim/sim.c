@@ -124,7 +124,8 @@ static bool tell_counts(const struct shared *s)
 		[COUNT_MADE] = "checkpoints made", [COUNT_FORGED] = "forged",
 		[COUNT_ADOPTED] = "adopted",       [COUNT_LOADED] = "loaded",
 		[COUNT_FLOORS] = "floors",         [COUNT_TRUNCATED] = "truncations verified",
-		[COUNT_RESCUES] = "rescues",       [COUNT_PURGES] = "purges verified"};
+		[COUNT_RESCUES] = "rescues",       [COUNT_PURGES] = "purges verified",
+		[COUNT_FOLDED] = "folded vectors"};
 	bool has_all = true;
 
 	for (unsigned k = 0; k < WORLD_COUNTS; k++) {

@@ -762,6 +762,12 @@ static void truncation(struct world *w)
 	checkpointing_finale(w, run_until);
 	liveness(w);
 	judge(w);
+	if (w->failed || plan_lies(w->p) || !checkpointing_lists_ended_log(w))
+		return;
+	second_season(w);
+	if (!w->failed)
+		checkpointing_fold(w, run_until);
+	second_season(w);
 }
 
 static void read_everything(struct world *w)

@@ -185,6 +185,7 @@ enum world_count {
 	COUNT_TRUNCATED, /* journals that were shown to have no bundle below their floor */
 	COUNT_RESCUES, /* journal entries for edits that a load may lose */
 	COUNT_PURGES, /* after which no member had a trace of the file */
+	COUNT_FOLDED, /* bundles whose vector leaves out ended logs */
 	WORLD_COUNTS
 };
 

@@ -93,6 +93,16 @@ uint64_t agreement_next_number(const struct agreement *a)
 
 /* ---- votes ---- */
 
+uint64_t agreement_common_floor(const struct agreement *a)
+{
+	uint64_t floor = reports_own(a->reports)->floor;
+	const struct roster_member *m;
+
+	for (uint32_t k = 0; (m = agreement_next(a, &k));)
+		floor = MIN(floor, reports_of(a->reports, &m->device)->floor);
+	return floor;
+}
+
 bool agreement_vouches(const struct checkpoint_report *r, const struct checkpoint_id *id)
 {
 	return is_same(&r->base, id) || is_same(&r->earlier, id) ||

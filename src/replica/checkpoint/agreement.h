@@ -27,6 +27,8 @@ bool agreement_has_floor(const struct agreement *a);
 bool agreement_leads(const struct agreement *a);
 /* Return a number above that of every checkpoint which this device or an admin has named. */
 uint64_t agreement_next_number(const struct agreement *a);
+/* Return the lowest floor that a member has reported. */
+uint64_t agreement_common_floor(const struct agreement *a);
 
 /* Return true if a report says that its device has made, approved or adopted a checkpoint. */
 bool agreement_vouches(const struct checkpoint_report *r, const struct checkpoint_id *id);

@@ -8,6 +8,7 @@ libcore_a_SOURCES += \
 	src/replica/oplog/log_base.c src/replica/oplog/log_base.h \
 	src/replica/oplog/log_pages.c src/replica/oplog/log_pages.h \
 	src/replica/oplog/log_dots.c \
+	src/replica/oplog/log_ended.c src/replica/oplog/log_ended.h \
 	src/replica/oplog/log_fork.c \
 	src/replica/oplog/log_impl.h \
 	src/replica/oplog/log_incs.c \

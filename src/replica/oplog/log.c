@@ -15,6 +15,7 @@
  */
 #include "base/room.h"
 #include "replica/oplog/log_base.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/oplog/log_impl.h"
 #include "replica/tree/history.h"
 #include "replica/tree/snapshot.h"
@@ -41,6 +42,7 @@ void log_free(struct log *l)
 	log_accept_fini(l);
 	log_fork_fini(l);
 	log_base_fini(l);
+	ended_unref(l->ended);
 	vector_unref(l->refused);
 	free(l->waiting);
 	free(l->incs);
@@ -108,7 +110,7 @@ static enum err note_held(struct log *l, struct where in)
 	if (!held)
 		return fail(ERR_NOMEM);
 	vector_unref(l->held);
-	l->held = held;
+	l->held = log_ended_bind(l, held);
 	return ERR_OK;
 }
 
@@ -126,8 +128,8 @@ static enum err note_applied(struct log *l, struct where in)
 	}
 	vector_unref(l->applied);
 	vector_unref(l->seen);
-	l->applied = applied;
-	l->seen = seen;
+	l->applied = log_ended_bind(l, applied);
+	l->seen = log_ended_bind(l, seen);
 	return ERR_OK;
 }
 
@@ -392,7 +394,7 @@ enum err log_own(struct log *l, const struct log_own *o)
 	else
 		e = whole_vector(p.before, p.delta, &vec);
 	if (!e)
-		e = own_placed(l, o, &p, vec);
+		e = own_placed(l, o, &p, log_ended_bind(l, vec));
 	vector_unref(vec);
 	vector_unref(p.delta);
 	return e;
@@ -425,7 +427,7 @@ static enum err turn(struct log *l, const struct bundle *b, struct log_placed *p
 		e = ERR_AGAIN;
 	if (!e)
 		e = whole_vector(p->before, p->delta, vec);
-	if (!e && !vector_covers(l->held, *vec)) {
+	if (!e && !vector_covers(l->held, log_ended_bind(l, *vec))) {
 		vector_unref(*vec);
 		e = ERR_AGAIN;
 	}

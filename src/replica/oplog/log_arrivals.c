@@ -195,8 +195,8 @@ uint64_t log_lacks(const struct log *l, const struct vector *peer)
 {
 	uint64_t sum = 0;
 
-	for (uint32_t i = 0; l->held && i < l->held->count; i++) {
-		const struct where in = l->held->at[i];
+	for (uint32_t i = 0; i < l->incs_count; i++) {
+		const struct where in = {l->incs[i].inc, l->incs[i].seq};
 		sum += in.seq - MIN(in.seq, vector_get(peer, in.inc));
 	}
 	return sum;

@@ -11,7 +11,7 @@
  *
  * Such a bundle makes the tree be rebuilt from the base, once.
  *
- *	'S' 'B'		number, is_load u8, cut, seen
+ *	'S' 'B'		number, is_load u8, cut, seen, ended logs
  *	'b' 'n'		number and cut of the checkpoint that the tree was built from
  *	'b' 'w'		number and seen vector of the watched checkpoint
  *	'b' 's'		0, and the vector of the suspects
@@ -61,6 +61,7 @@ static enum err store_base(struct log *l)
 	wr_u8(&row, l->base.is_load);
 	vector_encode(&row, l->base.cut);
 	vector_encode(&row, l->base.seen);
+	ended_encode(&row, l->ended);
 	return put_row(l, BYTES_OF(base_key), &row);
 }
 
@@ -100,6 +101,19 @@ static enum err load_pair(struct log *l, uint8_t name, uint64_t *number, const s
 	return read_vector(&r, vec);
 }
 
+static enum err read_ended(struct log *l, struct rd *r)
+{
+	const struct ended *table;
+	enum err e = ended_decode(r, &table);
+
+	if (!e)
+		e = log_ended_set_table(l, table);
+	vector_bind(l->base.cut, table);
+	vector_bind(l->base.seen, table);
+	ended_unref(table);
+	return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
+}
+
 static enum err load_base(struct log *l)
 {
 	struct bytes row;
@@ -113,7 +127,9 @@ static enum err load_base(struct log *l)
 	l->base.number = rd_u64(&r);
 	l->base.is_load = rd_u8(&r);
 	e = read_vector(&r, &l->base.cut);
-	return e ? e : read_vector(&r, &l->base.seen);
+	if (!e)
+		e = read_vector(&r, &l->base.seen);
+	return e ? e : read_ended(l, &r);
 }
 
 enum err log_base_load(struct log *l)
@@ -154,7 +170,11 @@ static enum err set_base(struct log *l, uint64_t number, const struct vector *cu
 	set_vector(&l->base.cut, cut);
 	set_vector(&l->base.seen, seen);
 	l->incs_news = true;
-	return store_base(l);
+	const struct ended *table = cut ? cut->ended : NULL;
+	const bool is_earlier = l->rebuilding && !ended_extends(table, l->ended);
+	const enum err e = is_earlier ? ERR_OK : log_ended_set_table(l, table);
+
+	return e ? e : store_base(l);
 }
 
 enum err log_base_set(struct log *l, uint64_t number, const struct vector *cut,

@@ -14,8 +14,9 @@
 struct log;
 
 /*
- * Set the base, or remove it if number is 0.  The vectors are borrowed.  The log is unsettled
- * afterwards if it has not applied the cut, or if the base was removed.
+ * Set the base, or remove it if number is 0.  The vectors are borrowed, and bound to the table
+ * of ended logs.  The log is unsettled afterwards if it has not applied the cut, or if the base was
+ * removed.
  */
 enum err log_base_set(struct log *l, uint64_t number, const struct vector *cut,
 		      const struct vector *seen) MUST_USE;

@@ -464,7 +464,8 @@ static bool knew_version(struct log *l, const struct bundle *b, const struct rec
 
 /*
  * A liar may name what it has not seen.  Members who have it by chance would apply the record, and
- * those who get it later would not: so nobody does.
+ * those who get it later would not: so nobody does.  An origin's vector must not be folded, because
+ * nothing makes the record wait for that generation.
  */
 bool log_dots_known(struct log *l, const struct bundle *b, const struct record *r)
 {
@@ -474,7 +475,8 @@ bool log_dots_known(struct log *l, const struct bundle *b, const struct record *
 	if (r->kind == REC_INODE)
 		return (!n->has_birth || knew(l, b, r->vec, n->birth.parent)) &&
 		       (!n->has_origin ||
-			(knew(l, b, r->vec, n->origin_inode) && knew_version(l, b, r)));
+			(!vector_generation(n->origin.vec) && knew(l, b, r->vec, n->origin_inode) &&
+			 knew_version(l, b, r)));
 	if (!knew(l, b, r->vec, r->inode))
 		return false;
 	return r->kind != REC_LINK || ((!k->has_place || knew(l, b, r->vec, k->place.parent)) &&

@@ -456,7 +456,9 @@ static enum err delta_named(struct log *l, const struct bundle_head *h, const st
 	for (uint32_t k = 0; h->delta && k < h->delta->count && !e; k++) {
 		struct where in = h->delta->at[k];
 		bool gone = in.seq == LOG_DELTA_GONE;
-		if (!gone)
+		if (!gone && in.inc == ENDED_MARK)
+			e = ended_has_generation(l->ended, in.seq) ? ERR_OK : ERR_AGAIN;
+		else if (!gone)
 			e = named(l, &in, h->tags ? &h->tags[k] : &none);
 		if (!l->forks_count || e)
 			continue;
@@ -536,9 +538,9 @@ static uint64_t branch_meant(const struct saying *y, const struct log_fork *f, u
 			return i->inc;
 		i = log_inc_of(l, i->trunk.seq ? i->trunk.inc : i->follows.inc);
 	}
-	for (uint32_t k = 0; !having && y->vec && k < y->vec->count; k++) {
-		i = log_inc_of(l, y->vec->at[k].inc);
-		if (!i || i->trunk.inc != f->at.inc)
+	for (uint32_t k = 0; !having && k < l->incs_count; k++) {
+		i = &l->incs[k];
+		if (i->trunk.inc != f->at.inc || !vector_get(y->vec, i->inc))
 			continue;
 		if (only)
 			return 0;
@@ -785,11 +787,13 @@ enum err log_fork_own(struct log *l, struct record *r)
 {
 	const struct saying y = {l, 0, NULL};
 
+	vector_bind(r->vec, l->ended);
 	if (!l->forks_count || (l->stray && !l->rebuilding))
 		return ERR_OK;
 	enum err e = say(&y, r);
 	if (!e)
 		e = say_vector(&y, r->vec, &l->record_vec);
+	vector_bind(l->record_vec, l->ended);
 	r->vec = l->record_vec;
 	return e;
 }

@@ -45,6 +45,8 @@ struct log_base { /* log_base.c; the vectors are owned */
 };
 struct log {
 	struct log_base base;
+	const struct ended *ended; /* the table of the base, also while a rebuild is below it */
+	uint64_t common_floor; /* log_ended_set_common_floor() */
 	struct kv *kv;
 	struct view *view;
 	uint64_t records; /* log_records() */
@@ -97,6 +99,9 @@ enum err log_inc_store(struct log *l, const struct log_inc *i) MUST_USE; /* its 
 bool log_descends(const struct log *l, uint64_t inc, struct where a);
 /* Add a log whose bundles are all applied.  The vector gets references.  ERR_FULL, ERR_NOMEM. */
 enum err log_inc_import(struct log *l, const struct log_inc *i) MUST_USE;
+/* log_ended.c */
+enum err log_ended_set_table(struct log *l, const struct ended *table) MUST_USE;
+void log_ended_fold(struct log *l); /* held, applied and seen */
 /* log_base.c */
 enum err log_base_load(struct log *l) MUST_USE;
 void log_base_fini(struct log *l);

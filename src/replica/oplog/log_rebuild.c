@@ -88,6 +88,8 @@ enum err log_rebuild_begin(struct log *next, const struct log *live)
 	enum err e = log_accept_targets(live, &next->targets);
 
 	if (!e)
+		e = log_ended_set_table(next, live->ended);
+	if (!e)
 		e = copy_forks(next, live);
 	if (!e)
 		e = log_base_watch(next, live->base.watched, live->base.watched_seen);
@@ -141,6 +143,7 @@ static void exchange_own_state(struct log *a, struct log *b)
 	EXCHANGE(a->view, b->view);
 	EXCHANGE(a->rules, b->rules);
 	EXCHANGE(a->life, b->life);
+	EXCHANGE(a->common_floor, b->common_floor);
 	EXCHANGE(a->own_top, b->own_top);
 	EXCHANGE(a->waiting, b->waiting);
 	EXCHANGE(a->waiting_count, b->waiting_count);
@@ -161,4 +164,5 @@ void log_rebuild_swap(struct log *next, struct log *live)
 	}
 	EXCHANGE(*next, *live);
 	exchange_own_state(next, live);
+	log_ended_fold(live);
 }

@@ -175,7 +175,7 @@ static struct vector *delta_new(const struct vector *prev, const struct vector *
 	struct vector *d = vector_new(vec ? vec->at : NULL, vec ? vec->count : 0);
 
 	for (uint32_t k = 0; d && prev && k < prev->count; k++) {
-		uint64_t inc = prev->at[k].inc, seq = vector_get(vec, inc);
+		uint64_t inc = prev->at[k].inc, seq = vector_get(d, inc); /* d is not bound */
 		if (seq && seq != prev->at[k].seq)
 			continue;
 		struct vector *n = vector_with(d, inc, seq ? 0 : LOG_DELTA_GONE);

@@ -29,6 +29,7 @@
 #include "base/room.h"
 #include "codec/hlc.h"
 #include "replica/db/schema.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/oplog/promise_gate.h"
 #include <stdlib.h>
 
@@ -526,14 +527,18 @@ const struct vector *stable_known(const struct stable *st, const struct device_i
 {
 	const struct said *s = find(st, by);
 
-	return s ? s->known : NULL;
+	return s ? log_ended_bind(st->c.log, s->known) : NULL;
 }
 
 bool stable_latest(const struct stable *st, const struct device_id *by, struct ack *ret)
 {
 	const struct bytes raw = ack_gossip_latest(st->gossip, by);
 
-	return raw.len && !ack_decode(raw, ret);
+	if (!raw.len || ack_decode(raw, ret))
+		return false;
+	log_ended_bind(st->c.log, ret->held);
+	log_ended_bind(st->c.log, ret->acked);
+	return true;
 }
 
 /* Bundles of a device that are applied here, and held but not acknowledged by who said that. */

@@ -9,6 +9,7 @@
 #include "replica/retention/keepers.h"
 #include "base/map.h"
 #include "base/room.h"
+#include "replica/oplog/log_ended.h"
 
 struct keeper {
 	struct device_id device;
@@ -285,7 +286,7 @@ static bool check_promise(struct keepers *k, struct keeper *one, const struct ac
 	vector_unref(one->through);
 	one->checked = vector_ref(p->through);
 	one->checked_at = vector_ref(applied);
-	one->through = through;
+	one->through = log_ended_bind(k->c.log, through);
 	one->applied = vector_covers(applied, through);
 	if (!one->applied)
 		return true;

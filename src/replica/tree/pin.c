@@ -303,7 +303,9 @@ static void emit_copy(struct op *op, const struct showing *s, uint64_t *version_
 		return;
 	}
 	*version_t = ver.t;
-	const struct vector *vec = vector_ref(ver.vec);
+	const struct vector *vec = vector_unfold(ver.vec);
+	if (!vec && ver.vec)
+		rows_fail(op->v, fail(ERR_NOMEM));
 	wr_bytes(&content, ver.content);
 	rows_wr(op->v, &content);
 	gather_attrs(op, &i, &a);

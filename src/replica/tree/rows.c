@@ -520,6 +520,7 @@ const struct vector *rows_vector(struct view *v, const uint8_t key[VEC_KEY_LEN])
 		rows_fail(v, e);
 		return NULL;
 	}
+	vector_bind(vec, v->ended);
 	vector_unref(c->vec);
 	c->vec = vec;
 	memcpy(c->key, key, VEC_KEY_LEN);

@@ -81,6 +81,7 @@ void view_free(struct view *v)
 		return;
 	forget_caches(v);
 	rows_cache_free(v);
+	ended_unref(v->ended);
 	rows_spots_fini(&v->touched);
 	free(v->news);
 	free(v->named);
@@ -91,6 +92,15 @@ void view_free(struct view *v)
 	cells_inode_fini(&v->last_stat.row);
 	wr_fini(&v->result_bytes);
 	free(v);
+}
+
+void view_set_ended(struct view *v, const struct ended *table)
+{
+	ended_ref(table);
+	ended_unref(v->ended);
+	v->ended = table;
+	for (size_t k = 0; k < VECTORS_CACHED; k++)
+		vector_bind(v->vectors[k].vec, table);
 }
 
 void view_tell_before(struct view *v, bool yes)
@@ -355,6 +365,7 @@ enum err view_apply(struct view *v, const struct record *r)
 	v->news_count = 0;
 	v->named_count = 0;
 	v->dirs_touched = false;
+	vector_bind(r->vec, v->ended);
 	remember_vector(v, r->vec);
 	enum err e = v->bad ? v->bad : apply_kind(v, r, &done);
 	if (!e && !done) {

@@ -28,6 +28,8 @@ struct view *view_new(struct kv *kv, const struct view_hooks *hooks);
 void view_free(struct view *v); /* accepts NULL */
 /* Whether changes of entries tell what was there before, which costs a look for each. */
 void view_tell_before(struct view *v, bool yes);
+/* Set the table of ended logs, to which the vectors of rows are bound. */
+void view_set_ended(struct view *v, const struct ended *table);
 /* Make the view skip discard records, as the first release does.  Call it before any record. */
 void view_skip_discards(struct view *v);
 /* Set whether local operations write discard records.  At first they do not. */

@@ -238,6 +238,7 @@ struct view {
 		uint8_t key[VEC_KEY_LEN];
 		const struct vector *vec;
 	} vectors[VECTORS_CACHED];
+	const struct ended *ended; /* view_set_ended() */
 	const struct vector *vec_last; /* of the record before, with its key */
 	uint8_t vec_last_key[VEC_KEY_LEN];
 	struct parts_cached *parts[BUCKETS];

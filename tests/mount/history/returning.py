@@ -11,6 +11,7 @@ import time
 
 import pytest
 from devices import eventually, helper, pair, read, same, tree, write
+from traces import store_of
 
 LARGE = random.Random(1).randbytes(700_000)
 
@@ -246,6 +247,34 @@ def restore(device, in_place):
                 os.unlink(path)
     shutil.copytree(backup, device.home, dirs_exist_ok=True)
     device.start()
+
+
+def ended_logs(make):
+    """Files from logs that have left the vectors are replaced without a conflict."""
+    a, b = pair(make)
+    populate(b)
+    same(a, b)
+    back_up(b)
+    restore(b, in_place=False)  # its first log ends
+    b.run("resume")
+    for _ in range(3):
+        write(b.path("tock"), os.urandom(8))
+        checkpoint(a, b)
+        for device in (a, b):
+            device.run("gc", "--older-than", "0")
+    c = make("gamma")
+    c.join(a.invite())
+    names = set(same(a, b, c))
+    c.run("pause")
+    for device, name in (a, "both"), (b, "edited"), (c, "saved"):
+        write(device.path(name), b"new")
+    halt(c)
+    shutil.rmtree(os.path.join(store_of(c), "index"))
+    c.start()
+    c.run("resume")
+    eventually(lambda: read(a.path("saved")) == b"new", what="the new member's edit")
+    assert set(same(a, b, c)) == names
+    assert [read(c.path(name)) for name in ("both", "edited")] == [b"new", b"new"]
 
 
 @helper

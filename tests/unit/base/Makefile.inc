@@ -2,6 +2,7 @@
 UNIT_TESTS += \
 	tests/unit/base/test_base \
 	tests/unit/base/test_burst \
+	tests/unit/base/test_ended \
 	tests/unit/base/test_hashtable \
 	tests/unit/base/test_map \
 	tests/unit/base/test_multihash \

@@ -363,6 +363,50 @@ static void test_the_history_within_the_base_survives_past_rebuilds(void **state
 	}
 }
 
+/* ---- ended logs ---- */
+
+static void truncate_both(void)
+{
+	edit(&p.a, 1);
+	checkpoint();
+	truncate_now(&p.a);
+	truncate_now(&p.b);
+	pass(150);
+}
+
+static void test_ended_logs_leave_the_vectors(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.b, "old", bytes_text("from a log that ends"));
+	fork_log();
+	admit(MEMBER_RETIRE);
+	pair_unlink(&p);
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(5);
+	edit(&p.b, 1);
+	truncate_both();
+	const struct vector *before = vector_ref(node_vector(p.a.node));
+	const size_t entries = pair_entries(&p.a);
+
+	assert_int_equal(vector_generation(before), 0);
+	truncate_both();
+	assert_true(node_vector(p.a.node)->count < before->count);
+	assert_int_equal(node_vector(p.b.node)->count, node_vector(p.a.node)->count);
+	assert_true(vector_covers(node_vector(p.a.node), before));
+	vector_unref(before);
+
+	/* An unpublished edit replaces the version from the ended log, also in a replay. */
+	pair_unlink(&p);
+	pair_edit(&p.a, "old", bytes_text("replaced"));
+	assert_new_index_is_equal(&p.a);
+	pair_link(&p);
+	pass(5);
+	assert_new_index_is_equal(&p.b);
+	pair_same(&p);
+	assert_int_equal(pair_entries(&p.b), entries);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
@@ -374,11 +418,11 @@ int main(void)
 		TEST(test_a_request_does_not_wait_for_an_absent_member),
 		TEST(test_a_request_for_everything_ignores_the_clock),
 		TEST(test_a_failed_truncation_stops_nothing_and_is_retried),
-		TEST(test_the_history_outlasts_its_bundles),
 		TEST(test_a_full_disk_pauses_only_the_truncation),
 		TEST(test_the_history_outlasts_its_bundles),
 		TEST(test_unpublished_records_cross_the_floor),
 		TEST(test_the_history_within_the_base_survives_past_rebuilds),
+		TEST(test_ended_logs_leave_the_vectors),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
