@@ -14,7 +14,8 @@
 
 #include "codec/checkpoint_format.h"
 #include "replica/members/roster.h"
-#include "replica/oplog/log.h"
+
+struct log;
 
 /*
  * Compute the table for a checkpoint whose parent is the base.  The result depends only on the
