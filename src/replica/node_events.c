@@ -119,6 +119,15 @@ static enum err on_expire_drafts(struct node *n, struct event *ev)
 	return content_expire_drafts(n->content, &n->step);
 }
 
+/* A peer that has loaded a checkpoint may have dropped a bundle that waits here, and the bundles
+ * that it waits for.  A new report tells of the load, and comes after the peer's new vector. */
+static enum err on_checkpoint(struct node *n, struct event *ev)
+{
+	if (spread_find(n->spread, ev->peer))
+		node_net_drop_unheld(n);
+	return node_checkpoint_on_message(n, ev);
+}
+
 static enum err on_sealed(struct node *n, struct event *ev)
 {
 	if (ev->sealed.err == ERR_NOSPC && n->config.keep_ms == 1) /* there is no history */
@@ -354,7 +363,7 @@ static const struct event_type types[] = {
 	[EV_CLOCK] = {node_clock_on_clock, .room = NEVER_WRITES},
 	[EV_BLOCK_LIST] = {node_lists_on_message, .room = NEVER_WRITES},
 	[EV_KEEP_MESSAGE] = {node_helpers_on_message, .room = NEVER_WRITES},
-	[EV_CHECKPOINT] = {node_net_on_checkpoint, .room = ROOM_STEP, .extra_room = body_room,
+	[EV_CHECKPOINT] = {on_checkpoint, .room = ROOM_STEP, .extra_room = body_room,
 			   .skips_journal = is_no_checkpoint_data},
 	[EV_HISTORY] = {on_history, .room = ROOM_STEP, .extra_room = body_room},
 	[EV_BUNDLE] = {node_net_on_bundle, .room = ROOM_WRITE, .extra_room = bundle_room,

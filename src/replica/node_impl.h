@@ -250,7 +250,7 @@ enum err node_notes_changed(struct node *n, const struct event *ev) MUST_USE; /*
 /* node_net.c: what other devices say, and the roster */
 enum err node_net_on_up(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_down(struct node *n, struct event *ev) MUST_USE;
-enum err node_net_on_checkpoint(struct node *n, struct event *ev) MUST_USE;
+void node_net_drop_unheld(struct node *n); /* waiting bundles that no connected peer has */
 enum err node_net_on_roster(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_vector(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_gossip(struct node *n, struct event *ev) MUST_USE;

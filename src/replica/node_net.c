@@ -5,7 +5,6 @@
  * Part of node.c (node_impl.h).  Only a member's session may say anything but "let me in"; what a
  * peer claims falsely comes back as ERR_MALFORMED or ERR_FORGED, and the owner ends the session.
  */
-#include "replica/node_checkpoint.h"
 #include "replica/node_impl.h"
 #include "replica/node_import.h"
 #include "replica/node_lists.h"
@@ -422,13 +421,10 @@ static bool is_held_by_no_peer(void *spread, const struct bundle *b)
 	return true;
 }
 
-/* A peer that has loaded a checkpoint may have dropped a bundle that waits here, and the bundles
- * that it waits for.  A new report tells of the load, and comes after the peer's new vector. */
-enum err node_net_on_checkpoint(struct node *n, struct event *ev)
+void node_net_drop_unheld(struct node *n)
 {
-	if (log_base_number(n->log) && ev->peer != NODE_IMPORT_PEER)
+	if (log_base_number(n->log))
 		log_drop_waiting(n->log, is_held_by_no_peer, n->spread);
-	return node_checkpoint_on_message(n, ev);
 }
 
 enum err node_net_on_down(struct node *n, struct event *ev)
