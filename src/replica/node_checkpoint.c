@@ -320,6 +320,27 @@ static bool is_usable(void *node, const struct checkpoint_id *id)
 	return part_sync_is_available(&c->sync, id);
 }
 
+/* Return true if a checkpoint's author is an admin with a report, and no admin has adopted it.  The
+ * author may have withdrawn it, so another member's word must not count. */
+static bool awaits_author(struct node *n, const struct checkpoint_id *id)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const struct checkpoint *x = checkpoints_find(n->checkpoints, id);
+	const struct roster_member *m;
+
+	for (uint32_t k = 0; (m = agreement_next(&c->agreement, &k));)
+		if (m->role == ROLE_ADMIN &&
+		    checkpoint_format_compare(&reports_of(c->reports, &m->device)->base, id) >= 0)
+			return false;
+	return x && roster_role(n->roster, &x->head.author) == ROLE_ADMIN &&
+	       reports_of(c->reports, &x->head.author)->serial;
+}
+
+static bool may_follow(void *node, const struct checkpoint_id *id)
+{
+	return !awaits_author(node, id) && is_usable(node, id);
+}
+
 static bool may_begin_job(struct node *n)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -819,11 +840,12 @@ static enum err plan(struct node *n)
 		return e;
 	if (is_needed(n))
 		log_ended_set_common_floor(n->log, agreement_common_floor(&c->agreement));
-	const struct agreement_choice choice = {n, is_usable, node_base_id(n), is_newcomer(n)};
+	struct agreement_choice choice = {n, may_follow, node_base_id(n), is_newcomer(n)};
 	const struct checkpoint_id adopted = agreement_adopted(&c->agreement, &choice);
 
 	if (adopted.number)
 		return pursue(n, &adopted, true);
+	choice.is_usable = is_usable;
 	if (is_enabled && is_same(&reports_own(c->reports)->base, &choice.base))
 		return plan_proposals(n, &choice);
 	part_sync_stop(&c->sync);
