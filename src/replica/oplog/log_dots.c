@@ -371,9 +371,15 @@ enum err log_dots_own(struct log *l, const struct log_dots *d)
 	enum err e = log_dots_note(l, TABLE_OWN, d);
 
 	memset(l->runs, 0, sizeof(l->runs));
-	for (uint32_t k = 0; k < d->count && !e; k++)
-		if (log_dots_applied(l, &s, d->at[k]))
-			e = again(l, d->at[k], d->in, NULL); /* of the current log it was before */
+	for (uint32_t k = 0; k < d->count && !e; k++) {
+		if (!log_dots_applied(l, &s, d->at[k]))
+			continue;
+		/* It was applied on top of a base that may have dropped the record that ended it.
+		 */
+		if (log_base_has(l, s.in))
+			log_unsettle(l);
+		e = again(l, d->at[k], d->in, NULL); /* of the current log it was before */
+	}
 	return e;
 }
 
