@@ -81,6 +81,7 @@ void forging_overlook(struct simnode *n, struct wr *page)
 		return;
 	wr_reset(page);
 	wr_bytes(page, wr_view(&n->true_page));
+	wr_reset(&n->forged_page);
 }
 
 /* The forged page may have belonged to an attempt that was given up. */
