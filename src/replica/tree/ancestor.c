@@ -111,7 +111,7 @@ static bool last_seen(struct view *v, struct inode_id id, const struct origin *a
 			add_before(v, id, &other, b ? b : a);
 		}
 		if (goes_back(v, id, &one, &ret->h.o) && goes_back(v, id, &other, &ret->h.o) &&
-		    !history_was_copy(v, ret))
+		    !history_was_accepted_copy(v, ret))
 			return true;
 		more = next_version(v, &w, ret);
 	}

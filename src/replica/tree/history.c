@@ -135,6 +135,23 @@ void history_took(struct view *v, struct inode_id i, const struct head *h, const
 	put_version(v, &old, &(struct history_sink){store, v});
 }
 
+/* A restored device knows only the bundle in which it has published a version again.  Others may
+ * have seen the version in its first bundle, which a checkpoint does not name exactly. */
+void history_take_bundle(struct view *v, const struct history_version *imported)
+{
+	const struct rkey k = key_version(ROW_VERSION, imported->inode, &imported->h.o);
+	const struct where in = imported->h.o.in;
+	auto_past own = {0};
+
+	if (!in.seq || !rows_get(v, &k, &own.raw) ||
+	    !history_read_version(v, &k, wr_view(&own.raw), &own) ||
+	    (own.h.o.in.inc == in.inc && own.h.o.in.seq == in.seq))
+		return;
+	own.h.o.in = in;
+	put_version(v, &own, &(struct history_sink){store, v});
+	rows_flush(v);
+}
+
 /* A version may have been imported as ended before its own record came. */
 static void drop_imported(struct view *v, struct inode_id file, const struct origin *version)
 {
@@ -665,6 +682,13 @@ bool history_was_copy(struct view *v, const struct history_version *h)
 	struct dot dot;
 
 	return history_origin(v, hash_copy_id(h->inode, h->h.o.dot), &file, &dot);
+}
+
+bool history_was_accepted_copy(struct view *v, const struct history_version *h)
+{
+	const struct rkey k = key_inode(ROW_ORIGIN, hash_copy_id(h->inode, h->h.o.dot));
+
+	return has_accepted_writer(v, &k);
 }
 
 uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,

@@ -138,11 +138,15 @@ bool history_origin(struct view *v, struct inode_id id, struct inode_id *file, s
  * author had seen. */
 uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,
 			 struct origin ret[HISTORY_FOLLOWS_MAX]);
+/* Let the row of a version name the bundle that an imported row for the same version names. */
+void history_take_bundle(struct view *v, const struct history_version *imported);
 /* Return true if the tree lacks a record, although the history may still have its rows.  It was
  * quarantined, or was lost when this device loaded a checkpoint. */
 bool history_is_lost(struct view *v, struct dot record);
 /* Whether that was told of a version: h->end is only what was heard first. */
 bool history_was_copy(struct view *v, const struct history_version *h);
+/* The same, but return false if the record that promoted or dropped the copy is lost. */
+bool history_was_accepted_copy(struct view *v, const struct history_version *h);
 
 /* ---- expiry ---- */
 

@@ -329,10 +329,17 @@ static bool is_in_registers(struct view *v, const struct rkey *key, struct bytes
 static void add_row(struct view *v, const struct rkey *key, struct bytes value)
 {
 	struct history_version version;
+	const bool is_version =
+		key->b[1] == ROW_VERSION && history_read_version(v, key, value, &version);
 
-	if (rows_has(v, key) || is_in_registers(v, key, value))
+	if (rows_has(v, key)) {
+		if (is_version)
+			history_take_bundle(v, &version);
 		return;
-	if (key->b[1] == ROW_VERSION && history_read_version(v, key, value, &version)) {
+	}
+	if (is_in_registers(v, key, value))
+		return;
+	if (is_version) {
 		if (is_current_version(v, &version))
 			return; /* I1 */
 		history_note_import(v, version.h.o.t);
