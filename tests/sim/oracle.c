@@ -10,6 +10,7 @@
 #include "oracle_impl.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_ended.h"
+#include "replica/tree/cells.h"
 #include "replica/tree/view_impl.h"
 #include "simpool.h"
 #include "tree.h"
@@ -647,6 +648,19 @@ void oracle_started(struct simnode *n, bool last)
 	b->known = b->upgraded = false;
 }
 
+/* Deleted directories that refer to each other are never collected.  A checkpoint drops them, but
+ * a device has them until it rebuilds its tree: peerfs-merge(7). */
+static uint64_t count_deleted_dirs(struct view *v)
+{
+	struct walk all = {.prefix = rows_key(TABLE_DIR)};
+	struct dir_glance dir;
+	uint64_t count = 0;
+
+	while (rows_each(v, &all, NULL))
+		count += cells_glance(v, rows_key_inode_at(&all.at, 1), &dir) && !dir.live;
+	return count;
+}
+
 bool oracle_forgotten(struct world *w)
 {
 	uint64_t inodes = 0;
@@ -662,6 +676,8 @@ bool oracle_forgotten(struct world *w)
 		if (view_forgetting(node_view(n), &f) || f.listed)
 			return false;
 		uint64_t known = view_inodes(node_view(n));
+		if (w->checkpointing)
+			known -= count_deleted_dirs(node_view(n));
 		inodes = inodes ? inodes : known;
 		if (known != inodes)
 			return false;
