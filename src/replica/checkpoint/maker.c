@@ -109,16 +109,9 @@ static uint64_t latest_timestamp(struct log *l)
 	return latest;
 }
 
-static bool is_in_digest(struct maker *m)
-{
-	if (m->section == LOG_SECTION_DOTS)
-		return !log_pages_has_repeats(scratch_log(m->scratch));
-	return m->section != SECTION_PURGE;
-}
-
 static enum err digest_page(struct maker *m, struct hash *digest)
 {
-	while (!is_in_digest(m))
+	if (m->section == SECTION_PURGE)
 		m->section++;
 	const int section = m->section;
 	enum err e = export_page(m, DIGEST_PAGE_BYTES);

@@ -175,10 +175,19 @@ static struct step_key run_key(const struct run *run)
 	return k;
 }
 
-static bool joins(const struct run *a, const struct run *b, const struct vector *seen)
+/* If a record has travelled twice, only the set of dots is independent of the order of arrival. */
+static bool omits_bundles(const struct log *l, const struct log_export *x)
 {
-	return a->first.inc == b->first.inc && a->last + 1 == b->first.op &&
-	       a->in.inc == b->in.inc && MAX(a->in.seq, b->in.seq) <= vector_get(seen, a->in.inc);
+	return x->is_for_digest && l->again;
+}
+
+static bool joins(const struct log *l, const struct log_export *x, const struct run *a,
+		  const struct run *b)
+{
+	if (a->first.inc != b->first.inc || a->last + 1 != b->first.op)
+		return false;
+	return omits_bundles(l, x) || (a->in.inc == b->in.inc &&
+				       MAX(a->in.seq, b->in.seq) <= vector_get(x->seen, a->in.inc));
 }
 
 /* A joined run names its earliest bundle, so that no author seems not to have seen a record. */
@@ -194,7 +203,7 @@ static enum err export_run(struct log *l, struct log_export *x, struct wr *page)
 
 		move_to(&x->at, step_key_view(&k));
 		e = peek_run(l, &x->at, &next);
-		if (e || !joins(&run, &next, x->seen))
+		if (e || !joins(l, x, &run, &next))
 			break;
 		run.last = next.last;
 		run.in.seq = MIN(run.in.seq, next.in.seq);
@@ -202,7 +211,8 @@ static enum err export_run(struct log *l, struct log_export *x, struct wr *page)
 	wr_u8(page, ITEM_RUN);
 	put_where(page, (struct where){run.first.inc, run.first.op});
 	wr_u64(page, run.last);
-	put_where(page, run.in);
+	if (!omits_bundles(l, x))
+		put_where(page, run.in);
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -253,7 +263,8 @@ static enum err export_item(struct log *l, struct log_export *x, enum item item,
 		[ITEM_RUN] = export_run, [ITEM_CLOCK] = export_clock, [ITEM_LIFE] = export_life};
 
 	if (item >= ITEM_AGAIN)
-		return export_row(l, &x->at, &row_items[item], page);
+		return omits_bundles(l, x) ? ERR_NOENT
+					   : export_row(l, &x->at, &row_items[item], page);
 	return exporters[item](l, x, page);
 }
 
@@ -277,11 +288,6 @@ enum err log_pages_export(struct log *l, struct log_export *x, struct wr *page)
 			return e;
 	}
 	return ERR_OK;
-}
-
-bool log_pages_has_repeats(const struct log *l)
-{
-	return l->again;
 }
 
 /* ---- import ---- */

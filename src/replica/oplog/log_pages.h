@@ -9,7 +9,7 @@
 enum log_section {
 	LOG_SECTION_LOGS, /* nothing in it is secret */
 	LOG_SECTION_WRITERS,
-	LOG_SECTION_DOTS /* it depends on the order of arrival if log_pages_has_repeats() */
+	LOG_SECTION_DOTS
 };
 struct log_export {
 	enum log_section section;
@@ -21,7 +21,6 @@ struct log_export {
 /* Append the next page of a section, and return ERR_AGAIN if more follow.  The last may be empty.
  * The log must have applied all that it holds. */
 enum err log_pages_export(struct log *l, struct log_export *x, struct wr *page) MUST_USE;
-bool log_pages_has_repeats(const struct log *l); /* a record has travelled in two bundles */
 
 /* Begin to import into a log that holds nothing.  The checkpoint becomes its base. */
 enum err log_pages_import_begin(struct log *l, uint64_t number, const struct vector *cut,
