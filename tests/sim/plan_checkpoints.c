@@ -257,6 +257,40 @@ static void draw_purges(struct draft *d)
 	}
 }
 
+/* ---- logs that end before the other items ---- */
+
+#define ROUND (60 * SIM_SECOND)
+
+static void draw_round(struct draft *d, uint64_t at)
+{
+	for (uint32_t node = 0; node < d->p->count; node++) {
+		add(d, at + seconds(d, 2), ITEM_MAKE, node);
+		add(d, at + seconds(d, 2), any_edit(d), node);
+	}
+}
+
+/* Move the stores of some devices, and make checkpoints until their old logs leave the vectors. */
+static void draw_ended_logs(struct draft *d)
+{
+	struct plan *p = d->p;
+
+	for (struct item *i = p->items; i < p->items + p->items_count; i++)
+		i->at += i->early ? 0 : 4 * ROUND;
+	draw_round(d, 0);
+	for (uint32_t node = 0; node < p->count; node++) {
+		if (node &&
+		    (p->nodes[node].lies || p->nodes[node].role == ROLE_HELPER || chance(d, 3)))
+			continue;
+		add(d, ROUND / 2, ITEM_IMAGE, node);
+		add(d, ROUND / 2 + 1, ITEM_RESTORE, node)->arg |= 1;
+	}
+	for (uint64_t at = ROUND; at < 4 * ROUND; at += ROUND) {
+		draw_round(d, at);
+		for (uint32_t k = 0; k < 3 * p->count; k++)
+			add(d, at + (1 + k / p->count) * ROUND / 4, ITEM_TRUNCATE, k % p->count);
+	}
+}
+
 /* ---- hostile signers ---- */
 
 static void draw_forger(struct draft *d, uint32_t node)
@@ -277,9 +311,9 @@ static void draw_false_reports(struct draft *d)
 	}
 }
 
-void plan_checkpoints_draw(struct plan *p, const struct options *o)
+static void draw_checkpoints(struct draft *d, const struct options *o)
 {
-	struct draft draft = {.dice = {dice_mix(o->seed ^ 0x6370)}, .p = p}, *d = &draft;
+	struct plan *p = d->p;
 
 	p->checkpoint_bytes = 256u << below(d, 5);
 	/* A hostile helper is a former reader, but no command gives a helper's role to a member. */
@@ -306,4 +340,13 @@ void plan_checkpoints_draw(struct plan *p, const struct options *o)
 		draw_old_image(d, any_follower(d));
 	if (chance(d, 6))
 		draw_forger(d, any_follower(d));
+}
+
+void plan_checkpoints_draw(struct plan *p, const struct options *o)
+{
+	struct draft d = {.dice = {dice_mix(o->seed ^ 0x6370)}, .p = p};
+
+	draw_checkpoints(&d, o);
+	if (chance(&d, 4))
+		draw_ended_logs(&d);
 }
