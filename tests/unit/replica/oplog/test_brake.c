@@ -444,9 +444,21 @@ static void test_rejected_and_killed(void **state)
 	}
 }
 
+/* Return the size of the first file in the root whose name has a prefix, or 0. */
+static uint64_t size_of_copy(struct side *s, const char *prefix)
+{
+	struct node_stat st;
+	struct shown at;
+
+	if (view_next(node_view(s->node), INODE_ROOT, bytes_text(prefix), &at) ||
+	    at.name_len < strlen(prefix) || memcmp(at.name, prefix, strlen(prefix)) != 0)
+		return 0;
+	assert_int_equal(node_stat(s->node, at.id, 0, &st), ERR_OK);
+	return st.size;
+}
+
 /* A program has a file open that came after what is rejected: what was written goes out, to be set
- * aside, and nobody has to wait for the program.  What it goes on writing is no part of the tree.
- */
+ * aside, and nobody has to wait for the program.  Its later writes become a conflict copy. */
 static void test_rejected_and_still_open(void **state)
 {
 	struct inode_id draft, d;
@@ -469,7 +481,8 @@ static void test_rejected_and_still_open(void **state)
 	pair_run(&p);
 	assert_int_equal(pair_close(&p.b, f, true), ERR_OK);
 	pair_run(&p);
-	assert_int_equal(pair_entries(&p.a), FILES - 12 + 1);
+	assert_int_equal(pair_entries(&p.a), FILES - 12 + 2);
+	assert_int_equal(size_of_copy(&p.a, "draft (conflict "), strlen("onetwo"));
 	pair_same(&p);
 	assert_int_equal(decide(&p.a, MEMBER_ACCEPT), ERR_OK);
 	pair_run(&p);
