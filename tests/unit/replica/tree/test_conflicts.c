@@ -361,10 +361,10 @@ static void test_a_name_may_be_used_again(void **state)
 
 /* ---- a version that was the file for one device, and a copy for another ---- */
 
-enum ended { AS_PROMOTED, AS_DROPPED, ENDED_COUNT };
+enum ending { AS_PROMOTED, AS_DROPPED, ENDED_COUNT };
 
 /* Device 3 puts an end to the copy that the second version of i is there. */
-static void end_copy(struct fix *f, struct inode_id i, enum ended how, const struct vector *saw)
+static void end_copy(struct fix *f, struct inode_id i, enum ending how, const struct vector *saw)
 {
 	const struct dot second = {2, 2};
 	struct record r = {.kind = REC_CONTENT, .inode = i};
@@ -409,7 +409,7 @@ static void test_base_in_any_order(void **state)
 
 	(void)state;
 	for (int k = 0; k < 2 * ENDED_COUNT; k++) {
-		const enum ended how = k < 2 ? AS_PROMOTED : AS_DROPPED;
+		const enum ending how = k < 2 ? AS_PROMOTED : AS_DROPPED;
 		struct fix *f = fix_new();
 		struct inode_id i = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "made");
 		const struct dot made = version_of(f, i);
