@@ -37,7 +37,7 @@
 #define HURRY_USEC (30 * SECOND)
 #define INTERVAL_USEC (30 * SECOND) /* between automatic checkpoints; per member if many */
 #define PAGE_BYTES (256u << 10)
-#define UNTRIED_BYTES (4u << 20) /* an empty store loads a larger checkpoint without a trial */
+#define UNTRIED_INODES 20000 /* an empty store loads a larger tree without a trial */
 #define SHUNNED_MAX 4
 #define WITHDRAWALS_MAX 3 /* in a row, so that no writer can prevent checkpoints */
 
@@ -508,7 +508,7 @@ static enum err offer_load(struct node *n, const struct checkpoint *x)
 	struct node_checkpoint *c = n->checkpoint;
 
 	c->is_behind = true;
-	if (!is_same(&c->tried, &x->id) && (log_held(n->log) || x->head.bytes < UNTRIED_BYTES))
+	if (!is_same(&c->tried, &x->id) && (log_held(n->log) || x->head.inodes < UNTRIED_INODES))
 		return begin_check(n, x, MAKER_TRY);
 	c->activity = CHECKPOINT_LOADING;
 	return ERR_OK;
