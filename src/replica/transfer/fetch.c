@@ -41,6 +41,7 @@ struct want {
 	bool forwarding; /* all peers lack it, and the relays are asked */
 	struct source *from; /* NULL: queued */
 	const struct source *passed; /* over for being late: it has the question still */
+	struct span passed_below; /* the range that was requested from it */
 	struct source_ask ask;
 	bool ranged; /* it was asked with what is below it */
 	uint64_t due; /* then it is late */
@@ -755,6 +756,18 @@ static enum fetch_verdict admit(const struct fetch *f, const struct want *w)
 	return f->space.admit(f->space.arg, w->use, w->m.stored, in_flight);
 }
 
+/* Request a block, unless its source still has an earlier request.  That source will send only the
+ * range of the earlier request, so no other blocks may be expected from it. */
+static enum err send_request(struct fetch *f, struct step *s, struct asking *a, struct want *w)
+{
+	if (w->from != w->passed || !is_in(f, &w->late, w->from))
+		return add_name(s, a, w);
+	w->ranged = w->passed_below.len > 0;
+	if (w->ranged)
+		w->m.below = w->passed_below;
+	return ERR_OK;
+}
+
 static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l, struct asking *a)
 {
 	enum err e = ERR_OK;
@@ -787,7 +800,7 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 			continue;
 		}
 		mark_asked(f, s, w, to, delay);
-		e = to == w->passed && is_in(f, &w->late, to) ? ERR_OK : add_name(s, a, w);
+		e = send_request(f, s, a, w);
 		if (w->class >= FETCH_PIN && s->now < f->crowd_until && is_empty(&w->offers) &&
 		    l->count && ++f->run % RUN == 0) {
 			list_turn(l, (uint32_t)rng_below(s->rng, l->count));
@@ -817,6 +830,7 @@ static void late(struct fetch *f, struct step *s, struct want *w)
 	if (anybody(f, w, from, true) || (silent <= s->now && is_read(w))) {
 		source_late(from, &w->ask, s->now);
 		w->passed = silent <= s->now ? NULL : from;
+		w->passed_below = w->ranged ? w->m.below : (struct span){0, 0};
 		set_in(f, &w->late, from, true);
 		enqueue(f, w);
 	} else if (silent <= s->now) {

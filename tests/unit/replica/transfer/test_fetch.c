@@ -293,6 +293,38 @@ static void test_fetch_nearby_first(void **state)
 	world_fini(&o);
 }
 
+/* Let a peer be late with a manifest node that a read waits for, and let the other peer refuse it.
+ * Return the length of the range that the first peer is then expected to send after the node. */
+static uint64_t range_after_detour(enum fetch_class first_class)
+{
+	struct missing node = piece(1, 1000);
+	struct world o;
+
+	node.kind = SEAL_NODE;
+	node.below = (struct span){0, 4096};
+	world_init(&o);
+	up(&o, 5);
+	assert_int_equal(fetch_want(o.f, &node, first_class, (struct waiter){0}), ERR_OK);
+	assert_int_equal(pump(&o, 5, NULL), 1);
+	up(&o, 6);
+	assert_int_equal(fetch_want(o.f, &node, FETCH_DEMAND, (struct waiter){WAITER_READ, 9}), 0);
+	o.s.now = fetch_deadline(o.f);
+	assert_int_equal(pump(&o, 6, NULL), 1);
+	fetch_no(o.f, &o.s, 6, &node.name);
+	assert_int_equal(pump(&o, 0, NULL), 0);
+	const uint64_t len = fetch_below(o.f, 5, &node.name).len;
+
+	world_fini(&o);
+	return len;
+}
+
+static void test_fetch_expects_only_the_requested_range(void **state)
+{
+	(void)state;
+	assert_int_equal(range_after_detour(FETCH_AHEAD), 0);
+	assert_int_equal(range_after_detour(FETCH_DEMAND), 4096);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -305,6 +337,7 @@ int main(void)
 		cmocka_unit_test(test_fetch_wrong_bytes),
 		cmocka_unit_test(test_fetch_classes_in_order),
 		cmocka_unit_test(test_fetch_nearby_first),
+		cmocka_unit_test(test_fetch_expects_only_the_requested_range),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
