@@ -152,6 +152,26 @@ void history_take_bundle(struct view *v, const struct history_version *imported)
 	rows_flush(v);
 }
 
+void history_take_writer(struct view *v, const struct rkey *k, struct bytes imported)
+{
+	auto_wr own = {0}, row = {0};
+
+	if ((k->b[1] != ROW_REMOVED && k->b[1] != ROW_ORIGIN) || !v->hooks.has_record)
+		return;
+	const struct dot writer = history_writer_of(v, k, imported);
+
+	if (history_is_lost(v, writer) || !rows_get(v, k, &own))
+		return;
+	struct rd r = rd_of(wr_view(&own));
+	int64_t since_ms;
+
+	(void)history_rows_get_head(&r, &since_ms);
+	history_rows_put_head(&row, since_ms, writer);
+	wr_bytes(&row, rd_bytes(&r, rd_left(&r)));
+	put(v, k, &row);
+	rows_flush(v);
+}
+
 /* A version may have been imported as ended before its own record came. */
 static void drop_imported(struct view *v, struct inode_id file, const struct origin *version)
 {
@@ -161,12 +181,25 @@ static void drop_imported(struct view *v, struct inode_id file, const struct ori
 		rows_del(v, &k);
 }
 
+/* Return the writer for a row that several records may write.  An accepted one stays, because the
+ * row does not count once its writer is lost. */
+static struct dot lasting_writer(struct view *v, const struct rkey *k, const struct record *r)
+{
+	struct bytes value;
+
+	if (!v->hooks.has_record || !rows_peek(v, k, &value))
+		return r->dot;
+	const struct dot writer = history_writer_of(v, k, value);
+
+	return !writer.op || history_is_lost(v, writer) ? r->dot : writer;
+}
+
 void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r)
 {
 	struct rkey k = key_inode(ROW_ORIGIN, hash_copy_id(file, dot));
 	auto_wr w = {0};
 
-	history_rows_put_head(&w, since(v, r), r->dot);
+	history_rows_put_head(&w, since(v, r), lasting_writer(v, &k, r));
 	ids_key_inode(&w, file);
 	ids_key_inode(&w, (struct inode_id){dot.inc, dot.op});
 	put(v, &k, &w);
@@ -276,7 +309,7 @@ void history_removed(struct view *v, const struct record *r)
 
 	rows_key_name(&k, r->link.name);
 	rows_key_inode(&k, r->inode);
-	history_rows_put_head(&w, since(v, r), r->dot);
+	history_rows_put_head(&w, since(v, r), lasting_writer(v, &k, r));
 	put(v, &k, &w);
 }
 

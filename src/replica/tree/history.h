@@ -140,6 +140,9 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 			 struct origin ret[HISTORY_FOLLOWS_MAX]);
 /* Let the row of a version name the bundle that an imported row for the same version names. */
 void history_take_bundle(struct view *v, const struct history_version *imported);
+/* Let the row of a removal or a copy name the writer of an imported one, if that is accepted.  The
+ * row's own writer may be quarantined later. */
+void history_take_writer(struct view *v, const struct rkey *k, struct bytes imported);
 /* Return true if the tree lacks a record, although the history may still have its rows.  It was
  * quarantined, or was lost when this device loaded a checkpoint. */
 bool history_is_lost(struct view *v, struct dot record);
