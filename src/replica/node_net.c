@@ -558,7 +558,8 @@ enum err node_net_on_gossip(struct node *n, struct event *ev)
 uint64_t node_net_own_bundles_claimed(const struct node *n, const struct event *ev)
 {
 	if (ev->kind == EV_VECTOR)
-		return vector_get(log_ended_bind(n->log, ev->vector.take_applied), log_current(n->log));
+		return vector_get(log_ended_bind(n->log, ev->vector.take_applied),
+				  log_current(n->log));
 	if (ev->kind != EV_GOSSIP || ev->gossip->type != WIRE_DELTA)
 		return 0;
 	const struct peer *p = spread_find(n->spread, ev->peer);
