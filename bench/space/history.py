@@ -8,12 +8,17 @@ creations in equal parts.  Once the daemon has made its last checkpoint by itsel
 The link is slowed down, so that the bytes can be counted up to the moment when it lists the tree.
 The history then expires by "peerfs gc --older-than 0", and the stores are measured.
 
-"tree" lets a device join a folder of many empty files.  This needs root.
+"tree" lets a device join a folder of many empty files that has a checkpoint.  The time runs from
+the start of "peerfs join", with no daemon running, to the end of "ls -R".  Memory is the peak
+resident size of the joiner's daemon, which includes the mapped pages of its index.
+
+Both need root.
 """
 
 import argparse
 import contextlib
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -27,6 +32,8 @@ import pair  # noqa: E402
 FILES = 100
 FILE_BYTES = 3000
 FILES_PER_DIRECTORY = 1000
+JOINS = 3
+IDLE_CPU_SHARE = 0.02
 PATIENCE_SECONDS = 900
 QUIET_SECONDS = 70  # in which an idle daemon makes the checkpoint that is due
 LOG_FILES = ["journal*", "segments/*", "index/*"]
@@ -94,33 +101,78 @@ def measure_history(build: Path, operations: int) -> None:
             pair.show(f"store-{operations}", size / 2**20, "MiB")
 
 
-def peak_memory(pid: int) -> dict[str, float]:
+def peak_mib(pid: int) -> float:
     lines = (line.split() for line in Path(f"/proc/{pid}/status").read_text().splitlines())
-    return {words[0]: int(words[1]) / 1024 for words in lines if words[-1] == "kB"}
+    return next(int(words[1]) / 1024 for words in lines if words[0] == "VmHWM:")
 
 
-def measure_tree(build: Path, files: int) -> None:
-    with pair.scratch("peerfs-bench-") as top, device(build, top, "a") as author:
-        author.create()
-        for number in range(files):
-            directory = author.mount / str(number // FILES_PER_DIRECTORY)
-            if number % FILES_PER_DIRECTORY == 0:
-                directory.mkdir()
-            os.close(os.open(directory / f"file-{number}", os.O_CREAT | os.O_WRONLY, 0o644))
-        author.cli("gc")
-        with device(build, top, "b") as joiner:
-            invitation = author.invite()
-            start = time.monotonic()
-            joiner.join(invitation)
-            pair.wait_for("the tree", lambda: pair.count(joiner.mount) == pair.count(author.mount),
-                          PATIENCE_SECONDS, 0.05)
-            pair.show(f"join-tree-{files}", time.monotonic() - start, "s")
-            pair.show(f"join-memory-{files}", peak_memory(joiner.pid())["VmHWM:"], "MiB")
-            listing = subprocess.check_output(["ls", "-R", joiner.mount])
-            if listing.count(b"\nfile-") != files:
-                sys.exit("the listing is incomplete")
-            pair.show(f"join-listed-{files}", time.monotonic() - start, "s")
-            pair.show(f"listed-memory-{files}", peak_memory(joiner.pid())["VmHWM:"], "MiB")
+def cpu_seconds(pid: int) -> float:
+    fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def wait_until_idle(member: Any) -> None:
+    """Wait until a daemon has put its whole log into a checkpoint, and has finished its chores."""
+    pid = member.pid()
+
+    def is_idle() -> bool:
+        before = cpu_seconds(pid)
+        time.sleep(1)
+        if cpu_seconds(pid) - before > IDLE_CPU_SHARE:
+            return False
+        checkpoints = member.status()["checkpoints"]
+        return bool(checkpoints["latest"]) and not checkpoints["log_bytes"]
+
+    pair.wait_for("an idle author", is_idle, PATIENCE_SECONDS)
+
+
+def make_author(build: Path, files: int, home: Path) -> None:
+    """Leave in home a stopped device whose folder has that many files, and a checkpoint."""
+    with pair.scratch("peerfs-bench-") as top:
+        with device(build, top, "a") as author:
+            author.create()
+            for number in range(files):
+                directory = author.mount / str(number // FILES_PER_DIRECTORY)
+                if number % FILES_PER_DIRECTORY == 0:
+                    directory.mkdir()
+                os.close(os.open(directory / f"file-{number}", os.O_CREAT | os.O_WRONLY, 0o644))
+            author.cli("gc")
+            wait_until_idle(author)
+        shutil.move(author.home, home)
+
+
+def measure_join(build: Path, files: int, home: Path) -> None:
+    with (pair.scratch("peerfs-bench-") as top, device(build, top, "a") as author,
+          device(build, top, "b") as joiner):
+        shutil.rmtree(author.home)
+        shutil.copytree(home, author.home)
+        os.sync()
+        author.cli("mount", author.folder_name, author.dir)
+        wait_until_idle(author)
+        directories, invitation = pair.count(author.mount), author.invite()
+        start = time.monotonic()
+        joiner.join(invitation)
+        pair.wait_for("the tree", lambda: pair.count(joiner.mount) == directories,
+                      PATIENCE_SECONDS, 0.05)
+        joined = time.monotonic()
+        listing = subprocess.check_output(["ls", "-R", joiner.mount])
+        listed = time.monotonic()
+        if listing.count(b"\nfile-") != files:
+            sys.exit("the listing is incomplete")
+        pair.show(f"joined-{files}", joined - start, "s")
+        pair.show(f"listed-{files}", listed - start, "s")
+        pair.show(f"cpu-{files}", cpu_seconds(joiner.pid()), "s")
+        pair.show(f"memory-{files}", peak_mib(joiner.pid()), "MiB")
+
+
+def measure_tree(build: Path, files: int, keep: Path | None) -> None:
+    with pair.scratch("peerfs-bench-") as top:
+        home = (keep or top) / f"author-{files}"
+        if not home.exists():
+            home.parent.mkdir(exist_ok=True)
+            make_author(build, files, home)
+        for _ in range(JOINS):
+            measure_join(build, files, home)
 
 
 def main() -> None:
@@ -130,6 +182,8 @@ def main() -> None:
     parser.add_argument("build", type=Path, help="the directory in which peerfs was built")
     parser.add_argument("--counts", type=int, nargs="+", default=[100_000, 1_000_000],
                         help="of operations or of files")
+    parser.add_argument("--keep", type=Path, metavar="DIR",
+                        help="for tree: keep the author's stores there, and reuse them")
     options = parser.parse_args()
     if not os.environ.get("PEERFS_BENCH_NS"):  # no mount or beacon leaves these namespaces
         os.environ["PEERFS_BENCH_NS"] = "1"
@@ -138,7 +192,7 @@ def main() -> None:
     build = options.build.resolve()
     if options.what == "tree":
         for files in options.counts:
-            measure_tree(build, files)
+            measure_tree(build, files, options.keep)
         return
     for operations in [0, *options.counts]:
         measure_history(build, operations)
