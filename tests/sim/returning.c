@@ -3,7 +3,8 @@
  * returning.c - see returning.h
  *
  * A load may drop bundles that the checkpoint's author never accepted.  Their contents must still
- * reach the others, in new bundles, unless their own device has replaced or removed them.
+ * reach the others, in new bundles, unless their own device has replaced or removed them, or a
+ * device that had seen them has removed their file.
  *
  * I1  a version that the checkpoint has is not written again
  * I2  a file that the checkpoint has deleted does not come back under its own name
@@ -82,6 +83,20 @@ static bool is_given_up(const struct oracle *o, uint32_t author, const struct re
 	return is_ended_by_author(o, author, r);
 }
 
+/* Return true if an honest device has removed a file after it had seen the bundle of a version. */
+static bool is_removed_knowingly(const struct oracle *o, const struct seen *in,
+				 const struct record *version)
+{
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		if (s->lie || vector_get(s->vec, in->b->head.inc) < in->b->head.seq)
+			continue;
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (x->kind == REC_DISCARD && inode_equal(x->inode, version->inode))
+				return true;
+	}
+	return false;
+}
+
 bool returning_explains(struct world *w, const struct closed *c)
 {
 	const struct oracle *o = w->oracle;
@@ -94,8 +109,9 @@ bool returning_explains(struct world *w, const struct closed *c)
 				continue;
 			/* Without a load, a retirement quarantines the version, as it always has.
 			 */
-			if (s->precedes_load ? is_given_up(o, c->node, r)
-					     : w->nodes[c->node].was_only_retired)
+			if (s->precedes_load
+				    ? is_given_up(o, c->node, r) || is_removed_knowingly(o, s, r)
+				    : w->nodes[c->node].was_only_retired)
 				return true;
 		}
 	}
