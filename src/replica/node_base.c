@@ -27,6 +27,14 @@ struct checkpoint_id node_base_id(const struct node *n)
 	return base ? base->id : no_id;
 }
 
+bool node_base_precedes_purge(const struct node *n, const struct checkpoint *c)
+{
+	const struct checkpoint_id base = node_base_id(n);
+
+	return c->head.purged == c->id.number &&
+	       checkpoint_format_compare(&c->head.parent, &base) == 0;
+}
+
 enum err node_base_set(struct node *n, const struct checkpoint *c, int64_t date_ms, bool is_load)
 {
 	struct checkpoint *x = c ? checkpoints_find(n->checkpoints, &c->id) : NULL;

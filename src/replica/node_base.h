@@ -9,6 +9,8 @@ struct node;
 
 const struct checkpoint *node_base_get(const struct node *n); /* or NULL */
 struct checkpoint_id node_base_id(const struct node *n); /* number 0 without a base */
+/* Return true if a checkpoint has the list of the only purge since the base. */
+bool node_base_precedes_purge(const struct node *n, const struct checkpoint *c);
 
 /* Make a checkpoint the base, without a journal entry.  is_load forces a rebuild.  NULL removes the
  * base.  date_ms becomes its date, unless it has been adopted before. */

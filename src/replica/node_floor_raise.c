@@ -113,7 +113,7 @@ static uint64_t purged_in_base(const struct node *n)
 /* Return true if the tree may have history that was purged before a checkpoint. */
 static bool has_missed_purge(const struct node *n, const struct checkpoint *c)
 {
-	return c->head.purged > log_base_number(n->log) ||
+	return (c->head.purged > log_base_number(n->log) && !node_base_precedes_purge(n, c)) ||
 	       node_floor_history(n) == FLOOR_HISTORY_NONE;
 }
 
@@ -152,12 +152,20 @@ static enum err export_some(struct node *n, const struct checkpoint *c, bool is_
 
 /* ---- loading ---- */
 
+/* Return true if the export for a load would leave out all that has been purged. */
+static bool knows_purges(const struct node *n, const struct checkpoint *c)
+{
+	return node_purge_is_ready(n) &&
+	       (!node_base_precedes_purge(n, c) ||
+		c->head.purged <= MAX(node_purge_floor_wanted(n), node_purge_erased(n)));
+}
+
 /* Return the checkpoint that is to be loaded, if the export for it may run. */
 static const struct checkpoint *load_target(const struct node *n)
 {
 	const struct checkpoint *c = node_checkpoint_to_load(n);
 
-	return c && node_rescue_is_prepared(n, c) && node_purge_is_ready(n) ? c : NULL;
+	return c && node_rescue_is_prepared(n, c) && knows_purges(n, c) ? c : NULL;
 }
 
 static enum err begin_load(struct node *n, const struct floor *pending)

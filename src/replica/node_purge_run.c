@@ -13,8 +13,9 @@
  *
  * The phase is not stored.  Each one can be repeated, and a restart begins with the first.
  *
- * A device that loads a checkpoint cannot know the lists of all purges before it.  It gives up its
- * whole history instead, and fetches that of the members.
+ * A device that loads the successor of its base takes the list before the load.  With any other
+ * checkpoint, it cannot know the lists of all purges in between.  It gives up its whole history
+ * instead, and fetches that of the members.
  *
  * I1  A purge is reported as erased only after the owner has erased the files, which it begins
  *after the last row and block have gone.
@@ -61,11 +62,10 @@ static bool has_nothing(const struct node *n)
 /* Return a checkpoint with a later purge than this device has seen, or NULL. */
 static const struct checkpoint *find_news(const struct node *n)
 {
-	/* A load that is only offered may not happen, so it counts only where nothing can be lost.
-	 */
+	/* A load that is only offered may not happen, so it must not cost the whole history. */
 	const struct checkpoint *c = node_checkpoint_to_load(n);
 
-	if (!c || !has_nothing(n))
+	if (!c || (!has_nothing(n) && !node_base_precedes_purge(n, c)))
 		c = node_base_get(n);
 	return c && c->head.purged > n->purge->seen ? c : NULL;
 }
