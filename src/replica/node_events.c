@@ -120,7 +120,7 @@ static enum err on_expire_drafts(struct node *n, struct event *ev)
 }
 
 /* A peer that has loaded a checkpoint may have dropped a bundle that waits here, and the bundles
- * that it waits for.  A new report tells of the load, and comes after the peer's new vector. */
+ * that it waits for.  A new report announces the load, and follows the peer's new vector. */
 static enum err on_checkpoint(struct node *n, struct event *ev)
 {
 	if (spread_find(n->spread, ev->peer))
