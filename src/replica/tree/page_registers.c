@@ -8,13 +8,11 @@
  * Two devices with the same bundles may differ in the following values, which are not hashed:
  *
  * - The times that are shown: of an origin, of an inode's last change, and of a directory.
- * - The gone versions.  They only serve to recognize a record that arrives again.
  * - The bundle and vector of a record that travelled in two bundles.
- * - What a promoted copy takes from the first of several promotions: its birth, and the bundle,
- *   vector and encryption of its first version.
+ * - What a promoted copy takes from the first of several promotions: its birth, and the bundle
+ *   and vector of its first version.
  */
 #include "replica/tree/page_registers.h"
-#include "codec/manifest.h"
 #include "replica/tree/reg.h"
 #include <stdlib.h>
 
@@ -25,7 +23,14 @@ enum link_flags { HAS_PLACE = 1, HAS_PREV = 2, IS_PINNED = 4, LINK_FLAGS = 7 };
 
 /* ---- origins ---- */
 
-static void code_origin(struct page *p, struct origin *o, bool is_quoted)
+/* Return true if a promotion may have quoted a version of a file, which may be NULL. */
+static bool is_quoted(const struct inode_row *file, const struct origin *o)
+{
+	return file && inode_derived(file->id) && o->dot.inc == file->born.inc;
+}
+
+/* file is the inode if the origin is that of a version, and otherwise NULL. */
+static void code_origin(struct page *p, struct origin *o, const struct inode_row *file)
 {
 	bool is_repeated = false;
 	struct where other;
@@ -42,15 +47,17 @@ static void code_origin(struct page *p, struct origin *o, bool is_quoted)
 	page_time(p, &o->time_ms);
 	page_flag(p, &is_repeated);
 	p->muted--;
-	p->muted += is_repeated || is_quoted;
+	const bool may_differ = is_repeated || is_quoted(file, o);
+
+	p->muted += may_differ;
 	page_where(p, &o->in);
 	page_vector(p, o->vec);
-	p->muted -= is_repeated || is_quoted;
+	p->muted -= may_differ;
 }
 
 void page_registers_origin(struct page *p, struct origin *o)
 {
-	code_origin(p, o, false);
+	code_origin(p, o, NULL);
 }
 
 static int compare_stamps(const struct origin *a, const struct origin *b)
@@ -83,32 +90,29 @@ static void *code_array(struct page *p, void *array, uint32_t *count, size_t siz
 	return array;
 }
 
-static struct origin *code_origins(struct page *p, struct origin *all, uint32_t *count)
+static struct origin *code_origins(struct page *p, struct origin *all, uint32_t *count,
+				   const struct inode_row *file)
 {
 	if (p->w && *count > 1)
 		qsort(all, *count, sizeof(*all), compare_origins);
 	all = code_array(p, all, count, sizeof(*all));
 	for (uint32_t k = 0; k < *count; k++)
-		code_origin(p, &all[k], false);
+		code_origin(p, &all[k], file);
 	return all;
 }
 
 /* ---- versions ---- */
 
-static void code_version(struct page *p, struct head *h, bool is_quoted)
+static void code_version(struct page *p, struct head *h, const struct inode_row *file)
 {
-	code_origin(p, &h->o, is_quoted);
+	code_origin(p, &h->o, file);
 	page_signed(p, SERIES_NS, &h->mtime_ns);
-	p->muted += is_quoted;
 	page_content(p, &h->content);
-	p->muted -= is_quoted;
-	if (is_quoted && p->hashed && !p->r.bad)
-		manifest_identity(p->hashed, h->content);
 }
 
 void page_registers_version(struct page *p, struct head *h)
 {
-	code_version(p, h, false);
+	code_version(p, h, NULL);
 }
 
 static int compare_dots(const void *a, const void *b)
@@ -138,18 +142,16 @@ void page_registers_versions(struct page *p, struct inode_row *i)
 	i->heads = code_array(p, i->heads, &i->heads_count, sizeof(*i->heads));
 	for (uint32_t k = 0; k < i->heads_count; k++) {
 		struct head *h = &i->heads[k];
-		bool is_quoted = p->w && inode_derived(i->id) && h->o.dot.inc == i->born.inc;
+		bool flag = p->w && is_quoted(i, &h->o);
 
-		page_flag(p, &is_quoted);
-		code_version(p, h, is_quoted);
+		page_flag(p, &flag);
+		code_version(p, h, i);
 		page_require(p, k == 0 || compare_stamps(&h[-1].o, &h->o) >= 0);
 	}
 	if (!p->w && i->heads_count > 1)
 		require_distinct_heads(p, i);
-	p->muted++;
-	i->gone = code_origins(p, i->gone, &i->gone_count);
-	p->muted--;
-	i->discards = code_origins(p, i->discards, &i->discards_count);
+	i->gone = code_origins(p, i->gone, &i->gone_count, i);
+	i->discards = code_origins(p, i->discards, &i->discards_count, NULL);
 }
 
 /* ---- inodes ---- */
@@ -243,7 +245,7 @@ static void code_link_head(struct page *p, struct link_head *h)
 	uint32_t flags = (h->has_place ? HAS_PLACE : 0) | (h->has_prev ? HAS_PREV : 0) |
 			 (h->pinned ? IS_PINNED : 0);
 
-	code_origin(p, &h->o, false);
+	code_origin(p, &h->o, NULL);
 	page_signed(p, SERIES_MS, &h->wall_ms);
 	page_u32(p, &flags, LINK_FLAGS);
 	h->has_place = flags & HAS_PLACE;

@@ -509,10 +509,37 @@ static void drop_dir(struct view *v, const struct rkey *key, struct bytes value)
 		forget_inode_now(v, &i);
 }
 
+static bool is_seen_by_gone(struct view *v, const struct inode_row *i, uint32_t index)
+{
+	for (uint32_t k = 0; k < i->gone_count; k++)
+		if (k != index && reg_saw(v, &i->gone[k], &i->gone[index]))
+			return true;
+	return false;
+}
+
+/* A gone version that another gone version has seen is still listed only if that one went first.
+ * Without those, the list does not depend on the order of the records. */
+static void drop_seen_gone(struct view *v, const struct rkey *key, struct bytes value)
+{
+	auto_inode i = {0};
+
+	(void)value;
+	if (!cells_inode(v, rows_key_inode_at(key, key->len - INODE_ID_LEN), &i))
+		return;
+	const uint32_t before = i.gone_count;
+
+	for (uint32_t k = before; k-- > 0;)
+		if (is_seen_by_gone(v, &i, k))
+			i.gone[k] = i.gone[--i.gone_count];
+	if (i.gone_count < before)
+		cells_put_inode(v, &i);
+}
+
 static const struct rows_phase drop_phases[] = {
 	{{TABLE_VIEW, ROW_MARK, MARK_DEAD}, drop_file},
 	{{TABLE_VIEW, ROW_MARK, MARK_HEAD}, drop_heads},
 	{{TABLE_VIEW, ROW_MARK, MARK_DEAD}, drop_dir},
+	{{TABLE_VIEW, ROW_LISTED}, drop_seen_gone},
 };
 
 enum err tombstones_drop(struct view *v, struct rows_pass *pass)

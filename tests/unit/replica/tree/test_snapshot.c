@@ -180,6 +180,158 @@ static void test_hash_covers_the_tree(void **state)
 	fix_free(f);
 }
 
+enum { PROMOTER = 3, EDITOR = 4 };
+
+/* Apply a version of one chunk, whose author has seen one bundle of the promoter. */
+static struct version write_chunk(struct fix *f, struct record r, struct dot dot,
+				  struct wr *manifest)
+{
+	struct manifest m = {.size = 5000, .count = 1};
+	struct vector *vec = vector_new(&(struct where){PROMOTER, dot.op}, 1);
+
+	m.at[0] = (struct entry){.kind = ENTRY_CHUNK, .len = m.size, .epoch = 1, .stored = 99};
+	m.at[0].id.b[0] = m.at[0].name.b[0] = (uint8_t)(dot.inc + 8 * dot.op);
+	wr_reset(manifest);
+	manifest_encode(manifest, &m);
+	r.kind = REC_CONTENT;
+	r.content.content = wr_view(manifest);
+	assert_int_equal(fix_foreign(f, &r, dot.inc, dot.op, ++f->t, vec), ERR_OK);
+	vector_unref(vec);
+	return (struct version){.dot = dot, .t = r.t, .in = r.in, .content = r.content.content};
+}
+
+static struct inode_id promote(struct fix *f, struct inode_id file, struct version version,
+			       uint64_t op)
+{
+	struct record r = {.kind = REC_INODE, .inode = hash_copy_id(file, version.dot)};
+	struct vector *vec = vector_new(&version.in, 1);
+
+	r.ino = (struct rec_inode){.type = TYPE_FILE,
+				   .born = {version.t, version.dot.inc},
+				   .has_origin = true,
+				   .origin_inode = file,
+				   .origin = version};
+	assert_int_equal(fix_foreign(f, &r, PROMOTER, op, ++f->t, vec), ERR_OK);
+	vector_unref(vec);
+	return r.inode;
+}
+
+/* A file with two gone versions, their promoted copies, and an edit of the second copy. */
+static struct fix *promoted_copies(void)
+{
+	struct fix *f = fix_new();
+	struct record r = {.inode = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "text")};
+	struct dot base = {EDITOR, 1};
+	auto_wr manifest = {0};
+
+	(void)promote(f, r.inode, write_chunk(f, r, (struct dot){B, 1}, &manifest), 2);
+	r.inode = promote(f, r.inode, write_chunk(f, r, base, &manifest), 3);
+	r.content = (struct rec_content){.bases = &base, .bases_count = 1};
+	(void)write_chunk(f, r, (struct dot){EDITOR, 3}, &manifest);
+	return f;
+}
+
+/* Zero the values that peerfs-snapshot(5) exempts from the digest. */
+static void clear_exempt(struct snapshot_item *item)
+{
+	struct inode_row *i = &item->inode;
+
+	i->changed_t = item->dir.touched_t = item->dir.late = 0;
+	i->wall_ms = item->dir.mtime_ms = 0;
+	for (uint32_t k = 0; k < item->link.count; k++)
+		item->link.heads[k].o.time_ms = 0;
+	for (uint32_t k = 0; k < i->gone_count; k++)
+		i->gone[k].time_ms = 0;
+	for (uint32_t k = 0; k < i->heads_count; k++) {
+		struct origin *o = &i->heads[k].o;
+
+		o->time_ms = 0;
+		if (inode_derived(i->id))
+			*o = (struct origin){.dot = o->dot, .t = o->t, .in = {B, 1}};
+	}
+	if (!inode_derived(i->id))
+		return;
+	i->born.t = 0;
+	i->made_ms = 0;
+}
+
+static struct hash hash_without_exempt(struct view *v)
+{
+	auto_wr page = {0}, cleared = {0};
+	auto_item item = {0};
+	struct hash h;
+
+	assert_int_equal(snapshot_export(v, &(struct snapshot_cursor){0}, SIZE_MAX, &page), ERR_OK);
+	auto_page from = page_reader(NULL, PAGE_SNAPSHOT, wr_view(&page));
+	auto_page to = page_writer(v, PAGE_SNAPSHOT, &cleared);
+
+	while (page_has_more(&from)) {
+		snapshot_item_code(&from, &item);
+		clear_exempt(&item);
+		snapshot_item_code(&to, &item);
+	}
+	assert_int_equal(page_error(&from), ERR_OK);
+	assert_int_equal(page_error(&to), ERR_OK);
+	hash_blake(wr_view(&cleared), &h);
+	return h;
+}
+
+/* A changed bit is refused, changes the hash, or changes no register except in an exempt value. */
+static void test_hash_covers_the_registers(void **state)
+{
+	struct fix *f = promoted_copies();
+	const struct hash honest = hash_of(f), registers = hash_without_exempt(f->v);
+	auto_wr pages = {0};
+	unsigned unnoticed = 0;
+
+	(void)state;
+	assert_int_equal(pages_export(f->v, SIZE_MAX, &pages), ERR_OK);
+	for (size_t bit = 32; bit < 8 * pages.len; bit++) {
+		struct fix *copy = fix_new();
+
+		pages.at[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		if (!pages_import(copy->v, wr_view(&pages)) && is_same(hash_of(copy), honest)) {
+			unnoticed++;
+			if (!is_same(hash_without_exempt(copy->v), registers))
+				fail_msg("byte %zu of %zu", bit / 8, pages.len);
+		}
+		pages.at[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		fix_discard(copy);
+	}
+	assert_true(unnoticed > 0);
+	fix_free(f);
+}
+
+/* Two devices drop a version each.  The second version has seen the first. */
+static void test_hash_of_gone_versions(void **state)
+{
+	struct vector *vec = vector_new(&(struct where){B, 2}, 1);
+	struct hash h[2];
+
+	(void)state;
+	for (unsigned order = 0; order < 2; order++) {
+		struct fix *f = fix_new();
+		struct record r = {.kind = REC_CONTENT, .content = {.dropped = true}};
+
+		r.inode = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "text");
+		assert_int_equal(pages_mark(f->v), ERR_OK);
+		foreign_content(f, 1, r.inode, "first");
+		foreign_content(f, 2, r.inode, "second");
+		for (unsigned k = 0; k < 2; k++) {
+			struct dot base = {B, 1 + (k ^ order)};
+
+			r.content.bases = &base;
+			r.content.bases_count = 1;
+			assert_int_equal(fix_foreign(f, &r, B + base.op, 1, f->t + 9, vec), ERR_OK);
+		}
+		assert_int_equal(pages_prune(f->v), ERR_OK);
+		h[order] = hash_of(f);
+		fix_free(f);
+	}
+	assert_true(is_same(h[0], h[1]));
+	vector_unref(vec);
+}
+
 static bool travelled_twice(void *arg, struct dot dot, uint32_t k, struct where *ret)
 {
 	(void)arg;
@@ -547,6 +699,8 @@ int main(void)
 		cmocka_unit_test(test_any_page_size),
 		cmocka_unit_test(test_large_tree),
 		cmocka_unit_test(test_hash_covers_the_tree),
+		cmocka_unit_test(test_hash_covers_the_registers),
+		cmocka_unit_test(test_hash_of_gone_versions),
 		cmocka_unit_test(test_hash_of_a_repeated_record),
 		cmocka_unit_test(test_flawed_pages),
 		cmocka_unit_test(test_each_access_may_fail),
