@@ -5,6 +5,9 @@
  * A page is a list of items, each of which starts with its kind.  Details are kept only for the
  * bundles after the seen vector, because later bundles can name no others.  Runs of dots within it
  * are joined, so a checkpoint has one run for each writer id instead of one for each bundle.
+ *
+ * A member verifies the pages by importing them and exporting the result.  The import therefore
+ * refuses an item that the export would leave out.
  */
 #include "replica/oplog/log_pages.h"
 #include "replica/oplog/log_base.h"
@@ -328,12 +331,20 @@ static enum err import_log(struct log *l, struct rd *r)
 	return e ? e : log_arrivals_put_tag(l, last, bundle_tag_of(&i.last));
 }
 
+static bool has_branch(const struct log *l, uint64_t inc)
+{
+	for (uint32_t k = 0; k < l->incs_count; k++)
+		if (l->incs[k].trunk.inc == inc)
+			return true;
+	return false;
+}
+
 static enum err import_fork(struct log *l, struct rd *r)
 {
 	const struct where at = get_where(r);
 
 	if (r->bad || !at.inc || at.seq != vector_get(l->base.cut, at.inc) ||
-	    l->forks_count >= 2 * LOG_INCARNATIONS_MAX)
+	    l->forks_count >= 2 * LOG_INCARNATIONS_MAX || !has_branch(l, at.inc))
 		return fail(ERR_MALFORMED);
 	return log_fork_set(l, at);
 }
@@ -344,7 +355,7 @@ static enum err import_tag(struct log *l, struct rd *r)
 	struct bundle_tag tag;
 
 	rd_copy(r, tag.b, BUNDLE_TAG);
-	if (r->bad || !log_base_has(l, in))
+	if (r->bad || !log_base_has(l, in) || in.seq < vector_get(l->base.seen, in.inc))
 		return fail(ERR_MALFORMED);
 	return log_arrivals_put_tag(l, in, tag);
 }
