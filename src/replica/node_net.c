@@ -121,6 +121,24 @@ static enum err end_rejoin(struct node *n, struct peer *inviter)
 	return step_act(&n->step, ACT_JOINED) ? end_join(n, inviter) : fail(ERR_NOMEM);
 }
 
+static bool is_held_by_no_peer(void *spread, const struct bundle *b)
+{
+	for (uint32_t k = 0; k < spread_count(spread); k++)
+		if (vector_get(spread_at(spread, k)->theirs, b->head.inc) >= b->head.seq)
+			return false;
+	return true;
+}
+
+/* Return true if a bundle's author has left, and no peer can send the bundles that it waits for. */
+static bool is_abandoned(void *node, const struct bundle *b)
+{
+	const struct node *n = node;
+
+	return roster_has(n->roster, &b->head.roster) &&
+	       roster_role(n->roster, &b->head.device) == ROLE_NONE &&
+	       is_held_by_no_peer(n->spread, b);
+}
+
 /* The roster has grown: keys, sessions and bundles that waited may follow. */
 static enum err roster_grew(struct node *n, const struct peer *from)
 {
@@ -149,6 +167,7 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 		e = roster_sync_push(&n->roster_sync, &n->step, from);
 	if (!e)
 		e = part_with_strangers(n);
+	log_drop_waiting(n->log, is_abandoned, n);
 	spread_owe(n->spread);
 	if (!e)
 		e = node_accept_decided(n);
@@ -413,14 +432,6 @@ static bool names_unknown_record(void *roster, const struct bundle *b)
 	return !roster_has(roster, &b->head.roster);
 }
 
-static bool is_held_by_no_peer(void *spread, const struct bundle *b)
-{
-	for (uint32_t k = 0; k < spread_count(spread); k++)
-		if (vector_get(spread_at(spread, k)->theirs, b->head.inc) >= b->head.seq)
-			return false;
-	return true;
-}
-
 void node_net_drop_unheld(struct node *n)
 {
 	if (log_base_number(n->log))
@@ -434,6 +445,7 @@ enum err node_net_on_down(struct node *n, struct event *ev)
 	spread_down(n->spread, ev->peer);
 	/* The record may have been lost with that peer, and the bundle would wait for ever. */
 	log_drop_waiting(n->log, names_unknown_record, n->roster);
+	log_drop_waiting(n->log, is_abandoned, n);
 	return ERR_OK;
 }
 
