@@ -645,7 +645,10 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 
 	const bool same = mine ? promise_equal(&mine->promise, &st->promise) : !st->promise.through;
 
+	/* A fork or a load can take away bundles that the last acknowledgement names.  It would
+	 * then never count. */
 	if (mine && same && mine->t > st->past_t && vector_equal(mine->latest.acked, acked) &&
+	    vector_covers(held, mine->latest.held) &&
 	    short_logs(mine->latest.held, acked) == short_logs(held, acked) &&
 	    memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) == 0)
 		return ERR_OK;
