@@ -20,14 +20,15 @@
  *						no content for a name
  *	'H' 'p' inode ~t inc op			since, origin of a removal in a held bundle
  *	'H' 'Q' inc op				since; such a version replaces this one
- *	'H' 'r' n inode				since, writer
+ *	'H' 'r' n inode writer			since, writer
  *	'H' 'i' inode				since, writer, row of 'I' without heads
  *	'H' 'x' inode key			since, writer, row of 'X'
- *	'H' 'o' copy				since, writer, inode, dot
+ *	'H' 'o' copy writer			since, writer, inode, dot
  *	'H' 'f' inode ~t inc op			since, origins of the versions it follows
  *
  * ~t: clocks run backwards in keys, so that the latest comes first.  writer: the dot of the record
- * that wrote the row; for a collected inode, its last removal.
+ * that wrote the row; for a collected inode, its last removal.  Concurrent records can remove
+ * the same name or end the same copy.  Each has its own row, because any of them may be rejected.
  */
 #include "replica/tree/history.h"
 #include "base/hash.h"
@@ -152,26 +153,6 @@ void history_take_bundle(struct view *v, const struct history_version *imported)
 	rows_flush(v);
 }
 
-void history_take_writer(struct view *v, const struct rkey *k, struct bytes imported)
-{
-	auto_wr own = {0}, row = {0};
-
-	if ((k->b[1] != ROW_REMOVED && k->b[1] != ROW_ORIGIN) || !v->hooks.has_record)
-		return;
-	const struct dot writer = history_writer_of(v, k, imported);
-
-	if (history_is_lost(v, writer) || !rows_get(v, k, &own))
-		return;
-	struct rd r = rd_of(wr_view(&own));
-	int64_t since_ms;
-
-	(void)history_rows_get_head(&r, &since_ms);
-	history_rows_put_head(&row, since_ms, writer);
-	wr_bytes(&row, rd_bytes(&r, rd_left(&r)));
-	put(v, k, &row);
-	rows_flush(v);
-}
-
 /* A version may have been imported as ended before its own record came. */
 static void drop_imported(struct view *v, struct inode_id file, const struct origin *version)
 {
@@ -181,28 +162,22 @@ static void drop_imported(struct view *v, struct inode_id file, const struct ori
 		rows_del(v, &k);
 }
 
-/* Return the writer for a row that several records may write.  An accepted one stays, because the
- * row does not count once its writer is lost. */
-static struct dot lasting_writer(struct view *v, const struct rkey *k, const struct record *r)
-{
-	struct bytes value;
-
-	if (!v->hooks.has_record || !rows_peek(v, k, &value))
-		return r->dot;
-	const struct dot writer = history_writer_of(v, k, value);
-
-	return !writer.op || history_is_lost(v, writer) ? r->dot : writer;
-}
-
-void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r)
+void history_copy_again(struct view *v, struct inode_id file, struct dot dot,
+			const struct record *r)
 {
 	struct rkey k = key_inode(ROW_ORIGIN, hash_copy_id(file, dot));
 	auto_wr w = {0};
 
-	history_rows_put_head(&w, since(v, r), lasting_writer(v, &k, r));
+	rows_key_inode(&k, (struct inode_id){r->dot.inc, r->dot.op});
+	history_rows_put_head(&w, since(v, r), r->dot);
 	ids_key_inode(&w, file);
 	ids_key_inode(&w, (struct inode_id){dot.inc, dot.op});
 	put(v, &k, &w);
+}
+
+void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r)
+{
+	history_copy_again(v, file, dot, r);
 	if (r->kind == REC_INODE)
 		drop_imported(v, r->inode, &(struct origin){.dot = dot, .t = r->ino.origin.t});
 }
@@ -309,7 +284,8 @@ void history_removed(struct view *v, const struct record *r)
 
 	rows_key_name(&k, r->link.name);
 	rows_key_inode(&k, r->inode);
-	history_rows_put_head(&w, since(v, r), lasting_writer(v, &k, r));
+	rows_key_inode(&k, (struct inode_id){r->dot.inc, r->dot.op});
+	history_rows_put_head(&w, since(v, r), r->dot);
 	put(v, &k, &w);
 }
 
@@ -380,18 +356,19 @@ bool history_has_held(struct view *v, struct inode_id file)
 /* Raise *since_ms to the date at which a name of a file was removed.  False: it is not known. */
 static bool date_removal(struct view *v, const struct link_row *l, int64_t *since_ms)
 {
-	struct rkey k = key_of(ROW_REMOVED);
+	struct walk w = history_formers(l->n);
 	struct bytes value;
+	bool is_known = false;
 
-	rows_key_name(&k, l->n);
-	rows_key_inode(&k, l->id);
-	if (!rows_peek(v, &k, &value))
-		return false;
-	struct rd r = rd_of(value);
-	const int64_t date_ms = (int64_t)rd_u64(&r);
+	rows_key_inode(&w.prefix, l->id);
+	while (rows_each_peek(v, &w, &value)) {
+		struct rd r = rd_of(value);
+		const int64_t date_ms = (int64_t)rd_u64(&r);
 
-	*since_ms = MAX(*since_ms, date_ms);
-	return true;
+		*since_ms = MAX(*since_ms, date_ms);
+		is_known = true;
+	}
+	return is_known;
 }
 
 void history_removal(struct view *v, const struct inode_row *i, struct history_version *ret)
@@ -615,12 +592,15 @@ bool history_is_lost(struct view *v, struct dot record)
 	return record.op && v->hooks.has_record && !v->hooks.has_record(v->hooks.arg, record);
 }
 
-/* Return true if a row exists, and the tree has the record that wrote it. */
-static bool has_accepted_writer(struct view *v, const struct rkey *k)
+/* Walk to the next row whose writer the tree has. */
+static bool next_accepted(struct view *v, struct walk *w)
 {
 	struct bytes value;
 
-	return rows_peek(v, k, &value) && !history_is_lost(v, history_writer_of(v, k, value));
+	while (rows_each_peek(v, w, &value))
+		if (!history_is_lost(v, history_writer_of(v, &w->at, value)))
+			return true;
+	return false;
 }
 
 struct walk history_formers(struct name_id n)
@@ -633,13 +613,19 @@ struct walk history_formers(struct name_id n)
 
 bool history_formers_next(struct view *v, struct walk *w, struct inode_id *ret)
 {
-	do {
-		if (!rows_each(v, w, NULL))
+	const struct inode_id previous =
+		w->begun ? rows_key_inode_at(&w->at, w->prefix.len) : (struct inode_id){0, 0};
+
+	while (next_accepted(v, w)) {
+		struct rd r = {.at = w->at.b + w->prefix.len, .end = w->at.b + w->at.len};
+
+		*ret = ids_rd_key_inode(&r);
+		if (damaged(v, &r))
 			return false;
-	} while (!has_accepted_writer(v, &w->at));
-	struct rd r = {.at = w->at.b + w->prefix.len, .end = w->at.b + w->at.len};
-	*ret = ids_rd_key_inode(&r);
-	return !damaged(v, &r);
+		if (!inode_equal(*ret, previous))
+			return true;
+	}
+	return false;
 }
 
 bool history_name_after(struct view *v, struct inode_id parent, struct bytes after,
@@ -696,10 +682,10 @@ bool history_xattr(struct view *v, struct inode_id id, struct bytes after, struc
 
 bool history_origin(struct view *v, struct inode_id id, struct inode_id *file, struct dot *dot)
 {
-	struct rkey k = key_inode(ROW_ORIGIN, id);
+	struct walk origins = {.prefix = key_inode(ROW_ORIGIN, id)};
 	auto_wr w = {0};
 
-	if (!inode_derived(id) || !rows_get(v, &k, &w))
+	if (!inode_derived(id) || !rows_each(v, &origins, &w))
 		return false;
 	struct rd r = rd_of(wr_view(&w));
 	(void)rd_span(&r, HISTORY_VALUE_HEAD);
@@ -719,9 +705,9 @@ bool history_was_copy(struct view *v, const struct history_version *h)
 
 bool history_was_accepted_copy(struct view *v, const struct history_version *h)
 {
-	const struct rkey k = key_inode(ROW_ORIGIN, hash_copy_id(h->inode, h->h.o.dot));
+	struct walk w = {.prefix = key_inode(ROW_ORIGIN, hash_copy_id(h->inode, h->h.o.dot))};
 
-	return has_accepted_writer(v, &k);
+	return next_accepted(v, &w);
 }
 
 uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,

@@ -58,6 +58,9 @@ void history_took(struct view *v, struct inode_id i, const struct head *h, const
 /* Record r drops version dot of a file, which somebody had as a conflict copy, or makes it a file
  * of its own; whatever else ended that version before. */
 void history_copy(struct view *v, struct inode_id file, struct dot dot, const struct record *r);
+/* Note that record r promotes a copy which another record has promoted already. */
+void history_copy_again(struct view *v, struct inode_id file, struct dot dot,
+			const struct record *r);
 /* Version r came and others stand beside it: it is told which ones it follows, for its author may
  * have seen the others, too. */
 void history_followed(struct view *v, const struct record *r);
@@ -140,9 +143,6 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 			 struct origin ret[HISTORY_FOLLOWS_MAX]);
 /* Let the row of a version name the bundle that an imported row for the same version names. */
 void history_take_bundle(struct view *v, const struct history_version *imported);
-/* Let the row of a removal or a copy name the writer of an imported one, if that is accepted.  The
- * row's own writer may be quarantined later. */
-void history_take_writer(struct view *v, const struct rkey *k, struct bytes imported);
 /* Return true if the tree lacks a record, although the history may still have its rows.  It was
  * quarantined, or was lost when this device loaded a checkpoint. */
 bool history_is_lost(struct view *v, struct dot record);

@@ -197,21 +197,30 @@ static void code_name(struct coder *c)
 	code_time(c);
 }
 
+static void store_writer(struct coder *c, struct dot writer)
+{
+	store(c, KEY, writer.inc);
+	store(c, KEY, writer.op);
+}
+
 static void code_copy_origin(struct coder *c)
 {
-	(void)code_dot(c, VALUE);
+	const struct dot writer = code_dot(c, VALUE);
 	const struct inode_id file = code_inode(c, VALUE_BIG_ENDIAN);
 	const struct dot version = code_dot(c, VALUE_BIG_ENDIAN);
 
 	if (c->new_key)
 		rows_key_inode(c->new_key, hash_copy_id(file, version));
+	store_writer(c, writer);
 }
 
 static void code_removed(struct coder *c)
 {
-	(void)code_dot(c, VALUE);
+	const struct dot writer = code_dot(c, VALUE);
+
 	code_name_id(c, KEY);
 	(void)code_inode(c, KEY);
+	store_writer(c, writer);
 }
 
 static void code_save(struct coder *c)

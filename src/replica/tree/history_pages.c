@@ -335,8 +335,6 @@ static void add_row(struct view *v, const struct rkey *key, struct bytes value)
 	if (rows_has(v, key)) {
 		if (is_version)
 			history_take_bundle(v, &version);
-		else
-			history_take_writer(v, key, value);
 		return;
 	}
 	if (is_in_registers(v, key, value))

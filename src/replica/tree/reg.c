@@ -559,6 +559,7 @@ enum err reg_apply_inode(struct view *v, const struct record *r, bool *done)
 			cells_name(v, &i.birth, 1);
 	} else {
 		promoted_again(v, &i, &first);
+		history_copy_again(v, n->origin_inode, n->origin.dot, r);
 	}
 	for (uint32_t k = 0; n->has_origin && k < n->attrs_count; k++)
 		(void)set_attr(v, &i, &n->attrs[k].v, n->attrs[k].stamp);

@@ -441,6 +441,42 @@ static void test_held_rows_and_impossible_cursors(void **state)
 	fix_free(f);
 }
 
+static bool is_not_from(void *rejected, struct dot record)
+{
+	return record.inc != *(const uint64_t *)rejected;
+}
+
+/* Two devices remove the same name and drop the same copy.  Either may be rejected later. */
+static void test_a_row_outlasts_one_of_its_writers(void **state)
+{
+	static uint64_t rejected;
+	const struct history_version copied = {.inode = {1, 1}, .h.o.dot = {1, 2}};
+	struct record removal = {.kind = REC_LINK, .inode = copied.inode, .link.name = {7, 1, 0}};
+	struct fix *f = start();
+	struct inode_id former;
+
+	(void)state;
+	for (uint64_t writer = 2; writer <= 3; writer++) {
+		removal.dot = (struct dot){writer, 1};
+		history_removed(f->v, &removal);
+		history_copy(f->v, copied.inode, copied.h.o.dot, &removal);
+		rows_flush(f->v);
+	}
+	for (rejected = 2; rejected <= 4; rejected++) {
+		struct walk formers = history_formers(removal.link.name);
+		struct fix *to = start();
+
+		copy(f, &everything, to);
+		to->v->hooks.has_record = is_not_from;
+		to->v->hooks.arg = &rejected;
+		assert_true(history_formers_next(to->v, &formers, &former));
+		assert_false(history_formers_next(to->v, &formers, &former));
+		assert_true(history_was_accepted_copy(to->v, &copied));
+		fix_free(to);
+	}
+	fix_free(f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -450,6 +486,7 @@ int main(void)
 		cmocka_unit_test(test_history_ahead_of_the_registers),
 		cmocka_unit_test(test_filters),
 		cmocka_unit_test(test_two_enders),
+		cmocka_unit_test(test_a_row_outlasts_one_of_its_writers),
 		cmocka_unit_test(test_a_late_record_takes_no_version_away),
 		cmocka_unit_test(test_an_expired_base_of_a_conflict_stays),
 		cmocka_unit_test(test_thinned_versions_are_left_out),
