@@ -181,6 +181,7 @@ static enum err send_page(struct node *n, const struct peer *to, const struct hi
 	const int64_t expired_ms = cutoff_ms(n, node_clock_expiry_ms(n));
 	const struct history_filter filter = {.arg = n->log,
 					      .wants = ended_within_base,
+					      .cut = log_base_cut(n->log),
 					      .cutoff_ms = MAX(ask->start_ms, expired_ms)};
 	struct snapshot_cursor at = {.phase = 0};
 	struct notes_history note = {0};

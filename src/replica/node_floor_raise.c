@@ -39,10 +39,13 @@ static bool has_ended_within(void *covered, struct dot ender)
 }
 
 /* Expired rows are exported too: the collector may still need a version whose end is not stable. */
-static enum err export_history(struct node *n, struct floor_export *x)
+static enum err export_history(struct node *n, const struct checkpoint *c, struct floor_export *x)
 {
 	const struct history_filter filter = {.arg = x->covered,
-					      .wants = x->is_load ? NULL : has_ended_within};
+					      .wants = x->covered ? has_ended_within : NULL,
+					      .lacks_base = x->is_load && x->covered,
+					      .cut = x->is_load ? NULL : c->head.cut,
+					      .wants_all = x->is_load};
 	const size_t bytes = n->config.checkpoint_bytes ? n->config.checkpoint_bytes : PAGE_BYTES;
 	struct wr page = {0};
 	enum err e = history_pages_export(n->view, &x->history, &filter, bytes, &page);
@@ -129,7 +132,9 @@ static enum err begin_export(struct node *n, const struct checkpoint *c, bool is
 				   .purged = purged_in_base(n),
 				   .from = n->step.journal_at,
 				   .uses = {.key_len = 1, .key = {TABLE_USED}}};
-	return x->has_history || is_load ? ERR_OK : covered_new(n->checkpoints, c, &x->covered);
+	if (x->has_history || (is_load && !log_held(n->log)))
+		return ERR_OK;
+	return covered_new(n->checkpoints, c, &x->covered);
 }
 
 /* Export the next page for a checkpoint.  Returns ERR_AGAIN until the export is complete. */
@@ -141,7 +146,7 @@ static enum err export_some(struct node *n, const struct checkpoint *c, bool is_
 	enum err e = goes_on ? ERR_OK : begin_export(n, c, is_load);
 
 	if (!e && !x->has_history)
-		e = export_history(n, x);
+		e = export_history(n, c, x);
 	if (!e && x->has_history)
 		e = export_uses(n, x);
 	if (!e && !x->has_uses)

@@ -211,10 +211,12 @@ static bool ended_within_base(void *log, struct dot ender)
 static enum err copy_history(struct node *n, struct node_rebuild *r)
 {
 	const enum floor_history wanted = r->premises.history;
-	const struct history_filter filter = {.arg = r->shadow->log,
-					      .wants = ended_within_base,
-					      .base = r->shadow->view,
-					      .wants_all = wanted == FLOOR_HISTORY_ALL};
+	const struct history_filter filter = {
+		.arg = r->shadow->log,
+		.wants = ended_within_base,
+		.base = r->shadow->view,
+		.cut = wanted == FLOOR_HISTORY_ALL ? NULL : r->premises.base->head.cut,
+		.wants_all = wanted == FLOOR_HISTORY_ALL};
 	struct wr page = {0};
 
 	if (wanted == FLOOR_HISTORY_NONE || !n->have_keys)

@@ -456,7 +456,11 @@ static enum err apply_record(struct log *l, struct bundle *b, struct record *r, 
 		e = log_dots_again(l, r);
 		r->in = (struct where){l->current, 0}; /* as when the view got it, if it did */
 	}
-	return e ? e : view_apply(l->view, r);
+	if (!e)
+		e = view_apply(l->view, r);
+	const enum err kept = e == ERR_MALFORMED ? history_skip(l->view, r) : ERR_OK;
+
+	return kept ? kept : e;
 }
 
 /* *undone: it took too much.  Whose its lives are stays known. */

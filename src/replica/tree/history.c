@@ -97,8 +97,8 @@ static struct rkey key_version(enum history_row r, struct inode_id i, const stru
 	return k;
 }
 
-static void put_version(struct view *v, const struct history_version *h,
-			const struct history_sink *to)
+void history_put_version(struct view *v, const struct history_version *h,
+			 const struct history_sink *to)
 {
 	struct rkey k = key_version(ROW_VERSION, h->inode, &h->h.o);
 	auto_wr w = {0};
@@ -133,7 +133,46 @@ void history_took(struct view *v, struct inode_id i, const struct head *h, const
 		old.end = HISTORY_PROMOTED;
 	else
 		old.end = r->content.dropped ? HISTORY_DROPPED : HISTORY_REPLACED;
-	put_version(v, &old, &(struct history_sink){store, v});
+	history_put_version(v, &old, &(struct history_sink){store, v});
+}
+
+void history_end_as_skipped(struct history_version *h)
+{
+	h->end = HISTORY_GONE;
+	h->by = 0;
+	h->until_t = UINT64_MAX;
+	h->until_ms = h->h.o.time_ms;
+	h->ender = h->h.o.dot;
+	h->ender_in = h->h.o.in;
+}
+
+bool history_is_skipped(const struct history_version *h)
+{
+	return h->end == HISTORY_GONE && dot_compare(h->ender, h->h.o.dot) == 0;
+}
+
+enum err history_skip(struct view *v, const struct record *r)
+{
+	const struct rkey inode = rows_key_of_inode(TABLE_INODE, r->inode);
+
+	if (v->skips_history || r->kind != REC_CONTENT || r->content.dropped ||
+	    !r->content.content.len)
+		return ERR_OK;
+	v->bad = ERR_OK;
+	if (rows_has(v, &inode))
+		return v->bad;
+	const struct origin o = {
+		.dot = r->dot, .t = r->t, .time_ms = times_of_record(v, r), .in = r->in};
+	struct history_version skipped = {.inode = r->inode,
+					  .h = {o, r->content.mtime_ns, r->content.content},
+					  .since_ms = since(v, r)};
+
+	rows_vector_key(v, r->vec, skipped.h.o.vec);
+	history_end_as_skipped(&skipped);
+	history_note_import(v, r->t); /* the record may come again, and be applied then */
+	history_put_version(v, &skipped, &(struct history_sink){store, v});
+	rows_flush(v);
+	return v->bad;
 }
 
 /* A restored device knows only the bundle in which it has published a version again.  Others may
@@ -149,7 +188,7 @@ void history_take_bundle(struct view *v, const struct history_version *imported)
 	    (own.h.o.in.inc == in.inc && own.h.o.in.seq == in.seq))
 		return;
 	own.h.o.in = in;
-	put_version(v, &own, &(struct history_sink){store, v});
+	history_put_version(v, &own, &(struct history_sink){store, v});
 	rows_flush(v);
 }
 
@@ -406,7 +445,7 @@ void history_rows_of_inode(struct view *v, const struct inode_row *i,
 
 	for (uint32_t n = 0; n < i->heads_count; n++) {
 		last.h = i->heads[n];
-		put_version(v, &last, to);
+		history_put_version(v, &last, to);
 	}
 	bare.heads_count = bare.gone_count = bare.discards_count = 0;
 	bare.listed = 0;

@@ -74,6 +74,12 @@ void history_left(struct view *v, const struct record *r);
  * next rebuild.  Other records are ignored.  A removal needs r->in and r->vec.  ERR_IO, ERR_NOMEM.
  */
 enum err history_hold(struct view *v, const struct record *r) MUST_USE;
+/* Keep the version in a record that was skipped because the tree lacks its file, as after a
+ * checkpoint has dropped it.  Other records are ignored.  ERR_IO, ERR_NOMEM. */
+enum err history_skip(struct view *v, const struct record *r) MUST_USE;
+/* Give a version the end that history_skip() gives it: HISTORY_GONE, by its own record. */
+void history_end_as_skipped(struct history_version *h);
+bool history_is_skipped(const struct history_version *h);
 /* Before the registers of an inode are forgotten: its heads and attributes; and each row of its
  * xattrs. */
 void history_forget_xattr(struct view *v, const struct inode_row *i, const struct rkey *row,
@@ -90,6 +96,8 @@ void history_rows_of_inode(struct view *v, const struct inode_row *i,
 			   const struct history_version *removal, const struct history_sink *to);
 void history_row_of_xattr(struct view *v, const struct rkey *row, struct bytes value,
 			  const struct history_version *removal, const struct history_sink *to);
+void history_put_version(struct view *v, const struct history_version *h,
+			 const struct history_sink *to);
 /* Note that a version with this timestamp has been imported.  Its record may still come. */
 void history_note_import(struct view *v, uint64_t t);
 

@@ -20,6 +20,8 @@
 #include "replica/tree/reg.h"
 #include "replica/tree/thin.h"
 
+#define UNTIL_IF_DROPPED 0 /* as until_t of HISTORY_GONE: only for a tree without the inode */
+
 struct exporter {
 	struct view *v;
 	const struct history_filter *filter;
@@ -49,13 +51,46 @@ static bool is_thinned(struct view *v, const struct rkey *key, struct bytes valu
 }
 
 /* Every row that is exported passes through here. */
-static void put_row(void *exporter, const struct rkey *key, struct bytes value)
+static void put_item(void *exporter, const struct rkey *key, struct bytes value)
 {
 	struct exporter *x = exporter;
 
 	if (!x->purges.has_missed && !history_purge_has_row(x->v, x->purges.list, key, value) &&
 	    !is_thinned(x->v, key, value))
 		history_item_put(x->page, key, value);
+}
+
+/* Return true if the base has the bundle of a version, but has skipped its record.  No replay
+ * brings that version back. */
+static bool is_skipped_by_base(const struct exporter *x, const struct origin *version)
+{
+	if (!x->filter->cut || is_covered(x, version->dot))
+		return false;
+	const struct where in = reg_bundle_of(x->v, version);
+
+	return in.seq && in.seq <= vector_get(x->filter->cut, in.inc);
+}
+
+/* Read the row of such a version.  It may have been applied here, to a revived file. */
+static bool read_skipped(const struct exporter *x, const struct rkey *key, struct bytes value,
+			 struct history_version *ret)
+{
+	return key->b[1] == ROW_VERSION && history_read_version(x->v, key, value, ret) &&
+	       is_skipped_by_base(x, &ret->h.o) &&
+	       (history_is_skipped(ret) || !history_is_lost(x->v, ret->h.o.dot));
+}
+
+static void put_row(void *exporter, const struct rkey *key, struct bytes value)
+{
+	struct exporter *x = exporter;
+	struct history_version version;
+
+	if (!read_skipped(x, key, value, &version)) {
+		put_item(x, key, value);
+		return;
+	}
+	history_end_as_skipped(&version);
+	history_put_version(x->v, &version, &(struct history_sink){put_item, x});
 }
 
 /* A checkpoint may have dropped a file whose removal it covers, whatever else has removed it. */
@@ -125,13 +160,15 @@ static void put_deleted_xattr(struct exporter *x, const struct rkey *key, struct
 		history_row_of_xattr(x->v, key, value, &removal, &sink);
 }
 
-/* Return true if the base has dropped an inode, although it covers a record about that inode. */
+/* Return true if the base may have dropped an inode, although it covers a record about it. */
 static bool is_dropped(const struct exporter *x, struct inode_id id, struct dot record)
 {
 	const struct rkey k = rows_key_of_inode(TABLE_INODE, id);
 	struct view *base = x->filter->base;
 
-	if (!base || !is_covered(x, record))
+	if (!base)
+		return x->filter->lacks_base && is_covered(x, record);
+	if (!is_covered(x, record))
 		return false;
 	base->bad = ERR_OK;
 	const bool has = rows_has(base, &k);
@@ -146,7 +183,7 @@ static void put_revived(struct exporter *x, const struct history_name *name, str
 	const struct history_sink sink = {put_row, x};
 	struct history_version removal = {.inode = name->inode,
 					  .since_ms = name->since_ms,
-					  .until_t = UINT64_MAX,
+					  .until_t = UNTIL_IF_DROPPED,
 					  .until_ms = name->until_ms,
 					  .end = HISTORY_GONE,
 					  .ender = remover};
@@ -159,7 +196,7 @@ static void put_revived(struct exporter *x, const struct history_name *name, str
 	    (is_deleted(x->v, &i) && wants_a_removal(x, i.id)))
 		return;
 	for (uint32_t k = 0; k < i.heads_count; k++)
-		if (wants(x, i.heads[k].o.dot))
+		if (wants(x, i.heads[k].o.dot) || is_skipped_by_base(x, &i.heads[k].o))
 			i.heads[covered++] = i.heads[k];
 	i.heads_count = covered;
 	/* The removal's bundle is not known.  It only has to be stable, as all of the base is. */
@@ -210,8 +247,10 @@ static void put_stored_row(struct exporter *x, const struct rkey *key, struct by
 	const struct dot writer = history_writer_of(x->v, key, value);
 	struct history_name name = {0};
 	const bool is_name = key->b[1] == ROW_NAME && history_read_name(x->v, key, value, &name);
+	struct history_version skipped;
 
-	if (!(wants(x, writer) || may_outlive_writer(x, key, writer, &name)) ||
+	if (!(wants(x, writer) || may_outlive_writer(x, key, writer, &name) ||
+	      read_skipped(x, key, value, &skipped)) ||
 	    (since_ms < x->filter->cutoff_ms && !history_outlasts_expiry(x->v, key, value)))
 		return;
 	put_row(x, key, value);
@@ -326,6 +365,26 @@ static bool is_in_registers(struct view *v, const struct rkey *key, struct bytes
 	return (key->b[1] == ROW_INODE || key->b[1] == ROW_XATTR) && rows_has(v, &inode);
 }
 
+static void store_row(void *view, const struct rkey *key, struct bytes value)
+{
+	rows_put(view, key, value);
+}
+
+static void add_version(struct view *v, struct history_version *version)
+{
+	const struct rkey inode = rows_key_of_inode(TABLE_INODE, version->inode);
+
+	if (version->end == HISTORY_GONE && version->until_t == UNTIL_IF_DROPPED) {
+		if (rows_has(v, &inode))
+			return;
+		version->until_t = UINT64_MAX;
+	}
+	if (is_current_version(v, version))
+		return; /* I1 */
+	history_note_import(v, version->h.o.t);
+	history_put_version(v, version, &(struct history_sink){store_row, v});
+}
+
 static void add_row(struct view *v, const struct rkey *key, struct bytes value)
 {
 	struct history_version version;
@@ -337,14 +396,10 @@ static void add_row(struct view *v, const struct rkey *key, struct bytes value)
 			history_take_bundle(v, &version);
 		return;
 	}
-	if (is_in_registers(v, key, value))
-		return;
-	if (is_version) {
-		if (is_current_version(v, &version))
-			return; /* I1 */
-		history_note_import(v, version.h.o.t);
-	}
-	rows_put(v, key, value);
+	if (is_version)
+		add_version(v, &version);
+	else if (!is_in_registers(v, key, value))
+		rows_put(v, key, value);
 	rows_flush(v);
 }
 

@@ -20,6 +20,9 @@ struct history_filter {
 	 * inode that a later record has brought back here, the inode is exported as deleted.
 	 */
 	struct view *base;
+	bool lacks_base; /* there is no such view, so export every inode that it might lack */
+	/* Optional: the bundles of those records.  The versions that they skip are exported. */
+	const struct vector *cut;
 	bool wants_all; /* export everything; wants() then only describes the base */
 	int64_t cutoff_ms; /* leave out what has expired by this date, unless it is protected */
 };

@@ -483,7 +483,11 @@ enum err past_stat(struct view *v, struct inode_id id, struct view_attr *ret)
 				  .mtime_ns = i->times_at.t ? i->mtime_ns : facts_ns(i->made_ms),
 				  .made_ns = facts_ns(i->made_ms),
 				  .target = i->target};
-	if (history_versions_next(v, &w, &last) && last.end == HISTORY_GONE) {
+	bool has_last = history_versions_next(v, &w, &last);
+
+	while (has_last && history_is_skipped(&last))
+		has_last = history_versions_next(v, &w, &last);
+	if (has_last && last.end == HISTORY_GONE) {
 		ret->version = last.h.o.dot;
 		if (stamp_compare(reg_stamp(&last.h.o), i->times_at) > 0)
 			ret->mtime_ns = last.h.mtime_ns;
@@ -755,6 +759,18 @@ static void list_add(struct view *v, struct past_versions *l, const struct histo
 	}
 }
 
+/* List the versions that a device wrote after the removal, and that could not revive the file. */
+static void list_skipped(struct view *v, struct past_versions *l, const struct stay *s)
+{
+	struct walk w = history_versions(s->inode, UINT64_MAX);
+	auto_past h = {0};
+
+	for (uint32_t k = 0;
+	     k < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h) && h.h.o.t > s->until_t; k++)
+		if (history_is_skipped(&h))
+			list_add(v, l, &h, s, PAST_REMOVED);
+}
+
 /* The versions that one inode had while it was at the name, and before. */
 static void list_stay(struct view *v, struct past_versions *l, const struct stay *s)
 {
@@ -782,6 +798,8 @@ static void list_stay(struct view *v, struct past_versions *l, const struct stay
 	const uint32_t before = l->count;
 	while (l->count - before < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h))
 		list_add(v, l, &h, s, state_of(v, &h));
+	if (s->gone && !s->gone->moved)
+		list_skipped(v, l, s);
 }
 
 static int later_first(const void *a, const void *b)

@@ -363,6 +363,104 @@ static void test_the_history_within_the_base_survives_past_rebuilds(void **state
 	}
 }
 
+/* ---- files that the base has dropped ---- */
+
+static unsigned count_versions(struct side *s, const char *name)
+{
+	struct past_versions list = {0};
+	struct past_dir root;
+
+	past_root(&root);
+	const enum err e = past_versions(s->node->view, &root, bytes_text(name), &list);
+	const unsigned count = list.count;
+
+	assert_true(e == ERR_OK || e == ERR_NOENT);
+	past_versions_fini(&list);
+	return count;
+}
+
+static void restore(struct side *s, const struct side *image)
+{
+	pair_unlink(&p);
+	pair_put_back(s, image);
+	pair_start(s);
+}
+
+/* A removes the file and makes a checkpoint.  B then goes back to a store that has the file. */
+static void drop_file_and_restore(void)
+{
+	begin(ROLE_WRITER);
+	const struct side image = p.b;
+
+	OK(pair_unlink_name(&p.a, "file"));
+	pass(1);
+	checkpoint();
+	restore(&p.b, &image);
+}
+
+static void test_versions_of_a_dropped_file_enter_the_history(void **state)
+{
+	(void)state;
+	drop_file_and_restore();
+	edit(&p.b, 2);
+	pair_link(&p);
+	pass(30);
+	assert_int_equal(count_versions(&p.a, "file"), 3);
+	checkpoint();
+	assert_new_index_is_equal(&p.a);
+	assert_int_equal(count_versions(&p.a, "file"), 3);
+	pair_link(&p);
+	truncate_now(&p.a);
+	assert_new_index_is_equal(&p.a);
+	assert_int_equal(count_versions(&p.a, "file"), 3);
+}
+
+/* B and a third member go back to old stores.  An edit of that member revives the file on B. */
+static void revive_file_on_b(void)
+{
+	begin(ROLE_WRITER);
+	struct side *c = pair_add(&p, "third");
+
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	(void)pair_connect(&p.a, &p.b);
+	pass(10);
+	const struct side with_file = *c;
+
+	OK(pair_unlink_name(&p.a, "file"));
+	pass(1);
+	const struct side without_file = p.b;
+
+	pair_put(&p.a, "later", bytes_text("later"));
+	pass(1);
+	checkpoint();
+	pair_disconnect(&p, p.extra[0].session);
+	restore(c, &with_file);
+	restore(&p.b, &without_file);
+	edit(c, 1);
+	pair_meet(&p.b, c);
+	pass(5);
+	assert_int_equal(pair_entries(&p.b), 1);
+}
+
+static void test_a_load_journals_the_history_of_a_revived_file(void **state)
+{
+	struct past_entry entry;
+	struct view_attr attr;
+	struct past_dir root;
+
+	(void)state;
+	revive_file_on_b();
+	pair_meet(&p.a, &p.b);
+	for (unsigned k = 0; k < 10000 && !node_floor_number(p.b.node); k++)
+		if (!pair_run_one(&p))
+			pair_wait(&p, 4000);
+	assert_int_equal(node_floor_number(p.b.node), 1);
+	assert_new_index_is_equal(&p.b);
+	past_root(&root);
+	OK(past_lookup(p.b.node->view, &root, bytes_text("file"), PAST_NOW, &entry));
+	OK(past_stat(p.b.node->view, entry.inode, &attr));
+}
+
 /* ---- ended logs ---- */
 
 static void truncate_both(void)
@@ -422,6 +520,8 @@ int main(void)
 		TEST(test_the_history_outlasts_its_bundles),
 		TEST(test_unpublished_records_cross_the_floor),
 		TEST(test_the_history_within_the_base_survives_past_rebuilds),
+		TEST(test_versions_of_a_dropped_file_enter_the_history),
+		TEST(test_a_load_journals_the_history_of_a_revived_file),
 		TEST(test_ended_logs_leave_the_vectors),
 	};
 
