@@ -17,6 +17,7 @@
  * log has forked (log_fork.c).
  */
 #include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
 #include "replica/tree/alerts.h"
 
 void node_accept_head(struct node *n, struct hash *ret)
@@ -497,7 +498,9 @@ uint64_t node_rebuild_due(const struct node *n)
 	if (!write_state_is_started(&n->write) || !n->unsettled || n->rebuild ||
 	    outbox_busy(n->outbox))
 		return UINT64_MAX;
-	return worth > ahead && !log_partial(n->log) ? worth - ahead : 0;
+	if (log_partial(n->log) || log_base_is_unfit(n->log)) /* programs must not use that tree */
+		return 0;
+	return worth > ahead ? worth - ahead : 0;
 }
 
 bool node_wants_rebuild(const struct node *n)

@@ -555,7 +555,7 @@ static bool endangers_own_edits(struct node *n, const struct checkpoint *x)
 		    (i->applied < i->seq && !was_member_at(n, x)))
 			return true;
 	}
-	return !has_seen(n, x->head.seen);
+	return (!is_clean && outbox_count(n->outbox)) || !has_seen(n, x->head.seen);
 }
 
 static enum err follow(struct node *n, const struct checkpoint *x)

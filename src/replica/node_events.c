@@ -145,7 +145,11 @@ static enum err on_bundle_sealed(struct node *n, struct event *ev)
 	free(ev->bundle_sealed.take_raw);
 	if (n->own_limited || log_stray(n->log))
 		node_accept_look(n);
-	return e ? e : node_net_apply_waiting(n);
+	if (!e)
+		e = node_net_apply_waiting(n);
+	if (log_stray(n->log) && !n->unsettled)
+		node_accept_look(n);
+	return e;
 }
 
 /* Apply bundles that waited for the roster or a later step.  They may endorse quarantined ones. */

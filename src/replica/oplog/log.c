@@ -554,6 +554,7 @@ struct taken {
 	const struct log_placed *placed;
 	const struct vector *vec;
 	uint64_t raw_at;
+	bool may_wait; /* it has come from a peer */
 };
 
 static enum err hold_records(struct log *l, struct bundle *b, const struct passed *p)
@@ -585,8 +586,12 @@ static enum err hold(struct log *l, struct step *s, struct bundle *b, const stru
 		i->born = b->head.roster;
 	if (p.in.seq == 1)
 		log_weigh(l, i);
-	place(b, t->placed);
 	bool go = accepted(l, i, &p), held = !go;
+	if (go && t->may_wait && log_base_defers(l, p.in.inc, p.vec)) {
+		log_unsettle(l);
+		return ERR_AGAIN;
+	}
+	place(b, t->placed);
 	if ((go || goes_later(l, i, p.in.seq)) && l->rules.look && !s->replaying)
 		e = l->rules.look(l->rules.arg, s, b, &held);
 	if (e)
@@ -669,7 +674,7 @@ static enum err try_hold(struct log *l, struct step *s, const struct log_judge *
 	if (!e) {
 		e = j && !s->replaying ? j->may(j->arg, b) : ERR_OK;
 		if (!e)
-			e = hold(l, s, b, &(struct taken){&p, vec, raw_at});
+			e = hold(l, s, b, &(struct taken){&p, vec, raw_at, j && !s->replaying});
 		vector_unref(vec);
 		vector_unref(p.delta);
 		if (e == ERR_AGAIN)

@@ -9,7 +9,8 @@
  *  - it has not seen the base's seen vector, or it concerns an inode that it knows to be deleted;
  *  - it repeats a record, or is in a branch, which can change what earlier records mean.
  *
- * Such a bundle makes the tree be rebuilt from the base, once.
+ * Such a bundle makes the tree be rebuilt from the base, once.  One that has not seen the vector
+ * waits for that rebuild, so that programs never find what it would revive in the old tree.
  *
  *	'S' 'B'		number, is_load u8, cut, seen, ended logs
  *	'b' 'n'		number and cut of the checkpoint that the tree was built from
@@ -191,6 +192,11 @@ enum err log_base_reject_tree(struct log *l)
 	return unsettle(l);
 }
 
+bool log_base_is_unfit(const struct log *l)
+{
+	return l->base.is_unfit;
+}
+
 enum err log_base_expect_load(struct log *l)
 {
 	l->base.is_load = true;
@@ -257,6 +263,12 @@ bool log_base_has_seen(const struct log *l, const struct vector *seen, uint64_t 
 			return false;
 	}
 	return true;
+}
+
+bool log_base_defers(const struct log *l, uint64_t inc, const struct vector *vec)
+{
+	return l->base.number && !is_built_from_base(l) && !log_base_is_ahead(l) &&
+	       !log_base_has_seen(l, l->base.seen, inc, vec);
 }
 
 static enum err add_suspect(struct log *l, struct where in)

@@ -36,6 +36,11 @@ enum err log_base_expect_load(struct log *l) MUST_USE;
 /* Have the tree rebuilt, because it may show files that the base has dropped.  Programs must wait,
  * or their changes to those files would be lost. */
 enum err log_base_reject_tree(struct log *l) MUST_USE;
+/* Return true if a bundle could revive what the base has dropped.  It must wait until the tree has
+ * been rebuilt from the base.  The arguments are those of log_base_has_seen(). */
+bool log_base_defers(const struct log *l, uint64_t inc, const struct vector *vec);
+/* Return true from log_base_reject_tree() until the rebuild. */
+bool log_base_is_unfit(const struct log *l);
 /* Return how many bundles of a log this device does not serve. */
 uint64_t log_base_start(const struct log *l, uint64_t inc);
 /* Return true if bundles may flow between this device and a peer with this vector. */

@@ -415,6 +415,32 @@ static void test_versions_of_a_dropped_file_enter_the_history(void **state)
 	assert_int_equal(count_versions(&p.a, "file"), 3);
 }
 
+/* The rebuild cannot begin while a bundle is being sealed, and programs go on meanwhile. */
+static void test_a_dropped_file_is_never_shown(void **state)
+{
+	struct inode_id dir;
+	struct shown file;
+
+	(void)state;
+	drop_file_and_restore();
+	edit(&p.b, 1);
+	pair_stop(&p.a);
+	pair_start(&p.a); /* the new index has the tombstone again */
+	p.a.hold_bundles = true;
+	pair_link(&p);
+	OK(pair_mkdir(&p.a, "busy", &dir));
+	for (unsigned k = 0; k < 30; k++) {
+		pass(1);
+		assert_int_equal(pair_lookup(&p.a, "file", &file), ERR_NOENT);
+	}
+	assert_false(node_settled(p.a.node));
+	p.a.hold_bundles = false;
+	pair_bundle_now(&p.a, ERR_OK);
+	pass(30);
+	pair_same(&p);
+	assert_int_equal(pair_entries(&p.a), 2);
+}
+
 /* B and a third member go back to old stores.  An edit of that member revives the file on B. */
 static void revive_file_on_b(void)
 {
@@ -521,6 +547,7 @@ int main(void)
 		TEST(test_unpublished_records_cross_the_floor),
 		TEST(test_the_history_within_the_base_survives_past_rebuilds),
 		TEST(test_versions_of_a_dropped_file_enter_the_history),
+		TEST(test_a_dropped_file_is_never_shown),
 		TEST(test_a_load_journals_the_history_of_a_revived_file),
 		TEST(test_ended_logs_leave_the_vectors),
 	};
