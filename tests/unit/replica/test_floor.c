@@ -441,8 +441,8 @@ static void test_a_dropped_file_is_never_shown(void **state)
 	assert_int_equal(pair_entries(&p.a), 2);
 }
 
-/* B and a third member go back to old stores.  An edit of that member revives the file on B. */
-static void revive_file_on_b(void)
+/* Admit a third member.  A then has sessions with it and with B. */
+static struct side *begin_with_three(void)
 {
 	begin(ROLE_WRITER);
 	struct side *c = pair_add(&p, "third");
@@ -450,6 +450,48 @@ static void revive_file_on_b(void)
 	pair_let_in(&p.a, c, ROLE_WRITER);
 	(void)pair_connect(&p.a, &p.b);
 	pass(10);
+	return c;
+}
+
+static void creep(void)
+{
+	if (!pair_run_one(&p))
+		pair_wait(&p, 4000);
+}
+
+/* B edits a revived file after it has approved the checkpoint, and before it adopts it. */
+static void test_an_unpublished_edit_of_a_revived_file_is_saved(void **state)
+{
+	(void)state;
+	struct side *c = begin_with_three();
+	const struct side with_file = *c;
+
+	OK(pair_unlink_name(&p.a, "file"));
+	pass(1);
+	OK(node_checkpoint_request(p.a.node));
+	for (unsigned k = 0; k < 50000 && !log_base_number(p.a.node->log); k++)
+		creep();
+	pair_disconnect(&p, p.extra[0].session);
+	restore(c, &with_file);
+	edit(c, 1);
+	pair_meet(&p.b, c);
+	pass(5);
+	assert_int_equal(log_base_number(p.b.node->log), 0);
+	p.b.hold_bundles = true;
+	edit(&p.b, 1);
+	pair_meet(&p.a, &p.b);
+	pass(5);
+	p.b.hold_bundles = false;
+	pair_bundle_now(&p.b, ERR_OK);
+	pass(60);
+	pair_same(&p);
+	assert_int_equal(pair_entries(&p.a), 1);
+}
+
+/* B and a third member go back to old stores.  An edit of that member revives the file on B. */
+static void revive_file_on_b(void)
+{
+	struct side *c = begin_with_three();
 	const struct side with_file = *c;
 
 	OK(pair_unlink_name(&p.a, "file"));
@@ -478,8 +520,7 @@ static void test_a_load_journals_the_history_of_a_revived_file(void **state)
 	revive_file_on_b();
 	pair_meet(&p.a, &p.b);
 	for (unsigned k = 0; k < 10000 && !node_floor_number(p.b.node); k++)
-		if (!pair_run_one(&p))
-			pair_wait(&p, 4000);
+		creep();
 	assert_int_equal(node_floor_number(p.b.node), 1);
 	assert_new_index_is_equal(&p.b);
 	past_root(&root);
@@ -548,6 +589,7 @@ int main(void)
 		TEST(test_the_history_within_the_base_survives_past_rebuilds),
 		TEST(test_versions_of_a_dropped_file_enter_the_history),
 		TEST(test_a_dropped_file_is_never_shown),
+		TEST(test_an_unpublished_edit_of_a_revived_file_is_saved),
 		TEST(test_a_load_journals_the_history_of_a_revived_file),
 		TEST(test_ended_logs_leave_the_vectors),
 	};
