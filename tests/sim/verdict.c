@@ -13,6 +13,7 @@
 #include "purging.h"
 #include "replica/node_impl.h"
 #include "replica/tree/conflicts.h"
+#include "replica/tree/history.h"
 #include "replica/tree/past.h"
 #include "returning.h"
 #include "tree.h"
@@ -514,6 +515,21 @@ static bool has(const struct simnode *n, const struct tree *t, const struct reco
 	return false;
 }
 
+/* Return true if a revoked device has edited a file that the base has dropped, and the history has
+ * that version.  Such a device writes no conflict copies when it returns. */
+static bool is_revoked_edit(const struct simnode *n, const struct told *version)
+{
+	const struct simnode *author = &n->w->nodes[version->in->node];
+	const struct record *r = version->r;
+	struct walk versions = history_versions(r->inode, r->t);
+	auto_past past = {0};
+
+	return n->w->counts[COUNT_ADOPTED] && author->removed && !author->was_only_retired &&
+	       version->in->may_be_skipped &&
+	       history_versions_next(node_view(n->node), &versions, &past) &&
+	       history_is_skipped(&past) && bytes_equal(past.h.content, r->content.content);
+}
+
 static void check_version(const struct simnode *n, const struct tree *t, const struct told *version)
 {
 	const struct record *r = version->r;
@@ -524,7 +540,8 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		world_fail(w, "a version has a content that nobody sealed");
 		return;
 	}
-	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r))
+	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
+	    is_revoked_edit(n, version))
 		return;
 	oracle_say_records(w, r->inode);
 	oracle_say_records(w, hash_copy_id(r->inode, r->dot));
