@@ -412,8 +412,20 @@ static void excuse_record(struct world *w, const struct seen *in, const struct r
 				excuse(blocks_of(w, contents_of(x)));
 }
 
+/* A restore can fetch an expired block from a helper that had not promised it. */
+static void note_regained(struct simnode *n, const struct record *r)
+{
+	const struct block_list *list = blocks_of(n->w, contents_of(r));
+
+	for (uint32_t k = 0; k < list->count; k++)
+		if (!list->at[k]->excused && !mapping_has(n->node->kv, &list->at[k]->name))
+			list->at[k]->lost = false;
+}
+
 void needed_published(struct simnode *n, const struct seen *bundle)
 {
+	for (uint32_t k = 0; k < bundle->b->count && n->w->needed->any_lost && !n->stale; k++)
+		note_regained(n, &bundle->b->records[k]);
 	for (uint32_t k = 0; k < bundle->b->count && n->stale; k++)
 		excuse_record(n->w, bundle, &bundle->b->records[k]);
 	needed_check(n);
