@@ -45,6 +45,12 @@ static bool settle_if_equal(const struct roster_sync *y, struct peer_roster *sta
 
 /* ---- sending records ---- */
 
+static void put_record(struct wr *w, struct bytes record)
+{
+	wr_u32(w, (uint32_t)record.len);
+	wr_bytes(w, record);
+}
+
 static enum err send_batch(struct step *s, const struct peer *to, uint32_t count, struct wr *w)
 {
 	const struct wire_message m = {.type = WIRE_ROSTER, .roster = {count, wr_view(w)}};
@@ -57,7 +63,7 @@ static enum err send_batch(struct step *s, const struct peer *to, uint32_t count
 /* Send the records from position sent on, except those that are marked in skip (may be NULL). */
 static enum err send_records(struct roster *r, struct step *s, struct peer *to, const bool *skip)
 {
-	struct wr w = {0};
+	__attribute__((cleanup(wr_fini))) struct wr w = {0};
 	struct bytes record;
 	uint32_t count = 0;
 
@@ -68,21 +74,15 @@ static enum err send_records(struct roster *r, struct step *s, struct peer *to, 
 		if (count == WIRE_ROSTER_MAX || w.len + record.len > WIRE_BYTES_MAX / 2) {
 			const enum err e = send_batch(s, to, count, &w);
 
-			if (e) {
-				wr_fini(&w);
+			if (e)
 				return e;
-			}
 			wr_reset(&w);
 			count = 0;
 		}
 		count++;
-		wr_u32(&w, (uint32_t)record.len);
-		wr_bytes(&w, record);
+		put_record(&w, record);
 	}
-	const enum err e = send_batch(s, to, count, &w);
-
-	wr_fini(&w);
-	return e;
+	return send_batch(s, to, count, &w);
 }
 
 static enum err push_to(const struct roster_sync *y, struct step *s, struct peer *to, bool is_own)
@@ -142,7 +142,7 @@ enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const
 {
 	uint32_t first = roster_records(y->roster), count = 0;
 	struct bytes record;
-	struct wr w = {0};
+	__attribute__((cleanup(wr_fini))) struct wr w = {0};
 
 	for (size_t bytes = 0; first && roster_record(y->roster, first - 1, &record); first--) {
 		bytes += is_written_by(record, self) ? sizeof(uint32_t) + record.len : 0;
@@ -153,13 +153,9 @@ enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const
 		if (!is_written_by(record, self))
 			continue;
 		count++;
-		wr_u32(&w, (uint32_t)record.len);
-		wr_bytes(&w, record);
+		put_record(&w, record);
 	}
-	const enum err e = send_batch(s, to, count, &w);
-
-	wr_fini(&w);
-	return e;
+	return send_batch(s, to, count, &w);
 }
 
 /* ---- repairs ---- */
