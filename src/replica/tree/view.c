@@ -57,16 +57,6 @@ static void forget_caches(struct view *v)
 	overlay_forget_all(v);
 }
 
-enum err view_reset(struct view *v)
-{
-	v->bad = ERR_OK;
-	v->has_marks = v->has_marked_dirs = false;
-	forget_caches(v);
-	dirs_add_root(v);
-	rows_flush(v);
-	return v->bad;
-}
-
 void view_reload(struct view *v)
 {
 	v->bad = ERR_OK;

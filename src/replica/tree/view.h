@@ -34,7 +34,6 @@ void view_set_ended(struct view *v, const struct ended *table);
 void view_skip_discards(struct view *v);
 /* Set whether local operations write discard records.  At first they do not. */
 void view_write_discards(struct view *v, bool yes);
-enum err view_reset(struct view *v) MUST_USE; /* its rows have been deleted: begin again */
 void view_reload(struct view *v); /* other rows have replaced its own: forget what is cached */
 
 /*
@@ -118,7 +117,7 @@ bool view_contested(struct view *v, const struct record *r);
 enum disputes view_disputes(struct view *v);
 /* Return true if it differs at all.  Garbage collection and rebuilds do not change the answer. */
 bool view_depends_on_discards(struct view *v);
-/* The view is to be made again: remembered over a restart, until view_reset(). */
+/* The view is to be made again: remembered over a restart, until its rows are replaced. */
 enum err view_note_stray(struct view *v) MUST_USE;
 enum err view_is_stray(struct view *v, bool *ret) MUST_USE;
 /* The vector below which all lies that was forgotten since the view was made; owned; NULL: nothing

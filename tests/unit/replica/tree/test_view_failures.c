@@ -357,8 +357,8 @@ static void other_folder(struct fix *f)
 	assert_int_equal(fix_content(f, i, "three"), ERR_OK);
 }
 
-/* When its rows were deleted and it begins again, a view is as good as new. */
-static void test_reset(void **state)
+/* A view whose rows were replaced by those of an empty one remembers nothing. */
+static void test_reload(void **state)
 {
 	struct fix *f = contested(), *anew = fix_new();
 	struct bytes first = {(const uint8_t *)"", 1}, key, value;
@@ -372,8 +372,10 @@ static void test_reset(void **state)
 		memcpy(copy, key.at, key.len);
 		assert_int_equal(kv_del(f->kv, (struct bytes){copy, key.len}), ERR_OK);
 	}
+	for (key = first; kv_next(anew->kv, key, key.at != first.at, &key, &value) == ERR_OK;)
+		assert_int_equal(kv_put(f->kv, key, value), ERR_OK);
 	const uint64_t changes = f->v->changes;
-	assert_int_equal(view_reset(f->v), ERR_OK);
+	view_reload(f->v);
 	assert_true(f->v->changes > changes);
 	assert_int_equal(view_inodes(f->v), 1);
 	assert_int_equal(view_next(f->v, INODE_ROOT, (struct bytes){NULL, 0}, &(struct shown){0}),
@@ -444,7 +446,7 @@ int main(void)
 		cmocka_unit_test(test_failures_are_over),
 		cmocka_unit_test(test_failures_leave_nothing),
 		cmocka_unit_test(test_a_failed_record_counts_once),
-		cmocka_unit_test(test_reset),
+		cmocka_unit_test(test_reload),
 		cmocka_unit_test(test_every_access_may_fail),
 		cmocka_unit_test(test_any_row_may_be_damaged),
 	};

@@ -335,14 +335,9 @@ static void test_paths_that_change(void **state)
 	assert_false(generation_keeps_path(v, since, path));
 	since = generation_now(v);
 	assert_true(generation_keeps_path(v, since, path));
+	view_reload(v);
+	assert_false(generation_keeps_path(v, since, path));
 	fix_free(l.f);
-
-	struct fix *empty = fix_new(); /* a reset needs a view without rows */
-
-	since = generation_now(empty->v);
-	assert_int_equal(view_reset(empty->v), ERR_OK);
-	assert_false(generation_keeps_path(empty->v, since, path));
-	fix_free(empty);
 }
 
 int main(void)
