@@ -23,10 +23,10 @@ enum link_flags { HAS_PLACE = 1, HAS_PREV = 2, IS_PINNED = 4, LINK_FLAGS = 7 };
 
 /* ---- origins ---- */
 
-/* Return true if a promotion may have quoted a version of a file, which may be NULL. */
+/* Return true if a promotion has quoted a version of a file, which may be NULL. */
 static bool is_quoted(const struct inode_row *file, const struct origin *o)
 {
-	return file && inode_derived(file->id) && o->dot.inc == file->born.inc;
+	return file && inode_derived(file->id) && !stamp_compare(reg_stamp(o), file->born);
 }
 
 /* file is the inode if the origin is that of a version, and otherwise NULL. */

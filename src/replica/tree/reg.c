@@ -506,15 +506,16 @@ static void promoted_again(struct view *v, struct inode_row *i, const struct hea
 	while (k < i->heads_count && dot_compare(i->heads[k].o.dot, again->o.dot) != 0)
 		k++;
 	struct head *had = k < i->heads_count ? &i->heads[k] : NULL;
-	if (!had || says_the_same(had, again->o.t, again->mtime_ns, again->content))
+	if (!had)
 		return;
 	int order = bytes_compare(had->content, again->content);
 	if (!order)
 		order = u64_compare(had->o.t, again->o.t);
-	if (order < 0 || (order == 0 && had->mtime_ns < again->mtime_ns))
+	if (order < 0 || (order == 0 && had->mtime_ns <= again->mtime_ns))
 		return;
 	memmove(had, had + 1, (--i->heads_count - k) * sizeof(*had));
 	add_head(i, again); /* I1: a liar may date it otherwise */
+	i->born = reg_stamp(&again->o);
 	rows_news(v, CHANGE_DATA, i->id);
 }
 
@@ -540,7 +541,7 @@ enum err reg_apply_inode(struct view *v, const struct record *r, bool *done)
 		i.type = n->type;
 		i.rdev = n->rdev;
 		i.target = n->type == TYPE_SYMLINK ? n->target : (struct bytes){NULL, 0};
-		i.born = n->born;
+		i.born = n->has_origin ? reg_stamp(&o) : n->born;
 		i.has_birth = n->type == TYPE_DIR;
 		i.birth = n->birth;
 		i.made_ms = i.wall_ms = r->wall_ms;

@@ -246,7 +246,7 @@ static void clear_exempt(struct snapshot_item *item)
 		struct origin *o = &i->heads[k].o;
 
 		o->time_ms = 0;
-		if (inode_derived(i->id))
+		if (inode_derived(i->id) && o->dot.op == 1)
 			*o = (struct origin){.dot = o->dot, .t = o->t, .in = {B, 1}};
 	}
 	if (!inode_derived(i->id))
@@ -300,6 +300,28 @@ static void test_hash_covers_the_registers(void **state)
 	}
 	assert_true(unnoticed > 0);
 	fix_free(f);
+}
+
+/* A lying writer promotes a version a second time, with another block name. */
+static void test_hash_of_differing_promotions(void **state)
+{
+	struct hash h[2];
+
+	(void)state;
+	for (unsigned order = 0; order < 2; order++) {
+		struct fix *f = fix_new();
+		const struct record r = {.inode = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "text")};
+		auto_wr manifest = {0};
+		const struct version version = write_chunk(f, r, (struct dot){B, 1}, &manifest);
+
+		for (unsigned k = 0; k < 2; k++) {
+			manifest.at[manifest.len - 1] = (uint8_t)(k ^ order);
+			(void)promote(f, r.inode, version, 2 + k);
+		}
+		h[order] = hash_of(f);
+		fix_free(f);
+	}
+	assert_true(is_same(h[0], h[1]));
 }
 
 /* Two devices drop a version each.  The second version has seen the first. */
@@ -700,6 +722,7 @@ int main(void)
 		cmocka_unit_test(test_large_tree),
 		cmocka_unit_test(test_hash_covers_the_tree),
 		cmocka_unit_test(test_hash_covers_the_registers),
+		cmocka_unit_test(test_hash_of_differing_promotions),
 		cmocka_unit_test(test_hash_of_gone_versions),
 		cmocka_unit_test(test_hash_of_a_repeated_record),
 		cmocka_unit_test(test_flawed_pages),
