@@ -205,6 +205,7 @@ static void invite_again(struct simnode *n)
 void checkpointing_heal(struct simnode *n)
 {
 	invite_again(n);
+	forging_withdraw(n);
 }
 
 void checkpointing_item(struct simnode *n, const struct item *item)
@@ -283,6 +284,8 @@ void checkpointing_stepped(struct simnode *n, const struct event *ev)
 {
 	if (n->w->checkpointing && concerns_checkpoint(n, ev))
 		count_down(n);
+	if (ev->kind == EV_CHECKPOINT)
+		forging_withdraw(n);
 }
 
 void checkpointing_sliced(struct simnode *n)

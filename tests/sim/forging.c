@@ -8,6 +8,8 @@
 #include "replica/node_purge.h"
 #include "simnet.h"
 
+#define SERIAL_LEAD_MAX 3 /* of a false report over the last true one */
+
 void forging_arm(struct simnode *n)
 {
 	if (n->no)
@@ -120,7 +122,7 @@ static struct checkpoint_report false_report(struct simnode *n)
 
 	r.folder = n->config.folder;
 	r.device = w->nodes[world_chance(w, 8) ? 0 : n->no].config.device.pub;
-	r.serial += 1 + world_below(w, 3);
+	r.serial += 1 + world_below(w, SERIAL_LEAD_MAX);
 	if (world_chance(w, 2))
 		r.base = any_id(w);
 	/* Its author would adopt it, as a hostile admin can anyway.  The oracle has no such admin.
@@ -136,27 +138,52 @@ static struct checkpoint_report false_report(struct simnode *n)
 	return r;
 }
 
-void forging_report(struct simnode *n)
+static void send_report(struct simnode *n, const struct checkpoint_report *r)
 {
 	struct wr report = {0}, message = {0};
 	uint64_t peer;
 
-	if (!n->liar || !n->node || n->dying || !node_is_member(n->node))
-		return;
-	const struct checkpoint_report r = false_report(n);
-
-	checkpoint_format_put_report(&report, &r, &n->config.device);
+	checkpoint_format_put_report(&report, r, &n->config.device);
 	wr_u8(&message, WIRE_CHECKPOINT);
 	checkpoint_format_put_message(&message,
 				      &(struct checkpoint_message){.kind = CHECKPOINT_REPORTS,
 								   .bytes = wr_view(&report)});
-	world_say(n->w, "node %u: falsely reports base %llu, and verdict %d on %llu", n->no,
-		  (unsigned long long)r.base.number, (int)r.verdict,
-		  (unsigned long long)r.candidate.number);
 	for (uint32_t k = 0; simnet_peer(n, k, &peer); k++)
-		if (!world_chance(n->w, 4))
+		if ((n->w->healed && r->verdict == VERDICT_NONE) || !world_chance(n->w, 4))
 			simnet_send(n, peer,
 				    &(struct simmsg){.take = blob_copy(wr_view(&message))});
 	wr_fini(&report);
 	wr_fini(&message);
+}
+
+static bool can_report(const struct simnode *n)
+{
+	return n->liar && n->node && !n->dying && node_is_member(n->node);
+}
+
+void forging_report(struct simnode *n)
+{
+	if (!can_report(n))
+		return;
+	const struct checkpoint_report r = false_report(n);
+
+	world_say(n->w, "node %u: falsely reports base %llu, and verdict %d on %llu", n->no,
+		  (unsigned long long)r.base.number, (int)r.verdict,
+		  (unsigned long long)r.candidate.number);
+	n->has_objected |= r.verdict == VERDICT_MISMATCH;
+	send_report(n, &r);
+}
+
+void forging_withdraw(struct simnode *n)
+{
+	if (!n->has_objected || !n->w->healed || !can_report(n))
+		return;
+	struct checkpoint_report r = checkpointing_last_report(n);
+
+	r.folder = n->config.folder;
+	r.device = n->config.device.pub;
+	r.serial += 1 + SERIAL_LEAD_MAX;
+	r.candidate = (struct checkpoint_id){0};
+	r.verdict = VERDICT_NONE;
+	send_report(n, &r);
 }

@@ -21,5 +21,7 @@ void forging_overlook(struct simnode *n, struct wr *page);
 bool forging_has_spoiled(const struct simnode *n, const struct checkpoint *c);
 /* Let a liar send a false report. */
 void forging_report(struct simnode *n);
+/* Let a liar take back its false reports of a mismatch, if the world has healed. */
+void forging_withdraw(struct simnode *n);
 
 #endif

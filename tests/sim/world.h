@@ -111,6 +111,7 @@ struct simnode {
 	bool was_only_retired; /* it is limited by nothing but such retirements */
 	bool erases; /* a TIMER_ERASE is set */
 	uint32_t forges_in; /* it forges this page of those that it seals next, from 1; or 0 */
+	bool has_objected; /* it has falsely reported a mismatch, at some time */
 	bool has_tampered; /* with a page of the checkpoint that it is making */
 	bool has_forged; /* and members can tell */
 	struct wr true_page, forged_page; /* the last forgery, which the forger itself overlooks */
