@@ -181,6 +181,22 @@ bool returning_is_read_only(const struct simnode *n)
 	return status.is_read_only || checkpointing_is_behind(n);
 }
 
+static bool has_honest_history_source(const struct world *w)
+{
+	for (uint32_t k = 0; k < w->count; k++)
+		if (world_counts(w, k) &&
+		    (!w->nodes[k].node || !returning_lacks_history(&w->nodes[k])))
+			return true;
+	return false;
+}
+
+/* Nobody serves the history during a purge, and a liar can keep that from ending.  A liar that is
+ * the only possible source can also defer its answer for ever. */
+static bool may_history_stall(const struct world *w)
+{
+	return plan_lies(w->p) && (w->purged.len || !has_honest_history_source(w));
+}
+
 bool returning_is_settled(const struct simnode *n)
 {
 	struct rescue_status rescue;
@@ -188,10 +204,7 @@ bool returning_is_settled(const struct simnode *n)
 	if (!n->w->checkpointing)
 		return true;
 	node_rescue_status(n->node, &rescue);
-	/* Nobody serves the history during a purge, and a liar can keep that from ending. */
-	const bool is_stalled = plan_lies(n->w->p) && n->w->purged.len;
-
 	return !checkpointing_is_behind(n) && !node_floor_is_busy(n->node) &&
 	       !rescue.is_read_only && (!rescue.unchecked || rescue.needs_write_access) &&
-	       (!returning_lacks_history(n) || is_stalled);
+	       (!returning_lacks_history(n) || may_history_stall(n->w));
 }
