@@ -364,6 +364,7 @@ static void note_base(struct simnode *n, enum world_count what)
 	const struct made *m = base ? find_made(n->w, &base->id) : NULL;
 
 	n->w->counts[what]++;
+	n->gave_up_base |= what == COUNT_ADOPTED && !base;
 	if (what == COUNT_LOADED)
 		returning_loaded(n);
 	world_say(n->w, "node %u: %s base %llu", n->no, verbs[what],

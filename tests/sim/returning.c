@@ -13,6 +13,7 @@
 #include "checkpointing.h"
 #include "codec/rescue_entry.h"
 #include "replica/node_backfill.h"
+#include "replica/node_base.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_rescue.h"
@@ -118,14 +119,20 @@ bool returning_explains(struct world *w, const struct closed *c)
 	return false;
 }
 
+static bool precedes_return_to_base(const struct simnode *n, const struct seen *s)
+{
+	return n->gave_up_base && (s->precedes_load || !n->node || !node_base_get(n->node));
+}
+
 /* A member whose changes are held back loads the next checkpoint, and saves them like the others.
- * So does a joiner that has written to an older tree, which it got from an outdated device. */
+ * So does a joiner that has written to an older tree, which it got from an outdated device, and
+ * a member that has written while it did not use its base. */
 static bool is_outdated(const struct world *w, const struct seen *s)
 {
 	const struct simnode *n = &w->nodes[s->node];
 
 	return n->was_restored || n->removed || (n->has_loaded && plan_brakes(w->p)) ||
-	       (s->may_be_skipped && w->p->nodes[s->node].late);
+	       (s->may_be_skipped && w->p->nodes[s->node].late) || precedes_return_to_base(n, s);
 }
 
 bool returning_may_be_outdated(const struct world *w, uint64_t inc)

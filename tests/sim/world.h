@@ -107,6 +107,7 @@ struct simnode {
 	bool dismissed; /* the first device has removed it, and is going to invite it again */
 	bool returning; /* it has that invitation */
 	bool has_loaded; /* a checkpoint, at some time */
+	bool gave_up_base; /* for a member of the first release, at some time */
 	bool was_restored; /* from an image, at some time */
 	bool was_only_retired; /* it is limited by nothing but such retirements */
 	bool erases; /* a TIMER_ERASE is set */
