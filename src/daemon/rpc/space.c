@@ -358,6 +358,20 @@ static bool has_connected_blocker(struct host *h)
 	return found;
 }
 
+/* Return true if the last round has kept versions for members that have confirmed them since. */
+static bool is_round_outdated(struct host *h)
+{
+	struct collect_report report;
+	struct collect_blocker first;
+
+	host_lock(h);
+	node_collect_answer(host_node(h), &report);
+	const bool has_blocker = node_collect_blockers(host_node(h), true, &first, 1) > 0;
+
+	host_unlock(h);
+	return report.last.bytes[COLLECT_UNSTABLE] && !has_blocker;
+}
+
 static bool is_acknowledged(void *arg)
 {
 	return !has_connected_blocker(((struct run *)arg)->folder->host);
@@ -463,7 +477,7 @@ static struct event collect_event(const struct space_request *request)
 }
 
 /* The rebuild after a truncation brings back the deleted history of the changes that it replays.
- * Those versions have been counted already, so the result of this round is not reported. */
+ * Those versions have been counted already, so only the remainder of this round is reported. */
 static void start_again(struct run *run, const struct space_request *request)
 {
 	struct event ev = collect_event(request);
@@ -484,11 +498,27 @@ static void start_again(struct run *run, const struct space_request *request)
 		begin_rewrite(run);
 }
 
+/* Put what the last round has kept into the answer, and return its report. */
+static struct collect_report put_retained(struct run *run)
+{
+	struct host *h = run->folder->host;
+	struct collect_report report;
+
+	host_lock(h);
+	node_collect_answer(host_node(h), &report);
+	if (!report.skipped)
+		(void)json_object_set_new(run->answer, "retained",
+					  retained_json(host_node(h), &report.last, true));
+	host_unlock(h);
+	return report;
+}
+
 static void finish_again(struct run *run)
 {
 	run->folder->collector_claimed_usec = clock_usec() + CLAIM_USEC;
 	if (!wait_for(run, CALL_MS, is_collected))
 		return;
+	(void)put_retained(run);
 	run->folder->collector_claimed_usec = 0;
 	begin_rewrite(run);
 }
@@ -550,14 +580,8 @@ static enum err start(struct run *run, const struct space_request *request)
 /* Put the result of the round into the answer.  Return ERR_AGAIN if there was no round. */
 static enum err put_round(struct run *run)
 {
-	struct host *h = run->folder->host;
-	struct collect_report report;
+	const struct collect_report report = put_retained(run);
 
-	host_lock(h);
-	node_collect_answer(host_node(h), &report);
-	(void)json_object_set_new(run->answer, "retained",
-				  retained_json(host_node(h), &report.last, true));
-	host_unlock(h);
 	put(run->answer, "versions", report.last.expired_versions);
 	put(run->answer, "garbage", report.last.freed_bytes + report.last.bytes[COLLECT_GARBAGE]);
 	return report.skipped ? ERR_AGAIN : ERR_OK;
@@ -574,7 +598,8 @@ static enum err finish_round(struct run *run, const struct space_request *reques
 	run->folder->collector_claimed_usec = 0;
 	if (e)
 		return e;
-	if (!request->dry_run && !run->has_waited && has_connected_blocker(run->folder->host)) {
+	if (!request->dry_run && !run->has_waited &&
+	    (has_connected_blocker(run->folder->host) || is_round_outdated(run->folder->host))) {
 		run->phase = PHASE_ACKS;
 		run->ticket = clock_usec() + ACKS_USEC;
 		return ERR_OK;

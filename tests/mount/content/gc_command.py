@@ -6,6 +6,7 @@ import json
 import os
 import random
 import signal
+import socket
 import subprocess
 import time
 
@@ -146,6 +147,47 @@ def only_a_real_run_waits_and_says_so(make):
         assert line == "waiting up to 30 seconds for beta to confirm the latest changes\n", line
     finally:
         os.kill(pid, signal.SIGCONT)
+
+
+@helper
+def gc_call(device, position):
+    """Make one of the calls of "peerfs gc --older-than 0"."""
+    parameters = {"name": "docs", "older_than_ms": 0, "dry_run": False}
+    if position:
+        parameters["next"] = position
+    with socket.socket(socket.AF_UNIX) as control:
+        control.connect(os.path.join(device.home, "run", "ctl.sock"))
+        control.sendall(json.dumps({"method": "gc", "parameters": parameters}).encode() + b"\0")
+        reply = b""
+        while not reply.endswith(b"\0"):
+            reply += control.recv(1 << 16)
+    return json.loads(reply[:-1])["parameters"]
+
+
+def a_confirmation_during_the_round_counts(make):
+    a, b = pair(make)
+    save(a, "file", 4 * MIB)
+    gc(a)
+    pid = b.pid()
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        os.unlink(a.path("file"))
+        collecting = gc_call(a, None)["next"]
+        eventually(lambda: "retained" in gc_call(a, collecting), what="the round")
+        assert mib(gc_call(a, collecting)["retained"], "unacknowledged") == [4]
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    result = {}
+
+    def is_confirmed():
+        result.update(gc_call(a, collecting))
+        return not result["retained"]["members"]
+
+    eventually(is_confirmed, what="beta's confirmation")
+    while "next" in result:
+        result.update(gc_call(a, result.pop("next")))
+    assert result["retained"]["unacknowledged"] == 0, result
+    assert packs_bytes(a) // MIB == 0
 
 
 def a_dry_run_counts_recent_writes(make):
