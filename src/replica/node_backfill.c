@@ -11,7 +11,8 @@
  * (retention/history_gap.h).  So that this ends, the device gives up when no other member has a
  * complete history, or when all that it lacks has expired.
  *
- * I1  pages are imported only while the tree is settled, because a rebuild copies the history
+ * I1  pages are imported only while the tree is settled, because a rebuild copies the history, and
+ *     only after a missed purge has stopped dropping it
  * I2  a member that has not completed the purges of the base is asked for no page, but only
  *     whether it has a complete history
  */
@@ -141,7 +142,7 @@ enum err node_backfill_begin(struct node *n)
 static bool is_usable(const struct node *n) /* I1 */
 {
 	return write_state_is_started(&n->write) && !n->unsettled && node_base_get(n) &&
-	       !node_checkpoint_is_behind(n);
+	       !node_checkpoint_is_behind(n) && !node_purge_drops_history(n);
 }
 
 static int64_t cutoff_ms(const struct node *n, int64_t now_ms)

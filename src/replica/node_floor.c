@@ -124,6 +124,11 @@ const struct floor *node_floor_get(const struct node *n)
 	return &n->floor->floor;
 }
 
+bool node_floor_is_settled(const struct node *n)
+{
+	return n->floor->phase == PHASE_SETTLED;
+}
+
 bool node_floor_is_busy(const struct node *n)
 {
 	const struct node_floor *state = n->floor;

@@ -21,6 +21,8 @@ enum err node_floor_load(struct node *n) MUST_USE;
 /* Return the number of the checkpoint from which a new index starts, or 0. */
 uint64_t node_floor_number(const struct node *n);
 const struct floor *node_floor_get(const struct node *n); /* valid until the next step */
+/* Return true if the live tree has been built from the floor, and no load is under way. */
+bool node_floor_is_settled(const struct node *n);
 /* Return true while a truncation or a load is due or under way, until its tree is the live one.
  * Waiting for other members or for the retention time does not count. */
 bool node_floor_is_busy(const struct node *n);

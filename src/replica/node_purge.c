@@ -96,7 +96,7 @@ static enum err read_state(struct node_purge *p, struct bytes value)
 		return fail(ERR_DAMAGED);
 	p->seen = p->saved_seen = state.seen;
 	p->erased = p->saved_erased = state.erased;
-	p->has_missed = state.has_missed;
+	p->has_missed = p->saved_missed = state.has_missed;
 	node_purge_enter(p, p->erased < p->seen ? PURGE_TRUNCATING : PURGE_IDLE);
 	return assign(&p->list, state.list);
 }
@@ -180,6 +180,7 @@ static enum err save_state(struct node *n)
 	p->is_state_changed = false;
 	p->saved_seen = p->seen;
 	p->saved_erased = p->erased;
+	p->saved_missed = p->has_missed;
 	return save_row(n, ROW_ADOPTED, &value);
 }
 
@@ -280,6 +281,11 @@ uint64_t node_purge_now(const struct node *n)
 bool node_purge_is_ready(const struct node *n) /* I1 */
 {
 	return n->purge->announced <= n->purge->saved_seen;
+}
+
+bool node_purge_drops_history(const struct node *n)
+{
+	return n->purge->saved_missed;
 }
 
 enum err node_purge_adopted(struct node *n, const struct checkpoint *c)

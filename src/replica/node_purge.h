@@ -75,6 +75,8 @@ enum err node_purge_adopted(struct node *n, const struct checkpoint *c) MUST_USE
 uint64_t node_purge_erased(const struct node *n);
 /* Return false while history_pages_export() would not leave out all that has been purged. */
 bool node_purge_is_ready(const struct node *n);
+/* Return true while history_pages_export() leaves out everything, because a purge was missed. */
+bool node_purge_drops_history(const struct node *n);
 /* Return the checkpoint up to which a purge needs the logs truncated, or 0. */
 uint64_t node_purge_floor_wanted(const struct node *n);
 

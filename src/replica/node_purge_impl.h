@@ -15,6 +15,7 @@ struct node_purge {
 	struct wr list;
 	bool is_state_changed; /* since its row was written */
 	uint64_t saved_seen, saved_erased;
+	bool saved_missed;
 	uint64_t announced; /* the last purge of the base */
 
 	struct wr request, tags;

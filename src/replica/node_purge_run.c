@@ -124,13 +124,14 @@ static bool is_truncated(const struct node *n)
 	       !generations_has_garbage(n->generations);
 }
 
-static void end_truncation(struct node *n)
+/*
+ * Return true if the history that this device had before a missed purge has just gone.  All later
+ * history must be kept, even if the next purge arrives before this one is complete.
+ */
+static bool has_dropped_history(const struct node *n)
 {
-	struct node_purge *p = n->purge;
-
-	p->is_state_changed |= p->has_missed;
-	p->has_missed = false; /* the history that it has now is that of the members */
-	node_purge_enter(p, own_role(n) == ROLE_HELPER ? PURGE_AWAITS_MEMBERS : PURGE_FORGETTING);
+	return n->purge->has_missed && node_floor_number(n) >= n->purge->seen &&
+	       node_floor_is_settled(n);
 }
 
 /* A new index may have found purged rows in journal entries that were not compacted yet. */
@@ -238,7 +239,8 @@ static enum err advance(struct node *n)
 	switch (p->phase) {
 	case PURGE_TRUNCATING:
 		if (is_truncated(n))
-			end_truncation(n);
+			node_purge_enter(p, own_role(n) == ROLE_HELPER ? PURGE_AWAITS_MEMBERS
+								       : PURGE_FORGETTING);
 		break;
 	case PURGE_FORGETTING:
 		return forget_rows(n);
@@ -328,6 +330,10 @@ enum err node_purge_run_tick(struct node *n)
 
 	if (e)
 		return e;
+	if (has_dropped_history(n)) {
+		p->has_missed = false;
+		p->is_state_changed = true;
+	}
 	const struct checkpoint *news = find_news(n);
 
 	if (news)
@@ -358,7 +364,8 @@ uint64_t node_purge_run_deadline(const struct node *n)
 {
 	const struct node_purge *p = n->purge;
 
-	if (p->is_state_changed || p->is_request_changed || must_cancel(n) || find_news(n))
+	if (p->is_state_changed || p->is_request_changed || must_cancel(n) || find_news(n) ||
+	    has_dropped_history(n))
 		return 0;
 	return p->due_usec;
 }
