@@ -11,6 +11,9 @@
  * (retention/history_gap.h).  So that this ends, the device gives up when no other member has a
  * complete history, or when all that it lacks has expired.
  *
+ * A device that has verified the checkpoint keeps its own history.  It still fetches, but serves
+ * others meanwhile, because all members may have loaded the same checkpoint.
+ *
  * I1  pages are imported only while the tree is settled, because a rebuild copies the history, and
  *     only after a missed purge has stopped dropping it
  * I2  a member that has not completed the purges of the base is asked for no page, but only
@@ -116,13 +119,21 @@ static bool has_tree(const struct node *n, const struct device_id *device)
 	return member && roster_has_tree(member);
 }
 
-enum err node_backfill_begin(struct node *n)
+/* Return true if this device lacks no history that it expects from another member. */
+static bool can_serve(const struct history_gap *gap)
+{
+	return !gap->is_open || gap->has_own;
+}
+
+enum err node_backfill_begin(struct node *n, bool keeps_own)
 {
 	struct node_backfill *b = n->backfill;
 	const struct checkpoint *base = node_base_get(n);
 	const int64_t now_ms = n->step.wall_ms;
+	const int64_t base_ms = base ? MIN(base->head.wall_ms, now_ms) : now_ms;
+	const bool has_own = keeps_own && can_serve(&b->gap);
 
-	if (n->step.replaying || !has_tree(n, &n->config.device.pub))
+	if (!has_tree(n, &n->config.device.pub))
 		return ERR_OK;
 	struct map *refusals = map_new();
 
@@ -132,8 +143,8 @@ enum err node_backfill_begin(struct node *n)
 	b->refusals = refusals;
 	b->session = b->waiting_usec = 0;
 	return save(n, &(struct history_gap){.is_open = true,
-					     .start_ms = base ? MIN(base->head.wall_ms, now_ms)
-							      : now_ms,
+					     .has_own = has_own,
+					     .start_ms = has_own ? b->gap.start_ms : base_ms,
 					     .loaded_ms = now_ms});
 }
 
@@ -226,7 +237,7 @@ static enum err serve(struct node *n, const struct peer *to, const struct histor
 
 	if (!has_tree(n, &to->device) || !has_tree(n, self))
 		return refuse(n, to, ask, HISTORY_WIRE_LATER);
-	if (n->backfill->gap.is_open)
+	if (!can_serve(&n->backfill->gap))
 		return refuse(n, to, ask, HISTORY_WIRE_INCOMPLETE);
 	if (!is_usable(n) || log_base_number(n->log) < ask->base || !node_purge_is_ready(n))
 		return refuse(n, to, ask, HISTORY_WIRE_LATER);
@@ -468,9 +479,11 @@ enum err node_backfill_tick(struct node *n)
 		return ERR_OK;
 	if (p)
 		return ask(n, p);
-	step_report(&n->step, false,
-		    "no member has supplied the older versions of files, so the history on this "
-		    "device begins at the checkpoint that it has loaded");
+	if (!b->gap.has_own)
+		step_report(&n->step, false,
+			    "no member has supplied the older versions of files, so the history on "
+			    "this "
+			    "device begins at the checkpoint that it has loaded");
 	return close_gap(n, b->gap.start_ms);
 }
 

@@ -31,7 +31,8 @@ size_t node_backfill_room(const struct node *n);
 enum err node_backfill_end_step(struct node *n, const struct event *ev) MUST_USE;
 uint64_t node_backfill_deadline(const struct node *n);
 enum err node_backfill_on_message(struct node *n, struct event *ev) MUST_USE;
-/* Call this in the step that adopts a checkpoint in order to load it.  A replay need not. */
-enum err node_backfill_begin(struct node *n) MUST_USE;
+/* Call this in the step that adopts a checkpoint in order to load it.  A replay must not.
+ * keeps_own says that the device had applied the checkpoint's bundles, and keeps their history. */
+enum err node_backfill_begin(struct node *n, bool keeps_own) MUST_USE;
 
 #endif

@@ -479,6 +479,12 @@ static enum holding holding(struct node *n, const struct checkpoint *x)
 	return vector_covers(log_applied(n->log), cut) ? APPLIES_ALL : HOLDS_ALL;
 }
 
+bool node_checkpoint_has_applied(struct node *n, const struct checkpoint *x)
+{
+	return agreement_vouches(reports_own(n->checkpoint->reports), &x->id) &&
+	       holding(n, x) == APPLIES_ALL;
+}
+
 static bool awaits_decision(struct node *n)
 {
 	if (!brake_count(n->brake) && !alerts_are_pending(n->view, n->step.wall_ms))

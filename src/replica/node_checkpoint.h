@@ -69,6 +69,8 @@ enum err node_checkpoint_request(struct node *n) MUST_USE;
 /* Return a checkpoint that must replace the tree, or NULL.  It is trusted, complete and valid.  Its
  * number is above the base's.  node_floor.c adopts it. */
 const struct checkpoint *node_checkpoint_to_load(const struct node *n);
+/* Return true if this device has made or approved a checkpoint, and applies all its bundles. */
+bool node_checkpoint_has_applied(struct node *n, const struct checkpoint *x);
 /* Return true if the members agree that the logs may be truncated up to the base.  If they would
  * agree except that the roster lacks the statement that excludes older versions, write it. */
 bool node_checkpoint_may_truncate(struct node *n);

@@ -182,11 +182,9 @@ static enum err begin_load(struct node *n, const struct floor *pending)
 	n->floor->phase = PHASE_LOADING;
 	n->floor->load_from = pending->history_from;
 	n->floor->load_is_purged = pending->flags & FLOOR_PURGED;
-	enum err e = node_floor_store(n);
+	const enum err e = node_floor_store(n);
 
-	if (!e)
-		e = node_base_set(n, c, pending->date_ms, true);
-	return e ? e : node_backfill_begin(n);
+	return e ? e : node_base_set(n, c, pending->date_ms, true);
 }
 
 static enum err load(struct node *n, const struct checkpoint *c)
@@ -196,6 +194,8 @@ static enum err load(struct node *n, const struct checkpoint *c)
 
 	if (e)
 		return e;
+	const bool keeps_history = !has_missed_purge(n, c) && !node_purge_drops_history(n) &&
+				   node_checkpoint_has_applied(n, c);
 	const struct floor pending = {.id = c->id,
 				      .date_ms = node_clock_wall_ms(n),
 				      .history_from = n->floor->export.from,
@@ -205,6 +205,8 @@ static enum err load(struct node *n, const struct checkpoint *c)
 	floor_encode(step_entry(&n->step, J_FLOOR, &mark), &pending);
 	step_entry_end(&n->step, mark);
 	e = begin_load(n, &pending);
+	if (!e)
+		e = node_backfill_begin(n, keeps_history);
 	node_accept_look(n);
 	return e;
 }

@@ -3,11 +3,13 @@
 #include "replica/retention/history_gap.h"
 #include "replica/db/schema.h"
 
+enum { GAP_CLOSED, GAP_OPEN, GAP_OPEN_WITH_OWN };
+
 static const uint8_t state_key[] = {TABLE_STATE, STATE_BACKFILL};
 
 void history_gap_encode(struct wr *w, const struct history_gap *gap)
 {
-	wr_u8(w, gap->is_open);
+	wr_u8(w, !gap->is_open ? GAP_CLOSED : gap->has_own ? GAP_OPEN_WITH_OWN : GAP_OPEN);
 	wr_u64(w, (uint64_t)gap->start_ms);
 	wr_u64(w, (uint64_t)gap->fetched_start_ms);
 	wr_u64(w, (uint64_t)gap->loaded_ms);
@@ -18,14 +20,15 @@ void history_gap_encode(struct wr *w, const struct history_gap *gap)
 static enum err decode(struct bytes encoded, struct history_gap *ret)
 {
 	struct rd r = rd_of(encoded);
-	const uint8_t is_open = rd_u8(&r);
-	struct history_gap gap = {.is_open = is_open};
+	const uint8_t state = rd_u8(&r);
+	struct history_gap gap = {.is_open = state != GAP_CLOSED,
+				  .has_own = state == GAP_OPEN_WITH_OWN};
 
 	gap.start_ms = (int64_t)rd_u64(&r);
 	gap.fetched_start_ms = (int64_t)rd_u64(&r);
 	gap.loaded_ms = (int64_t)rd_u64(&r);
 	gap.bytes = rd_u64(&r);
-	if (r.bad || is_open > 1 || rd_left(&r) > sizeof(gap.cursor))
+	if (r.bad || state > GAP_OPEN_WITH_OWN || rd_left(&r) > sizeof(gap.cursor))
 		return fail(ERR_DAMAGED);
 	gap.cursor_len = (uint16_t)rd_left(&r);
 	rd_copy(&r, gap.cursor, gap.cursor_len);

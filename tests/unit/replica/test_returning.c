@@ -462,6 +462,38 @@ static void test_a_helper_gets_no_list_while_history_is_missing(void **state)
 			 PRUNE_WAIT_NONE);
 }
 
+/* B verifies the checkpoint, and loads it only to save its quarantined edit. */
+static void test_a_device_that_had_the_history_serves_it_after_a_load(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.b, "file", bytes_text("first"));
+	pass(1);
+	pair_edit(&p.a, "file", bytes_text("second"));
+	pass(1);
+	pair_unlink(&p);
+	pair_put(&p.b, "new", bytes_text("mine"));
+	pass(1);
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_let_in(&p.a, &p.b, ROLE_ADMIN);
+	pass(90);
+	assert_int_equal(pair_entries(&p.b), 1);
+	OK(node_checkpoint_request(p.a.node));
+	for (unsigned k = 0; k < 50000 && !backfill(&p.b).is_incomplete; k++)
+		creep();
+	restart(&p.b);
+	pass(10);
+	assert_true(backfill(&p.b).is_incomplete);
+	assert_int_equal(backfill(&p.b).start_ms, 0);
+	struct side *joiner = pair_add(&p, "third");
+
+	pair_let_in(&p.b, joiner, ROLE_WRITER);
+	pass(30);
+	assert_false(backfill(joiner).is_incomplete);
+	assert_int_equal(backfill(joiner).start_ms, 0);
+	assert_int_equal(versions(joiner), 2);
+}
+
 static void test_waiting_ends_when_no_member_has_more(void **state)
 {
 	(void)state;
@@ -514,6 +546,7 @@ int main(void)
 		TEST(test_expired_history_is_not_sent),
 		TEST(test_a_helper_gets_no_page),
 		TEST(test_a_helper_gets_no_list_while_history_is_missing),
+		TEST(test_a_device_that_had_the_history_serves_it_after_a_load),
 		TEST(test_waiting_ends_when_no_member_has_more),
 		TEST(test_waiting_ends_when_the_history_has_expired),
 	};
