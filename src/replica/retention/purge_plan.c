@@ -6,6 +6,7 @@
  *	NAMES		count the names in the history that the list erases
  *	VERSIONS	the same for the versions, and note their blocks
  *	TOMBSTONES	the same for the last versions of deleted files that are still in the tree
+ *	NAMELESS	add late edits that have purged contents and no name, and then count again
  *	FILES, OTHERS	find those blocks in the other files, and in their versions
  *	PATHS		find the last names of deleted files that have such blocks
  *
@@ -22,7 +23,7 @@
 #define BLOCKS_MAX (1u << 20) /* that are remembered */
 #define PATH_BYTES_MAX 4096
 
-enum phase { FIND, NAMES, VERSIONS, TOMBSTONES, FILES, OTHERS, PATHS, ENDED };
+enum phase { FIND, NAMES, VERSIONS, TOMBSTONES, NAMELESS, FILES, OTHERS, PATHS, ENDED };
 
 struct search { /* of the names in one directory */
 	struct inode_id dir;
@@ -51,6 +52,8 @@ struct purge_plan {
 	uint32_t search_count, search_capacity, searched;
 	bool is_in_entries; /* the present search is past the history */
 	struct map *blocks; /* of the purged versions; an inline version is one block */
+	struct map *contents; /* of the purged versions, as a whole */
+	bool has_sought_nameless;
 	struct walked version;
 	/* Where the phases go on: */
 	struct walk names;
@@ -210,8 +213,14 @@ static enum err end_finding(struct purge_plan *p)
 {
 	struct bytes key = bytes_text(""), position;
 
-	while (map_next(p->positions, key, true, &key, &position))
-		purge_list_put(&p->list, &p->items[bytes_get_be64(position.at)].entry);
+	wr_reset(&p->list);
+	while (map_next(p->positions, key, true, &key, &position)) {
+		struct purge_item *item = &p->items[bytes_get_be64(position.at)];
+
+		item->versions = item->bytes = item->names = 0;
+		purge_list_put(&p->list, &item->entry);
+	}
+	p->item = p->head = 0;
 	p->result.list = wr_view(&p->list);
 	p->names = history_purge_names(NULL);
 	p->phase = p->list.len ? NAMES : ENDED;
@@ -343,6 +352,77 @@ static enum err begin_version(struct purge_plan *p, struct inode_id file, struct
 	return version->manifest.bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
+/* ---- late edits without a name ---- */
+
+static enum err hash_contents(struct bytes manifest, struct hash *ret)
+{
+	auto_wr identity = {0};
+
+	manifest_identity(&identity, manifest);
+	hash_blake(wr_view(&identity), ret);
+	return identity.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static enum err note_contents(struct purge_plan *p, struct bytes manifest)
+{
+	struct hash hash;
+
+	if (!manifest_size(manifest) || map_count(p->contents) >= BLOCKS_MAX)
+		return ERR_OK;
+	const enum err e = hash_contents(manifest, &hash);
+
+	return e ? e : map_put(p->contents, (struct bytes){hash.b, HASH_LEN / 2}, bytes_text(""));
+}
+
+/* Return true for a late edit of a file that was purged or has expired.  No path leads to it. */
+static bool is_nameless(struct view *v, const struct history_version *version)
+{
+	auto_inode row = {0};
+
+	return history_is_skipped(version) && !cells_inode(v, version->inode, &row) &&
+	       !history_inode(v, version->inode, &row);
+}
+
+/* Its author has saved such an edit as a new file with the same contents.  If that file is purged,
+ * list the edit and its earlier versions too. */
+static enum err add_if_nameless(struct purge_plan *p, const struct history_version *version)
+{
+	struct hash hash;
+	struct bytes value;
+
+	if (!is_nameless(p->view, version))
+		return p->view->bad;
+	enum err e = hash_contents(version->h.content, &hash);
+
+	if (e || !map_get(p->contents, (struct bytes){hash.b, HASH_LEN / 2}, &value))
+		return e;
+	const struct purge_item found = {.entry = {version->inode, version->h.o.t, 0},
+					 .state = PURGE_ITEM_DELETED,
+					 .type = TYPE_FILE,
+					 .path = join(p->config.path, bytes_text(""))};
+
+	e = found.path ? add_item(p, &found, bytes_text("")) : fail(ERR_NOMEM);
+	free(found.path);
+	return e;
+}
+
+static enum err seek_nameless(struct purge_plan *p)
+{
+	auto_past past = {0};
+	const enum history_found found = history_scan(p->view, &p->history_row, NULL, &past);
+
+	if (found == HISTORY_FOUND_VERSION)
+		return add_if_nameless(p, &past);
+	if (found != HISTORY_FOUND_END || p->view->bad)
+		return p->view->bad;
+	p->history_row.len = 0;
+	p->has_sought_nameless = true;
+	if (p->result.item_count > purge_list_count(p->result.list))
+		return end_finding(p);
+	p->phase = TOMBSTONES; /* it has no items left, and chooses the next phase */
+	return ERR_OK;
+}
+
 /* ---- counting ---- */
 
 static enum err count_name(struct purge_plan *p)
@@ -371,7 +451,9 @@ static enum err count_version(struct purge_plan *p, struct inode_id file,
 	item->bytes += MIN(manifest_size(version->content), INT64_MAX - item->bytes);
 	p->result.has_news |=
 		!history_purge_has_version(p->config.earlier, file, &version->o, NULL);
-	return begin_version(p, file, version->content, true, false);
+	const enum err e = note_contents(p, version->content);
+
+	return e ? e : begin_version(p, file, version->content, true, false);
 }
 
 static enum err next_in_history(struct purge_plan *p)
@@ -398,7 +480,10 @@ static enum err count_tombstone(struct purge_plan *p)
 	auto_inode row = {0};
 
 	if (p->item == p->result.item_count) {
-		p->phase = map_count(p->blocks) ? FILES : ENDED;
+		if (!p->has_sought_nameless && map_count(p->contents))
+			p->phase = NAMELESS;
+		else
+			p->phase = map_count(p->blocks) ? FILES : ENDED;
 		p->head = UINT32_MAX;
 		return ERR_OK;
 	}
@@ -464,6 +549,8 @@ static enum err advance(struct purge_plan *p)
 		return next_in_history(p);
 	case TOMBSTONES:
 		return count_tombstone(p);
+	case NAMELESS:
+		return seek_nameless(p);
 	case FILES:
 		return next_file(p);
 	case PATHS:
@@ -517,9 +604,10 @@ enum err purge_plan_new(struct view *v, const struct purge_plan_config *config,
 	p->view = v;
 	p->positions = map_new();
 	p->blocks = map_new();
-	const enum err e = config->name.len > NAME_BYTES_MAX ? ERR_NOENT
-			   : p->positions && p->blocks       ? begin(p)
-							     : fail(ERR_NOMEM);
+	p->contents = map_new();
+	const enum err e = config->name.len > NAME_BYTES_MAX          ? ERR_NOENT
+			   : p->positions && p->blocks && p->contents ? begin(p)
+								      : fail(ERR_NOMEM);
 
 	if (e && e != ERR_NOENT) {
 		purge_plan_free(p);
@@ -545,6 +633,7 @@ void purge_plan_free(struct purge_plan *p)
 	free(p->searches);
 	map_free(p->positions);
 	map_free(p->blocks);
+	map_free(p->contents);
 	wr_fini(&p->list);
 	wr_fini(&p->version.manifest);
 	free(p);

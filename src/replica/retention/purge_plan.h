@@ -7,6 +7,8 @@
  *	a deleted one	all its versions, names and attributes
  *	one that is there	its earlier versions and names
  *	one that has moved away	its versions and names from before the move
+ *
+ * It also concerns late edits that no path leads to, if they have the contents of a purged version.
  */
 #ifndef PURGE_PLAN_H
 #define PURGE_PLAN_H

@@ -7,8 +7,11 @@
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
+#include "replica/node_purge.h"
 #include "replica/node_rescue.h"
 #include "replica/oplog/log_base.h"
+#include "replica/retention/purge_plan.h"
+#include "replica/tree/history.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -320,6 +323,86 @@ static void test_quarantined_edits_are_saved_at_the_next_checkpoint(void **state
 	}
 }
 
+/* ---- purged files ---- */
+
+/* Purge a name in the root, and return the number of versions that the plan has announced. */
+static uint64_t purge(const char *name)
+{
+	struct purge_plan_config config = {
+		.name = bytes_text(name), .path = name, .now_t = node_purge_now(p.a.node)};
+	struct purge_plan *plan;
+	uint64_t announced = 0;
+	enum err e;
+
+	past_root(&config.parent);
+	OK(purge_plan_new(p.a.node->view, &config, &plan));
+	while ((e = node_purge_plan(p.a.node, plan)) == ERR_AGAIN)
+		continue;
+	OK(e);
+	const struct purge_result *result = purge_plan_result(plan);
+	struct purge_request request = {.what = PURGE_ASK, .list = result->list};
+
+	for (uint32_t k = 0; k < result->item_count; k++)
+		announced += result->items[k].versions;
+	OK(pair_step(&p.a, &(struct event){.kind = EV_PURGE, .purge = &request}));
+	purge_plan_free(plan);
+	pass(150);
+	for (struct side *s = &p.a; s; s = s == &p.a ? &p.b : NULL) {
+		request = (struct purge_request){.what = PURGE_FILES_ERASED,
+						 .number = node_purge_files_due(s->node)};
+		assert_true(request.number > 0);
+		OK(pair_step(s, &(struct event){.kind = EV_PURGE, .purge = &request}));
+	}
+	pass(1);
+	return announced;
+}
+
+static bool has_old_version(struct side *s, struct inode_id file)
+{
+	struct walk versions = history_versions(file, UINT64_MAX);
+	auto_past past = {0};
+
+	return history_versions_next(s->node->view, &versions, &past);
+}
+
+/* The late edit of "other" has the same contents, but its file still has a name in the history. */
+static void test_a_second_purge_erases_a_late_edit_of_a_purged_file(void **state)
+{
+	struct shown copy;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	const struct inode_id secret = pair_put(&p.b, "secret", bytes_text("base"));
+	const struct inode_id other = pair_put(&p.b, "other", bytes_text("base"));
+
+	pass(1);
+	const struct side image = p.b;
+
+	OK(pair_unlink_name(&p.a, "secret"));
+	OK(pair_unlink_name(&p.a, "other"));
+	pass(150);
+	assert_int_equal(purge("secret"), 1);
+	assert_false(has_old_version(&p.a, secret));
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	pair_edit(&p.b, "secret", bytes_text("more"));
+	pair_edit(&p.b, "secret", bytes_text("mine"));
+	pair_edit(&p.b, "other", bytes_text("mine"));
+	pair_link(&p);
+	pass(90);
+	assert_int_equal(count(&p.a, "secret (conflict second ", "mine"), 1);
+	assert_true(has_old_version(&p.a, secret));
+
+	OK(view_next(p.a.node->view, INODE_ROOT, bytes_text("secret"), &copy));
+	copy.name[copy.name_len] = 0;
+	OK(pair_unlink_name(&p.a, (const char *)copy.name));
+	pass(150);
+	assert_int_equal(purge("secret"), 3);
+	assert_false(has_old_version(&p.a, secret) || has_old_version(&p.b, secret));
+	assert_true(has_old_version(&p.a, other) && has_old_version(&p.b, other));
+}
+
 /* ---- history ---- */
 
 static unsigned versions(struct side *s)
@@ -541,6 +624,7 @@ int main(void)
 		TEST(test_revoked_and_rejected_edits_stay_out),
 		TEST(test_a_retired_device_that_has_the_cut_keeps_its_edits),
 		TEST(test_quarantined_edits_are_saved_at_the_next_checkpoint),
+		TEST(test_a_second_purge_erases_a_late_edit_of_a_purged_file),
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
 		TEST(test_expired_history_is_not_sent),
