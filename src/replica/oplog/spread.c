@@ -10,6 +10,7 @@
 #include "replica/oplog/spread.h"
 #include "base/room.h"
 #include "replica/oplog/log_base.h"
+#include "replica/oplog/log_ended.h"
 
 struct sent {
 	struct where in;
@@ -681,8 +682,17 @@ static enum err resume_line(struct spread *p, const struct step *s, struct line 
 	return begin_sending(p, l);
 }
 
+/* A peer's vector may name a generation of ended logs that only a later base explains. */
+static void bind_vectors(const struct spread *p, const struct line *l)
+{
+	log_ended_bind(p->log, l->told);
+	log_ended_bind(p->log, l->peer.theirs);
+	log_ended_bind(p->log, l->peer.received.vector);
+}
+
 static enum err pump_line(struct spread *p, struct step *s, struct line *l)
 {
+	bind_vectors(p, l);
 	if (!log_base_exchanges(p->log, l->told)) {
 		pause_line(s, l);
 		return ERR_OK;
