@@ -584,7 +584,7 @@ static enum err drain_once(struct index *x, size_t *blocks, uint64_t *live, bool
 	if (r || e)
 		mdb_txn_abort(txn);
 	else
-		r = mdb_txn_commit(txn);
+		r = shelf_commit(txn);
 	*map_full = r == MDB_MAP_FULL;
 	if (e)
 		return e;
@@ -673,7 +673,7 @@ static int finish_copy(struct index *x, const struct shelf *copy, uint64_t *ret_
 	r = put_position(x, txn, copy, &x->frozen_at);
 	*ret_live = live_bytes(copy, txn);
 	if (!r)
-		return mdb_txn_commit(txn);
+		return shelf_commit(txn);
 	mdb_txn_abort(txn);
 	return r;
 }
@@ -1008,7 +1008,7 @@ static enum err find_position(struct index *x)
 		mdb_txn_abort(txn);
 		return e;
 	}
-	r = mdb_txn_commit(txn);
+	r = shelf_commit(txn);
 	return r ? lmdb_fail("write", r) : ERR_OK;
 }
 

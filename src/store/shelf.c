@@ -13,6 +13,7 @@
 #include "store/shelf.h"
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define MAP_BYTES (UINT64_C(64) << 30)
 #define MAP_BYTES_MIN (UINT64_C(64) << 20)
@@ -97,13 +98,14 @@ static int open_env(struct shelf *s, const char *path, unsigned flags)
 	return r;
 }
 
-/* LMDB trusts its meta page; a file that was cut short would be met by SIGBUS later. */
-static int check_size(MDB_env *env)
+/* Set *ret_size to the size that the meta page gives the file, or to 0 if the file has that size.
+ */
+static int find_shortfall(MDB_env *env, int *ret_fd, uint64_t *ret_size)
 {
 	MDB_envinfo info;
 	MDB_stat pages;
 	struct stat st;
-	int fd, r = mdb_env_get_fd(env, &fd);
+	int r = mdb_env_get_fd(env, ret_fd);
 
 	if (!r)
 		r = mdb_env_info(env, &info);
@@ -111,10 +113,35 @@ static int check_size(MDB_env *env)
 		r = mdb_env_stat(env, &pages);
 	if (r)
 		return r;
-	if (fstat(fd, &st) < 0)
+	if (fstat(*ret_fd, &st) < 0)
 		return errno;
 	const uint64_t used = (info.me_last_pgno + 1) * (uint64_t)pages.ms_psize;
-	return used > (uint64_t)st.st_size && info.me_last_txnid > 0 ? MDB_CORRUPTED : 0;
+
+	*ret_size = used > (uint64_t)st.st_size && info.me_last_txnid > 0 ? used : 0;
+	return 0;
+}
+
+/* LMDB trusts its meta page; a file that was cut short would be met by SIGBUS later. */
+static int check_size(MDB_env *env)
+{
+	uint64_t size = 0;
+	int fd;
+	const int r = find_shortfall(env, &fd, &size);
+
+	return r ? r : size ? MDB_CORRUPTED : 0;
+}
+
+int shelf_commit(MDB_txn *txn)
+{
+	MDB_env *env = mdb_txn_env(txn);
+	uint64_t size = 0;
+	int fd;
+	const int r = mdb_txn_commit(txn);
+
+	/* If this fails, the commit still holds.  At worst, the index has to be rebuilt. */
+	if (!r && !find_shortfall(env, &fd, &size) && size && ftruncate(fd, (off_t)size) == 0)
+		(void)fdatasync(fd);
+	return r;
 }
 
 static int open_tables(struct shelf *s)
@@ -128,7 +155,7 @@ static int open_tables(struct shelf *s)
 	if (!r)
 		r = mdb_dbi_open(txn, "meta", MDB_CREATE, &s->meta);
 	if (!r)
-		return mdb_txn_commit(txn);
+		return shelf_commit(txn);
 	mdb_txn_abort(txn);
 	return r;
 }
@@ -458,7 +485,7 @@ static int write_batch(const struct shelf *to, const struct map *batch, bool is_
 	if (!e)
 		e = shelf_change(txn, to->rows, batch, &blocks);
 	if (!e)
-		return mdb_txn_commit(txn);
+		return shelf_commit(txn);
 	mdb_txn_abort(txn);
 	return e;
 }

@@ -26,6 +26,12 @@ struct shelf {
 int shelf_open(const char *dir, struct shelf *ret);
 int shelf_create(const char *path, struct shelf *ret); /* the same for a file of any name */
 void shelf_close(struct shelf *s); /* accepts a zeroed one; no transaction is left */
+/*
+ * Use this instead of mdb_txn_commit().  LMDB does not write the pages that a transaction has both
+ * allocated and freed.  If they are the last ones, this extends the file, which shelf_open() would
+ * otherwise take to be truncated.
+ */
+int shelf_commit(MDB_txn *txn);
 
 struct shelf_reader { /* of one snapshot; zeroed at first; one thread at a time */
 	MDB_cursor *cursor; /* the owner's */

@@ -869,6 +869,36 @@ static void test_a_compacted_file_has_no_deleted_keys(void **state)
 	free(dir);
 }
 
+/* A transaction that adds rows and deletes them again leaves its last pages unwritten. */
+static void test_unwritten_last_pages_are_no_damage(void **state)
+{
+	char *dir = fresh("unwritten");
+	uint8_t bytes[1000] = {0};
+	struct shelf s;
+
+	(void)state;
+	assert_int_equal(mkdir(dir, 0700), 0);
+	for (uint32_t rows = 50; rows <= 800; rows *= 2) {
+		MDB_txn *txn;
+
+		assert_int_equal(shelf_open(dir, &s), 0);
+		assert_int_equal(mdb_txn_begin(s.env, NULL, 0, &txn), 0);
+		for (uint32_t k = 0; k < 2 * rows; k++) {
+			uint32_t n = k % rows;
+			MDB_val key = {sizeof(n), &n}, value = {sizeof(bytes), bytes};
+
+			assert_int_equal(k < rows ? mdb_put(txn, s.rows, &key, &value, 0)
+						  : mdb_del(txn, s.rows, &key, NULL),
+					 0);
+		}
+		assert_int_equal(shelf_commit(txn), 0);
+		shelf_close(&s);
+	}
+	assert_int_equal(shelf_open(dir, &s), 0);
+	shelf_close(&s);
+	free(dir);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -885,6 +915,7 @@ int main(void)
 		cmocka_unit_test(test_rest),
 		cmocka_unit_test(test_a_sparse_file_shrinks),
 		cmocka_unit_test(test_a_compacted_file_has_no_deleted_keys),
+		cmocka_unit_test(test_unwritten_last_pages_are_no_damage),
 		cmocka_unit_test(test_rotten_keys),
 		cmocka_unit_test(test_another_layout),
 		cmocka_unit_test(test_grow),
