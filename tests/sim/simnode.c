@@ -426,6 +426,17 @@ void simnode_commit(struct simnode *n)
 	oracle_synced(n);
 }
 
+/* As in store/index.c, a new index replaces the old one, which no later start can use. */
+static void create_index(struct simnode *n)
+{
+	n->kv = kv_new_map();
+	assert(n->kv);
+	if (!n->snap.kv)
+		return;
+	kv_free_map(n->snap.kv);
+	n->snap = (struct snapshot){.kv = rows_copy(n->kv)};
+}
+
 /* Rows from the snapshot if there is one and chance will have it, else none. */
 static void load_index(struct simnode *n, size_t *journal, uint32_t *piece)
 {
@@ -437,8 +448,7 @@ static void load_index(struct simnode *n, size_t *journal, uint32_t *piece)
 		*piece = n->snap.pieces;
 		return;
 	}
-	n->kv = kv_new_map();
-	assert(n->kv);
+	create_index(n);
 }
 
 static enum err start_at_floor(struct simnode *n)
@@ -484,8 +494,7 @@ static enum err replay_into_new_index(struct simnode *n)
 	world_say(n->w, "node %u: its index is refused", n->no);
 	node_free(n->node);
 	kv_free_map(n->kv);
-	n->kv = kv_new_map();
-	assert(n->kv);
+	create_index(n);
 	return replay(n, 0, 0);
 }
 
