@@ -314,18 +314,6 @@ static bool next_told(const struct simnode *n, struct told *t)
 	return false;
 }
 
-/* Whether who made x had seen bundle y: its vector counts it by its first number, or, if it knew
- * that the log had forked, in its branch. */
-static bool counted(const struct simnode *n, const struct seen *x, const struct bundle *y)
-{
-	const struct bundle_tag tag = bundle_tag_of(&y->hash);
-	struct where in = {y->head.inc, y->head.seq};
-
-	if (vector_get(x->vec, in.inc) >= in.seq)
-		return true;
-	return stands(n, &in, &tag, 0) && vector_get(x->vec, in.inc) >= in.seq;
-}
-
 /* Whether the log of x goes on from y, bundle after bundle. */
 static bool goes_on_from(const struct oracle *o, const struct seen *x, const struct seen *y)
 {
@@ -339,6 +327,38 @@ static bool goes_on_from(const struct oracle *o, const struct seen *x, const str
 		prev = &b->b->head.prev;
 	}
 	return false;
+}
+
+/* Find where a node has applied a bundle.  One within the base may have no tag, and is then found
+ * by its distance from a later bundle of its log. */
+static bool locate(const struct simnode *n, const struct seen *y, struct where *ret)
+{
+	const struct oracle *o = n->w->oracle;
+
+	for (const struct seen *z = y; z < o->bundles + o->bundles_count; z++) {
+		if (z->b->head.inc != y->b->head.inc || (z != y && !goes_on_from(o, z, y)))
+			continue;
+		const struct bundle_tag tag = bundle_tag_of(&z->b->hash);
+		const uint64_t distance = z->b->head.seq - y->b->head.seq;
+
+		*ret = (struct where){z->b->head.inc, z->b->head.seq};
+		if (stands(n, ret, &tag, 0) && ret->seq > distance) {
+			ret->seq -= distance;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Whether who made x had seen bundle y: its vector counts it by its first number, or, if it knew
+ * that the log had forked, in its branch. */
+static bool counted(const struct simnode *n, const struct seen *x, const struct seen *y)
+{
+	struct where in = {y->b->head.inc, y->b->head.seq};
+
+	if (vector_get(x->vec, in.inc) >= in.seq)
+		return true;
+	return locate(n, y, &in) && vector_get(x->vec, in.inc) >= in.seq;
 }
 
 /* Whether both are of one line of a device's life.  A store that was put back may get the end of
@@ -365,7 +385,7 @@ static bool saw(const struct simnode *n, const struct told *x, const struct told
 	if (one_line(n->w->oracle, x->in, y->in))
 		return x->r->t >
 		       y->r->t; /* of one device, whose clock rises over its incarnations */
-	return counted(n, x->in, y->in->b);
+	return counted(n, x->in, y->in);
 }
 
 /* x takes a name from the file that y is a version of, or from its copy. */
@@ -591,7 +611,7 @@ static bool was_set_aside(const struct simnode *n, const struct told *x,
 	if (!(author->rejected || author->limited) || x->r->dot.inc == version->dot.inc)
 		return false;
 	for (struct told y = {0}; next_told(n, &y);)
-		if (dot_compare(y.r->dot, version->dot) == 0 && counted(n, x->in, y.in->b))
+		if (dot_compare(y.r->dot, version->dot) == 0 && counted(n, x->in, y.in))
 			return false;
 	return true;
 }
