@@ -10,6 +10,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "replica/node_absent.h"
+#include "replica/node_impl.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "tree.h"
@@ -162,6 +163,7 @@ static bool allowed(enum err e)
 static bool do_names(struct act *a, struct event *ev, const char *what)
 {
 	struct simnode *n = a->n;
+	const bool has_crash_drafts = n->node->cuts_due && content_works(n->node->content);
 	enum err e = simnode_step(n, ev);
 
 	world_say(n->w, "node %u: %s /%s /%s: %s", n->no, what, a->path[0], a->path[1],
@@ -179,7 +181,10 @@ static bool do_names(struct act *a, struct event *ev, const char *what)
 		a->path[0][0] = a->path[1][0] = '\0';
 		a->inode = (struct inode_id){0, 0};
 	}
-	check_rest(a, what);
+	/* The first step after a rebuild also turns the drafts from before a crash into versions.
+	 */
+	if (!has_crash_drafts || n->node->cuts_due)
+		check_rest(a, what);
 	return e == ERR_OK && !n->w->failed;
 }
 
