@@ -58,6 +58,7 @@ static enum err append_snapshot(struct run *run, struct wr *snapshot)
 	uint64_t at;
 	enum err e = h->dead ? fail(ERR_IO) : node_compact_begin(h->node, snapshot, &run->compact);
 
+	journal_forget_room(run->journal);
 	if (!e)
 		e = files_journal_room(h->files, snapshot->len + SPARE_BYTES);
 	if (!e)

@@ -442,6 +442,11 @@ bool index_end_replay(struct index *x)
 	return was_new;
 }
 
+static uint64_t commit_margin(const struct index *x)
+{
+	return MIN(x->live_bytes, MARGIN_MAX) + MARGIN_MIN;
+}
+
 /*
  * A commit writes a new copy of each page that it changes, and the old copy is free only two
  * commits later.  Freeing contents changes pages all over the index.
@@ -450,8 +455,7 @@ enum err index_room(struct index *x, size_t bytes, unsigned commits)
 {
 	const uint64_t waiting =
 		bytes + map_bytes(x->active) + (x->frozen ? map_bytes(x->frozen) : 0);
-	const uint64_t need =
-		x->live_bytes + waiting + commits * (MIN(x->live_bytes, MARGIN_MAX) + MARGIN_MIN);
+	const uint64_t need = x->live_bytes + waiting + commits * commit_margin(x);
 	int fd;
 
 	if (need <= x->allocated || !x->db.env || mdb_env_get_fd(x->db.env, &fd))
@@ -651,6 +655,16 @@ static uint64_t file_bytes(const struct shelf *db)
 	return (info.me_last_pgno + 1) * (uint64_t)pages.ms_psize;
 }
 
+/* Return true if index_room() has allocated much more for some step than the usual margins. */
+static bool is_overallocated(const struct index *x)
+{
+	struct stat st;
+	int fd;
+
+	return x->db.env && mdb_env_get_fd(x->db.env, &fd) == 0 && fstat(fd, &st) == 0 &&
+	       (uint64_t)st.st_blocks * 512 > 2 * (x->live_bytes + 3 * commit_margin(x));
+}
+
 /* Call with the node's lock held. */
 static bool is_worth_compacting(const struct index *x, enum compaction when)
 {
@@ -659,7 +673,8 @@ static bool is_worth_compacting(const struct index *x, enum compaction when)
 	if (when == COMPACT_IF_SPARSE)
 		return size > SPARSE_FACTOR * x->live_bytes + SPARSE_BYTES_MIN &&
 		       size > 2 * x->failed_copy_bytes && !x->stop;
-	return when == COMPACT_ALWAYS || size > 2 * x->live_bytes + MARGIN_MIN;
+	return when == COMPACT_ALWAYS || size > 2 * x->live_bytes + MARGIN_MIN ||
+	       is_overallocated(x);
 }
 
 /* Commit the position to a copy, and measure the copy. */

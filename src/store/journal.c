@@ -502,6 +502,13 @@ enum err journal_room(struct journal *j, size_t len)
 	return e;
 }
 
+void journal_forget_room(struct journal *j)
+{
+	readers_enter(&j->readers);
+	j->asked = 0;
+	readers_leave(&j->readers);
+}
+
 static enum err append(struct journal *j, struct bytes payload, uint64_t *at)
 {
 	uint8_t head[JOURNAL_HEAD];

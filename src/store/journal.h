@@ -28,6 +28,9 @@ enum err journal_review(struct journal *j, uint64_t from,
  * durable. */
 void journal_doubt(struct journal *j, uint64_t from);
 enum err journal_room(struct journal *j, size_t len) MUST_USE;
+/* Do not carry the space that earlier calls have reserved into the next file.  Call this between
+ * two steps. */
+void journal_forget_room(struct journal *j);
 enum err journal_append(struct journal *j, struct bytes payload, uint64_t *at) MUST_USE;
 enum err journal_read(struct journal *j, uint64_t at, void *to, size_t len) MUST_USE;
 /* Make all of it durable; whoever asks journal_is_synced() is told so up to offset end.  One thread

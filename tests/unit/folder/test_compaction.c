@@ -22,6 +22,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 /* cmocka needs the headers above */
 #include <cmocka.h>
 #undef fail
@@ -577,6 +578,22 @@ static void flip_byte(const char *path, off_t at)
 	assert_int_equal(pwrite(fd, &byte, 1, at), 1);
 }
 
+/* A step reserves several MiB while a bundle waits for an earlier one. */
+static void test_space_for_a_large_step_is_given_back(void **state)
+{
+	struct stat st;
+
+	(void)state;
+	begin(false, 1);
+	host_lock(host);
+	OK(files_journal_room(host->files, 8U << 20));
+	host_unlock(host);
+	(void)compact();
+	assert_int_equal(stat(in_store("journal"), &st), 0);
+	assert_in_range(st.st_blocks * 512, 0, 3U << 20);
+	host_close(host);
+}
+
 /* The checksum of a write is needed for as long as its draft is, however old that is. */
 static void test_an_old_draft_is_still_verified(void **state)
 {
@@ -686,6 +703,7 @@ int main(void)
 		cmocka_unit_test(test_a_truncated_journal_does_not_grow),
 		cmocka_unit_test(test_the_journal_of_ignored_files_follows_them),
 		cmocka_unit_test(test_collected_blocks_do_not_come_back),
+		cmocka_unit_test(test_space_for_a_large_step_is_given_back),
 		cmocka_unit_test(test_an_old_draft_is_still_verified),
 		cmocka_unit_test(test_damage_is_reported_and_nothing_is_cut),
 		cmocka_unit_test(test_a_damaged_header_is_reconstructed),

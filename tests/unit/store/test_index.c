@@ -845,6 +845,24 @@ static void test_a_sparse_file_shrinks(void **state)
 	free(dir);
 }
 
+static void test_space_for_a_large_step_is_given_back(void **state)
+{
+	char *dir = fresh("allocated"), path[256];
+	struct index *x = open_index(dir, true);
+	struct stat st;
+
+	(void)state;
+	lock(&node_lock);
+	OK(index_room(x, 8U << 20, 2));
+	unlock(&node_lock);
+	OK(index_compact(x, false));
+	(void)snprintf(path, sizeof(path), "%s/data.mdb", dir);
+	assert_int_equal(stat(path, &st), 0);
+	assert_in_range(st.st_blocks * 512, 0, 1U << 20);
+	index_close(x);
+	free(dir);
+}
+
 /* The rows that stay need several transactions. */
 static void test_a_compacted_file_has_no_deleted_keys(void **state)
 {
@@ -914,6 +932,7 @@ int main(void)
 		cmocka_unit_test(test_scattered_rows),
 		cmocka_unit_test(test_rest),
 		cmocka_unit_test(test_a_sparse_file_shrinks),
+		cmocka_unit_test(test_space_for_a_large_step_is_given_back),
 		cmocka_unit_test(test_a_compacted_file_has_no_deleted_keys),
 		cmocka_unit_test(test_unwritten_last_pages_are_no_damage),
 		cmocka_unit_test(test_rotten_keys),
