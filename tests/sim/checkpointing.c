@@ -282,7 +282,7 @@ static void count_down(struct simnode *n)
 
 void checkpointing_stepped(struct simnode *n, const struct event *ev)
 {
-	if (n->w->checkpointing && concerns_checkpoint(n, ev))
+	if (n->w->checkpointing && !n->w->healed && concerns_checkpoint(n, ev))
 		count_down(n);
 	if (ev->kind == EV_CHECKPOINT)
 		forging_withdraw(n);
