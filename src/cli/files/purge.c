@@ -25,7 +25,7 @@ static enum exits ask_daemon(const char *path, bool start, const char *expected,
 
 static bool is_done(const json_t *result)
 {
-	return field_flag(json_object_get(result, "purge"), "done");
+	return field_flag(json_object_get(result, "purge"), "erased");
 }
 
 static bool has_obstacle(const json_t *result)
@@ -89,9 +89,9 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 	return EXIT_DONE;
 }
 
-/* Return the first file that was deleted when the purge began and exists now, or NULL.  A member's
- * unseen edit brings a file back. */
-static const json_t *find_revived(const json_t *result)
+/* Return the path of a purged file that exists again, or NULL.  A member's unseen edit brings a
+ * file back.  The caller frees the path. */
+static char *find_revived(const json_t *result)
 {
 	const json_t *file;
 	size_t i;
@@ -100,14 +100,24 @@ static const json_t *find_revived(const json_t *result)
 	{
 		char *path = show_purge_path(result, file);
 		struct stat st;
-		const bool is_revived =
-			path && field_is(file, "state", "deleted") && lstat(path, &st) == 0;
 
+		if (path && field_is(file, "state", "deleted") && lstat(path, &st) == 0)
+			return path;
 		free(path);
-		if (is_revived)
-			return file;
 	}
-	return NULL;
+	return show_purge_revived_path(result);
+}
+
+static enum exits fail_revived(char *take_revived, const char *path)
+{
+	const enum exits x = client_fail(
+		EXIT_PARTLY,
+		"%s exists again, perhaps because another device had edited it. Current "
+		"contents are never purged. Delete it, then run: peerfs purge %s",
+		take_revived, output_quote(path));
+
+	free(take_revived);
+	return x;
 }
 
 static void print_result(const json_t *result, const char *path)
@@ -130,7 +140,7 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	terminal_erase_line();
 	if (x && x != EXIT_PARTLY && x != EXIT_TIME)
 		return x;
-	const json_t *revived = x ? NULL : find_revived(result);
+	char *revived = find_revived(result);
 	json_t *problems = json_array();
 
 	if (revived)
@@ -147,11 +157,7 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 		print_result(result, path);
 	}
 	if (revived)
-		return client_fail(
-			EXIT_PARTLY,
-			"%s exists again, perhaps because another device had edited it. Current "
-			"contents are never purged. Delete it, then run: peerfs purge %s",
-			field_text(revived, "path"), output_quote(path));
+		return fail_revived(revived, path);
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
 			       "how far it is, run: peerfs purge %s",
@@ -190,6 +196,7 @@ static enum exits show_dry_run(json_t *plan, const char *path)
 	} else {
 		output_say("a purge of %s has been requested:", path);
 		show_purge_devices(plan);
+		show_purge_revived(plan);
 	}
 	return EXIT_DONE;
 }
@@ -213,8 +220,11 @@ static enum exits run_plan(const struct purge_options *options, json_t *plan, co
 			   uint64_t timeout_ms)
 {
 	const bool is_new = field_flag(plan, "new");
-	const bool is_known = field_flag(plan, "requested") || field_number(plan, "file_count");
+	char *revived = show_purge_revived_path(plan);
+	const bool is_known =
+		field_flag(plan, "requested") || field_number(plan, "file_count") || revived;
 
+	free(revived);
 	(void)json_object_set_new(plan, "dry_run", json_boolean(options->dry_run));
 	if (!is_new && !(is_known && json_object_get(plan, "purge")))
 		return refuse_empty(plan, options->path);

@@ -5,6 +5,7 @@
 #include "cli/client/field.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include <stdlib.h>
 
 #define PRINTED_MAX 30 /* lines of one list */
 
@@ -30,13 +31,53 @@ static struct shown_path bytes_at(const json_t *object, const char *key)
 	return path;
 }
 
-char *show_purge_path(const json_t *plan, const json_t *file)
+/* Return the absolute form of a file's path, or NULL without memory.  The caller frees it. */
+static char *absolute(const char *mount, const json_t *file, const char *key)
 {
 	char *path;
 
-	return asprintf(&path, "%s/%s", field_text(plan, "mount"), bytes_at(file, "path").text) < 0
-		       ? NULL
-		       : path;
+	return asprintf(&path, "%s/%s", mount, bytes_at(file, key).text) < 0 ? NULL : path;
+}
+
+char *show_purge_path(const json_t *plan, const json_t *file)
+{
+	return absolute(field_text(plan, "mount"), file, "path");
+}
+
+static bool is_in_plan(const json_t *plan, const json_t *file, const char *key)
+{
+	const struct shown_path top = bytes_at(plan, "path");
+	const size_t len = strlen(top.text);
+	char *path = absolute(field_text(plan, "mount"), file, key);
+	const bool is_in =
+		path && strncmp(path, top.text, len) == 0 && (!path[len] || path[len] == '/');
+
+	free(path);
+	return is_in;
+}
+
+char *show_purge_revived_path(const json_t *plan)
+{
+	const json_t *file;
+	size_t i;
+
+	json_array_foreach(json_object_get(json_object_get(plan, "purge"), "revived"), i, file)
+	{
+		if (is_in_plan(plan, file, "original"))
+			return show_purge_path(plan, file);
+	}
+	return field_flag(plan, "recreated") ? strdup(bytes_at(plan, "path").text) : NULL;
+}
+
+void show_purge_revived(const json_t *plan)
+{
+	char *path = show_purge_revived_path(plan);
+
+	if (path)
+		output_say("%s has come back since it was purged. Its current contents stay until "
+			   "you delete it and purge again.",
+			   path);
+	free(path);
 }
 
 static void print_file(const json_t *file)
@@ -121,6 +162,7 @@ void show_purge_plan(const json_t *plan)
 		print_file(json_array_get(files, i));
 	print_rest(field_number(plan, "file_count"));
 	print_remains(plan);
+	show_purge_revived(plan);
 }
 
 /* ---- progress ---- */
@@ -245,11 +287,32 @@ void show_purge_add_slow_members(json_t *problems, const json_t *state)
 	}
 }
 
+static void add_revived(json_t *problems, const json_t *file, const char *mount)
+{
+	json_t *p = problem_add(problems, PROBLEM_PURGE_REVIVED,
+				"%s is back after a purge, because another device had edited it",
+				bytes_at(file, "path").text);
+	char *path = absolute(mount, file, "path"), *original = absolute(mount, file, "original");
+
+	problem_explain(p, "It may still have what you wanted to erase.");
+	if (mount[0] && path && original) {
+		problem_fix(p, "To erase it, run", "rm %s && peerfs purge %s", output_quote(path),
+			    output_quote(original));
+		problem_fix(p, "To keep it, run", "peerfs resolve %s --keep both",
+			    output_quote(path));
+	}
+	free(path);
+	free(original);
+}
+
 void show_purge_diagnose(json_t *problems, const json_t *folder)
 {
-	const json_t *purge = json_object_get(folder, "purge");
+	const json_t *purge = json_object_get(folder, "purge"), *file;
+	size_t i;
 
-	if (!purge || field_flag(purge, "done") ||
+	json_array_foreach(json_object_get(purge, "revived"), i, file)
+		add_revived(problems, file, field_text(folder, "mount"));
+	if (!purge || field_flag(purge, "erased") ||
 	    show_purge_add_obstacles(problems, folder, field_text(folder, "name")))
 		return;
 	show_purge_add_slow_members(problems, folder);

@@ -11,6 +11,11 @@ void show_purge_plan(const json_t *plan);
 /* Return the absolute path of one of a plan's files, or NULL without memory.  The caller frees it.
  */
 char *show_purge_path(const json_t *plan, const json_t *file);
+/* Return the absolute path of a file that a plan concerns, and that has come back since an earlier
+ * purge; or NULL.  The caller frees it. */
+char *show_purge_revived_path(const json_t *plan);
+/* Print a sentence about that file, if there is one. */
+void show_purge_revived(const json_t *plan);
 
 /* The following functions take an object with the keys "purge" and "checkpoints". */
 
@@ -19,7 +24,7 @@ char *show_purge_path(const json_t *plan, const json_t *file);
 bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char *folder);
 /* Add a note for each connected member that the checkpoint still waits for. */
 void show_purge_add_slow_members(json_t *problems, const json_t *state);
-/* Add a note to the problems of a folder if a purge is not complete. */
+/* Add to the problems of a folder if a purge is not complete, or a purged file is back. */
 void show_purge_diagnose(json_t *problems, const json_t *folder);
 /* Print which devices have finished. */
 void show_purge_devices(const json_t *state);

@@ -476,8 +476,79 @@ def says_so_if_an_offline_edit_brings_the_file_back(make):
     terminal.expect("1 version")
     b.run("resume")
     assert "file exists again" in terminal.finish(3)
-    purge(a, "file", "--yes", code=10)
+    assert not purge(a, "file", "--yes", code=3)["done"]
     assert read(a.path("file")) == b"secret, edited"
+
+
+def revived_fixes(device):
+    """Return the commands that status offers for purged files that have come back."""
+    return [fix["command"] for problem in device.status()["problems"]
+            if problem["id"] == "purge_revived" for fix in problem["fixes"]]
+
+
+@pytest.mark.slow(15)
+def reports_files_that_come_back_after_the_command_has_ended(make):
+    a, b = pair(make)
+    search = Search(a, MARK)
+    for name in "dir", "gone":
+        os.mkdir(a.path(name))
+    names = "file", "dir/file", "gone/file", "unrelated"
+    for name in names:
+        save(a, name, MARK if name == "file" else b"first")
+    save(a, "renamed", b"first")
+    same(a, b)
+    b.run("pause")
+    for name in names:
+        save(b, name, read(b.path(name)) + b", edited")
+        os.unlink(a.path(name))
+    save(b, "temporary", b"saved by a rename")
+    os.rename(b.path("temporary"), b.path("renamed"))
+    os.unlink(a.path("renamed"))
+    os.rmdir(a.path("gone"))
+    for name in "file", "dir", "gone", "renamed":
+        purge(a, name, "--yes", "--timeout", "0", code=3)
+    b.run("resume")
+    eventually(lambda: all(d["done"] for d in a.status()["purge"]["devices"]), what="the purge")
+    same(a, b)
+
+    status = a.status()["purge"]
+    assert not status["done"], status
+    assert sorted(f["path"] for f in status["revived"]) == ["dir/file", "file", "gone/file"]
+    assert f"rm {a.path('file')} && peerfs purge {a.path('file')}" in revived_fixes(a)
+    assert "has come back" in a.run("purge", a.path("file"), "--dry-run")
+    for name in "file", "dir", "gone", "renamed":
+        assert not purge(a, name, "--yes", code=3)["done"]
+        assert "exists again" in a.error and "Delete it, then run: peerfs purge" in a.error
+
+    os.unlink(a.path("file"))
+    assert purge(a, "file", "--yes")["done"]
+    check_no_traces(search, a, b)
+    for command in revived_fixes(a):
+        if command.startswith("peerfs resolve"):
+            a.run(*command.split()[1:])
+    assert a.status()["purge"]["done"] and not revived_fixes(a)
+
+
+@pytest.mark.slow(15)
+def reports_a_purged_file_that_comes_back_as_a_conflict_copy(make):
+    a, b = pair(make)
+    save(a, "file", b"secret")
+    same(a, b)
+    b.run("pause")
+    save(b, "file", b"secret, edited")
+    a.run("retire", "beta", "--force")
+    os.unlink(a.path("file"))
+    purge(a, "file", "--yes")
+    b.run("resume")
+    eventually(lambda: b.status()["retired"], what="the retirement")
+    b.join(a.invite())
+    eventually(lambda: revived_fixes(a), what="the warning")
+    (copy,) = os.listdir(a.dir)
+    assert a.status()["purge"]["revived"] == [{"path": copy, "original": "file"}]
+    purge(a, "file", "--yes", code=3)
+    assert f"{copy} exists again" in a.error
+    os.unlink(a.path(copy))
+    assert purge(a, "file", "--yes")["done"]
 
 
 def names_a_connected_member_that_does_not_answer(make):
