@@ -197,7 +197,9 @@ static void add_absent(json_t *problems, const json_t *member, const char *folde
 		problem_add(problems, PROBLEM_PURGE, "a purge waits for %s, which is not connected",
 			    wording_member(member));
 
-	problem_explain(p, "A device that is retired keeps its copy of the files.");
+	problem_explain(p,
+			"If you retire it instead, the purge finishes without it, and nothing is "
+			"erased on that device.");
 	problem_fix(p, "Connect it. If it is gone for good, an admin can run",
 		    "peerfs retire %s %s", output_quote(wording_member_word(member, NULL).text),
 		    output_quote(folder));
@@ -321,18 +323,23 @@ void show_purge_diagnose(json_t *problems, const json_t *folder)
 							  : step_text(purge));
 }
 
+static const char *progress_text(const json_t *purge, const json_t *member)
+{
+	if (field_flag(member, "done"))
+		return "erased";
+	if (!field_flag(member, "self") && !field_flag(member, "connected"))
+		return "not connected";
+	/* The other members learn of a purge from its checkpoint. */
+	if (field_flag(member, "self") || field_is(purge, "step", "checkpoint"))
+		return step_text(purge);
+	return "not finished. To see why, run there: peerfs status";
+}
+
 void show_purge_devices(const json_t *state)
 {
 	const json_t *purge = json_object_get(state, "purge"), *member;
 	size_t i;
 
 	json_array_foreach(json_object_get(purge, "devices"), i, member)
-	{
-		output_say("  %s: %s", wording_member(member),
-			   field_flag(member, "done")   ? "erased"
-			   : field_flag(member, "self") ? step_text(purge)
-			   : field_flag(member, "connected")
-				   ? "not finished. To see why, run there: peerfs status"
-				   : "not connected");
-	}
+		output_say("  %s: %s", wording_member(member), progress_text(purge, member));
 }

@@ -564,3 +564,17 @@ def names_a_connected_member_that_does_not_answer(make):
     finally:
         os.kill(pid, signal.SIGCONT)
     assert purge(a, "file")["done"]
+
+
+def explains_a_wait_for_an_absent_member(make):
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    save(a, "file", b"secret")
+    same(a, b, c)
+    c.run("pause")
+    eventually(lambda: a.status()["connected"] == 1, what="the disconnection")
+    os.unlink(a.path("file"))
+    text = " ".join(a.run("purge", a.path("file"), "--yes", "--timeout", "1s", code=3).split())
+    assert "beta: waiting for a checkpoint" in text and "run there" not in text, text
+    assert "If you retire it instead, the purge finishes without it" in text, text
