@@ -124,10 +124,19 @@ json_t *show_checkpoints_summary(const json_t *folder)
 	if (blocker)
 		return json_sprintf("not truncated, because %s %s", device_of(blocker),
 				    delay_of(blocker));
+	const json_t *slow = json_array_get(json_object_get(checkpoints, "blockers"), 0);
+
 	if (!field_number(checkpoints, "latest"))
-		return NULL;
-	return json_sprintf("%s of changes since the last checkpoint, %s", since.text,
-			    wording_age(field_number(checkpoints, "latest_ms")).text);
+		return slow ? json_sprintf("not truncated, because %s %s", device_of(slow),
+					   delay_of(slow))
+			    : NULL;
+	const struct phrase age = wording_age(field_number(checkpoints, "latest_ms"));
+
+	if (!slow)
+		return json_sprintf("%s of changes since the last checkpoint, %s", since.text,
+				    age.text);
+	return json_sprintf("%s of changes since the last checkpoint, %s; waits for %s, which %s",
+			    since.text, age.text, device_of(slow), delay_of(slow));
 }
 
 /* Say why gc has made no checkpoint, or has not truncated the log. */

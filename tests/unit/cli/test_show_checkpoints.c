@@ -2,6 +2,7 @@
 /* test_show_checkpoints.c - status reports the states of checkpoints that mounts rarely show */
 #include "cli/client/field.h"
 #include "cli/status/diagnose.h"
+#include "cli/status/show_checkpoints.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -46,6 +47,23 @@ static void test_other_delays_are_no_problem(void **state)
 	      "up_to_date", NULL);
 }
 
+static void test_the_summary_names_a_connected_member(void **state)
+{
+	(void)state;
+	for (int latest = 0; latest <= 1; latest++) {
+		json_t *folder = json_pack("{s:{s:i, s:[{s:s, s:b, s:s}]}}", "checkpoints",
+					   "latest", latest, "blockers", "name", "nas", "connected",
+					   true, "why", "no_acknowledgement");
+		json_t *summary = show_checkpoints_summary(folder);
+
+		assert_non_null(summary);
+		assert_non_null(strstr(json_string_value(summary), "nas"));
+		assert_non_null(strstr(json_string_value(summary), "not confirmed the latest"));
+		json_decref(summary);
+		json_decref(folder);
+	}
+}
+
 static void test_a_loading_folder_is_not_up_to_date(void **state)
 {
 	(void)state;
@@ -69,6 +87,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_mismatch_names_the_device),
 		cmocka_unit_test(test_other_delays_are_no_problem),
+		cmocka_unit_test(test_the_summary_names_a_connected_member),
 		cmocka_unit_test(test_a_loading_folder_is_not_up_to_date),
 		cmocka_unit_test(test_edits_that_cannot_be_written),
 	};
