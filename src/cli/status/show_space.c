@@ -26,7 +26,7 @@ void show_space_parts(const json_t *space, const char *indent)
 		{"garbage", "garbage", true},
 		{"metadata", "metadata", true},
 		{"recent_writes", "recent writes, stored twice for about a minute", false},
-		{"ignored", "ignored files", false},
+		{"ignored", "separate store for ignored files and git's lock files", false},
 		{"reserve", "reserve for a full disk", false},
 		{"unclassified", "not measured yet", false},
 	};

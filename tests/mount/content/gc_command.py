@@ -281,3 +281,14 @@ def a_failed_fetch_names_one_cause(make):
     eventually(lambda: not b.connected(), what="the end of the connection")
     b.run("fetch", b.path("small"), code=6)
     assert "No device that is known to have the contents is connected" in b.error, b.error
+
+
+def the_store_of_a_git_lock_is_not_called_ignored_files(make):
+    a = make("alpha")
+    a.create()
+    subprocess.run(["git", "init", "-q", a.path("repo")], check=True)
+    write(a.path("repo", ".git", "index.lock"), b"")
+    os.unlink(a.path("repo", ".git", "index.lock"))
+    eventually(lambda: a.status()["space"]["ignored"], what="the separate store")
+    text = a.run("status", "docs", code=None)
+    assert "  ignored files" not in text and "git's lock files" in text, text
