@@ -420,7 +420,7 @@ static enum err publish(struct node *n)
 
 	if (!write_state_is_active(&n->write) || n->unsettled)
 		return ERR_OK; /* a bundle under way would hold up the tree made again */
-	p.all |= n->own_limited;
+	p.all |= n->own_limited || roster_role(n->roster, &p.device) == ROLE_NONE;
 	node_accept_head(n, &p.roster);
 	p.epoch = n->epoch;
 	n->cut_all = n->cut_all && !node_idle(n); /* all that was asked for has left */

@@ -9,7 +9,8 @@
  *
  * A device that learns that its own incarnation is limited writes nothing more in it: what it has
  * still to publish goes out, for the others to set aside as well, and then, if it may write, it
- * begins a new one.
+ * begins a new one.  A removal is the exception: the removed device goes on showing its own changes
+ * until it joins again (roster_limit_here()).
  *
  * A store may be an old image of itself (node_start.c).  When a member tells that it knows more of
  * the current incarnation, or sends a bundle of it that is not here, what is written and not yet in
@@ -35,9 +36,9 @@ static uint64_t on_limit(void *arg, const struct log_inc *i)
 
 	if (i->inc == log_current(n->log) && i->seq == 0) { /* what its first bundle would name */
 		node_accept_head(n, &born);
-		return roster_limit(n->roster, &n->config.device.pub, &born, i->inc);
+		return roster_limit_here(n->roster, &n->config.device.pub, &born, i->inc);
 	}
-	return roster_limit(n->roster, &i->device, &i->born, i->inc);
+	return roster_limit_here(n->roster, &i->device, &i->born, i->inc);
 }
 
 static uint64_t most_meant(struct node *n, uint64_t inc, bool welcome, const struct device_id *of)

@@ -320,13 +320,16 @@ enum exits depart(struct daemon *d, const struct depart_ask *a, bool *heard, str
 		host_set_leaving(p->f->host, !a->check);
 		look(p);
 		x = a->force ? EXIT_DONE : check_ignored(d, p->f, s);
-		if (!a->force && !x && loop_own_removal(d->loop, p->f) == REMOVAL_REVOKED &&
-		    check(p, s))
+		const enum removal removal = loop_own_removal(d->loop, p->f);
+
+		if (!a->force && !x && removal != REMOVAL_NONE && check(p, s))
 			x = folders_failed(s, EXIT_LAST_COPY,
-					   "cannot leave \"%s\": this device was revoked, so it "
+					   "cannot leave \"%s\": this device was %s, so it "
 					   "cannot pass on its files and changes. Copy out those "
 					   "that you need, then run: peerfs leave %s --force",
-					   a->folder, a->folder);
+					   a->folder,
+					   removal == REMOVAL_REVOKED ? "revoked" : "retired",
+					   a->folder);
 		x = a->force || x ? x : check(p, s);
 	}
 	if (p->f && !x && !a->check) {

@@ -84,6 +84,14 @@ uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
 /* The same as if the device had never been retired.  A rejection counts even after a removal. */
 uint64_t roster_limit_without_retirement(struct roster *r, const struct device_id *d,
 					 const struct hash *born, uint64_t inc);
+/*
+ * The same as roster_limit(), for the tree of this device.  While this device is removed, that
+ * removal does not limit its own logs: its user must be able to copy the unsent work out.  It gets
+ * no changes then, so its tree need not agree with the members'.  The limit applies when it joins
+ * again.
+ */
+uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const struct hash *born,
+			   uint64_t inc);
 /* What is vouched for: the vectors of such records, and of those that accept what a brake held;
  * with welcome also those of admissions: a new member begins with what the members had.  One after
  * another, *k from 0; NULL: no more.  of: whose bundles are asked about, or NULL; what that device

@@ -236,8 +236,9 @@ static bool knew(struct roster *r, uint32_t born, uint32_t n)
 	return r->part[n];
 }
 
+/* ignored is the number of a record that sets no limit, or SEATS_NONE. */
 static uint64_t limit_of(struct roster *r, const struct device_id *d, const struct hash *born,
-			 uint64_t inc, bool own_too)
+			 uint64_t inc, bool own_too, uint32_t ignored)
 {
 	uint32_t device = roster_device(r, d);
 	uint64_t limit = UINT64_MAX;
@@ -246,6 +247,7 @@ static uint64_t limit_of(struct roster *r, const struct device_id *d, const stru
 		const struct record_held *h = &r->at[r->decisions[k]];
 		uint64_t seq = vector_get(h->m.vec, inc);
 		if (h->limits && h->subject == device && (own_too || h->author != device) &&
+		    r->decisions[k] != ignored &&
 		    !knew(r, roster_number(r->by_hash, born->b), r->decisions[k]))
 			limit = MIN(limit, seq);
 	}
@@ -255,13 +257,22 @@ static uint64_t limit_of(struct roster *r, const struct device_id *d, const stru
 uint64_t roster_limit(struct roster *r, const struct device_id *d, const struct hash *born,
 		      uint64_t inc)
 {
-	return limit_of(r, d, born, inc, true);
+	return limit_of(r, d, born, inc, true, SEATS_NONE);
 }
 
 uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
 				const struct hash *born, uint64_t inc)
 {
-	return limit_of(r, d, born, inc, false);
+	return limit_of(r, d, born, inc, false, SEATS_NONE);
+}
+
+uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const struct hash *born,
+			   uint64_t inc)
+{
+	const bool is_self = memcmp(d, &r->device.pub, sizeof(*d)) == 0;
+
+	return limit_of(r, d, born, inc, true,
+			is_self ? roster_removal_record(r, ROSTER_SELF) : SEATS_NONE);
 }
 
 uint64_t roster_limit_without_retirement(struct roster *r, const struct device_id *d,

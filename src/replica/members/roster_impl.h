@@ -94,6 +94,10 @@ static inline uint32_t epoch_of(const struct record_held *h)
 	return h->m.kind == MEMBER_ADD ? ROSTER_FIRST_EPOCH : h->m.epoch;
 }
 
+/* roster_removal.c */
+/* Return the number of the record that has removed a device, or SEATS_NONE if it is a member. */
+uint32_t roster_removal_record(const struct roster *r, uint32_t device);
+
 /* roster.c */
 struct epoch_records *roster_find_epoch(const struct roster *r, uint32_t epoch); /* or NULL */
 uint32_t roster_number(const struct map *m, const uint8_t id[32]); /* SEATS_NONE: unknown */

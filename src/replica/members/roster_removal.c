@@ -61,6 +61,13 @@ static uint32_t find_removal(const struct roster *r, uint32_t device)
 	return find_last(r, r->count, device, removes);
 }
 
+uint32_t roster_removal_record(const struct roster *r, uint32_t device)
+{
+	const uint32_t position = find_removal(r, device);
+
+	return position == SEATS_NONE ? SEATS_NONE : r->order[position];
+}
+
 /* ---- writing ---- */
 
 /* List the removal at a position and the promotions that lead to it, last first.  Returns the

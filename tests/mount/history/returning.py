@@ -203,6 +203,53 @@ def revoked(make):
     assert sorted(same(a, b)) == ["f", "tick"] and read(a.path("f")) == b"base"
 
 
+@helper
+def removed_while_writing(make, command):
+    a, b = pair(make)
+    write(b.path("old"), b"base,")
+    same(a, b)
+    with open(b.path("old"), "ab", buffering=0) as old, \
+            open(b.path("new"), "ab", buffering=0) as new:
+        for f in (old, new):
+            f.write(b"unsent")
+            os.fsync(f.fileno())
+        a.run(command, "beta")
+        eventually(lambda: b.status()["role"] == "none", what="the removal")
+    stored(b)
+    wanted = {"old": b"base,unsent", "new": b"unsent"}
+
+    def files(top):
+        return {name: data for name, (_, data) in tree(top).items()}
+
+    assert files(b.dir) == wanted
+    b.run("leave", "docs", code=13)
+    assert f"was {command}d" in b.error and "Copy out" in b.error, b.error
+    b.run("gc")
+    store = b.status()["store"]
+    halt(b)
+    b.run("export", "docs", b.home + "/out")
+    assert files(b.home + "/out") == wanted
+    shutil.rmtree(os.path.join(store, "index"))
+    b.start()
+    eventually(lambda: files(b.dir) == wanted, what="the files after a restart")
+    b.join(a.invite())
+    eventually(lambda: a.status()["set_aside"], what="the quarantine")
+    eventually(lambda: files(b.dir) == {"old": b"base,"}, what="the members' tree")
+    assert files(a.dir) == {"old": b"base,"}
+    a.run("accept", "beta")
+    eventually(lambda: files(a.dir) == files(b.dir) == wanted, what="the accepted edits")
+
+
+def revoked_while_writing(make):
+    """A connected device keeps showing its unsent work.  Members see it only if they accept it."""
+    removed_while_writing(make, "revoke")
+
+
+def retired_while_writing(make):
+    """A retirement has the same effect."""
+    removed_while_writing(make, "retire")
+
+
 def as_reader(make):
     """A reader keeps its saved edits, through gc and a restart, until it may write."""
     a, b = pair(make, keep_versions="0")
