@@ -131,7 +131,7 @@ static enum exits decide_changes(const struct call *call, bool accept)
 	return request_and_print("decide",
 				 json_pack("{s:s, s:b, s:s*}", "device", call->args[0], "accept",
 					   accept, "folder", command_arg(call, 1)),
-				 show_alerts_decision);
+				 accept ? show_alerts_accepted : show_alerts_rejected);
 }
 
 static enum exits run_accept(const struct call *call)

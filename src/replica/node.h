@@ -213,7 +213,7 @@ struct node_member {
 	char addr[WIRE_ADDR_MAX];
 	bool self, connected;
 	bool heard; /* connected, and all that it has is here */
-	bool sheet, rejected; /* struct roster_member, roster_rejected() */
+	bool sheet; /* see struct roster_member */
 	uint64_t lacks; /* bundles it is not known to hold */
 	uint64_t aside; /* bundles of this device that it holds and has set aside */
 	uint64_t peer; /* session, if connected */
@@ -263,6 +263,9 @@ struct node_aside { /* what is held of one incarnation and not applied */
 	struct device_id device;
 	uint64_t inc, bundles, bytes;
 	enum aside_why why;
+	bool is_rejected; /* LIMIT: a member has decided against the bundles */
+	bool is_retired; /* LIMIT: a retirement is the only cause, so their author may save copies
+			  */
 	int64_t since_ms; /* BRAKE: when it was held */
 	enum brake_why brake; /* and why */
 };

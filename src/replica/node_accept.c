@@ -19,6 +19,7 @@
  */
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
+#include "replica/rescue/unseen.h"
 #include "replica/tree/alerts.h"
 
 void node_accept_head(struct node *n, struct hash *ret)
@@ -282,20 +283,47 @@ static bool is_braked(struct node *n, const struct log_inc *i)
 	return i->applied < i->seq && on_braked(n, i) < i->seq;
 }
 
-/* *vec, with what the brake holds of that device; if it holds nothing, with all that is set aside
- * of it: who lets a change go on does not mean what was rejected before.  Of others, no more. */
+/* Return true if a rejection concerns a log, or a log without which it cannot be accepted. */
+static bool is_rejected(struct node *n, const struct log_inc *i)
+{
+	if (roster_rejected(n->roster, &i->device))
+		return true;
+	for (uint32_t k = 0; i && k < log_incs(n->log); k++) {
+		if (roster_rejected_since(n->roster, &i->device, &i->born))
+			return true;
+		i = i->lost ? log_find(n->log, i->follows.inc) : NULL;
+	}
+	return false;
+}
+
+/* One acceptance covers only the most urgent kind of a device's logs. */
+enum urgency { URGENCY_NONE, URGENCY_DECIDED, URGENCY_UNDECIDED, URGENCY_BRAKED };
+
+static enum urgency urgency_of(struct node *n, const struct log_inc *i, const struct device_id *d)
+{
+	if (i->applied == i->seq || memcmp(&i->device, d, sizeof(*d)) != 0)
+		return URGENCY_NONE;
+	if (is_braked(n, i))
+		return URGENCY_BRAKED;
+	return log_allowed(n->log, i) < i->seq && !is_rejected(n, i) ? URGENCY_UNDECIDED
+								     : URGENCY_DECIDED;
+}
+
+/* Add a device's held bundles to *vec.  Those that were rejected earlier are added only if no
+ * others wait for a decision. */
 enum err node_accept_all(struct node *n, const struct device_id *d, struct vector **vec)
 {
-	bool braked = false, any = false;
+	enum urgency most = URGENCY_DECIDED;
+	bool any = false;
 
 	for (uint32_t k = 0; k < log_incs(n->log); k++) {
-		const struct log_inc *i = log_inc_at(n->log, k);
-		braked |= is_braked(n, i) && memcmp(&i->device, d, sizeof(*d)) == 0;
+		const enum urgency urgency = urgency_of(n, log_inc_at(n->log, k), d);
+
+		most = MAX(most, urgency);
 	}
 	for (uint32_t k = 0; k < log_incs(n->log); k++) {
 		const struct log_inc *i = log_inc_at(n->log, k);
-		if (i->applied == i->seq || memcmp(&i->device, d, sizeof(*d)) != 0 ||
-		    (braked && !is_braked(n, i)))
+		if (urgency_of(n, i, d) != most)
 			continue;
 		struct vector *more = vector_with(*vec, i->inc, i->seq);
 		vector_unref(*vec);
@@ -551,6 +579,9 @@ uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
 				      : i->over                         ? ASIDE_INCS
 				      : log_allowed(n->log, i) < i->seq ? ASIDE_LIMIT
 									: ASIDE_CAUSES;
+			ret[at].is_rejected = is_rejected(n, i);
+			ret[at].is_retired = ret[at].why == ASIDE_LIMIT &&
+					     unseen_retired(n->log, n->roster, i, NULL) == i->seq;
 			uint64_t from;
 			const struct braked *h = held_of(n, i->inc, &from);
 			ret[at].since_ms = h ? h->wall_ms : 0;

@@ -233,7 +233,6 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
 	ret->keeps = keepers_rule(n->keep.keepers, &m->device, &(struct holding_rule){NULL, NULL});
 	ret->is_first_release = !m->rules;
-	ret->rejected = roster_rejected(n->roster, &m->device);
 	ret->self = memcmp(&m->device, &n->config.device.pub, sizeof(m->device)) == 0;
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *p = spread_at(n->spread, k);

@@ -388,18 +388,34 @@ static void offer_decision(json_t *problem, const char *device, const char *fold
 		    output_quote(folder));
 }
 
-static bool is_writer(const json_t *members, const char *device)
+/* Return true if two entries of "set_aside", which has one for each log, give the same problem. */
+static bool is_same_quarantine(const json_t *a, const json_t *b)
 {
-	const json_t *member;
+	return field_is(a, "device", field_text(b, "device")) &&
+	       field_is(a, "why", field_text(b, "why")) &&
+	       strcmp(field_text(a, "what"), field_text(b, "what")) == 0 &&
+	       field_flag(a, "decided") == field_flag(b, "decided");
+}
+
+json_t *diagnose_merge_quarantine(const json_t *list)
+{
+	json_t *merged = json_array();
+	const json_t *entry;
 	size_t i;
 
-	json_array_foreach(members, i, member)
+	json_array_foreach(list, i, entry)
 	{
-		if (field_is(member, "device", device))
-			return field_is(member, "role", "writer") ||
-			       field_is(member, "role", "admin");
+		size_t k = 0;
+
+		while (k < json_array_size(merged) &&
+		       !is_same_quarantine(json_array_get(merged, k), entry))
+			k++;
+		if (k == json_array_size(merged))
+			(void)json_array_append_new(merged, json_deep_copy(entry));
+		else if (!field_flag(entry, "retired"))
+			(void)json_object_del(json_array_get(merged, k), "retired");
 	}
-	return false;
+	return merged;
 }
 
 static void check_quarantined(json_t *problems, const json_t *entry, const char *folder,
@@ -428,23 +444,27 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 		problem_explain(p,
 				"That device crashed or was restored from a backup too often, or "
 				"it is faulty.");
-	else if (is_writer(members, field_text(entry, "device")))
+	else if (field_flag(entry, "retired"))
 		problem_explain(p,
-				"That device was not allowed to write when it made them. If it has "
-				"returned since a checkpoint, its edited files are already saved "
-				"as conflict copies. Rejecting the changes keeps those copies.");
+				"That device made them while it was retired. If the folder has had "
+				"a checkpoint since, the device also saves them as new files and "
+				"conflict copies, which stay if you reject the changes. To look "
+				"for those first, run: peerfs conflicts");
 	else
-		problem_explain(p, "That device was not allowed to write when it made them.");
+		problem_explain(p, "That device was not allowed to write when it made them. They "
+				   "may be the only version of its work.");
 	offer_decision(p, word.text, folder);
 }
 
 void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
 			 const json_t *members)
 {
+	json_t *merged = diagnose_merge_quarantine(list);
 	const json_t *entry;
 	size_t i;
 
-	json_array_foreach(list, i, entry) check_quarantined(problems, entry, folder, members);
+	json_array_foreach(merged, i, entry) check_quarantined(problems, entry, folder, members);
+	json_decref(merged);
 }
 
 static void check_alerts(json_t *problems, const json_t *folder, const json_t *members)

@@ -21,7 +21,10 @@ void diagnose_unopened(json_t *folder);
  * the "health" in an answer about a path. */
 void diagnose_health(json_t *problems, const json_t *facts, const char *folder);
 
-/* Add a problem for each entry of a "set_aside" list.  members may be NULL. */
+/* Return a new "set_aside" list without the entries that would repeat a problem. */
+json_t *diagnose_merge_quarantine(const json_t *list);
+
+/* Add the problems of a "set_aside" list.  members may be NULL. */
 void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
 			 const json_t *members);
 

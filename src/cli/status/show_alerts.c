@@ -68,8 +68,10 @@ static void print_set_aside(const json_t *files, const char *device, const char 
 	print_list("set aside the removal of", json_object_get(files, "removed"), EXAMPLES);
 	print_list("set aside the changes to", json_object_get(files, "changed"), PATHS_SHOWN);
 	print_list("set aside the creation of", json_object_get(files, "created"), PATHS_SHOWN);
-	output_say("Changes from before the hold stay; peerfs restore --at undoes them. To apply "
-		   "what was set aside after all, run: peerfs accept %s %s",
+	output_say("Earlier changes from %s that were already applied are not undone. To get "
+		   "earlier versions back, see: peerfs help restore",
+		   device);
+	output_say("To apply the rejected changes after all, run: peerfs accept %s %s",
 		   output_quote(device), output_quote(folder));
 }
 
@@ -94,7 +96,7 @@ static void print_undone(const json_t *result, const char *device, const char *f
 			   output_quote(folder), output_quote(device), output_quote(folder));
 }
 
-void show_alerts_decision(const json_t *answer)
+static void print_decision(const json_t *answer, const char *verb)
 {
 	const json_t *results = json_object_get(answer, "results");
 	const json_t *names = json_object_get(answer, "folders");
@@ -105,14 +107,25 @@ void show_alerts_decision(const json_t *answer)
 		const json_t *result = json_array_get(results, k); /* an older daemon has none */
 
 		if (field_flag(result, "still_held"))
-			output_say("decided in \"%s\", except for members that hold the change "
-				   "back. Run the command there, too",
-				   folder);
+			output_say("%s the changes from %s in \"%s\", except for members that hold "
+				   "them back. Run the command there, too",
+				   verb, device, folder);
 		else
-			output_say("decided in \"%s\", for all its members", folder);
+			output_say("%s the changes from %s in \"%s\", for all members", verb,
+				   device, folder);
 		if (json_object_get(result, "set_aside"))
 			print_set_aside(json_object_get(result, "set_aside"), device, folder);
 		if (json_object_get(result, "restored"))
 			print_undone(result, device, folder);
 	}
+}
+
+void show_alerts_accepted(const json_t *answer)
+{
+	print_decision(answer, "accepted");
+}
+
+void show_alerts_rejected(const json_t *answer)
+{
+	print_decision(answer, "rejected");
 }

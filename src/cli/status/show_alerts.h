@@ -10,6 +10,7 @@ void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *fo
 			 const char *word);
 
 /* Print the answer of the control method "decide". */
-void show_alerts_decision(const json_t *answer);
+void show_alerts_accepted(const json_t *answer);
+void show_alerts_rejected(const json_t *answer);
 
 #endif

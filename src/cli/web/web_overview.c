@@ -211,7 +211,9 @@ static json_t *decisions_of(const json_t *folder)
 				    wording_member_word(entry, members).text);
 		add_decision(decisions, folder, entry, problems);
 	}
-	json_array_foreach(json_object_get(folder, "set_aside"), i, entry)
+	json_t *quarantine = diagnose_merge_quarantine(json_object_get(folder, "set_aside"));
+
+	json_array_foreach(quarantine, i, entry)
 	{
 		if (field_flag(entry, "decided"))
 			continue;
@@ -221,6 +223,7 @@ static json_t *decisions_of(const json_t *folder)
 		add_decision(decisions, folder, entry, problems);
 		json_decref(list);
 	}
+	json_decref(quarantine);
 	return decisions;
 }
 

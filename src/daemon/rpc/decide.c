@@ -55,7 +55,7 @@ static struct found *look(struct folder *f)
 static bool is_open(const struct node_aside *a, const struct node_member *m, bool accept)
 {
 	return (a->why == ASIDE_BRAKE || a->why == ASIDE_INCS ||
-		((accept || !m->rejected) && a->why == ASIDE_LIMIT)) &&
+		((accept || !a->is_rejected) && a->why == ASIDE_LIMIT)) &&
 	       memcmp(&a->device, &m->device, sizeof(m->device)) == 0;
 }
 

@@ -360,7 +360,7 @@ static void add_aside(struct spot_of *p, json_t *blocks)
 			add_block(blocks, "role", role_text(m->role));
 		for (const struct node_aside *a = at; a < at + count; a++)
 			if (memcmp(&a->device, &m->device, sizeof(m->device)) == 0 &&
-			    (a->why == ASIDE_BRAKE || !m->rejected))
+			    (a->why == ASIDE_BRAKE || !a->is_rejected))
 				add_block(blocks, a->why == ASIDE_BRAKE ? "brake" : "quarantine",
 					  m->name);
 	}

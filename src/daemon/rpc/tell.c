@@ -208,11 +208,10 @@ static json_t *forks_json(const struct picture *p)
 	return list;
 }
 
-static bool is_decided(const struct picture *p, const struct node_aside *a)
+static bool is_decided(const struct node_aside *a)
 {
-	for (uint32_t k = 0; a->why == ASIDE_LIMIT && k < p->members_count; k++)
-		if (memcmp(&p->members[k].device, &a->device, sizeof(a->device)) == 0)
-			return p->members[k].rejected;
+	if (a->why == ASIDE_LIMIT)
+		return a->is_rejected;
 	return a->why == ASIDE_CAUSES; /* it goes with those */
 }
 
@@ -223,10 +222,11 @@ static json_t *aside_json(const struct picture *p, bool open)
 
 	for (uint32_t k = 0; k < p->aside_count; k++) {
 		const struct node_aside *a = &p->aside[k];
-		if (open && is_decided(p, a))
+		if (open && is_decided(a))
 			continue;
 		json_t *o = json_object();
-		(void)json_object_set_new(o, "decided", json_boolean(is_decided(p, a)));
+		(void)json_object_set_new(o, "decided", json_boolean(is_decided(a)));
+		(void)json_object_set_new(o, "retired", json_boolean(a->is_retired));
 		add_device(o, p, &a->device);
 		(void)json_object_set_new(o, "why", json_string(why_text(a->why)));
 		(void)json_object_set_new(o, "bundles", number(a->bundles));

@@ -92,6 +92,8 @@ uint64_t roster_limit_without_retirement(struct roster *r, const struct device_i
  */
 uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const struct hash *born,
 			   uint64_t inc);
+/* Return true if a rejection of a device concerns the incarnations that began at the head born. */
+bool roster_rejected_since(struct roster *r, const struct device_id *d, const struct hash *born);
 /* What is vouched for: the vectors of such records, and of those that accept what a brake held;
  * with welcome also those of admissions: a new member begins with what the members had.  One after
  * another, *k from 0; NULL: no more.  of: whose bundles are asked about, or NULL; what that device

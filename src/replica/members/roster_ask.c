@@ -275,6 +275,20 @@ uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const st
 			is_self ? roster_removal_record(r, ROSTER_SELF) : SEATS_NONE);
 }
 
+bool roster_rejected_since(struct roster *r, const struct device_id *d, const struct hash *born)
+{
+	const uint32_t device = roster_device(r, d), first = roster_number(r->by_hash, born->b);
+
+	for (uint32_t k = 0; k < r->decisions_count; k++) {
+		const struct record_held *h = &r->at[r->decisions[k]];
+
+		if (h->m.kind == MEMBER_REJECT && h->subject == device &&
+		    !knew(r, first, r->decisions[k]))
+			return true;
+	}
+	return false;
+}
+
 uint64_t roster_limit_without_retirement(struct roster *r, const struct device_id *d,
 					 const struct hash *born, uint64_t inc)
 {

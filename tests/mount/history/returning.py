@@ -250,6 +250,59 @@ def retired_while_writing(make):
     removed_while_writing(make, "retire")
 
 
+@helper
+def return_with_file(a, b, command, name):
+    """Remove a device that has an unsent file, and let it join again."""
+    count = len(a.status()["set_aside"])
+    b.run("pause")
+    eventually(lambda: write(b.path(name), b"unsent") is None, what="write access")
+    stored(b)
+    halt(b)  # the file is in a bundle now
+    b.start()
+    a.run(command, "beta", "--force")
+    come_back(a, b)
+    eventually(lambda: len(a.status()["set_aside"]) > count, what="the quarantine")
+    eventually(lambda: write(b.path("tick"), name.encode()) is None, what="write access")
+    same(a, b)
+
+
+def quarantine_advice(make):
+    """status warns once about a device, and mentions conflict copies only if they can exist."""
+    a, b = pair(make)
+    return_with_file(a, b, "revoke", "first")
+    text = a.run("status", code=None)
+    assert "only version" in text and "peerfs conflicts" not in text, text
+    return_with_file(a, b, "retire", "second")
+    text = a.run("status", code=None)
+    assert text.count("are quarantined") == 1 and "only version" in text, text
+    text = a.run("reject", "beta", "--yes")
+    assert 'rejected the changes from beta in "docs"' in text and "are not undone" in text, text
+    eventually(lambda: write(b.path("tick"), b"later") is None, what="write access")
+    same(a, b)
+    return_with_file(a, b, "retire", "third")
+    text = a.run("status", code=None)
+    assert "while it was retired" in text and "peerfs conflicts" in text, text
+
+
+def rejection_lasts(make):
+    """Rejected changes stay rejected after another retirement, and after a later acceptance."""
+    a, b = pair(make)
+    return_with_file(a, b, "retire", "rejected")
+    a.run("reject", "beta", "--yes")
+    a.run("retire", "beta", "--force")
+    come_back(a, b)
+    assert "are quarantined" not in a.run("status", code=None)
+    a.run("reject", "beta", "--yes", code=4)
+    eventually(lambda: write(b.path("tick"), b"back") is None, what="write access")
+    same(a, b)
+    return_with_file(a, b, "retire", "wanted")
+    a.run("accept", "beta")
+    eventually(lambda: os.path.exists(a.path("wanted")), what="the accepted file")
+    assert "rejected" not in same(a, b)
+    a.run("accept", "beta")
+    eventually(lambda: os.path.exists(a.path("rejected")), what="the rejected file")
+
+
 def as_reader(make):
     """A reader keeps its saved edits, through gc and a restart, until it may write."""
     a, b = pair(make, keep_versions="0")

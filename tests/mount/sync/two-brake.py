@@ -61,7 +61,7 @@ def accepted(make):
     assert (by["name"], by["author"]) == ("alpha", "beta") and by["bundles"] > 0, by
     assert "alpha has quarantined" in b.run("status") and "peerfs accept beta" in b.run("status")
     assert "quarantined" in b.run("peers") and not a.status()["set_aside_by"]
-    assert 'decided in "docs"' in a.run("accept", "beta")
+    assert 'accepted the changes from beta in "docs"' in a.run("accept", "beta")
     eventually(lambda: count(a) == 0, what="the change to go on")
     same(a, b)
     eventually(lambda: not b.status()["set_aside_by"], what="beta to hear that it is done")
