@@ -563,11 +563,36 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 	return x;
 }
 
-/* Join a folder again after a removal.  The store stays, so that its unseen edits are not lost. */
+static bool was_admitted_by(struct folder *f, const struct invitation *i)
+{
+	struct hash token;
+
+	hash_blake(BYTES_OF(i->secret), &token);
+	host_lock(f->host);
+	const bool was = node_was_admitted_by(host_node(f->host), &token);
+
+	host_unlock(f->host);
+	return was;
+}
+
+static enum exits already_member(const struct folder *f, struct folders_say *s)
+{
+	return folders_failed(s, EXIT_FAILED,
+			      "this device is already a member of that folder, as \"%s\". Run: "
+			      "peerfs mount %s",
+			      f->name, f->name);
+}
+
+/*
+ * Join a folder again after a removal.  The store stays, so that its unseen edits are not lost.
+ * This device may not have heard of the removal yet.  If it is still a member, the inviter leaves
+ * the invitation unused.
+ */
 static enum exits rejoin(struct daemon *d, struct folder *f, const struct invitation *i,
 			 bool patient, struct folders_say *s)
 {
 	struct host_join hj = {.joining = true, .inviter = i->admin};
+	const bool is_removed = loop_own_removal(d->loop, f) != REMOVAL_NONE;
 	struct join_wait j;
 
 	if (host_policy(f->host).paused)
@@ -587,11 +612,22 @@ static enum exits rejoin(struct daemon *d, struct folder *f, const struct invita
 	if (!e)
 		e = join_wait_run(&j, f);
 	host_rejoin(f->host, &(struct host_join){.joining = false}, NULL, NULL);
-	if (!e)
+	const bool was_member = !e && !is_removed && !was_admitted_by(f, i);
+
+	if (!e && !was_member)
 		e = become_member(d, f, i);
-	if (!e)
+	if (!e && !was_member)
 		return EXIT_DONE;
 	(void)!loop_rejoin(d->loop, f, &(struct loop_folder){.join = NULL});
+	if (was_member)
+		return already_member(f, s);
+	if (e == ERR_TIMEDOUT && !is_removed)
+		return folders_failed(
+			s, EXIT_FAILED,
+			"this device is already a member of that folder, as \"%s\", unless it was "
+			"removed recently. The inviting device did not answer. If this device was "
+			"removed, check that the inviting device is running, and join again.",
+			f->name);
 	return join_failed(i, &j, e, s);
 }
 
@@ -617,23 +653,24 @@ static enum exits join_known(struct daemon *d, const struct invitation *i, const
 	struct folder *f = loop_get(d->loop, name);
 	enum exits x;
 
-	how->has_returned = f && loop_own_removal(d->loop, f) != REMOVAL_NONE;
-	if (how->has_returned)
-		x = rejoin(d, f, i, how->patient, s);
-	else if (f && host_policy(f->host).paused)
+	if (!f)
+		return folders_none(d, name, s);
+	const bool is_removed = loop_own_removal(d->loop, f) != REMOVAL_NONE;
+	const bool is_own = memcmp(&i->admin, &d->device.pub, sizeof(i->admin)) == 0;
+
+	if (!is_removed && (is_own || was_admitted_by(f, i)))
+		x = already_member(f, s);
+	else if (!is_removed && host_policy(f->host).paused)
 		x = folders_failed(
 			s, EXIT_FAILED,
-			"this device is already a member of that folder, as \"%s\". If it "
-			"was retired, it must learn that before it can join again. Run: peerfs "
-			"resume %s",
+			"this device is already a member of that folder, as \"%s\", unless it was "
+			"removed while the folder was paused. In that case, join again after "
+			"running: peerfs resume %s",
 			name, name);
 	else
-		x = folders_failed(s, EXIT_FAILED,
-				   "this device is already a member of that folder, as \"%s\". "
-				   "Run: peerfs mount %s",
-				   name, name);
-	if (f)
-		loop_put(d->loop, f);
+		x = rejoin(d, f, i, how->patient, s);
+	how->has_returned = x == EXIT_DONE;
+	loop_put(d->loop, f);
 	return x;
 }
 

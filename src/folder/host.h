@@ -289,6 +289,8 @@ struct link *host_link(struct host *h);
  * with a zeroed join, the previous callback is not running and will not be called. */
 void host_rejoin(struct host *h, const struct host_join *join,
 		 void (*on_joined)(void *arg, enum err err, const char *text), void *arg);
+/* Dial the members again, after the link has forgotten the folder. */
+void host_dial_again(struct host *h);
 bool host_joining(struct host *h, uint8_t secret[32]);
 enum err host_keys(struct host *h, uint32_t epoch, struct seal_keys *ret) MUST_USE; /* no lock */
 struct files *host_files(struct host *h);

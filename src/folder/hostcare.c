@@ -48,6 +48,14 @@ void host_set_policy(struct host *h, const struct host_policy *p)
 	host_unlock(h);
 }
 
+void host_dial_again(struct host *h)
+{
+	host_lock(h);
+	h->care.dial = true;
+	due_at(h, 0);
+	host_unlock(h);
+}
+
 /* ---- giving up bytes ---- */
 
 void hostcare_stepped(struct host *h, const struct event *ev, const struct actions *a)

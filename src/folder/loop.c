@@ -371,7 +371,11 @@ static enum err rejoin_job(void *arg)
 
 enum err loop_rejoin(struct loop *l, struct folder *f, const struct loop_folder *how)
 {
-	return loop_call(l, rejoin_job, &(struct rejoining){{l, f, how->by}, how});
+	const enum err e = loop_call(l, rejoin_job, &(struct rejoining){{l, f, how->by}, how});
+
+	if (!e && !how->join)
+		host_dial_again(f->host);
+	return e;
 }
 
 enum err loop_set_policy(struct loop *l, struct folder *f, const struct host_policy *p)

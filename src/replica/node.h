@@ -230,6 +230,7 @@ uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max);
 /* These call the functions of the roster that have the same names. */
 bool node_was_keeping_helper(struct node *n, const struct device_id *d);
 bool node_was_named(struct node *n, const struct device_id *d, const char *name);
+bool node_was_admitted_by(struct node *n, const struct hash *token);
 enum err node_removal_notice(struct node *n, const struct device_id *d, struct wr *w) MUST_USE;
 enum removal node_own_removal(struct node *n, struct bytes notice);
 /* Whether something is written into inode that is no version yet. */

@@ -80,6 +80,11 @@ bool node_was_keeping_helper(struct node *n, const struct device_id *d)
 	return roster_was_keeping_helper(n->roster, d);
 }
 
+bool node_was_admitted_by(struct node *n, const struct hash *token)
+{
+	return roster_was_admitted_by(n->roster, token);
+}
+
 bool node_was_named(struct node *n, const struct device_id *d, const char *name)
 {
 	return roster_was_named(n->roster, d, name);

@@ -83,8 +83,19 @@ static const char *local_name(const struct joining *j)
 	return j->given->name ? j->given->name : j->i.folder_name;
 }
 
-/* Find the mount point of a folder, or of a folder from which this device was removed. */
-static bool is_mounted(const char *name, const char *dir, char ret[PATHS_MAX])
+/* Return true if this device may be joining a folder of the answer of "status" again. */
+static bool may_return_to(const struct joining *j, const json_t *folder)
+{
+	char id[2 * sizeof(j->i.folder.b) + 1];
+
+	ids_hex(BYTES_OF(j->i.folder.b), id);
+	return field_flag(folder, "retired") || field_flag(folder, "revoked") ||
+	       field_is(folder, "id", id);
+}
+
+/* Find the mount point of a named folder, or of one on dir to which this device may return. */
+static bool is_mounted(const struct joining *j, const char *name, const char *dir,
+		       char ret[PATHS_MAX])
 {
 	json_t *status, *folder;
 	bool found = false;
@@ -94,12 +105,9 @@ static bool is_mounted(const char *name, const char *dir, char ret[PATHS_MAX])
 		return false;
 	json_array_foreach(json_object_get(status, "folders"), k, folder)
 	{
-		const bool is_removed =
-			field_flag(folder, "retired") || field_flag(folder, "revoked");
-
 		if (!field_text(folder, "mount")[0] ||
 		    !(name ? field_is(folder, "name", name)
-			   : is_removed && field_is(folder, "mount", dir)))
+			   : may_return_to(j, folder) && field_is(folder, "mount", dir)))
 			continue;
 		(void)snprintf(ret, PATHS_MAX, "%s", field_text(folder, "mount"));
 		found = true;
@@ -114,7 +122,7 @@ static enum exits prepare_dir(struct joining *j, const char *arg)
 	char dir[PATHS_MAX];
 	const enum exits x = client_absolute(arg, dir);
 
-	if (x || (mount_connection(dir) && !mount_is_dead(dir) && is_mounted(NULL, dir, j->dir)))
+	if (x || (mount_connection(dir) && !mount_is_dead(dir) && is_mounted(j, NULL, dir, j->dir)))
 		return x;
 	return point_prepare(arg, j->dir, &j->made);
 }
@@ -144,7 +152,7 @@ static enum exits mount_joined(struct joining *j, struct ctl *c, const struct pa
 	}
 	if (j->adoption.has_files)
 		return adopt_start_run(&j->adoption, c, p, "joined");
-	if (j->has_returned && is_mounted(name, NULL, mounted)) {
+	if (j->has_returned && is_mounted(j, name, NULL, mounted)) {
 		output_set_text("folder", name);
 		output_set_text("mount", mounted);
 		output_say("joined \"%s\" again; it is mounted on %s", name, mounted);

@@ -112,6 +112,8 @@ bool roster_name(const struct roster *r, char name[MEMBER_NAME_MAX + 1]); /* the
 /* How many ADD records used an invitation's token (hash of its secret); *gone (may be NULL): one
  * who came in by it is a member no more. */
 uint32_t roster_token_uses(const struct roster *r, const struct hash *token, bool *gone);
+/* Return true if this device's latest admission used an invitation's token. */
+bool roster_was_admitted_by(const struct roster *r, const struct hash *token);
 /* Append a new record by this device, signed, with the present heads as parents, to w.  It is not
  * taken yet: roster_add() it.  m: kind, subject, role, epoch, name, text, box, token, vec.
  * ERR_REFUSED; ERR_FULL: there are too many members, or see roster_quota.c. */

@@ -225,6 +225,13 @@ uint32_t roster_token_uses(const struct roster *r, const struct hash *token, boo
 	return uses;
 }
 
+bool roster_was_admitted_by(const struct roster *r, const struct hash *token)
+{
+	const struct seat *self = &r->now.at[ROSTER_SELF];
+
+	return self->ever && memcmp(&r->at[self->named].m.token, token, sizeof(*token)) == 0;
+}
+
 /* ---- what is accepted ---- */
 
 /* Whether record n is born or one of its ancestors: whoever named that head knew of it. */

@@ -10,7 +10,7 @@ import subprocess
 import time
 
 import pytest
-from devices import eventually, helper, pair, read, same, tree, write
+from devices import eventually, free_port, helper, pair, read, same, tree, write
 from traces import store_of
 
 LARGE = random.Random(1).randbytes(700_000)
@@ -301,6 +301,41 @@ def rejection_lasts(make):
     assert "rejected" not in same(a, b)
     a.run("accept", "beta")
     eventually(lambda: os.path.exists(a.path("rejected")), what="the rejected file")
+
+
+def joins_before_the_news(make):
+    """A device that has not heard of its retirement can join again."""
+    a, b = pair(make)
+    b.run("pause")
+    a.run("retire", "beta", "--force")
+    a.run("config", "set", "device.listen", f"127.0.0.1:{free_port()}")  # beta cannot find it
+    halt(a)
+    a.start()
+    invitation = a.invite()
+    b.run("resume")
+    assert not b.status()["retired"]
+    assert b.json("join", invitation)["returned"]
+    write(a.path("later"), b"later")
+    assert "later" in same(a, b)
+    b.run("join", invitation, b.dir, code=1)
+    assert "already a member" in b.error
+
+
+def member_joins_again(make):
+    """A member stays connected with the others if it tries to join, even if the inviter is down."""
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    eventually(lambda: b.connected() == 2, what="the connections")
+    invitation = a.invite()
+    b.run("join", invitation, b.dir, code=1)
+    assert "already a member" in b.error
+    eventually(lambda: b.connected() == 2, what="the connections")
+    halt(a)
+    b.run("join", invitation, b.dir, code=1)
+    assert "already a member" in b.error and "did not answer" in b.error, b.error
+    write(b.path("later"), b"later")
+    assert "later" in same(b, c)
 
 
 def as_reader(make):
