@@ -11,6 +11,10 @@
  * (retention/history_gap.h).  So that this ends, the device gives up when no other member has a
  * complete history, or when all that it lacks has expired.
  *
+ * A member may have dropped history early, with gc or a shorter retention time.  After its last
+ * page, the device waits a short time for the other members, and fetches again from each one whose
+ * history begins earlier.
+ *
  * A device that has verified the checkpoint keeps its own history.  It still fetches, but serves
  * others meanwhile, because all members may have loaded the same checkpoint.
  *
@@ -40,6 +44,8 @@
 #define RETRY_MAX_USEC (64 * SECOND_USEC)
 #define CATCH_UP_USEC (5 * SECOND_USEC) /* the longest wait for a member's bundles */
 #define PATIENCE_USEC (60 * SECOND_USEC) /* without a page, before a reader is asked */
+#define SEARCH_USEC (30 * SECOND_USEC) /* without a page, for a member with an older history */
+#define CLOCK_SLACK_MS 3600000 /* by which the members' times of expiry may differ */
 #define EXPIRY_CHECK_USEC (3600 * SECOND_USEC)
 #define ROOM_STATE 1024
 
@@ -58,6 +64,7 @@ struct node_backfill {
 	struct device_id source; /* the member that was asked last */
 	uint64_t session; /* in which an answer is awaited, or 0 */
 	uint64_t request, asked_base, asked_usec;
+	bool is_searching; /* a partial history has arrived, and only an older one is wanted */
 	bool wants_page; /* otherwise the request names a base that no member has */
 };
 
@@ -142,6 +149,7 @@ enum err node_backfill_begin(struct node *n, bool keeps_own)
 	map_free(b->refusals);
 	b->refusals = refusals;
 	b->session = b->waiting_usec = 0;
+	b->is_searching = false;
 	return save(n, &(struct history_gap){.is_open = true,
 					     .has_own = has_own,
 					     .start_ms = has_own ? b->gap.start_ms : base_ms,
@@ -159,6 +167,12 @@ static bool is_usable(const struct node *n) /* I1 */
 static int64_t cutoff_ms(const struct node *n, int64_t now_ms)
 {
 	return n->config.keep_ms ? MAX(now_ms - n->config.keep_ms, 0) : 0;
+}
+
+/* Return true if a history that begins at this time may lack versions that have not expired. */
+static bool is_partial(const struct node *n, int64_t start_ms)
+{
+	return start_ms > cutoff_ms(n, node_clock_expiry_ms(n)) + CLOCK_SLACK_MS;
 }
 
 static enum err send_message(struct node *n, uint64_t session, const struct history_wire *m)
@@ -282,10 +296,41 @@ static enum err close_gap(struct node *n, int64_t start_ms)
 	return save(n, &(struct history_gap){.start_ms = start_ms});
 }
 
+/* Ask the source no more, because it has nothing else that this device lacks. */
+static enum err dismiss_source(struct node_backfill *b)
+{
+	const struct refusal refusal = {UINT64_MAX, RETRY_MAX_USEC, true};
+
+	b->session = 0;
+	return map_put(b->refusals, BYTES_OF(b->source.b),
+		       (struct bytes){(const uint8_t *)&refusal, sizeof(refusal)});
+}
+
+static enum err take_last_page(struct node *n, int64_t start_ms)
+{
+	struct node_backfill *b = n->backfill;
+
+	if (!is_partial(n, start_ms))
+		return close_gap(n, start_ms);
+	const enum err e = dismiss_source(b);
+
+	if (e)
+		return e;
+	b->is_searching = true;
+	return save(n, &(struct history_gap){.is_open = true,
+					     .has_own = true,
+					     .start_ms = start_ms,
+					     .loaded_ms = b->gap.loaded_ms,
+					     .bytes = b->gap.bytes});
+}
+
 static enum err take_page(struct node *n, const struct history_wire *m)
 {
 	struct node_backfill *b = n->backfill;
 	struct history_gap gap = b->gap;
+
+	if (b->is_searching && m->start_ms >= gap.start_ms)
+		return dismiss_source(b);
 	enum err e = m->page.len ? node_floor_add_history(n, m->page) : ERR_OK;
 
 	if (e) {
@@ -303,7 +348,7 @@ static enum err take_page(struct node *n, const struct history_wire *m)
 		return e;
 	gap.fetched_start_ms = MAX(gap.fetched_start_ms, m->start_ms);
 	if (!m->cursor.len)
-		return close_gap(n, MIN(gap.start_ms, gap.fetched_start_ms));
+		return take_last_page(n, MIN(gap.start_ms, gap.fetched_start_ms));
 	gap.bytes += m->page.len;
 	gap.cursor_len = (uint16_t)m->cursor.len;
 	memcpy(gap.cursor, m->cursor.at, m->cursor.len);
@@ -432,6 +477,8 @@ static uint64_t give_up_usec(const struct node *n)
 
 	if (!has_tree(n, &n->config.device.pub) || !may_have_source(n))
 		return 0;
+	if (b->is_searching)
+		return b->waiting_usec + SEARCH_USEC;
 	if (!n->config.keep_ms)
 		return UINT64_MAX;
 	const int64_t left_ms = b->gap.loaded_ms - cutoff_ms(n, node_clock_expiry_ms(n));
@@ -520,6 +567,7 @@ void node_backfill_status(const struct node *n, struct backfill_status *ret)
 	const struct node_backfill *b = n->backfill;
 
 	*ret = (struct backfill_status){.is_incomplete = b->gap.is_open,
+					.is_partial = is_partial(n, b->gap.start_ms),
 					.start_ms = b->gap.start_ms,
 					.bytes = b->gap.bytes};
 	if (!b->gap.is_open || !b->asked_usec || refusal_of(b, &b->source).delay_usec)

@@ -13,6 +13,7 @@ struct checkpoint;
 struct backfill_status {
 	bool is_incomplete; /* a checkpoint was loaded, and its history has not arrived yet */
 	bool is_fetching; /* otherwise it waits for a member that has the history */
+	bool is_partial; /* versions from before start_ms would not have expired yet */
 	struct device_id source; /* while fetching */
 	uint64_t bytes; /* that have arrived; the total is unknown */
 	int64_t start_ms; /* older history may be missing on this device; 0: none is */

@@ -32,6 +32,13 @@ static json_t *blockers_json(struct node *n)
 	return list;
 }
 
+static const char *history_state(const struct backfill_status *backfill)
+{
+	if (backfill->is_incomplete)
+		return backfill->is_fetching ? "fetching" : "waiting";
+	return backfill->is_partial ? "partial" : "complete";
+}
+
 /* Describe what is left to do after a checkpoint has been loaded. */
 static json_t *aftermath_json(struct node *n)
 {
@@ -41,11 +48,8 @@ static json_t *aftermath_json(struct node *n)
 	node_backfill_status(n, &backfill);
 	node_rescue_status(n, &rescue);
 	return json_pack("{s:b, s:s, s:I, s:b}", "rebuilding", !node_settled(n), "history",
-			 !backfill.is_incomplete ? "complete"
-			 : backfill.is_fetching  ? "fetching"
-						 : "waiting",
-			 "saved_edits", (json_int_t)rescue.unwritten, "saved_edits_blocked",
-			 rescue.unwritten && rescue.needs_write_access);
+			 history_state(&backfill), "saved_edits", (json_int_t)rescue.unwritten,
+			 "saved_edits_blocked", rescue.unwritten && rescue.needs_write_access);
 }
 
 json_t *checkpoint_status_json(struct host *h)

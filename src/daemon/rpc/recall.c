@@ -338,8 +338,9 @@ static enum exits say_absent(const char *path, uint64_t at, const struct recall_
 	else if (at)
 		what = "the history has no version from that time";
 	(void)snprintf(say->text, sizeof(say->text),
-		       "%s: %s. Versions expire after the time set by keep_versions. To list those "
-		       "of a file, or what was removed from a directory, run: peerfs versions PATH",
+		       "%s: %s. Versions expire after the time set by keep_versions, and another "
+		       "member may have more. To list those of a file, or what was removed from a "
+		       "directory, run: peerfs versions PATH",
 		       path, what);
 	return EXIT_NO_SUCH;
 }

@@ -595,7 +595,23 @@ def erased_history(make):
     a.run("gc", "--older-than", "0")
     c.join(a.invite())
     eventually(lambda: read(c.path("f")) == b"second", what="the tree")
-    eventually(lambda: c.status()["checkpoints"]["history"] == "complete", what="the history")
+    eventually(lambda: c.status()["checkpoints"]["history"] == "partial", what="the history")
     with pytest.raises(OSError) as refusal:
         read(c.path(past))
     assert refusal.value.errno == errno.ENODATA
+
+
+def history_comes_from_the_member_that_has_most(make):
+    a, b = pair(make)
+    for contents in b"1", b"2", b"3":
+        write(a.path("f"), contents)
+        stored(a)
+        same(a, b)
+    checkpoint(a, b)
+    a.run("gc", "--older-than", "0")
+    assert (version_count(a, "f"), version_count(b, "f")) == (1, 3)
+    c = make("gamma")
+    c.join(a.invite())
+    eventually(lambda: read(c.path("f")) == b"3", what="the tree")
+    eventually(lambda: c.status()["checkpoints"]["history"] == "complete", what="the history")
+    assert version_count(c, "f") == 3

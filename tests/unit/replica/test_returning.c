@@ -505,6 +505,32 @@ static void test_expired_history_is_not_sent(void **state)
 	assert_int_equal(versions(&p.b), 1);
 }
 
+/* The inviter has a short retention time.  B has all versions, and connects later or never. */
+static void test_a_member_with_an_older_history_is_asked_too(void **state)
+{
+	(void)state;
+	for (int connects = 0; connects <= 1; connects++) {
+		if (connects)
+			pair_fini(&p);
+		write_history(ROLE_WRITER);
+		p.a.node->config.keep_ms = 1000;
+		struct side *joiner = pair_add(&p, "third");
+
+		pair_let_in(&p.a, joiner, ROLE_WRITER);
+		pass(5);
+		assert_int_equal(versions(joiner), 1);
+		if (connects) {
+			pair_meet(&p.a, &p.b);
+			pass(2);
+			pair_meet(joiner, &p.b);
+		}
+		pass(35);
+		assert_int_equal(versions(joiner), connects ? VERSIONS : 1);
+		assert_false(backfill(joiner).is_incomplete);
+		assert_int_equal(backfill(joiner).is_partial, !connects);
+	}
+}
+
 static void test_a_helper_gets_no_page(void **state)
 {
 	struct wr ask = {0};
@@ -628,6 +654,7 @@ int main(void)
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
 		TEST(test_expired_history_is_not_sent),
+		TEST(test_a_member_with_an_older_history_is_asked_too),
 		TEST(test_a_helper_gets_no_page),
 		TEST(test_a_helper_gets_no_list_while_history_is_missing),
 		TEST(test_a_device_that_had_the_history_serves_it_after_a_load),
