@@ -84,6 +84,8 @@ static void print_file(const json_t *file)
 {
 	const uint64_t versions = field_number(file, "versions");
 	const char *state = field_is(file, "state", "deleted") ? "deleted"
+			    : field_is(file, "state", "unlinked")
+				    ? "deleted, but it has another hard link"
 			    : field_is(file, "state", "moved") ? "moved away"
 							       : "exists";
 	const struct phrase count =

@@ -112,7 +112,7 @@ static void add_item(json_t *by_path, const struct purge_item *item)
 	}
 	if (!json_object_get(file, "state") || item->state == PURGE_ITEM_PRESENT) {
 		tell_put(file, "type", tell_type(item->type));
-		tell_put(file, "state", states[item->state]);
+		tell_put(file, "state", item->is_unlinked ? "unlinked" : states[item->state]);
 	}
 	add_to(file, "versions", item->versions);
 	add_to(file, "bytes", item->bytes);

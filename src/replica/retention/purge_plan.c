@@ -157,6 +157,7 @@ static enum err add_item(struct purge_plan *p, const struct purge_item *found, s
 		item->path = join(found->path, name);
 		item->state = found->state;
 		item->type = found->type;
+		item->is_unlinked = found->is_unlinked;
 	}
 	if (!item->path)
 		return fail(ERR_NOMEM);
@@ -190,6 +191,7 @@ static enum err add_former(struct purge_plan *p, const struct history_name *name
 		const uint64_t earlier_t = before_current_version(p->view, name->inode);
 
 		found.state = PURGE_ITEM_MOVED;
+		found.is_unlinked = !name->moved && name->type != TYPE_DIR;
 		found.entry.versions_t = MIN(name->until.t, earlier_t);
 		found.entry.names_t = name->until.t;
 	}
@@ -282,20 +284,20 @@ static enum err search_name(struct purge_plan *p, char *dir)
 
 /* ---- blocks ---- */
 
-static enum err add_sharer(struct purge_plan *p)
+static enum err add_sharer(struct purge_plan *p, struct inode_id file, bool is_current)
 {
 	struct purge_result *r = &p->result;
 	char path[PATH_BYTES_MAX];
 
 	for (uint32_t k = 0; k < r->sharer_count; k++)
-		if (inode_equal(r->sharers[k].inode, p->version.file))
+		if (inode_equal(r->sharers[k].inode, file))
 			return ERR_OK;
 	r->has_more_sharers = r->sharer_count == PURGE_PLAN_SHARERS_MAX;
 	if (r->has_more_sharers)
 		return ERR_OK;
 	struct purge_sharer *sharer = &r->sharers[r->sharer_count++];
 
-	*sharer = (struct purge_sharer){p->version.file, p->version.is_current, NULL};
+	*sharer = (struct purge_sharer){file, is_current, NULL};
 	if (view_path(p->view, sharer->inode, path, sizeof(path)))
 		return ERR_OK;
 	sharer->path = join(path + (path[0] == '/'), bytes_text(""));
@@ -309,7 +311,9 @@ static enum err on_block(void *plan, const struct missing *block)
 	struct bytes value;
 
 	if (!p->version.is_purged)
-		return map_get(p->blocks, key, &value) ? add_sharer(p) : ERR_OK;
+		return map_get(p->blocks, key, &value)
+			       ? add_sharer(p, p->version.file, p->version.is_current)
+			       : ERR_OK;
 	if (map_count(p->blocks) < BLOCKS_MAX)
 		return map_put(p->blocks, key, bytes_text(""));
 	p->result.is_sharing_unknown = true;
@@ -475,6 +479,13 @@ static enum err next_in_history(struct purge_plan *p)
 		       : begin_version(p, past.inode, past.h.content, false, false);
 }
 
+/* Return true if a file has left the path, and still has the version that it had there. */
+static bool has_left_unchanged(const struct purge_item *item)
+{
+	return item->state == PURGE_ITEM_MOVED && item->type == TYPE_FILE &&
+	       item->entry.versions_t < item->entry.names_t;
+}
+
 static enum err count_tombstone(struct purge_plan *p)
 {
 	auto_inode row = {0};
@@ -494,6 +505,8 @@ static enum err count_tombstone(struct purge_plan *p)
 		return count_version(p, row.id, &row.heads[p->head++]);
 	p->item++;
 	p->head = 0;
+	if (!p->view->bad && p->config.finds_sharers && has_left_unchanged(item))
+		return add_sharer(p, item->entry.inode, true);
 	return p->view->bad;
 }
 

@@ -25,6 +25,7 @@ struct purge_item {
 	enum inode_type type;
 	char *path; /* where it is or was, from the root of the folder */
 	uint64_t versions, bytes, names; /* that this device has, and that are erased */
+	bool is_unlinked; /* MOVED: its name was deleted, and it has another hard link */
 	bool is_walked; /* a directory */
 };
 struct purge_sharer { /* a file that has some of the purged contents */

@@ -232,6 +232,17 @@ def a_file_that_moved_away_keeps_its_later_history(make):
     a.run("versions", a.path("old"), code=10)
 
 
+def names_the_other_hard_link(make):
+    a = make("alpha")
+    a.create()
+    save(a, "first", b"secret")
+    os.link(a.path("first"), a.path("second"))
+    os.unlink(a.path("first"))
+    text = a.run("purge", a.path("first"), "--yes")
+    assert "first (deleted, but it has another hard link)" in text, text
+    assert "contents stay in these files:\n  second (current version)\n" in text, text
+
+
 def asks_first(make):
     a = make("alpha")
     a.create()
