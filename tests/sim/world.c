@@ -603,7 +603,12 @@ static void liveness(struct world *w)
 		(void)world_converged(w, why, sizeof(why));
 		world_fail(w, "has not converged: %s", why);
 	}
+	const uint64_t loads = w->counts[COUNT_LOADED];
+
 	(void)run(w, MEET, NULL);
+	/* A device may just have loaded a new checkpoint, and saved its quarantined edits. */
+	if (!w->failed && w->counts[COUNT_LOADED] != loads && !settles(w))
+		world_fail(w, "has not converged again after a late load");
 	/* A crash that was to come at some step may have come only now. */
 	if (!w->failed && any_down(w) && !settles(w))
 		world_fail(w, "has not converged again after a late crash");
