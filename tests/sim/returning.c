@@ -138,9 +138,10 @@ static bool is_outdated(const struct world *w, const struct seen *s)
 bool returning_may_be_outdated(const struct world *w, uint64_t inc)
 {
 	const struct oracle *o = w->oracle;
+	const bool has_base = w->counts[COUNT_ADOPTED] || w->counts[COUNT_LOADED];
 
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
-		if (s->b->head.inc == inc && w->counts[COUNT_ADOPTED])
+		if (s->b->head.inc == inc && has_base)
 			return is_outdated(w, s);
 	return false;
 }
