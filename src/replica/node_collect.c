@@ -297,12 +297,14 @@ static void schedule_expiry(struct node *n)
 {
 	const struct outcome *state = &n->collect->state;
 
-	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE])
+	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE] &&
+	    !state->result.bytes[COLLECT_UNREAD])
 		return;
 	const int64_t since_round_ms = llabs(n->step.wall_ms - state->ended_ms); /* or set back */
 	const int64_t expires_ms = MIN(state->result.oldest_ms, EXPIRY_DATE_UNKNOWN) +
 				   n->config.keep_ms + 1 - node_clock_expiry_ms(n);
-	/* A round each day thins the history, and finds bases that no conflict leads to. */
+	/* A round each day thins the history, finds bases that no conflict leads to, and asks again
+	 * for missing manifest nodes. */
 	const int64_t wait_ms = MIN(expires_ms, EXPIRY_DAY_MS - since_round_ms);
 	const int64_t rest_ms = (int64_t)(delay_usec(n) / 1000) - since_round_ms;
 
