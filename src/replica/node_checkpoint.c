@@ -739,6 +739,15 @@ static enum err on_objection(struct node *n, const struct checkpoint_id *id,
 	return c->trigger.rest_usec <= n->now ? issue(n, &no_id, VERDICT_NONE) : ERR_OK;
 }
 
+/* A load takes over the purge list first, which ends the request.  A new proposal would lack it. */
+static bool may_withdraw(const struct node *n, const struct checkpoint *x)
+{
+	struct purge_status purge;
+
+	node_purge_status(n, &purge);
+	return n->checkpoint->withdrawals < WITHDRAWALS_MAX && purge.number < x->id.number;
+}
+
 static enum err await_approval(struct node *n, const struct checkpoint_id *id)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -757,7 +766,7 @@ static enum err await_approval(struct node *n, const struct checkpoint_id *id)
 		return ERR_OK;
 	/* A later bundle may need a tombstone that the proposal has dropped.  A new one has both.
 	 */
-	if (!log_base_fits(n->log, x->id.number, x->head.cut) && c->withdrawals < WITHDRAWALS_MAX) {
+	if (!log_base_fits(n->log, x->id.number, x->head.cut) && may_withdraw(n, x)) {
 		c->withdrawals++;
 		node_checkpoint_wake(n);
 		return issue(n, &no_id, VERDICT_NONE);
