@@ -310,6 +310,10 @@ static void require_base(void *arg, const struct conflict *c, const struct past_
 	/* When a part of its history expires, an edited copy may get another base. */
 	if (w->p->collects && is_edited_copy(w->oracle, &c->s))
 		return;
+	/* A purge erases the base too, and this device may not have come to that yet. */
+	if (block->dropped_by != n->no &&
+	    purging_concerns(w, &(struct record){.inode = base->inode, .dot = base->dot}))
+		return;
 	/* The conflict may be resolved by a change that has not been applied here. */
 	if (!vector_covers(node_vector(n->node), node_vector(w->nodes[block->dropped_by].node)))
 		return;
