@@ -184,11 +184,18 @@ static bool may_replace(struct view *v, struct inode_id file, const struct origi
 	       is_in_change(v, &d, position_of(v, &d, file, version));
 }
 
+static bool may_replace_all(struct view *v, const struct inode_row *i)
+{
+	for (uint32_t k = 0; k < i->heads_count; k++)
+		if (!may_replace(v, i->id, &i->heads[k].o))
+			return false;
+	return i->heads_count > 0;
+}
+
 static bool is_restoring(struct view *v, const struct record *r, const struct inode_row *i)
 {
 	/* A write first removes again the names that only a conflict had kept. */
-	if (r->kind == REC_LINK && r->link.has_prev && i->heads_count == 1 &&
-	    may_replace(v, i->id, &i->heads[0].o))
+	if (r->kind == REC_LINK && r->link.has_prev && may_replace_all(v, i))
 		return true;
 	if (r->kind != REC_CONTENT)
 		return (r->kind == REC_LINK && r->link.has_place) || may_remove(v, i);
