@@ -181,6 +181,7 @@ static void dismiss(struct simnode *n)
 		return;
 	needed_roster_changed(admin);
 	n->was_only_retired = what == MEMBER_RETIRE && (!n->limited || n->was_only_retired);
+	n->awaits_rescue = true;
 	n->limited = n->removed = n->stale = n->dismissed = true;
 	n->returning = false;
 	world_say(n->w, "node %u is dismissed", n->no);

@@ -23,6 +23,7 @@ void returning_loaded(struct simnode *n)
 	struct oracle *o = n->w->oracle;
 
 	n->has_loaded = true;
+	n->awaits_rescue = false;
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		s->precedes_load |= s->node == n->no;
 		s->may_be_skipped |= s->node == n->no && !checkpointing_base_has(n, s);
@@ -98,6 +99,16 @@ static bool is_removed_knowingly(const struct oracle *o, const struct seen *in,
 	return false;
 }
 
+/* Return true if a retirement since its author's last load has quarantined a bundle. */
+static bool awaits_next_load(const struct world *w, const struct seen *s)
+{
+	const struct simnode *author = &w->nodes[s->node];
+	const struct log_inc *log = log_find(w->nodes[0].node->log, s->b->head.inc);
+
+	return author->was_only_retired && author->awaits_rescue && log &&
+	       log->applied < s->b->head.seq && s->b->head.seq <= log->seq;
+}
+
 bool returning_explains(struct world *w, const struct closed *c)
 {
 	const struct oracle *o = w->oracle;
@@ -110,7 +121,7 @@ bool returning_explains(struct world *w, const struct closed *c)
 				continue;
 			/* Without a load, a retirement quarantines the version, as it always has.
 			 */
-			if (s->precedes_load
+			if (s->precedes_load && !awaits_next_load(w, s)
 				    ? is_given_up(o, c->node, r) || is_removed_knowingly(o, s, r)
 				    : w->nodes[c->node].was_only_retired)
 				return true;

@@ -110,6 +110,7 @@ struct simnode {
 	bool gave_up_base; /* for a member of the first release, at some time */
 	bool was_restored; /* from an image, at some time */
 	bool was_only_retired; /* it is limited by nothing but such retirements */
+	bool awaits_rescue; /* it has loaded no checkpoint since it was removed */
 	bool erases; /* a TIMER_ERASE is set */
 	uint32_t forges_in; /* it forges this page of those that it seals next, from 1; or 0 */
 	bool has_objected; /* it has falsely reported a mismatch, at some time */
