@@ -341,7 +341,10 @@ static enum err again(struct log *l, struct dot dot, struct where in, const stru
 	l->again = true;
 	l->stray |= stray;
 	l->is_misjudged |= stray;
-	return e || !stray ? e : view_note_stray(l->view);
+	if (e || !stray)
+		return e;
+	e = view_review_kept(l->view, r); /* programs use this tree until the rebuild ends */
+	return e ? e : view_note_stray(l->view);
 }
 
 enum err log_dots_again(struct log *l, const struct record *r)

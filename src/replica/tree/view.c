@@ -245,6 +245,17 @@ static enum err apply_inode(struct view *v, const struct record *r, bool *done)
 	return v->bad;
 }
 
+/* Give a file without live names its kept name, or take that away.  One of the places is NULL. */
+static void move_kept(struct view *v, const struct place_row *before, const struct place_row *after,
+		      const struct record *r)
+{
+	stands_move(v, before, after, r);
+	rows_news(v, CHANGE_LINKS, r->inode);
+	if (v->hooks.touched)
+		v->hooks.touched(v->hooks.arg, r->inode);
+	forget_follow(v, r->inode);
+}
+
 /*
  * A discard record normally makes a kept file disappear.  It can also bring one back: a record that
  * was published twice has seen more in its second bundle, and a discard record that replaces it may
@@ -263,11 +274,7 @@ static enum err apply_discard(struct view *v, const struct record *r, bool *done
 	*done = !discards_apply(v, &i, r);
 	if (*done || reg_live_name(v, i.id, NULL) || reg_kept(v, &i, &after) == was_kept)
 		return v->bad;
-	stands_move(v, was_kept ? &before : NULL, was_kept ? NULL : &after, r);
-	rows_news(v, CHANGE_LINKS, i.id);
-	if (v->hooks.touched)
-		v->hooks.touched(v->hooks.arg, i.id);
-	forget_follow(v, i.id);
+	move_kept(v, was_kept ? &before : NULL, was_kept ? NULL : &after, r);
 	return v->bad;
 }
 
@@ -345,16 +352,29 @@ static void list_if_nameless(struct view *v, struct inode_id id)
 	rows_flush(v);
 }
 
-enum err view_apply(struct view *v, const struct record *r)
+static void begin_change(struct view *v)
 {
-	bool done = false;
-
 	begin(v);
 	assert(v->ws_count == 0 && !v->old);
 	v->touched.count = 0;
 	v->news_count = 0;
 	v->named_count = 0;
 	v->dirs_touched = false;
+}
+
+static void flush_change(struct view *v)
+{
+	if (v->skips_history)
+		flush_silently(v);
+	else
+		notice_flush(v);
+}
+
+enum err view_apply(struct view *v, const struct record *r)
+{
+	bool done = false;
+
+	begin_change(v);
 	vector_bind(r->vec, v->ended);
 	remember_vector(v, r->vec);
 	enum err e = v->bad ? v->bad : apply_kind(v, r, &done);
@@ -373,11 +393,54 @@ enum err view_apply(struct view *v, const struct record *r)
 		list_if_nameless(v, r->inode);
 		return v->bad ? v->bad : e;
 	}
-	if (v->skips_history)
-		flush_silently(v);
-	else
-		notice_flush(v);
+	flush_change(v);
 	v->applied += v->bad ? 0 : 1;
+	return v->bad;
+}
+
+static bool is_kept_at(struct view *v, struct inode_id file, const struct place *at,
+		       struct place_row *ret)
+{
+	struct walk w = cells_places(at->parent, at->name);
+
+	while (cells_places_next(v, &w, ret))
+		if (inode_equal(ret->i, file) && ret->flags & PLACE_KEPT)
+			return true;
+	return false;
+}
+
+/* Find the stored row of a file's kept name, whatever the registers say now. */
+static bool find_kept_row(struct view *v, struct inode_id file, struct place_row *ret)
+{
+	struct walk w = cells_links(file);
+	auto_link l = {0};
+
+	while (cells_links_next(v, &w, &l))
+		for (uint32_t k = 0; k < l.count; k++)
+			if (l.heads[k].has_prev && is_kept_at(v, file, &l.heads[k].prev, ret))
+				return true;
+	return false;
+}
+
+enum err view_review_kept(struct view *v, const struct record *r)
+{
+	auto_inode i = {0};
+	struct place_row before, after;
+
+	begin_change(v);
+	if (!cells_inode(v, r->inode, &i) || i.type != TYPE_FILE || reg_live_name(v, i.id, NULL))
+		return v->bad;
+	const bool was_kept = find_kept_row(v, i.id, &before);
+
+	if (reg_kept(v, &i, &after) == was_kept || v->bad)
+		return v->bad;
+	move_kept(v, was_kept ? &before : NULL, was_kept ? NULL : &after, r);
+	forget_settle(v);
+	stands_mark_touched(v);
+	if (v->bad)
+		rows_drop(v);
+	else
+		flush_change(v);
 	return v->bad;
 }
 

@@ -44,6 +44,9 @@ void view_reload(struct view *v); /* other rows have replaced its own: forget wh
  * seen (an unknown inode): nothing is changed then.  ERR_NOMEM, ERR_IO.
  */
 enum err view_apply(struct view *v, const struct record *r) MUST_USE;
+/* Show or hide the removed file that an applied record is about, if the hooks now give other
+ * answers about who had seen the record.  The view must still be rebuilt.  ERR_NOMEM, ERR_IO. */
+enum err view_review_kept(struct view *v, const struct record *r) MUST_USE;
 
 /* The work of all calls so far: rows looked for, ids compared, bytes copied, weighed so that
  * VIEW_WORK_MS take about a millisecond.  It follows from the calls alone, not from the machine. */
