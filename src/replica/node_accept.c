@@ -557,6 +557,25 @@ enum err node_accept_remember(struct node *n)
 
 /* ---- what is set aside ---- */
 
+bool node_accept_is_undecided(struct node *n, const struct vector *within)
+{
+	if (!log_unapplied(n->log))
+		return false;
+	const bool is_exact = within && !log_fork_since(n->log, within);
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+
+		if (i->applied == i->seq)
+			continue;
+		const uint64_t last = is_exact ? MIN(i->seq, vector_get(within, i->inc)) : i->seq;
+
+		if (log_allowed(n->log, i) < last && !is_rejected(n, i))
+			return true;
+	}
+	return false;
+}
+
 uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
 {
 	uint32_t count = 0;

@@ -165,7 +165,8 @@ enum cache_streaming node_cache_streaming(const struct node *n)
 
 /* Until node_cache_load(), any block may have been acknowledged.  Those of a device that has had
  * keys may be its own.  A former keeper may have the last copies of old versions, which no other
- * keeper's promise covers. */
+ * keeper's promise covers.  Nor does a promise cover a quarantined change, which may still be
+ * accepted. */
 static void begin_helper_step(struct node *n, const struct event *ev)
 {
 	struct node_cache *c = &n->cache;
@@ -176,6 +177,7 @@ static void begin_helper_step(struct node *n, const struct event *ev)
 	else if (ev->kind == EV_PIECE)
 		c->limits.fell_short &= !helper_cache_stored(&c->helper, &ev->piece.name);
 	else if (!n->unsettled && !keepers_was_helper(n->keep.keepers) &&
+		 !node_accept_is_undecided(n, c->helper.through) &&
 		 helper_cache_release(&c->helper, n->keep.keepers, n->log, n->now))
 		c->limits.fell_short = false;
 }

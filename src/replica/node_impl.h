@@ -205,6 +205,9 @@ void node_accept_head(struct node *n, struct hash *ret); /* that bundles name no
 /* Raise *vec (replaced; NULL on error) to all that is held of d; ERR_NODATA: nothing is set aside.
  */
 enum err node_accept_all(struct node *n, const struct device_id *d, struct vector **vec) MUST_USE;
+/* Return true if a quarantined bundle within a vector is neither accepted nor rejected yet.  NULL
+ * stands for all bundles. */
+bool node_accept_is_undecided(struct node *n, const struct vector *within);
 /* Where this device may not decide for all: what its brake holds of d goes on.  Else ERR_NODATA. */
 enum err node_accept_here(struct node *n, const struct device_id *d) MUST_USE;
 enum err node_accept_replay_released(struct node *n, struct bytes body) MUST_USE; /* J_RELEASED */

@@ -177,7 +177,9 @@ static void report_full_helper(json_t *problems, const json_t *folder, bool by_s
 		problem_explain(p, "It is or was a keeper, so it frees only expired versions.");
 	else
 		problem_explain(
-			p, "It holds its contents until a keeper of the whole folder has them.");
+			p, "It holds its contents until a keeper of the whole folder has them, and "
+			   "while any of their changes are quarantined. A writer or an admin can "
+			   "accept or reject those.");
 	problem_fix(p,
 		    by_size ? "Raise total_cache_size if that is set, or run"
 			    : "Free some space, or run",
