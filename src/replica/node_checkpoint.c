@@ -671,6 +671,16 @@ static enum err choose_vectors(struct node *n, const struct vector *seen, struct
 	return e;
 }
 
+/* A purge is known by its checkpoint's number, even if that proposal has ended since. */
+static uint64_t choose_number(const struct node *n)
+{
+	struct purge_status purge;
+
+	node_purge_status(n, &purge);
+	return MAX(agreement_next_number(&n->checkpoint->agreement),
+		   MAX(log_base_number(n->log), purge.number) + 1);
+}
+
 static enum err begin_making(struct node *n, const struct vector *seen)
 {
 	const struct checkpoint *base = node_base_get(n);
@@ -679,8 +689,7 @@ static enum err begin_making(struct node *n, const struct vector *seen)
 		.scratch = scratch_config(n),
 		.head = {.folder = n->config.folder,
 			 .author = n->config.device.pub,
-			 .number = MAX(agreement_next_number(&n->checkpoint->agreement),
-				       log_base_number(n->log) + 1),
+			 .number = choose_number(n),
 			 .label = rng_u64(&n->rng) | 1,
 			 .parent = node_base_id(n),
 			 .purged = base ? base->head.purged : 0,
@@ -739,15 +748,6 @@ static enum err on_objection(struct node *n, const struct checkpoint_id *id,
 	return c->trigger.rest_usec <= n->now ? issue(n, &no_id, VERDICT_NONE) : ERR_OK;
 }
 
-/* A load takes over the purge list first, which ends the request.  A new proposal would lack it. */
-static bool may_withdraw(const struct node *n, const struct checkpoint *x)
-{
-	struct purge_status purge;
-
-	node_purge_status(n, &purge);
-	return n->checkpoint->withdrawals < WITHDRAWALS_MAX && purge.number < x->id.number;
-}
-
 static enum err await_approval(struct node *n, const struct checkpoint_id *id)
 {
 	struct node_checkpoint *c = n->checkpoint;
@@ -766,7 +766,7 @@ static enum err await_approval(struct node *n, const struct checkpoint_id *id)
 		return ERR_OK;
 	/* A later bundle may need a tombstone that the proposal has dropped.  A new one has both.
 	 */
-	if (!log_base_fits(n->log, x->id.number, x->head.cut) && may_withdraw(n, x)) {
+	if (!log_base_fits(n->log, x->id.number, x->head.cut) && c->withdrawals < WITHDRAWALS_MAX) {
 		c->withdrawals++;
 		node_checkpoint_wake(n);
 		return issue(n, &no_id, VERDICT_NONE);

@@ -10,6 +10,7 @@
  * A J_PURGE entry is the last byte of such a key, and the row.
  *
  * I1  No history is exported between the adoption of a purge and the writing of its row.
+ * I2  A request ends only when the base has its list, because a proposal may never be adopted.
  */
 #include "replica/node_purge.h"
 #include "replica/checkpoint/checkpoints.h"
@@ -109,6 +110,7 @@ static enum err read_request(struct node_purge *p, struct bytes value)
 
 	if (r.bad || purge_list_check(list))
 		return fail(ERR_DAMAGED);
+	p->is_carried = false; /* this request may be newer than the base */
 	const enum err e =
 		assign(&p->tags, (struct bytes){tags.at, tags.len - tags.len % TAG_BYTES});
 
@@ -291,14 +293,15 @@ bool node_purge_drops_history(const struct node *n)
 enum err node_purge_adopted(struct node *n, const struct checkpoint *c)
 {
 	n->purge->announced = c->head.purged;
+	n->purge->is_carried = c->head.purged == c->id.number && n->purge->seen == c->id.number;
 	return ERR_OK;
 }
 
-enum err node_purge_add_list(struct node_purge *p, struct bytes list)
+enum err node_purge_add_list(struct node_purge *p, struct bytes list, bool is_base)
 {
 	struct wr all = {0}, rest = {0};
 
-	purge_list_subtract(&rest, wr_view(&p->request), list);
+	purge_list_subtract(&rest, wr_view(&p->request), is_base ? list : bytes_text("")); /* I2 */
 	p->is_request_changed |= rest.len != p->request.len;
 	const enum err e = replace(&p->request, &rest);
 

@@ -2,7 +2,7 @@
 /*
  * node_purge_run.c - erase the history of files on every member
  *
- * An admin keeps a request until a checkpoint has carried it.  A member that adopts that checkpoint
+ * An admin keeps a request until its base has carried it.  A member that adopts that checkpoint
  * stores its list in a row, which makes every export of the history leave the purged rows out
  * (tree/history_purge.h).  The truncation and its rebuild therefore drop them, with the bundles and
  * the tombstones.  The member then goes through these phases:
@@ -101,7 +101,7 @@ static enum err take_news(struct node *n, const struct checkpoint *c)
 									    : ERR_NOENT;
 
 	if (!e)
-		e = node_purge_add_list(p, wr_view(&list));
+		e = node_purge_add_list(p, wr_view(&list), c == node_base_get(n));
 	if (e && e != ERR_NOENT)
 		return e;
 	p->seen = c->head.purged;
@@ -113,6 +113,24 @@ static enum err take_news(struct node *n, const struct checkpoint *c)
 	p->has_missed |= !is_known;
 	node_purge_enter(p, PURGE_TRUNCATING);
 	return ERR_OK;
+}
+
+/* Take the list of a checkpoint that has just been loaded out of the request. */
+static enum err end_request(struct node *n)
+{
+	struct node_purge *p = n->purge;
+	const struct checkpoint *base = node_base_get(n);
+	auto_wr list = {0};
+
+	p->is_carried = false;
+	if (!base || !p->request.len || p->erased >= p->seen)
+		return ERR_OK;
+	const enum err e = read_list(n, base, &list);
+
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	p->is_state_changed = true;
+	return node_purge_add_list(p, wr_view(&list), true);
 }
 
 /* ---- erasing ---- */
@@ -315,7 +333,9 @@ enum err node_purge_run_load(struct node *n)
 	const struct checkpoint *base = node_base_get(n);
 	const enum err e = node_purge_load(n);
 
-	return e || !base ? e : node_purge_adopted(n, base);
+	if (!e && base)
+		n->purge->announced = base->head.purged;
+	return e;
 }
 
 /* Only changes from before the tick are saved in it, because node_purge_room() has counted those.
@@ -338,6 +358,8 @@ enum err node_purge_run_tick(struct node *n)
 
 	if (news)
 		return take_news(n, news);
+	if (p->is_carried)
+		return end_request(n);
 	p->announced = p->seen; /* the base may have been removed */
 	if (must_cancel(n))
 		cancel(n);
@@ -365,7 +387,7 @@ uint64_t node_purge_run_deadline(const struct node *n)
 	const struct node_purge *p = n->purge;
 
 	if (p->is_state_changed || p->is_request_changed || must_cancel(n) || find_news(n) ||
-	    has_dropped_history(n))
+	    p->is_carried || has_dropped_history(n))
 		return 0;
 	return p->due_usec;
 }
