@@ -11,8 +11,9 @@
  *  4. makes a proposal, if it is an admin and one is due.
  *
  * I1  a device adopts only a checkpoint that it has approved, unless it has not caught up since its
- *     admission and therefore has nothing to verify it with
- * I2  the own report never names an older base than it has named before
+ *     admission and therefore has nothing to verify it with, or all members have lost a later base
+ * I2  the own report never names an older base than it has named before, unless no member has
+ *     that one any more
  */
 #include "replica/node_checkpoint.h"
 #include "replica/checkpoint/agreement.h"
@@ -58,6 +59,7 @@ struct node_checkpoint {
 	bool is_behind;
 	struct shunned shunned[SHUNNED_MAX];
 	uint32_t shunned_next;
+	uint64_t lost; /* the number of a base that no member had any more, or 0 */
 	uint32_t withdrawals; /* of own proposals, since the base has changed */
 	struct node_trigger trigger;
 	struct checkpoint_id base; /* that plan() has seen */
@@ -97,6 +99,7 @@ void node_checkpoint_free(struct node_checkpoint *c)
 	if (!c)
 		return;
 	maker_free(c->job);
+	part_sync_fini(&c->sync);
 	reports_free(c->reports);
 	node_trigger_cancel(&c->trigger);
 	free(c);
@@ -291,6 +294,24 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
 			     agreement_members(&c->agreement) <= STABLE_SMALL_FOLDER);
 }
 
+/* Report the real base again after all members were restored from backups.  The lost one stays
+ * approved, so this device can still load it if it turns up.  The report no longer says which
+ * older ones it had approved, so it trusts all of them. */
+static enum err give_up_lost_base(struct node *n)
+{
+	struct node_checkpoint *c = n->checkpoint;
+	struct checkpoint_report r = *reports_own(c->reports);
+
+	step_report(&n->step, true,
+		    "no member has the latest checkpoint any more, because their stores were "
+		    "restored from backups. The folder continues from the restored state");
+	c->lost = r.base.number;
+	r.earlier = r.base;
+	r.base = node_base_id(n);
+	node_checkpoint_wake(n);
+	return reports_issue(c->reports, &r, false);
+}
+
 static bool may_speak(const struct node_checkpoint *c)
 {
 	return reports_has_heard(c->reports) || agreement_members(&c->agreement) == 1;
@@ -328,6 +349,8 @@ static bool awaits_author(struct node *n, const struct checkpoint_id *id)
 	const struct checkpoint *x = checkpoints_find(n->checkpoints, id);
 	const struct roster_member *m;
 
+	if (id->number < c->lost)
+		return false;
 	for (uint32_t k = 0; (m = agreement_next(&c->agreement, &k));)
 		if (m->role == ROLE_ADMIN &&
 		    checkpoint_format_compare(&reports_of(c->reports, &m->device)->base, id) >= 0)
@@ -583,8 +606,10 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : verify(n, x);
 	}
-	if ((is_newcomer(n) || (h == HAS_OTHERS && !was_member_at(n, x))) && /* I1 */
-	    !agreement_objector(&c->agreement, &x->id, ROLE_WRITER))
+	const bool must_trust = is_newcomer(n) || x->id.number < c->lost ||
+				(h == HAS_OTHERS && !was_member_at(n, x)); /* I1 */
+
+	if (must_trust && !agreement_objector(&c->agreement, &x->id, ROLE_WRITER))
 		return offer_load(n, x);
 	c->is_behind = true;
 	shun(n, &x->id, RETRY_USEC);
@@ -855,7 +880,7 @@ static enum err plan(struct node *n)
 		return e;
 	if (is_needed(n))
 		log_ended_set_common_floor(n->log, agreement_common_floor(&c->agreement));
-	struct agreement_choice choice = {n, may_follow, node_base_id(n), is_newcomer(n)};
+	struct agreement_choice choice = {n, may_follow, node_base_id(n), is_newcomer(n), c->lost};
 	const struct checkpoint_id adopted = agreement_adopted(&c->agreement, &choice);
 
 	if (adopted.number)
@@ -865,7 +890,7 @@ static enum err plan(struct node *n)
 		return plan_proposals(n, &choice);
 	part_sync_stop(&c->sync);
 	c->is_behind = is_enabled;
-	return ERR_OK;
+	return is_enabled && part_sync_is_base_lost(&c->sync) ? give_up_lost_base(n) : ERR_OK;
 }
 
 static bool is_running(const struct node *n)

@@ -23,6 +23,13 @@ static void add_loading(json_t *problems, const json_t *checkpoints, const char 
 				      "this device is loading the list of files");
 
 	problem_explain(p, "Until it has finished, files are missing or out of date here.");
+	if (field_is(checkpoints, "activity", "idle"))
+		problem_fix(
+			p,
+			"If this lasts, connect the other members, or retire those that will not "
+			"return. If all are connected, retire this device and invite it again. "
+			"To list the members, run",
+			"peerfs peers %s", output_quote(folder));
 	problem_fix(p, "To wait for that, run", "peerfs wait --pulled %s", output_quote(folder));
 }
 

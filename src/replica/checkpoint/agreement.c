@@ -83,7 +83,8 @@ uint64_t agreement_next_number(const struct agreement *a)
 
 	for (uint32_t k = 0; (m = agreement_next(a, &k));) {
 		const struct checkpoint_report *r = report_of(a, m);
-		const uint64_t most = MAX(r->base.number, r->candidate.number);
+		const uint64_t most =
+			MAX(MAX(r->base.number, r->earlier.number), r->candidate.number);
 
 		if (m->role == ROLE_ADMIN && most < CHECKPOINT_NUMBER_MAX / 2)
 			number = MAX(number, most);
@@ -199,7 +200,8 @@ static bool is_still_proposed(const struct agreement *a, const struct checkpoint
 
 /*
  * The word of a member that is no admin counts if this device has approved the checkpoint, or if it
- * is a newcomer that has no better source, as after the loss of all admins.  It does not count
+ * is a newcomer that has no better source, as after the loss of all admins.  It also counts for a
+ * checkpoint that is older than a lost base.  It does not count
  * while the author waits for approvals: nobody sends the bundles within an adopted checkpoint, so a
  * member that lacked some could never verify it.
  */
@@ -211,8 +213,8 @@ struct checkpoint_id agreement_adopted(const struct agreement *a, const struct a
 
 	for (uint32_t k = 0; (m = agreement_next(a, &k));) {
 		const struct checkpoint_id *base = &report_of(a, m)->base;
-		const bool is_credible =
-			trusts_all || agreement_vouches(reports_own(a->reports), base);
+		const bool is_credible = trusts_all || base->number < c->lost ||
+					 agreement_vouches(reports_own(a->reports), base);
 
 		if (checkpoint_format_compare(base, &c->base) <= 0)
 			continue;

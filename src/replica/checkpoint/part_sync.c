@@ -9,6 +9,54 @@
 
 static_assert(WINDOW <= CHECKPOINT_ASK_MAX, "one message can fill the window");
 
+void part_sync_fini(struct part_sync *p)
+{
+	wr_fini(&p->deniers);
+}
+
+static bool has_denied(const struct part_sync *p, const struct device_id *device,
+		       const struct checkpoint_id *id)
+{
+	if (checkpoint_format_compare(id, &p->denied))
+		return false;
+	for (size_t at = 0; at < p->deniers.len; at += sizeof(device->b))
+		if (memcmp(p->deniers.at + at, device->b, sizeof(device->b)) == 0)
+			return true;
+	return false;
+}
+
+static void note_denial(struct part_sync *p, const struct device_id *device,
+			const struct checkpoint_id *id)
+{
+	if (checkpoint_format_compare(id, &reports_own(p->reports)->base))
+		return;
+	if (p->deniers.bad || checkpoint_format_compare(id, &p->denied))
+		wr_fini(&p->deniers);
+	p->denied = *id;
+	if (!has_denied(p, device, id))
+		wr_bytes(&p->deniers, BYTES_OF(device->b));
+}
+
+bool part_sync_is_base_lost(const struct part_sync *p)
+{
+	const struct checkpoint_report *own = reports_own(p->reports);
+	const struct checkpoint *c = checkpoints_find(p->checkpoints, &own->base);
+
+	if (c && c->stored == c->parts)
+		return false;
+	for (uint32_t k = 0; k < roster_count(p->roster); k++) {
+		const struct roster_member *m = roster_at(p->roster, k);
+		const struct checkpoint_report *r = reports_of(p->reports, &m->device);
+		const int order = checkpoint_format_compare(&r->base, &own->base);
+
+		if (m->role == ROLE_NONE || m->sheet || r == own)
+			continue;
+		if (order > 0 || (!order && !has_denied(p, &m->device, &own->base)))
+			return false;
+	}
+	return true;
+}
+
 static bool offers(const struct part_sync *p, const struct peer *peer,
 		   const struct checkpoint_id *id)
 {
@@ -19,7 +67,8 @@ static bool offers(const struct part_sync *p, const struct peer *peer,
 		(!checkpoint_format_compare(&r->candidate, id) && r->verdict != VERDICT_MISMATCH));
 }
 
-/* Take turns by session number, and begin with a peer on the local network. */
+/* Take turns by session number, and begin with a peer that has not denied having the checkpoint,
+ * if possible on the local network. */
 static const struct peer *choose_source(const struct part_sync *p, const struct checkpoint_id *id)
 {
 	const struct peer *best = NULL;
@@ -27,8 +76,9 @@ static const struct peer *choose_source(const struct part_sync *p, const struct 
 
 	for (uint32_t k = 0; k < spread_count(p->spread); k++) {
 		const struct peer *peer = spread_at(p->spread, k);
-		const uint64_t rank =
-			p->failed ? peer->session - p->failed - 1 : peer->class != RATELIMIT_LAN;
+		const uint64_t first_rank =
+			has_denied(p, &peer->device, id) ? 2 : peer->class != RATELIMIT_LAN;
+		const uint64_t rank = p->failed ? peer->session - p->failed - 1 : first_rank;
 
 		if (offers(p, peer, id) && (!best || rank < best_rank)) {
 			best = peer;
@@ -236,7 +286,9 @@ enum err part_sync_on_message(struct part_sync *p, struct step *s, const struct 
 		return take_head(p, s, m->bytes);
 	if (m->kind == CHECKPOINT_PART)
 		return take_part(p, s, m->bytes);
-	if (!checkpoint_format_compare(&m->id, &p->wanted))
-		give_up_source(p, s);
+	if (checkpoint_format_compare(&m->id, &p->wanted))
+		return ERR_OK;
+	note_denial(p, &from->device, &m->id);
+	give_up_source(p, s);
 	return ERR_OK;
 }
