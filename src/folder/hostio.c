@@ -25,9 +25,9 @@ static enum err seal(void *host, struct bytes plain, const uint8_t nonce[SEAL_NO
 	return e;
 }
 
-static enum err open_sealed(void *host, struct bytes sealed, uint8_t **ret, size_t *len)
+static enum err open_as(struct host *h, enum seal_kind kind, struct bytes sealed, uint8_t **ret,
+			size_t *len)
 {
-	struct host *h = host;
 	struct seal_info info;
 	struct seal_keys keys;
 
@@ -36,9 +36,33 @@ static enum err open_sealed(void *host, struct bytes sealed, uint8_t **ret, size
 	if (node_keys_of(h->node, info.epoch, &keys))
 		return ERR_NOENT;
 	const enum err e =
-		pool_open(sealed, &keys, &h->folder, SEAL_BUNDLE, BUNDLE_BODY_MAX, ret, len);
+		pool_open(sealed, &keys, &h->folder, kind,
+			  kind == SEAL_NODE ? NODE_BYTES_MAX : BUNDLE_BODY_MAX, ret, len);
 
 	explicit_bzero(&keys, sizeof(keys));
+	return e;
+}
+
+static enum err open_sealed(void *host, struct bytes sealed, uint8_t **ret, size_t *len)
+{
+	return open_as(host, SEAL_BUNDLE, sealed, ret, len);
+}
+
+static enum err open_node(void *host, const struct hash *name, uint64_t addr, uint32_t stored,
+			  uint8_t **ret, size_t *len)
+{
+	struct host *h = host;
+	uint8_t *sealed = malloc(stored);
+	struct hash found = {{0}};
+	enum err e = sealed ? files_pack_read(h->files, addr, sealed, stored) : fail(ERR_NOMEM);
+
+	if (!e) {
+		hash_blake((struct bytes){sealed, stored}, &found);
+		e = memcmp(&found, name, sizeof(found)) == 0
+			    ? open_as(h, SEAL_NODE, (struct bytes){sealed, stored}, ret, len)
+			    : fail(ERR_DAMAGED);
+	}
+	free(sealed);
 	return e;
 }
 
@@ -83,5 +107,6 @@ struct node_io hostio_of(struct host *h)
 				.read = read_journal,
 				.open_bundle = hostio_open_bundle,
 				.seal = seal,
-				.open = open_sealed};
+				.open = open_sealed,
+				.open_node = open_node};
 }

@@ -34,6 +34,7 @@
 #define REST_FACTOR 50 /* a background round rests so many times as long as it took */
 #define STEP_USEC 1000 /* about what a step of a round takes */
 #define WANTS_MAX 4096 /* nodes that one round fetches */
+#define OPENED_BYTES (16u << 10) /* in the journal; then a step decrypts no further node */
 #define REFUSALS_MAX 65536 /* nodes whose refusals are remembered */
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */
 
@@ -224,6 +225,34 @@ static enum err on_unread(void *node, const struct missing *block, bool *ret_los
 	return ERR_OK;
 }
 
+static bool has_plaintext(const struct node *n, const struct hash *name)
+{
+	struct step_key key;
+	struct bytes plain;
+
+	step_key_init(&key, TABLE_NODE);
+	step_key_raw(&key, name->b, HASH_LEN);
+	return !kv_get(n->kv, step_key_view(&key), &plain);
+}
+
+/* Decrypt wanted nodes whose blocks are here.  A new index finds blocks in the packs whose
+ * plaintext the journal lacks, and no other member may have them. */
+static enum err open_stored_nodes(struct node *n)
+{
+	const struct job *job = &n->collect->job;
+	const struct wr *journal = &n->step.acts->journal;
+	const size_t limit = journal->len + OPENED_BYTES;
+
+	for (uint32_t k = 0; k < job->wants_count && journal->len < limit; k++) {
+		const struct hash *name = &job->wants[k].name;
+		const enum err e = has_plaintext(n, name) ? ERR_OK : node_pieces_open(n, name);
+
+		if (e && e != ERR_NOENT)
+			return e;
+	}
+	return ERR_OK;
+}
+
 static enum err fetch_nodes(struct node *n)
 {
 	struct node_collect *c = n->collect;
@@ -239,6 +268,8 @@ static enum err fetch_nodes(struct node *n)
 		const struct missing *node = &c->job.wants[k];
 		struct bytes refusals;
 
+		if (has_plaintext(n, &node->name))
+			continue;
 		if (!map_get(c->refusals, BYTES_OF(node->name.b), &refusals))
 			e = map_put(c->refusals, BYTES_OF(node->name.b),
 				    (struct bytes){node->name.b, 0});
@@ -262,14 +293,9 @@ static bool has_progressed(struct node *n)
 
 	for (uint32_t k = 0; k < c->job.wants_count; k++) {
 		const struct hash *name = &c->job.wants[k].name;
-		struct step_key key;
-		struct bytes plain;
+		const bool came = has_plaintext(n, name);
 
-		step_key_init(&key, TABLE_NODE);
-		step_key_raw(&key, name->b, HASH_LEN);
-		const bool came = !kv_get(n->kv, step_key_view(&key), &plain);
-
-		if (came)
+		if (came && c->refusals)
 			(void)map_del(c->refusals, BYTES_OF(name->b));
 		progressed |= came || is_lost(n, name);
 	}
@@ -613,6 +639,21 @@ static void take_result(struct node *n)
 	job->round = NULL;
 }
 
+/* Get the manifest nodes that a round has lacked, or end the job if there is no way to. */
+static enum err get_nodes(struct node *n)
+{
+	const size_t before = n->step.acts->journal.len;
+	const enum err e = n->collect->may_journal ? open_stored_nodes(n) : ERR_OK;
+
+	if (e)
+		return e;
+	if (fetch_peers(n->fetch))
+		return fetch_nodes(n);
+	if (n->step.acts->journal.len == before)
+		end_job(n, true);
+	return ERR_OK;
+}
+
 static enum err end_round(struct node *n)
 {
 	const struct job *job = &n->collect->job;
@@ -622,9 +663,8 @@ static enum err end_round(struct node *n)
 	if (job->result.bytes[COLLECT_UNREAD] && job->kind == JOB_BACKGROUND &&
 	    job->request.reclaim_bytes)
 		schedule(n, START_USEC);
-	else if (job->result.bytes[COLLECT_UNREAD] && !job->request.dry_run &&
-		 fetch_peers(n->fetch))
-		return fetch_nodes(n);
+	else if (job->result.bytes[COLLECT_UNREAD] && !job->request.dry_run)
+		return get_nodes(n);
 	end_job(n, true);
 	return ERR_OK;
 }

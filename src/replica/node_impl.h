@@ -308,6 +308,9 @@ uint64_t node_keep_deadline(const struct node *n);
 void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;
 enum err node_pieces_came(struct node *n, struct event *ev) MUST_USE; /* EV_PIECE */
+/* Decrypt a stored manifest node, and journal its plaintext.  Returns ERR_NOENT if it is not here
+ * or cannot be read. */
+enum err node_pieces_open(struct node *n, const struct hash *name) MUST_USE;
 enum err node_pieces_streamed(struct node *n, struct event *ev) MUST_USE; /* EV_STREAMED */
 enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
 enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */

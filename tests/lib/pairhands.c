@@ -85,7 +85,7 @@ static enum err io_open(void *side, struct bytes sealed, uint8_t **ret, size_t *
 
 struct node_io pair_io(struct side *s)
 {
-	return (struct node_io){s, io_read, pair_replay_open, io_seal, io_open};
+	return (struct node_io){s, io_read, pair_replay_open, io_seal, io_open, NULL};
 }
 
 void pair_read_piece(struct side *s, const struct piece *p, struct wr *w)

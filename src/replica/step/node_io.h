@@ -22,6 +22,10 @@ struct node_io {
 	/* Undo seal().  The caller frees *ret.  Returns ERR_NOENT without the key, and
 	 * ERR_MALFORMED or ERR_FORGED for wrong bytes. */
 	enum err (*open)(void *arg, struct bytes sealed, uint8_t **ret, size_t *len);
+	/* Read a manifest node from the packs, and decrypt it.  The caller frees *ret.  This one
+	 * may fail at any time, and may be NULL. */
+	enum err (*open_node)(void *arg, const struct hash *name, uint64_t addr, uint32_t stored,
+			      uint8_t **ret, size_t *len);
 };
 
 #endif
