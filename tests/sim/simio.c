@@ -53,6 +53,23 @@ static enum err open_sealed(void *simnode, struct bytes sealed, uint8_t **ret, s
 	return e;
 }
 
+static enum err open_node(void *simnode, const struct hash *name, uint64_t addr, uint32_t stored,
+			  uint8_t **ret, size_t *len)
+{
+	struct simnode *n = simnode;
+	const struct simpiece *p = simdisk_piece(&n->disk, addr);
+	struct wr plain = {0};
+
+	if (!p || p->len != stored || memcmp(&p->name, name, sizeof(*name)) != 0)
+		return ERR_DAMAGED;
+	const enum err e = simpool_node(n, simdisk_sealed(p), &plain);
+
+	if (!e)
+		*ret = wr_take(&plain, len);
+	wr_fini(&plain);
+	return e;
+}
+
 struct node_io simio_of(struct simnode *n)
 {
 	if (!n->w->p->checkpoint_bytes || !n->config.rules)
@@ -61,5 +78,6 @@ struct node_io simio_of(struct simnode *n)
 				.read = read_journal,
 				.open_bundle = simio_open_bundle,
 				.seal = seal,
-				.open = open_sealed};
+				.open = open_sealed,
+				.open_node = open_node};
 }
