@@ -99,14 +99,48 @@ static bool is_removed_knowingly(const struct oracle *o, const struct seen *in,
 	return false;
 }
 
+static bool is_quarantined(const struct world *w, const struct seen *s)
+{
+	const struct log_inc *log = log_find(w->nodes[0].node->log, s->b->head.inc);
+
+	return log && log->applied < s->b->head.seq && s->b->head.seq <= log->seq;
+}
+
+static bool has_built_on(const struct world *w, uint32_t author, const struct seen *cause)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		if (s->node == author && s->precedes_load &&
+		    vector_get(s->vec, cause->b->head.inc) >= cause->b->head.seq)
+			return true;
+	return false;
+}
+
+/* Return true if a version was no longer current for its author, because of an edit that was then
+ * rejected.  Both must still be in quarantine, from where they can be accepted. */
+static bool is_under_rejected_edit(const struct world *w, const struct seen *in,
+				   const struct record *version)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		if (s->lie || !w->nodes[s->node].rejected || !is_quarantined(w, s))
+			continue;
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (x->kind == REC_CONTENT && oracle_replaces(x, version) &&
+			    has_built_on(w, in->node, s))
+				return is_quarantined(w, in);
+	}
+	return false;
+}
+
 /* Return true if a retirement since its author's last load has quarantined a bundle. */
 static bool awaits_next_load(const struct world *w, const struct seen *s)
 {
 	const struct simnode *author = &w->nodes[s->node];
-	const struct log_inc *log = log_find(w->nodes[0].node->log, s->b->head.inc);
 
-	return author->was_only_retired && author->awaits_rescue && log &&
-	       log->applied < s->b->head.seq && s->b->head.seq <= log->seq;
+	return author->was_only_retired && author->awaits_rescue && is_quarantined(w, s);
 }
 
 bool returning_explains(struct world *w, const struct closed *c)
@@ -122,7 +156,8 @@ bool returning_explains(struct world *w, const struct closed *c)
 			/* Without a load, a retirement quarantines the version, as it always has.
 			 */
 			if (s->precedes_load && !awaits_next_load(w, s)
-				    ? is_given_up(o, c->node, r) || is_removed_knowingly(o, s, r)
+				    ? is_given_up(o, c->node, r) || is_removed_knowingly(o, s, r) ||
+					      is_under_rejected_edit(w, s, r)
 				    : w->nodes[c->node].was_only_retired)
 				return true;
 		}
