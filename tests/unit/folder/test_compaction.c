@@ -16,6 +16,7 @@
 #include "replica/content/work.h"
 #include "replica/db/schema.h"
 #include "replica/node_impl.h"
+#include "replica/transfer/mapping.h"
 #include "store/journal.h"
 #include <dirent.h>
 #include <fcntl.h>
@@ -568,6 +569,43 @@ static void test_collected_blocks_do_not_come_back(void **state)
 	host_close(host);
 }
 
+static enum err compare_with_block(void *arg, struct bytes key, struct bytes value)
+{
+	const struct node_io *io = &host->node->config.io;
+	struct hash name;
+	uint8_t kind, *plain;
+	uint64_t addr;
+	uint32_t stored;
+	size_t len;
+	const uint64_t sum = hash_xxh(value, 0); /* the next lookup ends the loan of the value */
+
+	memcpy(name.b, key.at + 1, HASH_LEN);
+	OK(mapping_piece(index_kv(host->index), &name, &addr, &kind, &stored));
+	OK(io->open_node(io->arg, &name, addr, stored, &plain, &len));
+	assert_int_equal(hash_xxh((struct bytes){plain, len}, 0), sum);
+	free(plain);
+	name.b[0] ^= 1;
+	assert_int_equal(io->open_node(io->arg, &name, addr, stored, &plain, &len), ERR_DAMAGED);
+	++*(unsigned *)arg;
+	return ERR_OK;
+}
+
+/* The collector needs this after a compaction has dropped the plaintext of a stored node. */
+static void test_a_manifest_node_can_be_read_from_its_pack(void **state)
+{
+	unsigned nodes = 0;
+
+	(void)state;
+	begin(false, 1);
+	save(INODE_ROOT, "large", FILE_MAX);
+	assert_true(host_settle(host, 60000));
+	host_lock(host);
+	OK(kv_each(index_kv(host->index), bytes_text("N"), compare_with_block, &nodes));
+	host_unlock(host);
+	assert_true(nodes > 0);
+	host_close(host);
+}
+
 static void flip_byte(const char *path, off_t at)
 {
 	auto_fd fd = open(path, O_RDWR | O_CLOEXEC);
@@ -703,6 +741,7 @@ int main(void)
 		cmocka_unit_test(test_a_truncated_journal_does_not_grow),
 		cmocka_unit_test(test_the_journal_of_ignored_files_follows_them),
 		cmocka_unit_test(test_collected_blocks_do_not_come_back),
+		cmocka_unit_test(test_a_manifest_node_can_be_read_from_its_pack),
 		cmocka_unit_test(test_space_for_a_large_step_is_given_back),
 		cmocka_unit_test(test_an_old_draft_is_still_verified),
 		cmocka_unit_test(test_damage_is_reported_and_nothing_is_cut),
