@@ -256,6 +256,14 @@ bool log_fork_since(const struct log *l, const struct vector *vec);
 /* What a record of this device and its vector say in terms of branches; what they point to is
  * valid until the next record. */
 enum err log_fork_own(struct log *l, struct record *r) MUST_USE;
+/*
+ * Return a reference to a vector with which the members accept an unpublished record.  That is
+ * r->vec, unless the record refers to something in the base that this vector has not seen.
+ * is_pending() tells the dots of the other unpublished records.  Returns NULL if there is no
+ * memory.
+ */
+const struct vector *log_dots_cover(struct log *l, const struct record *r,
+				    bool (*is_pending)(void *arg, struct dot dot), void *arg);
 
 uint64_t log_arrivals(const struct log *l); /* the number the next bundle gets; from 1 */
 enum err log_arrival(struct log *l, uint64_t number, struct arrival *ret) MUST_USE;

@@ -492,6 +492,74 @@ bool log_dots_known(struct log *l, const struct bundle *b, const struct record *
 				       (!k->has_prev || knew(l, b, r->vec, k->prev.parent)));
 }
 
+struct cover {
+	struct log *log;
+	const struct bundle *own; /* the future bundle of the record */
+	bool (*is_pending)(void *arg, struct dot dot);
+	void *arg;
+	const struct vector *vec; /* owned; NULL after an allocation has failed */
+};
+
+/* Add the bundle of the base that carried a dot, with the trunks of its branch. */
+static void cover_dot(struct cover *c, struct dot dot)
+{
+	struct where in;
+
+	if (!c->vec || !log_dots_find(c->log, dot, &in) || !log_base_has(c->log, in) ||
+	    saw_dot(c->log, c->own, c->vec, dot) || c->is_pending(c->arg, dot))
+		return;
+	while (c->vec && vector_get(c->vec, in.inc) < in.seq) {
+		const struct log_inc *i = log_inc_of(c->log, in.inc);
+		const struct vector *more = vector_with(c->vec, in.inc, in.seq);
+
+		vector_unref(c->vec);
+		c->vec = more;
+		in = i ? i->trunk : (struct where){0, 0};
+	}
+}
+
+static void cover_inode(struct cover *c, struct inode_id id)
+{
+	if (!inode_derived(id))
+		cover_dot(c, (struct dot){id.inc, id.op});
+}
+
+static void cover_record(struct cover *c, const struct record *r)
+{
+	/* Versions come first, because they tell best which branch the author had. */
+	for (uint32_t k = 0; r->kind == REC_CONTENT && k < r->content.bases_count; k++)
+		cover_dot(c, r->content.bases[k]);
+	if (r->kind == REC_INODE && r->ino.has_origin) {
+		cover_dot(c, r->ino.origin.dot);
+		cover_inode(c, r->ino.origin_inode);
+	}
+	if (r->kind == REC_INODE && r->ino.has_birth)
+		cover_inode(c, r->ino.birth.parent);
+	if (r->kind != REC_INODE)
+		cover_inode(c, r->inode);
+	if (r->kind == REC_LINK && r->link.has_place)
+		cover_inode(c, r->link.place.parent);
+	if (r->kind == REC_LINK && r->link.has_prev)
+		cover_inode(c, r->link.prev.parent);
+}
+
+/*
+ * A record that is older than a load has a vector in terms of the logs before it.  The base may
+ * have the same records in other bundles, or in a branch of which this device cannot tell that it
+ * held it.
+ */
+const struct vector *log_dots_cover(struct log *l, const struct record *r,
+				    bool (*is_pending)(void *arg, struct dot dot), void *arg)
+{
+	const struct bundle own = {.head.inc = l->current};
+	struct cover c = {l, &own, is_pending, arg,
+			  r->vec ? vector_ref(r->vec) : vector_new(NULL, 0)};
+
+	if (!log_dots_known(l, &own, r))
+		cover_record(&c, r);
+	return c.vec;
+}
+
 enum err log_dots_load(struct log *l)
 {
 	static const uint8_t first[] = {TABLE_AGAIN};

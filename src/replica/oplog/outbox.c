@@ -49,7 +49,7 @@ void outbox_free(struct outbox *o)
 		item_fini(&o->items[k]);
 	outbox_end_pass(o);
 	vector_unref(o->bundle_vec);
-	vector_unref(o->limited_vec);
+	vector_unref(o->adjusted_vec);
 	wr_fini(&o->gathered);
 	free(o->items);
 	free(o);
@@ -286,8 +286,28 @@ static enum err limit_to_held(struct outbox *o, struct record *r)
 
 	if (!limited)
 		return fail(ERR_NOMEM);
-	vector_unref(o->limited_vec);
-	r->vec = o->limited_vec = limited;
+	vector_unref(o->adjusted_vec);
+	r->vec = o->adjusted_vec = limited;
+	return ERR_OK;
+}
+
+static bool is_pending(void *outbox, struct dot dot)
+{
+	return outbox_has(outbox, dot);
+}
+
+/* The members skip a record that refers to something that its vector has not seen. */
+static enum err cover_references(struct outbox *o, struct record *r)
+{
+	if (!log_base_number(o->log) || log_fork_pending(o->log) ||
+	    vector_covers(r->vec, log_base_cut(o->log)))
+		return ERR_OK;
+	const struct vector *covering = log_dots_cover(o->log, r, is_pending, o);
+
+	if (!covering)
+		return fail(ERR_NOMEM);
+	vector_unref(o->adjusted_vec);
+	r->vec = o->adjusted_vec = covering;
 	return ERR_OK;
 }
 
@@ -298,6 +318,8 @@ static enum err apply(struct outbox *o, struct record *r)
 	enum err e = log_fork_own(o->log, r);
 	if (!e)
 		e = limit_to_held(o, r);
+	if (!e)
+		e = cover_references(o, r);
 	if (e)
 		return e;
 	if (log_shows_own(o->log))

@@ -69,6 +69,16 @@ static uint32_t first_part(uint32_t records)
 	return (records - 1) % (BUNDLE_RECORDS_STEP - OUTBOX_CUT_RECORDS) + 1;
 }
 
+/* Count the items from k on that share a vector.  After a load, a group may have several. */
+static uint32_t with_same_vector(const struct outbox *o, uint32_t k, uint32_t count)
+{
+	uint32_t same = 1;
+
+	while (same < count && vector_equal(o->items[k].vec, o->items[k + same].vec))
+		same++;
+	return same;
+}
+
 static bool waits(struct outbox *o, const struct map *set, const struct inode_id *i, uint64_t t)
 {
 	return !inode_none(*i) && (in_set(set, i) || o->hooks.unsealed(o->hooks.arg, *i, t));
@@ -144,7 +154,7 @@ static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *m
 		if (*count && !vector_equal(vec, o->items[k].vec))
 			break;
 		vec = o->items[k].vec;
-		const uint32_t part = first_part(end - k);
+		const uint32_t part = with_same_vector(o, k, first_part(end - k));
 		for (uint32_t i = k; i < k + part; i++) {
 			o->items[i].taken = true;
 			*bytes += o->items[i].len;

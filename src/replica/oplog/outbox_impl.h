@@ -57,8 +57,7 @@ struct outbox {
 	uint32_t early; /* items with span.closed */
 	uint64_t bundle_inc; /* of the bundle under way */
 	const struct vector *bundle_vec; /* of the bundle under way; owned */
-	const struct vector
-		*limited_vec; /* of the last record that had seen dropped bundles; owned */
+	const struct vector *adjusted_vec; /* of the last record older than the base; owned */
 };
 
 static inline uint64_t item_position(const struct item *i)
