@@ -76,6 +76,7 @@ enum err node_base_adopt(struct node *n, const struct checkpoint *x)
 	node_accept_look(n);
 	n->decided = n->unsettled;
 	n->waiting_due |= log_waiting(n->log) > 0;
+	stable_stir(n->stable, &n->step, false); /* acknowledgements may wait for its ended logs */
 	return e;
 }
 
