@@ -184,7 +184,9 @@ static void refused(struct simnode *n, const struct action *a)
 		n->returning = false;
 		return;
 	}
-	if (n->config.rules || !(n->w->inviter_had_disputes || n->w->counts[COUNT_ADOPTED]))
+	const bool has_base = n->w->counts[COUNT_ADOPTED] || n->w->counts[COUNT_LOADED];
+
+	if (n->config.rules || !(n->w->inviter_had_disputes || has_base))
 		world_fail(n->w, "node %u: was refused: %s", n->no, a->refused.text);
 	(void)world_timer_of(n, TIMER_UPGRADE, world_about(n->w, SIM_SECOND));
 }
