@@ -634,12 +634,22 @@ static bool settles_after_rescue(struct world *w)
 	return w->counts[COUNT_LOADED] && undecided(w) && settles(w);
 }
 
+/* A helper that has lost its store asks each member for each missing block in turn.  On a slow
+ * network that takes longer than MEET, and it is repeated at growing intervals if nobody has them.
+ */
+static bool settles_after_retry(struct world *w)
+{
+	return plan_has(w->p, ITEM_LOSE_STORE, ITEM_LOSE_STORE) && !simnet_silent(w) &&
+	       run(w, SILENCE, converged);
+}
+
 /* It still is, but for what devices say to each other now and then. */
 static void still_converged(struct world *w)
 {
 	char why[256];
 
-	if (run(w, MEET, converged) || w->failed || settles_after_rescue(w))
+	if (run(w, MEET, converged) || w->failed || settles_after_rescue(w) ||
+	    settles_after_retry(w))
 		return;
 	(void)world_converged(w, why, sizeof(why));
 	world_fail(w, "no longer converged: %s", why);
