@@ -40,6 +40,7 @@ libcore_a_SOURCES += \
 	src/replica/node_purge_run.c src/replica/node_purge_run.h \
 	src/replica/node_rescue.c src/replica/node_rescue.h \
 	src/replica/node_plain.c src/replica/node_plain.h \
+	src/replica/node_manifest.c src/replica/node_manifest.h \
 	src/replica/node_pieces.c \
 	src/replica/node_query.c \
 	src/replica/node_rebuild.c src/replica/node_rebuild.h \

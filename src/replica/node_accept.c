@@ -283,19 +283,6 @@ static bool is_braked(struct node *n, const struct log_inc *i)
 	return i->applied < i->seq && on_braked(n, i) < i->seq;
 }
 
-/* Return true if a rejection concerns a log, or a log without which it cannot be accepted. */
-static bool is_rejected(struct node *n, const struct log_inc *i)
-{
-	if (roster_rejected(n->roster, &i->device))
-		return true;
-	for (uint32_t k = 0; i && k < log_incs(n->log); k++) {
-		if (roster_rejected_since(n->roster, &i->device, &i->born))
-			return true;
-		i = i->lost ? log_find(n->log, i->follows.inc) : NULL;
-	}
-	return false;
-}
-
 /* One acceptance covers only the most urgent kind of a device's logs. */
 enum urgency { URGENCY_NONE, URGENCY_DECIDED, URGENCY_UNDECIDED, URGENCY_BRAKED };
 
@@ -305,8 +292,8 @@ static enum urgency urgency_of(struct node *n, const struct log_inc *i, const st
 		return URGENCY_NONE;
 	if (is_braked(n, i))
 		return URGENCY_BRAKED;
-	return log_allowed(n->log, i) < i->seq && !is_rejected(n, i) ? URGENCY_UNDECIDED
-								     : URGENCY_DECIDED;
+	return log_allowed(n->log, i) < i->seq && !node_is_rejected(n, i) ? URGENCY_UNDECIDED
+									  : URGENCY_DECIDED;
 }
 
 /* Add a device's held bundles to *vec.  Those that were rejected earlier are added only if no
@@ -557,25 +544,6 @@ enum err node_accept_remember(struct node *n)
 
 /* ---- what is set aside ---- */
 
-bool node_accept_is_undecided(struct node *n, const struct vector *within)
-{
-	if (!log_unapplied(n->log))
-		return false;
-	const bool is_exact = within && !log_fork_since(n->log, within);
-
-	for (uint32_t k = 0; k < log_incs(n->log); k++) {
-		const struct log_inc *i = log_inc_at(n->log, k);
-
-		if (i->applied == i->seq)
-			continue;
-		const uint64_t last = is_exact ? MIN(i->seq, vector_get(within, i->inc)) : i->seq;
-
-		if (log_allowed(n->log, i) < last && !is_rejected(n, i))
-			return true;
-	}
-	return false;
-}
-
 uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
 {
 	uint32_t count = 0;
@@ -598,7 +566,7 @@ uint32_t node_aside(struct node *n, struct node_aside *ret, uint32_t max)
 				      : i->over                         ? ASIDE_INCS
 				      : log_allowed(n->log, i) < i->seq ? ASIDE_LIMIT
 									: ASIDE_CAUSES;
-			ret[at].is_rejected = is_rejected(n, i);
+			ret[at].is_rejected = node_is_rejected(n, i);
 			ret[at].is_retired = ret[at].why == ASIDE_LIMIT &&
 					     unseen_retired(n->log, n->roster, i, NULL) == i->seq;
 			uint64_t from;

@@ -177,7 +177,7 @@ static void begin_helper_step(struct node *n, const struct event *ev)
 	else if (ev->kind == EV_PIECE)
 		c->limits.fell_short &= !helper_cache_stored(&c->helper, &ev->piece.name);
 	else if (!n->unsettled && !keepers_was_helper(n->keep.keepers) &&
-		 !node_accept_is_undecided(n, c->helper.through) &&
+		 !node_is_undecided(n, c->helper.through) &&
 		 helper_cache_release(&c->helper, n->keep.keepers, n->log, n->now))
 		c->limits.fell_short = false;
 }

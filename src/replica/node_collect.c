@@ -20,6 +20,7 @@
 #include "base/room.h"
 #include "codec/hlc.h"
 #include "replica/node_impl.h"
+#include "replica/node_manifest.h"
 #include "replica/node_thin.h"
 #include "replica/tree/alerts.h"
 #include <stdlib.h>
@@ -245,7 +246,7 @@ static enum err open_stored_nodes(struct node *n)
 
 	for (uint32_t k = 0; k < job->wants_count && journal->len < limit; k++) {
 		const struct hash *name = &job->wants[k].name;
-		const enum err e = has_plaintext(n, name) ? ERR_OK : node_pieces_open(n, name);
+		const enum err e = has_plaintext(n, name) ? ERR_OK : node_manifest_open(n, name);
 
 		if (e && e != ERR_NOENT)
 			return e;

@@ -205,9 +205,6 @@ void node_accept_head(struct node *n, struct hash *ret); /* that bundles name no
 /* Raise *vec (replaced; NULL on error) to all that is held of d; ERR_NODATA: nothing is set aside.
  */
 enum err node_accept_all(struct node *n, const struct device_id *d, struct vector **vec) MUST_USE;
-/* Return true if a quarantined bundle within a vector is neither accepted nor rejected yet.  NULL
- * stands for all bundles. */
-bool node_accept_is_undecided(struct node *n, const struct vector *within);
 /* Where this device may not decide for all: what its brake holds of d goes on.  Else ERR_NODATA. */
 enum err node_accept_here(struct node *n, const struct device_id *d) MUST_USE;
 enum err node_accept_replay_released(struct node *n, struct bytes body) MUST_USE; /* J_RELEASED */
@@ -304,13 +301,17 @@ enum collect_class node_keep_class(void *node, struct inode_id file); /* struct 
 bool node_keep_is_damaged(void *node, const struct hash *name);
 enum err node_keep_tick(struct node *n) MUST_USE;
 uint64_t node_keep_deadline(const struct node *n);
+/* node_query.c */
+/* Return true if a rejection concerns a log, or a log without which it cannot be accepted. */
+bool node_is_rejected(struct node *n, const struct log_inc *i);
+/* Return true if a quarantined bundle within a vector is neither accepted nor rejected yet.  NULL
+ * stands for all bundles. */
+bool node_is_undecided(struct node *n, const struct vector *within);
+
 /* node_pieces.c */
 void node_pieces_up(struct node *n, const struct peer *p); /* a member: it may be asked */
 enum err node_pieces_named(struct node *n, struct peer *from, const struct event *ev) MUST_USE;
 enum err node_pieces_came(struct node *n, struct event *ev) MUST_USE; /* EV_PIECE */
-/* Decrypt a stored manifest node, and journal its plaintext.  Returns ERR_NOENT if it is not here
- * or cannot be read. */
-enum err node_pieces_open(struct node *n, const struct hash *name) MUST_USE;
 enum err node_pieces_streamed(struct node *n, struct event *ev) MUST_USE; /* EV_STREAMED */
 enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
 enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* node_pieces.c - pieces that are asked for, offered, and come.  Part of node.c (node_impl.h). */
 #include "replica/node_impl.h"
+#include "replica/node_manifest.h"
 
 void node_pieces_up(struct node *n, const struct peer *p)
 {
@@ -64,46 +65,6 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 
 /* ---- come ---- */
 
-/* The plaintext of a node is checked here, once: whoever reads it later trusts it. */
-static enum err take_node(struct node *n, const struct hash *name, struct bytes plain)
-{
-	struct entry *scratch = calloc(MANIFEST_NODE_MAX, sizeof(*scratch));
-	uint8_t depth;
-	uint32_t count;
-	size_t mark;
-
-	if (!scratch)
-		return fail(ERR_NOMEM);
-	enum err e = node_decode(plain, &depth, scratch, &count);
-	free(scratch);
-	if (e)
-		return e;
-	struct wr *w = step_entry(&n->step, J_NODE, &mark);
-	wr_raw(w, name->b, HASH_LEN);
-	wr_bytes(w, plain);
-	step_entry_end(&n->step, mark);
-	return mapping_put_node(n->kv, name, plain);
-}
-
-enum err node_pieces_open(struct node *n, const struct hash *name)
-{
-	const struct node_io *io = &n->config.io;
-	uint8_t kind, *plain = NULL;
-	uint64_t addr;
-	uint32_t stored;
-	size_t len = 0;
-	enum err e = mapping_piece(n->kv, name, &addr, &kind, &stored);
-
-	if (e)
-		return e;
-	if (kind != SEAL_NODE || !io->open_node ||
-	    io->open_node(io->arg, name, addr, stored, &plain, &len))
-		return ERR_NOENT;
-	e = take_node(n, name, (struct bytes){plain, len});
-	free(plain);
-	return e == ERR_MALFORMED || e == ERR_VERSION ? ERR_NOENT : e;
-}
-
 struct pushing {
 	struct node *n;
 	uint64_t peer;
@@ -136,7 +97,7 @@ enum err node_pieces_came(struct node *n, struct event *ev)
 	struct peer *p = spread_find(n->spread, ev->peer);
 	const bool shut = !ev->piece.plain.len && mirror_is_helper(&n->mirror);
 	const bool is_node = ev->piece.kind == SEAL_NODE && !shut;
-	enum err e = is_node ? take_node(n, &ev->piece.name, ev->piece.plain) : ERR_OK;
+	enum err e = is_node ? node_manifest_take(n, &ev->piece.name, ev->piece.plain) : ERR_OK;
 
 	if (!e)
 		e = mapping_put_piece(n->kv, &ev->piece.name, ev->piece.kind, ev->piece.addr,

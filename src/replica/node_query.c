@@ -370,6 +370,37 @@ bool node_idle(struct node *n)
 	return !content_works(n->content) && !outbox_count(n->outbox);
 }
 
+bool node_is_rejected(struct node *n, const struct log_inc *i)
+{
+	if (roster_rejected(n->roster, &i->device))
+		return true;
+	for (uint32_t k = 0; i && k < log_incs(n->log); k++) {
+		if (roster_rejected_since(n->roster, &i->device, &i->born))
+			return true;
+		i = i->lost ? log_find(n->log, i->follows.inc) : NULL;
+	}
+	return false;
+}
+
+bool node_is_undecided(struct node *n, const struct vector *within)
+{
+	if (!log_unapplied(n->log))
+		return false;
+	const bool is_exact = within && !log_fork_since(n->log, within);
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+
+		if (i->applied == i->seq)
+			continue;
+		const uint64_t last = is_exact ? MIN(i->seq, vector_get(within, i->inc)) : i->seq;
+
+		if (log_allowed(n->log, i) < last && !node_is_rejected(n, i))
+			return true;
+	}
+	return false;
+}
+
 void node_check(struct node *n)
 {
 	view_check(n->view);

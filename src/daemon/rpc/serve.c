@@ -17,6 +17,7 @@
 #include "daemon/rpc/depart.h"
 #include "daemon/rpc/metrics.h"
 #include "daemon/rpc/purge_methods.h"
+#include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/regain.h"
 #include "daemon/rpc/resident.h"
 #include "daemon/rpc/space.h"
@@ -87,15 +88,31 @@ static uint64_t moment_in(const struct asked *a, const char *key)
 	return at > 0 ? (uint64_t)at : 0;
 }
 
+/* Add the state of purges to a result of tell_folder(). */
+static void add_purge(struct daemon *d, json_t *folder)
+{
+	const char *name = json_string_value(json_object_get(folder, "name"));
+	struct folder *f = name ? loop_get(d->loop, name) : NULL;
+
+	if (!f)
+		return;
+	(void)json_object_set_new(folder, "purge", purge_status_json(f->host));
+	loop_put(d->loop, f);
+}
+
 static enum exits on_status(struct asked *a)
 {
 	const char *path = path_in(a, "path", 0);
+	json_t *folder;
+	size_t i;
 
 	if (path)
 		return resident_status(a->d, path, &a->result, &a->say);
 	if (json_object_get(a->parameters, "path") || json_object_get(a->parameters, "path_hex"))
 		return lacking(a, "path");
 	a->result = tell_status(a->d);
+	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
+		add_purge(a->d, folder);
 	resident_add_safety(a->d, a->result, json_is_true(json_object_get(a->parameters, "quick")));
 	(void)json_object_set_new(a->result, "unopened", unopened_json(a->d->unopened));
 	(void)json_object_set_new(a->result, "systemd", json_boolean(manager_is_there()));
@@ -386,6 +403,7 @@ static enum exits on_folder(struct asked *a)
 	if (!name)
 		return lacking(a, "name");
 	a->result = tell_folder(a->d, name);
+	add_purge(a->d, a->result);
 	return a->result ? EXIT_DONE : folders_none(a->d, name, &a->say);
 }
 

@@ -9,7 +9,6 @@
 #include "base/map.h"
 #include "daemon/port.h"
 #include "daemon/rpc/checkpoint_status.h"
-#include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
 #include "os/clock.h"
@@ -401,7 +400,6 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	add_space(o, f->host);
 	rule_status_add(f, o);
 	(void)json_object_set_new(o, "checkpoints", checkpoint_status_json(f->host));
-	(void)json_object_set_new(o, "purge", purge_status_json(f->host));
 	free(p);
 	return o;
 }

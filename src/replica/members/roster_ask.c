@@ -273,13 +273,10 @@ uint64_t roster_limit_by_others(struct roster *r, const struct device_id *d,
 	return limit_of(r, d, born, inc, false, SEATS_NONE);
 }
 
-uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const struct hash *born,
-			   uint64_t inc)
+uint64_t roster_limit_except(struct roster *r, const struct device_id *d, const struct hash *born,
+			     uint64_t inc, uint32_t record)
 {
-	const bool is_self = memcmp(d, &r->device.pub, sizeof(*d)) == 0;
-
-	return limit_of(r, d, born, inc, true,
-			is_self ? roster_removal_record(r, ROSTER_SELF) : SEATS_NONE);
+	return limit_of(r, d, born, inc, true, record);
 }
 
 bool roster_rejected_since(struct roster *r, const struct device_id *d, const struct hash *born)

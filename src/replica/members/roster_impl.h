@@ -94,9 +94,10 @@ static inline uint32_t epoch_of(const struct record_held *h)
 	return h->m.kind == MEMBER_ADD ? ROSTER_FIRST_EPOCH : h->m.epoch;
 }
 
-/* roster_removal.c */
-/* Return the number of the record that has removed a device, or SEATS_NONE if it is a member. */
-uint32_t roster_removal_record(const struct roster *r, uint32_t device);
+/* roster_ask.c */
+/* The same as roster_limit(), as if the record with this number set no limit. */
+uint64_t roster_limit_except(struct roster *r, const struct device_id *d, const struct hash *born,
+			     uint64_t inc, uint32_t record);
 
 /* roster.c */
 struct epoch_records *roster_find_epoch(const struct roster *r, uint32_t epoch); /* or NULL */

@@ -61,11 +61,14 @@ static uint32_t find_removal(const struct roster *r, uint32_t device)
 	return find_last(r, r->count, device, removes);
 }
 
-uint32_t roster_removal_record(const struct roster *r, uint32_t device)
+uint64_t roster_limit_here(struct roster *r, const struct device_id *d, const struct hash *born,
+			   uint64_t inc)
 {
-	const uint32_t position = find_removal(r, device);
+	const uint32_t position =
+		same_device(d, &r->device.pub) ? find_removal(r, ROSTER_SELF) : SEATS_NONE;
 
-	return position == SEATS_NONE ? SEATS_NONE : r->order[position];
+	return roster_limit_except(r, d, born, inc,
+				   position == SEATS_NONE ? SEATS_NONE : r->order[position]);
 }
 
 /* ---- writing ---- */
