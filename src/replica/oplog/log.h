@@ -179,6 +179,8 @@ bool log_partial(const struct log *l);
 struct where log_where(void *arg, struct dot dot);
 bool log_also(void *arg, struct dot dot, uint32_t k, struct where *ret);
 bool log_applied_dot(struct log *l, struct dot dot); /* from some bundle */
+/* Find the bundle from which a record was applied.  If there is none, *ret is unchanged. */
+bool log_dots_find(struct log *l, struct dot dot, struct where *ret);
 bool log_line(void *arg, struct where a, struct where b);
 
 enum log_verdict { LOG_APPLIED = 1, LOG_WAITS, LOG_KNOWN, LOG_HELD };

@@ -161,8 +161,6 @@ struct log_dots { /* of one bundle's records, in its order */
 	uint32_t count;
 	struct where in;
 };
-/* The bundle that the record was applied from. */
-bool log_dots_find(struct log *l, struct dot dot, struct where *ret);
 /* Whether a record with that dot was applied, from a bundle of whichever log; s saves looks until
  * more is noted. */
 bool log_dots_applied(struct log *l, struct log_span *s, struct dot dot);

@@ -91,7 +91,12 @@ static bool is_stable(const struct lifetime *l, struct where in)
 
 struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version)
 {
-	return bundle_of(l, version->ender, version->ender_in);
+	struct where in = bundle_of(l, version->ender, version->ender_in);
+
+	/* The history outlives a load, after which a fork may have renumbered the bundle. */
+	if (log_base_number(l->log) && vector_get(log_applied(l->log), in.inc) < in.seq)
+		(void)log_dots_find(l->log, version->ender, &in);
+	return in;
 }
 
 /* The history outlives the load of a checkpoint, which may lose the record that ended a version. */
