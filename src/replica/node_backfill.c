@@ -22,6 +22,8 @@
  *     only after a missed purge has stopped dropping it
  * I2  a member that has not completed the purges of the base is asked for no page, but only
  *     whether it has a complete history
+ * I3  a member whose clock is ahead gets the dates on its own clock; otherwise it would take the
+ *     history for expired, and free blocks that only it has
  */
 #include "replica/node_backfill.h"
 #include "base/map.h"
@@ -202,13 +204,29 @@ static bool ended_within_base(void *log, struct dot ender)
 	return log_base_has_dot(log, ender);
 }
 
+/* Return the error of the time that a device uses, as far as it is known here. */
+static int64_t clock_error_ms(const struct node *n, const struct device_id *device)
+{
+	struct node_clock_fault fault;
+
+	return node_clock_fault(n, device, &fault) && !fault.corrected ? fault.offset_ms : 0;
+}
+
+/* Return how far a member's time is ahead of this device's, or 0. */
+static int64_t clock_lead_ms(const struct node *n, const struct device_id *device)
+{
+	return MAX(clock_error_ms(n, device) - clock_error_ms(n, &n->config.device.pub), 0);
+}
+
 static enum err send_page(struct node *n, const struct peer *to, const struct history_wire *ask)
 {
 	const int64_t expired_ms = cutoff_ms(n, node_clock_expiry_ms(n));
+	const int64_t lead_ms = clock_lead_ms(n, &to->device); /* I3 */
 	const struct history_filter filter = {.arg = n->log,
 					      .wants = ended_within_base,
 					      .cut = log_base_cut(n->log),
-					      .cutoff_ms = MAX(ask->start_ms, expired_ms)};
+					      .cutoff_ms = MAX(ask->start_ms - lead_ms, expired_ms),
+					      .lead_ms = lead_ms};
 	struct snapshot_cursor at = {.phase = 0};
 	struct notes_history note = {0};
 	struct thin_state thinning = {0};
@@ -233,12 +251,13 @@ static enum err send_page(struct node *n, const struct peer *to, const struct hi
 		return fail(ERR_NOMEM);
 	(void)!notes_history(n->kv, &note); /* without a note, nothing was erased early */
 	(void)thin_get_state(n->view, &thinning);
-	const int64_t start_ms = MAX(note.start_ms, n->backfill->gap.start_ms);
+	const int64_t known_ms = MAX(note.start_ms, n->backfill->gap.start_ms);
+	const int64_t start_ms = history_pages_date(&filter, MAX(known_ms, filter.cutoff_ms));
 
 	return send_message(n, to->session,
 			    &(struct history_wire){.kind = HISTORY_WIRE_PAGE,
 						   .request = ask->request,
-						   .start_ms = MAX(start_ms, filter.cutoff_ms),
+						   .start_ms = start_ms,
 						   .thinned_ms = thinning.horizon_ms,
 						   .cursor = wr_view(&next),
 						   .page = wr_view(&page)});

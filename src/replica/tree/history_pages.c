@@ -50,13 +50,37 @@ static bool is_thinned(struct view *v, const struct rkey *key, struct bytes valu
 	       thin_is_thinned(v, &version);
 }
 
+int64_t history_pages_date(const struct history_filter *filter, int64_t date_ms)
+{
+	return date_ms > 0 && date_ms < INT64_MAX - filter->lead_ms ? date_ms + filter->lead_ms
+								    : date_ms;
+}
+
+/* Put a row, which begins with its date, with that date on the receiver's clock. */
+static void put_redated(struct exporter *x, const struct rkey *key, struct bytes value)
+{
+	struct rd row = rd_of(value);
+	auto_wr redated = {0};
+
+	wr_u64(&redated, (uint64_t)history_pages_date(x->filter, (int64_t)rd_u64(&row)));
+	wr_bytes(&redated, rd_bytes(&row, rd_left(&row)));
+	if (redated.bad)
+		rows_fail(x->v, fail(ERR_NOMEM));
+	else
+		history_item_put(x->page, key, wr_view(&redated));
+}
+
 /* Every row that is exported passes through here. */
 static void put_item(void *exporter, const struct rkey *key, struct bytes value)
 {
 	struct exporter *x = exporter;
 
-	if (!x->purges.has_missed && !history_purge_has_row(x->v, x->purges.list, key, value) &&
-	    !is_thinned(x->v, key, value))
+	if (x->purges.has_missed || history_purge_has_row(x->v, x->purges.list, key, value) ||
+	    is_thinned(x->v, key, value))
+		return;
+	if (x->filter->lead_ms)
+		put_redated(x, key, value);
+	else
 		history_item_put(x->page, key, value);
 }
 

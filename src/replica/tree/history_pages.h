@@ -25,7 +25,11 @@ struct history_filter {
 	const struct vector *cut;
 	bool wants_all; /* export everything; wants() then only describes the base */
 	int64_t cutoff_ms; /* leave out what has expired by this date, unless it is protected */
+	int64_t lead_ms; /* by which the receiver's clock is ahead; not negative */
 };
+
+/* Convert a local date to the receiver's clock, as an export does for each row.  Zero stays. */
+int64_t history_pages_date(const struct history_filter *filter, int64_t date_ms);
 
 /*
  * Append the next page, of at most about this many bytes; it may be empty.  Returns ERR_AGAIN if

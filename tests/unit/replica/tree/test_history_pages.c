@@ -388,6 +388,28 @@ static void test_an_expired_base_of_a_conflict_stays(void **state)
 	fix_free(from);
 }
 
+static void test_dates_follow_the_receivers_clock(void **state)
+{
+	const struct history_filter ahead = {.lead_ms = 365 * THIN_DAY_MS};
+	const int64_t due_ms = START_MS + ahead.lead_ms;
+	struct fix *from = start(), *to = start(), *kept = start(), *expired = start();
+	const struct inode_id file = fix_make(from, TYPE_FILE, INODE_ROOT, "f", "a");
+
+	(void)state;
+	assert_int_equal(fix_content(from, file, "b"), ERR_OK);
+	copy(from, &ahead, to);
+	copy(to, &(struct history_filter){.cutoff_ms = due_ms}, kept);
+	assert_int_equal(count_rows(kept, BYTES_OF(version_rows)), 1);
+	copy(to, &(struct history_filter){.cutoff_ms = due_ms + THIN_DAY_MS}, expired);
+	assert_int_equal(count_rows(expired, BYTES_OF(version_rows)), 0);
+	assert_int_equal(history_pages_date(&ahead, 0), 0);
+	assert_int_equal(history_pages_date(&ahead, INT64_MAX), INT64_MAX);
+	fix_free(expired);
+	fix_free(kept);
+	fix_free(to);
+	fix_free(from);
+}
+
 /* A rebuilt index has rows of thinned versions.  A device that imported one would offer it. */
 static void test_thinned_versions_are_left_out(void **state)
 {
@@ -489,6 +511,7 @@ int main(void)
 		cmocka_unit_test(test_a_row_outlasts_one_of_its_writers),
 		cmocka_unit_test(test_a_late_record_takes_no_version_away),
 		cmocka_unit_test(test_an_expired_base_of_a_conflict_stays),
+		cmocka_unit_test(test_dates_follow_the_receivers_clock),
 		cmocka_unit_test(test_thinned_versions_are_left_out),
 		cmocka_unit_test(test_held_rows_and_impossible_cursors),
 	};
