@@ -808,9 +808,6 @@ static void check_version(struct simnode *n, struct seen *in, const struct recor
 			 !plan_has(w->p, ITEM_KEEP, ITEM_KEEP);
 	const char *why = NULL;
 
-	/* That member's dates mean nothing here if a clock is far off. */
-	if (has_others_history(n) && w->needed->skew_ms > DAY_MS && end.ended_ms != INT64_MAX)
-		return;
 	if (end.in_alert && !end.has_rival && !(block->expired_on >> n->no & 1))
 		why = "an undecided mass change has replaced";
 	else if (is_retained(w, &end, own ? n->config.keep_ms : needed_shortest_retention_ms(w)))
