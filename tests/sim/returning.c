@@ -85,25 +85,37 @@ static bool is_given_up(const struct oracle *o, uint32_t author, const struct re
 	return is_ended_by_author(o, author, r);
 }
 
-/* Return true if an honest device has removed a file after it had seen the bundle of a version. */
-static bool is_removed_knowingly(const struct oracle *o, const struct seen *in,
+static bool is_quarantined(const struct world *w, const struct seen *s)
+{
+	const struct log_inc *log = log_find(w->nodes[0].node->log, s->b->head.inc);
+
+	return log && log->applied < s->b->head.seq && s->b->head.seq <= log->seq;
+}
+
+/* Return true if a rejection, and not a loss on its own device, keeps a bundle out of the tree. */
+static bool is_rejected(struct world *w, struct seen *s)
+{
+	return w->nodes[s->node].rejected && !oracle_holds(&w->nodes[0], s) &&
+	       (is_quarantined(w, s) || !s->may_be_lost);
+}
+
+/* Return true if an honest device has removed a file after it had seen the bundle of a version.
+ * If the removal was rejected, both must still be in quarantine. */
+static bool is_removed_knowingly(struct world *w, const struct seen *in,
 				 const struct record *version)
 {
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+	const struct oracle *o = w->oracle;
+
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		if (s->lie || vector_get(s->vec, in->b->head.inc) < in->b->head.seq)
+			continue;
+		if (is_rejected(w, s) && !(is_quarantined(w, s) && is_quarantined(w, in)))
 			continue;
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
 			if (x->kind == REC_DISCARD && inode_equal(x->inode, version->inode))
 				return true;
 	}
 	return false;
-}
-
-static bool is_quarantined(const struct world *w, const struct seen *s)
-{
-	const struct log_inc *log = log_find(w->nodes[0].node->log, s->b->head.inc);
-
-	return log && log->applied < s->b->head.seq && s->b->head.seq <= log->seq;
 }
 
 static bool has_built_on(const struct world *w, uint32_t author, const struct seen *cause)
@@ -156,7 +168,7 @@ bool returning_explains(struct world *w, const struct closed *c)
 			/* Without a load, a retirement quarantines the version, as it always has.
 			 */
 			if (s->precedes_load && !awaits_next_load(w, s)
-				    ? is_given_up(o, c->node, r) || is_removed_knowingly(o, s, r) ||
+				    ? is_given_up(o, c->node, r) || is_removed_knowingly(w, s, r) ||
 					      is_under_rejected_edit(w, s, r)
 				    : w->nodes[c->node].was_only_retired)
 				return true;
@@ -203,7 +215,8 @@ static bool has_copy(struct world *w, const struct record *version)
 		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
 			if (!inode_equal(r->inode, version->inode) &&
 			    oracle_has_contents(w, r, &sum) &&
-			    (oracle_holds(&w->nodes[0], s) || w->nodes[s->node].rejected))
+			    (oracle_holds(&w->nodes[0], s) ||
+			     (w->nodes[s->node].rejected && is_quarantined(w, s))))
 				return true;
 	return false;
 }
