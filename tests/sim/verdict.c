@@ -535,17 +535,28 @@ static bool has(const struct simnode *n, const struct tree *t, const struct reco
 	return false;
 }
 
-/* Return true if a revoked device has edited a file that the base has dropped, and the history has
- * that version.  Such a device writes no conflict copies when it returns. */
-static bool is_revoked_edit(const struct simnode *n, const struct told *version)
+/* Return true if the author of a bundle cannot save its versions as conflict copies: it was revoked
+ * before it loaded a checkpoint, or it was removed and has not returned to load one. */
+static bool is_never_rescued(const struct world *w, const struct seen *in)
 {
-	const struct simnode *author = &n->w->nodes[version->in->node];
+	const struct simnode *author = &w->nodes[in->node];
+
+	if (!author->removed)
+		return false;
+	if (in->precedes_load)
+		return in->may_be_skipped && !author->was_only_retired;
+	return !world_counts(w, in->node);
+}
+
+/* Return true if a former member has edited a file that the base has dropped, and the history has
+ * that version. */
+static bool is_former_members_edit(const struct simnode *n, const struct told *version)
+{
 	const struct record *r = version->r;
 	struct walk versions = history_versions(r->inode, r->t);
 	auto_past past = {0};
 
-	return n->w->counts[COUNT_ADOPTED] && author->removed && !author->was_only_retired &&
-	       version->in->may_be_skipped &&
+	return n->w->counts[COUNT_ADOPTED] && is_never_rescued(n->w, version->in) &&
 	       history_versions_next(node_view(n->node), &versions, &past) &&
 	       history_is_skipped(&past) && bytes_equal(past.h.content, r->content.content);
 }
@@ -561,7 +572,7 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		return;
 	}
 	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
-	    is_revoked_edit(n, version))
+	    is_former_members_edit(n, version))
 		return;
 	oracle_say_records(w, r->inode);
 	oracle_say_records(w, hash_copy_id(r->inode, r->dot));
