@@ -2,12 +2,15 @@
 /*
  * node_purge.c - the purges that this device has requested, or has yet to complete
  *
- * node_purge_run.c does the work, and has the design.  The state is in two rows:
+ * node_purge_run.c does the work, and has the design.  The state is in three rows:
  *
  *	'S' 'P' 'a'	struct purge_state
+ *	'S' 'P' 'd'	a list of the inodes that were deleted when this device requested their
+ *			purge; versions_t is the timestamp of the request
  *	'S' 'P' 'r'	length u8 of the tags, tags (u16, and a time i64), the requested list
  *
- * A J_PURGE entry is the last byte of such a key, and the row.
+ * A J_PURGE entry is the last byte of such a key, and the row.  A tag is too short to confirm a
+ * guess of a purged name, and therefore too short to identify a file.
  *
  * I1  No history is exported between the adoption of a purge and the writing of its row.
  * I2  A request ends only when the base has its list, because a proposal may never be adopted.
@@ -23,7 +26,7 @@
 #define LENGTH_UNIT 2 /* bytes */
 #define ENTRY_ROOM 256 /* besides its list and tags */
 
-enum row { ROW_ADOPTED = 'a', ROW_REQUEST = 'r' };
+enum row { ROW_ADOPTED = 'a', ROW_DELETED = 'd', ROW_REQUEST = 'r' };
 
 struct node_purge *node_purge_new(void)
 {
@@ -41,6 +44,7 @@ void node_purge_free(struct node_purge *state)
 	wr_fini(&state->list);
 	wr_fini(&state->request);
 	wr_fini(&state->tags);
+	wr_fini(&state->deleted);
 	free(state);
 }
 
@@ -121,12 +125,14 @@ static enum err read_row(struct node_purge *p, uint8_t row, struct bytes value)
 {
 	if (row == ROW_ADOPTED)
 		return read_state(p, value);
+	if (row == ROW_DELETED)
+		return purge_list_check(value) ? fail(ERR_DAMAGED) : assign(&p->deleted, value);
 	return row == ROW_REQUEST ? read_request(p, value) : fail(ERR_DAMAGED);
 }
 
 enum err node_purge_load(struct node *n)
 {
-	static const uint8_t rows[] = {ROW_ADOPTED, ROW_REQUEST};
+	static const uint8_t rows[] = {ROW_ADOPTED, ROW_DELETED, ROW_REQUEST};
 
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
 		struct bytes value;
@@ -198,11 +204,19 @@ static enum err save_request(struct node *n)
 	return save_row(n, ROW_REQUEST, &value);
 }
 
+static enum err save_deleted(struct node *n)
+{
+	n->purge->is_deleted_changed = false;
+	return save_row(n, ROW_DELETED, &n->purge->deleted);
+}
+
 enum err node_purge_save(struct node *n)
 {
-	const enum err e = n->purge->is_state_changed ? save_state(n) : ERR_OK;
+	enum err e = n->purge->is_state_changed ? save_state(n) : ERR_OK;
 
-	return e || !n->purge->is_request_changed ? e : save_request(n);
+	if (!e && n->purge->is_request_changed)
+		e = save_request(n);
+	return e || !n->purge->is_deleted_changed ? e : save_deleted(n);
 }
 
 size_t node_purge_room(const struct node *n)
@@ -210,7 +224,8 @@ size_t node_purge_room(const struct node *n)
 	const struct node_purge *p = n->purge;
 
 	return (p->is_state_changed ? ENTRY_ROOM + p->list.len : 0) +
-	       (p->is_request_changed ? ENTRY_ROOM + p->tags.len + p->request.len : 0);
+	       (p->is_request_changed ? ENTRY_ROOM + p->tags.len + p->request.len : 0) +
+	       (p->is_deleted_changed ? ENTRY_ROOM + p->deleted.len : 0);
 }
 
 /* ---- the request ---- */
@@ -237,8 +252,39 @@ static enum err remember_tag(struct node_purge *p, uint16_t tag, int64_t now_ms)
 	return replace(&p->tags, &tags);
 }
 
+bool node_purge_was_deleted(const struct node *n, struct inode_id inode, uint64_t removed_t)
+{
+	struct purge_entry entry;
+
+	return purge_list_find(wr_view(&n->purge->deleted), inode, &entry) &&
+	       removed_t <= entry.versions_t;
+}
+
+/* Remember the deleted inodes of a list.  If there is no room, forget those of earlier requests. */
+static enum err remember_deleted(struct node_purge *p, struct bytes list, uint64_t now_t)
+{
+	auto_wr added = {0};
+	struct wr all = {0};
+
+	for (size_t k = 0; k < purge_list_count(list); k++) {
+		const struct purge_entry entry = purge_list_at(list, k);
+
+		if (entry.versions_t == PURGE_DELETED)
+			purge_list_put(&added, &(struct purge_entry){entry.inode, now_t, 0});
+	}
+	if (added.bad)
+		return fail(ERR_NOMEM);
+	if (!added.len)
+		return ERR_OK;
+	const bool has_room = p->deleted.len + added.len <= PURGE_LIST_BYTES_MAX;
+
+	purge_list_union(&all, has_room ? wr_view(&p->deleted) : bytes_text(""), wr_view(&added));
+	p->is_deleted_changed = true;
+	return replace(&p->deleted, &all);
+}
+
 enum err node_purge_add_request(struct node_purge *p, const struct purge_request *request,
-				int64_t now_ms)
+				int64_t now_ms, uint64_t now_t)
 {
 	struct wr all = {0};
 
@@ -249,9 +295,11 @@ enum err node_purge_add_request(struct node_purge *p, const struct purge_request
 		wr_fini(&all);
 		return ERR_TOOBIG;
 	}
-	const enum err e = replace(&p->request, &all);
+	enum err e = replace(&p->request, &all);
 
 	p->is_request_changed = true;
+	if (!e)
+		e = remember_deleted(p, request->list, now_t);
 	return e ? e : remember_tag(p, request->tag, now_ms);
 }
 

@@ -47,6 +47,9 @@ void node_purge_status(const struct node *n, struct purge_status *ret);
 /* Return true if one of this device's last requests had this tag, and is not older than since_ms.
  */
 bool node_purge_was_asked(const struct node *n, uint16_t tag, int64_t since_ms);
+/* Return true if this device has requested the purge of an inode while that was deleted, and not
+ * before the removal with the timestamp removed_t. */
+bool node_purge_was_deleted(const struct node *n, struct inode_id inode, uint64_t removed_t);
 /* Append the list of all that this device has requested, or is erasing. */
 void node_purge_put_lists(const struct node *n, struct wr *to);
 /* Call purge_plan_work() on the present tree. */

@@ -20,6 +20,8 @@ struct node_purge {
 
 	struct wr request, tags;
 	bool is_request_changed;
+	struct wr deleted; /* see node_purge_was_deleted() */
+	bool is_deleted_changed; /* implies is_request_changed */
 	bool is_carried; /* the checkpoint whose list was taken before a load has become the base */
 
 	enum purge_phase phase;
@@ -35,7 +37,7 @@ struct node_purge {
 void node_purge_enter(struct node_purge *p, enum purge_phase phase);
 /* Add to the request.  Returns ERR_MALFORMED, ERR_TOOBIG or ERR_NOMEM. */
 enum err node_purge_add_request(struct node_purge *p, const struct purge_request *request,
-				int64_t now_ms) MUST_USE;
+				int64_t now_ms, uint64_t now_t) MUST_USE;
 /* Add the list of a checkpoint to what is being erased.  If the checkpoint is the base, also take
  * the list out of the request. */
 enum err node_purge_add_list(struct node_purge *p, struct bytes list, bool is_base) MUST_USE;

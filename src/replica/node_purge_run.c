@@ -286,7 +286,8 @@ static enum err advance(struct node *n)
 static enum err on_request(struct node *n, const struct purge_request *request)
 {
 	enum err e = own_role(n) == ROLE_ADMIN
-			     ? node_purge_add_request(n->purge, request, n->step.wall_ms)
+			     ? node_purge_add_request(n->purge, request, n->step.wall_ms,
+						      node_purge_now(n))
 			     : ERR_REFUSED;
 
 	if (!e)

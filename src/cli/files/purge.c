@@ -101,7 +101,9 @@ static char *find_revived(const json_t *result)
 		char *path = show_purge_path(result, file);
 		struct stat st;
 
-		if (path && field_is(file, "state", "deleted") && lstat(path, &st) == 0)
+		/* A late edit without a name is listed under the purged path, even the root. */
+		if (path && field_text(file, "path")[0] && field_is(file, "state", "deleted") &&
+		    lstat(path, &st) == 0)
 			return path;
 		free(path);
 	}

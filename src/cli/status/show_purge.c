@@ -32,23 +32,23 @@ static struct shown_path bytes_at(const json_t *object, const char *key)
 }
 
 /* Return the absolute form of a file's path, or NULL without memory.  The caller frees it. */
-static char *absolute(const char *mount, const json_t *file, const char *key)
+static char *absolute(const char *mount, const json_t *file)
 {
 	char *path;
 
-	return asprintf(&path, "%s/%s", mount, bytes_at(file, key).text) < 0 ? NULL : path;
+	return asprintf(&path, "%s/%s", mount, bytes_at(file, "path").text) < 0 ? NULL : path;
 }
 
 char *show_purge_path(const json_t *plan, const json_t *file)
 {
-	return absolute(field_text(plan, "mount"), file, "path");
+	return absolute(field_text(plan, "mount"), file);
 }
 
-static bool is_in_plan(const json_t *plan, const json_t *file, const char *key)
+static bool is_in_plan(const json_t *plan, const json_t *file)
 {
 	const struct shown_path top = bytes_at(plan, "path");
 	const size_t len = strlen(top.text);
-	char *path = absolute(field_text(plan, "mount"), file, key);
+	char *path = show_purge_path(plan, file);
 	const bool is_in =
 		path && strncmp(path, top.text, len) == 0 && (!path[len] || path[len] == '/');
 
@@ -63,10 +63,10 @@ char *show_purge_revived_path(const json_t *plan)
 
 	json_array_foreach(json_object_get(json_object_get(plan, "purge"), "revived"), i, file)
 	{
-		if (is_in_plan(plan, file, "original"))
+		if (is_in_plan(plan, file))
 			return show_purge_path(plan, file);
 	}
-	return field_flag(plan, "recreated") ? strdup(bytes_at(plan, "path").text) : NULL;
+	return NULL;
 }
 
 void show_purge_revived(const json_t *plan)
@@ -296,17 +296,16 @@ static void add_revived(json_t *problems, const json_t *file, const char *mount)
 	json_t *p = problem_add(problems, PROBLEM_PURGE_REVIVED,
 				"%s is back after a purge, because another device had edited it",
 				bytes_at(file, "path").text);
-	char *path = absolute(mount, file, "path"), *original = absolute(mount, file, "original");
+	char *path = absolute(mount, file);
 
 	problem_explain(p, "It may still have what you wanted to erase.");
-	if (mount[0] && path && original) {
+	if (mount[0] && path) {
 		problem_fix(p, "To erase it, run", "rm %s && peerfs purge %s", output_quote(path),
-			    output_quote(original));
+			    output_quote(path));
 		problem_fix(p, "To keep it, run", "peerfs resolve %s --keep both",
 			    output_quote(path));
 	}
 	free(path);
-	free(original);
 }
 
 void show_purge_diagnose(json_t *problems, const json_t *folder)

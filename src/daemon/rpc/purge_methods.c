@@ -26,10 +26,20 @@ struct job {
 	const char *path; /* from the root of the folder */
 	size_t mount_len; /* of the part before it */
 	uint16_t tag;
-	bool was_recreated;
 	struct wr earlier;
 	struct purge_plan *plan; /* NULL if no directory is or was above the path */
 };
+
+/* Identify a request by its path and by what is there now.  Call it under the folder lock. */
+static uint16_t tag_of(struct node *n, const char *path)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct shown present;
+
+	if (tell_walk(node_view(n), path, &present))
+		present.id = (struct inode_id){0, 0};
+	return (uint16_t)hash_xxh(bytes_text(path), hash_xxh(ids_key(key, present.id), 0));
+}
 
 /* An earlier request covers the path only if no history has been lost that could show later files.
  */
@@ -52,8 +62,7 @@ static enum err make_plan(struct job *job, bool finds_sharers)
 	struct purge_plan_config config = {.path = job->path, .finds_sharers = finds_sharers};
 
 	host_lock(h);
-	job->tag = purge_status_tag(n, job->path);
-	job->was_recreated = purge_status_was_recreated(n, job->path);
+	job->tag = tag_of(n, job->path);
 	node_purge_put_lists(n, &job->earlier);
 	config.earlier = wr_view(&job->earlier);
 	config.now_t = node_purge_now(n);
@@ -300,7 +309,6 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	}
 	*ret = plan;
 	(void)json_object_set_new(*ret, "requested", json_boolean(was_asked(job)));
-	(void)json_object_set_new(*ret, "recreated", json_boolean(job->was_recreated));
 	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
 	tell_put(*ret, "path", request->path);
 	add_state(job->folder, *ret);

@@ -6,113 +6,44 @@
 #include "os/paths.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_purge.h"
-#include "replica/tree/names.h"
 #include "replica/tree/past.h"
 #include <stdlib.h>
 
 #define REVIVED_MAX 100 /* that are listed */
 
-/* ---- the requests of this device ---- */
-
-static uint16_t tag_of(const char *path, struct inode_id present)
-{
-	uint8_t key[INODE_ID_LEN];
-
-	return (uint16_t)hash_xxh(bytes_text(path), hash_xxh(ids_key(key, present), 0));
-}
-
-uint16_t purge_status_tag(struct node *n, const char *path)
-{
-	struct shown present;
-
-	if (tell_walk(node_view(n), path, &present))
-		present.id = (struct inode_id){0, 0};
-	return tag_of(path, present.id);
-}
-
-/* Return true if this device has purged a path since a time, while nothing was there. */
-static bool was_purged_as_deleted(struct node *n, const char *path, int64_t since_ms)
-{
-	return node_purge_was_asked(n, tag_of(path, (struct inode_id){0, 0}), since_ms);
-}
-
-bool purge_status_was_recreated(struct node *n, const char *path)
-{
-	char author[MEMBER_NAME_MAX + 1];
-	struct shown present;
-	struct stamp born;
-
-	return was_purged_as_deleted(n, path, 0) && !tell_walk(node_view(n), path, &present) &&
-	       !node_purge_was_asked(n, tag_of(path, present.id), 0) &&
-	       !view_born(node_view(n), present.id, &born) && !node_author(n, born.inc, author);
-}
-
 /* ---- purged files that have come back ---- */
 
 struct search {
 	json_t *revived;
-	char path[PATHS_ENTRY_MAX], original[PATHS_ENTRY_MAX], dir[PATHS_ENTRY_MAX];
+	char path[PATHS_ENTRY_MAX];
 };
 
-/* Return true if a kept file, or a directory above it, was purged after the file's removal. */
-static bool is_kept_after_purge(struct search *s, struct node *n, const struct shown *file)
+/* Return true if this device purged a kept file while it was deleted, and if its present conflict
+ * is with that removal.  The user is advised to erase such a file, so a doubt means false. */
+static bool is_kept_after_purge(struct node *n, const struct shown *file)
 {
-	char *dir = s->dir;
 	struct past_conflict sides;
 
-	if (past_conflict(node_view(n), file, &sides))
+	if (!node_purge_was_deleted(n, file->id, 0) || past_conflict(node_view(n), file, &sides))
 		return false;
-	const int64_t removed_ms = sides.removed_ms;
-	bool was_purged = was_purged_as_deleted(n, s->original, removed_ms);
+	const uint64_t removed_t = sides.removed.t;
 
 	past_conflict_fini(&sides);
-	memcpy(dir, s->original, strlen(s->original) + 1);
-	while (!was_purged && dir[0]) {
-		char *slash = strrchr(dir, '/');
-
-		*(slash ? slash : dir) = 0;
-		was_purged = was_purged_as_deleted(n, dir, removed_ms) ||
-			     node_purge_was_asked(n, purge_status_tag(n, dir), removed_ms);
-	}
-	return was_purged;
+	return removed_t && node_purge_was_deleted(n, file->id, removed_t);
 }
 
-/* Return true for a conflict copy of a file that was purged, and is still deleted.  The path of
- * the copy is replaced by that of the file. */
-static bool is_copy_of_purged(struct node *n, const struct shown *copy, char path[PATHS_ENTRY_MAX])
-{
-	char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-	uint8_t original[NAME_BYTES_MAX];
-	struct shown present;
-	size_t len;
-
-	if (!names_original((struct bytes){copy->name, copy->name_len}, original, &len) ||
-	    len > strlen(name))
-		return false;
-	memcpy(name, original, len);
-	name[len] = 0;
-	return was_purged_as_deleted(n, path, 0) && tell_walk(node_view(n), path, &present);
-}
-
-/* An unseen edit of a deleted file keeps it.  If the edit comes after the checkpoint, it becomes a
- * conflict copy.  Both are conflicts, so the report ends when the user resolves them. */
+/* An unseen edit of a deleted file keeps it.  That is a conflict, so the report ends when the user
+ * resolves it. */
 static bool add_if_revived(void *search, struct node *n, const struct conflict *c)
 {
 	struct search *s = search;
 
-	if (c->kind != CONFLICT_KEPT && c->kind != CONFLICT_COPY)
-		return true;
-	tell_path_of(node_view(n), &c->s, s->path, sizeof(s->path));
-	const char *path = s->path + (s->path[0] == '/');
-
-	memcpy(s->original, path, strlen(path) + 1);
-	if (c->kind == CONFLICT_KEPT ? !is_kept_after_purge(s, n, &c->s)
-				     : !is_copy_of_purged(n, &c->s, s->original))
+	if (c->kind != CONFLICT_KEPT || !is_kept_after_purge(n, &c->s))
 		return true;
 	json_t *file = json_object();
 
-	tell_put(file, "path", path);
-	tell_put(file, "original", s->original);
+	tell_path_of(node_view(n), &c->s, s->path, sizeof(s->path));
+	tell_put(file, "path", s->path + (s->path[0] == '/'));
 	(void)json_array_append_new(s->revived, file);
 	return json_array_size(s->revived) < REVIVED_MAX;
 }

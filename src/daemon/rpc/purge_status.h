@@ -12,12 +12,4 @@ json_t *purge_status_json(struct host *h);
 /* Return true unless a member has yet to finish a purge.  Call it without the folder lock. */
 bool purge_status_is_erased(struct host *h);
 
-/* The following functions need the folder lock.  A path starts at the root, without a slash. */
-
-/* Return the checksum that identifies a request by its path and by what is there now. */
-uint16_t purge_status_tag(struct node *n, const char *path);
-/* Return true if this device has last purged a path while nothing was there, and another device
- * has created what is there now.  Editors that save by renaming do that. */
-bool purge_status_was_recreated(struct node *n, const char *path);
-
 #endif

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """peerfs purge erases the history of a path on every member, and nothing else."""
 
+import ctypes
+import itertools
 import json
 import os
 import random
@@ -506,28 +508,26 @@ def reports_files_that_come_back_after_the_command_has_ended(make):
     names = "file", "dir/file", "gone/file", "unrelated"
     for name in names:
         save(a, name, MARK if name == "file" else b"first")
-    save(a, "renamed", b"first")
     same(a, b)
     b.run("pause")
     for name in names:
         save(b, name, read(b.path(name)) + b", edited")
         os.unlink(a.path(name))
-    save(b, "temporary", b"saved by a rename")
-    os.rename(b.path("temporary"), b.path("renamed"))
-    os.unlink(a.path("renamed"))
     os.rmdir(a.path("gone"))
-    for name in "file", "dir", "gone", "renamed":
+    for name in "file", "dir", "gone":
         purge(a, name, "--yes", "--timeout", "0", code=3)
     b.run("resume")
     eventually(lambda: all(d["done"] for d in a.status()["purge"]["devices"]), what="the purge")
     same(a, b)
 
+    a.kill()
+    a.start()
     status = a.status()["purge"]
     assert not status["done"], status
     assert sorted(f["path"] for f in status["revived"]) == ["dir/file", "file", "gone/file"]
     assert f"rm {a.path('file')} && peerfs purge {a.path('file')}" in revived_fixes(a)
     assert "has come back" in a.run("purge", a.path("file"), "--dry-run")
-    for name in "file", "dir", "gone", "renamed":
+    for name in "file", "dir", "gone":
         assert not purge(a, name, "--yes", code=3)["done"]
         assert "exists again" in a.error and "Delete it, then run: peerfs purge" in a.error
 
@@ -540,26 +540,69 @@ def reports_files_that_come_back_after_the_command_has_ended(make):
     assert a.status()["purge"]["done"] and not revived_fixes(a)
 
 
-@pytest.mark.slow(15)
-def reports_a_purged_file_that_comes_back_as_a_conflict_copy(make):
-    a, b = pair(make)
-    save(a, "file", b"secret")
+@helper
+def delete_during_edit(a, b, name):
+    """Make an edit/delete conflict, of which a learns when b is resumed."""
     same(a, b)
     b.run("pause")
-    save(b, "file", b"secret, edited")
-    a.run("retire", "beta", "--force")
-    os.unlink(a.path("file"))
-    purge(a, "file", "--yes")
+    save(b, name, read(b.path(name)) + b", edited")
+    os.unlink(a.path(name))
+
+
+@helper
+def check_not_reported(a, b, name):
     b.run("resume")
-    eventually(lambda: b.status()["retired"], what="the retirement")
-    b.join(a.invite())
-    eventually(lambda: revived_fixes(a), what="the warning")
-    (copy,) = os.listdir(a.dir)
-    assert a.status()["purge"]["revived"] == [{"path": copy, "original": "file"}]
-    purge(a, "file", "--yes", code=3)
-    assert f"{copy} exists again" in a.error
-    os.unlink(a.path(copy))
-    assert purge(a, "file", "--yes")["done"]
+    eventually(lambda: os.path.exists(a.path(name)), what="the kept file")
+    eventually(lambda: a.status()["purge"]["erased"], what="the purge")
+    assert name in a.run("conflicts", code=None)
+    assert a.status()["purge"]["done"] and not revived_fixes(a)
+
+
+def does_not_report_a_conflict_from_before_the_purge(make):
+    a, b = pair(make)
+    os.mkdir(a.path("dir"))
+    save(a, "dir/report", b"first")
+    save(a, "dir/secret", b"secret")
+    delete_during_edit(a, b, "dir/report")
+    b.run("resume")
+    eventually(lambda: os.path.exists(a.path("dir/report")), what="the kept file")
+    os.unlink(a.path("dir/secret"))
+    for _ in range(2):
+        assert purge(a, "dir", "--yes")["done"]
+    check_not_reported(a, b, "dir/report")
+
+
+def request_checksum(path):
+    """Return the checksum by which a device remembers its purge of a deleted path."""
+    xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed
+    xxh3.argtypes = ctypes.c_char_p, ctypes.c_size_t, ctypes.c_uint64
+    xxh3.restype = ctypes.c_uint64
+    return xxh3(path.encode(), len(path), xxh3(bytes(16), 16, 0)) & 0xFFFF
+
+
+def does_not_report_a_file_whose_path_has_the_same_checksum(make):
+    a, b = pair(make)
+    wanted = request_checksum("secret")
+    twin = next(n for k in itertools.count() if request_checksum(n := f"report{k}") == wanted)
+    save(a, twin, b"first")
+    save(a, "secret", b"secret")
+    delete_during_edit(a, b, twin)
+    os.unlink(a.path("secret"))
+    purge(a, "secret", "--yes", "--timeout", "0", code=3)
+    check_not_reported(a, b, twin)
+
+
+@pytest.mark.slow(15)
+def does_not_report_a_later_conflict_of_a_purged_file(make):
+    a, b = pair(make)
+    save(a, "file", b"first")
+    delete_during_edit(a, b, "file")
+    purge(a, "file", "--yes", "--timeout", "0", code=3)
+    b.run("resume")
+    eventually(lambda: revived_fixes(a) and a.status()["purge"]["erased"], what="the warning")
+    a.run("resolve", a.path("file"), "--keep", "both")
+    delete_during_edit(a, b, "file")
+    check_not_reported(a, b, "file")
 
 
 def names_a_connected_member_that_does_not_answer(make):
