@@ -113,6 +113,10 @@ static void print_decision(const json_t *answer, const char *verb)
 		else
 			output_say("%s the changes from %s in \"%s\", for all members", verb,
 				   device, folder);
+		if (field_flag(result, "still_rejected"))
+			output_say("Changes from %s that were rejected earlier are not applied. To "
+				   "apply them too, run: peerfs accept %s %s",
+				   device, output_quote(device), output_quote(folder));
 		if (json_object_get(result, "set_aside"))
 			print_set_aside(json_object_get(result, "set_aside"), device, folder);
 		if (json_object_get(result, "restored"))

@@ -185,6 +185,19 @@ static enum exits reject_held(struct folder *f, const struct found *r, const str
 	return guard_decide(f, m, false, result, s);
 }
 
+/* Return true if a folder still holds rejected changes of a device. */
+static bool has_rejected(struct folder *f, const struct device_id *device)
+{
+	struct found *r = look(f);
+	bool has = false;
+
+	for (uint32_t k = 0; r && k < r->aside_count; k++)
+		has |= r->aside[k].why == ASIDE_LIMIT && r->aside[k].is_rejected &&
+		       memcmp(&r->aside[k].device, device, sizeof(*device)) == 0;
+	free(r);
+	return has;
+}
+
 static NOINLINE enum exits decide_member(struct folder *f, const struct found *r,
 					 const struct node_member *m, bool accept, json_t *result,
 					 struct folders_say *s)
@@ -203,6 +216,8 @@ static NOINLINE enum exits decide_member(struct folder *f, const struct found *r
 	}
 	const enum exits x = guard_decide(f, m, accept, result, s);
 
+	if (accept && !m->self && has_rejected(f, &m->device))
+		(void)json_object_set_new(result, "still_rejected", json_true());
 	/* Only another device can release an author's changes. */
 	if (m->self && guard_check_pushed(f, r->members, r->members_count, &unused) == EXIT_FALSE)
 		(void)json_object_set_new(result, "still_held", json_true());

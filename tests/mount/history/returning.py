@@ -296,10 +296,11 @@ def rejection_lasts(make):
     eventually(lambda: write(b.path("tick"), b"back") is None, what="write access")
     same(a, b)
     return_with_file(a, b, "retire", "wanted")
-    a.run("accept", "beta")
+    text = a.run("accept", "beta")
+    assert "rejected earlier" in text and "run: peerfs accept beta docs" in text, text
     eventually(lambda: os.path.exists(a.path("wanted")), what="the accepted file")
     assert "rejected" not in same(a, b)
-    a.run("accept", "beta")
+    assert "rejected earlier" not in a.run("accept", "beta")
     eventually(lambda: os.path.exists(a.path("rejected")), what="the rejected file")
 
 
