@@ -583,6 +583,23 @@ static enum exits already_member(const struct folder *f, struct folders_say *s)
 			      f->name, f->name);
 }
 
+/* Explain a failed join of a device that knows of no removal.  The exit code is that for a member,
+ * whatever the reason. */
+static enum exits member_join_failed(const struct folder *f, const struct invitation *i,
+				     const struct join_wait *j, enum err e, struct folders_say *s)
+{
+	struct folders_say reason = {"the inviting device did not answer. Check that it is "
+				     "running, and join again."};
+
+	if (e != ERR_TIMEDOUT)
+		(void)join_failed(i, j, e, &reason);
+	return folders_failed(
+		s, EXIT_FAILED,
+		"this device is already a member of that folder, as \"%s\", unless it "
+		"was removed recently. In that case, the join failed: %s",
+		f->name, reason.text);
+}
+
 /*
  * Join a folder again after a removal.  The store stays, so that its unseen edits are not lost.
  * This device may not have heard of the removal yet.  If it is still a member, the inviter leaves
@@ -621,14 +638,7 @@ static enum exits rejoin(struct daemon *d, struct folder *f, const struct invita
 	(void)!loop_rejoin(d->loop, f, &(struct loop_folder){.join = NULL});
 	if (was_member)
 		return already_member(f, s);
-	if (e == ERR_TIMEDOUT && !is_removed)
-		return folders_failed(
-			s, EXIT_FAILED,
-			"this device is already a member of that folder, as \"%s\", unless it was "
-			"removed recently. The inviting device did not answer. If this device was "
-			"removed, check that the inviting device is running, and join again.",
-			f->name);
-	return join_failed(i, &j, e, s);
+	return is_removed ? join_failed(i, &j, e, s) : member_join_failed(f, i, &j, e, s);
 }
 
 static bool folder_of(struct daemon *d, const struct folder_id *id, char name[LOCAL_TEXT_MAX + 1])

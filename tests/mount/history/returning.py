@@ -339,6 +339,24 @@ def member_joins_again(make):
     assert "later" in same(b, c)
 
 
+def member_joins_with_an_unknown_invitation(make):
+    """A member's join exits with 1 if the inviter refuses it too, and gives the reason."""
+    a, b = pair(make)
+    store = store_of(a)
+    halt(a)
+    shutil.copytree(store, f"{a.dir}.backup")
+    a.start()
+    invitation = a.invite()
+    halt(a)
+    shutil.rmtree(store)
+    shutil.copytree(f"{a.dir}.backup", store)
+    a.start()
+    b.run("join", invitation, b.dir, code=1)
+    assert "already a member" in b.error and "was refused" in b.error, b.error
+    write(b.path("later"), b"later")
+    assert "later" in same(a, b)
+
+
 def as_reader(make):
     """A reader keeps its saved edits, through gc and a restart, until it may write."""
     a, b = pair(make, keep_versions="0")
