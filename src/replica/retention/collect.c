@@ -32,6 +32,7 @@
 #include "replica/retention/custody.h"
 #include "replica/retention/history_gap.h"
 #include "replica/retention/rescue_list.h"
+#include "replica/tree/alerts.h"
 #include "replica/tree/conflicts.h"
 #include "replica/tree/past.h"
 #include "replica/tree/reg.h"
@@ -333,14 +334,38 @@ static enum collect_class with_bases(const struct collect *c, const struct head 
 	return class < COLLECT_BASE && is_base(c, version->o.dot) ? COLLECT_BASE : class;
 }
 
+/*
+ * Return true if this device has ended a version, and has an undecided mass change of its own.
+ * It counts its records as it writes them, and the others count them as they are published.  Their
+ * alert may therefore include versions that its own does not.
+ */
+static bool may_be_in_others_alert(const struct collect *c, const struct head *version,
+				   const struct history_version *ended)
+{
+	const struct lifetime *l = &c->config.lifetime;
+	struct device_id ender;
+	struct alert alert;
+
+	return !l->alone && !c->view->bad && log_device(l->log, ended->ender.inc, &ender) &&
+	       memcmp(&ender, l->self, sizeof(ender)) == 0 &&
+	       reachable_lists_root(c->reachable, version->content) &&
+	       alerts_find(c->view, l->self, &alert) != ERR_NOENT;
+}
+
 static enum err mark_removed(struct collect *c, const struct inode_row *file)
 {
 	struct history_version removal = {0};
 	const enum collect_class class = lifetime_of_removed(&c->config.lifetime, file, &removal);
 	enum err e = c->view->bad;
 
-	for (uint32_t k = 0; k < file->heads_count && !e; k++)
-		e = mark_past(c, &file->heads[k], &removal, with_bases(c, &file->heads[k], class));
+	for (uint32_t k = 0; k < file->heads_count && !e; k++) {
+		const struct head *version = &file->heads[k];
+		const bool in_alert =
+			class == COLLECT_GARBAGE && may_be_in_others_alert(c, version, &removal);
+
+		e = mark_past(c, version, &removal,
+			      with_bases(c, version, in_alert ? COLLECT_ALERT : class));
+	}
 	return e;
 }
 
@@ -395,6 +420,8 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 	enum collect_class class =
 		with_bases(c, &version->h, lifetime_of_version(&c->config.lifetime, version));
 
+	if (class == COLLECT_GARBAGE && may_be_in_others_alert(c, &version->h, version))
+		class = COLLECT_ALERT;
 	/* The edit will make a conflict, and the row leads to its base. */
 	if (class == COLLECT_GARBAGE &&
 	    content_is_edited(c->config.content, version->inode, version->h.o.dot))

@@ -378,6 +378,18 @@ bool reachable_has(const struct reachable *r, const struct hash *name)
 	return slot && slot->stored;
 }
 
+bool reachable_lists_root(const struct reachable *r, struct bytes manifest)
+{
+	struct manifest root;
+
+	if (manifest_decode(manifest, &root) || root.is_inline)
+		return false;
+	for (uint32_t k = 0; k < root.count; k++)
+		if (root.at[k].kind != ENTRY_HOLE && find(r, &root.at[k].name))
+			return true;
+	return false;
+}
+
 uint32_t reachable_count(const struct reachable *r)
 {
 	return r->count;

@@ -49,6 +49,8 @@ enum err reachable_follow(struct reachable *r, uint32_t *ret_children) MUST_USE;
 
 /* Return true if a block was stored when it was listed, and this collection has not dropped it. */
 bool reachable_has(const struct reachable *r, const struct hash *name);
+/* Return true if the root of a manifest refers to a listed block or node. */
+bool reachable_lists_root(const struct reachable *r, struct bytes manifest);
 /* Return the number of listed blocks.  The following functions take a position below it. */
 uint32_t reachable_count(const struct reachable *r);
 struct reach reachable_mark_at(const struct reachable *r, uint32_t position);

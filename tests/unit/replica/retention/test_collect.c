@@ -699,6 +699,34 @@ static void an_undecided_mass_change_keeps_all_its_versions(void **state)
 	assert_int_equal(blocks(&p.a), 0);
 }
 
+static void the_author_of_a_mass_change_keeps_all_that_it_replaces(void **state)
+{
+	struct alert alert;
+	auto_pair p;
+
+	(void)state;
+	start_guarded(&p, true);
+	(void)pair_put(&p.a, "edited", chunks(100, 1));
+	(void)pair_put(&p.a, "removed", chunks(101, 1));
+	for (unsigned k = 0; k < FILES; k++) {
+		char name[16];
+
+		name_of(k, name);
+		assert_int_equal(pair_unlink_name(&p.a, name), ERR_OK);
+	}
+	expire(&p);
+	pair_edit(&p.a, "edited", chunks(102, 1));
+	assert_int_equal(pair_unlink_name(&p.a, "removed"), ERR_OK);
+	expire(&p);
+	assert_int_equal(blocks(&p.a), FILES + 3);
+	assert_int_equal(alerts_find(node_view(p.a.node), &p.a.config.device.pub, &alert), ERR_OK);
+	assert_int_equal(
+		pair_step(&p.a, &(struct event){.kind = EV_DECIDE, .decide.alert = &alert}),
+		ERR_OK);
+	settle(&p);
+	assert_int_equal(blocks(&p.a), 1);
+}
+
 static void a_few_removals_wait_only_for_the_window(void **state)
 {
 	auto_pair p;
@@ -957,6 +985,7 @@ int main(void)
 		cmocka_unit_test(a_joiner_dates_the_history_by_the_records),
 		cmocka_unit_test(a_version_is_loaded_for_a_restore),
 		cmocka_unit_test(an_undecided_mass_change_keeps_all_its_versions),
+		cmocka_unit_test(the_author_of_a_mass_change_keeps_all_that_it_replaces),
 		cmocka_unit_test(a_few_removals_wait_only_for_the_window),
 		cmocka_unit_test(a_promoted_copy_keeps_its_base),
 		cmocka_unit_test(a_quarantined_change_keeps_its_base),
