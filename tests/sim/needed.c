@@ -670,27 +670,6 @@ static bool is_young_across_restart(const struct oracle *o, const struct seen *i
 	return false;
 }
 
-/* Return true if a device published a much older record next to x.  The author counts that record
- * when it writes it, and the other devices count it together with x. */
-static bool is_next_to_delayed_record(const struct oracle *o, const struct seen *in,
-				      const struct record *x)
-{
-	const int64_t window_ms = (int64_t)ALERTS_WINDOW_MS;
-	int64_t latest_ms = 0;
-
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		for (uint32_t k = 0; k < s->b->count && s->node == in->node && !s->lie; k++) {
-			const int64_t wall_ms = s->b->records[k].wall_ms;
-
-			latest_ms = MAX(latest_ms, wall_ms);
-			if (wall_ms < latest_ms - AUTHOR_CLOCK_SLACK_MS &&
-			    llabs(latest_ms - x->wall_ms) <= window_ms)
-				return true;
-		}
-	}
-	return false;
-}
-
 /* Return true if a member has an alert about a record, and has the same limits as the collector. */
 static bool is_in_alert(const struct simnode *collector, struct seen *in, const struct record *x)
 {
@@ -698,11 +677,9 @@ static bool is_in_alert(const struct simnode *collector, struct seen *in, const 
 	const struct device_id *author = &w->nodes[in->node].config.device.pub;
 	const uint32_t limits = w->p->nodes[collector->no].brake;
 	/* Devices whose clocks differ also differ about where a change begins and ends. */
-	const bool agree =
-		!w->needed->jumpers &&
-		w->needed->skew_ms + drifted_ms(w) <= AUTHOR_CLOCK_SLACK_MS &&
-		!is_young_across_restart(w->oracle, in, x) &&
-		(in->node != collector->no || !is_next_to_delayed_record(w->oracle, in, x));
+	const bool agree = !w->needed->jumpers &&
+			   w->needed->skew_ms + drifted_ms(w) <= AUTHOR_CLOCK_SLACK_MS &&
+			   !is_young_across_restart(w->oracle, in, x);
 	struct alert alert;
 
 	/* An author does not count its own young files, so it may have no alert when others do. */
