@@ -325,7 +325,7 @@ static void schedule_expiry(struct node *n)
 	const struct outcome *state = &n->collect->state;
 
 	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE] &&
-	    !state->result.bytes[COLLECT_UNREAD])
+	    !state->result.bytes[COLLECT_UNREAD] && !state->result.bytes[COLLECT_PREDECESSOR])
 		return;
 	const int64_t since_round_ms = llabs(n->step.wall_ms - state->ended_ms); /* or set back */
 	const int64_t expires_ms = MIN(state->result.oldest_ms, EXPIRY_DATE_UNKNOWN) +

@@ -204,6 +204,27 @@ static void mark_base(void *arg, const struct conflict *c, const struct past_ver
 	mark_live(arg, past_bytes(base));
 }
 
+/* Return true if no member has one of the manifest nodes of a version. */
+static bool lacks_manifest_node(struct simnode *n, struct bytes manifest)
+{
+	const struct block_list *list = blocks_of(n->w, manifest);
+
+	for (uint32_t k = 0; k < list->count; k++)
+		if (list->at[k]->plain && mapping_has(n->node->kv, &list->at[k]->name) &&
+		    !blocks_has_copy(n, list->at[k]))
+			return true;
+	return false;
+}
+
+static void mark_earlier_versions(struct simnode *n, struct inode_id file)
+{
+	struct walk versions = history_versions(file, UINT64_MAX);
+	auto_past version = {0};
+
+	while (history_versions_next(node_view(n->node), &versions, &version))
+		mark_live(n->w, version.h.content);
+}
+
 /* Mark the blocks of all files that have a name, also of those hidden behind equal ones. */
 static void mark_files(struct simnode *n)
 {
@@ -215,8 +236,11 @@ static void mark_files(struct simnode *n)
 			continue;
 		for (struct rd r = rd_of(wr_view(&file.versions)); rd_left(&r);) {
 			const uint32_t len = rd_u32(&r);
+			const struct bytes manifest = rd_bytes(&r, len);
 
-			mark_live(n->w, rd_bytes(&r, len));
+			mark_live(n->w, manifest);
+			if (lacks_manifest_node(n, manifest))
+				mark_earlier_versions(n, id);
 		}
 	}
 	wr_fini(&file.versions);
@@ -247,11 +271,17 @@ static bool can_clean(struct world *w, const struct simnode *n)
 static void describe_garbage(struct simnode *n, const struct block *block, char *why, size_t size)
 {
 	static const char *const reasons[COLLECT_CLASSES] = {
-		[COLLECT_GARBAGE] = "no reason",         [COLLECT_OPEN] = "an open file",
-		[COLLECT_UNSTABLE] = "an absent member", [COLLECT_CLOCK] = "its clock",
-		[COLLECT_RETAINED] = "retention",        [COLLECT_BASE] = "a conflict",
-		[COLLECT_HELD] = "a held change",        [COLLECT_ALERT] = "an alert",
-		[COLLECT_SUPERSEDED] = "retention",      [COLLECT_UNREAD] = "a missing manifest"};
+		[COLLECT_GARBAGE] = "no reason",
+		[COLLECT_OPEN] = "an open file",
+		[COLLECT_UNSTABLE] = "an absent member",
+		[COLLECT_CLOCK] = "its clock",
+		[COLLECT_RETAINED] = "retention",
+		[COLLECT_BASE] = "a conflict",
+		[COLLECT_HELD] = "a held change",
+		[COLLECT_ALERT] = "an alert",
+		[COLLECT_SUPERSEDED] = "retention",
+		[COLLECT_UNREAD] = "a missing manifest",
+		[COLLECT_PREDECESSOR] = "an unreadable file"};
 	struct collect_report report;
 	unsigned most = COLLECT_GARBAGE;
 

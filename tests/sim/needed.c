@@ -951,26 +951,6 @@ void needed_freed(struct simnode *n, const struct action *a)
 		note_loss(n, block);
 }
 
-/* Return true if a node knows that all holders of a block are no longer members. */
-static bool is_only_on_former_members(struct simnode *n, const struct block *block)
-{
-	for (const struct simnode *m = n->w->nodes; m < n->w->nodes + n->w->count; m++)
-		if (m->removed && blocks_is_durable_on(m, block))
-			return !blocks_has_copy(n, block);
-	return false;
-}
-
-/* A collector does not wait for a former member's manifest nodes, although it may be invited again.
- */
-static void excuse_below_former_members(struct simnode *n)
-{
-	const struct block_list *all = blocks_all(n->w);
-
-	for (uint32_t k = 0; k < all->count && n->w->checkpointing; k++)
-		if (all->at[k]->plain && is_only_on_former_members(n, all->at[k]))
-			excuse_dropped_below(n->w, all->at[k]);
-}
-
 void needed_step(struct simnode *n)
 {
 	struct world *w = n->w;
@@ -989,5 +969,4 @@ void needed_step(struct simnode *n)
 	check_history(n);
 	for (uint32_t k = 0; k < w->count && (n->role != ROLE_HELPER || n->has_kept); k++)
 		needed_check(&w->nodes[k]);
-	excuse_below_former_members(n);
 }

@@ -161,7 +161,7 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	put(object, "held_changes", bytes[COLLECT_HELD]);
 	put(object, "mass_changes", bytes[COLLECT_ALERT]);
 	put(object, "open", bytes[COLLECT_OPEN]);
-	put(object, "unread", bytes[COLLECT_UNREAD]);
+	put(object, "unread", bytes[COLLECT_UNREAD] + bytes[COLLECT_PREDECESSOR]);
 	(void)json_object_set_new(object, "members", blockers_json(n, of_answer));
 	(void)json_object_set_new(object, "needs_admin", json_boolean(lists.needs_admin));
 	return object;
@@ -171,7 +171,7 @@ static uint64_t history_bytes(const uint64_t *bytes)
 {
 	return bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] + bytes[COLLECT_UNSTABLE] +
 	       bytes[COLLECT_CLOCK] + bytes[COLLECT_BASE] + bytes[COLLECT_HELD] +
-	       bytes[COLLECT_ALERT];
+	       bytes[COLLECT_ALERT] + bytes[COLLECT_PREDECESSOR];
 }
 
 /* Divide the packs among the classes.  A class can have shrunk since it was measured, the cache

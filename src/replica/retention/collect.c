@@ -19,7 +19,11 @@
  * may have the block's last copy, and only for versions that no keeper has promised.  Such blocks
  * stay as COLLECT_UNREAD, and the caller fetches the nodes for the next round.
  *
- * The same holds for the versions that a device does not know yet, after loading a checkpoint.
+ * A node that no member has must not stop all collection, but a former member may return with it.
+ * While a current version lacks a node, the expired versions of its file therefore stay as
+ * COLLECT_PREDECESSOR.
+ *
+ * After loading a checkpoint, the versions that a device does not know yet count as missing nodes.
  *
  * The last copy of a chunk can pass from version to version, so a former keeper, or a device that
  * has outlived a writer, cannot tell it by the version that it belongs to.  Such a device drops
@@ -53,6 +57,7 @@ struct collect {
 	uint64_t barrier_usec; /* when the write barrier was turned on */
 	struct conflicts *conflicts;
 	struct map *bases; /* base_key() -> nothing */
+	struct map *unreadable; /* inode id -> nothing; a current version lacks a manifest node */
 	struct wr touched; /* inode ids */
 	/* Where each phase goes on: */
 	struct inode_id file;
@@ -79,12 +84,16 @@ static bool may_have_inherited(const struct collect *c)
 static enum err on_unread(void *arg, const struct missing *node, struct reach mark)
 {
 	struct collect *c = arg;
+	uint8_t key[INODE_ID_LEN];
 	bool lost = false;
 	const enum err e = c->config.unread(c->config.arg, node, &lost);
 
 	c->has_unread |= !lost;
 	c->spares_all |= !lost && mark.class >= COLLECT_KEPT && may_have_inherited(c);
-	return e;
+	if (e || c->phase != FILES || mark.class < COLLECT_CACHE)
+		return e;
+	/* The node belongs to the file that was marked last (I1). */
+	return map_put(c->unreadable, ids_key(key, c->file), (struct bytes){key, 0});
 }
 
 static void on_block(void *arg, const struct hash *name)
@@ -121,7 +130,8 @@ struct collect *collect_new(const struct collect_config *config)
 	c->reachable = reachable_new(config->kv, &hooks);
 	c->conflicts = conflicts_new();
 	c->bases = map_new();
-	if (c->reachable && c->conflicts && c->bases)
+	c->unreadable = map_new();
+	if (c->reachable && c->conflicts && c->bases && c->unreadable)
 		return c;
 	collect_free(c);
 	return NULL;
@@ -134,6 +144,7 @@ void collect_free(struct collect *c)
 	reachable_free(c->reachable);
 	conflicts_free(c->conflicts);
 	map_free(c->bases);
+	map_free(c->unreadable);
 	wr_fini(&c->touched);
 	vector_unref(c->awaited);
 	free(c);
@@ -262,7 +273,7 @@ static bool needs_manifest(const struct collect *c, const struct origin *version
 {
 	if (c->config.block)
 		return true;
-	if (class == COLLECT_GARBAGE || class == COLLECT_CACHE)
+	if (class == COLLECT_GARBAGE || class == COLLECT_PREDECESSOR || class == COLLECT_CACHE)
 		return false;
 	return is_within_horizon(c, version->in);
 }
@@ -415,6 +426,16 @@ static enum err mark_next_file(struct collect *c)
 	return named ? mark_current(c, &file) : mark_removed(c, &file);
 }
 
+/* Return true if an unreadable current version may reuse blocks of a version that are here. */
+static bool may_be_reused(const struct collect *c, const struct history_version *version)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+
+	return map_get(c->unreadable, ids_key(key, version->inode), &value) &&
+	       reachable_lists_root(c->reachable, version->h.content);
+}
+
 static enum err mark_version(struct collect *c, const struct history_version *version)
 {
 	enum collect_class class =
@@ -426,6 +447,8 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 	if (class == COLLECT_GARBAGE &&
 	    content_is_edited(c->config.content, version->inode, version->h.o.dot))
 		class = COLLECT_OPEN;
+	if (class == COLLECT_GARBAGE && may_be_reused(c, version))
+		class = COLLECT_PREDECESSOR;
 	if (c->view->bad)
 		return c->view->bad;
 	c->result.expired_versions += class == COLLECT_GARBAGE;
@@ -479,10 +502,13 @@ static enum collect_class class_at(const struct collect *c, uint32_t position)
 								     : COLLECT_GARBAGE;
 	/* The nodes of a live version stay, because the next round would need them again. */
 	if (relied_on || reachable_is_node_at(c->reachable, position))
-		return mark.class;
+		return mark.class == COLLECT_PREDECESSOR && c->has_unread ? COLLECT_UNREAD
+									  : mark.class;
 	if (c->spares_all)
 		return COLLECT_UNREAD;
-	return mark.class == COLLECT_UNSTABLE ? COLLECT_GARBAGE : COLLECT_SUPERSEDED;
+	if (mark.class == COLLECT_UNSTABLE || mark.class == COLLECT_PREDECESSOR)
+		return COLLECT_GARBAGE;
+	return COLLECT_SUPERSEDED;
 }
 
 static void end_tally(struct collect *c)

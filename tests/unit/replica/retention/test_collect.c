@@ -419,17 +419,40 @@ static enum err delete_row(void *kv, struct bytes key, struct bytes value)
 	return kv_del(kv, key);
 }
 
-static void a_node_that_nobody_has_blocks_nothing(void **state)
+static void a_node_that_nobody_has_blocks_no_other_file(void **state)
 {
 	auto_pair p;
 
 	(void)state;
 	write_unread_version(&p);
+	(void)pair_put(&p.a, "other", chunks(200, 3));
+	assert_int_equal(pair_unlink_name(&p.a, "other"), ERR_OK);
+	settle(&p);
 	assert_int_equal(kv_each(p.b.kv, bytes_text("c"), delete_row, p.b.kv), ERR_OK);
 	const struct collect_result result = collect(&p.a, everything);
 
 	assert_int_equal(result.bytes[COLLECT_UNREAD], 0);
-	assert_true(result.freed_blocks > 0);
+	assert_true(result.bytes[COLLECT_PREDECESSOR] > 0);
+	assert_int_equal(result.freed_blocks, 3);
+}
+
+static void an_unreadable_file_keeps_its_earlier_versions(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	write_unread_version(&p);
+	pair_unlink(&p);
+	expire(&p);
+	assert_int_equal(decide(&p.a, MEMBER_RETIRE), ERR_OK);
+	expire(&p);
+	restart(&p.a, KEEP_MS);
+	expire(&p);
+	assert_int_equal(collect(&p.a, everything).bytes[COLLECT_UNREAD], 0);
+	assert_true(blocks(&p.a) > LARGE);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	expire(&p);
+	assert_int_equal(blocks(&p.a), 0);
 }
 
 /* Resolving a conflict and rejecting a mass change also reuse a manifest without reading it. */
@@ -973,7 +996,8 @@ int main(void)
 		cmocka_unit_test(damage_goes_with_its_version),
 		cmocka_unit_test(a_copy_takes_no_blocks_from_a_replaced_version),
 		cmocka_unit_test(missing_nodes_are_fetched_first),
-		cmocka_unit_test(a_node_that_nobody_has_blocks_nothing),
+		cmocka_unit_test(a_node_that_nobody_has_blocks_no_other_file),
+		cmocka_unit_test(an_unreadable_file_keeps_its_earlier_versions),
 		cmocka_unit_test(an_own_version_needs_its_nodes_too),
 		cmocka_unit_test(a_stored_node_is_not_lost),
 		cmocka_unit_test(a_refusal_ends_with_the_roster),
