@@ -392,6 +392,22 @@ static bool is_dropped(struct content *c, struct inode_id inode)
 	return !c->ended && view_stat(c->k.view, inode, &a) == ERR_NOENT;
 }
 
+/* Return true if the tree lacks an inode only until the next rebuild decides on it.  The tree hides
+ * the unpublished records of an incarnation that has ended, but the next one may publish them. */
+static bool awaits_rebuild(struct content *c, struct inode_id inode)
+{
+	struct view_attr a;
+
+	return c->ended && !outbox_is_limited(c->k.outbox) &&
+	       view_stat(c->k.view, inode, &a) == ERR_NOENT;
+}
+
+static void retry_later(struct content *c, const struct step *s, struct work *w)
+{
+	w->retry_usec = s->now + CONTENT_RETRY_USEC;
+	content_note_due(c, w->retry_usec);
+}
+
 static enum err finish_live(struct content *c, struct step *s, struct file *f,
 			    struct bytes manifest, const struct event *ev)
 {
@@ -400,10 +416,15 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 	 * of that would conflict with what other devices have written since. */
 	const bool staged = !w->at.t || (w->held && !content_is_unnamed(c, f->inode) &&
 					 content_is_version(c, f, manifest));
+	const bool beside =
+		!staged && (is_dropped(c, f->inode) || (w->beside && content_is_gone(c, f->inode)));
+
+	if (!staged && !beside && awaits_rebuild(c, f->inode)) {
+		retry_later(c, s, f->sealing);
+		return ev ? content_journal_pieces(c, s, ev) : ERR_OK;
+	}
 	enum err e = journal_sealed(c, s, staged ? J_STAGED : J_SEALED, w, manifest, ev);
 
-	bool beside =
-		!staged && (is_dropped(c, f->inode) || (w->beside && content_is_gone(c, f->inode)));
 	if (!e && beside)
 		e = content_file_base(f, manifest, f->sealing->at.dot);
 	if (!e && beside)
@@ -430,8 +451,7 @@ enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w)
 	w->retry_usec = 0;
 	w->begun_usec = s->now;
 	if (c->is_paused) {
-		w->retry_usec = s->now + CONTENT_RETRY_USEC;
-		content_note_due(c, w->retry_usec);
+		retry_later(c, s, w);
 		return ERR_OK;
 	}
 	if (w->size == 0) {

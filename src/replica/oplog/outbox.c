@@ -483,6 +483,11 @@ bool outbox_is_own(void *outbox, uint64_t life)
 	return log_home(o->log, life) == log_current(o->log);
 }
 
+bool outbox_is_limited(const struct outbox *o)
+{
+	return log_own_limited(o->log);
+}
+
 enum err outbox_reserve_again(struct outbox *o, struct reserved *at)
 {
 	const struct log_inc *i = log_find(o->log, log_home(o->log, at->dot.inc));

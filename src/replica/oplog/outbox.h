@@ -74,6 +74,8 @@ void outbox_reserve(struct outbox *o, struct step *s, struct reserved *ret);
 /* What that would have seen, as far as it is accepted: log_seen_accepted(). */
 enum err outbox_seen(const struct outbox *o, const struct vector **ret) MUST_USE;
 bool outbox_is_own(void *outbox, uint64_t life); /* a life of the current incarnation */
+/* Return true if new records will be quarantined.  They may then refer to unknown inodes. */
+bool outbox_is_limited(const struct outbox *o);
 /*
  * The same after a crash: the version may have been published under its dot all the same, by a life
  * of this device that the journal has lost, and what is sealed now need not have the same bytes. So
