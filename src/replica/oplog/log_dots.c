@@ -481,6 +481,9 @@ bool log_dots_known(struct log *l, const struct bundle *b, const struct record *
 	const struct rec_inode *n = &r->ino;
 	const struct rec_link *k = &r->link;
 
+	/* The view accepts other kinds whether or not it has the inode, so all members must. */
+	if (r->kind < REC_INODE || r->kind > REC_DISCARD)
+		return true;
 	if (r->kind == REC_INODE)
 		return (!n->has_birth || knew(l, b, r->vec, n->birth.parent)) &&
 		       (!n->has_origin ||
