@@ -325,7 +325,7 @@ static void schedule_expiry(struct node *n)
 	const struct outcome *state = &n->collect->state;
 
 	if (state->result.oldest_ms == INT64_MAX && !state->result.bytes[COLLECT_BASE] &&
-	    !state->result.bytes[COLLECT_UNREAD] && !state->result.bytes[COLLECT_PREDECESSOR])
+	    !state->result.bytes[COLLECT_UNREAD] && !state->result.has_predecessors)
 		return;
 	const int64_t since_round_ms = llabs(n->step.wall_ms - state->ended_ms); /* or set back */
 	const int64_t expires_ms = MIN(state->result.oldest_ms, EXPIRY_DATE_UNKNOWN) +
@@ -660,11 +660,14 @@ static enum err end_round(struct node *n)
 	const struct job *job = &n->collect->job;
 
 	take_result(n);
+	/* An expired version that stays keeps its blocks on helpers, even if none is here. */
+	const bool needs_nodes = job->result.bytes[COLLECT_UNREAD] ||
+				 (job->result.has_predecessors && job->wants_count);
+
 	/* Somebody who needs space does not wait for the network.  A later round fetches. */
-	if (job->result.bytes[COLLECT_UNREAD] && job->kind == JOB_BACKGROUND &&
-	    job->request.reclaim_bytes)
+	if (needs_nodes && job->kind == JOB_BACKGROUND && job->request.reclaim_bytes)
 		schedule(n, START_USEC);
-	else if (job->result.bytes[COLLECT_UNREAD] && !job->request.dry_run)
+	else if (needs_nodes && !job->request.dry_run)
 		return get_nodes(n);
 	end_job(n, true);
 	return ERR_OK;

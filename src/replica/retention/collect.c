@@ -452,6 +452,7 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 	if (c->view->bad)
 		return c->view->bad;
 	c->result.expired_versions += class == COLLECT_GARBAGE;
+	c->result.has_predecessors |= class == COLLECT_PREDECESSOR;
 	const enum err e = mark_past(c, &version->h, version, class);
 
 	if (e || class != COLLECT_GARBAGE || c->config.dry_run)
