@@ -123,6 +123,7 @@ void node_free(struct node *n)
 	node_collect_free(n->collect);
 	node_lists_free(n->lists);
 	vector_unref(n->borrowing.safe);
+	vector_unref(n->most_acked);
 	node_helpers_free(n->helpers);
 	node_keep_fini(n);
 	node_guard_fini(n);

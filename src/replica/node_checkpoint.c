@@ -441,11 +441,12 @@ static enum err on_job_failed(struct node *n, const struct maker_config *job, en
 	return ERR_OK;
 }
 
-/* Return true if all that this device has still to publish has seen a vector. */
+/* Return true if all that this device has still to publish has seen a vector.  An edit can lower
+ * the acknowledged vector for a while, but what the device could acknowledge before stays true. */
 static bool has_seen(struct node *n, const struct vector *seen)
 {
 	struct vector *acked = node_tidy_acked(n);
-	const bool covers = acked && vector_covers(acked, seen);
+	const bool covers = vector_covers(acked, seen) || vector_covers(n->most_acked, seen);
 
 	vector_unref(acked);
 	return covers;

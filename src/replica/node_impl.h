@@ -111,6 +111,7 @@ struct node {
 	struct node_collect *collect;
 	struct node_lists *lists;
 	struct node_helpers *helpers;
+	const struct vector *most_acked; /* from node_tidy_acked(), since the start or a rebuild */
 	struct node_borrowing borrowing;
 	struct node_guard guard;
 	struct node_rules rules;

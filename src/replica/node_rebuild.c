@@ -344,6 +344,8 @@ static enum err swap_trees(struct node *n, struct node *shadow)
 		return e;
 	log_rebuild_swap(shadow->log, n->log);
 	outbox_take_over(n->outbox, shadow->outbox);
+	vector_unref(n->most_acked);
+	n->most_acked = NULL;
 	view_reload(n->view);
 	view_reload(shadow->view);
 	n->guard.dirty |= shadow->guard.dirty;

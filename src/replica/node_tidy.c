@@ -93,8 +93,13 @@ struct vector *node_tidy_acked(struct node *n)
 	struct vector *mine = acked(n, &h);
 
 	if (mine && !content_unaware(n->content, log_current(n->log), &mine, &n->tidy_unaware) &&
-	    !outbox_bound(n->outbox, h.vec, &mine) && !hold_for_borrowers(n, &h, &mine))
+	    !outbox_bound(n->outbox, h.vec, &mine) && !hold_for_borrowers(n, &h, &mine)) {
+		if (vector_covers(mine, n->most_acked)) {
+			vector_unref(n->most_acked);
+			n->most_acked = vector_ref(mine);
+		}
 		return mine;
+	}
 	vector_unref(mine);
 	return NULL;
 }

@@ -488,6 +488,28 @@ static void test_an_unpublished_edit_of_a_revived_file_is_saved(void **state)
 	assert_int_equal(pair_entries(&p.a), 1);
 }
 
+/* A load would make the folder read-only for a moment, and an ordinary edit needs none. */
+static void test_an_edit_during_an_adoption_needs_no_load(void **state)
+{
+	struct inode_id dir;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	edit(&p.b, 1);
+	pass(5);
+	OK(node_checkpoint_request(p.a.node));
+	for (unsigned k = 0; k < 50000 && !log_base_number(p.a.node->log); k++)
+		creep();
+	assert_int_equal(log_base_number(p.b.node->log), 0);
+	p.b.hold_bundles = true;
+	OK(pair_mkdir(&p.b, "new", &dir));
+	for (unsigned k = 0; k < 50000 && !log_base_number(p.b.node->log); k++) {
+		creep();
+		assert_true(node_may_write(p.b.node));
+	}
+	assert_int_equal(log_base_number(p.b.node->log), log_base_number(p.a.node->log));
+}
+
 /* B and a third member go back to old stores.  An edit of that member revives the file on B. */
 static void revive_file_on_b(void)
 {
@@ -590,6 +612,7 @@ int main(void)
 		TEST(test_versions_of_a_dropped_file_enter_the_history),
 		TEST(test_a_dropped_file_is_never_shown),
 		TEST(test_an_unpublished_edit_of_a_revived_file_is_saved),
+		TEST(test_an_edit_during_an_adoption_needs_no_load),
 		TEST(test_a_load_journals_the_history_of_a_revived_file),
 		TEST(test_ended_logs_leave_the_vectors),
 	};
