@@ -530,8 +530,8 @@ def edit_without_base(make, cached):
     write(b.path("mine"), b"")
     with open(b.path("large"), "rb", buffering=0) as f:
         f.read(cached)
-        for mib in range(31, 0, -1) if cached else ():  # this brings all manifest nodes
-            os.pread(f.fileno(), 1, mib << 20)
+        for mib in range(32, 0, -1) if cached else ():  # this brings all manifest nodes
+            os.pread(f.fileno(), 1, (mib << 20) - 1)
     eventually(lambda: os.path.exists(a.path("mine")), what="the first bundle")
     b.run("pause")
     write(b.path("new"), b"offline")
