@@ -3,7 +3,7 @@
 #include "replica/node_manifest.h"
 #include "replica/node_impl.h"
 
-/* The plaintext of a node is checked here, once: whoever reads it later trusts it. */
+/* Validate the plaintext here, because later readers of the index trust it. */
 enum err node_manifest_take(struct node *n, const struct hash *name, struct bytes plain)
 {
 	struct entry *scratch = calloc(MANIFEST_NODE_MAX, sizeof(*scratch));

@@ -120,7 +120,7 @@ bool view_contested(struct view *v, const struct record *r);
 enum disputes view_disputes(struct view *v);
 /* Return true if it differs at all.  Garbage collection and rebuilds do not change the answer. */
 bool view_depends_on_discards(struct view *v);
-/* The view is to be made again: remembered over a restart, until its rows are replaced. */
+/* Mark the view as needing a rebuild.  The mark survives a restart, and ends with the rebuild. */
 enum err view_note_stray(struct view *v) MUST_USE;
 enum err view_is_stray(struct view *v, bool *ret) MUST_USE;
 /* The vector below which all lies that was forgotten since the view was made; owned; NULL: nothing
