@@ -17,6 +17,7 @@ libsys_a_SOURCES += \
 	src/folder/hosthealth.c \
 	src/folder/hosthistory.c src/folder/hosthistory.h \
 	src/folder/hostjournal.c src/folder/hostjournal.h \
+	src/folder/hostload.c src/folder/hostload.h \
 	src/folder/hostplain.c src/folder/hostplain.h \
 	src/folder/hostprivate.c \
 	src/folder/hostio.c src/folder/hostio.h \

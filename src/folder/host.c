@@ -134,6 +134,7 @@ enum err host_begin(struct host *h, struct event *ev, struct actions *a)
 		hosthands_queue(h, a);
 	hostcare_stepped(h, ev, a);
 	hosthealth_stepped(h, ev);
+	(void)hostload_update(h);
 	hosttime_stepped(h, ev->now_usec, room > 0);
 	return e;
 }

@@ -5,6 +5,7 @@
 
 #include "folder/arrivals.h"
 #include "folder/host.h"
+#include "folder/hostload.h"
 #include "folder/hostrebuild.h"
 #include "folder/plain.h"
 #include "store/index.h"
@@ -130,6 +131,7 @@ struct host {
 	pthread_cond_t rebuilt; /* signalled when a blocking rebuild ends */
 	struct eventcount changes; /* for host_wait() */
 	struct host_rebuild rebuild;
+	struct host_load load;
 	unsigned settling;
 	bool dead; /* the node must not be stepped any more; why has been reported */
 	bool joining;

@@ -16,6 +16,7 @@ libfront_a_SOURCES += \
 	src/fuse/listing.c src/fuse/listing.h \
 	src/fuse/mount.c src/fuse/mount.h \
 	src/fuse/mount_impl.h \
+	src/fuse/loadwait.c src/fuse/loadwait.h \
 	src/fuse/paced.c src/fuse/paced.h \
 	src/fuse/parked.c src/fuse/parked.h \
 	src/fuse/pastopen.c src/fuse/pastopen.h \

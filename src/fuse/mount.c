@@ -23,6 +23,7 @@
 #include "fuse/handles.h"
 #include "fuse/kernel.h"
 #include "fuse/listing.h"
+#include "fuse/loadwait.h"
 #include "fuse/paced.h"
 #include "fuse/parked.h"
 #include "fuse/pastopen.h"
@@ -77,15 +78,19 @@ struct mount_session {
 
 /* ---- the descriptor ---- */
 
-static void on_request(void *arg, const struct fuse_buf *buf)
+static void process_request(struct mount *m, const struct fuse_buf *buf)
 {
-	struct mount *m = arg;
-
+	context_set(buf->mem);
 	context_lock(&m->turns, CONTEXT_SHARED);
 	pastops_divert(m, buf->mem);
 	fuse_session_process_buf(m->session, buf);
 	context_lock(&m->turns, CONTEXT_UNLOCKED);
 	context_set(NULL);
+}
+
+static void on_request(void *arg, const struct fuse_buf *buf)
+{
+	loadwait_process(arg, buf, process_request);
 }
 
 enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8 };
@@ -159,7 +164,6 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *arg)
 	struct fuse_in_header *h = buf;
 
 	(void)atomic_load_explicit(&m->link->answers, memory_order_acquire);
-	context_set(n >= (ssize_t)sizeof(*h) ? buf : NULL);
 	if (n >= (ssize_t)INIT_MIN && h->opcode == FUSE_INIT)
 		note_init(m->link, buf, (size_t)n); /* the first request, and alone */
 	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_TMPFILE)
@@ -176,6 +180,8 @@ static ssize_t io_writev(int fd, struct iovec *iov, int count, void *arg)
 	struct mount *m = arg;
 	const struct fuse_out_header *h = iov[0].iov_base;
 
+	if (loadwait_withholds(m, h))
+		return (ssize_t)h->len;
 	(void)atomic_fetch_add_explicit(&m->link->answers, 1, memory_order_release);
 	if (m->link->init_unique && h->unique == m->link->init_unique && !h->error && count > 1 &&
 	    iov[1].iov_len >= offsetof(struct fuse_init_out, max_background)) {
@@ -621,6 +627,7 @@ static void drop_handle(void *arg, struct handle *h)
 
 static void stop_requests(struct mount *m)
 {
+	loadwait_stop(m);
 	follower_stop(m->follower);
 	poke_stop(m->poke);
 	notify_stop(m->notify);

@@ -716,6 +716,8 @@ void node_rescue_status(const struct node *n, struct rescue_status *ret)
 	const struct node_rescue *r = n->rescue;
 
 	*ret = (struct rescue_status){.is_read_only = r->phase != IDLE,
+				      .is_stalled = r->phase == DRAINING &&
+						    content_has_stalled_seal(n->content),
 				      .unwritten = r->state.end - r->state.written,
 				      .unchecked = r->state.end - r->state.checked,
 				      .needs_write_access = r->needs_write_access};

@@ -12,6 +12,7 @@ struct checkpoint;
 
 struct rescue_status {
 	bool is_read_only; /* until a checkpoint has been loaded */
+	bool is_stalled; /* that load waits for a draft that cannot be sealed yet */
 	uint64_t unwritten; /* saved edits that may still have to become conflict copies */
 	uint64_t unchecked; /* those, and the edits whose missing blocks are still to be fetched */
 	bool needs_write_access; /* the unwritten ones wait until this device may write */

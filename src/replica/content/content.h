@@ -172,6 +172,8 @@ bool content_take_relinked(struct content *c);
 bool content_is_edited(struct content *c, struct inode_id inode, struct dot version);
 /* Return true if an attempt to seal a version is under way that began at usec or before. */
 bool content_seals_since(const struct content *c, uint64_t usec);
+/* Return true if the sealing of a draft has failed, or waits for blocks of its base. */
+bool content_has_stalled_seal(const struct content *c);
 /* Return true if a version may yet be published that takes over blocks which are not here, and
  * which no current version of its file needs.  Other members must then keep old versions.
  * *ret_edits_replaced is set if a replaced version is edited at all, even with all blocks here. */

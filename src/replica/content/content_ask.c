@@ -435,6 +435,14 @@ bool content_seals_since(const struct content *c, uint64_t usec)
 	return false;
 }
 
+bool content_has_stalled_seal(const struct content *c)
+{
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (f->sealing && work_is_stalled(f->sealing))
+			return true;
+	return false;
+}
+
 static enum err require_block(void *kv, const struct missing *block)
 {
 	return mapping_has(kv, &block->name);

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: MIT
 """Devices that come back after a retirement or from a backup, and the history of a new member."""
 
+import concurrent.futures
 import errno
 import json
 import os
 import random
 import shutil
 import subprocess
+import threading
 import time
 
 import pytest
@@ -476,6 +478,40 @@ def open_file(make):
     eventually(lambda: contents(a, "f") == [b"base,before,", b"base,before,after"],
                what="the second copy")
     assert {mode & 0o777 for name, (mode, _) in same(a, b).items() if name != "tick"} == {0o600}
+
+
+@helper
+def write_until(done, device):
+    """Create, write and rename files without a pause.  Any error ends the test."""
+    count = 0
+    while not done.is_set():
+        count += 1
+        write(device.path("busy.tmp"), b"%d" % count)
+        os.rename(device.path("busy.tmp"), device.path("busy"))
+    return count
+
+
+def writes_wait_for_a_load(make):
+    """A program that writes all the time gets no error while its device loads a checkpoint."""
+    a, b = pair(make)
+    write(b.path("gone"), b"gone")
+    same(a, b)
+    back_up(b)
+    os.unlink(a.path("gone"))
+    checkpoint(a, b)
+    restore(b, in_place=False)
+    done = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        writer = pool.submit(write_until, done, b)
+        try:
+            eventually(lambda: os.path.exists(b.path("busy")), what="the first write")
+            b.run("resume")
+            eventually(lambda: not os.path.exists(b.path("gone")), what="the load")
+            eventually(lambda: os.path.exists(a.path("busy")), what="a write after the load")
+        finally:
+            done.set()
+        last = b"%d" % writer.result()
+    eventually(lambda: read(a.path("busy")) == last, what="the last write")
 
 
 def open_while_retired(make):
