@@ -436,12 +436,26 @@ static enum err turn(struct log *l, const struct bundle *b, struct log_placed *p
 	return e;
 }
 
+/*
+ * Return true if a record changes an inode that has not been created here.  The view would ignore
+ * these two kinds, as it does for an inode that it has collected, and their dots would count.  A
+ * member that has the inode refuses them, because their author cannot have seen it.
+ */
+static bool precedes_its_inode(struct log *l, const struct record *r)
+{
+	struct stamp born;
+
+	return (r->kind == REC_ATTR || r->kind == REC_DISCARD) && !inode_derived(r->inode) &&
+	       view_born(l->view, r->inode, &born) == ERR_NOENT &&
+	       !log_applied_dot(l, (struct dot){r->inode.inc, r->inode.op});
+}
+
 /* One record; s: of its bundle. */
 static enum err apply_record(struct log *l, struct bundle *b, struct record *r, struct log_span *s)
 {
 	enum err e = ERR_OK;
 
-	if (!log_dots_known(l, b, r))
+	if (!log_dots_known(l, b, r) || precedes_its_inode(l, r))
 		return ERR_MALFORMED;
 	if (log_dots_applied(l, s, r->dot)) {
 		l->base.is_suspect = true;

@@ -448,7 +448,7 @@ static bool knew(struct log *l, const struct bundle *b, const struct vector *vec
 	const struct log_inc *i = log_inc_of(l, id.inc);
 	const struct dot made = {id.inc, id.op};
 
-	if (inode_derived(id) || id.inc == b->head.inc)
+	if (inode_derived(id))
 		return true;
 	if (i && !i->borrowed && vector_get(vec, id.inc) >= i->applied)
 		return true; /* as a rule: it had all that is known of that log */

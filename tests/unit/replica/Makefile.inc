@@ -47,6 +47,7 @@ UNIT_TESTS += \
 	tests/unit/replica/oplog/test_incarnations \
 	tests/unit/replica/oplog/test_log \
 	tests/unit/replica/oplog/test_log_hostile \
+	tests/unit/replica/oplog/test_log_orders \
 	tests/unit/replica/oplog/test_log_pages \
 	tests/unit/replica/oplog/test_outbox \
 	tests/unit/replica/oplog/test_spread \
