@@ -731,10 +731,15 @@ enum err log_take(struct log *l, struct step *s, const struct log_judge *j, stru
 enum err log_replay(struct log *l, struct step *s, struct bundle *take, uint64_t raw_at,
 		    enum log_came how)
 {
+	enum err e = log_fork_recall(l, take);
+
+	if (e) {
+		bundle_free(take);
+		return e;
+	}
 	l->replaying = true;
 	l->came = how;
-	enum err e = try_hold(l, s, NULL, take, raw_at);
-
+	e = try_hold(l, s, NULL, take, raw_at);
 	l->replaying = false;
 	if (e == ERR_AGAIN)
 		bundle_free(take);

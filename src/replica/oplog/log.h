@@ -260,7 +260,7 @@ bool log_fork_since(const struct log *l, const struct vector *vec);
 enum err log_fork_own(struct log *l, struct record *r) MUST_USE;
 /*
  * Return a reference to a vector with which the members accept an unpublished record.  That is
- * r->vec, unless the record refers to something in the base that this vector has not seen.
+ * r->vec, unless the record refers to something that this vector has not seen.
  * is_pending() tells the dots of the other unpublished records.  Returns NULL if there is no
  * memory.
  */

@@ -503,13 +503,13 @@ struct cover {
 	const struct vector *vec; /* owned; NULL after an allocation has failed */
 };
 
-/* Add the bundle of the base that carried a dot, with the trunks of its branch. */
+/* Add the bundle that carried a dot, with the trunks of its branch. */
 static void cover_dot(struct cover *c, struct dot dot)
 {
 	struct where in;
 
-	if (!c->vec || !log_dots_find(c->log, dot, &in) || !log_base_has(c->log, in) ||
-	    saw_dot(c->log, c->own, c->vec, dot) || c->is_pending(c->arg, dot))
+	if (!c->vec || !log_dots_find(c->log, dot, &in) || saw_dot(c->log, c->own, c->vec, dot) ||
+	    c->is_pending(c->arg, dot))
 		return;
 	while (c->vec && vector_get(c->vec, in.inc) < in.seq) {
 		const struct log_inc *i = log_inc_of(c->log, in.inc);
@@ -549,7 +549,7 @@ static void cover_record(struct cover *c, const struct record *r)
 /*
  * A record that is older than a load has a vector in terms of the logs before it.  The base may
  * have the same records in other bundles, or in a branch of which this device cannot tell that it
- * held it.
+ * held it.  Such a branch may go on after the base.
  */
 const struct vector *log_dots_cover(struct log *l, const struct record *r,
 				    bool (*is_pending)(void *arg, struct dot dot), void *arg)

@@ -135,6 +135,9 @@ enum err log_fork_record(struct log *l, const struct bundle *b, struct record *r
 bool log_fork_open(const struct log *l, const struct log_inc *i);
 /* A bundle that begins a branch is held from now on. */
 enum err log_fork_taken(struct log *l, const struct log_placed *p) MUST_USE;
+/* If a bundle of the journal begins a branch within the base, note that this device held that
+ * branch.  Only the first such bundle of a fork counts. */
+enum err log_fork_recall(struct log *l, const struct bundle *b) MUST_USE;
 enum err log_fork_load(struct log *l) MUST_USE;
 void log_fork_fini(struct log *l);
 enum err log_fork_set(struct log *l, struct where at) MUST_USE; /* as if it had been found */

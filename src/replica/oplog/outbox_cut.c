@@ -13,6 +13,8 @@
  * the previous one, or until the burst ends.
  */
 #include "base/map.h"
+#include "replica/oplog/log_base.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/oplog/outbox_impl.h"
 #include "replica/tree/history.h"
 
@@ -375,6 +377,15 @@ enum err outbox_apply_to(struct outbox *o, struct view *view)
 	return e;
 }
 
+/* Return true if a replay has applied a record with another vector than its bundle has.  A new
+ * index lacks the bundles that told which branch of a fork in the base the record had seen. */
+static bool has_other_vector(const struct outbox *o, const struct item *i,
+			     const struct own_entry *x)
+{
+	return log_base_number(o->log) && log_forks(o->log) &&
+	       !vector_equal(i->vec, log_ended_bind(o->log, x->vec));
+}
+
 /* Drop what went out, and its rows.  No two records of a device share a clock; dots may have become
  * others since the entry was written.  ops: of those records, in order; NULL: not asked. */
 static enum err drop(struct outbox *o, const struct own_entry *x, struct dot *ops)
@@ -391,6 +402,8 @@ static enum err drop(struct outbox *o, const struct own_entry *x, struct dot *op
 		}
 		if (ops)
 			ops[gone] = i->dot;
+		if (ops && has_other_vector(o, i, x))
+			log_unsettle(o->log);
 		gone++;
 		const enum err held = left_out ? hold_contents(o, i) : ERR_OK;
 		e = outbox_item_drop(o, i);

@@ -97,6 +97,7 @@ UNIT_TESTS += \
 	tests/unit/replica/test_team \
 	tests/unit/replica/test_thin \
 	tests/unit/replica/test_tidy \
+	tests/unit/replica/test_unpublished \
 	tests/unit/replica/test_write_state
 tests_unit_replica_tree_test_history_pages_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_replica_tree_test_snapshot_CPPFLAGS = $(VECTORS_CPPFLAGS)

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: MIT
+/* test_unpublished.c - records that are still unpublished when their author loads a checkpoint */
+#include "pair.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_floor.h"
+#include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal((call), ERR_OK)
+#define TICK_USEC 100000
+#define TICKS_PER_SECOND 10
+#define LOAD_STEPS_MAX 100000
+
+static struct pair p;
+
+static void pass(unsigned seconds)
+{
+	for (unsigned k = 0; k < TICKS_PER_SECOND * seconds; k++) {
+		pair_wait(&p, TICK_USEC);
+		pair_run(&p);
+	}
+}
+
+static void sync_with(struct side *x, struct side *y)
+{
+	pair_meet(x, y);
+	pass(2);
+	pair_unlink(&p);
+}
+
+static void checkpoint(void)
+{
+	pass(2);
+	OK(node_checkpoint_request(p.a.node));
+	pass(150);
+	assert_int_equal(log_base_number(p.a.node->log), 1);
+}
+
+static void publish(struct side *s)
+{
+	OK(pair_step(s, &(struct event){.kind = EV_CUT}));
+}
+
+/* Stop right after the rebuild of a load.  No bundle can be written until then. */
+static void load_without_publishing(struct side *s)
+{
+	for (unsigned k = 0; k < LOAD_STEPS_MAX && !node_floor_is_loaded(s->node); k++) {
+		if (s->bundle)
+			pair_bundle_now(s, ERR_FULL);
+		else if (!pair_run_one(&p))
+			pair_wait(&p, TICK_USEC);
+	}
+	assert_true(node_floor_is_loaded(s->node));
+	assert_true(outbox_count(s->node->outbox) > 0);
+}
+
+static void lose_index(struct side *s)
+{
+	pair_unlink(&p);
+	pair_stop(s);
+	pair_start(s);
+}
+
+static void assert_same_tree(struct side *s)
+{
+	struct hash theirs, ours;
+
+	pair_digest(&p.a, &theirs);
+	pair_digest(s, &ours);
+	assert_memory_equal(&theirs, &ours, sizeof(ours));
+}
+
+static struct inode_id find(struct side *s, const char *name)
+{
+	struct shown at;
+
+	OK(pair_lookup(s, name, &at));
+	return at.id;
+}
+
+static bool has_entry(struct side *s, const char *dir, const char *name)
+{
+	struct shown at;
+
+	return !view_lookup(s->node->view, find(s, dir), bytes_text(name), &at);
+}
+
+/* ---- a fork that the author does not know ---- */
+
+enum variant {
+	HELD_ARRIVES_FIRST = 1, /* at the maker of the checkpoint */
+	LOSES_INDEX = 2, /* after the load, so that the author cannot tell which branch it held */
+	VARIANTS = 4
+};
+
+struct forked {
+	struct side *author;
+	struct side *held; /* the copy of B whose branch the author has */
+};
+
+/*
+ * B's log forks.  Both branches create "shared".  One makes a directory and edits "file", and the
+ * other edits "shared".  The author sees the first.  After a checkpoint of both branches, it is
+ * restored to that state.
+ */
+static struct forked fork_and_restore(unsigned variant)
+{
+	const bool holds_first = variant & HELD_ARRIVES_FIRST;
+	struct inode_id made;
+
+	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
+	struct side *author = pair_add(&p, "third");
+
+	pair_let_in(&p.a, author, ROLE_WRITER);
+	pair_put(author, "own", bytes_text("base"));
+	pass(2);
+	sync_with(&p.a, &p.b);
+	pair_put(&p.b, "file", bytes_text("base"));
+	sync_with(&p.a, &p.b);
+	sync_with(&p.a, author);
+	pair_put(&p.b, "shared", bytes_text("base"));
+	struct side *held = pair_copy(&p.b);
+
+	pair_start(held);
+	OK(pair_mkdir(held, "held", &made));
+	pair_edit(held, "file", bytes_text("held"));
+	publish(held);
+	pair_edit(&p.b, "shared", bytes_text("other"));
+	publish(&p.b);
+	pair_wait(&p, TICK_USEC); /* the later version keeps the name */
+	pair_edit(author, "file", bytes_text("mine"));
+	sync_with(author, held);
+	const struct side image = *author;
+
+	sync_with(&p.a, holds_first ? author : &p.b);
+	sync_with(&p.a, holds_first ? &p.b : author);
+	pair_meet(&p.a, &p.b);
+	const uint64_t session = pair_connect(&p.a, author);
+
+	checkpoint();
+	assert_int_equal(log_forks(p.a.node->log), 1);
+	pair_disconnect(&p, session);
+	pair_unlink(&p);
+	pair_put_back(author, &image);
+	pair_start(author);
+	return (struct forked){author, held};
+}
+
+static void come_back(struct side *author, unsigned variant)
+{
+	author->hold_bundles = true;
+	pair_meet(&p.a, author);
+	load_without_publishing(author);
+	if (variant & LOSES_INDEX) {
+		OK(pair_step(author, &(struct event){.kind = EV_TICK}));
+		lose_index(author);
+		pair_link(&p);
+	}
+	author->hold_bundles = false;
+	pass(60);
+	assert_int_equal(outbox_count(author->node->outbox), 0);
+	assert_same_tree(author);
+	lose_index(author);
+	assert_same_tree(author);
+}
+
+static void move(struct side *s, const char *name, const char *dir)
+{
+	struct event ev = {.kind = EV_RENAME};
+
+	ev.rename.from_dir = INODE_ROOT;
+	ev.rename.to_dir = find(s, dir);
+	ev.rename.from = ev.rename.to = bytes_text(name);
+	OK(pair_step(s, &ev));
+}
+
+static void make_in(struct side *s, const char *dir, const char *name, enum inode_type type)
+{
+	struct event ev = {.kind = EV_MAKE};
+
+	ev.make.dir = find(s, dir);
+	ev.make.name = bytes_text(name);
+	ev.make.what = (struct make){.type = type, .mode = 0700};
+	OK(pair_step(s, &ev));
+}
+
+static void test_a_file_of_both_branches_is_moved(void **state)
+{
+	(void)state;
+	for (unsigned variant = 0; variant < VARIANTS; variant++) {
+		struct side *author = fork_and_restore(variant).author;
+
+		OK(pair_rename(author, "shared", "renamed"));
+		move(author, "renamed", "held");
+		come_back(author, variant);
+		assert_true(has_entry(&p.a, "held", "renamed"));
+		pair_fini(&p);
+	}
+}
+
+/* Only some records of these groups refer to the branch, so a group gets several vectors. */
+static void test_inodes_are_made_in_a_directory_of_a_branch(void **state)
+{
+	(void)state;
+	for (unsigned variant = 0; variant < VARIANTS; variant++) {
+		struct side *author = fork_and_restore(variant).author;
+
+		make_in(author, "held", "file", TYPE_FILE);
+		make_in(author, "held", "dir", TYPE_DIR);
+		come_back(author, variant);
+		assert_true(has_entry(&p.a, "held", "file") && has_entry(&p.a, "held", "dir"));
+		pair_fini(&p);
+	}
+}
+
+static void test_a_version_of_a_branch_is_promoted(void **state)
+{
+	(void)state;
+	for (unsigned variant = 0; variant < VARIANTS; variant++) {
+		struct side *author = fork_and_restore(variant).author;
+		struct shown copy;
+
+		OK(view_next(author->node->view, INODE_ROOT, bytes_text("file"), &copy));
+		copy.name[copy.name_len] = 0;
+		assert_non_null(strstr((const char *)copy.name, "conflict second"));
+		OK(pair_rename(author, (const char *)copy.name, "promoted"));
+		come_back(author, variant);
+		assert_true(inode_equal(find(&p.a, "promoted"), copy.id));
+		assert_int_equal(pair_conflicts(&p.a), 0);
+		pair_fini(&p);
+	}
+}
+
+static void test_the_branch_goes_on_after_the_cut(void **state)
+{
+	(void)state;
+	for (unsigned variant = 0; variant < VARIANTS; variant++) {
+		const struct forked f = fork_and_restore(variant);
+		struct inode_id made;
+
+		OK(pair_mkdir(f.held, "later", &made));
+		sync_with(f.author, f.held);
+		make_in(f.author, "later", "dir", TYPE_DIR);
+		come_back(f.author, variant);
+		assert_true(has_entry(&p.a, "later", "dir"));
+		pair_fini(&p);
+	}
+}
+
+/* The edit in the other branch keeps the file, because the author has not seen it. */
+static void test_a_file_of_both_branches_is_removed(void **state)
+{
+	(void)state;
+	for (unsigned variant = 0; variant < LOSES_INDEX; variant++) {
+		struct side *author = fork_and_restore(variant).author;
+		struct shown at;
+
+		OK(pair_unlink_name(author, "shared"));
+		come_back(author, variant);
+		OK(pair_lookup(&p.a, "shared", &at));
+		pair_fini(&p);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_a_file_of_both_branches_is_moved),
+		cmocka_unit_test(test_inodes_are_made_in_a_directory_of_a_branch),
+		cmocka_unit_test(test_a_version_of_a_branch_is_promoted),
+		cmocka_unit_test(test_the_branch_goes_on_after_the_cut),
+		cmocka_unit_test(test_a_file_of_both_branches_is_removed),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
