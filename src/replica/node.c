@@ -201,6 +201,13 @@ static enum err store_clock(struct node *n)
 	return kv_put(n->kv, step_key_view(&k), wr_view(&w));
 }
 
+/* Return true if the stored tree may lack the unpublished records.  Only log_settled() finds out
+ * whether the own incarnation follows bundles that are not accepted. */
+static bool may_hide_own_records(struct node *n)
+{
+	return outbox_count(n->outbox) && (!log_settled(n->log) || log_own_limited(n->log));
+}
+
 enum err node_load(struct node *n)
 {
 	struct step_key k;
@@ -237,8 +244,8 @@ enum err node_load(struct node *n)
 	outbox_set_clock(n->outbox, op, t);
 	if (!e)
 		e = outbox_load(n->outbox);
-	if (!e && outbox_count(n->outbox) && log_own_limited(n->log))
-		log_unsettle(n->log); /* they are left out, and the journal may tell of new trust */
+	if (!e && may_hide_own_records(n))
+		log_unsettle(n->log); /* the rest of the journal may get them accepted */
 	if (!e)
 		e = node_git_load(n);
 	if (!e)

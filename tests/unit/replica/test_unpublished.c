@@ -267,6 +267,81 @@ static void test_a_file_of_both_branches_is_removed(void **state)
 	}
 }
 
+/* ---- records that the tree hides ---- */
+
+/* Let the load end, and crash with an index that has the state before that. */
+static void crash_with_older_index(struct side *s)
+{
+	struct kv *rows = pair_rows_copy(s->kv);
+	const uint32_t indexed = s->frames_count;
+	const uint64_t ended = log_current(s->node->log);
+
+	pair_unlink(&p);
+	OK(pair_step(s, &(struct event){.kind = EV_TICK}));
+	assert_int_not_equal(log_current(s->node->log), ended);
+	pair_stop(s);
+	s->hold_bundles = false;
+	s->kv = rows;
+	s->node = pair_replay(s, indexed, s->frames_count, rows);
+	OK(pair_step(s, &(struct event){.kind = EV_START}));
+}
+
+/* B makes a directory, is retired, and loads a checkpoint.  Its next incarnation is accepted. */
+static void hide_and_crash(bool has_dropped_bundles)
+{
+	struct inode_id made;
+	struct shown at;
+
+	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
+	pair_put(&p.b, "file", bytes_text("base"));
+	pass(2);
+	const struct side image = p.b;
+
+	if (has_dropped_bundles)
+		pair_edit(&p.b, "file", bytes_text("seen"));
+	pass(2);
+	pair_unlink(&p);
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_ADMIT,
+				     .member = {MEMBER_RETIRE, p.b.config.device.pub, ROLE_NONE}}));
+	pair_put(&p.a, "new", bytes_text("base"));
+	checkpoint();
+	if (has_dropped_bundles) {
+		pair_put_back(&p.b, &image);
+		pair_start(&p.b);
+		OK(pair_mkdir(&p.b, "one", &made));
+		publish(&p.b);
+		OK(pair_mkdir(&p.b, "two", &made));
+		publish(&p.b);
+		pair_stop(&p.b);
+		p.b.moved = true;
+		pair_start(&p.b);
+	}
+	p.b.hold_bundles = true;
+	OK(pair_mkdir(&p.b, "hidden", &made));
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	load_without_publishing(&p.b);
+	assert_int_equal(pair_lookup(&p.b, "hidden", &at), ERR_NOENT);
+	crash_with_older_index(&p.b);
+	pair_link(&p);
+	pass(10);
+	OK(pair_lookup(&p.a, "hidden", &at));
+	assert_same_tree(&p.b);
+	pair_fini(&p);
+}
+
+static void test_the_roster_had_limited_the_incarnation(void **state)
+{
+	(void)state;
+	hide_and_crash(false);
+}
+
+static void test_the_incarnation_had_followed_dropped_bundles(void **state)
+{
+	(void)state;
+	hide_and_crash(true);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -275,6 +350,8 @@ int main(void)
 		cmocka_unit_test(test_a_version_of_a_branch_is_promoted),
 		cmocka_unit_test(test_the_branch_goes_on_after_the_cut),
 		cmocka_unit_test(test_a_file_of_both_branches_is_removed),
+		cmocka_unit_test(test_the_roster_had_limited_the_incarnation),
+		cmocka_unit_test(test_the_incarnation_had_followed_dropped_bundles),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
