@@ -342,7 +342,8 @@ static bool is_usable(void *node, const struct checkpoint_id *id)
 }
 
 /* Return true if a checkpoint's author is an admin with a report, and no admin has adopted it.  The
- * author may have withdrawn it, so another member's word must not count. */
+ * author may have withdrawn it, so another member's word must not count.  An author's report names
+ * its own checkpoint as the earlier one only if that was its base, and was lost. */
 static bool awaits_author(struct node *n, const struct checkpoint_id *id)
 {
 	const struct node_checkpoint *c = n->checkpoint;
@@ -355,8 +356,11 @@ static bool awaits_author(struct node *n, const struct checkpoint_id *id)
 		if (m->role == ROLE_ADMIN &&
 		    checkpoint_format_compare(&reports_of(c->reports, &m->device)->base, id) >= 0)
 			return false;
-	return x && roster_role(n->roster, &x->head.author) == ROLE_ADMIN &&
-	       reports_of(c->reports, &x->head.author)->serial;
+	if (!x || roster_role(n->roster, &x->head.author) != ROLE_ADMIN)
+		return false;
+	const struct checkpoint_report *r = reports_of(c->reports, &x->head.author);
+
+	return r->serial && !is_same(&r->earlier, id);
 }
 
 static bool may_follow(void *node, const struct checkpoint_id *id)
@@ -991,6 +995,10 @@ enum err node_checkpoint_on_message(struct node *n, struct event *ev)
 		return e == ERR_VERSION ? ERR_OK : fail(ERR_MALFORMED);
 	if (!n->config.io.read || from->joining || from->we_join)
 		return ERR_OK;
+	if (m.kind == CHECKPOINT_REPORTS)
+		part_sync_note_reporter(&c->sync, &from->device);
+	if (m.kind == CHECKPOINT_REPORTS && c->is_behind && !c->job)
+		node_checkpoint_wake(n);
 	if (m.kind == CHECKPOINT_INDEX || m.kind == CHECKPOINT_REPORTS)
 		return reports_on_message(c->reports, &n->step, from, &m);
 	if (m.kind != CHECKPOINT_ASK && !c->job)

@@ -12,17 +12,34 @@ static_assert(WINDOW <= CHECKPOINT_ASK_MAX, "one message can fill the window");
 void part_sync_fini(struct part_sync *p)
 {
 	wr_fini(&p->deniers);
+	wr_fini(&p->reporters);
+}
+
+static bool is_listed(const struct wr *list, const struct device_id *device)
+{
+	for (size_t at = 0; at < list->len; at += sizeof(device->b))
+		if (memcmp(list->at + at, device->b, sizeof(device->b)) == 0)
+			return true;
+	return false;
+}
+
+static void add_device(struct wr *list, const struct device_id *device)
+{
+	if (list->bad)
+		wr_fini(list);
+	if (!is_listed(list, device))
+		wr_bytes(list, BYTES_OF(device->b));
+}
+
+void part_sync_note_reporter(struct part_sync *p, const struct device_id *device)
+{
+	add_device(&p->reporters, device);
 }
 
 static bool has_denied(const struct part_sync *p, const struct device_id *device,
 		       const struct checkpoint_id *id)
 {
-	if (checkpoint_format_compare(id, &p->denied))
-		return false;
-	for (size_t at = 0; at < p->deniers.len; at += sizeof(device->b))
-		if (memcmp(p->deniers.at + at, device->b, sizeof(device->b)) == 0)
-			return true;
-	return false;
+	return !checkpoint_format_compare(id, &p->denied) && is_listed(&p->deniers, device);
 }
 
 static void note_denial(struct part_sync *p, const struct device_id *device,
@@ -30,11 +47,28 @@ static void note_denial(struct part_sync *p, const struct device_id *device,
 {
 	if (checkpoint_format_compare(id, &reports_own(p->reports)->base))
 		return;
-	if (p->deniers.bad || checkpoint_format_compare(id, &p->denied))
+	if (checkpoint_format_compare(id, &p->denied))
 		wr_fini(&p->deniers);
 	p->denied = *id;
-	if (!has_denied(p, device, id))
-		wr_bytes(&p->deniers, BYTES_OF(device->b));
+	add_device(&p->deniers, device);
+}
+
+static bool names(const struct checkpoint_report *r, const struct checkpoint_id *id)
+{
+	return !checkpoint_format_compare(&r->base, id) ||
+	       (!checkpoint_format_compare(&r->candidate, id) && r->verdict != VERDICT_MISMATCH);
+}
+
+/* Return true if a member has itself said that it has neither a checkpoint nor a later base.  A
+ * report that is stored here, or that another member has relayed, may be outdated. */
+static bool lacks(const struct part_sync *p, const struct device_id *device,
+		  const struct checkpoint_id *id)
+{
+	const struct checkpoint_report *r = reports_of(p->reports, device);
+
+	if (checkpoint_format_compare(&r->base, id) > 0)
+		return false;
+	return names(r, id) ? has_denied(p, device, id) : is_listed(&p->reporters, device);
 }
 
 bool part_sync_is_base_lost(const struct part_sync *p)
@@ -46,12 +80,10 @@ bool part_sync_is_base_lost(const struct part_sync *p)
 		return false;
 	for (uint32_t k = 0; k < roster_count(p->roster); k++) {
 		const struct roster_member *m = roster_at(p->roster, k);
-		const struct checkpoint_report *r = reports_of(p->reports, &m->device);
-		const int order = checkpoint_format_compare(&r->base, &own->base);
 
-		if (m->role == ROLE_NONE || m->sheet || r == own)
+		if (m->role == ROLE_NONE || m->sheet || reports_of(p->reports, &m->device) == own)
 			continue;
-		if (order > 0 || (!order && !has_denied(p, &m->device, &own->base)))
+		if (!lacks(p, &m->device, &own->base))
 			return false;
 	}
 	return true;
@@ -60,11 +92,7 @@ bool part_sync_is_base_lost(const struct part_sync *p)
 static bool offers(const struct part_sync *p, const struct peer *peer,
 		   const struct checkpoint_id *id)
 {
-	const struct checkpoint_report *r = reports_of(p->reports, &peer->device);
-
-	return reports_listens(peer) &&
-	       (!checkpoint_format_compare(&r->base, id) ||
-		(!checkpoint_format_compare(&r->candidate, id) && r->verdict != VERDICT_MISMATCH));
+	return reports_listens(peer) && names(reports_of(p->reports, &peer->device), id);
 }
 
 /* Take turns by session number, and begin with a peer that has not denied having the checkpoint,

@@ -25,13 +25,16 @@ struct part_sync { /* set the first five members, which are borrowed, and zero t
 	uint64_t due_usec; /* of the answer, or of the next attempt */
 	struct checkpoint_id denied; /* the base in this device's report, at the last denial */
 	struct wr deniers; /* the ids of the devices that have answered that they lack it */
+	struct wr reporters; /* the ids of the peers that have sent reports since the start */
 };
 void part_sync_fini(struct part_sync *p);
 
 /* Return true if the checkpoint is complete here, or a connected member says that it has it. */
 bool part_sync_is_available(const struct part_sync *p, const struct checkpoint_id *id);
-/* Return true if no member has the base that this device's report names.  Each has then denied
- * having it, or reports only older ones. */
+/* Note that a peer has sent its reports, which include its own newest one. */
+void part_sync_note_reporter(struct part_sync *p, const struct device_id *device);
+/* Return true if no member has the base that this device's report names.  Each has then been
+ * connected since the start, and has denied having it or reported only older ones. */
 bool part_sync_is_base_lost(const struct part_sync *p);
 /*
  * Fetch a checkpoint.  Returns ERR_OK with *ret once it is complete, and ERR_AGAIN until then: call

@@ -354,6 +354,102 @@ static void test_a_late_revocation_leaves_the_base(void **state)
 	assert_same(&p.a, c);
 }
 
+static uint64_t reported_base(struct side *s)
+{
+	struct checkpoint_member m;
+
+	for (uint32_t k = 0; node_checkpoint_next_member(s->node, &k, &m);)
+		if (m.is_self)
+			return m.base;
+	return 0;
+}
+
+static void restore(struct side *s, const struct side *image)
+{
+	pair_unlink(&p);
+	pair_put_back(s, image);
+	pair_start(s);
+}
+
+/* Let the peer of a restored device give it back its own report, and no other. */
+static void echo_report(struct side *to, const struct checkpoint_id *base)
+{
+	const struct checkpoint_report report = {.folder = to->config.folder,
+						 .device = to->config.device.pub,
+						 .serial = UINT64_C(1) << 41,
+						 .base = *base};
+	auto_wr raw = {0};
+	auto_wr message = {0};
+
+	checkpoint_format_put_report(&raw, &report, &to->config.device);
+	wr_u8(&message, WIRE_CHECKPOINT);
+	checkpoint_format_put_message(
+		&message,
+		&(struct checkpoint_message){.kind = CHECKPOINT_REPORTS, .bytes = wr_view(&raw)});
+	pair_send(to, wr_view(&message));
+	go_on();
+}
+
+static void test_a_base_is_not_given_up_while_a_member_is_absent(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER, NEVER);
+	struct side *c = pair_add(&p, "third");
+
+	pair_let_in(&p.a, c, ROLE_READER);
+	go_on();
+	pair_meet(&p.a, &p.b);
+	churn(&p.a, 3);
+	const struct side image_b = p.b, image_c = *c;
+	const uint64_t session = pair_connect(&p.a, c);
+
+	request(&p.a);
+	const struct checkpoint_id base = node_base_id(p.b.node);
+
+	assert_int_equal(base.number, 1);
+	pair_disconnect(&p, session);
+	restore(&p.b, &image_b);
+	restore(c, &image_c);
+	pair_meet(&p.b, c);
+	go_on();
+	echo_report(&p.b, &base);
+	assert_int_equal(reported_base(&p.b), 1);
+	assert_true(status(&p.b).is_behind);
+	pair_meet(&p.a, &p.b);
+	go_on();
+	assert_int_equal(status(&p.b).base, 1);
+}
+
+static void test_its_author_loads_a_lost_base_that_turns_up(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER, NEVER);
+	const struct side image_a = p.a, image_b = p.b;
+
+	churn(&p.b, 3);
+	request(&p.a);
+	const struct checkpoint_id base = node_base_id(p.a.node);
+	struct side *newer_backup = pair_copy(&p.b);
+
+	restore(&p.a, &image_a);
+	restore(&p.b, &image_b);
+	pair_link(&p);
+	go_on();
+	echo_report(&p.a, &base);
+	assert_int_equal(reported_base(&p.a), 0);
+	assert_false(status(&p.a).is_behind);
+
+	pair_unlink(&p);
+	pair_stop(&p.b);
+	pair_stop(&p.a);
+	pair_start(&p.a);
+	pair_start(newer_backup);
+	pair_meet(&p.a, newer_backup);
+	go_on();
+	assert_int_equal(status(&p.a).base, 1);
+	assert_same(&p.a, newer_backup);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
@@ -370,6 +466,8 @@ int main(void)
 		TEST(test_a_wrong_checkpoint_is_reported_and_not_used),
 		TEST(test_an_older_version_suspends_them),
 		TEST(test_a_late_revocation_leaves_the_base),
+		TEST(test_a_base_is_not_given_up_while_a_member_is_absent),
+		TEST(test_its_author_loads_a_lost_base_that_turns_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
