@@ -62,6 +62,8 @@ void oracle_init(struct world *w)
 	w->oracle->dots = map_new();
 	w->oracle->contents = map_new();
 	w->oracle->hashes = map_new();
+	w->oracle->skippable = map_new();
+	assert(w->oracle->skippable);
 	assert(w->oracle->plain && w->oracle->dots && w->oracle->contents && w->oracle->hashes);
 }
 
@@ -95,6 +97,7 @@ void oracle_fini(struct world *w)
 	map_free(o->dots);
 	blobs_free(o->contents);
 	map_free(o->hashes);
+	map_free(o->skippable);
 	free(o);
 }
 

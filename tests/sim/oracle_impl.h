@@ -15,7 +15,6 @@ struct seen { /* a bundle that left the sealer of its author */
 	uint64_t at; /* journal offset */
 	bool may_be_lost, lie;
 	bool precedes_load; /* its author has loaded a checkpoint since */
-	bool may_be_skipped; /* that checkpoint lacked it, and may have dropped its files */
 	/* Whether a node held it, and which one when: verdict.c. */
 	bool held;
 	uint32_t asked_of;
@@ -49,6 +48,7 @@ struct oracle {
 	struct map *contents; /* manifest -> struct blob *, its content */
 	struct map *hashes; /* sum of some bytes -> hash_blake() of them */
 	struct map *dots; /* dot -> hash of the record that travels under it */
+	struct map *skippable; /* the dots for returning_may_be_skipped() */
 	struct seen *bundles;
 	uint32_t bundles_count, bundles_room;
 	struct closed *closed;

@@ -17,6 +17,53 @@
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_rescue.h"
+#include "replica/tree/cells.h"
+
+bool returning_may_be_skipped(const struct world *w, const struct record *r)
+{
+	struct bytes unused;
+
+	return map_get(w->oracle->skippable,
+		       (struct bytes){(const uint8_t *)&r->dot, sizeof(r->dot)}, &unused);
+}
+
+/* Return true if a loaded tree lacks an inode, and no record after the checkpoint can create it. */
+static bool is_dropped(const struct simnode *n, struct inode_id id)
+{
+	const struct oracle *o = n->w->oracle;
+	auto_inode inode = {0};
+
+	if (inode_equal(id, INODE_ROOT) || cells_inode(node_view(n->node), id, &inode))
+		return false;
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (r->kind == REC_INODE && inode_equal(r->inode, id))
+				return checkpointing_base_has(n, s) ||
+				       returning_may_be_skipped(n->w, r);
+	return true;
+}
+
+static bool refers_to_dropped(const struct simnode *n, const struct record *r)
+{
+	if (r->kind == REC_INODE)
+		return (r->ino.has_origin && is_dropped(n, r->ino.origin_inode)) ||
+		       (r->ino.has_birth && is_dropped(n, r->ino.birth.parent));
+	if (r->kind == REC_LINK && r->link.has_place && is_dropped(n, r->link.place.parent))
+		return true;
+	if (r->kind == REC_LINK && r->link.has_prev && is_dropped(n, r->link.prev.parent))
+		return true;
+	return is_dropped(n, r->inode);
+}
+
+static void note_skippable(const struct simnode *n, const struct seen *s)
+{
+	for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+		if (refers_to_dropped(n, r) &&
+		    map_put(n->w->oracle->skippable,
+			    (struct bytes){(const uint8_t *)&r->dot, sizeof(r->dot)},
+			    bytes_text("")))
+			abort();
+}
 
 void returning_loaded(struct simnode *n)
 {
@@ -26,16 +73,22 @@ void returning_loaded(struct simnode *n)
 	n->awaits_rescue = false;
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		s->precedes_load |= s->node == n->no;
-		s->may_be_skipped |= s->node == n->no && !checkpointing_base_has(n, s);
+		if (s->node == n->no && !checkpointing_base_has(n, s))
+			note_skippable(n, s);
 	}
 }
 
-static bool has_record(const struct seen *s, struct dot dot)
+/* Check a saved edit against a record in the bundles of the checkpoint. */
+static void check_not_saved(struct simnode *n, const struct record *r,
+			    const struct rescue_entry *saved)
 {
-	for (uint32_t k = 0; k < s->b->count; k++)
-		if (dot_compare(s->b->records[k].dot, dot) == 0)
-			return true;
-	return false;
+	if (returning_may_be_skipped(n->w, r))
+		return;
+	if (dot_compare(r->dot, saved->dot) == 0) /* I1 */
+		world_fail(n->w, "node %u: saves an edit that the checkpoint has", n->no);
+	if (saved->is_new && r->kind == REC_CONTENT &&
+	    inode_equal(r->inode, saved->self.inode)) /* I2 */
+		world_fail(n->w, "node %u: takes a known file for a new one", n->no);
 }
 
 void returning_saved(struct simnode *n, const struct compact_entry *entry)
@@ -53,15 +106,10 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		if (n->liar || s->lie || s->may_be_skipped || !checkpointing_load_has(n, s))
+		if (n->liar || s->lie || !checkpointing_load_has(n, s))
 			continue;
-		if (has_record(s, saved.dot)) /* I1 */
-			world_fail(n->w, "node %u: saves an edit that the checkpoint has", n->no);
-		for (uint32_t k = 0; k < s->b->count && saved.is_new; k++) /* I2 */
-			if (s->b->records[k].kind == REC_CONTENT &&
-			    inode_equal(s->b->records[k].inode, saved.self.inode))
-				world_fail(n->w, "node %u: takes a known file for a new one",
-					   n->no);
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			check_not_saved(n, r, &saved);
 	}
 }
 
@@ -182,6 +230,17 @@ static bool precedes_return_to_base(const struct simnode *n, const struct seen *
 	return n->gave_up_base && (s->precedes_load || !n->node || !node_base_get(n->node));
 }
 
+static bool has_skippable_record(const struct world *w, uint64_t inc)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (uint32_t k = 0; s->b->head.inc == inc && k < s->b->count; k++)
+			if (returning_may_be_skipped(w, &s->b->records[k]))
+				return true;
+	return false;
+}
+
 /* A member whose changes are held back loads the next checkpoint, and saves them like the others.
  * So does a joiner that has written to an older tree, which it got from an outdated device, and
  * a member that has written while it did not use its base. */
@@ -190,7 +249,8 @@ static bool is_outdated(const struct world *w, const struct seen *s)
 	const struct simnode *n = &w->nodes[s->node];
 
 	return n->was_restored || n->removed || (n->has_loaded && plan_brakes(w->p)) ||
-	       (s->may_be_skipped && w->p->nodes[s->node].late) || precedes_return_to_base(n, s);
+	       (w->p->nodes[s->node].late && has_skippable_record(w, s->b->head.inc)) ||
+	       precedes_return_to_base(n, s);
 }
 
 bool returning_may_be_outdated(const struct world *w, uint64_t inc)

@@ -9,6 +9,9 @@
 void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
 void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */
 
+/* Return true if the author of a record has loaded a checkpoint that lacked the record, and had
+ * dropped a file or directory that it refers to. */
+bool returning_may_be_skipped(const struct world *w, const struct record *r);
 /* Return true if a load explains why no member has applied a version with acknowledged contents. */
 bool returning_explains(struct world *w, const struct closed *c);
 /* Return true if the author of a log may have missed a checkpoint, which may therefore have dropped

@@ -12,6 +12,7 @@
 #include "oracle_impl.h"
 #include "purging.h"
 #include "replica/node_impl.h"
+#include "replica/rescue/unseen.h"
 #include "replica/tree/conflicts.h"
 #include "replica/tree/history.h"
 #include "replica/tree/past.h"
@@ -537,14 +538,14 @@ static bool has(const struct simnode *n, const struct tree *t, const struct reco
 
 /* Return true if the author of a bundle cannot save its versions as conflict copies: it was revoked
  * before it loaded a checkpoint, or it was removed and has not returned to load one. */
-static bool is_never_rescued(const struct world *w, const struct seen *in)
+static bool is_never_rescued(const struct world *w, const struct seen *in, const struct record *r)
 {
 	const struct simnode *author = &w->nodes[in->node];
 
 	if (!author->removed)
 		return false;
 	if (in->precedes_load)
-		return in->may_be_skipped && !author->was_only_retired;
+		return returning_may_be_skipped(w, r) && !author->was_only_retired;
 	return !world_counts(w, in->node);
 }
 
@@ -556,7 +557,7 @@ static bool is_former_members_edit(const struct simnode *n, const struct told *v
 	struct walk versions = history_versions(r->inode, r->t);
 	auto_past past = {0};
 
-	return n->w->counts[COUNT_ADOPTED] && is_never_rescued(n->w, version->in) &&
+	return n->w->counts[COUNT_ADOPTED] && is_never_rescued(n->w, version->in, r) &&
 	       history_versions_next(node_view(n->node), &versions, &past) &&
 	       history_is_skipped(&past) && bytes_equal(past.h.content, r->content.content);
 }
@@ -792,15 +793,38 @@ bool oracle_has_contents(struct world *w, const struct record *r, const struct h
 	       memcmp(&own, sum, sizeof(own)) == 0;
 }
 
-/* What was rejected has been told to the others all the same. */
+/* Return true if a node has a bundle in quarantine because of a rejection.  A bundle that only a
+ * retirement keeps there does not count, because its author must save copies. */
+static bool is_kept_as_rejected(const struct simnode *n, const struct seen *s)
+{
+	const struct bundle_tag wanted = bundle_tag_of(&s->b->hash);
+	const struct simnode *author = &n->w->nodes[s->node];
+	struct log *log = n->node->log;
+
+	for (uint32_t k = 0; author->rejected && k < log_unapplied(log); k++) {
+		const struct where in = log_unapplied_at(log, k)->in;
+		const struct bundle_tag tag = log_tag(log, in);
+
+		if (memcmp(&tag, &wanted, sizeof(tag)) != 0)
+			continue;
+		return !author->was_only_retired ||
+		       in.seq > unseen_retired(log, n->node->roster, log_find(log, in.inc), NULL);
+	}
+	return false;
+}
+
+/* Return true if closed contents are in an accepted bundle, or in a rejected one of their author
+ * that can still be accepted. */
 static bool published(struct world *w, const struct closed *c)
 {
 	struct oracle *o = w->oracle;
 
 	for (uint32_t k = 0; k < o->bundles_count; k++) {
-		const struct bundle *b = o->bundles[k].b;
-		bool counts =
-			oracle_holds(&w->nodes[0], &o->bundles[k]) || w->nodes[c->node].rejected;
+		struct seen *s = &o->bundles[k];
+		const struct bundle *b = s->b;
+		const bool counts = oracle_holds(&w->nodes[0], s) ||
+				    (s->node == c->node && is_kept_as_rejected(&w->nodes[0], s));
+
 		for (uint32_t j = 0; counts && j < b->count; j++)
 			if (oracle_has_contents(w, &b->records[j], &c->sum))
 				return true;
