@@ -13,7 +13,7 @@
  * All rounds of one job judge by the same time and vectors.  Versions that arrive meanwhile can
  * only take over blocks from versions that the job retains, so a busy folder cannot keep it
  * fetching.  A node is lost when its block is not here, and every other member has answered that it
- * does not have it.
+ * does not have it.  A member may get it later, so each job asks again while versions stay for it.
  */
 #include "replica/node_collect.h"
 #include "base/map.h"
@@ -54,6 +54,7 @@ struct job {
 	const struct vector *awaited;
 	struct missing *wants;
 	uint32_t wants_count, wants_capacity, wants_settled;
+	uint32_t wants_lost; /* that the round has treated as lost already */
 };
 
 struct outcome {
@@ -214,7 +215,7 @@ static enum err on_unread(void *node, const struct missing *block, bool *ret_los
 		return ERR_OK;
 	}
 	*ret_lost = is_lost(n, &block->name);
-	if (*ret_lost || job->wants_count == WANTS_MAX)
+	if (job->wants_count == WANTS_MAX || (*ret_lost && job->wants_lost == WANTS_MAX / 2))
 		return ERR_OK;
 	struct missing *wants =
 		room_for_one(job->wants, job->wants_count, &job->wants_capacity, sizeof(*wants));
@@ -223,6 +224,7 @@ static enum err on_unread(void *node, const struct missing *block, bool *ret_los
 		return fail(ERR_NOMEM);
 	job->wants = wants;
 	wants[job->wants_count++] = *block;
+	job->wants_lost += *ret_lost;
 	return ERR_OK;
 }
 
@@ -291,6 +293,7 @@ static bool has_progressed(struct node *n)
 {
 	struct node_collect *c = n->collect;
 	bool progressed = false;
+	uint32_t lost = 0;
 
 	for (uint32_t k = 0; k < c->job.wants_count; k++) {
 		const struct hash *name = &c->job.wants[k].name;
@@ -298,9 +301,10 @@ static bool has_progressed(struct node *n)
 
 		if (came && c->refusals)
 			(void)map_del(c->refusals, BYTES_OF(name->b));
-		progressed |= came || is_lost(n, name);
+		progressed |= came;
+		lost += is_lost(n, name);
 	}
-	return progressed;
+	return progressed || lost > c->job.wants_lost;
 }
 
 /* ---- the schedule ---- */
@@ -506,7 +510,7 @@ static enum err begin_round(struct node *n)
 {
 	struct job *job = &n->collect->job;
 
-	job->wants_count = job->wants_settled = 0;
+	job->wants_count = job->wants_settled = job->wants_lost = 0;
 	job->round_usec = n->step.now;
 	job->steps = 0;
 	job->round = collect_new(&job->config);

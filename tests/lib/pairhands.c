@@ -10,7 +10,7 @@
 #undef fail
 
 #define NODE_ENTRIES 16u /* of the nodes that this sealer makes */
-#define ENTRIES_MAX 256u
+#define ENTRIES_MAX 320u
 #define MISSING_MAX 64u
 
 /* Room for one more at the end of an array. */
@@ -127,7 +127,7 @@ struct job {
 	struct node_keys keys;
 	struct entry level[ENTRIES_MAX];
 	uint32_t count;
-	struct sealed_piece fresh[ENTRIES_MAX + NODE_ENTRIES];
+	struct sealed_piece fresh[2 * ENTRIES_MAX];
 	uint32_t fresh_count;
 	struct missing missing[MISSING_MAX];
 	uint32_t missing_count;
@@ -216,8 +216,8 @@ static enum err walk(struct job *j)
 	return ERR_OK;
 }
 
-/* One level of nodes over too many chunks. */
-static void raise_level(struct job *j)
+/* One level of nodes over too many entries. */
+static void raise_level(struct job *j, uint8_t depth)
 {
 	uint32_t up = 0;
 
@@ -228,7 +228,7 @@ static void raise_level(struct job *j)
 		for (uint32_t k = 0; k < n; k++)
 			x.len += j->level[from + k].len;
 		node_id(j->keys.id_key, &j->level[from], n, &x.id);
-		node_encode(&plain, 0, &j->level[from], n);
+		node_encode(&plain, depth, &j->level[from], n);
 		store(j, SEAL_NODE, wr_view(&plain), &x);
 		wr_fini(&plain);
 		j->level[up++] = x;
@@ -254,10 +254,8 @@ static enum err seal(struct job *j)
 		return e;
 	for (uint32_t k = 0; k < j->count; k++)
 		m.holes += j->level[k].kind == ENTRY_HOLE ? j->level[k].len : 0;
-	if (j->count > MANIFEST_ROOT_MAX) {
-		raise_level(j);
-		m.depth = 1;
-	}
+	while (j->count > MANIFEST_ROOT_MAX)
+		raise_level(j, m.depth++);
 	m.count = j->count;
 	memcpy(m.at, j->level, m.count * sizeof(m.at[0]));
 	manifest_encode(&j->manifest, &m);

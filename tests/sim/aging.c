@@ -216,13 +216,32 @@ static bool lacks_manifest_node(struct simnode *n, struct bytes manifest)
 	return false;
 }
 
-static void mark_earlier_versions(struct simnode *n, struct inode_id file)
+/* Mark the versions that precede a timestamp, in the history and in the files without a name. */
+static void mark_earlier_versions(struct simnode *n, uint64_t t)
 {
-	struct walk versions = history_versions(file, UINT64_MAX);
+	struct view *v = node_view(n->node);
+	struct rkey at = {0};
 	auto_past version = {0};
+	auto_inode file = {0};
 
-	while (history_versions_next(node_view(n->node), &versions, &version))
-		mark_live(n->w, version.h.content);
+	for (enum history_found found; (found = history_scan(v, &at, NULL, &version));)
+		if (found == HISTORY_FOUND_VERSION && version.h.o.t < t)
+			mark_live(n->w, version.h.content);
+	for (struct inode_id id = {0, 0}; !holding_next(v, &id);)
+		for (uint32_t k = 0; cells_inode(v, id, &file) && k < file.heads_count; k++)
+			if (file.heads[k].o.t < t)
+				mark_live(n->w, file.heads[k].content);
+}
+
+/* Return the latest timestamp of a file's current versions. */
+static uint64_t written_t(struct view *v, struct inode_id id)
+{
+	auto_inode file = {0};
+	uint64_t t = 0;
+
+	for (uint32_t k = 0; cells_inode(v, id, &file) && k < file.heads_count; k++)
+		t = MAX(t, file.heads[k].o.t);
+	return t;
 }
 
 /* Mark the blocks of all files that have a name, also of those hidden behind equal ones. */
@@ -240,7 +259,7 @@ static void mark_files(struct simnode *n)
 
 			mark_live(n->w, manifest);
 			if (lacks_manifest_node(n, manifest))
-				mark_earlier_versions(n, id);
+				mark_earlier_versions(n, written_t(v, id));
 		}
 	}
 	wr_fini(&file.versions);

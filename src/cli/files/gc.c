@@ -168,7 +168,8 @@ static enum exits collect(json_t *result, int64_t older_than_ms, bool dry_run)
 /* History within its retention time is not asked for, so it is no failure that it stays. */
 static enum exits outcome(const json_t *result)
 {
-	static const char *const reasons[] = {"unacknowledged", "unread", "mass_changes"};
+	static const char *const reasons[] = {"unacknowledged", "unread", "unreadable",
+					      "mass_changes"};
 	const json_t *retained = json_object_get(result, "retained");
 	const char *name = field_text(result, "name");
 	bool blocked = json_array_size(json_object_get(retained, "members")) ||

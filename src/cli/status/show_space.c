@@ -287,6 +287,26 @@ static void print_retained(const json_t *retained, const char *folder)
 	}
 }
 
+/* Name the file for which older versions stay, because no member has its list of chunks. */
+static void print_unreadable(const json_t *retained)
+{
+	const uint64_t bytes = field_number(retained, "unreadable");
+	const char *path = field_text(retained, "unreadable_file");
+
+	if (!bytes)
+		return;
+	if (!*path) {
+		output_say("  not freed: %s stays until all members have confirmed that an "
+			   "unreadable file was removed or replaced",
+			   format_bytes(bytes).text);
+		return;
+	}
+	output_say("  not freed: %s may be part of %s, which no member can read",
+		   format_bytes(bytes).text, output_quote(path));
+	output_say("    To get the file back: invite the device that wrote it again");
+	output_say("    To give it up and free the space: remove or replace the file");
+}
+
 /* Name the members that the unacknowledged versions wait for. */
 static void print_unacknowledged(const json_t *folder)
 {
@@ -345,6 +365,7 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 		output_say(
 			"  a helper finds its garbage only in a real run, by asking the members");
 	print_retained(retained, name);
+	print_unreadable(retained);
 	print_unacknowledged(folder);
 	show_checkpoints_collected(folder);
 	output_say("  the store takes %s",

@@ -146,6 +146,16 @@ static json_t *blockers_json(struct node *n, bool of_answer)
 
 /* ---- the breakdown ---- */
 
+static void put_unreadable(json_t *object, struct node *n, const struct collect_result *result)
+{
+	char path[PATH_MAX];
+
+	put(object, "unreadable", result->bytes[COLLECT_PREDECESSOR]);
+	if (result->bytes[COLLECT_PREDECESSOR] &&
+	    !view_path(node_view(n), result->unreadable_file, path, sizeof(path)))
+		tell_put(object, "unreadable_file", path + 1);
+}
+
 /* Describe why old versions stay.  Call it under the folder lock. */
 static json_t *retained_json(struct node *n, const struct collect_result *result, bool of_answer)
 {
@@ -161,7 +171,8 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	put(object, "held_changes", bytes[COLLECT_HELD]);
 	put(object, "mass_changes", bytes[COLLECT_ALERT]);
 	put(object, "open", bytes[COLLECT_OPEN]);
-	put(object, "unread", bytes[COLLECT_UNREAD] + bytes[COLLECT_PREDECESSOR]);
+	put(object, "unread", bytes[COLLECT_UNREAD]);
+	put_unreadable(object, n, result);
 	(void)json_object_set_new(object, "members", blockers_json(n, of_answer));
 	(void)json_object_set_new(object, "needs_admin", json_boolean(lists.needs_admin));
 	return object;

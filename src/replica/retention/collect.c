@@ -5,7 +5,9 @@
  *	LIST       list the stored blocks; only these can be dropped
  *	SEALERS    wait for versions whose sealing began before the write barrier was on
  *	CONFLICTS  find the bases of conflicts
- *	FILES      mark the heads of all files, with or without a name
+ *	FILES      mark the heads of the files that have a name, or whose removal is not stable
+ *	EDITABLE   mark the versions in the history whose end is not stable
+ *	REMOVED    mark the heads of the other files
  *	HISTORY    mark the retained versions and those of held changes; delete the expired rows
  *	RESCUED    mark the edits that wait to be written into a loaded checkpoint
  *	TALLY      add up the classes, and choose the superseded versions that make enough space
@@ -20,8 +22,11 @@
  * stay as COLLECT_UNREAD, and the caller fetches the nodes for the next round.
  *
  * A node that no member has must not stop all collection, but a former member may return with it.
- * While a current version lacks a node, the expired versions of its file therefore stay as
- * COLLECT_PREDECESSOR.
+ * The node may refer to blocks of any version that its author knew, in any file.  While a version
+ * lacks a node, the expired versions with an earlier timestamp therefore stay as
+ * COLLECT_PREDECESSOR.  Later versions are collected as usual.  Only the versions that a member may
+ * still edit count for this, because an edit inherits the nodes of its base.  A node that several
+ * of them share may be found through only one, which is enough: it is no younger than any of them.
  *
  * After loading a checkpoint, the versions that a device does not know yet count as missing nodes.
  *
@@ -30,6 +35,7 @@
  * nothing while it lacks a node of a current version that no keeper has promised.
  *
  * I1  a block is judged or dropped only while no manifest node waits to be followed
+ * I2  the versions that a member may still edit are marked before any other version is judged
  */
 #include "replica/retention/collect.h"
 #include "base/map.h"
@@ -46,7 +52,20 @@
 #define SLOTS_PER_ROW 64 /* to look at so many marks costs as much as one row */
 #define CHILDREN_PER_ROW 4
 
-enum phase { LIST, SEALERS, CONFLICTS, FILES, HISTORY, RESCUED, TALLY, DROP, KNOWN, ENDED };
+enum phase {
+	LIST,
+	SEALERS,
+	CONFLICTS,
+	FILES,
+	EDITABLE,
+	REMOVED,
+	HISTORY,
+	RESCUED,
+	TALLY,
+	DROP,
+	KNOWN,
+	ENDED
+};
 
 struct collect {
 	struct collect_config config;
@@ -57,10 +76,15 @@ struct collect {
 	uint64_t barrier_usec; /* when the write barrier was turned on */
 	struct conflicts *conflicts;
 	struct map *bases; /* base_key() -> nothing */
-	struct map *unreadable; /* inode id -> nothing; a current version lacks a manifest node */
+	struct wr removed; /* inode ids, for the phase REMOVED */
+	uint64_t marked_t; /* timestamp of the version that was marked last */
+	bool marked_current; /* that version is a head of a file with a name */
+	uint64_t unreadable_t; /* of the latest version that may be edited and lacks a node, or 0 */
 	struct wr touched; /* inode ids */
 	/* Where each phase goes on: */
 	struct inode_id file;
+	struct rkey editable_row;
+	size_t removed_done; /* bytes */
 	struct rkey history_row;
 	uint64_t rescued;
 	uint32_t position;
@@ -84,16 +108,18 @@ static bool may_have_inherited(const struct collect *c)
 static enum err on_unread(void *arg, const struct missing *node, struct reach mark)
 {
 	struct collect *c = arg;
-	uint8_t key[INODE_ID_LEN];
 	bool lost = false;
 	const enum err e = c->config.unread(c->config.arg, node, &lost);
 
 	c->has_unread |= !lost;
 	c->spares_all |= !lost && mark.class >= COLLECT_KEPT && may_have_inherited(c);
-	if (e || c->phase != FILES || mark.class < COLLECT_CACHE)
+	if (e || c->phase >= REMOVED || mark.class == COLLECT_CACHE)
 		return e;
-	/* The node belongs to the file that was marked last (I1). */
-	return map_put(c->unreadable, ids_key(key, c->file), (struct bytes){key, 0});
+	/* The node belongs to the version that was marked last (I1). */
+	c->unreadable_t = MAX(c->unreadable_t, c->marked_t);
+	if (c->marked_current && mark.class >= COLLECT_KEPT)
+		c->result.unreadable_file = c->file;
+	return ERR_OK;
 }
 
 static void on_block(void *arg, const struct hash *name)
@@ -130,8 +156,7 @@ struct collect *collect_new(const struct collect_config *config)
 	c->reachable = reachable_new(config->kv, &hooks);
 	c->conflicts = conflicts_new();
 	c->bases = map_new();
-	c->unreadable = map_new();
-	if (c->reachable && c->conflicts && c->bases && c->unreadable)
+	if (c->reachable && c->conflicts && c->bases)
 		return c;
 	collect_free(c);
 	return NULL;
@@ -144,7 +169,7 @@ void collect_free(struct collect *c)
 	reachable_free(c->reachable);
 	conflicts_free(c->conflicts);
 	map_free(c->bases);
-	map_free(c->unreadable);
+	wr_fini(&c->removed);
 	wr_fini(&c->touched);
 	vector_unref(c->awaited);
 	free(c);
@@ -323,6 +348,7 @@ static enum err mark_past(struct collect *c, const struct head *version,
 				   .confirmed = confirmed};
 	const bool retained = class == COLLECT_RETAINED || class == COLLECT_CLOCK;
 
+	c->result.has_predecessors |= class == COLLECT_PREDECESSOR;
 	if (c->config.block && class == COLLECT_GARBAGE) /* a listing has only live blocks */
 		return ERR_OK;
 	if (retained && ended->since_ms >= c->config.lifetime.cutoff_ms)
@@ -363,6 +389,23 @@ static bool may_be_in_others_alert(const struct collect *c, const struct head *v
 	       alerts_find(c->view, l->self, &alert) != ERR_NOENT;
 }
 
+static bool refers_to_blocks(struct bytes manifest)
+{
+	struct manifest root;
+
+	return !manifest_decode(manifest, &root) && !root.is_inline;
+}
+
+/* Return true if an unreadable version may reuse blocks of a version that depend on this device.
+ * They do if they are here, or on a helper that keeps what the members list. */
+static bool may_be_reused(const struct collect *c, const struct head *version)
+{
+	if (version->o.t >= c->unreadable_t || !refers_to_blocks(version->content))
+		return false;
+	return keepers_others(c->config.lifetime.keepers) ||
+	       reachable_lists_root(c->reachable, version->content);
+}
+
 static enum err mark_removed(struct collect *c, const struct inode_row *file)
 {
 	struct history_version removal = {0};
@@ -371,11 +414,13 @@ static enum err mark_removed(struct collect *c, const struct inode_row *file)
 
 	for (uint32_t k = 0; k < file->heads_count && !e; k++) {
 		const struct head *version = &file->heads[k];
-		const bool in_alert =
-			class == COLLECT_GARBAGE && may_be_in_others_alert(c, version, &removal);
+		enum collect_class reason = class;
 
-		e = mark_past(c, version, &removal,
-			      with_bases(c, version, in_alert ? COLLECT_ALERT : class));
+		if (reason == COLLECT_GARBAGE && may_be_in_others_alert(c, version, &removal))
+			reason = COLLECT_ALERT;
+		if (reason == COLLECT_GARBAGE && may_be_reused(c, version))
+			reason = COLLECT_PREDECESSOR;
+		e = mark_past(c, version, &removal, with_bases(c, version, reason));
 	}
 	return e;
 }
@@ -397,43 +442,67 @@ static enum err mark_current(struct collect *c, const struct inode_row *file)
 
 static bool has_blocks(const struct inode_row *file)
 {
-	struct manifest root;
-
 	for (uint32_t k = 0; k < file->heads_count; k++)
-		if (!manifest_decode(file->heads[k].content, &root) && !root.is_inline)
+		if (refers_to_blocks(file->heads[k].content))
 			return true;
 	return false;
 }
 
-static enum err mark_next_file(struct collect *c)
+static bool has_stable_removal(const struct collect *c, const struct inode_row *file)
+{
+	struct history_version removal = {0};
+
+	history_removal(c->view, file, &removal);
+	return !lifetime_may_be_edited(&c->config.lifetime, &removal);
+}
+
+static enum err mark_file(struct collect *c, struct inode_id id)
 {
 	auto_inode file = {0};
 	struct place_row place;
-	const enum err e = holding_next(c->view, &c->file);
 
-	if (e == ERR_NOENT)
-		c->phase = HISTORY;
-	if (e)
-		return e == ERR_NOENT ? ERR_OK : e;
+	c->view->bad = ERR_OK;
 	/* A removed file counts even without blocks: its date schedules the later rounds. */
-	if (!cells_inode(c->view, c->file, &file) || !(has_blocks(&file) || file.listed))
+	if (!cells_inode(c->view, id, &file) || !(has_blocks(&file) || file.listed))
 		return c->view->bad;
 	const bool named =
 		reg_live_name(c->view, file.id, NULL) || reg_kept(c->view, &file, &place);
+	const bool waits = c->phase == FILES && !named && has_stable_removal(c, &file); /* I2 */
 
 	if (c->view->bad)
 		return c->view->bad;
+	if (waits) {
+		ids_key_inode(&c->removed, id);
+		return c->removed.bad ? fail(ERR_NOMEM) : ERR_OK;
+	}
+	c->marked_current = named;
+	c->marked_t = 0;
+	for (uint32_t k = 0; k < file.heads_count; k++)
+		c->marked_t = MAX(c->marked_t, file.heads[k].o.t);
 	return named ? mark_current(c, &file) : mark_removed(c, &file);
 }
 
-/* Return true if an unreadable current version may reuse blocks of a version that are here. */
-static bool may_be_reused(const struct collect *c, const struct history_version *version)
+static enum err mark_next_file(struct collect *c)
 {
-	uint8_t key[INODE_ID_LEN];
-	struct bytes value;
+	const enum err e = holding_next(c->view, &c->file);
 
-	return map_get(c->unreadable, ids_key(key, version->inode), &value) &&
-	       reachable_lists_root(c->reachable, version->h.content);
+	if (e != ERR_NOENT)
+		return e ? e : mark_file(c, c->file);
+	c->phase = lifetime_has_unstable_changes(&c->config.lifetime) ? EDITABLE : REMOVED;
+	return ERR_OK;
+}
+
+static enum err mark_next_removed(struct collect *c)
+{
+	struct rd ids = rd_of(wr_view(&c->removed));
+
+	if (c->removed_done == c->removed.len) {
+		c->phase = HISTORY;
+		return ERR_OK;
+	}
+	(void)rd_span(&ids, c->removed_done);
+	c->removed_done += INODE_ID_LEN;
+	return mark_file(c, ids_rd_key_inode(&ids));
 }
 
 static enum err mark_version(struct collect *c, const struct history_version *version)
@@ -447,17 +516,31 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 	if (class == COLLECT_GARBAGE &&
 	    content_is_edited(c->config.content, version->inode, version->h.o.dot))
 		class = COLLECT_OPEN;
-	if (class == COLLECT_GARBAGE && may_be_reused(c, version))
+	if (class == COLLECT_GARBAGE && may_be_reused(c, &version->h))
 		class = COLLECT_PREDECESSOR;
 	if (c->view->bad)
 		return c->view->bad;
 	c->result.expired_versions += class == COLLECT_GARBAGE;
-	c->result.has_predecessors |= class == COLLECT_PREDECESSOR;
 	const enum err e = mark_past(c, &version->h, version, class);
 
 	if (e || class != COLLECT_GARBAGE || c->config.dry_run)
 		return e;
 	return history_delete(c->view, version);
+}
+
+static enum err mark_next_editable(struct collect *c)
+{
+	auto_past version = {0};
+	const enum history_found found = history_scan(c->view, &c->editable_row, NULL, &version);
+
+	if (found == HISTORY_FOUND_END)
+		c->phase = REMOVED;
+	if (found != HISTORY_FOUND_VERSION || !refers_to_blocks(version.h.content) ||
+	    !lifetime_may_be_edited(&c->config.lifetime, &version))
+		return c->view->bad;
+	c->marked_current = false;
+	c->marked_t = version.h.o.t;
+	return mark_version(c, &version);
 }
 
 static enum err mark_next_in_history(struct collect *c)
@@ -609,6 +692,10 @@ static enum err advance(struct collect *c, struct step *s)
 		return find_base(c);
 	case FILES:
 		return mark_next_file(c);
+	case EDITABLE:
+		return mark_next_editable(c);
+	case REMOVED:
+		return mark_next_removed(c);
 	case HISTORY:
 		return mark_next_in_history(c);
 	case RESCUED:

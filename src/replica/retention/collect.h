@@ -43,6 +43,7 @@ struct collect_result {
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
+	struct inode_id unreadable_file; /* its current version lacks a manifest node; or zeros */
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */

@@ -106,6 +106,18 @@ static bool has_lost_ender(const struct lifetime *l, const struct history_versio
 	       !log_applied_dot(l->log, version->ender);
 }
 
+bool lifetime_may_be_edited(const struct lifetime *l, const struct history_version *version)
+{
+	return !is_stable(l, lifetime_ended_in(l, version)) && !has_lost_ender(l, version);
+}
+
+bool lifetime_has_unstable_changes(const struct lifetime *l)
+{
+	if (l->alone && !l->withholds)
+		return false;
+	return outbox_count(l->outbox) || !vector_covers(l->stable, log_applied(l->log));
+}
+
 static bool is_inline(const struct history_version *version)
 {
 	struct manifest manifest;
@@ -149,9 +161,7 @@ enum collect_class lifetime_of_version(const struct lifetime *l,
 	/* Until its end is stable, a thinned version may turn out to be the base of a conflict. */
 	if (class != COLLECT_GARBAGE || (is_inline(version) && !thinned))
 		return class;
-	if (is_stable(l, lifetime_ended_in(l, version)) || has_lost_ender(l, version))
-		return COLLECT_GARBAGE;
-	return COLLECT_UNSTABLE;
+	return lifetime_may_be_edited(l, version) ? COLLECT_UNSTABLE : COLLECT_GARBAGE;
 }
 
 /* Return true if a record about a removed file is not stable, and make it the one of *removal. */

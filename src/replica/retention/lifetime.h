@@ -16,7 +16,7 @@
 /* Why a block is stored.  If there are several reasons, the later one counts. */
 enum collect_class {
 	COLLECT_GARBAGE, /* nothing needs it */
-	COLLECT_PREDECESSOR, /* expired, but an unreadable current version may reuse it */
+	COLLECT_PREDECESSOR, /* expired, but a later version that is unreadable may reuse it */
 	COLLECT_OPEN, /* only an open file or a draft needs it */
 	/* history */
 	COLLECT_UNSTABLE, /* expired, but a member has not acknowledged the change that ended it */
@@ -65,6 +65,11 @@ void lifetime_read_roster(struct lifetime *l);
 
 /* Return the bundle of the record that ended a version.  Its seq is 0 if it is not published. */
 struct where lifetime_ended_in(const struct lifetime *l, const struct history_version *version);
+
+/* Return true if a member may not know yet that a version has ended, and may therefore edit it. */
+bool lifetime_may_be_edited(const struct lifetime *l, const struct history_version *version);
+/* Return false if that is true of no version. */
+bool lifetime_has_unstable_changes(const struct lifetime *l);
 
 /* Judge a version of the history.  The result is COLLECT_GARBAGE or one of the history classes. */
 enum collect_class lifetime_of_version(const struct lifetime *l,

@@ -116,6 +116,30 @@ def names_an_absent_member(make):
     assert packs_bytes(a) // MIB == 0
 
 
+def names_a_file_that_only_a_retired_member_can_describe(make):
+    def has_size(device, name):
+        return os.path.exists(device.path(name)) and os.path.getsize(device.path(name)) == len(data)
+
+    a, b = pair(make)
+    data = save(a, "original", 12 * MIB)
+    eventually(lambda: has_size(b, "original"), what="the file on beta")
+    save(b, "copy", len(data))
+    eventually(lambda: has_size(a, "copy"), what="the copy on alpha")
+    b.stop()
+    a.run("retire", "beta", "docs")
+    os.unlink(a.path("original"))
+
+    kept = gc(a, "--older-than", "0", code=3)["retained"]
+    assert kept["unreadable"] >= len(data) and kept["unreadable_file"] == "copy", kept
+    text = a.run("gc", "--older-than", "0", code=3)
+    assert "may be part of copy, which no member can read" in text, text
+    assert "remove or replace the file" in text, text
+
+    os.unlink(a.path("copy"))
+    assert gc(a, "--older-than", "0")["retained"]["unreadable"] == 0
+    assert packs_bytes(a) // MIB == 0
+
+
 def waits_for_a_connected_member(make):
     a, _ = pair(make)
     save(a, "file", 4 * MIB)

@@ -12,6 +12,7 @@
 #define DAY_MS (24 * HOUR_MS)
 #define KEEP_MS (20 * HOUR_MS) /* too short for thinning */
 #define LARGE 40 /* chunks: such a version has manifest nodes */
+#define DEEP (7 * LARGE) /* chunks: such a version has two levels of them */
 
 #define auto_pair __attribute__((cleanup(pair_fini))) struct pair
 
@@ -453,6 +454,156 @@ static void an_unreadable_file_keeps_its_earlier_versions(void **state)
 	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
 	expire(&p);
 	assert_int_equal(blocks(&p.a), 0);
+}
+
+/* Let an empty file share the blocks of another, as copy_file_range() does. */
+static void share_blocks(struct side *s, struct inode_id from, struct inode_id to)
+{
+	struct event ev = {.kind = EV_COPY, .copy.len = UINT32_MAX};
+
+	ev.copy.from = pair_open(s, from, false);
+	ev.copy.file = pair_open(s, to, true);
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+	assert_int_equal(pair_close(s, ev.copy.file, true), ERR_OK);
+	assert_int_equal(pair_close(s, ev.copy.from, false), ERR_OK);
+	pair_run(s->pair);
+}
+
+/* Let B be absent, and then retired, while A's old versions expire. */
+static void retire_and_expire(struct pair *p)
+{
+	pair_unlink(p);
+	expire(p);
+	assert_int_equal(decide(&p->a, MEMBER_RETIRE), ERR_OK);
+	expire(p);
+	(void)collect(&p->a, everything);
+}
+
+static void an_unreadable_copy_keeps_its_original(void **state)
+{
+	(void)state;
+	for (int is_replaced = 0; is_replaced < 2; is_replaced++) {
+		auto_pair p;
+
+		start(&p, false, KEEP_MS);
+		const struct inode_id f = pair_put(&p.a, "f", chunks(0, LARGE));
+		const uint32_t original = blocks(&p.a);
+
+		settle(&p);
+		const struct inode_id copy = pair_put(&p.b, "copy", chunks(0, 0));
+
+		share_blocks(&p.b, f, copy);
+		pair_edit(&p.b, "copy", chunks(100, 1));
+		settle(&p);
+		if (is_replaced)
+			pair_edit(&p.a, "f", chunks(200, LARGE));
+		assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+		settle(&p);
+		retire_and_expire(&p);
+		assert_int_equal(blocks(&p.a), original);
+		assert_true(inode_equal(collect(&p.a, everything).unreadable_file, copy));
+		(void)pair_put(&p.a, "later", chunks(300, 3));
+		assert_int_equal(pair_unlink_name(&p.a, "later"), ERR_OK);
+		assert_int_equal(collect(&p.a, everything).freed_blocks, 3);
+		assert_int_equal(pair_unlink_name(&p.a, "copy"), ERR_OK);
+		expire(&p);
+		assert_int_equal(blocks(&p.a), 0);
+	}
+}
+
+static void an_unreadable_copy_keeps_an_original_that_has_a_tombstone(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	const struct inode_id f = pair_put(&p.a, "f", chunks(0, LARGE));
+	const uint32_t original = blocks(&p.a);
+
+	settle(&p);
+	share_blocks(&p.b, f, pair_put(&p.b, "copy", chunks(0, 0)));
+	pair_edit(&p.b, "copy", chunks(100, 1));
+	settle(&p);
+	pair_unlink(&p);
+	assert_int_equal(decide(&p.a, MEMBER_RETIRE), ERR_OK);
+	expire(&p);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	(void)collect(&p.a, everything);
+	assert_int_equal(blocks(&p.a), original);
+}
+
+/* The sealer reuses only chunks that its device stores, so such a file needs no other device. */
+static void a_file_that_is_written_anew_is_complete_on_its_author(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	hold(&p.b, EV_KEEP, true);
+	(void)pair_put(&p.a, "f", chunks(0, LARGE));
+	settle(&p);
+	struct event evict = {.kind = EV_EVICT, .hold = {.inode = INODE_ROOT, .bytes = UINT64_MAX}};
+
+	assert_int_equal(pair_step(&p.a, &evict), ERR_OK);
+	pair_run(&p);
+	assert_int_equal(p.a.did[ACT_FREE], LARGE);
+	pair_unlink(&p);
+	(void)pair_put(&p.a, "new", chunks(0, LARGE));
+	assert_int_equal(pair_rename(&p.a, "new", "f"), ERR_OK);
+	assert_complete(&p.a, "f");
+}
+
+/* Give a device the manifest nodes that the root of a file refers to, but not the lower ones. */
+static void give_top_nodes(struct side *from, struct side *to, struct inode_id file)
+{
+	struct node_stat st;
+	struct manifest root;
+
+	assert_int_equal(node_stat(from->node, file, 0, &st), ERR_OK);
+	assert_int_equal(manifest_decode(st.a.content, &root), ERR_OK);
+	assert_true(root.depth > 1);
+	for (uint32_t k = 0; k < root.count; k++) {
+		struct step_key key;
+		struct bytes plain;
+
+		step_key_init(&key, TABLE_NODE);
+		step_key_raw(&key, root.at[k].name.b, HASH_LEN);
+		assert_int_equal(kv_get(from->kv, step_key_view(&key), &plain), ERR_OK);
+		assert_int_equal(mapping_put_node(to->kv, &root.at[k].name, plain), ERR_OK);
+	}
+}
+
+/* A missing node below a shared one is found only through the file that is marked first. */
+static void files_that_share_a_partly_fetched_manifest_keep_its_base(void **state)
+{
+	(void)state;
+	for (int edited = 0; edited < 2; edited++) {
+		static const char *const names[] = {"first", "second"};
+		struct inode_id files[2];
+		auto_pair p;
+
+		start(&p, false, KEEP_MS);
+		for (int k = 0; k < 2; k++)
+			files[k] = pair_put(&p.a, names[k], chunks(0, 0));
+		const uint64_t file = pair_open(&p.a, files[edited], true);
+
+		for (uint32_t k = 0; k < DEEP; k += LARGE)
+			assert_int_equal(
+				pair_write(&p.a, file, (uint64_t)k * PAIR_CHUNK, chunks(k, LARGE)),
+				ERR_OK);
+		assert_int_equal(pair_close(&p.a, file, true), ERR_OK);
+		settle(&p);
+		pair_edit(&p.b, names[edited], chunks(DEEP, 1));
+		for (int k = 0; content_works(p.b.node->content); k++) {
+			assert_true(k < 10);
+			settle(&p);
+		}
+		share_blocks(&p.b, files[edited], files[!edited]);
+		settle(&p);
+		give_top_nodes(&p.b, &p.a, files[edited]);
+		retire_and_expire(&p);
+		assert_int_equal(p.a.did[ACT_FREE], 0);
+	}
 }
 
 /* Resolving a conflict and rejecting a mass change also reuse a manifest without reading it. */
@@ -932,6 +1083,28 @@ static void a_folder_that_is_never_quiet_is_collected(void **state)
 	assert_complete(&p.a, "f");
 }
 
+static void a_second_unread_edit_may_arrive_at_any_step(void **state)
+{
+	(void)state;
+	for (uint32_t step = 0; step < ROUND_STEPS; step++) {
+		auto_pair p;
+
+		write_unread_version(&p);
+		const uint32_t original = blocks(&p.a);
+
+		add_garbage(&p.a, GARBAGE);
+		pair_edit(&p.b, "f", chunks(101, 1));
+		assert_int_equal(pair_step(&p.b, &(struct event){.kind = EV_CUT}), ERR_OK);
+		(void)request(&p.a, everything);
+		for (uint32_t k = 0; k < step; k++)
+			tick(&p.a, false);
+		p.b.deaf = true;
+		pair_run(&p);
+		retire_and_expire(&p);
+		assert_int_equal(blocks(&p.a), original);
+	}
+}
+
 /* ---- hostile manifests ---- */
 
 static enum err no_unread(void *arg, const struct missing *node, struct reach mark)
@@ -998,6 +1171,10 @@ int main(void)
 		cmocka_unit_test(missing_nodes_are_fetched_first),
 		cmocka_unit_test(a_node_that_nobody_has_blocks_no_other_file),
 		cmocka_unit_test(an_unreadable_file_keeps_its_earlier_versions),
+		cmocka_unit_test(an_unreadable_copy_keeps_its_original),
+		cmocka_unit_test(an_unreadable_copy_keeps_an_original_that_has_a_tombstone),
+		cmocka_unit_test(a_file_that_is_written_anew_is_complete_on_its_author),
+		cmocka_unit_test(files_that_share_a_partly_fetched_manifest_keep_its_base),
 		cmocka_unit_test(an_own_version_needs_its_nodes_too),
 		cmocka_unit_test(a_stored_node_is_not_lost),
 		cmocka_unit_test(a_refusal_ends_with_the_roster),
@@ -1017,6 +1194,7 @@ int main(void)
 		cmocka_unit_test(old_contents_may_be_written_again_at_any_step),
 		cmocka_unit_test(a_block_that_the_sealer_has_found_stays),
 		cmocka_unit_test(a_folder_that_is_never_quiet_is_collected),
+		cmocka_unit_test(a_second_unread_edit_may_arrive_at_any_step),
 		cmocka_unit_test(repeated_nodes_are_followed_once),
 	};
 
