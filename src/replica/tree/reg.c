@@ -285,6 +285,21 @@ struct rkey reg_xattr_key(struct inode_id i, struct bytes name)
 	return k;
 }
 
+/* Return true if the stored value of an attribute wins.  value_order compares it with the new one.
+ * A liar's promotion can quote another value under the same stamp: the lesser value wins then.  The
+ * zero stamp is that of an unset attribute. */
+static bool stays(struct stamp stored, struct stamp at, int value_order)
+{
+	const int order = stamp_compare(stored, at);
+
+	return order ? order > 0 : value_order <= 0 || (!at.t && !at.inc);
+}
+
+static uint64_t owner_number(uint32_t uid, uint32_t gid)
+{
+	return (uint64_t)uid << 32 | gid;
+}
+
 static bool set_xattr(struct view *v, struct inode_id i, const struct attr_value *a,
 		      struct stamp at)
 {
@@ -295,7 +310,9 @@ static bool set_xattr(struct view *v, struct inode_id i, const struct attr_value
 		struct rd r = rd_of(wr_view(&w));
 		uint64_t t = rd_u64(&r);
 		struct stamp old = {t, rd_u64(&r)};
-		if (stamp_compare(old, at) >= 0)
+		const int by_presence = rd_u8(&r) - (a->xattr.value.at != NULL);
+		const int by_bytes = bytes_compare(rd_bytes(&r, rd_left(&r)), a->xattr.value);
+		if (stays(old, at, by_presence ? by_presence : by_bytes))
 			return false;
 	}
 	wr_reset(&w);
@@ -314,20 +331,22 @@ static bool set_attr(struct view *v, struct inode_row *i, const struct attr_valu
 {
 	switch (a->field) {
 	case ATTR_MODE:
-		if (stamp_compare(i->mode_at, at) >= 0)
+		if (stays(i->mode_at, at, u64_compare(i->mode, a->mode & 07777)))
 			return false;
 		i->mode_at = at;
 		i->mode = a->mode & 07777;
 		return true;
 	case ATTR_OWNER:
-		if (stamp_compare(i->owner_at, at) >= 0)
+		if (stays(i->owner_at, at,
+			  u64_compare(owner_number(i->uid, i->gid),
+				      owner_number(a->owner.uid, a->owner.gid))))
 			return false;
 		i->owner_at = at;
 		i->uid = a->owner.uid;
 		i->gid = a->owner.gid;
 		return true;
 	case ATTR_TIMES:
-		if (stamp_compare(i->times_at, at) >= 0)
+		if (stays(i->times_at, at, i->mtime_ns > a->mtime_ns))
 			return false;
 		i->times_at = at;
 		i->mtime_ns = a->mtime_ns;

@@ -210,11 +210,45 @@ static void test_an_unseen_inode_with_the_id_of_the_own_log(void **state)
 	lie_about_unseen(LIAR, inc_of(LIAR, 1));
 }
 
+/* Two devices promote one version, and quote different values of an attribute under one stamp. */
+static void test_an_attribute_is_misquoted(void **state)
+{
+	const uint64_t inc = inc_of(HONEST, 1);
+	const struct inode_id file = {inc, 1};
+	const struct record made[] = {new_inode(TYPE_FILE, (struct dot){inc, 1}),
+				      change(REC_CONTENT, file, (struct dot){inc, 2})};
+	const struct bytes key = bytes_text("user.key");
+	const struct attr_value values[][2] = {
+		{{ATTR_MODE, .mode = 0600}, {ATTR_MODE, .mode = 0777}},
+		{{ATTR_OWNER, .owner = {1, 2}}, {ATTR_OWNER, .owner = {2, 1}}},
+		{{ATTR_OWNER, .owner = {1, 1}}, {ATTR_OWNER, .owner = {1, 2}}},
+		{{ATTR_TIMES, .mtime_ns = -1}, {ATTR_TIMES, .mtime_ns = 1}},
+		{{ATTR_XATTR, .xattr = {key, bytes_text("a")}},
+		 {ATTR_XATTR, .xattr = {key, bytes_text("b")}}},
+		{{ATTR_XATTR, .xattr = {key, bytes_text("")}}, {ATTR_XATTR, .xattr.key = key}}};
+	struct record truth = promotion(&made[1], (struct dot){inc, 4});
+	struct record lie = promotion(&made[1], (struct dot){inc_of(LIAR, 1), 4});
+	const struct sent all[] = {{HONEST, 1, 1, .records = made, .count = ARRAY_LEN(made)},
+				   {HONEST, 1, 2, .records = &truth, .count = 1},
+				   {LIAR, 1, 1, {inc, 1}, .records = &lie, .count = 1}};
+	unsigned failed = 0;
+
+	(void)state;
+	truth.ino.attrs_count = lie.ino.attrs_count = 1;
+	for (size_t k = 0; k < ARRAY_LEN(values); k++) {
+		truth.ino.attrs = &(struct stamped_attr){.stamp = {3, inc}, .v = values[k][0]};
+		lie.ino.attrs = &(struct stamped_attr){.stamp = {3, inc}, .v = values[k][1]};
+		failed |= orders_agree(all, "012", "021") ? 0 : 1u << k;
+	}
+	assert_int_equal(failed, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_an_unseen_inode_of_another_device),
 		cmocka_unit_test(test_an_unseen_inode_with_the_id_of_the_own_log),
+		cmocka_unit_test(test_an_attribute_is_misquoted),
 	};
 
 	manifest_inline(&contents, bytes_text("text"));
