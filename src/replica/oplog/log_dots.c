@@ -503,12 +503,26 @@ struct cover {
 	const struct vector *vec; /* owned; NULL after an allocation has failed */
 };
 
+/* Find a bundle that carried a dot.  Prefer the branch that this device wrote, because the bundle
+ * in another branch may have changes that it has not seen. */
+static bool find_carrier(struct log *l, struct dot dot, struct where *ret)
+{
+	struct where other;
+
+	if (!log_dots_find(l, dot, ret))
+		return false;
+	for (uint32_t k = 0; ret->inc != l->own_branch && log_also(l, dot, k, &other); k++)
+		if (other.inc == l->own_branch)
+			*ret = other;
+	return true;
+}
+
 /* Add the bundle that carried a dot, with the trunks of its branch. */
 static void cover_dot(struct cover *c, struct dot dot)
 {
 	struct where in;
 
-	if (!c->vec || !log_dots_find(c->log, dot, &in) || saw_dot(c->log, c->own, c->vec, dot) ||
+	if (!c->vec || !find_carrier(c->log, dot, &in) || saw_dot(c->log, c->own, c->vec, dot) ||
 	    c->is_pending(c->arg, dot))
 		return;
 	while (c->vec && vector_get(c->vec, in.inc) < in.seq) {

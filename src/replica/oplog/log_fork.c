@@ -246,20 +246,21 @@ enum err log_fork_taken(struct log *l, const struct log_placed *p)
 	return fork_store(l, f);
 }
 
-/* A device that learns of its own fork by a load goes on from the trunk, so its logs are left out.
- */
 enum err log_fork_recall(struct log *l, const struct bundle *b)
 {
 	struct log_fork *f = log_fork_of(l, b->head.inc);
 	const struct log_inc *own = log_inc_of(l, l->current);
 
-	if (!f || f->mine || b->head.seq != f->at.seq + 1 ||
-	    (own && memcmp(&own->device, &b->head.device, sizeof(own->device)) == 0))
+	if (!f || f->mine || b->head.seq != f->at.seq + 1)
 		return ERR_OK;
 	const struct where first = {number_of(bundle_tag_of(&b->hash)), 1};
 
 	if (!log_base_has(l, first))
 		return ERR_OK;
+	if (own && memcmp(&own->device, &b->head.device, sizeof(own->device)) == 0) {
+		l->own_branch = first.inc; /* the next incarnation goes on from the trunk */
+		return ERR_OK;
+	}
 	f->mine = first.inc;
 	return fork_store(l, f);
 }

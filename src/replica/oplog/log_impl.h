@@ -76,6 +76,7 @@ struct log {
 	bool own_shown; /* own records that are in no bundle yet are in the view */
 	struct log_fork *forks;
 	uint32_t forks_count;
+	uint64_t own_branch; /* that it wrote, if only a load has shown the fork; not stored */
 	struct split *splits;
 	uint32_t splits_count;
 	bool doubting;

@@ -83,6 +83,7 @@ enum err log_rebuild_begin(struct log *next, const struct log *live)
 	next->limited = live->limited;
 	next->settled = live->settled;
 	next->own_top = vector_ref(live->own_top);
+	next->own_branch = live->own_branch;
 	next->doubt = live->doubt;
 	next->doubt_back = live->doubt_back;
 	enum err e = log_accept_targets(live, &next->targets);

@@ -252,18 +252,23 @@ static void test_the_branch_goes_on_after_the_cut(void **state)
 	}
 }
 
-/* The edit in the other branch keeps the file, because the author has not seen it. */
+/* The edit in the other branch keeps the file, because the device has not seen it. */
+static void remove_shared(struct side *s, unsigned variant)
+{
+	struct shown at;
+
+	OK(pair_unlink_name(s, "shared"));
+	come_back(s, variant);
+	OK(pair_lookup(&p.a, "shared", &at));
+	pair_fini(&p);
+}
+
 static void test_a_file_of_both_branches_is_removed(void **state)
 {
 	(void)state;
 	for (unsigned variant = 0; variant < LOSES_INDEX; variant++) {
-		struct side *author = fork_and_restore(variant).author;
-		struct shown at;
-
-		OK(pair_unlink_name(author, "shared"));
-		come_back(author, variant);
-		OK(pair_lookup(&p.a, "shared", &at));
-		pair_fini(&p);
+		remove_shared(fork_and_restore(variant).author, variant);
+		remove_shared(fork_and_restore(variant).held, variant);
 	}
 }
 
