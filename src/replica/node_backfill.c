@@ -18,6 +18,8 @@
  * A device that has verified the checkpoint keeps its own history.  It still fetches, but serves
  * others meanwhile, because all members may have loaded the same checkpoint.
  *
+ * A bucket has the pages of its keeper's journal.  The last one states when that history begins.
+ *
  * I1  pages are imported only while the tree is settled, because a rebuild copies the history, and
  *     only after a missed purge has stopped dropping it
  * I2  a member that has not completed the purges of the base is asked for no page, but only
@@ -134,6 +136,41 @@ static bool can_serve(const struct history_gap *gap)
 	return !gap->is_open || gap->has_own;
 }
 
+static int64_t cutoff_ms(const struct node *n, int64_t now_ms)
+{
+	return n->config.keep_ms ? MAX(now_ms - n->config.keep_ms, 0) : 0;
+}
+
+/* Return the time before which this device may lack history that has not expired. */
+static int64_t known_since_ms(struct node *n)
+{
+	struct notes_history note = {0};
+
+	(void)!notes_history(n->kv, &note); /* without a note, nothing was erased early */
+	return MAX(note.start_ms, n->backfill->gap.start_ms);
+}
+
+enum err node_backfill_state_start(struct node *n)
+{
+	const int64_t expired_ms = cutoff_ms(n, node_clock_expiry_ms(n));
+
+	if (!n->have_keys || node_purge_drops_history(n))
+		return ERR_OK;
+	return node_floor_write_history_start(n, MAX(known_since_ms(n), expired_ms));
+}
+
+/* An open gap stays open, because the bucket may be damaged or have less than a member. */
+enum err node_backfill_imported(struct node *n, int64_t start_ms)
+{
+	struct history_gap gap = n->backfill->gap;
+
+	if (start_ms >= gap.start_ms)
+		return ERR_OK;
+	gap.start_ms = start_ms;
+	gap.has_own = gap.is_open;
+	return save(n, &gap);
+}
+
 enum err node_backfill_begin(struct node *n, bool keeps_own)
 {
 	struct node_backfill *b = n->backfill;
@@ -152,10 +189,13 @@ enum err node_backfill_begin(struct node *n, bool keeps_own)
 	b->refusals = refusals;
 	b->session = b->waiting_usec = 0;
 	b->is_searching = false;
-	return save(n, &(struct history_gap){.is_open = true,
-					     .has_own = has_own,
-					     .start_ms = has_own ? b->gap.start_ms : base_ms,
-					     .loaded_ms = now_ms});
+	const enum err e =
+		save(n, &(struct history_gap){.is_open = true,
+					      .has_own = has_own,
+					      .start_ms = has_own ? b->gap.start_ms : base_ms,
+					      .loaded_ms = now_ms});
+
+	return e || !has_own ? e : node_backfill_state_start(n);
 }
 
 /* ---- both sides ---- */
@@ -164,11 +204,6 @@ static bool is_usable(const struct node *n) /* I1 */
 {
 	return write_state_is_started(&n->write) && !n->unsettled && node_base_get(n) &&
 	       !node_checkpoint_is_behind(n) && !node_purge_drops_history(n);
-}
-
-static int64_t cutoff_ms(const struct node *n, int64_t now_ms)
-{
-	return n->config.keep_ms ? MAX(now_ms - n->config.keep_ms, 0) : 0;
 }
 
 /* Return true if a history that begins at this time may lack versions that have not expired. */
@@ -228,7 +263,6 @@ static enum err send_page(struct node *n, const struct peer *to, const struct hi
 					      .cutoff_ms = MAX(ask->start_ms - lead_ms, expired_ms),
 					      .lead_ms = lead_ms};
 	struct snapshot_cursor at = {.phase = 0};
-	struct notes_history note = {0};
 	struct thin_state thinning = {0};
 	auto_wr page = {0}, next = {0};
 
@@ -249,9 +283,8 @@ static enum err send_page(struct node *n, const struct peer *to, const struct hi
 	}
 	if (page.bad || next.bad)
 		return fail(ERR_NOMEM);
-	(void)!notes_history(n->kv, &note); /* without a note, nothing was erased early */
 	(void)thin_get_state(n->view, &thinning);
-	const int64_t known_ms = MAX(note.start_ms, n->backfill->gap.start_ms);
+	const int64_t known_ms = known_since_ms(n);
 	const int64_t start_ms = history_pages_date(&filter, MAX(known_ms, filter.cutoff_ms));
 
 	return send_message(n, to->session,
@@ -366,8 +399,10 @@ static enum err take_page(struct node *n, const struct history_wire *m)
 	if (e)
 		return e;
 	gap.fetched_start_ms = MAX(gap.fetched_start_ms, m->start_ms);
-	if (!m->cursor.len)
-		return take_last_page(n, MIN(gap.start_ms, gap.fetched_start_ms));
+	if (!m->cursor.len) {
+		e = take_last_page(n, MIN(gap.start_ms, gap.fetched_start_ms));
+		return e ? e : node_backfill_state_start(n);
+	}
 	gap.bytes += m->page.len;
 	gap.cursor_len = (uint16_t)m->cursor.len;
 	memcpy(gap.cursor, m->cursor.at, m->cursor.len);
@@ -586,6 +621,7 @@ void node_backfill_status(const struct node *n, struct backfill_status *ret)
 	const struct node_backfill *b = n->backfill;
 
 	*ret = (struct backfill_status){.is_incomplete = b->gap.is_open,
+					.has_own = b->gap.has_own,
 					.is_partial = is_partial(n, b->gap.start_ms),
 					.start_ms = b->gap.start_ms,
 					.bytes = b->gap.bytes};

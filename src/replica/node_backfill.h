@@ -13,6 +13,7 @@ struct checkpoint;
 struct backfill_status {
 	bool is_incomplete; /* a checkpoint was loaded, and its history has not arrived yet */
 	bool is_fetching; /* otherwise it waits for a member that has the history */
+	bool has_own; /* it has a history from before the checkpoint, and only looks for more */
 	bool is_partial; /* versions from before start_ms would not have expired yet */
 	struct device_id source; /* while fetching */
 	uint64_t bytes; /* that have arrived; the total is unknown */
@@ -35,5 +36,9 @@ enum err node_backfill_on_message(struct node *n, struct event *ev) MUST_USE;
 /* Call this in the step that adopts a checkpoint in order to load it.  A replay must not.
  * keeps_own says that the device had applied the checkpoint's bundles, and keeps their history. */
 enum err node_backfill_begin(struct node *n, bool keeps_own) MUST_USE;
+/* Write the start of this device's history to the journal, after the pages that have it. */
+enum err node_backfill_state_start(struct node *n) MUST_USE;
+/* Call this when the pages from a bucket have completed the history from this time on. */
+enum err node_backfill_imported(struct node *n, int64_t start_ms) MUST_USE;
 
 #endif

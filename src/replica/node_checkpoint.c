@@ -1118,6 +1118,7 @@ bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkp
 
 	*ret = (struct checkpoint_member){.device = m->device,
 					  .is_self = agreement_is_self(&c->agreement, m),
+					  .has_report = r->serial != 0,
 					  .blocker = blocker_of(n, m),
 					  .base = r->base.number,
 					  .floor = r->floor,

@@ -52,6 +52,7 @@ struct checkpoint_member {
 	struct device_id device;
 	char name[MEMBER_NAME_MAX + 1];
 	bool is_self, is_connected;
+	bool has_report; /* false after a recovery from a bucket, which has no reports */
 	enum checkpoint_blocker blocker;
 	uint64_t base, floor, erased; /* as in its last report */
 };

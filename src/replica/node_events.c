@@ -104,8 +104,13 @@ static enum err on_heads(struct node *n, struct event *ev)
 
 static enum err on_history(struct node *n, struct event *ev)
 {
-	return ev->peer == NODE_IMPORT_PEER ? node_import_history(n, ev->body)
-					    : node_backfill_on_message(n, ev);
+	int64_t start_ms = INT64_MAX;
+
+	if (ev->peer != NODE_IMPORT_PEER)
+		return node_backfill_on_message(n, ev);
+	const enum err e = node_import_history(n, ev->body, &start_ms);
+
+	return e ? e : node_backfill_imported(n, start_ms);
 }
 
 static enum err on_display_name(struct node *n, struct event *ev)

@@ -152,6 +152,9 @@ enum err node_floor_compacted(struct node *n, uint64_t at)
 
 /* ---- history ---- */
 
+#define START_FORMAT 3 /* the first byte, which differs from every enum page_format */
+#define START_LEN (1 + sizeof(int64_t))
+
 static struct step_key page_key(struct bytes sealed)
 {
 	struct step_key key = {.len = 0};
@@ -213,8 +216,17 @@ enum err node_floor_add_history(struct node *n, struct bytes page)
 	return e || !page.len ? e : node_floor_write_history(n, page);
 }
 
-/* A helper cannot read a page, and only keeps it for its bucket. */
-static enum err import_page(struct node *n, struct bytes sealed)
+enum err node_floor_write_history_start(struct node *n, int64_t start_ms)
+{
+	uint8_t page[START_LEN] = {START_FORMAT};
+
+	bytes_put_u64(page + 1, (uint64_t)start_ms);
+	return node_floor_write_history(n, BYTES_OF(page));
+}
+
+/* Import the rows of a page, or set *start_ms if it states the start of the history.  A helper
+ * cannot read a page, and only keeps it for its bucket. */
+static enum err import_page(struct node *n, struct bytes sealed, int64_t *start_ms)
 {
 	uint8_t *page;
 	size_t len;
@@ -225,21 +237,25 @@ static enum err import_page(struct node *n, struct bytes sealed)
 
 	if (e)
 		return e == ERR_NOENT || e == ERR_FORGED ? fail(ERR_MALFORMED) : e;
-	e = history_pages_import(n->view, (struct bytes){page, len});
+	if (len == START_LEN && page[0] == START_FORMAT)
+		*start_ms = (int64_t)MIN(bytes_get_u64(page + 1), (uint64_t)INT64_MAX);
+	else
+		e = history_pages_import(n->view, (struct bytes){page, len});
 	free(page);
 	return e;
 }
 
 enum err node_floor_replay_history(struct node *n, struct bytes sealed, uint64_t at)
 {
-	const enum err e = import_page(n, sealed);
+	int64_t start_ms; /* J_BACKFILL has its effect */
+	const enum err e = import_page(n, sealed, &start_ms);
 
 	if (e)
 		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
 	return note_page(n, sealed, at);
 }
 
-enum err node_floor_import_history(struct node *n, struct bytes sealed)
+enum err node_floor_import_history(struct node *n, struct bytes sealed, int64_t *start_ms)
 {
 	const struct step_key key = page_key(sealed);
 	struct bytes row;
@@ -247,7 +263,7 @@ enum err node_floor_import_history(struct node *n, struct bytes sealed)
 
 	if (e != ERR_NOENT)
 		return e ? e : ERR_EXIST;
-	e = import_page(n, sealed);
+	e = import_page(n, sealed, start_ms);
 	return e ? e : write_page(n, sealed);
 }
 

@@ -38,8 +38,12 @@ enum err node_floor_compacted(struct node *n, uint64_t at) MUST_USE;
  * nothing. */
 enum err node_floor_add_history(struct node *n, struct bytes page) MUST_USE;
 /* Do the same with the body of another journal's J_HISTORY entry.  Returns ERR_EXIST if this
- * journal has it, and ERR_MALFORMED also without its key. */
-enum err node_floor_import_history(struct node *n, struct bytes sealed) MUST_USE;
+ * journal has it, and ERR_MALFORMED also without its key.  Sets *start_ms only if the entry is from
+ * node_floor_write_history_start(). */
+enum err node_floor_import_history(struct node *n, struct bytes sealed, int64_t *start_ms) MUST_USE;
+/* State in the journal that its history is complete from this time on.  The statement is for a
+ * device that imports the pages from a bucket, so it must come after them. */
+enum err node_floor_write_history_start(struct node *n, int64_t start_ms) MUST_USE;
 
 enum floor_history { FLOOR_HISTORY_IN_BASE, FLOOR_HISTORY_ALL, FLOOR_HISTORY_NONE };
 /* Return which history of the live tree a rebuild must copy. */

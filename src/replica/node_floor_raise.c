@@ -54,7 +54,9 @@ static enum err export_history(struct node *n, const struct checkpoint *c, struc
 	if (e == ERR_OK || e == ERR_AGAIN)
 		e = page.len ? node_floor_write_history(n, wr_view(&page)) : ERR_OK;
 	wr_fini(&page);
-	return e;
+	if (e || !x->has_history || x->is_load)
+		return e;
+	return node_backfill_state_start(n);
 }
 
 static bool is_never_implied(void *arg, struct dot version)

@@ -83,7 +83,7 @@ bool node_import_trusts(const struct node *n, struct bytes raw, const struct che
 	       checkpoint_format_is_signed(raw, &head->author);
 }
 
-enum err node_import_history(struct node *n, struct bytes body)
+enum err node_import_history(struct node *n, struct bytes body, int64_t *start_ms)
 {
 	struct rd r = rd_of(body);
 	const uint64_t floor = rd_u64(&r);
@@ -94,7 +94,7 @@ enum err node_import_history(struct node *n, struct bytes body)
 	 * one. */
 	if (floor != node_floor_number(n))
 		return ERR_OK;
-	const enum err e = node_floor_import_history(n, rd_bytes(&r, rd_left(&r)));
+	const enum err e = node_floor_import_history(n, rd_bytes(&r, rd_left(&r)), start_ms);
 
 	if (e)
 		return e == ERR_EXIST ? ERR_OK : e;

@@ -35,8 +35,9 @@ uint64_t node_import_base(const struct node *n);
 bool node_import_trusts(const struct node *n, struct bytes raw, const struct checkpoint_head *head);
 
 /* Handle EV_HISTORY from NODE_IMPORT_PEER.  Its body is the number of a floor and the body of a
- * J_HISTORY entry.  Returns ERR_AGAIN until that checkpoint is loaded, and ERR_MALFORMED. */
-enum err node_import_history(struct node *n, struct bytes body) MUST_USE;
+ * J_HISTORY entry.  Returns ERR_AGAIN until that checkpoint is loaded, and ERR_MALFORMED.  Sets
+ * *start_ms only if the entry states when the history begins. */
+enum err node_import_history(struct node *n, struct bytes body, int64_t *start_ms) MUST_USE;
 
 /* ---- for copying the journal ---- */
 

@@ -34,8 +34,10 @@ static json_t *blockers_json(struct node *n)
 
 static const char *history_state(const struct backfill_status *backfill)
 {
-	if (backfill->is_incomplete)
-		return backfill->is_fetching ? "fetching" : "waiting";
+	if (backfill->is_fetching)
+		return "fetching";
+	if (backfill->is_incomplete && (!backfill->has_own || backfill->is_partial))
+		return "waiting";
 	return backfill->is_partial ? "partial" : "complete";
 }
 

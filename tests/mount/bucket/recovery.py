@@ -188,6 +188,7 @@ def from_a_truncated_log(make, role):
     keeper.use(server)
     old = put(admin, edited=MIB, purged=MIB)
     promised(admin)
+    then = mark(admin)
     for _ in range(8):
         os.setxattr(admin.path("edited"), "user.filler", os.urandom(60000))
     os.removexattr(admin.path("edited"), "user.filler")
@@ -211,6 +212,9 @@ def from_a_truncated_log(make, role):
     check_files(spare, files)
     write(spare.path("new"), b"the folder is writable")
     if role == "writer":
+        assert read(past(spare, then, "edited")) == old["edited"]
+        assert "may be missing" not in spare.run("changes") + spare.error
+        assert spare.status()["checkpoints"]["history"] == "complete"
         spare.run("restore", spare.path("edited"))
         check_files(spare, {"edited": old["edited"]})
     spare.upload()
@@ -218,6 +222,36 @@ def from_a_truncated_log(make, role):
     spare.unmount()
     spare.stop()
     assert "no problems found" in spare.run("fsck", "docs")
+
+
+@pytest.mark.slow(20)
+def the_history_begins_where_the_keepers_did(make):
+    """The keeper has fetched its history from an admin that had freed the oldest part."""
+    server = start_server(make)
+    admin, keeper = make("admin", Keeper), make("keeper", Keeper)
+    admin.create()
+    key = print_key(admin)
+    put(admin, edited=10, purged=10)
+    freed = mark(admin)
+    old = put(admin, edited=20)
+    mark(admin)
+    admin.run("gc", "docs", "--older-than", "0")
+    kept = mark(admin)
+    put(admin, edited=30)
+    os.unlink(admin.path("purged"))
+    admin.run("purge", admin.path("purged"), "--yes")
+    keeper.join(admin.invite())
+    keeper.run("keep", "docs", "all")
+    eventually(lambda: keeper.status()["checkpoints"]["history"] == "partial", what="the history")
+    keeper.use(server)
+    keeper.upload()
+    lose(admin, keeper)
+
+    spare = spare_for(make, server, key)
+    spare.recover()
+    assert read(past(spare, kept, "edited")) == old["edited"]
+    with pytest.raises(OSError, match="No data available"):
+        read(past(spare, freed, "edited"))
 
 
 def refusals_change_nothing(make):
