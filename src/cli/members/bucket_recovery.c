@@ -22,6 +22,7 @@
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
 #include "cli/members/sheet.h"
+#include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "config/conf.h"
@@ -380,6 +381,25 @@ static enum exits resume(struct recovering *r, const json_t *folder)
 
 /* ---- the command ---- */
 
+/* A helper's bucket has no history from before the checkpoint, and a keeper may have freed some. */
+static void tell_history(struct recovering *r)
+{
+	json_t *status = NULL;
+
+	if (client_once(false, "status", json_pack("{s:b}", "quick", true), &status))
+		return;
+	json_decref(r->status);
+	r->status = status;
+	const json_t *checkpoints = json_object_get(find_folder(r, "id", r->id), "checkpoints");
+	const uint64_t start_ms = field_number(checkpoints, "history_start_ms");
+
+	if (!start_ms || field_is(checkpoints, "history", "complete"))
+		return;
+	output_set("history_start_ms", json_integer((json_int_t)start_ms));
+	output_say("the history begins at %s, because the bucket has no earlier one",
+		   wording_time(start_ms).text);
+}
+
 static enum exits mount_folder(struct recovering *r)
 {
 	struct ctl c;
@@ -394,7 +414,8 @@ static enum exits mount_folder(struct recovering *r)
 		ctl_close(&c);
 	}
 	x = point_tell(x, "recovered", r->name, r->dir);
-	output_say("this device is now an admin and a keeper. Old versions are not deleted until "
+	tell_history(r);
+	output_say("this device is now an admin and a keeper. It cannot free old versions until "
 		   "you remove the lost devices. List them with \"peerfs devices\", and remove "
 		   "them with \"peerfs revoke\".");
 	return x ? x : loading;

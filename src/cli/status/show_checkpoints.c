@@ -87,6 +87,11 @@ void show_checkpoints_diagnose(json_t *problems, const json_t *folder)
 	}
 }
 
+static bool is_absent(const json_t *member)
+{
+	return !field_flag(member, "connected") && !field_flag(member, "self");
+}
+
 /* Return how a member delays a checkpoint, as words that follow its name. */
 static const char *delay_of(const json_t *member)
 {
@@ -94,7 +99,7 @@ static const char *delay_of(const json_t *member)
 		return "runs an older version of peerfs";
 	if (field_is(member, "why", "mismatch"))
 		return "has computed other files for the checkpoint";
-	if (!field_flag(member, "connected") && !field_flag(member, "self"))
+	if (is_absent(member))
 		return "is not connected";
 	if (field_is(member, "why", "no_acknowledgement"))
 		return "has not confirmed the latest changes";
@@ -111,8 +116,7 @@ static const json_t *lasting_blocker(const json_t *checkpoints)
 	{
 		if (field_is(member, "why", "too_old"))
 			return member;
-		if (!found && (field_is(member, "why", "mismatch") ||
-			       !(field_flag(member, "connected") || field_flag(member, "self"))))
+		if (!found && (field_is(member, "why", "mismatch") || is_absent(member)))
 			found = member;
 	}
 	return found;
@@ -150,6 +154,7 @@ json_t *show_checkpoints_summary(const json_t *folder)
 static void print_obstacles(const json_t *checkpoints, const char *folder, bool is_admin)
 {
 	const json_t *blockers = json_object_get(checkpoints, "blockers"), *member;
+	bool has_absent = false;
 	size_t i;
 
 	json_array_foreach(blockers, i, member)
@@ -159,7 +164,11 @@ static void print_obstacles(const json_t *checkpoints, const char *folder, bool 
 				   ? "its newest part stays"
 				   : "the log of changes is not truncated",
 			   device_of(member), delay_of(member));
+		has_absent |= is_absent(member);
 	}
+	if (has_absent)
+		output_say("    This continues when an absent member next connects. Through a "
+			   "helper, each member must connect several times.");
 	if (json_array_size(blockers))
 		return;
 	if (!field_flag(checkpoints, "enabled"))

@@ -177,7 +177,7 @@ static const char *step_text(const json_t *purge)
 		{"history", "erasing the history"},
 		{"file_open", "waiting until a program closes a purged file"},
 		{"contents", "freeing the contents"},
-		{"unread", "waiting for a member that can describe all files"},
+		{"unread", "waiting for data from another member"},
 		{"members", "waiting for the other members"},
 		{"lists", "asking the members which contents are in use"},
 		{"recent_writes", "erasing the recent writes"},
@@ -200,11 +200,12 @@ static void add_absent(json_t *problems, const json_t *member, const char *folde
 			    wording_member(member));
 
 	problem_explain(p,
+			"The purge continues when it next connects. If the members meet only "
+			"through a helper, each must connect several times. "
 			"If you retire it instead, the purge finishes without it, and nothing is "
 			"erased on that device.");
-	problem_fix(p, "Connect it. If it is gone for good, an admin can run",
-		    "peerfs retire %s %s", output_quote(wording_member_word(member, NULL).text),
-		    output_quote(folder));
+	problem_fix(p, "If it is gone for good, an admin can run", "peerfs retire %s %s",
+		    output_quote(wording_member_word(member, NULL).text), output_quote(folder));
 }
 
 static void add_blocker(json_t *problems, const json_t *member, const char *folder)
@@ -243,27 +244,69 @@ static void add_checkpoint_obstacles(json_t *problems, const json_t *checkpoints
 			    "Run", "peerfs status %s", output_quote(folder));
 }
 
+/* Add the reason why this device cannot finish, if it has one. */
+static void add_own_obstacle(json_t *problems, const json_t *purge, const char *folder)
+{
+	json_t *p;
+
+	if (field_text(purge, "error")[0])
+		p = problem_add(problems, PROBLEM_PURGE, "a purge is delayed here while %s: %s",
+				step_text(purge), field_text(purge, "error"));
+	else if (field_is(purge, "step", "file_open") || field_is(purge, "step", "unread"))
+		p = problem_add(problems, PROBLEM_PURGE, "a purge is %s", step_text(purge));
+	else
+		return;
+	if (field_is(purge, "step", "bucket")) {
+		problem_fix(p, "It is retried. For details, run", "peerfs bucket status %s",
+			    output_quote(folder));
+	} else if (field_is(purge, "step", "recent_writes")) {
+		problem_explain(p, "Its writes are stored together with the purged contents. The "
+				   "purge continues when the program closes the file.");
+	} else if (field_is(purge, "step", "unread")) {
+		problem_explain(p, "This device lacks a part of the history or of a large file, so "
+				   "it cannot tell which contents are still in use. The purge "
+				   "continues when a member that has that part connects.");
+		problem_fix(p, "To see who is connected, run", "peerfs peers %s",
+			    output_quote(folder));
+	}
+}
+
+static void add_unreported(json_t *problems, uint64_t count)
+{
+	json_t *p =
+		problem_add(problems, PROBLEM_PURGE,
+			    "this device cannot tell whether %s finished the last purge",
+			    format_count(count, "absent member has", "absent members have").text);
+
+	problem_explain(p, "That is normal after a recovery from a bucket, which does not record "
+			   "it. A member reports it when it connects.");
+	problem_fix(p, "To remove a lost device, run", "peerfs revoke DEVICE");
+}
+
 bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char *folder)
 {
 	const json_t *purge = json_object_get(state, "purge"), *member;
 	const size_t before = json_array_size(problems);
+	uint64_t unreported = 0;
 	size_t i;
 
 	if (field_is(purge, "step", "checkpoint") || field_is(purge, "step", "truncating")) {
 		add_checkpoint_obstacles(problems, json_object_get(state, "checkpoints"), folder);
 		return json_array_size(problems) > before;
 	}
-	if (field_text(purge, "error")[0])
-		(void)problem_add(problems, PROBLEM_PURGE, "a purge is delayed here while %s: %s",
-				  step_text(purge), field_text(purge, "error"));
-	else if (field_is(purge, "step", "file_open") || field_is(purge, "step", "unread"))
-		(void)problem_add(problems, PROBLEM_PURGE, "a purge is %s", step_text(purge));
+	add_own_obstacle(problems, purge, folder);
 	json_array_foreach(json_object_get(purge, "devices"), i, member)
 	{
-		if (!field_flag(member, "done") && !field_flag(member, "connected") &&
-		    !field_flag(member, "self"))
+		if (field_flag(member, "done") || field_flag(member, "connected") ||
+		    field_flag(member, "self"))
+			continue;
+		if (json_is_false(json_object_get(member, "reported")))
+			unreported++;
+		else
 			add_absent(problems, member, folder);
 	}
+	if (unreported)
+		add_unreported(problems, unreported);
 	return json_array_size(problems) > before;
 }
 
@@ -324,6 +367,20 @@ void show_purge_diagnose(json_t *problems, const json_t *folder)
 							  : step_text(purge));
 }
 
+/* Return true if all members but the helpers have finished.  A helper waits for that. */
+static bool are_only_helpers_left(const json_t *purge)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(purge, "devices"), i, member)
+	{
+		if (!field_flag(member, "done") && !field_flag(member, "helper"))
+			return false;
+	}
+	return true;
+}
+
 static const char *progress_text(const json_t *purge, const json_t *member)
 {
 	if (field_flag(member, "done"))
@@ -333,6 +390,8 @@ static const char *progress_text(const json_t *purge, const json_t *member)
 	/* The other members learn of a purge from its checkpoint. */
 	if (field_flag(member, "self") || field_is(purge, "step", "checkpoint"))
 		return step_text(purge);
+	if (field_flag(member, "helper") && !are_only_helpers_left(purge))
+		return "waiting for the other members";
 	return "not finished. To see why, run there: peerfs status";
 }
 

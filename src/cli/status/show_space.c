@@ -80,7 +80,7 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 	problem_explain(
 		p,
 		"It has not been heard from%s%s, and edits that it makes offline may "
-		"need those versions.%s",
+		"need those versions. They can be freed after it next connects.%s",
 		since_ms ? " since " : "", since_ms ? wording_time(since_ms).text : "",
 		admin[0] ? "" : " Connect it. No other device is an admin, so none can remove it.");
 	if (!admin[0])

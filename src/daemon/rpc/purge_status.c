@@ -96,12 +96,25 @@ static json_t *devices_json(struct node *n, const struct purge_status *purge, bo
 
 		*ret_done &= is_done;
 		ids_hex(BYTES_OF(m.device.b), id);
-		(void)json_array_append_new(list,
-					    json_pack("{s:s, s:s, s:b, s:b, s:b}", "name", m.name,
-						      "device", id, "self", m.is_self, "connected",
-						      m.is_connected, "done", is_done));
+		(void)json_array_append_new(
+			list,
+			json_pack("{s:s, s:s, s:b, s:b, s:b, s:b, s:b}", "name", m.name, "device",
+				  id, "self", m.is_self, "connected", m.is_connected, "done",
+				  is_done, "reported", m.is_self || m.has_report, "helper",
+				  node_role(n, &m.device) == ROLE_HELPER));
 	}
 	return list;
+}
+
+static const char *error_of(const struct purge_status *purge, struct hosterase_status files)
+{
+	if (purge->phase != PURGE_ERASING_FILES || !files.error)
+		return NULL;
+	if (files.error == ERR_BUSY)
+		return "a program is still writing to a file or database in this folder";
+	if (files.error == ERR_UNREACHABLE && files.stage == HOSTERASE_BUCKET)
+		return "the bucket cannot be reached";
+	return err_text(files.error);
 }
 
 static json_t *progress_json(struct host *h)
@@ -119,15 +132,8 @@ static json_t *progress_json(struct host *h)
 	host_unlock(h);
 	if (!devices)
 		return NULL;
-	const enum err e = purge.phase == PURGE_ERASING_FILES ? files.error : ERR_OK;
-
 	return json_pack("{s:b, s:s, s:s*, s:o}", "erased", is_done, "step", step_of(&purge, files),
-			 "error",
-			 !e              ? NULL
-			 : e == ERR_BUSY ? "a program is writing to a file or database that shares "
-					   "their space"
-					 : err_text(e),
-			 "devices", devices);
+			 "error", error_of(&purge, files), "devices", devices);
 }
 
 bool purge_status_is_erased(struct host *h)

@@ -207,7 +207,12 @@ def from_a_truncated_log(make, role):
     lose(admin, keeper)
 
     spare = spare_for(make, server, key)
-    assert json.loads(spare.recover("--json"))["complete"]
+    answer = json.loads(spare.recover("--json"))
+    assert answer["complete"] and ("history_start_ms" in answer) == (role == "helper")
+    assert ("the history begins at" in spare.recover()) == (role == "helper")
+    text = " ".join(spare.run("status").split())
+    assert "cannot tell whether 2 absent members have finished the last purge" in text, text
+    assert "purge waits" not in text, text
     assert sorted(os.listdir(spare.dir)) == ["edited", "later"]
     check_files(spare, files)
     write(spare.path("new"), b"the folder is writable")
@@ -248,7 +253,7 @@ def the_history_begins_where_the_keepers_did(make):
     lose(admin, keeper)
 
     spare = spare_for(make, server, key)
-    spare.recover()
+    assert "the history begins at" in spare.recover()
     assert read(past(spare, kept, "edited")) == old["edited"]
     with pytest.raises(OSError, match="No data available"):
         read(past(spare, freed, "edited"))

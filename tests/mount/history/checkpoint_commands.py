@@ -77,7 +77,8 @@ def gc_does_not_wait_for_an_absent_member(make):
     eventually(lambda: not a.connected(), what="the end of the connection")
     change(a)
     began = time.monotonic()
-    assert "not truncated: beta is not connected" in a.run("gc", "docs")
+    text = a.run("gc", "docs")
+    assert "not truncated: beta is not connected" in text and "next connects" in text, text
     assert time.monotonic() - began < 10
     assert "not truncated, because beta is not connected" in a.run("status", "docs")
     b.start()

@@ -290,8 +290,9 @@ def names_an_absent_member_and_continues_after_a_restart(make):
     same(a, b)
     b.stop()
     os.unlink(a.path(NAME))
-    text = a.run("purge", a.path(NAME), "--yes", code=3)
+    text = " ".join(a.run("purge", a.path(NAME), "--yes", code=3).split())
     assert "waits for beta, which is not connected" in text and "retire beta" in text, text
+    assert "continues when it next connects" in text and "several times" in text, text
     a.kill()
     a.unmount()
     shutil.rmtree(os.path.join(store_of(a), "index"))
@@ -307,11 +308,14 @@ def names_an_absent_member_and_continues_after_a_restart(make):
 def waits_for_a_program_that_has_the_file_open(make):
     a = make("alpha")
     a.create()
+    make("vault").run("join", a.invite("--role", "helper"))
     search = Search(a, MARK)
     contents = save(a, NAME, marked(100000))
     with open(a.path(NAME), "rb") as held:
         os.unlink(a.path(NAME))
-        assert "closes a purged file" in a.run("purge", a.path(NAME), "--yes", code=3)
+        text = a.run("purge", a.path(NAME), "--yes", code=3)
+        assert "closes a purged file" in text, text
+        assert "vault: waiting for the other members" in text, text
         assert held.read() == contents
     eventually(lambda: a.status()["purge"]["done"], what="the purge")
     check_no_traces(search, a)
@@ -454,7 +458,9 @@ def is_not_done_while_a_bucket_is_unreachable(make):
     search.sample_blocks(files_of(keeper))
     os.unlink(keeper.path(NAME))
     server.kill()
-    assert "rewriting the bucket" in keeper.run("purge", keeper.path(NAME), "--yes", code=3)
+    text = " ".join(keeper.run("purge", keeper.path(NAME), "--yes", code=3).split())
+    assert "rewriting the bucket: the bucket cannot be reached" in text, text
+    assert "peerfs bucket status docs" in text, text
     server.restart()
     eventually(lambda: keeper.status()["purge"]["done"], what="the purge")
     assert not search.find(bucket_files(server))
