@@ -6,6 +6,9 @@
  * lists the claims, and withdraws if it finds another.  Of two concurrent claimants, at least one
  * sees the other.  Both may withdraw.
  *
+ * The copies of a store have the same claim.  To stop the others, one of them writes an empty
+ * object whose name is that of the claim and a higher generation.
+ *
  * I1  a claim succeeds only after a listing that shows it and no other
  * I2  the marker is written only by a store whose claim has succeeded
  */
@@ -13,6 +16,7 @@
 #include "base/format.h"
 #include "codec/bucket_format.h"
 #include "os/clock.h"
+#include "os/rand.h"
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -22,6 +26,8 @@
 #define PACK_DIR "packs/"
 #define SHORT_ID_BYTES 4
 #define RIVALS_MAX 64 /* claims that one take-over removes */
+#define FIRST_GENERATION 1 /* it has no object */
+#define COPY_IS_RUNNING "another copy of this device's store has taken this prefix over"
 
 struct claiming {
 	struct objects *objects;
@@ -31,6 +37,8 @@ struct claiming {
 	/* The last listing: */
 	bool has_own;
 	char rival[OBJECTS_NAME_MAX]; /* the first other claim, or empty */
+	uint64_t generation; /* the highest of this store's claim */
+	uint64_t oldest; /* the lowest that has an object, or UINT64_MAX */
 };
 
 void bucket_claim_name(const uint8_t token[BUCKET_CLAIM_TOKEN_LEN], char ret[OBJECTS_NAME_MAX])
@@ -76,13 +84,39 @@ static enum err read_object(const struct claiming *c, const char *name, void *to
 	return e == ERR_NOENT || e == ERR_DAMAGED ? e : requested(c, e);
 }
 
+static void generation_name(const struct claiming *c, uint64_t generation,
+			    char ret[OBJECTS_NAME_MAX])
+{
+	const size_t len = strlen(c->name);
+	uint8_t number[sizeof(generation)];
+
+	bytes_put_be64(number, generation);
+	memcpy(ret, c->name, len);
+	ret[len] = '-';
+	ids_hex(BYTES_OF(number), ret + len + 1);
+}
+
+/* Return false if the name is not that of a generation of this store's claim. */
+static bool note_generation(struct claiming *c, const char *name)
+{
+	const size_t len = strlen(c->name);
+	uint8_t number[sizeof(uint64_t)];
+
+	if (strncmp(name, c->name, len) != 0 || name[len] != '-' ||
+	    !ids_unhex(name + len + 1, number, sizeof(number)))
+		return false;
+	c->generation = MAX(c->generation, bytes_get_be64(number));
+	c->oldest = MIN(c->oldest, bytes_get_be64(number));
+	return true;
+}
+
 static enum err note_claim(void *arg, const struct objects_entry *entry)
 {
 	struct claiming *c = arg;
 
 	if (strcmp(entry->name, c->name) == 0)
 		c->has_own = true;
-	else if (!c->rival[0])
+	else if (!note_generation(c, entry->name) && !c->rival[0])
 		(void)snprintf(c->rival, sizeof(c->rival), "%s", entry->name);
 	return ERR_OK;
 }
@@ -91,6 +125,8 @@ static enum err list_claims(struct claiming *c)
 {
 	c->has_own = false;
 	c->rival[0] = '\0';
+	c->generation = FIRST_GENERATION;
+	c->oldest = UINT64_MAX;
 	return requested(c, objects_list(c->objects, OWNER_DIR, note_claim, c, TIMEOUT_MS));
 }
 
@@ -239,6 +275,46 @@ static enum err claim(struct claiming *c, const struct bucket_claim *self, bool 
 	return write_and_verify(c, MARKER, BYTES_OF(marker)); /* I2 */
 }
 
+/* Return true if the last listing shows that another copy of the store has renewed the claim. */
+static bool is_superseded(const struct claiming *c, const struct bucket_claim *self)
+{
+	uint64_t own = 0;
+
+	return !atomic_compare_exchange_strong(self->generation, &own, c->generation) &&
+	       own < c->generation;
+}
+
+/* Delete the objects of the generations below a limit, after a listing. */
+static enum err remove_generations(struct claiming *c, uint64_t limit)
+{
+	char name[OBJECTS_NAME_MAX];
+	enum err e = ERR_OK;
+
+	for (unsigned k = 0; !e && c->oldest < limit && k < RIVALS_MAX; k++) {
+		generation_name(c, c->oldest, name);
+		e = requested(c, objects_remove(c->objects, name, TIMEOUT_MS));
+		if (!e)
+			e = list_claims(c);
+	}
+	return e;
+}
+
+/* The step is random, so that of two copies that renew at the same time, one is superseded. */
+static enum err renew(struct claiming *c, const struct bucket_claim *self)
+{
+	char name[OBJECTS_NAME_MAX];
+	uint8_t seed[32];
+
+	rand_seed(seed);
+	const uint64_t generation = c->generation + 1 + (uint32_t)bytes_get_be64(seed);
+
+	*self->generation = generation; /* first, because other threads check the claim */
+	generation_name(c, generation, name);
+	const enum err e = requested(c, objects_put(c->objects, name, bytes_text(""), TIMEOUT_MS));
+
+	return e ? e : remove_generations(c, generation);
+}
+
 enum err bucket_claim_take(struct objects *o, const struct bucket_claim *self, bool take_over,
 			   char problem[OBJECTS_PROBLEM_MAX])
 {
@@ -253,25 +329,47 @@ enum err bucket_claim_take(struct objects *o, const struct bucket_claim *self, b
 		return e;
 	if (c.rival[0] && !take_over)
 		return refuse_busy(&c);
-	const bool is_new = !c.has_own;
+	const bool is_new = !c.has_own, has_copy = c.has_own && is_superseded(&c, self);
 
+	if (has_copy && !take_over)
+		return refuse(&c, ERR_BUSY,
+			      COPY_IS_RUNNING ". Stop that copy, and add --take-over");
 	e = claim(&c, self, take_over);
 	if (e && is_new)
 		(void)!objects_remove(o, c.name, TIMEOUT_MS);
-	return e;
+	if (!e && is_new)
+		*self->generation = c.generation;
+	return !e && has_copy ? renew(&c, self) : e;
+}
+
+static enum err check(struct claiming *c, const struct bucket_claim *self)
+{
+	const enum err e = list_claims(c);
+
+	if (e)
+		return e;
+	if (c->has_own) /* a second claimant withdraws, or removes this claim */
+		return is_superseded(c, self) ? refuse(c, ERR_BUSY, COPY_IS_RUNNING) : ERR_OK;
+	return refuse(c, ERR_BUSY, "%s",
+		      c->rival[0] ? "another device has taken this prefix over"
+				  : "this device's claim on the prefix was deleted");
 }
 
 enum err bucket_claim_check(struct objects *o, const struct bucket_claim *self,
 			    char problem[OBJECTS_PROBLEM_MAX])
 {
 	struct claiming c = begin(o, self, problem);
-	const enum err e = list_claims(&c);
 
-	if (e || c.has_own) /* a second claimant withdraws, or removes this claim */
-		return e;
-	return refuse(&c, ERR_BUSY, "%s",
-		      c.rival[0] ? "another device has taken this prefix over"
-				 : "this device's claim on the prefix was deleted");
+	return check(&c, self);
+}
+
+enum err bucket_claim_renew(struct objects *o, const struct bucket_claim *self,
+			    char problem[OBJECTS_PROBLEM_MAX])
+{
+	struct claiming c = begin(o, self, problem);
+	const enum err e = check(&c, self);
+
+	return e ? e : renew(&c, self);
 }
 
 enum err bucket_claim_release(struct objects *o, const struct bucket_claim *self,
@@ -280,7 +378,10 @@ enum err bucket_claim_release(struct objects *o, const struct bucket_claim *self
 	struct claiming c = begin(o, self, problem);
 	enum err e = list_claims(&c);
 
-	if (e || !c.has_own)
+	if (e || !c.has_own || is_superseded(&c, self))
+		return e;
+	e = remove_generations(&c, UINT64_MAX);
+	if (e)
 		return e;
 	e = c.rival[0] ? ERR_NOTEMPTY : check_empty(&c);
 	if (!e)

@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "bucket/objects.h"
+#include <stdatomic.h>
 
 #define BUCKET_CLAIM_TOKEN_LEN 16
 
@@ -17,6 +18,9 @@ struct bucket_claim {
 	struct folder_id folder;
 	struct device_id device;
 	uint8_t token[BUCKET_CLAIM_TOKEN_LEN]; /* random; it identifies the store */
+	/* Borrowed: the generation of the claim that this process has.  It starts as 0, which
+	 * accepts the one in the bucket. */
+	_Atomic uint64_t *generation;
 };
 
 /*
@@ -33,8 +37,14 @@ enum err bucket_claim_take(struct objects *o, const struct bucket_claim *self, b
 /* Write the name of a claim's object. */
 void bucket_claim_name(const uint8_t token[BUCKET_CLAIM_TOKEN_LEN], char ret[OBJECTS_NAME_MAX]);
 
-/* Check with one request that the claim still exists.  ERR_BUSY: it was removed. */
+/* Check with one request that the claim still exists.  ERR_BUSY: it was removed, or a copy of this
+ * store has renewed it. */
 enum err bucket_claim_check(struct objects *o, const struct bucket_claim *self,
+			    char problem[OBJECTS_PROBLEM_MAX]) MUST_USE;
+
+/* Check the claim, and give it a new generation.  From then on, the check fails in every other copy
+ * of this store that is running. */
+enum err bucket_claim_renew(struct objects *o, const struct bucket_claim *self,
 			    char problem[OBJECTS_PROBLEM_MAX]) MUST_USE;
 
 /* Remove the claim, if it exists.  If no packs, log or other claims are left, the prefix becomes

@@ -50,6 +50,7 @@ struct bucket_log {
 	struct log_objects chain;
 	struct log_objects obsolete; /* to be deleted when the chain is complete */
 	struct log_retention retention;
+	struct log_object leftover; /* a stray that stays; its size is 0 if there is none */
 	struct floor floor; /* that the chain was made with */
 	struct wr floor_head;
 	struct wr entries; /* of one object, during a call */
@@ -326,6 +327,8 @@ static enum err read_stray(struct bucket_log *l, const struct log_object *stray)
 	struct host *h = l->host;
 	enum err e = log_objects_read(l->objects, host_folder(h), stray, &l->entries);
 
+	if (e == ERR_VERSION)
+		l->leftover = *stray;
 	if (e != ERR_DAMAGED)
 		return e == ERR_NOENT || e == ERR_VERSION ? ERR_NODATA : e;
 	report(REPORT_WARN,
@@ -429,16 +432,15 @@ static enum err import_strays(struct bucket_log *l, struct log_objects *strays)
 		e = import_once(l, &s);
 	}
 	wr_fini(&s.floor.head);
-	if (e)
+	if (e || !strays->count)
 		return e;
-	if (strays->count)
-		report(REPORT_WARN,
-		       "%s: %s changes that this device cannot accept yet. They stay in the "
-		       "bucket.",
-		       host_store(l->host),
-		       format_count(strays->count, "object in the bucket has",
-				    "objects in the bucket have")
-			       .text);
+	l->leftover = strays->at[strays->count - 1]; /* I3 */
+	report(REPORT_WARN,
+	       "%s: %s changes that this device cannot accept yet. They stay in the "
+	       "bucket.",
+	       host_store(l->host),
+	       format_count(strays->count, "object in the bucket has", "objects in the bucket have")
+		       .text);
 	return ERR_OK;
 }
 
@@ -450,6 +452,7 @@ static enum err compare_with_bucket(struct bucket_log *l)
 	if (e || l->is_listed)
 		return e;
 	l->obsolete.count = 0;
+	l->leftover.size = 0;
 	e = log_objects_list(l->objects, &listed, &l->retention);
 	if (!e)
 		e = find_chain(l, &listed);
@@ -642,6 +645,13 @@ enum err bucket_log_verify(struct bucket_log *l, uint64_t *repaired)
 
 	*repaired += l->repaired;
 	return e;
+}
+
+bool bucket_log_find_leftover(const struct bucket_log *l, char ret[OBJECTS_NAME_MAX])
+{
+	if (l->leftover.size)
+		bucket_format_log_name(&l->leftover.id, ret);
+	return l->leftover.size != 0;
 }
 
 enum err bucket_log_erase(struct bucket_log *l)

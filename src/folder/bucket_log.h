@@ -43,6 +43,10 @@ enum err bucket_log_upload(struct bucket_log *l) MUST_USE;
  * is added to *repaired. */
 enum err bucket_log_verify(struct bucket_log *l, uint64_t *repaired) MUST_USE;
 
+/* Find an object that stays in the bucket because this device cannot read or accept its entries, as
+ * of the last listing.  Returns false if there is none. */
+bool bucket_log_find_leftover(const struct bucket_log *l, char ret[OBJECTS_NAME_MAX]);
+
 /* Delete the log from the bucket.  A later upload starts it again. */
 enum err bucket_log_erase(struct bucket_log *l) MUST_USE;
 

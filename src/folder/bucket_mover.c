@@ -8,6 +8,10 @@
  * pass (replica/oplog/promise_gate.h).  After a failure, each round begins with a check of the
  * claim, which is the cheapest way to learn whether the bucket works again.
  *
+ * A store that was restored from a backup does not know the objects that it uploaded later, and
+ * nothing in the store shows that.  The bucket is therefore listed after each start, in each audit
+ * and before each erasure.  If it has unknown packs, the store takes its own prefix over.
+ *
  * I1  A ticket is returned only after a flush that began after it was read, and a later check
  *     of the claim.
  * I2  While packs are uploaded, only this thread moves blocks between packs.  A block therefore
@@ -15,6 +19,9 @@
  * I3  An object is deleted only right after a flush, or when no pack is remote any more.
  * I4  After the claim was lost, nothing is promised until a listing has been compared with the
  *     store.
+ * I5  The claim is renewed before unknown packs are added, because a copy of the store that is
+ *     still running may have written them.
+ * I6  An erasure succeeds only if the store knew or deleted every pack and log object of a listing.
  */
 #include "folder/bucket_mover.h"
 #include "base/ratelimit.h"
@@ -55,6 +62,7 @@ struct bucket_mover {
 
 	/* the thread's own */
 	bool is_claim_checked;
+	struct wr unreadable; /* struct inventory_object, by id: the last take-over left them */
 	uint64_t started_usec;
 	struct sweep sweep;
 	bool is_sweeping;
@@ -77,7 +85,8 @@ struct bucket_mover {
 	uint64_t collect_wanted, collect_done;
 	enum err collect_error;
 	uint64_t erase_wanted, erase_done;
-	bool is_erased; /* the last erasure has skipped nothing */
+	enum err erase_error;
+	bool is_listed; /* the packs have been compared with the store; only the thread sets it */
 	uint32_t pack_bytes, seen_packs;
 	uint64_t backlog, old_backlog; /* old: it was there before, and slows nobody down */
 };
@@ -116,6 +125,36 @@ static bool take_wish(struct bucket_mover *m, enum bucket_wish wish)
 	return is_wished;
 }
 
+/* Under mode_lock. */
+static enum err set_mode(struct bucket_mover *m, enum bucket_mode mode, bool is_leaving)
+{
+	const enum err e = m->c.save_mode(m->r->folder.arg, mode);
+
+	if (e)
+		return e;
+	lock(m);
+	packs_limit(remote_packs(m->r), mode == BUCKET_ON ? m->pack_bytes : 0);
+	m->status.mode = mode;
+	m->status.is_leaving = is_leaving;
+	m->status.error = ERR_OK;
+	m->status.policy.is_lost &= mode != BUCKET_OFF;
+	m->status.is_auditing = mode == BUCKET_ON;
+	m->wishes |= BUCKET_HURRY | BUCKET_AUDIT;
+	m->old_backlog = totals(m).allocated;
+	m->retry_usec = m->retry_delay = 0;
+	announce(m);
+	return ERR_OK;
+}
+
+static enum bucket_mode mode_of(struct bucket_mover *m)
+{
+	lock(m);
+	const enum bucket_mode mode = m->status.mode;
+
+	unlock(m);
+	return mode;
+}
+
 /* ---- failures ---- */
 
 static bool is_local_error(struct bucket_mover *m, enum err e)
@@ -137,7 +176,7 @@ static void describe(struct bucket_mover *m, enum err e, bool is_local,
 		(void)snprintf(
 			ret, OBJECTS_PROBLEM_MAX,
 			"this device's claim on the prefix is gone. Another device has taken it "
-			"over, or the objects were deleted");
+			"over, a copy of this device is running, or the objects were deleted");
 	else if (e == ERR_DAMAGED || e == ERR_MALFORMED || e == ERR_VERSION)
 		(void)snprintf(ret, OBJECTS_PROBLEM_MAX, "an object cannot be used: %s",
 			       err_text(e));
@@ -281,6 +320,73 @@ static enum err flush(struct bucket_mover *m)
 	return e;
 }
 
+/* ---- unknown packs ---- */
+
+static int compare_ids(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct pack_id));
+}
+
+/* Return true if a take-over could add a pack. */
+static bool has_new_packs(const struct bucket_mover *m, const struct inventory *found)
+{
+	const size_t size = sizeof(struct inventory_object);
+
+	for (size_t at = 0; at < found->unknown.len; at += size)
+		if (!m->unreadable.len || !bsearch(found->unknown.at + at, m->unreadable.at,
+						   m->unreadable.len / size, size, compare_ids))
+			return true;
+	return false;
+}
+
+/* Under mode_lock.  The mode is saved, so that the take-over is repeated after a crash. */
+static enum err begin_take_over(struct bucket_mover *m)
+{
+	char problem[OBJECTS_PROBLEM_MAX];
+	enum err e = bucket_claim_renew(m->r->objects, m->c.claim, problem); /* I5 */
+
+	if (!e)
+		e = set_mode(m, BUCKET_TAKING_OVER, mode_of(m) == BUCKET_LEAVING);
+	if (e)
+		return e;
+	report(REPORT_INFO,
+	       "%s: the bucket has objects that this device does not know, as after a restore from "
+	       "a backup. They are being added.",
+	       m->r->store);
+	return ERR_AGAIN;
+}
+
+/* List the packs.  ERR_AGAIN: the mode has changed. */
+static enum err list_packs(struct bucket_mover *m, struct inventory *found)
+{
+	enum err e = inventory_take(m->r, found);
+
+	if (e)
+		return e;
+	if (has_new_packs(m, found)) {
+		(void)pthread_mutex_lock(&m->mode_lock);
+		e = mode_of(m) == BUCKET_ON ? begin_take_over(m) : ERR_AGAIN;
+		(void)pthread_mutex_unlock(&m->mode_lock);
+		return e;
+	}
+	wr_reset(&m->unreadable); /* some may have been deleted */
+	wr_bytes(&m->unreadable, wr_view(&found->unknown));
+	lock(m);
+	m->status.unknown_objects = found->unknown.len / sizeof(struct inventory_object);
+	m->is_listed = true;
+	announce(m);
+	return m->unreadable.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static enum err look_for_packs(struct bucket_mover *m)
+{
+	struct inventory found = {0};
+	const enum err e = list_packs(m, &found);
+
+	inventory_fini(&found);
+	return e;
+}
+
 /* ---- verifying ---- */
 
 /* Under the mutex. */
@@ -324,7 +430,7 @@ static enum err audit(struct bucket_mover *m)
 {
 	struct inventory found = {0};
 	uint64_t repaired = 0;
-	enum err e = inventory_take(m->r, &found);
+	enum err e = list_packs(m, &found);
 	const uint32_t *missing = (void *)found.missing.at;
 
 	for (size_t k = 0; k < found.missing.len / sizeof(*missing) && !e; k++)
@@ -335,7 +441,6 @@ static enum err audit(struct bucket_mover *m)
 	if (e) {
 		m->wishes |= BUCKET_AUDIT;
 	} else {
-		m->status.unknown_objects = found.unknown.len / sizeof(struct inventory_object);
 		m->status.is_auditing = m->wishes & BUCKET_AUDIT;
 		m->wishes |= m->status.policy.is_lost ? BUCKET_HURRY : 0;
 		m->status.policy.is_lost = false; /* I4 */
@@ -417,8 +522,12 @@ static enum err begin_erasure(struct bucket_mover *m)
 	unlock(m);
 	if (!wanted || m->erase_number)
 		return ERR_OK;
-	const enum err e = flush(m);
+	enum err e = look_for_packs(m); /* I6 */
 
+	if (!e)
+		e = flush(m);
+	if (!e)
+		e = bucket_log_adopt(m->c.log); /* the last flush deletes what this finds */
 	if (e)
 		return e;
 	m->erase_number = wanted;
@@ -426,6 +535,21 @@ static enum err begin_erasure(struct bucket_mover *m)
 	m->is_sweeping = true;
 	m->sweep = sweep_begin_erasure(m->r);
 	return ERR_OK;
+}
+
+/* Under the mutex.  I6 */
+static void end_erasure(struct bucket_mover *m)
+{
+	const struct inventory_object *unreadable = (void *)m->unreadable.at;
+	char *leftover = m->status.leftover;
+
+	if (m->unreadable.len)
+		memcpy(leftover, remote_name(&unreadable->id).text, OBJECTS_NAME_MAX);
+	else if (!bucket_log_find_leftover(m->c.log, leftover))
+		leftover[0] = '\0';
+	m->erase_error = leftover[0] ? ERR_NOTEMPTY : m->sweep.has_skipped ? ERR_AGAIN : ERR_OK;
+	m->erase_done = m->erase_number;
+	m->erase_number = 0;
 }
 
 static enum err sweep_some(struct bucket_mover *m)
@@ -457,11 +581,8 @@ static enum err sweep_some(struct bucket_mover *m)
 		m->collect_done = m->sweep_number;
 		m->collect_error = ERR_OK;
 	}
-	if (m->erase_number) {
-		m->erase_done = m->erase_number;
-		m->is_erased = !m->sweep.has_skipped;
-		m->erase_number = 0;
-	}
+	if (m->erase_number)
+		end_erasure(m);
 	unlock(m);
 	return ERR_OK;
 }
@@ -477,35 +598,6 @@ static uint64_t deletion_due(const struct bucket_mover *m)
 
 /* ---- modes ---- */
 
-/* Under mode_lock. */
-static enum err set_mode(struct bucket_mover *m, enum bucket_mode mode)
-{
-	const enum err e = m->c.save_mode(m->r->folder.arg, mode);
-
-	if (e)
-		return e;
-	lock(m);
-	packs_limit(remote_packs(m->r), mode == BUCKET_ON ? m->pack_bytes : 0);
-	m->status.mode = mode;
-	m->status.error = ERR_OK;
-	m->status.policy.is_lost &= mode != BUCKET_OFF;
-	m->status.is_auditing = mode == BUCKET_ON;
-	m->wishes |= BUCKET_HURRY | BUCKET_AUDIT;
-	m->old_backlog = totals(m).allocated;
-	m->retry_usec = m->retry_delay = 0;
-	announce(m);
-	return ERR_OK;
-}
-
-static enum bucket_mode mode_of(struct bucket_mover *m)
-{
-	lock(m);
-	const enum bucket_mode mode = m->status.mode;
-
-	unlock(m);
-	return mode;
-}
-
 enum err bucket_mover_change_mode(struct bucket_mover *m,
 				  enum err (*prepare)(void *arg, enum bucket_mode *mode), void *arg)
 {
@@ -514,7 +606,7 @@ enum err bucket_mover_change_mode(struct bucket_mover *m,
 	enum err e = prepare(arg, &mode);
 
 	if (!e)
-		e = set_mode(m, mode);
+		e = set_mode(m, mode, mode == BUCKET_LEAVING);
 	(void)pthread_mutex_unlock(&m->mode_lock);
 	return e;
 }
@@ -522,24 +614,45 @@ enum err bucket_mover_change_mode(struct bucket_mover *m,
 static enum err take_over(struct bucket_mover *m)
 {
 	struct inventory found = {0};
-	uint64_t unreadable = 0;
 	enum err e = bucket_log_adopt(m->c.log);
 
+	wr_fini(&m->unreadable);
 	if (!e)
 		e = inventory_take(m->r, &found);
 	if (!e)
-		e = takeover_run(m->r, &found, &unreadable);
+		e = takeover_run(m->r, &found, &m->unreadable);
 	inventory_fini(&found);
 	if (e)
 		return e;
+	const size_t unreadable = m->unreadable.len / sizeof(struct inventory_object);
+
 	if (unreadable)
 		report(REPORT_ERROR,
 		       "%s: %llu of the objects in the bucket cannot be read. To list the affected "
 		       "files, run: peerfs status",
 		       m->r->store, (unsigned long long)unreadable);
+	(void)reclaim_request(m->c.reclaim); /* it counts the live bytes of the new packs */
+	lock(m);
+	m->status.take_overs++;
+	unlock(m);
 	(void)pthread_mutex_lock(&m->mode_lock);
-	e = mode_of(m) == BUCKET_TAKING_OVER ? set_mode(m, BUCKET_ON) : ERR_OK;
+	const struct bucket_mover_status s = bucket_mover_status(m);
+
+	if (s.mode == BUCKET_TAKING_OVER)
+		e = set_mode(m, s.is_leaving ? BUCKET_LEAVING : BUCKET_ON, s.is_leaving);
 	(void)pthread_mutex_unlock(&m->mode_lock);
+	return e;
+}
+
+/* Under mode_lock.  ERR_AGAIN: the bucket has more packs, which must be brought back too. */
+static enum err check_nothing_left(struct bucket_mover *m)
+{
+	struct inventory found = {0};
+	enum err e = inventory_take(m->r, &found);
+
+	if (!e && has_new_packs(m, &found))
+		e = begin_take_over(m);
+	inventory_fini(&found);
 	return e;
 }
 
@@ -551,7 +664,9 @@ static enum err clear_bucket(struct bucket_mover *m)
 
 	if (e)
 		return e == ERR_BUSY ? ERR_OK : e;
-	e = delete_unused(m, INT64_MAX, false); /* I3 */
+	e = check_nothing_left(m);
+	if (!e)
+		e = delete_unused(m, INT64_MAX, false); /* I3 */
 	if (!e)
 		e = bucket_log_erase(m->c.log);
 	return e ? e : bucket_claim_release(m->r->objects, m->c.claim, problem);
@@ -561,7 +676,7 @@ static enum err finish_leaving(struct bucket_mover *m)
 {
 	enum err e = clear_bucket(m);
 
-	if (e && (m->r->stopping || ++m->leave_failures < LEAVE_FAILURES_MAX))
+	if (e && (e == ERR_AGAIN || m->r->stopping || ++m->leave_failures < LEAVE_FAILURES_MAX))
 		return e;
 	if (e)
 		report(REPORT_WARN,
@@ -570,7 +685,7 @@ static enum err finish_leaving(struct bucket_mover *m)
 		       m->r->store);
 	m->leave_failures = 0;
 	e = delete_unused(m, INT64_MAX, true);
-	return e ? e : set_mode(m, BUCKET_OFF);
+	return e ? e : set_mode(m, BUCKET_OFF, false);
 }
 
 static enum err leave_some(struct bucket_mover *m)
@@ -614,7 +729,12 @@ static enum err upload(struct bucket_mover *m)
 /* Uploads go on even if an object cannot be verified. */
 static enum err work(struct bucket_mover *m)
 {
-	const enum err auditing = take_wish(m, BUCKET_AUDIT) ? audit(m) : ERR_OK;
+	const enum err auditing = take_wish(m, BUCKET_AUDIT) ? audit(m)
+				  : m->is_listed             ? ERR_OK
+							     : look_for_packs(m);
+
+	if (mode_of(m) != BUCKET_ON)
+		return ERR_AGAIN;
 	const enum err verifying = auditing ? auditing : verify_suspects(m);
 	enum err e = upload(m);
 
@@ -758,7 +878,7 @@ enum err bucket_mover_erase(struct bucket_mover *m, uint64_t *ticket)
 		*ticket = ++m->erase_wanted;
 		(void)pthread_cond_signal(&m->wake);
 	} else if (m->erase_done >= *ticket) {
-		e = m->is_erased ? ERR_OK : ERR_AGAIN;
+		e = m->erase_error;
 		*ticket = 0;
 	} else if (m->status.error) {
 		e = ERR_UNREACHABLE;
@@ -796,9 +916,13 @@ struct bucket_mover_status bucket_mover_status(struct bucket_mover *m)
 	lock(m);
 	struct bucket_mover_status s = m->status;
 	const uint64_t backlog = m->old_backlog + m->backlog;
+	const bool may_find_packs =
+		s.mode == BUCKET_TAKING_OVER || (s.mode == BUCKET_ON && !m->is_listed);
 
 	unlock(m);
 	s.backlog = s.mode == BUCKET_OFF ? 0 : s.mode == BUCKET_ON ? backlog : UINT64_MAX;
+	if (may_find_packs && !s.error)
+		s.backlog = 1; /* pause the downloads, because the bucket may have those blocks */
 	s.policy.is_used = s.mode != BUCKET_OFF && (s.mode != BUCKET_LEAVING || s.policy.is_lost);
 	return s;
 }
@@ -815,6 +939,7 @@ enum err bucket_mover_new(const struct bucket_mover_config *c, struct bucket_mov
 	m->c = *c;
 	m->r = c->remote;
 	m->status.mode = c->mode;
+	m->status.is_leaving = c->mode == BUCKET_LEAVING;
 	m->wishes = BUCKET_HURRY;
 	m->started_usec = clock_usec();
 	m->sample_after = UINT32_MAX;
@@ -859,5 +984,6 @@ void bucket_mover_free(struct bucket_mover *m)
 	(void)pthread_mutex_destroy(&m->mutex);
 	(void)pthread_mutex_destroy(&m->mode_lock);
 	wr_fini(&m->suspects);
+	wr_fini(&m->unreadable);
 	free(m);
 }

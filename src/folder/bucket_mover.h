@@ -13,7 +13,7 @@
 
 enum bucket_mode {
 	BUCKET_OFF,
-	BUCKET_TAKING_OVER, /* ends in BUCKET_ON */
+	BUCKET_TAKING_OVER, /* ends in BUCKET_ON, or in BUCKET_LEAVING if it has interrupted that */
 	BUCKET_ON,
 	BUCKET_LEAVING, /* ends in BUCKET_OFF */
 };
@@ -67,7 +67,8 @@ enum err bucket_mover_collect(struct bucket_mover *m, uint64_t number,
 /*
  * Rewrite every object that has an unused byte, and delete the unused objects.  This does not wait:
  * start with *ticket 0, and repeat the call while it returns ERR_TIMEDOUT or ERR_UNREACHABLE. After
- * ERR_AGAIN, some object could not be rewritten and *ticket is 0.
+ * ERR_AGAIN, some object could not be rewritten and *ticket is 0.  ERR_NOTEMPTY is the same for the
+ * status's leftover.  Blocks that a take-over has added are in use until they are collected.
  */
 enum err bucket_mover_erase(struct bucket_mover *m, uint64_t *ticket) MUST_USE;
 
@@ -83,8 +84,12 @@ struct bucket_mover_status {
 	bool is_local; /* that was a failure of this device */
 	char problem[OBJECTS_PROBLEM_MAX];
 	int64_t failing_since_ms;
+	bool is_leaving; /* also during a take-over that has interrupted it */
 	bool is_auditing;
 	uint64_t unused_bytes, unknown_objects;
+	uint32_t take_overs; /* that have ended since the start */
+	char leftover[OBJECTS_NAME_MAX]; /* an object that the last erasure could not use, or empty
+					  */
 	uint64_t backlog; /* for struct cache_policy */
 	struct bucket_policy policy;
 };

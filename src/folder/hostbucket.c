@@ -32,6 +32,7 @@
 struct hostbucket {
 	struct remote remote;
 	struct bucket_claim claim;
+	_Atomic uint64_t generation; /* of the claim */
 	struct downloads *downloads;
 	struct bucket_log *log;
 	struct bucket_mover *mover; /* NULL after host_look() */
@@ -200,7 +201,8 @@ static enum err create(struct host *h)
 	b->remote.store = h->store;
 	b->remote.check_claim = check_claim;
 	b->remote.open_node = open_node;
-	b->claim = (struct bucket_claim){.folder = h->folder, .device = local->device};
+	b->claim = (struct bucket_claim){
+		.folder = h->folder, .device = local->device, .generation = &b->generation};
 	memcpy(b->claim.token, local->store_id, sizeof(b->claim.token));
 	const enum err e = make_parts(h, b);
 
@@ -385,7 +387,7 @@ struct hostbucket_status hostbucket_status(struct host *h)
 	if (m.mode == BUCKET_OFF)
 		return (struct hostbucket_status){.state = HOSTBUCKET_NONE};
 	const struct usage_totals t = usage_totals(remote_usage(&b->remote));
-	const bool is_leaving = m.mode == BUCKET_LEAVING;
+	const bool is_leaving = m.is_leaving;
 	struct hostbucket_status s = {
 		.state = is_leaving ? HOSTBUCKET_LEAVING : HOSTBUCKET_ACTIVE,
 		.error = m.error,
@@ -400,8 +402,10 @@ struct hostbucket_status hostbucket_status(struct host *h)
 		.cached_bytes = t.cached,
 		.damaged_objects = count_damaged(h),
 		.unknown_objects = m.unknown_objects,
+		.take_overs = m.take_overs,
 		.requests = objects_requests(b->remote.objects)};
 
+	memcpy(s.leftover, m.leftover, sizeof(s.leftover));
 	if (m.error)
 		memcpy(s.problem, m.problem, sizeof(s.problem));
 	return s;

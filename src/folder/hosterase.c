@@ -5,6 +5,9 @@
  * The replica has deleted the rows and given up the blocks, but their bytes are still in the files.
  * Nothing records where, so each kind of file loses all its unused bytes.  A job of the pool runs
  * one stage after another.  It ends when a stage has to wait, and is started again later.
+ *
+ * A take-over of the bucket can add purged blocks after the replica has collected its own.  Garbage
+ * is then collected again, and the later stages are repeated.
  */
 #include "folder/hosterase.h"
 #include "folder/host_impl.h"
@@ -12,12 +15,16 @@
 #include "folder/hostjournal.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "replica/node_collect.h"
+#include "replica/node_lists.h"
 #include "replica/node_purge.h"
+#include "replica/transfer/mapping.h"
 #include <fcntl.h>
 
 #define POLL_USEC UINT64_C(200000) /* while another thread works */
 #define BUSY_USEC UINT64_C(2000000)
 #define RETRY_USEC UINT64_C(30000000)
+#define HELPER_ROUNDS 5 /* as in node_purge_run.c */
 
 /* A stage returns ERR_TIMEDOUT while another thread works on it. */
 typedef enum err stage_fn(struct host *h, struct host_erase *state);
@@ -59,6 +66,70 @@ static enum err erase_data_log(struct host *h, struct host_erase *state)
 	return ERR_BUSY;
 }
 
+static enum err collect_on_member(struct host *h, struct host_erase *state)
+{
+	struct event ev = {.kind = EV_COLLECT, .collect.request.older_than_ms = -1};
+	struct collect_report report;
+
+	if (!state->ticket) {
+		const enum err e = host_step(h, &ev);
+
+		if (e)
+			return e == ERR_BUSY ? ERR_TIMEDOUT : e;
+		state->ticket = ev.collect.ticket;
+	}
+	host_lock(h);
+	const bool is_done = node_collect_done(h->node, state->ticket);
+
+	node_collect_answer(h->node, &report);
+	host_unlock(h);
+	if (!is_done)
+		return ERR_TIMEDOUT;
+	state->ticket = 0;
+	return report.skipped || report.last.bytes[COLLECT_UNREAD] ? ERR_AGAIN : ERR_OK;
+}
+
+static enum err collect_on_helper(struct host *h, struct host_erase *state)
+{
+	struct node_lists_report report;
+	struct pack_piece block = {.addr = 0};
+	uint8_t kind;
+
+	host_lock(h);
+	node_lists_report(h->node, &report);
+	const bool has_blocks = mapping_next_piece(index_kv(h->index), &block.name, &block.addr,
+						   &kind, &block.len) != ERR_NOENT;
+
+	host_unlock(h);
+	if (!state->ticket) {
+		state->ticket = report.rounds + HELPER_ROUNDS;
+		state->round = 0;
+	}
+	if (!has_blocks || report.rounds >= state->ticket)
+		return ERR_OK;
+	if (state->round > report.rounds)
+		return ERR_TIMEDOUT;
+	const enum err e = host_step(h, &(struct event){.kind = EV_COLLECT_HELPERS});
+
+	if (e)
+		return e;
+	state->round = report.rounds + 1;
+	return ERR_TIMEDOUT;
+}
+
+static enum err collect_added_blocks(struct host *h, struct host_erase *state)
+{
+	if (!state->ticket)
+		state->take_overs = hostbucket_status(h).take_overs;
+	if (!state->take_overs)
+		return ERR_OK;
+	host_lock(h);
+	const bool is_helper = node_role(h->node, &files_local(h->files)->device) == ROLE_HELPER;
+
+	host_unlock(h);
+	return is_helper ? collect_on_helper(h, state) : collect_on_member(h, state);
+}
+
 /* Packs that come back from a bucket bring their unused bytes with them. */
 static enum err erase_packs(struct host *h, struct host_erase *state)
 {
@@ -81,11 +152,15 @@ static enum err erase_bucket(struct host *h, struct host_erase *state)
 {
 	const enum hostbucket_state bucket = hostbucket_status(h).state;
 
-	if (bucket == HOSTBUCKET_ACTIVE)
-		return hostbucket_erase(h, &state->ticket);
+	if (bucket == HOSTBUCKET_ACTIVE) {
+		const enum err e = hostbucket_erase(h, &state->ticket);
+
+		if (hostbucket_status(h).take_overs == state->take_overs)
+			return e;
+	}
 	if (bucket == HOSTBUCKET_NONE && !state->had_bucket)
 		return ERR_OK;
-	state->stage = HOSTERASE_PACKS;
+	state->stage = HOSTERASE_COLLECT;
 	state->ticket = 0;
 	return ERR_AGAIN;
 }
@@ -123,10 +198,13 @@ static enum err erase_index(struct host *h, struct host_erase *state)
 
 static enum err run_stages(struct host *h, struct host_erase *state)
 {
-	static stage_fn *const stages[] = {
-		[HOSTERASE_START] = start,           [HOSTERASE_DATA_LOG] = erase_data_log,
-		[HOSTERASE_PACKS] = erase_packs,     [HOSTERASE_BUCKET] = erase_bucket,
-		[HOSTERASE_JOURNAL] = erase_journal, [HOSTERASE_INDEX] = erase_index};
+	static stage_fn *const stages[] = {[HOSTERASE_START] = start,
+					   [HOSTERASE_DATA_LOG] = erase_data_log,
+					   [HOSTERASE_COLLECT] = collect_added_blocks,
+					   [HOSTERASE_PACKS] = erase_packs,
+					   [HOSTERASE_BUCKET] = erase_bucket,
+					   [HOSTERASE_JOURNAL] = erase_journal,
+					   [HOSTERASE_INDEX] = erase_index};
 
 	while (!h->journal.stopping) {
 		const enum err e = stages[state->stage](h, state);
@@ -150,7 +228,7 @@ static void job(void *host)
 	const enum err e = run_stages(h, &state);
 	const bool has_failed = e && e != ERR_TIMEDOUT && e != ERR_AGAIN;
 
-	if (has_failed && e != ERR_BUSY && e != state.error)
+	if (has_failed && e != ERR_BUSY && e != ERR_NOTEMPTY && e != state.error)
 		report(REPORT_WARN, "%s: cannot complete a purge: %s. Run: peerfs status", h->store,
 		       err_text(e));
 	state.error = has_failed ? e : ERR_OK;

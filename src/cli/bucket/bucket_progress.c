@@ -53,7 +53,7 @@ static void print_usage(const json_t *bucket)
 		output_say("            %s will be deleted within a day",
 			   format_bytes(obsolete).text);
 	if (unknown)
-		output_say("            %s unknown to this device",
+		output_say("            %s damaged, and cannot be used",
 			   format_count(unknown, "other object is", "other objects are").text);
 	output_say("  Cached    %s on this device",
 		   format_bytes(field_number(bucket, "cached_bytes")).text);

@@ -191,6 +191,26 @@ static void check_objects(json_t *problems, const json_t *bucket, const char *fo
 	problem_fix(p, "To list the files", "peerfs scrub %s", output_quote(folder));
 }
 
+void bucket_facts_advise_deletion(json_t *problem, const char *folder, const char *object)
+{
+	static const char advice[] = "Delete it with the provider's tools, for example";
+	char dir[PATHS_MAX], url[S3_SETTINGS_URL_MAX + OBJECTS_NAME_MAX], why[S3_SETTINGS_WHY];
+	struct s3_settings settings;
+
+	if (!bucket_facts_locate(folder, dir) || s3_settings_load(dir, &settings, why)) {
+		problem_fix(problem, advice, "aws s3 rm s3://BUCKET/PREFIX/%s", object);
+		return;
+	}
+	s3_settings_url(&settings, url);
+	const size_t len = strlen(url);
+
+	(void)snprintf(url + len, sizeof(url) - len, "%s%s", url[len - 1] == '/' ? "" : "/",
+		       object);
+	problem_fix(problem, advice, "aws s3 rm %s --endpoint-url %s", output_quote(url),
+		    output_quote(settings.endpoint));
+	s3_settings_fini(&settings);
+}
+
 void bucket_facts_diagnose(json_t *problems, const json_t *facts, const char *folder)
 {
 	const json_t *bucket = json_object_get(facts, "bucket");

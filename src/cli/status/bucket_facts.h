@@ -29,4 +29,7 @@ bool bucket_facts_is_busy(const json_t *bucket);
 /* Describe the progress of the transfer in a few words, as a new JSON string. */
 json_t *bucket_facts_progress(const json_t *bucket);
 
+/* Add the command that deletes an object of a folder's bucket to a problem. */
+void bucket_facts_advise_deletion(json_t *problem, const char *folder, const char *object);
+
 #endif

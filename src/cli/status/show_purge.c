@@ -3,6 +3,7 @@
 #include "cli/status/show_purge.h"
 #include "base/ids.h"
 #include "cli/client/field.h"
+#include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include <stdlib.h>
@@ -244,6 +245,18 @@ static void add_checkpoint_obstacles(json_t *problems, const json_t *checkpoints
 			    "Run", "peerfs status %s", output_quote(folder));
 }
 
+static void add_leftover(json_t *problems, const char *object, const char *folder)
+{
+	json_t *p = problem_add(
+		problems, PROBLEM_PURGE,
+		"a purge waits for an object in the bucket that this device cannot use");
+
+	problem_explain(
+		p, "The object is damaged, or has changes that cannot be accepted. It may hold "
+		   "purged data, but also the only copy of other data, so peerfs keeps it.");
+	bucket_facts_advise_deletion(p, folder, object);
+}
+
 /* Add the reason why this device cannot finish, if it has one. */
 static void add_own_obstacle(json_t *problems, const json_t *purge, const char *folder)
 {
@@ -294,7 +307,10 @@ bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char 
 		add_checkpoint_obstacles(problems, json_object_get(state, "checkpoints"), folder);
 		return json_array_size(problems) > before;
 	}
-	add_own_obstacle(problems, purge, folder);
+	if (field_text(purge, "bucket_object")[0])
+		add_leftover(problems, field_text(purge, "bucket_object"), folder);
+	else
+		add_own_obstacle(problems, purge, folder);
 	json_array_foreach(json_object_get(purge, "devices"), i, member)
 	{
 		if (field_flag(member, "done") || field_flag(member, "connected") ||

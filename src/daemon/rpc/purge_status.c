@@ -2,6 +2,7 @@
 /* purge_status.c - see purge_status.h.  The names of the steps are part of the interface. */
 #include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hostbucket.h"
 #include "folder/hosterase.h"
 #include "os/paths.h"
 #include "replica/node_checkpoint.h"
@@ -75,8 +76,9 @@ static const char *step_of(const struct purge_status *purge, struct hosterase_st
 					     [PURGE_LISTING] = "lists"};
 	static const char *const stages[] = {
 		[HOSTERASE_START] = "recent_writes", [HOSTERASE_DATA_LOG] = "recent_writes",
-		[HOSTERASE_PACKS] = "packs",         [HOSTERASE_BUCKET] = "bucket",
-		[HOSTERASE_JOURNAL] = "journal",     [HOSTERASE_INDEX] = "index"};
+		[HOSTERASE_COLLECT] = "contents",    [HOSTERASE_PACKS] = "packs",
+		[HOSTERASE_BUCKET] = "bucket",       [HOSTERASE_JOURNAL] = "journal",
+		[HOSTERASE_INDEX] = "index"};
 
 	if (purge->is_requested)
 		return "checkpoint";
@@ -114,6 +116,8 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 		return "a program is still writing to a file or database in this folder";
 	if (files.error == ERR_UNREACHABLE && files.stage == HOSTERASE_BUCKET)
 		return "the bucket cannot be reached";
+	if (files.error == ERR_NOTEMPTY && files.stage == HOSTERASE_BUCKET)
+		return "it has an object that this device cannot use";
 	return err_text(files.error);
 }
 
@@ -132,8 +136,13 @@ static json_t *progress_json(struct host *h)
 	host_unlock(h);
 	if (!devices)
 		return NULL;
-	return json_pack("{s:b, s:s, s:s*, s:o}", "erased", is_done, "step", step_of(&purge, files),
-			 "error", error_of(&purge, files), "devices", devices);
+	const struct hostbucket_status bucket = hostbucket_status(h);
+	const bool has_leftover = purge.phase == PURGE_ERASING_FILES &&
+				  files.stage == HOSTERASE_BUCKET && bucket.leftover[0];
+
+	return json_pack("{s:b, s:s, s:s*, s:s*, s:o}", "erased", is_done, "step",
+			 step_of(&purge, files), "error", error_of(&purge, files), "bucket_object",
+			 has_leftover ? bucket.leftover : NULL, "devices", devices);
 }
 
 bool purge_status_is_erased(struct host *h)

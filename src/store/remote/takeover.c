@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * takeover.c - add the objects of another store to this one
+ * takeover.c - add the objects of another store, or of a later state of this one
  *
  * Each object gets a new pack number.  Its table says which blocks it has, and they are verified
  * only when they are read.
@@ -187,7 +187,7 @@ static uint32_t numbers_needed(struct remote *r, const struct inventory_object *
 	return MAX(count, MIN(highest - MIN(highest, last), (UINT32_MAX - last) / 2));
 }
 
-enum err takeover_run(struct remote *r, const struct inventory *inventory, uint64_t *unreadable)
+enum err takeover_run(struct remote *r, const struct inventory *inventory, struct wr *unreadable)
 {
 	const struct inventory_object *objects = (void *)inventory->unknown.at;
 	const uint32_t count = (uint32_t)(inventory->unknown.len / sizeof(*objects));
@@ -198,8 +198,10 @@ enum err takeover_run(struct remote *r, const struct inventory *inventory, uint6
 		e = packs_skip(remote_packs(r), numbers_needed(r, objects, count), &first);
 	for (uint32_t k = 0; k < count && !e; k++) {
 		e = add_object(r, &objects[k], first + k);
-		*unreadable += e == ERR_DAMAGED;
-		e = e == ERR_DAMAGED ? ERR_OK : e;
+		if (e != ERR_DAMAGED)
+			continue;
+		wr_raw(unreadable, &objects[k], sizeof(objects[k]));
+		e = unreadable->bad ? fail(ERR_NOMEM) : ERR_OK;
 	}
 	if (!e)
 		e = add_blocks(r, SEAL_CHUNK); /* I1 */

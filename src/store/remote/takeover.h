@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* takeover.h - add the objects of another store to this one */
+/* takeover.h - add the objects of another store, or of a later state of this one */
 #ifndef TAKEOVER_H
 #define TAKEOVER_H
 
@@ -9,9 +9,10 @@
  * Make the unknown objects of an inventory remote packs, and give the replica every block of every
  * remote pack that it lacks.  This normally takes one request for each object, and is durable on
  * success.  After a failure or a crash it must be repeated, with a new inventory, before any object
- * is deleted.  *unreadable counts the objects whose tables are damaged.
+ * is deleted.  The struct inventory_object of each one whose table is damaged is appended to
+ * unreadable.
  */
 enum err takeover_run(struct remote *r, const struct inventory *inventory,
-		      uint64_t *unreadable) MUST_USE;
+		      struct wr *unreadable) MUST_USE;
 
 #endif

@@ -12,11 +12,15 @@
 
 #define OK(call) assert_int_equal(call, ERR_OK)
 
+static _Atomic uint64_t generations[4];
 static const struct bucket_claim alpha = {
-	.folder = {"one folder"}, .device = {"alpha"}, .token = "a"};
+	.folder = {"one folder"}, .device = {"alpha"}, .token = "a", .generation = &generations[0]};
+static const struct bucket_claim copy_of_alpha = {
+	.folder = {"one folder"}, .device = {"alpha"}, .token = "a", .generation = &generations[1]};
 static const struct bucket_claim beta = {
-	.folder = {"one folder"}, .device = {"beta"}, .token = "b"};
-static const struct bucket_claim other = {.folder = {"another"}, .device = {"beta"}, .token = "c"};
+	.folder = {"one folder"}, .device = {"beta"}, .token = "b", .generation = &generations[2]};
+static const struct bucket_claim other = {
+	.folder = {"another"}, .device = {"beta"}, .token = "c", .generation = &generations[3]};
 static struct fake_objects *bucket;
 static struct objects *objects;
 static char problem[OBJECTS_PROBLEM_MAX];
@@ -24,6 +28,8 @@ static char problem[OBJECTS_PROBLEM_MAX];
 static int set_up(void **state)
 {
 	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(generations); k++)
+		generations[k] = 0;
 	bucket = fake_objects_new();
 	objects = fake_objects_connect(bucket);
 	return 0;
@@ -211,6 +217,39 @@ static void test_of_two_concurrent_claims_one_succeeds(void **state)
 	assert_in_range(beta_wins, 2, n - 2);
 }
 
+static void test_a_renewal_stops_the_other_copy_of_a_store(void **state)
+{
+	(void)state;
+	OK(take(&alpha, false));
+	OK(bucket_claim_renew(objects, &copy_of_alpha, problem));
+	OK(check(&copy_of_alpha));
+	assert_int_equal(check(&alpha), ERR_BUSY);
+	assert_int_equal(bucket_claim_renew(objects, &alpha, problem), ERR_BUSY);
+	assert_int_equal(take(&alpha, false), ERR_BUSY);
+	OK(bucket_claim_release(objects, &alpha, problem));
+	OK(check(&copy_of_alpha));
+
+	OK(take(&alpha, true));
+	OK(check(&alpha));
+	assert_int_equal(check(&copy_of_alpha), ERR_BUSY);
+	assert_int_equal(fake_objects_count(bucket, "owner/"), 2);
+	*alpha.generation = 0; /* a restart */
+	OK(check(&alpha));
+	OK(bucket_claim_release(objects, &alpha, problem));
+	assert_int_equal(fake_objects_count(bucket, ""), 0);
+}
+
+static void test_a_take_over_removes_a_renewed_claim(void **state)
+{
+	(void)state;
+	OK(take(&alpha, false));
+	OK(bucket_claim_renew(objects, &alpha, problem));
+	assert_int_equal(take(&beta, false), ERR_BUSY);
+	OK(take(&beta, true));
+	assert_int_equal(fake_objects_count(bucket, "owner/"), 1);
+	assert_int_equal(check(&alpha), ERR_BUSY);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -223,6 +262,8 @@ int main(void)
 		TEST(test_a_newer_format_is_refused),
 		TEST(test_a_failed_claim_is_withdrawn_and_can_be_repeated),
 		TEST(test_of_two_concurrent_claims_one_succeeds),
+		TEST(test_a_renewal_stops_the_other_copy_of_a_store),
+		TEST(test_a_take_over_removes_a_renewed_claim),
 	};
 
 	rand_init();

@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "crashfix.h"
 #include "fake_objects.h"
+#include "folder/bucket_claim.h"
 #include "folder/host_impl.h"
 #include "folder/hostbucket.h"
 #include "os/clock.h"
@@ -684,7 +685,7 @@ static void test_a_take_over_uses_the_repaired_copy(void **state)
 	OK(check_all());
 }
 
-static void test_a_take_over_finds_forgotten_objects(void **state)
+static void test_a_start_finds_forgotten_objects(void **state)
 {
 	(void)state;
 	set();
@@ -694,14 +695,92 @@ static void test_a_take_over_finds_forgotten_objects(void **state)
 	const uint64_t objects = status().objects;
 
 	forget_objects();
-	assert_int_equal(scrub(), 0);
-	assert_int_equal(status().unknown_objects, objects);
-	OK(hostbucket_collect(host, collect_blocks(), PATIENCE_MS));
+	upload();
+	assert_int_equal(status().unknown_objects, 0);
 	assert_int_equal(fake_objects_count(bucket, REMOTE_PREFIX), objects);
-	OK(hostbucket_set(host, true, problem));
 	assert_int_equal(status().objects, objects);
 	assert_int_equal(status().cached_bytes, 0);
 	OK(check_all());
+
+	const uint64_t writes = fake_objects_requests(bucket, FAKE_PUT | FAKE_REMOVE);
+
+	reopen();
+	upload();
+	assert_int_equal(status().take_overs, 0);
+	assert_int_equal(fake_objects_requests(bucket, FAKE_PUT | FAKE_REMOVE), writes);
+}
+
+static void forget_objects_in_an_outage(void)
+{
+	drop_cache();
+	fake_objects_outage(bucket, FAKE_ALL, ERR_UNREACHABLE);
+	forget_objects();
+}
+
+static void test_forgotten_objects_are_found_whatever_fails(void **state)
+{
+	(void)state;
+	put(300 * KIB);
+	set();
+	for (uint64_t n = 1; n == 1 || fake_objects_has_failed(bucket); n++) {
+		forget_objects_in_an_outage();
+		host_close(host);
+		host = NULL;
+		fake_objects_outage(bucket, FAKE_ALL, ERR_OK);
+		fake_objects_fail_nth(bucket, FAKE_ALL, n, FAKE_AFTER, ERR_REFUSED);
+		reopen();
+		upload();
+		assert_int_equal(status().objects, fake_objects_count(bucket, REMOTE_PREFIX));
+	}
+	fake_objects_fail_nth(bucket, FAKE_ALL, 0, FAKE_AFTER, ERR_OK);
+	OK(check_all());
+}
+
+static void test_unset_leaves_no_forgotten_object(void **state)
+{
+	(void)state;
+	put(300 * KIB);
+	set();
+	forget_objects_in_an_outage();
+	OK(hostbucket_unset(host));
+	fake_objects_outage(bucket, FAKE_ALL, ERR_OK);
+	until(has_left);
+	assert_int_equal(fake_objects_count(bucket, ""), 0);
+	OK(check_all());
+}
+
+static bool has_lost_the_claim(void *arg)
+{
+	(void)arg;
+	return status().error == ERR_BUSY;
+}
+
+static void test_a_running_copy_of_the_store_stops_this_one(void **state)
+{
+	_Atomic uint64_t generation = 0;
+	struct bucket_claim copy = {.folder = host->folder, .generation = &generation};
+	struct objects *objects = fake_objects_connect(bucket);
+
+	(void)state;
+	memcpy(copy.token, files_local(host->files)->store_id, sizeof(copy.token));
+	put(300 * KIB);
+	set();
+	OK(bucket_claim_check(objects, &copy, problem));
+	drop_cache();
+	forget_objects();
+	upload();
+	assert_int_equal(bucket_claim_check(objects, &copy, problem), ERR_BUSY);
+
+	generation = 0; /* the copy is restarted, and finds objects too */
+	OK(bucket_claim_renew(objects, &copy, problem));
+	put(KIB);
+	hostbucket_hurry(host);
+	until(has_lost_the_claim);
+	assert_int_equal(hostbucket_set(host, false, problem), ERR_BUSY);
+	OK(hostbucket_set(host, true, problem));
+	upload();
+	assert_int_equal(bucket_claim_check(objects, &copy, problem), ERR_BUSY);
+	objects_free(objects);
 }
 
 static void test_a_damaged_table_is_replaced_by_a_take_over(void **state)
@@ -818,7 +897,10 @@ int main(int argc, char **argv)
 		TEST(test_small_objects_are_merged),
 		TEST(test_unset_brings_everything_back),
 		TEST(test_a_take_over_uses_the_repaired_copy),
-		TEST(test_a_take_over_finds_forgotten_objects),
+		TEST(test_a_start_finds_forgotten_objects),
+		TEST(test_forgotten_objects_are_found_whatever_fails),
+		TEST(test_unset_leaves_no_forgotten_object),
+		TEST(test_a_running_copy_of_the_store_stops_this_one),
 		TEST(test_a_damaged_table_is_replaced_by_a_take_over),
 		cmocka_unit_test(test_any_request_may_fail),
 		TEST(test_a_crash_at_any_moment_loses_nothing),
