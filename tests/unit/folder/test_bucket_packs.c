@@ -397,6 +397,13 @@ static void test_a_large_old_pack_is_split(void **state)
 	OK(check_all());
 }
 
+/* A download that fails as an outage ends is remembered for a moment, and its readers fail too. */
+static bool is_reachable(void *arg)
+{
+	(void)arg;
+	return check_all() != ERR_UNREACHABLE;
+}
+
 static void test_the_index_is_rebuilt_without_the_bucket(void **state)
 {
 	(void)state;
@@ -410,8 +417,9 @@ static void test_the_index_is_rebuilt_without_the_bucket(void **state)
 	assert_int_equal(status().error, ERR_UNREACHABLE);
 	assert_int_equal(status().damaged_objects, 0);
 	fake_objects_outage(bucket, FAKE_ALL, ERR_OK);
-	drop_cache();
 	upload();
+	until(is_reachable);
+	drop_cache();
 	OK(check_all());
 }
 
