@@ -290,8 +290,10 @@ void diagnose_unavailable(json_t *problems, const json_t *answer)
 			self ? "this device" : "keeper ", self ? "" : field_text(file, "device"),
 			field_text(file, "path"));
 
-		problem_explain(p, "It is fetched when a device that has it connects. If there is "
-				   "none any more, remove the file or restore an older version.");
+		problem_explain(p,
+				"It is fetched when a device that has it connects, or reaches its "
+				"bucket again. If no device or bucket has it any more, remove the "
+				"file or restore an older version.");
 		problem_fix(p, "To see who is connected", "peerfs peers");
 	}
 }
