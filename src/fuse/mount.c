@@ -80,7 +80,7 @@ struct mount_session {
 
 static void process_request(struct mount *m, const struct fuse_buf *buf)
 {
-	context_set(buf->mem);
+	context_set(buf->mem); /* again, if the request is repeated */
 	context_lock(&m->turns, CONTEXT_SHARED);
 	pastops_divert(m, buf->mem);
 	fuse_session_process_buf(m->session, buf);
@@ -164,6 +164,7 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *arg)
 	struct fuse_in_header *h = buf;
 
 	(void)atomic_load_explicit(&m->link->answers, memory_order_acquire);
+	context_set(n >= (ssize_t)sizeof(*h) ? buf : NULL);
 	if (n >= (ssize_t)INIT_MIN && h->opcode == FUSE_INIT)
 		note_init(m->link, buf, (size_t)n); /* the first request, and alone */
 	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_TMPFILE)
