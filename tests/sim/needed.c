@@ -34,6 +34,7 @@
 #include "replica/node_impl.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/alerts.h"
+#include "replica/tree/reg.h"
 #include "simnode.h"
 #include "tree.h"
 
@@ -395,6 +396,23 @@ static bool has_old_device(const struct world *w)
 	return false;
 }
 
+/* Excuse the lost blocks of a file that a device has removed.  That device may not have published
+ * the removal or its last version, and collects them nevertheless while it has no other members. */
+static void excuse_removed(struct simnode *n, struct inode_id id)
+{
+	struct view *view = node_view(n->node);
+	auto_inode file = {0};
+
+	if (!cells_inode(view, id, &file) || reg_live_name(view, id, NULL))
+		return;
+	for (uint32_t k = 0; k < file.heads_count; k++) {
+		const struct block_list *list = blocks_of(n->w, file.heads[k].content);
+
+		for (uint32_t j = 0; j < list->count; j++)
+			list->at[j]->excused |= list->at[j]->lost;
+	}
+}
+
 /* Excuse what a stale device writes, and the versions of a file that it may bring back: by giving
  * it a name, by an edit that has not seen its removal or, under the rules of the first release, by
  * a second removal that has not seen an edit. */
@@ -408,6 +426,9 @@ static void excuse_record(struct world *w, const struct seen *in, const struct r
 	const bool edits = r->kind == REC_CONTENT && !r->content.dropped;
 	const bool revives = (edits || disputes) && missed_removal(o, in, r->inode);
 
+	for (struct simnode *n = w->nodes; edits && n < w->nodes + w->count; n++)
+		if (is_judged(n) && outbox_count(n->node->outbox))
+			excuse_removed(n, r->inode);
 	if (!names && !revives)
 		return;
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
