@@ -514,10 +514,34 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 	return e ? e : roster_sync_on_digest(&n->roster_sync, &n->step, p, &theirs->roster);
 }
 
+/* Return true if an inviter has admitted this former member, but a concurrent record removes it. */
+static bool is_removed_again(struct node *n, const struct peer *p)
+{
+	return p && p->we_join && n->admitted &&
+	       roster_role(n->roster, &n->config.device.pub) == ROLE_NONE;
+}
+
+static enum err give_up_rejoin(struct node *n, struct peer *inviter)
+{
+	static const char why[] = "this device was removed again while it was joining";
+	struct action *a = step_act(&n->step, ACT_REFUSED);
+
+	if (!a)
+		return fail(ERR_NOMEM);
+	a->refused.code = REFUSE_REVOKED;
+	memcpy(a->refused.text, why, sizeof(why));
+	return node_net_part_with(n, inviter, ERR_REFUSED);
+}
+
 enum err node_net_on_vector(struct node *n, struct event *ev)
 {
-	struct peer *p = member_of(n, ev);
+	struct peer *p = member_of(n, ev), *sender = spread_find(n->spread, ev->peer);
 	struct vector_delta_base theirs;
+
+	if (is_removed_again(n, sender)) { /* the inviter's vector follows its last record */
+		vector_unref(ev->vector.take_applied);
+		return give_up_rejoin(n, sender);
+	}
 	enum err e = p ? vector_delta_base_of_message(ev->vector.take_applied, ev->vector.heads,
 						      &ev->vector.roster, &theirs)
 		       : fail(ERR_MALFORMED);
