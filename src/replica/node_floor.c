@@ -334,12 +334,15 @@ static enum err find_dropped(const struct log *log, const struct vector *cut, st
 	return ERR_OK;
 }
 
+/* A bundle that does not fit a loaded tree is dead too.  It might seem to fit a later base, which
+ * does not tell the branches within its cut apart. */
 static enum err find_bundles(const struct log *log, const struct vector *cut, struct floor *f)
 {
 	if (log_partial(log) || log_fork_pending(log)) { /* the journal may have more branches */
 		f->dropped = vector_ref(cut);
 		return ERR_OK;
 	}
+	f->flags |= FLOOR_BOUNDED;
 	const enum err e = find_held(log, f);
 
 	return e ? e : find_dropped(log, cut, f);
@@ -384,11 +387,7 @@ enum err node_floor_write(struct node *n, enum journal_kind kind, const struct c
 			  uint64_t history_from)
 {
 	const struct checkpoint *c = checkpoints_find(n->checkpoints, id);
-	/* A bundle that does not fit a loaded tree may still be needed for a rescue. */
-	struct floor f = {.id = *id,
-			  .date_ms = c->date_ms,
-			  .history_from = history_from,
-			  .flags = kind == J_FLOOR ? FLOOR_BOUNDED : 0};
+	struct floor f = {.id = *id, .date_ms = c->date_ms, .history_from = history_from};
 	const enum err e = find_bundles(n->log, c->head.cut, &f);
 	size_t mark;
 

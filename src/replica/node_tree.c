@@ -2,6 +2,7 @@
 /* node_tree.c - see node_tree.h */
 #include "replica/node_tree.h"
 #include "base/room.h"
+#include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
 
@@ -121,7 +122,8 @@ static enum err replay_bundle(struct node *n, const struct compact_entry *entry,
 {
 	struct bundle *b;
 
-	if (is_loaded(n, entry->body))
+	if (is_loaded(n, entry->body) ||
+	    floor_replaces(node_floor_get(n), entry->kind, entry->body, entry->at))
 		return ERR_OK;
 	const enum err e = opener->open(opener->arg, entry->body, &b);
 

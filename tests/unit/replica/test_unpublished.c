@@ -347,6 +347,64 @@ static void test_the_incarnation_had_followed_dropped_bundles(void **state)
 	hide_and_crash(true);
 }
 
+/* ---- a bundle that a load has left out ---- */
+
+static void publish_mkdir(struct side *s, const char *name)
+{
+	struct inode_id made;
+
+	OK(pair_mkdir(s, name, &made));
+	publish(s);
+}
+
+/* The author's bundle has seen a branch of B's log that the checkpoint ends.  The next base has
+ * another bundle under that number, and a base does not tell the two apart. */
+static void test_a_bundle_that_did_not_fit_stays_out(void **state)
+{
+	(void)state;
+	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
+	struct side *approver = pair_add(&p, "third");
+
+	pair_let_in(&p.a, approver, ROLE_WRITER);
+	publish_mkdir(&p.b, "trunk");
+	sync_with(&p.a, &p.b);
+	sync_with(&p.a, approver);
+	struct side *lost = pair_copy(&p.b), *author = pair_copy(approver);
+
+	pair_start(lost);
+	pair_start(author);
+	publish_mkdir(lost, "lost-1");
+	publish_mkdir(lost, "lost-2");
+	sync_with(author, lost);
+	publish_mkdir(author, "mine");
+	const uint64_t left_out = log_current(author->node->log);
+
+	publish_mkdir(&p.b, "kept-1");
+	pair_meet(&p.a, &p.b);
+	const uint64_t session = pair_connect(&p.a, approver);
+
+	checkpoint();
+	pair_disconnect(&p, session);
+	pair_connect(&p.a, author);
+	pass(60);
+	assert_int_equal(node_floor_number(author->node), 1);
+	publish_mkdir(&p.b, "kept-2");
+	pass(2);
+	OK(node_checkpoint_request(p.a.node));
+	pass(150);
+	assert_int_equal(log_base_number(author->node->log), 2);
+	assert_int_equal(node_floor_number(author->node), 1);
+	log_unsettle(author->node->log);
+	node_accept_look(author->node);
+	pass(60);
+	assert_int_equal(vector_get(log_held(author->node->log), left_out), 0);
+	publish_mkdir(author, "later");
+	pass(2);
+	lose_index(author);
+	assert_same_tree(author);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -355,6 +413,7 @@ int main(void)
 		cmocka_unit_test(test_a_version_of_a_branch_is_promoted),
 		cmocka_unit_test(test_the_branch_goes_on_after_the_cut),
 		cmocka_unit_test(test_a_file_of_both_branches_is_removed),
+		cmocka_unit_test(test_a_bundle_that_did_not_fit_stays_out),
 		cmocka_unit_test(test_the_roster_had_limited_the_incarnation),
 		cmocka_unit_test(test_the_incarnation_had_followed_dropped_bundles),
 	};
