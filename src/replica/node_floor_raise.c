@@ -45,7 +45,8 @@ static enum err export_history(struct node *n, const struct checkpoint *c, struc
 					      .wants = x->covered ? has_ended_within : NULL,
 					      .lacks_base = x->is_load && x->covered,
 					      .cut = x->is_load ? NULL : c->head.cut,
-					      .wants_all = x->is_load};
+					      .wants_all = x->is_load,
+					      .keeps_thinned = true};
 	const size_t bytes = n->config.checkpoint_bytes ? n->config.checkpoint_bytes : PAGE_BYTES;
 	struct wr page = {0};
 	enum err e = history_pages_export(n->view, &x->history, &filter, bytes, &page);

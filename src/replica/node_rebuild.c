@@ -216,7 +216,8 @@ static enum err copy_history(struct node *n, struct node_rebuild *r)
 		.wants = ended_within_base,
 		.base = r->shadow->view,
 		.cut = wanted == FLOOR_HISTORY_ALL ? NULL : r->premises.base->head.cut,
-		.wants_all = wanted == FLOOR_HISTORY_ALL};
+		.wants_all = wanted == FLOOR_HISTORY_ALL,
+		.keeps_thinned = true};
 	struct wr page = {0};
 
 	if (wanted == FLOOR_HISTORY_NONE || !n->have_keys)

@@ -76,7 +76,7 @@ static void put_item(void *exporter, const struct rkey *key, struct bytes value)
 	struct exporter *x = exporter;
 
 	if (x->purges.has_missed || history_purge_has_row(x->v, x->purges.list, key, value) ||
-	    is_thinned(x->v, key, value))
+	    (!x->filter->keeps_thinned && is_thinned(x->v, key, value)))
 		return;
 	if (x->filter->lead_ms)
 		put_redated(x, key, value);
