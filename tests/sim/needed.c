@@ -271,11 +271,22 @@ static bool lost_manifest_node_earlier(struct simnode *n, struct bytes manifest)
 	return false;
 }
 
+/* Return true if another file has the name id of a link record. */
+static bool name_is_taken_over(const struct oracle *o, const struct record *link)
+{
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
+			if (x->kind == REC_LINK && x->link.name.t == link->link.name.t &&
+			    !inode_equal(x->inode, link->inode))
+				return true;
+	return false;
+}
+
 /* Return true if a conflict copy was edited.  It may be a version that became a file, or a file
- * that lost its name to another. */
+ * that lost its name to another.  An edit does not pin that name, so the pin may come later. */
 static bool is_edited_copy(const struct oracle *o, const struct shown *copy)
 {
-	bool is_pinned = false;
+	bool is_pinned = false, shares_name = false, is_edited = false;
 
 	if (inode_derived(copy->file))
 		return true;
@@ -283,12 +294,14 @@ static bool is_edited_copy(const struct oracle *o, const struct shown *copy)
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
 			if (copy->kind != SHOWN_LINK || !inode_equal(x->inode, copy->file))
 				continue;
-			if (is_pinned && x->kind == REC_CONTENT && x->content.bases_count)
-				return true;
+			is_edited |= (is_pinned || shares_name) && x->kind == REC_CONTENT &&
+				     x->content.bases_count;
 			is_pinned |= x->kind == REC_LINK && x->link.pinned;
+			shares_name |= x->kind == REC_LINK && x->link.name.t == copy->n.t &&
+				       name_is_taken_over(o, x);
 		}
 	}
-	return false;
+	return is_pinned && is_edited;
 }
 
 static void require_base(void *arg, const struct conflict *c, const struct past_version *base)
@@ -646,17 +659,6 @@ static bool may_remove(const struct record *x, const struct record *version)
 {
 	return x->kind == REC_LINK && !x->link.has_place &&
 	       (x->inode.op == version->inode.op || inode_derived(x->inode));
-}
-
-/* Return true if another file has the name id that a removal took away. */
-static bool name_is_taken_over(const struct oracle *o, const struct record *removal)
-{
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
-		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
-			if (x->kind == REC_LINK && x->link.name.t == removal->link.name.t &&
-			    !inode_equal(x->inode, removal->inode))
-				return true;
-	return false;
 }
 
 /* Return false if a node may not have heard of another's decision about an alert. */
