@@ -195,12 +195,25 @@ static bool is_floor_part(struct host *h, const struct compact_entry *entry)
 	return is;
 }
 
+static bool is_replaced_branch(const struct bucket_log *l, const struct compact_entry *entry)
+{
+	if (entry->at >= l->floor.at)
+		return false;
+	host_lock(l->host);
+	struct node *n = host_node(l->host);
+	const bool is = node_floor_get(n)->at == l->floor.at &&
+			node_floor_replaces_branch(n, entry->kind, entry->body, entry->at);
+
+	host_unlock(l->host);
+	return is;
+}
+
 static void copy_entry(struct scan *scan, const struct compact_entry *entry)
 {
 	const struct bucket_log *l = scan->log;
 	const enum journal_kind kind = entry->kind;
 
-	if (floor_replaces(&l->floor, kind, entry->body, entry->at))
+	if (floor_replaces(&l->floor, kind, entry->body, entry->at) || is_replaced_branch(l, entry))
 		return;
 	if (kind == J_DATE && entry->body.len >= sizeof(scan->date)) {
 		memcpy(scan->date, entry->body.at, sizeof(scan->date));

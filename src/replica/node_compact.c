@@ -730,6 +730,7 @@ static enum err filter_entry(struct compact *c, const struct compact_entry *entr
 	const struct floor *floor = node_floor_get(n);
 
 	if (floor_replaces(floor, entry->kind, entry->body, entry->at) ||
+	    node_floor_replaces_branch(n, entry->kind, entry->body, entry->at) ||
 	    !node_parts_needs(n, entry))
 		return ERR_OK;
 	if (entry->kind == J_DATE && entry->at < floor->at)

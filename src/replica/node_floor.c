@@ -348,6 +348,54 @@ static enum err find_bundles(const struct log *log, const struct vector *cut, st
 	return e ? e : find_dropped(log, cut, f);
 }
 
+/* Return true if the log holds bundles with this number after the base, but none with this tag. */
+static bool has_only_others(struct log *log, struct where head, struct bundle_tag tag)
+{
+	bool has_other = false;
+
+	for (uint32_t k = 0; k < log_incs(log); k++) {
+		const struct log_inc *i = log_inc_at(log, k);
+		const struct where root = floor_root(log, i), in = {i->inc, head.seq - root.seq};
+
+		if (root.inc != head.inc || head.seq <= root.seq || in.seq > i->seq ||
+		    log_base_has(log, in))
+			continue;
+		const struct bundle_tag held = log_tag(log, in);
+
+		if (bundle_tag_none(&held) || memcmp(&held, &tag, sizeof(tag)) == 0)
+			return false;
+		has_other = true;
+	}
+	return has_other;
+}
+
+/* Return true if the log has all bundles that a new index needs after the floor. */
+static bool log_starts_at_floor(const struct node *n)
+{
+	const struct node_floor *state = n->floor;
+
+	return (state->phase == PHASE_SETTLED || state->phase == PHASE_TRUNCATED) &&
+	       node_floor_number(n) == log_base_number(n->log) && !log_partial(n->log) &&
+	       !log_fork_pending(n->log);
+}
+
+bool node_floor_replaces_branch(struct node *n, enum journal_kind kind, struct bytes body,
+				uint64_t at)
+{
+	struct bundle_head head;
+	struct hash hash;
+
+	if ((kind != J_PUBLISHED && kind != J_BUNDLE && kind != J_HELD) ||
+	    at >= n->floor->floor.at || !log_forks(n->log) || !log_starts_at_floor(n) ||
+	    bundle_decode(body, &head))
+		return false;
+	const struct where in = {head.inc, head.seq};
+
+	bundle_head_fini(&head);
+	bundle_hash(body, &hash);
+	return has_only_others(n->log, in, bundle_tag_of(&hash));
+}
+
 /* ---- moving the floor ---- */
 
 enum err node_floor_set(struct node *n, struct floor *take, enum floor_phase phase)

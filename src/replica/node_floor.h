@@ -57,6 +57,11 @@ enum floor_history node_floor_history(const struct node *n);
 bool node_floor_doubts_history(const struct node *n);
 enum err node_floor_set_doubt(struct node *n, bool doubts) MUST_USE;
 
+/* Return true if an entry has a bundle within the floor that floor_replaces() spares, because
+ * another branch of a fork has one with the same number outside the floor.  No replay needs it. */
+bool node_floor_replaces_branch(struct node *n, enum journal_kind kind, struct bytes body,
+				uint64_t at);
+
 /* ---- the end of a load ---- */
 
 /* Call this when a rebuilt tree has become the live one.  It writes nothing to the journal. */
