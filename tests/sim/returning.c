@@ -122,13 +122,13 @@ static bool is_ended_by_author(const struct oracle *o, uint32_t author, const st
 	return false;
 }
 
-/* Return true if a device has ended a version, or the edit that another device made of it. */
+/* Return true if a device has ended a version, or the last of a series of edits of it. */
 static bool is_given_up(const struct oracle *o, uint32_t author, const struct record *r)
 {
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
-			if (x->kind == REC_CONTENT && oracle_replaces(x, r) &&
-			    is_ended_by_author(o, author, x))
+			if (x->kind == REC_CONTENT && x->t > r->t && oracle_replaces(x, r) &&
+			    is_given_up(o, author, x))
 				return true;
 	return is_ended_by_author(o, author, r);
 }
