@@ -70,7 +70,8 @@ void returning_loaded(struct simnode *n)
 	struct oracle *o = n->w->oracle;
 
 	n->has_loaded = true;
-	n->awaits_rescue = false;
+	if (!n->dismissed) /* otherwise this load was prepared without knowing of the dismissal */
+		n->awaits_rescue = false;
 	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		s->precedes_load |= s->node == n->no;
 		if (s->node == n->no && !checkpointing_base_has(n, s))
