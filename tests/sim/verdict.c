@@ -582,20 +582,28 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		   (unsigned long long)r->inode.inc, (unsigned long long)r->inode.op);
 }
 
+static bool is_held_back(const struct simnode *n, const struct seen *s)
+{
+	const struct log_inc *log = log_find(n->node->log, s->b->head.inc);
+
+	return log && log->applied < s->b->head.seq && s->b->head.seq <= log->seq;
+}
+
 /* A version can be published before a name that its author gave the file earlier.  Return true if
- * that name was rejected, so that the file may have none. */
+ * that name is held back or was rejected, so that the file may have none. */
 static bool lacks_earlier_name(const struct simnode *n, const struct told *version)
 {
 	const struct oracle *o = n->w->oracle;
 	const uint32_t author = version->in->node;
 
-	for (uint32_t k = 0; n->w->nodes[author].rejected && k < o->bundles_count; k++) {
+	for (uint32_t k = 0; k < o->bundles_count; k++) {
 		struct seen *s = &o->bundles[k];
 
+		if (s->node != author || !(n->w->nodes[author].rejected || is_held_back(n, s)))
+			continue;
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
-			if (s->node == author && x->kind == REC_LINK && x->link.has_place &&
-			    x->t < version->r->t && inode_equal(x->inode, version->r->inode) &&
-			    !oracle_holds(n, s))
+			if (x->kind == REC_LINK && x->link.has_place && x->t < version->r->t &&
+			    inode_equal(x->inode, version->r->inode) && !oracle_holds(n, s))
 				return true;
 	}
 	return false;
