@@ -247,10 +247,22 @@ static int64_t clock_error_ms(const struct node *n, const struct device_id *devi
 	return node_clock_fault(n, device, &fault) && !fault.corrected ? fault.offset_ms : 0;
 }
 
-/* Return how far a member's time is ahead of this device's, or 0. */
+/* Return by how much this device's time was put forward without counting for expiry yet.  The older
+ * rows are dated too early by that much.  A pause is left out, because that time has passed. */
+static int64_t clock_step_ms(const struct node *n)
+{
+	const struct expiry *expiry = &n->clock.expiry;
+	const int64_t step_ms = n->step.expiry_lag_ms - expiry->pauses_ms - expiry->long_pauses_ms;
+
+	return step_ms > CLOCK_SLACK_MS ? step_ms : 0;
+}
+
+/* Return how far a member's time is ahead of the time that has dated this history, or 0. */
 static int64_t clock_lead_ms(const struct node *n, const struct device_id *device)
 {
-	return MAX(clock_error_ms(n, device) - clock_error_ms(n, &n->config.device.pub), 0);
+	const int64_t own_ms = clock_error_ms(n, &n->config.device.pub) - clock_step_ms(n);
+
+	return MAX(clock_error_ms(n, device) - own_ms, 0);
 }
 
 static enum err send_page(struct node *n, const struct peer *to, const struct history_wire *ask)
