@@ -50,7 +50,7 @@ struct bucket_log {
 	struct log_objects chain;
 	struct log_objects obsolete; /* to be deleted when the chain is complete */
 	struct log_retention retention;
-	struct log_object leftover; /* a stray that stays; its size is 0 if there is none */
+	struct log_object leftover; /* an object that cannot be imported; size 0 if none */
 	struct floor floor; /* that the chain was made with */
 	struct wr floor_head;
 	struct wr entries; /* of one object, during a call */

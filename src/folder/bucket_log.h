@@ -43,8 +43,8 @@ enum err bucket_log_upload(struct bucket_log *l) MUST_USE;
  * is added to *repaired. */
 enum err bucket_log_verify(struct bucket_log *l, uint64_t *repaired) MUST_USE;
 
-/* Find an object that stays in the bucket because this device cannot read or accept its entries, as
- * of the last listing.  Returns false if there is none. */
+/* Get the name of a log object from the last listing whose entries this device cannot read or
+ * accept.  Such an object is not deleted.  Returns false if no such object was listed. */
 bool bucket_log_find_leftover(const struct bucket_log *l, char ret[OBJECTS_NAME_MAX]);
 
 /* Delete the log from the bucket.  A later upload starts it again. */

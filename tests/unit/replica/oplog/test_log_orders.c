@@ -17,7 +17,7 @@ struct sent { /* a bundle */
 	uint8_t device;
 	uint64_t nonce, seq;
 	struct where saw;
-	uint64_t life; /* one that it tells of, or 0 */
+	uint64_t life; /* a writer id that the bundle's header announces, or 0 */
 	const struct record *records;
 	uint32_t count;
 };
