@@ -66,7 +66,7 @@ struct host_git { /* hostgit.c; under the lock */
 	bool reading; /* a job is running */
 };
 struct host_erase { /* hosterase.c; under the lock */
-	uint64_t number; /* of the purge's checkpoint */
+	uint64_t number; /* node_purge_files_due() */
 	uint64_t ticket; /* of the reclaimer; or the last segment of the data log that must go */
 	uint64_t retry_usec;
 	uint64_t round; /* of a helper's collection: the last that was requested */

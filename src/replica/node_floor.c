@@ -348,35 +348,56 @@ static enum err find_bundles(const struct log *log, const struct vector *cut, st
 	return e ? e : find_dropped(log, cut, f);
 }
 
-/* Return true if the log holds bundles with this number after the base, but none with this tag. */
-static bool has_only_others(struct log *log, struct where head, struct bundle_tag tag)
-{
-	bool has_other = false;
+/* ---- branches that the floor's vectors cannot tell apart ---- */
 
+static const struct vector *floor_cut(const struct node *n)
+{
+	const struct checkpoint *c = checkpoints_find(n->checkpoints, &n->floor->floor.id);
+
+	return c ? c->head.cut : NULL;
+}
+
+/* Return the highest number in a head that any branch of a log has within a cut. */
+static uint64_t last_within(const struct log *log, const struct vector *cut, uint64_t inc)
+{
+	uint64_t last = 0;
+
+	for (uint32_t k = 0; k < log_incs(log); k++) {
+		const struct log_inc *i = log_inc_at(log, k);
+		const struct where root = floor_root(log, i);
+
+		if (root.inc == inc && vector_get(cut, i->inc))
+			last = MAX(last, root.seq + vector_get(cut, i->inc));
+	}
+	return last;
+}
+
+/* Return true if a branch has a bundle after the cut with this number, and this tag or none. */
+static bool may_follow(struct log *log, const struct vector *cut, struct where head,
+		       struct bundle_tag tag)
+{
 	for (uint32_t k = 0; k < log_incs(log); k++) {
 		const struct log_inc *i = log_inc_at(log, k);
 		const struct where root = floor_root(log, i), in = {i->inc, head.seq - root.seq};
 
-		if (root.inc != head.inc || head.seq <= root.seq || in.seq > i->seq ||
-		    log_base_has(log, in))
+		if (root.inc != head.inc || head.seq <= root.seq + vector_get(cut, i->inc) ||
+		    in.seq > i->seq)
 			continue;
 		const struct bundle_tag held = log_tag(log, in);
 
 		if (bundle_tag_none(&held) || memcmp(&held, &tag, sizeof(tag)) == 0)
-			return false;
-		has_other = true;
+			return true;
 	}
-	return has_other;
+	return false;
 }
 
-/* Return true if the log has all bundles that a new index needs after the floor. */
-static bool log_starts_at_floor(const struct node *n)
+/* Return true if the log counts all bundles that a new index needs after the floor. */
+static bool is_log_complete(const struct node *n)
 {
-	const struct node_floor *state = n->floor;
+	const enum floor_phase phase = n->floor->phase;
 
-	return (state->phase == PHASE_SETTLED || state->phase == PHASE_TRUNCATED) &&
-	       node_floor_number(n) == log_base_number(n->log) && !log_partial(n->log) &&
-	       !log_fork_pending(n->log);
+	return (phase == PHASE_SETTLED || phase == PHASE_TRUNCATED) && !log_base_is_ahead(n->log) &&
+	       !log_partial(n->log) && !log_fork_pending(n->log);
 }
 
 bool node_floor_replaces_branch(struct node *n, enum journal_kind kind, struct bytes body,
@@ -386,14 +407,40 @@ bool node_floor_replaces_branch(struct node *n, enum journal_kind kind, struct b
 	struct hash hash;
 
 	if ((kind != J_PUBLISHED && kind != J_BUNDLE && kind != J_HELD) ||
-	    at >= n->floor->floor.at || !log_forks(n->log) || !log_starts_at_floor(n) ||
+	    at >= n->floor->floor.at || !log_forks(n->log) || !is_log_complete(n) ||
 	    bundle_decode(body, &head))
 		return false;
 	const struct where in = {head.inc, head.seq};
+	const struct vector *cut = floor_cut(n);
 
 	bundle_head_fini(&head);
+	if (in.seq > last_within(n->log, cut, in.inc))
+		return false;
 	bundle_hash(body, &hash);
-	return has_only_others(n->log, in, bundle_tag_of(&hash));
+	return !may_follow(n->log, cut, in, bundle_tag_of(&hash));
+}
+
+bool node_floor_spares_branch(const struct node *n)
+{
+	const struct vector *cut = log_forks(n->log) ? floor_cut(n) : NULL;
+
+	for (uint32_t k = 0; cut && k < log_incs(n->log); k++) {
+		const struct log_inc *i = log_inc_at(n->log, k);
+
+		if (!i->trunk.inc)
+			continue;
+		const struct where root = floor_root(n->log, i);
+		const struct where next = {i->inc, vector_get(cut, i->inc) + 1};
+		const uint64_t last = last_within(n->log, cut, root.inc);
+
+		if (last <= vector_get(n->floor->floor.dropped, root.inc))
+			continue;
+		/* The log forgets the tags of the bundles within the base. */
+		if (!is_log_complete(n) ||
+		    (root.seq + next.seq <= last && log_base_has(n->log, next)))
+			return true;
+	}
+	return false;
 }
 
 /* ---- moving the floor ---- */

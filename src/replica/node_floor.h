@@ -58,9 +58,12 @@ bool node_floor_doubts_history(const struct node *n);
 enum err node_floor_set_doubt(struct node *n, bool doubts) MUST_USE;
 
 /* Return true if an entry has a bundle within the floor that floor_replaces() spares, because
- * another branch of a fork has one with the same number outside the floor.  No replay needs it. */
+ * another branch of a fork leaves the floor at or before its number.  No replay needs it. */
 bool node_floor_replaces_branch(struct node *n, enum journal_kind kind, struct bytes body,
 				uint64_t at);
+/* Return true if that function may miss such a bundle.  This ends with the rebuild that is due, or
+ * else with a truncation at the base. */
+bool node_floor_spares_branch(const struct node *n);
 
 /* ---- the end of a load ---- */
 

@@ -257,7 +257,8 @@ static const struct checkpoint *truncation_target(const struct node *n)
 	const uint64_t purged = purged_in_base(n);
 
 	if (node_floor_number(n) < MAX(purged, node_purge_floor_wanted(n)) ||
-	    node_floor_number(n) < log_ended_floor_needed(n->log))
+	    node_floor_number(n) < log_ended_floor_needed(n->log) ||
+	    (node_purge_floor_wanted(n) && node_floor_spares_branch(n)))
 		return adopted_by(n, INT64_MAX);
 	const struct checkpoint *c = checkpoints_find(n->checkpoints, &x->target);
 

@@ -50,6 +50,7 @@ void node_purge_free(struct node_purge *state)
 
 void node_purge_enter(struct node_purge *p, enum purge_phase phase)
 {
+	p->attempt += phase == PURGE_TRUNCATING;
 	p->phase = phase;
 	p->due_usec = 0;
 	p->history_at.len = p->used_at.len = 0;
@@ -366,7 +367,7 @@ uint64_t node_purge_floor_wanted(const struct node *n)
 
 uint64_t node_purge_files_due(const struct node *n)
 {
-	return n->purge->phase == PURGE_ERASING_FILES ? n->purge->seen : 0;
+	return n->purge->phase == PURGE_ERASING_FILES ? n->purge->attempt : 0;
 }
 
 uint64_t node_purge_erased(const struct node *n)

@@ -57,8 +57,9 @@ enum err node_purge_plan(struct node *n, struct purge_plan *plan) MUST_USE;
 /* Return a timestamp that no record in the tree exceeds. */
 uint64_t node_purge_now(const struct node *n);
 /*
- * Return the number of a purge whose rows and blocks are gone, or 0.  The owner must then remove
- * all unused bytes from the store's files, and answer with PURGE_FILES_ERASED.
+ * Return a number if the rows and blocks of a purge are gone, or 0.  The owner must then remove all
+ * unused bytes from the store's files, and answer with PURGE_FILES_ERASED.  It must begin again if
+ * it gets another number.
  */
 uint64_t node_purge_files_due(const struct node *n);
 

@@ -25,6 +25,7 @@ struct node_purge {
 	bool is_carried; /* the checkpoint whose list was taken before a load has become the base */
 
 	enum purge_phase phase;
+	uint64_t attempt; /* how often PURGE_TRUNCATING has been entered */
 	uint64_t due_usec;
 	struct rkey history_at; /* FORGETTING */
 	struct working_set_cursor used_at;

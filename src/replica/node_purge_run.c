@@ -11,14 +11,15 @@
  *	    |                             `-------------------------> ERASING_FILES --> IDLE
  *	    `--on a helper--> AWAITS_MEMBERS --> LISTING -------------------^
  *
- * The phase is not stored.  Each one can be repeated, and a restart begins with the first.
+ * The phase is not stored.  Each one can be repeated, and a restart begins with the first.  So does
+ * a purge during which a compaction might spare a bundle within the floor.
  *
  * A device that loads the successor of its base takes the list before the load.  With any other
  * checkpoint, it cannot know the lists of all purges in between.  It gives up its whole history
  * instead, and fetches that of the members.
  *
  * I1  A purge is reported as erased only after the owner has erased the files, which it begins
- *after the last row and block have gone.
+ *     after the last row and block have gone.
  */
 #include "replica/node_purge_run.h"
 #include "replica/node_base.h"
@@ -139,7 +140,17 @@ static bool is_truncated(const struct node *n)
 {
 	return node_floor_number(n) >= n->purge->seen && !node_floor_is_busy(n) && !n->unsettled &&
 	       !node_checkpoint_is_behind(n) && !generations_is_claimed(n->generations) &&
-	       !generations_has_garbage(n->generations);
+	       !generations_has_garbage(n->generations) && !node_floor_spares_branch(n);
+}
+
+static bool must_truncate_again(const struct node *n)
+{
+	const enum purge_phase phase = n->purge->phase;
+
+	if (phase <= PURGE_TRUNCATING)
+		return false;
+	/* A rebuild copies rows while it runs, and ends a round of the collector. */
+	return (n->unsettled && phase < PURGE_AWAITS_MEMBERS) || node_floor_spares_branch(n);
 }
 
 /*
@@ -371,8 +382,7 @@ enum err node_purge_run_end_step(struct node *n, const struct event *ev)
 {
 	struct node_purge *p = n->purge;
 
-	/* A rebuild copies rows while it runs, and ends a round of the collector. */
-	if (n->unsettled && p->phase > PURGE_TRUNCATING && p->phase < PURGE_AWAITS_MEMBERS)
+	if (must_truncate_again(n))
 		node_purge_enter(p, PURGE_TRUNCATING);
 	if (p->ticket && node_collect_done(n, p->ticket))
 		end_collection(n);
