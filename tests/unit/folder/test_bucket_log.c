@@ -10,12 +10,14 @@
 #include "floorfix.h"
 #include "folder/bucket_log.h"
 #include "folder/hostjournal.h"
+#include "folder/import.h"
 #include "folder/log_objects.h"
 #include "folder/recovery_build.h"
 #include "folder/recovery_fetch.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "os/rand.h"
+#include "replica/node_impl.h"
 #include "sample.h"
 #include "scratch.h"
 #include <setjmp.h>
@@ -632,6 +634,76 @@ static void test_an_old_backup_loads_the_checkpoint_of_the_bucket(void **state)
 	assert_history_is_recoverable();
 }
 
+/* Let the recovered device publish a directory, and upload it.  Returns the hash of its bundle. */
+static struct hash publish_on_new_device(void)
+{
+	close_store();
+	open_store(&new_config);
+	change(10);
+	upload();
+	host_lock(host);
+	const struct log *log = host_node(host)->log;
+	const struct hash bundle = log_find(log, log_current(log))->last;
+
+	host_unlock(host);
+	close_store();
+	open_store(&config);
+	return bundle;
+}
+
+static bool has_bundle(const struct hash *bundle)
+{
+	struct log_objects list = {0};
+	struct log_retention retention;
+	auto_wr entries = {0};
+	struct bucket_entry entry;
+	struct hash hash;
+	bool has = false;
+
+	OK(log_objects_list(objects, &list, &retention));
+	for (uint32_t k = 0; k < list.count; k++) {
+		OK(log_objects_read(objects, &folder, &list.at[k], &entries));
+		for (struct rd r = rd_of(wr_view(&entries));
+		     bucket_format_next_entry(&r, &entry);) {
+			if (entry.kind != BUCKET_ENTRY_BUNDLE)
+				continue;
+			bundle_hash(entry.body, &hash);
+			has |= memcmp(&hash, bundle, sizeof(hash)) == 0;
+		}
+	}
+	log_objects_fini(&list);
+	return has;
+}
+
+static void test_a_truncation_drops_a_branch_beside_a_quarantined_one(void **state)
+{
+	(void)state;
+	upload_objects(1);
+	assert_recoverable();
+	publish_on_new_device();
+	run("rm -rf backup && cp -a new backup");
+	const struct hash twin = publish_on_new_device(), next = publish_on_new_device();
+
+	upload();
+	change_member(MEMBER_REMOVE, &new_device.pub);
+	assert_true(has_bundle(&twin) && has_bundle(&next));
+	OK(bucket_log_erase(uploader)); /* so that the restored device learns nothing */
+	run("rm -rf new/* && cp -a backup/. new");
+	const struct hash quarantined = publish_on_new_device();
+
+	upload();
+	assert_true(floorfix_truncate(host, 0));
+	const uint64_t floor = floorfix_number(host);
+
+	change(10);
+	assert_true(floorfix_truncate(host, FLOORFIX_NEVER));
+	assert_true(floor > 0 && floorfix_number(host) == floor && import_base(host) > floor);
+	upload();
+	assert_false(has_bundle(&twin) || has_bundle(&next));
+	assert_true(has_bundle(&quarantined));
+	assert_recoverable();
+}
+
 /* ---- recovery ---- */
 
 static void test_all_keys_are_recovered_after_rotations(void **state)
@@ -734,6 +806,7 @@ int main(void)
 		TEST(test_the_log_shrinks_with_a_truncation),
 		TEST(test_every_request_may_fail_after_a_truncation),
 		TEST(test_an_old_backup_loads_the_checkpoint_of_the_bucket),
+		TEST(test_a_truncation_drops_a_branch_beside_a_quarantined_one),
 		TEST(test_all_keys_are_recovered_after_rotations),
 		TEST(test_a_revoked_or_unknown_key_is_refused),
 		TEST(test_damage_and_gaps_are_reported),
