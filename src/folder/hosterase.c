@@ -6,8 +6,8 @@
  * Nothing records where, so each kind of file loses all its unused bytes.  A job of the pool runs
  * one stage after another.  It ends when a stage has to wait, and is started again later.
  *
- * A take-over of the bucket can add purged blocks after the replica has collected its own.  Garbage
- * is then collected again, and the later stages are repeated.
+ * A take-over of the bucket can add purged blocks after the replica has collected its own.  The
+ * replica is then asked to collect again, and the later stages are repeated.
  */
 #include "folder/hosterase.h"
 #include "folder/host_impl.h"
@@ -15,16 +15,12 @@
 #include "folder/hostjournal.h"
 #include "os/clock.h"
 #include "os/fdio.h"
-#include "replica/node_collect.h"
-#include "replica/node_lists.h"
 #include "replica/node_purge.h"
-#include "replica/transfer/mapping.h"
 #include <fcntl.h>
 
 #define POLL_USEC UINT64_C(200000) /* while another thread works */
 #define BUSY_USEC UINT64_C(2000000)
 #define RETRY_USEC UINT64_C(30000000)
-#define HELPER_ROUNDS 5 /* as in node_purge_run.c */
 
 /* A stage returns ERR_TIMEDOUT while another thread works on it. */
 typedef enum err stage_fn(struct host *h, struct host_erase *state);
@@ -66,68 +62,20 @@ static enum err erase_data_log(struct host *h, struct host_erase *state)
 	return ERR_BUSY;
 }
 
-static enum err collect_on_member(struct host *h, struct host_erase *state)
+/* The job is not started again before the replica has ended the collection. */
+static enum err collect_added_blocks(struct host *h, struct host_erase *state)
 {
-	struct event ev = {.kind = EV_COLLECT, .collect.request.older_than_ms = -1};
-	struct collect_report report;
+	struct purge_request again = {.what = PURGE_COLLECT_AGAIN, .number = state->number};
+	const uint32_t take_overs = hostbucket_status(h).take_overs;
 
-	if (!state->ticket) {
-		const enum err e = host_step(h, &ev);
-
-		if (e)
-			return e == ERR_BUSY ? ERR_TIMEDOUT : e;
-		state->ticket = ev.collect.ticket;
-	}
-	host_lock(h);
-	const bool is_done = node_collect_done(h->node, state->ticket);
-
-	node_collect_answer(h->node, &report);
-	host_unlock(h);
-	if (!is_done)
-		return ERR_TIMEDOUT;
-	state->ticket = 0;
-	return report.skipped || report.last.bytes[COLLECT_UNREAD] ? ERR_AGAIN : ERR_OK;
-}
-
-static enum err collect_on_helper(struct host *h, struct host_erase *state)
-{
-	struct node_lists_report report;
-	struct pack_piece block = {.addr = 0};
-	uint8_t kind;
-
-	host_lock(h);
-	node_lists_report(h->node, &report);
-	const bool has_blocks = mapping_next_piece(index_kv(h->index), &block.name, &block.addr,
-						   &kind, &block.len) != ERR_NOENT;
-
-	host_unlock(h);
-	if (!state->ticket) {
-		state->ticket = report.rounds + HELPER_ROUNDS;
-		state->round = 0;
-	}
-	if (!has_blocks || report.rounds >= state->ticket)
+	if (take_overs == state->take_overs)
 		return ERR_OK;
-	if (state->round > report.rounds)
-		return ERR_TIMEDOUT;
-	const enum err e = host_step(h, &(struct event){.kind = EV_COLLECT_HELPERS});
+	const enum err e = host_step(h, &(struct event){.kind = EV_PURGE, .purge = &again});
 
 	if (e)
 		return e;
-	state->round = report.rounds + 1;
+	state->take_overs = take_overs;
 	return ERR_TIMEDOUT;
-}
-
-static enum err collect_added_blocks(struct host *h, struct host_erase *state)
-{
-	if (!state->ticket)
-		state->take_overs = hostbucket_status(h).take_overs;
-	if (!state->take_overs)
-		return ERR_OK;
-	host_lock(h);
-	const bool is_helper = node_role(h->node, &files_local(h->files)->device) == ROLE_HELPER;
-
-	host_unlock(h);
-	return is_helper ? collect_on_helper(h, state) : collect_on_member(h, state);
 }
 
 /* Packs that come back from a bucket bring their unused bytes with them. */
@@ -252,7 +200,7 @@ uint64_t hosterase_stepped(struct host *h, uint64_t now_usec)
 	if (!number || h->erase.is_queued || h->journal.stopping || !h->pool || !h->reclaim)
 		return UINT64_MAX;
 	if (number != h->erase.number)
-		h->erase = (struct host_erase){.number = number};
+		h->erase = (struct host_erase){.number = number, .take_overs = h->erase.take_overs};
 	if (now_usec < h->erase.retry_usec)
 		return h->erase.retry_usec;
 	h->erase.is_queued = !pool_submit(h->pool, job, h);

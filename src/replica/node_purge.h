@@ -20,10 +20,10 @@ struct purge_plan;
  * the journal.
  */
 struct purge_request {
-	enum { PURGE_ASK, PURGE_FILES_ERASED } what;
+	enum { PURGE_ASK, PURGE_COLLECT_AGAIN, PURGE_FILES_ERASED } what;
 	struct bytes list; /* ASK: borrowed */
 	uint16_t tag; /* ASK: a checksum of the path, for node_purge_was_asked() */
-	uint64_t number; /* FILES_ERASED: from node_purge_files_due() */
+	uint64_t number; /* otherwise: from node_purge_files_due() */
 };
 
 enum purge_phase {
@@ -59,7 +59,8 @@ uint64_t node_purge_now(const struct node *n);
 /*
  * Return a number if the rows and blocks of a purge are gone, or 0.  The owner must then remove all
  * unused bytes from the store's files, and answer with PURGE_FILES_ERASED.  It must begin again if
- * it gets another number.
+ * it gets another number.  If it has added blocks, it answers with PURGE_COLLECT_AGAIN instead, and
+ * waits until the number is returned again.
  */
 uint64_t node_purge_files_due(const struct node *n);
 

@@ -314,6 +314,10 @@ enum err node_purge_run_on_event(struct node *n, struct event *ev)
 		return on_request(n, ev->purge);
 	if (!ev->purge->number || ev->purge->number != node_purge_files_due(n)) /* I1 */
 		return ERR_OK;
+	if (ev->purge->what == PURGE_COLLECT_AGAIN) {
+		node_purge_enter(p, own_role(n) == ROLE_HELPER ? PURGE_LISTING : PURGE_COLLECTING);
+		return ERR_OK;
+	}
 	p->erased = p->seen;
 	p->is_state_changed = true;
 	wr_fini(&p->list);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* test_purge.c - a purge drops the bundles of a fork's branch, whatever the other branch does */
+/* test_purge.c - when a purge is ready for the erasure of files, also after a fork */
 #include "pair.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
@@ -200,6 +200,22 @@ static void test_a_later_base_has_the_other_branch(void **state)
 	assert_true(node_purge_files_due(p.a.node) > 0); /* that erasure may have kept it */
 }
 
+static void test_the_owner_can_have_the_collection_repeated(void **state)
+{
+	struct purge_status status;
+
+	(void)state;
+	purge_beside_quarantine(1);
+	const uint64_t due = node_purge_files_due(p.a.node);
+
+	send((struct purge_request){.what = PURGE_COLLECT_AGAIN, .number = due});
+	send((struct purge_request){.what = PURGE_FILES_ERASED, .number = due}); /* too early */
+	node_purge_status(p.a.node, &status);
+	assert_int_equal(status.phase, PURGE_COLLECTING);
+	pass(150);
+	assert_int_equal(node_purge_files_due(p.a.node), due);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, tear_down)
 
 int main(void)
@@ -208,6 +224,7 @@ int main(void)
 		TEST(test_a_branch_is_longer_than_the_quarantined_one),
 		TEST(test_the_base_moves_before_the_files_are_erased),
 		TEST(test_a_later_base_has_the_other_branch),
+		TEST(test_the_owner_can_have_the_collection_repeated),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
