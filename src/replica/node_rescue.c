@@ -5,6 +5,7 @@
  * Loading a checkpoint can lose versions that this device wrote while it was away.  Their bundles
  * may have forked below the cut, or be quarantined by a retirement.  Their records may refer to
  * inodes that the checkpoint has dropped, or count as seen by later ones of the same device.
+ * It can also lose the versions of other devices that were restored from backups since.
  *
  *	DRAINING   writes are refused; drafts become versions, and records become bundles
  *	SEARCHING  each version that the checkpoint lacks is journaled (rescue/unseen.h)
@@ -472,10 +473,11 @@ static enum err write_some(struct node *n)
 		e = write_next(n, &state);
 	r->needs_write_access = e == ERR_AGAIN;
 	if (state.written == state.end && r->copies) {
-		step_report(&n->step, true,
-			    "saved %llu %s that this device had changed while it was away. To list "
-			    "those with conflict names, run: peerfs conflicts",
-			    (unsigned long long)r->copies, r->copies == 1 ? "file" : "files");
+		step_report(
+			&n->step, true,
+			"saved %llu %s with changes that the other members did not have. To list "
+			"those with conflict names, run: peerfs conflicts",
+			(unsigned long long)r->copies, r->copies == 1 ? "file" : "files");
 		r->copies = 0;
 	}
 	const enum err saved = state.written == r->state.written ? ERR_OK : save_state(n, &state);
@@ -589,8 +591,8 @@ static enum err check_entry(struct node *n, const struct rescue_entry *entry)
 		return e;
 	path_of(entry, path);
 	step_report(&n->step, true,
-		    "%s: this device's version is incomplete: no connected device has the parts "
-		    "that it did not change. For details, run peerfs why on its conflict copy",
+		    "%s: this device's version is incomplete: no connected device has the missing "
+		    "parts. For details, run peerfs why on the file or its conflict copy",
 		    path);
 	return ERR_OK;
 }

@@ -596,3 +596,21 @@ bool log_base_has_dot(struct log *l, struct dot dot)
 		found = log_also(l, dot, k, &in);
 	return found;
 }
+
+enum err log_base_next_run(struct log *l, struct dot *dot, struct where *ret_in)
+{
+	struct step_key k;
+	struct bytes key, value;
+
+	step_key_init(&k, TABLE_DOTS);
+	step_key_u64(&k, dot->inc);
+	step_key_u64(&k, dot->op);
+	const enum err e = kv_next_in(l->kv, step_key_view(&k), 1, true, &key, &value);
+
+	if (e)
+		return e;
+	if (key.len != k.len)
+		return fail(ERR_DAMAGED);
+	*dot = (struct dot){bytes_get_be64(key.at + 1), bytes_get_be64(key.at + 9)};
+	return log_dots_find(l, *dot, ret_in) ? ERR_OK : fail(ERR_DAMAGED);
+}

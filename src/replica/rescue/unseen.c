@@ -3,6 +3,7 @@
  * unseen.c - see unseen.h
  *
  *	READ_DOTS    load the checkpoint's logs into memory, to know which records it has
+ *	COMPARE      find out whether the checkpoint has abandoned records that were applied here
  *	SCAN_LIVE    look at each inode of the live tree
  *	COMPUTE      apply the bundles that only a retirement has quarantined, in the spare tables,
  *	             and then the records that are still unpublished
@@ -18,9 +19,10 @@
 #include <stdlib.h>
 
 #define STEP_INODES 1024
+#define STEP_RUNS 2048
 #define STEP_VIEW_WORK (2 * VIEW_WORK_MS)
 
-enum phase { READ_DOTS, SCAN_LIVE, COMPUTE, SCAN_SPARE, DONE };
+enum phase { READ_DOTS, COMPARE, SCAN_LIVE, COMPUTE, SCAN_SPARE, DONE };
 
 struct unseen {
 	struct unseen_config config;
@@ -31,6 +33,8 @@ struct unseen {
 		struct log *log;
 	} dots;
 	uint32_t part; /* the next one to read */
+	struct dot run; /* the last one that was compared */
+	bool has_abandoned;
 	struct scratch *scratch;
 	const struct vector *saved, *saved_after; /* the latter includes the bundles in scratch */
 	enum err quarantine_error;
@@ -99,7 +103,10 @@ static bool is_unseen(const struct unseen *u, struct dot dot)
 	const bool is_own = log_is_own(u->log, dot.inc, u->config.self) ||
 			    log_is_own(u->config.scratch.live, dot.inc, u->config.self);
 
-	return is_own && !log_base_has_dot(u->dots.log, dot);
+	/* The spare tree may have rejected changes of other devices. */
+	const bool is_wanted = is_own || (u->has_abandoned && u->phase == SCAN_LIVE);
+
+	return is_wanted && !log_base_has_dot(u->dots.log, dot);
 }
 
 static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
@@ -392,8 +399,42 @@ static enum err read_dots(struct unseen *u)
 		e = import_part(u, c);
 	if (e != ERR_NODATA)
 		return e;
-	begin_scan(u, SCAN_LIVE, u->config.view, u->config.scratch.live);
+	u->phase = COMPARE;
 	return log_pages_import_end(u->dots.log);
+}
+
+/*
+ * Return true if the checkpoint lacks an applied record, and no bundle can bring it back.  Nobody
+ * sends a bundle within the old base, and a bundle with a number within the new one is ignored.
+ * The latter is expected of this device's own bundles after a restore, and affects no other author.
+ */
+static bool is_abandoned(const struct unseen *u, struct dot dot, struct where in)
+{
+	struct log *live = u->config.scratch.live;
+	const bool is_final =
+		log_base_has(live, in) ||
+		(log_base_has(u->dots.log, in) && !log_is_own(live, dot.inc, u->config.self));
+
+	return is_final && !log_base_has_dot(u->dots.log, dot);
+}
+
+static enum err compare(struct unseen *u)
+{
+	struct log *live = u->config.scratch.live;
+
+	for (uint32_t k = 0; k < STEP_RUNS; k++) {
+		struct where in;
+		const enum err e = log_base_next_run(live, &u->run, &in);
+
+		if (e && e != ERR_NOENT)
+			return e;
+		u->has_abandoned = !e && is_abandoned(u, u->run, in);
+		if (e || u->has_abandoned) {
+			begin_scan(u, SCAN_LIVE, u->config.view, live);
+			break;
+		}
+	}
+	return ERR_OK;
 }
 
 static enum err advance(struct unseen *u, struct wr *found)
@@ -403,6 +444,8 @@ static enum err advance(struct unseen *u, struct wr *found)
 	switch (u->phase) {
 	case READ_DOTS:
 		return read_dots(u);
+	case COMPARE:
+		return compare(u);
 	case SCAN_LIVE:
 		e = scan(u, found);
 		return e ? e : begin_compute(u);

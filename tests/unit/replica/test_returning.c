@@ -323,6 +323,73 @@ static void test_quarantined_edits_are_saved_at_the_next_checkpoint(void **state
 	}
 }
 
+/* ---- versions that their author has lost ---- */
+
+/* A writes files that B receives.  A then goes back to an image, and continues without B. */
+static void lose_changes_of_the_admin(enum role role, bool are_in_base)
+{
+	begin(role);
+	pair_put(&p.a, "both", bytes_text("base"));
+	pair_put(&p.a, "untouched", bytes_text("base"));
+	pass(1);
+	const struct side image = p.a;
+
+	pair_edit(&p.a, "both", bytes_text("lost"));
+	pair_put(&p.a, "new", bytes_text("lost"));
+	pass(1);
+	if (are_in_base)
+		checkpoint();
+	pair_put(&p.a, "last", bytes_text("lost"));
+	pass(1);
+	pair_unlink(&p);
+	pair_put_back(&p.a, &image);
+	pair_start(&p.a);
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_edit(&p.a, "both", bytes_text("seen"));
+	checkpoint();
+	OK(pair_unlink_name(&p.a, "untouched"));
+	checkpoint();
+	pair_let_in(&p.a, &p.b, role);
+	pass(90);
+}
+
+static void assert_lost_changes_are_back(void)
+{
+	pair_same(&p);
+	assert_int_equal(count(&p.a, "both", "seen"), 1);
+	assert_int_equal(count(&p.a, "both (conflict ", "lost"), 1);
+	assert_int_equal(count(&p.a, "new", "lost"), 1);
+	assert_int_equal(count(&p.a, "last", "lost"), 1);
+	assert_int_equal(pair_entries(&p.a), 4);
+	assert_int_equal(rescue(&p.b).unchecked, 0);
+}
+
+static void test_the_versions_of_an_abandoned_base_are_saved(void **state)
+{
+	(void)state;
+	lose_changes_of_the_admin(ROLE_WRITER, true);
+	assert_lost_changes_are_back();
+}
+
+static void test_the_versions_of_an_abandoned_branch_are_saved(void **state)
+{
+	(void)state;
+	lose_changes_of_the_admin(ROLE_WRITER, false);
+	assert_lost_changes_are_back();
+}
+
+static void test_a_reader_keeps_abandoned_versions_until_it_may_write(void **state)
+{
+	(void)state;
+	lose_changes_of_the_admin(ROLE_READER, true);
+	assert_true(rescue(&p.b).needs_write_access);
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_ADMIT,
+				     .member = {MEMBER_ROLE, p.b.config.device.pub, ROLE_WRITER}}));
+	pass(30);
+	assert_lost_changes_are_back();
+}
+
 /* ---- purged files ---- */
 
 /* Purge a name in the root, and return the number of versions that the plan has announced. */
@@ -650,6 +717,9 @@ int main(void)
 		TEST(test_revoked_and_rejected_edits_stay_out),
 		TEST(test_a_retired_device_that_has_the_cut_keeps_its_edits),
 		TEST(test_quarantined_edits_are_saved_at_the_next_checkpoint),
+		TEST(test_the_versions_of_an_abandoned_base_are_saved),
+		TEST(test_the_versions_of_an_abandoned_branch_are_saved),
+		TEST(test_a_reader_keeps_abandoned_versions_until_it_may_write),
 		TEST(test_a_second_purge_erases_a_late_edit_of_a_purged_file),
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
