@@ -3,12 +3,14 @@ UNIT_TESTS += \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_output \
 	tests/unit/cli/test_show_checkpoints \
+	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_web_overview \
 	tests/unit/cli/test_when
 
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=web_backend_ask,--wrap=clock_usec,--wrap=adoption_status

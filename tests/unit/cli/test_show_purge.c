@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MIT
+/* test_show_purge.c - the notes about obstacles to a purge that mounts rarely show */
+#include "cli/client/field.h"
+#include "cli/status/show_purge.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+/* cmocka needs the headers above */
+#include <cmocka.h>
+
+/* Check the only note for a step.  The error and the advised command may be NULL. */
+static void check(const char *step, const char *error, const char *text, const char *detail,
+		  const char *command)
+{
+	json_t *state = json_pack("{s:{s:s, s:s*}}", "purge", "step", step, "error", error);
+	json_t *problems = json_array();
+
+	assert_true(show_purge_add_obstacles(problems, state, "docs"));
+	assert_int_equal(json_array_size(problems), 1);
+	const json_t *note = json_array_get(problems, 0), *fixes = json_object_get(note, "fixes");
+
+	assert_string_equal(field_text(note, "text"), text);
+	assert_non_null(strstr(field_text(note, "detail"), detail));
+	assert_int_equal(json_array_size(fixes), command != NULL);
+	if (command)
+		assert_string_equal(field_text(json_array_get(fixes, 0), "command"), command);
+	json_decref(problems);
+	json_decref(state);
+}
+
+static void test_a_program_is_still_writing(void **state)
+{
+	(void)state;
+	check("recent_writes", "a program is still writing",
+	      "a purge is delayed here while erasing the recent writes: a program is still writing",
+	      "continues when the program closes the file", NULL);
+}
+
+static void test_data_is_missing(void **state)
+{
+	(void)state;
+	check("unread", NULL, "a purge is waiting for data from another member",
+	      "continues when a member that has that part connects", "peerfs peers docs");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_a_program_is_still_writing),
+		cmocka_unit_test(test_data_is_missing),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
