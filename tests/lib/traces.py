@@ -13,7 +13,7 @@ import struct
 import subprocess
 import tempfile
 
-from devices import PEERFS, read
+from devices import PEERFS, eventually, read
 
 STORE_KEYS = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "store_keys")
 SEALED = re.compile(rb"PFSC\x01\x01[\x01-\x03]")
@@ -46,6 +46,17 @@ def files_of(device):
             except FileNotFoundError:
                 pass  # a running daemon has replaced it
     return found
+
+
+def bucket_files(server):
+    return {key: server.get(key) for key in server.list()}
+
+
+def check_purged(search, admin, keeper, server):
+    """Wait for the end of a purge.  Neither the keeper nor its bucket may have the mark then."""
+    eventually(lambda: admin.status()["purge"]["done"], what="the purge")
+    for files in bucket_files(server), files_of(keeper):
+        assert not search.find(files), search.find(files)
 
 
 class Search:

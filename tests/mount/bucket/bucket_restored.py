@@ -9,7 +9,7 @@ import pytest
 
 from buckets import MIB, Keeper, check_files, keeper_and_laptop, lone_keeper, put, start_server
 from devices import eventually, helper, write
-from traces import Search, files_of, store_of
+from traces import Search, bucket_files, check_purged, files_of, store_of
 
 pytestmark = pytest.mark.devices
 NAME = "hush-5e1c07b9d2"
@@ -33,10 +33,6 @@ def restore(device):
 
 def packs(server):
     return server.list("docs/packs/")
-
-
-def bucket_files(server):
-    return {key: server.get(key) for key in server.list()}
 
 
 def write_secret(device):
@@ -111,9 +107,7 @@ def a_purge_erases_the_later_objects(make, role, bucket):
                    what="the last steps")
         server.restart()
         keeper.upload()
-    eventually(lambda: admin.status()["purge"]["done"], what="the purge")
-    assert not search.find(bucket_files(server))
-    assert not search.find(files_of(keeper))
+    check_purged(search, admin, keeper, server)
     laptop.run("wait", "docs", "--copies", "1")
     laptop.run("evict", "docs")
     keeper.drop_cache()

@@ -51,6 +51,23 @@ def print_key(admin):
     return admin.run("recovery", "--print", "docs")
 
 
+@helper
+def admin_and_keeper(make, prefix=""):
+    """Return the founder of a folder, a device that has yet to join, and the recovery key."""
+    admin, keeper = make(prefix + "admin", Keeper), make(prefix + "keeper", Keeper)
+    admin.create()
+    return admin, keeper, print_key(admin)
+
+
+def join_as_keeper(keeper, admin, role="writer"):
+    if role == "helper":
+        keeper.run("join", admin.invite("--role", "helper"))
+        admin.run("keep", "docs", "all", "--helper", keeper.name)
+    else:
+        keeper.join(admin.invite())
+        keeper.run("keep", "docs", "all")
+
+
 def lose(*devices):
     for device in devices:
         device.kill()
@@ -141,11 +158,8 @@ def a_recovered_folder_goes_on(make):
 def from_the_bucket_of_a_helper(make):
     """The helper has no key, the keys have changed twice, and the bucket shows no name."""
     server = start_server(make)
-    admin, rented = make("marked-admin", Keeper), make("marked-helper", Keeper)
-    admin.create()
-    key = print_key(admin)
-    rented.run("join", admin.invite("--role", "helper"))
-    admin.run("keep", "docs", "all", "--helper", rented.name)
+    admin, rented, key = admin_and_keeper(make, "marked-")
+    join_as_keeper(rented, admin, "helper")
     rented.use(server)
     files = {}
     for epoch in range(3):
@@ -176,15 +190,8 @@ def log_bytes(server):
 def from_a_truncated_log(make, role):
     """The log shrinks.  A writer's bucket keeps the history from before the checkpoint."""
     server = start_server(make)
-    admin, keeper = make("admin", Keeper), make("keeper", Keeper)
-    admin.create()
-    key = print_key(admin)
-    if role == "helper":
-        keeper.run("join", admin.invite("--role", "helper"))
-        admin.run("keep", "docs", "all", "--helper", keeper.name)
-    else:
-        keeper.join(admin.invite())
-        keeper.run("keep", "docs", "all")
+    admin, keeper, key = admin_and_keeper(make)
+    join_as_keeper(keeper, admin, role)
     keeper.use(server)
     old = put(admin, edited=MIB, purged=MIB)
     promised(admin)
@@ -233,9 +240,7 @@ def from_a_truncated_log(make, role):
 def the_history_begins_where_the_keepers_did(make):
     """The keeper has fetched its history from an admin that had freed the oldest part."""
     server = start_server(make)
-    admin, keeper = make("admin", Keeper), make("keeper", Keeper)
-    admin.create()
-    key = print_key(admin)
+    admin, keeper, key = admin_and_keeper(make)
     put(admin, edited=10, purged=10)
     freed = mark(admin)
     old = put(admin, edited=20)
@@ -245,8 +250,7 @@ def the_history_begins_where_the_keepers_did(make):
     put(admin, edited=30)
     os.unlink(admin.path("purged"))
     admin.run("purge", admin.path("purged"), "--yes")
-    keeper.join(admin.invite())
-    keeper.run("keep", "docs", "all")
+    join_as_keeper(keeper, admin)
     eventually(lambda: keeper.status()["checkpoints"]["history"] == "partial", what="the history")
     keeper.use(server)
     keeper.upload()

@@ -15,7 +15,7 @@ from buckets import Keeper, lone_keeper, start_server
 from devices import PEERFS, eventually, helper, pair, read, same, write
 from released import Released
 from terminal import Terminal
-from traces import Search, files_of, store_of
+from traces import Search, bucket_files, check_purged, files_of, store_of
 
 pytestmark = pytest.mark.devices
 NAME = "hush-5e1c07b9d2"
@@ -84,10 +84,6 @@ def check_history(device, old):
 def check_no_traces(search, *devices):
     for device in devices:
         assert not search.find(files_of(device)), search.find(files_of(device))
-
-
-def bucket_files(server):
-    return {key: server.get(key) for key in server.list()}
 
 
 @pytest.mark.slow(40)
@@ -462,9 +458,7 @@ def is_not_done_while_a_bucket_is_unreachable(make):
     assert "rewriting the bucket: the bucket cannot be reached" in text, text
     assert "peerfs bucket status docs" in text, text
     server.restart()
-    eventually(lambda: keeper.status()["purge"]["done"], what="the purge")
-    assert not search.find(bucket_files(server))
-    check_no_traces(search, keeper)
+    check_purged(search, keeper, keeper, server)
     keeper.drop_cache()
     assert read(keeper.path("kept")) == kept
 
