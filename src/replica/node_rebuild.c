@@ -364,6 +364,16 @@ static enum err restore_base(struct node *n, const struct checkpoint *base)
 	return e ? e : node_floor_set_doubt(n, repeats);
 }
 
+/* Repeat a load whose rebuild has found a fork.  Its floor must tell which bundles fit the tree,
+ * and that is known only after a rebuild that has had all forks from the start. */
+static enum err repeat_unfinished_load(struct node *n)
+{
+	if (node_floor_history(n) == FLOOR_HISTORY_IN_BASE || !log_base_number(n->log) ||
+	    !(log_partial(n->log) || log_fork_pending(n->log)))
+		return ERR_OK;
+	return log_base_expect_load(n->log);
+}
+
 /* Tell the other parts of the node that the tree is another. */
 static enum err announce(struct node *n)
 {
@@ -410,6 +420,8 @@ enum err node_rebuild_swap(struct node *n, struct actions *a)
 	e = swap_trees(n, n->rebuild->shadow);
 	if (!e && n->rebuild->premises.later_base)
 		e = restore_base(n, n->rebuild->premises.later_base);
+	if (!e)
+		e = repeat_unfinished_load(n);
 	return end_slice(n, e ? e : announce(n));
 }
 

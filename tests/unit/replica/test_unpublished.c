@@ -357,11 +357,29 @@ static void publish_mkdir(struct side *s, const char *name)
 	publish(s);
 }
 
+/* Show the author a second fork of B's log.  It is in a branch there, and in the log itself after
+ * the load, so the rebuild finds it as a new fork. */
+static void fork_again(struct side *author)
+{
+	struct side *twin = pair_copy(&p.b);
+
+	pair_start(twin);
+	publish_mkdir(twin, "kept-2");
+	const struct side image = *twin;
+
+	publish_mkdir(twin, "left");
+	sync_with(author, twin);
+	pair_put_back(twin, &image);
+	pair_start(twin);
+	publish_mkdir(twin, "right");
+	sync_with(author, twin);
+	assert_int_equal(log_forks(author->node->log), 2);
+}
+
 /* The author's bundle has seen a branch of B's log that the checkpoint ends.  The next base has
  * another bundle under that number, and a base does not tell the two apart. */
-static void test_a_bundle_that_did_not_fit_stays_out(void **state)
+static void leave_out_a_bundle(bool finds_fork)
 {
-	(void)state;
 	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
 	struct side *approver = pair_add(&p, "third");
 
@@ -380,15 +398,21 @@ static void test_a_bundle_that_did_not_fit_stays_out(void **state)
 	const uint64_t left_out = log_current(author->node->log);
 
 	publish_mkdir(&p.b, "kept-1");
+	if (finds_fork)
+		fork_again(author);
 	pair_meet(&p.a, &p.b);
 	const uint64_t session = pair_connect(&p.a, approver);
 
 	checkpoint();
 	pair_disconnect(&p, session);
+	/* The rate limit leaves time for other steps between two rebuilds. */
+	author->node->rebuilt_usec[0] = author->node->rebuilt_usec[1] =
+		p.now + (NODE_REBUILD_BURST - 1) * NODE_REBUILD_USEC;
 	pair_connect(&p.a, author);
 	pass(60);
 	assert_int_equal(node_floor_number(author->node), 1);
-	publish_mkdir(&p.b, "kept-2");
+	if (!finds_fork)
+		publish_mkdir(&p.b, "kept-2");
 	pass(2);
 	OK(node_checkpoint_request(p.a.node));
 	pass(150);
@@ -405,6 +429,18 @@ static void test_a_bundle_that_did_not_fit_stays_out(void **state)
 	pair_fini(&p);
 }
 
+static void test_a_bundle_that_did_not_fit_stays_out(void **state)
+{
+	(void)state;
+	leave_out_a_bundle(false);
+}
+
+static void test_it_stays_out_if_the_load_finds_a_fork(void **state)
+{
+	(void)state;
+	leave_out_a_bundle(true);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -414,6 +450,7 @@ int main(void)
 		cmocka_unit_test(test_the_branch_goes_on_after_the_cut),
 		cmocka_unit_test(test_a_file_of_both_branches_is_removed),
 		cmocka_unit_test(test_a_bundle_that_did_not_fit_stays_out),
+		cmocka_unit_test(test_it_stays_out_if_the_load_finds_a_fork),
 		cmocka_unit_test(test_the_roster_had_limited_the_incarnation),
 		cmocka_unit_test(test_the_incarnation_had_followed_dropped_bundles),
 	};
