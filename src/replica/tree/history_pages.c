@@ -10,8 +10,11 @@
  *
  * I1  No version is both a head and a row of the history.  For a version that is imported before
  *     its record arrives, history.c deletes the row then.
+ * I2  A version that refers to blocks is exported whatever its age.  The importer may have the last
+ *     copy of those blocks, and only its collector can tell whether a later version needs them.
  */
 #include "replica/tree/history_pages.h"
+#include "codec/manifest.h"
 #include "replica/tree/alert_rows.h"
 #include "replica/tree/history.h"
 #include "replica/tree/history_item.h"
@@ -41,13 +44,27 @@ static bool wants(const struct exporter *x, struct dot ender)
 	return x->filter->wants_all ? ender.op != 0 : is_covered(x, ender);
 }
 
-/* A thinned version can still have a row, but its contents may be gone. */
-static bool is_thinned(struct view *v, const struct rkey *key, struct bytes value)
+static bool refers_to_blocks(const struct head *version)
+{
+	struct manifest root;
+
+	return !manifest_decode(version->content, &root) && !root.is_inline;
+}
+
+static bool protects_blocks(struct view *v, const struct rkey *key, struct bytes value) /* I2 */
 {
 	struct history_version version;
 
 	return key->b[1] == ROW_VERSION && history_read_version(v, key, value, &version) &&
-	       thin_is_thinned(v, &version);
+	       refers_to_blocks(&version.h);
+}
+
+static bool is_thinned_inline(struct view *v, const struct rkey *key, struct bytes value)
+{
+	struct history_version version;
+
+	return key->b[1] == ROW_VERSION && history_read_version(v, key, value, &version) &&
+	       !refers_to_blocks(&version.h) && thin_is_thinned(v, &version);
 }
 
 int64_t history_pages_date(const struct history_filter *filter, int64_t date_ms)
@@ -76,7 +93,7 @@ static void put_item(void *exporter, const struct rkey *key, struct bytes value)
 	struct exporter *x = exporter;
 
 	if (x->purges.has_missed || history_purge_has_row(x->v, x->purges.list, key, value) ||
-	    (!x->filter->keeps_thinned && is_thinned(x->v, key, value)))
+	    (!x->filter->keeps_thinned && is_thinned_inline(x->v, key, value)))
 		return;
 	if (x->filter->lead_ms)
 		put_redated(x, key, value);
@@ -147,6 +164,9 @@ static bool find_tombstone(const struct exporter *x, struct inode_id id, struct 
 	if (!cells_inode(x->v, id, ret) || !is_deleted(x->v, ret) || !wants_a_removal(x, id))
 		return false;
 	history_removal(x->v, ret, ret_removal);
+	for (uint32_t k = 0; k < ret->heads_count; k++)
+		if (refers_to_blocks(&ret->heads[k]))
+			return true; /* I2 */
 	return ret_removal->since_ms >= x->filter->cutoff_ms ||
 	       alert_rows_protects(x->v, id, (struct stamp){0, 0});
 }
@@ -275,7 +295,8 @@ static void put_stored_row(struct exporter *x, const struct rkey *key, struct by
 
 	if (!(wants(x, writer) || may_outlive_writer(x, key, writer, &name) ||
 	      read_skipped(x, key, value, &skipped)) ||
-	    (since_ms < x->filter->cutoff_ms && !history_outlasts_expiry(x->v, key, value)))
+	    (since_ms < x->filter->cutoff_ms && !protects_blocks(x->v, key, value) &&
+	     !history_outlasts_expiry(x->v, key, value)))
 		return;
 	put_row(x, key, value);
 	if (is_name && !name.moved && is_dropped(x, name.inode, writer))

@@ -24,8 +24,8 @@ struct history_filter {
 	/* Optional: the bundles of those records.  The versions that they skip are exported. */
 	const struct vector *cut;
 	bool wants_all; /* export everything; wants() then only describes the base */
-	/* The pages are for this device, whose collector may still need the row of a thinned
-	 * version to keep its blocks. */
+	/* The pages are for this device, where a thinned version may still become the base of a
+	 * conflict. */
 	bool keeps_thinned;
 	int64_t cutoff_ms; /* leave out what has expired by this date, unless it is protected */
 	int64_t lead_ms; /* by which the receiver's clock is ahead; not negative */
@@ -38,8 +38,9 @@ int64_t history_pages_date(const struct history_filter *filter, int64_t date_ms)
  * Append the next page, of at most about this many bytes; it may be empty.  Returns ERR_AGAIN if
  * more follow.  The view may change between two calls, and the cursor may come from a peer.
  * Deleted files that are still in the registers are exported as if they had been collected.
- * Thinned versions are left out by default, so a device that imports another's pages must raise its
- * thinning horizon to that device's.  Returns ERR_MALFORMED for an impossible cursor.
+ * A version that refers to blocks is never left out as expired or thinned.  Other thinned versions
+ * are left out by default, so a device that imports another's pages must raise its thinning horizon
+ * to that device's.  Returns ERR_MALFORMED for an impossible cursor.
  */
 enum err history_pages_export(struct view *v, struct snapshot_cursor *at,
 			      const struct history_filter *filter, size_t bytes,

@@ -5,6 +5,7 @@
  * tests/model/checkpoints.py copies the rows of random histories.
  */
 #include "codec/hlc.h"
+#include "codec/manifest.h"
 #include "historyfix.h"
 #include "replica/tree/history_rows.h"
 #include "replica/tree/thin.h"
@@ -437,6 +438,42 @@ static void test_thinned_versions_are_left_out(void **state)
 	fix_free(from);
 }
 
+/* The receiver may have the last copy of the block, and a later version may reuse it. */
+static void test_a_version_with_blocks_is_never_left_out(void **state)
+{
+	const struct thin_state thinned = {0, START_MS + 2 * THIN_DAY_MS, UINT64_MAX};
+	const struct history_filter expired = {.cutoff_ms = INT64_MAX};
+	const struct manifest root = {
+		.size = 1, .count = 1, .at = {{.kind = ENTRY_CHUNK, .len = 1, .stored = 1}}};
+	auto_wr content = {0}, encoded = {0};
+
+	(void)state;
+	manifest_encode(&content, &root);
+	thin_encode_state(&encoded, &thinned);
+	for (int is_removed = 0; is_removed <= 1; is_removed++) {
+		struct fix *from = start(), *to = start();
+		const struct inode_id file = fix_make(from, TYPE_FILE, INODE_ROOT, "f", "a");
+		struct dot base;
+		struct record r = {.kind = REC_CONTENT,
+				   .inode = file,
+				   .content = {.bases = &base, .content = wr_view(&content)}};
+
+		assert_int_equal(view_bases(from->v, file, &base, 1, &r.content.bases_count),
+				 ERR_OK);
+		set_time(from, START_MS + 1000);
+		assert_int_equal(fix_emit(from, &r), ERR_OK);
+		set_time(from, START_MS + 2000);
+		assert_int_equal(is_removed ? unlink_name(from, INODE_ROOT, "f")
+					    : fix_content(from, file, "c"),
+				 ERR_OK);
+		assert_int_equal(thin_put_state(from->v, wr_view(&encoded)), ERR_OK);
+		copy(from, &expired, to);
+		assert_int_equal(count_rows(to, BYTES_OF(version_rows)), 1);
+		fix_free(to);
+		fix_free(from);
+	}
+}
+
 static void test_held_rows_and_impossible_cursors(void **state)
 {
 	struct fix *f = start();
@@ -513,6 +550,7 @@ int main(void)
 		cmocka_unit_test(test_an_expired_base_of_a_conflict_stays),
 		cmocka_unit_test(test_dates_follow_the_receivers_clock),
 		cmocka_unit_test(test_thinned_versions_are_left_out),
+		cmocka_unit_test(test_a_version_with_blocks_is_never_left_out),
 		cmocka_unit_test(test_held_rows_and_impossible_cursors),
 	};
 
