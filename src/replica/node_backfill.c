@@ -26,6 +26,8 @@
  *     whether it has a complete history
  * I3  a member whose clock is ahead gets the dates on its own clock; otherwise it would take the
  *     history for expired, and free blocks that only it has
+ * I4  the gap stays open while a member may still edit a version that ended within the base,
+ *     because the edit refers to that version's blocks, and its row may not have come
  */
 #include "replica/node_backfill.h"
 #include "base/map.h"
@@ -68,7 +70,7 @@ struct node_backfill {
 	struct device_id source; /* the member that was asked last */
 	uint64_t session; /* in which an answer is awaited, or 0 */
 	uint64_t request, asked_base, asked_usec;
-	bool is_searching; /* a partial history has arrived, and only an older one is wanted */
+	bool is_searching; /* a member's history has arrived, and only an older one is wanted */
 	bool wants_page; /* otherwise the request names a base that no member has */
 };
 
@@ -212,6 +214,26 @@ static bool is_partial(const struct node *n, int64_t start_ms)
 	return start_ms > cutoff_ms(n, node_clock_expiry_ms(n)) + CLOCK_SLACK_MS;
 }
 
+/* Return true if a member may publish an edit of a version that ended within the base: I4. */
+static bool may_be_edited(const struct node *n)
+{
+	const struct checkpoint_head *base = &node_base_get(n)->head;
+
+	if (vector_covers(base->seen, base->cut))
+		return false;
+	struct vector *stable = stable_vector(n->stable, log_applied(n->log));
+	const bool is_stable = vector_covers(stable, log_base_cut(n->log));
+
+	vector_unref(stable);
+	return !is_stable;
+}
+
+/* Return true if the gap is open only because of I4. */
+static bool has_fetched_all(const struct node *n)
+{
+	return n->backfill->is_searching && !is_partial(n, n->backfill->gap.start_ms);
+}
+
 static enum err send_message(struct node *n, uint64_t session, const struct history_wire *m)
 {
 	auto_wr body = {0};
@@ -248,11 +270,14 @@ static int64_t clock_error_ms(const struct node *n, const struct device_id *devi
 }
 
 /* Return by how much this device's time was put forward without counting for expiry yet.  The older
- * rows are dated too early by that much.  A pause is left out, because that time has passed. */
+ * rows are dated too early by that much.  A short pause is left out, because that time has most
+ * likely passed.  A long one may be a clock that was corrected while the device was off. */
 static int64_t clock_step_ms(const struct node *n)
 {
 	const struct expiry *expiry = &n->clock.expiry;
-	const int64_t step_ms = n->step.expiry_lag_ms - expiry->pauses_ms - expiry->long_pauses_ms;
+	const int64_t paused_ms = expiry->pauses_ms + expiry->long_pauses_ms;
+	const int64_t step_ms =
+		n->step.expiry_lag_ms - (paused_ms > EXPIRY_PAUSE_MAX_MS ? 0 : paused_ms);
 
 	return step_ms > CLOCK_SLACK_MS ? step_ms : 0;
 }
@@ -374,7 +399,7 @@ static enum err take_last_page(struct node *n, int64_t start_ms)
 {
 	struct node_backfill *b = n->backfill;
 
-	if (!is_partial(n, start_ms))
+	if (!is_partial(n, start_ms) && !may_be_edited(n))
 		return close_gap(n, start_ms);
 	const enum err e = dismiss_source(b);
 
@@ -541,7 +566,11 @@ static uint64_t give_up_usec(const struct node *n)
 {
 	const struct node_backfill *b = n->backfill;
 
-	if (!has_tree(n, &n->config.device.pub) || !may_have_source(n))
+	if (!has_tree(n, &n->config.device.pub))
+		return 0;
+	if (may_be_edited(n))
+		return UINT64_MAX;
+	if (has_fetched_all(n) || !may_have_source(n))
 		return 0;
 	if (b->is_searching)
 		return b->waiting_usec + SEARCH_USEC;
@@ -632,12 +661,12 @@ void node_backfill_status(const struct node *n, struct backfill_status *ret)
 {
 	const struct node_backfill *b = n->backfill;
 
-	*ret = (struct backfill_status){.is_incomplete = b->gap.is_open,
+	*ret = (struct backfill_status){.is_incomplete = b->gap.is_open && !has_fetched_all(n),
 					.has_own = b->gap.has_own,
 					.is_partial = is_partial(n, b->gap.start_ms),
 					.start_ms = b->gap.start_ms,
 					.bytes = b->gap.bytes};
-	if (!b->gap.is_open || !b->asked_usec || refusal_of(b, &b->source).delay_usec)
+	if (!ret->is_incomplete || !b->asked_usec || refusal_of(b, &b->source).delay_usec)
 		return;
 	ret->is_fetching = b->session || b->due_usec <= b->asked_usec + PAUSE_USEC;
 	ret->source = b->source;

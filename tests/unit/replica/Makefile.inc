@@ -86,6 +86,7 @@ UNIT_TESTS += \
 	tests/unit/replica/test_floor \
 	tests/unit/replica/test_clocks \
 	tests/unit/replica/test_alerts \
+	tests/unit/replica/test_backfill \
 	tests/unit/replica/test_events \
 	tests/unit/replica/test_expiry \
 	tests/unit/replica/test_keep \

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: MIT
+/* test_backfill.c - a restored device gets the rows that protect blocks which only it has */
+#include "pair.h"
+#include "replica/node_backfill.h"
+#include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
+#include "replica/node_floor.h"
+#include "replica/node_impl.h"
+#include "replica/oplog/log_base.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal((call), ERR_OK)
+#define TICK_USEC 100000
+#define TICKS_PER_SECOND 10
+#define LOAD_STEPS_MAX 100000
+#define DAY_MS INT64_C(86400000)
+#define FILE_CHUNKS 4
+
+static struct pair p;
+
+static int teardown(void **state)
+{
+	(void)state;
+	pair_fini(&p);
+	return 0;
+}
+
+static void pass(unsigned seconds)
+{
+	for (unsigned k = 0; k < TICKS_PER_SECOND * seconds; k++) {
+		pair_wait(&p, TICK_USEC);
+		pair_run(&p);
+	}
+}
+
+static void set_retention(struct side *s, int64_t keep_ms)
+{
+	s->config.keep_ms = keep_ms;
+	node_collect_set_retention(s->node, keep_ms);
+}
+
+/* Let B write a file whose chunks A does not fetch. */
+static struct inode_id begin(int64_t keep_ms)
+{
+	static uint8_t contents[FILE_CHUNKS * PAIR_CHUNK];
+
+	for (size_t k = 0; k < sizeof(contents); k++)
+		contents[k] = (uint8_t)(k / PAIR_CHUNK + 1);
+	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
+	set_retention(&p.a, keep_ms);
+	set_retention(&p.b, keep_ms);
+	pair_link(&p);
+	const struct inode_id file = pair_put(&p.b, "file", BYTES_OF(contents));
+
+	pass(2);
+	return file;
+}
+
+static void replace(struct side *s, struct inode_id file)
+{
+	const uint64_t handle = pair_open(s, file, true);
+
+	OK(pair_truncate(s, handle, 0));
+	OK(pair_close(s, handle, true));
+}
+
+/* Wait for the requested checkpoint, and put B back to an image from before it. */
+static void restore(const struct side *image)
+{
+	pass(150);
+	assert_int_equal(log_base_number(p.a.node->log), 1);
+	pair_unlink(&p);
+	pair_put_back(&p.b, image);
+}
+
+static bool lacks_history(struct side *s)
+{
+	struct backfill_status status;
+
+	node_backfill_status(s->node, &status);
+	return status.is_incomplete;
+}
+
+static void collect(struct side *s, struct collect_report *ret)
+{
+	const struct collect_request request = {.older_than_ms = -1, .trust_clock = true};
+
+	assert_int_equal(node_floor_number(s->node), 1);
+	OK(pair_step(s, &(struct event){.kind = EV_COLLECT, .collect.request = request}));
+	pass(2);
+	node_collect_answer(s->node, ret);
+	assert_false(ret->skipped);
+}
+
+static void assert_frees_nothing(struct side *s)
+{
+	struct collect_report report;
+
+	collect(s, &report);
+	assert_int_equal(report.freed_bytes, 0);
+}
+
+/* A keeps an expired version open for writing, so its next version may refer to B's chunks. */
+static uint64_t restore_during_an_edit(void)
+{
+	const struct inode_id file = begin(1000);
+	const struct side image = p.b;
+	struct inode_id dir;
+
+	/* The checkpoint waits for the acknowledgement of this directory, but of nothing later. */
+	OK(pair_mkdir(&p.b, "dir", &dir));
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	while (pair_run_one(&p))
+		continue;
+	OK(node_checkpoint_request(p.a.node));
+	OK(pair_step(&p.a, &(struct event){.kind = EV_TICK}));
+	const uint64_t handle = pair_open(&p.a, file, true);
+
+	replace(&p.b, file);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	restore(&image);
+	pair_start(&p.b);
+	pair_link(&p);
+	return handle;
+}
+
+static bool collector_waits(struct side *s)
+{
+	struct collect_report report;
+
+	collect(s, &report);
+	return report.last.lacks_history;
+}
+
+static void test_an_expired_version_that_is_edited_stays(void **state)
+{
+	(void)state;
+	const uint64_t handle = restore_during_an_edit();
+
+	pass(60);
+	assert_false(lacks_history(&p.b));
+	assert_frees_nothing(&p.b);
+	assert_true(collector_waits(&p.b));
+	OK(pair_close(&p.a, handle, true));
+	pass(150);
+	assert_false(collector_waits(&p.b));
+}
+
+static void test_waiting_goes_on_while_a_version_may_be_edited(void **state)
+{
+	(void)state;
+	(void)restore_during_an_edit();
+	for (unsigned k = 0; k < LOAD_STEPS_MAX && !lacks_history(&p.b); k++)
+		if (!pair_run_one(&p))
+			pair_wait(&p, TICK_USEC);
+	pair_unlink(&p);
+	pass(300);
+	assert_frees_nothing(&p.b);
+	pair_link(&p);
+	pass(60);
+	assert_false(lacks_history(&p.b));
+}
+
+/* Both clocks were a year behind, and are corrected while the devices are off. */
+static void test_a_clock_is_corrected_across_a_restart(void **state)
+{
+	(void)state;
+	const struct inode_id file = begin(30 * DAY_MS);
+	const struct side image = p.b;
+
+	replace(&p.a, file);
+	pass(2);
+	OK(node_checkpoint_request(p.a.node));
+	restore(&image);
+	pair_stop(&p.a);
+	p.a.skew_ms = p.b.skew_ms = 365 * DAY_MS;
+	pair_start(&p.a);
+	pair_start(&p.b);
+	pair_link(&p);
+	pass(60);
+	assert_false(lacks_history(&p.b));
+	assert_frees_nothing(&p.b);
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_an_expired_version_that_is_edited_stays),
+		TEST(test_waiting_goes_on_while_a_version_may_be_edited),
+		TEST(test_a_clock_is_corrected_across_a_restart),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
