@@ -31,8 +31,9 @@
  * 12 The history records the removals of held bundles.
  * 13 There are checkpoints and spare tables.  Each row of the history names the record that wrote
  * it.
+ * 14 The inode of a promoted copy marks its first version.
  */
-#define SCHEMA_VERSION 13
+#define SCHEMA_VERSION 14
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the

@@ -143,6 +143,7 @@ static struct rkey inode_key(struct inode_id id)
 
 static bool get_heads(struct view *v, struct rd *r, struct inode_row *i)
 {
+	i->quoted = (struct dot){0, 0};
 	i->heads_count = rd_u32(r);
 	i->gone_count = rd_u32(r);
 	if (r->bad || i->heads_count > rd_left(r) / ORIGIN_LEN ||
@@ -164,6 +165,8 @@ static bool get_heads(struct view *v, struct rd *r, struct inode_row *i)
 	}
 	for (uint32_t k = 0; k < i->heads_count; k++) {
 		i->heads[k].o = cells_get_origin(r);
+		if (inode_derived(i->id) && rd_u8(r))
+			i->quoted = i->heads[k].o.dot;
 		i->heads[k].mtime_ns = (int64_t)rd_u64(r);
 		uint32_t len = rd_u32(r);
 		i->heads[k].content = rd_bytes(r, len);
@@ -264,6 +267,8 @@ void cells_write_inode(struct wr *w, const struct inode_row *i)
 	wr_u32(w, i->gone_count);
 	for (uint32_t n = 0; n < i->heads_count; n++) {
 		cells_put_origin(w, &i->heads[n].o);
+		if (inode_derived(i->id))
+			wr_u8(w, dot_compare(i->heads[n].o.dot, i->quoted) == 0);
 		wr_u64(w, (uint64_t)i->heads[n].mtime_ns);
 		wr_u32(w, (uint32_t)i->heads[n].content.len);
 		wr_bytes(w, i->heads[n].content);

@@ -23,14 +23,8 @@ enum link_flags { HAS_PLACE = 1, HAS_PREV = 2, IS_PINNED = 4, LINK_FLAGS = 7 };
 
 /* ---- origins ---- */
 
-/* Return true if a promotion has quoted a version of a file, which may be NULL. */
-static bool is_quoted(const struct inode_row *file, const struct origin *o)
-{
-	return file && inode_derived(file->id) && !stamp_compare(reg_stamp(o), file->born);
-}
-
-/* file is the inode if the origin is that of a version, and otherwise NULL. */
-static void code_origin(struct page *p, struct origin *o, const struct inode_row *file)
+/* is_quoted is set for the first version of a promoted copy. */
+static void code_origin(struct page *p, struct origin *o, bool is_quoted)
 {
 	bool is_repeated = false;
 	struct where other;
@@ -47,7 +41,7 @@ static void code_origin(struct page *p, struct origin *o, const struct inode_row
 	page_time(p, &o->time_ms);
 	page_flag(p, &is_repeated);
 	p->muted--;
-	const bool may_differ = is_repeated || is_quoted(file, o);
+	const bool may_differ = is_repeated || is_quoted;
 
 	p->muted += may_differ;
 	page_where(p, &o->in);
@@ -57,7 +51,7 @@ static void code_origin(struct page *p, struct origin *o, const struct inode_row
 
 void page_registers_origin(struct page *p, struct origin *o)
 {
-	code_origin(p, o, NULL);
+	code_origin(p, o, false);
 }
 
 static int compare_stamps(const struct origin *a, const struct origin *b)
@@ -90,29 +84,28 @@ static void *code_array(struct page *p, void *array, uint32_t *count, size_t siz
 	return array;
 }
 
-static struct origin *code_origins(struct page *p, struct origin *all, uint32_t *count,
-				   const struct inode_row *file)
+static struct origin *code_origins(struct page *p, struct origin *all, uint32_t *count)
 {
 	if (p->w && *count > 1)
 		qsort(all, *count, sizeof(*all), compare_origins);
 	all = code_array(p, all, count, sizeof(*all));
 	for (uint32_t k = 0; k < *count; k++)
-		code_origin(p, &all[k], file);
+		code_origin(p, &all[k], false);
 	return all;
 }
 
 /* ---- versions ---- */
 
-static void code_version(struct page *p, struct head *h, const struct inode_row *file)
+static void code_version(struct page *p, struct head *h, bool is_quoted)
 {
-	code_origin(p, &h->o, file);
+	code_origin(p, &h->o, is_quoted);
 	page_signed(p, SERIES_NS, &h->mtime_ns);
 	page_content(p, &h->content);
 }
 
 void page_registers_version(struct page *p, struct head *h)
 {
-	code_version(p, h, NULL);
+	code_version(p, h, false);
 }
 
 static int compare_dots(const void *a, const void *b)
@@ -142,16 +135,18 @@ void page_registers_versions(struct page *p, struct inode_row *i)
 	i->heads = code_array(p, i->heads, &i->heads_count, sizeof(*i->heads));
 	for (uint32_t k = 0; k < i->heads_count; k++) {
 		struct head *h = &i->heads[k];
-		bool flag = p->w && is_quoted(i, &h->o);
+		bool is_quoted = p->w && reg_is_quoted(i, h);
 
-		page_flag(p, &flag);
-		code_version(p, h, i);
+		page_flag(p, &is_quoted);
+		code_version(p, h, is_quoted);
+		if (is_quoted && inode_derived(i->id))
+			i->quoted = h->o.dot;
 		page_require(p, k == 0 || compare_stamps(&h[-1].o, &h->o) >= 0);
 	}
 	if (!p->w && i->heads_count > 1)
 		require_distinct_heads(p, i);
-	i->gone = code_origins(p, i->gone, &i->gone_count, i);
-	i->discards = code_origins(p, i->discards, &i->discards_count, NULL);
+	i->gone = code_origins(p, i->gone, &i->gone_count);
+	i->discards = code_origins(p, i->discards, &i->discards_count);
 }
 
 /* ---- inodes ---- */
@@ -245,7 +240,7 @@ static void code_link_head(struct page *p, struct link_head *h)
 	uint32_t flags = (h->has_place ? HAS_PLACE : 0) | (h->has_prev ? HAS_PREV : 0) |
 			 (h->pinned ? IS_PINNED : 0);
 
-	code_origin(p, &h->o, NULL);
+	code_origin(p, &h->o, false);
 	page_signed(p, SERIES_MS, &h->wall_ms);
 	page_u32(p, &flags, LINK_FLAGS);
 	h->has_place = flags & HAS_PLACE;

@@ -7,6 +7,11 @@
  * or promoted away may leave nobody behind who has seen it, so such are remembered in `gone` until
  * a head has seen them.
  *
+ * The first version of a promoted copy is quoted by each of its promotions, and a liar may misquote
+ * its origin.  The registers of the copy therefore ignore that origin: the version is as old as the
+ * inode, so it precedes all records about the inode.  Only the promotion that creates the inode
+ * adds it to the heads, so it is never remembered in `gone`.
+ *
  * I1  heads of an inode stand by stamp falling
  * I2  a row ROW_COPY exists for each head of an inode that has several, for no other
  */
@@ -70,6 +75,19 @@ bool reg_concurrent(struct view *v, const struct origin *r, const struct origin 
 	return dot_compare(r->dot, s->dot) != 0 && !reg_saw(v, r, s) && !reg_saw(v, s, r);
 }
 
+bool reg_concurrent_with_head(struct view *v, const struct origin *r, const struct inode_row *i,
+			      const struct head *h)
+{
+	return !reg_is_quoted(i, h) && reg_concurrent(v, r, &h->o);
+}
+
+/* Return true if a head of a file has seen a content record of that file. */
+static bool head_saw(struct view *v, const struct inode_row *i, const struct head *h,
+		     const struct origin *record)
+{
+	return !reg_is_quoted(i, h) && reg_saw(v, &h->o, record);
+}
+
 static struct origin origin_of(struct view *v, const struct record *r)
 {
 	struct origin o = {.dot = r->dot, .t = r->t, .time_ms = times_of_record(v, r), .in = r->in};
@@ -86,7 +104,8 @@ static int32_t hides(struct view *v, const struct inode_row *i, const int32_t *b
 	rows_spend(v, k * (WORK_ROW + i->heads[k].content.len / 8));
 	for (uint32_t n = 0; n < k && !v->bad; n++)
 		if (behind[n] < 0 && manifest_equal(i->heads[n].content, i->heads[k].content) &&
-		    reg_concurrent(v, &i->heads[n].o, &i->heads[k].o))
+		    !reg_is_quoted(i, &i->heads[n]) &&
+		    reg_concurrent_with_head(v, &i->heads[n].o, i, &i->heads[k]))
 			return (int32_t)n;
 	return -1;
 }
@@ -144,6 +163,18 @@ static void del_copy(struct view *v, struct inode_id i, struct dot d)
 	rows_del(v, &k);
 }
 
+static void add_gone(struct view *v, struct inode_row *i, const struct origin *o)
+{
+	struct origin *g = realloc(i->gone, ((size_t)i->gone_count + 1) * sizeof(*g));
+
+	if (!g) {
+		rows_fail(v, fail(ERR_NOMEM));
+		return;
+	}
+	i->gone = g;
+	g[i->gone_count++] = *o;
+}
+
 /*
  * Take the version with that dot out of the heads; it is remembered as gone.  Only what the record
  * has seen can be taken away by it: where a version comes later than a record that names it unseen,
@@ -156,16 +187,15 @@ static bool take_head(struct view *v, struct inode_row *i, struct dot d, const s
 
 	while (k < i->heads_count && dot_compare(i->heads[k].o.dot, d) != 0)
 		k++;
-	if (k == i->heads_count || !reg_saw(v, &by, &i->heads[k].o))
+	if (k == i->heads_count)
+		return false;
+	if (reg_is_quoted(i, &i->heads[k]))
+		i->quoted = (struct dot){0, 0};
+	else if (reg_saw(v, &by, &i->heads[k].o))
+		add_gone(v, i, &i->heads[k].o);
+	else
 		return false;
 	history_took(v, i->id, &i->heads[k], r);
-	struct origin *g = realloc(i->gone, ((size_t)i->gone_count + 1) * sizeof(*g));
-	if (!g) {
-		rows_fail(v, fail(ERR_NOMEM));
-		return false;
-	}
-	i->gone = g;
-	g[i->gone_count++] = i->heads[k].o;
 	memmove(&i->heads[k], &i->heads[k + 1], (i->heads_count - k - 1) * sizeof(i->heads[0]));
 	i->heads_count--;
 	return true;
@@ -174,7 +204,7 @@ static bool take_head(struct view *v, struct inode_row *i, struct dot d, const s
 static bool seen_by_heads(struct view *v, const struct inode_row *i, const struct origin *o)
 {
 	for (uint32_t n = 0; n < i->heads_count; n++)
-		if (reg_saw(v, &i->heads[n].o, o))
+		if (head_saw(v, i, &i->heads[n], o))
 			return true;
 	return false;
 }
@@ -190,11 +220,19 @@ static void prune_gone(struct view *v, struct inode_row *i)
 	i->gone_count = left;
 }
 
+/* A liar's promotion can give its version the stamp of another one. */
+static bool is_later(const struct origin *a, const struct origin *b)
+{
+	const int order = stamp_compare(reg_stamp(a), reg_stamp(b));
+
+	return order ? order > 0 : a->dot.op > b->dot.op;
+}
+
 static void add_head(struct inode_row *i, const struct head *h)
 {
 	uint32_t k = 0; /* cells_inode() left room for one */
 
-	while (k < i->heads_count && stamp_compare(reg_stamp(&i->heads[k].o), reg_stamp(&h->o)) > 0)
+	while (k < i->heads_count && is_later(&i->heads[k].o, &h->o))
 		k++;
 	memmove(&i->heads[k + 1], &i->heads[k], (i->heads_count - k) * sizeof(i->heads[0]));
 	i->heads[k] = *h;
@@ -426,11 +464,11 @@ enum err reg_apply_content(struct view *v, const struct record *r, bool *done)
 	    (!r->content.dropped && r->content.content.len == 0))
 		return unknown(v);
 	v->doubtful |= i.tidied;
-	for (uint32_t k = 0; k < i.heads_count + i.gone_count; k++) {
-		const struct origin *h =
-			k < i.heads_count ? &i.heads[k].o : &i.gone[k - i.heads_count];
-		*done |= dot_compare(h->dot, r->dot) == 0 || reg_saw(v, h, &o);
-	}
+	for (uint32_t k = 0; k < i.heads_count; k++)
+		*done |= dot_compare(i.heads[k].o.dot, r->dot) == 0 ||
+			 head_saw(v, &i, &i.heads[k], &o);
+	for (uint32_t k = 0; k < i.gone_count; k++)
+		*done |= dot_compare(i.gone[k].dot, r->dot) == 0 || reg_saw(v, &i.gone[k], &o);
 	if (*done)
 		return v->bad;
 	struct dot *before = dots_of(v, &i);
@@ -516,13 +554,15 @@ static bool inode_sound(struct view *v, const struct record *r)
 
 /*
  * Several members may promote a copy, and what is honest is the same version each time.  A liar
- * gives it other bytes: then all keep the lesser of the two, whichever came first.
+ * gives it other bytes: then all keep the lesser of the two, whichever came first.  The inode's
+ * birth is the earliest one that was quoted, also after the version has been replaced.
  */
 static void promoted_again(struct view *v, struct inode_row *i, const struct head *again)
 {
 	uint32_t k = 0;
 
-	while (k < i->heads_count && dot_compare(i->heads[k].o.dot, again->o.dot) != 0)
+	i->born.t = MIN(i->born.t, again->o.t);
+	while (k < i->heads_count && !reg_is_quoted(i, &i->heads[k]))
 		k++;
 	struct head *had = k < i->heads_count ? &i->heads[k] : NULL;
 	if (!had)
@@ -534,7 +574,6 @@ static void promoted_again(struct view *v, struct inode_row *i, const struct hea
 		return;
 	memmove(had, had + 1, (--i->heads_count - k) * sizeof(*had));
 	add_head(i, again); /* I1: a liar may date it otherwise */
-	i->born = reg_stamp(&again->o);
 	rows_news(v, CHANGE_DATA, i->id);
 }
 
@@ -571,6 +610,7 @@ enum err reg_apply_inode(struct view *v, const struct record *r, bool *done)
 		if (i.heads) {
 			i.heads[0] = first;
 			i.heads_count = 1;
+			i.quoted = o.dot;
 		}
 		if (n->has_origin)
 			history_copy(v, n->origin_inode, n->origin.dot, r);

@@ -14,6 +14,17 @@ static inline struct stamp reg_stamp(const struct origin *o)
 	return (struct stamp){o->t, o->dot.inc};
 }
 
+/* Return true if a head is the first version of a promoted copy.  Every record about that file has
+ * seen this version, and the version has seen none of them, whatever its origin says. */
+static inline bool reg_is_quoted(const struct inode_row *i, const struct head *h)
+{
+	return i->quoted.inc && dot_compare(h->o.dot, i->quoted) == 0;
+}
+
+/* Return true if a record about a file is concurrent with one of that file's heads. */
+bool reg_concurrent_with_head(struct view *v, const struct origin *r, const struct inode_row *i,
+			      const struct head *h);
+
 static inline bool reg_same_place(const struct place *a, const struct place *b)
 {
 	return inode_equal(a->parent, b->parent) && bytes_equal(a->name, b->name);

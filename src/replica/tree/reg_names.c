@@ -66,8 +66,8 @@ bool reg_live_name(struct view *v, struct inode_id i, const struct name_id *but)
 uint32_t reg_unaware(struct view *v, const struct inode_row *i, const struct link_head *h,
 		     uint32_t from)
 {
-	while (from < i->heads_count &&
-	       !(h->has_prev && !h->pinned && reg_concurrent(v, &h->o, &i->heads[from].o)))
+	while (from < i->heads_count && !(h->has_prev && !h->pinned &&
+					  reg_concurrent_with_head(v, &h->o, i, &i->heads[from])))
 		from++;
 	return from;
 }
@@ -169,7 +169,7 @@ static enum fate fate_by_versions(struct view *v, const struct inode_row *i,
 	enum fate fate = FATE_GONE;
 
 	for (uint32_t n = 0; n < i->heads_count; n++) {
-		if (!reg_concurrent(v, removal, &i->heads[n].o))
+		if (!reg_concurrent_with_head(v, removal, i, &i->heads[n]))
 			continue;
 		if (!is_discarded(v, i, &i->heads[n].o))
 			return FATE_KEPT;

@@ -8,7 +8,7 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 
-enum { HONEST = 1, LIAR, PASSES_MAX = 3, FUTURE_KIND = 77 };
+enum { HONEST = 1, LIAR, OTHER, PASSES_MAX = 3, FUTURE_KIND = 77 };
 
 static const struct folder_id folder;
 static struct wr contents;
@@ -24,6 +24,7 @@ struct sent { /* a bundle */
 
 struct outcome {
 	struct hash logs, tree;
+	struct hash shown; /* view_digest() */
 };
 
 static uint64_t inc_of(uint8_t device, uint64_t nonce)
@@ -101,6 +102,7 @@ static struct outcome compute(const struct sent *all, const char *order)
 		e = log_pages_end_pass(log, &hints);
 		ret.logs = digest_logs(log);
 		OK(pages_digest(view, SIZE_MAX, &ret.tree));
+		OK(view_digest(view, &ret.shown));
 		log_free(log);
 		view_free(view);
 		kv_free_map(step.kv);
@@ -115,7 +117,8 @@ static bool orders_agree(const struct sent *all, const char *one, const char *ot
 {
 	const struct outcome a = compute(all, one), b = compute(all, other);
 	const bool logs_agree = !memcmp(&a.logs, &b.logs, sizeof(a.logs));
-	const bool trees_agree = !memcmp(&a.tree, &b.tree, sizeof(a.tree));
+	const bool trees_agree = !memcmp(&a.tree, &b.tree, sizeof(a.tree)) &&
+				 !memcmp(&a.shown, &b.shown, sizeof(a.shown));
 
 	if (!logs_agree || !trees_agree)
 		print_error("the %s differ\n", trees_agree ? "logs" : "trees");
@@ -243,12 +246,106 @@ static void test_an_attribute_is_misquoted(void **state)
 	assert_int_equal(failed, 0);
 }
 
+enum use { EDIT, WRITE_BESIDE, DROP, PROMOTE, REMOVE, USES };
+enum { USE_OP = 7 };
+
+/* Return a record about the promoted copy that a link record has named. */
+static struct record use_copy(enum use use, const struct record *link, struct record *version)
+{
+	const struct dot dot = {version->dot.inc, USE_OP};
+	struct record r = change(REC_CONTENT, link->inode, dot);
+
+	if (use == PROMOTE) {
+		struct record quoted = *version;
+
+		quoted.inode = link->inode;
+		return promotion(&quoted, dot);
+	}
+	if (use == REMOVE) {
+		r = change(REC_LINK, link->inode, dot);
+		r.link = (struct rec_link){
+			.name = link->link.name, .has_prev = true, .prev = link->link.place};
+		return r;
+	}
+	r.content.bases = &version->dot;
+	r.content.bases_count = use != WRITE_BESIDE;
+	r.content.dropped = use == DROP;
+	if (use == DROP)
+		r.content.content = (struct bytes){NULL, 0};
+	return r;
+}
+
+enum misquote {
+	OTHER_BYTES = 1,
+	FALSE_BUNDLE = 2,
+	FALSE_VECTOR = 4,
+	SAME_STAMP = 8,
+	MISQUOTES = 16
+};
+
+/* A device promotes a replaced version and uses the copy, while a liar promotes it too. */
+static bool misquote_agrees(enum use use, unsigned how)
+{
+	const uint64_t inc = inc_of(HONEST, 1), other = inc_of(OTHER, 1), liar = inc_of(LIAR, 1);
+	const struct inode_id file = {other, 1};
+	const struct record made = new_inode(TYPE_FILE, (struct dot){other, 1});
+	struct record versions[] = {change(REC_CONTENT, file, (struct dot){inc, 2}),
+				    change(REC_CONTENT, file, (struct dot){inc, 3})};
+	const struct record truth[] = {
+		promotion(&versions[0], (struct dot){inc, 4}),
+		change(REC_LINK, hash_copy_id(file, versions[0].dot), (struct dot){inc, 5})};
+	const struct record used = use_copy(use, &truth[1], &versions[0]);
+	struct record lie = promotion(&versions[0], (struct dot){liar, 9});
+	const struct sent all[] = {{OTHER, 1, 1, .records = &made, .count = 1},
+				   {HONEST, 1, 1, {other, 1}, .records = versions, .count = 2},
+				   {HONEST, 1, 2, .records = truth, .count = 2},
+				   {HONEST, 1, 3, .records = &used, .count = 1},
+				   {LIAR, 1, 1, {inc, 1}, .records = &lie, .count = 1}};
+	struct vector *future = vector_new(&(struct where){inc, 3}, 1);
+	struct wr lesser = {0};
+
+	versions[1].content.bases = &versions[0].dot;
+	versions[1].content.bases_count = 1;
+	manifest_inline(&lesser, bytes_text("lies"));
+	if (how & OTHER_BYTES)
+		lie.ino.origin.content = wr_view(&lesser);
+	if (how & FALSE_BUNDLE)
+		lie.ino.origin.in = (struct where){liar, 1};
+	if (how & FALSE_VECTOR)
+		lie.ino.origin.vec = future;
+	if (how & SAME_STAMP)
+		lie.ino.born.t = lie.ino.origin.t = used.t;
+	const bool agree =
+		orders_agree(all, "01234", "01243") && orders_agree(all, "01234", "01423");
+
+	vector_unref(future);
+	wr_fini(&lesser);
+	return agree;
+}
+
+static void test_a_version_is_misquoted(void **state)
+{
+	unsigned failed = 0;
+
+	(void)state;
+	for (enum use use = EDIT; use < USES; use++) {
+		for (unsigned how = 0; how < MISQUOTES; how++) {
+			if (misquote_agrees(use, how))
+				continue;
+			print_error("use %u, misquote %u\n", use, how);
+			failed++;
+		}
+	}
+	assert_int_equal(failed, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_an_unseen_inode_of_another_device),
 		cmocka_unit_test(test_an_unseen_inode_with_the_id_of_the_own_log),
 		cmocka_unit_test(test_an_attribute_is_misquoted),
+		cmocka_unit_test(test_a_version_is_misquoted),
 	};
 
 	manifest_inline(&contents, bytes_text("text"));
