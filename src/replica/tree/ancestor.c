@@ -7,8 +7,12 @@
  * beside each other, history tells which of them was written over.  Of a file's own copies the
  * versions tell that; of a kept file its removal; of two files under one name id those that
  * others were put in the place of; of a copy that is a file by now the version it began with.
+ *
+ * The history of a promoted copy has its first version as the promotions that had arrived by then
+ * quoted it.  A liar can make that differ between members, so the original takes its place.
  */
 #include "replica/tree/ancestor.h"
+#include "codec/manifest.h"
 #include "replica/tree/facts.h"
 
 /* The version of inode with that dot, head or past. */
@@ -28,6 +32,44 @@ bool ancestor_version(struct view *v, struct inode_id inode, struct dot dot,
 		if (dot_compare(ret->h.o.dot, dot) == 0)
 			return true;
 	return false;
+}
+
+/* Return true if a dot is that of the first version of a promoted copy.  *file is its source. */
+static bool is_quoted(struct view *v, struct inode_id id, struct dot dot, struct inode_id *file)
+{
+	struct dot first;
+
+	return inode_derived(id) && history_origin(v, id, file, &first) && !dot_compare(first, dot);
+}
+
+static void replace_version(struct history_version *to, struct history_version *from)
+{
+	history_version_fini(to);
+	*to = *from;
+	*from = (struct history_version){0};
+}
+
+/* Find the original of a quoted version.  Return false if the version is not quoted, or if the
+ * original is no longer known. */
+static bool find_original(struct view *v, struct inode_id id, struct dot dot,
+			  struct history_version *ret)
+{
+	auto_past one = {0};
+	uint32_t depth = 0;
+
+	while (depth < ANCESTOR_VERSIONS_MAX && is_quoted(v, id, dot, &id) &&
+	       ancestor_version(v, id, dot, &one)) {
+		replace_version(ret, &one);
+		depth++;
+	}
+	return depth > 0;
+}
+
+static struct origin original_origin(struct view *v, struct inode_id id, struct origin o)
+{
+	auto_past original = {0};
+
+	return find_original(v, id, o.dot, &original) ? original.h.o : o;
 }
 
 /* Read the next past version that other members can have too. */
@@ -65,8 +107,10 @@ static void add_before(struct view *v, struct inode_id id, struct lines *l, cons
 	struct origin before[HISTORY_FOLLOWS_MAX];
 	const uint32_t found = history_follows(v, id, o, before);
 
-	for (uint32_t k = 0; k < found; k++)
+	for (uint32_t k = 0; k < found; k++) {
+		before[k] = original_origin(v, id, before[k]);
 		add_line(l, &before[k], false);
+	}
 	if (!found)
 		add_line(l, o, true);
 }
@@ -90,6 +134,22 @@ static bool goes_back(struct view *v, struct inode_id id, struct lines *l, const
 	return met;
 }
 
+/* Return true if both sides go back to a version.  A misquoted one then becomes its original. */
+static bool is_common(struct view *v, struct inode_id id, struct lines *one, struct lines *other,
+		      struct history_version *version)
+{
+	auto_past original = {0};
+	const bool has_original = find_original(v, id, version->h.o.dot, &original);
+	const struct origin *o = has_original ? &original.h.o : &version->h.o;
+
+	if (!goes_back(v, id, one, o) || !goes_back(v, id, other, o) ||
+	    history_was_accepted_copy(v, version))
+		return false;
+	if (has_original && !manifest_equal(original.h.content, version->h.content))
+		replace_version(version, &original);
+	return true;
+}
+
 /* The latest version of a file that both a and b (NULL: a alone) go back to.  What was a copy for
  * anybody is nobody's base: whoever had it beside the file did not build on it. */
 static bool last_seen(struct view *v, struct inode_id id, const struct origin *a,
@@ -98,6 +158,8 @@ static bool last_seen(struct view *v, struct inode_id id, const struct origin *a
 	struct walk w = history_versions(id, UINT64_MAX);
 	struct lines one = {0}, other = {0};
 	auto_inode i = {0};
+	struct dot first = {0, 0};
+	struct inode_id file;
 	bool more = true;
 
 	if (cells_inode(v, id, &i) && i.heads_count > 0)
@@ -110,11 +172,14 @@ static bool last_seen(struct view *v, struct inode_id id, const struct origin *a
 			add_before(v, id, &one, a);
 			add_before(v, id, &other, b ? b : a);
 		}
-		if (goes_back(v, id, &one, &ret->h.o) && goes_back(v, id, &other, &ret->h.o) &&
-		    !history_was_accepted_copy(v, ret))
+		if ((n > 0 || !i.heads_count) && is_quoted(v, id, ret->h.o.dot, &file))
+			first = ret->h.o.dot; /* it is the oldest, whatever its timestamp says */
+		else if (is_common(v, id, &one, &other, ret))
 			return true;
 		more = next_version(v, &w, ret);
 	}
+	if (first.inc && ancestor_version(v, id, first, ret) && is_common(v, id, &one, &other, ret))
+		return true;
 	history_version_fini(ret);
 	return false;
 }
@@ -132,10 +197,12 @@ static void first_apart(struct view *v, struct inode_id id, const struct origin 
 		if (reg_concurrent(v, a, &i.heads[k].o) &&
 		    stamp_compare(reg_stamp(&i.heads[k].o), reg_stamp(b)) < 0)
 			*b = i.heads[k].o;
-	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && next_version(v, &w, &one); n++)
-		if (reg_concurrent(v, a, &one.h.o) &&
-		    stamp_compare(reg_stamp(&one.h.o), reg_stamp(b)) < 0)
-			*b = one.h.o;
+	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && next_version(v, &w, &one); n++) {
+		const struct origin o = original_origin(v, id, one.h.o);
+
+		if (reg_concurrent(v, a, &o) && stamp_compare(reg_stamp(&o), reg_stamp(b)) < 0)
+			*b = o;
+	}
 }
 
 bool ancestor_common(struct view *v, struct inode_id id, const struct origin *a,
@@ -188,8 +255,12 @@ static bool came(struct view *v, const struct shown *s, struct origin *ret)
 	if (!l.heads[k].pinned || !cells_inode(v, s->id, &i) || !i.heads_count)
 		return true;
 	*ret = i.heads[i.heads_count - 1].o;
-	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && next_version(v, &w, &h); n++)
-		*ret = h.h.o;
+	for (uint32_t n = 0; n < ANCESTOR_VERSIONS_MAX && next_version(v, &w, &h); n++) {
+		const struct origin o = original_origin(v, s->id, h.h.o);
+
+		if (n == 0 || stamp_compare(reg_stamp(&o), reg_stamp(ret)) <= 0)
+			*ret = o;
+	}
 	return true;
 }
 
@@ -220,9 +291,7 @@ static void base_of_name(struct view *v, const struct shown *x, const struct sho
 		    (ret->h.content.len &&
 		     stamp_compare(reg_stamp(&one.h.o), reg_stamp(&ret->h.o)) <= 0))
 			continue;
-		history_version_fini(ret);
-		*ret = one;
-		one = (struct history_version){0};
+		replace_version(ret, &one);
 	}
 }
 
@@ -244,6 +313,8 @@ void ancestor_find(struct view *v, const struct ancestor_side *a, const struct a
 		base_of_name(v, a->s, b->s, ret);
 	} else if (history_origin(v, a->s->id, &file, &dot) &&
 		   ancestor_version(v, a->s->id, dot, &first)) {
-		(void)ancestor_common(v, file, &first.h.o, ret);
+		const struct origin o = original_origin(v, a->s->id, first.h.o);
+
+		(void)ancestor_common(v, file, &o, ret);
 	}
 }

@@ -765,6 +765,8 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 	if (damaged(v, &r))
 		return 0;
 	complete_origins(v, inode, o->t, ret, count);
+	if (inode_derived(inode)) /* a liar may have dated its first version later */
+		complete_origins(v, inode, UINT64_MAX, ret, count);
 	for (uint32_t n = 0; n < count; n++)
 		if (ret[n].t && !history_is_lost(v, ret[n].dot))
 			ret[known++] = ret[n];
