@@ -641,6 +641,7 @@ enum err bucket_log_adopt(struct bucket_log *l)
 {
 	l->failed_locally = l->is_listed = false;
 	l->uploaded = NOT_UPLOADED;
+	l->chain.count = 0; /* after a rebuild, the same floor may replace more bundles */
 	return run(l, compare_with_bucket);
 }
 

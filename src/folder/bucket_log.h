@@ -28,7 +28,8 @@ bool bucket_log_pending(struct bucket_log *l);
 /*
  * Give the replica the changes in the bucket that it lacks, which a previous owner or a later state
  * of this store has uploaded.  Call it before adopting packs, so that garbage collection knows the
- * versions in them.  The first upload does it too.
+ * versions in them.  The first upload does it too.  The next upload replaces every object that
+ * differs from the journal, so a purge also begins with this call.
  */
 enum err bucket_log_adopt(struct bucket_log *l) MUST_USE;
 

@@ -18,6 +18,7 @@
 #include "os/paths.h"
 #include "os/rand.h"
 #include "replica/node_impl.h"
+#include "replica/oplog/log_impl.h"
 #include "sample.h"
 #include "scratch.h"
 #include <setjmp.h>
@@ -675,9 +676,13 @@ static bool has_bundle(const struct hash *bundle)
 	return has;
 }
 
-static void test_a_truncation_drops_a_branch_beside_a_quarantined_one(void **state)
+struct branches {
+	struct hash twin, next; /* within the floor */
+	struct hash quarantined; /* has the number of twin */
+};
+
+static struct branches truncate_beside_a_fork(void)
 {
-	(void)state;
 	upload_objects(1);
 	assert_recoverable();
 	publish_on_new_device();
@@ -693,14 +698,44 @@ static void test_a_truncation_drops_a_branch_beside_a_quarantined_one(void **sta
 
 	upload();
 	assert_true(floorfix_truncate(host, 0));
+	return (struct branches){twin, next, quarantined};
+}
+
+static void test_a_truncation_drops_a_branch_beside_a_quarantined_one(void **state)
+{
+	(void)state;
+	const struct branches b = truncate_beside_a_fork();
 	const uint64_t floor = floorfix_number(host);
 
 	change(10);
 	assert_true(floorfix_truncate(host, FLOORFIX_NEVER));
 	assert_true(floor > 0 && floorfix_number(host) == floor && import_base(host) > floor);
 	upload();
-	assert_false(has_bundle(&twin) || has_bundle(&next));
-	assert_true(has_bundle(&quarantined));
+	assert_false(has_bundle(&b.twin) || has_bundle(&b.next));
+	assert_true(has_bundle(&b.quarantined));
+	assert_recoverable();
+}
+
+static void set_rebuild_due(bool is_due)
+{
+	host_lock(host);
+	host_node(host)->log->partial = is_due;
+	host_unlock(host);
+}
+
+static void test_an_erasure_drops_a_branch_that_was_uploaded_before_a_rebuild(void **state)
+{
+	(void)state;
+	const struct branches b = truncate_beside_a_fork();
+
+	set_rebuild_due(true);
+	upload();
+	assert_true(has_bundle(&b.twin));
+	set_rebuild_due(false);
+	OK(bucket_log_adopt(uploader));
+	upload();
+	assert_false(has_bundle(&b.twin) || has_bundle(&b.next));
+	assert_true(has_bundle(&b.quarantined));
 	assert_recoverable();
 }
 
@@ -807,6 +842,7 @@ int main(void)
 		TEST(test_every_request_may_fail_after_a_truncation),
 		TEST(test_an_old_backup_loads_the_checkpoint_of_the_bucket),
 		TEST(test_a_truncation_drops_a_branch_beside_a_quarantined_one),
+		TEST(test_an_erasure_drops_a_branch_that_was_uploaded_before_a_rebuild),
 		TEST(test_all_keys_are_recovered_after_rotations),
 		TEST(test_a_revoked_or_unknown_key_is_refused),
 		TEST(test_damage_and_gaps_are_reported),
