@@ -29,6 +29,7 @@
  * of them share may be found through only one, which is enough: it is no younger than any of them.
  *
  * After loading a checkpoint, the versions that a device does not know yet count as missing nodes.
+ * One of them may be unreadable, so the expired rows that refer to blocks stay until all are known.
  *
  * The last copy of a chunk can pass from version to version, so a former keeper, or a device that
  * has outlived a writer, cannot tell it by the version that it belongs to.  Such a device drops
@@ -396,14 +397,11 @@ static bool refers_to_blocks(struct bytes manifest)
 	return !manifest_decode(manifest, &root) && !root.is_inline;
 }
 
-/* Return true if an unreadable version may reuse blocks of a version that depend on this device.
- * They do if they are here, or on a helper that keeps what the members list. */
+/* Return true if an unreadable version may reuse blocks of a version.  They need not be here: a
+ * helper keeps what the members list, and a restored device learns of the version from this one. */
 static bool may_be_reused(const struct collect *c, const struct head *version)
 {
-	if (version->o.t >= c->unreadable_t || !refers_to_blocks(version->content))
-		return false;
-	return keepers_others(c->config.lifetime.keepers) ||
-	       reachable_lists_root(c->reachable, version->content);
+	return version->o.t < c->unreadable_t && refers_to_blocks(version->content);
 }
 
 static enum err mark_removed(struct collect *c, const struct inode_row *file)
@@ -520,10 +518,13 @@ static enum err mark_version(struct collect *c, const struct history_version *ve
 		class = COLLECT_PREDECESSOR;
 	if (c->view->bad)
 		return c->view->bad;
-	c->result.expired_versions += class == COLLECT_GARBAGE;
+	const bool expires = class == COLLECT_GARBAGE &&
+			     !(c->result.lacks_history && refers_to_blocks(version->h.content));
+
+	c->result.expired_versions += expires;
 	const enum err e = mark_past(c, &version->h, version, class);
 
-	if (e || class != COLLECT_GARBAGE || c->config.dry_run)
+	if (e || !expires || c->config.dry_run)
 		return e;
 	return history_delete(c->view, version);
 }

@@ -19,6 +19,7 @@
 #define LOAD_STEPS_MAX 100000
 #define DAY_MS INT64_C(86400000)
 #define FILE_CHUNKS 4
+#define LARGE_CHUNKS 40 /* such a version has manifest nodes */
 
 static struct pair p;
 
@@ -44,9 +45,9 @@ static void set_retention(struct side *s, int64_t keep_ms)
 }
 
 /* Let B write a file whose chunks A does not fetch. */
-static struct inode_id begin(int64_t keep_ms)
+static struct inode_id begin(int64_t keep_ms, size_t chunks)
 {
-	static uint8_t contents[FILE_CHUNKS * PAIR_CHUNK];
+	static uint8_t contents[LARGE_CHUNKS * PAIR_CHUNK];
 
 	for (size_t k = 0; k < sizeof(contents); k++)
 		contents[k] = (uint8_t)(k / PAIR_CHUNK + 1);
@@ -54,7 +55,8 @@ static struct inode_id begin(int64_t keep_ms)
 	set_retention(&p.a, keep_ms);
 	set_retention(&p.b, keep_ms);
 	pair_link(&p);
-	const struct inode_id file = pair_put(&p.b, "file", BYTES_OF(contents));
+	const struct inode_id file =
+		pair_put(&p.b, "file", (struct bytes){contents, chunks * PAIR_CHUNK});
 
 	pass(2);
 	return file;
@@ -107,7 +109,7 @@ static void assert_frees_nothing(struct side *s)
 /* A keeps an expired version open for writing, so its next version may refer to B's chunks. */
 static uint64_t restore_during_an_edit(void)
 {
-	const struct inode_id file = begin(1000);
+	const struct inode_id file = begin(1000, FILE_CHUNKS);
 	const struct side image = p.b;
 	struct inode_id dir;
 
@@ -169,7 +171,7 @@ static void test_waiting_goes_on_while_a_version_may_be_edited(void **state)
 static void test_a_clock_is_corrected_across_a_restart(void **state)
 {
 	(void)state;
-	const struct inode_id file = begin(30 * DAY_MS);
+	const struct inode_id file = begin(30 * DAY_MS, FILE_CHUNKS);
 	const struct side image = p.b;
 
 	replace(&p.a, file);
@@ -186,6 +188,38 @@ static void test_a_clock_is_corrected_across_a_restart(void **state)
 	assert_frees_nothing(&p.b);
 }
 
+/* A has no block of either version, and the nodes of the second are lost when B is restored. */
+static void test_a_server_without_blocks_keeps_a_predecessor(void **state)
+{
+	struct collect_report report;
+
+	(void)state;
+	const struct inode_id file = begin(30 * DAY_MS, LARGE_CHUNKS);
+	const struct side image = p.b;
+
+	pair_edit(&p.b, "file", bytes_text("edit"));
+	pass(2);
+	OK(node_checkpoint_request(p.a.node));
+	restore(&image);
+	set_retention(&p.a, 1000);
+	pass(10);
+	pair_start(&p.b);
+	set_retention(&p.b, 1000);
+	const uint32_t freed = p.b.did[ACT_FREE];
+
+	pair_link(&p);
+	pass(60);
+	collect(&p.b, &report);
+	assert_false(report.last.lacks_history);
+	assert_int_equal(p.b.did[ACT_FREE], freed);
+	assert_true(report.last.bytes[COLLECT_PREDECESSOR] > 0);
+	replace(&p.a, file);
+	pass(150);
+	assert_true(p.b.did[ACT_FREE] >= freed + LARGE_CHUNKS);
+	collect(&p.a, &report);
+	assert_false(report.last.has_predecessors);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
@@ -194,6 +228,7 @@ int main(void)
 		TEST(test_an_expired_version_that_is_edited_stays),
 		TEST(test_waiting_goes_on_while_a_version_may_be_edited),
 		TEST(test_a_clock_is_corrected_across_a_restart),
+		TEST(test_a_server_without_blocks_keeps_a_predecessor),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,7 +5,9 @@
 #include "brakefix.h"
 #include "replica/node_collect.h"
 #include "replica/node_impl.h"
+#include "replica/retention/history_gap.h"
 #include "replica/tree/alerts.h"
+#include "replica/tree/history.h"
 
 #define SECOND_MS INT64_C(1000)
 #define HOUR_MS (3600 * SECOND_MS)
@@ -452,6 +454,67 @@ static void an_unreadable_file_keeps_its_earlier_versions(void **state)
 	assert_int_equal(collect(&p.a, everything).bytes[COLLECT_UNREAD], 0);
 	assert_true(blocks(&p.a) > LARGE);
 	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	expire(&p);
+	assert_int_equal(blocks(&p.a), 0);
+}
+
+static void set_gap(struct side *s, bool is_open)
+{
+	struct history_gap gap = {.is_open = is_open};
+	auto_wr encoded = {0};
+
+	history_gap_encode(&encoded, &gap);
+	assert_int_equal(history_gap_put(s->kv, wr_view(&encoded), &gap), ERR_OK);
+}
+
+/* Delete the row of the latest version in the history, and return its key and value. */
+static void take_latest_version(struct side *s, struct rkey *ret_key, struct wr *ret_value)
+{
+	struct rkey at = {0};
+	uint64_t latest = 0;
+
+	for (;;) {
+		auto_past version = {0};
+		const enum history_found found =
+			history_scan(node_view(s->node), &at, NULL, &version);
+
+		if (found == HISTORY_FOUND_END)
+			break;
+		if (found != HISTORY_FOUND_VERSION || version.h.o.t < latest)
+			continue;
+		latest = version.h.o.t;
+		*ret_key = at;
+		wr_reset(ret_value);
+		wr_bytes(ret_value, wr_view(&version.raw));
+	}
+	assert_int_equal(kv_del(s->kv, (struct bytes){ret_key->b, ret_key->len}), ERR_OK);
+}
+
+/* B may still edit its unreadable version, whose row comes in a later page than the first one's. */
+static void a_predecessor_waits_for_the_rest_of_the_history(void **state)
+{
+	auto_pair p;
+	auto_wr value = {0};
+	struct rkey key = {0};
+	struct shown entry;
+
+	(void)state;
+	write_unread_version(&p);
+	assert_int_equal(pair_lookup(&p.a, "f", &entry), ERR_OK);
+	const uint64_t file = pair_open(&p.a, entry.id, true);
+
+	assert_int_equal(pair_truncate(&p.a, file, 0), ERR_OK);
+	assert_int_equal(pair_close(&p.a, file, true), ERR_OK);
+	pair_unlink(&p);
+	settle(&p);
+	assert_int_equal(pair_conflicts(&p.a), 0);
+	set_gap(&p.a, true);
+	take_latest_version(&p.a, &key, &value);
+	assert_int_equal(collect(&p.a, everything).freed_blocks, 0);
+	assert_int_equal(kv_put(p.a.kv, (struct bytes){key.b, key.len}, wr_view(&value)), ERR_OK);
+	set_gap(&p.a, false);
+	assert_true(collect(&p.a, everything).has_predecessors);
+	pair_link(&p);
 	expire(&p);
 	assert_int_equal(blocks(&p.a), 0);
 }
@@ -1177,6 +1240,7 @@ int main(void)
 		cmocka_unit_test(files_that_share_a_partly_fetched_manifest_keep_its_base),
 		cmocka_unit_test(an_own_version_needs_its_nodes_too),
 		cmocka_unit_test(a_stored_node_is_not_lost),
+		cmocka_unit_test(a_predecessor_waits_for_the_rest_of_the_history),
 		cmocka_unit_test(a_refusal_ends_with_the_roster),
 		cmocka_unit_test(a_cache_drops_superseded_versions_when_it_needs_space),
 		cmocka_unit_test(a_former_keeper_holds_what_it_promised),
