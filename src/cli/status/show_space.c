@@ -271,8 +271,6 @@ static void print_retained(const json_t *retained, const char *folder)
 		 ""},
 		{"open", "belongs to removed or replaced files that a program has open", NULL, NULL,
 		 ""},
-		{"unread", "may belong to versions that no connected device can describe",
-		 "To see who is connected", "status", ""},
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(reasons); i++) {
@@ -285,6 +283,20 @@ static void print_retained(const json_t *retained, const char *folder)
 			output_say("    %s: peerfs %s %s%s", reasons[i].label, reasons[i].command,
 				   output_quote(folder), reasons[i].suffix);
 	}
+}
+
+static void print_unread(const json_t *retained, const char *folder)
+{
+	const uint64_t bytes = field_number(retained, "unread");
+
+	if (!bytes)
+		return;
+	output_say("  not freed: %s %s", format_bytes(bytes).text,
+		   field_flag(retained, "awaits_history")
+			   ? "stays until this device has fetched the history, and all members "
+			     "have confirmed the changes in the checkpoint that it loaded"
+			   : "may belong to versions that no connected device can describe");
+	output_say("    To see who is connected: peerfs status %s", output_quote(folder));
 }
 
 /* Name the file for which older versions stay, because no member has its list of chunks. */
@@ -365,6 +377,7 @@ void show_space_collected(const json_t *folder, bool shortens_history)
 		output_say(
 			"  a helper finds its garbage only in a real run, by asking the members");
 	print_retained(retained, name);
+	print_unread(retained, name);
 	print_unreadable(retained);
 	print_unacknowledged(folder);
 	show_checkpoints_collected(folder);

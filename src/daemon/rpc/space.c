@@ -172,6 +172,7 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	put(object, "mass_changes", bytes[COLLECT_ALERT]);
 	put(object, "open", bytes[COLLECT_OPEN]);
 	put(object, "unread", bytes[COLLECT_UNREAD]);
+	(void)json_object_set_new(object, "awaits_history", json_boolean(result->lacks_history));
 	put_unreadable(object, n, result);
 	(void)json_object_set_new(object, "members", blockers_json(n, of_answer));
 	(void)json_object_set_new(object, "needs_admin", json_boolean(lists.needs_admin));

@@ -3,8 +3,12 @@
 #include "cli/client/field.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_checkpoints.h"
+#include "cli/status/show_space.h"
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
 /* cmocka wants the above first */
 #include <cmocka.h>
 
@@ -82,11 +86,42 @@ static void test_edits_that_cannot_be_written(void **state)
 	check("{\"saved_edits\": 2}", "up_to_date", NULL);
 }
 
+/* Return true if the result of gc for 1 KiB of unread blocks has this text. */
+static bool gc_says(bool awaits_history, const char *text)
+{
+	json_t *folder = json_pack("{s:s, s:{s:i, s:b}}", "name", "docs", "retained", "unread",
+				   1024, "awaits_history", awaits_history);
+	FILE *file = tmpfile();
+	const int saved = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+	char printed[1024] = "";
+
+	assert_non_null(file);
+	assert_int_equal(fflush(stdout), 0);
+	assert_int_equal(dup2(fileno(file), STDOUT_FILENO), STDOUT_FILENO);
+	show_space_collected(folder, false);
+	assert_int_equal(fflush(stdout), 0);
+	assert_int_equal(dup2(saved, STDOUT_FILENO), STDOUT_FILENO);
+	assert_true(pread(fileno(file), printed, sizeof(printed) - 1, 0) > 0);
+	assert_int_equal(close(saved), 0);
+	assert_int_equal(fclose(file), 0);
+	json_decref(folder);
+	return strstr(printed, text) != NULL;
+}
+
+static void test_gc_names_the_wait_after_a_load(void **state)
+{
+	(void)state;
+	assert_true(gc_says(true, "all members have confirmed"));
+	assert_false(gc_says(true, "no connected device"));
+	assert_true(gc_says(false, "no connected device"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_mismatch_names_the_device),
 		cmocka_unit_test(test_other_delays_are_no_problem),
+		cmocka_unit_test(test_gc_names_the_wait_after_a_load),
 		cmocka_unit_test(test_the_summary_names_a_connected_member),
 		cmocka_unit_test(test_a_loading_folder_is_not_up_to_date),
 		cmocka_unit_test(test_edits_that_cannot_be_written),
