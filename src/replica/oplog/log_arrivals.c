@@ -50,6 +50,15 @@ enum err log_arrive(struct log *l, struct where in, const struct hash *hash, uin
 	return ERR_OK;
 }
 
+/* A branch keeps all its tags.  A bundle whose author did not know of the fork names the branch by
+ * a tag alone, and could not be placed without it. */
+uint64_t log_arrivals_first_tag(const struct log *l, const struct vector *seen, uint64_t inc)
+{
+	const struct log_inc *i = log_inc_of(l, inc);
+
+	return i && i->trunk.inc ? 0 : vector_get(seen, inc);
+}
+
 struct bundle_tag log_tag(struct log *l, struct where in)
 {
 	const struct log_inc *i = log_inc_of(l, in.inc);
@@ -59,7 +68,7 @@ struct bundle_tag log_tag(struct log *l, struct where in)
 
 	if (i && in.seq && in.seq == i->seq) /* what each greeting tells of each incarnation */
 		return bundle_tag_of(&i->last);
-	if (in.seq < vector_get(l->base.seen, in.inc))
+	if (in.seq < log_arrivals_first_tag(l, l->base.seen, in.inc))
 		return t; /* a device that has loaded the base does not have it either */
 	step_key_init(&k, TABLE_BUNDLE);
 	step_key_u64(&k, in.inc);

@@ -156,6 +156,8 @@ uint64_t log_split_at(const struct log *l, uint64_t life);
 /* A bundle is held from now on: at journal offset at. */
 enum err log_arrive(struct log *l, struct where in, const struct hash *hash, uint64_t at,
 		    uint32_t len) MUST_USE;
+/* Return the number from which a base with this seen vector keeps the tags of a log. */
+uint64_t log_arrivals_first_tag(const struct log *l, const struct vector *seen, uint64_t inc);
 /* Store the tag of a bundle within the base.  It has no arrival. */
 enum err log_arrivals_put_tag(struct log *l, struct where in, struct bundle_tag tag) MUST_USE;
 enum err log_arrivals_load(struct log *l) MUST_USE; /* once l->arrivals is known */

@@ -4,7 +4,8 @@
  *
  * A page is a list of items, each of which starts with its kind.  Details are kept only for the
  * bundles after the seen vector, because later bundles can name no others.  Runs of dots within it
- * are joined, so a checkpoint has one run for each writer id instead of one for each bundle.
+ * are joined, so a checkpoint has one run for each writer id instead of one for each bundle.  The
+ * tags of a branch are all kept, because they tell it from the other branches.
  *
  * A member verifies the pages by importing them and exporting the result.  The import therefore
  * refuses an item that the export would leave out.
@@ -130,7 +131,7 @@ static enum err export_tag(struct log *l, struct log_export *x, struct wr *page)
 	if (e)
 		return e;
 	const struct where in = {bytes_get_be64(key.at + 1), bytes_get_be64(key.at + 9)};
-	const uint64_t first = vector_get(x->seen, in.inc);
+	const uint64_t first = log_arrivals_first_tag(l, x->seen, in.inc);
 
 	move_to(&x->at, key);
 	if (in.seq < first) {
@@ -355,7 +356,8 @@ static enum err import_tag(struct log *l, struct rd *r)
 	struct bundle_tag tag;
 
 	rd_copy(r, tag.b, BUNDLE_TAG);
-	if (r->bad || !log_base_has(l, in) || in.seq < vector_get(l->base.seen, in.inc))
+	if (r->bad || !log_base_has(l, in) ||
+	    in.seq < log_arrivals_first_tag(l, l->base.seen, in.inc))
 		return fail(ERR_MALFORMED);
 	return log_arrivals_put_tag(l, in, tag);
 }
