@@ -363,9 +363,32 @@ static bool awaits_author(struct node *n, const struct checkpoint_id *id)
 	return r->serial && !is_same(&r->earlier, id);
 }
 
+/* Return true if no admin would follow this device to a checkpoint.  Later proposals would then
+ * never fit its base.  The report of a revoked author cannot show that it has not adopted it. */
+static bool awaits_admin(const struct node *n, const struct checkpoint_id *id)
+{
+	const struct node_checkpoint *c = n->checkpoint;
+	const struct roster_member *m;
+	bool has_admin = false;
+
+	if (id->number < c->lost)
+		return false;
+	for (uint32_t k = 0; (m = agreement_next(&c->agreement, &k));) {
+		const struct checkpoint_report *r = reports_of(c->reports, &m->device);
+
+		if (m->role != ROLE_ADMIN)
+			continue;
+		if (agreement_is_self(&c->agreement, m) || agreement_vouches(r, id) ||
+		    checkpoint_format_compare(&r->base, id) >= 0)
+			return false;
+		has_admin = true;
+	}
+	return has_admin;
+}
+
 static bool may_follow(void *node, const struct checkpoint_id *id)
 {
-	return !awaits_author(node, id) && is_usable(node, id);
+	return !awaits_author(node, id) && !awaits_admin(node, id) && is_usable(node, id);
 }
 
 static bool may_begin_job(struct node *n)
