@@ -264,7 +264,7 @@ static enum err work_begin(struct content *c, struct step *s, struct file *f, bo
 	f->active = w;
 	c->works++;
 	if (!f->sidecar)
-		outbox_begins(c->k.outbox);
+		w->seen = outbox_begins(c->k.outbox);
 	if (f->sealing)
 		w->over = f->sealing->no;
 	else

@@ -33,7 +33,9 @@ static enum err replay_work(void *arg, struct work *take)
 	*(take->cut ? &f->sealing : &f->active) = take;
 	c->works++;
 	if (!sidecars_is_id(take->inode))
-		outbox_begins_again(c->k.outbox);
+		outbox_begins_again(c->k.outbox, take->seen);
+	if (take->at.vec)
+		outbox_begins_again(c->k.outbox, take->at.vec);
 	return extents_sum_of(c->extents, take->no, &take->sum);
 }
 
@@ -93,6 +95,8 @@ static enum err replay_cut(struct content *c, struct file *f, struct work *w, st
 		return e;
 	outbox_clock(c->k.outbox, &op, &t); /* the dot is given: the next one is another */
 	outbox_set_clock(c->k.outbox, MAX(op, w->at.dot.op + 1), MAX(t, w->at.t));
+	if (w->at.vec)
+		outbox_begins_again(c->k.outbox, w->at.vec);
 	f->sealing = w;
 	f->active = again ? f->active : NULL;
 	return work_store(c->k.kv, w);

@@ -21,6 +21,7 @@ void work_free(struct work *w)
 {
 	if (!w)
 		return;
+	vector_unref(w->seen);
 	vector_unref(w->at.vec);
 	wr_fini(&w->base);
 	free(w);
@@ -47,6 +48,23 @@ void work_write_new(struct wr *w, const struct work *k)
 	wr_u64(w, k->size);
 	wr_u64(w, k->base_limit);
 	wr_u64(w, (uint64_t)k->mtime_ns);
+	if (k->seen)
+		vector_encode(w, k->seen);
+}
+
+/* Read the optional vector at the end of a WORK entry. */
+static enum err read_seen(struct rd *r, struct work *w)
+{
+	struct vector *seen;
+
+	if (rd_done(r))
+		return ERR_OK;
+	const enum err e = vector_decode(r, &seen);
+
+	if (e)
+		return e == ERR_NOMEM ? e : fail(ERR_DAMAGED);
+	w->seen = seen;
+	return rd_done(r) ? ERR_OK : fail(ERR_DAMAGED);
 }
 
 enum err work_read_new(struct bytes body, struct work **ret)
@@ -64,8 +82,9 @@ enum err work_read_new(struct bytes body, struct work **ret)
 	w->size = rd_u64(&r);
 	w->base_limit = rd_u64(&r);
 	w->mtime_ns = (int64_t)rd_u64(&r);
-	if (w->base.bad || !rd_done(&r)) {
-		enum err e = w->base.bad ? fail(ERR_NOMEM) : fail(ERR_DAMAGED);
+	const enum err e = w->base.bad ? fail(ERR_NOMEM) : read_seen(&r, w);
+
+	if (e) {
 		work_free(w);
 		return e;
 	}

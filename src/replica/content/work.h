@@ -6,7 +6,7 @@
  * it, then cut (its dot, clock and vector are given), sealed, and gone.  A file has at most one
  * that is being sealed and, over it, one that is active.
  *
- * Rows: TABLE_WORK number 's' -> inode, since, base manifest (what never changes)
+ * Rows: TABLE_WORK number 's' -> inode, since, base manifest, seen (what never changes)
  *       TABLE_WORK number 'd' -> size, mtime, base limit, journal, closed,
  *                                cut: dot, clock, vector, bases
  *       TABLE_WORK number 'p' -> parent, name: where it will stand beside, if it will
@@ -33,6 +33,7 @@ struct work {
 	int64_t mtime_ns;
 	struct dot base_version; /* {0, 0}: none */
 	struct wr base; /* encoded manifest it lies over; empty: none */
+	const struct vector *seen; /* the bundles that were applied when it began, or NULL */
 	bool cut;
 	bool held; /* its file is, or was, a database with a hot journal (content_database.c) */
 	struct reserved at; /* if cut; zeros if it is only staged */

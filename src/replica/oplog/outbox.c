@@ -10,6 +10,7 @@
 #include "codec/hlc.h"
 #include "replica/db/schema.h"
 #include "replica/oplog/log_base.h"
+#include "replica/oplog/log_ended.h"
 #include "replica/oplog/outbox_impl.h"
 
 struct outbox *outbox_new(struct kv *kv, struct view *view, struct log *log,
@@ -91,14 +92,18 @@ void outbox_saw(struct outbox *o, uint64_t t)
 		o->last_t = MAX(o->last_t, t);
 }
 
-void outbox_begins(struct outbox *o)
+const struct vector *outbox_begins(struct outbox *o)
 {
 	log_note_own(o->log, log_seen(o->log));
+	return vector_ref(log_seen(o->log));
 }
 
-void outbox_begins_again(struct outbox *o)
+void outbox_begins_again(struct outbox *o, const struct vector *seen)
 {
-	log_note_own_now(o->log);
+	if (seen)
+		log_note_own(o->log, log_ended_bind(o->log, seen));
+	else
+		log_note_own_now(o->log);
 }
 
 static uint64_t next_t(const struct outbox *o, const struct step *s)

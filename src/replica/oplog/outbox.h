@@ -47,9 +47,11 @@ void outbox_take_over(struct outbox *o, struct outbox *from); /* the records of 
 void outbox_clock(const struct outbox *o, uint64_t *op, uint64_t *t);
 void outbox_set_clock(struct outbox *o, uint64_t op, uint64_t t);
 void outbox_saw(struct outbox *o, uint64_t t); /* of a record from elsewhere */
-/* Something begins that will have seen what is applied now. */
-void outbox_begins(struct outbox *o);
-void outbox_begins_again(struct outbox *o); /* the same, in a replay */
+/* Note that a draft builds on the applied bundles, so that they stay accepted.  Return a reference
+ * to their vector, or NULL if there are none. */
+const struct vector *outbox_begins(struct outbox *o) MUST_USE;
+/* Note the same in a replay.  If seen is NULL, assume the bundles that are applied and accepted. */
+void outbox_begins_again(struct outbox *o, const struct vector *seen);
 
 /* Open the group of this step (ended by outbox_end(), which writes the journal entry). */
 void outbox_begin(struct outbox *o, struct step *s);

@@ -67,6 +67,24 @@ static void same_changing(const struct work *a, const struct work *b)
 	assert_int_equal(a->mtime_ns, b->mtime_ns);
 }
 
+static void test_entry_with_vector(void **state)
+{
+	struct work *draft = some_work(5, false, 0), *got;
+	struct wr w = {0};
+
+	(void)state;
+	draft->seen = vector_with(NULL, 7, 3);
+	work_write_new(&w, draft);
+	assert_int_equal(work_read_new(wr_view(&w), &got), ERR_OK);
+	assert_true(vector_equal(got->seen, draft->seen));
+	work_free(got);
+	assert_int_equal(work_read_new((struct bytes){w.at, w.len - 1}, &got), ERR_DAMAGED);
+	wr_u8(&w, 0);
+	assert_int_equal(work_read_new(wr_view(&w), &got), ERR_DAMAGED);
+	work_free(draft);
+	wr_fini(&w);
+}
+
 /* A journal entry of a new work, and one of a cut, tell what was written; no prefix and nothing
  * with a byte more does. */
 static void test_entries(void **state)
@@ -234,6 +252,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_entries),
+		cmocka_unit_test(test_entry_with_vector),
 		cmocka_unit_test(test_rows),
 		cmocka_unit_test(test_damaged_rows),
 	};
