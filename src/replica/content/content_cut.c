@@ -621,6 +621,21 @@ enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 	return e;
 }
 
+/*
+ * Return true if other devices are the reason why a file with a draft has no name.  A crash loses
+ * f->robbed, and a draft without a vector does not keep the creation of its file accepted.
+ */
+static bool was_taken_by_others(struct content *c, const struct file *f)
+{
+	struct view_attr a;
+
+	if (f->sidecar)
+		return false;
+	if (view_stat(c->k.view, f->inode, &a) == ERR_NOENT)
+		return !f->active->seen && outbox_is_foreign(c->k.outbox, f->inode.inc);
+	return view_removed_by(c->k.view, f->inode, outbox_is_foreign, c->k.outbox);
+}
+
 /* Turn what was written since the last version into one; nothing to do without. */
 enum err content_cut(struct content *c, struct step *s, struct file *f)
 {
@@ -638,7 +653,9 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 		return ERR_OK;
 	}
 	bool gone = content_is_gone(c, f->inode);
-	const enum err marked = content_mark_old_place(c, s, f);
+	const enum err marked = gone && !f->old_place && was_taken_by_others(c, f)
+					? note_last_name(c, s, f)
+					: content_mark_old_place(c, s, f);
 	if (marked)
 		return marked;
 	if (gone && !w->beside) {

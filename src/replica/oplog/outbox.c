@@ -488,6 +488,14 @@ bool outbox_is_own(void *outbox, uint64_t life)
 	return log_home(o->log, life) == log_current(o->log);
 }
 
+bool outbox_is_foreign(void *outbox, uint64_t life)
+{
+	const struct outbox *o = outbox;
+	struct device_id self;
+
+	return log_device(o->log, log_current(o->log), &self) && !log_is_own(o->log, life, &self);
+}
+
 bool outbox_is_limited(const struct outbox *o)
 {
 	return log_own_limited(o->log);

@@ -76,6 +76,7 @@ void outbox_reserve(struct outbox *o, struct step *s, struct reserved *ret);
 /* What that would have seen, as far as it is accepted: log_seen_accepted(). */
 enum err outbox_seen(const struct outbox *o, const struct vector **ret) MUST_USE;
 bool outbox_is_own(void *outbox, uint64_t life); /* a life of the current incarnation */
+bool outbox_is_foreign(void *outbox, uint64_t life); /* not known as a life of this device */
 /* Return true if new records will be quarantined.  They may then refer to unknown inodes. */
 bool outbox_is_limited(const struct outbox *o);
 /*

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_content_replay.c - what was written comes back from the journal, and nothing else does */
 #include "pair.h"
+#include "replica/content/work.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -493,6 +494,179 @@ static void test_thousands_share_their_ticks(void **state)
 	pair_fini(&p);
 }
 
+/* Kill a device, and start it from its current rows. */
+static void restart_from_rows(struct side *s)
+{
+	struct kv *rows = pair_rows_copy(s->kv);
+
+	pair_stop(s);
+	s->config.seed[8]++;
+	s->kv = rows;
+	s->node = pair_replay(s, s->frames_count, s->frames_count, rows);
+	assert_int_equal(pair_step(s, &(struct event){.kind = EV_START}), ERR_OK);
+}
+
+static void meet(struct side *x, struct side *y)
+{
+	pair_meet(x, y);
+	pair_run(x->pair);
+}
+
+/* Make B the only other device that has the file "theirs" of a third one. */
+static struct inode_id receive_from(struct side *c)
+{
+	const struct inode_id theirs = pair_put(c, "theirs", TEXT("base"));
+
+	meet(c, &c->pair->b);
+	pair_unlink(c->pair);
+	return theirs;
+}
+
+static struct side *add_writer(struct pair *p)
+{
+	struct side *c = pair_add(p, "c");
+
+	pair_let_in(&p->a, c, ROLE_WRITER);
+	pair_run(p);
+	meet(&p->a, &p->b);
+	pair_unlink(p);
+	return c;
+}
+
+/* Have A revoke a device, and tell B. */
+static void revoke_writer(struct side *c)
+{
+	struct event ev = {.kind = EV_ADMIT, .member.what = MEMBER_REMOVE};
+
+	ev.member.subject = c->config.device.pub;
+	assert_int_equal(pair_step(&c->pair->a, &ev), ERR_OK);
+	meet(&c->pair->a, &c->pair->b);
+	pair_unlink(c->pair);
+}
+
+/* A bundle arrives between the first write and the commit, and its author is revoked before the
+ * draft is ingested.  The bundle stays accepted after a crash. */
+static void test_committed_draft_keeps_bundles_accepted(void **state)
+{
+	(void)state;
+	for (int from_rows = 0; from_rows < 2; from_rows++) {
+		struct inode_id mine;
+		struct shown at;
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		struct side *c = add_writer(&p);
+
+		assert_int_equal(pair_make(&p.b, "mine", &mine), ERR_OK);
+		const uint64_t f = pair_open(&p.b, mine, true);
+
+		assert_int_equal(pair_write(&p.b, f, 0, TEXT("mine")), ERR_OK);
+		(void)receive_from(c);
+		p.b.hold_seals = true;
+		assert_int_equal(pair_close(&p.b, f, true), ERR_OK);
+		revoke_writer(c);
+		assert_int_equal(pair_lookup(&p.b, "theirs", &at), ERR_OK);
+		if (from_rows) {
+			restart_from_rows(&p.b);
+		} else {
+			pair_stop(&p.b);
+			pair_start(&p.b);
+		}
+		assert_int_equal(content_works(p.b.node->content), 1);
+		assert_int_equal(pair_lookup(&p.b, "theirs", &at), ERR_OK);
+		pair_fini(&p);
+	}
+}
+
+/* Return true if a file in the root holds these bytes. */
+static bool shows_contents(struct side *s, struct bytes contents)
+{
+	struct shown at = {0}, last = {0};
+	bool found = false;
+
+	for (; !node_next(s->node, INODE_ROOT, (struct bytes){last.name, last.name_len}, &at);
+	     last = at) {
+		const uint64_t f = pair_open(s, at.id, false);
+		struct wr got = {0};
+
+		assert_int_equal(pair_read(s, f, 0, 100, 0, &got), ERR_OK);
+		found |= bytes_equal(wr_view(&got), contents);
+		assert_int_equal(pair_close(s, f, false), ERR_OK);
+		wr_fini(&got);
+	}
+	return found;
+}
+
+static enum err drop_vector(void *kv, struct work *take)
+{
+	vector_unref(take->seen);
+	take->seen = NULL;
+	const enum err e = work_store_static(kv, take);
+
+	work_free(take);
+	return e;
+}
+
+/* A draft of an older version has no vector, so its file can leave the tree with a revoked device.
+ * One crash lets that happen, and a second one loses the file's last name. */
+static void test_draft_without_vector_survives(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	struct side *c = add_writer(&p);
+	const uint64_t f = pair_open(&p.b, receive_from(c), true);
+
+	assert_int_equal(pair_write(&p.b, f, 0, TEXT("mine")), ERR_OK);
+	revoke_writer(c);
+	assert_int_equal(work_load(p.b.kv, drop_vector, p.b.kv), ERR_OK);
+	restart_from_rows(&p.b);
+	restart_from_rows(&p.b);
+	meet(&p.a, &p.b);
+	assert_true(shows_contents(&p.a, TEXT("mine")));
+	pair_same(&p);
+	pair_fini(&p);
+}
+
+/* A removal in a forked log takes effect in a rebuild, and the device crashes before it commits its
+ * draft.  The data survives, unless this device has removed the file too. */
+static void test_draft_survives_removal_in_rebuild(void **state)
+{
+	(void)state;
+	for (int removed_here = 0; removed_here < 2; removed_here++) {
+		struct shown at;
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		const struct inode_id file = pair_put(&p.a, "f", TEXT("base"));
+
+		(void)pair_put(&p.b, "before", TEXT("b"));
+		pair_run(&p);
+		struct side *c = add_writer(&p), *clone = pair_copy(&p.b);
+
+		pair_start(clone);
+		assert_int_equal(pair_unlink_name(clone, "f"), ERR_OK);
+		meet(clone, c);
+		(void)pair_put(&p.b, "after", TEXT("b"));
+		meet(&p.a, &p.b);
+		const uint64_t f = pair_open(&p.a, file, true);
+
+		assert_int_equal(pair_write(&p.a, f, 0, TEXT("mine")), ERR_OK);
+		if (removed_here)
+			assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+		meet(&p.a, c);
+		pair_unlink(&p);
+		assert_int_equal(pair_lookup(&p.a, "f", &at), ERR_NOENT);
+		assert_int_equal(content_works(p.a.node->content), 1);
+		restart_from_rows(&p.a);
+		meet(&p.a, &p.b);
+		assert_int_equal(shows_contents(&p.b, TEXT("mine")), !removed_here);
+		pair_same(&p);
+		pair_fini(&p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -505,6 +679,9 @@ int main(void)
 		cmocka_unit_test(test_a_damaged_version),
 		cmocka_unit_test(test_held_while_others_remove_it),
 		cmocka_unit_test(test_read_while_others_remove_it),
+		cmocka_unit_test(test_committed_draft_keeps_bundles_accepted),
+		cmocka_unit_test(test_draft_without_vector_survives),
+		cmocka_unit_test(test_draft_survives_removal_in_rebuild),
 	};
 
 	seal_use_fake(true);
