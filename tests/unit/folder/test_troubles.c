@@ -11,6 +11,7 @@
  */
 #include "base/rng.h"
 #include "crashfix.h"
+#include "folder/host_impl.h"
 #include <fcntl.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -418,6 +419,27 @@ static void test_full_disks(void **state)
 	assert_true(failed);
 }
 
+/* Give the store the version that a start on a full disk leaves, and create a file. */
+static int create_in_older_store(void)
+{
+	struct program p = {.name = "b"};
+
+	if (crashfix_open(&p.h))
+		return 1;
+	struct local_db older = *files_local(p.h->files);
+
+	older.version = 1;
+	return files_set_local(p.h->files, &older) || crashfix_do(&p, DO_CREATE) ||
+	       files_local(p.h->files)->version != STORE_VERSION;
+}
+
+static void test_draft_raises_the_version(void **state)
+{
+	(void)state;
+	witness_again();
+	assert_int_equal(apart(create_in_older_store), 0);
+}
+
 static int setup(void **state)
 {
 	(void)state;
@@ -446,6 +468,7 @@ int main(void)
 		cmocka_unit_test(test_failing_syncs),
 		cmocka_unit_test(test_failing_memory),
 		cmocka_unit_test(test_failing_room),
+		cmocka_unit_test(test_draft_raises_the_version),
 		cmocka_unit_test(test_full_disks),
 		cmocka_unit_test(test_flipped_bits),
 		cmocka_unit_test(test_flipped_bits_unsealed),
