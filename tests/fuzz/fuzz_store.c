@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-/* fuzz_store.c - what stands on disk: frames, pieces, local.db */
+/* fuzz_store.c - what stands on disk: frames, WORK entries, pieces, local.db */
 #include "codec/pack_table.h"
 #include "recode.h"
+#include "replica/content/work.h"
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -38,11 +39,24 @@ static void try_table_with_sums(struct bytes b)
 	free(copy);
 }
 
+static enum err recode_work(struct bytes from, struct wr *w)
+{
+	struct work *draft;
+	const enum err e = work_read_new(from, &draft);
+
+	if (e)
+		return e;
+	work_write_new(w, draft);
+	work_free(draft);
+	return ERR_OK;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes b = {data, size};
 
 	recode_alike(recode_journal, b);
+	recode_alike(recode_work, b);
 	recode_alike(recode_pack, b);
 	recode_alike(recode_local, b);
 	recode_alike(recode_sealed, b);
