@@ -8,6 +8,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/checkpointing.c tests/sim/checkpointing.h \
 	tests/sim/compacting.c tests/sim/compacting.h \
 	tests/sim/deciding.c tests/sim/deciding.h \
+	tests/sim/drafts.c tests/sim/drafts.h \
 	tests/sim/dice.h \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/forging.c tests/sim/forging.h \

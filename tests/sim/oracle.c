@@ -5,6 +5,7 @@
  * What happens is written down here: bytes that were sealed, contents that programs were promised,
  * bundles that were made, how nodes ended.  What follows from it stands in verdict.c.
  */
+#include "drafts.h"
 #include "liar.h"
 #include "needed.h"
 #include "oracle_impl.h"
@@ -58,6 +59,7 @@ void oracle_init(struct world *w)
 {
 	w->oracle = calloc(1, sizeof(*w->oracle));
 	assert(w->oracle);
+	w->oracle->drafts = drafts_new();
 	w->oracle->plain = map_new();
 	w->oracle->dots = map_new();
 	w->oracle->contents = map_new();
@@ -93,6 +95,7 @@ void oracle_fini(struct world *w)
 	free(o->bundles);
 	free(o->closed);
 	free(o->lines);
+	drafts_free(o->drafts);
 	blobs_free(o->plain);
 	map_free(o->dots);
 	blobs_free(o->contents);
@@ -405,6 +408,7 @@ void oracle_power_cut(struct simnode *n)
 	struct oracle *o = n->w->oracle;
 
 	closed_drop(n, unsynced);
+	drafts_truncate(n, n->disk.journal.len);
 	for (uint32_t k = 0; k < o->closed_count; k++)
 		if (o->closed[k].node == n->no)
 			o->closed[k].sealed = o->closed[k].seal_synced;
@@ -462,6 +466,7 @@ void oracle_restored(struct simnode *n)
 	struct line l = {n->no, o->images[n->no], o->bundles_count};
 
 	closed_drop(n, any_closed); /* what came after the image was given up */
+	drafts_truncate(n, 0); /* the numbers of the image's drafts may have been reused */
 	for (uint32_t k = l.from; k < l.to; k++)
 		o->bundles[k].may_be_lost |= o->bundles[k].node == n->no;
 	if (o->lines_count == o->lines_room) {

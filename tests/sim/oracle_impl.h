@@ -49,6 +49,7 @@ struct oracle {
 	struct map *hashes; /* sum of some bytes -> hash_blake() of them */
 	struct map *dots; /* dot -> hash of the record that travels under it */
 	struct map *skippable; /* the dots for returning_may_be_skipped() */
+	struct drafts *drafts;
 	struct seen *bundles;
 	uint32_t bundles_count, bundles_room;
 	struct closed *closed;

@@ -13,6 +13,7 @@
 #include "aging.h"
 #include "checkpointing.h"
 #include "compacting.h"
+#include "drafts.h"
 #include "keeping.h"
 #include "liar.h"
 #include "needed.h"
@@ -292,6 +293,7 @@ static void conclude(struct simnode *n, const struct event *ev, bool dies)
 		oracle_gone(n);
 		return;
 	}
+	drafts_check_step(n);
 	if (n->acts.journal.len)
 		simdisk_append(&n->disk, wr_view(&n->acts.journal));
 	checkpointing_journaled(n);
