@@ -446,12 +446,13 @@ enum err node_judge(void *arg, const struct bundle *b)
 	return ERR_OK;
 }
 
-/* Whose log it is: one that forked at its first bundle is known by its branches alone. */
-static const struct log_inc *forked(const struct node *n, const struct log_fork *f)
+/* Return a log of the device that has forked.  After a fork at the first bundle, only the branches
+ * may exist.  f->mine cannot be used, because an index built from a checkpoint may lack it. */
+static const struct log_inc *forked(struct node *n, const struct log_fork *f)
 {
 	const struct log_inc *i = log_find(n->log, f->at.inc);
 
-	return i ? i : log_find(n->log, f->mine);
+	return i ? i : log_find(n->log, node_branch(n, f->at.inc, 0));
 }
 
 /* Each fork is told of once, and at each start. */
