@@ -44,10 +44,12 @@ static enum err allocate_from_reserve(struct files *f, size_t journal_bytes)
 	return e;
 }
 
-static enum err allocate_for(struct files *f, struct index *x, enum priority priority,
-			     size_t journal_bytes)
+enum err admission_check(struct files *f, struct index *x, enum event_kind kind,
+			 size_t journal_bytes)
 {
-	switch (priority) {
+	if (files_broken(f))
+		return fail(ERR_IO);
+	switch ((size_t)kind < EVENT_KINDS ? priorities[kind] : PRIORITY_FREES) {
 	case PRIORITY_ADDS:
 		if (!reserve_fill(files_reserve(f)))
 			return fail(ERR_NOSPC);
@@ -60,23 +62,6 @@ static enum err allocate_for(struct files *f, struct index *x, enum priority pri
 		break;
 	}
 	return allocate_from_reserve(f, journal_bytes);
-}
-
-enum err admission_check(struct files *f, struct index *x, enum event_kind kind,
-			 size_t journal_bytes)
-{
-	const enum priority priority =
-		(size_t)kind < EVENT_KINDS ? priorities[kind] : PRIORITY_FREES;
-
-	if (files_broken(f))
-		return fail(ERR_IO);
-	const enum err e = allocate_for(f, x, priority, journal_bytes);
-
-	if (e)
-		return e;
-	if (priority == PRIORITY_ADDS || kind == EV_WRITE || kind == EV_TRUNCATE)
-		return files_raise_version(f); /* these may begin a draft */
-	return ERR_OK;
 }
 
 bool admission_is_promise(enum event_kind kind)

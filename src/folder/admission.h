@@ -15,9 +15,6 @@
  * Starting and opening a file are never refused.  They rarely write, and a frame that does not fit
  * waits in memory (files_journal_record()).
  *
- * A start on a full disk may leave the store at an older version, whose programs cannot replay a
- *new draft.  A step that may begin a draft therefore raises the version first, or is refused.
- *
  * Changes from other devices outlast local ones because they may be removals, and because nothing
  * is collected while changes that other members have acknowledged are missing here.
  */

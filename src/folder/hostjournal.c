@@ -78,12 +78,10 @@ static enum err begin(struct run *run)
 {
 	struct host *h = run->host;
 	struct wr snapshot = {0};
-	enum err e = files_raise_version(h->files); /* the disk may have been full at the start */
 
-	if (e)
-		return e;
 	host_lock(h);
-	e = append_snapshot(run, &snapshot);
+	const enum err e = append_snapshot(run, &snapshot);
+
 	host_unlock(h);
 	wr_fini(&snapshot);
 	return e ? e : files_sync(h->files);

@@ -480,7 +480,7 @@ static enum err look_where(struct host *h, bool *moved)
 
 /*
  * Raise the version of an older store before adding entries that older programs cannot replay.
- * A store must open on a full disk too, so the next start tries again in that case.
+ * A store must open on a full disk too, and the first append tries again in that case.
  */
 static enum err raise_version(struct host *h)
 {

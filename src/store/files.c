@@ -274,9 +274,27 @@ const struct local_db *files_local(const struct files *f)
 	return &f->local;
 }
 
-enum err files_set_local(struct files *f, const struct local_db *l)
+/* Change local.db without allocating a block.  Its length stays, and it fits into one sector. */
+static enum err overwrite_local(int dirfd, const struct local_db *l)
 {
-	(void)pthread_mutex_lock(&f->local_lock);
+	auto_fd fd = openat(dirfd, "local.db", O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+	struct wr w = {0};
+
+	if (fd < 0)
+		return fail(fdio_errno(errno));
+	local_db_encode(&w, l);
+	struct iovec all = {.iov_base = w.at, .iov_len = w.len};
+	enum err e = w.bad ? fail(ERR_NOMEM) : fdio_write(fd, &all, 1, 0);
+
+	if (!e && fsync(fd) < 0)
+		e = fail(fdio_errno(errno));
+	wr_fini(&w);
+	return e;
+}
+
+/* Replace local.db with the help of the reserve.  The caller holds local_lock. */
+static enum err replace_local(struct files *f, const struct local_db *l)
+{
 	enum err e;
 
 	reserve_begin(f->reserve);
@@ -284,6 +302,14 @@ enum err files_set_local(struct files *f, const struct local_db *l)
 		e = files_broken(f) ? fail(ERR_IO) : write_local(f->dirfd, l);
 	while (e == ERR_NOSPC && reserve_release(f->reserve));
 	reserve_end(f->reserve);
+	return e;
+}
+
+enum err files_set_local(struct files *f, const struct local_db *l)
+{
+	(void)pthread_mutex_lock(&f->local_lock);
+	const enum err e = replace_local(f, l);
+
 	if (!e)
 		f->local = *l;
 	(void)pthread_mutex_unlock(&f->local_lock);
@@ -294,12 +320,24 @@ enum err files_set_local(struct files *f, const struct local_db *l)
 
 enum err files_raise_version(struct files *f)
 {
-	struct local_db l = *files_local(f);
+	(void)pthread_mutex_lock(&f->local_lock);
+	enum err e = ERR_OK;
 
-	if (l.version == STORE_VERSION)
-		return ERR_OK;
-	l.version = STORE_VERSION;
-	return files_set_local(f, &l);
+	if (f->local.version != STORE_VERSION) {
+		struct local_db l = f->local;
+
+		l.version = STORE_VERSION;
+		e = replace_local(f, &l);
+		/* Removals must work on a full disk, and they need the journal. */
+		if (e == ERR_NOSPC)
+			e = overwrite_local(f->dirfd, &l);
+		if (!e)
+			f->local.version = STORE_VERSION;
+	}
+	(void)pthread_mutex_unlock(&f->local_lock);
+	if (e && e != ERR_NOSPC)
+		report(REPORT_ERROR, "cannot raise the version of the store: %s", err_text(e));
+	return e;
 }
 
 bool files_broken(const struct files *f)
@@ -383,16 +421,24 @@ static enum err write_deferred(struct files *f)
 	return ERR_OK;
 }
 
+/* Do all that must precede a new frame.  Older programs would report its entries as damage. */
+static enum err prepare_append(struct files *f)
+{
+	const enum err e = files_raise_version(f);
+
+	return e ? e : write_deferred(f);
+}
+
 enum err files_journal_room(struct files *f, size_t len)
 {
-	const enum err e = files_broken(f) ? fail(ERR_IO) : write_deferred(f);
+	const enum err e = files_broken(f) ? fail(ERR_IO) : prepare_append(f);
 
 	return e ? e : journal_room(f->journal, len);
 }
 
 enum err files_journal_record(struct files *f, struct bytes payload)
 {
-	enum err e = write_deferred(f);
+	enum err e = prepare_append(f);
 
 	if (!e)
 		e = append_decided(f, payload);
@@ -415,7 +461,7 @@ bool files_journal_is_deferred(const struct files *f)
 
 enum err files_journal_append(struct files *f, struct bytes payload, uint64_t *at)
 {
-	const enum err e = write_deferred(f);
+	const enum err e = prepare_append(f);
 
 	return e ? e : journal_append(f->journal, payload, at);
 }

@@ -55,7 +55,8 @@ void files_close(struct files *f); /* accepts NULL */
 const struct local_db *files_local(const struct files *f);
 enum err files_set_local(struct files *f,
 			 const struct local_db *l) MUST_USE; /* durable on return */
-/* Raise an older store to STORE_VERSION, before writing what its programs cannot read. */
+/* Raise an older store to STORE_VERSION, before writing what its programs cannot read.
+ * files_journal_room() and the appends do this themselves, and fail if it fails. */
 enum err files_raise_version(struct files *f) MUST_USE;
 bool files_broken(const struct files *f);
 

@@ -757,6 +757,81 @@ static void test_full_disk(void **state)
 	free(ballast);
 }
 
+/* Create a store of version 1 and open it. */
+static struct files *open_older(const char *store)
+{
+	uint64_t cut;
+	size_t len;
+
+	make(store);
+	uint8_t *b = save(store, "local.db", &len);
+	struct wr w = {0};
+
+	b[4] = 1;
+	wr_raw(&w, b, len - 8);
+	wr_u64(&w, hash_xxh(wr_view(&w), 0));
+	restore(store, "local.db", w.at, w.len);
+	wr_fini(&w);
+	free(b);
+	struct files *f = open_store(store);
+
+	(void)walk(f, &cut);
+	assert_int_equal(files_local(f)->version, 1);
+	return f;
+}
+
+static void assert_raised(struct files *take, const char *store)
+{
+	files_close(take);
+	struct files *f = open_store(store);
+
+	assert_int_equal(files_local(f)->version, STORE_VERSION);
+	assert_int_equal(files_local(f)->machine, local.machine);
+	files_close(f);
+}
+
+/* No frame gets into the journal of an older store. */
+static void test_appends_raise_the_version(void **state)
+{
+	struct files *f = open_older("appended");
+	uint64_t at;
+
+	(void)state;
+	OK(append(f, 300, 'x', &at));
+	assert_raised(f, "appended");
+	f = open_older("recorded");
+	OK(files_journal_record(f, bytes_text("\1")));
+	assert_raised(f, "recorded");
+}
+
+/* Raising the version needs no free block, so it does not keep a user from removing files. */
+static void test_version_rises_on_a_full_disk(void **state)
+{
+	char *dir = path_of("older", NULL);
+
+	(void)state;
+	if (mkdir(dir, 0700) < 0 || unshare(CLONE_NEWNS) < 0 ||
+	    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	    mount("tmpfs", dir, "tmpfs", 0, "size=4m") < 0) {
+		free(dir);
+		skip();
+	}
+	struct files *f = open_older("older");
+	const int fd = open_file("older", "ballast");
+
+	files_reserve_begin(f);
+	while (files_reserve_release(f))
+		continue;
+	for (off_t end = 0; !fallocate(fd, 0, end, 4096);)
+		end += 4096;
+	(void)close(fd);
+	files_reserve_end(f);
+	OK(files_raise_version(f));
+	assert_raised(f, "older");
+	(void)umount(dir);
+	free(dir);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -774,6 +849,8 @@ int main(void)
 		cmocka_unit_test(test_data_trim),
 		cmocka_unit_test(test_data_roll),
 		cmocka_unit_test(test_full_disk),
+		cmocka_unit_test(test_appends_raise_the_version),
+		cmocka_unit_test(test_version_rises_on_a_full_disk),
 		cmocka_unit_test(test_late_frame),
 		cmocka_unit_test(test_tail_behind_an_offset),
 	};
