@@ -693,14 +693,14 @@ enum err content_recheck(struct content *c, struct step *s)
 	bool news;
 
 	for (struct file *f = content_after(c, NULL); f && !e; f = content_after(c, f)) {
-		content_place_after_rebuild(c, f);
+		e = content_place_after_rebuild(c, f);
 		const bool has_lost_name = look_for_name(c, f);
 
 		f->owed |= has_lost_name;
 		/* If the name was in a quarantined record, the next version may have seen the
 		 * removal that now counts.  It must then bring a name of its own. */
 		f->kept |= has_lost_name && c->ended;
-		if (!f->stale)
+		if (!e && !f->stale)
 			e = content_changed(c, s, f->inode, &news);
 	}
 	return e;

@@ -150,16 +150,36 @@ enum err content_place_before_rebuild(struct content *c, struct file *f)
 	return remember_place(f, &(struct place){now.at, {now.name, now.name_len}});
 }
 
-void content_place_after_rebuild(struct content *c, struct file *f)
+/*
+ * Protect an uncommitted draft from a crash if the new tree has taken its file's last name.  The
+ * next start could not tell it from the draft of an unlinked file.  A swap cannot write to the
+ * journal, but its rows are committed together, and a start without them repeats the rebuild.
+ */
+static enum err protect_draft(struct content *c, const struct file *f)
 {
+	const struct shown *old = f->old_place;
+	struct place at = {INODE_ROOT, bytes_text(UNKNOWN_NAME)};
+
+	if (!f->active || f->active->beside || !(f->named || content_is_owed(c, f)) ||
+	    !may_be_written(f) || !content_is_unnamed(c, f->inode))
+		return ERR_OK;
+	if (old)
+		at = (struct place){old->at, {old->name, old->name_len}};
+	return work_store_beside(c->k.kv, f->active, &at);
+}
+
+enum err content_place_after_rebuild(struct content *c, struct file *f)
+{
+	const enum err e = protect_draft(c, f);
 	struct view_attr attr;
 
-	if (!f->old_place || c->is_paused) /* a load ends with content_review_places() */
-		return;
+	if (e || !f->old_place || c->is_paused) /* a load ends with content_review_places() */
+		return e;
 	if (view_stat(c->k.view, f->inode, &attr))
 		content_note_due(c, 0); /* a swap cannot write to the journal, but a tick can */
 	else if (f->named || !content_is_unnamed(c, f->inode))
 		forget_place(f);
+	return ERR_OK;
 }
 
 /* Return true if another device has removed a file, and a draft of this one would bring it back. */
@@ -621,19 +641,10 @@ enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 	return e;
 }
 
-/*
- * Return true if other devices are the reason why a file with a draft has no name.  A crash loses
- * f->robbed, and a draft without a vector does not keep the creation of its file accepted.
- */
+/* Return true if only other devices have removed a file.  A crash loses f->robbed. */
 static bool was_taken_by_others(struct content *c, const struct file *f)
 {
-	struct view_attr a;
-
-	if (f->sidecar)
-		return false;
-	if (view_stat(c->k.view, f->inode, &a) == ERR_NOENT)
-		return !f->active->seen && outbox_is_foreign(c->k.outbox, f->inode.inc);
-	return view_removed_by(c->k.view, f->inode, outbox_is_foreign, c->k.outbox);
+	return !f->sidecar && view_removed_by(c->k.view, f->inode, outbox_is_foreign, c->k.outbox);
 }
 
 /* Turn what was written since the last version into one; nothing to do without. */

@@ -116,7 +116,7 @@ enum err content_mark_old_place(struct content *c, struct step *s, struct file *
 /* A rebuild drops an inode whose creation is quarantined.  These set f->old_place if a program
  * may still write to such a file.  Call the second while f->named is still that of the old tree. */
 enum err content_place_before_rebuild(struct content *c, struct file *f) MUST_USE;
-void content_place_after_rebuild(struct content *c, struct file *f);
+enum err content_place_after_rebuild(struct content *c, struct file *f) MUST_USE;
 enum err content_journal_pieces(struct content *c, struct step *s, const struct event *ev) MUST_USE;
 /* Return whether f->version has these contents. */
 bool content_is_version(struct content *c, const struct file *f, struct bytes manifest);

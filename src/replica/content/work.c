@@ -218,7 +218,7 @@ enum err work_drop(struct kv *kv, struct extents *x, const struct work *w)
 	struct step_key k;
 	enum err e = extents_cut(x, w->no, 0, UINT64_MAX);
 
-	const char *parts = sidecars_is_id(w->inode) ? "sdj" : w->beside ? "sdp" : "sd";
+	const char *parts = sidecars_is_id(w->inode) ? "sdj" : "sdp";
 
 	for (const char *part = parts; *part && !e; part++) {
 		work_key(&k, w->no, (uint8_t)*part);
@@ -227,22 +227,29 @@ enum err work_drop(struct kv *kv, struct extents *x, const struct work *w)
 	return e;
 }
 
-enum err work_put_beside(struct kv *kv, struct work *w, const struct place *at)
+enum err work_store_beside(struct kv *kv, const struct work *w, const struct place *at)
 {
 	struct step_key k;
 	uint8_t room[INODE_ID_LEN + NAME_BYTES_MAX];
 	struct wr value = {.at = room, .room = sizeof(room)};
 
 	assert(at->name.len && at->name.len <= NAME_BYTES_MAX);
-	w->beside = true;
-	w->beside_dir = at->parent;
-	w->beside_len = (uint8_t)at->name.len;
-	memcpy(w->beside_name, at->name.at, at->name.len);
 	wr_u64(&value, at->parent.inc);
 	wr_u64(&value, at->parent.op);
 	wr_bytes(&value, at->name);
 	work_key(&k, w->no, 'p');
 	return kv_put(kv, step_key_view(&k), wr_view(&value));
+}
+
+enum err work_put_beside(struct kv *kv, struct work *w, const struct place *at)
+{
+	const enum err e = work_store_beside(kv, w, at);
+
+	w->beside = true;
+	w->beside_dir = at->parent;
+	w->beside_len = (uint8_t)at->name.len;
+	memcpy(w->beside_name, at->name.at, at->name.len);
+	return e;
 }
 
 enum err work_put_sidecar(struct kv *kv, const struct work *w, const struct sidecar_state *is)

@@ -74,6 +74,8 @@ enum err work_absorb(struct kv *kv, struct extents *x, struct work *w,
 		     const struct work *over) MUST_USE;
 /* Where it will stand beside: marked, and its row. */
 enum err work_put_beside(struct kv *kv, struct work *w, const struct place *at) MUST_USE;
+/* Write only that row.  The mark takes effect if the draft is loaded again. */
+enum err work_store_beside(struct kv *kv, const struct work *w, const struct place *at) MUST_USE;
 /* Write and read the row of a sidecar's draft.  Reading returns ERR_NOENT if there is none. */
 enum err work_put_sidecar(struct kv *kv, const struct work *w,
 			  const struct sidecar_state *is) MUST_USE;

@@ -667,6 +667,95 @@ static void test_draft_survives_removal_in_rebuild(void **state)
 	}
 }
 
+/* A device's own file leaves its tree when it learns of a demotion, and it crashes before the
+ * next tick.  It keeps the draft, unless it has removed the file. */
+static void test_draft_of_rejected_file_survives(void **state)
+{
+	(void)state;
+	for (int variant = 0; variant < 4; variant++) {
+		const bool removed_here = variant & 1, loses_index = variant & 2;
+		struct event ev = {.kind = EV_ADMIT, .member.what = MEMBER_ROLE};
+		struct view_attr attr;
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		pair_unlink(&p);
+		const struct inode_id file = pair_put(&p.b, "f", TEXT("base"));
+
+		pair_run(&p);
+		const uint64_t f = pair_open(&p.b, file, true);
+
+		assert_int_equal(pair_write(&p.b, f, 0, TEXT("mine")), ERR_OK);
+		if (removed_here)
+			assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+		ev.member.subject = p.b.config.device.pub;
+		ev.member.role = ROLE_READER;
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		ev.member.role = ROLE_WRITER;
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		pair_meet(&p.a, &p.b);
+		while (!p.b.rebuilt)
+			assert_true(pair_run_one(&p));
+		assert_int_equal(view_stat(node_view(p.b.node), file, &attr), ERR_NOENT);
+		assert_int_equal(content_works(p.b.node->content), 1);
+		pair_unlink(&p);
+		p.b.hold_seals = true;
+		if (loses_index) {
+			pair_stop(&p.b);
+			pair_start(&p.b);
+		} else {
+			restart_from_rows(&p.b);
+		}
+		meet(&p.a, &p.b);
+		assert_int_equal(content_works(p.b.node->content), !removed_here);
+		p.b.hold_seals = false;
+		pair_seal_now(&p.b);
+		pair_run(&p);
+		ev.member.what = MEMBER_ACCEPT; /* the data is in quarantine until then */
+		assert_int_equal(pair_step(&p.a, &ev), ERR_OK);
+		pair_run(&p);
+		assert_int_equal(content_works(p.b.node->content), 0);
+		assert_int_equal(shows_contents(&p.a, TEXT("mine")), !removed_here);
+		pair_same(&p);
+		pair_fini(&p);
+	}
+}
+
+/* A file is removed here, comes back with a concurrent edit, and is written again.  Then the edit
+ * is rejected, so the tree shows only this device's removal. */
+static void test_draft_of_revived_file_survives(void **state)
+{
+	struct shown at;
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	const struct inode_id file = pair_put(&p.a, "f", TEXT("base"));
+
+	pair_run(&p);
+	struct side *c = add_writer(&p);
+
+	meet(&p.a, c);
+	pair_edit(c, "f", TEXT("edit"));
+	pair_unlink(&p);
+	const uint64_t f = pair_open(&p.b, file, true);
+
+	assert_int_equal(pair_write(&p.b, f, 0, TEXT("old.")), ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+	meet(c, &p.b);
+	pair_unlink(&p);
+	assert_int_equal(pair_lookup(&p.b, "f", &at), ERR_OK);
+	assert_int_equal(pair_write(&p.b, f, 0, TEXT("mine")), ERR_OK);
+	revoke_writer(c);
+	assert_int_equal(pair_lookup(&p.b, "f", &at), ERR_NOENT);
+	assert_int_equal(content_works(p.b.node->content), 1);
+	restart_from_rows(&p.b);
+	meet(&p.a, &p.b);
+	assert_true(shows_contents(&p.a, TEXT("mine")));
+	pair_same(&p);
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -682,6 +771,8 @@ int main(void)
 		cmocka_unit_test(test_committed_draft_keeps_bundles_accepted),
 		cmocka_unit_test(test_draft_without_vector_survives),
 		cmocka_unit_test(test_draft_survives_removal_in_rebuild),
+		cmocka_unit_test(test_draft_of_rejected_file_survives),
+		cmocka_unit_test(test_draft_of_revived_file_survives),
 	};
 
 	seal_use_fake(true);
