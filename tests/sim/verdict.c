@@ -11,6 +11,7 @@
 #include "needed.h"
 #include "oracle_impl.h"
 #include "purging.h"
+#include "replica/node_backfill.h"
 #include "replica/node_impl.h"
 #include "replica/rescue/unseen.h"
 #include "replica/tree/conflicts.h"
@@ -538,14 +539,14 @@ static bool has(const struct simnode *n, const struct tree *t, const struct reco
 
 /* Return true if the author of a bundle cannot save its versions as conflict copies: it was revoked
  * before it loaded a checkpoint, or it was removed and has not returned to load one. */
-static bool is_never_rescued(const struct world *w, const struct seen *in, const struct record *r)
+static bool is_never_rescued(const struct world *w, const struct seen *in)
 {
 	const struct simnode *author = &w->nodes[in->node];
 
 	if (!author->removed)
 		return false;
 	if (in->precedes_load)
-		return returning_may_be_skipped(w, r) && !author->was_only_retired;
+		return !author->was_only_retired;
 	return !world_counts(w, in->node);
 }
 
@@ -557,9 +558,44 @@ static bool is_former_members_edit(const struct simnode *n, const struct told *v
 	struct walk versions = history_versions(r->inode, r->t);
 	auto_past past = {0};
 
-	return n->w->counts[COUNT_ADOPTED] && is_never_rescued(n->w, version->in, r) &&
+	return n->w->counts[COUNT_ADOPTED] && is_never_rescued(n->w, version->in) &&
 	       history_versions_next(node_view(n->node), &versions, &past) &&
 	       history_is_skipped(&past) && bytes_equal(past.h.content, r->content.content);
+}
+
+/* Return true if a node was restored from an image that is older than a bundle. */
+static bool was_restored_past(const struct oracle *o, uint32_t node, const struct seen *s)
+{
+	const uint32_t k = (uint32_t)(s - o->bundles);
+
+	for (const struct line *l = o->lines; l < o->lines + o->lines_count; l++)
+		if (l->node == node && l->from <= k && k < l->to)
+			return true;
+	return false;
+}
+
+static bool were_all_restored_past(const struct world *w, const struct seen *s)
+{
+	for (uint32_t k = 0; k < w->count; k++)
+		if (world_counts(w, k) && !was_restored_past(w->oracle, k, s))
+			return false;
+	return true;
+}
+
+/* Return true if a version was replaced within the base, and restores have taken that part of the
+ * history from all members.  The node must say that its history is partial. */
+static bool precedes_all_history(const struct simnode *n, const struct record *r)
+{
+	struct backfill_status status;
+
+	if (!n->has_loaded)
+		return false;
+	node_backfill_status(n->node, &status);
+	for (struct told x = {0}; status.is_partial && next_told(n, &x);)
+		if (oracle_replaces(x.r, r) && checkpointing_base_has(n, x.in) &&
+		    were_all_restored_past(n->w, x.in))
+			return superseded_anywhere(n, r);
+	return false;
 }
 
 static void check_version(const struct simnode *n, const struct tree *t, const struct told *version)
@@ -573,7 +609,7 @@ static void check_version(const struct simnode *n, const struct tree *t, const s
 		return;
 	}
 	if (has(n, t, r, &sum, 0) || returning_has_saved(w, version->in, r) ||
-	    is_former_members_edit(n, version))
+	    is_former_members_edit(n, version) || precedes_all_history(n, r))
 		return;
 	oracle_say_records(w, r->inode);
 	oracle_say_records(w, hash_copy_id(r->inode, r->dot));
