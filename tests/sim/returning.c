@@ -179,14 +179,14 @@ static bool has_built_on(const struct world *w, uint32_t author, const struct se
 }
 
 /* Return true if a version was no longer current for its author, because of an edit that was then
- * rejected.  Both must still be in quarantine, from where they can be accepted. */
-static bool is_under_rejected_edit(const struct world *w, const struct seen *in,
-				   const struct record *version)
+ * quarantined.  Both must still be in quarantine, from where they can be accepted. */
+static bool is_under_quarantined_edit(const struct world *w, const struct seen *in,
+				      const struct record *version)
 {
 	const struct oracle *o = w->oracle;
 
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		if (s->lie || !w->nodes[s->node].rejected || !is_quarantined(w, s))
+		if (s->lie || !is_quarantined(w, s))
 			continue;
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
 			if (x->kind == REC_CONTENT && oracle_replaces(x, version) &&
@@ -218,7 +218,7 @@ bool returning_explains(struct world *w, const struct closed *c)
 			 */
 			if (s->precedes_load && !awaits_next_load(w, s)
 				    ? is_given_up(o, c->node, r) || is_removed_knowingly(w, s, r) ||
-					      is_under_rejected_edit(w, s, r)
+					      is_under_quarantined_edit(w, s, r)
 				    : w->nodes[c->node].was_only_retired)
 				return true;
 		}
