@@ -457,41 +457,6 @@ static struct peer *member_of(struct node *n, const struct event *ev)
 	return p && !p->joining && !p->we_join ? p : NULL;
 }
 
-/* Whether a member's last bundle of a log is another than ours under that number. */
-static bool differs(struct node *n, struct where last, const uint8_t *head)
-{
-	static const uint8_t none[WIRE_HEAD];
-	const struct bundle_tag ours = log_tag(n->log, last);
-
-	return !bundle_tag_none(&ours) && memcmp(head, none, WIRE_HEAD) != 0 &&
-	       memcmp(head, ours.b, WIRE_HEAD) != 0;
-}
-
-/* Then one of a fork is missing on either side: each is asked for once.  Who holds less of that log
- * cannot tell, but the other can. */
-static enum err look_at_heads(struct node *n, struct peer *p,
-			      const struct vector_delta_base *theirs)
-{
-	const struct vector *v = theirs->vector;
-	enum err e = ERR_OK;
-
-	for (uint32_t k = 0; k < v->count && !e; k++) {
-		struct where at = v->at[k];
-		if (!differs(n, at, theirs->heads.at + (size_t)k * WIRE_HEAD) ||
-		    vector_get(p->asked, at.inc) == at.seq)
-			continue;
-		const struct vector *asked = vector_with(p->asked, at.inc, at.seq);
-		if (!asked)
-			return fail(ERR_NOMEM);
-		vector_unref(p->asked);
-		p->asked = asked;
-		log_doubts(n->log, at);
-		if (log_doubt(n->log, &at))
-			e = spread_again(n->spread, &n->step, p, at);
-	}
-	return e;
-}
-
 /* Handle a member's vector, and keep it as the base of its next delta. */
 static enum err take_vector(struct node *n, struct peer *p, const struct vector_delta_base *take)
 {
@@ -505,7 +470,7 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 	outbox_stir(n->outbox);
 	enum err e = node_accept_told(n, vector_get(theirs->vector, log_current(n->log)));
 	if (!e)
-		e = look_at_heads(n, p, theirs);
+		e = spread_compare_heads(n->spread, &n->step, p);
 	if (e)
 		return e;
 	if (!p->greeted || (roster_changed && spread_gossips(p)))

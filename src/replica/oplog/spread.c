@@ -245,6 +245,40 @@ void spread_owe(struct spread *p)
 
 /* ---- what they have ---- */
 
+/* Return true if a peer's last bundle of a log differs from ours with that number. */
+static bool differs(struct log *log, struct where last, const uint8_t *head)
+{
+	static const uint8_t none[WIRE_HEAD];
+	const struct bundle_tag ours = log_tag(log, last);
+
+	return !bundle_tag_none(&ours) && memcmp(head, none, WIRE_HEAD) != 0 &&
+	       memcmp(head, ours.b, WIRE_HEAD) != 0;
+}
+
+enum err spread_compare_heads(struct spread *p, struct step *s, struct peer *with)
+{
+	const struct vector *v = with->received.vector;
+	enum err e = ERR_OK;
+
+	for (uint32_t k = 0; v && k < v->count && !e; k++) {
+		struct where at = v->at[k];
+
+		if (!differs(p->log, at, with->received.heads.at + (size_t)k * WIRE_HEAD) ||
+		    vector_get(with->asked, at.inc) == at.seq)
+			continue;
+		const struct vector *asked = vector_with(with->asked, at.inc, at.seq);
+
+		if (!asked)
+			return fail(ERR_NOMEM);
+		vector_unref(with->asked);
+		with->asked = asked;
+		log_doubts(p->log, at);
+		if (log_doubt(p->log, &at))
+			e = spread_again(p, s, with, at);
+	}
+	return e;
+}
+
 /* Forget what is in flight and arrived; true if anything had. */
 static bool land(struct line *l)
 {
@@ -674,12 +708,18 @@ static void pause_line(const struct step *s, struct line *l)
 	l->lazy = (struct lazy){.wants_push = wants_push, .delta_usec = delta_usec};
 }
 
-static enum err resume_line(struct spread *p, const struct step *s, struct line *l)
+/* A pause discards requests for the other branch of a fork, and their answers.  If both branches
+ * have the same length, no other bundle would reveal the fork, so the heads are compared again. */
+static enum err resume_line(struct spread *p, struct step *s, struct line *l)
 {
 	l->is_paused = false;
+	vector_unref(l->peer.asked);
+	l->peer.asked = NULL;
 	if (spread_gossips(&l->peer))
 		schedule(&l->pull.check_usec, s->now);
-	return begin_sending(p, l);
+	const enum err e = begin_sending(p, l);
+
+	return e ? e : spread_compare_heads(p, s, &l->peer);
 }
 
 /* A peer's vector may name a generation of ended logs that only a later base explains. */

@@ -144,6 +144,9 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
  * hold other bundles. */
 enum err spread_again(struct spread *p, struct step *s, const struct peer *from,
 		      struct where held) MUST_USE;
+/* Look for forks in the heads of a member's last vector, and ask once for each branch that is
+ * missing here.  Only the side with at least as much of a log can tell. */
+enum err spread_compare_heads(struct spread *p, struct step *s, struct peer *with) MUST_USE;
 /* A bundle came from that peer, so it has it. */
 enum err spread_came(struct spread *p, struct peer *from, struct where in) MUST_USE;
 /* Handle a member's PULL and CONTACTS messages.  The latter may be ERR_MALFORMED. */
