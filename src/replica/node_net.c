@@ -486,6 +486,8 @@ static bool is_removed_again(struct node *n, const struct peer *p)
 	       roster_role(n->roster, &n->config.device.pub) == ROLE_NONE;
 }
 
+/* The inviter lacks the record that removes this device, or one of its ancestors, and may have no
+ * other source.  Until it has them, it counts this device as a member and no invitation works. */
 static enum err give_up_rejoin(struct node *n, struct peer *inviter)
 {
 	static const char why[] = "this device was removed again while it was joining";
@@ -495,7 +497,11 @@ static enum err give_up_rejoin(struct node *n, struct peer *inviter)
 		return fail(ERR_NOMEM);
 	a->refused.code = REFUSE_REVOKED;
 	memcpy(a->refused.text, why, sizeof(why));
-	return node_net_part_with(n, inviter, ERR_REFUSED);
+	const enum err e = roster_role(n->roster, &inviter->device) == ROLE_NONE
+				   ? ERR_OK
+				   : roster_sync_send_all(&n->roster_sync, &n->step, inviter);
+
+	return e ? e : node_net_part_with(n, inviter, ERR_REFUSED);
 }
 
 enum err node_net_on_vector(struct node *n, struct event *ev)

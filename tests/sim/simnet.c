@@ -185,7 +185,10 @@ void simnet_drop(struct simnode *from, uint64_t peer)
 		s->half = false;
 		session_empty(s);
 	}
-	if (s)
+	if (s && s->joining &&
+	    peer % 2) /* as with link_close(), the joiner's last messages arrive */
+		session_end(from->w, s, 0);
+	else if (s)
 		session_break(from->w, s);
 }
 

@@ -158,6 +158,12 @@ enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const
 	return send_batch(s, to, count, &w);
 }
 
+enum err roster_sync_send_all(const struct roster_sync *y, struct step *s, struct peer *to)
+{
+	to->roster.sent = 0;
+	return send_records(y->roster, s, to, NULL);
+}
+
 /* ---- repairs ---- */
 
 static uint64_t answer_due(const struct peer_roster *state) /* I1 */

@@ -34,6 +34,10 @@ enum err roster_sync_push(const struct roster_sync *y, struct step *s,
 enum err roster_sync_send_own(const struct roster_sync *y, struct step *s, const struct peer *to,
 			      const struct device_id *self) MUST_USE;
 
+/* Send the whole roster to an inviter that has admitted this device. */
+enum err roster_sync_send_all(const struct roster_sync *y, struct step *s,
+			      struct peer *to) MUST_USE;
+
 /* Handle the digest of a member's roster.  Call this for every vector that the member sends. */
 enum err roster_sync_on_digest(const struct roster_sync *y, struct step *s, struct peer *from,
 			       const struct hash *digest) MUST_USE;
