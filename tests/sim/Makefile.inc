@@ -37,6 +37,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/timing.c tests/sim/timing.h \
 	tests/sim/tree.c tests/sim/tree.h \
 	tests/sim/users.c tests/sim/users.h \
+	tests/sim/vary.c tests/sim/vary.h \
 	tests/sim/verdict.c \
 	tests/sim/world.c tests/sim/world.h
 tests_sim_sim_LDADD = $(CORE_LIBS)

@@ -2,6 +2,7 @@
 /* runs.c - see runs.h */
 #include "runs.h"
 #include "shrink.h"
+#include "vary.h"
 #include "world.h"
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -49,7 +50,10 @@ static void plan_of(const struct order *r, uint64_t seed, struct plan *ret)
 		exit(2);
 	}
 	(void)fclose(f);
-	ret->seed += seed - r->o.seed;
+	if (r->varies)
+		vary_plan(ret, seed);
+	else
+		ret->seed += seed - r->o.seed;
 }
 
 static int once(const struct order *r, uint64_t seed, uint64_t *trace)
@@ -92,8 +96,12 @@ static int run_seed(const struct order *r, uint64_t seed)
 
 static void tell_again(const struct order *r, uint64_t seed)
 {
-	if (r->script)
-		printf("again with: sim --script %s", r->script);
+	if (r->script && r->varies)
+		printf("again with: sim --script %s --vary --seed %llu", r->script,
+		       (unsigned long long)seed);
+	else if (r->script)
+		printf("again with: sim --script %s --runs %llu", r->script,
+		       (unsigned long long)(seed - r->o.seed + 1));
 	else
 		printf("again with: sim --seed %llu", (unsigned long long)seed);
 	if (r->o.nodes)

@@ -25,6 +25,7 @@ struct order {
 	uint64_t runs;
 	unsigned seconds;
 	bool twice, here, shrink; /* here: no child, for a debugger */
+	bool varies; /* each seed runs a variation of the script */
 };
 struct shared *runs_shared(uint32_t count); /* so many, zeroed; ends the process without memory */
 /* So many runs, or as many as there is time for; what fails is told. */

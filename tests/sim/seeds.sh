@@ -11,6 +11,11 @@ for script in "$srcdir"/tests/sim/scripts/*; do
 	"$sim" --script "$script" --runs $(((seeds + 124) / 125)) || exit 1
 done
 "$sim" --seed 1 --runs 5 --twice || exit 1
+varied() {
+	"$sim" --script "$srcdir/tests/sim/scripts/history-names-a-renumbered-bundle" --vary "$@"
+}
+varied --runs $((seeds / 50)) --twice || exit 1
+[ "$(varied --runs 10 --verbose | grep '^trace' | sort -u | wc -l)" -gt 5 ] || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 5)) --small --roles || exit 1
 "$sim" --seed 1 --runs $((seeds * 3 / 5)) --small --forks || exit 1
 "$sim" --seed 1 --runs $((seeds * 2 / 25)) --small --twice || exit 1

@@ -4,7 +4,7 @@
  *
  * What to type to see a failing seed again is printed.  --twice runs each seed twice and compares
  * the traces; --shrink makes a failing one short (shrink.c); --script runs what was printed then,
- * or FILE under so many seeds.
+ * or FILE under so many seeds.  With --vary, each seed runs a variation of the script (vary.h).
  * --unsynced lets bundles leave before they are synced; --roles lets admins change roles, remove
  * and retire; --forks lets liars fork their logs; --mixed: which of these the seed says.  --seconds
  * N stops after so much time, whatever is left.  --long FILE is for days: all kinds of worlds,
@@ -30,7 +30,7 @@ static int usage(const char *name)
 		"usage: %s [--seed N] [--runs N] [--nodes N] [--steps N] [--seconds N]\n"
 		"          [--small] [--twice] [--here] [--unsynced] [--roles] [--forks]\n"
 		"          [--mixed] [--collect] [--helper] [--checkpoints]\n"
-		"          [--script FILE] [--shrink] [--verbose]\n"
+		"          [--script FILE [--vary]] [--shrink] [--verbose]\n"
 		"       %s --long FILE [--jobs N] [--seed N] [--runs N] [--seconds N]\n",
 		name, name);
 	return 2;
@@ -38,32 +38,24 @@ static int usage(const char *name)
 
 static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 {
-	static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-						{"runs", required_argument, NULL, 'r'},
-						{"nodes", required_argument, NULL, 'n'},
-						{"steps", required_argument, NULL, 't'},
-						{"seconds", required_argument, NULL, 'S'},
-						{"twice", no_argument, NULL, '2'},
-						{"here", no_argument, NULL, 'h'},
-						{"unsynced", no_argument, NULL, 'u'},
-						{"roles", no_argument, NULL, 'R'},
-						{"small", no_argument, NULL, 'm'},
-						{"forks", no_argument, NULL, 'f'},
-						{"script", required_argument, NULL, 'c'},
-						{"mixed", no_argument, NULL, 'M'},
-						{"long", required_argument, NULL, 'l'},
-						{"jobs", required_argument, NULL, 'j'},
-						{"shrink", no_argument, NULL, 'k'},
-						{"verbose", no_argument, NULL, 'v'},
-						{"collect", no_argument, NULL, 'g'},
-						{"helper", no_argument, NULL, 'H'},
-						{"checkpoints", no_argument, NULL, 'C'},
-						{NULL, 0, NULL, 0}};
+	static const struct option options[] = {
+		{"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
+		{"nodes", required_argument, NULL, 'n'},   {"steps", required_argument, NULL, 't'},
+		{"seconds", required_argument, NULL, 'S'}, {"twice", no_argument, NULL, '2'},
+		{"here", no_argument, NULL, 'h'},          {"unsynced", no_argument, NULL, 'u'},
+		{"roles", no_argument, NULL, 'R'},         {"small", no_argument, NULL, 'm'},
+		{"forks", no_argument, NULL, 'f'},         {"script", required_argument, NULL, 'c'},
+		{"vary", no_argument, NULL, 'V'},          {"mixed", no_argument, NULL, 'M'},
+		{"long", required_argument, NULL, 'l'},    {"jobs", required_argument, NULL, 'j'},
+		{"shrink", no_argument, NULL, 'k'},        {"verbose", no_argument, NULL, 'v'},
+		{"collect", no_argument, NULL, 'g'},       {"helper", no_argument, NULL, 'H'},
+		{"checkpoints", no_argument, NULL, 'C'},   {NULL, 0, NULL, 0}};
 	bool *const flags[] = {
 		['2'] = &p->twice,      ['h'] = &p->here,     ['u'] = &p->o.unsynced,
 		['R'] = &p->o.roles,    ['m'] = &p->o.small,  ['f'] = &p->o.forks,
 		['M'] = &p->o.mixed,    ['k'] = &p->shrink,   ['v'] = &p->o.verbose,
-		['g'] = &p->o.collects, ['H'] = &p->o.helper, ['C'] = &p->o.checkpoints};
+		['g'] = &p->o.collects, ['H'] = &p->o.helper, ['C'] = &p->o.checkpoints,
+		['V'] = &p->varies};
 	int c;
 
 	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -101,7 +93,7 @@ static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 			return false;
 		}
 	}
-	return optind == argc;
+	return optind == argc && (p->script || !p->varies);
 }
 
 /* Of one core, for a world has one thread; views and oracles, crashes and replays included. */
