@@ -365,13 +365,19 @@ static enum err restore_base(struct node *n, const struct checkpoint *base)
 }
 
 /* Repeat a load whose rebuild has found a fork.  Its floor must tell which bundles fit the tree,
- * and that is known only after a rebuild that has had all forks from the start. */
+ * and that is known only after a rebuild that has had all forks from the start.
+ * Also repeat a load that has dropped the proof of a fork, which no other member could learn of. */
 static enum err repeat_unfinished_load(struct node *n)
 {
-	if (node_floor_history(n) == FLOOR_HISTORY_IN_BASE || !log_base_number(n->log) ||
-	    !(log_partial(n->log) || log_fork_pending(n->log)))
+	const uint32_t forks = log_forks(n->log);
+
+	if (node_floor_history(n) == FLOOR_HISTORY_IN_BASE || !log_base_number(n->log))
 		return ERR_OK;
-	return log_base_expect_load(n->log);
+	if (log_partial(n->log) || log_fork_pending(n->log))
+		return log_base_expect_load(n->log);
+	const enum err e = log_rebuild_drop_unproved_forks(n->log);
+
+	return e || log_forks(n->log) == forks ? e : log_base_expect_load(n->log);
 }
 
 /* Tell the other parts of the node that the tree is another. */

@@ -218,16 +218,21 @@ enum err log_fork_set(struct log *l, struct where at)
 	return ERR_OK;
 }
 
+enum err log_fork_drop(struct log *l, uint32_t k)
+{
+	struct step_key key;
+
+	fork_key(&key, l->forks[k].at.inc);
+	l->forks[k] = l->forks[--l->forks_count];
+	return kv_del(l->kv, step_key_view(&key));
+}
+
 enum err log_fork_drop_below(struct log *l, const struct vector *cut)
 {
 	for (uint32_t k = l->forks_count; k-- > 0;) {
-		struct step_key key;
-
 		if (l->forks[k].at.seq >= vector_get(cut, l->forks[k].at.inc))
 			continue;
-		fork_key(&key, l->forks[k].at.inc);
-		l->forks[k] = l->forks[--l->forks_count];
-		const enum err e = kv_del(l->kv, step_key_view(&key));
+		const enum err e = log_fork_drop(l, k);
 
 		if (e)
 			return e;

@@ -142,6 +142,7 @@ enum err log_fork_recall(struct log *l, const struct bundle *b) MUST_USE;
 enum err log_fork_load(struct log *l) MUST_USE;
 void log_fork_fini(struct log *l);
 enum err log_fork_set(struct log *l, struct where at) MUST_USE; /* as if it had been found */
+enum err log_fork_drop(struct log *l, uint32_t k) MUST_USE; /* the last fork takes its place */
 enum err log_fork_drop_below(struct log *l, const struct vector *cut) MUST_USE;
 /* log_split.c */
 enum err log_split_load(struct log *l) MUST_USE;

@@ -167,3 +167,26 @@ void log_rebuild_swap(struct log *next, struct log *live)
 	exchange_own_state(next, live);
 	log_ended_fold(live);
 }
+
+static bool is_proved(const struct log *l, const struct log_fork *f)
+{
+	uint32_t branches = 0;
+
+	for (const struct log_inc *i = l->incs; i < l->incs + l->incs_count; i++) {
+		if (i->trunk.inc != f->at.inc || !i->seq)
+			continue;
+		if (++branches == 2 || log_base_has(l, (struct where){i->inc, 1}))
+			return true;
+	}
+	return false;
+}
+
+enum err log_rebuild_drop_unproved_forks(struct log *live)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = live->forks_count; k-- > 0 && !e;)
+		if (!is_proved(live, &live->forks[k]))
+			e = log_fork_drop(live, k);
+	return e;
+}

@@ -21,5 +21,8 @@ enum err log_rebuild_check(const struct log *next, const struct log *live) MUST_
 enum err log_rebuild_end(struct log *next, struct log *live) MUST_USE;
 /* Exchange what the logs know about their rows, after their tables have been exchanged. */
 void log_rebuild_swap(struct log *next, struct log *live);
+/* Forget the forks that neither the base nor two held branches prove.  Call it only after a rebuild
+ * that has left no fork pending.  If the number of forks changes, the tree must be rebuilt. */
+enum err log_rebuild_drop_unproved_forks(struct log *live) MUST_USE;
 
 #endif

@@ -390,6 +390,73 @@ static void test_a_reader_keeps_abandoned_versions_until_it_may_write(void **sta
 	assert_lost_changes_are_back();
 }
 
+/* ---- forks that a load takes back ---- */
+
+/* Let a copy of A's store write a file, and give it to B.  The copy may first get B's bundles. */
+static void write_in_copy(struct side *copy, const char *name, bool has_seen_b)
+{
+	pair_start(copy);
+	if (has_seen_b) {
+		pair_meet(copy, &p.b);
+		pass(2);
+		pair_unlink(&p);
+	}
+	pair_put(copy, name, bytes_text("copy"));
+	OK(pair_step(copy, &(struct event){.kind = EV_CUT}));
+	pair_meet(copy, &p.b);
+	pass(5);
+	pair_unlink(&p);
+	pair_stop(copy);
+}
+
+static void assert_same_vectors(void)
+{
+	assert_true(vector_equal(log_held(p.a.node->log), log_held(p.b.node->log)));
+	assert_int_equal(log_waiting(p.a.node->log) + log_waiting(p.b.node->log), 0);
+	pair_same(&p);
+}
+
+/* A's log forks after the cut.  One branch depends on a branch of B's log that the base lacks. */
+static void test_a_fork_ends_if_the_load_drops_its_proof(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.a, "first", bytes_text("base"));
+	put_files();
+	const struct side image = p.b;
+	struct side *dropped = pair_copy(&p.a), *kept = pair_copy(&p.a);
+
+	pair_edit(&p.b, "both", bytes_text("seen"));
+	checkpoint();
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	for (int k = 0; k < 3; k++) {
+		pair_edit(&p.b, "both", bytes_text("mine"));
+		OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	}
+	write_in_copy(dropped, "dropped", true);
+	write_in_copy(kept, "kept", false);
+	assert_int_equal(log_forks(p.b.node->log), 1);
+	pair_meet(&p.a, &p.b);
+	pass(90);
+	assert_same_vectors();
+	assert_int_equal(count(&p.a, "both", "mine"), 1);
+	assert_int_equal(count(&p.a, "kept", "copy"), 1);
+	pair_put(&p.b, "later", bytes_text("mine"));
+	restart(&p.b);
+	pair_link(&p);
+	pass(30);
+	assert_same_vectors();
+	assert_int_equal(count(&p.a, "later", "mine"), 1);
+	pair_unlink(&p);
+	pair_stop(&p.a);
+	pair_start(dropped); /* the author of the dropped bundle saves its version */
+	pair_meet(dropped, &p.b);
+	pass(90);
+	assert_int_equal(count(&p.b, "dropped", "copy"), 1);
+}
+
 /* ---- purged files ---- */
 
 /* Purge a name in the root, and return the number of versions that the plan has announced. */
@@ -720,6 +787,7 @@ int main(void)
 		TEST(test_the_versions_of_an_abandoned_base_are_saved),
 		TEST(test_the_versions_of_an_abandoned_branch_are_saved),
 		TEST(test_a_reader_keeps_abandoned_versions_until_it_may_write),
+		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_a_second_purge_erases_a_late_edit_of_a_purged_file),
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
