@@ -59,7 +59,6 @@ struct node_checkpoint {
 	bool is_behind;
 	struct shunned shunned[SHUNNED_MAX];
 	uint32_t shunned_next;
-	uint64_t lost; /* the number of a base that no member had any more, or 0 */
 	uint32_t withdrawals; /* of own proposals, since the base has changed */
 	struct node_trigger trigger;
 	struct checkpoint_id base; /* that plan() has seen */
@@ -299,17 +298,13 @@ static enum err issue(struct node *n, const struct checkpoint_id *candidate,
  * older ones it had approved, so it trusts all of them. */
 static enum err give_up_lost_base(struct node *n)
 {
-	struct node_checkpoint *c = n->checkpoint;
-	struct checkpoint_report r = *reports_own(c->reports);
+	const struct checkpoint_id real = node_base_id(n);
 
 	step_report(&n->step, true,
 		    "no member has the latest checkpoint any more, because their stores were "
 		    "restored from backups. The folder continues from the restored state");
-	c->lost = r.base.number;
-	r.earlier = r.base;
-	r.base = node_base_id(n);
 	node_checkpoint_wake(n);
-	return reports_issue(c->reports, &r, false);
+	return reports_give_up_base(n->checkpoint->reports, &real);
 }
 
 static bool may_speak(const struct node_checkpoint *c)
@@ -350,7 +345,7 @@ static bool awaits_author(struct node *n, const struct checkpoint_id *id)
 	const struct checkpoint *x = checkpoints_find(n->checkpoints, id);
 	const struct roster_member *m;
 
-	if (id->number < c->lost)
+	if (id->number < reports_lost(c->reports))
 		return false;
 	for (uint32_t k = 0; (m = agreement_next(&c->agreement, &k));)
 		if (m->role == ROLE_ADMIN &&
@@ -371,7 +366,7 @@ static bool awaits_admin(const struct node *n, const struct checkpoint_id *id)
 	const struct roster_member *m;
 	bool has_admin = false;
 
-	if (id->number < c->lost)
+	if (id->number < reports_lost(c->reports))
 		return false;
 	for (uint32_t k = 0; (m = agreement_next(&c->agreement, &k));) {
 		const struct checkpoint_report *r = reports_of(c->reports, &m->device);
@@ -634,7 +629,7 @@ static enum err follow(struct node *n, const struct checkpoint *x)
 		c->activity = CHECKPOINT_VERIFYING;
 		return n->unsettled ? ERR_OK : verify(n, x);
 	}
-	const bool must_trust = is_newcomer(n) || x->id.number < c->lost ||
+	const bool must_trust = is_newcomer(n) || x->id.number < reports_lost(c->reports) ||
 				(h == HAS_OTHERS && !was_member_at(n, x)); /* I1 */
 
 	if (must_trust && !agreement_objector(&c->agreement, &x->id, ROLE_WRITER))
@@ -908,7 +903,8 @@ static enum err plan(struct node *n)
 		return e;
 	if (is_needed(n))
 		log_ended_set_common_floor(n->log, agreement_common_floor(&c->agreement));
-	struct agreement_choice choice = {n, may_follow, node_base_id(n), is_newcomer(n), c->lost};
+	struct agreement_choice choice = {n, may_follow, node_base_id(n), is_newcomer(n),
+					  reports_lost(c->reports)};
 	const struct checkpoint_id adopted = agreement_adopted(&c->agreement, &choice);
 
 	if (adopted.number)

@@ -2,7 +2,7 @@
 /*
  * reports.c - see reports.h
  *
- *	'K' 'r' device		its report
+ *	'K' 'r' device		its report, as in J_REPORT
  */
 #include "replica/checkpoint/reports.h"
 #include "base/map.h"
@@ -17,7 +17,8 @@
 #define SERIAL_NUMBER_MAX (UINT64_C(1) << 23)
 #define ECHOES_MAX 16 /* two running copies of a store would answer each other for ever */
 #define SAVES_PER_STEP 64
-#define ENTRY_BYTES_MAX (CHECKPOINT_REPORT_BYTES + 8)
+#define BODY_BYTES_MAX (CHECKPOINT_REPORT_BYTES + sizeof(uint64_t))
+#define ENTRY_BYTES_MAX (BODY_BYTES_MAX + 8)
 
 struct stored_report {
 	struct checkpoint_report report;
@@ -32,6 +33,7 @@ struct reports {
 	uint32_t count, room, unsaved, echoes;
 	struct map *by_device; /* -> position */
 	uint64_t changes;
+	uint64_t lost; /* see reports_lost() */
 	bool has_heard;
 };
 
@@ -90,6 +92,11 @@ bool reports_has_heard(const struct reports *r)
 	return r->has_heard;
 }
 
+uint64_t reports_lost(const struct reports *r)
+{
+	return r->lost;
+}
+
 static bool is_own(const struct reports *r, const struct device_id *d)
 {
 	return memcmp(d, &r->c.device->pub, sizeof(*d)) == 0;
@@ -134,20 +141,35 @@ static enum err keep(struct reports *r, struct bytes raw, uint64_t session, bool
 	return ERR_OK;
 }
 
-static enum err put_row(struct reports *r, const struct stored_report *stored)
+/* Return the report in a row or a J_REPORT, without the number of a lost base that may follow. */
+static struct bytes report_in(struct bytes body)
+{
+	if (body.len == BODY_BYTES_MAX)
+		body.len = CHECKPOINT_REPORT_BYTES;
+	return body;
+}
+
+static enum err keep_saved(struct reports *r, struct bytes body)
+{
+	if (body.len == BODY_BYTES_MAX)
+		r->lost = bytes_get_u64(body.at + CHECKPOINT_REPORT_BYTES);
+	return keep(r, report_in(body), 0, false);
+}
+
+static enum err put_row(struct reports *r, const struct device_id *d, struct bytes body)
 {
 	struct step_key k;
 
 	step_key_init(&k, TABLE_CHECKPOINT);
 	step_key_u8(&k, ROW_REPORT);
-	step_key_raw(&k, stored->report.device.b, sizeof(stored->report.device.b));
-	return kv_put(r->c.kv, step_key_view(&k), BYTES_OF(stored->raw));
+	step_key_raw(&k, d->b, sizeof(d->b));
+	return kv_put(r->c.kv, step_key_view(&k), body);
 }
 
 static enum err load_row(void *reports, struct bytes key, struct bytes value)
 {
 	(void)key;
-	return keep(reports, value, 0, false);
+	return keep_saved(reports, value);
 }
 
 enum err reports_load(struct reports *r)
@@ -157,26 +179,41 @@ enum err reports_load(struct reports *r)
 	return kv_each(r->c.kv, BYTES_OF(rows), load_row, r);
 }
 
-enum err reports_replay(struct reports *r, struct bytes raw)
+enum err reports_replay(struct reports *r, struct bytes body)
 {
 	struct checkpoint_report report;
 
-	if (checkpoint_format_get_report(raw, &report))
+	if (checkpoint_format_get_report(report_in(body), &report))
 		return fail(ERR_DAMAGED);
 	if (report.serial <= reports_of(r, &report.device)->serial)
 		return ERR_OK;
-	const enum err e = keep(r, raw, 0, false);
+	const enum err e = keep_saved(r, body);
 
-	return e ? e : put_row(r, find(r, &report.device));
+	return e ? e : put_row(r, &report.device, body);
 }
 
-bool reports_needs(const struct reports *r, struct bytes raw)
+bool reports_needs(const struct reports *r, struct bytes body)
 {
 	struct checkpoint_report report;
-	const struct stored_report *stored =
-		checkpoint_format_get_report(raw, &report) ? NULL : find(r, &report.device);
+	const struct stored_report *stored = checkpoint_format_get_report(report_in(body), &report)
+						     ? NULL
+						     : find(r, &report.device);
 
 	return !stored || stored->is_unsaved || stored->report.serial <= report.serial;
+}
+
+static enum err save(struct reports *r, struct step *s, const struct stored_report *stored)
+{
+	uint8_t room[BODY_BYTES_MAX];
+	struct wr body = {.at = room, .room = sizeof(room)};
+	size_t mark;
+
+	wr_bytes(&body, BYTES_OF(stored->raw));
+	if (is_own(r, &stored->report.device) && r->lost > stored->report.base.number)
+		wr_u64(&body, r->lost);
+	wr_bytes(step_entry(s, J_REPORT, &mark), wr_view(&body));
+	step_entry_end(s, mark);
+	return put_row(r, &stored->report.device, wr_view(&body));
 }
 
 enum err reports_save(struct reports *r, struct step *s)
@@ -185,18 +222,15 @@ enum err reports_save(struct reports *r, struct step *s)
 
 	for (uint32_t k = 0; k < r->count && r->unsaved && saves < SAVES_PER_STEP; k++) {
 		struct stored_report *stored = &r->at[k];
-		size_t mark;
 
 		if (!stored->is_unsaved)
 			continue;
-		wr_bytes(step_entry(s, J_REPORT, &mark), BYTES_OF(stored->raw));
-		step_entry_end(s, mark);
 		stored->is_unsaved = false;
 		if (is_own(r, &stored->report.device))
 			stored->change = ++r->changes;
 		r->unsaved--;
 		saves++;
-		const enum err e = put_row(r, stored);
+		const enum err e = save(r, s, stored);
 
 		if (e)
 			return e;
@@ -262,6 +296,16 @@ enum err reports_issue(struct reports *r, const struct checkpoint_report *conten
 
 	wr_fini(&raw);
 	return e;
+}
+
+enum err reports_give_up_base(struct reports *r, const struct checkpoint_id *real)
+{
+	struct checkpoint_report report = *reports_own(r);
+
+	r->lost = report.base.number;
+	report.earlier = report.base;
+	report.base = *real;
+	return reports_issue(r, &report, false);
 }
 
 /* ---- exchange ---- */

@@ -24,8 +24,8 @@ struct reports;
 struct reports *reports_new(const struct reports_config *c); /* NULL: no memory */
 void reports_free(struct reports *r); /* accepts NULL */
 enum err reports_load(struct reports *r) MUST_USE;
-enum err reports_replay(struct reports *r, struct bytes raw) MUST_USE; /* J_REPORT */
-bool reports_needs(const struct reports *r, struct bytes raw);
+enum err reports_replay(struct reports *r, struct bytes body) MUST_USE; /* J_REPORT */
+bool reports_needs(const struct reports *r, struct bytes body);
 
 /* Return a device's latest report, or one of zeros.  It is valid until the next change. */
 const struct checkpoint_report *reports_of(const struct reports *r, const struct device_id *d);
@@ -37,6 +37,11 @@ bool reports_has_heard(const struct reports *r);
 /* Replace this device's report if it differs.  The fields from base on are taken from content. */
 enum err reports_issue(struct reports *r, const struct checkpoint_report *content,
 		       bool with_roster) MUST_USE;
+/* Report an older base than before, and name the previous one as the earlier checkpoint. */
+enum err reports_give_up_base(struct reports *r, const struct checkpoint_id *real) MUST_USE;
+/* Return the number of the base that was given up, or 0.  It is saved with this device's report
+ * until the base has reached that number again. */
+uint64_t reports_lost(const struct reports *r);
 /* Write new reports to the journal.  Until then, this device's own is not sent. */
 enum err reports_save(struct reports *r, struct step *s) MUST_USE;
 size_t reports_unsaved_bytes(const struct reports *r);
