@@ -147,7 +147,7 @@ enum err log_arrivals_load(struct log *l)
 	return e == ERR_NOENT ? fail(ERR_DAMAGED) : e;
 }
 
-static enum err find_number(struct log *l, struct where in, uint64_t *ret)
+enum err log_arrivals_find(struct log *l, struct where in, uint64_t *ret)
 {
 	struct step_key k;
 	struct bytes value;
@@ -174,7 +174,7 @@ uint64_t log_bytes(struct log *l)
 		const struct where last = l->applied->at[k];
 		const struct where next = {last.inc, log_base_start(l, last.inc) + 1};
 
-		if (next.seq <= last.seq && !find_number(l, next, &number))
+		if (next.seq <= last.seq && !log_arrivals_find(l, next, &number))
 			first = MIN(first, number);
 	}
 	return log_arrival(l, first, &a) ? 0 : l->arrived_bytes - a.bytes_before;
@@ -191,7 +191,7 @@ enum err log_first_lacking(struct log *l, const struct vector *peer, uint64_t *r
 
 		if (theirs >= in.seq)
 			continue;
-		enum err e = find_number(l, (struct where){in.inc, theirs + 1}, &number);
+		enum err e = log_arrivals_find(l, (struct where){in.inc, theirs + 1}, &number);
 		if (e)
 			return e;
 		low = MIN(low, number);

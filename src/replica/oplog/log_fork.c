@@ -146,8 +146,7 @@ static enum err fork_add(struct log *l, const struct log_fork *new)
 	return ERR_OK;
 }
 
-/* The branch that begins with that bundle. */
-static uint64_t number_of(struct bundle_tag first)
+uint64_t log_fork_number(struct bundle_tag first)
 {
 	static const uint8_t what[] = "branch";
 	struct hash h;
@@ -176,7 +175,7 @@ static enum err fork_found(struct log *l, struct where at)
 	l->doubt_back = 0;
 	enum err e = fork_store(l, &new);
 	if (f) {
-		later.at.inc = number_of(log_tag(l, (struct where){at.inc, at.seq + 1}));
+		later.at.inc = log_fork_number(log_tag(l, (struct where){at.inc, at.seq + 1}));
 		later.at.seq = f->at.seq - at.seq;
 		*f = new;
 	} else if (!e) {
@@ -258,7 +257,7 @@ enum err log_fork_recall(struct log *l, const struct bundle *b)
 
 	if (!f || f->mine || b->head.seq != f->at.seq + 1)
 		return ERR_OK;
-	const struct where first = {number_of(bundle_tag_of(&b->hash)), 1};
+	const struct where first = {log_fork_number(bundle_tag_of(&b->hash)), 1};
 
 	if (!log_base_has(l, first))
 		return ERR_OK;
@@ -341,7 +340,7 @@ static enum err begins(struct log *l, const struct hash *hash, struct log_placed
 	const struct log_inc *b;
 
 	p->trunk = trunk;
-	p->in = (struct where){number_of(bundle_tag_of(hash)), 1};
+	p->in = (struct where){log_fork_number(bundle_tag_of(hash)), 1};
 	b = log_inc_of(l, p->in.inc);
 	return b && b->seq ? ERR_EXIST : ERR_OK;
 }

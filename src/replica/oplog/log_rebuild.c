@@ -190,3 +190,84 @@ enum err log_rebuild_drop_unproved_forks(struct log *live)
 			e = log_fork_drop(live, k);
 	return e;
 }
+
+/* ---- the bundles that a load drops ---- */
+
+static bool tags_differ(struct bundle_tag ours, struct bundle_tag theirs)
+{
+	return !bundle_tag_none(&theirs) && memcmp(&ours, &theirs, sizeof(ours)) != 0;
+}
+
+/*
+ * Return the first number in a live log from which a base leaves no place for its bundles, or
+ * UINT64_MAX.  The log ends at last.  The result is last.seq + 1 if only a successor has no place.
+ * The base may have the log in several parts, because it knows of more forks.
+ */
+static uint64_t first_without_place(struct log *live, struct log *base, struct where last)
+{
+	uint64_t part = last.inc, before = 0;
+
+	for (uint32_t hops = 0; hops <= base->forks_count; hops++) {
+		const uint64_t end = before + vector_get(base->base.cut, part);
+		const uint64_t seq = MIN(end, last.seq);
+
+		/* A cause within the cut is found by its number, but one in a branch by its tag. */
+		if (tags_differ(log_tag(live, (struct where){last.inc, seq}),
+				log_tag(base, (struct where){part, seq - before})))
+			return (hops ? before : seq) + 1;
+		if (end > last.seq)
+			return last.seq + 1;
+		if (end == last.seq || !log_fork_of(base, part))
+			break;
+		part = log_fork_number(log_tag(live, (struct where){last.inc, end + 1}));
+		before = end;
+	}
+	return UINT64_MAX;
+}
+
+enum err log_rebuild_ended_branches(struct log *live, struct log *base, const struct vector **ret)
+{
+	struct where *firsts = calloc(MAX(live->incs_count, 1u), sizeof(*firsts));
+	uint32_t count = 0;
+
+	if (!firsts)
+		return fail(ERR_NOMEM);
+	for (const struct log_inc *i = live->incs; i < live->incs + live->incs_count; i++) {
+		uint64_t first = first_without_place(live, base, (struct where){i->inc, i->seq});
+
+		/* The load forgets a fork below the cut, and with it the names of all its branches.
+		 */
+		if (i->trunk.inc && first_without_place(live, base, i->trunk) != UINT64_MAX)
+			first = 1;
+		if (first <= i->seq)
+			firsts[count++] = (struct where){i->inc, first};
+	}
+	*ret = vector_new(firsts, count);
+	free(firsts);
+	return *ret ? ERR_OK : fail(ERR_NOMEM);
+}
+
+/* Return true if the log of a bundle, or a log that it follows, has or has seen another bundle. */
+static bool line_has_seen(const struct log *l, struct where in, struct where cause)
+{
+	for (const struct log_inc *i; (i = log_inc_of(l, in.inc)); in = i->follows)
+		if ((in.inc == cause.inc ? in.seq : vector_get(i->top, cause.inc)) >= cause.seq)
+			return true;
+	return false;
+}
+
+static bool arrived_before(struct log *l, struct where a, struct where b)
+{
+	uint64_t of_a, of_b;
+
+	return !log_arrivals_find(l, a, &of_a) && !log_arrivals_find(l, b, &of_b) && of_a < of_b;
+}
+
+bool log_rebuild_may_drop(struct log *live, const struct vector *branches, struct where in)
+{
+	for (uint32_t k = 0; k < branches->count; k++)
+		if (line_has_seen(live, in, branches->at[k]) &&
+		    !arrived_before(live, in, branches->at[k]))
+			return true;
+	return false;
+}

@@ -25,4 +25,12 @@ void log_rebuild_swap(struct log *next, struct log *live);
  * that has left no fork pending.  If the number of forks changes, the tree must be rebuilt. */
 enum err log_rebuild_drop_unproved_forks(struct log *live) MUST_USE;
 
+/* Find the branches of the live log that a checkpoint has ended.  base has only the checkpoint's
+ * logs.  *ret has the first bundle of each such branch that a load may drop; the caller owns it. */
+enum err log_rebuild_ended_branches(struct log *live, struct log *base,
+				    const struct vector **ret) MUST_USE;
+/* Return true if a held bundle may depend on one of those, so that the load would drop it too.
+ * The log keeps no vector for each bundle, so a bundle that survives can also get true. */
+bool log_rebuild_may_drop(struct log *live, const struct vector *branches, struct where in);
+
 #endif

@@ -14,6 +14,7 @@
  */
 #include "replica/rescue/unseen.h"
 #include "replica/oplog/log_pages.h"
+#include "replica/oplog/log_rebuild.h"
 #include "replica/tree/cells.h"
 #include "replica/tree/holding.h"
 #include <stdlib.h>
@@ -35,6 +36,7 @@ struct unseen {
 	uint32_t part; /* the next one to read */
 	struct dot run; /* the last one that was compared */
 	bool has_abandoned;
+	const struct vector *ended_branches; /* see log_rebuild_ended_branches() */
 	struct scratch *scratch;
 	const struct vector *saved, *saved_after; /* the latter includes the bundles in scratch */
 	enum err quarantine_error;
@@ -70,6 +72,7 @@ void unseen_free(struct unseen *u)
 	scratch_free(u->scratch);
 	vector_unref(u->saved);
 	vector_unref(u->saved_after);
+	vector_unref(u->ended_branches);
 	log_free(u->dots.log);
 	view_free(u->dots.view);
 	if (u->dots.kv)
@@ -98,13 +101,23 @@ static void begin_scan(struct unseen *u, enum phase phase, struct view *view, st
 	u->head = UINT32_MAX;
 }
 
+/* Return true if the load may drop the bundle of a record in the live tree. */
+static bool may_be_dropped(const struct unseen *u, struct dot dot)
+{
+	struct where in;
+
+	return u->ended_branches->count && log_dots_find(u->log, dot, &in) &&
+	       log_rebuild_may_drop(u->log, u->ended_branches, in);
+}
+
 static bool is_unseen(const struct unseen *u, struct dot dot)
 {
 	const bool is_own = log_is_own(u->log, dot.inc, u->config.self) ||
 			    log_is_own(u->config.scratch.live, dot.inc, u->config.self);
 
 	/* The spare tree may have rejected changes of other devices. */
-	const bool is_wanted = is_own || (u->has_abandoned && u->phase == SCAN_LIVE);
+	const bool is_wanted =
+		is_own || (u->phase == SCAN_LIVE && (u->has_abandoned || may_be_dropped(u, dot)));
 
 	return is_wanted && !log_base_has_dot(u->dots.log, dot);
 }
@@ -400,13 +413,17 @@ static enum err read_dots(struct unseen *u)
 	if (e != ERR_NODATA)
 		return e;
 	u->phase = COMPARE;
-	return log_pages_import_end(u->dots.log);
+	e = log_pages_import_end(u->dots.log);
+	if (e)
+		return e;
+	return log_rebuild_ended_branches(u->config.scratch.live, u->dots.log, &u->ended_branches);
 }
 
 /*
  * Return true if the checkpoint lacks an applied record, and no bundle can bring it back.  Nobody
  * sends a bundle within the old base, and a bundle with a number within the new one is ignored.
- * The latter is expected of this device's own bundles after a restore, and affects no other author.
+ * The latter is expected of this device's own bundles after a restore.  It affects only the
+ * bundles that depend on them, which may_be_dropped() finds.
  */
 static bool is_abandoned(const struct unseen *u, struct dot dot, struct where in)
 {

@@ -8,7 +8,8 @@
  *
  * Other devices normally save their own versions.  A device that was restored from a backup cannot,
  * so this one may have the only copy.  If the checkpoint lacks a record that no bundle can bring
- * back, the search therefore finds the versions of all authors in the live tree.
+ * back, the search therefore finds the versions of all authors in the live tree.  Otherwise it
+ * finds only those whose bundles may depend on a branch that the checkpoint has ended.
  */
 #ifndef UNSEEN_H
 #define UNSEEN_H

@@ -451,10 +451,81 @@ static void test_a_fork_ends_if_the_load_drops_its_proof(void **state)
 	assert_int_equal(count(&p.a, "later", "mine"), 1);
 	pair_unlink(&p);
 	pair_stop(&p.a);
-	pair_start(dropped); /* the author of the dropped bundle saves its version */
+	pair_start(dropped); /* the author finds that B has saved its version */
 	pair_meet(dropped, &p.b);
 	pass(90);
 	assert_int_equal(count(&p.b, "dropped", "copy"), 1);
+}
+
+/* ---- bundles that a load drops ---- */
+
+/* B is restored, and writes beyond the cut.  A copy of A's store sees that, writes, and is lost. */
+static void test_versions_that_depend_on_an_ended_branch_are_saved(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.a, "edited", bytes_text("base"));
+	put_files();
+	const struct side image = p.b;
+	struct side *lost = pair_copy(&p.a);
+
+	pair_edit(&p.b, "both", bytes_text("seen"));
+	OK(pair_unlink_name(&p.b, "untouched"));
+	checkpoint();
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	for (int k = 0; k < 3; k++) {
+		pair_edit(&p.b, "both", bytes_text("mine"));
+		OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	}
+	pair_start(lost);
+	pair_edit(lost, "deleted", bytes_text("independent"));
+	OK(pair_step(lost, &(struct event){.kind = EV_CUT}));
+	pair_meet(lost, &p.b);
+	pass(5);
+	pair_edit(lost, "edited", bytes_text("lost"));
+	pair_put(lost, "new", bytes_text("lost"));
+	pair_put(lost, "removed", bytes_text("lost"));
+	pass(5);
+	OK(pair_unlink_name(lost, "removed"));
+	pass(5);
+	pair_unlink(&p);
+	pair_stop(lost);
+	assert_int_equal(count(&p.b, "", "lost"), 2);
+	pair_meet(&p.a, &p.b);
+	pass(90);
+	assert_same_vectors();
+	assert_int_equal(count(&p.a, "new", "lost"), 1);
+	assert_int_equal(count(&p.a, "edited (conflict ", "lost"), 1);
+	assert_int_equal(count(&p.a, "edited", "base"), 1);
+	assert_int_equal(count(&p.a, "", "independent"), 1);
+	assert_int_equal(count(&p.a, "both (conflict ", "mine"), 1);
+	assert_int_equal(pair_entries(&p.a), 6);
+}
+
+/* B knows both branches of A's log.  The checkpoint has one of them, and does not know the fork. */
+static void test_the_versions_of_a_known_branch_are_saved(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.a, "first", bytes_text("base"));
+	pass(1);
+	struct side *lost = pair_copy(&p.a);
+
+	pair_put(&p.a, "deleted", bytes_text("base"));
+	pass(1);
+	pair_unlink(&p);
+	write_in_copy(lost, "new", false);
+	assert_int_equal(log_forks(p.b.node->log), 1);
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	OK(pair_unlink_name(&p.a, "deleted"));
+	checkpoint();
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(90);
+	assert_same_vectors();
+	assert_int_equal(count(&p.a, "new", "copy"), 1);
+	assert_int_equal(pair_entries(&p.a), 2);
 }
 
 /* ---- purged files ---- */
@@ -788,6 +859,8 @@ int main(void)
 		TEST(test_the_versions_of_an_abandoned_branch_are_saved),
 		TEST(test_a_reader_keeps_abandoned_versions_until_it_may_write),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
+		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
+		TEST(test_the_versions_of_a_known_branch_are_saved),
 		TEST(test_a_second_purge_erases_a_late_edit_of_a_purged_file),
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
