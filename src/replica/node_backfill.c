@@ -15,6 +15,10 @@
  * page, the device waits a short time for the other members, and fetches again from each one whose
  * history begins earlier.
  *
+ * If all members are waiting, as after a restore of all, each may still have fragments: versions
+ * from before its load.  A device that finds this out begins to serve its own fragments, and
+ * fetches those of every other member.  Its history is still complete only from the checkpoint on.
+ *
  * A device that has verified the checkpoint keeps its own history.  It still fetches, but serves
  * others meanwhile, because all members may have loaded the same checkpoint.
  *
@@ -51,6 +55,7 @@
 #define CATCH_UP_USEC (5 * SECOND_USEC) /* the longest wait for a member's bundles */
 #define PATIENCE_USEC (60 * SECOND_USEC) /* without a page, before a reader is asked */
 #define SEARCH_USEC (30 * SECOND_USEC) /* without a page, for a member with an older history */
+#define FRAGMENTS_USEC (4 * RETRY_MAX_USEC) /* the same, for a waiting member to begin serving */
 #define CLOCK_SLACK_MS 3600000 /* by which the members' times of expiry may differ */
 #define EXPIRY_CHECK_USEC (3600 * SECOND_USEC)
 #define ROOM_STATE 1024
@@ -60,6 +65,7 @@ static_assert(1 + KV_KEY_MAX <= HISTORY_WIRE_CURSOR_MAX, "a cursor is a phase an
 struct refusal { /* the last one of a member */
 	uint64_t retry_usec, delay_usec;
 	bool is_incomplete;
+	bool may_have_fragments; /* it has been waiting too, and has sent no page since */
 };
 
 struct node_backfill {
@@ -70,7 +76,7 @@ struct node_backfill {
 	struct device_id source; /* the member that was asked last */
 	uint64_t session; /* in which an answer is awaited, or 0 */
 	uint64_t request, asked_base, asked_usec;
-	bool is_searching; /* a member's history has arrived, and only an older one is wanted */
+	bool is_searching; /* only an older history or fragments are still wanted */
 	bool wants_page; /* otherwise the request names a base that no member has */
 };
 
@@ -212,6 +218,15 @@ static bool is_usable(const struct node *n) /* I1 */
 static bool is_partial(const struct node *n, int64_t start_ms)
 {
 	return start_ms > cutoff_ms(n, node_clock_expiry_ms(n)) + CLOCK_SLACK_MS;
+}
+
+/* Return true if a history that is complete from this time on has only fragments of the history
+ * within the base.  The time then does not tell which versions it has. */
+static bool is_fragmentary(const struct node *n, int64_t start_ms)
+{
+	const int64_t base_ms = MIN(node_base_get(n)->head.wall_ms, n->backfill->gap.loaded_ms);
+
+	return is_partial(n, start_ms) && start_ms >= MAX(base_ms, 0) - CLOCK_SLACK_MS;
 }
 
 /* Return true if a member may publish an edit of a version that ended within the base: I4. */
@@ -367,6 +382,7 @@ static enum err note_refusal(struct node *n, bool is_incomplete)
 	refusal.delay_usec = MAX(RETRY_MIN_USEC, MIN(2 * refusal.delay_usec, RETRY_MAX_USEC));
 	refusal.retry_usec = n->now + refusal.delay_usec;
 	refusal.is_incomplete = is_incomplete;
+	refusal.may_have_fragments |= is_incomplete && b->wants_page; /* I2 */
 	b->session = 0;
 	return map_put(b->refusals, BYTES_OF(b->source.b),
 		       (struct bytes){(const uint8_t *)&refusal, sizeof(refusal)});
@@ -388,23 +404,18 @@ static enum err close_gap(struct node *n, int64_t start_ms)
 /* Ask the source no more, because it has nothing else that this device lacks. */
 static enum err dismiss_source(struct node_backfill *b)
 {
-	const struct refusal refusal = {UINT64_MAX, RETRY_MAX_USEC, true};
+	const struct refusal refusal = {UINT64_MAX, RETRY_MAX_USEC, true, false};
 
 	b->session = 0;
 	return map_put(b->refusals, BYTES_OF(b->source.b),
 		       (struct bytes){(const uint8_t *)&refusal, sizeof(refusal)});
 }
 
-static enum err take_last_page(struct node *n, int64_t start_ms)
+/* Serve the history that is here from now on, and look for more. */
+static enum err begin_search(struct node *n, int64_t start_ms)
 {
 	struct node_backfill *b = n->backfill;
 
-	if (!is_partial(n, start_ms) && !may_be_edited(n))
-		return close_gap(n, start_ms);
-	const enum err e = dismiss_source(b);
-
-	if (e)
-		return e;
 	b->is_searching = true;
 	return save(n, &(struct history_gap){.is_open = true,
 					     .has_own = true,
@@ -413,12 +424,21 @@ static enum err take_last_page(struct node *n, int64_t start_ms)
 					     .bytes = b->gap.bytes});
 }
 
+static enum err take_last_page(struct node *n, int64_t start_ms)
+{
+	if (!is_partial(n, start_ms) && !may_be_edited(n))
+		return close_gap(n, start_ms);
+	const enum err e = dismiss_source(n->backfill);
+
+	return e ? e : begin_search(n, start_ms);
+}
+
 static enum err take_page(struct node *n, const struct history_wire *m)
 {
 	struct node_backfill *b = n->backfill;
 	struct history_gap gap = b->gap;
 
-	if (b->is_searching && m->start_ms >= gap.start_ms)
+	if (b->is_searching && m->start_ms >= gap.start_ms && !is_fragmentary(n, gap.start_ms))
 		return dismiss_source(b);
 	enum err e = m->page.len ? node_floor_add_history(n, m->page) : ERR_OK;
 
@@ -533,6 +553,12 @@ static enum err ask(struct node *n, const struct peer *p)
 {
 	struct node_backfill *b = n->backfill;
 
+	/* Another member may have other fragments before the cursor. */
+	if (is_fragmentary(n, b->gap.fetched_start_ms) &&
+	    memcmp(&p->device, &b->source, sizeof(b->source)) != 0) {
+		b->gap.cursor_len = 0;
+		b->gap.fetched_start_ms = 0;
+	}
 	b->source = p->device;
 	b->session = p->session;
 	b->asked_base = log_base_number(n->log);
@@ -561,6 +587,21 @@ static bool may_have_source(const struct node *n)
 	return false;
 }
 
+/* Return true if this device has only fragments, and a waiting member may have others. */
+static bool awaits_fragments(const struct node *n)
+{
+	if (!has_tree(n, &n->config.device.pub) || !is_fragmentary(n, n->backfill->gap.start_ms))
+		return false;
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct roster_member *member = roster_at(n->roster, k);
+
+		if (roster_has_tree(member) &&
+		    refusal_of(n->backfill, &member->device).may_have_fragments)
+			return true;
+	}
+	return false;
+}
+
 /* Return when to stop waiting for the history, as far as that is known now. */
 static uint64_t give_up_usec(const struct node *n)
 {
@@ -570,6 +611,8 @@ static uint64_t give_up_usec(const struct node *n)
 		return 0;
 	if (may_be_edited(n))
 		return UINT64_MAX;
+	if (b->is_searching && awaits_fragments(n))
+		return b->waiting_usec + FRAGMENTS_USEC;
 	if (has_fetched_all(n) || !may_have_source(n))
 		return 0;
 	if (b->is_searching)
@@ -608,7 +651,7 @@ static bool is_load_undone(const struct node *n)
 
 enum err node_backfill_tick(struct node *n)
 {
-	const struct node_backfill *b = n->backfill;
+	struct node_backfill *b = n->backfill;
 	const struct peer *p;
 
 	if (is_load_undone(n))
@@ -623,10 +666,12 @@ enum err node_backfill_tick(struct node *n)
 		return ask(n, p);
 	if (!b->gap.has_own)
 		step_report(&n->step, false,
-			    "no member has supplied the older versions of files, so the history on "
-			    "this "
-			    "device begins at the checkpoint that it has loaded");
-	return close_gap(n, b->gap.start_ms);
+			    "no member has supplied all older versions of files, so the history on "
+			    "this device is complete only from the checkpoint that it has loaded");
+	if (b->is_searching || !awaits_fragments(n))
+		return close_gap(n, b->gap.start_ms);
+	b->waiting_usec = n->now;
+	return begin_search(n, b->gap.start_ms);
 }
 
 size_t node_backfill_room(const struct node *n)

@@ -14,7 +14,7 @@ struct history_gap { /* all zeros: no checkpoint was loaded */
 	bool is_open; /* pages are still to be fetched */
 	int64_t start_ms; /* the history is complete from this time on */
 	/* While it is open: */
-	bool has_own; /* it has kept its history of the cut, or has fetched all of one member's */
+	bool has_own; /* it has kept its history of the cut, or only looks for more */
 	int64_t fetched_start_ms; /* what start_ms becomes after the last page */
 	int64_t loaded_ms; /* when this device loaded the checkpoint */
 	uint64_t bytes; /* of the pages so far */
