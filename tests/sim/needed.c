@@ -439,8 +439,8 @@ static void excuse_record(struct world *w, const struct seen *in, const struct r
 	const bool edits = r->kind == REC_CONTENT && !r->content.dropped;
 	const bool revives = (edits || disputes) && missed_removal(o, in, r->inode);
 
-	for (struct simnode *n = w->nodes; edits && n < w->nodes + w->count; n++)
-		if (is_judged(n) && outbox_count(n->node->outbox))
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if ((names || edits || disputes) && is_judged(n) && outbox_count(n->node->outbox))
 			excuse_removed(n, r->inode);
 	if (!names && !revives)
 		return;
