@@ -313,9 +313,12 @@ static void add_made(struct simnode *n, const struct checkpoint *c)
 	m->is_forged = forging_has_spoiled(n, c);
 	m->is_suspect = n->has_tampered;
 	m->bundle_count = o->bundles_count;
-	for (uint32_t k = 0; k < o->bundles_count; k++)
+	for (uint32_t k = 0; k < o->bundles_count; k++) {
 		m->has[k] = made_has(w, parent, &o->bundles[k]) ||
 			    oracle_holds_within(n, &o->bundles[k], c->head.cut);
+		if (m->has[k])
+			returning_checkpointed(n, &o->bundles[k]);
+	}
 	m->older = w->checkpointing->newest;
 	w->checkpointing->newest = m;
 	n->has_forged = n->has_tampered = false;

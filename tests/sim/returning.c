@@ -79,6 +79,12 @@ void returning_loaded(struct simnode *n)
 	}
 }
 
+void returning_checkpointed(const struct simnode *n, const struct seen *s)
+{
+	if (!n->liar && node_base_get(n->node) && !checkpointing_base_has(n, s))
+		note_skippable(n, s);
+}
+
 /* Check a saved edit against a record in the bundles of the checkpoint. */
 static void check_not_saved(struct simnode *n, const struct record *r,
 			    const struct rescue_entry *saved)
@@ -237,7 +243,7 @@ static bool has_skippable_record(const struct world *w, uint64_t inc)
 
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
 		for (uint32_t k = 0; s->b->head.inc == inc && k < s->b->count; k++)
-			if (returning_may_be_skipped(w, &s->b->records[k]))
+			if (s->precedes_load && returning_may_be_skipped(w, &s->b->records[k]))
 				return true;
 	return false;
 }

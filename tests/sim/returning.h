@@ -8,9 +8,11 @@
 
 void returning_loaded(struct simnode *n); /* its journal has got J_LOADED */
 void returning_saved(struct simnode *n, const struct compact_entry *entry); /* J_RESCUE */
+/* Note that a node has made a checkpoint that has a bundle. */
+void returning_checkpointed(const struct simnode *n, const struct seen *s);
 
-/* Return true if the author of a record has loaded a checkpoint that lacked the record, and had
- * dropped a file or directory that it refers to. */
+/* Return true if a base lacked a record, and had dropped a file or directory that it refers to.
+ * This is known once its author has loaded that base, or the next checkpoint has its bundle. */
 bool returning_may_be_skipped(const struct world *w, const struct record *r);
 /* Return true if a load explains why no member has applied a version with acknowledged contents. */
 bool returning_explains(struct world *w, const struct closed *c);
