@@ -11,9 +11,9 @@
 #include "replica/checkpoint/checkpoints.h"
 #include "world.h"
 
-/* Make one of the next pages that this device seals wrong. */
+/* Make one of the next checkpoint pages that this device seals wrong. */
 void forging_arm(struct simnode *n);
-/* Return the bytes that a device seals in place of a page.  They are valid until the next call. */
+/* Return the bytes to seal in place of a checkpoint's page.  They are valid until the next call. */
 struct bytes forging_page(struct simnode *n, struct bytes plain);
 /* Undo a forgery in a page that a device has opened, so that it does not refuse its own work. */
 void forging_overlook(struct simnode *n, struct wr *page);

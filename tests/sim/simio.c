@@ -35,7 +35,8 @@ static enum err seal(void *simnode, struct bytes plain, const uint8_t nonce[SEAL
 	node_keys(n->node, &keys);
 	if (!keys.have)
 		return fail(ERR_NOENT);
-	plain = forging_page(n, plain);
+	if (to->len) /* after the head of a checkpoint's part; a page of history has no head */
+		plain = forging_page(n, plain);
 	seal_piece(to, &keys.newest, &n->config.folder, SEAL_BUNDLE, 0, (uint32_t)plain.len, plain,
 		   nonce);
 	return ERR_OK;
