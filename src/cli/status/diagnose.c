@@ -421,7 +421,7 @@ json_t *diagnose_merge_quarantine(const json_t *list)
 }
 
 static void check_quarantined(json_t *problems, const json_t *entry, const char *folder,
-			      const json_t *members)
+			      const json_t *members, bool suggests_conflicts)
 {
 	const struct phrase word = wording_member_word(entry, members);
 	const char *name = wording_member(entry);
@@ -447,25 +447,32 @@ static void check_quarantined(json_t *problems, const json_t *entry, const char 
 				"That device crashed or was restored from a backup too often, or "
 				"it is faulty.");
 	else if (field_flag(entry, "retired"))
-		problem_explain(p,
-				"That device made them while it was retired. If the folder has had "
-				"a checkpoint since, the device also saves them as new files and "
-				"conflict copies, which stay if you reject the changes. To look "
-				"for those first, run: peerfs conflicts");
+		problem_explain(
+			p,
+			"That device was retired before the admin had received them. If the folder "
+			"has had a checkpoint since, the device also saves them as new files and "
+			"conflict copies, which stay if you reject the changes. Some changes may "
+			"have no copy, so check the files first%s",
+			suggests_conflicts ? ". To list the copies, run: peerfs conflicts" : ".");
 	else
-		problem_explain(p, "That device was not allowed to write when it made them. They "
-				   "may be the only version of its work.");
+		problem_explain(
+			p,
+			"That device made them without write access, or lost write access before "
+			"the admin had received them. They may be the only version of its work.");
 	offer_decision(p, word.text, folder);
 }
 
 void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
-			 const json_t *members)
+			 const json_t *members, bool suggests_conflicts)
 {
 	json_t *merged = diagnose_merge_quarantine(list);
 	const json_t *entry;
 	size_t i;
 
-	json_array_foreach(merged, i, entry) check_quarantined(problems, entry, folder, members);
+	json_array_foreach(merged, i, entry)
+	{
+		check_quarantined(problems, entry, folder, members, suggests_conflicts);
+	}
 	json_decref(merged);
 }
 
@@ -636,7 +643,8 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	check_delays(problems, folder);
 	/* A former member can do nothing about the other devices. */
 	if (is_member) {
-		diagnose_quarantine(problems, json_object_get(folder, "set_aside"), name, members);
+		diagnose_quarantine(problems, json_object_get(folder, "set_aside"), name, members,
+				    true);
 		check_alerts(problems, folder, members);
 		check_own_changes(problems, folder);
 		check_connections(problems, folder, members);

@@ -4,6 +4,7 @@
 #define DIAGNOSE_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Return a new list of a folder's other current members, given the answer of "peers". */
 json_t *diagnose_other_members(const json_t *peers, const char *folder);
@@ -24,9 +25,10 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder);
 /* Return a new "set_aside" list without the entries that would repeat a problem. */
 json_t *diagnose_merge_quarantine(const json_t *list);
 
-/* Add the problems of a "set_aside" list.  members may be NULL. */
+/* Add the problems of a "set_aside" list.  members may be NULL.  suggests_conflicts is false in the
+ * output of "peerfs conflicts", which must not refer to itself. */
 void diagnose_quarantine(json_t *problems, const json_t *list, const char *folder,
-			 const json_t *members);
+			 const json_t *members, bool suggests_conflicts);
 
 /* Add a problem for each of the "unavailable_files" of a folder or a path. */
 void diagnose_unavailable(json_t *problems, const json_t *answer);

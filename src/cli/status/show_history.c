@@ -23,19 +23,26 @@ static const char *quote_path(const char *mount, const char *path)
 
 const char *show_conflict_text(const json_t *conflict)
 {
-	static const char *const texts[][2] = {
-		{"content", "edited twice, on different devices"},
-		{"name", "two devices put different contents under the same name"},
-		{"kept", "removed on one device and edited on another, so it was kept"},
+	/* The kind, its text, and the text if both sides name the same device. */
+	static const char *const texts[][3] = {
+		{"content", "edited twice, on different devices",
+		 "edited twice, for example before and after a restore from a backup"},
+		{"name", "two devices put different contents under the same name",
+		 "created twice, for example before and after a restore from a backup"},
+		{"kept", "removed on one device and edited on another, so it was kept",
+		 "both removed and edited, so it was kept"},
 		{"renamed-twice", "renamed differently on two devices"},
 		{"move-skipped", "not moved, because the directory would contain itself"},
 		{"survivors", "removed on one device while another added files, so it was kept"},
 		{"renamed", "edited on one device while another gave its name to a different file"},
 	};
+	const char *device = field_text(conflict, "device");
+	const bool same_device =
+		device[0] && field_is(json_object_get(conflict, "with"), "device", device);
 
 	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
 		if (field_is(conflict, "kind", texts[i][0]))
-			return texts[i][1];
+			return same_device && texts[i][2] ? texts[i][2] : texts[i][1];
 	return field_text(conflict, "what");
 }
 
@@ -116,7 +123,7 @@ static bool print_quarantine(json_t *folders)
 		json_t *problems = json_array();
 
 		output_say("%s: some changes are not applied", name);
-		diagnose_quarantine(problems, list, name, NULL);
+		diagnose_quarantine(problems, list, name, NULL, false);
 		problem_print_all(problems);
 		json_decref(problems);
 		any = true;

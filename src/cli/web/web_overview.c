@@ -219,7 +219,7 @@ static json_t *decisions_of(const json_t *folder)
 			continue;
 		json_t *problems = json_array(), *list = json_pack("[O]", entry);
 
-		diagnose_quarantine(problems, list, field_text(folder, "name"), members);
+		diagnose_quarantine(problems, list, field_text(folder, "name"), members, true);
 		add_decision(decisions, folder, entry, problems);
 		json_decref(list);
 	}

@@ -10,10 +10,12 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
 #include "replica/tree/names.h"
+#include "replica/tree/pin.h"
 #include "replica/tree/reg.h"
 
 #define NAME_SHOWN 96 /* bytes, in a report */
 #define UNKNOWN_NAME "removed file"
+#define LOST_DIR_PREFIX "removed directory - "
 
 static void journal_work(struct step *s, enum journal_kind kind, const struct work *w)
 {
@@ -247,16 +249,33 @@ void content_pause(struct content *c, bool is_paused)
 	c->is_paused = is_paused;
 }
 
-/* A file of its own beside the place that is lost, or in the root if the directory is gone, too. */
+/* Return the place for a draft's conflict copy, with the name in buffer.  If its directory is gone,
+ * the copy goes into the root.  A prefix then keeps "resolve" from taking it for a version of an
+ * unrelated file there. */
+static struct place place_of_copy(struct content *c, const struct work *w,
+				  uint8_t buffer[NAME_BYTES_MAX])
+{
+	uint8_t prefixed[sizeof(LOST_DIR_PREFIX) + NAME_BYTES_MAX] = LOST_DIR_PREFIX;
+	struct place at = {INODE_ROOT, bytes_text(UNKNOWN_NAME)};
+
+	if (w->beside && view_is_shown(c->k.view, w->beside_dir)) {
+		at = (struct place){w->beside_dir, {w->beside_name, w->beside_len}};
+	} else if (w->beside) {
+		memcpy(prefixed + strlen(LOST_DIR_PREFIX), w->beside_name, w->beside_len);
+		at.name = (struct bytes){prefixed, strlen(LOST_DIR_PREFIX) + w->beside_len};
+	}
+	at.name =
+		(struct bytes){buffer, names_conflict(at.name, w->at.t, c->k.device_name, buffer)};
+	return at;
+}
+
+/* Save a draft whose file is gone as a new file, which is listed as a conflict. */
 static enum err emit_beside(struct content *c, struct step *s, const struct file *f)
 {
 	const struct work *w = f->sealing;
 	const struct bytes manifest = wr_view(&f->manifest);
-	const struct bytes name = w->beside ? (struct bytes){w->beside_name, w->beside_len}
-					    : bytes_text(UNKNOWN_NAME);
 	struct emitter em = outbox_emitter(c->k.outbox);
 	struct make what = {.type = TYPE_FILE, .mode = 0644, .content = manifest};
-	struct inode_id dir = view_is_shown(c->k.view, w->beside_dir) ? w->beside_dir : INODE_ROOT;
 	struct inode_id made;
 	struct view_attr a;
 	uint8_t pref[NAME_BYTES_MAX], other[NAME_BYTES_MAX];
@@ -266,14 +285,19 @@ static enum err emit_beside(struct content *c, struct step *s, const struct file
 		what.mode = a.mode;
 	else if (f->was.type)
 		what.mode = f->was.mode;
-	struct bytes wanted = {pref, names_conflict(name, w->at.t, c->k.device_name, pref)};
+	struct place at = place_of_copy(c, w, pref);
+	const struct bytes wanted = at.name;
+
 	outbox_begin(c->k.outbox, s);
-	enum err e = local_make(c->k.view, &em, dir, wanted, &what, &made);
+	enum err e = local_make(c->k.view, &em, at.parent, at.name, &what, &made);
 	for (uint32_t try = 0; e == ERR_EXIST; try++) {
 		const struct inode_id id = {w->at.dot.inc, w->at.dot.op};
-		size_t len = names_further(wanted, id, try, other);
-		e = local_make(c->k.view, &em, dir, (struct bytes){other, len}, &what, &made);
+
+		at.name = (struct bytes){other, names_further(wanted, id, try, other)};
+		e = local_make(c->k.view, &em, at.parent, at.name, &what, &made);
 	}
+	if (!e)
+		e = pin_as_conflict(c->k.view, &em, &at);
 	enum err e2 = outbox_end(c->k.outbox);
 	return e ? e : e2;
 }

@@ -207,21 +207,6 @@ static enum err create(struct view *v, const struct emitter *emitter,
 	return local_make(v, emitter, at->parent, at->name, &what, ret);
 }
 
-/* Write a name again as a pin, which is listed as a conflict until somebody resolves it. */
-static enum err mark_as_conflict(struct view *v, const struct emitter *emitter,
-				 const struct place *at)
-{
-	struct shown s;
-	const enum err e = view_lookup(v, at->parent, at->name, &s);
-
-	if (e)
-		return e;
-	struct op op = pin_begin(v, emitter);
-
-	pin_put(&op, s.n, s.id, at, NULL, true);
-	return pin_ok(&op) ? ERR_OK : op.bad;
-}
-
 static enum err write_beside(const struct salvage *s, const struct emitter *emitter,
 			     const struct rescue_entry *entry, const struct place *own,
 			     struct inode_id *ret)
@@ -241,7 +226,7 @@ static enum err write_beside(const struct salvage *s, const struct emitter *emit
 	if (e != ERR_NOENT)
 		return e;
 	e = create(s->view, emitter, entry, &at, ret);
-	return e ? e : mark_as_conflict(s->view, emitter, &at);
+	return e ? e : pin_as_conflict(s->view, emitter, &at);
 }
 
 enum err salvage_write(const struct salvage *s, const struct emitter *emitter,

@@ -283,7 +283,48 @@ def quarantine_advice(make):
     same(a, b)
     return_with_file(a, b, "retire", "third")
     text = a.run("status", code=None)
-    assert "while it was retired" in text and "peerfs conflicts" in text, text
+    assert "was retired before the admin" in text and "peerfs conflicts" in text, text
+    text = " ".join(a.run("conflicts").split())
+    assert "may have no copy" in text and "peerfs conflicts" not in text, text
+
+
+def open_files_of_a_revoked_device(make):
+    """Writes to files that a revocation took away become copies, which are listed as conflicts."""
+    a, b = pair(make)
+    c = make("gamma")
+    c.join(a.invite())
+    same(a, b, c)
+    eventually(lambda: b.connected() == 2, what="the connections")
+    a.run("pause")
+    os.mkdir(c.path("d"))
+    for name in ("log", "d/log"):
+        write(c.path(name), b"base,")
+    same(b, c)
+    halt(c)
+    a.run("revoke", "gamma", "--force")
+    with open(b.path("log"), "ab", buffering=0) as top, \
+            open(b.path("d/log"), "ab", buffering=0) as below:
+        a.run("resume")
+        eventually(lambda: not os.listdir(b.dir), what="the rebuild")
+        top.write(b"top")
+        below.write(b"below")
+    eventually(lambda: len(os.listdir(a.dir)) == 2, what="the copies")
+    copies = sorted(same(a, b))
+    assert contents(a, "log (conflict beta ") == [b"base,top"]
+    assert contents(a, "removed directory - log (conflict beta ") == [b"base,below"]
+    for device in (a, b):
+        text = " ".join(device.run("conflicts").split())
+        assert all(name in text for name in copies) and device.status()["conflicts"] == 2, text
+    eventually(lambda: "lost write access before" in " ".join(b.run("conflicts").split()),
+               what="the quarantine")
+    eventually(lambda: a.status()["set_aside"], what="the quarantine on the admin")
+    a.run("accept", "gamma")
+    eventually(lambda: os.path.exists(b.path("log")), what="the accepted files")
+    assert b.status()["conflicts"] == 2
+    b.run("resolve", b.path("log"), "--keep", "mine")
+    assert read(b.path("log")) == b"base,top"
+    b.run("resolve", b.path(copies[1]), "--keep", "both")
+    assert b.run("conflicts") == "no conflicts\n" and read(b.path(copies[1])) == b"base,below"
 
 
 def rejection_lasts(make):
@@ -458,6 +499,23 @@ def restored_copy(make):
 def restored_in_place(make):
     """So do edits whose bundles have numbers that the checkpoint has for others."""
     restored(make, in_place=True)
+
+
+def conflict_with_itself(make):
+    """A conflict between a device's edits before and after a restore blames no other device."""
+    a, b = pair(make)
+    write(b.path("f"), b"base")
+    same(a, b)
+    back_up(b)
+    write(b.path("f"), b"before")
+    same(a, b)
+    restore(b, in_place=False)
+    write(b.path("f"), b"after")
+    stored(b)
+    b.run("resume")
+    eventually(lambda: b.status()["conflicts"], what="the conflict")
+    text = b.run("conflicts")
+    assert "restore from a backup" in text and "different devices" not in text, text
 
 
 def open_file(make):
