@@ -165,12 +165,22 @@ static enum err run_stages(struct host *h, struct host_erase *state)
 	return ERR_AGAIN;
 }
 
+/* Make sure that hosterase_stepped() is called when the next attempt is due.  Under the lock. */
+static void schedule_attempt(struct host *h)
+{
+	if (h->journal.stopping)
+		return;
+	h->care.usec = MIN(h->care.usec, h->erase.retry_usec); /* hostcare_look() runs a step */
+	host_schedule_tick(h, h->erase.retry_usec);
+}
+
 static void job(void *host)
 {
 	struct host *h = host;
 
 	host_lock(h);
 	struct host_erase state = h->erase;
+	const uint64_t due_usec = state.retry_usec;
 
 	host_unlock(h);
 	const enum err e = run_stages(h, &state);
@@ -185,10 +195,22 @@ static void job(void *host)
 									     : RETRY_USEC);
 	state.is_queued = false;
 	host_lock(h);
+	if (h->erase.retry_usec != due_usec) { /* hosterase_retry() was called meanwhile */
+		state.retry_usec = h->erase.retry_usec;
+		state.error = ERR_OK;
+	}
 	h->erase = state;
-	if (!h->journal.stopping) { /* hostcare_look() runs a step */
-		h->care.usec = MIN(h->care.usec, state.retry_usec);
-		host_schedule_tick(h, state.retry_usec);
+	schedule_attempt(h);
+	host_unlock(h);
+}
+
+void hosterase_retry(struct host *h)
+{
+	host_lock(h);
+	if (!h->dead && node_purge_files_due(h->node)) {
+		h->erase.retry_usec = clock_usec();
+		h->erase.error = ERR_OK;
+		schedule_attempt(h);
 	}
 	host_unlock(h);
 }

@@ -26,6 +26,9 @@ struct hosterase_status hosterase_status(const struct host *h);
  * time by which another step is needed, or UINT64_MAX. */
 uint64_t hosterase_stepped(struct host *h, uint64_t now_usec);
 
+/* Repeat a failed stage at once, and forget its error.  Call it without the folder lock. */
+void hosterase_retry(struct host *h);
+
 /* Compact the index if that halves it.  Call it without the folder lock. */
 enum err hosterase_shrink_index(struct host *h) MUST_USE;
 

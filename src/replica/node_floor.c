@@ -20,6 +20,7 @@
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
 #include "replica/tree/history_pages.h"
+#include "replica/tree/notes.h"
 
 #define PAGE_HASH_LEN 16
 
@@ -221,7 +222,9 @@ enum err node_floor_write_history_start(struct node *n, int64_t start_ms)
 	uint8_t page[START_LEN] = {START_FORMAT};
 
 	bytes_put_u64(page + 1, (uint64_t)start_ms);
-	return node_floor_write_history(n, BYTES_OF(page));
+	const enum err e = node_floor_write_history(n, BYTES_OF(page));
+
+	return e ? e : notes_set_stated_start(n->kv, start_ms);
 }
 
 /* Import the rows of a page, or set *start_ms if it states the start of the history.  A helper
@@ -247,9 +250,11 @@ static enum err import_page(struct node *n, struct bytes sealed, int64_t *start_
 
 enum err node_floor_replay_history(struct node *n, struct bytes sealed, uint64_t at)
 {
-	int64_t start_ms; /* J_BACKFILL has its effect */
-	const enum err e = import_page(n, sealed, &start_ms);
+	int64_t start_ms = -1; /* J_BACKFILL has its effect on the gap */
+	enum err e = import_page(n, sealed, &start_ms);
 
+	if (!e && start_ms >= 0)
+		e = notes_set_stated_start(n->kv, start_ms);
 	if (e)
 		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
 	return note_page(n, sealed, at);

@@ -125,9 +125,12 @@ static enum exits fail_revived(char *take_revived, const char *path)
 static void print_result(const json_t *result, const char *path)
 {
 	const bool exists = field_flag(result, "exists");
+	const char *done = field_number(result, "unknown_before_ms")
+				   ? "purged on all devices, as far as this device's history goes"
+				   : "purged on all devices";
 
 	output_say("%s%s is %s:", exists ? "the history of " : "", path,
-		   is_done(result) ? "purged on all devices" : "not purged everywhere yet");
+		   is_done(result) ? done : "not purged everywhere yet");
 	show_purge_devices(result);
 	problem_print_all(json_object_get(result, "problems"));
 	if (exists)
@@ -158,6 +161,7 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 	} else {
 		print_result(result, path);
 	}
+	show_purge_unknown_history(result);
 	if (revived)
 		return fail_revived(revived, path);
 	return x ? client_fail(x,
@@ -174,6 +178,7 @@ static enum exits confirm_and_start(json_t *plan, const char *path)
 
 	if (!output_is_json())
 		show_purge_plan(plan);
+	show_purge_unknown_history(plan);
 	if (output_is_json() || !confirm_is_possible())
 		return client_fail(EXIT_USAGE,
 				   "nothing was purged, because a purge cannot be undone "
@@ -200,22 +205,25 @@ static enum exits show_dry_run(json_t *plan, const char *path)
 		show_purge_devices(plan);
 		show_purge_revived(plan);
 	}
+	show_purge_unknown_history(plan);
 	return EXIT_DONE;
 }
 
 static enum exits refuse_empty(const json_t *plan, const char *path)
 {
+	const char *why = "no such file, now or in this device's history. To list what was removed "
+			  "from a directory, run: peerfs versions DIR";
+
 	if (field_flag(plan, "exists"))
-		return client_fail(
-			EXIT_NO_SUCH,
-			"cannot purge %s: this device has no history of it. Current "
-			"contents are never purged, so delete or replace the file first.",
-			path);
-	return client_fail(
-		EXIT_NO_SUCH,
-		"cannot purge %s: no such file, now or in this device's history. To list "
-		"what was removed from a directory, run: peerfs versions DIR",
-		path);
+		why = field_number(plan, "unknown_before_ms")
+			      ? "this device has no history of it, and current contents are never "
+				"purged."
+			      : "this device has no history of it. Current contents are never "
+				"purged, so delete or replace the file first.";
+	const enum exits x = client_fail(EXIT_NO_SUCH, "cannot purge %s: %s", path, why);
+
+	show_purge_unknown_history(plan);
+	return x;
 }
 
 static enum exits run_plan(const struct purge_options *options, json_t *plan, const char *path,

@@ -81,6 +81,19 @@ void show_purge_revived(const json_t *plan)
 	free(path);
 }
 
+void show_purge_unknown_history(const json_t *plan)
+{
+	const uint64_t before_ms = field_number(plan, "unknown_before_ms");
+
+	if (before_ms)
+		output_warn("this device's history is complete only since %s. Other members may "
+			    "still have versions that were deleted or replaced before then, and a "
+			    "purge from here can miss those. To check, run peerfs versions there. "
+			    "Then purge on an admin that lists the version, or drop all history on "
+			    "each other member with: peerfs gc %s --older-than 0",
+			    wording_time(before_ms).text, output_quote(field_text(plan, "folder")));
+}
+
 static void print_file(const json_t *file)
 {
 	const uint64_t versions = field_number(file, "versions");

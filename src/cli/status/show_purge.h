@@ -16,6 +16,8 @@ char *show_purge_path(const json_t *plan, const json_t *file);
 char *show_purge_revived_path(const json_t *plan);
 /* Print a sentence about that file, if there is one. */
 void show_purge_revived(const json_t *plan);
+/* Warn if other members may have older versions than a plan could find, and name the remedy. */
+void show_purge_unknown_history(const json_t *plan);
 
 /* The following functions take an object with the keys "purge" and "checkpoints". */
 

@@ -8,6 +8,7 @@
 #include "daemon/rpc/purge_status.h"
 #include "daemon/rpc/recall.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosterase.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_purge.h"
@@ -53,6 +54,18 @@ static bool was_asked(const struct job *job)
 
 	host_unlock(h);
 	return was;
+}
+
+/* Return the time before which another member may have history that a plan cannot find, or 0. */
+static int64_t unknown_before_ms(struct host *h)
+{
+	const int64_t start_ms = hosthistory_start_ms(h);
+
+	host_lock(h);
+	const int64_t before_ms = node_purge_unknown_before_ms(host_node(h), start_ms);
+
+	host_unlock(h);
+	return before_ms;
 }
 
 static enum err make_plan(struct job *job, bool finds_sharers)
@@ -311,7 +324,9 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	(void)json_object_set_new(*ret, "requested", json_boolean(was_asked(job)));
 	(void)json_object_set_new(*ret, "mount", json_stringn(request->path, job->mount_len));
 	tell_put(*ret, "path", request->path);
+	(void)json_object_set_new(*ret, "unknown_before_ms", json_integer(unknown_before_ms(h)));
 	add_state(job->folder, *ret);
+	hosterase_retry(h);
 	return EXIT_DONE;
 }
 

@@ -10,6 +10,7 @@
  *      TABLE_NOTE, 'u', inode -> last opened i64
  *      TABLE_NOTE, 's', the root -> last scrubbed i64, name up to which the next scrub has come
  *      TABLE_NOTE, 'h', the root -> start of the history i64, retention time i64
+ *      TABLE_NOTE, 'j', the root -> start of the history according to the journal i64
  */
 #include "replica/tree/notes.h"
 #include "base/rd.h"
@@ -17,7 +18,7 @@
 #include "replica/db/schema.h"
 
 #define NOTE_KEY 18
-enum { TIMES = 'a', ROOM = 'r', USED = 'u', SCRUB = 's', HISTORY = 'h' };
+enum { TIMES = 'a', ROOM = 'r', USED = 'u', SCRUB = 's', HISTORY = 'h', STATED_START = 'j' };
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): it is written through w */
 static struct bytes key_of(uint8_t key[NOTE_KEY], uint8_t kind, struct inode_id i)
@@ -144,6 +145,28 @@ enum err notes_set_history(struct kv *kv, const struct notes_history *h)
 	wr_u64(&w, (uint64_t)h->start_ms);
 	wr_u64(&w, (uint64_t)h->keep_ms);
 	return kv_put(kv, key_of(key, HISTORY, INODE_ROOT), wr_view(&w));
+}
+
+enum err notes_stated_start(struct kv *kv, int64_t *ret_ms)
+{
+	uint8_t key[NOTE_KEY];
+	struct bytes value;
+	const enum err e = kv_get(kv, key_of(key, STATED_START, INODE_ROOT), &value);
+
+	if (e)
+		return e;
+	struct rd r = rd_of(value);
+
+	*ret_ms = (int64_t)rd_u64(&r);
+	return ERR_OK;
+}
+
+enum err notes_set_stated_start(struct kv *kv, int64_t start_ms)
+{
+	uint8_t key[NOTE_KEY], value[sizeof(uint64_t)];
+
+	bytes_put_u64(value, (uint64_t)start_ms);
+	return kv_put(kv, key_of(key, STATED_START, INODE_ROOT), BYTES_OF(value));
 }
 
 /* ---- room ---- */

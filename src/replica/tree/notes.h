@@ -48,6 +48,9 @@ struct notes_history { /* of the folder: see folder/hosthistory.h */
 };
 enum err notes_history(struct kv *kv, struct notes_history *ret) MUST_USE; /* ERR_NOENT */
 enum err notes_set_history(struct kv *kv, const struct notes_history *h) MUST_USE;
+/* The start of the history as the journal last stated it.  A new index gets this note back. */
+enum err notes_stated_start(struct kv *kv, int64_t *ret_ms) MUST_USE; /* ERR_NOENT */
+enum err notes_set_stated_start(struct kv *kv, int64_t start_ms) MUST_USE;
 
 struct notes_file { /* as it is now, in bytes */
 	struct inode_id inode;

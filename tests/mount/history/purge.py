@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """peerfs purge erases the history of a path on every member, and nothing else."""
 
+import contextlib
 import ctypes
 import itertools
 import json
@@ -8,6 +9,7 @@ import os
 import random
 import shutil
 import signal
+import subprocess
 
 import pytest
 
@@ -476,6 +478,79 @@ def an_earlier_purge_does_not_cover_a_new_file(make):
     os.unlink(a.path("file"))
     a.run("gc", "docs", "--older-than", "0")
     purge(a, "file", "--yes", code=10)
+
+
+@helper
+def check_warning(text):
+    text = " ".join(text.split())
+    assert "Other members may still have versions" in text, text
+    assert "purge on an admin that lists" in text and "gc docs --older-than 0" in text, text
+
+
+@pytest.mark.slow(30)
+def warns_if_other_members_may_have_more_history(make):
+    a, b = pair(make)
+    for name in "removed", "replaced":
+        save(a, name, b"secret")
+    same(a, b)
+    os.unlink(a.path("removed"))
+    save(a, "replaced", b"clean")
+    same(a, b)
+    a.run("purge", a.path("removed"), "--dry-run")
+    assert not a.error, a.error
+    a.run("gc", "docs", "--older-than", "0")
+    for name in "removed", "replaced":
+        a.run("purge", a.path(name), "--yes", code=10)
+        check_warning(a.error)
+        assert "replace the file first" not in a.error, a.error
+
+    save(a, "removed", b"x")
+    os.unlink(a.path("removed"))
+    terminal = Terminal(a, "purge", a.path("removed"))
+    terminal.expect("Other members may still have versions")
+    terminal.expect("[y/N]")
+    terminal.type("y\n")
+    assert "as far as this device's history goes" in terminal.finish(0)
+    assert purge(a, "removed")["unknown_before_ms"]
+    check_warning(a.error)
+    assert versions(b, "removed") == [6]
+
+    a.stop()
+    shutil.rmtree(os.path.join(store_of(a), "index"))
+    a.start()
+    assert purge(a, "removed")["unknown_before_ms"]
+    a.run("role", "beta", "admin")
+    eventually(lambda: b.run("purge", b.path("removed"), "--dry-run", code=None) and not b.code,
+               what="the new role")
+    assert not purge(b, "removed", "--yes")["unknown_before_ms"]
+    b.run("versions", b.path("removed"), code=10)
+
+
+@pytest.mark.slow(15)
+def retries_at_once_after_a_full_disk(make):
+    a = make("alpha", Keeper)
+    disk = os.path.join(a.home, "disk")
+    os.mkdir(disk)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=64M", "tmpfs", disk])
+    a.configure(store=disk + "/store")
+    a.create()
+    write_bystanders(a)
+    save(a, NAME, marked(100000))
+
+    def fill_disk():
+        with open(disk + "/filler", "ab", buffering=0) as filler, contextlib.suppress(OSError):
+            while True:
+                filler.write(bytes(4096))
+        return "no space" in a.status()["purge"].get("error", "")
+
+    with open(a.path(NAME), "rb"):
+        os.unlink(a.path(NAME))
+        purge(a, NAME, "--yes", "--timeout", "0", code=None)
+        eventually(lambda: a.status()["purge"]["step"] == "file_open", what="the wait")
+        fill_disk()
+    eventually(fill_disk, what="the failure")
+    os.unlink(disk + "/filler")
+    assert purge(a, NAME, "--yes", "--timeout", "20")["done"]
 
 
 def says_so_if_an_offline_edit_brings_the_file_back(make):
