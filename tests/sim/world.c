@@ -353,6 +353,21 @@ static bool alone(const struct world *w)
 	return others == 0;
 }
 
+/* Return true if two nodes with equal vectors hold different bundles under one number.  Their log
+ * has forked, and they find out when they meet.  A node may lack the tag of a truncated bundle. */
+static bool has_unnoticed_fork(struct node *a, struct node *b)
+{
+	const struct vector *vec = node_vector(a);
+
+	for (uint32_t k = 0; vec && k < vec->count; k++) {
+		const struct bundle_tag x = node_tag(a, vec->at[k]), y = node_tag(b, vec->at[k]);
+
+		if (!bundle_tag_none(&x) && !bundle_tag_none(&y) && memcmp(&x, &y, sizeof(x)) != 0)
+			return true;
+	}
+	return false;
+}
+
 bool world_converged(struct world *w, char *why, size_t size)
 {
 	why[0] = '\0';
@@ -379,6 +394,8 @@ bool world_converged(struct world *w, char *why, size_t size)
 				 (unsigned long long)log_waiting(n->node->log));
 		else if (!vector_equal(node_vector(n->node), node_vector(w->nodes[0].node)))
 			snprintf(why, size, "node %u has not the bundles that node 0 has", k);
+		else if (has_unnoticed_fork(n->node, w->nodes[0].node))
+			(void)snprintf(why, size, "nodes 0 and %u hold different branches", k);
 		else if (!roaming_knows_all(n))
 			snprintf(why, size, "node %u has an outdated address of a member", k);
 		if (why[0])
