@@ -559,6 +559,10 @@ static void undo_move(struct revert *r, const struct alert_entry *e, struct inod
 
 	if (!is_undoable_move(r, e, &s))
 		return;
+	if (r->hooks->is_written(r->hooks->arg, s.id)) {
+		leave(r, REVERT_EDITED);
+		return;
+	}
 	const struct place from = {s.at, {s.name, s.name_len}};
 	const struct place to = {dir, name_of(&e->place)};
 
@@ -609,7 +613,8 @@ static void undo_removal(struct revert *r, const struct alert_entry *e, struct i
 	}
 	const bool exists = find_shown(r, e->inode, &s);
 
-	if (exists && !e->had_links) /* it was renamed, here or concurrently */
+	/* A file that exists and had no other links was renamed, here or concurrently. */
+	if (exists && (!e->had_links || r->hooks->is_written(r->hooks->arg, s.id)))
 		leave(r, REVERT_EDITED);
 	else if (exists ? succeeds(r, local_link(r->v, begin_write(r), s.id, dir, name))
 			: create(r, e, &o, dir))

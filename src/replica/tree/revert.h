@@ -7,6 +7,9 @@
  * matter whether other devices have collected the tombstone.  A rewritten file gets a version with
  * its old manifest.  Whatever has changed since is left alone and reported.
  *
+ * A file that is being written is left alone too, with its names.  The records of a step are
+ * published together, so all of them would wait until that file is closed (oplog/outbox.h).
+ *
  * A revert keeps no state on disk.  It skips what is already restored, so it can be run again after
  * an interruption.  Two devices that revert at once write equal files, which merge without conflict
  * copies.

@@ -170,6 +170,33 @@ static void test_every_damage_is_undone(void **state)
 	}
 }
 
+/* A file that is being written keeps its name, so the rejection is published before its close. */
+static void test_open_file_does_not_delay_a_rejection(void **state)
+{
+	struct shown shown;
+	char name[16];
+	char locked[32];
+	struct pair p;
+
+	(void)state;
+	begin_with(&p, true);
+	damage(&p.b, REWRITE_AND_RENAME, 0, MASS);
+	name_of(0, name);
+	(void)snprintf(locked, sizeof(locked), "%s.locked", name);
+	assert_int_equal(pair_lookup(&p.a, locked, &shown), ERR_OK);
+	const uint64_t file = pair_open(&p.a, shown.id, true);
+
+	assert_int_equal(pair_write(&p.a, file, 0, bytes_text("edited")), ERR_OK);
+	assert_true(reject(&p.a, &p.b)->left.count > 0);
+	pair_run(&p);
+	assert_original(&p.b, 1, FILES);
+	assert_no_alerts(&p);
+	assert_int_equal(pair_close(&p.a, file, true), ERR_OK);
+	pair_run(&p);
+	assert_file(&p.b, locked, "edited");
+	pair_fini(&p);
+}
+
 static void test_limits_and_window(void **state)
 {
 	const unsigned most = FILES * 30 / 100;
@@ -914,6 +941,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_damage_is_undone),
+		cmocka_unit_test(test_open_file_does_not_delay_a_rejection),
 		cmocka_unit_test(test_limits_and_window),
 		cmocka_unit_test(test_pending),
 		cmocka_unit_test(test_young_files),

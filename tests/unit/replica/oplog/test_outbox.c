@@ -247,6 +247,38 @@ static void test_what_waits(void **state)
 	}
 }
 
+/* An entry is not published before its directory, whose group waits for another inode. */
+static void test_an_entry_waits_for_its_directory(void **state)
+{
+	static struct cut c;
+	const struct make what = {.type = TYPE_DIR, .mode = 0755};
+	struct inode_id dir, entry;
+	struct held h;
+
+	(void)state;
+	held_init(&h);
+	publish_all(&h);
+	const struct emitter em = outbox_emitter(h.outbox);
+	struct record mode = {
+		.kind = REC_ATTR, .inode = h.inodes[0], .attr = {.field = ATTR_MODE, .mode = 0700}};
+
+	h.unsealed[0] = 1;
+	outbox_begin(h.outbox, &h.step);
+	assert_int_equal(local_make(h.view, &em, INODE_ROOT, bytes_text("x"), &what, &dir), ERR_OK);
+	assert_int_equal(em.emit(em.arg, &mode), ERR_OK);
+	assert_int_equal(outbox_end(h.outbox), ERR_OK);
+	outbox_begin(h.outbox, &h.step);
+	assert_int_equal(local_make(h.view, &em, dir, bytes_text("y"), &what, &entry), ERR_OK);
+	assert_int_equal(outbox_end(h.outbox), ERR_OK);
+	step_over(&h);
+	assert_false(publish(&h, &c));
+	h.unsealed[0] = 0;
+	outbox_stir(h.outbox);
+	publish_all(&h);
+	assert_int_equal(outbox_count(h.outbox), 0);
+	held_fini(&h);
+}
+
 /* An inode with unsealed content holds back itself and what shares an operation with it, and
  * nothing else. */
 static void test_others_do_not_wait(void **state)
@@ -747,6 +779,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_what_waits),
+		cmocka_unit_test(test_an_entry_waits_for_its_directory),
 		cmocka_unit_test(test_others_do_not_wait),
 		cmocka_unit_test(test_behind_thousands),
 		cmocka_unit_test(test_a_copy_waits_for_its_origin),
