@@ -843,6 +843,42 @@ static void check_history(struct simnode *n)
 			check_version(n, s, &s->b->records[k]);
 }
 
+static bool is_in_purged_version(struct world *w, const struct block *block)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
+			const struct block_list *list = blocks_of(w, contents_of(x));
+
+			for (uint32_t k = 0; k < list->count; k++)
+				if (list->at[k] == block && purging_concerns(w, x))
+					return true;
+		}
+	}
+	return false;
+}
+
+/* A purge does not wait for a manifest node that no member has; see peerfs-semantics(7).  Excuse
+ * the purged blocks that a version with such a node has just lost.  Call this after the checks, so
+ * that the readable versions which share those blocks are judged. */
+static void excuse_purged(struct simnode *n)
+{
+	struct world *w = n->w;
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
+			const struct block_list *list = blocks_of(w, contents_of(x));
+
+			for (uint32_t k = 0; k < list->count; k++)
+				list->at[k]->excused |= was_just_lost(w, list->at[k]) &&
+							lacks_manifest_node(n, list) &&
+							is_in_purged_version(w, list->at[k]);
+		}
+	}
+}
+
 /* ---- steps ---- */
 
 static bool shows_block(struct simnode *n, const struct block *block)
@@ -992,4 +1028,6 @@ void needed_step(struct simnode *n)
 	check_history(n);
 	for (uint32_t k = 0; k < w->count && (n->role != ROLE_HELPER || n->has_kept); k++)
 		needed_check(&w->nodes[k]);
+	if (w->purged.len)
+		excuse_purged(n);
 }
