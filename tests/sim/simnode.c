@@ -715,6 +715,7 @@ void simnode_restore(struct simnode *n, bool files, uint64_t len)
 	n->snap = old.snap;
 	n->order.count = 0;
 	n->stale = n->restored = n->was_restored = true;
+	n->left = false; /* only members make images; it stays one unless others heard it leave */
 	oracle_restored(n);
 	(void)world_timer_of(n, TIMER_START, len);
 	world_say(n->w, "node %u: the image is put back", n->no);
