@@ -184,6 +184,14 @@ static bool has_built_on(const struct world *w, uint32_t author, const struct se
 	return false;
 }
 
+/* Return true if a record replaces a version, or removes the conflict copy that shows it.  The
+ * removal of one of the file's own names is not enough, because the file may have others. */
+static bool is_edit_of(const struct record *x, const struct record *version)
+{
+	return oracle_replaces(x, version) &&
+	       (x->kind == REC_CONTENT || !inode_equal(x->inode, version->inode));
+}
+
 /* Return true if a version was no longer current for its author, because of an edit that was then
  * quarantined.  Both must still be in quarantine, from where they can be accepted. */
 static bool is_under_quarantined_edit(const struct world *w, const struct seen *in,
@@ -195,8 +203,7 @@ static bool is_under_quarantined_edit(const struct world *w, const struct seen *
 		if (s->lie || !is_quarantined(w, s))
 			continue;
 		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++)
-			if (x->kind == REC_CONTENT && oracle_replaces(x, version) &&
-			    has_built_on(w, in->node, s))
+			if (is_edit_of(x, version) && has_built_on(w, in->node, s))
 				return is_quarantined(w, in);
 	}
 	return false;
