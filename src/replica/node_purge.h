@@ -16,8 +16,8 @@ struct purge_plan;
 
 /*
  * The argument of EV_PURGE.  PURGE_ASK returns ERR_REFUSED if this device is no admin,
- * ERR_MALFORMED, and ERR_TOOBIG if too many inodes wait for a purge.  The next tick writes it to
- * the journal.
+ * ERR_MALFORMED, ERR_TOOBIG if too many inodes wait for a purge, and the errors of
+ * node_purge_run_check().  The next tick writes it to the journal.
  */
 struct purge_request {
 	enum { PURGE_ASK, PURGE_COLLECT_AGAIN, PURGE_FILES_ERASED } what;

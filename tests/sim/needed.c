@@ -859,9 +859,37 @@ static bool is_in_purged_version(struct world *w, const struct block *block)
 	return false;
 }
 
-/* A purge does not wait for a manifest node that no member has; see peerfs-semantics(7).  Excuse
- * the purged blocks that a version with such a node has just lost.  Call this after the checks, so
- * that the readable versions which share those blocks are judged. */
+void needed_check_purge(struct simnode *n, struct inode_id inode)
+{
+	struct view *v = node_view(n->node);
+	struct view_attr attr;
+
+	if (!view_is_shown(v, inode) || view_stat(v, inode, &attr) || !attr.content.len)
+		return;
+	const struct device_id author = node_author_device(n->node, attr.version.inc);
+	const struct block_list *list = blocks_of(n->w, attr.content);
+
+	/* An admin may rely on a promise that a keeper has broken. */
+	if (node_role(n->node, &author) != ROLE_NONE || plan_has(n->w->p, ITEM_KEEP, ITEM_KEEP))
+		return;
+	for (uint32_t k = 0; k < list->count; k++) {
+		const struct block *block = list->at[k];
+		struct step_key key;
+		struct bytes plain;
+
+		step_key_init(&key, TABLE_NODE);
+		step_key_raw(&key, block->name.b, HASH_LEN);
+		if (block->plain && !blocks_has_copy(n, block) &&
+		    kv_get(n->kv, step_key_view(&key), &plain) == ERR_NOENT)
+			world_fail(n->w, "node %u: purges a file whose manifest no member has",
+				   n->no);
+	}
+}
+
+/* A purge that has begun does not wait for a manifest node that no member has; see
+ * peerfs-semantics(7).  needed_check_purge() fails if it should not have begun.  Excuse the purged
+ * blocks that a version with such a node has just lost.  Call this after the checks, so that the
+ * readable versions which share those blocks are judged. */
 static void excuse_purged(struct simnode *n)
 {
 	struct world *w = n->w;

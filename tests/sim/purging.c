@@ -2,6 +2,7 @@
 /* purging.c - see purging.h */
 #include "purging.h"
 #include "compacting.h"
+#include "needed.h"
 #include "oracle_impl.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
@@ -86,11 +87,13 @@ static bool purge(struct simnode *n, struct inode_id inode)
 	wr_fini(&list);
 	world_say(n->w, "node %u: purges %s %llx.%llu: %s", n->no, is_deleted ? "deleted" : "live",
 		  (unsigned long long)inode.inc, (unsigned long long)inode.op, err_text(e));
-	if (e && e != ERR_REFUSED && e != ERR_NOSPC && e != ERR_VERSION)
+	if (e && e != ERR_REFUSED && e != ERR_NOSPC && e != ERR_VERSION && e != ERR_UNREACHABLE)
 		world_fail(n->w, "node %u: a purge says %s", n->no, err_text(e));
-	if (!e)
-		wr_raw(&n->w->purged, &inode, sizeof(inode));
-	return !e;
+	if (e)
+		return false;
+	wr_raw(&n->w->purged, &inode, sizeof(inode));
+	needed_check_purge(n, inode);
+	return true;
 }
 
 void purging_item(struct simnode *n, enum item_kind kind)

@@ -280,6 +280,39 @@ def refuses_what_it_cannot_do(make):
     a.run("purge", a.path("never"), "--yes", code=10)
 
 
+@pytest.mark.parametrize("remedy", ["invite", "delete", "replace"])
+def refuses_to_damage_an_edit_of_a_retired_device(make, remedy):
+    a, b = pair(make)
+    save(b, "file", b"first")
+    old = save(b, "file", random.randbytes(12 << 20))
+    with open(b.path("file"), "ab") as file:
+        file.write(b"edit")
+    eventually(lambda: os.path.exists(a.path("file")) and os.path.getsize(a.path("file")) > len(old),
+               what="the edit on alpha")
+    b.stop()
+    a.run("retire", "beta", "docs")
+    for option in "--dry-run", "--yes":
+        a.run("purge", a.path("file"), option, code=6)
+        assert 'could damage "file"' in a.error and "Then purge again" in a.error, a.error
+    assert "purge" not in a.status() and len(old) in versions(a, "file")
+
+    if remedy == "invite":
+        b.start()
+        b.run("join", a.invite())
+        eventually(lambda: read(a.path("file")), what="the contents")
+    elif remedy == "delete":
+        os.unlink(a.path("file"))
+    else:
+        save(a, "file", b"new")
+        (copy,) = set(os.listdir(a.dir)) - {"file"}
+        a.run("purge", a.path("file"), "--yes", code=6)
+        assert copy in a.error, a.error
+        os.unlink(a.path(copy))
+    purge(a, "file", "--yes")
+    if remedy != "delete":
+        assert read(a.path("file")) == (b"new" if remedy == "replace" else old + b"edit")
+
+
 @pytest.mark.slow(20)
 def names_an_absent_member_and_continues_after_a_restart(make):
     a, b = pair(make)

@@ -216,6 +216,53 @@ static void test_the_owner_can_have_the_collection_repeated(void **state)
 	assert_int_equal(node_purge_files_due(p.a.node), due);
 }
 
+static enum err purge_earlier_versions(struct inode_id file)
+{
+	auto_wr list = {0};
+
+	purge_list_put(&list, &(struct purge_entry){file, 1, 0});
+	struct purge_request request = {.what = PURGE_ASK, .list = wr_view(&list)};
+
+	return pair_step(&p.a, &(struct event){.kind = EV_PURGE, .purge = &request});
+}
+
+/* B edits a large file, and leaves before A has fetched the manifest node. */
+static struct inode_id write_unread_edit(void)
+{
+	static uint8_t contents[200 * PAIR_CHUNK];
+
+	for (size_t k = 0; k < sizeof(contents); k++)
+		contents[k] = (uint8_t)(1 + k / PAIR_CHUNK);
+	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
+	pair_link(&p);
+	const struct inode_id file = pair_put(&p.b, "f", BYTES_OF(contents));
+
+	pass(2);
+	pair_edit(&p.b, "f", bytes_text("edit"));
+	pass(2);
+	pair_unlink(&p);
+	return file;
+}
+
+static void test_an_unread_edit_of_an_absent_member_is_no_obstacle(void **state)
+{
+	(void)state;
+	OK(purge_earlier_versions(write_unread_edit()));
+}
+
+static void test_an_unread_edit_of_a_former_member_refuses_the_purge(void **state)
+{
+	const struct inode_id file = write_unread_edit();
+
+	(void)state;
+	admit(MEMBER_RETIRE);
+	pass(2);
+	assert_int_equal(purge_earlier_versions(file), ERR_UNREACHABLE);
+	assert_int_equal(node_purge_pending(p.a.node).len, 0);
+	OK(pair_unlink_name(&p.a, "f"));
+	OK(purge_earlier_versions(file));
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, tear_down)
 
 int main(void)
@@ -225,6 +272,8 @@ int main(void)
 		TEST(test_the_base_moves_before_the_files_are_erased),
 		TEST(test_a_later_base_has_the_other_branch),
 		TEST(test_the_owner_can_have_the_collection_repeated),
+		TEST(test_an_unread_edit_of_an_absent_member_is_no_obstacle),
+		TEST(test_an_unread_edit_of_a_former_member_refuses_the_purge),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
