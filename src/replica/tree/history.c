@@ -192,6 +192,23 @@ void history_take_bundle(struct view *v, const struct history_version *imported)
 	rows_flush(v);
 }
 
+/* A device may have applied both a version and its end before it loaded a base that has skipped
+ * them.  Unless its row says so, the next export takes the version for rejected and omits it. */
+void history_take_skip(struct view *v, const struct history_version *imported)
+{
+	const struct rkey k = key_version(ROW_VERSION, imported->inode, &imported->h.o);
+	auto_past own = {0};
+
+	if (!history_is_skipped(imported) || !history_is_lost(v, imported->h.o.dot) ||
+	    !rows_get(v, &k, &own.raw) || !history_read_version(v, &k, wr_view(&own.raw), &own) ||
+	    history_is_skipped(&own) || !history_is_lost(v, own.ender))
+		return;
+	history_end_as_skipped(&own);
+	history_note_import(v, own.h.o.t);
+	history_put_version(v, &own, &(struct history_sink){store, v});
+	rows_flush(v);
+}
+
 /* A version may have been imported as ended before its own record came. */
 static void drop_imported(struct view *v, struct inode_id file, const struct origin *version)
 {

@@ -151,6 +151,9 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 			 struct origin ret[HISTORY_FOLLOWS_MAX]);
 /* Let the row of a version name the bundle that an imported row for the same version names. */
 void history_take_bundle(struct view *v, const struct history_version *imported);
+/* Mark a stored version as skipped if the imported one is, and the tree has neither its record nor
+ * the record that ended it. */
+void history_take_skip(struct view *v, const struct history_version *imported);
 /* Return true if the tree lacks a record, although the history may still have its rows.  It was
  * quarantined, or was lost when this device loaded a checkpoint. */
 bool history_is_lost(struct view *v, struct dot record);

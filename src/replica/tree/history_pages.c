@@ -437,8 +437,10 @@ static void add_row(struct view *v, const struct rkey *key, struct bytes value)
 		key->b[1] == ROW_VERSION && history_read_version(v, key, value, &version);
 
 	if (rows_has(v, key)) {
-		if (is_version)
+		if (is_version) {
 			history_take_bundle(v, &version);
+			history_take_skip(v, &version);
+		}
 		return;
 	}
 	if (is_version)
