@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* fuzz_store.c - what stands on disk: frames, WORK entries, pieces, local.db */
+/* fuzz_store.c - formats on disk: frames, WORK entries, blocks, local.db */
 #include "codec/pack_table.h"
 #include "recode.h"
 #include "replica/content/work.h"

@@ -4,7 +4,7 @@
  *
  * What to type to see a failing seed again is printed.  --twice runs each seed twice and compares
  * the traces; --shrink makes a failing one short (shrink.c); --script runs what was printed then,
- * or FILE under so many seeds.  With --vary, each seed runs a variation of the script (vary.h).
+ * or FILE once for each seed.  With --vary, each seed runs a variation of the script (vary.h).
  * --unsynced lets bundles leave before they are synced; --roles lets admins change roles, remove
  * and retire; --forks lets liars fork their logs; --mixed: which of these the seed says.  --seconds
  * N stops after so much time, whatever is left.  --long FILE is for days: all kinds of worlds,

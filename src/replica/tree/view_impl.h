@@ -92,7 +92,7 @@ struct inode_row {
 	int64_t mtime_ns;
 	uint64_t listed; /* the batch that ROW_LISTED has it in; 0: none */
 	bool tidied; /* heads of it were forgotten while it had a name */
-	struct dot quoted; /* of the head that a promotion has made; zero if there is none */
+	struct dot quoted; /* the first version of a promoted conflict copy, or zero */
 	uint32_t heads_count, gone_count, discards_count;
 	struct head *heads; /* stamp falling */
 	struct origin *gone; /* versions dropped or promoted away, which no head has seen */
