@@ -287,7 +287,8 @@ def refuses_to_damage_an_edit_of_a_retired_device(make, remedy):
     old = save(b, "file", random.randbytes(12 << 20))
     with open(b.path("file"), "ab") as file:
         file.write(b"edit")
-    eventually(lambda: os.path.exists(a.path("file")) and os.path.getsize(a.path("file")) > len(old),
+    path = a.path("file")
+    eventually(lambda: os.path.exists(path) and os.path.getsize(path) > len(old),
                what="the edit on alpha")
     b.stop()
     a.run("retire", "beta", "docs")
