@@ -21,6 +21,7 @@
 #include "codec/hlc.h"
 #include "replica/node_impl.h"
 #include "replica/node_manifest.h"
+#include "replica/node_purge.h"
 #include "replica/node_thin.h"
 #include "replica/tree/alerts.h"
 #include <stdlib.h>
@@ -529,6 +530,7 @@ static enum err begin_job(struct node *n)
 		.horizon = vector_ref(log_applied(n->log)),
 		.today_ms = n->step.clock_is_behind ? EXPIRY_DATE_UNKNOWN : n->step.wall_ms,
 		.dry_run = job->request.dry_run,
+		.is_purging = node_purge_is_collecting(n),
 		.reclaim_bytes = job->request.reclaim_bytes,
 		.arg = n,
 		.current = n->collect->hooks.current,
@@ -588,6 +590,7 @@ static void end_job(struct node *n, bool complete)
 	struct job *job = &c->job;
 	const struct collect_listener listener = job->listener;
 	const enum job_kind kind = job->kind;
+	const bool delays_purge = job->result.delays_purge; /* on helpers too */
 
 	if (kind == JOB_REQUEST) {
 		set_outcome(&c->answer, job, n->step.wall_ms);
@@ -621,7 +624,7 @@ static void end_job(struct node *n, bool complete)
 	free_job(job);
 	schedule_expiry(n);
 	if (kind == JOB_LISTING)
-		listener.done(listener.arg, complete);
+		listener.done(listener.arg, complete && !delays_purge);
 }
 
 /* Add the totals of the round to those of the job, and free it. */
@@ -665,7 +668,7 @@ static enum err end_round(struct node *n)
 
 	take_result(n);
 	/* An expired version that stays keeps its blocks on helpers, even if none is here. */
-	const bool needs_nodes = job->result.bytes[COLLECT_UNREAD] ||
+	const bool needs_nodes = job->result.bytes[COLLECT_UNREAD] || job->result.delays_purge ||
 				 (job->result.has_predecessors && job->wants_count);
 
 	/* Somebody who needs space does not wait for the network.  A later round fetches. */
@@ -840,6 +843,7 @@ static void fill_report(const struct node_collect *c, const struct outcome *outc
 				       .productive_rounds = c->productive_rounds,
 				       .freed_bytes = c->freed_bytes + freeing,
 				       .ended_ms = outcome->ended_ms,
+				       .rested_usec = c->rested_usec,
 				       .skipped = outcome->skipped};
 }
 

@@ -20,6 +20,7 @@ struct collect_report {
 	uint64_t productive_rounds; /* those that freed a block or deleted a version */
 	uint64_t freed_bytes; /* since the start */
 	int64_t ended_ms; /* the folder's time when the last round ended; 0: none has */
+	uint64_t rested_usec; /* a round before this time would take too much of the processor */
 	bool skipped; /* the last request was not served, because the tree must be rebuilt */
 };
 

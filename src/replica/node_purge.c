@@ -360,6 +360,14 @@ bool node_purge_drops_history(const struct node *n)
 	return n->purge->saved_missed;
 }
 
+bool node_purge_is_collecting(const struct node *n)
+{
+	struct purge_status status;
+
+	node_purge_status(n, &status);
+	return status.phase != PURGE_IDLE && status.phase != PURGE_ERASING_FILES;
+}
+
 enum err node_purge_adopted(struct node *n, const struct checkpoint *c)
 {
 	n->purge->announced = c->head.purged;

@@ -16,8 +16,8 @@ struct purge_plan;
 
 /*
  * The argument of EV_PURGE.  PURGE_ASK returns ERR_REFUSED if this device is no admin,
- * ERR_MALFORMED, ERR_TOOBIG if too many inodes wait for a purge, and the errors of
- * node_purge_run_check().  The next tick writes it to the journal.
+ * ERR_MALFORMED, and ERR_TOOBIG if too many inodes wait for a purge.  The next tick writes it to
+ * the journal.
  */
 struct purge_request {
 	enum { PURGE_ASK, PURGE_COLLECT_AGAIN, PURGE_FILES_ERASED } what;
@@ -85,6 +85,8 @@ uint64_t node_purge_erased(const struct node *n);
 bool node_purge_is_ready(const struct node *n);
 /* Return true while history_pages_export() leaves out everything, because a purge was missed. */
 bool node_purge_drops_history(const struct node *n);
+/* Return true from the adoption of a purge until this device has dropped its blocks. */
+bool node_purge_is_collecting(const struct node *n);
 /* Return the checkpoint up to which a purge needs the logs truncated, or 0. */
 uint64_t node_purge_floor_wanted(const struct node *n);
 

@@ -29,7 +29,6 @@
 #include "replica/node_impl.h"
 #include "replica/node_lists.h"
 #include "replica/node_purge_impl.h"
-#include "replica/tree/cells.h"
 #include "replica/tree/history_purge.h"
 
 #define RETRY_USEC UINT64_C(5000000)
@@ -224,10 +223,12 @@ static void end_collection(struct node *n)
 		retry_later(n, PURGE_COLLECTING);
 	else if (is_in_use(n, report.last.bytes[COLLECT_OPEN] > 0))
 		retry_later(n, PURGE_IN_USE);
-	else if (report.last.bytes[COLLECT_UNREAD])
+	else if (report.last.bytes[COLLECT_UNREAD] || report.last.delays_purge)
 		retry_later(n, PURGE_UNREAD);
 	else
 		node_purge_enter(n->purge, PURGE_ERASING_FILES);
+	if (n->purge->phase == PURGE_UNREAD) /* that can last for weeks */
+		n->purge->due_usec = MAX(n->purge->due_usec, report.rested_usec);
 }
 
 static bool have_members_erased(struct node *n)
@@ -293,78 +294,15 @@ static enum err advance(struct node *n)
 	return ERR_OK;
 }
 
-/* ---- current versions ---- */
-
-static enum err ignore_block(void *arg, const struct missing *block)
-{
-	(void)arg;
-	(void)block;
-	return ERR_OK;
-}
-
-/* A missing node may refer to purged chunks.  PURGE_UNREAD waits for a member that has the node,
- * but not for a former member. */
-static enum err check_shown(struct node *n, struct inode_id file)
-{
-	struct mapping_walk walk = {.show = ignore_block, .looks = UINT32_MAX};
-	struct view_attr attr;
-	struct manifest m;
-
-	if (!view_is_shown(n->view, file))
-		return ERR_OK;
-	enum err e = view_stat(n->view, file, &attr);
-
-	if (e || manifest_decode(attr.content, &m) || m.is_inline)
-		return e;
-	const struct device_id author = node_author_device(n, attr.version.inc);
-
-	if (roster_role(n->roster, &author) != ROLE_NONE)
-		return ERR_OK;
-	e = mapping_walk(n->kv, &m, &walk);
-	if (e || !walk.blind)
-		return e;
-	return keepers_count(n->keep.keepers, file, KEEPERS_HAS) ? ERR_OK : ERR_UNREACHABLE;
-}
-
-static enum err check_with_copies(struct node *n, struct inode_id file, struct inode_id *ret)
-{
-	auto_inode row = {0};
-	enum err e = check_shown(n, file);
-
-	*ret = file;
-	if (e || !cells_inode(n->view, file, &row))
-		return e ? e : n->view->bad;
-	for (uint32_t k = 0; k < row.heads_count && !e; k++) {
-		*ret = hash_copy_id(file, row.heads[k].o.dot);
-		e = check_shown(n, *ret);
-	}
-	return e;
-}
-
-enum err node_purge_run_check(struct node *n, struct bytes list, struct inode_id *ret)
-{
-	enum err e = ERR_OK;
-
-	n->view->bad = ERR_OK;
-	for (size_t k = 0; k < purge_list_count(list) && !e; k++)
-		e = check_with_copies(n, purge_list_at(list, k).inode, ret);
-	return e;
-}
-
 /* ---- events ---- */
 
 static enum err on_request(struct node *n, const struct purge_request *request)
 {
-	struct inode_id unreadable;
+	enum err e = own_role(n) == ROLE_ADMIN
+			     ? node_purge_add_request(n->purge, request, n->step.wall_ms,
+						      node_purge_now(n))
+			     : ERR_REFUSED;
 
-	if (own_role(n) != ROLE_ADMIN)
-		return ERR_REFUSED;
-	if (purge_list_check(request->list))
-		return ERR_MALFORMED;
-	enum err e = node_purge_run_check(n, request->list, &unreadable);
-
-	if (!e)
-		e = node_purge_add_request(n->purge, request, n->step.wall_ms, node_purge_now(n));
 	if (!e)
 		e = node_checkpoint_request(n);
 	return e == ERR_VERSION ? ERR_OK : e; /* it waits for an upgrade */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* node_purge_run.h - erase the history of files on every member */
+/* node_purge_run.h - erase the history of files on every member: the hooks for node_parts.c */
 #ifndef NODE_PURGE_RUN_H
 #define NODE_PURGE_RUN_H
 
@@ -10,13 +10,5 @@ enum err node_purge_run_tick(struct node *n) MUST_USE;
 enum err node_purge_run_end_step(struct node *n, const struct event *ev) MUST_USE;
 uint64_t node_purge_run_deadline(const struct node *n);
 enum err node_purge_run_on_event(struct node *n, struct event *ev) MUST_USE; /* EV_PURGE */
-
-/*
- * Check that a purge of a valid list cannot damage the current versions of its files, or their
- * conflict copies.  Returns ERR_UNREACHABLE, and the file in *ret, if a former member wrote such a
- * version, this device lacks one of its manifest nodes, and no keeper has promised it.  Other
- * errors are those of the index.
- */
-enum err node_purge_run_check(struct node *n, struct bytes list, struct inode_id *ret) MUST_USE;
 
 #endif

@@ -843,68 +843,18 @@ static void check_history(struct simnode *n)
 			check_version(n, s, &s->b->records[k]);
 }
 
-static bool is_in_purged_version(struct world *w, const struct block *block)
+void needed_check_unreadable(struct simnode *n, struct inode_id file)
 {
-	const struct oracle *o = w->oracle;
-
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
-			const struct block_list *list = blocks_of(w, contents_of(x));
-
-			for (uint32_t k = 0; k < list->count; k++)
-				if (list->at[k] == block && purging_concerns(w, x))
-					return true;
-		}
-	}
-	return false;
-}
-
-void needed_check_purge(struct simnode *n, struct inode_id inode)
-{
-	struct view *v = node_view(n->node);
 	struct view_attr attr;
 
-	if (!view_is_shown(v, inode) || view_stat(v, inode, &attr) || !attr.content.len)
-		return;
-	const struct device_id author = node_author_device(n->node, attr.version.inc);
-	const struct block_list *list = blocks_of(n->w, attr.content);
+	if (!view_stat(node_view(n->node), file, &attr)) {
+		const struct block_list *list = blocks_of(n->w, attr.content);
 
-	/* An admin may rely on a promise that a keeper has broken. */
-	if (node_role(n->node, &author) != ROLE_NONE || plan_has(n->w->p, ITEM_KEEP, ITEM_KEEP))
-		return;
-	for (uint32_t k = 0; k < list->count; k++) {
-		const struct block *block = list->at[k];
-		struct step_key key;
-		struct bytes plain;
-
-		step_key_init(&key, TABLE_NODE);
-		step_key_raw(&key, block->name.b, HASH_LEN);
-		if (block->plain && !blocks_has_copy(n, block) &&
-		    kv_get(n->kv, step_key_view(&key), &plain) == ERR_NOENT)
-			world_fail(n->w, "node %u: purges a file whose manifest no member has",
-				   n->no);
+		for (uint32_t k = 0; k < list->count; k++)
+			if (list->at[k]->plain && !blocks_has_copy(n, list->at[k]))
+				return;
 	}
-}
-
-/* A purge that has begun does not wait for a manifest node that no member has; see
- * peerfs-semantics(7).  needed_check_purge() fails if it should not have begun.  Excuse the purged
- * blocks that a version with such a node has just lost.  Call this after the checks, so that the
- * readable versions which share those blocks are judged. */
-static void excuse_purged(struct simnode *n)
-{
-	struct world *w = n->w;
-	const struct oracle *o = w->oracle;
-
-	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
-		for (const struct record *x = s->b->records; x < s->b->records + s->b->count; x++) {
-			const struct block_list *list = blocks_of(w, contents_of(x));
-
-			for (uint32_t k = 0; k < list->count; k++)
-				list->at[k]->excused |= was_just_lost(w, list->at[k]) &&
-							lacks_manifest_node(n, list) &&
-							is_in_purged_version(w, list->at[k]);
-		}
-	}
+	world_fail(n->w, "node %u: a purge waits for a file whose manifest a member has", n->no);
 }
 
 /* ---- steps ---- */
@@ -1056,6 +1006,4 @@ void needed_step(struct simnode *n)
 	check_history(n);
 	for (uint32_t k = 0; k < w->count && (n->role != ROLE_HELPER || n->has_kept); k++)
 		needed_check(&w->nodes[k]);
-	if (w->purged.len)
-		excuse_purged(n);
 }

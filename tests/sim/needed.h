@@ -41,8 +41,8 @@ void needed_converged(struct world *w);
 
 /* Check that no block of a node's files, conflict bases and open files is lost. */
 void needed_check(struct simnode *n);
-/* Check that an admin was right to accept the purge of an inode. */
-void needed_check_purge(struct simnode *n, struct inode_id inode);
+/* Check that a file which is reported as unreadable has a manifest node that no member has. */
+void needed_check_unreadable(struct simnode *n, struct inode_id file);
 int64_t needed_shortest_retention_ms(const struct world *w); /* of all members */
 /* Return true if a version may be unreadable through no fault of a collector. */
 bool needed_is_excused(struct world *w, struct bytes manifest);

@@ -5,6 +5,7 @@
 #include "needed.h"
 #include "oracle_impl.h"
 #include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_purge.h"
@@ -87,13 +88,11 @@ static bool purge(struct simnode *n, struct inode_id inode)
 	wr_fini(&list);
 	world_say(n->w, "node %u: purges %s %llx.%llu: %s", n->no, is_deleted ? "deleted" : "live",
 		  (unsigned long long)inode.inc, (unsigned long long)inode.op, err_text(e));
-	if (e && e != ERR_REFUSED && e != ERR_NOSPC && e != ERR_VERSION && e != ERR_UNREACHABLE)
+	if (e && e != ERR_REFUSED && e != ERR_NOSPC && e != ERR_VERSION)
 		world_fail(n->w, "node %u: a purge says %s", n->no, err_text(e));
-	if (e)
-		return false;
-	wr_raw(&n->w->purged, &inode, sizeof(inode));
-	needed_check_purge(n, inode);
-	return true;
+	if (!e)
+		wr_raw(&n->w->purged, &inode, sizeof(inode));
+	return !e;
 }
 
 void purging_item(struct simnode *n, enum item_kind kind)
@@ -153,19 +152,19 @@ void purging_erase(struct simnode *n)
 /* ---- the finale ---- */
 
 /* Returns false if the file stays, for example because it is kept for a conflict. */
-static bool remove_secret(struct simnode *n)
+static bool remove_file(struct simnode *n, struct inode_id file)
 {
 	struct view *v = node_view(n->node);
 	struct shown s;
 
-	for (uint32_t names = 0; names < 16 && !view_find(v, n->w->secret, &s); names++) {
+	for (uint32_t names = 0; names < 16 && !view_find(v, file, &s); names++) {
 		struct event ev = {.kind = EV_UNLINK, .name = {s.at, {s.name, s.name_len}}};
 
 		simfile_removed(n);
 		if (simnode_step(n, &ev))
 			break;
 	}
-	return !view_is_shown(v, n->w->secret);
+	return !view_is_shown(v, file);
 }
 
 static bool record_has_mark(struct world *w, const struct record *r)
@@ -244,19 +243,52 @@ static struct simnode *find_laggard(struct world *w)
 	return NULL;
 }
 
-static bool all_have_erased(struct world *w)
+/* Return a file that delays a member's purge because no member can read it, or zeros. */
+static struct inode_id find_unreadable(struct world *w)
 {
-	return !find_laggard(w);
+	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
+		struct collect_report report;
+		struct purge_status status;
+
+		if (!world_is_member(n) || !n->node)
+			continue;
+		node_purge_status(n->node, &status);
+		node_collect_report(n->node, &report);
+		if (status.phase == PURGE_UNREAD && !inode_none(report.last.unreadable_file) &&
+		    view_is_shown(node_view(w->nodes[0].node), report.last.unreadable_file))
+			return report.last.unreadable_file;
+	}
+	return (struct inode_id){0};
+}
+
+static bool has_erased_or_needs_user(struct world *w)
+{
+	return !find_laggard(w) || !inode_none(find_unreadable(w));
+}
+
+/* Remove an unreadable file, as "peerfs status" advises.  Returns false if there is none. */
+static bool give_up_unreadable(struct world *w)
+{
+	const struct inode_id file = find_unreadable(w);
+
+	if (inode_none(file))
+		return false;
+	world_say(w, "node 0: gives up %llx.%llu, which delays a purge",
+		  (unsigned long long)file.inc, (unsigned long long)file.op);
+	needed_check_unreadable(&w->nodes[0], file);
+	return remove_file(&w->nodes[0], file);
 }
 
 static void await_erasure(struct world *w, world_run_until *run_until)
 {
 	struct purge_status status = {0};
 
-	if (run_until(w, all_have_erased) || w->failed)
-		return;
+	while (run_until(w, has_erased_or_needs_user) && give_up_unreadable(w))
+		continue;
 	const struct simnode *n = find_laggard(w);
 
+	if (!n || w->failed)
+		return;
 	if (n->node)
 		node_purge_status(n->node, &status);
 	world_fail(w, "node %u: does not complete a purge; its phase is %d%s", n->no,
@@ -268,7 +300,8 @@ void purging_finale(struct world *w, world_run_until *run_until)
 	struct simnode *admin = &w->nodes[0];
 
 	await_erasure(w, run_until);
-	if (w->failed || inode_none(w->secret) || !remove_secret(admin) || !purge(admin, w->secret))
+	if (w->failed || inode_none(w->secret) || !remove_file(admin, w->secret) ||
+	    !purge(admin, w->secret))
 		return;
 	await_erasure(w, run_until);
 	/* A rejection of the removal, as a mass change, has brought the file back. */

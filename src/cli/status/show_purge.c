@@ -270,6 +270,18 @@ static void add_leftover(json_t *problems, const char *object, const char *folde
 	bucket_facts_advise_deletion(p, folder, object);
 }
 
+static void add_unreadable(json_t *problems, const json_t *file)
+{
+	json_t *p = problem_add(problems, PROBLEM_PURGE,
+				"a purge waits for %s, which no member can read",
+				output_quote(field_text(file, "path")));
+
+	problem_explain(p, "The device that wrote it has left the folder or lost it, and it may "
+			   "reuse contents of the purged files. To get the file back, invite that "
+			   "device again. To give it up, remove or replace the file. The purge "
+			   "then continues.");
+}
+
 /* Add the reason why this device cannot finish, if it has one. */
 static void add_own_obstacle(json_t *problems, const json_t *purge, const char *folder)
 {
@@ -322,6 +334,8 @@ bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char 
 	}
 	if (field_text(purge, "bucket_object")[0])
 		add_leftover(problems, field_text(purge, "bucket_object"), folder);
+	else if (json_object_get(purge, "unreadable"))
+		add_unreadable(problems, json_object_get(purge, "unreadable"));
 	else
 		add_own_obstacle(problems, purge, folder);
 	json_array_foreach(json_object_get(purge, "devices"), i, member)

@@ -12,7 +12,6 @@
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_purge.h"
-#include "replica/node_purge_run.h"
 #include "replica/retention/purge_plan.h"
 #include <inttypes.h>
 
@@ -294,32 +293,6 @@ static enum exits explain(const char *path, enum err e, struct folders_say *say)
 	return folders_failed(say, exits_of(e), "cannot purge %s: %s", path, err_text(e));
 }
 
-/* The request would be refused too, but a dry run must say so, and the user needs the name. */
-static enum exits check_current_versions(const struct job *job, struct bytes list, const char *path,
-					 struct folders_say *say)
-{
-	struct host *h = job->folder->host;
-	char name[PATHS_ENTRY_MAX] = "";
-	struct inode_id file;
-	struct shown entry;
-
-	host_lock(h);
-	const enum err e = node_purge_run_check(host_node(h), list, &file);
-
-	if (e == ERR_UNREACHABLE && !view_find(node_view(host_node(h)), file, &entry))
-		tell_path_of(node_view(host_node(h)), &entry, name, sizeof(name));
-	host_unlock(h);
-	if (e != ERR_UNREACHABLE)
-		return e ? explain(path, e, say) : EXIT_DONE;
-	return folders_failed(
-		say, EXIT_NOT_HERE,
-		"cannot purge %s: that could damage \"%s\". A retired or revoked device wrote it, "
-		"and its chunk list is not here. If another member has that file, read it here. "
-		"Otherwise invite its author again, or delete or replace the file. Then purge "
-		"again.",
-		path, name + (name[0] == '/'));
-}
-
 static enum exits run_job(struct job *job, const struct purge_methods_request *request,
 			  json_t **ret, struct folders_say *say)
 {
@@ -340,12 +313,6 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 				      "nothing was purged, because %s has changed meanwhile. Run "
 				      "the command again.",
 				      request->path);
-	const enum exits x = result->has_news
-				     ? check_current_versions(job, result->list, request->path, say)
-				     : EXIT_DONE;
-
-	if (x)
-		return x;
 	json_t *plan = plan_json(h, result);
 
 	e = request->start && result->has_news ? start(job, result) : ERR_OK;

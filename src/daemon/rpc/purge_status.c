@@ -6,6 +6,7 @@
 #include "folder/hosterase.h"
 #include "os/paths.h"
 #include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
 #include "replica/node_purge.h"
 #include "replica/tree/past.h"
 #include <stdlib.h>
@@ -121,6 +122,24 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 	return err_text(files.error);
 }
 
+/* Return the path of a file that delays the purge because no member can read it, or NULL. */
+static json_t *unreadable_json(struct node *n, const struct purge_status *purge)
+{
+	struct collect_report report;
+	char path[PATHS_ENTRY_MAX];
+	struct shown file;
+
+	node_collect_report(n, &report);
+	if (purge->phase != PURGE_UNREAD || inode_none(report.last.unreadable_file) ||
+	    view_find(node_view(n), report.last.unreadable_file, &file))
+		return NULL;
+	json_t *entry = json_object();
+
+	tell_path_of(node_view(n), &file, path, sizeof(path));
+	tell_put(entry, "path", path + (path[0] == '/'));
+	return entry;
+}
+
 static json_t *progress_json(struct host *h)
 {
 	struct purge_status purge;
@@ -132,6 +151,7 @@ static json_t *progress_json(struct host *h)
 	json_t *devices = purge.number || purge.is_requested
 				  ? devices_json(host_node(h), &purge, &is_done)
 				  : NULL;
+	json_t *unreadable = devices ? unreadable_json(host_node(h), &purge) : NULL;
 
 	host_unlock(h);
 	if (!devices)
@@ -140,9 +160,10 @@ static json_t *progress_json(struct host *h)
 	const bool has_leftover = purge.phase == PURGE_ERASING_FILES &&
 				  files.stage == HOSTERASE_BUCKET && bucket.leftover[0];
 
-	return json_pack("{s:b, s:s, s:s*, s:s*, s:o}", "erased", is_done, "step",
+	return json_pack("{s:b, s:s, s:s*, s:s*, s:o*, s:o}", "erased", is_done, "step",
 			 step_of(&purge, files), "error", error_of(&purge, files), "bucket_object",
-			 has_leftover ? bucket.leftover : NULL, "devices", devices);
+			 has_leftover ? bucket.leftover : NULL, "unreadable", unreadable, "devices",
+			 devices);
 }
 
 bool purge_status_is_erased(struct host *h)

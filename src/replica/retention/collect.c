@@ -28,6 +28,9 @@
  * still edit count for this, because an edit inherits the nodes of its base.  A node that several
  * of them share may be found through only one, which is enough: it is no younger than any of them.
  *
+ * A purge deletes versions whatever reuses them, and then no row tells which blocks they had. Until
+ * it has collected those, no block is dropped while a version that may be edited lacks a node.
+ *
  * After loading a checkpoint, the versions that a device does not know yet count as missing nodes.
  * One of them may be unreadable, so the expired rows that refer to blocks stay until all are known.
  *
@@ -80,6 +83,7 @@ struct collect {
 	struct wr removed; /* inode ids, for the phase REMOVED */
 	uint64_t marked_t; /* timestamp of the version that was marked last */
 	bool marked_current; /* that version is a head of a file with a name */
+	struct dot marked_head, unreadable_head; /* while its root is marked; of unreadable_file */
 	uint64_t unreadable_t; /* of the latest version that may be edited and lacks a node, or 0 */
 	struct wr touched; /* inode ids */
 	/* Where each phase goes on: */
@@ -118,8 +122,11 @@ static enum err on_unread(void *arg, const struct missing *node, struct reach ma
 		return e;
 	/* The node belongs to the version that was marked last (I1). */
 	c->unreadable_t = MAX(c->unreadable_t, c->marked_t);
-	if (c->marked_current && mark.class >= COLLECT_KEPT)
+	c->result.delays_purge = c->config.is_purging;
+	if (lost && c->marked_current && mark.class >= COLLECT_KEPT) {
 		c->result.unreadable_file = c->file;
+		c->unreadable_head = c->marked_head;
+	}
 	return ERR_OK;
 }
 
@@ -433,8 +440,10 @@ static enum err mark_current(struct collect *c, const struct inode_row *file)
 					   .relied_on = true,
 					   .complete = needs_manifest(c, &file->heads[k].o, class)};
 
+		c->marked_head = file->heads[k].o.dot;
 		e = reachable_mark(c->reachable, file->heads[k].content, mark);
 	}
+	c->marked_head = (struct dot){0};
 	return e;
 }
 
@@ -577,7 +586,7 @@ static enum err mark_next_rescued(struct collect *c)
 
 /* ---- sweeping ---- */
 
-static enum collect_class class_at(const struct collect *c, uint32_t position)
+static enum collect_class class_of_mark(const struct collect *c, uint32_t position)
 {
 	const struct reach mark = reachable_mark_at(c->reachable, position);
 	const bool relied_on = mark.relied_on || !mark.reached; /* its origin is unknown */
@@ -596,10 +605,31 @@ static enum collect_class class_at(const struct collect *c, uint32_t position)
 	return COLLECT_SUPERSEDED;
 }
 
+static enum collect_class class_at(const struct collect *c, uint32_t position)
+{
+	const enum collect_class class = class_of_mark(c, position);
+
+	if (!c->result.delays_purge || (class != COLLECT_GARBAGE && class != COLLECT_SUPERSEDED))
+		return class;
+	return c->has_unread ? COLLECT_UNREAD : COLLECT_PREDECESSOR;
+}
+
+/* The user is advised to remove the unreadable file, so a conflict copy must be named as such. */
+static void name_unreadable_copy(struct collect *c)
+{
+	if (!c->unreadable_head.inc)
+		return;
+	const struct inode_id copy = hash_copy_id(c->result.unreadable_file, c->unreadable_head);
+
+	if (view_is_shown(c->view, copy))
+		c->result.unreadable_file = copy;
+}
+
 static void end_tally(struct collect *c)
 {
 	uint64_t bytes = c->result.bytes[COLLECT_GARBAGE];
 
+	name_unreadable_copy(c);
 	while (bytes < c->config.reclaim_bytes && c->reclaimed_ages < REACHABLE_AGES)
 		bytes += c->superseded[c->reclaimed_ages++];
 	c->position = 0;

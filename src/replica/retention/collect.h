@@ -25,6 +25,7 @@ struct collect_config {
 	const struct vector *horizon;
 	int64_t today_ms; /* for history rows that are dated in the future */
 	bool dry_run;
+	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
 	uint64_t reclaim_bytes; /* drop superseded versions, too, until so much is freed */
 	void *arg;
 	/* Return COLLECT_CACHE, COLLECT_KEPT or COLLECT_UNCOPIED for a file that has a name. */
@@ -43,7 +44,8 @@ struct collect_result {
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
-	struct inode_id unreadable_file; /* its current version lacks a manifest node; or zeros */
+	struct inode_id unreadable_file; /* or conflict copy, with a lost manifest node; or zeros */
+	bool delays_purge; /* a version lacks a manifest node, which may refer to purged blocks */
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */

@@ -280,38 +280,37 @@ def refuses_what_it_cannot_do(make):
     a.run("purge", a.path("never"), "--yes", code=10)
 
 
+@pytest.mark.slow(20)
 @pytest.mark.parametrize("remedy", ["invite", "delete", "replace"])
-def refuses_to_damage_an_edit_of_a_retired_device(make, remedy):
+def waits_for_an_edit_of_a_member_that_is_retired_meanwhile(make, remedy):
     a, b = pair(make)
+    path = a.path("file")
     save(b, "file", b"first")
     old = save(b, "file", random.randbytes(12 << 20))
     with open(b.path("file"), "ab") as file:
         file.write(b"edit")
-    path = a.path("file")
     eventually(lambda: os.path.exists(path) and os.path.getsize(path) > len(old),
                what="the edit on alpha")
     b.stop()
+    purge(a, "file", "--yes", code=3)
     a.run("retire", "beta", "docs")
-    for option in "--dry-run", "--yes":
-        a.run("purge", a.path("file"), option, code=6)
-        assert 'could damage "file"' in a.error and "Then purge again" in a.error, a.error
-    assert "purge" not in a.status() and len(old) in versions(a, "file")
+    assert purge(a, "file", "--yes", code=3)["purge"]["unreadable"] == {"path": "file"}
+    assert "a purge waits for file, which no member can read" in a.run("status", code=None)
 
     if remedy == "invite":
         b.start()
         b.run("join", a.invite())
-        eventually(lambda: read(a.path("file")), what="the contents")
     elif remedy == "delete":
-        os.unlink(a.path("file"))
+        os.unlink(path)
     else:
         save(a, "file", b"new")
-        (copy,) = set(os.listdir(a.dir)) - {"file"}
-        a.run("purge", a.path("file"), "--yes", code=6)
-        assert copy in a.error, a.error
-        os.unlink(a.path(copy))
-    purge(a, "file", "--yes")
+        for copy in set(os.listdir(a.dir)) - {"file"}:
+            eventually(lambda: a.status()["purge"].get("unreadable") == {"path": copy},
+                       what="the conflict copy is named")
+            os.unlink(a.path(copy))
+    eventually(lambda: a.status()["purge"]["done"], what="the purge")
     if remedy != "delete":
-        assert read(a.path("file")) == (b"new" if remedy == "replace" else old + b"edit")
+        assert read(path) == (b"new" if remedy == "replace" else old + b"edit")
 
 
 @pytest.mark.slow(20)

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-/* test_purge.c - when a purge is ready for the erasure of files, also after a fork */
+/* test_purge.c - when a purge is ready for the erasure of files, and when it must wait */
 #include "pair.h"
 #include "replica/node_checkpoint.h"
+#include "replica/node_collect.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/node_purge.h"
@@ -15,6 +16,7 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define SECOND UINT64_C(1000000)
+#define LARGE 200 /* chunks; such a file has a manifest node */
 
 static struct pair p;
 static struct inode_id secret;
@@ -216,51 +218,124 @@ static void test_the_owner_can_have_the_collection_repeated(void **state)
 	assert_int_equal(node_purge_files_due(p.a.node), due);
 }
 
-static enum err purge_earlier_versions(struct inode_id file)
+static uint64_t stored_blocks(void)
 {
-	auto_wr list = {0};
+	struct hash name = {{0}};
+	uint64_t addr, count = 0;
+	uint32_t stored;
+	uint8_t kind;
 
-	purge_list_put(&list, &(struct purge_entry){file, 1, 0});
-	struct purge_request request = {.what = PURGE_ASK, .list = wr_view(&list)};
-
-	return pair_step(&p.a, &(struct event){.kind = EV_PURGE, .purge = &request});
+	while (!mapping_next_piece(p.a.kv, &name, &addr, &kind, &stored))
+		count++;
+	return count;
 }
 
-/* B edits a large file, and leaves before A has fetched the manifest node. */
-static struct inode_id write_unread_edit(void)
+/* A writes a large file.  B edits it, and is retired before A has fetched the manifest node. */
+static void write_unreadable_edit(bool is_conflict)
 {
-	static uint8_t contents[200 * PAIR_CHUNK];
+	static uint8_t contents[LARGE * PAIR_CHUNK];
 
 	for (size_t k = 0; k < sizeof(contents); k++)
 		contents[k] = (uint8_t)(1 + k / PAIR_CHUNK);
 	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
 	pair_link(&p);
-	const struct inode_id file = pair_put(&p.b, "f", BYTES_OF(contents));
-
+	secret = pair_put(&p.a, "f", BYTES_OF(contents));
 	pass(2);
 	pair_edit(&p.b, "f", bytes_text("edit"));
+	if (is_conflict) {
+		pair_wait(&p, SECOND / 10);
+		pair_edit(&p.a, "f", bytes_text("later edit"));
+	}
 	pass(2);
 	pair_unlink(&p);
-	return file;
-}
-
-static void test_an_unread_edit_of_an_absent_member_is_no_obstacle(void **state)
-{
-	(void)state;
-	OK(purge_earlier_versions(write_unread_edit()));
-}
-
-static void test_an_unread_edit_of_a_former_member_refuses_the_purge(void **state)
-{
-	const struct inode_id file = write_unread_edit();
-
-	(void)state;
 	admit(MEMBER_RETIRE);
 	pass(2);
-	assert_int_equal(purge_earlier_versions(file), ERR_UNREACHABLE);
-	assert_int_equal(node_purge_pending(p.a.node).len, 0);
+}
+
+/* Purge the file's first version, and return the file for which the purge waits. */
+static struct inode_id purge_until_delayed(void)
+{
+	const uint64_t before = stored_blocks();
+	struct collect_report report;
+	struct purge_status status;
+	auto_wr list = {0};
+
+	purge_list_put(&list, &(struct purge_entry){secret, node_purge_now(p.a.node), 0});
+	send((struct purge_request){.what = PURGE_ASK, .list = wr_view(&list)});
+	pass(150);
+	node_purge_status(p.a.node, &status);
+	assert_int_equal(status.phase, PURGE_UNREAD);
+	assert_true(before > LARGE);
+	assert_int_equal(stored_blocks(), before);
+	node_collect_report(p.a.node, &report);
+	return report.last.unreadable_file;
+}
+
+static void test_a_purge_waits_for_an_unreadable_file(void **state)
+{
+	(void)state;
+	write_unreadable_edit(false);
+	assert_true(inode_equal(purge_until_delayed(), secret));
+	pair_stop(&p.a);
+	pair_start(&p.a);
+	pass(150);
+	assert_true(stored_blocks() > LARGE);
 	OK(pair_unlink_name(&p.a, "f"));
-	OK(purge_earlier_versions(file));
+	pass(150);
+	assert_true(node_purge_files_due(p.a.node) > 0);
+	assert_int_equal(stored_blocks(), 0);
+}
+
+static void test_a_purge_names_an_unreadable_conflict_copy(void **state)
+{
+	struct shown named;
+
+	(void)state;
+	write_unreadable_edit(true);
+	OK(view_find(p.a.node->view, purge_until_delayed(), &named));
+	assert_non_null(memmem(named.name, named.name_len, "conflict", strlen("conflict")));
+}
+
+static void ignore_block(void *arg, const struct hash *name)
+{
+	(void)arg;
+	(void)name;
+}
+
+static void ignore_node(void *arg, const struct missing *node)
+{
+	(void)arg;
+	(void)node;
+}
+
+static void store_completeness(void *arg, bool complete)
+{
+	*(int *)arg = complete;
+}
+
+static bool has_complete_list(void)
+{
+	int complete = -1;
+
+	OK(node_collect_list(p.a.node,
+			     &(struct collect_listener){&complete, ignore_block, ignore_node,
+							store_completeness}));
+	pass(10);
+	assert_int_not_equal(complete, -1);
+	return complete;
+}
+
+/* A helper would free the purged blocks, which are in no list any more. */
+static void test_helpers_get_no_list_while_a_purge_waits(void **state)
+{
+	(void)state;
+	write_unreadable_edit(false);
+	assert_true(has_complete_list());
+	purge_until_delayed();
+	assert_false(has_complete_list());
+	OK(pair_unlink_name(&p.a, "f"));
+	pass(150);
+	assert_true(has_complete_list());
 }
 
 #define TEST(name) cmocka_unit_test_teardown(name, tear_down)
@@ -272,8 +347,9 @@ int main(void)
 		TEST(test_the_base_moves_before_the_files_are_erased),
 		TEST(test_a_later_base_has_the_other_branch),
 		TEST(test_the_owner_can_have_the_collection_repeated),
-		TEST(test_an_unread_edit_of_an_absent_member_is_no_obstacle),
-		TEST(test_an_unread_edit_of_a_former_member_refuses_the_purge),
+		TEST(test_a_purge_waits_for_an_unreadable_file),
+		TEST(test_a_purge_names_an_unreadable_conflict_copy),
+		TEST(test_helpers_get_no_list_while_a_purge_waits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
