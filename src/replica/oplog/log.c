@@ -46,6 +46,7 @@ void log_free(struct log *l)
 	vector_unref(l->refused);
 	free(l->waiting);
 	free(l->incs);
+	free(l->expected);
 	free(l);
 }
 
@@ -263,13 +264,14 @@ uint64_t log_waiting(const struct log *l)
 
 bool log_line(void *arg, struct where a, struct where b)
 {
-	const struct log *l = arg;
+	struct log *l = arg;
 
 	for (int k = 0; k < 2 && a.inc != b.inc; k++) {
 		const struct log_inc *i = log_inc_of(l, k ? a.inc : b.inc);
 		view_spend(l->view, i ? 8 * i->depth : 0);
 	}
-	return a.inc == b.inc || log_descends(l, a.inc, b) || log_descends(l, b.inc, a);
+	return a.inc == b.inc || log_incs_will_descend(l, a.inc, b) ||
+	       log_incs_will_descend(l, b.inc, a);
 }
 
 /* ---- own bundles ---- */

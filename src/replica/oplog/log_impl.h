@@ -16,6 +16,11 @@ struct targets {
 	uint32_t count;
 	bool own_ended; /* the current incarnation is not accepted any more */
 };
+struct expected_log { /* a log that a replay has yet to reach */
+	uint64_t inc;
+	struct where follows;
+	bool was_used; /* the tree may depend on it */
+};
 struct life { /* a row of TABLE_LIFE */
 	uint64_t inc, nonce;
 	struct device_id device;
@@ -92,6 +97,8 @@ struct log {
 	bool rebuilding;
 	bool partial; /* a bundle of the journal had no place yet when all was fed again */
 	struct targets targets;
+	struct expected_log *expected; /* ascending; only during a replay with repeated records */
+	uint32_t expected_count, expected_room;
 };
 
 /* log.c */
@@ -203,6 +210,12 @@ enum err log_incs_room(struct log *l, const struct bundle *b, const struct log_p
 bool log_incs_goes_on(struct log *l, const struct bundle *b);
 /* What a bundle that waits has seen is not refused any more. */
 enum err log_incs_want(struct log *l, const struct vector *delta) MUST_USE;
+/* Announce a log and its predecessor before a replay.  Call it in ascending order of inc. */
+enum err log_incs_expect(struct log *l, uint64_t inc, struct where follows) MUST_USE;
+/* Work like log_descends(), but also for a log that is only expected so far. */
+bool log_incs_will_descend(struct log *l, uint64_t inc, struct where a);
+/* Forget the expected logs.  If the tree relied on a wrong one, it must be rebuilt. */
+enum err log_incs_end_replay(struct log *l) MUST_USE;
 /* log_accept.c */
 /* What i follows is known, or another: is that accepted? */
 void log_weigh(struct log *l, struct log_inc *i);

@@ -18,7 +18,9 @@
  *
  * I1  while there are no more incarnations than a share in all, nothing here costs anything
  */
+#include "base/room.h"
 #include "replica/oplog/log_impl.h"
+#include <stdlib.h>
 
 #define KEPT_BACK                                                                                  \
 	512 /* places that others' new logs leave: for own ones, and the branches of forks */
@@ -274,4 +276,71 @@ bool log_descends(const struct log *l, uint64_t inc, struct where a)
 		if (i->follows.inc == a.inc)
 			return a.seq && a.seq <= i->follows.seq; /* 0: not published by then */
 	return false;
+}
+
+/* ---- expected logs ---- */
+
+/*
+ * A replay knows from the start which further bundles carry a record (log_dots.c).  Whether another
+ * record of the same device had seen that one depends on the predecessors of those bundles' logs.
+ * They must be known from the start too, or the answer would change when the replay reaches them.
+ */
+
+enum err log_incs_expect(struct log *l, uint64_t inc, struct where follows)
+{
+	struct expected_log *all =
+		room_for_one(l->expected, l->expected_count, &l->expected_room, sizeof(*all));
+
+	if (!all)
+		return fail(ERR_NOMEM);
+	assert(!l->expected_count || all[l->expected_count - 1].inc < inc);
+	l->expected = all;
+	all[l->expected_count++] = (struct expected_log){inc, follows, false};
+	return ERR_OK;
+}
+
+static int compare_expected(const void *inc, const void *expected)
+{
+	return u64_compare(*(const uint64_t *)inc, ((const struct expected_log *)expected)->inc);
+}
+
+/* Return NULL for a log that the replay has reached. */
+static struct expected_log *find_expected(struct log *l, uint64_t inc)
+{
+	if (!l->expected_count || log_inc_of(l, inc))
+		return NULL;
+	return bsearch(&inc, l->expected, l->expected_count, sizeof(*l->expected),
+		       compare_expected);
+}
+
+bool log_incs_will_descend(struct log *l, uint64_t inc, struct where a)
+{
+	for (struct expected_log *x; (x = find_expected(l, inc)); inc = x->follows.inc) {
+		view_spend(l->view, 8);
+		x->was_used = true;
+		if (x->follows.inc == a.inc)
+			return a.seq && a.seq <= x->follows.seq;
+	}
+	return log_descends(l, inc, a);
+}
+
+/* A new fork can rename a predecessor, and a load can drop a log. */
+static bool is_as_expected(const struct log *l, const struct expected_log *x)
+{
+	const struct log_inc *i = log_inc_of(l, x->inc);
+
+	return i && i->follows.inc == x->follows.inc && i->follows.seq == x->follows.seq;
+}
+
+enum err log_incs_end_replay(struct log *l)
+{
+	bool was_misled = false;
+
+	for (uint32_t k = 0; k < l->expected_count; k++)
+		was_misled |= l->expected[k].was_used && !is_as_expected(l, &l->expected[k]);
+	free(l->expected);
+	l->expected = NULL;
+	l->expected_count = l->expected_room = 0;
+	l->stray |= was_misled;
+	return was_misled ? view_note_stray(l->view) : ERR_OK;
 }

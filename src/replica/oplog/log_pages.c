@@ -31,7 +31,8 @@ enum item {
 	ITEM_AGAIN,
 	ITEM_ALIAS,
 	ITEM_SPLIT,
-	ITEM_HINT /* a split life; never in a checkpoint */
+	ITEM_HINT, /* a split life; never in a checkpoint */
+	ITEM_EXPECTED /* a log and its predecessor; never in a checkpoint */
 };
 
 /* Items that are the key of a row, without its letter, and its value.  If the layout of such a row
@@ -511,6 +512,19 @@ static enum err import_split_hint(struct log *l, struct rd *r)
 	return ERR_OK;
 }
 
+static enum err import_hint(struct log *l, struct rd *r)
+{
+	const uint8_t item = rd_u8(r);
+
+	if (item == ITEM_HINT)
+		return import_split_hint(l, r);
+	if (item == ITEM_AGAIN)
+		return import_row(l, r, &row_items[ITEM_AGAIN]);
+	const uint64_t inc = rd_u64(r);
+
+	return log_incs_expect(l, inc, get_where(r));
+}
+
 enum err log_pages_begin_pass(struct log *l, const struct log *live, const struct vector *cut,
 			      struct bytes hints)
 {
@@ -518,8 +532,7 @@ enum err log_pages_begin_pass(struct log *l, const struct log *live, const struc
 
 	l->rebuilding = true;
 	for (struct rd r = rd_of(hints); !e && rd_left(&r);)
-		e = rd_u8(&r) == ITEM_HINT ? import_split_hint(l, &r)
-					   : import_row(l, &r, &row_items[ITEM_AGAIN]);
+		e = import_hint(l, &r);
 	return e ? e : log_dots_load(l);
 }
 
@@ -530,12 +543,19 @@ enum err log_pages_end_pass(struct log *l, struct wr *hints)
 	l->rebuilding = false;
 	enum err e = log_split_rebuilt(l);
 
+	if (!e)
+		e = log_incs_end_replay(l);
 	if (e || !l->stray)
 		return e;
 	wr_reset(hints);
 	for (uint32_t k = 0; k < l->splits_count; k++) {
 		wr_u8(hints, ITEM_HINT);
 		put_where(hints, (struct where){l->splits[k].life, l->splits[k].trunk});
+	}
+	for (uint32_t k = 0; l->again && k < l->incs_count; k++) {
+		wr_u8(hints, ITEM_EXPECTED);
+		wr_u64(hints, l->incs[k].inc);
+		put_where(hints, l->incs[k].follows);
 	}
 	while (!e)
 		e = export_row(l, &at, &row_items[ITEM_AGAIN], hints);

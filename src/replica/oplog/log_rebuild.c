@@ -3,8 +3,9 @@
  * log_rebuild.c - see log_rebuild.h
  *
  * Forks, split lives and repeated records change the meaning of bundles that came before they were
- * found.  The second log therefore starts with those that the live log knows.  If it finds more, it
- * is unsettled at the end, and another rebuild follows.
+ * found.  The second log therefore starts with those that the live log knows, and with the
+ * predecessors of the logs that repeat a record.  If it finds more, it is unsettled at the end, and
+ * another rebuild follows.
  */
 #include "replica/oplog/log_rebuild.h"
 #include "replica/oplog/log_base.h"
@@ -94,7 +95,11 @@ enum err log_rebuild_begin(struct log *next, const struct log *live)
 		e = copy_forks(next, live);
 	if (!e)
 		e = log_base_watch(next, live->base.watched, live->base.watched_seen);
-	return e ? e : kv_each(live->kv, BYTES_OF(repetitions), copy_repetition, next);
+	if (!e)
+		e = kv_each(live->kv, BYTES_OF(repetitions), copy_repetition, next);
+	for (uint32_t k = 0; !e && next->again && k < live->incs_count; k++)
+		e = log_incs_expect(next, live->incs[k].inc, live->incs[k].follows);
+	return e;
 }
 
 /* Return true if two sets of targets accept the same of the bundles that a log holds. */
@@ -132,6 +137,8 @@ enum err log_rebuild_end(struct log *next, struct log *live)
 	next->targets = (struct targets){0};
 	enum err e = log_split_rebuilt(next);
 
+	if (!e)
+		e = log_incs_end_replay(next);
 	if (!e)
 		e = kv_each(live->kv, BYTES_OF(fork_rows), delete_row, live->kv);
 	return e ? e : kv_each(next->kv, BYTES_OF(fork_rows), copy_row, live->kv);

@@ -2,6 +2,7 @@
 /* test_accepted.c - how much of a log is accepted that the roster or a brake limits: what those
  * have built on whose word counts */
 #include "acceptfix.h"
+#include "replica/oplog/log_pages.h"
 #include "replica/oplog/log_rebuild.h"
 #include "replica/tree/rows.h"
 
@@ -655,6 +656,58 @@ static void test_places(void **state)
 	end(&w);
 }
 
+/* Give A three logs in a row, of which the last repeats a record.  Return that bundle. */
+static struct where repeat_in_third_log(struct world *w)
+{
+	struct record r = {.kind = REC_LINK, .dot = {1, 1}, .inode = {1, 1}, .in.seq = 1};
+
+	begin(w);
+	assert_int_equal(comes(w, A, false, 1, nothing), LOG_APPLIED);
+	assert_int_equal(comes(w, A, true, 1, nothing), LOG_APPLIED);
+	assert_true(opens(w, A, 3, (struct where){w->next[A], 1}, &r.in.inc));
+	assert_int_equal(log_dots_again(w->log, &r), ERR_OK);
+	return r.in;
+}
+
+static void test_rebuild_expects_the_log_of_a_repeated_record(void **state)
+{
+	struct world live, next;
+	const struct where repeat = repeat_in_third_log(&live);
+
+	(void)state;
+	begin(&next);
+	assert_int_equal(log_rebuild_begin(next.log, live.log), ERR_OK);
+	assert_true(log_line(next.log, saw(&live, A, 1), repeat));
+	assert_false(log_line(next.log, saw(&live, A, 2), repeat));
+	assert_int_equal(log_rebuild_end(next.log, live.log), ERR_OK);
+	assert_true(log_stray(next.log)); /* the expected logs never came */
+	end(&next);
+	end(&live);
+}
+
+static void test_pass_expects_the_log_of_a_repeated_record(void **state)
+{
+	struct world first, second;
+	const struct where repeat = repeat_in_third_log(&first);
+	struct wr hints = {0};
+	uint64_t third;
+
+	(void)state;
+	log_unsettle(first.log);
+	assert_int_equal(log_pages_end_pass(first.log, &hints), ERR_AGAIN);
+	begin(&second);
+	assert_int_equal(log_pages_begin_pass(second.log, first.log, NULL, wr_view(&hints)),
+			 ERR_OK);
+	assert_int_equal(comes(&second, A, false, 1, nothing), LOG_APPLIED);
+	assert_true(log_line(second.log, repeat, saw(&first, A, 1)));
+	assert_int_equal(comes(&second, A, true, 1, nothing), LOG_APPLIED);
+	assert_true(opens(&second, A, 3, (struct where){second.next[A], 1}, &third));
+	assert_int_equal(log_pages_end_pass(second.log, &hints), ERR_OK);
+	wr_fini(&hints);
+	end(&second);
+	end(&first);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -675,6 +728,8 @@ int main(void)
 		cmocka_unit_test(test_looks_back),
 		cmocka_unit_test(test_runs),
 		cmocka_unit_test(test_fixed_for_a_rebuild),
+		cmocka_unit_test(test_rebuild_expects_the_log_of_a_repeated_record),
+		cmocka_unit_test(test_pass_expects_the_log_of_a_repeated_record),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
