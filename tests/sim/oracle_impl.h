@@ -15,6 +15,7 @@ struct seen { /* a bundle that left the sealer of its author */
 	uint64_t at; /* journal offset */
 	bool may_be_lost, lie;
 	bool precedes_load; /* its author has loaded a checkpoint since */
+	bool awaits_excuse; /* a member has skipped records of its log: returning_skipped() */
 	/* Whether a node held it, and which one when: verdict.c. */
 	bool held;
 	uint32_t asked_of;

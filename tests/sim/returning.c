@@ -267,7 +267,7 @@ static bool is_outdated(const struct world *w, const struct seen *s)
 	       precedes_return_to_base(n, s);
 }
 
-bool returning_may_be_outdated(const struct world *w, uint64_t inc)
+static bool may_be_outdated(const struct world *w, uint64_t inc)
 {
 	const struct oracle *o = w->oracle;
 	const bool has_base = w->counts[COUNT_ADOPTED] || w->counts[COUNT_LOADED];
@@ -276,6 +276,33 @@ bool returning_may_be_outdated(const struct world *w, uint64_t inc)
 		if (s->b->head.inc == inc && has_base)
 			return is_outdated(w, s);
 	return false;
+}
+
+/* Only its load shows that a joiner was outdated, and its bundle can reach a member before that. */
+void returning_skipped(struct simnode *n, uint64_t inc)
+{
+	struct oracle *o = n->w->oracle;
+
+	if (may_be_outdated(n->w, inc))
+		return;
+	for (struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
+		if (s->b->head.inc == inc && n->w->p->nodes[s->node].late &&
+		    node_base_get(n->node)) {
+			s->awaits_excuse = true;
+			return;
+		}
+	}
+	world_fail(n->w, "node %u: skips records of an honest device", n->no);
+}
+
+void returning_check_skipped(struct world *w)
+{
+	const struct oracle *o = w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		if (s->awaits_excuse && !may_be_outdated(w, s->b->head.inc))
+			world_fail(w, "node %u: its records were skipped, but it was not outdated",
+				   s->node);
 }
 
 static bool has_copy(struct world *w, const struct record *version)
@@ -297,7 +324,7 @@ static bool has_copy(struct world *w, const struct record *version)
 
 bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version)
 {
-	if (!returning_may_be_outdated(w, in->b->head.inc))
+	if (!may_be_outdated(w, in->b->head.inc))
 		return false;
 	/* Its author writes the copy after the load, so that may come later than the record. */
 	return !w->healed || is_ended_by_author(w->oracle, in->node, version) ||

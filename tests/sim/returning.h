@@ -16,9 +16,11 @@ void returning_checkpointed(const struct simnode *n, const struct seen *s);
 bool returning_may_be_skipped(const struct world *w, const struct record *r);
 /* Return true if a load explains why no member has applied a version with acknowledged contents. */
 bool returning_explains(struct world *w, const struct closed *c);
-/* Return true if the author of a log may have missed a checkpoint, which may therefore have dropped
- * the files that its records concern. */
-bool returning_may_be_outdated(const struct world *w, uint64_t inc);
+/* Note that a node has skipped records of an honest log.  The run fails unless their author has
+ * missed a checkpoint, which may therefore have dropped the files that they concern. */
+void returning_skipped(struct simnode *n, uint64_t inc);
+/* Check at the end of a run the skipped records that could not be judged at once. */
+void returning_check_skipped(struct world *w);
 /* Return true if a version in such a log is safe although the members have skipped its record. */
 bool returning_has_saved(struct world *w, const struct seen *in, const struct record *version);
 /* Return true if a device has yet to fetch the history before its checkpoint. */

@@ -167,9 +167,8 @@ static void reports(struct simnode *n, const char *text)
 	bool skipped = strstr(text, "refer to files that do not exist") != NULL;
 	if (skipped && sscanf(text, "%*[^(](batch %llx", &inc) != 1)
 		world_fail(n->w, "node %u: does not say of which bundle it skips records", n->no);
-	else if (skipped && !plan_lies(n->w->p) && oracle_honest(n->w, inc) &&
-		 !returning_may_be_outdated(n->w, inc))
-		world_fail(n->w, "node %u: skips records of an honest device", n->no);
+	else if (skipped && !plan_lies(n->w->p) && oracle_honest(n->w, inc))
+		returning_skipped(n, inc);
 	/* Only a restored, returning or still joining device writes below the stable line. */
 	if (strstr(text, "deleted long ago") && !plan_lies(n->w->p) &&
 	    !plan_has(n->w->p, ITEM_RESTORE, ITEM_RESTORE) &&

@@ -900,6 +900,7 @@ void oracle_end(struct world *w)
 		world_fail(w, "node 0: %s", why);
 		return;
 	}
+	returning_check_skipped(w);
 	check_bundles(w);
 	check_held(w);
 	if (node_idle(w->nodes[0].node)) { /* else it is alone, and keeps what it did to itself */
