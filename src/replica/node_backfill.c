@@ -711,6 +711,7 @@ void node_backfill_status(const struct node *n, struct backfill_status *ret)
 					.is_partial = is_partial(n, b->gap.start_ms),
 					.start_ms = b->gap.start_ms,
 					.bytes = b->gap.bytes};
+	ret->awaits_members = b->gap.is_open && is_usable(n) && may_be_edited(n);
 	if (!ret->is_incomplete || !b->asked_usec || refusal_of(b, &b->source).delay_usec)
 		return;
 	ret->is_fetching = b->session || b->due_usec <= b->asked_usec + PAUSE_USEC;

@@ -15,6 +15,7 @@ struct backfill_status {
 	bool is_fetching; /* otherwise it waits for a member that has the history */
 	bool has_own; /* it has a history from before the checkpoint, and only looks for more */
 	bool is_partial; /* versions from before start_ms would not have expired yet */
+	bool awaits_members; /* the collector waits until all have acknowledged the checkpoint */
 	struct device_id source; /* while fetching */
 	uint64_t bytes; /* that have arrived; the total is unknown */
 	int64_t start_ms; /* older history may be missing on this device; 0: none is */

@@ -47,6 +47,17 @@ static void add_mismatch(json_t *problems, const json_t *member, const char *fol
 	problem_fix(p, "To try again, run on an admin", "peerfs gc %s", output_quote(folder));
 }
 
+static void add_wait_for_members(json_t *problems, const char *folder)
+{
+	json_t *p = problem_add(problems, PROBLEM_WAITING,
+				"old versions are not freed until all members have confirmed the "
+				"changes in the checkpoint that this device loaded");
+
+	problem_explain(p, "A member confirms them when it is connected, and has closed the files "
+			   "that it was writing when they arrived.");
+	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
+}
+
 static void add_aftermath(json_t *problems, const json_t *checkpoints, const char *folder)
 {
 	json_t *p;
@@ -60,6 +71,8 @@ static void add_aftermath(json_t *problems, const json_t *checkpoints, const cha
 	if (field_is(checkpoints, "history", "waiting"))
 		(void)problem_add(problems, PROBLEM_WAITING,
 				  "the history is incomplete until a member that has it connects");
+	if (field_flag(checkpoints, "awaits_members"))
+		add_wait_for_members(problems, folder);
 	if (!field_flag(checkpoints, "saved_edits_blocked"))
 		return;
 	p = problem_add(problems, PROBLEM_SAVED_EDITS, "%s from before this device returned",

@@ -49,10 +49,11 @@ static json_t *aftermath_json(struct node *n)
 
 	node_backfill_status(n, &backfill);
 	node_rescue_status(n, &rescue);
-	return json_pack("{s:b, s:s, s:I, s:I, s:b}", "rebuilding", !node_settled(n), "history",
-			 history_state(&backfill), "history_start_ms",
-			 (json_int_t)backfill.start_ms, "saved_edits", (json_int_t)rescue.unwritten,
-			 "saved_edits_blocked", rescue.unwritten && rescue.needs_write_access);
+	return json_pack("{s:b, s:s, s:I, s:b, s:I, s:b}", "rebuilding", !node_settled(n),
+			 "history", history_state(&backfill), "history_start_ms",
+			 (json_int_t)backfill.start_ms, "awaits_members", backfill.awaits_members,
+			 "saved_edits", (json_int_t)rescue.unwritten, "saved_edits_blocked",
+			 rescue.unwritten && rescue.needs_write_access);
 }
 
 json_t *checkpoint_status_json(struct host *h)

@@ -86,6 +86,13 @@ static void test_edits_that_cannot_be_written(void **state)
 	check("{\"saved_edits\": 2}", "up_to_date", NULL);
 }
 
+static void test_the_wait_for_members_after_a_load(void **state)
+{
+	(void)state;
+	check("{\"history\": \"complete\", \"awaits_members\": true}", "up_to_date",
+	      "until all members have confirmed");
+}
+
 /* Return true if the result of gc for 1 KiB of unread blocks has this text. */
 static bool gc_says(bool awaits_history, const char *text)
 {
@@ -125,6 +132,7 @@ int main(void)
 		cmocka_unit_test(test_the_summary_names_a_connected_member),
 		cmocka_unit_test(test_a_loading_folder_is_not_up_to_date),
 		cmocka_unit_test(test_edits_that_cannot_be_written),
+		cmocka_unit_test(test_the_wait_for_members_after_a_load),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

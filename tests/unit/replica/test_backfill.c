@@ -79,12 +79,17 @@ static void restore(const struct side *image)
 	pair_put_back(&p.b, image);
 }
 
-static bool lacks_history(struct side *s)
+static struct backfill_status status_of(struct side *s)
 {
 	struct backfill_status status;
 
 	node_backfill_status(s->node, &status);
-	return status.is_incomplete;
+	return status;
+}
+
+static bool lacks_history(struct side *s)
+{
+	return status_of(s).is_incomplete;
 }
 
 static void collect(struct side *s, struct collect_report *ret)
@@ -147,9 +152,11 @@ static void test_an_expired_version_that_is_edited_stays(void **state)
 	assert_false(lacks_history(&p.b));
 	assert_frees_nothing(&p.b);
 	assert_true(collector_waits(&p.b));
+	assert_true(status_of(&p.b).awaits_members);
 	OK(pair_close(&p.a, handle, true));
 	pass(150);
 	assert_false(collector_waits(&p.b));
+	assert_false(status_of(&p.b).awaits_members);
 }
 
 static void test_waiting_goes_on_while_a_version_may_be_edited(void **state)
