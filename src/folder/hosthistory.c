@@ -2,10 +2,10 @@
 /*
  * hosthistory.c - the instants for which a folder's history is complete: see hosthistory.h
  *
- * The start of the history is a note in the index.  If the index is deleted, the note is lost, but
- * the journal then brings back the rows of all names and versions, except those that had expired
- * when the logs were truncated.  A device that has loaded a checkpoint also lacks the history that
- * no member has sent it.
+ * The start of the history is a note in the index.  If the index is deleted, the journal brings
+ * back the rows of all names and versions, except those that were gone when the logs were
+ * truncated.  It also brings back the start as of that truncation.  A device that has loaded a
+ * checkpoint also lacks the history that no member has sent it.
  */
 #include "folder/hosthistory.h"
 #include "base/treewalk.h"

@@ -19,6 +19,7 @@
 #include "replica/node_floor_impl.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
+#include "replica/retention/history_gap.h"
 #include "replica/tree/history_pages.h"
 #include "replica/tree/notes.h"
 
@@ -248,13 +249,30 @@ static enum err import_page(struct node *n, struct bytes sealed, int64_t *start_
 	return e;
 }
 
+/* The note of erased history is not journaled, so a new index takes it from the stated start.  A
+ * start that the gap explains is not noted, because a member may still fill the gap. */
+static enum err replay_history_start(struct node *n, int64_t start_ms)
+{
+	struct notes_history note = {0};
+	struct history_gap gap = {.start_ms = 0};
+	enum err e = history_gap_get(n->kv, &gap);
+
+	if (!e)
+		e = notes_history(n->kv, &note);
+	if (e && e != ERR_NOENT)
+		return e;
+	note.start_ms = start_ms > gap.start_ms ? start_ms : MIN(note.start_ms, start_ms);
+	e = notes_set_history(n->kv, &note);
+	return e ? e : notes_set_stated_start(n->kv, start_ms);
+}
+
 enum err node_floor_replay_history(struct node *n, struct bytes sealed, uint64_t at)
 {
 	int64_t start_ms = -1; /* J_BACKFILL has its effect on the gap */
 	enum err e = import_page(n, sealed, &start_ms);
 
 	if (!e && start_ms >= 0)
-		e = notes_set_stated_start(n->kv, start_ms);
+		e = replay_history_start(n, start_ms);
 	if (e)
 		return e == ERR_MALFORMED ? fail(ERR_DAMAGED) : e;
 	return note_page(n, sealed, at);

@@ -7,6 +7,7 @@
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
+#include "replica/tree/notes.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -227,6 +228,57 @@ static void test_a_server_without_blocks_keeps_a_predecessor(void **state)
 	assert_false(report.last.has_predecessors);
 }
 
+/* Erase the whole history and truncate the log, as "gc --older-than 0" does.  Return the time. */
+static int64_t erase_history(struct side *s)
+{
+	const struct collect_request request = {.older_than_ms = 0, .trust_clock = true};
+	const int64_t now_ms = node_clock_wall_ms(s->node);
+
+	OK(notes_set_history(s->kv, &(struct notes_history){now_ms, s->config.keep_ms}));
+	OK(pair_step(s, &(struct event){.kind = EV_COLLECT, .collect.request = request}));
+	pass(2);
+	OK(pair_step(s, &(struct event){.kind = EV_TRUNCATE_LOGS, .truncation = request}));
+	pass(30);
+	assert_int_equal(node_floor_number(s->node), 1);
+	return now_ms;
+}
+
+static int64_t noted_start_ms(struct side *s)
+{
+	struct notes_history note = {0};
+
+	(void)!notes_history(s->kv, &note);
+	return note.start_ms;
+}
+
+static void test_a_new_index_knows_of_erased_history(void **state)
+{
+	(void)state;
+	const struct inode_id file = begin(30 * DAY_MS, FILE_CHUNKS);
+	const struct side image = p.b;
+
+	replace(&p.a, file);
+	pass(2);
+	OK(node_checkpoint_request(p.a.node));
+	pass(150);
+	const int64_t erased_ms = erase_history(&p.a);
+
+	restore(&image);
+	pair_stop(&p.a);
+	pair_start(&p.a);
+	assert_int_equal(noted_start_ms(&p.a), erased_ms);
+	pair_start(&p.b);
+	pair_link(&p);
+	pass(60);
+	assert_true(status_of(&p.b).is_partial);
+
+	/* The start of B's history is a gap, which another member could still fill. */
+	pair_stop(&p.b);
+	pair_start(&p.b);
+	assert_int_equal(noted_start_ms(&p.b), 0);
+	assert_true(status_of(&p.b).is_partial);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
@@ -236,6 +288,7 @@ int main(void)
 		TEST(test_waiting_goes_on_while_a_version_may_be_edited),
 		TEST(test_a_clock_is_corrected_across_a_restart),
 		TEST(test_a_server_without_blocks_keeps_a_predecessor),
+		TEST(test_a_new_index_knows_of_erased_history),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
