@@ -13,7 +13,8 @@
  *
  * A member may have dropped history early, with gc or a shorter retention time.  After its last
  * page, the device waits a short time for the other members, and fetches again from each one whose
- * history begins earlier.
+ * history begins earlier.  A device that was a member before the checkpoint waits until it has
+ * asked every writer, because it may have the last copy of a version that only one of them retains.
  *
  * If all members are waiting, as after a restore of all, each may still have fragments: versions
  * from before its load.  A device that finds this out begins to serve its own fragments, and
@@ -379,6 +380,10 @@ static enum err note_refusal(struct node *n, bool is_incomplete)
 	struct node_backfill *b = n->backfill;
 	struct refusal refusal = refusal_of(b, &b->source);
 
+	/* A writer that connects late gets as much time as the others. */
+	if (b->is_searching && !refusal.delay_usec &&
+	    roster_role(n->roster, &b->source) >= ROLE_WRITER)
+		b->waiting_usec = n->now;
 	refusal.delay_usec = MAX(RETRY_MIN_USEC, MIN(2 * refusal.delay_usec, RETRY_MAX_USEC));
 	refusal.retry_usec = n->now + refusal.delay_usec;
 	refusal.is_incomplete = is_incomplete;
@@ -602,8 +607,26 @@ static bool awaits_fragments(const struct node *n)
 	return false;
 }
 
+/* Return true if this device may have blocks of versions that only a writer knows which has not
+ * been asked yet.  A device that joined after the checkpoint has no such blocks. */
+static bool awaits_writer(struct node *n)
+{
+	if (!is_partial(n, n->backfill->gap.start_ms) ||
+	    vector_covers(node_clock_admission(n), log_base_cut(n->log)))
+		return false;
+	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
+		const struct roster_member *member = roster_at(n->roster, k);
+
+		if (roster_has_tree(member) && member->role >= ROLE_WRITER &&
+		    memcmp(&member->device, &n->config.device.pub, sizeof(member->device)) != 0 &&
+		    !refusal_of(n->backfill, &member->device).delay_usec)
+			return true;
+	}
+	return false;
+}
+
 /* Return when to stop waiting for the history, as far as that is known now. */
-static uint64_t give_up_usec(const struct node *n)
+static uint64_t give_up_usec(struct node *n)
 {
 	const struct node_backfill *b = n->backfill;
 
@@ -611,11 +634,13 @@ static uint64_t give_up_usec(const struct node *n)
 		return 0;
 	if (may_be_edited(n))
 		return UINT64_MAX;
-	if (b->is_searching && awaits_fragments(n))
+	const bool ends_soon = b->is_searching && !awaits_writer(n);
+
+	if (ends_soon && awaits_fragments(n))
 		return b->waiting_usec + FRAGMENTS_USEC;
 	if (has_fetched_all(n) || !may_have_source(n))
 		return 0;
-	if (b->is_searching)
+	if (ends_soon)
 		return b->waiting_usec + SEARCH_USEC;
 	if (!n->config.keep_ms)
 		return UINT64_MAX;

@@ -332,7 +332,7 @@ int64_t node_clock_arrival(void *node)
 	return n->clock.date_flags & NODE_DATE_CONFIRMED ? n->dated_ms : 0;
 }
 
-static const struct vector *admission_vector(struct node *n)
+const struct vector *node_clock_admission(struct node *n)
 {
 	struct node_clock *c = &n->clock;
 	const struct member_record *record;
@@ -350,7 +350,7 @@ static const struct vector *admission_vector(struct node *n)
 
 bool node_clock_preceded(void *node, struct where in)
 {
-	return vector_get(admission_vector(node), in.inc) >= in.seq;
+	return vector_get(node_clock_admission(node), in.inc) >= in.seq;
 }
 
 void node_clock_fini(struct node_clock *c)

@@ -80,6 +80,9 @@ enum err node_clock_sweep_history(struct node *n) MUST_USE;
 int64_t node_clock_history_date(void *node); /* struct view_hooks: now */
 int64_t node_clock_arrival(void *node); /* struct view_hooks: arrived */
 bool node_clock_preceded(void *node, struct where in); /* struct view_hooks: preceded */
+/* Return the bundles that the members had when this device first joined, or NULL.  The caller does
+ * not own the vector. */
+const struct vector *node_clock_admission(struct node *n);
 void node_clock_fini(struct node_clock *c);
 enum err node_clock_replay_date(struct node *n, struct bytes body) MUST_USE; /* J_DATE */
 enum err node_clock_replay_expiry(struct node *n, struct bytes body) MUST_USE; /* J_CLOCKS */

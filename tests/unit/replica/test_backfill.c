@@ -279,6 +279,62 @@ static void test_a_new_index_knows_of_erased_history(void **state)
 	assert_true(status_of(&p.b).is_partial);
 }
 
+/* Let A erase a version of B's file that a third writer retains.  That writer then goes offline.
+ * *image is B's store from before the version ended. */
+static struct side *leave_history_with_an_absent_writer(struct side *image)
+{
+	const struct inode_id file = begin(30 * DAY_MS, FILE_CHUNKS);
+	struct side *absent = pair_add(&p, "gamma");
+
+	pair_let_in(&p.a, absent, ROLE_WRITER);
+	set_retention(absent, 30 * DAY_MS);
+	pair_meet(&p.a, &p.b);
+	const uint64_t session = pair_connect(&p.a, absent);
+
+	pass(5);
+	*image = p.b;
+	replace(&p.a, file);
+	pass(2);
+	OK(node_checkpoint_request(p.a.node));
+	pass(150);
+	(void)erase_history(&p.a);
+	pair_disconnect(&p, session);
+	return absent;
+}
+
+static void test_a_restored_device_waits_for_an_absent_writer(void **state)
+{
+	struct side image, *absent = leave_history_with_an_absent_writer(&image);
+
+	(void)state;
+	restore(&image);
+	pair_start(&p.b);
+	pair_link(&p);
+	pass(300);
+	assert_frees_nothing(&p.b);
+	assert_true(lacks_history(&p.b));
+	(void)pair_connect(&p.b, absent);
+	pass(60);
+	assert_false(collector_waits(&p.b));
+	assert_false(status_of(&p.b).is_partial);
+	assert_frees_nothing(&p.b);
+}
+
+static void test_a_new_device_does_not_wait_for_an_absent_writer(void **state)
+{
+	struct side image;
+
+	(void)state;
+	(void)leave_history_with_an_absent_writer(&image);
+	struct side *joiner = pair_add(&p, "delta");
+
+	pair_let_in(&p.a, joiner, ROLE_WRITER);
+	set_retention(joiner, 30 * DAY_MS);
+	pass(60);
+	assert_false(lacks_history(joiner));
+	assert_true(status_of(joiner).is_partial);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
 
 int main(void)
@@ -289,6 +345,8 @@ int main(void)
 		TEST(test_a_clock_is_corrected_across_a_restart),
 		TEST(test_a_server_without_blocks_keeps_a_predecessor),
 		TEST(test_a_new_index_knows_of_erased_history),
+		TEST(test_a_restored_device_waits_for_an_absent_writer),
+		TEST(test_a_new_device_does_not_wait_for_an_absent_writer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
