@@ -32,8 +32,9 @@
  * 13 There are checkpoints and spare tables.  Each row of the history names the record that wrote
  * it.
  * 14 The inode of a promoted copy marks its first version.
+ * 15 The tree has the marks of saved edits.
  */
-#define SCHEMA_VERSION 14
+#define SCHEMA_VERSION 15
 
 /*
  * X(name, letter, dropped).  A dropped table is derived from records and bundles alone.  When the

@@ -16,6 +16,7 @@ struct salvage { /* everything is borrowed */
 enum salvage_fate {
 	SALVAGE_SHOWN, /* the tree has the edit, in its place or as a conflict copy */
 	SALVAGE_ENDED, /* somebody who had seen it has replaced or removed it since */
+	SALVAGE_SAVED, /* this or another device has written it again; that copy may be gone */
 	SALVAGE_LOST
 };
 enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry,
@@ -23,8 +24,9 @@ enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry
 
 /*
  * Write a lost edit with ordinary records, and create the directories that it needs.  A new entry
- * gets its own name if that is free, and any other a conflict name.  Nothing is written if one of
- * the two names has the same contents.  *ret is the new inode, or {0, 0}.
+ * gets its own name if that is free and no other version of it has been saved.  Any other gets a
+ * conflict name.  No file is created if one of the two names has the same contents.  The edit is
+ * marked as saved in either case.  *ret is the new inode, or {0, 0}.
  */
 enum err salvage_write(const struct salvage *s, const struct emitter *emitter,
 		       const struct rescue_entry *entry, struct inode_id *ret) MUST_USE;

@@ -178,6 +178,18 @@ static bool put_next_file(struct exporter *x)
 	return true;
 }
 
+/* Return false after the last mark. */
+static bool put_next_mark(struct exporter *x)
+{
+	struct saved_mark last;
+
+	memcpy(last.b, x->position.b + 1, SAVED_MARK_LEN);
+	if (!saved_next(x->v, x->position.b[0] == SECTION_SAVED ? &last : NULL, &x->item->mark))
+		return false;
+	put_item(x, ITEM_SAVED);
+	return true;
+}
+
 static void start_export(struct exporter *x, const struct snapshot_cursor *at)
 {
 	if (at->key_len > POSITION_KIND) {
@@ -204,8 +216,8 @@ enum err snapshot_export(struct view *v, struct snapshot_cursor *at, size_t byte
 	while (more && put_links(&x) && put_xattrs(&x) && has_room(&x)) {
 		if (x.position.b[0] == SECTION_DIRS)
 			put_next_dir(&x);
-		else
-			more = put_next_file(&x);
+		else if (x.position.b[0] == SECTION_SAVED || !put_next_file(&x))
+			more = put_next_mark(&x);
 	}
 	const enum err e = page_error(&p);
 

@@ -142,6 +142,12 @@ static void add_xattr(struct view *v, const struct snapshot_item *item)
 	rows_end(v);
 }
 
+static void add_mark(struct importer *im, const struct snapshot_item *item)
+{
+	finish_file(im);
+	saved_add(im->v, &item->mark);
+}
+
 static void add_item(struct importer *im, struct snapshot_item *item)
 {
 	if (item->kind == ITEM_DISCARDS_NEEDED) {
@@ -150,7 +156,7 @@ static void add_item(struct importer *im, struct snapshot_item *item)
 	}
 	const struct rkey position = snapshot_item_position(item);
 
-	if (inode_none(item->inode.id) ||
+	if ((item->kind != ITEM_SAVED && inode_none(item->inode.id)) ||
 	    bytes_compare(rows_key_bytes(&position), rows_key_bytes(&im->position)) <= 0) {
 		refuse(im->v); /* I1 */
 		return;
@@ -159,8 +165,10 @@ static void add_item(struct importer *im, struct snapshot_item *item)
 		add_inode(im, item);
 	else if (item->kind == ITEM_LINK)
 		add_link(im, item);
-	else
+	else if (item->kind == ITEM_XATTR)
 		add_xattr(im->v, item);
+	else
+		add_mark(im, item);
 	im->position.len = 0;
 	rows_key_part(&im->position, rows_key_bytes(&position));
 }

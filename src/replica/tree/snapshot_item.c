@@ -2,11 +2,23 @@
 /* snapshot_item.c - the items of a snapshot, and their order: see snapshot_item.h */
 #include "replica/tree/snapshot_item.h"
 
+_Static_assert(SAVED_MARK_LEN == INODE_ID_LEN, "either is at the same offset of a position");
+
+static void code_mark(struct page *p, struct saved_mark *mark)
+{
+	struct bytes value = BYTES_OF(mark->b);
+
+	page_bytes(p, &value, SAVED_MARK_LEN);
+	page_require(p, value.len == SAVED_MARK_LEN);
+	if (!p->w && !page_error(p))
+		memcpy(mark->b, value.at, SAVED_MARK_LEN);
+}
+
 void snapshot_item_code(struct page *p, struct snapshot_item *item)
 {
 	uint32_t kind = item->kind;
 
-	page_u32(p, &kind, ITEM_DISCARDS_NEEDED);
+	page_u32(p, &kind, ITEM_SAVED);
 	page_require(p, kind >= ITEM_INODE);
 	item->kind = kind;
 	switch (item->kind) {
@@ -26,6 +38,9 @@ void snapshot_item_code(struct page *p, struct snapshot_item *item)
 		break;
 	case ITEM_DISCARDS_NEEDED:
 		break;
+	case ITEM_SAVED:
+		code_mark(p, &item->mark);
+		break;
 	}
 }
 
@@ -41,8 +56,13 @@ struct rkey snapshot_item_position(const struct snapshot_item *item)
 	struct rkey k;
 
 	k.len = 1;
-	k.b[0] = item->inode.type == TYPE_DIR ? SECTION_DIRS : SECTION_FILES;
-	rows_key_inode(&k, item->inode.id);
+	if (item->kind == ITEM_SAVED) {
+		k.b[0] = SECTION_SAVED;
+		rows_key_part(&k, BYTES_OF(item->mark.b));
+	} else {
+		k.b[0] = item->inode.type == TYPE_DIR ? SECTION_DIRS : SECTION_FILES;
+		rows_key_inode(&k, item->inode.id);
+	}
 	k.b[k.len++] = (uint8_t)item->kind;
 	if (item->kind == ITEM_LINK)
 		rows_key_name(&k, item->link.n);

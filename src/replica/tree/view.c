@@ -15,6 +15,7 @@
 #include "replica/tree/history.h"
 #include "replica/tree/notice.h"
 #include "replica/tree/place.h"
+#include "replica/tree/saved.h"
 #include "replica/tree/thin.h"
 #include "replica/tree/tombstones.h"
 #include "replica/tree/walk.h"
@@ -302,6 +303,9 @@ static enum err apply_kind(struct view *v, const struct record *r, bool *done)
 	case REC_DECISION: /* for alerts_note() */
 		*done = !v->alert_rules;
 		return ERR_OK;
+	case REC_SAVED:
+		*done = !saved_apply(v, r);
+		return v->bad;
 	default: /* a kind of a later version: carried by the log, no part of the tree */
 		*done = true;
 		return ERR_OK;

@@ -390,6 +390,118 @@ static void test_a_reader_keeps_abandoned_versions_until_it_may_write(void **sta
 	assert_lost_changes_are_back();
 }
 
+/* ---- versions that several devices have ---- */
+
+/* Delete the files in A's root whose names begin with a prefix. */
+static void unlink_all(const char *prefix)
+{
+	struct shown entry;
+
+	while ((!pair_lookup(&p.a, prefix, &entry) ||
+		!view_next(p.a.node->view, INODE_ROOT, bytes_text(prefix), &entry)) &&
+	       !strncmp((const char *)entry.name, prefix, strlen(prefix))) {
+		entry.name[entry.name_len] = 0;
+		OK(pair_unlink_name(&p.a, (const char *)entry.name));
+	}
+}
+
+/* A loses changes that B and a third device have.  Only the third, which is returned, has all. */
+static struct side *lose_changes_that_two_devices_have(void)
+{
+	struct inode_id dir;
+
+	begin(ROLE_WRITER);
+	struct side *c = pair_add(&p, "third");
+
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	pass(5);
+	pair_meet(&p.a, &p.b);
+	pair_put(&p.a, "both", bytes_text("base"));
+	pass(5);
+	const struct side image = p.a;
+
+	pair_edit(&p.a, "both", bytes_text("lost"));
+	pair_put(&p.a, "new", bytes_text("lost"));
+	pair_put(&p.a, "new, edited", bytes_text("lost"));
+	pair_put(&p.a, "kept", bytes_text("lost"));
+	OK(pair_mkdir(&p.a, "dir", &dir));
+	pass(5);
+	pair_meet(&p.a, c);
+	pair_edit(&p.a, "new, edited", bytes_text("later"));
+	pair_put(&p.a, "last", bytes_text("later"));
+	pass(5);
+	pair_unlink(&p);
+	pair_put_back(&p.a, &image);
+	pair_start(&p.a);
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	admit(&p.a, MEMBER_RETIRE, c);
+	pair_edit(&p.a, "both", bytes_text("seen"));
+	checkpoint();
+	return c;
+}
+
+/* The second device learns of the first save from bundles, or from a later checkpoint. */
+static void test_a_second_device_saves_only_what_the_first_lacked(void **state)
+{
+	(void)state;
+	for (int checkpoints = 0; checkpoints <= 2; checkpoints += 2) {
+		if (checkpoints)
+			pair_fini(&p);
+		struct side *c = lose_changes_that_two_devices_have();
+
+		pair_let_in(&p.a, &p.b, ROLE_WRITER);
+		pass(90);
+		assert_int_equal(count(&p.a, "", "lost"), 4);
+		assert_int_equal(pair_entries(&p.a), 6);
+		unlink_all("new");
+		unlink_all("both (");
+		OK(pair_step(&p.a, &(struct event){.kind = EV_RMDIR,
+						   .name.dir = INODE_ROOT,
+						   .name.name = bytes_text("dir")}));
+		for (int k = 0; k < checkpoints; k++) {
+			pair_edit(&p.a, "both", bytes_text(k ? "seen" : "changed"));
+			checkpoint();
+		}
+		pair_let_in(&p.a, c, ROLE_WRITER);
+		pass(90);
+		assert_int_equal(count(&p.a, "", "lost"), 1);
+		assert_int_equal(count(&p.a, "last", "later"), 1);
+		assert_int_equal(count(&p.a, "new, edited (conflict third ", "later"), 1);
+		assert_int_equal(pair_entries(&p.a), 4);
+		assert_int_equal(pair_entries(c), 4);
+		assert_int_equal(rescue(c).unchecked, 0);
+	}
+}
+
+/* The backup has edits that were never published, and is used again after they were saved. */
+static void test_a_backup_that_is_restored_twice_saves_its_edits_once(void **state)
+{
+	(void)state;
+	begin(ROLE_WRITER);
+	put_files();
+	pair_unlink(&p);
+	edit_offline();
+	const struct side image = p.b;
+
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	change_files(&p.a);
+	checkpoint();
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(90);
+	assert_rescued(true);
+	unlink_all("new");
+	unlink_all("deleted");
+	checkpoint();
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	pair_link(&p);
+	pass(90);
+	pair_same(&p);
+	assert_int_equal(count(&p.a, "", "mine"), 1);
+	assert_int_equal(pair_entries(&p.a), 2);
+}
+
 /* ---- forks that a load takes back ---- */
 
 /* Let a copy of A's store write a file, and give it to B.  The copy may first get B's bundles. */
@@ -858,6 +970,8 @@ int main(void)
 		TEST(test_the_versions_of_an_abandoned_base_are_saved),
 		TEST(test_the_versions_of_an_abandoned_branch_are_saved),
 		TEST(test_a_reader_keeps_abandoned_versions_until_it_may_write),
+		TEST(test_a_second_device_saves_only_what_the_first_lacked),
+		TEST(test_a_backup_that_is_restored_twice_saves_its_edits_once),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),

@@ -114,6 +114,63 @@ static void test_any_page_size(void **state)
 	fix_free(f);
 }
 
+/* The last file is deleted, so the import must complete it before the first mark. */
+static void test_marks_of_saved_edits(void **state)
+{
+	struct fix *f = fix_new();
+	struct saved_mark marks[3];
+
+	(void)state;
+	(void)fix_make(f, TYPE_FILE, INODE_ROOT, "file", "text");
+	assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT, bytes_text("file")), ERR_OK);
+	for (size_t k = 0; k < ARRAY_LEN(marks); k++) {
+		const struct hash before = hash_of(f);
+
+		memset(marks[k].b, (int)(k * 255 / 2), SAVED_MARK_LEN);
+		assert_false(saved_has(f->v, &marks[k]));
+		assert_int_equal(saved_emit(&f->e, &marks[k]), ERR_OK);
+		assert_false(is_same(before, hash_of(f)));
+	}
+	for (size_t bytes = 0; bytes < 200; bytes++) {
+		struct fix *copy = fix_new();
+		struct wr pages = {0};
+
+		assert_int_equal(pages_export(f->v, bytes, &pages), ERR_OK);
+		assert_int_equal(pages_import(copy->v, wr_view(&pages)), ERR_OK);
+		assert_true(is_same(hash_of(f), hash_of(copy)));
+		for (size_t k = 0; k < ARRAY_LEN(marks); k++)
+			assert_true(saved_has(copy->v, &marks[k]));
+		wr_fini(&pages);
+		fix_free(copy);
+	}
+	fix_free(f);
+}
+
+static void test_flawed_marks(void **state)
+{
+	enum { ITEM_LEN = 2 + SAVED_MARK_LEN };
+	uint8_t page[1 + 2 * ITEM_LEN] = {PAGE_SNAPSHOT, ITEM_SAVED, SAVED_MARK_LEN};
+	struct fix *f = fix_new();
+	const struct hash empty = hash_of(f);
+
+	(void)state;
+	for (size_t len = 2; len <= ITEM_LEN; len++)
+		assert_int_equal(import_page((struct bytes){page, len}), ERR_MALFORMED);
+	memcpy(page + 1 + ITEM_LEN, page + 1, ITEM_LEN);
+	assert_int_equal(import_page(BYTES_OF(page)), ERR_MALFORMED); /* the same mark twice */
+	page[sizeof(page) - 1] = 1;
+	assert_int_equal(import_page(BYTES_OF(page)), ERR_OK);
+	page[2]--;
+	assert_int_equal(import_page((struct bytes){page, ITEM_LEN}), ERR_MALFORMED);
+	for (size_t len = SAVED_MARK_LEN - 1; len <= SAVED_MARK_LEN + 1; len += 2) {
+		struct record r = {.kind = REC_SAVED, .inode = INODE_ROOT, .unknown = {page, len}};
+
+		assert_int_equal(f->e.emit(f->e.arg, &r), ERR_OK);
+		assert_true(is_same(empty, hash_of(f)));
+	}
+	fix_free(f);
+}
+
 /* Many directories and files take several calls of each loop. */
 static void test_large_tree(void **state)
 {
@@ -719,6 +776,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_example),
 		cmocka_unit_test(test_any_page_size),
+		cmocka_unit_test(test_marks_of_saved_edits),
+		cmocka_unit_test(test_flawed_marks),
 		cmocka_unit_test(test_large_tree),
 		cmocka_unit_test(test_hash_covers_the_tree),
 		cmocka_unit_test(test_hash_covers_the_registers),
