@@ -857,6 +857,19 @@ void node_collect_report(const struct node *n, struct collect_report *ret)
 	fill_report(n->collect, &n->collect->state, ret);
 }
 
+enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id *ret)
+{
+	const struct collect_unread *unread = &n->collect->state.result.unread;
+	bool is_hidden;
+
+	if (!collect_find_unread(n->view, unread, ret, &is_hidden) ||
+	    mapping_has(n->kv, &unread->node) != ERR_NOENT)
+		return COLLECT_OBSTACLE_NONE;
+	if (!is_lost(n, &unread->node))
+		return COLLECT_OBSTACLE_AWAITED;
+	return is_hidden ? COLLECT_OBSTACLE_DUPLICATE : COLLECT_OBSTACLE_LOST;
+}
+
 static int64_t last_heard_ms(struct node *n, const struct device_id *device)
 {
 	const struct member_record *record;

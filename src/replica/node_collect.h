@@ -31,6 +31,16 @@ void node_collect_answer(const struct node *n, struct collect_report *ret);
 /* Get the state of the store by the configured retention, as of the last round that measured it. */
 void node_collect_report(const struct node *n, struct collect_report *ret);
 
+enum collect_obstacle {
+	COLLECT_OBSTACLE_NONE,
+	COLLECT_OBSTACLE_AWAITED, /* a member that has not answered may have the node */
+	COLLECT_OBSTACLE_LOST, /* no member can read the file */
+	COLLECT_OBSTACLE_DUPLICATE /* the lost node is of an equal version behind the file's own */
+};
+/* Find a file or conflict copy whose manifest node the last round lacked, and say why.  The user
+ * may be advised to remove that file, so this checks that the report still holds. */
+enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id *ret);
+
 struct collect_blocker {
 	struct device_id device;
 	int64_t since_ms; /* its last acknowledgement, or else its admission */

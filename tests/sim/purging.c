@@ -247,16 +247,16 @@ static struct simnode *find_laggard(struct world *w)
 static struct inode_id find_unreadable(struct world *w)
 {
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
-		struct collect_report report;
 		struct purge_status status;
+		struct inode_id file;
 
 		if (!world_is_member(n) || !n->node)
 			continue;
 		node_purge_status(n->node, &status);
-		node_collect_report(n->node, &report);
-		if (status.phase == PURGE_UNREAD && !inode_none(report.last.unreadable_file) &&
-		    view_is_shown(node_view(w->nodes[0].node), report.last.unreadable_file))
-			return report.last.unreadable_file;
+		if (status.phase == PURGE_UNREAD &&
+		    node_collect_find_obstacle(n->node, &file) == COLLECT_OBSTACLE_LOST &&
+		    view_is_shown(node_view(w->nodes[0].node), file))
+			return file;
 	}
 	return (struct inode_id){0};
 }

@@ -270,16 +270,51 @@ static void add_leftover(json_t *problems, const char *object, const char *folde
 	bucket_facts_advise_deletion(p, folder, object);
 }
 
-static void add_unreadable(json_t *problems, const json_t *file)
+static void add_awaited(json_t *problems, const char *path, const char *folder)
 {
 	json_t *p = problem_add(problems, PROBLEM_PURGE,
-				"a purge waits for %s, which no member can read",
-				output_quote(field_text(file, "path")));
+				"a purge waits for another member to send a part of %s",
+				output_quote(path));
+
+	problem_explain(p, "The file may reuse contents of the purged files. The purge continues "
+			   "when a member that has that part connects. If no member can read the "
+			   "file, remove it and purge it too.");
+	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
+}
+
+static void add_duplicate(json_t *problems, const char *path)
+{
+	json_t *p = problem_add(problems, PROBLEM_PURGE,
+				"a purge waits for a duplicate of %s that no member can read",
+				output_quote(path));
+
+	problem_explain(p, "Two devices wrote the same contents, and one has left the folder or "
+			   "lost them. Invite that device again, or copy the file and rename the "
+			   "copy over it. The purge then continues.");
+}
+
+static void add_lost(json_t *problems, const char *path)
+{
+	json_t *p =
+		problem_add(problems, PROBLEM_PURGE,
+			    "a purge waits for %s, which no member can read", output_quote(path));
 
 	problem_explain(p, "The device that wrote it has left the folder or lost it, and it may "
 			   "reuse contents of the purged files. To get the file back, invite that "
 			   "device again. To give it up, remove or replace the file. The purge "
 			   "then continues.");
+}
+
+static void add_unreadable(json_t *problems, const json_t *file, const char *folder)
+{
+	const char *path = field_text(file, "path");
+
+	if (field_is(file, "why", "awaited"))
+		add_awaited(problems, path, folder);
+	else if (field_is(file, "why", "duplicate"))
+		add_duplicate(problems, path);
+	else
+		add_lost(problems, path);
 }
 
 /* Add the reason why this device cannot finish, if it has one. */
@@ -335,7 +370,7 @@ bool show_purge_add_obstacles(json_t *problems, const json_t *state, const char 
 	if (field_text(purge, "bucket_object")[0])
 		add_leftover(problems, field_text(purge, "bucket_object"), folder);
 	else if (json_object_get(purge, "unreadable"))
-		add_unreadable(problems, json_object_get(purge, "unreadable"));
+		add_unreadable(problems, json_object_get(purge, "unreadable"), folder);
 	else
 		add_own_obstacle(problems, purge, folder);
 	json_array_foreach(json_object_get(purge, "devices"), i, member)

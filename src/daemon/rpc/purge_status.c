@@ -122,18 +122,23 @@ static const char *error_of(const struct purge_status *purge, struct hosterase_s
 	return err_text(files.error);
 }
 
-/* Return the path of a file that delays the purge because no member can read it, or NULL. */
+/* Describe a file whose missing manifest node delays the purge, or return NULL. */
 static json_t *unreadable_json(struct node *n, const struct purge_status *purge)
 {
-	struct collect_report report;
+	static const char *const reasons[] = {[COLLECT_OBSTACLE_AWAITED] = "awaited",
+					      [COLLECT_OBSTACLE_LOST] = "lost",
+					      [COLLECT_OBSTACLE_DUPLICATE] = "duplicate"};
 	char path[PATHS_ENTRY_MAX];
+	struct inode_id id;
 	struct shown file;
 
-	node_collect_report(n, &report);
-	if (purge->phase != PURGE_UNREAD || inode_none(report.last.unreadable_file) ||
-	    view_find(node_view(n), report.last.unreadable_file, &file))
+	if (purge->phase != PURGE_UNREAD)
 		return NULL;
-	json_t *entry = json_object();
+	const enum collect_obstacle obstacle = node_collect_find_obstacle(n, &id);
+
+	if (!obstacle || view_find(node_view(n), id, &file))
+		return NULL;
+	json_t *entry = json_pack("{s:s}", "why", reasons[obstacle]);
 
 	tell_path_of(node_view(n), &file, path, sizeof(path));
 	tell_put(entry, "path", path + (path[0] == '/'));

@@ -82,8 +82,7 @@ struct collect {
 	struct map *bases; /* base_key() -> nothing */
 	struct wr removed; /* inode ids, for the phase REMOVED */
 	uint64_t marked_t; /* timestamp of the version that was marked last */
-	bool marked_current; /* that version is a head of a file with a name */
-	struct dot marked_head, unreadable_head; /* while its root is marked; of unreadable_file */
+	bool is_unread_lost; /* the node of result.unread */
 	uint64_t unreadable_t; /* of the latest version that may be edited and lacks a node, or 0 */
 	struct wr touched; /* inode ids */
 	/* Where each phase goes on: */
@@ -123,9 +122,9 @@ static enum err on_unread(void *arg, const struct missing *node, struct reach ma
 	/* The node belongs to the version that was marked last (I1). */
 	c->unreadable_t = MAX(c->unreadable_t, c->marked_t);
 	c->result.delays_purge = c->config.is_purging;
-	if (lost && c->marked_current && mark.class >= COLLECT_KEPT) {
-		c->result.unreadable_file = c->file;
-		c->unreadable_head = c->marked_head;
+	if (mark.version.inc && (lost || !c->is_unread_lost)) {
+		c->result.unread = (struct collect_unread){c->file, mark.version, node->name};
+		c->is_unread_lost = lost;
 	}
 	return ERR_OK;
 }
@@ -438,12 +437,11 @@ static enum err mark_current(struct collect *c, const struct inode_row *file)
 	for (uint32_t k = 0; k < file->heads_count && !e; k++) {
 		const struct reach mark = {.class = class & 15,
 					   .relied_on = true,
-					   .complete = needs_manifest(c, &file->heads[k].o, class)};
+					   .complete = needs_manifest(c, &file->heads[k].o, class),
+					   .version = file->heads[k].o.dot};
 
-		c->marked_head = file->heads[k].o.dot;
 		e = reachable_mark(c->reachable, file->heads[k].content, mark);
 	}
-	c->marked_head = (struct dot){0};
 	return e;
 }
 
@@ -482,7 +480,6 @@ static enum err mark_file(struct collect *c, struct inode_id id)
 		ids_key_inode(&c->removed, id);
 		return c->removed.bad ? fail(ERR_NOMEM) : ERR_OK;
 	}
-	c->marked_current = named;
 	c->marked_t = 0;
 	for (uint32_t k = 0; k < file.heads_count; k++)
 		c->marked_t = MAX(c->marked_t, file.heads[k].o.t);
@@ -548,7 +545,6 @@ static enum err mark_next_editable(struct collect *c)
 	if (found != HISTORY_FOUND_VERSION || !refers_to_blocks(version.h.content) ||
 	    !lifetime_may_be_edited(&c->config.lifetime, &version))
 		return c->view->bad;
-	c->marked_current = false;
 	c->marked_t = version.h.o.t;
 	return mark_version(c, &version);
 }
@@ -614,22 +610,21 @@ static enum collect_class class_at(const struct collect *c, uint32_t position)
 	return c->has_unread ? COLLECT_UNREAD : COLLECT_PREDECESSOR;
 }
 
-/* The user is advised to remove the unreadable file, so a conflict copy must be named as such. */
-static void name_unreadable_copy(struct collect *c)
+static void name_unreadable_file(struct collect *c)
 {
-	if (!c->unreadable_head.inc)
-		return;
-	const struct inode_id copy = hash_copy_id(c->result.unreadable_file, c->unreadable_head);
+	struct inode_id file;
+	bool is_hidden;
 
-	if (view_is_shown(c->view, copy))
-		c->result.unreadable_file = copy;
+	if (c->is_unread_lost &&
+	    collect_find_unread(c->view, &c->result.unread, &file, &is_hidden) && !is_hidden)
+		c->result.unreadable_file = file;
 }
 
 static void end_tally(struct collect *c)
 {
 	uint64_t bytes = c->result.bytes[COLLECT_GARBAGE];
 
-	name_unreadable_copy(c);
+	name_unreadable_file(c);
 	while (bytes < c->config.reclaim_bytes && c->reclaimed_ages < REACHABLE_AGES)
 		bytes += c->superseded[c->reclaimed_ages++];
 	c->position = 0;
@@ -786,4 +781,44 @@ const struct collect_result *collect_result(const struct collect *c)
 const struct vector *collect_awaited(const struct collect *c)
 {
 	return c->awaited;
+}
+
+/* ---- naming an unreadable version ---- */
+
+/* Return the position of the head that shows a version, or -1. */
+static int32_t find_shown_head(struct view *v, const struct inode_row *file, struct dot version)
+{
+	int32_t *behind = reg_behind(v, file), found = -1;
+
+	for (uint32_t k = 0; behind && k < file->heads_count; k++)
+		if (dot_compare(file->heads[k].o.dot, version) == 0)
+			found = behind[k] < 0 ? (int32_t)k : behind[k];
+	free(behind);
+	return found;
+}
+
+bool collect_find_unread(struct view *v, const struct collect_unread *unread, struct inode_id *ret,
+			 bool *ret_is_hidden)
+{
+	auto_inode file = {0};
+	struct place_row place;
+	struct shown equal;
+
+	v->bad = ERR_OK;
+	if (inode_none(unread->file) || !cells_inode(v, unread->file, &file))
+		return false;
+	const int32_t k = find_shown_head(v, &file, unread->version);
+
+	if (k < 0)
+		return false;
+	*ret = k ? hash_copy_id(file.id, file.heads[k].o.dot) : file.id;
+	*ret_is_hidden = dot_compare(file.heads[k].o.dot, unread->version) != 0;
+	if (view_is_shown(v, *ret))
+		return true;
+	if (!reg_anchor(v, &file, &place) ||
+	    view_lookup(v, place.parent, (struct bytes){place.name, place.name_len}, &equal))
+		return false;
+	*ret = equal.id;
+	*ret_is_hidden = true;
+	return true;
 }

@@ -259,6 +259,7 @@ static enum err mark_slot(struct reachable *r, struct slot *slot, const struct m
 	struct reach below = unpack(joined);
 
 	below.confirmed = mark.confirmed;
+	below.version = mark.version;
 	/* A hostile entry may call a node a chunk, so the listing decides (I1). */
 	return slot->is_node ? enqueue(r, block, below) : ERR_OK;
 }
@@ -282,7 +283,10 @@ static enum err mark_late_node(struct reachable *r, const struct missing *node, 
 	if (!e)
 		e = map_put(r->late, BYTES_OF(node->name.b),
 			    (struct bytes){(const uint8_t *)&joined, sizeof(joined)});
-	return e ? e : enqueue(r, node, unpack(joined));
+	struct reach below = unpack(joined);
+
+	below.version = mark.version;
+	return e ? e : enqueue(r, node, below);
 }
 
 /* Return true if this device has sealed these contents.  Then it may have the only copy. */

@@ -19,6 +19,7 @@ struct reach {
 	unsigned relied_on : 1; /* this device may have the last copy */
 	unsigned complete : 1; /* manifest nodes that are not here must be reported */
 	unsigned confirmed : 1; /* keepers have the blocks, whoever sealed them; is not stored */
+	struct dot version; /* for the hook unread(), or zeros; is not stored */
 };
 
 struct reachable_hooks {

@@ -294,7 +294,8 @@ def waits_for_an_edit_of_a_member_that_is_retired_meanwhile(make, remedy):
     b.stop()
     purge(a, "file", "--yes", code=3)
     a.run("retire", "beta", "docs")
-    assert purge(a, "file", "--yes", code=3)["purge"]["unreadable"] == {"path": "file"}
+    unreadable = purge(a, "file", "--yes", code=3)["purge"]["unreadable"]
+    assert unreadable == {"path": "file", "why": "lost"}
     assert "a purge waits for file, which no member can read" in a.run("status", code=None)
 
     if remedy == "invite":
@@ -305,7 +306,7 @@ def waits_for_an_edit_of_a_member_that_is_retired_meanwhile(make, remedy):
     else:
         save(a, "file", b"new")
         for copy in set(os.listdir(a.dir)) - {"file"}:
-            eventually(lambda: a.status()["purge"].get("unreadable") == {"path": copy},
+            eventually(lambda: a.status()["purge"].get("unreadable") == {**unreadable, "path": copy},
                        what="the conflict copy is named")
             os.unlink(a.path(copy))
     eventually(lambda: a.status()["purge"]["done"], what="the purge")
@@ -547,6 +548,11 @@ def warns_if_other_members_may_have_more_history(make):
     assert purge(a, "removed")["unknown_before_ms"]
     check_warning(a.error)
     assert versions(b, "removed") == [6]
+
+    assert 6 in versions(b, "replaced")
+    save(a, "replaced", b"new")  # in place, so the purge lists the inode that beta knows
+    purge(a, "replaced", "--yes")
+    assert versions(b, "replaced") == [3]
 
     a.stop()
     shutil.rmtree(os.path.join(store_of(a), "index"))

@@ -43,11 +43,33 @@ static void test_data_is_missing(void **state)
 	      "continues when a member that has that part connects", "peerfs peers docs");
 }
 
+static void test_a_file_is_named_with_the_reason(void **state)
+{
+	static const char *const texts[][2] = {
+		{"awaited", "a purge waits for another member to send a part of f"},
+		{"duplicate", "a purge waits for a duplicate of f that no member can read"},
+		{"lost", "a purge waits for f, which no member can read"}};
+
+	(void)state;
+	for (size_t k = 0; k < sizeof(texts) / sizeof(texts[0]); k++) {
+		json_t *status = json_pack("{s:{s:s, s:{s:s, s:s}}}", "purge", "step", "unread",
+					   "unreadable", "path", "f", "why", texts[k][0]);
+		json_t *problems = json_array();
+
+		assert_true(show_purge_add_obstacles(problems, status, "docs"));
+		assert_int_equal(json_array_size(problems), 1);
+		assert_string_equal(field_text(json_array_get(problems, 0), "text"), texts[k][1]);
+		json_decref(problems);
+		json_decref(status);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_program_is_still_writing),
 		cmocka_unit_test(test_data_is_missing),
+		cmocka_unit_test(test_a_file_is_named_with_the_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,6 +17,7 @@
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define SECOND UINT64_C(1000000)
 #define LARGE 200 /* chunks; such a file has a manifest node */
+#define DEEP 300 /* chunks; such a file has two levels of nodes */
 
 static struct pair p;
 static struct inode_id secret;
@@ -230,52 +231,92 @@ static uint64_t stored_blocks(void)
 	return count;
 }
 
-/* A writes a large file.  B edits it, and is retired before A has fetched the manifest node. */
-static void write_unreadable_edit(bool is_conflict)
+static struct bytes chunks(size_t count)
 {
-	static uint8_t contents[LARGE * PAIR_CHUNK];
+	static uint8_t contents[DEEP * PAIR_CHUNK];
 
-	for (size_t k = 0; k < sizeof(contents); k++)
-		contents[k] = (uint8_t)(1 + k / PAIR_CHUNK);
+	for (size_t k = 0; k < count; k++) {
+		memset(contents + k * PAIR_CHUNK, 1, PAIR_CHUNK);
+		bytes_put_u64(contents + k * PAIR_CHUNK, k);
+	}
+	return (struct bytes){contents, count * PAIR_CHUNK};
+}
+
+static void share_secret(struct bytes contents)
+{
 	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
 	pair_link(&p);
-	secret = pair_put(&p.a, "f", BYTES_OF(contents));
+	secret = pair_put(&p.a, "f", contents);
 	pass(2);
+}
+
+static void edit_on_b(bool is_conflict)
+{
 	pair_edit(&p.b, "f", bytes_text("edit"));
 	if (is_conflict) {
 		pair_wait(&p, SECOND / 10);
 		pair_edit(&p.a, "f", bytes_text("later edit"));
 	}
 	pass(2);
+}
+
+static void retire_b(void)
+{
 	pair_unlink(&p);
 	admit(MEMBER_RETIRE);
 	pass(2);
 }
 
-/* Purge the file's first version, and return the file for which the purge waits. */
-static struct inode_id purge_until_delayed(void)
+/* A writes a large file.  B edits it, and is retired before A has fetched the manifest node. */
+static void write_unreadable_edit(bool is_conflict)
 {
-	const uint64_t before = stored_blocks();
-	struct collect_report report;
+	share_secret(chunks(LARGE));
+	edit_on_b(is_conflict);
+	retire_b();
+}
+
+static enum purge_phase phase(void)
+{
 	struct purge_status status;
+
+	node_purge_status(p.a.node, &status);
+	return status.phase;
+}
+
+static void purge_earlier_versions(void)
+{
 	auto_wr list = {0};
 
 	purge_list_put(&list, &(struct purge_entry){secret, node_purge_now(p.a.node), 0});
 	send((struct purge_request){.what = PURGE_ASK, .list = wr_view(&list)});
 	pass(150);
-	node_purge_status(p.a.node, &status);
-	assert_int_equal(status.phase, PURGE_UNREAD);
+}
+
+/* Purge the file's first version, and return the file for which the purge waits. */
+static struct inode_id purge_until_delayed(enum collect_obstacle why)
+{
+	const uint64_t before = stored_blocks();
+	struct collect_report report;
+	struct inode_id file;
+
+	purge_earlier_versions();
+	assert_int_equal(phase(), PURGE_UNREAD);
 	assert_true(before > LARGE);
 	assert_int_equal(stored_blocks(), before);
+	assert_int_equal(node_collect_find_obstacle(p.a.node, &file), why);
 	node_collect_report(p.a.node, &report);
-	return report.last.unreadable_file;
+	if (why == COLLECT_OBSTACLE_LOST)
+		assert_true(inode_equal(report.last.unreadable_file, file));
+	else
+		assert_true(inode_none(report.last.unreadable_file));
+	return file;
 }
 
 static void test_a_purge_waits_for_an_unreadable_file(void **state)
 {
 	(void)state;
 	write_unreadable_edit(false);
-	assert_true(inode_equal(purge_until_delayed(), secret));
+	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_LOST), secret));
 	pair_stop(&p.a);
 	pair_start(&p.a);
 	pass(150);
@@ -286,14 +327,145 @@ static void test_a_purge_waits_for_an_unreadable_file(void **state)
 	assert_int_equal(stored_blocks(), 0);
 }
 
-static void test_a_purge_names_an_unreadable_conflict_copy(void **state)
+/* Check that the purge names the conflict copy, and continues without it. */
+static void check_names_copy(void)
 {
 	struct shown named;
 
+	OK(view_find(p.a.node->view, purge_until_delayed(COLLECT_OBSTACLE_LOST), &named));
+	assert_non_null(memmem(named.name, named.name_len, "conflict", strlen("conflict")));
+	named.name[named.name_len] = 0;
+	OK(pair_unlink_name(&p.a, (const char *)named.name));
+	pass(150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+}
+
+static void test_a_purge_names_an_unreadable_conflict_copy(void **state)
+{
 	(void)state;
 	write_unreadable_edit(true);
-	OK(view_find(p.a.node->view, purge_until_delayed(), &named));
-	assert_non_null(memmem(named.name, named.name_len, "conflict", strlen("conflict")));
+	check_names_copy();
+}
+
+static void test_a_purge_names_a_conflict_copy_that_lacks_a_lower_node(void **state)
+{
+	struct shown copy = {0};
+	auto_wr read = {0};
+
+	(void)state;
+	share_secret(chunks(DEEP));
+	edit_on_b(true);
+	OK(view_next(p.a.node->view, INODE_ROOT, bytes_text("f"), &copy));
+	const uint64_t file = pair_open(&p.a, copy.id, false);
+
+	/* The edit is in the first chunk.  A read further on fetches only its upper node. */
+	assert_int_equal(pair_read(&p.a, file, 100 * PAIR_CHUNK, 1, 1, &read), ERR_AGAIN);
+	pass(2);
+	OK(pair_close(&p.a, file, false));
+	retire_b();
+	check_names_copy();
+}
+
+static void test_a_replaced_file_is_no_longer_named(void **state)
+{
+	struct inode_id named;
+
+	(void)state;
+	write_unreadable_edit(false);
+	purge_until_delayed(COLLECT_OBSTACLE_LOST);
+	const uint64_t file = pair_open(&p.a, secret, true);
+
+	OK(pair_truncate(&p.a, file, 0));
+	OK(pair_close(&p.a, file, true));
+	pair_run(&p);
+	assert_int_equal(phase(), PURGE_UNREAD);
+	if (node_collect_find_obstacle(p.a.node, &named)) /* the edit may be a conflict copy now */
+		assert_false(inode_equal(named, secret));
+}
+
+/* Let both members write the same contents, so that B's version is hidden behind that of A. */
+static void check_names_duplicate(bool is_new_file)
+{
+	struct shown shown;
+
+	share_secret(bytes_text("secret"));
+	const char *name = is_new_file ? "g" : "f";
+
+	pair_unlink(&p);
+	for (int k = 0; k < 2; k++) {
+		struct side *writer = k == is_new_file ? &p.b : &p.a;
+
+		if (is_new_file)
+			pair_put(writer, name, chunks(LARGE));
+		else
+			pair_edit(writer, name, chunks(LARGE));
+		pass(2);
+	}
+	pair_link(&p);
+	pass(2);
+	retire_b();
+	assert_int_equal(pair_conflicts(&p.a), 0);
+	OK(pair_lookup(&p.a, name, &shown));
+	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_DUPLICATE), shown.id));
+	pair_put(&p.a, "copy", chunks(LARGE));
+	OK(pair_rename(&p.a, "copy", name));
+	pass(150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+}
+
+static void test_a_purge_names_a_duplicate_version(void **state)
+{
+	(void)state;
+	check_names_duplicate(false);
+}
+
+static void test_a_purge_names_a_duplicate_file(void **state)
+{
+	(void)state;
+	check_names_duplicate(true);
+}
+
+/* A never learns that no member has the node, because it has no session with one of them. */
+static void test_a_purge_names_a_file_although_a_member_cannot_be_asked(void **state)
+{
+	(void)state;
+	write_unreadable_edit(false);
+	struct side *relay = pair_add(&p, "relay"), *distant = pair_add(&p, "distant");
+
+	pair_let_in(&p.a, relay, ROLE_WRITER);
+	pass(2);
+	pair_unlink(&p);
+	pair_let_in(&p.a, distant, ROLE_WRITER);
+	pass(2);
+	pair_unlink(&p);
+	pair_meet(&p.a, relay);
+	pair_connect(relay, distant);
+	pass(2);
+	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_AWAITED), secret));
+	OK(pair_unlink_name(&p.a, "f"));
+	pass(2);
+	request_purge();
+	pass(150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+}
+
+/* B has none of the chunks that its unsaved edit reuses. */
+static void test_a_purge_spares_the_base_of_a_file_that_is_open_elsewhere(void **state)
+{
+	(void)state;
+	share_secret(chunks(LARGE));
+	const uint64_t file = pair_open(&p.b, secret, true);
+
+	OK(pair_write(&p.b, file, 0, bytes_text("edit")));
+	OK(pair_unlink_name(&p.a, "f"));
+	pass(2);
+	request_purge();
+	pass(150);
+	assert_true(stored_blocks() > LARGE);
+	OK(pair_close(&p.b, file, true));
+	pass(150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+	assert_true(stored_blocks() > LARGE);
 }
 
 static void ignore_block(void *arg, const struct hash *name)
@@ -331,7 +503,7 @@ static void test_helpers_get_no_list_while_a_purge_waits(void **state)
 	(void)state;
 	write_unreadable_edit(false);
 	assert_true(has_complete_list());
-	purge_until_delayed();
+	purge_until_delayed(COLLECT_OBSTACLE_LOST);
 	assert_false(has_complete_list());
 	OK(pair_unlink_name(&p.a, "f"));
 	pass(150);
@@ -349,6 +521,12 @@ int main(void)
 		TEST(test_the_owner_can_have_the_collection_repeated),
 		TEST(test_a_purge_waits_for_an_unreadable_file),
 		TEST(test_a_purge_names_an_unreadable_conflict_copy),
+		TEST(test_a_purge_names_a_conflict_copy_that_lacks_a_lower_node),
+		TEST(test_a_replaced_file_is_no_longer_named),
+		TEST(test_a_purge_names_a_duplicate_version),
+		TEST(test_a_purge_names_a_duplicate_file),
+		TEST(test_a_purge_names_a_file_although_a_member_cannot_be_asked),
+		TEST(test_a_purge_spares_the_base_of_a_file_that_is_open_elsewhere),
 		TEST(test_helpers_get_no_list_while_a_purge_waits),
 	};
 
