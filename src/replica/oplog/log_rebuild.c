@@ -278,3 +278,15 @@ bool log_rebuild_may_drop(struct log *live, const struct vector *branches, struc
 			return true;
 	return false;
 }
+
+bool log_rebuild_drops_after(struct log *live, struct log *base, struct dot dot)
+{
+	struct log_span ours = {0}, theirs = {0};
+
+	if (!log_dots_applied(live, &ours, dot) || !log_dots_applied(base, &theirs, dot))
+		return false;
+	while (theirs.to < ours.to)
+		if (!log_dots_applied(base, &theirs, (struct dot){dot.inc, theirs.to + 1}))
+			return true;
+	return false;
+}

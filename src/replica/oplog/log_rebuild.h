@@ -32,5 +32,8 @@ enum err log_rebuild_ended_branches(struct log *live, struct log *base,
 /* Return true if a held bundle may depend on one of those, so that the load would drop it too.
  * The log keeps no vector for each bundle, so a bundle that survives can also get true. */
 bool log_rebuild_may_drop(struct log *live, const struct vector *branches, struct where in);
+/* Return true if a checkpoint has a record, but lacks a later one that the live log has applied
+ * from the same bundle.  base has only the checkpoint's logs. */
+bool log_rebuild_drops_after(struct log *live, struct log *base, struct dot dot);
 
 #endif

@@ -110,16 +110,46 @@ static bool may_be_dropped(const struct unseen *u, struct dot dot)
 	       log_rebuild_may_drop(u->log, u->ended_branches, in);
 }
 
-static bool is_unseen(const struct unseen *u, struct dot dot)
+/* Return true if this device must save a record in case the checkpoint lacks it. */
+static bool is_wanted(const struct unseen *u, struct dot dot)
 {
 	const bool is_own = log_is_own(u->log, dot.inc, u->config.self) ||
 			    log_is_own(u->config.scratch.live, dot.inc, u->config.self);
 
 	/* The spare tree may have rejected changes of other devices. */
-	const bool is_wanted =
-		is_own || (u->phase == SCAN_LIVE && (u->has_abandoned || may_be_dropped(u, dot)));
+	return is_own || (u->phase == SCAN_LIVE && (u->has_abandoned || may_be_dropped(u, dot)));
+}
 
-	return is_wanted && !log_base_has_dot(u->dots.log, dot);
+/*
+ * Return true if the checkpoint has the record that created a file, but has never given it a name.
+ * That happens if the file was created in a directory that an earlier checkpoint had dropped: the
+ * members skip the link record, and apply the versions to a file that nobody can see.
+ *
+ * The dot of the first link record is not stored, but it follows the creation in the same bundle.
+ * Without a gap there, an unseen name is only a rename of a file that the members know.
+ */
+static bool is_nameless_in_checkpoint(const struct unseen *u, struct inode_id id)
+{
+	struct walk names = cells_links(id);
+	auto_link link = {0};
+
+	if (inode_derived(id) ||
+	    !log_rebuild_drops_after(u->log, u->dots.log, (struct dot){id.inc, id.op}))
+		return false;
+	while (cells_links_next(u->view, &names, &link))
+		for (const struct link_head *h = link.heads; h < link.heads + link.count; h++)
+			if (h->has_place && log_base_has_dot(u->dots.log, h->o.dot))
+				return false;
+	return true;
+}
+
+/* Return true if a record about an inode must be saved. */
+static bool is_unseen(const struct unseen *u, const struct inode_row *inode, struct dot dot)
+{
+	if (!is_wanted(u, dot))
+		return false;
+	return !log_base_has_dot(u->dots.log, dot) ||
+	       (inode->type != TYPE_DIR && is_nameless_in_checkpoint(u, inode->id));
 }
 
 static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
@@ -148,7 +178,7 @@ static enum err list_dirs(struct view *v, struct inode_id dir, struct wr *ret)
 static bool is_new(const struct unseen *u, const struct inode_row *inode, const struct shown *s)
 {
 	return !inode_derived(inode->id) && !s->suffixed &&
-	       is_unseen(u, (struct dot){inode->id.inc, inode->id.op}) &&
+	       is_unseen(u, inode, (struct dot){inode->id.inc, inode->id.op}) &&
 	       (s->kind == SHOWN_DIR || s->n.t >= inode->born.t);
 }
 
@@ -218,7 +248,7 @@ static enum err scan_next(struct unseen *u, struct wr *found)
 	} else {
 		return ERR_OK;
 	}
-	return is_unseen(u, entry.dot) ? add_entry(u, &inode, entry, found) : ERR_OK;
+	return is_unseen(u, &inode, entry.dot) ? add_entry(u, &inode, entry, found) : u->view->bad;
 }
 
 /* Returns ERR_AGAIN until the last inode has been looked at. */

@@ -4,7 +4,9 @@
  *
  * The search covers the live tree.  If the device was retired, that tree has lost its last edits,
  * so the search then also computes the tree that the device had, in the spare tables.  Edits that
- * were rejected, or that followed a revocation or the loss of write access, are left out.
+ * were rejected, or that followed a revocation or the loss of write access, are left out.  A
+ * version also counts as lacking if the checkpoint has its record, but has skipped every name of
+ * its file.
  *
  * Other devices normally save their own versions.  A device that was restored from a backup cannot,
  * so this one may have the only copy.  If the checkpoint lacks a record that no bundle can bring
