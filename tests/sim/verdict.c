@@ -14,6 +14,7 @@
 #include "replica/node_backfill.h"
 #include "replica/node_impl.h"
 #include "replica/rescue/unseen.h"
+#include "replica/tree/cells.h"
 #include "replica/tree/conflicts.h"
 #include "replica/tree/history.h"
 #include "replica/tree/past.h"
@@ -550,16 +551,36 @@ static bool is_never_rescued(const struct world *w, const struct seen *in)
 	return !world_counts(w, in->node);
 }
 
-/* Return true if a former member has edited a file that the base has dropped, and the history has
- * that version. */
+/* Return true if a version is in a file of which all link records were skipped.  As with a deleted
+ * file, it becomes a row of the history when the file is collected. */
+static bool is_in_nameless_file(const struct simnode *n, const struct record *r)
+{
+	struct view *v = node_view(n->node);
+	struct walk names = cells_links(r->inode);
+	auto_inode inode = {0};
+	auto_link link = {0};
+
+	if (!cells_inode(v, r->inode, &inode) || cells_links_next(v, &names, &link))
+		return false;
+	for (const struct head *h = inode.heads; h < inode.heads + inode.heads_count; h++)
+		if (dot_compare(h->o.dot, r->dot) == 0)
+			return bytes_equal(h->content, r->content.content);
+	return false;
+}
+
+/* Return true if a former member has written to a file or directory that the base has dropped, and
+ * the history has that version. */
 static bool is_former_members_edit(const struct simnode *n, const struct told *version)
 {
 	const struct record *r = version->r;
 	struct walk versions = history_versions(r->inode, r->t);
 	auto_past past = {0};
 
-	return n->w->counts[COUNT_ADOPTED] && is_never_rescued(n->w, version->in) &&
-	       history_versions_next(node_view(n->node), &versions, &past) &&
+	if (!n->w->counts[COUNT_ADOPTED] || !is_never_rescued(n->w, version->in))
+		return false;
+	if (is_in_nameless_file(n, r))
+		return true;
+	return history_versions_next(node_view(n->node), &versions, &past) &&
 	       history_is_skipped(&past) && bytes_equal(past.h.content, r->content.content);
 }
 

@@ -134,12 +134,16 @@ static void put_row(void *exporter, const struct rkey *key, struct bytes value)
 	history_put_version(x->v, &version, &(struct history_sink){put_item, x});
 }
 
-/* A checkpoint may have dropped a file whose removal it covers, whatever else has removed it. */
-static bool wants_a_removal(const struct exporter *x, struct inode_id id)
+/* A checkpoint may have dropped a file whose removal it covers, whatever else has removed it.  If
+ * all link records of a file were skipped, a version stands in for the removal. */
+static bool wants_a_removal(const struct exporter *x, const struct inode_row *i)
 {
-	struct walk w = cells_links(id);
+	struct walk w = cells_links(i->id);
 	auto_link l = {0};
 
+	for (uint32_t k = 0; k < i->heads_count && !rows_any(x->v, &w.prefix); k++)
+		if (wants(x, i->heads[k].o.dot))
+			return true;
 	while (cells_links_next(x->v, &w, &l))
 		for (uint32_t k = 0; k < l.count; k++)
 			if (wants(x, l.heads[k].o.dot))
@@ -161,7 +165,7 @@ static bool is_deleted(struct view *v, const struct inode_row *i)
 static bool find_tombstone(const struct exporter *x, struct inode_id id, struct inode_row *ret,
 			   struct history_version *ret_removal)
 {
-	if (!cells_inode(x->v, id, ret) || !is_deleted(x->v, ret) || !wants_a_removal(x, id))
+	if (!cells_inode(x->v, id, ret) || !is_deleted(x->v, ret) || !wants_a_removal(x, ret))
 		return false;
 	history_removal(x->v, ret, ret_removal);
 	for (uint32_t k = 0; k < ret->heads_count; k++)
@@ -236,8 +240,7 @@ static void put_revived(struct exporter *x, const struct history_name *name, str
 	auto_wr value = {0};
 	uint32_t covered = 0;
 
-	if (!cells_inode(x->v, name->inode, &i) ||
-	    (is_deleted(x->v, &i) && wants_a_removal(x, i.id)))
+	if (!cells_inode(x->v, name->inode, &i) || (is_deleted(x->v, &i) && wants_a_removal(x, &i)))
 		return;
 	for (uint32_t k = 0; k < i.heads_count; k++)
 		if (wants(x, i.heads[k].o.dot) || is_skipped_by_base(x, &i.heads[k].o))
