@@ -105,6 +105,15 @@ static enum err bundle_open(struct host *h, struct bytes raw, struct bundle *b)
 	return e == ERR_NOMEM || !e ? e : fail(ERR_REFUSED); /* I3 */
 }
 
+static bool is_other_branch(struct host *h, struct where in, struct bundle_tag tag)
+{
+	host_lock(h);
+	const struct bundle_tag held = node_tag(host_node(h), in);
+
+	host_unlock(h);
+	return !bundle_tag_none(&held) && memcmp(&held, &tag, sizeof(tag)) != 0;
+}
+
 static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct inbox_told *t)
 {
 	struct event ev = {.kind = EV_BUNDLE, .peer = session};
@@ -128,8 +137,12 @@ static void on_bundle(struct host *h, uint64_t session, struct bytes raw, struct
 	}
 	t->bill.records = b->count;
 	t->bill.bytes += info.plain_len; /* few bytes may inflate to many */
+	const struct where in = {b->head.inc, b->head.seq};
+	const struct bundle_tag tag = bundle_tag_of(&b->hash);
+
 	ev.bundle.take = b;
 	t->no_space = !step(h, &ev);
+	t->is_other_branch = t->no_space && is_other_branch(h, in, tag);
 }
 
 enum err inbox_bundle(struct host *h, uint64_t peer, struct bytes raw)

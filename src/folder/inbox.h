@@ -19,6 +19,7 @@ struct inbox_told { /* of a message */
 	bool unreadable; /* it was a bundle that author has signed, and that holds no records */
 	struct device_id author;
 	bool no_space; /* it was refused because the disk is full, and may be given again */
+	bool is_other_branch; /* the refused bundle differs from the one here with its number */
 };
 struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message);
 /* Verify, decrypt and step a bundle that did not come in a message.  Any thread. */

@@ -209,12 +209,14 @@ static bool is_flooding(struct session *s, struct bytes message)
 /*
  * A full disk does not end a session.  A peer sends its bundles again until they are acknowledged,
  * but after a few attempts only once a minute.  Acknowledging the first of them ends that pause.
+ * Other messages, and the other branch of a fork, are sent only once in a session.
  */
-static void note_refused(struct loop *l, struct session *s, struct bytes message)
+static void note_refused(struct loop *l, struct session *s, struct bytes message,
+			 bool is_other_branch)
 {
 	if ((s->joining && !s->member) || is_flooding(s, message))
 		link_close(l->link, s->id, ERR_NOSPC);
-	else if (message.at[0] != WIRE_BUNDLE)
+	else if (message.at[0] != WIRE_BUNDLE || is_other_branch)
 		s->missed = true;
 	else if (!s->refused.len)
 		wr_bytes(&s->refused, message);
@@ -247,7 +249,7 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 	const struct inbox_told t = inbox_message(s->folder->host, id, message);
 
 	if (t.no_space)
-		note_refused(l, s, message);
+		note_refused(l, s, message, t.is_other_branch);
 	if (t.unreadable)
 		note_unreadable(l, s->folder, &t.author);
 	s->slept = clock_slept_usec();

@@ -12,6 +12,8 @@
 #include "base/rng.h"
 #include "crashfix.h"
 #include "folder/host_impl.h"
+#include "folder/inbox.h"
+#include "replica/node_impl.h"
 #include <fcntl.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -35,7 +37,7 @@ static const enum operation workload[] = {DO_CREATE, DO_WRITE,    DO_FSYNC,  DO_
 					  DO_CLOSE,  DO_TRUNCATE, DO_UNLINK, DO_FSYNC};
 #define STEPS ARRAY_LEN(workload)
 
-static struct notes { /* shared by the processes of a trial */
+static struct trial { /* shared by the processes of a trial */
 	char shown[STEPS + 1][SHOWN_MAX]; /* before the first operation, and after each */
 	char now[SHOWN_MAX];
 	unsigned done; /* so many succeeded, one after another */
@@ -48,7 +50,7 @@ static char sound[SHOWN_MAX]; /* before a bit was flipped */
 
 /* ---- processes ---- */
 
-static struct notes *shared(void)
+static struct trial *shared(void)
 {
 	void *p = mmap(NULL, sizeof(*notes), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
 		       0);
@@ -419,6 +421,64 @@ static void test_full_disks(void **state)
 	assert_true(failed);
 }
 
+/* Receive a bundle of a log that is larger than the journal's margin. */
+static struct inbox_told receive_large_bundle(struct host *h, const struct log_inc *of,
+					      uint64_t seq)
+{
+	static const uint8_t plain[3 << 20], nonce[SEAL_NONCE];
+	const struct seal_keys unknown = {.epoch = 99};
+	struct bundle_head head = {.folder = *host_folder(h),
+				   .device = of->device,
+				   .nonce = of->nonce,
+				   .inc = of->inc,
+				   .seq = seq,
+				   .prev = seq > 1 ? of->last : (struct hash){{0}},
+				   .epoch = unknown.epoch};
+	auto_wr body = {0}, message = {0};
+
+	seal_piece(&body, &unknown, &head.folder, SEAL_BUNDLE, 0, sizeof(plain), BYTES_OF(plain),
+		   nonce);
+	head.body = wr_view(&body);
+	wr_u8(&message, WIRE_BUNDLE);
+	bundle_encode(&message, &head);
+	bundle_sign(&message, 1, &host_node(h)->config.device);
+	return inbox_message(h, 1, wr_view(&message));
+}
+
+static int refuse_bundles(void)
+{
+	struct program p = {.h = NULL};
+
+	witness_begin(NULL);
+	if (crashfix_open(&p.h) || crashfix_do(&p, DO_MKDIR) || !host_settle(p.h, 60000))
+		return 1;
+	host_lock(p.h);
+	const struct log *log = host_node(p.h)->log;
+	const struct log_inc own = *log_find(log, log_current(log));
+
+	host_unlock(p.h);
+	free_kib = 0;
+	fill_disk();
+	const struct inbox_told next = receive_large_bundle(p.h, &own, own.seq + 1);
+	const struct inbox_told other = receive_large_bundle(p.h, &own, own.seq);
+
+	return next.no_space && !next.is_other_branch && other.is_other_branch ? 0 : 2;
+}
+
+/* A peer repeats other bundles, but sends this one again only in a new session. */
+static void test_a_refused_branch_is_recognized(void **state)
+{
+	(void)state;
+	if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+		skip();
+	assert_int_equal(mount("tmpfs", crashfix_store(), "tmpfs", 0, "size=16m"), 0);
+	witness_again();
+	const int status = apart(refuse_bundles);
+
+	assert_int_equal(umount(crashfix_store()), 0);
+	assert_int_equal(status, 0);
+}
+
 /* Give the store the version that a start on a full disk leaves, and create a file. */
 static int create_in_older_store(void)
 {
@@ -470,6 +530,7 @@ int main(void)
 		cmocka_unit_test(test_failing_room),
 		cmocka_unit_test(test_draft_raises_the_version),
 		cmocka_unit_test(test_full_disks),
+		cmocka_unit_test(test_a_refused_branch_is_recognized),
 		cmocka_unit_test(test_flipped_bits),
 		cmocka_unit_test(test_flipped_bits_unsealed),
 		cmocka_unit_test(test_flipped_bits_in_the_data_log),

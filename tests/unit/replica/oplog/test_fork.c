@@ -786,11 +786,61 @@ static void test_decided_about_another_branch(void **state)
 	end_braked(&y);
 }
 
+/* Begin a session, and drop the bundles for A, and for B if both_are_full, as a full disk does. */
+static void meet_with_full_disks(struct pair *p, bool both_are_full)
+{
+	pair_unlink(p);
+	pair_forget(p);
+	pair_link(p);
+	for (unsigned k = 0; k < 10; k++) {
+		while (p->queue_count) {
+			const struct pair_message *m = &p->queue[0];
+
+			m->to->deaf = m->at[0] == WIRE_BUNDLE && (both_are_full || m->to == &p->a);
+			(void)pair_run_one(p);
+			p->a.deaf = p->b.deaf = false;
+		}
+		pair_wait(p, 100000);
+	}
+}
+
+/* Each side asks once for the other branch.  One answer is enough.  If both are lost, it takes a
+ * new session, which the daemon then begins. */
+static void test_the_other_branch_is_dropped(void **state)
+{
+	(void)state;
+	for (int both = 0; both <= 1; both++) {
+		struct branch one, two;
+		struct pair p;
+
+		begin(&p, &one);
+		two = one;
+		struct wr first = bundle(&p, &one, "first"), second = bundle(&p, &two, "second");
+
+		tell(&p, &p.a, &first);
+		tell(&p, &p.b, &second);
+		meet_with_full_disks(&p, both);
+		assert_false(shows(&p.a, "second"));
+		for (unsigned k = 0; k < 600; k++) {
+			pair_wait(&p, 1000000);
+			pair_run(&p);
+		}
+		if (both)
+			meet_again(&p);
+		assert_true(shows(&p.a, "second") && shows(&p.b, "first"));
+		pair_same(&p);
+		wr_fini(&first);
+		wr_fini(&second);
+		pair_fini(&p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(threat_03_both_branches_are_kept),
 		cmocka_unit_test(test_what_was_built_on_a_branch_stays_there),
+		cmocka_unit_test(test_the_other_branch_is_dropped),
 		cmocka_unit_test(test_forks_of_forks),
 		cmocka_unit_test(test_forks_without_end),
 		cmocka_unit_test(test_tombstones_go_after_a_late_rebuild),
