@@ -119,6 +119,24 @@ static void test_a_long_pause(void **state)
 	}
 }
 
+/* Nothing tells this from a pause, so it counts like one.  A correction that is seen does not. */
+static void test_a_clock_is_put_forward_while_the_device_is_off(void **state)
+{
+	(void)state;
+	struct device off = device_new(), running = device_new();
+
+	restart(&off, 0, 5 * DAY);
+	run(&off, EXPIRY_TRIAL_MS - HOUR);
+	assert_int_equal(expiry_trusted_ms(&off.e), off.real);
+	run(&off, KEEP);
+	assert_int_equal(expiry_trusted_ms(&off.e), off.real + 5 * DAY);
+
+	jump(&running, 5 * DAY);
+	restart(&running, 0, 5 * DAY);
+	run(&running, KEEP);
+	assert_int_equal(expiry_trusted_ms(&running.e), running.real);
+}
+
 /* The clock was ahead from the beginning, and is then corrected. */
 static void test_a_clock_that_stays_back(void **state)
 {
@@ -140,6 +158,7 @@ int main(void)
 		cmocka_unit_test(test_a_jump_that_comes_back),
 		cmocka_unit_test(test_an_hour_a_day),
 		cmocka_unit_test(test_a_long_pause),
+		cmocka_unit_test(test_a_clock_is_put_forward_while_the_device_is_off),
 		cmocka_unit_test(test_a_clock_that_stays_back),
 	};
 
