@@ -4,8 +4,8 @@
  *
  * Forks, split lives and repeated records change the meaning of bundles that came before they were
  * found.  The second log therefore starts with those that the live log knows, and with the
- * predecessors of the logs that repeat a record.  If it finds more, it is unsettled at the end, and
- * another rebuild follows.
+ * predecessors of the logs that repeat a record.  If it finds more, or never gets a bundle that
+ * was said to repeat a record, it is unsettled at the end, and another rebuild follows.
  */
 #include "replica/oplog/log_rebuild.h"
 #include "replica/oplog/log_base.h"
@@ -21,6 +21,7 @@
 	} while (0)
 
 static const uint8_t fork_rows[] = {TABLE_STATE, STATE_FORK};
+static const uint8_t repetitions[] = {TABLE_AGAIN};
 
 static enum err delete_row(void *from, struct bytes key, struct bytes value)
 {
@@ -39,17 +40,44 @@ static enum err copy_row(void *to, struct bytes key, struct bytes value)
 	return e;
 }
 
+static struct where repeating_bundle(struct bytes key)
+{
+	const uint8_t *at = key.at + AGAIN_KEY_BUNDLE;
+
+	return (struct where){bytes_get_be64(at), bytes_get_be64(at + sizeof(uint64_t))};
+}
+
 static enum err copy_repetition(void *log, struct bytes key, struct bytes value)
 {
 	struct log *next = log;
-	struct rd r = {.at = key.at + AGAIN_KEY_BUNDLE, .end = key.at + key.len};
-	const uint64_t inc = rd_be64(&r), seq = rd_be64(&r);
 
 	(void)value;
-	if (!log_accepts(next, (struct where){inc, seq}))
+	if (!log_accepts(next, repeating_bundle(key)))
 		return ERR_OK;
 	next->again = true;
 	return kv_put(next->kv, key, bytes_text(""));
+}
+
+/*
+ * Delete a copied row if the replay has not found its bundle, because a load has dropped it or a
+ * fork has renamed it.  Otherwise the records of that log, which may use the number again, would
+ * seem to have seen the repeated record.  The replay has used the row, so it must be repeated.
+ */
+static enum err drop_stale_repetition(void *log, struct bytes key, struct bytes value)
+{
+	struct log *next = log;
+	const struct where in = repeating_bundle(key);
+	const struct log_inc *i = log_inc_of(next, in.inc);
+
+	if (i && in.seq <= i->seq)
+		return ERR_OK;
+	enum err e = kv_get(next->kv, key, &value);
+
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	next->stray = true;
+	e = kv_del(next->kv, key);
+	return e ? e : view_note_stray(next->view);
 }
 
 static enum err copy_forks(struct log *next, const struct log *live)
@@ -77,8 +105,6 @@ bool log_rebuild_may_serve(const struct log *live)
 
 enum err log_rebuild_begin(struct log *next, const struct log *live)
 {
-	static const uint8_t repetitions[] = {TABLE_AGAIN};
-
 	next->rebuilding = true;
 	next->base.was_set = live->base.was_set;
 	next->limited = live->limited;
@@ -139,6 +165,8 @@ enum err log_rebuild_end(struct log *next, struct log *live)
 
 	if (!e)
 		e = log_incs_end_replay(next);
+	if (!e)
+		e = kv_each(live->kv, BYTES_OF(repetitions), drop_stale_repetition, next);
 	if (!e)
 		e = kv_each(live->kv, BYTES_OF(fork_rows), delete_row, live->kv);
 	return e ? e : kv_each(next->kv, BYTES_OF(fork_rows), copy_row, live->kv);

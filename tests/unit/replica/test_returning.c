@@ -505,6 +505,14 @@ static void test_a_backup_that_is_restored_twice_saves_its_edits_once(void **sta
 /* ---- forks that a load takes back ---- */
 
 /* Let a copy of A's store write a file, and give it to B.  The copy may first get B's bundles. */
+static void deliver_and_stop(struct side *copy)
+{
+	pair_meet(copy, &p.b);
+	pass(5);
+	pair_unlink(&p);
+	pair_stop(copy);
+}
+
 static void write_in_copy(struct side *copy, const char *name, bool has_seen_b)
 {
 	pair_start(copy);
@@ -515,10 +523,7 @@ static void write_in_copy(struct side *copy, const char *name, bool has_seen_b)
 	}
 	pair_put(copy, name, bytes_text("copy"));
 	OK(pair_step(copy, &(struct event){.kind = EV_CUT}));
-	pair_meet(copy, &p.b);
-	pass(5);
-	pair_unlink(&p);
-	pair_stop(copy);
+	deliver_and_stop(copy);
 }
 
 static void assert_same_vectors(void)
@@ -638,6 +643,49 @@ static void test_the_versions_of_a_known_branch_are_saved(void **state)
 	assert_same_vectors();
 	assert_int_equal(count(&p.a, "new", "copy"), 1);
 	assert_int_equal(pair_entries(&p.a), 2);
+}
+
+/*
+ * Two copies of A's store publish the same edit, one of them in A's log and beyond the cut.  The
+ * load drops that bundle.  A then uses its number for a removal, which has not seen the edit.
+ */
+static void test_a_dropped_bundle_repeats_no_record(void **state)
+{
+	struct inode_id made;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.a, "edited", bytes_text("base"));
+	pass(1);
+	pair_unlink(&p);
+	struct side *dropped = pair_copy(&p.a);
+
+	pair_start(dropped);
+	dropped->hold_bundles = true;
+	OK(pair_mkdir(dropped, "first", &made));
+	OK(pair_step(dropped, &(struct event){.kind = EV_CUT}));
+	pair_edit(dropped, "edited", bytes_text("copy"));
+	OK(pair_step(dropped, &(struct event){.kind = EV_CUT}));
+	struct side *moved = pair_copy(dropped);
+
+	dropped->hold_bundles = false;
+	pair_bundle_now(dropped, ERR_OK);
+	deliver_and_stop(dropped);
+	moved->moved = true;
+	pair_start(moved);
+	deliver_and_stop(moved);
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_put(&p.a, "other", bytes_text("base"));
+	checkpoint();
+	OK(pair_unlink_name(&p.a, "edited"));
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(90);
+	assert_same_vectors();
+	assert_int_equal(count(&p.b, "edited", "copy"), 1);
+	restart(&p.b);
+	pair_link(&p);
+	pass(30);
+	assert_same_vectors();
 }
 
 /* ---- purged files ---- */
@@ -975,6 +1023,7 @@ int main(void)
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),
+		TEST(test_a_dropped_bundle_repeats_no_record),
 		TEST(test_a_second_purge_erases_a_late_edit_of_a_purged_file),
 		TEST(test_history_resumes_after_a_restart_with_another_member),
 		TEST(test_a_reader_is_the_last_resort),
