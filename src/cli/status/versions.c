@@ -24,16 +24,20 @@ static json_t *add_outdated(json_t *problems, enum problem_kind kind, const json
 	return p;
 }
 
-static void check_outdated(json_t *problems, const json_t *member, bool compatible)
+static void check_outdated(json_t *problems, const json_t *member, const json_t *folder)
 {
 	const bool differs = field_flag(member, "tree_may_differ");
 	json_t *p = add_outdated(problems,
 				 differs ? PROBLEM_TREE_MAY_DIFFER : PROBLEM_NEEDS_UPGRADE, member);
 
-	if (differs)
+	if (differs && field_flag(json_object_get(folder, "checkpoints"), "required"))
+		problem_explain(p,
+				"The folder needs checkpoints, which that version cannot load, so "
+				"it may be unable to send or receive changes.");
+	else if (differs)
 		problem_explain(p, "The folder's history depends on merge rules that it lacks, so "
 				   "it may show files that were removed.");
-	else if (!compatible)
+	else if (!field_flag(folder, "compatible"))
 		problem_explain(p, "Until then, all devices use the older merge rules.");
 }
 
@@ -81,7 +85,7 @@ void versions_check_folder(json_t *problems, const json_t *folder)
 	json_array_foreach(json_object_get(folder, "needs_upgrade"), i, member)
 	{
 		if (!is_cut_off(folder, field_text(member, "device")))
-			check_outdated(problems, member, compatible);
+			check_outdated(problems, member, folder);
 	}
 	if (field_text(folder, "refused_device")[0]) {
 		p = problem_add(problems, PROBLEM_JOIN_REFUSED,
