@@ -203,11 +203,12 @@ static bool is_needed(const struct node *n)
 	return roster_rules_needed(n->roster) & RULE_CHECKPOINTS;
 }
 
-/* From then on, devices that cannot load a checkpoint are refused. */
+/* From then on, devices that cannot load a checkpoint are refused.  A device with a floor cannot
+ * give up its base, so it records the need even if such a device has been admitted meanwhile. */
 static enum err state_need(struct node *n)
 {
 	if (is_needed(n) || node_role(n, &n->config.device.pub) < ROLE_WRITER ||
-	    !agreement_is_enabled(&n->checkpoint->agreement))
+	    (!agreement_is_enabled(&n->checkpoint->agreement) && !node_floor_number(n)))
 		return ERR_OK;
 	const enum err e = node_net_say(
 		n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = RULE_CHECKPOINTS});
@@ -857,7 +858,8 @@ static enum err plan_proposals(struct node *n, const struct agreement_choice *ch
 }
 
 /* A device without the rule can be admitted concurrently with the record that needs the rule.  A
- * truncation waits until all members have the same roster, so it cannot have happened then. */
+ * truncation waits until all members have the same roster, but a load does not.  A member with a
+ * floor may lack tombstones that the device's bundles need, so all members then keep the base. */
 static bool can_do_without_base(const struct node *n)
 {
 	const struct node_checkpoint *c = n->checkpoint;
@@ -895,7 +897,8 @@ static enum err plan(struct node *n)
 	}
 	if (!may_speak(c))
 		return ERR_OK;
-	enum err e = node_floor_number(n) || has_peer_behind(n) ? state_need(n) : ERR_OK;
+	const bool has_floor = node_floor_number(n) || agreement_has_floor(&c->agreement);
+	enum err e = has_floor || has_peer_behind(n) ? state_need(n) : ERR_OK;
 
 	if (!e)
 		e = issue(n, NULL, VERDICT_NONE);

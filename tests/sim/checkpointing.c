@@ -23,6 +23,7 @@
 #include "replica/node_impl.h"
 #include "replica/node_purge_run.h"
 #include "replica/node_rescue.h"
+#include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
 #include "returning.h"
 #include "simnode.h"
@@ -479,6 +480,77 @@ static void check_truncated(struct simnode *n)
 		}
 	}
 	n->w->counts[COUNT_TRUNCATED]++;
+}
+
+static uint32_t count_ancestors(struct roster *roster, const struct hash *records, size_t len)
+{
+	bool all_held;
+	const bool *has = roster_ancestors(
+		roster, (struct bytes){(const uint8_t *)records, len * sizeof(*records)},
+		&all_held);
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < roster_records(roster); k++)
+		count += has[k];
+	return count;
+}
+
+/* Return true if the inviter of a member had no record that needs checkpoints. */
+static bool was_admitted_unaware(struct roster *roster, const struct device_id *device)
+{
+	const struct member_record *record;
+	struct hash hash, pair[2] = {0};
+
+	if (roster_role(roster, device) == ROLE_NONE)
+		return false;
+	for (uint32_t k = 0; (record = roster_next_said(roster, &k, &hash));)
+		if (record->kind == MEMBER_ADD &&
+		    memcmp(&record->subject, device, sizeof(*device)) == 0)
+			pair[0] = hash;
+	for (uint32_t k = 0; (record = roster_next_said(roster, &k, &pair[1]));)
+		if (record->kind == MEMBER_NEEDS && (record->rules & RULE_CHECKPOINTS) &&
+		    count_ancestors(roster, pair, 2) == count_ancestors(roster, pair, 1))
+			return false;
+	return true;
+}
+
+/* Return true if a member has a floor, and a base that was made before a device joined. */
+static bool has_floor_before(struct node *n, const struct device_id *device)
+{
+	const struct checkpoint *base = node_base_get(n);
+
+	return base && node_floor_number(n) &&
+	       roster_role_at(n->roster, &base->head.roster, device) == ROLE_NONE;
+}
+
+/* A truncation waits for the rosters of all members, so only a load or a restored inviter can bring
+ * a floor and an old device together. */
+static bool is_cut_off(const struct simnode *old)
+{
+	struct world *w = old->w;
+
+	if (old->config.rules || !is_ready(old) ||
+	    (!w->counts[COUNT_LOADED] && !plan_has(w->p, ITEM_RESTORE, ITEM_RESTORE)))
+		return false;
+	for (const struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
+		if (is_ready(n) && has_floor_before(n->node, &old->config.device.pub) &&
+		    !vector_covers(node_vector(old->node), log_base_cut(n->node->log)) &&
+		    was_admitted_unaware(n->node->roster, &old->config.device.pub))
+			return true;
+	return false;
+}
+
+bool checkpointing_upgrade_cut_off(struct world *w)
+{
+	bool found = false;
+
+	for (struct simnode *n = w->nodes; w->checkpointing && n < w->nodes + w->count; n++) {
+		if (!is_cut_off(n))
+			continue;
+		simnode_upgrade(n, SIM_SECOND);
+		found = true;
+	}
+	return found;
 }
 
 static bool can_checkpoint(struct world *w)

@@ -16,6 +16,11 @@ void checkpointing_init(struct world *w);
 void checkpointing_fini(struct world *w);
 void checkpointing_item(struct simnode *n, const struct item *item);
 void checkpointing_heal(struct simnode *n); /* invite it again if it was dismissed */
+/*
+ * Upgrade each device of the first release that a member's floor keeps from getting the bundles, as
+ * status tells its user to do.  Returns true if there was one.
+ */
+bool checkpointing_upgrade_cut_off(struct world *w);
 
 /* Hold back an item of the plan until one of its device's next steps that concern a checkpoint. */
 void checkpointing_await(struct world *w, uint32_t item);

@@ -590,6 +590,11 @@ static bool settles(struct world *w)
 	return false;
 }
 
+static bool settles_after_upgrade(struct world *w)
+{
+	return !w->failed && checkpointing_upgrade_cut_off(w) && settles(w);
+}
+
 static bool any_down(const struct world *w)
 {
 	for (uint32_t k = 0; k < w->count; k++)
@@ -616,7 +621,7 @@ static void liveness(struct world *w)
 	faults_heal(w);
 	if (!late_ones_joined(w) && !run(w, JOIN_LIMIT, late_ones_joined))
 		world_fail(w, "a late device has not joined");
-	if (!settles(w) && !w->failed) {
+	if (!settles(w) && !settles_after_upgrade(w) && !w->failed) {
 		(void)world_converged(w, why, sizeof(why));
 		world_fail(w, "has not converged: %s", why);
 	}
