@@ -216,6 +216,14 @@ static enum err state_need(struct node *n)
 	return e == ERR_FULL ? ERR_OK : e;
 }
 
+/* Return true if this device or another member has a floor.  Any member can report one, and the
+ * need is permanent, so a report counts only once this device has a base too. */
+static bool knows_of_floor(struct node *n)
+{
+	return node_floor_number(n) ||
+	       (node_base_id(n).number && agreement_has_floor(&n->checkpoint->agreement));
+}
+
 static bool has_peer_behind(struct node *n)
 {
 	const struct checkpoint_id base = node_base_id(n);
@@ -897,8 +905,7 @@ static enum err plan(struct node *n)
 	}
 	if (!may_speak(c))
 		return ERR_OK;
-	const bool has_floor = node_floor_number(n) || agreement_has_floor(&c->agreement);
-	enum err e = has_floor || has_peer_behind(n) ? state_need(n) : ERR_OK;
+	enum err e = knows_of_floor(n) || has_peer_behind(n) ? state_need(n) : ERR_OK;
 
 	if (!e)
 		e = issue(n, NULL, VERDICT_NONE);
