@@ -26,6 +26,7 @@
 #include "replica/oplog/log_base.h"
 #include "replica/oplog/log_ended.h"
 #include "returning.h"
+#include "simnet.h"
 #include "simnode.h"
 
 #define WAITING_MAX 4 /* items, for each device */
@@ -286,7 +287,8 @@ void checkpointing_stepped(struct simnode *n, const struct event *ev)
 {
 	if (n->w->checkpointing && !n->w->healed && concerns_checkpoint(n, ev))
 		count_down(n);
-	if (ev->kind == EV_CHECKPOINT)
+	/* A withdrawal is a checkpoint message, so two liars would answer each other for ever. */
+	if (ev->kind == EV_CHECKPOINT && !simnet_lies(n, ev->peer))
 		forging_withdraw(n);
 }
 
