@@ -27,8 +27,8 @@
  *
  * I1  pages are imported only while the tree is settled, because a rebuild copies the history, and
  *     only after a missed purge has stopped dropping it
- * I2  a member that has not completed the purges of the base is asked for no page, but only
- *     whether it has a complete history
+ * I2  a member serves as soon as its pages leave out all that has been purged; it does not wait
+ *     until it has completed the purge, which can take weeks
  * I3  a member whose clock is ahead gets the dates on its own clock; otherwise it would take the
  *     history for expired, and free blocks that only it has
  * I4  the gap stays open while a member may still edit a version that ended within the base,
@@ -78,7 +78,6 @@ struct node_backfill {
 	uint64_t session; /* in which an answer is awaited, or 0 */
 	uint64_t request, asked_base, asked_usec;
 	bool is_searching; /* only an older history or fragments are still wanted */
-	bool wants_page; /* otherwise the request names a base that no member has */
 };
 
 struct node_backfill *node_backfill_new(void)
@@ -359,7 +358,7 @@ static enum err serve(struct node *n, const struct peer *to, const struct histor
 	if (!can_serve(&n->backfill->gap))
 		return refuse(n, to, ask, HISTORY_WIRE_INCOMPLETE);
 	if (!is_usable(n) || log_base_number(n->log) < ask->base || !node_purge_is_ready(n))
-		return refuse(n, to, ask, HISTORY_WIRE_LATER);
+		return refuse(n, to, ask, HISTORY_WIRE_LATER); /* I2 */
 	return send_page(n, to, ask);
 }
 
@@ -387,7 +386,7 @@ static enum err note_refusal(struct node *n, bool is_incomplete)
 	refusal.delay_usec = MAX(RETRY_MIN_USEC, MIN(2 * refusal.delay_usec, RETRY_MAX_USEC));
 	refusal.retry_usec = n->now + refusal.delay_usec;
 	refusal.is_incomplete = is_incomplete;
-	refusal.may_have_fragments |= is_incomplete && b->wants_page; /* I2 */
+	refusal.may_have_fragments |= is_incomplete;
 	b->session = 0;
 	return map_put(b->refusals, BYTES_OF(b->source.b),
 		       (struct bytes){(const uint8_t *)&refusal, sizeof(refusal)});
@@ -497,7 +496,7 @@ enum err node_backfill_on_message(struct node *n, struct event *ev)
 	}
 	if (m.kind == HISTORY_WIRE_REFUSAL)
 		return take_refusal(n, m.reason);
-	return b->wants_page ? take_page(n, &m) : fail(ERR_MALFORMED);
+	return take_page(n, &m);
 }
 
 /* ---- asking ---- */
@@ -568,12 +567,11 @@ static enum err ask(struct node *n, const struct peer *p)
 	b->session = p->session;
 	b->asked_base = log_base_number(n->log);
 	b->asked_usec = n->now;
-	b->wants_page = report_of(n, &p->device).erased >= node_base_get(n)->head.purged;
 	return send_message(
 		n, p->session,
 		&(struct history_wire){.kind = HISTORY_WIRE_ASK,
 				       .request = ++b->request,
-				       .base = b->wants_page ? b->asked_base : UINT64_MAX, /* I2 */
+				       .base = b->asked_base,
 				       .start_ms = cutoff_ms(n, node_clock_expiry_ms(n)),
 				       .cursor = {b->gap.cursor, b->gap.cursor_len}});
 }

@@ -379,11 +379,10 @@ static bool has_honest_history_source(const struct world *w)
 	return false;
 }
 
-/* Nobody serves the history during a purge, and a liar can keep that from ending.  A liar that is
- * the only possible source can also defer its answer for ever. */
+/* A liar that is the only possible source can defer its answer for ever. */
 static bool may_history_stall(const struct world *w)
 {
-	return plan_lies(w->p) && (w->purged.len || !has_honest_history_source(w));
+	return plan_lies(w->p) && !has_honest_history_source(w);
 }
 
 bool returning_is_settled(const struct simnode *n)
