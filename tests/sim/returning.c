@@ -7,7 +7,8 @@
  * device that had seen them has removed their file.
  *
  * I1  a version that the checkpoint has is not written again, unless its file never had a name
- * there I2  a file that the checkpoint has deleted does not come back under its own name
+ *     in the checkpoint's tree
+ * I2  a file that the checkpoint has deleted does not come back under its own name
  */
 #include "returning.h"
 #include "checkpointing.h"
@@ -85,6 +86,20 @@ void returning_checkpointed(const struct simnode *n, const struct seen *s)
 		note_skippable(n, s);
 }
 
+/* Return true if the checkpoint that a node loads has the record that created a file.  Without it,
+ * the checkpoint has skipped all other records about that file. */
+static bool has_creation(const struct simnode *n, struct inode_id file)
+{
+	const struct oracle *o = n->w->oracle;
+
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (r->kind == REC_INODE && inode_equal(r->inode, file) &&
+			    checkpointing_load_has(n, s))
+				return true;
+	return false;
+}
+
 /* Return true if the checkpoint that a node loads has skipped all names of a file. */
 static bool has_only_skipped_names(const struct simnode *n, struct inode_id file)
 {
@@ -131,7 +146,7 @@ void returning_saved(struct simnode *n, const struct compact_entry *entry)
 	world_say(n->w, "node %u: saves %.*s, version %llx.%llu%s", n->no, (int)saved.self.name.len,
 		  (const char *)saved.self.name.at, (unsigned long long)saved.dot.inc,
 		  (unsigned long long)saved.dot.op, saved.is_new ? ", a new entry" : "");
-	if (has_only_skipped_names(n, saved.self.inode))
+	if (!has_creation(n, saved.self.inode) || has_only_skipped_names(n, saved.self.inode))
 		return;
 	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++) {
 		if (n->liar || s->lie || !checkpointing_load_has(n, s))
