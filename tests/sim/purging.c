@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* purging.c - see purging.h */
 #include "purging.h"
+#include "blocks.h"
 #include "compacting.h"
 #include "needed.h"
 #include "oracle_impl.h"
@@ -243,47 +244,91 @@ static struct simnode *find_laggard(struct world *w)
 	return NULL;
 }
 
-/* Return a file that delays a member's purge because no member can read it, or zeros. */
-static struct inode_id find_unreadable(struct world *w)
+/* Find a file that the user must deal with before a member's purge can continue.  The advice for
+ * an awaited node is to connect the members, and the finale has done that. */
+static enum collect_obstacle find_obstacle(struct world *w, struct inode_id *ret)
 {
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
 		struct purge_status status;
-		struct inode_id file;
 
 		if (!world_is_member(n) || !n->node)
 			continue;
 		node_purge_status(n->node, &status);
-		if (status.phase == PURGE_UNREAD &&
-		    node_collect_find_obstacle(n->node, &file) == COLLECT_OBSTACLE_LOST &&
-		    view_is_shown(node_view(w->nodes[0].node), file))
-			return file;
+		if (status.phase != PURGE_UNREAD)
+			continue;
+		const enum collect_obstacle why = node_collect_find_obstacle(n->node, ret);
+
+		if (why && why != COLLECT_OBSTACLE_AWAITED &&
+		    view_is_shown(node_view(w->nodes[0].node), *ret))
+			return why;
 	}
-	return (struct inode_id){0};
+	return COLLECT_OBSTACLE_NONE;
 }
 
 static bool has_erased_or_needs_user(struct world *w)
 {
-	return !find_laggard(w) || !inode_none(find_unreadable(w));
+	struct inode_id file;
+
+	return !find_laggard(w) || find_obstacle(w, &file);
 }
 
-/* Remove an unreadable file, as "peerfs status" advises.  Returns false if there is none. */
-static bool give_up_unreadable(struct world *w)
+static bool is_readable(struct simnode *n, struct inode_id file)
 {
-	const struct inode_id file = find_unreadable(w);
+	struct view_attr attr;
 
-	if (inode_none(file))
+	if (view_stat(node_view(n->node), file, &attr))
 		return false;
-	world_say(w, "node 0: gives up %llx.%llu, which delays a purge",
-		  (unsigned long long)file.inc, (unsigned long long)file.op);
-	needed_check_unreadable(&w->nodes[0], file);
-	return remove_file(&w->nodes[0], file);
+	const struct block_list *list = blocks_of(n->w, attr.content);
+
+	for (uint32_t k = 0; k < list->count; k++)
+		if (!blocks_has_copy(n, list->at[k]))
+			return false;
+	return true;
+}
+
+/* Copy a file and rename the copy over it.  Returns false if that fails. */
+static bool replace_with_copy(struct simnode *n, struct inode_id file)
+{
+	struct event make = {.kind = EV_MAKE}, move = {.kind = EV_RENAME};
+	struct shown s;
+
+	if (view_find(node_view(n->node), file, &s))
+		return false;
+	make.make.dir = move.rename.from_dir = move.rename.to_dir = s.at;
+	make.make.name = move.rename.from = bytes_text("copy-for-a-purge");
+	make.make.what = (struct make){.type = TYPE_FILE, .mode = 0644};
+	move.rename.to = (struct bytes){s.name, s.name_len};
+	if (simnode_step(n, &make))
+		return false;
+	simfile_copy(n, file, make.make.inode);
+	simfile_removed(n);
+	return !simnode_step(n, &move);
+}
+
+/* Do as "peerfs status" advises.  Returns false if there is nothing to do, or if it fails. */
+static bool follow_advice(struct world *w)
+{
+	struct simnode *admin = &w->nodes[0];
+	struct inode_id file;
+	const enum collect_obstacle why = find_obstacle(w, &file);
+
+	if (!why)
+		return false;
+	const bool copies = why == COLLECT_OBSTACLE_DUPLICATE && is_readable(admin, file);
+
+	world_say(w, "node 0: %s %llx.%llu, %s delays a purge", copies ? "copies" : "gives up",
+		  (unsigned long long)file.inc, (unsigned long long)file.op,
+		  why == COLLECT_OBSTACLE_LOST ? "which" : "whose duplicate");
+	if (why == COLLECT_OBSTACLE_LOST)
+		needed_check_unreadable(admin, file);
+	return copies ? replace_with_copy(admin, file) : remove_file(admin, file);
 }
 
 static void await_erasure(struct world *w, world_run_until *run_until)
 {
 	struct purge_status status = {0};
 
-	while (run_until(w, has_erased_or_needs_user) && give_up_unreadable(w))
+	while (run_until(w, has_erased_or_needs_user) && follow_advice(w))
 		continue;
 	const struct simnode *n = find_laggard(w);
 

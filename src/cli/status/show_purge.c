@@ -288,9 +288,10 @@ static void add_duplicate(json_t *problems, const char *path)
 				"a purge waits for a duplicate of %s that no member can read",
 				output_quote(path));
 
-	problem_explain(p, "Two devices wrote the same contents, and one has left the folder or "
-			   "lost them. Invite that device again, or copy the file and rename the "
-			   "copy over it. The purge then continues.");
+	problem_explain(p, "The same contents were saved twice, and the device with the duplicate "
+			   "has left the folder or lost it. Invite that device again, or copy the "
+			   "file and rename the copy over it. If no member can read the file "
+			   "either, you can remove it instead. The purge then continues.");
 }
 
 static void add_lost(json_t *problems, const char *path)

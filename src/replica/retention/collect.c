@@ -109,6 +109,22 @@ static bool may_have_inherited(const struct collect *c)
 	return c->config.lifetime.doubt_ms != INT64_MIN;
 }
 
+/* Choose the version to report: a lost one first, then one that is shown.  The user is advised to
+ * copy a file with an unreadable duplicate, which fails if the shown version is unreadable too. */
+static void note_unread(struct collect *c, const struct collect_unread *unread, bool is_lost)
+{
+	struct inode_id file;
+	bool is_hidden;
+
+	if (c->is_unread_lost && !is_lost)
+		return;
+	if (c->is_unread_lost == is_lost && !inode_none(c->result.unread.file) &&
+	    collect_find_unread(c->view, unread, &file, &is_hidden) && is_hidden)
+		return;
+	c->result.unread = *unread;
+	c->is_unread_lost = is_lost;
+}
+
 static enum err on_unread(void *arg, const struct missing *node, struct reach mark)
 {
 	struct collect *c = arg;
@@ -122,10 +138,8 @@ static enum err on_unread(void *arg, const struct missing *node, struct reach ma
 	/* The node belongs to the version that was marked last (I1). */
 	c->unreadable_t = MAX(c->unreadable_t, c->marked_t);
 	c->result.delays_purge = c->config.is_purging;
-	if (mark.version.inc && (lost || !c->is_unread_lost)) {
-		c->result.unread = (struct collect_unread){c->file, mark.version, node->name};
-		c->is_unread_lost = lost;
-	}
+	if (mark.version.inc)
+		note_unread(c, &(struct collect_unread){c->file, mark.version, node->name}, lost);
 	return ERR_OK;
 }
 

@@ -289,7 +289,6 @@ static void purge_earlier_versions(void)
 
 	purge_list_put(&list, &(struct purge_entry){secret, node_purge_now(p.a.node), 0});
 	send((struct purge_request){.what = PURGE_ASK, .list = wr_view(&list)});
-	pass(150);
 }
 
 /* Purge the file's first version, and return the file for which the purge waits. */
@@ -300,6 +299,7 @@ static struct inode_id purge_until_delayed(enum collect_obstacle why)
 	struct inode_id file;
 
 	purge_earlier_versions();
+	pass(150);
 	assert_int_equal(phase(), PURGE_UNREAD);
 	assert_true(before > LARGE);
 	assert_int_equal(stored_blocks(), before);
@@ -425,6 +425,46 @@ static void test_a_purge_names_a_duplicate_file(void **state)
 	check_names_duplicate(true);
 }
 
+/* The advice for a duplicate is to copy the file, which needs the version that is shown. */
+static void test_a_file_is_lost_if_its_duplicate_is_lost_too(void **state)
+{
+	struct inode_id named;
+
+	(void)state;
+	share_secret(bytes_text("secret"));
+	struct side *c = pair_add(&p, "c"), *stays = pair_add(&p, "stays");
+
+	pair_unlink(&p);
+	pair_let_in(&p.a, c, ROLE_WRITER);
+	pass(2);
+	pair_unlink(&p);
+	pair_edit(&p.b, "f", chunks(LARGE));
+	pair_edit(c, "f", chunks(LARGE));
+	pass(2);
+	pair_meet(&p.a, c);
+	pass(2);
+	pair_unlink(&p);
+	pair_meet(&p.a, &p.b);
+	pass(2);
+	retire_b();
+	OK(pair_step(&p.a, &(struct event){.kind = EV_ADMIT,
+					   .member = {MEMBER_RETIRE, c->config.device.pub}}));
+	pair_let_in(&p.a, stays, ROLE_WRITER);
+	pass(2);
+	assert_int_equal(pair_conflicts(&p.a), 0);
+	purge_earlier_versions();
+	for (int k = 0; k < 150; k++) {
+		pass(1);
+		assert_int_not_equal(node_collect_find_obstacle(p.a.node, &named),
+				     COLLECT_OBSTACLE_DUPLICATE);
+	}
+	assert_int_equal(node_collect_find_obstacle(p.a.node, &named), COLLECT_OBSTACLE_LOST);
+	assert_true(inode_equal(named, secret));
+	OK(pair_unlink_name(&p.a, "f"));
+	pass(150);
+	assert_int_equal(phase(), PURGE_ERASING_FILES);
+}
+
 /* A never learns that no member has the node, because it has no session with one of them. */
 static void test_a_purge_names_a_file_although_a_member_cannot_be_asked(void **state)
 {
@@ -525,6 +565,7 @@ int main(void)
 		TEST(test_a_replaced_file_is_no_longer_named),
 		TEST(test_a_purge_names_a_duplicate_version),
 		TEST(test_a_purge_names_a_duplicate_file),
+		TEST(test_a_file_is_lost_if_its_duplicate_is_lost_too),
 		TEST(test_a_purge_names_a_file_although_a_member_cannot_be_asked),
 		TEST(test_a_purge_spares_the_base_of_a_file_that_is_open_elsewhere),
 		TEST(test_helpers_get_no_list_while_a_purge_waits),
