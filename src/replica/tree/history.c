@@ -860,6 +860,26 @@ static bool has_placed_name(struct view *v, struct inode_id file, bool pinned)
 	return false;
 }
 
+/* Return true if a file has a name whose place another file claims too. */
+static bool has_name_conflict(struct view *v, struct inode_id file, struct name_id name)
+{
+	auto_link l = {0};
+	struct place_row other;
+
+	if (!cells_link(v, file, name, &l))
+		return false;
+	for (const struct link_head *h = l.heads; h < l.heads + l.count; h++) {
+		if (!h->has_place)
+			continue;
+		struct walk w = cells_places(h->place.parent, h->place.name);
+
+		while (cells_places_next(v, &w, &other))
+			if (!inode_equal(other.i, file))
+				return true;
+	}
+	return false;
+}
+
 /*
  * Return true if only the collector of contents may delete a row, or if the row still serves it.
  * The removal of a name dates the file's last versions, and leads to the base of a conflict.  So
@@ -874,11 +894,14 @@ static bool is_for_collector(struct view *v, const struct rkey *k)
 		return has_placed_name(v, ids_rd_key_inode(&key), true);
 	if (k->b[1] != ROW_REMOVED)
 		return k->b[1] == ROW_VERSION;
-	(void)ids_rd_key_name(&key);
+	const struct name_id name = ids_rd_key_name(&key);
 	const struct inode_id file = ids_rd_key_inode(&key);
 	const struct rkey versions = key_inode(ROW_VERSION, file);
 
-	return cells_inode(v, file, &i) ? !has_placed_name(v, file, false) : rows_any(v, &versions);
+	if (!cells_inode(v, file, &i))
+		return rows_any(v, &versions);
+	/* A concurrent edit may have given the name back to the file. */
+	return !has_placed_name(v, file, false) || has_name_conflict(v, file, name);
 }
 
 /* A file that was edited on two devices, or edited and removed, has its base among its versions. */
