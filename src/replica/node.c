@@ -438,10 +438,11 @@ static enum err publish(struct node *n)
 
 static enum err finish(struct node *n, const struct event *ev)
 {
-	content_removed(n->content);
+	enum err e = content_removed(n->content, &n->step);
 	const enum err noted = node_git_note(n);
-	enum err e = node_local_finish(n, ev, node_events_writes(ev));
 
+	if (!e)
+		e = node_local_finish(n, ev, node_events_writes(ev));
 	if (!e)
 		e = report_changes(n, ev);
 	if (!e)

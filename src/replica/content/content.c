@@ -679,12 +679,16 @@ static bool look_for_name(struct content *c, struct file *f)
 	return lost;
 }
 
-void content_removed(struct content *c)
+enum err content_removed(struct content *c, struct step *s)
 {
+	enum err e = ERR_OK;
+
 	for (struct file *f = c->removing ? content_after(c, NULL) : NULL; f;
 	     f = content_after(c, f))
-		(void)look_for_name(c, f);
+		if (look_for_name(c, f) && !e)
+			e = content_mark_robbed(c, s, f);
 	c->removing = false;
+	return e;
 }
 
 enum err content_recheck(struct content *c, struct step *s)

@@ -103,7 +103,7 @@ enum err content_cut_all(struct content *c, struct step *s) MUST_USE;
 enum err content_cut_before(struct content *c, struct step *s, const struct bundle *b) MUST_USE;
 /* It was applied.  Who holds a file for writing that lost its last name by that may go on: what is
  * written then has not seen the removal either. */
-void content_removed(struct content *c);
+enum err content_removed(struct content *c, struct step *s) MUST_USE;
 /* The view says another version of inode may be shown.  *news: the kernel's pages of it are out of
  * date (they are not when the version is what was written here). */
 enum err content_changed(struct content *c, struct step *s, struct inode_id inode,

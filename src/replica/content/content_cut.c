@@ -191,14 +191,21 @@ static bool may_come_back(struct content *c, const struct file *f)
 	       (f->sealing && !view_removed_by(c->k.view, f->inode, outbox_is_own, c->k.outbox));
 }
 
+/* Return the last place of a removed file.  The name may point into row. */
+static struct place last_place(struct content *c, const struct file *f, struct place_row *row)
+{
+	auto_inode inode = {0};
+
+	if (cells_inode(c->k.view, f->inode, &inode) && reg_last_name(c->k.view, &inode, row))
+		return (struct place){row->parent, {row->name, row->name_len}};
+	return (struct place){INODE_ROOT, bytes_text(UNKNOWN_NAME)};
+}
+
 static enum err note_last_name(struct content *c, struct step *s, struct file *f)
 {
-	struct place at = {INODE_ROOT, bytes_text(UNKNOWN_NAME)};
-	auto_inode inode = {0};
-	struct place_row last;
+	struct place_row row;
+	const struct place at = last_place(c, f, &row);
 
-	if (cells_inode(c->k.view, f->inode, &inode) && reg_last_name(c->k.view, &inode, &last))
-		at = (struct place){last.parent, {last.name, last.name_len}};
 	return set_old_place(c, s, f, &at);
 }
 
@@ -746,10 +753,24 @@ bool content_take_relinked(struct content *c)
 	return relinked;
 }
 
+enum err content_mark_robbed(struct content *c, struct step *s, struct file *f)
+{
+	struct place_row row;
+
+	if (!f->active || was_taken_by_others(c, f))
+		return ERR_OK;
+	const struct place at = last_place(c, f, &row);
+
+	return mark_once(c, s, f->active, &at);
+}
+
 enum err content_cut_robbed(struct content *c, struct step *s, struct file *f)
 {
-	return f->robbed && !f->sealing && content_is_unnamed(c, f->inode) ? content_cut(c, s, f)
-									   : ERR_OK;
+	if (!f->robbed || !content_is_unnamed(c, f->inode))
+		return ERR_OK;
+	const enum err e = f->sealing ? ERR_OK : content_cut(c, s, f);
+
+	return e ? e : content_mark_robbed(c, s, f);
 }
 
 /* Who holds a file that a removal is about to take may write to it later, not having seen that. */

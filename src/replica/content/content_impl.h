@@ -130,6 +130,10 @@ enum err content_cut_delayed(struct content *c, struct step *s, struct file *f) 
 /* What is written after another device removed the file is cut at once: the journal then tells what
  * that had not seen, for a start after a crash. */
 enum err content_cut_robbed(struct content *c, struct step *s, struct file *f) MUST_USE;
+/* Protect an uncommitted draft from a crash after another device has taken its file's last name.
+ * If the tree also has an earlier removal by this device, a start would discard the draft like that
+ * of an unlinked file, so the last place is journaled with it. */
+enum err content_mark_robbed(struct content *c, struct step *s, struct file *f) MUST_USE;
 enum err content_cut_again(struct content *c, struct step *s, struct work *w) MUST_USE;
 enum err content_ask_to_seal(struct content *c, struct step *s, struct work *w) MUST_USE;
 /* The cut work has its manifest: it is a version now. */

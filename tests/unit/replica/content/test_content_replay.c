@@ -756,6 +756,77 @@ static void test_draft_of_revived_file_survives(void **state)
 	pair_fini(&p);
 }
 
+/* B removes a file, and A's edit brings it back.  B writes to it before or after A removes it too.
+ * That draft waits for the ingestion of an earlier one, and survives a crash. */
+static void test_waiting_draft_survives_second_removal(void **state)
+{
+	(void)state;
+	for (int writes_first = 0; writes_first < 2; writes_first++) {
+		struct shown at;
+		struct pair p;
+
+		pair_init(&p, ROLE_WRITER);
+		pair_unlink(&p);
+		p.a.config.rules = p.b.config.rules = RULE_SEEN_REMOVAL;
+		restart_from_rows(&p.a);
+		restart_from_rows(&p.b);
+		meet(&p.a, &p.b);
+		const struct inode_id file = pair_put(&p.a, "f", TEXT("base"));
+
+		pair_run(&p);
+		p.b.hold_seals = true;
+		pair_edit(&p.b, "f", TEXT("gone"));
+		assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+		pair_edit(&p.a, "f", TEXT("back"));
+		pair_run(&p);
+		const uint64_t f = pair_open(&p.b, file, true);
+
+		if (writes_first)
+			assert_int_equal(pair_write(&p.b, f, 0, TEXT("mine")), ERR_OK);
+		assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+		pair_run(&p);
+		if (!writes_first)
+			assert_int_equal(pair_write(&p.b, f, 0, TEXT("mine")), ERR_OK);
+		assert_int_equal(pair_lookup(&p.b, "f", &at), ERR_NOENT);
+		assert_int_equal(content_works(p.b.node->content), 2);
+		pair_unlink(&p);
+		pair_stop(&p.b);
+		p.b.hold_seals = false;
+		pair_start(&p.b);
+		meet(&p.a, &p.b);
+		assert_true(shows_contents(&p.a, TEXT("mine")));
+		pair_same(&p);
+		pair_fini(&p);
+	}
+}
+
+/* A removes a file that B is writing, and B's first draft brings it back.  B then unlinks it.  The
+ * second draft, which had to wait for the first, leaves no conflict copy. */
+static void test_waiting_draft_goes_with_own_removal(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	const struct inode_id file = pair_put(&p.a, "f", TEXT("base"));
+
+	pair_run(&p);
+	const uint64_t f = pair_open(&p.b, file, true);
+
+	p.b.hold_seals = true;
+	assert_int_equal(pair_write(&p.b, f, 0, TEXT("back")), ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
+	pair_run(&p);
+	assert_int_equal(pair_write(&p.b, f, 0, TEXT("mine")), ERR_OK);
+	p.b.hold_seals = false;
+	pair_seal_now(&p.b);
+	assert_int_equal(pair_unlink_name(&p.b, "f"), ERR_OK);
+	assert_int_equal(pair_close(&p.b, f, true), ERR_OK);
+	pair_run(&p);
+	assert_false(shows_contents(&p.b, TEXT("mine")));
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -771,6 +842,8 @@ int main(void)
 		cmocka_unit_test(test_committed_draft_keeps_bundles_accepted),
 		cmocka_unit_test(test_draft_without_vector_survives),
 		cmocka_unit_test(test_draft_survives_removal_in_rebuild),
+		cmocka_unit_test(test_waiting_draft_survives_second_removal),
+		cmocka_unit_test(test_waiting_draft_goes_with_own_removal),
 		cmocka_unit_test(test_draft_of_rejected_file_survives),
 		cmocka_unit_test(test_draft_of_revived_file_survives),
 	};
