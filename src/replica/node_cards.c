@@ -7,7 +7,8 @@
  * is pushed to every peer except the one that it came from.  Helpers take part like any member.
  *
  * A card can overtake the admission of its device.  It is then dropped, and the index is sent again
- * once the roster has grown.
+ * once the roster has grown.  The index is also sent again when a member's removal deletes a card,
+ * because the device may have been invited again, and the peers assume that its card is here.
  *
  * I1  a peer is sent cards at a limited rate, and only the newest card of each device
  */
@@ -136,6 +137,11 @@ static bool index_has(struct rd *index, const struct card *card)
 	return false;
 }
 
+static bool is_owed_card(const struct peer *p, const struct stored_card *c)
+{
+	return p->cards.is_owed_all || (c->serial > p->cards.sent && c->session != p->session);
+}
+
 /* Send the cards that an index lacks or, if index is NULL, those that the peer was not sent yet. */
 static enum err send_cards(struct node *n, struct peer *to, struct rd *index)
 {
@@ -144,10 +150,10 @@ static enum err send_cards(struct node *n, struct peer *to, struct rd *index)
 	enum err e = ERR_OK;
 
 	for (struct stored_card c = {0}; cards_next(roster_cards(n->roster), &c);)
-		if (index ? !index_has(index, &c.card)
-			  : c.serial > to->cards.sent && c.session != to->session)
+		if (index ? !index_has(index, &c.card) : is_owed_card(to, &c))
 			append_card(&m, &list, c.raw);
 	to->cards.sent = node_cards_serial(n);
+	to->cards.is_owed_all = false;
 	if (m.roster.count) {
 		to->cards.spent_usec =
 			MAX(to->cards.spent_usec, n->step.now) + NODE_CARDS_INTERVAL_USEC;
@@ -195,6 +201,7 @@ static bool is_owed_cards(const struct node *n, const struct peer *p)
 
 static enum err serve(struct node *n, struct peer *p)
 {
+	const uint32_t removals = roster_cards(n->roster)->removals;
 	struct peer_cards *state = &p->cards;
 
 	state->is_greeted |= p->joining; /* a joiner gets all cards, right after the roster */
@@ -203,9 +210,12 @@ static enum err serve(struct node *n, struct peer *p)
 	if (!state->is_greeted) {
 		state->is_greeted = true;
 		state->sent = node_cards_serial(n);
+		state->removals = removals;
 		return state->sent ? send_summary(n, p, WIRE_CARD_DIGEST, NULL) : ERR_OK;
 	}
-	if (state->has_dropped && state->dropped_at != roster_records(n->roster)) {
+	if (state->removals != removals ||
+	    (state->has_dropped && state->dropped_at != roster_records(n->roster))) {
+		state->removals = removals;
 		state->has_dropped = false;
 		const enum err e = send_summary(n, p, WIRE_CARD_INDEX, NULL);
 
@@ -317,6 +327,8 @@ enum err node_cards_on_message(struct node *n, struct event *ev)
 
 	if (send_due(from) <= n->step.now)
 		return send_cards(n, from, &index);
-	from->cards.sent = 0; /* it gets all cards when the rate limit allows it */
+	/* It gets all cards when the rate limit allows it, even those that came from it. */
+	from->cards.sent = 0;
+	from->cards.is_owed_all = true;
 	return ERR_OK;
 }

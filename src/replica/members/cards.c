@@ -20,7 +20,10 @@ enum err cards_put(struct cards *c, const struct device_id *device, struct bytes
 
 void cards_remove(struct cards *c, const struct device_id *device)
 {
-	c->serial += map_del(c->by_device, BYTES_OF(device->b));
+	if (!map_del(c->by_device, BYTES_OF(device->b)))
+		return;
+	c->serial++;
+	c->removals++;
 }
 
 static bool read_value(struct bytes value, struct stored_card *ret)

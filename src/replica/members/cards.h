@@ -9,6 +9,7 @@
 struct cards {
 	struct map *by_device;
 	uint64_t serial; /* counts the changes */
+	uint32_t removals;
 };
 
 struct stored_card { /* borrowed until the next change */

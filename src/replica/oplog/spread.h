@@ -66,6 +66,8 @@ struct peer_cards { /* node_cards.c */
 	bool is_greeted, has_digest;
 	bool has_dropped; /* it sent the card of an unknown device */
 	uint32_t dropped_at; /* the roster's size then */
+	uint32_t removals; /* of cards, when it was last sent the index or was greeted */
+	bool is_owed_all; /* its index came while the rate limit was used up */
 	uint64_t sent; /* it has, or was sent, the cards up to this serial */
 	uint64_t spent_usec; /* the rate limit is used up until then */
 };

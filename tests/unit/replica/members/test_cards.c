@@ -144,6 +144,47 @@ static void test_card_before_admission(void **state)
 	pair_fini(&p);
 }
 
+/* Return a device that has the laptop's card, and has missed its removal and its return. */
+static struct side *miss_return(struct pair *p, struct side *laptop)
+{
+	move_to(laptop, "second:1");
+	(void)members_settle(p);
+	struct side *away = members_add(&p->a, "away", ROLE_READER, MEMBERS_NEW);
+
+	(void)members_meet(&p->a, laptop);
+	assert_int_equal(members_decide(&p->a, MEMBER_REMOVE, laptop, ROLE_NONE), ERR_OK);
+	(void)members_settle(p);
+	pair_let_in(&p->a, laptop, ROLE_WRITER);
+	(void)members_settle(p);
+	return away;
+}
+
+static void test_card_of_member_that_returned(void **state)
+{
+	struct pair p;
+	struct side *laptop = begin(&p), *away = miss_return(&p, laptop);
+
+	(void)state;
+	(void)members_meet(&p.a, away);
+	assert_string_equal(known_to(away, laptop), "second:1");
+	pair_fini(&p);
+}
+
+static void test_card_goes_back_to_its_source(void **state)
+{
+	struct pair p;
+	struct side *laptop = begin(&p), *away = miss_return(&p, laptop);
+
+	(void)state;
+	members_install(&p.a, MEMBERS_NEW); /* without its cards */
+	pair_meet(&p.a, away);
+	move_often(&p.a, 2 * NODE_CARDS_BURST);
+	(void)members_settle(&p);
+	assert_string_equal(known_to(&p.a, laptop), "second:1");
+	assert_string_equal(known_to(away, laptop), "second:1");
+	pair_fini(&p);
+}
+
 static void test_lost_counter_and_clock_set_back(void **state)
 {
 	struct pair p;
@@ -232,6 +273,8 @@ int main(void)
 		cmocka_unit_test(test_sending_is_rate_limited),
 		cmocka_unit_test(test_helper_passes_cards_on),
 		cmocka_unit_test(test_card_before_admission),
+		cmocka_unit_test(test_card_of_member_that_returned),
+		cmocka_unit_test(test_card_goes_back_to_its_source),
 		cmocka_unit_test(test_lost_counter_and_clock_set_back),
 		cmocka_unit_test(test_first_release_gets_few_records),
 		cmocka_unit_test(test_false_cards),
