@@ -66,6 +66,22 @@ static void note_skippable(const struct simnode *n, const struct seen *s)
 			abort();
 }
 
+bool returning_has_skipped_file(const struct simnode *n, struct inode_id file)
+{
+	const struct oracle *o = n->w->oracle;
+	auto_inode inode = {0};
+
+	if (!node_base_get(n->node) || cells_inode(node_view(n->node), file, &inode))
+		return false;
+	for (const struct seen *s = o->bundles; s < o->bundles + o->bundles_count; s++)
+		for (const struct record *r = s->b->records; r < s->b->records + s->b->count; r++)
+			if (inode_equal(r->inode, file) &&
+			    (returning_may_be_skipped(n->w, r) ||
+			     (!checkpointing_base_has(n, s) && refers_to_dropped(n, r))))
+				return true;
+	return false;
+}
+
 void returning_loaded(struct simnode *n)
 {
 	struct oracle *o = n->w->oracle;

@@ -14,6 +14,9 @@ void returning_checkpointed(const struct simnode *n, const struct seen *s);
 /* Return true if a base lacked a record, and had dropped a file or directory that it refers to.
  * This is known once its author has loaded that base, or the next checkpoint has its bundle. */
 bool returning_may_be_skipped(const struct world *w, const struct record *r);
+/* Return true if a node's tree lacks a file, and a record of that file came after a checkpoint had
+ * dropped the file or its directory. */
+bool returning_has_skipped_file(const struct simnode *n, struct inode_id file);
 /* Return true if a load explains why no member has applied a version with acknowledged contents. */
 bool returning_explains(struct world *w, const struct closed *c);
 /* Note that a node has skipped records of an honest log.  The run fails unless their author has

@@ -569,7 +569,7 @@ static bool is_in_nameless_file(const struct simnode *n, const struct record *r)
 }
 
 /* Return true if a former member has written to a file or directory that the base has dropped, and
- * the history has that version. */
+ * the history has that version.  It may expire there like any other version. */
 static bool is_former_members_edit(const struct simnode *n, const struct told *version)
 {
 	const struct record *r = version->r;
@@ -579,6 +579,8 @@ static bool is_former_members_edit(const struct simnode *n, const struct told *v
 	if (!n->w->counts[COUNT_ADOPTED] || !is_never_rescued(n->w, version->in))
 		return false;
 	if (is_in_nameless_file(n, r))
+		return true;
+	if (may_lack_history(n->w, n->no) && returning_has_skipped_file(n, r->inode))
 		return true;
 	return history_versions_next(node_view(n->node), &versions, &past) &&
 	       history_is_skipped(&past) && bytes_equal(past.h.content, r->content.content);
