@@ -356,11 +356,12 @@ static enum err own_placed(struct log *l, const struct log_own *o, const struct 
 	if (e)
 		return e;
 	const struct log_dots dots = {o->ops, o->count, p->in};
-	bool allowed = p->in.seq <= log_allowed(l, i);
-	e = log_dots_own(l, &dots);
+	const bool is_accepted =
+		p->in.seq <= log_allowed(l, i) && log_causes_applied(l, i, p->in.seq, vec);
+	e = log_dots_own(l, &dots, is_accepted);
 	if (e)
 		return e;
-	if (allowed && log_causes_applied(l, i, p->in.seq, vec)) {
+	if (is_accepted) {
 		/* A rebuild leaves out the unpublished records of a limited incarnation.  In a
 		 * restored store, their bundle may still be within the limit. */
 		if (!l->own_shown)
@@ -452,6 +453,19 @@ static bool precedes_its_inode(struct log *l, const struct record *r)
 	       !log_applied_dot(l, (struct dot){r->inode.inc, r->inode.op});
 }
 
+/*
+ * Return true if this device has yet to publish a record, and the tree shows such records.  A
+ * rebuild asks the live log, because the journal may go on with a rejected bundle of the record.
+ */
+static bool is_pending(struct log *l, struct dot dot)
+{
+	const struct log_rules *rules = l->live ? &l->live->rules : &l->rules;
+
+	if (!rules->pending || !rules->pending(rules->arg, dot))
+		return false;
+	return l->live ? !l->targets.own_ended : l->own_shown || !log_own_limited(l);
+}
+
 /* One record; s: of its bundle. */
 static enum err apply_record(struct log *l, struct bundle *b, struct record *r, struct log_span *s)
 {
@@ -468,7 +482,7 @@ static enum err apply_record(struct log *l, struct bundle *b, struct record *r, 
 	 * goes out in a bundle of ours all the same: what was written over it here had seen it, and
 	 * that shows in no vector.
 	 */
-	if (l->rules.pending && l->rules.pending(l->rules.arg, r->dot)) {
+	if (is_pending(l, r->dot)) {
 		e = log_dots_again(l, r);
 		r->in = (struct where){l->current, 0}; /* as when the view got it, if it did */
 	}
@@ -517,7 +531,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 		e = e2 || *undone ? e2 : e;
 	}
 	if (!e && l->replaying && l->came == LOG_CAME_OWN)
-		e = log_dots_own(l, &dots);
+		e = log_dots_own(l, &dots, true);
 	if (!e && !*undone)
 		e = note_dots(l, &dots);
 	free(at);

@@ -368,13 +368,13 @@ enum err log_dots_undone(struct log *l, const struct bundle *b)
  * Where own records travel: in this life's bundles, for that tells what it had seen of itself, also
  * while the view is made again.  A bundle that one came in before is a further one.
  */
-enum err log_dots_own(struct log *l, const struct log_dots *d)
+enum err log_dots_own(struct log *l, const struct log_dots *d, bool is_accepted)
 {
 	struct log_span s = {0};
 	enum err e = log_dots_note(l, TABLE_OWN, d);
 
 	memset(l->runs, 0, sizeof(l->runs));
-	for (uint32_t k = 0; k < d->count && !e; k++) {
+	for (uint32_t k = 0; is_accepted && k < d->count && !e; k++) {
 		if (!log_dots_applied(l, &s, d->at[k]))
 			continue;
 		/* It was applied on top of a base that may have dropped the record that ended it.

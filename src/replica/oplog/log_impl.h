@@ -95,6 +95,7 @@ struct log {
 	bool again; /* there are records that travelled twice */
 	bool is_misjudged; /* one of them has changed who had seen whom, after the view had asked */
 	bool rebuilding;
+	const struct log *live; /* the log that this one will replace, or NULL */
 	bool partial; /* a bundle of the journal had no place yet when all was fed again */
 	struct targets targets;
 	struct expected_log *expected; /* ascending; only during a replay with repeated records */
@@ -188,8 +189,8 @@ bool log_dots_may(const struct log *l, const struct bundle *b, uint64_t inc, str
 /* Note the incarnations that b tells of. */
 enum err log_dots_lives(struct log *l, const struct bundle *b) MUST_USE;
 enum err log_dots_note(struct log *l, enum table t, const struct log_dots *d) MUST_USE;
-/* Own records are in a bundle of this device now. */
-enum err log_dots_own(struct log *l, const struct log_dots *d) MUST_USE;
+/* Own records are in a bundle of this device now.  Only an accepted bundle repeats a record. */
+enum err log_dots_own(struct log *l, const struct log_dots *d, bool is_accepted) MUST_USE;
 /* A record that was applied comes in a further bundle. */
 enum err log_dots_again(struct log *l, const struct record *r) MUST_USE;
 /* Whether the author of a bundle with that vector can have known of all that the record refers to.

@@ -106,6 +106,7 @@ bool log_rebuild_may_serve(const struct log *live)
 enum err log_rebuild_begin(struct log *next, const struct log *live)
 {
 	next->rebuilding = true;
+	next->live = live;
 	next->base.was_set = live->base.was_set;
 	next->limited = live->limited;
 	next->settled = live->settled;
@@ -159,6 +160,7 @@ enum err log_rebuild_check(const struct log *next, const struct log *live)
 enum err log_rebuild_end(struct log *next, struct log *live)
 {
 	next->rebuilding = false;
+	next->live = NULL;
 	free(next->targets.at);
 	next->targets = (struct targets){0};
 	enum err e = log_split_rebuilt(next);

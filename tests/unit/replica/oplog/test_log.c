@@ -2,6 +2,7 @@
 /* test_log.c - bundles made by hand: in which order they are applied, and which are not */
 #include "logfix.h"
 #include "replica/db/schema.h"
+#include "replica/oplog/log_rebuild.h"
 #undef fail
 
 #define AUTHORS 3
@@ -698,6 +699,70 @@ static void test_own_bundles(void **state)
 	held_fini(&h);
 }
 
+static uint64_t reject_restored_log(void *arg, const struct log_inc *i)
+{
+	(void)arg;
+	return i->inc == author(0, 2).inc ? 0 : UINT64_MAX;
+}
+
+static bool always_pending(void *arg, struct dot dot)
+{
+	(void)arg;
+	(void)dot;
+	return true;
+}
+
+/* Start a restored device whose log is rejected.  Its unpublished records are not in the view. */
+static void init_rejected(struct held *h)
+{
+	const struct author self = author(0, 2);
+
+	held_init(h);
+	log_set_rules(h->log,
+		      &(struct log_rules){.limit = reject_restored_log, .pending = always_pending});
+	assert_int_equal(log_begin(h->log, &self.device, self.nonce, (struct where){0, 0}), ERR_OK);
+	(void)log_own_done(h->log);
+	assert_true(log_settled(h->log));
+}
+
+static bool is_repeated(struct held *h, struct dot dot)
+{
+	struct where in;
+
+	return log_also(h->log, dot, 0, &in);
+}
+
+/* A restored device still has a record to publish that an accepted bundle of its former log has.
+ * If its new log is rejected, the record counts only in that bundle, as on all other members. */
+static void test_rejected_log_repeats_nothing(void **state)
+{
+	const struct author former = author(0, 1), self = author(0, 2);
+	const struct want published = want(&former, 1);
+	const struct dot dot = {former.inc, 1};
+	const struct bundle_head head = {
+		.device = self.device, .nonce = self.nonce, .inc = self.inc, .seq = 1};
+	struct held live, next;
+
+	(void)state;
+	init_rejected(&live);
+	applies(&live, &published);
+	assert_false(is_repeated(&live, dot));
+
+	held_init(&next);
+	assert_int_equal(log_rebuild_begin(next.log, live.log), ERR_OK);
+	assert_int_equal(log_replay(next.log, &next.step, make(&published), 0, LOG_CAME), ERR_OK);
+	assert_int_equal(mode_of_root(&next), 1);
+	assert_false(is_repeated(&next, dot));
+	held_fini(&next);
+
+	assert_int_equal(
+		log_own(live.log, &(struct log_own){.head = &head, .ops = &dot, .count = 1}),
+		ERR_OK);
+	assert_int_equal(log_unapplied(live.log), 1);
+	assert_false(is_repeated(&live, dot));
+	held_fini(&live);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -717,6 +782,7 @@ int main(void)
 		cmocka_unit_test(test_load),
 		cmocka_unit_test(test_load_refuses_damage),
 		cmocka_unit_test(test_own_bundles),
+		cmocka_unit_test(test_rejected_log_repeats_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
