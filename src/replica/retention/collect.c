@@ -36,7 +36,8 @@
  *
  * The last copy of a chunk can pass from version to version, so a former keeper, or a device that
  * has outlived a writer, cannot tell it by the version that it belongs to.  Such a device drops
- * nothing while it lacks a node of a current version that no keeper has promised.
+ * nothing while it lacks a node of a current version that no keeper has promised.  The same holds
+ * for a device that was restored from a backup, because it does not know all the blocks it sealed.
  *
  * I1  a block is judged or dropped only while no manifest node waits to be followed
  * I2  the versions that a member may still edit are marked before any other version is judged
@@ -106,7 +107,7 @@ static const struct reach held = {.class = COLLECT_HELD, .relied_on = true, .com
 
 static bool may_have_inherited(const struct collect *c)
 {
-	return c->config.lifetime.doubt_ms != INT64_MIN;
+	return c->config.lifetime.doubt_ms != INT64_MIN || c->config.lifetime.has_lost_writer;
 }
 
 /* Choose the version to report: a lost one first, then one that is shown.  The user is advised to

@@ -23,13 +23,27 @@ static bool is_self(const struct lifetime *l, const struct device_id *device)
 	return memcmp(device, l->self, sizeof(*device)) == 0;
 }
 
+/* Return true if this device has written in another log than its current one.  It may then have
+ * been restored from a backup, which has no record of the blocks that it sealed afterwards. */
+static bool has_earlier_log(const struct lifetime *l)
+{
+	for (uint32_t k = 0; k < log_incs(l->log); k++) {
+		const struct log_inc *i = log_inc_at(l->log, k);
+
+		if (i->seq && i->inc != log_current(l->log) && is_self(l, &i->device))
+			return true;
+	}
+	return false;
+}
+
 void lifetime_read_roster(struct lifetime *l)
 {
 	const struct member_record *record;
 	struct hash hash;
 
 	l->doubt_ms = INT64_MIN;
-	l->has_lost_writer = l->has_kept = false;
+	l->has_lost_writer = has_earlier_log(l);
+	l->has_kept = false;
 	for (uint32_t k = 0; (record = roster_next_said(l->roster, &k, &hash));) {
 		l->has_lost_writer |= custody_removes_writer(l->roster, record);
 		l->has_kept |= record->kind == MEMBER_KEEP && is_self(l, &record->subject);

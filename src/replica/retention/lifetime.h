@@ -56,11 +56,11 @@ struct lifetime {
 	void *arg;
 	/* Set by lifetime_read_roster(): */
 	int64_t doubt_ms; /* this device may have the last copy of any version written before */
-	bool has_lost_writer;
+	bool has_lost_writer; /* a writer has left, or this device may have been restored */
 	bool has_kept; /* this device is or was a keeper */
 };
 
-/* Fill in the fields that follow from the roster. */
+/* Fill in the fields that follow from the roster and from this device's logs. */
 void lifetime_read_roster(struct lifetime *l);
 
 /* Return the bundle of the record that ended a version.  Its seq is 0 if it is not published. */

@@ -843,6 +843,51 @@ static void own_chunks_in_the_version_of_another_stay(void **state)
 	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 2);
 }
 
+/* A writes a file, is restored from an earlier backup, and gets the chunks back from B.  Then B
+ * replaces the first chunk, and A's version expires. */
+static void restore_author(struct pair *p, uint32_t count)
+{
+	const struct side *backup = pair_copy(&p->a);
+
+	(void)pair_put(&p->a, "f", chunks(0, count));
+	assert_can_fetch(&p->b, "f");
+	pair_unlink(p);
+	pair_put_back(&p->a, backup);
+	pair_start(&p->a);
+	pair_link(p);
+	assert_can_fetch(&p->a, "f");
+	pair_edit(&p->b, "f", chunks(100, 1));
+	expire(p);
+}
+
+static void a_restored_author_holds_its_chunks_in_old_versions(void **state)
+{
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	restore_author(&p, 3);
+	pair_edit(&p.b, "f", chunks(200, 3));
+	settle(&p);
+	assert_int_equal(after_reclaim(&p.a, UINT64_MAX), 2);
+}
+
+static void a_restored_author_holds_its_chunks_in_a_file_that_no_keeper_has(void **state)
+{
+	struct event keep = {.kind = EV_KEEP, .hold.yes = true};
+	auto_pair p;
+
+	(void)state;
+	start(&p, false, KEEP_MS);
+	assert_int_equal(pair_mkdir(&p.b, "kept", &keep.hold.inode), ERR_OK);
+	assert_int_equal(pair_step(&p.b, &keep), ERR_OK);
+	settle(&p);
+	restore_author(&p, LARGE);
+	pair_edit(&p.b, "f", chunks(200, 1));
+	pair_run(&p);
+	assert_true(after_reclaim(&p.a, UINT64_MAX) >= LARGE - 1);
+}
+
 static void a_joiner_dates_the_history_by_the_records(void **state)
 {
 	auto_pair p;
@@ -1247,6 +1292,8 @@ int main(void)
 		cmocka_unit_test(a_former_keeper_holds_chunks_that_later_versions_share),
 		cmocka_unit_test(a_cache_holds_versions_whose_author_has_left),
 		cmocka_unit_test(own_chunks_in_the_version_of_another_stay),
+		cmocka_unit_test(a_restored_author_holds_its_chunks_in_old_versions),
+		cmocka_unit_test(a_restored_author_holds_its_chunks_in_a_file_that_no_keeper_has),
 		cmocka_unit_test(a_joiner_dates_the_history_by_the_records),
 		cmocka_unit_test(a_version_is_loaded_for_a_restore),
 		cmocka_unit_test(an_undecided_mass_change_keeps_all_its_versions),
