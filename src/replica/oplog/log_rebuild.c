@@ -320,3 +320,12 @@ bool log_rebuild_drops_after(struct log *live, struct log *base, struct dot dot)
 			return true;
 	return false;
 }
+
+bool log_rebuild_find_bundle(struct log *live, struct dot dot, struct arrival *ret)
+{
+	struct where in;
+	uint64_t number;
+
+	return log_dots_find(live, dot, &in) && !log_base_has(live, in) &&
+	       !log_arrivals_find(live, in, &number) && !log_arrival(live, number, ret);
+}

@@ -35,5 +35,8 @@ bool log_rebuild_may_drop(struct log *live, const struct vector *branches, struc
 /* Return true if a checkpoint has a record, but lacks a later one that the live log has applied
  * from the same bundle.  base has only the checkpoint's logs. */
 bool log_rebuild_drops_after(struct log *live, struct log *base, struct dot dot);
+/* Find the bundle that a record was applied from.  Returns false if it is within the base, because
+ * the journal need not have it then. */
+bool log_rebuild_find_bundle(struct log *live, struct dot dot, struct arrival *ret);
 
 #endif

@@ -22,6 +22,7 @@
 #define STEP_INODES 1024
 #define STEP_RUNS 2048
 #define STEP_VIEW_WORK (2 * VIEW_WORK_MS)
+#define BUNDLE_BYTE_WORK 4 /* the view's work that reading one byte of a bundle counts as */
 
 enum phase { READ_DOTS, COMPARE, SCAN_LIVE, COMPUTE, SCAN_SPARE, DONE };
 
@@ -121,12 +122,42 @@ static bool is_wanted(const struct unseen *u, struct dot dot)
 }
 
 /*
+ * Return true if the checkpoint has given a file a name from the bundle that created it, and has
+ * not removed one after that from the same bundle.  The tree lacks the dots of replaced names, so
+ * this reads the bundle.  Returns false if that fails, which at worst saves a file needlessly.
+ */
+static bool is_named_by_first_bundle(const struct unseen *u, struct inode_id id)
+{
+	const struct node_io *io = u->config.scratch.io;
+	bool is_named = false;
+	auto_wr buffer = {0};
+	struct arrival a;
+	struct bundle *b;
+
+	if (!log_rebuild_find_bundle(u->log, (struct dot){id.inc, id.op}, &a))
+		return false;
+	uint8_t *raw = wr_span(&buffer, a.len);
+
+	view_spend(u->view, (uint64_t)a.len * BUNDLE_BYTE_WORK);
+	if (!raw || io->read(io->arg, a.at, raw, a.len) ||
+	    io->open_bundle(io->arg, wr_view(&buffer), &b))
+		return false;
+	for (const struct record *r = b->records; r < b->records + b->count; r++)
+		if (r->kind == REC_LINK && inode_equal(r->inode, id) &&
+		    log_base_has_dot(u->dots.log, r->dot))
+			is_named = r->link.has_place;
+	bundle_free(b);
+	return is_named;
+}
+
+/*
  * Return true if the checkpoint has the record that created a file, but has never given it a name.
  * That happens if the file was created in a directory that an earlier checkpoint had dropped: the
  * members skip the link record, and apply the versions to a file that nobody can see.
  *
  * The dot of the first link record is not stored, but it follows the creation in the same bundle.
- * Without a gap there, an unseen name is only a rename of a file that the members know.
+ * Without a gap there, an unseen name is only a rename of a file that the members know.  A gap
+ * can also be another skipped record, or one that a restored store has added to the bundle.
  */
 static bool is_nameless_in_checkpoint(const struct unseen *u, struct inode_id id)
 {
@@ -140,7 +171,7 @@ static bool is_nameless_in_checkpoint(const struct unseen *u, struct inode_id id
 		for (const struct link_head *h = link.heads; h < link.heads + link.count; h++)
 			if (h->has_place && log_base_has_dot(u->dots.log, h->o.dot))
 				return false;
-	return true;
+	return !is_named_by_first_bundle(u, id);
 }
 
 /* Return true if a record about an inode must be saved. */

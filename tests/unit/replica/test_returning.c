@@ -502,6 +502,101 @@ static void test_a_backup_that_is_restored_twice_saves_its_edits_once(void **sta
 	assert_int_equal(pair_entries(&p.a), 2);
 }
 
+static void move_into(struct side *s, const char *name, struct inode_id dir)
+{
+	struct event ev = {.kind = EV_RENAME};
+
+	ev.rename.from_dir = INODE_ROOT;
+	ev.rename.to_dir = dir;
+	ev.rename.from = ev.rename.to = bytes_text(name);
+	OK(pair_step(s, &ev));
+}
+
+/* B is restored from an image that has a directory with a file, which a checkpoint has dropped. */
+static struct inode_id restore_with_dropped_dir(void)
+{
+	struct inode_id dir;
+
+	begin(ROLE_WRITER);
+	OK(pair_mkdir(&p.b, "dir", &dir));
+	pair_put(&p.b, "old", bytes_text("base"));
+	pair_put(&p.b, "known", bytes_text("known"));
+	move_into(&p.b, "old", dir);
+	pass(1);
+	const struct side image = p.b;
+
+	OK(pair_step(&p.a, &(struct event){.kind = EV_UNLINK,
+					   .name = {.dir = dir, .name = bytes_text("old")}}));
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_RMDIR,
+				     .name = {.dir = INODE_ROOT, .name = bytes_text("dir")}}));
+	checkpoint();
+	pair_put(&p.a, "later", bytes_text("seen"));
+	checkpoint();
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	return dir;
+}
+
+/* The members skip another record in the bundle that creates a file, and then delete that file. */
+static void test_a_renamed_file_is_not_saved_as_nameless(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+
+	pair_put(&p.b, "new", bytes_text("mine"));
+	move_into(&p.b, "known", dir);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	const struct side image = p.b;
+
+	pair_link(&p);
+	pass(90);
+	OK(pair_unlink_name(&p.a, "new"));
+	checkpoint();
+	OK(pair_unlink_name(&p.a, "later"));
+	checkpoint();
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	OK(pair_rename(&p.b, "new", "renamed"));
+	pair_link(&p);
+	pass(90);
+	pair_same(&p);
+	assert_int_equal(count(&p.a, "", "mine"), 0);
+}
+
+/* The members apply the first name of a file and its removal, and skip the name that replaces it.
+ */
+static void test_a_file_that_has_lost_its_first_name_is_saved(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+	const struct inode_id file = pair_put(&p.b, "old", bytes_text("mine"));
+	struct shown found;
+
+	move_into(&p.b, "old", dir);
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	const struct side image = p.b;
+
+	pair_link(&p);
+	for (unsigned k = 0; k < 10000; k++) {
+		if (log_applied_dot(p.a.node->log, (struct dot){file.inc, file.op}))
+			break;
+		creep();
+	}
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	assert_int_equal(pair_lookup(&p.a, "dir", &found), ERR_NOENT);
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	checkpoint();
+	pair_start(&p.b);
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pass(90);
+	pair_same(&p);
+	OK(pair_lookup(&p.a, "dir", &found));
+}
+
 /* ---- forks that a load takes back ---- */
 
 /* Let a copy of A's store write a file, and give it to B.  The copy may first get B's bundles. */
@@ -1020,6 +1115,8 @@ int main(void)
 		TEST(test_a_reader_keeps_abandoned_versions_until_it_may_write),
 		TEST(test_a_second_device_saves_only_what_the_first_lacked),
 		TEST(test_a_backup_that_is_restored_twice_saves_its_edits_once),
+		TEST(test_a_renamed_file_is_not_saved_as_nameless),
+		TEST(test_a_file_that_has_lost_its_first_name_is_saved),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),
