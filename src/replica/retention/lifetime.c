@@ -107,8 +107,10 @@ struct where lifetime_ended_in(const struct lifetime *l, const struct history_ve
 {
 	struct where in = bundle_of(l, version->ender, version->ender_in);
 
-	/* The history outlives a load, after which a fork may have renumbered the bundle. */
-	if (log_base_number(l->log) && vector_get(log_applied(l->log), in.inc) < in.seq)
+	/* The history outlives a load, after which a fork may have renumbered the bundle.  A row
+	 * from another member names no bundle if that member had not yet published the record. */
+	if (log_base_number(l->log) &&
+	    (!in.seq || vector_get(log_applied(l->log), in.inc) < in.seq))
 		(void)log_dots_find(l->log, version->ender, &in);
 	return in;
 }
