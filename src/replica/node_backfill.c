@@ -78,6 +78,7 @@ struct node_backfill {
 	uint64_t session; /* in which an answer is awaited, or 0 */
 	uint64_t request, asked_base, asked_usec;
 	bool is_searching; /* only an older history or fragments are still wanted */
+	bool has_searched; /* the search is over, although I4 may keep the gap open */
 };
 
 struct node_backfill *node_backfill_new(void)
@@ -243,7 +244,7 @@ static bool may_be_edited(const struct node *n)
 	return !is_stable;
 }
 
-/* Return true if the gap is open only because of I4. */
+/* Return true if a member has supplied all history that has not expired. */
 static bool has_fetched_all(const struct node *n)
 {
 	return n->backfill->is_searching && !is_partial(n, n->backfill->gap.start_ms);
@@ -627,11 +628,6 @@ static bool awaits_writer(struct node *n)
 static uint64_t give_up_usec(struct node *n)
 {
 	const struct node_backfill *b = n->backfill;
-
-	if (!has_tree(n, &n->config.device.pub))
-		return 0;
-	if (may_be_edited(n))
-		return UINT64_MAX;
 	const bool ends_soon = b->is_searching && !awaits_writer(n);
 
 	if (ends_soon && awaits_fragments(n))
@@ -650,10 +646,18 @@ static uint64_t give_up_usec(struct node *n)
 	return b->waiting_usec + 2 * PATIENCE_USEC;
 }
 
+/* Return when to close the gap without another page. */
+static uint64_t close_usec(struct node *n)
+{
+	if (!has_tree(n, &n->config.device.pub))
+		return 0;
+	return may_be_edited(n) ? UINT64_MAX : give_up_usec(n);
+}
+
 /* Return the time of the next action: to ask the peer *ret, or to give up if that is NULL. */
 static uint64_t plan(struct node *n, const struct peer **ret)
 {
-	const uint64_t last_usec = give_up_usec(n);
+	const uint64_t last_usec = close_usec(n);
 	uint64_t usec;
 
 	*ret = choose_peer(n, &usec);
@@ -717,6 +721,7 @@ enum err node_backfill_end_step(struct node *n, const struct event *ev)
 	if (ev->kind == EV_DOWN && ev->peer == b->session)
 		b->session = 0;
 	b->due_usec = b->session ? b->asked_usec + ANSWER_USEC : plan(n, &next);
+	b->has_searched = b->is_searching && give_up_usec(n) <= n->now;
 	return ERR_OK;
 }
 
@@ -735,6 +740,8 @@ void node_backfill_status(const struct node *n, struct backfill_status *ret)
 					.start_ms = b->gap.start_ms,
 					.bytes = b->gap.bytes};
 	ret->awaits_members = b->gap.is_open && is_usable(n) && may_be_edited(n);
+	if (ret->awaits_members && b->has_searched)
+		ret->is_incomplete = false;
 	if (!ret->is_incomplete || !b->asked_usec || refusal_of(b, &b->source).delay_usec)
 		return;
 	ret->is_fetching = b->session || b->due_usec <= b->asked_usec + PAUSE_USEC;

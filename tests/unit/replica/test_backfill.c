@@ -279,6 +279,18 @@ static void test_a_new_index_knows_of_erased_history(void **state)
 	assert_true(status_of(&p.b).is_partial);
 }
 
+static void test_a_search_ends_while_a_version_may_be_edited(void **state)
+{
+	(void)state;
+	(void)restore_during_an_edit();
+	set_retention(&p.b, 30 * DAY_MS); /* A has dropped versions that B would retain */
+	pass(60);
+	assert_true(status_of(&p.b).is_partial);
+	assert_true(status_of(&p.b).awaits_members);
+	assert_false(lacks_history(&p.b));
+	assert_true(collector_waits(&p.b));
+}
+
 /* Let A erase a version of B's file that a third writer retains.  That writer then goes offline.
  * *image is B's store from before the version ended. */
 static struct side *leave_history_with_an_absent_writer(struct side *image)
@@ -345,6 +357,7 @@ int main(void)
 		TEST(test_a_clock_is_corrected_across_a_restart),
 		TEST(test_a_server_without_blocks_keeps_a_predecessor),
 		TEST(test_a_new_index_knows_of_erased_history),
+		TEST(test_a_search_ends_while_a_version_may_be_edited),
 		TEST(test_a_restored_device_waits_for_an_absent_writer),
 		TEST(test_a_new_device_does_not_wait_for_an_absent_writer),
 	};
