@@ -467,6 +467,7 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 	 * of that would conflict with what other devices have written since. */
 	const bool staged = !w->at.t || (w->held && !content_is_unnamed(c, f->inode) &&
 					 content_is_version(c, f, manifest));
+	const bool was_robbed = f->robbed;
 	const bool beside =
 		!staged && (is_dropped(c, f->inode) || (w->beside && content_is_gone(c, f->inode)));
 
@@ -488,7 +489,10 @@ static enum err finish_live(struct content *c, struct step *s, struct file *f,
 		e = content_finish(c, f);
 	barrier_ingested(s, f);
 	content_wake(c, s, f->inode); /* what was written over other versions meanwhile */
-	if (!e && !f->writers && !content_is_delayed(f))
+	/* A closed draft needs the vector of this version: see vector_at_close(). */
+	const bool is_urgent = was_robbed && f->active && f->active->closed;
+
+	if (!e && (is_urgent || (!f->writers && !content_is_delayed(f))))
 		return content_cut(c, s, f);
 	content_settle(c, f);
 	return e;
@@ -678,6 +682,26 @@ static bool was_taken_by_others(struct content *c, const struct file *f)
 	return !f->sidecar && view_removed_by(c->k.view, f->inode, outbox_is_foreign, c->k.outbox);
 }
 
+/*
+ * Choose an earlier vector for a draft that is published at its close.  The version passes the
+ * names that its file got later.  If it had seen a removal that only such a name makes up for, the
+ * file would vanish on other devices until that name arrives.  *ret is borrowed from an unpublished
+ * record, so this device has acknowledged nothing beyond it.  Return false if none is needed.
+ */
+static bool vector_at_close(struct content *c, const struct file *f, const struct vector **ret)
+{
+	struct shown now;
+
+	if (!f->active->closed)
+		return false;
+	if (outbox_name_after(c->k.outbox, f->inode, f->active->closed, ret))
+		return true;
+	/* If the previous version has brought the file back, this commit gives it a name. */
+	*ret = f->seen;
+	return f->seen_known && !view_find(c->k.view, f->inode, &now) && now.kept &&
+	       outbox_has(c->k.outbox, f->version);
+}
+
 /* Turn what was written since the last version into one; nothing to do without. */
 enum err content_cut(struct content *c, struct step *s, struct file *f)
 {
@@ -705,6 +729,8 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 		content_settle(c, f);
 		return e;
 	}
+	const struct vector *earlier = NULL;
+	bool is_earlier = vector_at_close(c, f, &earlier);
 	struct emitter em = outbox_emitter(c->k.outbox);
 	outbox_begin(c->k.outbox, s);
 	enum err e = gone ? ERR_OK : local_edit(c->k.view, &em, f->inode);
@@ -727,8 +753,12 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 	/* It has no name here for want of the version before, which a removal had not seen, or
 	 * because one came when the view was made again: nor has this version seen that. */
 	if (!gone && f->seen_known && content_is_unnamed(c, f->inode)) {
+		earlier = f->seen;
+		is_earlier = true;
+	}
+	if (is_earlier) {
 		vector_unref(w->at.vec);
-		w->at.vec = vector_ref(f->seen);
+		w->at.vec = vector_ref(earlier);
 	}
 	w->cut = true;
 	f->sealing = w;

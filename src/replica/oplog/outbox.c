@@ -519,6 +519,19 @@ enum err outbox_reserve_again(struct outbox *o, struct reserved *at)
 	return ERR_OK;
 }
 
+bool outbox_name_after(const struct outbox *o, struct inode_id file, uint64_t t,
+		       const struct vector **ret)
+{
+	const struct item *first = NULL;
+
+	for (uint32_t k = o->count; k-- > 0 && item_position(&o->items[k]) > t;)
+		if (inode_equal(o->items[k].inode, file) && !inode_none(o->items[k].parent))
+			first = &o->items[k];
+	if (first)
+		*ret = first->vec;
+	return first;
+}
+
 /* Return whether a version of inode with the clock t may go ahead of all items after the clock
  * closed.  It may pass changes of names and attributes, but not a record that it could refer to. */
 static bool may_go_early(const struct outbox *o, struct inode_id inode, uint64_t t, uint64_t closed)

@@ -85,6 +85,10 @@ bool outbox_is_limited(const struct outbox *o);
  * it gets a dot of this life; clock and what it had seen stay.
  */
 enum err outbox_reserve_again(struct outbox *o, struct reserved *at) MUST_USE;
+/* Find the first unpublished record after the clock t that gives a file a name, and set *ret to
+ * its vector, which is borrowed.  Return false if there is none. */
+bool outbox_name_after(const struct outbox *o, struct inode_id file, uint64_t t,
+		       const struct vector **ret);
 /* Emit a record with a reserved dot, as a group of its own.  Not inside an open group. */
 enum err outbox_emit_at(struct outbox *o, struct step *s, const struct reserved *at,
 			struct record *r) MUST_USE;

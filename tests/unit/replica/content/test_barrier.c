@@ -131,6 +131,76 @@ static void a_close_during_ingestion_keeps_its_place(void **state)
 	}
 }
 
+/* Deliver one message at a time.  Once B shows the file, it must keep showing it.  It must never
+ * show the marker without three bytes of the file. */
+static void run_without_vanishing(struct pair *p, struct inode_id file, bool *was_shown)
+{
+	do {
+		const bool is_shown = view_is_shown(node_view(p->b.node), file);
+		struct node_stat st;
+
+		assert_true(is_shown || !*was_shown);
+		*was_shown = is_shown;
+		if (size_on(&p->b, "marker") != ABSENT) {
+			assert_int_equal(node_stat(p->b.node, file, 0, &st), ERR_OK);
+			assert_int_equal(st.size, 3);
+		}
+		pair_wait(p, 1000);
+	} while (pair_run_one(p));
+}
+
+enum meanwhile { RENAME = 1, RENAME_AGAIN = 2, CRASH = 4, REOPEN = 8 };
+
+/* B removes a file while A's second version waits for the first.  A rename gives the file a name
+ * again, or else the commit of the second version does.  That version is published earlier. */
+static void remove_during_ingestion(unsigned meanwhile)
+{
+	const char *name = "data";
+	bool was_shown = false;
+	struct pair p;
+
+	pair_init(&p, ROLE_WRITER);
+	const struct inode_id data = pair_put(&p.a, name, bytes_text("1"));
+
+	pair_run(&p);
+	p.a.hold_seals = true;
+	close_file(&p.a, write_at(&p.a, data, 1));
+	close_file(&p.a, write_at(&p.a, data, 2));
+	mark(&p.a, "marker");
+	const uint64_t file = meanwhile & REOPEN ? pair_open(&p.a, data, true) : 0;
+
+	if (meanwhile & RENAME)
+		assert_int_equal(pair_rename(&p.a, "data", name = "first"), ERR_OK);
+	assert_int_equal(pair_unlink_name(&p.b, "data"), ERR_OK);
+	pair_run(&p);
+	if (meanwhile & RENAME_AGAIN)
+		assert_int_equal(pair_rename(&p.a, "first", name = "second"), ERR_OK);
+	if (meanwhile & CRASH)
+		restart(&p);
+	ingest(&p.a, 0);
+	run_without_vanishing(&p, data, &was_shown);
+	if (file)
+		close_file(&p.a, file);
+	ingest(&p.a, 0);
+	run_without_vanishing(&p, data, &was_shown);
+	assert_int_equal(size_on(&p.b, name), 3);
+	assert_int_equal(pair_entries(&p.b), 2);
+	pair_same(&p);
+	pair_fini(&p);
+}
+
+static void a_waiting_version_outlives_a_removal(void **state)
+{
+	static const unsigned renames[] = {0, RENAME, RENAME | RENAME_AGAIN};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(renames); k++) {
+		remove_during_ingestion(renames[k]);
+		remove_during_ingestion(renames[k] | CRASH);
+		remove_during_ingestion(renames[k] | REOPEN);
+	}
+}
+
 static void a_name_waits_for_a_version_after_the_barrier(void **state)
 {
 	struct inode_id late;
@@ -307,6 +377,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_small_file_waits_for_an_earlier_one),
 		cmocka_unit_test(a_close_during_ingestion_keeps_its_place),
+		cmocka_unit_test(a_waiting_version_outlives_a_removal),
 		cmocka_unit_test(a_name_waits_for_a_version_after_the_barrier),
 		cmocka_unit_test(a_stream_of_closes_does_not_starve),
 		cmocka_unit_test(an_open_file_holds_nothing_up),
