@@ -17,7 +17,7 @@ SAVING = 60000 << 16                            # an editor that moved the old f
 DROPPED = None                                  # content of a record that only drops versions
 
 # A record. (dev, idx) is its dot, (t, dev) its stamp, v the vector of its operation; seq: the bundle it travels in.
-Rec = namedtuple("Rec", "dev seq idx t v kind key val")
+Rec = namedtuple("Rec", "dev seq idx t v kind key val wall", defaults=(0,))
 Bundle = namedtuple("Bundle", "dev seq v recs")
 # A version of a file's content, kept per inode under its dot.
 Version = namedtuple("Version", "dev seq idx t v content")
@@ -151,6 +151,9 @@ class Replica:
         self.attrs = {}                         # (inode, attribute) -> (stamp, value)
         self.gone_at = {}                       # inode -> vector applied when it was found gone
         self.skipped = []                       # records that need what a checkpoint has dropped
+        self.has_base = False                   # it starts from a checkpoint
+        self.made = {}                          # inode -> wall time of its creation
+        self.orphans = set()                    # files whose first name was skipped
         self.cache = None
 
     # ---- records -------------------------------------------------------------------------------
@@ -161,7 +164,7 @@ class Replica:
         g = self.open[-1]
         self.last_t = self.next_t()
         self.ops += 1
-        r = Rec(self.dev, g.seq, self.ops, self.last_t, g.v, kind, key, val)
+        r = Rec(self.dev, g.seq, self.ops, self.last_t, g.v, kind, key, val, self.now)
         g.recs.append(r)
         self.apply(r)
         return r
@@ -224,15 +227,45 @@ class Replica:
         self.vec[b.dev] = b.seq                 # no acknowledgement: its author may hold back what had seen less
         return True
 
+    def is_by_creator(self, r):
+        """Whether a link record is about a file that its author has created."""
+        i = r.key[1]
+        ino = self.inodes.get(i)
+        return ino is not None and ino.type != "dir" and not ino.origin and dot(r)[0] == i[0]
+
+    def is_first_name(self, r):
+        n, i = r.key
+        return self.is_by_creator(r) and n[0] == self.inodes[i].born[0] and r.wall == self.made[i]
+
+    def redirect(self, r):
+        """The record to apply: a file that goes into a dropped directory goes into the root."""
+        if r.kind != "link" or not self.has_base:
+            return r
+        ino, place, prev = self.inodes.get(r.key[1]), r.val.place, r.val.prev
+        if not ino or ino.type == "dir" or not place or place[0] in self.inodes:
+            return r
+        if self.is_first_name(r) or (r.key[1] in self.orphans and self.is_by_creator(r)):
+            return r
+        if prev and prev[0] not in self.inodes:
+            if not ino.origin:
+                return r
+            prev = (ROOT, prev[1])
+        return r._replace(val=r.val._replace(place=(ROOT, place[1]), prev=prev))
+
     def apply(self, r):
         self.cache = None
+        r = self.redirect(r)
         if not needs(r) <= self.inodes.keys():
+            if r.kind == "link" and self.is_first_name(r):
+                self.orphans.add(r.key[1])
             if r.kind not in ("attr", "discard"):   # those are ignored without notice
                 self.skipped.append(r)
         elif r.kind == "inode":
             self.apply_inode(r)
         elif r.kind == "link":
             n, i = r.key
+            if self.is_by_creator(r):
+                self.orphans.discard(i)
             self.gone_at.pop(i, None)
             self.links[i][n] = [h for h in self.links[i].get(n, []) if not saw(r, h)] + [r]
         elif r.kind == "content":
@@ -262,6 +295,7 @@ class Replica:
             if i not in self.inodes:
                 self.content[i][dot(v)] = v
         self.inodes.setdefault(i, ino)
+        self.made.setdefault(i, r.wall)
 
     # ---- view ----------------------------------------------------------------------------------
 
@@ -1043,6 +1077,7 @@ def checkpoint(base, up_to_seen, up_to_cut):
     tombstones = Tombstones(r)
     for b in up_to_cut:
         for rec in b.recs:
+            rec = r.redirect(rec)
             fits = needs(rec) <= r.inodes.keys()
             r.apply(rec)
             if fits:
@@ -1050,6 +1085,7 @@ def checkpoint(base, up_to_seen, up_to_cut):
         r.vec[b.dev] = b.seq
     tombstones.drop(r)
     r.log.clear()
+    r.has_base = True
     return r
 
 

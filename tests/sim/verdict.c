@@ -18,6 +18,7 @@
 #include "replica/tree/conflicts.h"
 #include "replica/tree/history.h"
 #include "replica/tree/past.h"
+#include "replica/tree/reg.h"
 #include "returning.h"
 #include "tree.h"
 #include <stdlib.h>
@@ -668,6 +669,51 @@ static bool lacks_earlier_name(const struct simnode *n, const struct told *versi
 	return false;
 }
 
+/* Return true if a removal gives up an old name of a file for the name in another record, by a
+ * rename over another file or by an unlink after a link.  The old directory must still exist. */
+static bool is_given_up_for(const struct simnode *n, const struct record *removal,
+			    const struct record *name)
+{
+	return removal->dot.inc == name->dot.inc && removal->dot.op + 1 >= name->dot.op &&
+	       view_is_shown(node_view(n->node), removal->link.prev.parent);
+}
+
+/* Return true if a file was moved to a name, and no removal can have been meant to delete it. */
+static bool is_moved_to(const struct simnode *n, const struct told *name)
+{
+	bool is_moved = false;
+
+	for (struct told x = {0}; next_told(n, &x);) {
+		if (x.r->kind != REC_LINK || x.r->link.has_place ||
+		    !inode_equal(x.r->inode, name->r->inode))
+			continue;
+		if (name_id_compare(x.r->link.name, name->r->link.name) == 0)
+			return false;
+		if (is_given_up_for(n, x.r, name->r))
+			is_moved = true;
+		else if (!knew(n, name, x.r))
+			return false;
+	}
+	return is_moved;
+}
+
+/* Check that each moved file has a name.  check_version() takes any removal of a name for the end
+ * of a version.  A file of a forked log may go by another id, and a promotion may be skipped. */
+static void check_moves(const struct simnode *n)
+{
+	for (struct told y = {0}; !plan_lies(n->w->p) && !n->w->failed && next_told(n, &y);) {
+		const struct record *r = y.r;
+
+		if (r->kind != REC_LINK || !r->link.has_place || r->link.pinned ||
+		    inode_derived(r->inode) || reg_live_name(node_view(n->node), r->inode, NULL) ||
+		    branch_of(n, r->inode.inc, 0) || !is_moved_to(n, &y))
+			continue;
+		oracle_say_records(n->w, r->inode);
+		world_fail(n->w, "node %u: lost: inode %llx.%llu was moved, and has no name", n->no,
+			   (unsigned long long)r->inode.inc, (unsigned long long)r->inode.op);
+	}
+}
+
 /* Each version in a bundle that a node holds is shown there, or was replaced by who had seen it and
  * is in history. */
 static void check_versions(const struct simnode *n, const struct tree *t)
@@ -676,6 +722,7 @@ static void check_versions(const struct simnode *n, const struct tree *t)
 		if (!y.in->lie && y.r->kind == REC_CONTENT && !y.r->content.dropped &&
 		    !(lacks_earlier_name(n, &y) && remembered(n, y.r)))
 			check_version(n, t, &y);
+	check_moves(n);
 }
 
 /* ---- nothing comes back ---- */

@@ -493,6 +493,16 @@ static enum err apply_record(struct log *l, struct bundle *b, struct record *r, 
 	return kept ? kept : e;
 }
 
+/* Return true if the tree lacks the directory in which a record puts a name. */
+static bool lacks_directory(struct log *l, const struct record *r)
+{
+	struct stamp born;
+
+	return r->kind == REC_LINK && r->link.has_place &&
+	       !inode_equal(r->link.place.parent, INODE_ROOT) &&
+	       view_born(l->view, r->link.place.parent, &born) == ERR_NOENT;
+}
+
 /* *undone: it took too much.  Whose its lives are stays known. */
 static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 			      const struct vector *vec, bool *undone)
@@ -503,7 +513,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 	const uint64_t inc = hash_incarnation(&l->folder, &b->head.device, b->head.nonce);
 	struct log_span span = {0};
 	uint32_t bad = 0;
-	bool lost = false, stray = false;
+	bool lost = false, stray = false, is_doubtful = false;
 	enum err e = at ? ERR_OK : fail(ERR_NOMEM);
 
 	(void)view_doubtful(l->view);
@@ -524,6 +534,8 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 			at[dots.count++] = r->dot;
 		bad += e == ERR_MALFORMED; /* the same on every member: skipped, the log goes on */
 		lost |= e == ERR_MALFORMED && (r->kind == REC_INODE || r->kind == REC_LINK);
+		is_doubtful |= view_doubtful(l->view);
+		lost |= !e && is_doubtful && lacks_directory(l, r);
 		e = e == ERR_MALFORMED ? ERR_OK : e;
 	}
 	if (allowance != UINT64_MAX) {
@@ -536,7 +548,7 @@ static enum err apply_records(struct log *l, struct step *s, struct bundle *b,
 		e = note_dots(l, &dots);
 	free(at);
 	l->base.is_suspect = (snapshot_take_revival(l->view) || l->base.is_suspect) && !*undone;
-	if (!e && view_doubtful(l->view))
+	if (!e && is_doubtful && !*undone)
 		e = log_look_back(l, s, b, lost, &stray);
 	if (!e && bad && !stray && !*undone && !s->replaying)
 		step_report(s, true,

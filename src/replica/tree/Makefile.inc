@@ -30,6 +30,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/names.c src/replica/tree/names.h \
 	src/replica/tree/notes.c src/replica/tree/notes.h \
 	src/replica/tree/notice.c src/replica/tree/notice.h \
+	src/replica/tree/orphans.c src/replica/tree/orphans.h \
 	src/replica/tree/overlay.c src/replica/tree/overlay.h \
 	src/replica/tree/page.c src/replica/tree/page.h \
 	src/replica/tree/page_registers.c src/replica/tree/page_registers.h \

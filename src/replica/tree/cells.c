@@ -8,7 +8,7 @@
  *
  *	origin		dot inc op, t, time, in inc seq, vector key[16]
  *	'I' inode	type rdev target born birth made wall changed, stamped mode owner mtime,
- *			listed tidied,
+ *			listed flags,
  *			heads: origin mtime content; gone: origin; discards: origin, to the end
  *	'L' inode n	heads: origin wall flags [place] [prev]
  *	'D' directory	flags level at born candidates contested subdirs named mtime
@@ -19,7 +19,9 @@
 #include <stdlib.h>
 
 #define ORIGIN_LEN 64
-#define INODE_ATTRS_LEN 101 /* from made to tidied */
+#define INODE_ATTRS_LEN 101 /* from made to flags */
+#define INODE_TIDIED 1
+#define INODE_ORPHAN 2
 #define DIR_FIXED_LEN 67 /* all but the candidates */
 
 /* Return a cursor over the next len bytes, or over zeros if r has fewer.  Its length is a constant,
@@ -226,7 +228,9 @@ bool cells_read_inode(struct view *v, struct inode_id id, struct bytes row, stru
 	i->gid = rd_u32(&f);
 	i->mtime_ns = (int64_t)rd_u64(&f);
 	i->listed = rd_u64(&f);
-	i->tidied = rd_u8(&f);
+	const uint8_t flags = rd_u8(&f);
+	i->tidied = flags & INODE_TIDIED;
+	i->is_orphan = flags & INODE_ORPHAN;
 	assert(rd_done(&f));
 	i->discards_count = 0;
 	return get_heads(v, &r, i) && get_discards(v, &r, i) && row_done(v, &r);
@@ -262,7 +266,7 @@ void cells_write_inode(struct wr *w, const struct inode_row *i)
 	wr_u32(w, i->gid);
 	wr_u64(w, (uint64_t)i->mtime_ns);
 	wr_u64(w, i->listed);
-	wr_u8(w, i->tidied);
+	wr_u8(w, (i->tidied ? INODE_TIDIED : 0) | (i->is_orphan ? INODE_ORPHAN : 0));
 	wr_u32(w, i->heads_count);
 	wr_u32(w, i->gone_count);
 	for (uint32_t n = 0; n < i->heads_count; n++) {

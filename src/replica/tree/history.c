@@ -466,7 +466,7 @@ void history_rows_of_inode(struct view *v, const struct inode_row *i,
 	}
 	bare.heads_count = bare.gone_count = bare.discards_count = 0;
 	bare.listed = 0;
-	bare.tidied = false;
+	bare.tidied = bare.is_orphan = false;
 	history_rows_put_head(&w, MAX(last.since_ms, last.until_ms), last.ender);
 	cells_write_inode(&w, &bare);
 	put_to(v, to, &k, &w);

@@ -18,7 +18,7 @@
 
 #define ORIGIN_BYTES_MIN 8
 
-enum attribute_flags { HAS_MODE = 1, HAS_OWNER = 2, HAS_TIMES = 4, HAS_ALL = 7 };
+enum attribute_flags { HAS_MODE = 1, HAS_OWNER = 2, HAS_TIMES = 4, IS_ORPHAN = 8, HAS_ALL = 15 };
 enum link_flags { HAS_PLACE = 1, HAS_PREV = 2, IS_PINNED = 4, LINK_FLAGS = 7 };
 
 /* ---- origins ---- */
@@ -160,9 +160,10 @@ static void code_attributes(struct page *p, struct inode_row *i)
 {
 	uint32_t flags = (is_set(i->mode_at) ? HAS_MODE : 0) |
 			 (is_set(i->owner_at) ? HAS_OWNER : 0) |
-			 (is_set(i->times_at) ? HAS_TIMES : 0);
+			 (is_set(i->times_at) ? HAS_TIMES : 0) | (i->is_orphan ? IS_ORPHAN : 0);
 
 	page_u32(p, &flags, HAS_ALL);
+	i->is_orphan = flags & IS_ORPHAN;
 	if (flags & HAS_MODE) {
 		page_stamp(p, &i->mode_at);
 		page_u32(p, &i->mode, 07777);

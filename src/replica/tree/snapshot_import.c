@@ -19,6 +19,7 @@
 #include "replica/tree/discards.h"
 #include "replica/tree/forget.h"
 #include "replica/tree/generation.h"
+#include "replica/tree/orphans.h"
 #include "replica/tree/overlay.h"
 #include "replica/tree/snapshot.h"
 #include "replica/tree/snapshot_item.h"
@@ -304,6 +305,7 @@ enum err snapshot_import_end(struct view *v, struct snapshot_cursor *at)
 	if (at->phase == 0) {
 		finish_file(&im);
 		end_importer(&im);
+		orphans_enable(v);
 	} else {
 		pass = (struct rows_pass){.phase = at->phase - 1, .at = im.position};
 	}

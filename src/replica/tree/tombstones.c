@@ -20,6 +20,7 @@
 #include "replica/tree/tombstones.h"
 #include "replica/tree/discards.h"
 #include "replica/tree/forget.h"
+#include "replica/tree/orphans.h"
 #include "replica/tree/times.h"
 
 #define MARK_INODE_AT 3 /* the offset of the inode in the key of a mark */
@@ -546,5 +547,6 @@ enum err tombstones_drop(struct view *v, struct rows_pass *pass)
 {
 	v->has_marks = v->has_marked_dirs = false;
 	v->named_count = 0;
+	orphans_enable(v);
 	return pass_result(v, rows_run_pass(v, pass, drop_phases, ARRAY_LEN(drop_phases)));
 }

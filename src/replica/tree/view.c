@@ -14,6 +14,7 @@
 #include "replica/tree/generation.h"
 #include "replica/tree/history.h"
 #include "replica/tree/notice.h"
+#include "replica/tree/orphans.h"
 #include "replica/tree/place.h"
 #include "replica/tree/saved.h"
 #include "replica/tree/thin.h"
@@ -204,6 +205,8 @@ static enum err apply_link(struct view *v, const struct record *r, bool *done)
 	enum err e = reg_apply_link(v, r, done);
 	if (e)
 		return e;
+	if (i.is_orphan)
+		orphans_note_applied(v, r);
 	dirs_note_link(v, r);
 	if (i.type == TYPE_DIR) {
 		dirs_update(v, r);
@@ -376,11 +379,13 @@ static void flush_change(struct view *v)
 
 enum err view_apply(struct view *v, const struct record *r)
 {
+	struct record redirected;
 	bool done = false;
 
 	begin_change(v);
 	vector_bind(r->vec, v->ended);
 	remember_vector(v, r->vec);
+	r = orphans_redirect(v, r, &redirected);
 	enum err e = v->bad ? v->bad : apply_kind(v, r, &done);
 	if (!e && !done) {
 		forget_settle(v);
@@ -394,6 +399,7 @@ enum err view_apply(struct view *v, const struct record *r)
 		v->has_unions = -1; /* it may have been asked of what is dropped now */
 		if (e != ERR_MALFORMED || r->kind != REC_LINK)
 			return e;
+		orphans_note_skipped(v, r);
 		list_if_nameless(v, r->inode);
 		return v->bad ? v->bad : e;
 	}

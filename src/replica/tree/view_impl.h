@@ -23,6 +23,7 @@
 
 /* second byte of TABLE_VIEW rows */
 enum view_row {
+	ROW_HAS_BASE = 'B', /* the view starts from a checkpoint: tree/orphans */
 	ROW_BATCH = 'b', /* number -> what stands in it may be forgotten when: tree/forget */
 	ROW_CONTESTED = 'c', /* parent, name: something to work out there */
 	ROW_COPY = 'h', /* derived id -> inode, dot of a head, while the inode has several */
@@ -93,6 +94,7 @@ struct inode_row {
 	int64_t mtime_ns;
 	uint64_t listed; /* the batch that ROW_LISTED has it in; 0: none */
 	bool tidied; /* heads of it were forgotten while it had a name */
+	bool is_orphan; /* its first name was skipped, and its creator has given it no other */
 	struct dot quoted; /* the first version of a promoted conflict copy, or zero */
 	uint32_t heads_count, gone_count, discards_count;
 	struct head *heads; /* stamp falling */

@@ -544,9 +544,11 @@ static void test_a_renamed_file_is_not_saved_as_nameless(void **state)
 {
 	(void)state;
 	const struct inode_id dir = restore_with_dropped_dir();
+	struct inode_id moved;
 
 	pair_put(&p.b, "new", bytes_text("mine"));
-	move_into(&p.b, "known", dir);
+	OK(pair_mkdir(&p.b, "moved", &moved));
+	move_into(&p.b, "moved", dir);
 	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
 	const struct side image = p.b;
 
@@ -566,9 +568,147 @@ static void test_a_renamed_file_is_not_saved_as_nameless(void **state)
 	assert_int_equal(count(&p.a, "", "mine"), 0);
 }
 
-/* The members apply the first name of a file and its removal, and skip the name that replaces it.
- */
-static void test_a_file_that_has_lost_its_first_name_is_saved(void **state)
+static void link_into(struct side *s, struct inode_id file, struct inode_id dir, const char *name)
+{
+	struct event ev = {.kind = EV_LINK};
+
+	ev.link.inode = file;
+	ev.link.dir = dir;
+	ev.link.name = bytes_text(name);
+	OK(pair_step(s, &ev));
+}
+
+static struct inode_id id_of(struct side *s, const char *name)
+{
+	struct shown found;
+
+	OK(pair_lookup(s, name, &found));
+	return found.id;
+}
+
+/* Let B load the checkpoint and publish its changes.  Then make a checkpoint that has them. */
+static void come_back(void)
+{
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	pair_link(&p);
+	pass(90);
+	pair_same(&p);
+	checkpoint();
+	pair_same(&p);
+}
+
+/* Let A apply B's changes up to the creation of a file, and retire B before it hears anything. */
+static void publish_and_leave(struct inode_id last)
+{
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	const struct side image = p.b;
+
+	pair_link(&p);
+	for (unsigned k = 0; !log_applied_dot(p.a.node->log, (struct dot){last.inc, last.op});
+	     k++) {
+		assert_true(k < 10000);
+		creep();
+	}
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	admit(&p.a, MEMBER_RETIRE, &p.b);
+	checkpoint();
+}
+
+static void test_a_file_moved_into_a_dropped_dir_stays(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+
+	move_into(&p.b, "known", dir);
+	come_back();
+	assert_int_equal(count(&p.a, "", "known"), 1);
+}
+
+static void test_a_file_moved_over_a_dropped_file_stays(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+
+	OK(pair_rename(&p.b, "known", "old"));
+	move_into(&p.b, "old", dir);
+	come_back();
+	assert_int_equal(count(&p.a, "old", "known"), 1);
+	assert_int_equal(pair_entries(&p.a), 2);
+}
+
+static void test_a_file_linked_into_a_dropped_dir_stays(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+
+	link_into(&p.b, id_of(&p.b, "known"), dir, "link");
+	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
+	OK(pair_unlink_name(&p.b, "known"));
+	come_back();
+	assert_int_equal(count(&p.a, "link", "known"), 1);
+}
+
+static void test_a_dir_moved_into_a_dropped_dir_keeps_its_files(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+	struct inode_id moved;
+	struct shown found;
+
+	OK(pair_mkdir(&p.b, "moved", &moved));
+	move_into(&p.b, "known", moved);
+	move_into(&p.b, "moved", dir);
+	come_back();
+	OK(view_lookup(p.a.node->view, id_of(&p.a, "moved"), bytes_text("known"), &found));
+}
+
+static void test_a_moved_file_stays_if_its_author_never_returns(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+
+	OK(pair_rename(&p.b, "known", "old"));
+	move_into(&p.b, "old", dir);
+	publish_and_leave(pair_put(&p.b, "last", bytes_text("last")));
+	assert_int_equal(count(&p.a, "old", "known"), 1);
+}
+
+static void test_a_conflict_copy_moved_into_a_dropped_dir_stays(void **state)
+{
+	(void)state;
+	struct inode_id dir;
+	struct shown copy;
+
+	begin(ROLE_WRITER);
+	OK(pair_mkdir(&p.a, "dir", &dir));
+	pair_put(&p.a, "file", bytes_text("base"));
+	pass(1);
+	pair_unlink(&p);
+	pair_edit(&p.a, "file", bytes_text("of A"));
+	pair_edit(&p.b, "file", bytes_text("of B"));
+	pair_link(&p);
+	pass(5);
+	const struct side image = p.b;
+
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_RMDIR,
+				     .name = {.dir = INODE_ROOT, .name = bytes_text("dir")}}));
+	checkpoint();
+	pair_put(&p.a, "later", bytes_text("seen"));
+	checkpoint();
+	pair_unlink(&p);
+	pair_put_back(&p.b, &image);
+	pair_start(&p.b);
+	OK(view_next(p.b.node->view, INODE_ROOT, bytes_text("file"), &copy));
+	assert_int_equal(copy.kind, SHOWN_COPY);
+	move_into(&p.b, (const char *)copy.name, dir);
+	come_back();
+	assert_int_equal(count(&p.a, "file", "of A"), 1);
+	assert_int_equal(count(&p.a, "file", "of B"), 1);
+}
+
+static void test_a_new_file_moved_over_a_dropped_file_is_not_duplicated(void **state)
 {
 	(void)state;
 	const struct inode_id dir = restore_with_dropped_dir();
@@ -576,25 +716,53 @@ static void test_a_file_that_has_lost_its_first_name_is_saved(void **state)
 	struct shown found;
 
 	move_into(&p.b, "old", dir);
-	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
-	const struct side image = p.b;
-
-	pair_link(&p);
-	for (unsigned k = 0; k < 10000; k++) {
-		if (log_applied_dot(p.a.node->log, (struct dot){file.inc, file.op}))
-			break;
-		creep();
-	}
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	assert_int_equal(pair_lookup(&p.a, "dir", &found), ERR_NOENT);
-	admit(&p.a, MEMBER_RETIRE, &p.b);
-	checkpoint();
+	publish_and_leave(file);
 	pair_start(&p.b);
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
 	pass(90);
 	pair_same(&p);
-	OK(pair_lookup(&p.a, "dir", &found));
+	assert_int_equal(count(&p.a, "old", "mine"), 1);
+	assert_int_equal(pair_lookup(&p.a, "dir", &found), ERR_NOENT);
+}
+
+static struct inode_id make_symlink(struct side *s, struct inode_id dir, const char *name)
+{
+	struct event ev = {.kind = EV_MAKE};
+
+	ev.make.dir = dir;
+	ev.make.name = bytes_text(name);
+	ev.make.what = (struct make){.type = TYPE_SYMLINK, .mode = 0777, .target = bytes_text("x")};
+	OK(pair_step(s, &ev));
+	return ev.make.inode;
+}
+
+/* git stores each object under a temporary name, and then links it. */
+static void test_a_file_created_in_a_dropped_dir_keeps_its_path(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+	struct shown found;
+
+	link_into(&p.b, make_symlink(&p.b, dir, "tmp"), dir, "object");
+	OK(pair_step(&p.b, &(struct event){.kind = EV_UNLINK,
+					   .name = {.dir = dir, .name = bytes_text("tmp")}}));
+	come_back();
+	assert_int_equal(pair_lookup(&p.a, "object", &found), ERR_NOENT);
+	OK(view_lookup(p.a.node->view, id_of(&p.a, "dir"), bytes_text("object"), &found));
+}
+
+static void test_a_file_that_left_a_dropped_dir_and_went_back_stays(void **state)
+{
+	(void)state;
+	const struct inode_id dir = restore_with_dropped_dir();
+	const struct inode_id file = make_symlink(&p.b, dir, "first");
+	struct shown found;
+
+	link_into(&p.b, file, INODE_ROOT, "second");
+	link_into(&p.b, file, dir, "third");
+	OK(pair_unlink_name(&p.b, "second"));
+	publish_and_leave(pair_put(&p.b, "last", bytes_text("last")));
+	OK(pair_lookup(&p.a, "third", &found));
 }
 
 /* ---- forks that a load takes back ---- */
@@ -1116,7 +1284,15 @@ int main(void)
 		TEST(test_a_second_device_saves_only_what_the_first_lacked),
 		TEST(test_a_backup_that_is_restored_twice_saves_its_edits_once),
 		TEST(test_a_renamed_file_is_not_saved_as_nameless),
-		TEST(test_a_file_that_has_lost_its_first_name_is_saved),
+		TEST(test_a_file_moved_into_a_dropped_dir_stays),
+		TEST(test_a_file_moved_over_a_dropped_file_stays),
+		TEST(test_a_file_linked_into_a_dropped_dir_stays),
+		TEST(test_a_dir_moved_into_a_dropped_dir_keeps_its_files),
+		TEST(test_a_moved_file_stays_if_its_author_never_returns),
+		TEST(test_a_conflict_copy_moved_into_a_dropped_dir_stays),
+		TEST(test_a_new_file_moved_over_a_dropped_file_is_not_duplicated),
+		TEST(test_a_file_created_in_a_dropped_dir_keeps_its_path),
+		TEST(test_a_file_that_left_a_dropped_dir_and_went_back_stays),
 		TEST(test_a_fork_ends_if_the_load_drops_its_proof),
 		TEST(test_versions_that_depend_on_an_ended_branch_are_saved),
 		TEST(test_the_versions_of_a_known_branch_are_saved),

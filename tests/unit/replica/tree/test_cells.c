@@ -56,6 +56,7 @@ static void same_inode(const struct inode_row *a, const struct inode_row *b)
 	SAME(mtime_ns);
 	SAME(listed);
 	SAME(tidied);
+	SAME(is_orphan);
 	same_stamp(a->born, b->born);
 	same_stamp(a->mode_at, b->mode_at);
 	same_stamp(a->owner_at, b->owner_at);
@@ -96,6 +97,7 @@ static void fill_inode(struct inode_row *i, uint32_t heads, uint32_t gone)
 				.mtime_ns = -18,
 				.listed = 19,
 				.tidied = gone % 2,
+				.is_orphan = gone > 1,
 				.heads_count = heads,
 				.gone_count = gone,
 				.heads = h,
