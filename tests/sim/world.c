@@ -677,15 +677,14 @@ static void still_converged(struct world *w)
 	world_fail(w, "no longer converged: %s", why);
 }
 
-/* Return the bit mask of former members with an unfinished edit.  Convergence does not wait for it.
- */
+/* Return the bit mask of former members with an unfinished or unpublished edit.  Convergence does
+ * not wait for it. */
 static uint64_t unfinished_leavers(const struct world *w)
 {
 	uint64_t mask = 0;
 
 	for (uint32_t k = 0; k < w->count; k++)
-		if (!world_counts(w, k) && w->nodes[k].node &&
-		    content_works(w->nodes[k].node->content))
+		if (!world_counts(w, k) && w->nodes[k].node && !node_idle(w->nodes[k].node))
 			mask |= UINT64_C(1) << k;
 	return mask;
 }
