@@ -427,3 +427,23 @@ bool returning_is_settled(const struct simnode *n)
 	       !rescue.is_read_only && (!rescue.unchecked || rescue.needs_write_access) &&
 	       (!returning_lacks_history(n) || may_history_stall(n->w));
 }
+
+bool returning_needs_absent_member(const struct world *w)
+{
+	bool has_source = false;
+
+	for (uint32_t k = 0; k < w->count; k++) {
+		const struct simnode *n = &w->nodes[k];
+		struct backfill_status status;
+
+		if (!world_counts(w, k))
+			continue;
+		if (!n->node)
+			return false;
+		node_backfill_status(n->node, &status);
+		if (status.is_incomplete && status.has_own && status.is_partial)
+			return true;
+		has_source |= !status.is_incomplete && !checkpointing_is_behind(n);
+	}
+	return !has_source;
+}

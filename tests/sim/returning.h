@@ -32,5 +32,8 @@ bool returning_lacks_history(const struct simnode *n);
 bool returning_is_read_only(const struct simnode *n);
 /* Return true if a device has finished loading, rescuing and fetching history. */
 bool returning_is_settled(const struct simnode *n);
+/* Return true if a load needs an absent member: the others have supplied only a partial history, or
+ * all of them lack the checkpoint or its history. */
+bool returning_needs_absent_member(const struct world *w);
 
 #endif

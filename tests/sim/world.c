@@ -595,6 +595,30 @@ static bool settles_after_upgrade(struct world *w)
 	return !w->failed && checkpointing_upgrade_cut_off(w) && settles(w);
 }
 
+/* Members rightly wait for one that has left unheard, until an admin retires it.  Return true if
+ * there was one. */
+static bool retire_the_unheard(struct world *w)
+{
+	bool found = false;
+
+	for (uint32_t k = 1; k < w->count && w->nodes[0].node; k++) {
+		const struct device_id *who = &w->nodes[k].config.device.pub;
+		struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, *who, ROLE_NONE}};
+		if (!w->nodes[k].left || node_role(w->nodes[0].node, who) == ROLE_NONE)
+			continue;
+		found = true;
+		if (simnode_step(&w->nodes[0], &ev))
+			world_fail(w, "node %u cannot be retired", k);
+	}
+	return found;
+}
+
+static bool settles_after_retirement(struct world *w)
+{
+	return !w->failed && returning_needs_absent_member(w) && retire_the_unheard(w) &&
+	       settles(w);
+}
+
 static bool any_down(const struct world *w)
 {
 	for (uint32_t k = 0; k < w->count; k++)
@@ -621,7 +645,8 @@ static void liveness(struct world *w)
 	faults_heal(w);
 	if (!late_ones_joined(w) && !run(w, JOIN_LIMIT, late_ones_joined))
 		world_fail(w, "a late device has not joined");
-	if (!settles(w) && !settles_after_upgrade(w) && !w->failed) {
+	if (!settles(w) && !settles_after_upgrade(w) && !settles_after_retirement(w) &&
+	    !w->failed) {
 		(void)world_converged(w, why, sizeof(why));
 		world_fail(w, "has not converged: %s", why);
 	}
@@ -715,22 +740,10 @@ static void silence(struct world *w)
 		still_converged(w);
 }
 
-/* Members rightly wait for one that has left unheard, until an admin retires it. */
-static void retire_the_unheard(struct world *w)
-{
-	for (uint32_t k = 1; k < w->count && w->nodes[0].node; k++) {
-		const struct device_id *who = &w->nodes[k].config.device.pub;
-		struct event ev = {.kind = EV_ADMIT, .member = {MEMBER_RETIRE, *who, ROLE_NONE}};
-		if (w->nodes[k].left && node_role(w->nodes[0].node, who) != ROLE_NONE &&
-		    simnode_step(&w->nodes[0], &ev))
-			world_fail(w, "node %u cannot be retired", k);
-	}
-}
-
 /* All that was removed is forgotten, everywhere, and all show the same as before. */
 static void forgetting(struct world *w)
 {
-	retire_the_unheard(w);
+	(void)retire_the_unheard(w);
 	if (!run(w, FORGET_LIMIT, oracle_forgotten) && !w->failed)
 		world_fail(w, "removals are still remembered");
 	still_converged(w);
