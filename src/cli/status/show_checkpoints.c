@@ -58,6 +58,18 @@ static void add_wait_for_members(json_t *problems, const char *folder)
 	problem_fix(p, "To see who is connected, run", "peerfs peers %s", output_quote(folder));
 }
 
+static void add_wait_for_history(json_t *problems, const char *folder)
+{
+	json_t *p = problem_add(problems, PROBLEM_WAITING,
+				"the history is incomplete until a member that has it connects");
+
+	problem_explain(p, "This device keeps old contents meanwhile, because that history may "
+			   "need them.");
+	problem_fix(p, "To see who is absent, run", "peerfs peers %s", output_quote(folder));
+	problem_fix(p, "If a member is gone for good, an admin can run", "peerfs retire DEVICE %s",
+		    output_quote(folder));
+}
+
 static void add_aftermath(json_t *problems, const json_t *checkpoints, const char *folder)
 {
 	json_t *p;
@@ -69,8 +81,7 @@ static void add_aftermath(json_t *problems, const json_t *checkpoints, const cha
 	if (field_is(checkpoints, "history", "fetching"))
 		(void)problem_add(problems, PROBLEM_WAITING, "the history is still being fetched");
 	if (field_is(checkpoints, "history", "waiting"))
-		(void)problem_add(problems, PROBLEM_WAITING,
-				  "the history is incomplete until a member that has it connects");
+		add_wait_for_history(problems, folder);
 	if (field_flag(checkpoints, "awaits_members"))
 		add_wait_for_members(problems, folder);
 	if (!field_flag(checkpoints, "saved_edits_blocked"))

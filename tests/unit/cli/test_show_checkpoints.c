@@ -93,6 +93,19 @@ static void test_the_wait_for_members_after_a_load(void **state)
 	      "until all members have confirmed");
 }
 
+static void test_the_wait_for_history_has_a_remedy(void **state)
+{
+	json_t *folder = diagnosed("{\"history\": \"waiting\"}");
+	const json_t *problem = json_array_get(json_object_get(folder, "problems"), 0);
+	const json_t *fixes = json_object_get(problem, "fixes");
+
+	(void)state;
+	assert_string_equal(field_text(json_array_get(fixes, 0), "command"), "peerfs peers docs");
+	assert_string_equal(field_text(json_array_get(fixes, 1), "command"),
+			    "peerfs retire DEVICE docs");
+	json_decref(folder);
+}
+
 /* Return true if the result of gc for 1 KiB of unread blocks has this text. */
 static bool gc_says(bool awaits_history, const char *text)
 {
@@ -133,6 +146,7 @@ int main(void)
 		cmocka_unit_test(test_a_loading_folder_is_not_up_to_date),
 		cmocka_unit_test(test_edits_that_cannot_be_written),
 		cmocka_unit_test(test_the_wait_for_members_after_a_load),
+		cmocka_unit_test(test_the_wait_for_history_has_a_remedy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
