@@ -306,7 +306,8 @@ def waits_for_an_edit_of_a_member_that_is_retired_meanwhile(make, remedy):
     else:
         save(a, "file", b"new")
         for copy in set(os.listdir(a.dir)) - {"file"}:
-            eventually(lambda: a.status()["purge"].get("unreadable") == {**unreadable, "path": copy},
+            named = {**unreadable, "path": copy}
+            eventually(lambda: a.status()["purge"].get("unreadable") == named,
                        what="the conflict copy is named")
             os.unlink(a.path(copy))
     eventually(lambda: a.status()["purge"]["done"], what="the purge")

@@ -447,8 +447,9 @@ static void test_a_file_is_lost_if_its_duplicate_is_lost_too(void **state)
 	pair_meet(&p.a, &p.b);
 	pass(2);
 	retire_b();
-	OK(pair_step(&p.a, &(struct event){.kind = EV_ADMIT,
-					   .member = {MEMBER_RETIRE, c->config.device.pub}}));
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_ADMIT,
+				     .member = {MEMBER_RETIRE, c->config.device.pub, ROLE_NONE}}));
 	pair_let_in(&p.a, stays, ROLE_WRITER);
 	pass(2);
 	assert_int_equal(pair_conflicts(&p.a), 0);
