@@ -353,10 +353,7 @@ static void test_the_disk_becomes_a_cache(void **state)
 
 	upload();
 	assert_true(status().bucket_bytes > UINT64_C(12) * MIB);
-	OK(check_all());
-	OK(host_space(host, &space));
-	assert_true(space.pack_bytes <= config.policy.cache_size);
-	drop_cache();
+	drop_cache(); /* before any read, because a download fills the cache after it has ended */
 	OK(hostbucket_remote_bytes(host, inode_of(large), &remote));
 	assert_int_equal(remote, sizes[large]);
 	const uint64_t gets = fake_objects_requests(bucket, FAKE_GET);
@@ -365,6 +362,9 @@ static void test_the_disk_becomes_a_cache(void **state)
 	assert_int_equal(fake_objects_requests(bucket, FAKE_GET), gets + 1);
 	OK(hostbucket_remote_bytes(host, inode_of(large), &remote));
 	assert_true(remote > UINT64_C(10) * MIB);
+	OK(check_all());
+	OK(host_space(host, &space));
+	assert_true(space.pack_bytes <= config.policy.cache_size);
 }
 
 static void test_a_sequential_read_takes_few_requests(void **state)
@@ -678,6 +678,20 @@ static void forget_objects(void)
 	forget_index();
 }
 
+static bool knows_all_objects(void *arg)
+{
+	const bool knows_all = status().objects == fake_objects_count(bucket, REMOTE_PREFIX);
+
+	return is_uploaded(arg) && knows_all;
+}
+
+/* After a start, the uploads may be complete before the bucket has been listed. */
+static void await_take_over(void)
+{
+	upload();
+	until(knows_all_objects);
+}
+
 static void test_a_take_over_uses_the_repaired_copy(void **state)
 {
 	(void)state;
@@ -703,7 +717,7 @@ static void test_a_start_finds_forgotten_objects(void **state)
 	const uint64_t objects = status().objects;
 
 	forget_objects();
-	upload();
+	await_take_over();
 	assert_int_equal(status().unknown_objects, 0);
 	assert_int_equal(fake_objects_count(bucket, REMOTE_PREFIX), objects);
 	assert_int_equal(status().objects, objects);
@@ -737,7 +751,7 @@ static void test_forgotten_objects_are_found_whatever_fails(void **state)
 		fake_objects_outage(bucket, FAKE_ALL, ERR_OK);
 		fake_objects_fail_nth(bucket, FAKE_ALL, n, FAKE_AFTER, ERR_REFUSED);
 		reopen();
-		upload();
+		await_take_over();
 		assert_int_equal(status().objects, fake_objects_count(bucket, REMOTE_PREFIX));
 	}
 	fake_objects_fail_nth(bucket, FAKE_ALL, 0, FAKE_AFTER, ERR_OK);
@@ -776,7 +790,7 @@ static void test_a_running_copy_of_the_store_stops_this_one(void **state)
 	OK(bucket_claim_check(objects, &copy, problem));
 	drop_cache();
 	forget_objects();
-	upload();
+	await_take_over();
 	assert_int_equal(bucket_claim_check(objects, &copy, problem), ERR_BUSY);
 
 	generation = 0; /* the copy is restarted, and finds objects too */
