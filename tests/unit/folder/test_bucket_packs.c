@@ -504,6 +504,7 @@ static void test_damage_is_found_and_can_go_away(void **state)
 	fake_objects_corrupt(bucket, object(0), 100 * KIB);
 	assert_int_equal(scrub(), 0);
 	assert_int_equal(status().damaged_objects, 0);
+	reopen(); /* the thread of the damaged download may still hold its bytes */
 	drop_cache();
 	OK(check_all());
 }
