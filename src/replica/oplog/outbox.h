@@ -86,7 +86,7 @@ bool outbox_is_limited(const struct outbox *o);
  */
 enum err outbox_reserve_again(struct outbox *o, struct reserved *at) MUST_USE;
 /* Find the first unpublished record after the clock t that gives a file a name, and set *ret to
- * its vector, which is borrowed.  Return false if there is none. */
+ * its vector, which is borrowed.  Return false if no such record exists. */
 bool outbox_name_after(const struct outbox *o, struct inode_id file, uint64_t t,
 		       const struct vector **ret);
 /* Emit a record with a reserved dot, as a group of its own.  Not inside an open group. */

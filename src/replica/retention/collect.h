@@ -39,7 +39,7 @@ struct collect_config {
 };
 
 struct collect_unread { /* a current version that lacks a manifest node */
-	struct inode_id file; /* zeros if there is none */
+	struct inode_id file; /* zeros if no version lacks a node */
 	struct dot version;
 	struct hash node;
 };
@@ -50,8 +50,8 @@ struct collect_result {
 	uint64_t freed_bytes, freed_blocks;
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
-	struct inode_id unreadable_file; /* or conflict copy, with a lost manifest node; or zeros */
-	struct collect_unread unread; /* one whose node is lost, if there is a choice */
+	struct inode_id unreadable_file; /* a file or conflict copy whose node is lost, or zeros */
+	struct collect_unread unread; /* a version whose node is lost is preferred */
 	bool delays_purge; /* a version lacks a manifest node, which may refer to purged blocks */
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */

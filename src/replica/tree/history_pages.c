@@ -135,7 +135,7 @@ static void put_row(void *exporter, const struct rkey *key, struct bytes value)
 }
 
 /* A checkpoint may have dropped a file whose removal it covers, whatever else has removed it.  If
- * all link records of a file were skipped, a version stands in for the removal. */
+ * all link records of a file were skipped, a version is used in place of the removal. */
 static bool wants_a_removal(const struct exporter *x, const struct inode_row *i)
 {
 	struct walk w = cells_links(i->id);
