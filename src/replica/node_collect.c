@@ -859,10 +859,10 @@ void node_collect_report(const struct node *n, struct collect_report *ret)
 
 enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id *ret)
 {
-	const struct collect_unread *unread = &n->collect->state.result.unread;
+	const struct unreadable *unread = &n->collect->state.result.unread;
 	bool is_hidden;
 
-	if (!collect_find_unread(n->view, unread, ret, &is_hidden) ||
+	if (!unreadable_find(n->view, unread, ret, &is_hidden) ||
 	    mapping_has(n->kv, &unread->node) != ERR_NOENT)
 		return COLLECT_OBSTACLE_NONE;
 	if (!is_lost(n, &unread->node))

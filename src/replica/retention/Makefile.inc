@@ -8,6 +8,7 @@ libcore_a_SOURCES += \
 	src/replica/retention/lifetime.c src/replica/retention/lifetime.h \
 	src/replica/retention/purge_plan.c src/replica/retention/purge_plan.h \
 	src/replica/retention/reachable.c src/replica/retention/reachable.h \
+	src/replica/retention/unreadable.c src/replica/retention/unreadable.h \
 	src/replica/retention/duty.c src/replica/retention/duty.h \
 	src/replica/retention/evict.c src/replica/retention/evict.h \
 	src/replica/retention/helper_cache.c src/replica/retention/helper_cache.h \

@@ -83,7 +83,6 @@ struct collect {
 	struct map *bases; /* base_key() -> nothing */
 	struct wr removed; /* inode ids, for the phase REMOVED */
 	uint64_t marked_t; /* timestamp of the version that was marked last */
-	bool is_unread_lost; /* the node of result.unread */
 	uint64_t unreadable_t; /* of the latest version that may be edited and lacks a node, or 0 */
 	struct wr touched; /* inode ids */
 	/* Where each phase goes on: */
@@ -110,22 +109,6 @@ static bool may_have_inherited(const struct collect *c)
 	return c->config.lifetime.doubt_ms != INT64_MIN || c->config.lifetime.has_lost_writer;
 }
 
-/* Choose the version to report: a lost one first, then one that is shown.  The user is advised to
- * copy a file with an unreadable duplicate, which fails if the shown version is unreadable too. */
-static void note_unread(struct collect *c, const struct collect_unread *unread, bool is_lost)
-{
-	struct inode_id file;
-	bool is_hidden;
-
-	if (c->is_unread_lost && !is_lost)
-		return;
-	if (c->is_unread_lost == is_lost && !inode_none(c->result.unread.file) &&
-	    collect_find_unread(c->view, unread, &file, &is_hidden) && is_hidden)
-		return;
-	c->result.unread = *unread;
-	c->is_unread_lost = is_lost;
-}
-
 static enum err on_unread(void *arg, const struct missing *node, struct reach mark)
 {
 	struct collect *c = arg;
@@ -140,7 +123,8 @@ static enum err on_unread(void *arg, const struct missing *node, struct reach ma
 	c->unreadable_t = MAX(c->unreadable_t, c->marked_t);
 	c->result.delays_purge = c->config.is_purging;
 	if (mark.version.inc)
-		note_unread(c, &(struct collect_unread){c->file, mark.version, node->name}, lost);
+		unreadable_choose(c->view, &c->result.unread,
+				  &(struct unreadable){c->file, mark.version, node->name, lost});
 	return ERR_OK;
 }
 
@@ -625,21 +609,11 @@ static enum collect_class class_at(const struct collect *c, uint32_t position)
 	return c->has_unread ? COLLECT_UNREAD : COLLECT_PREDECESSOR;
 }
 
-static void name_unreadable_file(struct collect *c)
-{
-	struct inode_id file;
-	bool is_hidden;
-
-	if (c->is_unread_lost &&
-	    collect_find_unread(c->view, &c->result.unread, &file, &is_hidden) && !is_hidden)
-		c->result.unreadable_file = file;
-}
-
 static void end_tally(struct collect *c)
 {
 	uint64_t bytes = c->result.bytes[COLLECT_GARBAGE];
 
-	name_unreadable_file(c);
+	c->result.unreadable_file = unreadable_lost_file(c->view, &c->result.unread);
 	while (bytes < c->config.reclaim_bytes && c->reclaimed_ages < REACHABLE_AGES)
 		bytes += c->superseded[c->reclaimed_ages++];
 	c->position = 0;
@@ -796,44 +770,4 @@ const struct collect_result *collect_result(const struct collect *c)
 const struct vector *collect_awaited(const struct collect *c)
 {
 	return c->awaited;
-}
-
-/* ---- naming an unreadable version ---- */
-
-/* Return the position of the head that shows a version, or -1. */
-static int32_t find_shown_head(struct view *v, const struct inode_row *file, struct dot version)
-{
-	int32_t *behind = reg_behind(v, file), found = -1;
-
-	for (uint32_t k = 0; behind && k < file->heads_count; k++)
-		if (dot_compare(file->heads[k].o.dot, version) == 0)
-			found = behind[k] < 0 ? (int32_t)k : behind[k];
-	free(behind);
-	return found;
-}
-
-bool collect_find_unread(struct view *v, const struct collect_unread *unread, struct inode_id *ret,
-			 bool *ret_is_hidden)
-{
-	auto_inode file = {0};
-	struct place_row place;
-	struct shown equal;
-
-	v->bad = ERR_OK;
-	if (inode_none(unread->file) || !cells_inode(v, unread->file, &file))
-		return false;
-	const int32_t k = find_shown_head(v, &file, unread->version);
-
-	if (k < 0)
-		return false;
-	*ret = k ? hash_copy_id(file.id, file.heads[k].o.dot) : file.id;
-	*ret_is_hidden = dot_compare(file.heads[k].o.dot, unread->version) != 0;
-	if (view_is_shown(v, *ret))
-		return true;
-	if (!reg_anchor(v, &file, &place) ||
-	    view_lookup(v, place.parent, (struct bytes){place.name, place.name_len}, &equal))
-		return false;
-	*ret = equal.id;
-	*ret_is_hidden = true;
-	return true;
 }

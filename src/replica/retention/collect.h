@@ -13,6 +13,7 @@
 #include "replica/content/content.h"
 #include "replica/retention/lifetime.h"
 #include "replica/retention/reachable.h"
+#include "replica/retention/unreadable.h"
 
 #define COLLECT_STEP_ROWS 512 /* read or deleted in one step */
 
@@ -38,12 +39,6 @@ struct collect_config {
 	void (*block)(void *arg, const struct hash *name);
 };
 
-struct collect_unread { /* a current version that lacks a manifest node */
-	struct inode_id file; /* zeros if no version lacks a node */
-	struct dot version;
-	struct hash node;
-};
-
 struct collect_result {
 	uint64_t bytes[COLLECT_CLASSES]; /* stored bytes that are left */
 	uint64_t blocks; /* that were stored when the round began */
@@ -51,7 +46,7 @@ struct collect_result {
 	uint64_t expired_versions; /* deleted from the history; in a dry run, those that would be */
 	int64_t oldest_ms; /* the earliest date of a version within retention, or INT64_MAX */
 	struct inode_id unreadable_file; /* a file or conflict copy whose node is lost, or zeros */
-	struct collect_unread unread; /* a version whose node is lost is preferred */
+	struct unreadable unread; /* the version to report, if any lacks a manifest node */
 	bool delays_purge; /* a version lacks a manifest node, which may refer to purged blocks */
 	bool has_suspects; /* a version has expired, but may yet become part of a mass change */
 	bool has_predecessors; /* a version stays as COLLECT_PREDECESSOR, even if no block does */
@@ -71,13 +66,6 @@ bool collect_has_ended(const struct collect *c);
 const struct collect_result *collect_result(const struct collect *c);
 /* Return the bundles that must become stable for COLLECT_UNSTABLE to go.  It may be NULL. */
 const struct vector *collect_awaited(const struct collect *c);
-/*
- * Find the file or conflict copy that shows a version now.  If the version is hidden behind an
- * equal one, find that one's file and set *ret_is_hidden.  Returns false if the version is no
- * longer current, or if the index fails.
- */
-bool collect_find_unread(struct view *v, const struct collect_unread *unread, struct inode_id *ret,
-			 bool *ret_is_hidden);
 
 /*
  * The write barrier.  Between two calls of collect_work(), the caller reports everything that has
