@@ -16,7 +16,7 @@
 #include "replica/tree/names.h"
 #include "replica/tree/pin.h"
 #include "replica/tree/reg.h"
-#include "replica/tree/saved.h"
+#include "replica/tree/saved_edits.h"
 
 #define SAME_TIME_MAX 16 /* past versions of one file that are compared with an edit */
 
@@ -24,29 +24,29 @@
 
 enum mark_kind { MARK_OF_EDIT = 1, MARK_OF_NEW_FILE };
 
-static struct saved_mark make_mark(enum mark_kind kind, struct dot id, uint64_t t,
-				   struct bytes content)
+static struct saved_edits_mark make_mark(enum mark_kind kind, struct dot id, uint64_t t,
+					 struct bytes content)
 {
 	uint8_t head[1 + 3 * sizeof(uint64_t)] = {(uint8_t)kind};
 	const struct bytes parts[] = {BYTES_OF(head), content};
-	struct saved_mark mark;
+	struct saved_edits_mark mark;
 	struct hash hash;
 
 	bytes_put_u64(head + 1, id.inc);
 	bytes_put_u64(head + 9, id.op);
 	bytes_put_u64(head + 17, t);
 	hash_blake_all(parts, ARRAY_LEN(parts), &hash);
-	memcpy(mark.b, hash.b, SAVED_MARK_LEN);
+	memcpy(mark.b, hash.b, SAVED_EDITS_MARK_LEN);
 	return mark;
 }
 
 /* The dot is not enough: copies of a running store reuse dots, and any writer can guess one. */
-static struct saved_mark mark_of_edit(const struct rescue_entry *entry)
+static struct saved_edits_mark mark_of_edit(const struct rescue_entry *entry)
 {
 	return make_mark(MARK_OF_EDIT, entry->dot, entry->t, entry->content);
 }
 
-static struct saved_mark mark_of_new_file(const struct rescue_entry *entry)
+static struct saved_edits_mark mark_of_new_file(const struct rescue_entry *entry)
 {
 	const struct dot id = {entry->self.inode.inc, entry->self.inode.op};
 
@@ -126,10 +126,10 @@ static enum salvage_fate fate_of(const struct salvage *s, const struct rescue_en
 enum err salvage_judge(const struct salvage *s, const struct rescue_entry *entry,
 		       enum salvage_fate *ret)
 {
-	const struct saved_mark mark = mark_of_edit(entry);
+	const struct saved_edits_mark mark = mark_of_edit(entry);
 
 	*ret = fate_of(s, entry);
-	if (*ret == SALVAGE_LOST && saved_has(s->view, &mark))
+	if (*ret == SALVAGE_LOST && saved_edits_has(s->view, &mark))
 		*ret = SALVAGE_SAVED;
 	return s->view->bad;
 }
@@ -288,16 +288,16 @@ static enum err write_edit(const struct salvage *s, const struct emitter *emitte
 enum err salvage_write(const struct salvage *s, const struct emitter *emitter,
 		       const struct rescue_entry *entry, struct inode_id *ret)
 {
-	const struct saved_mark edit_mark = mark_of_edit(entry);
-	const struct saved_mark file_mark = mark_of_new_file(entry);
+	const struct saved_edits_mark edit_mark = mark_of_edit(entry);
+	const struct saved_edits_mark file_mark = mark_of_new_file(entry);
 	struct rescue_entry edit = *entry;
 
 	/* If another version of the file has been saved, a user may have deleted the name since. */
-	edit.is_new = entry->is_new && !saved_has(s->view, &file_mark);
+	edit.is_new = entry->is_new && !saved_edits_has(s->view, &file_mark);
 	*ret = (struct inode_id){0, 0};
 	enum err e = s->view->bad ? s->view->bad : write_edit(s, emitter, &edit, ret);
 
 	if (!e && edit.is_new && edit.type == TYPE_FILE)
-		e = saved_emit(emitter, &file_mark);
-	return e ? e : saved_emit(emitter, &edit_mark);
+		e = saved_edits_emit(emitter, &file_mark);
+	return e ? e : saved_edits_emit(emitter, &edit_mark);
 }

@@ -45,7 +45,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/rows.c src/replica/tree/rows.h \
 	src/replica/tree/rows_cache.c \
 	src/replica/tree/rows_trial.c \
-	src/replica/tree/saved.c src/replica/tree/saved.h \
+	src/replica/tree/saved_edits.c src/replica/tree/saved_edits.h \
 	src/replica/tree/shown.h \
 	src/replica/tree/snapshot.c src/replica/tree/snapshot.h \
 	src/replica/tree/snapshot_import.c \

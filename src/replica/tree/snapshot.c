@@ -181,10 +181,11 @@ static bool put_next_file(struct exporter *x)
 /* Return false after the last mark. */
 static bool put_next_mark(struct exporter *x)
 {
-	struct saved_mark last;
+	struct saved_edits_mark last;
 
-	memcpy(last.b, x->position.b + 1, SAVED_MARK_LEN);
-	if (!saved_next(x->v, x->position.b[0] == SECTION_SAVED ? &last : NULL, &x->item->mark))
+	memcpy(last.b, x->position.b + 1, SAVED_EDITS_MARK_LEN);
+	if (!saved_edits_next(x->v, x->position.b[0] == SECTION_SAVED ? &last : NULL,
+			      &x->item->mark))
 		return false;
 	put_item(x, ITEM_SAVED);
 	return true;

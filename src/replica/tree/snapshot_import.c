@@ -146,7 +146,7 @@ static void add_xattr(struct view *v, const struct snapshot_item *item)
 static void add_mark(struct importer *im, const struct snapshot_item *item)
 {
 	finish_file(im);
-	saved_add(im->v, &item->mark);
+	saved_edits_add(im->v, &item->mark);
 }
 
 static void add_item(struct importer *im, struct snapshot_item *item)

@@ -2,16 +2,16 @@
 /* snapshot_item.c - the items of a snapshot, and their order: see snapshot_item.h */
 #include "replica/tree/snapshot_item.h"
 
-_Static_assert(SAVED_MARK_LEN == INODE_ID_LEN, "either is at the same offset of a position");
+_Static_assert(SAVED_EDITS_MARK_LEN == INODE_ID_LEN, "either is at the same offset of a position");
 
-static void code_mark(struct page *p, struct saved_mark *mark)
+static void code_mark(struct page *p, struct saved_edits_mark *mark)
 {
 	struct bytes value = BYTES_OF(mark->b);
 
-	page_bytes(p, &value, SAVED_MARK_LEN);
-	page_require(p, value.len == SAVED_MARK_LEN);
+	page_bytes(p, &value, SAVED_EDITS_MARK_LEN);
+	page_require(p, value.len == SAVED_EDITS_MARK_LEN);
 	if (!p->w && !page_error(p))
-		memcpy(mark->b, value.at, SAVED_MARK_LEN);
+		memcpy(mark->b, value.at, SAVED_EDITS_MARK_LEN);
 }
 
 void snapshot_item_code(struct page *p, struct snapshot_item *item)

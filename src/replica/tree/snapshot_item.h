@@ -10,7 +10,7 @@
 #define PEERFS_SNAPSHOT_ITEM_H
 
 #include "replica/tree/page_registers.h"
-#include "replica/tree/saved.h"
+#include "replica/tree/saved_edits.h"
 
 enum snapshot_item_kind {
 	ITEM_INODE = 1,
@@ -28,7 +28,7 @@ struct snapshot_item {
 	struct dir_row dir; /* only the times */
 	struct link_row link;
 	struct xattr_register xattr;
-	struct saved_mark mark;
+	struct saved_edits_mark mark;
 };
 #define auto_item __attribute__((cleanup(snapshot_item_fini))) struct snapshot_item
 

@@ -16,7 +16,7 @@
 #include "replica/tree/notice.h"
 #include "replica/tree/orphans.h"
 #include "replica/tree/place.h"
-#include "replica/tree/saved.h"
+#include "replica/tree/saved_edits.h"
 #include "replica/tree/thin.h"
 #include "replica/tree/tombstones.h"
 #include "replica/tree/walk.h"
@@ -307,7 +307,7 @@ static enum err apply_kind(struct view *v, const struct record *r, bool *done)
 		*done = !v->alert_rules;
 		return ERR_OK;
 	case REC_SAVED:
-		*done = !saved_apply(v, r);
+		*done = !saved_edits_apply(v, r);
 		return v->bad;
 	default: /* a kind of a later version: carried by the log, no part of the tree */
 		*done = true;

@@ -36,7 +36,7 @@ enum view_row {
 	ROW_COUNT = 'n', /* -> inodes known */
 	ROW_NAMES = 'N', /* -> names of files that stand somewhere */
 	ROW_LISTED = 'q', /* batch, inode: something of it may be forgotten some day */
-	ROW_SAVED = 'S', /* mark of an edit that a returning device has saved: tree/saved */
+	ROW_SAVED = 'S', /* mark of an edit that a returning device has saved: tree/saved_edits */
 	ROW_STRAY = 'y', /* what was forgotten was met: the view is to be made again */
 	ROW_SURVIVOR = 'o', /* directory: live, yet no place of its own */
 	ROW_SKIPPED = 's', /* directory: its move is skipped */

@@ -118,7 +118,7 @@ static void test_any_page_size(void **state)
 static void test_marks_of_saved_edits(void **state)
 {
 	struct fix *f = fix_new();
-	struct saved_mark marks[3];
+	struct saved_edits_mark marks[3];
 
 	(void)state;
 	(void)fix_make(f, TYPE_FILE, INODE_ROOT, "file", "text");
@@ -126,9 +126,9 @@ static void test_marks_of_saved_edits(void **state)
 	for (size_t k = 0; k < ARRAY_LEN(marks); k++) {
 		const struct hash before = hash_of(f);
 
-		memset(marks[k].b, (int)(k * 255 / 2), SAVED_MARK_LEN);
-		assert_false(saved_has(f->v, &marks[k]));
-		assert_int_equal(saved_emit(&f->e, &marks[k]), ERR_OK);
+		memset(marks[k].b, (int)(k * 255 / 2), SAVED_EDITS_MARK_LEN);
+		assert_false(saved_edits_has(f->v, &marks[k]));
+		assert_int_equal(saved_edits_emit(&f->e, &marks[k]), ERR_OK);
 		assert_false(is_same(before, hash_of(f)));
 	}
 	for (size_t bytes = 0; bytes < 200; bytes++) {
@@ -139,7 +139,7 @@ static void test_marks_of_saved_edits(void **state)
 		assert_int_equal(pages_import(copy->v, wr_view(&pages)), ERR_OK);
 		assert_true(is_same(hash_of(f), hash_of(copy)));
 		for (size_t k = 0; k < ARRAY_LEN(marks); k++)
-			assert_true(saved_has(copy->v, &marks[k]));
+			assert_true(saved_edits_has(copy->v, &marks[k]));
 		wr_fini(&pages);
 		fix_free(copy);
 	}
@@ -148,8 +148,8 @@ static void test_marks_of_saved_edits(void **state)
 
 static void test_flawed_marks(void **state)
 {
-	enum { ITEM_LEN = 2 + SAVED_MARK_LEN };
-	uint8_t page[1 + 2 * ITEM_LEN] = {PAGE_SNAPSHOT, ITEM_SAVED, SAVED_MARK_LEN};
+	enum { ITEM_LEN = 2 + SAVED_EDITS_MARK_LEN };
+	uint8_t page[1 + 2 * ITEM_LEN] = {PAGE_SNAPSHOT, ITEM_SAVED, SAVED_EDITS_MARK_LEN};
 	struct fix *f = fix_new();
 	const struct hash empty = hash_of(f);
 
@@ -162,7 +162,7 @@ static void test_flawed_marks(void **state)
 	assert_int_equal(import_page(BYTES_OF(page)), ERR_OK);
 	page[2]--;
 	assert_int_equal(import_page((struct bytes){page, ITEM_LEN}), ERR_MALFORMED);
-	for (size_t len = SAVED_MARK_LEN - 1; len <= SAVED_MARK_LEN + 1; len += 2) {
+	for (size_t len = SAVED_EDITS_MARK_LEN - 1; len <= SAVED_EDITS_MARK_LEN + 1; len += 2) {
 		struct record r = {.kind = REC_SAVED, .inode = INODE_ROOT, .unknown = {page, len}};
 
 		assert_int_equal(f->e.emit(f->e.arg, &r), ERR_OK);
