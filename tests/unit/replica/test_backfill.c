@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_backfill.c - a restored device gets the rows that protect blocks which only it has */
-#include "pair.h"
+#include "pair_steps.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
@@ -16,28 +16,12 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define TICK_USEC 100000
-#define TICKS_PER_SECOND 10
 #define LOAD_STEPS_MAX 100000
 #define DAY_MS INT64_C(86400000)
 #define FILE_CHUNKS 4
 #define LARGE_CHUNKS 40 /* such a version has manifest nodes */
 
 static struct pair p;
-
-static int teardown(void **state)
-{
-	(void)state;
-	pair_fini(&p);
-	return 0;
-}
-
-static void pass(unsigned seconds)
-{
-	for (unsigned k = 0; k < TICKS_PER_SECOND * seconds; k++) {
-		pair_wait(&p, TICK_USEC);
-		pair_run(&p);
-	}
-}
 
 static void set_retention(struct side *s, int64_t keep_ms)
 {
@@ -59,7 +43,7 @@ static struct inode_id begin(int64_t keep_ms, size_t chunks)
 	const struct inode_id file =
 		pair_put(&p.b, "file", (struct bytes){contents, chunks * PAIR_CHUNK});
 
-	pass(2);
+	pair_steps_pass(&p, 2);
 	return file;
 }
 
@@ -71,10 +55,22 @@ static void replace(struct side *s, struct inode_id file)
 	OK(pair_close(s, handle, true));
 }
 
+/* Let A replace B's file and request a checkpoint.  Return an image of B from before that. */
+static struct side replace_and_request_checkpoint(void)
+{
+	const struct inode_id file = begin(30 * DAY_MS, FILE_CHUNKS);
+	const struct side image = p.b;
+
+	replace(&p.a, file);
+	pair_steps_pass(&p, 2);
+	OK(node_checkpoint_request(p.a.node));
+	return image;
+}
+
 /* Wait for the requested checkpoint, and put B back to an image from before it. */
 static void restore(const struct side *image)
 {
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(log_base_number(p.a.node->log), 1);
 	pair_unlink(&p);
 	pair_put_back(&p.b, image);
@@ -99,7 +95,7 @@ static void collect(struct side *s, struct collect_report *ret)
 
 	assert_int_equal(node_floor_number(s->node), 1);
 	OK(pair_step(s, &(struct event){.kind = EV_COLLECT, .collect.request = request}));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	node_collect_answer(s->node, ret);
 	assert_false(ret->skipped);
 }
@@ -149,13 +145,13 @@ static void test_an_expired_version_that_is_edited_stays(void **state)
 	(void)state;
 	const uint64_t handle = restore_during_an_edit();
 
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_false(lacks_history(&p.b));
 	assert_frees_nothing(&p.b);
 	assert_true(collector_waits(&p.b));
 	assert_true(status_of(&p.b).awaits_members);
 	OK(pair_close(&p.a, handle, true));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_false(collector_waits(&p.b));
 	assert_false(status_of(&p.b).awaits_members);
 }
@@ -168,10 +164,10 @@ static void test_waiting_goes_on_while_a_version_may_be_edited(void **state)
 		if (!pair_run_one(&p))
 			pair_wait(&p, TICK_USEC);
 	pair_unlink(&p);
-	pass(300);
+	pair_steps_pass(&p, 300);
 	assert_frees_nothing(&p.b);
 	pair_link(&p);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_false(lacks_history(&p.b));
 }
 
@@ -179,19 +175,15 @@ static void test_waiting_goes_on_while_a_version_may_be_edited(void **state)
 static void test_a_clock_is_corrected_across_a_restart(void **state)
 {
 	(void)state;
-	const struct inode_id file = begin(30 * DAY_MS, FILE_CHUNKS);
-	const struct side image = p.b;
+	const struct side image = replace_and_request_checkpoint();
 
-	replace(&p.a, file);
-	pass(2);
-	OK(node_checkpoint_request(p.a.node));
 	restore(&image);
 	pair_stop(&p.a);
 	p.a.skew_ms = p.b.skew_ms = 365 * DAY_MS;
 	pair_start(&p.a);
 	pair_start(&p.b);
 	pair_link(&p);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_false(lacks_history(&p.b));
 	assert_frees_nothing(&p.b);
 }
@@ -206,23 +198,23 @@ static void test_a_server_without_blocks_keeps_a_predecessor(void **state)
 	const struct side image = p.b;
 
 	pair_edit(&p.b, "file", bytes_text("edit"));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	OK(node_checkpoint_request(p.a.node));
 	restore(&image);
 	set_retention(&p.a, 1000);
-	pass(10);
+	pair_steps_pass(&p, 10);
 	pair_start(&p.b);
 	set_retention(&p.b, 1000);
 	const uint32_t freed = p.b.did[ACT_FREE];
 
 	pair_link(&p);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	collect(&p.b, &report);
 	assert_false(report.last.lacks_history);
 	assert_int_equal(p.b.did[ACT_FREE], freed);
 	assert_true(report.last.bytes[COLLECT_PREDECESSOR] > 0);
 	replace(&p.a, file);
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_true(p.b.did[ACT_FREE] >= freed + LARGE_CHUNKS);
 	collect(&p.a, &report);
 	assert_false(report.last.has_predecessors);
@@ -236,9 +228,9 @@ static int64_t erase_history(struct side *s)
 
 	OK(notes_set_history(s->kv, &(struct notes_history){now_ms, s->config.keep_ms}));
 	OK(pair_step(s, &(struct event){.kind = EV_COLLECT, .collect.request = request}));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	OK(pair_step(s, &(struct event){.kind = EV_TRUNCATE_LOGS, .truncation = request}));
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_int_equal(node_floor_number(s->node), 1);
 	return now_ms;
 }
@@ -254,13 +246,9 @@ static int64_t noted_start_ms(struct side *s)
 static void test_a_new_index_knows_of_erased_history(void **state)
 {
 	(void)state;
-	const struct inode_id file = begin(30 * DAY_MS, FILE_CHUNKS);
-	const struct side image = p.b;
+	const struct side image = replace_and_request_checkpoint();
 
-	replace(&p.a, file);
-	pass(2);
-	OK(node_checkpoint_request(p.a.node));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	const int64_t erased_ms = erase_history(&p.a);
 
 	restore(&image);
@@ -269,7 +257,7 @@ static void test_a_new_index_knows_of_erased_history(void **state)
 	assert_int_equal(noted_start_ms(&p.a), erased_ms);
 	pair_start(&p.b);
 	pair_link(&p);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_true(status_of(&p.b).is_partial);
 
 	/* The start of B's history is a gap, which another member could still fill. */
@@ -284,7 +272,7 @@ static void test_a_search_ends_while_a_version_may_be_edited(void **state)
 	(void)state;
 	(void)restore_during_an_edit();
 	set_retention(&p.b, 30 * DAY_MS); /* A has dropped versions that B would retain */
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_true(status_of(&p.b).is_partial);
 	assert_true(status_of(&p.b).awaits_members);
 	assert_false(lacks_history(&p.b));
@@ -303,12 +291,12 @@ static struct side *leave_history_with_an_absent_writer(struct side *image)
 	pair_meet(&p.a, &p.b);
 	const uint64_t session = pair_connect(&p.a, absent);
 
-	pass(5);
+	pair_steps_pass(&p, 5);
 	*image = p.b;
 	replace(&p.a, file);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	OK(node_checkpoint_request(p.a.node));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	(void)erase_history(&p.a);
 	pair_disconnect(&p, session);
 	return absent;
@@ -322,11 +310,11 @@ static void test_a_restored_device_waits_for_an_absent_writer(void **state)
 	restore(&image);
 	pair_start(&p.b);
 	pair_link(&p);
-	pass(300);
+	pair_steps_pass(&p, 300);
 	assert_frees_nothing(&p.b);
 	assert_true(lacks_history(&p.b));
 	(void)pair_connect(&p.b, absent);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_false(collector_waits(&p.b));
 	assert_false(status_of(&p.b).is_partial);
 	assert_frees_nothing(&p.b);
@@ -342,12 +330,12 @@ static void test_a_new_device_does_not_wait_for_an_absent_writer(void **state)
 
 	pair_let_in(&p.a, joiner, ROLE_WRITER);
 	set_retention(joiner, 30 * DAY_MS);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_false(lacks_history(joiner));
 	assert_true(status_of(joiner).is_partial);
 }
 
-#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+#define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
 {

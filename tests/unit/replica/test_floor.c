@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_floor.c - when the logs are truncated, and what a new index has afterwards */
-#include "pair.h"
+#include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
@@ -20,26 +20,11 @@
 
 static struct pair p;
 
-static int teardown(void **state)
-{
-	(void)state;
-	pair_fini(&p);
-	return 0;
-}
-
-static void pass(unsigned seconds)
-{
-	for (unsigned k = 0; k < 10 * seconds; k++) {
-		pair_wait(&p, SECOND / 10);
-		pair_run(&p);
-	}
-}
-
 static void pass_hours(unsigned hours)
 {
 	for (unsigned k = 0; k < 6 * hours; k++) {
 		pair_wait(&p, 600 * SECOND);
-		pass(2);
+		pair_steps_pass(&p, 2);
 	}
 }
 
@@ -48,7 +33,7 @@ static void begin(enum role role)
 	pair_init_checkpoints(&p, role, UINT32_MAX);
 	pair_link(&p);
 	pair_put(&p.a, "file", bytes_text("first"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 }
 
 static void edit(struct side *s, unsigned times)
@@ -61,7 +46,7 @@ static void edit(struct side *s, unsigned times)
 		(void)snprintf(text, sizeof(text), "%05u", edits++);
 		pair_edit(s, "file", bytes_text(text));
 		OK(pair_step(s, &(struct event){.kind = EV_CUT}));
-		pass(1);
+		pair_steps_pass(&p, 1);
 	}
 }
 
@@ -70,7 +55,7 @@ static void checkpoint(void)
 	const uint64_t before = log_base_number(p.a.node->log);
 
 	OK(node_checkpoint_request(p.a.node));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_true(log_base_number(p.a.node->log) > before);
 }
 
@@ -80,7 +65,7 @@ static void truncate_now(struct side *s)
 	const enum err e = pair_step(s, &ev);
 
 	assert_true(e == ERR_OK || e == ERR_REFUSED);
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(node_floor_number(s->node), log_base_number(s->node->log));
 }
 
@@ -94,7 +79,7 @@ static void admit(enum member_kind what)
 {
 	OK(pair_step(&p.a, &(struct event){.kind = EV_ADMIT,
 					   .member = {what, p.b.config.device.pub, ROLE_NONE}}));
-	pass(1);
+	pair_steps_pass(&p, 1);
 }
 
 static void assert_new_index_is_equal(struct side *s)
@@ -251,10 +236,10 @@ static void test_a_full_disk_pauses_only_the_truncation(void **state)
 	assert_true(node_room(p.b.node, &tick) > usual);
 	set_retention(&p.b, 1);
 	OK(pair_step(&p.b, &(struct event){.kind = EV_TICK, .tick.full = true}));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	assert_int_equal(node_room(p.b.node, &tick), usual);
 	assert_int_equal(node_floor_number(p.b.node), 0);
-	pass(20);
+	pair_steps_pass(&p, 20);
 	assert_int_equal(node_floor_number(p.b.node), 1);
 }
 
@@ -270,9 +255,9 @@ static void test_the_history_outlasts_its_bundles(void **state)
 		edit(&p.a, 2);
 		edit(&p.b, 2);
 		pair_put(&p.a, "deleted", bytes_text(round ? "again" : "once"));
-		pass(1);
+		pair_steps_pass(&p, 1);
 		OK(pair_unlink_name(&p.a, "deleted"));
-		pass(1);
+		pair_steps_pass(&p, 1);
 		const uint64_t versions = versionsfix_sum(p.b.node->view);
 
 		checkpoint();
@@ -301,7 +286,7 @@ static void test_unpublished_records_cross_the_floor(void **state)
 	assert_true(outbox_count(p.b.node->outbox) > 2);
 	assert_new_index_is_equal(&p.b);
 	pair_link(&p);
-	pass(1);
+	pair_steps_pass(&p, 1);
 	assert_new_index_is_equal(&p.b);
 	pair_same(&p);
 	assert_int_equal(pair_entries(&p.a), 3);
@@ -314,7 +299,7 @@ static void accept_late(void)
 	edit(&p.b, 2);
 	admit(MEMBER_RETIRE);
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	assert_true(log_unapplied(p.a.node->log) > 0);
 	admit(MEMBER_ACCEPT);
 	assert_int_equal(log_unapplied(p.a.node->log), 0);
@@ -330,11 +315,11 @@ static void fork_log(void)
 	edit(copy, 2);
 	edit(&p.b, 2);
 	pair_meet(&p.a, copy);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_unlink(&p);
 	pair_stop(copy);
 	pair_meet(&p.a, &p.b);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	assert_int_equal(log_forks(p.a.node->log), 1);
 }
 
@@ -379,13 +364,6 @@ static unsigned count_versions(struct side *s, const char *name)
 	return count;
 }
 
-static void restore(struct side *s, const struct side *image)
-{
-	pair_unlink(&p);
-	pair_put_back(s, image);
-	pair_start(s);
-}
-
 /* A removes the file and makes a checkpoint.  B then goes back to a store that has the file. */
 static void drop_file_and_restore(void)
 {
@@ -393,9 +371,9 @@ static void drop_file_and_restore(void)
 	const struct side image = p.b;
 
 	OK(pair_unlink_name(&p.a, "file"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	checkpoint();
-	restore(&p.b, &image);
+	pair_steps_restore(&p.b, &image);
 }
 
 static void test_versions_of_a_dropped_file_enter_the_history(void **state)
@@ -404,7 +382,7 @@ static void test_versions_of_a_dropped_file_enter_the_history(void **state)
 	drop_file_and_restore();
 	edit(&p.b, 2);
 	pair_link(&p);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_int_equal(count_versions(&p.a, "file"), 3);
 	checkpoint();
 	assert_new_index_is_equal(&p.a);
@@ -430,13 +408,13 @@ static void test_a_dropped_file_is_never_shown(void **state)
 	pair_link(&p);
 	OK(pair_mkdir(&p.a, "busy", &dir));
 	for (unsigned k = 0; k < 30; k++) {
-		pass(1);
+		pair_steps_pass(&p, 1);
 		assert_int_equal(pair_lookup(&p.a, "file", &file), ERR_NOENT);
 	}
 	assert_false(node_settled(p.a.node));
 	p.a.hold_bundles = false;
 	pair_bundle_now(&p.a, ERR_OK);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	pair_same(&p);
 	assert_int_equal(pair_entries(&p.a), 2);
 }
@@ -449,7 +427,7 @@ static struct side *begin_with_three(void)
 
 	pair_let_in(&p.a, c, ROLE_WRITER);
 	(void)pair_connect(&p.a, &p.b);
-	pass(10);
+	pair_steps_pass(&p, 10);
 	return c;
 }
 
@@ -467,23 +445,23 @@ static void test_an_unpublished_edit_of_a_revived_file_is_saved(void **state)
 	const struct side with_file = *c;
 
 	OK(pair_unlink_name(&p.a, "file"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	OK(node_checkpoint_request(p.a.node));
 	for (unsigned k = 0; k < 50000 && !log_base_number(p.a.node->log); k++)
 		creep();
 	pair_disconnect(&p, p.extra[0].session);
-	restore(c, &with_file);
+	pair_steps_restore(c, &with_file);
 	edit(c, 1);
 	pair_meet(&p.b, c);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	assert_int_equal(log_base_number(p.b.node->log), 0);
 	p.b.hold_bundles = true;
 	edit(&p.b, 1);
 	pair_meet(&p.a, &p.b);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	p.b.hold_bundles = false;
 	pair_bundle_now(&p.b, ERR_OK);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	pair_same(&p);
 	assert_int_equal(pair_entries(&p.a), 1);
 }
@@ -496,7 +474,7 @@ static void test_an_edit_during_an_adoption_needs_no_load(void **state)
 	(void)state;
 	begin(ROLE_WRITER);
 	edit(&p.b, 1);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	OK(node_checkpoint_request(p.a.node));
 	for (unsigned k = 0; k < 50000 && !log_base_number(p.a.node->log); k++)
 		creep();
@@ -517,18 +495,18 @@ static void revive_file_on_b(void)
 	const struct side with_file = *c;
 
 	OK(pair_unlink_name(&p.a, "file"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	const struct side without_file = p.b;
 
 	pair_put(&p.a, "later", bytes_text("later"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	checkpoint();
 	pair_disconnect(&p, p.extra[0].session);
-	restore(c, &with_file);
-	restore(&p.b, &without_file);
+	pair_steps_restore(c, &with_file);
+	pair_steps_restore(&p.b, &without_file);
 	edit(c, 1);
 	pair_meet(&p.b, c);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	assert_int_equal(pair_entries(&p.b), 1);
 }
 
@@ -558,7 +536,7 @@ static void truncate_both(void)
 	checkpoint();
 	truncate_now(&p.a);
 	truncate_now(&p.b);
-	pass(150);
+	pair_steps_pass(&p, 150);
 }
 
 static void test_ended_logs_leave_the_vectors(void **state)
@@ -570,7 +548,7 @@ static void test_ended_logs_leave_the_vectors(void **state)
 	admit(MEMBER_RETIRE);
 	pair_unlink(&p);
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	edit(&p.b, 1);
 	truncate_both();
 	const struct vector *before = vector_ref(node_vector(p.a.node));
@@ -588,13 +566,13 @@ static void test_ended_logs_leave_the_vectors(void **state)
 	pair_edit(&p.a, "old", bytes_text("replaced"));
 	assert_new_index_is_equal(&p.a);
 	pair_link(&p);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	assert_new_index_is_equal(&p.b);
 	pair_same(&p);
 	assert_int_equal(pair_entries(&p.b), entries);
 }
 
-#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+#define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_purge.c - when a purge is ready for the erasure of files, and when it must wait */
-#include "pair.h"
+#include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
 #include "replica/node_floor.h"
@@ -23,21 +23,6 @@ static struct pair p;
 static struct inode_id secret;
 static struct hash secret_bundle;
 
-static int tear_down(void **state)
-{
-	(void)state;
-	pair_fini(&p);
-	return 0;
-}
-
-static void pass(unsigned seconds)
-{
-	for (unsigned k = 0; k < 10 * seconds; k++) {
-		pair_wait(&p, SECOND / 10);
-		pair_run(&p);
-	}
-}
-
 /* Publish one bundle with a new file. */
 static struct inode_id publish(struct side *s)
 {
@@ -48,7 +33,7 @@ static struct inode_id publish(struct side *s)
 	const struct inode_id inode = pair_put(s, name, bytes_text(name));
 
 	OK(pair_step(s, &(struct event){.kind = EV_CUT}));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	return inode;
 }
 
@@ -85,18 +70,8 @@ static struct hash last_bundle(const struct side *s)
 
 static void checkpoint(void)
 {
-	const uint64_t before = log_base_number(p.a.node->log);
-
 	publish(&p.a);
-	OK(node_checkpoint_request(p.a.node));
-	pass(150);
-	assert_true(log_base_number(p.a.node->log) > before);
-}
-
-static void admit(enum member_kind what)
-{
-	OK(pair_step(&p.a, &(struct event){.kind = EV_ADMIT,
-					   .member = {what, p.b.config.device.pub, ROLE_NONE}}));
+	pair_steps_checkpoint(&p);
 }
 
 static void send(struct purge_request request)
@@ -132,11 +107,11 @@ static struct side *fork_log(unsigned bundles, unsigned other_bundles)
 		secret = publish(&p.b);
 	secret_bundle = last_bundle(&p.b);
 	pair_meet(&p.a, &p.b);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	OK(view_find(p.a.node->view, secret, &file));
 	file.name[file.name_len] = 0;
 	OK(pair_unlink_name(&p.a, (const char *)file.name));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	assert_true(keeps(&secret_bundle));
 	return copy;
 }
@@ -150,18 +125,18 @@ static struct hash purge_beside_quarantine(unsigned bundles)
 
 	pair_unlink(&p);
 	pair_let_in(&p.a, relay, ROLE_READER);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_unlink(&p);
-	admit(MEMBER_REMOVE);
+	pair_steps_admit(&p.a, MEMBER_REMOVE, &p.b);
 	pair_meet(copy, relay);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	pair_unlink(&p);
 	pair_meet(&p.a, relay);
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(log_forks(p.a.node->log), 1);
 	assert_true(log_unapplied(p.a.node->log) > 0);
 	request_purge();
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_true(node_purge_files_due(p.a.node) > 0);
 	return other;
 }
@@ -194,8 +169,8 @@ static void test_a_later_base_has_the_other_branch(void **state)
 	purge_beside_quarantine(1);
 	const uint64_t due = node_purge_files_due(p.a.node);
 
-	admit(MEMBER_ACCEPT);
-	pass(5);
+	pair_steps_admit(&p.a, MEMBER_ACCEPT, &p.b);
+	pair_steps_pass(&p, 5);
 	assert_int_equal(log_unapplied(p.a.node->log), 0);
 	checkpoint();
 	assert_false(keeps(&secret_bundle));
@@ -215,7 +190,7 @@ static void test_the_owner_can_have_the_collection_repeated(void **state)
 	send((struct purge_request){.what = PURGE_FILES_ERASED, .number = due}); /* too early */
 	node_purge_status(p.a.node, &status);
 	assert_int_equal(status.phase, PURGE_COLLECTING);
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(node_purge_files_due(p.a.node), due);
 }
 
@@ -247,7 +222,7 @@ static void share_secret(struct bytes contents)
 	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
 	pair_link(&p);
 	secret = pair_put(&p.a, "f", contents);
-	pass(2);
+	pair_steps_pass(&p, 2);
 }
 
 static void edit_on_b(bool is_conflict)
@@ -257,14 +232,14 @@ static void edit_on_b(bool is_conflict)
 		pair_wait(&p, SECOND / 10);
 		pair_edit(&p.a, "f", bytes_text("later edit"));
 	}
-	pass(2);
+	pair_steps_pass(&p, 2);
 }
 
 static void retire_b(void)
 {
 	pair_unlink(&p);
-	admit(MEMBER_RETIRE);
-	pass(2);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_pass(&p, 2);
 }
 
 /* A writes a large file.  B edits it, and is retired before A has fetched the manifest node. */
@@ -299,7 +274,7 @@ static struct inode_id purge_until_delayed(enum collect_obstacle why)
 	struct inode_id file;
 
 	purge_earlier_versions();
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(phase(), PURGE_UNREAD);
 	assert_true(before > LARGE);
 	assert_int_equal(stored_blocks(), before);
@@ -319,10 +294,10 @@ static void test_a_purge_waits_for_an_unreadable_file(void **state)
 	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_LOST), secret));
 	pair_stop(&p.a);
 	pair_start(&p.a);
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_true(stored_blocks() > LARGE);
 	OK(pair_unlink_name(&p.a, "f"));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_true(node_purge_files_due(p.a.node) > 0);
 	assert_int_equal(stored_blocks(), 0);
 }
@@ -336,7 +311,7 @@ static void check_names_copy(void)
 	assert_non_null(memmem(named.name, named.name_len, "conflict", strlen("conflict")));
 	named.name[named.name_len] = 0;
 	OK(pair_unlink_name(&p.a, (const char *)named.name));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(phase(), PURGE_ERASING_FILES);
 }
 
@@ -360,7 +335,7 @@ static void test_a_purge_names_a_conflict_copy_that_lacks_a_lower_node(void **st
 
 	/* The edit is in the first chunk.  A read further on fetches only its upper node. */
 	assert_int_equal(pair_read(&p.a, file, 100 * PAIR_CHUNK, 1, 1, &read), ERR_AGAIN);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	OK(pair_close(&p.a, file, false));
 	retire_b();
 	check_names_copy();
@@ -399,17 +374,17 @@ static void check_names_duplicate(bool is_new_file)
 			pair_put(writer, name, chunks(LARGE));
 		else
 			pair_edit(writer, name, chunks(LARGE));
-		pass(2);
+		pair_steps_pass(&p, 2);
 	}
 	pair_link(&p);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	retire_b();
 	assert_int_equal(pair_conflicts(&p.a), 0);
 	OK(pair_lookup(&p.a, name, &shown));
 	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_DUPLICATE), shown.id));
 	pair_put(&p.a, "copy", chunks(LARGE));
 	OK(pair_rename(&p.a, "copy", name));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(phase(), PURGE_ERASING_FILES);
 }
 
@@ -436,33 +411,31 @@ static void test_a_file_is_lost_if_its_duplicate_is_lost_too(void **state)
 
 	pair_unlink(&p);
 	pair_let_in(&p.a, c, ROLE_WRITER);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_unlink(&p);
 	pair_edit(&p.b, "f", chunks(LARGE));
 	pair_edit(c, "f", chunks(LARGE));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_meet(&p.a, c);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_unlink(&p);
 	pair_meet(&p.a, &p.b);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	retire_b();
-	OK(pair_step(&p.a,
-		     &(struct event){.kind = EV_ADMIT,
-				     .member = {MEMBER_RETIRE, c->config.device.pub, ROLE_NONE}}));
+	pair_steps_admit(&p.a, MEMBER_RETIRE, c);
 	pair_let_in(&p.a, stays, ROLE_WRITER);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	assert_int_equal(pair_conflicts(&p.a), 0);
 	purge_earlier_versions();
 	for (int k = 0; k < 150; k++) {
-		pass(1);
+		pair_steps_pass(&p, 1);
 		assert_int_not_equal(node_collect_find_obstacle(p.a.node, &named),
 				     COLLECT_OBSTACLE_DUPLICATE);
 	}
 	assert_int_equal(node_collect_find_obstacle(p.a.node, &named), COLLECT_OBSTACLE_LOST);
 	assert_true(inode_equal(named, secret));
 	OK(pair_unlink_name(&p.a, "f"));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(phase(), PURGE_ERASING_FILES);
 }
 
@@ -474,19 +447,19 @@ static void test_a_purge_names_a_file_although_a_member_cannot_be_asked(void **s
 	struct side *relay = pair_add(&p, "relay"), *distant = pair_add(&p, "distant");
 
 	pair_let_in(&p.a, relay, ROLE_WRITER);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_unlink(&p);
 	pair_let_in(&p.a, distant, ROLE_WRITER);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_unlink(&p);
 	pair_meet(&p.a, relay);
 	pair_connect(relay, distant);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	assert_true(inode_equal(purge_until_delayed(COLLECT_OBSTACLE_AWAITED), secret));
 	OK(pair_unlink_name(&p.a, "f"));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	request_purge();
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(phase(), PURGE_ERASING_FILES);
 }
 
@@ -499,12 +472,12 @@ static void test_a_purge_spares_the_base_of_a_file_that_is_open_elsewhere(void *
 
 	OK(pair_write(&p.b, file, 0, bytes_text("edit")));
 	OK(pair_unlink_name(&p.a, "f"));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	request_purge();
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_true(stored_blocks() > LARGE);
 	OK(pair_close(&p.b, file, true));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(phase(), PURGE_ERASING_FILES);
 	assert_true(stored_blocks() > LARGE);
 }
@@ -533,7 +506,7 @@ static bool has_complete_list(void)
 	OK(node_collect_list(p.a.node,
 			     &(struct collect_listener){&complete, ignore_block, ignore_node,
 							store_completeness}));
-	pass(10);
+	pair_steps_pass(&p, 10);
 	assert_int_not_equal(complete, -1);
 	return complete;
 }
@@ -547,11 +520,11 @@ static void test_helpers_get_no_list_while_a_purge_waits(void **state)
 	purge_until_delayed(COLLECT_OBSTACLE_LOST);
 	assert_false(has_complete_list());
 	OK(pair_unlink_name(&p.a, "f"));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_true(has_complete_list());
 }
 
-#define TEST(name) cmocka_unit_test_teardown(name, tear_down)
+#define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_returning.c - what surrounds loading a checkpoint: unseen edits, and fetching the history */
 #include "codec/history_wire.h"
-#include "pair.h"
+#include "pair_steps.h"
 #include "replica/node_backfill.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_collect.h"
@@ -26,21 +26,6 @@
 
 static struct pair p;
 
-static int teardown(void **state)
-{
-	(void)state;
-	pair_fini(&p);
-	return 0;
-}
-
-static void pass(unsigned seconds)
-{
-	for (unsigned k = 0; k < 10 * seconds; k++) {
-		pair_wait(&p, SECOND / 10);
-		pair_run(&p);
-	}
-}
-
 /* Deliver one message, or let a moment pass if there is none. */
 static void creep(void)
 {
@@ -57,19 +42,8 @@ static void begin(enum role role)
 
 static void checkpoint(void)
 {
-	const uint64_t before = log_base_number(p.a.node->log);
-
-	pass(1);
-	OK(node_checkpoint_request(p.a.node));
-	pass(150);
-	assert_true(log_base_number(p.a.node->log) > before);
-}
-
-static void admit(struct side *admin, enum member_kind what, const struct side *subject)
-{
-	OK(pair_step(admin,
-		     &(struct event){.kind = EV_ADMIT,
-				     .member = {what, subject->config.device.pub, ROLE_NONE}}));
+	pair_steps_pass(&p, 1);
+	pair_steps_checkpoint(&p);
 }
 
 static void restart(struct side *s)
@@ -122,7 +96,7 @@ static void put_files(void)
 	pair_put(&p.b, "both", bytes_text("base"));
 	pair_put(&p.b, "deleted", bytes_text("base"));
 	pair_put(&p.b, "untouched", bytes_text("base"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 }
 
 static void change_files(struct side *s)
@@ -146,7 +120,7 @@ static void restore_and_edit(bool publishes)
 	put_files();
 	const struct side image = p.b;
 
-	pass(100);
+	pair_steps_pass(&p, 100);
 	change_files(&p.b);
 	checkpoint();
 	pair_unlink(&p);
@@ -181,7 +155,7 @@ static void test_a_restored_store_keeps_its_edits(void **state)
 		if (publishes)
 			pair_fini(&p);
 		restore_and_edit(publishes);
-		pass(30);
+		pair_steps_pass(&p, 30);
 		assert_rescued(true);
 	}
 }
@@ -195,13 +169,11 @@ static void test_an_edit_meets_its_own_later_removal(void **state)
 	const struct side image = p.b;
 
 	change_files(&p.b);
-	pass(150);
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	pair_steps_pass(&p, 150);
+	pair_steps_restore(&p.b, &image);
 	edit_offline();
 	pair_link(&p);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	pair_same(&p);
 	assert_int_equal(count(&p.a, "deleted", "mine"), 1);
 }
@@ -215,7 +187,7 @@ static void test_writes_are_refused_during_the_load(void **state)
 	for (unsigned k = 0; k < 10000 && !rescue(&p.b).is_read_only; k++)
 		creep();
 	assert_int_equal(pair_mkdir(&p.b, "late", &made), ERR_ROFS);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	OK(pair_mkdir(&p.b, "late", &made));
 }
 
@@ -232,11 +204,11 @@ static void test_a_crash_at_any_frame_loses_and_repeats_nothing(void **state)
 		const bool has_ended = p.b.frames_count < last;
 
 		restart(&p.b);
-		pass(1);
+		pair_steps_pass(&p, 1);
 		const bool is_deleted = !pair_unlink_name(&p.b, "new");
 
 		pair_link(&p);
-		pass(90);
+		pair_steps_pass(&p, 90);
 		assert_rescued(!is_deleted);
 		if (has_ended) {
 			assert_true(frames > 8);
@@ -252,13 +224,13 @@ static void remove_and_invite(enum member_kind how, bool is_rejected)
 	put_files();
 	pair_unlink(&p);
 	edit_offline();
-	admit(&p.a, how, &p.b);
+	pair_steps_admit(&p.a, how, &p.b);
 	if (is_rejected)
-		admit(&p.a, MEMBER_REJECT, &p.b);
+		pair_steps_admit(&p.a, MEMBER_REJECT, &p.b);
 	change_files(&p.a);
 	checkpoint();
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(90);
+	pair_steps_pass(&p, 90);
 }
 
 static void test_a_retired_device_keeps_its_edits(void **state)
@@ -290,10 +262,10 @@ static void test_a_retired_device_that_has_the_cut_keeps_its_edits(void **state)
 	put_files();
 	pair_unlink(&p);
 	pair_put(&p.b, "new", bytes_text("mine"));
-	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 	checkpoint();
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_int_equal(count(&p.a, "new", "mine"), 1);
 	pair_same(&p);
 }
@@ -309,13 +281,13 @@ static void test_quarantined_edits_are_saved_at_the_next_checkpoint(void **state
 		put_files();
 		pair_unlink(&p);
 		edit_offline();
-		admit(&p.a, MEMBER_RETIRE, &p.b);
+		pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 		change_files(&p.a);
 		pair_let_in(&p.a, &p.b, role);
-		pass(90);
+		pair_steps_pass(&p, 90);
 		assert_int_equal(pair_entries(&p.b), 1);
 		OK(node_checkpoint_request(role == ROLE_ADMIN ? p.b.node : p.a.node));
-		pass(150);
+		pair_steps_pass(&p, 150);
 		assert_rescued(true);
 		OK(pair_unlink_name(&p.a, "new"));
 		checkpoint();
@@ -331,26 +303,24 @@ static void lose_changes_of_the_admin(enum role role, bool are_in_base)
 	begin(role);
 	pair_put(&p.a, "both", bytes_text("base"));
 	pair_put(&p.a, "untouched", bytes_text("base"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	const struct side image = p.a;
 
 	pair_edit(&p.a, "both", bytes_text("lost"));
 	pair_put(&p.a, "new", bytes_text("lost"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	if (are_in_base)
 		checkpoint();
 	pair_put(&p.a, "last", bytes_text("lost"));
-	pass(1);
-	pair_unlink(&p);
-	pair_put_back(&p.a, &image);
-	pair_start(&p.a);
-	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_pass(&p, 1);
+	pair_steps_restore(&p.a, &image);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 	pair_edit(&p.a, "both", bytes_text("seen"));
 	checkpoint();
 	OK(pair_unlink_name(&p.a, "untouched"));
 	checkpoint();
 	pair_let_in(&p.a, &p.b, role);
-	pass(90);
+	pair_steps_pass(&p, 90);
 }
 
 static void assert_lost_changes_are_back(void)
@@ -386,7 +356,7 @@ static void test_a_reader_keeps_abandoned_versions_until_it_may_write(void **sta
 	OK(pair_step(&p.a,
 		     &(struct event){.kind = EV_ADMIT,
 				     .member = {MEMBER_ROLE, p.b.config.device.pub, ROLE_WRITER}}));
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_lost_changes_are_back();
 }
 
@@ -414,10 +384,10 @@ static struct side *lose_changes_that_two_devices_have(void)
 	struct side *c = pair_add(&p, "third");
 
 	pair_let_in(&p.a, c, ROLE_WRITER);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_meet(&p.a, &p.b);
 	pair_put(&p.a, "both", bytes_text("base"));
-	pass(5);
+	pair_steps_pass(&p, 5);
 	const struct side image = p.a;
 
 	pair_edit(&p.a, "both", bytes_text("lost"));
@@ -425,16 +395,14 @@ static struct side *lose_changes_that_two_devices_have(void)
 	pair_put(&p.a, "new, edited", bytes_text("lost"));
 	pair_put(&p.a, "kept", bytes_text("lost"));
 	OK(pair_mkdir(&p.a, "dir", &dir));
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_meet(&p.a, c);
 	pair_edit(&p.a, "new, edited", bytes_text("later"));
 	pair_put(&p.a, "last", bytes_text("later"));
-	pass(5);
-	pair_unlink(&p);
-	pair_put_back(&p.a, &image);
-	pair_start(&p.a);
-	admit(&p.a, MEMBER_RETIRE, &p.b);
-	admit(&p.a, MEMBER_RETIRE, c);
+	pair_steps_pass(&p, 5);
+	pair_steps_restore(&p.a, &image);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, c);
 	pair_edit(&p.a, "both", bytes_text("seen"));
 	checkpoint();
 	return c;
@@ -450,7 +418,7 @@ static void test_a_second_device_saves_only_what_the_first_lacked(void **state)
 		struct side *c = lose_changes_that_two_devices_have();
 
 		pair_let_in(&p.a, &p.b, ROLE_WRITER);
-		pass(90);
+		pair_steps_pass(&p, 90);
 		assert_int_equal(count(&p.a, "", "lost"), 4);
 		assert_int_equal(pair_entries(&p.a), 6);
 		unlink_all("new");
@@ -463,7 +431,7 @@ static void test_a_second_device_saves_only_what_the_first_lacked(void **state)
 			checkpoint();
 		}
 		pair_let_in(&p.a, c, ROLE_WRITER);
-		pass(90);
+		pair_steps_pass(&p, 90);
 		assert_int_equal(count(&p.a, "", "lost"), 1);
 		assert_int_equal(count(&p.a, "last", "later"), 1);
 		assert_int_equal(count(&p.a, "new, edited (conflict third ", "later"), 1);
@@ -483,20 +451,18 @@ static void test_a_backup_that_is_restored_twice_saves_its_edits_once(void **sta
 	edit_offline();
 	const struct side image = p.b;
 
-	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 	change_files(&p.a);
 	checkpoint();
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_rescued(true);
 	unlink_all("new");
 	unlink_all("deleted");
 	checkpoint();
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	pair_steps_restore(&p.b, &image);
 	pair_link(&p);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	pair_same(&p);
 	assert_int_equal(count(&p.a, "", "mine"), 1);
 	assert_int_equal(pair_entries(&p.a), 2);
@@ -512,6 +478,18 @@ static void move_into(struct side *s, const char *name, struct inode_id dir)
 	OK(pair_step(s, &ev));
 }
 
+/* Let A remove the empty directory "dir" and a checkpoint drop it.  Then restore B. */
+static void drop_dir_and_restore(const struct side *image)
+{
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_RMDIR,
+				     .name = {.dir = INODE_ROOT, .name = bytes_text("dir")}}));
+	checkpoint();
+	pair_put(&p.a, "later", bytes_text("seen"));
+	checkpoint();
+	pair_steps_restore(&p.b, image);
+}
+
 /* B is restored from an image that has a directory with a file, which a checkpoint has dropped. */
 static struct inode_id restore_with_dropped_dir(void)
 {
@@ -522,20 +500,12 @@ static struct inode_id restore_with_dropped_dir(void)
 	pair_put(&p.b, "old", bytes_text("base"));
 	pair_put(&p.b, "known", bytes_text("known"));
 	move_into(&p.b, "old", dir);
-	pass(1);
+	pair_steps_pass(&p, 1);
 	const struct side image = p.b;
 
 	OK(pair_step(&p.a, &(struct event){.kind = EV_UNLINK,
 					   .name = {.dir = dir, .name = bytes_text("old")}}));
-	OK(pair_step(&p.a,
-		     &(struct event){.kind = EV_RMDIR,
-				     .name = {.dir = INODE_ROOT, .name = bytes_text("dir")}}));
-	checkpoint();
-	pair_put(&p.a, "later", bytes_text("seen"));
-	checkpoint();
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	drop_dir_and_restore(&image);
 	return dir;
 }
 
@@ -553,17 +523,15 @@ static void test_a_renamed_file_is_not_saved_as_nameless(void **state)
 	const struct side image = p.b;
 
 	pair_link(&p);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	OK(pair_unlink_name(&p.a, "new"));
 	checkpoint();
 	OK(pair_unlink_name(&p.a, "later"));
 	checkpoint();
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	pair_steps_restore(&p.b, &image);
 	OK(pair_rename(&p.b, "new", "renamed"));
 	pair_link(&p);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	pair_same(&p);
 	assert_int_equal(count(&p.a, "", "mine"), 0);
 }
@@ -591,7 +559,7 @@ static void come_back(void)
 {
 	OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
 	pair_link(&p);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	pair_same(&p);
 	checkpoint();
 	pair_same(&p);
@@ -611,7 +579,7 @@ static void publish_and_leave(struct inode_id last)
 	}
 	pair_unlink(&p);
 	pair_put_back(&p.b, &image);
-	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 	checkpoint();
 }
 
@@ -683,23 +651,15 @@ static void test_a_conflict_copy_moved_into_a_dropped_dir_stays(void **state)
 	begin(ROLE_WRITER);
 	OK(pair_mkdir(&p.a, "dir", &dir));
 	pair_put(&p.a, "file", bytes_text("base"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	pair_unlink(&p);
 	pair_edit(&p.a, "file", bytes_text("of A"));
 	pair_edit(&p.b, "file", bytes_text("of B"));
 	pair_link(&p);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	const struct side image = p.b;
 
-	OK(pair_step(&p.a,
-		     &(struct event){.kind = EV_RMDIR,
-				     .name = {.dir = INODE_ROOT, .name = bytes_text("dir")}}));
-	checkpoint();
-	pair_put(&p.a, "later", bytes_text("seen"));
-	checkpoint();
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	drop_dir_and_restore(&image);
 	OK(view_next(p.b.node->view, INODE_ROOT, bytes_text("file"), &copy));
 	assert_int_equal(copy.kind, SHOWN_COPY);
 	move_into(&p.b, (const char *)copy.name, dir);
@@ -719,7 +679,7 @@ static void test_a_new_file_moved_over_a_dropped_file_is_not_duplicated(void **s
 	publish_and_leave(file);
 	pair_start(&p.b);
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	pair_same(&p);
 	assert_int_equal(count(&p.a, "old", "mine"), 1);
 	assert_int_equal(pair_lookup(&p.a, "dir", &found), ERR_NOENT);
@@ -771,7 +731,7 @@ static void test_a_file_that_left_a_dropped_dir_and_went_back_stays(void **state
 static void deliver_and_stop(struct side *copy)
 {
 	pair_meet(copy, &p.b);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_unlink(&p);
 	pair_stop(copy);
 }
@@ -781,7 +741,7 @@ static void write_in_copy(struct side *copy, const char *name, bool has_seen_b)
 	pair_start(copy);
 	if (has_seen_b) {
 		pair_meet(copy, &p.b);
-		pass(2);
+		pair_steps_pass(&p, 2);
 		pair_unlink(&p);
 	}
 	pair_put(copy, name, bytes_text("copy"));
@@ -808,9 +768,7 @@ static void test_a_fork_ends_if_the_load_drops_its_proof(void **state)
 
 	pair_edit(&p.b, "both", bytes_text("seen"));
 	checkpoint();
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	pair_steps_restore(&p.b, &image);
 	for (int k = 0; k < 3; k++) {
 		pair_edit(&p.b, "both", bytes_text("mine"));
 		OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
@@ -819,21 +777,21 @@ static void test_a_fork_ends_if_the_load_drops_its_proof(void **state)
 	write_in_copy(kept, "kept", false);
 	assert_int_equal(log_forks(p.b.node->log), 1);
 	pair_meet(&p.a, &p.b);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_same_vectors();
 	assert_int_equal(count(&p.a, "both", "mine"), 1);
 	assert_int_equal(count(&p.a, "kept", "copy"), 1);
 	pair_put(&p.b, "later", bytes_text("mine"));
 	restart(&p.b);
 	pair_link(&p);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_same_vectors();
 	assert_int_equal(count(&p.a, "later", "mine"), 1);
 	pair_unlink(&p);
 	pair_stop(&p.a);
 	pair_start(dropped); /* the author finds that B has saved its version */
 	pair_meet(dropped, &p.b);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_int_equal(count(&p.b, "dropped", "copy"), 1);
 }
 
@@ -852,9 +810,7 @@ static void test_versions_that_depend_on_an_ended_branch_are_saved(void **state)
 	pair_edit(&p.b, "both", bytes_text("seen"));
 	OK(pair_unlink_name(&p.b, "untouched"));
 	checkpoint();
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	pair_steps_restore(&p.b, &image);
 	for (int k = 0; k < 3; k++) {
 		pair_edit(&p.b, "both", bytes_text("mine"));
 		OK(pair_step(&p.b, &(struct event){.kind = EV_CUT}));
@@ -863,18 +819,18 @@ static void test_versions_that_depend_on_an_ended_branch_are_saved(void **state)
 	pair_edit(lost, "deleted", bytes_text("independent"));
 	OK(pair_step(lost, &(struct event){.kind = EV_CUT}));
 	pair_meet(lost, &p.b);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_edit(lost, "edited", bytes_text("lost"));
 	pair_put(lost, "new", bytes_text("lost"));
 	pair_put(lost, "removed", bytes_text("lost"));
-	pass(5);
+	pair_steps_pass(&p, 5);
 	OK(pair_unlink_name(lost, "removed"));
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_unlink(&p);
 	pair_stop(lost);
 	assert_int_equal(count(&p.b, "", "lost"), 2);
 	pair_meet(&p.a, &p.b);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_same_vectors();
 	assert_int_equal(count(&p.a, "new", "lost"), 1);
 	assert_int_equal(count(&p.a, "edited (conflict ", "lost"), 1);
@@ -890,19 +846,19 @@ static void test_the_versions_of_a_known_branch_are_saved(void **state)
 	(void)state;
 	begin(ROLE_WRITER);
 	pair_put(&p.a, "first", bytes_text("base"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	struct side *lost = pair_copy(&p.a);
 
 	pair_put(&p.a, "deleted", bytes_text("base"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	pair_unlink(&p);
 	write_in_copy(lost, "new", false);
 	assert_int_equal(log_forks(p.b.node->log), 1);
-	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 	OK(pair_unlink_name(&p.a, "deleted"));
 	checkpoint();
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_same_vectors();
 	assert_int_equal(count(&p.a, "new", "copy"), 1);
 	assert_int_equal(pair_entries(&p.a), 2);
@@ -919,7 +875,7 @@ static void test_a_dropped_bundle_repeats_no_record(void **state)
 	(void)state;
 	begin(ROLE_WRITER);
 	pair_put(&p.a, "edited", bytes_text("base"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	pair_unlink(&p);
 	struct side *dropped = pair_copy(&p.a);
 
@@ -937,17 +893,17 @@ static void test_a_dropped_bundle_repeats_no_record(void **state)
 	moved->moved = true;
 	pair_start(moved);
 	deliver_and_stop(moved);
-	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 	pair_put(&p.a, "other", bytes_text("base"));
 	checkpoint();
 	OK(pair_unlink_name(&p.a, "edited"));
 	pair_let_in(&p.a, &p.b, ROLE_WRITER);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_same_vectors();
 	assert_int_equal(count(&p.b, "edited", "copy"), 1);
 	restart(&p.b);
 	pair_link(&p);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_same_vectors();
 }
 
@@ -974,14 +930,14 @@ static uint64_t purge(const char *name)
 		announced += result->items[k].versions;
 	OK(pair_step(&p.a, &(struct event){.kind = EV_PURGE, .purge = &request}));
 	purge_plan_free(plan);
-	pass(150);
+	pair_steps_pass(&p, 150);
 	for (struct side *s = &p.a; s; s = s == &p.a ? &p.b : NULL) {
 		request = (struct purge_request){.what = PURGE_FILES_ERASED,
 						 .number = node_purge_files_due(s->node)};
 		assert_true(request.number > 0);
 		OK(pair_step(s, &(struct event){.kind = EV_PURGE, .purge = &request}));
 	}
-	pass(1);
+	pair_steps_pass(&p, 1);
 	return announced;
 }
 
@@ -1003,29 +959,27 @@ static void test_a_second_purge_erases_a_late_edit_of_a_purged_file(void **state
 	const struct inode_id secret = pair_put(&p.b, "secret", bytes_text("base"));
 	const struct inode_id other = pair_put(&p.b, "other", bytes_text("base"));
 
-	pass(1);
+	pair_steps_pass(&p, 1);
 	const struct side image = p.b;
 
 	OK(pair_unlink_name(&p.a, "secret"));
 	OK(pair_unlink_name(&p.a, "other"));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(purge("secret"), 1);
 	assert_false(has_old_version(&p.a, secret));
-	pair_unlink(&p);
-	pair_put_back(&p.b, &image);
-	pair_start(&p.b);
+	pair_steps_restore(&p.b, &image);
 	pair_edit(&p.b, "secret", bytes_text("more"));
 	pair_edit(&p.b, "secret", bytes_text("mine"));
 	pair_edit(&p.b, "other", bytes_text("mine"));
 	pair_link(&p);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_int_equal(count(&p.a, "secret (conflict second ", "mine"), 1);
 	assert_true(has_old_version(&p.a, secret));
 
 	OK(view_next(p.a.node->view, INODE_ROOT, bytes_text("secret"), &copy));
 	copy.name[copy.name_len] = 0;
 	OK(pair_unlink_name(&p.a, (const char *)copy.name));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(purge("secret"), 3);
 	assert_false(has_old_version(&p.a, secret) || has_old_version(&p.b, secret));
 	assert_true(has_old_version(&p.a, other) && has_old_version(&p.b, other));
@@ -1078,7 +1032,7 @@ static bool collector_lacks_history(struct side *s)
 	struct collect_report report;
 
 	OK(pair_step(s, &(struct event){.kind = EV_COLLECT, .collect.request.older_than_ms = -1}));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	node_collect_answer(s->node, &report);
 	return report.last.lacks_history;
 }
@@ -1095,9 +1049,9 @@ static void test_history_resumes_after_a_restart_with_another_member(void **stat
 	restart(joiner);
 	assert_int_equal(backfill(joiner).bytes, bytes);
 	pair_meet(&p.a, &p.b);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_meet(joiner, &p.b);
-	pass(10);
+	pair_steps_pass(&p, 10);
 	assert_false(backfill(joiner).is_incomplete);
 	assert_int_equal(backfill(joiner).start_ms, 0);
 	assert_int_equal(versions(joiner), VERSIONS);
@@ -1113,11 +1067,11 @@ static void test_a_reader_is_the_last_resort(void **state)
 	struct side *joiner = join_halfway("third", ROLE_WRITER);
 
 	pair_meet(&p.a, &p.b);
-	pass(5);
+	pair_steps_pass(&p, 5);
 	pair_meet(joiner, &p.b);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_true(backfill(joiner).is_incomplete);
-	pass(40);
+	pair_steps_pass(&p, 40);
 	assert_int_equal(versions(joiner), VERSIONS);
 }
 
@@ -1127,7 +1081,7 @@ static void test_expired_history_is_not_sent(void **state)
 	write_history(ROLE_NONE);
 	p.a.node->config.keep_ms = 1000;
 	pair_let_in(&p.a, &p.b, ROLE_READER);
-	pass(10);
+	pair_steps_pass(&p, 10);
 	assert_false(backfill(&p.b).is_incomplete);
 	assert_true(backfill(&p.b).start_ms > 0);
 	assert_int_equal(versions(&p.b), 1);
@@ -1145,14 +1099,14 @@ static void test_a_member_with_an_older_history_is_asked_too(void **state)
 		struct side *joiner = pair_add(&p, "third");
 
 		pair_let_in(&p.a, joiner, ROLE_WRITER);
-		pass(5);
+		pair_steps_pass(&p, 5);
 		assert_int_equal(versions(joiner), 1);
 		if (connects) {
 			pair_meet(&p.a, &p.b);
-			pass(2);
+			pair_steps_pass(&p, 2);
 			pair_meet(joiner, &p.b);
 		}
-		pass(35);
+		pair_steps_pass(&p, 35);
 		assert_int_equal(versions(joiner), connects ? VERSIONS : 1);
 		assert_false(backfill(joiner).is_incomplete);
 		assert_int_equal(backfill(joiner).is_partial, !connects);
@@ -1186,14 +1140,14 @@ static void test_a_helper_gets_no_list_while_history_is_missing(void **state)
 	joiner->features = p.b.features = FEATURE_BLOCK_LISTS;
 	pair_meet(&p.a, &p.b);
 	pair_put(&p.a, "large", BYTES_OF(large));
-	pass(100);
+	pair_steps_pass(&p, 100);
 	pair_meet(joiner, &p.b);
 	OK(pair_step(&p.b, &(struct event){.kind = EV_COLLECT_HELPERS}));
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_int_equal(node_lists_waits_for(p.b.node, &joiner->config.device.pub),
 			 PRUNE_WAIT_WORKING);
 	(void)pair_connect(joiner, &p.a);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_false(backfill(joiner).is_incomplete);
 	assert_int_equal(node_lists_waits_for(p.b.node, &joiner->config.device.pub),
 			 PRUNE_WAIT_NONE);
@@ -1205,27 +1159,27 @@ static void test_a_device_that_had_the_history_serves_it_after_a_load(void **sta
 	(void)state;
 	begin(ROLE_WRITER);
 	pair_put(&p.b, "file", bytes_text("first"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	pair_edit(&p.a, "file", bytes_text("second"));
-	pass(1);
+	pair_steps_pass(&p, 1);
 	pair_unlink(&p);
 	pair_put(&p.b, "new", bytes_text("mine"));
-	pass(1);
-	admit(&p.a, MEMBER_RETIRE, &p.b);
+	pair_steps_pass(&p, 1);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
 	pair_let_in(&p.a, &p.b, ROLE_ADMIN);
-	pass(90);
+	pair_steps_pass(&p, 90);
 	assert_int_equal(pair_entries(&p.b), 1);
 	OK(node_checkpoint_request(p.a.node));
 	for (unsigned k = 0; k < 50000 && !backfill(&p.b).is_incomplete; k++)
 		creep();
 	restart(&p.b);
-	pass(10);
+	pair_steps_pass(&p, 10);
 	assert_true(backfill(&p.b).is_incomplete);
 	assert_int_equal(backfill(&p.b).start_ms, 0);
 	struct side *joiner = pair_add(&p, "third");
 
 	pair_let_in(&p.b, joiner, ROLE_WRITER);
-	pass(30);
+	pair_steps_pass(&p, 30);
 	assert_false(backfill(joiner).is_incomplete);
 	assert_int_equal(backfill(joiner).start_ms, 0);
 	assert_int_equal(versions(joiner), 2);
@@ -1239,10 +1193,10 @@ static void test_waiting_ends_when_no_member_has_more(void **state)
 	struct side *second = join_halfway("fourth", ROLE_WRITER);
 
 	pair_meet(second, first);
-	pass(200);
+	pair_steps_pass(&p, 200);
 	assert_true(backfill(first).is_incomplete && backfill(second).is_incomplete);
-	admit(first, MEMBER_RETIRE, &p.a);
-	pass(200);
+	pair_steps_admit(first, MEMBER_RETIRE, &p.a);
+	pair_steps_pass(&p, 200);
 	assert_false(backfill(first).is_incomplete || backfill(second).is_incomplete);
 	assert_true(backfill(first).start_ms > 0 && backfill(second).start_ms > 0);
 }
@@ -1259,13 +1213,13 @@ static void test_waiting_ends_when_the_history_has_expired(void **state)
 		if (hours < 23)
 			assert_true(backfill(joiner).is_incomplete);
 		pair_wait(&p, 3600 * SECOND);
-		pass(1);
+		pair_steps_pass(&p, 1);
 	}
 	assert_false(backfill(joiner).is_incomplete);
 	assert_int_equal(backfill(joiner).start_ms, start_ms);
 }
 
-#define TEST(name) cmocka_unit_test_teardown(name, teardown)
+#define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_unpublished.c - records that are still unpublished when their author loads a checkpoint */
-#include "pair.h"
+#include "pair_steps.h"
 #include "replica/node_checkpoint.h"
 #include "replica/node_floor.h"
 #include "replica/node_impl.h"
@@ -13,31 +13,22 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define TICK_USEC 100000
-#define TICKS_PER_SECOND 10
 #define LOAD_STEPS_MAX 100000
 
 static struct pair p;
 
-static void pass(unsigned seconds)
-{
-	for (unsigned k = 0; k < TICKS_PER_SECOND * seconds; k++) {
-		pair_wait(&p, TICK_USEC);
-		pair_run(&p);
-	}
-}
-
 static void sync_with(struct side *x, struct side *y)
 {
 	pair_meet(x, y);
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_unlink(&p);
 }
 
 static void checkpoint(void)
 {
-	pass(2);
+	pair_steps_pass(&p, 2);
 	OK(node_checkpoint_request(p.a.node));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(log_base_number(p.a.node->log), 1);
 }
 
@@ -118,7 +109,7 @@ static struct forked fork_and_restore(unsigned variant)
 
 	pair_let_in(&p.a, author, ROLE_WRITER);
 	pair_put(author, "own", bytes_text("base"));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	sync_with(&p.a, &p.b);
 	pair_put(&p.b, "file", bytes_text("base"));
 	sync_with(&p.a, &p.b);
@@ -162,7 +153,7 @@ static void come_back(struct side *author, unsigned variant)
 		pair_link(&p);
 	}
 	author->hold_bundles = false;
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_int_equal(outbox_count(author->node->outbox), 0);
 	assert_same_tree(author);
 	lose_index(author);
@@ -299,12 +290,12 @@ static void hide_and_crash(bool has_dropped_bundles)
 
 	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
 	pair_put(&p.b, "file", bytes_text("base"));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	const struct side image = p.b;
 
 	if (has_dropped_bundles)
 		pair_edit(&p.b, "file", bytes_text("seen"));
-	pass(2);
+	pair_steps_pass(&p, 2);
 	pair_unlink(&p);
 	OK(pair_step(&p.a,
 		     &(struct event){.kind = EV_ADMIT,
@@ -329,7 +320,7 @@ static void hide_and_crash(bool has_dropped_bundles)
 	assert_int_equal(pair_lookup(&p.b, "hidden", &at), ERR_NOENT);
 	crash_with_older_index(&p.b);
 	pair_link(&p);
-	pass(10);
+	pair_steps_pass(&p, 10);
 	OK(pair_lookup(&p.a, "hidden", &at));
 	assert_same_tree(&p.b);
 	pair_fini(&p);
@@ -409,21 +400,21 @@ static void leave_out_a_bundle(bool finds_fork)
 	author->node->rebuilt_usec[0] = author->node->rebuilt_usec[1] =
 		p.now + (NODE_REBUILD_BURST - 1) * NODE_REBUILD_USEC;
 	pair_connect(&p.a, author);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_int_equal(node_floor_number(author->node), 1);
 	if (!finds_fork)
 		publish_mkdir(&p.b, "kept-2");
-	pass(2);
+	pair_steps_pass(&p, 2);
 	OK(node_checkpoint_request(p.a.node));
-	pass(150);
+	pair_steps_pass(&p, 150);
 	assert_int_equal(log_base_number(author->node->log), 2);
 	assert_int_equal(node_floor_number(author->node), 1);
 	log_unsettle(author->node->log);
 	node_accept_look(author->node);
-	pass(60);
+	pair_steps_pass(&p, 60);
 	assert_int_equal(vector_get(log_held(author->node->log), left_out), 0);
 	publish_mkdir(author, "later");
-	pass(2);
+	pair_steps_pass(&p, 2);
 	lose_index(author);
 	assert_same_tree(author);
 	pair_fini(&p);

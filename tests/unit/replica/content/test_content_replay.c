@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_content_replay.c - what was written comes back from the journal, and nothing else does */
-#include "pair.h"
+#include "pair_steps.h"
 #include "replica/content/work.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
@@ -311,9 +311,7 @@ static void test_held_while_others_remove_it(void **state)
 	for (int how = 0; how < HOWS; how++) {
 		struct pair p;
 		struct shown at;
-		pair_init(&p, ROLE_WRITER);
-		struct inode_id i = pair_put(&p.a, "f", TEXT("base"));
-		pair_run(&p);
+		struct inode_id i = pair_steps_share(&p, "f", TEXT("base"));
 		uint64_t f = pair_open(&p.a, i, true);
 		if (how == BY_BOTH)
 			pair_unlink(&p);
@@ -373,9 +371,7 @@ static void test_read_while_others_remove_it(void **state)
 		struct event open = {.kind = EV_OPEN}, cut = {.kind = EV_TRUNCATE};
 		struct wr got = {0};
 		struct pair p;
-		pair_init(&p, ROLE_WRITER);
-		struct inode_id i = pair_put(&p.a, "f", TEXT("base"));
-		pair_run(&p);
+		struct inode_id i = pair_steps_share(&p, "f", TEXT("base"));
 		uint64_t f = pair_open(&p.a, i, false), writer = 0;
 		if (how == CLOSED_BY_ITS_WRITER)
 			writer = pair_open(&p.a, i, true);
@@ -417,9 +413,7 @@ static void test_a_damaged_version(void **state)
 	for (int k = 0; k < 2 * HOWS; k++) {
 		const int how = k % HOWS;
 		struct pair p;
-		pair_init(&p, ROLE_WRITER);
-		const struct inode_id i = pair_put(&p.a, "f", TEXT("0123456789"));
-		pair_run(&p);
+		const struct inode_id i = pair_steps_share(&p, "f", TEXT("0123456789"));
 		p.a.hold_seals = true;
 		pair_edit(&p.a, "f", TEXT("a?c"));
 		const uint64_t f = pair_open(&p.a, i, true);
@@ -536,10 +530,7 @@ static struct side *add_writer(struct pair *p)
 /* Have A revoke a device, and tell B. */
 static void revoke_writer(struct side *c)
 {
-	struct event ev = {.kind = EV_ADMIT, .member.what = MEMBER_REMOVE};
-
-	ev.member.subject = c->config.device.pub;
-	assert_int_equal(pair_step(&c->pair->a, &ev), ERR_OK);
+	pair_steps_admit(&c->pair->a, MEMBER_REMOVE, c);
 	meet(&c->pair->a, &c->pair->b);
 	pair_unlink(c->pair);
 }
@@ -729,10 +720,7 @@ static void test_draft_of_revived_file_survives(void **state)
 	struct pair p;
 
 	(void)state;
-	pair_init(&p, ROLE_WRITER);
-	const struct inode_id file = pair_put(&p.a, "f", TEXT("base"));
-
-	pair_run(&p);
+	const struct inode_id file = pair_steps_share(&p, "f", TEXT("base"));
 	struct side *c = add_writer(&p);
 
 	meet(&p.a, c);
@@ -807,10 +795,7 @@ static void test_waiting_draft_goes_with_own_removal(void **state)
 	struct pair p;
 
 	(void)state;
-	pair_init(&p, ROLE_WRITER);
-	const struct inode_id file = pair_put(&p.a, "f", TEXT("base"));
-
-	pair_run(&p);
+	const struct inode_id file = pair_steps_share(&p, "f", TEXT("base"));
 	const uint64_t f = pair_open(&p.b, file, true);
 
 	p.b.hold_seals = true;
